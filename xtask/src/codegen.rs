@@ -1,5 +1,5 @@
-//! `codegen`: turns the notation under `crates/types/protocol/spec/` into committed Rust. `--check` only compares, and
-//! fails when a committed file differs from what would be written.
+//! `codegen`: turns the notation under `crates/types/protocol/spec/` into committed Rust. `--check`
+//! only compares, and fails when a committed file differs from what would be written.
 
 mod api;
 mod enums;
@@ -37,7 +37,8 @@ const MODULES: &[(&str, &str, &str)] = &[
     (
         "data",
         "data",
-        "Headers, control records, and what clients and coordinators exchange inside of bytes fields.",
+        "Headers, control records, and what clients and coordinators exchange inside of bytes \
+         fields.",
     ),
     ("metadata", "metadata", "Records of `__cluster_metadata`."),
     ("group", "group", "Records of `__consumer_offsets`."),
@@ -105,7 +106,8 @@ fn generate(root: &Path) -> Result<BTreeMap<PathBuf, String>, String> {
     }
     files.insert(PathBuf::from(REGISTRY), enums::registry(&modules));
     let errors_path = root.join(SPEC).join("errors.txt");
-    let codes = fs::read_to_string(&errors_path).map_err(|e| format!("{}: {e}", errors_path.display()))?;
+    let codes =
+        fs::read_to_string(&errors_path).map_err(|e| format!("{}: {e}", errors_path.display()))?;
     files.insert(PathBuf::from(ERROR_CODE), errors::file(&codes)?);
     format_sources(&mut files)?;
     Ok(files)
@@ -117,12 +119,16 @@ fn read_modules(spec: &Path) -> Result<Vec<Module>, String> {
         let path = spec.join(folder);
         let entries = fs::read_dir(&path).map_err(|e| format!("{}: {e}", path.display()))?;
         let mut files: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
-        files.retain(|file| file.is_file() && file.file_name().is_some_and(|name| name != "errors.txt"));
+        files.retain(|file| {
+            file.is_file() && file.file_name().is_some_and(|name| name != "errors.txt")
+        });
         files.sort();
         let mut messages = Vec::new();
         for file in files {
             let text = fs::read_to_string(&file).map_err(|e| format!("{}: {e}", file.display()))?;
-            messages.extend(notation::parse(&text).map_err(|why| format!("{}: {why}", file.display()))?);
+            messages.extend(
+                notation::parse(&text).map_err(|why| format!("{}: {why}", file.display()))?,
+            );
         }
         messages.sort_by_key(|message| snake(&message.name));
         modules.push(Module { name, folder, doc, messages });
@@ -137,7 +143,8 @@ fn orphans(root: &Path, files: &BTreeMap<PathBuf, String>) -> Result<Vec<PathBuf
         let folder = Path::new(CODE).join(name);
         for entry in fs::read_dir(root.join(&folder)).into_iter().flatten().flatten() {
             let path = folder.join(entry.file_name());
-            let text = fs::read_to_string(entry.path()).map_err(|e| format!("{}: {e}", path.display()))?;
+            let text =
+                fs::read_to_string(entry.path()).map_err(|e| format!("{}: {e}", path.display()))?;
             if text.contains(MARK) && !files.contains_key(&path) {
                 found.push(path);
             }
@@ -146,12 +153,15 @@ fn orphans(root: &Path, files: &BTreeMap<PathBuf, String>) -> Result<Vec<PathBuf
     Ok(found)
 }
 
-/// Formats all files in one rustfmt run over temporary copies. Index files are piped one by one instead, because rustfmt would follow
-/// their `mod` lines to files that are not next to the copies.
+/// Formats all files in one rustfmt run over temporary copies. Index files are piped one by one
+/// instead, because rustfmt would follow their `mod` lines to files that are not next to the
+/// copies.
 fn format_sources(files: &mut BTreeMap<PathBuf, String>) -> Result<(), String> {
     let folder = std::env::temp_dir().join(format!("headwater-codegen-{}", std::process::id()));
-    let (indexes, leaves): (Vec<_>, Vec<_>) = files.values_mut().partition(|text| text.contains("mod "));
-    let copies: Vec<PathBuf> = (0..leaves.len()).map(|number| folder.join(format!("{number}.rs"))).collect();
+    let (indexes, leaves): (Vec<_>, Vec<_>) =
+        files.values_mut().partition(|text| text.contains("mod "));
+    let copies: Vec<PathBuf> =
+        (0..leaves.len()).map(|number| folder.join(format!("{number}.rs"))).collect();
     for (copy, text) in copies.iter().zip(&leaves) {
         write(copy, text)?;
     }
@@ -168,7 +178,7 @@ fn format_sources(files: &mut BTreeMap<PathBuf, String>) -> Result<(), String> {
 
 fn rustfmt() -> Command {
     let mut command = Command::new("rustfmt");
-    command.args(["--edition", "2024", "--config", "max_width=110,use_small_heuristics=Max"]);
+    command.args(["--edition", "2024", "--config", "max_width=100,use_small_heuristics=Max"]);
     command
 }
 
@@ -176,7 +186,8 @@ fn format_source(text: &str) -> Result<String, String> {
     let child = rustfmt().stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
     let mut child = child.map_err(|e| format!("rustfmt: {e}"))?;
     let mut input = child.stdin.take().expect("it was asked for");
-    // The text may be larger than a pipe's buffer, but rustfmt reads all of its input before it writes.
+    // The text may be larger than a pipe's buffer, but rustfmt reads all of its input before it
+    // writes.
     input.write_all(text.as_bytes()).map_err(|e| format!("rustfmt: {e}"))?;
     drop(input);
     let output = child.wait_with_output().map_err(|e| format!("rustfmt: {e}"))?;

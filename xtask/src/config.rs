@@ -1,10 +1,13 @@
-//! `cargo xtask config`: compares our table of settings with Apache Kafka's `ConfigDef`: types, defaults, validators, importance,
-//! scopes, synonyms, and the result of parsing about sixty values for each setting.
+//! `cargo xtask config`: compares our table of settings with Apache Kafka's `ConfigDef`: types,
+//! defaults, validators, importance, scopes, synonyms, and the result of parsing about sixty values
+//! for each setting.
 //!
-//! It also runs `KafkaConfig` on the node configurations in `crates/types/base/testdata/node_config.txt`, which the tests of `base`
-//! use. `--update` writes Kafka's results into that file.
+//! It also runs `KafkaConfig` on the node configurations in
+//! `crates/types/base/testdata/node_config.txt`, which the tests of `base` use. `--update` writes
+//! Kafka's results into that file.
 //!
-//! The Java programs in `conformance/oracles/config/` do the queries. They run from source with Kafka's jars.
+//! The Java programs in `conformance/oracles/config/` do the queries. They run from source with
+//! Kafka's jars.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -17,7 +20,8 @@ use crate::{Outcome, workspace_root};
 const CASES: &str = "crates/types/base/testdata/node_config.txt";
 
 pub fn run(arguments: &[String]) -> Outcome {
-    let jars = reference_jars().ok_or("the reference's jars are not there; `./test` fetches them")?;
+    let jars =
+        reference_jars().ok_or("the reference's jars are not there; `./test` fetches them")?;
     let cases = ask(&jars, "NodeChecks.java", &[CASES])?;
     let file = workspace_root().join(CASES);
     if arguments.iter().any(|argument| argument == "--update") {
@@ -30,7 +34,10 @@ pub fn run(arguments: &[String]) -> Outcome {
     let facts = ask(&jars, "ConfigFacts.java", &[])?;
     let differences = compare(&facts);
     if differences.is_empty() {
-        return Ok(format!("{} answers of the reference agree with the table", facts.lines().count()));
+        return Ok(format!(
+            "{} answers of the reference agree with the table",
+            facts.lines().count()
+        ));
     }
     Err(format!("{} differences\n{}", differences.len(), differences.join("\n")))
 }
@@ -90,12 +97,13 @@ fn compare(facts: &str) -> Vec<String> {
             ));
         }
     }
-    let ours =
-        node::definitions().map(|row| ("node", row)).chain(topic::definitions().map(|row| ("topic", row)));
+    let ours = node::definitions()
+        .map(|row| ("node", row))
+        .chain(topic::definitions().map(|row| ("topic", row)));
     // Kafka defines dynamic-only settings in a separate table (`QuotaConfig.brokerQuotaConfigs`).
-    for (table, row) in
-        ours.filter(|(_, row)| !row.name.starts_with("headwater.") && !row.dynamic_only && !row.extension)
-    {
+    for (table, row) in ours.filter(|(_, row)| {
+        !row.name.starts_with("headwater.") && !row.dynamic_only && !row.extension
+    }) {
         if !asked.contains(&(table.to_owned(), row.name.to_owned())) {
             differences.push(format!("{table} key {} is unknown to the reference", row.name));
         }
@@ -132,15 +140,23 @@ fn describe(table: &str, row: &Definition) -> String {
         Scope::ClusterWide => "cluster-wide".to_owned(),
         Scope::Topic => {
             let synonyms = topic::synonyms(row.name);
-            let texts: Vec<String> = synonyms.iter().map(|it| format!("{}*{}", it.name, it.factor)).collect();
+            let texts: Vec<String> =
+                synonyms.iter().map(|it| format!("{}*{}", it.name, it.factor)).collect();
             texts.join(" ")
         }
         // The Java programs do not print group and client metrics settings.
         Scope::Group | Scope::ClientMetrics => String::new(),
     };
     debug_assert_eq!(table == "topic", row.scope == Scope::Topic);
-    [row.kind.name(), default, &rule(row), importance, if row.internal { "true" } else { "false" }, &last]
-        .join("\t")
+    [
+        row.kind.name(),
+        default,
+        &rule(row),
+        importance,
+        if row.internal { "true" } else { "false" },
+        &last,
+    ]
+    .join("\t")
 }
 
 fn rule(row: &Definition) -> String {
@@ -161,7 +177,8 @@ fn rule(row: &Definition) -> String {
         Check::NotEmpty => "NonEmptyString non-empty string".to_owned(),
         Check::NotNull => "NonNullValidator non-null string".to_owned(),
         Check::ThrottledReplicas => {
-            "ThrottledReplicaListValidator [partitionId]:[brokerId],[partitionId]:[brokerId],...".to_owned()
+            "ThrottledReplicaListValidator [partitionId]:[brokerId],[partitionId]:[brokerId],..."
+                .to_owned()
         }
         Check::Voters => "ControllerQuorumVotersValidator non-empty list".to_owned(),
         Check::OffsetReset => "Validator [latest, earliest, by_duration:PnDTnHnMn.nS]".to_owned(),
@@ -180,13 +197,15 @@ mod tests {
             return;
         }
         let said = run(&[]).expect("the reference agrees");
-        let answers: usize = said.split(' ').next().and_then(|count| count.parse().ok()).expect("a count");
+        let answers: usize =
+            said.split(' ').next().and_then(|count| count.parse().ok()).expect("a count");
         assert!(answers > 20_000, "{said}");
     }
 
     #[test]
     fn a_differing_result_is_found() {
-        let right = "probe\ttopic\tretention.ms\t-2\terror Invalid value -2 for configuration retention.ms: Value must be at least -1";
+        let right = "probe\ttopic\tretention.ms\t-2\terror Invalid value -2 for configuration \
+                     retention.ms: Value must be at least -1";
         let of_right = compare(right);
         let wrong = compare(&right.replace("at least", "below"));
         assert_eq!(wrong.len(), of_right.len() + 1, "{wrong:?}");

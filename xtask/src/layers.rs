@@ -1,7 +1,8 @@
 //! `cargo xtask layers`: imports only point downward.
 //!
-//! Every workspace crate has a row with its layer and its allowed workspace and third-party dependencies. A new dependency needs an
-//! edit of [`table`], justified in the commit message. For imports within a crate, see [`modules`].
+//! Every workspace crate has a row with its layer and its allowed workspace and third-party
+//! dependencies. A new dependency needs an edit of [`table`], justified in the commit message. For
+//! imports within a crate, see [`modules`].
 
 mod lower;
 mod modules;
@@ -25,12 +26,14 @@ struct Row {
 }
 
 /// The directories of `crates`, from the lowest layer up.
-const LAYER_DIRECTORIES: &[&str] = &["types", "core", "shell", "services", "connectors", "apps", "testing"];
+const LAYER_DIRECTORIES: &[&str] =
+    &["types", "core", "shell", "services", "connectors", "apps", "testing"];
 
 /// Third-party crates that need no entry in a row.
 const ALLOWED_EVERYWHERE: &[&str] = &["thiserror"];
 
-/// Services reach a broker only through the client, so that they also work in front of Apache Kafka.
+/// Services reach a broker only through the client, so that they also work in front of Apache
+/// Kafka.
 const NOT_FOR_SERVICES: &[&str] = &["broker", "storage"];
 
 /// Whether the path is in a service or a connector. The same rules apply to both.
@@ -49,14 +52,16 @@ pub fn run(_: &[String]) -> Outcome {
     manifests.insert("xtask".to_owned(), String::new());
     for (folder, text) in &mut manifests {
         let file = root.join(folder).join("Cargo.toml");
-        *text = std::fs::read_to_string(&file).map_err(|error| format!("{}: {error}", file.display()))?;
+        *text = std::fs::read_to_string(&file)
+            .map_err(|error| format!("{}: {error}", file.display()))?;
     }
     let mut findings = check(&manifests);
     // Cargo runs a `build.rs` without an entry in the manifest. Decision 44 allows the binary's.
     let scripted = manifests.keys().filter(|directory| {
         *directory != "crates/apps/headwater" && root.join(directory).join("build.rs").exists()
     });
-    findings.extend(scripted.map(|directory| format!("{directory}: build scripts are not used here")));
+    findings
+        .extend(scripted.map(|directory| format!("{directory}: build scripts are not used here")));
     findings.extend(check_order());
     findings.extend(check_layers(&LAYERS));
     findings.extend(modules::check(&root)?);
@@ -67,13 +72,17 @@ pub fn run(_: &[String]) -> Outcome {
 }
 
 fn folders(parent: &Path) -> Result<Vec<String>, String> {
-    let entries = std::fs::read_dir(parent).map_err(|error| format!("{}: {error}", parent.display()))?;
+    let entries =
+        std::fs::read_dir(parent).map_err(|error| format!("{}: {error}", parent.display()))?;
     let mut folders = Vec::new();
     for entry in entries {
         let path = entry.map_err(|error| error.to_string())?.path();
         if path.join("Cargo.toml").is_file() {
-            folders
-                .push(path.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default());
+            folders.push(
+                path.file_name()
+                    .map(|name| name.to_string_lossy().into_owned())
+                    .unwrap_or_default(),
+            );
         }
     }
     Ok(folders)
@@ -111,7 +120,8 @@ fn check(manifests: &BTreeMap<String, String>) -> Vec<String> {
 
 /// Checks that the table lists each crate after all its dependencies.
 fn check_order() -> Vec<String> {
-    let position = |name: &str| LAYERS.iter().position(|row| row.folder.rsplit('/').next() == Some(name));
+    let position =
+        |name: &str| LAYERS.iter().position(|row| row.folder.rsplit('/').next() == Some(name));
     let mut findings = Vec::new();
     for (own, row) in LAYERS.iter().enumerate() {
         for used in row.ours {
@@ -123,10 +133,12 @@ fn check_order() -> Vec<String> {
     findings
 }
 
-/// No row may allow a dependency on a higher layer, of a service on the broker, or of the broker's crates on `schema`.
+/// No row may allow a dependency on a higher layer, of a service on the broker, or of the broker's
+/// crates on `schema`.
 fn check_layers(rows: &[Row]) -> Vec<String> {
-    let layer =
-        |row: &Row| LAYER_DIRECTORIES.iter().position(|layer| row.folder.split('/').nth(1) == Some(layer));
+    let layer = |row: &Row| {
+        LAYER_DIRECTORIES.iter().position(|layer| row.folder.split('/').nth(1) == Some(layer))
+    };
     let find = |name: &str| rows.iter().find(|row| row.folder.rsplit('/').next() == Some(name));
     let mut findings = Vec::new();
     for row in rows {
@@ -134,7 +146,9 @@ fn check_layers(rows: &[Row]) -> Vec<String> {
         let is_broker = NOT_FOR_SERVICES.iter().any(|name| row.folder.ends_with(name));
         for used in row.ours {
             let is_above = layer(row).is_some() && find(used).and_then(layer) > layer(row);
-            if is_above || (is_service && NOT_FOR_SERVICES.contains(used)) || (is_broker && *used == "schema")
+            if is_above
+                || (is_service && NOT_FOR_SERVICES.contains(used))
+                || (is_broker && *used == "schema")
             {
                 findings.push(format!("{}: its layer may not use {used}", row.folder));
             }
@@ -181,7 +195,8 @@ mod tests {
             LAYERS.iter().map(|row| (row.folder.to_owned(), String::new())).collect();
         assert_eq!(check(&manifests), Vec::<String>::new());
         let planted = "[package]\nname = \"x\"\n[dependencies]\nheadwater-broker.workspace = true\n\
-                       tokio = { version = \"1\" }\n[dev-dependencies]\nheadwater-sim.workspace = true\n";
+                       tokio = { version = \"1\" }\n[dev-dependencies]\nheadwater-sim.workspace = \
+                       true\n";
         manifests.insert("crates/core/raft".to_owned(), planted.to_owned());
         manifests.insert("crates/core/new".to_owned(), String::new());
         let findings = check(&manifests);

@@ -1,4 +1,5 @@
-//! Project tasks, run as `cargo xtask TASK`. One file per task; a new task is a file and a row in `TASKS`.
+//! Project tasks, run as `cargo xtask TASK`. One file per task; a new task is a file and a row in
+//! `TASKS`.
 
 mod codegen;
 mod config;
@@ -30,7 +31,11 @@ const TASKS: &[Task] = &[
         usage: "spec --jars DIR   facts from the reference's jars -> spec/",
         run: spec::run,
     },
-    Task { name: "codegen", usage: "codegen [--check]  spec/ -> committed Rust", run: codegen::run },
+    Task {
+        name: "codegen",
+        usage: "codegen [--check]  spec/ -> committed Rust",
+        run: codegen::run,
+    },
     Task {
         name: "config",
         usage: "config             the table of configuration keys beside the reference's",
@@ -41,14 +46,19 @@ const TASKS: &[Task] = &[
         usage: "pages [--check]    the tables of keys in docs/reference/configuration.md",
         run: pages::run,
     },
-    Task { name: "tidy", usage: "tidy               house rules that a machine can check", run: tidy::run },
+    Task {
+        name: "tidy",
+        usage: "tidy               house rules that a machine can check",
+        run: tidy::run,
+    },
     Task { name: "test", usage: "test               all tests; ./test --help", run: test::run },
     Task { name: "layers", usage: "layers             imports point downward", run: layers::run },
 ];
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let Some(task) = arguments.first().and_then(|name| TASKS.iter().find(|task| task.name == name)) else {
+    let Some(task) = arguments.first().and_then(|name| TASKS.iter().find(|task| task.name == name))
+    else {
         eprintln!("usage: cargo xtask TASK");
         for task in TASKS {
             eprintln!("  {}", task.usage);

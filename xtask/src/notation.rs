@@ -9,11 +9,13 @@
 //!   Name string 0+
 //! ```
 //!
-//! A struct's fields are indented below the first field that uses it; shared structs follow the message. `#` starts a comment.
+//! A struct's fields are indented below the first field that uses it; shared structs follow the
+//! message. `#` starts a comment.
 
 use std::fmt::{self, Display, Write as _};
 
-/// A range of versions, both ends inclusive; `last == i16::MAX` is written `+`. `None` in an `Option` is "none".
+/// A range of versions, both ends inclusive; `last == i16::MAX` is written `+`. `None` in an
+/// `Option` is "none".
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Versions {
     pub first: i16,
@@ -23,7 +25,8 @@ pub struct Versions {
 impl Versions {
     /// Reads `4-18`, `12+`, `3`; `none` is `Ok(None)`.
     pub fn parse(text: &str) -> Result<Option<Self>, String> {
-        let number = |part: &str| part.trim().parse::<i16>().map_err(|e| format!("versions {text:?}: {e}"));
+        let number =
+            |part: &str| part.trim().parse::<i16>().map_err(|e| format!("versions {text:?}: {e}"));
         if text == "none" {
             return Ok(None);
         }
@@ -54,7 +57,8 @@ impl Display for Versions {
 /// The schema of a message.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Message {
-    /// `request`, `response`, `header`, `data`, `metadata`, `coordinator-key` or `coordinator-value`.
+    /// `request`, `response`, `header`, `data`, `metadata`, `coordinator-key` or
+    /// `coordinator-value`.
     pub kind: String,
     pub name: String,
     pub key: Option<i16>,
@@ -116,7 +120,8 @@ impl Display for Message {
 
 fn write_fields(f: &mut fmt::Formatter<'_>, fields: &[Field], depth: usize) -> fmt::Result {
     for field in fields {
-        let mut line = format!("{:1$}{2} {3} {4}", "", depth * 2, field.name, field.ty, field.versions);
+        let mut line =
+            format!("{:1$}{2} {3} {4}", "", depth * 2, field.name, field.ty, field.versions);
         if let Some(nullable) = field.nullable {
             write!(line, " null {nullable}")?;
         }
@@ -165,7 +170,11 @@ pub fn parse(text: &str) -> Result<Vec<Message>, String> {
             }
             let message = messages.last_mut().ok_or("a structure before any message")?;
             let versions = Versions::parse(words[2])?.ok_or("a structure without versions")?;
-            message.structs.push(Structure { name: words[1].to_string(), versions, fields: Vec::new() });
+            message.structs.push(Structure {
+                name: words[1].to_string(),
+                versions,
+                fields: Vec::new(),
+            });
             Ok(())
         };
         step().map_err(|why| format!("line {}: {why}", number + 1))?;
@@ -183,14 +192,18 @@ fn place(fields: &mut Vec<Field>, depth: usize, field: Field) -> Result<(), Stri
 }
 
 fn parse_message(words: &[&str]) -> Result<Message, String> {
-    let after = |key: &str| words.iter().position(|w| *w == key).and_then(|at| words.get(at + 1)).copied();
+    let after =
+        |key: &str| words.iter().position(|w| *w == key).and_then(|at| words.get(at + 1)).copied();
     Ok(Message {
         kind: words[0].to_string(),
         name: words.get(1).ok_or("no name")?.to_string(),
         key: after("key").map(|k| k.parse().map_err(|e| format!("key {k}: {e}"))).transpose()?,
-        valid: Versions::parse(after("versions").ok_or("no versions")?)?.ok_or("no valid version")?,
+        valid: Versions::parse(after("versions").ok_or("no versions")?)?
+            .ok_or("no valid version")?,
         flexible: Versions::parse(after("flexible").ok_or("no flexible")?)?,
-        listeners: after("listeners").map(|l| l.split(',').map(str::to_string).collect()).unwrap_or_default(),
+        listeners: after("listeners")
+            .map(|l| l.split(',').map(str::to_string).collect())
+            .unwrap_or_default(),
         unstable: words.contains(&"unstable"),
         fields: Vec::new(),
         structs: Vec::new(),
@@ -198,7 +211,8 @@ fn parse_message(words: &[&str]) -> Result<Message, String> {
 }
 
 fn parse_field(words: &[&str]) -> Result<Field, String> {
-    let after = |key: &str| words.iter().position(|w| *w == key).and_then(|at| words.get(at + 1)).copied();
+    let after =
+        |key: &str| words.iter().position(|w| *w == key).and_then(|at| words.get(at + 1)).copied();
     let [name, ty, versions, rest @ ..] = words else {
         return Err("a field needs name, type and versions".to_string());
     };
@@ -225,9 +239,10 @@ mod tests {
 
     #[test]
     fn the_notation_round_trips() {
-        let text = "request AlphaRequest key 7 versions 1-4 flexible 2+ listeners broker,controller unstable\n  \
-                    Name string 0+ null 3+ tag 0 = null ignorable\n  Items []Item 1-2\n    Id int32 1+ = -1\n  \
-                    Plain string 0+ = \"\" inflexible\nstruct Shared 2+\n  X uuid 2\n";
+        let text = "request AlphaRequest key 7 versions 1-4 flexible 2+ listeners \
+                    broker,controller unstable\n  Name string 0+ null 3+ tag 0 = null ignorable\n  \
+                    Items []Item 1-2\n    Id int32 1+ = -1\n  Plain string 0+ = \"\" inflexible\n\
+                    struct Shared 2+\n  X uuid 2\n";
         let messages = parse(text).expect("it is well formed");
         assert_eq!(messages.iter().map(ToString::to_string).collect::<String>(), text);
     }

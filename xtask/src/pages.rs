@@ -1,7 +1,10 @@
-//! `cargo xtask pages`: generates the settings tables in `docs/reference/configuration.md` from the definitions in `headwater-base`,
-//! which also record what is implemented. `--check` only compares, and so does a test.
+//! `cargo xtask pages`: generates the settings tables in `docs/reference/configuration.md` from the
+//! definitions in `headwater-base`, which also record what is implemented. `--check` only compares,
+//! and so does a test.
 
-use headwater_base::config::{Check, Definition, Fallback, Kind, Scope, Support, group, node, topic};
+use headwater_base::config::{
+    Check, Definition, Fallback, Kind, Scope, Support, group, node, topic,
+};
 
 use crate::{Outcome, workspace_root};
 
@@ -22,12 +25,15 @@ pub fn run(arguments: &[String]) -> Outcome {
     };
     let file = workspace_root().join(PAGE);
     let old = std::fs::read_to_string(&file).map_err(|error| format!("{PAGE}: {error}"))?;
-    let new = with_tables(&old, &tables()).ok_or_else(|| format!("{PAGE} has no place for the tables"))?;
+    let new = with_tables(&old, &tables())
+        .ok_or_else(|| format!("{PAGE} has no place for the tables"))?;
     if old == new {
         return Ok(format!("{PAGE} is up to date"));
     }
     if check {
-        return Err(format!("the tables of keys in {PAGE} are not those of the code: cargo xtask pages"));
+        return Err(format!(
+            "the tables of keys in {PAGE} are not those of the code: cargo xtask pages"
+        ));
     }
     std::fs::write(&file, new).map_err(|error| format!("{PAGE}: {error}"))?;
     Ok(format!("wrote {PAGE}"))
@@ -42,7 +48,8 @@ fn with_tables(page: &str, tables: &str) -> Option<String> {
 
 fn tables() -> String {
     let public = |rows: Vec<&'static Definition>| -> Vec<&'static Definition> {
-        let mut rows: Vec<_> = rows.into_iter().filter(|row| !row.internal || row.extension).collect();
+        let mut rows: Vec<_> =
+            rows.into_iter().filter(|row| !row.internal || row.extension).collect();
         rows.sort_by_key(|row| (!row.name.starts_with("headwater."), row.name));
         rows
     };
@@ -55,7 +62,8 @@ fn tables() -> String {
     section(
         &mut out,
         "Settings of a node",
-        "\"While it runs\" says whether `kafka-configs` changes the setting, for one broker or also for all.",
+        "\"While it runs\" says whether `kafka-configs` changes the setting, for one broker or \
+         also for all.",
         "While it runs",
         &nodes,
     );
@@ -73,19 +81,21 @@ fn tables() -> String {
         "Node's setting",
         &groups,
     );
-    out += "### Known, without effect\n\nA value other than the default causes a warning at startup.\n\n";
+    out += "### Known, without effect\n\nA value other than the default causes a warning at \
+            startup.\n\n";
     for (what, rows) in [("Node", &nodes), ("Topic", &topics), ("Group", &groups)] {
         out += &format!("- {what}: {}\n", names(rows, Support::Ignored));
     }
-    out += "\n### Refused\n\nThese settings restrict access or use, which is not implemented. With a value other than the \
-            default the node does not start.\n\n";
+    out += "\n### Refused\n\nThese settings restrict access or use, which is not implemented. With \
+            a value other than the default the node does not start.\n\n";
     out += &format!("{}\n", names(&nodes, Support::Restricts));
     out
 }
 
 fn section(out: &mut String, title: &str, about: &str, last: &str, rows: &[&Definition]) {
     *out += &format!(
-        "### {title}\n\n{about}\n\n| Setting | Values | Default | {last} | |\n| --- | --- | --- | --- | --- |\n"
+        "### {title}\n\n{about}\n\n| Setting | Values | Default | {last} | |\n| --- | --- | --- | \
+         --- | --- |\n"
     );
     for row in rows.iter().filter(|row| row.support == Support::Used) {
         *out += &format!(
@@ -101,14 +111,18 @@ fn section(out: &mut String, title: &str, about: &str, last: &str, rows: &[&Defi
 }
 
 fn names(rows: &[&Definition], support: Support) -> String {
-    let names: Vec<String> =
-        rows.iter().filter(|row| row.support == support).map(|row| format!("`{}`", row.name)).collect();
+    let names: Vec<String> = rows
+        .iter()
+        .filter(|row| row.support == support)
+        .map(|row| format!("`{}`", row.name))
+        .collect();
     if names.is_empty() { "none".to_owned() } else { names.join(", ") }
 }
 
 /// A short description of a setting's valid values.
 fn values(row: &Definition) -> String {
-    let coded = |texts: &[&str]| texts.iter().map(|it| format!("`{it}`")).collect::<Vec<_>>().join(", ");
+    let coded =
+        |texts: &[&str]| texts.iter().map(|it| format!("`{it}`")).collect::<Vec<_>>().join(", ");
     match row.check {
         Check::AtLeast(least) => format!("≥ {least}"),
         Check::Between(least, most) => format!("{least} to {most}"),
@@ -141,22 +155,25 @@ fn default(row: &Definition) -> String {
     }
 }
 
-/// For a node setting, its dynamic update mode; for other settings, the node setting that they override.
+/// For a node setting, its dynamic update mode; for other settings, the node setting that they
+/// override.
 fn where_else(row: &Definition) -> String {
     match row.scope {
         Scope::ReadOnly => "–".to_owned(),
         _ if PER_LISTENER.iter().any(|it| row.name.starts_with(it)) => {
             "one, with a listener's prefix".to_owned()
         }
-        Scope::PerBroker | Scope::ClusterWide if FIXED.iter().any(|it| row.name.starts_with(it)) => {
+        Scope::PerBroker | Scope::ClusterWide
+            if FIXED.iter().any(|it| row.name.starts_with(it)) =>
+        {
             "–".to_owned()
         }
         Scope::PerBroker => "one".to_owned(),
         Scope::ClusterWide if row.dynamic_only => "one, all; only then".to_owned(),
         Scope::ClusterWide => "one, all".to_owned(),
-        Scope::Topic => {
-            topic::synonyms(row.name).first().map_or("–".to_owned(), |it| format!("`{}`", it.name))
-        }
+        Scope::Topic => topic::synonyms(row.name)
+            .first()
+            .map_or("–".to_owned(), |it| format!("`{}`", it.name)),
         Scope::Group | Scope::ClientMetrics => {
             group::synonym(row.name).map_or("–".to_owned(), |it| format!("`{}`", it.name))
         }
@@ -179,9 +196,11 @@ mod tests {
         let text = tables();
         let (used, rest) = text.split_once("### Known, without effect").expect("three parts");
         let (ignored, refused) = rest.split_once("### Refused").expect("three parts");
-        for (name, part) in
-            [("log.dirs", used), ("num.io.threads", ignored), ("alter.config.policy.class.name", refused)]
-        {
+        for (name, part) in [
+            ("log.dirs", used),
+            ("num.io.threads", ignored),
+            ("alter.config.policy.class.name", refused),
+        ] {
             let places = [used, ignored, refused].map(|it| it.contains(&format!("`{name}`")));
             assert_eq!(places.iter().filter(|it| **it).count(), 1, "{name}");
             assert!(part.contains(&format!("`{name}`")), "{name}");

@@ -1,5 +1,6 @@
-//! `spec`: extracts the facts (names, types, versions, defaults, tags) from the message definitions in Kafka's jars and writes them in
-//! our own notation. Nothing else is copied from the definitions.
+//! `spec`: extracts the facts (names, types, versions, defaults, tags) from the message definitions
+//! in Kafka's jars and writes them in our own notation. Nothing else is copied from the
+//! definitions.
 //!
 //! Run it when the Kafka version changes; its output is committed and is all that `codegen` reads.
 
@@ -47,7 +48,8 @@ fn facts(jars: &Path) -> Result<BTreeMap<PathBuf, String>, String> {
     for (jar_name, folder) in SOURCES {
         let path = jar::find(jars, jar_name)?;
         for (name, text) in jar::definitions(&path)? {
-            let Some(message) = definition::read(&text).map_err(|why| format!("{name}: {why}"))? else {
+            let Some(message) = definition::read(&text).map_err(|why| format!("{name}: {why}"))?
+            else {
                 continue;
             };
             messages.entry(file_of(folder, &message)).or_default().push(message);
@@ -68,7 +70,8 @@ fn order(kind: &str) -> u8 {
     u8::from(kind == "response" || kind == "coordinator-value")
 }
 
-/// A message's file. `01_fetch.txt` has the request and response of one API; records go in their module's directory.
+/// A message's file. `01_fetch.txt` has the request and response of one API; records go in their
+/// module's directory.
 fn file_of(folder: &str, message: &Message) -> PathBuf {
     let stem = match message.kind.as_str() {
         "request" => message.name.trim_end_matches("Request"),
@@ -104,10 +107,13 @@ mod tests {
     #[test]
     fn the_committed_specification_matches_the_reference() {
         let cache = std::env::var_os("HEADWATER_CACHE").map(PathBuf::from);
-        let cache = cache.or_else(|| Some(PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater")));
-        let Some(jars) = cache.map(|cache| cache.join("kafka-4.4.0/libs")).filter(|jars| jars.is_dir())
+        let cache = cache
+            .or_else(|| Some(PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater")));
+        let Some(jars) =
+            cache.map(|cache| cache.join("kafka-4.4.0/libs")).filter(|jars| jars.is_dir())
         else {
-            let required = std::env::var("HEADWATER_REQUIRE_REFERENCE").is_ok_and(|required| required == "1");
+            let required =
+                std::env::var("HEADWATER_REQUIRE_REFERENCE").is_ok_and(|required| required == "1");
             assert!(!required, "the reference is required, but its jars are not in the cache");
             eprintln!("skipped: no reference");
             return;

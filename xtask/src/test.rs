@@ -59,7 +59,8 @@ impl Directories {
         let root = workspace_root();
         let given = |name: &str| std::env::var_os(name).map(PathBuf::from);
         let home = given("HOME").map(|home| home.join(".cache/headwater"));
-        let cache = given("HEADWATER_CACHE").or(home).ok_or("neither HEADWATER_CACHE nor HOME is set")?;
+        let cache =
+            given("HEADWATER_CACHE").or(home).ok_or("neither HEADWATER_CACHE nor HOME is set")?;
         let target = root.join(given("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into()));
         Ok(Self { root, cache, target })
     }
@@ -83,13 +84,18 @@ pub fn run(arguments: &[String]) -> Outcome {
     let places = Directories::find()?;
     match parse(arguments)? {
         TestCommand::Help => Ok(format!("\n{USAGE}\n\n{}\n{}", suites::listed(), full::listed())),
-        TestCommand::Suites { quick, names } if names.is_empty() => run::run(&places, quick, Selection::All),
+        TestCommand::Suites { quick, names } if names.is_empty() => {
+            run::run(&places, quick, Selection::All)
+        }
         TestCommand::Suites { quick, names } => run::run(&places, quick, Selection::Named(&names)),
         TestCommand::Changed { quick } => {
             let files = changed::files(&places.root)?;
             let workspace = changed::Workspace::read(&places.root)?;
-            let names =
-                if files.is_empty() { Vec::new() } else { workspace.select(&workspace.changes(&files)) };
+            let names = if files.is_empty() {
+                Vec::new()
+            } else {
+                workspace.select(&workspace.changes(&files))
+            };
             eprintln!("{} changed files select: {}", files.len(), names.join(" "));
             run::run(&places, quick, Selection::Among(&names))
         }
@@ -98,7 +104,8 @@ pub fn run(arguments: &[String]) -> Outcome {
 }
 
 fn parse(arguments: &[String]) -> Result<TestCommand, String> {
-    let (mut quick, mut area, mut limit, mut names) = (false, None, Duration::from_secs(30 * 60), Vec::new());
+    let (mut quick, mut area, mut limit, mut names) =
+        (false, None, Duration::from_secs(30 * 60), Vec::new());
     let mut changed = false;
     let mut words = arguments.iter();
     while let Some(word) = words.next() {
@@ -107,14 +114,21 @@ fn parse(arguments: &[String]) -> Result<TestCommand, String> {
             "--quick" => quick = true,
             "--changed" => changed = true,
             "--full" => {
-                area = Some(words.next().cloned().ok_or_else(|| format!("--full AREA\n{}", full::listed()))?);
+                area = Some(
+                    words
+                        .next()
+                        .cloned()
+                        .ok_or_else(|| format!("--full AREA\n{}", full::listed()))?,
+                );
             }
             "--minutes" => {
                 let minutes: u64 =
                     words.next().and_then(|text| text.parse().ok()).ok_or("--minutes NUMBER")?;
                 limit = Duration::from_secs(minutes * 60);
             }
-            option if option.starts_with('-') => return Err(format!("unknown option {option}\n\n{USAGE}")),
+            option if option.starts_with('-') => {
+                return Err(format!("unknown option {option}\n\n{USAGE}"));
+            }
             name => names.push(name.to_owned()),
         }
     }
@@ -123,7 +137,9 @@ fn parse(arguments: &[String]) -> Result<TestCommand, String> {
             Err("--changed takes no suite and no area".to_owned())
         }
         None if changed => Ok(TestCommand::Changed { quick }),
-        Some(_) if quick || !names.is_empty() => Err("--full takes one area and no suites".to_owned()),
+        Some(_) if quick || !names.is_empty() => {
+            Err("--full takes one area and no suites".to_owned())
+        }
         Some(area) => Ok(TestCommand::Full { area, limit }),
         None => Ok(TestCommand::Suites { quick, names }),
     }
@@ -140,10 +156,16 @@ mod tests {
     #[test]
     fn options() {
         let suites = |quick, names: &[&str]| {
-            Ok(TestCommand::Suites { quick, names: names.iter().map(|&name| name.to_owned()).collect() })
+            Ok(TestCommand::Suites {
+                quick,
+                names: names.iter().map(|&name| name.to_owned()).collect(),
+            })
         };
         let full = |minutes: u64| {
-            Ok(TestCommand::Full { area: "kills".to_owned(), limit: Duration::from_secs(minutes * 60) })
+            Ok(TestCommand::Full {
+                area: "kills".to_owned(),
+                limit: Duration::from_secs(minutes * 60),
+            })
         };
         assert_eq!(parsed(""), suites(false, &[]));
         assert_eq!(parsed("--quick unit kills"), suites(true, &["unit", "kills"]));

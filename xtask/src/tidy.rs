@@ -1,8 +1,9 @@
 //! `cargo xtask tidy`: checks the project's coding rules. It also runs as an ordinary test.
 //!
-//! It reports calls that are banned in a layer, overlong files and functions, files outside the module tree, markers of unfinished
-//! work, machine-specific paths, private copies of shared mechanisms, and mismatches between `docs/development/failures.md` and the
-//! tests. Each exemption is a row in `ALLOWED` with its reason; an unused exemption is also an error.
+//! It reports calls that are banned in a layer, overlong files and functions, files outside the
+//! module tree, markers of unfinished work, machine-specific paths, private copies of shared
+//! mechanisms, and mismatches between `docs/development/failures.md` and the tests. Each exemption
+//! is a row in `ALLOWED` with its reason; an unused exemption is also an error.
 
 mod copies;
 mod dead;
@@ -69,7 +70,8 @@ const ALLOWED: &[Allowed] = &[
     Allowed {
         path: "crates/core/subjects/src/lazy.rs",
         rule: "interior-mutability",
-        reason: "texts and GUIDs follow from the records alone, and are computed when a shared reader first needs them",
+        reason: "texts and GUIDs follow from the records alone, and are computed when a shared \
+                 reader first needs them",
     },
     Allowed {
         path: "crates/core/topology/src/dsl/mod.rs",
@@ -135,8 +137,10 @@ pub fn run(_: &[String]) -> Outcome {
     if findings.is_empty() {
         return Ok(format!("{} source files are in order", sources.len()));
     }
-    let lines: Vec<String> =
-        findings.iter().map(|it| format!("{}:{}: [{}] {}", it.path, it.line, it.rule, it.what)).collect();
+    let lines: Vec<String> = findings
+        .iter()
+        .map(|it| format!("{}:{}: [{}] {}", it.path, it.line, it.rule, it.what))
+        .collect();
     Err(format!("{} findings\n{}", lines.len(), lines.join("\n")))
 }
 
@@ -159,18 +163,23 @@ fn check(root: &Path, sources: &[Source]) -> Result<Vec<Finding>, String> {
 
 /// Removes exempt findings, and adds a finding for each unused exemption.
 fn apply_exemptions(findings: Vec<Finding>, allowed: &[Allowed]) -> Vec<Finding> {
-    let covers =
-        |row: &Allowed, finding: &Finding| finding.path.starts_with(row.path) && finding.rule == row.rule;
+    let covers = |row: &Allowed, finding: &Finding| {
+        finding.path.starts_with(row.path) && finding.rule == row.rule
+    };
     let idle = allowed.iter().filter(|row| !findings.iter().any(|finding| covers(row, finding)));
     let idle: Vec<Finding> = idle
         .map(|row| Finding {
             path: row.path.to_owned(),
             line: 0,
             rule: "allowed",
-            what: format!("nothing breaks `{}` here any more (it was excused: {})", row.rule, row.reason),
+            what: format!(
+                "nothing breaks `{}` here any more (it was excused: {})",
+                row.rule, row.reason
+            ),
         })
         .collect();
-    let open = findings.into_iter().filter(|finding| !allowed.iter().any(|row| covers(row, finding)));
+    let open =
+        findings.into_iter().filter(|finding| !allowed.iter().any(|row| covers(row, finding)));
     open.chain(idle).collect()
 }
 
@@ -187,7 +196,8 @@ mod tests {
 
     #[test]
     fn exemptions_apply_and_unused_ones_are_reported() {
-        let finding = Finding { path: "a/b.rs".to_owned(), line: 3, rule: "size", what: String::new() };
+        let finding =
+            Finding { path: "a/b.rs".to_owned(), line: 3, rule: "size", what: String::new() };
         let row = |path, rule| Allowed { path, rule, reason: "because" };
         assert_eq!(apply_exemptions(vec![finding.clone()], &[row("a/", "size")]), []);
         assert_eq!(apply_exemptions(vec![finding.clone()], &[]), [finding]);

@@ -15,7 +15,11 @@ fn bench(name: &str, checksum: impl Fn(&[u8]) -> u32) {
             }
             best = best.min(begin.elapsed().as_secs_f64() / rounds as f64);
         }
-        println!("{name:10} {size:8} bytes {:10.1} ns {:6.1} GB/s", best * 1e9, size as f64 / best / 1e9);
+        println!(
+            "{name:10} {size:8} bytes {:10.1} ns {:6.1} GB/s",
+            best * 1e9,
+            size as f64 / best / 1e9
+        );
     }
 }
 

@@ -6,10 +6,12 @@ use crate::notation::Message;
 
 /// The unformatted text of `api/table.rs`.
 pub fn file(messages: &[Message]) -> String {
-    let mut requests: Vec<&Message> = messages.iter().filter(|message| message.kind == "request").collect();
+    let mut requests: Vec<&Message> =
+        messages.iter().filter(|message| message.kind == "request").collect();
     requests.sort_by_key(|message| message.key);
     let mut out = format!(
-        "//! Keys and versions of every API that the reference still has.\n\n{} the specification.\n\n\
+        "//! Keys and versions of every API that the reference still has.\n\n{} the \
+         specification.\n\n\
          use super::{{ApiRow, BOTH, BROKER, CONTROLLER, row}};\n\n\
          /// The key of an API. Keys 4 to 7 are gone from the protocol.\n\
          #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]\n#[repr(i16)]\n\
@@ -43,7 +45,8 @@ fn api_name(request: &Message) -> &str {
     request.name.trim_end_matches("Request")
 }
 
-/// The listener constant of an API. An API without listeners is a specification error, and yields code that does not compile.
+/// The listener constant of an API. An API without listeners is a specification error, and yields
+/// code that does not compile.
 fn listeners(request: &Message) -> &'static str {
     let serves = |name: &str| request.listeners.iter().any(|listener| listener == name);
     match (serves("broker"), serves("controller")) {

@@ -25,7 +25,8 @@ fn keyed<'a>(module: &'a Module, kind: Option<&str>) -> Vec<&'a Message> {
 
 /// Records whose value is frame version, key, version, message (`AbstractApiMessageSerde`).
 fn framed(module: &Module, name: &str, suffix: &str) -> String {
-    let mut out = header(module, "Records by key, in the frame that the reference puts around them.");
+    let mut out =
+        header(module, "Records by key, in the frame that the reference puts around them.");
     let mut rows = String::new();
     for message in keyed(module, None) {
         let _ = writeln!(out, "use super::{}::{};", snake(&message.name), message.name);
@@ -39,7 +40,8 @@ fn framed(module: &Module, name: &str, suffix: &str) -> String {
 
 /// Records whose key begins with the record's kind and whose value begins with its version.
 fn coordinator(module: &Module) -> String {
-    let mut out = header(module, "Keys and values by kind, as `CoordinatorRecordSerde` writes them.");
+    let mut out =
+        header(module, "Keys and values by kind, as `CoordinatorRecordSerde` writes them.");
     let mut both = [String::new(), String::new()];
     for (kind, rows) in ["coordinator-key", "coordinator-value"].iter().zip(&mut both) {
         let suffix = if *kind == "coordinator-key" { "Key" } else { "Value" };
@@ -51,7 +53,8 @@ fn coordinator(module: &Module) -> String {
         }
     }
     let [keys, values] = both;
-    let _ = writeln!(out, "\ncrate::record_keys! {{\n{keys}}}\n\ncrate::record_values! {{\n{values}}}");
+    let _ =
+        writeln!(out, "\ncrate::record_keys! {{\n{keys}}}\n\ncrate::record_values! {{\n{values}}}");
     out
 }
 
@@ -69,8 +72,13 @@ pub fn registry(modules: &[Module]) -> String {
     );
     for module in modules {
         for message in &module.messages {
-            let _ =
-                writeln!(out, "entry::<p::{}::{}::{}>(),", module.name, snake(&message.name), message.name);
+            let _ = writeln!(
+                out,
+                "entry::<p::{}::{}::{}>(),",
+                module.name,
+                snake(&message.name),
+                message.name
+            );
         }
     }
     out.push_str("];\n");

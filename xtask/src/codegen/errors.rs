@@ -4,15 +4,18 @@ use std::fmt::Write as _;
 
 use crate::names::camel;
 
-/// The unformatted text of `error_code.rs`, from lines of code, name, `retriable` or `final`, message.
+/// The unformatted text of `error_code.rs`, from lines of code, name, `retriable` or `final`,
+/// message.
 pub fn file(facts: &str) -> Result<String, String> {
     let mut out = format!(
-        "//! Kafka's error codes (`org.apache.kafka.common.protocol.Errors`).\n\n{} the specification.\n\n{HEAD}",
+        "//! Kafka's error codes (`org.apache.kafka.common.protocol.Errors`).\n\n{} the \
+         specification.\n\n{HEAD}",
         super::MARK
     );
     for line in facts.lines() {
         let mut words = line.splitn(4, ' ');
-        let (Some(code), Some(name), Some(again)) = (words.next(), words.next(), words.next()) else {
+        let (Some(code), Some(name), Some(again)) = (words.next(), words.next(), words.next())
+        else {
             return Err(format!("error code {line:?}"));
         };
         let message = words.next().unwrap_or(name).replace('\\', "\\\\").replace('"', "\\\"");

@@ -1,4 +1,5 @@
-//! Expressions of the generated code: conditions on the version, reading, writing, comparison with the default.
+//! Expressions of the generated code: conditions on the version, reading, writing, comparison with
+//! the default.
 
 use super::layout::{self, Layouts, element, is_array, is_struct, member};
 use crate::notation::{Field, Versions};
@@ -73,8 +74,12 @@ impl FieldContext<'_> {
         match (field.ty.as_str(), nullable) {
             ("string" | "bytes", None) => format!("r.{}({flex})", field.ty),
             ("string" | "bytes", Some(null)) => format!("r.nullable_{}({flex}, {null})", field.ty),
-            ("records", null) => format!("r.records({flex}, {})", null.as_deref().unwrap_or("false")),
-            (ty, None) if is_array(ty) => format!("r.array({flex}, {})", self.elements(field, flex)),
+            ("records", null) => {
+                format!("r.records({flex}, {})", null.as_deref().unwrap_or("false"))
+            }
+            (ty, None) if is_array(ty) => {
+                format!("r.array({flex}, {})", self.elements(field, flex))
+            }
             (ty, Some(null)) if is_array(ty) => {
                 format!("r.nullable_array({flex}, {null}, {})", self.elements(field, flex))
             }

@@ -27,14 +27,21 @@ impl<'a> Layouts<'a> {
         let mut layouts = Self { message, all: Vec::new(), by_name: BTreeMap::new() };
         layouts.add(&message.name, message.valid, &message.fields)?;
         for shared in &message.structs {
-            let versions =
-                shared.versions.intersect(message.valid).ok_or("a structure in no valid version")?;
+            let versions = shared
+                .versions
+                .intersect(message.valid)
+                .ok_or("a structure in no valid version")?;
             layouts.add(&shared.name, versions, &shared.fields)?;
         }
         Ok(layouts)
     }
 
-    fn add(&mut self, name: &'a str, versions: Versions, fields: &'a [Field]) -> Result<(), String> {
+    fn add(
+        &mut self,
+        name: &'a str,
+        versions: Versions,
+        fields: &'a [Field],
+    ) -> Result<(), String> {
         if self.by_name.insert(name, self.all.len()).is_some() {
             return Err(format!("two structures {name} in {}", self.message.name));
         }
@@ -60,7 +67,11 @@ impl<'a> Layouts<'a> {
 
     /// The fewest bytes that a value of type `ty` takes in any version of `versions`.
     pub fn smallest(&self, ty: &str, nullable: bool, versions: Versions) -> usize {
-        (versions.first..=versions.last).map(|v| self.size_in(ty, nullable, v)).min().unwrap_or(1).max(1)
+        (versions.first..=versions.last)
+            .map(|v| self.size_in(ty, nullable, v))
+            .min()
+            .unwrap_or(1)
+            .max(1)
     }
 
     fn size_in(&self, ty: &str, nullable: bool, version: i16) -> usize {
@@ -85,7 +96,9 @@ impl<'a> Layouts<'a> {
             _ => {
                 let layout = &self.all[self.by_name[ty]];
                 let present = layout.fields.iter().filter(|field| {
-                    field.tag.is_none() && field.versions.first <= version && version <= field.versions.last
+                    field.tag.is_none()
+                        && field.versions.first <= version
+                        && version <= field.versions.last
                 });
                 let fields = present.map(|f| self.size_in(&f.ty, f.nullable.is_some(), version));
                 fields.sum::<usize>() + usize::from(flexible)
@@ -165,7 +178,9 @@ pub fn default(field: &Field) -> Result<String, String> {
         ty if is_array(ty) => some("Vec::new()"),
         ty if is_struct(ty) => some(&format!("{ty}::default()")),
         _ if given.is_empty() => "0".to_string(),
-        ty => integer(ty, given).ok_or_else(|| format!("{}: default {given} of {ty}", field.name))?,
+        ty => {
+            integer(ty, given).ok_or_else(|| format!("{}: default {given} of {ty}", field.name))?
+        }
     })
 }
 
@@ -187,6 +202,12 @@ fn integer(ty: &str, given: &str) -> Option<String> {
 pub fn is_plain_default(default: &str) -> bool {
     matches!(
         default,
-        "0" | "0.0" | "false" | "None" | "String::new()" | "Vec::new()" | "Uuid::ZERO" | "Records::Null"
+        "0" | "0.0"
+            | "false"
+            | "None"
+            | "String::new()"
+            | "Vec::new()"
+            | "Uuid::ZERO"
+            | "Records::Null"
     ) || (default.ends_with("::default()") && !default.starts_with("Some"))
 }

@@ -34,7 +34,8 @@ pub fn file(module: &str, message: &Message) -> Result<String, String> {
     let macros = if api.is_some() { "message, request" } else { "message" };
     let _ = writeln!(out, "use crate::{{{}, {macros}}};\n", used.join(", "));
     let errors = if layouts.has_error_codes(name) { ", error_codes" } else { "" };
-    let _ = writeln!(out, "message!({name}, \"{name}\", {key}, {first}..={last}, {flexible}{errors});");
+    let _ =
+        writeln!(out, "message!({name}, \"{name}\", {key}, {first}..={last}, {flexible}{errors});");
     if let Some(api) = api {
         let _ = writeln!(out, "request!({name}, {api}, {api}Response);");
     }
@@ -59,7 +60,8 @@ fn structure(out: &mut String, layouts: &Layouts<'_>, layout: &Layout<'_>) -> Re
         layout.fields.iter().map(|field| layout::default(field)).collect::<Result<_, _>>()?;
     let plain = defaults.iter().all(|default| layout::is_plain_default(default));
     let name = layout.name;
-    let derived = if plain { "Clone, Debug, Default, PartialEq" } else { "Clone, Debug, PartialEq" };
+    let derived =
+        if plain { "Clone, Debug, Default, PartialEq" } else { "Clone, Debug, PartialEq" };
     let _ = writeln!(out, "#[derive({derived})]\npub struct {name} {{");
     for field in &layout.fields {
         let _ = writeln!(out, "pub {}: {},", member(field), rust_type(field));
@@ -83,7 +85,8 @@ fn structure(out: &mut String, layouts: &Layouts<'_>, layout: &Layout<'_>) -> Re
     let (pw, pv) = parameters(&put, "w");
     let _ = writeln!(
         out,
-        "impl {name} {{\npub(crate) fn get({gr}: &mut Reader<'_>, {gv}: i16) -> Self {{\n{get}}}\n\n\
+        "impl {name} {{\npub(crate) fn get({gr}: &mut Reader<'_>, {gv}: i16) -> Self {{\n\
+         {get}}}\n\n\
          pub(crate) fn put(&self, {pw}: &mut Writer, {pv}: i16) {{\n{put}}}\n}}\n"
     );
     Ok(())
@@ -110,7 +113,8 @@ fn error_codes(out: &mut String, layouts: &Layouts<'_>, layout: &Layout<'_>) {
     }
     let _ = writeln!(
         out,
-        "impl {} {{\npub(crate) fn error_codes(&self, visit: &mut dyn FnMut(i16)) {{\n{body}}}\n}}\n",
+        "impl {} {{\npub(crate) fn error_codes(&self, visit: &mut dyn FnMut(i16)) {{\n{body}}}\n\
+         }}\n",
         layout.name
     );
 }
@@ -132,18 +136,24 @@ fn prologue(body: &mut String, place: &FieldContext<'_>) {
 }
 
 fn tagged<'a>(layout: &Layout<'a>) -> Vec<&'a Field> {
-    let mut fields: Vec<&Field> = layout.fields.iter().copied().filter(|field| field.tag.is_some()).collect();
+    let mut fields: Vec<&Field> =
+        layout.fields.iter().copied().filter(|field| field.tag.is_some()).collect();
     fields.sort_by_key(|field| field.tag);
     fields
 }
 
 /// The condition that a tagged field exists, given a flexible version of its struct.
 fn when_tagged(field: &Field, layout: &Layout<'_>, place: &FieldContext<'_>) -> When {
-    let flexible = place.layouts.message.flexible.and_then(|flexible| flexible.intersect(layout.versions));
+    let flexible =
+        place.layouts.message.flexible.and_then(|flexible| flexible.intersect(layout.versions));
     When::within(Some(field.versions), flexible.unwrap_or(layout.versions))
 }
 
-fn reading(layout: &Layout<'_>, place: &FieldContext<'_>, defaults: &[String]) -> Result<String, String> {
+fn reading(
+    layout: &Layout<'_>,
+    place: &FieldContext<'_>,
+    defaults: &[String],
+) -> Result<String, String> {
     let tagged = tagged(layout);
     let flexible = place.flexible != When::Never;
     let mut body = String::new();
@@ -157,7 +167,9 @@ fn reading(layout: &Layout<'_>, place: &FieldContext<'_>, defaults: &[String]) -
         let value = match When::within(Some(field.versions), layout.versions) {
             _ if field.tag.is_some() => default.clone(),
             When::Always => place.read(field),
-            When::If(condition) => format!("if {condition} {{ {} }} else {{ {default} }}", place.read(field)),
+            When::If(condition) => {
+                format!("if {condition} {{ {} }} else {{ {default} }}", place.read(field))
+            }
             When::Never => return Err(format!("{} is never read", field.name)),
         };
         let _ = writeln!(body, "{name}: {value},");
@@ -183,7 +195,8 @@ fn reading_tags(tagged: &[&Field], layout: &Layout<'_>, place: &FieldContext<'_>
     if tagged.is_empty() {
         return "r.skip_tags();\n".to_string();
     }
-    let mut out = "let mut tags = r.tags();\nwhile let Some(tag) = tags.next(r) {\nmatch tag {\n".to_string();
+    let mut out =
+        "let mut tags = r.tags();\nwhile let Some(tag) = tags.next(r) {\nmatch tag {\n".to_string();
     for field in tagged {
         let tag = field.tag.unwrap_or_default();
         let read = format!("m.{} = {}", member(field), place.read(field));
@@ -205,7 +218,8 @@ fn writing(layout: &Layout<'_>, place: &FieldContext<'_>) -> Result<String, Stri
     for field in &layout.fields {
         let when = When::within(Some(field.versions), layout.versions);
         let write = match field.name.as_str() {
-            // The throttle time is known only when the response is sent, so the writer records its position.
+            // The throttle time is known only when the response is sent, so the writer records its
+            // position.
             "ThrottleTimeMs" => format!("w.throttle_time(self.{});", member(field)),
             _ => place.write(field),
         };
@@ -221,7 +235,8 @@ fn writing(layout: &Layout<'_>, place: &FieldContext<'_>) -> Result<String, Stri
         }
         if when != When::Always && !field.ignorable {
             let default = place.is_default(field)?;
-            let _ = writeln!(body, "w.require({} || {default}, \"{}\");", when.condition(), field.name);
+            let _ =
+                writeln!(body, "w.require({} || {default}, \"{}\");", when.condition(), field.name);
         }
     }
     if place.flexible != When::Never {

@@ -1,5 +1,5 @@
-//! Keeps the released structs of `messages` unchanged. Programs construct them with literals, so a new or renamed field would stop
-//! those programs from compiling.
+//! Keeps the released structs of `messages` unchanged. Programs construct them with literals, so a
+//! new or renamed field would stop those programs from compiling.
 
 use super::Module;
 use crate::notation::Message;
@@ -11,14 +11,19 @@ pub const EXTENDED: &str = "messages_4_4";
 const LAST_RELEASED_VERSIONS: [(i16, i16); 5] = [(18, 4), (28, 5), (42, 2), (88, 0), (89, 0)];
 
 /// The fields of those APIs that Kafka 4.4 renamed, with their names in Kafka 4.3.
-const RELEASED_NAMES: [(&str, &str); 2] =
-    [("GenerationIdOrMemberEpoch", "GenerationId"), ("AcceptableRecoveryLagLegacy", "AcceptableRecoveryLag")];
+const RELEASED_NAMES: [(&str, &str); 2] = [
+    ("GenerationIdOrMemberEpoch", "GenerationId"),
+    ("AcceptableRecoveryLagLegacy", "AcceptableRecoveryLag"),
+];
 
-/// Limits the messages of `released` to their released versions, and returns a module with the complete ones.
+/// Limits the messages of `released` to their released versions, and returns a module with the
+/// complete ones.
 pub fn split_off_extended(released: &mut Module) -> Module {
     let mut messages = Vec::new();
     for message in &mut released.messages {
-        if let Some((_, last)) = LAST_RELEASED_VERSIONS.iter().find(|(key, _)| message.key == Some(*key)) {
+        if let Some((_, last)) =
+            LAST_RELEASED_VERSIONS.iter().find(|(key, _)| message.key == Some(*key))
+        {
             messages.push(message.clone());
             limit(message, *last);
         }

@@ -4,7 +4,11 @@ use super::Row;
 
 pub(super) const ROWS: &[Row] = &[
     Row { folder: "crates/types/java", ours: &[], others: &[] },
-    Row { folder: "crates/types/java-regex", ours: &[], others: &["fancy-regex", "regex", "regex-syntax"] },
+    Row {
+        folder: "crates/types/java-regex",
+        ours: &[],
+        others: &["fancy-regex", "regex", "regex-syntax"],
+    },
     Row { folder: "crates/types/csv", ours: &[], others: &[] },
     Row { folder: "crates/types/base", ours: &["java"], others: &[] },
     Row { folder: "crates/types/protocol", ours: &["base"], others: &[] },
@@ -14,7 +18,11 @@ pub(super) const ROWS: &[Row] = &[
         others: &["twox-hash", "crc-fast", "flate2", "lz4_flex", "snap", "zstd"],
     },
     Row { folder: "crates/core/disk", ours: &[], others: &[] },
-    Row { folder: "crates/core/log", ours: &["base", "protocol", "records", "disk"], others: &["thiserror"] },
+    Row {
+        folder: "crates/core/log",
+        ours: &["base", "protocol", "records", "disk"],
+        others: &["thiserror"],
+    },
     Row { folder: "crates/core/replica", ours: &["base"], others: &[] },
     Row {
         folder: "crates/core/tier",
@@ -28,14 +36,18 @@ pub(super) const ROWS: &[Row] = &[
         others: &["serde_json"],
     },
     Row { folder: "crates/core/metadata", ours: &["base", "protocol"], others: &["imbl"] },
-    // Authentication primitives: hashes and constant-time comparison. A separate crate, so that users of our client compile no server
-    // code.
+    // Authentication primitives: hashes and constant-time comparison. A separate crate, so that
+    // users of our client compile no server code.
     Row {
         folder: "crates/core/login",
         ours: &["base"],
         others: &["base64", "hmac", "pbkdf2", "serde_json", "sha2", "subtle"],
     },
-    Row { folder: "crates/core/audit", ours: &["base", "protocol"], others: &["serde", "serde_json"] },
+    Row {
+        folder: "crates/core/audit",
+        ours: &["base", "protocol"],
+        others: &["serde", "serde_json"],
+    },
     // Regular expressions map certificate names to users.
     Row {
         folder: "crates/core/security",
@@ -63,20 +75,46 @@ pub(super) const ROWS: &[Row] = &[
         ours: &["base", "protocol", "metadata", "coordinator"],
         others: &["regex"],
     },
-    Row { folder: "crates/core/share", ours: &["base", "protocol", "metadata", "coordinator"], others: &[] },
-    // Keys and values can be JSON. Caches are hash tables with a fixed hash; Kafka Streams' formats need Base64 and Murmur3.
+    Row {
+        folder: "crates/core/share",
+        ours: &["base", "protocol", "metadata", "coordinator"],
+        others: &[],
+    },
+    // Keys and values can be JSON. Caches are hash tables with a fixed hash; Kafka Streams' formats
+    // need Base64 and Murmur3.
     Row {
         folder: "crates/core/topology",
         ours: &[],
-        others: &["base64", "hashbrown", "murmur3", "rustc-hash", "serde", "serde_json", "thiserror"],
+        others: &[
+            "base64",
+            "hashbrown",
+            "murmur3",
+            "rustc-hash",
+            "serde",
+            "serde_json",
+            "thiserror",
+        ],
     },
     // Expressions are CEL; `matches` is a regular expression.
-    Row { folder: "crates/core/filter", ours: &[], others: &["cel", "regex", "serde_json", "thiserror"] },
-    // Descriptors of Protobuf come in base64, a GUID is an MD5, and `patternProperties` are regular expressions.
+    Row {
+        folder: "crates/core/filter",
+        ours: &[],
+        others: &["cel", "regex", "serde_json", "thiserror"],
+    },
+    // Descriptors of Protobuf come in base64, a GUID is an MD5, and `patternProperties` are regular
+    // expressions.
     Row {
         folder: "crates/core/schema",
         ours: &["java"],
-        others: &["base64", "md-5", "percent-encoding", "regex", "regex-syntax", "serde_json", "thiserror"],
+        others: &[
+            "base64",
+            "md-5",
+            "percent-encoding",
+            "regex",
+            "regex-syntax",
+            "serde_json",
+            "thiserror",
+        ],
     },
     // Files come as CSV or JSON, in UTF-8 or UTF-16.
     Row {
@@ -136,7 +174,8 @@ pub(super) const ROWS: &[Row] = &[
         ours: &["base", "protocol", "login", "runtime"],
         others: &["tracing"],
     },
-    // The only crate that uses a TLS library and reads Java key stores. `base` provides Java's map order.
+    // The only crate that uses a TLS library and reads Java key stores. `base` provides Java's map
+    // order.
     Row {
         folder: "crates/shell/tls",
         ours: &["base", "runtime", "link"],
@@ -197,7 +236,10 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         folder: "crates/shell/client",
-        ours: &["java", "base", "macros", "protocol", "records", "login", "runtime", "link", "tls", "oauth"],
+        ours: &[
+            "java", "base", "macros", "protocol", "records", "login", "runtime", "link", "tls",
+            "oauth",
+        ],
         others: &["futures-core", "regex", "serde", "serde_json", "tracing"],
     },
     Row { folder: "crates/shell/health", ours: &["base", "client"], others: &["futures-util"] },

@@ -1,5 +1,5 @@
-//! The compiler allows import cycles within a crate, but modules in a cycle cannot be understood or extracted separately. So the
-//! top-level modules of large crates must not form cycles.
+//! The compiler allows import cycles within a crate, but modules in a cycle cannot be understood or
+//! extracted separately. So the top-level modules of large crates must not form cycles.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -25,14 +25,17 @@ pub(super) fn check(root: &Path) -> Result<Vec<String>, String> {
         collect(&source, &source, &mut files)?;
         let lines: usize = files.iter().map(|(_, text)| text.lines().count()).sum();
         if lines > MAX_UNCHECKED_LINES || ALWAYS_CHECKED.contains(&folder) {
-            findings
-                .extend(find_cycles(&imports(&files)).into_iter().map(|what| format!("{folder}: {what}")));
+            findings.extend(
+                find_cycles(&imports(&files)).into_iter().map(|what| format!("{folder}: {what}")),
+            );
         }
     }
     let mut files = Vec::new();
     collect(&root.join(COMMANDS), &root.join(COMMANDS), &mut files)?;
     let files: Vec<_> = files.into_iter().map(|(path, text)| as_own_crate(path, &text)).collect();
-    findings.extend(find_cycles(&imports(&files)).into_iter().map(|what| format!("{COMMANDS}: {what}")));
+    findings.extend(
+        find_cycles(&imports(&files)).into_iter().map(|what| format!("{COMMANDS}: {what}")),
+    );
     Ok(findings)
 }
 
@@ -63,18 +66,24 @@ fn collect(source: &Path, folder: &Path, files: &mut Vec<(PathBuf, String)>) -> 
 
 /// Extracts the imports of files whose paths are relative to `src`. Tests are exempt.
 fn imports(files: &[(PathBuf, String)]) -> Imports {
-    let module = |path: &Path| path.iter().next().map(|first| first.to_string_lossy().replace(".rs", ""));
+    let module =
+        |path: &Path| path.iter().next().map(|first| first.to_string_lossy().replace(".rs", ""));
     let modules: BTreeSet<String> = files.iter().filter_map(|(path, _)| module(path)).collect();
     let mut imports = Imports::new();
     for (path, text) in files {
-        let Some(own) = module(path).filter(|own| !["lib", "main", "mod"].contains(&own.as_str())) else {
+        let Some(own) = module(path).filter(|own| !["lib", "main", "mod"].contains(&own.as_str()))
+        else {
             continue;
         };
         if path.iter().any(|part| part == "tests" || part == "tests.rs") {
             continue;
         }
         for name in named(text).filter(|name| *name != own && modules.contains(name)) {
-            imports.entry(own.clone()).or_default().entry(name).or_insert_with(|| path.display().to_string());
+            imports
+                .entry(own.clone())
+                .or_default()
+                .entry(name)
+                .or_insert_with(|| path.display().to_string());
         }
     }
     imports
@@ -83,7 +92,8 @@ fn imports(files: &[(PathBuf, String)]) -> Imports {
 /// The names that follow `crate::`, except in comments and the trailing test module.
 fn named(text: &str) -> impl Iterator<Item = String> {
     let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
-    let code: String = code.lines().filter_map(|line| line.split("//").next()).collect::<Vec<_>>().join("\n");
+    let code: String =
+        code.lines().filter_map(|line| line.split("//").next()).collect::<Vec<_>>().join("\n");
     let mut names = Vec::new();
     for behind in code.split("crate::").skip(1) {
         let list = match behind.strip_prefix('{') {
@@ -92,7 +102,10 @@ fn named(text: &str) -> impl Iterator<Item = String> {
             None => vec![behind],
         };
         let word = |path: &str| {
-            path.trim().split(|c: char| !(c.is_alphanumeric() || c == '_')).next().map(str::to_owned)
+            path.trim()
+                .split(|c: char| !(c.is_alphanumeric() || c == '_'))
+                .next()
+                .map(str::to_owned)
         };
         names.extend(list.into_iter().filter_map(word));
     }
@@ -151,8 +164,11 @@ mod tests {
     #[test]
     fn a_cycle_between_commands_is_found() {
         let cycles = |start: &str| {
-            let files =
-                [("run.rs", "use super::start;"), ("start/mod.rs", start), ("storage.rs", "use super::run;")];
+            let files = [
+                ("run.rs", "use super::start;"),
+                ("start/mod.rs", start),
+                ("storage.rs", "use super::run;"),
+            ];
             find_cycles(&imports(&files.map(|(path, text)| as_own_crate(path.into(), text)))).len()
         };
         assert_eq!(cycles("use crate::commands::run;"), 1);

@@ -25,10 +25,14 @@ pub(super) const ROWS: &[Row] = &[
             "tokio-util",
         ],
     },
-    // HTTP is axum on hyper. `rustix` passes listening sockets from a node to its child process. `ring` makes session tokens.
+    // HTTP is axum on hyper. `rustix` passes listening sockets from a node to its child process.
+    // `ring` makes session tokens.
     Row {
         folder: "crates/services/host",
-        ours: &["macros", "base", "audit", "login", "runtime", "tls", "oauth", "client", "platform", "http"],
+        ours: &[
+            "macros", "base", "audit", "login", "runtime", "tls", "oauth", "client", "platform",
+            "http",
+        ],
         others: &[
             "axum",
             "base64",
@@ -83,7 +87,15 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/services/operations",
         ours: &["base", "protocol", "records", "tier", "tls", "client", "health", "redrive"],
-        others: &["base64", "data-encoding", "futures-util", "ring", "serde", "serde_json", "thiserror"],
+        others: &[
+            "base64",
+            "data-encoding",
+            "futures-util",
+            "ring",
+            "serde",
+            "serde_json",
+            "thiserror",
+        ],
     },
     Row {
         folder: "crates/services/demo",
@@ -202,7 +214,15 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/services/http-client",
         ours: &["macros", "base", "connect-data", "connector-api", "tls", "http"],
-        others: &["http-body-util", "httpdate", "hyper", "hyper-util", "reqwest", "serde_json", "tokio"],
+        others: &[
+            "http-body-util",
+            "httpdate",
+            "hyper",
+            "hyper-util",
+            "reqwest",
+            "serde_json",
+            "tokio",
+        ],
     },
     // `ring` computes the digest of a sent batch.
     Row {
@@ -233,7 +253,15 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/connectors/connector-mysql",
         ours: &["connect-data", "connector-api", "change-events", "database"],
-        others: &["encoding_rs", "futures-util", "mysql_async", "serde", "serde_json", "tokio", "tracing"],
+        others: &[
+            "encoding_rs",
+            "futures-util",
+            "mysql_async",
+            "serde",
+            "serde_json",
+            "tokio",
+            "tracing",
+        ],
     },
     Row {
         folder: "crates/connectors/connector-mongodb",
@@ -343,7 +371,16 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/services/rest-proxy",
         ours: &["client", "host", "serdes"],
-        others: &["axum", "base64", "jiff", "percent-encoding", "serde", "serde_json", "tokio", "tracing"],
+        others: &[
+            "axum",
+            "base64",
+            "jiff",
+            "percent-encoding",
+            "serde",
+            "serde_json",
+            "tokio",
+            "tracing",
+        ],
     },
     Row {
         folder: "crates/services/query",
@@ -383,11 +420,14 @@ pub(super) const ROWS: &[Row] = &[
         ],
         others: &["clap", "tracing", "tracing-subscriber"],
     },
-    // Reaches clusters only through the client; `log` and its dependencies are for tools that read log directories. `comfy-table` lays
-    // out terminal columns and depends only on Unicode tables.
+    // Reaches clusters only through the client; `log` and its dependencies are for tools that read
+    // log directories. `comfy-table` lays out terminal columns and depends only on Unicode tables.
     Row {
         folder: "crates/apps/tools",
-        ours: &["java", "csv", "base", "protocol", "records", "log", "login", "group", "runtime", "client"],
+        ours: &[
+            "java", "csv", "base", "protocol", "records", "log", "login", "group", "runtime",
+            "client",
+        ],
         others: &["base64", "jiff", "comfy-table", "tracing"],
     },
     // A library for the tests of other projects: a whole node, and the client for its topics.

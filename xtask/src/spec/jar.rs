@@ -1,4 +1,5 @@
-//! Reads the message definitions out of a jar. A jar is a zip file; only what jars use of the format is read.
+//! Reads the message definitions out of a jar. A jar is a zip file; only what jars use of the
+//! format is read.
 
 use std::fs;
 use std::io::Read as _;
@@ -7,7 +8,8 @@ use std::path::{Path, PathBuf};
 /// The one jar in `folder` whose name is `name-<version>.jar`.
 pub fn find(folder: &Path, name: &str) -> Result<PathBuf, String> {
     let entries = fs::read_dir(folder).map_err(|e| format!("{}: {e}", folder.display()))?;
-    let is_version = |rest: &str| rest.starts_with(|c: char| c.is_ascii_digit()) && rest.ends_with(".jar");
+    let is_version =
+        |rest: &str| rest.starts_with(|c: char| c.is_ascii_digit()) && rest.ends_with(".jar");
     entries
         .flatten()
         .map(|entry| entry.path())
@@ -23,9 +25,11 @@ pub fn definitions(path: &Path) -> Result<Vec<(String, String)>, String> {
     let bytes = fs::read(path).map_err(|e| format!("{}: {e}", path.display()))?;
     let mut found = Vec::new();
     for entry in entries(&bytes).ok_or_else(|| format!("{} is not a zip file", path.display()))? {
-        let is_definition = ["message/", "metadata/"].iter().any(|folder| entry.name.contains(folder));
+        let is_definition =
+            ["message/", "metadata/"].iter().any(|folder| entry.name.contains(folder));
         if is_definition && entry.name.ends_with(".json") {
-            let text = content(&bytes, &entry).ok_or_else(|| format!("{}: damaged entry", entry.name))?;
+            let text =
+                content(&bytes, &entry).ok_or_else(|| format!("{}: damaged entry", entry.name))?;
             found.push((entry.name, text));
         }
     }

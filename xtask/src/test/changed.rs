@@ -12,7 +12,8 @@ use super::suites::{BINARY, Crates, Suite, with_prerequisites};
 
 /// The workspace's dependency graph.
 pub struct Workspace {
-    /// The crates by directory, each with the directories of its dependencies, and whether only its tests use them.
+    /// The crates by directory, each with the directories of its dependencies, and whether only its
+    /// tests use them.
     crates: BTreeMap<String, Vec<(String, bool)>>,
     /// Rust files whose tests read a page of the manual, each with that page.
     page_readers: Vec<(String, String)>,
@@ -42,8 +43,9 @@ impl Workspace {
         let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
         let crates = list(&metadata["packages"]).into_iter().filter_map(|package| {
             let dependencies = list(&package["dependencies"]);
-            let ours =
-                dependencies.iter().filter_map(|it| Some((relative(&it["path"])?, it["kind"] == "dev")));
+            let ours = dependencies
+                .iter()
+                .filter_map(|it| Some((relative(&it["path"])?, it["kind"] == "dev")));
             Some((relative(&package["manifest_path"])?, ours.collect()))
         });
         let mentions = output(
@@ -72,7 +74,9 @@ impl Workspace {
         let mut changes = Changes::default();
         for file in files {
             let readers = self.page_readers.iter().filter(|(_, page)| page == file);
-            changes.crates.extend(readers.filter_map(|(reader, _)| Some(self.locate(reader)?.0.clone())));
+            changes
+                .crates
+                .extend(readers.filter_map(|(reader, _)| Some(self.locate(reader)?.0.clone())));
             match self.locate(file) {
                 // These scripts decide how everything is compiled.
                 Some((_, "cargo-checked" | "rustc-checked")) => changes.others.push(file.clone()),
@@ -93,8 +97,8 @@ impl Workspace {
         self.crates.keys().find_map(|directory| Some((directory, below(file, directory)?)))
     }
 
-    /// The named crates and all that they depend on. An unused service does nothing, so without `uses_services` the host is the
-    /// only service that counts as a dependency of the binary.
+    /// The named crates and all that they depend on. An unused service does nothing, so without
+    /// `uses_services` the host is the only service that counts as a dependency of the binary.
     fn closure(&self, named: &[&str], uses_services: bool) -> BTreeSet<String> {
         let mut found = BTreeSet::new();
         let mut open: Vec<&str> = named.to_vec();
@@ -125,8 +129,9 @@ impl Workspace {
     }
 
     fn affects(&self, changes: &Changes, suite: &Suite) -> bool {
-        let is_rebuilt =
-            |named: &[&str], uses_services| !self.closure(named, uses_services).is_disjoint(&changes.built);
+        let is_rebuilt = |named: &[&str], uses_services| {
+            !self.closure(named, uses_services).is_disjoint(&changes.built)
+        };
         // A control suite hashes its own input files, and is skipped later if none has changed.
         let by_crates = suite.files.is_some()
             || match suite.crates {
@@ -134,7 +139,8 @@ impl Workspace {
                 Crates::Programs(named) => is_rebuilt(named, true),
                 Crates::Broker(named) => is_rebuilt(&[named, &[BINARY]].concat(), false),
                 Crates::Tests(named) => {
-                    named.iter().any(|name| changes.crates.contains(*name)) || is_rebuilt(named, true)
+                    named.iter().any(|name| changes.crates.contains(*name))
+                        || is_rebuilt(named, true)
                 }
             };
         by_crates || changes.others.iter().any(|file| reads(suite, file))
@@ -157,16 +163,22 @@ fn reads(suite: &Suite, file: &str) -> bool {
         ["conformance", "services", ..] if names(2) => true,
         // Rust tests that compare with Apache Kafka run the Java programs of these directories.
         ["conformance", "oracles" | "scenarios" | "services", _, _, ..] => {
-            names(3) || suite.name == "lint-others" || suite.name == "reference" && file.ends_with(".java")
+            names(3)
+                || suite.name == "lint-others"
+                || suite.name == "reference" && file.ends_with(".java")
         }
         ["conformance", ..] => suite.run.contains("conformance/") || suite.name == "reference",
         // The browser suites use the committed assets, which are in a crate.
         ["web", ..] => {
-            suite.run.starts_with("web/") || suite.name == "unit" && file.starts_with("web/src/lib/api/")
+            suite.run.starts_with("web/")
+                || suite.name == "unit" && file.starts_with("web/src/lib/api/")
         }
         ["bench", _, ..] => names(2) || suite.name == "lint-others",
         ["packaging" | "examples", ..] => {
-            matches!(suite.name, "first-hour" | "examples" | "stack" | "chart" | "docs" | "lint-others")
+            matches!(
+                suite.name,
+                "first-hour" | "examples" | "stack" | "chart" | "docs" | "lint-others"
+            )
         }
         _ => true,
     }
@@ -176,13 +188,18 @@ fn below<'a>(path: &'a str, directory: &str) -> Option<&'a str> {
     path.strip_prefix(directory)?.strip_prefix('/')
 }
 
-/// The files that differ from the upstream branch, or from the last commit without one, and untracked files.
+/// The files that differ from the upstream branch, or from the last commit without one, and
+/// untracked files.
 pub fn files(root: &Path) -> Result<Vec<String>, String> {
-    let base =
-        output(root, "git", &["merge-base", "HEAD", "@{upstream}"]).unwrap_or_else(|_| "HEAD".to_owned());
+    let base = output(root, "git", &["merge-base", "HEAD", "@{upstream}"])
+        .unwrap_or_else(|_| "HEAD".to_owned());
     let changed = output(root, "git", &["diff", "-z", "--name-only", "--no-renames", base.trim()])?;
     let untracked = output(root, "git", &["ls-files", "-z", "--others", "--exclude-standard"])?;
-    Ok(changed.split_terminator('\0').chain(untracked.split_terminator('\0')).map(str::to_owned).collect())
+    Ok(changed
+        .split_terminator('\0')
+        .chain(untracked.split_terminator('\0'))
+        .map(str::to_owned)
+        .collect())
 }
 
 /// The standard output of a command that has to succeed.
@@ -209,7 +226,11 @@ mod tests {
                 Crates::All => &[][..],
                 Crates::Programs(named) | Crates::Tests(named) | Crates::Broker(named) => named,
             };
-            assert!(named.iter().all(|name| workspace.crates.contains_key(*name)), "{}", suite.name);
+            assert!(
+                named.iter().all(|name| workspace.crates.contains_key(*name)),
+                "{}",
+                suite.name
+            );
         }
     }
 
@@ -218,7 +239,11 @@ mod tests {
         let workspace = Workspace::read(&workspace_root()).expect("the workspace");
         let cases = [
             ("docs/start/tour.md", "docs tidy build install", "unit kills simulation"),
-            ("crates/core/log/src/lib.rs", "lint unit processes simulation kills docs", "lint-others"),
+            (
+                "crates/core/log/src/lib.rs",
+                "lint unit processes simulation kills docs",
+                "lint-others",
+            ),
             ("crates/core/log/tests/it/model.rs", "lint unit tidy", "simulation kills processes"),
             ("crates/testing/sim/tests/it/seeds.rs", "lint simulation", "kills conformance"),
             ("crates/apps/tools/src/lib.rs", "unit command-line", "simulation"),

@@ -1,15 +1,17 @@
 //! Records which control suites, the runs against Apache Kafka, have passed with which files.
 //!
-//! A control's result stays valid until its checks or Kafka change, so a run repeats only the controls whose files were edited.
-//! `conformance/controls/SUITE.txt` has a line for the suite or for each of its clients, with the hash of the files that passed. A
-//! passing suite writes that file, and it is committed.
+//! A control's result stays valid until its checks or Kafka change, so a run repeats only the
+//! controls whose files were edited. `conformance/controls/SUITE.txt` has a line for the suite or
+//! for each of its clients, with the hash of the files that passed. A passing suite writes that
+//! file, and it is committed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use super::suites::{Client, Suite};
 
-/// The inputs of every control: the environment script, the clients' versions, and Kafka's launcher.
+/// The inputs of every control: the environment script, the clients' versions, and Kafka's
+/// launcher.
 const ALWAYS: &[&str] = &["lib/env.sh", "lib/requirements.txt", "lib/node", "reference"];
 
 /// The current file hashes of a control suite, and the hashes with which it last passed.
@@ -32,7 +34,10 @@ impl Control {
         for Client(name, others) in suite.clients {
             let clients: Vec<String> =
                 [name].into_iter().chain(*others).map(|it| format!("clients/{it}")).collect();
-            hashes.insert(name, hash(root, files.iter().copied().chain(clients.iter().map(String::as_str)))?);
+            hashes.insert(
+                name,
+                hash(root, files.iter().copied().chain(clients.iter().map(String::as_str)))?,
+            );
         }
         let memory = root.join("conformance/controls").join(format!("{}.txt", suite.name));
         let text = std::fs::read_to_string(&memory).unwrap_or_default();
@@ -41,7 +46,8 @@ impl Control {
         Ok(Some(Self { memory, hashes, passed }))
     }
 
-    /// The suite or client names. With `edited_only`, only those that have not passed with the current files.
+    /// The suite or client names. With `edited_only`, only those that have not passed with the
+    /// current files.
     pub fn names(&self, edited_only: bool) -> Vec<&'static str> {
         let hashes = self.hashes.iter();
         hashes
@@ -56,7 +62,8 @@ impl Control {
         if let Some(folder) = self.memory.parent() {
             std::fs::create_dir_all(folder).map_err(told)?;
         }
-        let lines: String = self.hashes.iter().map(|(name, hash)| format!("{name} {hash}\n")).collect();
+        let lines: String =
+            self.hashes.iter().map(|(name, hash)| format!("{name} {hash}\n")).collect();
         std::fs::write(&self.memory, lines).map_err(told)
     }
 }
@@ -66,14 +73,17 @@ fn hash<'n>(root: &Path, named: impl Iterator<Item = &'n str>) -> Result<String,
     let conformance = &root.join("conformance");
     let mut files = BTreeSet::new();
     for path in named.chain(ALWAYS.iter().copied()) {
-        let path = path.strip_prefix('/').map_or_else(|| conformance.join(path), |path| root.join(path));
+        let path =
+            path.strip_prefix('/').map_or_else(|| conformance.join(path), |path| root.join(path));
         collect(&path, &mut files)?;
     }
     let mut library = names(&conformance.join("lib"))?;
     // The harness counts module by module, so that a new database does not repeat every control.
     if let Some(at) = library.iter().position(|name| name == "harness") {
         library.remove(at);
-        library.extend(names(&conformance.join("lib/harness"))?.iter().map(|name| format!("harness/{name}")));
+        library.extend(
+            names(&conformance.join("lib/harness"))?.iter().map(|name| format!("harness/{name}")),
+        );
     }
     let mut unread: Vec<PathBuf> = files.iter().cloned().collect();
     while let Some(file) = unread.pop() {
@@ -107,7 +117,8 @@ fn uses(text: &str, name: &str) -> bool {
         return false;
     }
     text.lines().any(|line| {
-        let words: Vec<&str> = line.split([' ', ',', '.']).filter(|word| !word.is_empty()).collect();
+        let words: Vec<&str> =
+            line.split([' ', ',', '.']).filter(|word| !word.is_empty()).collect();
         matches!(words.first(), Some(&("import" | "from")))
             && module.split('/').all(|part| words.contains(&part))
     })
@@ -132,7 +143,9 @@ fn collect(path: &Path, files: &mut BTreeSet<PathBuf>) -> Result<(), String> {
 fn names(folder: &Path) -> Result<Vec<String>, String> {
     let told = |error: std::io::Error| format!("{}: {error}", folder.display());
     let entries = std::fs::read_dir(folder).map_err(told)?;
-    entries.map(|entry| Ok(entry.map_err(told)?.file_name().to_string_lossy().into_owned())).collect()
+    entries
+        .map(|entry| Ok(entry.map_err(told)?.file_name().to_string_lossy().into_owned()))
+        .collect()
 }
 
 fn read(file: &Path) -> Result<Vec<u8>, String> {
@@ -161,7 +174,8 @@ mod tests {
     use super::*;
     use crate::workspace_root;
 
-    const CONTROL: Suite = Suite { name: "suite", files: Some(&["clients/a", "/Cargo.lock"]), ..DEFAULTS };
+    const CONTROL: Suite =
+        Suite { name: "suite", files: Some(&["clients/a", "/Cargo.lock"]), ..DEFAULTS };
 
     fn control(root: &Path, suite: &Suite) -> Control {
         Control::of(root, suite).expect("files that are there").expect("a control")
@@ -204,7 +218,8 @@ mod tests {
             ("reference/start", true),
             ("../Cargo.lock", true),
         ] {
-            let old = std::fs::read_to_string(root.join("conformance").join(path)).unwrap_or_default();
+            let old =
+                std::fs::read_to_string(root.join("conformance").join(path)).unwrap_or_default();
             write(path, &format!("{old} and more"));
             assert_eq!(control(&root, &CONTROL).names(true).len(), usize::from(counts), "{path}");
             write(path, &old);

@@ -5,7 +5,8 @@ use std::time::{Duration, Instant};
 
 use super::process::TICKS_PER_SECOND;
 
-/// The utilization is an average over this time, since most suites alternate between computing and waiting.
+/// The utilization is an average over this time, since most suites alternate between computing and
+/// waiting.
 const WINDOW: Duration = Duration::from_secs(3);
 
 /// Clock ticks of all CPUs since the machine started.
@@ -19,7 +20,8 @@ pub struct CpuTimes {
 
 impl CpuTimes {
     pub fn read() -> Result<Self, String> {
-        let text = std::fs::read_to_string("/proc/stat").map_err(|error| format!("/proc/stat: {error}"))?;
+        let text = std::fs::read_to_string("/proc/stat")
+            .map_err(|error| format!("/proc/stat: {error}"))?;
         Self::parse(&text).ok_or_else(|| "/proc/stat has no CPU times".to_owned())
     }
 
@@ -27,7 +29,11 @@ impl CpuTimes {
         let fields = text.strip_prefix("cpu ")?.split_whitespace();
         let ticks: Vec<u64> = fields.map_while(|field| field.parse().ok()).collect();
         let [user, nice, system, idle, iowait, irq, softirq, ..] = ticks[..] else { return None };
-        Some(Self { foreground: user + system + irq + softirq, background: nice, idle: idle + iowait })
+        Some(Self {
+            foreground: user + system + irq + softirq,
+            background: nice,
+            idle: idle + iowait,
+        })
     }
 
     /// The CPU time of all processes since `earlier`.
@@ -45,7 +51,8 @@ impl CpuTimes {
 pub struct CpuMeter(VecDeque<(Instant, CpuTimes)>);
 
 impl CpuMeter {
-    /// Adds a sample. Returns the percentage of CPU time that foreground processes used, once the samples cover the window.
+    /// Adds a sample. Returns the percentage of CPU time that foreground processes used, once the
+    /// samples cover the window.
     pub fn sample(&mut self, now: Instant, times: CpuTimes) -> Option<u64> {
         self.0.push_back((now, times));
         let start = self.0.iter().rposition(|(at, _)| now - *at >= WINDOW)?;

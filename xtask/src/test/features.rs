@@ -1,7 +1,8 @@
 //! Checks that the suites share one build.
 //!
-//! Cargo resolves features for the packages that a command selects. If two commands disagree on one feature of a dependency of the
-//! broker, the second compiles the broker again. `xtask/cargo-checked` has the one selection.
+//! Cargo resolves features for the packages that a command selects. If two commands disagree on one
+//! feature of a dependency of the broker, the second compiles the broker again.
+//! `xtask/cargo-checked` has the one selection.
 
 use serde_json::Value;
 
@@ -11,8 +12,11 @@ use crate::workspace_root;
 
 fn builds_separately(line: &str) -> bool {
     // Comments, and the messages of `die`, tell the user how to build.
-    let code = line.split('#').next().and_then(|code| code.split("die \"").next()).unwrap_or_default();
-    ["cargo build", "cargo run", "cargo test", "cargo nextest"].iter().any(|command| code.contains(command))
+    let code =
+        line.split('#').next().and_then(|code| code.split("die \"").next()).unwrap_or_default();
+    ["cargo build", "cargo run", "cargo test", "cargo nextest"]
+        .iter()
+        .any(|command| code.contains(command))
 }
 
 #[test]
@@ -32,14 +36,17 @@ fn suites_build_only_with_cargo_checked() {
 /// The README's `cargo run --release -- start` names no package and no binary.
 #[test]
 fn cargo_run_finds_exactly_the_headwater_binary() {
-    let text = output(&workspace_root(), "cargo", &["metadata", "--no-deps", "--format-version", "1"]);
+    let text =
+        output(&workspace_root(), "cargo", &["metadata", "--no-deps", "--format-version", "1"]);
     let metadata: Value = serde_json::from_str(&text.expect("cargo metadata")).expect("JSON");
     let list = |value: &Value| value.as_array().expect("an array").clone();
     let defaults = list(&metadata["workspace_default_members"]);
     let packages =
         list(&metadata["packages"]).into_iter().filter(|package| defaults.contains(&package["id"]));
     let targets = packages.flat_map(|package| list(&package["targets"]));
-    let binaries: Vec<Value> =
-        targets.filter(|target| target["kind"][0] == "bin").map(|target| target["name"].clone()).collect();
+    let binaries: Vec<Value> = targets
+        .filter(|target| target["kind"][0] == "bin")
+        .map(|target| target["name"].clone())
+        .collect();
     assert_eq!(binaries, ["headwater"]);
 }

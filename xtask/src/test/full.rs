@@ -1,6 +1,8 @@
-//! `--full AREA`: runs many more cases than a normal run, split into parts so that the next invocation can resume.
+//! `--full AREA`: runs many more cases than a normal run, split into parts so that the next
+//! invocation can resume.
 //!
-//! Results are stored by commit and part in the cache directory. Uncommitted changes count as a separate commit.
+//! Results are stored by commit and part in the cache directory. Uncommitted changes count as a
+//! separate commit.
 
 mod areas;
 
@@ -66,7 +68,10 @@ impl Parts {
                 .collect(),
             Self::Named { names, .. } => names
                 .iter()
-                .map(|&name| Part { key: name.to_owned(), environment: vec![("part", name.to_owned())] })
+                .map(|&name| Part {
+                    key: name.to_owned(),
+                    environment: vec![("part", name.to_owned())],
+                })
                 .collect(),
         }
     }
@@ -89,7 +94,9 @@ pub fn run(places: &Directories, name: &str, limit: Duration) -> Outcome {
         eprintln!("{name}: {build}");
         match wait(places, build, &log, Duration::from_secs(1_800), &[])?.code {
             0 => {}
-            TIMED_OUT => return Err("the build needs more time; the same command continues it".to_owned()),
+            TIMED_OUT => {
+                return Err("the build needs more time; the same command continues it".to_owned());
+            }
             _ => return Err(format!("the build failed, see {}", log.display())),
         }
     }
@@ -154,7 +161,8 @@ struct Results {
 impl Results {
     fn open(places: &Directories, area: &str) -> Result<Self, String> {
         let folder = places.cache.join("full").join(commit(&places.root)?);
-        std::fs::create_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
+        std::fs::create_dir_all(&folder)
+            .map_err(|error| format!("{}: {error}", folder.display()))?;
         Ok(Self { file: folder.join(format!("{area}.txt")), folder })
     }
 
@@ -207,7 +215,8 @@ fn commit(root: &Path) -> Result<String, String> {
         let output = Command::new("git").args(arguments).current_dir(root).output();
         output.map(|output| output.stdout).map_err(|error| format!("git: {error}"))
     };
-    let commit = String::from_utf8_lossy(&git(&["rev-parse", "--short=12", "HEAD"])?).trim().to_owned();
+    let commit =
+        String::from_utf8_lossy(&git(&["rev-parse", "--short=12", "HEAD"])?).trim().to_owned();
     let changes = git(&["diff", "HEAD"])?;
     if changes.is_empty() {
         return Ok(commit);
@@ -226,7 +235,9 @@ mod tests {
         let parts = Parts::Counted { total: 50, count: 20, run: "" }.all();
         let cut: Vec<_> = parts
             .iter()
-            .map(|part| part.environment.iter().map(|(_, value)| value.as_str()).collect::<Vec<_>>())
+            .map(|part| {
+                part.environment.iter().map(|(_, value)| value.as_str()).collect::<Vec<_>>()
+            })
             .collect();
         assert_eq!(cut, [vec!["0", "20"], vec!["20", "20"], vec!["40", "10"]]);
     }

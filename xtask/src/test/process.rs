@@ -1,4 +1,5 @@
-//! Runs a suite's command in bash, logs its output to a file, and measures its elapsed and CPU time.
+//! Runs a suite's command in bash, logs its output to a file, and measures its elapsed and CPU
+//! time.
 
 use std::fs::File;
 use std::io;
@@ -31,7 +32,8 @@ pub struct Ended {
 }
 
 impl Running {
-    /// Starts `line` in `folder`. The process gets SIGTERM after `limit`, and SIGKILL 20 seconds later.
+    /// Starts `line` in `folder`. The process gets SIGTERM after `limit`, and SIGKILL 20 seconds
+    /// later.
     pub fn start(
         line: &str,
         folder: &Path,
@@ -40,9 +42,17 @@ impl Running {
         environment: &[(&str, String)],
     ) -> io::Result<Self> {
         let output = File::create(log)?;
-        // `--foreground` lets Ctrl-C reach all processes. On SIGTERM, the scripts stop their own children.
+        // `--foreground` lets Ctrl-C reach all processes. On SIGTERM, the scripts stop their own
+        // children.
         let child = Command::new("timeout")
-            .args(["--foreground", "--kill-after=20", &limit.as_secs().to_string(), "bash", "-c", line])
+            .args([
+                "--foreground",
+                "--kill-after=20",
+                &limit.as_secs().to_string(),
+                "bash",
+                "-c",
+                line,
+            ])
             .current_dir(folder)
             .envs(environment.iter().map(|(name, value)| (name, value)))
             .stdin(Stdio::null())
@@ -100,8 +110,9 @@ mod tests {
         let mut running =
             Running::start("echo $WORD; exit 3", &directory, &log, Duration::from_secs(30), &words)
                 .expect("bash is there");
-        let ended =
-            headwater_testkit::wait_for("the command exits", || running.ended().expect("a child of ours"));
+        let ended = headwater_testkit::wait_for("the command exits", || {
+            running.ended().expect("a child of ours")
+        });
         let said = std::fs::read_to_string(running.log()).expect("the log");
         assert_eq!((ended.code, said.as_str()), (3, "hello\n"));
     }

@@ -20,7 +20,8 @@ const LOOK: Duration = Duration::from_millis(100);
 const TIMEOUT: Duration = Duration::from_secs(20 * 60);
 /// The timeout of a background suite, which may get little CPU time.
 const BACKGROUND_TIMEOUT: Duration = Duration::from_secs(80 * 60);
-/// The idle policy yields the CPU at once, and the nice value makes `/proc/stat` count the time separately.
+/// The idle policy yields the CPU at once, and the nice value makes `/proc/stat` count the time
+/// separately.
 const LOWER_PRIORITY: &str = "renice -n 19 -p $$ >/dev/null; chrt --idle --pid 0 $$";
 /// How often the running suites are printed.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(30);
@@ -63,7 +64,8 @@ pub enum Selection<'a> {
 
 pub fn run(places: &Directories, quick: bool, selection: Selection<'_>) -> Outcome {
     let names = if let Selection::Named(names) = selection { names } else { &[] };
-    if let Some(unknown) = names.iter().find(|name| SUITES.iter().all(|suite| suite.name != **name)) {
+    if let Some(unknown) = names.iter().find(|name| SUITES.iter().all(|suite| suite.name != **name))
+    {
         return Err(format!("there is no suite {unknown}\n{}", super::suites::listed()));
     }
     let suites = select(places, quick, selection);
@@ -73,7 +75,10 @@ pub fn run(places: &Directories, quick: bool, selection: Selection<'_>) -> Outco
     let mut environment = places.environment();
     environment.push(("quick", if quick { "1".to_owned() } else { String::new() }));
     if std::env::var_os("HEADWATER_BINARY").is_none() {
-        environment.push(("HEADWATER_BINARY", places.target.join("checked/headwater").display().to_string()));
+        environment.push((
+            "HEADWATER_BINARY",
+            places.target.join("checked/headwater").display().to_string(),
+        ));
     }
     eprintln!("{} suites; their logs are in {}", suites.len(), logs.display());
     let cpu_before = CpuTimes::read()?;
@@ -93,7 +98,11 @@ pub fn run(places: &Directories, quick: bool, selection: Selection<'_>) -> Outco
         eprintln!("{line}");
     }
     let busy = CpuTimes::read()?.busy_since(cpu_before);
-    eprintln!("{} s in all; the machine used {} CPU s", run.begun.elapsed().as_secs(), busy.as_secs());
+    eprintln!(
+        "{} s in all; the machine used {} CPU s",
+        run.begun.elapsed().as_secs(),
+        busy.as_secs()
+    );
     let mut closing = format!("{} passed, {} failed", run.total.passed, run.total.failed);
     if run.skipped > 0 {
         closing += &format!(", {} skipped", run.skipped);
@@ -107,7 +116,9 @@ fn select(places: &Directories, quick: bool, selection: Selection<'_>) -> Vec<&'
     let commit = output(&places.root, "git", &["rev-parse", "HEAD"]).unwrap_or_default();
     let is_due = |suite: &Suite| suite.when == When::Always || !quick;
     with_prerequisites(|suite| match selection {
-        Selection::All => is_due(suite) && (suite.when != When::InRotation || suite == in_rotation(&commit)),
+        Selection::All => {
+            is_due(suite) && (suite.when != When::InRotation || suite == in_rotation(&commit))
+        }
         Selection::Among(names) => is_due(suite) && names.iter().any(|name| name == suite.name),
         Selection::Named(names) => names.iter().any(|name| name == suite.name),
     })
@@ -121,7 +132,8 @@ impl Run<'_> {
         let mut active: Vec<Active> = Vec::new();
         while !waiting.is_empty() || !active.is_empty() {
             let running: Vec<&Suite> = active.iter().map(|active| active.suite).collect();
-            let machine = Machine { cores, utilization: meter.sample(Instant::now(), CpuTimes::read()?) };
+            let machine =
+                Machine { cores, utilization: meter.sample(Instant::now(), CpuTimes::read()?) };
             if let Some(at) = next(&waiting, &running, machine) {
                 if let Some(started) = self.begin(waiting.remove(at), may_spare)? {
                     active.push(started);
@@ -163,7 +175,8 @@ impl Run<'_> {
         );
     }
 
-    /// Starts a suite unless it has passed with the same files. A suite named on the command line always runs.
+    /// Starts a suite unless it has passed with the same files. A suite named on the command line
+    /// always runs.
     fn begin(&mut self, suite: &'static Suite, may_spare: bool) -> Result<Option<Active>, String> {
         // After a failed build, the suite would test the programs of an earlier one.
         if let Some(failed) = suite.after.iter().find(|name| self.failed_suites.contains(name)) {
@@ -179,7 +192,13 @@ impl Run<'_> {
             return Ok(None);
         }
         let clients = names.unwrap_or_default().join(" ");
-        Ok(Some(Active { suite, process: self.start(suite, &clients)?, first: None, control, clients }))
+        Ok(Some(Active {
+            suite,
+            process: self.start(suite, &clients)?,
+            first: None,
+            control,
+            clients,
+        }))
     }
 
     fn start(&self, suite: &Suite, clients: &str) -> Result<Running, String> {
@@ -203,7 +222,8 @@ impl Run<'_> {
             self.skipped += 1;
             return Ok(None);
         }
-        let may_repeat = ended.code != 0 && one.first.is_none() && self.begun.elapsed() < LAST_SECOND_TRY;
+        let may_repeat =
+            ended.code != 0 && one.first.is_none() && self.begun.elapsed() < LAST_SECOND_TRY;
         if let Some(reason) = failed_setup(&output).filter(|_| may_repeat) {
             let kept = log.with_extension("first.log");
             std::fs::rename(&log, &kept).map_err(|error| format!("{}: {error}", kept.display()))?;
@@ -256,8 +276,11 @@ fn line(suite: &Suite, ended: Ended, sums: Sums, repeated: bool) -> String {
         suite.name, sums.passed, sums.failed
     );
     // Writing to a string cannot fail.
-    let marks =
-        [(ended.code == TIMED_OUT, "TIMED OUT"), (sums.failed > 0, "FAILED"), (repeated, "SET UP TWICE")];
+    let marks = [
+        (ended.code == TIMED_OUT, "TIMED OUT"),
+        (sums.failed > 0, "FAILED"),
+        (repeated, "SET UP TWICE"),
+    ];
     for (_, mark) in marks.iter().filter(|(holds, _)| *holds) {
         let _ = write!(line, "  {mark}");
     }
@@ -270,15 +293,16 @@ mod tests {
 
     #[test]
     fn progress_names_the_last_crate() {
-        let log =
-            "   Compiling syn v3.0.9\n    Checking headwater-log v0.1.0 (crates/core/log)\nwarning: unused\n";
+        let log = "   Compiling syn v3.0.9\n    Checking headwater-log v0.1.0 (crates/core/log)\n\
+                   warning: unused\n";
         assert_eq!(current_crate(log), Some("headwater-log"));
         assert_eq!(current_crate("ok produce\n"), None);
     }
 
     #[test]
     fn the_report_line_has_counts_times_and_marks() {
-        let ended = Ended { code: 0, took: Duration::from_secs(400), processor: Duration::from_secs(30) };
+        let ended =
+            Ended { code: 0, took: Duration::from_secs(400), processor: Duration::from_secs(30) };
         let suite = Suite { name: "unit", ..super::super::suites::DEFAULTS };
         let told = line(&suite, ended, Sums { passed: 5, failed: 0 }, true);
         let words: Vec<&str> = told.split_whitespace().collect();

@@ -1,10 +1,13 @@
-//! Which suite starts next: the first in the list whose prerequisites have ended and for which the machine has capacity.
+//! Which suite starts next: the first in the list whose prerequisites have ended and for which the
+//! machine has capacity.
 //!
-//! Most suites wait more than they compute, by an amount that depends on the machine. So capacity is measured and not declared.
+//! Most suites wait more than they compute, by an amount that depends on the machine. So capacity
+//! is measured and not declared.
 
 use super::suites::{Load, Suite};
 
-/// Another suite starts only below this CPU utilization, in percent. The rest is headroom for suites with timeouts.
+/// Another suite starts only below this CPU utilization, in percent. The rest is headroom for
+/// suites with timeouts.
 const MAX_UTILIZATION: u64 = 65;
 /// Bounds the overload when suites that were waiting all start to compute.
 const MAX_SUITES_PER_CORE: usize = 2;
@@ -13,7 +16,8 @@ const MAX_SUITES_PER_CORE: usize = 2;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Machine {
     pub cores: usize,
-    /// In percent, without background suites. `None` until it has been measured since the last start of a suite.
+    /// In percent, without background suites. `None` until it has been measured since the last
+    /// start of a suite.
     pub utilization: Option<u64>,
 }
 

@@ -14,7 +14,8 @@ pub const BINARY: &str = "crates/apps/headwater";
 pub enum Load {
     /// The suite has timeouts, and starts when CPUs are idle.
     Shared,
-    /// The suite has timeouts, and can use two CPUs, with many JVMs or a browser. Two such suites would starve each other.
+    /// The suite has timeouts, and can use two CPUs, with many JVMs or a browser. Two such suites
+    /// would starve each other.
     Heavy,
     /// The suite is CPU-bound, like a compiler, and gets the CPU time that other suites leave.
     Background,
@@ -57,23 +58,27 @@ pub struct Suite {
     pub after: &'static [&'static str],
     /// The crates whose changes can affect the suite, for `--changed`.
     pub crates: Crates,
-    /// Set if the result depends only on these files and directories and what they use of `lib/`, as in runs against Apache Kafka. The
-    /// suite reruns when one changes. Paths are relative to `conformance/`, or with a leading slash to the root.
+    /// Set if the result depends only on these files and directories and what they use of `lib/`,
+    /// as in runs against Apache Kafka. The suite reruns when one changes. Paths are relative to
+    /// `conformance/`, or with a leading slash to the root.
     pub files: Option<&'static [&'static str]>,
-    /// With `files`: clients that are checked one by one, so that an edit of one does not repeat the others.
+    /// With `files`: clients that are checked one by one, so that an edit of one does not repeat
+    /// the others.
     pub clients: &'static [Client],
-    /// A bash command, run in the repository root. `$quick` is 1 with `--quick`, else empty; `$clients` lists the `clients` that have
-    /// to run.
+    /// A bash command, run in the repository root. `$quick` is 1 with `--quick`, else empty;
+    /// `$clients` lists the `clients` that have to run.
     pub run: &'static str,
 }
 
-/// A client's directory in `conformance/clients/`, and the other directories there that its checks use.
+/// A client's directory in `conformance/clients/`, and the other directories there that its checks
+/// use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Client(pub &'static str, pub &'static [&'static str]);
 
 /// The suite of the rotation that a commit runs. The same commit always selects the same suite.
 pub fn in_rotation(commit: &str) -> &'static Suite {
-    let rotation: Vec<&Suite> = SUITES.iter().filter(|suite| suite.when == When::InRotation).collect();
+    let rotation: Vec<&Suite> =
+        SUITES.iter().filter(|suite| suite.when == When::InRotation).collect();
     let number = commit.get(..4).and_then(|digits| usize::from_str_radix(digits, 16).ok());
     rotation[number.unwrap_or(0) % rotation.len()]
 }
@@ -102,7 +107,8 @@ mod tests {
 
     #[test]
     fn commits_rotate_through_the_heavy_servers() {
-        let selected = ["ec08a1", "ec09a1", "ec0aa1", "ec0ba1"].map(|commit| in_rotation(commit).name);
+        let selected =
+            ["ec08a1", "ec09a1", "ec0aa1", "ec0ba1"].map(|commit| in_rotation(commit).name);
         assert_eq!(selected, ["mysql-server", "mongodb-server", "opensearch-server", "s3-server"]);
     }
 
@@ -119,9 +125,17 @@ mod tests {
     fn prerequisites_exist_and_are_listed_first() {
         for (at, suite) in SUITES.iter().enumerate() {
             for name in suite.after {
-                assert!(SUITES[..at].iter().any(|other| other.name == *name), "{} after {name}", suite.name);
+                assert!(
+                    SUITES[..at].iter().any(|other| other.name == *name),
+                    "{} after {name}",
+                    suite.name
+                );
             }
-            assert!(SUITES[..at].iter().all(|other| other.name != suite.name), "{} twice", suite.name);
+            assert!(
+                SUITES[..at].iter().all(|other| other.name != suite.name),
+                "{} twice",
+                suite.name
+            );
         }
     }
 }

@@ -7,7 +7,8 @@ pub struct Sums {
     pub failed: u64,
 }
 
-/// A suite's counts: from its last `N passed, N failed` line, else from cargo's test summaries, else from its exit code.
+/// A suite's counts: from its last `N passed, N failed` line, else from cargo's test summaries,
+/// else from its exit code.
 pub fn sums(output: &str, code: i32) -> Sums {
     let (mut own, mut cargo) = (None, None::<Sums>);
     for line in output.lines() {
@@ -18,7 +19,8 @@ pub fn sums(output: &str, code: i32) -> Sums {
             sum.passed += before(rest, "passed;");
             sum.failed += before(rest, "failed;");
         } else if line.trim_start().starts_with("Summary [") {
-            // nextest: `Summary [ 1.2s] 9 tests run: 7 passed (1 slow), 1 failed, 1 timed out, 3 skipped`.
+            // nextest: `Summary [ 1.2s] 9 tests run: 7 passed (1 slow), 1 failed, 1 timed out, 3
+            // skipped`.
             let line = line.replace(',', "");
             let sum = cargo.get_or_insert_default();
             sum.passed += before(&line, "passed");
@@ -53,8 +55,8 @@ pub fn failures(output: &str, count: usize) -> Vec<&str> {
     shown.map(|(_, line)| line).take(count).collect()
 }
 
-/// The reason why a suite's set-up failed, if that happened before any check failed. Only then may the suite run again: any other
-/// failure may be a lost record, and a retry would hide it.
+/// The reason why a suite's set-up failed, if that happened before any check failed. Only then may
+/// the suite run again: any other failure may be a lost record, and a retry would hide it.
 pub fn failed_setup(output: &str) -> Option<&str> {
     output
         .lines()
@@ -62,7 +64,8 @@ pub fn failed_setup(output: &str) -> Option<&str> {
         .find_map(|line| line.strip_prefix("SETUP FAILED: "))
 }
 
-/// The reason why a suite was skipped, if `skip` of `conformance/lib/env.sh` ended it and no check had failed.
+/// The reason why a suite was skipped, if `skip` of `conformance/lib/env.sh` ended it and no check
+/// had failed.
 pub fn skipped(output: &str, code: i32) -> Option<&str> {
     let reason = output.lines().find_map(|line| line.strip_prefix("SKIPPED: "));
     reason.filter(|_| code == 77 && failures(output, 1).is_empty())
@@ -87,13 +90,15 @@ mod tests {
 
     #[test]
     fn sums_come_from_the_suite_or_cargo_or_the_exit_code() {
-        let cargo = "test result: ok. 3 passed; 0 failed; 1 ignored;\ntest result: FAILED. 4 passed; 2 failed; 0 ignored;\n";
+        let cargo = "test result: ok. 3 passed; 0 failed; 1 ignored;\ntest result: FAILED. 4 \
+                     passed; 2 failed; 0 ignored;\n";
         let cases = [
             ("a: 2 passed, 0 failed (3 s)\n7 passed, 1 failed\n", 1, 7, 1),
             (cargo, 101, 7, 2),
             ("   Summary [ 1.2s] 9 tests run: 9 passed, 3 skipped\n", 0, 9, 0),
             (
-                "   Summary [ 1.2s] 9 tests run: 6 passed (1 slow), 2 failed, 1 timed out, 3 skipped\n",
+                "   Summary [ 1.2s] 9 tests run: 6 passed (1 slow), 2 failed, 1 timed out, 3 \
+                 skipped\n",
                 100,
                 6,
                 3,
@@ -109,7 +114,8 @@ mod tests {
 
     #[test]
     fn failure_lines_are_extracted() {
-        let output = "ok a\n  kcat: FAIL b why\nFAIL c\ntest x::y ... FAILED\ntest x::z ... ok\nthread 'q' panicked at z.rs:1\nthe message\nerror[E0001]: no\nfine: all\n";
+        let output = "ok a\n  kcat: FAIL b why\nFAIL c\ntest x::y ... FAILED\ntest x::z ... ok\n\
+                      thread 'q' panicked at z.rs:1\nthe message\nerror[E0001]: no\nfine: all\n";
         assert_eq!(
             failures(output, 10),
             [
@@ -126,7 +132,10 @@ mod tests {
 
     #[test]
     fn only_a_failed_setup_is_retried() {
-        assert_eq!(failed_setup("ok a\nSETUP FAILED: no free port\nFAIL b\n"), Some("no free port"));
+        assert_eq!(
+            failed_setup("ok a\nSETUP FAILED: no free port\nFAIL b\n"),
+            Some("no free port")
+        );
         assert_eq!(failed_setup("FAIL a record is lost\nSETUP FAILED: no free port\n"), None);
         assert_eq!(failed_setup("test kill ... FAILED\n"), None);
         assert_eq!(failed_setup(""), None);

@@ -20,7 +20,12 @@ enum Source {
     Package(&'static str),
 }
 
-const fn tool(name: &'static str, suite: &'static str, probe: &'static str, source: Source) -> Tool {
+const fn tool(
+    name: &'static str,
+    suite: &'static str,
+    probe: &'static str,
+    source: Source,
+) -> Tool {
     Tool { name, suite, probe, source }
 }
 
@@ -47,17 +52,25 @@ const CAN_INSTALL_PACKAGES: &str = "[ $EUID = 0 ] && type apt-get";
 /// Fails if these suites need a tool that is missing and that they cannot install.
 pub fn check(suites: &[&Suite]) -> Result<(), String> {
     let succeeds = |probe: &str| {
-        let status =
-            Command::new("bash").args(["-c", probe]).stdout(Stdio::null()).stderr(Stdio::null()).status();
+        let status = Command::new("bash")
+            .args(["-c", probe])
+            .stdout(Stdio::null())
+            .stderr(Stdio::null())
+            .status();
         status.is_ok_and(|status| status.success())
     };
     if suites.iter().any(|suite| suite.when == When::InRotation) && !succeeds("type micromamba") {
         eprintln!(
-            "micromamba is missing, so the Helm chart and the heavy server will be skipped: bash <(curl -L micro.mamba.pm/install.sh)"
+            "micromamba is missing, so the Helm chart and the heavy server will be skipped: bash \
+             <(curl -L micro.mamba.pm/install.sh)"
         );
     }
     let missing = missing(suites, succeeds);
-    if missing.is_empty() { Ok(()) } else { Err(format!("tools are missing\n  {}", missing.join("\n  "))) }
+    if missing.is_empty() {
+        Ok(())
+    } else {
+        Err(format!("tools are missing\n  {}", missing.join("\n  ")))
+    }
 }
 
 fn missing(suites: &[&Suite], succeeds: impl Fn(&str) -> bool) -> Vec<String> {
@@ -67,7 +80,9 @@ fn missing(suites: &[&Suite], succeeds: impl Fn(&str) -> bool) -> Vec<String> {
         .filter_map(|tool| match tool.source {
             Source::Command(command) => Some(format!("{}: {command}", tool.name)),
             Source::Package(_) if succeeds(CAN_INSTALL_PACKAGES) => None,
-            Source::Package(package) => Some(format!("{}: sudo apt-get install {package}", tool.name)),
+            Source::Package(package) => {
+                Some(format!("{}: sudo apt-get install {package}", tool.name))
+            }
         })
         .collect()
 }
@@ -85,8 +100,14 @@ mod tests {
 
     #[test]
     fn only_the_tools_of_selected_suites_are_reported() {
-        assert_eq!(reported("lint", &["clippy", "GOVERSION"]), ["clippy: rustup component add clippy"]);
-        assert_eq!(reported("kills", &["clippy", "GOVERSION"]), ["Go 1.26: sudo snap install --classic go"]);
+        assert_eq!(
+            reported("lint", &["clippy", "GOVERSION"]),
+            ["clippy: rustup component add clippy"]
+        );
+        assert_eq!(
+            reported("kills", &["clippy", "GOVERSION"]),
+            ["Go 1.26: sudo snap install --classic go"]
+        );
     }
 
     #[test]

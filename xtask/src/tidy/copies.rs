@@ -1,4 +1,5 @@
-//! Refuses private copies of the shared mechanisms in `docs/development/code-map.md`, each recognized by text that it must contain.
+//! Refuses private copies of the shared mechanisms in `docs/development/code-map.md`, each
+//! recognized by text that it must contain.
 
 use super::Finding;
 use super::source::Source;
@@ -30,9 +31,12 @@ const MECHANISMS: &[Mechanism] = &[
         advice: "use the HTTP client of headwater_http",
     },
     Mechanism {
-        is_in: |line| !line.text.trim_start().starts_with("//") && formats_percent_escape(line.text),
-        // Hive leaves non-ASCII characters unescaped, which that crate cannot do. Two tests have the notations of their Java
-        // oracles, and the console's tests encode independently of the code that they test.
+        is_in: |line| {
+            !line.text.trim_start().starts_with("//") && formats_percent_escape(line.text)
+        },
+        // Hive leaves non-ASCII characters unescaped, which that crate cannot do. Two tests have
+        // the notations of their Java oracles, and the console's tests encode independently of the
+        // code that they test.
         homes: &[
             "crates/connectors/connector-s3/src/key.rs",
             "crates/core/connect-data/tests/it/recorded.rs",
@@ -63,7 +67,9 @@ fn formats_percent_escape(text: &str) -> bool {
 
 fn implements_error(code: &str) -> bool {
     code.trim_start().starts_with("impl")
-        && ["error::Error for ", " Error for ", " StdError for "].iter().any(|name| code.contains(name))
+        && ["error::Error for ", " Error for ", " StdError for "]
+            .iter()
+            .any(|name| code.contains(name))
 }
 
 pub fn check(source: &Source, findings: &mut Vec<Finding>) {
@@ -73,7 +79,12 @@ pub fn check(source: &Source, findings: &mut Vec<Finding>) {
         for Mechanism { is_in, homes, advice } in MECHANISMS {
             if is_in(&line) && !homes.iter().any(|home| source.path.starts_with(home)) {
                 let what = (*advice).to_owned();
-                findings.push(Finding { path: source.path.clone(), line: index + 1, rule: "copy", what });
+                findings.push(Finding {
+                    path: source.path.clone(),
+                    line: index + 1,
+                    rule: "copy",
+                    what,
+                });
             }
         }
     }

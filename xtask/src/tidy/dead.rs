@@ -1,4 +1,5 @@
-//! Finds files that no `mod` declaration includes. They are not compiled, so their errors go unnoticed.
+//! Finds files that no `mod` declaration includes. They are not compiled, so their errors go
+//! unnoticed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +18,8 @@ pub fn check(sources: &[Source], findings: &mut Vec<Finding>) {
         }
         for module in modules(&by_path[path].code) {
             let folder = folder_of_modules(path);
-            for candidate in [format!("{folder}/{module}.rs"), format!("{folder}/{module}/mod.rs")] {
+            for candidate in [format!("{folder}/{module}.rs"), format!("{folder}/{module}/mod.rs")]
+            {
                 if let Some((path, _)) = by_path.get_key_value(candidate.as_str()) {
                     waiting.push(path);
                 }
@@ -32,7 +34,8 @@ pub fn check(sources: &[Source], findings: &mut Vec<Finding>) {
 
 /// Whether a file is a crate root.
 fn is_root(path: &str) -> bool {
-    let direct = |folder: &str| path.rsplit_once('/').is_some_and(|(parent, _)| parent.ends_with(folder));
+    let direct =
+        |folder: &str| path.rsplit_once('/').is_some_and(|(parent, _)| parent.ends_with(folder));
     path.ends_with("/src/lib.rs")
         || path.ends_with("/src/main.rs")
         || path.ends_with("/build.rs")
@@ -83,8 +86,10 @@ mod tests {
             ("crates/core/x/tests/it/main.rs", "mod case;"),
             ("crates/core/x/tests/it/case.rs", ""),
         ];
-        let sources: Vec<Source> =
-            files.iter().map(|(path, text)| Source::new((*path).to_owned(), (*text).to_owned())).collect();
+        let sources: Vec<Source> = files
+            .iter()
+            .map(|(path, text)| Source::new((*path).to_owned(), (*text).to_owned()))
+            .collect();
         let mut findings = Vec::new();
         check(&sources, &mut findings);
         let dead: Vec<&str> = findings.iter().map(|finding| finding.path.as_str()).collect();

@@ -1,4 +1,5 @@
-//! Refuses `String` as the error type of product code: a caller could neither branch on its kind nor find its cause.
+//! Refuses `String` as the error type of product code: a caller could neither branch on its kind
+//! nor find its cause.
 
 use super::Finding;
 use super::source::Source;
@@ -11,7 +12,9 @@ pub fn check(source: &Source, findings: &mut Vec<Finding>) {
         return;
     }
     let code = &source.product;
-    for (start, opening) in ["Result<", "Ok::<"].into_iter().flat_map(|opening| code.match_indices(opening)) {
+    for (start, opening) in
+        ["Result<", "Ok::<"].into_iter().flat_map(|opening| code.match_indices(opening))
+    {
         if second_argument(&code[start + opening.len()..]) == Some("String") {
             let line = code[..=start].lines().count();
             let what = "use an error type with kinds instead of String".to_owned();
@@ -50,8 +53,15 @@ mod tests {
             ("#[cfg(test)]\nmod tests { fn f() -> Result<(), String> {} }", vec![]),
         ] {
             let mut findings = Vec::new();
-            check(&Source::new("crates/core/a/src/a.rs".to_owned(), text.to_owned()), &mut findings);
-            assert_eq!(Vec::from_iter(findings.iter().map(|finding| finding.line)), lines, "{text}");
+            check(
+                &Source::new("crates/core/a/src/a.rs".to_owned(), text.to_owned()),
+                &mut findings,
+            );
+            assert_eq!(
+                Vec::from_iter(findings.iter().map(|finding| finding.line)),
+                lines,
+                "{text}"
+            );
         }
     }
 }

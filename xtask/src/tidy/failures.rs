@@ -1,5 +1,5 @@
-//! Checks `docs/development/failures.md` against the tests: each row says correctly whether a test covers it, and each row id in a test
-//! name exists.
+//! Checks `docs/development/failures.md` against the tests: each row says correctly whether a test
+//! covers it, and each row id in a test name exists.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -14,7 +14,8 @@ const UNTESTED: &str = "–";
 
 /// Compares the page with the names of all tests.
 pub fn check(root: &Path, sources: &[Source], findings: &mut Vec<Finding>) -> Result<(), String> {
-    let page = std::fs::read_to_string(root.join(PAGE)).map_err(|error| format!("{PAGE}: {error}"))?;
+    let page =
+        std::fs::read_to_string(root.join(PAGE)).map_err(|error| format!("{PAGE}: {error}"))?;
     compare(&rows(&page), sources, findings);
     Ok(())
 }
@@ -33,7 +34,11 @@ fn rows(page: &str) -> BTreeMap<String, (usize, bool)> {
     rows
 }
 
-fn compare(rows: &BTreeMap<String, (usize, bool)>, sources: &[Source], findings: &mut Vec<Finding>) {
+fn compare(
+    rows: &BTreeMap<String, (usize, bool)>,
+    sources: &[Source],
+    findings: &mut Vec<Finding>,
+) {
     let mut finding = |path: &str, line, what| {
         findings.push(Finding { path: path.to_owned(), line, rule: "failures", what });
     };
@@ -84,7 +89,8 @@ fn tests(code: &str) -> Vec<(usize, &str)> {
 mod tests {
     use super::*;
 
-    const PAGE: &str = "| | What | Hold | |\n| --- | --- | --- | --- |\n| D1 | a | b | |\n| D2 | a | b | – c |\n| D3 | a | b | |";
+    const PAGE: &str = "| | What | Hold | |\n| --- | --- | --- | --- |\n| D1 | a | b | |\n| D2 | a \
+                        | b | – c |\n| D3 | a | b | |";
 
     fn findings(tests: &str) -> Vec<String> {
         let source = Source::new("crates/core/x/tests/it/main.rs".to_owned(), tests.to_owned());
@@ -98,9 +104,8 @@ mod tests {
         let tests = "#[test]\nfn d1_d3_torn() {}\n#[test]\nfn u64_is_read_as_a_name_of_a_type() {}";
         assert_eq!(
             findings(tests),
-            [
-                "4: `u64_is_read_as_a_name_of_a_type` names a failure that docs/development/failures.md does not have"
-            ]
+            ["4: `u64_is_read_as_a_name_of_a_type` names a failure that \
+              docs/development/failures.md does not have"]
         );
         assert!(findings("#[test]\nfn d1_d3_torn() {}\nfn d9_no_test() {}").is_empty());
     }

@@ -1,4 +1,5 @@
-//! Product code names a planted bug only in `planted!`. Deleting those statements leaves the product, and installs do not contain them.
+//! Product code names a planted bug only in `planted!`. Deleting those statements leaves the
+//! product, and installs do not contain them.
 
 use super::Finding;
 use super::source::Source;
@@ -15,7 +16,8 @@ pub fn check(source: &Source, findings: &mut Vec<Finding>) {
     let code = &source.product;
     for (at, _) in code.match_indices(PREFIX) {
         let rest = &code[at + PREFIX.len()..];
-        let bug = rest.split(|character: char| !character.is_alphanumeric()).next().unwrap_or_default();
+        let bug =
+            rest.split(|character: char| !character.is_alphanumeric()).next().unwrap_or_default();
         if !matches!(bug, "" | "Nothing") {
             findings.push(Finding {
                 path: source.path.clone(),
@@ -32,7 +34,8 @@ mod tests {
     use super::*;
 
     fn is_accepted(body: &str) -> bool {
-        let source = Source::new("crates/core/x/src/lib.rs".to_owned(), format!("fn rule() {{\n{body}\n}}"));
+        let source =
+            Source::new("crates/core/x/src/lib.rs".to_owned(), format!("fn rule() {{\n{body}\n}}"));
         let mut findings = Vec::new();
         check(&source, &mut findings);
         findings.is_empty()
@@ -40,7 +43,9 @@ mod tests {
 
     #[test]
     fn a_statement_that_can_be_deleted_is_accepted() {
-        for body in ["planted!(selected, A, return 1); 2", "Config { planted: PlantedBug::Nothing }"] {
+        for body in
+            ["planted!(selected, A, return 1); 2", "Config { planted: PlantedBug::Nothing }"]
+        {
             assert!(is_accepted(body), "{body}");
         }
     }

@@ -1,4 +1,5 @@
-//! Keeps system-specific code in the runtime's `os` module. A path below `/proc` compiles for macOS, and fails only when it is used.
+//! Keeps system-specific code in the runtime's `os` module. A path below `/proc` compiles for
+//! macOS, and fails only when it is used.
 
 use super::Finding;
 use super::source::Source;
@@ -17,7 +18,12 @@ pub fn check(source: &Source, findings: &mut Vec<Finding>) {
             && let Some(token) = TOKENS.iter().find(|token| line.contains(**token))
         {
             let what = format!("`{token}`: add a function to headwater_runtime::os");
-            findings.push(Finding { path: source.path.clone(), line: index + 1, rule: "portability", what });
+            findings.push(Finding {
+                path: source.path.clone(),
+                line: index + 1,
+                rule: "portability",
+                what,
+            });
         }
     }
 }
@@ -28,7 +34,8 @@ mod tests {
 
     #[test]
     fn only_product_code_outside_of_the_os_module_is_reported() {
-        let text = "// target_os\nfn f() { read(\"/proc/1\"); }\n#[cfg(test)]\nmod tests { fn g() { read(\"/proc/1\"); } }\n";
+        let text = "// target_os\nfn f() { read(\"/proc/1\"); }\n#[cfg(test)]\nmod tests { fn g() \
+                    { read(\"/proc/1\"); } }\n";
         let mut findings = Vec::new();
         for path in ["crates/apps/tools/src/a.rs", "crates/shell/runtime/src/os/a.rs"] {
             check(&Source::new(path.to_owned(), text.to_owned()), &mut findings);

@@ -8,7 +8,8 @@ use super::source::Source;
 enum Layer {
     /// `types`, `core` and the `machine/` directories of shell crates, which do no I/O.
     Pure,
-    /// Shell crates other than `runtime`, and the simulation. They reach the system only through `runtime`.
+    /// Shell crates other than `runtime`, and the simulation. They reach the system only through
+    /// `runtime`.
     Shell,
     /// The only product crate that calls the operating system and the executor directly.
     Runtime,
@@ -16,12 +17,15 @@ enum Layer {
     Services,
     /// Executables and project tasks.
     Apps,
-    /// The load generator. It uses none of our crates, so that it cannot share their bugs, and makes its own system calls.
+    /// The load generator. It uses none of our crates, so that it cannot share their bugs, and
+    /// makes its own system calls.
     Generator,
 }
 
 fn layer(path: &str) -> Layer {
-    if path.starts_with("crates/types/") || path.starts_with("crates/core/") || path.contains("/src/machine/")
+    if path.starts_with("crates/types/")
+        || path.starts_with("crates/core/")
+        || path.contains("/src/machine/")
     {
         Layer::Pure
     } else if path.starts_with("crates/shell/runtime/") {
@@ -37,7 +41,8 @@ fn layer(path: &str) -> Layer {
     }
 }
 
-/// A ban: the rule's name, the banned tokens (matched as whole words), the layers that it applies to, and the alternative.
+/// A ban: the rule's name, the banned tokens (matched as whole words), the layers that it applies
+/// to, and the alternative.
 struct Ban {
     rule: &'static str,
     tokens: &'static [&'static str],
@@ -125,7 +130,14 @@ const BANS: &[Ban] = &[
     Ban {
         rule: "unwrap",
         tokens: &[".unwrap()", "todo!", "unimplemented!", "dbg!"],
-        layers: &[Layer::Pure, Layer::Shell, Layer::Runtime, Layer::Services, Layer::Apps, Layer::Generator],
+        layers: &[
+            Layer::Pure,
+            Layer::Shell,
+            Layer::Runtime,
+            Layer::Services,
+            Layer::Apps,
+            Layer::Generator,
+        ],
         instead: "an error, or expect(\"why this cannot be\")",
     },
 ];

@@ -1,4 +1,5 @@
-//! Prepares Rust sources for the rules: blanks comments, string literals and tests, and preserves line numbers.
+//! Prepares Rust sources for the rules: blanks comments, string literals and tests, and preserves
+//! line numbers.
 
 use std::path::{Path, PathBuf};
 
@@ -22,7 +23,8 @@ impl Source {
         let is_test = path.ends_with("/tests.rs")
             || ["/tests/", "/benches/", "/examples/"].iter().any(|it| path.contains(it));
         let product = if is_test { String::new() } else { blank_tests(&code) };
-        let generated = text.lines().take(5).any(|line| line.starts_with("//") && line.contains("codegen"));
+        let generated =
+            text.lines().take(5).any(|line| line.starts_with("//") && line.contains("codegen"));
         Self { path, text, code, product, generated }
     }
 }
@@ -33,8 +35,8 @@ pub fn read_all(root: &Path) -> Result<Vec<Source>, String> {
     for folder in ["crates", "xtask"] {
         for file in walk(&root.join(folder))? {
             if file.extension().is_some_and(|extension| extension == "rs") {
-                let text =
-                    std::fs::read_to_string(&file).map_err(|error| format!("{}: {error}", file.display()))?;
+                let text = std::fs::read_to_string(&file)
+                    .map_err(|error| format!("{}: {error}", file.display()))?;
                 sources.push(Source::new(relative(root, &file), text));
             }
         }
@@ -52,10 +54,14 @@ pub fn walk(folder: &Path) -> Result<Vec<PathBuf>, String> {
     let mut files = Vec::new();
     let mut folders = vec![folder.to_path_buf()];
     while let Some(folder) = folders.pop() {
-        let entries = std::fs::read_dir(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
+        let entries =
+            std::fs::read_dir(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
         for entry in entries {
             let path = entry.map_err(|error| error.to_string())?.path();
-            let name = path.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
+            let name = path
+                .file_name()
+                .map(|name| name.to_string_lossy().into_owned())
+                .unwrap_or_default();
             if path.is_dir() {
                 let skipped = ["target", "node_modules", "__pycache__", ".git", ".cache"];
                 if !skipped.contains(&name.as_str()) {
@@ -219,11 +225,14 @@ mod tests {
 
     #[test]
     fn comments_and_literals_are_blanked() {
-        let text = "let a = \"std::fs\"; // std::fs\n/* std::fs /* x */ */ let b = '\"'; let c: &'a str = r#\"std\"fs\"#;";
+        let text = "let a = \"std::fs\"; // std::fs\n/* std::fs /* x */ */ let b = '\"'; let c: \
+                    &'a str = r#\"std\"fs\"#;";
         let code = blank_comments_and_texts(text);
         assert!(!code.contains("std") && !code.contains("fs"), "{code}");
         assert!(
-            code.contains("let a =") && code.contains("let b =") && code.contains("let c: &'a str ="),
+            code.contains("let a =")
+                && code.contains("let b =")
+                && code.contains("let c: &'a str ="),
             "{code}"
         );
         assert_eq!(code.len(), text.len());
@@ -232,10 +241,15 @@ mod tests {
 
     #[test]
     fn test_items_are_excluded_from_product_code() {
-        let text = "fn a() {}\n#[cfg(test)]\nmod tests {\n    fn b() { if true {} }\n}\nfn c() {}\n#[cfg(test)]\nuse x;\nfn d() {}";
+        let text = "fn a() {}\n#[cfg(test)]\nmod tests {\n    fn b() { if true {} }\n}\nfn c() {}\n\
+                    #[cfg(test)]\nuse x;\nfn d() {}";
         let source = Source::new("crates/core/x/src/lib.rs".to_owned(), text.to_owned());
         assert!(source.code.contains("fn b"));
-        assert!(!source.product.contains("fn b") && !source.product.contains("use x"), "{}", source.product);
+        assert!(
+            !source.product.contains("fn b") && !source.product.contains("use x"),
+            "{}",
+            source.product
+        );
         assert!(source.product.contains("fn c") && source.product.contains("fn d"));
     }
 }

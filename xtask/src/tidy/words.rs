@@ -5,7 +5,8 @@ use std::path::Path;
 use super::Finding;
 use super::source::{relative, walk};
 
-/// Words that say a piece of work is not done, each in two halves so that this file does not find itself.
+/// Words that say a piece of work is not done, each in two halves so that this file does not find
+/// itself.
 const UNFINISHED: &[(&str, &str)] = &[
     ("TO", "DO"),
     ("FIX", "ME"),
@@ -28,12 +29,15 @@ const LOCAL: &[(&str, &str)] = &[
     (".inter", "nal/"),
 ];
 
-/// Pronouns that hide the subject of a sentence. The services were written without them and stay so.
+/// Pronouns that hide the subject of a sentence. The services were written without them and stay
+/// so.
 const VAGUE: &[&str] = &["whoever", "nobody", "somebody"];
 
 /// The extensions of the files to check.
-const TEXTS: &[&str] =
-    &["rs", "toml", "md", "txt", "py", "java", "go", "js", "mjs", "ts", "svelte", "sh", "yml", "yaml", ""];
+const TEXTS: &[&str] = &[
+    "rs", "toml", "md", "txt", "py", "java", "go", "js", "mjs", "ts", "svelte", "sh", "yml",
+    "yaml", "",
+];
 
 /// Directories with built files, which contain other projects' code.
 const BUILT: &[&str] = &["crates/services/console/assets/", "web/build/", "web/.svelte-kit/"];
@@ -41,7 +45,8 @@ const BUILT: &[&str] = &["crates/services/console/assets/", "web/build/", "web/.
 /// Checks every text file of the project.
 pub fn check(root: &Path, findings: &mut Vec<Finding>) -> Result<(), String> {
     for file in walk(root)? {
-        let extension = file.extension().map(|it| it.to_string_lossy().into_owned()).unwrap_or_default();
+        let extension =
+            file.extension().map(|it| it.to_string_lossy().into_owned()).unwrap_or_default();
         let path = relative(root, &file);
         if !TEXTS.contains(&extension.as_str()) || path == "LICENSE" || path == "Cargo.lock" {
             continue;
@@ -86,8 +91,9 @@ fn check_text(path: &str, text: &str, findings: &mut Vec<Finding>) {
 
 fn has_word(line: &str, word: &str) -> bool {
     let is_letter = |c: char| c.is_alphanumeric() || c == '_';
-    line.match_indices(word)
-        .any(|(at, _)| !line[..at].ends_with(is_letter) && !line[at + word.len()..].starts_with(is_letter))
+    line.match_indices(word).any(|(at, _)| {
+        !line[..at].ends_with(is_letter) && !line[at + word.len()..].starts_with(is_letter)
+    })
 }
 
 #[cfg(test)]
@@ -96,7 +102,9 @@ mod tests {
 
     #[test]
     fn vague_pronouns_are_refused_in_services_only() {
-        for (path, expected) in [("crates/services/host/src/a.rs", 2), ("crates/shell/link/src/a.rs", 0)] {
+        for (path, expected) in
+            [("crates/services/host/src/a.rs", 2), ("crates/shell/link/src/a.rs", 0)]
+        {
             let mut findings = Vec::new();
             check_text(path, "// Whoever asks, nobody responds.", &mut findings);
             assert_eq!(findings.len(), expected, "{path}");

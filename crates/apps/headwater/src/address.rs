@@ -6,13 +6,17 @@ pub use headwater_runtime::host_name;
 
 use crate::failure::Failure;
 
-/// Splits `HOST:PORT`, with an IPv6 address in brackets. An empty host means every interface, and a port alone means loopback.
+/// Splits `HOST:PORT`, with an IPv6 address in brackets. An empty host means every interface, and a
+/// port alone means loopback.
 pub fn split(listen: &str) -> Result<(String, u16), Failure> {
     if let Ok(port) = listen.parse() {
         return Ok(("127.0.0.1".to_owned(), port));
     }
-    let bad =
-        || Failure(format!("--listen {listen}: expected HOST:PORT, such as 127.0.0.1:9092 or [::1]:9092"));
+    let bad = || {
+        Failure(format!(
+            "--listen {listen}: expected HOST:PORT, such as 127.0.0.1:9092 or [::1]:9092"
+        ))
+    };
     let (host, port) = listen.rsplit_once(':').ok_or_else(bad)?;
     let bare = host.strip_prefix('[').and_then(|host| host.strip_suffix(']'));
     if bare.is_none() && host.contains(':') {
@@ -52,7 +56,11 @@ mod tests {
         ];
         for (text, expected) in cases {
             let split = split(text).ok();
-            assert_eq!(split.as_ref().map(|(host, port)| (host.as_str(), *port)), expected, "{text}");
+            assert_eq!(
+                split.as_ref().map(|(host, port)| (host.as_str(), *port)),
+                expected,
+                "{text}"
+            );
         }
     }
 

@@ -11,8 +11,8 @@ pub const MOST_NODES: u16 = 9;
 pub const LOG_FILE: &str = "headwater.log";
 /// The previous log file, after a rotation.
 pub const OLD_LOG_FILE: &str = "headwater.log.old";
-/// The names of the files that clients need: the configuration for Java and Headwater clients, the configuration for librdkafka, and the
-/// CA certificate.
+/// The names of the files that clients need: the configuration for Java and Headwater clients, the
+/// configuration for librdkafka, and the CA certificate.
 pub const CLIENT_FILE: &str = "client.properties";
 pub const LIBRDKAFKA_FILE: &str = "librdkafka.conf";
 pub const AUTHORITY_FILE: &str = "authority.pem";
@@ -24,18 +24,20 @@ pub fn choose(given: Option<&Path>) -> Result<PathBuf, Failure> {
     if let Some(given) = given {
         return Ok(given.to_path_buf());
     }
-    let set = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
+    let set =
+        |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
     let data = set("XDG_DATA_HOME").or_else(|| set("HOME").map(|home| home.join(".local/share")));
     data.map(|data| data.join("headwater")).ok_or_else(|| {
         Failure("there is no home directory: set the data directory with --data DIR".to_owned())
     })
 }
 
-/// Chooses the data directory for `start --cluster`, like [`choose`]. The default is `headwater-cluster`, so that it is separate from a
-/// single node's data.
+/// Chooses the data directory for `start --cluster`, like [`choose`]. The default is
+/// `headwater-cluster`, so that it is separate from a single node's data.
 pub fn of_cluster(given: Option<&Path>) -> Result<PathBuf, Failure> {
-    choose(given)
-        .map(|folder| if given.is_some() { folder } else { folder.with_file_name("headwater-cluster") })
+    choose(given).map(|folder| {
+        if given.is_some() { folder } else { folder.with_file_name("headwater-cluster") }
+    })
 }
 
 /// The data directory of one node of `start --cluster`.

@@ -1,10 +1,10 @@
 //! `headwater`: a Kafka node in one binary.
 //!
-//! This crate is the command line only: it reads arguments, files and the environment, formats storage, and starts the node of
-//! `headwater-broker` on the real runtime backend.
+//! This crate is the command line only: it reads arguments, files and the environment, formats
+//! storage, and starts the node of `headwater-broker` on the real runtime backend.
 //!
-//! [`commands`] has one file or directory for each command. The other modules are what commands share; none of them imports a
-//! command, and `cargo xtask layers` refuses an import cycle.
+//! [`commands`] has one file or directory for each command. The other modules are what commands
+//! share; none of them imports a command, and `cargo xtask layers` refuses an import cycle.
 //!
 //! | Module | Job |
 //! | --- | --- |

@@ -1,4 +1,5 @@
-//! Reads a schema file named on the command line, determines its format and resolves its references.
+//! Reads a schema file named on the command line, determines its format and resolves its
+//! references.
 
 use std::fs::File;
 use std::io::Read as _;
@@ -15,7 +16,8 @@ pub struct SchemaFileOptions {
     /// The language of the schema file. Without it, the file's extension or content decides.
     #[arg(long, value_enum, ignore_case = true, value_name = "TYPE")]
     pub schema_type: Option<Language>,
-    /// A registered schema that the file uses under NAME: an Avro type, a $ref or an import. Without VERSION, the latest.
+    /// A registered schema that the file uses under NAME: an Avro type, a $ref or an import.
+    /// Without VERSION, the latest.
     #[arg(long = "reference", value_name = "NAME=SUBJECT[@VERSION]")]
     pub references: Vec<String>,
 }
@@ -43,10 +45,12 @@ impl SchemaFileOptions {
 }
 
 fn reference(text: &str, registry: &RegistryClient) -> Result<Reference, Failure> {
-    let malformed = || Failure(format!("--reference {text}: expected NAME=SUBJECT or NAME=SUBJECT@VERSION"));
+    let malformed =
+        || Failure(format!("--reference {text}: expected NAME=SUBJECT or NAME=SUBJECT@VERSION"));
     let (name, target) = text.split_once('=').ok_or_else(malformed)?;
-    let numbered =
-        target.rsplit_once('@').and_then(|(subject, version)| Some((subject, version.parse().ok()?)));
+    let numbered = target
+        .rsplit_once('@')
+        .and_then(|(subject, version)| Some((subject, version.parse().ok()?)));
     let (subject, version) = match numbered {
         Some(numbered) => numbered,
         None => (target, block_on(registry.version(target, Version::Latest))?.version),
@@ -59,11 +63,13 @@ pub fn read_text(file: &Path) -> Result<String, Failure> {
     read_text_within(file, "a schema", MAX_SCHEMA_BYTES)
 }
 
-/// Reads a text file like [`read_text`], with `max_bytes` as the size limit instead of the limit for schemas.
+/// Reads a text file like [`read_text`], with `max_bytes` as the size limit instead of the limit
+/// for schemas.
 pub fn read_text_within(file: &Path, what: &str, max_bytes: usize) -> Result<String, Failure> {
     let failed = |error: &dyn std::fmt::Display| Failure::about(file.display(), error);
     let mut bytes = Vec::new();
-    let read = File::open(file).and_then(|it| it.take(max_bytes as u64 + 1).read_to_end(&mut bytes));
+    let read =
+        File::open(file).and_then(|it| it.take(max_bytes as u64 + 1).read_to_end(&mut bytes));
     if read.map_err(|error| failed(&error))? > max_bytes {
         return Err(failed(&format_args!("{what} may have at most {max_bytes} bytes")));
     }
@@ -86,8 +92,9 @@ fn extension(file: &Path) -> String {
     file.extension().unwrap_or_default().to_string_lossy().to_ascii_lowercase()
 }
 
-/// Detects a schema's format from its file extension and content, because both Avro and JSON Schema files can end in `.json`. Content
-/// that is valid in both formats, such as `{"type":"string"}`, is treated as JSON Schema.
+/// Detects a schema's format from its file extension and content, because both Avro and JSON Schema
+/// files can end in `.json`. Content that is valid in both formats, such as `{"type":"string"}`, is
+/// treated as JSON Schema.
 fn format_of(file: &Path, text: &str) -> SchemaType {
     let compact: String = text.split_whitespace().collect();
     let has = |pieces: &[&str]| pieces.iter().any(|piece| compact.contains(piece));
@@ -97,7 +104,12 @@ fn format_of(file: &Path, text: &str) -> SchemaType {
         (_, Some('[' | '"')) => SchemaType::Avro,
         (_, Some('{')) if has(&[r#""$schema":"#]) => SchemaType::Json,
         (_, Some('{'))
-            if has(&[r#""type":"record""#, r#""type":"enum""#, r#""type":"fixed""#, r#""type":"map""#]) =>
+            if has(&[
+                r#""type":"record""#,
+                r#""type":"enum""#,
+                r#""type":"fixed""#,
+                r#""type":"map""#,
+            ]) =>
         {
             SchemaType::Avro
         }

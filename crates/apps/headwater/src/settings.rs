@@ -24,10 +24,12 @@ pub fn read(file: &Path) -> Result<BTreeMap<String, String>, Failure> {
 
 /// Reads a file with the properties of a client.
 pub fn read_client(file: &Path) -> Result<BTreeMap<String, String>, Failure> {
-    providers::resolve_for_client(read(file)?).map_err(|error| Failure::about(file.display(), error))
+    providers::resolve_for_client(read(file)?)
+        .map_err(|error| Failure::about(file.display(), error))
 }
 
-/// Extracts the hosted services' configuration from a node's settings, and loads the client properties file that it names, if any.
+/// Extracts the hosted services' configuration from a node's settings, and loads the client
+/// properties file that it names, if any.
 pub fn services(texts: &BTreeMap<String, String>) -> Result<Plan, Failure> {
     let mut plan = Plan::of_node(texts)?;
     if let Some(file) = plan.get(services::COMMAND_CONFIG) {
@@ -37,7 +39,10 @@ pub fn services(texts: &BTreeMap<String, String>) -> Result<Plan, Failure> {
 }
 
 /// Applies `KEY=VALUE` arguments, replacing existing values.
-pub fn apply_overrides(texts: &mut BTreeMap<String, String>, overrides: &[String]) -> Result<(), Failure> {
+pub fn apply_overrides(
+    texts: &mut BTreeMap<String, String>,
+    overrides: &[String],
+) -> Result<(), Failure> {
     for pair in overrides {
         let (key, value) = pair
             .split_once('=')
@@ -50,15 +55,18 @@ pub fn apply_overrides(texts: &mut BTreeMap<String, String>, overrides: &[String
 
 /// Validates the configuration, and warns of settings that have no effect.
 pub fn check(texts: &BTreeMap<String, String>) -> Result<NodeConfig, Failure> {
-    let of_zookeeper = texts.contains_key("zookeeper.connect") && !texts.contains_key("process.roles");
+    let of_zookeeper =
+        texts.contains_key("zookeeper.connect") && !texts.contains_key("process.roles");
     let (mut texts, unknown) = providers::resolve(texts)?;
-    // Remove the services' settings, except the name of the registry's topic, which broker-side schema validation reads.
+    // Remove the services' settings, except the name of the registry's topic, which broker-side
+    // schema validation reads.
     texts.retain(|key, _| !services::is_setting(key) || key == SCHEMAS_TOPIC);
     let (config, mut warnings) = NodeConfig::parse(&texts).map_err(|error| match of_zookeeper {
         true => Failure(format!("{error}\n{ZOOKEEPER}")),
         false => error.into(),
     })?;
-    // The node's parser would warn that this setting is unknown, so use the warnings of the configuration without it.
+    // The node's parser would warn that this setting is unknown, so use the warnings of the
+    // configuration without it.
     if texts.remove(SCHEMAS_TOPIC).is_some() {
         (_, warnings) = NodeConfig::parse(&texts)?;
     }
@@ -68,11 +76,13 @@ pub fn check(texts: &BTreeMap<String, String>) -> Result<NodeConfig, Failure> {
     Ok(config)
 }
 
-/// Warnings for shell syntax in the names of log directories, which a properties file takes literally.
+/// Warnings for shell syntax in the names of log directories, which a properties file takes
+/// literally.
 fn directory_warnings(texts: &BTreeMap<String, String>) -> Vec<String> {
     let settings = ["log.dirs", "log.dir", "metadata.log.dir"].into_iter();
     let settings = settings.filter_map(|key| Some((key, texts.get(key)?)));
-    let directories = settings.flat_map(|(key, value)| value.split(',').map(move |it| (key, it.trim())));
+    let directories =
+        settings.flat_map(|(key, value)| value.split(',').map(move |it| (key, it.trim())));
     let warnings = directories.filter_map(|(key, directory)| {
         let reason = match directory {
             _ if directory.starts_with(['"', '\'']) || directory.ends_with(['"', '\'']) => {
@@ -95,8 +105,9 @@ mod tests {
 
     #[test]
     fn a_zookeeper_configuration_is_recognized() {
-        let of =
-            |key: &str| check(&BTreeMap::from([(key.to_owned(), "a:1".to_owned())])).expect_err("no roles");
+        let of = |key: &str| {
+            check(&BTreeMap::from([(key.to_owned(), "a:1".to_owned())])).expect_err("no roles")
+        };
         assert!(of("zookeeper.connect").0.ends_with(ZOOKEEPER));
         assert!(!of("log.dirs").0.contains("ZooKeeper"));
     }
@@ -105,7 +116,8 @@ mod tests {
     fn overrides_win() {
         let mut texts = BTreeMap::from([("a".to_owned(), "1".to_owned())]);
         apply_overrides(&mut texts, &["a=2".to_owned(), "b = x=y".to_owned()]).expect("pairs");
-        let expected = [("a", "2"), ("b", " x=y")].map(|(key, value)| (key.to_owned(), value.to_owned()));
+        let expected =
+            [("a", "2"), ("b", " x=y")].map(|(key, value)| (key.to_owned(), value.to_owned()));
         assert_eq!(texts, expected.into());
         for bad in ["a", "=1", ""] {
             assert!(apply_overrides(&mut texts, &[bad.to_owned()]).is_err(), "{bad}");
@@ -114,8 +126,9 @@ mod tests {
 
     #[test]
     fn shell_syntax_in_a_directory_name_is_a_warning() {
-        let warnings =
-            |value: &str| directory_warnings(&BTreeMap::from([("log.dirs".to_owned(), value.to_owned())]));
+        let warnings = |value: &str| {
+            directory_warnings(&BTreeMap::from([("log.dirs".to_owned(), value.to_owned())]))
+        };
         for (value, reason) in
             [("\"data\"", "quotes"), ("/a, ~/data", "~ is not"), ("data # the big disk", "comment")]
         {

@@ -16,11 +16,13 @@ impl TempDirectory {
         static COUNT: AtomicU32 = AtomicU32::new(0);
         let temporary = std::env::temp_dir();
         remove_leftovers(&temporary)?;
-        let name = format!("{PREFIX}{}-{}", std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
+        let name =
+            format!("{PREFIX}{}-{}", std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
         let path = temporary.join(name);
         fs::create_dir(&path)?;
         let text = path.to_str().map(str::to_owned);
-        text.map(Self).ok_or_else(|| io::Error::other("the temporary directory's name is not UTF-8"))
+        text.map(Self)
+            .ok_or_else(|| io::Error::other("the temporary directory's name is not UTF-8"))
     }
 
     pub(crate) fn path(&self) -> &str {

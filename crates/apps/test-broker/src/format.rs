@@ -12,7 +12,8 @@ use headwater_metadata::MetadataVersion;
 use headwater_raft::format::Format;
 use headwater_raft::{Endpoint, METADATA_DIR, ReplicaKey, VoterNode, VoterSet};
 
-/// The cluster id of every test broker. It can be fixed, because it is never compared with another cluster's id.
+/// The cluster id of every test broker. It can be fixed, because it is never compared with another
+/// cluster's id.
 const CLUSTER_ID: &str = "aGVhZHdhdGVyLXRlc3Qtcw";
 const DIRECTORY_ID: Uuid = Uuid::from_random(0x5851_F42D_4C95_7F2D, 0x1405_7B7E_F767_814F);
 
@@ -38,7 +39,8 @@ pub(crate) fn format(config: &NodeConfig) -> io::Result<()> {
         ("transaction.version".to_owned(), 2),
     ]);
     let bootstrap = Bootstrap::new(MetadataVersion::DEFAULT, &features, &cluster_level_defaults(1));
-    let records = bootstrap.records().iter().map(|record| record.to_value().map_err(io::Error::other));
+    let records =
+        bootstrap.records().iter().map(|record| record.to_value().map_err(io::Error::other));
     let records = records.collect::<io::Result<Vec<_>>>()?;
     let format = Format {
         cluster_id: CLUSTER_ID,
@@ -49,7 +51,8 @@ pub(crate) fn format(config: &NodeConfig) -> io::Result<()> {
     };
     let root = Path::new(&config.metadata_log_dir);
     fs::create_dir_all(root.join(METADATA_DIR))?;
-    // Write the formatted directory's files without fsync, because a test broker's data need not survive a power loss.
+    // Write the formatted directory's files without fsync, because a test broker's data need not
+    // survive a power loss.
     format
         .files(DIRECTORY_ID, true)
         .iter()

@@ -1,4 +1,5 @@
-//! A Kafka broker inside a test process: the same node as in production, on its own threads, with a temporary directory.
+//! A Kafka broker inside a test process: the same node as in production, on its own threads, with a
+//! temporary directory.
 //!
 //! ```no_run
 //! use headwater_test_broker::TestBroker;
@@ -8,8 +9,9 @@
 //! # Ok::<(), headwater_test_broker::Error>(())
 //! ```
 //!
-//! Invariants: [`Builder::start`] returns once the broker serves clients. Dropping the broker stops it and removes its directory. The
-//! directory of a killed process is removed when the next test broker starts.
+//! Invariants: [`Builder::start`] returns once the broker serves clients. Dropping the broker stops
+//! it and removes its directory. The directory of a killed process is removed when the next test
+//! broker starts.
 //!
 //! The test broker is configured only in code; it reads no command line or configuration file.
 
@@ -85,12 +87,16 @@ impl Builder {
         let root = folder.path().to_owned();
         let live = move || {
             let outcome = self.config(&root).and_then(|config| self.live(config, stopped, &ready));
-            // Report a startup error to the caller. The send fails harmlessly if the broker had already started.
+            // Report a startup error to the caller. The send fails harmlessly if the broker had
+            // already started.
             let _ = outcome.map_err(|error| ready.send(Err(error)));
         };
-        let thread =
-            std::thread::Builder::new().name("test-broker".to_owned()).spawn(live).map_err(Error::of)?;
-        let address = is_ready.recv().map_err(|_| Error("the broker's thread panicked".to_owned()))??;
+        let thread = std::thread::Builder::new()
+            .name("test-broker".to_owned())
+            .spawn(live)
+            .map_err(Error::of)?;
+        let address =
+            is_ready.recv().map_err(|_| Error("the broker's thread panicked".to_owned()))??;
         Ok(TestBroker { address, stop: Some(stop), thread: Some(thread), _folder: folder })
     }
 
@@ -129,8 +135,12 @@ impl Builder {
 
     /// Creates the topics and returns the broker's address.
     async fn prepare(&self, runtime: &Runtime, node: &Node) -> Result<String, Error> {
-        let address =
-            node.bound().first().ok_or_else(|| Error("no listener".to_owned()))?.address.to_string();
+        let address = node
+            .bound()
+            .first()
+            .ok_or_else(|| Error("no listener".to_owned()))?
+            .address
+            .to_string();
         if self.topics.is_empty() {
             return Ok(address);
         }
@@ -140,8 +150,10 @@ impl Builder {
             partitions: Some(*partitions),
             ..NewTopic::new(name)
         };
-        let made =
-            admin.create_topics(self.topics.iter().map(topic).collect(), false).await.map_err(Error::of)?;
+        let made = admin
+            .create_topics(self.topics.iter().map(topic).collect(), false)
+            .await
+            .map_err(Error::of)?;
         admin.close();
         for (name, outcome) in made {
             outcome.map_err(|error| Error(format!("topic {name}: {error}")))?;

@@ -1,4 +1,5 @@
-//! Runs one tool without the rest of the binary, for fast rebuilds during development: `tool kafka-dump-log …`.
+//! Runs one tool without the rest of the binary, for fast rebuilds during development:
+//! `tool kafka-dump-log …`.
 
 use std::process::ExitCode;
 

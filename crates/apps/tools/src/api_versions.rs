@@ -1,4 +1,5 @@
-//! `kafka-broker-api-versions`: lists the APIs that brokers support (`org.apache.kafka.tools.BrokerApiVersionsCommand`).
+//! `kafka-broker-api-versions`: lists the APIs that brokers support
+//! (`org.apache.kafka.tools.BrokerApiVersionsCommand`).
 
 use headwater_client::{Admin, ErrorKind, Target};
 use headwater_protocol::api::{ApiKey, Listener};
@@ -22,7 +23,11 @@ const OPTIONS: &[Row] = &[
         "command config property file",
         "A property file containing configs to be passed to Admin Client.",
     ),
-    takes(&["bootstrap-server"], "server(s) to use for bootstrapping", "REQUIRED: The server to connect to."),
+    takes(
+        &["bootstrap-server"],
+        "server(s) to use for bootstrapping",
+        "REQUIRED: The server to connect to.",
+    ),
 ];
 
 /// The default timeout of the request to each broker.
@@ -40,20 +45,29 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     require(console, &options, &["bootstrap-server"])?;
     let bootstrap = options.value("bootstrap-server")?.unwrap_or_default();
     let mut properties = properties_of(&options)?;
-    properties.entry("request.timeout.ms".to_owned()).or_insert_with(|| REQUEST_TIMEOUT_MS.to_owned());
+    properties
+        .entry("request.timeout.ms".to_owned())
+        .or_insert_with(|| REQUEST_TIMEOUT_MS.to_owned());
     let timeout = properties["request.timeout.ms"].clone();
     properties.insert("default.api.timeout.ms".to_owned(), timeout);
     with_admin(&properties, async |admin| show(admin, &bootstrap, format, console).await)
 }
 
-async fn show(admin: &Admin, bootstrap: &str, format: Format, console: &mut Console) -> Result<(), Stop> {
+async fn show(
+    admin: &Admin,
+    bootstrap: &str,
+    format: Format,
+    console: &mut Console,
+) -> Result<(), Stop> {
     let brokers = match admin.describe_cluster(false).await {
         Ok(cluster) => cluster.brokers,
         Err(error) if matches!(error.kind(), ErrorKind::Timeout | ErrorKind::Disconnected) => {
             let nodes: Vec<String> = bootstrap
                 .split(',')
                 .zip(1..)
-                .map(|(address, number)| format!("{address} (id: -{number} rack: null isFenced: false)"))
+                .map(|(address, number)| {
+                    format!("{address} (id: -{number} rack: null isFenced: false)")
+                })
                 .collect();
             let message = format!("Request METADATA failed on brokers [{}]", nodes.join(", "));
             return Err(Thrown::new("java.lang.RuntimeException", message).into());
@@ -173,7 +187,8 @@ impl Api {
     }
 
     fn cells(&self) -> [Cell; 5] {
-        let version = |number: Option<i16>| number.map_or_else(|| "-".to_owned(), |it| it.to_string());
+        let version =
+            |number: Option<i16>| number.map_or_else(|| "-".to_owned(), |it| it.to_string());
         let usable = match self.usable {
             UsableVersion::Yes(version) => Cell::good(version.to_string()),
             UsableVersion::TooNew => Cell::bad("node too new"),
@@ -186,8 +201,10 @@ impl Api {
     }
 
     fn json(&self) -> Json {
-        let version = |number: Option<i16>| number.map_or(Json::Null, |it| Json::Number(i64::from(it)));
-        let usable = if let UsableVersion::Yes(version) = self.usable { Some(version) } else { None };
+        let version =
+            |number: Option<i16>| number.map_or(Json::Null, |it| Json::Number(i64::from(it)));
+        let usable =
+            if let UsableVersion::Yes(version) = self.usable { Some(version) } else { None };
         Json::object([
             ("key", Json::Number(i64::from(self.key))),
             ("name", self.name.map_or(Json::Null, Json::text)),

@@ -1,4 +1,5 @@
-//! Consumer and producer configurations for tools, with the errors that the Java clients' constructors throw.
+//! Consumer and producer configurations for tools, with the errors that the Java clients'
+//! constructors throw.
 
 use headwater_client::Error;
 use headwater_client::ErrorReason;
@@ -17,7 +18,8 @@ pub fn consumer_config(properties: &Properties) -> Result<ConsumerConfig, Thrown
     match ConsumerConfig::from_properties(properties) {
         Ok((config, _)) => Ok(config),
         Err(error) if is_validation_error(&error) => Err(error.into()),
-        // Wrap errors other than validation errors in an outer exception, as the constructor of Kafka's consumer does.
+        // Wrap errors other than validation errors in an outer exception, as the constructor of
+        // Kafka's consumer does.
         Err(error) => Err(failed("consumer", &error)),
     }
 }
@@ -50,7 +52,8 @@ pub fn producer_config(properties: &Properties) -> Result<ProducerConfig, Thrown
     }
 }
 
-/// Checks that `bootstrap.servers` is a non-empty list without empty entries (`ConfigDef.ValidList`).
+/// Checks that `bootstrap.servers` is a non-empty list without empty entries
+/// (`ConfigDef.ValidList`).
 fn check_servers(properties: &Properties) -> Result<(), Thrown> {
     let text = properties.get("bootstrap.servers").map(|text| text.trim()).unwrap_or_default();
     let fault = if text.is_empty() {
@@ -71,7 +74,8 @@ fn is_validation_error(error: &Error) -> bool {
 
 fn failed(client: &str, error: &Error) -> Thrown {
     let message = format!("Failed to construct kafka {client}");
-    Thrown::new("org.apache.kafka.common.KafkaException", message).caused_by(&config_exception(error))
+    Thrown::new("org.apache.kafka.common.KafkaException", message)
+        .caused_by(&config_exception(error))
 }
 
 #[cfg(test)]
@@ -96,8 +100,9 @@ mod tests {
             (producer, "partitioner.class=it cannot be set here", "KafkaException"),
         ] {
             let pairs = settings.split(';').filter_map(|pair| pair.split_once('='));
-            let given =
-                headwater_client::config::properties([("bootstrap.servers", "a:1")].into_iter().chain(pairs));
+            let given = headwater_client::config::properties(
+                [("bootstrap.servers", "a:1")].into_iter().chain(pairs),
+            );
             let thrown = check(&given).expect(settings);
             assert_eq!(thrown.class.rsplit('.').next(), Some(class), "{settings}");
         }

@@ -17,7 +17,8 @@ use crate::jopt::OptionSet;
 
 /// Runs `main` on a new runtime backend.
 pub fn block_on<F: Future>(main: impl FnOnce(Runtime) -> F) -> F::Output {
-    let ground = RealGround::start(&RealConfig { data_cores: 0 }).expect("the system gives an epoll");
+    let ground =
+        RealGround::start(&RealConfig { data_cores: 0 }).expect("the system gives an epoll");
     ground.block_on(main)
 }
 
@@ -28,7 +29,9 @@ pub fn load_properties(path: &str) -> Result<Properties, Thrown> {
         let class = match error.kind() {
             std::io::ErrorKind::NotFound => "java.nio.file.NoSuchFileException",
             std::io::ErrorKind::PermissionDenied => "java.nio.file.AccessDeniedException",
-            std::io::ErrorKind::IsADirectory => return Thrown::new("java.io.IOException", "Is a directory"),
+            std::io::ErrorKind::IsADirectory => {
+                return Thrown::new("java.io.IOException", "Is a directory");
+            }
             _ => return Thrown::new("java.io.IOException", error.to_string()),
         };
         Thrown::new(class, Path::new(path).display().to_string())
@@ -46,7 +49,10 @@ pub fn load_client_properties(path: &str) -> Result<Properties, Thrown> {
 }
 
 /// The properties of a tool's client, from an optional file and the bootstrap servers.
-pub fn client_properties(file: Option<&str>, bootstrap: Option<&str>) -> Result<Properties, Thrown> {
+pub fn client_properties(
+    file: Option<&str>,
+    bootstrap: Option<&str>,
+) -> Result<Properties, Thrown> {
     let mut properties = match file {
         Some(file) => load_client_properties(file)?,
         None => Properties::new(),
@@ -58,9 +64,11 @@ pub fn client_properties(file: Option<&str>, bootstrap: Option<&str>) -> Result<
 }
 
 /// The exception class for missing or conflicting bootstrap options.
-pub const NO_BOOTSTRAP: &str = "org.apache.kafka.server.util.CommandLineUtils$InitializeBootstrapException";
+pub const NO_BOOTSTRAP: &str =
+    "org.apache.kafka.server.util.CommandLineUtils$InitializeBootstrapException";
 
-/// The properties of a tool that connects to brokers or controllers (`initializeBootstrapProperties`).
+/// The properties of a tool that connects to brokers or controllers
+/// (`initializeBootstrapProperties`).
 pub fn bootstrap_properties(
     file: Option<&str>,
     servers: Option<&str>,
@@ -88,10 +96,14 @@ pub fn bootstrap_properties(
 
 /// Parses an admin client's configuration, with the errors of `Admin.create`.
 pub fn admin_config(properties: &Properties) -> Result<ClientConfig, Thrown> {
-    let loaded = Loaded::parse(Role::Admin, properties).map_err(|error| config_exception(&error))?;
+    let loaded =
+        Loaded::parse(Role::Admin, properties).map_err(|error| config_exception(&error))?;
     ClientConfig::from_loaded(&loaded).map_err(|error| {
-        Thrown::new("org.apache.kafka.common.KafkaException", "Failed to create new KafkaAdminClient")
-            .caused_by(&config_exception(&error))
+        Thrown::new(
+            "org.apache.kafka.common.KafkaException",
+            "Failed to create new KafkaAdminClient",
+        )
+        .caused_by(&config_exception(&error))
     })
 }
 
@@ -112,17 +124,21 @@ pub(crate) fn config_exception(error: &Error) -> Thrown {
     Thrown::new("org.apache.kafka.common.config.ConfigException", error.message())
 }
 
-/// Creates an admin client. If the tool stalls, the cause is printed on standard error until the runtime ends.
+/// Creates an admin client. If the tool stalls, the cause is printed on standard error until the
+/// runtime ends.
 pub fn admin(runtime: &Runtime, mut config: ClientConfig) -> Admin {
     if config.client_id.is_empty() {
-        // Use the Java admin client's default client id, by which the audit log distinguishes an offset reset from a consumer's commit.
+        // Use the Java admin client's default client id, by which the audit log distinguishes an
+        // offset reset from a consumer's commit.
         "adminclient-1".clone_into(&mut config.client_id);
     }
     let watchdog = Watchdog::new(runtime, &config, Topics::All);
     runtime.spawn_detached("diagnosis", async move {
         // Do not warn of unreachable brokers here, because `ConnectionLog` reports them.
         watchdog
-            .warn_if_stuck(std::future::pending(), |cause| !matches!(cause, Cause::Unreachable { .. }))
+            .warn_if_stuck(std::future::pending(), |cause| {
+                !matches!(cause, Cause::Unreachable { .. })
+            })
             .await
     });
     Admin::new(runtime, config)
@@ -155,18 +171,24 @@ impl From<Error> for Thrown {
             let thrown = Thrown::new(&class, error.message());
             return match std::error::Error::source(&error) {
                 Some(cause) => {
-                    let cause = Thrown::new("javax.net.ssl.SSLHandshakeException", cause.to_string());
+                    let cause =
+                        Thrown::new("javax.net.ssl.SSLHandshakeException", cause.to_string());
                     thrown.caused_by(&cause)
                 }
                 None => thrown,
             };
         }
         let call = match error.reason() {
-            // Use the call names of Kafka's timeout messages: for a leaderless partition, the Java client times out in the Metadata
-            // lookup.
-            Some(ErrorReason::CallTimedOut(call)) if call == "deleteRecords" => "deleteRecords(api=METADATA)",
-            Some(ErrorReason::CallTimedOut(call)) if call == "listOffsets" => "listOffsets(api=METADATA)",
-            // For group operations, name FIND_COORDINATOR in the timeout message, because the Java client times out in that lookup.
+            // Use the call names of Kafka's timeout messages: for a leaderless partition, the Java
+            // client times out in the Metadata lookup.
+            Some(ErrorReason::CallTimedOut(call)) if call == "deleteRecords" => {
+                "deleteRecords(api=METADATA)"
+            }
+            Some(ErrorReason::CallTimedOut(call)) if call == "listOffsets" => {
+                "listOffsets(api=METADATA)"
+            }
+            // For group operations, name FIND_COORDINATOR in the timeout message, because the Java
+            // client times out in that lookup.
             Some(ErrorReason::NoNodeForCall(call)) if call == "describeConsumerGroups" => {
                 "describeConsumerGroups(api=FIND_COORDINATOR)"
             }
@@ -207,8 +229,12 @@ pub fn exception_class(error: &Error) -> String {
         }
         ErrorKind::Config if error.is_handshake_failure() => "SslAuthenticationException",
         ErrorKind::Config => return "org.apache.kafka.common.config.ConfigException".to_owned(),
-        ErrorKind::Closed | ErrorKind::IllegalState => return "java.lang.IllegalStateException".to_owned(),
-        ErrorKind::Protocol => return "org.apache.kafka.common.protocol.types.SchemaException".to_owned(),
+        ErrorKind::Closed | ErrorKind::IllegalState => {
+            return "java.lang.IllegalStateException".to_owned();
+        }
+        ErrorKind::Protocol => {
+            return "org.apache.kafka.common.protocol.types.SchemaException".to_owned();
+        }
     };
     format!("org.apache.kafka.common.errors.{name}")
 }
@@ -216,7 +242,9 @@ pub fn exception_class(error: &Error) -> String {
 /// The exception class of an error code (`Errors`). Most are named after their codes.
 pub fn code_class(code: ErrorCode) -> String {
     let name = match code {
-        ErrorCode::InvalidRecord => return "org.apache.kafka.common.InvalidRecordException".to_owned(),
+        ErrorCode::InvalidRecord => {
+            return "org.apache.kafka.common.InvalidRecordException".to_owned();
+        }
         ErrorCode::CorruptMessage => "CorruptRecord",
         ErrorCode::RequestTimedOut => "Timeout",
         ErrorCode::MessageTooLarge => "RecordTooLarge",
@@ -253,7 +281,10 @@ pub fn code_class(code: ErrorCode) -> String {
                 let (first, rest) = word.split_at(1);
                 format!("{first}{}", rest.to_ascii_lowercase())
             });
-            return format!("org.apache.kafka.common.errors.{}Exception", words.collect::<String>());
+            return format!(
+                "org.apache.kafka.common.errors.{}Exception",
+                words.collect::<String>()
+            );
         }
     };
     format!("org.apache.kafka.common.errors.{name}Exception")

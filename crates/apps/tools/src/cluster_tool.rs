@@ -1,4 +1,5 @@
-//! `kafka-cluster`: prints the cluster id, and lists and unregisters nodes (`org.apache.kafka.tools.ClusterTool`).
+//! `kafka-cluster`: prints the cluster id, and lists and unregisters nodes
+//! (`org.apache.kafka.tools.ClusterTool`).
 
 use headwater_client::{Admin, Error, ErrorKind};
 use headwater_protocol::messages::describe_cluster_response::DescribeClusterBroker;
@@ -11,30 +12,38 @@ use crate::json::Json;
 use crate::table::{Cell, Table};
 
 fn connection(parser: Parser) -> Parser {
-    let servers = "A list of host/port pairs to use for establishing the connection to the Kafka cluster.";
-    let controllers =
-        "A list of host/port pairs to use for establishing the connection to the KRaft controllers.";
+    let servers =
+        "A list of host/port pairs to use for establishing the connection to the Kafka cluster.";
+    let controllers = "A list of host/port pairs to use for establishing the connection to the \
+                       KRaft controllers.";
     let either = [
         option(&["--bootstrap-server", "-b"], servers),
         option(&["--bootstrap-controller", "-C"], controllers),
     ];
-    let old = "(DEPRECATED) A property file containing configurations for the Admin client. This option will be removed in a \
-               future version. Use --command-config instead.";
+    let old = "(DEPRECATED) A property file containing configurations for the Admin client. This \
+               option will be removed in a future version. Use --command-config instead.";
     parser
         .group(Group::exclusive().required(), either)
         .argument(option(&["--config"], old))
-        .argument(option(&["--command-config", "-c"], "Config properties file for the Admin client."))
+        .argument(option(
+            &["--command-config", "-c"],
+            "Config properties file for the Admin client.",
+        ))
 }
 
 fn node_id(kind: &str) -> Argument {
-    option(&["--id", "-i"], format!("The ID of the {kind} to unregister.")).kind(Kind::Integer).required()
+    option(&["--id", "-i"], format!("The ID of the {kind} to unregister."))
+        .kind(Kind::Integer)
+        .required()
 }
 
 fn options() -> Parser {
     let fenced = "Whether to include fenced brokers when listing broker endpoints";
     Parser::new("kafka-cluster", "The Kafka cluster tool.")
         .command("cluster-id", "Get information about the ID of a cluster.", connection)
-        .command("unregister", "Unregister a broker.", |it| connection(it).argument(node_id("broker")))
+        .command("unregister", "Unregister a broker.", |it| {
+            connection(it).argument(node_id("broker"))
+        })
         .command("unregister-controller", "Unregister a controller.", |it| {
             connection(it).argument(node_id("controller"))
         })
@@ -74,7 +83,8 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
             return Err(Thrown::new("ArgumentParserException", message).into());
         }
         console.line(
-            "Option --config has been deprecated and will be removed in a future version. Use --command-config instead.",
+            "Option --config has been deprecated and will be removed in a future version. Use \
+             --command-config instead.",
         );
         file = Some(old);
     }
@@ -85,7 +95,8 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     )?;
     let config = admin_config(&properties)?;
     if values.flag("include_fenced_brokers") && config.controllers {
-        let message = "The option --include-fenced-brokers is only supported with --bootstrap-server option";
+        let message =
+            "The option --include-fenced-brokers is only supported with --bootstrap-server option";
         return Err(Thrown::illegal_argument(message).into());
     }
     block_on(async |runtime| {
@@ -109,9 +120,13 @@ async fn obey(
             let cluster = admin.describe_cluster(false).await.map_err(failed)?;
             match format {
                 Format::Json => {
-                    console.line(Json::object([("clusterId", Json::text(cluster.cluster_id))]).to_string());
+                    console.line(
+                        Json::object([("clusterId", Json::text(cluster.cluster_id))]).to_string(),
+                    );
                 }
-                Format::Kafka | Format::Table => console.line(format!("Cluster ID: {}", cluster.cluster_id)),
+                Format::Kafka | Format::Table => {
+                    console.line(format!("Cluster ID: {}", cluster.cluster_id))
+                }
             }
             Ok(())
         }
@@ -119,7 +134,8 @@ async fn obey(
             let id = values.integer("id").unwrap_or_default();
             if let Err(error) = admin.unregister_broker(id).await {
                 if error.kind() == ErrorKind::UnsupportedVersion {
-                    console.line("The target cluster does not support the broker unregistration API.");
+                    console
+                        .line("The target cluster does not support the broker unregistration API.");
                 }
                 return Err(failed(error).into());
             }
@@ -128,7 +144,8 @@ async fn obey(
         }
         "unregister-controller" => {
             let id = values.integer("id").unwrap_or_default();
-            // Exit with an error if the cluster does not support UnregisterController, although Kafka's tool exits with 0.
+            // Exit with an error if the cluster does not support UnregisterController, although
+            // Kafka's tool exits with 0.
             admin.unregister_controller(id).await.map_err(failed)?;
             console.line(format!("Controller {id} is no longer registered."));
             Ok(())
@@ -208,7 +225,8 @@ fn list_endpoints(nodes: Vec<DescribeClusterBroker>, controllers: bool, console:
     /// The width of the rack column if no node has a rack.
     const NO_RACK: usize = 10;
     let host = nodes.iter().map(|node| node.host.chars().count()).max().unwrap_or(100);
-    let rack = nodes.iter().filter_map(|node| node.rack.as_ref()).map(|rack| rack.chars().count()).max();
+    let rack =
+        nodes.iter().filter_map(|node| node.rack.as_ref()).map(|rack| rack.chars().count()).max();
     let rack = rack.unwrap_or(NO_RACK);
     let mut line = |id: &str, name: &str, port: &str, at: &str, state: &str, kind: &str| {
         let state = if controllers { String::new() } else { format!(" {state:<10}") };
@@ -218,6 +236,13 @@ fn list_endpoints(nodes: Vec<DescribeClusterBroker>, controllers: bool, console:
     for node in nodes {
         let state = if node.is_fenced { "fenced" } else { "unfenced" };
         let (id, port) = (node.broker_id.to_string(), node.port.to_string());
-        line(&id, &node.host, &port, node.rack.as_deref().unwrap_or("null"), state, kind(controllers));
+        line(
+            &id,
+            &node.host,
+            &port,
+            node.rack.as_deref().unwrap_or("null"),
+            state,
+            kind(controllers),
+        );
     }
 }

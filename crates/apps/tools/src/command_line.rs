@@ -42,7 +42,8 @@ pub fn help_or_version(
 pub fn require(console: &mut Console, options: &OptionSet<'_>, names: &[&str]) -> Result<(), Stop> {
     match names.iter().find(|name| !options.has(name)) {
         Some(name) => {
-            let message = format!("Missing required argument \"{}\"", options.row(name).bracketed());
+            let message =
+                format!("Missing required argument \"{}\"", options.row(name).bracketed());
             Err(usage(console, options.rows(), &message))
         }
         None => Ok(()),
@@ -50,7 +51,11 @@ pub fn require(console: &mut Console, options: &OptionSet<'_>, names: &[&str]) -
 }
 
 /// Requires exactly one of these options.
-pub fn require_one_of(console: &mut Console, options: &OptionSet<'_>, names: &[&str]) -> Result<(), Stop> {
+pub fn require_one_of(
+    console: &mut Console,
+    options: &OptionSet<'_>,
+    names: &[&str],
+) -> Result<(), Stop> {
     if names.iter().filter(|name| options.has(name)).count() == 1 {
         return Ok(());
     }
@@ -104,8 +109,12 @@ pub fn exclude_with_all(
     }
 }
 
-/// Parses `key=value` pairs. A missing value is empty if `accept_missing` is set, and otherwise an error.
-pub fn key_values(arguments: &[String], accept_missing: bool) -> Result<BTreeMap<String, String>, Thrown> {
+/// Parses `key=value` pairs. A missing value is empty if `accept_missing` is set, and otherwise an
+/// error.
+pub fn key_values(
+    arguments: &[String],
+    accept_missing: bool,
+) -> Result<BTreeMap<String, String>, Thrown> {
     let mut pairs = BTreeMap::new();
     for argument in arguments {
         let (key, value) = argument.split_once('=').unwrap_or((argument, ""));

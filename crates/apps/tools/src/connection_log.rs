@@ -1,7 +1,7 @@
 //! Reports unreachable brokers on standard error while the client retries.
 //!
-//! Kafka's tools log every failed connection attempt. These tools log nothing for the first second, in case the broker is still starting,
-//! and then warn at most every ten seconds.
+//! Kafka's tools log every failed connection attempt. These tools log nothing for the first second,
+//! in case the broker is still starting, and then warn at most every ten seconds.
 
 use std::fmt::{Debug, Write as _};
 use std::io::Write as _;
@@ -95,8 +95,10 @@ mod tests {
     fn warnings_start_after_a_second_and_are_rate_limited() {
         let log = ConnectionLog::new();
         let begun = *log.next.lock().expect("free") - PATIENCE;
-        let told: Vec<u64> =
-            (0..25_000).step_by(500).filter(|ms| log.is_due(begun + Duration::from_millis(*ms))).collect();
+        let told: Vec<u64> = (0..25_000)
+            .step_by(500)
+            .filter(|ms| log.is_due(begun + Duration::from_millis(*ms)))
+            .collect();
         assert_eq!(told, [1000, 11_000, 21_000]);
     }
 }

@@ -98,7 +98,8 @@ pub enum Stop {
     Thrown(Thrown),
 }
 
-/// An error with a Java exception class, message and cause, so that the tools can print it exactly as Kafka's tools do.
+/// An error with a Java exception class, message and cause, so that the tools can print it exactly
+/// as Kafka's tools do.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Thrown {
     /// The exception's class, with its package.
@@ -126,7 +127,8 @@ impl Thrown {
         Self { cause: Some(cause.into()), ..self }
     }
 
-    /// Creates an error that is printed as a `java.lang.IllegalArgumentException` with this message.
+    /// Creates an error that is printed as a `java.lang.IllegalArgumentException` with this
+    /// message.
     pub fn illegal_argument(message: impl Into<String>) -> Self {
         Self::new("java.lang.IllegalArgumentException", message)
     }

@@ -1,5 +1,5 @@
-//! Pluggable encoders and decoders of keys and values for the console producer and consumer. They replace the Java classes that Kafka's
-//! tools load for this purpose.
+//! Pluggable encoders and decoders of keys and values for the console producer and consumer. They
+//! replace the Java classes that Kafka's tools load for this purpose.
 
 use std::fmt::Debug;
 
@@ -25,7 +25,8 @@ pub trait Encode {
 }
 
 pub trait Decode: Debug {
-    /// Decodes a record's key or value to text for printing. It is not called for keys if `key.deserializer` is set.
+    /// Decodes a record's key or value to text for printing. It is not called for keys if
+    /// `key.deserializer` is set.
     fn decode(
         &self,
         topic: &str,

@@ -1,4 +1,5 @@
-//! `kafka-delete-records`: removes the beginning of partitions (`org.apache.kafka.tools.DeleteRecordsCommand`).
+//! `kafka-delete-records`: removes the beginning of partitions
+//! (`org.apache.kafka.tools.DeleteRecordsCommand`).
 
 use headwater_base::TopicPartition;
 use headwater_client::Error;
@@ -17,11 +18,17 @@ use crate::json_file;
 const OPTIONS: &[Row] = &[
     HELP,
     DISPLAY_VERSION,
-    takes(&["bootstrap-server"], "server(s) to use for bootstrapping", "REQUIRED: The server to connect to."),
+    takes(
+        &["bootstrap-server"],
+        "server(s) to use for bootstrapping",
+        "REQUIRED: The server to connect to.",
+    ),
     takes(
         &["offset-json-file"],
         "Offset json file path",
-        "REQUIRED: The JSON file with offset per partition. The format to use is:\n{\"partitions\":\n  [{\"topic\": \"foo\", \"partition\": 1, \"offset\": 1}],\n \"version\":1\n}",
+        "REQUIRED: The JSON file with offset per partition. The format to use is:\n\
+         {\"partitions\":\n  [{\"topic\": \"foo\", \"partition\": 1, \"offset\": 1}],\n \
+         \"version\":1\n}",
     ),
     takes(
         &["command-config"],
@@ -37,11 +44,13 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
 fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     let (format, arguments) = crate::format::take(arguments)?;
     let options = parse(OPTIONS, false, &arguments)?;
-    let about = "This tool helps to delete records of the given partitions down to the specified offset.";
+    let about =
+        "This tool helps to delete records of the given partitions down to the specified offset.";
     help_or_version(console, &options, &arguments, about)?;
     require(console, &options, &["bootstrap-server", "offset-json-file"])?;
     let properties = properties_of(&options)?;
-    // Validate the client configuration now, so that its errors are reported before those of the offset file.
+    // Validate the client configuration now, so that its errors are reported before those of the
+    // offset file.
     admin_config(&properties)?;
     let path = options.value("offset-json-file")?.unwrap_or_default();
     let wanted = wanted(&read_text(&path)?)?;
@@ -54,7 +63,8 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         Ok(warn_if_missing(admin, &partitions, admin.delete_records(wanted)).await)
     })?;
     results.iter().for_each(|(_, result)| console.note_result(result));
-    // Print the results in `HashMap` order. Kafka's own order varies between JVMs, because it uses `Map.ofEntries`.
+    // Print the results in `HashMap` order. Kafka's own order varies between JVMs, because it uses
+    // `Map.ofEntries`.
     let results = hash_order(results, |(it, _)| partition_hash(it));
     if format == Format::Json {
         console.line(Json::Array(results.into_iter().map(result_json).collect()).to_string());
@@ -65,7 +75,10 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         match result {
             Ok(low) => console.line(format!("partition: {partition}\tlow_watermark: {low}")),
             Err(error) => {
-                console.line(format!("partition: {partition}\terror: {}", Thrown::from(error).described()));
+                console.line(format!(
+                    "partition: {partition}\terror: {}",
+                    Thrown::from(error).described()
+                ));
             }
         }
     }
@@ -96,7 +109,8 @@ fn wanted(text: &str) -> Result<Vec<(TopicPartition, i64)>, Thrown> {
     if version != 1 {
         return Err(operation_error(format!("Not supported version field value {version}")));
     }
-    let partitions = json.get("partitions").ok_or_else(|| operation_error("Missing partitions field"))?;
+    let partitions =
+        json.get("partitions").ok_or_else(|| operation_error("Missing partitions field"))?;
     let mut wanted: Vec<(TopicPartition, i64)> = Vec::new();
     let mut doubled: Vec<TopicPartition> = Vec::new();
     for entry in partitions.items()? {

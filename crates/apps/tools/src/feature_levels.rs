@@ -1,4 +1,5 @@
-//! `version-mapping` and `feature-dependencies`, which `kafka-features` and `kafka-storage` share except for their error messages.
+//! `version-mapping` and `feature-dependencies`, which `kafka-features` and `kafka-storage` share
+//! except for their error messages.
 
 use crate::console::Console;
 use crate::format::Format;
@@ -20,7 +21,8 @@ pub fn mapping(release: &str, format: Format, console: &mut Console) -> Result<(
         Format::Json => {
             let all = std::iter::once((METADATA_VERSION, level)).chain(others);
             console.line(
-                Json::object([("release", Json::text(release)), ("features", levels(all))]).to_string(),
+                Json::object([("release", Json::text(release)), ("features", levels(all))])
+                    .to_string(),
             );
         }
         Format::Table => {
@@ -37,20 +39,28 @@ pub fn mapping(release: &str, format: Format, console: &mut Console) -> Result<(
 
 /// Builds a JSON object that maps each feature's name to its level.
 fn levels<'a>(features: impl Iterator<Item = (&'a str, i16)>) -> Json {
-    Json::Object(features.map(|(name, level)| (name.to_owned(), Json::Number(i64::from(level)))).collect())
+    Json::Object(
+        features.map(|(name, level)| (name.to_owned(), Json::Number(i64::from(level)))).collect(),
+    )
 }
 
 /// Prints the dependencies of feature levels.
-pub fn dependencies(features: &[String], format: Format, console: &mut Console) -> Result<(), FeatureError> {
+pub fn dependencies(
+    features: &[String],
+    format: Format,
+    console: &mut Console,
+) -> Result<(), FeatureError> {
     let mut json = Vec::new();
     for text in features {
         let (name, level) = name_and_level(text)?;
         let (release, needs) = if name == METADATA_VERSION {
-            let release = release_name(level).ok_or(FeatureError::UnknownMetadataVersion { level })?;
+            let release =
+                release_name(level).ok_or(FeatureError::UnknownMetadataVersion { level })?;
             (format!(" ({release})"), &[][..])
         } else {
             let feature = FEATURES.iter().find(|feature| feature.name == name);
-            let feature = feature.ok_or_else(|| FeatureError::UnknownFeature { name: name.to_owned() })?;
+            let feature =
+                feature.ok_or_else(|| FeatureError::UnknownFeature { name: name.to_owned() })?;
             let unknown = FeatureError::UnknownLevel { name: feature.name, level };
             (String::new(), feature.needs(level).ok_or(unknown)?)
         };

@@ -45,7 +45,9 @@ impl Format {
     /// Prints one name per line, or a JSON array.
     pub fn names(self, _what: &str, names: &[String], console: &mut Console) {
         match self {
-            Format::Json => console.line(Json::Array(names.iter().map(Json::text).collect()).to_string()),
+            Format::Json => {
+                console.line(Json::Array(names.iter().map(Json::text).collect()).to_string())
+            }
             Format::Kafka | Format::Table => console.line(names.join("\n")),
         }
     }

@@ -16,13 +16,52 @@ use crate::table::Table;
 const OPTIONS: &[Row] = &[
     HELP,
     DISPLAY_VERSION,
-    takes(&["bootstrap-server"], "HOST1:PORT1,...,HOST3:PORT3", "REQUIRED. The server(s) to connect to in the form HOST1:PORT1,HOST2:PORT2."),
-    takes(&["topic-partitions"], "topic1:1,topic2:0-3,topic3,topic4:5-,topic5:-3", "Comma separated list of topic-partition patterns to get the offsets for, with the format of '([^:,]*)(?::(?:([0-9]*)|(?:([0-9]*)-([0-9]*))))?'. The first group is an optional regex for the topic name, if omitted, it matches any topic name. The section after ':' describes a 'partition' pattern, which can be: a number, a range in the format of 'NUMBER-NUMBER' (lower inclusive, upper exclusive), an inclusive lower bound in the format of 'NUMBER-', an exclusive upper bound in the format of '-NUMBER' or may be omitted to accept all partitions."),
-    takes(&["topic"], "topic", "The topic to get the offsets for. It also accepts a regular expression. If not present, all authorized topics are queried. Cannot be used if --topic-partitions is present."),
-    takes(&["partitions"], "partition ids", "Comma separated list of partition ids to get the offsets for. If not present, all partitions of the authorized topics are queried. Cannot be used if --topic-partitions is present."),
-    takes(&["time"], "<timestamp> / -1 or latest / -2 or earliest / -3 or max-timestamp / -4 or earliest-local / -5 or latest-tiered / -6 or earliest-pending-upload", "timestamp of the offsets before that. [Note: No offset is returned, if the timestamp greater than recently committed record timestamp is given.]").defaults(&["latest"]),
-    takes(&["command-config"], "config file", "Property file containing configs to be passed to Admin Client."),
-    flag(&["exclude-internal-topics"], "By default, internal topics are included. If specified, internal topics are excluded."),
+    takes(
+        &["bootstrap-server"],
+        "HOST1:PORT1,...,HOST3:PORT3",
+        "REQUIRED. The server(s) to connect to in the form HOST1:PORT1,HOST2:PORT2.",
+    ),
+    takes(
+        &["topic-partitions"],
+        "topic1:1,topic2:0-3,topic3,topic4:5-,topic5:-3",
+        "Comma separated list of topic-partition patterns to get the offsets for, with the format \
+         of '([^:,]*)(?::(?:([0-9]*)|(?:([0-9]*)-([0-9]*))))?'. The first group is an optional \
+         regex for the topic name, if omitted, it matches any topic name. The section after ':' \
+         describes a 'partition' pattern, which can be: a number, a range in the format of \
+         'NUMBER-NUMBER' (lower inclusive, upper exclusive), an inclusive lower bound in the \
+         format of 'NUMBER-', an exclusive upper bound in the format of '-NUMBER' or may be \
+         omitted to accept all partitions.",
+    ),
+    takes(
+        &["topic"],
+        "topic",
+        "The topic to get the offsets for. It also accepts a regular expression. If not present, \
+         all authorized topics are queried. Cannot be used if --topic-partitions is present.",
+    ),
+    takes(
+        &["partitions"],
+        "partition ids",
+        "Comma separated list of partition ids to get the offsets for. If not present, all \
+         partitions of the authorized topics are queried. Cannot be used if --topic-partitions is \
+         present.",
+    ),
+    takes(
+        &["time"],
+        "<timestamp> / -1 or latest / -2 or earliest / -3 or max-timestamp / -4 or earliest-local \
+         / -5 or latest-tiered / -6 or earliest-pending-upload",
+        "timestamp of the offsets before that. [Note: No offset is returned, if the timestamp \
+         greater than recently committed record timestamp is given.]",
+    )
+    .defaults(&["latest"]),
+    takes(
+        &["command-config"],
+        "config file",
+        "Property file containing configs to be passed to Admin Client.",
+    ),
+    flag(
+        &["exclude-internal-topics"],
+        "By default, internal topics are included. If specified, internal topics are excluded.",
+    ),
 ];
 
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
@@ -123,8 +162,9 @@ async fn offsets(
             Err(error) => {
                 has_failed = true;
                 let why = Thrown::from(error).described();
-                console
-                    .error_line(format!("Skip getting offsets for topic-partition {it} due to error: {why}"));
+                console.error_line(format!(
+                    "Skip getting offsets for topic-partition {it} due to error: {why}"
+                ));
             }
         }
     }
@@ -145,8 +185,9 @@ fn offset_spec(text: &str) -> Result<OffsetSpec, Thrown> {
         "earliest-pending-upload" | "-6" => OffsetSpec::EarliestPendingUpload,
         _ => OffsetSpec::Timestamp(text.parse().map_err(|_| {
             terse(format!(
-                "Malformed time argument {text}. Please use -1 or latest / -2 or earliest / -3 or max-timestamp / -4 or \
-                 earliest-local / -5 or latest-tiered / -6 or earliest-pending-upload, or a specified long format timestamp"
+                "Malformed time argument {text}. Please use -1 or latest / -2 or earliest / -3 or \
+                 max-timestamp / -4 or earliest-local / -5 or latest-tiered / -6 or \
+                 earliest-pending-upload, or a specified long format timestamp"
             ))
         })?),
     })
@@ -180,7 +221,8 @@ impl Rule {
 fn rules(options: &OptionSet<'_>) -> Result<Vec<Rule>, Stop> {
     if let Some(list) = options.value("topic-partitions")? {
         let named = list.trim_end_matches(',');
-        // As with Java's `split`, a string of commas yields no rule, but the empty string yields one.
+        // As with Java's `split`, a string of commas yields no rule, but the empty string yields
+        // one.
         if named.is_empty() && !list.is_empty() {
             return Ok(Vec::new());
         }
@@ -194,7 +236,8 @@ fn rules(options: &OptionSet<'_>) -> Result<Vec<Rule>, Stop> {
         for part in text.trim_end_matches(',').split(',') {
             list.push(part.parse().map_err(|_| {
                 terse(format!(
-                    "--partitions expects a comma separated list of numeric partition ids, but received: {text}"
+                    "--partitions expects a comma separated list of numeric partition ids, but \
+                     received: {text}"
                 ))
             })?);
         }
@@ -202,7 +245,8 @@ fn rules(options: &OptionSet<'_>) -> Result<Vec<Rule>, Stop> {
     Ok(vec![Rule { topics, partitions: Partitions::Listed(list) }])
 }
 
-/// Parses a topic-partition filter: `topic`, `topic:3`, `topic:1-4`, `topic:2-` or `topic:-4`. An empty topic matches every topic.
+/// Parses a topic-partition filter: `topic`, `topic:3`, `topic:1-4`, `topic:2-` or `topic:-4`. An
+/// empty topic matches every topic.
 fn rule(text: &str) -> Result<Rule, Thrown> {
     let invalid = || {
         let message = format!("Invalid rule specification: {text}");
@@ -216,7 +260,10 @@ fn rule(text: &str) -> Result<Rule, Thrown> {
             return Err(invalid());
         }
         digits.parse().map_err(|_| {
-            Thrown::new("java.lang.NumberFormatException", format!("For input string: \"{digits}\""))
+            Thrown::new(
+                "java.lang.NumberFormatException",
+                format!("For input string: \"{digits}\""),
+            )
         })
     };
     let (topic, rest) = text.split_once(':').unwrap_or((text, ""));

@@ -16,8 +16,12 @@ use crate::table::Table;
 const OPTIONS: &[Row] = &[
     HELP,
     DISPLAY_VERSION,
-    takes(&["bootstrap-server"], "server to connect to", "REQUIRED: The Kafka server to connect to.")
-        .required(),
+    takes(
+        &["bootstrap-server"],
+        "server to connect to",
+        "REQUIRED: The Kafka server to connect to.",
+    )
+    .required(),
     takes(
         &["command-config"],
         "command config property file",
@@ -27,12 +31,15 @@ const OPTIONS: &[Row] = &[
     takes(
         &["group-type"],
         "type",
-        "Filter the groups based on group type. Valid types are: 'classic', 'consumer', 'share' and 'streams'.",
+        "Filter the groups based on group type. Valid types are: 'classic', 'consumer', 'share' \
+         and 'streams'.",
     ),
     takes(&["protocol"], "protocol", "Filter the groups based on protocol type."),
     flag(
         &["consumer"],
-        "Filter the groups to show all kinds of consumer groups, including classic and simple consumer groups. This matches group type 'consumer', and group type 'classic' where the protocol type is 'consumer' or empty.",
+        "Filter the groups to show all kinds of consumer groups, including classic and simple \
+         consumer groups. This matches group type 'consumer', and group type 'classic' where the \
+         protocol type is 'consumer' or empty.",
     ),
     flag(&["share"], "Filter the groups to show share groups."),
     flag(&["streams"], "Filter the groups to show streams groups."),
@@ -56,19 +63,19 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
         return Err(usage(console, OPTIONS, "Command must include exactly one action: --list."));
     }
     let kind = match options.value("group-type")? {
-        Some(text) => Some(
-            *TYPES
-                .iter()
-                .find(|it| it.eq_ignore_ascii_case(&text))
-                .ok_or_else(|| Thrown::illegal_argument("--group-type must be a valid group type."))?,
-        ),
+        Some(text) => {
+            Some(*TYPES.iter().find(|it| it.eq_ignore_ascii_case(&text)).ok_or_else(|| {
+                Thrown::illegal_argument("--group-type must be a valid group type.")
+            })?)
+        }
         None => None,
     };
     exclude(console, &options, "consumer", &["group-type", "protocol", "share", "streams"])?;
     exclude(console, &options, "share", &["consumer", "group-type", "protocol", "streams"])?;
     exclude(console, &options, "streams", &["consumer", "group-type", "protocol", "share"])?;
     let properties = properties_of(&options)?;
-    let outcome = with_admin(&properties, async |admin| list(admin, &options, kind, format, console).await);
+    let outcome =
+        with_admin(&properties, async |admin| list(admin, &options, kind, format, console).await);
     match outcome {
         Err(Stop::Thrown(thrown)) => {
             console.line(format!("Error while executing groups command : {}", thrown.text()));
@@ -111,8 +118,9 @@ async fn list(
     };
     let mut groups = hash_order(groups, |group| string_hash(&group.group_id));
     groups.retain(wanted);
-    let cells =
-        |group: &ListedGroup| [group.group_id.clone(), group.group_type.clone(), group.protocol_type.clone()];
+    let cells = |group: &ListedGroup| {
+        [group.group_id.clone(), group.group_type.clone(), group.protocol_type.clone()]
+    };
     let header = ["GROUP", "TYPE", "PROTOCOL"];
     match format {
         Format::Json => {

@@ -1,7 +1,7 @@
 //! JSON as Jackson writes it: no spaces, members in the order in which they were set.
 //!
-//! `serde_json::Value` cannot reproduce the output of Kafka's tools: it sorts members, reformats numbers, and writes `\u` escapes in
-//! lower case.
+//! `serde_json::Value` cannot reproduce the output of Kafka's tools: it sorts members, reformats
+//! numbers, and writes `\u` escapes in lower case.
 
 use std::fmt::Write as _;
 
@@ -45,10 +45,13 @@ impl Json {
         Self::Object(members.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
     }
 
-    /// Looks up a JSON object's member by name; `None` if it is missing or this value is not an object.
+    /// Looks up a JSON object's member by name; `None` if it is missing or this value is not an
+    /// object.
     pub fn get(&self, name: &str) -> Option<&Json> {
         match self {
-            Self::Object(members) => members.iter().find(|(it, _)| it == name).map(|(_, value)| value),
+            Self::Object(members) => {
+                members.iter().find(|(it, _)| it == name).map(|(_, value)| value)
+            }
             _ => None,
         }
     }
@@ -102,7 +105,8 @@ impl Json {
         (reader.at == text.len()).then_some(value)
     }
 
-    /// Reads the first value of a text. Returns it with the offset of its end, or the offset of a syntax error.
+    /// Reads the first value of a text. Returns it with the offset of its end, or the offset of a
+    /// syntax error.
     pub(crate) fn parse_first(text: &str) -> Result<(Json, usize), usize> {
         let mut reader = Reader { text, at: 0, depth: 0 };
         reader.value().map(|value| (value, reader.at)).ok_or(reader.at)
@@ -123,8 +127,8 @@ impl Json {
         }
     }
 
-    /// Returns a required member of this JSON object. If the member is missing or the value is not an object, fails with the same error
-    /// as Kafka's `JsonObject`.
+    /// Returns a required member of this JSON object. If the member is missing or the value is not
+    /// an object, fails with the same error as Kafka's `JsonObject`.
     pub fn member(&self, name: &str) -> Result<&Json, Thrown> {
         let missing = || mapping_error(format!("No such field exists: `{name}`"));
         self.is_object()?;
@@ -150,7 +154,9 @@ impl Json {
     pub fn partition(&self) -> Result<TopicPartition, Thrown> {
         let topic = match self.member("topic")? {
             Self::Text(topic) => topic.clone(),
-            other => return Err(mapping_error(format!("Expected `String` value, received {other}"))),
+            other => {
+                return Err(mapping_error(format!("Expected `String` value, received {other}")));
+            }
         };
         let index = self.member("partition")?.whole("Integer")?;
         Ok(TopicPartition { topic, partition: PartitionIndex(i32::try_from(index).unwrap_or(-1)) })
@@ -183,7 +189,8 @@ impl Reader<'_> {
 
     fn value(&mut self) -> Option<Json> {
         self.spaces();
-        let constants = [("null", Json::Null), ("true", Json::Bool(true)), ("false", Json::Bool(false))];
+        let constants =
+            [("null", Json::Null), ("true", Json::Bool(true)), ("false", Json::Bool(false))];
         for (word, value) in constants {
             if self.take(word).is_some() {
                 return Some(value);
@@ -232,7 +239,9 @@ impl Reader<'_> {
 
     fn numeral(&mut self) -> Option<Json> {
         let rest = &self.text[self.at..];
-        let end = rest.find(|it: char| !it.is_ascii_digit() && !"+-.eE".contains(it)).unwrap_or(rest.len());
+        let end = rest
+            .find(|it: char| !it.is_ascii_digit() && !"+-.eE".contains(it))
+            .unwrap_or(rest.len());
         let text = &rest[..end];
         let number = match text.parse() {
             Ok(number) => Json::Number(number),
@@ -263,7 +272,8 @@ impl Reader<'_> {
                     'b' => '\u{8}',
                     'f' => '\u{c}',
                     'u' => {
-                        let hex: String = (0..4).map_while(|_| letters.next().map(|(_, it)| it)).collect();
+                        let hex: String =
+                            (0..4).map_while(|_| letters.next().map(|(_, it)| it)).collect();
                         units.push(u16::from_str_radix(&hex, 16).ok()?);
                         continue;
                     }
@@ -326,8 +336,12 @@ mod tests {
 
     #[test]
     fn reads_what_it_writes_and_refuses_the_rest() {
-        for text in ["{\"a\":[1,-2,null,true,\"\\u0001x\\n\"],\"b\":{}}", "[]", "1.5e3", "\"\\\"\""] {
-            assert_eq!(Json::parse(&format!(" {text} ")).map(|it| it.to_string()).as_deref(), Some(text));
+        for text in ["{\"a\":[1,-2,null,true,\"\\u0001x\\n\"],\"b\":{}}", "[]", "1.5e3", "\"\\\"\""]
+        {
+            assert_eq!(
+                Json::parse(&format!(" {text} ")).map(|it| it.to_string()).as_deref(),
+                Some(text)
+            );
         }
         for text in ["", "{", "[1,]", "{\"a\"}", "nul", "\"a", "1 2", "{1:2}", "\"\\x\""] {
             assert_eq!(Json::parse(text), None, "{text}");

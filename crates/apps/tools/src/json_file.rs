@@ -1,4 +1,5 @@
-//! JSON input files of the tools: reassignment plans, offsets to delete, partitions to elect leaders for.
+//! JSON input files of the tools: reassignment plans, offsets to delete, partitions to elect
+//! leaders for.
 
 use crate::console::Thrown;
 use crate::json::Json;
@@ -6,13 +7,19 @@ use crate::json::Json;
 /// How many characters of unexpected text a message quotes.
 const EXCERPT: usize = 40;
 
-/// Parses the JSON object in an input file's text. Trailing text is ignored, as in Kafka's tools, unless it contains a second object.
+/// Parses the JSON object in an input file's text. Trailing text is ignored, as in Kafka's tools,
+/// unless it contains a second object.
 ///
-/// On a JSON syntax error, returns the calling tool's exception `invalid`, with the line, column and reason attached as its cause.
+/// On a JSON syntax error, returns the calling tool's exception `invalid`, with the line, column
+/// and reason attached as its cause.
 pub(crate) fn read(text: &str, invalid: Thrown) -> Result<Json, Thrown> {
-    // Parse a blank file as an empty value, so that it fails as a non-object rather than as a syntax error, as in Kafka's tools.
-    let parsed =
-        if text.trim().is_empty() { Ok((Json::Raw(String::new()), 0)) } else { Json::parse_first(text) };
+    // Parse a blank file as an empty value, so that it fails as a non-object rather than as a
+    // syntax error, as in Kafka's tools.
+    let parsed = if text.trim().is_empty() {
+        Ok((Json::Raw(String::new()), 0))
+    } else {
+        Json::parse_first(text)
+    };
     let (json, end) = parsed.map_err(|at| invalid.because(syntax_error(text, at)))?;
     json.is_object()?;
     match second_object(text, end) {
@@ -27,7 +34,8 @@ pub(crate) fn read(text: &str, invalid: Thrown) -> Result<Json, Thrown> {
     }
 }
 
-/// The byte offset at which another JSON object with a quoted member name starts, searching from `end`.
+/// The byte offset at which another JSON object with a quoted member name starts, searching from
+/// `end`.
 fn second_object(text: &str, end: usize) -> Option<usize> {
     let mut braces = text[end..].match_indices('{').map(|(at, _)| end + at);
     braces.find(|at| text[at + 1..].trim_start().starts_with('"'))
@@ -50,7 +58,8 @@ fn syntax_error(text: &str, at: usize) -> String {
         }
         Some('\'' | '“' | '”' | '„') => "JSON strings need straight double quotes".to_owned(),
         Some(_) => {
-            let excerpt: String = rest.chars().take_while(|it| !it.is_control()).take(EXCERPT).collect();
+            let excerpt: String =
+                rest.chars().take_while(|it| !it.is_control()).take(EXCERPT).collect();
             format!("unexpected text `{excerpt}`")
         }
     };
@@ -68,8 +77,9 @@ mod tests {
     #[test]
     fn text_after_the_object_is_ignored_but_a_second_object_is_refused() {
         let plan = r#"{"version":1}"#;
-        let saved =
-            format!("{plan}\n\nSave this to use as the --reassignment-json-file option during rollback\n");
+        let saved = format!(
+            "{plan}\n\nSave this to use as the --reassignment-json-file option during rollback\n"
+        );
         assert_eq!(parsed(&saved).map(|it| it.to_string()).as_deref(), Ok(plan));
         let both = format!("{plan}\n\nProposed partition reassignment configuration\n{plan}\n");
         let error = parsed(&both).expect_err("two plans");
@@ -80,7 +90,10 @@ mod tests {
     fn a_syntax_error_has_a_position_and_a_reason() {
         let cases = [
             ("{\n  // first\n  \"a\": 1}", "line 2, column 3: JSON does not allow comments"),
-            ("{\"a\": [1,\r\n]}", "line 2, column 1: JSON does not allow a trailing comma before `]`"),
+            (
+                "{\"a\": [1,\r\n]}",
+                "line 2, column 1: JSON does not allow a trailing comma before `]`",
+            ),
             ("{\"ä\": 1, }", "line 1, column 10: JSON does not allow a trailing comma before `}`"),
             ("{'a': 1}", "line 1, column 2: JSON strings need straight double quotes"),
             ("{\"a\": [", "line 1, column 8: the file ends before the JSON value is complete"),

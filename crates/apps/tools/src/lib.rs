@@ -1,12 +1,17 @@
-//! Reimplements Kafka's command-line tools with the same names, options and exit codes, and byte-identical standard output.
+//! Reimplements Kafka's command-line tools with the same names, options and exit codes, and
+//! byte-identical standard output.
 //!
-//! - One file or directory per tool, one row per tool in [`TOOLS`], from which dispatch, links, help and tests derive.
-//! - `jopt` and `argparse` are the two option libraries of Kafka's tools; `java` reproduces Java behaviour that the tools expose.
-//! - A tool's standard output, exit code and first line of standard error match Kafka's. Kafka's stack traces and log lines are
-//!   omitted.
-//! - Intended differences are listed with their reasons in `conformance/oracles/command-line/differences.txt`.
+//! - One file or directory per tool, one row per tool in [`TOOLS`], from which dispatch, links,
+//!   help and tests derive.
+//! - `jopt` and `argparse` are the two option libraries of Kafka's tools; `java` reproduces Java
+//!   behaviour that the tools expose.
+//! - A tool's standard output, exit code and first line of standard error match Kafka's. Kafka's
+//!   stack traces and log lines are omitted.
+//! - Intended differences are listed with their reasons in
+//!   `conformance/oracles/command-line/differences.txt`.
 //!
-//! The crate does not depend on the broker: tools reach a cluster through `headwater-client`, so they also work with Apache Kafka.
+//! The crate does not depend on the broker: tools reach a cluster through `headwater-client`, so
+//! they also work with Apache Kafka.
 
 mod acls;
 mod api_versions;

@@ -62,21 +62,25 @@ impl Listing {
 
     fn print(&self, console: &mut Console) {
         let width = |(index, column): (usize, &Column)| {
-            let cells = self.rows.iter().filter(|_| column.grows).map(|row| row[index].chars().count());
+            let cells =
+                self.rows.iter().filter(|_| column.grows).map(|row| row[index].chars().count());
             cells.fold(column.width, usize::max)
         };
         let widths: Vec<usize> = self.columns.iter().enumerate().map(width).collect();
-        let header: Vec<String> = self.columns.iter().map(|column| column.header.to_owned()).collect();
+        let header: Vec<String> =
+            self.columns.iter().map(|column| column.header.to_owned()).collect();
         for row in [&header].into_iter().chain(&self.rows) {
             for (index, (cell, width)) in row.iter().zip(&widths).enumerate() {
-                let separator = if index + 1 == row.len() { "\n" } else { self.columns[index].separator };
+                let separator =
+                    if index + 1 == row.len() { "\n" } else { self.columns[index].separator };
                 console.text(format!("{cell:width$}{separator}"));
             }
         }
     }
 
     fn table(&self) -> Table {
-        let mut table = Table::new(&self.columns.iter().map(|column| column.header).collect::<Vec<_>>());
+        let mut table =
+            Table::new(&self.columns.iter().map(|column| column.header).collect::<Vec<_>>());
         for row in &self.rows {
             table.row(self.columns.iter().zip(row).map(|(column, cell)| match column.field {
                 "state" => Cell::group_state(cell),

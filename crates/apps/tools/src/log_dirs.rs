@@ -1,4 +1,5 @@
-//! `kafka-log-dirs`: lists the partitions in each log directory and their sizes (`org.apache.kafka.tools.LogDirsCommand`).
+//! `kafka-log-dirs`: lists the partitions in each log directory and their sizes
+//! (`org.apache.kafka.tools.LogDirsCommand`).
 
 use headwater_base::{ErrorCode, PartitionIndex, TopicPartition};
 use headwater_client::Admin;
@@ -16,11 +17,31 @@ use crate::table::{Cell, Table};
 const OPTIONS: &[Row] = &[
     HELP,
     DISPLAY_VERSION,
-    takes(&["bootstrap-server"], "The server(s) to use for bootstrapping", "REQUIRED: the server(s) to use for bootstrapping"),
-    takes(&["command-config"], "Admin client property file", "Property file containing configs to be passed to Admin Client."),
+    takes(
+        &["bootstrap-server"],
+        "The server(s) to use for bootstrapping",
+        "REQUIRED: the server(s) to use for bootstrapping",
+    ),
+    takes(
+        &["command-config"],
+        "Admin client property file",
+        "Property file containing configs to be passed to Admin Client.",
+    ),
     flag(&["describe"], "Describe the specified log directories on the specified brokers."),
-    takes(&["topic-list"], "Topic list", "The list of topics to be queried in the form \"topic1,topic2,topic3\". All topics will be queried if no topic list is specified").defaults(&[""]),
-    takes(&["broker-list"], "Broker list", "The list of brokers to be queried in the form \"0,1,2\". All brokers in the cluster will be queried if no broker list is specified").defaults(&[""]),
+    takes(
+        &["topic-list"],
+        "Topic list",
+        "The list of topics to be queried in the form \"topic1,topic2,topic3\". All topics will be \
+         queried if no topic list is specified",
+    )
+    .defaults(&[""]),
+    takes(
+        &["broker-list"],
+        "Broker list",
+        "The list of brokers to be queried in the form \"0,1,2\". All brokers in the cluster will \
+         be queried if no broker list is specified",
+    )
+    .defaults(&[""]),
 ];
 
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
@@ -33,7 +54,9 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     let about = "This tool helps to query log directory usage on the specified brokers.";
     help_or_version(console, &options, &arguments, about)?;
     require(console, &options, &["bootstrap-server", "describe"])?;
-    with_admin(&properties_of(&options)?, async |admin| describe(admin, &options, format, console).await)
+    with_admin(&properties_of(&options)?, async |admin| {
+        describe(admin, &options, format, console).await
+    })
 }
 
 fn listed(options: &OptionSet<'_>, name: &str) -> Result<Vec<String>, Stop> {
@@ -60,7 +83,8 @@ async fn describe(
     let missing: Vec<i32> = asked.iter().copied().filter(|id| !present.contains(id)).collect();
     if !missing.is_empty() {
         let message = format!(
-            "ERROR: The given brokers do not exist from --broker-list: {}. Current existent brokers: {}",
+            "ERROR: The given brokers do not exist from --broker-list: {}. Current existent \
+             brokers: {}",
             joined(&missing),
             joined(&present)
         );
@@ -80,7 +104,8 @@ async fn describe(
         return Ok(());
     }
     if format == Format::Kafka {
-        console.line(format!("Received log directory information from brokers {}", joined(&brokers)));
+        console
+            .line(format!("Received log directory information from brokers {}", joined(&brokers)));
     }
     let count = answers.len();
     let answers = hash_order_sized(answers, count, |(broker, _)| *broker);
@@ -109,7 +134,8 @@ fn asked(options: &OptionSet<'_>) -> Result<Vec<i32>, Stop> {
     Ok(hash_order(asked, |id| *id))
 }
 
-/// Formats the results as a table with a heading for each log directory and a row for each of its partitions.
+/// Formats the results as a table with a heading for each log directory and a row for each of its
+/// partitions.
 fn table(answers: &[(i32, Vec<DescribeLogDirsResult>)], topics: &[String]) -> Table {
     let mut table = Table::new(&["PARTITION", "SIZE", "LAG", "REPLICA"]);
     for (broker, directories) in answers {
@@ -120,12 +146,17 @@ fn table(answers: &[(i32, Vec<DescribeLogDirsResult>)], topics: &[String]) -> Ta
             };
             table.title(&format!("Broker {broker}  {}{error}", directory.log_dir));
             let mut rows = Vec::new();
-            for topic in directory.topics.iter().filter(|it| topics.is_empty() || topics.contains(&it.name)) {
-                rows.extend(topic.partitions.iter().map(|it| (topic.name.as_str(), it.partition_index, it)));
+            for topic in
+                directory.topics.iter().filter(|it| topics.is_empty() || topics.contains(&it.name))
+            {
+                rows.extend(
+                    topic.partitions.iter().map(|it| (topic.name.as_str(), it.partition_index, it)),
+                );
             }
             rows.sort_by_key(|(name, index, _)| (*name, *index));
             for (name, index, it) in rows {
-                let replica = if it.is_future_key { Cell::warn("future") } else { Cell::from("current") };
+                let replica =
+                    if it.is_future_key { Cell::warn("future") } else { Cell::from("current") };
                 let lag = Cell::lag(it.offset_lag.to_string());
                 table.row([
                     format!("{name}-{index}").into(),
@@ -172,7 +203,8 @@ fn partitions_of(directory: &DescribeLogDirsResult, topics: &[String]) -> Vec<Js
             all.push((TopicPartition { topic: topic.name.clone(), partition }, it));
         }
     }
-    // Reproduce Kafka's output order: it puts the response into one `HashMap` and the filtered partitions into another.
+    // Reproduce Kafka's output order: it puts the response into one `HashMap` and the filtered
+    // partitions into another.
     let mut all = hash_order(all, |(it, _)| partition_hash(it));
     all.retain(|(it, _)| topics.is_empty() || topics.contains(&it.topic));
     let all = hash_order(all, |(it, _)| partition_hash(it));

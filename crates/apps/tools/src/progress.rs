@@ -1,4 +1,5 @@
-//! A progress line on standard error, if that is a terminal. It is redrawn in place and erased at the end.
+//! A progress line on standard error, if that is a terminal. It is redrawn in place and erased at
+//! the end.
 
 use std::io::{IsTerminal as _, Write as _};
 use std::time::{Duration, Instant};
@@ -10,7 +11,8 @@ const PATIENCE: Duration = Duration::from_millis(400);
 /// The interval between redraws.
 const INTERVAL: Duration = Duration::from_millis(100);
 
-/// A progress indicator for a long-running command, redrawn on one terminal line and hidden if there is no terminal.
+/// A progress indicator for a long-running command, redrawn on one terminal line and hidden if
+/// there is no terminal.
 pub struct Progress {
     /// Whether the progress line is displayed, which requires a terminal.
     shown: bool,
@@ -22,12 +24,14 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// Creates a progress indicator for work that prints nothing to standard output. `total` is the number of work units, if known.
+    /// Creates a progress indicator for work that prints nothing to standard output. `total` is the
+    /// number of work units, if known.
     pub fn quiet(what: &str, total: Option<u64>) -> Self {
         Self::new(what, total, std::io::stderr().is_terminal())
     }
 
-    /// Progress of work that writes to standard output. Shown only if standard output is not a terminal.
+    /// Progress of work that writes to standard output. Shown only if standard output is not a
+    /// terminal.
     pub fn beside_output(what: &str, total: Option<u64>) -> Self {
         Self::new(what, total, std::io::stderr().is_terminal() && !std::io::stdout().is_terminal())
     }
@@ -91,8 +95,14 @@ mod tests {
     #[test]
     fn the_line_shows_progress_and_remaining_time() {
         let two = Duration::from_secs(2);
-        assert_eq!(line("bytes", 50, Some(200), two), "bytes █████░░░░░░░░░░░░░░░  25 % 50/200, 6 s left");
-        assert_eq!(line("bytes", 300, Some(200), two), "bytes ████████████████████ 100 % 300/200, 0 s left");
+        assert_eq!(
+            line("bytes", 50, Some(200), two),
+            "bytes █████░░░░░░░░░░░░░░░  25 % 50/200, 6 s left"
+        );
+        assert_eq!(
+            line("bytes", 300, Some(200), two),
+            "bytes ████████████████████ 100 % 300/200, 0 s left"
+        );
         assert_eq!(line("lines", 3000, None, two), "lines 3000, 1500 a second");
     }
 

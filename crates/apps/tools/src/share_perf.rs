@@ -1,7 +1,9 @@
-//! `kafka-share-consumer-perf-test`: the throughput of a share group (`org.apache.kafka.tools.ShareConsumerPerformance`).
+//! `kafka-share-consumer-perf-test`: the throughput of a share group
+//! (`org.apache.kafka.tools.ShareConsumerPerformance`).
 //!
-//! Differences from Kafka: `--threads` is a number of consumers, which share one thread. `--timeout` limits the time between records,
-//! as its help says, and not also the whole run. `--print-metrics` shows only the number of records.
+//! Differences from Kafka: `--threads` is a number of consumers, which share one thread.
+//! `--timeout` limits the time between records, as its help says, and not also the whole run.
+//! `--print-metrics` shows only the number of records.
 
 use std::cell::{Cell, RefCell};
 use std::future::poll_fn;
@@ -30,21 +32,68 @@ const OPTIONS: &[Row] = &[
     takes(&["bootstrap-server"], "server to connect to", "REQUIRED. The server(s) to connect to."),
     takes(&["topic"], "topic", "REQUIRED: The topic to consume from."),
     takes(&["group"], "gid", "The group id to consume on.").defaults(&["perf-share-consumer"]),
-    takes(&["fetch-size"], "size", "The amount of data to fetch in a single request.").integer().defaults(&["1048576"]),
-    takes(&["command-property"], "prop1=val1", "Kafka share consumer related configuration properties like client.id. These configs take precedence over those passed via --command-config or --consumer.config."),
-    takes(&["socket-buffer-size"], "size", "The size of the tcp RECV size.").integer().defaults(&["2097152"]),
-    takes(&["consumer.config"], "config file", "(DEPRECATED) Share consumer config properties file. This option will be removed in a future version. Use --command-config instead."),
+    takes(&["fetch-size"], "size", "The amount of data to fetch in a single request.")
+        .integer()
+        .defaults(&["1048576"]),
+    takes(
+        &["command-property"],
+        "prop1=val1",
+        "Kafka share consumer related configuration properties like client.id. These configs take \
+         precedence over those passed via --command-config or --consumer.config.",
+    ),
+    takes(&["socket-buffer-size"], "size", "The size of the tcp RECV size.")
+        .integer()
+        .defaults(&["2097152"]),
+    takes(
+        &["consumer.config"],
+        "config file",
+        "(DEPRECATED) Share consumer config properties file. This option will be removed in a \
+         future version. Use --command-config instead.",
+    ),
     takes(&["command-config"], "config file", "Config properties file."),
     flag(&["print-metrics"], "Print out the metrics."),
-    flag(&["show-detailed-stats"], "If set, stats are reported for each reporting interval as configured by reporting-interval."),
-    takes_maybe(&["timeout"], "milliseconds", "The maximum allowed time in milliseconds between returned records.").long().defaults(&["10000"]),
-    takes(&["messages"], "count", "(DEPRECATED) The number of records to consume. This option will be removed in a future version. Use --num-records instead.").long(),
+    flag(
+        &["show-detailed-stats"],
+        "If set, stats are reported for each reporting interval as configured by \
+         reporting-interval.",
+    ),
+    takes_maybe(
+        &["timeout"],
+        "milliseconds",
+        "The maximum allowed time in milliseconds between returned records.",
+    )
+    .long()
+    .defaults(&["10000"]),
+    takes(
+        &["messages"],
+        "count",
+        "(DEPRECATED) The number of records to consume. This option will be removed in a future \
+         version. Use --num-records instead.",
+    )
+    .long(),
     takes(&["num-records"], "count", "REQUIRED: The number of records to consume.").long(),
-    takes(&["reporting-interval"], "interval_ms", "Interval in milliseconds at which to print progress info.").long().defaults(&["5000"]),
-    takes(&["date-format"], "date format", "The date format to use for formatting the time field. See java.text.SimpleDateFormat for options.").defaults(&["yyyy-MM-dd HH:mm:ss:SSS"]),
+    takes(
+        &["reporting-interval"],
+        "interval_ms",
+        "Interval in milliseconds at which to print progress info.",
+    )
+    .long()
+    .defaults(&["5000"]),
+    takes(
+        &["date-format"],
+        "date format",
+        "The date format to use for formatting the time field. See java.text.SimpleDateFormat for \
+         options.",
+    )
+    .defaults(&["yyyy-MM-dd HH:mm:ss:SSS"]),
     flag(&["hide-header"], "If set, skips printing the header for the stats."),
-    takes(&["threads"], "count", "The number of share consumers to use for sharing the load.").integer().defaults(&["1"]),
-    flag(&["show-consumer-stats"], "If set, stats are reported for each share consumer depending on the no. of threads."),
+    takes(&["threads"], "count", "The number of share consumers to use for sharing the load.")
+        .integer()
+        .defaults(&["1"]),
+    flag(
+        &["show-consumer-stats"],
+        "If set, stats are reported for each share consumer depending on the no. of threads.",
+    ),
 ];
 
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
@@ -61,8 +110,8 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
 }
 
 fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
-    let options =
-        parse(OPTIONS, false, arguments).map_err(|error| usage(console, OPTIONS, &error.to_string()))?;
+    let options = parse(OPTIONS, false, arguments)
+        .map_err(|error| usage(console, OPTIONS, &error.to_string()))?;
     help_or_version(
         console,
         &options,
@@ -78,7 +127,10 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         }
     }
     if !options.has("hide-header") {
-        console.line("start.time, end.time, data.consumed.in.MB, MB.sec, nMsg.sec, data.consumed.in.nMsg, fetch.time.ms");
+        console.line(
+            "start.time, end.time, data.consumed.in.MB, MB.sec, nMsg.sec, data.consumed.in.nMsg, \
+             fetch.time.ms",
+        );
     }
     console.flush();
     Ok(block_on(async |runtime| measure(&runtime, &options, console).await)?)
@@ -86,7 +138,8 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
 
 fn properties(options: &OptionSet<'_>) -> Result<Properties, Thrown> {
     let file = options.value("consumer.config")?.or(options.value("command-config")?);
-    let mut properties = file.map_or_else(|| Ok(Properties::new()), |file| load_client_properties(&file))?;
+    let mut properties =
+        file.map_or_else(|| Ok(Properties::new()), |file| load_client_properties(&file))?;
     properties.extend(key_values(&options.values("command-property")?, true)?);
     for (key, option) in [
         ("bootstrap.servers", "bootstrap-server"),
@@ -97,7 +150,9 @@ fn properties(options: &OptionSet<'_>) -> Result<Properties, Thrown> {
         properties.insert(key.to_owned(), options.value(option)?.unwrap_or_default());
     }
     properties.insert("check.crcs".to_owned(), "false".to_owned());
-    properties.entry("client.id".to_owned()).or_insert_with(|| "perf-share-consumer-client".to_owned());
+    properties
+        .entry("client.id".to_owned())
+        .or_insert_with(|| "perf-share-consumer-client".to_owned());
     Ok(properties)
 }
 
@@ -138,22 +193,30 @@ fn workers(runtime: &Runtime, options: &OptionSet<'_>) -> Result<Vec<Worker>, Th
         if count > 1 {
             config.client.client_id = format!("{}-{number}", config.client.client_id);
         }
-        let (client_id, consumer) = (config.client.client_id.clone(), ShareConsumer::new(runtime, config));
+        let (client_id, consumer) =
+            (config.client.client_id.clone(), ShareConsumer::new(runtime, config));
         consumer.subscribe([&topic]).map_err(|error| Thrown::illegal_argument(error.message()))?;
         Ok(Worker { consumer, client_id, consumed: Cell::default() })
     };
     (1..=count).map(worker).collect()
 }
 
-async fn measure(runtime: &Runtime, options: &OptionSet<'_>, console: &mut Console) -> Result<(), Thrown> {
+async fn measure(
+    runtime: &Runtime,
+    options: &OptionSet<'_>,
+    console: &mut Console,
+) -> Result<(), Thrown> {
     let workers = workers(runtime, options)?;
     let interval_ms = options.long("reporting-interval")?.filter(|ms| *ms > 0);
-    let interval_ms =
-        interval_ms.ok_or_else(|| Thrown::illegal_argument("Reporting interval must be greater than 0."))?;
+    let interval_ms = interval_ms
+        .ok_or_else(|| Thrown::illegal_argument("Reporting interval must be greater than 0."))?;
     let run = Run {
         runtime,
         dates: DateFormat::new(&options.value("date-format")?.unwrap_or_default())?,
-        wanted_records: options.long("messages")?.or(options.long("num-records")?).unwrap_or_default(),
+        wanted_records: options
+            .long("messages")?
+            .or(options.long("num-records")?)
+            .unwrap_or_default(),
         timeout_ms: options.long("timeout")?.unwrap_or_default(),
         report_interval_ms: options.has("show-detailed-stats").then_some(interval_ms),
         console: RefCell::new(console),
@@ -161,13 +224,15 @@ async fn measure(runtime: &Runtime, options: &OptionSet<'_>, console: &mut Conso
         end_ms: Cell::default(),
     };
     let start_ms = runtime.wall_clock_ms();
-    let outcome = try_join_all((1..).zip(&workers).map(|(number, worker)| run.consume(number, worker))).await;
+    let outcome =
+        try_join_all((1..).zip(&workers).map(|(number, worker)| run.consume(number, worker))).await;
     let times = (start_ms, run.end_ms.get().unwrap_or_else(|| runtime.wall_clock_ms()));
     if outcome.is_ok() {
         run.summarize(options, &workers, times);
     }
     let close = async |worker: &Worker| {
-        // Ignore errors from the final acknowledgement commit and close: as in Kafka, they do not change the benchmark's result.
+        // Ignore errors from the final acknowledgement commit and close: as in Kafka, they do not
+        // change the benchmark's result.
         let _ = (worker.consumer.commit().await, worker.consumer.close().await);
         Ok(())
     };
@@ -178,7 +243,9 @@ impl Run<'_> {
     async fn consume(&self, number: usize, worker: &Worker) -> Result<(), Thrown> {
         let mut now_ms = self.runtime.wall_clock_ms();
         let (mut last_record_ms, mut last_report) = (now_ms, (now_ms, Consumed::default()));
-        while self.total.get().records < self.wanted_records && now_ms - last_record_ms <= self.timeout_ms {
+        while self.total.get().records < self.wanted_records
+            && now_ms - last_record_ms <= self.timeout_ms
+        {
             let records = worker.consumer.poll(POLL).await?;
             now_ms = self.runtime.wall_clock_ms();
             if records.is_empty() {
@@ -197,8 +264,12 @@ impl Run<'_> {
             if self.total.get().records >= self.wanted_records {
                 self.end_ms.set(Some(now_ms));
             }
-            if self.report_interval_ms.is_some_and(|interval_ms| now_ms - last_report.0 >= interval_ms) {
-                let line = self.figures((last_report.0, now_ms), last_report.1, worker.consumed.get());
+            if self
+                .report_interval_ms
+                .is_some_and(|interval_ms| now_ms - last_report.0 >= interval_ms)
+            {
+                let line =
+                    self.figures((last_report.0, now_ms), last_report.1, worker.consumed.get());
                 self.print(format!("{line} for share consumer {number}"));
                 last_report = (now_ms, worker.consumed.get());
             }
@@ -216,8 +287,8 @@ impl Run<'_> {
         }
         if self.total.get().records < self.wanted_records {
             self.print(format!(
-                "WARNING: Exiting before consuming the expected number of records: timeout ({} ms) exceeded. You can use the \
-                 --timeout option to increase the timeout.",
+                "WARNING: Exiting before consuming the expected number of records: timeout ({} ms) \
+                 exceeded. You can use the --timeout option to increase the timeout.",
                 self.timeout_ms
             ));
         }
@@ -232,7 +303,8 @@ impl Run<'_> {
         }
     }
 
-    /// Formats a report line with the bytes and records consumed up to `now`, and the throughput since `before`.
+    /// Formats a report line with the bytes and records consumed up to `now`, and the throughput
+    /// since `before`.
     fn figures(&self, (start_ms, end_ms): (i64, i64), before: Consumed, now: Consumed) -> String {
         let seconds = (end_ms - start_ms) as f64 / 1_000.0;
         let columns = [

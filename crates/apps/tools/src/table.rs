@@ -1,13 +1,16 @@
-//! Tables for a terminal: columns as wide as their widest cell, numbers to the right, and nothing wider than the terminal.
+//! Tables for a terminal: columns as wide as their widest cell, numbers to the right, and nothing
+//! wider than the terminal.
 //!
-//! Cell text is untrusted, since group and client ids are free text, so its control characters never reach the terminal. `comfy-table`
-//! measures character widths, lays out the columns and wraps long cells. Row starts and colours pass through it as reserved marker
-//! characters, which are removed afterwards.
+//! Cell text is untrusted, since group and client ids are free text, so its control characters
+//! never reach the terminal. `comfy-table` measures character widths, lays out the columns and
+//! wraps long cells. Row starts and colours pass through it as reserved marker characters, which
+//! are removed afterwards.
 
 use std::fmt::Write as _;
 
 use comfy_table::{
-    CellAlignment, ColumnConstraint, ContentArrangement, ContentLineStyle, LineStyle, TableStyle, Width,
+    CellAlignment, ColumnConstraint, ContentArrangement, ContentLineStyle, LineStyle, TableStyle,
+    Width,
 };
 
 use crate::console::Console;
@@ -115,7 +118,8 @@ const GAP: char = '\u{e000}';
 const RULE: char = '\u{e001}';
 /// The distance between two columns: one space of padding plus the gap.
 const GAP_WIDTH: usize = 2;
-/// An invisible character that marks the start of a table row in the output text. Like the colour markers, it has zero width.
+/// An invisible character that marks the start of a table row in the output text. Like the colour
+/// markers, it has zero width.
 const ROW: char = '\u{2060}';
 const GOOD: char = '\u{2061}';
 const WARN: char = '\u{2062}';
@@ -142,8 +146,8 @@ impl Table {
         self.rows.push(cells.into_iter().map(Into::into).collect());
     }
 
-    /// Starts a new section of the table: `text` is printed above the rows that are added next, and the column header is repeated for
-    /// them.
+    /// Starts a new section of the table: `text` is printed above the rows that are added next, and
+    /// the column header is repeated for them.
     pub fn title(&mut self, text: &str) {
         self.titles.push((self.rows.len(), text.to_owned()));
     }
@@ -223,7 +227,8 @@ impl Table {
             .content_lines(line);
         let mut table = comfy_table::Table::new();
         // Kafka's column names are hyphenated, so wrap them at the hyphens.
-        let header = self.header.iter().map(|it| comfy_table::Cell::new(clean(it)).set_delimiter('-'));
+        let header =
+            self.header.iter().map(|it| comfy_table::Cell::new(clean(it)).set_delimiter('-'));
         table.load_style(style).set_header(header.collect::<Vec<_>>());
         if let Some(columns) = screen.columns.filter(|columns| *columns >= LEAST_COLUMNS) {
             table.set_content_arrangement(ContentArrangement::Dynamic).set_width(columns);
@@ -249,7 +254,8 @@ impl Table {
             column.set_padding((0, padding));
             // Wrap headers rather than cells.
             if let Some(width) = least.get(index).and_then(|width| u16::try_from(*width).ok()) {
-                column.set_constraint(ColumnConstraint::LowerBoundary(Width::Fixed(width + padding)));
+                column
+                    .set_constraint(ColumnConstraint::LowerBoundary(Width::Fixed(width + padding)));
             }
             let cells: Vec<&Cell> = self.rows.iter().filter_map(|row| row.get(index)).collect();
             let numbers = cells.iter().filter(|cell| number(cell)).count();
@@ -297,7 +303,9 @@ fn painted(line: &str, screen: Screen) -> String {
 /// Replaces control characters and layout markers with U+FFFD.
 fn clean(text: &str) -> String {
     let marks = [GAP, RULE, ROW, GOOD, WARN, BAD];
-    text.chars().map(|it| if it.is_control() || marks.contains(&it) { '\u{fffd}' } else { it }).collect()
+    text.chars()
+        .map(|it| if it.is_control() || marks.contains(&it) { '\u{fffd}' } else { it })
+        .collect()
 }
 
 fn put_line(text: &mut String, line: &str) {
@@ -332,7 +340,11 @@ mod tests {
     fn groups() -> Table {
         let mut table = Table::new(&["GROUP", "STATE", "LAG"]);
         table.row([Cell::from("orders"), Cell::group_state("Stable"), Cell::lag("0")]);
-        table.row([Cell::from("a-group-of-a-long-name"), Cell::group_state("Dead"), Cell::lag("1200")]);
+        table.row([
+            Cell::from("a-group-of-a-long-name"),
+            Cell::group_state("Dead"),
+            Cell::lag("1200"),
+        ]);
         table
     }
 
@@ -365,12 +377,18 @@ a-group-of-a-long-name  \u{1b}[31mDead\u{1b}[0m    \u{1b}[33m1200\u{1b}[0m
     #[test]
     fn nothing_is_wider_than_the_terminal() {
         let mut table = groups();
-        table.title("a title, of many words, that does not fit into the narrow terminal: retention.ms=1,cleanup.policy=compact");
+        table.title(
+            "a title, of many words, that does not fit into the narrow terminal: \
+             retention.ms=1,cleanup.policy=compact",
+        );
         table.row(["x".repeat(70), "Empty".to_owned(), "-".to_owned()]);
         for columns in [20_u16, 24, 40, 61, 80] {
             let text = table.render(Screen { columns: Some(columns), colours: false });
             for line in text.lines() {
-                assert!(line.chars().count() <= usize::from(columns), "{columns}: {line:?}\n{text}");
+                assert!(
+                    line.chars().count() <= usize::from(columns),
+                    "{columns}: {line:?}\n{text}"
+                );
             }
             let xs: usize = text.matches('x').count();
             assert_eq!(xs, 70, "nothing is cut off:\n{text}");
@@ -408,6 +426,9 @@ four
         table.row(["\u{1b}[2Jx\ny\u{2060}\u{e000}", "日本"]);
         table.row(["z", "b"]);
         let text = table.render(PLAIN);
-        assert_eq!(text, "A          B\n\u{fffd}[2Jx\u{fffd}y\u{fffd}\u{fffd}  日本\nz          b\n");
+        assert_eq!(
+            text,
+            "A          B\n\u{fffd}[2Jx\u{fffd}y\u{fffd}\u{fffd}  日本\nz          b\n"
+        );
     }
 }

@@ -6,9 +6,10 @@ use crate::connection_log::ConnectionLog;
 use crate::console::Console;
 use crate::{
     acls, api_versions, cluster_tool, configs, console_consumer, console_producer, consumer_groups,
-    consumer_perf, delegation_tokens, delete_records, dump_log, e2e_latency, features, get_offsets, groups,
-    leader_election, log_dirs, metadata_quorum, producer_perf, reassign, share_groups, share_perf,
-    streams_groups, streams_reset, topics, transactions, verifiable_consumer, verifiable_producer,
+    consumer_perf, delegation_tokens, delete_records, dump_log, e2e_latency, features, get_offsets,
+    groups, leader_election, log_dirs, metadata_quorum, producer_perf, reassign, share_groups,
+    share_perf, streams_groups, streams_reset, topics, transactions, verifiable_consumer,
+    verifiable_producer,
 };
 
 /// One of Kafka's command-line tools: its name, description and entry point.
@@ -30,49 +31,86 @@ impl Tool {
             return (self.main)(arguments, console);
         }
         let log = Arc::new(ConnectionLog::new());
-        let code = tracing::subscriber::with_default(log.clone(), || (self.main)(arguments, console));
-        // Exit with 1 if no broker was reached, or if the tool failed and changed nothing. Some of Kafka's tools exit with 0 in these
-        // cases.
-        if code == 0 && (log.reached_nobody() || console.failed_without_change()) { 1 } else { code }
+        let code =
+            tracing::subscriber::with_default(log.clone(), || (self.main)(arguments, console));
+        // Exit with 1 if no broker was reached, or if the tool failed and changed nothing. Some of
+        // Kafka's tools exit with 0 in these cases.
+        if code == 0 && (log.reached_nobody() || console.failed_without_change()) {
+            1
+        } else {
+            code
+        }
     }
 }
 
-const fn tool(name: &'static str, about: &'static str, main: fn(&[String], &mut Console) -> i32) -> Tool {
+const fn tool(
+    name: &'static str,
+    about: &'static str,
+    main: fn(&[String], &mut Console) -> i32,
+) -> Tool {
     Tool { name, about, asks_cluster: true, main }
 }
 
 /// All tools, sorted by name.
 pub const TOOLS: &[Tool] = &[
     tool("kafka-acls", "Show, add and remove ACLs", acls::main),
-    tool("kafka-broker-api-versions", "Show the API versions that brokers support", api_versions::main),
+    tool(
+        "kafka-broker-api-versions",
+        "Show the API versions that brokers support",
+        api_versions::main,
+    ),
     tool("kafka-cluster", "Show the cluster's id and nodes, forget a broker", cluster_tool::main),
     tool("kafka-configs", "Show and change configurations", configs::main),
     tool("kafka-console-consumer", "Show records", console_consumer::main),
-    tool("kafka-console-producer", "Write lines of standard input as records", console_producer::main),
-    tool("kafka-console-share-consumer", "Print the records of a share group", console_consumer::share::main),
+    tool(
+        "kafka-console-producer",
+        "Write lines of standard input as records",
+        console_producer::main,
+    ),
+    tool(
+        "kafka-console-share-consumer",
+        "Print the records of a share group",
+        console_consumer::share::main,
+    ),
     tool(
         "kafka-consumer-groups",
         "List, describe and remove groups, set their offsets",
         consumer_groups::main,
     ),
     tool("kafka-consumer-perf-test", "Measure how quickly records are read", consumer_perf::main),
-    tool("kafka-delegation-tokens", "Make, renew, end and show delegation tokens", delegation_tokens::main),
+    tool(
+        "kafka-delegation-tokens",
+        "Make, renew, end and show delegation tokens",
+        delegation_tokens::main,
+    ),
     tool("kafka-delete-records", "Remove the beginning of partitions", delete_records::main),
     tool("kafka-dump-log", "Show the contents of log and index files", dump_log::main),
-    tool("kafka-e2e-latency", "Measure the time from writing a record to reading it", e2e_latency::main),
+    tool(
+        "kafka-e2e-latency",
+        "Measure the time from writing a record to reading it",
+        e2e_latency::main,
+    ),
     tool("kafka-features", "Show and change levels of features", features::main),
     tool("kafka-get-offsets", "Show the offsets of partitions", get_offsets::main),
     tool("kafka-groups", "List groups of all kinds", groups::main),
     tool("kafka-leader-election", "Have leaders of partitions elected", leader_election::main),
     tool("kafka-log-dirs", "Show where partitions lie and how large they are", log_dirs::main),
-    tool("kafka-metadata-quorum", "Show and change the quorum of controllers", metadata_quorum::main),
+    tool(
+        "kafka-metadata-quorum",
+        "Show and change the quorum of controllers",
+        metadata_quorum::main,
+    ),
     tool("kafka-producer-perf-test", "Write records and measure how fast", producer_perf::main),
     tool(
         "kafka-reassign-partitions",
         "Move partitions between brokers and between directories",
         reassign::main,
     ),
-    tool("kafka-share-consumer-perf-test", "Measure the throughput of a share group", share_perf::main),
+    tool(
+        "kafka-share-consumer-perf-test",
+        "Measure the throughput of a share group",
+        share_perf::main,
+    ),
     tool(
         "kafka-share-groups",
         "List, describe and delete share groups, reset their offsets",

@@ -1,5 +1,5 @@
-//! `kafka-verifiable-producer`: produces increasing numbers and prints each result as a line of JSON
-//! (`org.apache.kafka.tools.VerifiableProducer`).
+//! `kafka-verifiable-producer`: produces increasing numbers and prints each result as a line of
+//! JSON (`org.apache.kafka.tools.VerifiableProducer`).
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -18,35 +18,40 @@ use crate::json::Json;
 use crate::throttle::Throttle;
 
 fn options() -> Parser {
-    let about = "This tool produces increasing integers to the specified topic and prints JSON metadata to stdout on each \"send\" \
-                 request, making externally visible which messages have been acked and which have not.";
-    let server = "REQUIRED: The server(s) to connect to. Comma-separated list of Kafka brokers in the form \
-                  HOST1:PORT1,HOST2:PORT2,...";
+    let about = "This tool produces increasing integers to the specified topic and prints JSON \
+                 metadata to stdout on each \"send\" request, making externally visible which \
+                 messages have been acked and which have not.";
+    let server = "REQUIRED: The server(s) to connect to. Comma-separated list of Kafka brokers in \
+                  the form HOST1:PORT1,HOST2:PORT2,...";
     let server = option(&["--bootstrap-server"], server)
         .dest("bootstrapServer")
         .metavar("HOST1:PORT1[,HOST2:PORT2[...]]");
     let group = Group::exclusive().required().title("Connection Group");
-    let messages =
-        "Produce this many messages. If -1, produce messages until the process is killed externally.";
-    let throughput =
-        "If set >= 0, throttle maximum message throughput to *approximately* THROUGHPUT messages/sec.";
+    let messages = "Produce this many messages. If -1, produce messages until the process is \
+                    killed externally.";
+    let throughput = "If set >= 0, throttle maximum message throughput to *approximately* \
+                      THROUGHPUT messages/sec.";
     let acks = "Acks required on each produced message. See Kafka docs on acks for details.";
-    let old_config = "(DEPRECATED) Producer config properties file. This option will be removed in a future version. Use \
-                      --command-config instead.";
-    let time =
-        "Send messages with creation time starting at the arguments value, in milliseconds since epoch";
+    let old_config = "(DEPRECATED) Producer config properties file. This option will be removed in \
+                      a future version. Use --command-config instead.";
+    let time = "Send messages with creation time starting at the arguments value, in milliseconds \
+                since epoch";
     let prefix = "If specified, each produced value will have this prefix with a dot separator";
-    let keys = "If specified, each produced record will have a key starting at 0 increment by 1 up to the number specified \
-                (exclusive), then the key is set to 0 again";
-    let config =
-        "Config properties file (config options shared with command line parameters will be overridden).";
+    let keys = "If specified, each produced record will have a key starting at 0 increment by 1 up \
+                to the number specified (exclusive), then the key is set to 0 again";
+    let config = "Config properties file (config options shared with command line parameters will \
+                  be overridden).";
     let integer = |argument: Argument| argument.kind(Kind::Integer);
     let unlimited = |argument: Argument| integer(argument).default(Value::Integer(-1));
     Parser::new("verifiable-producer", about)
-        .argument(option(&["--topic"], "Produce messages to this topic.").required().metavar("TOPIC"))
+        .argument(
+            option(&["--topic"], "Produce messages to this topic.").required().metavar("TOPIC"),
+        )
         .group(group.about("Group of arguments for connection to brokers"), [server])
         .argument(
-            unlimited(option(&["--max-messages"], messages)).dest("maxMessages").metavar("MAX-MESSAGES"),
+            unlimited(option(&["--max-messages"], messages))
+                .dest("maxMessages")
+                .metavar("MAX-MESSAGES"),
         )
         .argument(unlimited(option(&["--throughput"], throughput)).metavar("THROUGHPUT"))
         .argument(unlimited(option(&["--acks"], acks)).choices(&[0, 1, -1]).metavar("ACKS"))
@@ -58,11 +63,19 @@ fn options() -> Parser {
                 .dest("createTime")
                 .metavar("CREATE-TIME"),
         )
-        .argument(integer(option(&["--value-prefix"], prefix)).dest("valuePrefix").metavar("VALUE-PREFIX"))
         .argument(
-            integer(option(&["--repeating-keys"], keys)).dest("repeatingKeys").metavar("REPEATING-KEYS"),
+            integer(option(&["--value-prefix"], prefix))
+                .dest("valuePrefix")
+                .metavar("VALUE-PREFIX"),
         )
-        .argument(option(&["--command-config"], config).dest("commandConfigFile").metavar("CONFIG-FILE"))
+        .argument(
+            integer(option(&["--repeating-keys"], keys))
+                .dest("repeatingKeys")
+                .metavar("REPEATING-KEYS"),
+        )
+        .argument(
+            option(&["--command-config"], config).dest("commandConfigFile").metavar("CONFIG-FILE"),
+        )
 }
 
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
@@ -92,7 +105,8 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
     }))
 }
 
-/// Builds the producer's properties from the command-line options. The caller prints an error with the usage.
+/// Builds the producer's properties from the command-line options. The caller prints an error with
+/// the usage.
 fn properties(values: &Values, console: &mut Console) -> Result<BTreeMap<String, String>, Thrown> {
     let serializer = "org.apache.kafka.common.serialization.StringSerializer";
     let acks = values.text("acks").unwrap_or_default();
@@ -115,7 +129,8 @@ fn properties(values: &Values, console: &mut Console) -> Result<BTreeMap<String,
     }
     if old.is_some() {
         console.line(
-            "Option --producer.config has been deprecated and will be removed in a future version. Use --command-config instead.",
+            "Option --producer.config has been deprecated and will be removed in a future version. \
+             Use --command-config instead.",
         );
     }
     if let Some(file) = old.or(new) {
@@ -133,11 +148,17 @@ struct SendResults {
 
 fn event(name: &str, now_ms: i64, members: Vec<(&str, Json)>) -> String {
     let first = [("timestamp", Json::Number(now_ms)), ("name", Json::text(name))];
-    let all = first.into_iter().chain(members).map(|(name, value)| (name.to_owned(), value)).collect();
+    let all =
+        first.into_iter().chain(members).map(|(name, value)| (name.to_owned(), value)).collect();
     Json::Object(all).to_string()
 }
 
-async fn produce(runtime: &Runtime, producer: &Producer, values: &Values, console: &mut Console) -> i32 {
+async fn produce(
+    runtime: &Runtime,
+    producer: &Producer,
+    values: &Values,
+    console: &mut Console,
+) -> i32 {
     let told = Rc::new(RefCell::new(SendResults::default()));
     let throughput = values.integer("throughput").unwrap_or(-1);
     let started_ms = runtime.wall_clock_ms();
@@ -148,7 +169,8 @@ async fn produce(runtime: &Runtime, producer: &Producer, values: &Values, consol
     let code = {
         let sending = send_all(runtime, producer, values, &told, &mut sent, console);
         match select2(signal.as_mut(), pin!(sending)).await {
-            // Exit with the JVM's codes: 130 after SIGINT, and 143 (that of SIGTERM) after any other shutdown signal.
+            // Exit with the JVM's codes: 130 after SIGINT, and 143 (that of SIGTERM) after any
+            // other shutdown signal.
             Either::First(Ok(Signal::Interrupt)) => 130,
             Either::First(_) => 143,
             Either::Second(()) => 0,
@@ -179,13 +201,15 @@ async fn send_all(
     sent: &mut i64,
     console: &mut Console,
 ) {
-    let most = values.integer("maxMessages").and_then(|most| u64::try_from(most).ok()).unwrap_or(u64::MAX);
+    let most =
+        values.integer("maxMessages").and_then(|most| u64::try_from(most).ok()).unwrap_or(u64::MAX);
     let topic = values.text("topic").unwrap_or_default();
     let throughput = f64::from(values.integer("throughput").unwrap_or(-1));
     let mut throttle = Throttle::new(throughput, runtime);
     let started_ms = runtime.wall_clock_ms();
     let mut create_time = values.long("createTime").filter(|time| *time != -1);
-    let prefix = values.integer("valuePrefix").map(|prefix| format!("{prefix}.")).unwrap_or_default();
+    let prefix =
+        values.integer("valuePrefix").map(|prefix| format!("{prefix}.")).unwrap_or_default();
     let mut key = 0;
     for number in 0..most {
         let value = format!("{prefix}{number}");
@@ -239,7 +263,12 @@ async fn send(
     }
 }
 
-fn failure(now_ms: i64, topic: String, (key, value): (Option<String>, String), error: Error) -> String {
+fn failure(
+    now_ms: i64,
+    topic: String,
+    (key, value): (Option<String>, String),
+    error: Error,
+) -> String {
     let error = Thrown::from(error);
     let members = vec![
         ("topic", Json::text(topic)),

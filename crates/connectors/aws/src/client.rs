@@ -1,4 +1,5 @@
-//! The client for one AWS service, with the region, endpoint and credentials that it needs to sign requests.
+//! The client for one AWS service, with the region, endpoint and credentials that it needs to sign
+//! requests.
 
 use std::time::Duration;
 
@@ -24,15 +25,21 @@ pub struct Aws {
 }
 
 impl Aws {
-    /// Creates a client for an AWS service from its settings, the worker's environment variables and the AWS profile files. Sends no
-    /// request.
+    /// Creates a client for an AWS service from its settings, the worker's environment variables
+    /// and the AWS profile files. Sends no request.
     pub fn new(
         service: &Service,
         config: &AwsConfig,
         context: &Context,
         request_timeout: Duration,
     ) -> Result<Self> {
-        Self::with_environment(service, config, context, request_timeout, &Environment::of_process())
+        Self::with_environment(
+            service,
+            config,
+            context,
+            request_timeout,
+            &Environment::of_process(),
+        )
     }
 
     pub(crate) fn with_environment(
@@ -47,7 +54,8 @@ impl Aws {
         let mut credentials = Source::find(config, environment, &region, service.process_name)?
             .provider(options.proxy.clone())?;
         if config.role.arn.is_some() {
-            // Use a separate HTTP client for STS, as for web identity credentials: the connector's endpoint and CAs do not apply to STS.
+            // Use a separate HTTP client for STS, as for web identity credentials: the connector's
+            // endpoint and CAs do not apply to STS.
             let options = Options {
                 request_timeout: REQUEST_TIMEOUT,
                 proxy: options.proxy.clone(),
@@ -81,8 +89,8 @@ impl Aws {
         &self.endpoint
     }
 
-    /// Creates an S3 object store builder with this region, credentials and HTTP client. Use [`connect_error`] to classify the resulting
-    /// store's errors.
+    /// Creates an S3 object store builder with this region, credentials and HTTP client. Use
+    /// [`connect_error`] to classify the resulting store's errors.
     pub fn s3_builder(&self) -> AmazonS3Builder {
         AmazonS3Builder::new()
             .with_region(&self.region)
@@ -95,7 +103,8 @@ impl Aws {
         self.send(Method::POST, &format!("{}{path}", self.endpoint), headers, body).await
     }
 
-    /// Signs and sends a request to a URL of the service, and returns the response whatever its status is.
+    /// Signs and sends a request to a URL of the service, and returns the response whatever its
+    /// status is.
     pub async fn send(
         &self,
         method: Method,
@@ -111,10 +120,11 @@ impl Aws {
             .map_err(|error| connect_error(&error).with_source(error))?;
         let mut request = HttpRequest::new(body.into());
         *request.method_mut() = method.clone();
-        *request.uri_mut() = url.as_str().parse().map_err(|_| ConnectError::config("The URL is invalid"))?;
+        *request.uri_mut() =
+            url.as_str().parse().map_err(|_| ConnectError::config("The URL is invalid"))?;
         *request.headers_mut() = headers;
-        let signed =
-            AwsAuthorizer::new(&credential, self.service, &self.region).try_authorize(&mut request, None);
+        let signed = AwsAuthorizer::new(&credential, self.service, &self.region)
+            .try_authorize(&mut request, None);
         signed.map_err(|error| {
             ConnectError::fatal(format!("Cannot sign a request: {error}")).with_source(error)
         })?;

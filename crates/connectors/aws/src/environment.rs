@@ -23,13 +23,15 @@ impl Environment {
         self.0.get(name).map(|value| value.trim()).filter(|value| !value.is_empty())
     }
 
-    /// A service's endpoint override from `AWS_ENDPOINT_URL_<SERVICE>`, or else from `AWS_ENDPOINT_URL`.
+    /// A service's endpoint override from `AWS_ENDPOINT_URL_<SERVICE>`, or else from
+    /// `AWS_ENDPOINT_URL`.
     pub fn endpoint(&self, service: &str) -> Option<&str> {
         self.get(&format!("AWS_ENDPOINT_URL_{}", service.to_uppercase()))
             .or_else(|| self.get("AWS_ENDPOINT_URL"))
     }
 
-    /// The properties of the profile `AWS_PROFILE`, or `default`. The credentials file overrides the config file.
+    /// The properties of the profile `AWS_PROFILE`, or `default`. The credentials file overrides
+    /// the config file.
     pub fn profile(&self) -> Result<Properties> {
         let name = self.get("AWS_PROFILE").unwrap_or("default");
         let is_in_config = |section: &str| match section.split_once(char::is_whitespace) {
@@ -38,7 +40,9 @@ impl Environment {
         };
         let config = section(&self.read("AWS_CONFIG_FILE", "config")?, is_in_config);
         let credentials =
-            section(&self.read("AWS_SHARED_CREDENTIALS_FILE", "credentials")?, |section| section == name);
+            section(&self.read("AWS_SHARED_CREDENTIALS_FILE", "credentials")?, |section| {
+                section == name
+            });
         if config.is_none() && credentials.is_none() && name != "default" {
             return Err(ConnectError::config(format!(
                 "AWS_PROFILE names the profile {name}, which does not exist"
@@ -49,7 +53,8 @@ impl Environment {
 
     /// Reads an AWS configuration file; empty if the file does not exist.
     fn read(&self, variable: &str, default_name: &str) -> Result<String> {
-        let path = self.get(variable).map_or_else(|| format!("~/.aws/{default_name}"), str::to_owned);
+        let path =
+            self.get(variable).map_or_else(|| format!("~/.aws/{default_name}"), str::to_owned);
         let path = match (path.strip_prefix("~/"), self.get("HOME")) {
             (None, _) => path,
             (Some(rest), Some(home)) => format!("{home}/{rest}"),
@@ -60,12 +65,20 @@ impl Environment {
                 Err(ConnectError::config(format!("{path} must be saved as UTF-8")))
             }
             Ok(bytes) => Ok(String::from_utf8_lossy(&bytes).into_owned()),
-            Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {
+            Err(error)
+                if matches!(
+                    error.kind(),
+                    io::ErrorKind::NotFound | io::ErrorKind::NotADirectory
+                ) =>
+            {
                 Ok(String::new())
             }
-            // Treat an unreadable profile file at the default path as empty, because a system service's home directory may belong to
-            // another user.
-            Err(error) if error.kind() == io::ErrorKind::PermissionDenied && self.get(variable).is_none() => {
+            // Treat an unreadable profile file at the default path as empty, because a system
+            // service's home directory may belong to another user.
+            Err(error)
+                if error.kind() == io::ErrorKind::PermissionDenied
+                    && self.get(variable).is_none() =>
+            {
                 Ok(String::new())
             }
             Err(error) => {
@@ -75,12 +88,13 @@ impl Environment {
     }
 }
 
-/// Parses the properties in the selected sections of an AWS config file, and lowercases their names. Nested properties, which are
-/// indented below another, are skipped.
+/// Parses the properties in the selected sections of an AWS config file, and lowercases their
+/// names. Nested properties, which are indented below another, are skipped.
 fn section(text: &str, is_selected: impl Fn(&str) -> bool) -> Option<Properties> {
     let (mut properties, mut is_inside, mut last_indent) = (None, false, usize::MAX);
     for line in text.trim_start_matches('\u{feff}').lines() {
-        let (content, indent) = (without_comment(line).trim(), line.len() - line.trim_start().len());
+        let (content, indent) =
+            (without_comment(line).trim(), line.len() - line.trim_start().len());
         if let Some((name, _)) = content.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
             (is_inside, last_indent) = (is_selected(name.trim()), usize::MAX);
             if is_inside {
@@ -90,15 +104,19 @@ fn section(text: &str, is_selected: impl Fn(&str) -> bool) -> Option<Properties>
             content.split_once('=').filter(|_| is_inside && indent <= last_indent)
         {
             last_indent = indent;
-            properties.get_or_insert_default().insert(name.trim().to_lowercase(), value.trim().to_owned());
+            properties
+                .get_or_insert_default()
+                .insert(name.trim().to_lowercase(), value.trim().to_owned());
         }
     }
     properties
 }
 
-/// Strips a comment from a profile file's line. `#` or `;` starts one at the beginning of the line or after white space.
+/// Strips a comment from a profile file's line. `#` or `;` starts one at the beginning of the line
+/// or after white space.
 fn without_comment(line: &str) -> &str {
-    let is_comment = |start: &usize| line[..*start].chars().next_back().is_none_or(char::is_whitespace);
+    let is_comment =
+        |start: &usize| line[..*start].chars().next_back().is_none_or(char::is_whitespace);
     line.match_indices(['#', ';'])
         .map(|(start, _)| start)
         .find(is_comment)

@@ -1,4 +1,5 @@
-//! Tokens for the IAM access control of Amazon MSK. A token is a presigned URL in Base64, and is sent by OAUTHBEARER.
+//! Tokens for the IAM access control of Amazon MSK. A token is a presigned URL in Base64, and is
+//! sent by OAUTHBEARER.
 //!
 //! This module signs the MSK token itself, because the `object_store` crate presigns only S3 URLs.
 
@@ -37,7 +38,8 @@ pub struct MskSigner {
 }
 
 impl MskSigner {
-    /// Creates an MSK token signer from the options of `sasl.jaas.config` and the worker's environment, without sending a request.
+    /// Creates an MSK token signer from the options of `sasl.jaas.config` and the worker's
+    /// environment, without sending a request.
     pub fn new(
         bootstrap_servers: &str,
         options: &BTreeMap<String, String>,
@@ -54,7 +56,8 @@ impl MskSigner {
     ) -> Result<Self> {
         let mut settings = Properties::new();
         settings.extend(
-            region_of(bootstrap_servers).map(|it| (SERVICE.region_setting.to_owned(), it.to_owned())),
+            region_of(bootstrap_servers)
+                .map(|it| (SERVICE.region_setting.to_owned(), it.to_owned())),
         );
         for (option, value) in options {
             settings.extend(setting_of(option)?.map(|setting| (setting.to_owned(), value.clone())));
@@ -77,8 +80,8 @@ impl MskSigner {
     }
 }
 
-/// Returns the name of the [`AwsConfig`] setting that corresponds to a JAAS option; `None` if the option does not affect the AWS
-/// identity.
+/// Returns the name of the [`AwsConfig`] setting that corresponds to a JAAS option; `None` if the
+/// option does not affect the AWS identity.
 fn setting_of(option: &str) -> Result<Option<&'static str>> {
     Ok(Some(match option {
         "awsRegion" => SERVICE.region_setting,
@@ -88,9 +91,12 @@ fn setting_of(option: &str) -> Result<Option<&'static str>> {
         "awsRoleAccessKeyId" => KEY_ID,
         "awsRoleSecretAccessKey" => SECRET_KEY,
         "awsRoleSessionToken" => SESSION_TOKEN,
-        "awsStsRegion" | "awsDebugCreds" | "awsMaxRetries" | "awsMaxBackOffTimeMs" => return Ok(None),
+        "awsStsRegion" | "awsDebugCreds" | "awsMaxRetries" | "awsMaxBackOffTimeMs" => {
+            return Ok(None);
+        }
         _ => {
-            let hint = if option == "awsProfileName" { "; set AWS_PROFILE for the worker" } else { "" };
+            let hint =
+                if option == "awsProfileName" { "; set AWS_PROFILE for the worker" } else { "" };
             return Err(ConnectError::config(format!(
                 "The option {option} of sasl.jaas.config is not supported{hint}"
             )));
@@ -104,13 +110,15 @@ fn region_of(bootstrap_servers: &str) -> Option<&str> {
     (rest.ends_with(".kafka") || rest.ends_with(".kafka-serverless")).then_some(region)
 }
 
-/// Builds the URL for the action `kafka-cluster:Connect`, presigned with AWS Signature Version 4 in its query string.
+/// Builds the URL for the action `kafka-cluster:Connect`, presigned with AWS Signature Version 4 in
+/// its query string.
 pub(crate) fn presigned_url(credential: &AwsCredential, region: &str, now: Timestamp) -> String {
     let time = now.strftime("%Y%m%dT%H%M%SZ").to_string();
     let scope = format!("{}/{region}/{}/aws4_request", now.strftime("%Y%m%d"), SERVICE.name);
     let host = format!("kafka.{region}.amazonaws.com");
     // Append the query parameters in name order, as AWS Signature Version 4 requires.
-    let mut query = format!("Action=kafka-cluster%3AConnect&X-Amz-Algorithm={ALGORITHM}&X-Amz-Credential=");
+    let mut query =
+        format!("Action=kafka-cluster%3AConnect&X-Amz-Algorithm={ALGORITHM}&X-Amz-Credential=");
     push_encoded(&mut query, &format!("{}/{scope}", credential.key_id));
     query.extend(["&X-Amz-Date=", &time, "&X-Amz-Expires=900"]);
     if let Some(token) = &credential.token {
@@ -119,7 +127,8 @@ pub(crate) fn presigned_url(credential: &AwsCredential, region: &str, now: Times
     }
     query.push_str("&X-Amz-SignedHeaders=host");
 
-    let sha256 = |text: &str| HEXLOWER.encode(digest::digest(&digest::SHA256, text.as_bytes()).as_ref());
+    let sha256 =
+        |text: &str| HEXLOWER.encode(digest::digest(&digest::SHA256, text.as_bytes()).as_ref());
     let sign = |key: Vec<u8>, text: &str| {
         hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &key), text.as_bytes()).as_ref().to_vec()
     };

@@ -1,5 +1,5 @@
-//! Tests each AWS credential source against one mock HTTP server on the loopback interface, which also acts as every AWS service
-//! endpoint.
+//! Tests each AWS credential source against one mock HTTP server on the loopback interface, which
+//! also acts as every AWS service endpoint.
 
 use std::time::Duration;
 
@@ -38,26 +38,29 @@ fn respond(requests: &mut Vec<Request>, request: Request) -> Reply {
     let reply = match request.target.as_str() {
         "/latest/api/token" if request.method == "PUT" => Reply::new(200, "session"),
         "/latest/meta-data/iam/security-credentials/" if has_session => Reply::new(200, "role"),
-        "/latest/meta-data/iam/security-credentials/role" if has_session => json("INSTANCE", FUTURE),
+        "/latest/meta-data/iam/security-credentials/role" if has_session => {
+            json("INSTANCE", FUTURE)
+        }
         "/container" => json(&format!("CONTAINER{}", request.header("authorization")), FUTURE),
         "/expiring" => json(&format!("KEY{}", requests.len()), "2020-01-01T00:00:00Z"),
         "/" if request.parameter("ExternalId").as_deref() == Some("a&b") => Reply::new(
             200,
             format!(
-                "<Credentials><AccessKeyId>ROLE</AccessKeyId><SecretAccessKey>s</SecretAccessKey>\
-                 <SessionToken>session</SessionToken><Expiration>{FUTURE}</Expiration></Credentials>"
+                "<Credentials><AccessKeyId>ROLE</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>session</SessionToken><Expiration>{FUTURE}</Expiration></Credentials>"
             ),
         ),
         "/call" => Reply::new(
             200,
-            format!("{} {}", request.header("authorization"), request.header("x-amz-security-token")),
+            format!(
+                "{} {}",
+                request.header("authorization"),
+                request.header("x-amz-security-token")
+            ),
         ),
         _ if request.parameter("WebIdentityToken").as_deref() == Some("jwt") => Reply::new(
             200,
             format!(
-                "<AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials><AccessKeyId>{}</AccessKeyId>\
-             <SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken><Expiration>{FUTURE}</Expiration>\
-             </Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>",
+                "<AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials><AccessKeyId>{}</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken><Expiration>{FUTURE}</Expiration></Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>",
                 request.parameter("RoleArn").unwrap_or_default()
             ),
         ),
@@ -95,9 +98,17 @@ impl Fixture {
             ("AWS_EC2_METADATA_SERVICE_ENDPOINT", url),
             ("AWS_REGION", "eu-west-1"),
         ];
-        let (context, environment) =
-            (Context::new("test", 0, FileAccess::Unrestricted), environment(&[&mocked, variables].concat()));
-        Aws::with_environment(&SERVICE, &config(settings), &context, Duration::from_secs(60), &environment)
+        let (context, environment) = (
+            Context::new("test", 0, FileAccess::Unrestricted),
+            environment(&[&mocked, variables].concat()),
+        );
+        Aws::with_environment(
+            &SERVICE,
+            &config(settings),
+            &context,
+            Duration::from_secs(60),
+            &environment,
+        )
     }
 
     async fn key_id(&self, settings: Pairs<'_>, variables: Pairs<'_>) -> Result<String> {
@@ -107,14 +118,17 @@ impl Fixture {
 }
 
 fn environment(variables: Pairs<'_>) -> Environment {
-    Environment(variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect())
+    Environment(
+        variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect(),
+    )
 }
 
 fn config(settings: Pairs<'_>) -> AwsConfig {
     AwsConfig::declaration(&SERVICE).parse(&environment(settings).0).expect("valid settings")
 }
 
-/// Sends a signed request to the mock server, and returns the `Authorization` header and session token that it echoes.
+/// Sends a signed request to the mock server, and returns the `Authorization` header and session
+/// token that it echoes.
 async fn call(aws: &Aws) -> Result<String> {
     let response = aws.post("/call", HeaderMap::new(), Vec::new()).await?;
     Ok(String::from_utf8_lossy(&response.body).into_owned())
@@ -148,8 +162,10 @@ async fn each_source_takes_precedence_over_the_later_ones() -> Result<()> {
 #[tokio::test]
 async fn disabled_instance_metadata_gets_no_request() {
     let fixture = Fixture::new("disabled").await;
-    let error =
-        fixture.key_id(&[], &[("AWS_EC2_METADATA_DISABLED", "TRUE")]).await.expect_err("no credentials");
+    let error = fixture
+        .key_id(&[], &[("AWS_EC2_METADATA_DISABLED", "TRUE")])
+        .await
+        .expect_err("no credentials");
     assert!(error.message().starts_with("No AWS credentials were found"), "{error}");
     assert!(fixture.server.state().is_empty());
 }
@@ -176,18 +192,27 @@ async fn credentials_are_cached_until_they_expire() -> Result<()> {
 #[tokio::test]
 async fn profile_files_are_read_as_people_save_them() -> Result<()> {
     let fixture = Fixture::new("profile").await;
-    let config = "\u{feff}[default]\r\nregion = us-east-2\r\n[profile  work] ; mine\r\n  region = ap-south-1 # near\r\n  s3 =\r\n    region = no\r\n  \
-                  aws_access_key_id = OLD\r\n[profile admin]\r\nrole_arn = arn\r\nsource_profile = work\r\n";
+    let config = "\u{feff}[default]\r\nregion = us-east-2\r\n[profile  work] ; mine\r\n  region = \
+                  ap-south-1 # near\r\n  s3 =\r\n    region = no\r\n  aws_access_key_id = OLD\r\n\
+                  [profile admin]\r\nrole_arn = arn\r\nsource_profile = work\r\n";
     fixture.file(".aws/config", config);
-    fixture.file("keys", "# keys\n\n[ work ]\nAWS_ACCESS_KEY_ID = NEW\naws_secret_access_key=a#b=\n");
-    let variables =
-        |profile| [("AWS_PROFILE", profile), ("AWS_SHARED_CREDENTIALS_FILE", "~/keys"), ("AWS_REGION", "")];
+    fixture
+        .file("keys", "# keys\n\n[ work ]\nAWS_ACCESS_KEY_ID = NEW\naws_secret_access_key=a#b=\n");
+    let variables = |profile| {
+        [("AWS_PROFILE", profile), ("AWS_SHARED_CREDENTIALS_FILE", "~/keys"), ("AWS_REGION", "")]
+    };
     let signature = call(&fixture.aws(&[], &variables("work"))?).await?;
-    assert!(signature.contains("Credential=NEW/") && signature.contains("/ap-south-1/"), "{signature}");
+    assert!(
+        signature.contains("Credential=NEW/") && signature.contains("/ap-south-1/"),
+        "{signature}"
+    );
     for (profile, expected) in
         [("admin", "has role_arn, which is not supported"), ("typo", "typo, which does not exist")]
     {
-        let error = fixture.key_id(&[("region", "eu-west-1")], &variables(profile)).await.expect_err(profile);
+        let error = fixture
+            .key_id(&[("region", "eu-west-1")], &variables(profile))
+            .await
+            .expect_err(profile);
         assert!(error.message().contains(expected), "{error}");
     }
     Ok(())
@@ -199,7 +224,8 @@ async fn a_refused_web_identity_is_fatal_and_its_token_is_not_shown() {
     let token = fixture.file("web", "wrong-jwt");
     let variables = [("AWS_WEB_IDENTITY_TOKEN_FILE", &*token), ("AWS_ROLE_ARN", "WEB")];
     let error = fixture.key_id(&[], &variables).await.expect_err("a refusal");
-    let expected = "Cannot get AWS credentials from the web identity: The server responded 403 Forbidden, AccessDenied: Not authorized";
+    let expected = "Cannot get AWS credentials from the web identity: The server responded 403 \
+                    Forbidden, AccessDenied: Not authorized";
     assert_eq!((error.kind(), error.message()), (ErrorKind::Fatal, expected));
     assert_eq!(fixture.server.state().len(), 1, "no other source is tried");
 }
@@ -207,10 +233,13 @@ async fn a_refused_web_identity_is_fatal_and_its_token_is_not_shown() {
 /// This test makes no network request, because `Source::find` only selects a credential source.
 #[test]
 fn container_addresses_and_incomplete_keys_are_checked() {
-    let find =
-        |name, value| Source::find(&config(&[]), &environment(&[(name, value)]), "eu-west-1", "worker");
+    let find = |name, value| {
+        Source::find(&config(&[]), &environment(&[(name, value)]), "eu-west-1", "worker")
+    };
     let relative = find("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "/v2/id");
-    assert!(matches!(relative, Ok(Source::Container(container)) if container.url.path() == "/v2/id"));
+    assert!(
+        matches!(relative, Ok(Source::Container(container)) if container.url.path() == "/v2/id")
+    );
     assert!(find("AWS_CONTAINER_CREDENTIALS_FULL_URI", "http://credentials.invalid/").is_err());
     assert!(find("AWS_CONTAINER_CREDENTIALS_FULL_URI", "http://[::1]:1/").is_ok());
     assert!(find("AWS_ACCESS_KEY_ID", "WITHOUT-SECRET").is_err());
@@ -230,17 +259,24 @@ async fn a_role_is_assumed_once_with_the_other_credentials_and_a_refusal_is_fata
     };
     let aws = fixture.aws(&settings("a&b"), &[])?;
     let signature = call(&aws).await.and(call(&aws).await)?;
-    assert!(signature.contains("Credential=ROLE/") && signature.ends_with(" session"), "{signature}");
+    assert!(
+        signature.contains("Credential=ROLE/") && signature.ends_with(" session"),
+        "{signature}"
+    );
     let requests = fixture.server.state().clone();
     let signature = requests[0].header("authorization");
     assert!(signature.contains("Credential=BASE/") && signature.contains("/sts/"), "{signature}");
     assert_eq!((requests.len(), requests[0].parameter("RoleArn").as_deref()), (3, Some(arn)));
     let error = fixture.key_id(&settings("wrong"), &[]).await.expect_err("a refusal");
-    assert!(error.kind() == ErrorKind::Fatal && error.message().contains("AccessDenied"), "{error}");
+    assert!(
+        error.kind() == ErrorKind::Fatal && error.message().contains("AccessDenied"),
+        "{error}"
+    );
     Ok(())
 }
 
-/// Checks that MSK IAM tokens have the signatures that botocore's `SigV4QueryAuth` computes, which AWS's MSK signer for Python uses.
+/// Checks that MSK IAM tokens have the signatures that botocore's `SigV4QueryAuth` computes, which
+/// AWS's MSK signer for Python uses.
 #[test]
 fn an_msk_token_has_the_signature_that_botocore_computes() {
     for (token, signature) in [
@@ -252,8 +288,11 @@ fn an_msk_token_has_the_signature_that_botocore_computes() {
             secret_key: "secret".into(),
             token: token.map(String::from),
         };
-        let url =
-            crate::msk::presigned_url(&key, "eu-west-1", "2026-01-02T03:04:05Z".parse().expect("a time"));
+        let url = crate::msk::presigned_url(
+            &key,
+            "eu-west-1",
+            "2026-01-02T03:04:05Z".parse().expect("a time"),
+        );
         assert!(url.ends_with(signature), "{url}");
     }
 }

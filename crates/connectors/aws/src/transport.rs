@@ -10,9 +10,11 @@ use object_store::client::{
     HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpResponse, HttpService,
 };
 
-/// The AWS error codes that are retriable despite their 4xx status, because a retry or renewed credentials may succeed.
+/// The AWS error codes that are retriable despite their 4xx status, because a retry or renewed
+/// credentials may succeed.
 const TRANSIENT_CODES: [&str; 7] = [
-    // `ClientDisconnected` is retriable, because MinIO returns it, with status 499, even when MinIO itself has cancelled the request.
+    // `ClientDisconnected` is retriable, because MinIO returns it, with status 499, even when MinIO
+    // itself has cancelled the request.
     "ClientDisconnected",
     "ExpiredToken",
     "ExpiredTokenException",
@@ -23,8 +25,8 @@ const TRANSIENT_CODES: [&str; 7] = [
 ];
 const MAX_MESSAGE_CHARS: usize = 400;
 
-/// The HTTP transport of `object_store`. It converts error responses to [`ConnectError`], because `object_store` does not expose the
-/// status of most errors.
+/// The HTTP transport of `object_store`. It converts error responses to [`ConnectError`], because
+/// `object_store` does not expose the status of most errors.
 #[derive(Debug)]
 pub(crate) struct Transport(pub Client);
 
@@ -39,9 +41,11 @@ impl HttpService for Transport {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
         let response = HttpService::call(self.0.reqwest(), request).await?;
         let status = response.status();
-        // Return successes, retriable statuses and failed conditional requests (304, 409, 412) unchanged, because `object_store` handles
-        // them itself.
-        if status.is_success() || is_retriable(status.as_u16()) || matches!(status.as_u16(), 304 | 409 | 412)
+        // Return successes, retriable statuses and failed conditional requests (304, 409, 412)
+        // unchanged, because `object_store` handles them itself.
+        if status.is_success()
+            || is_retriable(status.as_u16())
+            || matches!(status.as_u16(), 304 | 409 | 412)
         {
             return Ok(response);
         }
@@ -53,12 +57,14 @@ impl HttpService for Transport {
             return Ok(HttpResponse::from_parts(head, body.into()));
         }
         let region = head.headers.get("x-amz-bucket-region").and_then(|value| value.to_str().ok());
-        let hint = region.map(|region| format!(" (the bucket's region is {region})")).unwrap_or_default();
+        let hint =
+            region.map(|region| format!(" (the bucket's region is {region})")).unwrap_or_default();
         Err(HttpError::new(HttpErrorKind::Unknown, refusal(status, &text, &hint)))
     }
 }
 
-/// AWS's name of an error, such as `InvalidPart`. It is the source of the error for a refused request.
+/// AWS's name of an error, such as `InvalidPart`. It is the source of the error for a refused
+/// request.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct ErrorCode(pub String);
@@ -80,9 +86,11 @@ pub fn element<'a>(document: &'a str, name: &str) -> &'a str {
     rest.split('<').next().unwrap_or_default()
 }
 
-/// Converts an `object_store` error. The result is fatal if the server has rejected the request permanently, and otherwise retriable.
+/// Converts an `object_store` error. The result is fatal if the server has rejected the request
+/// permanently, and otherwise retriable.
 pub fn connect_error(error: &object_store::Error) -> ConnectError {
-    let chain = || std::iter::successors(Some(error as &(dyn Error + 'static)), |&error| error.source());
+    let chain =
+        || std::iter::successors(Some(error as &(dyn Error + 'static)), |&error| error.source());
     if let Some(refusal) = chain().find_map(|error| error.downcast_ref::<ConnectError>()) {
         return refusal.clone();
     }

@@ -9,8 +9,8 @@ const BATCH_RECORDS: usize = 1024;
 const BATCH_BYTES: usize = 1 << 20;
 /// How long a poll waits for its first record.
 pub const POLL_WAIT: Duration = Duration::from_millis(200);
-/// The pause after a small batch. The database sends rows one at a time, so a caught-up reader would otherwise pay the per-batch
-/// overhead for every few rows.
+/// The pause after a small batch. The database sends rows one at a time, so a caught-up reader
+/// would otherwise pay the per-batch overhead for every few rows.
 const LINGER: Duration = Duration::from_millis(5);
 
 /// The records of one poll.
@@ -26,8 +26,8 @@ impl Batch {
         Self { records: Vec::new(), bytes: 0, started: Instant::now() }
     }
 
-    /// The earliest time at which to collect the next batch of change events; `None`, meaning at once, if this batch is at least half
-    /// full.
+    /// The earliest time at which to collect the next batch of change events; `None`, meaning at
+    /// once, if this batch is at least half full.
     pub fn next_poll(&self) -> Option<Instant> {
         (!self.is_half_full()).then(|| self.started + LINGER)
     }
@@ -48,7 +48,8 @@ impl Batch {
         Instant::now() >= self.started + POLL_WAIT
     }
 
-    /// The deadline for waiting for more change events. `None` once the batch has records, which means not to wait.
+    /// The deadline for waiting for more change events. `None` once the batch has records, which
+    /// means not to wait.
     pub fn deadline(&self) -> Option<Instant> {
         self.is_empty().then_some(self.started + POLL_WAIT)
     }

@@ -5,17 +5,20 @@ use std::time::Duration;
 
 use headwater_connect_data::transforms::Adjustment;
 use headwater_connect_data::{
-    ConfigDef, ConfigProblem, ConnectError, FromSetting, Named, Properties, RawValue, Setting, Validator,
-    choices, settings,
+    ConfigDef, ConfigProblem, ConnectError, FromSetting, Named, Properties, RawValue, Setting,
+    Validator, choices, settings,
 };
 
 use crate::patterns::Patterns;
 
 pub fn topic_part(name: &str) -> Setting {
-    let check = |part: &str| match part.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c)) {
-        true => Ok(()),
-        false => Err(ConnectError::config("Only letters, digits, hyphens, dots and underscores are allowed")),
-    };
+    let check =
+        |part: &str| match part.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c)) {
+            true => Ok(()),
+            false => Err(ConnectError::config(
+                "Only letters, digits, hyphens, dots and underscores are allowed",
+            )),
+        };
     Setting::string(name).validator(Validator::Custom(check))
 }
 
@@ -41,7 +44,8 @@ pub struct SkippedOperations {
 }
 
 impl FromSetting for SkippedOperations {
-    const VALIDATOR: Option<Validator> = Some(Validator::OneOfIgnoreCase(&["c", "u", "d", "t", "none"]));
+    const VALIDATOR: Option<Validator> =
+        Some(Validator::OneOfIgnoreCase(&["c", "u", "d", "t", "none"]));
 
     fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
         Ok(Self {
@@ -51,7 +55,8 @@ impl FromSetting for SkippedOperations {
     }
 }
 
-/// The parsed `message.key.columns` setting: one `TABLE.COLUMN` pattern for each listed column, in the listed order.
+/// The parsed `message.key.columns` setting: one `TABLE.COLUMN` pattern for each listed column, in
+/// the listed order.
 #[derive(Clone, Default)]
 pub struct KeyColumns(pub(crate) Vec<Patterns>);
 
@@ -59,8 +64,9 @@ impl FromSetting for KeyColumns {
     fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
         let mut patterns = Vec::new();
         for entry in value.text.split(';').filter(|entry| !entry.trim().is_empty()) {
-            let (table, columns) =
-                entry.split_once(':').ok_or_else(|| value.invalid("Expected TABLE:COLUMN,COLUMN"))?;
+            let (table, columns) = entry
+                .split_once(':')
+                .ok_or_else(|| value.invalid("Expected TABLE:COLUMN,COLUMN"))?;
             for column in columns.split(',') {
                 let pattern = Patterns::new([format!("{}.{}", table.trim(), column.trim())]);
                 patterns.push(pattern.map_err(|reason| value.invalid(reason))?);
@@ -96,8 +102,8 @@ settings! {
 }
 
 settings! {
-    /// The include and exclude lists for captured tables and columns. `namespace` is the word that qualifies a table name in their
-    /// documentation: `SCHEMA` or `DATABASE`.
+    /// The include and exclude lists for captured tables and columns. `namespace` is the word that
+    /// qualifies a table name in their documentation: `SCHEMA` or `DATABASE`.
     pub struct TableLists(namespace: &str) {
         included_tables: Named<Patterns> = list("table.include.list").high()
             .doc(format!("Regular expressions for the {namespace}.TABLE names to capture."));
@@ -106,13 +112,16 @@ settings! {
         included_columns: Named<Patterns> = list("column.include.list")
             .doc(format!("Regular expressions for the {namespace}.TABLE.COLUMN names in values."));
         excluded_columns: Named<Patterns> = list("column.exclude.list")
-            .doc(format!("Regular expressions for the {namespace}.TABLE.COLUMN names to leave out of values."));
+            .doc(
+                format!("Regular expressions for the {namespace}.TABLE.COLUMN names to leave out \
+                         of values.")
+            );
     }
 }
 
 settings! {
-    /// The snapshot settings of a change data capture connector. `namespace` is the term for what qualifies a table name: `SCHEMA` or
-    /// `DATABASE`.
+    /// The snapshot settings of a change data capture connector. `namespace` is the term for what
+    /// qualifies a table name: `SCHEMA` or `DATABASE`.
     pub struct SnapshotConfig(namespace: &str) {
         /// Regular expressions for the captured tables that the snapshot reads.
         tables: Patterns = list("snapshot.include.collection.list");
@@ -124,26 +133,32 @@ settings! {
 }
 
 impl SnapshotConfig {
-    /// Returns the custom queries that the user configured for the snapshot, by table name. Each replaces the default query for its
-    /// table.
+    /// Returns the custom queries that the user configured for the snapshot, by table name. Each
+    /// replaces the default query for its table.
     pub fn queries(&self) -> Result<BTreeMap<String, String>, ConfigProblem> {
         let tables = &self.overridden_tables;
         let query = |table: &String| match self.overrides.get(table).map(|query| query.trim()) {
             Some(query) if !query.is_empty() => Ok((table.replace('"', ""), query.to_owned())),
-            _ => Err(tables.invalid(format_args!("The setting {}.{table} is missing", tables.name))),
+            _ => {
+                Err(tables.invalid(format_args!("The setting {}.{table} is missing", tables.name)))
+            }
         };
         tables.iter().map(query).collect()
     }
 }
 
 settings! {
-    /// The settings for incremental snapshots. `namespace` is the word that qualifies a table name in their documentation: `SCHEMA` or
-    /// `DATABASE`.
+    /// The settings for incremental snapshots. `namespace` is the word that qualifies a table name
+    /// in their documentation: `SCHEMA` or `DATABASE`.
     #[derive(Clone, Default)]
     pub struct IncrementalConfig(namespace: &str) {
         signal_tables: Vec<String> = list("signal.data.collection")
-            .doc(format!("The {namespace}.TABLE whose inserted rows start and stop incremental snapshots."));
-        /// The channels from which the connector reads signals, such as requests for an incremental snapshot.
+            .doc(
+                format!("The {namespace}.TABLE whose inserted rows start and stop incremental \
+                         snapshots.")
+            );
+        /// The channels from which the connector reads signals, such as requests for an incremental
+        /// snapshot.
         channels: Vec<SignalChannel> = list("signal.enabled.channels").default("source").low();
         /// The maximum number of rows that an incremental snapshot reads in one chunk.
         chunk_rows: usize = int("incremental.snapshot.chunk.size").default(1024).at_least(1).low();
@@ -154,15 +169,17 @@ settings! {
     #[derive(Clone, Default)]
     pub struct KafkaSignalConfig {
         .group("Signals");
-        /// The Kafka topic from which signals are read if the kafka signal channel is enabled. The default is the topic prefix followed
-        /// by -signal.
+        /// The Kafka topic from which signals are read if the kafka signal channel is enabled. The
+        /// default is the topic prefix followed by -signal.
         topic: Option<String> = string("signal.kafka.topic").low();
-        /// The consumer group whose committed offsets determine where the connector starts reading the signal topic, if it has not read a
-        /// signal yet.
+        /// The consumer group whose committed offsets determine where the connector starts reading
+        /// the signal topic, if it has not read a signal yet.
         group: String = string("signal.kafka.groupId").default("kafka-signal").low();
         /// Whether signals from Kafka may have SQL conditions, which run as the database user.
         allows_sql: Named<bool> = boolean("headwater.signal.kafka.conditions").default(false).low();
-        .ignore(&["signal.kafka.bootstrap.servers", "signal.kafka.poll.timeout.ms", "signal.consumer.*"]);
+        .ignore(
+            &["signal.kafka.bootstrap.servers", "signal.kafka.poll.timeout.ms", "signal.consumer.*"]
+        );
     }
 }
 
@@ -174,8 +191,8 @@ settings! {
         has_tombstones: bool = boolean("tombstones.on.delete").default(true);
         /// Whether BEGIN and END events are written, and events name their transaction.
         has_transaction_metadata: bool = boolean("provide.transaction.metadata").default(false);
-        /// The columns to use as the record key instead of a table's primary key, in the form TABLE_REGEX:COLUMN,COLUMN. Entries are
-        /// separated by semicolons.
+        /// The columns to use as the record key instead of a table's primary key, in the form
+        /// TABLE_REGEX:COLUMN,COLUMN. Entries are separated by semicolons.
         key_columns: KeyColumns = string("message.key.columns");
         /// How schema names are made valid for Avro.
         schema_names: Adjustment = string("schema.name.adjustment.mode").default("none");
@@ -196,8 +213,8 @@ settings! {
     }
 }
 
-/// Defines the Debezium settings that are unsupported, and are rejected unless left at their defaults. `source_maker` is the default
-/// class for `sourceinfo.struct.maker`.
+/// Defines the Debezium settings that are unsupported, and are rejected unless left at their
+/// defaults. `source_maker` is the default class for `sourceinfo.struct.maker`.
 pub fn refused(source_maker: &str) -> ConfigDef {
     const JAVA: &str = "it names a Java class.";
     ConfigDef::new()
@@ -211,7 +228,11 @@ pub fn refused(source_maker: &str) -> ConfigDef {
         )
         .only("snapshot.query.mode", "select_all", "use snapshot.select.statement.overrides.")
         .only("guardrail.collections.limit.action", "warn", "the number of tables is not limited.")
-        .only("notification.enabled.channels", "log", "a snapshot's progress is in the task's status.")
+        .only(
+            "notification.enabled.channels",
+            "log",
+            "a snapshot's progress is in the task's status.",
+        )
 }
 
 #[cfg(test)]
@@ -220,8 +241,12 @@ mod tests {
 
     #[test]
     fn a_table_without_its_snapshot_query_is_an_error() {
-        let given = Properties::from([("snapshot.select.statement.overrides".to_owned(), "a.b".to_owned())]);
-        let config = SnapshotConfig::declaration("SCHEMA").parse(&given).expect("each setting is valid");
+        let given = Properties::from([(
+            "snapshot.select.statement.overrides".to_owned(),
+            "a.b".to_owned(),
+        )]);
+        let config =
+            SnapshotConfig::declaration("SCHEMA").parse(&given).expect("each setting is valid");
         let problem = config.queries().expect_err("the table has no query");
         assert!(problem.message.contains("overrides.a.b is missing"), "{}", problem.message);
     }

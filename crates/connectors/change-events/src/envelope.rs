@@ -4,20 +4,30 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
 use headwater_connect_data::SchemaType::{Int64, String as Text};
-use headwater_connect_data::{Header, Record, Schema, SchemaAndValue, SchemaBuilder, Struct, Value};
+use headwater_connect_data::{
+    Header, Record, Schema, SchemaAndValue, SchemaBuilder, Struct, Value,
+};
 use headwater_connector_api::{Context, Fields, now_us};
 use ring::rand::{SecureRandom as _, SystemRandom};
 
 use crate::settings::CommonSettings;
 use crate::values::uuid_text;
 
-/// The Debezium version whose format the change events follow. It is reported in each event, because consumers select their parser by
-/// version.
+/// The Debezium version whose format the change events follow. It is reported in each event,
+/// because consumers select their parser by version.
 pub const DEBEZIUM_VERSION: &str = "3.7.1.Final";
-const SNAPSHOT_MARKERS: [&str; 7] =
-    ["true", "first", "first_in_data_collection", "last_in_data_collection", "last", "false", "incremental"];
+const SNAPSHOT_MARKERS: [&str; 7] = [
+    "true",
+    "first",
+    "first_in_data_collection",
+    "last_in_data_collection",
+    "last",
+    "false",
+    "incremental",
+];
 
-/// The value of `source.snapshot` in a Debezium change event: whether the event comes from a snapshot, and its position in that snapshot.
+/// The value of `source.snapshot` in a Debezium change event: whether the event comes from a
+/// snapshot, and its position in that snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SnapshotMarker {
     Middle = 0,
@@ -64,7 +74,8 @@ impl Change {
 /// The key and the value of a row.
 pub type KeyedRow = (SchemaAndValue, Value);
 
-/// Starts the schema of a change event's `source` block with the fields that all connectors have in common.
+/// Starts the schema of a change event's `source` block with the fields that all connectors have in
+/// common.
 pub fn source_schema(connector: &str) -> SchemaBuilder {
     let snapshot = SchemaBuilder::new(Text).name("io.debezium.data.Enum").version(1);
     let snapshot =
@@ -117,13 +128,15 @@ pub fn transaction_block_schema() -> Schema {
     TRANSACTION_BLOCK.clone()
 }
 
-/// Builds a change event's `transaction` block: the transaction id, and the event's position among all events of the transaction and
-/// among those for the same table.
+/// Builds a change event's `transaction` block: the transaction id, and the event's position among
+/// all events of the transaction and among those for the same table.
 pub fn transaction_block(id: Value, total_order: i64, table_order: i64) -> Value {
-    Struct::from_values(TRANSACTION_BLOCK.clone(), vec![id, total_order.into(), table_order.into()]).into()
+    Struct::from_values(TRANSACTION_BLOCK.clone(), vec![id, total_order.into(), table_order.into()])
+        .into()
 }
 
-/// The name and schemas of an auxiliary change data capture topic whose key is a struct with one string field.
+/// The name and schemas of an auxiliary change data capture topic whose key is a struct with one
+/// string field.
 pub struct Topic {
     pub name: Arc<str>,
     pub key: Schema,
@@ -133,13 +146,18 @@ pub struct Topic {
 impl Topic {
     pub fn record(&self, key: Value, values: Vec<Value>) -> Record {
         let key = Struct::from_values(self.key.clone(), vec![key]);
-        Record::new(self.name.clone(), key.into(), Struct::from_values(self.value.clone(), values).into())
+        Record::new(
+            self.name.clone(),
+            key.into(),
+            Struct::from_values(self.value.clone(), values).into(),
+        )
     }
 }
 
 /// Builds the change event records of one task, and holds the strings that they share.
 pub struct Envelopes {
-    /// The values of `version`, `connector` and `name`, which are the same in the `source` struct of every change event.
+    /// The values of `version`, `connector` and `name`, which are the same in the `source` struct
+    /// of every change event.
     constants: [Value; 3],
     markers: [Value; 7],
     operations: [Value; 5],
@@ -151,7 +169,8 @@ pub struct Envelopes {
 }
 
 impl Envelopes {
-    /// Creates a task's change event builder. `connector` is Debezium's short connector name, such as `postgresql`.
+    /// Creates a task's change event builder. `connector` is Debezium's short connector name, such
+    /// as `postgresql`.
     pub fn new(connector: &str, settings: &CommonSettings, context: &Context) -> Self {
         let (config, prefix) = (&settings.events, settings.prefix.as_str());
         let named = |name: &str| settings.connector_struct(name);
@@ -162,7 +181,10 @@ impl Envelopes {
                 .field("status", Schema::string())
                 .field("id", Schema::string())
                 .field("event_count", Schema::optional(Int64))
-                .field("data_collections", SchemaBuilder::array(TABLE_COUNT.clone()).optional().build())
+                .field(
+                    "data_collections",
+                    SchemaBuilder::array(TABLE_COUNT.clone()).optional().build(),
+                )
                 .field("ts_ms", Schema::required(Int64))
                 .build(),
         };
@@ -190,8 +212,8 @@ impl Envelopes {
         }
     }
 
-    /// The values of the common fields of a change event's `source` block ([`source_schema`]). The caller appends the connector-specific
-    /// fields of `schema`.
+    /// The values of the common fields of a change event's `source` block ([`source_schema`]). The
+    /// caller appends the connector-specific fields of `schema`.
     pub fn source(
         &self,
         schema: &Schema,
@@ -207,8 +229,8 @@ impl Envelopes {
         values
     }
 
-    /// Builds the change events for one row's insert, update or delete. An update that changes the key becomes a delete event and a
-    /// create event.
+    /// Builds the change events for one row's insert, update or delete. An update that changes the
+    /// key becomes a delete event and a create event.
     pub fn changes_of_row(
         &self,
         operation: Operation,
@@ -227,7 +249,10 @@ impl Envelopes {
                         header: new_key,
                         ..Change::new(Operation::Delete, old_key, before, Value::Null)
                     }),
-                    Some(Change { header, ..Change::new(Operation::Create, key, Value::Null, after) }),
+                    Some(Change {
+                        header,
+                        ..Change::new(Operation::Create, key, Value::Null, after)
+                    }),
                 ]
             }
             Operation::Update if self.skips_unchanged && before == after => [None, None],
@@ -245,7 +270,8 @@ impl Envelopes {
         source: Value,
         transaction: Value,
     ) -> Record {
-        let (operation, [ms, us, ns]) = (self.operations[change.operation as usize].clone(), times(now_us()));
+        let (operation, [ms, us, ns]) =
+            (self.operations[change.operation as usize].clone(), times(now_us()));
         let values = vec![change.before, change.after, source, transaction, operation, ms, us, ns];
         let envelope = Struct::from_values(envelope.clone(), values);
         let headers = change.header.into_iter().chain(self.headers.iter().cloned()).collect();
@@ -268,24 +294,33 @@ impl Envelopes {
     }
 
     pub fn begin(&self, id: Value, time_us: i64) -> Record {
-        self.transactions
-            .record(id.clone(), vec!["BEGIN".into(), id, Value::Null, Value::Null, (time_us / 1000).into()])
+        self.transactions.record(
+            id.clone(),
+            vec!["BEGIN".into(), id, Value::Null, Value::Null, (time_us / 1000).into()],
+        )
     }
 
-    /// Builds the END record for the transaction metadata topic. `counts` has the transaction's number of events for each table.
+    /// Builds the END record for the transaction metadata topic. `counts` has the transaction's
+    /// number of events for each table.
     pub fn end(&self, id: Value, counts: &BTreeMap<String, i64>, time_us: i64) -> Record {
         let count = |(table, count): (&String, &i64)| {
-            Struct::from_values(TABLE_COUNT.clone(), vec![table.as_str().into(), (*count).into()]).into()
+            Struct::from_values(TABLE_COUNT.clone(), vec![table.as_str().into(), (*count).into()])
+                .into()
         };
         let (total, counts) =
             (counts.values().sum::<i64>(), Value::Array(counts.iter().map(count).collect()));
-        self.transactions
-            .record(id.clone(), vec!["END".into(), id, total.into(), counts, (time_us / 1000).into()])
+        self.transactions.record(
+            id.clone(),
+            vec!["END".into(), id, total.into(), counts, (time_us / 1000).into()],
+        )
     }
 
     pub fn heartbeat(&self) -> Record {
         let [_, _, name] = &self.constants;
-        Record { partition: Some(0), ..self.heartbeats.record(name.clone(), vec![(now_us() / 1000).into()]) }
+        Record {
+            partition: Some(0),
+            ..self.heartbeats.record(name.clone(), vec![(now_us() / 1000).into()])
+        }
     }
 }
 
@@ -300,8 +335,8 @@ pub fn times(us: i64) -> [Value; 3] {
 }
 
 fn context_headers(connector: &str, prefix: &str, context: &Context) -> Vec<Header> {
-    // Generate the run id as a version 7 UUID. Ignore a failure of the random generator, because the UUID's millisecond timestamp still
-    // distinguishes runs.
+    // Generate the run id as a version 7 UUID. Ignore a failure of the random generator, because
+    // the UUID's millisecond timestamp still distinguishes runs.
     let mut run_id = [0; 16];
     let _ = SystemRandom::new().fill(&mut run_id);
     run_id[..6].copy_from_slice(&(now_us() / 1000).to_be_bytes()[2..]);
@@ -312,6 +347,8 @@ fn context_headers(connector: &str, prefix: &str, context: &Context) -> Vec<Head
         ("runId", uuid_text(run_id, 7)),
     ];
     headers
-        .map(|(name, value)| Header::new(format!("__debezium.context.{name}"), SchemaAndValue::string(value)))
+        .map(|(name, value)| {
+            Header::new(format!("__debezium.context.{name}"), SchemaAndValue::string(value))
+        })
         .into()
 }

@@ -1,4 +1,5 @@
-//! Debezium's Kafka signal channel: a topic of commands for a connector, which the Connect worker consumes on its behalf.
+//! Debezium's Kafka signal channel: a topic of commands for a connector, which the Connect worker
+//! consumes on its behalf.
 
 use headwater_connector_api::SignalTopic;
 
@@ -17,8 +18,8 @@ pub fn topic(settings: &CommonSettings, queue: &SnapshotQueue) -> Option<SignalT
     })
 }
 
-/// Whether Debezium's `kafka` signal channel is enabled without the `source` channel, so that rows in the database's signal table are
-/// ignored.
+/// Whether Debezium's `kafka` signal channel is enabled without the `source` channel, so that rows
+/// in the database's signal table are ignored.
 pub fn is_only_channel(settings: &CommonSettings) -> bool {
     is_enabled(settings, SignalChannel::Kafka) && !is_enabled(settings, SignalChannel::Source)
 }

@@ -1,14 +1,17 @@
-//! Shared code with which the change data capture connectors produce change events in Debezium's format.
+//! Shared code with which the change data capture connectors produce change events in Debezium's
+//! format.
 //!
-//! [`definitions`] and [`CommonSettings`] have the settings that Debezium's connectors have in common. [`Envelopes`] makes change
-//! events, tombstones, transaction boundaries and heartbeats. [`values`] and [`time`] have the representations of column values, and
-//! a [`Mapper`] truncates or masks one column. [`SnapshotQueue`] turns signals into requests for incremental snapshots.
+//! [`definitions`] and [`CommonSettings`] have the settings that Debezium's connectors have in
+//! common. [`Envelopes`] makes change events, tombstones, transaction boundaries and heartbeats.
+//! [`values`] and [`time`] have the representations of column values, and a [`Mapper`] truncates or
+//! masks one column. [`SnapshotQueue`] turns signals into requests for incremental snapshots.
 //!
 //! Invariants
-//! - Schemas and values equal those of Debezium [`DEBEZIUM_VERSION`]. Each connector's conformance suite compares them.
+//! - Schemas and values equal those of Debezium [`DEBEZIUM_VERSION`]. Each connector's conformance
+//!   suite compares them.
 //!
-//! Out of scope for this crate: specific databases, their protocols and offsets, and the fields that they add to an event's `source`
-//! block.
+//! Out of scope for this crate: specific databases, their protocols and offsets, and the fields
+//! that they add to an event's `source` block.
 
 mod batch;
 pub mod definitions;
@@ -26,8 +29,8 @@ mod warnings;
 
 pub use batch::{Batch, POLL_WAIT, Timer};
 pub use envelope::{
-    Change, DEBEZIUM_VERSION, Envelopes, KeyedRow, Operation, SnapshotMarker, Topic, envelope_schema,
-    partition, source_schema, times, transaction_block, transaction_block_schema,
+    Change, DEBEZIUM_VERSION, Envelopes, KeyedRow, Operation, SnapshotMarker, Topic,
+    envelope_schema, partition, source_schema, times, transaction_block, transaction_block_schema,
 };
 pub use headwater_connect_data::transforms::Adjustment;
 pub use mappers::{ColumnDescription, Mapper, Mappers};

@@ -3,8 +3,8 @@
 use std::fmt::Display;
 
 use headwater_connect_data::{
-    ConfigDef, ConfigProblem, ConnectError, Declaration, FromSetting as _, Result, SchemaBuilder, Setting,
-    Value,
+    ConfigDef, ConfigProblem, ConnectError, Declaration, FromSetting as _, Result, SchemaBuilder,
+    Setting, Value,
 };
 use md5::{Digest as _, Md5};
 use ring::digest;
@@ -36,7 +36,8 @@ pub struct SaltedHash {
     /// The hash algorithm; `None` means MD5.
     algorithm: Option<&'static digest::Algorithm>,
     salt: String,
-    /// Whether to use Debezium's version 1 column hash, which hashes the string's Java serialization instead of its UTF-8 bytes.
+    /// Whether to use Debezium's version 1 column hash, which hashes the string's Java
+    /// serialization instead of its UTF-8 bytes.
     is_version_1: bool,
     max_length: usize,
 }
@@ -47,12 +48,14 @@ enum RuleKind {
     Truncate,
     Mask,
     SourceTypeByColumn,
-    /// Propagates the source type of columns that are selected by type name instead of by column name.
+    /// Propagates the source type of columns that are selected by type name instead of by column
+    /// name.
     SourceTypeByType,
     Hash,
 }
 
-/// The settings for column rules such as truncation, masking and hashing: (rule kind, name prefix, name suffix pattern, documentation).
+/// The settings for column rules such as truncation, masking and hashing: (rule kind, name prefix,
+/// name suffix pattern, documentation).
 const RULE_SETTINGS: [(RuleKind, &str, &str, &str); 5] = [
     (RuleKind::Truncate, "column.truncate.to.", "*.chars", "The columns to cut to this length."),
     (
@@ -89,11 +92,12 @@ struct Rule {
 }
 
 impl Rule {
-    /// Parses a column mapping rule. `arguments` is the suffix of the setting's name, such as `10.chars`, and `names` is the setting's
-    /// list of patterns.
+    /// Parses a column mapping rule. `arguments` is the suffix of the setting's name, such as
+    /// `10.chars`, and `names` is the setting's list of patterns.
     fn parse(kind: RuleKind, arguments: &str, names: &str) -> Result<Self> {
         let length = arguments.strip_suffix(".chars").and_then(|digits| digits.parse().ok());
-        let length = length.ok_or_else(|| ConnectError::config("The name must end with a length and .chars"));
+        let length = length
+            .ok_or_else(|| ConnectError::config("The name must end with a length and .chars"));
         let mapper = match kind {
             RuleKind::Truncate => Mapper::Truncate(length?),
             RuleKind::Mask => Mapper::Mask("*".repeat(MAX_MASK_LENGTH.min(length?)).into()),
@@ -104,13 +108,14 @@ impl Rule {
     }
 }
 
-/// The rules that truncate, mask or annotate columns, ordered by kind. Only the first rule that matches a column applies.
+/// The rules that truncate, mask or annotate columns, ordered by kind. Only the first rule that
+/// matches a column applies.
 #[derive(Clone, Default)]
 pub struct Mappers(Vec<Rule>);
 
 impl Mappers {
-    /// Declares the column mapping settings. Their names contain arguments, such as a length, so they come from a table instead of
-    /// `settings!`.
+    /// Declares the column mapping settings. Their names contain arguments, such as a length, so
+    /// they come from a table instead of `settings!`.
     pub fn declaration() -> Declaration<Self> {
         let settings = RULE_SETTINGS.iter().map(|(_, prefix, rest, doc)| Setting {
             validator: Patterns::VALIDATOR,
@@ -122,11 +127,9 @@ impl Mappers {
             for (kind, prefix, ..) in RULE_SETTINGS {
                 for (arguments, columns) in config.with_prefix(prefix) {
                     let rule = Rule::parse(kind, &arguments, &columns);
-                    rules.push(
-                        rule.map_err(|reason| {
-                            ConfigProblem::invalid(&format!("{prefix}{arguments}"), reason)
-                        })?,
-                    );
+                    rules.push(rule.map_err(|reason| {
+                        ConfigProblem::invalid(&format!("{prefix}{arguments}"), reason)
+                    })?);
                 }
             }
             rules.sort_by_key(|rule| rule.kind);
@@ -136,7 +139,11 @@ impl Mappers {
 
     pub fn of(&self, table: &impl Display, column: &ColumnDescription<'_>) -> Option<Mapper> {
         let matches = |rule: &&Rule| {
-            let last = if rule.kind == RuleKind::SourceTypeByType { column.type_name } else { column.name };
+            let last = if rule.kind == RuleKind::SourceTypeByType {
+                column.type_name
+            } else {
+                column.name
+            };
             rule.names.matches(&format!("{table}.{last}"))
         };
         let length = column.length.map_or(usize::MAX, |length| length.unsigned_abs() as usize);
@@ -161,7 +168,8 @@ impl Mapper {
                     ("comment", column.comment.map(str::to_owned)),
                     ("name", Some(column.name.to_owned())),
                 ];
-                let present = parameters.into_iter().filter_map(|(name, value)| Some((name, value?)));
+                let present =
+                    parameters.into_iter().filter_map(|(name, value)| Some((name, value?)));
                 present.fold(schema, |schema, (name, value)| {
                     schema.parameter(format!("__debezium.source.column.{name}"), value)
                 })
@@ -178,7 +186,8 @@ impl Mapper {
             (Self::Mask(mask), _) => mask.clone(),
             (Self::Hash(hash), Value::String(text)) => hash.of(&text).into(),
             (Self::Truncate(limit), Value::String(text)) => {
-                // Truncate the string to `limit` UTF-16 code units, which is how Java measures its length.
+                // Truncate the string to `limit` UTF-16 code units, which is how Java measures its
+                // length.
                 let mut units = 0;
                 let is_past_limit = |c: char| {
                     units += c.len_utf16();
@@ -199,19 +208,23 @@ impl SaltedHash {
             .split_once(".with.salt.")
             .ok_or_else(|| ConnectError::config("The name must end with .with.salt.SALT"))?;
         let is_version_1 = !algorithm.starts_with("v2.");
-        let algorithm =
-            match algorithm.trim_start_matches("v2.").to_ascii_uppercase().replace('-', "").as_str() {
-                "MD5" => None,
-                "SHA" | "SHA1" => Some(&digest::SHA1_FOR_LEGACY_USE_ONLY),
-                "SHA256" => Some(&digest::SHA256),
-                "SHA384" => Some(&digest::SHA384),
-                "SHA512" => Some(&digest::SHA512),
-                _ => {
-                    return Err(ConnectError::config(
-                        "The algorithm must be MD5, SHA-1, SHA-256, SHA-384 or SHA-512",
-                    ));
-                }
-            };
+        let algorithm = match algorithm
+            .trim_start_matches("v2.")
+            .to_ascii_uppercase()
+            .replace('-', "")
+            .as_str()
+        {
+            "MD5" => None,
+            "SHA" | "SHA1" => Some(&digest::SHA1_FOR_LEGACY_USE_ONLY),
+            "SHA256" => Some(&digest::SHA256),
+            "SHA384" => Some(&digest::SHA384),
+            "SHA512" => Some(&digest::SHA512),
+            _ => {
+                return Err(ConnectError::config(
+                    "The algorithm must be MD5, SHA-1, SHA-256, SHA-384 or SHA-512",
+                ));
+            }
+        };
         Ok(Self { algorithm, salt: salt.to_owned(), is_version_1, max_length: usize::MAX })
     }
 
@@ -227,7 +240,8 @@ impl SaltedHash {
     }
 }
 
-/// Serializes a string as Java's `ObjectOutputStream` does: a header, the length, and modified UTF-8.
+/// Serializes a string as Java's `ObjectOutputStream` does: a header, the length, and modified
+/// UTF-8.
 fn java_serialization(text: &str) -> Vec<u8> {
     let mut encoded = Vec::new();
     for unit in text.encode_utf16() {
@@ -240,7 +254,9 @@ fn java_serialization(text: &str) -> Vec<u8> {
     }
     match u16::try_from(encoded.len()) {
         Ok(length) => [b"\xac\xed\0\x05\x74", &length.to_be_bytes()[..], &encoded].concat(),
-        Err(_) => [b"\xac\xed\0\x05\x7c", &(encoded.len() as u64).to_be_bytes()[..], &encoded].concat(),
+        Err(_) => {
+            [b"\xac\xed\0\x05\x7c", &(encoded.len() as u64).to_be_bytes()[..], &encoded].concat()
+        }
     }
 }
 
@@ -257,8 +273,13 @@ mod tests {
         ];
         let given = given.map(|(name, value)| (name.to_owned(), value.to_owned()));
         let mappers = Mappers::declaration().parse(&given.into()).expect("valid rules");
-        let column =
-            |name| ColumnDescription { name, type_name: "text", length: None, scale: None, comment: None };
+        let column = |name| ColumnDescription {
+            name,
+            type_name: "text",
+            length: None,
+            scale: None,
+            comment: None,
+        };
         let found = ["a", "b", "c", "d"].map(|name| mappers.of(&"t", &column(name)));
         assert!(
             matches!(

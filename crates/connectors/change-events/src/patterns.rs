@@ -39,7 +39,8 @@ impl Patterns {
     }
 }
 
-/// A name filter, configured by a pair of settings such as `table.include.list` and `table.exclude.list`.
+/// A name filter, configured by a pair of settings such as `table.include.list` and
+/// `table.exclude.list`.
 #[derive(Debug, Default)]
 pub struct Filter {
     pub include: Patterns,
@@ -48,9 +49,14 @@ pub struct Filter {
 
 impl Filter {
     /// Creates a filter from an include list and an exclude list. Fails if both are non-empty.
-    pub fn new(include: &Named<Patterns>, exclude: &Named<Patterns>) -> Result<Self, ConfigProblem> {
+    pub fn new(
+        include: &Named<Patterns>,
+        exclude: &Named<Patterns>,
+    ) -> Result<Self, ConfigProblem> {
         if !include.is_empty() && !exclude.is_empty() {
-            return Err(exclude.invalid(format_args!("It cannot be combined with {}", include.name)));
+            return Err(
+                exclude.invalid(format_args!("It cannot be combined with {}", include.name))
+            );
         }
         Ok(Self { include: include.value.clone(), exclude: exclude.value.clone() })
     }
@@ -60,7 +66,8 @@ impl Filter {
     }
 }
 
-/// Makes a valid Kafka topic name: replaces illegal characters with `_`, and truncates to 249 characters.
+/// Makes a valid Kafka topic name: replaces illegal characters with `_`, and truncates to 249
+/// characters.
 pub fn topic_name(name: &str) -> String {
     const MAX_LENGTH: usize = 249;
     let valid = |unit: u16| match u8::try_from(unit) {

@@ -12,7 +12,8 @@ use crate::definitions::{
 use crate::mappers::Mappers;
 use crate::patterns::{Filter, Patterns, topic_name};
 
-/// The parsed settings that the Debezium-compatible connectors share. Settings that a connector lacks stay empty or false.
+/// The parsed settings that the Debezium-compatible connectors share. Settings that a connector
+/// lacks stay empty or false.
 #[derive(Default)]
 pub struct CommonSettings {
     pub prefix: String,
@@ -40,14 +41,17 @@ impl CommonSettings {
             .version(1)
     }
 
-    /// Whether change events of an operation are configured to be skipped. `operation` is the code in an event's `op` field.
+    /// Whether change events of an operation are configured to be skipped. `operation` is the code
+    /// in an event's `op` field.
     pub fn skips(&self, operation: char) -> bool {
         self.skipped_operations.codes.contains(operation)
     }
 
     pub fn is_signal_table(&self, table: &impl Display) -> bool {
         let names = &self.incremental.signal_tables;
-        names.iter().any(|name| name.replace(['"', '`'], "").eq_ignore_ascii_case(&table.to_string()))
+        names
+            .iter()
+            .any(|name| name.replace(['"', '`'], "").eq_ignore_ascii_case(&table.to_string()))
     }
 
     /// The columns that `message.key.columns` makes the key of a table, if any.
@@ -55,11 +59,13 @@ impl CommonSettings {
         let matching = self.events.key_columns.0.iter().flat_map(|pattern| {
             columns.iter().filter(|column| pattern.matches(&format!("{table}.{column}")))
         });
-        Some(matching.map(ToString::to_string).collect::<Vec<_>>()).filter(|names| !names.is_empty())
+        Some(matching.map(ToString::to_string).collect::<Vec<_>>())
+            .filter(|names| !names.is_empty())
     }
 }
 
-/// How to handle a column value that cannot be converted (`event.converting.failure.handling.mode`).
+/// How to handle a column value that cannot be converted
+/// (`event.converting.failure.handling.mode`).
 pub enum ConversionFailures {
     Fail,
     Warn(Context),
@@ -75,13 +81,22 @@ impl ConversionFailures {
         }
     }
 
-    /// Handles an unconvertible column value by returning null or an error. The message omits the value, which may be confidential.
+    /// Handles an unconvertible column value by returning null or an error. The message omits the
+    /// value, which may be confidential.
     #[cold]
-    pub fn unrepresentable(&self, table: &dyn Display, column: &str, advice: &str) -> Result<Value> {
-        let cause = format!("A value of the column {table}.{column} does not fit its Connect schema");
+    pub fn unrepresentable(
+        &self,
+        table: &dyn Display,
+        column: &str,
+        advice: &str,
+    ) -> Result<Value> {
+        let cause =
+            format!("A value of the column {table}.{column} does not fit its Connect schema");
         match self {
             Self::Fail => return Err(ConnectError::fatal(format!("{cause}.{advice}"))),
-            Self::Warn(context) => context.warn(format!("{cause}, and was written as null.{advice}")),
+            Self::Warn(context) => {
+                context.warn(format!("{cause}, and was written as null.{advice}"))
+            }
             Self::Skip => {}
         }
         Ok(Value::Null)

@@ -1,4 +1,5 @@
-//! Debezium's signals, and the queue of incremental snapshots that they control. The queue is stored in the connector's source offset.
+//! Debezium's signals, and the queue of incremental snapshots that they control. The queue is
+//! stored in the connector's source offset.
 
 use std::collections::VecDeque;
 use std::mem;
@@ -11,8 +12,9 @@ use tracing::info;
 use crate::definitions::KafkaSignalConfig;
 use crate::patterns::Patterns;
 
-/// The source offset field that lists the tables queued for an incremental snapshot, under the same name as in Debezium. Debezium stores
-/// the last row key as a serialized Java object, so after a switch of connectors the current table is read again.
+/// The source offset field that lists the tables queued for an incremental snapshot, under the same
+/// name as in Debezium. Debezium stores the last row key as a serialized Java object, so after a
+/// switch of connectors the current table is read again.
 const QUEUE: &str = "incremental_snapshot_collections";
 const LAST_KEY: &str = "headwater_incremental_snapshot_key";
 const SIGNAL_POSITION: &str = "headwater_signal_position";
@@ -76,8 +78,10 @@ impl SnapshotQueue {
     }
 
     pub fn add_to_offset(&self, offset: Fields) -> Fields {
-        let offset =
-            self.signal_position.iter().fold(offset, |offset, it| offset.with(SIGNAL_POSITION, it.as_str()));
+        let offset = self
+            .signal_position
+            .iter()
+            .fold(offset, |offset, it| offset.with(SIGNAL_POSITION, it.as_str()));
         if self.requests.is_empty() {
             return offset;
         }
@@ -106,8 +110,8 @@ impl SnapshotQueue {
         self.is_modified = true;
     }
 
-    /// Records that an incremental snapshot chunk ending at `last_key` was sent. `None` means that the table is complete, and removes it
-    /// from the queue.
+    /// Records that an incremental snapshot chunk ending at `last_key` was sent. `None` means that
+    /// the table is complete, and removes it from the queue.
     pub fn advance(&mut self, last_key: Option<Vec<String>>, context: &Context) {
         if last_key.is_none()
             && let Some(request) = self.requests.pop_front()
@@ -122,17 +126,27 @@ impl SnapshotQueue {
     /// Abandons the incremental snapshot of the first queued table, with a warning.
     pub fn abandon(&mut self, error: &ConnectError, context: &Context) {
         if let Some(request) = self.requests.front() {
-            context
-                .warn_of_gap(format!("The incremental snapshot of {} was abandoned: {error}", request.table));
+            context.warn_of_gap(format!(
+                "The incremental snapshot of {} was abandoned: {error}",
+                request.table
+            ));
         }
         self.advance(None, context);
     }
 
-    /// Applies a Debezium signal that starts, stops, pauses or resumes an incremental snapshot; the caller then discards any unsent chunk
-    /// of rows. An invalid signal only causes a warning, because an error would recur at every restart of the task.
-    pub fn signal(&mut self, [id, kind, data]: [&str; 3], captured_tables: Vec<String>, context: &Context) {
+    /// Applies a Debezium signal that starts, stops, pauses or resumes an incremental snapshot; the
+    /// caller then discards any unsent chunk of rows. An invalid signal only causes a warning,
+    /// because an error would recur at every restart of the task.
+    pub fn signal(
+        &mut self,
+        [id, kind, data]: [&str; 3],
+        captured_tables: Vec<String>,
+        context: &Context,
+    ) {
         let outcome = match kind {
-            "execute-snapshot" => Signal::parse(data).and_then(|it| self.execute(&it, captured_tables)),
+            "execute-snapshot" => {
+                Signal::parse(data).and_then(|it| self.execute(&it, captured_tables))
+            }
             "stop-snapshot" => Signal::parse(data).and_then(|it| self.stop(&it, context)),
             "pause-snapshot" | "resume-snapshot" => {
                 self.is_paused = kind == "pause-snapshot";
@@ -145,7 +159,8 @@ impl SnapshotQueue {
         }
     }
 
-    /// Applies a signal from the Kafka signal topic like [`Self::signal`], and stores the topic position after it.
+    /// Applies a signal from the Kafka signal topic like [`Self::signal`], and stores the topic
+    /// position after it.
     pub fn kafka_signal(
         &mut self,
         record: headwater_connector_api::Signal,
@@ -159,13 +174,14 @@ impl SnapshotQueue {
         let message: Message = match serde_json::from_slice(&record.value) {
             Ok(message) => message,
             Err(error) => {
-                return context.warn(format!("The signal {place} was ignored: it is invalid: {error}."));
+                return context
+                    .warn(format!("The signal {place} was ignored: it is invalid: {error}."));
             }
         };
         let id = message.id.unwrap_or(place);
         let data = message.data.map(|data| data.to_string()).unwrap_or_default();
-        // Ignore a Kafka signal with a SQL condition unless that is enabled: permission to write to the topic must not imply permission
-        // to run SQL.
+        // Ignore a Kafka signal with a SQL condition unless that is enabled: permission to write to
+        // the topic must not imply permission to run SQL.
         if Signal::parse(&data).is_ok_and(|signal| signal.has_sql()) && !*config.allows_sql {
             return context.warn(format!(
                 "The signal {id} was ignored: its SQL condition needs {}=true.",
@@ -179,29 +195,38 @@ impl SnapshotQueue {
         self.signal_position.as_deref()
     }
 
-    /// Whether a row of this type is one of the watermarks that Debezium writes to the signal table.
+    /// Whether a row of this type is one of the watermarks that Debezium writes to the signal
+    /// table.
     pub fn is_watermark(kind: &str) -> bool {
         matches!(kind, "snapshot-window-open" | "snapshot-window-close")
     }
 
     fn execute(&mut self, signal: &Signal, mut tables: Vec<String>) -> Result<()> {
         let wanted = patterns(&signal.data_collections)?;
-        let conditions = patterns(signal.additional_conditions.iter().map(|it| &it.data_collection))?;
+        let conditions =
+            patterns(signal.additional_conditions.iter().map(|it| &it.data_collection))?;
         tables.retain(|table| wanted.matches(table));
         if tables.is_empty() {
             return Err(ConnectError::data("data-collections matches no captured table"));
         }
         for table in tables {
-            let filter = conditions.position(&table).map(|index| &signal.additional_conditions[index].filter);
+            let filter = conditions
+                .position(&table)
+                .map(|index| &signal.additional_conditions[index].filter);
             let condition = filter.or(signal.additional_condition.as_ref()).cloned();
-            self.push(SnapshotRequest { table, condition, surrogate_key: signal.surrogate_key.clone() });
+            self.push(SnapshotRequest {
+                table,
+                condition,
+                surrogate_key: signal.surrogate_key.clone(),
+            });
         }
         Ok(())
     }
 
     fn stop(&mut self, signal: &Signal, context: &Context) -> Result<()> {
         let wanted = patterns(&signal.data_collections)?;
-        let is_stopped = |request: &SnapshotRequest| wanted.is_empty() || wanted.matches(&request.table);
+        let is_stopped =
+            |request: &SnapshotRequest| wanted.is_empty() || wanted.matches(&request.table);
         if self.requests.front().is_some_and(is_stopped) {
             self.advance(None, context);
         }
@@ -218,8 +243,8 @@ impl Signal {
     }
 
     fn parse(data: &str) -> Result<Self> {
-        let signal: Self =
-            serde_json::from_str(if data.is_empty() { "{}" } else { data }).map_err(|error| {
+        let signal: Self = serde_json::from_str(if data.is_empty() { "{}" } else { data })
+            .map_err(|error| {
                 ConnectError::data(format!("its data is invalid: {error}")).with_source(error)
             })?;
         if signal.r#type.as_ref().is_some_and(|kind| !kind.eq_ignore_ascii_case("incremental")) {

@@ -1,6 +1,7 @@
 //! Debezium's representations of dates and times. No time zone of the machine is involved.
 //!
-//! This module does its own calendar arithmetic, because PostgreSQL's years, from 4713 BC to 5874897, exceed the range of date libraries.
+//! This module does its own calendar arithmetic, because PostgreSQL's years, from 4713 BC to
+//! 5874897, exceed the range of date libraries.
 
 use std::fmt::Write as _;
 
@@ -47,7 +48,11 @@ impl TimeMode {
 
     /// The unit for a time column whose precision is `digits`.
     pub fn time_unit(self, digits: usize) -> Unit {
-        if self == Self::AdaptiveTimeMicroseconds { Unit::Microseconds } else { self.timestamp_unit(digits) }
+        if self == Self::AdaptiveTimeMicroseconds {
+            Unit::Microseconds
+        } else {
+            self.timestamp_unit(digits)
+        }
     }
 
     pub fn timestamp_unit(self, digits: usize) -> Unit {
@@ -135,13 +140,15 @@ impl Instant {
         Self { days: ms.div_euclid(DAY_US / 1000), us: ms.rem_euclid(DAY_US / 1000) * 1000 }
     }
 
-    /// Formats the instant as ISO 8601 with `digits` decimals, or with as many as needed if `digits` is 0.
+    /// Formats the instant as ISO 8601 with `digits` decimals, or with as many as needed if
+    /// `digits` is 0.
     pub fn iso(self, digits: usize) -> String {
         with_iso_time(iso_date(self.days) + "T", self.us, digits)
     }
 }
 
-/// Formats days since 1970-01-01 as an ISO date, as Java's `LocalDate` does. This is the inverse of [`days_from_civil`].
+/// Formats days since 1970-01-01 as an ISO date, as Java's `LocalDate` does. This is the inverse of
+/// [`days_from_civil`].
 fn iso_date(days: i64) -> String {
     let (year, month, day) = civil(days);
     match year {
@@ -150,10 +157,17 @@ fn iso_date(days: i64) -> String {
     }
 }
 
-/// Appends `13:14:15.123Z`, with `digits` decimals, or with as many as the value needs if that is 0.
+/// Appends `13:14:15.123Z`, with `digits` decimals, or with as many as the value needs if that
+/// is 0.
 fn with_iso_time(mut text: String, us: i64, digits: usize) -> String {
     let (seconds, fraction) = (us / SECOND_US, us % SECOND_US);
-    let _ = write!(text, "{:02}:{:02}:{:02}.{fraction:06}", seconds / 3600, seconds / 60 % 60, seconds % 60);
+    let _ = write!(
+        text,
+        "{:02}:{:02}:{:02}.{fraction:06}",
+        seconds / 3600,
+        seconds / 60 % 60,
+        seconds % 60
+    );
     let length = match digits {
         0 => text.trim_end_matches('0').trim_end_matches('.').len(),
         _ => text.len() - 6 + digits,

@@ -1,5 +1,5 @@
-//! The placeholders that change events carry instead of an unchanged PostgreSQL TOAST value. Source connectors write them, and sink
-//! connectors recognize them.
+//! The placeholders that change events carry instead of an unchanged PostgreSQL TOAST value. Source
+//! connectors write them, and sink connectors recognize them.
 
 use std::sync::Arc;
 
@@ -8,28 +8,30 @@ use md5::{Digest as _, Md5};
 
 use crate::values::{from_hex, uuid_text};
 
-/// The marker that change events carry instead of an unavailable column value, with a representation for each column type.
+/// The marker that change events carry instead of an unavailable column value, with a
+/// representation for each column type.
 #[non_exhaustive]
 pub struct UnavailableValue {
     pub bytes: Vec<u8>,
     pub text: Arc<str>,
-    /// The unavailable-value marker for an `hstore` encoded as JSON: an object whose only member has the marker text as both
-    /// name and value.
+    /// The unavailable-value marker for an `hstore` encoded as JSON: an object whose only member
+    /// has the marker text as both name and value.
     pub json_object: Arc<str>,
-    /// The unavailable-value marker as a UUID, for columns that are arrays of UUIDs. It is derived like Java's
-    /// `UUID.nameUUIDFromBytes`.
+    /// The unavailable-value marker as a UUID, for columns that are arrays of UUIDs. It is derived
+    /// like Java's `UUID.nameUUIDFromBytes`.
     pub uuid: Arc<str>,
 }
 
 impl FromSetting for UnavailableValue {
     fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
-        Self::parse(value.text).ok_or_else(|| value.invalid("Pairs of hexadecimal digits must follow hex:"))
+        Self::parse(value.text)
+            .ok_or_else(|| value.invalid("Pairs of hexadecimal digits must follow hex:"))
     }
 }
 
 impl UnavailableValue {
-    /// Parses the configured marker for unavailable values: plain text, or `hex:` and hexadecimal bytes. `None` if the hexadecimal
-    /// is invalid.
+    /// Parses the configured marker for unavailable values: plain text, or `hex:` and hexadecimal
+    /// bytes. `None` if the hexadecimal is invalid.
     pub fn parse(setting: &str) -> Option<Self> {
         setting.strip_prefix("hex:").map_or_else(|| Some(setting.into()), from_hex).map(Self::new)
     }
@@ -55,8 +57,12 @@ impl UnavailableValue {
             Value::Bytes(bytes) => *bytes == self.bytes,
             Value::Map(entries) => matches!(&entries[..], [(key, _)] if self.matches(key)),
             Value::Array(items) => {
-                matches!(&items[..], [item] if self.matches(item) || item.as_str() == Some(&self.uuid))
-                    || items.iter().map(Value::as_i64).eq(self.numbers().map(|number| Some(number.into())))
+                matches!(
+                    &items[..], [item] if self.matches(item) || item.as_str() == Some(&self.uuid)
+                ) || items
+                    .iter()
+                    .map(Value::as_i64)
+                    .eq(self.numbers().map(|number| Some(number.into())))
             }
             _ => false,
         }

@@ -45,9 +45,8 @@ impl DecimalMode {
     /// The schema of a decimal column with a fixed scale.
     pub fn schema(self, precision: i32, scale: i32) -> SchemaBuilder {
         match self {
-            Self::Precise => {
-                SchemaBuilder::decimal(scale).parameter("connect.decimal.precision", precision.to_string())
-            }
+            Self::Precise => SchemaBuilder::decimal(scale)
+                .parameter("connect.decimal.precision", precision.to_string()),
             Self::Double => SchemaBuilder::new(SchemaType::Float64),
             Self::String => SchemaBuilder::new(SchemaType::String),
         }
@@ -68,7 +67,10 @@ pub fn decimal(text: &str) -> Option<BigDecimal> {
     } else {
         BigInt::parse_bytes(&digits().collect::<Vec<_>>(), 10)?
     };
-    Some(BigDecimal::new(if text.starts_with('-') { -unscaled } else { unscaled }, fraction.len() as i64))
+    Some(BigDecimal::new(
+        if text.starts_with('-') { -unscaled } else { unscaled },
+        fraction.len() as i64,
+    ))
 }
 
 pub fn with_scale(decimal: BigDecimal, scale: i32) -> BigDecimal {
@@ -100,7 +102,10 @@ pub fn geometry_schema() -> SchemaBuilder {
         .optional()
         .field("wkb", Schema::required(SchemaType::Bytes))
         .field("srid", Schema::optional(SchemaType::Int32))
-        .field("extensions", SchemaBuilder::map(Schema::string(), Schema::string()).optional().build())
+        .field(
+            "extensions",
+            SchemaBuilder::map(Schema::string(), Schema::string()).optional().build(),
+        )
 }
 
 pub fn vector_schema(item: SchemaType, name: &str) -> SchemaBuilder {

@@ -1,7 +1,9 @@
-//! Code shared by the change data capture connectors for verifying their source tables against the Kafka topics.
+//! Code shared by the change data capture connectors for verifying their source tables against the
+//! Kafka topics.
 
 use headwater_connect_data::{
-    BigDecimal, ConnectError, Logical, Properties, Record, Result, Schema, SchemaType, Struct, Value,
+    BigDecimal, ConnectError, Logical, Properties, Record, Result, Schema, SchemaType, Struct,
+    Value,
 };
 use headwater_connector_api::tables::CapturedTable;
 
@@ -14,21 +16,24 @@ pub fn require_stream(streams: bool) -> Result<()> {
     })
 }
 
-/// Fails unless the connection that compares tables with their topics reached the same database server as the connector's task. A lagging
-/// database replica would show false differences, and repairing them would write stale values.
+/// Fails unless the connection that compares tables with their topics reached the same database
+/// server as the connector's task. A lagging database replica would show false differences, and
+/// repairing them would write stale values.
 pub fn require_same_server(of_task: Option<&str>, reached: &str) -> Result<()> {
     (of_task == Some(reached)).then_some(()).ok_or_else(|| {
         ConnectError::retriable(
-            "A connection of the verification reached another database server than the task, or the server has restarted. \
-             database.hostname must always lead to the same server.",
+            "A connection of the verification reached another database server than the task, or \
+             the server has restarted. database.hostname must always lead to the same server.",
         )
     })
 }
 
 /// Builds connector settings that snapshot only `tables`, without blocking writes to the database.
 pub fn scan_properties(properties: &Properties, tables: &[String]) -> Properties {
-    let patterns: Vec<_> =
-        tables.iter().map(|name| format!("({})", regex::escape(name).replace(',', "\\,"))).collect();
+    let patterns: Vec<_> = tables
+        .iter()
+        .map(|name| format!("({})", regex::escape(name).replace(',', "\\,")))
+        .collect();
     let own = [
         ("snapshot.include.collection.list", &*patterns.join(",")),
         ("snapshot.mode", "initial"),
@@ -38,8 +43,8 @@ pub fn scan_properties(properties: &Properties, tables: &[String]) -> Properties
     properties.clone().into_iter().chain(own).collect()
 }
 
-/// Describes a captured table for the comparison with its topic. `nulls` is a row of only NULL values, and `event` builds the table's
-/// change event.
+/// Describes a captured table for the comparison with its topic. `nulls` is a row of only NULL
+/// values, and `event` builds the table's change event.
 pub fn captured_table(
     name: String,
     nulls: KeyedRow,
@@ -75,7 +80,8 @@ pub fn captured_table(
     }
 }
 
-/// Replaces null in each required field with the zero value of the field's type, so that converters accept the struct.
+/// Replaces null in each required field with the zero value of the field's type, so that converters
+/// accept the struct.
 pub fn fill_required(value: &mut Value) {
     let Value::Struct(row) = value else { return };
     let schema = row.schema().clone();
@@ -89,7 +95,9 @@ pub fn fill_required(value: &mut Value) {
 
 fn zero(schema: &Schema) -> Value {
     match (schema.logical(), schema.schema_type()) {
-        (Some(Logical::Decimal { scale }), _) => BigDecimal::from(0).with_scale(scale.into()).into(),
+        (Some(Logical::Decimal { scale }), _) => {
+            BigDecimal::from(0).with_scale(scale.into()).into()
+        }
         (Some(Logical::Date), _) => Value::Date(0),
         (Some(Logical::Time), _) => Value::Time(0),
         (Some(Logical::Timestamp), _) => Value::Timestamp(0),

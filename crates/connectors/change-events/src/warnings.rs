@@ -12,8 +12,9 @@ pub fn list(names: &[String]) -> String {
     }
 }
 
-/// Builds the warning that the value converter may replace NULL with a column's default value. The caller appends the list of affected
-/// columns. Returns `None` if the connector's value converter is known to preserve NULL.
+/// Builds the warning that the value converter may replace NULL with a column's default value. The
+/// caller appends the list of affected columns. Returns `None` if the connector's value converter
+/// is known to preserve NULL.
 pub fn null_default_warning(properties: &Properties) -> Option<String> {
     const JSON: (&str, &str) = ("value.converter.replace.null.with.default", "false");
     const REGISTRY: (&str, &str) = ("value.converter.ignore.default.for.nullables", "true");
@@ -26,8 +27,8 @@ pub fn null_default_warning(properties: &Properties) -> Option<String> {
     let setting = match class.trim_end_matches("Converter") {
         "Json" => missing(JSON)?,
         "Avro" | "Protobuf" | "JsonSchema" => missing(REGISTRY)?,
-        // The connector has no `value.converter` and cannot see the worker's default, so suggest the settings for both JSON and Schema
-        // Registry converters.
+        // The connector has no `value.converter` and cannot see the worker's default, so suggest
+        // the settings for both JSON and Schema Registry converters.
         "" => format!(
             "value.converter with {}={} (JSON) or {}={} (Schema Registry)",
             JSON.0, JSON.1, REGISTRY.0, REGISTRY.1
@@ -35,6 +36,7 @@ pub fn null_default_warning(properties: &Properties) -> Option<String> {
         _ => return None,
     };
     Some(format!(
-        "Unless both source and sink have {setting}, their converters put the default in place of NULL for"
+        "Unless both source and sink have {setting}, their converters put the default in place of \
+         NULL for"
     ))
 }

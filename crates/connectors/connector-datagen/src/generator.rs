@@ -21,7 +21,8 @@ pub(crate) enum Generator {
     /// Generates strings that consist of a prefix, a counter's current value and a suffix.
     CounterText(String, Counter, String),
     Text(Pattern),
-    /// Generates a random Avro `bytes` value, or with `is_fixed` a `fixed` value, which has no length prefix.
+    /// Generates a random Avro `bytes` value, or with `is_fixed` a `fixed` value, which has no
+    /// length prefix.
     Bytes {
         length: Range<i64>,
         is_fixed: bool,
@@ -32,7 +33,8 @@ pub(crate) enum Generator {
     Union(Vec<Generator>),
 }
 
-/// A generated number sequence that begins at `initial`, advances by `step`, and wraps around to `start` when it reaches `restart`.
+/// A generated number sequence that begins at `initial`, advances by `step`, and wraps around to
+/// `start` when it reaches `restart`.
 pub(crate) struct Counter {
     pub start: i64,
     pub restart: i64,
@@ -49,12 +51,21 @@ impl Counter {
 }
 
 impl Generator {
-    /// The maximum size of a generated value. It is never zero, so a size limit also bounds the generation work.
+    /// The maximum size of a generated value. It is never zero, so a size limit also bounds the
+    /// generation work.
     pub fn max_bytes(&self) -> i64 {
         NUMBER_BYTES.saturating_add(match self {
-            Self::Boolean(_) | Self::Integer(_) | Self::Float(_) | Self::Double(_) | Self::Counter(_) => 0,
-            Self::Options(values) => values.iter().map(|value| value.len() as i64).fold(0, i64::max),
-            Self::CounterText(prefix, _, suffix) => format!("{prefix}{}{suffix}", i64::MIN).len() as i64,
+            Self::Boolean(_)
+            | Self::Integer(_)
+            | Self::Float(_)
+            | Self::Double(_)
+            | Self::Counter(_) => 0,
+            Self::Options(values) => {
+                values.iter().map(|value| value.len() as i64).fold(0, i64::max)
+            }
+            Self::CounterText(prefix, _, suffix) => {
+                format!("{prefix}{}{suffix}", i64::MIN).len() as i64
+            }
             Self::Text(pattern) => pattern.max_bytes(),
             Self::Bytes { length, .. } => length.end,
             Self::Record(fields) => fields.iter().map(Self::max_bytes).fold(0, i64::saturating_add),
@@ -65,12 +76,15 @@ impl Generator {
 
     /// Appends a generated value for the record with the number `iteration`.
     pub fn write(&self, out: &mut Vec<u8>, iteration: i64, random: &mut Random) {
-        let between = |range: &Range<f64>, share: f64| range.start * (1.0 - share) + range.end * share;
+        let between =
+            |range: &Range<f64>, share: f64| range.start * (1.0 - share) + range.end * share;
         match self {
             Self::Options(values) => out.extend(&values[random.index(values.len())]),
             Self::Boolean(odds) => out.push(u8::from(random.fraction() < *odds)),
             Self::Integer(range) => write_long(out, random.integer(range)),
-            Self::Float(range) => out.extend((between(range, random.fraction()) as f32).to_le_bytes()),
+            Self::Float(range) => {
+                out.extend((between(range, random.fraction()) as f32).to_le_bytes())
+            }
             Self::Double(range) => out.extend(between(range, random.fraction()).to_le_bytes()),
             Self::Counter(counter) => write_long(out, counter.at(iteration)),
             Self::CounterText(prefix, counter, suffix) => {
@@ -88,7 +102,9 @@ impl Generator {
                 }
                 out.extend((0..length).map(|_| random.next_u64() as u8));
             }
-            Self::Record(fields) => fields.iter().for_each(|field| field.write(out, iteration, random)),
+            Self::Record(fields) => {
+                fields.iter().for_each(|field| field.write(out, iteration, random))
+            }
             Self::Array(item, length) => {
                 let length = random.integer(length);
                 write_long(out, length);

@@ -1,13 +1,18 @@
-//! A source of sample records, with the class name, settings and offsets of Confluent's Datagen connector.
+//! A source of sample records, with the class name, settings and offsets of Confluent's Datagen
+//! connector.
 //!
-//! The module `schema` compiles an Avro schema with `arg.properties` into a generator of binary Avro records. The Avro converter decodes
-//! those into Connect values, so types map as they do for an Avro topic.
+//! The module `schema` compiles an Avro schema with `arg.properties` into a generator of binary
+//! Avro records. The Avro converter decodes those into Connect values, so types map as they do for
+//! an Avro topic.
 //!
 //! Invariants
-//! - A record depends only on the schema, its number and the seed before it, so a restarted task continues the same sequence.
-//! - A schema is refused if its records can exceed a size limit, or if it has a property that is not implemented.
+//! - A record depends only on the schema, its number and the seed before it, so a restarted task
+//!   continues the same sequence.
+//! - A schema is refused if its records can exceed a size limit, or if it has a property that is
+//!   not implemented.
 //!
-//! This crate does not reproduce the Java connector's random numbers, so the same seed gives different values.
+//! This crate does not reproduce the Java connector's random numbers, so the same seed gives
+//! different values.
 
 mod generator;
 mod pattern;
@@ -24,7 +29,8 @@ use headwater_connector_api::{
 use settings::{DatagenConfig, Settings};
 use task::{TASK_ID, Task};
 
-/// A source connector that generates sample records, compatible with Confluent's `DatagenConnector`.
+/// A source connector that generates sample records, compatible with Confluent's
+/// `DatagenConnector`.
 pub struct DatagenSource;
 
 #[async_trait]
@@ -46,7 +52,12 @@ impl Connector for DatagenSource {
     }
 
     /// Passes each task its id as a setting, which the Java connector's task requires.
-    async fn task_configs(&self, _: &Properties, max_tasks: usize, _: &Context) -> Result<Vec<Properties>> {
+    async fn task_configs(
+        &self,
+        _: &Properties,
+        max_tasks: usize,
+        _: &Context,
+    ) -> Result<Vec<Properties>> {
         Ok((0..max_tasks).map(|task| [(TASK_ID.to_owned(), task.to_string())].into()).collect())
     }
 }

@@ -9,8 +9,8 @@ use crate::random::Random;
 
 /// The most repetitions that `*`, `+` and `{n,}` add to their minimum.
 const MAX_EXTRA_REPETITIONS: u32 = 8;
-/// The size limit of a regex character class. A larger class, such as `.` or `\d`, is reduced to its printable ASCII characters, or else
-/// to its first characters.
+/// The size limit of a regex character class. A larger class, such as `.` or `\d`, is reduced to
+/// its printable ASCII characters, or else to its first characters.
 const MAX_CLASS_CHARS: usize = 256;
 
 pub(crate) enum Pattern {
@@ -37,14 +37,19 @@ impl Pattern {
         let all = |parts: &[Hir]| parts.iter().map(Self::from_hir).collect::<Result<_>>();
         Ok(match hir.kind() {
             HirKind::Empty | HirKind::Look(_) => Self::Literal(String::new()),
-            HirKind::Literal(literal) => Self::Literal(String::from_utf8_lossy(&literal.0).into_owned()),
+            HirKind::Literal(literal) => {
+                Self::Literal(String::from_utf8_lossy(&literal.0).into_owned())
+            }
             HirKind::Class(Class::Unicode(class)) => Self::class(class)?,
             HirKind::Class(Class::Bytes(class)) => {
                 Self::class(&class.to_unicode_class().unwrap_or_else(ClassUnicode::empty))?
             }
             HirKind::Repetition(it) => {
                 let max = it.max.unwrap_or(it.min.saturating_add(MAX_EXTRA_REPETITIONS));
-                Self::Repetition(Box::new(Self::from_hir(&it.sub)?), it.min.into()..i64::from(max) + 1)
+                Self::Repetition(
+                    Box::new(Self::from_hir(&it.sub)?),
+                    it.min.into()..i64::from(max) + 1,
+                )
             }
             HirKind::Capture(group) => Self::from_hir(&group.sub)?,
             HirKind::Concat(parts) => Self::Sequence(all(parts)?),
@@ -55,19 +60,25 @@ impl Pattern {
     fn class(class: &ClassUnicode) -> Result<Self> {
         let list = |class: &ClassUnicode| {
             Vec::from_iter(
-                class.iter().flat_map(|range| range.start()..=range.end()).take(MAX_CLASS_CHARS + 1),
+                class
+                    .iter()
+                    .flat_map(|range| range.start()..=range.end())
+                    .take(MAX_CLASS_CHARS + 1),
             )
         };
         let mut printable = ClassUnicode::new([ClassUnicodeRange::new(' ', '~')]);
         printable.intersect(class);
         match list(class) {
             all if all.is_empty() => Err(ConnectError::config("the regex has an empty class")),
-            all if all.len() <= MAX_CLASS_CHARS || printable.ranges().is_empty() => Ok(Self::Class(all)),
+            all if all.len() <= MAX_CLASS_CHARS || printable.ranges().is_empty() => {
+                Ok(Self::Class(all))
+            }
             _ => Ok(Self::Class(list(&printable))),
         }
     }
 
-    /// The maximum size of a generated string. It is never zero, so a size limit also bounds the generation work.
+    /// The maximum size of a generated string. It is never zero, so a size limit also bounds the
+    /// generation work.
     pub fn max_bytes(&self) -> i64 {
         let bytes = match self {
             Self::Literal(text) => text.len() as i64,
@@ -83,7 +94,9 @@ impl Pattern {
         match self {
             Self::Literal(text) => out.push_str(text),
             Self::Class(characters) => out.push(characters[random.index(characters.len())]),
-            Self::Repetition(part, count) => (0..random.integer(count)).for_each(|_| part.write(out, random)),
+            Self::Repetition(part, count) => {
+                (0..random.integer(count)).for_each(|_| part.write(out, random))
+            }
             Self::Sequence(parts) => parts.iter().for_each(|part| part.write(out, random)),
             Self::Alternatives(parts) => parts[random.index(parts.len())].write(out, random),
         }

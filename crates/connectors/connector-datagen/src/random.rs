@@ -1,5 +1,5 @@
-//! The SplitMix64 random number generator. Its state is stored in source offsets to resume the same sequence after a restart, so the
-//! algorithm must not change.
+//! The SplitMix64 random number generator. Its state is stored in source offsets to resume the same
+//! sequence after a restart, so the algorithm must not change.
 
 use std::ops::Range;
 

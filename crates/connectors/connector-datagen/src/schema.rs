@@ -11,8 +11,8 @@ use crate::pattern::Pattern;
 
 const PROPERTIES: &str = "arg.properties";
 const MAX_RECORD_BYTES: i64 = 8 << 20;
-/// The maximum size of an Avro schema with its named types expanded. Each use of a type counts again, so that references cannot multiply
-/// the work.
+/// The maximum size of an Avro schema with its named types expanded. Each use of a type counts
+/// again, so that references cannot multiply the work.
 const MAX_EXPANDED_BYTES: usize = 8 << 20;
 const MAX_DEPTH: usize = 32;
 const DEFAULT_LENGTH: Range<i64> = 8..16;
@@ -33,7 +33,11 @@ fn ensure(holds: bool, problem: &str) -> Result<()> {
 }
 
 fn kind(schema: &Json) -> &str {
-    if schema.is_array() { "union" } else { schema.as_str().or(schema["type"].as_str()).unwrap_or_default() }
+    if schema.is_array() {
+        "union"
+    } else {
+        schema.as_str().or(schema["type"].as_str()).unwrap_or_default()
+    }
 }
 
 fn items(array: &Json) -> &[Json] {
@@ -68,7 +72,8 @@ impl<'a> Expansion<'a> {
             return branches.iter().map(child).collect();
         }
         let mut expanded = schema.clone();
-        for member in ["items", "values"].into_iter().filter(|member| schema.get(member).is_some()) {
+        for member in ["items", "values"].into_iter().filter(|member| schema.get(member).is_some())
+        {
             expanded[member] = child(&schema[member])?;
         }
         for (index, field) in items(&schema["fields"]).iter().enumerate() {
@@ -79,8 +84,9 @@ impl<'a> Expansion<'a> {
     }
 }
 
-/// Rejects entries of `arg.properties` that the Avro type does not support or that cannot be combined. The first of `options`,
-/// `iteration` and `regex` that is present determines which other entries are allowed.
+/// Rejects entries of `arg.properties` that the Avro type does not support or that cannot be
+/// combined. The first of `options`, `iteration` and `regex` that is present determines which other
+/// entries are allowed.
 fn check_properties(kind: &str, properties: &Json) -> Result<()> {
     let has = |name| properties.get(name).is_some();
     let allowed: &[&str] = match kind {
@@ -97,7 +103,10 @@ fn check_properties(kind: &str, properties: &Json) -> Result<()> {
     };
     let mut names = properties.as_object().into_iter().flat_map(|object| object.keys());
     names.try_for_each(|name| {
-        ensure(allowed.contains(&name.as_str()), &format!("{name} is not supported for this {kind}"))
+        ensure(
+            allowed.contains(&name.as_str()),
+            &format!("{name} is not supported for this {kind}"),
+        )
     })
 }
 
@@ -126,21 +135,34 @@ fn with_properties(schema: &Json, properties: &Json) -> Result<Generator> {
         }
         "bytes" => Generator::Bytes { length: length()?, is_fixed: false },
         "fixed" => Generator::Bytes { length: self::length(&schema["size"])?, is_fixed: true },
-        "record" => Generator::Record(items(&schema["fields"]).iter().map(field).collect::<Result<_>>()?),
+        "record" => {
+            Generator::Record(items(&schema["fields"]).iter().map(field).collect::<Result<_>>()?)
+        }
         "array" => Generator::Array(Box::new(generator(&schema["items"])?), length()?),
         "map" => {
-            let entry =
-                vec![with_properties(&"string".into(), &properties["keys"])?, generator(&schema["values"])?];
+            let entry = vec![
+                with_properties(&"string".into(), &properties["keys"])?,
+                generator(&schema["values"])?,
+            ];
             Generator::Array(Box::new(Generator::Record(entry)), length()?)
         }
         "union" if !items(schema).is_empty() => {
             Generator::Union(items(schema).iter().map(generator).collect::<Result<_>>()?)
         }
-        other => return Err(ConnectError::config(format!("the type {other:?} is unknown or incomplete"))),
+        other => {
+            return Err(ConnectError::config(format!(
+                "the type {other:?} is unknown or incomplete"
+            )));
+        }
     })
 }
 
-fn member<'a, T>(object: &'a Json, name: &str, read: fn(&'a Json) -> Option<T>, default: T) -> Result<T> {
+fn member<'a, T>(
+    object: &'a Json,
+    name: &str,
+    read: fn(&'a Json) -> Option<T>,
+    default: T,
+) -> Result<T> {
     ensure(object.is_object() || object.is_null(), &format!("{name} must be in an object"))?;
     object
         .get(name)
@@ -148,8 +170,13 @@ fn member<'a, T>(object: &'a Json, name: &str, read: fn(&'a Json) -> Option<T>, 
         .ok_or_else(|| ConnectError::config(format!("{name} has the wrong type")))
 }
 
-fn range<T: PartialOrd>(bounds: &Json, read: fn(&Json) -> Option<T>, default: Range<T>) -> Result<Range<T>> {
-    let range = member(bounds, "min", read, default.start)?..member(bounds, "max", read, default.end)?;
+fn range<T: PartialOrd>(
+    bounds: &Json,
+    read: fn(&Json) -> Option<T>,
+    default: Range<T>,
+) -> Result<Range<T>> {
+    let range =
+        member(bounds, "min", read, default.start)?..member(bounds, "max", read, default.end)?;
     ensure(!range.is_empty(), "min must be less than max").map(|()| range)
 }
 
@@ -163,7 +190,8 @@ fn length(length: &Json) -> Result<Range<i64>> {
 }
 
 fn integer(schema: &Json, properties: &Json) -> Result<Generator> {
-    let limits = if kind(schema) == "int" { i32::MIN.into()..i32::MAX.into() } else { i64::MIN..i64::MAX };
+    let limits =
+        if kind(schema) == "int" { i32::MIN.into()..i32::MAX.into() } else { i64::MIN..i64::MAX };
     if let Some(iteration) = properties.get("iteration") {
         return counter(iteration, limits).map(Generator::Counter);
     }
@@ -181,11 +209,15 @@ fn integer(schema: &Json, properties: &Json) -> Result<Generator> {
 fn counter(iteration: &Json, limits: Range<i64>) -> Result<Counter> {
     let number = |name, default| member(iteration, name, Json::as_i64, default);
     let start = number("start", 0)?;
-    let restart = number("restart", if number("step", 1)? < 0 { limits.start } else { limits.end })?;
+    let restart =
+        number("restart", if number("step", 1)? < 0 { limits.start } else { limits.end })?;
     let step = number("step", if restart < start { -1 } else { 1 })?;
     let initial = number("initial", start)?;
-    let is_ordered =
-        if step > 0 { start <= initial && initial < restart } else { restart < initial && initial <= start };
+    let is_ordered = if step > 0 {
+        start <= initial && initial < restart
+    } else {
+        restart < initial && initial <= start
+    };
     ensure(step != 0 && is_ordered, "step must lead from start through initial to restart")?;
     ensure(
         limits.start <= start.min(restart) && start.max(restart) <= limits.end,
@@ -235,9 +267,10 @@ fn encode(schema: &Json, value: &Json) -> Option<Vec<u8>> {
         ("float", _) => out.extend((value.as_f64()? as f32).to_le_bytes()),
         ("double", _) => out.extend(value.as_f64()?.to_le_bytes()),
         ("string" | "bytes", _) => write_string(&mut out, value.as_str()?),
-        ("enum", _) => {
-            write_long(&mut out, items(&schema["symbols"]).iter().position(|it| it == value)? as i64)
-        }
+        ("enum", _) => write_long(
+            &mut out,
+            items(&schema["symbols"]).iter().position(|it| it == value)? as i64,
+        ),
         ("record", Json::Object(_)) => {
             for field in items(&schema["fields"]) {
                 out.extend(encode(
@@ -263,8 +296,9 @@ fn encode(schema: &Json, value: &Json) -> Option<Vec<u8>> {
             out.push(0);
         }
         ("union", _) => {
-            let (index, bytes) =
-                (0..).zip(items(schema)).find_map(|(index, it)| Some((index, encode(it, value)?)))?;
+            let (index, bytes) = (0..)
+                .zip(items(schema))
+                .find_map(|(index, it)| Some((index, encode(it, value)?)))?;
             write_long(&mut out, index);
             out.extend(bytes);
         }

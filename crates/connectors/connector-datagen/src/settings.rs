@@ -1,4 +1,5 @@
-//! The datagen connector's settings, and the loading of the Avro schema that they specify: a built-in quickstart, inline text or a file.
+//! The datagen connector's settings, and the loading of the Avro schema that they specify: a
+//! built-in quickstart, inline text or a file.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +18,8 @@ const SCHEMA_FILE: &str = "schema.filename";
 const KEY_FIELD: &str = "schema.keyfield";
 const MAX_FILE_BYTES: u64 = 1 << 20;
 
-/// The built-in sample data sets that the `quickstart` setting selects. Each entry has the name, the key field and the Avro schema.
+/// The built-in sample data sets that the `quickstart` setting selects. Each entry has the name,
+/// the key field and the Avro schema.
 pub(crate) const QUICKSTARTS: [(&str, &str, &str); 8] = [
     ("clickstream", "ip", include_str!("../quickstarts/clickstream.avsc")),
     ("clickstream_codes", "code", include_str!("../quickstarts/clickstream_codes.avsc")),
@@ -34,10 +36,14 @@ settings! {
         .group("Records");
         /// The topic to write to.
         topic: Arc<str> = string("kafka.topic").required().non_empty();
-        quickstart: Option<String> = string(QUICKSTART).high().doc(format!("A built-in schema: {}.", quickstart_names()));
-        /// The Avro schema of the generated records, with arg.properties annotations that control the values.
+        quickstart: Option<String> = string(QUICKSTART).high().doc(
+            format!("A built-in schema: {}.", quickstart_names())
+        );
+        /// The Avro schema of the generated records, with arg.properties annotations that control
+        /// the values.
         schema_text: Option<String> = string(SCHEMA_TEXT);
-        /// The path of a file with the Avro schema, including arg.properties, from which records are generated.
+        /// The path of a file with the Avro schema, including arg.properties, from which records
+        /// are generated.
         schema_file: Option<FilePath> = string(SCHEMA_FILE);
         /// The field that is also the key.
         key_field: Option<String> = string(KEY_FIELD);
@@ -74,7 +80,10 @@ impl Settings {
             (None, Some(text), None) => (SCHEMA_TEXT, Ok((text, None))),
             (None, None, Some(file)) => {
                 let text = String::from_utf8(file.read(context, MAX_FILE_BYTES)?);
-                (SCHEMA_FILE, Ok((text.map_err(|_| file.invalid("The file must be saved as UTF-8"))?, None)))
+                (
+                    SCHEMA_FILE,
+                    Ok((text.map_err(|_| file.invalid("The file must be saved as UTF-8"))?, None)),
+                )
             }
             _ => {
                 return Err(Problem::error(
@@ -83,14 +92,16 @@ impl Settings {
                 ));
             }
         };
-        let invalid = |error: ConnectError| Problem::error(source, format!("Invalid {source}: {error}"));
+        let invalid =
+            |error: ConnectError| Problem::error(source, format!("Invalid {source}: {error}"));
         let (text, default_key) = schema.map_err(invalid)?;
         let text = text.trim_start_matches('\u{feff}');
-        let json: Json =
-            serde_json::from_str(text).map_err(|error| invalid(ConnectError::config(error.to_string())))?;
+        let json: Json = serde_json::from_str(text)
+            .map_err(|error| invalid(ConnectError::config(error.to_string())))?;
         let find_field = |name: &str| {
-            let index =
-                json["fields"].as_array().and_then(|fields| fields.iter().position(|it| it["name"] == name));
+            let index = json["fields"]
+                .as_array()
+                .and_then(|fields| fields.iter().position(|it| it["name"] == name));
             index.ok_or_else(|| {
                 Problem::error(KEY_FIELD, format!("The schema has no field {name} ({KEY_FIELD})."))
             })
@@ -109,7 +120,7 @@ impl Settings {
 
 fn quickstart(name: &str) -> Result<(String, Option<&'static str>)> {
     let found = QUICKSTARTS.into_iter().find(|(known, ..)| known.eq_ignore_ascii_case(name));
-    let (_, key, schema) =
-        found.ok_or_else(|| ConnectError::config(format!("it must be one of {}", quickstart_names())))?;
+    let (_, key, schema) = found
+        .ok_or_else(|| ConnectError::config(format!("it must be one of {}", quickstart_names())))?;
     Ok((schema.to_owned(), Some(key)))
 }

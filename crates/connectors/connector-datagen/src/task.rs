@@ -1,11 +1,14 @@
-//! The Datagen source task: generates records at the configured rate, and stores the generator state in the source offsets.
+//! The Datagen source task: generates records at the configured rate, and stores the generator
+//! state in the source offsets.
 
 use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_connect_data::{Header, Record, Result, Schema, SchemaAndValue, SchemaType};
-use headwater_connector_api::{Context, Fields, SourceBatch, SourceOffsets, SourceTask, async_trait};
+use headwater_connector_api::{
+    Context, Fields, SourceBatch, SourceOffsets, SourceTask, async_trait,
+};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::random::Random;
@@ -56,16 +59,20 @@ impl Task {
                 fields.values()[index].clone(),
             )
         });
-        let mut record =
-            Record::new(Arc::clone(&self.settings.topic), key.unwrap_or(SchemaAndValue::NULL), value);
+        let mut record = Record::new(
+            Arc::clone(&self.settings.topic),
+            key.unwrap_or(SchemaAndValue::NULL),
+            value,
+        );
         for (name, number) in [
             (GENERATION, self.generation),
             (TASK_ID, self.context.task_id().into()),
             (ITERATION, self.iteration),
         ] {
-            record
-                .headers
-                .push(Header::new(name, SchemaAndValue::new(Schema::required(SchemaType::Int64), number)));
+            record.headers.push(Header::new(
+                name,
+                SchemaAndValue::new(Schema::required(SchemaType::Int64), number),
+            ));
         }
         Ok(record)
     }

@@ -1,5 +1,5 @@
-//! Checksums that detect whether a file was appended to or replaced by another with the same name. They are stored in source offsets, so
-//! the algorithm must not change.
+//! Checksums that detect whether a file was appended to or replaced by another with the same name.
+//! They are stored in source offsets, so the algorithm must not change.
 
 use std::fs::File;
 use std::io;
@@ -17,8 +17,9 @@ pub(crate) fn extend(mut checksum: u32, file: &File, range: Range<u64>) -> io::R
     for start in range.clone().step_by(BUFFER_BYTES) {
         let bytes = &mut buffer[..(range.end - start).min(BUFFER_BYTES as u64) as usize];
         file.read_exact_at(bytes, start)?;
-        checksum =
-            bytes.iter().fold(checksum, |sum, byte| (sum ^ u32::from(*byte)).wrapping_mul(0x0100_0193));
+        checksum = bytes
+            .iter()
+            .fold(checksum, |sum, byte| (sum ^ u32::from(*byte)).wrapping_mul(0x0100_0193));
     }
     Ok(checksum)
 }

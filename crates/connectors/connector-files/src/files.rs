@@ -29,14 +29,20 @@ impl<T: Send + 'static> BlockingState<T> {
 pub(crate) async fn blocking<R: Send + 'static>(
     work: impl FnOnce() -> Result<R> + Send + 'static,
 ) -> Result<R> {
-    tokio::task::spawn_blocking(work)
-        .await
-        .map_err(|error| ConnectError::fatal(format!("File access failed: {error}")).with_source(error))?
+    tokio::task::spawn_blocking(work).await.map_err(|error| {
+        ConnectError::fatal(format!("File access failed: {error}")).with_source(error)
+    })?
 }
 
-/// Converts an I/O error. Temporary causes, such as a full disk or a lost mount, are retriable; the others need an operator.
-pub(crate) fn io_error(action: &str, path: impl std::fmt::Display) -> impl FnOnce(io::Error) -> ConnectError {
-    use io::ErrorKind::{QuotaExceeded, ResourceBusy, StaleNetworkFileHandle, StorageFull, TimedOut};
+/// Converts an I/O error. Temporary causes, such as a full disk or a lost mount, are retriable; the
+/// others need an operator.
+pub(crate) fn io_error(
+    action: &str,
+    path: impl std::fmt::Display,
+) -> impl FnOnce(io::Error) -> ConnectError {
+    use io::ErrorKind::{
+        QuotaExceeded, ResourceBusy, StaleNetworkFileHandle, StorageFull, TimedOut,
+    };
     move |error| {
         let message = format!("Cannot {action} {path}: {error}");
         match error.kind() {
@@ -49,10 +55,12 @@ pub(crate) fn io_error(action: &str, path: impl std::fmt::Display) -> impl FnOnc
     }
 }
 
-/// Opens a regular file; `None` if it does not exist. Other file types are rejected, because opening a pipe could block forever.
+/// Opens a regular file; `None` if it does not exist. Other file types are rejected, because
+/// opening a pipe could block forever.
 pub(crate) fn open(path: &std::path::Path) -> io::Result<Option<(File, Metadata)>> {
     let opened = path.metadata().and_then(|metadata| match metadata.is_file() {
-        // Read the metadata again from the opened file, because the path may have been replaced since the check.
+        // Read the metadata again from the opened file, because the path may have been replaced
+        // since the check.
         true => File::open(path).and_then(|file| file.metadata().map(|metadata| (file, metadata))),
         false => Err(io::Error::other("it is not a regular file")),
     });
@@ -62,13 +70,20 @@ pub(crate) fn open(path: &std::path::Path) -> io::Result<Option<(File, Metadata)
     }
 }
 
-/// Checks the setting `file`. Without it the connector uses `device`, the worker's standard input or output, which must also be an
-/// allowed path.
-pub(crate) fn check_file_setting(file: Option<&FilePath>, context: &Context, device: &str) -> Result<()> {
+/// Checks the setting `file`. Without it the connector uses `device`, the worker's standard input
+/// or output, which must also be an allowed path.
+pub(crate) fn check_file_setting(
+    file: Option<&FilePath>,
+    context: &Context,
+    device: &str,
+) -> Result<()> {
     match file {
         Some(file) => file.resolve(context).map(drop).map_err(ConnectError::from),
         None => context.allowed_path(device).map(drop).map_err(|_| {
-            ConnectError::config("The setting file is required: only a worker that runs from a worker file offers its standard input and output.")
+            ConnectError::config(
+                "The setting file is required: only a worker that runs from a worker file offers \
+                 its standard input and output.",
+            )
         }),
     }
 }

@@ -2,7 +2,8 @@
 
 use std::io::{self, BufRead};
 
-/// The maximum line length, which bounds the memory for a file without line breaks. It is far above a broker's default record size limit.
+/// The maximum line length, which bounds the memory for a file without line breaks. It is far above
+/// a broker's default record size limit.
 pub(crate) const MAX_LINE_BYTES: usize = 16 << 20;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,8 +31,8 @@ impl<R: BufRead> Lines<R> {
         Self { input, units, is_complete, position, is_unterminated: false, line: Vec::new() }
     }
 
-    /// The next line without its terminator. After `None`, the reader must not be used again, because it has consumed an unfinished
-    /// line.
+    /// The next line without its terminator. After `None`, the reader must not be used again,
+    /// because it has consumed an unfinished line.
     pub fn next(&mut self) -> io::Result<Option<&[u8]>> {
         let (cr, lf): (&[u8], &[u8]) = match self.units {
             Units::Bytes => (b"\r", b"\n"),
@@ -58,7 +59,8 @@ impl<R: BufRead> Lines<R> {
                         self.line.extend_from_slice(lf);
                         break 2 * lf.len();
                     }
-                    // Wait for more input: the file is incomplete, so an LF may still follow this CR.
+                    // Wait for more input: the file is incomplete, so an LF may still follow this
+                    // CR.
                     if ahead.len() < lf.len() && !self.is_complete {
                         return Ok(None);
                     }
@@ -72,8 +74,8 @@ impl<R: BufRead> Lines<R> {
         Ok(Some(&self.line[..self.line.len() - end_bytes]))
     }
 
-    /// Appends whole code units to the current line, up to and including the next possible CR or LF. Returns false at the end of the
-    /// input.
+    /// Appends whole code units to the current line, up to and including the next possible CR or
+    /// LF. Returns false at the end of the input.
     fn extend(&mut self) -> io::Result<bool> {
         let width = if self.units == Units::Bytes { 1 } else { 2 };
         let buffer = self.input.fill_buf()?;
@@ -124,8 +126,12 @@ mod tests {
                 .collect();
             let bytes = encode(&text, units);
             let (mut found, mut position) = (Vec::new(), 0);
-            for (end, is_complete) in [(random.below(bytes.len() + 1), false), (bytes.len(), true)] {
-                let input = BufReader::with_capacity(2 + 2 * random.below(4), &bytes[position as usize..end]);
+            for (end, is_complete) in [(random.below(bytes.len() + 1), false), (bytes.len(), true)]
+            {
+                let input = BufReader::with_capacity(
+                    2 + 2 * random.below(4),
+                    &bytes[position as usize..end],
+                );
                 let mut lines = Lines::new(input, position, units, is_complete);
                 while let Some(line) = lines.next()? {
                     found.push(line.to_vec());
@@ -141,10 +147,8 @@ mod tests {
     fn an_endless_line_is_refused() {
         let mut lines =
             Lines::new(BufReader::with_capacity(1 << 20, io::repeat(b'x')), 7, Units::Bytes, true);
-        assert!(
-            lines
-                .next()
-                .is_err_and(|error| error.to_string().starts_with("the line at byte 7 is longer than"))
-        );
+        assert!(lines.next().is_err_and(|error| {
+            error.to_string().starts_with("the line at byte 7 is longer than")
+        }));
     }
 }

@@ -8,8 +8,8 @@ use std::path::Path;
 
 use headwater_connect_data::{ConfigDef, settings};
 use headwater_connector_api::{
-    BadRecords, Connector, Context, Durable, FilePath, Flush, Problem, Properties, Result, SinkConnector,
-    SinkRecord, SinkTask, async_trait,
+    BadRecords, Connector, Context, Durable, FilePath, Flush, Problem, Properties, Result,
+    SinkConnector, SinkRecord, SinkTask, async_trait,
 };
 
 use crate::files::{self, BlockingState, io_error};
@@ -49,7 +49,12 @@ impl Connector for FileStreamSink {
         }
     }
 
-    async fn task_configs(&self, _: &Properties, max_tasks: usize, _: &Context) -> Result<Vec<Properties>> {
+    async fn task_configs(
+        &self,
+        _: &Properties,
+        max_tasks: usize,
+        _: &Context,
+    ) -> Result<Vec<Properties>> {
         Ok(vec![Properties::new(); max_tasks])
     }
 }
@@ -63,7 +68,10 @@ impl SinkConnector for FileStreamSink {
             return Ok(Box::new(BlockingState::new(Output::Standard)));
         };
         let open = move || {
-            Ok(Output::File(append_to(&name.resolve(&context)?).map_err(io_error("open", &name))?, name))
+            Ok(Output::File(
+                append_to(&name.resolve(&context)?).map_err(io_error("open", &name))?,
+                name,
+            ))
         };
         Ok(Box::new(BlockingState::new(files::blocking(open).await?)))
     }
@@ -77,7 +85,8 @@ enum Output {
 fn append_to(path: &Path) -> io::Result<File> {
     // Open with read access too, so that opening a named pipe does not block until it has a reader.
     let mut file = OpenOptions::new().read(true).append(true).create(true).open(path)?;
-    // Terminate a partial last line, left by a crash or a full disk, so that it does not become the start of the next record.
+    // Terminate a partial last line, left by a crash or a full disk, so that it does not become the
+    // start of the next record.
     let mut last = *b"\n";
     if let Some(position) = file.metadata()?.len().checked_sub(1) {
         file.read_exact_at(&mut last, position)?;
@@ -86,18 +95,24 @@ fn append_to(path: &Path) -> io::Result<File> {
         file.write_all(b"\n")?;
     }
     // Sync the parent directory, so that a new file's directory entry is durable.
-    ignore_unsupported(File::open(std::path::absolute(path)?.parent().unwrap_or(path))?.sync_all())?;
+    ignore_unsupported(
+        File::open(std::path::absolute(path)?.parent().unwrap_or(path))?.sync_all(),
+    )?;
     Ok(file)
 }
 
-/// Treats a sync as successful if the file does not support syncing, as is the case for devices and pipes.
+/// Treats a sync as successful if the file does not support syncing, as is the case for devices and
+/// pipes.
 fn ignore_unsupported(synced: io::Result<()>) -> io::Result<()> {
-    synced.or_else(|error| if error.kind() == io::ErrorKind::InvalidInput { Ok(()) } else { Err(error) })
+    synced.or_else(
+        |error| if error.kind() == io::ErrorKind::InvalidInput { Ok(()) } else { Err(error) },
+    )
 }
 
 #[async_trait]
 impl SinkTask for BlockingState<Output> {
-    /// Appends all records to the file in a single write, so that lines from different tasks do not interleave.
+    /// Appends all records to the file in a single write, so that lines from different tasks do not
+    /// interleave.
     async fn put(&mut self, records: &[SinkRecord], _: &mut BadRecords) -> Result<Durable> {
         let mut text = String::new();
         for SinkRecord { record, .. } in records {
@@ -108,9 +123,10 @@ impl SinkTask for BlockingState<Output> {
                 .write_all(text.as_bytes())
                 .map(|()| Durable::All)
                 .map_err(io_error("write", "the standard output")),
-            Output::File(file, name) => {
-                file.write_all(text.as_bytes()).map(|()| Durable::Unchanged).map_err(io_error("write", name))
-            }
+            Output::File(file, name) => file
+                .write_all(text.as_bytes())
+                .map(|()| Durable::Unchanged)
+                .map_err(io_error("write", name)),
         })
         .await
     }
@@ -118,9 +134,9 @@ impl SinkTask for BlockingState<Output> {
     async fn flush(&mut self, _: Flush) -> Result<Durable> {
         self.run(|output| match output {
             Output::Standard => Ok(Durable::All),
-            Output::File(file, name) => {
-                ignore_unsupported(file.sync_data()).map(|()| Durable::All).map_err(io_error("sync", name))
-            }
+            Output::File(file, name) => ignore_unsupported(file.sync_data())
+                .map(|()| Durable::All)
+                .map_err(io_error("sync", name)),
         })
         .await
     }

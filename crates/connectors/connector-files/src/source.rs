@@ -7,8 +7,8 @@ use std::time::Duration;
 use headwater_connect_data::declare::external;
 use headwater_connect_data::{ConfigDef, Record, settings};
 use headwater_connector_api::{
-    ConnectError, Connector, Context, FilePath, Problem, Properties, Result, SourceBatch, SourceConnector,
-    SourceOffsets, SourceTask, async_trait,
+    ConnectError, Connector, Context, FilePath, Problem, Properties, Result, SourceBatch,
+    SourceConnector, SourceOffsets, SourceTask, async_trait,
 };
 use tokio::sync::mpsc;
 
@@ -31,8 +31,8 @@ settings! {
     }
 }
 
-/// Parses only the file path setting. The path must be checked even if other settings are invalid here, because a Java worker may accept
-/// them and run the connector.
+/// Parses only the file path setting. The path must be checked even if other settings are invalid
+/// here, because a Java worker may accept them and run the connector.
 fn file_setting(properties: &Properties) -> Option<FilePath> {
     external(FILE).parse(properties).ok().flatten()
 }
@@ -69,9 +69,11 @@ impl Connector for FileStreamSource {
         })
         .await
         {
-            // Show the missing file's absolute path in the warning, because a relative path is not resolved against the user's working
-            // directory.
-            Ok(Some(missing)) => vec![Problem::warning(FILE, waiting_for(&missing.to_string_lossy()))],
+            // Show the missing file's absolute path in the warning, because a relative path is not
+            // resolved against the user's working directory.
+            Ok(Some(missing)) => {
+                vec![Problem::warning(FILE, waiting_for(&missing.to_string_lossy()))]
+            }
             outcome => files::problems(FILE, outcome.map(drop)),
         }
     }
@@ -92,7 +94,9 @@ impl SourceConnector for FileStreamSource {
         let Settings { file, topic, batch_size } = Settings::declaration().parse(properties)?;
         files::check_file_setting(file.as_ref(), &context, STANDARD_INPUT)?;
         Ok(match file {
-            Some(file) => Box::new(BlockingState::new(Tail::new(file, topic, batch_size, offsets, context)?)),
+            Some(file) => {
+                Box::new(BlockingState::new(Tail::new(file, topic, batch_size, offsets, context)?))
+            }
             None => Box::new(StandardInput::start(topic, batch_size)),
         })
     }
@@ -116,12 +120,13 @@ impl SourceConnector for FileStreamSource {
                 "Offsets cannot be modified if the 'file' configuration is unspecified.",
             ));
         }
-        for (partition, offset) in offsets.iter().filter_map(|(partition, offset)| Some((partition, offset?)))
+        for (partition, offset) in
+            offsets.iter().filter_map(|(partition, offset)| Some((partition, offset?)))
         {
             position_of(offset)?;
-            partition
-                .get("filename")
-                .ok_or_else(|| ConnectError::fatal("Partition objects should contain the key 'filename'"))?;
+            partition.get("filename").ok_or_else(|| {
+                ConnectError::fatal("Partition objects should contain the key 'filename'")
+            })?;
         }
         Ok(true)
     }
@@ -146,8 +151,8 @@ struct StandardInput {
 impl StandardInput {
     const QUEUED_LINES: usize = 1000;
 
-    /// Starts a thread that reads lines from standard input. A blocking read cannot be interrupted, so after the task stops, the thread
-    /// exits only when the next line arrives.
+    /// Starts a thread that reads lines from standard input. A blocking read cannot be interrupted,
+    /// so after the task stops, the thread exits only when the next line arrives.
     fn start(topic: Arc<str>, batch_size: usize) -> Self {
         let (sender, records) = mpsc::channel(Self::QUEUED_LINES);
         std::thread::spawn(move || {
@@ -166,12 +171,16 @@ impl StandardInput {
 impl SourceTask for StandardInput {
     async fn poll(&mut self) -> Result<SourceBatch> {
         let mut lines = Vec::new();
-        if tokio::time::timeout(IDLE_WAIT, self.records.recv_many(&mut lines, self.batch_size)).await == Ok(0)
+        if tokio::time::timeout(IDLE_WAIT, self.records.recv_many(&mut lines, self.batch_size))
+            .await
+            == Ok(0)
         {
             tokio::time::sleep(IDLE_WAIT).await;
         }
-        let records =
-            lines.into_iter().collect::<io::Result<_>>().map_err(io_error("read", "the standard input"))?;
+        let records = lines
+            .into_iter()
+            .collect::<io::Result<_>>()
+            .map_err(io_error("read", "the standard input"))?;
         Ok(SourceBatch { records, ..SourceBatch::default() })
     }
 }

@@ -7,13 +7,16 @@ use std::path::Path;
 use std::sync::Arc;
 
 use headwater_connect_data::{Record, SchemaAndValue};
-use headwater_connector_api::{ConnectError, Context, Fields, FilePath, Result, SourceBatch, SourceOffsets};
+use headwater_connector_api::{
+    ConnectError, Context, Fields, FilePath, Result, SourceBatch, SourceOffsets,
+};
 
 use crate::checksum;
 use crate::files::{self, BATCH_BYTES, io_error};
 use crate::lines::{Lines, Units};
 
-/// The source offset fields that identify the tailed file: its checksum and its inode. Kafka's connector ignores them.
+/// The source offset fields that identify the tailed file: its checksum and its inode. Kafka's
+/// connector ignores them.
 pub(crate) const CHECKSUM: &str = "checksum";
 pub(crate) const INODE: &str = "inode";
 
@@ -43,7 +46,8 @@ pub(crate) fn record(topic: &Arc<str>, line: &[u8]) -> Record {
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 struct Cursor {
     position: u64,
-    /// The checksum of the bytes before the read position. An offset that the Java connector or a user has stored has none.
+    /// The checksum of the bytes before the read position. An offset that the Java connector or a
+    /// user has stored has none.
     checksum: Option<u32>,
     inode: Option<i64>,
 }
@@ -55,11 +59,14 @@ impl Cursor {
     }
 
     fn to_offset(self) -> Fields {
-        Fields::new().with("position", self.position).with(CHECKSUM, self.checksum).with(INODE, self.inode)
+        Fields::new()
+            .with("position", self.position)
+            .with(CHECKSUM, self.checksum)
+            .with(INODE, self.inode)
     }
 
-    /// Whether the file still contains the bytes already read. The inode is not used: `copytruncate` keeps it, and an editor changes
-    /// it.
+    /// Whether the file still contains the bytes already read. The inode is not used:
+    /// `copytruncate` keeps it, and an editor changes it.
     fn matches(&self, file: &File) -> io::Result<bool> {
         Ok(match self.checksum {
             _ if file.metadata()?.len() < self.position => false,
@@ -87,7 +94,11 @@ impl Tail {
         offsets: &SourceOffsets,
         context: Context,
     ) -> Result<Self> {
-        let cursor = offsets.get(&partition(&name)).map(Cursor::from_offset).transpose()?.unwrap_or_default();
+        let cursor = offsets
+            .get(&partition(&name))
+            .map(Cursor::from_offset)
+            .transpose()?
+            .unwrap_or_default();
         tracing::info!(file = %name, position = cursor.position, "reading a file");
         Ok(Self { name, topic, batch_size, cursor, last: None, context })
     }
@@ -95,7 +106,8 @@ impl Tail {
     /// Reads the file's new lines. The batch has no offsets if nothing is new.
     pub fn next_batch(&mut self) -> Result<SourceBatch> {
         let stored = self.cursor;
-        let records = self.read(&self.name.resolve(&self.context)?).map_err(io_error("read", &self.name))?;
+        let records =
+            self.read(&self.name.resolve(&self.context)?).map_err(io_error("read", &self.name))?;
         let mut batch = SourceBatch { records, ..SourceBatch::default() };
         if self.cursor != stored && (self.cursor.position > 0 || stored.position > 0) {
             batch.offsets.set(partition(&self.name), self.cursor.to_offset());
@@ -103,7 +115,8 @@ impl Tail {
         Ok(batch)
     }
 
-    /// Reads the file's new lines. The path is reopened for each batch, because the file may have been rotated.
+    /// Reads the file's new lines. The path is reopened for each batch, because the file may have
+    /// been rotated.
     fn read(&mut self, path: &Path) -> io::Result<Vec<Record>> {
         let Some((file, _)) = files::open(path)? else { return Ok(Vec::new()) };
         if self.cursor.matches(&file)? && !self.is_rotated_before_first_line(&file)? {
@@ -114,10 +127,11 @@ impl Tail {
             _ => self.find_rotated(path),
         };
         let gap = match rotated {
-            // Keep reading the rotated file while the new one is empty: logrotate creates the new file before it signals the writer to
-            // switch.
+            // Keep reading the rotated file while the new one is empty: logrotate creates the new
+            // file before it signals the writer to switch.
             Some(rotated) if file.metadata()?.len() == 0 => return self.read_lines(rotated, false),
-            // Read the rest of the rotated file first, because it may have received more lines before its rotation.
+            // Read the rest of the rotated file first, because it may have received more lines
+            // before its rotation.
             Some(rotated) => match self.read_lines(rotated, true)? {
                 records if records.is_empty() => {
                     "If it was rotated more than once, the files in between were not read"
@@ -127,27 +141,31 @@ impl Tail {
             None => "The previous file was not found, so any further lines in it were not read",
         };
         let name = &self.name;
-        self.context
-            .warn(format!("The file {name} was rotated or replaced, and is read from its start. {gap}."));
+        self.context.warn(format!(
+            "The file {name} was rotated or replaced, and is read from its start. {gap}."
+        ));
         self.cursor = Cursor::default();
         self.read_lines(file, false)
     }
 
-    /// Whether the tailed file was rotated before any line was read from it. With no read position to verify, `file` is compared with the
-    /// inode and content of the previously opened file.
+    /// Whether the tailed file was rotated before any line was read from it. With no read position
+    /// to verify, `file` is compared with the inode and content of the previously opened file.
     fn is_rotated_before_first_line(&self, file: &File) -> io::Result<bool> {
-        let Some(last) = self.last.as_ref().filter(|_| self.cursor.position == 0) else { return Ok(false) };
+        let Some(last) = self.last.as_ref().filter(|_| self.cursor.position == 0) else {
+            return Ok(false);
+        };
         let metadata = file.metadata()?;
         if Some(metadata.ino().cast_signed()) == self.cursor.inode {
             return Ok(false);
         }
         let position = last.metadata()?.len();
-        let end = Cursor { position, checksum: checksum::of_ends(last, position).ok(), inode: None };
+        let end =
+            Cursor { position, checksum: checksum::of_ends(last, position).ok(), inode: None };
         Ok(metadata.len() == 0 || !end.matches(file)?)
     }
 
-    /// Finds the rotated file that contains the bytes already read, in the directory of `path`: the one with the stored inode, or else
-    /// the newest whose name starts with that of `path`.
+    /// Finds the rotated file that contains the bytes already read, in the directory of `path`: the
+    /// one with the stored inode, or else the newest whose name starts with that of `path`.
     fn find_rotated(&self, path: &Path) -> Option<File> {
         self.cursor.checksum?;
         let name = path.file_name()?.as_encoded_bytes();
@@ -157,8 +175,12 @@ impl Tail {
             if !has_inode && !entry.file_name().as_encoded_bytes().starts_with(name) {
                 return None;
             }
-            let (file, metadata) = files::open(&self.context.allowed_path(entry.path()).ok()?).ok()??;
-            self.cursor.matches(&file).ok()?.then_some(((has_inode, metadata.modified().ok()), file))
+            let (file, metadata) =
+                files::open(&self.context.allowed_path(entry.path()).ok()?).ok()??;
+            self.cursor
+                .matches(&file)
+                .ok()?
+                .then_some(((has_inode, metadata.modified().ok()), file))
         });
         candidates.max_by_key(|(rank, _)| *rank).map(|(_, file)| file)
     }
@@ -177,8 +199,8 @@ impl Tail {
         }
         self.cursor = Cursor {
             position: lines.position,
-            // Ignore a checksum failure: if the file was just truncated, the next read detects that it is shorter than the stored
-            // position.
+            // Ignore a checksum failure: if the file was just truncated, the next read detects that
+            // it is shorter than the stored position.
             checksum: checksum::of_ends(&file, lines.position).ok(),
             inode: Some(file.metadata()?.ino().cast_signed()),
         };

@@ -4,13 +4,14 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use headwater_connect_data::{
-    ConfigProblem, ConnectError, FromSetting, Named, RawValue, Result, Secret, Validator, choices, settings,
+    ConfigProblem, ConnectError, FromSetting, Named, RawValue, Result, Secret, Validator, choices,
+    settings,
 };
 use headwater_connector_api::{Context, Problem};
 use headwater_http_client::header::HeaderMap;
 use headwater_http_client::{
-    Client, Method, Options, ProxyConfig, Response, Retries, StatusCode, Tls, TlsConfig, Token, Url,
-    check_url, parse_url,
+    Client, Method, Options, ProxyConfig, Response, Retries, StatusCode, Tls, TlsConfig, Token,
+    Url, check_url, parse_url,
 };
 
 use crate::template::HeaderTemplates;
@@ -44,7 +45,8 @@ settings! {
         password: Secret = password("connection.password");
         /// The token to send with BEARER authentication.
         bearer_token: Named<Option<Secret>> = password("bearer.token");
-        /// The URL of the token endpoint for OAUTH2 authentication with the client credentials grant.
+        /// The URL of the token endpoint for OAUTH2 authentication with the client credentials
+        /// grant.
         token_url: String = string(TOKEN_URL).checked_by(check_url);
         /// The OAuth client's id.
         client_id: Named<Option<String>> = string("oauth2.client.id");
@@ -52,8 +54,8 @@ settings! {
         client_secret: Named<Option<Secret>> = password("oauth2.client.secret");
         /// The scope to request.
         scope: Option<String> = string("oauth2.client.scope").low();
-        /// How the OAuth client id and secret are sent in a token request: header uses the Authorization header, and url uses the
-        /// form-encoded body.
+        /// How the OAuth client id and secret are sent in a token request: header uses the
+        /// Authorization header, and url uses the form-encoded body.
         client_auth_mode: ClientAuthMode = string("oauth2.client.auth.mode").default("header").low();
         /// Headers of the token request.
         token_headers: Named<Secret> = password("oauth2.client.headers").low();
@@ -64,7 +66,9 @@ settings! {
             .low();
         /// The field of the OAuth token endpoint's response that contains the access token.
         token_property: String = string("oauth2.token.property").default("access_token").low();
-        .define(boolean("oauth2.jwt.enabled").default(false).refused("only client credentials are implemented"));
+        .define(
+            boolean("oauth2.jwt.enabled").default(false).refused("only client credentials are implemented")
+        );
         .group("Connection");
         /// The time limit for connecting.
         connect_timeout: Duration = int("http.connect.timeout.ms").default(30_000).at_least(1).low();
@@ -74,8 +78,8 @@ settings! {
         max_retries: u32 = int("max.retries").default(10).at_least(0).low();
         /// The pause before the first retry.
         backoff: Duration = long("retry.backoff.ms").default(3000).at_least(0).low();
-        /// Additional HTTP status codes for which a request is retried, up to max.retries times. Accepts codes and ranges, such as
-        /// 404,409-412, or 400- for 400 and above.
+        /// Additional HTTP status codes for which a request is retried, up to max.retries times.
+        /// Accepts codes and ranges, such as 404,409-412, or 400- for 400 and above.
         retried_statuses: Statuses = string("retry.on.status.codes").low();
         tls: TlsConfig = TlsConfig::declaration().prefixed("https.");
         proxy: ProxyConfig = ProxyConfig::declaration("user").prefixed("http.proxy.");
@@ -101,7 +105,8 @@ impl Statuses {
 }
 
 impl FromSetting for Statuses {
-    const VALIDATOR: Option<Validator> = Some(Validator::Custom(|text| status_ranges(text).map(drop)));
+    const VALIDATOR: Option<Validator> =
+        Some(Validator::Custom(|text| status_ranges(text).map(drop)));
 
     fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
         status_ranges(value.text).map(Self).map_err(|reason| value.invalid(reason))
@@ -111,10 +116,20 @@ impl FromSetting for Statuses {
 fn status_ranges(text: &str) -> Result<Vec<RangeInclusive<u16>>> {
     let range = |item: &str| {
         let (first, last) = item.split_once('-').unwrap_or((item, item));
-        Some(first.trim().parse().ok()?..=if last.is_empty() { u16::MAX } else { last.trim().parse().ok()? })
+        Some(
+            first.trim().parse().ok()?..=if last.is_empty() {
+                u16::MAX
+            } else {
+                last.trim().parse().ok()?
+            },
+        )
     };
-    let ranges =
-        text.split(',').map(str::trim).filter(|item| !item.is_empty()).map(range).collect::<Option<_>>();
+    let ranges = text
+        .split(',')
+        .map(str::trim)
+        .filter(|item| !item.is_empty())
+        .map(range)
+        .collect::<Option<_>>();
     ranges.ok_or_else(|| ConnectError::config("it must be statuses and ranges, such as 404,500-"))
 }
 
@@ -138,7 +153,8 @@ enum Authentication {
     OAuth(Box<OAuth>),
 }
 
-/// The state of OAuth authentication with the client credentials grant. An access token is reused until the HTTP API rejects it.
+/// The state of OAuth authentication with the client credentials grant. An access token is reused
+/// until the HTTP API rejects it.
 struct OAuth {
     url: Url,
     headers: HeaderMap,
@@ -152,11 +168,14 @@ impl OAuth {
     fn new(config: &EndpointConfig) -> Result<Self, Problem> {
         let id = config.client_id.required_by("auth.type=OAUTH2")?.clone();
         let secret = config.client_secret.required_by("auth.type=OAUTH2")?.expose().to_owned();
-        let headers = HeaderTemplates::new(config.token_headers.expose(), &config.token_header_separator);
+        let headers =
+            HeaderTemplates::new(config.token_headers.expose(), &config.token_header_separator);
         let mut form = vec![("grant_type", "client_credentials".to_owned())];
         form.extend(config.scope.clone().map(|scope| ("scope", scope)));
         let mut basic = Some((id, secret));
-        if let Some((id, secret)) = basic.take_if(|_| config.client_auth_mode == ClientAuthMode::Form) {
+        if let Some((id, secret)) =
+            basic.take_if(|_| config.client_auth_mode == ClientAuthMode::Form)
+        {
             form.extend([("client_id", id), ("client_secret", secret)]);
         }
         Ok(Self {
@@ -174,13 +193,18 @@ impl OAuth {
     async fn token(&mut self, client: &Client) -> Result<&str> {
         if self.token.is_none() {
             tracing::debug!("requesting an OAuth token");
-            let mut request =
-                client.request(Method::POST, self.url.clone()).form(&self.form).headers(self.headers.clone());
+            let mut request = client
+                .request(Method::POST, self.url.clone())
+                .form(&self.form)
+                .headers(self.headers.clone());
             if let Some((id, secret)) = &self.basic {
                 request = request.basic_auth(id, Some(secret));
             }
-            self.token =
-                Some(Token::from_response(client.send(request).await?)?.field(&self.property)?.to_owned());
+            self.token = Some(
+                Token::from_response(client.send(request).await?)?
+                    .field(&self.property)?
+                    .to_owned(),
+            );
         }
         Ok(self.token.as_deref().unwrap_or_default())
     }
@@ -230,7 +254,8 @@ impl Endpoint {
             .map_err(|error| Problem::error(TOKEN_URL, format!("Check {TOKEN_URL}: {error}")))
     }
 
-    /// Sends an HTTP request with retries. Returns the response to the last attempt, even if it has an error status.
+    /// Sends an HTTP request with retries. Returns the response to the last attempt, even if it has
+    /// an error status.
     pub(crate) async fn send(&mut self, head: &Head, body: &[u8]) -> Result<Response> {
         let mut retries = self.retries;
         loop {
@@ -252,18 +277,26 @@ impl Endpoint {
     }
 
     /// Makes one attempt at a request, and renews the OAuth token if it has expired.
-    pub(crate) async fn send_authenticated(&mut self, head: &Head, body: &[u8]) -> Result<Response> {
+    pub(crate) async fn send_authenticated(
+        &mut self,
+        head: &Head,
+        body: &[u8],
+    ) -> Result<Response> {
         let response = self.send_once(head, body).await?;
         match &mut self.authentication {
-            Authentication::OAuth(oauth) if response.status == StatusCode::UNAUTHORIZED => oauth.token = None,
+            Authentication::OAuth(oauth) if response.status == StatusCode::UNAUTHORIZED => {
+                oauth.token = None
+            }
             _ => return Ok(response),
         }
         self.send_once(head, body).await
     }
 
     async fn send_once(&mut self, head: &Head, body: &[u8]) -> Result<Response> {
-        let request =
-            self.client.request(head.method.clone(), head.url.clone()).headers(head.headers.clone());
+        let request = self
+            .client
+            .request(head.method.clone(), head.url.clone())
+            .headers(head.headers.clone());
         let request = match &mut self.authentication {
             Authentication::None => request,
             Authentication::Basic { user, password } => request.basic_auth(user, Some(password)),

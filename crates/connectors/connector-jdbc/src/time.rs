@@ -24,7 +24,8 @@ pub(crate) fn date_text(nanos: Nanos) -> Option<String> {
     civil(nanos).map(|day| with_era(day, ""))
 }
 
-/// Formats a timestamp as `2024-02-29 13:00:00.123456`, omitting a zero fraction; `None` beyond the year 9999.
+/// Formats a timestamp as `2024-02-29 13:00:00.123456`, omitting a zero fraction; `None` beyond the
+/// year 9999.
 pub(crate) fn timestamp_text(nanos: Nanos) -> Option<String> {
     civil(nanos).map(|day| with_era(day, &format!(" {}", time_text(nanos.rem_euclid(DAY)))))
 }
@@ -34,11 +35,12 @@ fn with_era(day: DateTime, time: &str) -> String {
     format!("{year:04}-{:02}-{:02}{time}{era}", day.month(), day.day())
 }
 
-/// Formats a time as `13:00:00.123456`. MySQL's times may be negative or exceed a day. Nanoseconds are dropped, because no supported
-/// database stores them.
+/// Formats a time as `13:00:00.123456`. MySQL's times may be negative or exceed a day. Nanoseconds
+/// are dropped, because no supported database stores them.
 pub(crate) fn time_text(nanos: Nanos) -> String {
     let sign = if nanos < 0 { "-" } else { "" };
-    let (seconds, micros) = ((nanos.abs() / SECOND) as u64, (nanos.abs() % SECOND / MICROSECOND) as u32);
+    let (seconds, micros) =
+        ((nanos.abs() / SECOND) as u64, (nanos.abs() % SECOND / MICROSECOND) as u32);
     let (hour, minute, second) = (seconds / 3600, seconds / 60 % 60, seconds % 60);
     match micros {
         0 => format!("{sign}{hour:02}:{minute:02}:{second:02}"),
@@ -48,15 +50,20 @@ pub(crate) fn time_text(nanos: Nanos) -> String {
 
 /// Parses a date, or a date and a time. An offset from UTC is applied if there is one.
 pub(crate) fn parse_timestamp(text: &str) -> Option<Nanos> {
-    // Convert a negative ISO 8601 year to BC notation. ISO 8601 has a year 0, so its year -43 is 44 BC.
+    // Convert a negative ISO 8601 year to BC notation. ISO 8601 has a year 0, so its year -43 is 44
+    // BC.
     if let Some((year, rest)) = text.strip_prefix('-').and_then(|text| text.split_once('-')) {
-        return parse_timestamp(&format!("{:04}-{rest} BC", u32::from(year.parse::<u16>().ok()?) + 1));
+        return parse_timestamp(&format!(
+            "{:04}-{rest} BC",
+            u32::from(year.parse::<u16>().ok()?) + 1
+        ));
     }
     let (text, is_bc) = text.strip_suffix(" BC").map_or((text, false), |text| (text, true));
     let zone_start = text.get(10..)?.find(['Z', '+', '-']).map_or(text.len(), |at| at + 10);
     let (local, zone) = text.split_at(zone_start);
     let local: DateTime = match local.trim_end().split_once('-') {
-        // Convert a BC year to its ISO 8601 number before parsing the date, because that number determines whether February has 29 days.
+        // Convert a BC year to its ISO 8601 number before parsing the date, because that number
+        // determines whether February has 29 days.
         Some(("0001", rest)) if is_bc => format!("0000-{rest}").parse(),
         Some((year, rest)) if is_bc => {
             format!("-{:06}-{rest}", year.parse::<u16>().ok()?.checked_sub(1)?).parse()
@@ -83,16 +90,17 @@ pub(crate) fn parse_time(text: &str) -> Option<Nanos> {
 
 /// Converts a UTC instant to local time in `zone`.
 pub(crate) fn to_local(instant: Nanos, zone: &TimeZone) -> Nanos {
-    let second =
-        (instant / SECOND).clamp(Timestamp::MIN.as_second().into(), Timestamp::MAX.as_second().into());
+    let second = (instant / SECOND)
+        .clamp(Timestamp::MIN.as_second().into(), Timestamp::MAX.as_second().into());
     let timestamp = Timestamp::from_second(second as i64).expect("the second is within the range");
     instant + Nanos::from(zone.to_offset(timestamp).seconds()) * SECOND
 }
 
-/// Converts a local time in `zone` to an instant. If the local time occurs twice, as when daylight saving time ends, returns the earlier
-/// instant.
+/// Converts a local time in `zone` to an instant. If the local time occurs twice, as when daylight
+/// saving time ends, returns the earlier instant.
 pub(crate) fn to_instant(local: Nanos, zone: &TimeZone) -> Nanos {
-    // Fall back to offset arithmetic for the common value 9999-12-31, which is a valid jiff date but beyond jiff's timestamp range.
+    // Fall back to offset arithmetic for the common value 9999-12-31, which is a valid jiff date
+    // but beyond jiff's timestamp range.
     let exact = civil(local).and_then(|time| zone.to_timestamp(time).ok());
     exact.map_or_else(|| 2 * local - to_local(local, zone), Timestamp::as_nanosecond)
 }
@@ -115,13 +123,17 @@ mod tests {
             assert_eq!(parse_timestamp(text), Some(noon), "{text}");
         }
         assert_eq!(timestamp_text(-MICROSECOND).as_deref(), Some("1969-12-31 23:59:59.999999"));
-        assert_eq!(parse_timestamp("0044-03-15 BC").and_then(date_text).as_deref(), Some("0044-03-15 BC"));
+        assert_eq!(
+            parse_timestamp("0044-03-15 BC").and_then(date_text).as_deref(),
+            Some("0044-03-15 BC")
+        );
         assert_eq!(
             parse_timestamp("-0004-02-29T12:00:00Z").and_then(date_text).as_deref(),
             Some("0005-02-29 BC")
         );
         assert_eq!(parse_time("-838:59:59.5").map(time_text).as_deref(), Some("-838:59:59.500000"));
-        for text in ["0000-00-00", "infinity", "2023-02-29", "2024-02-29 12:00:00+é", "123456789é"] {
+        for text in ["0000-00-00", "infinity", "2023-02-29", "2024-02-29 12:00:00+é", "123456789é"]
+        {
             assert_eq!(parse_timestamp(text), None, "{text}");
         }
         let berlin = TimeZone::get("Europe/Berlin").expect("a zone");

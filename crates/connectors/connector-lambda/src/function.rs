@@ -13,7 +13,8 @@ use crate::settings::{InvocationType, LambdaConfig, SERVICE};
 const MAX_SYNC_PAYLOAD_BYTES: usize = 6 << 20;
 const MAX_ASYNC_PAYLOAD_BYTES: usize = 1 << 20;
 const MAX_MESSAGE_CHARS: usize = 400;
-/// The AWS Lambda error types which mean that the function's code could not be loaded. They are not caused by the records sent.
+/// The AWS Lambda error types which mean that the function's code could not be loaded. They are not
+/// caused by the records sent.
 const DEPLOYMENT_ERRORS: [&str; 5] = [
     "Runtime.HandlerNotFound",
     "Runtime.ImportModuleError",
@@ -45,16 +46,22 @@ impl Function {
     /// Checks that the function exists and may be invoked, without running it.
     pub async fn dry_run(&self) -> Result<()> {
         let response = self.send("DryRun", b"[]").await?;
-        if response.status.is_success() || response.status == 429 { Ok(()) } else { Err(refusal(&response)) }
+        if response.status.is_success() || response.status == 429 {
+            Ok(())
+        } else {
+            Err(refusal(&response))
+        }
     }
 
-    /// Sends a payload of `count` records. The result is a data error if the function has failed or Lambda has refused the payload.
+    /// Sends a payload of `count` records. The result is a data error if the function has failed or
+    /// Lambda has refused the payload.
     pub async fn invoke(&self, payload: &[u8], count: usize) -> Exchange {
-        let response = match self.send(if self.is_async { "Event" } else { "RequestResponse" }, payload).await
-        {
-            Ok(response) => response,
-            Err(error) => return Exchange::without_response(count, Err(error)),
-        };
+        let response =
+            match self.send(if self.is_async { "Event" } else { "RequestResponse" }, payload).await
+            {
+                Ok(response) => response,
+                Err(error) => return Exchange::without_response(count, Err(error)),
+            };
         tracing::debug!(records = count, status = response.status.as_u16(), "invoked the function");
         let result = match response.header("x-amz-function-error") {
             _ if !response.status.is_success() => Err(refusal(&response)),
@@ -75,18 +82,22 @@ impl Function {
 fn function_error(response: &Response) -> ConnectError {
     let body: Value = serde_json::from_slice(response.content()).unwrap_or_default();
     let error_type = body["errorType"].as_str().unwrap_or("Unhandled");
-    let kind = if DEPLOYMENT_ERRORS.contains(&error_type) { ErrorKind::Fatal } else { ErrorKind::Data };
+    let kind =
+        if DEPLOYMENT_ERRORS.contains(&error_type) { ErrorKind::Fatal } else { ErrorKind::Data };
     let detail = format!("{error_type}: {}", body["errorMessage"].as_str().unwrap_or_default());
     ConnectError::new(kind, format!("The function has failed with {}", first_line(&detail)))
 }
 
 fn refusal(response: &Response) -> ConnectError {
     let body: Value = serde_json::from_slice(response.content()).unwrap_or_default();
-    let error_type =
-        response.header("x-amzn-errortype").and_then(|text| text.split(':').next()).unwrap_or_default();
+    let error_type = response
+        .header("x-amzn-errortype")
+        .and_then(|text| text.split(':').next())
+        .unwrap_or_default();
     let kind = match (response.status.as_u16(), error_type) {
         (413, _) | (_, "InvalidRequestContentException") => ErrorKind::Data,
-        // Retry on an expired token, and on status 409, which means that the function is being created or updated.
+        // Retry on an expired token, and on status 409, which means that the function is being
+        // created or updated.
         (409, _) | (_, "ExpiredTokenException") => ErrorKind::Retriable,
         _ if response.is_retriable() => ErrorKind::Retriable,
         _ => ErrorKind::Fatal,
@@ -98,7 +109,8 @@ fn refusal(response: &Response) -> ConnectError {
     )
 }
 
-/// Keeps only the first line of an error message, because later lines of a signature error quote the session token.
+/// Keeps only the first line of an error message, because later lines of a signature error quote
+/// the session token.
 fn first_line(text: &str) -> String {
     text.lines().next().unwrap_or_default().chars().take(MAX_MESSAGE_CHARS).collect()
 }

@@ -41,21 +41,25 @@ choices! {
 settings! {
     pub(crate) struct LambdaConfig {
         .group("Function");
-        /// The Lambda function's name or ARN, optionally followed by a colon and a version or alias.
+        /// The Lambda function's name or ARN, optionally followed by a colon and a version or
+        /// alias.
         function: String = string(FUNCTION_NAME).required().checked_by(check_function_name);
-        /// Whether the sink waits for the function's result, or only until Lambda has queued the event.
+        /// Whether the sink waits for the function's result, or only until Lambda has queued the
+        /// event.
         invocation_type: InvocationType = string("aws.lambda.invocation.type").default("sync").high();
         /// The maximum number of records sent in one invocation of the Lambda function.
         batch_size: usize = int("aws.lambda.batch.size").default(20).at_least(1).high();
-        /// What happens to a record for which the Lambda function fails: it is reported as a record error, skipped with a warning, or
-        /// skipped silently.
+        /// What happens to a record for which the Lambda function fails: it is reported as a record
+        /// error, skipped with a warning, or skipped silently.
         on_error: OnError = string("behavior.on.error").default("fail");
         /// The time limit of an invocation in milliseconds. It should exceed the function's.
         timeout: Duration = int("aws.lambda.socket.timeout").default(50_000).at_least(1).low();
         .define(
             class("record.converter.class")
                 .default("io.confluent.connect.aws.lambda.converters.JsonKeyValueConverter")
-                .refused("only the default payload is available; StringConverter passes values as text")
+                .refused(
+                    "only the default payload is available; StringConverter passes values as text"
+                )
         );
         .ignore(&["confluent.*", "aws.lambda.user.agent"]);
         reporter: ReporterConfig = ReporterConfig::declaration();

@@ -28,18 +28,27 @@ pub(crate) fn start(config: &LambdaConfig, context: Context) -> Result<Box<dyn S
         on_error: config.on_error,
         context: context.clone(),
     };
-    tracing::info!(function = config.function, invocation = %config.invocation_type, "invoking a function");
-    Ok(Box::new(Delivery::new(invoker, Retries::new(MAX_RETRIES, FIRST_BACKOFF), &config.reporter, context)))
+    tracing::info!(
+        function = config.function, invocation = %config.invocation_type, "invoking a function"
+    );
+    Ok(Box::new(Delivery::new(
+        invoker,
+        Retries::new(MAX_RETRIES, FIRST_BACKOFF),
+        &config.reporter,
+        context,
+    )))
 }
 
 impl Invoker {
-    /// Builds one Lambda payload from as many leading records as fit, and returns it with their count. Fails only if the first record is
-    /// invalid or too large.
+    /// Builds one Lambda payload from as many leading records as fit, and returns it with their
+    /// count. Fails only if the first record is invalid or too large.
     fn payload(&self, records: &[SinkRecord]) -> Result<(Vec<u8>, usize)> {
         let limit = self.function.max_payload_bytes();
         let mut payload = [b"[", event_json(&records[0])?.as_slice()].concat();
         let mut count = 1;
-        for event in records.iter().take(self.batch_size).skip(1).map_while(|it| event_json(it).ok()) {
+        for event in
+            records.iter().take(self.batch_size).skip(1).map_while(|it| event_json(it).ok())
+        {
             if payload.len() + event.len() + ",]".len() > limit {
                 break;
             }
@@ -49,9 +58,9 @@ impl Invoker {
         }
         payload.push(b']');
         match payload.len() {
-            size if size > limit => {
-                Err(ConnectError::data(format!("The payload has {size} bytes, and Lambda accepts {limit}")))
-            }
+            size if size > limit => Err(ConnectError::data(format!(
+                "The payload has {size} bytes, and Lambda accepts {limit}"
+            ))),
             _ => Ok((payload, count)),
         }
     }
@@ -75,8 +84,8 @@ impl Destination for Invoker {
     ) -> Result<()> {
         match self.on_error {
             OnError::Fail => return put.report(index, error.message()),
-            // Always report a record that cannot be serialized, because `behavior.on.error` applies only to failures of the Lambda
-            // function.
+            // Always report a record that cannot be serialized, because `behavior.on.error` applies
+            // only to failures of the Lambda function.
             _ if event_json(record).is_err() => return put.report(index, error.message()),
             OnError::Log => self.context.warn_of_skipped_record(record, &error.to_string()),
             OnError::Ignore => {}

@@ -1,5 +1,5 @@
-//! Code shared by the MirrorMaker 2 source, checkpoint and heartbeat connectors: the source and target clusters, their clients, and the
-//! selection of topics to mirror.
+//! Code shared by the MirrorMaker 2 source, checkpoint and heartbeat connectors: the source and
+//! target clusters, their clients, and the selection of topics to mirror.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -52,8 +52,8 @@ impl Flow {
         TopicPartition { topic: self.naming.remote(&source.topic), partition: source.partition }
     }
 
-    /// Whether this is a migration, in which target topics must equal the source topics. False with transforms, which can change, drop
-    /// and reroute records.
+    /// Whether this is a migration, in which target topics must equal the source topics. False with
+    /// transforms, which can change, drop and reroute records.
     pub(crate) fn is_migration(&self) -> bool {
         self.config.topics.is_migration && self.config.transforms.is_empty()
     }
@@ -61,8 +61,12 @@ impl Flow {
     /// The cluster and the name of the offset syncs topic.
     pub(crate) fn offset_syncs(&self) -> (Cluster, String) {
         match self.config.topics.syncs_cluster {
-            Cluster::Target => (Cluster::Target, self.naming.offset_syncs_topic(&self.naming.source_alias)),
-            Cluster::Source => (Cluster::Source, self.naming.offset_syncs_topic(&self.naming.target_alias)),
+            Cluster::Target => {
+                (Cluster::Target, self.naming.offset_syncs_topic(&self.naming.source_alias))
+            }
+            Cluster::Source => {
+                (Cluster::Source, self.naming.offset_syncs_topic(&self.naming.target_alias))
+            }
         }
     }
 
@@ -109,10 +113,11 @@ impl Flow {
         self.client(cluster, "admin")?.admin().build().map_err(|error| cluster.error(error))
     }
 
-    /// If a client setting names a file, checks that the Connect worker permits access to it and returns the resolved path. Other values
-    /// are returned unchanged.
+    /// If a client setting names a file, checks that the Connect worker permits access to it and
+    /// returns the resolved path. Other values are returned unchanged.
     fn allowed_file(&self, name: &str, value: &str) -> Result<String> {
-        let allowed = |path: &str| Ok(self.context.allowed_path(path)?.to_string_lossy().into_owned());
+        let allowed =
+            |path: &str| Ok(self.context.allowed_path(path)?.to_string_lossy().into_owned());
         let text = value.trim();
         match text.split_once(':').filter(|(scheme, _)| scheme.eq_ignore_ascii_case("file")) {
             _ if text.is_empty() => Ok(value.to_owned()),
@@ -140,8 +145,8 @@ impl Flow {
         Ok(usize::try_from(setting.value).ok().map(|wanted| wanted.min(brokers) as i16))
     }
 
-    /// Creates a compacted single-partition topic if it is missing. The topic is described first, so that the CREATE permission is not
-    /// needed if it exists.
+    /// Creates a compacted single-partition topic if it is missing. The topic is described first,
+    /// so that the CREATE permission is not needed if it exists.
     pub(crate) async fn ensure_internal_topic(
         &self,
         cluster: Cluster,
@@ -165,7 +170,8 @@ impl Flow {
                 })
                 .await
                 .inspect(|()| {
-                    // Name the connector, because the migration monitor calls this outside the span of a task.
+                    // Name the connector, because the migration monitor calls this outside the span
+                    // of a task.
                     tracing::info!(
                         connector = self.context.connector_name(),
                         cluster = cluster.name(),
@@ -182,8 +188,8 @@ impl Flow {
         }
     }
 
-    /// Logs a failure that affects only one topic or group as a warning, so that the others are still mirrored. A cluster outage is
-    /// returned as an error.
+    /// Logs a failure that affects only one topic or group as a warning, so that the others are
+    /// still mirrored. A cluster outage is returned as an error.
     pub(crate) fn tolerate<T>(
         &self,
         cluster: Cluster,
@@ -192,9 +198,11 @@ impl Flow {
     ) -> Result<Option<T>> {
         match outcome {
             Ok(value) => Ok(Some(value)),
-            // Skip, without a warning, a topic or group that was just deleted or is not created yet.
+            // Skip, without a warning, a topic or group that was just deleted or is not created
+            // yet.
             Err(error)
-                if error.is(ErrorCode::UnknownTopicOrPartition) || error.is(ErrorCode::GroupIdNotFound) =>
+                if error.is(ErrorCode::UnknownTopicOrPartition)
+                    || error.is(ErrorCode::GroupIdNotFound) =>
             {
                 Ok(None)
             }
@@ -206,7 +214,8 @@ impl Flow {
         }
     }
 
-    /// Lists the log start or end offsets of the given partitions, omitting those that do not exist.
+    /// Lists the log start or end offsets of the given partitions, omitting those that do not
+    /// exist.
     pub(crate) async fn list_offsets(
         &self,
         (cluster, admin): (Cluster, &SharedAdmin),
@@ -214,9 +223,11 @@ impl Flow {
         spec: OffsetSpec,
     ) -> Result<BTreeMap<TopicPartition, i64>> {
         let requests = Vec::from_iter(partitions.into_iter().map(|partition| (partition, spec)));
-        // Use the high watermark, not the last stable offset, because a mirror has not caught up while a transaction is open.
-        let listed =
-            admin.run(async move |admin| admin.list_offsets(requests, IsolationLevel::ReadUncommitted).await);
+        // Use the high watermark, not the last stable offset, because a mirror has not caught up
+        // while a transaction is open.
+        let listed = admin.run(async move |admin| {
+            admin.list_offsets(requests, IsolationLevel::ReadUncommitted).await
+        });
         let mut offsets = BTreeMap::new();
         for (partition, outcome) in listed.await.map_err(|error| cluster.error(error))? {
             let listed = self.tolerate(
@@ -241,10 +252,14 @@ impl Flow {
             flow.client(cluster, "producer")?.producer().config().map_err(error)?;
             flow.client(cluster, "consumer")?.consumer().config().map_err(error).map(drop)
         };
-        clusters.iter().filter_map(|cluster| Some(problem(*cluster, &check(*cluster).err()?))).collect()
+        clusters
+            .iter()
+            .filter_map(|cluster| Some(problem(*cluster, &check(*cluster).err()?)))
+            .collect()
     }
 
-    /// Connects to the clusters. One that does not respond is only a warning, because the tasks wait for it.
+    /// Connects to the clusters. One that does not respond is only a warning, because the tasks
+    /// wait for it.
     pub(crate) async fn check(flow: Result<Self>, clusters: &[Cluster]) -> Vec<Problem> {
         let Ok(flow) = flow else { return Self::validate(flow, clusters) };
         let mut problems = Vec::new();
@@ -256,10 +271,15 @@ impl Flow {
         problems
     }
 
-    pub(crate) async fn cluster_id(&self, cluster: Cluster, timeout: Option<Duration>) -> Result<String> {
+    pub(crate) async fn cluster_id(
+        &self,
+        cluster: Cluster,
+        timeout: Option<Duration>,
+    ) -> Result<String> {
         let builder = self.client(cluster, "admin")?.admin();
-        let builder =
-            timeout.into_iter().fold(builder, |it, timeout| it.timeout(timeout).request_timeout(timeout));
+        let builder = timeout
+            .into_iter()
+            .fold(builder, |it, timeout| it.timeout(timeout).request_timeout(timeout));
         let describe = async { builder.build()?.describe_cluster().await };
         describe.await.map(|it| it.id).map_err(|error| cluster.error(error))
     }
@@ -270,20 +290,28 @@ fn problem(cluster: Cluster, error: &ConnectError) -> Problem {
     Problem { is_warning: error.is_retriable(), ..Problem::error(setting, error.message()) }
 }
 
-/// Merges the client settings for a cluster and role. For the source consumer, `source.consumer.*` overrides `consumer.*`, which
-/// overrides `source.cluster.*`.
+/// Merges the client settings for a cluster and role. For the source consumer, `source.consumer.*`
+/// overrides `consumer.*`, which overrides `source.cluster.*`.
 pub(crate) fn client_settings(properties: &Properties, cluster: Cluster, role: &str) -> Properties {
-    const NOT_OF_CLIENTS: [&str; 6] =
-        ["alias", "timeout.ms", "poll.timeout.ms", "group.id", "enable.auto.commit", "transactional.id"];
+    const NOT_OF_CLIENTS: [&str; 6] = [
+        "alias",
+        "timeout.ms",
+        "poll.timeout.ms",
+        "group.id",
+        "enable.auto.commit",
+        "transactional.id",
+    ];
     let cluster = cluster.name();
     let mut settings = Properties::new();
-    for prefix in [format!("{cluster}.cluster."), format!("{role}."), format!("{cluster}.{role}.")] {
-        let strip =
-            |(name, value): (&String, &String)| Some((name.strip_prefix(&prefix)?.to_owned(), value.clone()));
+    for prefix in [format!("{cluster}.cluster."), format!("{role}."), format!("{cluster}.{role}.")]
+    {
+        let strip = |(name, value): (&String, &String)| {
+            Some((name.strip_prefix(&prefix)?.to_owned(), value.clone()))
+        };
         settings.extend(properties.iter().filter_map(strip));
     }
-    // Drop `override.*` settings, which are for the Connect worker's own clients. Also drop `config.providers`, which could read files
-    // without the worker's allowed-path check.
+    // Drop `override.*` settings, which are for the Connect worker's own clients. Also drop
+    // `config.providers`, which could read files without the worker's allowed-path check.
     settings.retain(|name, _| {
         !NOT_OF_CLIENTS.contains(&name.as_str())
             && !name.starts_with("override.")
@@ -321,7 +349,12 @@ impl Timer {
 }
 
 /// Builds a checkpoint or heartbeat record for partition 0 of `topic`.
-pub(crate) fn internal_record(topic: &str, key: Vec<u8>, value: Vec<u8>, timestamp_ms: i64) -> Record {
+pub(crate) fn internal_record(
+    topic: &str,
+    key: Vec<u8>,
+    value: Vec<u8>,
+    timestamp_ms: i64,
+) -> Record {
     let bytes = |bytes| SchemaAndValue::new(Schema::optional(SchemaType::Bytes), bytes);
     Record {
         partition: Some(0),

@@ -1,22 +1,24 @@
-//! Encodes and decodes MirrorMaker 2's offset sync, checkpoint and heartbeat records, which use big-endian integers and strings with a
-//! 16-bit length.
+//! Encodes and decodes MirrorMaker 2's offset sync, checkpoint and heartbeat records, which use
+//! big-endian integers and strings with a 16-bit length.
 
 use headwater_client::shared::ConsumerRecord;
 use headwater_client::{PartitionIndex, Record, TopicPartition};
 
 use crate::offset_map::Run;
 
-/// The format version, 0, with which the record values of MirrorMaker 2 checkpoints and heartbeats begin.
+/// The format version, 0, with which the record values of MirrorMaker 2 checkpoints and heartbeats
+/// begin.
 const VERSION: [u8; 2] = [0, 0];
-/// A Headwater-specific offset sync header: the number of records, consecutive in both clusters, that end at the sync's offsets. Kafka's
-/// connectors ignore headers.
+/// A Headwater-specific offset sync header: the number of records, consecutive in both clusters,
+/// that end at the sync's offsets. Kafka's connectors ignore headers.
 const RUN_HEADER: &str = "headwater.run.length";
 
 pub(crate) fn partition(topic: &str, index: i32) -> TopicPartition {
     TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) }
 }
 
-/// An offset sync, which maps offsets of a source partition to those of the same records in the target cluster.
+/// An offset sync, which maps offsets of a source partition to those of the same records in the
+/// target cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct OffsetSync {
     pub source: TopicPartition,
@@ -44,14 +46,18 @@ impl OffsetSync {
         let mut value = Reader(value);
         let (last_upstream, last_downstream) = (value.offset()?, value.offset()?);
         let length = length.map_or(Some(1), |bytes| Reader(bytes).offset())?;
-        let run =
-            Run { upstream: last_upstream + 1 - length, downstream: last_downstream + 1 - length, length };
+        let run = Run {
+            upstream: last_upstream + 1 - length,
+            downstream: last_downstream + 1 - length,
+            length,
+        };
         let is_valid = length > 0 && run.upstream >= 0 && run.downstream >= 0;
         Some(Self { source: Reader(key).partition()?, run }).filter(|_| is_valid)
     }
 }
 
-/// A consumer group's committed offset in the source cluster, and the equivalent offset in the target cluster.
+/// A consumer group's committed offset in the source cluster, and the equivalent offset in the
+/// target cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Checkpoint {
     pub group: String,
@@ -67,8 +73,13 @@ impl Checkpoint {
     }
 
     pub(crate) fn value(&self) -> Vec<u8> {
-        [&VERSION[..], &self.upstream.to_be_bytes(), &self.downstream.to_be_bytes(), &string(&self.metadata)]
-            .concat()
+        [
+            &VERSION[..],
+            &self.upstream.to_be_bytes(),
+            &self.downstream.to_be_bytes(),
+            &string(&self.metadata),
+        ]
+        .concat()
     }
 
     pub(crate) fn decode(key: &[u8], value: &[u8]) -> Option<Self> {
@@ -84,7 +95,11 @@ impl Checkpoint {
 }
 
 /// Encodes the key and the value of a heartbeat record.
-pub(crate) fn heartbeat(source_alias: &str, target_alias: &str, timestamp_ms: i64) -> (Vec<u8>, Vec<u8>) {
+pub(crate) fn heartbeat(
+    source_alias: &str,
+    target_alias: &str,
+    timestamp_ms: i64,
+) -> (Vec<u8>, Vec<u8>) {
     (
         [string(source_alias), string(target_alias)].concat(),
         [&VERSION[..], &timestamp_ms.to_be_bytes()].concat(),
@@ -96,7 +111,8 @@ fn partition_bytes(partition: &TopicPartition) -> Vec<u8> {
 }
 
 fn string(text: &str) -> Vec<u8> {
-    // Truncate the string to fit its 16-bit length. Kafka's names and offset metadata are never that long.
+    // Truncate the string to fit its 16-bit length. Kafka's names and offset metadata are never
+    // that long.
     let bytes = &text.as_bytes()[..text.floor_char_boundary(i16::MAX as usize)];
     [&(bytes.len() as i16).to_be_bytes()[..], bytes].concat()
 }
@@ -108,7 +124,8 @@ impl Reader<'_> {
         self.0.split_off(..N)?.try_into().ok()
     }
 
-    /// Reads an offset. Rejects negative offsets, and those so large that adding two could overflow.
+    /// Reads an offset. Rejects negative offsets, and those so large that adding two could
+    /// overflow.
     fn offset(&mut self) -> Option<i64> {
         self.array().map(i64::from_be_bytes).filter(|offset| (0..i64::MAX / 2).contains(offset))
     }
@@ -131,8 +148,10 @@ mod tests {
 
     #[test]
     fn records_have_the_layout_of_kafkas_schemas() {
-        let sync =
-            OffsetSync { source: partition("t", 2), run: Run { upstream: 5, downstream: 1, length: 3 } };
+        let sync = OffsetSync {
+            source: partition("t", 2),
+            run: Run { upstream: 5, downstream: 1, length: 3 },
+        };
         let record = sync.to_record("syncs");
         let (key, value) = (record.key.expect("a key"), record.value.expect("a value"));
         assert_eq!(
@@ -153,7 +172,10 @@ mod tests {
         assert_eq!(checkpoint.key(), b"\0\x01g\0\x01t\0\0\0\x02");
         assert_eq!(checkpoint.value(), [b"\0\0", &value[..], b"\0\x01m"].concat());
         assert_eq!(Checkpoint::decode(&checkpoint.key(), &checkpoint.value()), Some(checkpoint));
-        assert_eq!(heartbeat("a", "b", 1), (b"\0\x01a\0\x01b".to_vec(), b"\0\0\0\0\0\0\0\0\0\x01".to_vec()));
+        assert_eq!(
+            heartbeat("a", "b", 1),
+            (b"\0\x01a\0\x01b".to_vec(), b"\0\0\0\0\0\0\0\0\0\x01".to_vec())
+        );
     }
 
     #[test]
@@ -169,7 +191,10 @@ mod tests {
             if let Some(OffsetSync { run, .. }) = OffsetSync::decode(&key, &value, Some(&length)) {
                 assert!(run.upstream >= 0 && run.downstream >= 0 && run.length > 0, "seed {seed}");
             }
-            assert!(Checkpoint::decode(&key, &value).is_none_or(|it| it.downstream >= 0), "seed {seed}");
+            assert!(
+                Checkpoint::decode(&key, &value).is_none_or(|it| it.downstream >= 0),
+                "seed {seed}"
+            );
         }
     }
 }

@@ -1,10 +1,10 @@
-//! `MirrorHeartbeatConnector`: writes a record to the `heartbeats` topic every second. The arrival of these records in another cluster
-//! shows that mirroring works.
+//! `MirrorHeartbeatConnector`: writes a record to the `heartbeats` topic every second. The arrival
+//! of these records in another cluster shows that mirroring works.
 
 use headwater_connect_data::ConfigDef;
 use headwater_connector_api::{
-    Connector, Context, Fields, Problem, Properties, Result, SourceBatch, SourceConnector, SourceOffsets,
-    SourceTask, async_trait, now_ms,
+    Connector, Context, Fields, Problem, Properties, Result, SourceBatch, SourceConnector,
+    SourceOffsets, SourceTask, async_trait, now_ms,
 };
 
 use crate::cluster::Cluster;
@@ -50,9 +50,14 @@ impl Connector for MirrorHeartbeat {
         Flow::check(flow(properties, context), &[Cluster::Target]).await
     }
 
-    /// Returns one task configuration if a heartbeat interval is set. As in Kafka, the replication flow's `enabled` setting is ignored,
-    /// so even a flow that mirrors nothing emits heartbeats.
-    async fn task_configs(&self, properties: &Properties, _: usize, _: &Context) -> Result<Vec<Properties>> {
+    /// Returns one task configuration if a heartbeat interval is set. As in Kafka, the replication
+    /// flow's `enabled` setting is ignored, so even a flow that mirrors nothing emits heartbeats.
+    async fn task_configs(
+        &self,
+        properties: &Properties,
+        _: usize,
+        _: &Context,
+    ) -> Result<Vec<Properties>> {
         let interval = HeartbeatConfig::declaration().parse(properties)?.interval;
         Ok(Vec::from_iter(interval.map(|_| Properties::new())))
     }

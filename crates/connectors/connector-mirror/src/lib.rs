@@ -12,12 +12,13 @@
 //! | `migration/` | `headwater mirror`: its connectors, its checks of the target, `--verify` and `--apply-settings` |
 //!
 //! Invariants:
-//! - A consumer that starts at a translated offset reads every mirrored record that its group had not read in the source.
+//! - A consumer that starts at a translated offset reads every mirrored record that its group had
+//!   not read in the source.
 //! - An offset sync is durable before the source offsets of its records are committed.
 //! - Only the offset syncs topic is ever written in the source cluster.
 //!
-//! This crate does not depend on the Connect worker. Mirrored records are written by the worker's producer, so the worker must be
-//! connected to the target cluster.
+//! This crate does not depend on the Connect worker. Mirrored records are written by the worker's
+//! producer, so the worker must be connected to the target cluster.
 
 mod checkpoint;
 mod cluster;

@@ -3,15 +3,16 @@
 use crate::settings::{FlowConfig, Policy};
 
 pub(crate) const HEARTBEATS_TOPIC: &str = "heartbeats";
-/// The name prefix of the internal topics of Headwater's services. They are not mirrored under unchanged names, which would overwrite the
-/// state of the target cluster's own services.
+/// The name prefix of the internal topics of Headwater's services. They are not mirrored under
+/// unchanged names, which would overwrite the state of the target cluster's own services.
 const SERVICE_TOPIC_PREFIX: &str = "_headwater-";
 
 #[derive(Clone, Debug)]
 pub(crate) struct Naming {
     pub source_alias: String,
     pub target_alias: String,
-    /// Whether `IdentityReplicationPolicy` applies: mirrored topics keep their source names, except heartbeat topics.
+    /// Whether `IdentityReplicationPolicy` applies: mirrored topics keep their source names, except
+    /// heartbeat topics.
     pub is_identity: bool,
     separator: String,
     internal_separator: String,
@@ -24,8 +25,12 @@ impl Naming {
             target_alias: config.target_alias.clone(),
             is_identity: config.policy == Policy::Identity,
             separator: config.separator.clone(),
-            internal_separator: if config.separates_internal_topics { &config.separator } else { "." }
-                .to_owned(),
+            internal_separator: if config.separates_internal_topics {
+                &config.separator
+            } else {
+                "."
+            }
+            .to_owned(),
         }
     }
 
@@ -41,7 +46,8 @@ impl Naming {
         }
     }
 
-    /// The name of the offset syncs topic. `other_alias` is the alias of the cluster that does not store it.
+    /// The name of the offset syncs topic. `other_alias` is the alias of the cluster that does not
+    /// store it.
     pub(crate) fn offset_syncs_topic(&self, other_alias: &str) -> String {
         ["mm2-offset-syncs", other_alias, "internal"].join(&self.internal_separator)
     }
@@ -54,18 +60,21 @@ impl Naming {
         topic.rsplit(&self.separator).next() == Some(HEARTBEATS_TOPIC)
     }
 
-    /// Whether a topic may be mirrored: false for internal topics, and for topics that came from the target cluster.
+    /// Whether a topic may be mirrored: false for internal topics, and for topics that came from
+    /// the target cluster.
     pub(crate) fn may_mirror(&self, topic: &str) -> bool {
-        let stem = topic.strip_suffix("internal").and_then(|it| it.strip_suffix(&self.internal_separator));
+        let stem =
+            topic.strip_suffix("internal").and_then(|it| it.strip_suffix(&self.internal_separator));
         let checkpoints = format!("{}checkpoints", self.internal_separator);
-        let is_internal = stem.is_some_and(|stem| stem.starts_with("mm2") || stem.ends_with(&checkpoints))
+        let is_internal = stem
+            .is_some_and(|stem| stem.starts_with("mm2") || stem.ends_with(&checkpoints))
             || topic.starts_with("__")
             || topic.starts_with('.')
             || (self.is_identity && topic.starts_with(SERVICE_TOPIC_PREFIX));
         let is_cycle = self.has_aliases(topic)
-            && topic
-                .match_indices(&self.separator)
-                .any(|(index, _)| topic[..index].rsplit(&self.separator).next() == Some(&self.target_alias));
+            && topic.match_indices(&self.separator).any(|(index, _)| {
+                topic[..index].rsplit(&self.separator).next() == Some(&self.target_alias)
+            });
         !is_internal && !is_cycle
     }
 }

@@ -1,4 +1,5 @@
-//! Reads offset ranges of partitions and computes checksums of their records, to compare the source and target clusters.
+//! Reads offset ranges of partitions and computes checksums of their records, to compare the source
+//! and target clusters.
 
 use std::collections::VecDeque;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -17,7 +18,8 @@ use crate::flow::Flow;
 const POLL_TIMEOUT: Duration = Duration::from_millis(20);
 const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A record's offset and timestamp, with hashes of its key and content. The hashes are comparable only within one process.
+/// A record's offset and timestamp, with hashes of its key and content. The hashes are comparable
+/// only within one process.
 #[derive(Clone, Copy)]
 pub(crate) struct Digest {
     pub offset: i64,
@@ -58,7 +60,8 @@ pub(crate) struct Scan<'a> {
 }
 
 impl Scanner {
-    /// Creates a scanner. It reads the source with the mirror's isolation level, and only committed records of the target.
+    /// Creates a scanner. It reads the source with the mirror's isolation level, and only committed
+    /// records of the target.
     pub(crate) fn new(flow: &Flow, cluster: Cluster) -> Result<Self> {
         let mut builder = flow.client(cluster, "consumer")?.consumer().commit_by_hand();
         if cluster == Cluster::Target {
@@ -68,17 +71,28 @@ impl Scanner {
         Ok(Self { cluster, consumer: consumer.map_err(|error| cluster.error(error))? })
     }
 
-    /// Starts reading an offset range of a partition. Offsets before the log start offset are skipped.
-    pub(crate) async fn scan(&mut self, partition: &TopicPartition, offsets: Range<i64>) -> Result<Scan<'_>> {
+    /// Starts reading an offset range of a partition. Offsets before the log start offset are
+    /// skipped.
+    pub(crate) async fn scan(
+        &mut self,
+        partition: &TopicPartition,
+        offsets: Range<i64>,
+    ) -> Result<Scan<'_>> {
         if !offsets.is_empty() {
             let error = |error| self.cluster.error(error);
             self.consumer.assign(vec![partition.clone()]).await.map_err(error)?;
             self.consumer.seek(partition, offsets.start).await.map_err(error)?;
         }
-        Ok(Scan { scanner: self, partition: partition.clone(), unread: offsets, polled: VecDeque::new() })
+        Ok(Scan {
+            scanner: self,
+            partition: partition.clone(),
+            unread: offsets,
+            polled: VecDeque::new(),
+        })
     }
 
-    /// Reads the first record in an offset range of a partition and returns its digest; `None` if the range has no record.
+    /// Reads the first record in an offset range of a partition and returns its digest; `None` if
+    /// the range has no record.
     pub(crate) async fn first(
         &mut self,
         partition: &TopicPartition,
@@ -100,16 +114,19 @@ impl Scan<'_> {
         let Scanner { cluster, consumer } = &mut *self.scanner;
         let mut stalled_since = None;
         while self.polled.is_empty() && !self.unread.is_empty() {
-            let batch = consumer.poll_batch(POLL_TIMEOUT).await.map_err(|error| cluster.error(error))?;
+            let batch =
+                consumer.poll_batch(POLL_TIMEOUT).await.map_err(|error| cluster.error(error))?;
             let wanted = batch.records().filter(|record| self.unread.contains(&record.offset()));
             self.polled.extend(wanted.map(|record| Digest::of(&record)));
-            let position = consumer.position(&self.partition).await.map_err(|error| cluster.error(error))?;
+            let position =
+                consumer.position(&self.partition).await.map_err(|error| cluster.error(error))?;
             if position > self.unread.start {
                 self.unread.start = position;
                 stalled_since = None;
             } else if stalled_since.get_or_insert_with(Instant::now).elapsed() > STALL_TIMEOUT {
                 return Err(ConnectError::retriable(format!(
-                    "Cannot read {} of the {} at offset {position}: it is offline, or a transaction is open.",
+                    "Cannot read {} of the {} at offset {position}: it is offline, or a \
+                     transaction is open.",
                     self.partition,
                     cluster.name()
                 )));

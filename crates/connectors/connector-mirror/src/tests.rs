@@ -1,5 +1,5 @@
-//! Runs the shared connector test suite and configuration checks on the mirror connectors. `conformance/services/connectors` tests them
-//! in a worker.
+//! Runs the shared connector test suite and configuration checks on the mirror connectors.
+//! `conformance/services/connectors` tests them in a worker.
 
 use std::ops::Range;
 
@@ -31,7 +31,8 @@ impl SourceFixture for Items {
     }
 
     async fn append(&mut self, ids: Range<u64>) {
-        let producer = SharedProducer::builder(self.0.bootstrap_servers()).build().expect("a producer");
+        let producer =
+            SharedProducer::builder(self.0.bootstrap_servers()).build().expect("a producer");
         for id in ids {
             drop(
                 producer
@@ -68,7 +69,11 @@ fn client_settings_cannot_name_files_outside_the_allowed_directory() {
         ("source.cluster.ssl.truststore.location", outside.clone(), "is not allowed"),
         ("target.admin.ssl.keystore.location", outside.clone(), "is not allowed"),
         ("consumer.sasl.oauthbearer.assertion.file", outside.clone(), "is not allowed"),
-        ("source.cluster.sasl.oauthbearer.token.endpoint.url", format!("FILE://{outside}"), "is not allowed"),
+        (
+            "source.cluster.sasl.oauthbearer.token.endpoint.url",
+            format!("FILE://{outside}"),
+            "is not allowed",
+        ),
         ("source.cluster.config.providers", "file".to_owned(), "is not supported"),
         ("topic.filter.class", "com.example.Filter".to_owned(), "is not supported"),
     ] {

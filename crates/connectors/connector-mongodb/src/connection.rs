@@ -1,4 +1,5 @@
-//! Parses MongoDB connection strings, creates clients, and determines which errors indicate an outage.
+//! Parses MongoDB connection strings, creates clients, and determines which errors indicate an
+//! outage.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -10,8 +11,8 @@ use mongodb::Client;
 use mongodb::bson::{self, doc};
 use mongodb::error::{Error, ErrorKind};
 use mongodb::options::{
-    AuthMechanism, ClientOptions, ConnectionString, HostInfo, ServerAddress, ServerApi, ServerApiVersion,
-    Tls, TlsOptions,
+    AuthMechanism, ClientOptions, ConnectionString, HostInfo, ServerAddress, ServerApi,
+    ServerApiVersion, Tls, TlsOptions,
 };
 
 use crate::stores::{Stores, StoresConfig};
@@ -19,13 +20,15 @@ use crate::stores::{Stores, StoresConfig};
 /// The name of the connection string setting in MongoDB's official source and sink connectors.
 pub const URI: &str = "connection.uri";
 pub const JAVA_CLASS: &str = "it names a Java class.";
-/// The timeout for contacting MongoDB during configuration validation, for which the driver's 30 seconds are too long.
+/// The timeout for contacting MongoDB during configuration validation, for which the driver's 30
+/// seconds are too long.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The MongoDB error codes that are retriable: those for elections, shutdowns, lost cursors, timeouts, write conflicts and a full disk.
+/// The MongoDB error codes that are retriable: those for elections, shutdowns, lost cursors,
+/// timeouts, write conflicts and a full disk.
 const TRANSIENT_CODES: [i32; 31] = [
-    6, 7, 24, 43, 46, 50, 63, 64, 89, 91, 94, 112, 133, 134, 150, 175, 189, 202, 234, 237, 262, 462, 9001,
-    10107, 11600, 11601, 11602, 13388, 13435, 13436, 14031,
+    6, 7, 24, 43, 46, 50, 63, 64, 89, 91, 94, 112, 133, 134, 150, 175, 189, 202, 234, 237, 262,
+    462, 9001, 10107, 11600, 11601, 11602, 13388, 13435, 13436, 14031,
 ];
 const TRANSIENT_LABELS: [&str; 3] =
     ["ResumableChangeStreamError", "RetryableWriteError", "SystemOverloadedError"];
@@ -74,7 +77,8 @@ impl Deployment {
     ) -> Result<Self, Problem> {
         let invalid = |reason: &str| Problem::from(setting.invalid(reason));
         let mut uri = parse_uri(setting.expose()).map_err(|reason| invalid(reason.message()))?;
-        let mechanism = uri.credential.as_ref().and_then(|credential| credential.mechanism.as_ref());
+        let mechanism =
+            uri.credential.as_ref().and_then(|credential| credential.mechanism.as_ref());
         if mechanism == Some(&AuthMechanism::MongoDbOidc) {
             return Err(invalid(
                 "MONGODB-OIDC is not supported, because it would use the worker's own credentials.",
@@ -118,7 +122,8 @@ impl Deployment {
                 _ => Vec::new(),
             };
             let client = Client::with_options(options)?;
-            // The temporary TLS files can be deleted now, because the driver reads them only when it creates the client.
+            // The temporary TLS files can be deleted now, because the driver reads them only when
+            // it creates the client.
             drop(files);
             let mut hello = client.database("admin").run_command(doc! { "hello": 1 }).await;
             if hello.as_ref().is_err_and(|error| code(error) == Some(COMMAND_NOT_FOUND)) {
@@ -135,12 +140,16 @@ impl Deployment {
         })
     }
 
-    /// Validates the connection settings by connecting to MongoDB and running `inspect` on the connection. Returns any failure as a
-    /// validation problem.
-    pub async fn check(mut self, inspect: impl AsyncFnOnce(Connection) -> Result<()>) -> Vec<Problem> {
+    /// Validates the connection settings by connecting to MongoDB and running `inspect` on the
+    /// connection. Returns any failure as a validation problem.
+    pub async fn check(
+        mut self,
+        inspect: impl AsyncFnOnce(Connection) -> Result<()>,
+    ) -> Vec<Problem> {
         self.uri.server_selection_timeout = Some(CHECK_TIMEOUT);
         let outcome = async { inspect(self.connect().await?).await }.await;
-        let problem = |error| Problem::error(&self.setting, format!("Check {}: {error}", self.setting));
+        let problem =
+            |error| Problem::error(&self.setting, format!("Check {}: {error}", self.setting));
         outcome.err().map(problem).into_iter().collect()
     }
 }
@@ -155,15 +164,21 @@ pub struct Connection {
     pub wire_version: i32,
 }
 
-/// Parses a MongoDB connection string. The driver's error messages quote their input, so the reported error comes from parsing a copy
-/// without the real user name and password, and has no source.
+/// Parses a MongoDB connection string. The driver's error messages quote their input, so the
+/// reported error comes from parsing a copy without the real user name and password, and has no
+/// source.
 fn parse_uri(text: &str) -> Result<ConnectionString> {
     ConnectionString::parse(text).map_err(|error| {
-        let Some((before, hosts)) = text.rsplit_once('@') else { return ConnectError::config(error.kind.to_string()) };
+        let Some((before, hosts)) = text.rsplit_once('@') else {
+            return ConnectError::config(error.kind.to_string());
+        };
         let scheme = if before.starts_with("mongodb+srv://") { "mongodb+srv" } else { "mongodb" };
         match ConnectionString::parse(format!("{scheme}://user:password@{hosts}")) {
             Err(error) => ConnectError::config(error.kind.to_string()),
-            Ok(_) => ConnectError::config("it must start with mongodb:// or mongodb+srv://, and user and password must be percent-encoded."),
+            Ok(_) => ConnectError::config(
+                "it must start with mongodb:// or mongodb+srv://, and user and password must be \
+                 percent-encoded.",
+            ),
         }
     })
 }
@@ -176,7 +191,8 @@ settings! {
         uri: Named<Secret> = password(URI).default(default_uri).high();
         /// The version of the Stable API to declare.
         api_version: Option<String> = string("server.api.version").one_of(&["", "1"]).low();
-        /// Whether MongoDB rejects commands that are not part of the Stable API version set in server.api.version.
+        /// Whether MongoDB rejects commands that are not part of the Stable API version set in
+        /// server.api.version.
         is_strict: bool = boolean("server.api.strict").default(false).low();
         /// Whether the server refuses deprecated commands.
         refuses_deprecated: bool = boolean("server.api.deprecation.errors").default(false).low();
@@ -240,7 +256,8 @@ mod tests {
     use super::*;
 
     fn refusal(uri: &str) -> Option<String> {
-        let config = ConnectionConfig::declaration(uri).parse(&[].into()).expect("the defaults are valid");
+        let config =
+            ConnectionConfig::declaration(uri).parse(&[].into()).expect("the defaults are valid");
         let context = Context::new("test", 0, FileAccess::within("/allowed"));
         config.deployment(&context).err().map(|problem| problem.message)
     }
@@ -253,7 +270,10 @@ mod tests {
             "mongodb://h/?tlsCertificateKeyFile=../a",
             "mongodb://%2Fother%2Fa.sock",
         ] {
-            assert!(refusal(uri).is_some_and(|message| message.contains("is not allowed")), "{uri}");
+            assert!(
+                refusal(uri).is_some_and(|message| message.contains("is not allowed")),
+                "{uri}"
+            );
         }
         assert!(refusal("mongodb://h/?authMechanism=MONGODB-OIDC").is_some());
     }

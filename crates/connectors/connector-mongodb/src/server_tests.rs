@@ -1,12 +1,13 @@
-//! The shared suite, and other tests that need a replica set. `conformance/services/connectors/run mongodb-suite` starts one and runs them.
+//! The shared suite, and other tests that need a replica set.
+//! `conformance/services/connectors/run mongodb-suite` starts one and runs them.
 
 use std::ops::Range;
 
 use headwater_connect_data::{Record, SchemaAndValue};
 use headwater_connector_api::suite::{SinkFixture, SourceFixture, check_sink, check_source};
 use headwater_connector_api::{
-    Context, FileAccess, Partition, Properties, PutContext, SinkConnector, SinkRecord, SourceConnector,
-    SourceOffsets, SourceTask,
+    Context, FileAccess, Partition, Properties, PutContext, SinkConnector, SinkRecord,
+    SourceConnector, SourceOffsets, SourceTask,
 };
 use mongodb::bson::{Bson, Document, doc};
 use mongodb::{Client, Database};
@@ -14,7 +15,8 @@ use mongodb::{Client, Database};
 use crate::extended_json::parse_document;
 use crate::{DebeziumSource, MongoSink, MongoSource};
 
-/// A test fixture: a dedicated MongoDB database with the collection `items`, and the connector settings for it.
+/// A test fixture: a dedicated MongoDB database with the collection `items`, and the connector
+/// settings for it.
 struct Items {
     database: Database,
     properties: Properties,
@@ -35,8 +37,11 @@ impl Items {
             ("startup.mode", "copy_existing"),
             ("publish.full.document.only", "true"),
         ];
-        let properties =
-            settings.iter().chain(more).map(|(name, value)| (name.to_string(), value.to_string())).collect();
+        let properties = settings
+            .iter()
+            .chain(more)
+            .map(|(name, value)| (name.to_string(), value.to_string()))
+            .collect();
         Self { database: client.database(name), properties }
     }
 
@@ -50,7 +55,11 @@ impl Items {
         self.run(doc! { "insert": "items", "documents": Vec::from_iter(documents) }).await;
     }
 
-    async fn start(&self, connector: &dyn SourceConnector, offsets: &SourceOffsets) -> Box<dyn SourceTask> {
+    async fn start(
+        &self,
+        connector: &dyn SourceConnector,
+        offsets: &SourceOffsets,
+    ) -> Box<dyn SourceTask> {
         let context = Context::new("test", 0, FileAccess::Unrestricted);
         connector.start(&self.properties, offsets, context).await.expect("a task starts")
     }
@@ -125,8 +134,14 @@ async fn the_connectors_pass_the_shared_suite() {
 #[ignore = "needs a server"]
 async fn a_snapshot_continues_after_each_batch_across_types_of_id() {
     let items = Items::new("resumed", &[]).await;
-    let ids =
-        [Bson::Int32(1), Bson::Double(1.5), "$a".into(), "b".into(), doc! { "a": 1 }.into(), true.into()];
+    let ids = [
+        Bson::Int32(1),
+        Bson::Double(1.5),
+        "$a".into(),
+        "b".into(),
+        doc! { "a": 1 }.into(),
+        true.into(),
+    ];
     items
         .insert(
             ids.into_iter()
@@ -137,7 +152,8 @@ async fn a_snapshot_continues_after_each_batch_across_types_of_id() {
     for connector in [&DebeziumSource as &dyn SourceConnector, &MongoSource] {
         let (mut offsets, mut found) = (SourceOffsets::new(), Vec::new());
         while found.len() < 6 {
-            let records = next_records(&mut *items.start(connector, &offsets).await, &mut offsets).await;
+            let records =
+                next_records(&mut *items.start(connector, &offsets).await, &mut offsets).await;
             assert_eq!(records.len(), 1, "a poll is limited by bytes");
             found.extend(items.id_of(&records[0]));
         }
@@ -153,18 +169,26 @@ async fn an_event_over_16_mib_arrives_whole() {
         ("capture.mode.full.update.type", "post_image"),
     ];
     let (items, mut offsets) = (Items::new("large", &settings).await, SourceOffsets::new());
-    items.run(doc! { "create": "items", "changeStreamPreAndPostImages": { "enabled": true } }).await;
+    items
+        .run(doc! { "create": "items", "changeStreamPreAndPostImages": { "enabled": true } })
+        .await;
     items.insert([doc! { "_id": 1, "n": 1, "padding": "x".repeat(9_000_000) }]).await;
     let mut task = items.start(&DebeziumSource, &offsets).await;
     next_records(&mut *task, &mut offsets).await;
-    items.run(doc! { "update": "items", "updates": [{ "q": {}, "u": { "$set": { "n": 2 } } }] }).await;
+    items
+        .run(doc! { "update": "items", "updates": [{ "q": {}, "u": { "$set": { "n": 2 } } }] })
+        .await;
     let event = next_records(&mut *task, &mut offsets).await.remove(0).value.value;
     for (field, n) in [("before", 1), ("after", 2)] {
         let text = event.get(field).and_then(|it| it.as_str()).unwrap_or_default();
-        assert!(text.len() > 9_000_000 && text.starts_with(&format!(r#"{{"_id": 1,"n": {n},"#)), "{field}");
+        assert!(
+            text.len() > 9_000_000 && text.starts_with(&format!(r#"{{"_id": 1,"n": {n},"#)),
+            "{field}"
+        );
     }
     items.insert([doc! { "n": 3 }]).await;
-    let records = next_records(&mut *items.start(&DebeziumSource, &offsets).await, &mut offsets).await;
+    let records =
+        next_records(&mut *items.start(&DebeziumSource, &offsets).await, &mut offsets).await;
     assert_eq!(items.id_of(&records[0]), Some(3), "the offset is after the last fragment");
 }
 
@@ -186,14 +210,22 @@ async fn a_warning_names_the_topic_partition_and_offset_of_a_skipped_record() {
     let items = Items::new("skipped", &[("mongo.errors.tolerance", "data")]).await;
     items.run(doc! { "create": "items", "validator": { "n": 1 } }).await;
     let context = Context::new("test", 0, FileAccess::Unrestricted);
-    let records = [(7, "not JSON"), (8, "{n: 1}"), (9, "{n: 2}")].map(|(offset, value)| SinkRecord {
-        record: Record::new("items", SchemaAndValue::NULL, SchemaAndValue::string(value)),
-        partition: Partition { topic: "consumed".into(), index: 2 },
-        offset,
-    });
-    let mut task = MongoSink.start(&items.properties, context.clone()).await.expect("a task starts");
+    let records =
+        [(7, "not JSON"), (8, "{n: 1}"), (9, "{n: 2}")].map(|(offset, value)| SinkRecord {
+            record: Record::new("items", SchemaAndValue::NULL, SchemaAndValue::string(value)),
+            partition: Partition { topic: "consumed".into(), index: 2 },
+            offset,
+        });
+    let mut task =
+        MongoSink.start(&items.properties, context.clone()).await.expect("a task starts");
     task.put(&records, &mut PutContext::new(false)).await.expect("bad records are skipped");
     let warnings = context.report().warnings;
-    assert!(warnings[0].starts_with("The record at offset 7 of consumed-2 was skipped"), "{warnings:?}");
-    assert!(warnings[1].starts_with("The record at offset 9 of consumed-2 was skipped"), "{warnings:?}");
+    assert!(
+        warnings[0].starts_with("The record at offset 7 of consumed-2 was skipped"),
+        "{warnings:?}"
+    );
+    assert!(
+        warnings[1].starts_with("The record at offset 9 of consumed-2 was skipped"),
+        "{warnings:?}"
+    );
 }

@@ -1,4 +1,5 @@
-//! Reads the current table definitions from a MySQL server, and checks whether they are also valid at an earlier binlog position.
+//! Reads the current table definitions from a MySQL server, and checks whether they are also valid
+//! at an earlier binlog position.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -30,55 +31,66 @@ pub struct Catalog {
 
 impl Catalog {
     pub async fn read(connection: &mut Connection, session: &Session) -> Result<Self> {
-        const DATABASES: &str = "SELECT schema_name, default_character_set_name, default_collation_name FROM information_schema.schemata";
+        const DATABASES: &str = "SELECT schema_name, default_character_set_name, \
+                                 default_collation_name FROM information_schema.schemata";
         let Session { settings, server, .. } = session;
-        let databases = connection
-            .rows(DATABASES)
-            .await?
-            .into_iter()
-            .map(|[name, charset, collation]| (server.table_id(&name, ""), (charset, collation)));
-        let mut catalog =
-            Self { tables: Vec::new(), databases: databases.filter(|(id, _)| settings.tracks(id)).collect() };
+        let databases =
+            connection.rows(DATABASES).await?.into_iter().map(|[name, charset, collation]| {
+                (server.table_id(&name, ""), (charset, collation))
+            });
+        let mut catalog = Self {
+            tables: Vec::new(),
+            databases: databases.filter(|(id, _)| settings.tracks(id)).collect(),
+        };
         for (id, estimated_rows) in connection.tables(server).await? {
             if !settings.tracks(&id) {
                 continue;
             }
             match connection.definition(&id).await {
-                Ok((sql, definition)) => catalog.tables.push(Entry { id, definition, estimated_rows, sql }),
+                Ok((sql, definition)) => {
+                    catalog.tables.push(Entry { id, definition, estimated_rows, sql })
+                }
                 Err(error) if error.is_retriable() || settings.captures(&id) => return Err(error),
-                // Ignore a failure to read an uncaptured table's definition, because the user may have no privileges on it.
+                // Ignore a failure to read an uncaptured table's definition, because the user may
+                // have no privileges on it.
                 Err(_) => {}
             }
         }
         Ok(catalog)
     }
 
-    /// Scans the binlog for tables whose definition may have changed since `position`. Call it after [`Self::read`].
+    /// Scans the binlog for tables whose definition may have changed since `position`. Call it
+    /// after [`Self::read`].
     pub async fn changed_since(
         connection: &mut Connection,
         session: &Session,
         position: &Position,
     ) -> Result<ChangedTables> {
         let end = connection.position(&session.server).await?;
-        if !session.settings.streams() || (&end.file, end.offset) == (&position.file, position.offset) {
+        if !session.settings.streams()
+            || (&end.file, end.offset) == (&position.file, position.offset)
+        {
             return Ok(ChangedTables::default());
         }
         binlog::changed_since(&session.settings, &session.server, position).await
     }
 
     pub fn schemas(&self, without: &ChangedTables) -> Schemas {
-        let database =
-            |charset: &String| Arc::new(Definition { charset: charset.clone(), ..Definition::default() });
+        let database = |charset: &String| {
+            Arc::new(Definition { charset: charset.clone(), ..Definition::default() })
+        };
         let databases = self.databases.iter().map(|(id, (charset, _))| (id, database(charset)));
         let mut schemas = Schemas::default();
-        for (id, definition) in databases.chain(self.tables.iter().map(|it| (&it.id, it.definition.clone())))
+        for (id, definition) in
+            databases.chain(self.tables.iter().map(|it| (&it.id, it.definition.clone())))
         {
             schemas.set(id, Some(definition).filter(|_| !without.contains(id)));
         }
         schemas
     }
 
-    /// The schema change records for a snapshot, with DDL that drops and recreates all databases and tables in the catalog.
+    /// The schema change records for a snapshot, with DDL that drops and recreates all databases
+    /// and tables in the catalog.
     pub fn records(&self, session: &Session, source: &Source) -> Vec<Record> {
         let Session { schema_changes: Some(changes), events, server, .. } = session else {
             return Vec::new();
@@ -88,13 +100,15 @@ impl Catalog {
         };
         let [charset, collation] = ["character_set_server", "collation_server"]
             .map(|name| format!("{name}={}", server.variable(name)));
-        let mut records =
-            vec![record(&format!("SET {charset}, {collation}"), &TableId::of_database(""), "", None)];
-        records.extend(
-            self.tables
-                .iter()
-                .map(|it| record(&format!("DROP TABLE IF EXISTS {}", it.id.quoted()), &it.id, "DROP", None)),
-        );
+        let mut records = vec![record(
+            &format!("SET {charset}, {collation}"),
+            &TableId::of_database(""),
+            "",
+            None,
+        )];
+        records.extend(self.tables.iter().map(|it| {
+            record(&format!("DROP TABLE IF EXISTS {}", it.id.quoted()), &it.id, "DROP", None)
+        }));
         for tables in self.tables.chunk_by(|left, right| left.id.database == right.id.database) {
             let id = TableId::of_database(&tables[0].id.database);
             if let Some((charset, collation)) = self.databases.get(&id) {
@@ -104,7 +118,9 @@ impl Catalog {
                 );
             }
             records.extend(
-                tables.iter().map(|it| record(&it.sql, &it.id, "CREATE", Some(it.definition.clone()))),
+                tables
+                    .iter()
+                    .map(|it| record(&it.sql, &it.id, "CREATE", Some(it.definition.clone()))),
             );
         }
         records

@@ -1,4 +1,5 @@
-//! The connector API that the Connect worker calls: validating the configuration, starting the task, and altering source offsets.
+//! The connector API that the Connect worker calls: validating the configuration, starting the
+//! task, and altering source offsets.
 
 use headwater_change_events::partition;
 use headwater_connect_data::{ConfigDef, ConnectError, Properties, Result};
@@ -34,7 +35,8 @@ impl Connector for BinlogConnector {
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        // Report nothing for settings that fail `ConfigDef` validation, because the worker reports those.
+        // Report nothing for settings that fail `ConfigDef` validation, because the worker reports
+        // those.
         if !config_def(*self).validate(properties).is_empty() {
             return Vec::new();
         }
@@ -42,8 +44,11 @@ impl Connector for BinlogConnector {
     }
 
     async fn check(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        let findings = async { inspection::validate(&Settings::parse(*self, properties, context)?).await };
-        findings.await.unwrap_or_else(|error| vec![Problem::error("database.hostname", error.message())])
+        let findings =
+            async { inspection::validate(&Settings::parse(*self, properties, context)?).await };
+        findings
+            .await
+            .unwrap_or_else(|error| vec![Problem::error("database.hostname", error.message())])
     }
 }
 
@@ -55,10 +60,13 @@ impl SourceConnector for BinlogConnector {
         offsets: &SourceOffsets,
         context: Context,
     ) -> Result<Box<dyn SourceTask>> {
-        Ok(Box::new(Task::start(Settings::parse(*self, properties, &context)?, offsets, context).await?))
+        Ok(Box::new(
+            Task::start(Settings::parse(*self, properties, &context)?, offsets, context).await?,
+        ))
     }
 
-    /// As in Debezium, exactly-once delivery covers only streaming. An interrupted snapshot can repeat rows.
+    /// As in Debezium, exactly-once delivery covers only streaming. An interrupted snapshot can
+    /// repeat rows.
     fn supports_exactly_once(&self, _properties: &Properties) -> bool {
         true
     }
@@ -78,7 +86,8 @@ impl SourceConnector for BinlogConnector {
         _context: &Context,
     ) -> Result<bool> {
         let expected = partition(properties.get("topic.prefix").map_or("", |prefix| prefix.trim()));
-        for (partition, offset) in offsets.iter().filter_map(|(partition, offset)| Some((partition, offset?)))
+        for (partition, offset) in
+            offsets.iter().filter_map(|(partition, offset)| Some((partition, offset?)))
         {
             if *partition == expected {
                 Offset::parse(offset)?;

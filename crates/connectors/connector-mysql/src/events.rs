@@ -48,7 +48,8 @@ impl Events {
     }
 
     pub fn source(&self, source: &Source, database: &Arc<str>, table: Value) -> Value {
-        let Source { time_us, snapshot, server_id, gtid, file, offset, row, thread, query } = source.clone();
+        let Source { time_us, snapshot, server_id, gtid, file, offset, row, thread, query } =
+            source.clone();
         let mut values = self.envelopes.source(
             &self.source_schema,
             time_us,
@@ -56,7 +57,13 @@ impl Events {
             database.clone().into(),
             Value::Null,
         );
-        values.extend([table, i64::from(server_id).into(), gtid, file.into(), offset.cast_signed().into()]);
+        values.extend([
+            table,
+            i64::from(server_id).into(),
+            gtid,
+            file.into(),
+            offset.cast_signed().into(),
+        ]);
         values.extend([row.into(), thread.into(), query]);
         Struct::from_values(self.source_schema.clone(), values).into()
     }

@@ -1,4 +1,5 @@
-//! Global transaction ids. MySQL numbers the transactions of each server, and MariaDB those of each replication domain.
+//! Global transaction ids. MySQL numbers the transactions of each server, and MariaDB those of each
+//! replication domain.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -38,8 +39,8 @@ impl fmt::Display for Gtid {
     }
 }
 
-/// A GTID set: the transactions executed before a binlog position. Its text has only letters, digits and `_:,-`, so it needs no escaping
-/// in SQL.
+/// A GTID set: the transactions executed before a binlog position. Its text has only letters,
+/// digits and `_:,-`, so it needs no escaping in SQL.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum GtidSet {
     MySql(Intervals),
@@ -47,7 +48,8 @@ pub enum GtidSet {
     MariaDb(BTreeMap<u32, (u32, u64)>),
 }
 
-/// For each originating server, the sorted, non-adjacent, inclusive ranges of GTID transaction numbers.
+/// For each originating server, the sorted, non-adjacent, inclusive ranges of GTID transaction
+/// numbers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Intervals(BTreeMap<String, Vec<(u64, u64)>>);
 
@@ -62,8 +64,9 @@ impl GtidSet {
                 .and(Some(Self::MySql(set)));
         }
         let last = |item: &str| {
-            let (domain, (server, sequence)) =
-                item.split_once('-').and_then(|(domain, rest)| Some((domain, rest.split_once('-')?)))?;
+            let (domain, (server, sequence)) = item
+                .split_once('-')
+                .and_then(|(domain, rest)| Some((domain, rest.split_once('-')?)))?;
             Some((domain.parse().ok()?, (server.parse().ok()?, sequence.parse().ok()?)))
         };
         items.map(last).collect::<Option<_>>().map(Self::MariaDb)
@@ -82,7 +85,8 @@ impl GtidSet {
             (Self::MariaDb(domains), Gtid::MariaDb { domain, server, sequence }) => {
                 domains.insert(domain, (server, sequence));
             }
-            // Adopt the flavor of the added GTID, because a set parsed from an empty string could be MySQL's or MariaDB's.
+            // Adopt the flavor of the added GTID, because a set parsed from an empty string could
+            // be MySQL's or MariaDB's.
             (_, Gtid::MySql { source, number }) => {
                 *self = Self::MySql(Intervals([(source, vec![(number, number)])].into()))
             }
@@ -96,8 +100,10 @@ impl GtidSet {
 impl Intervals {
     /// Adds the GTIDs of an item such as `UUID:1-5:7:TAG:1-3`.
     fn add_text(&mut self, item: &str) -> Option<()> {
-        let is_plain = item.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_:-".contains(&byte));
-        let (uuid, parts) = item.split_once(':').filter(|(uuid, _)| is_plain && uuid.len() == 36)?;
+        let is_plain =
+            item.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_:-".contains(&byte));
+        let (uuid, parts) =
+            item.split_once(':').filter(|(uuid, _)| is_plain && uuid.len() == 36)?;
         let mut source = uuid.to_owned();
         for part in parts.split(':') {
             if part.starts_with(|c: char| c.is_ascii_alphabetic() || c == '_') {
@@ -125,7 +131,9 @@ impl Intervals {
 
     fn items(&self) -> impl Iterator<Item = String> {
         self.0.iter().map(|(source, ranges)| {
-            ranges.iter().fold(source.clone(), |text, (first, last)| format!("{text}:{first}-{last}"))
+            ranges
+                .iter()
+                .fold(source.clone(), |text, (first, last)| format!("{text}:{first}-{last}"))
         })
     }
 
@@ -165,10 +173,18 @@ mod tests {
     fn both_forms_are_read_and_nothing_else() {
         let text = |text: &str| GtidSet::parse(text).map(|set| set.to_string());
         assert_eq!(text(" 1-2-9,\n0-1-7"), Some("0-1-7,1-2-9".to_owned()));
-        assert_eq!(text(&format!("{UUID}:7:1-5:6:Tag:2")), Some(format!("{UUID}:1-7,{UUID}:tag:2-2")));
-        for invalid in
-            ["0-1", "0-1-7'", "a:1", &format!("{UUID}:5-1"), &format!("{UUID}:0"), &format!("{UUID}:t':1")]
-        {
+        assert_eq!(
+            text(&format!("{UUID}:7:1-5:6:Tag:2")),
+            Some(format!("{UUID}:1-7,{UUID}:tag:2-2"))
+        );
+        for invalid in [
+            "0-1",
+            "0-1-7'",
+            "a:1",
+            &format!("{UUID}:5-1"),
+            &format!("{UUID}:0"),
+            &format!("{UUID}:t':1"),
+        ] {
             assert_eq!(text(invalid), None, "{invalid}");
         }
     }
@@ -187,7 +203,11 @@ mod tests {
             let runs = numbers
                 .chunk_by(|left, right| left + 1 == *right)
                 .map(|run| format!(":{}-{}", run[0], run[run.len() - 1]));
-            assert_eq!(set.to_string(), format!("{UUID}{}", runs.collect::<String>()), "seed {seed}");
+            assert_eq!(
+                set.to_string(),
+                format!("{UUID}{}", runs.collect::<String>()),
+                "seed {seed}"
+            );
             assert_eq!(GtidSet::parse(&set.to_string()), Some(set), "seed {seed}");
         }
     }

@@ -1,4 +1,5 @@
-//! Checks a MySQL server for problems: errors that prevent change capture, and warnings about unexpected behaviour.
+//! Checks a MySQL server for problems: errors that prevent change capture, and warnings about
+//! unexpected behaviour.
 
 use headwater_change_events::{list, null_default_warning};
 use headwater_connect_data::{ConnectError, Result};
@@ -7,8 +8,8 @@ use headwater_connector_api::{Context, Problem};
 use crate::server::{Connection, Server};
 use crate::settings::Settings;
 
-const AFTER_A_GAP: &str =
-    "A connector that has already run then needs a new snapshot for the changes that it has missed.";
+const AFTER_A_GAP: &str = "A connector that has already run then needs a new snapshot for the \
+    changes that it has missed.";
 
 pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
     let mut connection = Connection::open(settings).await?;
@@ -16,7 +17,8 @@ pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
     problems(&mut connection, settings, &server).await
 }
 
-/// Reports the problems found on the MySQL server: adds warnings to the task's status, and fails at the first error.
+/// Reports the problems found on the MySQL server: adds warnings to the task's status, and fails at
+/// the first error.
 pub fn report(problems: Vec<Problem>, context: &Context) -> Result<()> {
     for problem in problems {
         if !problem.is_warning {
@@ -40,7 +42,8 @@ pub async fn problems(
     Ok(problems)
 }
 
-/// Finds the server settings that would keep changes of captured tables out of the binlog. A running task repeats this check.
+/// Finds the server settings that would keep changes of captured tables out of the binlog. A
+/// running task repeats this check.
 pub async fn log_problems(
     connection: &mut Connection,
     settings: &Settings,
@@ -59,12 +62,14 @@ pub async fn log_problems(
     if !settings.streams() {
         return Ok(problems);
     }
-    if let Some(name) =
-        ["log_replica_updates", "log_slave_updates"].into_iter().find(|name| server.variable(name) == "OFF")
+    if let Some(name) = ["log_replica_updates", "log_slave_updates"]
+        .into_iter()
+        .find(|name| server.variable(name) == "OFF")
         && connection.is_replicating(server).await?
     {
         let message = format!(
-            "The server is a replica, and its binary log lacks the replicated changes. Restart it with {name}=ON. {AFTER_A_GAP}"
+            "The server is a replica, and its binary log lacks the replicated changes. Restart it \
+             with {name}=ON. {AFTER_A_GAP}"
         );
         problems.push(Problem::error("database.hostname", message));
     }
@@ -73,8 +78,9 @@ pub async fn log_problems(
             list.split(',').any(|name| *server.table_id(name, "").database == *database)
         };
         // Ignore `binlog-ignore-db` if `binlog-do-db` is set, as the server does.
-        let is_logged =
-            |database: &str| if only.is_empty() { !has(&ignored, database) } else { has(&only, database) };
+        let is_logged = |database: &str| {
+            if only.is_empty() { !has(&ignored, database) } else { has(&only, database) }
+        };
         let tables = connection.tables(server).await?.into_iter().map(|(id, _)| id);
         let names: Vec<_> = tables
             .filter(|id| settings.captures(id) && !is_logged(&id.database))
@@ -85,11 +91,13 @@ pub async fn log_problems(
     Ok(problems)
 }
 
-/// Reports tables that the server's binlog filter excludes. Without an include list, that filter selects the captured tables.
+/// Reports tables that the server's binlog filter excludes. Without an include list, that filter
+/// selects the captured tables.
 fn filtered_tables(names: &[String], settings: &Settings) -> Problem {
     let lists = [&settings.config.included_databases, &settings.config.table_lists.included_tables];
     let message = format!(
-        "binlog-do-db or binlog-ignore-db keeps the changes of {} out of the binary log. Exclude them, or restart the server without that filter. {AFTER_A_GAP}",
+        "binlog-do-db or binlog-ignore-db keeps the changes of {} out of the binary log. Exclude \
+         them, or restart the server without that filter. {AFTER_A_GAP}",
         list(names)
     );
     match lists.iter().find(|patterns| !patterns.is_empty()) {
@@ -104,7 +112,8 @@ async fn column_warnings(
     server: &Server,
 ) -> Result<Vec<Problem>> {
     let label_warning = (server.variable("binlog_row_metadata") != "FULL").then(|| {
-"The catalog shows ? for emoji in labels. Without binlog_row_metadata=FULL the stream does too, for".to_owned()
+"The catalog shows ? for emoji in labels. Without binlog_row_metadata=FULL the stream does too, \
+ for".to_owned()
 });
     let checks = [
         (
@@ -118,7 +127,8 @@ async fn column_warnings(
     for (setting, condition, message) in checks {
         let Some(message) = message else { continue };
         let sql = format!(
-            "SELECT table_schema, table_name, column_name FROM information_schema.columns WHERE {condition}"
+            "SELECT table_schema, table_name, column_name FROM information_schema.columns WHERE \
+             {condition}"
         );
         let name = |[database, table, column]: [String; 3]| {
             let id = server.table_id(&database, &table);
@@ -127,7 +137,8 @@ async fn column_warnings(
         };
         let names: Vec<_> = connection.rows(&sql).await?.into_iter().filter_map(name).collect();
         warnings.extend(
-            (!names.is_empty()).then(|| Problem::warning(setting, format!("{message}: {}.", list(&names)))),
+            (!names.is_empty())
+                .then(|| Problem::warning(setting, format!("{message}: {}.", list(&names)))),
         );
     }
     Ok(warnings)
@@ -142,12 +153,14 @@ fn server_problems(settings: &Settings, server: &Server) -> Vec<Problem> {
         ("log_bin_compress", "OFF"),
     ];
     let mut problems = Vec::new();
-    // A snapshot without streaming needs only a binlog position, so it checks only that the binlog is enabled.
+    // A snapshot without streaming needs only a binlog position, so it checks only that the binlog
+    // is enabled.
     for (name, expected) in &required[..if settings.streams() { required.len() } else { 1 }] {
         let found = server.variable(name);
         if !found.is_empty() && found != *expected {
-            let message =
-                format!("The server has {name}={found}, and change capture needs {name}='{expected}'.");
+            let message = format!(
+                "The server has {name}={found}, and change capture needs {name}='{expected}'."
+            );
             problems.push(Problem::error("database.hostname", message));
         }
     }
@@ -158,19 +171,22 @@ fn server_problems(settings: &Settings, server: &Server) -> Vec<Problem> {
         ));
     }
     if server.is_mariadb && settings.config.includes_queries {
-        problems.push(Problem::error("include.query", "include.query is not supported with MariaDB."));
+        problems
+            .push(Problem::error("include.query", "include.query is not supported with MariaDB."));
     }
     if settings.config.database_whitelist.is_some() {
-        let message = "database.whitelist selects the databases unless database.include.list is set, but Debezium 2.0 and later ignore it. Rename or remove it.";
+        let message = "database.whitelist selects the databases unless database.include.list is \
+                       set, but Debezium 2.0 and later ignore it. Rename or remove it.";
         problems.push(Problem::warning("database.whitelist", message));
     }
     if !server.has_gtids {
-        let message = "The server does not have gtid_mode=ON, so the connector cannot continue on another server after a failover.";
+        let message = "The server does not have gtid_mode=ON, so the connector cannot continue on \
+                       another server after a failover.";
         problems.push(Problem::warning("database.hostname", message));
     }
     if server.variable("binlog_transaction_compression") == "ON" {
-        let message =
-            "With binlog_transaction_compression=ON each transaction must fit into the worker's memory.";
+        let message = "With binlog_transaction_compression=ON each transaction must fit into the \
+                       worker's memory.";
         problems.push(Problem::warning("database.hostname", message));
     }
     problems
@@ -181,16 +197,21 @@ async fn table_warnings(
     settings: &Settings,
     server: &Server,
 ) -> Result<Vec<Problem>> {
-    const CASCADES: &str = "SELECT constraint_schema, table_name FROM information_schema.referential_constraints \
-        WHERE delete_rule IN ('CASCADE', 'SET NULL') OR update_rule IN ('CASCADE', 'SET NULL')";
-    const UNSIGNED: &str = "SELECT table_schema, table_name FROM information_schema.columns WHERE column_type LIKE 'bigint%unsigned%'";
+    const CASCADES: &str = "SELECT constraint_schema, table_name FROM \
+                            information_schema.referential_constraints WHERE delete_rule IN \
+                            ('CASCADE', 'SET NULL') OR update_rule IN ('CASCADE', 'SET NULL')";
+    const UNSIGNED: &str = "SELECT table_schema, table_name FROM information_schema.columns WHERE \
+                            column_type LIKE 'bigint%unsigned%'";
     let mut warnings = Vec::new();
     let first_captured = |rows: Vec<[String; 2]>| {
-        rows.iter().map(|[database, name]| server.table_id(database, name)).find(|id| settings.captures(id))
+        rows.iter()
+            .map(|[database, name]| server.table_id(database, name))
+            .find(|id| settings.captures(id))
     };
     if let Some(id) = first_captured(connection.rows(CASCADES).await?) {
         let message = format!(
-            "A foreign key of {id} cascades. The binary log may lack the rows that a cascade changes, and they then have no events."
+            "A foreign key of {id} cascades. The binary log may lack the rows that a cascade \
+             changes, and they then have no events."
         );
         warnings.push(Problem::warning("table.include.list", message));
     }
@@ -198,7 +219,8 @@ async fn table_warnings(
         && let Some(id) = first_captured(connection.rows(UNSIGNED).await?)
     {
         let message = format!(
-            "{id} has a BIGINT UNSIGNED, whose values from 2^63 on become negative. bigint.unsigned.handling.mode=precise avoids that."
+            "{id} has a BIGINT UNSIGNED, whose values from 2^63 on become negative. \
+             bigint.unsigned.handling.mode=precise avoids that."
         );
         warnings.push(Problem::warning("bigint.unsigned.handling.mode", message));
     }

@@ -1,4 +1,5 @@
-//! Reads the fields of a binlog event or a binary JSON document. Each method returns None at the end of the bytes.
+//! Reads the fields of a binlog event or a binary JSON document. Each method returns None at the
+//! end of the bytes.
 
 #[derive(Clone, Copy, Debug)]
 pub struct Reader<'a>(&'a [u8]);

@@ -13,7 +13,8 @@ pub struct TableId {
 }
 
 impl TableId {
-    /// Creates a table id. The names are lower-cased if `folds` is set, which follows the server's `lower_case_table_names`.
+    /// Creates a table id. The names are lower-cased if `folds` is set, which follows the server's
+    /// `lower_case_table_names`.
     pub fn new(database: &str, name: &str, folds: bool) -> Self {
         let fold = |name: &str| if folds { name.to_lowercase().into() } else { name.into() };
         Self { database: fold(database), name: fold(name) }
@@ -42,7 +43,8 @@ pub fn quoted(name: &str) -> String {
     headwater_database::Dialect::MySql.quote(name)
 }
 
-/// The definition of a table or database, stored as JSON in the offsets topic. A database has only a character set.
+/// The definition of a table or database, stored as JSON in the offsets topic. A database has only
+/// a character set.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Definition {
@@ -154,7 +156,10 @@ impl Column {
 
     fn sql_type(&self) -> (Family, i32) {
         let suffixes = [" BINARY", " ZEROFILL", " UNSIGNED", " SIGNED"];
-        match suffixes.iter().fold(self.type_name.as_str(), |name, suffix| name.trim_end_matches(suffix)) {
+        match suffixes
+            .iter()
+            .fold(self.type_name.as_str(), |name, suffix| name.trim_end_matches(suffix))
+        {
             "BOOL" | "BOOLEAN" => (Family::Boolean, 16),
             "TINYINT" | "INT1" => (Family::Integer { bytes: 1 }, -6),
             "SMALLINT" | "INT2" => (Family::Integer { bytes: 2 }, 5),
@@ -174,22 +179,26 @@ impl Column {
             "TIMESTAMP" => (Family::Timestamp, 2014),
             "CHAR" | "CHARACTER" => (Family::Text, 1),
             "NCHAR" | "NATIONAL CHAR" | "NATIONAL CHARACTER" => (Family::Text, -15),
-            name if name == "NVARCHAR" || name.starts_with("NATIONAL ") || name.starts_with("NCHAR ") => {
+            name if name == "NVARCHAR"
+                || name.starts_with("NATIONAL ")
+                || name.starts_with("NCHAR ") =>
+            {
                 (Family::Text, -9)
             }
-            "VARCHAR" | "TINYTEXT" | "TEXT" | "MEDIUMTEXT" | "LONGTEXT" | "LONG" | "LONG VARCHAR" => {
-                (Family::Text, 12)
-            }
+            "VARCHAR" | "TINYTEXT" | "TEXT" | "MEDIUMTEXT" | "LONGTEXT" | "LONG"
+            | "LONG VARCHAR" => (Family::Text, 12),
             name if name.ends_with(" VARYING") => (Family::Text, 12),
             "BINARY" => (Family::Binary, -2),
             "VARBINARY" => (Family::Binary, -3),
-            "TINYBLOB" | "BLOB" | "MEDIUMBLOB" | "LONGBLOB" | "LONG VARBINARY" => (Family::Binary, 2004),
+            "TINYBLOB" | "BLOB" | "MEDIUMBLOB" | "LONGBLOB" | "LONG VARBINARY" => {
+                (Family::Binary, 2004)
+            }
             "ENUM" => (Family::Enum, 1),
             "SET" => (Family::Set, 1),
             "JSON" => (Family::Json, 1111),
             "POINT" => (Family::Point, 1111),
-            "GEOMETRY" | "LINESTRING" | "POLYGON" | "MULTIPOINT" | "MULTILINESTRING" | "MULTIPOLYGON"
-            | "GEOMETRYCOLLECTION" | "GEOMCOLLECTION" => (Family::Geometry, 1111),
+            "GEOMETRY" | "LINESTRING" | "POLYGON" | "MULTIPOINT" | "MULTILINESTRING"
+            | "MULTIPOLYGON" | "GEOMETRYCOLLECTION" | "GEOMCOLLECTION" => (Family::Geometry, 1111),
             "VECTOR" => (Family::Vector, 1111),
             "UUID" => (Family::Uuid, 1111),
             "INET4" => (Family::Address { bytes: 4 }, 1111),

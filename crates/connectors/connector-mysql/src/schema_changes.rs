@@ -75,20 +75,52 @@ impl SchemaChanges {
                 .build(),
         };
         let has_comments = common.events.has_comments;
-        settings.config.includes_schema_changes.then_some(Self { topic, change, table, column, has_comments })
+        settings.config.includes_schema_changes.then_some(Self {
+            topic,
+            change,
+            table,
+            column,
+            has_comments,
+        })
     }
 
-    /// Builds a schema change record. It goes to the first partition, so that all changes are in order.
-    pub fn record(&self, events: &Events, source: &Source, ddl: &str, change: &TableChange) -> Record {
+    /// Builds a schema change record. It goes to the first partition, so that all changes are in
+    /// order.
+    pub fn record(
+        &self,
+        events: &Events,
+        source: &Source,
+        ddl: &str,
+        change: &TableChange,
+    ) -> Record {
         let TableChange { id, kind, definition } = change;
-        let name = format!("\"{}\".\"{}\"", id.database.replace('"', "\"\""), id.name.replace('"', "\"\""));
-        let values = vec![(*kind).into(), name.into(), definition.as_deref().map(|it| self.table(it)).into()];
-        let changes = (!id.is_database()).then(|| Struct::from_values(self.change.clone(), values).into());
-        let source = events.source(source, &id.database, (!id.is_database()).then(|| id.name.clone()).into());
+        let name = format!(
+            "\"{}\".\"{}\"",
+            id.database.replace('"', "\"\""),
+            id.name.replace('"', "\"\"")
+        );
+        let values = vec![
+            (*kind).into(),
+            name.into(),
+            definition.as_deref().map(|it| self.table(it)).into(),
+        ];
+        let changes =
+            (!id.is_database()).then(|| Struct::from_values(self.change.clone(), values).into());
+        let source = events.source(
+            source,
+            &id.database,
+            (!id.is_database()).then(|| id.name.clone()).into(),
+        );
         let (database, changes) =
             (Value::from(id.database.clone()), Value::Array(changes.into_iter().collect()));
-        let values =
-            vec![source, (now_us() / 1000).into(), database.clone(), Value::Null, ddl.into(), changes];
+        let values = vec![
+            source,
+            (now_us() / 1000).into(),
+            database.clone(),
+            Value::Null,
+            ddl.into(),
+            changes,
+        ];
         Record {
             partition: Some(0),
             headers: events.envelopes.headers().to_vec(),
@@ -98,8 +130,12 @@ impl SchemaChanges {
 
     fn table(&self, table: &Definition) -> Struct {
         let key = table.key.iter().map(|name| name.as_str().into()).collect();
-        let columns =
-            table.columns.iter().zip(1..).map(|(column, position)| self.column(column, position)).collect();
+        let columns = table
+            .columns
+            .iter()
+            .zip(1..)
+            .map(|(column, position)| self.column(column, position))
+            .collect();
         let comment = table.comment.as_deref().filter(|_| self.has_comments).into();
         Struct::from_values(
             self.table.clone(),
@@ -108,8 +144,11 @@ impl SchemaChanges {
     }
 
     fn column(&self, column: &Column, position: i32) -> Value {
-        let labels: Vec<Value> =
-            column.labels.iter().map(|label| format!("'{}'", label.replace('\'', "''")).into()).collect();
+        let labels: Vec<Value> = column
+            .labels
+            .iter()
+            .map(|label| format!("'{}'", label.replace('\'', "''")).into())
+            .collect();
         let values = vec![
             column.name.as_str().into(),
             column.jdbc_type().into(),
@@ -131,7 +170,8 @@ impl SchemaChanges {
     }
 }
 
-/// The DDL text for the `index`-th table of a statement. A DROP or RENAME of several tables is split into one statement per table.
+/// The DDL text for the `index`-th table of a statement. A DROP or RENAME of several tables is
+/// split into one statement per table.
 pub fn part_of(sql: &str, statement: &Statement, index: usize) -> String {
     match statement {
         Statement::DropTables(ids) => format!("DROP TABLE {}", ids[index].quoted()),
@@ -143,7 +183,8 @@ pub fn part_of(sql: &str, statement: &Statement, index: usize) -> String {
     }
 }
 
-/// Builds the DROP DATABASE, CREATE DATABASE and USE statements that Debezium emits for a database during a snapshot.
+/// Builds the DROP DATABASE, CREATE DATABASE and USE statements that Debezium emits for a database
+/// during a snapshot.
 pub fn database_statements(name: &str, charset: &str, collation: &str) -> [String; 3] {
     let name = quoted(name);
     [

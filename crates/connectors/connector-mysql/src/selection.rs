@@ -1,5 +1,5 @@
-//! The database and table include and exclude lists. They are copied into the source offset, so that a restarted task can report newly
-//! included tables.
+//! The database and table include and exclude lists. They are copied into the source offset, so
+//! that a restarted task can report newly included tables.
 
 use headwater_change_events::list;
 use headwater_connect_data::{Properties, Result};
@@ -9,7 +9,8 @@ use crate::server::Connection;
 use crate::session::Session;
 use crate::settings::Settings;
 
-/// The source offset field that records the connector's table selection: a JSON object of the [`SETTINGS`] that are set.
+/// The source offset field that records the connector's table selection: a JSON object of the
+/// [`SETTINGS`] that are set.
 pub const FIELD: &str = "headwater_selection";
 
 const SETTINGS: [&str; 6] = [
@@ -43,7 +44,8 @@ pub async fn warn_of_added_tables(offset: &Fields, session: &Session) -> Result<
     let names: Vec<_> = added.map(|(id, _)| id.to_string()).collect();
     if !names.is_empty() {
         context.warn_of_gap(format!(
-            "Earlier rows and changes of added tables have no events until an execute-snapshot signal names them: {}.",
+            "Earlier rows and changes of added tables have no events until an execute-snapshot \
+             signal names them: {}.",
             list(&names)
         ));
     }

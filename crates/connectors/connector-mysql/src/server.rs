@@ -1,4 +1,5 @@
-//! Queries a MySQL or MariaDB server for its type and settings, its binlog position, and its table catalog.
+//! Queries a MySQL or MariaDB server for its type and settings, its binlog position, and its table
+//! catalog.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -14,12 +15,16 @@ use crate::offset::Position;
 use crate::schema::{Definition, TableId};
 use crate::settings::Settings;
 
-/// The session settings of each connection. With an empty `sql_mode`, SHOW CREATE TABLE has its standard format and CHAR values are not
-/// padded.
+/// The session settings of each connection. With an empty `sql_mode`, SHOW CREATE TABLE has its
+/// standard format and CHAR values are not padded.
 const SETUP: &str = "SET sql_mode = '', sql_quote_show_create = 1";
-const VARIABLES: &str = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'server_id', 'log_bin', 'gtid_mode', 'binlog_format', \
-    'binlog_row_image', 'binlog_row_value_options', 'log_bin_compress', 'binlog_transaction_compression', 'lower_case_table_names', \
-    'character_set_server', 'collation_server', 'server_uuid', 'log_slave_updates', 'log_replica_updates', 'wsrep_on', 'binlog_row_metadata')";
+const VARIABLES: &str = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'server_id', \
+                         'log_bin', 'gtid_mode', 'binlog_format', 'binlog_row_image', \
+                         'binlog_row_value_options', 'log_bin_compress', \
+                         'binlog_transaction_compression', 'lower_case_table_names', \
+                         'character_set_server', 'collation_server', 'server_uuid', \
+                         'log_slave_updates', 'log_replica_updates', 'wsrep_on', \
+                         'binlog_row_metadata')";
 
 pub fn driver_error(error: mysql_async::Error) -> ConnectError {
     headwater_database::Error::from(error).into()
@@ -57,16 +62,22 @@ impl Connection {
     }
 
     pub async fn row<const N: usize>(&mut self, sql: &str) -> Result<[String; N]> {
-        self.rows(sql).await?.pop().ok_or_else(|| ConnectError::fatal(format!("{sql} returned no row.")))
+        self.rows(sql)
+            .await?
+            .pop()
+            .ok_or_else(|| ConnectError::fatal(format!("{sql} returned no row.")))
     }
 
     /// The tables that the user may see, each with an estimate of its rows.
     pub async fn tables(&mut self, server: &Server) -> Result<Vec<(TableId, u64)>> {
-        const TABLES: &str = "SELECT table_schema, table_name, table_rows FROM information_schema.tables \
-            WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED') AND table_schema <> 'performance_schema'";
+        const TABLES: &str = "SELECT table_schema, table_name, table_rows FROM \
+                              information_schema.tables WHERE table_type IN ('BASE TABLE', 'SYSTEM \
+                              VERSIONED') AND table_schema <> 'performance_schema'";
         let rows = self.rows(TABLES).await?.into_iter();
         let mut tables: Vec<_> = rows
-            .map(|[database, name, rows]| (server.table_id(&database, &name), rows.parse().unwrap_or(0)))
+            .map(|[database, name, rows]| {
+                (server.table_id(&database, &name), rows.parse().unwrap_or(0))
+            })
             .collect();
         tables.sort();
         Ok(tables)
@@ -76,16 +87,19 @@ impl Connection {
     pub async fn definition(&mut self, id: &TableId) -> Result<(String, Arc<Definition>)> {
         let [_, sql] = self.row(&format!("SHOW CREATE TABLE {}", id.quoted())).await?;
         let definition = match Statement::parse(&sql, Session::default()) {
-            Statement::CreateTable { alterations, .. } => Definition::default().altered(&alterations, ""),
+            Statement::CreateTable { alterations, .. } => {
+                Definition::default().altered(&alterations, "")
+            }
             _ => None,
         };
-        let definition = definition
-            .ok_or_else(|| ConnectError::fatal(format!("The definition of {id} is not understood: {sql}")))?;
+        let definition = definition.ok_or_else(|| {
+            ConnectError::fatal(format!("The definition of {id} is not understood: {sql}"))
+        })?;
         Ok((sql, Arc::new(definition)))
     }
 
-    /// Queries the binlog status. Returns the current binlog file, its end position, the `binlog-do-db` and `binlog-ignore-db` filters,
-    /// and, for MySQL, the executed GTID set.
+    /// Queries the binlog status. Returns the current binlog file, its end position, the
+    /// `binlog-do-db` and `binlog-ignore-db` filters, and, for MySQL, the executed GTID set.
     pub async fn log_status(&mut self, server: &Server) -> Result<[String; 5]> {
         let sql = if server.is_mariadb || server.version < (8, 2) {
             "SHOW MASTER STATUS"
@@ -101,7 +115,8 @@ impl Connection {
             return Ok(true);
         }
         if server.is_mariadb {
-            // On MariaDB, detect replication with SHOW GLOBAL STATUS, which unlike SHOW SLAVE STATUS needs no privilege.
+            // On MariaDB, detect replication with SHOW GLOBAL STATUS, which unlike SHOW SLAVE
+            // STATUS needs no privilege.
             return Ok(self
                 .rows("SHOW GLOBAL STATUS LIKE 'Slaves_running'")
                 .await?
@@ -109,7 +124,11 @@ impl Connection {
                 .any(|[_, count]| count != "0"));
         }
         let sql = if server.version < (8, 1) { "SHOW SLAVE STATUS" } else { "SHOW REPLICA STATUS" };
-        Ok(self.rows::<12>(sql).await?.iter().any(|[.., is_applier_running]| is_applier_running == "Yes"))
+        Ok(self
+            .rows::<12>(sql)
+            .await?
+            .iter()
+            .any(|[.., is_applier_running]| is_applier_running == "Yes"))
     }
 
     /// The current end position of the binlog.
@@ -118,17 +137,22 @@ impl Connection {
         position(file, &offset, Some(&gtids).filter(|_| server.has_gtids && !server.is_mariadb))
     }
 
-    /// The binlog position of the current WITH CONSISTENT SNAPSHOT transaction, as MariaDB reports it.
+    /// The binlog position of the current WITH CONSISTENT SNAPSHOT transaction, as MariaDB reports
+    /// it.
     pub async fn snapshot_position(&mut self) -> Result<Position> {
         let (file, offset) = self.committed_offset().await?;
-        let [gtids] = self.row(&format!("SELECT BINLOG_GTID_POS({}, {offset})", literal(&file))).await?;
+        let [gtids] =
+            self.row(&format!("SELECT BINLOG_GTID_POS({}, {offset})", literal(&file))).await?;
         position(file, &offset.to_string(), Some(&gtids))
     }
 
-    /// The binlog file and offset up to which committed transactions are visible to MariaDB queries.
+    /// The binlog file and offset up to which committed transactions are visible to MariaDB
+    /// queries.
     pub async fn committed_offset(&mut self) -> Result<(String, u64)> {
         match &self.rows("SHOW STATUS LIKE 'binlog_snapshot_%'").await?[..] {
-            [[_, file], [_, offset]] => position(file.clone(), offset, None).map(|it| (it.file, it.offset)),
+            [[_, file], [_, offset]] => {
+                position(file.clone(), offset, None).map(|it| (it.file, it.offset))
+            }
             _ => Err(ConnectError::fatal(
                 "The server does not report binlog_snapshot_file and binlog_snapshot_position.",
             )),
@@ -144,7 +168,8 @@ fn position(file: String, offset: &str, gtids: Option<&String>) -> Result<Positi
     Ok(Position { file, offset: offset.parse().map_err(|_| invalid(offset))?, gtids })
 }
 
-/// The database server's properties, which do not change while a task runs and do not depend on the connector's class.
+/// The database server's properties, which do not change while a task runs and do not depend on the
+/// connector's class.
 pub struct Server {
     pub is_mariadb: bool,
     pub has_gtids: bool,
@@ -157,14 +182,18 @@ pub struct Server {
 
 impl Server {
     pub async fn inspect(connection: &mut Connection) -> Result<Self> {
-        let variables: HashMap<_, _> =
-            connection.rows(VARIABLES).await?.into_iter().map(|[name, value]| (name, value)).collect();
+        let variables: HashMap<_, _> = connection
+            .rows(VARIABLES)
+            .await?
+            .into_iter()
+            .map(|[name, value]| (name, value))
+            .collect();
         let variable = |name: &str| variables.get(name).map_or("", String::as_str);
         let is_mariadb = variable("version").contains("MariaDB");
         let mut numbers = variable("version").split('.').map(|number| number.parse().unwrap_or(0));
         let version = (numbers.next().unwrap_or(0), numbers.next().unwrap_or(0));
-        // From MariaDB 10.10, read `collation_character_set_applicability`, the only table with the ids of collations that apply to
-        // several character sets.
+        // From MariaDB 10.10, read `collation_character_set_applicability`, the only table with the
+        // ids of collations that apply to several character sets.
         let table = if is_mariadb && version >= (10, 10) {
             "collation_character_set_applicability"
         } else {
@@ -191,7 +220,8 @@ impl Server {
         self.variables.get(name).map_or("", String::as_str)
     }
 
-    /// The server's `server_uuid` (MySQL) or `server_id` (MariaDB), which identifies whose binlog files a position refers to.
+    /// The server's `server_uuid` (MySQL) or `server_id` (MariaDB), which identifies whose binlog
+    /// files a position refers to.
     pub fn identity(&self) -> &str {
         self.variable(if self.is_mariadb { "server_id" } else { "server_uuid" })
     }
@@ -200,9 +230,13 @@ impl Server {
         TableId::new(database, name, self.folds_names)
     }
 
-    /// The GTID set from which to request the binlog; `None` if GTIDs are unavailable or ignored. Unlike a file position, it stays valid
-    /// on another server after a failover.
-    pub fn usable_gtids<'a>(&self, settings: &Settings, position: &'a Position) -> Option<&'a GtidSet> {
+    /// The GTID set from which to request the binlog; `None` if GTIDs are unavailable or ignored.
+    /// Unlike a file position, it stays valid on another server after a failover.
+    pub fn usable_gtids<'a>(
+        &self,
+        settings: &Settings,
+        position: &'a Position,
+    ) -> Option<&'a GtidSet> {
         let is_wanted = self.has_gtids && !settings.config.ignores_gtids;
         position.gtids.as_ref().filter(|set| is_wanted && !set.is_empty())
     }

@@ -25,14 +25,16 @@ use crate::session::Session;
 use crate::table::Table;
 use crate::types::{Cell, DateTime};
 
-/// MySQL's error codes for an unknown column and an unknown table. During a snapshot they mean that it was dropped or renamed after the
-/// snapshot began.
+/// MySQL's error codes for an unknown column and an unknown table. During a snapshot they mean that
+/// it was dropped or renamed after the snapshot began.
 const DEFINITION_CHANGED: [u16; 2] = [1054, 1146];
 
-/// A batch of snapshot records with the position of its last row, which is `None` in the snapshot's final batch.
+/// A batch of snapshot records with the position of its last row, which is `None` in the snapshot's
+/// final batch.
 pub type Chunk = (Vec<Record>, Option<Cursor>);
 
-/// A running snapshot. Its reader is a future that `poll` drives, because the driver's result set borrows its connection.
+/// A running snapshot. Its reader is a future that `poll` drives, because the driver's result set
+/// borrows its connection.
 pub struct Snapshot {
     reader: Fuse<BoxFuture<'static, Result<()>>>,
     chunks: mpsc::Receiver<Chunk>,
@@ -41,8 +43,8 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
-    /// Starts the snapshot. `connection` is in the snapshot transaction, which sees the changes up to binlog position `seen`. The
-    /// `lock` connection stays open until the last row is read.
+    /// Starts the snapshot. `connection` is in the snapshot transaction, which sees the changes up
+    /// to binlog position `seen`. The `lock` connection stays open until the last row is read.
     pub fn start(
         connection: Connection,
         lock: Option<Connection>,
@@ -53,16 +55,18 @@ impl Snapshot {
     ) -> Result<Self> {
         let common = &session.settings.common;
         let is_read = |entry: &&Entry| {
-            let is_listed =
-                common.snapshot_tables.is_empty() || common.snapshot_tables.matches(&entry.id.to_string());
+            let is_listed = common.snapshot_tables.is_empty()
+                || common.snapshot_tables.matches(&entry.id.to_string());
             session.settings.reads_rows() && session.settings.captures(&entry.id) && is_listed
         };
         let mut entries: Vec<_> = catalog.tables.iter().filter(is_read).collect();
         entries.sort_by_cached_key(|entry| common.tables.include.position(&entry.id.to_string()));
-        let is_valid =
-            |cursor: &Cursor| entries.get(cursor.index).is_some_and(|it| it.id.to_string() == cursor.table);
+        let is_valid = |cursor: &Cursor| {
+            entries.get(cursor.index).is_some_and(|it| it.id.to_string() == cursor.table)
+        };
         let cursor = offset.snapshot.clone().filter(is_valid);
-        let scans = entries.iter().enumerate().skip(cursor.as_ref().map_or(0, |cursor| cursor.index));
+        let scans =
+            entries.iter().enumerate().skip(cursor.as_ref().map_or(0, |cursor| cursor.index));
         let scans = scans
             .map(|(index, entry)| Scan::new(index, entry, cursor.as_ref(), &session))
             .collect::<Result<_>>()?;
@@ -91,7 +95,11 @@ impl Snapshot {
             searched: seen,
             changed: ChangedTables::default(),
         };
-        Ok(Self { reader: reader.run(connection, lock, scans).boxed().fuse(), chunks, connection_id })
+        Ok(Self {
+            reader: reader.run(connection, lock, scans).boxed().fuse(),
+            chunks,
+            connection_id,
+        })
     }
 
     /// The snapshot's next chunk; `None` if none arrives in time.
@@ -111,13 +119,19 @@ struct Scan {
     table: Table,
     sql: String,
     is_custom: bool,
-    /// The index of the column by which the snapshot orders the table's rows, so that an interrupted scan can resume after any row.
+    /// The index of the column by which the snapshot orders the table's rows, so that an
+    /// interrupted scan can resume after any row.
     order: Option<usize>,
     estimated_rows: u64,
 }
 
 impl Scan {
-    fn new(index: usize, entry: &Entry, cursor: Option<&Cursor>, session: &Session) -> Result<Arc<Self>> {
+    fn new(
+        index: usize,
+        entry: &Entry,
+        cursor: Option<&Cursor>,
+        session: &Session,
+    ) -> Result<Arc<Self>> {
         let Entry { id, definition, estimated_rows, .. } = entry;
         let table = Table::new(id.clone(), definition.clone(), session)?;
         let custom = session.settings.common.snapshot_queries.get(&id.to_string());
@@ -125,12 +139,15 @@ impl Scan {
             [name] if custom.is_none() => definition.position(name),
             _ => None,
         };
-        let order =
-            order.filter(|column| matches!(definition.columns[*column].family(), Family::Integer { .. }));
-        // Select only the needed columns, because the user may lack the privilege to read the others.
-        let needed =
-            (0..definition.columns.len()).filter(|column| table.uses(*column) || order == Some(*column));
-        let mut columns: Vec<_> = needed.map(|column| quoted(&definition.columns[column].name)).collect();
+        let order = order.filter(|column| {
+            matches!(definition.columns[*column].family(), Family::Integer { .. })
+        });
+        // Select only the needed columns, because the user may lack the privilege to read the
+        // others.
+        let needed = (0..definition.columns.len())
+            .filter(|column| table.uses(*column) || order == Some(*column));
+        let mut columns: Vec<_> =
+            needed.map(|column| quoted(&definition.columns[column].name)).collect();
         columns.extend(columns.is_empty().then(|| "1".to_owned()));
         let mut sql = format!("SELECT {} FROM {}", columns.join(", "), id.quoted());
         if let Some(name) = order.map(|column| quoted(&definition.columns[column].name)) {
@@ -148,7 +165,9 @@ impl Scan {
 
     fn error(&self, error: mysql_async::Error) -> ConnectError {
         let error = match error {
-            mysql_async::Error::Server(it) if DEFINITION_CHANGED.contains(&it.code) && !self.is_custom => {
+            mysql_async::Error::Server(it)
+                if DEFINITION_CHANGED.contains(&it.code) && !self.is_custom =>
+            {
                 ConnectError::retriable(&it.message).with_source(it)
             }
             other => driver_error(other),
@@ -157,7 +176,8 @@ impl Scan {
     }
 }
 
-/// A snapshot row that is held back until the next one shows whether it is the last of its table or of the snapshot.
+/// A snapshot row that is held back until the next one shows whether it is the last of its table or
+/// of the snapshot.
 struct HeldRow {
     scan: Arc<Scan>,
     row: KeyedRow,
@@ -173,7 +193,8 @@ struct Reader {
     held: Option<HeldRow>,
     /// The row count of the table that the snapshot is reading.
     rows: u64,
-    /// The position up to which the binlog has been searched for DDL since the snapshot's transaction began.
+    /// The position up to which the binlog has been searched for DDL since the snapshot's
+    /// transaction began.
     searched: Position,
     changed: ChangedTables,
 }
@@ -185,7 +206,8 @@ impl Reader {
         _lock: Option<Connection>,
         scans: Vec<Arc<Scan>>,
     ) -> Result<()> {
-        // Disable result conversion, so that text arrives in its column's character set, as it does in the binlog.
+        // Disable result conversion, so that text arrives in its column's character set, as it does
+        // in the binlog.
         connection.run("SET character_set_results = binary").await?;
         for scan in &scans {
             info!(table = %scan.table.id, "reading a table for the snapshot");
@@ -201,8 +223,8 @@ impl Reader {
         Ok(())
     }
 
-    /// Locks the table and checks that no DDL has changed it since the snapshot began. Without this check, another table renamed to this
-    /// name would be read without an error.
+    /// Locks the table and checks that no DDL has changed it since the snapshot began. Without this
+    /// check, another table renamed to this name would be read without an error.
     async fn lock_unchanged(&mut self, connection: &mut Connection, scan: &Scan) -> Result<()> {
         let id = &scan.table.id;
         // This query takes a metadata lock on the table, which lasts until the transaction ends.
@@ -212,7 +234,8 @@ impl Reader {
             .await
             .map_err(|error| scan.error(error))?;
         let end = connection.position(&self.session.server).await?;
-        self.changed.extend(Catalog::changed_since(connection, &self.session, &self.searched).await?);
+        self.changed
+            .extend(Catalog::changed_since(connection, &self.session, &self.searched).await?);
         self.searched = end;
         if self.changed.contains(id) {
             return Err(ConnectError::retriable(format!(
@@ -224,8 +247,11 @@ impl Reader {
 
     /// Reads a table with a prepared statement, because the text protocol rounds FLOAT.
     async fn read(&mut self, connection: &mut Connection, scan: &Arc<Scan>) -> Result<()> {
-        let mut result =
-            connection.0.exec_iter(scan.sql.as_str(), ()).await.map_err(|error| scan.error(error))?;
+        let mut result = connection
+            .0
+            .exec_iter(scan.sql.as_str(), ())
+            .await
+            .map_err(|error| scan.error(error))?;
         let found = result.columns_ref();
         let find = |name: &str| found.iter().position(|it| is_same_name(&it.name_str(), name));
         let places = scan.table.definition.columns.iter().map(|column| find(&column.name));
@@ -237,14 +263,21 @@ impl Reader {
                 .iter()
                 .map(|place| place.map_or(Cell::Null, |(index, kind)| cell(&row[index], kind)))
                 .collect();
-            let key = match scan.order.and_then(|column| places[column]).map(|(index, _)| &row[index]) {
-                Some(Wire::Int(key)) => Some((*key).into()),
-                Some(Wire::UInt(key)) => Some((*key).into()),
-                _ => None,
-            };
+            let key =
+                match scan.order.and_then(|column| places[column]).map(|(index, _)| &row[index]) {
+                    Some(Wire::Int(key)) => Some((*key).into()),
+                    Some(Wire::UInt(key)) => Some((*key).into()),
+                    _ => None,
+                };
             self.batch.bytes += cells
                 .iter()
-                .map(|it| if let Cell::Bytes(bytes) | Cell::JsonText(bytes) = it { bytes.len() } else { 8 })
+                .map(|it| {
+                    if let Cell::Bytes(bytes) | Cell::JsonText(bytes) = it {
+                        bytes.len()
+                    } else {
+                        8
+                    }
+                })
                 .sum::<usize>();
             let next = HeldRow {
                 scan: scan.clone(),
@@ -266,8 +299,9 @@ impl Reader {
         Ok(())
     }
 
-    /// Holds back `next` and adds the previous row to the batch, because a row's snapshot marker depends on the row after it. If the
-    /// batch is then full, returns the snapshot position of the added row.
+    /// Holds back `next` and adds the previous row to the batch, because a row's snapshot marker
+    /// depends on the row after it. If the batch is then full, returns the snapshot position of the
+    /// added row.
     fn hold(&mut self, next: HeldRow) -> Option<Cursor> {
         let is_last_in_table = next.is_first;
         let previous = self.held.replace(next)?;
@@ -279,7 +313,11 @@ impl Reader {
         };
         let (scan, key) = (previous.scan.clone(), previous.key);
         self.push(previous, marker);
-        self.batch.is_full().then(|| Cursor { index: scan.index, table: scan.table.id.to_string(), key })
+        self.batch.is_full().then(|| Cursor {
+            index: scan.index,
+            table: scan.table.id.to_string(),
+            key,
+        })
     }
 
     fn push(&mut self, HeldRow { scan, row: (key, after), .. }: HeldRow, marker: SnapshotMarker) {
@@ -304,7 +342,8 @@ impl Reader {
 
 pub fn cell(value: &Wire, column_type: ColumnType) -> Cell<'_> {
     let clock_us = |hours: u32, minutes: u8, seconds: u8, us: u32| {
-        (i64::from(hours) * 3600 + i64::from(minutes) * 60 + i64::from(seconds)) * SECOND_US + i64::from(us)
+        (i64::from(hours) * 3600 + i64::from(minutes) * 60 + i64::from(seconds)) * SECOND_US
+            + i64::from(us)
     };
     match *value {
         Wire::NULL => Cell::Null,
@@ -314,9 +353,12 @@ pub fn cell(value: &Wire, column_type: ColumnType) -> Cell<'_> {
         Wire::UInt(bits) => Cell::Integer { bits, bytes: 8 },
         Wire::Float(number) => Cell::Float(number),
         Wire::Double(number) => Cell::Double(number),
-        Wire::Date(year, month, day, hours, minutes, seconds, us) => {
-            Cell::DateTime(DateTime { year, month, day, us: clock_us(hours.into(), minutes, seconds, us) })
-        }
+        Wire::Date(year, month, day, hours, minutes, seconds, us) => Cell::DateTime(DateTime {
+            year,
+            month,
+            day,
+            us: clock_us(hours.into(), minutes, seconds, us),
+        }),
         Wire::Time(is_negative, days, hours, minutes, seconds, us) => {
             let us = clock_us(days * 24 + u32::from(hours), minutes, seconds, us);
             Cell::Time(if is_negative { -us } else { us })

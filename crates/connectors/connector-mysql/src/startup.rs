@@ -1,4 +1,5 @@
-//! Task startup: decides whether to take a snapshot or resume streaming, and finds the initial binlog position and table definitions.
+//! Task startup: decides whether to take a snapshot or resume streaming, and finds the initial
+//! binlog position and table definitions.
 
 use std::sync::Arc;
 
@@ -18,8 +19,8 @@ use crate::snapshot::Snapshot;
 /// The MySQL error codes for denied access or a missing privilege.
 const ACCESS_DENIED: [u16; 3] = [1044, 1045, 1227];
 
-/// Determines how the task starts. Returns the source offset to continue from, and the snapshot to take before streaming, if one is
-/// needed.
+/// Determines how the task starts. Returns the source offset to continue from, and the snapshot to
+/// take before streaming, if one is needed.
 pub async fn begin(
     mut connection: Connection,
     session: &Arc<Session>,
@@ -37,25 +38,32 @@ pub async fn begin(
     let (position, lock) = begin_transaction(&mut connection, session).await?;
     let catalog = Catalog::read(&mut connection, session).await?;
     let changed = Catalog::changed_since(&mut connection, session, &position).await?;
-    if let Some(table) =
-        catalog.tables.iter().find(|it| changed.contains(&it.id) && session.settings.captures(&it.id))
+    if let Some(table) = catalog
+        .tables
+        .iter()
+        .find(|it| changed.contains(&it.id) && session.settings.captures(&it.id))
     {
         return Err(ConnectError::retriable(format!(
             "The definition of {} changed while the snapshot began.",
             table.id
         )));
     }
-    // When resuming an interrupted snapshot, keep the first attempt's binlog position. Streaming from a later one would miss changes to
-    // rows that were already sent.
+    // When resuming an interrupted snapshot, keep the first attempt's binlog position. Streaming
+    // from a later one would miss changes to rows that were already sent.
     let offset = resumed.unwrap_or_else(|| {
         schemas.replace(&catalog.schemas(&changed));
-        Offset { position: position.clone(), snapshot: Some(Cursor::default()), ..Offset::default() }
+        Offset {
+            position: position.clone(),
+            snapshot: Some(Cursor::default()),
+            ..Offset::default()
+        }
     });
     let snapshot = Snapshot::start(connection, lock, session.clone(), &catalog, &offset, position)?;
     Ok((offset, Some(snapshot)))
 }
 
-/// Returns the stored source offset if the task can resume from it, or `None` if it must start with a new snapshot.
+/// Returns the stored source offset if the task can resume from it, or `None` if it must start with
+/// a new snapshot.
 async fn resumable(
     connection: &mut Connection,
     session: &Session,
@@ -63,8 +71,9 @@ async fn resumable(
 ) -> Result<Option<Offset>> {
     let mode = session.settings.config.snapshot_mode;
     let Some(offset) = stored else {
-        let error =
-            ConnectError::fatal("snapshot.mode=recovery needs an offset, and the connector has none.");
+        let error = ConnectError::fatal(
+            "snapshot.mode=recovery needs an offset, and the connector has none.",
+        );
         return if mode == SnapshotMode::Recovery { Err(error) } else { Ok(None) };
     };
     let is_in_snapshot = offset.snapshot.is_some();
@@ -76,17 +85,25 @@ async fn resumable(
     match missing(connection, session, &offset).await? {
         None => Ok(Some(offset)),
         Some(reason) if is_in_snapshot || mode == SnapshotMode::WhenNeeded => {
-            session.context.warn_of_gap(format!("The stream cannot continue, so a new snapshot is taken. Deletes in the gap have no events. {reason}"));
+            session.context.warn_of_gap(format!(
+                "The stream cannot continue, so a new snapshot is taken. Deletes in the gap have \
+                 no events. {reason}"
+            ));
             Ok(None)
         }
         Some(reason) => Err(ConnectError::fatal(format!(
-            "The server's binary log does not continue from {}:{}, so changes would be lost. Reset the offsets, or set snapshot.mode=when_needed. {reason}",
+            "The server's binary log does not continue from {}:{}, so changes would be lost. Reset \
+             the offsets, or set snapshot.mode=when_needed. {reason}",
             offset.position.file, offset.position.offset
         ))),
     }
 }
 
-async fn missing(connection: &mut Connection, session: &Session, offset: &Offset) -> Result<Option<String>> {
+async fn missing(
+    connection: &mut Connection,
+    session: &Session,
+    offset: &Offset,
+) -> Result<Option<String>> {
     let Session { settings, server, .. } = session;
     if !settings.streams() {
         return Ok(None);
@@ -100,10 +117,12 @@ async fn missing(connection: &mut Connection, session: &Session, offset: &Offset
             server.identity()
         )));
     }
-    // Check that the server has all GTIDs of the stored position. MySQL itself checks only those with its own server UUID.
+    // Check that the server has all GTIDs of the stored position. MySQL itself checks only those
+    // with its own server UUID.
     if let Some(gtids) = server.usable_gtids(settings, position).filter(|_| !server.is_mariadb) {
-        let [unknown] =
-            connection.row(&format!("SELECT GTID_SUBTRACT('{gtids}', @@global.gtid_executed)")).await?;
+        let [unknown] = connection
+            .row(&format!("SELECT GTID_SUBTRACT('{gtids}', @@global.gtid_executed)"))
+            .await?;
         if !unknown.is_empty() {
             return Ok(Some(format!(
                 "The server does not have the transactions {unknown}, which were sent."
@@ -113,20 +132,23 @@ async fn missing(connection: &mut Connection, session: &Session, offset: &Offset
     binlog::missing(settings, server, position).await
 }
 
-/// Adds the missing index names to stored definitions of tables that use a unique index as their key. The names are needed to apply a
-/// later DROP INDEX.
+/// Adds the missing index names to stored definitions of tables that use a unique index as their
+/// key. The names are needed to apply a later DROP INDEX.
 async fn add_unique_indexes(
     connection: &mut Connection,
     session: &Session,
     schemas: &mut Schemas,
 ) -> Result<()> {
-    const WITHOUT_PRIMARY_KEY: &str = "SELECT table_schema, table_name FROM information_schema.statistics WHERE non_unique = 0 \
-        GROUP BY table_schema, table_name HAVING SUM(index_name = 'PRIMARY') = 0";
+    const WITHOUT_PRIMARY_KEY: &str = "SELECT table_schema, table_name FROM \
+        information_schema.statistics WHERE non_unique = 0 GROUP BY table_schema, table_name \
+        HAVING SUM(index_name = 'PRIMARY') = 0";
     for [database, name] in connection.rows(WITHOUT_PRIMARY_KEY).await? {
         let id = session.server.table_id(&database, &name);
-        let is_incomplete =
-            |it: &&Arc<Definition>| it.has_unique_key && !it.key.is_empty() && it.unique_indexes.is_empty();
-        let Some(stored) = schemas.get(&id).filter(is_incomplete).filter(|_| session.settings.captures(&id))
+        let is_incomplete = |it: &&Arc<Definition>| {
+            it.has_unique_key && !it.key.is_empty() && it.unique_indexes.is_empty()
+        };
+        let Some(stored) =
+            schemas.get(&id).filter(is_incomplete).filter(|_| session.settings.captures(&id))
         else {
             continue;
         };
@@ -135,14 +157,17 @@ async fn add_unique_indexes(
             let completed = Definition { unique_indexes, ..Definition::clone(stored) };
             schemas.set(&id, Some(Arc::new(completed)));
         } else {
-            session.context.warn(format!("The key of {id} is no longer a unique index, so rows can share it. Set message.key.columns, or reset the offsets."));
+            session.context.warn(format!(
+                "The key of {id} is no longer a unique index, so rows can share it. Set \
+                 message.key.columns, or reset the offsets."
+            ));
         }
     }
     Ok(())
 }
 
-/// Reads the table definitions from the database catalog. This is needed when resuming from a source offset stored by Debezium or set by
-/// a user, which has no table definitions.
+/// Reads the table definitions from the database catalog. This is needed when resuming from a
+/// source offset stored by Debezium or set by a user, which has no table definitions.
 async fn recover(
     connection: &mut Connection,
     session: &Session,
@@ -155,16 +180,16 @@ async fn recover(
         _ => Catalog::changed_since(connection, session, &offset.position).await?,
     };
     schemas.replace(&catalog.schemas(&changed));
-    // On MariaDB, resend the open transaction from its start: Debezium's event count may include annotate-rows events, which this
-    // connector does not receive.
+    // On MariaDB, resend the open transaction from its start: Debezium's event count may include
+    // annotate-rows events, which this connector does not receive.
     if session.server.is_mariadb {
         offset.progress = Progress::default();
     }
     Ok(())
 }
 
-/// Starts the snapshot's consistent-read transaction. Returns its binlog position and, if a lock must stay held, the connection that
-/// holds the lock.
+/// Starts the snapshot's consistent-read transaction. Returns its binlog position and, if a lock
+/// must stay held, the connection that holds the lock.
 async fn begin_transaction(
     connection: &mut Connection,
     session: &Session,
@@ -179,8 +204,8 @@ async fn begin_transaction(
         connection.run(BEGIN).await?;
         connection.snapshot_position().await?
     } else {
-        // Read the binlog position before the snapshot transaction begins. If no table lock is held, changes made in between are then
-        // streamed a second time instead of being lost.
+        // Read the binlog position before the snapshot transaction begins. If no table lock is
+        // held, changes made in between are then streamed a second time instead of being lost.
         let position = connection.position(server).await?;
         connection.run(BEGIN).await?;
         position
@@ -191,19 +216,26 @@ async fn begin_transaction(
     Ok((position, lock))
 }
 
-/// Opens a connection and takes the snapshot's read lock on it: the global lock or, if that is denied, locks on the captured tables.
-/// Writes to the locked tables are blocked until the connection is closed.
+/// Opens a connection and takes the snapshot's read lock on it: the global lock or, if that is
+/// denied, locks on the captured tables. Writes to the locked tables are blocked until the
+/// connection is closed.
 async fn lock(session: &Session) -> Result<Connection> {
     let Session { settings, server, .. } = session;
     let mut connection = Connection::open(settings).await?;
     tracing::info!("blocking writers for the snapshot");
-    // Set a timeout for acquiring the snapshot's read lock, because even a pending lock request blocks writers.
+    // Set a timeout for acquiring the snapshot's read lock, because even a pending lock request
+    // blocks writers.
     let timeout_s = settings.config.lock_timeout.as_secs().max(1);
     connection.run(&format!("SET lock_wait_timeout = {timeout_s}")).await?;
     let outcome = match connection.0.query_drop("FLUSH TABLES WITH READ LOCK").await {
-        // Fall back to locking the captured tables, because managed database services do not allow the global read lock.
+        // Fall back to locking the captured tables, because managed database services do not allow
+        // the global read lock.
         Err(mysql_async::Error::Server(error)) if ACCESS_DENIED.contains(&error.code) => {
-            let tables = connection.tables(server).await?.into_iter().filter(|(id, _)| settings.captures(id));
+            let tables = connection
+                .tables(server)
+                .await?
+                .into_iter()
+                .filter(|(id, _)| settings.captures(id));
             let locks: Vec<_> = tables.map(|(id, _)| format!("{} READ", id.quoted())).collect();
             if locks.is_empty() {
                 Ok(())

@@ -14,7 +14,8 @@ use crate::schema::{Column, Definition, TableId};
 use crate::session::Session;
 use crate::types::{Cell, Kind};
 
-/// A captured table with its Connect schemas. It is built once per table definition, because converters cache by schema identity.
+/// A captured table with its Connect schemas. It is built once per table definition, because
+/// converters cache by schema identity.
 pub struct Table {
     pub id: TableId,
     pub topic: Arc<str>,
@@ -23,7 +24,8 @@ pub struct Table {
     pub envelope: Schema,
     key: Option<Projection>,
     value: Projection,
-    /// Selects the key columns of the table's own definition, ignoring any `message.key.columns` override.
+    /// Selects the key columns of the table's own definition, ignoring any `message.key.columns`
+    /// override.
     identity: Projection,
     failures: ConversionFailures,
 }
@@ -38,8 +40,8 @@ struct Field {
     column: usize,
     kind: Kind,
     mapper: Option<Mapper>,
-    /// The value that change events carry when the column is NULL or a MySQL zero date: null, except that a required column gets its
-    /// default or, for dates, the epoch.
+    /// The value that change events carry when the column is NULL or a MySQL zero date: null,
+    /// except that a required column gets its default or, for dates, the epoch.
     absent: Value,
 }
 
@@ -55,7 +57,8 @@ impl Table {
         let topic = common.topic(&[&common.prefix, &id.database, &id.name]);
         let builder = Builder { id: &id, topic: &topic, columns: &definition.columns, session };
         let (key, value) = (builder.project(&key, false)?, builder.project(&included, true)?);
-        let identity: Vec<_> = definition.key.iter().filter_map(|name| definition.position(name)).collect();
+        let identity: Vec<_> =
+            definition.key.iter().filter_map(|name| definition.position(name)).collect();
         Ok(Self {
             identity: builder.project(&identity, false)?,
             envelope: envelope_schema(
@@ -65,7 +68,10 @@ impl Table {
             ),
             key: Some(key).filter(|key| !key.fields.is_empty()),
             value,
-            failures: ConversionFailures::new(session.settings.config.conversion_failures, &session.context),
+            failures: ConversionFailures::new(
+                session.settings.config.conversion_failures,
+                &session.context,
+            ),
             topic: topic.into(),
             definition,
             id,
@@ -74,10 +80,15 @@ impl Table {
 
     /// Whether the column appears in the key or value of the table's change events.
     pub fn uses(&self, column: usize) -> bool {
-        self.key.iter().chain([&self.value]).flat_map(|it| &it.fields).any(|field| field.column == column)
+        self.key
+            .iter()
+            .chain([&self.value])
+            .flat_map(|it| &it.fields)
+            .any(|field| field.column == column)
     }
 
-    /// A text that identifies a row. It is the same whether the row comes from a query or from the binlog.
+    /// A text that identifies a row. It is the same whether the row comes from a query or from the
+    /// binlog.
     pub fn identity(&self, row: &[Cell<'_>]) -> Result<String> {
         Ok(format!("{:?}", self.project(&self.identity, row)?.values()))
     }
@@ -119,7 +130,8 @@ impl Table {
         Ok(Struct::from_values(projection.schema.clone(), values))
     }
 
-    /// Appends the change event for a row change to `records`. A delete event is followed by a tombstone, if tombstones are enabled.
+    /// Appends the change event for a row change to `records`. A delete event is followed by a
+    /// tombstone, if tombstones are enabled.
     pub fn push_event(
         &self,
         events: &Events,
@@ -128,9 +140,12 @@ impl Table {
         transaction: Value,
         records: &mut Vec<Record>,
     ) {
-        let (operation, source) =
-            (change.operation, events.source(source, &self.id.database, self.id.name.clone().into()));
-        let record = events.envelopes.change(&self.topic, &self.envelope, change, source, transaction);
+        let (operation, source) = (
+            change.operation,
+            events.source(source, &self.id.database, self.id.name.clone().into()),
+        );
+        let record =
+            events.envelopes.change(&self.topic, &self.envelope, change, source, transaction);
         events.envelopes.push(record, operation, records);
     }
 }
@@ -144,7 +159,12 @@ struct Builder<'a> {
 
 impl Builder<'_> {
     fn schema_name(&self, suffix: &str) -> String {
-        self.session.settings.common.events.schema_names.schema_name(&format!("{}.{suffix}", self.topic))
+        self.session
+            .settings
+            .common
+            .events
+            .schema_names
+            .schema_name(&format!("{}.{suffix}", self.topic))
     }
 
     fn project(&self, indexes: &[usize], is_value: bool) -> Result<Projection> {
@@ -156,12 +176,14 @@ impl Builder<'_> {
             let column @ Column { name, type_name, .. } = &self.columns[index];
             let Some(kind) = Kind::of(column, &settings.modes) else {
                 context.warn(format!(
-                    "The column {id}.{name} is left out, because its type {type_name} has no Connect schema."
+                    "The column {id}.{name} is left out, because its type {type_name} has no \
+                     Connect schema."
                 ));
                 continue;
             };
             let (schema, field) = self.field(index, kind, is_value);
-            structure = structure.field(settings.common.events.field_names.field_name(name), schema);
+            structure =
+                structure.field(settings.common.events.field_names.field_name(name), schema);
             fields.push(field);
         }
         Ok(Projection { schema: structure.try_build().map_err(|error| error.context(id))?, fields })
@@ -171,21 +193,29 @@ impl Builder<'_> {
         let (column, common) = (&self.columns[index], &self.session.settings.common);
         let comment = column.comment.as_deref().filter(|_| common.events.has_comments);
         let Column { name, type_name, length, scale, .. } = column;
-        let description = ColumnDescription { name, type_name, length: *length, scale: *scale, comment };
+        let description =
+            ColumnDescription { name, type_name, length: *length, scale: *scale, comment };
         let mut mapper = common.mappers.of(self.id, &description).filter(|_| is_value);
-        let schema =
-            mapper.iter().fold(kind.schema(), |schema, mapper| mapper.annotate(schema, &description));
+        let schema = mapper
+            .iter()
+            .fold(kind.schema(), |schema, mapper| mapper.annotate(schema, &description));
         let schema = if column.is_required { schema } else { schema.optional() };
         let schema = comment.into_iter().fold(schema, SchemaBuilder::doc).build();
-        let default = column.default.as_ref().and_then(|literal| kind.default_value(literal, &schema));
+        let default =
+            column.default.as_ref().and_then(|literal| kind.default_value(literal, &schema));
         if schema.schema_type() != SchemaType::String
             && mapper.take_if(|mapper| mapper.hides_value()).is_some()
         {
-            self.session
-                .context
-                .warn(format!("The column {}.{name} is not masked, because it is not a string.", self.id));
+            self.session.context.warn(format!(
+                "The column {}.{name} is not masked, because it is not a string.",
+                self.id
+            ));
         }
-        let absent = default.clone().or_else(|| kind.epoch(&schema)).filter(|_| column.is_required).into();
-        (schema.to_builder().default_value(default).build(), Field { column: index, kind, mapper, absent })
+        let absent =
+            default.clone().or_else(|| kind.epoch(&schema)).filter(|_| column.is_required).into();
+        (
+            schema.to_builder().default_value(default).build(),
+            Field { column: index, kind, mapper, absent },
+        )
     }
 }

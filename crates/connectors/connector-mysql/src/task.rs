@@ -7,7 +7,8 @@ use std::time::Duration;
 use headwater_change_events::{Batch, POLL_WAIT, partition};
 use headwater_connect_data::{Record, Result};
 use headwater_connector_api::{
-    Boundary, Context, Fields, Signal, SignalTopic, SourceBatch, SourceOffsets, SourceTask, async_trait,
+    Boundary, Context, Fields, Signal, SignalTopic, SourceBatch, SourceOffsets, SourceTask,
+    async_trait,
 };
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
@@ -39,12 +40,17 @@ pub struct Task {
     /// The last source offset that was attached to a batch queued for the worker.
     reported: Option<Offset>,
     next_poll: Option<Instant>,
-    /// The serialized table include and exclude lists, which each source offset stores in [`selection::FIELD`].
+    /// The serialized table include and exclude lists, which each source offset stores in
+    /// [`selection::FIELD`].
     selection: String,
 }
 
 impl Task {
-    pub async fn start(settings: Settings, offsets: &SourceOffsets, context: Context) -> Result<Self> {
+    pub async fn start(
+        settings: Settings,
+        offsets: &SourceOffsets,
+        context: Context,
+    ) -> Result<Self> {
         let fields = offsets.get(&partition(&settings.common.prefix));
         let stored = fields.map(Offset::parse).transpose()?;
         let mut schemas = Schemas::load(
@@ -54,7 +60,10 @@ impl Task {
         )?;
         let mut connection = Connection::open(&settings).await?;
         let server = Server::inspect(&mut connection).await?;
-        inspection::report(inspection::problems(&mut connection, &settings, &server).await?, &context)?;
+        inspection::report(
+            inspection::problems(&mut connection, &settings, &server).await?,
+            &context,
+        )?;
         let events = Events::new(&settings, &context);
         let session = Arc::new(Session {
             schema_changes: SchemaChanges::new(&settings, &events),
@@ -94,8 +103,9 @@ impl Task {
             }
             Phase::BeforeStream(_) if !self.session.settings.streams() => sleep(POLL_WAIT).await,
             Phase::BeforeStream(offset) => {
-                self.phase =
-                    Phase::Stream(Box::new(Stream::start(self.session.clone(), offset.clone()).await?));
+                self.phase = Phase::Stream(Box::new(
+                    Stream::start(self.session.clone(), offset.clone()).await?,
+                ));
             }
             Phase::Stream(stream) => {
                 if let Some(time) = self.next_poll.take() {
@@ -108,8 +118,8 @@ impl Task {
                     stream.offset(),
                     if stream.is_in_transaction() { Boundary::Continue } else { Boundary::Commit },
                 );
-                // If Kafka transactions follow database transactions, emit even an empty batch at a commit, so that the Kafka
-                // transaction does not stay open until the next record.
+                // If Kafka transactions follow database transactions, emit even an empty batch at a
+                // commit, so that the Kafka transaction does not stay open until the next record.
                 let ends_transaction = boundary == Boundary::Commit
                     && self.reported.as_ref().is_some_and(|it| it.progress.events > 0);
                 if !batch.is_empty() || is_offset_due || ends_transaction {
@@ -120,18 +130,25 @@ impl Task {
         Ok(())
     }
 
-    /// Queues a batch for `poll`. Changed table definitions are queued before it, in the order that [`Schemas::take_changes`] requires.
+    /// Queues a batch for `poll`. Changed table definitions are queued before it, in the order that
+    /// [`Schemas::take_changes`] requires.
     fn enqueue(&mut self, records: Vec<Record>, offset: Offset, boundary: Boundary) {
         let prefix = &self.session.settings.common.prefix;
         let position = |offset: &Offset| {
             let mut offsets = SourceOffsets::new();
-            offsets
-                .set(partition(prefix), offset.to_fields().with(selection::FIELD, self.selection.as_str()));
+            offsets.set(
+                partition(prefix),
+                offset.to_fields().with(selection::FIELD, self.selection.as_str()),
+            );
             offsets
         };
         if let Some(definitions) = self.schemas.take_changes(prefix) {
             for offsets in self.reported.as_ref().map(position).into_iter().chain([definitions]) {
-                self.ready.push_back(SourceBatch { offsets, confirm: true, ..SourceBatch::default() });
+                self.ready.push_back(SourceBatch {
+                    offsets,
+                    confirm: true,
+                    ..SourceBatch::default()
+                });
             }
         }
         let server = Some(self.session.server.identity().to_owned());
@@ -162,7 +179,8 @@ impl SourceTask for Task {
     }
 
     async fn end_position(&mut self) -> Result<Option<Fields>> {
-        let tracks_gtids = self.reported.as_ref().is_some_and(|offset| offset.position.gtids.is_some());
+        let tracks_gtids =
+            self.reported.as_ref().is_some_and(|offset| offset.position.gtids.is_some());
         crate::verification::end_position(&self.session, tracks_gtids).await
     }
 
@@ -182,10 +200,14 @@ impl SourceTask for Task {
     }
 
     async fn stop(&mut self) {
-        // Kill the snapshot's connection on the server, because the driver would read the whole result set before closing it.
+        // Kill the snapshot's connection on the server, because the driver would read the whole
+        // result set before closing it.
         if let Phase::Snapshot(snapshot, _) = &self.phase {
-            let (sql, settings) = (format!("KILL {}", snapshot.connection_id), &self.session.settings);
-            let _ = timeout(STOP_TIMEOUT, async { Connection::open(settings).await?.run(&sql).await }).await;
+            let (sql, settings) =
+                (format!("KILL {}", snapshot.connection_id), &self.session.settings);
+            let _ =
+                timeout(STOP_TIMEOUT, async { Connection::open(settings).await?.run(&sql).await })
+                    .await;
         }
     }
 }

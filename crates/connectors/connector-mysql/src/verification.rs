@@ -31,21 +31,37 @@ impl SourceTables for BinlogConnector {
         let Session { settings, server, events, .. } = &session;
         require_stream(settings.streams())?;
         let end = connection.position(server).await?;
-        let source =
-            Source { time_us: now_us(), file: end.file.into(), offset: end.offset, ..Source::default() };
+        let source = Source {
+            time_us: now_us(),
+            file: end.file.into(),
+            offset: end.offset,
+            ..Source::default()
+        };
         let mut tables = Vec::new();
         for (id, _) in connection.tables(server).await? {
             if !settings.captures(&id) {
                 continue;
             }
             let table = Table::new(id.clone(), connection.definition(&id).await?.1, &session)?;
-            let nulls =
-                table.convert(&Vec::from_iter(table.definition.columns.iter().map(|_| Cell::Null)))?;
+            let nulls = table
+                .convert(&Vec::from_iter(table.definition.columns.iter().map(|_| Cell::Null)))?;
             let block = events.source(&source, &id.database, id.name.clone().into());
             let event = |change| {
-                events.envelopes.change(&table.topic, &table.envelope, change, block.clone(), Value::Null)
+                events.envelopes.change(
+                    &table.topic,
+                    &table.envelope,
+                    change,
+                    block.clone(),
+                    Value::Null,
+                )
             };
-            tables.push(captured_table(id.to_string(), nulls, &settings.common, &events.envelopes, event));
+            tables.push(captured_table(
+                id.to_string(),
+                nulls,
+                &settings.common,
+                &events.envelopes,
+                event,
+            ));
         }
         Ok(tables)
     }
@@ -64,8 +80,9 @@ impl SourceTables for BinlogConnector {
             return Ok(());
         }
         Err(ConnectError::config(format!(
-            "Without GTIDs and with {LOCKING}=none, a repair could undo a commit that is in the binary log but not yet visible. \
-             Set {LOCKING}=minimal, or take an incremental snapshot."
+            "Without GTIDs and with {LOCKING}=none, a repair could undo a commit that is in the \
+             binary log but not yet visible. Set {LOCKING}=minimal, or take an incremental \
+             snapshot."
         )))
     }
 
@@ -82,8 +99,8 @@ impl SourceTables for BinlogConnector {
         let end = Offset::parse(task_position)?;
         require_same_server(end.server.as_deref(), session.server.identity())?;
         let mut own = scan_properties(properties, tables);
-        // Without GTIDs, set the snapshot locking mode to `minimal`. Only a lock then guarantees that the table scan sees every
-        // transaction that the connector has already streamed.
+        // Without GTIDs, set the snapshot locking mode to `minimal`. Only a lock then guarantees
+        // that the table scan sees every transaction that the connector has already streamed.
         if session.server.usable_gtids(&session.settings, &end.position).is_none()
             && session.settings.config.locking_mode != LockingMode::None
         {
@@ -103,8 +120,9 @@ impl SourceTables for BinlogConnector {
     }
 }
 
-/// The binlog's current end, as a source offset. `None` if a new connection reaches a different server than the task's, whose positions
-/// are not comparable. GTIDs are included only if the task tracks them, which it does not if they were enabled after its snapshot.
+/// The binlog's current end, as a source offset. `None` if a new connection reaches a different
+/// server than the task's, whose positions are not comparable. GTIDs are included only if the task
+/// tracks them, which it does not if they were enabled after its snapshot.
 pub async fn end_position(task: &Session, tracks_gtids: bool) -> Result<Option<Fields>> {
     let mut connection = Connection::open(&task.settings).await?;
     let server = Server::inspect(&mut connection).await?;
@@ -114,12 +132,18 @@ pub async fn end_position(task: &Session, tracks_gtids: bool) -> Result<Option<F
     }
     let mut position = connection.position(&server).await?;
     position.gtids = position.gtids.filter(|_| tracks_gtids);
-    Ok(Some(Offset { position, server: Some(server.identity().to_owned()), ..Offset::default() }.to_fields()))
+    Ok(Some(
+        Offset { position, server: Some(server.identity().to_owned()), ..Offset::default() }
+            .to_fields(),
+    ))
 }
 
 async fn connect(settings: Settings, context: &Context) -> Result<(Connection, Session)> {
     let mut connection = Connection::open(&settings).await?;
     let server = Server::inspect(&mut connection).await?;
     let events = Events::new(&settings, context);
-    Ok((connection, Session { settings, server, context: context.clone(), events, schema_changes: None }))
+    Ok((
+        connection,
+        Session { settings, server, context: context.clone(), events, schema_changes: None },
+    ))
 }

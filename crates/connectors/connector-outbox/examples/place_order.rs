@@ -1,4 +1,5 @@
-//! The writer's side of an outbox: an order and its event are stored in one transaction, and `headwater outbox` sends the event.
+//! The writer's side of an outbox: an order and its event are stored in one transaction, and
+//! `headwater outbox` sends the event.
 //!
 //! ```text
 //! export DATABASE_URL=sqlite:shop.db        # or postgresql://…, mysql://…
@@ -15,15 +16,20 @@ use headwater_database::{Cell, Connection, Database, TableName};
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn Error>> {
     let customer = std::env::args().nth(1).ok_or("usage: place_order CUSTOMER")?;
-    let database = Database::parse(&std::env::var("DATABASE_URL")?, &|path: &Path| Ok(path.to_owned()))?;
-    let (mut connection, dialect) = (Connection::open_or_create(&database).await?, database.dialect());
+    let database =
+        Database::parse(&std::env::var("DATABASE_URL")?, &|path: &Path| Ok(path.to_owned()))?;
+    let (mut connection, dialect) =
+        (Connection::open_or_create(&database).await?, database.dialect());
 
     let outbox = TableName::parse("outbox", dialect)?;
     if connection.table(&outbox).await?.is_none() {
         connection.run(&create_table(&outbox, dialect)).await?;
     }
     connection
-        .run("CREATE TABLE IF NOT EXISTS customers (name VARCHAR(255) PRIMARY KEY, orders INTEGER NOT NULL)")
+        .run(
+            "CREATE TABLE IF NOT EXISTS customers (name VARCHAR(255) PRIMARY KEY, orders INTEGER \
+             NOT NULL)",
+        )
         .await?;
 
     let name = dialect.literal(&Cell::Text(customer));
@@ -33,16 +39,22 @@ async fn main() -> Result<(), Box<dyn Error>> {
         "ON CONFLICT (name) DO UPDATE SET",
     ]);
     connection.begin().await?;
-    // The aggregate is changed first. Its lock gives this customer's events their sequence numbers in the order of their commits.
+    // The aggregate is changed first. Its lock gives this customer's events their sequence numbers
+    // in the order of their commits.
     connection
-        .run(&format!("INSERT INTO customers VALUES ({name}, 1) {or_update} orders = customers.orders + 1"))
+        .run(&format!(
+            "INSERT INTO customers VALUES ({name}, 1) {or_update} orders = customers.orders + 1"
+        ))
         .await?;
-    let orders = connection.query_cell(&format!("SELECT orders FROM customers WHERE name = {name}")).await?;
-    let payload =
-        dialect.literal(&Cell::Text(serde_json::json!({ "order": orders.to_integer() }).to_string()));
+    let orders =
+        connection.query_cell(&format!("SELECT orders FROM customers WHERE name = {name}")).await?;
+    let payload = dialect
+        .literal(&Cell::Text(serde_json::json!({ "order": orders.to_integer() }).to_string()));
     let values = format!("'customer', {name}, 'OrderPlaced', {payload}");
     connection
-        .run(&format!("INSERT INTO outbox (aggregatetype, aggregateid, type, payload) VALUES ({values})"))
+        .run(&format!(
+            "INSERT INTO outbox (aggregatetype, aggregateid, type, payload) VALUES ({values})"
+        ))
         .await?;
     Ok(connection.commit().await?)
 }

@@ -1,5 +1,5 @@
-//! Support for the `headwater outbox` command: settings for running the outbox connector without a Connect cluster, and the DDL of the
-//! outbox table.
+//! Support for the `headwater outbox` command: settings for running the outbox connector without a
+//! Connect cluster, and the DDL of the outbox table.
 
 use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::{Connector as _, Context, FileAccess};
@@ -20,8 +20,8 @@ const WORKER_SETTINGS: [&str; 9] = [
     "offsets.storage.topic",
 ];
 
-/// Adds the connector settings that an outbox relay needs to run as a command, without a Connect cluster. They make it write keys,
-/// payloads and headers unchanged.
+/// Adds the connector settings that an outbox relay needs to run as a command, without a Connect
+/// cluster. They make it write keys, payloads and headers unchanged.
 ///
 /// # Errors
 /// The settings are wrong.
@@ -29,12 +29,14 @@ pub fn command_properties(mut properties: Properties) -> Result<Properties> {
     let settings = parse(&properties)?;
     let definition = config_def();
     let is_known = |name: &str| {
-        definition.setting(name).is_some() || WORKER_SETTINGS.iter().any(|start| name.starts_with(start))
+        definition.setting(name).is_some()
+            || WORKER_SETTINGS.iter().any(|start| name.starts_with(start))
     };
     if let Some(unknown) = properties.keys().find(|name| !is_known(name)) {
         return Err(ConnectError::config(format!("The relay has no setting {unknown}.")));
     }
-    // Include the database server in the connector's name, so that the relays of two shards do not become each other's standby.
+    // Include the database server in the connector's name, so that the relays of two shards do not
+    // become each other's standby.
     let name = format!("outbox-{}-{}", settings.database, settings.table);
     let name = name.replace(|c: char| !c.is_alphanumeric() && !"._".contains(c), "-");
     if !properties.contains_key("value.converter") {
@@ -52,7 +54,8 @@ pub fn command_properties(mut properties: Properties) -> Result<Properties> {
     Ok(properties)
 }
 
-/// Returns the SQL statements that create the configured outbox table, without connecting to the database.
+/// Returns the SQL statements that create the configured outbox table, without connecting to the
+/// database.
 ///
 /// # Errors
 /// The settings are wrong.

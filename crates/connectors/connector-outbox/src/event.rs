@@ -25,7 +25,8 @@ pub(crate) struct Event {
     /// The number of failed attempts to send the event.
     pub failures: i64,
     pub id: Option<String>,
-    /// The value of the outbox row's routing column, from which the destination topic's name is derived.
+    /// The value of the outbox row's routing column, from which the destination topic's name is
+    /// derived.
     pub route: Option<String>,
     pub key: Option<String>,
     pub payload: Option<Vec<u8>>,
@@ -38,8 +39,10 @@ pub(crate) struct Event {
 impl Event {
     /// Converts the outbox event to a record, or returns the reason why it is invalid.
     pub(crate) fn to_record(&self, settings: &Settings) -> Result<Record, EventError> {
-        let payload =
-            self.payload.as_deref().filter(|it| !(settings.sends_tombstones && it.trim_ascii().is_empty()));
+        let payload = self
+            .payload
+            .as_deref()
+            .filter(|it| !(settings.sends_tombstones && it.trim_ascii().is_empty()));
         let value = match payload {
             Some(payload) => payload_value(payload, self.is_binary || settings.sends_bytes)?,
             None => SchemaAndValue::NULL,
@@ -65,14 +68,17 @@ impl Event {
         Ok(record)
     }
 
-    /// The event's topic, derived from its routing column. As in Debezium, a value that the routing pattern does not match is used
-    /// unchanged.
+    /// The event's topic, derived from its routing column. As in Debezium, a value that the routing
+    /// pattern does not match is used unchanged.
     fn topic(&self, settings: &Settings) -> Result<String, EventError> {
         let route = self.route.as_deref().ok_or(EventError::NullRoute)?;
         let topic = settings.topic_pattern.replace(route, &settings.topic_replacement);
         let has_valid_characters =
             topic.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte));
-        if !has_valid_characters || topic.len() > MAX_TOPIC_BYTES || ["", ".", ".."].contains(&&*topic) {
+        if !has_valid_characters
+            || topic.len() > MAX_TOPIC_BYTES
+            || ["", ".", ".."].contains(&&*topic)
+        {
             return Err(EventError::InvalidTopic { topic: format!("{topic:.300}") });
         }
         Ok(topic.into_owned())

@@ -1,14 +1,16 @@
 //! The outbox relay: a source connector that sends each row of an outbox table exactly once.
 //!
-//! The relay reads unsent rows in sequence order, has the worker commit them in one Kafka transaction with a receipt (a source offset
-//! that lists the rows), and then marks them as sent or deletes them. A new task first does that last step for the rows of the stored
-//! receipt.
+//! The relay reads unsent rows in sequence order, has the worker commit them in one Kafka
+//! transaction with a receipt (a source offset that lists the rows), and then marks them as sent or
+//! deletes them. A new task first does that last step for the rows of the stored receipt.
 //!
 //! Invariants
 //! - There is no cursor, so a row that commits late is read by a later poll.
 //! - At most one batch is in Kafka and not yet marked, and the stored offset names it.
-//! - A row that has failed holds back the later rows of its aggregate, and no others. This state is in the table.
-//! - One task at a time has the table's lock. Safety does not depend on it: Kafka fences all but one task of a connector.
+//! - A row that has failed holds back the later rows of its aggregate, and no others. This state is
+//!   in the table.
+//! - One task at a time has the table's lock. Safety does not depend on it: Kafka fences all but
+//!   one task of a connector.
 //!
 //! Out of scope for this crate: Kafka clients and the Connect worker.
 
@@ -77,7 +79,9 @@ impl SourceConnector for OutboxSource {
         offsets: &SourceOffsets,
         context: Context,
     ) -> Result<Box<dyn SourceTask>> {
-        Ok(Box::new(Relay::start(Settings::require(properties, &context)?, offsets, context).await?))
+        Ok(Box::new(
+            Relay::start(Settings::require(properties, &context)?, offsets, context).await?,
+        ))
     }
 
     fn supports_exactly_once(&self, _: &Properties) -> bool {

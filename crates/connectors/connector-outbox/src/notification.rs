@@ -9,18 +9,21 @@ use tokio::sync::mpsc;
 
 use crate::event::Event;
 
-/// The maximum number of notifications queued for the webhook. Further ones are dropped, which is acceptable because a notification is
-/// repeated as long as its outbox row cannot be published.
+/// The maximum number of notifications queued for the webhook. Further ones are dropped, which is
+/// acceptable because a notification is repeated as long as its outbox row cannot be published.
 const MAX_QUEUED: usize = 1000;
 const POST_TIMEOUT: Duration = Duration::from_secs(10);
 const POST_RETRIES: u32 = 2;
 const FIRST_BACKOFF: Duration = Duration::from_secs(1);
 
-/// The JSON notification about a failing outbox row, without the row's payload. Chat services display its `text` field.
+/// The JSON notification about a failing outbox row, without the row's payload. Chat services
+/// display its `text` field.
 pub(crate) fn body(table: &TableName, event: &Event, error: &str) -> String {
     let (sequence, failures) = (event.sequence, event.failures + 1);
     let body = serde_json::json!({
-        "text": format!("Row {sequence} of the outbox {table} has failed {failures} times: {error}"),
+        "text": format!(
+            "Row {sequence} of the outbox {table} has failed {failures} times: {error}"
+        ),
         "table": table.to_string(),
         "seq": sequence,
         "id": event.id,
@@ -41,8 +44,8 @@ impl Webhook {
         parse_url(url).map(Self)
     }
 
-    /// Starts a task that posts notifications to the webhook, so that a slow webhook does not delay the outbox relay. The task ends after
-    /// the returned sender is dropped.
+    /// Starts a task that posts notifications to the webhook, so that a slow webhook does not delay
+    /// the outbox relay. The task ends after the returned sender is dropped.
     pub(crate) fn spawn(self, context: Context) -> mpsc::Sender<String> {
         let (sender, mut bodies) = mpsc::channel::<String>(MAX_QUEUED);
         tokio::spawn(async move {
@@ -63,6 +66,10 @@ impl Webhook {
     async fn post(&self, client: &Client, body: String) -> Result<()> {
         let request = client.request(Method::POST, self.0.clone());
         let request = request.header(header::CONTENT_TYPE, "application/json").body(body);
-        client.send_retrying(request, Retries::new(POST_RETRIES, FIRST_BACKOFF)).await?.success().map(drop)
+        client
+            .send_retrying(request, Retries::new(POST_RETRIES, FIRST_BACKOFF))
+            .await?
+            .success()
+            .map(drop)
     }
 }

@@ -1,4 +1,5 @@
-//! The outbox connector's source offset, which identifies the outbox rows sent in the last Kafka transaction.
+//! The outbox connector's source offset, which identifies the outbox rows sent in the last Kafka
+//! transaction.
 
 use std::ops::RangeInclusive;
 
@@ -7,16 +8,16 @@ use headwater_connector_api::Fields;
 
 use crate::event::Event;
 
-/// The maximum number of outbox rows that a stored source offset may list. No real batch is this large; the limit bounds the work of
-/// parsing a manually edited offset.
+/// The maximum number of outbox rows that a stored source offset may list. No real batch is this
+/// large; the limit bounds the work of parsing a manually edited offset.
 const MAX_ROWS: usize = 10_000;
 
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Receipt {
     /// The sequence numbers of the outbox rows, in ascending order.
     pub sequences: Vec<i64>,
-    /// A digest of the rows' contents. Sequence numbers are reused after a table is recreated or restored from a backup, and the new
-    /// rows must not be treated as sent.
+    /// A digest of the rows' contents. Sequence numbers are reused after a table is recreated or
+    /// restored from a backup, and the new rows must not be treated as sent.
     digest: String,
 }
 
@@ -39,16 +40,18 @@ impl Receipt {
         Self { sequences: events.iter().map(|event| event.sequence).collect(), digest }
     }
 
-    /// The connector's source partition. It is constant, because a connector reads one outbox table.
+    /// The connector's source partition. It is constant, because a connector reads one outbox
+    /// table.
     pub(crate) fn partition() -> Fields {
         Fields::new().with("outbox", "sent")
     }
 
-    /// Encodes the sequence ranges and the digest of the relayed outbox rows as a source offset, such as
-    /// `{"rows":"1..500,503..503","digest":"…"}`.
+    /// Encodes the sequence ranges and the digest of the relayed outbox rows as a source offset,
+    /// such as `{"rows":"1..500,503..503","digest":"…"}`.
     pub(crate) fn to_offset(&self) -> Fields {
         let runs = self.sequences.chunk_by(|left, right| left.checked_add(1) == Some(*right));
-        let ranges: Vec<String> = runs.map(|run| format!("{}..{}", run[0], run[run.len() - 1])).collect();
+        let ranges: Vec<String> =
+            runs.map(|run| format!("{}..{}", run[0], run[run.len() - 1])).collect();
         Fields::new().with("rows", ranges.join(",")).with("digest", self.digest.as_str())
     }
 
@@ -60,7 +63,8 @@ impl Receipt {
         let ranges = offset.text("rows")?.split(',').filter(|text| !text.is_empty()).map(range);
         let sequences: Vec<i64> =
             ranges.collect::<Option<Vec<_>>>()?.into_iter().flatten().take(MAX_ROWS + 1).collect();
-        (sequences.len() <= MAX_ROWS).then_some(Self { sequences, digest: offset.text("digest")?.to_owned() })
+        (sequences.len() <= MAX_ROWS)
+            .then_some(Self { sequences, digest: offset.text("digest")?.to_owned() })
     }
 }
 
@@ -80,7 +84,10 @@ mod tests {
             assert_eq!(Receipt::from_offset(&receipt.to_offset()), Some(receipt), "seed {seed}");
         }
         for rows in ["1", "1..x", "0..9223372036854775807"] {
-            assert_eq!(Receipt::from_offset(&Fields::new().with("rows", rows).with("digest", "")), None);
+            assert_eq!(
+                Receipt::from_offset(&Fields::new().with("rows", rows).with("digest", "")),
+                None
+            );
         }
     }
 }

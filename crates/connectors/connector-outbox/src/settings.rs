@@ -1,4 +1,5 @@
-//! The relay's settings. Those for columns and routing have the names and defaults of Debezium's event router.
+//! The relay's settings. Those for columns and routing have the names and defaults of Debezium's
+//! event router.
 
 use std::error::Error;
 use std::path::Path;
@@ -79,31 +80,36 @@ settings! {
         batch_rows: usize = int("batch.max.rows").default(2000).between(1, 10_000).low();
         .group("Records");
         columns: ColumnNames = ColumnNames::declaration();
-        /// Additional outbox columns to use for each record. COLUMN:header adds the column's value as a header of the same name,
-        /// COLUMN:header:NAME adds it as the header NAME, and COLUMN:partition uses it as the record's partition.
+        /// Additional outbox columns to use for each record. COLUMN:header adds the column's value
+        /// as a header of the same name, COLUMN:header:NAME adds it as the header NAME, and
+        /// COLUMN:partition uses it as the record's partition.
         placements: Vec<String> = list(PLACEMENT);
-        /// A regular expression that is matched against an outbox row's routing value. Its groups can be used in route.topic.replacement
-        /// to form the topic name.
+        /// A regular expression that is matched against an outbox row's routing value. Its groups
+        /// can be used in route.topic.replacement to form the topic name.
         topic_pattern: Regex = string("route.topic.regex").default("(?<routedByValue>.*)").low();
-        /// The name of the destination topic, which can refer to capture groups of route.topic.regex.
+        /// The name of the destination topic, which can refer to capture groups of
+        /// route.topic.regex.
         topic_replacement: String = string("route.topic.replacement")
             .default("outbox.event.${routedByValue}");
         /// Whether an empty payload becomes a tombstone.
         sends_tombstones: bool = boolean("route.tombstone.on.empty.payload").default(false).low();
-        /// The type of the record value. The default, column, follows the payload column's type. With bytes, a text payload is also sent
-        /// as bytes, for use with ByteArrayConverter.
+        /// The type of the record value. The default, column, follows the payload column's type.
+        /// With bytes, a text payload is also sent as bytes, for use with ByteArrayConverter.
         payload_type: PayloadType = string("payload.type").default("column").low();
-        .only("table.expand.json.payload", "false", "StringConverter writes a JSON payload unchanged");
+        .only(
+            "table.expand.json.payload", "false", "StringConverter writes a JSON payload unchanged"
+        );
         .refuse(&["table.field.event.schema.version"], "the payload has no schema");
         .group("Failures");
         /// The wait after a row's first failure. It doubles with each further one.
         first_backoff_ms: u64 = long("retry.backoff.ms").default(1000).between(1, 86_400_000);
         /// The maximum back-off before a failed outbox row is retried, in milliseconds.
         max_backoff_ms: u64 = long("retry.backoff.max.ms").default(60_000).between(1, 86_400_000).low();
-        /// The number of failed attempts to publish an outbox row after which a notification is sent. It is repeated at every multiple of
-        /// this number.
+        /// The number of failed attempts to publish an outbox row after which a notification is
+        /// sent. It is repeated at every multiple of this number.
         notification_failures: i64 = int("notification.failures").default(5).at_least(1);
-        /// The Kafka topic for notifications about outbox rows that repeatedly fail to be published.
+        /// The Kafka topic for notifications about outbox rows that repeatedly fail to be
+        /// published.
         notification_topic: Option<String> = string("notification.topic");
         /// An HTTP or HTTPS URL to which notifications are posted.
         webhook: Option<Secret> = password(WEBHOOK);
@@ -137,13 +143,14 @@ pub(crate) struct Settings {
 impl Settings {
     pub(crate) fn parse(properties: &Properties, context: &Context) -> Result<Self, Problem> {
         let config = RelayConfig::declaration().parse(properties)?;
-        let invalid =
-            |setting: &str, error: &dyn Error| Problem::error(setting, format!("Invalid {setting}: {error}"));
+        let invalid = |setting: &str, error: &dyn Error| {
+            Problem::error(setting, format!("Invalid {setting}: {error}"))
+        };
         let resolve = |path: &Path| context.allowed_path(path);
         let database =
             Database::parse(config.url.expose(), &resolve).map_err(|error| invalid(URL, &error))?;
-        let database =
-            database.or_credentials(config.user.as_deref(), config.password.as_ref().map(Secret::expose));
+        let database = database
+            .or_credentials(config.user.as_deref(), config.password.as_ref().map(Secret::expose));
         Ok(Self {
             table: TableName::parse(&config.table, database.dialect())
                 .map_err(|error| invalid(TABLE, &error))?,
@@ -177,22 +184,27 @@ impl Settings {
         Self::parse(properties, context).map_err(|problem| ConnectError::config(problem.message))
     }
 
-    /// Returns the retry delay, in milliseconds, for an outbox row that has failed `failures` times.
+    /// Returns the retry delay, in milliseconds, for an outbox row that has failed `failures`
+    /// times.
     pub(crate) fn backoff_ms(&self, failures: i64) -> i64 {
         self.backoff.without_jitter(failures.clamp(1, u32::MAX.into()) as u32).cast_signed()
     }
 
-    /// Returns the name of the relay's lock on the outbox table. It is the same whether or not the configured table name includes the
-    /// default schema.
+    /// Returns the name of the relay's lock on the outbox table. It is the same whether or not the
+    /// configured table name includes the default schema.
     pub(crate) fn lock_name(&self) -> String {
-        // The lock name needs the database only on MySQL: PostgreSQL's advisory locks are scoped to a database, and SQLite's lock to a
-        // file.
+        // The lock name needs the database only on MySQL: PostgreSQL's advisory locks are scoped to
+        // a database, and SQLite's lock to a file.
         let default_schema = match &self.database {
             Database::Postgres(server) => server.search_path.as_deref().unwrap_or("public"),
             Database::MySql(server) => &server.database,
             Database::Sqlite(_) => "main",
         };
-        format!("outbox-{}.{}", self.table.schema.as_deref().unwrap_or(default_schema), self.table.name)
+        format!(
+            "outbox-{}.{}",
+            self.table.schema.as_deref().unwrap_or(default_schema),
+            self.table.name
+        )
     }
 }
 

@@ -7,23 +7,27 @@ use headwater_database::{Cell, Column, ColumnType, Connection, Dialect, Row, Tab
 use crate::event::Event;
 use crate::settings::Settings;
 
-/// The soft size limit for a batch of outbox rows, in bytes. The row that exceeds it is the last one included.
+/// The soft size limit for a batch of outbox rows, in bytes. The row that exceeds it is the last
+/// one included.
 pub(crate) const BATCH_BYTES: usize = 2 << 20;
 
-/// The maximum number of rows in one SQL IN list. MariaDB turns a list of 1,000 or more into a join, which could block on the locks of
-/// unrelated rows.
+/// The maximum number of rows in one SQL IN list. MariaDB turns a list of 1,000 or more into a
+/// join, which could block on the locks of unrelated rows.
 const LIST_ROWS: usize = 500;
 
 /// The relay's own columns, with their types in PostgreSQL, MySQL and SQLite.
 const STATE_COLUMNS: [(&str, [&str; 3]); 4] = [
     ("sent_at", ["timestamptz", "DATETIME(3)", "TEXT"]),
-    ("failures", ["integer NOT NULL DEFAULT 0", "INT NOT NULL DEFAULT 0", "INTEGER NOT NULL DEFAULT 0"]),
+    (
+        "failures",
+        ["integer NOT NULL DEFAULT 0", "INT NOT NULL DEFAULT 0", "INTEGER NOT NULL DEFAULT 0"],
+    ),
     ("retry_at", ["timestamptz", "DATETIME(3)", "TEXT"]),
     ("last_error", ["text", "TEXT", "TEXT"]),
 ];
 
-/// The outbox table's sequence column and the columns that Debezium's event router expects, each with its type in PostgreSQL, MySQL and
-/// SQLite.
+/// The outbox table's sequence column and the columns that Debezium's event router expects, each
+/// with its type in PostgreSQL, MySQL and SQLite.
 const EVENT_COLUMNS: [(&str, [&str; 3]); 6] = [
     (
         "seq",
@@ -57,8 +61,8 @@ pub fn create_table(name: &TableName, dialect: Dialect) -> String {
     let columns = columns.join(",\n");
     if dialect == Dialect::MySql {
         return format!(
-            "CREATE TABLE {table} (\n{columns},\n    INDEX unsent (sent_at, seq),\n    INDEX failed (retry_at),\n    \
-             INDEX held (aggregateid, retry_at)\n\
+            "CREATE TABLE {table} (\n{columns},\n    INDEX unsent (sent_at, seq),\n    INDEX \
+             failed (retry_at),\n    INDEX held (aggregateid, retry_at)\n\
              ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;\n"
         );
     }
@@ -66,13 +70,15 @@ pub fn create_table(name: &TableName, dialect: Dialect) -> String {
     format!(
         "CREATE TABLE {table} (\n{columns}\n);\n\
          CREATE INDEX {} ON {table} (seq) WHERE sent_at IS NULL;\n\
-         CREATE INDEX {} ON {table} (aggregateid, aggregatetype, seq) WHERE retry_at IS NOT NULL;\n",
+         CREATE INDEX {} ON {table} (aggregateid, aggregatetype, seq) WHERE retry_at IS NOT \
+         NULL;\n",
         index("unsent"),
         index("failed")
     )
 }
 
-/// Selects which unsent outbox rows a query reads: those that have never failed, or failed ones that are due for a retry.
+/// Selects which unsent outbox rows a query reads: those that have never failed, or failed ones
+/// that are due for a retry.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Selection {
     /// Outbox rows that have not failed.
@@ -88,10 +94,11 @@ pub(crate) struct Outbox {
     sequence: String,
     /// The start of the query that selects unsent outbox rows (`SELECT … FROM … WHERE …`).
     select_unsent: String,
-    /// The SQL condition that an outbox row is not blocked by an earlier failed row of the same aggregate.
+    /// The SQL condition that an outbox row is not blocked by an earlier failed row of the same
+    /// aggregate.
     is_not_held: String,
-    /// An index hint for MySQL statements. Without it MySQL may scan all of a small outbox table, and block on rows that other
-    /// transactions have not committed yet.
+    /// An index hint for MySQL statements. Without it MySQL may scan all of a small outbox table,
+    /// and block on rows that other transactions have not committed yet.
     index_hint: &'static str,
     is_binary: bool,
     deletes_rows: bool,
@@ -102,7 +109,8 @@ impl Outbox {
         let (dialect, name) = (connection.dialect(), &settings.table);
         let missing = || {
             ConnectError::config(format!(
-                "The table {name} does not exist. `headwater outbox --print-table` prints its definition."
+                "The table {name} does not exist. `headwater outbox --print-table` prints its \
+                 definition."
             ))
         };
         let found = connection.table(name).await?.ok_or_else(missing)?;
@@ -110,12 +118,17 @@ impl Outbox {
         check_state_columns(&found, dialect)?;
         let column = |name: &str, setting: &str| {
             found.column(name).ok_or_else(|| {
-                ConnectError::config(format!("The table {} has no column {name:?} ({setting}). Compare it with `headwater outbox --print-table`.", found.name))
+                ConnectError::config(format!(
+                    "The table {} has no column {name:?} ({setting}). Compare it with `headwater \
+                     outbox --print-table`.",
+                    found.name
+                ))
             })
         };
         let columns = &settings.columns;
         let named = |setting: &Named<String>| column(setting, &setting.name);
-        let quoted = |setting: &Named<String>| named(setting).map(|column| dialect.quote(&column.name));
+        let quoted =
+            |setting: &Named<String>| named(setting).map(|column| dialect.quote(&column.name));
         let (sequence, route, key) =
             (quoted(&columns.sequence)?, quoted(&columns.route)?, quoted(&columns.key)?);
         if !matches!(named(&columns.sequence)?.column_type, ColumnType::Integer(_)) {
@@ -141,10 +154,14 @@ impl Outbox {
         let is_primary_key = found.primary_key == [named(&columns.sequence)?.name.as_str()];
         Ok(Self {
             dialect,
-            select_unsent: format!("SELECT {} FROM {table} AS o WHERE sent_at IS NULL", list.join(", ")),
+            select_unsent: format!(
+                "SELECT {} FROM {table} AS o WHERE sent_at IS NULL",
+                list.join(", ")
+            ),
             is_not_held: format!(
-                "NOT EXISTS (SELECT 1 FROM {table} AS f WHERE f.retry_at IS NOT NULL AND f.sent_at IS NULL \
-                 AND f.{key} = o.{key} AND f.{route} = o.{route} AND f.{sequence} < o.{sequence})"
+                "NOT EXISTS (SELECT 1 FROM {table} AS f WHERE f.retry_at IS NOT NULL AND f.sent_at \
+                 IS NULL AND f.{key} = o.{key} AND f.{route} = o.{route} AND f.{sequence} < \
+                 o.{sequence})"
             ),
             index_hint: if dialect == Dialect::MySql && is_primary_key {
                 " FORCE INDEX (PRIMARY)"
@@ -168,8 +185,9 @@ impl Outbox {
         let Self { table, select_unsent, is_not_held, sequence, .. } = self;
         let condition = match selection {
             Selection::Due => format!("retry_at <= {} AND {is_not_held}", self.time_after(0)),
-            // If no outbox row has `retry_at`, none awaits a retry, so omit the condition that holds a row back after an earlier failed
-            // row. That is safe, because only this connector sets the column.
+            // If no outbox row has `retry_at`, none awaits a retry, so omit the condition that
+            // holds a row back after an earlier failed row. That is safe, because only this
+            // connector sets the column.
             Selection::Fresh => match connection
                 .query_cell(&format!("SELECT 1 FROM {table} WHERE retry_at IS NOT NULL LIMIT 1"))
                 .await?
@@ -204,8 +222,12 @@ impl Outbox {
     ) -> Result<Vec<Event>> {
         let mut events = Vec::new();
         for chunk in sequences.chunks(LIST_ROWS) {
-            let sql =
-                format!("{} AND {} ORDER BY o.{}", self.select_unsent, self.is_among(chunk), self.sequence);
+            let sql = format!(
+                "{} AND {} ORDER BY o.{}",
+                self.select_unsent,
+                self.is_among(chunk),
+                self.sequence
+            );
             for row in connection.query(&sql).await? {
                 events.push(self.event(row)?);
             }
@@ -214,7 +236,11 @@ impl Outbox {
     }
 
     /// Atomically marks the given outbox rows as sent, or deletes them.
-    pub(crate) async fn settle(&self, connection: &mut Connection, sequences: &[i64]) -> Result<()> {
+    pub(crate) async fn settle(
+        &self,
+        connection: &mut Connection,
+        sequences: &[i64],
+    ) -> Result<()> {
         let Self { table, index_hint, sequence, .. } = self;
         let statement = |rows: &[i64]| match (self.deletes_rows, self.dialect) {
             (false, _) => {
@@ -224,17 +250,24 @@ impl Outbox {
                     self.is_among(rows)
                 )
             }
-            // Pass the sequence numbers as a UNION ALL subquery: with an IN list, MariaDB scans a small table despite the index hint.
+            // Pass the sequence numbers as a UNION ALL subquery: with an IN list, MariaDB scans a
+            // small table despite the index hint.
             (true, Dialect::MySql) => {
-                let rows: Vec<String> = rows.iter().map(|row| format!("SELECT {row} AS n")).collect();
+                let rows: Vec<String> =
+                    rows.iter().map(|row| format!("SELECT {row} AS n")).collect();
                 let rows = rows.join(" UNION ALL ");
                 format!(
-                    "DELETE {table} FROM ({rows}) AS sent_rows STRAIGHT_JOIN {table}{index_hint} ON {table}.{sequence} = sent_rows.n"
+                    "DELETE {table} FROM ({rows}) AS sent_rows STRAIGHT_JOIN {table}{index_hint} \
+                     ON {table}.{sequence} = sent_rows.n"
                 )
             }
             (true, _) => format!("DELETE FROM {table} WHERE {}", self.is_among(rows)),
         };
-        self.run_atomically(connection, &sequences.chunks(LIST_ROWS).map(statement).collect::<Vec<_>>()).await
+        self.run_atomically(
+            connection,
+            &sequences.chunks(LIST_ROWS).map(statement).collect::<Vec<_>>(),
+        )
+        .await
     }
 
     /// Counts a failure of each of these rows and sets the time of its next attempt.
@@ -247,16 +280,23 @@ impl Outbox {
         let statement = |(event, message): &(&Event, String)| {
             let failures = event.failures + 1;
             let retry_at = self.time_after(settings.backoff_ms(failures));
-            let message = self.dialect.literal(&Cell::Text(format!("{message:.1000}").replace('\0', " ")));
-            let (table, hint, row) = (&self.table, self.index_hint, self.is_among(&[event.sequence]));
+            let message =
+                self.dialect.literal(&Cell::Text(format!("{message:.1000}").replace('\0', " ")));
+            let (table, hint, row) =
+                (&self.table, self.index_hint, self.is_among(&[event.sequence]));
             format!(
-                "UPDATE {table}{hint} SET failures = {failures}, retry_at = {retry_at}, last_error = {message} WHERE {row}"
+                "UPDATE {table}{hint} SET failures = {failures}, retry_at = {retry_at}, last_error \
+                 = {message} WHERE {row}"
             )
         };
         self.run_atomically(connection, &failed.iter().map(statement).collect::<Vec<_>>()).await
     }
 
-    async fn run_atomically(&self, connection: &mut Connection, statements: &[String]) -> Result<()> {
+    async fn run_atomically(
+        &self,
+        connection: &mut Connection,
+        statements: &[String],
+    ) -> Result<()> {
         if let [statement] = statements {
             return Ok(connection.run(statement).await?);
         }
@@ -281,7 +321,11 @@ impl Outbox {
             Dialect::Postgres => format!("now() + interval '{ms} milliseconds'"),
             Dialect::MySql => format!("NOW(3) + INTERVAL {ms}000 MICROSECOND"),
             Dialect::Sqlite => {
-                format!("strftime('%Y-%m-%d %H:%M:%f', 'now', '+{}.{:03} seconds')", ms / 1000, ms % 1000)
+                format!(
+                    "strftime('%Y-%m-%d %H:%M:%f', 'now', '+{}.{:03} seconds')",
+                    ms / 1000,
+                    ms % 1000
+                )
             }
         }
     }
@@ -289,8 +333,12 @@ impl Outbox {
     fn event(&self, row: Row) -> Result<Event> {
         let mut cells = row.into_iter();
         let mut next = || cells.next().unwrap_or_default();
-        let unordered =
-            || ConnectError::fatal(format!("A row of {} has no integer in {}.", self.table, self.sequence));
+        let unordered = || {
+            ConnectError::fatal(format!(
+                "A row of {} has no integer in {}.",
+                self.table, self.sequence
+            ))
+        };
         Ok(Event {
             sequence: next().to_integer().ok_or_else(unordered)?,
             failures: next().to_integer().unwrap_or(0),
@@ -333,13 +381,16 @@ fn check_state_columns(table: &Table, dialect: Dialect) -> Result<()> {
     )))
 }
 
-/// The SQL expression for a timestamp column in epoch milliseconds. An integer column is assumed to be in that unit already.
+/// The SQL expression for a timestamp column in epoch milliseconds. An integer column is assumed to
+/// be in that unit already.
 fn epoch_ms(column: &Column, dialect: Dialect) -> String {
     let name = dialect.quote(&column.name);
     match (column.column_type, dialect) {
         (ColumnType::Integer(_), _) => name,
         (_, Dialect::Postgres) => format!("floor(extract(epoch FROM {name}) * 1000)::bigint"),
         (_, Dialect::MySql) => format!("TIMESTAMPDIFF(MICROSECOND, '1970-01-01', {name}) DIV 1000"),
-        (_, Dialect::Sqlite) => format!("CAST(round(unixepoch({name}, 'subsec') * 1000) AS INTEGER)"),
+        (_, Dialect::Sqlite) => {
+            format!("CAST(round(unixepoch({name}, 'subsec') * 1000) AS INTEGER)")
+        }
     }
 }

@@ -11,9 +11,10 @@ use crate::types::PgType;
 use crate::wire::pgoutput::Relation;
 use crate::wire::{Connection, Lsn, Row, identifier, literal};
 
-/// A SQL expression for the highest WAL position that can be streamed. It works on both a primary and a standby.
-const END_OF_LOG: &str =
-    "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END";
+/// A SQL expression for the highest WAL position that can be streamed. It works on both a primary
+/// and a standby.
+const END_OF_LOG: &str = "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE \
+    pg_current_wal_flush_lsn() END";
 const VISIBILITY_ATTEMPTS: u32 = 100;
 const VISIBILITY_PAUSE: Duration = Duration::from_millis(10);
 
@@ -43,13 +44,15 @@ pub struct TableEntry {
     pub estimated_rows: u64,
     /// The table's `relfilenode`, which changes when the table is rewritten or truncated.
     pub file: u32,
-    /// Whether a snapshot can identify the table's rows by `ctid`: all rows are in one heap, and the user may read that column.
+    /// Whether a snapshot can identify the table's rows by `ctid`: all rows are in one heap, and
+    /// the user may read that column.
     pub has_row_addresses: bool,
     pub is_logged: bool,
     pub is_partitioned: bool,
     /// The table's replica identity, as the SQL that follows REPLICA IDENTITY.
     pub replica_identity: String,
-    /// Whether the table has a replica identity. Without one, PostgreSQL refuses to update or delete rows of a published table.
+    /// Whether the table has a replica identity. Without one, PostgreSQL refuses to update or
+    /// delete rows of a published table.
     pub has_identity: bool,
     pub has_toast_values: bool,
     pub has_primary_key: bool,
@@ -72,8 +75,8 @@ impl TableEntry {
 pub struct TableDefinition {
     pub id: TableId,
     pub columns: Vec<ColumnDefinition>,
-    /// The columns that identify a row: those of the primary key, or else of the replica identity index, or else of the first unique
-    /// index that is not partial.
+    /// The columns that identify a row: those of the primary key, or else of the replica identity
+    /// index, or else of the first unique index that is not partial.
     pub key: Vec<String>,
     pub has_primary_key: bool,
 }
@@ -141,7 +144,11 @@ impl Catalog {
             WHERE c.relkind IN ('r', 'p') AND nspname !~ '^pg_' AND nspname <> 'information_schema'";
         let entry = |row: &Row| {
             Ok(TableEntry {
-                id: TableId { oid: row.parse(0)?, schema: row.text(1).into(), name: row.text(2).into() },
+                id: TableId {
+                    oid: row.parse(0)?,
+                    schema: row.text(1).into(),
+                    name: row.text(2).into(),
+                },
                 estimated_rows: row.parse(3)?,
                 file: row.parse(4)?,
                 has_row_addresses: row.flag(5),
@@ -169,15 +176,17 @@ impl Catalog {
             .map(|(table, row)| (table.id.oid, (table.id.clone(), row.parse(14).ok())))
             .collect();
         for table in &mut tables {
-            let lineage =
-                std::iter::successors(parents.get(&table.id.oid), |(_, parent)| parents.get(&(*parent)?));
+            let lineage = std::iter::successors(parents.get(&table.id.oid), |(_, parent)| {
+                parents.get(&(*parent)?)
+            });
             table.ancestors = lineage.skip(1).map(|(id, _)| id.clone()).collect();
         }
         tables.sort_by(|left, right| left.id.cmp(&right.id));
         Ok(tables)
     }
 
-    /// Reads a table's definition from the system catalogs, as visible to this connection. A dropped table has no columns.
+    /// Reads a table's definition from the system catalogs, as visible to this connection. A
+    /// dropped table has no columns.
     pub async fn define(&mut self, id: TableId) -> Result<TableDefinition> {
         let oid = id.oid;
         let sql = format!(
@@ -204,12 +213,22 @@ impl Catalog {
         );
         let rows = self.connection.query(&sql).await?;
         let key = rows.iter().map(|row| row.text(0).to_owned()).collect();
-        Ok(TableDefinition { id, columns, key, has_primary_key: rows.iter().any(|row| row.flag(1)) })
+        Ok(TableDefinition {
+            id,
+            columns,
+            key,
+            has_primary_key: rows.iter().any(|row| row.flag(1)),
+        })
     }
 
-    /// Builds a table definition from a Relation message. Columns, types and key come from the message, because the table may have
-    /// changed since. NOT NULL, defaults and key order are not in the message, and come from the current catalog.
-    pub async fn define_relation(&mut self, id: TableId, relation: &Relation<'_>) -> Result<TableDefinition> {
+    /// Builds a table definition from a Relation message. Columns, types and key come from the
+    /// message, because the table may have changed since. NOT NULL, defaults and key order are not
+    /// in the message, and come from the current catalog.
+    pub async fn define_relation(
+        &mut self,
+        id: TableId,
+        relation: &Relation<'_>,
+    ) -> Result<TableDefinition> {
         let mut table = self.define(id).await?;
         let mut columns = Vec::new();
         for column in &relation.columns {
@@ -221,12 +240,14 @@ impl Catalog {
                 ..current.unwrap_or_default()
             });
         }
-        let identity =
-            relation.columns.iter().filter(|column| column.is_in_identity && relation.identity != b'f');
+        let identity = relation
+            .columns
+            .iter()
+            .filter(|column| column.is_in_identity && relation.identity != b'f');
         let identity: Vec<String> = identity.map(|column| column.name.to_owned()).collect();
         let was_key = !identity.is_empty() && (relation.identity == b'd' || !table.has_primary_key);
-        let is_key =
-            identity.len() == table.key.len() && identity.iter().all(|name| table.key.contains(name));
+        let is_key = identity.len() == table.key.len()
+            && identity.iter().all(|name| table.key.contains(name));
         if (was_key && !is_key)
             || !table.key.iter().all(|name| columns.iter().any(|column| column.name == *name))
         {
@@ -245,14 +266,17 @@ impl Catalog {
         Ok(PgType { modifier: if modifier < 0 { pg_type.modifier } else { modifier }, ..pg_type })
     }
 
-    /// Looks up a PostgreSQL type by OID, resolving a domain to its base type and an array to its element type.
+    /// Looks up a PostgreSQL type by OID, resolving a domain to its base type and an array to its
+    /// element type.
     async fn resolve_type(&mut self, mut oid: u32) -> Result<PgType> {
         let mut resolved = PgType { modifier: -1, ..PgType::default() };
         loop {
             let sql = format!(
-                "SELECT typname, typtype, typbasetype, typtypmod, typinput = 'array_in'::regproc, typelem, typdelim FROM pg_type WHERE oid = {oid}"
+                "SELECT typname, typtype, typbasetype, typtypmod, typinput = 'array_in'::regproc, \
+                 typelem, typdelim FROM pg_type WHERE oid = {oid}"
             );
-            // Fall back to `text` for a type that was dropped after the change was written to the WAL.
+            // Fall back to `text` for a type that was dropped after the change was written to the
+            // WAL.
             let Some(row) = self.connection.query(&sql).await?.pop() else {
                 return Ok(PgType { name: "text".to_owned(), ..resolved });
             };
@@ -260,16 +284,24 @@ impl Catalog {
                 row.text(0).clone_into(&mut resolved.declared_name);
             }
             match row.text(1) {
-                "d" => (oid, resolved.modifier) = (row.parse(2)?, resolved.modifier.max(row.parse(3)?)),
+                "d" => {
+                    (oid, resolved.modifier) = (row.parse(2)?, resolved.modifier.max(row.parse(3)?))
+                }
                 "b" if row.flag(4) && resolved.array_delimiter.is_none() => {
                     (oid, resolved.array_delimiter) = (row.parse(5)?, row.text(6).chars().next());
                 }
                 "e" => {
                     let sql = format!(
-                        "SELECT enumlabel FROM pg_enum WHERE enumtypid = {oid} ORDER BY enumsortorder"
+                        "SELECT enumlabel FROM pg_enum WHERE enumtypid = {oid} ORDER BY \
+                         enumsortorder"
                     );
-                    let labels =
-                        self.connection.query(&sql).await?.iter().map(|row| row.text(0).to_owned()).collect();
+                    let labels = self
+                        .connection
+                        .query(&sql)
+                        .await?
+                        .iter()
+                        .map(|row| row.text(0).to_owned())
+                        .collect();
                     return Ok(PgType { enum_labels: Some(labels), ..resolved });
                 }
                 "b" | "r" => return Ok(PgType { name: row.text(0).to_owned(), ..resolved }),
@@ -299,7 +331,9 @@ impl Catalog {
     }
 
     pub async fn drop_slot(&mut self, name: &str) -> Result<()> {
-        self.connection.query(&format!("SELECT pg_drop_replication_slot({})", literal(name))).await?;
+        self.connection
+            .query(&format!("SELECT pg_drop_replication_slot({})", literal(name)))
+            .await?;
         tracing::info!(slot = name, "dropped the replication slot");
         Ok(())
     }
@@ -308,13 +342,16 @@ impl Catalog {
         self.connection.query_one(&format!("SELECT {END_OF_LOG}")).await?.parse(0)
     }
 
-    /// Waits up to about a second for these transactions to become visible to queries, and returns whether they all are. A commit is
-    /// streamed once it is on disk, which is before it is visible, and long before if it waits for a synchronous standby.
+    /// Waits up to about a second for these transactions to become visible to queries, and returns
+    /// whether they all are. A commit is streamed once it is on disk, which is before it is
+    /// visible, and long before if it waits for a synchronous standby.
     pub async fn await_visible(&mut self, xids: &[u32]) -> Result<bool> {
         for _ in 0..VISIBILITY_ATTEMPTS {
             let snapshot = self.connection.query_one("SELECT txid_current_snapshot()").await?;
             let sees_all = sees_all(snapshot.text(0), xids);
-            if sees_all.ok_or_else(|| ConnectError::fatal("PostgreSQL sent a malformed snapshot."))? {
+            if sees_all
+                .ok_or_else(|| ConnectError::fatal("PostgreSQL sent a malformed snapshot."))?
+            {
                 return Ok(true);
             }
             tokio::time::sleep(VISIBILITY_PAUSE).await;
@@ -323,11 +360,13 @@ impl Catalog {
     }
 }
 
-/// Whether all transactions in `xids` are visible in a PostgreSQL snapshot of the form `XMIN:XMAX:RUNNING,RUNNING`. The snapshot's ids
-/// have 64 bits; those from the WAL have 32 and wrap around.
+/// Whether all transactions in `xids` are visible in a PostgreSQL snapshot of the form
+/// `XMIN:XMAX:RUNNING,RUNNING`. The snapshot's ids have 64 bits; those from the WAL have 32 and
+/// wrap around.
 fn sees_all(snapshot: &str, xids: &[u32]) -> Option<bool> {
     let ids = snapshot.split([':', ',']).filter(|id| !id.is_empty());
-    let ids: Vec<u32> = ids.map(|id| Some(id.parse::<u64>().ok()? as u32)).collect::<Option<_>>()?;
+    let ids: Vec<u32> =
+        ids.map(|id| Some(id.parse::<u64>().ok()? as u32)).collect::<Option<_>>()?;
     let [_, xmax, running @ ..] = ids.as_slice() else { return None };
     Some(xids.iter().all(|xid| xid.wrapping_sub(*xmax).cast_signed() < 0 && !running.contains(xid)))
 }

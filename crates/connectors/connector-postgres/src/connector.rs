@@ -30,7 +30,8 @@ impl Connector for PostgresConnector {
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        // Report nothing for settings that fail `ConfigDef` validation, because the worker reports those.
+        // Report nothing for settings that fail `ConfigDef` validation, because the worker reports
+        // those.
         if !config_def().validate(properties).is_empty() {
             return Vec::new();
         }
@@ -39,7 +40,9 @@ impl Connector for PostgresConnector {
 
     async fn check(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
         let findings = async { inspection::validate(&Settings::parse(properties, context)?).await };
-        findings.await.unwrap_or_else(|error| vec![Problem::error("database.hostname", error.message())])
+        findings
+            .await
+            .unwrap_or_else(|error| vec![Problem::error("database.hostname", error.message())])
     }
 }
 
@@ -54,7 +57,8 @@ impl SourceConnector for PostgresConnector {
         Ok(Box::new(Task::start(Settings::parse(properties, &context)?, offsets, context).await?))
     }
 
-    /// As in Debezium, exactly-once delivery covers only streaming. An interrupted snapshot can repeat rows.
+    /// As in Debezium, exactly-once delivery covers only streaming. An interrupted snapshot can
+    /// repeat rows.
     fn supports_exactly_once(&self, _properties: &Properties) -> bool {
         true
     }
@@ -74,10 +78,13 @@ impl SourceConnector for PostgresConnector {
         _context: &Context,
     ) -> Result<bool> {
         let expected = partition(properties.get("topic.prefix").map_or("", |prefix| prefix.trim()));
-        for (partition, offset) in offsets.iter().filter_map(|(partition, offset)| Some((partition, offset?)))
+        for (partition, offset) in
+            offsets.iter().filter_map(|(partition, offset)| Some((partition, offset?)))
         {
             if *partition != expected {
-                return Err(ConnectError::fatal(format!("The connector's only partition is {expected}.")));
+                return Err(ConnectError::fatal(format!(
+                    "The connector's only partition is {expected}."
+                )));
             }
             Offset::parse(offset)?;
         }

@@ -13,16 +13,21 @@ use crate::source::{SOURCE, Source};
 use crate::table::Table;
 use crate::wire::Lsn;
 
-/// Builds the `transaction` metadata field of the change event at `lsn`. `order` is the event's number among the transaction's events for
-/// the same table.
+/// Builds the `transaction` metadata field of the change event at `lsn`. `order` is the event's
+/// number among the transaction's events for the same table.
 pub fn transaction_block(transaction: &Transaction, lsn: Lsn, order: i64) -> Value {
-    headwater_change_events::transaction_block(transaction.id(lsn).into(), transaction.event_count(), order)
+    headwater_change_events::transaction_block(
+        transaction.id(lsn).into(),
+        transaction.event_count(),
+        order,
+    )
 }
 
 pub struct Events {
     pub envelopes: Envelopes,
     database: Value,
-    /// The most recent value of the `source.sequence` field, cached because all rows of a snapshot share it.
+    /// The most recent value of the `source.sequence` field, cached because all rows of a snapshot
+    /// share it.
     sequence: Option<([Option<Lsn>; 2], Value)>,
     binary: BinaryMode,
     messages: Topic,
@@ -41,7 +46,10 @@ impl Events {
                 .field("ts_ms", Schema::optional(Int64))
                 .field("source", SOURCE.clone())
                 .field("transaction", transaction_block_schema())
-                .field("message", message.field("content", Schema::optional(binary.schema_type())).build())
+                .field(
+                    "message",
+                    message.field("content", Schema::optional(binary.schema_type())).build(),
+                )
                 .build(),
         };
         Self {
@@ -53,14 +61,27 @@ impl Events {
         }
     }
 
-    pub fn change(&mut self, table: &Table, change: Change, source: &Source, transaction: Value) -> Record {
+    pub fn change(
+        &mut self,
+        table: &Table,
+        change: Change,
+        source: &Source,
+        transaction: Value,
+    ) -> Record {
         let source = self.source(Some(&table.id), source);
         self.envelopes.change(&table.topic, &table.envelope, change, source, transaction)
     }
 
-    pub fn message(&mut self, prefix: &str, content: &[u8], source: &Source, transaction: Value) -> Record {
+    pub fn message(
+        &mut self,
+        prefix: &str,
+        content: &[u8],
+        source: &Source,
+        transaction: Value,
+    ) -> Record {
         let schema = self.messages.value.fields()[4].schema.clone();
-        let message = Struct::from_values(schema, vec![prefix.into(), self.binary.value(content.to_vec())]);
+        let message =
+            Struct::from_values(schema, vec![prefix.into(), self.binary.value(content.to_vec())]);
         let values = vec![
             "m".into(),
             (now_us() / 1000).into(),
@@ -80,20 +101,26 @@ impl Events {
     }
 
     fn source(&mut self, table: Option<&TableId>, source: &Source) -> Value {
-        let (schema, table) = table.map_or_else(Default::default, |id| (id.schema.clone(), id.name.clone()));
+        let (schema, table) =
+            table.map_or_else(Default::default, |id| (id.schema.clone(), id.name.clone()));
         let (origin, origin_lsn) = source.origin.clone().unzip();
         let sequence = self.sequence([source.last_commit, source.lsn]);
         let (xid, lsn, xmin) = (source.xid.into(), source.lsn.map(Lsn::signed).into(), Value::Null);
         let (schema, table, origin, origin_lsn) =
             (schema.into(), table.into(), origin.into(), origin_lsn.map(Lsn::signed).into());
-        let mut values =
-            self.envelopes.source(&SOURCE, source.time_us, source.snapshot, self.database.clone(), sequence);
+        let mut values = self.envelopes.source(
+            &SOURCE,
+            source.time_us,
+            source.snapshot,
+            self.database.clone(),
+            sequence,
+        );
         values.extend([schema, table, xid, lsn, xmin, origin, origin_lsn]);
         Struct::from_values(SOURCE.clone(), values).into()
     }
 
-    /// The `source.sequence` field: a JSON array of the last commit's LSN and the event's LSN as strings, by which consumers can order
-    /// events.
+    /// The `source.sequence` field: a JSON array of the last commit's LSN and the event's LSN as
+    /// strings, by which consumers can order events.
     fn sequence(&mut self, lsns: [Option<Lsn>; 2]) -> Value {
         let text = || match lsns.map(|lsn| lsn.map(Lsn::signed)) {
             [Some(commit), Some(lsn)] => format!(r#"["{commit}","{lsn}"]"#),

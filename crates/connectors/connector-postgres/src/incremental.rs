@@ -1,8 +1,11 @@
-//! Incremental snapshots: tables are read in key ranges while the stream continues. Rows in the signal table start and stop them.
+//! Incremental snapshots: tables are read in key ranges while the stream continues. Rows in the
+//! signal table start and stop them.
 //!
-//! A chunk of table rows is read only once all streamed transactions are visible to queries, so it is not older than any emitted event.
-//! It is emitted when the stream passes the WAL end position at the time of the read. A row that changes in between is dropped from the
-//! chunk, because its change event supersedes it. Both watermarks are WAL positions, so nothing is written to the database.
+//! A chunk of table rows is read only once all streamed transactions are visible to queries, so it
+//! is not older than any emitted event. It is emitted when the stream passes the WAL end position
+//! at the time of the read. A row that changes in between is dropped from the chunk, because its
+//! change event supersedes it. Both watermarks are WAL positions, so nothing is written to the
+//! database.
 
 use std::collections::HashMap;
 
@@ -31,8 +34,8 @@ struct TableScan {
 }
 
 impl TableScan {
-    /// The columns that match a streamed change to a row of the snapshot chunk: the table's unique columns, or else the scan's sort
-    /// columns.
+    /// The columns that match a streamed change to a row of the snapshot chunk: the table's unique
+    /// columns, or else the scan's sort columns.
     fn identity(&self) -> &[usize] {
         if self.table.unique_columns.is_empty() { &self.order } else { &self.table.unique_columns }
     }
@@ -60,8 +63,10 @@ impl Incremental {
 
     /// Handles a row of the signal table, with the columns id, type and data.
     pub async fn signal(&mut self, row: &[Cell<'_>], session: &mut Session) -> Result<()> {
-        let signal = [0, 1, 2].map(|index| row.get(index).and_then(|cell| cell.text()).unwrap_or_default());
-        if SnapshotQueue::is_watermark(signal[1]) || kafka_signals::is_only_channel(&session.settings.common)
+        let signal =
+            [0, 1, 2].map(|index| row.get(index).and_then(|cell| cell.text()).unwrap_or_default());
+        if SnapshotQueue::is_watermark(signal[1])
+            || kafka_signals::is_only_channel(&session.settings.common)
         {
             return Ok(());
         }
@@ -72,12 +77,17 @@ impl Incremental {
 
     pub async fn kafka_signal(&mut self, signal: Signal, session: &mut Session) -> Result<()> {
         let tables = self.prepare_signal(session).await?;
-        self.queue.kafka_signal(signal, &session.settings.common.kafka_signals, tables, &session.context);
+        self.queue.kafka_signal(
+            signal,
+            &session.settings.common.kafka_signals,
+            tables,
+            &session.context,
+        );
         Ok(())
     }
 
-    /// Prepares the incremental snapshot for a new signal: discards the chunk of rows that has not been sent, and returns the names of
-    /// the captured tables.
+    /// Prepares the incremental snapshot for a new signal: discards the chunk of rows that has not
+    /// been sent, and returns the names of the captured tables.
     async fn prepare_signal(&mut self, session: &mut Session) -> Result<Vec<String>> {
         self.current = None;
         self.chunk = None;
@@ -86,7 +96,8 @@ impl Incremental {
         Ok(captured.map(|table| table.id.to_string()).collect())
     }
 
-    /// Reads the incremental snapshot's next chunk, once the recently streamed transactions in `streamed` are visible to queries.
+    /// Reads the incremental snapshot's next chunk, once the recently streamed transactions in
+    /// `streamed` are visible to queries.
     pub async fn read_chunk(&mut self, session: &mut Session, streamed: &[u32]) -> Result<()> {
         let Some(request) = self.queue.active().filter(|_| self.chunk.is_none()).cloned() else {
             return Ok(());
@@ -112,15 +123,23 @@ impl Incremental {
         let (table, size) = (&current.table, session.settings.common.incremental.chunk_rows);
         let order = table.quoted_columns(current.order.iter().copied());
         let after = self.queue.last_key().map(|key| {
-            format!("({order}) > ({})", key.iter().map(|text| literal(text)).collect::<Vec<_>>().join(", "))
+            format!(
+                "({order}) > ({})",
+                key.iter().map(|text| literal(text)).collect::<Vec<_>>().join(", ")
+            )
         });
         let sql = format!(
-            "SET TRANSACTION READ ONLY; SELECT {} FROM {} WHERE ({}) AND {} AND ({}) ORDER BY {order} LIMIT {size}",
+            "SET TRANSACTION READ ONLY; SELECT {} FROM {} WHERE ({}) AND {} AND ({}) ORDER BY \
+             {order} LIMIT {size}",
             table.quoted_columns(0..table.columns.len()),
             table.id.quoted(),
             current.row_filter,
             after.as_deref().unwrap_or("true"),
-            request.condition.as_deref().filter(|condition| !condition.is_empty()).unwrap_or("true"),
+            request
+                .condition
+                .as_deref()
+                .filter(|condition| !condition.is_empty())
+                .unwrap_or("true"),
         );
         let rows = session.catalog.connection.query(&sql).await?;
         let texts = |row: &Row, columns: &[usize]| {
@@ -138,8 +157,9 @@ impl Incremental {
         })
     }
 
-    /// Removes a row from the pending incremental snapshot chunk because a streamed change supersedes it. Returns the removed values,
-    /// which supply the change's unchanged TOAST columns.
+    /// Removes a row from the pending incremental snapshot chunk because a streamed change
+    /// supersedes it. Returns the removed values, which supply the change's unchanged TOAST
+    /// columns.
     pub fn supersede(
         &mut self,
         table: &Table,
@@ -169,18 +189,27 @@ impl Incremental {
         Some(table.unchanged_columns(new?).filter_map(value).collect())
     }
 
-    /// Discards the incremental snapshot's current chunk if its table has changed, so that the key range is read again.
+    /// Discards the incremental snapshot's current chunk if its table has changed, so that the key
+    /// range is read again.
     pub fn table_changed(&mut self, oid: u32) {
         if self.current.take_if(|current| current.table.id.oid == oid).is_some() {
             self.chunk = None;
         }
     }
 
-    pub fn send_chunk(&mut self, streamed: Lsn, session: &mut Session, batch: &mut Batch) -> Result<()> {
+    pub fn send_chunk(
+        &mut self,
+        streamed: Lsn,
+        session: &mut Session,
+        batch: &mut Batch,
+    ) -> Result<()> {
         let chunk = self.chunk.take_if(|chunk| chunk.high_watermark <= streamed);
         let Some((chunk, current)) = chunk.zip(self.current.as_mut()) else { return Ok(()) };
-        let source =
-            Source { time_us: now_us(), snapshot: Some(SnapshotMarker::Incremental), ..Source::default() };
+        let source = Source {
+            time_us: now_us(),
+            snapshot: Some(SnapshotMarker::Incremental),
+            ..Source::default()
+        };
         for row in chunk.rows.iter().flatten() {
             let (table, cells) = (&current.table, row.cells());
             let change = Change {
@@ -210,20 +239,27 @@ impl Incremental {
 pub async fn can_read(id: &TableId, session: &mut Session) -> Result<bool> {
     let (table, _) = published_part(&mut session.catalog, &session.settings, id).await?;
     Ok(!table.key.is_empty()
-        && table.columns.iter().all(|column| column.is_required || !table.key.contains(&column.name)))
+        && table
+            .columns
+            .iter()
+            .all(|column| column.is_required || !table.key.contains(&column.name)))
 }
 
 async fn open(request: &SnapshotRequest, session: &mut Session) -> Result<TableScan> {
-    let is_requested = |id: &TableId| id.to_string() == request.table && session.settings.captures(id);
+    let is_requested =
+        |id: &TableId| id.to_string() == request.table && session.settings.captures(id);
     let entry = session.catalog.tables().await?.into_iter().find(|entry| is_requested(&entry.id));
     let entry = entry.ok_or_else(|| ConnectError::data("It is not a captured table."))?;
-    let (definition, row_filter) = published_part(&mut session.catalog, &session.settings, &entry.id).await?;
+    let (definition, row_filter) =
+        published_part(&mut session.catalog, &session.settings, &entry.id).await?;
     let table = Table::new(definition, Columns::Needed, &session.settings, &session.context)?;
     let order: Vec<usize> = match request.surrogate_key.as_deref().filter(|name| !name.is_empty()) {
-        // Sort by the surrogate key and then by the table's unique columns, because the surrogate key's values may repeat.
-        Some(name) => {
-            table.column(name).map(|first| [&[first], &table.unique_columns[..]].concat()).unwrap_or_default()
-        }
+        // Sort by the surrogate key and then by the table's unique columns, because the surrogate
+        // key's values may repeat.
+        Some(name) => table
+            .column(name)
+            .map(|first| [&[first], &table.unique_columns[..]].concat())
+            .unwrap_or_default(),
         None => table.unique_columns.clone(),
     };
     if order.is_empty() || order.iter().any(|index| !table.columns[*index].is_required) {

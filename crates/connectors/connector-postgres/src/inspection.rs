@@ -1,5 +1,5 @@
-//! Read-only checks of a PostgreSQL database that find tables and settings which would make change capture fail or produce unexpected
-//! events.
+//! Read-only checks of a PostgreSQL database that find tables and settings which would make change
+//! capture fail or produce unexpected events.
 
 use std::collections::BTreeMap;
 
@@ -16,24 +16,30 @@ use crate::wire::Row;
 pub const TOAST_WARNING: &str =
     "Without REPLICA IDENTITY FULL, update events have a placeholder for large unchanged values of";
 
-/// Checks for tables that cannot be captured reliably. Each entry has the connector setting to report, a query for the affected table
-/// OIDs and optionally column names, and the message that precedes their list.
+/// Checks for tables that cannot be captured reliably. Each entry has the connector setting to
+/// report, a query for the affected table OIDs and optionally column names, and the message that
+/// precedes their list.
 const CHECKS: [(&str, &str, &str); 5] = [
 ("database.user", "SELECT oid FROM pg_class WHERE relrowsecurity AND row_security_active(oid)",
 "Unless the user has BYPASSRLS, snapshots fail on tables with row-level security"),
 ("message.key.columns", "SELECT indrelid FROM pg_index WHERE indisprimary AND NOT indimmediate",
-"Two rows can share a deferrable primary key within a transaction, and a consumer then loses one of them, in"),
+"Two rows can share a deferrable primary key within a transaction, and a consumer then loses one \
+ of them, in"),
 ("message.key.columns", "SELECT DISTINCT indrelid, attname FROM pg_index i JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY(indkey)
          WHERE indisunique AND indpred IS NULL AND indexprs IS NULL AND NOT attnotnull
            AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = i.indrelid AND (indisprimary OR indisreplident))",
-"Without a primary key, events have a unique index as their key, and rows can share it if they have NULL in"),
+"Without a primary key, events have a unique index as their key, and rows can share it if they \
+ have NULL in"),
 ("column.exclude.list", "SELECT attrelid, attname FROM pg_attribute WHERE atttypid = 'varbit'::regtype",
 "Events do not have the length of a varbit value, so its leading zeros are lost in"),
-("table.include.list", "SELECT DISTINCT inhparent FROM pg_inherits JOIN pg_class c ON c.oid = inhparent WHERE relkind = 'r'",
-"Rows of child tables are in the snapshot of their parent, but their changes go only to their own topics, for"),
+("table.include.list", "SELECT DISTINCT inhparent FROM pg_inherits JOIN pg_class c ON c.oid = \
+                        inhparent WHERE relkind = 'r'",
+"Rows of child tables are in the snapshot of their parent, but their changes go only to their own \
+ topics, for"),
 ];
 
-/// Validates the connector's settings against the PostgreSQL server, and returns the problems found.
+/// Validates the connector's settings against the PostgreSQL server, and returns the problems
+/// found.
 pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
     let mut catalog = Catalog::new(settings.connect(false).await?);
     let setup = Setup::read(&mut catalog, settings).await?;
@@ -54,12 +60,15 @@ pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
         }
         match setup.plan(SetupPhase::Start) {
             Ok(plan) => problems.extend(coverage::problems(&setup, &plan.publication)),
-            Err(error) => problems.push(Problem::error("publication.autocreate.mode", error.message())),
+            Err(error) => {
+                problems.push(Problem::error("publication.autocreate.mode", error.message()))
+            }
         }
         if !settings.config.drops_slot_on_stop {
             let slot = &settings.config.slot;
             let message = format!(
-                "PostgreSQL keeps its log for the slot {slot} even after the connector is deleted. Then run SELECT pg_drop_replication_slot('{slot}')."
+                "PostgreSQL keeps its log for the slot {slot} even after the connector is deleted. \
+                 Then run SELECT pg_drop_replication_slot('{slot}')."
             );
             problems.push(Problem::warning("slot.name", message));
         }
@@ -68,13 +77,14 @@ pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
     Ok(problems)
 }
 
-/// Warnings about tables and settings that would produce unexpected change events. Both configuration validation and the task status show
-/// them.
+/// Warnings about tables and settings that would produce unexpected change events. Both
+/// configuration validation and the task status show them.
 pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Problem>> {
-    const DEFAULTS: &str =
-        "SELECT attrelid, attname FROM pg_attribute WHERE atthasdef AND attgenerated = '' AND NOT attnotnull";
+    const DEFAULTS: &str = "SELECT attrelid, attname FROM pg_attribute WHERE atthasdef AND \
+                            attgenerated = '' AND NOT attnotnull";
     let settings = setup.settings;
-    let captured: BTreeMap<_, _> = setup.captured().map(|table| (table.id.oid, &table.id)).collect();
+    let captured: BTreeMap<_, _> =
+        setup.captured().map(|table| (table.id.oid, &table.id)).collect();
     let mut problems = Vec::new();
     if captured.is_empty() {
         problems.push(Problem::warning(
@@ -85,7 +95,8 @@ pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Pr
     let mut warn = |setting: &str, mut names: Vec<String>, message: &str| {
         names.sort();
         problems.extend(
-            (!names.is_empty()).then(|| Problem::warning(setting, format!("{message}: {}.", list(&names)))),
+            (!names.is_empty())
+                .then(|| Problem::warning(setting, format!("{message}: {}.", list(&names)))),
         );
     };
     let name = |row: &Row| {
@@ -97,12 +108,14 @@ pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Pr
     let mut checks = Vec::from(CHECKS);
     checks.extend(null_warning.as_deref().map(|message| ("value.converter", DEFAULTS, message)));
     if settings.streams() {
-        let sql =
-            match setup.publication.as_ref().map_or(setup.major_version >= 18, |it| it.has_generated_columns)
-            {
-                true => "SELECT attrelid, attname FROM pg_attribute WHERE attgenerated = 'v'",
-                false => "SELECT attrelid, attname FROM pg_attribute WHERE attgenerated <> ''",
-            };
+        let sql = match setup
+            .publication
+            .as_ref()
+            .map_or(setup.major_version >= 18, |it| it.has_generated_columns)
+        {
+            true => "SELECT attrelid, attname FROM pg_attribute WHERE attgenerated = 'v'",
+            false => "SELECT attrelid, attname FROM pg_attribute WHERE attgenerated <> ''",
+        };
         checks.push((
             "column.exclude.list",
             sql,
@@ -110,11 +123,16 @@ pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Pr
         ));
     }
     for (setting, sql, message) in checks {
-        warn(setting, catalog.connection.query(sql).await?.iter().filter_map(name).collect(), message);
+        warn(
+            setting,
+            catalog.connection.query(sql).await?.iter().filter_map(name).collect(),
+            message,
+        );
     }
     if settings.streams() {
-        let toasted =
-            setup.captured().filter(|table| table.has_toast_values && table.replica_identity != "FULL");
+        let toasted = setup
+            .captured()
+            .filter(|table| table.has_toast_values && table.replica_identity != "FULL");
         warn(
             "unavailable.value.placeholder",
             toasted.map(|table| table.id.to_string()).collect(),
@@ -134,7 +152,8 @@ async fn failover_warning(catalog: &mut Catalog, settings: &Settings) -> Result<
     let message = match row.optional(1).filter(|_| !row.flag(0)) {
         None => "slot.failover has no effect: it needs a primary with PostgreSQL 17 or later.",
         Some("") => {
-            "The server has no synchronized_standby_slots, so the connector can be ahead of a standby, and then fails after a failover."
+            "The server has no synchronized_standby_slots, so the connector can be ahead of a \
+             standby, and then fails after a failover."
         }
         Some(_) => return Ok(None),
     };

@@ -1,5 +1,5 @@
-//! The PostgreSQL connector's source offsets, in Debezium's format. Fields that start with `headwater_` are Headwater extensions, which
-//! Debezium ignores.
+//! The PostgreSQL connector's source offsets, in Debezium's format. Fields that start with
+//! `headwater_` are Headwater extensions, which Debezium ignores.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +25,8 @@ pub enum Offset {
 /// Where an interrupted snapshot continues.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SnapshotCursor {
-    /// A hash of the list of tables in the snapshot. If the list changes, the snapshot cannot resume from this position.
+    /// A hash of the list of tables in the snapshot. If the list changes, the snapshot cannot
+    /// resume from this position.
     pub tables: String,
     /// The index of the first table that the snapshot has not finished reading.
     pub table: usize,
@@ -42,26 +43,31 @@ pub type RowAddress = (u32, u16);
 pub struct Position {
     /// The LSN before which every committed transaction has been sent.
     pub complete: Lsn,
-    /// Whether this position (the LSN in the field `complete`) is the end of a snapshot, with no transaction commit streamed since.
+    /// Whether this position (the LSN in the field `complete`) is the end of a snapshot, with no
+    /// transaction commit streamed since.
     pub is_snapshot_end: bool,
-    /// The progress within a transaction whose change events have only partly been sent; `None` between transactions.
+    /// The progress within a transaction whose change events have only partly been sent; `None`
+    /// between transactions.
     pub transaction: Option<Transaction>,
 }
 
-/// The progress within a partly sent transaction. Concurrent transactions interleave in the WAL, so an LSN orders changes only within one
-/// transaction.
+/// The progress within a partly sent transaction. Concurrent transactions interleave in the WAL, so
+/// an LSN orders changes only within one transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Transaction {
     pub xid: u32,
-    /// The transaction's last replication message that was emitted to Kafka, with Debezium's name for its message type.
+    /// The transaction's last replication message that was emitted to Kafka, with Debezium's name
+    /// for its message type.
     pub last: Step,
     pub message_type: &'static str,
-    /// The number of change events so far in this transaction, by table. Used for `provide.transaction.metadata`.
+    /// The number of change events so far in this transaction, by table. Used for
+    /// `provide.transaction.metadata`.
     pub counts: BTreeMap<String, i64>,
 }
 
-/// A position within a transaction: an LSN and a row count, because rows inserted by COPY share an LSN. A logical decoding message has
-/// the count 0, because its LSN is the end of its WAL record, where the next row can start.
+/// A position within a transaction: an LSN and a row count, because rows inserted by COPY share an
+/// LSN. A logical decoding message has the count 0, because its LSN is the end of its WAL record,
+/// where the next row can start.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Step {
     pub lsn: Lsn,
@@ -79,10 +85,11 @@ impl Transaction {
         Self { xid, last: Step { lsn, rows: 0 }, message_type: "BEGIN", counts: BTreeMap::new() }
     }
 
-    /// Advances the position within the current database transaction to `step`. Returns false if the replication message at `step` was
-    /// already produced to Kafka before a restart.
+    /// Advances the position within the current database transaction to `step`. Returns false if
+    /// the replication message at `step` was already produced to Kafka before a restart.
     pub fn advance(&mut self, step: Step, message_type: &'static str) -> bool {
-        // Treat any message after BEGIN as new, because the LSN of BEGIN can be higher than those of its subtransactions' changes.
+        // Treat any message after BEGIN as new, because the LSN of BEGIN can be higher than those
+        // of its subtransactions' changes.
         let is_new = self.message_type == "BEGIN" || step > self.last;
         if is_new {
             (self.last, self.message_type) = (step, message_type);
@@ -106,14 +113,19 @@ impl Position {
 
     /// The LSN before which every committed transaction has been sent.
     pub fn end(&self) -> Lsn {
-        self.transaction.iter().fold(self.complete, |end, transaction| end.max(transaction.last.lsn))
+        self.transaction
+            .iter()
+            .fold(self.complete, |end, transaction| end.max(transaction.last.lsn))
     }
 
     pub fn to_fields(&self, time_us: i64) -> Fields {
-        let fields = Fields::new().with("ts_usec", time_us).with("lsn_commit", self.complete.signed());
-        let at = |fields: Fields, lsn: Lsn| fields.with("lsn", lsn.signed()).with("lsn_proc", lsn.signed());
-        // Store the last commit's position if the open transaction has no LSN yet, as after the BEGIN of a transaction with a replication
-        // origin.
+        let fields =
+            Fields::new().with("ts_usec", time_us).with("lsn_commit", self.complete.signed());
+        let at = |fields: Fields, lsn: Lsn| {
+            fields.with("lsn", lsn.signed()).with("lsn_proc", lsn.signed())
+        };
+        // Store the last commit's position if the open transaction has no LSN yet, as after the
+        // BEGIN of a transaction with a replication origin.
         let Some(transaction) = self.transaction.as_ref().filter(|it| it.last.lsn != Lsn(0)) else {
             return at(fields, self.complete).with("messageType", "COMMIT");
         };
@@ -124,14 +136,14 @@ impl Position {
         if !transaction.counts.is_empty() {
             fields = fields.with("transaction_id", transaction.xid.to_string());
         }
-        transaction
-            .counts
-            .iter()
-            .fold(fields, |fields, (table, count)| fields.with(&format!("{COUNT_PREFIX}{table}"), *count))
+        transaction.counts.iter().fold(fields, |fields, (table, count)| {
+            fields.with(&format!("{COUNT_PREFIX}{table}"), *count)
+        })
     }
 }
 
-/// Builds the source offset for the initial snapshot. `cursor` is the position to resume from; `None` marks the snapshot as completed.
+/// Builds the source offset for the initial snapshot. `cursor` is the position to resume from;
+/// `None` marks the snapshot as completed.
 pub fn snapshot_fields(lsn: Lsn, time_us: i64, cursor: Option<&SnapshotCursor>) -> Fields {
     let fields = Fields::new()
         .with("lsn", lsn.signed())
@@ -157,19 +169,25 @@ impl Offset {
         let lsn_of = |name| fields.integer(name).map(|lsn| Lsn(lsn.cast_unsigned()));
         let is_true = |name| fields.get(name).is_some_and(|value| *value == true);
         let Some(lsn) = lsn_of("lsn").or(lsn_of("lsn_proc")) else {
-            return Err(ConnectError::fatal(format!("The offset {fields} has no number in the field lsn.")));
+            return Err(ConnectError::fatal(format!(
+                "The offset {fields} has no number in the field lsn."
+            )));
         };
-        // Accept a boolean in the offset's `snapshot` field too, as Debezium wrote it before version 3.
+        // Accept a boolean in the offset's `snapshot` field too, as Debezium wrote it before
+        // version 3.
         let is_initial_snapshot = is_true("snapshot") || fields.text("snapshot") == Some("INITIAL");
-        if is_initial_snapshot && !is_true("snapshot_completed") && !is_true("last_snapshot_record") {
-            let cursor = fields.text(SNAPSHOT_CURSOR).and_then(|text| serde_json::from_str(text).ok());
+        if is_initial_snapshot && !is_true("snapshot_completed") && !is_true("last_snapshot_record")
+        {
+            let cursor =
+                fields.text(SNAPSHOT_CURSOR).and_then(|text| serde_json::from_str(text).ok());
             return Ok(Self::Snapshot { lsn, cursor });
         }
         if is_initial_snapshot {
             return Ok(Self::Stream(Position::after_snapshot(lsn)));
         }
         let message_types = ["BEGIN", "INSERT", "UPDATE", "DELETE", "TRUNCATE", "MESSAGE"];
-        let message_type = message_types.into_iter().find(|name| fields.text("messageType") == Some(name));
+        let message_type =
+            message_types.into_iter().find(|name| fields.text("messageType") == Some(name));
         let transaction = message_type.zip(fields.integer("txId")).map(|(message_type, xid)| {
             let rows = if message_type == "MESSAGE" {
                 0
@@ -179,9 +197,15 @@ impl Offset {
             let counts = fields.iter().filter_map(|(name, count)| {
                 Some((name.strip_prefix(COUNT_PREFIX)?.to_owned(), count.as_i64()?))
             });
-            Transaction { xid: xid as u32, last: Step { lsn, rows }, message_type, counts: counts.collect() }
+            Transaction {
+                xid: xid as u32,
+                last: Step { lsn, rows },
+                message_type,
+                counts: counts.collect(),
+            }
         });
-        // If the stored offset has no transaction id, the transaction that contains `lsn` is resent from its start.
+        // If the stored offset has no transaction id, the transaction that contains `lsn` is resent
+        // from its start.
         let complete = lsn_of("lsn_commit")
             .map_or(lsn, |commit| if transaction.is_some() { commit } else { commit.max(lsn) });
         Ok(Self::Stream(Position { complete, is_snapshot_end: false, transaction }))
@@ -193,7 +217,9 @@ mod tests {
     use super::*;
 
     fn parse(json: &str) -> Result<Offset> {
-        Offset::parse(&Fields::from_json(&serde_json::from_str(json).expect("JSON")).expect("an object"))
+        Offset::parse(
+            &Fields::from_json(&serde_json::from_str(json).expect("JSON")).expect("an object"),
+        )
     }
 
     fn position(json: &str) -> Position {
@@ -226,7 +252,8 @@ mod tests {
         );
         assert_eq!(Offset::parse(&stored.to_fields(1)), Ok(Offset::Stream(stored.clone())));
         assert_eq!(stored.end(), Lsn(90));
-        let (mut transaction, mut step) = (stored.transaction.expect("a transaction"), Step::default());
+        let (mut transaction, mut step) =
+            (stored.transaction.expect("a transaction"), Step::default());
         let is_sent = [40, 50, 50, 50, 60].map(|lsn| {
             step = step.next_row(Lsn(lsn));
             transaction.advance(step, "INSERT")

@@ -1,7 +1,8 @@
-//! Reads a PostgreSQL publication from the system catalog, and determines whether and how it publishes each table's changes.
+//! Reads a PostgreSQL publication from the system catalog, and determines whether and how it
+//! publishes each table's changes.
 //!
-//! This module avoids the view `pg_publication_tables`, which locks the tables, so that a long schema migration cannot stall change
-//! streaming.
+//! This module avoids the view `pg_publication_tables`, which locks the tables, so that a long
+//! schema migration cannot stall change streaming.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +15,8 @@ use crate::wire::literal;
 /// The comment on a publication that a connector has created.
 pub const CREATED_BY_CONNECTOR: &str = "Managed by Headwater Connect";
 
-/// Maps each operation code of Debezium's `skipped.operations` to its name in the `publish` option of a PostgreSQL publication.
+/// Maps each operation code of Debezium's `skipped.operations` to its name in the `publish` option
+/// of a PostgreSQL publication.
 pub const OPERATIONS: [(char, &str); 4] =
     [('c', "insert"), ('u', "update"), ('d', "delete"), ('t', "truncate")];
 
@@ -43,16 +45,18 @@ pub struct Member {
 }
 
 pub struct Delivery<'a> {
-    /// The table that replication messages name: the table itself, or its topmost published ancestor with `publish_via_partition_root`.
+    /// The table that replication messages name: the table itself, or its topmost published
+    /// ancestor with `publish_via_partition_root`.
     pub table: &'a TableId,
-    /// The OID of the oldest catalog row that publishes the table's changes. It changes if the table is removed from the publication
-    /// and added again.
+    /// The OID of the oldest catalog row that publishes the table's changes. It changes if the
+    /// table is removed from the publication and added again.
     pub since: u32,
 }
 
 impl Publication {
     pub async fn find(catalog: &mut Catalog, settings: &Settings) -> Result<Option<Self>> {
-        // Read newer `pg_publication` columns through `to_jsonb`, so that the query also works on PostgreSQL versions that lack them.
+        // Read newer `pg_publication` columns through `to_jsonb`, so that the query also works on
+        // PostgreSQL versions that lack them.
         let sql = format!(
             "SELECT pubinsert, pubupdate, pubdelete, pubtruncate, oid, puballtables, to_jsonb(p) ->> 'pubviaroot' = 'true',
                to_jsonb(p) ->> 'pubgencols' = 's', obj_description(oid, 'pg_publication'),
@@ -83,12 +87,17 @@ impl Publication {
         for row in catalog.connection.query(&sql).await? {
             publication.tables.insert(
                 row.parse(0)?,
-                Member { oid: row.parse(1)?, has_column_list: row.flag(2), has_row_filter: row.flag(3) },
+                Member {
+                    oid: row.parse(1)?,
+                    has_column_list: row.flag(2),
+                    has_row_filter: row.flag(3),
+                },
             );
         }
         if catalog.connection.major_version() >= 15 {
             let sql = format!(
-                "SELECT nspname, p.oid FROM pg_publication_namespace p JOIN pg_namespace n ON n.oid = pnnspid WHERE pnpubid = {oid}"
+                "SELECT nspname, p.oid FROM pg_publication_namespace p JOIN pg_namespace n ON \
+                 n.oid = pnnspid WHERE pnpubid = {oid}"
             );
             for row in catalog.connection.query(&sql).await? {
                 publication.schemas.insert(row.text(0).to_owned(), row.parse(1)?);
@@ -102,23 +111,27 @@ impl Publication {
         let since = |id: &TableId| {
             let by_name = self.tables.get(&id.oid).map(|member| member.oid);
             let by_schema = self.schemas.get(&*id.schema).copied();
-            [self.has_all_tables.then_some(self.oid), by_name, by_schema].into_iter().flatten().min()
+            [self.has_all_tables.then_some(self.oid), by_name, by_schema]
+                .into_iter()
+                .flatten()
+                .min()
         };
-        let topmost = table.lineage().rfind(|id| since(id).is_some()).filter(|_| table.is_logged)?;
+        let topmost =
+            table.lineage().rfind(|id| since(id).is_some()).filter(|_| table.is_logged)?;
         Some(Delivery {
             table: if self.is_via_root { topmost } else { &table.id },
             since: table.lineage().filter_map(since).min()?,
         })
     }
 
-    /// Whether this table is a partition whose changes are published as those of a captured parent table, and so go to the parent's
-    /// topic.
+    /// Whether this table is a partition whose changes are published as those of a captured parent
+    /// table, and so go to the parent's topic.
     pub fn is_part_of_captured(&self, table: &TableEntry, settings: &Settings) -> bool {
         self.delivery(table).is_some_and(|it| *it.table != table.id && settings.captures(it.table))
     }
 
-    /// Whether PostgreSQL ignores the table's row filter in this publication, which it does if the publication also includes the table's
-    /// whole schema.
+    /// Whether PostgreSQL ignores the table's row filter in this publication, which it does if the
+    /// publication also includes the table's whole schema.
     pub fn lifts_row_filter(&self, id: &TableId) -> bool {
         self.schemas.contains_key(&*id.schema)
             && self.tables.get(&id.oid).is_some_and(|member| member.has_row_filter)
@@ -131,18 +144,22 @@ impl Publication {
             && (settings.config.publication_mode.value == PublicationMode::Filtered || is_fallback)
     }
 
-    /// The operations that the publication must publish: its current ones, and those that the connector does not skip.
+    /// The operations that the publication must publish: its current ones, and those that the
+    /// connector does not skip.
     pub fn required_operations(&self, settings: &Settings) -> Vec<&'static str> {
-        let is_required =
-            |(code, name): &(char, &str)| self.operations.contains(name) || !settings.common.skips(*code);
+        let is_required = |(code, name): &(char, &str)| {
+            self.operations.contains(name) || !settings.common.skips(*code)
+        };
         OPERATIONS.into_iter().filter(is_required).map(|(_, name)| name).collect()
     }
 
-    /// Whether this publication makes PostgreSQL reject updates and deletes on the table if its replica identity is `identity`, such as
-    /// `NOTHING` or `FULL`.
+    /// Whether this publication makes PostgreSQL reject updates and deletes on the table if its
+    /// replica identity is `identity`, such as `NOTHING` or `FULL`.
     pub fn blocks_writes(&self, table: &TableEntry, identity: &str, major_version: u32) -> bool {
         let needs_identity = self.operations.iter().any(|name| ["update", "delete"].contains(name));
-        let Some(delivery) = self.delivery(table).filter(|_| needs_identity && !table.is_partitioned) else {
+        let Some(delivery) =
+            self.delivery(table).filter(|_| needs_identity && !table.is_partitioned)
+        else {
             return false;
         };
         let has_column_list =
@@ -164,8 +181,8 @@ impl Publication {
     }
 }
 
-/// Reads a table's definition, without the columns that the PostgreSQL publication omits. Also returns the publication's row filter as a
-/// SQL condition.
+/// Reads a table's definition, without the columns that the PostgreSQL publication omits. Also
+/// returns the publication's row filter as a SQL condition.
 pub async fn published_part(
     catalog: &mut Catalog,
     settings: &Settings,
@@ -174,8 +191,9 @@ pub async fn published_part(
     let mut definition = catalog.define(id.clone()).await?;
     let mut rows = Vec::new();
     if settings.streams() && catalog.connection.major_version() >= 15 {
-        // Query the publication's row filter and omitted columns for this table. Ignore them if the publication also includes the table's
-        // whole schema, because the filter then does not apply.
+        // Query the publication's row filter and omitted columns for this table. Ignore them if the
+        // publication also includes the table's whole schema, because the filter then does not
+        // apply.
         let sql = format!(
             "SELECT pg_get_expr(prqual, prrelid), attname
              FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid JOIN pg_class c ON c.oid = prrelid

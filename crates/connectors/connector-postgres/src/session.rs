@@ -11,7 +11,8 @@ use crate::settings::Settings;
 pub struct Session {
     pub settings: Arc<Settings>,
     pub context: Context,
-    /// The catalog reader. It has its own connection, because the snapshot or the replication stream occupies the first.
+    /// The catalog reader. It has its own connection, because the snapshot or the replication
+    /// stream occupies the first.
     pub catalog: Catalog,
     pub events: Events,
 }

@@ -1,5 +1,5 @@
-//! Creates or repairs the PostgreSQL publication and sets the tables' replica identities, without causing statements of the database's
-//! other clients to fail.
+//! Creates or repairs the PostgreSQL publication and sets the tables' replica identities, without
+//! causing statements of the database's other clients to fail.
 
 use std::collections::BTreeSet;
 
@@ -18,16 +18,16 @@ pub struct Setup<'a> {
     pub tables: Vec<TableEntry>,
     pub publication: Option<Publication>,
     pub major_version: u32,
-    /// The OIDs of tables that appeared after the connector's first start and have never been replicated. These tables do not make the
-    /// task fail.
+    /// The OIDs of tables that appeared after the connector's first start and have never been
+    /// replicated. These tables do not make the task fail.
     pub new_tables: BTreeSet<u32>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum SetupPhase {
     Start,
-    /// A running task's periodic check of the publication. It removes no table from the publication, and alters only the tables that it
-    /// adds.
+    /// A running task's periodic check of the publication. It removes no table from the
+    /// publication, and alters only the tables that it adds.
     Interval,
 }
 
@@ -39,7 +39,8 @@ pub struct Plan {
 
 impl<'a> Setup<'a> {
     pub async fn read(catalog: &mut Catalog, settings: &'a Settings) -> Result<Self> {
-        // Read the tables and the publication in one snapshot, or a concurrent schema migration could make a table appear unpublished.
+        // Read the tables and the publication in one snapshot, or a concurrent schema migration
+        // could make a table appear unpublished.
         catalog
             .connection
             .query("BEGIN READ ONLY ISOLATION LEVEL REPEATABLE READ; SET LOCAL jit = off")
@@ -60,16 +61,18 @@ impl<'a> Setup<'a> {
         self.tables.iter().filter(|table| self.settings.captures(&table.id))
     }
 
-    /// Executes the SQL statements that this setup phase needs in the source database, then reloads the tables and the publication.
+    /// Executes the SQL statements that this setup phase needs in the source database, then reloads
+    /// the tables and the publication.
     pub async fn apply(&mut self, catalog: &mut Catalog, phase: SetupPhase) -> Result<()> {
         let statements = self.plan(phase)?.statements;
         if statements.is_empty() {
             return Ok(());
         }
-        // Run the statements in one transaction with a lock timeout, because a pending lock request blocks the application's
-        // statements.
+        // Run the statements in one transaction with a lock timeout, because a pending lock request
+        // blocks the application's statements.
         let sql = statements.join("; ");
-        let outcome = catalog.connection.query(&format!("SET LOCAL lock_timeout = '10s'; {sql}")).await;
+        let outcome =
+            catalog.connection.query(&format!("SET LOCAL lock_timeout = '10s'; {sql}")).await;
         let new_tables = self.new_tables.clone();
         *self = Self { new_tables, ..Self::read(catalog, self.settings).await? };
         match outcome {
@@ -80,25 +83,30 @@ impl<'a> Setup<'a> {
                     self.settings.publication
                 )));
             }
-            // Return a retriable error, because another connector has made the same change to the publication concurrently.
+            // Return a retriable error, because another connector has made the same change to the
+            // publication concurrently.
             Err(error) => return Err(error.with_kind(ErrorKind::Retriable)),
         }
         Ok(())
     }
 
-    /// Plans the creation or repair of the publication. Planning changes nothing, so validation uses it too.
+    /// Plans the creation or repair of the publication. Planning changes nothing, so validation
+    /// uses it too.
     pub fn plan(&self, phase: SetupPhase) -> Result<Plan> {
         let mut plan = match &self.publication {
             None => self.create(phase)?,
             Some(existing) => self.repair(existing, phase)?,
         };
-        let blocked: Vec<_> =
-            self.newly_blocked(&plan.publication, phase).map(|table| table.id.to_string()).collect();
+        let blocked: Vec<_> = self
+            .newly_blocked(&plan.publication, phase)
+            .map(|table| table.id.to_string())
+            .collect();
         if !blocked.is_empty() {
             return Err(ConnectError::fatal(format!(
-                "The publication {} would make UPDATE and DELETE fail on tables without a usable replica identity: {}. Give them a primary key \
-                 or an identity (replica.identity.autoset.values) whose columns are all published, leave them out with \
-                 publication.autocreate.mode=filtered, or create the publication yourself.",
+                "The publication {} would make UPDATE and DELETE fail on tables without a usable \
+                 replica identity: {}. Give them a primary key or an identity \
+                 (replica.identity.autoset.values) whose columns are all published, leave them out \
+                 with publication.autocreate.mode=filtered, or create the publication yourself.",
                 self.settings.publication,
                 list(&blocked)
             )));
@@ -120,7 +128,8 @@ impl<'a> Setup<'a> {
             has_all_tables: mode == PublicationMode::AllTables,
             is_via_root: self.wants_root(),
             has_generated_columns: self.major_version >= 18,
-            // As in Debezium, the publication includes TRUNCATE by default, although the connector then emits no events for it.
+            // As in Debezium, the publication includes TRUNCATE by default, although the connector
+            // then emits no events for it.
             operations: Vec::from_iter((!common.skipped_operations.is_set).then_some("truncate")),
             is_created_by_connector: true,
             ..Publication::default()
@@ -133,12 +142,14 @@ impl<'a> Setup<'a> {
         let tables = match (mode, self.add_captured(&mut publication, phase)) {
             (PublicationMode::Disabled, _) => {
                 return Err(ConnectError::fatal(format!(
-                    "The publication {name} does not exist, and publication.autocreate.mode is disabled."
+                    "The publication {name} does not exist, and publication.autocreate.mode is \
+                     disabled."
                 )));
             }
             (PublicationMode::Filtered, None) => {
                 return Err(ConnectError::fatal(format!(
-                    "No table matches the include lists, so the publication {name} cannot be created."
+                    "No table matches the include lists, so the publication {name} cannot be \
+                     created."
                 )));
             }
             (_, Some(names)) => format!("FOR TABLE {names}"),
@@ -158,12 +169,16 @@ impl<'a> Setup<'a> {
         let mode = config.publication_mode.value;
         if mode == PublicationMode::Filtered && existing.has_all_tables {
             return Err(ConnectError::fatal(format!(
-                "The publication {name} is for all tables, so publication.autocreate.mode=filtered cannot change it. Choose another publication.name."
+                "The publication {name} is for all tables, so publication.autocreate.mode=filtered \
+                 cannot change it. Choose another publication.name."
             )));
         }
         let mut publication = existing.clone();
         let mut clauses = Vec::new();
-        if existing.is_created_by_connector && !existing.may_be_shared && mode != PublicationMode::Disabled {
+        if existing.is_created_by_connector
+            && !existing.may_be_shared
+            && mode != PublicationMode::Disabled
+        {
             publication.operations = existing.required_operations(self.settings);
             publication.is_via_root |= self.wants_root();
             if options(&publication) != options(existing) {
@@ -180,20 +195,26 @@ impl<'a> Setup<'a> {
             });
             clauses.extend(table_list(unused).map(|names| format!("DROP TABLE {names}")));
         }
-        clauses.extend(self.add_captured(&mut publication, phase).map(|names| format!("ADD TABLE {names}")));
-        let statements =
-            clauses.iter().map(|clause| format!("ALTER PUBLICATION {} {clause}", identifier(name))).collect();
+        clauses.extend(
+            self.add_captured(&mut publication, phase).map(|names| format!("ADD TABLE {names}")),
+        );
+        let statements = clauses
+            .iter()
+            .map(|clause| format!("ALTER PUBLICATION {} {clause}", identifier(name)))
+            .collect();
         Ok(Plan { statements, publication })
     }
 
-    /// Adds missing captured tables to a publication that the connector manages, and returns the list of added tables. A new table is not
-    /// added until it has a replica identity.
+    /// Adds missing captured tables to a publication that the connector manages, and returns the
+    /// list of added tables. A new table is not added until it has a replica identity.
     fn add_captured(&self, publication: &mut Publication, phase: SetupPhase) -> Option<String> {
         if !publication.is_managed(self.settings) {
             return None;
         }
-        let mut missing: Vec<_> =
-            self.captured().filter(|it| it.is_logged && publication.delivery(it).is_none()).collect();
+        let mut missing: Vec<_> = self
+            .captured()
+            .filter(|it| it.is_logged && publication.delivery(it).is_none())
+            .collect();
         publication.tables.extend(missing.iter().map(|table| (table.id.oid, Member::default())));
         let blocked: BTreeSet<u32> = self
             .newly_blocked(publication, phase)
@@ -210,29 +231,39 @@ impl<'a> Setup<'a> {
         table_list(missing)
     }
 
-    /// Whether changes to table partitions should be published as changes to their root table. If `publish.via.partition.root` is not
-    /// set, this is true when the connector captures root tables but no individual partitions.
+    /// Whether changes to table partitions should be published as changes to their root table. If
+    /// `publish.via.partition.root` is not set, this is true when the connector captures root
+    /// tables but no individual partitions.
     fn wants_root(&self) -> bool {
         let setting = &self.settings.config.publishes_via_root;
         if setting.is_set || self.major_version < 13 {
             return setting.value;
         }
         self.captured().all(|table| table.ancestors.is_empty())
-            && self.tables.iter().flat_map(|table| &table.ancestors).any(|id| self.settings.captures(id))
+            && self
+                .tables
+                .iter()
+                .flat_map(|table| &table.ancestors)
+                .any(|id| self.settings.captures(id))
     }
 
-    /// Returns the REPLICA IDENTITY that the table should have after setup. The connector also applies a parent table's configured
-    /// identity to its partitions, because PostgreSQL does not.
-    fn identity<'t>(&'t self, table: &'t TableEntry, planned: &Publication, phase: SetupPhase) -> &'t str {
+    /// Returns the REPLICA IDENTITY that the table should have after setup. The connector also
+    /// applies a parent table's configured identity to its partitions, because PostgreSQL does not.
+    fn identity<'t>(
+        &'t self,
+        table: &'t TableEntry,
+        planned: &Publication,
+        phase: SetupPhase,
+    ) -> &'t str {
         let is_added = planned.delivery(table).is_some()
             && self.publication.as_ref().is_none_or(|it| it.delivery(table).is_none());
         let wanted = table.lineage().find_map(|id| {
-            let ReplicaIdentity { identity, .. } = self
-                .settings
-                .config
-                .replica_identities
-                .iter()
-                .find(|entry| entry.tables.matches(&id.to_string()))?;
+            let ReplicaIdentity { identity, .. } =
+                self.settings
+                    .config
+                    .replica_identities
+                    .iter()
+                    .find(|entry| entry.tables.matches(&id.to_string()))?;
             (self.settings.captures(id) && (*id == table.id || !identity.starts_with("USING")))
                 .then_some(identity)
         });
@@ -247,7 +278,11 @@ impl<'a> Setup<'a> {
             .is_some_and(|it| it.blocks_writes(table, &table.replica_identity, self.major_version))
     }
 
-    fn newly_blocked(&self, planned: &Publication, phase: SetupPhase) -> impl Iterator<Item = &TableEntry> {
+    fn newly_blocked(
+        &self,
+        planned: &Publication,
+        phase: SetupPhase,
+    ) -> impl Iterator<Item = &TableEntry> {
         self.tables.iter().filter(move |table| {
             planned.blocks_writes(table, self.identity(table, planned, phase), self.major_version)
                 && !self.is_blocked(table)
@@ -256,13 +291,16 @@ impl<'a> Setup<'a> {
 }
 
 pub fn table_list<'a>(tables: impl IntoIterator<Item = &'a TableEntry>) -> Option<String> {
-    let names: Vec<_> = tables.into_iter().map(|table| format!("ONLY {}", table.id.quoted())).collect();
+    let names: Vec<_> =
+        tables.into_iter().map(|table| format!("ONLY {}", table.id.quoted())).collect();
     (!names.is_empty()).then(|| names.join(", "))
 }
 
 fn options(publication: &Publication) -> String {
     let mut options = format!("publish = '{}'", publication.operations.join(","));
     options.extend(publication.is_via_root.then_some(", publish_via_partition_root = true"));
-    options.extend(publication.has_generated_columns.then_some(", publish_generated_columns = stored"));
+    options.extend(
+        publication.has_generated_columns.then_some(", publish_generated_columns = stored"),
+    );
     options
 }

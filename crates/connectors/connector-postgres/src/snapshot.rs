@@ -1,8 +1,9 @@
 //! Reads the existing rows in one transaction, and can continue after an interruption.
 //!
-//! A table is read in physical order, so a snapshot can resume after the `ctid` of the last row sent, even without a primary key. A row's
-//! `ctid` changes only on update, and streaming delivers that update because it starts at the first attempt's LSN. The update event may
-//! omit an unchanged TOAST value, so a resumed scan also returns the rows written since the first attempt.
+//! A table is read in physical order, so a snapshot can resume after the `ctid` of the last row
+//! sent, even without a primary key. A row's `ctid` changes only on update, and streaming delivers
+//! that update because it starts at the first attempt's LSN. The update event may omit an unchanged
+//! TOAST value, so a resumed scan also returns the rows written since the first attempt.
 
 use std::sync::Arc;
 
@@ -33,7 +34,8 @@ struct Scan {
     has_addresses: bool,
 }
 
-/// A snapshot row that is held back until the next row arrives, because its change event must say whether it is the last row.
+/// A snapshot row that is held back until the next row arrives, because its change event must say
+/// whether it is the last row.
 struct HeldRow {
     scan: Arc<Scan>,
     body: Bytes,
@@ -67,8 +69,8 @@ impl Snapshot {
         stored: Option<SnapshotCursor>,
     ) -> Result<Self> {
         let mut catalog = Catalog::new(connection);
-        // Disable synchronized and parallel scans, so that rows arrive in physical order. Avoid `txid_current`, which would make other
-        // connectors' new slots wait for this snapshot.
+        // Disable synchronized and parallel scans, so that rows arrive in physical order. Avoid
+        // `txid_current`, which would make other connectors' new slots wait for this snapshot.
         let sql = "SET LOCAL synchronize_seqscans = off; SET LOCAL max_parallel_workers_per_gather = 0;
             SELECT txid_snapshot_xmin(txid_current_snapshot()), txid_snapshot_xmax(txid_current_snapshot()) - 1";
         let ids = catalog.connection.query_one(sql).await?;
@@ -83,7 +85,9 @@ impl Snapshot {
         };
         let is_wanted = |id: &TableId| settings.captures(id) && settings.snapshots(id);
         let is_read_with_root = |table: &TableEntry| {
-            publication.delivery(table).is_some_and(|it| *it.table != table.id && is_wanted(it.table))
+            publication
+                .delivery(table)
+                .is_some_and(|it| *it.table != table.id && is_wanted(it.table))
         };
         tables.retain(|table| is_wanted(&table.id) && !is_read_with_root(table));
         tables.sort_by_cached_key(|table| {
@@ -94,7 +98,9 @@ impl Snapshot {
             let timeout_ms = settings.config.lock_timeout.as_millis();
             catalog
                 .connection
-                .query(&format!("SET LOCAL lock_timeout = {timeout_ms}; LOCK {names} IN ACCESS SHARE MODE"))
+                .query(&format!(
+                    "SET LOCAL lock_timeout = {timeout_ms}; LOCK {names} IN ACCESS SHARE MODE"
+                ))
                 .await?;
         }
         let hash = to_hex(&Md5::digest(
@@ -102,10 +108,19 @@ impl Snapshot {
         ));
         let cursor = match stored {
             Some(cursor) if cursor.tables == hash => cursor,
-            _ => SnapshotCursor { tables: hash, table: 0, row: None, xmin: ids.parse::<u64>(0)? as u32 },
+            _ => SnapshotCursor {
+                tables: hash,
+                table: 0,
+                row: None,
+                xmin: ids.parse::<u64>(0)? as u32,
+            },
         };
-        let source =
-            Source { time_us: now_us(), lsn: Some(lsn), xid: Some(ids.parse(1)?), ..Source::default() };
+        let source = Source {
+            time_us: now_us(),
+            lsn: Some(lsn),
+            xid: Some(ids.parse(1)?),
+            ..Source::default()
+        };
         let next_table = cursor.table;
         info!(%lsn, tables = tables.len(), completed_tables = next_table, "starting the snapshot");
         Ok(Self {
@@ -133,7 +148,8 @@ impl Snapshot {
         (self.catalog.connection, self.lsn)
     }
 
-    /// Fills `batch` with the snapshot's next rows, and returns the source offset to store after them.
+    /// Fills `batch` with the snapshot's next rows, and returns the source offset to store after
+    /// them.
     pub async fn poll(&mut self, events: &mut Events, batch: &mut Batch) -> Result<Option<Fields>> {
         while !batch.is_full() && !self.is_complete {
             let Some(scan) = &self.scan else {
@@ -141,7 +157,9 @@ impl Snapshot {
                 continue;
             };
             let frame = self.catalog.connection.buffered()?.map(Frame::checked).transpose();
-            match frame.map_err(|error| error.context(format_args!("Cannot read {}", scan.table.id)))? {
+            match frame
+                .map_err(|error| error.context(format_args!("Cannot read {}", scan.table.id)))?
+            {
                 Some(Frame { tag: Frame::DATA_ROW, body }) => {
                     let is_first_in_table =
                         self.held.as_ref().is_none_or(|held| held.scan.index != scan.index);
@@ -152,7 +170,9 @@ impl Snapshot {
                         self.convert(&previous, marker, is_first_in_table, events, batch)?;
                     }
                 }
-                Some(Frame { tag: Frame::ROW_DESCRIPTION, body }) => self.describe(&column_names(&body)?),
+                Some(Frame { tag: Frame::ROW_DESCRIPTION, body }) => {
+                    self.describe(&column_names(&body)?)
+                }
                 Some(Frame { tag: Frame::READY_FOR_QUERY, .. }) => self.end_scan().await?,
                 Some(_) => {}
                 None if self.catalog.connection.receive(batch.deadline()).await? => {}
@@ -181,20 +201,26 @@ impl Snapshot {
             lock(&mut self.catalog.connection, &entry.id).await?;
         }
         check_unchanged(&mut self.catalog.connection, &entry.id).await?;
-        let (definition, filter) = published_part(&mut self.catalog, &self.settings, &entry.id).await?;
+        let (definition, filter) =
+            published_part(&mut self.catalog, &self.settings, &entry.id).await?;
         let table = Table::new(definition, Columns::Needed, &self.settings, &self.context)?;
-        // Do not track progress by `ctid` if there is a row filter: the server may then use an index, and return rows out of physical
-        // order.
-        let has_addresses =
-            entry.has_row_addresses && filter == "true" && own_query.is_none() && !table.columns.is_empty();
+        // Do not track progress by `ctid` if there is a row filter: the server may then use an
+        // index, and return rows out of physical order.
+        let has_addresses = entry.has_row_addresses
+            && filter == "true"
+            && own_query.is_none()
+            && !table.columns.is_empty();
         let (columns, name) = (table.quoted_columns(0..table.columns.len()), entry.id.quoted());
         let sql = match (own_query, self.cursor.row) {
             (Some(query), _) => query.clone(),
             _ if !has_addresses => format!("SELECT {columns} FROM {name} WHERE {filter}"),
-            (_, Some((file, (page, item)))) if self.cursor.table == index && file == entry.file => format!(
-                "SELECT {columns}, ctid FROM {name} WHERE ctid > '({page},{item})' OR age(xmin) <= age('{}'::xid)",
-                self.cursor.xmin
-            ),
+            (_, Some((file, (page, item)))) if self.cursor.table == index && file == entry.file => {
+                format!(
+                    "SELECT {columns}, ctid FROM {name} WHERE ctid > '({page},{item})' OR \
+                     age(xmin) <= age('{}'::xid)",
+                    self.cursor.xmin
+                )
+            }
             _ => format!("SELECT {columns}, ctid FROM {name}"),
         };
         self.catalog.connection.send_query(&sql).await?;
@@ -213,7 +239,8 @@ impl Snapshot {
         }
     }
 
-    /// Ends a table's scan and checks the table for DDL again, because a custom snapshot query takes its locks only when it runs.
+    /// Ends a table's scan and checks the table for DDL again, because a custom snapshot query
+    /// takes its locks only when it runs.
     async fn end_scan(&mut self) -> Result<()> {
         check_unchanged(&mut self.catalog.connection, &self.tables[self.next_table].id).await?;
         (self.scan, self.next_table) = (None, self.next_table + 1);
@@ -238,9 +265,11 @@ impl Snapshot {
         events: &mut Events,
         batch: &mut Batch,
     ) -> Result<()> {
-        let (Scan { index, table, places, has_addresses }, result) = (&*row.scan, data_row(&row.body)?);
-        let cell =
-            |place: &Option<usize>| place.and_then(|place| result.get(place).copied()).unwrap_or(Cell::Null);
+        let (Scan { index, table, places, has_addresses }, result) =
+            (&*row.scan, data_row(&row.body)?);
+        let cell = |place: &Option<usize>| {
+            place.and_then(|place| result.get(place).copied()).unwrap_or(Cell::Null)
+        };
         let cells: Vec<_> = places.iter().map(cell).collect();
         let change = Change {
             operation: Operation::Read,
@@ -253,9 +282,11 @@ impl Snapshot {
         batch.records.push(events.change(table, change, &self.source, Value::Null));
         batch.bytes += row.body.len();
         self.rows += 1;
-        let address = result.last().and_then(|cell| row_address(cell.text()?)).filter(|_| *has_addresses);
+        let address =
+            result.last().and_then(|cell| row_address(cell.text()?)).filter(|_| *has_addresses);
         let (file, is_same_table) = (self.tables[*index].file, self.cursor.table == *index);
-        let previous = self.cursor.row.filter(|(previous_file, _)| is_same_table && *previous_file == file);
+        let previous =
+            self.cursor.row.filter(|(previous_file, _)| is_same_table && *previous_file == file);
         (self.cursor.table, self.cursor.row) = match ends_table {
             true => (index + 1, None),
             false => (*index, previous.max(address.map(|address| (file, address)))),
@@ -279,8 +310,8 @@ impl Snapshot {
     }
 }
 
-/// Locks a table against DDL until the transaction ends. It uses an empty SELECT, which, unlike LOCK, needs a privilege on only one
-/// column.
+/// Locks a table against DDL until the transaction ends. It uses an empty SELECT, which, unlike
+/// LOCK, needs a privilege on only one column.
 async fn lock(connection: &mut Connection, id: &TableId) -> Result<()> {
     let Err(error) = connection
         .query(&format!("SAVEPOINT locking; SELECT FROM {} LIMIT 0; RELEASE locking", id.quoted()))
@@ -293,9 +324,10 @@ async fn lock(connection: &mut Connection, id: &TableId) -> Result<()> {
     Err(error.context(format_args!("Cannot read {id}")))
 }
 
-/// Fails if the table was rewritten or swapped, or a column swapped, since the snapshot began. Names resolve to current objects but
-/// rows are read from the snapshot, so the table could appear empty or the column NULL. Catalog tables show the snapshot's state, and
-/// catalog functions the current state.
+/// Fails if the table was rewritten or swapped, or a column swapped, since the snapshot began.
+/// Names resolve to current objects but rows are read from the snapshot, so the table could appear
+/// empty or the column NULL. Catalog tables show the snapshot's state, and catalog functions the
+/// current state.
 async fn check_unchanged(connection: &mut Connection, id: &TableId) -> Result<()> {
     let sql = format!(
 "SELECT CASE WHEN to_regclass({name})::oid IS DISTINCT FROM {oid} THEN true ELSE
@@ -306,7 +338,8 @@ async fn check_unchanged(connection: &mut Connection, id: &TableId) -> Result<()
 name = literal(&id.quoted()), oid = id.oid);
     if connection.query_one(&sql).await?.flag(0) {
         return Err(ConnectError::retriable(format!(
-            "The table {id} was rewritten, replaced or altered during the snapshot, and is read again."
+            "The table {id} was rewritten, replaced or altered during the snapshot, and is read \
+             again."
         )));
     }
     Ok(())

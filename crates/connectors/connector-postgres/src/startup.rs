@@ -1,5 +1,5 @@
-//! Decides from the stored source offset and the replication slot whether a task starts with a snapshot or resumes streaming. The task
-//! fails if starting would skip changes.
+//! Decides from the stored source offset and the replication slot whether a task starts with a
+//! snapshot or resumes streaming. The task fails if starting would skip changes.
 
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::Context;
@@ -11,13 +11,13 @@ use crate::wire::{Connection, Lsn, identifier};
 
 #[derive(Debug, PartialEq, Eq)]
 pub enum Start {
-    /// Creates the replication slot, first dropping an invalidated one. With `with_snapshot`, also takes a snapshot that is consistent
-    /// with the new slot.
+    /// Creates the replication slot, first dropping an invalidated one. With `with_snapshot`, also
+    /// takes a snapshot that is consistent with the new slot.
     NewSlot {
         with_snapshot: bool,
     },
-    /// Takes a snapshot with an existing replication slot. Streaming then replays the changes since `lsn`, because a snapshot cannot show
-    /// deleted rows.
+    /// Takes a snapshot with an existing replication slot. Streaming then replays the changes since
+    /// `lsn`, because a snapshot cannot show deleted rows.
     Snapshot {
         lsn: Lsn,
         cursor: Option<SnapshotCursor>,
@@ -27,8 +27,8 @@ pub enum Start {
     Finished,
 }
 
-/// Decides how the task starts, from the stored offset and the replication slot. `divergence` is the reason, if any, why the offset does
-/// not belong to this server's WAL.
+/// Decides how the task starts, from the stored offset and the replication slot. `divergence` is
+/// the reason, if any, why the offset does not belong to this server's WAL.
 pub fn decide(
     settings: &Settings,
     offset: Option<Offset>,
@@ -46,7 +46,9 @@ pub fn decide(
         None => (None, None),
     };
     if !settings.streams() {
-        return Ok(position.map_or(Start::Snapshot { lsn: end_of_log, cursor: None }, |_| Start::Finished));
+        return Ok(
+            position.map_or(Start::Snapshot { lsn: end_of_log, cursor: None }, |_| Start::Finished)
+        );
     }
     slot.map(|slot| check_usable(settings, slot)).transpose()?;
     let usable = slot.filter(|slot| !slot.is_lost);
@@ -69,15 +71,18 @@ pub fn decide(
     let accepts_loss =
         if usable.is_some() { settings.trusts_slot() } else { settings.config.drops_slot_on_stop };
     if accepts_loss || matches!(mode, SnapshotMode::Always | SnapshotMode::WhenNeeded) {
-        context.warn_of_gap(format!("{gap}. The task does not continue from its offset {end}, so its topics may keep rows that no longer exist or lack changes."));
+        context.warn_of_gap(format!(
+            "{gap}. The task does not continue from its offset {end}, so its topics may keep rows \
+             that no longer exist or lack changes."
+        ));
     }
     match mode {
         SnapshotMode::Always => Ok(from_slot(true)),
         _ if accepts_loss => Ok(from_slot(false)),
         SnapshotMode::WhenNeeded => Ok(from_slot(true)),
         _ => Err(ConnectError::fatal(format!(
-            "{gap}, so the changes after the stored offset {end} cannot be read. For a new snapshot, reset the connector's offsets or set \
-             snapshot.mode=when_needed.{}",
+            "{gap}, so the changes after the stored offset {end} cannot be read. For a new \
+             snapshot, reset the connector's offsets or set snapshot.mode=when_needed.{}",
             if usable.is_some() {
                 " To continue from the slot, set offset.mismatch.strategy=trust_slot."
             } else {
@@ -92,12 +97,18 @@ fn gap(name: &str, slot: Option<&Slot>, end: Lsn, end_of_log: Lsn) -> Option<Str
     Some(match slot {
         None => format!("The replication slot {name} does not exist"),
         Some(slot) if slot.is_lost => {
-            format!("PostgreSQL has invalidated the replication slot {name} (see max_slot_wal_keep_size)")
+            format!(
+                "PostgreSQL has invalidated the replication slot {name} (see \
+                 max_slot_wal_keep_size)"
+            )
         }
         Some(_) if end > end_of_log => format!(
-            "The server's log ends at {end_of_log}, as after a restore or a failover to a lagging standby"
+            "The server's log ends at {end_of_log}, as after a restore or a failover to a lagging \
+             standby"
         ),
-        Some(slot) if slot.confirmed > end => format!("The replication slot {name} is at {}", slot.confirmed),
+        Some(slot) if slot.confirmed > end => {
+            format!("The replication slot {name} is at {}", slot.confirmed)
+        }
         Some(_) => return None,
     })
 }
@@ -106,10 +117,12 @@ fn check_usable(settings: &Settings, slot: &Slot) -> Result<()> {
     let (name, Slot { plugin, database, .. }) = (&settings.config.slot, slot);
     if plugin != "pgoutput" || *database != settings.server.database {
         return Err(ConnectError::fatal(format!(
-            "The replication slot {name} is for the plugin \"{plugin}\" and the database \"{database}\". Choose another slot.name."
+            "The replication slot {name} is for the plugin \"{plugin}\" and the database \
+             \"{database}\". Choose another slot.name."
         )));
     }
-    // An active slot is a retriable error, because the server may not have noticed yet that this connector's previous task is gone.
+    // An active slot is a retriable error, because the server may not have noticed yet that this
+    // connector's previous task is gone.
     if slot.is_active {
         return Err(ConnectError::retriable(format!(
             "The replication slot {name} is in use. Each connector needs its own slot.name."
@@ -118,8 +131,9 @@ fn check_usable(settings: &Settings, slot: &Slot) -> Result<()> {
     Ok(())
 }
 
-/// Creates the logical replication slot, and returns the LSN at which its stream starts. With `with_snapshot`, the connection is left in
-/// a transaction that sees exactly what committed before that LSN. The server first waits for all running transactions that have written.
+/// Creates the logical replication slot, and returns the LSN at which its stream starts. With
+/// `with_snapshot`, the connection is left in a transaction that sees exactly what committed before
+/// that LSN. The server first waits for all running transactions that have written.
 pub async fn create_slot(
     connection: &mut Connection,
     settings: &Settings,
@@ -137,12 +151,17 @@ pub async fn create_slot(
     if with_snapshot {
         begin_snapshot(connection).await?;
     }
-    let command =
-        format!("CREATE_REPLICATION_SLOT {} LOGICAL pgoutput {options}", identifier(&settings.config.slot));
+    let command = format!(
+        "CREATE_REPLICATION_SLOT {} LOGICAL pgoutput {options}",
+        identifier(&settings.config.slot)
+    );
     let created = connection.query_one(&command).await;
     created
         .map_err(|error| {
-            error.context(format_args!("Cannot create the replication slot {}", settings.config.slot))
+            error.context(format_args!(
+                "Cannot create the replication slot {}",
+                settings.config.slot
+            ))
         })?
         .parse(1)
 }

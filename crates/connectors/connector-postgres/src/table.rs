@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use headwater_change_events::{ColumnDescription, ConversionFailures, Mapper, envelope_schema};
-use headwater_connect_data::{Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value};
+use headwater_connect_data::{
+    Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
+};
 use headwater_connector_api::Context;
 
 use crate::catalog::{ColumnDefinition, TableDefinition, TableId};
@@ -15,13 +17,15 @@ use crate::wire::{Cell, identifier};
 /// Some of a row's values, as pairs of column index and text; `None` is NULL.
 pub type ColumnValues = Vec<(usize, Option<String>)>;
 
-/// A captured table with its Connect schemas. It is built once per table definition, because converters cache by schema identity.
+/// A captured table with its Connect schemas. It is built once per table definition, because
+/// converters cache by schema identity.
 pub struct Table {
     pub id: TableId,
     pub topic: Arc<str>,
     /// The table's columns. A row has one cell for each.
     pub columns: Vec<ColumnDefinition>,
-    /// The columns that identify a row in the database, which need not be those of the record's key.
+    /// The columns that identify a row in the database, which need not be those of the record's
+    /// key.
     pub unique_columns: Vec<usize>,
     pub envelope: Schema,
     key: Option<Projection>,
@@ -39,16 +43,19 @@ struct Field {
     column: usize,
     kind: Kind,
     mapper: Option<Mapper>,
-    /// The value emitted for SQL NULL: null, or for a required field the column's default or its type's zero value.
+    /// The value emitted for SQL NULL: null, or for a required field the column's default or its
+    /// type's zero value.
     absent: Value,
     placeholder: Option<Value>,
 }
 
-/// Whether a row read from PostgreSQL has all of its table's columns or only those that the connector needs.
+/// Whether a row read from PostgreSQL has all of its table's columns or only those that the
+/// connector needs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Columns {
     All,
-    /// Rows have only the columns that change events need, because the database user may lack the privilege to select excluded columns.
+    /// Rows have only the columns that change events need, because the database user may lack the
+    /// privilege to select excluded columns.
     Needed,
 }
 
@@ -60,21 +67,28 @@ impl Table {
         context: &Context,
     ) -> Result<Self> {
         let TableDefinition { id, mut columns, key, .. } = definition;
-        let is_included =
-            |column: &ColumnDefinition| settings.common.columns.accepts(&format!("{id}.{}", column.name));
+        let is_included = |column: &ColumnDefinition| {
+            settings.common.columns.accepts(&format!("{id}.{}", column.name))
+        };
         let names: Vec<_> = columns.iter().map(|column| column.name.as_str()).collect();
         let record_key = settings.common.custom_key(&id, &names).unwrap_or_else(|| key.clone());
         if which == Columns::Needed {
             columns.retain(|column| {
-                is_included(column) || key.contains(&column.name) || record_key.contains(&column.name)
+                is_included(column)
+                    || key.contains(&column.name)
+                    || record_key.contains(&column.name)
             });
         }
         let indexes = |names: &[String]| -> Vec<usize> {
-            names.iter().filter_map(|name| columns.iter().position(|column| column.name == *name)).collect()
+            names
+                .iter()
+                .filter_map(|name| columns.iter().position(|column| column.name == *name))
+                .collect()
         };
         let topic = settings.common.topic(&[&settings.common.prefix, &id.schema, &id.name]);
         let builder = Builder { id: &id, topic: &topic, columns: &columns, settings, context };
-        let included: Vec<_> = (0..columns.len()).filter(|index| is_included(&columns[*index])).collect();
+        let included: Vec<_> =
+            (0..columns.len()).filter(|index| is_included(&columns[*index])).collect();
         let (key_fields, value) =
             (builder.project(&indexes(&record_key), false)?, builder.project(&included, true)?);
         Ok(Self {
@@ -95,15 +109,19 @@ impl Table {
 
     /// The quoted column names for a SELECT list or a row constructor.
     pub fn quoted_columns(&self, indexes: impl IntoIterator<Item = usize>) -> String {
-        indexes.into_iter().map(|index| identifier(&self.columns[index].name)).collect::<Vec<_>>().join(", ")
+        indexes
+            .into_iter()
+            .map(|index| identifier(&self.columns[index].name))
+            .collect::<Vec<_>>()
+            .join(", ")
     }
 
     pub fn key_columns(&self) -> impl Iterator<Item = usize> {
         self.key.iter().flat_map(|key| &key.fields).map(|field| field.column)
     }
 
-    /// Returns the indexes of the value columns that PostgreSQL omitted from this row as unchanged TOAST values. Each comes with whether
-    /// its type can hold the unavailable-value marker.
+    /// Returns the indexes of the value columns that PostgreSQL omitted from this row as unchanged
+    /// TOAST values. Each comes with whether its type can hold the unavailable-value marker.
     pub fn unchanged_columns(&self, row: &[Cell<'_>]) -> impl Iterator<Item = (usize, bool)> {
         let fields = self.value.fields.iter().filter(|field| row[field.column] == Cell::Unchanged);
         fields.map(|field| (field.column, field.placeholder.is_some()))
@@ -111,7 +129,9 @@ impl Table {
 
     /// The record key for a row; null for a table without a key.
     pub fn key(&self, row: &[Cell<'_>]) -> Result<SchemaAndValue> {
-        self.key.as_ref().map_or(Ok(SchemaAndValue::NULL), |key| self.project(key, row).map(Into::into))
+        self.key
+            .as_ref()
+            .map_or(Ok(SchemaAndValue::NULL), |key| self.project(key, row).map(Into::into))
     }
 
     pub fn value(&self, row: &[Cell<'_>]) -> Result<Value> {
@@ -123,7 +143,8 @@ impl Table {
         for (field, declared) in projection.fields.iter().zip(projection.schema.fields()) {
             let value = match (row[field.column], &field.placeholder) {
                 (Cell::Unchanged, Some(placeholder)) => {
-                    // Do not truncate or hash the placeholder for an unchanged TOAST value, because consumers must recognize it.
+                    // Do not truncate or hash the placeholder for an unchanged TOAST value, because
+                    // consumers must recognize it.
                     values.push(placeholder.clone());
                     continue;
                 }
@@ -175,16 +196,23 @@ impl Builder<'_> {
             match Kind::of(&column.pg_type, &self.settings.modes) {
                 Some(kind) => {
                     let (schema, field) = self.field(index, kind, is_value);
-                    structure = structure.field(self.settings.common.events.field_names.field_name(&column.name), schema);
+                    structure = structure.field(
+                        self.settings.common.events.field_names.field_name(&column.name),
+                        schema,
+                    );
                     fields.push(field);
                 }
                 None => self.context.warn(format!(
-                    "The column {}.{} is left out, because its type {} has no Connect schema. See include.unknown.datatypes.",
+                    "The column {}.{} is left out, because its type {} has no Connect schema. See \
+                     include.unknown.datatypes.",
                     self.id, column.name, column.pg_type.declared_name
                 )),
             }
         }
-        Ok(Projection { schema: structure.try_build().map_err(|error| error.context(self.id))?, fields })
+        Ok(Projection {
+            schema: structure.try_build().map_err(|error| error.context(self.id))?,
+            fields,
+        })
     }
 
     fn field(&self, index: usize, kind: Kind, is_value: bool) -> (Schema, Field) {
@@ -198,16 +226,19 @@ impl Builder<'_> {
             scale: Some(scale),
             comment: column.comment.as_deref(),
         };
-        let mut mapper = self.settings.common.mappers.of(self.id, &description).filter(|_| is_value);
-        let mut schema =
-            mapper.iter().fold(kind.schema(), |schema, mapper| mapper.annotate(schema, &description));
+        let mut mapper =
+            self.settings.common.mappers.of(self.id, &description).filter(|_| is_value);
+        let mut schema = mapper
+            .iter()
+            .fold(kind.schema(), |schema, mapper| mapper.annotate(schema, &description));
         if !column.is_required {
             schema = schema.optional();
         }
         if let Some(comment) = &column.comment {
             schema = schema.doc(comment);
         }
-        let default = column.default.as_ref().and_then(|text| default_value(text, &column.pg_type, &kind));
+        let default =
+            column.default.as_ref().and_then(|text| default_value(text, &column.pg_type, &kind));
         let schema = schema.default_value(default.clone()).build();
         if schema.schema_type() != SchemaType::String
             && mapper.take_if(|mapper| mapper.hides_value()).is_some()
@@ -217,8 +248,11 @@ impl Builder<'_> {
                 self.id, column.name
             ));
         }
-        let absent =
-            if column.is_required { default.unwrap_or_else(|| kind.zero(&schema)) } else { Value::Null };
+        let absent = if column.is_required {
+            default.unwrap_or_else(|| kind.zero(&schema))
+        } else {
+            Value::Null
+        };
         let placeholder = match &mapper {
             Some(Mapper::Mask(mask)) => Some(mask.clone()),
             _ => kind.placeholder(&self.settings.config.placeholder),

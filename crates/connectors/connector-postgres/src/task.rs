@@ -1,4 +1,5 @@
-//! The PostgreSQL source task: takes a snapshot if one is needed, and then streams changes through logical replication.
+//! The PostgreSQL source task: takes a snapshot if one is needed, and then streams changes through
+//! logical replication.
 
 use std::mem;
 use std::sync::Arc;
@@ -7,7 +8,8 @@ use std::time::Duration;
 use headwater_change_events::{Batch, POLL_WAIT, SnapshotQueue, Timer, partition};
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::{
-    Boundary, Context, Fields, Signal, SignalTopic, SourceBatch, SourceOffsets, SourceTask, async_trait,
+    Boundary, Context, Fields, Signal, SignalTopic, SourceBatch, SourceOffsets, SourceTask,
+    async_trait,
 };
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tracing::info;
@@ -42,19 +44,25 @@ pub struct Task {
     phase: Phase,
     gauges: Timer,
     coverage: Monitor,
-    /// A deferred error. The next poll returns it, after the worker has stored the source offset that records its cause.
+    /// A deferred error. The next poll returns it, after the worker has stored the source offset
+    /// that records its cause.
     failure: Option<ConnectError>,
     timeline: Timeline,
-    /// A second replication connection that tracks the timeline if the server is a standby, whose timeline can change during streaming.
+    /// A second replication connection that tracks the timeline if the server is a standby, whose
+    /// timeline can change during streaming.
     standby: Option<Connection>,
     next_poll: Option<Instant>,
-    /// Whether the task has failed. If so, `slot.drop.on.stop` is ignored, because the replication slot must survive when the worker
-    /// stops the task after an outage.
+    /// Whether the task has failed. If so, `slot.drop.on.stop` is ignored, because the replication
+    /// slot must survive when the worker stops the task after an outage.
     has_failed: bool,
 }
 
 impl Task {
-    pub async fn start(settings: Settings, offsets: &SourceOffsets, context: Context) -> Result<Self> {
+    pub async fn start(
+        settings: Settings,
+        offsets: &SourceOffsets,
+        context: Context,
+    ) -> Result<Self> {
         let (partition, settings) = (partition(&settings.common.prefix), Arc::new(settings));
         let stored = offsets.get(&partition);
         let mut catalog = Catalog::new(settings.connect(false).await?);
@@ -66,7 +74,8 @@ impl Task {
             if connection.query_one("SELECT pg_is_in_recovery()").await?.flag(0) {
                 if connection.major_version() < 16 {
                     return Err(ConnectError::retriable(
-                        "The server is a standby. Before PostgreSQL 16 it must be promoted before it can stream changes.",
+                        "The server is a standby. Before PostgreSQL 16 it must be promoted before \
+                         it can stream changes.",
                     ));
                 }
                 standby = Some(settings.connect(true).await?);
@@ -85,16 +94,19 @@ impl Task {
             divergence,
             &context,
         )?;
-        let continued =
-            stored.filter(|_| matches!(start, Start::Stream(_) | Start::Snapshot { cursor: Some(_), .. }));
+        let continued = stored.filter(|_| {
+            matches!(start, Start::Stream(_) | Start::Snapshot { cursor: Some(_), .. })
+        });
         let mut coverage = Monitor::new(&settings, continued);
-        let mut session = Session { events: Events::new(&settings, &context), settings, context, catalog };
+        let mut session =
+            Session { events: Events::new(&settings, &context), settings, context, catalog };
         match start {
             _ if !session.settings.streams() => {}
             Start::Stream(_) if continued.is_some() => {
                 coverage.check(&mut session, SetupPhase::Start).await?
             }
-            // The publication must exist before the slot does, because the plugin looks it up as of each change.
+            // The publication must exist before the slot does, because the plugin looks it up as of
+            // each change.
             _ => coverage.prepare(&mut session).await?,
         }
         let Session { settings, context, catalog, .. } = &mut session;
@@ -106,7 +118,8 @@ impl Task {
             catalog.drop_slot(&settings.config.slot).await?;
         }
         let gauges = Timer::new(settings.config.status_interval);
-        let incremental = Incremental::new(stored.map(SnapshotQueue::from_offset).unwrap_or_default());
+        let incremental =
+            Incremental::new(stored.map(SnapshotQueue::from_offset).unwrap_or_default());
         let phase = first_phase(start, connection, &session, incremental).await?;
         Ok(Self {
             session,
@@ -122,7 +135,8 @@ impl Task {
         })
     }
 
-    /// Builds the source offsets, adding the server's WAL timeline and the identities of the captured tables.
+    /// Builds the source offsets, adding the server's WAL timeline and the identities of the
+    /// captured tables.
     async fn offsets(&mut self, offset: Option<Fields>) -> Result<SourceOffsets> {
         let mut offsets = SourceOffsets::new();
         let Some(mut offset) = offset else { return Ok(offsets) };
@@ -147,9 +161,15 @@ impl Task {
         self.leave_complete_snapshot().await?;
         let mut batch = Batch::start();
         let (offset, is_in_transaction) = match &mut self.phase {
-            Phase::Snapshot(snapshot) => (snapshot.poll(&mut self.session.events, &mut batch).await?, false),
+            Phase::Snapshot(snapshot) => {
+                (snapshot.poll(&mut self.session.events, &mut batch).await?, false)
+            }
             Phase::Stream(stream) => {
-                let offset = match self.coverage.poll(&mut self.session, stream.is_in_transaction()).await? {
+                let offset = match self
+                    .coverage
+                    .poll(&mut self.session, stream.is_in_transaction())
+                    .await?
+                {
                     Some(outcome) => {
                         self.failure = outcome.failure;
                         stream.request_snapshots(outcome.snapshots);
@@ -167,7 +187,12 @@ impl Task {
         self.next_poll = batch.next_poll();
         let offsets = self.offsets(offset).await?;
         let boundary = if is_in_transaction { Boundary::Continue } else { Boundary::Commit };
-        Ok(SourceBatch { records: batch.records, offsets, boundary, confirm: self.failure.is_some() })
+        Ok(SourceBatch {
+            records: batch.records,
+            offsets,
+            boundary,
+            confirm: self.failure.is_some(),
+        })
     }
 
     async fn leave_complete_snapshot(&mut self) -> Result<()> {
@@ -214,8 +239,13 @@ impl Task {
         }
         let Session { settings, catalog, .. } = &mut self.session;
         if settings.config.drops_slot_on_stop && settings.streams() && !self.has_failed {
-            // Retry dropping the slot, which stays in use until the server has ended the replication connection's process.
-            while catalog.drop_slot(&settings.config.slot).await.is_err_and(|error| error.is_retriable()) {
+            // Retry dropping the slot, which stays in use until the server has ended the
+            // replication connection's process.
+            while catalog
+                .drop_slot(&settings.config.slot)
+                .await
+                .is_err_and(|error| error.is_retriable())
+            {
                 sleep(POLL_WAIT).await;
             }
         }
@@ -231,7 +261,8 @@ async fn first_phase(
 ) -> Result<Phase> {
     let settings = &session.settings;
     let snapshot = async |connection, lsn, cursor| {
-        let snapshot = Snapshot::start(connection, settings.clone(), session.context.clone(), lsn, cursor);
+        let snapshot =
+            Snapshot::start(connection, settings.clone(), session.context.clone(), lsn, cursor);
         Ok(Phase::Snapshot(Box::new(snapshot.await?)))
     };
     let position = match start {
@@ -306,7 +337,8 @@ impl SourceTask for Task {
     }
 
     async fn stop(&mut self) {
-        // Give up on a clean close after a timeout; an unresponsive server notices the closed socket later.
+        // Give up on a clean close after a timeout; an unresponsive server notices the closed
+        // socket later.
         let _ = timeout(STOP_TIMEOUT, self.close()).await;
     }
 }

@@ -30,8 +30,11 @@ impl SourceTables for PostgresConnector {
         require_stream(settings.streams())?;
         let mut catalog = Catalog::new(settings.connect(false).await?);
         let publication = Publication::find(&mut catalog, &settings).await?.unwrap_or_default();
-        let source =
-            Source { time_us: now_us(), lsn: Some(catalog.end_of_log().await?), ..Source::default() };
+        let source = Source {
+            time_us: now_us(),
+            lsn: Some(catalog.end_of_log().await?),
+            ..Source::default()
+        };
         let envelopes = Envelopes::new("postgresql", &settings.common, context);
         let mut events = Events::new(&settings, context);
         let mut tables = Vec::new();
@@ -45,12 +48,21 @@ impl SourceTables for PostgresConnector {
             let [nulls, unchanged] =
                 [Cell::Null, Cell::Unchanged].map(|cell| vec![cell; table.columns.len()]);
             let nulls = (table.key(&nulls)?, table.value(&nulls)?);
-            let mut captured =
-                captured_table(entry.id.to_string(), nulls, &settings.common, &envelopes, &mut event);
+            let mut captured = captured_table(
+                entry.id.to_string(),
+                nulls,
+                &settings.common,
+                &envelopes,
+                &mut event,
+            );
             let mut unchanged = table.value(&unchanged)?;
             fill_required(&mut unchanged);
-            captured.placeholders =
-                Some(event(Change::new(Operation::Read, captured.blank.key.clone(), Value::Null, unchanged)));
+            captured.placeholders = Some(event(Change::new(
+                Operation::Read,
+                captured.blank.key.clone(),
+                Value::Null,
+                unchanged,
+            )));
             if publication.delivery(&entry).is_none() {
                 captured.obstacle = Some("it is not published");
             } else if entry.is_partitioned && !publication.is_via_root {
@@ -72,14 +84,15 @@ impl SourceTables for PostgresConnector {
     ) -> Result<()> {
         let settings = Arc::new(Settings::parse(&scan_properties(properties, tables), context)?);
         let mut catalog = Catalog::new(settings.connect(false).await?);
-        // Make queries fail if row-level security would filter them: hidden rows would count as extra records in the topic, and a repair
-        // would delete those.
+        // Make queries fail if row-level security would filter them: hidden rows would count as
+        // extra records in the topic, and a repair would delete those.
         catalog.connection.query("SET row_security = off").await?;
         begin_snapshot(&mut catalog.connection).await?;
         require_same_server(task_position.text(SERVER), &server_identity(&mut catalog).await?)?;
         let lsn = catalog.end_of_log().await?;
         let mut events = Events::new(&settings, context);
-        let mut snapshot = Snapshot::start(catalog.connection, settings, context.clone(), lsn, None).await?;
+        let mut snapshot =
+            Snapshot::start(catalog.connection, settings, context.clone(), lsn, None).await?;
         while !snapshot.is_complete() {
             let mut batch = Batch::start();
             snapshot.poll(&mut events, &mut batch).await?;

@@ -32,8 +32,8 @@ pub struct Mapping {
 type Field<'a> = (Cow<'a, [u8]>, Option<Cow<'a, [u8]>>);
 
 impl Mapping {
-    /// Converts a record to Redis commands. An error always means that the record is invalid. When writing to a Redis stream, a tombstone
-    /// produces no command.
+    /// Converts a record to Redis commands. An error always means that the record is invalid. When
+    /// writing to a Redis stream, a tombstone produces no command.
     pub fn commands(&self, record: &Record) -> Result<Vec<Cmd>> {
         let (key, value) = (self.key(record)?, &record.value.value);
         let command = |name| {
@@ -52,21 +52,24 @@ impl Mapping {
                 set.arg(&*bytes(value)?).arg(ttl_s.map(|seconds| ("EX", seconds)));
                 return Ok(vec![set]);
             }
-            Kind::Json => commands.push(command("JSON.SET").arg("$").arg(&*json_text(value)?).take()),
+            Kind::Json => {
+                commands.push(command("JSON.SET").arg("$").arg(&*json_text(value)?).take())
+            }
             Kind::Hash => {
                 let fields = fields(value)?;
                 commands.extend(with_values(command("HSET"), &fields));
-                let nulls: Vec<&[u8]> =
-                    fields.iter().filter(|(_, value)| value.is_none()).map(|(name, _)| &**name).collect();
+                let nulls: Vec<&[u8]> = fields
+                    .iter()
+                    .filter(|(_, value)| value.is_none())
+                    .map(|(name, _)| &**name)
+                    .collect();
                 commands.extend((!nulls.is_empty()).then(|| command("HDEL").arg(nulls).take()));
             }
             Kind::Stream => {
                 let entry = with_values(command("XADD").arg("*").take(), &fields(value)?);
-                commands.push(
-                    entry.ok_or_else(|| {
-                        ConnectError::data("A stream entry needs a field that is not null.")
-                    })?,
-                );
+                commands.push(entry.ok_or_else(|| {
+                    ConnectError::data("A stream entry needs a field that is not null.")
+                })?);
             }
         }
         commands.extend(ttl_s.map(|seconds| command("EXPIRE").arg(seconds).take()));
@@ -89,7 +92,8 @@ impl Mapping {
             }
             Value::Struct(_) | Value::Map(_) | Value::Array(_) => {
                 return Err(ConnectError::data(
-                    "The record's key has several parts. The transform ExtractField$Key can choose one.",
+                    "The record's key has several parts. The transform ExtractField$Key can choose \
+                     one.",
                 ));
             }
             value => key.extend(&*bytes(value)?),
@@ -99,9 +103,12 @@ impl Mapping {
 
     fn ttl_s(&self, record: &Record) -> Result<Option<i32>> {
         let of_header = record.header(TTL).map(|header| {
-            let seconds =
-                str::from_utf8(&bytes(&header.value)?).ok().and_then(|text| text.trim().parse().ok());
-            seconds.ok_or_else(|| ConnectError::data(format!("The header {TTL} is not a number of seconds.")))
+            let seconds = str::from_utf8(&bytes(&header.value)?)
+                .ok()
+                .and_then(|text| text.trim().parse().ok());
+            seconds.ok_or_else(|| {
+                ConnectError::data(format!("The header {TTL} is not a number of seconds."))
+            })
         });
         Ok(of_header.transpose()?.into_iter().chain([self.ttl_s]).find(|seconds| *seconds > 0))
     }
@@ -109,7 +116,8 @@ impl Mapping {
 
 /// Appends the non-null fields to a command; `None` if every field is null.
 fn with_values(mut command: Cmd, fields: &[Field<'_>]) -> Option<Cmd> {
-    let mut present = fields.iter().filter_map(|(name, value)| Some((name, value.as_ref()?))).peekable();
+    let mut present =
+        fields.iter().filter_map(|(name, value)| Some((name, value.as_ref()?))).peekable();
     present.peek()?;
     for (name, value) in present {
         command.arg(&**name).arg(&**value);
@@ -132,32 +140,39 @@ fn fields(value: &Value) -> Result<Vec<Field<'_>>> {
             entries.iter().map(|(name, value)| Ok((bytes(name)?, nullable(value)?))).collect()
         }
         other => Err(ConnectError::data(format!(
-            "The value has the type {}, but a hash or stream entry needs fields. Use a converter such as JsonConverter.",
+            "The value has the type {}, but a hash or stream entry needs fields. Use a converter \
+             such as JsonConverter.",
             other.type_name()
         ))),
     }
 }
 
-/// Converts a Connect value to bytes for Redis. Strings and bytes are unchanged, other scalars become text, and nested values become
-/// JSON.
+/// Converts a Connect value to bytes for Redis. Strings and bytes are unchanged, other scalars
+/// become text, and nested values become JSON.
 fn bytes(value: &Value) -> Result<Cow<'_, [u8]>> {
     Ok(match value {
         Value::String(text) => text.as_bytes().into(),
         Value::Bytes(bytes) => bytes.into(),
         Value::Struct(_) | Value::Map(_) | Value::Array(_) => {
             let (mut text, schema) = (Vec::new(), value.as_struct().map(|it| it.schema()));
-            json::write(&mut text, schema, value, Options { numeric_decimals: true, ..Options::default() })?;
+            json::write(
+                &mut text,
+                schema,
+                value,
+                Options { numeric_decimals: true, ..Options::default() },
+            )?;
             text.into()
         }
         other => literal_text(other).into_bytes().into(),
     })
 }
 
-/// Returns the value's bytes after checking that they are valid JSON. The check is done here, because Redis has no error code that
-/// distinguishes invalid JSON from other failures.
+/// Returns the value's bytes after checking that they are valid JSON. The check is done here,
+/// because Redis has no error code that distinguishes invalid JSON from other failures.
 fn json_text(value: &Value) -> Result<Cow<'_, [u8]>> {
     let text = bytes(value)?;
-    let is_json = str::from_utf8(&text)
-        .is_ok_and(|text| !text.trim().is_empty() && json::read(text, None, Options::default()).is_ok());
+    let is_json = str::from_utf8(&text).is_ok_and(|text| {
+        !text.trim().is_empty() && json::read(text, None, Options::default()).is_ok()
+    });
     if is_json { Ok(text) } else { Err(ConnectError::data("The value is not JSON.")) }
 }

@@ -1,13 +1,17 @@
-//! A sink that writes records to Redis as strings, hashes, JSON or stream entries, with the class name and settings of Redis's own connector.
+//! A sink that writes records to Redis as strings, hashes, JSON or stream entries, with the class
+//! name and settings of Redis's own connector.
 //!
-//! The `settings` module parses the configuration, `commands` converts a record to Redis commands, and `task` sends all commands of one
-//! `put` call in one pipeline.
+//! The `settings` module parses the configuration, `commands` converts a record to Redis commands,
+//! and `task` sends all commands of one `put` call in one pipeline.
 //!
 //! Invariants
-//! - Records are durable after Redis, and `redis.wait.replicas` replicas, have acknowledged every command.
-//! - Only a key of the wrong type makes the server's error a bad record. A server that is loading, full or read-only is an outage.
+//! - Records are durable after Redis, and `redis.wait.replicas` replicas, have acknowledged every
+//!   command.
+//! - Only a key of the wrong type makes the server's error a bad record. A server that is loading,
+//!   full or read-only is an outage.
 //!
-//! Out of scope for this crate: Redis Cluster, Sentinel, and the durability of Redis's writes, about which it only warns.
+//! Out of scope for this crate: Redis Cluster, Sentinel, and the durability of Redis's writes,
+//! about which it only warns.
 
 mod commands;
 mod settings;
@@ -54,14 +58,19 @@ impl Connector for RedisSink {
         };
         let setting = &settings.address_setting.clone();
         match Task::start(settings, context.clone()).await {
-            Ok(mut task) => {
-                Vec::from_iter(task.durability_warning().await.map(|it| Problem::warning(setting, it)))
-            }
+            Ok(mut task) => Vec::from_iter(
+                task.durability_warning().await.map(|it| Problem::warning(setting, it)),
+            ),
             Err(error) => vec![Problem::error(setting, format!("Check {setting}: {error}"))],
         }
     }
 
-    async fn task_configs(&self, _: &Properties, max_tasks: usize, _: &Context) -> Result<Vec<Properties>> {
+    async fn task_configs(
+        &self,
+        _: &Properties,
+        max_tasks: usize,
+        _: &Context,
+    ) -> Result<Vec<Properties>> {
         Ok(vec![Properties::new(); max_tasks])
     }
 }

@@ -5,7 +5,9 @@ use std::time::Duration;
 use headwater_connect_data::{ConfigProblem, Named, Properties, Secret, settings};
 use headwater_connector_api::{Context, FilePath, Problem};
 use headwater_tls::{MAX_STORE_BYTES, key_store_as_pem, trust_store_as_pem};
-use redis::{ClientTlsConfig, ConnectionAddr, ConnectionInfo, IntoConnectionInfo as _, TlsCertificates};
+use redis::{
+    ClientTlsConfig, ConnectionAddr, ConnectionInfo, IntoConnectionInfo as _, TlsCertificates,
+};
 
 use crate::commands::{Kind, Mapping};
 
@@ -40,7 +42,8 @@ settings! {
         .group("Data");
         /// The Redis data type in which each record is stored. The default is a stream entry.
         kind: Option<Kind> = string("redis.type").one_of(&["STREAM", "HASH", "STRING", "JSON"]).high();
-        /// The name of the Redis stream, or the prefix of each Redis key. ${topic} is replaced with the topic's name.
+        /// The name of the Redis stream, or the prefix of each Redis key. ${topic} is replaced with
+        /// the topic's name.
         keyspace: Named<String> = string("redis.keyspace").default("${topic}");
         /// The separator between the keyspace prefix and the record's key in a Redis key.
         separator: String = string("redis.separator").default(":").low();
@@ -103,19 +106,25 @@ fn certificates(
     context: &Context,
 ) -> Result<Option<TlsCertificates>, ConfigProblem> {
     if !matches!(address, ConnectionAddr::TcpTls { .. }) {
-        let unused =
-            [&config.ca_file, &config.certificate_file, &config.key_file].into_iter().flatten().next();
+        let unused = [&config.ca_file, &config.certificate_file, &config.key_file]
+            .into_iter()
+            .flatten()
+            .next();
         return unused.map_or(Ok(None), |file| Err(file.invalid("It needs redis.tls=true")));
     }
     let read = |file: &FilePath| file.read(context, MAX_STORE_BYTES);
-    let trusted = |file: &FilePath| trust_store_as_pem(&read(file)?, None).map_err(|why| file.invalid(why));
+    let trusted =
+        |file: &FilePath| trust_store_as_pem(&read(file)?, None).map_err(|why| file.invalid(why));
     let client_tls = match (&config.certificate_file, &*config.key_file) {
         (None, None) => None,
         (Some(certificate), Some(key)) => {
             let client_cert = read(certificate)?;
             let store = [read(key)?, client_cert.clone()].join(&b'\n');
             let pem = key_store_as_pem(&store, config.key_password.as_ref().map(Secret::expose));
-            Some(ClientTlsConfig { client_cert, client_key: pem.map_err(|why| key.invalid(why))?.into() })
+            Some(ClientTlsConfig {
+                client_cert,
+                client_key: pem.map_err(|why| key.invalid(why))?.into(),
+            })
         }
         _ => return Err(config.key_file.invalid("It must be set together with redis.key.cert")),
     };
@@ -138,9 +147,9 @@ fn server(config: &RedisConfig, context: &Context) -> Result<ConnectionInfo, Pro
         ConnectionAddr::Tcp(host, port) if config.uses_tls => {
             ConnectionAddr::TcpTls { host, port, insecure: false, tls_params: None }
         }
-        ConnectionAddr::Unix(path) => {
-            ConnectionAddr::Unix(context.allowed_path(path).map_err(|error| config.uri.invalid(error))?)
-        }
+        ConnectionAddr::Unix(path) => ConnectionAddr::Unix(
+            context.allowed_path(path).map_err(|error| config.uri.invalid(error))?,
+        ),
         address => address,
     };
     let mut session = server.redis_settings().clone();

@@ -3,16 +3,28 @@
 use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Result};
-use headwater_connector_api::{Context, Durable, Flush, PutContext, SinkRecord, SinkTask, async_trait};
+use headwater_connector_api::{
+    Context, Durable, Flush, PutContext, SinkRecord, SinkTask, async_trait,
+};
 use redis::aio::MultiplexedConnection;
 use redis::{AsyncConnectionConfig, Client, Pipeline, RedisError, Value, cmd};
 
 use crate::commands::Kind;
 use crate::settings::Settings;
 
-/// The retriable Redis error codes: the server is starting, busy, full, unable to persist, or no longer the primary.
-const TRANSIENT_CODES: [&str; 9] =
-    ["LOADING", "BUSY", "OOM", "MISCONF", "READONLY", "MASTERDOWN", "NOREPLICAS", "TRYAGAIN", "UNBLOCKED"];
+/// The retriable Redis error codes: the server is starting, busy, full, unable to persist, or no
+/// longer the primary.
+const TRANSIENT_CODES: [&str; 9] = [
+    "LOADING",
+    "BUSY",
+    "OOM",
+    "MISCONF",
+    "READONLY",
+    "MASTERDOWN",
+    "NOREPLICAS",
+    "TRYAGAIN",
+    "UNBLOCKED",
+];
 /// The pause between two `WAIT` commands for the same writes.
 const REPLICA_BACKOFF: Duration = Duration::from_millis(200);
 
@@ -27,19 +39,22 @@ pub struct Task {
 impl Task {
     pub async fn start(settings: Settings, context: Context) -> Result<Self> {
         let timeout = Some(settings.timeout);
-        let config =
-            AsyncConnectionConfig::new().set_connection_timeout(timeout).set_response_timeout(timeout);
-        let connection = client(&settings)?.get_multiplexed_async_connection_with_config(&config).await;
+        let config = AsyncConnectionConfig::new()
+            .set_connection_timeout(timeout)
+            .set_response_timeout(timeout);
+        let connection =
+            client(&settings)?.get_multiplexed_async_connection_with_config(&config).await;
         let mut connection = connection.map_err(classify)?;
-        // Send PING to check authentication, because a server that requires a password still accepts the connection. Tolerate NOPERM: the
-        // user may lack permission to ping.
+        // Send PING to check authentication, because a server that requires a password still
+        // accepts the connection. Tolerate NOPERM: the user may lack permission to ping.
         match cmd("PING").exec_async(&mut connection).await {
             Err(error) if error.code() != Some("NOPERM") => Err(classify(error)),
             _ => Ok(Self { settings, context, connection, awaits_replicas: false }),
         }
     }
 
-    /// A warning if the Redis server's settings can lose writes; `None` also if the server does not show its settings.
+    /// A warning if the Redis server's settings can lose writes; `None` also if the server does not
+    /// show its settings.
     pub async fn durability_warning(&mut self) -> Option<&'static str> {
         let mut setting = async |name: &str| {
             let response = cmd("CONFIG")
@@ -49,10 +64,12 @@ impl Task {
                 .await;
             response.ok().map(|(_, value)| value)
         };
-        let is_synced = setting("appendonly").await? == "yes" && setting("appendfsync").await? == "always";
+        let is_synced =
+            setting("appendonly").await? == "yes" && setting("appendfsync").await? == "always";
         (!is_synced && self.settings.replicas == 0).then_some(
-            "Redis acknowledges writes before they are on disk, so a crash of Redis loses records whose offsets are committed. Set \
-             appendonly yes and appendfsync always there, or redis.wait.replicas here.",
+            "Redis acknowledges writes before they are on disk, so a crash of Redis loses records \
+             whose offsets are committed. Set appendonly yes and appendfsync always there, or \
+             redis.wait.replicas here.",
         )
     }
 
@@ -64,12 +81,16 @@ impl Task {
         for command in multi.into_iter().chain(commands).chain(exec) {
             pipeline.add_command(command);
         }
-        let mut responses =
-            self.connection.send_packed_commands(&pipeline, 0, pipeline.len()).await.map_err(classify)?;
+        let mut responses = self
+            .connection
+            .send_packed_commands(&pipeline, 0, pipeline.len())
+            .await
+            .map_err(classify)?;
         if !is_transactional {
             return Ok(responses);
         }
-        // Report the first error from queuing the MULTI commands, because it is the cause of EXECABORT.
+        // Report the first error from queuing the MULTI commands, because it is the cause of
+        // EXECABORT.
         if let Some(Value::ServerError(error)) =
             responses.iter().find(|it| matches!(it, Value::ServerError(_)))
         {
@@ -81,8 +102,8 @@ impl Task {
         }
     }
 
-    /// Waits for Redis replicas to acknowledge the writes. `WAIT` covers all earlier writes of the connection, so a retry need not resend
-    /// them.
+    /// Waits for Redis replicas to acknowledge the writes. `WAIT` covers all earlier writes of the
+    /// connection, so a retry need not resend them.
     async fn wait_for_replicas(&mut self) -> Result<Durable> {
         let Settings { replicas, replica_timeout_ms, .. } = self.settings;
         if self.awaits_replicas {
@@ -110,7 +131,8 @@ impl SinkTask for Task {
         let (mut commands, mut indexes) = (Vec::new(), Vec::new());
         for (index, SinkRecord { record, .. }) in records.iter().enumerate() {
             if self.settings.mapping.kind == Kind::Stream && record.is_tombstone() {
-                self.context.warn("Tombstones are skipped, because a stream's entries have no key.");
+                self.context
+                    .warn("Tombstones are skipped, because a stream's entries have no key.");
             }
             match self.settings.mapping.commands(record) {
                 Ok(more) => commands.extend(more),

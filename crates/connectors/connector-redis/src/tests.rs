@@ -1,5 +1,5 @@
-//! Tests of the Redis sink's commands and settings. The ignored tests need a Redis server: `conformance/services/connectors/run
-//! redis-suite` starts one and runs them.
+//! Tests of the Redis sink's commands and settings. The ignored tests need a Redis server:
+//! `conformance/services/connectors/run redis-suite` starts one and runs them.
 
 use headwater_connect_data::{Header, Properties, Record, SchemaAndValue, Value, json};
 use headwater_connector_api::suite::{SinkFixture, check_sink};
@@ -26,7 +26,11 @@ fn record(topic: &str, key: impl Into<Value>, value: &str) -> Record {
 fn commands(pairs: &[(&str, &str)], record: &Record) -> Option<String> {
     let text = |command: &Cmd| {
         let word = |argument| {
-            if let Arg::Simple(bytes) = argument { String::from_utf8_lossy(bytes) } else { "".into() }
+            if let Arg::Simple(bytes) = argument {
+                String::from_utf8_lossy(bytes)
+            } else {
+                "".into()
+            }
         };
         command.args_iter().map(word).collect::<Vec<_>>().join(" ")
     };
@@ -64,7 +68,12 @@ fn each_type_has_its_commands() {
 #[test]
 fn keys_and_expiry_follow_the_settings_of_both_versions() {
     let mut record = record("t", "k", r#"{"a": 1}"#);
-    let old = [("redis.command", "HSET"), ("redis.key", "x-${topic}"), ("redis.separator", "/"), (TTL, "9")];
+    let old = [
+        ("redis.command", "HSET"),
+        ("redis.key", "x-${topic}"),
+        ("redis.separator", "/"),
+        (TTL, "9"),
+    ];
     assert_eq!(commands(&old, &record).as_deref(), Some("HSET x-t/k a 1; EXPIRE x-t/k 9"));
     record.headers.push(Header::new(TTL, SchemaAndValue::string("5")));
     let new = [("redis.type", "string"), ("redis.keyspace", ""), (TTL, "9")];
@@ -81,7 +90,10 @@ fn refusals_name_the_cause_and_no_password() {
         ("redis.uri", "redis://ann:sword/fish@h", "Expected redis://"),
     ] {
         let message = settings(&[("redis.tls", "true"), (name, value)]).err().unwrap_or_default();
-        assert!(message.contains(name) && message.contains(cause) && !message.contains("sword"), "{message}");
+        assert!(
+            message.contains(name) && message.contains(cause) && !message.contains("sword"),
+            "{message}"
+        );
     }
 }
 
@@ -126,9 +138,14 @@ impl SinkFixture for Hashes {
 async fn the_sink_passes_the_shared_suite() {
     let uri = std::env::var("REDIS_URI").expect("REDIS_URI is set");
     for name in ["pipelined", "transactional"] {
-        let mut connection =
-            redis::Client::open(uri.as_str()).and_then(|it| it.get_connection()).expect("a connection");
-        cmd("SET").arg(format!("{name}:string")).arg(1).exec(&mut connection).expect("a string is stored");
+        let mut connection = redis::Client::open(uri.as_str())
+            .and_then(|it| it.get_connection())
+            .expect("a connection");
+        cmd("SET")
+            .arg(format!("{name}:string"))
+            .arg(1)
+            .exec(&mut connection)
+            .expect("a string is stored");
         check_sink(&RedisSink, &mut Hashes { name, uri: uri.clone(), connection }).await;
     }
 }

@@ -12,7 +12,8 @@ use object_store::aws::{AmazonS3, AmazonS3Builder, Checksum};
 use object_store::list::{PaginatedListOptions, PaginatedListStore};
 use object_store::multipart::{MultipartStore, PartId};
 use object_store::{
-    BackoffConfig, Error, ObjectStore, ObjectStoreExt, PutMode, PutMultipartOptions, RetryConfig, TagSet,
+    BackoffConfig, Error, ObjectStore, ObjectStoreExt, PutMode, PutMultipartOptions, RetryConfig,
+    TagSet,
 };
 use serde::{Deserialize, Serialize};
 
@@ -32,7 +33,8 @@ const SERVICE: Service = Service {
     proxy_prefix: "s3.proxy",
     process_name: "worker",
 };
-/// The timeout of an S3 request, long enough to send a multipart upload part of the default size at 1 Mbit/s.
+/// The timeout of an S3 request, long enough to send a multipart upload part of the default size at
+/// 1 Mbit/s.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(300);
 /// S3's limit on the parts of a multipart upload.
 const MAX_PARTS: usize = 10_000;
@@ -65,12 +67,14 @@ settings! {
         /// The prefix of all object keys. It may be empty.
         key_prefix: String = string("topics.dir")
             .default("topics")
-            .checked_by(|path| key::parse(path).map(drop).map_err(|error| error.with_kind(ErrorKind::Config)));
+            .checked_by(
+                |path| key::parse(path).map(drop).map_err(|error| error.with_kind(ErrorKind::Config))
+            );
         .only("directory.delim", "/", "keys are separated by slashes");
         /// Whether the bucket's name is in the path of a request, and not in the host name.
         is_path_style: bool = boolean("s3.path.style.access.enabled").default(true).low();
-        /// An alias of s3.path.style.access.enabled. Only the source connector declares it, so the sink does not validate it and treats
-        /// any value other than true as false.
+        /// An alias of s3.path.style.access.enabled. Only the source connector declares it, so the
+        /// sink does not validate it and treats any value other than true as false.
         path_style_alias: Option<String> = external(PATH_STYLE_ALIAS);
         /// The algorithm of server-side encryption; by default the bucket's.
         encryption: Encryption = string(ENCRYPTION).low();
@@ -98,7 +102,10 @@ impl BucketConfig {
             return Err(Problem::error(KMS_KEY, format!("{KMS_KEY} needs {ENCRYPTION}=aws:kms.")));
         }
         if self.customer_key.is_some() && uses_kms {
-            return Err(Problem::error(CUSTOMER_KEY, format!("{CUSTOMER_KEY} cannot be combined with KMS.")));
+            return Err(Problem::error(
+                CUSTOMER_KEY,
+                format!("{CUSTOMER_KEY} cannot be combined with KMS."),
+            ));
         }
         self.aws.validate(context)
     }
@@ -117,9 +124,11 @@ pub(crate) struct Upload {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Completion {
     Visible,
-    /// Neither the multipart upload nor its resulting S3 object exists. The object may have been moved after the upload completed.
+    /// Neither the multipart upload nor its resulting S3 object exists. The object may have been
+    /// moved after the upload completed.
     Missing,
-    /// The multipart upload no longer exists, and the object under its key has a different size than was uploaded.
+    /// The multipart upload no longer exists, and the object under its key has a different size
+    /// than was uploaded.
     Replaced,
     /// The multipart upload still exists but has lost its parts, and the S3 object was not created.
     PartsLost,
@@ -129,7 +138,11 @@ pub(crate) struct Bucket(AmazonS3);
 
 impl Bucket {
     /// Creates the bucket's client without sending a request.
-    pub fn new(config: &BucketConfig, checksum: Option<Checksum>, context: &Context) -> Result<Self> {
+    pub fn new(
+        config: &BucketConfig,
+        checksum: Option<Checksum>,
+        context: &Context,
+    ) -> Result<Self> {
         let aws = Aws::new(&SERVICE, &config.aws, context, REQUEST_TIMEOUT)?;
         let name = &config.name;
         let is_path_style = config.is_path_style
@@ -159,29 +172,47 @@ impl Bucket {
         store.map(Self).map_err(|error| ConnectError::from_source(ErrorKind::Config, error))
     }
 
-    /// Tests access to the bucket by listing one object, which detects wrong credentials, a wrong region and a missing bucket.
+    /// Tests access to the bucket by listing one object, which detects wrong credentials, a wrong
+    /// region and a missing bucket.
     pub async fn check(config: &BucketConfig, context: &Context) -> Result<(), Problem> {
-        let listed = async { Self::new(config, None, context)?.list(config.topics_dir(), 1, None).await };
-        listed.await.map(drop).map_err(|error| Problem::error(NAME, format!("Check {NAME}: {error}")))
+        let listed =
+            async { Self::new(config, None, context)?.list(config.topics_dir(), 1, None).await };
+        listed
+            .await
+            .map(drop)
+            .map_err(|error| Problem::error(NAME, format!("Check {NAME}: {error}")))
     }
 
-    /// Lists one page of the object keys under a directory, in ascending order. Also returns the token for the next page.
+    /// Lists one page of the object keys under a directory, in ascending order. Also returns the
+    /// token for the next page.
     pub async fn list(
         &self,
         directory: &str,
         max_keys: usize,
         page_token: Option<String>,
     ) -> Result<(Vec<String>, Option<String>)> {
-        let options = PaginatedListOptions { max_keys: Some(max_keys), page_token, ..Default::default() };
+        let options =
+            PaginatedListOptions { max_keys: Some(max_keys), page_token, ..Default::default() };
         let prefix = (!directory.is_empty()).then(|| format!("{directory}/"));
-        let page =
-            self.0.list_paginated(prefix.as_deref(), options).await.map_err(failed("list", directory))?;
-        Ok((page.result.objects.into_iter().map(|object| object.location.into()).collect(), page.page_token))
+        let page = self
+            .0
+            .list_paginated(prefix.as_deref(), options)
+            .await
+            .map_err(failed("list", directory))?;
+        Ok((
+            page.result.objects.into_iter().map(|object| object.location.into()).collect(),
+            page.page_token,
+        ))
     }
 
     pub async fn directories(&self, parent: &str) -> Result<Vec<String>> {
         let listed = self.0.list_with_delimiter(Some(&key::parse(parent)?)).await;
-        Ok(listed.map_err(failed("list", parent))?.common_prefixes.into_iter().map(String::from).collect())
+        Ok(listed
+            .map_err(failed("list", parent))?
+            .common_prefixes
+            .into_iter()
+            .map(String::from)
+            .collect())
     }
 
     pub async fn get(&self, key: &str) -> Result<Option<Bytes>> {
@@ -200,7 +231,8 @@ impl Bucket {
         }
     }
 
-    /// Writes an object. Returns false if the write is conditional and the object exists, or another write of it is in progress.
+    /// Writes an object. Returns false if the write is conditional and the object exists, or
+    /// another write of it is in progress.
     pub async fn create(&self, key: &str, bytes: Vec<u8>, is_conditional: bool) -> Result<bool> {
         let mode = if is_conditional { PutMode::Create } else { PutMode::Overwrite };
         match self.0.put_opts(&key::parse(key)?, bytes.into(), mode.into()).await {
@@ -210,12 +242,21 @@ impl Bucket {
         }
     }
 
-    pub async fn upload(&self, key: String, bytes: Bytes, part_size: usize, tags: TagSet) -> Result<Upload> {
+    pub async fn upload(
+        &self,
+        key: String,
+        bytes: Bytes,
+        part_size: usize,
+        tags: TagSet,
+    ) -> Result<Upload> {
         let path = key::parse(&key)?;
         let options = PutMultipartOptions { tags, ..Default::default() };
-        let id = self.0.create_multipart_opts(&path, options).await.map_err(failed("upload", &key))?;
+        let id =
+            self.0.create_multipart_opts(&path, options).await.map_err(failed("upload", &key))?;
         let mut parts = Vec::new();
-        for (index, part) in bytes.chunks(part_size.max(bytes.len().div_ceil(MAX_PARTS))).enumerate() {
+        for (index, part) in
+            bytes.chunks(part_size.max(bytes.len().div_ceil(MAX_PARTS))).enumerate()
+        {
             let stored = self.0.put_part(&path, &id, index, bytes.slice_ref(part).into()).await;
             parts.push(stored.map_err(failed("upload", &key))?.content_id);
         }
@@ -233,25 +274,31 @@ impl Bucket {
         let lacks_parts = connect_error(&error)
             .find_source::<ErrorCode>()
             .is_some_and(|ErrorCode(code)| code == "InvalidPart");
-        // Completing the upload returned an error, but check whether the object exists anyway. An earlier attempt may have succeeded, and
-        // `object_store` mistakes a successful response for an error if the object key contains "SlowDown".
+        // Completing the upload returned an error, but check whether the object exists anyway. An
+        // earlier attempt may have succeeded, and `object_store` mistakes a successful response for
+        // an error if the object key contains "SlowDown".
         match (self.0.head(&path).await, error) {
             (Ok(object), _) if object.size == upload.size => Ok(Completion::Visible),
             (Err(Error::NotFound { .. }), _) if lacks_parts => Ok(Completion::PartsLost),
             (Err(error), _) if lacks_parts => Err(failed("complete", &upload.key)(error)),
             (Ok(_), Error::NotFound { .. }) => Ok(Completion::Replaced),
             (Err(Error::NotFound { .. }), Error::NotFound { .. }) => Ok(Completion::Missing),
-            (Err(error), Error::NotFound { .. }) | (_, error) => Err(failed("complete", &upload.key)(error)),
+            (Err(error), Error::NotFound { .. }) | (_, error) => {
+                Err(failed("complete", &upload.key)(error))
+            }
         }
     }
 
-    /// Aborts a multipart upload. A failure is only logged; the uploaded parts then stay until the bucket's lifecycle rule removes them.
+    /// Aborts a multipart upload. A failure is only logged; the uploaded parts then stay until the
+    /// bucket's lifecycle rule removes them.
     pub async fn abort(&self, upload: &Upload) {
         tracing::info!(key = upload.key, "aborting an upload");
         if let Ok(path) = key::parse(&upload.key)
             && let Err(error) = self.0.abort_multipart(&path, &upload.id).await
         {
-            tracing::warn!(key = upload.key, error = %connect_error(&error), "cannot abort an upload");
+            tracing::warn!(
+                key = upload.key, error = %connect_error(&error), "cannot abort an upload"
+            );
         }
     }
 }
@@ -260,17 +307,21 @@ fn with_encryption(mut builder: AmazonS3Builder, config: &BucketConfig) -> Amazo
     if let Some(key) = &config.customer_key {
         return builder.with_ssec_encryption(key.expose());
     }
-    let algorithm = (config.encryption != Encryption::BucketDefault).then(|| config.encryption.to_string());
+    let algorithm =
+        (config.encryption != Encryption::BucketDefault).then(|| config.encryption.to_string());
     for (option, value) in
         [("aws_server_side_encryption", &algorithm), ("aws_sse_kms_key_id", &config.kms_key)]
     {
         if let Some(value) = value {
-            builder = builder.with_config(option.parse().expect("an option of object_store"), value);
+            builder =
+                builder.with_config(option.parse().expect("an option of object_store"), value);
         }
     }
     builder
 }
 
 fn failed(action: &str, key: &str) -> impl FnOnce(Error) -> ConnectError {
-    move |error| connect_error(&error).context(format_args!("Cannot {action} \"{key}\"")).with_source(error)
+    move |error| {
+        connect_error(&error).context(format_args!("Cannot {action} \"{key}\"")).with_source(error)
+    }
 }

@@ -1,5 +1,5 @@
-//! Represents a record's headers as one Connect value: an array of structs with `key` and `value` fields, as in Confluent's connector. A
-//! `binary` field marks base64-encoded values.
+//! Represents a record's headers as one Connect value: an array of structs with `key` and `value`
+//! fields, as in Confluent's connector. A `binary` field marks base64-encoded values.
 
 use std::sync::LazyLock;
 
@@ -17,7 +17,8 @@ static HEADER: LazyLock<Schema> = LazyLock::new(|| {
         .field("binary", Schema::required(SchemaType::Boolean))
         .build()
 });
-pub(crate) static SCHEMA: LazyLock<Schema> = LazyLock::new(|| SchemaBuilder::array(HEADER.clone()).build());
+pub(crate) static SCHEMA: LazyLock<Schema> =
+    LazyLock::new(|| SchemaBuilder::array(HEADER.clone()).build());
 
 pub(crate) fn to_value(headers: &[Header]) -> Value {
     let item = |header: &Header| {
@@ -37,12 +38,15 @@ pub(crate) fn from_value(value: &Value) -> Result<Vec<Header>> {
         let value = match (item.get("value")?.as_str(), item.get("binary")?.as_bool()?) {
             (None, _) => SchemaAndValue::NULL,
             (Some(text), false) => SchemaAndValue::string(text),
-            (Some(text), true) => {
-                SchemaAndValue::new(Schema::required(SchemaType::Bytes), STANDARD.decode(text).ok()?)
-            }
+            (Some(text), true) => SchemaAndValue::new(
+                Schema::required(SchemaType::Bytes),
+                STANDARD.decode(text).ok()?,
+            ),
         };
         Some(Header::new(item.get("key")?.as_str()?, value))
     };
-    let headers = if let Value::Array(items) = value { items.iter().map(header).collect() } else { None };
-    headers.ok_or_else(|| ConnectError::data("The headers are not an array of key, value and binary"))
+    let headers =
+        if let Value::Array(items) = value { items.iter().map(header).collect() } else { None };
+    headers
+        .ok_or_else(|| ConnectError::data("The headers are not an array of key, value and binary"))
 }

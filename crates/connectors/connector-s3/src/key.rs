@@ -7,11 +7,12 @@ use object_store::path::Path;
 
 /// S3's limit on the length of an object key.
 const MAX_KEY_BYTES: usize = 1024;
-/// The maximum bytes between two slashes of an object key. Object stores that map keys to file names, such as MinIO, have this limit.
+/// The maximum bytes between two slashes of an object key. Object stores that map keys to file
+/// names, such as MinIO, have this limit.
 const MAX_SEGMENT_BYTES: usize = 255;
 
-/// Escapes text for use as one path segment of an S3 object key. It escapes the same characters as Hive, so that query engines can decode
-/// the text.
+/// Escapes text for use as one path segment of an S3 object key. It escapes the same characters as
+/// Hive, so that query engines can decode the text.
 pub(crate) fn escape(text: &str) -> String {
     let is_relative = matches!(text, "." | "..");
     let mut escaped = String::with_capacity(text.len());
@@ -32,12 +33,15 @@ pub(crate) fn join(parts: &[&str]) -> String {
 
 /// Parses an object key. Fails with a data error if an object store could reject it.
 pub(crate) fn parse(key: &str) -> Result<Path> {
-    if key.len() > MAX_KEY_BYTES || key.split('/').any(|segment| segment.len() > MAX_SEGMENT_BYTES) {
+    if key.len() > MAX_KEY_BYTES || key.split('/').any(|segment| segment.len() > MAX_SEGMENT_BYTES)
+    {
         return Err(ConnectError::data(format!(
-            "An object key may have {MAX_KEY_BYTES} bytes, and {MAX_SEGMENT_BYTES} between two slashes; this one has {}",
+            "An object key may have {MAX_KEY_BYTES} bytes, and {MAX_SEGMENT_BYTES} between two \
+             slashes; this one has {}",
             key.len()
         )));
     }
-    Path::parse(key)
-        .map_err(|error| ConnectError::data(format!("Invalid object key: {error}")).with_source(error))
+    Path::parse(key).map_err(|error| {
+        ConnectError::data(format!("Invalid object key: {error}")).with_source(error)
+    })
 }

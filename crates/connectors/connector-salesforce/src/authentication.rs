@@ -17,7 +17,8 @@ const ASSERTION_LIFETIME_S: u64 = 180;
 type Form = Vec<(&'static str, String)>;
 
 pub(crate) enum Grant {
-    /// An OAuth password or client credentials grant, which sends the same form fields in every token request.
+    /// An OAuth password or client credentials grant, which sends the same form fields in every
+    /// token request.
     Fixed(Form),
     Jwt {
         client: String,
@@ -29,8 +30,9 @@ pub(crate) enum Grant {
 impl Grant {
     pub(crate) fn new(config: &SalesforceConfig, context: &Context) -> Result<Self, Problem> {
         let cause = &format!("{}={}", config.grant_type.name, *config.grant_type);
-        let secret =
-            |setting: &Named<Option<Secret>>| setting.required_by(cause).map(|it| it.expose().to_owned());
+        let secret = |setting: &Named<Option<Secret>>| {
+            setting.required_by(cause).map(|it| it.expose().to_owned())
+        };
         let user = || config.user.required_by(cause).cloned();
         let client = secret(&config.client_id)?;
         if *config.grant_type == GrantType::Jwt {
@@ -39,7 +41,11 @@ impl Grant {
                 &file.read(context, MAX_STORE_BYTES)?,
                 config.key_store_password.as_ref().map(Secret::expose),
             );
-            return Ok(Self::Jwt { client, signer: signer.map_err(|why| file.invalid(why))?, user: user()? });
+            return Ok(Self::Jwt {
+                client,
+                signer: signer.map_err(|why| file.invalid(why))?,
+                user: user()?,
+            });
         }
         let mut form = vec![
             ("grant_type", config.grant_type.to_string().to_lowercase()),
@@ -60,12 +66,14 @@ impl Grant {
             Self::Jwt { client, user, signer } => (client, user, signer),
         };
         let expiry = now_ms().cast_unsigned() / 1000 + ASSERTION_LIFETIME_S;
-        let parts =
-            [json!({"alg": "RS256"}), json!({"iss": client, "sub": user, "aud": audience, "exp": expiry})];
+        let parts = [
+            json!({"alg": "RS256"}),
+            json!({"iss": client, "sub": user, "aud": audience, "exp": expiry}),
+        ];
         let message = parts.map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
-        let signature = signer
-            .sign(message.as_bytes())
-            .map_err(|why| ConnectError::fatal(format!("Cannot sign a JWT: {why}")).with_source(why))?;
+        let signature = signer.sign(message.as_bytes()).map_err(|why| {
+            ConnectError::fatal(format!("Cannot sign a JWT: {why}")).with_source(why)
+        })?;
         let assertion = format!("{message}.{}", URL_SAFE_NO_PAD.encode(signature));
         Ok(vec![
             ("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer".to_owned()),

@@ -1,4 +1,5 @@
-//! The connector's position in a Salesforce object's change history, and conversions for Salesforce's date and time formats.
+//! The connector's position in a Salesforce object's change history, and conversions for
+//! Salesforce's date and time formats.
 
 use std::sync::LazyLock;
 
@@ -24,23 +25,26 @@ pub(crate) fn parse_time(text: &str) -> Option<i64> {
     [&RESPONSE_TIME, &MILLISECONDS, &SECONDS].into_iter().find_map(|format| format.parse(text))
 }
 
-/// Parses a date such as `2024-01-31` to midnight UTC in epoch milliseconds. The parser is lenient, so nonexistent dates are rejected by
-/// formatting the result and comparing it with the input.
+/// Parses a date such as `2024-01-31` to midnight UTC in epoch milliseconds. The parser is lenient,
+/// so nonexistent dates are rejected by formatting the result and comparing it with the input.
 pub(crate) fn parse_date(text: &str) -> Option<i64> {
     let time = format!("{text}T00:00:00Z");
     SECONDS.parse(&time).filter(|ms| SECONDS.format(*ms) == time)
 }
 
-/// Formats a timestamp for use in a SOQL query, a URL or a source offset. Milliseconds are omitted if they are zero.
+/// Formats a timestamp for use in a SOQL query, a URL or a source offset. Milliseconds are omitted
+/// if they are zero.
 pub(crate) fn time_text(ms: i64) -> String {
     if ms % 1000 == 0 { SECONDS.format(ms) } else { MILLISECONDS.format(ms) }
 }
 
-/// A read position: all records before `time_ms` have been produced, and those at `time_ms` up to and including `id`.
+/// A read position: all records before `time_ms` have been produced, and those at `time_ms` up to
+/// and including `id`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Cursor {
     pub time_ms: i64,
-    /// The id of the last Salesforce record written with the cursor's timestamp; empty if there is none.
+    /// The id of the last Salesforce record written with the cursor's timestamp; empty if there is
+    /// none.
     pub id: String,
 }
 
@@ -49,8 +53,8 @@ impl Cursor {
         Self { time_ms, id: String::new() }
     }
 
-    /// Builds the SOQL condition that selects the records after this cursor. It starts with a plain comparison on `time_field`, so that
-    /// Salesforce can use that field's index.
+    /// Builds the SOQL condition that selects the records after this cursor. It starts with a plain
+    /// comparison on `time_field`, so that Salesforce can use that field's index.
     pub(crate) fn condition(&self, time_field: &str) -> String {
         let (time, id) = (time_text(self.time_ms), &self.id);
         let ties = if id.is_empty() {
@@ -62,21 +66,25 @@ impl Cursor {
     }
 }
 
-/// The source offset: the read positions in the object's changed records and in its deletions. Each is `None` until it has first been
-/// polled.
+/// The source offset: the read positions in the object's changed records and in its deletions. Each
+/// is `None` until it has first been polled.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Position {
     pub records: Option<Cursor>,
     pub deletes: Option<Cursor>,
 }
 
-/// The source offset's field names for the timestamp and record id of the two read positions: modified records and deleted records.
+/// The source offset's field names for the timestamp and record id of the two read positions:
+/// modified records and deleted records.
 const NAMES: [[&str; 2]; 2] = [["modified_at", "modified_id"], ["deleted_at", "deleted_id"]];
 
 impl Position {
     pub(crate) fn from_fields(fields: &Fields) -> Result<Self> {
-        let invalid =
-            || ConnectError::config("An offset must be like {\"modified_at\":\"2024-01-31T10:00:00Z\"}");
+        let invalid = || {
+            ConnectError::config(
+                "An offset must be like {\"modified_at\":\"2024-01-31T10:00:00Z\"}",
+            )
+        };
         let [records, deletes] = NAMES.map(|[time, id]| -> Result<_> {
             let Some(time) = fields.get(time) else { return Ok(None) };
             // Accept only an alphanumeric record id, because it is inserted into a SOQL query.
@@ -94,7 +102,9 @@ impl Position {
     pub(crate) fn to_fields(&self) -> Fields {
         let cursors = [&self.records, &self.deletes].into_iter().zip(NAMES);
         cursors.fold(Fields::new(), |fields, (cursor, [time, id])| match cursor {
-            Some(cursor) => fields.with(time, time_text(cursor.time_ms)).with(id, cursor.id.as_str()),
+            Some(cursor) => {
+                fields.with(time, time_text(cursor.time_ms)).with(id, cursor.id.as_str())
+            }
             None => fields,
         })
     }

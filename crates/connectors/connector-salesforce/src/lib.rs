@@ -1,16 +1,20 @@
 //! A source connector for the REST API of Salesforce.
 //!
-//! In each polling round, the `task` module fetches the Salesforce object's description, reads its deleted records, and then queries its
-//! records in the order of `SystemModstamp` and `Id`. The `session` module sends the requests, with a token from `authentication`.
+//! In each polling round, the `task` module fetches the Salesforce object's description, reads its
+//! deleted records, and then queries its records in the order of `SystemModstamp` and `Id`. The
+//! `session` module sends the requests, with a token from `authentication`.
 //!
 //! Invariants
-//! - A round ends before the delete log's `latestDateCovered`, the start of the oldest open transaction. `SystemModstamp` is set
-//!   before the commit, so a cursor past that time would skip the transaction's records.
+//! - A round ends before the delete log's `latestDateCovered`, the start of the oldest open
+//!   transaction. `SystemModstamp` is set before the commit, so a cursor past that time would skip
+//!   the transaction's records.
 //! - A cursor has a time and an id, so records with the same time are neither skipped nor repeated.
-//! - A round's deletes precede its records, so a record that was deleted and restored ends up present.
+//! - A round's deletes precede its records, so a record that was deleted and restored ends up
+//!   present.
 //! - Only Salesforce's clock is used for cursors.
 //!
-//! This crate does not use Salesforce's Bulk, Streaming or Pub/Sub APIs. It has been tested only against mocks.
+//! This crate does not use Salesforce's Bulk, Streaming or Pub/Sub APIs. It has been tested only
+//! against mocks.
 
 mod authentication;
 mod cursor;
@@ -30,7 +34,8 @@ use session::Session;
 use settings::{INSTANCE, OBJECT, SalesforceConfig, Settings};
 use task::Task;
 
-/// The Salesforce source connector. It has the same class name and settings as Confluent's polling connector.
+/// The Salesforce source connector. It has the same class name and settings as Confluent's polling
+/// connector.
 pub struct SalesforceSource;
 
 #[async_trait]
@@ -80,7 +85,12 @@ impl SourceConnector for SalesforceSource {
         true
     }
 
-    async fn alter_offsets(&self, _: &Properties, offsets: &SourceOffsets, _: &Context) -> Result<bool> {
+    async fn alter_offsets(
+        &self,
+        _: &Properties,
+        offsets: &SourceOffsets,
+        _: &Context,
+    ) -> Result<bool> {
         offsets
             .iter()
             .filter_map(|(_, offset)| offset)

@@ -1,12 +1,13 @@
-//! A Salesforce API session: sends requests with an access token, interprets Salesforce's error codes, and tracks the organization's API
-//! usage.
+//! A Salesforce API session: sends requests with an access token, interprets Salesforce's error
+//! codes, and tracks the organization's API usage.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use headwater_connect_data::{ConfigProblem, ConnectError, Result};
 use headwater_connector_api::{Context, Problem};
 use headwater_http_client::{
-    Client, Method, Options, Proxy, Response, Retries, StatusCode, Tls, Token, Url, origin, parse_url,
+    Client, Method, Options, Proxy, Response, Retries, StatusCode, Tls, Token, Url, origin,
+    parse_url,
 };
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -14,15 +15,19 @@ use serde_json::Value;
 use crate::authentication::Grant;
 use crate::settings::{DEFAULT_VERSION, FIELDS, INSTANCE, SalesforceConfig};
 
-/// The maximum length of a request URL. Salesforce limits the URI and the headers together to 16,384 bytes.
+/// The maximum length of a request URL. Salesforce limits the URI and the headers together to
+/// 16,384 bytes.
 const MAX_URL_BYTES: usize = 15_000;
-/// The size limit of a Salesforce response, which fits the maximum of 600,000 entries from the deleted records log.
+/// The size limit of a Salesforce response, which fits the maximum of 600,000 entries from the
+/// deleted records log.
 const MAX_RESPONSE_BYTES: usize = 64 << 20;
-/// The HTTP request timeout. It is longer than the two minutes after which Salesforce itself cancels a query.
+/// The HTTP request timeout. It is longer than the two minutes after which Salesforce itself
+/// cancels a query.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(150);
 const MAX_RETRIES: u32 = 2;
 const FIRST_BACKOFF: Duration = Duration::from_millis(200);
-/// Salesforce error codes that are retriable despite their 4xx status, because the next polling round can succeed.
+/// Salesforce error codes that are retriable despite their 4xx status, because the next polling
+/// round can succeed.
 const RETRIABLE_CODES: [&str; 4] =
     ["REQUEST_LIMIT_EXCEEDED", "INVALID_QUERY_LOCATOR", "QUERY_TIMEOUT", "INVALID_FIELD"];
 
@@ -59,7 +64,8 @@ impl Session {
             proxy: proxy(config).map_err(|error| config.proxy.invalid(error))?,
             tls: Tls::load(&config.tls, context)?,
         };
-        // Map `latest`, the Java connector's default, to the API version that this connector was written for.
+        // Map `latest`, the Java connector's default, to the API version that this connector was
+        // written for.
         let version = config.version.parse().unwrap_or(DEFAULT_VERSION);
         Ok(Self {
             client: Client::new(&options).map_err(|error| config.proxy.invalid(error))?,
@@ -84,8 +90,9 @@ impl Session {
         let instance = parse_url(token.field("instance_url")?)
             .ok()
             .filter(|url| url.scheme() == self.token_url.scheme());
-        let instance = instance
-            .ok_or_else(|| ConnectError::fatal("The OAuth token response has an invalid instance_url"))?;
+        let instance = instance.ok_or_else(|| {
+            ConnectError::fatal("The OAuth token response has an invalid instance_url")
+        })?;
         tracing::info!(instance = origin(&instance), "authenticated with Salesforce");
         self.access = Some(Access { token: token.field("access_token")?.to_owned(), instance });
         Ok(())
@@ -96,8 +103,8 @@ impl Session {
         format!("{}/{resource}", self.root)
     }
 
-    /// Sends a GET request to Salesforce and returns the response, whatever its status. After HTTP 401, it gets a new access token and
-    /// retries once.
+    /// Sends a GET request to Salesforce and returns the response, whatever its status. After HTTP
+    /// 401, it gets a new access token and retries once.
     pub(crate) async fn get(&mut self, path: &str, query: &[(&str, &str)]) -> Result<Response> {
         if self.access.is_none() {
             self.authenticate().await?;
@@ -107,21 +114,25 @@ impl Session {
             self.authenticate().await?;
             response = self.get_once(path, query).await?;
         }
-        let now =
-            response.date().unwrap_or_else(SystemTime::now).duration_since(UNIX_EPOCH).unwrap_or_default();
+        let now = response
+            .date()
+            .unwrap_or_else(SystemTime::now)
+            .duration_since(UNIX_EPOCH)
+            .unwrap_or_default();
         self.now_ms = now.as_millis() as i64;
         if let Some((used, limit)) = response.header("sforce-limit-info").and_then(api_usage) {
             self.context.set_gauge("api_requests_used", used);
             self.context.set_gauge("api_requests_limit", limit);
-            self.is_over_budget = used.saturating_mul(100) > limit.saturating_mul(self.max_usage_percent);
+            self.is_over_budget =
+                used.saturating_mul(100) > limit.saturating_mul(self.max_usage_percent);
         }
         Ok(response)
     }
 
     async fn get_once(&self, path: &str, query: &[(&str, &str)]) -> Result<Response> {
         let access = self.access.as_ref().expect("the caller has authenticated");
-        // Keep the Salesforce instance's host and replace only the path, so that a `nextRecordsUrl` in a response cannot send the access
-        // token to another host.
+        // Keep the Salesforce instance's host and replace only the path, so that a `nextRecordsUrl`
+        // in a response cannot send the access token to another host.
         let mut url = access.instance.clone();
         url.set_path(path);
         if !query.is_empty() {
@@ -143,11 +154,13 @@ fn proxy(config: &SalesforceConfig) -> Result<Option<Proxy>> {
     Ok(Some(Proxy::new(url, config.proxy_user.as_deref(), &config.proxy_password)))
 }
 
-/// Extracts the number of API calls used and their limit from a Salesforce header such as `api-usage=25/5000;
-/// per-app-api-usage=17/250(appName=sample)`.
+/// Extracts the number of API calls used and their limit from a Salesforce header such as
+/// `api-usage=25/5000; per-app-api-usage=17/250(appName=sample)`.
 fn api_usage(header: &str) -> Option<(i64, i64)> {
-    let (used, limit) =
-        header.split([';', ',']).find_map(|part| part.trim().strip_prefix("api-usage="))?.split_once('/')?;
+    let (used, limit) = header
+        .split([';', ','])
+        .find_map(|part| part.trim().strip_prefix("api-usage="))?
+        .split_once('/')?;
     Some((used.parse().ok()?, limit.parse().ok()?))
 }
 

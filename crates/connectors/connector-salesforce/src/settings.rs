@@ -1,4 +1,5 @@
-//! The Salesforce source connector's settings: those of Confluent's connector, and a few that only Headwater has.
+//! The Salesforce source connector's settings: those of Confluent's connector, and a few that only
+//! Headwater has.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,9 +21,11 @@ fn require(holds: bool, otherwise: &str) -> Result<()> {
     if holds { Ok(()) } else { Err(ConnectError::config(otherwise)) }
 }
 
-/// Checks that a Salesforce API name has only letters, digits and `_`, because it is inserted into URLs and queries.
+/// Checks that a Salesforce API name has only letters, digits and `_`, because it is inserted into
+/// URLs and queries.
 fn check_name(text: &str) -> Result<()> {
-    let is_name = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
+    let is_name =
+        !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
     require(is_name, "it must be an API name, such as Account or Order__c")
 }
 
@@ -31,7 +34,10 @@ fn check_date(text: &str) -> Result<()> {
 }
 
 fn check_version(text: &str) -> Result<()> {
-    require(text.parse::<f32>().is_ok_and(|it| it >= 29.0) || text == "latest", "it must be like 62.0")
+    require(
+        text.parse::<f32>().is_ok_and(|it| it >= 29.0) || text == "latest",
+        "it must be like 62.0",
+    )
 }
 
 choices! {
@@ -47,7 +53,8 @@ settings! {
         .group("Records");
         /// The API name of the object to read.
         object: String = string(OBJECT).required().checked_by(check_name);
-        /// The topic to write to. ${_ObjectType} in it is replaced with the name of the Salesforce object.
+        /// The topic to write to. ${_ObjectType} in it is replaced with the name of the Salesforce
+        /// object.
         topic: String = string("kafka.topic").required().non_empty();
         /// Whether the topic's name is changed to lower case.
         lowercases_topic: bool = boolean("kafka.topic.lowercase").default(true).low();
@@ -55,10 +62,11 @@ settings! {
         fields: Vec<String> = list(FIELDS);
         /// Only Salesforce records that were created on or after this date are read.
         created_since: String = string("salesforce.since").checked_by(check_date);
-        /// The interval between polls of Salesforce, in milliseconds. Each poll uses at least three API requests.
+        /// The interval between polls of Salesforce, in milliseconds. Each poll uses at least three
+        /// API requests.
         interval: Duration = long("poll.interval.ms").default(300_000).at_least(1);
-        /// The maximum time in milliseconds to wait for open Salesforce transactions. Records of transactions that stay open for longer
-        /// can be missed. By default there is no limit.
+        /// The maximum time in milliseconds to wait for open Salesforce transactions. Records of
+        /// transactions that stay open for longer can be missed. By default there is no limit.
         max_wait_ms: Option<i64> = long(MAX_WAIT).at_least(0).low();
         .group("Authentication");
         /// The URL of the Salesforce server that issues OAuth access tokens.
@@ -78,8 +86,8 @@ settings! {
         password: Named<Option<Secret>> = password("salesforce.password");
         /// The user's security token.
         security_token: Secret = password("salesforce.password.token");
-        /// The path of the key store for JWT authentication, in JKS, PKCS12 or PEM format. It must contain an RSA key and its
-        /// certificate.
+        /// The path of the key store for JWT authentication, in JKS, PKCS12 or PEM format. It must
+        /// contain an RSA key and its certificate.
         key_store: Named<Option<FilePath>> = string("salesforce.jwt.keystore.path");
         /// The password of the key store in salesforce.jwt.keystore.path.
         key_store_password: Option<Secret> = password("salesforce.jwt.keystore.password");
@@ -89,7 +97,8 @@ settings! {
             .default(format!("{DEFAULT_VERSION:.1}"))
             .checked_by(check_version)
             .low();
-        /// The connector pauses when the Salesforce organization has used more than this percentage of its daily API request limit.
+        /// The connector pauses when the Salesforce organization has used more than this percentage
+        /// of its daily API request limit.
         max_usage_percent: i64 = int(MAX_USAGE).default(90).between(1, 100);
         /// The time limit for connecting, in milliseconds.
         connect_timeout: Duration = int("connection.timeout").default(30_000).at_least(1).low();
@@ -99,7 +108,8 @@ settings! {
         proxy_user: Option<String> = string("http.proxy.user").low();
         /// The password of the HTTP proxy user.
         proxy_password: Secret = password("http.proxy.password").low();
-        /// The proxy authentication scheme, NONE or BASIC. It has no effect: basic authentication is used whenever a proxy user is set.
+        /// The proxy authentication scheme, NONE or BASIC. It has no effect: basic authentication
+        /// is used whenever a proxy user is set.
         _proxy_scheme: String = string("http.proxy.auth.scheme")
             .default("NONE")
             .one_of(&["NONE", "BASIC"])

@@ -1,4 +1,5 @@
-//! The Salesforce source task. It polls Salesforce for changes in steps, each of which returns at most one batch of records.
+//! The Salesforce source task. It polls Salesforce for changes in steps, each of which returns at
+//! most one batch of records.
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
@@ -18,17 +19,17 @@ use crate::settings::{MAX_USAGE, MAX_WAIT, Settings};
 
 const MAX_POLL_WAIT: Duration = Duration::from_millis(500);
 const MAX_DELETES_IN_BATCH: usize = 2000;
-/// How far polling lags the current time for an object without a delete log, which has no `latestDateCovered`. It is the maximum duration
-/// of an Apex transaction.
+/// How far polling lags the current time for an object without a delete log, which has no
+/// `latestDateCovered`. It is the maximum duration of an Apex transaction.
 const DEFAULT_WAIT_MS: i64 = 10 * MINUTE_MS;
-/// How far back the first poll looks for open transactions, using Salesforce's log of deleted records. Salesforce keeps that log for at
-/// least two hours.
+/// How far back the first poll looks for open transactions, using Salesforce's log of deleted
+/// records. Salesforce keeps that log for at least two hours.
 const FIRST_SPAN_MS: i64 = 60 * MINUTE_MS;
 const WARNING_LAG_MS: i64 = 60 * MINUTE_MS;
 const FIRST_BACKOFF: Duration = Duration::from_secs(1);
 const MAX_BACKOFF: Duration = Duration::from_secs(300);
-/// 2000-01-01, in milliseconds since 1970. The first Salesforce query has no lower time bound, so this date serves as one if the query's
-/// time range must be split in half.
+/// 2000-01-01, in milliseconds since 1970. The first Salesforce query has no lower time bound, so
+/// this date serves as one if the query's time range must be split in half.
 const EARLIEST_MS: i64 = 946_684_800_000;
 /// One second in milliseconds, which is the precision of Salesforce's `SystemModstamp` field.
 const SECOND_MS: i64 = 1000;
@@ -58,11 +59,13 @@ struct Page {
     records: Vec<Json>,
 }
 
-/// The progress of one polling round: the changes of a Salesforce object before `end_ms` that are still to be written to Kafka.
+/// The progress of one polling round: the changes of a Salesforce object before `end_ms` that are
+/// still to be written to Kafka.
 struct Round {
     object: Object,
     end_ms: i64,
-    /// The deleted Salesforce records that this polling round has yet to emit, in order; `None` once all are emitted.
+    /// The deleted Salesforce records that this polling round has yet to emit, in order; `None`
+    /// once all are emitted.
     deletes: Option<std::vec::IntoIter<Cursor>>,
     /// The end of the time range that the current Salesforce query covers; at most `end_ms`.
     query_end_ms: i64,
@@ -79,19 +82,21 @@ pub(crate) struct Task {
     next_round: Instant,
     /// The retry backoff after failed attempts to poll Salesforce.
     retry_delays: Delays,
-    /// The maximum time range of one Salesforce query, in milliseconds. Set after a query has timed out.
+    /// The maximum time range of one Salesforce query, in milliseconds. Set after a query has timed
+    /// out.
     max_range_ms: Option<i64>,
 }
 
 #[async_trait]
 impl SourceTask for Task {
-    /// Handles retriable errors inside the task, because a task restart would request a new access token, and Salesforce rate-limits
-    /// token requests.
+    /// Handles retriable errors inside the task, because a task restart would request a new access
+    /// token, and Salesforce rate-limits token requests.
     async fn poll(&mut self) -> Result<SourceBatch> {
         match self.step().await {
             Err(error) if error.is_retriable() => {
                 self.context.set_retrying(Some(error));
-                self.next_round = Instant::now() + self.retry_delays.next_delay().min(self.settings.interval);
+                self.next_round =
+                    Instant::now() + self.retry_delays.next_delay().min(self.settings.interval);
                 Ok(SourceBatch::default())
             }
             outcome => outcome,
@@ -100,7 +105,12 @@ impl SourceTask for Task {
 }
 
 impl Task {
-    pub(crate) fn new(settings: Settings, session: Session, position: Position, context: Context) -> Self {
+    pub(crate) fn new(
+        settings: Settings,
+        session: Session,
+        position: Position,
+        context: Context,
+    ) -> Self {
         Self {
             settings,
             session,
@@ -119,7 +129,8 @@ impl Task {
         self.context.set_retrying(None);
     }
 
-    /// Runs the next step of a polling round, and returns its batch. A retriable error ends the round and leaves the position unchanged.
+    /// Runs the next step of a polling round, and returns its batch. A retriable error ends the
+    /// round and leaves the position unchanged.
     async fn step(&mut self) -> Result<SourceBatch> {
         let mut batch = SourceBatch::default();
         let Some(mut round) = self.round.take() else {
@@ -146,8 +157,8 @@ impl Task {
         Ok(batch)
     }
 
-    /// Pauses polling while API usage is over budget, because other applications share the organization's daily limit. Returns whether
-    /// it paused.
+    /// Pauses polling while API usage is over budget, because other applications share the
+    /// organization's daily limit. Returns whether it paused.
     fn pauses(&mut self) -> bool {
         if self.session.is_over_budget {
             self.context.warn(format!(
@@ -169,7 +180,9 @@ impl Task {
                 .read_delete_log(now_ms)
                 .await
                 .map(|(end_ms, deletes)| (end_ms, Some(deletes.into_iter())))?,
-            false => (now_ms - self.settings.max_wait_ms.unwrap_or(DEFAULT_WAIT_MS).min(now_ms), None),
+            false => {
+                (now_ms - self.settings.max_wait_ms.unwrap_or(DEFAULT_WAIT_MS).min(now_ms), None)
+            }
         };
         self.context.set_gauge("lag_ms", now_ms - end_ms);
         tracing::debug!(end = time_text(end_ms), "starting a round");
@@ -185,15 +198,17 @@ impl Task {
         }))
     }
 
-    /// Reads Salesforce's log of deleted records from the stored position. Returns the end time of this polling round and the deletes
-    /// before that time.
+    /// Reads Salesforce's log of deleted records from the stored position. Returns the end time of
+    /// this polling round and the deletes before that time.
     async fn read_delete_log(&mut self, now_ms: i64) -> Result<(i64, Vec<Cursor>)> {
         let cursor = self.position.deletes.clone();
-        // Round the time range down to whole minutes, because Salesforce's deleted-records API ignores seconds. The first request is
-        // needed only for its `latestDateCovered`.
+        // Round the time range down to whole minutes, because Salesforce's deleted-records API
+        // ignores seconds. The first request is needed only for its `latestDateCovered`.
         let minute = |ms: i64| ms - ms.rem_euclid(MINUTE_MS);
-        let (start_ms, mut end_ms) =
-            (minute(cursor.as_ref().map_or(now_ms - FIRST_SPAN_MS, |it| it.time_ms)), minute(now_ms));
+        let (start_ms, mut end_ms) = (
+            minute(cursor.as_ref().map_or(now_ms - FIRST_SPAN_MS, |it| it.time_ms)),
+            minute(now_ms),
+        );
         if end_ms <= start_ms {
             return Ok((start_ms, Vec::new()));
         }
@@ -208,7 +223,8 @@ impl Task {
                     end_ms = minute(start_ms.midpoint(end_ms))
                 }
                 "INVALID_REPLICATION_DATE" => {
-                    let advice = "Salesforce no longer has the deletes after the stored offset. Reset the offsets to read everything again";
+                    let advice = "Salesforce no longer has the deletes after the stored offset. \
+                                  Reset the offsets to read everything again";
                     return Err(response.error().context(advice));
                 }
                 _ => break parse(response)?,
@@ -216,13 +232,17 @@ impl Task {
         };
         let earliest_ms = log.earliest_date_available.as_deref().map(time).transpose()?;
         if cursor.as_ref().is_some_and(|cursor| earliest_ms > Some(cursor.time_ms)) {
-            self.context.warn("Salesforce has purged its delete log past the connector's offset, so deletes may be missing.");
+            self.context.warn(
+                "Salesforce has purged its delete log past the connector's offset, so deletes may \
+                 be missing.",
+            );
         }
         let covered_ms = log.latest_date_covered.as_deref().map_or(Ok(end_ms), time)?;
         let end_ms = self.end_of_round(covered_ms, end_ms, now_ms);
         let entry = |it: DeletedRecord| Ok(Cursor { time_ms: time(&it.deleted_date)?, id: it.id });
         let mut deletes = log.deleted_records.into_iter().map(entry).collect::<Result<Vec<_>>>()?;
-        deletes.retain(|it| it.time_ms < end_ms && cursor.as_ref().is_some_and(|cursor| it > cursor));
+        deletes
+            .retain(|it| it.time_ms < end_ms && cursor.as_ref().is_some_and(|cursor| it > cursor));
         deletes.sort_unstable();
         Ok((end_ms, deletes))
     }
@@ -235,7 +255,8 @@ impl Task {
             .min(requested_ms);
         if end_ms == covered_ms && requested_ms - covered_ms > WARNING_LAG_MS {
             self.context.warn(format!(
-                "A transaction in Salesforce has delayed changes by over an hour. {MAX_WAIT} limits the wait."
+                "A transaction in Salesforce has delayed changes by over an hour. {MAX_WAIT} \
+                 limits the wait."
             ));
         }
         end_ms
@@ -251,7 +272,8 @@ impl Task {
         }
     }
 
-    /// Fetches the next page of query results. A timeout halves the next query's time range, and a single-page result doubles it.
+    /// Fetches the next page of query results. A timeout halves the next query's time range, and a
+    /// single-page result doubles it.
     async fn read_page(&mut self, round: &mut Round) -> Result<Page> {
         let cursor = self.position.records.as_ref();
         let start_ms = cursor.map_or(EARLIEST_MS, |cursor| cursor.time_ms);
@@ -266,7 +288,8 @@ impl Task {
             }
         };
         if error_code(&response) == "QUERY_TIMEOUT" {
-            self.max_range_ms = Some(((round.query_end_ms - start_ms) / 2 / SECOND_MS).max(1) * SECOND_MS);
+            self.max_range_ms =
+                Some(((round.query_end_ms - start_ms) / 2 / SECOND_MS).max(1) * SECOND_MS);
             tracing::info!(range_ms = self.max_range_ms, "a query timed out; halving its range");
         }
         let page: Page = parse(response)?;
@@ -278,14 +301,16 @@ impl Task {
         Ok(page)
     }
 
-    /// Converts the next page of query results to records. Returns whether another page or query follows.
+    /// Converts the next page of query results to records. Returns whether another page or query
+    /// follows.
     async fn write_page(&mut self, round: &mut Round, records: &mut Vec<Record>) -> Result<bool> {
         let page = self.read_page(round).await?;
         for row in &page.records {
             let text = |name: &str| row[name].as_str().unwrap_or_default();
-            let cursor = Cursor { time_ms: time(text(round.object.time_field))?, id: text("Id").to_owned() };
-            // Skip a row modified at or after the query's end time, so that it does not advance the read position. A later query reads
-            // it.
+            let cursor =
+                Cursor { time_ms: time(text(round.object.time_field))?, id: text("Id").to_owned() };
+            // Skip a row modified at or after the query's end time, so that it does not advance the
+            // read position. A later query reads it.
             if cursor.time_ms >= round.query_end_ms {
                 continue;
             }
@@ -315,12 +340,14 @@ impl Task {
     }
 }
 
-/// Moves the cursor forward to `end_ms`. It never moves backward, although Salesforce's `latestDateCovered` can.
+/// Moves the cursor forward to `end_ms`. It never moves backward, although Salesforce's
+/// `latestDateCovered` can.
 fn advance(cursor: &mut Option<Cursor>, end_ms: i64) {
     *cursor = cursor.take().max(Some(Cursor::before(end_ms)));
 }
 
 fn time(text: &str) -> Result<i64> {
-    parse_time(text)
-        .ok_or_else(|| ConnectError::fatal(format!("Salesforce has sent the invalid time {text:?}")))
+    parse_time(text).ok_or_else(|| {
+        ConnectError::fatal(format!("Salesforce has sent the invalid time {text:?}"))
+    })
 }

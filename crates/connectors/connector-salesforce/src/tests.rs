@@ -1,5 +1,5 @@
-//! Tests the Salesforce connector against a mock server with a test-controlled clock. OAuth flows and process kills are tested in
-//! `conformance/services/connectors`.
+//! Tests the Salesforce connector against a mock server with a test-controlled clock. OAuth flows
+//! and process kills are tested in `conformance/services/connectors`.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -22,13 +22,14 @@ struct Org {
     now_ms: i64,
     open_transaction_ms: Option<i64>,
     has_no_delete_log: bool,
-    /// Whether the mock Salesforce object is a history object, which has `CreatedDate` instead of `SystemModstamp`.
+    /// Whether the mock Salesforce object is a history object, which has `CreatedDate` instead of
+    /// `SystemModstamp`.
     is_history: bool,
     /// The time of each record's last change, and whether it is in the recycle bin.
     rows: BTreeMap<String, (i64, bool)>,
     delete_log: Vec<(String, i64)>,
-    /// The ids of the rows that the mock's current paginated query has not returned yet. Each page has the rows' values at the time it is
-    /// requested.
+    /// The ids of the rows that the mock's current paginated query has not returned yet. Each page
+    /// has the rows' values at the time it is requested.
     locator: Vec<String>,
     used_requests: i64,
     tokens: usize,
@@ -82,19 +83,26 @@ impl Org {
     }
 
     fn describe(&self) -> Json {
-        let fields = "Id:id IsDeleted:boolean SystemModstamp:datetime Since:date Opens:time Staff:int Revenue:currency Address:address";
+        let fields = "Id:id IsDeleted:boolean SystemModstamp:datetime Since:date Opens:time \
+                      Staff:int Revenue:currency Address:address";
         let fields = fields
             .split(' ')
             .filter_map(|it| it.split_once(':'))
             .map(|(name, kind)| json!({"name": name, "type": kind}));
-        json!({"name": "Account", "updateable": !self.is_history, "replicateable": !self.has_no_delete_log, "fields": Vec::from_iter(fields)})
+        json!({
+            "name": "Account",
+            "updateable": !self.is_history,
+            "replicateable": !self.has_no_delete_log,
+            "fields": Vec::from_iter(fields)
+        })
     }
 
     fn deleted(&self, [start, end]: [i64; 2]) -> (u16, Json) {
         assert!(start < end && start % MINUTE_MS == 0 && end % MINUTE_MS == 0);
         let entries = self.delete_log.iter().filter(|(_, time)| (start..=end).contains(time));
-        let entries =
-            Vec::from_iter(entries.map(|(id, time)| json!({"id": id, "deletedDate": response_time(*time)})));
+        let entries = Vec::from_iter(
+            entries.map(|(id, time)| json!({"id": id, "deletedDate": response_time(*time)})),
+        );
         if entries.len() > 2 {
             return (400, json!([{"errorCode": "EXCEEDED_ID_LIMIT"}]));
         }
@@ -106,11 +114,15 @@ impl Org {
         if let Some(query) = query {
             assert_eq!(query.contains("SystemModstamp"), !self.is_history, "{query}");
             let query = query.replace(self.time_field(), "SystemModstamp");
-            let operand =
-                |prefix: &str| Some(query.split_once(prefix)?.1.split([' ', '\'']).next()?.to_owned());
-            let time = |prefix: &str| operand(prefix).map(|text| parse_time(&text).expect("a valid time"));
-            let after = (time("SystemModstamp >= ").unwrap_or(0), operand("OR Id > '").unwrap_or_default());
-            let mut rows = Vec::from_iter(self.rows.iter().map(|(id, (time, _))| (*time, id.clone())));
+            let operand = |prefix: &str| {
+                Some(query.split_once(prefix)?.1.split([' ', '\'']).next()?.to_owned())
+            };
+            let time =
+                |prefix: &str| operand(prefix).map(|text| parse_time(&text).expect("a valid time"));
+            let after =
+                (time("SystemModstamp >= ").unwrap_or(0), operand("OR Id > '").unwrap_or_default());
+            let mut rows =
+                Vec::from_iter(self.rows.iter().map(|(id, (time, _))| (*time, id.clone())));
             rows.retain(|row| *row > after && Some(row.0) < time("SystemModstamp < "));
             if self.max_rows.is_some_and(|max| rows.len() > max) {
                 return (400, json!([{"errorCode": "QUERY_TIMEOUT"}]));
@@ -127,11 +139,17 @@ impl Org {
         let next = (!self.locator.is_empty()).then_some("/services/data/v62.0/query/01g-40");
         (
             200,
-            json!({"totalSize": records.len(), "done": next.is_none(), "nextRecordsUrl": next, "records": records}),
+            json!({
+                "totalSize": records.len(),
+                "done": next.is_none(),
+                "nextRecordsUrl": next,
+                "records": records
+            }),
         )
     }
 
-    /// Updates or deletes mock Salesforce records with the same timestamp, then advances the clock by 11 minutes.
+    /// Updates or deletes mock Salesforce records with the same timestamp, then advances the clock
+    /// by 11 minutes.
     fn change(&mut self, numbers: Range<u64>, is_deleted: bool) {
         for number in numbers {
             self.rows.insert(id(number), (self.now_ms, is_deleted));
@@ -173,7 +191,8 @@ impl SourceFixture for Fixture {
 impl Fixture {
     async fn new() -> Self {
         let server =
-            TestServer::start(Org { now_ms: 1_700_000_007_000, ..Org::default() }, Org::handle).await;
+            TestServer::start(Org { now_ms: 1_700_000_007_000, ..Org::default() }, Org::handle)
+                .await;
         server.state().url = server.url().to_owned();
         Self {
             server,
@@ -189,18 +208,16 @@ impl Fixture {
             .expect("the call succeeds")
     }
 
-    /// Polls the task `polls` times and stores its offsets. Returns the id of each record, negated for a tombstone.
+    /// Polls the task `polls` times and stores its offsets. Returns the id of each record, negated
+    /// for a tombstone.
     async fn poll(&mut self, task: &mut Box<dyn SourceTask>, polls: usize) -> Vec<i64> {
         let mut numbers = Vec::new();
         for _ in 0..polls {
             let batch = task.poll().await.expect("the call succeeds");
             self.offsets.merge(batch.offsets);
-            numbers.extend(
-                batch
-                    .records
-                    .iter()
-                    .map(|it| self.id_of(it).expect("an id") as i64 * if it.is_tombstone() { -1 } else { 1 }),
-            );
+            numbers.extend(batch.records.iter().map(|it| {
+                self.id_of(it).expect("an id") as i64 * if it.is_tombstone() { -1 } else { 1 }
+            }));
         }
         numbers
     }
@@ -231,7 +248,8 @@ async fn a_late_commit_is_not_skipped() {
 }
 
 #[tokio::test]
-async fn a_row_that_changes_between_pages_does_not_move_the_cursor_and_a_restart_continues_in_a_tie() {
+async fn a_row_that_changes_between_pages_does_not_move_the_cursor_and_a_restart_continues_in_a_tie()
+ {
     let mut fixture = Fixture::new().await;
     fixture.append(1..101).await;
     let mut task = fixture.start().await;
@@ -266,9 +284,15 @@ async fn it_pauses_above_its_share_of_the_api_limit_and_retries_when_the_limit_i
     fixture.server.state().used_requests = 91;
     assert_eq!(fixture.read().await, [0; 0]);
     assert!(fixture.server.state().targets.iter().all(|target| target.ends_with("describe")));
-    fixture.server.state().errors = vec![(403, "API_DISABLED_FOR_ORG"), (403, "REQUEST_LIMIT_EXCEEDED")];
+    fixture.server.state().errors =
+        vec![(403, "API_DISABLED_FOR_ORG"), (403, "REQUEST_LIMIT_EXCEEDED")];
     fixture.start().await.poll().await.expect("the task retries");
-    assert!(fixture.context.retrying().is_some_and(|it| it.message().contains("REQUEST_LIMIT_EXCEEDED")));
+    assert!(
+        fixture
+            .context
+            .retrying()
+            .is_some_and(|it| it.message().contains("REQUEST_LIMIT_EXCEEDED"))
+    );
     assert!(!fixture.start().await.poll().await.expect_err("the call fails").is_retriable());
     fixture.server.state().used_requests = 90;
     fixture.server.state().errors.push((401, "INVALID_SESSION_ID"));

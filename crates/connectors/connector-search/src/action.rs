@@ -30,8 +30,8 @@ pub(crate) struct Target {
     pub epoch: Epoch,
 }
 
-/// For a document version derived from a Kafka offset: the epoch that forms the version's high bits, and the partition that the offset
-/// belongs to.
+/// For a document version derived from a Kafka offset: the epoch that forms the version's high
+/// bits, and the partition that the offset belongs to.
 pub(crate) struct Version {
     pub epoch: Epoch,
     pub partition: Partition,
@@ -48,8 +48,8 @@ pub(crate) struct Action {
     pub lines: Vec<u8>,
 }
 
-/// Returns the name of the search index for a topic. Fails unless it is a single valid index name, because transforms can set a record's
-/// topic to any text.
+/// Returns the name of the search index for a topic. Fails unless it is a single valid index name,
+/// because transforms can set a record's topic to any text.
 pub(crate) fn index_name(settings: &Settings, topic: &str) -> Result<String> {
     let name = match &settings.data_stream {
         Some(stream) => stream.name.replace("${topic}", topic),
@@ -61,7 +61,9 @@ pub(crate) fn index_name(settings: &Settings, topic: &str) -> Result<String> {
     };
     let name = name.to_lowercase();
     if !is_index_name(&name) {
-        return Err(ConnectError::data(format!("The topic {topic:?} is not a valid name for an index")));
+        return Err(ConnectError::data(format!(
+            "The topic {topic:?} is not a valid name for an index"
+        )));
     }
     Ok(name)
 }
@@ -72,15 +74,19 @@ pub(crate) fn is_versioned_by_offset(settings: &Settings, topic: &str) -> bool {
 }
 
 fn is_versioned(settings: &Settings, topic: &str) -> bool {
-    settings.id_source(topic) == IdSource::Key && !settings.is_upsert && settings.data_stream.is_none()
+    settings.id_source(topic) == IdSource::Key
+        && !settings.is_upsert
+        && settings.data_stream.is_none()
 }
 
-/// Whether a record is a tombstone that the sink skips: null values are ignored, or they mean deletion but the key identifies no
-/// document.
+/// Whether a record is a tombstone that the sink skips: null values are ignored, or they mean
+/// deletion but the key identifies no document.
 pub(crate) fn is_skipped(settings: &Settings, record: &Record) -> bool {
-    let names_document = settings.id_source(&record.topic) == IdSource::Key && !record.key.value.is_null();
+    let names_document =
+        settings.id_source(&record.topic) == IdSource::Key && !record.key.value.is_null();
     record.is_tombstone()
-        && (settings.on_null == OnNull::Ignore || settings.on_null == OnNull::Delete && !names_document)
+        && (settings.on_null == OnNull::Ignore
+            || settings.on_null == OnNull::Delete && !names_document)
 }
 
 impl Action {
@@ -121,7 +127,14 @@ impl Action {
         }
         let version = is_versioned_by_offset(settings, &record.topic)
             .then(|| Version { epoch: target.epoch, partition: source.partition.clone() });
-        Ok(Self { record: position, version, operation, index: Arc::clone(&target.index), id, lines })
+        Ok(Self {
+            record: position,
+            version,
+            operation,
+            index: Arc::clone(&target.index),
+            id,
+            lines,
+        })
     }
 }
 
@@ -129,13 +142,14 @@ fn id(settings: &Settings, source: &SinkRecord) -> Result<Option<String>> {
     let SinkRecord { record, partition, offset } = source;
     let id = match (settings.id_source(&record.topic), &record.key.value) {
         (IdSource::Server, _) => return Ok(None),
-        // Build the document id from the original topic name, before transforms, so that ids stay unique if several topics are routed to
-        // one index.
+        // Build the document id from the original topic name, before transforms, so that ids stay
+        // unique if several topics are routed to one index.
         (IdSource::Position, _) => format!("{}+{}+{offset}", partition.topic, partition.index),
         (IdSource::Key, key) if key.as_str().is_some() || key.as_i64().is_some() => key.to_string(),
         (IdSource::Key, key) => {
             return Err(ConnectError::data(format!(
-                "The key ({}) cannot be a document's id. Set key.ignore=true, or extract a string or integer with ExtractField$Key",
+                "The key ({}) cannot be a document's id. Set key.ignore=true, or extract a string \
+                 or integer with ExtractField$Key",
                 key.type_name()
             )));
         }
@@ -150,10 +164,14 @@ fn id(settings: &Settings, source: &SinkRecord) -> Result<Option<String>> {
 }
 
 fn header_version(record: &Record, header: &str) -> Result<i64> {
-    let version =
-        record.header(header).and_then(|it| it.value.as_i64().or_else(|| it.value.as_str()?.parse().ok()));
-    let invalid =
-        || ConnectError::data(format!("The header {header} is missing or is not a non-negative integer"));
+    let version = record
+        .header(header)
+        .and_then(|it| it.value.as_i64().or_else(|| it.value.as_str()?.parse().ok()));
+    let invalid = || {
+        ConnectError::data(format!(
+            "The header {header} is missing or is not a non-negative integer"
+        ))
+    };
     version.filter(|version| *version >= 0).ok_or_else(invalid)
 }
 
@@ -173,8 +191,8 @@ fn write_source(out: &mut Vec<u8>, settings: &Settings, record: &Record) -> Resu
     Ok(())
 }
 
-/// Writes a document with the `@timestamp` that a data stream requires: a configured field, or else the document's own `@timestamp`, or
-/// else the record's timestamp.
+/// Writes a document with the `@timestamp` that a data stream requires: a configured field, or else
+/// the document's own `@timestamp`, or else the record's timestamp.
 fn write_with_timestamp(
     out: &mut Vec<u8>,
     document: &str,

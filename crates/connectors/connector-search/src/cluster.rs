@@ -27,7 +27,11 @@ pub(crate) struct Cluster {
 impl Cluster {
     pub(crate) fn new(config: &SearchConfig, context: &Context) -> Result<Self> {
         let node = |text: &str| {
-            parse_url(&if text.contains("://") { text.to_owned() } else { format!("http://{text}") })
+            parse_url(&if text.contains("://") {
+                text.to_owned()
+            } else {
+                format!("http://{text}")
+            })
         };
         let nodes = config.urls.iter().map(String::as_str).map(node).collect::<Result<Vec<_>>>();
         let mut nodes = nodes.map_err(|error| error.context(URL))?;
@@ -42,7 +46,9 @@ impl Cluster {
         })?;
         let credentials = match (&config.api_key, &config.user) {
             (Some(key), _) => Credentials::ApiKey(format!("ApiKey {}", key.expose())),
-            (None, Some(user)) => Credentials::Basic(user.clone(), config.password.expose().to_owned()),
+            (None, Some(user)) => {
+                Credentials::Basic(user.clone(), config.password.expose().to_owned())
+            }
             (None, None) => Credentials::None,
         };
         Ok(Self { client, nodes, credentials })
@@ -51,16 +57,19 @@ impl Cluster {
     /// Checks the credentials and the server's version.
     pub(crate) async fn check(&mut self) -> Result<()> {
         let response = self.send(Method::GET, &[""], None).await?;
-        // Skip the server version check on 403 or 404: a write-only user may not read the root endpoint, and serverless collections have
-        // none.
+        // Skip the server version check on 403 or 404: a write-only user may not read the root
+        // endpoint, and serverless collections have none.
         if matches!(response.status, StatusCode::FORBIDDEN | StatusCode::NOT_FOUND) {
             return Ok(());
         }
         let version = &json(&response.success()?)?["version"];
-        let major =
-            version["number"].as_str().and_then(|number| number.split('.').next()?.parse::<u32>().ok());
+        let major = version["number"]
+            .as_str()
+            .and_then(|number| number.split('.').next()?.parse::<u32>().ok());
         match major {
-            Some(major) if major < MIN_ELASTICSEARCH_VERSION && version["distribution"] != "opensearch" => {
+            Some(major)
+                if major < MIN_ELASTICSEARCH_VERSION && version["distribution"] != "opensearch" =>
+            {
                 Err(ConnectError::fatal(format!(
                     "Elasticsearch {major} is not supported; the oldest version is 7"
                 )))
@@ -86,7 +95,8 @@ impl Cluster {
 
     pub(crate) async fn bulk(&mut self, lines: Vec<u8>) -> Result<Response> {
         let query = "filter_path=error,items.*.status,items.*.error";
-        self.exchange(Method::POST, &["_bulk"], Some(query), Some(("application/x-ndjson", lines))).await
+        self.exchange(Method::POST, &["_bulk"], Some(query), Some(("application/x-ndjson", lines)))
+            .await
     }
 
     /// Tries each node once, until one responds with a status that is not retriable.

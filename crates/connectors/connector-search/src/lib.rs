@@ -1,14 +1,18 @@
 //! A sink connector for Elasticsearch and OpenSearch.
 //!
-//! The `action` module turns a record into a bulk API action, using `document` for its JSON. `indexes` creates indexes, and `task` sends
-//! the actions through the HTTP client in `cluster` and checks each result.
+//! The `action` module turns a record into a bulk API action, using `document` for its JSON.
+//! `indexes` creates indexes, and `task` sends the actions through the HTTP client in `cluster` and
+//! checks each result.
 //!
 //! Invariants
-//! - A record is acknowledged only when its action and all earlier ones have succeeded or were reported. Nothing is buffered between calls.
+//! - A record is acknowledged only when its action and all earlier ones have succeeded or were
+//!   reported. Nothing is buffered between calls.
 //! - The actions of one document are applied in order, also when some are repeated.
-//! - A document's version is its record's offset plus the index's epoch, so a replay cannot overwrite a later state.
+//! - A document's version is its record's offset plus the index's epoch, so a replay cannot
+//!   overwrite a later state.
 //!
-//! Out of scope for this crate: converters, offset commits and the dead-letter queue, which the Connect worker handles.
+//! Out of scope for this crate: converters, offset commits and the dead-letter queue, which the
+//! Connect worker handles.
 
 mod action;
 mod cluster;
@@ -27,8 +31,8 @@ use config::{OnNull, SearchConfig, URL};
 use settings::Settings;
 use task::Task;
 
-/// The Elasticsearch or OpenSearch sink, registered under a Java connector's class name. Both classes have the same settings and work
-/// with both servers.
+/// The Elasticsearch or OpenSearch sink, registered under a Java connector's class name. Both
+/// classes have the same settings and work with both servers.
 pub struct SearchSink {
     class: &'static str,
     task_class: &'static str,
@@ -51,9 +55,14 @@ pub static OPENSEARCH_SINK: SearchSink = SearchSink {
 };
 
 impl SearchSink {
-    fn configure(&self, properties: &Properties, context: &Context) -> Result<(Settings, Cluster), Problem> {
+    fn configure(
+        &self,
+        properties: &Properties,
+        context: &Context,
+    ) -> Result<(Settings, Cluster), Problem> {
         let config = SearchConfig::declaration(self.on_null).parse(properties)?;
-        let cluster = Cluster::new(&config, context).map_err(|error| Problem::error(URL, error.message()))?;
+        let cluster =
+            Cluster::new(&config, context).map_err(|error| Problem::error(URL, error.message()))?;
         Ok((Settings::new(config)?, cluster))
     }
 }
@@ -79,11 +88,20 @@ impl Connector for SearchSink {
     async fn check(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
         let Ok((_, mut cluster)) = self.configure(properties, context) else { return Vec::new() };
         Vec::from_iter(
-            cluster.check().await.err().map(|error| Problem::error(URL, format!("Check {URL}: {error}"))),
+            cluster
+                .check()
+                .await
+                .err()
+                .map(|error| Problem::error(URL, format!("Check {URL}: {error}"))),
         )
     }
 
-    async fn task_configs(&self, _: &Properties, max_tasks: usize, _: &Context) -> Result<Vec<Properties>> {
+    async fn task_configs(
+        &self,
+        _: &Properties,
+        max_tasks: usize,
+        _: &Context,
+    ) -> Result<Vec<Properties>> {
         Ok(vec![Properties::new(); max_tasks])
     }
 }

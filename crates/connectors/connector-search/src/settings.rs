@@ -1,4 +1,5 @@
-//! The search sink's parsed settings, which determine each record's index, document id and schema handling.
+//! The search sink's parsed settings, which determine each record's index, document id and schema
+//! handling.
 
 use std::collections::BTreeMap;
 
@@ -30,8 +31,8 @@ pub(crate) struct Settings {
     pub on_invalid: OnError,
     pub on_malformed: OnError,
     pub on_conflict: OnError,
-    /// How to handle a version conflict that cannot be attributed to a redelivered record, such as a duplicate document id in a data
-    /// stream.
+    /// How to handle a version conflict that cannot be attributed to a redelivered record, such as
+    /// a duplicate document id in a data stream.
     pub on_unexplained_conflict: OnError,
     pub max_actions: usize,
     pub max_bytes: usize,
@@ -40,8 +41,8 @@ pub(crate) struct Settings {
 
 impl Settings {
     pub(crate) fn new(config: SearchConfig) -> Result<Self, Problem> {
-        // With `errors.tolerance=all`, report failed records to the worker, so that they reach the dead-letter queue even if the
-        // connector's own settings would skip them.
+        // With `errors.tolerance=all`, report failed records to the worker, so that they reach the
+        // dead-letter queue even if the connector's own settings would skip them.
         let unless_tolerant =
             |action| if config.tolerance == ErrorTolerance::All { OnError::Report } else { action };
         let settings = Self {
@@ -56,10 +57,15 @@ impl Settings {
             ignores_schemas: config.ignores_schemas,
             topics_without_schema: config.topics_without_schema,
             compacts_maps: config.compacts_maps,
-            is_upsert: config.aiven_write_method.unwrap_or(config.write_method) == WriteMethod::Upsert,
+            is_upsert: config.aiven_write_method.unwrap_or(config.write_method)
+                == WriteMethod::Upsert,
             version_header: config.version_header,
             on_null: config.on_null,
-            on_invalid: unless_tolerant(if config.drops_invalid { OnError::Warn } else { OnError::Report }),
+            on_invalid: unless_tolerant(if config.drops_invalid {
+                OnError::Warn
+            } else {
+                OnError::Report
+            }),
             on_malformed: unless_tolerant(config.on_malformed),
             on_conflict: config.on_conflict,
             on_unexplained_conflict: match config.on_conflict {
@@ -105,9 +111,14 @@ impl Settings {
 }
 
 fn index_names(pairs: &Named<Vec<String>>) -> Result<BTreeMap<String, String>, ConfigProblem> {
-    let pair = |text: &String| match text.split_once(':').map(|(topic, index)| (topic.trim(), index.trim())) {
+    let pair = |text: &String| match text
+        .split_once(':')
+        .map(|(topic, index)| (topic.trim(), index.trim()))
+    {
         Some((topic, index)) if is_index_name(index) => Ok((topic.to_owned(), index.to_owned())),
-        _ => Err(pairs.invalid(format_args!("{text:?} is not TOPIC:INDEX with a valid index name"))),
+        _ => {
+            Err(pairs.invalid(format_args!("{text:?} is not TOPIC:INDEX with a valid index name")))
+        }
     };
     pairs.iter().map(pair).collect()
 }

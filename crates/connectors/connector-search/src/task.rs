@@ -1,5 +1,5 @@
-//! The search sink's task. It sends bulk requests and checks the result of each item, because a bulk response has HTTP status 200 even if
-//! every item has failed.
+//! The search sink's task. It sends bulk requests and checks the result of each item, because a
+//! bulk response has HTTP status 200 even if every item has failed.
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
@@ -17,14 +17,15 @@ use crate::indexes::Indexes;
 use crate::outcome::{Outcome, is_refused, outcome};
 use crate::settings::Settings;
 
-/// What the sink must do after a bulk request: nothing, handle the rejection of the whole request, or resend some of its documents.
+/// What the sink must do after a bulk request: nothing, handle the rejection of the whole request,
+/// or resend some of its documents.
 enum Remainder<'a> {
     Nothing,
-    /// The server rejected the whole bulk request, because of its size or of one document operation in it. A request with several
-    /// operations is split and retried.
+    /// The server rejected the whole bulk request, because of its size or of one document operation
+    /// in it. A request with several operations is split and retried.
     Refused(ConnectError),
-    /// The sink has moved to a higher range of document versions (a new epoch) for a search index. The records from this position in the
-    /// batch must be resent with the new versions.
+    /// The sink has moved to a higher range of document versions (a new epoch) for a search index.
+    /// The records from this position in the batch must be resent with the new versions.
     NewEpoch(usize),
     Retry {
         actions: Vec<&'a Action>,
@@ -79,8 +80,8 @@ impl Task {
         }
     }
 
-    /// Builds the actions of the next bulk request from the first unacknowledged records. Also returns the position of the first record
-    /// not included.
+    /// Builds the actions of the next bulk request from the first unacknowledged records. Also
+    /// returns the position of the first record not included.
     async fn next_actions(
         &mut self,
         records: &[SinkRecord],
@@ -111,19 +112,31 @@ impl Task {
             return Ok(None);
         }
         if source.record.is_tombstone() && self.settings.on_null == OnNull::Fail {
-            put.report(position, "The value is null. Set behavior.on.null.values to delete or ignore")?;
+            put.report(
+                position,
+                "The value is null. Set behavior.on.null.values to delete or ignore",
+            )?;
             return Ok(None);
         }
-        let target = self.indexes.target(&mut self.cluster, &self.settings, &self.context, source).await;
+        let target =
+            self.indexes.target(&mut self.cluster, &self.settings, &self.context, source).await;
         match target.and_then(|target| Action::new(&self.settings, &target, position, source)) {
             Err(error) if error.kind() == ErrorKind::Data => self
-                .skip(self.settings.on_invalid, "invalid_records", position, source, error.message(), put)
+                .skip(
+                    self.settings.on_invalid,
+                    "invalid_records",
+                    position,
+                    source,
+                    error.message(),
+                    put,
+                )
                 .map(|()| None),
             outcome => outcome.map(Some),
         }
     }
 
-    /// Handles a record that cannot be indexed according to `on_error`, and counts it in the gauge named `counter`.
+    /// Handles a record that cannot be indexed according to `on_error`, and counts it in the gauge
+    /// named `counter`.
     fn skip(
         &self,
         on_error: OnError,
@@ -142,8 +155,8 @@ impl Task {
         Ok(())
     }
 
-    /// Sends document operations to the search server in bulk requests. If a record and all later ones must be written again, returns
-    /// that record's position in the batch.
+    /// Sends document operations to the search server in bulk requests. If a record and all later
+    /// ones must be written again, returns that record's position in the batch.
     async fn write(
         &mut self,
         records: &[SinkRecord],
@@ -159,13 +172,16 @@ impl Task {
                 Remainder::Refused(error) if request.len() == 1 => {
                     self.malformed(records, request[0], error.message(), put)?
                 }
-                Remainder::Refused(_) => requests.extend([request.split_off(request.len() / 2), request]),
+                Remainder::Refused(_) => {
+                    requests.extend([request.split_off(request.len() / 2), request])
+                }
                 Remainder::Retry { actions: failed, error, after } => {
                     let first = failed[0].record;
                     put.acknowledge(first);
                     self.context.set_retrying(Some(error.clone()));
-                    // Let `put` return early only if the failed bulk operations are the last ones. Otherwise the successful operations
-                    // after them would be repeated when the worker redelivers the remaining records.
+                    // Let `put` return early only if the failed bulk operations are the last ones.
+                    // Otherwise the successful operations after them would be repeated when the
+                    // worker redelivers the remaining records.
                     let is_suffix = actions[actions.len() - failed.len()].record == first;
                     let retries = &mut self.remaining_retries;
                     let is_repeated = if is_suffix {
@@ -188,9 +204,14 @@ impl Task {
         Ok(None)
     }
 
-    /// Whether a version conflict is only a replay: the `stored` document version could have been written from this record's Kafka
-    /// partition.
-    async fn is_replay(&mut self, version: &Version, stored: i64, put: &PutContext) -> Result<bool> {
+    /// Whether a version conflict is only a replay: the `stored` document version could have been
+    /// written from this record's Kafka partition.
+    async fn is_replay(
+        &mut self,
+        version: &Version,
+        stored: i64,
+        put: &PutContext,
+    ) -> Result<bool> {
         let Some(offset) = version.epoch.own_offset(stored) else { return Ok(false) };
         if self.end_offsets.get(&version.partition).is_some_and(|end| offset < *end) {
             return Ok(true);
@@ -200,8 +221,9 @@ impl Task {
         Ok(offset < end)
     }
 
-    /// Handles a document version conflict: skips a replayed record, or advances the index's version epoch so that the record replaces
-    /// the stored document. Returns whether to retry the write.
+    /// Handles a document version conflict: skips a replayed record, or advances the index's
+    /// version epoch so that the record replaces the stored document. Returns whether to retry the
+    /// write.
     async fn resolve_conflict(
         &mut self,
         records: &[SinkRecord],
@@ -213,12 +235,17 @@ impl Task {
         if let Some((version, stored)) = action.version.as_ref().zip(stored)
             && !self.is_replay(version, stored, put).await?
         {
-            self.indexes.supersede(&mut self.cluster, &self.context, &action.index, version, stored).await?;
+            self.indexes
+                .supersede(&mut self.cluster, &self.context, &action.index, version, stored)
+                .await?;
             return Ok(true);
         }
         let is_unexplained = action.operation == Operation::Create || stored.is_none();
-        let on_error =
-            if is_unexplained { self.settings.on_unexplained_conflict } else { self.settings.on_conflict };
+        let on_error = if is_unexplained {
+            self.settings.on_unexplained_conflict
+        } else {
+            self.settings.on_conflict
+        };
         self.skip(on_error, "version_conflicts", action.record, &records[action.record], why, put)
             .map(|()| false)
     }
@@ -247,23 +274,28 @@ impl Task {
         put: &mut PutContext,
     ) -> Result<Remainder<'a>> {
         let body = Vec::from_iter(actions.iter().map(|action| action.lines.as_slice())).concat();
-        let retry_all = |error, after| Ok(Remainder::Retry { actions: actions.to_vec(), error, after });
+        let retry_all =
+            |error, after| Ok(Remainder::Retry { actions: actions.to_vec(), error, after });
         let response = match self.cluster.bulk(body).await {
             Ok(response) if response.is_retriable() => {
                 return retry_all(response.error(), response.retry_after());
             }
-            Ok(response) if is_refused(&response) => return Ok(Remainder::Refused(response.error())),
+            Ok(response) if is_refused(&response) => {
+                return Ok(Remainder::Refused(response.error()));
+            }
             Err(error) if error.is_retriable() => return retry_all(error, None),
             outcome => outcome?.success()?,
         };
         let body = json(&response)?;
         let items = body["items"].as_array().filter(|items| items.len() == actions.len());
-        let items = items
-            .ok_or_else(|| response.unexpected("a bulk response", "it lacks an item for each action"))?;
+        let items = items.ok_or_else(|| {
+            response.unexpected("a bulk response", "it lacks an item for each action")
+        })?;
         let (mut repeated, mut documents, mut outage) = (Vec::new(), HashSet::new(), None);
         for (&action, item) in actions.iter().zip(items) {
             let document = action.id.as_ref().map(|id| (&action.index, id));
-            // When an action is retried, retry the later actions on the same document too, because the retry would undo them.
+            // When an action is retried, retry the later actions on the same document too, because
+            // the retry would undo them.
             if document.is_some_and(|document| documents.contains(&document)) {
                 repeated.push(action);
                 continue;

@@ -1,5 +1,5 @@
-//! Tests the search sink against a mock server, for failures that cannot be triggered on a real one. `conformance/services/connectors`
-//! tests against OpenSearch.
+//! Tests the search sink against a mock server, for failures that cannot be triggered on a real
+//! one. `conformance/services/connectors` tests against OpenSearch.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -22,8 +22,8 @@ struct Mock {
     mappings: Option<Json>,
     documents: BTreeMap<String, Json>,
     versions: BTreeMap<String, i64>,
-    /// The HTTP status and error (`TYPE` or `TYPE:REASON`) that the mock returns for each of the next bulk items. Status 0 injects no
-    /// fault.
+    /// The HTTP status and error (`TYPE` or `TYPE:REASON`) that the mock returns for each of the
+    /// next bulk items. Status 0 injects no fault.
     faults: VecDeque<(u16, &'static str)>,
     max_request_bytes: Option<usize>,
     bulks: Vec<String>,
@@ -43,24 +43,36 @@ impl Mock {
                 mappings.append(&mut serde_json::from_str(&request.body).expect("valid JSON"));
                 Reply::new(200, "{}")
             }
-            _ if self.max_request_bytes.is_some_and(|max| request.body.len() > max) => Reply::new(413, ""),
+            _ if self.max_request_bytes.is_some_and(|max| request.body.len() > max) => {
+                Reply::new(413, "")
+            }
             _ => {
                 assert!(request.target.starts_with("/_bulk?"), "{request:?}");
                 if let Some(status) = self.request_faults.next_status() {
                     return Reply::new(status, "");
                 }
-                let mut lines =
-                    request.body.lines().map(|line| serde_json::from_str::<Json>(line).expect("valid JSON"));
+                let mut lines = request
+                    .body
+                    .lines()
+                    .map(|line| serde_json::from_str::<Json>(line).expect("valid JSON"));
                 let mut items = Vec::new();
                 while let Some(action) = lines.next() {
-                    let (name, action) =
-                        action.as_object().expect("an object").iter().next().expect("it is not empty");
+                    let (name, action) = action
+                        .as_object()
+                        .expect("an object")
+                        .iter()
+                        .next()
+                        .expect("it is not empty");
                     let (status, kind) =
                         self.apply(action, if name == "delete" { None } else { lines.next() });
-                    let stored = action["_id"].as_str().and_then(|id| self.versions.get(id)).unwrap_or(&1);
-                    let conflict = format!("version conflict, current version [{stored}] is higher or equal");
+                    let stored =
+                        action["_id"].as_str().and_then(|id| self.versions.get(id)).unwrap_or(&1);
+                    let conflict =
+                        format!("version conflict, current version [{stored}] is higher or equal");
                     let (kind, reason) = kind.split_once(':').unwrap_or((kind, &conflict));
-                    items.push(json!({name: {"status": status, "error": {"type": kind, "reason": reason}}}));
+                    items.push(json!({
+                        name: {"status": status, "error": {"type": kind, "reason": reason}}
+                    }));
                 }
                 self.bulks.push(request.body);
                 Reply::new(200, json!({"items": items}))
@@ -137,8 +149,12 @@ impl Fixture {
 
     async fn task(&self, settings: &[(&str, &str)]) -> Box<dyn SinkTask> {
         let mut properties = self.properties();
-        properties.extend(settings.iter().map(|&(name, value)| (name.to_owned(), value.to_owned())));
-        ELASTICSEARCH_SINK.start(&properties, self.context.clone()).await.expect("the call succeeds")
+        properties
+            .extend(settings.iter().map(|&(name, value)| (name.to_owned(), value.to_owned())));
+        ELASTICSEARCH_SINK
+            .start(&properties, self.context.clone())
+            .await
+            .expect("the call succeeds")
     }
 
     fn numbers(&self) -> Vec<u64> {
@@ -201,7 +217,9 @@ async fn a_repeated_item_does_not_undo_a_later_one_of_its_document() {
     ];
     let mut task = fixture.task(&[("write.method", "upsert")]).await;
     assert_eq!(
-        put(&mut task, 0, records.map(|(key, value)| record(key, value))).await.expect("the call succeeds"),
+        put(&mut task, 0, records.map(|(key, value)| record(key, value)))
+            .await
+            .expect("the call succeeds"),
         [0; 0]
     );
     assert_eq!(fixture.numbers(), [2]);
@@ -216,7 +234,10 @@ async fn only_the_fault_of_a_record_makes_it_bad() {
         ((400, "index_closed_exception"), ErrorKind::Retriable),
         ((429, "rejected_execution_exception"), ErrorKind::Retriable),
         ((400, "validation_exception"), ErrorKind::Retriable),
-        ((400, "illegal_argument_exception:no write index is defined for alias"), ErrorKind::Retriable),
+        (
+            (400, "illegal_argument_exception:no write index is defined for alias"),
+            ErrorKind::Retriable,
+        ),
         ((403, "security_exception"), ErrorKind::Fatal),
     ] {
         fixture.server.state().faults = [fault].into();
@@ -237,8 +258,10 @@ async fn only_the_fault_of_a_record_makes_it_bad() {
         routed,
         large,
     ];
-    let records =
-        invalid.into_iter().chain((1..6).map(|id| fixture.record(id))).chain([record("6", "{\"n\":\r\n6}")]);
+    let records = invalid
+        .into_iter()
+        .chain((1..6).map(|id| fixture.record(id)))
+        .chain([record("6", "{\"n\":\r\n6}")]);
     assert_eq!(put(&mut task, 0, records).await.expect("the call succeeds"), [0, 1, 2, 3, 4, 5]);
     assert_eq!(fixture.numbers(), [1, 2, 3, 4, 5, 6]);
 }
@@ -247,7 +270,8 @@ async fn only_the_fault_of_a_record_makes_it_bad() {
 async fn a_replay_is_counted_and_a_recreated_or_repartitioned_topic_wins() {
     let fixture = Fixture::new().await;
     fixture.server.state().mappings = Some(json!({"_meta": {"owner": "shop"}}));
-    // Each step has the topic id, the partition count, the record's offset, and the value expected in the index afterwards.
+    // Each step has the topic id, the partition count, the record's offset, and the value expected
+    // in the index afterwards.
     let steps = [("A", 1, 50, 0), ("A", 1, 49, 0), ("B", 1, 7, 2), ("B", 1, 6, 2), ("B", 2, 0, 4)];
     for (n, (id, partitions, offset, stored)) in steps.into_iter().enumerate() {
         let mut task = fixture.task(&[]).await;
@@ -262,7 +286,10 @@ async fn a_replay_is_counted_and_a_recreated_or_repartitioned_topic_wins() {
     }
     let report = fixture.context.report();
     assert_eq!((report.gauges["version_conflicts"], report.warnings.len()), (2, 2));
-    assert_eq!(fixture.server.state().mappings.as_ref().expect("the index exists")["_meta"]["owner"], "shop");
+    assert_eq!(
+        fixture.server.state().mappings.as_ref().expect("the index exists")["_meta"]["owner"],
+        "shop"
+    );
 }
 
 #[tokio::test]
@@ -271,29 +298,41 @@ async fn a_schema_gives_the_mapping_even_after_a_tombstone() {
     let schema = SchemaBuilder::structure()
         .field("price", SchemaBuilder::decimal(2).build())
         .field("day", SchemaBuilder::date().build())
-        .field("names", SchemaBuilder::map(SchemaBuilder::time().build(), Schema::string()).build());
+        .field(
+            "names",
+            SchemaBuilder::map(SchemaBuilder::time().build(), Schema::string()).build(),
+        );
     let price: BigDecimal = "12345678901234567.89".parse().expect("a number");
     let value = Struct::from_values(
         schema.build(),
         vec![price.into(), Value::Date(19_724), Value::Map(vec![(Value::Time(1), "a".into())])],
     );
     let typed = Record { value: value.into(), ..record("k", Value::Null) };
-    put(&mut fixture.task(&[]).await, 0, [record("k", Value::Null), typed]).await.expect("the call succeeds");
+    put(&mut fixture.task(&[]).await, 0, [record("k", Value::Null), typed])
+        .await
+        .expect("the call succeeds");
     let mock = fixture.server.state();
     assert!(mock.bulks[0].ends_with(
         "{\"price\":12345678901234567.89,\"day\":\"2024-01-02\",\"names\":[{\"key\":1,\"value\":\"a\"}]}\n"
     ));
-    let expected = json!({"price": {"type": "double"}, "day": {"type": "date"}, "names": {"type": "object"}});
+    let expected =
+        json!({"price": {"type": "double"}, "day": {"type": "date"}, "names": {"type": "object"}});
     assert_eq!(mock.mappings.as_ref().expect("the index exists")["properties"], expected);
 }
 
 #[tokio::test]
 async fn a_data_stream_gets_a_timestamp_and_the_position_as_id() {
     let fixture = Fixture::new().await;
-    let stream =
-        [("data.stream.type", "LOGS"), ("data.stream.dataset", "app"), ("data.stream.timestamp.field", "at")];
+    let stream = [
+        ("data.stream.type", "LOGS"),
+        ("data.stream.dataset", "app"),
+        ("data.stream.timestamp.field", "at"),
+    ];
     let mut task = fixture
-        .task(&[&stream[..], &[("key.ignore", "true"), ("behavior.on.null.values", "ignore")]].concat())
+        .task(
+            &[&stream[..], &[("key.ignore", "true"), ("behavior.on.null.values", "ignore")]]
+                .concat(),
+        )
         .await;
     put(
         &mut task,
@@ -302,9 +341,13 @@ async fn a_data_stream_gets_a_timestamp_and_the_position_as_id() {
     )
     .await
     .expect("the call succeeds");
-    let action = |offset| format!(r#"{{"create":{{"_index":"logs-app-items","_id":"Items+2+{offset}"}}}}"#);
-    let expected =
-        format!("{}\n{{\"@timestamp\":1,\"at\":1}}\n{}\n{{\"@timestamp\":2}}\n", action(5), action(6));
+    let action =
+        |offset| format!(r#"{{"create":{{"_index":"logs-app-items","_id":"Items+2+{offset}"}}}}"#);
+    let expected = format!(
+        "{}\n{{\"@timestamp\":1,\"at\":1}}\n{}\n{{\"@timestamp\":2}}\n",
+        action(5),
+        action(6)
+    );
     assert_eq!(fixture.server.state().bulks, [expected]);
 }
 
@@ -322,8 +365,9 @@ async fn it_repeats_nothing_under_faults() {
 #[tokio::test]
 async fn a_version_that_the_partition_has_not_written_is_superseded() {
     let foreign = json!({"properties": {}});
-    let ours =
-        json!({"_meta": {"headwater": {"epoch": 0, "topics": {"Items": {"id": "A", "partitions": 3}}}}});
+    let ours = json!({
+        "_meta": {"headwater": {"epoch": 0, "topics": {"Items": {"id": "A", "partitions": 3}}}}
+    });
     let mut inherited = ours.clone();
     inherited["_meta"]["headwater"]["inherited"] = true.into();
     for (mappings, version) in
@@ -338,7 +382,11 @@ async fn a_version_that_the_partition_has_not_written_is_superseded() {
         };
         for conflicts in [None, Some(&2)] {
             let mut task = fixture.task(&[]).await;
-            task.set_topic(TopicInfo { name: "Items".to_owned(), id: "A".to_owned(), partitions: 3 });
+            task.set_topic(TopicInfo {
+                name: "Items".to_owned(),
+                id: "A".to_owned(),
+                partitions: 3,
+            });
             assert_eq!(
                 put(&mut task, 0, [record("a", r#"{"n":1}"#), record("b", Value::Null)]).await,
                 Ok(vec![])
@@ -369,12 +417,18 @@ async fn a_repeated_id_in_a_data_stream_is_a_dead_letter_or_a_warning() {
 async fn the_index_map_names_the_index_of_a_topic() {
     let fixture = Fixture::new().await;
     let mut task = fixture.task(&[("topic.index.map", "a:b, orders : Items")]).await;
-    assert_eq!(put(&mut task, 0, [Record { topic: "orders".into(), ..fixture.record(1) }]).await, Ok(vec![]));
+    assert_eq!(
+        put(&mut task, 0, [Record { topic: "orders".into(), ..fixture.record(1) }]).await,
+        Ok(vec![])
+    );
     assert!(fixture.server.state().bulks[0].contains(r#""_index":"items""#));
     for invalid in ["orders", "orders:", "orders:a*", "orders:_all"] {
         let mut properties = fixture.properties();
         properties.insert("topic.index.map".to_owned(), invalid.to_owned());
-        assert_eq!(ELASTICSEARCH_SINK.validate(&properties, &fixture.context)[0].setting, "topic.index.map");
+        assert_eq!(
+            ELASTICSEARCH_SINK.validate(&properties, &fixture.context)[0].setting,
+            "topic.index.map"
+        );
     }
 }
 
@@ -385,5 +439,8 @@ async fn a_warning_names_the_topic_partition_and_offset_of_a_skipped_record() {
     let records = [fixture.record(1), fixture.bad_record().expect("a malformed document")];
     assert_eq!(put(&mut task, 7, records).await, Ok(vec![]));
     let warnings = fixture.context.report().warnings;
-    assert!(warnings[0].starts_with("The record at offset 8 of Items-2 was skipped. "), "{warnings:?}");
+    assert!(
+        warnings[0].starts_with("The record at offset 8 of Items-2 was skipped. "),
+        "{warnings:?}"
+    );
 }

@@ -1,6 +1,7 @@
 //! The list of built-in connector plugins. To add a connector, add an entry to `CONNECTORS`.
 //!
-//! The binary passes this list of connectors to the Connect worker, so that editing a connector does not recompile the worker crate.
+//! The binary passes this list of connectors to the Connect worker, so that editing a connector
+//! does not recompile the worker crate.
 
 use headwater_connector_api::Plugin;
 

@@ -16,7 +16,8 @@ pub struct TableName {
 }
 
 impl TableName {
-    /// Parses `TABLE`, `SCHEMA.TABLE` or `DATABASE.SCHEMA.TABLE`. Double quotes or backticks protect dots within a part.
+    /// Parses `TABLE`, `SCHEMA.TABLE` or `DATABASE.SCHEMA.TABLE`. Double quotes or backticks
+    /// protect dots within a part.
     ///
     /// # Errors
     /// There are more than three parts, or one is not a valid identifier.
@@ -36,7 +37,11 @@ impl TableName {
             return Err(NameError::TooManyParts(text.to_owned()));
         }
         let table = Self { schema: parts.pop(), name: part };
-        table.schema.iter().chain([&table.name]).try_for_each(|part| dialect.check_identifier(part))?;
+        table
+            .schema
+            .iter()
+            .chain([&table.name])
+            .try_for_each(|part| dialect.check_identifier(part))?;
         Ok(table)
     }
 }
@@ -55,7 +60,8 @@ impl fmt::Display for TableName {
 pub enum ColumnType {
     /// A boolean column, including MySQL's `BIT(1)`.
     Boolean,
-    /// An integer column, with the width of the signed integer that holds its values: 8, 16, 32 or 64 bits.
+    /// An integer column, with the width of the signed integer that holds its values: 8, 16, 32 or
+    /// 64 bits.
     Integer(u8),
     /// A floating-point number of 32 or 64 bits.
     Float(u8),
@@ -90,7 +96,8 @@ pub struct Column {
     pub column_type: ColumnType,
     /// Whether the column may be NULL. Always true for a column of a query result.
     pub is_nullable: bool,
-    /// Whether this is a generated column, which the database computes from other columns and which cannot be written.
+    /// Whether this is a generated column, which the database computes from other columns and which
+    /// cannot be written.
     pub is_generated: bool,
 }
 
@@ -132,10 +139,13 @@ impl Connection {
         if attributes.is_empty() {
             return Ok(None);
         }
-        let mut columns = self.describe(&format!("SELECT * FROM {}", dialect.quote_table(name))).await?;
+        let mut columns =
+            self.describe(&format!("SELECT * FROM {}", dialect.quote_table(name))).await?;
         let mut primary_key = Vec::new();
         for row in attributes {
-            let [name, is_not_null, is_key, is_generated] = &row[..] else { return Err(malformed()) };
+            let [name, is_not_null, is_key, is_generated] = &row[..] else {
+                return Err(malformed());
+            };
             let name = name.to_text().ok_or_else(malformed)?;
             if let Some(column) = columns.iter_mut().find(|column| column.name == name) {
                 column.is_nullable = !is_not_null.is_true();
@@ -148,7 +158,8 @@ impl Connection {
         Ok(Some(Table { name: name.clone(), columns, primary_key }))
     }
 
-    /// The columns of each unique index of a MySQL table, the primary key included. Empty for other databases.
+    /// The columns of each unique index of a MySQL table, the primary key included. Empty for other
+    /// databases.
     ///
     /// # Errors
     /// A catalog query fails.
@@ -166,13 +177,14 @@ impl Connection {
         );
         let rows = self.query(&sql).await?;
         // Use an empty column name for an index part that is an expression.
-        let column = |row: &Vec<Cell>| row.last().and_then(Cell::to_text).unwrap_or_default().into_owned();
+        let column =
+            |row: &Vec<Cell>| row.last().and_then(Cell::to_text).unwrap_or_default().into_owned();
         let indexes = rows.chunk_by(|left, right| left.first() == right.first());
         Ok(indexes.map(|index| index.iter().map(column).collect()).collect())
     }
 
-    /// Returns the sorted, schema-qualified names of the non-system tables, or of the views if `views` is set. On MySQL, only the URL's
-    /// database is listed if the URL names one.
+    /// Returns the sorted, schema-qualified names of the non-system tables, or of the views if
+    /// `views` is set. On MySQL, only the URL's database is listed if the URL names one.
     ///
     /// # Errors
     /// A catalog query fails.
@@ -180,17 +192,19 @@ impl Connection {
     pub async fn table_names(&mut self, views: bool) -> Result<Vec<TableName>> {
         let sql = match self.dialect() {
             Dialect::Postgres => format!(
-                "SELECT nspname, relname FROM pg_catalog.pg_class JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace \
-                 WHERE relkind IN ({}) AND NOT relispartition AND nspname <> 'information_schema' AND nspname !~ '^pg_'",
+                "SELECT nspname, relname FROM pg_catalog.pg_class JOIN pg_catalog.pg_namespace n \
+                 ON n.oid = relnamespace WHERE relkind IN ({}) AND NOT relispartition AND nspname \
+                 <> 'information_schema' AND nspname !~ '^pg_'",
                 if views { "'v', 'm'" } else { "'r', 'p'" }
             ),
             Dialect::MySql => format!(
-                "SELECT table_schema, table_name FROM information_schema.tables WHERE (table_type = 'VIEW') = {views} \
-                 AND table_schema = COALESCE(DATABASE(), table_schema) \
-                 AND table_schema NOT IN ('information_schema', 'performance_schema', 'mysql', 'sys')"
+                "SELECT table_schema, table_name FROM information_schema.tables WHERE (table_type \
+                 = 'VIEW') = {views} AND table_schema = COALESCE(DATABASE(), table_schema) AND \
+                 table_schema NOT IN ('information_schema', 'performance_schema', 'mysql', 'sys')"
             ),
             Dialect::Sqlite => format!(
-                "SELECT NULL, name FROM sqlite_schema WHERE type = '{}' AND substr(name, 1, 7) <> 'sqlite_'",
+                "SELECT NULL, name FROM sqlite_schema WHERE type = '{}' AND substr(name, 1, 7) <> \
+                 'sqlite_'",
                 if views { "view" } else { "table" }
             ),
         };
@@ -199,33 +213,38 @@ impl Connection {
             Some(TableName { schema: schema.into_text(), name: name.into_text()? })
         };
         let rows = self.query(&sql).await?;
-        let mut names = rows.into_iter().map(name).collect::<Option<Vec<_>>>().ok_or_else(malformed)?;
+        let mut names =
+            rows.into_iter().map(name).collect::<Option<Vec<_>>>().ok_or_else(malformed)?;
         names.sort();
         Ok(names)
     }
 }
 
-/// Builds the catalog query that returns each column's name, and whether the column is NOT NULL, part of the primary key, or generated.
+/// Builds the catalog query that returns each column's name, and whether the column is NOT NULL,
+/// part of the primary key, or generated.
 fn attributes_query(dialect: Dialect, table: &TableName) -> String {
     let literal = |text: &str| dialect.literal(&text.into());
     let name = literal(&table.name);
     let schema = table.schema.as_deref().map(literal);
     match dialect {
         Dialect::Postgres => format!(
-            "SELECT attname, attnotnull, attnum = ANY(indkey), attgenerated <> '' FROM pg_catalog.pg_attribute \
-             LEFT JOIN pg_catalog.pg_index ON indrelid = attrelid AND indisprimary \
-             WHERE attrelid = to_regclass({}) AND attnum > 0 AND NOT attisdropped ORDER BY attnum",
+            "SELECT attname, attnotnull, attnum = ANY(indkey), attgenerated <> '' FROM \
+             pg_catalog.pg_attribute LEFT JOIN pg_catalog.pg_index ON indrelid = attrelid AND \
+             indisprimary WHERE attrelid = to_regclass({}) AND attnum > 0 AND NOT attisdropped \
+             ORDER BY attnum",
             literal(&dialect.quote_table(table))
         ),
         Dialect::MySql => format!(
-            "SELECT column_name, is_nullable = 'NO', column_key = 'PRI', COALESCE(generation_expression, '') <> '' \
-             FROM information_schema.columns WHERE table_schema = {} AND table_name = {name} ORDER BY ordinal_position",
+            "SELECT column_name, is_nullable = 'NO', column_key = 'PRI', \
+             COALESCE(generation_expression, '') <> '' FROM information_schema.columns WHERE \
+             table_schema = {} AND table_name = {name} ORDER BY ordinal_position",
             schema.as_deref().unwrap_or("DATABASE()")
         ),
-        // In SQLite only an INTEGER primary key implies NOT NULL. A table in a schema other than `main` is treated as missing.
+        // In SQLite only an INTEGER primary key implies NOT NULL. A table in a schema other than
+        // `main` is treated as missing.
         Dialect::Sqlite => format!(
-            "SELECT name, `notnull` OR (pk > 0 AND upper(type) = 'INTEGER'), pk > 0, hidden IN (2, 3) \
-             FROM pragma_table_xinfo({name}) WHERE {} = 'main' ORDER BY cid",
+            "SELECT name, `notnull` OR (pk > 0 AND upper(type) = 'INTEGER'), pk > 0, hidden IN (2, \
+             3) FROM pragma_table_xinfo({name}) WHERE {} = 'main' ORDER BY cid",
             schema.as_deref().unwrap_or("'main'")
         ),
     }

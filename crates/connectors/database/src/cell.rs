@@ -7,8 +7,9 @@ pub type Row = Vec<Cell>;
 
 /// One SQL value, used as a statement parameter or as a column value in a query result.
 ///
-/// Cells hold decimals, dates and times as text in SQL notation, which the database parses according to the column type. In query
-/// results, PostgreSQL and MySQL also return numbers as text.
+/// Cells hold decimals, dates and times as text in SQL notation, which the database parses
+/// according to the column type. In query results, PostgreSQL and MySQL also return numbers as
+/// text.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub enum Cell {
     /// SQL's NULL.

@@ -6,8 +6,8 @@ use crate::{Cell, Column, Database, Dialect, Result, Row, mysql, postgres, sqlit
 
 /// A session with a database.
 ///
-/// After an [outage](crate::ErrorKind::Outage) or a cancelled call, drop the connection and open a new one; the database then rolls back
-/// the open transaction.
+/// After an [outage](crate::ErrorKind::Outage) or a cancelled call, drop the connection and open a
+/// new one; the database then rolls back the open transaction.
 pub struct Connection(Driver);
 
 enum Driver {
@@ -31,9 +31,13 @@ impl Connection {
     #[boxed(Send)]
     async fn connect(database: &Database, create: bool) -> Result<Connection> {
         Ok(Connection(match database {
-            Database::Postgres(settings) => Driver::Postgres(postgres::Session::open(settings).await?),
+            Database::Postgres(settings) => {
+                Driver::Postgres(postgres::Session::open(settings).await?)
+            }
             Database::MySql(settings) => Driver::MySql(mysql::Session::open(settings).await?),
-            Database::Sqlite(path) => Driver::Sqlite(sqlite::Session::open(path.clone(), create).await?),
+            Database::Sqlite(path) => {
+                Driver::Sqlite(sqlite::Session::open(path.clone(), create).await?)
+            }
         }))
     }
 
@@ -104,7 +108,8 @@ impl Connection {
 
     /// Starts a transaction that will write.
     pub async fn begin(&mut self) -> Result<()> {
-        // Use BEGIN IMMEDIATE on SQLite, where a deferred transaction fails without waiting if it cannot upgrade its lock.
+        // Use BEGIN IMMEDIATE on SQLite, where a deferred transaction fails without waiting if it
+        // cannot upgrade its lock.
         let sql = if self.dialect() == Dialect::Sqlite { "BEGIN IMMEDIATE" } else { "BEGIN" };
         self.run(sql).await
     }

@@ -35,7 +35,8 @@ impl Dialect {
     pub fn quote(self, name: &str) -> String {
         match self {
             Self::Postgres => format!("\"{}\"", name.replace('"', "\"\"")),
-            // Use backticks for SQLite too, because it would treat an unknown double-quoted name as a string literal.
+            // Use backticks for SQLite too, because it would treat an unknown double-quoted name as
+            // a string literal.
             Self::MySql | Self::Sqlite => format!("`{}`", name.replace('`', "``")),
         }
     }
@@ -49,7 +50,8 @@ impl Dialect {
         }
     }
 
-    /// Checks that the database would accept this identifier without truncating or otherwise changing it.
+    /// Checks that the database would accept this identifier without truncating or otherwise
+    /// changing it.
     ///
     /// # Errors
     /// The name is empty, has a NUL or is too long; PostgreSQL would silently shorten it.
@@ -73,12 +75,15 @@ impl Dialect {
     /// Appends the marker of a statement's parameter; the first has the index 0.
     pub fn push_parameter(self, sql: &mut String, index: usize) {
         match self {
-            Self::Postgres => write!(sql, "${}", index + 1).expect("writing to a string cannot fail"),
+            Self::Postgres => {
+                write!(sql, "${}", index + 1).expect("writing to a string cannot fail")
+            }
             Self::MySql | Self::Sqlite => sql.push('?'),
         }
     }
 
-    /// Formats a value as a SQL literal whose meaning does not depend on the server's settings for backslash escapes.
+    /// Formats a value as a SQL literal whose meaning does not depend on the server's settings for
+    /// backslash escapes.
     #[must_use]
     pub fn literal(self, cell: &Cell) -> String {
         match (cell, self) {
@@ -86,7 +91,9 @@ impl Dialect {
             (Cell::Integer(number), _) => number.to_string(),
             (Cell::Float(number), _) if number.is_finite() => format!("{number:?}"),
             (Cell::Float(number), _) => format!("'{number}'"),
-            (Cell::Bytes(bytes), Self::Postgres) => format!("decode('{}', 'hex')", HEXLOWER.encode(bytes)),
+            (Cell::Bytes(bytes), Self::Postgres) => {
+                format!("decode('{}', 'hex')", HEXLOWER.encode(bytes))
+            }
             (Cell::Bytes(bytes), _) => format!("x'{}'", HEXLOWER.encode(bytes)),
             (Cell::Text(text), Self::Postgres) => {
                 format!("E'{}'", text.replace('\\', "\\\\").replace('\'', "''"))

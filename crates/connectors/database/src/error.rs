@@ -1,4 +1,5 @@
-//! Errors of the PostgreSQL, MySQL and SQLite drivers, classified by whether the caller should retry, skip the row or stop.
+//! Errors of the PostgreSQL, MySQL and SQLite drivers, classified by whether the caller should
+//! retry, skip the row or stop.
 
 use std::{fmt, io};
 
@@ -10,7 +11,8 @@ pub type Result<T> = std::result::Result<T, Error>;
 /// The class of a database error, which determines how the caller handles it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ErrorKind {
-    /// The same operation may succeed later on a new connection: a restart, a failover, a deadlock, a full disk.
+    /// The same operation may succeed later on a new connection: a restart, a failover, a deadlock,
+    /// a full disk.
     Outage,
     /// The database rejects a value or a row. Other rows can still be written.
     BadRow,
@@ -18,7 +20,8 @@ pub enum ErrorKind {
     Fatal,
 }
 
-/// An invalid name of a table or a column. The caller knows whether a setting or a record is at fault.
+/// An invalid name of a table or a column. The caller knows whether a setting or a record is at
+/// fault.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NameError {
     /// The name has more parts than `DATABASE.SCHEMA.TABLE`.
@@ -38,7 +41,8 @@ pub enum NameError {
 pub struct Error(ConnectError);
 
 impl Error {
-    /// Creates a database error. `kind` determines whether Connect treats it as retriable, as a bad record, or as fatal.
+    /// Creates a database error. `kind` determines whether Connect treats it as retriable, as a bad
+    /// record, or as fatal.
     pub fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
         Self(match kind {
             ErrorKind::Outage => ConnectError::retriable(message),
@@ -73,13 +77,13 @@ impl Error {
         let kind = match (code.get(..2).unwrap_or_default(), code) {
             // SQLSTATE 57P04 is fatal: the database was dropped.
             (_, "57P04") => ErrorKind::Fatal,
-            // Retriable SQLSTATEs: connection failure, transaction rollback, insufficient resources, operator intervention, I/O error, a
-            // read-only standby, a timeout, and an object or lock in use.
-            ("08" | "40" | "53" | "57", _) | (_, "58030" | "25006" | "25P03" | "55006" | "55P03") => {
-                ErrorKind::Outage
-            }
-            // SQLSTATEs caused by one row: cardinality, data, constraint and view check violations, a trigger's exception, and a row too
-            // large for an index.
+            // Retriable SQLSTATEs: connection failure, transaction rollback, insufficient
+            // resources, operator intervention, I/O error, a read-only standby, a timeout, and an
+            // object or lock in use.
+            ("08" | "40" | "53" | "57", _)
+            | (_, "58030" | "25006" | "25P03" | "55006" | "55P03") => ErrorKind::Outage,
+            // SQLSTATEs caused by one row: cardinality, data, constraint and view check violations,
+            // a trigger's exception, and a row too large for an index.
             ("21" | "22" | "23" | "44", _) | (_, "P0001" | "54000") => ErrorKind::BadRow,
             _ => ErrorKind::Fatal,
         };
@@ -102,7 +106,10 @@ impl Error {
         Self(self.0.context(operation))
     }
 
-    pub(crate) fn with_source(self, source: impl std::error::Error + Send + Sync + 'static) -> Self {
+    pub(crate) fn with_source(
+        self,
+        source: impl std::error::Error + Send + Sync + 'static,
+    ) -> Self {
         Self(self.0.with_source(source))
     }
 }
@@ -120,7 +127,8 @@ impl From<io::Error> for Error {
 }
 
 fn classify_io(error: &io::Error) -> Error {
-    // Treat a TLS error, which rustls wraps in an I/O error, as fatal: a retry would not fix a rejected certificate.
+    // Treat a TLS error, which rustls wraps in an I/O error, as fatal: a retry would not fix a
+    // rejected certificate.
     match error.get_ref().and_then(|cause| cause.downcast_ref::<tokio_rustls::rustls::Error>()) {
         Some(cause) => Error::fatal(format!("TLS failed: {cause}")),
         None => Error::outage(error.to_string()),
@@ -130,20 +138,24 @@ fn classify_io(error: &io::Error) -> Error {
 impl From<tokio_postgres::Error> for Error {
     fn from(error: tokio_postgres::Error) -> Self {
         if let Some(response) = error.as_db_error() {
-            return Self::from_sqlstate(response.code().code(), response.message()).with_source(error);
+            return Self::from_sqlstate(response.code().code(), response.message())
+                .with_source(error);
         }
         let cause = std::error::Error::source(&error);
         let is_outage = error.is_closed() || cause.is_some_and(is_network_error);
         let message = cause.map_or_else(|| error.to_string(), |cause| format!("{error}: {cause}"));
-        Self::new(if is_outage { ErrorKind::Outage } else { ErrorKind::Fatal }, message).with_source(error)
+        Self::new(if is_outage { ErrorKind::Outage } else { ErrorKind::Fatal }, message)
+            .with_source(error)
     }
 }
 
-/// Whether an error is a network failure. The PostgreSQL driver also uses `io::Error` for messages that it cannot encode or parse, which
-/// do not count.
+/// Whether an error is a network failure. The PostgreSQL driver also uses `io::Error` for messages
+/// that it cannot encode or parse, which do not count.
 fn is_network_error(cause: &(dyn std::error::Error + 'static)) -> bool {
     let kind = cause.downcast_ref::<io::Error>().map(io::Error::kind);
-    kind.is_some_and(|kind| !matches!(kind, io::ErrorKind::InvalidInput | io::ErrorKind::InvalidData))
+    kind.is_some_and(|kind| {
+        !matches!(kind, io::ErrorKind::InvalidInput | io::ErrorKind::InvalidData)
+    })
 }
 
 impl From<mysql_async::Error> for Error {
@@ -159,10 +171,12 @@ impl From<mysql_async::Error> for Error {
             }
             MySql::Io(IoError::Io(cause)) => classify_io(cause),
             MySql::Io(IoError::Tls(cause)) => Self::fatal(format!("TLS failed: {cause}")),
-            MySql::Driver(DriverError::LocalInfile(_)) => Self::fatal("LOAD DATA LOCAL INFILE is disabled"),
-            MySql::Driver(cause @ (DriverError::ConnectionClosed | DriverError::PacketOutOfOrder)) => {
-                Self::outage(cause.to_string())
+            MySql::Driver(DriverError::LocalInfile(_)) => {
+                Self::fatal("LOAD DATA LOCAL INFILE is disabled")
             }
+            MySql::Driver(
+                cause @ (DriverError::ConnectionClosed | DriverError::PacketOutOfOrder),
+            ) => Self::outage(cause.to_string()),
             MySql::Driver(cause) => Self::fatal(cause.to_string()),
             other => Self::fatal(other.to_string()),
         }
@@ -170,21 +184,26 @@ impl From<mysql_async::Error> for Error {
     }
 }
 
-/// Detects an exceeded `max_allowed_packet` by the error message, because the MySQL driver does not export the error's type.
+/// Detects an exceeded `max_allowed_packet` by the error message, because the MySQL driver does not
+/// export the error's type.
 fn is_packet_too_large(error: &io::Error) -> bool {
     error.kind() == io::ErrorKind::Other && error.to_string().contains("max_allowed_packet")
 }
 
 fn mysql_kind(code: u16, state: &str) -> ErrorKind {
     match (code, state.get(..2).unwrap_or_default()) {
-        // MySQL errors caused by one row: an oversized packet, truncated data, a missing default, an invalid value, a failed CHECK, or a
-        // trigger's SIGNAL.
+        // MySQL errors caused by one row: an oversized packet, truncated data, a missing default,
+        // an invalid value, a failed CHECK, or a trigger's SIGNAL.
         (1153 | 1265 | 1300 | 1364 | 1366 | 1411 | 1644 | 3819 | 3988, _) | (_, "22" | "23") => {
             ErrorKind::BadRow
         }
-        // Retriable MySQL errors: a full disk or table, no memory, too many connections, a lock timeout, a read-only server, or a killed
-        // connection.
-        (1021 | 1037 | 1041 | 1114 | 1203 | 1205 | 1226 | 1290 | 1412 | 1615 | 1836 | 1927 | 4031, _)
+        // Retriable MySQL errors: a full disk or table, no memory, too many connections, a lock
+        // timeout, a read-only server, or a killed connection.
+        (
+            1021 | 1037 | 1041 | 1114 | 1203 | 1205 | 1226 | 1290 | 1412 | 1615 | 1836 | 1927
+            | 4031,
+            _,
+        )
         | (_, "08" | "40" | "70") => ErrorKind::Outage,
         _ => ErrorKind::Fatal,
     }
@@ -194,10 +213,12 @@ impl From<rusqlite::Error> for Error {
     fn from(error: rusqlite::Error) -> Self {
         use rusqlite::ErrorCode as Code;
         let kind = match error.sqlite_error_code() {
-            Some(Code::DatabaseBusy | Code::DatabaseLocked | Code::DiskFull | Code::SystemIoFailure) => {
-                ErrorKind::Outage
+            Some(
+                Code::DatabaseBusy | Code::DatabaseLocked | Code::DiskFull | Code::SystemIoFailure,
+            ) => ErrorKind::Outage,
+            Some(Code::ConstraintViolation | Code::TypeMismatch | Code::TooBig) => {
+                ErrorKind::BadRow
             }
-            Some(Code::ConstraintViolation | Code::TypeMismatch | Code::TooBig) => ErrorKind::BadRow,
             _ => ErrorKind::Fatal,
         };
         Self::new(kind, error.to_string()).with_source(error)
@@ -211,8 +232,9 @@ mod tests {
 
     #[test]
     fn the_drivers_error_is_the_source_of_the_connectors_error() {
-        let error =
-            ConnectError::from(Error::from(rusqlite::Error::QueryReturnedNoRows).context("Cannot read"));
+        let error = ConnectError::from(
+            Error::from(rusqlite::Error::QueryReturnedNoRows).context("Cannot read"),
+        );
         assert_eq!(error.to_string(), "Cannot read: Query returned no rows");
         assert_eq!(error.find_source(), Some(&rusqlite::Error::QueryReturnedNoRows));
 

@@ -1,14 +1,16 @@
 //! Connections to PostgreSQL, MySQL, MariaDB and SQLite for connectors.
 //!
-//! A [`Database`] is parsed from a JDBC URL or an ordinary one. A [`Connection`] runs statements on any of the three drivers, a
-//! [`Dialect`] quotes what goes into them, and each [`Error`] says whether to retry, to skip a row or to stop. The module
-//! [`postgres`] also gives the driver's own client and a raw stream, for logical replication, and [`mysql`] the driver's connection.
+//! A [`Database`] is parsed from a JDBC URL or an ordinary one. A [`Connection`] runs statements on
+//! any of the three drivers, a [`Dialect`] quotes what goes into them, and each [`Error`] says
+//! whether to retry, to skip a row or to stop. The module [`postgres`] also gives the driver's own
+//! client and a raw stream, for logical replication, and [`mysql`] the driver's connection.
 //!
 //! Invariants
 //! - No error and no `Debug` output contains a password or a whole URL.
-//! - Every file that a URL names passes the caller's [`ResolveFile`] first. SQLite cannot attach another file, and a MySQL server
-//!   cannot request one (`LOCAL INFILE`).
-//! - A session uses UTC and rejects values that do not fit. PostgreSQL and SQLite sync a commit before they report it.
+//! - Every file that a URL names passes the caller's [`ResolveFile`] first. SQLite cannot attach
+//!   another file, and a MySQL server cannot request one (`LOCAL INFILE`).
+//! - A session uses UTC and rejects values that do not fit. PostgreSQL and SQLite sync a commit
+//!   before they report it.
 //!
 //! Out of scope for this crate: Connect records, schemas and connector settings.
 

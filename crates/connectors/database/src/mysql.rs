@@ -1,4 +1,5 @@
-//! Runs SQL statements on MySQL and MariaDB, and exposes the underlying `mysql_async` connection for reading the binary log.
+//! Runs SQL statements on MySQL and MariaDB, and exposes the underlying `mysql_async` connection
+//! for reading the binary log.
 
 use std::path::Path;
 
@@ -12,19 +13,22 @@ use headwater_macros::boxed;
 
 use crate::settings::{KEEPALIVE, read_tls_file};
 use crate::{
-    Address, Cell, Column, ColumnType, Error, Password, Result, Row, ServerSettings, TlsMode, TlsSettings,
+    Address, Cell, Column, ColumnType, Error, Password, Result, Row, ServerSettings, TlsMode,
+    TlsSettings,
 };
 
-/// MySQL's id for the `binary` character set, which it reports for binary string, numeric and temporal columns.
+/// MySQL's id for the `binary` character set, which it reports for binary string, numeric and
+/// temporal columns.
 const BINARY: u16 = 63;
 
 /// Prepared statements kept per session.
 const MAX_STATEMENTS: usize = 64;
 
-/// The MySQL session settings: truncation is an error, an auto-increment id of 0 stays 0, and a cursor may stall for an hour under
-/// back-pressure.
-const SETUP: &str = "SET NAMES utf8mb4, time_zone = '+00:00', autocommit = 1, net_write_timeout = 3600, \
-    sql_mode = CONCAT_WS(',', NULLIF(@@sql_mode, ''), 'STRICT_ALL_TABLES', 'NO_AUTO_VALUE_ON_ZERO')";
+/// The MySQL session settings: truncation is an error, an auto-increment id of 0 stays 0, and a
+/// cursor may stall for an hour under back-pressure.
+const SETUP: &str = "SET NAMES utf8mb4, time_zone = '+00:00', autocommit = 1, net_write_timeout = \
+                     3600, sql_mode = CONCAT_WS(',', NULLIF(@@sql_mode, ''), 'STRICT_ALL_TABLES', \
+                     'NO_AUTO_VALUE_ON_ZERO')";
 
 pub(crate) struct Session(Conn);
 
@@ -45,9 +49,13 @@ impl Session {
 
     pub(crate) async fn describe(&mut self, sql: &str) -> Result<Vec<Column>> {
         let statement = self.0.prep(sql).await?;
-        let columns =
-            statement.columns().iter().map(|it| Column::new(&it.name_str(), column_type(it))).collect();
-        // Close the statement, because a cached one would return stale columns after the table changes.
+        let columns = statement
+            .columns()
+            .iter()
+            .map(|it| Column::new(&it.name_str(), column_type(it)))
+            .collect();
+        // Close the statement, because a cached one would return stale columns after the table
+        // changes.
         self.0.close(statement).await?;
         Ok(columns)
     }
@@ -59,20 +67,27 @@ impl Session {
     }
 }
 
-/// Opens a raw MySQL driver connection with the same session settings as [`crate::Connection`]. It accepts packets of any size that the
-/// protocol allows, because a binlog event can exceed the server's `max_allowed_packet`.
+/// Opens a raw MySQL driver connection with the same session settings as [`crate::Connection`]. It
+/// accepts packets of any size that the protocol allows, because a binlog event can exceed the
+/// server's `max_allowed_packet`.
 #[boxed(Send)]
 pub async fn connect(settings: &ServerSettings) -> Result<Conn> {
     const MAX_PACKET_BYTES: usize = 1 << 30;
     settings.try_addresses(|address| connect_to(address, settings, Some(MAX_PACKET_BYTES))).await
 }
 
-async fn connect_to(address: &Address, settings: &ServerSettings, max_packet: Option<usize>) -> Result<Conn> {
-    // Set no LOCAL INFILE handler, so that the driver rejects the server's requests for local files.
+async fn connect_to(
+    address: &Address,
+    settings: &ServerSettings,
+    max_packet: Option<usize>,
+) -> Result<Conn> {
+    // Set no LOCAL INFILE handler, so that the driver rejects the server's requests for local
+    // files.
     let options = OptsBuilder::default()
         .ip_or_hostname(&address.host)
         .tcp_port(address.port)
-        // Disable `prefer_socket`, or the driver would reconnect to a Unix socket path that the server names.
+        // Disable `prefer_socket`, or the driver would reconnect to a Unix socket path that the
+        // server names.
         .prefer_socket(false)
         .tcp_keepalive(Some(KEEPALIVE))
         .user(Some(&settings.user))
@@ -82,7 +97,9 @@ async fn connect_to(address: &Address, settings: &ServerSettings, max_packet: Op
         .max_allowed_packet(max_packet)
         .stmt_cache_size(MAX_STATEMENTS)
         .init(vec![SETUP]);
-    let mut connection = match Conn::new(options.clone().ssl_opts(ssl_options(&settings.tls)?)).await {
+    let mut connection = match Conn::new(options.clone().ssl_opts(ssl_options(&settings.tls)?))
+        .await
+    {
         Err(mysql_async::Error::Driver(DriverError::NoClientSslFlagFromServer)) => {
             if settings.tls.mode != TlsMode::Prefer {
                 return Err(Error::fatal("the server does not offer TLS, which sslMode requires"));
@@ -94,8 +111,9 @@ async fn connect_to(address: &Address, settings: &ServerSettings, max_packet: Op
     if settings.primary_only && connection.query_first("SELECT @@read_only + 0").await? == Some(1) {
         return Err(Error::outage("the server is read-only"));
     }
-    // Use READ COMMITTED, because the gap locks of REPEATABLE READ would deadlock writers of different rows. A statement-based binlog
-    // needs REPEATABLE READ, so the level is then left unchanged.
+    // Use READ COMMITTED, because the gap locks of REPEATABLE READ would deadlock writers of
+    // different rows. A statement-based binlog needs REPEATABLE READ, so the level is then left
+    // unchanged.
     if connection.query_first("SELECT @@binlog_format = 'STATEMENT'").await? != Some(1) {
         connection.query_drop("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED").await?;
     }
@@ -125,7 +143,9 @@ fn identity(chain: &Path, settings: &TlsSettings) -> Result<ClientIdentity> {
     let mut store = read_tls_file(chain)?;
     let password = settings.key_password.as_ref().map(Password::expose);
     match settings.key.as_deref().filter(|key| *key != chain).map(read_tls_file).transpose()? {
-        Some(key) if password.is_none() => return Ok(ClientIdentity::new(store.into(), key.into())),
+        Some(key) if password.is_none() => {
+            return Ok(ClientIdentity::new(store.into(), key.into()));
+        }
         key => store.extend(key.unwrap_or_default()),
     }
     let pem = headwater_tls::key_store_as_pem(&store, password);
@@ -160,10 +180,13 @@ fn column_type(column: &mysql_async::Column) -> ColumnType {
         Wire::MYSQL_TYPE_FLOAT => ColumnType::Float(32),
         Wire::MYSQL_TYPE_DOUBLE => ColumnType::Float(64),
         Wire::MYSQL_TYPE_DECIMAL | Wire::MYSQL_TYPE_NEWDECIMAL => {
-            // Derive the precision from the column length, which includes the sign and the decimal point.
+            // Derive the precision from the column length, which includes the sign and the decimal
+            // point.
             let marks = u32::from(!is_unsigned) + u32::from(column.decimals() > 0);
             let precision = u16::try_from(column.column_length().saturating_sub(marks)).ok();
-            ColumnType::Decimal(precision.map(|precision| (precision, i16::from(column.decimals()))))
+            ColumnType::Decimal(
+                precision.map(|precision| (precision, i16::from(column.decimals()))),
+            )
         }
         Wire::MYSQL_TYPE_DATE | Wire::MYSQL_TYPE_NEWDATE => ColumnType::Date,
         Wire::MYSQL_TYPE_TIME | Wire::MYSQL_TYPE_TIME2 => ColumnType::Time,
@@ -185,9 +208,8 @@ impl Rows<'_> {
         let Some(row) = self.result.next().await? else { return Ok(None) };
         let cell = |(value, is_binary): (Option<Value>, &bool)| match value {
             Some(Value::Bytes(bytes)) if *is_binary => Cell::Bytes(bytes),
-            Some(Value::Bytes(bytes)) => {
-                String::from_utf8(bytes).map_or_else(|error| Cell::Bytes(error.into_bytes()), Cell::Text)
-            }
+            Some(Value::Bytes(bytes)) => String::from_utf8(bytes)
+                .map_or_else(|error| Cell::Bytes(error.into_bytes()), Cell::Text),
             // Any non-string value is NULL, because MySQL's text protocol has no other types.
             _ => Cell::Null,
         };

@@ -52,7 +52,8 @@ impl fmt::Display for Database {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Postgres(server) | Self::MySql(server) => {
-                let addresses: Vec<String> = server.addresses.iter().map(Address::to_string).collect();
+                let addresses: Vec<String> =
+                    server.addresses.iter().map(Address::to_string).collect();
                 write!(f, "{}/{}", addresses.join(","), server.database)
             }
             Self::Sqlite(path) => write!(f, "{}", path.display()),
@@ -103,8 +104,12 @@ impl Default for ServerSettings {
 }
 
 impl ServerSettings {
-    /// Tries `connect` on each configured database address in turn, with a timeout. Returns the first connection, or the last error.
-    pub(crate) async fn try_addresses<'a, T, F>(&'a self, connect: impl Fn(&'a Address) -> F) -> Result<T>
+    /// Tries `connect` on each configured database address in turn, with a timeout. Returns the
+    /// first connection, or the last error.
+    pub(crate) async fn try_addresses<'a, T, F>(
+        &'a self,
+        connect: impl Fn(&'a Address) -> F,
+    ) -> Result<T>
     where
         F: Future<Output = Result<T>>,
     {
@@ -113,7 +118,10 @@ impl ServerSettings {
             let error = match tokio::time::timeout(self.connect_timeout, connect(address)).await {
                 Ok(Ok(connected)) => return Ok(connected),
                 Ok(Err(error)) => error,
-                Err(_) => Error::outage(format!("no response within {} s", self.connect_timeout.as_secs())),
+                Err(_) => Error::outage(format!(
+                    "no response within {} s",
+                    self.connect_timeout.as_secs()
+                )),
             };
             last = error.context(format_args!("cannot connect to {address}"));
         }
@@ -169,10 +177,11 @@ pub struct TlsSettings {
     pub root_certificates: Option<PathBuf>,
     /// The password of `root_certificates`, if that is a JKS or PKCS12 store.
     pub root_password: Option<Password>,
-    /// The path of the client certificate in PEM format. For MySQL it may instead be a key store, in which case `key` is not set.
+    /// The path of the client certificate in PEM format. For MySQL it may instead be a key store,
+    /// in which case `key` is not set.
     pub certificate: Option<PathBuf>,
-    /// The file with the client's private key, in PEM format. For PostgreSQL it can also be DER-encoded PKCS #8, or PKCS #12 if
-    /// `certificate` is not set.
+    /// The file with the client's private key, in PEM format. For PostgreSQL it can also be
+    /// DER-encoded PKCS #8, or PKCS #12 if `certificate` is not set.
     pub key: Option<PathBuf>,
     /// The password of the key.
     pub key_password: Option<Password>,
@@ -183,17 +192,25 @@ impl TlsSettings {
     pub(crate) fn trusted_certificates(&self, path: &Path) -> Result<Vec<u8>> {
         const DER_SEQUENCE: u8 = 0x30;
         let store = read_tls_file(path)?;
-        match headwater_tls::trust_store_as_pem(&store, self.root_password.as_ref().map(Password::expose)) {
+        match headwater_tls::trust_store_as_pem(
+            &store,
+            self.root_password.as_ref().map(Password::expose),
+        ) {
             Ok(pem) => Ok(pem.into()),
-            // Pass a single DER certificate through unchanged, because the MySQL driver can read it.
-            Err(_) if self.root_password.is_none() && store.first() == Some(&DER_SEQUENCE) => Ok(store),
+            // Pass a single DER certificate through unchanged, because the MySQL driver can read
+            // it.
+            Err(_) if self.root_password.is_none() && store.first() == Some(&DER_SEQUENCE) => {
+                Ok(store)
+            }
             Err(why) => Err(Error::fatal_from(why).context(path.display())),
         }
     }
 
-    /// Whether the server's certificate is verified. As in libpq, the mode `require` verifies it too if a CA is configured.
+    /// Whether the server's certificate is verified. As in libpq, the mode `require` verifies it
+    /// too if a CA is configured.
     pub(crate) fn verifies_certificate(&self) -> bool {
-        self.mode >= TlsMode::VerifyCa || (self.mode == TlsMode::Require && self.root_certificates.is_some())
+        self.mode >= TlsMode::VerifyCa
+            || (self.mode == TlsMode::Require && self.root_certificates.is_some())
     }
 }
 
@@ -240,6 +257,7 @@ pub(crate) fn read_limited(path: &Path) -> io::Result<Vec<u8>> {
 
 /// The contents of a file of certificates or keys.
 pub(crate) fn read_tls_file(path: &Path) -> Result<Vec<u8>> {
-    read_limited(path)
-        .map_err(|error| Error::fatal(format!("cannot read {}: {error}", path.display())).with_source(error))
+    read_limited(path).map_err(|error| {
+        Error::fatal(format!("cannot read {}: {error}", path.display())).with_source(error)
+    })
 }

@@ -48,11 +48,9 @@ impl Session {
     }
 
     pub(crate) async fn rollback(&self) -> Result<()> {
-        self.with(
-            |connection| {
-                if connection.is_autocommit() { Ok(()) } else { connection.execute_batch("ROLLBACK") }
-            },
-        )
+        self.with(|connection| {
+            if connection.is_autocommit() { Ok(()) } else { connection.execute_batch("ROLLBACK") }
+        })
         .await
     }
 
@@ -68,10 +66,12 @@ impl Session {
     pub(crate) async fn describe(&self, sql: &str) -> Result<Vec<Column>> {
         let sql = sql.to_owned();
         self.with(move |connection| {
-            // Query `sqlite_schema` first, because merely preparing a statement does not detect another connection's schema changes.
+            // Query `sqlite_schema` first, because merely preparing a statement does not detect
+            // another connection's schema changes.
             connection.query_row("SELECT count(*) FROM sqlite_schema", [], |_| Ok(()))?;
             let statement = connection.prepare(&sql)?;
-            let columns = statement.columns().map(|it| Column::new(it.name(), column_type(it.decl_type())));
+            let columns =
+                statement.columns().map(|it| Column::new(it.name(), column_type(it.decl_type())));
             Ok(columns.collect())
         })
         .await
@@ -96,13 +96,13 @@ where
     T: Send + 'static,
     F: FnOnce() -> rusqlite::Result<T> + Send + 'static,
 {
-    Ok(tokio::task::spawn_blocking(work)
-        .await
-        .map_err(|error| Error::fatal(format!("SQLite's thread failed: {error}")).with_source(error))??)
+    Ok(tokio::task::spawn_blocking(work).await.map_err(|error| {
+        Error::fatal(format!("SQLite's thread failed: {error}")).with_source(error)
+    })??)
 }
 
-/// The SQLite authorizer, which confines a configured query to its database. It denies `ATTACH`, `VACUUM INTO` and most pragmas, because
-/// they can access other files.
+/// The SQLite authorizer, which confines a configured query to its database. It denies `ATTACH`,
+/// `VACUUM INTO` and most pragmas, because they can access other files.
 fn authorize(context: AuthContext<'_>) -> Authorization {
     match context.action {
         AuthAction::Pragma {
@@ -126,8 +126,12 @@ fn send_rows(
     let mut chunk = Vec::new();
     while let Some(row) = rows.next()? {
         let columns = 0..row.as_ref().column_count();
-        chunk.push(columns.map(|index| row.get_ref(index).map(cell)).collect::<rusqlite::Result<Row>>()?);
-        if chunk.len() == CHUNK_ROWS && sender.blocking_send(Ok(std::mem::take(&mut chunk))).is_err() {
+        chunk.push(
+            columns.map(|index| row.get_ref(index).map(cell)).collect::<rusqlite::Result<Row>>()?,
+        );
+        if chunk.len() == CHUNK_ROWS
+            && sender.blocking_send(Ok(std::mem::take(&mut chunk))).is_err()
+        {
             return Ok(());
         }
     }
@@ -157,8 +161,8 @@ fn cell(value: ValueRef<'_>) -> Cell {
     }
 }
 
-/// Maps a declared SQLite type, which can be any name. Common names such as BOOLEAN and DATE are matched first, then SQLite's type
-/// affinity rules apply.
+/// Maps a declared SQLite type, which can be any name. Common names such as BOOLEAN and DATE are
+/// matched first, then SQLite's type affinity rules apply.
 fn column_type(declared: Option<&str>) -> ColumnType {
     let declared = declared.unwrap_or_default().to_ascii_uppercase();
     let has = |words: &[&str]| words.iter().any(|word| declared.contains(word));

@@ -1,7 +1,7 @@
 //! JDBC URLs, and the URLs of libpq and the MySQL shell.
 //!
-//! Each URL parameter is either applied, ignored because it only tunes a Java driver, or rejected with an error that names it. Error
-//! messages never include a parameter's value.
+//! Each URL parameter is either applied, ignored because it only tunes a Java driver, or rejected
+//! with an error that names it. Error messages never include a parameter's value.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -13,17 +13,23 @@ use crate::{Address, Database, Error, Password, Result, ServerSettings, TlsMode}
 /// Turns the name of a file into the path to open, or says why the file is not allowed.
 pub type ResolveFile<'a> = &'a dyn Fn(&Path) -> headwater_connect_data::Result<PathBuf>;
 
-/// The lower-case names of JDBC URL parameters that can be ignored, because they affect neither data nor security in this implementation.
-const TUNING: &str = "allowmultiqueries allowpublickeyretrieval assumeminserverversion autoreconnect autosave binarytransfer \
-    busy_timeout cache_size cacheprepstmts cacheserverconfiguration characterencoding charactersetresults charset client_encoding \
-    connectiontimezone defaultfetchsize defaultrowfetchsize hostrecheckseconds keepalives loadbalancehosts loggerlevel \
-    maxreconnects nullcatalogmeanscurrent permitmysqlscheme preferquerymode preparedstatementcachequeries preparethreshold \
-    prepstmtcachesize prepstmtcachesqllimit rewritebatchedinserts rewritebatchedstatements servertimezone sockettimeout stringtype \
-    tcpkeepalive tcpnodelay usebulkstmts usecompression usecursorfetch usejdbccomplianttimezoneshift uselegacydatetimecode \
-    uselocalsessionstate useserverprepstmts useunicode";
+/// The lower-case names of JDBC URL parameters that can be ignored, because they affect neither
+/// data nor security in this implementation.
+const TUNING: &str = "allowmultiqueries allowpublickeyretrieval assumeminserverversion \
+                      autoreconnect autosave binarytransfer busy_timeout cache_size cacheprepstmts \
+                      cacheserverconfiguration characterencoding charactersetresults charset \
+                      client_encoding connectiontimezone defaultfetchsize defaultrowfetchsize \
+                      hostrecheckseconds keepalives loadbalancehosts loggerlevel maxreconnects \
+                      nullcatalogmeanscurrent permitmysqlscheme preferquerymode \
+                      preparedstatementcachequeries preparethreshold prepstmtcachesize \
+                      prepstmtcachesqllimit rewritebatchedinserts rewritebatchedstatements \
+                      servertimezone sockettimeout stringtype tcpkeepalive tcpnodelay usebulkstmts \
+                      usecompression usecursorfetch usejdbccomplianttimezoneshift \
+                      uselegacydatetimecode uselocalsessionstate useserverprepstmts useunicode";
 
 impl Database {
-    /// Parses `[jdbc:]postgresql://HOST/DB?…`, `[jdbc:]mysql://…`, `[jdbc:]mariadb://…` or `[jdbc:]sqlite:FILE`.
+    /// Parses `[jdbc:]postgresql://HOST/DB?…`, `[jdbc:]mysql://…`, `[jdbc:]mariadb://…` or
+    /// `[jdbc:]sqlite:FILE`.
     ///
     /// # Errors
     /// The URL is malformed, has an unsupported parameter or names a file that is not allowed.
@@ -31,20 +37,30 @@ impl Database {
         Self::parse_with(url, &[], resolve)
     }
 
-    /// Like [`Self::parse`], with driver properties. The URL's own parameters take precedence, as with JDBC.
+    /// Like [`Self::parse`], with driver properties. The URL's own parameters take precedence, as
+    /// with JDBC.
     ///
     /// # Errors
     /// As for [`Self::parse`].
-    pub fn parse_with(url: &str, properties: &[(&str, &str)], resolve: ResolveFile<'_>) -> Result<Self> {
+    pub fn parse_with(
+        url: &str,
+        properties: &[(&str, &str)],
+        resolve: ResolveFile<'_>,
+    ) -> Result<Self> {
         let url = url.trim();
         let (is_jdbc, url) = url.strip_prefix("jdbc:").map_or((false, url), |rest| (true, rest));
         let (scheme, rest) = url.split_once(':').unwrap_or_default();
         match scheme.to_ascii_lowercase().as_str() {
-            "postgresql" | "postgres" => server(rest, 5432, is_jdbc, properties, resolve).map(Self::Postgres),
-            "mysql" | "mariadb" => server(rest, 3306, is_jdbc, properties, resolve).map(Self::MySql),
+            "postgresql" | "postgres" => {
+                server(rest, 5432, is_jdbc, properties, resolve).map(Self::Postgres)
+            }
+            "mysql" | "mariadb" => {
+                server(rest, 3306, is_jdbc, properties, resolve).map(Self::MySql)
+            }
             "sqlite" => sqlite(rest, resolve).map(Self::Sqlite),
             _ => Err(Error::fatal(
-                "the database URL must begin with postgresql://, mysql://, mariadb:// or sqlite:, with or without jdbc: before it",
+                "the database URL must begin with postgresql://, mysql://, mariadb:// or sqlite:, \
+                 with or without jdbc: before it",
             )),
         }
     }
@@ -62,7 +78,8 @@ fn sqlite(rest: &str, resolve: ResolveFile<'_>) -> Result<PathBuf> {
         return Err(Error::fatal("a SQLite URL must name a file, as in jdbc:sqlite:orders.db"));
     }
     let resolved = resolve(Path::new(path)).map_err(Error::fatal_from)?;
-    // Make the path absolute, because SQLite would read a relative name that begins with `file:` as a URI.
+    // Make the path absolute, because SQLite would read a relative name that begins with `file:` as
+    // a URI.
     std::path::absolute(resolved)
         .map_err(|error| Error::fatal(format!("cannot resolve {path}: {error}")).with_source(error))
 }
@@ -79,15 +96,20 @@ fn server(
         .ok_or_else(|| Error::fatal("the database URL must have //HOST after its scheme"))?;
     let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
     let (authority, database) = rest.split_once('/').unwrap_or((rest, ""));
-    // Reject a password with an unescaped `/` or `?`. Part of it would be parsed as a port or a name, and appear in an error message.
+    // Reject a password with an unescaped `/` or `?`. Part of it would be parsed as a port or a
+    // name, and appear in an error message.
     if database.contains('@') || parameters(query).any(|(name, _)| name.contains('@')) {
         return Err(Error::fatal("in the database URL's password, write / as %2F and ? as %3F"));
     }
     let (credentials, hosts) = authority.rsplit_once('@').unwrap_or(("", authority));
-    let (user, password) =
-        credentials.split_once(':').map_or((credentials, None), |(user, password)| (user, Some(password)));
+    let (user, password) = credentials
+        .split_once(':')
+        .map_or((credentials, None), |(user, password)| (user, Some(password)));
     let mut settings = ServerSettings {
-        addresses: hosts.split(',').map(|host| address(host, default_port)).collect::<Result<_>>()?,
+        addresses: hosts
+            .split(',')
+            .map(|host| address(host, default_port))
+            .collect::<Result<_>>()?,
         database: decode(database, false)?,
         user: decode(user, false)?,
         password: password.map(|text| decode(text, false)).transpose()?.map(Password::new),
@@ -126,11 +148,13 @@ fn address(text: &str, default_port: u16) -> Result<Address> {
     }
 }
 
-/// The TLS parameters of a JDBC URL. The legacy boolean parameters apply only if `sslmode` is not set.
+/// The TLS parameters of a JDBC URL. The legacy boolean parameters apply only if `sslmode` is not
+/// set.
 #[derive(Default)]
 struct TlsFlags {
     mode: Option<TlsMode>,
-    /// The legacy boolean URL parameter `ssl` of PostgreSQL's JDBC driver. It applies only if `sslmode` is not set.
+    /// The legacy boolean URL parameter `ssl` of PostgreSQL's JDBC driver. It applies only if
+    /// `sslmode` is not set.
     ssl: Option<bool>,
     /// The URL parameters `useSSL` and `requireSSL` of MySQL's JDBC driver.
     use_ssl: Option<bool>,
@@ -156,9 +180,11 @@ fn apply(
     value: String,
     resolve: ResolveFile<'_>,
 ) -> Result<()> {
-    let file = || resolve(Path::new(&value)).map(Some).map_err(|why| Error::fatal_from(why).context(name));
-    let invalid =
-        || Error::fatal(format!("the parameter {name} of the database URL has an unsupported value"));
+    let file =
+        || resolve(Path::new(&value)).map(Some).map_err(|why| Error::fatal_from(why).context(name));
+    let invalid = || {
+        Error::fatal(format!("the parameter {name} of the database URL has an unsupported value"))
+    };
     let flag = || value.to_ascii_lowercase().parse::<bool>().map_err(|_| invalid());
     match name.to_ascii_lowercase().as_str() {
         "user" => settings.user = value,
@@ -169,7 +195,9 @@ fn apply(
         "requiressl" => flags.use_ssl = flag()?.then_some(true).or(flags.use_ssl),
         "verifyservercertificate" => flags.verify = Some(flag()?),
         "trustservercertificate" => flags.verify = Some(!flag()?),
-        "sslfactory" if value == "org.postgresql.ssl.NonValidatingFactory" => flags.verify = Some(false),
+        "sslfactory" if value == "org.postgresql.ssl.NonValidatingFactory" => {
+            flags.verify = Some(false)
+        }
         "sslfactory" if value == "org.postgresql.ssl.DefaultJavaSSLFactory" => {}
         "sslrootcert" if value == "system" => flags.ssl = Some(true),
         "sslrootcert" | "ssl-ca" | "serversslcert" => settings.tls.root_certificates = file()?,
@@ -180,8 +208,8 @@ fn apply(
         "currentschema" => settings.search_path = Some(value),
         "options" => settings.options = Some(value),
         "connecttimeout" | "connect_timeout" | "logintimeout" => {
-            // The connect timeout is in seconds for PostgreSQL and in milliseconds for MySQL. Read values below 1000 as seconds, because
-            // no useful timeout is near 1000 in either unit.
+            // The connect timeout is in seconds for PostgreSQL and in milliseconds for MySQL. Read
+            // values below 1000 as seconds, because no useful timeout is near 1000 in either unit.
             settings.connect_timeout = match value.parse().map_err(|_| invalid())? {
                 0 => settings.connect_timeout,
                 seconds @ ..1000 => Duration::from_secs(seconds),
@@ -196,7 +224,8 @@ fn apply(
             };
         }
         "allowloadlocalinfile" | "allowlocalinfile" | "allowurlinlocalinfile" if !flag()? => {}
-        "zerodatetimebehavior" if value.to_ascii_lowercase().replace('_', "") == "converttonull" => {}
+        "zerodatetimebehavior"
+            if value.to_ascii_lowercase().replace('_', "") == "converttonull" => {}
         _ if is_tuning(name) => {}
         _ => return Err(unsupported(name)),
     }
@@ -211,7 +240,8 @@ fn unsupported(name: &str) -> Error {
     let lower = name.to_ascii_lowercase();
     if lower.contains("keystore") || lower.contains("truststore") {
         return Error::fatal(format!(
-            "the parameter {name} of the database URL is not supported: name PEM files with ssl-ca, ssl-cert and ssl-key"
+            "the parameter {name} of the database URL is not supported: name PEM files with \
+             ssl-ca, ssl-cert and ssl-key"
         ));
     }
     Error::fatal(format!("the parameter {name} of the database URL is not supported"))

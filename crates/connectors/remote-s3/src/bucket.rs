@@ -1,4 +1,5 @@
-//! Sends the tiered storage requests to one S3 bucket. The object keys passed to this module already include the configured key prefix.
+//! Sends the tiered storage requests to one S3 bucket. The object keys passed to this module
+//! already include the configured key prefix.
 
 use std::ops::Range;
 use std::sync::Once;
@@ -19,7 +20,8 @@ type Result<T> = std::result::Result<T, StoreError>;
 
 pub(crate) struct Bucket {
     pub(crate) client: AmazonS3,
-    /// The AWS client for signed ListMultipartUploads requests, which the `object_store` crate does not support.
+    /// The AWS client for signed ListMultipartUploads requests, which the `object_store` crate does
+    /// not support.
     pub(crate) aws: Aws,
     pub(crate) url: String,
     pub(crate) attributes: Attributes,
@@ -45,7 +47,9 @@ fn failed(error: Error) -> StoreError {
 }
 
 fn is_after_end(error: &Error) -> bool {
-    connect_error(error).find_source::<ErrorCode>().is_some_and(|ErrorCode(code)| code == "InvalidRange")
+    connect_error(error)
+        .find_source::<ErrorCode>()
+        .is_some_and(|ErrorCode(code)| code == "InvalidRange")
 }
 
 impl Bucket {
@@ -58,7 +62,10 @@ impl Bucket {
     }
 
     pub(crate) async fn start_upload(&self, key: &str) -> Result<String> {
-        self.client.create_multipart_opts(&path(key)?, self.attributes.clone().into()).await.map_err(failed)
+        self.client
+            .create_multipart_opts(&path(key)?, self.attributes.clone().into())
+            .await
+            .map_err(failed)
     }
 
     pub(crate) async fn put_part(
@@ -68,28 +75,44 @@ impl Bucket {
         index: usize,
         bytes: Vec<u8>,
     ) -> Result<String> {
-        Ok(self.client.put_part(&path(key)?, &upload, index, bytes.into()).await.map_err(failed)?.content_id)
+        Ok(self
+            .client
+            .put_part(&path(key)?, &upload, index, bytes.into())
+            .await
+            .map_err(failed)?
+            .content_id)
     }
 
-    pub(crate) async fn complete_upload(&self, key: &str, upload: String, tags: Vec<String>) -> Result<()> {
-        let (path, parts) = (path(key)?, tags.into_iter().map(|content_id| PartId { content_id }).collect());
-        let Err(error) = self.client.complete_multipart(&path, &upload, parts).await else { return Ok(()) };
-        // Despite the error, succeed if the object exists: the response may have been lost, or the `object_store` crate mistook
-        // "SlowDown" or "InternalError" in the topic name for an error. The broker reads the object back, which detects a wrong one from
-        // an earlier upload.
+    pub(crate) async fn complete_upload(
+        &self,
+        key: &str,
+        upload: String,
+        tags: Vec<String>,
+    ) -> Result<()> {
+        let (path, parts) =
+            (path(key)?, tags.into_iter().map(|content_id| PartId { content_id }).collect());
+        let Err(error) = self.client.complete_multipart(&path, &upload, parts).await else {
+            return Ok(());
+        };
+        // Despite the error, succeed if the object exists: the response may have been lost, or the
+        // `object_store` crate mistook "SlowDown" or "InternalError" in the topic name for an
+        // error. The broker reads the object back, which detects a wrong one from an earlier
+        // upload.
         self.client.head(&path).await.map(drop).map_err(|_| failed(error))
     }
 
-    /// Aborts the incomplete multipart uploads of `key`. Only a retriable error is returned. A permanent one is logged once, because it
-    /// would otherwise block all retries of the segment's upload, and the deletion of its objects.
+    /// Aborts the incomplete multipart uploads of `key`. Only a retriable error is returned. A
+    /// permanent one is logged once, because it would otherwise block all retries of the segment's
+    /// upload, and the deletion of its objects.
     pub(crate) async fn abort_uploads(&self, key: &str) -> Result<()> {
         match self.abort_listed(&path(key)?).await {
             Err(error) if error.is_retriable() => return Err(StoreError::Client(error.into())),
             Err(error) => self.abort_warning.call_once(|| {
                 tracing::warn!(
                     %error,
-                    "cannot abort incomplete uploads; allow s3:ListBucketMultipartUploads and s3:AbortMultipartUpload, \
-                     or give the bucket the lifecycle rule AbortIncompleteMultipartUpload"
+                    "cannot abort incomplete uploads; allow s3:ListBucketMultipartUploads and \
+                     s3:AbortMultipartUpload, or give the bucket the lifecycle rule \
+                     AbortIncompleteMultipartUpload"
                 );
             }),
             Ok(()) => {}
@@ -97,8 +120,8 @@ impl Bucket {
         Ok(())
     }
 
-    /// Lists and aborts the incomplete multipart uploads of `path`. One page of 1,000 is enough, because each upload attempt aborts the
-    /// earlier ones.
+    /// Lists and aborts the incomplete multipart uploads of `path`. One page of 1,000 is enough,
+    /// because each upload attempt aborts the earlier ones.
     async fn abort_listed(&self, path: &Path) -> headwater_connect_data::Result<()> {
         let mut url = format!("{}?uploads=&prefix=", self.url);
         push_encoded(&mut url, path.as_ref());
@@ -109,7 +132,8 @@ impl Bucket {
         }
         for upload in document.split("<Upload>").skip(1) {
             let id = element(upload, "UploadId").to_owned();
-            // Skip other objects' uploads, and empty upload ids: a server could treat an abort without an id as deleting the object.
+            // Skip other objects' uploads, and empty upload ids: a server could treat an abort
+            // without an id as deleting the object.
             if id.is_empty() || element(upload, "Key").rsplit('/').next() != path.filename() {
                 continue;
             }

@@ -21,10 +21,11 @@ const SERVICE: Service = Service {
     proxy_prefix: "s3.proxy",
     process_name: "process",
 };
-/// The timeout for a single S3 request, such as for one page of an object listing. Callers may apply a shorter one.
+/// The timeout for a single S3 request, such as for one page of an object listing. Callers may
+/// apply a shorter one.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(300);
-/// The maximum number of retries of one S3 request, so that a single HTTP 503 does not restart a segment's upload. After a longer outage,
-/// the broker retries the whole operation.
+/// The maximum number of retries of one S3 request, so that a single HTTP 503 does not restart a
+/// segment's upload. After a longer outage, the broker retries the whole operation.
 const MAX_RETRIES: usize = 3;
 
 fn boolean(settings: &Properties, name: &str) -> Result<Option<bool>> {
@@ -38,7 +39,12 @@ fn is_amazon(aws: &Aws) -> bool {
 
 fn connect(settings: &Properties) -> Result<Aws> {
     let context = Context::new("tiered storage", 0, FileAccess::Unrestricted);
-    Aws::new(&SERVICE, &AwsConfig::declaration(&SERVICE).parse(settings)?, &context, REQUEST_TIMEOUT)
+    Aws::new(
+        &SERVICE,
+        &AwsConfig::declaration(&SERVICE).parse(settings)?,
+        &context,
+        REQUEST_TIMEOUT,
+    )
 }
 
 fn attributes(settings: &Properties) -> Result<Attributes> {
@@ -64,18 +70,22 @@ pub(crate) fn open(settings: &Properties) -> Result<Bucket> {
     }
     if boolean(settings, "aws.certificate.check.enabled")? == Some(false) {
         return Err(ConnectError::config(
-            "aws.certificate.check.enabled=false is not supported. Add the server's CA with aws.ssl.truststore.location",
+            "aws.certificate.check.enabled=false is not supported. Add the server's CA with \
+             aws.ssl.truststore.location",
         ));
     }
     let aws = connect(settings).or_else(|error| {
-        // Retry with the region `us-east-1`, which S3-compatible servers accept. Amazon's own endpoints need an explicit region.
+        // Retry with the region `us-east-1`, which S3-compatible servers accept. Amazon's own
+        // endpoints need an explicit region.
         let mut settings = settings.clone();
         settings.entry(SERVICE.region_setting.to_owned()).or_insert_with(|| "us-east-1".to_owned());
         connect(&settings).and_then(|aws| if is_amazon(&aws) { Err(error) } else { Ok(aws) })
     })?;
     let virtual_host = aws.endpoint().replacen("://", &format!("://{name}."), 1);
-    // As AWS's SDKs do, use path-style S3 URLs if the endpoint is an IP address or the bucket name is not a single DNS label.
-    let is_path_style = boolean(settings, "s3.path.style.access.enabled")?.unwrap_or(!is_amazon(&aws))
+    // As AWS's SDKs do, use path-style S3 URLs if the endpoint is an IP address or the bucket name
+    // is not a single DNS label.
+    let is_path_style = boolean(settings, "s3.path.style.access.enabled")?
+        .unwrap_or(!is_amazon(&aws))
         || name.contains(|it: char| matches!(it, '.' | '_' | 'A'..='Z'))
         || parse_url(&virtual_host).is_err();
     let mut builder = aws
@@ -90,7 +100,9 @@ pub(crate) fn open(settings: &Properties) -> Result<Bucket> {
         _ => builder.with_unsigned_payload(true),
     };
     Ok(Bucket {
-        client: builder.build().map_err(|error| ConnectError::from_source(ErrorKind::Config, error))?,
+        client: builder
+            .build()
+            .map_err(|error| ConnectError::from_source(ErrorKind::Config, error))?,
         url: if is_path_style { format!("{}/{name}", aws.endpoint()) } else { virtual_host },
         attributes: attributes(settings)?,
         abort_warning: Once::new(),

@@ -1,11 +1,15 @@
-//! The [`ObjectStore`] of tiered storage for S3 and compatible servers, with the credentials and the HTTP client of the AWS connectors.
+//! The [`ObjectStore`] of tiered storage for S3 and compatible servers, with the credentials and
+//! the HTTP client of the AWS connectors.
 //!
 //! Invariants
-//! - Requests run on this crate's threads. A panic there fails one request, and dropping a response's future cancels its request.
-//! - Only `NoSuchKey` means that an object does not exist. A missing bucket, or a proxy's 404, is a failure.
+//! - Requests run on this crate's threads. A panic there fails one request, and dropping a
+//!   response's future cancels its request.
+//! - Only `NoSuchKey` means that an object does not exist. A missing bucket, or a proxy's 404, is a
+//!   failure.
 //! - Uploads have no checksum by default, because the broker reads each object back.
 //!
-//! This crate stores opaque objects and has no knowledge of log segments. Its caller applies the request timeouts.
+//! This crate stores opaque objects and has no knowledge of log segments. Its caller applies the
+//! request timeouts.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod bucket;
@@ -31,8 +35,8 @@ use worker::Worker;
 const MAX_THREADS: usize = 4;
 
 pub struct S3Store {
-    /// The threads that run S3 requests, each with its own S3 client and connections, so that a response body is read and copied on one
-    /// thread.
+    /// The threads that run S3 requests, each with its own S3 client and connections, so that a
+    /// response body is read and copied on one thread.
     workers: Vec<(Worker, Arc<Bucket>)>,
     next: AtomicUsize,
     prefix: String,
@@ -45,7 +49,8 @@ impl fmt::Debug for S3Store {
 }
 
 impl S3Store {
-    /// Creates the store without sending a request. `settings` are those of Aiven's `S3Storage`, such as `s3.bucket.name`.
+    /// Creates the store without sending a request. `settings` are those of Aiven's `S3Storage`,
+    /// such as `s3.bucket.name`.
     ///
     /// # Errors
     /// A setting is invalid or not supported, or a thread cannot be started.
@@ -70,7 +75,8 @@ impl S3Store {
         key: &str,
         request: impl FnOnce(Arc<Bucket>, String) -> BoxFuture<'static, Result<T, StoreError>>,
     ) -> StoreFuture<T> {
-        let (worker, bucket) = &self.workers[self.next.fetch_add(1, Ordering::Relaxed) % self.workers.len()];
+        let (worker, bucket) =
+            &self.workers[self.next.fetch_add(1, Ordering::Relaxed) % self.workers.len()];
         worker.run(request(Arc::clone(bucket), format!("{}{key}", self.prefix)))
     }
 }
@@ -84,7 +90,13 @@ impl ObjectStore for S3Store {
         self.send(key, |bucket, key| Box::pin(async move { bucket.start_upload(&key).await }))
     }
 
-    fn put_part(&self, key: &str, upload: &str, index: usize, bytes: Vec<u8>) -> StoreFuture<String> {
+    fn put_part(
+        &self,
+        key: &str,
+        upload: &str,
+        index: usize,
+        bytes: Vec<u8>,
+    ) -> StoreFuture<String> {
         let upload = upload.to_owned();
         self.send(key, |bucket, key| {
             Box::pin(async move { bucket.put_part(&key, upload, index, bytes).await })
@@ -112,6 +124,8 @@ impl ObjectStore for S3Store {
 
     fn list(&self, prefix: &str) -> StoreFuture<Vec<(String, u64)>> {
         let key_start = self.prefix.len();
-        self.send(prefix, |bucket, prefix| Box::pin(async move { bucket.list(&prefix, key_start).await }))
+        self.send(prefix, |bucket, prefix| {
+            Box::pin(async move { bucket.list(&prefix, key_start).await })
+        })
     }
 }

@@ -72,7 +72,8 @@ async fn only_the_uploads_of_the_key_are_aborted() {
     let listing = "<Upload><Key>t/a</Key><UploadId>1</UploadId></Upload><Upload><Key>t/ab</Key><UploadId>2</UploadId></Upload>";
     let (bucket, server) = bucket(vec![Reply::new(200, listing), Reply::new(204, "")]).await;
     bucket.abort_uploads("t/a").await.unwrap();
-    let requests: Vec<_> = server.state().1.iter().map(|it| format!("{} {}", it.method, it.target)).collect();
+    let requests: Vec<_> =
+        server.state().1.iter().map(|it| format!("{} {}", it.method, it.target)).collect();
     assert_eq!(requests, ["GET /logs?uploads=&prefix=t%2Fa", "DELETE /logs/t/a?uploadId=1"]);
 }
 

@@ -21,13 +21,17 @@ pub(crate) struct Worker {
 
 impl Worker {
     pub(crate) fn start(runtime: &Runtime) -> io::Result<Self> {
-        // Run the S3 client on an I/O pool thread, whose batch scheduling policy keeps it from preempting network threads.
+        // Run the S3 client on an I/O pool thread, whose batch scheduling policy keeps it from
+        // preempting network threads.
         let thread = runtime.io_pool("remote-s3", 1, 1)?;
-        let executor =
-            Builder::new_current_thread().enable_all().max_blocking_threads(MAX_BLOCKING_THREADS).build()?;
+        let executor = Builder::new_current_thread()
+            .enable_all()
+            .max_blocking_threads(MAX_BLOCKING_THREADS)
+            .build()?;
         let (stop, stopped) = oneshot::channel();
         let worker = Self { executor: executor.handle().clone(), _stop: stop };
-        // Exempt the whole executor from abort-on-panic, including the HTTP client's tasks. Tokio catches each task's panic.
+        // Exempt the whole executor from abort-on-panic, including the HTTP client's tasks. Tokio
+        // catches each task's panic.
         thread.submit_now(Box::new(move || drop(exempt(move || executor.block_on(stopped)))));
         Ok(worker)
     }

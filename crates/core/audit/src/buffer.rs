@@ -1,21 +1,27 @@
-//! Buffers audit events until they are written. Repeated events, and events that exceed the rate or queue limits, are only counted.
+//! Buffers audit events until they are written. Repeated events, and events that exceed the rate or
+//! queue limits, are only counted.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use crate::{Category, Event, Outcome, PARTITIONS};
 
-/// The period during which repeats of an audit event are only counted. The count is written to the audit log when the period ends.
+/// The period during which repeats of an audit event are only counted. The count is written to the
+/// audit log when the period ends.
 const REPEAT_WINDOW_MS: u64 = 60_000;
 /// The minimum interval between reports that audit events were dropped.
 const OMISSION_INTERVAL_MS: u64 = 1_000;
-/// The burst capacity of the audit event rate limiter, expressed as this many milliseconds' worth of events.
+/// The burst capacity of the audit event rate limiter, expressed as this many milliseconds' worth
+/// of events.
 const BURST_MS: u64 = 100_000;
-/// For each audit topic partition, the maximum number of queued events, and of distinct events whose repetitions are being counted.
+/// For each audit topic partition, the maximum number of queued events, and of distinct events
+/// whose repetitions are being counted.
 const MAX_QUEUED: usize = 5_000;
 const MAX_REPEATING: usize = 1_000;
-/// The maximum events per batch, so that a batch stays below 1 MiB even if JSON escapes every character.
+/// The maximum events per batch, so that a batch stays below 1 MiB even if JSON escapes every
+/// character.
 const MAX_BATCH: usize = 40;
-/// The rate limiter tokens that one audit event consumes. A limit of N events per second refills N tokens per millisecond.
+/// The rate limiter tokens that one audit event consumes. A limit of N events per second refills N
+/// tokens per millisecond.
 const COST: u64 = 1_000;
 
 /// The numbers of omitted and queued audit events, for metrics.
@@ -38,11 +44,12 @@ pub struct Buffer {
 #[derive(Debug, Default)]
 struct Partition {
     queue: VecDeque<Event>,
-    /// How much of the audit rate limiter's burst capacity was used at the time `charged_ms`. Each event adds to it, and it decreases
-    /// over time.
+    /// How much of the audit rate limiter's burst capacity was used at the time `charged_ms`. Each
+    /// event adds to it, and it decreases over time.
     debt: u64,
     charged_ms: u64,
-    /// How often each audit event has been repeated. Events that differ only in their timestamp count as the same.
+    /// How often each audit event has been repeated. Events that differ only in their timestamp
+    /// count as the same.
     repeating: BTreeMap<Event, Repetitions>,
     /// The pending audit event that reports that other events were dropped.
     omission: Option<Event>,
@@ -65,7 +72,8 @@ impl Buffer {
 
     pub fn push(&mut self, now_ms: u64, mut event: Event) {
         event.truncate();
-        // Never merge repeated administrative changes (audit partition 0) into a count, because their order matters.
+        // Never merge repeated administrative changes (audit partition 0) into a count, because
+        // their order matters.
         let key = (event.partition() != 0).then(|| Event { time: 0, ..event.clone() });
         let partition = &mut self.partitions[event.partition()];
         if let Some(repetitions) = key.as_ref().and_then(|key| partition.repeating.get_mut(key)) {
@@ -73,35 +81,40 @@ impl Buffer {
             repetitions.last_time = event.time;
             return;
         }
-        if partition.queue.len() >= MAX_QUEUED || !partition.charge(now_ms, self.events_per_second) {
+        if partition.queue.len() >= MAX_QUEUED || !partition.charge(now_ms, self.events_per_second)
+        {
             return partition.omit(event);
         }
         if let Some(key) = key.filter(|_| partition.repeating.len() < MAX_REPEATING) {
-            partition
-                .repeating
-                .insert(key, Repetitions { end_ms: now_ms + REPEAT_WINDOW_MS, count: 0, last_time: 0 });
+            partition.repeating.insert(
+                key,
+                Repetitions { end_ms: now_ms + REPEAT_WINDOW_MS, count: 0, last_time: 0 },
+            );
         }
         partition.queue.push_back(event);
     }
 
-    /// Queues the summary events that are due at `now_ms`, which report how many audit events were repeated or omitted. At shutdown, pass
-    /// `u64::MAX` to queue all of them.
+    /// Queues the summary events that are due at `now_ms`, which report how many audit events were
+    /// repeated or omitted. At shutdown, pass `u64::MAX` to queue all of them.
     pub fn advance(&mut self, now_ms: u64) {
         self.partitions.iter_mut().for_each(|partition| partition.advance(now_ms));
     }
 
-    /// The next events of a partition. They stay in the buffer until they are [acknowledged](Self::acknowledge).
+    /// The next events of a partition. They stay in the buffer until they are
+    /// [acknowledged](Self::acknowledge).
     #[must_use]
     pub fn batch(&self, partition: usize) -> Vec<Event> {
         self.partitions[partition].queue.iter().take(MAX_BATCH).cloned().collect()
     }
 
-    /// Removes the oldest `count` audit events from a partition's queue, after they have been written.
+    /// Removes the oldest `count` audit events from a partition's queue, after they have been
+    /// written.
     pub fn acknowledge(&mut self, partition: usize, count: usize) {
         self.partitions[partition].queue.drain(..count);
     }
 
-    /// Whether the buffer has no pending audit events, so that there is nothing to write until the next [`Self::push`].
+    /// Whether the buffer has no pending audit events, so that there is nothing to write until the
+    /// next [`Self::push`].
     #[must_use]
     pub fn is_idle(&self) -> bool {
         self.partitions
@@ -117,16 +130,21 @@ impl Buffer {
         }
     }
 
-    /// Removes and returns all buffered audit events. Used at shutdown for the events that could not be written.
+    /// Removes and returns all buffered audit events. Used at shutdown for the events that could
+    /// not be written.
     pub fn drain(&mut self) -> Vec<Event> {
         self.advance(u64::MAX);
-        self.partitions.iter_mut().flat_map(|it| it.queue.drain(..).chain(it.omission.take())).collect()
+        self.partitions
+            .iter_mut()
+            .flat_map(|it| it.queue.drain(..).chain(it.omission.take()))
+            .collect()
     }
 }
 
 impl Partition {
     fn charge(&mut self, now_ms: u64, rate: u64) -> bool {
-        self.debt = self.debt.saturating_sub(now_ms.saturating_sub(self.charged_ms).saturating_mul(rate));
+        self.debt =
+            self.debt.saturating_sub(now_ms.saturating_sub(self.charged_ms).saturating_mul(rate));
         self.charged_ms = self.charged_ms.max(now_ms);
         let is_allowed = self.debt + COST <= rate.saturating_mul(BURST_MS);
         if is_allowed {
@@ -164,9 +182,14 @@ impl Partition {
             end_ms > now_ms
         });
         for event in due {
-            if self.queue.len() < MAX_QUEUED { self.queue.push_back(event) } else { self.omit(event) }
+            if self.queue.len() < MAX_QUEUED {
+                self.queue.push_back(event)
+            } else {
+                self.omit(event)
+            }
         }
-        // Queue the event that reports dropped audit events even if the queue is full; it may exceed the limit by one.
+        // Queue the event that reports dropped audit events even if the queue is full; it may
+        // exceed the limit by one.
         if now_ms >= self.next_omission_ms
             && self.queue.len() <= MAX_QUEUED
             && let Some(report) = self.omission.take()
@@ -243,7 +266,10 @@ mod tests {
     fn the_largest_batch_fits_the_default_message_size() {
         let mut buffer = Buffer::new(1);
         let text = "\u{1}".repeat(5_000);
-        let event = Event { action: text.clone(), ..change().principal(&text).resource(&text).detail(&text) };
+        let event = Event {
+            action: text.clone(),
+            ..change().principal(&text).resource(&text).detail(&text)
+        };
         (0..100).for_each(|_| buffer.push(0, event.clone()));
         assert!(buffer.batch(0).iter().map(|it| it.to_json().len()).sum::<usize>() < 1_000_000);
     }

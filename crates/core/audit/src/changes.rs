@@ -8,7 +8,8 @@ use headwater_protocol::{ApiKey, Message, Reader, Request};
 
 use crate::{Category, Event, Outcome, requests};
 
-/// The maximum changes listed per request. A change's description can be a hundred times the size of its part of the request.
+/// The maximum changes listed per request. A change's description can be a hundred times the size
+/// of its part of the request.
 const MAX_CHANGES: usize = 10_000;
 
 /// One audited change in a request: the affected resource and the details of the change.
@@ -19,7 +20,8 @@ pub(crate) struct Change {
     pub detail: String,
 }
 
-/// The changes that one request asks for, for the audit log. Only the first [`MAX_CHANGES`] are listed; the rest are counted.
+/// The changes that one request asks for, for the audit log. Only the first [`MAX_CHANGES`] are
+/// listed; the rest are counted.
 #[derive(Default)]
 pub(crate) struct ChangeList {
     listed: Vec<Change>,
@@ -29,7 +31,11 @@ pub(crate) struct ChangeList {
 impl Extend<Change> for ChangeList {
     fn extend<I: IntoIterator<Item = Change>>(&mut self, changes: I) {
         for change in changes {
-            if self.listed.len() < MAX_CHANGES { self.listed.push(change) } else { self.omitted += 1 }
+            if self.listed.len() < MAX_CHANGES {
+                self.listed.push(change)
+            } else {
+                self.omitted += 1
+            }
         }
     }
 }
@@ -54,7 +60,8 @@ pub(crate) struct Results {
 }
 
 impl Results {
-    /// Records the error code of the change identified by `key`. If there are several, the first nonzero code is kept.
+    /// Records the error code of the change identified by `key`. If there are several, the first
+    /// nonzero code is kept.
     pub fn add(&mut self, key: impl ToString, code: i16) {
         if let Some(result @ 0) = self.by_key.get_mut(&key.to_string()) {
             *result = code;
@@ -70,7 +77,8 @@ pub(crate) trait Audited: Request {
         false
     }
 
-    /// Collects the error codes of the response. By default, any error applies to the whole request.
+    /// Collects the error codes of the response. By default, any error applies to the whole
+    /// request.
     fn results(response: Self::Response, results: &mut Results) {
         response.visit_error_codes(&mut |code| {
             if results.overall == 0 {
@@ -80,7 +88,8 @@ pub(crate) trait Audited: Request {
     }
 }
 
-/// The changes that an administrative request asks for, kept for the audit log until its response shows their outcomes.
+/// The changes that an administrative request asks for, kept for the audit log until its response
+/// shows their outcomes.
 pub struct Changes {
     api: ApiKey,
     version: i16,
@@ -89,22 +98,30 @@ pub struct Changes {
 }
 
 impl Changes {
-    /// Decodes the changes of a request. `None` if it is not administrative, only validates, or is malformed.
+    /// Decodes the changes of a request. `None` if it is not administrative, only validates, or is
+    /// malformed.
     #[must_use]
     pub fn of_request(api: ApiKey, version: i16, body: &[u8]) -> Option<Self> {
         requests::reader(api)?(version, body)
     }
 
     pub(crate) fn read<R: Audited>(version: i16, body: &[u8]) -> Option<Self> {
-        let request =
-            R::decode_message(&mut Reader::new(body), version).ok().filter(|it| !it.validates_only())?;
-        Some(Self { api: R::API, version, changes: request.changes(), read_results: read_results::<R> })
+        let request = R::decode_message(&mut Reader::new(body), version)
+            .ok()
+            .filter(|it| !it.validates_only())?;
+        Some(Self {
+            api: R::API,
+            version,
+            changes: request.changes(),
+            read_results: read_results::<R>,
+        })
     }
 
-    /// Creates one audit event for each change in the request. The outcomes are read from the complete `response` frame, and are unknown
-    /// without it.
+    /// Creates one audit event for each change in the request. The outcomes are read from the
+    /// complete `response` frame, and are unknown without it.
     pub fn into_events(self, response: Option<&[u8]>) -> impl Iterator<Item = Event> + use<> {
-        let results = response.and_then(|frame| (self.read_results)(frame, self.version, &self.changes));
+        let results =
+            response.and_then(|frame| (self.read_results)(frame, self.version, &self.changes));
         let action = self.api.row().name;
         let ChangeList { listed, omitted } = self.changes;
         let rest = (omitted > 0).then(|| Event {
@@ -114,7 +131,9 @@ impl Changes {
         });
         let events = listed.into_iter().map(move |Change { key, resource, detail }| {
             let code = results.as_ref().map(|it| {
-                ErrorCode::from_code(*it.by_key.get(&key).filter(|code| **code != 0).unwrap_or(&it.overall))
+                ErrorCode::from_code(
+                    *it.by_key.get(&key).filter(|code| **code != 0).unwrap_or(&it.overall),
+                )
             });
             let outcome = match code {
                 None | Some(ErrorCode::RequestTimedOut) => Outcome::Unknown,
@@ -124,9 +143,13 @@ impl Changes {
             };
             let resource =
                 results.as_ref().and_then(|it| it.resources.get(&key).cloned()).unwrap_or(resource);
-            // Record only the error code's name in the audit event, because the error message can quote a sensitive value.
+            // Record only the error code's name in the audit event, because the error message can
+            // quote a sensitive value.
             let error = code.filter(|code| code.is_error()).map_or("", |code| code.name());
-            Event::new(Category::Change, outcome, action).resource(resource).detail(detail).error(error)
+            Event::new(Category::Change, outcome, action)
+                .resource(resource)
+                .detail(detail)
+                .error(error)
         });
         events.chain(rest)
     }

@@ -1,4 +1,5 @@
-//! One record of the audit topic. Its JSON is a stored format: fields can be added, but not changed.
+//! One record of the audit topic. Its JSON is a stored format: fields can be added, but not
+//! changed.
 
 use serde::{Deserialize, Serialize};
 
@@ -40,7 +41,8 @@ pub struct Event {
     pub time: i64,
     pub category: Category,
     pub outcome: Outcome,
-    /// The principal, such as `User:ann`. After a failed authentication it is only what the client claimed.
+    /// The principal, such as `User:ann`. After a failed authentication it is only what the client
+    /// claimed.
     pub principal: String,
     pub action: String,
     pub resource: String,
@@ -51,7 +53,8 @@ pub struct Event {
     pub client: String,
     /// `broker`, or the name of a service.
     pub source: String,
-    /// The process that recorded the event: a node's id, or the address of the process that hosts the HTTP services.
+    /// The process that recorded the event: a node's id, or the address of the process that hosts
+    /// the HTTP services.
     pub instance: String,
     /// The number of occurrences that this event reports.
     pub count: u64,
@@ -88,7 +91,8 @@ impl Event {
         Self { client: client.into(), ..self }
     }
 
-    /// The audit topic partition: 0 for changes, 1 for denials and refused changes, 2 for authentications and 3 for failed ones.
+    /// The audit topic partition: 0 for changes, 1 for denials and refused changes, 2 for
+    /// authentications and 3 for failed ones.
     #[must_use]
     pub fn partition(&self) -> usize {
         match (self.category, self.outcome) {

@@ -41,7 +41,8 @@ const BROKER_LOGGER: i8 = 8;
 const CLIENT_METRICS: i8 = 16;
 const GROUP: i8 = 32;
 
-/// The resource name logged for every delegation token, because requests identify a token by its secret.
+/// The resource name logged for every delegation token, because requests identify a token by its
+/// secret.
 const TOKEN: &str = "DELEGATION_TOKEN";
 
 type ReadRequest = fn(i16, &[u8]) -> Option<Changes>;
@@ -82,7 +83,8 @@ pub(crate) fn change(resource: String, detail: String) -> Change {
     Change { key: resource.clone(), resource, detail }
 }
 
-/// The audit entry for a change of a group's offsets. The group id is truncated, because it is repeated for each partition.
+/// The audit entry for a change of a group's offsets. The group id is truncated, because it is
+/// repeated for each partition.
 pub(crate) fn of_group(group: &str, key: String, suffix: &str) -> Change {
     Change { resource: format!("GROUP {group:.255}"), detail: format!("{key}{suffix}"), key }
 }
@@ -113,8 +115,8 @@ fn configured(kind: i8, name: &str) -> String {
     format!("{kind} {name}")
 }
 
-/// Formats a setting as `name=value` for the audit log. The value is hidden for unknown settings, passwords, and URLs, which can contain
-/// a password.
+/// Formats a setting as `name=value` for the audit log. The value is hidden for unknown settings,
+/// passwords, and URLs, which can contain a password.
 fn setting(kind: i8, name: &str, value: Option<&str>) -> String {
     let definition = match kind {
         TOPIC => config::topic::definition(name),
@@ -123,8 +125,8 @@ fn setting(kind: i8, name: &str, value: Option<&str>) -> String {
         GROUP => config::group::definition(name),
         _ => None,
     };
-    let is_public =
-        kind == BROKER_LOGGER || definition.is_some_and(|it| !it.is_sensitive()) && !name.ends_with(".url");
+    let is_public = kind == BROKER_LOGGER
+        || definition.is_some_and(|it| !it.is_sensitive()) && !name.ends_with(".url");
     format!("{name}={}", if is_public { value.unwrap_or_default() } else { "[hidden]" })
 }
 
@@ -144,17 +146,22 @@ fn entry(permission: i8, principal: &str, operation: i8, host: &str) -> String {
 }
 
 fn quota<'a>(entity: impl Iterator<Item = (&'a String, &'a Option<String>)>) -> String {
-    let parts = entity.map(|(kind, name)| format!("{kind}={}", name.as_deref().unwrap_or("(default)")));
+    let parts =
+        entity.map(|(kind, name)| format!("{kind}={}", name.as_deref().unwrap_or("(default)")));
     format!("QUOTA {}", list(BTreeSet::from_iter(parts)))
 }
 
 impl Audited for CreateTopicsRequest {
     fn changes(&self) -> ChangeList {
         let describe = |it: &CreatableTopic| {
-            let sizes = [("partitions", it.num_partitions), ("replicas", it.replication_factor.into())];
             let sizes =
-                sizes.into_iter().filter(|(_, size)| *size > 0).map(|(name, size)| format!("{name}={size}"));
-            let settings = it.configs.iter().map(|it| setting(TOPIC, &it.name, it.value.as_deref()));
+                [("partitions", it.num_partitions), ("replicas", it.replication_factor.into())];
+            let sizes = sizes
+                .into_iter()
+                .filter(|(_, size)| *size > 0)
+                .map(|(name, size)| format!("{name}={size}"));
+            let settings =
+                it.configs.iter().map(|it| setting(TOPIC, &it.name, it.value.as_deref()));
             change(topic(&it.name), list(sizes.chain(settings)))
         };
         self.topics.iter().map(describe).collect()
@@ -171,7 +178,8 @@ impl Audited for CreateTopicsRequest {
 
 impl Audited for DeleteTopicsRequest {
     fn changes(&self) -> ChangeList {
-        let names = self.topics.iter().map(|it| it.name.clone().unwrap_or_else(|| it.topic_id.to_string()));
+        let names =
+            self.topics.iter().map(|it| it.name.clone().unwrap_or_else(|| it.topic_id.to_string()));
         names
             .chain(self.topic_names.iter().cloned())
             .map(|name| change(topic(&name), String::new()))
@@ -192,7 +200,10 @@ impl Audited for DeleteTopicsRequest {
 
 impl Audited for CreatePartitionsRequest {
     fn changes(&self) -> ChangeList {
-        self.topics.iter().map(|it| change(topic(&it.name), format!("partitions={}", it.count))).collect()
+        self.topics
+            .iter()
+            .map(|it| change(topic(&it.name), format!("partitions={}", it.count)))
+            .collect()
     }
 
     fn validates_only(&self) -> bool {
@@ -221,10 +232,9 @@ impl Audited for DeleteRecordsRequest {
 
     fn results(response: Self::Response, results: &mut Results) {
         for topic in &response.topics {
-            topic
-                .partitions
-                .iter()
-                .for_each(|it| results.add(partition(&topic.name, it.partition_index), it.error_code));
+            topic.partitions.iter().for_each(|it| {
+                results.add(partition(&topic.name, it.partition_index), it.error_code)
+            });
         }
     }
 }
@@ -246,10 +256,9 @@ impl Audited for AlterPartitionReassignmentsRequest {
     fn results(response: Self::Response, results: &mut Results) {
         results.overall = response.error_code;
         for topic in &response.responses {
-            topic
-                .partitions
-                .iter()
-                .for_each(|it| results.add(partition(&topic.name, it.partition_index), it.error_code));
+            topic.partitions.iter().for_each(|it| {
+                results.add(partition(&topic.name, it.partition_index), it.error_code)
+            });
         }
     }
 }
@@ -259,8 +268,9 @@ impl Audited for AlterReplicaLogDirsRequest {
         let mut changes = ChangeList::default();
         for directory in &self.dirs {
             for topic in &directory.topics {
-                let moved =
-                    |index: &i32| change(partition(&topic.name, *index), format!("{:.255}", directory.path));
+                let moved = |index: &i32| {
+                    change(partition(&topic.name, *index), format!("{:.255}", directory.path))
+                };
                 changes.extend(topic.partitions.iter().map(moved));
             }
         }
@@ -269,10 +279,9 @@ impl Audited for AlterReplicaLogDirsRequest {
 
     fn results(response: Self::Response, results: &mut Results) {
         for topic in &response.results {
-            topic
-                .partitions
-                .iter()
-                .for_each(|it| results.add(partition(&topic.topic_name, it.partition_index), it.error_code));
+            topic.partitions.iter().for_each(|it| {
+                results.add(partition(&topic.topic_name, it.partition_index), it.error_code)
+            });
         }
     }
 }
@@ -283,18 +292,18 @@ impl Audited for ElectLeadersRequest {
         let Some(topics) = &self.topic_partitions else {
             return ChangeList::from_iter([change("CLUSTER".to_owned(), kind.to_owned())]);
         };
-        let partitions =
-            topics.iter().flat_map(|it| it.partitions.iter().map(|index| partition(&it.topic, *index)));
+        let partitions = topics
+            .iter()
+            .flat_map(|it| it.partitions.iter().map(|index| partition(&it.topic, *index)));
         partitions.map(|it| change(it, kind.to_owned())).collect()
     }
 
     fn results(response: Self::Response, results: &mut Results) {
         results.overall = response.error_code;
         for topic in &response.replica_election_results {
-            topic
-                .partition_result
-                .iter()
-                .for_each(|it| results.add(partition(&topic.topic, it.partition_id), it.error_code));
+            topic.partition_result.iter().for_each(|it| {
+                results.add(partition(&topic.topic, it.partition_id), it.error_code)
+            });
         }
     }
 }
@@ -316,10 +325,9 @@ impl Audited for AlterConfigsRequest {
     }
 
     fn results(response: Self::Response, results: &mut Results) {
-        response
-            .responses
-            .iter()
-            .for_each(|it| results.add(configured(it.resource_type, &it.resource_name), it.error_code));
+        response.responses.iter().for_each(|it| {
+            results.add(configured(it.resource_type, &it.resource_name), it.error_code)
+        });
     }
 }
 
@@ -345,10 +353,9 @@ impl Audited for IncrementalAlterConfigsRequest {
     }
 
     fn results(response: Self::Response, results: &mut Results) {
-        response
-            .responses
-            .iter()
-            .for_each(|it| results.add(configured(it.resource_type, &it.resource_name), it.error_code));
+        response.responses.iter().for_each(|it| {
+            results.add(configured(it.resource_type, &it.resource_name), it.error_code)
+        });
     }
 }
 
@@ -363,15 +370,20 @@ impl Audited for CreateAclsRequest {
     }
 
     fn results(response: Self::Response, results: &mut Results) {
-        response.results.iter().enumerate().for_each(|(index, it)| results.add(index, it.error_code));
+        response
+            .results
+            .iter()
+            .enumerate()
+            .for_each(|(index, it)| results.add(index, it.error_code));
     }
 }
 
 impl Audited for DeleteAclsRequest {
     fn changes(&self) -> ChangeList {
         let changes = self.filters.iter().enumerate().map(|(index, it)| {
-            let [name, principal, host] = [&it.resource_name_filter, &it.principal_filter, &it.host_filter]
-                .map(|it| it.as_deref().unwrap_or("(any)"));
+            let [name, principal, host] =
+                [&it.resource_name_filter, &it.principal_filter, &it.host_filter]
+                    .map(|it| it.as_deref().unwrap_or("(any)"));
             Change {
                 key: index.to_string(),
                 resource: pattern(it.resource_type_filter, name, it.pattern_type_filter),
@@ -382,7 +394,11 @@ impl Audited for DeleteAclsRequest {
     }
 
     fn results(response: Self::Response, results: &mut Results) {
-        response.filter_results.iter().enumerate().for_each(|(index, it)| results.add(index, it.error_code));
+        response
+            .filter_results
+            .iter()
+            .enumerate()
+            .for_each(|(index, it)| results.add(index, it.error_code));
     }
 }
 
@@ -398,7 +414,10 @@ impl Audited for AlterUserScramCredentialsRequest {
     }
 
     fn results(response: Self::Response, results: &mut Results) {
-        response.results.iter().for_each(|it| results.add(format!("USER {}", it.user), it.error_code));
+        response
+            .results
+            .iter()
+            .for_each(|it| results.add(format!("USER {}", it.user), it.error_code));
     }
 }
 
@@ -409,7 +428,10 @@ impl Audited for AlterClientQuotasRequest {
                 true => format!("delete {}", it.key),
                 false => format!("{}={}", it.key, it.value),
             });
-            change(quota(entry.entity.iter().map(|it| (&it.entity_type, &it.entity_name))), list(values))
+            change(
+                quota(entry.entity.iter().map(|it| (&it.entity_type, &it.entity_name))),
+                list(values),
+            )
         });
         changes.collect()
     }
@@ -430,21 +452,30 @@ impl Audited for AlterClientQuotasRequest {
 
 impl Audited for CreateDelegationTokenRequest {
     fn changes(&self) -> ChangeList {
-        let owner =
-            self.owner_principal_name.iter().filter(|it| !it.is_empty()).map(|it| format!("owner={it}"));
+        let owner = self
+            .owner_principal_name
+            .iter()
+            .filter(|it| !it.is_empty())
+            .map(|it| format!("owner={it}"));
         ChangeList::from_iter([change(TOKEN.to_owned(), list(owner))])
     }
 }
 
 impl Audited for RenewDelegationTokenRequest {
     fn changes(&self) -> ChangeList {
-        ChangeList::from_iter([change(TOKEN.to_owned(), format!("for {} ms", self.renew_period_ms))])
+        ChangeList::from_iter([change(
+            TOKEN.to_owned(),
+            format!("for {} ms", self.renew_period_ms),
+        )])
     }
 }
 
 impl Audited for ExpireDelegationTokenRequest {
     fn changes(&self) -> ChangeList {
-        ChangeList::from_iter([change(TOKEN.to_owned(), format!("in {} ms", self.expiry_time_period_ms))])
+        ChangeList::from_iter([change(
+            TOKEN.to_owned(),
+            format!("in {} ms", self.expiry_time_period_ms),
+        )])
     }
 }
 
@@ -454,7 +485,10 @@ impl Audited for DeleteGroupsRequest {
     }
 
     fn results(response: Self::Response, results: &mut Results) {
-        response.results.iter().for_each(|it| results.add(format!("GROUP {}", it.group_id), it.error_code));
+        response
+            .results
+            .iter()
+            .for_each(|it| results.add(format!("GROUP {}", it.group_id), it.error_code));
     }
 }
 
@@ -463,17 +497,18 @@ impl Audited for OffsetDeleteRequest {
         let partitions =
             self.topics.iter().flat_map(|topic| topic.partitions.iter().map(move |it| (topic, it)));
         partitions
-            .map(|(topic, it)| of_group(&self.group_id, partition(&topic.name, it.partition_index), ""))
+            .map(|(topic, it)| {
+                of_group(&self.group_id, partition(&topic.name, it.partition_index), "")
+            })
             .collect()
     }
 
     fn results(response: Self::Response, results: &mut Results) {
         results.overall = response.error_code;
         for topic in &response.topics {
-            topic
-                .partitions
-                .iter()
-                .for_each(|it| results.add(partition(&topic.name, it.partition_index), it.error_code));
+            topic.partitions.iter().for_each(|it| {
+                results.add(partition(&topic.name, it.partition_index), it.error_code)
+            });
         }
     }
 }
@@ -496,10 +531,9 @@ impl Audited for AlterShareGroupOffsetsRequest {
     fn results(response: Self::Response, results: &mut Results) {
         results.overall = response.error_code;
         for topic in &response.responses {
-            topic
-                .partitions
-                .iter()
-                .for_each(|it| results.add(partition(&topic.topic_name, it.partition_index), it.error_code));
+            topic.partitions.iter().for_each(|it| {
+                results.add(partition(&topic.topic_name, it.partition_index), it.error_code)
+            });
         }
     }
 }
@@ -519,7 +553,9 @@ impl Audited for UpdateFeaturesRequest {
     fn changes(&self) -> ChangeList {
         self.feature_updates
             .iter()
-            .map(|it| change(format!("FEATURE {}", it.feature), format!("level={}", it.max_version_level)))
+            .map(|it| {
+                change(format!("FEATURE {}", it.feature), format!("level={}", it.max_version_level))
+            })
             .collect()
     }
 

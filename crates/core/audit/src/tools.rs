@@ -1,5 +1,5 @@
-//! Recognizes offset resets and transaction aborts by admin tools, for the audit log. They use the same APIs as consumers, producers and
-//! coordinators, so only the client id distinguishes them.
+//! Recognizes offset resets and transaction aborts by admin tools, for the audit log. They use the
+//! same APIs as consumers, producers and coordinators, so only the client id distinguishes them.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::init_producer_id_request::InitProducerIdRequest;
@@ -11,13 +11,20 @@ use crate::requests::{change, of_group, partition};
 
 /// The prefix of the default client id that Java's admin client and Headwater's tools use.
 const ADMIN_CLIENT: &str = "adminclient-";
-/// The client id suffix of transaction coordinators. Their WriteTxnMarkers requests are not audited.
+/// The client id suffix of transaction coordinators. Their WriteTxnMarkers requests are not
+/// audited.
 const COORDINATOR: &str = "-txn-marker-sender";
 
 impl Changes {
-    /// Decodes an offset reset or a transaction abort. `None` for ordinary traffic, which is not decoded.
+    /// Decodes an offset reset or a transaction abort. `None` for ordinary traffic, which is not
+    /// decoded.
     #[must_use]
-    pub fn of_tool_request(api: ApiKey, version: i16, client_id: &str, body: &[u8]) -> Option<Self> {
+    pub fn of_tool_request(
+        api: ApiKey,
+        version: i16,
+        client_id: &str,
+        body: &[u8],
+    ) -> Option<Self> {
         match api {
             ApiKey::OffsetCommit if client_id.starts_with(ADMIN_CLIENT) => {
                 Self::read::<OffsetCommitRequest>(version, body)
@@ -64,7 +71,8 @@ impl Audited for OffsetCommitRequest {
 impl Audited for InitProducerIdRequest {
     fn changes(&self) -> ChangeList {
         let ids = self.transactional_id.iter();
-        ids.map(|id| change(format!("TRANSACTIONAL_ID {id}"), "fence the producer".to_owned())).collect()
+        ids.map(|id| change(format!("TRANSACTIONAL_ID {id}"), "fence the producer".to_owned()))
+            .collect()
     }
 }
 
@@ -92,8 +100,10 @@ impl Audited for WriteTxnMarkersRequest {
         for marker in &response.markers {
             for topic in &marker.topics {
                 for it in &topic.partitions {
-                    results
-                        .add(marker_key(marker.producer_id, &topic.name, it.partition_index), it.error_code);
+                    results.add(
+                        marker_key(marker.producer_id, &topic.name, it.partition_index),
+                        it.error_code,
+                    );
                 }
             }
         }

@@ -17,7 +17,8 @@ pub enum ErrorKind {
     Fatal,
 }
 
-/// An error with a message for the user. The message is complete without the source, and never contains a password.
+/// An error with a message for the user. The message is complete without the source, and never
+/// contains a password.
 #[derive(Clone)]
 pub struct ConnectError {
     kind: ErrorKind,
@@ -25,8 +26,8 @@ pub struct ConnectError {
     source: Option<Arc<Source>>,
 }
 
-/// Wraps an error's source so that a pointer to it is one word. Errors must be small, because converting each field of each record
-/// returns a `Result`.
+/// Wraps an error's source so that a pointer to it is one word. Errors must be small, because
+/// converting each field of each record returns a `Result`.
 struct Source(Box<dyn Error + Send + Sync>);
 
 pub type Result<T, E = ConnectError> = std::result::Result<T, E>;
@@ -86,7 +87,8 @@ impl ConnectError {
 
     /// The first error of this type in the chain of sources.
     pub fn find_source<E: Error + 'static>(&self) -> Option<&E> {
-        std::iter::successors(self.source(), |&error| error.source()).find_map(|error| error.downcast_ref())
+        std::iter::successors(self.source(), |&error| error.source())
+            .find_map(|error| error.downcast_ref())
     }
 
     /// The exception that a Java worker would name in a dead letter's headers.
@@ -106,7 +108,8 @@ impl fmt::Display for ConnectError {
     }
 }
 
-/// Prints only the error's kind and message. The underlying cause is omitted, because a database driver's error can contain a password.
+/// Prints only the error's kind and message. The underlying cause is omitted, because a database
+/// driver's error can contain a password.
 impl fmt::Debug for ConnectError {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter

@@ -1,13 +1,18 @@
-//! The data model of Kafka Connect, its converters, transforms and predicates, and setting definitions.
+//! The data model of Kafka Connect, its converters, transforms and predicates, and setting
+//! definitions.
 //!
-//! A connector reads or writes [`Record`]s, whose key and value are a [`Value`] with an optional [`Schema`]. A [`Transform`] changes a
-//! record, and a [`Converter`] turns values into the bytes of a topic and back. Each plugin describes its settings in a [`ConfigDef`],
-//! which [`settings!`] generates together with a typed struct.
+//! A connector reads or writes [`Record`]s, whose key and value are a [`Value`] with an optional
+//! [`Schema`]. A [`Transform`] changes a record, and a [`Converter`] turns values into the bytes of
+//! a topic and back. Each plugin describes its settings in a [`ConfigDef`], which [`settings!`]
+//! generates together with a typed struct.
 //!
 //! Invariants:
-//! - A schema is immutable and shared. Converters and transforms cache by its identity, so a source builds a table's schema once.
-//! - A value with a logical type has its own variant (`Decimal`, `Date`, `Time`, `Timestamp`), never the underlying bytes or integer.
-//! - Maps keep their insertion order. Java's order depends on hash codes. `docs/connectors/converters.md` has the other differences.
+//! - A schema is immutable and shared. Converters and transforms cache by its identity, so a source
+//!   builds a table's schema once.
+//! - A value with a logical type has its own variant (`Decimal`, `Date`, `Time`, `Timestamp`),
+//!   never the underlying bytes or integer.
+//! - Maps keep their insertion order. Java's order depends on hash codes.
+//!   `docs/connectors/converters.md` has the other differences.
 //!
 //! This crate does not know brokers, tasks, offsets or the Schema Registry.
 

@@ -12,13 +12,15 @@ pub enum Written {
 
 /// Converts a record's keys, or its values, to the bytes in a topic and back.
 pub trait Converter: Send {
-    /// Serializes a key or value and appends it to `out`. After an error, `out` may end with partial output.
+    /// Serializes a key or value and appends it to `out`. After an error, `out` may end with
+    /// partial output.
     fn serialize(&mut self, data: &SchemaAndValue, out: &mut Vec<u8>) -> Result<Written>;
 
     fn deserialize(&mut self, bytes: Option<&[u8]>) -> Result<SchemaAndValue>;
 }
 
-/// The trait of header converters. It is the same as for keys and values, although the available converter classes differ.
+/// The trait of header converters. It is the same as for keys and values, although the available
+/// converter classes differ.
 pub use self::Converter as HeaderConverter;
 
 /// A single message transform.
@@ -32,8 +34,8 @@ pub trait Predicate: Send {
     fn test(&self, record: &Record) -> Result<bool>;
 }
 
-/// A converter, transform or predicate plugin (the trait `T`): the Java class name that selects it, its setting definitions and its
-/// constructor.
+/// A converter, transform or predicate plugin (the trait `T`): the Java class name that selects it,
+/// its setting definitions and its constructor.
 pub struct Plugin<T: ?Sized> {
     /// The Java class name, such as `org.apache.kafka.connect.transforms.Cast$Value`.
     pub class: &'static str,
@@ -42,14 +44,19 @@ pub struct Plugin<T: ?Sized> {
 }
 
 impl<T: ?Sized> Plugin<T> {
-    /// Creates an instance of the plugin. The names in `settings` must already have the plugin's prefix, such as `value.converter.`,
-    /// removed.
+    /// Creates an instance of the plugin. The names in `settings` must already have the plugin's
+    /// prefix, such as `value.converter.`, removed.
     pub fn create(&self, settings: &Properties) -> Result<Box<T>> {
         (self.create)(settings)
     }
 
-    /// Finds a plugin by its class name or by an alias: the name without its package, with or without `suffix`.
-    pub(crate) fn find(plugins: &'static [Self], name: &str, suffix: &str) -> Option<&'static Self> {
+    /// Finds a plugin by its class name or by an alias: the name without its package, with or
+    /// without `suffix`.
+    pub(crate) fn find(
+        plugins: &'static [Self],
+        name: &str,
+        suffix: &str,
+    ) -> Option<&'static Self> {
         let name = name.trim();
         plugins.iter().find(|plugin| {
             let simple = plugin.class.rsplit('.').next().unwrap_or(plugin.class);

@@ -65,7 +65,15 @@ impl Record {
     /// A record without partition, offset, timestamp and headers.
     pub fn new(topic: impl Into<Arc<str>>, key: SchemaAndValue, value: SchemaAndValue) -> Self {
         let topic = topic.into();
-        Self { topic, partition: None, offset: None, timestamp_ms: None, key, value, headers: Vec::new() }
+        Self {
+            topic,
+            partition: None,
+            offset: None,
+            timestamp_ms: None,
+            key,
+            value,
+            headers: Vec::new(),
+        }
     }
 
     pub fn is_tombstone(&self) -> bool {

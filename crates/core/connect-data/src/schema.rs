@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use crate::{ConnectError, Result, Value};
 
-/// The maximum absolute scale of a decimal, which bounds the number of digits that a value can expand to. It exceeds PostgreSQL's maximum
-/// of 16,383.
+/// The maximum absolute scale of a decimal, which bounds the number of digits that a value can
+/// expand to. It exceeds PostgreSQL's maximum of 16,383.
 pub(crate) const MAX_SCALE: u32 = 20_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -68,7 +68,8 @@ impl fmt::Display for SchemaType {
     }
 }
 
-/// Kafka's four logical types, recognized by a schema's name. Other names, such as Debezium's, do not change how a value is held.
+/// Kafka's four logical types, recognized by a schema's name. Other names, such as Debezium's, do
+/// not change how a value is held.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Logical {
     Decimal { scale: i32 },
@@ -149,7 +150,8 @@ pub struct SchemaBuilder {
 }
 
 impl SchemaBuilder {
-    /// Starts a schema for a primitive type, or for a struct with no fields yet. Arrays and maps have their own constructors.
+    /// Starts a schema for a primitive type, or for a struct with no fields yet. Arrays and maps
+    /// have their own constructors.
     pub const fn new(schema_type: SchemaType) -> Self {
         Self {
             schema_type,
@@ -178,7 +180,10 @@ impl SchemaBuilder {
     }
 
     pub fn decimal(scale: i32) -> Self {
-        Self::new(SchemaType::Bytes).name(Logical::DECIMAL).version(1).parameter("scale", scale.to_string())
+        Self::new(SchemaType::Bytes)
+            .name(Logical::DECIMAL)
+            .version(1)
+            .parameter("scale", scale.to_string())
     }
 
     pub fn date() -> Self {
@@ -261,20 +266,27 @@ impl SchemaBuilder {
         self
     }
 
-    /// Builds a schema whose field names are known to be distinct. Use [`Self::try_build`] if they come from records or settings.
+    /// Builds a schema whose field names are known to be distinct. Use [`Self::try_build`] if they
+    /// come from records or settings.
     pub fn build(self) -> Schema {
         let logical = match (self.name.as_deref(), self.schema_type) {
             (Some(Logical::DECIMAL), SchemaType::Bytes) => {
                 let scale = self.parameters.iter().find(|(key, _)| key == "scale");
-                scale.and_then(|(_, scale)| scale.parse().ok()).map(|scale| Logical::Decimal { scale })
+                scale
+                    .and_then(|(_, scale)| scale.parse().ok())
+                    .map(|scale| Logical::Decimal { scale })
             }
             (Some(Logical::DATE), SchemaType::Int32) => Some(Logical::Date),
             (Some(Logical::TIME), SchemaType::Int32) => Some(Logical::Time),
             (Some(Logical::TIMESTAMP), SchemaType::Int64) => Some(Logical::Timestamp),
             _ => None,
         };
-        let field_indexes =
-            self.fields.iter().enumerate().map(|(index, field)| (field.name.clone(), index)).collect();
+        let field_indexes = self
+            .fields
+            .iter()
+            .enumerate()
+            .map(|(index, field)| (field.name.clone(), index))
+            .collect();
         Schema(Shared::Counted(Arc::new(Built { parts: self, logical, field_indexes })))
     }
 
@@ -285,15 +297,19 @@ impl SchemaBuilder {
         if let Some((_, field)) =
             fields.find(|(index, field)| schema.field_index(&field.name) != Some(*index))
         {
-            let message = format!("Cannot create field because of field name duplication {}", field.name);
+            let message =
+                format!("Cannot create field because of field name duplication {}", field.name);
             return Err(ConnectError::data(message));
         }
-        let is_decimal = schema.name() == Some(Logical::DECIMAL) && schema.schema_type() == SchemaType::Bytes;
-        let has_scale =
-            matches!(schema.logical(), Some(Logical::Decimal { scale }) if scale.unsigned_abs() <= MAX_SCALE);
+        let is_decimal =
+            schema.name() == Some(Logical::DECIMAL) && schema.schema_type() == SchemaType::Bytes;
+        let has_scale = matches!(
+            schema.logical(), Some(Logical::Decimal { scale }) if scale.unsigned_abs() <= MAX_SCALE
+        );
         if is_decimal && !has_scale {
             let message = format!(
-                "Invalid Decimal schema: the scale must be an integer from -{MAX_SCALE} to {MAX_SCALE}"
+                "Invalid Decimal schema: the scale must be an integer from -{MAX_SCALE} to \
+                 {MAX_SCALE}"
             );
             return Err(ConnectError::data(message));
         }
@@ -421,7 +437,8 @@ impl fmt::Display for Schema {
 /// A cache of values derived from schemas, keyed by the schema's address.
 #[derive(Debug)]
 pub struct SchemaCache<T> {
-    /// The cached values, keyed by schema address. Each entry keeps its schema alive, so that the address is not reused.
+    /// The cached values, keyed by schema address. Each entry keeps its schema alive, so that the
+    /// address is not reused.
     entries: BTreeMap<usize, (Schema, T)>,
 }
 
@@ -432,8 +449,8 @@ impl<T> Default for SchemaCache<T> {
 }
 
 impl<T> SchemaCache<T> {
-    /// The maximum number of cached schemas; a full cache is cleared. Only a source with more tables than this, or one that builds a
-    /// schema per record, fills it.
+    /// The maximum number of cached schemas; a full cache is cleared. Only a source with more
+    /// tables than this, or one that builds a schema per record, fills it.
     const CAPACITY: usize = 4096;
 
     pub fn get(&self, schema: &Schema) -> Option<&T> {
@@ -447,7 +464,11 @@ impl<T> SchemaCache<T> {
         self.entries.insert(Self::address(schema), (schema.clone(), derived));
     }
 
-    pub fn get_or_try_insert(&mut self, schema: &Schema, derive: impl FnOnce() -> Result<T>) -> Result<&T> {
+    pub fn get_or_try_insert(
+        &mut self,
+        schema: &Schema,
+        derive: impl FnOnce() -> Result<T>,
+    ) -> Result<&T> {
         if self.get(schema).is_none() {
             self.insert(schema, derive()?);
         }

@@ -33,7 +33,8 @@ pub enum Value {
     /// Milliseconds since 1970-01-01T00:00:00Z.
     Timestamp(i64),
     Array(Vec<Value>),
-    /// Entries in insertion order, with distinct keys. An object without a schema is a map with string keys.
+    /// Entries in insertion order, with distinct keys. An object without a schema is a map with
+    /// string keys.
     Map(Vec<(Value, Value)>),
     Struct(Struct),
 }
@@ -61,7 +62,8 @@ impl<T: Into<Value>> From<Option<T>> for Value {
 }
 
 impl Value {
-    /// Creates a map value from `entries`. A repeated key keeps its first position and gets its last value.
+    /// Creates a map value from `entries`. A repeated key keeps its first position and gets its
+    /// last value.
     pub fn map(entries: Vec<(Value, Value)>) -> Self {
         const MAX_COMPARED_IN_PAIRS: usize = 32;
         let is_new = |(index, (key, _)): (usize, &(Value, Value))| {
@@ -73,7 +75,11 @@ impl Value {
         let mut positions = BTreeMap::new();
         let mut distinct: Vec<(Value, Value)> = Vec::with_capacity(entries.len());
         for (key, value) in entries {
-            let text = if let Self::String(text) = &key { text.clone() } else { format!("{key:?}").into() };
+            let text = if let Self::String(text) = &key {
+                text.clone()
+            } else {
+                format!("{key:?}").into()
+            };
             let position = *positions.entry((key.schema_type(), text)).or_insert(distinct.len());
             match distinct.get_mut(position) {
                 Some((_, old)) => *old = value,
@@ -120,7 +126,8 @@ impl Value {
         }
     }
 
-    /// Looks up `name` in a struct or in a map with string keys. A struct field's default value is not applied.
+    /// Looks up `name` in a struct or in a map with string keys. A struct field's default value is
+    /// not applied.
     pub fn get(&self, name: &str) -> Option<&Value> {
         match self {
             Self::Struct(value) => value.get(name),
@@ -161,16 +168,16 @@ impl Value {
         }
     }
 
-    /// Whether the value's top-level type matches `schema`. Nested items and fields are not checked.
+    /// Whether the value's top-level type matches `schema`. Nested items and fields are not
+    /// checked.
     pub fn has_type_of(&self, schema: &Schema) -> bool {
         match (self, schema.logical()) {
             (Self::Decimal(_), Some(Logical::Decimal { .. }))
             | (Self::Date(_), Some(Logical::Date))
             | (Self::Time(_), Some(Logical::Time))
             | (Self::Timestamp(_), Some(Logical::Timestamp)) => true,
-            (Self::Decimal(_) | Self::Date(_) | Self::Time(_) | Self::Timestamp(_), _) | (_, Some(_)) => {
-                false
-            }
+            (Self::Decimal(_) | Self::Date(_) | Self::Time(_) | Self::Timestamp(_), _)
+            | (_, Some(_)) => false,
             _ => self.schema_type() == Some(schema.schema_type()),
         }
     }
@@ -183,10 +190,13 @@ impl Value {
         if !self.has_type_of(schema) {
             return Err(self.mismatch(schema));
         }
-        let check =
-            |value: &Value, schema: Option<&Schema>| schema.map_or(Ok(()), |schema| value.validate(schema));
+        let check = |value: &Value, schema: Option<&Schema>| {
+            schema.map_or(Ok(()), |schema| value.validate(schema))
+        };
         match self {
-            Self::Array(items) => items.iter().try_for_each(|item| check(item, schema.value_schema())),
+            Self::Array(items) => {
+                items.iter().try_for_each(|item| check(item, schema.value_schema()))
+            }
             Self::Map(entries) => entries.iter().try_for_each(|(key, value)| {
                 check(key, schema.key_schema()).and_then(|()| check(value, schema.value_schema()))
             }),
@@ -219,7 +229,8 @@ fn null_for_required(schema: &Schema) -> ConnectError {
     ))
 }
 
-/// A value for each field of a schema, in the schema's order. Types are checked by converters, not when a struct is built.
+/// A value for each field of a schema, in the schema's order. Types are checked by converters, not
+/// when a struct is built.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Struct {
     schema: Schema,
@@ -233,7 +244,8 @@ impl Struct {
         Self { schema, values }
     }
 
-    /// Builds a struct from one value per field, in schema order. This is faster than setting fields by name.
+    /// Builds a struct from one value per field, in schema order. This is faster than setting
+    /// fields by name.
     ///
     /// # Panics
     /// If the number of values is not the number of fields.
@@ -246,8 +258,8 @@ impl Struct {
         &self.schema
     }
 
-    /// Whether `schema` has the same fields as this struct's schema. The schemas need not be equal, because a struct that is the default
-    /// value of `schema` cannot itself refer to `schema`.
+    /// Whether `schema` has the same fields as this struct's schema. The schemas need not be equal,
+    /// because a struct that is the default value of `schema` cannot itself refer to `schema`.
     pub fn has_fields_of(&self, schema: &Schema) -> bool {
         self.schema.is_same(schema) || self.schema.fields() == schema.fields()
     }
@@ -268,14 +280,16 @@ impl Struct {
         self.schema.fields().iter().zip(&self.values)
     }
 
-    /// Returns the value of a struct's field, or `None` if there is no such field. A null value is not replaced by the field's default.
+    /// Returns the value of a struct's field, or `None` if there is no such field. A null value is
+    /// not replaced by the field's default.
     pub fn get(&self, name: &str) -> Option<&Value> {
         self.schema.field_index(name).map(|index| &self.values[index])
     }
 
     pub fn put(&mut self, name: &str, value: impl Into<Value>) -> Result<()> {
         let index = self.schema.field_index(name);
-        let index = index.ok_or_else(|| ConnectError::data(format!("{name} is not a valid field name")))?;
+        let index =
+            index.ok_or_else(|| ConnectError::data(format!("{name} is not a valid field name")))?;
         self.values[index] = value.into();
         Ok(())
     }

@@ -1,4 +1,5 @@
-//! Measures a controller with a million partitions, without disk and network. Prints the figures of `docs/reference/limits.md`:
+//! Measures a controller with a million partitions, without disk and network. Prints the figures of
+//! `docs/reference/limits.md`:
 //!
 //!     cargo run --release -p headwater-controller --example million_partitions
 
@@ -9,8 +10,8 @@ use std::time::Duration;
 
 use headwater_base::{NodeId, Offset, Uuid};
 use headwater_controller::{
-    Activate, BalanceLeaders, Bootstrap, Context, Controller, ControllerConfig, FenceDeadBroker, Operation,
-    features,
+    Activate, BalanceLeaders, Bootstrap, Context, Controller, ControllerConfig, FenceDeadBroker,
+    Operation, features,
 };
 use headwater_metadata::{Delta, Image, MetadataVersion, Partition};
 use headwater_protocol::Writer;
@@ -18,7 +19,9 @@ use headwater_protocol::messages::alter_partition_request::{
     AlterPartitionRequest, BrokerState, PartitionData, TopicData,
 };
 use headwater_protocol::messages::broker_heartbeat_request::BrokerHeartbeatRequest;
-use headwater_protocol::messages::broker_registration_request::{BrokerRegistrationRequest, Feature};
+use headwater_protocol::messages::broker_registration_request::{
+    BrokerRegistrationRequest, Feature,
+};
 use headwater_protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
 use headwater_protocol::metadata::MetadataRecord;
 
@@ -103,12 +106,15 @@ impl Measured {
         );
     }
 
-    /// Runs an operation, and encodes and applies its records. As in a node, the previous state is kept until each batch is applied.
+    /// Runs an operation, and encodes and applies its records. As in a node, the previous state is
+    /// kept until each batch is applied.
     fn ask<O: Operation>(&mut self, operation: &O) -> O::Answer {
         let next_offset = self.end();
         let context = Context { now_ms: 0, next_offset, random: [next_offset.0.unsigned_abs(), 1] };
         let decision = self.controller.decide(&context, operation);
-        for batch in decision.records.chunks(if decision.atomic { usize::MAX } else { BATCH_RECORDS }) {
+        for batch in
+            decision.records.chunks(if decision.atomic { usize::MAX } else { BATCH_RECORDS })
+        {
             let _before = self.controller.clone();
             let bytes = batch.iter().map(|record| encode(record).len()).sum();
             self.largest_batch_bytes = self.largest_batch_bytes.max(bytes);
@@ -143,9 +149,14 @@ impl Measured {
             log_dirs,
             ..Default::default()
         };
-        let (broker_epoch, current_metadata_offset) = (self.ask(&request).broker_epoch, self.end().0);
-        let heartbeat =
-            BrokerHeartbeatRequest { broker_id, broker_epoch, current_metadata_offset, ..Default::default() };
+        let (broker_epoch, current_metadata_offset) =
+            (self.ask(&request).broker_epoch, self.end().0);
+        let heartbeat = BrokerHeartbeatRequest {
+            broker_id,
+            broker_epoch,
+            current_metadata_offset,
+            ..Default::default()
+        };
         assert!(!self.ask(&heartbeat).is_fenced);
     }
 
@@ -162,12 +173,19 @@ impl Measured {
 
     fn shrink_isr(&mut self, number: u32) {
         let topic = self.controller.image().topics.by_name(&name(number)).expect("it was created");
-        let Partition { leader, isr, .. } = &**topic.partitions().next().expect("it has partitions").1;
-        let stay = isr[..2].iter().map(|id| BrokerState { broker_id: id.0, broker_epoch: self.epoch(*id) });
-        let partitions = vec![PartitionData { new_isr_with_epochs: stay.collect(), ..Default::default() }];
+        let Partition { leader, isr, .. } =
+            &**topic.partitions().next().expect("it has partitions").1;
+        let stay = isr[..2]
+            .iter()
+            .map(|id| BrokerState { broker_id: id.0, broker_epoch: self.epoch(*id) });
+        let partitions =
+            vec![PartitionData { new_isr_with_epochs: stay.collect(), ..Default::default() }];
         let topics = vec![TopicData { topic_id: topic.id, partitions }];
-        let request =
-            AlterPartitionRequest { broker_id: leader.0, broker_epoch: self.epoch(*leader), topics };
+        let request = AlterPartitionRequest {
+            broker_id: leader.0,
+            broker_epoch: self.epoch(*leader),
+            topics,
+        };
         assert_eq!(self.ask(&request).topics[0].partitions[0].isr.len(), 2);
     }
 }
@@ -187,7 +205,8 @@ fn encode(record: &MetadataRecord) -> Vec<u8> {
 /// The number after `key` in a file of `/proc/self`.
 fn of_process(file: &str, key: &str) -> u64 {
     let text = std::fs::read_to_string(format!("/proc/self/{file}")).expect("Linux has this file");
-    let number = text.split_once(key).and_then(|(_, rest)| rest.split_whitespace().next()?.parse().ok());
+    let number =
+        text.split_once(key).and_then(|(_, rest)| rest.split_whitespace().next()?.parse().ok());
     number.expect("the file has this number")
 }
 

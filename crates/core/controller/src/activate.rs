@@ -1,4 +1,5 @@
-//! The first records of a new active controller (`org.apache.kafka.controller.ActivationRecordsGenerator`,
+//! The first records of a new active controller
+//! (`org.apache.kafka.controller.ActivationRecordsGenerator`,
 //! `org.apache.kafka.metadata.bootstrap.BootstrapMetadata`).
 //!
 //! | log | open transaction | records |
@@ -29,8 +30,9 @@ pub struct Bootstrap {
 }
 
 impl Bootstrap {
-    /// Builds the bootstrap records: the feature levels above 0, with `metadata.version` first, and the cluster-wide configuration.
-    /// `kraft.version` is omitted, because it is in the control records of the log's first snapshot.
+    /// Builds the bootstrap records: the feature levels above 0, with `metadata.version` first, and
+    /// the cluster-wide configuration. `kraft.version` is omitted, because it is in the control
+    /// records of the log's first snapshot.
     #[must_use]
     pub fn new(
         metadata_version: MetadataVersion,
@@ -40,9 +42,12 @@ impl Bootstrap {
         let feature = |(name, feature_level): (&str, i16)| -> MetadataRecord {
             FeatureLevelRecord { name: name.to_owned(), feature_level }.into()
         };
-        let others = features.iter().map(|(name, level)| (name.as_str(), *level)).filter(|(name, level)| {
-            *level > 0 && *name != MetadataVersion::FEATURE && *name != crate::features::KRAFT_VERSION
-        });
+        let others =
+            features.iter().map(|(name, level)| (name.as_str(), *level)).filter(|(name, level)| {
+                *level > 0
+                    && *name != MetadataVersion::FEATURE
+                    && *name != crate::features::KRAFT_VERSION
+            });
         let first = std::iter::once((MetadataVersion::FEATURE, metadata_version.0));
         let mut records: Vec<MetadataRecord> = first.chain(others).map(feature).collect();
         records.extend(cluster_configs.iter().map(|(name, value)| {
@@ -57,7 +62,8 @@ impl Bootstrap {
         Self { records }
     }
 
-    /// Wraps the records of a `bootstrap.checkpoint`. Returns `None` if they set no `metadata.version`.
+    /// Wraps the records of a `bootstrap.checkpoint`. Returns `None` if they set no
+    /// `metadata.version`.
     #[must_use]
     pub fn from_records(records: Vec<MetadataRecord>) -> Option<Self> {
         let bootstrap = Self { records };
@@ -69,7 +75,8 @@ impl Bootstrap {
         &self.records
     }
 
-    /// The `metadata.version` in the bootstrap records. If several records set it, the last one applies.
+    /// The `metadata.version` in the bootstrap records. If several records set it, the last one
+    /// applies.
     #[must_use]
     pub fn metadata_version(&self) -> Option<MetadataVersion> {
         let level = |record: &MetadataRecord| match record {
@@ -97,7 +104,8 @@ fn abort() -> MetadataRecord {
     AbortTransactionRecord { reason: Some("Controller failover".to_owned()) }.into()
 }
 
-/// The operation that runs when this controller becomes active. Holds the bootstrap records to write at the cluster's first start.
+/// The operation that runs when this controller becomes active. Holds the bootstrap records to
+/// write at the cluster's first start.
 #[derive(Clone, Debug)]
 pub struct Activate(pub Bootstrap);
 
@@ -108,16 +116,18 @@ impl Controller {
         self.before_transaction.as_ref().map(|(offset, state)| (*offset, &**state))
     }
 
-    /// Generates the metadata records that a controller writes when it becomes active, and a log message that describes them.
+    /// Generates the metadata records that a controller writes when it becomes active, and a log
+    /// message that describes them.
     pub(crate) fn activate(&self, bootstrap: &Bootstrap) -> Decision<String> {
         let open = self.open_transaction();
-        // If a metadata transaction is open, use the `metadata.version` from before it, because activation aborts that transaction.
+        // If a metadata transaction is open, use the `metadata.version` from before it, because
+        // activation aborts that transaction.
         let version = match &open {
             Some((_, before)) => before.image.features.metadata_version(),
             None => self.state.image.features.metadata_version(),
         };
-        let aborted =
-            open.map(|(offset, _)| format!("aborting the transaction that began at offset {offset}; "));
+        let aborted = open
+            .map(|(offset, _)| format!("aborting the transaction that began at offset {offset}; "));
         let aborted_text = aborted.as_deref().unwrap_or_default();
         let mut records: Vec<MetadataRecord> = aborted.iter().map(|_| abort()).collect();
         if let Some(version) = version {
@@ -127,7 +137,8 @@ impl Controller {
         let version = bootstrap.metadata_version().unwrap_or(MetadataVersion::DEFAULT);
         let count = bootstrap.records().len();
         let text = format!(
-            "activating: {aborted_text}the metadata log is empty, {count} bootstrap records at metadata.version {version}"
+            "activating: {aborted_text}the metadata log is empty, {count} bootstrap records at \
+             metadata.version {version}"
         );
         if !version.has_transactions() {
             records.extend_from_slice(bootstrap.records());

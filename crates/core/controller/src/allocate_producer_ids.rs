@@ -1,5 +1,6 @@
-//! AllocateProducerIds, key 67 (`org.apache.kafka.controller.ProducerIdControlManager`): blocks of 1,000 producer ids
-//! for a broker. A block that a broker did not use up before it stopped is never given again.
+//! AllocateProducerIds, key 67 (`org.apache.kafka.controller.ProducerIdControlManager`): blocks of
+//! 1,000 producer ids for a broker. A block that a broker did not use up before it stopped is never
+//! given again.
 
 use headwater_base::ErrorCode;
 use headwater_protocol::messages::allocate_producer_ids_request::AllocateProducerIdsRequest;
@@ -9,7 +10,8 @@ use headwater_protocol::metadata::producer_ids_record::ProducerIdsRecord;
 use crate::decision::Decision;
 use crate::state::Controller;
 
-/// The number of producer ids that are allocated to a broker at a time (`ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE`).
+/// The number of producer ids that are allocated to a broker at a time
+/// (`ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE`).
 const BLOCK: i32 = 1_000;
 
 impl Controller {
@@ -18,7 +20,8 @@ impl Controller {
         request: &AllocateProducerIdsRequest,
     ) -> Decision<AllocateProducerIdsResponse> {
         let refused = |code: ErrorCode| {
-            let response = AllocateProducerIdsResponse { error_code: code.code(), ..Default::default() };
+            let response =
+                AllocateProducerIdsResponse { error_code: code.code(), ..Default::default() };
             Decision::answer(response)
         };
         if let Err(error) = self.broker_of_epoch(request.broker_id, request.broker_epoch) {

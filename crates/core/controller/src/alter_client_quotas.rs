@@ -1,7 +1,7 @@
 //! AlterClientQuotas, key 49 (`ClientQuotaControlManager.alterClientQuotas`).
 //!
-//! Each entity fails independently. A duplicate entity or quota key is reported as an error, but the first entry of a duplicate entity
-//! is still applied.
+//! Each entity fails independently. A duplicate entity or quota key is reported as an error, but
+//! the first entry of a duplicate entity is still applied.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,7 +23,8 @@ use crate::state::Controller;
 /// The numeric type of a quota value.
 #[derive(Clone, Copy)]
 enum Number {
-    /// The quota must be an integer. Holds the maximum value, and the Java type name for error messages.
+    /// The quota must be an integer. Holds the maximum value, and the Java type name for error
+    /// messages.
     Whole(f64, &'static str),
     Any,
 }
@@ -49,9 +50,13 @@ pub struct AlterClientQuotas {
 }
 
 impl AlterClientQuotas {
-    /// The response when the whole request is rejected: each entity gets the error, with its default message.
+    /// The response when the whole request is rejected: each entity gets the error, with its
+    /// default message.
     #[must_use]
-    pub fn refused(request: &AlterClientQuotasRequest, code: ErrorCode) -> AlterClientQuotasResponse {
+    pub fn refused(
+        request: &AlterClientQuotasRequest,
+        code: ErrorCode,
+    ) -> AlterClientQuotasResponse {
         let entries = request.entries.iter().map(|entry| EntryData {
             error_code: code.code(),
             error_message: Some(code.message().to_owned()),
@@ -87,9 +92,10 @@ impl Controller {
             let keys: BTreeSet<&str> = entry.ops.iter().map(|op| op.key.as_str()).collect();
             let known = results.iter().position(|(it, _)| *it == entity);
             if known.is_some() || keys.len() < entry.ops.len() {
-                // Report a duplicate quota key as a duplicate entity. Kafka has a separate message for it, but overwrites that with the
-                // duplicate entity message.
-                let error = invalid(format!("Ignoring duplicate entity {}", quota_entity::text(&entity)));
+                // Report a duplicate quota key as a duplicate entity. Kafka has a separate message
+                // for it, but overwrites that with the duplicate entity message.
+                let error =
+                    invalid(format!("Ignoring duplicate entity {}", quota_entity::text(&entity)));
                 match known {
                     Some(at) => results[at].1 = Err(error),
                     None => results.push((entity, Err(error))),
@@ -100,17 +106,25 @@ impl Controller {
             results.push((entity, result.map(|of_entity| records.extend(of_entity))));
         }
         if records.len() > MAX_RECORDS_PER_USER_OP {
-            return Decision::answer(AlterClientQuotas::refused(request, ErrorCode::PolicyViolation));
+            return Decision::answer(AlterClientQuotas::refused(
+                request,
+                ErrorCode::PolicyViolation,
+            ));
         }
         let results = order_by_hash(results, 16, |(entity, _)| quota_entity::hash(entity));
         let response = AlterClientQuotasResponse {
             throttle_time_ms: 0,
             entries: results.into_iter().map(|(entity, result)| told(&entity, result)).collect(),
         };
-        if request.validate_only { Decision::answer(response) } else { Decision::atomic(records, response) }
+        if request.validate_only {
+            Decision::answer(response)
+        } else {
+            Decision::atomic(records, response)
+        }
     }
 
-    /// Validates the quota changes of one client quota entity, and returns the metadata records that apply them.
+    /// Validates the quota changes of one client quota entity, and returns the metadata records
+    /// that apply them.
     fn alter_quotas_of(
         &self,
         entity: &QuotaEntity,
@@ -156,7 +170,8 @@ fn told(entity: &QuotaEntity, result: Result<(), ApiError>) -> EntryData {
     }
 }
 
-/// Validates a quota entity, and returns the names and numeric types of the quotas that can be set on it.
+/// Validates a quota entity, and returns the names and numeric types of the quotas that can be set
+/// on it.
 fn keys_of(
     entity: &QuotaEntity,
     unknown_hosts: &BTreeSet<String>,
@@ -176,7 +191,8 @@ fn keys_of(
         None => Ok(OF_CLIENTS),
         // The typo "shouldnot" is intentional: it matches Kafka's error message.
         Some(_) if entity.len() > 1 => Err(invalid(
-            "Invalid quota entity combination, IP entity shouldnot be combined with User or ClientId",
+            "Invalid quota entity combination, IP entity shouldnot be combined with User or \
+             ClientId",
         )),
         Some(Some(host)) if unknown_hosts.contains(host) => {
             Err(invalid(format!("{host} is not a valid IP or resolvable host.")))

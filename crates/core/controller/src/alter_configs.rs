@@ -1,4 +1,5 @@
-//! AlterConfigs, key 33 (`ConfigurationControlManager.legacyAlterConfigs`): the request replaces all settings of a resource.
+//! AlterConfigs, key 33 (`ConfigurationControlManager.legacyAlterConfigs`): the request replaces
+//! all settings of a resource.
 
 use std::collections::BTreeMap;
 
@@ -50,7 +51,8 @@ impl Controller {
         let ConfigReplacement { resource, configs } = replacement;
         let current = self.state.image.configs.of(resource);
         let before = |key: &str| current.and_then(|configs| configs.get(key));
-        // Write records for unchanged broker settings too, as Kafka does, so that the brokers reload secrets.
+        // Write records for unchanged broker settings too, as Kafka does, so that the brokers
+        // reload secrets.
         let writes = |(key, value): &(&String, &String)| {
             resource.kind == ResourceType::BROKER || before(key) != Some(value)
         };

@@ -1,4 +1,5 @@
-//! AlterPartition, key 56 (`ReplicationControlManager.alterPartition`): a leader requests an ISR change.
+//! AlterPartition, key 56 (`ReplicationControlManager.alterPartition`): a leader requests an ISR
+//! change.
 //!
 //! | request | response |
 //! |---|---|
@@ -12,12 +13,15 @@
 //! | an ISR that completes a reassignment which removes the leader | NEW_LEADER_ELECTED; the change is applied |
 //! | anything else | the resulting partition state |
 //!
-//! Beyond Kafka: any member of the ISR can remove itself, by listing itself with [`LEAVING_EPOCH`]. If it leads, another member is
-//! elected. The response is OPERATION_NOT_ATTEMPTED if no other member can lead.
+//! Beyond Kafka: any member of the ISR can remove itself, by listing itself with [`LEAVING_EPOCH`].
+//! If it leads, another member is elected. The response is OPERATION_NOT_ATTEMPTED if no other
+//! member can lead.
 
 use headwater_base::{ErrorCode, NodeId, PartitionIndex, planted};
 use headwater_metadata::{LeaderRecoveryState, Partition, TopicImage};
-use headwater_protocol::messages::alter_partition_request::{self as request, AlterPartitionRequest};
+use headwater_protocol::messages::alter_partition_request::{
+    self as request, AlterPartitionRequest,
+};
 use headwater_protocol::messages::alter_partition_response::{
     AlterPartitionResponse, PartitionData, TopicData,
 };
@@ -29,8 +33,8 @@ use crate::state::Controller;
 
 /// A broker epoch that disables the epoch check.
 const ANY_EPOCH: i64 = -1;
-/// The sentinel that a broker sends as its broker epoch in AlterPartition to ask for its removal from the ISR. Apache Kafka rejects such
-/// a request and changes nothing.
+/// The sentinel that a broker sends as its broker epoch in AlterPartition to ask for its removal
+/// from the ISR. Apache Kafka rejects such a request and changes nothing.
 pub const LEAVING_EPOCH: i64 = -2;
 
 impl Controller {
@@ -65,7 +69,10 @@ impl Controller {
             }
             topics.push(TopicData { topic_id: topic.topic_id, partitions });
         }
-        Decision::records(records, AlterPartitionResponse { topics, ..AlterPartitionResponse::default() })
+        Decision::records(
+            records,
+            AlterPartitionResponse { topics, ..AlterPartitionResponse::default() },
+        )
     }
 
     fn alter_isr(
@@ -78,15 +85,17 @@ impl Controller {
         let index = PartitionIndex(wanted.partition_index);
         let partition = topic.partition(index).ok_or(ErrorCode::UnknownTopicOrPartition)?;
         let members = wanted.new_isr_with_epochs.iter();
-        let (isr, recovery) =
-            if members.clone().any(|it| (it.broker_id, it.broker_epoch) == (sender.0, LEAVING_EPOCH)) {
-                (self.isr_without(sender, partition, wanted)?, partition.leader_recovery_state)
-            } else {
-                (
-                    members.map(|member| NodeId(member.broker_id)).collect(),
-                    self.check_isr(sender, partition, wanted)?,
-                )
-            };
+        let (isr, recovery) = if members
+            .clone()
+            .any(|it| (it.broker_id, it.broker_epoch) == (sender.0, LEAVING_EPOCH))
+        {
+            (self.isr_without(sender, partition, wanted)?, partition.leader_recovery_state)
+        } else {
+            (
+                members.map(|member| NodeId(member.broker_id)).collect(),
+                self.check_isr(sender, partition, wanted)?,
+            )
+        };
         let successor = self.successor(partition, &isr);
         let acceptable =
             |replica| self.can_lead(partition, replica) && successor.is_none_or(|it| it == replica);
@@ -106,13 +115,15 @@ impl Controller {
         }
     }
 
-    /// Chooses the new leader when the leader has left `isr`: the next eligible replica after it in assignment order. Always choosing the
-    /// first replica would let two replicas with the same damage alternate, and a third that could repair them would never lead.
+    /// Chooses the new leader when the leader has left `isr`: the next eligible replica after it in
+    /// assignment order. Always choosing the first replica would let two replicas with the same
+    /// damage alternate, and a third that could repair them would never lead.
     fn successor(&self, partition: &Partition, isr: &[NodeId]) -> Option<NodeId> {
         if isr.contains(&partition.leader) || partition.is_reassigning() {
             return None;
         }
-        let mut later = partition.replicas.iter().copied().skip_while(|replica| *replica != partition.leader);
+        let mut later =
+            partition.replicas.iter().copied().skip_while(|replica| *replica != partition.leader);
         later.find(|replica| isr.contains(replica) && self.can_lead(partition, *replica))
     }
 
@@ -128,7 +139,8 @@ impl Controller {
         {
             return Err(ErrorCode::InvalidUpdateVersion);
         }
-        let isr: Vec<NodeId> = partition.isr.iter().copied().filter(|member| *member != sender).collect();
+        let isr: Vec<NodeId> =
+            partition.isr.iter().copied().filter(|member| *member != sender).collect();
         let has_successor = isr.iter().any(|member| self.can_lead(partition, *member));
         if has_successor { Ok(isr) } else { Err(ErrorCode::OperationNotAttempted) }
     }
@@ -183,7 +195,9 @@ impl Controller {
     }
 
     fn may_be_in_sync(&self, member: &request::BrokerState) -> bool {
-        let Some(broker) = self.state.image.cluster.broker(NodeId(member.broker_id)) else { return false };
+        let Some(broker) = self.state.image.cluster.broker(NodeId(member.broker_id)) else {
+            return false;
+        };
         planted!(self.planted, IsrOfOldIncarnation, return broker.is_active());
         broker.is_active() && [ANY_EPOCH, broker.epoch].contains(&member.broker_epoch)
     }

@@ -1,7 +1,9 @@
-//! AlterPartitionReassignments, key 45 (KIP-455, KIP-860; `ReplicationControlManager.alterPartitionReassignments`).
+//! AlterPartitionReassignments, key 45 (KIP-455, KIP-860;
+//! `ReplicationControlManager.alterPartitionReassignments`).
 //!
-//! New replicas are added first, and the old ones are removed once all new ones are in the ISR (`PartitionChange::build`). A
-//! reassignment that only removes or reorders replicas completes immediately. `null` cancels and restores the original replicas.
+//! New replicas are added first, and the old ones are removed once all new ones are in the ISR
+//! (`PartitionChange::build`). A reassignment that only removes or reorders replicas completes
+//! immediately. `null` cancels and restores the original replicas.
 
 use std::collections::BTreeSet;
 
@@ -21,7 +23,8 @@ use crate::error::ApiError;
 use crate::partition_change::{Election, PartitionChange};
 use crate::state::Controller;
 
-/// The nodes in `a` that are not in `b`, sorted by id (`PartitionReassignmentReplicas.calculateDifference`).
+/// The nodes in `a` that are not in `b`, sorted by id
+/// (`PartitionReassignmentReplicas.calculateDifference`).
 fn without(a: &[NodeId], b: &[NodeId]) -> Vec<NodeId> {
     let left: BTreeSet<NodeId> = a.iter().copied().filter(|node| !b.contains(node)).collect();
     left.into_iter().collect()
@@ -70,11 +73,12 @@ impl Controller {
     ) -> Result<(), ApiError> {
         let unknown = |message| ApiError::new(ErrorCode::UnknownTopicOrPartition, message);
         let topic = self.state.image.topics.by_name(name);
-        let topic = topic.ok_or_else(|| unknown(format!("Unable to find a topic named {name}.")))?;
+        let topic =
+            topic.ok_or_else(|| unknown(format!("Unable to find a topic named {name}.")))?;
         let index = PartitionIndex(target.partition_index);
         let partition = topic.partition(index);
-        let partition =
-            partition.ok_or_else(|| unknown(format!("Unable to find partition {name}:{index}.")))?;
+        let partition = partition
+            .ok_or_else(|| unknown(format!("Unable to find partition {name}:{index}.")))?;
         let record = match &target.replicas {
             None => self.cancel_reassignment(topic, index, partition)?,
             Some(replicas) => {
@@ -105,7 +109,8 @@ impl Controller {
         let removing = without(&partition.replicas, target);
         let adding = without(target, &partition.replicas);
         change = change.target_replicas([target, &removing].concat());
-        // As in Kafka, if this reassignment adds or removes no replicas, keep the corresponding list from the earlier reassignment.
+        // As in Kafka, if this reassignment adds or removes no replicas, keep the corresponding
+        // list from the earlier reassignment.
         if !removing.is_empty() {
             change = change.target_removing(removing);
         }
@@ -132,13 +137,15 @@ impl Controller {
         let unclean_allowed = self.unclean_election_enabled(&topic.name);
         if isr.is_empty() {
             let first = replicas.first().copied().ok_or_else(|| {
-                refused("Invalid replica assignment: addingReplicas contains all replicas.".to_owned())
+                refused(
+                    "Invalid replica assignment: addingReplicas contains all replicas.".to_owned(),
+                )
             })?;
             isr.push(first);
             if !unclean_allowed {
                 return Err(refused(format!(
-                    "Unable to revert partition assignment for {}:{index} because it would require an unclean leader \
-                     election.",
+                    "Unable to revert partition assignment for {}:{index} because it would require \
+                     an unclean leader election.",
                     topic.name
                 )));
             }
@@ -154,7 +161,8 @@ impl Controller {
     }
 }
 
-/// Rejects a change of the replication factor. For a partition being reassigned, the factor after completion counts.
+/// Rejects a change of the replication factor. For a partition being reassigned, the factor after
+/// completion counts.
 fn check_factor(partition: &Partition, target: &[NodeId]) -> Result<(), ApiError> {
     let replicas = partition.replicas.iter().chain(&partition.adding_replicas);
     let kept: BTreeSet<&NodeId> =
@@ -162,6 +170,7 @@ fn check_factor(partition: &Partition, target: &[NodeId]) -> Result<(), ApiError
     if kept.len() == target.len() {
         return Ok(());
     }
-    let message = format!("The replication factor is changed from {} to {}", kept.len(), target.len());
+    let message =
+        format!("The replication factor is changed from {} to {}", kept.len(), target.len());
     Err(ApiError::new(ErrorCode::InvalidReplicationFactor, message))
 }

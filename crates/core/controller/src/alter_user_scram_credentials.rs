@@ -44,7 +44,8 @@ impl<'a> Users<'a> {
 
     /// The changes of one kind in Java `HashMap` order, which is the order of Kafka's response.
     fn in_order(&self, kind: impl Fn(&Change<'a>) -> bool) -> impl Iterator<Item = &Change<'a>> {
-        let names = self.0.iter().filter(|(_, change)| kind(change)).map(|(name, _)| *name).collect();
+        let names =
+            self.0.iter().filter(|(_, change)| kind(change)).map(|(name, _)| *name).collect();
         let order = java_hash_map::order(names);
         order
             .into_iter()
@@ -84,10 +85,14 @@ impl Controller {
             response.results.push(done(&upsertion.name));
             records.extend(record(upsertion).map(MetadataRecord::from));
         }
-        let names =
-            users.0.iter().filter(|(_, change)| matches!(change, Change::Refused(_))).map(|(name, _)| *name);
+        let names = users
+            .0
+            .iter()
+            .filter(|(_, change)| matches!(change, Change::Refused(_)))
+            .map(|(name, _)| *name);
         for name in java_hash_map::order(names.collect()) {
-            let Some((_, Change::Refused(error))) = users.0.iter().find(|(it, _)| *it == name) else {
+            let Some((_, Change::Refused(error))) = users.0.iter().find(|(it, _)| *it == name)
+            else {
                 continue;
             };
             response.results.push(AlterUserScramCredentialsResult {
@@ -140,7 +145,8 @@ fn check_upsertion(upsertion: &ScramCredentialUpsertion) -> Result<(), ApiError>
     Ok(())
 }
 
-/// Builds the metadata record for a SCRAM credential. Its contents are enough to verify a client, but not to authenticate as that client.
+/// Builds the metadata record for a SCRAM credential. Its contents are enough to verify a client,
+/// but not to authenticate as that client.
 fn record(upsertion: &ScramCredentialUpsertion) -> Option<UserScramCredentialRecord> {
     let mechanism = SaslMechanism::of_scram_type(upsertion.mechanism)?;
     let credential = scram::credential(

@@ -12,7 +12,8 @@ pub enum ApplyError {
     /// The record contradicts the metadata image.
     #[error(transparent)]
     Replay(ReplayError),
-    /// A metadata transaction began while another was open, or was ended or aborted when none was open.
+    /// A metadata transaction began while another was open, or was ended or aborted when none was
+    /// open.
     #[error("{0} is out of order")]
     Transaction(&'static str),
 }
@@ -20,11 +21,13 @@ pub enum ApplyError {
 impl Controller {
     /// Applies one record of the log at its offset.
     ///
-    /// A metadata record that sets an unsupported feature level is still applied, because a later record may lower the level. After
-    /// loading a log, the caller checks [`crate::features::unsupported`].
+    /// A metadata record that sets an unsupported feature level is still applied, because a later
+    /// record may lower the level. After loading a log, the caller checks
+    /// [`crate::features::unsupported`].
     ///
     /// # Errors
-    /// If the record contradicts the state. The state is then unchanged, and no further record may be applied.
+    /// If the record contradicts the state. The state is then unchanged, and no further record may
+    /// be applied.
     pub fn apply(&mut self, offset: Offset, record: &MetadataRecord) -> Result<(), ApplyError> {
         match record {
             MetadataRecord::BeginTransaction(_) => {
@@ -34,7 +37,9 @@ impl Controller {
                 self.before_transaction = Some((offset, Box::new(self.state.clone())));
             }
             MetadataRecord::EndTransaction(_) => {
-                self.before_transaction.take().ok_or(ApplyError::Transaction("EndTransactionRecord"))?;
+                self.before_transaction
+                    .take()
+                    .ok_or(ApplyError::Transaction("EndTransactionRecord"))?;
             }
             MetadataRecord::AbortTransaction(_) => {
                 let (_, state) = self
@@ -59,10 +64,20 @@ impl State {
         let mut changes = Changes::default();
         match record {
             MetadataRecord::Partition(r) => {
-                self.with_partition(r.topic_id, PartitionIndex(r.partition_id), record, &mut changes)?;
+                self.with_partition(
+                    r.topic_id,
+                    PartitionIndex(r.partition_id),
+                    record,
+                    &mut changes,
+                )?;
             }
             MetadataRecord::PartitionChange(r) => {
-                self.with_partition(r.topic_id, PartitionIndex(r.partition_id), record, &mut changes)?;
+                self.with_partition(
+                    r.topic_id,
+                    PartitionIndex(r.partition_id),
+                    record,
+                    &mut changes,
+                )?;
             }
             _ => self.image.replay(record, &mut changes)?,
         }
@@ -74,8 +89,10 @@ impl State {
                 self.registered_at.remove(&NodeId(r.broker_id));
             }
             MetadataRecord::ClearElr(_) => {
-                let kept =
-                    self.eligible.iter().filter(|(_, topic, _)| !changes.partitions.contains_key(topic));
+                let kept = self
+                    .eligible
+                    .iter()
+                    .filter(|(_, topic, _)| !changes.partitions.contains_key(topic));
                 self.eligible = kept.copied().collect();
             }
             MetadataRecord::Topic(_) => {

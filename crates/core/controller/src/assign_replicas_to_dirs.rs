@@ -1,11 +1,11 @@
-//! AssignReplicasToDirs, key 73 (`ReplicationControlManager.handleAssignReplicasToDirs`, KIP-858): a broker reports the log directory
-//! of a replica.
+//! AssignReplicasToDirs, key 73 (`ReplicationControlManager.handleAssignReplicasToDirs`, KIP-858):
+//! a broker reports the log directory of a replica.
 //!
 //! A replica in an offline directory leaves the ISR and loses its leadership.
 //!
-//! Differs from Kafka: a replica has lost its log if it is assigned to the reserved directory `LOST`, or from a directory that its
-//! broker no longer has to another one. It is then not elected cleanly before it has caught up, unless it is the partition's
-//! only replica.
+//! Differs from Kafka: a replica has lost its log if it is assigned to the reserved directory
+//! `LOST`, or from a directory that its broker no longer has to another one. It is then not elected
+//! cleanly before it has caught up, unless it is the partition's only replica.
 
 use headwater_base::{ErrorCode, PartitionIndex, Uuid, planted};
 use headwater_metadata::{BrokerRegistration, Partition, directory};
@@ -28,7 +28,10 @@ impl Controller {
             Ok(broker) => broker,
             Err(error) => {
                 let error_code = error.code.code();
-                return Decision::answer(AssignReplicasToDirsResponse { error_code, ..Default::default() });
+                return Decision::answer(AssignReplicasToDirsResponse {
+                    error_code,
+                    ..Default::default()
+                });
             }
         };
         let mut records = Vec::new();
@@ -39,8 +42,10 @@ impl Controller {
                 let mut partitions = Vec::with_capacity(topic.partitions.len());
                 for partition in &topic.partitions {
                     let index = PartitionIndex(partition.partition_index);
-                    let code = self.assign(broker, directory.id, (topic.topic_id, index), &mut records);
-                    partitions.push(PartitionData { partition_index: index.0, error_code: code.code() });
+                    let code =
+                        self.assign(broker, directory.id, (topic.topic_id, index), &mut records);
+                    partitions
+                        .push(PartitionData { partition_index: index.0, error_code: code.code() });
                 }
                 topics.push(TopicData { topic_id: topic.topic_id, partitions });
             }
@@ -61,8 +66,12 @@ impl Controller {
         (topic_id, index): (Uuid, PartitionIndex),
         records: &mut Vec<MetadataRecord>,
     ) -> ErrorCode {
-        let Some(topic) = self.state.image.topics.by_id(topic_id) else { return ErrorCode::UnknownTopicId };
-        let Some(partition) = topic.partition(index) else { return ErrorCode::UnknownTopicOrPartition };
+        let Some(topic) = self.state.image.topics.by_id(topic_id) else {
+            return ErrorCode::UnknownTopicId;
+        };
+        let Some(partition) = topic.partition(index) else {
+            return ErrorCode::UnknownTopicOrPartition;
+        };
         if !partition.replicas.contains(&broker.id) {
             return ErrorCode::NotLeaderOrFollower;
         }
@@ -75,8 +84,8 @@ impl Controller {
             }
         };
         let rules = self.rules_of(topic);
-        let mut change =
-            PartitionChange::new(partition, rules, index, &acceptable).directory(broker.id, directory);
+        let mut change = PartitionChange::new(partition, rules, index, &acceptable)
+            .directory(broker.id, directory);
         if self.has_lost_log(broker, partition, directory) {
             change = change.lost(broker.id).election(self.allowed_election(rules, partition, None));
         } else if !is_online {
@@ -91,10 +100,16 @@ impl Controller {
         ErrorCode::None
     }
 
-    fn has_lost_log(&self, broker: &BrokerRegistration, partition: &Partition, target: Uuid) -> bool {
+    fn has_lost_log(
+        &self,
+        broker: &BrokerRegistration,
+        partition: &Partition,
+        target: Uuid,
+    ) -> bool {
         planted!(self.planted, EmptyLastLeaderElected | EmptyReplicaStaysInSync, return false);
         let was_replaced = |old: Uuid| old != target && !broker.has_online_directory(old);
         partition.replicas.len() > 1
-            && (target == directory::LOST || partition.directory(broker.id).is_some_and(was_replaced))
+            && (target == directory::LOST
+                || partition.directory(broker.id).is_some_and(was_replaced))
     }
 }

@@ -1,4 +1,5 @@
-//! BrokerHeartbeat, key 63 (`ReplicationControlManager.processBrokerHeartbeat`, `BrokerHeartbeatManager`).
+//! BrokerHeartbeat, key 63 (`ReplicationControlManager.processBrokerHeartbeat`,
+//! `BrokerHeartbeatManager`).
 //!
 //! | state | the broker wants | next |
 //! |---|---|---|
@@ -13,12 +14,15 @@
 //! | controlled shutdown | (leads partitions, or others have not replayed that it does not) | controlled shutdown |
 //! | controlled shutdown | (otherwise) | shutdown now |
 //!
-//! A broker that is told to shut down now is also fenced. Heartbeats that change nothing write no metadata records.
+//! A broker that is told to shut down now is also fenced. Heartbeats that change nothing write no
+//! metadata records.
 //!
 //! Differs from Kafka:
-//! - Controlled shutdown is read from the broker's registration, so that it survives a controller failover.
+//! - Controlled shutdown is read from the broker's registration, so that it survives a controller
+//!   failover.
 //! - "Shutdown now" ends the broker's session.
-//! - The failure of a broker's last directory writes no registration change (Kafka writes a no-op one at each heartbeat).
+//! - The failure of a broker's last directory writes no registration change (Kafka writes a no-op
+//!   one at each heartbeat).
 //! - A replica in a failed directory is not an eligible leader replica.
 
 use headwater_base::{ErrorCode, NodeId, Offset, Uuid};
@@ -60,13 +64,18 @@ impl ControlState {
 
 impl Controller {
     /// The registration of a broker, or STALE_BROKER_EPOCH if it has none with this epoch.
-    pub(crate) fn broker_of_epoch(&self, broker: i32, epoch: i64) -> Result<&BrokerRegistration, ApiError> {
+    pub(crate) fn broker_of_epoch(
+        &self,
+        broker: i32,
+        epoch: i64,
+    ) -> Result<&BrokerRegistration, ApiError> {
         let stale = |message| Err(ApiError::new(ErrorCode::StaleBrokerEpoch, message));
         match self.state.image.cluster.broker(NodeId(broker)) {
             None => stale(format!("No broker registration found for broker id {broker}")),
-            Some(registration) if registration.epoch != epoch => {
-                stale(format!("Expected broker epoch {}, but got broker epoch {epoch}", registration.epoch))
-            }
+            Some(registration) if registration.epoch != epoch => stale(format!(
+                "Expected broker epoch {}, but got broker epoch {epoch}",
+                registration.epoch
+            )),
             Some(registration) => Ok(registration),
         }
     }
@@ -80,24 +89,33 @@ impl Controller {
             Ok(broker) => broker,
             Err(error) => {
                 let error_code = error.code.code();
-                return Decision::answer(BrokerHeartbeatResponse { error_code, ..Default::default() });
+                return Decision::answer(BrokerHeartbeatResponse {
+                    error_code,
+                    ..Default::default()
+                });
             }
         };
-        let registered_at = self.state.registered_at.get(&broker.id).copied().unwrap_or(Offset::ZERO);
+        let registered_at =
+            self.state.registered_at.get(&broker.id).copied().unwrap_or(Offset::ZERO);
         let caught_up = request.current_metadata_offset >= registered_at.0;
         let next = self.next_state(broker, request, caught_up);
         let mut records = Vec::new();
-        // Repeat the transition to controlled shutdown if the broker still leads partitions: the previous controller may have failed
-        // partway through moving them.
+        // Repeat the transition to controlled shutdown if the broker still leads partitions: the
+        // previous controller may have failed partway through moving them.
         if ControlState::of(broker) != next
             || (next == ControlState::ControlledShutdown && self.has_leaderships(broker.id))
         {
             self.enter(broker, next, &mut records);
         } else if next == ControlState::Unfenced && !self.sessions.was_heard(broker.id) {
-            // This heartbeat shows that the broker is alive, so remove fenced brokers from the ISRs that it is in. They had stayed only
-            // because no other ISR member was known to be alive.
+            // This heartbeat shows that the broker is alive, so remove fenced brokers from the ISRs
+            // that it is in. They had stayed only because no other ISR member was known to be
+            // alive.
             let places = self.in_sync_with_inactive(broker.id);
-            self.leader_and_isr_updates(&places, AvailabilityChange::Unfenced(broker.id), &mut records);
+            self.leader_and_isr_updates(
+                &places,
+                AvailabilityChange::Unfenced(broker.id),
+                &mut records,
+            );
         }
         self.directories_offline(broker, &request.offline_log_dirs, &mut records);
         self.directories_cordoned(broker, request.cordoned_log_dirs.as_deref(), &mut records);
@@ -143,7 +161,9 @@ impl Controller {
             Fenced => Fenced,
             Unfenced if request.want_fence && request.want_shut_down => ShutdownNow,
             Unfenced if request.want_fence => Fenced,
-            Unfenced if request.want_shut_down && self.has_leaderships(broker.id) => ControlledShutdown,
+            Unfenced if request.want_shut_down && self.has_leaderships(broker.id) => {
+                ControlledShutdown
+            }
             Unfenced if request.want_shut_down => ShutdownNow,
             Unfenced => Unfenced,
             ControlledShutdown if self.has_leaderships(broker.id) => ControlledShutdown,
@@ -162,15 +182,25 @@ impl Controller {
         }
     }
 
-    fn enter(&self, broker: &BrokerRegistration, next: ControlState, records: &mut Vec<MetadataRecord>) {
+    fn enter(
+        &self,
+        broker: &BrokerRegistration,
+        next: ControlState,
+        records: &mut Vec<MetadataRecord>,
+    ) {
         match next {
             ControlState::Fenced | ControlState::ShutdownNow => self.fence(broker, records),
             ControlState::Unfenced => {
                 records.push(change(broker, |record| record.fenced = -1));
-                let mut places = [self.led_by(NodeId::NONE), self.in_sync_with_inactive(broker.id)].concat();
+                let mut places =
+                    [self.led_by(NodeId::NONE), self.in_sync_with_inactive(broker.id)].concat();
                 places.sort_unstable();
                 places.dedup();
-                self.leader_and_isr_updates(&places, AvailabilityChange::Unfenced(broker.id), records);
+                self.leader_and_isr_updates(
+                    &places,
+                    AvailabilityChange::Unfenced(broker.id),
+                    records,
+                );
             }
             ControlState::ControlledShutdown => {
                 if !broker.in_controlled_shutdown {
@@ -197,8 +227,12 @@ impl Controller {
         offline: &[Uuid],
         records: &mut Vec<MetadataRecord>,
     ) {
-        let gone: Vec<Uuid> =
-            broker.directories.iter().copied().filter(|directory| offline.contains(directory)).collect();
+        let gone: Vec<Uuid> = broker
+            .directories
+            .iter()
+            .copied()
+            .filter(|directory| offline.contains(directory))
+            .collect();
         if gone.is_empty() {
             return;
         }
@@ -210,10 +244,14 @@ impl Controller {
             directory.is_some_and(|directory| gone.contains(&directory))
         });
         self.leader_and_isr_updates(&places, AvailabilityChange::Crashed(broker.id), records);
-        let online: Vec<Uuid> =
-            broker.directories.iter().copied().filter(|directory| !gone.contains(directory)).collect();
-        // Skip the registration change if all log directories are offline, because an empty `log_dirs` means no change. Such a broker
-        // shuts itself down.
+        let online: Vec<Uuid> = broker
+            .directories
+            .iter()
+            .copied()
+            .filter(|directory| !gone.contains(directory))
+            .collect();
+        // Skip the registration change if all log directories are offline, because an empty
+        // `log_dirs` means no change. Such a broker shuts itself down.
         if !online.is_empty() {
             records.push(change(broker, |record| record.log_dirs = online));
         }
@@ -225,7 +263,9 @@ impl Controller {
         cordoned: Option<&[Uuid]>,
         records: &mut Vec<MetadataRecord>,
     ) {
-        let Some(cordoned) = cordoned.filter(|_| self.metadata_version().has_cordoned_directories()) else {
+        let Some(cordoned) =
+            cordoned.filter(|_| self.metadata_version().has_cordoned_directories())
+        else {
             return;
         };
         let sorted = |list: &[Uuid]| {
@@ -236,7 +276,8 @@ impl Controller {
         };
         let before = broker.cordoned_directories.as_deref().map(sorted);
         if before.as_deref() != Some(&*sorted(cordoned)) {
-            records.push(change(broker, |record| record.cordoned_log_dirs = Some(cordoned.to_vec())));
+            records
+                .push(change(broker, |record| record.cordoned_log_dirs = Some(cordoned.to_vec())));
         }
     }
 }

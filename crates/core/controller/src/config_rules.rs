@@ -1,7 +1,7 @@
 //! Validation of dynamic configuration (`kafka.server.ControllerConfigurationValidator`).
 //!
-//! As in Kafka, broker settings are validated by the broker that forwards the request. The controller validates the values of the other
-//! resource types only.
+//! As in Kafka, broker settings are validated by the broker that forwards the request. The
+//! controller validates the values of the other resource types only.
 
 use std::collections::BTreeMap;
 
@@ -20,8 +20,8 @@ const MAX_VALUE_LENGTH: usize = i16::MAX as usize;
 const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
 
 impl Controller {
-    /// Validates a resource's configuration after a change. `all` is the complete resulting configuration, and `set` has the newly set
-    /// values.
+    /// Validates a resource's configuration after a change. `all` is the complete resulting
+    /// configuration, and `set` has the newly set values.
     pub(crate) fn check_resource<'a>(
         &self,
         resource: &ConfigResource,
@@ -44,12 +44,11 @@ impl Controller {
                 tiered::check_change(&self.state.image, resource, all)
             }
             ResourceType::BROKER => self.check_broker_name(&resource.name),
-            ResourceType::CLIENT_METRICS => {
-                client_metrics::validate_all(&resource.name, all).map_err(|refusal| match refusal {
+            ResourceType::CLIENT_METRICS => client_metrics::validate_all(&resource.name, all)
+                .map_err(|refusal| match refusal {
                     Refusal::Request(message) => ApiError::new(ErrorCode::InvalidRequest, message),
                     Refusal::Config(message) => invalid_config(message),
-                })
-            }
+                }),
             ResourceType::GROUP => {
                 if resource.name.is_empty() {
                     let message = "Default group resources are not allowed.";
@@ -66,16 +65,21 @@ impl Controller {
         }
     }
 
-    /// Rejects a group's dead-letter topic if it lacks `errors.deadletterqueue.group.enable=true`, because the group would stall. A topic
-    /// that does not exist yet is allowed, and so is the group's current one.
+    /// Rejects a group's dead-letter topic if it lacks `errors.deadletterqueue.group.enable=true`,
+    /// because the group would stall. A topic that does not exist yet is allowed, and so is the
+    /// group's current one.
     fn check_dead_letter_topic(&self, group: &ConfigResource, name: &str) -> Result<(), ApiError> {
         const ENABLE: &str = "errors.deadletterqueue.group.enable";
         let image = &self.state.image;
         let topic = ConfigResource { kind: ResourceType::TOPIC, name: name.trim().into() };
-        let is_enabled =
-            image.configs.value(&topic, ENABLE).is_some_and(|it| it.trim().eq_ignore_ascii_case("true"));
-        let is_unchanged =
-            image.configs.value(group, DEAD_LETTER_TOPIC).is_some_and(|it| it.trim() == name.trim());
+        let is_enabled = image
+            .configs
+            .value(&topic, ENABLE)
+            .is_some_and(|it| it.trim().eq_ignore_ascii_case("true"));
+        let is_unchanged = image
+            .configs
+            .value(group, DEAD_LETTER_TOPIC)
+            .is_some_and(|it| it.trim() == name.trim());
         if is_enabled || is_unchanged || image.topics.id_of(&topic.name).is_none() {
             return Ok(());
         }
@@ -84,7 +88,8 @@ impl Controller {
         )))
     }
 
-    /// Validates a topic configuration change: the lengths of the newly `set` values, and then `all` of the resulting configuration.
+    /// Validates a topic configuration change: the lengths of the newly `set` values, and then
+    /// `all` of the resulting configuration.
     pub(crate) fn check_altered_topic(
         &self,
         all: &BTreeMap<String, String>,
@@ -99,14 +104,17 @@ impl Controller {
             return Ok(());
         }
         let invalid = |message| ApiError::new(ErrorCode::InvalidRequest, message);
-        let id: i32 =
-            name.parse().map_err(|_| invalid("Unable to parse broker name as a base 10 number."))?;
+        let id: i32 = name
+            .parse()
+            .map_err(|_| invalid("Unable to parse broker name as a base 10 number."))?;
         if id < 0 {
             return Err(invalid("Invalid negative broker ID."));
         }
         let node = NodeId(id);
         let cluster = &self.state.image.cluster;
-        if node == self.config.node_id || cluster.broker(node).is_some() || cluster.controller(node).is_some()
+        if node == self.config.node_id
+            || cluster.broker(node).is_some()
+            || cluster.controller(node).is_some()
         {
             return Ok(());
         }
@@ -117,8 +125,8 @@ impl Controller {
 
 fn check_value_lengths<'a>(set: impl IntoIterator<Item = &'a String>) -> Result<(), ApiError> {
     if set.into_iter().any(|value| value.encode_utf16().count() > MAX_VALUE_LENGTH) {
-        let message = "The configuration value cannot be added because it exceeds the maximum value size of 32767 \
-                       bytes.";
+        let message = "The configuration value cannot be added because it exceeds the maximum \
+                       value size of 32767 bytes.";
         return Err(invalid_config(message));
     }
     Ok(())

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use headwater_base::acl::{AclBinding, AclOperation, AclPermissionType, AclResourceType, PatternType};
+use headwater_base::acl::{
+    AclBinding, AclOperation, AclPermissionType, AclResourceType, PatternType,
+};
 use headwater_base::{ErrorCode, Uuid};
 use headwater_metadata::{MetadataVersion, acls};
 use headwater_protocol::metadata::MetadataRecord;
@@ -21,10 +23,16 @@ pub struct CreateAcls(pub Vec<AclBinding>);
 pub type CreatedAcls = Vec<Result<(), ApiError>>;
 
 impl Controller {
-    pub(crate) fn create_acls(&self, context: &Context, wanted: &[AclBinding]) -> Decision<CreatedAcls> {
+    pub(crate) fn create_acls(
+        &self,
+        context: &Context,
+        wanted: &[AclBinding],
+    ) -> Decision<CreatedAcls> {
         let mut random = Random::new(context.random);
-        let results: CreatedAcls = wanted.iter().map(|acl| check(acl, self.metadata_version())).collect();
-        let valid = wanted.iter().zip(&results).filter(|(_, result)| result.is_ok()).map(|(acl, _)| acl);
+        let results: CreatedAcls =
+            wanted.iter().map(|acl| check(acl, self.metadata_version())).collect();
+        let valid =
+            wanted.iter().zip(&results).filter(|(_, result)| result.is_ok()).map(|(acl, _)| acl);
         let mut seen = BTreeSet::new();
         let new = valid.filter(|acl| !self.state.image.acls.contains(acl) && seen.insert(*acl));
         let records: Vec<MetadataRecord> =
@@ -67,8 +75,8 @@ fn check(acl: &AclBinding, version: MetadataVersion) -> Result<(), ApiError> {
     }
     if !entry.principal.contains(':') {
         return invalid(format!(
-            "Could not parse principal from `{}` (no colon is present separating the principal type from the principal \
-             name)",
+            "Could not parse principal from `{}` (no colon is present separating the principal \
+             type from the principal name)",
             entry.principal
         ));
     }
@@ -77,7 +85,8 @@ fn check(acl: &AclBinding, version: MetadataVersion) -> Result<(), ApiError> {
     }
     if entry.host.contains('/') {
         if !version.has_cidr_acls() {
-            let message = "CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher.";
+            let message =
+                "CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher.";
             return Err(ApiError::new(ErrorCode::UnsupportedVersion, message));
         }
         if let Err(error) = entry.host.parse::<Cidr>() {

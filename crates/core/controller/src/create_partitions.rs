@@ -1,8 +1,10 @@
-//! CreatePartitions, key 37 (`ControllerApis.createPartitions`, `ReplicationControlManager.createPartitions`).
+//! CreatePartitions, key 37 (`ControllerApis.createPartitions`,
+//! `ReplicationControlManager.createPartitions`).
 //!
-//! Differs from Kafka: a topic that takes the request beyond 10,000 new partitions gets none of them. Kafka returns
-//! UNKNOWN_SERVER_ERROR but still creates those that fit. The topics of coordinators cannot grow: the partition of a group or a
-//! transactional id is its hash modulo the partition count.
+//! Differs from Kafka: a topic that takes the request beyond 10,000 new partitions gets none of
+//! them. Kafka returns UNKNOWN_SERVER_ERROR but still creates those that fit. The topics of
+//! coordinators cannot grow: the partition of a group or a transactional id is its hash modulo the
+//! partition count.
 
 use std::collections::BTreeSet;
 
@@ -53,17 +55,19 @@ impl Controller {
         let mut random = Random::new(context.random);
         let mut records = Vec::new();
         let mut quota = self.partition_quota(context, client);
-        for topic in request.topics.iter().filter(|topic| !duplicates.contains(topic.name.as_str())) {
+        for topic in request.topics.iter().filter(|topic| !duplicates.contains(topic.name.as_str()))
+        {
             let outcome = self.add_partitions(topic, &mut random, &mut quota, &mut records);
             results.push(result(&topic.name, outcome));
         }
-        let response = CreatePartitionsResponse { throttle_time_ms: quota.throttle_time_ms(), results };
+        let response =
+            CreatePartitionsResponse { throttle_time_ms: quota.throttle_time_ms(), results };
         let records = if request.validate_only { Vec::new() } else { records };
         Decision { soft: quota.soft(), ..Decision::atomic(records, response) }
     }
 
-    /// Validates one topic of a CreatePartitions request, and appends the metadata records of all its new partitions, or none on an
-    /// error.
+    /// Validates one topic of a CreatePartitions request, and appends the metadata records of all
+    /// its new partitions, or none on an error.
     fn add_partitions(
         &self,
         request: &CreatePartitionsTopic,
@@ -78,8 +82,9 @@ impl Controller {
         tiered::check_new_partitions(&request.name)?;
         if topic_name::is_internal(&request.name) {
             let message = format!(
-                "Cannot add partitions to {}: its partition count determines the coordinator of every group or transactional id, \
-                 so their committed offsets and transactions would no longer be found.",
+                "Cannot add partitions to {}: its partition count determines the coordinator of \
+                 every group or transactional id, so their committed offsets and transactions \
+                 would no longer be found.",
                 request.name
             );
             return Err(ApiError::new(ErrorCode::InvalidTopicException, message));
@@ -90,7 +95,8 @@ impl Controller {
         quota.take(additional)?;
         let (first, factor) = match topic.partitions().next() {
             Some((_, partition)) => (topic.partition_count(), partition.replicas.len()),
-            // A topic without partitions cannot occur, because a topic and its partitions are created in one metadata batch.
+            // A topic without partitions cannot occur, because a topic and its partitions are
+            // created in one metadata batch.
             None => return Err(ApiError::of(ErrorCode::UnknownServerError)),
         };
         let partitions = match &request.assignments {
@@ -98,7 +104,8 @@ impl Controller {
             None => self.partitions_by_placement(additional, factor, random)?,
         };
         for (index, partition) in (first..).zip(&partitions) {
-            let index = i32::try_from(index).map_err(|_| ApiError::of(ErrorCode::UnknownServerError))?;
+            let index =
+                i32::try_from(index).map_err(|_| ApiError::of(ErrorCode::UnknownServerError))?;
             records.push(partition.to_record(topic.id, index).into());
         }
         Ok(())
@@ -117,8 +124,8 @@ impl Controller {
             let replicas: Vec<NodeId> = assignment.broker_ids.iter().copied().map(NodeId).collect();
             let partition = self.new_partition(&replicas).ok_or_else(|| {
                 refused(format!(
-                    "All brokers specified in the manual partition assignment for partition {index} are fenced or in \
-                     controlled shutdown."
+                    "All brokers specified in the manual partition assignment for partition \
+                     {index} are fenced or in controlled shutdown."
                 ))
             })?;
             partitions.push(partition);
@@ -133,13 +140,14 @@ impl Controller {
         random: &mut Random,
     ) -> Result<Vec<Partition>, ApiError> {
         let refused = |message: String| ApiError::new(ErrorCode::InvalidReplicationFactor, message);
-        let replicas = i16::try_from(factor).map_err(|_| ApiError::of(ErrorCode::UnknownServerError))?;
+        let replicas =
+            i16::try_from(factor).map_err(|_| ApiError::of(ErrorCode::UnknownServerError))?;
         let placed = placement::place(additional, replicas, self.usable_brokers(), random)
             .map_err(|error| refused(error.to_string()))?;
         let none_active = || {
             refused(format!(
-                "Unable to replicate the partition {factor} time(s): All brokers are currently fenced or in \
-                 controlled shutdown."
+                "Unable to replicate the partition {factor} time(s): All brokers are currently \
+                 fenced or in controlled shutdown."
             ))
         };
         placed.iter().map(|replicas| self.new_partition(replicas).ok_or_else(none_active)).collect()
@@ -160,7 +168,8 @@ fn additional(request: &CreatePartitionsTopic, topic: &TopicImage) -> Result<usi
         _ => match &request.assignments {
             Some(assignments) if assignments.len() as i64 != additional => {
                 let message = format!(
-                    "Attempted to add {additional} additional partition(s), but only {} assignment(s) were specified.",
+                    "Attempted to add {additional} additional partition(s), but only {} \
+                     assignment(s) were specified.",
                     assignments.len()
                 );
                 Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message))

@@ -1,11 +1,11 @@
 //! CreateTopics, key 19 (`ControllerApis.createTopics`, `ReplicationControlManager.createTopics`).
 //!
-//! Each topic fails independently, except for the two limits on the whole request. Results are in request order, followed by duplicate
-//! names and then the reserved metadata topic.
+//! Each topic fails independently, except for the two limits on the whole request. Results are in
+//! request order, followed by duplicate names and then the reserved metadata topic.
 //!
-//! Differs from Kafka: partitions are counted in 64 bits (Kafka's sum can overflow and bypass the limit); ids never collide with
-//! existing topics; partitions do not count against the record limit, so all 10,000 can be created (9,999 in Kafka); the messages name
-//! the limits.
+//! Differs from Kafka: partitions are counted in 64 bits (Kafka's sum can overflow and bypass the
+//! limit); ids never collide with existing topics; partitions do not count against the record
+//! limit, so all 10,000 can be created (9,999 in Kafka); the messages name the limits.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,13 +30,15 @@ use crate::state::Controller;
 use crate::tiered;
 use crate::topic_name;
 
-/// The maximum number of partitions per request (`ReplicationControlManager.MAX_PARTITIONS_PER_BATCH`).
+/// The maximum number of partitions per request
+/// (`ReplicationControlManager.MAX_PARTITIONS_PER_BATCH`).
 const MAX_PARTITIONS_PER_REQUEST: i64 = 10_000;
 
 /// The error for too many partitions in a request: Kafka's message, followed by the limit.
 pub(crate) fn too_many_partitions() -> ApiError {
     let message = format!(
-        "Excessively large number of partitions per request. The limit is {MAX_PARTITIONS_PER_REQUEST}."
+        "Excessively large number of partitions per request. The limit is \
+         {MAX_PARTITIONS_PER_REQUEST}."
     );
     invalid(ErrorCode::PolicyViolation, message)
 }
@@ -87,19 +89,26 @@ impl Controller {
         };
         let duplicate = invalid(ErrorCode::InvalidRequest, "Duplicate topic name.");
         results.extend(duplicates.iter().map(|name| failed(name, &duplicate)));
-        if names.contains(topic_name::CLUSTER_METADATA) && !duplicates.contains(topic_name::CLUSTER_METADATA)
+        if names.contains(topic_name::CLUSTER_METADATA)
+            && !duplicates.contains(topic_name::CLUSTER_METADATA)
         {
-            let message =
-                format!("Creation of internal topic {} is prohibited.", topic_name::CLUSTER_METADATA);
-            results.push(failed(topic_name::CLUSTER_METADATA, &invalid(ErrorCode::InvalidRequest, message)));
+            let message = format!(
+                "Creation of internal topic {} is prohibited.",
+                topic_name::CLUSTER_METADATA
+            );
+            results.push(failed(
+                topic_name::CLUSTER_METADATA,
+                &invalid(ErrorCode::InvalidRequest, message),
+            ));
         }
-        let response = CreateTopicsResponse { throttle_time_ms: quota.throttle_time_ms(), topics: results };
+        let response =
+            CreateTopicsResponse { throttle_time_ms: quota.throttle_time_ms(), topics: results };
         let records = if request.validate_only { Vec::new() } else { records };
         Decision { soft: quota.soft(), ..Decision::atomic(records, response) }
     }
 
-    /// Validates the topics of a CreateTopics request. Returns their results in request order, and the metadata records that create the
-    /// valid ones.
+    /// Validates the topics of a CreateTopics request. Returns their results in request order, and
+    /// the metadata records that create the valid ones.
     fn create_all(
         &self,
         topics: &[&CreatableTopic],
@@ -115,7 +124,9 @@ impl Controller {
         let mut spellings = CaseFoldedNames::new(self.config.ignores_case, &self.state.image);
         for topic in topics {
             let before = records.len();
-            match spellings.check(&topic.name).and_then(|()| self.create(topic, random, quota, &mut records))
+            match spellings
+                .check(&topic.name)
+                .and_then(|()| self.create(topic, random, quota, &mut records))
             {
                 Ok(result) => {
                     spellings.insert(&topic.name);
@@ -123,11 +134,14 @@ impl Controller {
                 }
                 Err(error) => results.push(failed(&topic.name, &error)),
             }
-            other_records +=
-                records[before..].iter().filter(|it| !matches!(it, MetadataRecord::Partition(_))).count();
+            other_records += records[before..]
+                .iter()
+                .filter(|it| !matches!(it, MetadataRecord::Partition(_)))
+                .count();
             if other_records > MAX_RECORDS_PER_USER_OP {
                 let message = format!(
-                    "Unable to perform excessively large batch operation. The limit is {MAX_RECORDS_PER_USER_OP} topics and topic settings."
+                    "Unable to perform excessively large batch operation. The limit is \
+                     {MAX_RECORDS_PER_USER_OP} topics and topic settings."
                 );
                 return Err(invalid(ErrorCode::PolicyViolation, message));
             }
@@ -145,7 +159,8 @@ impl Controller {
         }
     }
 
-    /// Validates one new topic and appends its metadata records to `records`. Appends nothing on an error.
+    /// Validates one new topic and appends its metadata records to `records`. Appends nothing on an
+    /// error.
     fn create(
         &self,
         topic: &CreatableTopic,
@@ -199,7 +214,10 @@ impl Controller {
 
     fn check_name(&self, name: &str) -> Result<(), ApiError> {
         if self.state.image.topics.id_of(name).is_some() {
-            return Err(invalid(ErrorCode::TopicAlreadyExists, format!("Topic '{name}' already exists.")));
+            return Err(invalid(
+                ErrorCode::TopicAlreadyExists,
+                format!("Topic '{name}' already exists."),
+            ));
         }
         if topic_name::has_collision_chars(name) {
             let colliding = self.state.colliding.get(&topic_name::unify_collision_chars(name));
@@ -219,12 +237,15 @@ impl Controller {
             .map(|config| config.name.as_str())
             .collect();
         if !nulls.is_empty() {
-            let message = format!("Null value not supported for topic configs: {}", nulls.join(","));
+            let message =
+                format!("Null value not supported for topic configs: {}", nulls.join(","));
             return Err(invalid(ErrorCode::InvalidConfig, message));
         }
         let pair = |config: &_| {
-            let headwater_protocol::messages::create_topics_request::CreatableTopicConfig { name, value } =
-                config;
+            let headwater_protocol::messages::create_topics_request::CreatableTopicConfig {
+                name,
+                value,
+            } = config;
             (name.clone(), value.clone().unwrap_or_default())
         };
         let configs: BTreeMap<String, String> = topic.configs.iter().map(pair).collect();
@@ -243,7 +264,8 @@ impl Controller {
     ) -> Result<Vec<Partition>, ApiError> {
         let requested_factor = i32::from(topic.replication_factor);
         if requested_factor < DEFAULT || requested_factor == 0 {
-            let message = "Replication factor must be larger than 0, or -1 to use the default value.";
+            let message =
+                "Replication factor must be larger than 0, or -1 to use the default value.";
             return Err(invalid(ErrorCode::InvalidReplicationFactor, message));
         }
         if topic.num_partitions < DEFAULT || topic.num_partitions == 0 {
@@ -268,8 +290,9 @@ impl Controller {
 
     fn assigned_partitions(&self, topic: &CreatableTopic) -> Result<Vec<Partition>, ApiError> {
         let not_default = |what| {
-            let message =
-                format!("A manual partition assignment was specified, but {what} was not set to -1.");
+            let message = format!(
+                "A manual partition assignment was specified, but {what} was not set to -1."
+            );
             invalid(ErrorCode::InvalidRequest, message)
         };
         if i32::from(topic.replication_factor) != DEFAULT {
@@ -284,7 +307,8 @@ impl Controller {
         for assignment in &topic.assignments {
             let index = assignment.partition_index;
             if partitions.contains_key(&index) {
-                let message = format!("Found multiple manual partition assignments for partition {index}");
+                let message =
+                    format!("Found multiple manual partition assignments for partition {index}");
                 return Err(refused(message));
             }
             self.check_assignment(&assignment.broker_ids, factor)?;
@@ -292,23 +316,30 @@ impl Controller {
             let replicas: Vec<NodeId> = assignment.broker_ids.iter().copied().map(NodeId).collect();
             let partition = self.new_partition(&replicas).ok_or_else(|| {
                 refused(format!(
-                    "All brokers specified in the manual partition assignment for partition {index} are fenced or in \
-                     controlled shutdown."
+                    "All brokers specified in the manual partition assignment for partition \
+                     {index} are fenced or in controlled shutdown."
                 ))
             })?;
             partitions.insert(index, partition);
         }
         if (0i32..).zip(partitions.keys()).any(|(expected, index)| expected != *index) {
-            return Err(refused("partitions should be a consecutive 0-based integer sequence".to_owned()));
+            return Err(refused(
+                "partitions should be a consecutive 0-based integer sequence".to_owned(),
+            ));
         }
         Ok(partitions.into_values().collect())
     }
 
-    /// The effective configuration of the new topic. `headwater.*` and internal settings appear only if the request set them.
-    fn described_configs(&self, overrides: &BTreeMap<String, String>) -> Vec<CreatableTopicConfigs> {
+    /// The effective configuration of the new topic. `headwater.*` and internal settings appear
+    /// only if the request set them.
+    fn described_configs(
+        &self,
+        overrides: &BTreeMap<String, String>,
+    ) -> Vec<CreatableTopicConfigs> {
         let shown = |row: &&_| {
             let row: &headwater_base::config::Definition = row;
-            !(row.internal || row.name.starts_with("headwater.")) || overrides.contains_key(row.name)
+            !(row.internal || row.name.starts_with("headwater."))
+                || overrides.contains_key(row.name)
         };
         let mut rows: Vec<_> = topic::definitions().filter(shown).collect();
         rows.sort_unstable_by_key(|row| row.name);

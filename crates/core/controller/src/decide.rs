@@ -39,7 +39,8 @@ use crate::balance_leaders::BalanceLeaders;
 use crate::create_acls::{CreateAcls, CreatedAcls};
 use crate::decision::{Context, Decision};
 use crate::delegation_tokens::{
-    CreateDelegationToken, CreatedToken, ExpireDelegationToken, RemoveExpiredTokens, RenewDelegationToken,
+    CreateDelegationToken, CreatedToken, ExpireDelegationToken, RemoveExpiredTokens,
+    RenewDelegationToken,
 };
 use crate::delete_acls::{DeleteAcls, DeletedAcls};
 use crate::delete_topics::DeleteTopics;
@@ -56,14 +57,16 @@ use crate::update_features::UpdateFeatures;
 
 /// A decoded and authorized request to the controller, with its result type.
 pub trait Operation: Send + 'static {
-    /// The controller operation's result type. The result is returned once the operation's metadata records are committed.
+    /// The controller operation's result type. The result is returned once the operation's metadata
+    /// records are committed.
     type Answer: Send + 'static;
 
     /// Calls the controller method that handles this operation. See [`Controller::decide`].
     fn decide(&self, controller: &Controller, context: &Context) -> Decision<Self::Answer>;
 }
 
-/// Implements `Operation` for each listed controller operation, given its type, result type and handler.
+/// Implements `Operation` for each listed controller operation, given its type, result type and
+/// handler.
 macro_rules! operations {
     ($($operation:ty => $answer:ty: |$controller:ident, $context:ident, $input:ident| $decide:expr;)*) => {
         $(impl Operation for $operation {
@@ -134,8 +137,8 @@ operations! {
 }
 
 impl Controller {
-    /// Computes an operation's metadata records and result. The controller's state does not change until the caller applies the returned
-    /// decision.
+    /// Computes an operation's metadata records and result. The controller's state does not change
+    /// until the caller applies the returned decision.
     #[must_use]
     pub fn decide<O: Operation>(&self, context: &Context, operation: &O) -> Decision<O::Answer> {
         operation.decide(self, context)

@@ -5,10 +5,12 @@ use headwater_protocol::metadata::MetadataRecord;
 
 use crate::sessions::Soft;
 
-/// The most records that one user's request may lead to (`QuorumController.MAX_RECORDS_PER_USER_OP`).
+/// The most records that one user's request may lead to
+/// (`QuorumController.MAX_RECORDS_PER_USER_OP`).
 pub(crate) const MAX_RECORDS_PER_USER_OP: usize = 10_000;
 
-/// The time, log offset and random numbers that the controller needs to process an operation, supplied by the caller.
+/// The time, log offset and random numbers that the controller needs to process an operation,
+/// supplied by the caller.
 #[derive(Clone, Copy, Debug)]
 pub struct Context {
     /// Monotonic time in milliseconds.
@@ -28,20 +30,23 @@ pub struct Decision<A> {
     pub atomic: bool,
     /// The result to return once the records are committed.
     pub answer: A,
-    /// Changes to unreplicated state, to apply with [`crate::Controller::apply_soft`] after the records.
+    /// Changes to unreplicated state, to apply with [`crate::Controller::apply_soft`] after the
+    /// records.
     pub soft: Vec<Soft>,
-    /// If set, the quorum must upgrade `kraft.version` to this level before the operation's metadata records are appended.
+    /// If set, the quorum must upgrade `kraft.version` to this level before the operation's
+    /// metadata records are appended.
     pub kraft_version: Option<i16>,
 }
 
 impl<A> Decision<A> {
-    /// Creates the outcome of a controller operation that only returns a response, without appending metadata records or changing any
-    /// state.
+    /// Creates the outcome of a controller operation that only returns a response, without
+    /// appending metadata records or changing any state.
     pub(crate) fn answer(answer: A) -> Self {
         Self { records: Vec::new(), atomic: false, answer, soft: Vec::new(), kraft_version: None }
     }
 
-    /// Creates a non-atomic decision. Any prefix of `records` must leave the metadata in a valid state.
+    /// Creates a non-atomic decision. Any prefix of `records` must leave the metadata in a valid
+    /// state.
     pub(crate) fn records(records: Vec<MetadataRecord>, answer: A) -> Self {
         Self { records, atomic: false, answer, soft: Vec::new(), kraft_version: None }
     }

@@ -1,4 +1,5 @@
-//! Creation, renewal, expiry (keys 38 to 40) and removal of delegation tokens (`DelegationTokenControlManager`).
+//! Creation, renewal, expiry (keys 38 to 40) and removal of delegation tokens
+//! (`DelegationTokenControlManager`).
 //!
 //! Token timestamps are wall-clock times, so each operation carries the time of its request.
 
@@ -53,16 +54,19 @@ pub struct TokenChange {
     pub wall_clock_ms: i64,
 }
 
-/// Renews a token and returns its new expiry time. A period of zero or less means the configured maximum.
+/// Renews a token and returns its new expiry time. A period of zero or less means the configured
+/// maximum.
 pub struct RenewDelegationToken(pub TokenChange);
 
 /// Sets a token's expiry time and returns it. A negative period removes the token.
 pub struct ExpireDelegationToken(pub TokenChange);
 
-/// Removes expired delegation tokens, and returns how many were removed. More expired tokens may remain.
+/// Removes expired delegation tokens, and returns how many were removed. More expired tokens may
+/// remain.
 #[derive(Clone, Copy, Debug)]
 pub struct RemoveExpiredTokens {
-    /// The current time in milliseconds since 1970, against which the tokens' expiry times are checked.
+    /// The current time in milliseconds since 1970, against which the tokens' expiry times are
+    /// checked.
     pub wall_clock_ms: i64,
 }
 
@@ -76,7 +80,8 @@ impl Controller {
     ) -> Decided<CreatedToken> {
         decided(self.token_key().map(|key| {
             let now_ms = wanted.wall_clock_ms;
-            let max_timestamp = now_ms.saturating_add(self.period_ms(MAX_LIFETIME, wanted.max_lifetime_ms));
+            let max_timestamp =
+                now_ms.saturating_add(self.period_ms(MAX_LIFETIME, wanted.max_lifetime_ms));
             let token = DelegationTokenRecord {
                 owner: wanted.owner.to_string(),
                 requester: wanted.requester.to_string(),
@@ -93,7 +98,8 @@ impl Controller {
 
     pub(crate) fn renew_token(&self, change: &TokenChange) -> Decided<i64> {
         decided(self.token(&change.hmac).and_then(|token| {
-            let renewed = ending(token, change.wall_clock_ms, self.period_ms(EXPIRY_TIME, change.period_ms))?;
+            let renewed =
+                ending(token, change.wall_clock_ms, self.period_ms(EXPIRY_TIME, change.period_ms))?;
             check_renewer(token, &change.principal).map(|()| renewed)
         }))
     }
@@ -109,7 +115,8 @@ impl Controller {
     }
 
     pub(crate) fn remove_expired_tokens(&self, wall_clock_ms: i64) -> Decision<usize> {
-        let expired = self.state.image.tokens.iter().filter(|token| has_expired(token, wall_clock_ms));
+        let expired =
+            self.state.image.tokens.iter().filter(|token| has_expired(token, wall_clock_ms));
         let records: Vec<_> = expired.take(MOST_REMOVED).map(|token| removal(token)).collect();
         let removed = records.len();
         Decision::records(records, removed)
@@ -129,8 +136,8 @@ impl Controller {
         found.map(|token| &**token).ok_or(ErrorCode::DelegationTokenNotFound)
     }
 
-    /// Caps a requested delegation token period at the value of the setting `key`. That value is also used if no positive period is
-    /// requested.
+    /// Caps a requested delegation token period at the value of the setting `key`. That value is
+    /// also used if no positive period is requested.
     fn period_ms(&self, key: &str, wanted_ms: i64) -> i64 {
         let most_ms = self.config().number_or(key, None, 0);
         if wanted_ms > 0 { most_ms.min(wanted_ms) } else { most_ms }
@@ -160,7 +167,10 @@ fn ending(
         return Err(ErrorCode::DelegationTokenExpired);
     }
     let expiration_timestamp = token.max_timestamp.min(now_ms.saturating_add(period_ms));
-    Ok((DelegationTokenRecord { expiration_timestamp, ..token.clone() }.into(), expiration_timestamp))
+    Ok((
+        DelegationTokenRecord { expiration_timestamp, ..token.clone() }.into(),
+        expiration_timestamp,
+    ))
 }
 
 fn removal(token: &DelegationTokenRecord) -> MetadataRecord {

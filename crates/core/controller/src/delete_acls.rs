@@ -27,28 +27,37 @@ impl Controller {
             .map(|filter| {
                 check(filter)?;
                 let taken = self.state.image.acls.iter().filter(|(_, acl)| filter.matches(acl));
-                Ok(taken.inspect(|(id, _)| _ = ids.insert(*id)).map(|(_, acl)| acl.clone()).collect())
+                Ok(taken
+                    .inspect(|(id, _)| _ = ids.insert(*id))
+                    .map(|(_, acl)| acl.clone())
+                    .collect())
             })
             .collect();
         if ids.len() > MAX_RECORDS_PER_USER_OP {
             // Reject the whole request, because a partial deletion could go unnoticed.
             let message = format!(
-                "Cannot remove more than {MAX_RECORDS_PER_USER_OP} acls in a single delete operation."
+                "Cannot remove more than {MAX_RECORDS_PER_USER_OP} acls in a single delete \
+                 operation."
             );
             let error = ApiError::new(ErrorCode::InvalidRequest, message);
             return Decision::answer(filters.iter().map(|_| Err(error.clone())).collect());
         }
-        let records = ids.into_iter().map(|id| RemoveAccessControlEntryRecord { id }.into()).collect();
+        let records =
+            ids.into_iter().map(|id| RemoveAccessControlEntryRecord { id }.into()).collect();
         Decision::atomic(records, results)
     }
 }
 
 fn check(filter: &AclBindingFilter) -> Result<(), ApiError> {
     let invalid = |message| Err(ApiError::new(ErrorCode::InvalidRequest, message));
-    if filter.resource_type == AclResourceType::Unknown || filter.pattern_type == PatternType::Unknown {
+    if filter.resource_type == AclResourceType::Unknown
+        || filter.pattern_type == PatternType::Unknown
+    {
         return invalid("Unknown patternFilter.");
     }
-    if filter.operation == AclOperation::Unknown || filter.permission_type == AclPermissionType::Unknown {
+    if filter.operation == AclOperation::Unknown
+        || filter.permission_type == AclPermissionType::Unknown
+    {
         return invalid("Unknown entryFilter.");
     }
     Ok(())

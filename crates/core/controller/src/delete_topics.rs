@@ -1,12 +1,16 @@
-//! DeleteTopics, key 20, by name (versions 1 to 5) or by name or id (6). `ControllerApis.deleteTopics`.
+//! DeleteTopics, key 20, by name (versions 1 to 5) or by name or id (6).
+//! `ControllerApis.deleteTopics`.
 //!
-//! Differs from Kafka: results have a fixed order (Kafka shuffles them, to hide topics that the client may not see).
+//! Differs from Kafka: results have a fixed order (Kafka shuffles them, to hide topics that the
+//! client may not see).
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_base::{ErrorCode, Uuid};
 use headwater_protocol::messages::delete_topics_request::DeleteTopicsRequest;
-use headwater_protocol::messages::delete_topics_response::{DeletableTopicResult, DeleteTopicsResponse};
+use headwater_protocol::messages::delete_topics_response::{
+    DeletableTopicResult, DeleteTopicsResponse,
+};
 use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::remove_topic_record::RemoveTopicRecord;
 
@@ -46,7 +50,11 @@ fn invalid(message: &str) -> ApiError {
 }
 
 /// Builds DeleteTopics results that fail every requested topic with `code` and no error message.
-fn refused(request: &DeleteTopicsRequest, version: i16, code: ErrorCode) -> Vec<DeletableTopicResult> {
+fn refused(
+    request: &DeleteTopicsRequest,
+    version: i16,
+    code: ErrorCode,
+) -> Vec<DeletableTopicResult> {
     let error = ApiError::of(code);
     if version >= 6 {
         request
@@ -55,7 +63,11 @@ fn refused(request: &DeleteTopicsRequest, version: i16, code: ErrorCode) -> Vec<
             .map(|topic| result(topic.name.as_deref(), topic.topic_id, Some(&error)))
             .collect()
     } else {
-        request.topic_names.iter().map(|name| result(Some(name), Uuid::ZERO, Some(&error))).collect()
+        request
+            .topic_names
+            .iter()
+            .map(|name| result(Some(name), Uuid::ZERO, Some(&error)))
+            .collect()
     }
 }
 
@@ -76,19 +88,29 @@ impl Controller {
         let version = *version;
         let respond = |responses| DeleteTopicsResponse { throttle_time_ms: 0, responses };
         if !self.config.delete_topic_enable() {
-            let code = if version < 3 { ErrorCode::InvalidRequest } else { ErrorCode::TopicDeletionDisabled };
+            let code = if version < 3 {
+                ErrorCode::InvalidRequest
+            } else {
+                ErrorCode::TopicDeletionDisabled
+            };
             return Decision::answer(respond(refused(request, version, code)));
         }
         let mut results = Vec::new();
         let deletable = self.resolve(request, &mut results);
         if deletable.len() > MAX_RECORDS_PER_USER_OP {
-            return Decision::answer(respond(refused(request, version, ErrorCode::PolicyViolation)));
+            return Decision::answer(respond(refused(
+                request,
+                version,
+                ErrorCode::PolicyViolation,
+            )));
         }
         let mut records: Vec<MetadataRecord> = Vec::with_capacity(deletable.len());
         let mut quota = self.partition_quota(context, client);
         for (id, name) in &deletable {
-            let partitions = self.state.image.topics.by_id(*id).map_or(0, |topic| topic.partition_count());
-            let taken = tiered::check_deletion(&self.state.image, name).and_then(|()| quota.take(partitions));
+            let partitions =
+                self.state.image.topics.by_id(*id).map_or(0, |topic| topic.partition_count());
+            let taken = tiered::check_deletion(&self.state.image, name)
+                .and_then(|()| quota.take(partitions));
             if taken.is_ok() {
                 records.push(RemoveTopicRecord { topic_id: *id }.into());
             }
@@ -123,7 +145,8 @@ impl Controller {
             }
         }
         let twice = invalid("Duplicate topic name.");
-        results.extend(names.repeated.iter().map(|name| result(Some(name), Uuid::ZERO, Some(&twice))));
+        results
+            .extend(names.repeated.iter().map(|name| result(Some(name), Uuid::ZERO, Some(&twice))));
         let twice = invalid("Duplicate topic id.");
         results.extend(ids.repeated.iter().map(|id| result(None, *id, Some(&twice))));
 
@@ -148,7 +171,8 @@ impl Controller {
             if ids.repeated.contains(&id) || deletable.insert(id, (*name).to_owned()).is_some() {
                 deletable.remove(&id);
                 ids.repeated.insert(id);
-                let error = invalid("The provided topic name maps to an ID that was already supplied.");
+                let error =
+                    invalid("The provided topic name maps to an ID that was already supplied.");
                 results.push(result(Some(name), id, Some(&error)));
             }
         }

@@ -1,4 +1,5 @@
-//! The effective configuration of a topic, resolved from all sources (`org.apache.kafka.metadata.KafkaConfigSchema`).
+//! The effective configuration of a topic, resolved from all sources
+//! (`org.apache.kafka.metadata.KafkaConfigSchema`).
 
 use std::collections::BTreeMap;
 
@@ -44,7 +45,8 @@ impl Controller {
         let configs: &ConfigsImage = &self.state.image.configs;
         let own = ConfigResource::broker(self.config.node_id);
         let all = ConfigResource::cluster();
-        let dynamic = [(own, ConfigSource::DynamicBroker), (all, ConfigSource::DynamicDefaultBroker)];
+        let dynamic =
+            [(own, ConfigSource::DynamicBroker), (all, ConfigSource::DynamicDefaultBroker)];
         for (resource, source) in dynamic {
             for synonym in topic::synonyms(row.name) {
                 if let Some(value) = configs.value(&resource, synonym.name) {
@@ -74,7 +76,8 @@ impl Controller {
     pub(crate) fn topic_value(&self, topic: &str, key: &str) -> Option<String> {
         let empty = BTreeMap::new();
         let overrides = self.state.image.configs.of(&ConfigResource::topic(topic));
-        self.topic_config(topic::definition(key)?, overrides.map_or(&empty, |overrides| overrides)).0
+        self.topic_config(topic::definition(key)?, overrides.map_or(&empty, |overrides| overrides))
+            .0
     }
 
     /// Checks everything that is set on a topic.
@@ -85,7 +88,8 @@ impl Controller {
         &self,
         configs: &BTreeMap<String, String>,
     ) -> Result<(), topic::TopicConfigError> {
-        let overrides = configs.iter().map(|(key, value)| (key.clone(), Some(value.clone()))).collect();
+        let overrides =
+            configs.iter().map(|(key, value)| (key.clone(), Some(value.clone()))).collect();
         topic::validate_all(&overrides, &|key| self.effective_node_value(key))
     }
 
@@ -94,7 +98,8 @@ impl Controller {
         let configs = &self.state.image.configs;
         let dynamic = [ConfigResource::broker(self.config.node_id), ConfigResource::cluster()];
         let mut set = dynamic.iter().filter_map(|resource| configs.value(resource, key));
-        let can_change = |row: &&Definition| matches!(row.scope, Scope::ClusterWide | Scope::PerBroker);
+        let can_change =
+            |row: &&Definition| matches!(row.scope, Scope::ClusterWide | Scope::PerBroker);
         let row = node::definition(key).filter(can_change);
         let parsed = set.find_map(|text| row?.parse(text).ok());
         parsed.unwrap_or_else(|| self.config.node_value(key))
@@ -105,7 +110,8 @@ impl Controller {
         self.config.number_or(key, dynamic, fallback)
     }
 
-    /// `num.partitions`. A dynamic cluster default, which `headwater start` sets, overrides the configuration file.
+    /// `num.partitions`. A dynamic cluster default, which `headwater start` sets, overrides the
+    /// configuration file.
     pub(crate) fn default_num_partitions(&self) -> i32 {
         i32::try_from(self.cluster_number("num.partitions", 1)).unwrap_or(1)
     }

@@ -1,10 +1,13 @@
-//! Updates leaders and ISRs after a broker becomes available or unavailable (`ReplicationControlManager.generateLeaderAndIsrUpdates`).
+//! Updates leaders and ISRs after a broker becomes available or unavailable
+//! (`ReplicationControlManager.generateLeaderAndIsrUpdates`).
 //!
 //! Differs from Kafka in two ways:
-//! - A new controller assumes that every unfenced broker is alive, which is wrong after all nodes went down. Removing the brokers
-//!   that return first from the ISR would leave only those that may never return. So a broker that has all its records stays in
-//!   the ISR, although it is fenced, until this controller has had a heartbeat from a member that can lead.
-//! - No unclean election is held while a replica that could be elected cleanly is presumed dead and its session has not expired.
+//! - A new controller assumes that every unfenced broker is alive, which is wrong after all nodes
+//!   went down. Removing the brokers that return first from the ISR would leave only those that may
+//!   never return. So a broker that has all its records stays in the ISR, although it is fenced,
+//!   until this controller has had a heartbeat from a member that can lead.
+//! - No unclean election is held while a replica that could be elected cleanly is presumed dead and
+//!   its session has not expired.
 
 use headwater_base::{NodeId, PartitionIndex, Uuid, planted};
 use headwater_metadata::{Partition, TopicImage, directory};
@@ -19,15 +22,16 @@ pub(crate) const MAX_PERIODIC_ELECTIONS: usize = 1_000;
 /// A change in a broker's availability that its registration does not reflect yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum AvailabilityChange {
-    /// The broker is being unfenced, so it can be elected although its registration still shows it as fenced.
+    /// The broker is being unfenced, so it can be elected although its registration still shows it
+    /// as fenced.
     Unfenced(NodeId),
     /// The broker leaves every ISR and loses its leaderships.
     Inactive(NodeId),
-    /// The broker becomes unavailable without losing records. It loses its leaderships, but stays in any ISR in which no other member is
-    /// known to be alive.
+    /// The broker becomes unavailable without losing records. It loses its leaderships, but stays
+    /// in any ISR in which no other member is known to be alive.
     Unavailable(NodeId),
-    /// The broker shut down uncleanly. It leaves the ISR as with `Inactive`, but may have lost records, so it is not an eligible leader
-    /// replica either.
+    /// The broker shut down uncleanly. It leaves the ISR as with `Inactive`, but may have lost
+    /// records, so it is not an eligible leader replica either.
     Crashed(NodeId),
 }
 
@@ -54,40 +58,54 @@ impl Controller {
 
     fn election_of(&self, topic: &TopicImage) -> Election {
         planted!(self.planted, ElectsOutOfSync, return Election::Unclean);
-        if self.unclean_election_enabled(&topic.name) { Election::Unclean } else { Election::Online }
+        if self.unclean_election_enabled(&topic.name) {
+            Election::Unclean
+        } else {
+            Election::Online
+        }
     }
 
-    /// Returns the type of automatic leader election allowed for the partition. Unclean election is not allowed while an ISR or ELR
-    /// member other than `except` may still return: it was fenced early, and its session timeout has not passed yet.
+    /// Returns the type of automatic leader election allowed for the partition. Unclean election is
+    /// not allowed while an ISR or ELR member other than `except` may still return: it was fenced
+    /// early, and its session timeout has not passed yet.
     pub(crate) fn allowed_election(
         &self,
         rules: TopicRules,
         partition: &Partition,
         except: Option<NodeId>,
     ) -> Election {
-        let mut candidates =
-            partition.isr.iter().chain(&partition.eligible_leader_replicas).chain(&partition.last_known_elr);
-        let may_return =
-            candidates.any(|replica| Some(*replica) != except && self.sessions.is_presumed_dead(*replica));
+        let mut candidates = partition
+            .isr
+            .iter()
+            .chain(&partition.eligible_leader_replicas)
+            .chain(&partition.last_known_elr);
+        let may_return = candidates
+            .any(|replica| Some(*replica) != except && self.sessions.is_presumed_dead(*replica));
         if may_return { Election::Online } else { rules.election }
     }
 
-    /// Looks up the given partitions, which must be sorted by topic, and yields each with its topic's leader election settings.
+    /// Looks up the given partitions, which must be sorted by topic, and yields each with its
+    /// topic's leader election settings.
     pub(crate) fn with_rules<'a>(
         &'a self,
         places: &'a [(Uuid, PartitionIndex)],
     ) -> impl Iterator<Item = (TopicRules, PartitionIndex, &'a Partition)> {
         places.chunk_by(|one, next| one.0 == next.0).flat_map(|of_topic| {
-            let topic = self.state.image.topics.by_id(of_topic[0].0).expect("indexes name existing topics");
+            let topic =
+                self.state.image.topics.by_id(of_topic[0].0).expect("indexes name existing topics");
             let rules = self.rules_of(topic);
             of_topic.iter().map(move |(_, index)| {
-                (rules, *index, &**topic.partition(*index).expect("indexes name existing partitions"))
+                (
+                    rules,
+                    *index,
+                    &**topic.partition(*index).expect("indexes name existing partitions"),
+                )
             })
         })
     }
 
-    /// Appends to `records` the leader and ISR changes caused by a change in a broker's availability. The partitions in `places` must be
-    /// sorted by topic.
+    /// Appends to `records` the leader and ISR changes caused by a change in a broker's
+    /// availability. The partitions in `places` must be sorted by topic.
     pub(crate) fn leader_and_isr_updates(
         &self,
         places: &[(Uuid, PartitionIndex)],
@@ -100,7 +118,8 @@ impl Controller {
         }));
     }
 
-    /// Like `leader_and_isr_updates` without unclean elections, for a broker that may return before its session expires.
+    /// Like `leader_and_isr_updates` without unclean elections, for a broker that may return before
+    /// its session expires.
     pub(crate) fn clean_leader_and_isr_updates(
         &self,
         places: &[(Uuid, PartitionIndex)],
@@ -108,7 +127,12 @@ impl Controller {
         records: &mut Vec<MetadataRecord>,
     ) {
         records.extend(self.with_rules(places).filter_map(|(rules, index, partition)| {
-            self.update(TopicRules { election: Election::Online, ..rules }, index, partition, movement)
+            self.update(
+                TopicRules { election: Election::Online, ..rules },
+                index,
+                partition,
+                movement,
+            )
         }));
     }
 
@@ -121,7 +145,8 @@ impl Controller {
     ) -> Option<MetadataRecord> {
         let is_alive = |broker| self.is_alive_after(movement, broker);
         let acceptable = |broker| is_alive(broker) && self.has_directory_online(partition, broker);
-        let crashed = matches!(movement, AvailabilityChange::Crashed(_)).then_some(movement.broker());
+        let crashed =
+            matches!(movement, AvailabilityChange::Crashed(_)).then_some(movement.broker());
         PartitionChange::new(partition, rules, index, &acceptable)
             .election(rules.election)
             .empty_replicas(empty_replicas(partition, is_alive))
@@ -151,8 +176,8 @@ impl Controller {
                 && self.is_alive_after(movement, *member)
                 && self.has_directory_online(partition, *member)
         });
-        // A broker that leaves an ISR at or below `min.insync.replicas` can still be elected: it becomes an eligible leader replica
-        // (ELR), or stays as the last ISR member.
+        // A broker that leaves an ISR at or below `min.insync.replicas` can still be elected: it
+        // becomes an eligible leader replica (ELR), or stays as the last ISR member.
         let remains_electable = partition.isr.len() <= rules.min_isr.unwrap_or(1);
         let leaves = |member: NodeId| match movement {
             AvailabilityChange::Inactive(broker) | AvailabilityChange::Crashed(broker)
@@ -165,9 +190,10 @@ impl Controller {
             }
             _ => has_live_member && !self.is_alive_after(movement, member),
         };
-        let isr: Vec<NodeId> = partition.isr.iter().copied().filter(|member| !leaves(*member)).collect();
-        // Empty an ISR that is below its minimum and has no live member, because eligible leader replicas can lead only if the ISR is
-        // empty. Its fenced members become eligible too.
+        let isr: Vec<NodeId> =
+            partition.isr.iter().copied().filter(|member| !leaves(*member)).collect();
+        // Empty an ISR that is below its minimum and has no live member, because eligible leader
+        // replicas can lead only if the ISR is empty. Its fenced members become eligible too.
         let is_under_min_isr = rules.min_isr.is_some_and(|min_isr| isr.len() < min_isr);
         if is_under_min_isr && !isr.iter().any(|member| self.is_alive_after(movement, *member)) {
             return Vec::new();
@@ -175,7 +201,8 @@ impl Controller {
         isr
     }
 
-    /// Returns the partitions whose ISR contains both `broker` and some other broker that is not active.
+    /// Returns the partitions whose ISR contains both `broker` and some other broker that is not
+    /// active.
     pub(crate) fn in_sync_with_inactive(&self, broker: NodeId) -> Vec<(Uuid, PartitionIndex)> {
         let image = &self.state.image;
         let is_inactive = |member: &NodeId| *member != broker && !image.cluster.is_active(*member);
@@ -194,12 +221,17 @@ impl Controller {
     pub(crate) fn has_directory_online(&self, partition: &Partition, broker: NodeId) -> bool {
         let registration = self.state.image.cluster.broker(broker);
         let directory = partition.directory(broker);
-        registration.zip(directory).is_some_and(|(broker, directory)| broker.has_online_directory(directory))
+        registration
+            .zip(directory)
+            .is_some_and(|(broker, directory)| broker.has_online_directory(directory))
     }
 }
 
 /// The replicas on live brokers that have reported the loss of their logs.
-pub(crate) fn empty_replicas(partition: &Partition, is_alive: impl Fn(NodeId) -> bool) -> Vec<NodeId> {
+pub(crate) fn empty_replicas(
+    partition: &Partition,
+    is_alive: impl Fn(NodeId) -> bool,
+) -> Vec<NodeId> {
     let replicas = partition.replicas.iter().zip(&partition.directories);
     replicas
         .filter(|(replica, id)| **id == directory::LOST && is_alive(**replica))

@@ -1,13 +1,13 @@
-//! Feature levels that this version supports (`org.apache.kafka.controller.QuorumFeatures`). Only implemented levels are listed or
-//! finalized.
+//! Feature levels that this version supports (`org.apache.kafka.controller.QuorumFeatures`). Only
+//! implemented levels are listed or finalized.
 
 use std::collections::BTreeMap;
 
 use headwater_metadata::{Image, MetadataVersion, VersionRange};
 use headwater_protocol::metadata::MetadataRecord;
 
-/// The name of the feature that versions the Raft protocol (KIP-853). Its level is stored in the log's control records, not in the
-/// metadata image.
+/// The name of the feature that versions the Raft protocol (KIP-853). Its level is stored in the
+/// log's control records, not in the metadata image.
 pub const KRAFT_VERSION: &str = "kraft.version";
 
 /// The feature that enables eligible leader replicas (KIP-966).
@@ -27,7 +27,8 @@ pub const SUPPORTED: &[(&str, VersionRange)] = &[
     ("transaction.version", VersionRange { min: 0, max: 2 }),
 ];
 
-/// The features that a node advertises in its registration and in ApiVersions: those supported above level 0.
+/// The features that a node advertises in its registration and in ApiVersions: those supported
+/// above level 0.
 pub fn stated() -> impl Iterator<Item = (&'static str, VersionRange)> {
     SUPPORTED.iter().copied().filter(|(_, range)| range.max > 0)
 }
@@ -48,7 +49,8 @@ pub fn is_known(name: &str) -> bool {
 /// The error for enabling eligible leader replicas with a `metadata.version` that lacks them.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "{ELIGIBLE_LEADER_REPLICAS} could not be set to {level} because it depends on metadata.version level 23"
+    "{ELIGIBLE_LEADER_REPLICAS} could not be set to {level} because it depends on metadata.version \
+     level 23"
 )]
 pub struct UnmetDependency {
     pub level: i16,
@@ -58,7 +60,11 @@ pub struct UnmetDependency {
 ///
 /// # Errors
 /// The level needs a later `metadata.version`.
-pub fn check_dependency(name: &str, level: i16, version: MetadataVersion) -> Result<(), UnmetDependency> {
+pub fn check_dependency(
+    name: &str,
+    level: i16,
+    version: MetadataVersion,
+) -> Result<(), UnmetDependency> {
     if name == ELIGIBLE_LEADER_REPLICAS && level > 0 && !version.has_eligible_leader_replicas() {
         return Err(UnmetDependency { level });
     }
@@ -67,7 +73,11 @@ pub fn check_dependency(name: &str, level: i16, version: MetadataVersion) -> Res
 
 /// The error for a finalized feature level that this Headwater version does not support.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the cluster has {name} {level}, and this version supports {} to {}", .supported.min, .supported.max)]
+#[error(
+    "the cluster has {name} {level}, and this version supports {} to {}",
+    .supported.min,
+    .supported.max
+)]
 pub struct UnsupportedFeature {
     pub name: String,
     /// The feature's finalized level.
@@ -76,7 +86,8 @@ pub struct UnsupportedFeature {
     pub supported: VersionRange,
 }
 
-/// The finalized features of an image that this version cannot serve. A node does not start when there is one.
+/// The finalized features of an image that this version cannot serve. A node does not start when
+/// there is one.
 #[must_use]
 pub fn unsupported(image: &Image) -> Vec<UnsupportedFeature> {
     image.features.iter().filter_map(|(name, level)| check(name, level).err()).collect()
@@ -152,7 +163,10 @@ mod tests {
         };
         let mut controller = Controller::from_image(config, Image::default());
         let level = |feature_level| {
-            MetadataRecord::from(FeatureLevelRecord { name: "share.version".to_owned(), feature_level })
+            MetadataRecord::from(FeatureLevelRecord {
+                name: "share.version".to_owned(),
+                feature_level,
+            })
         };
         controller.apply(Offset(0), &level(3)).expect("applied");
         assert_eq!(unsupported(&controller.state.image).len(), 1);

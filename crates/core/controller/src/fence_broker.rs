@@ -1,8 +1,10 @@
-//! Fences brokers that sent no heartbeat for `broker.session.timeout.ms` (`ReplicationControlManager.maybeFenceOneStaleBroker`). One at
-//! a time, because the partition changes for each broker depend on those for the previous one.
+//! Fences brokers that sent no heartbeat for `broker.session.timeout.ms`
+//! (`ReplicationControlManager.maybeFenceOneStaleBroker`). One at a time, because the partition
+//! changes for each broker depend on those for the previous one.
 //!
-//! Differs from Kafka: a broker whose process appears to have exited is fenced immediately. The detection can be wrong, so unclean
-//! elections for its partitions still wait until its session would have expired.
+//! Differs from Kafka: a broker whose process appears to have exited is fenced immediately. The
+//! detection can be wrong, so unclean elections for its partitions still wait until its session
+//! would have expired.
 
 use headwater_base::NodeId;
 use headwater_metadata::BrokerRegistration;
@@ -17,7 +19,8 @@ use crate::state::Controller;
 #[derive(Clone, Copy, Debug)]
 pub struct FenceStaleBroker;
 
-/// Fences a broker whose process appears to have exited. If it is alive, its next heartbeat unfences it.
+/// Fences a broker whose process appears to have exited. If it is alive, its next heartbeat
+/// unfences it.
 #[derive(Clone, Copy, Debug)]
 pub struct FenceDeadBroker {
     pub broker: NodeId,
@@ -79,8 +82,8 @@ impl Controller {
         decision
     }
 
-    /// Returns the broker's registration if it is unfenced and has this broker epoch. The epoch check keeps the exit of an earlier broker
-    /// process from fencing the current one.
+    /// Returns the broker's registration if it is unfenced and has this broker epoch. The epoch
+    /// check keeps the exit of an earlier broker process from fencing the current one.
     fn unfenced(&self, broker: NodeId, epoch: i64) -> Option<&BrokerRegistration> {
         let registration = self.state.image.cluster.broker(broker)?;
         (registration.epoch == epoch && !registration.fenced).then_some(registration)

@@ -1,4 +1,5 @@
-//! IncrementalAlterConfigs, key 44 (`org.apache.kafka.controller.ConfigurationControlManager`). Validation is in `config_rules.rs`.
+//! IncrementalAlterConfigs, key 44 (`org.apache.kafka.controller.ConfigurationControlManager`).
+//! Validation is in `config_rules.rs`.
 
 use std::collections::BTreeMap;
 
@@ -104,14 +105,19 @@ impl Controller {
         let mut records = Vec::new();
         let mut results = Vec::with_capacity(changes.len());
         for change in changes {
-            let result = self.alter_resource(change, mode.direct).map(|altered| records.extend(altered));
+            let result =
+                self.alter_resource(change, mode.direct).map(|altered| records.extend(altered));
             results.push((change.resource.clone(), result));
         }
         records.extend(self.eligibility_cleared(&records));
         altered(records, results, mode.validate_only)
     }
 
-    fn alter_resource(&self, change: &ConfigChange, direct: bool) -> Result<Vec<MetadataRecord>, ApiError> {
+    fn alter_resource(
+        &self,
+        change: &ConfigChange,
+        direct: bool,
+    ) -> Result<Vec<MetadataRecord>, ApiError> {
         let resource = &change.resource;
         let current = self.state.image.configs.of(resource);
         let mut all: BTreeMap<String, String> =
@@ -119,8 +125,10 @@ impl Controller {
         let mut altered = BTreeMap::new();
         for (key, (operation, operand)) in &change.operations {
             let before = all.get(key).cloned();
-            let after = operate(resource, key, (*operation, operand.as_deref()), before.as_deref())?;
-            // Write records for unchanged broker settings too, as Kafka does, so that the brokers reload secrets.
+            let after =
+                operate(resource, key, (*operation, operand.as_deref()), before.as_deref())?;
+            // Write records for unchanged broker settings too, as Kafka does, so that the brokers
+            // reload secrets.
             if before == after && resource.kind != ResourceType::BROKER {
                 continue;
             }
@@ -145,13 +153,18 @@ pub(crate) fn records(
 ) -> Vec<MetadataRecord> {
     let record = |(name, value)| {
         let resource_name = resource.name.to_string();
-        MetadataRecord::from(ConfigRecord { resource_type: resource.kind.0, resource_name, name, value })
+        MetadataRecord::from(ConfigRecord {
+            resource_type: resource.kind.0,
+            resource_name,
+            name,
+            value,
+        })
     };
     altered.into_iter().map(record).collect()
 }
 
-/// Builds the outcome of a configuration change: the metadata records to append and a result for each resource. There are no records if
-/// the request only validates or exceeds the record limit.
+/// Builds the outcome of a configuration change: the metadata records to append and a result for
+/// each resource. There are no records if the request only validates or exceeds the record limit.
 pub(crate) fn altered(
     records: Vec<MetadataRecord>,
     results: Results,
@@ -181,10 +194,11 @@ fn operate(
         AlterConfigOp::Delete => return Ok(None),
         AlterConfigOp::Append | AlterConfigOp::Subtract => {}
     }
-    let row = definition(resource.kind, key).filter(|row| row.kind == Kind::List).ok_or_else(|| {
-        let name = operation.name();
-        invalid_config(format!("Can't {name} to key {key} because its type is not LIST."))
-    })?;
+    let row =
+        definition(resource.kind, key).filter(|row| row.kind == Kind::List).ok_or_else(|| {
+            let name = operation.name();
+            invalid_config(format!("Can't {name} to key {key} because its type is not LIST."))
+        })?;
     let default = match row.default {
         Fallback::Text(text) => text,
         Fallback::Required | Fallback::Null => "",

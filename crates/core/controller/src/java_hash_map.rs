@@ -1,5 +1,5 @@
-//! The iteration order of a `java.util.HashMap`. Where Kafka stops at the first invalid entry of such a map, the order determines which
-//! error it reports.
+//! The iteration order of a `java.util.HashMap`. Where Kafka stops at the first invalid entry of
+//! such a map, the order determines which error it reports.
 
 /// Java's `String.hashCode`, as an unsigned number.
 #[must_use]
@@ -32,14 +32,19 @@ mod tests {
     /// The expected orders are Java 17's output for `new HashMap<>(…).keySet()`.
     #[test]
     fn key_order_matches_java() {
-        let keys =
-            vec!["metadata.version", "kraft.version", "group.version", "share.version", "streams.version"];
+        let keys = vec![
+            "metadata.version",
+            "kraft.version",
+            "group.version",
+            "share.version",
+            "streams.version",
+        ];
         let java = "group.version kraft.version metadata.version share.version streams.version";
         assert_eq!(order(keys).join(" "), java);
         let keys: Vec<String> = (0..20).map(|n| format!("f-{n}")).collect();
         let keys = keys.iter().map(String::as_str).collect();
-        let java =
-            "f-19 f-18 f-17 f-16 f-15 f-14 f-13 f-12 f-0 f-11 f-10 f-2 f-1 f-4 f-3 f-6 f-5 f-8 f-7 f-9";
+        let java = "f-19 f-18 f-17 f-16 f-15 f-14 f-13 f-12 f-0 f-11 f-10 f-2 f-1 f-4 f-3 f-6 f-5 \
+                    f-8 f-7 f-9";
         assert_eq!(order(keys).join(" "), java);
     }
 }

@@ -1,20 +1,22 @@
 //! The controller as a replicated state machine: it generates the records of `__cluster_metadata`.
 //!
-//! [`Controller::decide`] reads the state and returns records, a response and soft (unreplicated) changes; it changes nothing. The caller
-//! appends the records as one batch (or several, if the decision is not atomic), calls [`Controller::apply`] with their offsets, then
-//! [`Controller::apply_soft`], and sends the response once these and all earlier records are committed. A standby controller only applies
-//! records.
+//! [`Controller::decide`] reads the state and returns records, a response and soft (unreplicated)
+//! changes; it changes nothing. The caller appends the records as one batch (or several, if the
+//! decision is not atomic), calls [`Controller::apply`] with their offsets, then
+//! [`Controller::apply_soft`], and sends the response once these and all earlier records are
+//! committed. A standby controller only applies records.
 //!
-//! Invariants: only `apply` changes replicated state; replaying the log or loading a snapshot reproduces the active controller's state;
-//! a partition's leader, if any, is an active broker from its ISR, except after an unclean election that the topic allows; a new
-//! incarnation of a broker starts a new leader epoch on every partition that it led, because its registration first removes its
-//! leaderships.
+//! Invariants: only `apply` changes replicated state; replaying the log or loading a snapshot
+//! reproduces the active controller's state; a partition's leader, if any, is an active broker from
+//! its ISR, except after an unclean election that the topic allows; a new incarnation of a broker
+//! starts a new leader epoch on every partition that it led, because its registration first removes
+//! its leaderships.
 //!
-//! Out of scope: the quorum, the log, connections, authorization and the wall clock. The caller supplies monotonic time and random
-//! numbers.
+//! Out of scope: the quorum, the log, connections, authorization and the wall clock. The caller
+//! supplies monotonic time and random numbers.
 //!
-//! Each controller operation has its own file. The file's module comment names the Apache Kafka class whose rules and error messages it
-//! follows, and lists any differences.
+//! Each controller operation has its own file. The file's module comment names the Apache Kafka
+//! class whose rules and error messages it follows, and lists any differences.
 
 mod activate;
 mod allocate_producer_ids;
@@ -81,8 +83,8 @@ pub use create_acls::{CreateAcls, CreatedAcls};
 pub use decide::Operation;
 pub use decision::{Context, Decision};
 pub use delegation_tokens::{
-    CreateDelegationToken, CreatedToken, ExpireDelegationToken, RemoveExpiredTokens, RenewDelegationToken,
-    TokenChange,
+    CreateDelegationToken, CreatedToken, ExpireDelegationToken, RemoveExpiredTokens,
+    RenewDelegationToken, TokenChange,
 };
 pub use delete_acls::{DeleteAcls, DeletedAcls};
 pub use delete_topics::DeleteTopics;

@@ -1,4 +1,5 @@
-//! ListPartitionReassignments, key 46 (`ReplicationControlManager.listPartitionReassignments`): the reassignments in progress.
+//! ListPartitionReassignments, key 46 (`ReplicationControlManager.listPartitionReassignments`): the
+//! reassignments in progress.
 
 use headwater_base::{ErrorCode, NodeId, PartitionIndex};
 use headwater_metadata::{Partition, TopicImage};
@@ -32,7 +33,8 @@ fn topic_of(
         .filter(|(_, partition)| partition.is_reassigning())
         .map(|(index, partition)| ongoing(index, partition))
         .collect();
-    (!partitions.is_empty()).then(|| OngoingTopicReassignment { name: topic.name.to_string(), partitions })
+    (!partitions.is_empty())
+        .then(|| OngoingTopicReassignment { name: topic.name.to_string(), partitions })
 }
 
 impl Controller {

@@ -1,5 +1,5 @@
-//! Detects features that the cluster uses but this version does not implement. A node that finds one refuses to start, unless the
-//! operator overrides the check.
+//! Detects features that the cluster uses but this version does not implement. A node that finds
+//! one refuses to start, unless the operator overrides the check.
 //!
 //! | found in the metadata | waived by | effect |
 //! |---|---|---|
@@ -7,8 +7,9 @@
 //! | `metadata.version`, `kraft.version` out of range | – | |
 //! | tiered topics, on a node without tiered storage | – | |
 //!
-//! ACLs, SCRAM credentials and delegation tokens are not checked: they take effect only with node settings (`authorizer.class.name`,
-//! SASL listeners, `delegation.token.secret.key`). Without those settings they are still stored.
+//! ACLs, SCRAM credentials and delegation tokens are not checked: they take effect only with node
+//! settings (`authorizer.class.name`, SASL listeners, `delegation.token.secret.key`). Without those
+//! settings they are still stored.
 
 use std::fmt;
 
@@ -27,7 +28,8 @@ const LOWER: &str = "headwater.lower.features";
 /// The unimplemented features that the operator allows the controller to lower to level 0.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Waivers {
-    /// The features that the operator allows to be downgraded to level 0 if this release does not implement their finalized level.
+    /// The features that the operator allows to be downgraded to level 0 if this release does not
+    /// implement their finalized level.
     pub lower_features: Vec<String>,
 }
 
@@ -46,15 +48,16 @@ impl fmt::Display for Missing {
             Missing::Feature(feature) => feature.fmt(f),
             Missing::TieredTopic(name) => write!(
                 f,
-                "topic {name} has remote.storage.enable=true, but this node has no tiered storage: start it with \
-                 --tiered-storage LOCATION, or set {SYSTEM_ENABLE}=true and, on a broker, rsm.config.*"
+                "topic {name} has remote.storage.enable=true, but this node has no tiered storage: \
+                 start it with --tiered-storage LOCATION, or set {SYSTEM_ENABLE}=true and, on a \
+                 broker, rsm.config.*"
             ),
         }
     }
 }
 
-/// Lists what the cluster needs and this node may lack: unsupported feature levels in `image` or `bootstrap` that `waivers` do not cover,
-/// and topics that use tiered storage.
+/// Lists what the cluster needs and this node may lack: unsupported feature levels in `image` or
+/// `bootstrap` that `waivers` do not cover, and topics that use tiered storage.
 #[must_use]
 pub fn missing(image: &Image, bootstrap: &[MetadataRecord], waivers: &Waivers) -> Vec<Missing> {
     let mut unsupported = features::unsupported(image);
@@ -84,8 +87,8 @@ pub fn missing_on(
     found
 }
 
-/// Whether the controller may downgrade a feature whose level this release does not support. The feature must allow a downgrade and be
-/// listed in `headwater.lower.features`.
+/// Whether the controller may downgrade a feature whose level this release does not support. The
+/// feature must allow a downgrade and be listed in `headwater.lower.features`.
 pub(crate) fn waives(waivers: &Waivers, feature: &UnsupportedFeature) -> bool {
     can_be_lowered(feature) && waivers.lower_features.contains(&feature.name)
 }
@@ -96,7 +99,8 @@ fn can_be_lowered(feature: &UnsupportedFeature) -> bool {
         && features::SUPPORTED.iter().any(|(name, _)| *name == feature.name)
 }
 
-/// Builds a message that tells the operator what to do about the cluster features in `missing`, which this build does not support.
+/// Builds a message that tells the operator what to do about the cluster features in `missing`,
+/// which this build does not support.
 #[must_use]
 pub fn advice(missing: &[Missing]) -> String {
     let lowerable: Vec<&str> = missing
@@ -107,30 +111,35 @@ pub fn advice(missing: &[Missing]) -> String {
         })
         .collect();
     let mut text =
-        "This node does not start, because it could not keep what the cluster relies on. Nothing was changed."
+        "This node does not start, because it could not keep what the cluster relies on. Nothing \
+         was changed."
             .to_owned();
     if !lowerable.is_empty() {
         let names = lowerable.join(",");
         text += &format!(
-            "\nTo go on without these features, for good: --override {LOWER}={names}\n(or lower them in Apache Kafka \
-             first: kafka-features downgrade). See docs/reference/data-directory.md for what each of them means."
+            "\nTo go on without these features, for good: --override {LOWER}={names}\n(or lower \
+             them in Apache Kafka first: kafka-features downgrade). See \
+             docs/reference/data-directory.md for what each of them means."
         );
     }
     text
 }
 
-/// The message for a broker that cannot join because it lacks features that the cluster uses. Unlike [`advice`], it shows how to
-/// downgrade them through the remote controllers.
+/// The message for a broker that cannot join because it lacks features that the cluster uses.
+/// Unlike [`advice`], it shows how to downgrade them through the remote controllers.
 #[must_use]
 pub fn advice_for_cluster(missing: &[Missing]) -> String {
-    let mut text = "This broker does not join, because it could not keep what the cluster relies on. Nothing was changed."
+    let mut text = "This broker does not join, because it could not keep what the cluster relies \
+                    on. Nothing was changed."
         .to_owned();
     let lowerable = missing.iter().filter_map(|one| match one {
         Missing::Feature(feature) if can_be_lowered(feature) => Some(feature.name.as_str()),
         _ => None,
     });
     let lines: Vec<String> = lowerable
-        .map(|name| format!("\n  kafka-features --bootstrap-server HOST:PORT downgrade --feature {name}=0"))
+        .map(|name| {
+            format!("\n  kafka-features --bootstrap-server HOST:PORT downgrade --feature {name}=0")
+        })
         .collect();
     if !lines.is_empty() {
         text += "\nTo admit it, lower these features permanently, if no client uses them:";
@@ -169,11 +178,21 @@ mod tests {
 
     #[test]
     fn only_listed_features_are_waived() {
-        let image =
-            image(&[level("metadata.version", 30), level("streams.version", 2), level("share.version", 3)]);
+        let image = image(&[
+            level("metadata.version", 30),
+            level("streams.version", 2),
+            level("share.version", 3),
+        ]);
         let found = missing(&image, &[], &waivers(&["streams.version"]));
-        assert_eq!(names(&found), ["the cluster has share.version 3, and this version supports 0 to 2"]);
-        assert!(advice(&found).contains("headwater.lower.features=share.version\n"), "{}", advice(&found));
+        assert_eq!(
+            names(&found),
+            ["the cluster has share.version 3, and this version supports 0 to 2"]
+        );
+        assert!(
+            advice(&found).contains("headwater.lower.features=share.version\n"),
+            "{}",
+            advice(&found)
+        );
         assert_eq!(missing(&image, &[], &waivers(&["streams.version", "share.version"])), []);
     }
 

@@ -1,8 +1,9 @@
-//! Limits the partitions that a client may create and delete per second (KIP-599, `ControllerMutationQuotaManager`).
+//! Limits the partitions that a client may create and delete per second (KIP-599,
+//! `ControllerMutationQuotaManager`).
 //!
-//! A client with tokens left may request any number of partitions, and is then rejected until its bucket is no longer negative.
-//! Requests of older versions still succeed, with a throttle time. The token buckets are not replicated: a new active controller starts
-//! with full ones.
+//! A client with tokens left may request any number of partitions, and is then rejected until its
+//! bucket is no longer negative. Requests of older versions still succeed, with a throttle time.
+//! The token buckets are not replicated: a new active controller starts with full ones.
 
 use std::time::Duration;
 
@@ -45,7 +46,8 @@ struct QuotaUsage {
 }
 
 impl Controller {
-    /// The mutation quota of a client. Unlimited for clients without a quota and for internal requests.
+    /// The mutation quota of a client. Unlimited for clients without a quota and for internal
+    /// requests.
     pub(crate) fn partition_quota(
         &self,
         context: &Context,
@@ -54,7 +56,8 @@ impl Controller {
         let quotas = &self.state.image.quotas;
         let client = client.filter(|_| !quotas.is_empty() && self.config.enforces_quotas());
         let applied = client.and_then(|client| {
-            let limit = limit(quotas, QuotaKind::ControllerMutation, &client.user, &client.client_id)?;
+            let limit =
+                limit(quotas, QuotaKind::ControllerMutation, &client.user, &client.client_id)?;
             let (windows, now_ms) = (self.config.mutation_windows(), context.now_ms);
             let known = self.mutations.bucket(&(limit.user.clone(), limit.client_id.clone()));
             let bucket = known.unwrap_or_else(|| TokenBucket::full(windows, limit.value, now_ms));
@@ -90,8 +93,8 @@ impl PartitionQuota {
         self.0.as_ref().map_or(0, |it| i32::try_from(it.wait.as_millis()).unwrap_or(i32::MAX))
     }
 
-    /// Returns the in-memory controller state update that saves the client's token bucket after this request; empty if the client has no
-    /// mutation quota.
+    /// Returns the in-memory controller state update that saves the client's token bucket after
+    /// this request; empty if the client has no mutation quota.
     pub(crate) fn soft(self) -> Vec<Soft> {
         let remembered = self.0.map(|it| Soft::PartitionsCounted {
             shared_by: (it.limit.user, it.limit.client_id),

@@ -1,5 +1,5 @@
-//! Shared by CreateTopics, CreatePartitions and AlterPartitionReassignments: the initial state of a partition, the brokers that can get
-//! replicas, and the validation of manual assignments.
+//! Shared by CreateTopics, CreatePartitions and AlterPartitionReassignments: the initial state of a
+//! partition, the brokers that can get replicas, and the validation of manual assignments.
 
 use std::sync::Arc;
 
@@ -11,7 +11,8 @@ use crate::placement::UsableBroker;
 use crate::state::Controller;
 
 impl Controller {
-    /// A new partition with these replicas, led by the first active one; `None` when none is active.
+    /// A new partition with these replicas, led by the first active one; `None` when none is
+    /// active.
     pub(crate) fn new_partition(&self, replicas: &[NodeId]) -> Option<Partition> {
         let cluster = &self.state.image.cluster;
         let isr: Box<[NodeId]> =
@@ -19,7 +20,10 @@ impl Controller {
         Some(Partition {
             leader: *isr.first()?,
             isr,
-            directories: replicas.iter().map(|replica| cluster.default_directory(*replica)).collect(),
+            directories: replicas
+                .iter()
+                .map(|replica| cluster.default_directory(*replica))
+                .collect(),
             replicas: replicas.into(),
             removing_replicas: Box::default(),
             adding_replicas: Box::default(),
@@ -44,14 +48,22 @@ impl Controller {
         })
     }
 
-    /// Validates a manual replica assignment (`ReplicationControlManager.validateManualPartitionAssignment`).
+    /// Validates a manual replica assignment
+    /// (`ReplicationControlManager.validateManualPartitionAssignment`).
     ///
     /// # Errors
     /// `INVALID_REPLICA_ASSIGNMENT`, with Kafka's message.
-    pub(crate) fn check_assignment(&self, replicas: &[i32], factor: Option<usize>) -> Result<(), ApiError> {
-        let invalid = |message: String| Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
+    pub(crate) fn check_assignment(
+        &self,
+        replicas: &[i32],
+        factor: Option<usize>,
+    ) -> Result<(), ApiError> {
+        let invalid =
+            |message: String| Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
         if replicas.is_empty() {
-            return invalid("The manual partition assignment includes an empty replica list.".to_owned());
+            return invalid(
+                "The manual partition assignment includes an empty replica list.".to_owned(),
+            );
         }
         let mut brokers = replicas.to_vec();
         brokers.sort_unstable();
@@ -59,7 +71,8 @@ impl Controller {
         for id in &brokers {
             if self.state.image.cluster.broker(NodeId(*id)).is_none() {
                 return invalid(format!(
-                    "The manual partition assignment includes broker {id}, but no such broker is registered."
+                    "The manual partition assignment includes broker {id}, but no such broker is \
+                     registered."
                 ));
             }
             if previous == Some(id) {
@@ -71,8 +84,8 @@ impl Controller {
         }
         match factor {
             Some(factor) if factor != brokers.len() => invalid(format!(
-                "The manual partition assignment includes a partition with {} replica(s), but this is not consistent \
-                 with previous partitions, which have {factor} replica(s).",
+                "The manual partition assignment includes a partition with {} replica(s), but this \
+                 is not consistent with previous partitions, which have {factor} replica(s).",
                 brokers.len()
             )),
             _ => Ok(()),

@@ -11,9 +11,9 @@
 //! | any replica that has its log | [`Election::Unclean`] | yes |
 //! | a replica that has lost its log | [`Election::Unclean`] | all |
 //!
-//! Differs from Kafka: a replica that has lost its log is never elected as an ISR member, eligible leader replica or last known leader,
-//! even if that leaves the ISR empty. A replica that a reassignment removes is not eligible: it deletes its log, and could come back
-//! without one.
+//! Differs from Kafka: a replica that has lost its log is never elected as an ISR member, eligible
+//! leader replica or last known leader, even if that leaves the ISR empty. A replica that a
+//! reassignment removes is not eligible: it deletes its log, and could come back without one.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +29,8 @@ use crate::java_hash_map;
 pub(crate) enum Election {
     /// Make the first replica the leader if possible, else keep the leader.
     Preferred,
-    /// Keeps the current leader if possible, and otherwise elects the first replica that is in the ISR.
+    /// Keeps the current leader if possible, and otherwise elects the first replica that is in the
+    /// ISR.
     Online,
     /// Like `Online`, but elects any live replica if no ISR member can lead. Loses records.
     Unclean,
@@ -80,7 +81,8 @@ impl<'a> PartitionChange<'a> {
         index: PartitionIndex,
         acceptable: &'a dyn Fn(NodeId) -> bool,
     ) -> Self {
-        let directories = partition.replicas.iter().copied().zip(partition.directories.iter().copied());
+        let directories =
+            partition.replicas.iter().copied().zip(partition.directories.iter().copied());
         Self {
             partition,
             rules,
@@ -110,7 +112,8 @@ impl<'a> PartitionChange<'a> {
         self
     }
 
-    /// Removes a replica that has lost committed records from the ISR, the eligible replicas and the last known leader.
+    /// Removes a replica that has lost committed records from the ISR, the eligible replicas and
+    /// the last known leader.
     pub(crate) fn lost(mut self, broker: NodeId) -> Self {
         self.target_isr.retain(|member| *member != broker);
         (self.crashed, self.lost) = (Some(broker), Some(broker));
@@ -153,17 +156,22 @@ impl<'a> PartitionChange<'a> {
     }
 
     fn can_lead(&self, replica: NodeId) -> bool {
-        let complete = if self.target_isr.is_empty() { &self.target_eligible } else { &self.target_isr };
+        let complete =
+            if self.target_isr.is_empty() { &self.target_eligible } else { &self.target_isr };
         complete.contains(&replica) && (self.acceptable)(replica)
     }
 
     /// The replicas outside the target ISR that have all committed records.
     fn eligible(&self) -> Vec<NodeId> {
-        let TopicRules { min_isr: Some(min_isr), planted, .. } = self.rules else { return Vec::new() };
-        let before = self.partition.eligible_leader_replicas.iter().chain(&self.partition.isr).copied();
+        let TopicRules { min_isr: Some(min_isr), planted, .. } = self.rules else {
+            return Vec::new();
+        };
+        let before =
+            self.partition.eligible_leader_replicas.iter().chain(&self.partition.isr).copied();
         let left = before.filter(|replica| !self.target_isr.contains(replica));
         let eligible = left.filter(|replica| self.keeps_log(*replica)).collect();
-        let eligible = java_hash_map::order_by_hash(eligible, 16, |replica| replica.0.unsigned_abs());
+        let eligible =
+            java_hash_map::order_by_hash(eligible, 16, |replica| replica.0.unsigned_abs());
         planted!(planted, EligibleWhileCommitting, return eligible);
         if self.target_isr.len() < min_isr { eligible } else { Vec::new() }
     }
@@ -173,32 +181,36 @@ impl<'a> PartitionChange<'a> {
         Some(replica) != self.crashed && self.target_replicas.contains(&replica)
     }
 
-    /// Returns the partition's last known leader as the election candidate of last resort, when both the ISR and the eligible leader
-    /// replicas (ELR) are empty.
+    /// Returns the partition's last known leader as the election candidate of last resort, when
+    /// both the ISR and the eligible leader replicas (ELR) are empty.
     fn last_known_leader(&self) -> Option<NodeId> {
         let [last] = *self.partition.last_known_elr else { return None };
         let is_last_resort = self.target_isr.is_empty() && self.target_eligible.is_empty();
         (self.rules.min_isr.is_some() && is_last_resort && Some(last) != self.lost).then_some(last)
     }
 
-    /// Chooses the partition's leader (`NodeId::NONE` if no replica can lead), and returns whether the election was unclean.
+    /// Chooses the partition's leader (`NodeId::NONE` if no replica can lead), and returns whether
+    /// the election was unclean.
     fn elect(&self) -> (NodeId, bool) {
         if self.election == Election::Preferred
-            && let Some(preferred) = self.target_replicas.first().filter(|replica| self.can_lead(**replica))
+            && let Some(preferred) =
+                self.target_replicas.first().filter(|replica| self.can_lead(**replica))
         {
             return (*preferred, false);
         }
         if self.can_lead(self.partition.leader) {
             return (self.partition.leader, false);
         }
-        if let Some(replica) = self.target_replicas.iter().find(|replica| self.can_lead(**replica)) {
+        if let Some(replica) = self.target_replicas.iter().find(|replica| self.can_lead(**replica))
+        {
             return (*replica, false);
         }
         if let Some(last) = self.last_known_leader().filter(|last| (self.acceptable)(*last)) {
             return (last, true);
         }
         if self.election == Election::Unclean {
-            let with_log = self.target_replicas.iter().filter(|replica| (self.acceptable)(**replica));
+            let with_log =
+                self.target_replicas.iter().filter(|replica| (self.acceptable)(**replica));
             if let Some(replica) = with_log.chain(&self.empty_replicas).next() {
                 return (*replica, true);
             }
@@ -206,7 +218,8 @@ impl<'a> PartitionChange<'a> {
         (NodeId::NONE, false)
     }
 
-    /// A reassignment is complete when the ISR, excluding the removing replicas, contains all adding replicas.
+    /// A reassignment is complete when the ISR, excluding the removing replicas, contains all
+    /// adding replicas.
     fn complete_reassignment(&mut self) {
         if self.target_removing.is_empty() && self.target_adding.is_empty() {
             return;
@@ -214,8 +227,10 @@ impl<'a> PartitionChange<'a> {
         let stays = |replica: &&NodeId| !self.target_removing.contains(replica);
         let isr: Vec<NodeId> = self.target_isr.iter().filter(stays).copied().collect();
         let replicas: Vec<NodeId> = self.target_replicas.iter().filter(stays).copied().collect();
-        // Do not wait for an adding replica that a later reassignment is removing. Kafka waits for such a replica forever.
-        let has_all = |wanted: &[NodeId]| wanted.iter().filter(stays).all(|replica| isr.contains(replica));
+        // Do not wait for an adding replica that a later reassignment is removing. Kafka waits for
+        // such a replica forever.
+        let has_all =
+            |wanted: &[NodeId]| wanted.iter().filter(stays).all(|replica| isr.contains(replica));
         let emptied = !self.target_removing.is_empty() && (isr.is_empty() || replicas.is_empty());
         let shrinks = self.target_adding.len() < self.target_removing.len();
         if emptied || !has_all(&self.target_adding) || (shrinks && !has_all(&replicas)) {
@@ -227,8 +242,8 @@ impl<'a> PartitionChange<'a> {
         self.target_adding.clear();
     }
 
-    /// Builds the `PartitionChangeRecord`; `None` if nothing changes. `default_directory` gives the log directory of a replica without
-    /// one.
+    /// Builds the `PartitionChangeRecord`; `None` if nothing changes. `default_directory` gives the
+    /// log directory of a replica without one.
     pub(crate) fn build(
         mut self,
         default_directory: &dyn Fn(NodeId) -> Uuid,
@@ -241,17 +256,20 @@ impl<'a> PartitionChange<'a> {
         self.complete_reassignment();
         self.target_eligible = self.eligible();
         self.set_leader(&mut record);
-        // Removing replicas bumps the leader epoch, which fences requests that are based on the old replica set.
-        let loses = self.partition.replicas.iter().any(|replica| !self.target_replicas.contains(replica));
+        // Removing replicas bumps the leader epoch, which fences requests that are based on the old
+        // replica set.
+        let loses =
+            self.partition.replicas.iter().any(|replica| !self.target_replicas.contains(replica));
         if record.leader == NO_LEADER_CHANGE && loses {
             record.leader = self.partition.leader.0;
         }
         if *self.target_eligible != *self.partition.eligible_leader_replicas {
             record.eligible_leader_replicas = Some(ids(&self.target_eligible));
         }
-        // Without eligible leader replicas (ELR), never empty the ISR: keep its last member, the only replica known to have all committed
-        // records.
-        let keeps_last = self.target_isr.is_empty() && self.rules.min_isr.is_none() && self.lost.is_none();
+        // Without eligible leader replicas (ELR), never empty the ISR: keep its last member, the
+        // only replica known to have all committed records.
+        let keeps_last =
+            self.target_isr.is_empty() && self.rules.min_isr.is_none() && self.lost.is_none();
         if record.isr.is_none() && !keeps_last && *self.target_isr != *self.partition.isr {
             record.isr = Some(ids(&self.target_isr));
         }
@@ -292,12 +310,16 @@ impl<'a> PartitionChange<'a> {
         }
     }
 
-    /// Sets the last known leader of a leaderless partition in the change record. If that replica has lost its log, or none was known
-    /// when a broker crashed, another ISR or ELR member is stored instead, because it had all committed records.
+    /// Sets the last known leader of a leaderless partition in the change record. If that replica
+    /// has lost its log, or none was known when a broker crashed, another ISR or ELR member is
+    /// stored instead, because it had all committed records.
     fn set_last_known_leader(&self, record: &mut PartitionChangeRecord) {
         let known = &self.partition.last_known_elr;
-        let leader =
-            if record.leader == NO_LEADER_CHANGE { self.partition.leader } else { NodeId(record.leader) };
+        let leader = if record.leader == NO_LEADER_CHANGE {
+            self.partition.leader
+        } else {
+            NodeId(record.leader)
+        };
         let mut target = if leader != NodeId::NONE {
             Vec::new()
         } else if known.is_empty() && self.partition.has_leader() {
@@ -307,7 +329,8 @@ impl<'a> PartitionChange<'a> {
         };
         target.retain(|replica| Some(*replica) != self.lost);
         if leader == NodeId::NONE && target.is_empty() && self.crashed.is_some() {
-            let complete = self.partition.isr.iter().chain(&self.partition.eligible_leader_replicas);
+            let complete =
+                self.partition.isr.iter().chain(&self.partition.eligible_leader_replicas);
             target.extend(complete.filter(|replica| Some(**replica) != self.lost).take(1));
         }
         if *target != **known {
@@ -315,10 +338,17 @@ impl<'a> PartitionChange<'a> {
         }
     }
 
-    fn set_assignment(&self, record: &mut PartitionChangeRecord, default_directory: &dyn Fn(NodeId) -> Uuid) {
+    fn set_assignment(
+        &self,
+        record: &mut PartitionChangeRecord,
+        default_directory: &dyn Fn(NodeId) -> Uuid,
+    ) {
         if !self.target_replicas.is_empty() {
             let directory = |replica: &NodeId| {
-                self.target_directories.get(replica).copied().unwrap_or_else(|| default_directory(*replica))
+                self.target_directories
+                    .get(replica)
+                    .copied()
+                    .unwrap_or_else(|| default_directory(*replica))
             };
             let directories: Vec<Uuid> = self.target_replicas.iter().map(directory).collect();
             if *directories != *self.partition.directories {
@@ -348,7 +378,10 @@ mod tests {
     fn partition(replicas: &[i32], isr: &[i32], leader: i32) -> Partition {
         Partition {
             replicas: nodes(replicas),
-            directories: replicas.iter().map(|id| Uuid(1000 + u128::from(id.unsigned_abs()))).collect(),
+            directories: replicas
+                .iter()
+                .map(|id| Uuid(1000 + u128::from(id.unsigned_abs())))
+                .collect(),
             isr: nodes(isr),
             removing_replicas: Box::default(),
             adding_replicas: Box::default(),
@@ -383,13 +416,18 @@ mod tests {
     }
 
     fn expected() -> PartitionChangeRecord {
-        PartitionChangeRecord { topic_id: Uuid(7), partition_id: 3, ..PartitionChangeRecord::default() }
+        PartitionChangeRecord {
+            topic_id: Uuid(7),
+            partition_id: 3,
+            ..PartitionChangeRecord::default()
+        }
     }
 
     #[test]
     fn leader_stays_when_it_can() {
         let partition = partition(&[1, 2, 3], &[1, 2, 3], 2);
-        let case = Case { partition, alive: &[1, 2, 3], isr: &[1, 2, 3], election: Election::Online };
+        let case =
+            Case { partition, alive: &[1, 2, 3], isr: &[1, 2, 3], election: Election::Online };
         assert_eq!(build(&case), None);
     }
 
@@ -399,7 +437,10 @@ mod tests {
             let partition = partition(&[1, 2, 3], isr, 2);
             build(&Case { partition, alive, isr, election: Election::Preferred })
         };
-        assert_eq!(build(&[1, 2, 3], &[1, 2, 3]), Some(PartitionChangeRecord { leader: 1, ..expected() }));
+        assert_eq!(
+            build(&[1, 2, 3], &[1, 2, 3]),
+            Some(PartitionChangeRecord { leader: 1, ..expected() })
+        );
         assert_eq!(build(&[2, 3], &[1, 2, 3]), None, "not alive: the leader stays");
         assert_eq!(build(&[1, 2, 3], &[2, 3]), None, "not in sync: the leader stays");
     }
@@ -408,14 +449,20 @@ mod tests {
     fn isr_shrinks_without_a_new_epoch_when_a_follower_goes() {
         let partition = partition(&[1, 2, 3], &[1, 2, 3], 1);
         let case = Case { partition, alive: &[1, 2], isr: &[1, 2], election: Election::Online };
-        assert_eq!(build(&case), Some(PartitionChangeRecord { isr: Some(vec![1, 2]), ..expected() }));
+        assert_eq!(
+            build(&case),
+            Some(PartitionChangeRecord { isr: Some(vec![1, 2]), ..expected() })
+        );
     }
 
     #[test]
     fn next_replica_in_sync_leads_when_the_leader_goes() {
         let partition = partition(&[1, 2, 3], &[3, 1], 1);
         let case = Case { partition, alive: &[2, 3], isr: &[3], election: Election::Unclean };
-        assert_eq!(build(&case), Some(PartitionChangeRecord { leader: 3, isr: Some(vec![3]), ..expected() }));
+        assert_eq!(
+            build(&case),
+            Some(PartitionChangeRecord { leader: 3, isr: Some(vec![3]), ..expected() })
+        );
     }
 
     #[test]
@@ -429,8 +476,12 @@ mod tests {
     fn unclean_election_is_marked() {
         let partition = partition(&[1, 2], &[1], 1);
         let case = Case { partition, alive: &[2], isr: &[], election: Election::Unclean };
-        let record =
-            PartitionChangeRecord { leader: 2, isr: Some(vec![2]), leader_recovery_state: 1, ..expected() };
+        let record = PartitionChangeRecord {
+            leader: 2,
+            isr: Some(vec![2]),
+            leader_recovery_state: 1,
+            ..expected()
+        };
         assert_eq!(build(&case), Some(record));
     }
 
@@ -440,9 +491,14 @@ mod tests {
         before.adding_replicas = nodes(&[3, 4]);
         before.removing_replicas = nodes(&[1, 2]);
         let alive = &[1, 2, 3, 4];
-        let case = Case { partition: before.clone(), alive, isr: &[1, 2, 3], election: Election::Online };
-        assert_eq!(build(&case), Some(PartitionChangeRecord { isr: Some(vec![1, 2, 3]), ..expected() }));
-        let case = Case { partition: before, alive, isr: &[1, 2, 3, 4], election: Election::Online };
+        let case =
+            Case { partition: before.clone(), alive, isr: &[1, 2, 3], election: Election::Online };
+        assert_eq!(
+            build(&case),
+            Some(PartitionChangeRecord { isr: Some(vec![1, 2, 3]), ..expected() })
+        );
+        let case =
+            Case { partition: before, alive, isr: &[1, 2, 3, 4], election: Election::Online };
         let record = PartitionChangeRecord {
             leader: 3,
             isr: Some(vec![3, 4]),
@@ -459,7 +515,8 @@ mod tests {
     fn leftover_eligible_replicas_are_cleared() {
         let mut before = partition(&[1, 2], &[1], 1);
         before.eligible_leader_replicas = nodes(&[2]);
-        let case = Case { partition: before, alive: &[1, 2], isr: &[1, 2], election: Election::Online };
+        let case =
+            Case { partition: before, alive: &[1, 2], isr: &[1, 2], election: Election::Online };
         let record = PartitionChangeRecord {
             isr: Some(vec![1, 2]),
             eligible_leader_replicas: Some(vec![]),

@@ -1,8 +1,10 @@
-//! Which brokers get the replicas of new partitions (`org.apache.kafka.metadata.placement.StripedReplicaPlacer`).
+//! Which brokers get the replicas of new partitions
+//! (`org.apache.kafka.metadata.placement.StripedReplicaPlacer`).
 //!
-//! The replicas of a partition span as many racks as possible. Leaders and followers are spread evenly over racks and, within a rack,
-//! over brokers. Fenced brokers get replicas only if there are too few others, and never the first replica. Racks are used round-robin,
-//! so the brokers of a small rack get more replicas each.
+//! The replicas of a partition span as many racks as possible. Leaders and followers are spread
+//! evenly over racks and, within a rack, over brokers. Fenced brokers get replicas only if there
+//! are too few others, and never the first replica. Racks are used round-robin, so the brokers of a
+//! small rack get more replicas each.
 
 use std::collections::BTreeMap;
 
@@ -18,8 +20,8 @@ pub(crate) struct UsableBroker {
     pub(crate) fenced: bool,
 }
 
-/// The brokers of a rack, used round-robin for replica placement. Each partition starts one broker further along the list than the
-/// previous partition.
+/// The brokers of a rack, used round-robin for replica placement. Each partition starts one broker
+/// further along the list than the previous partition.
 #[derive(Debug, Default)]
 struct BrokerList {
     brokers: Vec<NodeId>,
@@ -107,7 +109,8 @@ impl RackList {
         }
     }
 
-    /// The replicas of the next partition. There must be an unfenced broker and at least `replicas` brokers.
+    /// The replicas of the next partition. There must be an unfenced broker and at least `replicas`
+    /// brokers.
     fn place(&mut self, replicas: usize, random: &mut Random) -> Vec<NodeId> {
         if self.epoch == self.unfenced && self.unfenced > 1 {
             self.shuffle(random);
@@ -118,7 +121,8 @@ impl RackList {
             self.offset = 0;
         }
         let mut brokers = Vec::with_capacity(replicas);
-        // Choose the leader from the first rack that has an unfenced broker, starting at the rack with index `offset`.
+        // Choose the leader from the first rack that has an unfenced broker, starting at the rack
+        // with index `offset`.
         let mut leader_rack = self.offset;
         let leader = loop {
             if let Some(broker) = self.racks[leader_rack].unfenced.next(self.epoch) {
@@ -127,7 +131,8 @@ impl RackList {
             leader_rack = (leader_rack + 1) % racks;
         };
         brokers.push(leader);
-        // The leader's rack is skipped in the first round, so that the followers are in other racks.
+        // The leader's rack is skipped in the first round, so that the followers are in other
+        // racks.
         let mut passed_over = Some(leader_rack);
         let mut rack = self.offset;
         while brokers.len() < replicas {
@@ -147,13 +152,15 @@ impl RackList {
 /// Why replicas cannot be placed, with Kafka's message for `INVALID_REPLICATION_FACTOR`.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum PlacementError {
-    #[error("Invalid replication factor {replication_factor}: the replication factor must be positive.")]
+    #[error(
+        "Invalid replication factor {replication_factor}: the replication factor must be positive."
+    )]
     FactorNotPositive { replication_factor: i16 },
     #[error("All brokers are currently fenced, or have all their log directories cordoned.")]
     AllFenced,
     #[error(
-        "The target replication factor of {replicas} cannot be reached because only {brokers} broker(s) are registered \
-         or some brokers have all their log directories cordoned."
+        "The target replication factor of {replicas} cannot be reached because only {brokers} \
+         broker(s) are registered or some brokers have all their log directories cordoned."
     )]
     TooFewBrokers { replicas: usize, brokers: usize },
 }
@@ -194,7 +201,12 @@ mod tests {
         UsableBroker { id: NodeId(id), rack: rack.map(str::to_owned), fenced }
     }
 
-    fn placed(partitions: usize, factor: i16, brokers: &[UsableBroker], seed: u64) -> Vec<Vec<NodeId>> {
+    fn placed(
+        partitions: usize,
+        factor: i16,
+        brokers: &[UsableBroker],
+        seed: u64,
+    ) -> Vec<Vec<NodeId>> {
         place(partitions, factor, brokers.iter().cloned(), &mut Random::new([seed, 1]))
             .expect("can be placed")
     }
@@ -207,15 +219,18 @@ mod tests {
                 .to_string()
         };
         let one = [broker(1, None, false)];
-        assert_eq!(place(0, &one), "Invalid replication factor 0: the replication factor must be positive.");
+        assert_eq!(
+            place(0, &one),
+            "Invalid replication factor 0: the replication factor must be positive."
+        );
         assert_eq!(
             place(1, &[broker(1, None, true)]),
             "All brokers are currently fenced, or have all their log directories cordoned."
         );
         assert_eq!(
             place(2, &one),
-            "The target replication factor of 2 cannot be reached because only 1 broker(s) are registered or some \
-             brokers have all their log directories cordoned."
+            "The target replication factor of 2 cannot be reached because only 1 broker(s) are \
+             registered or some brokers have all their log directories cordoned."
         );
     }
 
@@ -250,8 +265,12 @@ mod tests {
 
     #[test]
     fn fenced_brokers_come_last_and_never_lead() {
-        let brokers =
-            [broker(1, None, false), broker(2, None, false), broker(3, None, true), broker(4, None, false)];
+        let brokers = [
+            broker(1, None, false),
+            broker(2, None, false),
+            broker(3, None, true),
+            broker(4, None, false),
+        ];
         for seed in 0..50 {
             for replicas in placed(20, 3, &brokers, seed) {
                 assert!(!replicas.contains(&NodeId(3)));
@@ -263,7 +282,11 @@ mod tests {
         // Rack `a` has only a fenced broker, so every partition's leader must come from rack `b`.
         let brokers = [broker(1, Some("a"), true), broker(2, Some("b"), false)];
         for seed in 0..20 {
-            assert!(placed(5, 2, &brokers, seed).iter().all(|replicas| *replicas == [NodeId(2), NodeId(1)]));
+            assert!(
+                placed(5, 2, &brokers, seed)
+                    .iter()
+                    .all(|replicas| *replicas == [NodeId(2), NodeId(1)])
+            );
         }
     }
 }

@@ -1,5 +1,5 @@
-//! Reproduces the hashing of `ClientQuotaEntity`, which determines how Kafka orders the parts of an entity and the entities of a
-//! response.
+//! Reproduces the hashing of `ClientQuotaEntity`, which determines how Kafka orders the parts of an
+//! entity and the entities of a response.
 
 use headwater_metadata::quotas::QuotaEntity;
 
@@ -15,14 +15,17 @@ pub fn parts(entity: &QuotaEntity) -> Vec<(&str, Option<&str>)> {
 /// The Java hash code of a quota entity (`ClientQuotaEntity.hashCode`).
 #[must_use]
 pub fn hash(entity: &QuotaEntity) -> u32 {
-    let part =
-        |(kind, name): (&String, &Option<String>)| text_hash(kind) ^ name.as_deref().map_or(0, text_hash);
+    let part = |(kind, name): (&String, &Option<String>)| {
+        text_hash(kind) ^ name.as_deref().map_or(0, text_hash)
+    };
     entity.iter().map(part).fold(31, u32::wrapping_add)
 }
 
 /// Formats a quota entity like Kafka's `ClientQuotaEntity.toString`.
 pub(crate) fn text(entity: &QuotaEntity) -> String {
-    let parts: Vec<String> =
-        parts(entity).iter().map(|(kind, name)| format!("{kind}={}", name.unwrap_or("null"))).collect();
+    let parts: Vec<String> = parts(entity)
+        .iter()
+        .map(|(kind, name)| format!("{kind}={}", name.unwrap_or("null")))
+        .collect();
     format!("ClientQuotaEntity(entries={{{}}})", parts.join(", "))
 }

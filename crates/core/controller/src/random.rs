@@ -1,9 +1,10 @@
-//! A random number generator that the controller's caller seeds, so that the result of every controller operation depends only on its
-//! inputs.
+//! A random number generator that the controller's caller seeds, so that the result of every
+//! controller operation depends only on its inputs.
 
 use headwater_base::Uuid;
 
-/// The controller's seeded random number generator, whose state is two independent splitmix64 sequences.
+/// The controller's seeded random number generator, whose state is two independent splitmix64
+/// sequences.
 #[derive(Clone, Debug)]
 pub(crate) struct Random([u64; 2]);
 

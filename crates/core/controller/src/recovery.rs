@@ -1,10 +1,12 @@
 //! The metadata with which a recovered quorum begins.
 //!
-//! The survivor's log may lack the last committed records, and brokers may have written leader epochs and producer ids from those
-//! records into their logs. The brokers' logs are on other machines, so each counter is raised by a margin that the missing records
-//! cannot have used up. A coordinator's epoch is the leader epoch of its partition, and so is raised too.
+//! The survivor's log may lack the last committed records, and brokers may have written leader
+//! epochs and producer ids from those records into their logs. The brokers' logs are on other
+//! machines, so each counter is raised by a margin that the missing records cannot have used up. A
+//! coordinator's epoch is the leader epoch of its partition, and so is raised too.
 //!
-//! Quorum recovery does not change partition leaders or ISRs. The new controller handles them as after a restart of the whole cluster.
+//! Quorum recovery does not change partition leaders or ISRs. The new controller handles them as
+//! after a restart of the whole cluster.
 
 use std::collections::BTreeMap;
 
@@ -15,26 +17,34 @@ const EPOCH_MARGIN: i32 = 1_000_000;
 /// The amount by which quorum recovery raises the next producer id: a million blocks.
 const PRODUCER_ID_MARGIN: i64 = 1_000_000_000;
 
-/// Returns a copy of the metadata image with its leader epochs, partition epochs and next producer id increased by safety margins; `None`
-/// on overflow.
+/// Returns a copy of the metadata image with its leader epochs, partition epochs and next producer
+/// id increased by safety margins; `None` on overflow.
 #[must_use]
 pub fn advanced(image: &Image) -> Option<Image> {
-    let next_producer_id = Some(image.next_producer_id.unwrap_or(0).checked_add(PRODUCER_ID_MARGIN)?);
-    let (mut advanced, mut changes) = (Image { next_producer_id, ..image.clone() }, Changes::default());
+    let next_producer_id =
+        Some(image.next_producer_id.unwrap_or(0).checked_add(PRODUCER_ID_MARGIN)?);
+    let (mut advanced, mut changes) =
+        (Image { next_producer_id, ..image.clone() }, Changes::default());
     for topic in image.topics.iter() {
         for (index, partition) in topic.partitions() {
             let mut record = partition.to_record(topic.id, index.0);
             record.leader_epoch = record.leader_epoch.checked_add(EPOCH_MARGIN)?;
             record.partition_epoch = record.partition_epoch.checked_add(EPOCH_MARGIN)?;
-            advanced.replay(&record.into(), &mut changes).expect("the record is made from the same image");
+            advanced
+                .replay(&record.into(), &mut changes)
+                .expect("the record is made from the same image");
         }
     }
     Some(advanced)
 }
 
-/// Lists the partitions for which `node` may lack committed records, grouped by the set of brokers that have a complete replica.
+/// Lists the partitions for which `node` may lack committed records, grouped by the set of brokers
+/// that have a complete replica.
 #[must_use]
-pub fn partitions_elsewhere(image: &Image, node: NodeId) -> BTreeMap<Vec<NodeId>, Vec<TopicPartition>> {
+pub fn partitions_elsewhere(
+    image: &Image,
+    node: NodeId,
+) -> BTreeMap<Vec<NodeId>, Vec<TopicPartition>> {
     let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for topic in image.topics.iter() {
         for (index, partition) in topic.partitions() {
@@ -59,29 +69,39 @@ fn complete_replicas(partition: &Partition) -> Vec<NodeId> {
 /// The data that a node loses when it replaces its own metadata with that of a recovered quorum.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct RejoinLosses {
-    /// The partitions that may elect an out-of-date replica as leader, grouped by the node ids of those replicas. The node that rejoins
-    /// the recovered cluster would then truncate the records that those replicas lack.
+    /// The partitions that may elect an out-of-date replica as leader, grouped by the node ids of
+    /// those replicas. The node that rejoins the recovered cluster would then truncate the records
+    /// that those replicas lack.
     pub truncated: BTreeMap<Vec<NodeId>, Vec<TopicPartition>>,
-    /// Partitions that the recovered metadata does not assign to the node. The node renames their directories as stray.
+    /// Partitions that the recovered metadata does not assign to the node. The node renames their
+    /// directories as stray.
     pub unassigned: Vec<TopicPartition>,
 }
 
-/// Determines what `node` loses by rejoining a recovered quorum, by comparing its `own` metadata with the `recovered` metadata. Partition
-/// epochs show which is newer only if `recovered` is the state at the time of recovery (`is_recovery_point`).
+/// Determines what `node` loses by rejoining a recovered quorum, by comparing its `own` metadata
+/// with the `recovered` metadata. Partition epochs show which is newer only if `recovered` is the
+/// state at the time of recovery (`is_recovery_point`).
 #[must_use]
-pub fn rejoin_losses(own: &Image, recovered: &Image, is_recovery_point: bool, node: NodeId) -> RejoinLosses {
+pub fn rejoin_losses(
+    own: &Image,
+    recovered: &Image,
+    is_recovery_point: bool,
+    node: NodeId,
+) -> RejoinLosses {
     let mut losses = RejoinLosses::default();
     for topic in own.topics.iter() {
         for (index, partition) in topic.partitions().filter(|(_, it)| it.replicas.contains(&node)) {
             let name = TopicPartition { topic: topic.name.to_string(), partition: index };
-            let Some(other) =
-                recovered.topics.partition(topic.id, index).filter(|it| it.replicas.contains(&node))
+            let Some(other) = recovered
+                .topics
+                .partition(topic.id, index)
+                .filter(|it| it.replicas.contains(&node))
             else {
                 losses.unassigned.push(name);
                 continue;
             };
-            let may_be_newer =
-                !is_recovery_point || partition.partition_epoch > other.partition_epoch - EPOCH_MARGIN;
+            let may_be_newer = !is_recovery_point
+                || partition.partition_epoch > other.partition_epoch - EPOCH_MARGIN;
             let complete = complete_replicas(partition);
             let mut stale = complete_replicas(other);
             stale.retain(|replica| *replica != node && !complete.contains(replica));
@@ -144,14 +164,20 @@ mod tests {
         let own = image(0, &[(&[2, 3], &[])]);
         let recovered = advanced(&image(0, &[(&[1, 2, 3], &[])])).expect("no overflow");
         assert_eq!(rejoin_losses(&own, &recovered, true, NodeId(2)), RejoinLosses::default());
-        assert!(rejoin_losses(&own, &recovered, false, NodeId(2)).truncated.contains_key(&vec![NodeId(1)]));
+        assert!(
+            rejoin_losses(&own, &recovered, false, NodeId(2))
+                .truncated
+                .contains_key(&vec![NodeId(1)])
+        );
     }
 
     #[test]
     fn a_node_has_a_partition_if_it_is_in_sync_or_eligible() {
         let image = image(0, &[(&[1, 2], &[]), (&[2], &[1]), (&[3, 2], &[]), (&[2], &[3])]);
-        let names =
-            [2, 3].map(|index| TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(index) });
+        let names = [2, 3].map(|index| TopicPartition {
+            topic: "t".to_owned(),
+            partition: PartitionIndex(index),
+        });
         let expected = BTreeMap::from([(vec![NodeId(2), NodeId(3)], names.to_vec())]);
         assert_eq!(partitions_elsewhere(&image, NodeId(1)), expected);
     }

@@ -1,19 +1,25 @@
-//! BrokerRegistration, key 62 (`ClusterControlManager.registerBroker`, `ReplicationControlManager.handleBrokerShutdown`).
+//! BrokerRegistration, key 62 (`ClusterControlManager.registerBroker`,
+//! `ReplicationControlManager.handleBrokerShutdown`).
 //!
-//! A restarted broker is registered as fenced, with the offset of the registration's first record as its new broker epoch. In the same
-//! operation, its previous incarnation first loses all leaderships and leaves every ISR that has another live member (`election.rs`). So
-//! each restart bumps the leader epoch wherever the broker led, whether or not it had been fenced. The broker stays an eligible leader
-//! replica only if it sends its previous broker epoch, which shows that it has lost no records.
+//! A restarted broker is registered as fenced, with the offset of the registration's first record
+//! as its new broker epoch. In the same operation, its previous incarnation first loses all
+//! leaderships and leaves every ISR that has another live member (`election.rs`). So each restart
+//! bumps the leader epoch wherever the broker led, whether or not it had been fenced. The broker
+//! stays an eligible leader replica only if it sends its previous broker epoch, which shows that it
+//! has lost no records.
 //!
-//! Differs from Kafka: a restarted broker need not wait for its old incarnation's session to expire if the old incarnation completed a
-//! controlled shutdown, if the broker runs in the controller's process, or if it has the old incarnation's listeners and one of its
-//! directories and the old connections are closed.
+//! Differs from Kafka: a restarted broker need not wait for its old incarnation's session to expire
+//! if the old incarnation completed a controlled shutdown, if the broker runs in the controller's
+//! process, or if it has the old incarnation's listeners and one of its directories and the old
+//! connections are closed.
 
 use std::collections::BTreeSet;
 
 use headwater_base::{ErrorCode, NodeId, Uuid, planted};
 use headwater_metadata::{BrokerRegistration, MetadataVersion, directory};
-use headwater_protocol::messages::broker_registration_request::{BrokerRegistrationRequest, Feature};
+use headwater_protocol::messages::broker_registration_request::{
+    BrokerRegistrationRequest, Feature,
+};
 use headwater_protocol::messages::broker_registration_response::BrokerRegistrationResponse;
 use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::register_broker_record::{
@@ -31,8 +37,8 @@ fn invalid(message: impl Into<String>) -> ApiError {
     ApiError::new(ErrorCode::InvalidRegistration, message)
 }
 
-/// The registration of a broker on another node. The response has no error message, so the reason for a rejection is returned
-/// separately, for the controller to log.
+/// The registration of a broker on another node. The response has no error message, so the reason
+/// for a rejection is returned separately, for the controller to log.
 #[derive(Clone, Debug)]
 pub struct RegisterRemoteBroker {
     pub request: BrokerRegistrationRequest,
@@ -40,11 +46,14 @@ pub struct RegisterRemoteBroker {
     pub connected_epoch: Option<i64>,
 }
 
-/// Whether a broker's new registration has the same listener addresses as its old one and shares a log directory with it. Two live
-/// processes cannot share these, so the old process must have exited.
+/// Whether a broker's new registration has the same listener addresses as its old one and shares a
+/// log directory with it. Two live processes cannot share these, so the old process must have
+/// exited.
 fn takes_place_of(request: &BrokerRegistrationRequest, old: &BrokerRegistration) -> bool {
     let same_listeners = request.listeners.iter().all(|new| {
-        old.listeners.get(&new.name).is_some_and(|old| (&old.host, old.port) == (&new.host, new.port))
+        old.listeners
+            .get(&new.name)
+            .is_some_and(|old| (&old.host, old.port) == (&new.host, new.port))
     });
     same_listeners && request.log_dirs.iter().any(|directory| old.directories.contains(directory))
 }
@@ -64,17 +73,19 @@ impl Controller {
         context: &Context,
         RegisterRemoteBroker { request, connected_epoch }: &RegisterRemoteBroker,
     ) -> Decision<(BrokerRegistrationResponse, Option<ApiError>)> {
-        let is_restart = self.state.image.cluster.broker(NodeId(request.broker_id)).is_some_and(|old| {
-            // Infer from a closed connection that the broker's old process has exited, unless the broker runs in the controller's own
-            // process, where it never has a connection.
-            old.id != self.config.node_id
-                && *connected_epoch != Some(old.epoch)
-                && takes_place_of(request, old)
-        });
+        let is_restart =
+            self.state.image.cluster.broker(NodeId(request.broker_id)).is_some_and(|old| {
+                // Infer from a closed connection that the broker's old process has exited, unless
+                // the broker runs in the controller's own process, where it never has a connection.
+                old.id != self.config.node_id
+                    && *connected_epoch != Some(old.epoch)
+                    && takes_place_of(request, old)
+            });
         self.register_broker(context, request, is_restart)
     }
 
-    /// Registers a broker. With `is_restart`, its previous incarnation is known to have exited, even if its session is still valid.
+    /// Registers a broker. With `is_restart`, its previous incarnation is known to have exited,
+    /// even if its session is still valid.
     fn register_broker(
         &self,
         context: &Context,
@@ -88,9 +99,9 @@ impl Controller {
                 let mut decision = Decision::records(records, (response, None));
                 let old = self.state.image.cluster.broker(NodeId(request.broker_id));
                 let replaced = old.filter(|old| old.epoch != broker_epoch && !old.fenced);
-                decision
-                    .soft
-                    .extend(replaced.map(|old| Soft::PresumedDead { broker: old.id, epoch: old.epoch }));
+                decision.soft.extend(
+                    replaced.map(|old| Soft::PresumedDead { broker: old.id, epoch: old.epoch }),
+                );
                 decision
             }
             Err(error) => Decision::answer((
@@ -115,7 +126,8 @@ impl Controller {
             return Err(ApiError::new(ErrorCode::InconsistentClusterId, message));
         }
         let existing = self.state.image.cluster.broker(broker);
-        let same_incarnation = existing.filter(|existing| existing.incarnation_id == request.incarnation_id);
+        let same_incarnation =
+            existing.filter(|existing| existing.incarnation_id == request.incarnation_id);
         if let (Some(existing), None) = (existing, same_incarnation)
             && !is_restart
             && self.sessions.is_valid(
@@ -125,8 +137,9 @@ impl Controller {
                 self.config.session_timeout_ms(),
             )
         {
-            let message = "Another broker is registered with that broker id. If the broker was recently restarted \
-                           this should self-resolve once the heartbeat manager expires the broker's session.";
+            let message = "Another broker is registered with that broker id. If the broker was \
+                           recently restarted this should self-resolve once the heartbeat manager \
+                           expires the broker's session.";
             return Err(ApiError::new(ErrorCode::DuplicateBrokerRegistration, message));
         }
         if request.is_migrating_zk_broker {
@@ -151,7 +164,8 @@ impl Controller {
             record.broker_epoch = existing.epoch;
         } else {
             record.broker_epoch = context.next_offset.0;
-            let is_intact = existing.is_some_and(|existing| existing.epoch == request.previous_broker_epoch);
+            let is_intact =
+                existing.is_some_and(|existing| existing.epoch == request.previous_broker_epoch);
             self.end_incarnation(broker, is_intact, &mut records);
         }
         let epoch = record.broker_epoch;
@@ -159,13 +173,18 @@ impl Controller {
         Ok((records, epoch))
     }
 
-    /// Updates leaders and ISRs for a restarted broker. With `is_intact`, it has all records that its old incarnation acknowledged.
+    /// Updates leaders and ISRs for a restarted broker. With `is_intact`, it has all records that
+    /// its old incarnation acknowledged.
     fn end_incarnation(&self, broker: NodeId, is_intact: bool, records: &mut Vec<MetadataRecord>) {
         let in_sync = self.in_sync_on(broker);
         planted!(
             self.planted,
             EligibleAfterCrash,
-            return self.clean_leader_and_isr_updates(&in_sync, AvailabilityChange::Inactive(broker), records)
+            return self.clean_leader_and_isr_updates(
+                &in_sync,
+                AvailabilityChange::Inactive(broker),
+                records
+            )
         );
         if is_intact {
             return self.clean_leader_and_isr_updates(
@@ -175,7 +194,11 @@ impl Controller {
             );
         }
         for places in [in_sync, self.eligible_on(broker)] {
-            self.clean_leader_and_isr_updates(&places, AvailabilityChange::Crashed(broker), records);
+            self.clean_leader_and_isr_updates(
+                &places,
+                AvailabilityChange::Crashed(broker),
+                records,
+            );
         }
     }
 
@@ -190,19 +213,27 @@ impl Controller {
         if distinct.len() != request.log_dirs.len() {
             return Err(invalid("Duplicate directory ID in request"));
         }
-        for broker in self.state.image.cluster.brokers().filter(|broker| broker.id.0 != request.broker_id) {
-            if let Some(directory) = broker.directories.iter().find(|directory| distinct.contains(directory))
+        for broker in
+            self.state.image.cluster.brokers().filter(|broker| broker.id.0 != request.broker_id)
+        {
+            if let Some(directory) =
+                broker.directories.iter().find(|directory| distinct.contains(directory))
             {
                 let id = broker.id;
-                return Err(invalid(format!("Broker {id} is already registered with directory {directory}")));
+                return Err(invalid(format!(
+                    "Broker {id} is already registered with directory {directory}"
+                )));
             }
         }
         Ok(())
     }
 
-    /// Checks that a registering broker supports the finalized level of every feature. If the broker does not list a feature, it is
-    /// assumed to support only level 0.
-    fn check_features(&self, request: &BrokerRegistrationRequest) -> Result<Vec<BrokerFeature>, ApiError> {
+    /// Checks that a registering broker supports the finalized level of every feature. If the
+    /// broker does not list a feature, it is assumed to support only level 0.
+    fn check_features(
+        &self,
+        request: &BrokerRegistrationRequest,
+    ) -> Result<Vec<BrokerFeature>, ApiError> {
         let finalized = features::finalized(&self.state.image, self.config.kraft_version);
         let level = |name: &str| finalized.get(name).copied().unwrap_or(0);
         for feature in &request.features {
@@ -212,8 +243,11 @@ impl Controller {
         if !mentions(MetadataVersion::FEATURE) {
             return Err(invalid("Request features do not contain 'metadata.version'"));
         }
-        for (name, level) in finalized.iter().filter(|(name, level)| **level != 0 && !mentions(name)) {
-            let none = Feature { name: name.clone(), min_supported_version: 0, max_supported_version: 0 };
+        for (name, level) in
+            finalized.iter().filter(|(name, level)| **level != 0 && !mentions(name))
+        {
+            let none =
+                Feature { name: name.clone(), min_supported_version: 0, max_supported_version: 0 };
             check_range(&none, *level)?;
         }
         let feature = |feature: &Feature| BrokerFeature {
@@ -227,11 +261,13 @@ impl Controller {
 
 fn end_points(request: &BrokerRegistrationRequest) -> Vec<BrokerEndpoint> {
     let end_point =
-        |listener: &headwater_protocol::messages::broker_registration_request::Listener| BrokerEndpoint {
-            name: listener.name.clone(),
-            host: listener.host.clone(),
-            port: listener.port,
-            security_protocol: listener.security_protocol,
+        |listener: &headwater_protocol::messages::broker_registration_request::Listener| {
+            BrokerEndpoint {
+                name: listener.name.clone(),
+                host: listener.host.clone(),
+                port: listener.port,
+                security_protocol: listener.security_protocol,
+            }
         };
     request.listeners.iter().map(end_point).collect()
 }
@@ -242,8 +278,8 @@ fn check_range(feature: &Feature, finalized: i16) -> Result<(), ApiError> {
         return Ok(());
     }
     let message = format!(
-        "Unable to register because the broker does not support finalized version {finalized} of {name}. The broker \
-         wants a version between {min} and {max}, inclusive."
+        "Unable to register because the broker does not support finalized version {finalized} of \
+         {name}. The broker wants a version between {min} and {max}, inclusive."
     );
     Err(ApiError::new(ErrorCode::UnsupportedVersion, message))
 }

@@ -22,7 +22,8 @@ impl Controller {
                 throttle_time_ms: 0,
                 error_code: ErrorCode::UnsupportedVersion.code(),
                 error_message: Some(
-                    "The current MetadataVersion is too old to support controller registrations.".to_owned(),
+                    "The current MetadataVersion is too old to support controller registrations."
+                        .to_owned(),
                 ),
             });
         }
@@ -44,8 +45,11 @@ impl Controller {
             end_points: request.listeners.iter().map(end_point).collect(),
             features: request.features.iter().map(feature).collect(),
         };
-        let response =
-            ControllerRegistrationResponse { throttle_time_ms: 0, error_code: 0, error_message: None };
+        let response = ControllerRegistrationResponse {
+            throttle_time_ms: 0,
+            error_code: 0,
+            error_message: None,
+        };
         Decision::atomic(vec![record.into()], response)
     }
 }

@@ -1,5 +1,6 @@
-//! Broker liveness (`BrokerHeartbeatManager`, `BrokerHeartbeatTracker`). Not replicated: a new controller gives every unfenced broker a
-//! full session, and presumes every fenced one dead for one session timeout.
+//! Broker liveness (`BrokerHeartbeatManager`, `BrokerHeartbeatTracker`). Not replicated: a new
+//! controller gives every unfenced broker a full session, and presumes every fenced one dead for
+//! one session timeout.
 
 use std::collections::BTreeMap;
 
@@ -7,8 +8,8 @@ use headwater_base::{NodeId, Offset, PlantedBug, planted};
 use headwater_metadata::Image;
 use headwater_quota::TokenBucket;
 
-/// A change to the controller's unreplicated, in-memory state, such as broker sessions. The caller applies it after the operation's
-/// metadata records.
+/// A change to the controller's unreplicated, in-memory state, such as broker sessions. The caller
+/// applies it after the operation's metadata records.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Soft {
     /// A broker contacted the controller, which renews its session.
@@ -22,8 +23,8 @@ pub enum Soft {
         /// The monotonic time at which the broker contacted the controller.
         now_ms: i64,
     },
-    /// A broker has entered controlled shutdown. It may stop once the other brokers have replayed the metadata log up to the offset that
-    /// the controller has applied at this point.
+    /// A broker has entered controlled shutdown. It may stop once the other brokers have replayed
+    /// the metadata log up to the offset that the controller has applied at this point.
     ControlledShutdown {
         /// The id of the broker that is shutting down.
         broker: NodeId,
@@ -35,32 +36,36 @@ pub enum Soft {
         /// The broker epoch.
         epoch: i64,
     },
-    /// A broker's process appears to have exited. Its session ends now, but unclean leader elections are delayed until the session would
-    /// have timed out.
+    /// A broker's process appears to have exited. Its session ends now, but unclean leader
+    /// elections are delayed until the session would have timed out.
     PresumedDead {
         /// The id of the broker that is presumed dead.
         broker: NodeId,
         /// The broker epoch.
         epoch: i64,
     },
-    /// Stops treating a broker that was fenced before its session timeout as presumed dead, because it is back or the timeout has now
-    /// passed.
+    /// Stops treating a broker that was fenced before its session timeout as presumed dead, because
+    /// it is back or the timeout has now passed.
     PresumptionEnded {
         /// The id of the broker that is no longer presumed dead.
         broker: NodeId,
     },
     /// Updates a client's controller mutation quota after it created or deleted partitions.
     PartitionsCounted {
-        /// The user and client id that share the quota; each is empty if the quota does not depend on it.
+        /// The user and client id that share the quota; each is empty if the quota does not depend
+        /// on it.
         shared_by: (String, String),
-        /// The token bucket after the controller mutation was charged to it, and the mutation quota.
+        /// The token bucket after the controller mutation was charged to it, and the mutation
+        /// quota.
         left: (TokenBucket, f64),
-        /// The monotonic time of the partition mutation that is charged to the controller mutation quota.
+        /// The monotonic time of the partition mutation that is charged to the controller mutation
+        /// quota.
         now_ms: i64,
     },
 }
 
-/// The heartbeat state of a broker, which the active controller keeps in memory and does not write to the metadata log.
+/// The heartbeat state of a broker, which the active controller keeps in memory and does not write
+/// to the metadata log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Liveness {
     /// This controller has had a heartbeat from the current incarnation.
@@ -72,18 +77,20 @@ struct Liveness {
 const UNHEARD: Liveness =
     Liveness { was_heard: false, metadata_offset: -1, controlled_shutdown_offset: None };
 
-/// The controller's broker liveness state: when each broker and epoch last made contact, and how far each broker has replayed the
-/// metadata log.
+/// The controller's broker liveness state: when each broker and epoch last made contact, and how
+/// far each broker has replayed the metadata log.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Sessions {
     contacts: BTreeMap<(NodeId, i64), i64>,
     brokers: BTreeMap<NodeId, Liveness>,
-    /// The time of the last contact with each broker that was fenced as presumably dead before its session expired.
+    /// The time of the last contact with each broker that was fenced as presumably dead before its
+    /// session expired.
     presumed_dead: BTreeMap<NodeId, i64>,
 }
 
 impl Sessions {
-    /// Initializes the broker sessions when a controller becomes active. Each unfenced broker gets a session that starts at `now_ms`.
+    /// Initializes the broker sessions when a controller becomes active. Each unfenced broker gets
+    /// a session that starts at `now_ms`.
     pub(crate) fn begin(image: &Image, planted: PlantedBug, now_ms: i64) -> Self {
         let mut sessions = Self::default();
         for broker in image.cluster.brokers() {
@@ -127,7 +134,8 @@ impl Sessions {
             Soft::PresumptionEnded { broker } => {
                 self.presumed_dead.remove(broker);
             }
-            // Ignore mutation quota usage here: it does not affect broker sessions, and `MutationQuotas` applies it.
+            // Ignore mutation quota usage here: it does not affect broker sessions, and
+            // `MutationQuotas` applies it.
             Soft::PartitionsCounted { .. } => {}
         }
     }
@@ -135,15 +143,24 @@ impl Sessions {
     /// Ends a broker's session. Returns the time of its last contact.
     fn end(&mut self, broker: NodeId, epoch: i64) -> Option<i64> {
         let heard_ms = self.contacts.remove(&(broker, epoch));
-        // Reset the broker's liveness state only if it has no other session, which could belong to a later incarnation.
+        // Reset the broker's liveness state only if it has no other session, which could belong to
+        // a later incarnation.
         if self.contacts.keys().all(|(other, _)| *other != broker) {
             self.brokers.insert(broker, UNHEARD);
         }
         heard_ms
     }
 
-    pub(crate) fn is_valid(&self, broker: NodeId, epoch: i64, now_ms: i64, timeout_ms: i64) -> bool {
-        self.contacts.get(&(broker, epoch)).is_some_and(|heard| heard.saturating_add(timeout_ms) >= now_ms)
+    pub(crate) fn is_valid(
+        &self,
+        broker: NodeId,
+        epoch: i64,
+        now_ms: i64,
+        timeout_ms: i64,
+    ) -> bool {
+        self.contacts
+            .get(&(broker, epoch))
+            .is_some_and(|heard| heard.saturating_add(timeout_ms) >= now_ms)
     }
 
     pub(crate) fn first_expired(&self, now_ms: i64, timeout_ms: i64) -> Option<(NodeId, i64)> {
@@ -158,7 +175,8 @@ impl Sessions {
     }
 
     pub(crate) fn first_expired_presumption(&self, now_ms: i64, timeout_ms: i64) -> Option<NodeId> {
-        let expired = self.presumed_dead.iter().find(|(_, heard)| heard.saturating_add(timeout_ms) < now_ms);
+        let expired =
+            self.presumed_dead.iter().find(|(_, heard)| heard.saturating_add(timeout_ms) < now_ms);
         expired.map(|(broker, _)| *broker)
     }
 

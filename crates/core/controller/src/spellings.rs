@@ -1,4 +1,5 @@
-//! Detects topic names that differ only in case, which would share partition directories on a case-insensitive file system.
+//! Detects topic names that differ only in case, which would share partition directories on a
+//! case-insensitive file system.
 
 use std::collections::BTreeMap;
 
@@ -31,7 +32,8 @@ impl<'a> CaseFoldedNames<'a> {
             Some(other) if *other != name => Err(ApiError::new(
                 ErrorCode::InvalidTopicException,
                 format!(
-                    "Topic '{name}' collides with topic '{other}': the broker's file system ignores case."
+                    "Topic '{name}' collides with topic '{other}': the broker's file system \
+                     ignores case."
                 ),
             )),
             _ => Ok(()),

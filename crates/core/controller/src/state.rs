@@ -12,7 +12,8 @@ use crate::mutation_buckets::MutationQuotas;
 use crate::sessions::{Sessions, Soft};
 use crate::topic_name;
 
-/// The controller: replicated state, indexes derived from it, and broker liveness, which is not replicated.
+/// The controller: replicated state, indexes derived from it, and broker liveness, which is not
+/// replicated.
 #[derive(Clone, Debug)]
 pub struct Controller {
     pub(crate) config: ControllerConfig,
@@ -26,8 +27,8 @@ pub struct Controller {
     pub(crate) planted: PlantedBug,
 }
 
-/// A (broker id, topic id, partition index) entry in the controller's per-broker indexes of ISR membership, ELR membership and
-/// leadership.
+/// A (broker id, topic id, partition index) entry in the controller's per-broker indexes of ISR
+/// membership, ELR membership and leadership.
 pub(crate) type IndexEntry = (NodeId, Uuid, PartitionIndex);
 
 /// The replicated state. Cloning is cheap.
@@ -35,7 +36,8 @@ pub(crate) type IndexEntry = (NodeId, Uuid, PartitionIndex);
 pub(crate) struct State {
     /// The metadata after all applied records.
     pub(crate) image: Image,
-    /// An index of ISR membership by broker: one entry of broker, topic id and partition for each in-sync replica.
+    /// An index of ISR membership by broker: one entry of broker, topic id and partition for each
+    /// in-sync replica.
     pub(crate) in_sync: OrdSet<IndexEntry>,
     /// An index of all eligible leader replicas (ELR), ordered by broker, topic and partition.
     pub(crate) eligible: OrdSet<IndexEntry>,
@@ -45,7 +47,8 @@ pub(crate) struct State {
     pub(crate) reassigning: OrdSet<(Uuid, PartitionIndex)>,
     /// Topics whose names can collide in metric names, keyed by the normalized name.
     pub(crate) colliding: OrdMap<String, OrdSet<Arc<str>>>,
-    /// The offset of each broker's registration record. Snapshots do not store it, so the snapshot's offset is used instead.
+    /// The offset of each broker's registration record. Snapshots do not store it, so the
+    /// snapshot's offset is used instead.
     pub(crate) registered_at: OrdMap<NodeId, Offset>,
 }
 
@@ -95,14 +98,17 @@ impl State {
     /// The topics with partitions whose reassignment is not complete.
     pub(crate) fn reassigning_topics(&self) -> impl Iterator<Item = Uuid> {
         let mut before = None;
-        self.reassigning
-            .iter()
-            .filter_map(move |(topic, _)| (before.replace(*topic) != Some(*topic)).then_some(*topic))
+        self.reassigning.iter().filter_map(move |(topic, _)| {
+            (before.replace(*topic) != Some(*topic)).then_some(*topic)
+        })
     }
 
     pub(crate) fn topic_named(&mut self, name: &Arc<str>) {
         if topic_name::has_collision_chars(name) {
-            self.colliding.entry(topic_name::unify_collision_chars(name)).or_default().insert(name.clone());
+            self.colliding
+                .entry(topic_name::unify_collision_chars(name))
+                .or_default()
+                .insert(name.clone());
         }
     }
 
@@ -130,7 +136,8 @@ impl Controller {
         Self::from_image(config, Image::default())
     }
 
-    /// A controller that starts from a snapshot. Its state is that of a controller that applied the log up to there.
+    /// A controller that starts from a snapshot. Its state is that of a controller that applied the
+    /// log up to there.
     #[must_use]
     pub fn from_image(config: ControllerConfig, image: Image) -> Self {
         let (sessions, mutations) = (Sessions::default(), MutationQuotas::default());
@@ -183,10 +190,15 @@ impl Controller {
 
     /// Partitions of which a broker is an eligible leader replica, by topic.
     pub(crate) fn eligible_on(&self, broker: NodeId) -> Vec<(Uuid, PartitionIndex)> {
-        self.state.eligible.range(all_of(broker)).map(|(_, topic, index)| (*topic, *index)).collect()
+        self.state
+            .eligible
+            .range(all_of(broker))
+            .map(|(_, topic, index)| (*topic, *index))
+            .collect()
     }
 
-    /// Returns the partitions that `broker` leads. Pass [`NodeId::NONE`] to get the leaderless partitions.
+    /// Returns the partitions that `broker` leads. Pass [`NodeId::NONE`] to get the leaderless
+    /// partitions.
     pub(crate) fn led_by(&self, broker: NodeId) -> Vec<(Uuid, PartitionIndex)> {
         self.state.led.range(all_of(broker)).map(|(_, topic, index)| (*topic, *index)).collect()
     }
@@ -201,8 +213,8 @@ impl Controller {
         self.state.image.cluster.brokers().map(|broker| (broker.id, broker.epoch)).collect()
     }
 
-    /// Whether the replicated states of two controllers are equal. The offsets of registrations are compared when
-    /// `and_offsets` is set; a snapshot does not hold them.
+    /// Whether the replicated states of two controllers are equal. The offsets of registrations are
+    /// compared when `and_offsets` is set; a snapshot does not hold them.
     #[must_use]
     pub fn same_state(&self, other: &Controller, and_offsets: bool) -> bool {
         let mut theirs = other.state.clone();
@@ -210,17 +222,19 @@ impl Controller {
         if !and_offsets {
             theirs.registered_at = self.state.registered_at.clone();
         }
-        self.state == theirs && self.before_transaction.is_some() == other.before_transaction.is_some()
+        self.state == theirs
+            && self.before_transaction.is_some() == other.before_transaction.is_some()
     }
 
-    /// Called when this controller becomes active. Starts a session with the full timeout for every unfenced broker.
+    /// Called when this controller becomes active. Starts a session with the full timeout for every
+    /// unfenced broker.
     pub fn begin_sessions(&mut self, now_ms: i64) {
         self.sessions = Sessions::begin(&self.state.image, self.planted, now_ms);
         self.mutations = MutationQuotas::default();
     }
 
-    /// Applies one change to the controller's unreplicated state: broker sessions or mutation quota usage. Call it after applying the
-    /// metadata records of the same operation.
+    /// Applies one change to the controller's unreplicated state: broker sessions or mutation quota
+    /// usage. Call it after applying the metadata records of the same operation.
     pub fn apply_soft(&mut self, soft: &Soft) {
         if let Soft::PartitionsCounted { shared_by, left, now_ms } = soft {
             self.mutations.apply(self.config.mutation_windows(), shared_by, *left, *now_ms);

@@ -4,7 +4,8 @@
 pub const CLUSTER_METADATA: &str = "__cluster_metadata";
 
 /// The internal topics, which the coordinators write (`org.apache.kafka.common.internals.Topic`).
-pub(crate) const INTERNAL: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
+pub(crate) const INTERNAL: [&str; 3] =
+    ["__consumer_offsets", "__transaction_state", "__share_group_state"];
 
 /// True for a topic that coordinators write and clients only read.
 #[must_use]
@@ -25,11 +26,13 @@ pub enum InvalidTopicName {
     #[error("Topic name is invalid: '..' is not allowed")]
     TwoDots,
     #[error(
-        "Topic name is invalid: the length of '{name}' is longer than the max allowed length {MAX_NAME_LENGTH}"
+        "Topic name is invalid: the length of '{name}' is longer than the max allowed length \
+         {MAX_NAME_LENGTH}"
     )]
     TooLong { name: String },
     #[error(
-        "Topic name is invalid: '{name}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'"
+        "Topic name is invalid: '{name}' contains one or more characters other than ASCII \
+         alphanumerics, '.', '_' and '-'"
     )]
     IllegalCharacter { name: String },
 }
@@ -49,21 +52,25 @@ pub fn validate(name: &str) -> Result<(), InvalidTopicName> {
         Err(InvalidTopicName::TwoDots)
     } else if length > MAX_NAME_LENGTH {
         Err(InvalidTopicName::TooLong { name: name.to_owned() })
-    } else if !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-')) {
+    } else if !name
+        .bytes()
+        .all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-'))
+    {
         Err(InvalidTopicName::IllegalCharacter { name: name.to_owned() })
     } else {
         Ok(())
     }
 }
 
-/// Whether the topic name contains a dot or an underscore. Metric names replace dots with underscores, so topic names that differ only in
-/// those characters collide.
+/// Whether the topic name contains a dot or an underscore. Metric names replace dots with
+/// underscores, so topic names that differ only in those characters collide.
 #[must_use]
 pub fn has_collision_chars(name: &str) -> bool {
     name.contains(['.', '_'])
 }
 
-/// Normalizes the dots and underscores in a topic name, so that topics whose metric names collide compare equal.
+/// Normalizes the dots and underscores in a topic name, so that topics whose metric names collide
+/// compare equal.
 #[must_use]
 pub fn unify_collision_chars(name: &str) -> String {
     name.replace('.', "_")
@@ -82,8 +89,16 @@ mod tests {
             ("", "the empty string is not allowed"),
             (".", "'.' is not allowed"),
             ("..", "'..' is not allowed"),
-            ("a b", "'a b' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'"),
-            ("ä", "'ä' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'"),
+            (
+                "a b",
+                "'a b' contains one or more characters other than ASCII alphanumerics, '.', '_' \
+                 and '-'",
+            ),
+            (
+                "ä",
+                "'ä' contains one or more characters other than ASCII alphanumerics, '.', '_' and \
+                 '-'",
+            ),
         ] {
             assert_eq!(
                 validate(bad).map_err(|error| error.to_string()),
@@ -92,7 +107,8 @@ mod tests {
         }
         let long = "x".repeat(250);
         let message = format!(
-            "Topic name is invalid: the length of '{long}' is longer than the max allowed length 249"
+            "Topic name is invalid: the length of '{long}' is longer than the max allowed length \
+             249"
         );
         assert_eq!(validate(&long).map_err(|error| error.to_string()), Err(message));
     }

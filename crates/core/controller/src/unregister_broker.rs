@@ -32,7 +32,9 @@ impl Controller {
         let mut records = Vec::new();
         let movement = AvailabilityChange::Inactive(broker);
         self.leader_and_isr_updates(&self.in_sync_on(broker), movement, &mut records);
-        records.push(UnregisterBrokerRecord { broker_id: broker.0, broker_epoch: registration.epoch }.into());
+        records.push(
+            UnregisterBrokerRecord { broker_id: broker.0, broker_epoch: registration.epoch }.into(),
+        );
         if records.len() > MAX_RECORDS_PER_USER_OP {
             let message = "Unable to perform excessively large batch operation.";
             return refused(ApiError::new(ErrorCode::PolicyViolation, message));

@@ -1,14 +1,19 @@
-//! UpdateFeatures, key 57 (KIP-584, KIP-778; `FeatureControlManager`, `KafkaRaftClient.upgradeKRaftVersion`).
+//! UpdateFeatures, key 57 (KIP-584, KIP-778; `FeatureControlManager`,
+//! `KafkaRaftClient.upgradeKRaftVersion`).
 //!
-//! All features of a request change, or none. A level must be supported by this controller, all registered brokers and all other
-//! controllers, so every voter must have registered. `metadata.version` can be downgraded only across levels that changed no record. The
-//! Raft layer owns `kraft.version`: the quorum task raises it, and a no-op record gives the response an offset to wait for.
+//! All features of a request change, or none. A level must be supported by this controller, all
+//! registered brokers and all other controllers, so every voter must have registered.
+//! `metadata.version` can be downgraded only across levels that changed no record. The Raft layer
+//! owns `kraft.version`: the quorum task raises it, and a no-op record gives the response an offset
+//! to wait for.
 
 use std::collections::BTreeMap;
 
 use headwater_base::ErrorCode;
 use headwater_metadata::{MetadataVersion, VersionRange};
-use headwater_protocol::messages::update_features_request::{FeatureUpdateKey, UpdateFeaturesRequest};
+use headwater_protocol::messages::update_features_request::{
+    FeatureUpdateKey, UpdateFeaturesRequest,
+};
 use headwater_protocol::messages::update_features_response::{
     UpdatableFeatureResult, UpdateFeaturesResponse,
 };
@@ -57,7 +62,8 @@ fn invalid(feature: &str, level: i16, why: &str) -> ApiError {
     ApiError::new(ErrorCode::InvalidUpdateVersion, message)
 }
 
-/// The reason why a node does not support a feature level, if any (`QuorumFeatures.reasonNotSupported`).
+/// The reason why a node does not support a feature level, if any
+/// (`QuorumFeatures.reasonNotSupported`).
 fn reason_not_supported(level: i16, who: &str, range: VersionRange) -> Option<String> {
     if range.contains(level) {
         return None;
@@ -82,7 +88,8 @@ impl Controller {
         request: &UpdateFeaturesRequest,
         version: i16,
     ) -> Decision<UpdateFeaturesResponse> {
-        // The last update of a feature wins. Features are checked in Kafka's order, which determines the error that is reported.
+        // The last update of a feature wins. Features are checked in Kafka's order, which
+        // determines the error that is reported.
         let mut updates: BTreeMap<&str, &FeatureUpdateKey> = BTreeMap::new();
         let mut names: Vec<&str> = Vec::new();
         for update in &request.feature_updates {
@@ -94,7 +101,8 @@ impl Controller {
         let metadata_version = updates
             .get(MetadataVersion::FEATURE)
             .map_or(self.metadata_version(), |update| MetadataVersion(update.max_version_level));
-        if updates.get(ELIGIBLE_LEADER_REPLICAS).is_some_and(|update| update.max_version_level > 0) {
+        if updates.get(ELIGIBLE_LEADER_REPLICAS).is_some_and(|update| update.max_version_level > 0)
+        {
             updated.records = self.min_isr_unified();
         }
         for name in java_hash_map::order(names) {
@@ -104,7 +112,8 @@ impl Controller {
                     throttle_time_ms: 0,
                     error_code: error.code.code(),
                     error_message: Some(format!(
-                        "The update failed for all features since the following feature had an error: {message}"
+                        "The update failed for all features since the following feature had an \
+                         error: {message}"
                     )),
                     results: Vec::new(),
                 });
@@ -130,7 +139,8 @@ impl Controller {
         decision
     }
 
-    /// Validates one feature update and adds it to `updated`. `metadata_version` is the version in effect after the request.
+    /// Validates one feature update and adds it to `updated`. `metadata_version` is the version in
+    /// effect after the request.
     fn update_feature(
         &self,
         update: &FeatureUpdateKey,
@@ -140,7 +150,11 @@ impl Controller {
         let (name, level) = (update.feature.as_str(), update.max_version_level);
         let upgrade_type = UpgradeType::from_code(update.upgrade_type);
         if upgrade_type == UpgradeType::Unknown {
-            return Err(invalid(name, level, "The controller does not support the given upgrade type."));
+            return Err(invalid(
+                name,
+                level,
+                "The controller does not support the given upgrade type.",
+            ));
         }
         let current = match name {
             KRAFT_VERSION => self.config.kraft_version,
@@ -153,8 +167,8 @@ impl Controller {
             return Err(invalid(name, level, &reason));
         }
         if level < current && upgrade_type == UpgradeType::Upgrade {
-            let why = "Can't downgrade the version of this feature without setting the upgrade type to either safe or \
-                       unsafe downgrade.";
+            let why = "Can't downgrade the version of this feature without setting the upgrade \
+                       type to either safe or unsafe downgrade.";
             return Err(invalid(name, level, why));
         }
         if level > current && upgrade_type != UpgradeType::Upgrade {
@@ -177,7 +191,9 @@ impl Controller {
             }
             _ => return Err(invalid(name, level, &format!("Feature {name} not found."))),
         }
-        updated.records.push(FeatureLevelRecord { name: name.to_owned(), feature_level: level }.into());
+        updated
+            .records
+            .push(FeatureLevelRecord { name: name.to_owned(), feature_level: level }.into());
         Ok(())
     }
 
@@ -185,35 +201,53 @@ impl Controller {
         let own = self.config.node_id;
         let cluster = &self.state.image.cluster;
         const NOT_STATED: VersionRange = VersionRange { min: 0, max: 0 };
-        let range =
-            |features: &BTreeMap<String, VersionRange>| features.get(name).copied().unwrap_or(NOT_STATED);
+        let range = |features: &BTreeMap<String, VersionRange>| {
+            features.get(name).copied().unwrap_or(NOT_STATED)
+        };
         let here = std::iter::once((format!("Local controller {own}"), features::supported(name)));
-        let brokers =
-            cluster.brokers().map(|broker| (format!("Broker {}", broker.id), range(&broker.features)));
+        let brokers = cluster
+            .brokers()
+            .map(|broker| (format!("Broker {}", broker.id), range(&broker.features)));
         let others = cluster.controllers().filter(|controller| controller.id != own);
-        let controllers = others.map(|other| (format!("Controller {}", other.id), range(&other.features)));
+        let controllers =
+            others.map(|other| (format!("Controller {}", other.id), range(&other.features)));
         here.chain(brokers)
             .chain(controllers)
             .find_map(|(who, range)| reason_not_supported(level, &who, range))
             .or_else(|| {
-                let unknown =
-                    self.voters.iter().find(|id| **id != own && cluster.controller(**id).is_none())?;
-                Some(format!("controller {unknown} has not registered, and may not support this feature"))
+                let unknown = self
+                    .voters
+                    .iter()
+                    .find(|id| **id != own && cluster.controller(**id).is_none())?;
+                Some(format!(
+                    "controller {unknown} has not registered, and may not support this feature"
+                ))
             })
     }
 
-    fn check_metadata_version(&self, level: i16, upgrade_type: UpgradeType) -> Result<(), ApiError> {
+    fn check_metadata_version(
+        &self,
+        level: i16,
+        upgrade_type: UpgradeType,
+    ) -> Result<(), ApiError> {
         let current = self.metadata_version();
         let target = MetadataVersion(level);
         if target >= current || !target.loses_records_of(current) {
             return Ok(());
         }
         let why = match upgrade_type {
-            UpgradeType::UnsafeDowngrade => "Unsafe metadata downgrade is not supported in this version.",
-            _ => "Refusing to perform the requested downgrade because it might delete metadata information.",
+            UpgradeType::UnsafeDowngrade => {
+                "Unsafe metadata downgrade is not supported in this version."
+            }
+            _ => {
+                "Refusing to perform the requested downgrade because it might delete metadata \
+                 information."
+            }
         };
-        let message =
-            format!("Unsupported metadata.version downgrade from {} to {}. {why}", current.0, target.0);
+        let message = format!(
+            "Unsupported metadata.version downgrade from {} to {}. {why}",
+            current.0, target.0
+        );
         Err(ApiError::new(ErrorCode::InvalidUpdateVersion, message))
     }
 }

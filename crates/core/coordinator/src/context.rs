@@ -1,4 +1,5 @@
-//! The context in which a coordinator handles an operation: time, randomness, configuration and cluster metadata.
+//! The context in which a coordinator handles an operation: time, randomness, configuration and
+//! cluster metadata.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,8 +22,9 @@ pub struct Context<'a, C> {
 }
 
 impl<C> Context<'_, C> {
-    /// Milliseconds since a wall-clock timestamp from the log. A future timestamp gives `i64::MAX`: the clock was set back or another
-    /// node's was ahead, and a wait would otherwise be extended by the whole skew.
+    /// Milliseconds since a wall-clock timestamp from the log. A future timestamp gives `i64::MAX`:
+    /// the clock was set back or another node's was ahead, and a wait would otherwise be extended
+    /// by the whole skew.
     #[must_use]
     pub fn since_ms(&self, then_wall_ms: i64) -> i64 {
         let since_ms = self.wall_ms.saturating_sub(then_wall_ms);

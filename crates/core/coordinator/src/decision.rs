@@ -15,12 +15,13 @@ pub trait Operation<M: Machine>: Send + 'static {
     /// The type of the response that the coordinator returns for this operation.
     type Answer: Send + 'static;
 
-    /// The only key (a group id or transactional id) that the operation reads and writes. The response waits until the records for this
-    /// key are committed. With `None` the operation may access any key, and the response waits for all records.
+    /// The only key (a group id or transactional id) that the operation reads and writes. The
+    /// response waits until the records for this key are committed. With `None` the operation may
+    /// access any key, and the response waits for all records.
     fn key(&self) -> Option<&str>;
 
-    /// Handles the request. The returned [`Decision`] either contains the response, or stores the ticket (the request's handle) so that a
-    /// later operation can respond.
+    /// Handles the request. The returned [`Decision`] either contains the response, or stores the
+    /// ticket (the request's handle) so that a later operation can respond.
     fn decide(
         self,
         machine: &M,
@@ -78,7 +79,8 @@ pub struct Reply {
 }
 
 impl Reply {
-    /// Extracts the response. Panics unless `A` is the response type of the operation that this reply is for.
+    /// Extracts the response. Panics unless `A` is the response type of the operation that this
+    /// reply is for.
     #[must_use]
     pub fn into_answer<A: 'static>(self) -> A {
         *self.answer.downcast().expect("a ticket is answered in its own type alone")
@@ -94,14 +96,17 @@ pub struct TransactionalWrite {
 
 /// The outcome of an operation: records, responses, in-memory changes, events and effects.
 pub struct Decision<M: Machine> {
-    /// The records to append. They form one atomic batch, except that the first `independent` records may be split across batches.
+    /// The records to append. They form one atomic batch, except that the first `independent`
+    /// records may be split across batches.
     pub records: Vec<M::Record>,
-    /// The number of leading records that need not be written atomically with the rest, such as offset tombstones. A batch may end after
-    /// any of them, so `max.message.bytes` does not limit their number.
+    /// The number of leading records that need not be written atomically with the rest, such as
+    /// offset tombstones. A batch may end after any of them, so `max.message.bytes` does not limit
+    /// their number.
     pub independent: usize,
     /// The transaction that the records belong to, if any.
     pub transaction: Option<TransactionalWrite>,
-    /// Responses to send once the records are committed. They may also complete other pending requests.
+    /// Responses to send once the records are committed. They may also complete other pending
+    /// requests.
     pub replies: Vec<Reply>,
     /// Changes to in-memory state, to apply with [`Machine::apply_soft`] after the records.
     pub soft: Vec<M::Soft>,
@@ -142,9 +147,9 @@ pub fn append_error(error: ErrorCode) -> ErrorCode {
         | ErrorCode::NotEnoughReplicasAfterAppend
         | ErrorCode::RequestTimedOut => ErrorCode::CoordinatorNotAvailable,
         ErrorCode::NotLeaderOrFollower | ErrorCode::KafkaStorageError => ErrorCode::NotCoordinator,
-        ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge | ErrorCode::InvalidFetchSize => {
-            ErrorCode::UnknownServerError
-        }
+        ErrorCode::MessageTooLarge
+        | ErrorCode::RecordListTooLarge
+        | ErrorCode::InvalidFetchSize => ErrorCode::UnknownServerError,
         other => other,
     }
 }

@@ -1,7 +1,8 @@
 //! The macro that maps a coordinator's operations to their handlers.
 
-/// Implements [`Operation`](crate::Operation) for each operation of a coordinator's state machine. Each macro entry gives the operation
-/// type, its response type, its key (such as the group id) and its handler.
+/// Implements [`Operation`](crate::Operation) for each operation of a coordinator's state machine.
+/// Each macro entry gives the operation type, its response type, its key (such as the group id) and
+/// its handler.
 #[macro_export]
 macro_rules! operations {
     ($machine:ty, $(

@@ -1,9 +1,11 @@
-//! The file system interface for logs: a small synchronous view of one directory tree. [`MemDisk`] is an in-memory implementation that
-//! simulates power loss and I/O errors, for tests and the simulated runtime backend.
+//! The file system interface for logs: a small synchronous view of one directory tree. [`MemDisk`]
+//! is an in-memory implementation that simulates power loss and I/O errors, for tests and the
+//! simulated runtime backend.
 //!
-//! Paths are relative to the implementation's root (one of `log.dirs`), with `/` as the separator; `""` is the root itself. An
-//! implementation behaves exactly like a POSIX file system: a write is visible immediately through every handle, but survives a power
-//! loss only after `sync_data` (contents and length) and `sync_dir` of the parent directory (entries: create, rename, remove).
+//! Paths are relative to the implementation's root (one of `log.dirs`), with `/` as the separator;
+//! `""` is the root itself. An implementation behaves exactly like a POSIX file system: a write is
+//! visible immediately through every handle, but survives a power loss only after `sync_data`
+//! (contents and length) and `sync_dir` of the parent directory (entries: create, rename, remove).
 //!
 //! This crate does not depend on logs, the operating system or threads.
 
@@ -50,8 +52,8 @@ pub struct Space {
 pub trait Disk: Send + Sync {
     /// Opens a file for reading and writing.
     fn open(&self, path: &str, mode: OpenMode) -> io::Result<Arc<dyn DiskFile>>;
-    /// Opens an existing file for [`DiskFile::read_at`] calls that bypass the page cache: they return what the device holds and
-    /// evict nothing.
+    /// Opens an existing file for [`DiskFile::read_at`] calls that bypass the page cache: they
+    /// return what the device holds and evict nothing.
     fn open_uncached(&self, path: &str) -> io::Result<Arc<dyn DiskFile>> {
         self.open(path, OpenMode::Existing)
     }
@@ -61,7 +63,8 @@ pub trait Disk: Send + Sync {
     fn exists(&self, path: &str) -> io::Result<bool>;
     /// Creates a directory. Its parent must exist, and the directory itself must not.
     fn create_dir(&self, path: &str) -> io::Result<()>;
-    /// Renames a file or directory inside one parent directory, atomically replacing a file of the new name.
+    /// Renames a file or directory inside one parent directory, atomically replacing a file of the
+    /// new name.
     fn rename(&self, from: &str, to: &str) -> io::Result<()>;
     /// Removes a file; open handles keep working, as in POSIX.
     fn remove_file(&self, path: &str) -> io::Result<()>;
@@ -69,8 +72,8 @@ pub trait Disk: Send + Sync {
     fn remove_dir(&self, path: &str) -> io::Result<()>;
     /// Makes the entries of a directory durable.
     fn sync_dir(&self, dir: &str) -> io::Result<()>;
-    /// Whether `path` still refers to this open file. False if another program has removed, renamed or replaced the file or a parent
-    /// directory. True if the implementation cannot check.
+    /// Whether `path` still refers to this open file. False if another program has removed, renamed
+    /// or replaced the file or a parent directory. True if the implementation cannot check.
     fn leads_to(&self, path: &str, file: &dyn DiskFile) -> io::Result<bool> {
         let _ = (path, file);
         Ok(true)
@@ -79,9 +82,10 @@ pub trait Disk: Send + Sync {
     fn space(&self) -> io::Result<Option<Space>> {
         Ok(None)
     }
-    /// Called when a thread cannot take a lock that is held during disk calls; `again` is true on a retry. Returns false if the caller
-    /// should block on the lock as usual. A simulated disk runs one thread at a time, so it instead lets another thread run and returns
-    /// true, and the caller tries the lock again.
+    /// Called when a thread cannot take a lock that is held during disk calls; `again` is true on a
+    /// retry. Returns false if the caller should block on the lock as usual. A simulated disk runs
+    /// one thread at a time, so it instead lets another thread run and returns true, and the caller
+    /// tries the lock again.
     fn give_way(&self, again: bool) -> bool {
         let _ = again;
         false
@@ -98,25 +102,29 @@ pub trait DiskFile: Send + Sync {
     }
     /// Fills `buf` starting at `position`. A short read happens only at the end of the file.
     fn read_at(&self, buf: &mut [u8], position: u64) -> io::Result<usize>;
-    /// Reads like [`DiskFile::read_at`], but without blocking on disk I/O. Returns `None` if the range is not entirely in the page cache.
+    /// Reads like [`DiskFile::read_at`], but without blocking on disk I/O. Returns `None` if the
+    /// range is not entirely in the page cache.
     fn read_cached_at(&self, buf: &mut [u8], position: u64) -> io::Result<Option<usize>> {
         self.read_at(buf, position).map(Some)
     }
-    /// Writes all of `data` at `position`, or fails; after a failure any prefix may have been written.
+    /// Writes all of `data` at `position`, or fails; after a failure any prefix may have been
+    /// written.
     fn write_at(&self, data: &[u8], position: u64) -> io::Result<()>;
     /// Writes all parts one after another at `position`, or fails like [`DiskFile::write_at`].
     fn write_vectored_at(&self, parts: &[IoSlice<'_>], position: u64) -> io::Result<()>;
     /// Truncates the file to `len` bytes, or extends it with zeros.
     fn truncate(&self, len: u64) -> io::Result<()>;
-    /// Makes contents and length durable. After a failure the caller must treat the file's unsynced bytes as lost.
+    /// Makes contents and length durable. After a failure the caller must treat the file's unsynced
+    /// bytes as lost.
     fn sync_data(&self) -> io::Result<()>;
-    /// Reserves space up to `len` bytes and extends the file to it with zeros, so that later writes below `len` change
-    /// no length. Never shrinks.
+    /// Reserves space up to `len` bytes and extends the file to it with zeros, so that later writes
+    /// below `len` change no length. Never shrinks.
     fn allocate(&self, len: u64) -> io::Result<()>;
-    /// Reserves space up to `len` bytes without changing the file's length. [`DiskFile::truncate`] releases the space past the end.
-    /// Does nothing if the file system cannot reserve space.
+    /// Reserves space up to `len` bytes without changing the file's length. [`DiskFile::truncate`]
+    /// releases the space past the end. Does nothing if the file system cannot reserve space.
     fn reserve(&self, len: u64) -> io::Result<()>;
-    /// The modification time in milliseconds since 1970; `None` if the implementation does not track it.
+    /// The modification time in milliseconds since 1970; `None` if the implementation does not
+    /// track it.
     fn modified_ms(&self) -> io::Result<Option<i64>> {
         Ok(None)
     }
@@ -138,12 +146,14 @@ pub trait DiskFile: Send + Sync {
 pub enum ReadMode {
     /// The read may block on disk I/O.
     MayWait,
-    /// Reads only from the page cache. A cache miss fails with `WouldBlock`, and the caller retries on a thread that may block.
+    /// Reads only from the page cache. A cache miss fails with `WouldBlock`, and the caller retries
+    /// on a thread that may block.
     CachedOnly,
 }
 
 impl ReadMode {
-    /// Reads from `file` at `position`. Depending on this mode, the read may block on the disk or uses only the page cache.
+    /// Reads from `file` at `position`. Depending on this mode, the read may block on the disk or
+    /// uses only the page cache.
     ///
     /// # Errors
     /// I/O errors, and `WouldBlock` on a cache miss in [`ReadMode::CachedOnly`].
@@ -165,11 +175,17 @@ pub fn read_whole(disk: &dyn Disk, path: &str, limit: u64) -> io::Result<Option<
     read_whole_in(disk, path, limit, ReadMode::MayWait)
 }
 
-/// Reads a whole file like [`read_whole`]. The [`ReadMode`] determines whether the read may block on disk I/O.
+/// Reads a whole file like [`read_whole`]. The [`ReadMode`] determines whether the read may block
+/// on disk I/O.
 ///
 /// # Errors
 /// As [`read_whole`] and [`ReadMode::read_at`].
-pub fn read_whole_in(disk: &dyn Disk, path: &str, limit: u64, mode: ReadMode) -> io::Result<Option<Vec<u8>>> {
+pub fn read_whole_in(
+    disk: &dyn Disk,
+    path: &str,
+    limit: u64,
+    mode: ReadMode,
+) -> io::Result<Option<Vec<u8>>> {
     let file = match disk.open(path, OpenMode::Existing) {
         Ok(file) => file,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
@@ -188,8 +204,8 @@ pub fn read_whole_in(disk: &dyn Disk, path: &str, limit: u64, mode: ReadMode) ->
     Ok(Some(bytes))
 }
 
-/// Replaces a file's contents atomically and durably: a temporary file (`<path>.tmp`) is written and synced, renamed over `path`, and
-/// the directory is synced.
+/// Replaces a file's contents atomically and durably: a temporary file (`<path>.tmp`) is written
+/// and synced, renamed over `path`, and the directory is synced.
 ///
 /// # Errors
 /// I/O errors. The old contents remain unless the final directory sync failed.

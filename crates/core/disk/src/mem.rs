@@ -1,7 +1,9 @@
-//! An in-memory disk that simulates power loss and I/O errors, for the log's tests and the simulated runtime.
+//! An in-memory disk that simulates power loss and I/O errors, for the log's tests and the
+//! simulated runtime.
 //!
-//! Deterministic: the same calls and seeds produce the same contents. A power loss keeps or drops unsynced changes independently for
-//! each directory entry and file sector. Handles opened before a power loss return errors after it.
+//! Deterministic: the same calls and seeds produce the same contents. A power loss keeps or drops
+//! unsynced changes independently for each directory entry and file sector. Handles opened before a
+//! power loss return errors after it.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -33,10 +35,11 @@ pub enum FaultKind {
     Read,
     /// `write_at` and `write_vectored_at`. A prefix of the bytes may be written.
     Write,
-    /// The injected fault fails `sync_data` and `sync_dir` calls. A later sync never makes the changes of a failed sync durable.
+    /// The injected fault fails `sync_data` and `sync_dir` calls. A later sync never makes the
+    /// changes of a failed sync durable.
     Sync,
-    /// Calls of `create_dir`, `rename`, `remove_file`, `remove_dir`, `truncate` and `allocate` fail, as does `open` in a mode that may
-    /// create the file.
+    /// Calls of `create_dir`, `rename`, `remove_file`, `remove_dir`, `truncate` and `allocate`
+    /// fail, as does `open` in a mode that may create the file.
     Change,
 }
 
@@ -130,15 +133,17 @@ impl MemDisk {
         self.lock().ignores_case = true;
     }
 
-    /// An independent copy of the disk, including unsynced changes. Open file handles still refer to the original disk.
+    /// An independent copy of the disk, including unsynced changes. Open file handles still refer
+    /// to the original disk.
     pub fn fork(&self) -> Self {
         let mut state = self.lock().clone();
         state.life += 1;
         Self { state: Arc::new(Mutex::new(state)) }
     }
 
-    /// Simulates a power loss. The seed decides which unsynced directory changes survive, and which unsynced writes each 512-byte
-    /// sector keeps. Open handles become invalid; faults and limits are cleared.
+    /// Simulates a power loss. The seed decides which unsynced directory changes survive, and which
+    /// unsynced writes each 512-byte sector keeps. Open handles become invalid; faults and limits
+    /// are cleared.
     pub fn power_loss(&self, seed: u64) {
         let mut state = self.lock();
         let mut dice = SplitMix64(seed);
@@ -152,7 +157,8 @@ impl MemDisk {
         state.drop_unreachable();
     }
 
-    /// Simulates a process crash: all writes survive. Open handles become invalid, and faults are cleared.
+    /// Simulates a process crash: all writes survive. Open handles become invalid, and faults are
+    /// cleared.
     pub fn process_crash(&self) {
         self.lock().restart();
     }
@@ -179,13 +185,15 @@ impl MemDisk {
         self.lock().capacity = bytes;
     }
 
-    /// Overrides the result of [`Disk::space`], to simulate other programs using the file system. Reported free space never exceeds the
-    /// unused capacity. Only [`MemDisk::set_capacity`] limits writes.
+    /// Overrides the result of [`Disk::space`], to simulate other programs using the file system.
+    /// Reported free space never exceeds the unused capacity. Only [`MemDisk::set_capacity`] limits
+    /// writes.
     pub fn report_space(&self, space: Space) {
         self.lock().reported_space = Some(space);
     }
 
-    /// Inverts one bit of a file, on the medium and in the page cache. `bit` counts from the file's beginning. Pending writes stay pending.
+    /// Inverts one bit of a file, on the medium and in the page cache. `bit` counts from the file's
+    /// beginning. Pending writes stay pending.
     ///
     /// # Errors
     /// `NotFound` if there is no such file, or it is shorter.
@@ -201,8 +209,9 @@ impl MemDisk {
         }
     }
 
-    /// Makes syncs of paths that contain `path` succeed without effect, like a drive that ignores cache flushes or a program that omits
-    /// a sync. Use it to verify that a durability test detects data loss.
+    /// Makes syncs of paths that contain `path` succeed without effect, like a drive that ignores
+    /// cache flushes or a program that omits a sync. Use it to verify that a durability test
+    /// detects data loss.
     pub fn ignore_syncs(&self, path: &str) {
         self.lock().syncs_lie = Some(path.to_owned());
     }
@@ -212,8 +221,8 @@ impl MemDisk {
         self.lock().syncs_lie = None;
     }
 
-    /// Marks a file's unsynced data as clean, so that no later sync makes it durable. Simulates a kernel that loses the dirty flag of a
-    /// page modified during writeback.
+    /// Marks a file's unsynced data as clean, so that no later sync makes it durable. Simulates a
+    /// kernel that loses the dirty flag of a page modified during writeback.
     pub fn forget_unsynced(&self, path: &str) {
         let mut state = self.lock();
         let node = state.find(path);
@@ -282,7 +291,8 @@ impl State {
         for name in path.split('/').filter(|name| !name.is_empty()) {
             match self.nodes.get(&node) {
                 Some(Node::Dir(dir)) if self.ignores_case => {
-                    node = *dir.names.iter().find(|(stored, _)| stored.eq_ignore_ascii_case(name))?.1;
+                    node =
+                        *dir.names.iter().find(|(stored, _)| stored.eq_ignore_ascii_case(name))?.1;
                 }
                 Some(Node::Dir(dir)) => node = *dir.names.get(name)?,
                 _ => return None,
@@ -319,7 +329,9 @@ impl State {
                 None => {}
             }
         }
-        let hit = |fault: &&mut Fault| fault.kind == kind && path.contains(&fault.path) && fault.times > 0;
+        let hit = |fault: &&mut Fault| {
+            fault.kind == kind && path.contains(&fault.path) && fault.times > 0
+        };
         let fault = self.faults.iter_mut().find(hit)?;
         if fault.after > 0 {
             fault.after -= 1;
@@ -344,11 +356,17 @@ impl Disk for MemDisk {
         state.stats.opens += 1;
         let node = match (state.find(path), mode) {
             (Some(_), OpenMode::CreateNew) => {
-                return Err(io::Error::new(io::ErrorKind::AlreadyExists, format!("{path}: exists")));
+                return Err(io::Error::new(
+                    io::ErrorKind::AlreadyExists,
+                    format!("{path}: exists"),
+                ));
             }
             (Some(node), _) if matches!(state.nodes.get(&node), Some(Node::File(_))) => node,
             (Some(_), _) => {
-                return Err(io::Error::new(io::ErrorKind::IsADirectory, format!("{path}: a folder")));
+                return Err(io::Error::new(
+                    io::ErrorKind::IsADirectory,
+                    format!("{path}: a folder"),
+                ));
             }
             (None, OpenMode::Existing) => return Err(not_found(path)),
             (None, _) => {
@@ -397,7 +415,10 @@ impl Disk for MemDisk {
         if let Some(target) = state.find(to)
             && matches!(state.nodes.get(&target), Some(Node::Dir(dir)) if !dir.names.is_empty())
         {
-            return Err(io::Error::new(io::ErrorKind::DirectoryNotEmpty, format!("{to}: not empty")));
+            return Err(io::Error::new(
+                io::ErrorKind::DirectoryNotEmpty,
+                format!("{to}: not empty"),
+            ));
         }
         state.change(from)?;
         state.dir(from_dir)?.rename(from_name, to_name, node);
@@ -419,7 +440,10 @@ impl Disk for MemDisk {
     fn remove_dir(&self, path: &str) -> io::Result<()> {
         let mut state = self.lock();
         if !state.dir(path)?.names.is_empty() {
-            return Err(io::Error::new(io::ErrorKind::DirectoryNotEmpty, format!("{path}: not empty")));
+            return Err(io::Error::new(
+                io::ErrorKind::DirectoryNotEmpty,
+                format!("{path}: not empty"),
+            ));
         }
         state.change(path)?;
         let (dir, name) = split(path);

@@ -30,7 +30,8 @@ impl MemFile {
         }
     }
 
-    /// Returns the in-memory file for writing. Fails if the disk lacks the space to grow it to `len` bytes.
+    /// Returns the in-memory file for writing. Fails if the disk lacks the space to grow it to
+    /// `len` bytes.
     fn file_with_room<'a>(&self, state: &'a mut State, len: u64) -> io::Result<&'a mut FileNode> {
         state.change(&self.path)?;
         let room = state.room();

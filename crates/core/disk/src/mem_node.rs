@@ -1,4 +1,5 @@
-//! The state of one file or directory in [`super::MemDisk`]: its durable image and its unsynced changes.
+//! The state of one file or directory in [`super::MemDisk`]: its durable image and its unsynced
+//! changes.
 
 use std::collections::BTreeMap;
 
@@ -71,8 +72,8 @@ impl FileNode {
         self.pending.clear();
     }
 
-    /// Simulates a power loss. Each sector, and the file's length, independently keeps a prefix of its pending operations. Sometimes
-    /// all operations are kept or all are lost.
+    /// Simulates a power loss. Each sector, and the file's length, independently keeps a prefix of
+    /// its pending operations. Sometimes all operations are kept or all are lost.
     pub(super) fn lose_power(&mut self, dice: &mut SplitMix64) {
         let ops = std::mem::take(&mut self.pending);
         let mode = if ops.is_empty() { LOSE_ALL } else { dice.below(4) };
@@ -205,8 +206,8 @@ fn apply(names: &mut BTreeMap<String, NodeId>, op: DirOp) {
             names.remove(&name);
         }
         DirOp::Rename { to, node } => {
-            // Remove the file's current name, whatever it is. There are no hard links, so a file must have one name even if a power loss
-            // dropped an earlier rename.
+            // Remove the file's current name, whatever it is. There are no hard links, so a file
+            // must have one name even if a power loss dropped an earlier rename.
             names.retain(|_, other| *other != node);
             names.insert(to, node);
         }

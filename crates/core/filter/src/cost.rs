@@ -1,17 +1,19 @@
-//! Computes an upper bound on the cost of evaluating a CEL expression on one record. The bound is checked before evaluation, which cannot
-//! be interrupted.
+//! Computes an upper bound on the cost of evaluating a CEL expression on one record. The bound is
+//! checked before evaluation, which cannot be interrupted.
 //!
-//! One cost unit is one byte copied or compared. CEL macros multiply the cost, and `+` and `map` multiply the value size, so both are
-//! bounded for each expression node.
+//! One cost unit is one byte copied or compared. CEL macros multiply the cost, and `+` and `map`
+//! multiply the value size, so both are bounded for each expression node.
 
 use cel::common::ast::{CallExpr, ComprehensionExpr, Expr, LiteralValue, operators};
 use cel::{IdedExpr, Value};
 
 use crate::expression::entries;
 
-/// The cost limit of an expression per record: about a million evaluation steps, or 64 MiB copied or compared.
+/// The cost limit of an expression per record: about a million evaluation steps, or 64 MiB copied
+/// or compared.
 const MAX_COST: u64 = 64 << 20;
-/// The cost of evaluating one node of a filter expression. It is also the fixed overhead, in bytes, in each value's estimated size.
+/// The cost of evaluating one node of a filter expression. It is also the fixed overhead, in bytes,
+/// in each value's estimated size.
 const STEP: u64 = 64;
 /// The estimated cost of matching a regular expression, per byte of text.
 const MATCH: u64 = 16;
@@ -22,7 +24,8 @@ pub(crate) struct Shape {
     bytes: u64,
     /// The length of a list or map.
     items: u64,
-    /// An upper bound on the size in bytes of one list element or map key, used to estimate a filter's cost.
+    /// An upper bound on the size in bytes of one list element or map key, used to estimate a
+    /// filter's cost.
     element: u64,
     /// The estimated length of a string in the value, used to compute a filter's evaluation cost.
     text: u64,
@@ -30,7 +33,8 @@ pub(crate) struct Shape {
 
 impl Shape {
     pub(crate) const SCALAR: Self = Self { bytes: STEP, items: 0, element: 0, text: STEP };
-    /// The size of a typical record. An expression that is too costly for it is rejected when it is compiled.
+    /// The size of a typical record. An expression that is too costly for it is rejected when it is
+    /// compiled.
     pub(crate) const TYPICAL: Self = Self { bytes: 2_000, items: 20, element: 200, text: 100 };
 
     fn text(length: usize) -> Self {
@@ -74,12 +78,14 @@ impl Shape {
     }
 
     fn concatenated(self, other: Self) -> Self {
-        let (items, text) = (self.items.saturating_add(other.items), self.text.saturating_add(other.text));
+        let (items, text) =
+            (self.items.saturating_add(other.items), self.text.saturating_add(other.text));
         Self { items, text, ..self.containing(other) }
     }
 }
 
-/// Whether the expression's estimated cost is within the limit. `record` bounds the size of each record variable.
+/// Whether the expression's estimated cost is within the limit. `record` bounds the size of each
+/// record variable.
 pub(crate) fn is_within_limit(expression: &IdedExpr, record: Shape) -> bool {
     let mut estimate = Estimate { record, locals: Vec::new(), cost: 0 };
     estimate.visit(expression);
@@ -132,10 +138,16 @@ impl<'a> Estimate<'a> {
                 (left.bytes.min(right.bytes), Shape::SCALAR)
             }
             (operators::IN, [_, container]) => (container.bytes, Shape::SCALAR),
-            (operators::CONDITIONAL | operators::INDEX | operators::OPT_INDEX | operators::OPT_SELECT, _) => {
-                (any.text, any)
+            (
+                operators::CONDITIONAL
+                | operators::INDEX
+                | operators::OPT_INDEX
+                | operators::OPT_SELECT,
+                _,
+            ) => (any.text, any),
+            ("string" | "bytes", _) => {
+                (any.text, Shape { bytes: any.text, text: any.text, ..Shape::SCALAR })
             }
-            ("string" | "bytes", _) => (any.text, Shape { bytes: any.text, text: any.text, ..Shape::SCALAR }),
             ("matches", _) => (any.text.saturating_mul(MATCH), Shape::SCALAR),
             _ => (any.text, Shape::SCALAR),
         };
@@ -143,13 +155,16 @@ impl<'a> Estimate<'a> {
         shape
     }
 
-    /// Estimates the cost of a CEL macro. Its accumulator counts as a scalar in each step, because `map` and `filter` append in place.
+    /// Estimates the cost of a CEL macro. Its accumulator counts as a scalar in each step, because
+    /// `map` and `filter` append in place.
     fn comprehension(&mut self, macro_call: &'a ComprehensionExpr) -> Shape {
         let range = self.visit(&macro_call.iter_range);
         let before = std::mem::take(&mut self.cost);
         let item = Shape { bytes: range.element, ..range };
-        self.locals
-            .extend([(macro_call.iter_var.as_str(), item), (macro_call.accu_var.as_str(), Shape::SCALAR)]);
+        self.locals.extend([
+            (macro_call.iter_var.as_str(), item),
+            (macro_call.accu_var.as_str(), Shape::SCALAR),
+        ]);
         self.visit(&macro_call.loop_cond);
         let step = self.visit(&macro_call.loop_step);
         self.locals.truncate(self.locals.len() - 2);

@@ -13,7 +13,8 @@ use regex::bytes::{Regex, RegexBuilder};
 use crate::cost::{self, Shape};
 use crate::{Data, FilterError, Record, TooCostly};
 
-const VARIABLES: [&str; 7] = ["key", "value", "headers", "partition", "offset", "timestamp", "size"];
+const VARIABLES: [&str; 7] =
+    ["key", "value", "headers", "partition", "offset", "timestamp", "size"];
 const FUNCTIONS: [&str; 11] = [
     "contains",
     "startsWith",
@@ -45,7 +46,8 @@ impl Expression {
     pub(crate) fn compile(text: &str) -> Result<Self, FilterError> {
         check_size(text)?;
         let environment = Env::stdlib();
-        let parsed = environment.parser().max_recursion_depth(MAX_DEPTH).parse_with_source_info(text);
+        let parsed =
+            environment.parser().max_recursion_depth(MAX_DEPTH).parse_with_source_info(text);
         let (tree, source) = parsed.map_err(|errors| syntax_error(text, &errors))?;
         let mut check = Check {
             source: &source,
@@ -93,8 +95,9 @@ fn error_in_whole(text: &str, message: String) -> FilterError {
     FilterError { message, span: 0..text.chars().count() }
 }
 
-/// Rejects an expression with too many nested brackets or operators before it is parsed, to prevent a stack overflow. The parser's own
-/// recursion limit ignores operator chains, and its stack frames are large.
+/// Rejects an expression with too many nested brackets or operators before it is parsed, to prevent
+/// a stack overflow. The parser's own recursion limit ignores operator chains, and its stack frames
+/// are large.
 fn check_size(text: &str) -> Result<(), FilterError> {
     let (mut open, mut operators) = (0_usize, 0);
     for c in outside_quotes(text).chars() {
@@ -131,7 +134,9 @@ fn of_data(data: Data<'_>) -> Value {
     let bytes = data.bytes();
     match data {
         Data::Null => Value::Null,
-        Data::Raw(_) if !matches!(bytes.trim_ascii_start().first(), Some(b'{' | b'[')) => of_bytes(bytes),
+        Data::Raw(_) if !matches!(bytes.trim_ascii_start().first(), Some(b'{' | b'[')) => {
+            of_bytes(bytes)
+        }
         _ => serde_json::from_slice(bytes).map_or_else(|_| of_bytes(bytes), of_json),
     }
 }
@@ -150,7 +155,9 @@ fn of_json(json: serde_json::Value) -> Value {
             .unwrap_or_else(|| Value::Float(number.as_f64().unwrap_or(f64::NAN))),
         Json::String(text) => text.into(),
         Json::Array(items) => Value::List(Arc::new(items.into_iter().map(of_json).collect())),
-        Json::Object(members) => object(members.into_iter().map(|(name, value)| (name, of_json(value)))),
+        Json::Object(members) => {
+            object(members.into_iter().map(|(name, value)| (name, of_json(value))))
+        }
     }
 }
 
@@ -158,31 +165,36 @@ fn object(members: impl Iterator<Item = (String, Value)>) -> Value {
     Value::Map(Map { map: Arc::new(members.map(|(name, value)| (name.into(), value)).collect()) })
 }
 
-/// Validates a filter expression: finds unknown identifiers, which would silently match no record, and compiles the regexes passed to
-/// `matches`.
+/// Validates a filter expression: finds unknown identifiers, which would silently match no record,
+/// and compiles the regexes passed to `matches`.
 struct Check<'a> {
     source: &'a SourceInfo,
     variables: BTreeSet<String>,
     patterns: BTreeMap<String, Regex>,
-    /// The variables that enclosing CEL macros, such as `exists`, have bound at this point of the expression.
+    /// The variables that enclosing CEL macros, such as `exists`, have bound at this point of the
+    /// expression.
     locals: Vec<&'a str>,
 }
 
 impl<'a> Check<'a> {
     fn visit(&mut self, node: &'a IdedExpr, depth: u16) -> Result<(), FilterError> {
         if depth > MAX_DEPTH {
-            return Err(
-                self.error(node, format!("The expression is nested more than {MAX_DEPTH} levels deep."))
-            );
+            return Err(self.error(
+                node,
+                format!("The expression is nested more than {MAX_DEPTH} levels deep."),
+            ));
         }
         let (outer_locals, mut children) = (self.locals.len(), Vec::new());
         match &node.expr {
             Expr::Ident(name) if self.locals.contains(&name.as_str()) => {}
-            Expr::Ident(name) if VARIABLES.contains(&name.as_str()) => self.variables.extend([name.clone()]),
+            Expr::Ident(name) if VARIABLES.contains(&name.as_str()) => {
+                self.variables.extend([name.clone()])
+            }
             Expr::Ident(name) if TYPE_NAMES.contains(&name.as_str()) => {}
             Expr::Ident(name) => {
-                let message =
-                    format!("Unknown name {name}. A field is written value.{name}, and a string \"{name}\".");
+                let message = format!(
+                    "Unknown name {name}. A field is written value.{name}, and a string \"{name}\"."
+                );
                 return Err(self.error(node, message));
             }
             Expr::Call(call) => {
@@ -218,15 +230,18 @@ impl<'a> Check<'a> {
 
     fn compile_pattern(&mut self, argument: &IdedExpr) -> Result<(), FilterError> {
         let Expr::Literal(LiteralValue::String(pattern)) = &argument.expr else {
-            return Err(self.error(argument, "The pattern of matches must be a string in quotes.".to_owned()));
+            return Err(self
+                .error(argument, "The pattern of matches must be a string in quotes.".to_owned()));
         };
         let pattern = pattern.inner();
-        let build =
-            |unicode| RegexBuilder::new(pattern).unicode(unicode).size_limit(MAX_PATTERN_BYTES).build();
-        // If the pattern does not compile in Unicode mode, retry in ASCII mode: `\d`, `\w`, `\s` and `\b` are supported only for ASCII,
-        // as in RE2.
+        let build = |unicode| {
+            RegexBuilder::new(pattern).unicode(unicode).size_limit(MAX_PATTERN_BYTES).build()
+        };
+        // If the pattern does not compile in Unicode mode, retry in ASCII mode: `\d`, `\w`, `\s`
+        // and `\b` are supported only for ASCII, as in RE2.
         let compiled = build(true).or_else(|_| build(false)).map_err(|error| {
-            // The `regex` crate reports a syntax error only as text, with the reason in the last line.
+            // The `regex` crate reports a syntax error only as text, with the reason in the last
+            // line.
             let text = error.to_string();
             let cause = text.lines().last().unwrap_or_default().trim_start_matches("error: ");
             self.error(argument, format!("Invalid regular expression: {cause}"))
@@ -237,8 +252,9 @@ impl<'a> Check<'a> {
 
     fn error(&self, node: &IdedExpr, message: String) -> FilterError {
         let (first, last) = self.source.offset_for(node.id).unwrap_or((0, u32::MAX));
-        let characters =
-            |bytes: usize| self.source.source.char_indices().take_while(|(at, _)| *at < bytes).count();
+        let characters = |bytes: usize| {
+            self.source.source.char_indices().take_while(|(at, _)| *at < bytes).count()
+        };
         FilterError { message, span: characters(first as usize)..characters(last as usize + 1) }
     }
 }
@@ -306,11 +322,14 @@ pub(crate) fn is_expression(text: &str) -> bool {
     let is_name = |c: char| c.is_alphanumeric() || "_-./:@".contains(c);
     let is_operand = |(start, name): (usize, &str)| {
         let (before, after) = (&text[..start], &text[start + name.len()..]);
-        let is_selected =
-            after.starts_with('[') || after.strip_prefix('.').is_some_and(|it| !it.starts_with(' '));
-        let is_compared = ["==", "!=", "<", ">", "in ["].iter().any(|it| after.trim_start().starts_with(it));
+        let is_selected = after.starts_with('[')
+            || after.strip_prefix('.').is_some_and(|it| !it.starts_with(' '));
+        let is_compared =
+            ["==", "!=", "<", ">", "in ["].iter().any(|it| after.trim_start().starts_with(it));
         !before.ends_with(is_name) && (is_selected || is_compared || before.ends_with("\" in "))
     };
-    [" == ", " != ", " < ", " > ", " <= ", " >= ", " && ", " || "].iter().any(|it| text.contains(it))
+    [" == ", " != ", " < ", " > ", " <= ", " >= ", " && ", " || "]
+        .iter()
+        .any(|it| text.contains(it))
         || VARIABLES.iter().any(|name| text.match_indices(name).any(is_operand))
 }

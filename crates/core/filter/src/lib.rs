@@ -15,8 +15,9 @@
 //! # Ok::<(), headwater_filter::FilterError>(())
 //! ```
 //!
-//! **Invariants.** An expression that fails on a record, as on a missing field, does not match it. An expression is evaluated
-//! only if an upper bound of its cost on that record is within the limit (`cost.rs`).
+//! **Invariants.** An expression that fails on a record, as on a missing field, does not match it.
+//! An expression is evaluated only if an upper bound of its cost on that record is within the limit
+//! (`cost.rs`).
 //!
 //! **Out of scope:** record formats. The caller converts Avro and other formats to JSON.
 
@@ -39,8 +40,8 @@ pub const MAX_LENGTH: usize = 2_000;
 pub enum Data<'a> {
     #[default]
     Null,
-    /// The undecoded bytes of a key or value. Filter expressions see a JSON object or array as structured data, other UTF-8 as a string,
-    /// and anything else as bytes.
+    /// The undecoded bytes of a key or value. Filter expressions see a JSON object or array as
+    /// structured data, other UTF-8 as a string, and anything else as bytes.
     Raw(&'a [u8]),
     /// The key or value, decoded to JSON by the caller.
     Json(&'a str),
@@ -93,8 +94,9 @@ pub enum Filter {
 }
 
 impl Filter {
-    /// Parses a filter. The text is a CEL expression if it has a record variable next to an operator, or a comparison operator between
-    /// spaces. Quotes around the whole text make it a phrase search.
+    /// Parses a filter. The text is a CEL expression if it has a record variable next to an
+    /// operator, or a comparison operator between spaces. Quotes around the whole text make it a
+    /// phrase search.
     pub fn parse(text: &str) -> Result<Self, FilterError> {
         if text.len() > MAX_LENGTH {
             let message = format!("The filter is longer than {MAX_LENGTH} bytes.");

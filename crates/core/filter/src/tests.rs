@@ -14,7 +14,10 @@ fn matches(text: &str) -> bool {
         timestamp: 1_000,
         size: 99,
     };
-    Filter::parse(text).unwrap_or_else(|error| panic!("{text}: {error}")).matches(&record).expect(text)
+    Filter::parse(text)
+        .unwrap_or_else(|error| panic!("{text}: {error}"))
+        .matches(&record)
+        .expect(text)
 }
 
 fn refusal(text: &str) -> (String, String) {
@@ -24,8 +27,15 @@ fn refusal(text: &str) -> (String, String) {
 
 #[test]
 fn words_search_key_value_and_headers_in_any_case() {
-    for text in ["", "ewr n635", "\"THE TOWER\"", "MÜNCHEN", r#""at":"EWR""#, "key:N635DL", "key: \"N635DL\""]
-    {
+    for text in [
+        "",
+        "ewr n635",
+        "\"THE TOWER\"",
+        "MÜNCHEN",
+        r#""at":"EWR""#,
+        "key:N635DL",
+        "key: \"N635DL\"",
+    ] {
         assert!(matches(text), "{text}");
     }
     for text in ["ewr jfk", "\"tower the\"", "key:N635", "key:n635dl", "E.R"] {
@@ -65,8 +75,13 @@ fn expressions_see_the_whole_record_and_exact_numbers() {
     ] {
         assert!(matches(text), "{text}");
     }
-    for text in ["value.gate == 1", "value.gate != 1", "value.to > 1", "value.delay", "value.delay / 0 == 1"]
-    {
+    for text in [
+        "value.gate == 1",
+        "value.gate != 1",
+        "value.to > 1",
+        "value.delay",
+        "value.delay / 0 == 1",
+    ] {
         assert!(!matches(text), "{text}");
     }
 }
@@ -96,7 +111,10 @@ fn length_depth_and_cost_are_limited() {
         (format!("size > {}1{}", "(".repeat(900), ")".repeat(900)), "brackets"),
         (format!("size > 1{}", "+1".repeat(900)), "too many operators"),
         (format!("size > 1{}", "+1".repeat(98)), "levels deep"),
-        (format!("{}size > 1{}", format!("{digits}.all(x, ").repeat(7), ")".repeat(7)), "too costly"),
+        (
+            format!("{}size > 1{}", format!("{digits}.all(x, ").repeat(7), ")".repeat(7)),
+            "too costly",
+        ),
         (format!("[key]{}.size() > 1", ".map(x, x+x+x+x+x+x+x+x)".repeat(9)), "too costly"),
     ] {
         let found = refusal(&text).0;
@@ -108,7 +126,9 @@ fn length_depth_and_cost_are_limited() {
 fn the_cost_depends_on_the_record() {
     let on_list = |text: &str, length: usize| {
         let json = format!("[{}7]", "1,".repeat(length));
-        Filter::parse(text).expect(text).matches(&Record { value: Data::Json(&json), ..Record::default() })
+        Filter::parse(text)
+            .expect(text)
+            .matches(&Record { value: Data::Json(&json), ..Record::default() })
     };
     let pairs = "value.exists(a, value.exists(b, a + b == 14))";
     assert_eq!(on_list(pairs, 10), Ok(true));
@@ -161,11 +181,15 @@ fn any_text_is_a_filter_or_has_an_error_inside_it() {
         match Filter::parse(&text) {
             Ok(filter) => {
                 assert!(
-                    filter.matches(&Record { value: Data::Raw(b"{\"a\":[1]}"), ..Record::default() }).is_ok(),
+                    filter
+                        .matches(&Record { value: Data::Raw(b"{\"a\":[1]}"), ..Record::default() })
+                        .is_ok(),
                     "seed {seed}: {text:?}"
                 )
             }
-            Err(error) => assert!(error.span.end <= text.chars().count(), "seed {seed}: {text:?} {error:?}"),
+            Err(error) => {
+                assert!(error.span.end <= text.chars().count(), "seed {seed}: {text:?} {error:?}")
+            }
         }
     }
 }

@@ -12,7 +12,8 @@ pub struct Words(Vec<Word>);
 struct Word {
     text: String,
     pattern: Regex,
-    /// Whether a JSON encoder may have escaped a character of this word, as Python's does for non-ASCII characters.
+    /// Whether a JSON encoder may have escaped a character of this word, as Python's does for
+    /// non-ASCII characters.
     may_be_escaped: bool,
 }
 
@@ -63,22 +64,24 @@ impl Word {
         match json {
             serde_json::Value::String(text) => self.pattern.is_match(text.as_bytes()),
             serde_json::Value::Array(items) => items.iter().any(|item| self.is_in_strings(item)),
-            serde_json::Value::Object(members) => members
-                .iter()
-                .any(|(name, value)| self.pattern.is_match(name.as_bytes()) || self.is_in_strings(value)),
+            serde_json::Value::Object(members) => members.iter().any(|(name, value)| {
+                self.pattern.is_match(name.as_bytes()) || self.is_in_strings(value)
+            }),
             _ => false,
         }
     }
 }
 
-/// Splits a search into words and quoted phrases. Quotes delimit a phrase only at word boundaries, so that `"origin":"EWR"` finds that
-/// JSON fragment.
+/// Splits a search into words and quoted phrases. Quotes delimit a phrase only at word boundaries,
+/// so that `"origin":"EWR"` finds that JSON fragment.
 fn split(text: &str) -> Vec<&str> {
     let (mut words, mut rest) = (Vec::new(), text.trim_start());
     while !rest.is_empty() {
         let phrase = rest.strip_prefix('"').and_then(|inside| inside.split_once('"'));
-        let phrase = phrase.filter(|(_, after)| after.chars().next().is_none_or(char::is_whitespace));
-        let (word, after) = phrase.or_else(|| rest.split_once(char::is_whitespace)).unwrap_or((rest, ""));
+        let phrase =
+            phrase.filter(|(_, after)| after.chars().next().is_none_or(char::is_whitespace));
+        let (word, after) =
+            phrase.or_else(|| rest.split_once(char::is_whitespace)).unwrap_or((rest, ""));
         words.push(word);
         rest = after.trim_start();
     }

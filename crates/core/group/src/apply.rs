@@ -10,9 +10,14 @@ use crate::record::GroupRecord;
 use crate::state::{Group, Shard};
 
 impl Shard {
-    /// Applies one log record. `transaction` is the producer id if the record belongs to an open transaction, whose offset commits stay
-    /// pending until it ends.
-    pub(crate) fn apply_record(&mut self, offset: Offset, transaction: Option<i64>, record: &GroupRecord) {
+    /// Applies one log record. `transaction` is the producer id if the record belongs to an open
+    /// transaction, whose offset commits stay pending until it ends.
+    pub(crate) fn apply_record(
+        &mut self,
+        offset: Offset,
+        transaction: Option<i64>,
+        record: &GroupRecord,
+    ) {
         match record {
             GroupRecord::Share(record) => self.apply_to_share_group(record),
             GroupRecord::Group(key, Some(value)) => self.apply_group(&key.group, value),
@@ -23,7 +28,8 @@ impl Shard {
             }
             GroupRecord::Offset(key, value) => {
                 if value.is_some() && !self.groups.contains_key(key.group.as_str()) {
-                    // An offset commit without membership creates a simple group, which has no protocol type.
+                    // An offset commit without membership creates a simple group, which has no
+                    // protocol type.
                     let id: Arc<str> = Arc::from(key.group.as_str());
                     let group = Group::Classic(Arc::new(ClassicGroup::simple(Arc::clone(&id))));
                     self.groups.insert(id, group);
@@ -36,7 +42,8 @@ impl Shard {
     }
 
     fn apply_group(&mut self, id: &str, value: &GroupMetadataValue) {
-        let id = self.groups.get_key_value(id).map_or_else(|| Arc::from(id), |(id, _)| Arc::clone(id));
+        let id =
+            self.groups.get_key_value(id).map_or_else(|| Arc::from(id), |(id, _)| Arc::clone(id));
         let group = Group::Classic(Arc::new(ClassicGroup::loaded(Arc::clone(&id), value)));
         self.groups.insert(id, group);
     }

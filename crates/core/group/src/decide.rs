@@ -89,8 +89,8 @@ pub struct DeleteGroup {
     pub group: String,
 }
 
-/// An operation that confirms that this coordinator is still the leader: it writes a no-op record, and responds only after that record is
-/// committed.
+/// An operation that confirms that this coordinator is still the leader: it writes a no-op record,
+/// and responds only after that record is committed.
 #[derive(Clone, Debug)]
 pub struct ConfirmLeadership {
     /// The group id, which selects the coordinator.
@@ -99,9 +99,14 @@ pub struct ConfirmLeadership {
 
 headwater_coordinator::operations! { Shard,
     ConfirmLeadership => (), |it| Some(&it.group),
-        |_shard, _context, ticket, it| Decision { records: vec![GroupRecord::no_op(it.group)], ..Decision::answer(ticket, ()) };
+        |_shard, _context, ticket, it| Decision {
+            records: vec![GroupRecord::no_op(it.group)],
+            ..Decision::answer(ticket, ())
+        };
     JoinGroup => JoinGroupResponse, |it| Some(&it.request.group_id),
-        |shard, context, ticket, it| shard.join(context, ticket, it.request, &it.caller, it.version);
+        |shard, context, ticket, it| shard.join(
+            context, ticket, it.request, &it.caller, it.version
+        );
     SyncGroupRequest => SyncGroupResponse, |it| Some(&it.group_id),
         |shard, context, ticket, it| shard.sync(context, ticket, it);
     HeartbeatRequest => ErrorCode, |it| Some(&it.group_id),
@@ -113,19 +118,27 @@ headwater_coordinator::operations! { Shard,
     StreamsGroupHeartbeat => streams::HeartbeatResult, |it| Some(&it.request.group_id),
         |shard, context, ticket, it| shard.streams_heartbeat(context, ticket, &it);
     DescribeStreamsGroup => DescribedStreamsGroup, |it| Some(&it.group),
-        |shard, context, ticket, it| Decision::answer(ticket, shard.describe_streams_group(context, &it.group));
+        |shard, context, ticket, it| Decision::answer(
+            ticket, shard.describe_streams_group(context, &it.group)
+        );
     CommitOffsets => OffsetCommitResponse, |it| Some(&it.request.group_id),
         |shard, context, ticket, it| shard.commit_offsets(context, ticket, &it.request, it.version);
     CommitTransactionalOffsets => TxnOffsetCommitResponse, |it| Some(&it.request.group_id),
         |shard, context, ticket, it| shard.commit_transactional_offsets(context, ticket, &it);
     FetchOffsets => OffsetFetchResponseGroup, |it| Some(&it.request.group_id),
-        |shard, _context, ticket, it| Decision::answer(ticket, shard.fetch_offsets(&it.request, it.stable));
+        |shard, _context, ticket, it| Decision::answer(
+            ticket, shard.fetch_offsets(&it.request, it.stable)
+        );
     OffsetDeleteRequest => OffsetDeleteResponse, |it| Some(&it.group_id),
         |shard, _context, ticket, it| shard.delete_offsets(ticket, &it);
     DescribeGroup => DescribedGroup, |it| Some(&it.group),
-        |shard, _context, ticket, it| Decision::answer(ticket, shard.describe_group(&it.group, it.version));
+        |shard, _context, ticket, it| Decision::answer(
+            ticket, shard.describe_group(&it.group, it.version)
+        );
     DescribeConsumerGroup => DescribedConsumerGroup, |it| Some(&it.group),
-        |shard, context, ticket, it| Decision::answer(ticket, shard.describe_consumer_group(context, &it.group));
+        |shard, context, ticket, it| Decision::answer(
+            ticket, shard.describe_consumer_group(context, &it.group)
+        );
     DeleteGroup => DeletableGroupResult, |it| Some(&it.group),
         |shard, _context, ticket, it| shard.delete_group(ticket, it.group);
     ListGroupsRequest => Vec<ListedGroup>, |_it| None,

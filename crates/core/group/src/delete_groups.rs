@@ -1,4 +1,5 @@
-//! DeleteGroups (key 42): groups without members, with all their offsets (`GroupCoordinatorShard.deleteGroups`).
+//! DeleteGroups (key 42): groups without members, with all their offsets
+//! (`GroupCoordinatorShard.deleteGroups`).
 
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages_4_4::delete_groups_response::DeletableGroupResult;
@@ -19,11 +20,16 @@ impl Shard {
         }
     }
 
-    pub(crate) fn delete_group(&self, ticket: Ticket<DeletableGroupResult>, id: String) -> Decision {
+    pub(crate) fn delete_group(
+        &self,
+        ticket: Ticket<DeletableGroupResult>,
+        id: String,
+    ) -> Decision {
         let error = match self.groups.get(id.as_str()) {
             None => ErrorCode::GroupIdNotFound,
             Some(group) if !group.is_empty() => ErrorCode::NonEmptyGroup,
-            // A share group's state at the share coordinator must be deleted first, or it would never be removed.
+            // A share group's state at the share coordinator must be deleted first, or it would
+            // never be removed.
             Some(Group::Share(group)) if group.has_state() => ErrorCode::CoordinatorNotAvailable,
             Some(_) => ErrorCode::None,
         };
@@ -33,7 +39,8 @@ impl Shard {
             independent = records.len();
             records.extend(self.group_tombstones(&id));
         }
-        let answer = DeletableGroupResult { group_id: id, error_code: error.code(), error_message: None };
+        let answer =
+            DeletableGroupResult { group_id: id, error_code: error.code(), error_message: None };
         Decision { records, independent, ..Decision::answer(ticket, answer) }
     }
 }

@@ -1,9 +1,13 @@
-//! DescribeGroups (key 15): the current state of a classic group (`GroupMetadataManager.describeGroups`).
+//! DescribeGroups (key 15): the current state of a classic group
+//! (`GroupMetadataManager.describeGroups`).
 //!
-//! A group that does not exist or has another type gives GROUP_ID_NOT_FOUND since version 6, and only the state `Dead` before.
+//! A group that does not exist or has another type gives GROUP_ID_NOT_FOUND since version 6, and
+//! only the state `Dead` before.
 
 use headwater_base::error_code::ErrorCode;
-use headwater_protocol::messages::describe_groups_response::{DescribedGroup, DescribedGroupMember};
+use headwater_protocol::messages::describe_groups_response::{
+    DescribedGroup, DescribedGroupMember,
+};
 
 use crate::classic::{ClassicState, Member};
 use crate::state::Shard;

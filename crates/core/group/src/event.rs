@@ -8,7 +8,8 @@ use std::sync::Arc;
 pub enum EventKind {
     /// A rebalance begins.
     Rebalance,
-    /// The join phase of a rebalance has completed, so the group has a new generation with a known set of members.
+    /// The join phase of a rebalance has completed, so the group has a new generation with a known
+    /// set of members.
     Generation,
     /// The group became stable: the assignment for its current generation is complete.
     Stable,
@@ -93,15 +94,18 @@ pub struct Eviction {
     pub client: String,
     /// The timeout or group size limit that caused the eviction.
     pub limit: Limit,
-    /// The value of the limit that caused the eviction: a timeout in milliseconds, or a number of members for [`Limit::Size`].
+    /// The value of the limit that caused the eviction: a timeout in milliseconds, or a number of
+    /// members for [`Limit::Size`].
     pub limit_value: i64,
-    /// The time that the coordinator waited in milliseconds, or the member count for [`Limit::Size`].
+    /// The time that the coordinator waited in milliseconds, or the member count for
+    /// [`Limit::Size`].
     pub measured: i64,
     /// Milliseconds since the member's last heartbeat, join, sync or commit; `None` if unknown.
     pub silent_ms: Option<i64>,
     /// The phrase after the member's name in the message, such as "did not join again".
     pub what: String,
-    /// The member has sent nothing since this node loaded the group, so its last contact is unknown.
+    /// The member has sent nothing since this node loaded the group, so its last contact is
+    /// unknown.
     pub since_load: bool,
 }
 
@@ -131,7 +135,8 @@ impl fmt::Display for Eviction {
     }
 }
 
-/// A group or offset change to report in logs and metrics, once the operation's records are appended.
+/// A group or offset change to report in logs and metrics, once the operation's records are
+/// appended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
     /// A change of a group's state or membership.
@@ -144,8 +149,8 @@ pub enum Event {
     OffsetsExpired(usize),
 }
 
-/// A change of a group's state or membership. The message for an evicted member includes its id, the limit that it exceeded and the
-/// measured value.
+/// A change of a group's state or membership. The message for an evicted member includes its id,
+/// the limit that it exceeded and the measured value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupEvent {
     pub kind: EventKind,
@@ -161,7 +166,12 @@ pub struct GroupEvent {
 
 impl GroupEvent {
     /// Creates a group event that has no member eviction details.
-    pub(crate) fn new(kind: EventKind, group: &Arc<str>, generation: i32, reason: impl Into<String>) -> Self {
+    pub(crate) fn new(
+        kind: EventKind,
+        group: &Arc<str>,
+        generation: i32,
+        reason: impl Into<String>,
+    ) -> Self {
         Self { kind, group: Arc::clone(group), generation, eviction: None, reason: reason.into() }
     }
 
@@ -171,7 +181,8 @@ impl GroupEvent {
         Self { kind: EventKind::Evicted, group: Arc::clone(group), generation, eviction, reason }
     }
 
-    /// For a member eviction, returns the name of the limit that the member exceeded. Empty for other events.
+    /// For a member eviction, returns the name of the limit that the member exceeded. Empty for
+    /// other events.
     #[must_use]
     pub fn limit(&self) -> &'static str {
         self.eviction.as_ref().map_or("", |eviction| eviction.limit.name())
@@ -180,13 +191,27 @@ impl GroupEvent {
 
 impl fmt::Display for GroupEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} group={} generation={}: {}", self.kind.name(), self.group, self.generation, self.reason)
+        write!(
+            f,
+            "{} group={} generation={}: {}",
+            self.kind.name(),
+            self.group,
+            self.generation,
+            self.reason
+        )
     }
 }
 
 /// The reason to log when a static member replaces another with the same instance id.
-pub(crate) fn replaced(new: &str, old: &str, instance: Option<&str>, silent_ms: Option<i64>) -> String {
+pub(crate) fn replaced(
+    new: &str,
+    old: &str,
+    instance: Option<&str>,
+    silent_ms: Option<i64>,
+) -> String {
     let instance = instance.unwrap_or_default();
-    let last = silent_ms.map(|silent_ms| format!(", last heard of {silent_ms} ms ago")).unwrap_or_default();
+    let last = silent_ms
+        .map(|silent_ms| format!(", last heard of {silent_ms} ms ago"))
+        .unwrap_or_default();
     format!("static member {new} takes the place of member {old} of instance {instance}{last}")
 }

@@ -34,28 +34,32 @@ impl Shard {
             TimerKey::Join(_) => work.join_time_is_up(),
             TimerKey::Sync(_) => work.sync_time_is_up(),
             TimerKey::Member(_, member) => work.member_time_is_up(&Arc::clone(member)),
-            // Ignore consumer-protocol timers that are left over from before the group was downgraded to the classic protocol.
+            // Ignore consumer-protocol timers that are left over from before the group was
+            // downgraded to the classic protocol.
             TimerKey::Rebalance(..) | TimerKey::MemberJoin(..) | TimerKey::MemberSync(..) => {}
             TimerKey::DeletedTopics | TimerKey::ExpiredOffsets => {}
         }
         work.done()
     }
 
-    /// Removes offsets of deleted topics, one batch at a time until none are left, and expired offsets every
-    /// `offsets.retention.check.interval.ms`.
+    /// Removes offsets of deleted topics, one batch at a time until none are left, and expired
+    /// offsets every `offsets.retention.check.interval.ms`.
     fn clean_up(&self, context: &Context<'_>, key: &TimerKey) -> Decision {
-        let next =
-            |key: TimerKey, after_ms: i64| Soft::Timer(key, Some(Deadline::after(context.now_ms, after_ms)));
+        let next = |key: TimerKey, after_ms: i64| {
+            Soft::Timer(key, Some(Deadline::after(context.now_ms, after_ms)))
+        };
         if *key == TimerKey::DeletedTopics {
             let mut records = self.forget_deleted_topics(context.image);
             if records.is_empty() {
                 records.extend(self.forget_deleted_share_topics(context.image));
             }
-            let soft = if records.is_empty() { vec![Soft::Timer(key.clone(), None)] } else { Vec::new() };
+            let soft =
+                if records.is_empty() { vec![Soft::Timer(key.clone(), None)] } else { Vec::new() };
             return Decision { records, soft, ..Decision::default() };
         }
         let mut decision = self.expire_offsets(context);
-        // Schedule another cleanup of deleted topics' offsets, in case an open transaction made an earlier cleanup skip some.
+        // Schedule another cleanup of deleted topics' offsets, in case an open transaction made an
+        // earlier cleanup skip some.
         decision.soft.push(next(TimerKey::DeletedTopics, 0));
         decision
     }

@@ -1,5 +1,5 @@
-//! Implements the `Machine` trait for the group coordinator's state, so that the coordinator runtime can encode, decode and apply its
-//! `__consumer_offsets` records.
+//! Implements the `Machine` trait for the group coordinator's state, so that the coordinator
+//! runtime can encode, decode and apply its `__consumer_offsets` records.
 
 use std::sync::Arc;
 
@@ -41,8 +41,8 @@ impl Machine for Shard {
     fn apply_soft(&mut self, soft: Soft) {
         match soft {
             Soft::Group(mut group) => {
-                // Carry over `stored`, the group's copy of its latest log record: only applying a record may change it, not an in-memory
-                // update.
+                // Carry over `stored`, the group's copy of its latest log record: only applying a
+                // record may change it, not an in-memory update.
                 let stored = self.classic(&group.id).and_then(|known| known.stored.clone());
                 Arc::make_mut(&mut group).stored = stored;
                 self.groups.insert(Arc::clone(&group.id), Group::Classic(group));
@@ -55,7 +55,8 @@ impl Machine for Shard {
         }
     }
 
-    /// Starts the members' session timers after the coordinator has loaded its partition (Kafka's `onLoaded`).
+    /// Starts the members' session timers after the coordinator has loaded its partition (Kafka's
+    /// `onLoaded`).
     fn loaded(&mut self, context: &Context<'_>) {
         let timers = &mut self.timers;
         let mut begin = |key: TimerKey, after_ms: i32| {
@@ -67,7 +68,10 @@ impl Machine for Shard {
                 Group::Share(group) => {
                     for id in group.members.keys() {
                         let key = TimerKey::Member(Arc::clone(&group.id), Arc::clone(id));
-                        begin(key, context.config.share_session_timeout_ms(context.image, &group.id));
+                        begin(
+                            key,
+                            context.config.share_session_timeout_ms(context.image, &group.id),
+                        );
                     }
                 }
                 Group::Classic(group) => {
@@ -84,7 +88,10 @@ impl Machine for Shard {
                             settings.session_timeout_ms,
                         );
                         if let Some(timeout_ms) = member.revocation_timeout_ms() {
-                            begin(TimerKey::Rebalance(Arc::clone(&group.id), Arc::clone(id)), timeout_ms);
+                            begin(
+                                TimerKey::Rebalance(Arc::clone(&group.id), Arc::clone(id)),
+                                timeout_ms,
+                            );
                         }
                     }
                 }
@@ -101,14 +108,15 @@ impl Machine for Shard {
             }
         }
         self.new_topics_version = context.image.provenance.offset.0;
-        // Clean up offsets of deleted topics immediately, because the node may have crashed after a topic was deleted but before its
-        // offsets were.
+        // Clean up offsets of deleted topics immediately, because the node may have crashed after a
+        // topic was deleted but before its offsets were.
         timers.set(TimerKey::DeletedTopics, Some(Deadline::after(context.now_ms, 0)));
         let interval_ms = context.config.offsets_retention_check_interval_ms;
         timers.set(TimerKey::ExpiredOffsets, Some(Deadline::after(context.now_ms, interval_ms)));
     }
 
-    /// Makes groups that subscribe to these topics refresh their metadata at the next heartbeat (`onMetadataUpdate`).
+    /// Makes groups that subscribe to these topics refresh their metadata at the next heartbeat
+    /// (`onMetadataUpdate`).
     fn topics_changed(&mut self, context: &Context<'_>, changed: &ChangedTopics) {
         if changed.created {
             self.new_topics_version = context.image.provenance.offset.0;
@@ -119,7 +127,9 @@ impl Machine for Shard {
         self.streams_topics_changed(changed);
         let groups = &self.groups;
         self.refreshes.retain(|id, _| match groups.get(id) {
-            Some(Group::Consumer(group)) => !changed.names.iter().any(|name| group.is_subscribed_to(name)),
+            Some(Group::Consumer(group)) => {
+                !changed.names.iter().any(|name| group.is_subscribed_to(name))
+            }
             _ => true,
         });
     }

@@ -1,4 +1,5 @@
-//! The error code and message with which the coordinator rejects a request for a consumer group or streams group.
+//! The error code and message with which the coordinator rejects a request for a consumer group or
+//! streams group.
 
 use headwater_base::ErrorCode;
 

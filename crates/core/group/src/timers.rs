@@ -10,7 +10,8 @@ pub enum TimerKey {
     Join(Arc<str>),
     /// The deadline for all members of a generation to send SyncGroup.
     Sync(Arc<str>),
-    /// The timer after which an unfinished initialization of this share group's state may be retried.
+    /// The timer after which an unfinished initialization of this share group's state may be
+    /// retried.
     ShareInitialization(Arc<str>),
     /// A member's session timeout.
     Member(Arc<str>, Arc<str>),
@@ -44,9 +45,10 @@ impl TimerKey {
     /// The member that the timer belongs to.
     pub(crate) fn member(&self) -> Option<&Arc<str>> {
         match self {
-            TimerKey::Join(_) | TimerKey::Sync(_) | TimerKey::DeletedTopics | TimerKey::ExpiredOffsets => {
-                None
-            }
+            TimerKey::Join(_)
+            | TimerKey::Sync(_)
+            | TimerKey::DeletedTopics
+            | TimerKey::ExpiredOffsets => None,
             TimerKey::ShareInitialization(_) => None,
             TimerKey::Member(_, member)
             | TimerKey::Rebalance(_, member)
@@ -111,7 +113,8 @@ impl Timers {
         }
     }
 
-    /// Reschedules the group timer that expires first to `until_ms`, without changing the time at which it was started.
+    /// Reschedules the group timer that expires first to `until_ms`, without changing the time at
+    /// which it was started.
     pub(crate) fn postpone_first(&mut self, until_ms: i64) {
         let Some((_, key)) = self.by_time.first().cloned() else { return };
         let Some(deadline) = self.get(&key).copied() else { return };
@@ -122,9 +125,12 @@ impl Timers {
     pub(crate) fn forget(&mut self, group: &Arc<str>) {
         for first in TimerKey::all_of_member(group, &Arc::from("")) {
             let of_kind = self.by_key.range(first.clone()..).map(|(key, _)| key);
-            let same_kind = |key: &&TimerKey| std::mem::discriminant(*key) == std::mem::discriminant(&first);
-            let members: Vec<TimerKey> =
-                of_kind.take_while(|key| same_kind(key) && key.group() == Some(group)).cloned().collect();
+            let same_kind =
+                |key: &&TimerKey| std::mem::discriminant(*key) == std::mem::discriminant(&first);
+            let members: Vec<TimerKey> = of_kind
+                .take_while(|key| same_kind(key) && key.group() == Some(group))
+                .cloned()
+                .collect();
             for key in members {
                 self.set(key, None);
             }
@@ -139,7 +145,12 @@ impl Timers {
     }
 
     /// Milliseconds since a member's last contact; `None` if it has no session timer.
-    pub(crate) fn silent_ms(&self, group: &Arc<str>, member: &Arc<str>, now_ms: i64) -> Option<i64> {
+    pub(crate) fn silent_ms(
+        &self,
+        group: &Arc<str>,
+        member: &Arc<str>,
+        now_ms: i64,
+    ) -> Option<i64> {
         let heard = self.get(&TimerKey::Member(Arc::clone(group), Arc::clone(member)));
         heard.map(|heard| heard.waited_ms(now_ms))
     }

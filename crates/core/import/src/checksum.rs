@@ -1,5 +1,5 @@
-//! Checks whether the JSON of an exported key or value still matches the raw bytes exported with it. An importer cannot decode the
-//! bytes itself, because it may not have their schema.
+//! Checks whether the JSON of an exported key or value still matches the raw bytes exported with
+//! it. An importer cannot decode the bytes itself, because it may not have their schema.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::value::RawValue;
@@ -7,8 +7,9 @@ use sha2::{Digest as _, Sha256};
 
 use crate::json::text_of;
 
-/// Computes the checksum of an exported key or value, over both its decoded JSON and its original bytes. It ignores whitespace, string
-/// escaping and trailing zeros in fractions, because tools such as `jq` change them.
+/// Computes the checksum of an exported key or value, over both its decoded JSON and its original
+/// bytes. It ignores whitespace, string escaping and trailing zeros in fractions, because tools
+/// such as `jq` change them.
 #[must_use]
 pub fn checksum(json: &str, bytes: &[u8]) -> String {
     let mut hash = Sha256::new();
@@ -27,17 +28,23 @@ pub fn checksum(json: &str, bytes: &[u8]) -> String {
             add(1, text.as_bytes());
             strings.byte_offset()
         } else if rest.starts_with('"') {
-            // The JSON string cannot be decoded (it has an unpaired surrogate), so add the remaining text to the checksum as raw bytes.
+            // The JSON string cannot be decoded (it has an unpaired surrogate), so add the
+            // remaining text to the checksum as raw bytes.
             add(2, rest.as_bytes());
             rest.len()
         } else {
-            let length = rest.find(|it| "{}[],:\" \t\r\n".contains(it)).map_or(rest.len(), |at| at.max(1));
+            let length =
+                rest.find(|it| "{}[],:\" \t\r\n".contains(it)).map_or(rest.len(), |at| at.max(1));
             let token = &rest[..length];
             let has_fraction = token.contains('.') && !token.contains(['e', 'E']);
             add(
                 2,
-                if has_fraction { token.trim_end_matches('0').trim_end_matches('.') } else { token }
-                    .as_bytes(),
+                if has_fraction {
+                    token.trim_end_matches('0').trim_end_matches('.')
+                } else {
+                    token
+                }
+                .as_bytes(),
             );
             length
         };
@@ -46,7 +53,8 @@ pub fn checksum(json: &str, bytes: &[u8]) -> String {
     BASE64_STANDARD.encode(&hash.finalize()[..9])
 }
 
-/// Whether an exported JSON value matches the raw bytes exported with it. `None` for binary content without a checksum.
+/// Whether an exported JSON value matches the raw bytes exported with it. `None` for binary content
+/// without a checksum.
 pub(crate) fn agrees(json: &RawValue, bytes: &[u8], stored: Option<&str>) -> Option<bool> {
     if let Some(stored) = stored {
         return Some(stored == checksum(json.get(), bytes));

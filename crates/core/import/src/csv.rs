@@ -15,12 +15,14 @@ pub(crate) struct Rows {
     first_line: Option<u64>,
     /// Whether to skip the next line because it is Excel's delimiter declaration, such as `sep=;`.
     skips_line: bool,
-    /// The lines of the header row, until it is complete. `None` if the file declares its delimiter.
+    /// The lines of the header row, until it is complete. `None` if the file declares its
+    /// delimiter.
     header: Option<String>,
 }
 
-/// If a file looks like CSV, returns the characters among which its delimiter is to be detected. A file that `|` delimits does not count,
-/// because log files often have that character in every line.
+/// If a file looks like CSV, returns the characters among which its delimiter is to be detected. A
+/// file that `|` delimits does not count, because log files often have that character in every
+/// line.
 pub(crate) fn table_delimiters(text: &str) -> Option<&'static [char]> {
     let mut first_data_lines =
         text.split(['\r', '\n']).filter(|line| !line.trim().is_empty()).skip(1).take(2);
@@ -35,9 +37,11 @@ pub(crate) fn table_delimiters(text: &str) -> Option<&'static [char]> {
 
 /// The delimiter of the header row, if it splits the first rows into the same number of cells.
 fn consistent_delimiter(text: &str, candidates: &'static [char]) -> Option<char> {
-    let mut lines = text.split_inclusive(['\r', '\n']).skip_while(|line| line.trim().is_empty()).peekable();
+    let mut lines =
+        text.split_inclusive(['\r', '\n']).skip_while(|line| line.trim().is_empty()).peekable();
     let mut rows = Rows::new(lines.peek()?, candidates);
-    // Close an open quote at the end, so that such a file is refused as invalid CSV instead of being imported as text lines.
+    // Close an open quote at the end, so that such a file is refused as invalid CSV instead of
+    // being imported as text lines.
     let widths: Vec<_> = lines
         .chain(["\""])
         .map_while(|line| rows.push(0, line).ok())
@@ -50,13 +54,16 @@ fn consistent_delimiter(text: &str, candidates: &'static [char]) -> Option<char>
 }
 
 impl Rows {
-    /// Creates a CSV reader with the delimiter detected in `first_line`. That line must still be pushed like any other.
+    /// Creates a CSV reader with the delimiter detected in `first_line`. That line must still be
+    /// pushed like any other.
     pub fn new(first_line: &str, candidates: &'static [char]) -> Self {
         let declared = declared_delimiter(first_line);
         let delimiter = declared.unwrap_or_else(|| most_frequent_delimiter(first_line, candidates));
-        // If the header row has a space after each delimiter, strip the spaces after delimiters in all rows.
+        // If the header row has a space after each delimiter, strip the spaces after delimiters in
+        // all rows.
         let mut later_names = first_line.split(delimiter).skip(1).peekable();
-        let skips_spaces = later_names.peek().is_some() && later_names.all(|name| name.starts_with(' '));
+        let skips_spaces =
+            later_names.peek().is_some() && later_names.all(|name| name.starts_with(' '));
         let parser = RowParser::new(Dialect { delimiter, skips_spaces }, MAX_ITEM_BYTES);
         Self {
             delimiter,
@@ -68,8 +75,8 @@ impl Rows {
         }
     }
 
-    /// Parses the next line of CSV input. Returns the non-blank rows that this line completes, each with the number of the line on which
-    /// it started.
+    /// Parses the next line of CSV input. Returns the non-blank rows that this line completes, each
+    /// with the number of the line on which it started.
     pub fn push(&mut self, number: u64, line: &str) -> Result<Vec<(u64, Vec<String>)>, Error> {
         let first_line = self.first_line;
         let rows = self.parse(number, line)?;
@@ -77,7 +84,8 @@ impl Rows {
         header.extend([line, missing_line_break(line)]);
         match (first_line, self.first_line) {
             (_, Some(_)) => self.header = Some(header),
-            // A column name has a line break, so the first line may have had no delimiter. Detect it again in the whole header row.
+            // A column name has a line break, so the first line may have had no delimiter. Detect
+            // it again in the whole header row.
             (Some(first_line), None) => {
                 *self = Self { header: None, ..Self::new(&header, self.candidates) };
                 return self.parse(first_line, &header);
@@ -103,7 +111,9 @@ impl Rows {
                     }
                     self.parser.clear();
                 }
-                RowState::Incomplete => self.first_line = self.parser.has_text().then_some(first_line),
+                RowState::Incomplete => {
+                    self.first_line = self.parser.has_text().then_some(first_line)
+                }
                 RowState::TooLong => return Err(ErrorKind::TooLong.at(first_line)),
             }
         }
@@ -130,7 +140,8 @@ mod tests {
     #[test]
     fn vertical_bars_in_column_names_are_not_the_delimiter() {
         let mut importer = crate::Importer::of_file(crate::Options::default(), b"id,a|b|c\n1,x\n");
-        let value = importer.next_record().expect("the file is valid").and_then(|record| record.value);
+        let value =
+            importer.next_record().expect("the file is valid").and_then(|record| record.value);
         assert_eq!(value.as_deref(), Some(&br#"{"id":"1","a|b|c":"x"}"#[..]));
         assert!(!is_table("12:00:00,1|INFO|up\n12:00:01,2|INFO|down\n"));
         assert!(!is_table("12:00:00,1|INFO|up\n12:00:01,2|WARN|disk|full\n"));
@@ -145,8 +156,11 @@ mod tests {
             assert!(is_table(&text), "{text}");
             let mut rows = Rows::new("\"first\n", DELIMITERS);
             let lines = (1..).zip(text.split_inclusive('\n'));
-            let found = lines.flat_map(|(number, line)| rows.push(number, line).expect("the row is short"));
-            let found = Vec::from_iter(found.map(|(number, cells)| format!("{number}: {}", cells.join("/"))));
+            let found =
+                lines.flat_map(|(number, line)| rows.push(number, line).expect("the row is short"));
+            let found = Vec::from_iter(
+                found.map(|(number, cells)| format!("{number}: {}", cells.join("/"))),
+            );
             assert_eq!(found, ["1: first\nname/net\nprice/id", "4: a/1/2"]);
         }
     }

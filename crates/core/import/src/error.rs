@@ -22,9 +22,11 @@ pub enum ErrorKind {
     UnclosedQuote,
     InvalidJson(String),
     InvalidExport(String),
-    /// An exported key or value has only decoded JSON and no raw bytes, so a schema is needed to encode it.
+    /// An exported key or value has only decoded JSON and no raw bytes, so a schema is needed to
+    /// encode it.
     SchemaNeeded,
-    /// The JSON and the Base64 of an exported key, value or header disagree. Holds an excerpt of each.
+    /// The JSON and the Base64 of an exported key, value or header disagree. Holds an excerpt of
+    /// each.
     TwoReadings {
         part: &'static str,
         json: String,
@@ -60,35 +62,44 @@ impl fmt::Display for ErrorKind {
         match self {
             Self::InvalidText(encoding) => write!(
                 f,
-                "the text is not {encoding}; save it as UTF-8, or convert it with `iconv -f WINDOWS-1252 -t UTF-8`"
+                "the text is not {encoding}; save it as UTF-8, or convert it with `iconv -f \
+                 WINDOWS-1252 -t UTF-8`"
             ),
-            Self::Binary => {
-                f.write_str("the input is binary, or UTF-16 without a byte order mark; save it as UTF-8 text")
-            }
+            Self::Binary => f.write_str(
+                "the input is binary, or UTF-16 without a byte order mark; save it as UTF-8 text",
+            ),
             Self::TooLong => write!(
                 f,
-                "the line, row or JSON value has more than {} MiB; close its quotes, or write a long array as JSON Lines",
+                "the line, row or JSON value has more than {} MiB; close its quotes, or write a \
+                 long array as JSON Lines",
                 crate::MAX_ITEM_BYTES >> 20
             ),
             Self::DownloadTooLarge => write!(
                 f,
-                "a download is sorted in memory, up to {} MiB; use `consume --format json` for more",
+                "a download is sorted in memory, up to {} MiB; use `consume --format json` for \
+                 more",
                 crate::export::MAX_DOWNLOAD_BYTES >> 20
             ),
             Self::UnclosedQuote => f.write_str("a quote is not closed"),
             Self::InvalidJson(problem) => write!(f, "this is not JSON: {problem}"),
             Self::InvalidExport(problem) => write!(f, "this is not an exported record: {problem}"),
-            Self::SchemaNeeded => {
-                f.write_str("the export has a decoded key or value without its bytes; select its schema")
-            }
+            Self::SchemaNeeded => f.write_str(
+                "the export has a decoded key or value without its bytes; select its schema",
+            ),
             Self::TwoReadings { part, json, base64 } => write!(
                 f,
-                "the {part} was edited and has two readings, the JSON {json} and the Base64 {base64}; select the record's schema \
-                 to apply the edit, or delete one of the two members"
+                "the {part} was edited and has two readings, the JSON {json} and the Base64 \
+                 {base64}; select the record's schema to apply the edit, or delete one of the two \
+                 members"
             ),
             Self::UnknownColumn(name) => write!(f, "the header row has no column {name:.200}"),
-            Self::DuplicateColumn(name) => write!(f, "the header row has the column {name:.200} twice"),
-            Self::UnnamedColumns => f.write_str("the row has values in columns without a name; name them, or delete the title above the header row"),
+            Self::DuplicateColumn(name) => {
+                write!(f, "the header row has the column {name:.200} twice")
+            }
+            Self::UnnamedColumns => f.write_str(
+                "the row has values in columns without a name; name them, or delete the title \
+                 above the header row",
+            ),
             Self::MissingKeyField(name) => write!(f, "there is no field {name:.200} for the key"),
             Self::AmbiguousKey { first, second } => {
                 write!(f, "the key field occurs twice, as {first:.60} and as {second:.60}")
@@ -103,7 +114,8 @@ impl fmt::Display for ErrorKind {
     }
 }
 
-/// A warning about the input, reported once with the first line that it applies to. Its text follows the words "line N".
+/// A warning about the input, reported once with the first line that it applies to. Its text
+/// follows the words "line N".
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Warning {
@@ -121,15 +133,35 @@ pub enum Warning {
 impl fmt::Display for Warning {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::ShortRow => "has fewer cells than the header row. The last cells of such rows are taken as empty.",
-            Self::AssumedDecimalPoint => "has a number such as 2.500, which is read as 2.5 and not as 2500. Set the decimal separator to choose.",
+            Self::ShortRow => {
+                "has fewer cells than the header row. The last cells of such rows are taken as \
+                 empty."
+            }
+            Self::AssumedDecimalPoint => {
+                "has a number such as 2.500, which is read as 2.5 and not as 2500. Set the decimal \
+                 separator to choose."
+            }
             Self::NumberInHeader => "is taken for the header row, but has a number as a name.",
-            Self::UnnamedColumn => "has a value in a column without a name. The first row is taken for the header row, even if it is a title.",
-            Self::CsvDownload => "is the header row of a CSV download. Only a JSON Lines download restores records.",
+            Self::UnnamedColumn => {
+                "has a value in a column without a name. The first row is taken for the header \
+                 row, even if it is a title."
+            }
+            Self::CsvDownload => {
+                "is the header row of a CSV download. Only a JSON Lines download restores records."
+            }
             Self::Aborted => "is a record of an aborted transaction. Such records are left out.",
-            Self::OpenTransaction => "is a record of a transaction that was still open. Such records are imported, even if it was aborted later.",
-            Self::UncheckedJson => "has Base64 without a checksum, as in older exports. Such records keep their bytes, even if their JSON was edited.",
-            Self::OtherSchemaId => "was written with another schema than the selected one. Such records keep their bytes and schema ids.",
+            Self::OpenTransaction => {
+                "is a record of a transaction that was still open. Such records are imported, even \
+                 if it was aborted later."
+            }
+            Self::UncheckedJson => {
+                "has Base64 without a checksum, as in older exports. Such records keep their \
+                 bytes, even if their JSON was edited."
+            }
+            Self::OtherSchemaId => {
+                "was written with another schema than the selected one. Such records keep their \
+                 bytes and schema ids."
+            }
         })
     }
 }
@@ -152,7 +184,8 @@ impl Warnings {
     }
 }
 
-/// A JSON error's message without its position, which is relative to one value and not to the whole input.
+/// A JSON error's message without its position, which is relative to one value and not to the whole
+/// input.
 pub(crate) fn json_problem(error: &serde_json::Error) -> String {
     let message = error.to_string();
     format!("{:.300}", message.rsplit_once(" at line ").map_or(&*message, |(problem, _)| problem))

@@ -1,7 +1,8 @@
 //! Reads the console's JSON Lines downloads and the output of `consume --format json`.
 //!
-//! In both export formats, a key or value is a string for text and JSON for decoded content. If the raw bytes cannot be derived from that
-//! field, a second field has them in Base64, and a third has a checksum of both. Only `consume` includes the topic.
+//! In both export formats, a key or value is a string for text and JSON for decoded content. If the
+//! raw bytes cannot be derived from that field, a second field has them in Base64, and a third has
+//! a checksum of both. Only `consume` includes the topic.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_schema::{Frame, RecordError};
@@ -49,7 +50,8 @@ struct Header<'a> {
     value_checksum: Option<String>,
 }
 
-/// Deserializes an explicit JSON null as `Some`, to distinguish it from an absent field, which must not be imported as a tombstone.
+/// Deserializes an explicit JSON null as `Some`, to distinguish it from an absent field, which must
+/// not be imported as a tombstone.
 fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<&'de RawValue>, D::Error> {
     Deserialize::deserialize(deserializer).map(Some)
 }
@@ -58,11 +60,13 @@ fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<&'de Raw
 pub fn is_export(text: &str) -> bool {
     let first = serde_json::Deserializer::from_str(text).into_iter::<Line<'_>>().next();
     text.trim_start().starts_with('{')
-        && first.is_some_and(|line| line.is_ok_and(|it| it.value.is_some() || it.value_base64.is_some()))
+        && first.is_some_and(|line| {
+            line.is_ok_and(|it| it.value.is_some() || it.value_base64.is_some())
+        })
 }
 
-/// Reads a file of exported records. A download from the console can be in newest-first order, so its records are buffered until the
-/// input ends and then sorted by offset.
+/// Reads a file of exported records. A download from the console can be in newest-first order, so
+/// its records are buffered until the input ends and then sorted by offset.
 #[derive(Default)]
 pub(crate) struct Export {
     /// The records buffered until the input ends, each with its original offset for sorting.
@@ -79,8 +83,8 @@ impl Export {
         options: &Options,
         warnings: &mut Warnings,
     ) -> Result<Option<Record>, ErrorKind> {
-        let line: Line<'_> =
-            serde_json::from_str(text).map_err(|error| ErrorKind::InvalidExport(json_problem(&error)))?;
+        let line: Line<'_> = serde_json::from_str(text)
+            .map_err(|error| ErrorKind::InvalidExport(json_problem(&error)))?;
         if line.transaction.as_deref() == Some("aborted") {
             warnings.add(number, Warning::Aborted);
             return Ok(None);
@@ -89,8 +93,12 @@ impl Export {
             warnings.add(number, Warning::OpenTransaction);
         }
         let mut reader = Reader { is_of_consume: line.topic.is_some(), number, warnings };
-        let key =
-            Content { name: "key", json: line.key, base64: line.key_base64, checksum: line.key_checksum };
+        let key = Content {
+            name: "key",
+            json: line.key,
+            base64: line.key_base64,
+            checksum: line.key_checksum,
+        };
         let value = Content {
             name: "value",
             json: line.value,
@@ -121,11 +129,16 @@ impl Export {
         }
         self.held_bytes += text.len() + size_of::<Record>();
         self.held.push((line.offset, record));
-        if self.held_bytes > MAX_DOWNLOAD_BYTES { Err(ErrorKind::DownloadTooLarge) } else { Ok(None) }
+        if self.held_bytes > MAX_DOWNLOAD_BYTES {
+            Err(ErrorKind::DownloadTooLarge)
+        } else {
+            Ok(None)
+        }
     }
 
-    /// Drains the buffered records of an export, sorted by offset within each partition. The highest partition comes first, so that a
-    /// target topic with too few partitions fails before anything is written.
+    /// Drains the buffered records of an export, sorted by offset within each partition. The
+    /// highest partition comes first, so that a target topic with too few partitions fails before
+    /// anything is written.
     pub fn finish(&mut self) -> impl Iterator<Item = Record> {
         self.held.sort_by_key(|(offset, record)| (std::cmp::Reverse(record.partition), *offset));
         self.held.drain(..).map(|(_, record)| record)
@@ -157,28 +170,35 @@ impl Reader<'_> {
         // Never encode a JSON null with the schema, because it may represent a tombstone.
         let json = content.json.filter(|json| json.get() != "null");
         let is_string = json.is_some_and(|json| json.get().starts_with('"'));
-        if let Some(json) = json.filter(|_| self.is_of_consume && !is_string && content.base64.is_none()) {
-            return schema.ok_or(ErrorKind::SchemaNeeded)?.encode(json.get()).map(Some).map_err(kind);
+        if let Some(json) =
+            json.filter(|_| self.is_of_consume && !is_string && content.base64.is_none())
+        {
+            return schema
+                .ok_or(ErrorKind::SchemaNeeded)?
+                .encode(json.get())
+                .map(Some)
+                .map_err(kind);
         }
         if let Some(schema) = schema
             && let Some(stored) = bytes_of(content.json, content.base64.as_deref())?
         {
-            // Re-encode an exported JSON string with the schema only if the user edited it. An unedited string can be the hex dump of a
-            // record that the export could not decode.
+            // Re-encode an exported JSON string with the schema only if the user edited it. An
+            // unedited string can be the hex dump of a record that the export could not decode.
             let is_decoded = |json: &&RawValue| {
                 !is_string || agrees(json, &stored, content.checksum.as_deref()) == Some(false)
             };
             if !Frame::read(None, &stored).is_ok_and(|frame| frame.id == schema.id) {
                 self.warnings.add(self.number, Warning::OtherSchemaId);
-            } else if let Some(json) = json.filter(|_| content.base64.is_some()).filter(is_decoded) {
+            } else if let Some(json) = json.filter(|_| content.base64.is_some()).filter(is_decoded)
+            {
                 return with_edits(schema, &stored, json.get()).map(Some).map_err(kind);
             }
         }
         self.unedited(content)
     }
 
-    /// Returns the raw bytes of an exported key or value. Fails if the decoded JSON exported alongside them no longer matches, for
-    /// example because it was edited.
+    /// Returns the raw bytes of an exported key or value. Fails if the decoded JSON exported
+    /// alongside them no longer matches, for example because it was edited.
     fn unedited(&mut self, content: &Content<'_>) -> Result<Option<Vec<u8>>, ErrorKind> {
         let bytes = bytes_of(content.json, content.base64.as_deref())?;
         if let (Some(json), Some(base64), Some(bytes)) = (content.json, &content.base64, &bytes) {
@@ -209,9 +229,14 @@ fn bytes_of(json: Option<&RawValue>, base64: Option<&str>) -> Result<Option<Vec<
     }
 }
 
-/// Returns the bytes to import for an exported key or value: the original bytes, or a new encoding if the user edited its JSON. Fails if
-/// the schema id now refers to a different schema than when it was exported.
-fn with_edits(schema: &RegisteredSchema, stored: &[u8], json: &str) -> Result<Vec<u8>, RecordError> {
+/// Returns the bytes to import for an exported key or value: the original bytes, or a new encoding
+/// if the user edited its JSON. Fails if the schema id now refers to a different schema than when
+/// it was exported.
+fn with_edits(
+    schema: &RegisteredSchema,
+    stored: &[u8],
+    json: &str,
+) -> Result<Vec<u8>, RecordError> {
     let (codec, record) = schema.codec.open(&Frame::read(None, stored)?)?;
     let print = |record: &[u8]| {
         let mut json = String::new();
@@ -223,5 +248,9 @@ fn with_edits(schema: &RegisteredSchema, stored: &[u8], json: &str) -> Result<Ve
     }
     let mut edited = Vec::new();
     codec.edit(record, json, &mut edited)?;
-    Ok(if print(&edited)? == before { stored.to_vec() } else { [codec.prefix(schema.id), edited].concat() })
+    Ok(if print(&edited)? == before {
+        stored.to_vec()
+    } else {
+        [codec.prefix(schema.id), edited].concat()
+    })
 }

@@ -10,8 +10,8 @@ use crate::table::Table;
 use crate::text::Lines;
 use crate::{Error, ErrorKind, Format, KeySource, Options, Record, Warning, csv, json};
 
-/// A unit of input, such as a line or CSV row, that becomes at most one record. It is encoded lazily, because the record can be much
-/// larger than the input.
+/// A unit of input, such as a line or CSV row, that becomes at most one record. It is encoded
+/// lazily, because the record can be much larger than the input.
 enum Item {
     Text(String),
     Row { cells: Vec<String>, delimiter: char },
@@ -35,9 +35,12 @@ pub struct Importer {
 }
 
 impl Importer {
-    /// Creates an importer for a stream. Without a format in the options, the first line decides between JSON and CSV.
+    /// Creates an importer for a stream. Without a format in the options, the first line decides
+    /// between JSON and CSV.
     pub fn new(mut options: Options) -> Self {
-        if let (Some(KeySource::Separator(_)), None | Some(Format::Json)) = (&options.key, options.format) {
+        if let (Some(KeySource::Separator(_)), None | Some(Format::Json)) =
+            (&options.key, options.format)
+        {
             options.format = Some(Format::Lines);
         }
         Self {
@@ -61,16 +64,22 @@ impl Importer {
         let text = importer.lines.rest().trim_start();
         importer.is_array = serde_json::from_str::<Vec<IgnoredAny>>(text).is_ok();
         // Try parsing the first values to detect JSON, because a log line can also begin with `[`.
-        let mut first_values = serde_json::Deserializer::from_str(text).into_iter::<IgnoredAny>().take(2);
-        let begins_with_object = text.strip_prefix('[').unwrap_or(text).trim_start().starts_with('{');
-        let is_json = begins_with_object || text.starts_with('[') && first_values.all(|value| value.is_ok());
-        let table_delimiters = if is_json { None } else { csv::table_delimiters(importer.lines.rest()) };
+        let mut first_values =
+            serde_json::Deserializer::from_str(text).into_iter::<IgnoredAny>().take(2);
+        let begins_with_object =
+            text.strip_prefix('[').unwrap_or(text).trim_start().starts_with('{');
+        let is_json =
+            begins_with_object || text.starts_with('[') && first_values.all(|value| value.is_ok());
+        let table_delimiters =
+            if is_json { None } else { csv::table_delimiters(importer.lines.rest()) };
         importer.delimiters = table_delimiters.unwrap_or(importer.delimiters);
         importer.options.format = match importer.options.format {
             None if is_export(text) => Some(Format::Export),
             None if is_json => Some(Format::Json),
             None if importer.options.value_schema.is_some() => None,
-            None if table_delimiters.is_some() || importer.options.key.is_some() => Some(Format::Csv),
+            None if table_delimiters.is_some() || importer.options.key.is_some() => {
+                Some(Format::Csv)
+            }
             chosen => chosen.or(Some(Format::Lines)),
         };
         importer
@@ -117,26 +126,35 @@ impl Importer {
 
     fn finish(&mut self) -> Result<(), Error> {
         self.rows.as_ref().map_or(Ok(()), csv::Rows::finish)?;
-        // Check only for an error: JSON that is still buffered at the end of the input has an unclosed bracket and cannot yield a value.
+        // Check only for an error: JSON that is still buffered at the end of the input has an
+        // unclosed bracket and cannot yield a value.
         self.values.finish()?;
-        self.items.extend(self.export.finish().map(|record| (record.line, Item::Sorted(Box::new(record)))));
+        self.items.extend(
+            self.export.finish().map(|record| (record.line, Item::Sorted(Box::new(record)))),
+        );
         Ok(())
     }
 
     fn split(&mut self, number: u64, line: &str) -> Result<(), Error> {
         let is_blank = line.trim().is_empty();
         if self.options.format.is_none() && !is_blank {
-            let fits_schema =
-                self.options.value_schema.as_ref().is_some_and(|schema| schema.encode(line).is_ok());
+            let fits_schema = self
+                .options
+                .value_schema
+                .as_ref()
+                .is_some_and(|schema| schema.encode(line).is_ok());
             let is_json = fits_schema || line.trim_start().starts_with(['{', '[']);
             self.options.format = Some(if is_json { Format::Json } else { Format::Csv });
         }
         match self.options.format {
             Some(Format::Json | Format::Export) => {
                 for (number, value) in self.values.push(number, line)? {
-                    let values =
-                        self.records_in_array(number, &value).unwrap_or_else(|| vec![(number, value)]);
-                    self.items.extend(values.into_iter().map(|(number, text)| (number, Item::Text(text))));
+                    let values = self
+                        .records_in_array(number, &value)
+                        .unwrap_or_else(|| vec![(number, value)]);
+                    self.items.extend(
+                        values.into_iter().map(|(number, text)| (number, Item::Text(text))),
+                    );
                 }
             }
             Some(Format::Csv) if !is_blank || self.rows.is_some() => {
@@ -144,22 +162,25 @@ impl Importer {
                 let completed = rows.push(number, line)?;
                 let delimiter = rows.delimiter;
                 self.items.extend(
-                    completed.into_iter().map(|(number, cells)| (number, Item::Row { cells, delimiter })),
+                    completed
+                        .into_iter()
+                        .map(|(number, cells)| (number, Item::Row { cells, delimiter })),
                 );
             }
-            Some(Format::Lines) if !is_blank => {
-                self.items.push_back((number, Item::Text(line.trim_end_matches(['\r', '\n']).to_owned())))
-            }
+            Some(Format::Lines) if !is_blank => self
+                .items
+                .push_back((number, Item::Text(line.trim_end_matches(['\r', '\n']).to_owned()))),
             _ => {}
         }
         Ok(())
     }
 
-    /// Splits a JSON array into one record per element if the array is the whole file, the input is an export, or the schema expects an
-    /// object.
+    /// Splits a JSON array into one record per element if the array is the whole file, the input is
+    /// an export, or the schema expects an object.
     fn records_in_array(&self, line: u64, value: &str) -> Option<Vec<(u64, String)>> {
-        let expects_object =
-            || self.options.value_schema.as_ref().is_some_and(|it| !it.codec.field_names().is_empty());
+        let expects_object = || {
+            self.options.value_schema.as_ref().is_some_and(|it| !it.codec.field_names().is_empty())
+        };
         let is_list = value.starts_with('[')
             && (self.is_array || self.options.format == Some(Format::Export) || expects_object());
         is_list.then(|| json::elements(line, value)).flatten()
@@ -173,7 +194,9 @@ impl Importer {
                 self.export.record(line, &text, options, warnings)
             }
             (Item::Text(text), _) => record_of_text(line, &text, options).map(Some),
-            (Item::Row { cells, .. }, Some(table)) => table.record(line, cells, options, warnings).map(Some),
+            (Item::Row { cells, .. }, Some(table)) => {
+                table.record(line, cells, options, warnings).map(Some)
+            }
             (Item::Row { cells, delimiter }, None) => {
                 self.table = Some(Table::new(line, &cells, delimiter, options, warnings)?);
                 Ok(None)

@@ -11,7 +11,8 @@ use crate::{Error, ErrorKind, MAX_ITEM_BYTES};
 /// JSON values as text, each with the number of the line on which it starts.
 type Numbered = Vec<(u64, String)>;
 
-/// Splits input lines into JSON values. A value that spans several lines is buffered until all its brackets are closed.
+/// Splits input lines into JSON values. A value that spans several lines is buffered until all its
+/// brackets are closed.
 #[derive(Default)]
 pub(crate) struct Values {
     text: String,
@@ -22,10 +23,11 @@ pub(crate) struct Values {
 impl Values {
     /// Adds an input line, and returns the JSON values that it completes.
     pub fn push(&mut self, number: u64, line: &str) -> Result<Numbered, Error> {
-        // Detect a missing closing brace when the next line starts a new object, so that the error is reported before the end of the
-        // input.
-        let is_broken =
-            self.depth > 0 && line.starts_with('{') && !self.text.trim_end().ends_with(['[', ',', ':']);
+        // Detect a missing closing brace when the next line starts a new object, so that the error
+        // is reported before the end of the input.
+        let is_broken = self.depth > 0
+            && line.starts_with('{')
+            && !self.text.trim_end().ends_with(['[', ',', ':']);
         if is_broken {
             return self.finish();
         }
@@ -55,9 +57,14 @@ impl Values {
         let values: Result<Vec<&RawValue>, _> =
             serde_json::Deserializer::from_str(text.trim_end()).into_iter().collect();
         match values {
-            // Reject adjacent scalars such as `12 345` or `1-2` instead of importing them as two records.
-            Ok(values) if values.len() > 1 && values.iter().any(|it| !it.get().starts_with(['{', '['])) => {
-                Err(ErrorKind::InvalidJson("text follows the end of the value".to_owned()).at(first_line))
+            // Reject adjacent scalars such as `12 345` or `1-2` instead of importing them as two
+            // records.
+            Ok(values)
+                if values.len() > 1
+                    && values.iter().any(|it| !it.get().starts_with(['{', '['])) =>
+            {
+                Err(ErrorKind::InvalidJson("text follows the end of the value".to_owned())
+                    .at(first_line))
             }
             Ok(values) => Ok(numbered(first_line, &text, &values)),
             Err(error) => Err(ErrorKind::InvalidJson(json_problem(&error))
@@ -82,7 +89,8 @@ pub(crate) fn elements(line: u64, text: &str) -> Option<Numbered> {
     Some(numbered(line, text, &serde_json::from_str::<Vec<&RawValue>>(text).ok()?))
 }
 
-/// Converts a JSON value to text: a string is unquoted, and other values keep their JSON form. Returns `None` for null.
+/// Converts a JSON value to text: a string is unquoted, and other values keep their JSON form.
+/// Returns `None` for null.
 pub(crate) fn text_of(json: &RawValue) -> Option<String> {
     serde_json::from_str(json.get()).unwrap_or_else(|_| Some(json.get().to_owned()))
 }
@@ -91,8 +99,11 @@ pub(crate) fn text_of(json: &RawValue) -> Option<String> {
 pub(crate) fn key_member<'a>(object: &'a str, name: &str) -> Result<&'a RawValue, ErrorKind> {
     let mut candidates = members(object);
     let has_exact = candidates.iter().any(|(other, _)| other == name);
-    candidates.retain(|(other, _)| if has_exact { other == name } else { other.eq_ignore_ascii_case(name) });
-    let (_, first) = candidates.first().ok_or_else(|| ErrorKind::MissingKeyField(name.to_owned()))?;
+    candidates.retain(
+        |(other, _)| if has_exact { other == name } else { other.eq_ignore_ascii_case(name) },
+    );
+    let (_, first) =
+        candidates.first().ok_or_else(|| ErrorKind::MissingKeyField(name.to_owned()))?;
     match candidates.iter().find(|(_, other)| other.get() != first.get()) {
         Some((_, second)) => {
             Err(ErrorKind::AmbiguousKey { first: first.to_string(), second: second.to_string() })
@@ -104,7 +115,8 @@ pub(crate) fn key_member<'a>(object: &'a str, name: &str) -> Result<&'a RawValue
 /// The members of a JSON object in their order, with their exact text; none for any other value.
 #[must_use]
 pub fn members(json: &str) -> Vec<(String, &RawValue)> {
-    let members = json.trim_start().starts_with('{').then(|| serde_json::from_str::<Members<'_>>(json).ok());
+    let members =
+        json.trim_start().starts_with('{').then(|| serde_json::from_str::<Members<'_>>(json).ok());
     members.flatten().map_or_else(Vec::new, |members| members.0)
 }
 

@@ -1,9 +1,12 @@
-//! Reads CSV, JSON, lines of text and exported records as Kafka records, for the console's import and for `headwater produce`.
+//! Reads CSV, JSON, lines of text and exported records as Kafka records, for the console's import
+//! and for `headwater produce`.
 //!
-//! The caller pushes bytes into an [`Importer`] and takes records from it, so the input can be an endless pipe.
+//! The caller pushes bytes into an [`Importer`] and takes records from it, so the input can be an
+//! endless pipe.
 //!
-//! **Invariants.** The records do not depend on how the input is split into chunks. Ambiguous input is rejected or reported in a warning.
-//! Memory holds the pushed bytes and one row or JSON value, except that a console export is buffered until it can be sorted.
+//! **Invariants.** The records do not depend on how the input is split into chunks. Ambiguous input
+//! is rejected or reported in a warning. Memory holds the pushed bytes and one row or JSON value,
+//! except that a console export is buffered until it can be sorted.
 //!
 //! **Out of scope:** topics, producers and the schema registry. The caller passes the schemas.
 
@@ -38,7 +41,8 @@ pub struct Record {
     pub line: u64,
     pub key: Option<Vec<u8>>,
     pub value: Option<Vec<u8>>,
-    /// The record's headers. Like the partition and timestamp, they are set only when the input is an export.
+    /// The record's headers. Like the partition and timestamp, they are set only when the input is
+    /// an export.
     pub headers: Vec<(String, Option<Vec<u8>>)>,
     pub partition: Option<i32>,
     pub timestamp: Option<i64>,

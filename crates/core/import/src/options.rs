@@ -1,4 +1,5 @@
-//! The options for importing a file's records into a topic, such as the input format and the source of the record keys.
+//! The options for importing a file's records into a topic, such as the input format and the source
+//! of the record keys.
 
 use headwater_schema::{DecimalSeparator, RecordCodec, RecordError, SchemaId};
 
@@ -42,11 +43,14 @@ impl Options {
         if let Some(KeySource::Field(name)) = &self.key { Some(name) } else { None }
     }
 
-    /// Encodes a record key. With a key schema, text that is not valid JSON for that schema is encoded as a string.
+    /// Encodes a record key. With a key schema, text that is not valid JSON for that schema is
+    /// encoded as a string.
     pub(crate) fn encode_key(&self, text: &str) -> Result<Vec<u8>, ErrorKind> {
         let Some(schema) = &self.key_schema else { return Ok(text.into()) };
         let as_string = |error| {
-            schema.encode(&serde_json::Value::from(text).to_string()).map_err(|_| ErrorKind::Key(error))
+            schema
+                .encode(&serde_json::Value::from(text).to_string())
+                .map_err(|_| ErrorKind::Key(error))
         };
         schema.encode(text).or_else(as_string)
     }

@@ -15,8 +15,8 @@ pub(crate) struct Table {
     names: Vec<String>,
     skipped: Vec<usize>,
     key_column: Option<usize>,
-    /// Set if values are encoded with a schema: the schema id bytes that precede each value, and the encoder that converts a row to a
-    /// value.
+    /// Set if values are encoded with a schema: the schema id bytes that precede each value, and
+    /// the encoder that converts a row to a value.
     encoder: Option<(Vec<u8>, RowEncoder)>,
     /// Whether an ambiguous number such as `2.500` is read with a decimal point, after a warning.
     may_assume_point: bool,
@@ -34,27 +34,37 @@ impl Table {
         let mut names: Vec<String> = header.iter().map(|name| name.trim().to_owned()).collect();
         let find = |wanted: &str| {
             let exact = names.iter().position(|name| name == wanted);
-            let found = exact.or_else(|| names.iter().position(|name| name.eq_ignore_ascii_case(wanted)));
+            let found =
+                exact.or_else(|| names.iter().position(|name| name.eq_ignore_ascii_case(wanted)));
             found.ok_or_else(|| ErrorKind::UnknownColumn(wanted.to_owned()))
         };
         let key_column = options.key_field().map(find).transpose()?;
-        let skipped = options.skipped_columns.iter().map(|name| find(name)).collect::<Result<Vec<_>, _>>()?;
+        let skipped =
+            options.skipped_columns.iter().map(|name| find(name)).collect::<Result<Vec<_>, _>>()?;
         skipped.iter().for_each(|column| names[*column].clear());
         if names == DOWNLOAD_HEADER {
             warnings.add(line, Warning::CsvDownload);
         } else if names.iter().any(|name| name.parse().is_ok_and(f64::is_finite)) {
             warnings.add(line, Warning::NumberInHeader);
         }
-        // Infer the decimal separator from the delimiter: spreadsheets use semicolons in locales with a decimal comma, whereas tabs occur
-        // in every locale.
-        let by_delimiter =
-            if delimiter == ',' { DecimalSeparator::AssumedPoint } else { DecimalSeparator::Unknown };
-        let may_assume_point = options.decimal_separator.is_none() && !matches!(delimiter, ',' | ';');
+        // Infer the decimal separator from the delimiter: spreadsheets use semicolons in locales
+        // with a decimal comma, whereas tabs occur in every locale.
+        let by_delimiter = if delimiter == ',' {
+            DecimalSeparator::AssumedPoint
+        } else {
+            DecimalSeparator::Unknown
+        };
+        let may_assume_point =
+            options.decimal_separator.is_none() && !matches!(delimiter, ',' | ';');
         let separator = options.decimal_separator.unwrap_or(by_delimiter);
-        let mut table = Self { names, skipped, key_column, encoder: None, may_assume_point, separator };
-        let Some(schema) = &options.value_schema else { return table.check_unique().map(|()| table) };
+        let mut table =
+            Self { names, skipped, key_column, encoder: None, may_assume_point, separator };
+        let Some(schema) = &options.value_schema else {
+            return table.check_unique().map(|()| table);
+        };
         let mut rows = schema.codec.rows(&table.names);
-        // If the columns do not match the value schema, retry without the key column, which need not be a field of that schema.
+        // If the columns do not match the value schema, retry without the key column, which need
+        // not be a field of that schema.
         if let (Err(_), Some(column)) = (&rows, key_column) {
             table.names[column].clear();
             table.skipped.push(column);
@@ -107,7 +117,8 @@ impl Table {
                 ..Record::default()
             });
         };
-        self.may_assume_point = self.may_assume_point && !cells.iter().any(|cell| has_decimal_comma(cell));
+        self.may_assume_point =
+            self.may_assume_point && !cells.iter().any(|cell| has_decimal_comma(cell));
         let mut value = prefix.clone();
         if let Err(error) = rows.encode(&cells, &mut value) {
             rows.set_decimal_separator(DecimalSeparator::AssumedPoint);
@@ -127,8 +138,11 @@ impl Table {
     }
 
     fn object(&self, cells: Vec<String>) -> String {
-        let members =
-            self.names.iter().zip(cells).filter(|(name, cell)| !(name.is_empty() && cell.is_empty()));
+        let members = self
+            .names
+            .iter()
+            .zip(cells)
+            .filter(|(name, cell)| !(name.is_empty() && cell.is_empty()));
         let members: Vec<_> = members
             .map(|(name, cell)| format!("{}:{}", Value::from(name.as_str()), Value::from(cell)))
             .collect();
@@ -140,6 +154,8 @@ impl Table {
 fn has_decimal_comma(cell: &str) -> bool {
     let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     cell.trim().trim_start_matches('-').split_once(',').is_some_and(|(whole, fraction)| {
-        whole.split('.').all(is_digits) && is_digits(fraction) && (fraction.len() != 3 || whole.len() > 3)
+        whole.split('.').all(is_digits)
+            && is_digits(fraction)
+            && (fraction.len() != 3 || whole.len() > 3)
     })
 }

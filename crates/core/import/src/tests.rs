@@ -7,7 +7,9 @@ use serde_json::json;
 use super::*;
 
 fn schema(text: &str) -> Option<RegisteredSchema> {
-    let codec = Schema::parse(SchemaType::Json, text, &[]).and_then(|schema| schema.codec()).expect("valid");
+    let codec = Schema::parse(SchemaType::Json, text, &[])
+        .and_then(|schema| schema.codec())
+        .expect("valid");
     Some(RegisteredSchema { id: SchemaId::Id(1), codec })
 }
 
@@ -33,7 +35,10 @@ fn drain(importer: &mut Importer) -> Vec<String> {
             Ok(Some(record)) => lines.push(format!("{} {}", text(record.key), text(record.value))),
             Ok(None) => {
                 break lines.extend(
-                    importer.take_warnings().iter().map(|(line, warning)| format!("{line} {warning:?}")),
+                    importer
+                        .take_warnings()
+                        .iter()
+                        .map(|(line, warning)| format!("{line} {warning:?}")),
                 );
             }
             Err(error) => break lines.push(error.to_string()),
@@ -62,7 +67,12 @@ fn files_are_read_as_people_save_them() {
         format!("\n{object}\r\n\n").as_bytes(),
         format!("[\n  {object}\n]").as_bytes(),
     ] {
-        assert_eq!(read(keyed(), file), [format!("Köln {object}")], "{}", String::from_utf8_lossy(file));
+        assert_eq!(
+            read(keyed(), file),
+            [format!("Köln {object}")],
+            "{}",
+            String::from_utf8_lossy(file)
+        );
         assert_eq!(
             read(Options::default(), file),
             [format!("- {object}")],
@@ -89,7 +99,10 @@ fn a_refusal_names_its_line_and_cause() {
         (b"city,n,n\na,1,2", "line 1: the header row has the column n twice"),
     ] {
         let outcome = read(keyed(), file);
-        assert!(outcome.last().is_some_and(|error| error.starts_with(cause)), "{cause}: {outcome:?}");
+        assert!(
+            outcome.last().is_some_and(|error| error.starts_with(cause)),
+            "{cause}: {outcome:?}"
+        );
     }
 }
 
@@ -100,7 +113,9 @@ fn the_delimiter_decides_how_an_ambiguous_number_is_read() {
     assert_eq!(read(typed(), "city;n\na;2,5"), [record("2.5")]);
     assert_eq!(read(typed(), "city\tn\na\t2.500"), [&record("2.500"), "2 AssumedDecimalPoint"]);
     assert!(read(typed(), "city;n\na;2.500")[0].contains("2500 with a decimal comma"));
-    assert!(read(typed(), "city\tn\na\t2,5\na\t2.500").concat().contains("2500 with a decimal comma"));
+    assert!(
+        read(typed(), "city\tn\na\t2,5\na\t2.500").concat().contains("2500 with a decimal comma")
+    );
     let comma = Options { decimal_separator: Some(DecimalSeparator::Comma), ..typed() };
     assert_eq!(read(comma, "city;n\na;2.500"), [record("2500")]);
 }
@@ -126,20 +141,22 @@ fn columns_can_be_skipped_and_keys_encoded() {
 
 #[test]
 fn the_cell_of_a_key_is_read_like_that_of_a_field() {
-    let import = |kind: SchemaType, text: &str, decimal_separator: Option<DecimalSeparator>, cell: &str| {
-        let codec = Schema::parse(kind, text, &[]).and_then(|schema| schema.codec()).expect("valid");
-        let key_schema = Some(RegisteredSchema { id: SchemaId::Id(1), codec: codec.clone() });
-        let options = Options { key_schema, decimal_separator, ..keyed() };
-        match Importer::of_file(options, format!("city;n\n{cell};1").as_bytes()).next_record() {
-            Ok(record) => {
-                let key = record.and_then(|record| record.key).expect("a key");
-                let mut json = String::new();
-                codec.to_json(&key[5..], &mut json).expect("valid");
-                json
+    let import =
+        |kind: SchemaType, text: &str, decimal_separator: Option<DecimalSeparator>, cell: &str| {
+            let codec =
+                Schema::parse(kind, text, &[]).and_then(|schema| schema.codec()).expect("valid");
+            let key_schema = Some(RegisteredSchema { id: SchemaId::Id(1), codec: codec.clone() });
+            let options = Options { key_schema, decimal_separator, ..keyed() };
+            match Importer::of_file(options, format!("city;n\n{cell};1").as_bytes()).next_record() {
+                Ok(record) => {
+                    let key = record.and_then(|record| record.key).expect("a key");
+                    let mut json = String::new();
+                    codec.to_json(&key[5..], &mut json).expect("valid");
+                    json
+                }
+                Err(error) => error.to_string(),
             }
-            Err(error) => error.to_string(),
-        }
-    };
+        };
     let (long, date) = (r#""long""#, r#"{"type":"int","logicalType":"date"}"#);
     for (text, cell, cause) in [
         (long, "15.000", "15000 with a decimal comma"),
@@ -148,12 +165,17 @@ fn the_cell_of_a_key_is_read_like_that_of_a_field() {
         (date, "45355", "2024-03-04 in a spreadsheet"),
     ] {
         let error = import(SchemaType::Avro, text, None, cell);
-        assert!(error.starts_with("line 2: in the key") && error.contains(cause), "{cell}: {error}");
+        assert!(
+            error.starts_with("line 2: in the key") && error.contains(cause),
+            "{cell}: {error}"
+        );
     }
     assert_eq!(import(SchemaType::Avro, long, Some(DecimalSeparator::Comma), "15.000"), "15000");
     assert_eq!(import(SchemaType::Avro, date, None, "2024-03-04"), r#""2024-03-04""#);
     assert_eq!(import(SchemaType::Avro, r#"["null","string"]"#, None, "null"), r#""null""#);
-    assert!(import(SchemaType::Json, r#"{"type":"integer"}"#, None, "15.000").contains("decimal comma"));
+    assert!(
+        import(SchemaType::Json, r#"{"type":"integer"}"#, None, "15.000").contains("decimal comma")
+    );
     assert_eq!(import(SchemaType::Json, "{}", None, r#"{"a":1}"#), r#"{"a":1}"#);
 }
 
@@ -171,7 +193,8 @@ fn a_download_is_sorted_and_the_output_of_consume_is_not() {
     ];
     assert_eq!(read(Options::default(), download.concat()), [r#"- {"n": 1}"#, "- -", "2 Aborted"]);
     let consumed =
-        [line(1, r#""topic":"t","valueBase64":"YQ==""#), line(0, r#""topic":"t","value":{"n":1}"#)].concat();
+        [line(1, r#""topic":"t","valueBase64":"YQ==""#), line(0, r#""topic":"t","value":{"n":1}"#)]
+            .concat();
     assert!(read(Options::default(), &consumed)[1].ends_with("select its schema"));
     assert_eq!(read(typed(), &consumed), ["- a", r#"- #{"n":1}"#, "1 OtherSchemaId"]);
     // The Base64 value decodes to the schema id prefix followed by `{ }`.
@@ -189,7 +212,9 @@ fn texts_survive_any_format_encoding_and_split_of_the_bytes() {
         let mut random = Random::new(seed);
         let mut text = |_| {
             (0..=random.below(8))
-                .map(|_| *random.pick(&[',', ';', '\t', '"', '\n', '\r', '😀', ' ', '\\', '{', ']']))
+                .map(|_| {
+                    *random.pick(&[',', ';', '\t', '"', '\n', '\r', '😀', ' ', '\\', '{', ']'])
+                })
                 .collect()
         };
         let texts: [String; 3] = std::array::from_fn(&mut text);
@@ -200,8 +225,9 @@ fn texts_survive_any_format_encoding_and_split_of_the_bytes() {
             0 => format!("{:#}", json!(objects)).replace('\n', end),
             1 => objects.each_ref().map(|object| object.to_string()).join(end),
             _ => {
-                let rows =
-                    texts.each_ref().map(|text| format!("1{delimiter}\"{}\"", text.replace('"', "\"\"")));
+                let rows = texts
+                    .each_ref()
+                    .map(|text| format!("1{delimiter}\"{}\"", text.replace('"', "\"\"")));
                 format!("n{delimiter}city{end}{}", rows.join(end))
             }
         };
@@ -217,8 +243,10 @@ fn texts_survive_any_format_encoding_and_split_of_the_bytes() {
                 importer.next_record().unwrap_or_else(|error| panic!("seed {seed}: {error}"))
             {
                 found.push(
-                    serde_json::from_slice::<serde_json::Value>(&record.value.expect("a value")[5..])
-                        .expect("JSON"),
+                    serde_json::from_slice::<serde_json::Value>(
+                        &record.value.expect("a value")[5..],
+                    )
+                    .expect("JSON"),
                 );
             }
         }
@@ -233,10 +261,12 @@ fn an_edit_beside_base64_is_applied_or_refused() {
         let line = format!(
             r#"{{"partition":0,"offset":0,"timestamp":1,"key":null,"headers":[],"value":{json},{members}}}"#
         );
-        read(Options { format: Some(Format::Export), value_schema, ..Options::default() }, line).join("|")
+        read(Options { format: Some(Format::Export), value_schema, ..Options::default() }, line)
+            .join("|")
     };
     let base64 = r#""valueBase64":"AAAAAAF7Im4iOjEuMH0=""#;
-    // Pin the checksum's value: export files contain such checksums, so the algorithm must not change.
+    // Pin the checksum's value: export files contain such checksums, so the algorithm must not
+    // change.
     assert_eq!(checksum(r#"{"n":1.0}"#, BYTES), "WDtJyyYZUArC");
     let members = format!(r#"{base64},"valueChecksum":"WDtJyyYZUArC""#);
     assert_eq!(import(r#"{ "\u006e": 1 }"#, &members, None), r#"- #{"n":1.0}"#);
@@ -270,8 +300,12 @@ fn a_member_with_two_values_is_not_encoded_but_can_be_read() {
     let value_schema = schema(r#"{"properties":{"a":{"type":"object"}}}"#);
     let json = r#"{"a":{"n":1,"\u006e":2}}"#;
     for file in [json, "a,b\n\"{\"\"n\"\":1,\"\"n\"\":2}\",x"] {
-        let lines = read(Options { value_schema: value_schema.clone(), ..Options::default() }, file);
+        let lines =
+            read(Options { value_schema: value_schema.clone(), ..Options::default() }, file);
         assert!(lines[0].contains("'n' occurs twice, as 1 and as 2"), "{lines:?}");
     }
-    assert_eq!(value_schema.expect("a schema").codec.to_json(json.as_bytes(), &mut String::new()), Ok(()));
+    assert_eq!(
+        value_schema.expect("a schema").codec.to_json(json.as_bytes(), &mut String::new()),
+        Ok(())
+    );
 }

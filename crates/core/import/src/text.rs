@@ -1,5 +1,5 @@
-//! Decodes UTF-8 input, or UTF-16 with a byte order mark, and splits it into lines. Lines end with LF or CRLF, or with a lone CR if the
-//! first line does.
+//! Decodes UTF-8 input, or UTF-16 with a byte order mark, and splits it into lines. Lines end with
+//! LF or CRLF, or with a lone CR if the first line does.
 
 use encoding_rs::{Decoder, DecoderResult, UTF_8};
 
@@ -9,7 +9,8 @@ use crate::{Error, ErrorKind, MAX_ITEM_BYTES};
 enum State {
     Open,
     Ended,
-    /// Decoding stopped at bytes that are invalid in the input's encoding, so only the text before them is available.
+    /// Decoding stopped at bytes that are invalid in the input's encoding, so only the text before
+    /// them is available.
     Malformed,
 }
 
@@ -46,11 +47,13 @@ impl Lines {
         self.text.drain(..std::mem::take(&mut self.start));
         let space = self.decoder.max_utf8_buffer_length_without_replacement(bytes.len());
         let mut decoded = String::with_capacity(space.expect("the bytes are in memory"));
-        self.state = match self.decoder.decode_to_string_without_replacement(bytes, &mut decoded, is_last).0 {
-            DecoderResult::InputEmpty if is_last => State::Ended,
-            DecoderResult::InputEmpty => State::Open,
-            DecoderResult::Malformed(..) | DecoderResult::OutputFull => State::Malformed,
-        };
+        self.state =
+            match self.decoder.decode_to_string_without_replacement(bytes, &mut decoded, is_last).0
+            {
+                DecoderResult::InputEmpty if is_last => State::Ended,
+                DecoderResult::InputEmpty => State::Open,
+                DecoderResult::Malformed(..) | DecoderResult::OutputFull => State::Malformed,
+            };
         self.text.push_str(&decoded);
     }
 

@@ -1,5 +1,5 @@
-//! Benchmarks the log on real files, without a runtime: the cost of many empty partitions, of an append and of a read.
-//! `cargo run --release -p headwater-log --example figures [DIRECTORY]`
+//! Benchmarks the log on real files, without a runtime: the cost of many empty partitions, of an
+//! append and of a read. `cargo run --release -p headwater-log --example figures [DIRECTORY]`
 #![allow(clippy::print_stdout, clippy::unwrap_used)]
 
 #[path = "../tests/it/std_disk.rs"]
@@ -53,15 +53,21 @@ fn compaction(disk: &Arc<dyn Disk>) {
     log.mark_durable(&plan);
     let end = log.log_end_offset();
     log.on_high_watermark(end);
-    let limits =
-        CompactionLimits { slots: 5_000_000, load_factor: 0.9, io_bytes: 256 << 10, hash_key: [1, 2] };
+    let limits = CompactionLimits {
+        slots: 5_000_000,
+        load_factor: 0.9,
+        io_bytes: 256 << 10,
+        hash_key: [1, 2],
+    };
     let range = log.extent(end).cleanable(None, 0).unwrap().unwrap();
     let begun = Instant::now();
     let mut compaction = Compaction::new(&log, range, limits, 0).unwrap();
     let outcome = loop {
         match compaction.step(&log).unwrap() {
             Step::Moved(_) => {}
-            Step::Ready(replacement) => drop(replacement.run(&mut |change| change(&mut log)).unwrap()),
+            Step::Ready(replacement) => {
+                drop(replacement.run(&mut |change| change(&mut log)).unwrap())
+            }
             Step::Over(outcome) => break outcome,
         }
     };
@@ -87,11 +93,16 @@ fn partitions(disk: &Arc<dyn Disk>) {
     let begun = Instant::now();
     let mut logs: Vec<Log> = (0..PARTITIONS)
         .map(|index| {
-            Log::create(disk.clone(), &format!("p-{index}"), LogConfig::default(), Some(Uuid(7)), 0).unwrap()
+            Log::create(disk.clone(), &format!("p-{index}"), LogConfig::default(), Some(Uuid(7)), 0)
+                .unwrap()
         })
         .collect();
     disk.sync_dir("").unwrap();
-    println!("{PARTITIONS} empty partitions: created in {:?}, {} KiB", begun.elapsed(), resident() - before);
+    println!(
+        "{PARTITIONS} empty partitions: created in {:?}, {} KiB",
+        begun.elapsed(),
+        resident() - before
+    );
     let begun = Instant::now();
     logs.iter_mut().for_each(|log| log.close().unwrap());
     println!("  closed in {:?}", begun.elapsed());
@@ -99,8 +110,9 @@ fn partitions(disk: &Arc<dyn Disk>) {
     let context = OpenContext::clean(0);
     let open = |what: &str, context: &OpenContext| -> Vec<Log> {
         let begun = Instant::now();
-        let open =
-            |index| Log::open(disk.clone(), &format!("p-{index}"), LogConfig::default(), context).unwrap().0;
+        let open = |index| {
+            Log::open(disk.clone(), &format!("p-{index}"), LogConfig::default(), context).unwrap().0
+        };
         let logs = (0..PARTITIONS).map(open).collect();
         println!("  {what} in {:?}", begun.elapsed());
         logs

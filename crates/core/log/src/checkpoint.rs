@@ -30,8 +30,12 @@ pub enum CheckpointError {
     Utf8,
 }
 
-/// Parses the entries of a checkpoint; `parse` returns `None` for a malformed line. An empty file has no entries.
-fn parse_lines<T>(bytes: &[u8], parse: impl Fn(&str) -> Option<T>) -> Result<Vec<T>, CheckpointError> {
+/// Parses the entries of a checkpoint; `parse` returns `None` for a malformed line. An empty file
+/// has no entries.
+fn parse_lines<T>(
+    bytes: &[u8],
+    parse: impl Fn(&str) -> Option<T>,
+) -> Result<Vec<T>, CheckpointError> {
     let text = std::str::from_utf8(bytes).map_err(|_| CheckpointError::Utf8)?;
     let mut lines = text.lines();
     let (Some(version), Some(count)) = (lines.next(), lines.next()) else {
@@ -147,7 +151,10 @@ mod tests {
 
     fn offsets(entries: &[(&str, i32, i64)]) -> OffsetsByPartition {
         let entry = |&(topic, partition, offset): &(&str, i32, i64)| {
-            (TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(partition) }, Offset(offset))
+            (
+                TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(partition) },
+                Offset(offset),
+            )
         };
         entries.iter().map(entry).collect()
     }
@@ -165,7 +172,10 @@ mod tests {
     #[test]
     fn d11_torn_checkpoints_are_rejected() {
         assert_eq!(parse_offsets(b"1\n0\n"), Err(CheckpointError::Version("1".into())));
-        assert_eq!(parse_offsets(b"0\n2\na 0 7\n"), Err(CheckpointError::Count { expected: 2, found: 1 }));
+        assert_eq!(
+            parse_offsets(b"0\n2\na 0 7\n"),
+            Err(CheckpointError::Count { expected: 2, found: 1 })
+        );
         assert_eq!(parse_offsets(b"0\n1\na 0\n"), Err(CheckpointError::Line(3)));
         assert_eq!(parse_offsets(b"\0\0\0\0"), Err(CheckpointError::Version("\0\0\0\0".into())));
         assert_eq!(parse_offsets(&[0xff]), Err(CheckpointError::Utf8));

@@ -5,16 +5,18 @@ use std::ops::Range;
 
 use headwater_base::Offset;
 
-/// A corrupt or missing range between two valid batches of a segment, which cannot be served. Damage is recorded only in memory. After a
-/// restart, a read or the background scrub finds corruption again, and missing batches are found when the log is opened.
+/// A corrupt or missing range between two valid batches of a segment, which cannot be served.
+/// Damage is recorded only in memory. After a restart, a read or the background scrub finds
+/// corruption again, and missing batches are found when the log is opened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Damage {
     /// The segment's file, relative to the log directory.
     pub file: String,
-    /// The damaged byte range of the segment file. If batches are missing instead of corrupt, it is an empty range at the end of the
-    /// file.
+    /// The damaged byte range of the segment file. If batches are missing instead of corrupt, it is
+    /// an empty range at the end of the file.
     pub bytes: Range<u64>,
-    /// The offsets lost between the valid batches on either side of the damage. Empty if the damaged bytes cannot have held a record.
+    /// The offsets lost between the valid batches on either side of the damage. Empty if the
+    /// damaged bytes cannot have held a record.
     pub offsets: Range<Offset>,
     /// The first verification check that the damaged bytes failed.
     pub cause: String,

@@ -1,4 +1,5 @@
-//! The leader epoch cache, which maps each leader epoch to its start offset (`LeaderEpochFileCache`).
+//! The leader epoch cache, which maps each leader epoch to its start offset
+//! (`LeaderEpochFileCache`).
 
 use std::sync::Arc;
 
@@ -18,7 +19,8 @@ fn is_increasing(entries: &[EpochEntry]) -> bool {
 }
 
 impl LeaderEpochs {
-    /// Builds the cache from checkpoint entries. `None` unless epochs and offsets strictly increase.
+    /// Builds the cache from checkpoint entries. `None` unless epochs and offsets strictly
+    /// increase.
     #[must_use]
     pub fn from_entries(entries: Vec<EpochEntry>) -> Option<LeaderEpochs> {
         is_increasing(&entries).then(|| LeaderEpochs { entries: Arc::new(entries) })
@@ -36,8 +38,8 @@ impl LeaderEpochs {
         self.entries.last().copied()
     }
 
-    /// Records that `epoch` starts at `start_offset`, and removes conflicting entries. Returns whether the cache changed. A later start
-    /// offset for the latest epoch changes nothing.
+    /// Records that `epoch` starts at `start_offset`, and removes conflicting entries. Returns
+    /// whether the cache changed. A later start offset for the latest epoch changes nothing.
     pub fn assign(&mut self, epoch: LeaderEpoch, start_offset: Offset) -> bool {
         if epoch.0 < 0 || start_offset.0 < 0 {
             return false;
@@ -48,7 +50,10 @@ impl LeaderEpochs {
         {
             return false;
         }
-        while self.latest().is_some_and(|last| last.epoch >= epoch || last.start_offset >= start_offset) {
+        while self
+            .latest()
+            .is_some_and(|last| last.epoch >= epoch || last.start_offset >= start_offset)
+        {
             Arc::make_mut(&mut self.entries).pop();
         }
         Arc::make_mut(&mut self.entries).push(EpochEntry { epoch, start_offset });
@@ -56,7 +61,8 @@ impl LeaderEpochs {
         true
     }
 
-    /// Records the leader epoch of a batch in the middle of the log, unless it conflicts with an existing cache entry.
+    /// Records the leader epoch of a batch in the middle of the log, unless it conflicts with an
+    /// existing cache entry.
     pub(crate) fn insert(&mut self, epoch: LeaderEpoch, start_offset: Offset) {
         let slot = self.entries.partition_point(|entry| entry.start_offset <= start_offset);
         let previous = self.entries[..slot].last();
@@ -68,14 +74,18 @@ impl LeaderEpochs {
             return;
         }
         let replaced = usize::from(next.is_some_and(|it| it.epoch == epoch));
-        Arc::make_mut(&mut self.entries).splice(slot..slot + replaced, [EpochEntry { epoch, start_offset }]);
+        Arc::make_mut(&mut self.entries)
+            .splice(slot..slot + replaced, [EpochEntry { epoch, start_offset }]);
         self.debug_assert_ordered_at(slot);
     }
 
-    /// Checks an entry against its neighbours. The binary searches need both epochs and start offsets to increase.
+    /// Checks an entry against its neighbours. The binary searches need both epochs and start
+    /// offsets to increase.
     fn debug_assert_ordered_at(&self, index: usize) {
         debug_assert!(
-            is_increasing(&self.entries[index.saturating_sub(1)..self.entries.len().min(index + 2)]),
+            is_increasing(
+                &self.entries[index.saturating_sub(1)..self.entries.len().min(index + 2)]
+            ),
             "leader epochs are out of order: {:?}",
             self.entries
         );
@@ -89,8 +99,8 @@ impl LeaderEpochs {
         changed
     }
 
-    /// Removes the epochs that end at or before `start_offset`, and moves the start of the epoch that contains it to `start_offset`.
-    /// Returns whether the cache changed.
+    /// Removes the epochs that end at or before `start_offset`, and moves the start of the epoch
+    /// that contains it to `start_offset`. Returns whether the cache changed.
     pub fn truncate_from_start(&mut self, start_offset: Offset) -> bool {
         let covered = self.entries.partition_point(|entry| entry.start_offset <= start_offset);
         if covered == 0 || (covered == 1 && self.entries[0].start_offset == start_offset) {
@@ -102,8 +112,9 @@ impl LeaderEpochs {
         true
     }
 
-    /// The OffsetForLeaderEpoch result: the largest known epoch that is at most `epoch`, and its end offset. For an epoch below all
-    /// known ones, returns that epoch and the first known start offset. `None` for an epoch that is above all known ones, or negative.
+    /// The OffsetForLeaderEpoch result: the largest known epoch that is at most `epoch`, and its
+    /// end offset. For an epoch below all known ones, returns that epoch and the first known start
+    /// offset. `None` for an epoch that is above all known ones, or negative.
     #[must_use]
     pub fn end_offset_for(
         &self,
@@ -164,7 +175,8 @@ mod tests {
     #[test]
     fn end_offsets() {
         let some = epochs(&[(2, 10), (4, 20), (7, 30)]);
-        let end = |epoch| some.end_offset_for(LeaderEpoch(epoch), Offset(50)).map(|(e, o)| (e.0, o.0));
+        let end =
+            |epoch| some.end_offset_for(LeaderEpoch(epoch), Offset(50)).map(|(e, o)| (e.0, o.0));
         assert_eq!(end(1), Some((1, 10)));
         assert_eq!(end(2), Some((2, 20)));
         assert_eq!(end(3), Some((2, 20)));

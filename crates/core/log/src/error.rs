@@ -6,7 +6,8 @@ use headwater_base::{Offset, Uuid};
 
 use crate::damage::Damage;
 
-/// An I/O failure or invalid data on disk. The partition, or its whole log directory, cannot continue.
+/// An I/O failure or invalid data on disk. The partition, or its whole log directory, cannot
+/// continue.
 #[derive(Debug, thiserror::Error)]
 pub enum LogError {
     /// A disk operation failed.
@@ -17,8 +18,11 @@ pub enum LogError {
         /// The underlying I/O error.
         source: io::Error,
     },
-    /// Previously complete data is corrupt and valid batches follow, so truncation would lose acknowledged records.
-    #[error("{file}: damaged at byte {position}, offset {offset}: expected {expected}, found {found}")]
+    /// Previously complete data is corrupt and valid batches follow, so truncation would lose
+    /// acknowledged records.
+    #[error(
+        "{file}: damaged at byte {position}, offset {offset}: expected {expected}, found {found}"
+    )]
     Corrupt {
         /// The file, relative to the log directory.
         file: String,
@@ -44,7 +48,8 @@ pub enum LogError {
         /// The topic ID in `partition.metadata`.
         found: Uuid,
     },
-    /// The file's segment was replaced or removed during the operation. The caller must retry against the current log.
+    /// The file's segment was replaced or removed during the operation. The caller must retry
+    /// against the current log.
     #[error("{0}: the segment has been replaced")]
     Replaced(String),
     /// An earlier failure left the log unusable until a restart.
@@ -74,8 +79,8 @@ impl LogError {
 }
 
 impl LogError {
-    /// Whether the error is transient and does not indicate a failed disk: out of space, file descriptors or memory. A failed sync is
-    /// never treated as transient, and is not retried.
+    /// Whether the error is transient and does not indicate a failed disk: out of space, file
+    /// descriptors or memory. A failed sync is never treated as transient, and is not retried.
     #[must_use]
     pub fn is_passing(&self) -> bool {
         self.is_no_space() || matches!(self, LogError::Io { source, .. } if is_exhaustion(source))
@@ -83,7 +88,8 @@ impl LogError {
 }
 
 impl LogError {
-    /// Whether a file could not be opened for lack of file descriptors. No write or sync was attempted in that case.
+    /// Whether a file could not be opened for lack of file descriptors. No write or sync was
+    /// attempted in that case.
     #[must_use]
     pub fn lacks_descriptor(&self) -> bool {
         matches!(self, LogError::Io { source, .. } if lacks_descriptor(source))
@@ -110,7 +116,8 @@ fn is_exhaustion(error: &io::Error) -> bool {
     has_code(error, &EXHAUSTED)
 }
 
-/// Whether the process or the system ran out of file descriptors. A sync of an open file never fails this way.
+/// Whether the process or the system ran out of file descriptors. A sync of an open file never
+/// fails this way.
 pub(crate) fn lacks_descriptor(error: &io::Error) -> bool {
     has_code(error, &EXHAUSTED[1..])
 }

@@ -1,24 +1,33 @@
 //! One partition's log on a disk: segments, indexes, checkpoints, producer state, recovery.
 //!
-//! All files have the formats and names of Apache Kafka 4.3.1, so Kafka's tools can read them, and either broker can open the other's
-//! logs after a clean shutdown.
+//! All files have the formats and names of Apache Kafka 4.3.1, so Kafka's tools can read them, and
+//! either broker can open the other's logs after a clean shutdown.
 //!
 //! Invariants
-//! - Batch offsets increase; only compaction leaves gaps. Records below the durable offset survive a power loss.
-//! - A failed append changes nothing. If its write cannot be rolled back, the log rejects all further changes.
-//! - An append does not sync: a [`SyncPlan`] lists the files that a committer syncs without the log's lock. Only a checkpoint advances
-//!   the recovery point, and startup checks only the data after it.
-//! - Recovery truncates torn tails, reports the removed data and keeps it for a while (`aside.rs`). It never truncates valid batches
-//!   that were acknowledged as durable.
-//! - A verified read never returns a damaged batch and never skips one. The batches around known [`Damage`] stay readable.
-//! - A segment that the manifest lists and the directory lacks is [`Damage`]. It does not move the log start offset.
-//! - In a tiered log, the records from the log start offset to the first segment are in remote storage. Their leader epochs are kept.
-//! - An empty log costs a directory and a small struct. Files are opened at first use and closed by [`Log::close_idle`].
+//! - Batch offsets increase; only compaction leaves gaps. Records below the durable offset survive
+//!   a power loss.
+//! - A failed append changes nothing. If its write cannot be rolled back, the log rejects all
+//!   further changes.
+//! - An append does not sync: a [`SyncPlan`] lists the files that a committer syncs without the
+//!   log's lock. Only a checkpoint advances the recovery point, and startup checks only the data
+//!   after it.
+//! - Recovery truncates torn tails, reports the removed data and keeps it for a while (`aside.rs`).
+//!   It never truncates valid batches that were acknowledged as durable.
+//! - A verified read never returns a damaged batch and never skips one. The batches around known
+//!   [`Damage`] stay readable.
+//! - A segment that the manifest lists and the directory lacks is [`Damage`]. It does not move the
+//!   log start offset.
+//! - In a tiered log, the records from the log start offset to the first segment are in remote
+//!   storage. Their leader epochs are kept.
+//! - An empty log costs a directory and a small struct. Files are opened at first use and closed by
+//!   [`Log::close_idle`].
 //!
-//! This crate has no replication, clock or threads; the caller passes the high watermark and the time. All I/O goes through [`Disk`].
+//! This crate has no replication, clock or threads; the caller passes the high watermark and the
+//! time. All I/O goes through [`Disk`].
 //!
-//! A segment is shared with readers ([`ReadPlan`], [`TimeSearch`]) and has its own lock, so lookups need not hold the log's lock. Index
-//! entries are buffered in memory and written in groups; recovery rebuilds those that a crash loses.
+//! A segment is shared with readers ([`ReadPlan`], [`TimeSearch`]) and has its own lock, so lookups
+//! need not hold the log's lock. Index entries are buffered in memory and written in groups;
+//! recovery rebuilds those that a crash loses.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod aside;
@@ -46,9 +55,9 @@ pub use headwater_disk as disk;
 pub use headwater_disk::{Disk, DiskFile, MemDisk, OpenMode, ReadMode};
 pub use index::exported::SegmentIndexes;
 pub use log::{
-    Append, AppendContext, AppendError, Appended, BatchSearch, DeletableSegment, ExportedSegment, Found,
-    Inspection, Log, LogPrefix, LogSlice, OpenContext, ReadPlan, Reason, RecoveryReport, Removal, Repair,
-    RepairError, Repaired, SyncPlan, TimeSearch, Uncopied,
+    Append, AppendContext, AppendError, Appended, BatchSearch, DeletableSegment, ExportedSegment,
+    Found, Inspection, Log, LogPrefix, LogSlice, OpenContext, ReadPlan, Reason, RecoveryReport,
+    Removal, Repair, RepairError, Repaired, SyncPlan, TimeSearch, Uncopied,
 };
 pub use producer::AbortedTransaction;
 pub use producer::check::{Origin, ProducerError};

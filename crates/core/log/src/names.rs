@@ -5,9 +5,11 @@ use headwater_base::{Offset, PartitionIndex, TopicPartition};
 /// The kind of data in a file that preserves bytes removed from a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AsideKind {
-    /// The file holds data that was removed from the log and was not known to be committed, such as a tail truncated during recovery.
+    /// The file holds data that was removed from the log and was not known to be committed, such as
+    /// a tail truncated during recovery.
     Uncommitted,
-    /// The file preserves committed records: those that a follower truncated below its high watermark.
+    /// The file preserves committed records: those that a follower truncated below its high
+    /// watermark.
     Committed,
 }
 
@@ -20,7 +22,8 @@ impl AsideKind {
     }
 }
 
-/// The kinds of files that carry a segment's base offset (or, for snapshots, the offset of the state) in their name.
+/// The kinds of files that carry a segment's base offset (or, for snapshots, the offset of the
+/// state) in their name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FileKind {
     /// The `.log` file, which holds the record batches.
@@ -37,8 +40,13 @@ pub enum FileKind {
 
 impl FileKind {
     /// All kinds of segment files.
-    pub const ALL: [FileKind; 5] =
-        [FileKind::Log, FileKind::Index, FileKind::TimeIndex, FileKind::TransactionIndex, FileKind::Snapshot];
+    pub const ALL: [FileKind; 5] = [
+        FileKind::Log,
+        FileKind::Index,
+        FileKind::TimeIndex,
+        FileKind::TransactionIndex,
+        FileKind::Snapshot,
+    ];
 
     /// The file name extension, including the dot.
     #[must_use]
@@ -74,8 +82,8 @@ impl Stage {
 const STAGES: [(Stage, &str); 3] =
     [(Stage::Cleaned, ".cleaned"), (Stage::Swap, ".swap"), (Stage::Deleted, ".deleted")];
 
-/// Returns the suffix, such as `.swap`, that a segment's files have at a stage of their replacement or deletion. Empty for files in
-/// normal use.
+/// Returns the suffix, such as `.swap`, that a segment's files have at a stage of their replacement
+/// or deletion. Empty for files in normal use.
 #[must_use]
 pub fn stage_suffix(stage: Stage) -> &'static str {
     STAGES.iter().find(|(of, _)| *of == stage).map_or("", |(_, suffix)| suffix)
@@ -83,22 +91,26 @@ pub fn stage_suffix(stage: Stage) -> &'static str {
 
 /// The name of the leader epoch checkpoint file in a partition directory.
 pub const LEADER_EPOCH_CHECKPOINT: &str = "leader-epoch-checkpoint";
-/// The file in a partition directory with the offset below which compaction may have left gaps. Kafka has no such file and ignores it.
+/// The file in a partition directory with the offset below which compaction may have left gaps.
+/// Kafka has no such file and ignores it.
 pub const COMPACTED: &str = "headwater-compacted";
-/// The name of the manifest file, which lists a log's segments. The `.cleaned` suffix makes Apache Kafka and older releases delete it
-/// when they open the log, so it cannot become stale. Recovery discards `.swap` files from a `.cleaned` file's offset on, so the name
-/// uses the maximum offset.
+/// The name of the manifest file, which lists a log's segments. The `.cleaned` suffix makes Apache
+/// Kafka and older releases delete it when they open the log, so it cannot become stale. Recovery
+/// discards `.swap` files from a `.cleaned` file's offset on, so the name uses the maximum offset.
 pub const MANIFEST: &str = "09223372036854775807.snapshot.cleaned";
-/// The name prefix of set-aside files, which preserve data that recovery removed from a log. The names have no suffix that Headwater or
-/// Kafka loads at startup, and no dot, because Kafka parses digits before a dot as a segment's base offset.
+/// The name prefix of set-aside files, which preserve data that recovery removed from a log. The
+/// names have no suffix that Headwater or Kafka loads at startup, and no dot, because Kafka parses
+/// digits before a dot as a segment's base offset.
 const SET_ASIDE: &str = "headwater-aside-";
-/// The name prefix of the files that preserve committed records which a follower truncated from its log.
+/// The name prefix of the files that preserve committed records which a follower truncated from its
+/// log.
 const TRUNCATED: &str = "headwater-truncated-";
 /// File with the topic's id in a partition's directory.
 pub const PARTITION_METADATA: &str = "partition.metadata";
 /// Offsets up to which logs were flushed, per log directory.
 pub const RECOVERY_POINT_CHECKPOINT: &str = "recovery-point-offset-checkpoint";
-/// The file in each log directory that stores log start offsets, for logs that start after their first segment's base offset.
+/// The file in each log directory that stores log start offsets, for logs that start after their
+/// first segment's base offset.
 pub const LOG_START_OFFSET_CHECKPOINT: &str = "log-start-offset-checkpoint";
 /// High watermarks, per log directory.
 pub const HIGH_WATERMARK_CHECKPOINT: &str = "replication-offset-checkpoint";
@@ -126,7 +138,8 @@ pub fn file_name(offset: Offset, kind: FileKind) -> String {
 /// Parses a name from [`file_name`], with an optional stage suffix. `None` for all other names.
 #[must_use]
 pub fn parse_file_name(name: &str) -> Option<(Offset, FileKind, Stage)> {
-    let found = STAGES.iter().find_map(|&(stage, suffix)| Some((name.strip_suffix(suffix)?, stage)));
+    let found =
+        STAGES.iter().find_map(|&(stage, suffix)| Some((name.strip_suffix(suffix)?, stage)));
     let (name, stage) = found.unwrap_or((name, Stage::Final));
     let (digits, suffix) = name.split_at_checked(20)?;
     if !digits.bytes().all(|byte| byte.is_ascii_digit()) {
@@ -136,8 +149,8 @@ pub fn parse_file_name(name: &str) -> Option<(Offset, FileKind, Stage)> {
     Some((Offset(digits.parse().ok()?), kind, stage))
 }
 
-/// The name of a file that preserves batches removed from a log, with their first offset and the removal time in milliseconds:
-/// `headwater-aside-00000000000000000042-1766337600000`.
+/// The name of a file that preserves batches removed from a log, with their first offset and the
+/// removal time in milliseconds: `headwater-aside-00000000000000000042-1766337600000`.
 #[must_use]
 pub fn set_aside_name(kind: AsideKind, offset: Offset, at_ms: i64) -> String {
     format!("{}{:020}-{at_ms}", kind.prefix(), offset.0)
@@ -177,7 +190,8 @@ pub fn parse_folder_name(name: &str) -> Folder {
         (STRAY_FOLDER_SUFFIX, Folder::Stray),
     ];
     for (suffix, make) in marked {
-        if let Some((partition, id)) = name.strip_suffix(suffix).and_then(|rest| rest.rsplit_once('.'))
+        if let Some((partition, id)) =
+            name.strip_suffix(suffix).and_then(|rest| rest.rsplit_once('.'))
             && id.len() == 32
             && id.bytes().all(|byte| byte.is_ascii_hexdigit())
         {
@@ -189,28 +203,36 @@ pub fn parse_folder_name(name: &str) -> Folder {
 
 fn parse_topic_partition(name: &str) -> Option<TopicPartition> {
     let (topic, partition) = name.rsplit_once('-')?;
-    if topic.is_empty() || partition.is_empty() || !partition.bytes().all(|byte| byte.is_ascii_digit()) {
+    if topic.is_empty()
+        || partition.is_empty()
+        || !partition.bytes().all(|byte| byte.is_ascii_digit())
+    {
         return None;
     }
-    Some(TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(partition.parse().ok()?) })
+    Some(TopicPartition {
+        topic: topic.to_owned(),
+        partition: PartitionIndex(partition.parse().ok()?),
+    })
 }
 
-/// The name that a partition's directory gets before it is deleted. `unique` is the random part, 32 hexadecimal digits on disk; a long
-/// topic name is cut so that the directory's name stays within 255 bytes.
+/// The name that a partition's directory gets before it is deleted. `unique` is the random part, 32
+/// hexadecimal digits on disk; a long topic name is cut so that the directory's name stays within
+/// 255 bytes.
 #[must_use]
 pub fn delete_folder_name(partition: &TopicPartition, unique: u128) -> String {
     marked_folder_name(partition, unique, DELETE_FOLDER_SUFFIX)
 }
 
-/// The new name for the directory of a partition that is not in the metadata, which frees the original name. Built like
-/// [`delete_folder_name`], but the directory is never deleted automatically.
+/// The new name for the directory of a partition that is not in the metadata, which frees the
+/// original name. Built like [`delete_folder_name`], but the directory is never deleted
+/// automatically.
 #[must_use]
 pub fn stray_folder_name(partition: &TopicPartition, unique: u128) -> String {
     marked_folder_name(partition, unique, STRAY_FOLDER_SUFFIX)
 }
 
-/// The directory name of a future replica; built like [`delete_folder_name`]. `None` if it is too long for a file system: it is parsed
-/// after a restart, so it cannot be shortened.
+/// The directory name of a future replica; built like [`delete_folder_name`]. `None` if it is too
+/// long for a file system: it is parsed after a restart, so it cannot be shortened.
 #[must_use]
 pub fn future_folder_name(partition: &TopicPartition, unique: u128) -> Option<String> {
     let name = format!("{partition}.{unique:032x}{FUTURE_FOLDER_SUFFIX}");
@@ -236,12 +258,16 @@ mod tests {
     fn file_names_are_formatted_and_parsed() {
         assert_eq!(file_name(Offset(42), FileKind::TimeIndex), "00000000000000000042.timeindex");
         let parse = parse_file_name;
-        assert_eq!(parse("00000000000000000042.log.swap"), Some((Offset(42), FileKind::Log, Stage::Swap)));
+        assert_eq!(
+            parse("00000000000000000042.log.swap"),
+            Some((Offset(42), FileKind::Log, Stage::Swap))
+        );
         assert_eq!(
             parse("09223372036854775807.snapshot.deleted"),
             Some((Offset(i64::MAX), FileKind::Snapshot, Stage::Deleted))
         );
-        for other in ["x", "0.log", "00000000000000000042.tmp", "00000000000000000042-0000000001.checkpoint"]
+        for other in
+            ["x", "0.log", "00000000000000000042.tmp", "00000000000000000042-0000000001.checkpoint"]
         {
             assert_eq!(parse(other), None, "{other}");
         }

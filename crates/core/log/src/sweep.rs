@@ -1,4 +1,5 @@
-//! Cleans up the files that interrupted operations left in a partition directory (the first passes of `LogLoader`).
+//! Cleans up the files that interrupted operations left in a partition directory (the first passes
+//! of `LogLoader`).
 //!
 //! | name ends in             | meaning                                    | action                                        |
 //! | `.deleted`               | was being removed                          | removed; not those of KRaft's snapshots       |
@@ -7,8 +8,8 @@
 //! | `.tmp`                   | was being written                          | removed                                       |
 //! | an index without a log   | its segment was being removed              | removed                                       |
 //!
-//! The `.swap` files are verified before anything is deleted. If one is corrupt, the old segments may be the only valid copy, so no
-//! file is changed.
+//! The `.swap` files are verified before anything is deleted. If one is corrupt, the old segments
+//! may be the only valid copy, so no file is changed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -18,7 +19,8 @@ use headwater_base::Offset;
 use crate::disk::Disk;
 use crate::error::LogError;
 use crate::names::{
-    COMPACTED, FileKind, LEADER_EPOCH_CHECKPOINT, MANIFEST, PARTITION_METADATA, Stage, parse_file_name,
+    COMPACTED, FileKind, LEADER_EPOCH_CHECKPOINT, MANIFEST, PARTITION_METADATA, Stage,
+    parse_file_name,
 };
 use crate::segment::scan::BatchScan;
 
@@ -106,16 +108,21 @@ impl PartitionDirectory<'_> {
         names.iter().try_for_each(|name| self.remove(name))
     }
 
-    /// The lowest base offset of a `.cleaned` file. Any `.swap` file from that offset on belongs to an unfinished operation.
+    /// The lowest base offset of a `.cleaned` file. Any `.swap` file from that offset on belongs to
+    /// an unfinished operation.
     fn first_cleaned(&self) -> Option<Offset> {
         let parsed = self.names.iter().filter_map(|name| parse_file_name(name));
         parsed.filter(|(_, _, stage)| *stage == Stage::Cleaned).map(|(offset, ..)| offset).min()
     }
 
     /// Verifies the complete `.swap` files, and returns the base offset and end offset of each.
-    fn check_swaps(&self, first_cleaned: Option<Offset>) -> Result<BTreeMap<Offset, Offset>, LogError> {
+    fn check_swaps(
+        &self,
+        first_cleaned: Option<Offset>,
+    ) -> Result<BTreeMap<Offset, Offset>, LogError> {
         let finished = |base: &Offset| first_cleaned.is_none_or(|first| *base < first);
-        let swaps = self.of(Stage::Swap, FileKind::Log).into_iter().filter(|(base, _)| finished(base));
+        let swaps =
+            self.of(Stage::Swap, FileKind::Log).into_iter().filter(|(base, _)| finished(base));
         swaps.map(|(base, name)| Ok((base, self.next_offset(base, &name)?))).collect()
     }
 
@@ -128,7 +135,8 @@ impl PartitionDirectory<'_> {
             None => {
                 let temporary = name.strip_suffix(".tmp");
                 temporary.is_some_and(|name| {
-                    [LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA, COMPACTED, MANIFEST].contains(&name)
+                    [LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA, COMPACTED, MANIFEST]
+                        .contains(&name)
                         || matches!(parse_file_name(name), Some((_, FileKind::Log, Stage::Final)))
                 })
             }
@@ -137,11 +145,13 @@ impl PartitionDirectory<'_> {
 
     fn finish_swaps(&mut self, swaps: &BTreeMap<Offset, Offset>) -> Result<(), LogError> {
         let Some(first) = swaps.keys().next().copied() else {
-            // Only finish the renames: any remaining `.swap` files are indexes whose `.log` already has its final name.
+            // Only finish the renames: any remaining `.swap` files are indexes whose `.log` already
+            // has its final name.
             return self.rename_swaps();
         };
-        // The previous process may have been killed before it synced the `.swap` names. Without this sync, a power loss could undo
-        // those renames but keep the deletion of the old segments.
+        // The previous process may have been killed before it synced the `.swap` names. Without
+        // this sync, a power loss could undo those renames but keep the deletion of the old
+        // segments.
         self.disk.sync_dir(self.dir).map_err(LogError::io(self.dir))?;
         let end = swaps.values().copied().fold(first, Offset::max);
         self.remove_all(|name| match parse_file_name(name) {
@@ -149,17 +159,20 @@ impl PartitionDirectory<'_> {
             Some((offset, _, Stage::Final)) => offset >= first && offset < end,
             _ => false,
         })?;
-        // Sync the deletions before renaming the `.swap` files, so that a power loss cannot restore an old segment next to its
-        // replacement.
+        // Sync the deletions before renaming the `.swap` files, so that a power loss cannot restore
+        // an old segment next to its replacement.
         self.disk.sync_dir(self.dir).map_err(LogError::io(self.dir))?;
         self.rename_swaps()
     }
 
     fn rename_swaps(&mut self) -> Result<(), LogError> {
-        let swaps: Vec<String> = self.names.iter().filter(|name| name.ends_with(".swap")).cloned().collect();
+        let swaps: Vec<String> =
+            self.names.iter().filter(|name| name.ends_with(".swap")).cloned().collect();
         let mut renamed = false;
         for name in swaps {
-            let Some(kept) = name.strip_suffix(".swap").filter(|_| parse_file_name(&name).is_some()) else {
+            let Some(kept) =
+                name.strip_suffix(".swap").filter(|_| parse_file_name(&name).is_some())
+            else {
                 continue;
             };
             let (from, to) = (self.path(&name), self.path(kept));

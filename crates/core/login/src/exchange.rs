@@ -1,4 +1,5 @@
-//! The client side of a SASL exchange, for all mechanisms (`ScramSaslClient`, `com.sun.security.sasl.PlainClient`).
+//! The client side of a SASL exchange, for all mechanisms (`ScramSaslClient`,
+//! `com.sun.security.sasl.PlainClient`).
 //!
 //! ```text
 //! PLAIN   client  NUL user NUL password            server  (nothing)
@@ -17,7 +18,8 @@ use subtle::ConstantTimeEq as _;
 use crate::base64;
 use crate::scram::{MIN_ITERATIONS, hash, hmac, salted_password};
 
-/// The highest SCRAM iteration count accepted. Kafka brokers allow at most 16384; the limit bounds the cost of a malicious server.
+/// The highest SCRAM iteration count accepted. Kafka brokers allow at most 16384; the limit bounds
+/// the cost of a malicious server.
 const MAX_ITERATIONS: i32 = 1_000_000;
 
 /// A client's SASL credentials.
@@ -44,7 +46,8 @@ impl Credentials {
     }
 }
 
-/// The reason why the client rejects a server's message. It uses Kafka's wording and contains no secret.
+/// The reason why the client rejects a server's message. It uses Kafka's wording and contains no
+/// secret.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct ServerAuthError(pub String);
@@ -53,7 +56,8 @@ pub struct ServerAuthError(pub String);
 pub struct Exchange(State);
 
 enum State {
-    /// The state of a SASL PLAIN exchange: the client sends no further message, and does not verify the server.
+    /// The state of a SASL PLAIN exchange: the client sends no further message, and does not verify
+    /// the server.
     Plain,
     Bearer,
     ScramFirst {
@@ -74,7 +78,8 @@ impl fmt::Debug for Exchange {
 }
 
 impl Exchange {
-    /// Starts an authentication and returns the first message. `random` must be fresh for each call.
+    /// Starts an authentication and returns the first message. `random` must be fresh for each
+    /// call.
     #[must_use]
     pub fn begin(credentials: &Credentials, random: [u8; 16]) -> (Self, Vec<u8>) {
         let credentials = match credentials {
@@ -88,25 +93,29 @@ impl Exchange {
                 );
             }
         };
-        let PasswordLogin { mechanism, user, password: Secret(password), is_delegation_token } = credentials;
+        let PasswordLogin { mechanism, user, password: Secret(password), is_delegation_token } =
+            credentials;
         if *mechanism == SaslMechanism::Plain {
             return (Self(State::Plain), format!("\0{user}\0{password}").into_bytes());
         }
         let nonce = format!("{:032x}", u128::from_be_bytes(random));
         let extension = if *is_delegation_token { ",tokenauth=true" } else { "" };
-        let bare = format!("n={},r={nonce}{extension}", user.replace('=', "=3D").replace(',', "=2C"));
+        let bare =
+            format!("n={},r={nonce}{extension}", user.replace('=', "=3D").replace(',', "=2C"));
         let first = format!("n,,{bare}").into_bytes();
         (Self(State::ScramFirst { credentials: credentials.clone(), nonce, bare }), first)
     }
 
-    /// Processes the server's next message. Returns the reply, or `None` when authentication is complete.
+    /// Processes the server's next message. Returns the reply, or `None` when authentication is
+    /// complete.
     ///
     /// # Errors
     /// The server's message is invalid or fails verification.
     pub fn step(&mut self, message: &[u8]) -> Result<Option<Vec<u8>>, ServerAuthError> {
         match std::mem::replace(&mut self.0, State::Over) {
             State::Plain => Ok(None),
-            // A non-empty OAUTHBEARER challenge reports an error. Acknowledge it, so that the server sends its error response.
+            // A non-empty OAUTHBEARER challenge reports an error. Acknowledge it, so that the
+            // server sends its error response.
             State::Bearer => Ok((!message.is_empty()).then(|| vec![1])),
             State::ScramFirst { credentials, nonce, bare } => {
                 let (signature, last) = prove(&credentials, &nonce, &bare, message)?;
@@ -114,14 +123,15 @@ impl Exchange {
                 Ok(Some(last))
             }
             State::ScramFinal(expected) => check_signature(&expected, message).map(|()| None),
-            State::Over => {
-                Err(ServerAuthError("Unexpected challenge in Sasl client state COMPLETE".to_owned()))
-            }
+            State::Over => Err(ServerAuthError(
+                "Unexpected challenge in Sasl client state COMPLETE".to_owned(),
+            )),
         }
     }
 }
 
-/// Processes the server-first message. Returns the expected server signature and the client-final message.
+/// Processes the server-first message. Returns the expected server signature and the client-final
+/// message.
 fn prove(
     credentials: &PasswordLogin,
     own_nonce: &str,
@@ -133,17 +143,21 @@ fn prove(
     let text = std::str::from_utf8(message).map_err(|_| invalid())?;
     let (nonce, salt, iterations) = server_first(text).ok_or_else(invalid)?;
     if !nonce.starts_with(own_nonce) {
-        return Err(ServerAuthError("Invalid server nonce: does not start with client nonce".to_owned()));
+        return Err(ServerAuthError(
+            "Invalid server nonce: does not start with client nonce".to_owned(),
+        ));
     }
     let named = mechanism.name();
     if iterations < MIN_ITERATIONS {
         let message = format!(
-            "Requested iterations {iterations} is less than the minimum {MIN_ITERATIONS} for {named}"
+            "Requested iterations {iterations} is less than the minimum {MIN_ITERATIONS} for \
+             {named}"
         );
         return Err(ServerAuthError(message));
     }
     if iterations > MAX_ITERATIONS {
-        let message = format!("Requested iterations {iterations} is more than {MAX_ITERATIONS} for {named}");
+        let message =
+            format!("Requested iterations {iterations} is more than {MAX_ITERATIONS} for {named}");
         return Err(ServerAuthError(message));
     }
     let salted = salted_password(mechanism, &credentials.password.0, &salt, iterations);
@@ -213,7 +227,11 @@ mod tests {
 
     fn example() -> Exchange {
         let (nonce, bare) = (NONCE.to_owned(), format!("n=user,r={NONCE}"));
-        Exchange(State::ScramFirst { credentials: credentials(SaslMechanism::ScramSha256), nonce, bare })
+        Exchange(State::ScramFirst {
+            credentials: credentials(SaslMechanism::ScramSha256),
+            nonce,
+            bare,
+        })
     }
 
     #[test]

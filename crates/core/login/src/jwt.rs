@@ -1,4 +1,5 @@
-//! JSON Web Tokens (RFC 7519) in their compact form: `HEADER.CLAIMS.SIGNATURE`. This module does not validate them.
+//! JSON Web Tokens (RFC 7519) in their compact form: `HEADER.CLAIMS.SIGNATURE`. This module does
+//! not validate them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,7 +27,12 @@ impl<'a> Jwt<'a> {
     pub fn parse(token: &'a str) -> Option<Self> {
         let (signed, signature) = token.rsplit_once('.')?;
         let (header, claims) = signed.split_once('.')?;
-        Some(Self { header: object(header)?, signed, signature: base64::decode_url(signature)?, claims })
+        Some(Self {
+            header: object(header)?,
+            signed,
+            signature: base64::decode_url(signature)?,
+            claims,
+        })
     }
 
     /// The `alg` header.
@@ -35,7 +41,8 @@ impl<'a> Jwt<'a> {
         self.header.get("alg").and_then(Value::as_str).unwrap_or_default()
     }
 
-    /// Parses the token's claims without verifying the signature. If the signature must be verified, do that first.
+    /// Parses the token's claims without verifying the signature. If the signature must be
+    /// verified, do that first.
     #[must_use]
     pub fn claims(&self) -> Option<Claims> {
         object(self.claims).map(Claims)
@@ -56,12 +63,14 @@ fn texts(claim: &Value) -> Option<Vec<&str>> {
 /// Why a token's groups cannot be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum UnknownGroups {
-    /// The token has no groups claim: either the user has no groups, or the client requested a token without them.
+    /// The token has no groups claim: either the user has no groups, or the client requested a
+    /// token without them.
     #[error("it has no groups claim (see headwater.oauth.groups.claim.required)")]
     Missing,
     #[error("its groups claim is not a string or a list of strings")]
     WrongType,
-    /// The token refers to an external source for its groups claim, as Entra ID does for a user with many groups.
+    /// The token refers to an external source for its groups claim, as Entra ID does for a user
+    /// with many groups.
     #[error("the provider has left out its groups claim (_claim_names)")]
     Distributed,
 }
@@ -80,7 +89,9 @@ impl Claims {
         read: impl Fn(&'a Value) -> Option<T>,
     ) -> Result<Option<T>, WrongClaimType> {
         let claim = self.0.get(name).filter(|claim| !claim.is_null());
-        claim.map(|claim| read(claim).ok_or_else(|| WrongClaimType { name: name.to_owned() })).transpose()
+        claim
+            .map(|claim| read(claim).ok_or_else(|| WrongClaimType { name: name.to_owned() }))
+            .transpose()
     }
 
     /// A string claim.
@@ -99,8 +110,9 @@ impl Claims {
         self.get(name, texts)
     }
 
-    /// Reads the user's groups from the named claim, sorted and without duplicates. If no claim has exactly that name, the name is
-    /// treated as a dotted path into nested objects, as in `realm_access.roles`.
+    /// Reads the user's groups from the named claim, sorted and without duplicates. If no claim has
+    /// exactly that name, the name is treated as a dotted path into nested objects, as in
+    /// `realm_access.roles`.
     ///
     /// # Errors
     /// The token does not show all groups, so a DENY on one of them could be missed.
@@ -132,7 +144,8 @@ impl Claims {
 #[must_use]
 pub fn is_bearer_token(text: &str) -> bool {
     let text = text.trim_end_matches('=');
-    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._~+/".contains(&byte))
+    !text.is_empty()
+        && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._~+/".contains(&byte))
 }
 
 /// Creates an unsigned token.
@@ -143,7 +156,8 @@ pub fn unsecured(claims: &BTreeMap<String, Claim>, now_ms: i64, lifetime_s: i64)
         Claim::Number(number) => Value::from(number),
         Claim::List(texts) => Value::from(texts),
     };
-    let mut all: Map<_, _> = claims.iter().map(|(name, claim)| (name.clone(), value(claim))).collect();
+    let mut all: Map<_, _> =
+        claims.iter().map(|(name, claim)| (name.clone(), value(claim))).collect();
     let now_s = now_ms / 1_000;
     all.extend([
         ("iat".to_owned(), now_s.into()),

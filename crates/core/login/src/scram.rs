@@ -35,7 +35,12 @@ pub fn hmac(mechanism: SaslMechanism, key: &[u8], bytes: &[u8]) -> Vec<u8> {
 
 /// The function `Hi` of RFC 5802. A credential is derived from its result, the salted password.
 #[must_use]
-pub fn salted_password(mechanism: SaslMechanism, password: &str, salt: &[u8], iterations: i32) -> Vec<u8> {
+pub fn salted_password(
+    mechanism: SaslMechanism,
+    password: &str,
+    salt: &[u8],
+    iterations: i32,
+) -> Vec<u8> {
     let (password, rounds) = (password.as_bytes(), iterations.unsigned_abs());
     if is_512(mechanism) {
         pbkdf2::pbkdf2_hmac_array::<Sha512, 64>(password, salt, rounds).to_vec()

@@ -74,18 +74,20 @@ impl AclsImage {
         name: &'n str,
     ) -> impl Iterator<Item = &'a AclBinding> {
         let by_name = self.by_pattern.get(&(resource_type, PatternType::Prefixed));
-        // Search the sorted ACL prefixes backwards; `bound` is the upper bound of those not yet visited.
+        // Search the sorted ACL prefixes backwards; `bound` is the upper bound of those not yet
+        // visited.
         let mut bound = Some(Bound::Included(name));
         let next = move || {
             loop {
                 let until = bound?;
-                let (pattern, found) = by_name?.range::<_, str>((Bound::Unbounded, until)).next_back()?;
+                let (pattern, found) =
+                    by_name?.range::<_, str>((Bound::Unbounded, until)).next_back()?;
                 if name.starts_with(pattern.as_str()) {
                     bound = Some(Bound::Excluded(pattern));
                     return Some(found);
                 }
-                // This ACL pattern does not match the resource name. Skip to their common prefix, because any remaining match must be a
-                // prefix of both.
+                // This ACL pattern does not match the resource name. Skip to their common prefix,
+                // because any remaining match must be a prefix of both.
                 bound = common_start(name, pattern).map(Bound::Included);
             }
         };
@@ -158,7 +160,12 @@ fn place(acl: &AclBinding) -> (AclResourceType, PatternType) {
 
 /// The common prefix of two strings; `None` if it is empty.
 fn common_start<'a>(name: &'a str, other: &str) -> Option<&'a str> {
-    let same = name.chars().zip(other.chars()).take_while(|(a, b)| a == b).map(|(a, _)| a.len_utf8()).sum();
+    let same = name
+        .chars()
+        .zip(other.chars())
+        .take_while(|(a, b)| a == b)
+        .map(|(a, _)| a.len_utf8())
+        .sum();
     name.get(..same).filter(|common| !common.is_empty())
 }
 

@@ -13,7 +13,8 @@ use crate::quotas::QuotaEntity;
 use crate::scram::ScramKey;
 use crate::topics::TopicImage;
 
-/// The changes that one delta made. A thing that was created and deleted within the delta is not listed.
+/// The changes that one delta made. A thing that was created and deleted within the delta is not
+/// listed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Changes {
     /// A finalized feature level changed.
@@ -48,7 +49,8 @@ pub(crate) fn changed_keys<'a, K: Ord + Clone, V: PartialEq + Clone>(
     new: &'a OrdMap<K, V>,
 ) -> impl Iterator<Item = &'a K> {
     let removed = old.keys().filter(|key| !new.contains_key(*key));
-    let changed = new.iter().filter(|(key, value)| old.get(*key) != Some(*value)).map(|(key, _)| key);
+    let changed =
+        new.iter().filter(|(key, value)| old.get(*key) != Some(*value)).map(|(key, _)| key);
     removed.chain(changed)
 }
 
@@ -74,13 +76,14 @@ impl Changes {
         }
     }
 
-    /// The changes to one broker's replicas. `base` is the image before these changes, and `next` the one after.
+    /// The changes to one broker's replicas. `base` is the image before these changes, and `next`
+    /// the one after.
     #[must_use]
     pub fn local(&self, broker: NodeId, base: &Image, next: &Image) -> LocalChanges {
         let mut local = LocalChanges::default();
         for topic in self.deleted_topics.values() {
-            // Look up the deleted topic's replicas in the previous image, because the delta may have changed the topic before deleting
-            // it.
+            // Look up the deleted topic's replicas in the previous image, because the delta may
+            // have changed the topic before deleting it.
             let Some(topic) = base.topics.by_id(topic.id) else { continue };
             for (index, partition) in topic.partitions() {
                 if partition.replicas.contains(&broker) {
@@ -141,7 +144,8 @@ impl LocalPartition {
 /// The part of [`Changes`] that concerns one broker's replicas (`LocalReplicaChanges`).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LocalChanges {
-    /// Replicas that the broker no longer has, because the topic was deleted or the replica reassigned.
+    /// Replicas that the broker no longer has, because the topic was deleted or the replica
+    /// reassigned.
     pub removed: Vec<LocalPartition>,
     /// Changed partitions that the broker leads.
     pub leaders: Vec<LocalPartition>,
@@ -168,7 +172,8 @@ impl LocalChanges {
             return;
         };
         if before.is_none_or(|before| before.partition_epoch != partition.partition_epoch) {
-            if partition.leader == broker { &mut self.leaders } else { &mut self.followers }.push(entry());
+            if partition.leader == broker { &mut self.leaders } else { &mut self.followers }
+                .push(entry());
         }
         if before.and_then(|before| before.directory(broker)) != Some(directory) {
             self.directories.push((topic.id, index, directory));

@@ -10,9 +10,10 @@ use crate::changes::{Changes, changed_keys};
 use crate::directory;
 use crate::error::ReplayError;
 use crate::records::{
-    BrokerEndpoint, BrokerFeature, BrokerRegistrationChangeRecord, ControllerEndpoint, ControllerFeature,
-    FenceBrokerRecord, MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord, UnfenceBrokerRecord,
-    UnregisterBrokerRecord, UnregisterControllerRecord,
+    BrokerEndpoint, BrokerFeature, BrokerRegistrationChangeRecord, ControllerEndpoint,
+    ControllerFeature, FenceBrokerRecord, MetadataRecord, RegisterBrokerRecord,
+    RegisterControllerRecord, UnfenceBrokerRecord, UnregisterBrokerRecord,
+    UnregisterControllerRecord,
 };
 
 /// The address of a listener.
@@ -41,7 +42,8 @@ impl VersionRange {
     }
 }
 
-/// Reads listeners and features from a broker or controller record. The two have distinct types with the same fields.
+/// Reads listeners and features from a broker or controller record. The two have distinct types
+/// with the same fields.
 macro_rules! registered {
     ($record:ident) => {{
         let listeners = $record.end_points.iter().map(|it| {
@@ -49,13 +51,17 @@ macro_rules! registered {
             (it.name.clone(), Endpoint { host, port, security_protocol })
         });
         let features = $record.features.iter().map(|it| {
-            (it.name.clone(), VersionRange { min: it.min_supported_version, max: it.max_supported_version })
+            (
+                it.name.clone(),
+                VersionRange { min: it.min_supported_version, max: it.max_supported_version },
+            )
         });
         (listeners.collect(), features.collect())
     }};
 }
 
-/// Converts a registration's listeners and features to the types used in metadata records. It is the inverse of `registered!`.
+/// Converts a registration's listeners and features to the types used in metadata records. It is
+/// the inverse of `registered!`.
 macro_rules! recorded {
     ($registration:ident, $endpoint:ident, $feature:ident) => {{
         let end_points = $registration.listeners.iter().map(|(name, endpoint)| $endpoint {
@@ -96,7 +102,8 @@ pub struct BrokerRegistration {
     pub is_migrating_zk_broker: bool,
     /// The ids of the broker's online log directories, sorted.
     pub directories: Vec<Uuid>,
-    /// The ids of log directories that take no new replicas; `None` if the broker never reported them.
+    /// The ids of log directories that take no new replicas; `None` if the broker never reported
+    /// them.
     pub cordoned_directories: Option<Vec<Uuid>>,
 }
 
@@ -245,7 +252,8 @@ impl ClusterImage {
         self.broker(id).is_some_and(|broker| broker.is_active())
     }
 
-    /// The log directory for a new replica on a broker. If the broker has several, the replica is unassigned and the broker chooses.
+    /// The log directory for a new replica on a broker. If the broker has several, the replica is
+    /// unassigned and the broker chooses.
     #[must_use]
     pub fn default_directory(&self, id: NodeId) -> Uuid {
         match self.broker(id).map(|broker| broker.directories.as_slice()) {
@@ -262,7 +270,11 @@ impl ClusterImage {
         self.brokers.insert(broker.id, Arc::new(broker));
     }
 
-    pub(crate) fn register_controller(&mut self, record: &RegisterControllerRecord, changes: &mut Changes) {
+    pub(crate) fn register_controller(
+        &mut self,
+        record: &RegisterControllerRecord,
+        changes: &mut Changes,
+    ) {
         let controller = ControllerRegistration::from_record(record);
         changes.controllers.insert(controller.id);
         self.controllers.insert(controller.id, Arc::new(controller));
@@ -289,7 +301,12 @@ impl ClusterImage {
         let registration =
             self.brokers.get_mut(&broker).ok_or(ReplayError::NoSuchBroker { record, broker })?;
         if registration.epoch != epoch {
-            return Err(ReplayError::BrokerEpoch { record, broker, registered: registration.epoch, epoch });
+            return Err(ReplayError::BrokerEpoch {
+                record,
+                broker,
+                registered: registration.epoch,
+                epoch,
+            });
         }
         Ok(registration)
     }
@@ -299,7 +316,8 @@ impl ClusterImage {
         record: &UnregisterBrokerRecord,
         changes: &mut Changes,
     ) -> Result<(), ReplayError> {
-        let id = self.broker_mut("UnregisterBrokerRecord", record.broker_id, record.broker_epoch)?.id;
+        let id =
+            self.broker_mut("UnregisterBrokerRecord", record.broker_id, record.broker_epoch)?.id;
         self.brokers.remove(&id);
         changes.brokers.insert(id);
         Ok(())
@@ -329,7 +347,8 @@ impl ClusterImage {
         changes: &mut Changes,
     ) -> Result<(), ReplayError> {
         const NAME: &str = "BrokerRegistrationChangeRecord";
-        let field = |field, value: i8| ReplayError::Field { record: NAME, field, value: i64::from(value) };
+        let field =
+            |field, value: i8| ReplayError::Field { record: NAME, field, value: i64::from(value) };
         let change = RegistrationChange {
             fenced: match record.fenced {
                 0 => None,

@@ -134,6 +134,8 @@ impl ConfigsImage {
 
     /// Adds the differences from `base` to `changes`.
     pub(crate) fn compare(&self, base: &ConfigsImage, changes: &mut Changes) {
-        changes.configs.extend(crate::changes::changed_keys(&base.resources, &self.resources).cloned());
+        changes
+            .configs
+            .extend(crate::changes::changed_keys(&base.resources, &self.resources).cloned());
     }
 }

@@ -5,7 +5,8 @@ use crate::error::ReplayError;
 use crate::image::{Image, Provenance};
 use crate::records::MetadataRecord;
 
-/// An image under construction. Records are replayed in order; [`Delta::apply`] returns the image and its changes.
+/// An image under construction. Records are replayed in order; [`Delta::apply`] returns the image
+/// and its changes.
 #[derive(Clone, Debug)]
 pub struct Delta {
     base: Image,
@@ -18,13 +19,23 @@ impl Delta {
     /// A delta for the records that follow `base`.
     #[must_use]
     pub fn new(base: &Image) -> Self {
-        Self { base: base.clone(), next: base.clone(), changes: Changes::default(), snapshot: false }
+        Self {
+            base: base.clone(),
+            next: base.clone(),
+            changes: Changes::default(),
+            snapshot: false,
+        }
     }
 
     /// A delta for the records of a snapshot, which replace `base` altogether.
     #[must_use]
     pub fn for_snapshot(base: &Image) -> Self {
-        Self { base: base.clone(), next: Image::default(), changes: Changes::default(), snapshot: true }
+        Self {
+            base: base.clone(),
+            next: Image::default(),
+            changes: Changes::default(),
+            snapshot: true,
+        }
     }
 
     /// Replays one record.
@@ -47,7 +58,8 @@ impl Delta {
         &self.next
     }
 
-    /// Applies the delta, and returns the new metadata image together with its changes from the previous image.
+    /// Applies the delta, and returns the new metadata image together with its changes from the
+    /// previous image.
     #[must_use]
     pub fn apply(self, provenance: Provenance) -> (Image, Changes) {
         let next = Image { provenance, ..self.next };

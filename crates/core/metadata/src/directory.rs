@@ -15,13 +15,15 @@ pub const fn is_reserved(directory: Uuid) -> bool {
     directory.0 < 100
 }
 
-/// Whether a replica's log `directory` counts as online, given the sorted ids of its broker's `online` directories.
+/// Whether a replica's log `directory` counts as online, given the sorted ids of its broker's
+/// `online` directories.
 #[must_use]
 pub fn is_online(directory: Uuid, online: &[Uuid]) -> bool {
     match directory {
         UNASSIGNED | MIGRATING => true,
         LOST => false,
-        // Treat every directory as online if the broker registered none, because such a broker predates directory ids.
+        // Treat every directory as online if the broker registered none, because such a broker
+        // predates directory ids.
         _ => online.is_empty() || online.binary_search(&directory).is_ok(),
     }
 }

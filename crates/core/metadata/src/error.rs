@@ -2,8 +2,8 @@
 
 use headwater_base::{NodeId, Uuid};
 
-/// A record that contradicts the image or is unknown to this version. Replay must stop: the log is corrupt, or was written by a newer
-/// version.
+/// A record that contradicts the image or is unknown to this version. Replay must stop: the log is
+/// corrupt, or was written by a newer version.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReplayError {
     /// `metadata.version` was set to a level whose records this release cannot read.

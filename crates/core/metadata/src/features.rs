@@ -30,10 +30,12 @@ impl FeaturesImage {
         self.levels.get(feature).copied().unwrap_or(0)
     }
 
-    /// All finalized features and their levels, `metadata.version` included, in the order of their names.
+    /// All finalized features and their levels, `metadata.version` included, in the order of their
+    /// names.
     pub fn iter(&self) -> impl Iterator<Item = (&str, i16)> {
         let version = self.metadata_version.map(|version| (MetadataVersion::FEATURE, version.0));
-        let before = self.levels.iter().filter(|(name, _)| name.as_str() < MetadataVersion::FEATURE);
+        let before =
+            self.levels.iter().filter(|(name, _)| name.as_str() < MetadataVersion::FEATURE);
         let after = self.levels.iter().filter(|(name, _)| name.as_str() > MetadataVersion::FEATURE);
         before
             .map(|(name, level)| (name.as_str(), *level))
@@ -52,7 +54,8 @@ impl FeaturesImage {
                     .ok_or(ReplayError::MetadataVersion(record.feature_level))?;
                 self.metadata_version = Some(version);
             }
-            // Kafka wrote FeatureLevelRecords for `kraft.version` before it moved to control records. They are ignored.
+            // Kafka wrote FeatureLevelRecords for `kraft.version` before it moved to control
+            // records. They are ignored.
             "kraft.version" => return Ok(()),
             name if record.feature_level == 0 => {
                 self.levels.remove(name);

@@ -21,7 +21,8 @@ pub struct Provenance {
     pub offset: Offset,
     /// The leader epoch of the image's last batch; −1 for the empty image.
     pub epoch: LeaderEpoch,
-    /// The append time of the image's last batch, in milliseconds since 1970; −1 for the empty image.
+    /// The append time of the image's last batch, in milliseconds since 1970; −1 for the empty
+    /// image.
     pub last_timestamp_ms: i64,
 }
 
@@ -46,7 +47,8 @@ pub struct Image {
     pub configs: ConfigsImage,
     /// Client quotas.
     pub quotas: QuotasImage,
-    /// The first producer id that has not been allocated to a broker; `None` before the first producer id block is allocated.
+    /// The first producer id that has not been allocated to a broker; `None` before the first
+    /// producer id block is allocated.
     pub next_producer_id: Option<i64>,
     /// Access control entries.
     pub acls: AclsImage,
@@ -70,11 +72,16 @@ impl Image {
         self.same_content(&Image::default())
     }
 
-    /// Applies one metadata record to the image. The caller, which knows the record's offset, must update `provenance`.
+    /// Applies one metadata record to the image. The caller, which knows the record's offset, must
+    /// update `provenance`.
     ///
     /// # Errors
     /// If the record contradicts the image or is a transaction marker. The image is then unchanged.
-    pub fn replay(&mut self, record: &MetadataRecord, changes: &mut Changes) -> Result<(), ReplayError> {
+    pub fn replay(
+        &mut self,
+        record: &MetadataRecord,
+        changes: &mut Changes,
+    ) -> Result<(), ReplayError> {
         use MetadataRecord as R;
         match record {
             R::RegisterBroker(r) => self.cluster.register(r, changes),
@@ -105,7 +112,8 @@ impl Image {
             R::RemoveUserScramCredential(r) => self.scram.remove(r, changes)?,
             R::DelegationToken(r) => self.tokens.set(r, changes),
             R::RemoveDelegationToken(r) => self.tokens.remove(r, changes),
-            // Ignore NoOp records, which idle controllers write, and ZkMigrationState records, which remain from a ZooKeeper migration.
+            // Ignore NoOp records, which idle controllers write, and ZkMigrationState records,
+            // which remain from a ZooKeeper migration.
             R::NoOp(_) | R::ZkMigrationState(_) => {}
             R::BeginTransaction(_) => return Err(transaction("BeginTransactionRecord")),
             R::EndTransaction(_) => return Err(transaction("EndTransactionRecord")),
@@ -114,8 +122,9 @@ impl Image {
         Ok(())
     }
 
-    /// Converts the image to the records of a metadata snapshot; replaying them into an empty image reproduces this one. The
-    /// `metadata.version` record comes first, because readers need it for the others.
+    /// Converts the image to the records of a metadata snapshot; replaying them into an empty image
+    /// reproduces this one. The `metadata.version` record comes first, because readers need it for
+    /// the others.
     #[must_use]
     pub fn records(&self) -> Vec<MetadataRecord> {
         let mut out = Vec::new();
@@ -125,7 +134,9 @@ impl Image {
         self.configs.records(&mut out);
         self.quotas.records(&mut out);
         if let Some(next_producer_id) = self.next_producer_id {
-            out.push(ProducerIdsRecord { broker_id: -1, broker_epoch: -1, next_producer_id }.into());
+            out.push(
+                ProducerIdsRecord { broker_id: -1, broker_epoch: -1, next_producer_id }.into(),
+            );
         }
         self.acls.records(&mut out);
         self.scram.records(&mut out);

@@ -14,7 +14,8 @@ use crate::error::ReplayError;
 use crate::image::{Image, Provenance};
 use crate::records::MetadataRecord;
 
-/// A new metadata image that is ready to be published, with the previous image and the changes between them.
+/// A new metadata image that is ready to be published, with the previous image and the changes
+/// between them.
 #[derive(Clone, Debug)]
 pub struct Loaded {
     /// The metadata image before the newly loaded records were applied.
@@ -38,7 +39,8 @@ pub struct Batch {
     pub append_time_ms: i64,
 }
 
-/// Collects committed batches into deltas, and publishes images that contain no partial transaction.
+/// Collects committed batches into deltas, and publishes images that contain no partial
+/// transaction.
 #[derive(Clone, Debug)]
 pub struct Loader {
     image: Image,
@@ -51,7 +53,12 @@ impl Loader {
     /// A loader that continues from `image`.
     #[must_use]
     pub fn new(image: Image) -> Self {
-        Self { delta: Delta::new(&image), provenance: image.provenance, image, in_transaction: false }
+        Self {
+            delta: Delta::new(&image),
+            provenance: image.provenance,
+            image,
+            in_transaction: false,
+        }
     }
 
     /// The image that was published last.
@@ -60,8 +67,9 @@ impl Loader {
         &self.image
     }
 
-    /// Applies one batch of metadata records. For each metadata transaction that begins in the batch, returns the image as it was just
-    /// before; the caller must publish these in order. Call [`Loader::publish`] after the last available batch.
+    /// Applies one batch of metadata records. For each metadata transaction that begins in the
+    /// batch, returns the image as it was just before; the caller must publish these in order. Call
+    /// [`Loader::publish`] after the last available batch.
     ///
     /// # Errors
     /// When a record contradicts the image, with its offset. The loader must not be used again.
@@ -97,7 +105,8 @@ impl Loader {
         Ok(published)
     }
 
-    /// Returns the metadata loaded so far, for publishing; `None` while a metadata transaction is open.
+    /// Returns the metadata loaded so far, for publishing; `None` while a metadata transaction is
+    /// open.
     #[must_use]
     pub fn publish(&mut self) -> Option<Loaded> {
         if self.in_transaction { None } else { self.flush() }

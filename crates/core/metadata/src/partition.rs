@@ -1,4 +1,5 @@
-//! One partition as the controller registered it (`org.apache.kafka.metadata.PartitionRegistration`).
+//! One partition as the controller registered it
+//! (`org.apache.kafka.metadata.PartitionRegistration`).
 
 use headwater_base::{LeaderEpoch, NodeId, Uuid};
 
@@ -43,7 +44,8 @@ impl LeaderRecoveryState {
     }
 }
 
-/// The replicas and leader of one partition. Broker ids are listed in the same order as in the metadata records.
+/// The replicas and leader of one partition. Broker ids are listed in the same order as in the
+/// metadata records.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Partition {
     /// The assigned replicas; the first is the preferred leader.
@@ -78,8 +80,8 @@ pub(crate) fn ids(nodes: &[NodeId]) -> Vec<i32> {
     nodes.iter().map(|node| node.0).collect()
 }
 
-/// The log directory id of each replica. A record from before KIP-858, whose list is empty or all `MIGRATING`, yields `MIGRATING` for
-/// every replica.
+/// The log directory id of each replica. A record from before KIP-858, whose list is empty or all
+/// `MIGRATING`, yields `MIGRATING` for every replica.
 fn directories_or_migrating(directories: &[Uuid], replicas: usize) -> Box<[Uuid]> {
     if directories.iter().all(|directory| *directory == directory::MIGRATING) {
         vec![directory::MIGRATING; replicas].into_boxed_slice()
@@ -101,8 +103,8 @@ impl Partition {
                 partition: record.partition_id,
             });
         }
-        let leader_recovery_state =
-            LeaderRecoveryState::from_code(record.leader_recovery_state).ok_or(ReplayError::Field {
+        let leader_recovery_state = LeaderRecoveryState::from_code(record.leader_recovery_state)
+            .ok_or(ReplayError::Field {
                 record: "PartitionRecord",
                 field: "LeaderRecoveryState",
                 value: i64::from(record.leader_recovery_state),
@@ -113,7 +115,9 @@ impl Partition {
             isr: nodes(&record.isr),
             removing_replicas: nodes(&record.removing_replicas),
             adding_replicas: nodes(&record.adding_replicas),
-            eligible_leader_replicas: nodes(record.eligible_leader_replicas.as_deref().unwrap_or_default()),
+            eligible_leader_replicas: nodes(
+                record.eligible_leader_replicas.as_deref().unwrap_or_default(),
+            ),
             last_known_elr: nodes(record.last_known_elr.as_deref().unwrap_or_default()),
             leader: NodeId(record.leader),
             leader_recovery_state,
@@ -143,8 +147,8 @@ impl Partition {
         }
     }
 
-    /// The partition after a change. The partition epoch is always bumped, and the leader epoch whenever the record sets a leader, even
-    /// the same one.
+    /// The partition after a change. The partition epoch is always bumped, and the leader epoch
+    /// whenever the record sets a leader, even the same one.
     ///
     /// # Errors
     /// As [`Partition::from_record`].
@@ -194,7 +198,8 @@ impl Partition {
         })
     }
 
-    /// Returns a copy of the partition with its ELR and last known ELR cleared; `None` if both are already empty.
+    /// Returns a copy of the partition with its ELR and last known ELR cleared; `None` if both are
+    /// already empty.
     pub(crate) fn without_eligible_leader_replicas(&self) -> Option<Self> {
         if self.eligible_leader_replicas.is_empty() && self.last_known_elr.is_empty() {
             return None;
@@ -225,7 +230,8 @@ impl Partition {
         self.leader == self.preferred_replica()
     }
 
-    /// Returns the id of the log directory that holds a broker's replica; `None` if the broker has no replica of the partition.
+    /// Returns the id of the log directory that holds a broker's replica; `None` if the broker has
+    /// no replica of the partition.
     #[must_use]
     pub fn directory(&self, broker: NodeId) -> Option<Uuid> {
         let index = self.replicas.iter().position(|replica| *replica == broker)?;

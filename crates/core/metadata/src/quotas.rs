@@ -1,4 +1,5 @@
-//! The client quotas in the metadata image, by entity and quota name, with the values from the metadata records.
+//! The client quotas in the metadata image, by entity and quota name, with the values from the
+//! metadata records.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,10 +9,12 @@ use imbl::OrdMap;
 use crate::changes::{Changes, changed_keys};
 use crate::records::{ClientQuotaRecord, EntityData, MetadataRecord};
 
-/// A quota entity: pairs of an entity type (`user`, `client-id`, `ip`) and a name (`None` for the default), sorted by type.
+/// A quota entity: pairs of an entity type (`user`, `client-id`, `ip`) and a name (`None` for the
+/// default), sorted by type.
 pub type QuotaEntity = BTreeMap<String, Option<String>>;
 
-/// A client quota's floating-point value. Equality is bitwise, so that whole metadata images can be compared for equality.
+/// A client quota's floating-point value. Equality is bitwise, so that whole metadata images can be
+/// compared for equality.
 #[derive(Clone, Copy, Debug)]
 pub struct QuotaValue(pub f64);
 
@@ -48,8 +51,11 @@ impl QuotasImage {
     }
 
     pub(crate) fn set(&mut self, record: &ClientQuotaRecord, changes: &mut Changes) {
-        let entity: QuotaEntity =
-            record.entity.iter().map(|part| (part.entity_type.clone(), part.entity_name.clone())).collect();
+        let entity: QuotaEntity = record
+            .entity
+            .iter()
+            .map(|part| (part.entity_type.clone(), part.entity_name.clone()))
+            .collect();
         changes.quotas.insert(entity.clone());
         if record.remove {
             if let Some(quotas) = self.entities.get_mut(&entity) {
@@ -66,7 +72,8 @@ impl QuotasImage {
                 Arc::make_mut(quotas).insert(record.key.clone(), value);
             }
             None => {
-                self.entities.insert(entity, Arc::new(BTreeMap::from([(record.key.clone(), value)])));
+                self.entities
+                    .insert(entity, Arc::new(BTreeMap::from([(record.key.clone(), value)])));
             }
         }
     }

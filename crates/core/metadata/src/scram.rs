@@ -83,7 +83,8 @@ impl ScramImage {
         record: &RemoveUserScramCredentialRecord,
         changes: &mut Changes,
     ) -> Result<(), ReplayError> {
-        let key = (known("RemoveUserScramCredentialRecord", record.mechanism)?, record.name.clone());
+        let key =
+            (known("RemoveUserScramCredentialRecord", record.mechanism)?, record.name.clone());
         if self.credentials.remove(&key).is_some() {
             changes.scram.insert(key);
         }

@@ -1,4 +1,5 @@
-//! The delegation tokens in the metadata image, each stored as its original `DelegationTokenRecord`.
+//! The delegation tokens in the metadata image, each stored as its original
+//! `DelegationTokenRecord`.
 
 use std::sync::Arc;
 

@@ -9,7 +9,8 @@ use crate::changes::Changes;
 use crate::error::ReplayError;
 use crate::partition::Partition;
 use crate::records::{
-    ClearElrRecord, MetadataRecord, PartitionChangeRecord, PartitionRecord, RemoveTopicRecord, TopicRecord,
+    ClearElrRecord, MetadataRecord, PartitionChangeRecord, PartitionRecord, RemoveTopicRecord,
+    TopicRecord,
 };
 
 /// A topic in the cluster metadata: its name, id and partitions.
@@ -94,27 +95,49 @@ impl TopicsImage {
         self.by_id.is_empty()
     }
 
-    /// All partitions with a replica on a broker. Scans every partition, so it is meant for startup, not for requests.
+    /// All partitions with a replica on a broker. Scans every partition, so it is meant for
+    /// startup, not for requests.
     pub fn partitions_on(
         &self,
         broker: NodeId,
     ) -> impl Iterator<Item = (&Arc<TopicImage>, PartitionIndex, &Arc<Partition>)> {
         self.iter().flat_map(move |topic| {
-            let on_broker = move |(_, partition): &(_, &Arc<Partition>)| partition.replicas.contains(&broker);
-            topic.partitions().filter(on_broker).map(move |(index, partition)| (topic, index, partition))
+            let on_broker =
+                move |(_, partition): &(_, &Arc<Partition>)| partition.replicas.contains(&broker);
+            topic
+                .partitions()
+                .filter(on_broker)
+                .map(move |(index, partition)| (topic, index, partition))
         })
     }
 
-    fn topic_mut(&mut self, id: Uuid, record: &'static str) -> Result<&mut TopicImage, ReplayError> {
-        self.by_id.get_mut(&id).map(Arc::make_mut).ok_or(ReplayError::NoSuchTopic { record, topic_id: id })
+    fn topic_mut(
+        &mut self,
+        id: Uuid,
+        record: &'static str,
+    ) -> Result<&mut TopicImage, ReplayError> {
+        self.by_id
+            .get_mut(&id)
+            .map(Arc::make_mut)
+            .ok_or(ReplayError::NoSuchTopic { record, topic_id: id })
     }
 
-    pub(crate) fn create(&mut self, record: &TopicRecord, changes: &mut Changes) -> Result<(), ReplayError> {
-        if self.by_name.contains_key(record.name.as_str()) || self.by_id.contains_key(&record.topic_id) {
-            return Err(ReplayError::DuplicateTopic { name: record.name.clone(), topic_id: record.topic_id });
+    pub(crate) fn create(
+        &mut self,
+        record: &TopicRecord,
+        changes: &mut Changes,
+    ) -> Result<(), ReplayError> {
+        if self.by_name.contains_key(record.name.as_str())
+            || self.by_id.contains_key(&record.topic_id)
+        {
+            return Err(ReplayError::DuplicateTopic {
+                name: record.name.clone(),
+                topic_id: record.topic_id,
+            });
         }
         let name: Arc<str> = record.name.as_str().into();
-        let topic = TopicImage { name: name.clone(), id: record.topic_id, partitions: OrdMap::new() };
+        let topic =
+            TopicImage { name: name.clone(), id: record.topic_id, partitions: OrdMap::new() };
         self.by_id.insert(record.topic_id, Arc::new(topic));
         self.by_name.insert(name.clone(), record.topic_id);
         changes.topic_created(record.topic_id, name);
@@ -154,10 +177,10 @@ impl TopicsImage {
         record: &RemoveTopicRecord,
         changes: &mut Changes,
     ) -> Result<Arc<TopicImage>, ReplayError> {
-        let topic = self
-            .by_id
-            .remove(&record.topic_id)
-            .ok_or(ReplayError::NoSuchTopic { record: "RemoveTopicRecord", topic_id: record.topic_id })?;
+        let topic = self.by_id.remove(&record.topic_id).ok_or(ReplayError::NoSuchTopic {
+            record: "RemoveTopicRecord",
+            topic_id: record.topic_id,
+        })?;
         self.by_name.remove(&topic.name);
         changes.topic_deleted(&topic);
         Ok(topic)
@@ -181,7 +204,9 @@ impl TopicsImage {
                 .get(&id)
                 .into_iter()
                 .flat_map(|topic| topic.partitions())
-                .filter_map(|(index, partition)| Some((index, partition.without_eligible_leader_replicas()?)))
+                .filter_map(|(index, partition)| {
+                    Some((index, partition.without_eligible_leader_replicas()?))
+                })
                 .collect();
             if cleared.is_empty() {
                 continue;

@@ -1,5 +1,5 @@
-//! Levels of the feature `metadata.version`, which says which records, in which versions, a log may hold
-//! (`org.apache.kafka.server.common.MetadataVersion`).
+//! Levels of the feature `metadata.version`, which says which records, in which versions, a log may
+//! hold (`org.apache.kafka.server.common.MetadataVersion`).
 
 use crate::records::MetadataRecord;
 
@@ -14,7 +14,8 @@ impl MetadataVersion {
     pub const OLDEST_READABLE: MetadataVersion = MetadataVersion(7);
     /// 4.0-IV0, the oldest `metadata.version` that a node supports.
     pub const OLDEST: MetadataVersion = MetadataVersion(22);
-    /// The `metadata.version` of a new cluster: 4.3-IV0, which earlier Headwater releases and Kafka 4.3 also support.
+    /// The `metadata.version` of a new cluster: 4.3-IV0, which earlier Headwater releases and Kafka
+    /// 4.3 also support.
     pub const DEFAULT: MetadataVersion = MetadataVersion(30);
     /// 4.4-IV2, the newest level that a node serves.
     pub const LATEST: MetadataVersion = MetadataVersion(33);
@@ -22,7 +23,11 @@ impl MetadataVersion {
     /// The metadata version of a feature level, if this release can read its records.
     #[must_use]
     pub const fn from_level(level: i16) -> Option<Self> {
-        if level >= Self::OLDEST_READABLE.0 && level <= Self::LATEST.0 { Some(Self(level)) } else { None }
+        if level >= Self::OLDEST_READABLE.0 && level <= Self::LATEST.0 {
+            Some(Self(level))
+        } else {
+            None
+        }
     }
 
     /// Kafka's name of the level, such as `4.3-IV0`.
@@ -43,7 +48,9 @@ impl MetadataVersion {
     pub fn from_name(name: &str) -> Option<Self> {
         let levels = || (Self::OLDEST_READABLE.0..=Self::LATEST.0).rev().map(Self);
         levels().find(|level| level.name() == name).or_else(|| {
-            levels().find(|level| level.name().split_once("-IV").is_some_and(|(release, _)| release == name))
+            levels().find(|level| {
+                level.name().split_once("-IV").is_some_and(|(release, _)| release == name)
+            })
         })
     }
 
@@ -111,8 +118,8 @@ impl MetadataVersion {
         }
     }
 
-    /// Whether a downgrade from `higher` to this level could lose metadata, because a later level up to `higher` added a record or a
-    /// field (`MetadataVersion.checkIfMetadataChanged`).
+    /// Whether a downgrade from `higher` to this level could lose metadata, because a later level
+    /// up to `higher` added a record or a field (`MetadataVersion.checkIfMetadataChanged`).
     #[must_use]
     pub fn loses_records_of(self, higher: MetadataVersion) -> bool {
         const CHANGED: [i16; 11] = [7, 8, 11, 13, 14, 15, 17, 23, 30, 32, 33];
@@ -133,12 +140,15 @@ impl MetadataVersion {
         }
     }
 
-    /// The version in which a record is written at this level: the lowest that can represent it, so that older readers understand it.
+    /// The version in which a record is written at this level: the lowest that can represent it, so
+    /// that older readers understand it.
     #[must_use]
     pub fn record_version(self, record: &MetadataRecord) -> i16 {
         match record {
             MetadataRecord::RegisterBroker(_) => self.register_broker_record(),
-            MetadataRecord::Partition(_) | MetadataRecord::PartitionChange(_) => self.partition_record(),
+            MetadataRecord::Partition(_) | MetadataRecord::PartitionChange(_) => {
+                self.partition_record()
+            }
             MetadataRecord::BrokerRegistrationChange(change) => {
                 if change.cordoned_log_dirs.is_some() {
                     3

@@ -67,12 +67,19 @@ pub struct Limit {
 /// The user or client id of a quota entity: absent, the default, or a name.
 type Part<'a> = Option<Option<&'a str>>;
 
-fn quota(quotas: &QuotasImage, kind: QuotaKind, user: Part<'_>, client_id: Part<'_>) -> Option<f64> {
+fn quota(
+    quotas: &QuotasImage,
+    kind: QuotaKind,
+    user: Part<'_>,
+    client_id: Part<'_>,
+) -> Option<f64> {
     let parts = [("user", user), ("client-id", client_id)];
-    let named =
-        parts.into_iter().filter_map(|(kind, part)| Some((kind.to_owned(), part?.map(str::to_owned))));
+    let named = parts
+        .into_iter()
+        .filter_map(|(kind, part)| Some((kind.to_owned(), part?.map(str::to_owned))));
     let entity: QuotaEntity = named.collect();
-    // Ignore NaN and non-positive quotas. Kafka's controller accepts NaN, and its brokers do not throttle for it.
+    // Ignore NaN and non-positive quotas. Kafka's controller accepts NaN, and its brokers do not
+    // throttle for it.
     Some(quotas.of(&entity)?.get(kind.key())?.0).filter(|value| *value > 0.0)
 }
 
@@ -91,7 +98,8 @@ pub fn limit(quotas: &QuotasImage, kind: QuotaKind, user: &str, client_id: &str)
         let value = with_client(user_part).filter(|_| !user.is_empty() && !client_id.is_empty());
         shared(value, user, client_id)
     };
-    let alone = |user_part: Part<'_>| shared(of(user_part, None).filter(|_| !user.is_empty()), user, "");
+    let alone =
+        |user_part: Part<'_>| shared(of(user_part, None).filter(|_| !user.is_empty()), user, "");
     let of_client = || shared(with_client(None).filter(|_| !client_id.is_empty()), "", client_id);
     both(own_user)
         .or_else(|| alone(own_user))
@@ -100,7 +108,8 @@ pub fn limit(quotas: &QuotasImage, kind: QuotaKind, user: &str, client_id: &str)
         .or_else(of_client)
 }
 
-/// The connection creation rate quotas by IP address. The key `None` is the default for all other addresses.
+/// The connection creation rate quotas by IP address. The key `None` is the default for all other
+/// addresses.
 #[must_use]
 pub fn connection_rates(quotas: &QuotasImage) -> BTreeMap<Option<String>, f64> {
     let of_addresses = quotas.iter().filter_map(|(entity, values)| {
@@ -119,15 +128,18 @@ mod tests {
 
     const DEFAULT: &str = "<default>";
 
-    /// Builds produce quotas from (user, client id, limit) tuples. An empty user or client id is omitted from the quota entity.
+    /// Builds produce quotas from (user, client id, limit) tuples. An empty user or client id is
+    /// omitted from the quota entity.
     fn image(quotas: &[(&str, &str, f64)]) -> QuotasImage {
         let mut image = Image::default();
         for (user, client_id, value) in quotas {
             let parts = [("user", *user), ("client-id", *client_id)];
             let entity =
-                parts.into_iter().filter(|(_, name)| !name.is_empty()).map(|(kind, name)| EntityData {
-                    entity_type: kind.to_owned(),
-                    entity_name: Some(name.to_owned()).filter(|name| name != DEFAULT),
+                parts.into_iter().filter(|(_, name)| !name.is_empty()).map(|(kind, name)| {
+                    EntityData {
+                        entity_type: kind.to_owned(),
+                        entity_name: Some(name.to_owned()).filter(|name| name != DEFAULT),
+                    }
                 });
             let (entity, key) = (entity.collect(), QuotaKind::Produce.key().to_owned());
             let record = ClientQuotaRecord { entity, key, value: *value, remove: false };
@@ -156,10 +168,17 @@ mod tests {
         let shared = ["u/c", "u/c", "u/", "u/c", "u/c", "u/", "/c", "/c"];
         for (first, shared) in shared.iter().enumerate() {
             let quotas = image(&all[first..]);
-            assert_eq!(found(&quotas, "u", "c"), Some((all[first].2, (*shared).to_owned())), "{first}");
+            assert_eq!(
+                found(&quotas, "u", "c"),
+                Some((all[first].2, (*shared).to_owned())),
+                "{first}"
+            );
         }
         assert_eq!(found(&image(&[]), "u", "c"), None);
-        assert_eq!(found(&image(&[("v", "c", 1.0), ("u", "d", 1.0), ("", "d", 1.0)]), "u", "c"), None);
+        assert_eq!(
+            found(&image(&[("v", "c", 1.0), ("u", "d", 1.0), ("", "d", 1.0)]), "u", "c"),
+            None
+        );
         assert_eq!(limit(&image(&all), QuotaKind::Fetch, "u", "c"), None, "another kind");
     }
 }

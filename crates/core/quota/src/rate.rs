@@ -1,4 +1,5 @@
-//! A windowed rate and its throttle time (`org.apache.kafka.common.metrics.stats.Rate`, `QuotaUtils`).
+//! A windowed rate and its throttle time (`org.apache.kafka.common.metrics.stats.Rate`,
+//! `QuotaUtils`).
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -77,7 +78,8 @@ impl Rate {
             return Duration::ZERO;
         }
         let wait_ms = (rate - limit) / limit * self.measured_ms(windows, now_ms);
-        // Cap the throttle time at `i32::MAX` milliseconds, because the Kafka protocol field is a 32-bit integer.
+        // Cap the throttle time at `i32::MAX` milliseconds, because the Kafka protocol field is a
+        // 32-bit integer.
         Duration::from_millis(wait_ms.min(f64::from(i32::MAX)).round() as u64)
     }
 
@@ -85,7 +87,13 @@ impl Rate {
     ///
     /// # Errors
     /// The throttle time, if the value would exceed the limit.
-    pub fn take(&mut self, windows: Windows, value: f64, limit: f64, now_ms: u64) -> Result<(), Duration> {
+    pub fn take(
+        &mut self,
+        windows: Windows,
+        value: f64,
+        limit: f64,
+        now_ms: u64,
+    ) -> Result<(), Duration> {
         self.record(windows, value, now_ms);
         let wait = self.excess(windows, limit, now_ms);
         if wait.is_zero() {
@@ -95,7 +103,8 @@ impl Rate {
         Err(wait)
     }
 
-    /// Whether all samples have expired, so that this rate tracker is in the same state as a newly created one.
+    /// Whether all samples have expired, so that this rate tracker is in the same state as a newly
+    /// created one.
     pub fn is_idle(&mut self, windows: Windows, now_ms: u64) -> bool {
         self.forget(windows, now_ms);
         self.samples.is_empty()
@@ -109,8 +118,8 @@ impl Rate {
         }
     }
 
-    /// Returns the time span over which the rate is averaged. It is at least the length of all quota windows but one, which allows a
-    /// burst after an idle period.
+    /// Returns the time span over which the rate is averaged. It is at least the length of all
+    /// quota windows but one, which allows a burst after an idle period.
     fn measured_ms(&self, windows: Windows, now_ms: u64) -> f64 {
         let begun_ms = self.samples.front().map_or(now_ms, |sample| sample.begun_ms);
         let elapsed_ms = now_ms.saturating_sub(begun_ms);

@@ -1,6 +1,7 @@
-//! A token bucket quota, which rejects requests when it is exhausted (`org.apache.kafka.common.metrics.stats.TokenBucket`, KIP-599).
-//! Unused tokens accumulate for at most the total length of all quota windows. A client with a non-negative balance may take any number
-//! at once, and must then wait until the balance is back to zero.
+//! A token bucket quota, which rejects requests when it is exhausted
+//! (`org.apache.kafka.common.metrics.stats.TokenBucket`, KIP-599). Unused tokens accumulate for at
+//! most the total length of all quota windows. A client with a non-negative balance may take any
+//! number at once, and must then wait until the balance is back to zero.
 
 use std::time::Duration;
 
@@ -32,7 +33,8 @@ impl TokenBucket {
         self.tokens -= count;
     }
 
-    /// The throttle time: how long the bucket needs to refill from a negative token balance to zero.
+    /// The throttle time: how long the bucket needs to refill from a negative token balance to
+    /// zero.
     pub fn debt(&mut self, windows: Windows, limit: f64, now_ms: i64) -> Duration {
         self.refill(windows, limit, now_ms);
         let wait_ms = (-self.tokens / limit * 1e3).clamp(0.0, f64::from(i32::MAX));

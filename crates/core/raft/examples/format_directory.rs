@@ -1,5 +1,6 @@
-//! Formats a directory for a single node: `format_directory DIR CLUSTER_ID NODE_ID DIRECTORY_ID CONTROLLER_PORT|static`.
-//! The quorum's conformance script lets Apache Kafka start on what it writes.
+//! Formats a directory for a single node: `format_directory DIR CLUSTER_ID NODE_ID DIRECTORY_ID
+//! CONTROLLER_PORT|static`. The quorum's conformance script lets Apache Kafka start on what it
+//! writes.
 
 use std::path::Path;
 
@@ -29,7 +30,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             max_kraft_version: 1,
         }])),
     };
-    let metadata_version = FeatureLevelRecord { name: "metadata.version".to_owned(), feature_level: 30 };
+    let metadata_version =
+        FeatureLevelRecord { name: "metadata.version".to_owned(), feature_level: 30 };
     let format = Format {
         cluster_id,
         node_id,

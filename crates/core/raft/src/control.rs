@@ -1,7 +1,9 @@
-//! The control records that Raft writes to the metadata log between metadata records, such as leader changes and voter sets.
+//! The control records that Raft writes to the metadata log between metadata records, such as
+//! leader changes and voter sets.
 //!
-//! A control record's key holds its type, and its value is a separately versioned message. [`LeaderChangeMessage`] is written in version
-//! 0 under both `kraft.version` 0 and 1, as in Apache Kafka 4.3.
+//! A control record's key holds its type, and its value is a separately versioned message.
+//! [`LeaderChangeMessage`] is written in version 0 under both `kraft.version` 0 and 1, as in Apache
+//! Kafka 4.3.
 
 use std::fmt;
 
@@ -30,7 +32,8 @@ pub enum ControlRecord {
     LeaderChange {
         /// The leader of the epoch.
         leader_id: NodeId,
-        /// The node ids of all voters when the leader was elected, whether or not they voted for it.
+        /// The node ids of all voters when the leader was elected, whether or not they voted for
+        /// it.
         voters: Vec<NodeId>,
         /// The voters that voted for the leader.
         granting_voters: Vec<NodeId>,
@@ -82,8 +85,8 @@ impl From<DecodeError> for ControlError {
     }
 }
 
-/// Builds the LeaderChange control batch that starts a leader epoch. `quorum` adds `kraft.version` and the voter set if the log lacks
-/// them (KIP-853).
+/// Builds the LeaderChange control batch that starts a leader epoch. `quorum` adds `kraft.version`
+/// and the voter set if the log lacks them (KIP-853).
 pub(crate) fn begin_epoch_batch(
     now_ms: i64,
     leader_id: NodeId,
@@ -107,7 +110,11 @@ pub(crate) fn begin_epoch_batch(
 }
 
 /// Builds the control batch that changes the voter set and, optionally, `kraft.version` (KIP-853).
-pub(crate) fn voters_batch(now_ms: i64, version: Option<KRaftVersion>, voters: &VoterSet) -> Vec<u8> {
+pub(crate) fn voters_batch(
+    now_ms: i64,
+    version: Option<KRaftVersion>,
+    voters: &VoterSet,
+) -> Vec<u8> {
     let mut batch = BatchBuilder::new(BatchOptions { control: true, ..BatchOptions::default() });
     match version {
         Some(version) => append_quorum(&mut batch, now_ms, version, Some(voters)),
@@ -116,7 +123,8 @@ pub(crate) fn voters_batch(now_ms: i64, version: Option<KRaftVersion>, voters: &
     batch.build()
 }
 
-/// Appends a snapshot's header record and, for `kraft.version` 1, the version and voters records. Returns the number of records.
+/// Appends a snapshot's header record and, for `kraft.version` 1, the version and voters records.
+/// Returns the number of records.
 pub(crate) fn append_snapshot_header(
     batch: &mut BatchBuilder,
     now_ms: i64,
@@ -137,7 +145,12 @@ pub(crate) fn append_snapshot_footer(batch: &mut BatchBuilder, now_ms: i64) {
     append(batch, now_ms, ControlType::SnapshotFooter, |w| footer.encode(w, VERSION));
 }
 
-fn append_quorum(batch: &mut BatchBuilder, now_ms: i64, version: KRaftVersion, voters: Option<&VoterSet>) {
+fn append_quorum(
+    batch: &mut BatchBuilder,
+    now_ms: i64,
+    version: KRaftVersion,
+    voters: Option<&VoterSet>,
+) {
     let record = KRaftVersionRecord { version: VERSION, kraft_version: version.level() };
     append(batch, now_ms, ControlType::KRaftVersion, |w| record.encode(w, VERSION));
     if let Some(voters) = voters {
@@ -170,7 +183,9 @@ pub fn decode_batch(batch: &BatchView<'_>) -> Result<Vec<ControlRecord>, Control
     let mut space = Vec::new();
     for record in batch.records(&mut Scratch::new(), &mut space, MAX_RECORDS_BYTES)? {
         let record = record?;
-        let (Some(key), Some(value)) = (record.key, record.value) else { return Err(ControlError::Missing) };
+        let (Some(key), Some(value)) = (record.key, record.value) else {
+            return Err(ControlError::Missing);
+        };
         records.push(decode(key, value)?);
     }
     Ok(records)
@@ -180,7 +195,8 @@ fn decode(key: &[u8], value: &[u8]) -> Result<ControlRecord, ControlError> {
     let mut r = Reader::new(value);
     Ok(match ControlType::from_key(key) {
         Some(ControlType::LeaderChange) => {
-            // Decode the LeaderChange message with the version stored in it, because later versions add fields to the voters.
+            // Decode the LeaderChange message with the version stored in it, because later versions
+            // add fields to the voters.
             let message = LeaderChangeMessage::decode(&mut r, version_of(value)?)?;
             let ids = |voters: Vec<leader_change_message::Voter>| {
                 voters.iter().map(|v| NodeId(v.voter_id)).collect()
@@ -237,7 +253,8 @@ fn voters_record(voters: &VoterSet) -> VotersRecord {
 }
 
 fn voter_set(record: VotersRecord) -> VoterSet {
-    let endpoint = |e: voters_record::Endpoint| Endpoint { name: e.name, host: e.host, port: e.port };
+    let endpoint =
+        |e: voters_record::Endpoint| Endpoint { name: e.name, host: e.host, port: e.port };
     VoterSet::new(record.voters.into_iter().map(|voter| VoterNode {
         key: ReplicaKey::new(NodeId(voter.voter_id), voter.voter_directory_id),
         endpoints: voter.endpoints.into_iter().map(endpoint).collect(),

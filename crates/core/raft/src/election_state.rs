@@ -1,9 +1,10 @@
-//! `quorum-state`: the file in which a replica remembers its epoch, its vote and the leader it knows
-//! (`QuorumStateData`, `FileQuorumStateStore`).
+//! `quorum-state`: the file in which a replica remembers its epoch, its vote and the leader it
+//! knows (`QuorumStateData`, `FileQuorumStateStore`).
 //!
-//! Data version 0 is used with `kraft.version` 0 and has three extra fields that Kafka writes but never reads. Version 1 is used with
-//! `kraft.version` 1 and adds the voted candidate's directory id. A replica that loses this file may vote twice in one epoch, so the file
-//! is replaced atomically and synced before any action that depends on it.
+//! Data version 0 is used with `kraft.version` 0 and has three extra fields that Kafka writes but
+//! never reads. Version 1 is used with `kraft.version` 1 and adds the voted candidate's directory
+//! id. A replica that loses this file may vote twice in one epoch, so the file is replaced
+//! atomically and synced before any action that depends on it.
 
 use std::fmt::Write as _;
 
@@ -15,7 +16,8 @@ use crate::voters::{KRaftVersion, ReplicaKey};
 
 /// The file name within the metadata log's directory.
 pub const FILE_NAME: &str = "quorum-state";
-/// The temporary file to which a new election state is written before it is renamed to [`FILE_NAME`].
+/// The temporary file to which a new election state is written before it is renamed to
+/// [`FILE_NAME`].
 pub const TEMPORARY_FILE_NAME: &str = "quorum-state.tmp";
 
 /// A replica's vote and known leader in an epoch.
@@ -55,9 +57,14 @@ impl ElectionState {
         Self { epoch, leader_id: None, voted: None }
     }
 
-    /// The content of the file, one line of JSON as Kafka writes it. `voters` appear in data version 0 only.
+    /// The content of the file, one line of JSON as Kafka writes it. `voters` appear in data
+    /// version 0 only.
     #[must_use]
-    pub fn to_file(self, version: KRaftVersion, voters: impl IntoIterator<Item = NodeId>) -> String {
+    pub fn to_file(
+        self,
+        version: KRaftVersion,
+        voters: impl IntoIterator<Item = NodeId>,
+    ) -> String {
         let leader = self.leader_id.unwrap_or(NodeId::NONE);
         let voted = self.voted.map_or(NodeId::NONE, |key| key.node_id);
         let mut text = String::new();
@@ -67,7 +74,11 @@ impl ElectionState {
             text.push_str("\"clusterId\":\"\",");
         }
         // Ignore the result of `write!`, because writing to a `String` cannot fail.
-        let _ = write!(text, "\"leaderId\":{leader},\"leaderEpoch\":{},\"votedId\":{voted}", self.epoch);
+        let _ = write!(
+            text,
+            "\"leaderId\":{leader},\"leaderEpoch\":{},\"votedId\":{voted}",
+            self.epoch
+        );
         match version {
             KRaftVersion::V0 => {
                 text.push_str(",\"appliedOffset\":0,\"currentVoters\":[");
@@ -89,9 +100,11 @@ impl ElectionState {
     /// Parses a `quorum-state` file of data version 0 or 1.
     ///
     /// # Errors
-    /// Names the missing or invalid field. A replica with a corrupt file must not start, because its vote is unknown.
+    /// Names the missing or invalid field. A replica with a corrupt file must not start, because
+    /// its vote is unknown.
     pub fn from_file(text: &str) -> Result<ElectionState, QuorumStateError> {
-        let json: Value = serde_json::from_str(text).map_err(|cause| QuorumStateError::Json { cause })?;
+        let json: Value =
+            serde_json::from_str(text).map_err(|cause| QuorumStateError::Json { cause })?;
         let data_version = integer(&json, "data_version", i64::from(i16::MAX))?;
         if !(0..=1).contains(&data_version) {
             return Err(QuorumStateError::UnknownVersion { data_version });
@@ -127,10 +140,13 @@ fn node(json: &Value, field: &'static str) -> Result<Option<NodeId>, QuorumState
 
 fn directory(json: &Value) -> Result<Uuid, QuorumStateError> {
     match json.get("votedDirectoryId") {
-        Some(Value::String(text)) => text.parse().map_err(|cause| QuorumStateError::DirectoryId { cause }),
-        Some(other) => {
-            Err(QuorumStateError::InvalidField { field: "votedDirectoryId", value: other.to_string() })
+        Some(Value::String(text)) => {
+            text.parse().map_err(|cause| QuorumStateError::DirectoryId { cause })
         }
+        Some(other) => Err(QuorumStateError::InvalidField {
+            field: "votedDirectoryId",
+            value: other.to_string(),
+        }),
         None => Err(QuorumStateError::MissingField { field: "votedDirectoryId" }),
     }
 }
@@ -179,7 +195,10 @@ mod tests {
             (r#"{"data_version":1,"leaderEpoch":-1}"#, "leaderEpoch -1 is negative"),
             (r#"{"data_version":1,"leaderEpoch":1,"leaderId":-2}"#, "leaderId is -2"),
             (r#"{"data_version":1,"leaderEpoch":1,"leaderId":1}"#, "votedId is missing"),
-            (r#"{"data_version":1,"leaderEpoch":1,"leaderId":1,"votedId":1}"#, "votedDirectoryId is missing"),
+            (
+                r#"{"data_version":1,"leaderEpoch":1,"leaderId":1,"votedId":1}"#,
+                "votedDirectoryId is missing",
+            ),
             (
                 r#"{"data_version":1,"leaderEpoch":99999999999,"leaderId":1,"votedId":1}"#,
                 "leaderEpoch is 99999999999",

@@ -1,8 +1,8 @@
 //! The files of a newly formatted log directory (`org.apache.kafka.metadata.storage.Formatter`).
 //!
-//! Every log directory gets `meta.properties` and [`BOOTSTRAP_FILE_NAME`]. With kraft.version 1, a controller's metadata log also gets
-//! a checkpoint at offset 0 with the initial voters. With static voters (kraft.version 0), the metadata log's directory is created at
-//! the first start.
+//! Every log directory gets `meta.properties` and [`BOOTSTRAP_FILE_NAME`]. With kraft.version 1, a
+//! controller's metadata log also gets a checkpoint at offset 0 with the initial voters. With
+//! static voters (kraft.version 0), the metadata log's directory is created at the first start.
 
 use headwater_base::{NodeId, Uuid};
 
@@ -20,8 +20,8 @@ pub struct Format<'a> {
     pub cluster_id: &'a str,
     /// `node.id`.
     pub node_id: NodeId,
-    /// The encoded metadata records with which the first active controller initializes the metadata log. The `metadata.version` record
-    /// comes first.
+    /// The encoded metadata records with which the first active controller initializes the metadata
+    /// log. The `metadata.version` record comes first.
     pub bootstrap_records: &'a [Vec<u8>],
     /// The first voters, for kraft.version 1; `None` for static voters or a node that joins later.
     pub initial_voters: Option<&'a VoterSet>,
@@ -39,10 +39,11 @@ pub struct FormattedFile {
 }
 
 impl Format<'_> {
-    /// The files of one log directory, in the order in which they are to be made durable: `meta.properties` comes last,
-    /// so a directory that has it is complete.
+    /// The files of one log directory, in the order in which they are to be made durable:
+    /// `meta.properties` comes last, so a directory that has it is complete.
     ///
-    /// `holds_metadata_log` is true for the directory of `metadata.log.dir` on a node that is a controller.
+    /// `holds_metadata_log` is true for the directory of `metadata.log.dir` on a node that is a
+    /// controller.
     #[must_use]
     pub fn files(&self, directory_id: Uuid, holds_metadata_log: bool) -> Vec<FormattedFile> {
         let mut files = Vec::new();
@@ -128,9 +129,12 @@ mod tests {
     #[test]
     fn meta_properties_are_kafkas() {
         let text = meta_properties("MkU3OEVBNTcwNTJENDM2Qg", NodeId(1), Uuid::ONE);
-        let expected = "#\nnode.id=1\ndirectory.id=AAAAAAAAAAAAAAAAAAAAAQ\nversion=1\ncluster.id=MkU3OEVBNTcwNTJENDM2Qg\n";
+        let expected = "#\nnode.id=1\ndirectory.id=AAAAAAAAAAAAAAAAAAAAAQ\nversion=1\n\
+                        cluster.id=MkU3OEVBNTcwNTJENDM2Qg\n";
         assert_eq!(text, expected);
-        assert!(meta_properties(" a=b\\", NodeId(1), Uuid::ONE).ends_with("cluster.id=\\ a\\=b\\\\\n"));
+        assert!(
+            meta_properties(" a=b\\", NodeId(1), Uuid::ONE).ends_with("cluster.id=\\ a\\=b\\\\\n")
+        );
     }
 
     #[test]
@@ -143,11 +147,15 @@ mod tests {
             initial_voters,
             now_ms: 5,
         };
-        let names = |files: Vec<FormattedFile>| files.into_iter().map(|file| file.path).collect::<Vec<_>>();
+        let names =
+            |files: Vec<FormattedFile>| files.into_iter().map(|file| file.path).collect::<Vec<_>>();
         let plain = ["bootstrap.checkpoint", "meta.properties"];
         let checkpoint = "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
         assert_eq!(names(format(None).files(Uuid::ONE, true)), plain);
         assert_eq!(names(format(Some(&voters)).files(Uuid::ONE, false)), plain);
-        assert_eq!(names(format(Some(&voters)).files(Uuid::ONE, true)), [checkpoint, plain[0], plain[1]]);
+        assert_eq!(
+            names(format(Some(&voters)).files(Uuid::ONE, true)),
+            [checkpoint, plain[0], plain[1]]
+        );
     }
 }

@@ -1,7 +1,7 @@
 //! The voters and `kraft.version` by offset (`VoterSetHistory`, `KRaftControlRecordStateMachine`).
 //!
-//! A change of the voter set or `kraft.version` takes effect as soon as it is appended, so log truncation must undo it. A snapshot stores
-//! both as of its end offset.
+//! A change of the voter set or `kraft.version` takes effect as soon as it is appended, so log
+//! truncation must undo it. A snapshot stores both as of its end offset.
 
 use headwater_base::Offset;
 use headwater_records::BatchView;
@@ -15,13 +15,15 @@ use crate::voters::{KRaftVersion, VoterSet};
 pub struct Membership {
     /// The finalized `kraft.version`.
     pub kraft_version: KRaftVersion,
-    /// The quorum's voters: the statically configured ones with `kraft.version` 0, otherwise those in the metadata log.
+    /// The quorum's voters: the statically configured ones with `kraft.version` 0, otherwise those
+    /// in the metadata log.
     pub voters: VoterSet,
 }
 
 #[derive(Clone, Debug)]
 pub struct VoterHistory {
-    /// The voter sets, each with the log end offset from which it applies. Sorted by offset, and never empty.
+    /// The voter sets, each with the log end offset from which it applies. Sorted by offset, and
+    /// never empty.
     entries: Vec<(Offset, Membership)>,
 }
 
@@ -30,7 +32,8 @@ fn version(level: i16) -> Result<KRaftVersion, ControlError> {
 }
 
 impl VoterHistory {
-    /// Creates a voter history that starts with the static voters of `controller.quorum.voters`, which may be empty.
+    /// Creates a voter history that starts with the static voters of `controller.quorum.voters`,
+    /// which may be empty.
     #[must_use]
     pub fn new(static_voters: VoterSet) -> Self {
         let first = Membership { kraft_version: KRaftVersion::V0, voters: static_voters };
@@ -41,14 +44,19 @@ impl VoterHistory {
     ///
     /// # Errors
     /// If the snapshot's `kraft.version` is unknown. The history is then unchanged.
-    pub fn restart_at(&mut self, end_offset: Offset, header: SnapshotHeader) -> Result<(), ControlError> {
+    pub fn restart_at(
+        &mut self,
+        end_offset: Offset,
+        header: SnapshotHeader,
+    ) -> Result<(), ControlError> {
         let kraft_version = version(header.kraft_version.unwrap_or(0))?;
         let voters = header.voters.unwrap_or_else(|| self.entries[0].1.voters.clone());
         self.entries = vec![(end_offset, Membership { kraft_version, voters })];
         Ok(())
     }
 
-    /// Reads the next batch of the log, and records any change that it makes to the voter set or `kraft.version`.
+    /// Reads the next batch of the log, and records any change that it makes to the voter set or
+    /// `kraft.version`.
     ///
     /// # Errors
     /// When it is a control batch that cannot be read.
@@ -77,7 +85,8 @@ impl VoterHistory {
         self.entries.push((end_offset, membership));
     }
 
-    /// Discards the voter set changes whose records were removed when the log was truncated to `end_offset`.
+    /// Discards the voter set changes whose records were removed when the log was truncated to
+    /// `end_offset`.
     pub(crate) fn truncate_to(&mut self, end_offset: Offset) {
         self.entries.truncate(self.index_at(end_offset) + 1);
     }
@@ -95,8 +104,8 @@ impl VoterHistory {
         &self.entries[self.entries.len() - 1].1
     }
 
-    /// The end offset of the batch that last changed the voter set. It is 0 for static voters, and for voters from the bootstrap
-    /// checkpoint at offset 0, which is never replicated.
+    /// The end offset of the batch that last changed the voter set. It is 0 for static voters, and
+    /// for voters from the bootstrap checkpoint at offset 0, which is never replicated.
     pub(crate) fn changed_at(&self) -> Offset {
         self.entries[self.entries.len() - 1].0
     }

@@ -10,21 +10,24 @@ use crate::snapshot::retention::SnapshotInfo;
 pub struct LogFailure {
     /// The error message.
     pub why: String,
-    /// The failure is transient, as with a full disk: the log is unchanged and may accept the next write.
+    /// The failure is transient, as with a full disk: the log is unchanged and may accept the next
+    /// write.
     pub is_passing: bool,
 }
 
-/// The Raft state machine's interface to its log and snapshots. Syncs and reads are slow, so the state machine requests them as
-/// [`Action`](crate::Action)s instead of calling methods.
+/// The Raft state machine's interface to its log and snapshots. Syncs and reads are slow, so the
+/// state machine requests them as [`Action`](crate::Action)s instead of calling methods.
 pub trait RaftLog {
     /// The log start offset.
     fn start_offset(&self) -> Offset;
 
-    /// The log end offset and the last record's epoch. An empty log has the epoch of the latest snapshot, or 0 without one.
+    /// The log end offset and the last record's epoch. An empty log has the epoch of the latest
+    /// snapshot, or 0 without one.
     fn end(&self) -> LogEnd;
 
-    /// Returns the largest leader epoch in the log that is at most `epoch`, and its end offset. If `epoch` is older than all epochs in
-    /// the log, the offset is the log start offset. Returns `None` if it is newer than all of them.
+    /// Returns the largest leader epoch in the log that is at most `epoch`, and its end offset. If
+    /// `epoch` is older than all epochs in the log, the offset is the log start offset. Returns
+    /// `None` if it is newer than all of them.
     fn end_of_epoch(&self, epoch: LeaderEpoch) -> Option<LogEnd>;
 
     /// The snapshots at or after the log start offset, in ascending order.

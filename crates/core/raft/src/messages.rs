@@ -75,7 +75,8 @@ impl Response {
     }
 }
 
-/// Returns a list's only element, or `None` if its length is not 1. Raft messages must contain exactly one topic and one partition.
+/// Returns a list's only element, or `None` if its length is not 1. Raft messages must contain
+/// exactly one topic and one partition.
 pub(crate) fn only<T>(list: &[T]) -> Option<&T> {
     match list {
         [one] => Some(one),
@@ -83,7 +84,8 @@ pub(crate) fn only<T>(list: &[T]) -> Option<&T> {
     }
 }
 
-/// Converts a list of listeners between message types, each of which has its own struct for name, host and port.
+/// Converts a list of listeners between message types, each of which has its own struct for name,
+/// host and port.
 macro_rules! listeners {
     ($from:expr => $to:ident) => {
         $from
@@ -94,7 +96,8 @@ macro_rules! listeners {
 }
 pub(crate) use listeners;
 
-/// The metadata partition's entry in a Vote, BeginQuorumEpoch or EndQuorumEpoch message; `None` unless it is the only partition.
+/// The metadata partition's entry in a Vote, BeginQuorumEpoch or EndQuorumEpoch message; `None`
+/// unless it is the only partition.
 macro_rules! the_partition {
     ($message:expr) => {
         $crate::messages::only(&$message.topics)

@@ -6,13 +6,14 @@ use std::fmt;
 use headwater_base::config::host_port::HostPort;
 use headwater_base::{NodeId, Uuid};
 
-/// A replica of the metadata log: a node and, where it is known, the directory that holds the log. A node whose disk
-/// was replaced is another replica (`org.apache.kafka.raft.ReplicaKey`).
+/// A replica of the metadata log: a node and, where it is known, the directory that holds the log.
+/// A node whose disk was replaced is another replica (`org.apache.kafka.raft.ReplicaKey`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ReplicaKey {
     /// `node.id`.
     pub node_id: NodeId,
-    /// `directory.id` of the metadata log directory; [`Uuid::ZERO`] where it is not known (kraft.version 0).
+    /// `directory.id` of the metadata log directory; [`Uuid::ZERO`] where it is not known
+    /// (kraft.version 0).
     pub directory_id: Uuid,
 }
 
@@ -23,7 +24,8 @@ impl ReplicaKey {
         Self { node_id, directory_id }
     }
 
-    /// Whether this key matches `replica`. A key without a directory id matches every replica of its node.
+    /// Whether this key matches `replica`. A key without a directory id matches every replica of
+    /// its node.
     #[must_use]
     pub fn names(self, replica: ReplicaKey) -> bool {
         self.node_id == replica.node_id
@@ -37,7 +39,8 @@ impl fmt::Display for ReplicaKey {
     }
 }
 
-/// The feature level `kraft.version`: 0 has a fixed voter set in the configuration, 1 keeps it in the log.
+/// The feature level `kraft.version`: 0 has a fixed voter set in the configuration, 1 keeps it in
+/// the log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum KRaftVersion {
     /// Voters come from `controller.quorum.voters`.
@@ -82,7 +85,8 @@ pub struct Endpoint {
 impl Endpoint {
     /// Returns the host and port of the endpoint whose listener name is `listener`.
     pub(crate) fn address_on(endpoints: &[Endpoint], listener: &str) -> Option<HostPort> {
-        let endpoint = endpoints.iter().find(|endpoint| endpoint.name.eq_ignore_ascii_case(listener))?;
+        let endpoint =
+            endpoints.iter().find(|endpoint| endpoint.name.eq_ignore_ascii_case(listener))?;
         Some(HostPort { host: endpoint.host.clone(), port: endpoint.port })
     }
 }
@@ -112,7 +116,9 @@ impl VoterNode {
 
     /// Equality that ignores the order of listeners, which Kafka does not preserve.
     pub(crate) fn is_same(&self, other: &VoterNode) -> bool {
-        let facts = |it: &VoterNode| (it.key, it.min_kraft_version, it.max_kraft_version, it.endpoints.len());
+        let facts = |it: &VoterNode| {
+            (it.key, it.min_kraft_version, it.max_kraft_version, it.endpoints.len())
+        };
         facts(self) == facts(other)
             && self.endpoints.iter().all(|endpoint| other.endpoints.contains(endpoint))
     }
@@ -158,7 +164,8 @@ impl VoterSet {
         self.voters.get(&node_id)
     }
 
-    /// True if this replica votes. A voter whose directory is not known (kraft.version 0) is matched by its id alone.
+    /// True if this replica votes. A voter whose directory is not known (kraft.version 0) is
+    /// matched by its id alone.
     #[must_use]
     pub fn contains(&self, key: ReplicaKey) -> bool {
         self.get(key.node_id).is_some_and(|voter| voter.key.names(key))
@@ -179,9 +186,12 @@ impl VoterSet {
         votes * 2 > self.len()
     }
 
-    /// Returns the highest value, such as a log end offset, that a majority of voters have reached. `of` gives each voter's value. `None`
-    /// if there are no voters.
-    pub(crate) fn reached_by_majority<T: Ord + Copy>(&self, of: impl Fn(&VoterNode) -> T) -> Option<T> {
+    /// Returns the highest value, such as a log end offset, that a majority of voters have reached.
+    /// `of` gives each voter's value. `None` if there are no voters.
+    pub(crate) fn reached_by_majority<T: Ord + Copy>(
+        &self,
+        of: impl Fn(&VoterNode) -> T,
+    ) -> Option<T> {
         let mut values: Vec<T> = self.iter().map(of).collect();
         values.sort_unstable_by(|a, b| b.cmp(a));
         values.get(self.len() / 2).copied()
@@ -206,7 +216,11 @@ mod tests {
         for (voters, needed) in [(1, 1), (2, 2), (3, 2), (4, 3), (5, 3)] {
             for votes in 0..=voters {
                 let granted = (1..=votes).map(NodeId).collect();
-                assert_eq!(set(1..=voters).is_majority(&granted), votes >= needed, "{votes} of {voters}");
+                assert_eq!(
+                    set(1..=voters).is_majority(&granted),
+                    votes >= needed,
+                    "{votes} of {voters}"
+                );
             }
         }
         assert!(!set(1..=1).is_majority(&BTreeSet::from([NodeId(2)])), "a stranger's vote");
@@ -230,7 +244,10 @@ mod tests {
     fn a_voter_is_a_node_with_its_directory() {
         let voters = set(1..=1);
         assert!(voters.contains(ReplicaKey::new(NodeId(1), Uuid(1))));
-        assert!(!voters.contains(ReplicaKey::new(NodeId(1), Uuid(2))), "another disk is another replica");
+        assert!(
+            !voters.contains(ReplicaKey::new(NodeId(1), Uuid(2))),
+            "another disk is another replica"
+        );
         assert!(!voters.contains(ReplicaKey::new(NodeId(2), Uuid(1))));
         let mut node = voters.get(NodeId(1)).expect("there").clone();
         node.key.directory_id = Uuid::ZERO;

@@ -1,4 +1,5 @@
-//! The follower's side of a fetch session (KIP-227): a request lists a partition again only if its fetch position has changed.
+//! The follower's side of a fetch session (KIP-227): a request lists a partition again only if its
+//! fetch position has changed.
 //!
 //! | response | next request |
 //! | has a session ID | incremental, with the next session epoch |
@@ -17,7 +18,8 @@ pub struct Position {
     pub leader_epoch: LeaderEpoch,
     /// The fetch offset, which is the follower's log end offset.
     pub offset: Offset,
-    /// The epoch of the last fetched batch, or [`LeaderEpoch::NONE`]. The leader uses it to detect divergence.
+    /// The epoch of the last fetched batch, or [`LeaderEpoch::NONE`]. The leader uses it to detect
+    /// divergence.
     pub last_epoch: LeaderEpoch,
     /// The follower's log start offset.
     pub log_start_offset: Offset,
@@ -45,7 +47,8 @@ pub struct FetchSession {
 }
 
 impl FetchSession {
-    /// Builds the next Fetch request's changes to the fetch session, so that the session contains exactly the partitions in `wanted`.
+    /// Builds the next Fetch request's changes to the fetch session, so that the session contains
+    /// exactly the partitions in `wanted`.
     pub fn ask(&mut self, wanted: BTreeMap<TopicIdPartition, Position>) -> SessionRequest {
         let is_new = self.epoch == 0;
         let known = if is_new { BTreeMap::new() } else { std::mem::take(&mut self.known) };
@@ -62,7 +65,8 @@ impl FetchSession {
         self.epoch != 0
     }
 
-    /// Handles a response's top-level error and session ID. Returns whether its partition data is valid.
+    /// Handles a response's top-level error and session ID. Returns whether its partition data is
+    /// valid.
     pub fn answered(&mut self, error: ErrorCode, session_id: i32) -> bool {
         match error {
             ErrorCode::None if session_id == 0 => (self.id, self.epoch) = (0, 0),
@@ -77,7 +81,8 @@ impl FetchSession {
         error == ErrorCode::None
     }
 
-    /// Resets the session after a request without a response, because the leader's session state is unknown.
+    /// Resets the session after a request without a response, because the leader's session state is
+    /// unknown.
     pub fn unanswered(&mut self) {
         self.epoch = 0;
     }

@@ -1,4 +1,5 @@
-//! Tracks the partitions that are fetched from one leader, and handles its responses (`AbstractFetcherThread`).
+//! Tracks the partitions that are fetched from one leader, and handles its responses
+//! (`AbstractFetcherThread`).
 //!
 //! | response | action |
 //! | records | append them |
@@ -14,8 +15,8 @@ use headwater_base::{ErrorCode, LeaderEpoch, TopicIdPartition};
 
 use crate::{FetchSession, LogEnd, Position, SessionRequest};
 
-/// The initial fetch backoff, used after a partition's first error in a leader epoch. The backoff doubles up to
-/// `replica.fetch.backoff.ms`.
+/// The initial fetch backoff, used after a partition's first error in a leader epoch. The backoff
+/// doubles up to `replica.fetch.backoff.ms`.
 const FIRST_PAUSE_MS: u64 = 10;
 
 /// A follower's action for one partition of a Fetch response.
@@ -23,7 +24,8 @@ const FIRST_PAUSE_MS: u64 = 10;
 pub enum Step {
     /// Append the fetched records.
     Append,
-    /// Truncate the log where it diverges from the leader's: see [`truncation_offset`](crate::truncation_offset).
+    /// Truncate the log where it diverges from the leader's: see
+    /// [`truncation_offset`](crate::truncation_offset).
     Truncate(LogEnd),
     /// Request the leader's log start and end offsets: see [`reset`](crate::reset).
     FindOffsets,
@@ -46,7 +48,8 @@ pub struct Fetcher {
     followed: BTreeMap<TopicIdPartition, (LeaderEpoch, State)>,
     /// The number of errors that the leader returned for each partition in the current epoch.
     errors: BTreeMap<TopicIdPartition, u32>,
-    /// Whether the next Fetch must return without waiting for records, because the previous request was abandoned.
+    /// Whether the next Fetch must return without waiting for records, because the previous request
+    /// was abandoned.
     is_hurried: bool,
     session: FetchSession,
     /// `replica.fetch.backoff.ms`.
@@ -60,7 +63,8 @@ impl Fetcher {
         Self { backoff_ms, ..Self::default() }
     }
 
-    /// Sets the partitions to fetch and their leader epochs. A paused or failed partition resumes if its epoch has changed.
+    /// Sets the partitions to fetch and their leader epochs. A paused or failed partition resumes
+    /// if its epoch has changed.
     pub fn assign(&mut self, partitions: &BTreeMap<TopicIdPartition, LeaderEpoch>) {
         let before = std::mem::take(&mut self.followed);
         self.errors.retain(|id, _| before.get(id).map(|(epoch, _)| epoch) == partitions.get(id));
@@ -68,7 +72,8 @@ impl Fetcher {
             Some((known, state)) if *known == epoch => *state,
             _ => State::Fetching,
         };
-        self.followed = partitions.iter().map(|(id, epoch)| (*id, (*epoch, state(id, *epoch)))).collect();
+        self.followed =
+            partitions.iter().map(|(id, epoch)| (*id, (*epoch, state(id, *epoch)))).collect();
     }
 
     /// Resumes the partitions whose back-off has expired.
@@ -80,17 +85,18 @@ impl Fetcher {
         }
     }
 
-    /// Returns `max_wait_ms` for the next Fetch. It is capped so that the fetch returns when the first partition's back-off ends, and is
-    /// 0 if the previous long poll was cancelled.
+    /// Returns `max_wait_ms` for the next Fetch. It is capped so that the fetch returns when the
+    /// first partition's back-off ends, and is 0 if the previous long poll was cancelled.
     #[must_use]
     pub fn max_wait_ms(&self, configured_ms: i32, now_ms: u64) -> i32 {
         let until_ms = if self.is_hurried { Some(now_ms) } else { self.pause_ends_ms() };
-        let left_ms = until_ms.and_then(|until_ms| i32::try_from(until_ms.saturating_sub(now_ms)).ok());
+        let left_ms =
+            until_ms.and_then(|until_ms| i32::try_from(until_ms.saturating_sub(now_ms)).ok());
         left_ms.map_or(configured_ms, |left_ms| left_ms.min(configured_ms))
     }
 
-    /// Abandons the in-flight long-polling Fetch. The next Fetch does not wait for records and is never abandoned, so the follower still
-    /// makes progress.
+    /// Abandons the in-flight long-polling Fetch. The next Fetch does not wait for records and is
+    /// never abandoned, so the follower still makes progress.
     pub fn given_up(&mut self) {
         self.session.unanswered();
         self.is_hurried = true;
@@ -119,8 +125,12 @@ impl Fetcher {
         pauses.min()
     }
 
-    /// Builds the next request for [`ready`](Self::ready) partitions; `None` if there is nothing to fetch or remove from the session.
-    pub fn ask(&mut self, positions: BTreeMap<TopicIdPartition, Position>) -> Option<SessionRequest> {
+    /// Builds the next request for [`ready`](Self::ready) partitions; `None` if there is nothing to
+    /// fetch or remove from the session.
+    pub fn ask(
+        &mut self,
+        positions: BTreeMap<TopicIdPartition, Position>,
+    ) -> Option<SessionRequest> {
         if positions.is_empty() && !self.session.is_open() {
             return None;
         }
@@ -129,7 +139,8 @@ impl Fetcher {
         (!is_idle || !ask.forgotten.is_empty()).then_some(ask)
     }
 
-    /// Handles a response's top-level error and session ID. On an error, returns false and backs off all partitions.
+    /// Handles a response's top-level error and session ID. On an error, returns false and backs
+    /// off all partitions.
     pub fn answered(&mut self, error: ErrorCode, session_id: i32, now_ms: u64) -> bool {
         self.is_hurried = false;
         let means_something = self.session.answered(error, session_id);
@@ -146,8 +157,8 @@ impl Fetcher {
         self.pause_all(now_ms);
     }
 
-    /// Decides how the follower handles one partition of a Fetch response: append, truncate, look up the leader's offsets, or suspend
-    /// fetching.
+    /// Decides how the follower handles one partition of a Fetch response: append, truncate, look
+    /// up the leader's offsets, or suspend fetching.
     pub fn step(
         &mut self,
         id: &TopicIdPartition,
@@ -166,7 +177,8 @@ impl Fetcher {
             _ => {
                 let errors = self.errors.entry(*id).or_default();
                 *errors = errors.saturating_add(1);
-                let pause_ms = Backoff::new(FIRST_PAUSE_MS, self.backoff_ms).without_jitter(*errors);
+                let pause_ms =
+                    Backoff::new(FIRST_PAUSE_MS, self.backoff_ms).without_jitter(*errors);
                 self.pause_until(id, now_ms + pause_ms);
                 Step::Rest
             }

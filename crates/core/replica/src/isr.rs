@@ -7,7 +7,8 @@
 //! | UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, FENCED_LEADER_EPOCH, INVALID_UPDATE_VERSION, INVALID_REQUEST, NEW_LEADER_ELECTED | waits for the metadata |
 //! | any other error, or no response | is sent again |
 //!
-//! The leader forgets the progress of a replica that leaves the ISR or is refused, so only a later fetch can bring it back.
+//! The leader forgets the progress of a replica that leaves the ISR or is refused, so only a later
+//! fetch can bring it back.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,9 +17,10 @@ use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, planted};
 use crate::leader::Follower;
 use crate::{Leader, Registration};
 
-/// Encodes a follower's log start offset as a value below −1, or decodes such a value. A follower sends it in Fetch requests to ask not
-/// to be added to the ISR yet. A leader that lacks this Headwater extension adds the follower anyway, and DeleteRecords then waits until
-/// the follower sends a real offset.
+/// Encodes a follower's log start offset as a value below −1, or decodes such a value. A follower
+/// sends it in Fetch requests to ask not to be added to the ISR yet. A leader that lacks this
+/// Headwater extension adds the follower anyway, and DeleteRecords then waits until the follower
+/// sends a real offset.
 #[must_use]
 pub fn deferring_isr(log_start_offset: Offset) -> Offset {
     Offset((-2_i64).saturating_sub(log_start_offset.0))
@@ -27,7 +29,8 @@ pub fn deferring_isr(log_start_offset: Offset) -> Offset {
 /// An ISR change to send to the controller in AlterPartition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Proposal {
-    /// Identifies this proposed ISR change, so that AlterPartition responses to older proposals are ignored.
+    /// Identifies this proposed ISR change, so that AlterPartition responses to older proposals are
+    /// ignored.
     pub number: u64,
     /// The new ISR, with each member's broker epoch, or −1 if that is unknown.
     pub isr: BTreeMap<NodeId, i64>,
@@ -47,7 +50,8 @@ pub enum AlterPartitionResult {
         /// The committed ISR.
         isr: BTreeSet<NodeId>,
     },
-    /// The AlterPartition request failed with this error code, from the controller or from the connection to it.
+    /// The AlterPartition request failed with this error code, from the controller or from the
+    /// connection to it.
     Refused(ErrorCode),
 }
 
@@ -86,15 +90,16 @@ impl Leader {
         Registration { isr, ..self.registration.clone() }
     }
 
-    /// Whether a replica may join the ISR: its broker is neither fenced nor shutting down, and it fetches with the registered broker
-    /// epoch.
+    /// Whether a replica may join the ISR: its broker is neither fenced nor shutting down, and it
+    /// fetches with the registered broker epoch.
     pub(crate) fn is_eligible(&self, node: NodeId, brokers: &BTreeMap<NodeId, i64>) -> bool {
         let epoch = self.followers.get(&node).map(|follower| follower.broker_epoch);
         brokers.get(&node).is_some_and(|known| epoch == Some(*known) || epoch == Some(-1))
     }
 
-    /// The next ISR change, if one is due: adds a replica that has reached the high watermark and the start of this epoch, or removes
-    /// those that have not caught up for `replica.lag.time.max.ms`. `None` while another change is pending.
+    /// The next ISR change, if one is due: adds a replica that has reached the high watermark and
+    /// the start of this epoch, or removes those that have not caught up for
+    /// `replica.lag.time.max.ms`. `None` while another change is pending.
     pub fn propose(&mut self, brokers: &BTreeMap<NodeId, i64>, now_ms: i64) -> Option<Proposal> {
         planted!(self.planted, TwoProposals, return self.next_change(brokers, now_ms));
         if self.pending.is_some() {
@@ -132,7 +137,10 @@ impl Leader {
         let mut isr = self.registration.isr.clone();
         match joining {
             Some(node) => {
-                debug_assert!(self.registration.replicas.contains(&node), "only a replica joins the ISR");
+                debug_assert!(
+                    self.registration.replicas.contains(&node),
+                    "only a replica joins the ISR"
+                );
                 isr.insert(node);
             }
             None => isr.retain(|node| !self.lags(*node, now_ms)),
@@ -145,7 +153,11 @@ impl Leader {
             self.registration.isr.contains(&self.local),
             "a leader does not add or remove itself"
         );
-        planted!(self.planted, ShrinksAlone, self.registration.isr.retain(|node| isr.contains(node)));
+        planted!(
+            self.planted,
+            ShrinksAlone,
+            self.registration.isr.retain(|node| isr.contains(node))
+        );
         let number = self.next_proposal;
         self.next_proposal += 1;
         self.pending = Some(Pending { number, joining });
@@ -157,7 +169,8 @@ impl Leader {
         Some(Proposal { number, isr, partition_epoch: self.registration.partition_epoch })
     }
 
-    /// Handles the controller's AlterPartition response to the proposed ISR change `number`. The module documentation lists the outcomes.
+    /// Handles the controller's AlterPartition response to the proposed ISR change `number`. The
+    /// module documentation lists the outcomes.
     pub fn answered(&mut self, number: u64, answer: AlterPartitionResult) -> Verdict {
         if self.pending.as_ref().is_none_or(|pending| pending.number != number) {
             return Verdict::Settled;
@@ -172,8 +185,8 @@ impl Leader {
                 self.pending = None;
                 Verdict::Settled
             }
-            // Discard the pending ISR change. Only OPERATION_NOT_ATTEMPTED and INELIGIBLE_REPLICA guarantee that no controller has
-            // applied it or ever will.
+            // Discard the pending ISR change. Only OPERATION_NOT_ATTEMPTED and INELIGIBLE_REPLICA
+            // guarantee that no controller has applied it or ever will.
             AlterPartitionResult::Refused(
                 ErrorCode::OperationNotAttempted | ErrorCode::IneligibleReplica,
             ) => {
@@ -193,7 +206,12 @@ impl Leader {
             AlterPartitionResult::Refused(_) => Verdict::Retry,
         };
         planted!(self.planted, UnansweredForgotten, verdict == Verdict::Retry, self.pending = None);
-        planted!(self.planted, OutdatedForgotten, verdict == Verdict::AwaitMetadata, self.pending = None);
+        planted!(
+            self.planted,
+            OutdatedForgotten,
+            verdict == Verdict::AwaitMetadata,
+            self.pending = None
+        );
         verdict
     }
 }

@@ -6,7 +6,8 @@ use headwater_base::{LeaderEpoch, NodeId, Offset, PlantedBug, planted};
 
 use crate::isr::{Pending, deferring_isr};
 
-/// The last caught-up time of a replica that has never caught up. Subtracting it from a time does not overflow.
+/// The last caught-up time of a replica that has never caught up. Subtracting it from a time does
+/// not overflow.
 const NEVER_MS: i64 = i64::MIN / 2;
 
 /// A partition's state in the cluster metadata.
@@ -27,8 +28,8 @@ pub struct Registration {
 pub struct Progress {
     /// The follower's broker epoch; −1 if the request has none.
     pub broker_epoch: i64,
-    /// The follower's log start offset. A follower that does not want to join the ISR yet sends it encoded as a value below −1; see
-    /// [`deferring_isr`].
+    /// The follower's log start offset. A follower that does not want to join the ISR yet sends it
+    /// encoded as a value below −1; see [`deferring_isr`].
     pub log_start_offset: Offset,
     /// The fetch offset. The follower has all records below it.
     pub end_offset: Offset,
@@ -37,7 +38,8 @@ pub struct Progress {
 /// The leader's view of a follower.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Follower {
-    /// The follower's log end offset; `None` until its first fetch in this epoch, and again after it leaves the ISR.
+    /// The follower's log end offset; `None` until its first fetch in this epoch, and again after
+    /// it leaves the ISR.
     pub end_offset: Option<Offset>,
     /// The follower's log start offset, valid once it has fetched.
     pub log_start_offset: Offset,
@@ -81,8 +83,8 @@ pub struct Leader {
     pub(crate) next_proposal: u64,
     /// The leader's log end offset.
     pub(crate) end_offset: Offset,
-    /// The leader's own offset in the high watermark calculation. If acknowledgements wait for the disk, this is its synced offset rather
-    /// than its log end offset.
+    /// The leader's own offset in the high watermark calculation. If acknowledgements wait for the
+    /// disk, this is its synced offset rather than its log end offset.
     pub(crate) held: Offset,
     pub(crate) high_watermark: Offset,
     /// How long a follower may lag before it is removed from the ISR (`replica.lag.time.max.ms`).
@@ -93,8 +95,8 @@ pub struct Leader {
 }
 
 impl Leader {
-    /// Starts a leader epoch at the log end offset, with the high watermark that the replica knew as a follower. ISR members have
-    /// `max_lag_ms` from now to fetch.
+    /// Starts a leader epoch at the log end offset, with the high watermark that the replica knew
+    /// as a follower. ISR members have `max_lag_ms` from now to fetch.
     #[must_use]
     pub fn new(
         local: NodeId,
@@ -131,15 +133,16 @@ impl Leader {
         self.planted = bug;
     }
 
-    /// Updates the leader's log end offset. The high watermark may advance up to `held`: the synced offset, or the appended offset if
-    /// acknowledgements do not wait for the disk.
+    /// Updates the leader's log end offset. The high watermark may advance up to `held`: the synced
+    /// offset, or the appended offset if acknowledgements do not wait for the disk.
     pub fn appended(&mut self, end_offset: Offset, held: Offset) {
         assert!(held <= end_offset, "held beyond the log's end");
         (self.end_offset, self.held) = (self.end_offset.max(end_offset), self.held.max(held));
     }
 
-    /// Records a follower's fetch. Returns false if the node has no replica, or if the fetch has an older broker epoch: such a delayed
-    /// fetch may report records that the follower has since lost in a restart.
+    /// Records a follower's fetch. Returns false if the node has no replica, or if the fetch has an
+    /// older broker epoch: such a delayed fetch may report records that the follower has since lost
+    /// in a restart.
     pub fn fetched(&mut self, node: NodeId, progress: Progress, now_ms: i64) -> bool {
         let Progress { broker_epoch, log_start_offset, end_offset } = progress;
         let Some(follower) = self.followers.get_mut(&node) else { return false };
@@ -150,8 +153,8 @@ impl Leader {
         if end_offset >= self.end_offset {
             follower.caught_up_ms = follower.caught_up_ms.max(now_ms);
         } else if follower.end_offset.is_some() && end_offset >= then {
-            // The follower has reached the offset at which the leader's log ended during its previous fetch, so it counts as caught up at
-            // that time.
+            // The follower has reached the offset at which the leader's log ended during its
+            // previous fetch, so it counts as caught up at that time.
             follower.caught_up_ms = follower.caught_up_ms.max(fetched_ms);
         }
         follower.end_offset = Some(end_offset);
@@ -167,13 +170,18 @@ impl Leader {
         true
     }
 
-    /// Applies a metadata change within the same leader epoch. A newer partition epoch discards the pending ISR proposal.
+    /// Applies a metadata change within the same leader epoch. A newer partition epoch discards the
+    /// pending ISR proposal.
     pub fn registered(&mut self, registration: Registration, now_ms: i64) {
         assert_eq!(
             registration.leader_epoch, self.registration.leader_epoch,
             "another epoch is another leader"
         );
-        planted!(self.planted, OlderRegistrationTaken, self.registration.partition_epoch = i32::MIN);
+        planted!(
+            self.planted,
+            OlderRegistrationTaken,
+            self.registration.partition_epoch = i32::MIN
+        );
         if registration.partition_epoch > self.registration.partition_epoch {
             self.set_registration(registration);
             self.pending = None;
@@ -183,18 +191,22 @@ impl Leader {
 
     /// Applies a partition state that the controller has confirmed.
     pub(crate) fn set_registration(&mut self, registration: Registration) {
-        debug_assert_eq!(registration.leader_epoch, self.registration.leader_epoch, "a leader has one epoch");
+        debug_assert_eq!(
+            registration.leader_epoch, self.registration.leader_epoch,
+            "a leader has one epoch"
+        );
         debug_assert!(
             registration.partition_epoch >= self.registration.partition_epoch,
             "the partition epoch never decreases"
         );
-        let removed: Vec<NodeId> = self.registration.isr.difference(&registration.isr).copied().collect();
+        let removed: Vec<NodeId> =
+            self.registration.isr.difference(&registration.isr).copied().collect();
         removed.into_iter().for_each(|node| self.forget_progress(node));
         self.registration = registration;
     }
 
-    /// Clears a follower's fetch progress, because its log directory may have failed. Until its next fetch, it neither joins the ISR nor
-    /// holds back the high watermark.
+    /// Clears a follower's fetch progress, because its log directory may have failed. Until its
+    /// next fetch, it neither joins the ISR nor holds back the high watermark.
     pub(crate) fn forget_progress(&mut self, node: NodeId) {
         planted!(self.planted, RejoinsWithoutFetch, return);
         if let Some(follower) = self.followers.get_mut(&node) {

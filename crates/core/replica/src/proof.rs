@@ -1,9 +1,10 @@
 //! Verifies that a follower's records above its own high watermark also exist on the leader.
 //!
-//! Normally the leader reports where the logs diverge (KIP-101). A leader that replicated a compacted log treats an epoch's first
-//! remaining batch as the epoch's start, and so misses an earlier divergence. This also affects its current epoch if it moved the log to
-//! another directory. The follower therefore neither appends nor advances its high watermark until a fetched batch shows whether the logs
-//! match.
+//! Normally the leader reports where the logs diverge (KIP-101). A leader that replicated a
+//! compacted log treats an epoch's first remaining batch as the epoch's start, and so misses an
+//! earlier divergence. This also affects its current epoch if it moved the log to another
+//! directory. The follower therefore neither appends nor advances its high watermark until a
+//! fetched batch shows whether the logs match.
 //!
 //! | first batch of a response without divergence | conclusion |
 //! |---|---|
@@ -11,15 +12,16 @@
 //! | starts after the offset that was fetched | the leader has compacted that offset: fetch again from the high watermark |
 //! | any other, or none | fetch the follower's last offset, to see whether the leader has it |
 //!
-//! Refetching from the high watermark truncates records, which an in-sync replica must not do. But the follower is then already out of
-//! sync: compaction keeps the last batch of the range that it cleans, so a gap at the follower's log end means that a later record is
-//! committed.
+//! Refetching from the high watermark truncates records, which an in-sync replica must not do. But
+//! the follower is then already out of sync: compaction keeps the last batch of the range that it
+//! cleans, so a gap at the follower's log end means that a later record is committed.
 
 use headwater_base::{LeaderEpoch, Offset, PlantedBug, planted};
 
 use crate::LogEnd;
 
-/// The end of a follower's log (end offset, last epoch and high watermark), and whether its topic is compacted.
+/// The end of a follower's log (end offset, last epoch and high watermark), and whether its topic
+/// is compacted.
 #[derive(Clone, Copy, Debug)]
 pub struct Tail {
     /// The follower's log end offset and last epoch.
@@ -30,10 +32,12 @@ pub struct Tail {
     pub is_compacted: bool,
 }
 
-/// The data from a Fetch response without a diverging epoch, from which a follower decides whether its log matches the leader's.
+/// The data from a Fetch response without a diverging epoch, from which a follower decides whether
+/// its log matches the leader's.
 #[derive(Clone, Copy, Debug)]
 pub struct Evidence {
-    /// The fetch offset: the follower's log end offset, or its last record's offset when it checks for divergence ([`Proof::Probe`]).
+    /// The fetch offset: the follower's log end offset, or its last record's offset when it checks
+    /// for divergence ([`Proof::Probe`]).
     pub from: Offset,
     /// The base offset and leader epoch of the first batch in the leader's Fetch response.
     pub first_batch: Option<(Offset, LeaderEpoch)>,
@@ -45,24 +49,28 @@ pub struct Evidence {
     pub high_watermark: Offset,
 }
 
-/// What a Fetch response shows about a follower's log: it is a prefix of the leader's, it needs another check, or it must be truncated
-/// and fetched again.
+/// What a Fetch response shows about a follower's log: it is a prefix of the leader's, it needs
+/// another check, or it must be truncated and fetched again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Proof {
     /// The follower's log is a prefix of the leader's, for the rest of this leader epoch.
     Proven,
-    /// The logs may still diverge: fetch the follower's last offset to check that the leader has it.
+    /// The logs may still diverge: fetch the follower's last offset to check that the leader has
+    /// it.
     Probe,
     /// The follower must truncate its log to the high watermark and fetch again from there.
     Refetch,
 }
 
 impl Tail {
-    /// Decides whether the follower's log is a prefix of the leader's; see the table in the module docs.
+    /// Decides whether the follower's log is a prefix of the leader's; see the table in the module
+    /// docs.
     #[must_use]
     pub fn judge(&self, evidence: &Evidence, planted: PlantedBug) -> Proof {
         let Tail { end, high_watermark, is_compacted } = *self;
-        if end.offset <= high_watermark.max(evidence.log_start_offset) || end.epoch >= evidence.leader_epoch {
+        if end.offset <= high_watermark.max(evidence.log_start_offset)
+            || end.epoch >= evidence.leader_epoch
+        {
             return Proof::Proven;
         }
         planted!(
@@ -87,7 +95,8 @@ impl Tail {
 mod tests {
     use super::*;
 
-    /// Test fixture: a follower's log with offsets 0 to 9 from leader epoch 1 and high watermark 4. The current leader epoch is 5.
+    /// Test fixture: a follower's log with offsets 0 to 9 from leader epoch 1 and high watermark 4.
+    /// The current leader epoch is 5.
     const TAIL: Tail = Tail {
         end: LogEnd { offset: Offset(10), epoch: LeaderEpoch(1) },
         high_watermark: Offset(4),
@@ -119,9 +128,14 @@ mod tests {
             (9, None, Proof::Probe, Proof::Proven),
         ] {
             let judge = |is_compacted| {
-                Tail { is_compacted, ..TAIL }.judge(&evidence(from, first_batch), PlantedBug::Nothing)
+                Tail { is_compacted, ..TAIL }
+                    .judge(&evidence(from, first_batch), PlantedBug::Nothing)
             };
-            assert_eq!((judge(true), judge(false)), (compacted, other), "from {from}: {first_batch:?}");
+            assert_eq!(
+                (judge(true), judge(false)),
+                (compacted, other),
+                "from {from}: {first_batch:?}"
+            );
         }
     }
 

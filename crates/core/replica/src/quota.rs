@@ -30,7 +30,8 @@ impl CopyRate {
         }
     }
 
-    /// Whether the measured rate exceeds the quota. A burst counts until the average rate has fallen to the quota.
+    /// Whether the measured rate exceeds the quota. A burst counts until the average rate has
+    /// fallen to the quota.
     pub fn is_exceeded(&mut self, quota: Quota, now_ms: i64) -> bool {
         self.forget(quota, now_ms);
         let Some((began_ms, _)) = self.windows.front() else { return false };
@@ -40,7 +41,8 @@ impl CopyRate {
     }
 
     fn forget(&mut self, quota: Quota, now_ms: i64) {
-        let most_ms = quota.window_ms.saturating_mul(i64::try_from(quota.windows).unwrap_or(i64::MAX));
+        let most_ms =
+            quota.window_ms.saturating_mul(i64::try_from(quota.windows).unwrap_or(i64::MAX));
         while self.windows.front().is_some_and(|(began_ms, _)| now_ms - began_ms >= most_ms) {
             self.windows.pop_front();
         }

@@ -20,17 +20,20 @@ impl Leader {
         in_sync < needed
     }
 
-    /// Whether all followers in the maximal ISR have the records below `end`. Under min ISR this can be true of uncommitted records.
+    /// Whether all followers in the maximal ISR have the records below `end`. Under min ISR this
+    /// can be true of uncommitted records.
     #[must_use]
     pub fn is_replicated_to(&self, end: Offset) -> bool {
         let mut in_sync = self.followers.iter().filter(|(node, _)| self.is_maybe_in_sync(**node));
         end <= self.high_watermark || in_sync.all(|(_, follower)| follower.end_offset >= Some(end))
     }
 
-    /// Advances the high watermark to the smallest log end offset in the maximal ISR; true if it moved.
+    /// Advances the high watermark to the smallest log end offset in the maximal ISR; true if it
+    /// moved.
     ///
-    /// While the ISR is below `min.insync.replicas` the high watermark does not advance, or a consumer could read records that the next
-    /// leader lacks. A caught-up replica that may join the ISR also limits it, or that replica could never reach it. `brokers` lists the
+    /// While the ISR is below `min.insync.replicas` the high watermark does not advance, or a
+    /// consumer could read records that the next leader lacks. A caught-up replica that may join
+    /// the ISR also limits it, or that replica could never reach it. `brokers` lists the
     /// ISR-eligible brokers with their epochs.
     pub fn advance(&mut self, brokers: &BTreeMap<NodeId, i64>, now_ms: i64) -> bool {
         planted!(
@@ -49,7 +52,11 @@ impl Leader {
         };
         let ends = self.followers.iter().filter(|(node, _)| counts(**node));
         let ends = ends.map(|(_, follower)| follower.end_offset.unwrap_or(Offset::NONE));
-        planted!(self.planted, CommitsByCount, return ends.max().into_iter().fold(self.held, Offset::min));
+        planted!(
+            self.planted,
+            CommitsByCount,
+            return ends.max().into_iter().fold(self.held, Offset::min)
+        );
         planted!(self.planted, CommitsUnheld, return ends.min().unwrap_or(self.held));
         planted!(
             self.planted,

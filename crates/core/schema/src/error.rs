@@ -37,7 +37,8 @@ impl SchemaError {
     }
 }
 
-/// A user's text in a message: in quotes, with control characters escaped, and cut off if it is long.
+/// A user's text in a message: in quotes, with control characters escaped, and cut off if it is
+/// long.
 pub(crate) struct Quoted<'a>(pub &'a str);
 
 impl fmt::Display for Quoted<'_> {

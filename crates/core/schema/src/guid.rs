@@ -2,8 +2,9 @@
 
 use md5::{Digest, Md5};
 
-/// Confluent's GUID of a schema: the MD5 of its stored text, of its references (name, subject, version) and of
-/// `extra`, which is the encoded metadata and rule set. It is printed as a UUID with no bits changed.
+/// Confluent's GUID of a schema: the MD5 of its stored text, of its references (name, subject,
+/// version) and of `extra`, which is the encoded metadata and rule set. It is printed as a UUID
+/// with no bits changed.
 pub fn guid(canonical: &str, references: &[(&str, &str, i32)], extra: &[u8]) -> [u8; 16] {
     let mut hash = Md5::new_with_prefix(canonical);
     for (name, subject, version) in references {

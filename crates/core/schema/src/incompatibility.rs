@@ -2,20 +2,22 @@
 
 use crate::limits::{Budget, Exhausted, MAX_INCOMPATIBILITIES};
 
-/// A control character in an incompatibility message that is later replaced with "new" or "old", depending on which schema is the reader.
-/// User text cannot contain it, because `Quoted` escapes control characters.
+/// A control character in an incompatibility message that is later replaced with "new" or "old",
+/// depending on which schema is the reader. User text cannot contain it, because `Quoted` escapes
+/// control characters.
 pub(crate) const READER: &str = "\u{1}";
-/// A marker in incompatibility messages that is replaced with "new" or "old", depending on which schema is the writer schema.
+/// A marker in incompatibility messages that is replaced with "new" or "old", depending on which
+/// schema is the writer schema.
 pub(crate) const WRITER: &str = "\u{2}";
 
 /// One reason why a reader schema cannot read data of a writer schema.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Incompatibility {
-    /// Confluent's `errorType`, such as `TYPE_MISMATCH`. Where Confluent has none, it is `SCHEMA_TYPE_CHANGED`,
-    /// `SCHEMA_TOO_COMPLEX` or `AMBIGUOUS_FIELD_ALIAS`.
+    /// Confluent's `errorType`, such as `TYPE_MISMATCH`. Where Confluent has none, it is
+    /// `SCHEMA_TYPE_CHANGED`, `SCHEMA_TOO_COMPLEX` or `AMBIGUOUS_FIELD_ALIAS`.
     pub kind: &'static str,
-    /// Where the schemas differ, in Confluent's notation for the schema type. Empty for the kinds that Confluent
-    /// reports without a path.
+    /// Where the schemas differ, in Confluent's notation for the schema type. Empty for the kinds
+    /// that Confluent reports without a path.
     pub path: String,
     /// The difference between the schemas and its effect, without a full stop.
     pub(crate) problem: String,
@@ -38,8 +40,8 @@ impl Incompatibility {
         (self.path.len() + self.problem.len() + self.remedy.len()) / 8
     }
 
-    /// Describes the difference between the schemas and its effect. `reader` and `writer` are the words, "new" or "old", by which the
-    /// message refers to each schema.
+    /// Describes the difference between the schemas and its effect. `reader` and `writer` are the
+    /// words, "new" or "old", by which the message refers to each schema.
     pub fn description(&self, reader: &str, writer: &str) -> String {
         with_roles(&self.problem, reader, writer)
     }
@@ -49,10 +51,14 @@ impl Incompatibility {
         with_roles(&self.remedy, reader, writer)
     }
 
-    /// Formats this incompatibility for the `messages` array of a registry response. Like Confluent's, the text resembles JSON but is not
-    /// valid JSON.
+    /// Formats this incompatibility for the `messages` array of a registry response. Like
+    /// Confluent's, the text resembles JSON but is not valid JSON.
     pub fn message(&self, reader: &str, writer: &str) -> String {
-        let place = if self.path.is_empty() { String::new() } else { format!(" (at path '{}')", self.path) };
+        let place = if self.path.is_empty() {
+            String::new()
+        } else {
+            format!(" (at path '{}')", self.path)
+        };
         format!(
             "{{errorType:'{}', description:'{}{place}', additionalInfo:'{}'}}",
             self.kind,
@@ -66,7 +72,8 @@ fn with_roles(sentence: &str, reader: &str, writer: &str) -> String {
     sentence.replace(READER, reader).replace(WRITER, writer)
 }
 
-/// Reports a comparison that exceeded its work limit as an incompatibility, so that it cannot pass as compatible.
+/// Reports a comparison that exceeded its work limit as an incompatibility, so that it cannot pass
+/// as compatible.
 impl From<Exhausted> for Incompatibility {
     fn from(_: Exhausted) -> Self {
         Self::new(
@@ -104,7 +111,8 @@ impl Findings {
     }
 }
 
-/// Two corresponding items in a compatibility check: one from the reader's schema and one from the writer's.
+/// Two corresponding items in a compatibility check: one from the reader's schema and one from the
+/// writer's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Pair<T> {
     pub reader: T,

@@ -1,24 +1,25 @@
-//! A human-readable summary of a schema: a table of its fields and an example record. Each schema type implements it in its own `outline`
-//! module.
+//! A human-readable summary of a schema: a table of its fields and an example record. Each schema
+//! type implements it in its own `outline` module.
 
 use crate::value::Value;
 
 const MAX_FIELDS: usize = 1_000;
-/// The work limit for building a schema's outline. A named type is expanded at every use, so a small schema can have a huge outline.
+/// The work limit for building a schema's outline. A named type is expanded at every use, so a
+/// small schema can have a huge outline.
 const MAX_STEPS: usize = 10_000;
 const MAX_DEPTH: usize = 32;
-/// The maximum length in bytes of a field's type, default or documentation in the schema outline. Longer text is truncated, and a field
-/// with a longer name is omitted.
+/// The maximum length in bytes of a field's type, default or documentation in the schema outline.
+/// Longer text is truncated, and a field with a longer name is omitted.
 const MAX_TEXT_BYTES: usize = 2_000;
 
-/// A schema's fields and an example record, from [`Schema::outline`](crate::Schema::outline). A recursive type is expanded only once, and
-/// a very large type only partly.
+/// A schema's fields and an example record, from [`Schema::outline`](crate::Schema::outline). A
+/// recursive type is expanded only once, and a very large type only partly.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outline {
     /// The schema's fields. Nested fields follow their parent.
     pub fields: Vec<OutlineField>,
-    /// An example record for the schema, as JSON, filled with default or empty values. For a JSON Schema, most constraints are ignored,
-    /// so the example may be invalid.
+    /// An example record for the schema, as JSON, filled with default or empty values. For a JSON
+    /// Schema, most constraints are ignored, so the example may be invalid.
     pub example: String,
 }
 
@@ -34,7 +35,8 @@ pub struct OutlineField {
     pub doc: Option<String>,
 }
 
-/// Collects a schema's fields while the schema is traversed. The same traversal builds an example value for each type.
+/// Collects a schema's fields while the schema is traversed. The same traversal builds an example
+/// value for each type.
 #[derive(Default)]
 pub(crate) struct Outliner {
     fields: Vec<OutlineField>,
@@ -49,9 +51,13 @@ impl Outliner {
         Outline { fields: self.fields, example: example.to_string() }
     }
 
-    /// Calls `walk` to list a schema type's fields and build its example value. Returns `None` instead if the type is recursive here, or
-    /// the depth or step limit is reached.
-    pub fn expand(&mut self, type_id: usize, walk: impl FnOnce(&mut Self) -> Option<Value>) -> Option<Value> {
+    /// Calls `walk` to list a schema type's fields and build its example value. Returns `None`
+    /// instead if the type is recursive here, or the depth or step limit is reached.
+    pub fn expand(
+        &mut self,
+        type_id: usize,
+        walk: impl FnOnce(&mut Self) -> Option<Value>,
+    ) -> Option<Value> {
         self.steps += 1;
         if self.open.contains(&type_id) || self.open.len() >= MAX_DEPTH || self.steps > MAX_STEPS {
             return None;
@@ -101,7 +107,8 @@ pub(crate) fn zero() -> Value {
 mod tests {
     use crate::{Schema, SchemaType};
 
-    /// Builds a schema's outline, asserts that its example record is valid, and returns one line of text per field.
+    /// Builds a schema's outline, asserts that its example record is valid, and returns one line of
+    /// text per field.
     fn outline(kind: SchemaType, text: &str) -> Vec<String> {
         let schema = Schema::parse(kind, text, &[]).expect("valid");
         let outline = schema.outline().expect("an outline");
@@ -176,10 +183,13 @@ mod tests {
 
     #[test]
     fn a_schema_that_doubles_at_each_level_has_a_bounded_outline() {
-        let messages: String =
-            (0..40).map(|at| format!("message M{at} {{ M{0} a = 1; M{0} b = 2; }}", at + 1)).collect();
-        let fields =
-            outline(SchemaType::Protobuf, &format!("syntax = \"proto3\"; {messages} message M40 {{}}"));
+        let messages: String = (0..40)
+            .map(|at| format!("message M{at} {{ M{0} a = 1; M{0} b = 2; }}", at + 1))
+            .collect();
+        let fields = outline(
+            SchemaType::Protobuf,
+            &format!("syntax = \"proto3\"; {messages} message M40 {{}}"),
+        );
         assert_eq!(fields.len(), super::MAX_FIELDS);
     }
 }

@@ -28,14 +28,16 @@ impl SchemaType {
 pub enum Policy {
     #[default]
     Strict,
-    /// Adding or removing an optional JSON Schema property is compatible, whether or not the schema allows additional properties.
+    /// Adding or removing an optional JSON Schema property is compatible, whether or not the schema
+    /// allows additional properties.
     Lenient,
 }
 
 /// A referenced schema.
 #[derive(Clone, Copy, Debug)]
 pub struct Dependency<'a> {
-    /// The name of the reference: an Avro type's name, the target of a `$ref`, or the path of an import.
+    /// The name of the reference: an Avro type's name, the target of a `$ref`, or the path of an
+    /// import.
     pub name: &'a str,
     pub text: &'a str,
 }

@@ -33,11 +33,16 @@ enum Model {
 }
 
 impl Schema {
-    /// Parses leniently, so that whatever an older registry stored can be read. `dependencies` are the transitive
-    /// references, each before the schemas that use it.
-    pub fn parse(kind: SchemaType, text: &str, dependencies: &[Dependency<'_>]) -> Result<Self, SchemaError> {
+    /// Parses leniently, so that whatever an older registry stored can be read. `dependencies` are
+    /// the transitive references, each before the schemas that use it.
+    pub fn parse(
+        kind: SchemaType,
+        text: &str,
+        dependencies: &[Dependency<'_>],
+    ) -> Result<Self, SchemaError> {
         check_size("The schema", text.len(), MAX_SCHEMA_BYTES)?;
-        let total = text.len() + dependencies.iter().map(|it| it.name.len() + it.text.len()).sum::<usize>();
+        let total =
+            text.len() + dependencies.iter().map(|it| it.name.len() + it.text.len()).sum::<usize>();
         check_size("The schema with its references", total, MAX_TOTAL_BYTES)?;
         if text.trim().is_empty() {
             return Err(SchemaError::invalid("The schema is empty"));
@@ -57,7 +62,8 @@ impl Schema {
             }
         };
         check_size("The stored form of the schema", canonical.len(), MAX_SCHEMA_BYTES)?;
-        let dependencies = dependencies.iter().map(|it| (it.name.to_owned(), it.text.to_owned())).collect();
+        let dependencies =
+            dependencies.iter().map(|it| (it.name.to_owned(), it.text.to_owned())).collect();
         Ok(Self(Arc::new(Parsed { canonical, dependencies, model })))
     }
 
@@ -96,8 +102,9 @@ impl Schema {
         &self.0.canonical
     }
 
-    /// Returns the schema text that a registry stores with `normalize=true`. A schema that fails [`Self::validate_normalized`] may have
-    /// no normalized form, in which case its unnormalized text is returned. Store the result unchanged: parsing it again and calling
+    /// Returns the schema text that a registry stores with `normalize=true`. A schema that fails
+    /// [`Self::validate_normalized`] may have no normalized form, in which case its unnormalized
+    /// text is returned. Store the result unchanged: parsing it again and calling
     /// [`Self::canonical`] can reorder the options of a Protobuf field.
     pub fn normalized(&self) -> String {
         let normalized = match &self.0.model {
@@ -108,16 +115,17 @@ impl Schema {
         normalized.unwrap_or_else(|_| self.0.canonical.clone())
     }
 
-    /// The normal form that earlier releases stored for a Protobuf schema. It does not merge options that share a path.
+    /// The normal form that earlier releases stored for a Protobuf schema. It does not merge
+    /// options that share a path.
     #[must_use]
     pub fn formerly_normalized(&self) -> Option<String> {
         let Model::Protobuf(schema) = &self.0.model else { return None };
         schema.formerly_normalized().ok()
     }
 
-    /// Prints the schema as the registry's `format` query parameter requests: `resolved` for Avro, and `serialized` or
-    /// `ignore_extensions` for Protobuf. `None` if the format does not apply to the schema's type, the result would exceed the limits, or
-    /// the schema uses an undefined type.
+    /// Prints the schema as the registry's `format` query parameter requests: `resolved` for Avro,
+    /// and `serialized` or `ignore_extensions` for Protobuf. `None` if the format does not apply to
+    /// the schema's type, the result would exceed the limits, or the schema uses an undefined type.
     pub fn formatted(&self, format: &str) -> Option<String> {
         match (&self.0.model, format) {
             (Model::Avro(schema), "resolved") => avro::print(schema, avro::Form::Resolved).ok(),
@@ -127,8 +135,9 @@ impl Schema {
         }
     }
 
-    /// Compiles the schema into a codec that validates and converts records. This costs about as much as parsing, so cache the result. A
-    /// Protobuf schema uses its first message type. Fails if there is no such type, or if the schema exceeds a limit.
+    /// Compiles the schema into a codec that validates and converts records. This costs about as
+    /// much as parsing, so cache the result. A Protobuf schema uses its first message type. Fails
+    /// if there is no such type, or if the schema exceeds a limit.
     pub fn codec(&self) -> Result<RecordCodec, SchemaError> {
         Ok(match &self.0.model {
             Model::Avro(schema) => RecordCodec::avro(Arc::clone(schema)),
@@ -144,7 +153,8 @@ impl Schema {
         if let Model::Avro(schema) = &self.0.model { Some(schema.root_type()) } else { None }
     }
 
-    /// The stored text of a JSON Schema as a tree, with the members in their written order; `None` for the other types.
+    /// The stored text of a JSON Schema as a tree, with the members in their written order; `None`
+    /// for the other types.
     pub fn json_document(&self) -> Option<value::Value> {
         (self.kind() == SchemaType::Json).then(|| value::parse_first(self.canonical()).ok())?
     }
@@ -159,8 +169,8 @@ impl Schema {
         }
     }
 
-    /// Lists the schema's record types and fields that have inline tags. For Avro, this includes the types that the schema uses from
-    /// referenced schemas.
+    /// Lists the schema's record types and fields that have inline tags. For Avro, this includes
+    /// the types that the schema uses from referenced schemas.
     pub fn tags(&self) -> Result<Vec<EntityTags>, SchemaError> {
         match &self.0.model {
             Model::Avro(schema) => {
@@ -175,9 +185,14 @@ impl Schema {
         }
     }
 
-    /// Returns a copy of the schema after adding the inline tags in `add` and then removing those in `remove`. Fails if a tag's path does
-    /// not name a record or field that this schema itself defines.
-    pub fn with_tags(&self, add: &[EntityTags], remove: &[EntityTags]) -> Result<Self, SchemaError> {
+    /// Returns a copy of the schema after adding the inline tags in `add` and then removing those
+    /// in `remove`. Fails if a tag's path does not name a record or field that this schema itself
+    /// defines.
+    pub fn with_tags(
+        &self,
+        add: &[EntityTags],
+        remove: &[EntityTags],
+    ) -> Result<Self, SchemaError> {
         let text = if let Model::Protobuf(schema) = &self.0.model {
             schema.with_tags(add, remove)?
         } else {
@@ -191,19 +206,23 @@ impl Schema {
         Self::parse(self.kind(), &text, &self.dependencies())
     }
 
-    /// The reasons why this schema cannot read data that was written with `writer`; none if it can. BACKWARD is
-    /// `new.incompatibilities(&old)`, FORWARD is `old.incompatibilities(&new)`.
+    /// The reasons why this schema cannot read data that was written with `writer`; none if it can.
+    /// BACKWARD is `new.incompatibilities(&old)`, FORWARD is `old.incompatibilities(&new)`.
     pub fn incompatibilities(&self, writer: &Self) -> Vec<Incompatibility> {
         self.incompatibilities_with(writer, Policy::Strict)
     }
 
-    /// Lists the reasons why this schema cannot read data of `writer`, like [`Self::incompatibilities`]. `policy` selects the
-    /// compatibility rules for JSON Schemas.
+    /// Lists the reasons why this schema cannot read data of `writer`, like
+    /// [`Self::incompatibilities`]. `policy` selects the compatibility rules for JSON Schemas.
     pub fn incompatibilities_with(&self, writer: &Self, policy: Policy) -> Vec<Incompatibility> {
         let found = match (&self.0.model, &writer.0.model) {
             (Model::Avro(reader), Model::Avro(writer)) => avro::incompatibilities(reader, writer),
-            (Model::Json(reader), Model::Json(writer)) => json::incompatibilities(reader, writer, policy),
-            (Model::Protobuf(reader), Model::Protobuf(writer)) => protobuf::incompatibilities(reader, writer),
+            (Model::Json(reader), Model::Json(writer)) => {
+                json::incompatibilities(reader, writer, policy)
+            }
+            (Model::Protobuf(reader), Model::Protobuf(writer)) => {
+                protobuf::incompatibilities(reader, writer)
+            }
             _ => Ok(vec![schema_type_changed(self.kind().as_str(), writer.kind().as_str())]),
         };
         found.unwrap_or_else(|exhausted| vec![exhausted.into()])
@@ -214,7 +233,9 @@ fn schema_type_changed(ours: &str, theirs: &str) -> Incompatibility {
     Incompatibility::new(
         "SCHEMA_TYPE_CHANGED",
         "/",
-        format!("The {READER} schema has the type {ours} but the {WRITER} schema has the type {theirs}"),
+        format!(
+            "The {READER} schema has the type {ours} but the {WRITER} schema has the type {theirs}"
+        ),
         "Use another subject, or set the compatibility level of this subject to NONE",
     )
 }

@@ -1,5 +1,6 @@
-//! Inline schema tags: labels such as `PII` on a schema's records and fields, to which client-side data rules refer. Each schema type has
-//! its own `tags` module, which lists the taggable records and fields with their paths.
+//! Inline schema tags: labels such as `PII` on a schema's records and fields, to which client-side
+//! data rules refer. Each schema type has its own `tags` module, which lists the taggable records
+//! and fields with their paths.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -37,8 +38,8 @@ impl EntityType {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EntityTags {
     pub entity_type: EntityType,
-    /// The path of the tagged record or field. For a field `id`: `shop.Order.id` in Avro, `Order.id` in Protobuf and `object.id` in
-    /// JSON Schema.
+    /// The path of the tagged record or field. For a field `id`: `shop.Order.id` in Avro,
+    /// `Order.id` in Protobuf and `object.id` in JSON Schema.
     pub path: String,
     pub tags: Vec<String>,
 }
@@ -48,8 +49,8 @@ pub(crate) struct Entity<'a> {
     pub entity_type: EntityType,
     /// The path under which the record's or field's tags are listed; `None` if they are not listed.
     pub path: Option<&'a str>,
-    /// Alternative paths that address this schema record or field in a tag edit. An alias does not apply if it is the `path` of another
-    /// record or field.
+    /// Alternative paths that address this schema record or field in a tag edit. An alias does not
+    /// apply if it is the `path` of another record or field.
     pub aliases: &'a [&'a str],
     pub tags: Vec<String>,
 }
@@ -59,7 +60,8 @@ pub(crate) trait Visitor {
     fn visit(&mut self, entity: Entity<'_>) -> Option<Vec<String>>;
 }
 
-/// A traversal of a schema's records and fields. Each path repeats the enclosing names, so the total size of the paths is limited.
+/// A traversal of a schema's records and fields. Each path repeats the enclosing names, so the
+/// total size of the paths is limited.
 pub(crate) struct Walk<'a> {
     visitor: &'a mut dyn Visitor,
     path_bytes: Budget,
@@ -89,8 +91,10 @@ impl<'a> Walk<'a> {
         object: &mut Object,
     ) {
         let written = object.get(ATTRIBUTE).and_then(Value::as_array).unwrap_or_default();
-        let tags =
-            written.iter().map(|tag| tag.as_str().map_or_else(|| tag.to_string(), str::to_owned)).collect();
+        let tags = written
+            .iter()
+            .map(|tag| tag.as_str().map_or_else(|| tag.to_string(), str::to_owned))
+            .collect();
         if let Some(tags) = self.visit(Entity { entity_type, path, aliases, tags }) {
             let list = Value::Array(tags.iter().map(|tag| tag.as_str().into()).collect());
             object.set(ATTRIBUTE, Some(list).filter(|_| !tags.is_empty()));
@@ -151,18 +155,28 @@ pub(crate) fn edit(
     for (entities, is_added) in [(add, true), (remove, false)] {
         for entity in entities {
             let path = entity.path.strip_prefix('.').unwrap_or(&entity.path);
-            let edit = editor.pending.entry(entity.entity_type).or_default().entry(path).or_default();
-            if is_added { edit.added.extend(&entity.tags) } else { edit.removed.extend(&entity.tags) }
+            let edit =
+                editor.pending.entry(entity.entity_type).or_default().entry(path).or_default();
+            if is_added {
+                edit.added.extend(&entity.tags)
+            } else {
+                edit.removed.extend(&entity.tags)
+            }
         }
     }
     for uses_aliases in [false, true] {
         editor.uses_aliases = uses_aliases;
         walk(&mut Walk::new(&mut editor))?;
     }
-    let unmatched =
-        editor.pending.iter().find_map(|(entity_type, edits)| Some((entity_type, edits.keys().next()?)));
+    let unmatched = editor
+        .pending
+        .iter()
+        .find_map(|(entity_type, edits)| Some((entity_type, edits.keys().next()?)));
     unmatched.map_or(Ok(()), |(entity_type, path)| {
         let entity = if *entity_type == EntityType::Record { "record" } else { "field" };
-        Err(SchemaError::invalid(format!("The schema defines no {entity} with the path {}", Quoted(path))))
+        Err(SchemaError::invalid(format!(
+            "The schema defines no {entity} with the path {}",
+            Quoted(path)
+        )))
     })
 }

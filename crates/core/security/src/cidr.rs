@@ -1,7 +1,8 @@
-//! CIDR ranges as the host of an ACL (KIP-1276), with the syntax and messages of Kafka's `CidrUtils`.
+//! CIDR ranges as the host of an ACL (KIP-1276), with the syntax and messages of Kafka's
+//! `CidrUtils`.
 //!
-//! Every range that Kafka stores must parse here, or a DENY ACL would be ignored. So IPv4 octets may have leading zeros, and an IPv6
-//! address may have brackets and a zone.
+//! Every range that Kafka stores must parse here, or a DENY ACL would be ignored. So IPv4 octets
+//! may have leading zeros, and an IPv6 address may have brackets and a zone.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::str::FromStr;
@@ -40,7 +41,8 @@ impl FromStr for Cidr {
         let malformed = || CidrError::Malformed(text.to_owned());
         let (address, prefix) = text.split_once('/').ok_or_else(malformed)?;
         if text.contains(':') {
-            let length: i32 = prefix.parse().map_err(|_| CidrError::MalformedPrefix(text.to_owned()))?;
+            let length: i32 =
+                prefix.parse().map_err(|_| CidrError::MalformedPrefix(text.to_owned()))?;
             if !(0..=128).contains(&length) {
                 return Err(CidrError::PrefixOutOfRange(text.to_owned()));
             }
@@ -51,21 +53,26 @@ impl FromStr for Cidr {
             return Ok(Self { address: parsed.into(), prefix_length: length.cast_unsigned() });
         }
         let (octets, length) = octets(address).zip(decimal(prefix, 2)).ok_or_else(malformed)?;
-        let bits =
-            octets.into_iter().try_fold(0, |bits, octet| at_most(octet, 255).map(|it| (bits << 8) | it))?;
+        let bits = octets
+            .into_iter()
+            .try_fold(0, |bits, octet| at_most(octet, 255).map(|it| (bits << 8) | it))?;
         Ok(Self { address: Ipv4Addr::from_bits(bits).into(), prefix_length: at_most(length, 32)? })
     }
 }
 
 impl Cidr {
-    /// Whether the range has the address `host`. An IPv6 range has no IPv4 address, and the reverse.
+    /// Whether the range has the address `host`. An IPv6 range has no IPv4 address, and the
+    /// reverse.
     #[must_use]
     pub fn contains(&self, host: &str) -> bool {
         let equal_bits = match self.address {
-            IpAddr::V4(range) => {
-                host.parse().ok().map(|it: Ipv4Addr| (it.to_bits() ^ range.to_bits()).leading_zeros())
+            IpAddr::V4(range) => host
+                .parse()
+                .ok()
+                .map(|it: Ipv4Addr| (it.to_bits() ^ range.to_bits()).leading_zeros()),
+            IpAddr::V6(range) => {
+                ipv6(host).map(|it| (it.to_bits() ^ range.to_bits()).leading_zeros())
             }
-            IpAddr::V6(range) => ipv6(host).map(|it| (it.to_bits() ^ range.to_bits()).leading_zeros()),
         };
         equal_bits.is_some_and(|bits| bits >= self.prefix_length)
     }
@@ -127,7 +134,11 @@ mod tests {
                 let pattern = format!("{}/{length}", text(bits, width));
                 for flipped in 0..width {
                     let host = text(bits ^ (1 << (width - 1 - flipped)), width);
-                    assert_eq!(is_in_range(&host, &pattern), flipped >= length, "{host} in {pattern}");
+                    assert_eq!(
+                        is_in_range(&host, &pattern),
+                        flipped >= length,
+                        "{host} in {pattern}"
+                    );
                 }
             }
         }

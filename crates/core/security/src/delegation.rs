@@ -1,5 +1,5 @@
-//! Delegation tokens (KIP-48, `DelegationTokenManager`). The metadata contains no token secrets: a token's password is derived from its
-//! id and a key in every node's configuration.
+//! Delegation tokens (KIP-48, `DelegationTokenManager`). The metadata contains no token secrets: a
+//! token's password is derived from its id and a key in every node's configuration.
 
 use headwater_base::Principal;
 use headwater_base::config::node::SaslMechanism;
@@ -30,7 +30,12 @@ impl SecretKey {
 
     /// Derives the SCRAM credential that authenticates the token. This takes milliseconds.
     #[must_use]
-    pub fn credential(&self, mechanism: SaslMechanism, id: &str, random: [u8; 26]) -> ScramCredential {
+    pub fn credential(
+        &self,
+        mechanism: SaslMechanism,
+        id: &str,
+        random: [u8; 26],
+    ) -> ScramCredential {
         let (password, salt) = (base64::encode(&self.hmac(id)), scram::salt(&random));
         let salted = scram::salted_password(mechanism, &password, &salt, MIN_ITERATIONS);
         scram::credential(mechanism, &salted, salt, MIN_ITERATIONS)
@@ -47,5 +52,9 @@ pub fn has_expired(token: &DelegationTokenRecord, wall_clock_ms: i64) -> bool {
 #[must_use]
 pub fn holder(token: &DelegationTokenRecord) -> Option<Authenticated> {
     let user = Principal::parse(&token.owner)?.name.into_owned();
-    Some(Authenticated { user, expires_ms: Some(token.expiration_timestamp), by_delegation_token: true })
+    Some(Authenticated {
+        user,
+        expires_ms: Some(token.expiration_timestamp),
+        by_delegation_token: true,
+    })
 }

@@ -29,7 +29,8 @@ pub trait Credentials {
     /// The reason why the token is rejected.
     fn bearer(&self, token: &str) -> Result<Authenticated, InvalidToken>;
 
-    /// The secret from which decoy SCRAM challenges for unknown users are derived. It is constant while the node runs.
+    /// The secret from which decoy SCRAM challenges for unknown users are derived. It is constant
+    /// while the node runs.
     fn decoy_key(&self) -> [u8; 16];
 }
 
@@ -66,7 +67,8 @@ pub enum Step {
 
 /// The maximum number of characters of client-supplied text in a log line.
 const MAX_LETTERS_LOGGED: usize = 128;
-/// The text that precedes the user name in a logged authentication failure if that user has no credential for the SASL mechanism.
+/// The text that precedes the user name in a logged authentication failure if that user has no
+/// credential for the SASL mechanism.
 const UNKNOWN_USER: &str = "unknown user";
 
 /// The reason why authentication failed.
@@ -100,7 +102,8 @@ impl Refusal {
     pub(crate) fn invalid(mechanism: SaslMechanism, detail: impl Into<String>) -> Self {
         let name = mechanism.name();
         let told = format!(
-            "Authentication failed during authentication due to invalid credentials with SASL mechanism {name}"
+            "Authentication failed during authentication due to invalid credentials with SASL \
+             mechanism {name}"
         );
         Self { told, detail: Some(detail.into()) }
     }
@@ -112,8 +115,8 @@ impl Refusal {
         Self { detail: Some(format!("{detail}{label} {}", quoted(user))), ..self }
     }
 
-    /// Removes an unknown user's name from an authentication error message, because the name may be a password that was typed into the
-    /// wrong field.
+    /// Removes an unknown user's name from an authentication error message, because the name may be
+    /// a password that was typed into the wrong field.
     #[must_use]
     pub fn hide_unknown_user(text: &str) -> String {
         match text.split_once(&format!("{UNKNOWN_USER} \"")) {
@@ -149,8 +152,8 @@ impl Exchange {
         self.mechanism
     }
 
-    /// Returns the authentication failure if it is already decided while the exchange still awaits the client's final message. Some
-    /// clients disconnect without sending that message.
+    /// Returns the authentication failure if it is already decided while the exchange still awaits
+    /// the client's final message. Some clients disconnect without sending that message.
     #[must_use]
     pub fn refusal(&self) -> Option<&Refusal> {
         if let State::Refused(refusal) = &self.state { Some(refusal) } else { None }
@@ -186,9 +189,12 @@ impl Exchange {
                 }
             }
             (State::Refused(refusal), _) if message == [1] => Err(refusal),
-            (State::Refused(refusal), mechanism) => Err(Refusal::invalid(mechanism, refusal.to_string())),
+            (State::Refused(refusal), mechanism) => {
+                Err(Refusal::invalid(mechanism, refusal.to_string()))
+            }
             (State::First, mechanism) => {
-                let (challenge, answer) = scram::Challenge::new(mechanism, message, credentials, random)?;
+                let (challenge, answer) =
+                    scram::Challenge::new(mechanism, message, credentials, random)?;
                 self.state = State::ScramProof(Box::new(challenge));
                 Ok(Step::Continue(answer))
             }
@@ -207,7 +213,8 @@ pub(crate) fn check_authorization_id(authorized: &str, user: &str) -> Result<(),
         return Ok(());
     }
     Err(Refusal::told(
-        "Authentication failed: Client requested an authorization id that is different from username"
+        "Authentication failed: Client requested an authorization id that is different from \
+         username"
             .to_owned(),
     ))
 }

@@ -1,15 +1,18 @@
 //! Server-side SASL authentication and ACL authorization, without I/O.
 //!
-//! [`Exchange`] processes the messages of one authentication and returns a challenge, an identity or an error. [`scram`] creates and
-//! verifies SCRAM credentials, [`delegation`] those of delegation tokens, and [`bearer`] validates OAUTHBEARER claims. [`acl`]
-//! authorizes by the ACLs in the metadata. [`PrincipalRules`] map certificate names to users.
+//! [`Exchange`] processes the messages of one authentication and returns a challenge, an identity
+//! or an error. [`scram`] creates and verifies SCRAM credentials, [`delegation`] those of
+//! delegation tokens, and [`bearer`] validates OAUTHBEARER claims. [`acl`] authorizes by the ACLs
+//! in the metadata. [`PrincipalRules`] map certificate names to users.
 //!
 //! Invariants
 //! - Secrets are compared in constant time.
-//! - An unknown user and a wrong password get the same error at the same step. Kafka rejects an unknown SCRAM user one message earlier.
+//! - An unknown user and a wrong password get the same error at the same step. Kafka rejects an
+//!   unknown SCRAM user one message earlier.
 //! - No text that leaves this crate has a secret, a salt or a nonce in it.
 //!
-//! Out of scope: connections and requests, credential storage, and randomness (the caller supplies nonces).
+//! Out of scope: connections and requests, credential storage, and randomness (the caller supplies
+//! nonces).
 
 pub mod acl;
 pub mod bearer;

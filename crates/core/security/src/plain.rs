@@ -12,7 +12,9 @@ pub(crate) fn check(message: &[u8], credentials: &dyn Credentials) -> Result<Str
     let tokens: Vec<&str> = text.splitn(4, '\0').collect();
     let [authorized, user, password] = tokens[..] else {
         let found = tokens.len();
-        return Err(Refusal::told(format!("Invalid SASL/PLAIN response: expected 3 tokens, got {found}")));
+        return Err(Refusal::told(format!(
+            "Invalid SASL/PLAIN response: expected 3 tokens, got {found}"
+        )));
     };
     for (what, value) in [("username", user), ("password", password)] {
         if value.is_empty() {
@@ -23,7 +25,8 @@ pub(crate) fn check(message: &[u8], credentials: &dyn Credentials) -> Result<Str
     // Compare even for an unknown user, so that timing does not reveal whether the user exists.
     let is_right = is_same_secret(password, known.unwrap_or_default());
     if !is_right || known.is_none() {
-        let refusal = Refusal::told("Authentication failed: Invalid username or password".to_owned());
+        let refusal =
+            Refusal::told("Authentication failed: Invalid username or password".to_owned());
         return Err(refusal.of_user(user, known.is_some()));
     }
     crate::exchange::check_authorization_id(authorized, user)?;

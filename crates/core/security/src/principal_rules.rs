@@ -1,8 +1,9 @@
 //! Maps a certificate's distinguished name to a user by `ssl.principal.mapping.rules`
 //! (`org.apache.kafka.common.security.ssl.SslPrincipalMapper`).
 //!
-//! Rules are separated by commas. Each is `RULE:PATTERN/REPLACEMENT/`, optionally followed by `L` or `U` for lower or upper case, or
-//! `DEFAULT` for the whole name. The first rule whose pattern matches the whole name applies.
+//! Rules are separated by commas. Each is `RULE:PATTERN/REPLACEMENT/`, optionally followed by `L`
+//! or `U` for lower or upper case, or `DEFAULT` for the whole name. The first rule whose pattern
+//! matches the whole name applies.
 
 use headwater_java::regex::{Ascii, translate};
 use regex::{Captures, Regex};
@@ -47,7 +48,8 @@ enum Rule {
     Mapped {
         /// The pattern, anchored to match the whole name.
         whole: Regex,
-        /// The rule's regular expression without anchors, used to find the parts of the name to replace.
+        /// The rule's regular expression without anchors, used to find the parts of the name to
+        /// replace.
         part: Regex,
         replacement: Vec<ReplacementPart>,
         case: Case,
@@ -85,10 +87,15 @@ impl Notation {
         let mut rules = Vec::new();
         for found in found(all, text.trim()) {
             let rule = &found[1];
-            let read = single.captures(rule).ok_or_else(|| InvalidRule::Syntax { rule: rule.to_owned() })?;
+            let read = single
+                .captures(rule)
+                .ok_or_else(|| InvalidRule::Syntax { rule: rule.to_owned() })?;
             let rest = &rule[read[0].len()..];
             if !rest.is_empty() {
-                return Err(InvalidRule::TrailingText { rule: rule.to_owned(), rest: rest.to_owned() });
+                return Err(InvalidRule::TrailingText {
+                    rule: rule.to_owned(),
+                    rest: rest.to_owned(),
+                });
             }
             if read.get(1).is_some() {
                 rules.push(Rule::Default);
@@ -98,8 +105,10 @@ impl Notation {
                     Some("U") => Case::Upper,
                     _ => Case::Kept,
                 };
-                let (whole, part) =
-                    (compiled(&format!(r"\A(?:{})\z", pattern.as_str()))?, compiled(pattern.as_str())?);
+                let (whole, part) = (
+                    compiled(&format!(r"\A(?:{})\z", pattern.as_str()))?,
+                    compiled(pattern.as_str())?,
+                );
                 let replacement = pieces(replacement.as_str(), &part)
                     .map_err(|cause| InvalidRule::Replacement { rule: rule.to_owned(), cause })?;
                 rules.push(Rule::Mapped { whole, part, replacement, case });
@@ -118,7 +127,8 @@ impl PrincipalRules {
         Notation::new()?.parse(text)
     }
 
-    /// The user for a distinguished name. `None` if no rule matches, in which case the client is rejected.
+    /// The user for a distinguished name. `None` if no rule matches, in which case the client is
+    /// rejected.
     #[must_use]
     pub fn user(&self, name: &str) -> Option<String> {
         self.0.iter().find_map(|rule| rule.apply(name))
@@ -127,7 +137,9 @@ impl PrincipalRules {
 
 impl Rule {
     fn apply(&self, name: &str) -> Option<String> {
-        let Self::Mapped { whole, part, replacement, case } = self else { return Some(name.to_owned()) };
+        let Self::Mapped { whole, part, replacement, case } = self else {
+            return Some(name.to_owned());
+        };
         if !whole.is_match(name) {
             return None;
         }
@@ -158,7 +170,8 @@ fn compiled(pattern: &str) -> Result<Regex, InvalidRule> {
         .map_err(|cause| InvalidRule::Pattern { cause })
 }
 
-/// All matches of a pattern. As with `Matcher.find`, an empty match may directly follow another match.
+/// All matches of a pattern. As with `Matcher.find`, an empty match may directly follow another
+/// match.
 fn found<'a>(pattern: &Regex, text: &'a str) -> Vec<Captures<'a>> {
     let (mut all, mut from) = (Vec::new(), 0);
     while let Some(next) = text.get(from..).and_then(|_| pattern.captures_at(text, from)) {
@@ -180,22 +193,27 @@ fn pieces(replacement: &str, pattern: &Regex) -> Result<Vec<ReplacementPart>, In
         at += 1;
         match next {
             '\\' => {
-                pieces
-                    .push(ReplacementPart::Text(*text.get(at).ok_or(InvalidReplacement::TrailingBackslash)?));
+                pieces.push(ReplacementPart::Text(
+                    *text.get(at).ok_or(InvalidReplacement::TrailingBackslash)?,
+                ));
                 at += 1;
             }
             '$' if text.get(at) == Some(&'{') => {
                 let name: String = text[at + 1..].iter().take_while(|it| **it != '}').collect();
                 let group = pattern.capture_names().position(|it| it == Some(&name));
                 pieces.push(ReplacementPart::Group(
-                    group.ok_or_else(|| InvalidReplacement::UnknownGroupName { name: name.clone() })?,
+                    group.ok_or_else(|| InvalidReplacement::UnknownGroupName {
+                        name: name.clone(),
+                    })?,
                 ));
                 at += name.chars().count() + 2;
             }
             '$' => {
                 let mut group = digit(at).ok_or(InvalidReplacement::IllegalReference)?;
                 at += 1;
-                while let Some(more) = digit(at).map(|digit| group * 10 + digit).filter(|it| *it <= groups) {
+                while let Some(more) =
+                    digit(at).map(|digit| group * 10 + digit).filter(|it| *it <= groups)
+                {
                     (group, at) = (more, at + 1);
                 }
                 if group > groups {
@@ -209,16 +227,22 @@ fn pieces(replacement: &str, pattern: &Regex) -> Result<Vec<ReplacementPart>, In
     Ok(pieces)
 }
 
-/// Escapes the `$N` references in a principal mapping rule's replacement that name nonexistent capture groups, unless the pattern has no
-/// groups. This reproduces a Kafka bug: each backslash is inserted at an index into the original string, so a second such reference is
-/// escaped in the wrong place.
-fn with_literal_references(replacement: &str, groups: usize) -> Result<Vec<char>, InvalidReplacement> {
+/// Escapes the `$N` references in a principal mapping rule's replacement that name nonexistent
+/// capture groups, unless the pattern has no groups. This reproduces a Kafka bug: each backslash is
+/// inserted at an index into the original string, so a second such reference is escaped in the
+/// wrong place.
+fn with_literal_references(
+    replacement: &str,
+    groups: usize,
+) -> Result<Vec<char>, InvalidReplacement> {
     let original: Vec<char> = replacement.chars().collect();
     let mut text = original.clone();
     let mut at = 0;
-    while let Some(sign) = original.get(at..).and_then(|rest| rest.iter().position(|it| *it == '$')) {
+    while let Some(sign) = original.get(at..).and_then(|rest| rest.iter().position(|it| *it == '$'))
+    {
         let sign = at + sign;
-        let digits: String = original[sign + 1..].iter().take_while(|it| it.is_ascii_digit()).collect();
+        let digits: String =
+            original[sign + 1..].iter().take_while(|it| it.is_ascii_digit()).collect();
         at = sign + 1 + digits.len();
         if groups == 0 || digits.is_empty() || digits.starts_with('0') {
             continue;

@@ -19,7 +19,8 @@ use crate::exchange::{Authenticated, Credentials, Refusal, check_authorization_i
 /// The maximum iteration count (`ScramMechanism.maxIterations`).
 pub const MAX_ITERATIONS: i32 = 16_384;
 
-/// The size limit of a client-first message, of which several copies are kept until the final one. Clients send about 100 bytes.
+/// The size limit of a client-first message, of which several copies are kept until the final one.
+/// Clients send about 100 bytes.
 const MAX_FIRST_BYTES: usize = 4_096;
 
 /// Derives a user's stored credential, which can verify a client's proof but not produce one.
@@ -82,7 +83,8 @@ impl Challenge {
         }
         let credential = found.unwrap_or_else(|| decoy(mechanism, &user, credentials.decoy_key()));
         let nonce = format!("{}{:032x}", first.nonce, u128::from_be_bytes(random));
-        let answer = format!("r={nonce},s={},i={}", base64::encode(&credential.salt), credential.iterations);
+        let answer =
+            format!("r={nonce},s={},i={}", base64::encode(&credential.salt), credential.iterations);
         let said = format!("{},{answer}", first.bare);
         Ok((
             Self { mechanism, user, credential, client, by_token: first.by_token, nonce, said },
@@ -94,7 +96,8 @@ impl Challenge {
     pub(crate) fn check(self, message: &[u8]) -> Result<(Vec<u8>, Authenticated), Refusal> {
         let mechanism = self.mechanism;
         let is_known = self.client.is_some();
-        let refuse = |why: &str| Err(Refusal::invalid(mechanism, why).of_user(&self.user, is_known));
+        let refuse =
+            |why: &str| Err(Refusal::invalid(mechanism, why).of_user(&self.user, is_known));
         let text = std::str::from_utf8(message).ok();
         let Some((without_proof, nonce, proof)) = text.and_then(client_final) else {
             return refuse("the client's last message is malformed");
@@ -107,11 +110,14 @@ impl Challenge {
         if proof.len() != signature.len() {
             return refuse("the proof has a wrong length");
         }
-        let client_key: Vec<u8> = proof.iter().zip(&signature).map(|(proof, mask)| proof ^ mask).collect();
+        let client_key: Vec<u8> =
+            proof.iter().zip(&signature).map(|(proof, mask)| proof ^ mask).collect();
         let is_right = hash(mechanism, &client_key).ct_eq(&self.credential.stored_key);
         let client = match self.client.filter(|_| is_right.into()) {
             Some(client) => client,
-            None if self.by_token => return refuse("unknown or expired delegation token, or wrong HMAC"),
+            None if self.by_token => {
+                return refuse("unknown or expired delegation token, or wrong HMAC");
+            }
             None => return refuse("unknown user or wrong password"),
         };
         let signature = hmac(mechanism, &self.credential.server_key, said.as_bytes());
@@ -119,18 +125,24 @@ impl Challenge {
     }
 }
 
-/// A decoy credential for an unknown user. Its salt is stable and looks like those that Kafka's tools generate.
+/// A decoy credential for an unknown user. Its salt is stable and looks like those that Kafka's
+/// tools generate.
 fn decoy(mechanism: SaslMechanism, user: &str, key: [u8; 16]) -> ScramCredential {
-    let bytes = hmac(SaslMechanism::ScramSha512, &key, format!("{}{user}", mechanism.name()).as_bytes());
+    let bytes =
+        hmac(SaslMechanism::ScramSha512, &key, format!("{}{user}", mechanism.name()).as_bytes());
     let salt = salt(&bytes[..26]);
     let stored_key = hash(mechanism, &bytes);
     ScramCredential { salt, server_key: stored_key.clone(), stored_key, iterations: MIN_ITERATIONS }
 }
 
-/// Maps random bytes to a salt of digits and lower-case letters, like `ScramFormatter.secureRandomBytes`.
+/// Maps random bytes to a salt of digits and lower-case letters, like
+/// `ScramFormatter.secureRandomBytes`.
 #[must_use]
 pub fn salt(random: &[u8]) -> Vec<u8> {
-    random.iter().map(|byte| b"0123456789abcdefghijklmnopqrstuvwxyz"[usize::from(*byte) % 36]).collect()
+    random
+        .iter()
+        .map(|byte| b"0123456789abcdefghijklmnopqrstuvwxyz"[usize::from(*byte) % 36])
+        .collect()
 }
 
 /// The SCRAM client-first message: `n,[a=AUTHORIZED],[m=…,]n=USER,r=NONCE[,extensions]`.
@@ -138,7 +150,8 @@ struct ClientFirst<'a> {
     authorized: &'a str,
     user: &'a str,
     nonce: &'a str,
-    /// Whether the client authenticates with a delegation token, whose id is then the SCRAM user name.
+    /// Whether the client authenticates with a delegation token, whose id is then the SCRAM user
+    /// name.
     by_token: bool,
     /// `client-first-message-bare`: the message without its GS2 header.
     bare: &'a str,
@@ -147,7 +160,8 @@ struct ClientFirst<'a> {
 impl<'a> ClientFirst<'a> {
     fn parse(text: &'a str) -> Option<Self> {
         let (authorized, bare) = text.strip_prefix("n,")?.split_once(',')?;
-        let authorized = if authorized.is_empty() { "" } else { name(authorized.strip_prefix("a=")?)? };
+        let authorized =
+            if authorized.is_empty() { "" } else { name(authorized.strip_prefix("a=")?)? };
         let mut fields = bare.split(',').peekable();
         fields.next_if(|field| field.strip_prefix("m=").is_some_and(is_value));
         let user = name(fields.next()?.strip_prefix("n=")?)?;
@@ -161,7 +175,8 @@ impl<'a> ClientFirst<'a> {
     }
 }
 
-/// Parses `c=…,r=NONCE[,extensions],p=PROOF` into the message without the proof, the nonce, and the proof.
+/// Parses `c=…,r=NONCE[,extensions],p=PROOF` into the message without the proof, the nonce, and the
+/// proof.
 fn client_final(text: &str) -> Option<(&str, &str, Vec<u8>)> {
     let (without_proof, proof) = text.rsplit_once(",p=")?;
     let mut fields = without_proof.split(',');
@@ -181,7 +196,8 @@ fn printable(text: &str) -> Option<&str> {
 
 /// Validates a SCRAM user name, in which `=` may only start the escapes `=2C` and `=3D`.
 pub(crate) fn name(text: &str) -> Option<&str> {
-    let escaped = text.split('=').skip(1).all(|rest| rest.starts_with("2C") || rest.starts_with("3D"));
+    let escaped =
+        text.split('=').skip(1).all(|rest| rest.starts_with("2C") || rest.starts_with("3D"));
     (is_value(text) && escaped).then_some(text)
 }
 

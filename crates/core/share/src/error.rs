@@ -21,15 +21,17 @@ impl From<ErrorCode> for ShareError {
     }
 }
 
-/// The error that a share consumer gets when the share coordinator responded with `error`. After `NotLeaderOrFollower` the
-/// share partition is fenced, and the broker must drop it.
+/// The error that a share consumer gets when the share coordinator responded with `error`. After
+/// `NotLeaderOrFollower` the share partition is fenced, and the broker must drop it.
 #[must_use]
 pub fn client_error(error: ErrorCode) -> ErrorCode {
     match error {
         ErrorCode::NotCoordinator
         | ErrorCode::CoordinatorNotAvailable
         | ErrorCode::CoordinatorLoadInProgress => ErrorCode::CoordinatorNotAvailable,
-        ErrorCode::FencedLeaderEpoch | ErrorCode::FencedStateEpoch => ErrorCode::NotLeaderOrFollower,
+        ErrorCode::FencedLeaderEpoch | ErrorCode::FencedStateEpoch => {
+            ErrorCode::NotLeaderOrFollower
+        }
         ErrorCode::GroupIdNotFound | ErrorCode::UnknownTopicOrPartition => error,
         _ => ErrorCode::UnknownServerError,
     }

@@ -1,7 +1,9 @@
-//! Share sessions: the partitions that a member fetches from this broker, and the epoch of its next request.
+//! Share sessions: the partitions that a member fetches from this broker, and the epoch of its next
+//! request.
 //!
-//! Epoch 0 opens a session and −1 closes it. ShareFetch and ShareAcknowledge count the same epoch. When a session closes, or the
-//! connection that opened it, the broker releases the member's records in the partitions that are returned here.
+//! Epoch 0 opens a session and −1 closes it. ShareFetch and ShareAcknowledge count the same epoch.
+//! When a session closes, or the connection that opened it, the broker releases the member's
+//! records in the partitions that are returned here.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -11,7 +13,8 @@ use headwater_base::{ErrorCode, TopicIdPartition};
 const INITIAL_EPOCH: i32 = 0;
 const FINAL_EPOCH: i32 = -1;
 
-/// The maximum number of partitions in a share session. A limit is needed because a session also accepts partitions that do not exist.
+/// The maximum number of partitions in a share session. A limit is needed because a session also
+/// accepts partitions that do not exist.
 const MAX_SESSION_PARTITIONS: usize = 100_000;
 
 /// Identifies a share session. A share group member has at most one session per broker.
@@ -37,7 +40,8 @@ pub struct SessionFetch<'a> {
 struct Session {
     next_epoch: i32,
     connection: u64,
-    /// The session's partitions, each with whether the next response must list it even without records.
+    /// The session's partitions, each with whether the next response must list it even without
+    /// records.
     partitions: BTreeMap<TopicIdPartition, bool>,
 }
 
@@ -49,8 +53,9 @@ pub struct ShareSessions {
 }
 
 impl ShareSessions {
-    /// Opens or continues a session, and returns the partitions to fetch. Their order rotates with the epoch, so that a busy
-    /// partition cannot starve the others. The final epoch fetches none; call [`Self::close`] after its acknowledgements.
+    /// Opens or continues a session, and returns the partitions to fetch. Their order rotates with
+    /// the epoch, so that a busy partition cannot starve the others. The final epoch fetches none;
+    /// call [`Self::close`] after its acknowledgements.
     ///
     /// # Errors
     /// The top-level error of the response.
@@ -64,7 +69,8 @@ impl ShareSessions {
             FINAL_EPOCH => return self.acknowledge(request.key, FINAL_EPOCH).map(|()| Vec::new()),
             epoch => self.acknowledge(request.key, epoch)?,
         }
-        let session = self.sessions.get_mut(request.key).expect("the session was opened or checked");
+        let session =
+            self.sessions.get_mut(request.key).expect("the session was opened or checked");
         for partition in request.partitions {
             if session.partitions.len() >= MAX_SESSION_PARTITIONS
                 && !session.partitions.contains_key(partition)
@@ -79,13 +85,14 @@ impl ShareSessions {
             }
         }
         let mut partitions: Vec<_> = session.partitions.keys().copied().collect();
-        let rotation = (request.epoch.unsigned_abs() as usize).checked_rem(partitions.len()).unwrap_or(0);
+        let rotation =
+            (request.epoch.unsigned_abs() as usize).checked_rem(partitions.len()).unwrap_or(0);
         partitions.rotate_left(rotation);
         Ok(partitions)
     }
 
-    /// Opens a share session, replacing the member's previous one. The member keeps its acquired records, and closing the old session's
-    /// connection no longer releases them.
+    /// Opens a share session, replacing the member's previous one. The member keeps its acquired
+    /// records, and closing the old session's connection no longer releases them.
     fn open(&mut self, request: &SessionFetch<'_>, max_sessions: usize) -> Result<(), ErrorCode> {
         if request.has_acknowledgements {
             return Err(ErrorCode::InvalidRequest);
@@ -94,7 +101,8 @@ impl ShareSessions {
         if self.sessions.len() >= max_sessions {
             return Err(ErrorCode::ShareSessionLimitReached);
         }
-        let session = Session { next_epoch: 1, connection: request.connection, partitions: BTreeMap::new() };
+        let session =
+            Session { next_epoch: 1, connection: request.connection, partitions: BTreeMap::new() };
         self.sessions.insert(request.key.clone(), session);
         self.by_connection.entry(request.connection).or_default().insert(request.key.clone());
         Ok(())
@@ -117,7 +125,8 @@ impl ShareSessions {
         Ok(())
     }
 
-    /// Whether a ShareFetch response lists a partition: if it has records or an error, is new, or had an error last time.
+    /// Whether a ShareFetch response lists a partition: if it has records or an error, is new, or
+    /// had an error last time.
     pub fn must_respond(
         &mut self,
         key: &SessionKey,
@@ -125,11 +134,13 @@ impl ShareSessions {
         has_records: bool,
         has_error: bool,
     ) -> bool {
-        let owed = self.sessions.get_mut(key).and_then(|session| session.partitions.get_mut(&partition));
+        let owed =
+            self.sessions.get_mut(key).and_then(|session| session.partitions.get_mut(&partition));
         owed.is_none_or(|owed| std::mem::replace(owed, has_error)) || has_records || has_error
     }
 
-    /// Whether the member has a session. A fetch that waited must not acquire records after its session has closed.
+    /// Whether the member has a session. A fetch that waited must not acquire records after its
+    /// session has closed.
     #[must_use]
     pub fn contains(&self, key: &SessionKey) -> bool {
         self.sessions.contains_key(key)
@@ -150,7 +161,9 @@ impl ShareSessions {
     /// Closes the sessions that a connection opened, and returns them with their partitions.
     pub fn disconnected(&mut self, connection: u64) -> Vec<(SessionKey, Vec<TopicIdPartition>)> {
         let keys = self.by_connection.remove(&connection).unwrap_or_default();
-        keys.into_iter().filter_map(|key| self.close(&key).map(|partitions| (key, partitions))).collect()
+        keys.into_iter()
+            .filter_map(|key| self.close(&key).map(|partitions| (key, partitions)))
+            .collect()
     }
 
     #[must_use]
@@ -200,11 +213,17 @@ mod tests {
         let with_acknowledgements = SessionFetch { has_acknowledgements: true, ..request(&a, 0) };
         assert_eq!(sessions.fetch(with_acknowledgements, 9), Err(ErrorCode::InvalidRequest));
 
-        assert_eq!(sessions.fetch(SessionFetch { partitions: &P, ..request(&a, 0) }, 9), Ok(P.to_vec()));
+        assert_eq!(
+            sessions.fetch(SessionFetch { partitions: &P, ..request(&a, 0) }, 9),
+            Ok(P.to_vec())
+        );
         assert_eq!(sessions.acknowledge(&a, 1), Ok(()));
         assert_eq!(sessions.fetch(request(&a, 1), 9), Err(ErrorCode::InvalidShareSessionEpoch));
         assert_eq!(sessions.fetch(request(&a, 2), 9), Ok(vec![P[2], P[0], P[1]]));
-        assert_eq!(sessions.fetch(SessionFetch { forgotten: &P[1..], ..request(&a, 3) }, 9), Ok(vec![P[0]]));
+        assert_eq!(
+            sessions.fetch(SessionFetch { forgotten: &P[1..], ..request(&a, 3) }, 9),
+            Ok(vec![P[0]])
+        );
         assert_eq!(sessions.fetch(request(&a, -1), 9), Ok(vec![]));
         assert_eq!(sessions.close(&a), Some(vec![P[0]]));
         assert_eq!(sessions.acknowledge(&a, 4), Err(ErrorCode::ShareSessionNotFound));
@@ -214,7 +233,10 @@ mod tests {
     fn a_replaced_session_no_longer_depends_on_its_first_connection() {
         let (mut sessions, a) = (ShareSessions::default(), key("a"));
         assert_eq!(sessions.fetch(request(&a, 0), 1), Ok(vec![]));
-        assert_eq!(sessions.fetch(request(&key("b"), 0), 1), Err(ErrorCode::ShareSessionLimitReached));
+        assert_eq!(
+            sessions.fetch(request(&key("b"), 0), 1),
+            Err(ErrorCode::ShareSessionLimitReached)
+        );
         let again = SessionFetch { connection: 2, partitions: &P[..1], ..request(&a, 0) };
         assert_eq!(sessions.fetch(again, 1), Ok(vec![P[0]]));
         assert_eq!(sessions.disconnected(1), []);
@@ -226,9 +248,16 @@ mod tests {
     fn an_idle_partition_is_listed_once_and_again_after_an_error() {
         let (mut sessions, a) = (ShareSessions::default(), key("a"));
         assert!(sessions.fetch(SessionFetch { partitions: &P, ..request(&a, 0) }, 1).is_ok());
-        let responses =
-            [(false, false), (false, false), (true, false), (false, true), (false, false), (false, false)];
-        let listed = responses.map(|(records, error)| sessions.must_respond(&a, P[0], records, error));
+        let responses = [
+            (false, false),
+            (false, false),
+            (true, false),
+            (false, true),
+            (false, false),
+            (false, false),
+        ];
+        let listed =
+            responses.map(|(records, error)| sessions.must_respond(&a, P[0], records, error));
         assert_eq!(listed, [true, false, true, true, true, false]);
     }
 }

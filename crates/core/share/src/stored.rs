@@ -1,10 +1,12 @@
-//! The stored form of a share partition: a start offset, and ranges of offsets with a delivery state and count.
+//! The stored form of a share partition: a start offset, and ranges of offsets with a delivery
+//! state and count.
 
 use std::collections::BTreeMap;
 
 use headwater_base::Offset;
 use headwater_protocol::messages::{
-    read_share_group_state_response as read_response, write_share_group_state_request as write_request,
+    read_share_group_state_response as read_response,
+    write_share_group_state_request as write_request,
 };
 use headwater_protocol::share::{share_snapshot_value, share_update_value};
 
@@ -12,7 +14,8 @@ use headwater_protocol::share::{share_snapshot_value, share_update_value};
 pub mod delivery_state {
     pub const AVAILABLE: i8 = 0;
     pub const ACKNOWLEDGED: i8 = 2;
-    /// The state that Kafka 4.4 stores while it writes a dead letter. It is read, but never written: Kafka 4.3 cannot advance past it.
+    /// The state that Kafka 4.4 stores while it writes a dead letter. It is read, but never
+    /// written: Kafka 4.3 cannot advance past it.
     pub const ARCHIVING: i8 = 3;
     pub const ARCHIVED: i8 = 4;
 }
@@ -59,25 +62,26 @@ convert!(read_response, write_request, share_snapshot_value, share_update_value)
 pub struct StateWrite {
     /// The new start offset; −1 keeps the stored one.
     pub start_offset: Offset,
-    /// The number of offsets at or above the share partition's start offset whose delivery is complete, including those in this write; −1
-    /// if unknown.
+    /// The number of offsets at or above the share partition's start offset whose delivery is
+    /// complete, including those in this write; −1 if unknown.
     pub delivery_complete_count: i32,
     pub batches: Vec<StateBatch>,
 }
 
-/// The precedence of a state batch: by delivery count, then state. Of two overlapping batches the greater wins, whichever was written
-/// first.
+/// The precedence of a state batch: by delivery count, then state. Of two overlapping batches the
+/// greater wins, whichever was written first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Rank {
     delivery_count: i16,
     delivery_state: i8,
 }
 
-/// Batches merged as Kafka's `PersisterStateBatchCombiner` merges them: disjoint, with equal neighbours joined.
+/// Batches merged as Kafka's `PersisterStateBatchCombiner` merges them: disjoint, with equal
+/// neighbours joined.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct MergedBatches {
-    /// Maps the first offset of each range to its exclusive end offset and its priority. Where share state batches overlap, the priority
-    /// decides which one applies.
+    /// Maps the first offset of each range to its exclusive end offset and its priority. Where
+    /// share state batches overlap, the priority decides which one applies.
     ranges: BTreeMap<i64, (i64, Rank)>,
 }
 
@@ -88,20 +92,24 @@ impl MergedBatches {
         merged
     }
 
-    /// Merges a share state batch into the stored offset ranges. A batch with an empty offset range is ignored.
+    /// Merges a share state batch into the stored offset ranges. A batch with an empty offset range
+    /// is ignored.
     pub(crate) fn merge(&mut self, batch: StateBatch) {
         let (first, end) = (batch.first_offset.0, batch.last_offset.0.saturating_add(1));
         if first >= end {
             return;
         }
-        let rank = Rank { delivery_count: batch.delivery_count, delivery_state: batch.delivery_state };
+        let rank =
+            Rank { delivery_count: batch.delivery_count, delivery_state: batch.delivery_state };
         self.split_at(first);
         self.split_at(end);
         let mut offset = first;
         while offset < end {
             let (piece_end, piece_rank) = match self.ranges.remove(&offset) {
                 Some((old_end, old_rank)) => (old_end, old_rank.max(rank)),
-                None => (self.ranges.range(offset..end).next().map_or(end, |(next, _)| *next), rank),
+                None => {
+                    (self.ranges.range(offset..end).next().map_or(end, |(next, _)| *next), rank)
+                }
             };
             debug_assert!(
                 offset < piece_end && piece_end <= end,
@@ -116,7 +124,9 @@ impl MergedBatches {
 
     pub(crate) fn remove_below(&mut self, start_offset: Offset) {
         self.split_at(start_offset.0);
-        while let Some(first) = self.ranges.first_entry().filter(|entry| *entry.key() < start_offset.0) {
+        while let Some(first) =
+            self.ranges.first_entry().filter(|entry| *entry.key() < start_offset.0)
+        {
             first.remove();
         }
     }

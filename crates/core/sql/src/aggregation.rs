@@ -1,4 +1,5 @@
-//! Evaluates the aggregate functions of one query. A group's state is stored as a SQL row with one column per function.
+//! Evaluates the aggregate functions of one query. A group's state is stored as a SQL row with one
+//! column per function.
 
 use std::sync::Arc;
 
@@ -14,8 +15,9 @@ use crate::host::Host;
 use crate::plan::Aggregate;
 use crate::value::{Row, Value, row_bytes};
 
-/// The largest input row, in bytes, for which the size check of the aggregate state is skipped. Aggregate functions limit how many values
-/// they keep, so such small rows cannot make the state too large for a record.
+/// The largest input row, in bytes, for which the size check of the aggregate state is skipped.
+/// Aggregate functions limit how many values they keep, so such small rows cannot make the state
+/// too large for a record.
 const MAX_UNMEASURED_ROW_BYTES: usize = 256;
 
 pub(crate) struct Aggregation {
@@ -47,16 +49,21 @@ impl Compiled {
     fn new(call: &Expr, host: &Arc<dyn Host>, in_memory: bool) -> Result<Compiled> {
         let function = if let Op::Call(name) = &call.op { builtins::find(name) } else { None };
         let aggregator = match function.map(|function| (function.name, function.body)) {
-            Some((name, _)) if in_memory && let Some(aggregator) = without_limit(name) => aggregator,
+            Some((name, _)) if in_memory && let Some(aggregator) = without_limit(name) => {
+                aggregator
+            }
             Some((_, Body::Aggregate(prepare))) => {
                 let types: Vec<_> = call.args.iter().map(|arg| arg.ty.clone()).collect();
-                let constants: Vec<_> = call.args.iter().map(|arg| eval::constant(arg, host)).collect();
+                let constants: Vec<_> =
+                    call.args.iter().map(|arg| eval::constant(arg, host)).collect();
                 prepare(&Call { types: &types, constants: &constants, result: &call.ty, host })?
             }
             _ => return Err(Error::new(format!("{call} is not an aggregate function."))),
         };
         if !in_memory && !aggregator.is_bounded() {
-            return Err(Error::new(format!("{call} keeps all values, so only a history query can have it.")));
+            return Err(Error::new(format!(
+                "{call} keeps all values, so only a history query can have it."
+            )));
         }
         let can_overflow = function.is_some_and(|it| ["SUM", "SUM_LIST"].contains(&it.name))
             && call.ty != crate::types::Type::Double;
@@ -73,7 +80,8 @@ impl Compiled {
     }
 
     fn subtract(&self, state: &mut Value, row: &[Value]) -> Result<(), AggregationError> {
-        self.with_args(row, |args| self.aggregator.subtract(state, args)).map_err(|it| self.overflow(it))
+        self.with_args(row, |args| self.aggregator.subtract(state, args))
+            .map_err(|it| self.overflow(it))
     }
 
     fn with_args<T>(&self, row: &[Value], work: impl FnOnce(&[Value]) -> T) -> T {
@@ -94,7 +102,8 @@ fn length(state: &Value) -> usize {
 }
 
 impl Aggregation {
-    /// Compiles an aggregation whose state stays in memory, and so need not fit into a changelog record.
+    /// Compiles an aggregation whose state stays in memory, and so need not fit into a changelog
+    /// record.
     pub fn in_memory(aggregate: &Aggregate, host: &Arc<dyn Host>) -> Result<Aggregation> {
         let calls = aggregate.calls.iter().map(|call| Compiled::new(call, host, true));
         Ok(Aggregation { calls: calls.collect::<Result<_>>()?, max_state_bytes: usize::MAX })
@@ -109,7 +118,8 @@ impl Aggregation {
         Ok(Aggregation { calls: calls.collect::<Result<_>>()?, max_state_bytes })
     }
 
-    /// The index of the first aggregate function that cannot subtract an old value, and so cannot be used on a table.
+    /// The index of the first aggregate function that cannot subtract an old value, and so cannot
+    /// be used on a table.
     pub fn first_irreversible(&self) -> Option<usize> {
         self.calls.iter().position(|call| !call.aggregator.can_subtract())
     }
@@ -118,13 +128,22 @@ impl Aggregation {
         self.calls.iter().map(|call| call.aggregator.initial()).collect()
     }
 
-    /// Adds a row to the states of all aggregate functions, or to none on an error. Returns their approximate memory growth in bytes.
-    pub fn add(&self, states: &mut [Value], row: &[Value], sequence: i64) -> Result<usize, AggregationError> {
-        let is_measured = self.max_state_bytes < usize::MAX && max_size(row) > MAX_UNMEASURED_ROW_BYTES;
+    /// Adds a row to the states of all aggregate functions, or to none on an error. Returns their
+    /// approximate memory growth in bytes.
+    pub fn add(
+        &self,
+        states: &mut [Value],
+        row: &[Value],
+        sequence: i64,
+    ) -> Result<usize, AggregationError> {
+        let is_measured =
+            self.max_state_bytes < usize::MAX && max_size(row) > MAX_UNMEASURED_ROW_BYTES;
         let before = is_measured.then(|| states.to_vec());
         self.add_to_sums(states, row, sequence)?;
         let mut grown = 0;
-        for (call, state) in self.calls.iter().zip(&mut *states).filter(|(call, _)| !call.can_overflow) {
+        for (call, state) in
+            self.calls.iter().zip(&mut *states).filter(|(call, _)| !call.can_overflow)
+        {
             call.with_args(row, |args| {
                 let before = length(state);
                 call.aggregator.add(state, args, sequence).map_err(|it| call.overflow(it))?;
@@ -138,15 +157,17 @@ impl Aggregation {
             && max_size(states) > self.max_state_bytes
         {
             states.clone_from_slice(&before);
-            let reason =
-                format!("The aggregates of its group would have more than {} bytes.", self.max_state_bytes);
+            let reason = format!(
+                "The aggregates of its group would have more than {} bytes.",
+                self.max_state_bytes
+            );
             return Err(AggregationError { cause: Cause::Unwritable, reason });
         }
         Ok(grown)
     }
 
-    /// Adds a row to the aggregates that can overflow, such as sums. They are updated first because, unlike other aggregates, they can be
-    /// rolled back if one overflows.
+    /// Adds a row to the aggregates that can overflow, such as sums. They are updated first
+    /// because, unlike other aggregates, they can be rolled back if one overflows.
     fn add_to_sums(
         &self,
         states: &mut [Value],
@@ -180,8 +201,10 @@ impl Aggregation {
 
     /// Builds a result row from the group keys, the aggregate results and the window bounds.
     pub fn row(&self, key: &[Value], window: Option<Window>, states: &[Value]) -> Row {
-        let results = self.calls.iter().zip(states).map(|(call, state)| call.aggregator.result(state));
-        let bounds = [window.map(|window| window.start).into(), window.map(|window| window.end).into()];
+        let results =
+            self.calls.iter().zip(states).map(|(call, state)| call.aggregator.result(state));
+        let bounds =
+            [window.map(|window| window.start).into(), window.map(|window| window.end).into()];
         key.iter().cloned().chain(results).chain(bounds).collect()
     }
 }

@@ -1,4 +1,5 @@
-//! Statements as the parser returns them. Names without quotes are in upper case, except those of topics, variables and queries.
+//! Statements as the parser returns them. Names without quotes are in upper case, except those of
+//! topics, variables and queries.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,8 +7,8 @@ use crate::error::Position;
 use crate::source::{ColumnRole, SourceKind};
 use crate::types::Type;
 
-/// A parsed SQL statement. [`Planner::plan`](crate::Planner::plan) handles the variants up to and including `Select`; the others need
-/// no planning.
+/// A parsed SQL statement. [`Planner::plan`](crate::Planner::plan) handles the variants up to and
+/// including `Select`; the others need no planning.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Statement {
     Create(Create),
@@ -110,7 +111,9 @@ impl Statement {
     /// The streams, tables and topics whose columns the statement refers to.
     pub fn relations(&self) -> Vec<&Name> {
         let (target, query) = match self {
-            Statement::Create(create) => (create.or_replace.then_some(&create.name), create.query.as_deref()),
+            Statement::Create(create) => {
+                (create.or_replace.then_some(&create.name), create.query.as_deref())
+            }
             Statement::InsertSelect { target, query, .. } => (Some(target), Some(&**query)),
             Statement::InsertValues { target: name, .. } | Statement::Alter { name, .. } => {
                 (Some(name), None)
@@ -119,8 +122,10 @@ impl Statement {
             Statement::Explain(statement) => return statement.relations(),
             _ => (None, None),
         };
-        let sources =
-            query.into_iter().flat_map(Query::relations).filter(|relation| relation.subquery.is_none());
+        let sources = query
+            .into_iter()
+            .flat_map(Query::relations)
+            .filter(|relation| relation.subquery.is_none());
         target.into_iter().chain(sources.map(|relation| &relation.name)).collect()
     }
 }
@@ -219,7 +224,8 @@ pub struct Relation {
     pub name: Name,
     /// The name in its original case, which is needed to look up a topic.
     pub spelling: String,
-    /// For a subquery, the queries whose rows are concatenated. An empty list gives the single empty row of a SELECT without FROM.
+    /// For a subquery, the queries whose rows are concatenated. An empty list gives the single
+    /// empty row of a SELECT without FROM.
     pub subquery: Option<std::sync::Arc<[Query]>>,
     pub alias: Option<Name>,
 }
@@ -246,7 +252,8 @@ pub enum JoinKind {
     Full,
 }
 
-/// The WITHIN clause of a stream-stream join: how much earlier or later than the left record the right one may be.
+/// The WITHIN clause of a stream-stream join: how much earlier or later than the left record the
+/// right one may be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Within {
     pub before_ms: i64,
@@ -352,7 +359,8 @@ pub enum ExprKind {
     Like {
         escape: Option<char>,
     },
-    /// CASE, whose arguments are the optional operand, pairs of WHEN and THEN, and the ELSE, which defaults to NULL.
+    /// CASE, whose arguments are the optional operand, pairs of WHEN and THEN, and the ELSE, which
+    /// defaults to NULL.
     Case {
         has_operand: bool,
     },

@@ -22,14 +22,15 @@ pub(crate) fn is_castable(from: &Type, to: &Type) -> bool {
         (Type::Map(from_key, from), Type::Map(to_key, to)) => {
             is_castable(from_key, to_key) && is_castable(from, to)
         }
-        (Type::Struct(from), Type::Struct(to)) => {
-            to.iter().all(|to| from.iter().all(|from| from.name != to.name || is_castable(&from.ty, &to.ty)))
-        }
+        (Type::Struct(from), Type::Struct(to)) => to.iter().all(|to| {
+            from.iter().all(|from| from.name != to.name || is_castable(&from.ty, &to.ty))
+        }),
         _ => from.is_numeric() && to.is_numeric(),
     }
 }
 
-/// Converts a value as CAST does. Integers wrap around, decimals round half up, and structs match their fields by name.
+/// Converts a value as CAST does. Integers wrap around, decimals round half up, and structs match
+/// their fields by name.
 pub fn cast(value: &Value, from: &Type, to: &Type) -> Outcome {
     let unsupported = || ValueError::mismatch(format!("{from} cannot be cast to {to}."));
     Ok(match (value, from, to) {
@@ -45,9 +46,12 @@ pub fn cast(value: &Value, from: &Type, to: &Type) -> Outcome {
         (_, _, Type::Integer) => Value::Integer(value.as_i64().ok_or_else(unsupported)? as i32),
         (_, _, Type::BigInt) => Value::BigInt(value.as_i64().ok_or_else(unsupported)?),
         (_, _, Type::Double) => Value::Double(value.as_f64().ok_or_else(unsupported)?),
-        (Value::Double(number), _, Type::Decimal { .. }) => return parse(&format!("{number:e}"), to),
+        (Value::Double(number), _, Type::Decimal { .. }) => {
+            return parse(&format!("{number:e}"), to);
+        }
         (_, _, &Type::Decimal { precision, scale }) => {
-            let number = value.as_decimal().cloned().or_else(|| value.as_i64().map(BigDecimal::from));
+            let number =
+                value.as_decimal().cloned().or_else(|| value.as_i64().map(BigDecimal::from));
             return fit_decimal(number.ok_or_else(unsupported)?, precision, scale);
         }
         (Value::Timestamp(ms), _, Type::Date) => Value::Date(ms.div_euclid(DAY_MS) as i32),
@@ -75,17 +79,21 @@ pub fn cast(value: &Value, from: &Type, to: &Type) -> Outcome {
 /// Parses a string as a value of type `to`, ignoring surrounding spaces.
 pub(crate) fn parse(text: &str, to: &Type) -> Outcome {
     let trimmed = text.trim();
-    let whole =
-        || trimmed.parse().ok().or_else(|| parse_decimal(trimmed).filter(BigDecimal::is_integer)?.to_i64());
+    let whole = || {
+        trimmed
+            .parse()
+            .ok()
+            .or_else(|| parse_decimal(trimmed).filter(BigDecimal::is_integer)?.to_i64())
+    };
     let value = match *to {
         Type::String => Some(text.into()),
         Type::Boolean => Some(Value::Boolean(parse_boolean(trimmed) == Some(true))),
         Type::Integer => whole().and_then(|number| i32::try_from(number).ok()).map(Value::Integer),
         Type::BigInt => whole().map(Value::BigInt),
         Type::Double => trimmed.parse().ok().map(Value::Double),
-        Type::Decimal { precision, scale } => {
-            parse_decimal(trimmed).map(|number| fit_decimal(number, precision, scale)).transpose()?
-        }
+        Type::Decimal { precision, scale } => parse_decimal(trimmed)
+            .map(|number| fit_decimal(number, precision, scale))
+            .transpose()?,
         Type::Date => temporal::parse_timestamp(trimmed)
             .and_then(|_| temporal::parse_date(trimmed.split(['T', ' ']).next()?))
             .map(Value::Date),
@@ -115,7 +123,9 @@ pub(crate) fn parse_boolean(text: &str) -> Option<bool> {
     let begins = |word: &str| {
         !text.is_empty() && word.get(..text.len()).is_some_and(|it| it.eq_ignore_ascii_case(text))
     };
-    (begins("true") || begins("yes")).then_some(true).or((begins("false") || begins("no")).then_some(false))
+    (begins("true") || begins("yes"))
+        .then_some(true)
+        .or((begins("false") || begins("no")).then_some(false))
 }
 
 /// Parses a decimal; `None` if it is invalid, or its length or exponent exceeds every DECIMAL type.

@@ -21,10 +21,12 @@ pub struct PersistentQuery {
     pub plan: Plan,
     /// The stream or table that the query was created with; `None` for INSERT INTO.
     pub owner: Option<String>,
-    /// Whether the query runs exactly-once, unless a property or a server setting specifies the processing guarantee.
+    /// Whether the query runs exactly-once, unless a property or a server setting specifies the
+    /// processing guarantee.
     #[serde(default)]
     pub exactly_once: bool,
-    /// The state of the source and sink topics when the query was created. Empty for queries stored in the older plan format 1.
+    /// The state of the source and sink topics when the query was created. Empty for queries stored
+    /// in the older plan format 1.
     #[serde(default)]
     pub topics: BTreeMap<String, TopicState>,
 }
@@ -37,7 +39,8 @@ pub struct TopicState {
     pub end_offsets: Vec<i64>,
 }
 
-/// A self-contained change to the SQL catalog. Applying it needs no request to the schema registry or the Kafka cluster.
+/// A self-contained change to the SQL catalog. Applying it needs no request to the schema registry
+/// or the Kafka cluster.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Command {
     pub version: u32,
@@ -57,8 +60,8 @@ pub enum Change {
     Drop(String),
     CreateType(String, Type),
     DropType(String),
-    /// Terminates the persistent query with this id. Without an id, it applies to all queries except those of SOURCE tables, as
-    /// `SetPaused` does.
+    /// Terminates the persistent query with this id. Without an id, it applies to all queries
+    /// except those of SOURCE tables, as `SetPaused` does.
     Terminate(Option<String>),
     SetPaused(Option<String>, bool),
 }
@@ -82,13 +85,15 @@ impl Command {
     }
 }
 
-/// The streams, tables, types and persistent queries that SQL statements have created. Clones share the entries.
+/// The streams, tables, types and persistent queries that SQL statements have created. Clones share
+/// the entries.
 #[derive(Clone, Debug, Default)]
 pub struct Catalog {
     sources: BTreeMap<String, Arc<Source>>,
     queries: BTreeMap<String, Arc<PersistentQuery>>,
     types: Arc<BTreeMap<String, Type>>,
-    /// The number of queries ever started. It is the suffix of query ids, so a new query never reuses the state of an old one.
+    /// The number of queries ever started. It is the suffix of query ids, so a new query never
+    /// reuses the state of an old one.
     pub(crate) started_queries: u64,
 }
 
@@ -117,10 +122,13 @@ impl Catalog {
         self.types.iter().map(|(name, ty)| (name.as_str(), ty))
     }
 
-    /// Returns a copy of the catalog in which the streams and tables that `plan` reads have the definitions stored in that plan.
+    /// Returns a copy of the catalog in which the streams and tables that `plan` reads have the
+    /// definitions stored in that plan.
     pub(crate) fn as_seen_by(&self, plan: &Plan) -> Catalog {
         let mut catalog = self.clone();
-        catalog.sources.extend(plan.sources().into_iter().map(|it| (it.name.clone(), Arc::new(it.clone()))));
+        catalog
+            .sources
+            .extend(plan.sources().into_iter().map(|it| (it.name.clone(), Arc::new(it.clone()))));
         catalog
     }
 
@@ -129,14 +137,17 @@ impl Catalog {
     }
 
     pub fn readers<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a PersistentQuery> {
-        self.queries().filter(move |query| query.plan.sources().iter().any(|source| source.name == name))
+        self.queries()
+            .filter(move |query| query.plan.sources().iter().any(|source| source.name == name))
     }
 
     pub fn writers<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a PersistentQuery> {
-        self.queries().filter(move |query| query.plan.sink.as_ref().is_some_and(|sink| sink.name == name))
+        self.queries()
+            .filter(move |query| query.plan.sink.as_ref().is_some_and(|sink| sink.name == name))
     }
 
-    /// Returns the persistent query that was created together with the stream or table `name`, if that query still exists.
+    /// Returns the persistent query that was created together with the stream or table `name`, if
+    /// that query still exists.
     pub fn materializer(&self, name: &str) -> Option<&PersistentQuery> {
         self.queries().find(|query| query.owner.as_deref() == Some(name))
     }
@@ -149,8 +160,9 @@ impl Catalog {
         })
     }
 
-    /// Applies a planned SQL statement to the catalog, or rejects it without changing anything. It is validated again, because other
-    /// statements may have been applied since it was planned; all servers that apply the same sequence therefore agree.
+    /// Applies a planned SQL statement to the catalog, or rejects it without changing anything. It
+    /// is validated again, because other statements may have been applied since it was planned; all
+    /// servers that apply the same sequence therefore agree.
     pub fn apply(&mut self, command: &Command) -> Result<()> {
         self.check(command)?;
         if let Some(query) = command.query() {
@@ -198,7 +210,8 @@ impl Catalog {
             Change::Create { source, replace: false, .. } => {
                 self.source(&source.name).map_or(Ok(()), |Source { kind, name, .. }| {
                     refuse(format!(
-                        "The {kind} {name} exists already. Use IF NOT EXISTS or OR REPLACE, or DROP it."
+                        "The {kind} {name} exists already. Use IF NOT EXISTS or OR REPLACE, or \
+                         DROP it."
                     ))
                 })
             }
@@ -222,18 +235,22 @@ impl Catalog {
                 "There is no type {name}.{}",
                 suggestion(name, self.types.keys().map(String::as_str))
             )),
-            Change::Terminate(Some(id)) | Change::SetPaused(Some(id), _) => match self.queries.get(id) {
-                None => refuse(format!("There is no persistent query {id}. SHOW QUERIES lists them.")),
-                // The query that maintains a SOURCE table cannot be paused or terminated. RESUME is allowed, because it also restarts a
-                // failed query.
-                Some(query)
-                    if query.plan.sink.is_none()
-                        && !matches!(command.change, Change::SetPaused(_, false)) =>
-                {
-                    refuse(format!("{id} keeps a SOURCE table and ends when that is dropped."))
+            Change::Terminate(Some(id)) | Change::SetPaused(Some(id), _) => {
+                match self.queries.get(id) {
+                    None => refuse(format!(
+                        "There is no persistent query {id}. SHOW QUERIES lists them."
+                    )),
+                    // The query that maintains a SOURCE table cannot be paused or terminated.
+                    // RESUME is allowed, because it also restarts a failed query.
+                    Some(query)
+                        if query.plan.sink.is_none()
+                            && !matches!(command.change, Change::SetPaused(_, false)) =>
+                    {
+                        refuse(format!("{id} keeps a SOURCE table and ends when that is dropped."))
+                    }
+                    Some(_) => Ok(()),
                 }
-                Some(_) => Ok(()),
-            },
+            }
             _ => Ok(()),
         }
     }
@@ -244,17 +261,25 @@ impl Catalog {
             .as_ref()
             .and_then(|name| self.materializer(name))
             .is_some_and(|old| old.id == query.id);
-        let read =
-            query.plan.sources().into_iter().filter(|source| query.owner.as_ref() != Some(&source.name));
+        let read = query
+            .plan
+            .sources()
+            .into_iter()
+            .filter(|source| query.owner.as_ref() != Some(&source.name));
         let mut used = read.chain(query.plan.sink.as_ref().filter(|_| query.owner.is_none()));
         let kept = self.queries.get(&query.id).map(|old| old.plan.sources()).unwrap_or_default();
-        // Skip the catalog check for a source without a CREATE statement: that is the processing log, which is not in the catalog.
+        // Skip the catalog check for a source without a CREATE statement: that is the processing
+        // log, which is not in the catalog.
         if used.all(|source| {
-            source.statement.is_empty() || self.source(&source.name) == Some(source) || kept.contains(&source)
+            source.statement.is_empty()
+                || self.source(&source.name) == Some(source)
+                || kept.contains(&source)
         }) && (is_replacement || !self.queries.contains_key(&query.id))
         {
             return Ok(());
         }
-        Err(Error::new("Another statement changed the catalog at the same time. Run this one again."))
+        Err(Error::new(
+            "Another statement changed the catalog at the same time. Run this one again.",
+        ))
     }
 }

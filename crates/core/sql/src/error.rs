@@ -11,7 +11,8 @@ pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// A place in a statement. Lines and columns count from 1, columns in characters.
 ///
-/// All positions compare equal, so that comparing two expressions ignores their location in the statement.
+/// All positions compare equal, so that comparing two expressions ignores their location in the
+/// statement.
 #[derive(Clone, Copy, Debug, Default, Eq)]
 pub struct Position {
     pub line: u32,
@@ -45,7 +46,8 @@ pub enum ErrorKind {
     Unavailable,
     /// The user is not authorized for a call to [`Topics`](crate::Topics).
     Forbidden,
-    /// A record does not match the column types that were inferred for a [provisional](crate::Select::provisional) query.
+    /// A record does not match the column types that were inferred for a
+    /// [provisional](crate::Select::provisional) query.
     Misfit,
 }
 
@@ -67,7 +69,10 @@ impl Error {
     }
 
     /// Creates an error that has the message of its cause.
-    pub fn from_cause(kind: ErrorKind, cause: impl std::error::Error + Send + Sync + 'static) -> Error {
+    pub fn from_cause(
+        kind: ErrorKind,
+        cause: impl std::error::Error + Send + Sync + 'static,
+    ) -> Error {
         Error { kind, ..Error::new(cause.to_string()) }.with_cause(cause)
     }
 
@@ -81,7 +86,8 @@ impl Error {
         Error { position: self.position.or(Some(position).filter(|it| it.line > 0)), ..self }
     }
 
-    /// The line of the statement that has the error, and below it a line that marks the word. A long line is cut around the word.
+    /// The line of the statement that has the error, and below it a line that marks the word. A
+    /// long line is cut around the word.
     pub fn excerpt(&self, statement: &str) -> Option<String> {
         const CONTEXT: usize = 60;
         let position = self.position?;
@@ -89,8 +95,14 @@ impl Error {
         let column = (position.column as usize).saturating_sub(1);
         let (skipped, length) =
             (column.saturating_sub(CONTEXT), (position.length as usize).clamp(1, CONTEXT));
-        let shown: String = line.chars().skip(skipped).take(column - skipped + length + CONTEXT).collect();
-        Some(format!("{}\n{}{}", shown.replace('\t', " "), " ".repeat(column - skipped), "^".repeat(length)))
+        let shown: String =
+            line.chars().skip(skipped).take(column - skipped + length + CONTEXT).collect();
+        Some(format!(
+            "{}\n{}{}",
+            shown.replace('\t', " "),
+            " ".repeat(column - skipped),
+            "^".repeat(length)
+        ))
     }
 }
 
@@ -109,7 +121,8 @@ impl From<BuildError> for Error {
     }
 }
 
-/// Why a value cannot be computed, deserialized or serialized. It is boxed, so that results stay small on per-record paths.
+/// Why a value cannot be computed, deserialized or serialized. It is boxed, so that results stay
+/// small on per-record paths.
 #[derive(Debug, thiserror::Error)]
 #[error(transparent)]
 pub struct ValueError(Box<Details>);
@@ -223,8 +236,8 @@ impl From<ValueError> for Error {
     }
 }
 
-/// Returns the hint ` Did you mean X?`, where X is the candidate most similar to a misspelled word. Returns an empty string if none is
-/// similar enough.
+/// Returns the hint ` Did you mean X?`, where X is the candidate most similar to a misspelled word.
+/// Returns an empty string if none is similar enough.
 pub fn suggestion<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> String {
     suggestion_with(word, candidates, ", in backquotes")
 }
@@ -240,17 +253,23 @@ pub(crate) fn suggestion_with<'a>(
         return String::new();
     }
     let upper = word.to_uppercase();
-    let similar = candidates.into_iter().filter(|candidate| candidate.len().abs_diff(word.len()) <= 3);
-    let nearest = similar.map(|candidate| (distance(&upper, &candidate.to_uppercase()), candidate)).min();
-    match nearest.filter(|(distance, _)| *distance <= (word.len() / 3).clamp(1, 3) && *distance < word.len())
+    let similar =
+        candidates.into_iter().filter(|candidate| candidate.len().abs_diff(word.len()) <= 3);
+    let nearest =
+        similar.map(|candidate| (distance(&upper, &candidate.to_uppercase()), candidate)).min();
+    match nearest
+        .filter(|(distance, _)| *distance <= (word.len() / 3).clamp(1, 3) && *distance < word.len())
     {
-        Some((_, name)) if name != name.to_uppercase() => format!(" Did you mean `{name}`{quoting_advice}?"),
+        Some((_, name)) if name != name.to_uppercase() => {
+            format!(" Did you mean `{name}`{quoting_advice}?")
+        }
         Some((_, name)) => format!(" Did you mean {name}?"),
         None => String::new(),
     }
 }
 
-/// Computes the edit distance between two words: the number of insertions, deletions, substitutions and swaps of adjacent characters.
+/// Computes the edit distance between two words: the number of insertions, deletions, substitutions
+/// and swaps of adjacent characters.
 fn distance(a: &str, b: &str) -> usize {
     let (a, b) = (a.as_bytes(), b.as_bytes());
     let mut rows = vec![(0..=b.len()).collect::<Vec<_>>()];

@@ -1,4 +1,5 @@
-//! The function reference: the definitions of the built-in functions, and a way to run their examples.
+//! The function reference: the definitions of the built-in functions, and a way to run their
+//! examples.
 
 use std::sync::Arc;
 
@@ -16,8 +17,8 @@ use crate::types::Type;
 pub use crate::value::Outcome;
 use crate::value::Value;
 
-/// Evaluates the example in a SQL function's documentation, and returns the result as text. The rows of a table function are shown as an
-/// array.
+/// Evaluates the example in a SQL function's documentation, and returns the result as text. The
+/// rows of a table function are shown as an array.
 pub fn run_example(function: &Function, host: &Arc<dyn Host>) -> Result<String> {
     let x = Entry {
         source: String::new(),
@@ -27,8 +28,11 @@ pub fn run_example(function: &Function, host: &Arc<dyn Host>) -> Result<String> 
     };
     let scope = Scope { entries: vec![x], ..Scope::default() };
     let call = Analyzer::new(&scope, host).expr(&parse_expression(function.example.0)?)?;
-    let ty =
-        if matches!(function.body, Body::Table(_)) { Type::array(call.ty.clone()) } else { call.ty.clone() };
+    let ty = if matches!(function.body, Body::Table(_)) {
+        Type::array(call.ty.clone())
+    } else {
+        call.ty.clone()
+    };
     let value = if matches!(function.body, Body::Aggregate(_)) {
         let aggregate = Aggregate {
             keys: Vec::new(),

@@ -10,8 +10,9 @@ use headwater_topology::{Cause, RawRecord, UnusableRecord};
 use crate::error::Result;
 use crate::format::WriterSchema;
 
-/// The topics of the cluster, as the planner sees them. An error's kind is [`Forbidden`](crate::ErrorKind::Forbidden) or
-/// [`Unavailable`](crate::ErrorKind::Unavailable), and the planner preserves it.
+/// The topics of the cluster, as the planner sees them. An error's kind is
+/// [`Forbidden`](crate::ErrorKind::Forbidden) or [`Unavailable`](crate::ErrorKind::Unavailable),
+/// and the planner preserves it.
 pub trait Topics {
     /// A topic's partition and replica counts; `None` if it does not exist.
     fn describe(&self, topic: &str) -> Result<Option<TopicInfo>>;
@@ -29,12 +30,14 @@ pub trait Topics {
     fn processing_log(&self) -> &str;
 }
 
-/// Whether a topic's records are partitioned by the murmur2 hash of their keys, as joins and state stores assume.
+/// Whether a topic's records are partitioned by the murmur2 hash of their keys, as joins and state
+/// stores assume.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyPlacement {
     /// The sampled keys are in the partitions that Kafka's default partitioner chooses.
     Murmur2,
-    /// Some keys are not in their murmur2 partition, as with librdkafka's default partitioner or after partitions were added.
+    /// Some keys are not in their murmur2 partition, as with librdkafka's default partitioner or
+    /// after partitions were added.
     Other,
     /// The sample has too few keys to identify the partitioner.
     Unknown,
@@ -47,11 +50,12 @@ pub struct TopicInfo {
     pub replicas: i16,
 }
 
-/// The SQL engine's access to the schema registry, the clock, random numbers and the processing log. An error's kind is
-/// [`Unavailable`](crate::ErrorKind::Unavailable).
+/// The SQL engine's access to the schema registry, the clock, random numbers and the processing
+/// log. An error's kind is [`Unavailable`](crate::ErrorKind::Unavailable).
 pub trait Host: Send + Sync {
-    /// Looks up a schema by id; `None` if the registry lacks it. This is called for each record with a schema id, so the host caches
-    /// the result. After an error the record is retried. The subject determines the registry context of the id.
+    /// Looks up a schema by id; `None` if the registry lacks it. This is called for each record
+    /// with a schema id, so the host caches the result. After an error the record is retried. The
+    /// subject determines the registry context of the id.
     fn schema(&self, subject: &str, id: SchemaId) -> Result<Option<Arc<WriterSchema>>>;
 
     /// The last version of a subject with its id; `None` if there is no such subject.
@@ -69,10 +73,15 @@ pub trait Host: Send + Sync {
     /// Reports a problem with one record, after which the query goes on.
     fn log(&self, error: ProcessingError);
 
-    /// Reports a record that a push or history query cannot use. `Continue` skips it, and `Break` fails the query.
+    /// Reports a record that a push or history query cannot use. `Continue` skips it, and `Break`
+    /// fails the query.
     fn unusable(&self, record: &UnusableRecord) -> ControlFlow<()> {
         self.log(record.into());
-        if record.cause == Cause::Overflow { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        if record.cause == Cause::Overflow {
+            ControlFlow::Break(())
+        } else {
+            ControlFlow::Continue(())
+        }
     }
 
     /// Creates temporary storage for a table that does not fit into the memory of a history query.
@@ -83,7 +92,8 @@ pub trait Host: Send + Sync {
     /// Adds a warning to the response of the statement.
     fn warn(&self, _message: String) {}
 
-    /// Whether to warn when an expression's result differs from standard SQL because of how NULL or integer overflow is handled.
+    /// Whether to warn when an expression's result differs from standard SQL because of how NULL or
+    /// integer overflow is handled.
     fn warns_of_nonstandard_results(&self) -> bool {
         false
     }
@@ -97,7 +107,8 @@ pub trait SpillFile: Send {
     fn read_at(&self, position: u64, buffer: &mut [u8]) -> io::Result<()>;
 }
 
-/// An entry of the processing log. It does not contain the record, though the message may quote a value.
+/// An entry of the processing log. It does not contain the record, though the message may quote a
+/// value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProcessingError {
     pub kind: ProcessingErrorKind,
@@ -113,7 +124,11 @@ impl From<&UnusableRecord> for ProcessingError {
             Cause::Unwritable => ProcessingErrorKind::Serialization,
             _ => ProcessingErrorKind::Processing,
         };
-        ProcessingError { kind, message: unusable.to_string(), topic: Some(unusable.record.topic.clone()) }
+        ProcessingError {
+            kind,
+            message: unusable.to_string(),
+            topic: Some(unusable.record.topic.clone()),
+        }
     }
 }
 
@@ -122,8 +137,8 @@ impl From<&UnusableRecord> for ProcessingError {
 pub enum ProcessingErrorKind {
     /// A record cannot be deserialized and is skipped.
     Deserialization,
-    /// A record arrived late, a sum overflowed, or an expression failed. A failed expression gives NULL in a column, and false in a
-    /// condition.
+    /// A record arrived late, a sum overflowed, or an expression failed. A failed expression gives
+    /// NULL in a column, and false in a condition.
     Processing,
     /// A result does not fit the format of its topic and is skipped.
     Serialization,

@@ -1,18 +1,19 @@
 //! SQL on streams, compatible with ksqlDB: parser, types, functions, planner and row formats.
 //!
-//! [`parse`] turns SQL text into a [`Statement`](ast::Statement), from which a [`Planner`] builds either a catalog command or an
-//! in-memory query:
+//! [`parse`] turns SQL text into a [`Statement`](ast::Statement), from which a [`Planner`] builds
+//! either a catalog command or an in-memory query:
 //!
-//! - a [`Command`], which changes the [`Catalog`]. It can be stored, and it has the [`Plan`] of a persistent query, from which
-//!   [`Plan::build`] makes a topology for the Streams library; or
+//! - a [`Command`], which changes the [`Catalog`]. It can be stored, and it has the [`Plan`] of a
+//!   persistent query, from which [`Plan::build`] makes a topology for the Streams library; or
 //! - a [`Select`], which a [`Run`] carries out in memory on the records that its caller reads.
 //!
-//! Invariants: replaying the same catalog changes gives the same catalog, without access to a registry or a broker. A stored query plan
-//! keeps its meaning and the names of its state stores. [`Host::unusable`] decides how to handle a record that cannot be processed. Every
-//! statement is handled within the [`limits`] on a stack of 2 MiB.
+//! Invariants: replaying the same catalog changes gives the same catalog, without access to a
+//! registry or a broker. A stored query plan keeps its meaning and the names of its state stores.
+//! [`Host::unusable`] decides how to handle a record that cannot be processed. Every statement is
+//! handled within the [`limits`] on a stack of 2 MiB.
 //!
-//! The crate has no access to brokers, HTTP, users or clocks except through [`Topics`] and [`Host`]. `docs/process/sql-reference.md`
-//! describes the language.
+//! The crate has no access to brokers, HTTP, users or clocks except through [`Topics`] and
+//! [`Host`]. `docs/process/sql-reference.md` describes the language.
 
 mod aggregation;
 pub mod ast;
@@ -45,7 +46,9 @@ pub use error::{Error, ErrorKind, Position, ValueError, ValueErrorKind, suggesti
 pub use format::{
     Format, FormatSpec, JsonStyle, ProtobufNulls, TypeSurvey, WriterSchema, read_json, write_json,
 };
-pub use host::{Host, KeyPlacement, ProcessingError, ProcessingErrorKind, SpillFile, TopicInfo, Topics};
+pub use host::{
+    Host, KeyPlacement, ProcessingError, ProcessingErrorKind, SpillFile, TopicInfo, Topics,
+};
 pub use parser::{KEYWORDS, is_complete, parse, split, substitute};
 pub use plan::{PLAN_VERSION, Plan};
 pub use planner::{

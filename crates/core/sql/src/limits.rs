@@ -4,17 +4,20 @@
 pub const MAX_STATEMENT_BYTES: usize = 256 << 10;
 /// The maximum nesting of parentheses, calls and CASE expressions.
 pub const MAX_NESTING: usize = 32;
-/// The maximum depth of an expression tree. Each operator in a chain such as `a + b + c` adds a level, except in chains of AND or OR.
+/// The maximum depth of an expression tree. Each operator in a chain such as `a + b + c` adds a
+/// level, except in chains of AND or OR.
 pub const MAX_EXPRESSION_DEPTH: usize = 128;
 /// The maximum number of operators in one statement.
 pub const MAX_OPERATORS: usize = 4_000;
 /// The maximum nesting of arrays, maps and structs.
 pub const MAX_TYPE_DEPTH: usize = 24;
-/// The maximum number of columns of a stream, table or result, and of fields in one type, including nested ones.
+/// The maximum number of columns of a stream, table or result, and of fields in one type, including
+/// nested ones.
 pub const MAX_COLUMNS: usize = 4_096;
 /// The maximum number of streams and tables in one query.
 pub const MAX_SOURCES: usize = 16;
-/// The maximum number of sources and subqueries in one statement. A WITH query counts once for each use.
+/// The maximum number of sources and subqueries in one statement. A WITH query counts once for each
+/// use.
 pub const MAX_RELATIONS: usize = 64;
 /// The maximum nesting of subqueries.
 pub const MAX_SUBQUERY_DEPTH: usize = 8;
@@ -26,13 +29,15 @@ pub const MAX_PRECISION: u32 = 1_000;
 pub const MAX_WINDOWS_PER_RECORD: i64 = 10_000;
 /// The maximum length of a STRING or BYTES value that an expression computes.
 pub const MAX_VALUE_BYTES: usize = 16 << 20;
-/// The maximum number of elements in an array that a function generates, and of rows that a table function produces from one row.
+/// The maximum number of elements in an array that a function generates, and of rows that a table
+/// function produces from one row.
 pub const MAX_ELEMENTS: usize = 1 << 20;
 /// The maximum number of lambda calls in one expression for one row.
 pub const MAX_LAMBDA_CALLS: usize = 4 << 20;
 /// The maximum total size of the values that the functions of one expression produce for one row.
 pub const MAX_EXPRESSION_BYTES: usize = 256 << 20;
-/// The maximum size of a group, join or table key in a persistent query. Stores on disk allow a little more.
+/// The maximum size of a group, join or table key in a persistent query. Stores on disk allow a
+/// little more.
 pub const MAX_KEY_BYTES: usize = 65_000;
 /// The number of records sampled to infer the columns of a JSON topic.
 pub const SAMPLE_RECORDS: usize = 200;

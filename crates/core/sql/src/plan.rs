@@ -1,7 +1,9 @@
-//! Query plans, each a sequence of steps over rows. Plans are stored, so that a query runs unchanged after a server upgrade.
+//! Query plans, each a sequence of steps over rows. Plans are stored, so that a query runs
+//! unchanged after a server upgrade.
 //!
-//! A row read from a stream or table has the columns of [`Source::row_columns`], followed by the pseudo columns. Each plan step documents
-//! the columns that it outputs. The record key is passed alongside the row, which also has a copy of the key columns.
+//! A row read from a stream or table has the columns of [`Source::row_columns`], followed by the
+//! pseudo columns. Each plan step documents the columns that it outputs. The record key is passed
+//! alongside the row, which also has a copy of the key columns.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -15,8 +17,8 @@ use crate::source::{KeyWindow, Source};
 use crate::temporal::DAY_MS;
 use crate::types::Field;
 
-/// The format version of stored catalog changes and their query plans. It is increased when a release starts writing entries that an
-/// earlier release could parse but would misinterpret.
+/// The format version of stored catalog changes and their query plans. It is increased when a
+/// release starts writing entries that an earlier release could parse but would misinterpret.
 pub const PLAN_VERSION: u32 = 1;
 
 /// The plan of a persistent query. `Display` explains it.
@@ -24,36 +26,42 @@ pub const PLAN_VERSION: u32 = 1;
 pub struct Plan {
     /// The query's source and steps. The last step produces the value columns of the sink.
     ///
-    /// Plan format 2 stores this field under a new name, so that a server that does not know [`Options`] rejects the plan.
+    /// Plan format 2 stores this field under a new name, so that a server that does not know
+    /// [`Options`] rejects the plan.
     #[serde(rename = "pipeline_v2", alias = "pipeline")]
     pub(crate) pipeline: Pipeline,
-    /// The stream or table that the query writes; `None` for the query that materializes a SOURCE table.
+    /// The stream or table that the query writes; `None` for the query that materializes a SOURCE
+    /// table.
     pub sink: Option<Source>,
     #[serde(default)]
     pub(crate) options: Options,
 }
 
-/// The options that a replacement of the query must keep, because its internal topics depend on them. The defaults are those of plan
-/// format 1.
+/// The options that a replacement of the query must keep, because its internal topics depend on
+/// them. The defaults are those of plan format 1.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Options {
     pub watermarks: bool,
-    /// The partition count of the repartition topics. It is fixed, so that partitions can be added to the source topics.
+    /// The partition count of the repartition topics. It is fixed, so that partitions can be added
+    /// to the source topics.
     pub partitions: Option<i32>,
     /// The source topics whose records are not assumed to be partitioned by the hash of their key.
     pub unhashed_topics: BTreeSet<String>,
-    /// Whether this query replaced one with a different filter. The sink table may then contain rows that the new filter rejects, so each
-    /// rejected update is written as a tombstone.
+    /// Whether this query replaced one with a different filter. The sink table may then contain
+    /// rows that the new filter rejects, so each rejected update is written as a tombstone.
     pub has_replaced_filter: bool,
-    /// The sink topic's RETENTION_MS. It also sets the window store's retention if the WINDOW clause has no RETENTION.
+    /// The sink topic's RETENTION_MS. It also sets the window store's retention if the WINDOW
+    /// clause has no RETENTION.
     pub retention_ms: Option<i64>,
 }
 
-/// Part of a query plan: a source stream or table, and the sequence of operations, such as filters and joins, applied to its rows.
+/// Part of a query plan: a source stream or table, and the sequence of operations, such as filters
+/// and joins, applied to its rows.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Pipeline {
     pub source: Source,
-    /// For each column of the row, whether a step of the query reads it. Unused columns are NULL, which keeps stored rows small.
+    /// For each column of the row, whether a step of the query reads it. Unused columns are NULL,
+    /// which keeps stored rows small.
     pub used: Vec<bool>,
     pub steps: Vec<Step>,
 }
@@ -61,32 +69,36 @@ pub(crate) struct Pipeline {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Step {
     Filter(Expr),
-    /// Expands each row into one row per result of these table functions, such as EXPLODE, appending a column for each function.
+    /// Expands each row into one row per result of these table functions, such as EXPLODE,
+    /// appending a column for each function.
     Explode(Vec<Expr>),
-    /// PARTITION BY: computes a new record key from `keys`. For a tombstone, `from_key` computes those key columns that depend only on
-    /// the old key.
+    /// PARTITION BY: computes a new record key from `keys`. For a tombstone, `from_key` computes
+    /// those key columns that depend only on the old key.
     PartitionBy {
         keys: Vec<Expr>,
         from_key: Vec<Option<Expr>>,
     },
-    /// Repartitions the rows by their existing key, or by the new key that the `keys` expressions compute.
+    /// Repartitions the rows by their existing key, or by the new key that the `keys` expressions
+    /// compute.
     Repartition {
         keys: Option<Vec<Expr>>,
         encoding: KeyEncoding,
     },
     /// Keeps the last row of each key.
     ToTable,
-    /// Converts the rows to a table of the latest row per key. A row that fails the filter condition acts as a tombstone for its key.
+    /// Converts the rows to a table of the latest row per key. A row that fails the filter
+    /// condition acts as a tombstone for its key.
     ToFilteredTable(Expr),
     /// A join. Its output row is the left row, the right row and the join key.
     Join(Box<Join>),
-    /// An aggregation. Its output row is the group keys, the aggregate results, and the window's start and end.
+    /// An aggregation. Its output row is the group keys, the aggregate results, and the window's
+    /// start and end.
     Aggregate(Box<Aggregate>),
     Project(Vec<Expr>),
 }
 
-/// The serialization of a key in state stores and repartition topics. The hash of the serialized key selects the partition, so both sides
-/// of a join must use the same encoding.
+/// The serialization of a key in state stores and repartition topics. The hash of the serialized
+/// key selects the partition, so both sides of a join must use the same encoding.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct KeyEncoding {
     /// The key format and columns of a topic; `None` for the internal format.
@@ -100,7 +112,8 @@ pub(crate) struct Join {
     pub method: JoinMethod,
     pub right: Pipeline,
     pub left_width: usize,
-    /// The join key expressions of each side, evaluated on that side's row. A continuous query has one for each side.
+    /// The join key expressions of each side, evaluated on that side's row. A continuous query has
+    /// one for each side.
     pub left_keys: Vec<Expr>,
     pub right_keys: Vec<Expr>,
 }
@@ -124,17 +137,20 @@ pub(crate) struct Aggregate {
     pub calls: Vec<Expr>,
     pub window: Option<Window>,
     pub emit_final: bool,
-    /// Whether the aggregation's input is a table. Each update must then also subtract the old row from its group.
+    /// Whether the aggregation's input is a table. Each update must then also subtract the old row
+    /// from its group.
     pub of_table: bool,
 }
 
 impl Plan {
-    /// Whether the query uses event-time watermarks; false if it was first created with plan format 1.
+    /// Whether the query uses event-time watermarks; false if it was first created with plan
+    /// format 1.
     pub fn uses_watermarks(&self) -> bool {
         self.options.watermarks
     }
 
-    /// The retention of the window store from which table scans read; `None` if the statement sets RETENTION explicitly.
+    /// The retention of the window store from which table scans read; `None` if the statement sets
+    /// RETENTION explicitly.
     pub fn implicit_window_retention_ms(&self) -> Option<i64> {
         let window = self.pipeline.steps.iter().find_map(|step| match step {
             Step::Aggregate(aggregate) if !aggregate.emit_final => aggregate.window,
@@ -144,8 +160,8 @@ impl Plan {
         (self.options.watermarks && window.retention_ms.is_none()).then_some(retention_ms)
     }
 
-    /// Raises the default window retention of the query's state store to at least `retention_ms`; an explicit RETENTION is not changed.
-    /// Use it only before the query has first run.
+    /// Raises the default window retention of the query's state store to at least `retention_ms`;
+    /// an explicit RETENTION is not changed. Use it only before the query has first run.
     pub fn extend_window_retention(&mut self, retention_ms: i64) {
         if self.implicit_window_retention_ms().is_some_and(|own| own < retention_ms) {
             self.options.retention_ms = Some(retention_ms);
@@ -155,7 +171,10 @@ impl Plan {
     /// Whether the query has a state store.
     pub fn is_stateful(&self) -> bool {
         self.pipeline.steps.iter().any(|step| {
-            matches!(step, Step::ToTable | Step::ToFilteredTable(_) | Step::Join(_) | Step::Aggregate(_))
+            matches!(
+                step,
+                Step::ToTable | Step::ToFilteredTable(_) | Step::Join(_) | Step::Aggregate(_)
+            )
         })
     }
 
@@ -171,10 +190,12 @@ impl Plan {
         })
     }
 
-    /// Returns the source topics that must be partitioned by the murmur2 hash of their keys, as Kafka's default partitioner does.
+    /// Returns the source topics that must be partitioned by the murmur2 hash of their keys, as
+    /// Kafka's default partitioner does.
     pub fn hashed_topics(&self) -> Vec<&str> {
-        // Queries stored in plan format 1 were created without a partitioning check. Require murmur2 for them only if they repartition
-        // records or have a foreign-key join; otherwise any partitioner works.
+        // Queries stored in plan format 1 were created without a partitioning check. Require
+        // murmur2 for them only if they repartition records or have a foreign-key join; otherwise
+        // any partitioner works.
         let is_foreign =
             |step: &Step| matches!(step, Step::Join(join) if join.method == JoinMethod::ForeignKey);
         let hashes = self.pipeline.all().any(Pipeline::starts_with_repartition)
@@ -193,8 +214,8 @@ impl Plan {
 }
 
 impl Pipeline {
-    /// The pipeline's first step that requires records to be partitioned by key or that repartitions them: a stream aggregation, a join
-    /// or a repartition.
+    /// The pipeline's first step that requires records to be partitioned by key or that
+    /// repartitions them: a stream aggregation, a join or a repartition.
     fn first_keyed_step(&self) -> Option<&Step> {
         self.steps.iter().find(|step| match step {
             Step::Aggregate(aggregate) => !aggregate.of_table,
@@ -206,14 +227,17 @@ impl Pipeline {
         matches!(self.first_keyed_step(), Some(Step::Repartition { .. }))
     }
 
-    /// The non-windowed sources that are joined or grouped without repartitioning, and so rely on how their topics are partitioned.
+    /// The non-windowed sources that are joined or grouped without repartitioning, and so rely on
+    /// how their topics are partitioned.
     pub fn keyed_sources(&self) -> impl Iterator<Item = &Source> {
-        let keyed =
-            self.all().filter(|it| self.first_keyed_step().is_some() && !it.starts_with_repartition());
+        let keyed = self
+            .all()
+            .filter(|it| self.first_keyed_step().is_some() && !it.starts_with_repartition());
         keyed.map(|it| &it.source).filter(|source| source.window.is_none())
     }
 
-    /// Iterates over this pipeline and the right input of each of its joins. Right inputs contain no joins, so no recursion is needed.
+    /// Iterates over this pipeline and the right input of each of its joins. Right inputs contain
+    /// no joins, so no recursion is needed.
     pub fn all(&self) -> impl Iterator<Item = &Pipeline> {
         let joined = self
             .steps
@@ -234,7 +258,9 @@ impl Pipeline {
                 Step::Filter(condition) => writeln!(f, "Filter {condition}")?,
                 Step::Explode(calls) => writeln!(f, "Expand {}", joined(calls, ", "))?,
                 Step::PartitionBy { keys, .. } if keys.is_empty() => writeln!(f, "Remove the key")?,
-                Step::PartitionBy { keys, .. } => writeln!(f, "Set the key to {}", joined(keys, ", "))?,
+                Step::PartitionBy { keys, .. } => {
+                    writeln!(f, "Set the key to {}", joined(keys, ", "))?
+                }
                 Step::Repartition { keys: Some(keys), .. } => {
                     writeln!(f, "Repartition by {}", joined(keys, ", "))?
                 }
@@ -251,7 +277,8 @@ impl Pipeline {
                         JoinMethod::ForeignKey => "foreign-key",
                         JoinMethod::InMemory { .. } => "in-memory",
                     };
-                    let (left, right) = (joined(&join.left_keys, ", "), joined(&join.right_keys, ", "));
+                    let (left, right) =
+                        (joined(&join.left_keys, ", "), joined(&join.right_keys, ", "));
                     writeln!(f, "{:?} {method} join on {left} = {right} with", join.kind)?;
                     join.right.explain(f, "    ")?;
                 }
@@ -280,14 +307,20 @@ impl fmt::Display for Plan {
     }
 }
 
-/// A window's grace period. Without GRACE PERIOD the window stays open until a day after its start, as in ksqlDB; with EMIT FINAL it
-/// closes at its end.
+/// A window's grace period. Without GRACE PERIOD the window stays open until a day after its start,
+/// as in ksqlDB; with EMIT FINAL it closes at its end.
 pub(crate) fn grace_ms(window: &Window, emit_final: bool) -> i64 {
-    window.grace_ms.unwrap_or(if emit_final { 0 } else { (DAY_MS - window.shape.length_ms()).max(0) })
+    window.grace_ms.unwrap_or(if emit_final {
+        0
+    } else {
+        (DAY_MS - window.shape.length_ms()).max(0)
+    })
 }
 
 /// How long a table keeps its windows, in its store and in its topic.
 pub(crate) fn retention_ms(window: &Window) -> i64 {
     const BROKER_DEFAULT_MS: i64 = 7 * DAY_MS;
-    window.retention_ms.unwrap_or(BROKER_DEFAULT_MS.max(window.shape.length_ms() + grace_ms(window, false)))
+    window
+        .retention_ms
+        .unwrap_or(BROKER_DEFAULT_MS.max(window.shape.length_ms() + grace_ms(window, false)))
 }

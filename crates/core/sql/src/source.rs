@@ -92,7 +92,8 @@ pub struct TimestampColumn {
 }
 
 impl Source {
-    /// Creates the definition of a read-only stream that is not in the SQL catalog, such as an undeclared topic or a subquery.
+    /// Creates the definition of a read-only stream that is not in the SQL catalog, such as an
+    /// undeclared topic or a subquery.
     pub(crate) fn undeclared(name: &str, topic: &str, columns: Vec<Column>) -> Source {
         Source {
             name: name.to_owned(),
@@ -127,22 +128,27 @@ impl Source {
             .collect()
     }
 
-    /// The source's columns in the order in which a query's rows hold them: value columns, key columns, then header columns. In a row,
-    /// the pseudo columns follow these.
+    /// The source's columns in the order in which a query's rows hold them: value columns, key
+    /// columns, then header columns. In a row, the pseudo columns follow these.
     pub(crate) fn row_columns(&self) -> Vec<&Column> {
         let mut columns: Vec<&Column> = self.columns.iter().collect();
-        columns.sort_by_key(|column| (column.role != ColumnRole::Value, column.role != ColumnRole::Key));
+        columns.sort_by_key(|column| {
+            (column.role != ColumnRole::Value, column.role != ColumnRole::Key)
+        });
         columns
     }
 
-    /// Returns an error if the stream or table is read-only or windowed, and so does not support INSERT … VALUES.
+    /// Returns an error if the stream or table is read-only or windowed, and so does not support
+    /// INSERT … VALUES.
     pub fn check_insertable(&self) -> Result<()> {
         let Source { kind, name, .. } = self;
         match self.window {
-            _ if self.read_only => {
-                Err(Error::new(format!("The {kind} {name} is read-only: it was created with SOURCE.")))
+            _ if self.read_only => Err(Error::new(format!(
+                "The {kind} {name} is read-only: it was created with SOURCE."
+            ))),
+            Some(_) => {
+                Err(Error::new(format!("Rows cannot be inserted into the windowed {kind} {name}.")))
             }
-            Some(_) => Err(Error::new(format!("Rows cannot be inserted into the windowed {kind} {name}."))),
             None => Ok(()),
         }
     }

@@ -7,7 +7,8 @@ use headwater_java::calendar::days_from_civil;
 
 pub(crate) const DAY_MS: i64 = 86_400_000;
 
-/// The milliseconds of a unit from `MILLISECOND` to `DAY`, in the singular or plural and in any case.
+/// The milliseconds of a unit from `MILLISECOND` to `DAY`, in the singular or plural and in any
+/// case.
 pub(crate) fn unit_ms(word: &str) -> Option<i64> {
     let word = word.to_ascii_uppercase();
     Some(match word.strip_suffix('S').unwrap_or(&word) {
@@ -20,8 +21,8 @@ pub(crate) fn unit_ms(word: &str) -> Option<i64> {
     })
 }
 
-/// Parses a time unit into (months, milliseconds). `MONTH`, `QUARTER` and `YEAR` use only the months, and shorter units only the
-/// milliseconds.
+/// Parses a time unit into (months, milliseconds). `MONTH`, `QUARTER` and `YEAR` use only the
+/// months, and shorter units only the milliseconds.
 pub(crate) fn calendar_unit(word: &str) -> Option<(i64, i64)> {
     Some(match word.to_ascii_uppercase().trim_end_matches('S') {
         "WEEK" => (0, 7 * DAY_MS),
@@ -59,11 +60,20 @@ pub(crate) fn write_time(f: &mut fmt::Formatter<'_>, ms: i32) -> fmt::Result {
 pub(crate) fn write_timestamp(f: &mut fmt::Formatter<'_>, ms: i64) -> fmt::Result {
     write_date(f, ms.div_euclid(DAY_MS))?;
     let ms = ms.rem_euclid(DAY_MS);
-    write!(f, "T{:02}:{:02}:{:02}.{:03}", ms / 3_600_000, ms / 60_000 % 60, ms / 1_000 % 60, ms % 1_000)
+    write!(
+        f,
+        "T{:02}:{:02}:{:02}.{:03}",
+        ms / 3_600_000,
+        ms / 60_000 % 60,
+        ms / 1_000 % 60,
+        ms % 1_000
+    )
 }
 
 fn number(text: &str, digits: usize) -> Option<i64> {
-    text.parse().ok().filter(|_| text.len() == digits && text.bytes().all(|byte| byte.is_ascii_digit()))
+    text.parse()
+        .ok()
+        .filter(|_| text.len() == digits && text.bytes().all(|byte| byte.is_ascii_digit()))
 }
 
 /// Parses a date such as `2024-01-31`, `2024-01` or `2024`.
@@ -74,7 +84,8 @@ pub(crate) fn parse_date(text: &str) -> Option<i32> {
     days(year, next()?, next()?)
 }
 
-/// Parses a time such as `23:59:59.999`, whose trailing fields are optional. Digits after the milliseconds are dropped.
+/// Parses a time such as `23:59:59.999`, whose trailing fields are optional. Digits after the
+/// milliseconds are dropped.
 pub(crate) fn parse_time(text: &str) -> Option<i32> {
     parse_time_of_day(text).map(|ms| (ms % DAY_MS) as i32)
 }
@@ -83,13 +94,15 @@ pub(crate) fn parse_time(text: &str) -> Option<i32> {
 fn parse_time_of_day(text: &str) -> Option<i64> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, "0"));
     let mut parts = whole.splitn(3, ':');
-    let mut next = |end: i64| parts.next().map_or(Some(0), |part| number(part, 2)).filter(|it| *it < end);
+    let mut next =
+        |end: i64| parts.next().map_or(Some(0), |part| number(part, 2)).filter(|it| *it < end);
     let seconds = (next(25)? * 60 + next(60)?) * 60 + next(60)?;
     let nanos = number(fraction, fraction.len().min(9))? * 10_i64.pow(9 - fraction.len() as u32);
     Some(seconds * 1_000 + nanos / 1_000_000).filter(|ms| *ms <= DAY_MS)
 }
 
-/// Parses a timestamp: a date, then optionally `T` or a space, a time, and `Z` or a UTC offset. The default zone is UTC.
+/// Parses a timestamp: a date, then optionally `T` or a space, a time, and `Z` or a UTC offset. The
+/// default zone is UTC.
 pub(crate) fn parse_timestamp(text: &str) -> Option<i64> {
     let (date, rest) = text.split_once(['T', ' ']).unwrap_or((text, "00"));
     let (time, zone) = rest.split_at(rest.find(['Z', '+', '-']).unwrap_or(rest.len()));
@@ -98,7 +111,8 @@ pub(crate) fn parse_timestamp(text: &str) -> Option<i64> {
         _ => {
             let digits = zone[1..].replace(':', "");
             let (hours, minutes) = digits.split_at_checked(2)?;
-            let minutes = number(hours, 2)? * 60 + if minutes.is_empty() { 0 } else { number(minutes, 2)? };
+            let minutes =
+                number(hours, 2)? * 60 + if minutes.is_empty() { 0 } else { number(minutes, 2)? };
             minutes * if zone.starts_with('-') { -60_000 } else { 60_000 }
         }
     };
@@ -120,7 +134,10 @@ mod tests {
             let (year, month, day_of_month) = civil(day);
             assert_eq!(days(year, month, day_of_month), Some(day as i32));
         }
-        assert_eq!((civil(0), civil(19_782), days(1900, 2, 29)), ((1970, 1, 1), (2024, 2, 29), None));
+        assert_eq!(
+            (civil(0), civil(19_782), days(1900, 2, 29)),
+            ((1970, 1, 1), (2024, 2, 29), None)
+        );
     }
 
     #[test]
@@ -128,8 +145,13 @@ mod tests {
         assert_eq!(parse_timestamp("1971"), Some(365 * DAY_MS));
         assert_eq!(parse_timestamp("1970-01-01 01:00:00.5+01:00"), Some(500));
         assert_eq!(parse_timestamp("1970-01-01T00:00-0030"), Some(1_800_000));
-        assert_eq!((parse_timestamp("1970-01-01T24:00"), parse_time("24:00:00")), (Some(DAY_MS), Some(0)));
-        for invalid in ["", "70", "1970-13", "1970-01-01T24:01", "1970-01-01T00:00:00.", "1970-01-01T00+é"] {
+        assert_eq!(
+            (parse_timestamp("1970-01-01T24:00"), parse_time("24:00:00")),
+            (Some(DAY_MS), Some(0))
+        );
+        for invalid in
+            ["", "70", "1970-13", "1970-01-01T24:01", "1970-01-01T00:00:00.", "1970-01-01T00+é"]
+        {
             assert_eq!(parse_timestamp(invalid), None, "{invalid}");
         }
     }

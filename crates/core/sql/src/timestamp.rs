@@ -1,4 +1,5 @@
-//! Extracts a record's event time from the column that a stream's or table's TIMESTAMP property names.
+//! Extracts a record's event time from the column that a stream's or table's TIMESTAMP property
+//! names.
 
 use headwater_java::date_time_formatter::DateTimeFormatter;
 use headwater_topology::Part;
@@ -19,7 +20,9 @@ pub(crate) struct TimestampReader {
 
 impl TimestampReader {
     pub fn new(source: &Source) -> Result<Option<TimestampReader>> {
-        let Some(TimestampColumn { column: name, pattern }) = &source.timestamp else { return Ok(None) };
+        let Some(TimestampColumn { column: name, pattern }) = &source.timestamp else {
+            return Ok(None);
+        };
         let found = [Part::Value, Part::Key].into_iter().find_map(|part| {
             source
                 .fields(part)
@@ -39,15 +42,22 @@ impl TimestampReader {
             }
             _ => {
                 return Err(Error::new(format!(
-                    "The TIMESTAMP column {name} must be BIGINT or TIMESTAMP, or STRING with a TIMESTAMP_FORMAT."
+                    "The TIMESTAMP column {name} must be BIGINT or TIMESTAMP, or STRING with a \
+                     TIMESTAMP_FORMAT."
                 )));
             }
         };
         Ok(Some(TimestampReader { part, index, name: name.clone(), pattern }))
     }
 
-    /// Reads a record's event time from the TIMESTAMP column. A tombstone keeps its record timestamp, unless the column is in the key.
-    pub fn read(&self, key: &[Value], value: Option<&[Value]>, timestamp: i64) -> Result<i64, ValueError> {
+    /// Reads a record's event time from the TIMESTAMP column. A tombstone keeps its record
+    /// timestamp, unless the column is in the key.
+    pub fn read(
+        &self,
+        key: &[Value],
+        value: Option<&[Value]>,
+        timestamp: i64,
+    ) -> Result<i64, ValueError> {
         let Some(row) = (if self.part == Part::Key { Some(key) } else { value }) else {
             return Ok(timestamp);
         };
@@ -55,10 +65,13 @@ impl TimestampReader {
             (Some(Value::String(text)), Some((pattern, zone))) => {
                 pattern.parse_timestamp(text, zone).map_err(ValueError::from)
             }
-            (value, _) => value.and_then(Value::as_i64).ok_or_else(|| ValueError::mismatch("It is NULL.")),
+            (value, _) => {
+                value.and_then(Value::as_i64).ok_or_else(|| ValueError::mismatch("It is NULL."))
+            }
         };
-        let time = time
-            .and_then(|ms| if ms < 0 { Err(ValueError::out_of_range("It is before 1970.")) } else { Ok(ms) });
+        let time = time.and_then(|ms| {
+            if ms < 0 { Err(ValueError::out_of_range("It is before 1970.")) } else { Ok(ms) }
+        });
         time.map_err(|error| {
             error.with_prefix(format_args!("The TIMESTAMP column {} is invalid.", self.name))
         })

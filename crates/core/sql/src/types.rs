@@ -71,7 +71,8 @@ impl Type {
         matches!(self, Type::Array(_) | Type::Map(..) | Type::Struct(_))
     }
 
-    /// Returns the precision and scale that a DECIMAL needs to hold every value of this type; `None` unless it is an exact numeric type.
+    /// Returns the precision and scale that a DECIMAL needs to hold every value of this type;
+    /// `None` unless it is an exact numeric type.
     pub fn digits(&self) -> Option<(u32, u32)> {
         match *self {
             Type::Integer => Some((10, 0)),
@@ -131,7 +132,9 @@ impl Type {
         match self {
             Type::Array(item) => item.parts(),
             Type::Map(key, value) => key.parts() + value.parts(),
-            Type::Struct(fields) => fields.iter().map(|field| field.ty.parts()).sum::<usize>().max(1),
+            Type::Struct(fields) => {
+                fields.iter().map(|field| field.ty.parts()).sum::<usize>().max(1)
+            }
             _ => 1,
         }
     }
@@ -141,12 +144,15 @@ impl Type {
         match self {
             Type::Array(item) => 1 + item.depth(),
             Type::Map(key, value) => 1 + key.depth().max(value.depth()),
-            Type::Struct(fields) => 1 + fields.iter().map(|field| field.ty.depth()).max().unwrap_or(0),
+            Type::Struct(fields) => {
+                1 + fields.iter().map(|field| field.ty.depth()).max().unwrap_or(0)
+            }
             _ => 0,
         }
     }
 
-    /// The narrowest type to which both convert implicitly. Numbers widen in the order INTEGER, BIGINT, DECIMAL, DOUBLE.
+    /// The narrowest type to which both convert implicitly. Numbers widen in the order INTEGER,
+    /// BIGINT, DECIMAL, DOUBLE.
     pub fn common(&self, other: &Type) -> Option<Type> {
         Some(match (self, other) {
             (a, b) if a == b => a.clone(),
@@ -154,7 +160,9 @@ impl Type {
             (Type::Integer, Type::BigInt) | (Type::BigInt, Type::Integer) => Type::BigInt,
             (Type::Double, number) | (number, Type::Double) if number.is_numeric() => Type::Double,
             (Type::Array(a), Type::Array(b)) => Type::array(a.common(b)?),
-            (Type::Map(a_key, a), Type::Map(b_key, b)) => Type::map(a_key.common(b_key)?, a.common(b)?),
+            (Type::Map(a_key, a), Type::Map(b_key, b)) => {
+                Type::map(a_key.common(b_key)?, a.common(b)?)
+            }
             (Type::Struct(a), Type::Struct(b)) => {
                 let mut fields = a.clone();
                 for field in b {
@@ -183,7 +191,11 @@ impl fmt::Display for Type {
             Type::Array(item) => write!(f, "<{item}>"),
             Type::Map(key, value) => write!(f, "<{key}, {value}>"),
             Type::Struct(fields) => {
-                write!(f, "<{}>", fields.iter().map(Field::to_string).collect::<Vec<_>>().join(", "))
+                write!(
+                    f,
+                    "<{}>",
+                    fields.iter().map(Field::to_string).collect::<Vec<_>>().join(", ")
+                )
             }
             _ => Ok(()),
         }

@@ -19,7 +19,8 @@ pub type Row = Vec<Value>;
 
 /// A value of a [`Type`]. Cloning never copies more than 24 bytes.
 ///
-/// SQL values have a total sort order: NULL is first, NaN is last among doubles, and decimals compare without regard to their scale.
+/// SQL values have a total sort order: NULL is first, NaN is last among doubles, and decimals
+/// compare without regard to their scale.
 #[derive(Clone, Debug, Default)]
 pub enum Value {
     #[default]
@@ -65,10 +66,13 @@ impl Value {
         if let Value::Boolean(value) = self { Some(*value) } else { None }
     }
 
-    /// Returns an INTEGER or BIGINT value as an `i64`. For a DATE, TIME or TIMESTAMP, returns its underlying number.
+    /// Returns an INTEGER or BIGINT value as an `i64`. For a DATE, TIME or TIMESTAMP, returns its
+    /// underlying number.
     pub fn as_i64(&self) -> Option<i64> {
         match *self {
-            Value::Integer(number) | Value::Date(number) | Value::Time(number) => Some(number.into()),
+            Value::Integer(number) | Value::Date(number) | Value::Time(number) => {
+                Some(number.into())
+            }
             Value::BigInt(number) | Value::Timestamp(number) => Some(number),
             _ => None,
         }
@@ -144,9 +148,16 @@ impl Value {
             }
             (Value::Struct(values), Type::Struct(fields)) => {
                 f.write_str("Struct{")?;
-                let present = fields.iter().zip(values.iter()).filter(|(_, value)| !value.is_null());
+                let present =
+                    fields.iter().zip(values.iter()).filter(|(_, value)| !value.is_null());
                 for (index, (field, value)) in present.enumerate() {
-                    write!(f, "{}{}={}", separator(index, ","), field.name, value.display(&field.ty))?;
+                    write!(
+                        f,
+                        "{}{}={}",
+                        separator(index, ","),
+                        field.name,
+                        value.display(&field.ty)
+                    )?;
                 }
                 f.write_char('}')
             }
@@ -190,7 +201,9 @@ impl Ord for Value {
             (Value::Integer(a), Value::Integer(b))
             | (Value::Date(a), Value::Date(b))
             | (Value::Time(a), Value::Time(b)) => a.cmp(b),
-            (Value::BigInt(a), Value::BigInt(b)) | (Value::Timestamp(a), Value::Timestamp(b)) => a.cmp(b),
+            (Value::BigInt(a), Value::BigInt(b)) | (Value::Timestamp(a), Value::Timestamp(b)) => {
+                a.cmp(b)
+            }
             (Value::Double(a), Value::Double(b)) => {
                 a.partial_cmp(b).unwrap_or_else(|| a.is_nan().cmp(&b.is_nan()))
             }
@@ -199,7 +212,8 @@ impl Ord for Value {
             (Value::Bytes(a), Value::Bytes(b)) => a.cmp(b),
             (Value::Array(a), Value::Array(b)) | (Value::Struct(a), Value::Struct(b)) => a.cmp(b),
             (Value::Map(a), Value::Map(b)) => a.cmp(b),
-            // Order BIGINT after other types, because the set of COUNT_DISTINCT mixes BIGINT hashes with values of another type.
+            // Order BIGINT after other types, because the set of COUNT_DISTINCT mixes BIGINT hashes
+            // with values of another type.
             (Value::BigInt(_), _) => Ordering::Greater,
             (_, Value::BigInt(_)) => Ordering::Less,
             _ => self.rank().cmp(&other.rank()),
@@ -226,11 +240,15 @@ impl Hash for Value {
         match self {
             Value::Null => {}
             Value::Boolean(value) => value.hash(state),
-            Value::Integer(number) | Value::Date(number) | Value::Time(number) => number.hash(state),
+            Value::Integer(number) | Value::Date(number) | Value::Time(number) => {
+                number.hash(state)
+            }
             Value::BigInt(number) | Value::Timestamp(number) => number.hash(state),
-            // Do not hash the bits of NaN or zero: all NaNs compare equal, as do 0.0 and -0.0, so their hashes must match.
+            // Do not hash the bits of NaN or zero: all NaNs compare equal, as do 0.0 and -0.0, so
+            // their hashes must match.
             Value::Double(number) if number.is_nan() || *number == 0.0 => {}
-            // Reverse the byte order for a better hash distribution: doubles such as 1.0 and 2.0 differ only in their high bits.
+            // Reverse the byte order for a better hash distribution: doubles such as 1.0 and 2.0
+            // differ only in their high bits.
             Value::Double(number) => number.to_bits().swap_bytes().hash(state),
             Value::Decimal(number) => number.hash(state),
             Value::String(text) => text.hash(state),
@@ -252,7 +270,9 @@ macro_rules! conversions {
 }
 
 conversions!(bool => Boolean, i32 => Integer, i64 => BigInt, f64 => Double, BigDecimal => Decimal);
-conversions!(&str => String, String => String, &[u8] => Bytes, Vec<u8> => Bytes, Vec<Value> => Array);
+conversions!(
+    &str => String, String => String, &[u8] => Bytes, Vec<u8> => Bytes, Vec<Value> => Array
+);
 
 impl<T: Into<Value>> From<Option<T>> for Value {
     fn from(value: Option<T>) -> Value {
@@ -276,5 +296,6 @@ pub(crate) fn row_bytes(row: &[Value]) -> usize {
     OVERHEAD + row.iter().map(Value::byte_size).sum::<usize>()
 }
 
-/// The value of an expression, or an error. The error goes to the processing log, and the column becomes NULL.
+/// The value of an expression, or an error. The error goes to the processing log, and the column
+/// becomes NULL.
 pub type Outcome = Result<Value, ValueError>;

@@ -1,4 +1,5 @@
-//! The time zone rules for date patterns. They are compiled in, so that a result does not depend on the server.
+//! The time zone rules for date patterns. They are compiled in, so that a result does not depend on
+//! the server.
 
 use headwater_java::date_time_formatter::{self, ZoneRules};
 use jiff::Timestamp;
@@ -15,7 +16,9 @@ fn nearest_timestamp(ms: i64) -> Timestamp {
 
 impl ZoneRules for BundledRules {
     fn fixed(offset_s: i32) -> Self {
-        Self(TimeZone::fixed(Offset::from_seconds(offset_s).expect("the offset is at most 18 hours")))
+        Self(TimeZone::fixed(
+            Offset::from_seconds(offset_s).expect("the offset is at most 18 hours"),
+        ))
     }
 
     fn region(name: &str) -> Option<Self> {
@@ -28,7 +31,8 @@ impl ZoneRules for BundledRules {
 
     fn abbreviation(&self, epoch_ms: i64) -> Option<String> {
         let is_region = self.0.iana_name().is_some() && self.0 != TimeZone::UTC;
-        is_region.then(|| self.0.to_offset_info(nearest_timestamp(epoch_ms)).abbreviation().to_owned())
+        is_region
+            .then(|| self.0.to_offset_info(nearest_timestamp(epoch_ms)).abbreviation().to_owned())
     }
 
     fn to_epoch_ms(&self, local_ms: i64) -> Option<i64> {
@@ -75,12 +79,22 @@ mod tests {
         assert_eq!(parse("d MMM yy h:mm:ss.SSS a z", "4 JUL 21 11:06:07.089 am EDT"), Ok(MOMENT));
         assert_eq!(parse("yyyy-DDD HH:mm:ss.SSSX", "2021-185 17:36:07.089+0230"), Ok(MOMENT));
         assert_eq!(parse("HH[:mm]", "01"), Ok(3_600_000));
-        assert_eq!(parse("yyyy-MM-dd", "1970-02-31"), Ok(58 * DAY_MS), "the day is clamped, as in Java");
+        assert_eq!(
+            parse("yyyy-MM-dd", "1970-02-31"),
+            Ok(58 * DAY_MS),
+            "the day is clamped, as in Java"
+        );
         for input in ["1970-1-01", "1970-13-01", "1970-01-32", "1970-01-01 ", "70-01-01", ""] {
             assert!(parse("yyyy-MM-dd", input).is_err(), "{input}");
         }
-        assert_eq!(pattern("yyyy-MM-dd").parse_date_leniently::<BundledRules>("1970-13-1 and more"), Ok(365));
-        assert!(pattern("hh:mm").parse_time::<BundledRules>("01:00").is_err(), "AM or PM is missing");
+        assert_eq!(
+            pattern("yyyy-MM-dd").parse_date_leniently::<BundledRules>("1970-13-1 and more"),
+            Ok(365)
+        );
+        assert!(
+            pattern("hh:mm").parse_time::<BundledRules>("01:00").is_err(),
+            "AM or PM is missing"
+        );
     }
 
     #[test]
@@ -90,15 +104,18 @@ mod tests {
         let zone = Zone::find("Europe/Berlin").expect("a zone");
         let mut state = 1_u64;
         let mut next = move |bound: usize| {
-            state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            state = state
+                .wrapping_mul(6_364_136_223_846_793_005)
+                .wrapping_add(1_442_695_040_888_963_407);
             (state >> 16) as usize % bound
         };
         for _ in 0..5_000 {
             let ms = next(1 << 46) as i64 - (1 << 45);
             let text = whole.format_timestamp(ms, &zone).expect("in range");
             assert_eq!(whole.parse_timestamp(&text, &Zone::utc()), Ok(ms), "{text}");
-            let [source, input]: [String; 2] =
-                std::array::from_fn(|_| (0..next(8)).map(|_| alphabet[next(alphabet.len())]).collect());
+            let [source, input]: [String; 2] = std::array::from_fn(|_| {
+                (0..next(8)).map(|_| alphabet[next(alphabet.len())]).collect()
+            });
             if let Ok(pattern) = DateTimeFormatter::compile(&source) {
                 for input in [input, pattern.format_timestamp(ms, &zone).unwrap_or_default()] {
                     let _ = (

@@ -1,5 +1,5 @@
-//! Applies the records of `_schemas` to the registry's state. It accepts what other registries write: JSON fields in any order, unknown
-//! fields and key types, and schemas that no longer parse.
+//! Applies the records of `_schemas` to the registry's state. It accepts what other registries
+//! write: JSON fields in any order, unknown fields and key types, and schemas that no longer parse.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -10,8 +10,8 @@ use crate::metadata::or_default;
 use crate::record::{DeleteSubjectValue, Key, MAX_ID_SUBJECT, ModeValue};
 use crate::state::Ids;
 use crate::{
-    Association, Config, Context, Definition, Entry, Metadata, Reference, Registry, RuleSet, SchemaRequest,
-    SchemaText, Subject, VersionSelector,
+    Association, Config, Context, Definition, Entry, Metadata, Reference, Registry, RuleSet,
+    SchemaRequest, SchemaText, Subject, VersionSelector,
 };
 
 #[derive(Deserialize)]
@@ -49,13 +49,15 @@ fn decode<'a, T: Deserialize<'a>>(value: &'a [u8]) -> Result<T, ApplyError> {
 impl SchemaValue {
     fn decode(bytes: Vec<u8>) -> Result<Self, ApplyError> {
         match Self::decode_around_text(&bytes) {
-            Some((value, text)) => Ok(Self { undecoded: Some(SchemaText::within(bytes, text)), ..value }),
+            Some((value, text)) => {
+                Ok(Self { undecoded: Some(SchemaText::within(bytes, text)), ..value })
+            }
             None => decode(&bytes),
         }
     }
 
-    /// Parses a `_schemas` value without decoding its schema text, and returns the text's byte range. It relies on registries writing
-    /// `schema` as the second-to-last JSON member.
+    /// Parses a `_schemas` value without decoding its schema text, and returns the text's byte
+    /// range. It relies on registries writing `schema` as the second-to-last JSON member.
     fn decode_around_text(bytes: &[u8]) -> Option<(Self, Range<usize>)> {
         const MEMBER: &[u8] = br#","schema":"#;
         let ends = [&br#","deleted":false}"#[..], br#","deleted":true}"#];
@@ -69,7 +71,8 @@ impl SchemaValue {
 }
 
 impl Registry {
-    /// Applies the next record. An error says why the record was skipped; the state is then unchanged.
+    /// Applies the next record. An error says why the record was skipped; the state is then
+    /// unchanged.
     pub fn apply(
         &mut self,
         key_bytes: &[u8],
@@ -79,20 +82,23 @@ impl Registry {
         self.apply_owned(key_bytes, value.map(<[u8]>::to_vec), timestamp_ms)
     }
 
-    /// Applies a `_schemas` record like [`Self::apply`], but takes ownership of the value to avoid copying the schema text.
+    /// Applies a `_schemas` record like [`Self::apply`], but takes ownership of the value to avoid
+    /// copying the schema text.
     pub fn apply_owned(
         &mut self,
         key_bytes: &[u8],
         mut value: Option<Vec<u8>>,
         timestamp_ms: i64,
     ) -> Result<(), ApplyError> {
-        // Fast path: nearly all `_schemas` records are schema versions whose key is serialized as we would write it.
+        // Fast path: nearly all `_schemas` records are schema versions whose key is serialized as
+        // we would write it.
         if let Some((subject, version)) = Key::read_usual_version(key_bytes)
             && let Some(value) = value.take()
         {
             return self.put_version(&subject, version, SchemaValue::decode(value)?, timestamp_ms);
         }
-        let key: Key = serde_json::from_slice(key_bytes).map_err(|cause| ApplyError::Key { cause })?;
+        let key: Key =
+            serde_json::from_slice(key_bytes).map_err(|cause| ApplyError::Key { cause })?;
         match &value {
             Some(value) => self.put(&key, key_bytes, value, timestamp_ms)?,
             None => self.remove(&key, key_bytes),
@@ -111,22 +117,31 @@ impl Registry {
         timestamp_ms: i64,
     ) -> Result<(), ApplyError> {
         match key {
-            Key::Schema { subject, version } => {
-                self.put_version(subject, *version, SchemaValue::decode(value.to_vec())?, timestamp_ms)?
-            }
+            Key::Schema { subject, version } => self.put_version(
+                subject,
+                *version,
+                SchemaValue::decode(value.to_vec())?,
+                timestamp_ms,
+            )?,
             Key::Config { subject } if subject.unqualified() == MAX_ID_SUBJECT => {
-                let max = decode::<Config>(value)?.compatibility_group.and_then(|text| text.parse().ok());
+                let max =
+                    decode::<Config>(value)?.compatibility_group.and_then(|text| text.parse().ok());
                 let ids = self.ids_mut(subject);
                 ids.max = ids.max.max(max.unwrap_or(0));
             }
-            Key::Config { subject } => drop(self.configs.insert(subject.clone(), Arc::new(decode(value)?))),
+            Key::Config { subject } => {
+                drop(self.configs.insert(subject.clone(), Arc::new(decode(value)?)))
+            }
             Key::Mode { subject } => {
                 self.modes.insert(subject.clone(), decode::<ModeValue>(value)?.mode);
             }
             Key::DeleteSubject { subject } => {
                 let last = decode::<DeleteSubjectValue>(value)?.version;
-                let live: Vec<Entry> =
-                    self.live_entries(subject).filter(|entry| entry.version <= last).cloned().collect();
+                let live: Vec<Entry> = self
+                    .live_entries(subject)
+                    .filter(|entry| entry.version <= last)
+                    .cloned()
+                    .collect();
                 for entry in live {
                     self.insert(Entry { deleted: true, ..entry });
                 }
@@ -166,8 +181,16 @@ impl Registry {
         value: SchemaValue,
         timestamp_ms: i64,
     ) -> Result<(), ApplyError> {
-        let SchemaValue { id, schema, undecoded, schema_type, references, metadata, rule_set, deleted } =
-            value;
+        let SchemaValue {
+            id,
+            schema,
+            undecoded,
+            schema_type,
+            references,
+            metadata,
+            rule_set,
+            deleted,
+        } = value;
         let mut definition = Definition::from(SchemaRequest {
             schema,
             schema_type,
@@ -183,8 +206,8 @@ impl Registry {
             .then(|| self.entries_with_id(subject.context(), id).next())
             .flatten()
         {
-            // Skip a schema whose id already belongs to a different schema, as Confluent's registry does, because produced records may
-            // already carry that id.
+            // Skip a schema whose id already belongs to a different schema, as Confluent's registry
+            // does, because produced records may already carry that id.
             Some(first) if first.definition.schema != definition.schema => {
                 return Err(ApplyError::IdInUse {
                     id,
@@ -192,7 +215,9 @@ impl Registry {
                     version: first.version,
                 });
             }
-            Some(first) if *first.definition == definition => (first.definition.clone(), first.guid.clone()),
+            Some(first) if *first.definition == definition => {
+                (first.definition.clone(), first.guid.clone())
+            }
             _ => (Arc::new(definition), Arc::default()),
         };
         self.insert(Entry {
@@ -211,7 +236,9 @@ impl Registry {
     /// Adds an entry to every index, in place of the one with the same subject and version.
     fn insert(&mut self, entry: Entry) {
         let entry = Arc::new(entry);
-        if let Some(replaced) = self.versions.insert((entry.subject.clone(), entry.version), entry.clone()) {
+        if let Some(replaced) =
+            self.versions.insert((entry.subject.clone(), entry.version), entry.clone())
+        {
             self.remove_from_indexes(&replaced);
         }
         self.references.extend(reference_pairs(&entry));
@@ -224,8 +251,11 @@ impl Registry {
     }
 
     fn remove_version(&mut self, subject: &Subject, version: i32) {
-        // Look the version up first: removing a missing key would copy map nodes that a snapshot shares.
-        let Some(entry) = self.entry(subject, VersionSelector::Number(version)).cloned() else { return };
+        // Look the version up first: removing a missing key would copy map nodes that a snapshot
+        // shares.
+        let Some(entry) = self.entry(subject, VersionSelector::Number(version)).cloned() else {
+            return;
+        };
         self.versions.remove(&(subject.clone(), version));
         self.remove_from_indexes(&entry);
     }
@@ -236,7 +266,9 @@ impl Registry {
             self.references.remove(&pair);
         }
         self.ids_mut(subject).entries.remove(&(entry.id, subject.clone(), entry.version));
-        if self.entries_with_id(subject.context(), entry.id).all(|other| other.guid() != entry.guid())
+        if self
+            .entries_with_id(subject.context(), entry.id)
+            .all(|other| other.guid() != entry.guid())
             && let Some(index) = self.ids_mut(subject).by_guid.0.get_mut()
         {
             index.remove(&(entry.guid(), entry.id));
@@ -265,6 +297,7 @@ impl Registry {
 
 fn reference_pairs(entry: &Entry) -> impl Iterator<Item = ((Subject, i32), (Subject, i32))> {
     let references = entry.definition.references.iter();
-    references
-        .map(|it| ((entry.subject.sibling(&it.subject), it.version), (entry.subject.clone(), entry.version)))
+    references.map(|it| {
+        ((entry.subject.sibling(&it.subject), it.version), (entry.subject.clone(), entry.version))
+    })
 }

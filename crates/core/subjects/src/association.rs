@@ -1,6 +1,8 @@
-//! Associations between a resource, such as a topic, and a subject. Serializers ask for them before they choose a subject.
+//! Associations between a resource, such as a topic, and a subject. Serializers ask for them before
+//! they choose a subject.
 //!
-//! Associations are read-only: those that Confluent's registry wrote to the schemas topic are served, but none can be created or changed.
+//! Associations are read-only: those that Confluent's registry wrote to the schemas topic are
+//! served, but none can be created or changed.
 
 use serde::{Deserialize, Serialize};
 
@@ -26,7 +28,8 @@ pub struct Association {
     pub update_ts: i64,
 }
 
-/// A filter on associations between resources and subjects. A field that is `None` or empty matches all.
+/// A filter on associations between resources and subjects. A field that is `None` or empty matches
+/// all.
 #[derive(Clone, Debug, Default)]
 pub struct AssociationFilter<'a> {
     pub subject: Option<&'a Subject>,

@@ -1,4 +1,5 @@
-//! `/config`: the compatibility level and other settings of a subject, a context or the whole registry.
+//! `/config`: the compatibility level and other settings of a subject, a context or the whole
+//! registry.
 
 use std::fmt;
 use std::str::FromStr;
@@ -40,15 +41,17 @@ impl FromStr for CompatibilityLevel {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self, Error> {
-        LEVELS.iter().find(|(name, _)| name.eq_ignore_ascii_case(text)).map(|(_, level)| *level).ok_or_else(
-            || {
+        LEVELS
+            .iter()
+            .find(|(name, _)| name.eq_ignore_ascii_case(text))
+            .map(|(_, level)| *level)
+            .ok_or_else(|| {
                 let names = LEVELS.map(|(name, _)| name).join(", ");
                 Error::new(
                     ErrorCode::InvalidCompatibility,
                     format!("The compatibility level '{text}' is invalid: use one of {names}."),
                 )
-            },
-        )
+            })
     }
 }
 
@@ -58,11 +61,12 @@ impl fmt::Display for CompatibilityLevel {
     }
 }
 
-/// Generates the [`Config`] struct, and the code that inherits unset fields from a wider scope, from one field list. The fields are in
-/// the same order as in the stored config record.
+/// Generates the [`Config`] struct, and the code that inherits unset fields from a wider scope,
+/// from one field list. The fields are in the same order as in the stored config record.
 macro_rules! config {
     ($($(#[$doc:meta])* $name:ident: $type:ty,)*) => {
-        /// The settings of a subject, a context or the whole registry. A member that is `None` is not set at that scope.
+        /// The settings of a subject, a context or the whole registry. A member that is `None` is
+        /// not set at that scope.
         #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
         #[serde(default, rename_all = "camelCase")]
         #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
@@ -83,14 +87,16 @@ config! {
     alias: String,
     alias_for_deks: String,
     normalize: bool,
-    /// If true, the metadata property `confluent:reserved` lists field names that a schema must not use.
+    /// If true, the metadata property `confluent:reserved` lists field names that a schema must not
+    /// use.
     validate_fields: bool,
     /// If false, a registration accepts every schema that parses.
     validate_new_schemas: bool,
     validate_rules: bool,
     compatibility_level: CompatibilityLevel,
     compatibility_policy: String,
-    /// The name of a schema metadata property. Compatibility is checked only between versions that have the same value for that property.
+    /// The name of a schema metadata property. Compatibility is checked only between versions that
+    /// have the same value for that property.
     compatibility_group: String,
     default_metadata: Metadata,
     override_metadata: Metadata,
@@ -99,7 +105,8 @@ config! {
 }
 
 impl Config {
-    /// The settings in the JSON form of a `/config` update and its response, where the level is named `compatibility`.
+    /// The settings in the JSON form of a `/config` update and its response, where the level is
+    /// named `compatibility`.
     pub fn to_update(&self) -> Map<String, Value> {
         let Ok(Value::Object(mut members)) = serde_json::to_value(self) else {
             unreachable!("a struct with string keys")
@@ -110,7 +117,8 @@ impl Config {
         members
     }
 
-    /// Returns a copy of this configuration with the fields in the JSON object `update` applied. A `null` value unsets its field.
+    /// Returns a copy of this configuration with the fields in the JSON object `update` applied. A
+    /// `null` value unsets its field.
     fn updated(&self, update: &Map<String, Value>) -> Result<Self, Error> {
         let invalid = |message: String| Error::new(ErrorCode::InvalidCompatibility, message);
         let mut members = self.to_update();
@@ -135,7 +143,8 @@ impl Config {
             .into_iter()
             .flatten()
             .try_for_each(RuleSet::validate)?;
-        let compatibility_policy = config.compatibility_policy.as_ref().map(|policy| policy.to_uppercase());
+        let compatibility_policy =
+            config.compatibility_policy.as_ref().map(|policy| policy.to_uppercase());
         Ok(Self { compatibility_level: level, compatibility_policy, ..config })
     }
 
@@ -152,17 +161,22 @@ pub(crate) fn enclosing(subject: &Subject) -> [Subject; 2] {
     [subject.sibling(""), Context::new(Context::GLOBAL).subject("")]
 }
 
-/// Whether a scope is the default or the global context, which always have a configuration and a mode.
+/// Whether a scope is the default or the global context, which always have a configuration and a
+/// mode.
 pub(crate) fn is_top_level(scope: &Subject) -> bool {
     scope.as_str().is_empty() || scope.context() == Context::GLOBAL
 }
 
 impl Registry {
-    /// Returns `config` with a missing compatibility level set to the registry's default. As in Confluent's registry, a subject or
-    /// context that has other settings does not inherit the global level.
+    /// Returns `config` with a missing compatibility level set to the registry's default. As in
+    /// Confluent's registry, a subject or context that has other settings does not inherit the
+    /// global level.
     fn with_level(&self, config: Option<&Config>) -> Config {
         let config = config.cloned().unwrap_or_default();
-        Config { compatibility_level: config.compatibility_level.or(Some(self.default_level)), ..config }
+        Config {
+            compatibility_level: config.compatibility_level.or(Some(self.default_level)),
+            ..config
+        }
     }
 
     fn stored_config(&self, scope: &Subject) -> Option<&Config> {
@@ -183,10 +197,12 @@ impl Registry {
     /// The settings that apply to a subject or context, including inherited ones.
     pub fn effective_config(&self, scope: &Subject) -> Config {
         match self.stored_config(scope) {
-            Some(own) => {
-                self.with_level(Some(own)).or(&self.with_level(self.stored_config(&Subject::default())))
+            Some(own) => self
+                .with_level(Some(own))
+                .or(&self.with_level(self.stored_config(&Subject::default()))),
+            None => {
+                self.with_level(enclosing(scope).iter().find_map(|scope| self.stored_config(scope)))
             }
-            None => self.with_level(enclosing(scope).iter().find_map(|scope| self.stored_config(scope))),
         }
     }
 

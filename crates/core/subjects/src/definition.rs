@@ -1,4 +1,5 @@
-//! The content that a schema id identifies: the stored text with its references, metadata and rule set.
+//! The content that a schema id identifies: the stored text with its references, metadata and rule
+//! set.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -29,7 +30,8 @@ pub struct Reference {
 #[serde(default, rename_all = "camelCase")]
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct SchemaRequest {
-    /// The schema text; empty in a registration that only changes the metadata or the rule set of the latest version.
+    /// The schema text; empty in a registration that only changes the metadata or the rule set of
+    /// the latest version.
     #[serde(deserialize_with = "or_default")]
     pub schema: String,
     #[cfg_attr(test, ts(type = "'AVRO' | 'PROTOBUF' | 'JSON'"))]
@@ -40,19 +42,21 @@ pub struct SchemaRequest {
     pub rule_set: Option<RuleSet>,
     /// The requested schema id, allowed only in IMPORT mode. A negative id counts as absent.
     pub id: Option<i32>,
-    /// The subject version that a registration requests. 0 accepts any existing version that has this schema, and -1 only the latest. A
-    /// positive number is the exact version to match or create.
+    /// The subject version that a registration requests. 0 accepts any existing version that has
+    /// this schema, and -1 only the latest. A positive number is the exact version to match or
+    /// create.
     #[serde(deserialize_with = "or_default")]
     pub version: i32,
 }
 
-/// A schema in the form in which the registry stores it. It serializes to the JSON fields that are common to all REST responses that
-/// contain a schema.
+/// A schema in the form in which the registry stores it. It serializes to the JSON fields that are
+/// common to all REST responses that contain a schema.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct Definition {
-    /// The schema type. A topic that another registry wrote may hold types of its plugins, which are served but never parsed.
+    /// The schema type. A topic that another registry wrote may hold types of its plugins, which
+    /// are served but never parsed.
     #[cfg_attr(test, ts(type = "'AVRO' | 'PROTOBUF' | 'JSON'"))]
     pub schema_type: Cow<'static, str>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
@@ -83,15 +87,20 @@ impl From<SchemaRequest> for Definition {
 impl Definition {
     pub(crate) fn known_type(&self) -> Result<SchemaType, Error> {
         SchemaType::from_name(&self.schema_type).ok_or_else(|| {
-            let message =
-                format!("The schema type '{}' is unknown: use AVRO, JSON or PROTOBUF.", self.schema_type);
+            let message = format!(
+                "The schema type '{}' is unknown: use AVRO, JSON or PROTOBUF.",
+                self.schema_type
+            );
             Error::new(ErrorCode::InvalidSchema, message)
         })
     }
 
     pub(crate) fn guid(&self) -> Guid {
-        let references: Vec<_> =
-            self.references.iter().map(|it| (it.name.as_str(), it.subject.as_str(), it.version)).collect();
+        let references: Vec<_> = self
+            .references
+            .iter()
+            .map(|it| (it.name.as_str(), it.subject.as_str(), it.version))
+            .collect();
         let mut extra = Vec::new();
         if let Some(metadata) = &self.metadata {
             extra.push(1);
@@ -105,7 +114,8 @@ impl Definition {
     }
 }
 
-/// The hash of a [`Definition`], written as a UUID. It is the same in every context and every registry.
+/// The hash of a [`Definition`], written as a UUID. It is the same in every context and every
+/// registry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Guid(pub [u8; 16]);
 

@@ -1,9 +1,12 @@
-//! Deletes versions, subjects and contexts. A soft delete hides a version and keeps its id; only then can it be deleted permanently.
+//! Deletes versions, subjects and contexts. A soft delete hides a version and keeps its id; only
+//! then can it be deleted permanently.
 
 use std::collections::BTreeSet;
 
 use crate::record::{DeleteSubjectValue, Key, MAX_ID_SUBJECT, Scoped};
-use crate::{Config, Context, Decision, Entry, Error, ErrorCode, Record, Registry, Subject, VersionSelector};
+use crate::{
+    Config, Context, Decision, Entry, Error, ErrorCode, Record, Registry, Subject, VersionSelector,
+};
 
 impl Registry {
     /// Deletes a version of a subject, and responds with its number.
@@ -24,7 +27,8 @@ impl Registry {
         let version = entry.version;
         if entry.deleted && !permanent {
             let message = format!(
-                "Version {version} of subject '{subject}' is already soft-deleted. Add ?permanent=true to remove it."
+                "Version {version} of subject '{subject}' is already soft-deleted. Add \
+                 ?permanent=true to remove it."
             );
             return Err(Error::new(ErrorCode::VersionSoftDeleted, message));
         }
@@ -38,7 +42,8 @@ impl Registry {
         }
         if !entry.deleted {
             let message = format!(
-                "Version {version} of subject '{subject}' must be soft-deleted before it is deleted permanently."
+                "Version {version} of subject '{subject}' must be soft-deleted before it is \
+                 deleted permanently."
             );
             return Err(Error::new(ErrorCode::VersionNotSoftDeleted, message));
         }
@@ -50,15 +55,20 @@ impl Registry {
     }
 
     /// Deletes a subject, and responds with the numbers of the deleted versions.
-    pub fn delete_subject(&self, subject: &Subject, permanent: bool) -> Result<Decision<Vec<i32>>, Error> {
+    pub fn delete_subject(
+        &self,
+        subject: &Subject,
+        permanent: bool,
+    ) -> Result<Decision<Vec<i32>>, Error> {
         let Some(last) = self.entries(subject).next_back() else {
             return Err(Error::subject_not_found(subject));
         };
         let entries: Vec<&Entry> =
             self.entries(subject).filter(|entry| permanent || !entry.deleted).collect();
         if entries.is_empty() {
-            let message =
-                format!("Subject '{subject}' is already soft-deleted. Add ?permanent=true to remove it.");
+            let message = format!(
+                "Subject '{subject}' is already soft-deleted. Add ?permanent=true to remove it."
+            );
             return Err(Error::new(ErrorCode::SubjectSoftDeleted, message));
         }
         self.require_writable(subject)?;
@@ -69,18 +79,24 @@ impl Registry {
         }
         let response = entries.iter().map(|entry| entry.version).collect();
         if !permanent {
-            // Put the subject's highest version, even if already deleted, in the DELETE_SUBJECT record, because compaction replaces any
-            // earlier DELETE_SUBJECT record with this one.
-            let value =
-                Scoped { subject: subject.clone(), value: DeleteSubjectValue { version: last.version } };
+            // Put the subject's highest version, even if already deleted, in the DELETE_SUBJECT
+            // record, because compaction replaces any earlier DELETE_SUBJECT record with this one.
+            let value = Scoped {
+                subject: subject.clone(),
+                value: DeleteSubjectValue { version: last.version },
+            };
             return Ok(Decision {
-                records: vec![Record::new(&Key::DeleteSubject { subject: subject.clone() }, &value)],
+                records: vec![Record::new(
+                    &Key::DeleteSubject { subject: subject.clone() },
+                    &value,
+                )],
                 response,
             });
         }
         if entries.iter().any(|entry| !entry.deleted) {
-            let message =
-                format!("Subject '{subject}' must be soft-deleted before it is deleted permanently.");
+            let message = format!(
+                "Subject '{subject}' must be soft-deleted before it is deleted permanently."
+            );
             return Err(Error::new(ErrorCode::SubjectNotSoftDeleted, message));
         }
         let mut records = self.removal(&entries);
@@ -97,29 +113,37 @@ impl Registry {
             );
             return Err(Error::new(ErrorCode::ContextNotEmpty, message));
         }
-        let records =
-            self.contexts.contains(context).then(|| self.tombstones(&Key::context(context.as_str())));
+        let records = self
+            .contexts
+            .contains(context)
+            .then(|| self.tombstones(&Key::context(context.as_str())));
         Ok(Decision { records: records.into_iter().flatten().collect(), response: () })
     }
 
-    /// Returns an error if `entry` is referenced by a schema version that satisfies the predicate `counts`.
+    /// Returns an error if `entry` is referenced by a schema version that satisfies the predicate
+    /// `counts`.
     pub(crate) fn require_unreferenced(
         &self,
         entry: &Entry,
         counts: impl Fn(&Entry) -> bool,
     ) -> Result<(), Error> {
-        let Some(referrer) = self.referrers(entry).find(|referrer| counts(referrer)) else { return Ok(()) };
+        let Some(referrer) = self.referrers(entry).find(|referrer| counts(referrer)) else {
+            return Ok(());
+        };
         let (version, subject, id) = (entry.version, &entry.subject, referrer.id);
         let message = format!(
-            "Version {version} of subject '{subject}' is referenced by the schema with id {id}. Delete that one first."
+            "Version {version} of subject '{subject}' is referenced by the schema with id {id}. \
+             Delete that one first."
         );
         Err(Error::new(ErrorCode::ReferenceExists, message))
     }
 
-    /// Builds the tombstones that permanently delete schema versions, newest first. If one of them has its context's highest schema id, a
-    /// record that stores that id is written first, so that the id is not reused.
+    /// Builds the tombstones that permanently delete schema versions, newest first. If one of them
+    /// has its context's highest schema id, a record that stores that id is written first, so that
+    /// the id is not reused.
     pub(crate) fn removal(&self, entries: &[&Entry]) -> Vec<Record> {
-        let with_max_id = entries.iter().filter(|entry| entry.id == self.max_id(entry.subject.context()));
+        let with_max_id =
+            entries.iter().filter(|entry| entry.id == self.max_id(entry.subject.context()));
         let markers: BTreeSet<(Subject, i32)> =
             with_max_id.map(|entry| (entry.subject.sibling(MAX_ID_SUBJECT), entry.id)).collect();
         let markers = markers.into_iter().map(|(subject, id)| {
@@ -137,7 +161,8 @@ impl Registry {
 
     fn settings_removal(&self, subject: &Subject) -> impl Iterator<Item = Record> {
         let mode = self.modes.contains_key(subject).then(|| Key::Mode { subject: subject.clone() });
-        let config = self.configs.contains_key(subject).then(|| Key::Config { subject: subject.clone() });
+        let config =
+            self.configs.contains_key(subject).then(|| Key::Config { subject: subject.clone() });
         mode.into_iter().chain(config).flat_map(|key| self.tombstones(&key))
     }
 }

@@ -1,5 +1,5 @@
-//! Lazily computed values. Decoding and hashing every schema text would take more than half of the startup time, and most versions are
-//! never requested.
+//! Lazily computed values. Decoding and hashing every schema text would take more than half of the
+//! startup time, and most versions are never requested.
 
 use std::fmt;
 use std::ops::{Deref, Range};
@@ -28,7 +28,8 @@ impl<T> Eq for Derived<T> {}
 /// The text of a schema.
 #[derive(Clone)]
 pub struct SchemaText {
-    /// The value of the `_schemas` record that contains the schema text; empty if `text` was set at construction.
+    /// The value of the `_schemas` record that contains the schema text; empty if `text` was set at
+    /// construction.
     record: Box<[u8]>,
     /// The position of the schema text in `record`: a valid JSON string with its quotes.
     range: Range<usize>,
@@ -36,14 +37,14 @@ pub struct SchemaText {
 }
 
 impl SchemaText {
-    /// Creates a schema text that refers to `range` of a record value, without copying it. The range must have passed
-    /// [`Self::is_simple_json`].
+    /// Creates a schema text that refers to `range` of a record value, without copying it. The
+    /// range must have passed [`Self::is_simple_json`].
     pub(crate) fn within(record: Vec<u8>, range: Range<usize>) -> Self {
         Self { record: record.into(), range, text: OnceLock::new() }
     }
 
-    /// Whether the bytes are one JSON string whose only escapes are `\"`, `\n`, `\r` and `\t`. This subset can be validated quickly, by
-    /// comparing adjacent bytes without branching.
+    /// Whether the bytes are one JSON string whose only escapes are `\"`, `\n`, `\r` and `\t`. This
+    /// subset can be validated quickly, by comparing adjacent bytes without branching.
     pub(crate) fn is_simple_json(json: &[u8]) -> bool {
         let [b'"', content @ .., b'"'] = json else { return false };
         let is_simple = json.iter().zip(content).fold(true, |is_simple, (&before, &byte)| {
@@ -51,7 +52,9 @@ impl SchemaText {
             let is_plain = (byte != b'"') & (byte >= b' ');
             is_simple & ((before == b'\\') & is_escape | (before != b'\\') & is_plain)
         });
-        is_simple && content.last() != Some(&b'\\') && (json.is_ascii() || str::from_utf8(json).is_ok())
+        is_simple
+            && content.last() != Some(&b'\\')
+            && (json.is_ascii() || str::from_utf8(json).is_ok())
     }
 
     fn json(&self) -> &[u8] {
@@ -115,10 +118,14 @@ mod tests {
         let mut simple = 0;
         for length in 0..=6 {
             for number in 0..8_usize.pow(length) {
-                let json: Vec<u8> = (0..length).map(|place| BYTES[number >> (3 * place) & 7]).collect();
+                let json: Vec<u8> =
+                    (0..length).map(|place| BYTES[number >> (3 * place) & 7]).collect();
                 if SchemaText::is_simple_json(&json) {
                     let text = SchemaText::within(json.clone(), 0..json.len());
-                    assert_eq!(serde_json::from_slice::<String>(&json).ok().as_deref(), Some(&*text));
+                    assert_eq!(
+                        serde_json::from_slice::<String>(&json).ok().as_deref(),
+                        Some(&*text)
+                    );
                     simple += 1;
                 }
             }

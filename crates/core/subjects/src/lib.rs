@@ -1,13 +1,16 @@
-//! The rules of a Confluent-compatible Schema Registry: subjects, versions, ids, contexts, compatibility settings and modes.
+//! The rules of a Confluent-compatible Schema Registry: subjects, versions, ids, contexts,
+//! compatibility settings and modes.
 //!
-//! A [`Registry`] is a state machine that is replicated through the topic `_schemas`. A write operation takes `&self` and returns a
+//! A [`Registry`] is a state machine that is replicated through the topic `_schemas`. A write
+//! operation takes `&self` and returns a
 //! [`Decision`]: the records to append and the response. Only [`Registry::apply`] changes the state.
 //!
-//! **Invariants.** Replaying the log gives the same state, also after compaction. Within a context an id names one schema and is never
-//! assigned twice. Only key types that
-//! Confluent's registry reads are written. A clone is cheap, so readers can work on snapshots.
+//! **Invariants.** Replaying the log gives the same state, also after compaction. Within a context
+//! an id names one schema and is never assigned twice. Only key types that Confluent's registry
+//! reads are written. A clone is cheap, so readers can work on snapshots.
 //!
-//! **Out of scope:** HTTP, Kafka, users and other registry instances. The schema languages are in `headwater-schema`.
+//! **Out of scope:** HTTP, Kafka, users and other registry instances. The schema languages are in
+//! `headwater-schema`.
 
 mod apply;
 mod association;

@@ -2,12 +2,13 @@
 
 use crate::metadata::layered;
 use crate::{
-    Config, Definition, Entry, Error, ErrorCode, Metadata, Registry, RuleSet, SchemaRequest, Subject,
-    VersionSelector,
+    Config, Definition, Entry, Error, ErrorCode, Metadata, Registry, RuleSet, SchemaRequest,
+    Subject, VersionSelector,
 };
 
 impl Registry {
-    /// Finds the version of a subject that has the requested schema. With `deleted`, soft-deleted versions are found too.
+    /// Finds the version of a subject that has the requested schema. With `deleted`, soft-deleted
+    /// versions are found too.
     pub fn lookup(
         &self,
         subject: &Subject,
@@ -46,11 +47,16 @@ impl Registry {
             return Ok(entry);
         }
         // Retry with the metadata and rules that registering this schema would have inherited.
-        let inherited = inherit(&config, definition.clone(), self.entry(subject, VersionSelector::Latest));
-        (inherited != definition).then(|| self.find(&inherited, entries)).flatten().ok_or_else(not_found)
+        let inherited =
+            inherit(&config, definition.clone(), self.entry(subject, VersionSelector::Latest));
+        (inherited != definition)
+            .then(|| self.find(&inherited, entries))
+            .flatten()
+            .ok_or_else(not_found)
     }
 
-    /// Finds the first schema version in `entries` with exactly this canonical definition, or else the first with an equivalent one.
+    /// Finds the first schema version in `entries` with exactly this canonical definition, or else
+    /// the first with an equivalent one.
     pub(crate) fn find<'a, I: Iterator<Item = &'a Entry>>(
         &self,
         definition: &Definition,
@@ -72,18 +78,18 @@ impl Registry {
         {
             return false;
         }
-        // Also compare canonical forms: another registry may have formatted the stored text differently, and the request may inline the
-        // referenced types.
+        // Also compare canonical forms: another registry may have formatted the stored text
+        // differently, and the request may inline the referenced types.
         wanted.schema == stored.schema
             || self.reprinted(entry) == Some(&*wanted.schema)
             || is_inlined
-                && self
-                    .parse(&entry.subject, stored)
-                    .is_ok_and(|schema| schema.formatted("resolved").as_deref() == Some(&*wanted.schema))
+                && self.parse(&entry.subject, stored).is_ok_and(|schema| {
+                    schema.formatted("resolved").as_deref() == Some(&*wanted.schema)
+                })
     }
 
-    /// The canonical text of a schema version, if it differs from the stored text. It is cached, because each registration compares all
-    /// versions.
+    /// The canonical text of a schema version, if it differs from the stored text. It is cached,
+    /// because each registration compares all versions.
     fn reprinted<'a>(&self, entry: &'a Entry) -> Option<&'a str> {
         if let Some(known) = entry.reprinted.0.get() {
             return known.as_deref();
@@ -94,7 +100,8 @@ impl Registry {
     }
 }
 
-/// Whether the requested metadata equals that of a stored version. The version property is compared only if the request sets it.
+/// Whether the requested metadata equals that of a stored version. The version property is compared
+/// only if the request sets it.
 fn same_metadata(wanted: &Definition, entry: &Entry) -> bool {
     let of = |definition: &Definition| definition.metadata.as_deref().cloned().unwrap_or_default();
     let (wanted, stored) = (of(wanted), of(&entry.definition));
@@ -103,12 +110,19 @@ fn same_metadata(wanted: &Definition, entry: &Entry) -> bool {
         && wanted.with_version(None) == stored.with_version(None)
 }
 
-/// Computes a new schema version's metadata and rule set. If it lacks either, it inherits that of the previous version. The result takes
-/// precedence over the configured defaults, and the configured overrides take precedence over both.
-pub(crate) fn inherit(config: &Config, definition: Definition, previous: Option<&Entry>) -> Definition {
+/// Computes a new schema version's metadata and rule set. If it lacks either, it inherits that of
+/// the previous version. The result takes precedence over the configured defaults, and the
+/// configured overrides take precedence over both.
+pub(crate) fn inherit(
+    config: &Config,
+    definition: Definition,
+    previous: Option<&Entry>,
+) -> Definition {
     let previous = previous.map(|entry| &*entry.definition);
-    let metadata = definition.metadata.as_deref().or(previous.and_then(|it| it.metadata.as_deref()));
-    let rule_set = definition.rule_set.as_deref().or(previous.and_then(|it| it.rule_set.as_deref()));
+    let metadata =
+        definition.metadata.as_deref().or(previous.and_then(|it| it.metadata.as_deref()));
+    let rule_set =
+        definition.rule_set.as_deref().or(previous.and_then(|it| it.rule_set.as_deref()));
     let metadata = layered(
         [config.default_metadata.as_ref(), metadata, config.override_metadata.as_ref()],
         Metadata::merge,

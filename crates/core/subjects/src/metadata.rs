@@ -1,4 +1,5 @@
-//! Metadata and rule sets of a schema. The registry stores and returns them; serializers run the rules.
+//! Metadata and rule sets of a schema. The registry stores and returns them; serializers run the
+//! rules.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,7 +7,8 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::{Error, ErrorCode};
 
-/// The schema metadata property that holds the version number, if the registration requested a specific version.
+/// The schema metadata property that holds the version number, if the registration requested a
+/// specific version.
 const VERSION_PROPERTY: &str = "confluent:version";
 
 /// Deserializes JSON `null` as the type's default value, as if the field were absent.
@@ -51,7 +53,9 @@ impl Metadata {
 
     pub(crate) fn with_version(mut self, version: Option<i32>) -> Self {
         match version {
-            Some(version) => self.properties.insert(VERSION_PROPERTY.to_owned(), version.to_string()),
+            Some(version) => {
+                self.properties.insert(VERSION_PROPERTY.to_owned(), version.to_string())
+            }
             None => self.properties.remove(VERSION_PROPERTY),
         };
         self
@@ -83,7 +87,8 @@ pub struct RuleSet {
 }
 
 impl RuleSet {
-    /// Merges the rule set `other` into this one. If both have a rule of the same name, the one from `other` wins.
+    /// Merges the rule set `other` into this one. If both have a rule of the same name, the one
+    /// from `other` wins.
     pub(crate) fn merge(mut self, other: &Self) -> Self {
         for (rules, newer) in [
             (&mut self.migration_rules, &other.migration_rules),
@@ -132,7 +137,11 @@ impl RuleSet {
             let params = rule.params.iter().flat_map(|(name, value)| [name, value]);
             let tail = [&rule.expr, &rule.on_success, &rule.on_failure];
             out.extend(
-                head.into_iter().chain(&rule.tags).chain(params).chain(tail).flat_map(|text| text.bytes()),
+                head.into_iter()
+                    .chain(&rule.tags)
+                    .chain(params)
+                    .chain(tail)
+                    .flat_map(|text| text.bytes()),
             );
             out.extend(rule.disabled.then_some(1));
         }

@@ -1,4 +1,5 @@
-//! `/mode`: whether a subject, a context or the whole registry accepts registrations, imports or no writes.
+//! `/mode`: whether a subject, a context or the whole registry accepts registrations, imports or no
+//! writes.
 
 use std::str::FromStr;
 
@@ -17,8 +18,8 @@ pub enum Mode {
     /// Read-only, also for subjects with a mode of their own.
     #[serde(rename = "READONLY_OVERRIDE")]
     ReadOnlyOverride,
-    /// Each registration supplies its own schema id and is not checked for compatibility. The FORWARD mode that Confluent's schema
-    /// exporters use is treated the same way.
+    /// Each registration supplies its own schema id and is not checked for compatibility. The
+    /// FORWARD mode that Confluent's schema exporters use is treated the same way.
     #[serde(alias = "FORWARD")]
     Import,
 }
@@ -35,7 +36,8 @@ impl FromStr for Mode {
             _ => Err(Error::new(
                 ErrorCode::InvalidMode,
                 format!(
-                    "The mode '{text}' is invalid: use READWRITE, READONLY, READONLY_OVERRIDE or IMPORT."
+                    "The mode '{text}' is invalid: use READWRITE, READONLY, READONLY_OVERRIDE or \
+                     IMPORT."
                 ),
             )),
         }
@@ -56,8 +58,11 @@ impl Registry {
 
     /// The mode that applies to a subject or context, which may be inherited.
     pub fn effective_mode(&self, scope: &Subject) -> Mode {
-        let inherited =
-            enclosing(scope).iter().find_map(|scope| self.modes.get(scope)).copied().unwrap_or_default();
+        let inherited = enclosing(scope)
+            .iter()
+            .find_map(|scope| self.modes.get(scope))
+            .copied()
+            .unwrap_or_default();
         match self.modes.get(scope) {
             Some(own) if inherited != Mode::ReadOnlyOverride => *own,
             _ => inherited,
@@ -67,15 +72,21 @@ impl Registry {
     pub(crate) fn require_writable(&self, scope: &Subject) -> Result<(), Error> {
         match self.effective_mode(scope) {
             Mode::ReadWrite | Mode::Import => Ok(()),
-            Mode::ReadOnly | Mode::ReadOnlyOverride => {
-                Err(Error::new(ErrorCode::NotPermitted, format!("{} is in read-only mode.", describe(scope))))
-            }
+            Mode::ReadOnly | Mode::ReadOnlyOverride => Err(Error::new(
+                ErrorCode::NotPermitted,
+                format!("{} is in read-only mode.", describe(scope)),
+            )),
         }
     }
 
-    /// Sets the mode of a subject or context. Without `force`, switching to IMPORT requires that it has no undeleted version, and
-    /// permanently deletes its soft-deleted ones.
-    pub fn set_mode(&self, scope: &Subject, mode: Mode, force: bool) -> Result<Decision<Mode>, Error> {
+    /// Sets the mode of a subject or context. Without `force`, switching to IMPORT requires that it
+    /// has no undeleted version, and permanently deletes its soft-deleted ones.
+    pub fn set_mode(
+        &self,
+        scope: &Subject,
+        mode: Mode,
+        force: bool,
+    ) -> Result<Decision<Mode>, Error> {
         scope.validate()?;
         let mut records = Vec::new();
         if mode == Mode::Import && self.effective_mode(scope) != Mode::Import && !force {
@@ -100,13 +111,15 @@ impl Registry {
         Ok(Decision { records, response: mode })
     }
 
-    /// Deletes the mode of a subject or context, and responds with the previous mode. With `recursive`, the modes of a context's
-    /// subjects are deleted too.
+    /// Deletes the mode of a subject or context, and responds with the previous mode. With
+    /// `recursive`, the modes of a context's subjects are deleted too.
     pub fn delete_mode(&self, scope: &Subject, recursive: bool) -> Result<Decision<Mode>, Error> {
         let mode = self.mode(scope).map_err(|_| Error::subject_not_found(scope))?;
-        let scopes = self.modes.keys().filter(|other| *other == scope || recursive && scope.contains(other));
-        let records =
-            scopes.flat_map(|scope| self.tombstones(&Key::Mode { subject: scope.clone() })).collect();
+        let scopes =
+            self.modes.keys().filter(|other| *other == scope || recursive && scope.contains(other));
+        let records = scopes
+            .flat_map(|scope| self.tombstones(&Key::Mode { subject: scope.clone() }))
+            .collect();
         Ok(Decision { records, response: mode })
     }
 }

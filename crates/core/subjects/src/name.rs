@@ -1,7 +1,8 @@
 //! Names of subjects, contexts and versions.
 //!
-//! A subject `s` in the context `.c` is written `:.c:s`; in the default context `.` it is written `s`. A name without its last part
-//! (`:.c:`, or the empty string) is the context itself, which can have a configuration and a mode.
+//! A subject `s` in the context `.c` is written `:.c:s`; in the default context `.` it is written
+//! `s`. A name without its last part (`:.c:`, or the empty string) is the context itself, which can
+//! have a configuration and a mode.
 
 use std::fmt;
 use std::str::FromStr;
@@ -21,7 +22,8 @@ pub struct Context(Arc<str>);
 impl Context {
     /// The name of the default context.
     pub const DEFAULT: &str = ".";
-    /// The name of the global schema context. All other contexts fall back to its configuration and mode.
+    /// The name of the global schema context. All other contexts fall back to its configuration and
+    /// mode.
     pub(crate) const GLOBAL: &str = ".__GLOBAL";
 
     /// Parses a context name, written as `c`, `.c` or `:.c:`.
@@ -34,7 +36,8 @@ impl Context {
         &self.0
     }
 
-    /// Returns the subject `name` qualified with this schema context. If `name` already specifies a context, that one is kept.
+    /// Returns the subject `name` qualified with this schema context. If `name` already specifies a
+    /// context, that one is kept.
     pub fn subject(&self, name: &str) -> Subject {
         qualify(&self.0, name)
     }
@@ -65,8 +68,8 @@ fn split(name: &str) -> (&str, &str) {
 
 fn qualify(context: &str, name: &str) -> Subject {
     let (context, name) = if name.starts_with(":.") { split(name) } else { (context, name) };
-    // Omit the default context's prefix, unless the name itself starts with `:.`: without the prefix, `:.::.c:s` would be parsed as a
-    // subject in context `.c`.
+    // Omit the default context's prefix, unless the name itself starts with `:.`: without the
+    // prefix, `:.::.c:s` would be parsed as a subject in context `.c`.
     if context == Context::DEFAULT && !name.starts_with(":.") {
         return Subject(name.into());
     }
@@ -96,10 +99,13 @@ impl Subject {
         self.unqualified().is_empty()
     }
 
-    /// The topic of a subject that follows the topic name strategy: `orders` for `orders-key` and `orders-value`.
+    /// The topic of a subject that follows the topic name strategy: `orders` for `orders-key` and
+    /// `orders-value`.
     pub fn topic(&self) -> Option<&str> {
         let name = self.unqualified();
-        name.strip_suffix("-value").or_else(|| name.strip_suffix("-key")).filter(|topic| !topic.is_empty())
+        name.strip_suffix("-value")
+            .or_else(|| name.strip_suffix("-key"))
+            .filter(|topic| !topic.is_empty())
     }
 
     /// Resolves a subject name from a reference or an alias, relative to this subject's context.
@@ -107,9 +113,11 @@ impl Subject {
         qualify(self.context(), name)
     }
 
-    /// Whether `subject` equals this subject or, if this is a schema context, belongs to that context.
+    /// Whether `subject` equals this subject or, if this is a schema context, belongs to that
+    /// context.
     pub(crate) fn contains(&self, subject: &Self) -> bool {
-        let is_its_context = self.context() == subject.context() || self.context() == Context::GLOBAL;
+        let is_its_context =
+            self.context() == subject.context() || self.context() == Context::GLOBAL;
         self == subject || self.is_context() && is_its_context
     }
 
@@ -119,7 +127,10 @@ impl Subject {
             format!("it is longer than {MAX_SUBJECT_BYTES} bytes")
         } else if self.0.contains(char::is_control) {
             "it contains a control character".to_owned()
-        } else if matches!(self.unqualified(), "__GLOBAL" | "__EMPTY" | crate::record::MAX_ID_SUBJECT) {
+        } else if matches!(
+            self.unqualified(),
+            "__GLOBAL" | "__EMPTY" | crate::record::MAX_ID_SUBJECT
+        ) {
             format!("the name '{}' is reserved", self.unqualified())
         } else {
             return Ok(());
@@ -146,8 +157,8 @@ impl<'de> Deserialize<'de> for Subject {
     }
 }
 
-/// The `subjectPrefix` parameter of a list request. It matches subject names by prefix within one context, or in all contexts if it
-/// begins with `:*:`.
+/// The `subjectPrefix` parameter of a list request. It matches subject names by prefix within one
+/// context, or in all contexts if it begins with `:*:`.
 #[derive(Clone, Debug)]
 pub struct SubjectPrefix {
     /// The context to list; `None` matches every context.
@@ -156,12 +167,15 @@ pub struct SubjectPrefix {
 }
 
 impl SubjectPrefix {
-    /// Parses the `subjectPrefix` of a request to `context`. Without a prefix, a request to the default context lists all contexts.
+    /// Parses the `subjectPrefix` of a request to `context`. Without a prefix, a request to the
+    /// default context lists all contexts.
     pub fn new(context: &Context, prefix: Option<&str>) -> Self {
         let is_default = context.as_str() == Context::DEFAULT;
         let prefix = prefix.unwrap_or(":*:");
         match prefix.strip_prefix(":*:") {
-            Some(beginning) if is_default => Self { context: None, beginning: beginning.to_owned() },
+            Some(beginning) if is_default => {
+                Self { context: None, beginning: beginning.to_owned() }
+            }
             wildcard => {
                 let subject = context.subject(wildcard.unwrap_or(prefix));
                 Self {
@@ -196,7 +210,10 @@ impl FromStr for VersionSelector {
             _ if text.trim().eq_ignore_ascii_case("latest") => Ok(Self::Latest),
             _ => Err(Error::new(
                 ErrorCode::InvalidVersion,
-                format!("The version '{text}' is invalid: use a number from 1 to {}, or 'latest'.", i32::MAX),
+                format!(
+                    "The version '{text}' is invalid: use a number from 1 to {}, or 'latest'.",
+                    i32::MAX
+                ),
             )),
         }
     }

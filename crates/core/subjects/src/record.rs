@@ -1,13 +1,14 @@
-//! The records of `_schemas`, in Confluent's format: JSON without spaces. Compaction compares the bytes of keys, so the order of a
-//! key's members is part of the format.
+//! The records of `_schemas`, in Confluent's format: JSON without spaces. Compaction compares the
+//! bytes of keys, so the order of a key's members is part of the format.
 
 use serde::{Deserialize, Serialize};
 
 use crate::{Config, Definition, Mode, Registry, Subject};
 
-/// A reserved subject whose `compatibilityGroup` setting stores the highest schema id of its context. It is written when the last version
-/// with that id is permanently deleted, so that the id is not reused after compaction. Confluent's registry reads it as the configuration
-/// of a nonexistent subject.
+/// A reserved subject whose `compatibilityGroup` setting stores the highest schema id of its
+/// context. It is written when the last version with that id is permanently deleted, so that the id
+/// is not reused after compaction. Confluent's registry reads it as the configuration of a
+/// nonexistent subject.
 pub(crate) const MAX_ID_SUBJECT: &str = "__headwater.max.id";
 
 /// The tenant name in `_schemas` records. Only Confluent Cloud uses other tenants.
@@ -21,7 +22,8 @@ pub struct Record {
 }
 
 impl Record {
-    /// A NOOP record for the schemas topic. A new registry leader writes it to find the end of the log.
+    /// A NOOP record for the schemas topic. A new registry leader writes it to find the end of the
+    /// log.
     pub fn noop() -> Self {
         Self { key: Key::Noop {}.encode(), value: None }
     }
@@ -76,16 +78,17 @@ impl Record {
     }
 }
 
-/// The records to append and the response to send for a registry write. The response is valid only once the records are in the log, and
-/// only if no other write was appended between computing and appending them.
+/// The records to append and the response to send for a registry write. The response is valid only
+/// once the records are in the log, and only if no other write was appended between computing and
+/// appending them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Decision<T> {
     pub records: Vec<Record>,
     pub response: T,
 }
 
-/// The key of a `_schemas` record. Headwater must never add its own key type, because Confluent's registry stops reading the topic at an
-/// unknown one.
+/// The key of a `_schemas` record. Headwater must never add its own key type, because Confluent's
+/// registry stops reading the topic at an unknown one.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(tag = "keytype", rename_all = "SCREAMING_SNAKE_CASE")]
 pub(crate) enum Key {
@@ -125,14 +128,17 @@ impl Key {
         Self::Context { tenant: TENANT.to_owned(), context: context.to_owned() }
     }
 
-    /// A fast parser for a schema version's key as [`Self::encode`] writes it. It may return `None` for some valid keys.
+    /// A fast parser for a schema version's key as [`Self::encode`] writes it. It may return `None`
+    /// for some valid keys.
     pub(crate) fn read_usual_version(bytes: &[u8]) -> Option<(Subject, i32)> {
-        let rest = str::from_utf8(bytes).ok()?.strip_prefix(r#"{"keytype":"SCHEMA","subject":""#)?;
+        let rest =
+            str::from_utf8(bytes).ok()?.strip_prefix(r#"{"keytype":"SCHEMA","subject":""#)?;
         let (name, rest) = rest.strip_suffix(r#","magic":1}"#)?.split_once('"')?;
         let version = rest
             .strip_prefix(r#","version":"#)
             .filter(|digits| digits.starts_with(|c| matches!(c, '1'..='9')))?;
-        let is_plain = !name.starts_with(':') && name.bytes().all(|byte| byte >= b' ' && byte != b'\\');
+        let is_plain =
+            !name.starts_with(':') && name.bytes().all(|byte| byte >= b' ' && byte != b'\\');
         is_plain.then_some((Subject::new(name), version.parse().ok()?))
     }
 
@@ -176,8 +182,8 @@ pub(crate) struct DeleteSubjectValue {
 }
 
 impl Registry {
-    /// Tombstones for a `_schemas` key, one for each serialization of it in the log, because other registries order the JSON fields
-    /// differently.
+    /// Tombstones for a `_schemas` key, one for each serialization of it in the log, because other
+    /// registries order the JSON fields differently.
     pub(crate) fn tombstones(&self, key: &Key) -> impl Iterator<Item = Record> + use<> {
         let others = self.spellings.get(key).cloned().unwrap_or_default();
         others.into_iter().chain([key.encode()]).map(|key| Record { key, value: None })

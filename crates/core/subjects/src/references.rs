@@ -20,20 +20,23 @@ impl Registry {
         self.entry(&subject, version).ok_or_else(|| {
             let Reference { name, version, .. } = reference;
             let message = format!(
-                "The reference '{name}' names version {version} of subject '{subject}', which does not exist."
+                "The reference '{name}' names version {version} of subject '{subject}', which does \
+                 not exist."
             );
             Error::new(ErrorCode::InvalidSchema, message)
         })
     }
 
-    /// The schema versions that `references` refer to, directly or indirectly, with dependencies before their dependents.
+    /// The schema versions that `references` refer to, directly or indirectly, with dependencies
+    /// before their dependents.
     pub fn dependencies<'a>(
         &'a self,
         subject: &Subject,
         references: &'a [Reference],
     ) -> Result<Vec<(&'a str, &'a Entry)>, Error> {
         let (mut found, mut visited) = (Vec::new(), BTreeSet::new());
-        // Use an explicit stack instead of recursion, because users control the length of a chain of references.
+        // Use an explicit stack instead of recursion, because users control the length of a chain
+        // of references.
         let mut stack = vec![(None::<(&str, &Entry)>, references.iter())];
         while let Some((owner, remaining)) = stack.last_mut() {
             let Some(reference) = remaining.next() else {
@@ -41,13 +44,15 @@ impl Registry {
                 stack.pop();
                 continue;
             };
-            let entry = self.referenced(owner.map_or(subject, |(_, entry)| &entry.subject), reference)?;
+            let entry =
+                self.referenced(owner.map_or(subject, |(_, entry)| &entry.subject), reference)?;
             if visited.insert(reference.name.as_str()) {
                 stack.push((Some((&reference.name, entry)), entry.definition.references.iter()));
             }
             if visited.len() > MAX_DEPENDENCIES {
                 let message = format!(
-                    "A schema may reference at most {MAX_DEPENDENCIES} others, directly or indirectly."
+                    "A schema may reference at most {MAX_DEPENDENCIES} others, directly or \
+                     indirectly."
                 );
                 return Err(Error::new(ErrorCode::InvalidSchema, message));
             }
@@ -65,8 +70,8 @@ impl Registry {
         Ok(Schema::parse(definition.known_type()?, &definition.schema, &dependencies)?)
     }
 
-    /// Converts a request's schema definition to its stored form: references to the latest version get a version number, and the schema
-    /// text is reformatted.
+    /// Converts a request's schema definition to its stored form: references to the latest version
+    /// get a version number, and the schema text is reformatted.
     pub(crate) fn canonicalize(
         &self,
         subject: &Subject,
@@ -83,10 +88,12 @@ impl Registry {
         if normalize {
             schema.validate_normalized()?;
             let is_stored = |text: &str| {
-                self.entries(subject).any(|entry| !entry.deleted && &*entry.definition.schema == text)
+                self.entries(subject)
+                    .any(|entry| !entry.deleted && &*entry.definition.schema == text)
             };
             let text = schema.normalized();
-            // Use an earlier release's normalized text if that is what is stored, so that producers still find their schema version.
+            // Use an earlier release's normalized text if that is what is stored, so that producers
+            // still find their schema version.
             let former = if is_stored(&text) { None } else { schema.formerly_normalized() };
             definition.schema = former.filter(|former| is_stored(former)).unwrap_or(text).into();
             // Reparse the schema, so that paths in error messages refer to the stored text.

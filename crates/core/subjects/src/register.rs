@@ -5,11 +5,12 @@ use std::sync::Arc;
 use crate::lookup::inherit;
 use crate::record::Key;
 use crate::{
-    Config, Context, Decision, Definition, Entry, Error, ErrorCode, Mode, Record, Registry, SchemaRequest,
-    Subject, VersionSelector,
+    Config, Context, Decision, Definition, Entry, Error, ErrorCode, Mode, Record, Registry,
+    SchemaRequest, Subject, VersionSelector,
 };
 
-/// The size limit of a record in the schemas topic: Kafka's default `max.message.bytes`, less room for the batch header.
+/// The size limit of a record in the schemas topic: Kafka's default `max.message.bytes`, less room
+/// for the batch header.
 const MAX_RECORD_BYTES: usize = 1_048_000;
 
 fn not_permitted(message: String) -> Error {
@@ -17,7 +18,8 @@ fn not_permitted(message: String) -> Error {
 }
 
 impl Registry {
-    /// Registers a schema. If the subject already has it, this succeeds in any mode without writing records.
+    /// Registers a schema. If the subject already has it, this succeeds in any mode without writing
+    /// records.
     pub fn register(
         &self,
         subject: &Subject,
@@ -57,8 +59,9 @@ impl Registry {
         }
         let next_version =
             self.entries(subject).next_back().map_or(Some(1), |entry| entry.version.checked_add(1));
-        let next_version = next_version
-            .ok_or_else(|| not_permitted(format!("Subject '{subject}' has used every version number.")))?;
+        let next_version = next_version.ok_or_else(|| {
+            not_permitted(format!("Subject '{subject}' has used every version number."))
+        })?;
         if !is_import {
             definition = complete(&config, definition, latest, next_version, request.version != 0);
             if request.version == 0
@@ -66,8 +69,12 @@ impl Registry {
             {
                 return Ok(Decision { records: Vec::new(), response: entry });
             }
-            let reasons =
-                self.incompatibilities(&config, &definition, &schema, self.live_entries(subject).rev());
+            let reasons = self.incompatibilities(
+                &config,
+                &definition,
+                &schema,
+                self.live_entries(subject).rev(),
+            );
             require_compatible(subject, &reasons)?;
             if request.version > 0 && request.version != next_version {
                 let message = format!(
@@ -102,12 +109,18 @@ impl Registry {
                 .filter(|entry| self.is_equivalent(definition, entry))
                 .cloned(),
             _ => self.find(definition, || {
-                self.live_entries(subject).filter(|entry| entry.version == version && id == Some(entry.id))
+                self.live_entries(subject)
+                    .filter(|entry| entry.version == version && id == Some(entry.id))
             }),
         }
     }
 
-    fn require_mode(&self, subject: &Subject, is_import: bool, id: Option<i32>) -> Result<(), Error> {
+    fn require_mode(
+        &self,
+        subject: &Subject,
+        is_import: bool,
+        id: Option<i32>,
+    ) -> Result<(), Error> {
         self.require_writable(subject)?;
         match (is_import, id) {
             (true, None) => Err(not_permitted(format!(
@@ -129,13 +142,14 @@ impl Registry {
     ) -> Result<Decision<Entry>, Error> {
         let context = subject.context();
         let id = self.choose_id(context, id, &definition)?;
-        // Reject overwriting a version that has another schema id. That would change the meaning of references to the version, and could
-        // leave records whose id no longer resolves.
+        // Reject overwriting a version that has another schema id. That would change the meaning of
+        // references to the version, and could leave records whose id no longer resolves.
         if let Some(other) =
             self.entry(subject, VersionSelector::Number(version)).filter(|other| other.id != id)
         {
             return Err(not_permitted(format!(
-                "Version {version} of subject '{subject}' already has id {}. Delete it permanently first.",
+                "Version {version} of subject '{subject}' already has id {}. Delete it permanently \
+                 first.",
                 other.id
             )));
         }
@@ -143,7 +157,8 @@ impl Registry {
         let size = record.key.len() + record.value.as_ref().map_or(0, Vec::len);
         if size > MAX_RECORD_BYTES {
             let message = format!(
-                "The schema takes {size} bytes as a record of the schemas topic; the limit is {MAX_RECORD_BYTES}."
+                "The schema takes {size} bytes as a record of the schemas topic; the limit is \
+                 {MAX_RECORD_BYTES}."
             );
             return Err(Error::new(ErrorCode::SchemaTooLarge, message));
         }
@@ -151,12 +166,15 @@ impl Registry {
         if context != Context::DEFAULT && !self.contexts.contains(context) {
             records.push(Record::context(context));
         }
-        // Permanently delete older, unreferenced soft-deleted versions with the same schema id. Their tombstones are appended in the same
-        // batch as the new version.
-        let replaced =
-            self.entries(subject).filter(|old| old.deleted && old.id == id && old.version < version);
+        // Permanently delete older, unreferenced soft-deleted versions with the same schema id.
+        // Their tombstones are appended in the same batch as the new version.
+        let replaced = self
+            .entries(subject)
+            .filter(|old| old.deleted && old.id == id && old.version < version);
         for old in replaced.filter(|old| self.referrers(old).next().is_none()) {
-            records.extend(self.tombstones(&Key::Schema { subject: subject.clone(), version: old.version }));
+            records.extend(
+                self.tombstones(&Key::Schema { subject: subject.clone(), version: old.version }),
+            );
         }
         records.push(record);
         let definition = Arc::new(definition);
@@ -175,24 +193,28 @@ impl Registry {
         })
     }
 
-    /// Chooses the id for a schema that is being registered. A requested id is used, but is an error if it already identifies another
-    /// schema. If no id is requested, uses the schema's existing id in the context, or else a new id.
+    /// Chooses the id for a schema that is being registered. A requested id is used, but is an
+    /// error if it already identifies another schema. If no id is requested, uses the schema's
+    /// existing id in the context, or else a new id.
     fn choose_id(
         &self,
         context: &str,
         requested: Option<i32>,
         definition: &Definition,
     ) -> Result<i32, Error> {
-        // Compare whole definitions to decide whether a schema id can be reused. Different schemas can have the same GUID, because that
-        // hash omits the schema type and concatenates its inputs without separators.
+        // Compare whole definitions to decide whether a schema id can be reused. Different schemas
+        // can have the same GUID, because that hash omits the schema type and concatenates its
+        // inputs without separators.
         let is_free_or_same = |id: &i32| {
-            self.entries_with_id(context, *id).next().is_none_or(|entry| *entry.definition == *definition)
+            self.entries_with_id(context, *id)
+                .next()
+                .is_none_or(|entry| *entry.definition == *definition)
         };
         match requested {
             Some(id) if is_free_or_same(&id) => Ok(id),
-            Some(id) => {
-                Err(not_permitted(format!("Id {id} already names another schema in context '{context}'.")))
-            }
+            Some(id) => Err(not_permitted(format!(
+                "Id {id} already names another schema in context '{context}'."
+            ))),
             None => {
                 let known = self.ids_with_guid(context, definition.guid()).find(is_free_or_same);
                 let id = known.or(self.max_id(context).checked_add(1));
@@ -202,8 +224,8 @@ impl Registry {
     }
 }
 
-/// Adds the inherited metadata and rules to a new version. Sets the version property if the request specifies a version, or if the
-/// metadata already has that property.
+/// Adds the inherited metadata and rules to a new version. Sets the version property if the request
+/// specifies a version, or if the metadata already has that property.
 fn complete(
     config: &Config,
     definition: Definition,
@@ -212,7 +234,9 @@ fn complete(
     names_version: bool,
 ) -> Definition {
     let mut definition = inherit(config, definition, latest);
-    if names_version || definition.metadata.as_ref().is_some_and(|metadata| metadata.version().is_some()) {
+    if names_version
+        || definition.metadata.as_ref().is_some_and(|metadata| metadata.version().is_some())
+    {
         definition.metadata =
             Some(Box::new(definition.metadata.unwrap_or_default().with_version(Some(version))));
     }
@@ -237,7 +261,8 @@ fn require_compatible(subject: &Subject, reasons: &[String]) -> Result<(), Error
     }
     let details = reasons.join(", ");
     let message = format!(
-        "The schema is incompatible with an earlier schema of subject '{subject}'. Details: [{details}]"
+        "The schema is incompatible with an earlier schema of subject '{subject}'. Details: \
+         [{details}]"
     );
     Err(Error::new(ErrorCode::IncompatibleSchema, message))
 }

@@ -7,7 +7,8 @@ use serde::Serialize;
 
 use crate::{Definition, Entry, Guid, Mode, Subject};
 
-/// One version of a subject in a REST response. Fields that the request itself specified, such as the subject or the id, may be omitted.
+/// One version of a subject in a REST response. Fields that the request itself specified, such as
+/// the subject or the id, may be omitted.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]

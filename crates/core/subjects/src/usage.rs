@@ -4,14 +4,16 @@ use std::collections::BTreeSet;
 
 use crate::{Entry, Registry, Subject};
 
-/// Suffixes that identify a subject as the name of an imported schema file, such as `common.proto`, instead of a record name.
+/// Suffixes that identify a subject as the name of an imported schema file, such as `common.proto`,
+/// instead of a record name.
 const FILE_EXTENSIONS: [&str; 4] = ["proto", "avsc", "avro", "json"];
 
 impl Subject {
-    /// The topic of a subject that follows the topic and record name strategy: `orders` for `orders-com.acme.Order`.
+    /// The topic of a subject that follows the topic and record name strategy: `orders` for
+    /// `orders-com.acme.Order`.
     ///
-    /// The part after the last hyphen counts as a record name only if it has a namespace or begins with a capital, so the subject
-    /// `common-types` yields no topic.
+    /// The part after the last hyphen counts as a record name only if it has a namespace or begins
+    /// with a capital, so the subject `common-types` yields no topic.
     pub fn topic_before_record_name(&self) -> Option<&str> {
         let (topic, record) = self.unqualified().rsplit_once('-')?;
         let is_identifier = |part: &str| {
@@ -22,30 +24,34 @@ impl Subject {
             Some((_, last)) => !FILE_EXTENSIONS.contains(&last),
             None => record.starts_with(char::is_uppercase),
         };
-        let is_topic =
-            !topic.is_empty() && topic.chars().all(|it| it.is_ascii_alphanumeric() || "._-".contains(it));
+        let is_topic = !topic.is_empty()
+            && topic.chars().all(|it| it.is_ascii_alphanumeric() || "._-".contains(it));
         (is_topic && is_record && record.split('.').all(is_identifier)).then_some(topic)
     }
 }
 
 impl Registry {
-    /// Resolves the subject name `name` to the subject that validates records: `name` in the default context, or its alias target. If
-    /// that subject has no version, the first context with a version under the same name is used.
+    /// Resolves the subject name `name` to the subject that validates records: `name` in the
+    /// default context, or its alias target. If that subject has no version, the first context with
+    /// a version under the same name is used.
     pub fn validating_subject(&self, name: &str) -> Subject {
         let subject = self.resolve_alias(Subject::new(name));
         let found = self.candidates(&subject).find(|candidate| self.has_versions(candidate));
         found.unwrap_or(subject)
     }
 
-    /// Checks whether creating `subject` would change which subject is [used for record validation](Self::validating_subject). If so,
-    /// returns the one used now, which has the same name in another schema context.
+    /// Checks whether creating `subject` would change which subject is [used for record
+    /// validation](Self::validating_subject). If so, returns the one used now, which has the same
+    /// name in another schema context.
     pub fn displaced_by(&self, subject: &Subject) -> Option<Subject> {
         let in_default_context = Subject::new(subject.unqualified());
-        let first = self.candidates(&in_default_context).find(|candidate| self.has_versions(candidate))?;
+        let first =
+            self.candidates(&in_default_context).find(|candidate| self.has_versions(candidate))?;
         (subject.context() < first.context()).then_some(first)
     }
 
-    /// The subjects whose schemas reference a version, directly or indirectly. Soft-deleted schemas count.
+    /// The subjects whose schemas reference a version, directly or indirectly. Soft-deleted schemas
+    /// count.
     pub fn dependent_subjects(&self, entry: &Entry) -> BTreeSet<&Subject> {
         let mut visited = BTreeSet::new();
         let mut pending: Vec<&Entry> = self.referrers(entry).collect();

@@ -1,6 +1,7 @@
 //! The state that replaying `__remote_log_metadata` yields.
 //!
-//! A segment's state only advances, so duplicate records and the late records of a former leader change nothing.
+//! A segment's state only advances, so duplicate records and the late records of a former leader
+//! change nothing.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -33,7 +34,9 @@ impl PartitionSegments {
 
     /// The readable segments, ordered by start offset.
     pub fn finished(&self) -> impl DoubleEndedIterator<Item = &Arc<RemoteSegment>> {
-        self.iter().filter(|(_, state)| *state == SegmentState::CopyFinished).map(|(segment, _)| segment)
+        self.iter()
+            .filter(|(_, state)| *state == SegmentState::CopyFinished)
+            .map(|(segment, _)| segment)
     }
 
     #[must_use]
@@ -41,16 +44,22 @@ impl PartitionSegments {
         self.position(id).map(|at| self.segments[at].1)
     }
 
-    /// Finds a segment by searching from both ends, because copies finish at the back and deletions at the front.
+    /// Finds a segment by searching from both ends, because copies finish at the back and deletions
+    /// at the front.
     fn position(&self, id: Uuid) -> Option<usize> {
         let count = self.segments.len();
-        (0..count.div_ceil(2)).flat_map(|at| [count - 1 - at, at]).find(|at| self.segments[*at].0.id == id)
+        (0..count.div_ceil(2))
+            .flat_map(|at| [count - 1 - at, at])
+            .find(|at| self.segments[*at].0.id == id)
     }
 
     fn add(&mut self, segment: RemoteSegment, state: SegmentState) {
         let at = self.segments.partition_point(|(it, _)| it.offsets.start <= segment.offsets.start);
-        let mut same_start =
-            self.segments.range(..at).rev().take_while(|(it, _)| it.offsets.start == segment.offsets.start);
+        let mut same_start = self
+            .segments
+            .range(..at)
+            .rev()
+            .take_while(|(it, _)| it.offsets.start == segment.offsets.start);
         if !same_start.any(|(it, _)| it.id == segment.id) {
             self.segments.insert(at, (Arc::new(segment), state));
         }
@@ -94,7 +103,8 @@ impl Catalog {
         self.partitions.iter()
     }
 
-    /// Applies a record value from the remote log metadata topic to the segment catalog. An invalid value is counted and skipped.
+    /// Applies a record value from the remote log metadata topic to the segment catalog. An invalid
+    /// value is counted and skipped.
     pub fn apply(&mut self, value: &[u8]) {
         let Some((id, event)) = decode(value) else {
             self.invalid_records += 1;
@@ -115,16 +125,21 @@ impl Catalog {
         }
     }
 
-    /// Applies the fetched records from offset `next` on, and advances it. A partial last batch is ignored.
+    /// Applies the fetched records from offset `next` on, and advances it. A partial last batch is
+    /// ignored.
     ///
     /// # Errors
     /// A batch is damaged.
     pub fn replay(&mut self, next: &mut Offset, fetched: &[u8]) -> Result<(), ReplayError> {
         let (mut scratch, mut space) = (Scratch::new(), Vec::new());
-        for batch in batches(fetched).take_while(|it| !matches!(it, Err(BatchError::Truncated { .. }))) {
+        for batch in
+            batches(fetched).take_while(|it| !matches!(it, Err(BatchError::Truncated { .. })))
+        {
             let damaged = ReplayError(*next);
             let batch = batch.ok().filter(|it| it.verify_crc().is_ok()).ok_or(damaged)?;
-            for record in batch.records(&mut scratch, &mut space, MAX_BATCH_BYTES).map_err(|_| damaged)? {
+            for record in
+                batch.records(&mut scratch, &mut space, MAX_BATCH_BYTES).map_err(|_| damaged)?
+            {
                 let record = record.map_err(|_| damaged)?;
                 if record.offset >= *next && !batch.is_control() {
                     self.apply(record.value.unwrap_or_default());

@@ -7,12 +7,14 @@
 //! ```
 //!
 //! Invariants
-//! - Only a segment in the state COPY_SEGMENT_FINISHED serves offsets, and only those on which its leader epochs match the replica's.
-//! - A segment is deleted only if no offset from the log start offset on needs it, or if tiering was disabled.
+//! - Only a segment in the state COPY_SEGMENT_FINISHED serves offsets, and only those on which its
+//!   leader epochs match the replica's.
+//! - A segment is deleted only if no offset from the log start offset on needs it, or if tiering
+//!   was disabled.
 //! - Offsets without a segment are skipped only if the metadata records their deletion.
 //!
-//! The remote log metadata records use Apache Kafka's format, and the stored objects (`layout`) use the format of Aiven's tiered storage
-//! plugin. The crate `remote` does the I/O.
+//! The remote log metadata records use Apache Kafka's format, and the stored objects (`layout`) use
+//! the format of Aiven's tiered storage plugin. The crate `remote` does the I/O.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod catalog;

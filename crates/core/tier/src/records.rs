@@ -4,25 +4,28 @@ use headwater_base::{LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartiti
 use headwater_log::checkpoint::EpochEntry;
 use headwater_protocol::storage::RemoteLogRecord;
 use headwater_protocol::storage::{
-    remote_log_segment_metadata_record as added, remote_log_segment_metadata_update_record as updated,
+    remote_log_segment_metadata_record as added,
+    remote_log_segment_metadata_update_record as updated,
     remote_partition_delete_metadata_record as deleted,
 };
 use headwater_records::partitioner::murmur2;
 
 use crate::segment::{RemoteSegment, SegmentState};
 
-/// Returns the partition of the remote log metadata topic that holds the metadata of a tiered partition
-/// (`RemoteLogMetadataTopicPartitioner`).
+/// Returns the partition of the remote log metadata topic that holds the metadata of a tiered
+/// partition (`RemoteLogMetadataTopicPartitioner`).
 #[must_use]
 pub fn metadata_partition(partition: TopicIdPartition, count: usize) -> PartitionIndex {
     let long_hash = |bits: u64| (bits ^ (bits >> 32)) as i32;
     let id = partition.topic_id.0;
     let fields = [long_hash(id as u64), long_hash((id >> 64) as u64), partition.partition.0];
-    let hash = fields.into_iter().fold(1_i32, |hash, field| hash.wrapping_mul(31).wrapping_add(field));
+    let hash =
+        fields.into_iter().fold(1_i32, |hash, field| hash.wrapping_mul(31).wrapping_add(field));
     PartitionIndex(((murmur2(&hash.to_be_bytes()) & i32::MAX) as usize % count.max(1)) as i32)
 }
 
-/// Builds the value of the metadata record that marks the start of a segment's copy to remote storage.
+/// Builds the value of the metadata record that marks the start of a segment's copy to remote
+/// storage.
 #[must_use]
 pub fn copy_started(segment: &RemoteSegment) -> Vec<u8> {
     let TopicIdPartition { topic_id: id, partition: PartitionIndex(partition) } = segment.partition;
@@ -32,7 +35,11 @@ pub fn copy_started(segment: &RemoteSegment) -> Vec<u8> {
     };
     encode(added::RemoteLogSegmentMetadataRecord {
         remote_log_segment_id: added::RemoteLogSegmentIdEntry {
-            topic_id_partition: added::TopicIdPartitionEntry { name: segment.topic.clone(), id, partition },
+            topic_id_partition: added::TopicIdPartitionEntry {
+                name: segment.topic.clone(),
+                id,
+                partition,
+            },
             id: segment.id,
         },
         start_offset: segment.offsets.start.0,
@@ -50,11 +57,20 @@ pub fn copy_started(segment: &RemoteSegment) -> Vec<u8> {
 
 /// Encodes the `RemoteLogSegmentMetadataUpdateRecord` that moves a remote segment to `state`.
 #[must_use]
-pub fn state_changed(segment: &RemoteSegment, state: SegmentState, broker: NodeId, now_ms: i64) -> Vec<u8> {
+pub fn state_changed(
+    segment: &RemoteSegment,
+    state: SegmentState,
+    broker: NodeId,
+    now_ms: i64,
+) -> Vec<u8> {
     let TopicIdPartition { topic_id: id, partition: PartitionIndex(partition) } = segment.partition;
     encode(updated::RemoteLogSegmentMetadataUpdateRecord {
         remote_log_segment_id: updated::RemoteLogSegmentIdEntry {
-            topic_id_partition: updated::TopicIdPartitionEntry { name: segment.topic.clone(), id, partition },
+            topic_id_partition: updated::TopicIdPartitionEntry {
+                name: segment.topic.clone(),
+                id,
+                partition,
+            },
             id: segment.id,
         },
         broker_id: broker.0,
@@ -66,10 +82,19 @@ pub fn state_changed(segment: &RemoteSegment, state: SegmentState, broker: NodeI
 
 /// The record value that marks a partition as deleted with its topic (DELETE_PARTITION_MARKED).
 #[must_use]
-pub fn partition_deleted(topic: &str, partition: TopicIdPartition, broker: NodeId, now_ms: i64) -> Vec<u8> {
+pub fn partition_deleted(
+    topic: &str,
+    partition: TopicIdPartition,
+    broker: NodeId,
+    now_ms: i64,
+) -> Vec<u8> {
     let TopicIdPartition { topic_id: id, partition: PartitionIndex(partition) } = partition;
     encode(deleted::RemotePartitionDeleteMetadataRecord {
-        topic_id_partition: deleted::TopicIdPartitionEntry { name: topic.to_owned(), id, partition },
+        topic_id_partition: deleted::TopicIdPartitionEntry {
+            name: topic.to_owned(),
+            id,
+            partition,
+        },
         broker_id: broker.0,
         event_timestamp_ms: now_ms,
         remote_partition_delete_state: 0,
@@ -108,11 +133,14 @@ pub(crate) fn decode(value: &[u8]) -> Option<(TopicIdPartition, Event)> {
 }
 
 fn decode_segment(record: added::RemoteLogSegmentMetadataRecord) -> Option<RemoteSegment> {
-    let added::RemoteLogSegmentIdEntry { topic_id_partition: topic, id } = record.remote_log_segment_id;
-    // Reject an invalid topic name: it becomes part of object keys and file paths, so it must not contain a path separator.
-    let is_valid = topic.name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
-        && (0..=record.end_offset).contains(&record.start_offset)
-        && record.end_offset < i64::MAX - i64::from(u32::MAX);
+    let added::RemoteLogSegmentIdEntry { topic_id_partition: topic, id } =
+        record.remote_log_segment_id;
+    // Reject an invalid topic name: it becomes part of object keys and file paths, so it must not
+    // contain a path separator.
+    let is_valid =
+        topic.name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
+            && (0..=record.end_offset).contains(&record.start_offset)
+            && record.end_offset < i64::MAX - i64::from(u32::MAX);
     let epoch = |it: &added::SegmentLeaderEpochEntry| EpochEntry {
         epoch: LeaderEpoch(it.leader_epoch),
         start_offset: Offset(it.offset),
@@ -120,7 +148,10 @@ fn decode_segment(record: added::RemoteLogSegmentMetadataRecord) -> Option<Remot
     let bytes = u64::try_from(record.segment_size_in_bytes).ok()?;
     is_valid.then(|| RemoteSegment {
         id,
-        partition: TopicIdPartition { topic_id: topic.id, partition: PartitionIndex(topic.partition) },
+        partition: TopicIdPartition {
+            topic_id: topic.id,
+            partition: PartitionIndex(topic.partition),
+        },
         topic: topic.name,
         offsets: Offset(record.start_offset)..Offset(record.end_offset + 1),
         bytes,

@@ -10,8 +10,8 @@ use headwater_log::checkpoint::EpochEntry;
 use crate::catalog::PartitionSegments;
 use crate::segment::RemoteSegment;
 
-/// A remote segment and the offset range that it serves. The range is only part of the segment if the segment overlaps another one or
-/// diverges from the log.
+/// A remote segment and the offset range that it serves. The range is only part of the segment if
+/// the segment overlaps another one or diverges from the log.
 #[derive(Clone, Debug)]
 pub struct Span {
     pub offsets: Range<Offset>,
@@ -19,12 +19,13 @@ pub struct Span {
 }
 
 impl Span {
-    /// Estimates the size in bytes of this offset range of a remote segment, in proportion to its number of offsets, so that overlapping
-    /// segments are not counted twice.
+    /// Estimates the size in bytes of this offset range of a remote segment, in proportion to its
+    /// number of offsets, so that overlapping segments are not counted twice.
     #[must_use]
     pub fn bytes(&self) -> u64 {
         let count = |offsets: &Range<Offset>| (offsets.end - offsets.start) as u128;
-        (u128::from(self.segment.bytes) * count(&self.offsets) / count(&self.segment.offsets)) as u64
+        (u128::from(self.segment.bytes) * count(&self.offsets) / count(&self.segment.offsets))
+            as u64
     }
 }
 
@@ -35,7 +36,8 @@ pub struct RemoteLog {
 }
 
 impl RemoteLog {
-    /// Builds a partition's remote log from the fully uploaded segments that match the given offset range and leader epoch history.
+    /// Builds a partition's remote log from the fully uploaded segments that match the given offset
+    /// range and leader epoch history.
     #[must_use]
     pub fn new(segments: &PartitionSegments, log: &Range<Offset>, epochs: &[EpochEntry]) -> Self {
         let (mut spans, mut next) = (Vec::new(), log.start);
@@ -49,7 +51,8 @@ impl RemoteLog {
         Self { spans }
     }
 
-    /// Returns the remote log's offset ranges that end after `offset`, each with the remote segment that serves it.
+    /// Returns the remote log's offset ranges that end after `offset`, each with the remote segment
+    /// that serves it.
     #[must_use]
     pub fn spans_from(&self, offset: Offset) -> &[Span] {
         &self.spans[self.spans.partition_point(|span| span.offsets.end <= offset)..]
@@ -76,8 +79,10 @@ impl RemoteLog {
     #[must_use]
     pub fn first_gap(&self, offsets: Range<Offset>) -> Option<Range<Offset>> {
         let start = self.covered_end(offsets.start);
-        let end =
-            self.spans_from(start).first().map_or(offsets.end, |next| next.offsets.start.min(offsets.end));
+        let end = self
+            .spans_from(start)
+            .first()
+            .map_or(offsets.end, |next| next.offsets.start.min(offsets.end));
         (start < end).then_some(start..end)
     }
 
@@ -88,8 +93,9 @@ impl RemoteLog {
     }
 }
 
-/// Finds leader epochs that began earlier than the log's epoch cache says, newest first. The cache is wrong if it was rebuilt while the
-/// segment with a leader change was missing. A remote segment that has a known epoch shares the log's history up to that epoch.
+/// Finds leader epochs that began earlier than the log's epoch cache says, newest first. The cache
+/// is wrong if it was rebuilt while the segment with a leader change was missing. A remote segment
+/// that has a known epoch shares the log's history up to that epoch.
 #[must_use]
 pub fn corrected_epochs(
     segments: &PartitionSegments,
@@ -101,15 +107,18 @@ pub fn corrected_epochs(
         at.is_ok_and(|at| known[at].start_offset > entry.start_offset)
     };
     let mut corrections = segments.finished().map(|segment| {
-        let ranges = segment.epoch_ranges().rev().filter(|(_, it)| it.end > it.start.max(log_start));
-        let entries = ranges.map(|(epoch, it)| EpochEntry { epoch, start_offset: it.start.max(log_start) });
+        let ranges =
+            segment.epoch_ranges().rev().filter(|(_, it)| it.end > it.start.max(log_start));
+        let entries =
+            ranges.map(|(epoch, it)| EpochEntry { epoch, start_offset: it.start.max(log_start) });
         Vec::from_iter(entries.skip_while(|entry| !is_known_too_late(entry)))
     });
     corrections.find(|entries| !entries.is_empty()).unwrap_or_default()
 }
 
-/// Recovers from remote segments the leader epochs that precede the log's first known epoch, newest first. If unclean elections left
-/// divergent segments, prefers one that contains a known epoch, and otherwise the highest epoch that reaches the known offsets.
+/// Recovers from remote segments the leader epochs that precede the log's first known epoch, newest
+/// first. If unclean elections left divergent segments, prefers one that contains a known epoch,
+/// and otherwise the highest epoch that reaches the known offsets.
 #[must_use]
 pub fn earlier_epochs(
     segments: &PartitionSegments,

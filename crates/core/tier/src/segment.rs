@@ -5,7 +5,8 @@ use std::ops::Range;
 use headwater_base::{LeaderEpoch, NodeId, Offset, TopicIdPartition, Uuid};
 use headwater_log::checkpoint::EpochEntry;
 
-/// The life cycle of a remote segment, in order and with Kafka's codes. A failed copy skips `CopyFinished`.
+/// The life cycle of a remote segment, in order and with Kafka's codes. A failed copy skips
+/// `CopyFinished`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SegmentState {
     CopyStarted = 0,
@@ -16,7 +17,8 @@ pub enum SegmentState {
 
 impl SegmentState {
     pub(crate) fn from_code(code: i8) -> Option<Self> {
-        let all = [Self::CopyStarted, Self::CopyFinished, Self::DeleteStarted, Self::DeleteFinished];
+        let all =
+            [Self::CopyStarted, Self::CopyFinished, Self::DeleteStarted, Self::DeleteFinished];
         all.into_iter().find(|state| *state as i8 == code)
     }
 }
@@ -24,7 +26,8 @@ impl SegmentState {
 /// The immutable metadata of one upload (`RemoteLogSegmentMetadata`).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RemoteSegment {
-    /// A random id that is part of the object names, so that two leaders never write the same object.
+    /// A random id that is part of the object names, so that two leaders never write the same
+    /// object.
     pub id: Uuid,
     pub topic: String,
     pub partition: TopicIdPartition,
@@ -50,14 +53,17 @@ impl RemoteSegment {
     }
 
     /// The offsets of each leader epoch that has records in the segment.
-    pub(crate) fn epoch_ranges(&self) -> impl DoubleEndedIterator<Item = (LeaderEpoch, Range<Offset>)> {
+    pub(crate) fn epoch_ranges(
+        &self,
+    ) -> impl DoubleEndedIterator<Item = (LeaderEpoch, Range<Offset>)> {
         let ranges = (0..self.epochs.len())
             .map(|at| (self.epochs[at].epoch, epoch_range(&self.epochs, at, self.offsets.end)));
         ranges.filter(|(_, offsets)| !offsets.is_empty())
     }
 
-    /// The offset up to which this remote segment matches a local log with the leader `epochs`; `None` if no part does. Two logs with the
-    /// same epoch at an offset are identical up to it. After an unclean election, only a prefix may match.
+    /// The offset up to which this remote segment matches a local log with the leader `epochs`;
+    /// `None` if no part does. Two logs with the same epoch at an offset are identical up to it.
+    /// After an unclean election, only a prefix may match.
     pub(crate) fn common_end(&self, epochs: &[EpochEntry], log_end: Offset) -> Option<Offset> {
         self.epoch_ranges().rev().find_map(|(epoch, remote)| {
             let at = epochs.binary_search_by_key(&epoch, |entry| entry.epoch).ok()?;

@@ -1,4 +1,5 @@
-//! Divides a remote segment into windows: byte ranges of whole batches, which are downloaded, verified and cached as a unit.
+//! Divides a remote segment into windows: byte ranges of whole batches, which are downloaded,
+//! verified and cached as a unit.
 
 use std::ops::Range;
 
@@ -24,27 +25,30 @@ pub enum Corruption {
 #[derive(Clone, Copy, Debug)]
 struct Boundary {
     position: u64,
-    /// The last offset of the batch that starts at this byte position of the remote segment. For the segment's first boundary, it is the
-    /// segment's start offset instead.
+    /// The last offset of the batch that starts at this byte position of the remote segment. For
+    /// the segment's first boundary, it is the segment's start offset instead.
     offset: Offset,
-    /// An upper bound on the record timestamps in the part of the segment before this byte position.
+    /// An upper bound on the record timestamps in the part of the segment before this byte
+    /// position.
     earlier_timestamp: i64,
 }
 
-/// The index data needed to read a remote segment: the boundaries of the byte ranges (windows) in which it is downloaded, and its aborted
-/// transactions.
+/// The index data needed to read a remote segment: the boundaries of the byte ranges (windows) in
+/// which it is downloaded, and its aborted transactions.
 #[derive(Debug)]
 pub struct WindowIndex {
-    /// The start of each byte range (window) in which the remote segment is downloaded, followed by the segment's end.
+    /// The start of each byte range (window) in which the remote segment is downloaded, followed by
+    /// the segment's end.
     boundaries: Vec<Boundary>,
     aborted: Vec<AbortedTransaction>,
-    /// All transactions that began below this offset have their marker in this segment or an earlier one.
+    /// All transactions that began below this offset have their marker in this segment or an
+    /// earlier one.
     pub decided_end: Offset,
 }
 
 impl WindowIndex {
-    /// Divides a remote segment into windows, the byte ranges in which it is downloaded. Each window ends at the first offset index entry
-    /// after `window_bytes` bytes.
+    /// Divides a remote segment into windows, the byte ranges in which it is downloaded. Each
+    /// window ends at the first offset index entry after `window_bytes` bytes.
     ///
     /// # Errors
     /// An index is damaged.
@@ -68,7 +72,11 @@ impl WindowIndex {
                 boundaries.push(last);
             }
         }
-        boundaries.push(Boundary { position: segment.bytes, offset: end, earlier_timestamp: i64::MAX });
+        boundaries.push(Boundary {
+            position: segment.bytes,
+            offset: end,
+            earlier_timestamp: i64::MAX,
+        });
         let producers = snapshot::decode(&indexes.producer_snapshot)
             .map_err(|_| Corruption::Index("producer snapshot"))?;
         let decided_end =
@@ -88,8 +96,9 @@ impl WindowIndex {
         self.boundaries[window].position..self.boundaries[window + 1].position
     }
 
-    /// Returns the windows (indexed byte ranges of a remote segment) that a sequential reader downloads together with `window`: all that
-    /// start in the same aligned block of `run_bytes` bytes.
+    /// Returns the windows (indexed byte ranges of a remote segment) that a sequential reader
+    /// downloads together with `window`: all that start in the same aligned block of `run_bytes`
+    /// bytes.
     #[must_use]
     pub fn run_of(&self, window: usize, run_bytes: u64) -> Range<usize> {
         let (starts, block) =
@@ -98,27 +107,30 @@ impl WindowIndex {
             ..starts.partition_point(|it| it.position / run_bytes <= block)
     }
 
-    /// Returns the index of the first window (byte range of the remote segment) that may contain `offset`. The offset may instead be in
-    /// the first batch of the next window.
+    /// Returns the index of the first window (byte range of the remote segment) that may contain
+    /// `offset`. The offset may instead be in the first batch of the next window.
     #[must_use]
     pub fn window_for(&self, offset: Offset) -> usize {
         self.boundaries[1..].partition_point(|it| it.offset <= offset)
     }
 
-    /// The index of the remote segment's first download range (window) that may contain a record at or after `timestamp`.
+    /// The index of the remote segment's first download range (window) that may contain a record at
+    /// or after `timestamp`.
     #[must_use]
     pub fn window_for_timestamp(&self, timestamp: i64) -> usize {
         self.boundaries[1..].partition_point(|it| it.earlier_timestamp < timestamp)
     }
 
-    /// Adds to `found` the aborted transactions that began below offset `upper` and whose abort marker is in the offset range `markers`.
+    /// Adds to `found` the aborted transactions that began below offset `upper` and whose abort
+    /// marker is in the offset range `markers`.
     pub fn collect_aborted(
         &self,
         markers: Range<Offset>,
         upper: Offset,
         found: &mut Vec<AbortedTransaction>,
     ) {
-        let later = &self.aborted[self.aborted.partition_point(|it| it.last_offset < markers.start)..];
+        let later =
+            &self.aborted[self.aborted.partition_point(|it| it.last_offset < markers.start)..];
         for entry in later.iter().take_while(|it| it.last_offset < markers.end) {
             found.extend(Some(entry).filter(|it| it.first_offset < upper));
             if entry.last_stable_offset >= upper {
@@ -132,8 +144,8 @@ impl WindowIndex {
         (size_of_val(&*self.boundaries) + size_of_val(&*self.aborted)) as u64
     }
 
-    /// Verifies the batches in a downloaded byte range (window) of a remote segment. The batch CRC does not cover base offsets, so they
-    /// are checked against each other and against the index.
+    /// Verifies the batches in a downloaded byte range (window) of a remote segment. The batch CRC
+    /// does not cover base offsets, so they are checked against each other and against the index.
     ///
     /// # Errors
     /// A batch is damaged.
@@ -146,13 +158,16 @@ impl WindowIndex {
     /// # Errors
     /// A batch is damaged.
     pub fn verify_run(&self, windows: Range<usize>, bytes: Vec<u8>) -> Result<Window, Corruption> {
-        let (indexed, end) = (self.boundaries[windows.start].offset, self.boundaries[windows.end].offset);
+        let (indexed, end) =
+            (self.boundaries[windows.start].offset, self.boundaries[windows.end].offset);
         let (mut next, mut position, mut places) = (self.boundaries[0].offset, 0, Vec::new());
         let (mut is_transactional, mut matches_index) = (false, windows.start == 0);
         for batch in batches(&bytes) {
             let header = batch.ok().filter(|it| it.verify_crc().is_ok()).map(|it| *it.header());
-            let header = header.filter(|it| (next..end).contains(&it.base_offset) && it.last_offset() < end);
-            let header = header.ok_or(Corruption::Batch(if places.is_empty() { indexed } else { next }))?;
+            let header =
+                header.filter(|it| (next..end).contains(&it.base_offset) && it.last_offset() < end);
+            let header =
+                header.ok_or(Corruption::Batch(if places.is_empty() { indexed } else { next }))?;
             is_transactional |= header.is_transactional();
             matches_index |= header.last_offset() == indexed;
             places.push(BatchPlace {
@@ -169,7 +184,8 @@ impl WindowIndex {
     }
 }
 
-/// The offsets and byte range of one or more consecutive batches within a downloaded part of a remote segment.
+/// The offsets and byte range of one or more consecutive batches within a downloaded part of a
+/// remote segment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BatchPlace {
     pub offsets: Range<Offset>,
@@ -194,16 +210,24 @@ impl Window {
     /// The batches that end after `offsets.start` and not after `offsets.end`.
     #[must_use]
     pub fn batches_in(&self, offsets: Range<Offset>) -> &[BatchPlace] {
-        let later = &self.places[self.places.partition_point(|it| it.offsets.end <= offsets.start)..];
+        let later =
+            &self.places[self.places.partition_point(|it| it.offsets.end <= offsets.start)..];
         &later[..later.partition_point(|it| it.offsets.end <= offsets.end)]
     }
 
-    /// The batches in `offsets` that fit into `max_bytes`. With `min_one`, the first is included even if it is larger.
+    /// The batches in `offsets` that fit into `max_bytes`. With `min_one`, the first is included
+    /// even if it is larger.
     #[must_use]
-    pub fn select(&self, offsets: Range<Offset>, max_bytes: u64, min_one: bool) -> Option<BatchPlace> {
+    pub fn select(
+        &self,
+        offsets: Range<Offset>,
+        max_bytes: u64,
+        min_one: bool,
+    ) -> Option<BatchPlace> {
         let places = self.batches_in(offsets);
         let first = places.first()?;
-        let fitting = places.partition_point(|it| u64::from(it.bytes.end - first.bytes.start) <= max_bytes);
+        let fitting =
+            places.partition_point(|it| u64::from(it.bytes.end - first.bytes.start) <= max_bytes);
         let last = places[..fitting.max(usize::from(min_one))].last()?;
         Some(BatchPlace {
             offsets: first.offsets.start..last.offsets.end,
@@ -211,7 +235,8 @@ impl Window {
         })
     }
 
-    /// The first record in `offsets` with a timestamp of at least `timestamp`, and its leader epoch.
+    /// The first record in `offsets` with a timestamp of at least `timestamp`, and its leader
+    /// epoch.
     ///
     /// # Errors
     /// The records of a batch cannot be decoded.
@@ -221,12 +246,17 @@ impl Window {
         offsets: &Range<Offset>,
     ) -> Result<Option<(TimestampOffset, LeaderEpoch)>, Corruption> {
         let (mut scratch, mut space) = (Scratch::new(), Vec::new());
-        for batch in batches(&self.bytes).flatten().filter(|it| it.header().max_timestamp >= timestamp) {
+        for batch in
+            batches(&self.bytes).flatten().filter(|it| it.header().max_timestamp >= timestamp)
+        {
             let damaged = Corruption::Batch(batch.header().base_offset);
-            for record in batch.records(&mut scratch, &mut space, MAX_RECORDS_BYTES).map_err(|_| damaged)? {
+            for record in
+                batch.records(&mut scratch, &mut space, MAX_RECORDS_BYTES).map_err(|_| damaged)?
+            {
                 let record = record.map_err(|_| damaged)?;
                 if record.timestamp >= timestamp && offsets.contains(&record.offset) {
-                    let found = TimestampOffset { timestamp: record.timestamp, offset: record.offset };
+                    let found =
+                        TimestampOffset { timestamp: record.timestamp, offset: record.offset };
                     return Ok(Some((found, batch.header().leader_epoch)));
                 }
             }

@@ -24,10 +24,12 @@ struct Log {
     read: usize,
 }
 
-/// Runs a whole topology synchronously, in memory, with one partition for each topic (Java's `TopologyTestDriver`).
+/// Runs a whole topology synchronously, in memory, with one partition for each topic (Java's
+/// `TopologyTestDriver`).
 ///
-/// Each call to the test driver returns once the topology has processed all resulting records. The mock wall clock starts at 0 and moves
-/// only by [`TestDriver::advance_clock`]. A `&'static str` can be passed for a `String` key or value.
+/// Each call to the test driver returns once the topology has processed all resulting records. The
+/// mock wall clock starts at 0 and moves only by [`TestDriver::advance_clock`]. A `&'static str`
+/// can be passed for a `String` key or value.
 pub struct TestDriver {
     topology: Topology,
     config: TaskConfig,
@@ -43,7 +45,8 @@ pub struct TestDriver {
 }
 
 impl TestDriver {
-    /// Creates a test driver with Java's defaults: record caches, and a commit after each record, which flushes them.
+    /// Creates a test driver with Java's defaults: record caches, and a commit after each record,
+    /// which flushes them.
     pub fn new(topology: Topology) -> TestDriver {
         TestDriver {
             commits_each_record: true,
@@ -51,13 +54,14 @@ impl TestDriver {
         }
     }
 
-    /// Creates a test driver without record caches, so that all updates caused by one input record are emitted.
+    /// Creates a test driver without record caches, so that all updates caused by one input record
+    /// are emitted.
     pub fn without_cache(topology: Topology) -> TestDriver {
         TestDriver { commits_each_record: true, ..TestDriver::with_cache(topology, 0) }
     }
 
-    /// Creates a test driver with record caches of this size. As in production, they delay updates until an eviction or
-    /// [`TestDriver::commit`].
+    /// Creates a test driver with record caches of this size. As in production, they delay updates
+    /// until an eviction or [`TestDriver::commit`].
     pub fn with_cache(topology: Topology, cache_bytes: usize) -> TestDriver {
         let config = TaskConfig { cache_bytes, max_idle_ms: -1, emit_interval_ms: 0 };
         let parts = topology.subtopologies();
@@ -67,8 +71,11 @@ impl TestDriver {
             nodes: topology.0.nodes.iter().map(|node| node.id).collect(),
             ..Subtopology::default()
         };
-        let stores =
-            whole.stores.iter().map(|_| Box::new(MemoryStore::default()) as Box<dyn Store>).collect();
+        let stores = whole
+            .stores
+            .iter()
+            .map(|_| Box::new(MemoryStore::default()) as Box<dyn Store>)
+            .collect();
         TestDriver {
             task: Task::of(&topology, &whole, 0, stores, config.clone())
                 .expect("stores in memory do not fail"),
@@ -94,24 +101,44 @@ impl TestDriver {
     }
 
     /// Sends a record with a timestamp.
-    pub fn send_at(&mut self, topic: &str, key: impl Data, value: impl Data, timestamp: i64) -> Result<()> {
-        self.send_record(topic, Record { key: Some(key), value: Some(value), timestamp, headers: Vec::new() })
+    pub fn send_at(
+        &mut self,
+        topic: &str,
+        key: impl Data,
+        value: impl Data,
+        timestamp: i64,
+    ) -> Result<()> {
+        self.send_record(
+            topic,
+            Record { key: Some(key), value: Some(value), timestamp, headers: Vec::new() },
+        )
     }
 
     /// Sends a record that may have headers, no key or no value.
-    pub fn send_record<K: Data, V: Data>(&mut self, topic: &str, record: Record<K, V>) -> Result<()> {
+    pub fn send_record<K: Data, V: Data>(
+        &mut self,
+        topic: &str,
+        record: Record<K, V>,
+    ) -> Result<()> {
         let plan = &self.topology.0;
         let source = plan
             .sources
             .iter()
             .find(|source| plan.topic(source.topic) == topic)
             .map(|source| &source.formats);
-        let global = plan.global_stores.iter().find(|spec| spec.topic == topic).map(|spec| &spec.formats);
+        let global =
+            plan.global_stores.iter().find(|spec| spec.topic == topic).map(|spec| &spec.formats);
         let formats = source.or(global).ok_or_else(|| not_read(topic))?;
-        let key = record.key.map(|key| serialize(formats, Field::key(topic), topic, &key)).transpose()?;
-        let value =
-            record.value.map(|value| serialize(formats, Field::value(topic), topic, &value)).transpose()?;
-        self.send_raw(topic, Record { key, value, timestamp: record.timestamp, headers: record.headers })
+        let key =
+            record.key.map(|key| serialize(formats, Field::key(topic), topic, &key)).transpose()?;
+        let value = record
+            .value
+            .map(|value| serialize(formats, Field::value(topic), topic, &value))
+            .transpose()?;
+        self.send_raw(
+            topic,
+            Record { key, value, timestamp: record.timestamp, headers: record.headers },
+        )
     }
 
     /// Sends a serialized record.
@@ -124,7 +151,8 @@ impl TestDriver {
 
     /// Moves the wall clock forward and runs the punctuations that are due.
     pub fn advance_clock(&mut self, duration: Duration) -> Result<()> {
-        // Run the topology first, so that processors schedule their punctuations before the clock advances.
+        // Run the topology first, so that processors schedule their punctuations before the clock
+        // advances.
         self.run()?;
         self.now_ms = self.now_ms.saturating_add(to_ms(duration));
         self.with_task(Task::punctuate)?;
@@ -132,7 +160,8 @@ impl TestDriver {
         self.run()
     }
 
-    /// Commits and processes the resulting records repeatedly, until no state store cache has unflushed updates.
+    /// Commits and processes the resulting records repeatedly, until no state store cache has
+    /// unflushed updates.
     pub fn commit(&mut self) -> Result<()> {
         loop {
             self.commit_once()?;
@@ -143,7 +172,8 @@ impl TestDriver {
         }
     }
 
-    /// Simulates a restart: commits, then replaces the task with a new one whose state stores are restored from their changelogs.
+    /// Simulates a restart: commits, then replaces the task with a new one whose state stores are
+    /// restored from their changelogs.
     pub fn restart(&mut self) -> Result<()> {
         self.commit()?;
         let mut stores: Vec<Box<dyn Store>> = Vec::new();
@@ -166,23 +196,27 @@ impl TestDriver {
         Ok(())
     }
 
-    /// The records that the topology has written to a sink or a repartition topic since the last read.
+    /// The records that the topology has written to a sink or a repartition topic since the last
+    /// read.
     pub fn read<K: Data, V: Data>(&mut self, topic: &str) -> Result<Vec<Record<K, V>>> {
         let formats = self.output_formats(topic)?;
         formats.key.expect::<K>(Part::Key, topic)?;
         formats.value.expect::<V>(Part::Value, topic)?;
-        let records = self.read_raw(topic).into_iter().map(|Record { key, value, timestamp, headers }| {
-            let key =
-                key.map(|key| formats.key.read(Field::key(topic), &key).map(Value::take)).transpose()?;
-            let value = value
-                .map(|value| formats.value.read(Field::value(topic), &value).map(Value::take))
-                .transpose()?;
-            Ok(Record { key, value, timestamp, headers })
-        });
+        let records =
+            self.read_raw(topic).into_iter().map(|Record { key, value, timestamp, headers }| {
+                let key = key
+                    .map(|key| formats.key.read(Field::key(topic), &key).map(Value::take))
+                    .transpose()?;
+                let value = value
+                    .map(|value| formats.value.read(Field::value(topic), &value).map(Value::take))
+                    .transpose()?;
+                Ok(Record { key, value, timestamp, headers })
+            });
         records.collect()
     }
 
-    /// Reads a topic's new records like [`TestDriver::read`], and returns their values, skipping tombstones.
+    /// Reads a topic's new records like [`TestDriver::read`], and returns their values, skipping
+    /// tombstones.
     pub fn read_values<V: Data>(&mut self, topic: &str) -> Result<Vec<V>> {
         let format = self.output_formats(topic)?.value;
         format.expect::<V>(Part::Value, topic)?;
@@ -201,7 +235,8 @@ impl TestDriver {
         self.produced.keys().cloned().collect()
     }
 
-    /// Looks up a state store by name, so that a test can read it. For a windowed table, `K` is the key without the window.
+    /// Looks up a state store by name, so that a test can read it. For a windowed table, `K` is the
+    /// key without the window.
     pub fn table<K: Data, V: Data>(&self, name: &str) -> Result<TestTable<'_, K, V>> {
         let named = |spec: &StoreSpec| spec.name == name;
         let (local, global) = (self.topology.stores(), self.topology.global_stores());
@@ -227,16 +262,22 @@ impl TestDriver {
     }
 
     fn output_formats(&self, topic: &str) -> Result<Formats> {
-        let known =
-            self.topology.0.topics.iter().find(|known| known.name == topic && known.written.is_some());
+        let known = self
+            .topology
+            .0
+            .topics
+            .iter()
+            .find(|known| known.name == topic && known.written.is_some());
         known.and_then(|known| known.formats.clone()).ok_or_else(|| {
             Error::Usage(format!(
-                "\"{topic}\" is not a sink of the topology. Use read_raw() for internal and dynamic topics."
+                "\"{topic}\" is not a sink of the topology. Use read_raw() for internal and \
+                 dynamic topics."
             ))
         })
     }
 
-    /// Queues a record for the task or applies it to a global table. Returns false if the topology does not read its topic.
+    /// Queues a record for the task or applies it to a global table. Returns false if the topology
+    /// does not read its topic.
     fn deliver(&mut self, topic: &str, record: &RawRecord) -> Result<bool> {
         if let Some(input) = self.whole.inputs.iter().position(|input| input == topic) {
             let (offset, timestamp, headers) =
@@ -246,7 +287,8 @@ impl TestDriver {
             self.task.add(input, InputRecord { offset, timestamp, key, value, headers });
             return Ok(true);
         }
-        let Some(index) = self.topology.global_stores().iter().position(|spec| spec.topic == topic) else {
+        let Some(index) = self.topology.global_stores().iter().position(|spec| spec.topic == topic)
+        else {
             return Ok(false);
         };
         let (store, restorer) = &mut self.global_stores[index];
@@ -255,7 +297,8 @@ impl TestDriver {
 
     fn run(&mut self) -> Result<()> {
         self.task.report_unusable(false);
-        while self.with_task(|task, env| task.process(env, 1))? > 0 || self.task.output_bytes() > 0 {
+        while self.with_task(|task, env| task.process(env, 1))? > 0 || self.task.output_bytes() > 0
+        {
             self.finish_step()?;
         }
         self.task.write_through()
@@ -281,7 +324,12 @@ impl TestDriver {
             let (key, value) = (record.key.map(<[u8]>::to_vec), record.value.map(<[u8]>::to_vec));
             (
                 record.topic.to_owned(),
-                Record { key, value, timestamp: record.timestamp, headers: record.headers.to_vec() },
+                Record {
+                    key,
+                    value,
+                    timestamp: record.timestamp,
+                    headers: record.headers.to_vec(),
+                },
             )
         });
         for (topic, record) in output.collect::<Vec<_>>() {
@@ -292,7 +340,10 @@ impl TestDriver {
         Ok(())
     }
 
-    fn with_task<T>(&mut self, call: impl FnOnce(&mut Task, Environment<'_>) -> Result<T>) -> Result<T> {
+    fn with_task<T>(
+        &mut self,
+        call: impl FnOnce(&mut Task, Environment<'_>) -> Result<T>,
+    ) -> Result<T> {
         let global_stores: Vec<&dyn ReadStore> =
             self.global_stores.iter().map(|(store, _)| store as _).collect();
         call(&mut self.task, Environment { now_ms: self.now_ms, global_stores: &global_stores })
@@ -308,7 +359,12 @@ fn restore(restorer: &mut Restorer, store: &mut MemoryStore, record: &RawRecord)
     restorer.apply(store, key, record.value.as_deref(), record.timestamp, &record.headers)
 }
 
-fn serialize<T: Data>(formats: &Formats, field: Field<'_>, owner: &str, value: &T) -> Result<Vec<u8>> {
+fn serialize<T: Data>(
+    formats: &Formats,
+    field: Field<'_>,
+    owner: &str,
+    value: &T,
+) -> Result<Vec<u8>> {
     if let Some(text) = (value as &dyn Any).downcast_ref::<&str>() {
         return serialize(formats, field, owner, &(*text).to_owned());
     }
@@ -340,7 +396,9 @@ impl<K: Data, V: Data> TestTable<'_, K, V> {
         let entries = self.spec.range(self.store, None, None, usize::MAX)?;
         entries
             .iter()
-            .map(|entry| Ok((self.spec.decode_key(&entry.key)?, self.spec.decode_value(&entry.value)?)))
+            .map(|entry| {
+                Ok((self.spec.decode_key(&entry.key)?, self.spec.decode_value(&entry.value)?))
+            })
             .collect()
     }
 

@@ -12,14 +12,23 @@ pub struct BuildError {
     pub mistakes: Vec<String>,
 }
 
-/// The error of a task or a store query. Except after `BadRecord` and `Unavailable`, the task must be discarded.
+/// The error of a task or a store query. Except after `BadRecord` and `Unavailable`, the task must
+/// be discarded.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// An input record cannot be deserialized or has no valid timestamp. It counts as consumed and has changed no state.
-    #[error("The record at offset {} of {}-{} cannot be read: {}", .0.offset, .0.topic, .0.partition, .0.reason)]
+    /// An input record cannot be deserialized or has no valid timestamp. It counts as consumed and
+    /// has changed no state.
+    #[error(
+        "The record at offset {} of {}-{} cannot be read: {}",
+        .0.offset,
+        .0.topic,
+        .0.partition,
+        .0.reason
+    )]
     BadRecord(Box<BadRecord>),
-    /// A deserializer could not fetch something it needs for an input record, such as its schema. The record stays queued for a retry.
+    /// A deserializer could not fetch something it needs for an input record, such as its schema.
+    /// The record stays queued for a retry.
     #[error("{0}")]
     Unavailable(String),
     /// A key or value could not be serialized, or stored bytes could not be deserialized.
@@ -31,7 +40,8 @@ pub enum Error {
     /// A processor or an operator failed.
     #[error("{0}")]
     Processor(String),
-    /// A call does not fit the topology, for example because it names an unknown store or a wrong type.
+    /// A call does not fit the topology, for example because it names an unknown store or a wrong
+    /// type.
     #[error("{0}")]
     Usage(String),
 }
@@ -62,7 +72,8 @@ pub struct BadRecord {
 #[error("{0}")]
 pub struct StoreError(pub String);
 
-// Implement `From` manually: `#[from]` would also make the store error the `source`, so error chains would print its text twice.
+// Implement `From` manually: `#[from]` would also make the store error the `source`, so error
+// chains would print its text twice.
 impl From<StoreError> for Error {
     fn from(error: StoreError) -> Error {
         Error::Store(error)

@@ -13,10 +13,11 @@ use crate::error::{Error, Result};
 use crate::record::{Data, Header, Value};
 use crate::window::{Window, Windowed, millis, to_ms};
 
-/// Serializes and deserializes keys or values of the type `T` (Java's `Serde`). It is never called for null.
+/// Serializes and deserializes keys or values of the type `T` (Java's `Serde`). It is never called
+/// for null.
 ///
-/// An implementation that has to fetch a schema blocks the calling thread meanwhile, and returns [`FormatError::Unavailable`] if the
-/// fetch fails.
+/// An implementation that has to fetch a schema blocks the calling thread meanwhile, and returns
+/// [`FormatError::Unavailable`] if the fetch fails.
 pub trait Format<T>: Send + Sync + 'static {
     /// Appends the bytes of `value` to `out`.
     fn encode(&self, field: Field<'_>, value: &T, out: &mut Vec<u8>) -> Result<(), FormatError>;
@@ -74,8 +75,8 @@ pub enum FormatError {
     /// The data does not fit the format.
     #[error("{0}")]
     Invalid(String),
-    /// Serialization or deserialization failed because a dependency, such as a schema registry, is unavailable. The data itself may be
-    /// valid.
+    /// Serialization or deserialization failed because a dependency, such as a schema registry, is
+    /// unavailable. The data itself may be valid.
     #[error("{0}")]
     Unavailable(String),
 }
@@ -114,7 +115,8 @@ impl Format<String> for Text {
     }
 }
 
-/// Big-endian `i16`, `i32`, `i64`, `f32` and `f64` (`Serdes.Short`, `Integer`, `Long`, `Float`, `Double`).
+/// Big-endian `i16`, `i32`, `i64`, `f32` and `f64` (`Serdes.Short`, `Integer`, `Long`, `Float`,
+/// `Double`).
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Number;
 
@@ -152,7 +154,8 @@ impl<T: Serialize + DeserializeOwned> Format<T> for Json {
     }
 }
 
-/// Keys of tumbling, hopping and sliding windows: the key, then the window's start (`WindowedSerdes.TimeWindowedSerde`).
+/// Keys of tumbling, hopping and sliding windows: the key, then the window's start
+/// (`WindowedSerdes.TimeWindowedSerde`).
 #[derive(Clone, Copy, Debug)]
 pub struct TimeWindowed<F> {
     key: F,
@@ -160,14 +163,20 @@ pub struct TimeWindowed<F> {
 }
 
 impl<F> TimeWindowed<F> {
-    /// Creates a format for time-windowed keys. It needs the window size, because the window's end is not serialized.
+    /// Creates a format for time-windowed keys. It needs the window size, because the window's end
+    /// is not serialized.
     pub fn new(key: F, size: Duration) -> Self {
         TimeWindowed { key, size_ms: to_ms(size) }
     }
 }
 
 impl<K, F: Format<K>> Format<Windowed<K>> for TimeWindowed<F> {
-    fn encode(&self, field: Field<'_>, value: &Windowed<K>, out: &mut Vec<u8>) -> Result<(), FormatError> {
+    fn encode(
+        &self,
+        field: Field<'_>,
+        value: &Windowed<K>,
+        out: &mut Vec<u8>,
+    ) -> Result<(), FormatError> {
         self.key.encode(field, &value.key, out)?;
         out.extend_from_slice(&value.window.start.to_be_bytes());
         Ok(())
@@ -175,7 +184,10 @@ impl<K, F: Format<K>> Format<Windowed<K>> for TimeWindowed<F> {
 
     fn decode(&self, field: Field<'_>, bytes: &[u8]) -> Result<Windowed<K>, FormatError> {
         let (key, start) = split_time(bytes)?;
-        Ok(Windowed { key: self.key.decode(field, key)?, window: Window::sized(start, self.size_ms) })
+        Ok(Windowed {
+            key: self.key.decode(field, key)?,
+            window: Window::sized(start, self.size_ms),
+        })
     }
 
     fn unpartitioned_suffix(&self) -> usize {
@@ -183,12 +195,18 @@ impl<K, F: Format<K>> Format<Windowed<K>> for TimeWindowed<F> {
     }
 }
 
-/// Keys of session windows: the key, then the session's end and start (`WindowedSerdes.SessionWindowedSerde`).
+/// Keys of session windows: the key, then the session's end and start
+/// (`WindowedSerdes.SessionWindowedSerde`).
 #[derive(Clone, Copy, Debug)]
 pub struct SessionWindowed<F>(pub F);
 
 impl<K, F: Format<K>> Format<Windowed<K>> for SessionWindowed<F> {
-    fn encode(&self, field: Field<'_>, value: &Windowed<K>, out: &mut Vec<u8>) -> Result<(), FormatError> {
+    fn encode(
+        &self,
+        field: Field<'_>,
+        value: &Windowed<K>,
+        out: &mut Vec<u8>,
+    ) -> Result<(), FormatError> {
         self.0.encode(field, &value.key, out)?;
         out.extend_from_slice(&value.window.end.to_be_bytes());
         out.extend_from_slice(&value.window.start.to_be_bytes());
@@ -207,7 +225,8 @@ impl<K, F: Format<K>> Format<Windowed<K>> for SessionWindowed<F> {
 }
 
 fn split_time(bytes: &[u8]) -> Result<(&[u8], i64), FormatError> {
-    let (rest, time) = bytes.split_last_chunk().ok_or_else(|| invalid("too short for a windowed key"))?;
+    let (rest, time) =
+        bytes.split_last_chunk().ok_or_else(|| invalid("too short for a windowed key"))?;
     Ok((rest, i64::from_be_bytes(*time)))
 }
 
@@ -220,7 +239,12 @@ pub struct AnyFormat {
 }
 
 trait ErasedFormat: Send + Sync {
-    fn encode(&self, field: Field<'_>, value: &dyn Any, out: &mut Vec<u8>) -> Result<(), FormatError>;
+    fn encode(
+        &self,
+        field: Field<'_>,
+        value: &dyn Any,
+        out: &mut Vec<u8>,
+    ) -> Result<(), FormatError>;
     fn decode(&self, field: Field<'_>, bytes: &[u8]) -> Result<Value, FormatError>;
     fn unpartitioned_suffix(&self) -> usize;
 }
@@ -228,8 +252,15 @@ trait ErasedFormat: Send + Sync {
 struct Erased<T, F>(F, PhantomData<fn(T) -> T>);
 
 impl<T: Data, F: Format<T>> ErasedFormat for Erased<T, F> {
-    fn encode(&self, field: Field<'_>, value: &dyn Any, out: &mut Vec<u8>) -> Result<(), FormatError> {
-        let value = value.downcast_ref().ok_or_else(|| invalid(format!("expected {}", type_name::<T>())))?;
+    fn encode(
+        &self,
+        field: Field<'_>,
+        value: &dyn Any,
+        out: &mut Vec<u8>,
+    ) -> Result<(), FormatError> {
+        let value = value
+            .downcast_ref()
+            .ok_or_else(|| invalid(format!("expected {}", type_name::<T>())))?;
         self.0.encode(field, value, out)
     }
 
@@ -257,18 +288,24 @@ impl AnyFormat {
         self.type_id == type_id
     }
 
-    /// Returns an error unless this format is for the type `T`. `owner` is the store or topic name for the error message.
+    /// Returns an error unless this format is for the type `T`. `owner` is the store or topic name
+    /// for the error message.
     pub(crate) fn expect<T: Data>(&self, part: Part, owner: &str) -> Result<()> {
         if self.is_for(TypeId::of::<T>()) {
             return Ok(());
         }
         let (actual, named) = (self.type_name, type_name::<T>());
-        Err(Error::Usage(format!("The {part}s of \"{owner}\" have the type {actual}, not {named}.")))
+        Err(Error::Usage(format!(
+            "The {part}s of \"{owner}\" have the type {actual}, not {named}."
+        )))
     }
 
     pub(crate) fn write(&self, field: Field<'_>, value: &dyn Any, out: &mut Vec<u8>) -> Result<()> {
         self.format.encode(field, value, out).map_err(|error| {
-            Error::Format(format!("A {} for {} cannot be serialized: {error}", field.part, field.topic))
+            Error::Format(format!(
+                "A {} for {} cannot be serialized: {error}",
+                field.part, field.topic
+            ))
         })
     }
 
@@ -280,7 +317,10 @@ impl AnyFormat {
     /// Deserializes bytes that the topology wrote itself, so a failure is fatal.
     pub(crate) fn read(&self, field: Field<'_>, bytes: &[u8]) -> Result<Value> {
         self.try_read(field, bytes).map_err(|error| {
-            Error::Format(format!("A {} of {} cannot be deserialized: {error}", field.part, field.topic))
+            Error::Format(format!(
+                "A {} of {} cannot be deserialized: {error}",
+                field.part, field.topic
+            ))
         })
     }
 
@@ -293,8 +333,8 @@ impl AnyFormat {
     }
 }
 
-/// Adapts a type-erased serialization format to the typed `Format<T>` trait, so that a typed format such as that of windowed keys can
-/// wrap it.
+/// Adapts a type-erased serialization format to the typed `Format<T>` trait, so that a typed format
+/// such as that of windowed keys can wrap it.
 pub(crate) struct Retyped(pub AnyFormat);
 
 impl<T: Data> Format<T> for Retyped {
@@ -322,13 +362,14 @@ impl Formats {
     }
 }
 
-/// Functions that combine a key of type `K` and a window into a `Windowed<K>`, and split it again, for operators that do not know `K` at
-/// compile time.
+/// Functions that combine a key of type `K` and a window into a `Windowed<K>`, and split it again,
+/// for operators that do not know `K` at compile time.
 #[derive(Clone, Copy)]
 pub struct WindowedKeys {
     pub(crate) join: fn(Value, Window) -> Value,
     pub(crate) split: fn(&Value) -> (&dyn std::any::Any, Window),
-    /// Builds the windowed key format from the key format and the window size, which is `None` for sessions.
+    /// Builds the windowed key format from the key format and the window size, which is `None` for
+    /// sessions.
     pub(crate) format: fn(AnyFormat, Option<i64>) -> AnyFormat,
 }
 
@@ -342,9 +383,10 @@ impl WindowedKeys {
                 (&windowed.key, windowed.window)
             },
             format: |key, size_ms| match size_ms {
-                Some(size_ms) => {
-                    AnyFormat::new::<Windowed<K>>(TimeWindowed::new(Retyped(key), millis(size_ms as u64)))
-                }
+                Some(size_ms) => AnyFormat::new::<Windowed<K>>(TimeWindowed::new(
+                    Retyped(key),
+                    millis(size_ms as u64),
+                )),
                 None => AnyFormat::new::<Windowed<K>>(SessionWindowed(Retyped(key))),
             },
         }

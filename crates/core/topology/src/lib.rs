@@ -3,16 +3,19 @@
 //! Results, and the bytes in changelog and repartition topics, equal those of Kafka Streams 4.3.1
 //! (`conformance/oracles/topology`). The crate has three layers:
 //!
-//! - The typed DSL: [`Builder`], [`Stream`], [`Table`]. Each call boxes its closure and passes it to
-//! - the type-erased [`graph::Graph`], which a query planner can also drive at run time. Its `build` validates the graph and splits
-//!   it into the subtopologies of a [`Topology`].
-//! - A [`Task`] runs one subtopology for one partition: it takes records as bytes, and returns records as bytes and offsets to commit.
-//!   [`TestDriver`] runs a whole topology in one task.
+//! - The typed DSL: [`Builder`], [`Stream`], [`Table`]. Each call boxes its closure and passes it
+//!   to
+//! - the type-erased [`graph::Graph`], which a query planner can also drive at run time. Its
+//!   `build` validates the graph and splits it into the subtopologies of a [`Topology`].
+//! - A [`Task`] runs one subtopology for one partition: it takes records as bytes, and returns
+//!   records as bytes and offsets to commit. [`TestDriver`] runs a whole topology in one task.
 //!
-//! Invariants: operators are immutable and shared, and all mutable state belongs to a task. A record passes through the graph depth
-//! first, children in the order of their creation. Caches are evicted only between records, so no operator is entered twice.
+//! Invariants: operators are immutable and shared, and all mutable state belongs to a task. A
+//! record passes through the graph depth first, children in the order of their creation. Caches are
+//! evicted only between records, so no operator is entered twice.
 //!
-//! The crate knows no broker, thread, clock or file. The runtime supplies the time ([`Environment`]) and ordered byte maps ([`Store`]).
+//! The crate knows no broker, thread, clock or file. The runtime supplies the time
+//! ([`Environment`]) and ordered byte maps ([`Store`]).
 //!
 //! ```
 //! use headwater_topology::prelude::*;
@@ -50,11 +53,13 @@ mod topology;
 mod unusable;
 mod window;
 
-pub use dataflow::{Clock, Environment, InternalTopic, Schedule, Subtopology, WatermarkKind, WatermarkSpec};
+pub use dataflow::{
+    Clock, Environment, InternalTopic, Schedule, Subtopology, WatermarkKind, WatermarkSpec,
+};
 pub use driver::{RawRecord, TestDriver, TestTable};
 pub use dsl::{
-    Builder, Cogroup, GlobalTable, GroupedStream, GroupedTable, SessionStream, Stream, Table, Topic,
-    WindowedStream,
+    Builder, Cogroup, GlobalTable, GroupedStream, GroupedTable, SessionStream, Stream, Table,
+    Topic, WindowedStream,
 };
 pub use error::{BadRecord, BuildError, Error, StoreError};
 pub use format::{
@@ -63,27 +68,32 @@ pub use format::{
 pub use id::StoreId;
 pub use operator::Suppressed;
 pub use output::{OutputRecord, Partitioning};
-pub use processor::{KeyValueStore, Processor, ProcessorContext, SessionStore, StoreHandle, WindowStore};
+pub use processor::{
+    KeyValueStore, Processor, ProcessorContext, SessionStore, StoreHandle, WindowStore,
+};
 pub use record::{Data, Header, Record};
 pub use store::{
-    Entry, Materialized, MemoryStore, Order, Page, ReadStore, Restorer, Store, StoreKind, StoreSpec,
-    WindowFilter,
+    Entry, Materialized, MemoryStore, Order, Page, ReadStore, Restorer, Store, StoreKind,
+    StoreSpec, WindowFilter,
 };
-pub use task::{CommitOffset, InputRecord, OffsetMetadata, Task, TaskConfig, TaskMetrics, Watermark};
+pub use task::{
+    CommitOffset, InputRecord, OffsetMetadata, Task, TaskConfig, TaskMetrics, Watermark,
+};
 pub use topology::Topology;
 pub use unusable::{Cause, UnusableRecord};
 pub use window::{
-    SessionWindows, SlidingWindows, TimeWindows, Window, Windowed, Windows, Within, days, hours, millis,
-    minutes, seconds,
+    SessionWindows, SlidingWindows, TimeWindows, Window, Windowed, Windows, Within, days, hours,
+    millis, minutes, seconds,
 };
 
 /// The imports that a program needs to define and test a topology.
 pub mod prelude {
     pub use crate::{
-        Builder, Bytes, Clock, Format, GlobalTable, Json, KeyValueStore, Materialized, Number, Processor,
-        ProcessorContext, Record, Schedule, SessionStore, SessionWindowed, SessionWindows, SlidingWindows,
-        Stream, Suppressed, Table, TestDriver, Text, TimeWindowed, TimeWindows, Topic, Topology, Window,
-        WindowStore, Windowed, Within, days, hours, millis, minutes, seconds,
+        Builder, Bytes, Clock, Format, GlobalTable, Json, KeyValueStore, Materialized, Number,
+        Processor, ProcessorContext, Record, Schedule, SessionStore, SessionWindowed,
+        SessionWindows, SlidingWindows, Stream, Suppressed, Table, TestDriver, Text, TimeWindowed,
+        TimeWindows, Topic, Topology, Window, WindowStore, Windowed, Within, days, hours, millis,
+        minutes, seconds,
     };
 }
 

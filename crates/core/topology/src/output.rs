@@ -18,13 +18,14 @@ pub enum Partitioning<'a> {
     Any,
 }
 
-/// A serialized record that a stream task has emitted for the Kafka producer to send, with its topic and partitioning.
+/// A serialized record that a stream task has emitted for the Kafka producer to send, with its
+/// topic and partitioning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OutputRecord<'a> {
     /// The destination topic.
     pub topic: &'a str,
-    /// The topic's index in [`Topology::written_topics`](crate::Topology::written_topics); `None` if the topic was chosen dynamically for
-    /// this record.
+    /// The topic's index in [`Topology::written_topics`](crate::Topology::written_topics); `None`
+    /// if the topic was chosen dynamically for this record.
     pub topic_id: Option<usize>,
     /// For a changelog record, the index of its store in the task.
     pub changelog_of: Option<usize>,
@@ -58,7 +59,8 @@ pub(crate) enum Route {
     },
 }
 
-/// An output record that has not been produced yet. Its serialized key and value are byte ranges in the task's output buffer.
+/// An output record that has not been produced yet. Its serialized key and value are byte ranges in
+/// the task's output buffer.
 pub(crate) struct Pending {
     pub destination: Destination,
     pub route: Route,
@@ -75,11 +77,16 @@ pub(crate) struct Output {
 }
 
 impl Output {
-    /// The capacity in bytes that each of the task's two output buffers retains after a burst of records.
+    /// The capacity in bytes that each of the task's two output buffers retains after a burst of
+    /// records.
     const RETAINED_BYTES: usize = 1 << 20;
 
-    /// Calls `write` to append a serialized key or value to the output buffer, and returns the byte range that it wrote.
-    pub fn write(&mut self, write: impl FnOnce(&mut Vec<u8>) -> Result<()>) -> Result<Range<usize>> {
+    /// Calls `write` to append a serialized key or value to the output buffer, and returns the byte
+    /// range that it wrote.
+    pub fn write(
+        &mut self,
+        write: impl FnOnce(&mut Vec<u8>) -> Result<()>,
+    ) -> Result<Range<usize>> {
         let start = self.bytes.len();
         write(&mut self.bytes).map(|()| start..self.bytes.len())
     }
@@ -140,7 +147,16 @@ impl Output {
             };
             let value = record.value.clone().map(|range| &self.bytes[range]);
             let (timestamp, headers) = (record.timestamp, record.headers.as_slice());
-            OutputRecord { topic, topic_id, changelog_of, partitioning, key, value, timestamp, headers }
+            OutputRecord {
+                topic,
+                topic_id,
+                changelog_of,
+                partitioning,
+                key,
+                value,
+                timestamp,
+                headers,
+            }
         })
     }
 }

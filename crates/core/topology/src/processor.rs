@@ -12,7 +12,8 @@ use crate::record::{AnyRecord, Data, Origin, Record, Value};
 use crate::store::{State, StoreKey};
 use crate::window::{Window, to_ms};
 
-/// Processes records with keys `K` and values `V`. Each task has its own instance. An error fails the task.
+/// Processes records with keys `K` and values `V`. Each task has its own instance. An error fails
+/// the task.
 pub trait Processor<K, V>: Send + 'static {
     /// The type of the keys that the processor forwards.
     type Key: Data;
@@ -20,7 +21,10 @@ pub trait Processor<K, V>: Send + 'static {
     type Value: Data;
 
     /// Runs before the task's first record, after its stores have been restored.
-    fn init(&mut self, _cx: &mut ProcessorContext<'_, '_, Self::Key, Self::Value>) -> Result<(), Error> {
+    fn init(
+        &mut self,
+        _cx: &mut ProcessorContext<'_, '_, Self::Key, Self::Value>,
+    ) -> Result<(), Error> {
         Ok(())
     }
 
@@ -31,8 +35,8 @@ pub trait Processor<K, V>: Send + 'static {
         record: Record<K, V>,
     ) -> Result<(), Error>;
 
-    /// Runs when a scheduled punctuation is due. [`ProcessorContext::timestamp`] is then the stream time or wall-clock time, depending on
-    /// the schedule.
+    /// Runs when a scheduled punctuation is due. [`ProcessorContext::timestamp`] is then the stream
+    /// time or wall-clock time, depending on the schedule.
     fn punctuate(
         &mut self,
         _cx: &mut ProcessorContext<'_, '_, Self::Key, Self::Value>,
@@ -173,17 +177,20 @@ macro_rules! handle {
 }
 
 handle! {
-    /// A processor's store with one value for each key. Writes carry the timestamp of the current record or punctuation.
+    /// A processor's store with one value for each key. Writes carry the timestamp of the current
+    /// record or punctuation.
     KeyValueStore
 }
 
 handle! {
-    /// A processor's store with one value for each key and window start. Windows expire after the retention.
+    /// A processor's store with one value for each key and window start. Windows expire after the
+    /// retention.
     WindowStore
 }
 
 handle! {
-    /// A processor's store with one value for each key and session. Sessions expire after the retention.
+    /// A processor's store with one value for each key and session. Sessions expire after the
+    /// retention.
     SessionStore
 }
 
@@ -206,7 +213,12 @@ impl<K: Data, V: Data> KeyValueStore<K, V> {
     }
 
     /// Sets the value of a key.
-    pub fn put<A, B>(self, cx: &mut ProcessorContext<'_, '_, A, B>, key: &K, value: V) -> Result<()> {
+    pub fn put<A, B>(
+        self,
+        cx: &mut ProcessorContext<'_, '_, A, B>,
+        key: &K,
+        value: V,
+    ) -> Result<()> {
         cx.write(self.0, key, None, Some(Value::new(value)))
     }
 
@@ -215,7 +227,8 @@ impl<K: Data, V: Data> KeyValueStore<K, V> {
         cx.write(self.0, key, None, None)
     }
 
-    /// The first `limit` entries between two keys, both inclusive, in the order of their serialized keys. Not for versioned stores.
+    /// The first `limit` entries between two keys, both inclusive, in the order of their serialized
+    /// keys. Not for versioned stores.
     pub fn range<A, B>(
         self,
         cx: &mut ProcessorContext<'_, '_, A, B>,
@@ -227,8 +240,12 @@ impl<K: Data, V: Data> KeyValueStore<K, V> {
         state.write_through()?;
         let spec = &state.spec;
         let serialize = |key: Option<&K>| key.map(|key| spec.encode_key(key)).transpose();
-        let entries =
-            spec.range(&*state.store, serialize(from)?.as_deref(), serialize(to)?.as_deref(), limit)?;
+        let entries = spec.range(
+            &*state.store,
+            serialize(from)?.as_deref(),
+            serialize(to)?.as_deref(),
+            limit,
+        )?;
         entries
             .iter()
             .map(|entry| Ok((spec.decode_key(&entry.key)?, spec.decode_value(&entry.value)?)))
@@ -250,7 +267,8 @@ impl<K: Data, V: Data> WindowStore<K, V> {
         from_ms: i64,
         to_ms: i64,
     ) -> Result<Vec<(Window, V)>> {
-        let windows = cx.with_key(self.0, key, |state, _, key| state.fetch(key, from_ms..=to_ms))?;
+        let windows =
+            cx.with_key(self.0, key, |state, _, key| state.fetch(key, from_ms..=to_ms))?;
         Ok(windows.into_iter().map(|(window, row)| (window, row.value.take())).collect())
     }
 
@@ -279,7 +297,12 @@ impl<K: Data, V: Data> WindowStore<K, V> {
     }
 
     /// Removes a key's window with this start.
-    pub fn delete<A, B>(self, cx: &mut ProcessorContext<'_, '_, A, B>, key: &K, start: i64) -> Result<()> {
+    pub fn delete<A, B>(
+        self,
+        cx: &mut ProcessorContext<'_, '_, A, B>,
+        key: &K,
+        start: i64,
+    ) -> Result<()> {
         cx.write(self.0, key, Some(Window::sized(start, 0)), None)
     }
 }
@@ -293,7 +316,8 @@ impl<K: Data, V: Data> SessionStore<K, V> {
         from_ms: i64,
         to_ms: i64,
     ) -> Result<Vec<(Window, V)>> {
-        let sessions = cx.with_key(self.0, key, |state, _, key| state.fetch(key, from_ms..=i64::MAX))?;
+        let sessions =
+            cx.with_key(self.0, key, |state, _, key| state.fetch(key, from_ms..=i64::MAX))?;
         let overlapping = sessions.into_iter().filter(|(session, _)| session.start <= to_ms);
         Ok(overlapping.map(|(session, row)| (session, row.value.take())).collect())
     }

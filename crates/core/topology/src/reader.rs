@@ -1,6 +1,7 @@
 //! A reader for the big-endian fields of Kafka Streams' internal serialization formats.
 
-/// Reads from the front of a slice. Each method returns `None` if the bytes are truncated or invalid.
+/// Reads from the front of a slice. Each method returns `None` if the bytes are truncated or
+/// invalid.
 pub(crate) struct Reader<'a>(pub &'a [u8]);
 
 impl<'a> Reader<'a> {
@@ -51,7 +52,8 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Writes a byte string with a 4-byte length prefix, which is −1 for null. The inverse of [`Reader::nullable`].
+/// Writes a byte string with a 4-byte length prefix, which is −1 for null. The inverse of
+/// [`Reader::nullable`].
 pub(crate) fn put_nullable(out: &mut Vec<u8>, bytes: Option<&[u8]>) {
     out.extend_from_slice(&bytes.map_or(-1, |bytes| bytes.len() as i32).to_be_bytes());
     out.extend_from_slice(bytes.unwrap_or_default());

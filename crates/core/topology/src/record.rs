@@ -1,4 +1,5 @@
-//! The record types of a topology: statically typed records for processors and tests, and type-erased ones for internal use.
+//! The record types of a topology: statically typed records for processors and tests, and
+//! type-erased ones for internal use.
 
 use std::any::{Any, type_name};
 use std::sync::Arc;
@@ -36,7 +37,8 @@ impl<K, V> Record<K, V> {
     }
 }
 
-/// A key or a value of any type. Clones share it, and it is copied only when a shared one is modified or unwrapped.
+/// A key or a value of any type. Clones share it, and it is copied only when a shared one is
+/// modified or unwrapped.
 ///
 /// # Panics
 /// The methods that name a type panic if the value has another one. The typed DSL rules that out.
@@ -93,7 +95,10 @@ impl Headers {
     }
 
     pub(crate) fn byte_size(&self) -> usize {
-        self.as_slice().iter().map(|(name, value)| name.len() + value.as_ref().map_or(0, Vec::len)).sum()
+        self.as_slice()
+            .iter()
+            .map(|(name, value)| name.len() + value.as_ref().map_or(0, Vec::len))
+            .sum()
     }
 }
 
@@ -133,14 +138,28 @@ pub struct AnyRecord {
     pub headers: Headers,
     /// The row before this update, if an operator downstream needs it.
     pub(crate) old: Option<Value>,
-    /// False if this is an out-of-order update of a versioned table, which already has a newer version for the key.
+    /// False if this is an out-of-order update of a versioned table, which already has a newer
+    /// version for the key.
     pub(crate) latest: bool,
     pub(crate) origin: Origin,
 }
 
 impl AnyRecord {
-    pub(crate) fn new(key: Option<Value>, value: Option<Value>, timestamp: i64, origin: Origin) -> AnyRecord {
-        AnyRecord { key, value, timestamp, headers: Headers::default(), old: None, latest: true, origin }
+    pub(crate) fn new(
+        key: Option<Value>,
+        value: Option<Value>,
+        timestamp: i64,
+        origin: Origin,
+    ) -> AnyRecord {
+        AnyRecord {
+            key,
+            value,
+            timestamp,
+            headers: Headers::default(),
+            old: None,
+            latest: true,
+            origin,
+        }
     }
 
     /// A synthetic input record for output that is triggered by time and not by a record.
@@ -148,13 +167,18 @@ impl AnyRecord {
         AnyRecord::new(None, None, timestamp, Origin::NONE)
     }
 
-    /// Creates a record with a new key and value, and with this record's timestamp, headers and origin.
+    /// Creates a record with a new key and value, and with this record's timestamp, headers and
+    /// origin.
     #[must_use]
     pub fn with(&self, key: Option<Value>, value: Option<Value>) -> AnyRecord {
-        AnyRecord { headers: self.headers.clone(), ..AnyRecord::new(key, value, self.timestamp, self.origin) }
+        AnyRecord {
+            headers: self.headers.clone(),
+            ..AnyRecord::new(key, value, self.timestamp, self.origin)
+        }
     }
 
-    /// The partition of the input record from which this record was derived; −1 if a punctuation produced it.
+    /// The partition of the input record from which this record was derived; −1 if a punctuation
+    /// produced it.
     pub fn partition(&self) -> i32 {
         self.origin.partition
     }
@@ -183,7 +207,10 @@ impl AnyRecord {
 
     pub(crate) fn from_typed<K: Data, V: Data>(record: Record<K, V>, origin: Origin) -> AnyRecord {
         let (key, value) = (record.key.map(Value::new), record.value.map(Value::new));
-        AnyRecord { headers: record.headers.into(), ..AnyRecord::new(key, value, record.timestamp, origin) }
+        AnyRecord {
+            headers: record.headers.into(),
+            ..AnyRecord::new(key, value, record.timestamp, origin)
+        }
     }
 }
 

@@ -31,7 +31,8 @@ impl Topology {
         &self.0.stores
     }
 
-    /// The stores of global tables. Each is restored from all partitions of the topic that is its `changelog`.
+    /// The stores of global tables. Each is restored from all partitions of the topic that is its
+    /// `changelog`.
     pub fn global_stores(&self) -> &[StoreSpec] {
         &self.0.global_stores
     }
@@ -41,7 +42,8 @@ impl Topology {
         self.stores().iter().chain(self.global_stores()).find(|store| store.name == name)
     }
 
-    /// The sink, repartition and changelog topics that the topology writes to, excluding dynamically chosen sink topics.
+    /// The sink, repartition and changelog topics that the topology writes to, excluding
+    /// dynamically chosen sink topics.
     pub fn written_topics(&self) -> &[String] {
         &self.0.written_topics
     }

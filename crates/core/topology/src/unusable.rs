@@ -1,4 +1,5 @@
-//! Reports input records that a topology cannot use, such as unreadable or late ones, with their source positions.
+//! Reports input records that a topology cannot use, such as unreadable or late ones, with their
+//! source positions.
 
 use std::fmt;
 
@@ -42,8 +43,8 @@ impl Cause {
 pub struct UnusableRecord {
     /// The reason why the record cannot be used.
     pub cause: Cause,
-    /// The input record that could not be used. In a topology without watermarks, a repartitioned record is identified by its position in
-    /// the repartition topic.
+    /// The input record that could not be used. In a topology without watermarks, a repartitioned
+    /// record is identified by its position in the repartition topic.
     pub record: BadRecord,
 }
 
@@ -63,8 +64,8 @@ impl fmt::Display for UnusableRecord {
 
 /// The [`Value`] that an [`Accumulator`](crate::graph::Accumulator) returns to reject a record.
 ///
-/// If a record is rejected while sessions are merged or a table is aggregated, the task fails instead of skipping it, because later
-/// updates would depend on the skipped one.
+/// If a record is rejected while sessions are merged or a table is aggregated, the task fails
+/// instead of skipping it, because later updates would depend on the skipped one.
 #[derive(Clone)]
 pub struct Refusal {
     /// The aggregate's current value, which the rejected record leaves unchanged.

@@ -27,7 +27,8 @@ pub const fn days(count: u64) -> Duration {
     hours(count.saturating_mul(24))
 }
 
-/// Converts a duration to milliseconds, capped at 36 million years so that sums of a few durations cannot overflow.
+/// Converts a duration to milliseconds, capped at 36 million years so that sums of a few durations
+/// cannot overflow.
 pub(crate) fn to_ms(duration: Duration) -> i64 {
     duration.as_millis().min(1 << 60) as i64
 }
@@ -37,7 +38,8 @@ pub(crate) fn to_ms(duration: Duration) -> i64 {
 pub struct Window {
     /// The window's start, inclusive.
     pub start: i64,
-    /// The window's end: exclusive for tumbling and hopping windows, inclusive for sliding and session windows.
+    /// The window's end: exclusive for tumbling and hopping windows, inclusive for sliding and
+    /// session windows.
     pub end: i64,
 }
 
@@ -70,7 +72,8 @@ impl TimeWindows {
         TimeWindows::hopping(size, size)
     }
 
-    /// Defines hopping windows of length `size`. A new window starts every `advance`, so windows overlap.
+    /// Defines hopping windows of length `size`. A new window starts every `advance`, so windows
+    /// overlap.
     pub fn hopping(size: Duration, advance: Duration) -> Self {
         TimeWindows { size_ms: to_ms(size), advance_ms: to_ms(advance), grace_ms: 0 }
     }
@@ -83,7 +86,8 @@ impl TimeWindows {
 
     /// The windows that contain a timestamp, earliest first.
     pub(crate) fn containing(self, timestamp: i64) -> impl Iterator<Item = Window> {
-        let first = (timestamp - self.size_ms + self.advance_ms).max(0) / self.advance_ms * self.advance_ms;
+        let first =
+            (timestamp - self.size_ms + self.advance_ms).max(0) / self.advance_ms * self.advance_ms;
         std::iter::successors(Some(first), move |start| start.checked_add(self.advance_ms))
             .take_while(move |start| *start <= timestamp)
             .map(move |start| Window::sized(start, self.size_ms))
@@ -98,7 +102,8 @@ pub struct SlidingWindows {
 }
 
 impl SlidingWindows {
-    /// Creates sliding windows without a grace period. `difference` is the maximum time difference between two records of one window.
+    /// Creates sliding windows without a grace period. `difference` is the maximum time difference
+    /// between two records of one window.
     pub fn of(difference: Duration) -> Self {
         SlidingWindows { difference_ms: to_ms(difference), grace_ms: 0 }
     }
@@ -118,12 +123,14 @@ pub struct SessionWindows {
 }
 
 impl SessionWindows {
-    /// Defines session windows in which a session ends when its key has had no record for longer than `gap`.
+    /// Defines session windows in which a session ends when its key has had no record for longer
+    /// than `gap`.
     pub fn with_gap(gap: Duration) -> Self {
         SessionWindows { gap_ms: to_ms(gap), grace_ms: 0 }
     }
 
-    /// Sets the grace period: how long a session still accepts late records after its end plus the inactivity gap. The default is zero.
+    /// Sets the grace period: how long a session still accepts late records after its end plus the
+    /// inactivity gap. The default is zero.
     #[must_use]
     pub fn grace(self, grace: Duration) -> Self {
         SessionWindows { grace_ms: to_ms(grace), ..self }
@@ -151,7 +158,8 @@ impl From<SlidingWindows> for Windows {
     }
 }
 
-/// The window of a stream-stream join: how far the right record's timestamp may be from the left one's, inclusive.
+/// The window of a stream-stream join: how far the right record's timestamp may be from the left
+/// one's, inclusive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Within {
     pub(crate) before_ms: i64,
@@ -161,7 +169,8 @@ pub struct Within {
 }
 
 impl Within {
-    /// A join window in which the right stream's record is at most `before` earlier or `after` later than the left stream's.
+    /// A join window in which the right stream's record is at most `before` earlier or `after`
+    /// later than the left stream's.
     pub fn new(before: Duration, after: Duration) -> Self {
         Within { before_ms: to_ms(before), after_ms: to_ms(after), grace_ms: 0, eager: false }
     }
@@ -171,12 +180,14 @@ impl Within {
         Within::new(difference, difference)
     }
 
-    /// A join window in which the right stream's record is between zero and `after` later than the left stream's.
+    /// A join window in which the right stream's record is between zero and `after` later than the
+    /// left stream's.
     pub fn after(after: Duration) -> Self {
         Within::new(Duration::ZERO, after)
     }
 
-    /// A join window in which the right stream's record is between zero and `before` earlier than the left stream's.
+    /// A join window in which the right stream's record is between zero and `before` earlier than
+    /// the left stream's.
     pub fn before(before: Duration) -> Self {
         Within::new(before, Duration::ZERO)
     }
@@ -187,7 +198,8 @@ impl Within {
         Within { grace_ms: to_ms(grace), ..self }
     }
 
-    /// Left and outer joins emit an unmatched record at once, even if a match arrives later (Java's deprecated `JoinWindows.of`).
+    /// Left and outer joins emit an unmatched record at once, even if a match arrives later (Java's
+    /// deprecated `JoinWindows.of`).
     #[must_use]
     pub fn eager(self) -> Self {
         Within { eager: true, ..self }

@@ -1,4 +1,5 @@
-//! AddPartitionsToTxn and AddOffsetsToTxn: a partition is recorded in the transaction log before the transaction writes to it.
+//! AddPartitionsToTxn and AddOffsetsToTxn: a partition is recorded in the transaction log before
+//! the transaction writes to it.
 
 use headwater_base::TopicPartition;
 use headwater_base::error_code::ErrorCode;
@@ -17,8 +18,9 @@ impl Shard {
         request: AddPartitions,
     ) -> Decision {
         let known = match self.get(&request.transactional_id) {
-            // If the transaction is being committed or aborted, return CONCURRENT_TRANSACTIONS before checking the producer epoch,
-            // because the producer may already use its next epoch.
+            // If the transaction is being committed or aborted, return CONCURRENT_TRANSACTIONS
+            // before checking the producer epoch, because the producer may already use its next
+            // epoch.
             Some(known) if known.state.is_prepared() => {
                 return Decision::answer(ticket, ErrorCode::ConcurrentTransactions);
             }
@@ -40,7 +42,10 @@ impl Shard {
         answered(self.write(context, next, EventKind::PartitionsAdded), ticket, ErrorCode::None)
     }
 
-    pub(crate) fn verify_partitions(&self, request: VerifyPartitions) -> Vec<(TopicPartition, ErrorCode)> {
+    pub(crate) fn verify_partitions(
+        &self,
+        request: VerifyPartitions,
+    ) -> Vec<(TopicPartition, ErrorCode)> {
         let known = owned(self.get(&request.transactional_id), request.producer);
         let verdict = |partition: &TopicPartition| match known {
             Err(error) => error,
@@ -48,12 +53,20 @@ impl Shard {
             Ok(known) if known.partitions.contains(partition) => ErrorCode::None,
             Ok(_) => ErrorCode::TransactionAbortable,
         };
-        request.partitions.into_iter().map(|partition| (partition.clone(), verdict(&partition))).collect()
+        request
+            .partitions
+            .into_iter()
+            .map(|partition| (partition.clone(), verdict(&partition)))
+            .collect()
     }
 }
 
-/// Returns the transaction if its producer id and epoch match the request's, or else the error code for the response.
-fn owned(known: Option<&Transaction>, producer: ProducerIdAndEpoch) -> Result<&Transaction, ErrorCode> {
+/// Returns the transaction if its producer id and epoch match the request's, or else the error code
+/// for the response.
+fn owned(
+    known: Option<&Transaction>,
+    producer: ProducerIdAndEpoch,
+) -> Result<&Transaction, ErrorCode> {
     match known {
         Some(known) if known.producer.id != producer.id => Err(ErrorCode::InvalidProducerIdMapping),
         Some(known) if known.producer.epoch != producer.epoch => Err(ErrorCode::ProducerFenced),

@@ -1,4 +1,5 @@
-//! Completes a prepared transaction once its markers are written to all of its partitions (Kafka's `prepareComplete`).
+//! Completes a prepared transaction once its markers are written to all of its partitions (Kafka's
+//! `prepareComplete`).
 
 use headwater_base::ProducerId;
 use headwater_coordinator::Ticket;
@@ -6,7 +7,9 @@ use headwater_coordinator::Ticket;
 use crate::event::EventKind;
 use crate::operation::{Context, Decision, MarkersWritten};
 use crate::state::{Shard, answered};
-use crate::transaction::{EPOCH_PER_TRANSACTION, ProducerIdAndEpoch, Transaction, TransactionState};
+use crate::transaction::{
+    EPOCH_PER_TRANSACTION, ProducerIdAndEpoch, Transaction, TransactionState,
+};
 
 impl Shard {
     pub(crate) fn complete(
@@ -17,9 +20,11 @@ impl Shard {
     ) -> Decision {
         let is_that = |it: &&Transaction| it.state.is_prepared() && it.producer == request.producer;
         match self.get(&request.transactional_id).filter(is_that) {
-            Some(known) => {
-                answered(self.write(context, known.completed(context), EventKind::Completed), ticket, ())
-            }
+            Some(known) => answered(
+                self.write(context, known.completed(context), EventKind::Completed),
+                ticket,
+                (),
+            ),
             // Ignore a duplicate notification that the transaction's markers are written.
             None => Decision::answer(ticket, ()),
         }
@@ -29,7 +34,11 @@ impl Shard {
 impl Transaction {
     /// This prepared transaction after its transition to CompleteCommit or CompleteAbort.
     pub(crate) fn completed(&self, context: &Context<'_>) -> Transaction {
-        debug_assert!(self.state.is_prepared(), "a transaction cannot complete from {:?}", self.state);
+        debug_assert!(
+            self.state.is_prepared(),
+            "a transaction cannot complete from {:?}",
+            self.state
+        );
         let state = match self.state {
             TransactionState::PrepareCommit => TransactionState::CompleteCommit,
             _ => TransactionState::CompleteAbort,

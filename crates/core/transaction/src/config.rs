@@ -9,7 +9,8 @@ pub struct TransactionConfig {
     pub max_timeout_ms: i32,
     /// How long an inactive transactional id is kept (`transactional.id.expiration.ms`).
     pub id_expiration_ms: i64,
-    /// How often expired transactional ids are removed (`transaction.remove.expired.transaction.cleanup.interval.ms`).
+    /// How often expired transactional ids are removed
+    /// (`transaction.remove.expired.transaction.cleanup.interval.ms`).
     pub id_expiration_interval_ms: i64,
     /// A deliberately injected bug, used to check that the simulation tests detect it.
     pub planted: PlantedBug,

@@ -27,7 +27,8 @@ pub enum EventKind {
     Ended,
     /// The transaction timed out and is aborted.
     TimedOut,
-    /// The transaction is complete: its commit or abort markers have been written to all of its partitions.
+    /// The transaction is complete: its commit or abort markers have been written to all of its
+    /// partitions.
     Completed,
     /// The transactional id expired and is removed.
     Expired,

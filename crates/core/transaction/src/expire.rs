@@ -71,7 +71,10 @@ impl Shard {
         Decision {
             records: expired.iter().map(|it| TransactionRecord::tombstone(&it.id)).collect(),
             independent: expired.len(),
-            soft: vec![Soft::Timer(TimerKey::ExpiredIds, Some(context.now_ms.saturating_add(pause_ms)))],
+            soft: vec![Soft::Timer(
+                TimerKey::ExpiredIds,
+                Some(context.now_ms.saturating_add(pause_ms)),
+            )],
             events: expired.iter().map(event).collect(),
             ..Decision::default()
         }

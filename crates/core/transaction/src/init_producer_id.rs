@@ -7,8 +7,8 @@
 //! | `Ongoing` | the transaction aborts in the next epoch, and the client retries: CONCURRENT_TRANSACTIONS |
 //! | `Prepare…` | the client retries: CONCURRENT_TRANSACTIONS |
 //!
-//! A client that recovers from an error sends its producer id and epoch, and is fenced if another producer has started since. A retry
-//! after a lost response gets the same epoch again.
+//! A client that recovers from an error sends its producer id and epoch, and is fenced if another
+//! producer has started since. A retry after a lost response gets the same epoch again.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{ProducerEpoch, ProducerId, planted};
@@ -39,7 +39,11 @@ impl Shard {
         }
     }
 
-    fn next_producer(&self, context: &Context<'_>, request: &InitProducerId) -> Outcome<Transaction> {
+    fn next_producer(
+        &self,
+        context: &Context<'_>,
+        request: &InitProducerId,
+    ) -> Outcome<Transaction> {
         if !(1..=context.config.max_timeout_ms).contains(&request.timeout_ms) {
             return Err(ErrorCode::InvalidTransactionTimeout.into());
         }
@@ -62,13 +66,14 @@ impl Shard {
             return known.fenced(context, request.new_producer_id);
         }
         let is_newest = |expected: ProducerIdAndEpoch| expected.epoch == known.producer.epoch;
-        let (producer, last_epoch) =
-            if known.producer.is_exhausted() && request.expected.is_none_or(is_newest) {
-                let last_epoch = request.expected.map_or(ProducerEpoch::NONE, |_| known.producer.epoch);
-                (ProducerIdAndEpoch::new(new_producer_id?, 0), last_epoch)
-            } else {
-                known.next_epoch(request.expected)?
-            };
+        let (producer, last_epoch) = if known.producer.is_exhausted()
+            && request.expected.is_none_or(is_newest)
+        {
+            let last_epoch = request.expected.map_or(ProducerEpoch::NONE, |_| known.producer.epoch);
+            (ProducerIdAndEpoch::new(new_producer_id?, 0), last_epoch)
+        } else {
+            known.next_epoch(request.expected)?
+        };
         let next = Transaction {
             producer,
             last_epoch,
@@ -88,34 +93,41 @@ impl Shard {
 }
 
 impl Transaction {
-    /// Whether the request's producer id is the current one, or the previous one of a producer that exhausted its epochs and missed the
-    /// response with the new id.
+    /// Whether the request's producer id is the current one, or the previous one of a producer that
+    /// exhausted its epochs and missed the response with the new id.
     fn matches_producer_id(&self, expected: ProducerIdAndEpoch) -> bool {
         self.producer.epoch == ProducerEpoch::NONE
             || expected.id == self.producer.id
             || (expected.id == self.previous_producer_id && expected.is_exhausted())
     }
 
-    /// Bumps the epoch. Also returns the previous epoch if the same producer continues (`prepareIncrementProducerEpoch`).
+    /// Bumps the epoch. Also returns the previous epoch if the same producer continues
+    /// (`prepareIncrementProducerEpoch`).
     fn next_epoch(
         &self,
         expected: Option<ProducerIdAndEpoch>,
     ) -> Outcome<(ProducerIdAndEpoch, ProducerEpoch)> {
         let epoch = self.producer.epoch;
         if self.producer.is_exhausted() {
-            // Return UNKNOWN_SERVER_ERROR for an exhausted producer epoch, to match the exception that Kafka throws.
+            // Return UNKNOWN_SERVER_ERROR for an exhausted producer epoch, to match the exception
+            // that Kafka throws.
             return Err(ErrorCode::UnknownServerError.into());
         }
         let next = ProducerIdAndEpoch::new(self.producer.id, epoch.0 + 1);
         match expected {
             None => Ok((next, ProducerEpoch::NONE)),
-            Some(expected) if epoch == ProducerEpoch::NONE || expected.epoch == epoch => Ok((next, epoch)),
-            Some(expected) if expected.epoch == self.last_epoch => Ok((self.producer, self.last_epoch)),
+            Some(expected) if epoch == ProducerEpoch::NONE || expected.epoch == epoch => {
+                Ok((next, epoch))
+            }
+            Some(expected) if expected.epoch == self.last_epoch => {
+                Ok((self.producer, self.last_epoch))
+            }
             Some(_) => Err(ErrorCode::ProducerFenced.into()),
         }
     }
 
-    /// Aborts the open transaction and fences its producer, by bumping to an epoch that no client receives.
+    /// Aborts the open transaction and fences its producer, by bumping to an epoch that no client
+    /// receives.
     pub(crate) fn fenced(
         &self,
         context: &Context<'_>,

@@ -1,4 +1,5 @@
-//! ListTransactions: lists a coordinator's transactions, filtered by producer id, state, duration and transactional id pattern.
+//! ListTransactions: lists a coordinator's transactions, filtered by producer id, state, duration
+//! and transactional id pattern.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +19,8 @@ const MAX_PATTERN_BYTES: usize = 1 << 20;
 pub struct ListTransactions {
     /// The producer ids to match.
     pub producer_ids: BTreeSet<ProducerId>,
-    /// The states to match. If [`ListTransactions::filters_states`] is set, an empty list matches nothing.
+    /// The states to match. If [`ListTransactions::filters_states`] is set, an empty list matches
+    /// nothing.
     pub states: Vec<TransactionState>,
     /// Whether the request listed any states, even unknown ones.
     pub filters_states: bool,
@@ -32,13 +34,15 @@ impl ListTransactions {
     /// Compiles a pattern for transactional ids; `None` if it is empty.
     ///
     /// # Errors
-    /// INVALID_REGULAR_EXPRESSION, also for backreferences and lookaround, which only Java supports.
+    /// INVALID_REGULAR_EXPRESSION, also for backreferences and lookaround, which only Java
+    /// supports.
     pub fn pattern(text: &str) -> Result<Option<Regex>, ErrorCode> {
         if text.is_empty() {
             return Ok(None);
         }
         let whole = format!("^(?:{text})$");
-        // Compile the bare pattern too, so that an unbalanced parenthesis cannot close the wrapping group.
+        // Compile the bare pattern too, so that an unbalanced parenthesis cannot close the wrapping
+        // group.
         let pattern = Regex::new(text)
             .and_then(|_| RegexBuilder::new(&whole).size_limit(MAX_PATTERN_BYTES).build())
             .map_err(|_| ErrorCode::InvalidRegularExpression)?;
@@ -66,7 +70,11 @@ pub struct ListedTransaction {
 }
 
 impl Shard {
-    pub(crate) fn list(&self, context: &Context<'_>, request: &ListTransactions) -> Vec<ListedTransaction> {
+    pub(crate) fn list(
+        &self,
+        context: &Context<'_>,
+        request: &ListTransactions,
+    ) -> Vec<ListedTransaction> {
         let included = self.iter().filter(|it| request.includes(it, context.wall_ms));
         let listed = |it: &Transaction| ListedTransaction {
             id: it.id.to_string(),

@@ -1,4 +1,5 @@
-//! Implements the coordinator state machine trait, `Machine`, for one partition of `__transaction_state`.
+//! Implements the coordinator state machine trait, `Machine`, for one partition of
+//! `__transaction_state`.
 
 use std::sync::Arc;
 
@@ -31,7 +32,9 @@ impl Machine for Shard {
 
     fn apply(&mut self, _: Offset, _: Option<ProducerId>, record: &TransactionRecord) {
         match record.transaction() {
-            Some(transaction) => drop(self.transactions.insert(Arc::clone(&transaction.id), transaction)),
+            Some(transaction) => {
+                drop(self.transactions.insert(Arc::clone(&transaction.id), transaction))
+            }
             None => drop(self.transactions.remove(record.id.as_str())),
         }
     }
@@ -48,15 +51,19 @@ impl Machine for Shard {
         }
     }
 
-    /// Restarts the timers of open transactions with their remaining time, and resends the markers of prepared ones.
+    /// Restarts the timers of open transactions with their remaining time, and resends the markers
+    /// of prepared ones.
     fn loaded(&mut self, context: &Context<'_>) {
         for Transaction { id, state, start_ms, timeout_ms, .. } in self.transactions.values() {
             planted!(context.config.planted, PreparedForgotten, state.is_prepared(), continue);
             if *state == TransactionState::Ongoing {
-                // Cap the transaction's remaining time at its full timeout, in case the wall clock was set back.
+                // Cap the transaction's remaining time at its full timeout, in case the wall clock
+                // was set back.
                 let timeout_ms = i64::from(*timeout_ms).max(0);
-                let left_ms =
-                    start_ms.saturating_add(timeout_ms).saturating_sub(context.wall_ms).clamp(0, timeout_ms);
+                let left_ms = start_ms
+                    .saturating_add(timeout_ms)
+                    .saturating_sub(context.wall_ms)
+                    .clamp(0, timeout_ms);
                 let at_ms = context.now_ms.saturating_add(left_ms);
                 self.timers.set(TimerKey::Transaction(Arc::clone(id)), Some(at_ms));
             } else if state.is_prepared() {

@@ -38,7 +38,8 @@ impl From<ErrorCode> for Refusal {
 /// The result of an operation.
 pub type Outcome<T> = Result<T, Refusal>;
 
-/// An InitProducerId request with a transactional id. It initializes a producer for that id, and fences the previous one.
+/// An InitProducerId request with a transactional id. It initializes a producer for that id, and
+/// fences the previous one.
 #[derive(Clone, Debug)]
 pub struct InitProducerId {
     /// `transactional.id`.
@@ -86,7 +87,8 @@ pub struct EndTransaction {
     pub client_version: i16,
     /// An unused producer id, supplied after [`Refusal::NeedsProducerId`].
     pub new_producer_id: Option<ProducerId>,
-    /// A lower bound on the wall-clock time at which the client sent the request, used to detect a delayed EndTxn.
+    /// A lower bound on the wall-clock time at which the client sent the request, used to detect a
+    /// delayed EndTxn.
     pub sent_after_ms: i64,
 }
 
@@ -101,7 +103,8 @@ pub struct AbortTimedOut {
     pub new_producer_id: ProducerId,
 }
 
-/// Notifies the coordinator that a transaction's commit or abort marker has been written to all of its partitions that still exist.
+/// Notifies the coordinator that a transaction's commit or abort marker has been written to all of
+/// its partitions that still exist.
 #[derive(Clone, Debug)]
 pub struct MarkersWritten {
     /// `transactional.id`.
@@ -110,7 +113,8 @@ pub struct MarkersWritten {
     pub producer: ProducerIdAndEpoch,
 }
 
-/// Writes a no-op record. The response waits for its commit, which proves that this node is still the coordinator.
+/// Writes a no-op record. The response waits for its commit, which proves that this node is still
+/// the coordinator.
 #[derive(Clone, Debug)]
 pub struct ConfirmLeadership {
     /// The transactional id that selects the coordinator.
@@ -133,8 +137,8 @@ pub enum Effect {
     AbortWithNewProducerId(Arc<str>, ProducerIdAndEpoch),
 }
 
-/// An instruction to write a transaction's commit or abort marker to each of its partitions (WriteTxnMarkers). Afterwards, the
-/// [`MarkersWritten`] operation completes the transaction.
+/// An instruction to write a transaction's commit or abort marker to each of its partitions
+/// (WriteTxnMarkers). Afterwards, the [`MarkersWritten`] operation completes the transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WriteMarkers {
     /// `transactional.id`.
@@ -151,14 +155,15 @@ pub struct WriteMarkers {
 /// A change to state that is not stored in the log.
 #[derive(Clone, Debug)]
 pub enum Soft {
-    /// Sets the transaction fields that the transaction log does not store: the last producer epoch and, at `transaction.version` 0, the
-    /// previous producer id.
+    /// Sets the transaction fields that the transaction log does not store: the last producer epoch
+    /// and, at `transaction.version` 0, the previous producer id.
     Unwritten {
         /// The transactional id.
         id: Arc<str>,
         /// The producer's epoch before the last bump; see [`crate::Transaction::last_epoch`].
         last_epoch: ProducerEpoch,
-        /// The producer id before the last state change; see [`crate::Transaction::previous_producer_id`].
+        /// The producer id before the last state change; see
+        /// [`crate::Transaction::previous_producer_id`].
         previous_producer_id: ProducerId,
     },
     /// Sets a deadline in monotonic milliseconds, or cancels it.
@@ -179,7 +184,10 @@ headwater_coordinator::operations! { Shard,
     MarkersWritten => (), |it| Some(&it.transactional_id),
         |shard, context, ticket, it| shard.complete(context, ticket, &it);
     ConfirmLeadership => (), |it| Some(&it.transactional_id),
-        |_shard, _context, ticket, _it| Decision { records: vec![TransactionRecord::no_op()], ..Decision::answer(ticket, ()) };
+        |_shard, _context, ticket, _it| Decision {
+            records: vec![TransactionRecord::no_op()],
+            ..Decision::answer(ticket, ())
+        };
     DescribeTransaction => DescribedTransaction, |it| Some(&it.transactional_id),
         |shard, _context, ticket, it| Decision::answer(ticket, shard.describe(it.transactional_id));
     ListTransactions => Vec<ListedTransaction>, |_it| None,

@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use headwater_base::{PartitionIndex, ProducerEpoch, ProducerId, TopicPartition};
 use headwater_protocol::transaction::transaction_log_key::TransactionLogKey;
-use headwater_protocol::transaction::transaction_log_value::{PartitionsSchema, TransactionLogValue};
+use headwater_protocol::transaction::transaction_log_value::{
+    PartitionsSchema, TransactionLogValue,
+};
 use headwater_protocol::transaction::{RecordKey, RecordValue};
 use headwater_protocol::{EncodeError, FrameError};
 
@@ -46,8 +48,8 @@ impl TransactionRecord {
         Self { id: id.to_owned(), value: None }
     }
 
-    /// A no-op record: the tombstone of the empty transactional id, which no producer can have. Apache Kafka also replays it without
-    /// effect, and compaction removes it.
+    /// A no-op record: the tombstone of the empty transactional id, which no producer can have.
+    /// Apache Kafka also replays it without effect, and compaction removes it.
     pub(crate) fn no_op() -> Self {
         Self::tombstone("")
     }
@@ -59,7 +61,8 @@ impl TransactionRecord {
         Ok((key.encode()?, value.transpose()?))
     }
 
-    /// Decodes a record. Unknown types and versions are skipped, because an aborted upgrade may have left them.
+    /// Decodes a record. Unknown types and versions are skipped, because an aborted upgrade may
+    /// have left them.
     pub(crate) fn decode(key: &[u8], value: Option<&[u8]>) -> Result<Option<Self>, FrameError> {
         let key = match RecordKey::decode(key) {
             Ok(key) => key,
@@ -77,7 +80,8 @@ impl TransactionRecord {
         Ok(Some(Self { id, value: Some((value, version)) }))
     }
 
-    /// The transaction in this record. A state that is never written to the log is treated as a tombstone.
+    /// The transaction in this record. A state that is never written to the log is treated as a
+    /// tombstone.
     pub(crate) fn transaction(&self) -> Option<Transaction> {
         let (value, _) = self.value.as_ref()?;
         let topics = value.transaction_partitions.iter().flatten();

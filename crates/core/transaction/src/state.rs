@@ -11,7 +11,8 @@ use crate::record::TransactionRecord;
 use crate::timers::{TimerKey, Timers};
 use crate::transaction::{Transaction, TransactionState};
 
-/// The transaction coordinator's state for one partition of `__transaction_state`: each transactional id's transaction, and the timers.
+/// The transaction coordinator's state for one partition of `__transaction_state`: each
+/// transactional id's transaction, and the timers.
 #[derive(Clone, Debug, Default)]
 pub struct Shard {
     pub(crate) transactions: BTreeMap<Arc<str>, Transaction>,
@@ -30,9 +31,16 @@ impl Shard {
         self.transactions.values()
     }
 
-    /// Appends a transaction's new state to the log. For a prepared state, the markers are sent as soon as that record is committed.
-    pub(crate) fn write(&self, context: &Context<'_>, next: Transaction, kind: EventKind) -> Decision {
-        let was_ongoing = self.get(&next.id).is_some_and(|known| known.state == TransactionState::Ongoing);
+    /// Appends a transaction's new state to the log. For a prepared state, the markers are sent as
+    /// soon as that record is committed.
+    pub(crate) fn write(
+        &self,
+        context: &Context<'_>,
+        next: Transaction,
+        kind: EventKind,
+    ) -> Decision {
+        let was_ongoing =
+            self.get(&next.id).is_some_and(|known| known.state == TransactionState::Ongoing);
         let timer = |at_ms| Soft::Timer(TimerKey::Transaction(Arc::clone(&next.id)), at_ms);
         let mut soft = vec![Soft::Unwritten {
             id: Arc::clone(&next.id),
@@ -56,8 +64,8 @@ impl Shard {
     }
 }
 
-/// Returns the instruction to write commit or abort markers to a transaction's partitions; `None` unless its state is PrepareCommit or
-/// PrepareAbort.
+/// Returns the instruction to write commit or abort markers to a transaction's partitions; `None`
+/// unless its state is PrepareCommit or PrepareAbort.
 pub(crate) fn markers(transaction: &Transaction) -> Option<Effect> {
     transaction.state.is_prepared().then(|| {
         Effect::WriteMarkers(WriteMarkers {
@@ -75,7 +83,12 @@ pub(crate) fn server_version(context: &Context<'_>) -> i16 {
     context.image.features.level("transaction.version")
 }
 
-/// Returns the coordinator's decision with `answer` as the response to the request that `ticket` identifies.
-pub(crate) fn answered<A: Send + 'static>(decision: Decision, ticket: Ticket<A>, answer: A) -> Decision {
+/// Returns the coordinator's decision with `answer` as the response to the request that `ticket`
+/// identifies.
+pub(crate) fn answered<A: Send + 'static>(
+    decision: Decision,
+    ticket: Ticket<A>,
+    answer: A,
+) -> Decision {
     Decision { replies: vec![ticket.reply(answer)], ..decision }
 }

@@ -1,4 +1,5 @@
-//! One transactional id: its producer, and the transaction that is open, ending or over (`TransactionMetadata`).
+//! One transactional id: its producer, and the transaction that is open, ending or over
+//! (`TransactionMetadata`).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -86,7 +87,8 @@ impl TransactionState {
         }
     }
 
-    /// Whether the state is PrepareCommit or PrepareAbort: the outcome is decided, and the transaction markers are being written.
+    /// Whether the state is PrepareCommit or PrepareAbort: the outcome is decided, and the
+    /// transaction markers are being written.
     #[must_use]
     pub fn is_prepared(self) -> bool {
         matches!(self, Self::PrepareCommit | Self::PrepareAbort)
@@ -99,12 +101,13 @@ pub struct Transaction {
     pub id: Arc<str>,
     /// The producer id and epoch that currently own this transactional id.
     pub producer: ProducerIdAndEpoch,
-    /// The producer id before the last state change. It differs from the current one only if that change assigned a new id.
+    /// The producer id before the last state change. It differs from the current one only if that
+    /// change assigned a new id.
     pub previous_producer_id: ProducerId,
     /// The producer id to use after this transaction, if the current id's epochs are exhausted.
     pub next_producer_id: ProducerId,
-    /// The producer epoch before the last epoch bump, if the same producer kept using the transactional id afterwards. It is not stored
-    /// in the transaction log.
+    /// The producer epoch before the last epoch bump, if the same producer kept using the
+    /// transactional id afterwards. It is not stored in the transaction log.
     pub last_epoch: ProducerEpoch,
     /// How long a transaction may take, in milliseconds.
     pub timeout_ms: i32,
@@ -137,8 +140,8 @@ impl Transaction {
         }
     }
 
-    /// Returns a copy of the transaction in the given `state`, with its update time and previous producer id set as for every state
-    /// transition.
+    /// Returns a copy of the transaction in the given `state`, with its update time and previous
+    /// producer id set as for every state transition.
     pub(crate) fn to(&self, state: TransactionState, wall_ms: i64) -> Self {
         debug_assert!(
             !self.state.is_prepared()

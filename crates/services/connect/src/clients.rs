@@ -24,8 +24,9 @@ impl ClientSettings {
     ) -> Result<Self> {
         let mut overrides = defaults(worker, connector, role);
         let own = connector.overrides(role);
-        // On a restricted worker, do not inherit the worker's client settings if the connector overrides `bootstrap.servers`: its
-        // credentials must not go to a cluster that a REST caller chooses.
+        // On a restricted worker, do not inherit the worker's client settings if the connector
+        // overrides `bootstrap.servers`: its credentials must not go to a cluster that a REST
+        // caller chooses.
         let base = match own.get("bootstrap.servers").filter(|_| worker.is_restricted()) {
             Some(servers) => {
                 BaseConfig::from_properties(&properties([("bootstrap.servers", servers.as_str())]))
@@ -62,12 +63,16 @@ impl ClientSettings {
 
 fn defaults(worker: &WorkerConfig, connector: &ConnectorConfig, role: &str) -> Properties {
     match role {
-        // Use large producer batches, because each Produce request waits for an fsync and small batches would limit throughput.
+        // Use large producer batches, because each Produce request waits for an fsync and small
+        // batches would limit throughput.
         "producer" => properties([("batch.size", "262144"), ("buffer.memory", "16777216")]),
         "consumer" => properties([
             ("group.id", format!("connect-{}", connector.name()).as_str()),
             ("auto.offset.reset", "earliest"),
-            ("isolation.level", if worker.is_exactly_once() { "read_committed" } else { "read_uncommitted" }),
+            (
+                "isolation.level",
+                if worker.is_exactly_once() { "read_committed" } else { "read_uncommitted" },
+            ),
             ("max.poll.records", "2000"),
             ("fetch.max.bytes", "8388608"),
         ]),
@@ -75,7 +80,8 @@ fn defaults(worker: &WorkerConfig, connector: &ConnectorConfig, role: &str) -> P
     }
 }
 
-/// Creates a topic unless it exists. It looks first, so that an existing topic needs no permission to create one.
+/// Creates a topic unless it exists. It looks first, so that an existing topic needs no permission
+/// to create one.
 pub(crate) async fn ensure_topic(admin: &SharedAdmin, topic: NewTopic) -> Result<()> {
     let name = topic.name.clone();
     let outcome = match admin.describe_topic(&name).await {
@@ -93,7 +99,8 @@ pub(crate) async fn ensure_topic(admin: &SharedAdmin, topic: NewTopic) -> Result
     }
 }
 
-/// Whether only a new producer can continue: this one was fenced, or the brokers have ended its transaction or forgotten it.
+/// Whether only a new producer can continue: this one was fenced, or the brokers have ended its
+/// transaction or forgotten it.
 pub(crate) fn is_producer_obsolete(error: &Error) -> bool {
     use ErrorCode::{
         InvalidProducerIdMapping, InvalidTxnState, OutOfOrderSequenceNumber, TransactionAbortable,
@@ -114,8 +121,15 @@ pub(crate) fn is_fault_of_record(error: &Error) -> bool {
     use ErrorCode::{
         InvalidRecord, InvalidTimestamp, InvalidTopicException, MessageTooLarge, RecordListTooLarge,
     };
-    let codes = [InvalidRecord, InvalidTimestamp, InvalidTopicException, MessageTooLarge, RecordListTooLarge];
-    error.kind() == ErrorKind::RecordTooLarge || error.code().is_some_and(|code| codes.contains(&code))
+    let codes = [
+        InvalidRecord,
+        InvalidTimestamp,
+        InvalidTopicException,
+        MessageTooLarge,
+        RecordListTooLarge,
+    ];
+    error.kind() == ErrorKind::RecordTooLarge
+        || error.code().is_some_and(|code| codes.contains(&code))
 }
 
 pub(crate) fn connect_error(error: Error) -> ConnectError {

@@ -20,7 +20,8 @@ pub struct NewConnector {
 }
 
 impl NewConnector {
-    /// Reads the three forms that `connect-standalone` accepts: `{"name":…,"config":{…}}`, a flat JSON object, and properties.
+    /// Reads the three forms that `connect-standalone` accepts: `{"name":…,"config":{…}}`, a flat
+    /// JSON object, and properties.
     ///
     /// # Errors
     /// A configuration error that names the cause.
@@ -29,7 +30,8 @@ impl NewConnector {
         let (config, request) = match text.trim_start().starts_with('{') {
             true => {
                 let json: Value = serde_json::from_str(&text).map_err(|error| {
-                    ConnectError::config(format!("It is not valid JSON: {error}.")).with_source(error)
+                    ConnectError::config(format!("It is not valid JSON: {error}."))
+                        .with_source(error)
                 })?;
                 let request: CreateConnector = from_object(&json).unwrap_or_default();
                 let (config, nulls) =
@@ -47,7 +49,9 @@ impl NewConnector {
         };
         let name = request.name.as_deref().or(config.get("name").map(String::as_str));
         let name = name
-            .ok_or_else(|| ConnectError::config("It is missing the mandatory 'name' configuration."))?
+            .ok_or_else(|| {
+                ConnectError::config("It is missing the mandatory 'name' configuration.")
+            })?
             .to_owned();
         Self::new(&name, config, &request.initial_state)
     }
@@ -63,7 +67,8 @@ impl NewConnector {
         let included = config.entry("name".to_owned()).or_insert_with(|| name.clone());
         if included.trim() != name {
             return Err(ConnectError::config(format!(
-                "Connector name configuration ({included}) doesn't match connector name in the URL ({name})"
+                "Connector name configuration ({included}) doesn't match connector name in the URL \
+                 ({name})"
             )));
         }
         let initial_state = (!initial_state.is_null())
@@ -85,18 +90,19 @@ impl NewConnector {
     }
 }
 
-/// Converts a JSON object to connector settings, turning numbers and booleans into strings. Returns the names of null settings
-/// separately.
+/// Converts a JSON object to connector settings, turning numbers and booleans into strings. Returns
+/// the names of null settings separately.
 pub(crate) fn texts(json: &Value) -> Result<(Properties, Vec<String>)> {
     let (mut settings, mut nulls) = (Properties::new(), Vec::new());
-    for (name, value) in json
-        .as_object()
-        .ok_or_else(|| ConnectError::config("The connector's configuration must be a JSON object."))?
-    {
+    for (name, value) in json.as_object().ok_or_else(|| {
+        ConnectError::config("The connector's configuration must be a JSON object.")
+    })? {
         match value {
             Value::Null => nulls.push(name.clone()),
             Value::String(text) => drop(settings.insert(name.clone(), text.clone())),
-            Value::Bool(_) | Value::Number(_) => drop(settings.insert(name.clone(), value.to_string())),
+            Value::Bool(_) | Value::Number(_) => {
+                drop(settings.insert(name.clone(), value.to_string()))
+            }
             _ => {
                 return Err(ConnectError::config(format!(
                     "The setting {name} must be a string, a number or a boolean."
@@ -126,7 +132,8 @@ mod tests {
 
     #[test]
     fn all_forms_and_encodings_give_the_same_connector() {
-        let expected = NewConnector::from_file("name=é\r\ntasks.max=2\r\n".as_bytes()).expect("properties");
+        let expected =
+            NewConnector::from_file("name=é\r\ntasks.max=2\r\n".as_bytes()).expect("properties");
         assert_eq!((expected.name.as_str(), expected.config.len()), ("é", 2));
         for text in [
             r#" {"name":"é","config":{"tasks.max":2}}"#,
@@ -144,9 +151,11 @@ mod tests {
                 assert_eq!(NewConnector::from_file(&bytes).as_ref(), Ok(&expected), "{text}");
             }
         }
-        for (text, cause) in
-            [("{\n\"name\":1,}", "line 2"), ("a=b", "'name'"), (r#"{"name":"a","topics":["t"]}"#, "topics")]
-        {
+        for (text, cause) in [
+            ("{\n\"name\":1,}", "line 2"),
+            ("a=b", "'name'"),
+            (r#"{"name":"a","topics":["t"]}"#, "topics"),
+        ] {
             let error = NewConnector::from_file(text.as_bytes()).expect_err(text);
             assert!(error.to_string().contains(cause), "{text}");
             assert_eq!(error.kind(), ErrorKind::Config, "{text}");

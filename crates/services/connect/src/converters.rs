@@ -2,8 +2,8 @@
 
 use headwater_client::ConsumedRecord;
 use headwater_connect_data::{
-    ConfigDef, ConnectError, Converter, Plugin, Properties, Result, SchemaAndValue, Setting, Written,
-    converters,
+    ConfigDef, ConnectError, Converter, Plugin, Properties, Result, SchemaAndValue, Setting,
+    Written, converters,
 };
 use headwater_connector_api::Problem;
 use headwater_registry_converters::{self as registry, RegistryConverter, RegistryPlugin};
@@ -49,7 +49,8 @@ pub(crate) enum Class {
 }
 
 impl Class {
-    /// The available converter classes for `part`: the header converters, or the key and value converters.
+    /// The available converter classes for `part`: the header converters, or the key and value
+    /// converters.
     pub(crate) fn all(part: Part) -> Vec<Self> {
         match part {
             Part::Header => converters::HEADER.iter().map(Self::Local).collect(),
@@ -64,7 +65,9 @@ impl Class {
     pub(crate) fn find(name: &str, part: Part) -> Option<Self> {
         match part {
             Part::Header => converters::find_header(name).map(Self::Local),
-            _ => converters::find(name).map(Self::Local).or_else(|| registry::find(name).map(Self::Registry)),
+            _ => converters::find(name)
+                .map(Self::Local)
+                .or_else(|| registry::find(name).map(Self::Registry)),
         }
     }
 
@@ -85,9 +88,9 @@ impl Class {
     fn create(self, settings: &Properties, part: Part) -> Result<Instance> {
         match self {
             Self::Local(plugin) => plugin.create(settings).map(Instance::Local),
-            Self::Registry(plugin) => {
-                plugin.create(settings, part == Part::Key).map(|it| Instance::Registry(Box::new(it)))
-            }
+            Self::Registry(plugin) => plugin
+                .create(settings, part == Part::Key)
+                .map(|it| Instance::Registry(Box::new(it))),
         }
     }
 }
@@ -118,7 +121,11 @@ impl TaskConverter {
     }
 
     /// Serializes and deserializes a key or value, which gives the data that a consumer would see.
-    pub(crate) async fn read_back(&mut self, topic: &str, data: &SchemaAndValue) -> Result<SchemaAndValue> {
+    pub(crate) async fn read_back(
+        &mut self,
+        topic: &str,
+        data: &SchemaAndValue,
+    ) -> Result<SchemaAndValue> {
         let mut bytes = Vec::new();
         let written = self.serialize(topic, data, &mut bytes).await?;
         let bytes = (written == Written::Bytes).then_some(&bytes[..]);
@@ -148,37 +155,49 @@ impl TaskConverter {
     }
 }
 
-/// The setting definitions of the converter class that a connector configures; empty if it uses the worker's converter.
+/// The setting definitions of the converter class that a connector configures; empty if it uses the
+/// worker's converter.
 pub(crate) fn definition(
     worker: &WorkerConfig,
     connector: &Properties,
     part: Part,
 ) -> std::result::Result<ConfigDef, Problem> {
     let Some(name) = connector.get(part.setting()) else { return Ok(ConfigDef::new()) };
-    let class =
-        Class::find(name, part).ok_or_else(|| Problem::error(part.setting(), not_found(name, part)))?;
+    let class = Class::find(name, part)
+        .ok_or_else(|| Problem::error(part.setting(), not_found(name, part)))?;
     let definition = class.definition();
-    Ok(match definition.setting(local_registry::URL).filter(|_| worker.registry.is_some()).cloned() {
-        Some(url) => definition.define(Setting { required: false, ..url }),
-        None => definition,
-    })
+    Ok(
+        match definition.setting(local_registry::URL).filter(|_| worker.registry.is_some()).cloned()
+        {
+            Some(url) => definition.define(Setting { required: false, ..url }),
+            None => definition,
+        },
+    )
 }
 
-/// Creates a key, value or header converter. As in Kafka, it uses the connector's converter settings if the connector sets the class, and
-/// otherwise the worker's.
-pub(crate) fn create(worker: &WorkerConfig, connector: &Properties, part: Part) -> Result<TaskConverter> {
+/// Creates a key, value or header converter. As in Kafka, it uses the connector's converter
+/// settings if the connector sets the class, and otherwise the worker's.
+pub(crate) fn create(
+    worker: &WorkerConfig,
+    connector: &Properties,
+    part: Part,
+) -> Result<TaskConverter> {
     let prefix = format!("{}.", part.setting());
     let (name, mut settings) = match connector.get(part.setting()) {
         Some(name) => {
-            let own = connector
-                .iter()
-                .filter_map(|(key, value)| Some((key.strip_prefix(&prefix)?.to_owned(), value.clone())));
+            let own = connector.iter().filter_map(|(key, value)| {
+                Some((key.strip_prefix(&prefix)?.to_owned(), value.clone()))
+            });
             (name.as_str(), own.collect())
         }
         None => (worker.text(part.setting()), worker.settings.with_prefix(&prefix)),
     };
-    settings.insert("converter.type".to_owned(), part.setting().trim_end_matches(".converter").to_owned());
-    let class = Class::find(name, part).ok_or_else(|| ConnectError::config(not_found(name, part)))?;
+    settings.insert(
+        "converter.type".to_owned(),
+        part.setting().trim_end_matches(".converter").to_owned(),
+    );
+    let class =
+        Class::find(name, part).ok_or_else(|| ConnectError::config(not_found(name, part)))?;
     if let (Class::Registry(_), Some(registry)) = (class, &worker.registry) {
         registry.complete(&mut settings);
     }
@@ -186,5 +205,8 @@ pub(crate) fn create(worker: &WorkerConfig, connector: &Properties, part: Part) 
 }
 
 fn not_found(name: &str, part: Part) -> String {
-    format!("Invalid value {name} for configuration {}: Class {name} could not be found.", part.setting())
+    format!(
+        "Invalid value {name} for configuration {}: Class {name} could not be found.",
+        part.setting()
+    )
 }

@@ -19,16 +19,24 @@ use crate::worker_file::is_client_setting;
 
 const FAILURE_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Runs one connector of `plugins` until SIGINT or SIGTERM, or until it fails. It blocks, and has a runtime of its own.
+/// Runs one connector of `plugins` until SIGINT or SIGTERM, or until it fails. It blocks, and has a
+/// runtime of its own.
 ///
-/// `worker` has the settings of a worker file, of which only `bootstrap.servers` is required. A source is exactly once, with its
-/// offsets in `offset.storage.topic`. Processes with the same connector name form a group (`headwater-connector-NAME`, or `group.id`)
-/// and share its tasks, so a second process for a connector with one task is a standby.
+/// `worker` has the settings of a worker file, of which only `bootstrap.servers` is required. A
+/// source is exactly once, with its offsets in `offset.storage.topic`. Processes with the same
+/// connector name form a group (`headwater-connector-NAME`, or `group.id`) and share its tasks, so
+/// a second process for a connector with one task is a standby.
 ///
 /// # Errors
 /// An invalid setting, or the connector's failure. An outage is retried.
-pub fn run_connector(plugins: &'static [Plugin], worker: Properties, connector: &Properties) -> Result<()> {
-    run_connectors(plugins, worker, std::slice::from_ref(connector), async |_| std::future::pending().await)
+pub fn run_connector(
+    plugins: &'static [Plugin],
+    worker: Properties,
+    connector: &Properties,
+) -> Result<()> {
+    run_connectors(plugins, worker, std::slice::from_ref(connector), async |_| {
+        std::future::pending().await
+    })
 }
 
 /// A handle to the in-process Connect worker that [`run_connectors`] starts.
@@ -45,8 +53,8 @@ impl EmbeddedWorker {
     }
 }
 
-/// Runs several connectors like [`run_connector`]. The group is named after the first connector. `monitor` runs concurrently, and the
-/// connectors stop when it returns.
+/// Runs several connectors like [`run_connector`]. The group is named after the first connector.
+/// `monitor` runs concurrently, and the connectors stop when it returns.
 ///
 /// # Errors
 /// As [`run_connector`], and the error of `monitor`.
@@ -72,8 +80,9 @@ pub fn run_connectors(
         .build()
         .map_err(|error| ConnectError::from_source(ErrorKind::Fatal, error))?;
     runtime.block_on(async {
-        let stop = stop_at_signal()
-            .map_err(|error| ConnectError::from_source(ErrorKind::Fatal, error).context("signals"))?;
+        let stop = stop_at_signal().map_err(|error| {
+            ConnectError::from_source(ErrorKind::Fatal, error).context("signals")
+        })?;
         let open = Worker::open(config, base, format!("pid-{}", std::process::id()));
         let Some(worker) = stop.run_until_cancelled(open).await else { return Ok(()) };
         let worker = Arc::new(worker?);
@@ -116,7 +125,8 @@ async fn first_failure(worker: &Worker) -> ConnectError {
 }
 
 fn stop_at_signal() -> std::io::Result<CancellationToken> {
-    let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
+    let (mut interrupt, mut terminate) =
+        (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
     let stop = CancellationToken::new();
     let guard = stop.clone().drop_guard();
     tokio::spawn(async move {

@@ -20,7 +20,8 @@ pub const OPTIONAL_CONNECTORS: [(&str, &[&str]); 2] = [
     ),
 ];
 
-/// Maps the name of a connector class that its vendor has renamed to the name of the built-in class.
+/// Maps the name of a connector class that its vendor has renamed to the name of the built-in
+/// class.
 pub(crate) fn built_in_name(name: &str) -> &str {
     const OPENSEARCH: &str = "io.aiven.kafka.connect.opensearch.OpenSearchSinkConnector";
     match name == OPENSEARCH || is_alias(name, OPENSEARCH) {
@@ -35,13 +36,15 @@ pub(crate) fn is_alias(name: &str, class: &str) -> bool {
     simple == name || simple.strip_suffix("Connector") == Some(name)
 }
 
-/// The error message for a connector class whose cargo feature is not in this build; `None` if no feature provides the class.
+/// The error message for a connector class whose cargo feature is not in this build; `None` if no
+/// feature provides the class.
 pub(crate) fn missing_feature(name: &str) -> Option<String> {
     OPTIONAL_CONNECTORS.iter().find_map(|(feature, classes)| {
         let class = classes.iter().find(|class| **class == name || is_alias(name, class))?;
         Some(format!(
-            "The connector {class} is not in this build of Headwater, which lacks the cargo feature {feature}. Install a package, or \
-             build with: cargo install --locked --path crates/apps/headwater --features {feature}"
+            "The connector {class} is not in this build of Headwater, which lacks the cargo \
+             feature {feature}. Install a package, or build with: cargo install --locked --path \
+             crates/apps/headwater --features {feature}"
         ))
     })
 }

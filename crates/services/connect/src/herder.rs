@@ -1,5 +1,5 @@
-//! Reconciles this worker's running connectors and tasks with the stored configurations and the assignment. It does no I/O, so it keeps
-//! working while the brokers are unreachable.
+//! Reconciles this worker's running connectors and tasks with the stored configurations and the
+//! assignment. It does no I/O, so it keeps working while the brokers are unreachable.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,11 +23,13 @@ struct LocalTask {
     version: u64,
     command: watch::Sender<Command>,
     status: Arc<LiveStatus>,
-    /// The id of the tokio task; `None` after it has ended. A failed task keeps its entry until it is restarted or revoked.
+    /// The id of the tokio task; `None` after it has ended. A failed task keeps its entry until it
+    /// is restarted or revoked.
     running: Option<Id>,
 }
 
-/// The background job and the status that the group leader keeps for one version of a connector's configuration.
+/// The background job and the status that the group leader keeps for one version of a connector's
+/// configuration.
 struct LocalConnector {
     version: u64,
     status: Arc<LiveStatus>,
@@ -46,8 +48,12 @@ impl Herder {
     pub(crate) async fn run(worker: Arc<Worker>, stop: CancellationToken) {
         let (mut configs, mut assignment) =
             (worker.configs.table.state.subscribe(), worker.assignment.subscribe());
-        let mut herder =
-            Self { worker, tasks: BTreeMap::new(), connectors: BTreeMap::new(), running: JoinSet::new() };
+        let mut herder = Self {
+            worker,
+            tasks: BTreeMap::new(),
+            connectors: BTreeMap::new(),
+            running: JoinSet::new(),
+        };
         loop {
             let is_stopping = stop.is_cancelled();
             herder.reconcile(is_stopping);
@@ -70,17 +76,24 @@ impl Herder {
         for request in self.worker.take_requests() {
             match request {
                 Request::Restart(name, restart) => self.restart(&name, restart),
-                Request::LogLevel { logger, level } => drop(crate::loggers::set_level(&logger, &level)),
+                Request::LogLevel { logger, level } => {
+                    drop(crate::loggers::set_level(&logger, &level))
+                }
             }
         }
         let assignment = self.worker.assignment.borrow().clone();
         let stored = self.worker.configs.table.read(|configs| configs.connectors.clone());
         let stored = if is_stopping { BTreeMap::new() } else { stored };
-        let is_assigned =
-            |id: &TaskId| self.worker.config.mode == Mode::Standalone || assignment.tasks.contains(id);
+        let is_assigned = |id: &TaskId| {
+            self.worker.config.mode == Mode::Standalone || assignment.tasks.contains(id)
+        };
         let mut wanted = BTreeMap::new();
-        for (name, connector) in stored.iter().filter(|(_, connector)| self.may_run_tasks(connector)) {
-            wanted.extend(connector.task_ids(name).into_iter().filter(is_assigned).map(|id| (id, connector)));
+        for (name, connector) in
+            stored.iter().filter(|(_, connector)| self.may_run_tasks(connector))
+        {
+            wanted.extend(
+                connector.task_ids(name).into_iter().filter(is_assigned).map(|id| (id, connector)),
+            );
         }
         self.reconcile_tasks(&wanted);
         let none = BTreeMap::new();
@@ -97,7 +110,8 @@ impl Herder {
     fn reconcile_tasks(&mut self, wanted: &BTreeMap<TaskId, &StoredConnector>) {
         let mut replaced = Vec::new();
         self.tasks.retain(|id, task| {
-            let current = wanted.get(id).filter(|connector| connector.tasks_version == task.version);
+            let current =
+                wanted.get(id).filter(|connector| connector.tasks_version == task.version);
             let next = current
                 .filter(|_| *task.command.borrow() != Command::Stop)
                 .map_or(Command::Stop, |it| next_command(it, *task.command.borrow()));
@@ -112,7 +126,8 @@ impl Herder {
         });
         for (id, connector) in wanted {
             if !self.tasks.contains_key(id) {
-                let state = if replaced.contains(id) { RunState::Restarting } else { RunState::Unassigned };
+                let state =
+                    if replaced.contains(id) { RunState::Restarting } else { RunState::Unassigned };
                 self.start_task(id, connector, next_command(connector, Command::Pause), state);
             }
             let task = &self.tasks[id];
@@ -121,7 +136,13 @@ impl Herder {
         }
     }
 
-    fn start_task(&mut self, id: &TaskId, connector: &StoredConnector, command: Command, state: RunState) {
+    fn start_task(
+        &mut self,
+        id: &TaskId,
+        connector: &StoredConnector,
+        command: Command,
+        state: RunState,
+    ) {
         tracing::info!(task = %id, "starting a task");
         let context = Context::new(&id.connector, id.task, self.worker.config.files.clone());
         let status = self.worker.local.insert(Subject::Task(id.clone()), context, state);
@@ -136,13 +157,16 @@ impl Herder {
             status: Arc::clone(&status),
         };
         let running = Some(self.running.spawn(task.supervise()).id());
-        self.tasks
-            .insert(id.clone(), LocalTask { version: connector.tasks_version, command, status, running });
+        self.tasks.insert(
+            id.clone(),
+            LocalTask { version: connector.tasks_version, command, status, running },
+        );
     }
 
     fn reconcile_connectors(&mut self, wanted: &BTreeMap<String, StoredConnector>) {
         self.connectors.retain(|name, local| {
-            let is_current = wanted.get(name).is_some_and(|connector| connector.version == local.version);
+            let is_current =
+                wanted.get(name).is_some_and(|connector| connector.version == local.version);
             if !is_current {
                 local.job.abort();
             }
@@ -156,11 +180,19 @@ impl Herder {
                 continue;
             }
             let context = Context::new(name, 0, self.worker.config.files.clone());
-            let status =
-                self.worker.local.insert(Subject::Connector(name.clone()), context, RunState::Unassigned);
-            let run =
-                leader::run(Arc::clone(&self.worker), name.clone(), connector.clone(), Arc::clone(&status));
-            let job = tokio::spawn(run.instrument(tracing::error_span!("leader", connector = %name)));
+            let status = self.worker.local.insert(
+                Subject::Connector(name.clone()),
+                context,
+                RunState::Unassigned,
+            );
+            let run = leader::run(
+                Arc::clone(&self.worker),
+                name.clone(),
+                connector.clone(),
+                Arc::clone(&status),
+            );
+            let job =
+                tokio::spawn(run.instrument(tracing::error_span!("leader", connector = %name)));
             self.connectors.insert(
                 name.clone(),
                 LocalConnector {
@@ -173,24 +205,29 @@ impl Herder {
         }
     }
 
-    /// Stops the connector and tasks that a restart request names. The next reconciliation starts them again.
+    /// Stops the connector and tasks that a restart request names. The next reconciliation starts
+    /// them again.
     fn restart(&mut self, name: &str, restart: Restart) {
-        let applies = |task, status: &LiveStatus| restart.applies(task, status.state() == RunState::Failed);
+        let applies =
+            |task, status: &LiveStatus| restart.applies(task, status.state() == RunState::Failed);
         for (id, task) in self.tasks.iter().filter(|(id, _)| id.connector == name) {
             if applies(Some(id.task), &task.status) {
                 task.status.set_state(RunState::Restarting);
                 task.command.send_replace(Command::Stop);
             }
         }
-        if let Some(connector) = self.connectors.get_mut(name).filter(|it| applies(None, &it.status)) {
-            // Force a restart of the connector by setting its version to 0, which no stored connector has.
+        if let Some(connector) =
+            self.connectors.get_mut(name).filter(|it| applies(None, &it.status))
+        {
+            // Force a restart of the connector by setting its version to 0, which no stored
+            // connector has.
             connector.version = 0;
         }
     }
 }
 
-/// Decides whether a task runs or pauses. A task with outdated settings does not start or resume until the leader's new task
-/// configurations replace it.
+/// Decides whether a task runs or pauses. A task with outdated settings does not start or resume
+/// until the leader's new task configurations replace it.
 fn next_command(connector: &StoredConnector, current: Command) -> Command {
     match connector.target {
         TargetState::Paused => Command::Pause,

@@ -1,5 +1,5 @@
-//! The Connect worker that serves the REST API. It is started by the first request that changes something, or as soon as its config topic
-//! exists.
+//! The Connect worker that serves the REST API. It is started by the first request that changes
+//! something, or as soon as its config topic exists.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -24,10 +24,11 @@ use crate::settings::{Mode, WorkerConfig};
 use crate::store::statuses::RunState;
 use crate::worker::Worker;
 
-/// How long a request waits for the worker to start or join its group. It is shorter than the HTTP request timeout, so that the error
-/// response can name the cause.
+/// How long a request waits for the worker to start or join its group. It is shorter than the HTTP
+/// request timeout, so that the error response can name the cause.
 const START_TIMEOUT: Duration = Duration::from_secs(20);
-/// How long a REST read waits to catch up with other workers' writes before it uses this worker's cached state.
+/// How long a REST read waits to catch up with other workers' writes before it uses this worker's
+/// cached state.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(2);
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 /// The default directory for connectors' files, relative to the services' directory.
@@ -70,11 +71,12 @@ impl Instance {
         if java.is_none() && !config.settings.list("plugin.path").is_empty() {
             tracing::warn!("plugin.path has no effect without headwater.connect.kafka.libs");
         }
-        let instance = Arc::new(Self { context, config, java, is_started: AtomicBool::new(false), worker });
+        let instance =
+            Arc::new(Self { context, config, java, is_started: AtomicBool::new(false), worker });
         let weak = Arc::downgrade(&instance);
-        instance
-            .context
-            .add_metrics(move |text| write_metrics(weak.upgrade().and_then(|it| it.current().ok()), text));
+        instance.context.add_metrics(move |text| {
+            write_metrics(weak.upgrade().and_then(|it| it.current().ok()), text)
+        });
         if mode == Mode::Service && instance.java.is_none() {
             let resumed = Arc::clone(&instance);
             instance.context.resume_if_topic_exists(
@@ -98,7 +100,8 @@ impl Instance {
         self.worker.borrow().clone()
     }
 
-    /// Returns the worker after refreshing its configurations from the config topic; `None` if Connect was never used in this cluster.
+    /// Returns the worker after refreshing its configurations from the config topic; `None` if
+    /// Connect was never used in this cluster.
     pub(crate) async fn for_reading(self: &Arc<Self>) -> Result<Option<Arc<Worker>>, HttpError> {
         if !self.is_started() {
             match self
@@ -113,23 +116,29 @@ impl Instance {
             }
         }
         let worker = self.opened().await?;
-        // Ignore a failed refresh, so that REST reads use the cached connector configurations while the brokers are unreachable.
+        // Ignore a failed refresh, so that REST reads use the cached connector configurations while
+        // the brokers are unreachable.
         let _ = timeout(REFRESH_TIMEOUT, worker.configs.table.refresh()).await;
         Ok(Some(worker))
     }
 
-    /// Waits until the worker has joined its group, and returns it for a write operation. Requiring membership keeps it from writing to
-    /// internal topics that a running Java Connect cluster uses.
+    /// Waits until the worker has joined its group, and returns it for a write operation. Requiring
+    /// membership keeps it from writing to internal topics that a running Java Connect cluster
+    /// uses.
     pub(crate) async fn for_writing(self: &Arc<Self>) -> Result<Arc<Worker>, HttpError> {
         let worker = self.opened().await?;
         let mut assignment = worker.assignment.subscribe();
         let joined = async {
-            assignment.wait_for(|it| it.is_member || it.refusal.is_some()).await.map(|it| it.refusal.clone())
+            assignment
+                .wait_for(|it| it.is_member || it.refusal.is_some())
+                .await
+                .map(|it| it.refusal.clone())
         };
         let message = match timeout(START_TIMEOUT, joined).await {
             Ok(Ok(None)) => return Ok(worker),
             Ok(Ok(Some(refusal))) => refusal,
-            _ => "Cannot complete request because the worker has not joined its group yet.".to_owned(),
+            _ => "Cannot complete request because the worker has not joined its group yet."
+                .to_owned(),
         };
         Err(HttpError::new(StatusCode::CONFLICT, message))
     }
@@ -137,19 +146,27 @@ impl Instance {
     pub(crate) async fn opened(self: &Arc<Self>) -> Result<Arc<Worker>, HttpError> {
         self.launch();
         let mut worker = self.worker.subscribe();
-        let _ = timeout(START_TIMEOUT, async { worker.wait_for(Result::is_ok).await.is_ok() }).await;
+        let _ =
+            timeout(START_TIMEOUT, async { worker.wait_for(Result::is_ok).await.is_ok() }).await;
         self.current().map_err(|cause| {
-            HttpError::new(StatusCode::SERVICE_UNAVAILABLE, format!("Worker is still starting up. {cause}"))
+            HttpError::new(
+                StatusCode::SERVICE_UNAVAILABLE,
+                format!("Worker is still starting up. {cause}"),
+            )
         })
     }
 
-    /// Creates the default directory for connectors' files, so that it exists when a path error refers the user to it.
+    /// Creates the default directory for connectors' files, so that it exists when a path error
+    /// refers the user to it.
     pub(crate) fn prepare_files_directory(&self) {
         if let FileAccess::Restricted { allowed, .. } = &self.config.files
-            && let Some(directory) = allowed.first().filter(|_| self.config.settings.is_null("allowed.paths"))
+            && let Some(directory) =
+                allowed.first().filter(|_| self.config.settings.is_null("allowed.paths"))
             && let Err(error) = std::fs::create_dir_all(directory)
         {
-            tracing::warn!(directory = %directory.display(), %error, "cannot create the connectors' directory");
+            tracing::warn!(
+                directory = %directory.display(), %error, "cannot create the connectors' directory"
+            );
         }
     }
 
@@ -204,8 +221,10 @@ impl Instance {
                     worker.url = self.context.advertised_url();
                     return Arc::new(worker);
                 }
-                Err(error) if matches!(self.current(), Err(Unavailable::CannotOpen(last)) if last == error) =>
-                    {}
+                Err(error)
+                    if matches!(
+                        self.current(), Err(Unavailable::CannotOpen(last)) if last == error
+                    ) => {}
                 Err(error) => {
                     tracing::warn!(%error, "the Connect worker cannot start; retrying");
                     self.worker.send_modify(|slot| *slot = Err(Unavailable::CannotOpen(error)));

@@ -1,4 +1,5 @@
-//! What the leader does for each connector: it makes the task configurations, and fences the producers of earlier tasks.
+//! What the leader does for each connector: it makes the task configurations, and fences the
+//! producers of earlier tasks.
 
 use std::sync::Arc;
 
@@ -14,8 +15,8 @@ use crate::store::configs::{Configs, StoredConnector, TargetState, fencing_entry
 use crate::store::statuses::RunState;
 use crate::worker::Worker;
 
-/// Generates task configurations and fences old producers for one version of a connector. Returns when no work remains or the connector
-/// has failed.
+/// Generates task configurations and fences old producers for one version of a connector. Returns
+/// when no work remains or the connector has failed.
 pub(crate) async fn run(
     worker: Arc<Worker>,
     name: String,
@@ -23,7 +24,8 @@ pub(crate) async fn run(
     status: Arc<LiveStatus>,
 ) -> Result<()> {
     let connector = match (stored.target, ConnectorConfig::read(&worker.config, &stored.config)) {
-        // Invalid settings do not fail a stopped connector, because users often stop it to correct them.
+        // Invalid settings do not fail a stopped connector, because users often stop it to correct
+        // them.
         (TargetState::Stopped, Err(_)) => {
             status.set_state(RunState::Stopped);
             return Ok(());
@@ -40,8 +42,8 @@ pub(crate) async fn run(
     let mut backoff = Backoff::default();
     loop {
         let round = async {
-            // Fence old producers first, so that existing tasks can run even if an outage of the external system prevents generating new
-            // task configurations.
+            // Fence old producers first, so that existing tasks can run even if an outage of the
+            // external system prevents generating new task configurations.
             fence(&worker, &name, &connector).await?;
             configure_tasks(&worker, &name, &stored, &connector, &status).await?;
             fence(&worker, &name, &connector).await
@@ -50,7 +52,8 @@ pub(crate) async fn run(
             Err(error) => backoff.after(&connector, error, &status, Instant::now())?,
             Ok(()) => {
                 backoff.reset(&status);
-                let Some(interval) = interval.filter(|_| stored.target == TargetState::Started) else {
+                let Some(interval) = interval.filter(|_| stored.target == TargetState::Started)
+                else {
                     return Ok(());
                 };
                 interval
@@ -73,7 +76,8 @@ async fn configure_tasks(
         TargetState::Stopped => Vec::new(),
     };
     let decide = |configs: &Configs| {
-        let current = configs.connectors.get(name).filter(|current| current.version == stored.version);
+        let current =
+            configs.connectors.get(name).filter(|current| current.version == stored.version);
         let differs = |it: &StoredConnector| {
             *it.tasks != tasks || (!tasks.is_empty() && it.applied_config != stored.config)
         };
@@ -82,8 +86,8 @@ async fn configure_tasks(
     worker.configs.update(decide).await.map_err(connect_error)
 }
 
-/// Generates the task configurations. Each has all settings of the connector, as Java connectors expect. Variables stay unresolved, so
-/// no secret is stored.
+/// Generates the task configurations. Each has all settings of the connector, as Java connectors
+/// expect. Variables stay unresolved, so no secret is stored.
 async fn task_configs(
     stored: &StoredConnector,
     connector: &ConnectorConfig,
@@ -101,7 +105,9 @@ async fn task_configs(
     let complete = |overlay: Properties| {
         let mut task = Properties::clone(&stored.config);
         task.extend(
-            overlay.into_iter().filter(|(key, value)| connector.properties().get(key) != Some(value)),
+            overlay
+                .into_iter()
+                .filter(|(key, value)| connector.properties().get(key) != Some(value)),
         );
         task.insert("task.class".to_owned(), class.task_class().to_owned());
         task
@@ -112,28 +118,32 @@ async fn task_configs(
 /// Whether the connector's tasks must wait until the producers of its earlier tasks are fenced.
 pub(crate) fn needs_fencing(worker: &Worker, connector: &StoredConnector) -> bool {
     let class = connector.applied_config.get("connector.class");
-    let is_sink = class.is_some_and(|class| matches!(worker.config.plugin(class), Ok(Plugin::Sink(_))));
+    let is_sink =
+        class.is_some_and(|class| matches!(worker.config.plugin(class), Ok(Plugin::Sink(_))));
     worker.config.is_exactly_once() && connector.awaits_fencing && !is_sink
 }
 
-/// Fences the producers of all of a connector's previous tasks, and records the fencing. A new task fences only the task with the same
-/// id, but may have taken over source partitions from any of them.
+/// Fences the producers of all of a connector's previous tasks, and records the fencing. A new task
+/// fences only the task with the same id, but may have taken over source partitions from any of
+/// them.
 pub(crate) async fn fence(worker: &Worker, name: &str, connector: &ConnectorConfig) -> Result<()> {
-    let (stored, previous_count) =
-        worker.configs.table.read(|it| (it.connectors.get(name).cloned(), it.task_counts.get(name).copied()));
+    let (stored, previous_count) = worker
+        .configs
+        .table
+        .read(|it| (it.connectors.get(name).cloned(), it.task_counts.get(name).copied()));
     let Some(stored) = stored.filter(|stored| needs_fencing(worker, stored)) else { return Ok(()) };
     let previous_count = previous_count.unwrap_or(0);
     if previous_count > 1 || (previous_count == 1 && stored.tasks.len() != 1) {
-        let ids: Vec<_> =
-            (0..previous_count).map(|task| worker.config.task_transactional_id(name, task)).collect();
+        let ids: Vec<_> = (0..previous_count)
+            .map(|task| worker.config.task_transactional_id(name, task))
+            .collect();
         let admin = worker.connector_admin(connector)?;
         let fence = admin.run(async move |admin| {
             admin.fence_producers(&ids).await.into_iter().try_for_each(|(_, it)| it.map(drop))
         });
-        fence
-            .await
-            .flatten()
-            .map_err(|error| connect_error(error).context("Cannot fence the connector's earlier tasks"))?;
+        fence.await.flatten().map_err(|error| {
+            connect_error(error).context("Cannot fence the connector's earlier tasks")
+        })?;
     }
     let decide = |configs: &Configs| {
         let is_due = configs

@@ -1,4 +1,5 @@
-//! The Kafka Connect worker: a service of the host, `connect-standalone`, `connect-distributed`, or one connector inside a command.
+//! The Kafka Connect worker: a service of the host, `connect-standalone`, `connect-distributed`, or
+//! one connector inside a command.
 //!
 //! | File | Job |
 //! | --- | --- |
@@ -15,14 +16,18 @@
 //! | `status/`, `status_publisher.rs` | the statuses of local connectors and tasks, and their records in the status topic |
 //!
 //! **Invariants**
-//! - An offset is stored only after the records before it are durable: in Kafka for a source, in the external system or the
-//!   dead-letter queue for a sink.
-//! - A task that moves has stopped before its new owner starts. With exactly-once support, its producer is also fenced.
-//! - An outage is retried and never skips a record. Any other error, or a panic, fails only its task.
+//! - An offset is stored only after the records before it are durable: in Kafka for a source, in
+//!   the external system or the dead-letter queue for a sink.
+//! - A task that moves has stopped before its new owner starts. With exactly-once support, its
+//!   producer is also fenced.
+//! - An outage is retried and never skips a record. Any other error, or a panic, fails only its
+//!   task.
 //! - Messages pass through a connector's secrets before they reach a log, a status or a response.
-//! - The service has no connection, thread, topic or group before its first use, unless it has Java plugins.
+//! - The service has no connection, thread, topic or group before its first use, unless it has Java
+//!   plugins.
 //!
-//! Connectors are accessed only through `headwater-connector-api`, and the broker only through the Kafka client.
+//! Connectors are accessed only through `headwater-connector-api`, and the broker only through the
+//! Kafka client.
 
 mod clients;
 mod config;
@@ -58,8 +63,8 @@ pub use features::OPTIONAL_CONNECTORS;
 pub use loggers::{LogControl, control_log};
 pub use worker_file::{run_distributed, run_standalone};
 
-/// The definition of the Connect service, with no connector plugins. To add plugins, the executable overrides the `start` field with a
-/// function that passes them to [`start`].
+/// The definition of the Connect service, with no connector plugins. To add plugins, the executable
+/// overrides the `start` field with a function that passes them to [`start`].
 pub static CONNECT: Service = Service {
     usual_port: Some(8083),
     url_variable: Some("KAFKA_CONNECT_URL"),

@@ -15,8 +15,12 @@ use crate::worker::Worker;
 /// How long writing the final statuses may take at shutdown.
 const LAST_ROUND_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Runs until `stop`. Then the tasks stop, their statuses are written, and only then does the worker leave its group.
-pub(crate) async fn run(worker: Arc<Worker>, stop: CancellationToken) -> headwater_client::Result<()> {
+/// Runs until `stop`. Then the tasks stop, their statuses are written, and only then does the
+/// worker leave its group.
+pub(crate) async fn run(
+    worker: Arc<Worker>,
+    stop: CancellationToken,
+) -> headwater_client::Result<()> {
     let mut membership =
         (worker.config.mode != Mode::Standalone).then(|| Membership::new(&worker)).transpose()?;
     let mut publisher = Publisher::new(&worker);

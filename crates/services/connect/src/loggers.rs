@@ -1,4 +1,5 @@
-//! The log levels that `/admin/loggers` shows and changes. They apply to the whole process, because it has a single logger configuration.
+//! The log levels that `/admin/loggers` shows and changes. They apply to the whole process, because
+//! it has a single logger configuration.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
@@ -15,9 +16,11 @@ const KNOWN: [(&str, &str); 3] = [
 ];
 /// The most loggers that keep a level of their own.
 const MAX_LOGGERS: usize = 1000;
-pub(crate) const LEVELS: [&str; 8] = ["OFF", "FATAL", "ERROR", "WARN", "INFO", "DEBUG", "TRACE", "ALL"];
+pub(crate) const LEVELS: [&str; 8] =
+    ["OFF", "FATAL", "ERROR", "WARN", "INFO", "DEBUG", "TRACE", "ALL"];
 
-/// Callbacks that read and set the process's log levels. Levels use Kafka's names, from `FATAL` to `TRACE`.
+/// Callbacks that read and set the process's log levels. Levels use Kafka's names, from `FATAL` to
+/// `TRACE`.
 #[derive(Clone, Copy, Debug)]
 pub struct LogControl {
     pub root_level: fn() -> &'static str,
@@ -43,16 +46,19 @@ pub(crate) fn levels() -> BTreeMap<String, LoggerLevel> {
     levels
 }
 
-/// Sets the log level of a logger and its descendants, and returns the names of the affected loggers.
+/// Sets the log level of a logger and its descendants, and returns the names of the affected
+/// loggers.
 pub(crate) fn set_level(logger: &str, level: &str) -> Vec<String> {
     let is_root = logger.eq_ignore_ascii_case(ROOT);
     let is_alias = |name: &str| {
-        KNOWN
-            .iter()
-            .any(|(ours, java)| *ours == name && (logger.starts_with(java) || java.starts_with(logger)))
+        KNOWN.iter().any(|(ours, java)| {
+            *ours == name && (logger.starts_with(java) || java.starts_with(logger))
+        })
     };
-    let mut affected: Vec<_> =
-        levels().into_keys().filter(|name| is_root || name.starts_with(logger) || is_alias(name)).collect();
+    let mut affected: Vec<_> = levels()
+        .into_keys()
+        .filter(|name| is_root || name.starts_with(logger) || is_alias(name))
+        .collect();
     if !is_root && !affected.iter().any(|name| name == logger) && changed().len() < MAX_LOGGERS {
         affected.push(logger.to_owned());
     }
@@ -65,7 +71,10 @@ pub(crate) fn set_level(logger: &str, level: &str) -> Vec<String> {
         CONTROL.get().inspect(|control| (control.set_level)(name, effective));
         changed().insert(
             name.clone(),
-            LoggerLevel { level: level.to_owned(), last_modified: Some(Timestamp::now().as_millisecond()) },
+            LoggerLevel {
+                level: level.to_owned(),
+                last_modified: Some(Timestamp::now().as_millisecond()),
+            },
         );
     }
     affected

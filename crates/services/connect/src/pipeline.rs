@@ -1,13 +1,16 @@
 //! Applies the transforms and converters to each record between a connector and Kafka.
 //!
-//! Each record consumes tokio's cooperative scheduling budget, so that a large batch does not delay REST requests and the herder.
+//! Each record consumes tokio's cooperative scheduling budget, so that a large batch does not delay
+//! REST requests and the herder.
 
 use std::ops::Range;
 use std::sync::Arc;
 
 use headwater_client::ConsumedRecord;
 use headwater_connect_data::transforms::TransformChain;
-use headwater_connect_data::{ConnectError, ErrorKind, Header, Record, Result, SchemaAndValue, Written};
+use headwater_connect_data::{
+    ConnectError, ErrorKind, Header, Record, Result, SchemaAndValue, Written,
+};
 use tokio::task::coop::consume_budget;
 
 use crate::config::ConnectorConfig;
@@ -22,8 +25,8 @@ pub(crate) struct StageError {
 }
 
 impl StageError {
-    /// Whether the record itself caused the error, and so may be skipped. An outage, a refused authentication or an invalid setting
-    /// would fail every record.
+    /// Whether the record itself caused the error, and so may be skipped. An outage, a refused
+    /// authentication or an invalid setting would fail every record.
     pub(crate) fn is_fault_of_record(&self) -> bool {
         self.error.kind() == ErrorKind::Data
     }
@@ -41,7 +44,8 @@ pub(crate) struct EncodedRecord {
     pub index: usize,
     pub topic: Arc<str>,
     pub partition: Option<i32>,
-    /// The record's offset in the source, if it has one and no transform has changed its topic or partition.
+    /// The record's offset in the source, if it has one and no transform has changed its topic or
+    /// partition.
     pub source_offset: Option<i64>,
     pub timestamp_ms: Option<i64>,
     pub key: Option<Range<usize>>,
@@ -69,7 +73,8 @@ impl Pipeline {
         })
     }
 
-    /// Transforms and serializes a source record, and appends it to `out` unless a transform drops it.
+    /// Transforms and serializes a source record, and appends it to `out` unless a transform drops
+    /// it.
     pub(crate) async fn encode(
         &mut self,
         index: usize,
@@ -77,15 +82,21 @@ impl Pipeline {
         out: &mut EncodedRecords,
     ) -> StageResult<()> {
         consume_budget().await;
-        let origin = record.offset.map(|offset| (offset, Arc::clone(&record.topic), record.partition));
+        let origin =
+            record.offset.map(|offset| (offset, Arc::clone(&record.topic), record.partition));
         let Some(record) = self.transform(record)? else { return Ok(()) };
         let source_offset = origin
-            .filter(|(_, topic, partition)| *topic == record.topic && *partition == record.partition)
+            .filter(|(_, topic, partition)| {
+                *topic == record.topic && *partition == record.partition
+            })
             .map(|(offset, ..)| offset);
         let (topic, bytes) = (record.topic, &mut out.bytes);
         let mut headers = Vec::with_capacity(record.headers.len());
         for header in record.headers {
-            headers.push((header.key, serialize(&mut self.header, &topic, &header.value, bytes).await?));
+            headers.push((
+                header.key,
+                serialize(&mut self.header, &topic, &header.value, bytes).await?,
+            ));
         }
         let key = serialize(&mut self.key, &topic, &record.key, bytes).await?;
         let value = serialize(&mut self.value, &topic, &record.value, bytes).await?;
@@ -126,14 +137,20 @@ impl Pipeline {
     pub(crate) async fn read(&mut self, consumed: &ConsumedRecord<'_>) -> Result<Record> {
         consume_budget().await;
         let key = self.key.deserialize(consumed, consumed.key()).await?;
-        Ok(Record::new(consumed.topic, key, self.value.deserialize(consumed, consumed.value()).await?))
+        Ok(Record::new(
+            consumed.topic,
+            key,
+            self.value.deserialize(consumed, consumed.value()).await?,
+        ))
     }
 
-    /// Transforms, serializes and deserializes a source record, giving what [`Self::read`] would return for it; `None` if a transform
-    /// drops it.
+    /// Transforms, serializes and deserializes a source record, giving what [`Self::read`] would
+    /// return for it; `None` if a transform drops it.
     pub(crate) async fn read_back(&mut self, record: Record) -> Result<Option<Record>> {
         consume_budget().await;
-        let Some(record) = self.transform(record).map_err(|failure| failure.error)? else { return Ok(None) };
+        let Some(record) = self.transform(record).map_err(|failure| failure.error)? else {
+            return Ok(None);
+        };
         let key = self.key.read_back(&record.topic, &record.key).await?;
         let value = self.value.read_back(&record.topic, &record.value).await?;
         Ok(Some(Record::new(record.topic, key, value)))
@@ -157,7 +174,9 @@ async fn serialize(
     let start = out.len();
     match converter.serialize(topic, data, out).await {
         Ok(written) => Ok((written == Written::Bytes).then_some(start..out.len())),
-        Err(error) => Err(StageError { stage: converter.part.stage(), class: converter.class, error }),
+        Err(error) => {
+            Err(StageError { stage: converter.part.stage(), class: converter.class, error })
+        }
     }
 }
 
@@ -167,5 +186,9 @@ async fn deserialize(
     bytes: Option<&[u8]>,
 ) -> StageResult<SchemaAndValue> {
     let outcome = converter.deserialize(consumed, bytes).await;
-    outcome.map_err(|error| StageError { stage: converter.part.stage(), class: converter.class, error })
+    outcome.map_err(|error| StageError {
+        stage: converter.part.stage(),
+        class: converter.class,
+        error,
+    })
 }

@@ -17,13 +17,14 @@ const MIN_DELAY: Duration = Duration::from_millis(10);
 pub(crate) struct Backoff {
     outage_start: Option<Instant>,
     delays: Option<Delays>,
-    /// Whether, during the current series of retries, the task has started successfully and then failed again. If so, another successful
-    /// start does not count as recovery.
+    /// Whether, during the current series of retries, the task has started successfully and then
+    /// failed again. If so, another successful start does not count as recovery.
     pub has_failed_after_start: bool,
 }
 
 impl Backoff {
-    /// Returns the backoff before the next retry, or the error if it must not be retried. Records the cause in the status.
+    /// Returns the backoff before the next retry, or the error if it must not be retried. Records
+    /// the cause in the status.
     pub(crate) fn after(
         &mut self,
         connector: &ConnectorConfig,
@@ -42,7 +43,8 @@ impl Backoff {
         Ok(delays.next_delay().max(MIN_DELAY))
     }
 
-    /// Records an outage's cause in the status. Returns a fatal error once the outage has lasted for `errors.retry.timeout`.
+    /// Records an outage's cause in the status. Returns a fatal error once the outage has lasted
+    /// for `errors.retry.timeout`.
     pub(crate) fn note_outage(
         &mut self,
         connector: &ConnectorConfig,
@@ -50,7 +52,8 @@ impl Backoff {
         status: &LiveStatus,
         now: Instant,
     ) -> Result<()> {
-        let limit = Duration::from_millis(connector.common.retry_timeout_ms.try_into().unwrap_or(0));
+        let limit =
+            Duration::from_millis(connector.common.retry_timeout_ms.try_into().unwrap_or(0));
         if now - *self.outage_start.get_or_insert(now) >= limit && !limit.is_zero() {
             return Err(ConnectError::fatal(format!(
                 "The outage has lasted longer than errors.retry.timeout: {cause}"

@@ -1,4 +1,5 @@
-//! The worker's settings, under Kafka Connect's names. The defaults are those of the service; `worker_file` has Kafka's.
+//! The worker's settings, under Kafka Connect's names. The defaults are those of the service;
+//! `worker_file` has Kafka's.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -6,7 +7,9 @@ use std::time::Duration;
 use headwater_connect_data::ConnectError;
 use headwater_connector_api::{FileAccess, Plugin};
 use headwater_host::Settings;
-use headwater_host::definition::{Check, Definition, NULL, boolean, int, is, list, long, short, text};
+use headwater_host::definition::{
+    Check, Definition, NULL, boolean, int, is, list, long, short, text,
+};
 
 use crate::features;
 use crate::local_registry::LocalRegistry;
@@ -72,19 +75,21 @@ pub(crate) const ROWS: &[Definition] = &[
 /// How a worker was started.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Mode {
-    /// The Connect worker runs in Headwater's service host, in distributed mode and with restricted file access.
+    /// The Connect worker runs in Headwater's service host, in distributed mode and with restricted
+    /// file access.
     Service,
     /// The worker was started by the `connect-distributed` command.
     Distributed,
-    /// The worker was started by `connect-standalone`: it joins no group, and keeps connector configurations in memory and source offsets
-    /// in a file.
+    /// The worker was started by `connect-standalone`: it joins no group, and keeps connector
+    /// configurations in memory and source offsets in a file.
     Standalone,
-    /// The worker runs a connector inside a CLI command. Configurations are in memory, offsets are in a topic, and group membership
-    /// selects the one process that runs it.
+    /// The worker runs a connector inside a CLI command. Configurations are in memory, offsets are
+    /// in a topic, and group membership selects the one process that runs it.
     Embedded,
 }
 
-/// A Connect worker's complete configuration: its mode, settings, plugins, allowed file paths and local Schema Registry.
+/// A Connect worker's complete configuration: its mode, settings, plugins, allowed file paths and
+/// local Schema Registry.
 pub(crate) struct WorkerConfig {
     pub mode: Mode,
     pub settings: Settings,
@@ -94,8 +99,8 @@ pub(crate) struct WorkerConfig {
 }
 
 impl WorkerConfig {
-    /// Creates the worker configuration. In service mode, connectors may access files in `default_directory` unless `allowed.paths` is
-    /// set.
+    /// Creates the worker configuration. In service mode, connectors may access files in
+    /// `default_directory` unless `allowed.paths` is set.
     pub(crate) fn new(
         mode: Mode,
         settings: Settings,
@@ -104,9 +109,10 @@ impl WorkerConfig {
     ) -> Self {
         let paths = |name| settings.list(name).iter().map(PathBuf::from).collect();
         let files = match (settings.is_null("allowed.paths"), mode) {
-            (false, _) => {
-                FileAccess::Restricted { allowed: paths("allowed.paths"), denied: paths("denied.paths") }
-            }
+            (false, _) => FileAccess::Restricted {
+                allowed: paths("allowed.paths"),
+                denied: paths("denied.paths"),
+            },
             (true, Mode::Service) => FileAccess::Restricted {
                 allowed: Vec::from_iter(default_directory),
                 denied: paths("denied.paths"),
@@ -125,7 +131,8 @@ impl WorkerConfig {
         self.files != FileAccess::Unrestricted
     }
 
-    /// Whether the worker runs in distributed mode, in which connector configurations and statuses are stored in Kafka topics.
+    /// Whether the worker runs in distributed mode, in which connector configurations and statuses
+    /// are stored in Kafka topics.
     pub(crate) fn is_distributed(&self) -> bool {
         matches!(self.mode, Mode::Service | Mode::Distributed)
     }
@@ -135,7 +142,8 @@ impl WorkerConfig {
             && self.text("exactly.once.source.support").eq_ignore_ascii_case("enabled")
     }
 
-    /// The transactional id that serializes writes to the config topic, if the worker may use transactions.
+    /// The transactional id that serializes writes to the config topic, if the worker may use
+    /// transactions.
     pub(crate) fn config_transactional_id(&self) -> Option<String> {
         let is_disabled = self.text("exactly.once.source.support").eq_ignore_ascii_case("disabled");
         (!is_disabled).then(|| format!("connect-cluster-{}", self.text("group.id")))
@@ -161,8 +169,9 @@ impl WorkerConfig {
             }
             let classes: Vec<_> = self.plugins.iter().map(class).collect();
             ConnectError::config(format!(
-                "Failed to find any class that implements Connector and which name matches {name}, available connectors are: {}. \
-                 A Java plugin can run beside them: set plugin.path and headwater.connect.kafka.libs (docs/connectors/java-plugins.md).",
+                "Failed to find any class that implements Connector and which name matches {name}, \
+                 available connectors are: {}. A Java plugin can run beside them: set plugin.path \
+                 and headwater.connect.kafka.libs (docs/connectors/java-plugins.md).",
                 classes.join(", ")
             ))
         })

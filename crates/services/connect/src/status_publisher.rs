@@ -1,7 +1,8 @@
 //! Writes the statuses of this worker's connectors and tasks to the status topic.
 //!
-//! The publisher periodically compares this worker's connector and task states with the status topic, and writes those that differ. This
-//! repairs a status that was lost, or overwritten by a task's previous worker.
+//! The publisher periodically compares this worker's connector and task states with the status
+//! topic, and writes those that differ. This repairs a status that was lost, or overwritten by a
+//! task's previous worker.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,10 +24,11 @@ const DETAILS_INTERVAL: Duration = Duration::from_secs(3);
 
 pub(crate) struct Publisher<'a> {
     worker: &'a Worker,
-    /// The connectors and tasks that have run on this worker, with the time of their last status write.
+    /// The connectors and tasks that have run on this worker, with the time of their last status
+    /// write.
     published: BTreeMap<Subject, Instant>,
-    /// For each stored status whose connector or task no longer exists, the time at which this was first noticed. Used only on the
-    /// leader.
+    /// For each stored status whose connector or task no longer exists, the time at which this was
+    /// first noticed. Used only on the leader.
     obsolete_since: BTreeMap<Subject, Instant>,
 }
 
@@ -65,8 +67,9 @@ impl<'a> Publisher<'a> {
 
     fn changed(&mut self, subject: &Subject, status: Status) -> Option<LogEntry> {
         let written = self.published.entry(subject.clone()).or_insert_with(Instant::now);
-        let main_fields =
-            |it: &Status| (it.state, it.trace.clone(), it.worker_id.clone(), it.details.retrying.clone());
+        let main_fields = |it: &Status| {
+            (it.state, it.trace.clone(), it.worker_id.clone(), it.details.retrying.clone())
+        };
         let is_due = self.worker.statuses.read(|stored| match stored.statuses.get(subject) {
             Some(stored) if main_fields(stored) == main_fields(&status) => {
                 stored.details != status.details && written.elapsed() >= DETAILS_INTERVAL
@@ -79,13 +82,19 @@ impl<'a> Publisher<'a> {
         })
     }
 
-    /// Status records for connectors and tasks that left this worker and have no new owner yet: UNASSIGNED, or a tombstone if deleted.
+    /// Status records for connectors and tasks that left this worker and have no new owner yet:
+    /// UNASSIGNED, or a tombstone if deleted.
     fn released(&self, local: &BTreeMap<Subject, Arc<LiveStatus>>) -> Vec<LogEntry> {
         let gone = self.published.keys().filter(|subject| !local.contains_key(subject));
         let unassigned = |subject: &Subject| {
-            let stored = self.worker.statuses.read(|stored| stored.statuses.get(subject).cloned())?;
-            let status =
-                Status { state: RunState::Unassigned, trace: None, details: RunDetails::default(), ..stored };
+            let stored =
+                self.worker.statuses.read(|stored| stored.statuses.get(subject).cloned())?;
+            let status = Status {
+                state: RunState::Unassigned,
+                trace: None,
+                details: RunDetails::default(),
+                ..stored
+            };
             let entry = if self.worker.exists(subject) {
                 status_entry(subject, &status)
             } else {
@@ -108,21 +117,26 @@ impl<'a> Publisher<'a> {
             .collect()
     }
 
-    /// Builds status topic tombstones for connectors and tasks that no longer exist. A status is deleted only after a grace period, so
-    /// that the worker that ran the task can first stop it and publish its final status.
+    /// Builds status topic tombstones for connectors and tasks that no longer exist. A status is
+    /// deleted only after a grace period, so that the worker that ran the task can first stop it
+    /// and publish its final status.
     fn obsolete(&mut self) -> Vec<LogEntry> {
         let (subjects, connectors): (Vec<_>, Vec<_>) = self.worker.statuses.read(|stored| {
             (stored.statuses.keys().cloned().collect(), stored.topics.keys().cloned().collect())
         });
-        let since =
-            |subject: &Subject| self.obsolete_since.get(subject).copied().unwrap_or_else(Instant::now);
+        let since = |subject: &Subject| {
+            self.obsolete_since.get(subject).copied().unwrap_or_else(Instant::now)
+        };
         let gone = subjects.iter().filter(|subject| !self.worker.exists(subject));
         self.obsolete_since = gone.map(|subject| (subject.clone(), since(subject))).collect();
-        let grace = self.worker.config.settings.millis("task.shutdown.graceful.timeout.ms") + ROUND_INTERVAL;
+        let grace = self.worker.config.settings.millis("task.shutdown.graceful.timeout.ms")
+            + ROUND_INTERVAL;
         let overdue = self.obsolete_since.iter().filter(|(_, since)| since.elapsed() >= grace);
-        let mut entries: Vec<_> = overdue.map(|(subject, _)| LogEntry::delete(subject.key())).collect();
-        for name in
-            connectors.into_iter().filter(|name| !self.worker.exists(&Subject::Connector(name.clone())))
+        let mut entries: Vec<_> =
+            overdue.map(|(subject, _)| LogEntry::delete(subject.key())).collect();
+        for name in connectors
+            .into_iter()
+            .filter(|name| !self.worker.exists(&Subject::Connector(name.clone())))
         {
             entries.extend(self.worker.statuses.read(|stored| stored.topic_deletions(&name)));
         }

@@ -16,13 +16,15 @@ use crate::store::offsets::{ConnectorOffsets, OffsetStore};
 use crate::store::statuses::{RunState, Status, Statuses, Subject};
 use crate::store::{self, Table, TaskId, startup};
 
-/// The result of the last Connect rebalance for this worker: its tasks, the generation and the leader.
+/// The result of the last Connect rebalance for this worker: its tasks, the generation and the
+/// leader.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Assignment {
     /// Incremented whenever the assignment changes.
     pub epoch: u64,
     pub generation: i32,
-    /// Whether the worker is a member of the Connect group; false before the first rebalance and after the membership was lost.
+    /// Whether the worker is a member of the Connect group; false before the first rebalance and
+    /// after the membership was lost.
     pub is_member: bool,
     pub is_leader: bool,
     /// The URL of the leader's REST API.
@@ -42,7 +44,8 @@ pub(crate) struct Worker {
     pub url: String,
     pub base: BaseConfig,
     pub admin: SharedAdmin,
-    /// A separate thread for the tasks' producers and consumers, so that their load does not delay the worker's heartbeats.
+    /// A separate thread for the tasks' producers and consumers, so that their load does not delay
+    /// the worker's heartbeats.
     pub task_thread: ClientThread,
     pub configs: ConfigStore,
     pub statuses: Table<Statuses>,
@@ -54,12 +57,21 @@ pub(crate) struct Worker {
 }
 
 impl Worker {
-    /// Opens the worker's config, offset and status stores, creating their topics if they do not exist.
-    pub(crate) async fn open(config: Arc<WorkerConfig>, base: BaseConfig, id: String) -> Result<Self> {
-        let topic = |kind| store::topic(&base, &config, kind, config.text(&format!("{kind}.storage.topic")));
+    /// Opens the worker's config, offset and status stores, creating their topics if they do not
+    /// exist.
+    pub(crate) async fn open(
+        config: Arc<WorkerConfig>,
+        base: BaseConfig,
+        id: String,
+    ) -> Result<Self> {
+        let topic = |kind| {
+            store::topic(&base, &config, kind, config.text(&format!("{kind}.storage.topic")))
+        };
         let admin = base.admin().client_id("headwater-connect").build().map_err(connect_error)?;
         let offsets = Arc::new(match config.mode {
-            Mode::Standalone => OffsetStore::in_file(config.text("offset.storage.file.filename").into())?,
+            Mode::Standalone => {
+                OffsetStore::in_file(config.text("offset.storage.file.filename").into())?
+            }
             _ => OffsetStore::in_topic(config.text("offset.storage.topic"), topic("offset")),
         });
         startup::prepare_offsets(&offsets, &admin).await?;
@@ -71,8 +83,9 @@ impl Worker {
             .map_err(connect_error)?,
             false => (Table::in_memory(), Table::in_memory()),
         };
-        let task_thread = ClientThread::start("clients-tasks")
-            .map_err(|error| ConnectError::fatal(format!("no thread: {error}")).with_source(error))?;
+        let task_thread = ClientThread::start("clients-tasks").map_err(|error| {
+            ConnectError::fatal(format!("no thread: {error}")).with_source(error)
+        })?;
         let worker = Self {
             id,
             url: String::new(),
@@ -95,8 +108,8 @@ impl Worker {
         Ok(worker)
     }
 
-    /// Whether this worker generates the connectors' task configurations: in distributed mode only the group leader does, otherwise every
-    /// worker generates its own.
+    /// Whether this worker generates the connectors' task configurations: in distributed mode only
+    /// the group leader does, otherwise every worker generates its own.
     pub(crate) fn is_leader(&self) -> bool {
         !self.config.is_distributed() || self.assignment.borrow().is_leader
     }
@@ -117,13 +130,16 @@ impl Worker {
         })
     }
 
-    /// The latest status of a connector or task that this worker knows; UNASSIGNED if it knows none.
+    /// The latest status of a connector or task that this worker knows; UNASSIGNED if it knows
+    /// none.
     pub(crate) fn status(&self, subject: &Subject) -> Status {
         if let Some(live) = self.local.get(subject) {
             return self.snapshot(&live);
         }
-        let stored = self.statuses.read(|stored| stored.statuses.get(subject).cloned()).unwrap_or_default();
-        // Report a lost worker's tasks as UNASSIGNED, because a killed worker cannot write that status itself.
+        let stored =
+            self.statuses.read(|stored| stored.statuses.get(subject).cloned()).unwrap_or_default();
+        // Report a lost worker's tasks as UNASSIGNED, because a killed worker cannot write that
+        // status itself.
         let is_waiting =
             matches!(subject, Subject::Task(id) if self.assignment.borrow().waiting.contains(id));
         if is_waiting { Status { state: RunState::Unassigned, ..stored } } else { stored }
@@ -135,7 +151,8 @@ impl Worker {
         live.snapshot(&self.id, generation)
     }
 
-    /// Whether any task of the connector is running or still stopping. Tasks on other workers are judged by their reported status.
+    /// Whether any task of the connector is running or still stopping. Tasks on other workers are
+    /// judged by their reported status.
     pub(crate) fn has_active_tasks(&self, connector: &str) -> bool {
         let is_active = |(subject, status): (&Subject, &Status)| {
             matches!(subject, Subject::Task(id) if id.connector == connector)
@@ -159,10 +176,13 @@ impl Worker {
             .map_err(connect_error)
     }
 
-    pub(crate) fn connector_offsets(&self, connector: &ConnectorConfig) -> Result<ConnectorOffsets> {
+    pub(crate) fn connector_offsets(
+        &self,
+        connector: &ConnectorConfig,
+    ) -> Result<ConnectorOffsets> {
         let of_worker = Arc::clone(&self.offsets);
-        // With exactly-once support, store the offsets in the cluster that the producer writes to, because a transaction cannot span
-        // clusters.
+        // With exactly-once support, store the offsets in the cluster that the producer writes to,
+        // because a transaction cannot span clusters.
         let is_remote = self.config.is_exactly_once()
             && connector.overrides("producer").contains_key("bootstrap.servers");
         let topic = connector.source.offsets_topic.as_deref().unwrap_or(of_worker.topic());
@@ -171,7 +191,9 @@ impl Worker {
             let ClientSettings { base, mut overrides } =
                 ClientSettings::new(&self.base, &self.config, connector, "producer")?;
             overrides.retain(|key, _| {
-                ["bootstrap.", "security.", "sasl.", "ssl."].iter().any(|prefix| key.starts_with(prefix))
+                ["bootstrap.", "security.", "sasl.", "ssl."]
+                    .iter()
+                    .any(|prefix| key.starts_with(prefix))
             });
             let log = store::topic(&base, &self.config, "offset", topic).set_all(&overrides);
             own = Some(OffsetStore::in_topic(topic, log));

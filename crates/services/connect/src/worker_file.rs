@@ -1,8 +1,8 @@
-//! `connect-standalone` and `connect-distributed`: runs a Connect worker in its own process, configured by a Kafka worker properties
-//! file.
+//! `connect-standalone` and `connect-distributed`: runs a Connect worker in its own process,
+//! configured by a Kafka worker properties file.
 //!
-//! A worker file is rejected if it enables an access restriction that Headwater does not implement. Other unknown settings only cause a
-//! warning.
+//! A worker file is rejected if it enables an access restriction that Headwater does not implement.
+//! Other unknown settings only cause a warning.
 
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -22,21 +22,24 @@ use crate::settings::{Mode, ROWS, WorkerConfig};
 use crate::store::offsets::OffsetStore;
 use crate::{CONNECT, group, java, rest};
 
-/// The timeout of the startup check for Java workers in the Connect group. If it expires, the worker starts anyway and detects them when
-/// it joins the group.
+/// The timeout of the startup check for Java workers in the Connect group. If it expires, the
+/// worker starts anyway and detects them when it joins the group.
 const GROUP_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The Connect worker settings that restrict access, each with the value that disables the restriction.
+/// The Connect worker settings that restrict access, each with the value that disables the
+/// restriction.
 const RESTRICTIONS: [(&str, &str); 5] = [
     ("rest.extension.classes", ""),
-    // This setting restricts access, because Confluent's Connect worker uses it to install REST API authentication.
+    // This setting restricts access, because Confluent's Connect worker uses it to install REST API
+    // authentication.
     ("rest.servlet.initializor.classes", ""),
     ("ssl.client.auth", "none"),
     ("listeners.https.ssl.client.auth", "none"),
     ("admin.listeners", "\0"),
 ];
 
-/// The connectors of this process's only worker. [`serve`] sets them, because a service's `start` cannot capture a value.
+/// The connectors of this process's only worker. [`serve`] sets them, because a service's `start`
+/// cannot capture a value.
 static PLUGINS: OnceLock<&[Plugin]> = OnceLock::new();
 
 static STANDALONE: Service = Service {
@@ -65,14 +68,17 @@ pub fn run_standalone(
     for (index, connector) in connectors.iter().enumerate() {
         let name = &connector.name;
         if !java::is_enabled(&config) || java::foreign_class(&config, &connector.config).is_none() {
-            ConnectorConfig::read(&config, &connector.config)
-                .map_err(|error| error.context(format_args!("Failed to create connector {name}")))?;
+            ConnectorConfig::read(&config, &connector.config).map_err(|error| {
+                error.context(format_args!("Failed to create connector {name}"))
+            })?;
         }
         if connectors[..index].iter().any(|earlier| earlier.name == *name) {
             return Err(ConnectError::config(format!("Connector {name} already exists")));
         }
     }
-    options.settings.insert("initial.connectors".to_owned(), serde_json::json!(connectors).to_string());
+    options
+        .settings
+        .insert("initial.connectors".to_owned(), serde_json::json!(connectors).to_string());
     serve(plugins, &STANDALONE, &options)
 }
 
@@ -86,8 +92,11 @@ pub fn run_distributed(plugins: &'static [Plugin], file: Properties) -> Result<(
     let find_java_workers = async |runtime| {
         let thread = headwater_client::shared::ClientThread::on(&runtime);
         let builder = BaseConfig::from_properties(&options.client)?.admin().thread(&thread);
-        let admin = builder.timeout(GROUP_CHECK_TIMEOUT).request_timeout(GROUP_CHECK_TIMEOUT).build()?;
-        Ok::<_, headwater_client::Error>(group::find_java_workers(&admin, config.text("group.id")).await)
+        let admin =
+            builder.timeout(GROUP_CHECK_TIMEOUT).request_timeout(GROUP_CHECK_TIMEOUT).build()?;
+        Ok::<_, headwater_client::Error>(
+            group::find_java_workers(&admin, config.text("group.id")).await,
+        )
     };
     match headwater_client::run(find_java_workers).map_err(connect_error)? {
         Some(message) => Err(ConnectError::fatal(message)),
@@ -103,7 +112,8 @@ fn check(plugins: &'static [Plugin], options: &Options, mode: Mode) -> Result<Wo
     if has_java {
         java::class_path(&config)?;
     }
-    // Validate the default converters. If Java plugins are configured, skip unknown classes, which may be among those plugins.
+    // Validate the default converters. If Java plugins are configured, skip unknown classes, which
+    // may be among those plugins.
     for part in Part::ALL
         .into_iter()
         .filter(|part| !has_java || Class::find(config.text(part.setting()), *part).is_some())
@@ -120,19 +130,23 @@ fn serve(plugins: &'static [Plugin], service: &'static Service, options: &Option
         tracing::warn!("{key} has no effect");
     }
     let listeners = Listeners::bind(&config).map_err(start_error)?;
-    headwater_host::run_until_signal(&config, listeners, |url| tracing::info!(url, "Kafka Connect started"))
-        .map_err(start_error)
+    headwater_host::run_until_signal(&config, listeners, |url| {
+        tracing::info!(url, "Kafka Connect started")
+    })
+    .map_err(start_error)
 }
 
 fn start_error(error: StartError) -> ConnectError {
-    let kind = if matches!(error, StartError::Io { .. }) { ErrorKind::Fatal } else { ErrorKind::Config };
+    let kind =
+        if matches!(error, StartError::Io { .. }) { ErrorKind::Fatal } else { ErrorKind::Config };
     ConnectError::from_source(kind, error)
 }
 
-/// Translates a Kafka Connect worker properties file into the settings of the service host and its clients, applying Kafka's defaults.
+/// Translates a Kafka Connect worker properties file into the settings of the service host and its
+/// clients, applying Kafka's defaults.
 fn translate(file: Properties, mode: Mode) -> Result<Options> {
-    let (mut file, unresolved) =
-        providers::resolve(&file).map_err(|error| ConnectError::from_source(ErrorKind::Config, error))?;
+    let (mut file, unresolved) = providers::resolve(&file)
+        .map_err(|error| ConnectError::from_source(ErrorKind::Config, error))?;
     unresolved.iter().for_each(|warning| tracing::warn!("{warning}"));
     file.values_mut().for_each(|value| *value = value.trim().to_owned());
     let restricts = |(key, value): &(&String, &String)| {
@@ -140,7 +154,8 @@ fn translate(file: Properties, mode: Mode) -> Result<Options> {
     };
     if let Some((key, _)) = file.iter().find(restricts) {
         return Err(ConnectError::config(format!(
-            "This worker would not enforce {key}. It authorizes by the cluster's users and ACLs; see docs/connectors/connect.md."
+            "This worker would not enforce {key}. It authorizes by the cluster's users and ACLs; \
+             see docs/connectors/connect.md."
         )));
     }
     let storage: &[&str] = match mode {
@@ -164,10 +179,9 @@ fn translate(file: Properties, mode: Mode) -> Result<Options> {
     ]);
     listen(&mut file, &mut settings)?;
     let client = file.extract_if(.., |key, _| is_client_setting(key)).collect();
-    settings.extend(
-        file.into_iter()
-            .map(|(key, value)| (key.strip_prefix("headwater.connect.").unwrap_or(&key).to_owned(), value)),
-    );
+    settings.extend(file.into_iter().map(|(key, value)| {
+        (key.strip_prefix("headwater.connect.").unwrap_or(&key).to_owned(), value)
+    }));
     Ok(Options { names: vec![CONNECT.name.to_owned()], settings, client })
 }
 
@@ -188,11 +202,12 @@ pub(crate) fn is_client_setting(key: &str) -> bool {
     STARTS.iter().any(|start| key.starts_with(start))
 }
 
-/// Translates `listeners` into the service host's settings. The default is the loopback address, whereas Kafka listens on every
-/// interface.
+/// Translates `listeners` into the service host's settings. The default is the loopback address,
+/// whereas Kafka listens on every interface.
 fn listen(file: &mut Properties, settings: &mut Properties) -> Result<()> {
-    let mut set =
-        |name: &str, value: &str| settings.insert(format!("headwater.services.{name}"), value.to_owned());
+    let mut set = |name: &str, value: &str| {
+        settings.insert(format!("headwater.services.{name}"), value.to_owned())
+    };
     let listener = file
         .remove("listeners")
         .filter(|it| !it.is_empty())
@@ -216,7 +231,8 @@ fn listen(file: &mut Properties, settings: &mut Properties) -> Result<()> {
     match scheme.to_ascii_lowercase().as_str() {
         "http" => Ok(()),
         "https" => {
-            let own: Properties = file.extract_if(.., |key, _| key.starts_with("listeners.https.")).collect();
+            let own: Properties =
+                file.extract_if(.., |key, _| key.starts_with("listeners.https.")).collect();
             // As in Kafka, the listener uses the clients' key store unless it has its own.
             let stores = if own.is_empty() { &*file } else { &own }
                 .iter()
@@ -225,8 +241,9 @@ fn listen(file: &mut Properties, settings: &mut Properties) -> Result<()> {
                 .filter(|(key, _)| key.starts_with("ssl.keystore.") || *key == "ssl.key.password")
                 .collect();
             stores.iter().for_each(|(key, value)| drop(set(key, value)));
-            let has_key =
-                stores.iter().any(|(key, _)| ["ssl.keystore.location", "ssl.keystore.key"].contains(key));
+            let has_key = stores
+                .iter()
+                .any(|(key, _)| ["ssl.keystore.location", "ssl.keystore.key"].contains(key));
             has_key.then_some(()).ok_or_else(|| {
                 ConnectError::config(format!(
                     "listeners={listener} needs listeners.https.ssl.keystore.location"
@@ -242,8 +259,8 @@ mod tests {
     use super::*;
 
     fn translated(text: &str) -> Result<Options> {
-        let required =
-            "bootstrap.servers=a:1\nkey.converter=K\nvalue.converter=V\noffset.storage.file.filename=f\n";
+        let required = "bootstrap.servers=a:1\nkey.converter=K\nvalue.converter=V\n\
+                        offset.storage.file.filename=f\n";
         translate(
             headwater_base::properties::parse(&format!("{required}{text}")).expect("properties"),
             Mode::Standalone,
@@ -252,7 +269,8 @@ mod tests {
 
     #[test]
     fn kafkas_settings_become_those_of_the_host_and_its_clients() {
-        let text = "listeners=HTTPS://:8443\nlisteners.https.ssl.keystore.location=k\nssl.keystore.location=c\nrest.advertised.host.name=w";
+        let text = "listeners=HTTPS://:8443\nlisteners.https.ssl.keystore.location=k\n\
+                    ssl.keystore.location=c\nrest.advertised.host.name=w";
         let options = translated(text).expect("options");
         let host = ["listener", "advertised.listener", "ssl.keystore.location"]
             .map(|key| options.settings[&format!("headwater.services.{key}")].as_str());

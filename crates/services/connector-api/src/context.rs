@@ -1,4 +1,5 @@
-//! The context through which a connector and its tasks access allowed files, and report progress, gauges and warnings to the worker.
+//! The context through which a connector and its tasks access allowed files, and report progress,
+//! gauges and warnings to the worker.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -15,7 +16,8 @@ use crate::warnings::{Kind, Warnings};
 pub struct Progress {
     /// The work in progress, such as `snapshot of public.orders`.
     pub description: String,
-    /// The number of rows or records that a long-running job, such as a snapshot, has processed so far.
+    /// The number of rows or records that a long-running job, such as a snapshot, has processed so
+    /// far.
     pub done: u64,
     /// The estimated total number of rows or records.
     pub total: Option<u64>,
@@ -71,8 +73,8 @@ impl Context {
         self.task
     }
 
-    /// Checks a path and returns the one to open. Call it in `validate`, and again before opening any file that a setting
-    /// names or that was found in a directory.
+    /// Checks a path and returns the one to open. Call it in `validate`, and again before opening
+    /// any file that a setting names or that was found in a directory.
     ///
     /// # Errors
     /// An error that names the allowed directories.
@@ -82,8 +84,8 @@ impl Context {
         })
     }
 
-    /// The first error that [`Self::allowed_path`] returned, which lets the worker distinguish a forbidden file path from other
-    /// validation problems.
+    /// The first error that [`Self::allowed_path`] returned, which lets the worker distinguish a
+    /// forbidden file path from other validation problems.
     #[must_use]
     pub fn path_refusal(&self) -> Option<&str> {
         self.path_refusal.get().map(String::as_str)
@@ -99,8 +101,8 @@ impl Context {
         self.lock().gauges.insert(name, value);
     }
 
-    /// Adds `amount` to one of the task's gauge metrics. A gauge starts at zero, and keeps its value when the task is retried after an
-    /// outage.
+    /// Adds `amount` to one of the task's gauge metrics. A gauge starts at zero, and keeps its
+    /// value when the task is retried after an outage.
     pub fn add_to_gauge(&self, name: &'static str, amount: i64) {
         *self.lock().gauges.entry(name).or_default() += amount;
     }
@@ -110,27 +112,31 @@ impl Context {
         self.warnings().add(Kind::Other, message.into());
     }
 
-    /// Warns, like [`Self::warn`], that data may be missing from the destination. The status shows these warnings first, and others never
-    /// displace them.
+    /// Warns, like [`Self::warn`], that data may be missing from the destination. The status shows
+    /// these warnings first, and others never displace them.
     pub fn warn_of_gap(&self, message: impl Into<String>) {
         self.warnings().add(Kind::Gap, message.into());
     }
 
-    /// Warns that a sink has skipped `record`, and names its topic, partition and offset. These warnings never displace other ones.
+    /// Warns that a sink has skipped `record`, and names its topic, partition and offset. These
+    /// warnings never displace other ones.
     pub fn warn_of_skipped_record(&self, record: &SinkRecord, reason: &str) {
-        let (offset, topic, partition) = (record.offset, &record.partition.topic, record.partition.index);
-        let message = format!("The record at offset {offset} of {topic}-{partition} was skipped. {reason}");
+        let (offset, topic, partition) =
+            (record.offset, &record.partition.topic, record.partition.index);
+        let message =
+            format!("The record at offset {offset} of {topic}-{partition} was skipped. {reason}");
         self.warnings().add(Kind::SkippedRecord, message);
     }
 
-    /// Takes the connector's warnings since the last call, for the worker to log. Includes warnings that did not fit into the status.
+    /// Takes the connector's warnings since the last call, for the worker to log. Includes warnings
+    /// that did not fit into the status.
     #[must_use]
     pub fn take_unlogged_warnings(&self) -> Vec<String> {
         self.warnings().take_unlogged()
     }
 
-    /// Reports an outage that the task retries by itself; `None` after the failed step has succeeded. The worker shows it in the
-    /// status and applies `errors.retry.timeout`.
+    /// Reports an outage that the task retries by itself; `None` after the failed step has
+    /// succeeded. The worker shows it in the status and applies `errors.retry.timeout`.
     pub fn set_retrying(&self, cause: Option<ConnectError>) {
         *self.retrying.lock().unwrap_or_else(PoisonError::into_inner) = cause;
     }

@@ -9,14 +9,14 @@ use headwater_connect_data::{ConfigProblem, FromSetting, Named, RawValue};
 
 use crate::context::Context;
 
-/// A file path from a connector setting. It can be converted to a `Path` only by checking that it is within the worker's allowed
-/// directories.
+/// A file path from a connector setting. It can be converted to a `Path` only by checking that it
+/// is within the worker's allowed directories.
 #[derive(Clone, Debug)]
 pub struct FilePath(Named<String>);
 
 impl FilePath {
-    /// Resolves the path and checks that connectors are allowed to access it. Call this before each use, because a symbolic link can
-    /// change.
+    /// Resolves the path and checks that connectors are allowed to access it. Call this before each
+    /// use, because a symbolic link can change.
     ///
     /// # Errors
     /// The path is outside the allowed directories.
@@ -31,15 +31,19 @@ impl FilePath {
     pub fn read(&self, context: &Context, max_bytes: u64) -> Result<Vec<u8>, ConfigProblem> {
         let path = self.resolve(context)?;
         let mut bytes = Vec::new();
-        // Check that the path is a regular file before opening it, because opening a pipe could block forever.
-        let read =
-            path.metadata().and_then(|metadata| match metadata.is_file() && metadata.len() <= max_bytes {
+        // Check that the path is a regular file before opening it, because opening a pipe could
+        // block forever.
+        let read = path.metadata().and_then(|metadata| {
+            match metadata.is_file() && metadata.len() <= max_bytes {
                 true => File::open(&path)?.take(max_bytes).read_to_end(&mut bytes),
-                false => {
-                    Err(io::Error::other(format!("it is not a regular file of at most {max_bytes} bytes")))
-                }
-            });
-        read.map_err(|error| self.invalid(format_args!("cannot read {}: {error}", path.display())))?;
+                false => Err(io::Error::other(format!(
+                    "it is not a regular file of at most {max_bytes} bytes"
+                ))),
+            }
+        });
+        read.map_err(|error| {
+            self.invalid(format_args!("cannot read {}: {error}", path.display()))
+        })?;
         Ok(bytes)
     }
 

@@ -1,17 +1,22 @@
 //! The traits that a source or sink connector implements.
 //!
-//! A connector is a unit struct that implements [`Connector`] and either [`SourceConnector`] or [`SinkConnector`], each under
-//! `#[async_trait]`, and a [`Plugin`] row in the worker's table. It moves records between an external system and the worker.
+//! A connector is a unit struct that implements [`Connector`] and either [`SourceConnector`] or
+//! [`SinkConnector`], each under `#[async_trait]`, and a [`Plugin`] row in the worker's table. It
+//! moves records between an external system and the worker.
 //!
-//! The worker does the rest: converters, transforms, pipelining, back-pressure, offsets, transactions, error tolerance and the
-//! dead-letter queue. A connector need not reconnect or retry either: it returns [`ConnectError::retriable`], and the worker
-//! drops the task, waits, and starts a new one from the stored offsets, without a time limit. Any other error fails the task.
-//! A task for which a restart is costly may retry by itself, and then calls [`Context::set_retrying`].
+//! The worker does the rest: converters, transforms, pipelining, back-pressure, offsets,
+//! transactions, error tolerance and the dead-letter queue. A connector need not reconnect or retry
+//! either: it returns [`ConnectError::retriable`], and the worker drops the task, waits, and starts
+//! a new one from the stored offsets, without a time limit. Any other error fails the task. A task
+//! for which a restart is costly may retry by itself, and then calls [`Context::set_retrying`].
 //!
 //! Invariants, which [`suite`] checks for every connector
-//! - A source that starts from the offsets of any batch skips nothing, and repeats nothing if it supports exactly once.
-//! - A sink reports records as durable only if they are. A bad record is reported and does not affect the others.
-//! - A connector does not block its thread, opens files only through [`Context::allowed_path`], and puts no password into a message.
+//! - A source that starts from the offsets of any batch skips nothing, and repeats nothing if it
+//!   supports exactly once.
+//! - A sink reports records as durable only if they are. A bad record is reported and does not
+//!   affect the others.
+//! - A connector does not block its thread, opens files only through [`Context::allowed_path`], and
+//!   puts no password into a message.
 //!
 //! This crate does not depend on Kafka clients, the worker, or any connector.
 

@@ -4,10 +4,12 @@ use std::fmt;
 
 use serde_json::Value;
 
-/// A source partition, such as `{"filename":"a.txt"}`, or an offset in one, such as `{"position":12}`.
+/// A source partition, such as `{"filename":"a.txt"}`, or an offset in one, such as
+/// `{"position":12}`.
 ///
-/// Equality ignores the order of the fields, but they are written in the order in which they were added. Java workers compare
-/// partitions as bytes, so add a partition's fields in the order in which the Java connector writes them.
+/// Equality ignores the order of the fields, but they are written in the order in which they were
+/// added. Java workers compare partitions as bytes, so add a partition's fields in the order in
+/// which the Java connector writes them.
 #[derive(Clone, Debug, Default)]
 pub struct Fields(Vec<(String, Value)>);
 
@@ -18,7 +20,8 @@ impl Fields {
         Self::default()
     }
 
-    /// Adds or replaces a field of this source partition or source offset. The value is a JSON string, number, boolean or null.
+    /// Adds or replaces a field of this source partition or source offset. The value is a JSON
+    /// string, number, boolean or null.
     #[must_use]
     pub fn with(mut self, name: &str, value: impl Into<Value>) -> Self {
         match self.0.iter_mut().find(|(existing, _)| existing == name) {
@@ -60,10 +63,13 @@ impl Fields {
     /// The fields of a JSON object; `None` for any other value.
     #[must_use]
     pub fn from_json(value: &Value) -> Option<Self> {
-        Some(Self(value.as_object()?.iter().map(|(name, value)| (name.clone(), value.clone())).collect()))
+        Some(Self(
+            value.as_object()?.iter().map(|(name, value)| (name.clone(), value.clone())).collect(),
+        ))
     }
 
-    /// Converts the source partition or offset to a JSON object, which may reorder its fields. `Display` keeps their order.
+    /// Converts the source partition or offset to a JSON object, which may reorder its fields.
+    /// `Display` keeps their order.
     #[must_use]
     pub fn to_json(&self) -> Value {
         Value::Object(self.0.iter().cloned().collect())
@@ -80,7 +86,8 @@ impl Fields {
 
 impl PartialEq for Fields {
     fn eq(&self, other: &Self) -> bool {
-        self.0.len() == other.0.len() && self.iter().all(|(name, value)| other.get(name) == Some(value))
+        self.0.len() == other.0.len()
+            && self.iter().all(|(name, value)| other.get(name) == Some(value))
     }
 }
 

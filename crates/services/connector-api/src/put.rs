@@ -1,4 +1,5 @@
-//! The context of a sink task's `put` call, which gives the task its time limit and collects the results of individual records.
+//! The context of a sink task's `put` call, which gives the task its time limit and collects the
+//! results of individual records.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -15,7 +16,8 @@ use crate::sink::{Durable, Partition};
 /// An alias of [`PutContext`] for sinks that use it only to report bad records.
 pub type BadRecords = PutContext;
 
-/// The worker's services to a sink task during `put`: checking for a pause or stop request, and looking up end offsets.
+/// The worker's services to a sink task during `put`: checking for a pause or stop request, and
+/// looking up end offsets.
 #[async_trait]
 pub trait PutHost: fmt::Debug + Send + Sync {
     /// Whether the task is to pause or stop.
@@ -25,8 +27,8 @@ pub trait PutHost: fmt::Debug + Send + Sync {
     async fn end_offset(&self, partition: &Partition) -> Result<i64>;
 }
 
-/// The context of one call of a sink task's `put`: its deadline, and the records that the task has acknowledged or rejected. Indexes and
-/// counts refer to that call's records.
+/// The context of one call of a sink task's `put`: its deadline, and the records that the task has
+/// acknowledged or rejected. Indexes and counts refer to that call's records.
 #[derive(Debug, Default)]
 pub struct PutContext {
     is_tolerant: bool,
@@ -41,8 +43,8 @@ pub struct PutContext {
 
 /// The methods with which a sink reports bad records and its progress to the worker during `put`.
 impl PutContext {
-    /// Reports a record that the external system refuses. The worker logs it and writes it to the dead-letter queue. Never report a
-    /// record because of an outage.
+    /// Reports a record that the external system refuses. The worker logs it and writes it to the
+    /// dead-letter queue. Never report a record because of an outage.
     ///
     /// # Errors
     /// Bad records are not tolerated. Return the error from `put`.
@@ -51,34 +53,39 @@ impl PutContext {
         if self.is_tolerant { Ok(()) } else { Err(ConnectError::data(message.as_str())) }
     }
 
-    /// Queues a record for a reporter topic. The worker writes it before it commits the offset of the input record at `index`.
+    /// Queues a record for a reporter topic. The worker writes it before it commits the offset of
+    /// the input record at `index`.
     pub fn publish(&mut self, index: usize, record: ReporterRecord) {
         self.reporter_records.push((index, record));
     }
 
-    /// Declares that the first `count` records, and all records of earlier puts, are durable or reported as bad. The worker commits their
-    /// offsets even if this `put` fails.
+    /// Declares that the first `count` records, and all records of earlier puts, are durable or
+    /// reported as bad. The worker commits their offsets even if this `put` fails.
     pub fn acknowledge(&mut self, count: usize) {
         self.acknowledged = self.acknowledged.max(count);
     }
 
-    /// Whether the sink must end this `put` call with [`Self::defer`] instead of starting another request. The call's time limit applies
-    /// only after a record has been acknowledged, so that even a very slow destination makes progress.
+    /// Whether the sink must end this `put` call with [`Self::defer`] instead of starting another
+    /// request. The call's time limit applies only after a record has been acknowledged, so that
+    /// even a very slow destination makes progress.
     #[must_use]
     pub fn should_yield(&self) -> bool {
         let is_late = self.acknowledged > 0 && self.deadline.is_some_and(|it| Instant::now() >= it);
-        is_late || self.retry_at.is_some() || self.host.as_ref().is_some_and(|host| host.is_interrupted())
+        is_late
+            || self.retry_at.is_some()
+            || self.host.as_ref().is_some_and(|host| host.is_interrupted())
     }
 
-    /// The result of a `put` that ends early. The unacknowledged records are put again, unless their partitions are revoked.
+    /// The result of a `put` that ends early. The unacknowledged records are put again, unless
+    /// their partitions are revoked.
     #[must_use]
     pub fn defer(&mut self) -> Durable {
         self.is_deferred = true;
         Durable::Unchanged
     }
 
-    /// Waits `delay` before a retry. If that would exceed the `put`'s time budget, returns at once and leaves the wait to the worker;
-    /// [`Self::should_yield`] is then true.
+    /// Waits `delay` before a retry. If that would exceed the `put`'s time budget, returns at once
+    /// and leaves the wait to the worker; [`Self::should_yield`] is then true.
     pub async fn back_off(&mut self, delay: Duration) {
         let end = Instant::now() + delay;
         match self.deadline {
@@ -87,7 +94,8 @@ impl PutContext {
         }
     }
 
-    /// Requests a partition's current end offset from the brokers; `None` if the task is not running in a Connect worker.
+    /// Requests a partition's current end offset from the brokers; `None` if the task is not
+    /// running in a Connect worker.
     ///
     /// # Errors
     /// The brokers are not available.
@@ -99,7 +107,8 @@ impl PutContext {
 
 /// The methods with which the worker and tests set up a `PutContext` and read its results.
 impl PutContext {
-    /// Creates the context for a sink task's `put` call, without a time limit. `is_tolerant` is true for `errors.tolerance=all`.
+    /// Creates the context for a sink task's `put` call, without a time limit. `is_tolerant` is
+    /// true for `errors.tolerance=all`.
     #[must_use]
     pub fn new(is_tolerant: bool) -> Self {
         Self { is_tolerant, ..Self::default() }
@@ -122,7 +131,8 @@ impl PutContext {
         self.bad_records.iter().map(|(index, message)| (*index, message.as_str()))
     }
 
-    /// The reporter topic records queued by [`Self::publish`], each with the index of its sink record.
+    /// The reporter topic records queued by [`Self::publish`], each with the index of its sink
+    /// record.
     #[must_use]
     pub fn reporter_records(&self) -> &[(usize, ReporterRecord)] {
         &self.reporter_records

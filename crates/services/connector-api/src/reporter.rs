@@ -1,4 +1,5 @@
-//! Reporter topics, as in Confluent's sink connectors: Kafka topics to which a sink writes the external system's response to each record.
+//! Reporter topics, as in Confluent's sink connectors: Kafka topics to which a sink writes the
+//! external system's response to each record.
 
 use std::sync::Arc;
 
@@ -7,8 +8,8 @@ use headwater_connect_data::{choices, settings};
 
 use crate::problem::Problem;
 
-/// The maximum size of the response or error text in a reporter topic's record. Even with JSON escapes, text of this size fits into a
-/// record of the default maximum size.
+/// The maximum size of the response or error text in a reporter topic's record. Even with JSON
+/// escapes, text of this size fits into a record of the default maximum size.
 const MAX_TEXT_BYTES: usize = 128 << 10;
 const SERVERS: &str = "reporter.bootstrap.servers";
 
@@ -31,7 +32,8 @@ settings! {
         partitions: i32 = int("partitions").default(1).low();
         /// The replication factor with which the reporter topic is created.
         replication_factor: Option<i16> = short("replication.factor").low();
-        /// Whether the record values in the reporter topic are written as JSON strings or as plain text.
+        /// Whether the record values in the reporter topic are written as JSON strings or as plain
+        /// text.
         format: ValueFormat = string("value.format").default("json").low();
     }
 }
@@ -41,10 +43,14 @@ settings! {
     pub struct ReporterConfig {
         .group("Reporter");
         /// The result topic.
-        results: TopicConfig = TopicConfig::declaration("The topic for the responses to accepted records.")
+        results: TopicConfig = TopicConfig::declaration(
+            "The topic for the responses to accepted records."
+        )
             .prefixed("reporter.result.topic.");
         /// The error topic.
-        errors: TopicConfig = TopicConfig::declaration("The topic for the errors of refused records.")
+        errors: TopicConfig = TopicConfig::declaration(
+            "The topic for the errors of refused records."
+        )
             .prefixed("reporter.error.topic.");
         /// The connector's name.
         connector: String = external("name");
@@ -55,12 +61,13 @@ settings! {
 }
 
 impl ReporterConfig {
-    /// Returns a warning if bootstrap servers are configured for the reporter topics. They are ignored, because those topics are always
-    /// in the worker's cluster.
+    /// Returns a warning if bootstrap servers are configured for the reporter topics. They are
+    /// ignored, because those topics are always in the worker's cluster.
     #[must_use]
     pub fn cluster_warning(&self) -> Option<Problem> {
         let message = format!(
-            "{SERVERS} is ignored: reporter topics are in the worker's cluster, and only those that are named are written."
+            "{SERVERS} is ignored: reporter topics are in the worker's cluster, and only those \
+             that are named are written."
         );
         self.servers.as_ref().map(|_| Problem::warning(SERVERS, message))
     }
@@ -88,7 +95,8 @@ impl ReporterConfig {
     }
 }
 
-/// A topic to which a sink connector reports the outcome of each record: either the result topic or the error topic.
+/// A topic to which a sink connector reports the outcome of each record: either the result topic or
+/// the error topic.
 #[derive(Debug)]
 pub struct ReporterTopic {
     /// The reporter topic's name.
@@ -103,8 +111,8 @@ pub struct ReporterTopic {
 }
 
 impl ReporterTopic {
-    /// Builds a record for the reporter topic with `text` as its value. Text over the size limit is truncated, which the header
-    /// `truncated` indicates.
+    /// Builds a record for the reporter topic with `text` as its value. Text over the size limit is
+    /// truncated, which the header `truncated` indicates.
     #[must_use]
     pub fn record(self: &Arc<Self>, text: &[u8], status: Option<u16>) -> ReporterRecord {
         let mut headers = Vec::from_iter(status.map(|status| ("status_code", status.to_string())));
@@ -119,8 +127,8 @@ impl ReporterTopic {
     }
 }
 
-/// A record that a sink writes to a reporter topic to report the result for one consumed record. The worker adds the consumed record's
-/// key and origin.
+/// A record that a sink writes to a reporter topic to report the result for one consumed record.
+/// The worker adds the consumed record's key and origin.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ReporterRecord {

@@ -11,16 +11,17 @@ use crate::context::Context;
 use crate::put::PutContext;
 use crate::tables::SinkTables;
 
-/// A sink connector plugin. A connector that can run several tasks returns `max_tasks` configurations from [`Connector::task_configs`];
-/// the tasks share the partitions as a consumer group.
+/// A sink connector plugin. A connector that can run several tasks returns `max_tasks`
+/// configurations from [`Connector::task_configs`]; the tasks share the partitions as a consumer
+/// group.
 #[async_trait]
 pub trait SinkConnector: Connector {
-    /// Connects to the external system and returns a sink task. After an outage the worker calls this again, and redelivers the records
-    /// that were not yet stored durably.
+    /// Connects to the external system and returns a sink task. After an outage the worker calls
+    /// this again, and redelivers the records that were not yet stored durably.
     async fn start(&self, properties: &Properties, context: Context) -> Result<Box<dyn SinkTask>>;
 
-    /// Connects to the sink's database so that its tables can be verified against the topics. `None` if the connector does not support
-    /// verification.
+    /// Connects to the sink's database so that its tables can be verified against the topics.
+    /// `None` if the connector does not support verification.
     async fn tables(
         &self,
         _properties: &Properties,
@@ -33,24 +34,27 @@ pub trait SinkConnector: Connector {
 /// A running sink. The worker calls one method at a time. After an error it calls only `stop`.
 #[async_trait]
 pub trait SinkTask: Send {
-    /// Whether the sink needs the worker to pass it topic metadata through `set_topic`. Each such call costs a Metadata request.
+    /// Whether the sink needs the worker to pass it topic metadata through `set_topic`. Each such
+    /// call costs a Metadata request.
     fn needs_topics(&self) -> bool {
         false
     }
 
-    /// Gives the sink a topic's id and partition count. Called before a partition's first records after a rebalance, and when the
-    /// partition's offsets move backwards.
+    /// Gives the sink a topic's id and partition count. Called before a partition's first records
+    /// after a rebalance, and when the partition's offsets move backwards.
     fn set_topic(&mut self, _topic: TopicInfo) {}
 
-    /// Writes or buffers records, which are in order within each partition. A record that can never be written is reported through the
-    /// `PutContext` and skipped; all others must be written or [deferred](PutContext::defer).
+    /// Writes or buffers records, which are in order within each partition. A record that can never
+    /// be written is reported through the `PutContext` and skipped; all others must be written or
+    /// [deferred](PutContext::defer).
     ///
-    /// A sink that sends several requests [acknowledges](PutContext::acknowledge) its progress after each, and checks
-    /// [`PutContext::should_yield`] before the next.
+    /// A sink that sends several requests [acknowledges](PutContext::acknowledge) its progress
+    /// after each, and checks [`PutContext::should_yield`] before the next.
     async fn put(&mut self, records: &[SinkRecord], put: &mut PutContext) -> Result<Durable>;
 
-    /// Flushes buffered records before offsets are committed; not called if all records are already durable. With [`Flush::Final`], the
-    /// task must discard the records that it does not report as durable, because they will be redelivered to this or another task.
+    /// Flushes buffered records before offsets are committed; not called if all records are already
+    /// durable. With [`Flush::Final`], the task must discard the records that it does not report as
+    /// durable, because they will be redelivered to this or another task.
     async fn flush(&mut self, _flush: Flush) -> Result<Durable> {
         Ok(Durable::All)
     }
@@ -68,8 +72,8 @@ pub struct Partition {
     pub index: i32,
 }
 
-/// A consumed topic's name, id and partition count. A sink that relies on offsets needs them, because offsets restart when the topic is
-/// recreated.
+/// A consumed topic's name, id and partition count. A sink that relies on offsets needs them,
+/// because offsets restart when the topic is recreated.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopicInfo {
     /// The topic that is consumed, before any transform.
@@ -91,8 +95,8 @@ pub struct SinkRecord {
     pub offset: i64,
 }
 
-/// A sink task's report of which records are durable, meaning that they would survive a crash of the worker and of the external system.
-/// Only their offsets are committed.
+/// A sink task's report of which records are durable, meaning that they would survive a crash of
+/// the worker and of the external system. Only their offsets are committed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Durable {
     /// Every record that was put so far is durable.

@@ -11,11 +11,12 @@ use crate::offsets::{Fields, SourceOffsets};
 use crate::signals::{Signal, SignalTopic};
 use crate::tables::SourceTables;
 
-/// A source connector plugin: it starts tasks that read from an external system and return records for Kafka.
+/// A source connector plugin: it starts tasks that read from an external system and return records
+/// for Kafka.
 #[async_trait]
 pub trait SourceConnector: Connector {
-    /// Connects and returns a task that continues after `offsets`: all stored offsets of this connector. The worker calls it again
-    /// after an outage.
+    /// Connects and returns a task that continues after `offsets`: all stored offsets of this
+    /// connector. The worker calls it again after an outage.
     async fn start(
         &self,
         properties: &Properties,
@@ -23,29 +24,33 @@ pub trait SourceConnector: Connector {
         context: Context,
     ) -> Result<Box<dyn SourceTask>>;
 
-    /// Whether a task that restarts from the source offsets of any batch neither repeats nor skips records. This must be true for
-    /// `exactly.once.support=required`.
+    /// Whether a task that restarts from the source offsets of any batch neither repeats nor skips
+    /// records. This must be true for `exactly.once.support=required`.
     fn supports_exactly_once(&self, _properties: &Properties) -> bool {
         false
     }
 
-    /// Access to the source's tables, to compare them with their topics. `None` if the connector does not support that.
+    /// Access to the source's tables, to compare them with their topics. `None` if the connector
+    /// does not support that.
     fn tables(&self) -> Option<&dyn SourceTables> {
         None
     }
 
-    /// Whether the source's batches use [`Boundary::Continue`], as `transaction.boundary=connector` requires.
+    /// Whether the source's batches use [`Boundary::Continue`], as `transaction.boundary=connector`
+    /// requires.
     fn defines_transactions(&self, _properties: &Properties) -> bool {
         false
     }
 
-    /// Fields that are stored in offsets but omitted by the REST API, whose response must equal that of the Java connector.
+    /// Fields that are stored in offsets but omitted by the REST API, whose response must equal
+    /// that of the Java connector.
     fn hidden_offset_fields(&self) -> &'static [&'static str] {
         &[]
     }
 
-    /// Validates source offsets that a user wants to set while the connector is stopped; `None` resets a source partition. Returns true
-    /// if the connector has validated them and updated any offsets that the external system keeps.
+    /// Validates source offsets that a user wants to set while the connector is stopped; `None`
+    /// resets a source partition. Returns true if the connector has validated them and updated any
+    /// offsets that the external system keeps.
     async fn alter_offsets(
         &self,
         _properties: &Properties,
@@ -59,41 +64,48 @@ pub trait SourceConnector: Connector {
 /// A running source. The worker calls one method at a time. After an error it calls only `stop`.
 #[async_trait]
 pub trait SourceTask: Send {
-    /// The next records: at most a few thousand, and about a megabyte. If there are none, it waits for up to half a second and
-    /// returns an empty batch. The future is dropped only when the task is about to be stopped.
+    /// The next records: at most a few thousand, and about a megabyte. If there are none, it waits
+    /// for up to half a second and returns an empty batch. The future is dropped only when the task
+    /// is about to be stopped.
     async fn poll(&mut self) -> Result<SourceBatch>;
 
-    /// Notifies the task that these source offsets and all records before them are durable in Kafka, so the external system may discard
-    /// that data. The worker commits about once a second, and after every batch that has [`SourceBatch::confirm`].
+    /// Notifies the task that these source offsets and all records before them are durable in
+    /// Kafka, so the external system may discard that data. The worker commits about once a second,
+    /// and after every batch that has [`SourceBatch::confirm`].
     async fn committed(&mut self, _offsets: &SourceOffsets) -> Result<()> {
         Ok(())
     }
 
-    /// Called when some records of the last batch, which set [`SourceBatch::confirm`], could not be transformed, converted or written.
-    /// The batch's offsets were discarded and its transaction aborted; without transactions, its other records may have been written. The
-    /// next poll should return the records that still need to be sent.
+    /// Called when some records of the last batch, which set [`SourceBatch::confirm`], could not be
+    /// transformed, converted or written. The batch's offsets were discarded and its transaction
+    /// aborted; without transactions, its other records may have been written. The next poll should
+    /// return the records that still need to be sent.
     async fn rejected(&mut self, _failures: &[RecordFailure]) -> Result<()> {
         Ok(())
     }
 
-    /// Called about once a second while the worker does not poll, because the connector is paused or Kafka is slow.
+    /// Called about once a second while the worker does not poll, because the connector is paused
+    /// or Kafka is slow.
     async fn keep_alive(&mut self) -> Result<()> {
         Ok(())
     }
 
-    /// Returns the current end of the source database's change log, together with the server's identity. Every change that is visible to
-    /// queries precedes this position. If the task cannot determine it, it reports a warning and returns `None`.
+    /// Returns the current end of the source database's change log, together with the server's
+    /// identity. Every change that is visible to queries precedes this position. If the task cannot
+    /// determine it, it reports a warning and returns `None`.
     async fn end_position(&mut self) -> Result<Option<Fields>> {
         Ok(None)
     }
 
-    /// Whether the task has caught up with an [end position](Self::end_position): polls have returned all earlier changes, every returned
-    /// change is visible to database queries, and no snapshot or transaction is only partly returned.
+    /// Whether the task has caught up with an [end position](Self::end_position): polls have
+    /// returned all earlier changes, every returned change is visible to database queries, and no
+    /// snapshot or transaction is only partly returned.
     async fn has_reached(&mut self, _position: &Fields) -> Result<bool> {
         Ok(false)
     }
 
-    /// The task's signal topic, once the task can accept signals. The worker calls this before each poll until it returns `Some`.
+    /// The task's signal topic, once the task can accept signals. The worker calls this before each
+    /// poll until it returns `Some`.
     fn signal_topic(&self) -> Option<SignalTopic> {
         None
     }
@@ -106,22 +118,23 @@ pub trait SourceTask: Send {
     /// Closes connections in an orderly way. A task can also be dropped without this call.
     async fn stop(&mut self) {}
 
-    /// Returns an observer that is told the Kafka offsets of the task's written records, if the task needs them. The worker calls this
-    /// once, before the first poll.
+    /// Returns an observer that is told the Kafka offsets of the task's written records, if the
+    /// task needs them. The worker calls this once, before the first poll.
     fn write_observer(&mut self) -> Option<Box<dyn WriteObserver>> {
         None
     }
 }
 
-/// Receives the Kafka offsets at which a source task's records were written. It runs concurrently with the task, on the producer's thread
-/// instead of the tokio runtime.
+/// Receives the Kafka offsets at which a source task's records were written. It runs concurrently
+/// with the task, on the producer's thread instead of the tokio runtime.
 #[async_trait]
 pub trait WriteObserver: Send {
-    /// Kafka has acknowledged these records; those of one partition are in order. The worker commits their transaction and their
-    /// source offsets only after this call has succeeded, so after a crash the same records may be reported again at other offsets.
+    /// Kafka has acknowledged these records; those of one partition are in order. The worker
+    /// commits their transaction and their source offsets only after this call has succeeded, so
+    /// after a crash the same records may be reported again at other offsets.
     ///
-    /// The observer is told only about written records that have a source [`Record::offset`] and whose topic and partition no transform
-    /// has changed.
+    /// The observer is told only about written records that have a source [`Record::offset`] and
+    /// whose topic and partition no transform has changed.
     async fn written(&mut self, runs: &[WrittenRun]) -> Result<()>;
 }
 
@@ -145,17 +158,20 @@ pub struct WrittenRun {
 pub struct SourceBatch {
     /// The polled records, in the order in which they are to be produced.
     pub records: Vec<Record>,
-    /// The source offsets after this batch, for the source partitions whose position has changed. They are stored only after all records
-    /// of this and earlier batches are written. A batch may have offsets without records, or records without offsets.
+    /// The source offsets after this batch, for the source partitions whose position has changed.
+    /// They are stored only after all records of this and earlier batches are written. A batch may
+    /// have offsets without records, or records without offsets.
     pub offsets: SourceOffsets,
     /// Whether a Kafka transaction may end after this batch.
     pub boundary: Boundary,
-    /// Requests a synchronous commit: before the next poll, the worker either commits this batch and calls `committed` (even without
-    /// offsets), or calls `rejected`. Polling therefore does not overlap with producing. `errors.tolerance` does not apply to the batch.
+    /// Requests a synchronous commit: before the next poll, the worker either commits this batch
+    /// and calls `committed` (even without offsets), or calls `rejected`. Polling therefore does
+    /// not overlap with producing. `errors.tolerance` does not apply to the batch.
     pub confirm: bool,
 }
 
-/// Whether the transaction ends after a batch, for a worker with exactly-once support and `transaction.boundary=connector`.
+/// Whether the transaction ends after a batch, for a worker with exactly-once support and
+/// `transaction.boundary=connector`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Boundary {
     /// The source task asks the worker to commit the current Kafka transaction.

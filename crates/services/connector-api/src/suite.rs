@@ -1,7 +1,9 @@
-//! Contract tests that every source and sink connector must pass. They need no worker and no broker.
+//! Contract tests that every source and sink connector must pass. They need no worker and no
+//! broker.
 //!
-//! A connector's crate implements a fixture around its real system and calls [`check_source`] or [`check_sink`] from a
-//! `#[tokio::test]`. Items are numbered from 1. Both functions panic with the promise that is broken.
+//! A connector's crate implements a fixture around its real system and calls [`check_source`] or
+//! [`check_sink`] from a `#[tokio::test]`. Items are numbered from 1. Both functions panic with the
+//! promise that is broken.
 
 mod faults;
 
@@ -12,19 +14,21 @@ use std::time::{Duration, Instant};
 use headwater_connect_data::Record;
 
 use crate::{
-    BadRecords, Connector, Context, Durable, FileAccess, Flush, Partition, Properties, SinkConnector,
-    SinkRecord, SinkTask, SourceBatch, SourceConnector, SourceOffsets, SourceTask,
+    BadRecords, Connector, Context, Durable, FileAccess, Flush, Partition, Properties,
+    SinkConnector, SinkRecord, SinkTask, SourceBatch, SourceConnector, SourceOffsets, SourceTask,
 };
 
 pub use faults::{Faults, FaultySinkFixture, check_sink_under_faults};
 
-/// The timeout for each wait in the connector test suite, long enough that only a broken connector reaches it.
+/// The timeout for each wait in the connector test suite, long enough that only a broken connector
+/// reaches it.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// An external system, empty at first, from which a source reads.
 #[expect(async_fn_in_trait, reason = "a fixture stays on its test's thread")]
 pub trait SourceFixture {
-    /// Returns valid settings, with a short poll interval, for a source connector that reads this fixture's test data.
+    /// Returns valid settings, with a short poll interval, for a source connector that reads this
+    /// fixture's test data.
     fn properties(&self) -> Properties;
 
     /// Inserts test items with these ids into the source system, in order, and commits them.
@@ -43,7 +47,8 @@ pub trait SinkFixture {
     /// Builds the test record with this id.
     fn record(&self, id: u64) -> Record;
 
-    /// Builds a test record that the sink always rejects; `None` if there is no such record for this sink.
+    /// Builds a test record that the sink always rejects; `None` if there is no such record for
+    /// this sink.
     fn bad_record(&self) -> Option<Record> {
         None
     }
@@ -53,12 +58,13 @@ pub trait SinkFixture {
         false
     }
 
-    /// Reads the ids of the test records from the sink's destination with a separate client, in any order and including duplicates.
+    /// Reads the ids of the test records from the sink's destination with a separate client, in any
+    /// order and including duplicates.
     async fn stored(&mut self) -> Vec<u64>;
 }
 
-/// Runs the standard tests on a source connector: configuration validation, record order, restart from stored offsets, and redelivery of
-/// uncommitted records.
+/// Runs the standard tests on a source connector: configuration validation, record order, restart
+/// from stored offsets, and redelivery of uncommitted records.
 pub async fn check_source(connector: &dyn SourceConnector, fixture: &mut impl SourceFixture) {
     fixture.append(1..101).await;
     let properties = check_settings(connector, fixture.properties()).await;
@@ -93,7 +99,8 @@ pub async fn check_source(connector: &dyn SourceConnector, fixture: &mut impl So
     task.stop().await;
 }
 
-/// Runs the standard tests for a sink connector: setting validation, durability across a crash, redelivered records and bad records.
+/// Runs the standard tests for a sink connector: setting validation, durability across a crash,
+/// redelivered records and bad records.
 pub async fn check_sink(connector: &dyn SinkConnector, fixture: &mut impl SinkFixture) {
     let properties = check_settings(connector, fixture.properties()).await;
     let start = async || connector.start(&properties, context()).await.expect("a task starts");
@@ -105,11 +112,16 @@ pub async fn check_sink(connector: &dyn SinkConnector, fixture: &mut impl SinkFi
     assert_eq!(bad, [0; 0], "good records are not reported");
     // Simulate a crash by dropping the task without stopping it.
     drop(task);
-    assert_eq!(stored(fixture).await, Vec::from_iter(1..101), "what is reported as durable is stored once");
+    assert_eq!(
+        stored(fixture).await,
+        Vec::from_iter(1..101),
+        "what is reported as durable is stored once"
+    );
 
     let mut task = start().await;
     put_durably(&mut *task, fixture, 91..201, None).await;
-    let mut expected = Vec::from_iter((1..201).chain((91..101).filter(|_| !fixture.is_idempotent())));
+    let mut expected =
+        Vec::from_iter((1..201).chain((91..101).filter(|_| !fixture.is_idempotent())));
     expected.sort_unstable();
     assert_eq!(
         stored(fixture).await,
@@ -121,7 +133,11 @@ pub async fn check_sink(connector: &dyn SinkConnector, fixture: &mut impl SinkFi
         let bad = put_durably(&mut *task, fixture, 201..211, Some((4, record.clone()))).await;
         assert_eq!(bad, [4], "exactly the bad record is reported");
         let ids: Vec<u64> = stored(fixture).await.into_iter().filter(|id| *id > 200).collect();
-        assert_eq!(ids, Vec::from_iter((201..211).filter(|id| *id != 205)), "its neighbours are stored once");
+        assert_eq!(
+            ids,
+            Vec::from_iter((201..211).filter(|id| *id != 205)),
+            "its neighbours are stored once"
+        );
         let outcome = task.put(&[sink_record(record, 211)], &mut BadRecords::new(false)).await;
         let error = outcome.expect_err("a bad record that is not tolerated fails the task");
         assert!(!error.is_retriable(), "a bad record is no outage: {error}");
@@ -139,7 +155,8 @@ async fn check_settings(connector: &dyn Connector, mut properties: Properties) -
     for class in [connector.class(), connector.task_class()] {
         assert!(class.contains('.'), "{class} is a qualified class name");
     }
-    // Check that `validate` does not panic on empty, malformed or missing settings, because it runs while a user is still typing them.
+    // Check that `validate` does not panic on empty, malformed or missing settings, because it runs
+    // while a user is still typing them.
     connector.validate(&Properties::new(), &context());
     for name in properties.keys() {
         let mut changed = properties.clone();
@@ -150,9 +167,13 @@ async fn check_settings(connector: &dyn Connector, mut properties: Properties) -
     }
     let mut problems = connector.validate(&properties, &context());
     problems.extend(connector.check(&properties, &context()).await);
-    assert!(problems.iter().all(|it| it.is_warning), "the fixture's settings are valid: {problems:?}");
-    let configs =
-        async |max| connector.task_configs(&properties, max, &context()).await.expect("task configs");
+    assert!(
+        problems.iter().all(|it| it.is_warning),
+        "the fixture's settings are valid: {problems:?}"
+    );
+    let configs = async |max| {
+        connector.task_configs(&properties, max, &context()).await.expect("task configs")
+    };
     assert!(configs(3).await.len() <= 3, "there are at most tasks.max tasks");
     let (first, second) = (configs(1).await, configs(1).await);
     assert_eq!(first, second, "task configs do not change without a cause");
@@ -161,7 +182,8 @@ async fn check_settings(connector: &dyn Connector, mut properties: Properties) -
     properties
 }
 
-/// Starts a source task with retries, because the external system may take a moment to notice that the previous task is gone.
+/// Starts a source task with retries, because the external system may take a moment to notice that
+/// the previous task is gone.
 async fn start_after_crash(
     connector: &dyn SourceConnector,
     properties: &Properties,
@@ -179,8 +201,9 @@ async fn start_after_crash(
     }
 }
 
-/// Polls a source task until the test record with id `last` arrives. If `stored` is given, commits each batch's source offsets to it as
-/// the worker does, and continues until that record is committed.
+/// Polls a source task until the test record with id `last` arrives. If `stored` is given, commits
+/// each batch's source offsets to it as the worker does, and continues until that record is
+/// committed.
 async fn read(
     task: &mut dyn SourceTask,
     fixture: &impl SourceFixture,
@@ -189,9 +212,13 @@ async fn read(
 ) -> Vec<u64> {
     let (deadline, mut ids) = (Instant::now() + PATIENCE, Vec::new());
     loop {
-        assert!(Instant::now() < deadline, "item {last} and offsets after it arrive; read so far: {ids:?}");
-        let polled =
-            tokio::time::timeout(PATIENCE, task.poll()).await.expect("a poll returns without records too");
+        assert!(
+            Instant::now() < deadline,
+            "item {last} and offsets after it arrive; read so far: {ids:?}"
+        );
+        let polled = tokio::time::timeout(PATIENCE, task.poll())
+            .await
+            .expect("a poll returns without records too");
         let SourceBatch { records, offsets, confirm, .. } = polled.expect("a poll succeeds");
         ids.extend(records.iter().filter_map(|record| fixture.id_of(record)));
         let is_settled = stored.is_none() || confirm || !offsets.is_empty();
@@ -205,7 +232,8 @@ async fn read(
     }
 }
 
-/// Serializes source offsets to JSON and parses them again, to simulate a round trip through the offsets topic.
+/// Serializes source offsets to JSON and parses them again, to simulate a round trip through the
+/// offsets topic.
 fn through_json(offsets: &SourceOffsets) -> SourceOffsets {
     let reread = |fields: &crate::Fields| {
         let is_flat = fields.iter().all(|(_, value)| !value.is_array() && !value.is_object());
@@ -232,8 +260,8 @@ fn sink_record(record: Record, id: u64) -> SinkRecord {
     SinkRecord { record, partition, offset: id.cast_signed() }
 }
 
-/// Puts test records, optionally replacing one, and flushes unless they are already durable. Returns the indexes of the records that the
-/// sink rejected.
+/// Puts test records, optionally replacing one, and flushes unless they are already durable.
+/// Returns the indexes of the records that the sink rejected.
 async fn put_durably(
     task: &mut dyn SinkTask,
     fixture: &impl SinkFixture,
@@ -247,7 +275,9 @@ async fn put_durably(
     let is_complete = |durable: Durable| match durable {
         Durable::All => true,
         Durable::Unchanged => false,
-        Durable::Before(offsets) => offsets.get(&records[0].partition) == Some(&ids.end.cast_signed()),
+        Durable::Before(offsets) => {
+            offsets.get(&records[0].partition) == Some(&ids.end.cast_signed())
+        }
     };
     let mut bad = BadRecords::new(true);
     if !is_complete(task.put(&records, &mut bad).await.expect("a put succeeds")) {

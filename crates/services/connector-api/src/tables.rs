@@ -1,4 +1,5 @@
-//! Traits that let the worker read a connector's database tables, to verify them against the corresponding Kafka topics.
+//! Traits that let the worker read a connector's database tables, to verify them against the
+//! corresponding Kafka topics.
 
 use std::sync::Arc;
 
@@ -10,15 +11,16 @@ use crate::Fields;
 use crate::context::Context;
 use crate::sink::SinkRecord;
 
-/// Lists and scans the database tables of a source connector that writes Debezium change events, for verification. The connector's task
-/// must implement [`SourceTask::has_reached`](crate::SourceTask::has_reached).
+/// Lists and scans the database tables of a source connector that writes Debezium change events,
+/// for verification. The connector's task must implement
+/// [`SourceTask::has_reached`](crate::SourceTask::has_reached).
 #[async_trait]
 pub trait SourceTables: Sync {
     /// The captured tables.
     async fn list(&self, properties: &Properties, context: &Context) -> Result<Vec<CapturedTable>>;
 
-    /// Fails if a table scan could miss a change that the task has already written to Kafka, because repairing the topic from that scan
-    /// would undo the change.
+    /// Fails if a table scan could miss a change that the task has already written to Kafka,
+    /// because repairing the topic from that scan would undo the change.
     async fn check_repair(
         &self,
         _properties: &Properties,
@@ -28,8 +30,9 @@ pub trait SourceTables: Sync {
         Ok(())
     }
 
-    /// Sends a read event for each row in a consistent snapshot of these tables, without modifying the database. Fails if it connects to
-    /// a different server than the one that the task's [`end_position`](crate::SourceTask::end_position) came from.
+    /// Sends a read event for each row in a consistent snapshot of these tables, without modifying
+    /// the database. Fails if it connects to a different server than the one that the task's
+    /// [`end_position`](crate::SourceTask::end_position) came from.
     async fn scan(
         &self,
         properties: &Properties,
@@ -40,8 +43,8 @@ pub trait SourceTables: Sync {
     ) -> Result<()>;
 }
 
-/// A table that a connector captures, with sample change events. The samples show the output of the transforms and converters even if the
-/// table is empty.
+/// A table that a connector captures, with sample change events. The samples show the output of the
+/// transforms and converters even if the table is empty.
 #[derive(Clone, Debug)]
 pub struct CapturedTable {
     /// The table's qualified name.
@@ -50,21 +53,23 @@ pub struct CapturedTable {
     pub obstacle: Option<&'static str>,
     /// A sample snapshot (read) event for the table, in which every column is null or zero.
     pub blank: Record,
-    /// A sample change event for this table, in which each column that the database's log can omit holds the marker for an unavailable
-    /// value. It is otherwise the same as `blank`.
+    /// A sample change event for this table, in which each column that the database's log can omit
+    /// holds the marker for an unavailable value. It is otherwise the same as `blank`.
     pub placeholders: Option<Record>,
-    /// The records that the connector would emit if the sample row in the `blank` field were deleted.
+    /// The records that the connector would emit if the sample row in the `blank` field were
+    /// deleted.
     pub deletion: Vec<Record>,
 }
 
 /// Access to a sink's destination tables, for verifying their rows against the topics.
 #[async_trait]
 pub trait SinkTables: Send {
-    /// Computes the effect that each record should have on the sink's tables, without modifying the user's tables.
+    /// Computes the effect that each record should have on the sink's tables, without modifying the
+    /// user's tables.
     async fn effects(&mut self, records: &[SinkRecord]) -> Result<Vec<Effect>>;
 
-    /// Reads every row of the sink's destination tables and sends it to `rows`. Only the tables to which earlier `effects` calls mapped
-    /// records are read.
+    /// Reads every row of the sink's destination tables and sends it to `rows`. Only the tables to
+    /// which earlier `effects` calls mapped records are read.
     async fn scan(&mut self, rows: Sender<Vec<TableRow>>) -> Result<()>;
 }
 
@@ -83,7 +88,8 @@ pub enum Effect {
     Invalid,
 }
 
-/// A table row in a normalized form, so that a row derived from a Kafka record can be compared with one read from the database.
+/// A table row in a normalized form, so that a row derived from a Kafka record can be compared with
+/// one read from the database.
 #[derive(Clone, Debug)]
 pub struct TableRow {
     /// The name of the table.

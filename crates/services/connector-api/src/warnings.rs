@@ -13,7 +13,8 @@ const MAX_UNLOGGED: usize = 1024;
 pub(crate) enum Kind {
     Gap,
     Other,
-    /// Never suppressed as a duplicate, because a recreated topic has different records at the same offsets.
+    /// Never suppressed as a duplicate, because a recreated topic has different records at the same
+    /// offsets.
     SkippedRecord,
 }
 
@@ -45,7 +46,9 @@ impl<const MAX: usize> Latest<MAX> {
 impl Warnings {
     pub(crate) fn add(&mut self, kind: Kind, message: String) {
         if kind != Kind::SkippedRecord {
-            if self.shown.by_kind[kind as usize].contains(&message) || self.remembered.contains(&message) {
+            if self.shown.by_kind[kind as usize].contains(&message)
+                || self.remembered.contains(&message)
+            {
                 return;
             }
             if self.remembered.len() == MAX_REMEMBERED {
@@ -59,8 +62,9 @@ impl Warnings {
 
     pub(crate) fn shown(&self) -> Vec<String> {
         let Latest { by_kind, displaced } = &self.shown;
-        let rest = (*displaced > 0)
-            .then(|| format!("Earlier warnings that are not shown: {displaced}. See the worker's log."));
+        let rest = (*displaced > 0).then(|| {
+            format!("Earlier warnings that are not shown: {displaced}. See the worker's log.")
+        });
         by_kind.iter().flatten().cloned().chain(rest).collect()
     }
 
@@ -85,7 +89,10 @@ mod tests {
         (0..1030).for_each(|_| warnings.add(Kind::SkippedRecord, "skipped".into()));
         assert_eq!(warnings.shown()[..4], ["gap", "other", "skipped", "skipped"]);
         let logged = warnings.take_unlogged();
-        assert_eq!(logged[..3], ["Warnings omitted because too many occurred at once: 6.", "gap", "other"]);
+        assert_eq!(
+            logged[..3],
+            ["Warnings omitted because too many occurred at once: 6.", "gap", "other"]
+        );
         assert_eq!(logged[3..], ["skipped"; 1024]);
     }
 
@@ -106,7 +113,10 @@ mod tests {
         context.warn_of_gap("late gap");
         let shown = context.report().warnings;
         assert_eq!(shown[..3], ["early gap", "late gap", "10"]);
-        assert_eq!(shown[21..], ["29", "Earlier warnings that are not shown: 10. See the worker's log."]);
+        assert_eq!(
+            shown[21..],
+            ["29", "Earlier warnings that are not shown: 10. See the worker's log."]
+        );
         assert_eq!(context.take_unlogged_warnings().len(), 32);
         assert!(context.take_unlogged_warnings().is_empty());
     }

@@ -22,12 +22,14 @@ use crate::files::gzip;
 struct Assets;
 
 const INDEX: &str = "index.html";
-/// The path prefix of the files that the web UI's build generates. File names under its `immutable/` contain a content hash.
+/// The path prefix of the files that the web UI's build generates. File names under its
+/// `immutable/` contain a content hash.
 const BUILD_DIRECTORY: &str = "_app/";
 
-/// The Content-Security-Policy directives that work only in an HTTP header. `index.html` contains the rest of the policy, with the hash
-/// of its start script.
-const PAGE_POLICY: &str = "frame-ancestors 'none'; base-uri 'none'; object-src 'none'; form-action 'self'";
+/// The Content-Security-Policy directives that work only in an HTTP header. `index.html` contains
+/// the rest of the policy, with the hash of its start script.
+const PAGE_POLICY: &str =
+    "frame-ancestors 'none'; base-uri 'none'; object-src 'none'; form-action 'self'";
 /// The Content-Security-Policy of all responses except the HTML page. It lets no script run.
 pub(crate) const DATA_POLICY: &str = "default-src 'none'; frame-ancestors 'none'";
 
@@ -79,19 +81,21 @@ pub(crate) async fn serve(
     if !has(header::ACCEPT_ENCODING, "gzip") || name.ends_with(".woff2") {
         return Ok((headers, file.data).into_response());
     }
-    let body = lock(&COMPRESSED).entry(tag.clone()).or_insert_with(|| gzip(&file.data).into()).clone();
+    let body =
+        lock(&COMPRESSED).entry(tag.clone()).or_insert_with(|| gzip(&file.data).into()).clone();
     Ok((headers, [(header::CONTENT_ENCODING, "gzip")], body).into_response())
 }
 
-/// Inserts the base path into the HTML page, including SvelteKit's start script, and updates that script's hash in the
-/// Content-Security-Policy.
+/// Inserts the base path into the HTML page, including SvelteKit's start script, and updates that
+/// script's hash in the Content-Security-Policy.
 fn with_base_path(page: &str, base: &str) -> String {
     let script_hash = |page: &str| {
         let script = page.split_once("<script>").and_then(|(_, rest)| rest.split_once("</script>"));
         BASE64_STANDARD.encode(Sha256::digest(script.unwrap_or_default().0))
     };
-    let moved =
-        page.replace("\"/", &format!("\"{base}/")).replace("base: \"\"", &format!("base: \"{base}\""));
+    let moved = page
+        .replace("\"/", &format!("\"{base}/"))
+        .replace("base: \"\"", &format!("base: \"{base}\""));
     moved.replace(&script_hash(page), &script_hash(&moved))
 }
 

@@ -1,7 +1,8 @@
 //! An existing Kafka Connect cluster, named by `connect.url`.
 //!
-//! A Java worker checks no ACLs and returns passwords. So the console forwards only the requests that its pages send, authorizes
-//! them as our own worker does, and hides secrets itself. The caller's credentials are never sent there.
+//! A Java worker checks no ACLs and returns passwords. So the console forwards only the requests
+//! that its pages send, authorizes them as our own worker does, and hides secrets itself. The
+//! caller's credentials are never sent there.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -50,8 +51,9 @@ pub(crate) struct ExternalConnect {
 impl ExternalConnect {
     pub(crate) fn new(context: &Context) -> Option<Self> {
         let setting = |name| context.settings().text(name).filter(|text| !text.is_empty());
-        let basic =
-            |user_info| HeaderValue::try_from(format!("Basic {}", BASE64_STANDARD.encode(user_info))).ok();
+        let basic = |user_info| {
+            HeaderValue::try_from(format!("Basic {}", BASE64_STANDARD.encode(user_info))).ok()
+        };
         Some(Self {
             context: context.clone(),
             url: setting("connect.url")?.trim_end_matches('/').to_owned(),
@@ -72,9 +74,10 @@ impl ExternalConnect {
             ("GET", ["connectors"]) if !query.is_empty() => {
                 (AclOperation::Describe, "expand=status&expand=lag")
             }
-            ("GET", ["connectors" | "connector-plugins"] | ["connectors", _, "status" | "topics"]) => {
-                (AclOperation::Describe, "")
-            }
+            (
+                "GET",
+                ["connectors" | "connector-plugins"] | ["connectors", _, "status" | "topics"],
+            ) => (AclOperation::Describe, ""),
             ("POST", ["connectors", _, "restart"]) => (AclOperation::Alter, query),
             ("GET" | "PATCH", ["connectors", _, "config"])
             | ("POST", ["connectors"])
@@ -84,7 +87,11 @@ impl ExternalConnect {
                 ["connectors", _, "pause" | "resume" | "stop"]
                 | ["connector-plugins", _, "config", "validate"],
             ) => (AclOperation::Alter, ""),
-            _ => return Err(ApiError::not_found(format!("The console does not forward {method} {path}."))),
+            _ => {
+                return Err(ApiError::not_found(format!(
+                    "The console does not forward {method} {path}."
+                )));
+            }
         };
         caller.require(operation, Resource::Cluster).await?;
         let target = if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") };
@@ -93,7 +100,8 @@ impl ExternalConnect {
             ("GET", [_, _, "config"]) if status.is_success() => {
                 Json(self.redact(parse(status, &body)?).await).into_response()
             }
-            // Drop the body of a successful POST or PATCH response: it echoes the connector configuration with its passwords.
+            // Drop the body of a successful POST or PATCH response: it echoes the connector
+            // configuration with its passwords.
             ("POST" | "PATCH", _) if status.is_success() => StatusCode::NO_CONTENT.into_response(),
             _ => (status, [(header::CONTENT_TYPE, "application/json")], body).into_response(),
         })
@@ -107,10 +115,12 @@ impl ExternalConnect {
         if let Some(authorization) = &self.authorization {
             request = request.header(header::AUTHORIZATION, authorization);
         }
-        let invalid = |error| ApiError::invalid(format!("headwater.console.connect.url is invalid: {error}"));
+        let invalid =
+            |error| ApiError::invalid(format!("headwater.console.connect.url is invalid: {error}"));
         let response = self.context.peers().send(request.body(body).map_err(invalid)?).await?;
         if response.status() == StatusCode::UNAUTHORIZED {
-            let message = "The Connect cluster refused the console's credentials (headwater.console.connect.basic.auth.user.info).";
+            let message = "The Connect cluster refused the console's credentials \
+                           (headwater.console.connect.basic.auth.user.info).";
             return Err(ApiError::new(ErrorKind::Forbidden, message));
         }
         Ok((response.status(), response.into_body()))
@@ -121,22 +131,26 @@ impl ExternalConnect {
         parse(status, &body)
     }
 
-    /// Hides the secrets in a connector's configuration. If the plugin's setting definitions are unavailable, hides every value except
-    /// the name and the class.
+    /// Hides the secrets in a connector's configuration. If the plugin's setting definitions are
+    /// unavailable, hides every value except the name and the class.
     async fn redact(&self, mut config: Config) -> Config {
         let class = config.get("connector.class").cloned().flatten().unwrap_or_default();
         let path = format!("/connector-plugins/{}/config", percent_encode(class.trim()));
         let definitions: Option<Vec<SettingDefinition>> = self.get(&path).await.ok();
-        for (name, value) in
-            config.iter_mut().filter(|(name, _)| !["name", "connector.class"].contains(&name.as_str()))
+        for (name, value) in config
+            .iter_mut()
+            .filter(|(name, _)| !["name", "connector.class"].contains(&name.as_str()))
         {
             let is_password = definitions
                 .as_ref()
                 .is_none_or(|all| all.iter().any(|it| it.name == *name && it.kind == "PASSWORD"));
-            let has_secret_name = SECRET_NAMES.iter().any(|part| name.to_ascii_lowercase().contains(part));
-            let may_have_credentials =
-                |url: &str| (url.contains("://") || url.contains("jdbc:")) && url.contains(['@', '=']);
-            if is_password || has_secret_name || value.as_deref().is_some_and(may_have_credentials) {
+            let has_secret_name =
+                SECRET_NAMES.iter().any(|part| name.to_ascii_lowercase().contains(part));
+            let may_have_credentials = |url: &str| {
+                (url.contains("://") || url.contains("jdbc:")) && url.contains(['@', '='])
+            };
+            if is_password || has_secret_name || value.as_deref().is_some_and(may_have_credentials)
+            {
                 *value = Some(HIDDEN.to_owned());
             }
         }
@@ -148,7 +162,11 @@ impl ExternalConnect {
         let mut report = ServiceReport::default();
         let listing: Listing =
             self.get("/connectors?expand=status&expand=info").await.unwrap_or_else(|error| {
-                report.problems.push(Problem::of_service(SERVICE, "is not available", &error.message));
+                report.problems.push(Problem::of_service(
+                    SERVICE,
+                    "is not available",
+                    &error.message,
+                ));
                 Listing::new()
             });
         let used = concurrently(Vec::from_iter(listing.keys().cloned()), |name| {
@@ -158,7 +176,11 @@ impl ExternalConnect {
         for (connector, used) in listing.values().zip(used) {
             report.add_connector(connector, used.topics);
             report.instances.extend(
-                connector.status.iter().flat_map(|it| it.runs()).filter_map(|run| run.worker_id.clone()),
+                connector
+                    .status
+                    .iter()
+                    .flat_map(|it| it.runs())
+                    .filter_map(|run| run.worker_id.clone()),
             );
         }
         report
@@ -172,12 +194,15 @@ impl ExternalConnect {
     }
 }
 
-/// Parses a JSON response from Connect. The parser's error message is discarded, because it can quote a password.
+/// Parses a JSON response from Connect. The parser's error message is discarded, because it can
+/// quote a password.
 fn parse<T: DeserializeOwned>(status: StatusCode, body: &[u8]) -> Result<T> {
     serde_json::from_slice(body).ok().filter(|_| status.is_success()).ok_or_else(|| {
         ApiError::new(
             ErrorKind::Unavailable,
-            format!("Unexpected response from headwater.console.connect.url, with the status {status}."),
+            format!(
+                "Unexpected response from headwater.console.connect.url, with the status {status}."
+            ),
         )
     })
 }

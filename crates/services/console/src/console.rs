@@ -38,11 +38,17 @@ pub(crate) struct Console {
 }
 
 impl Console {
-    pub(crate) fn new(context: Context, local_nodes: fn(&str) -> Vec<MetricsEndpoint>) -> Arc<Self> {
+    pub(crate) fn new(
+        context: Context,
+        local_nodes: fn(&str) -> Vec<MetricsEndpoint>,
+    ) -> Arc<Self> {
         let metrics = Arc::new(Metrics::new(&context, local_nodes));
         let next_records = Arc::default();
-        let history =
-            Arc::new(History::new(context.clone(), Arc::clone(&metrics), Arc::clone(&next_records)));
+        let history = Arc::new(History::new(
+            context.clone(),
+            Arc::clone(&metrics),
+            Arc::clone(&next_records),
+        ));
         let console = Arc::new(Self {
             budget: Budget::new(context.settings()),
             registries: Registries::new(&context),
@@ -57,7 +63,9 @@ impl Console {
             context,
         });
         let resumed = Arc::clone(&console);
-        tokio::task::spawn_blocking(move || resumed.context.has_state().then(|| resumed.history.start()));
+        tokio::task::spawn_blocking(move || {
+            resumed.context.has_state().then(|| resumed.history.start())
+        });
         console
     }
 
@@ -92,7 +100,8 @@ impl Call {
         Ok(self.console.context.report_for(&self.caller).await?)
     }
 
-    /// A schema registry client with the caller's credentials. Fails with `Unsupported` if no registry is configured.
+    /// A schema registry client with the caller's credentials. Fails with `Unsupported` if no
+    /// registry is configured.
     pub(crate) fn registry(&self) -> Result<Arc<Registry>> {
         self.console.registries.of(self.authorization.as_ref())
     }
@@ -104,7 +113,8 @@ impl FromRequestParts<Arc<Console>> for Call {
     async fn from_request_parts(parts: &mut Parts, console: &Arc<Console>) -> Result<Self> {
         let caller = Caller::from_request_parts(parts, console).await?;
         console.history.start();
-        // Forward the `Authorization` header only if the host verified it; otherwise it may hold a reverse proxy's credentials.
+        // Forward the `Authorization` header only if the host verified it; otherwise it may hold a
+        // reverse proxy's credentials.
         let authorization =
             parts.headers.get(header::AUTHORIZATION).filter(|_| caller.is_authenticated()).cloned();
         let kafka = Kafka::new(caller.clients().admin()?, caller.name());

@@ -1,7 +1,7 @@
 //! Counts the dead-letter records that have not been redriven, by running a redrive preview.
 //!
-//! Offsets cannot give the number of pending dead letters, because they include transaction markers and redriven records. They only
-//! determine when a topic is recounted.
+//! Offsets cannot give the number of pending dead letters, because they include transaction markers
+//! and redriven records. They only determine when a topic is recounted.
 
 use std::collections::{BTreeMap, HashMap};
 use std::ops::ControlFlow;
@@ -23,13 +23,15 @@ use crate::kafka::{
     Kafka, Offsets, TopicMetadata, is_internal, name_of, offset_in, partitions_of, within_timeout,
 };
 
-/// The approximate time limit for counting one dead-letter topic. A refresh that has run for this long starts no further topic.
+/// The approximate time limit for counting one dead-letter topic. A refresh that has run for this
+/// long starts no further topic.
 const READ_TIME: Duration = Duration::from_secs(1);
-/// The minimum time before the console recounts a dead-letter topic that already has pending records and has received more.
+/// The minimum time before the console recounts a dead-letter topic that already has pending
+/// records and has received more.
 const RECOUNT_INTERVAL: Duration = Duration::from_secs(30);
 
-/// The summed start and end offsets of a dead-letter topic, and the end of the topic that tracks redrives. A change invalidates the
-/// cached dead-letter count.
+/// The summed start and end offsets of a dead-letter topic, and the end of the topic that tracks
+/// redrives. A change invalidates the cached dead-letter count.
 #[derive(Clone, Copy, PartialEq)]
 struct Position {
     start: i64,
@@ -45,8 +47,8 @@ struct Count {
 }
 
 impl Count {
-    /// The failure causes of the topic's dead letters. Records that name no source topic are excluded, because they are not in a known
-    /// dead-letter format.
+    /// The failure causes of the topic's dead letters. Records that name no source topic are
+    /// excluded, because they are not in a known dead-letter format.
     fn causes(&self) -> impl Iterator<Item = &Cause> {
         self.preview.iter().flat_map(|it| &it.causes).filter(|cause| cause.source.is_some())
     }
@@ -56,7 +58,8 @@ impl Count {
         let has_only_grown = Position { end: position.end, ..self.position } == position;
         match &self.preview {
             Some(preview) => {
-                self.position == position || has_only_grown && is_recent && !preview.causes.is_empty()
+                self.position == position
+                    || has_only_grown && is_recent && !preview.causes.is_empty()
             }
             None => is_recent,
         }
@@ -70,11 +73,15 @@ pub(crate) struct LetterCounts(Mutex<HashMap<Uuid, Count>>);
 fn has_dead_letter_name(topic: &str) -> bool {
     let name = topic.to_ascii_lowercase();
     name.split(['.', '_', '-']).any(|word| {
-        word == "dead" || word.contains("deadletter") || word.ends_with("dlq") || word.ends_with("dlt")
+        word == "dead"
+            || word.contains("deadletter")
+            || word.ends_with("dlq")
+            || word.ends_with("dlt")
     })
 }
 
-/// Lists the dead-letter topics: those in `writers`, and those with a conventional dead-letter topic name.
+/// Lists the dead-letter topics: those in `writers`, and those with a conventional dead-letter
+/// topic name.
 pub(crate) async fn list(
     cache: &LetterCounts,
     clients: &Clients,
@@ -139,14 +146,22 @@ async fn update_counts(
     for (_, topic, position) in outdated {
         let preview = match position.start == position.end {
             true => Ok(headwater_redrive::Report { is_complete: true, ..Default::default() }),
-            false if started.elapsed() < READ_TIME => preview(clients, name_of(topic).to_owned()).await,
+            false if started.elapsed() < READ_TIME => {
+                preview(clients, name_of(topic).to_owned()).await
+            }
             false => continue,
         };
         let preview = preview.inspect_err(|error| {
-            tracing::warn!(topic = name_of(topic), error = error.message, "cannot count dead letters")
+            tracing::warn!(
+                topic = name_of(topic),
+                error = error.message,
+                "cannot count dead letters"
+            )
         });
-        lock(&cache.0)
-            .insert(topic.topic_id, Count { position, taken: Instant::now(), preview: preview.ok() });
+        lock(&cache.0).insert(
+            topic.topic_id,
+            Count { position, taken: Instant::now(), preview: preview.ok() },
+        );
     }
 }
 
@@ -156,7 +171,8 @@ async fn preview(clients: &Clients, topic: String) -> Result<headwater_redrive::
         let mut first_read = None;
         let on_progress = |progress: headwater_redrive::Progress| {
             let is_under_way = (1..progress.total_offsets).contains(&progress.read_offsets);
-            match is_under_way && first_read.get_or_insert_with(Instant::now).elapsed() >= READ_TIME {
+            match is_under_way && first_read.get_or_insert_with(Instant::now).elapsed() >= READ_TIME
+            {
                 true => ControlFlow::Break(()),
                 false => ControlFlow::Continue(()),
             }
@@ -175,7 +191,9 @@ pub(crate) fn problem(letters: &DeadLetterTopic) -> Option<Problem> {
     let count = things(letters.waiting.filter(|count| *count > 0)?, "waiting dead letter");
     let bound = if letters.is_lower_bound { "at least " } else { "" };
     let detail = match letters.newest_ms.filter(|_| !letters.is_lower_bound) {
-        Some(time) => format!("The newest is {} old.", duration((now_ms() - time).max(0) as f64 / 1_000.0)),
+        Some(time) => {
+            format!("The newest is {} old.", duration((now_ms() - time).max(0) as f64 / 1_000.0))
+        }
         None => "No redrive has sent them back.".to_owned(),
     };
     Some(Problem::new(

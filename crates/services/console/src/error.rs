@@ -56,8 +56,8 @@ impl IntoResponse for ApiError {
     }
 }
 
-/// Renders a service host error as an API error. It keeps its HTTP status, such as 413, although several statuses map to the same error
-/// kind.
+/// Renders a service host error as an API error. It keeps its HTTP status, such as 413, although
+/// several statuses map to the same error kind.
 pub(crate) fn host_error_response(error: &HttpError) -> Response {
     (error.status, Json(ApiError::from(error.clone()))).into_response()
 }
@@ -88,10 +88,12 @@ impl From<headwater_client::Error> for ApiError {
                 | ErrorCode::GroupIdNotFound
                 | ErrorCode::TransactionalIdNotFound
                 | ErrorCode::ResourceNotFound => ErrorKind::NotFound,
-                ErrorCode::TopicAlreadyExists | ErrorCode::NonEmptyGroup | ErrorCode::UnknownMemberId => {
-                    ErrorKind::Conflict
+                ErrorCode::TopicAlreadyExists
+                | ErrorCode::NonEmptyGroup
+                | ErrorCode::UnknownMemberId => ErrorKind::Conflict,
+                ErrorCode::SecurityDisabled | ErrorCode::UnsupportedVersion => {
+                    ErrorKind::Unsupported
                 }
-                ErrorCode::SecurityDisabled | ErrorCode::UnsupportedVersion => ErrorKind::Unsupported,
                 ErrorCode::UnknownServerError => ErrorKind::Internal,
                 _ if code.is_retriable() => ErrorKind::Unavailable,
                 _ => ErrorKind::Invalid,

@@ -1,4 +1,5 @@
-//! Helpers that atomically replace a file in the console's state directory, and that compress bytes with gzip.
+//! Helpers that atomically replace a file in the console's state directory, and that compress bytes
+//! with gzip.
 
 use std::io::Write as _;
 

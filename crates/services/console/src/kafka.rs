@@ -1,5 +1,5 @@
-//! Sends the console's requests to brokers on behalf of one principal. Each request has a timeout, and an authorization error names the
-//! missing ACL.
+//! Sends the console's requests to brokers on behalf of one principal. Each request has a timeout,
+//! and an authorization error names the missing ACL.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -17,8 +17,8 @@ use tokio::task::JoinSet;
 use crate::api::{ApiError, ErrorKind, MissingAcl};
 use crate::error::Result;
 
-/// The timeout for the console's Kafka requests. It is shorter than the HTTP request timeout, so that one broker's failure can be
-/// reported with the other brokers' results.
+/// The timeout for the console's Kafka requests. It is shorter than the HTTP request timeout, so
+/// that one broker's failure can be reported with the other brokers' results.
 const TIMEOUT: Duration = Duration::from_secs(12);
 /// The most requests that one call of [`concurrently`] has in flight.
 const MAX_CONCURRENT: usize = 16;
@@ -46,7 +46,8 @@ impl Kafka {
         within_timeout(async { self.admin.run(work).await? }).await
     }
 
-    /// Runs an admin operation like [`Self::run`], and names the required ACL in an authorization error.
+    /// Runs an admin operation like [`Self::run`], and names the required ACL in an authorization
+    /// error.
     pub(crate) async fn run_as<T: Send + 'static>(
         &self,
         (operation, resource): (AclOperation, Resource<'_>),
@@ -80,18 +81,21 @@ impl Kafka {
         }
     }
 
-    /// The operations of `wanted` that are missing from a response's authorized operations; none if the broker did not report them.
+    /// The operations of `wanted` that are missing from a response's authorized operations; none if
+    /// the broker did not report them.
     pub(crate) fn denied(
         &self,
         authorized: i32,
         wanted: &[AclOperation],
         resource: Resource<'_>,
     ) -> Vec<MissingAcl> {
-        let lacking = wanted.iter().filter(|it| authorized != i32::MIN && authorized & (1 << it.code()) == 0);
+        let lacking =
+            wanted.iter().filter(|it| authorized != i32::MIN && authorized & (1 << it.code()) == 0);
         lacking.map(|operation| self.missing(*operation, resource)).collect()
     }
 
-    /// Checks the topic's authorized operations up front, and returns the authorization error that a broker would return.
+    /// Checks the topic's authorized operations up front, and returns the authorization error that
+    /// a broker would return.
     pub(crate) fn require(&self, topic: &TopicMetadata, operation: AclOperation) -> Result<()> {
         let resource = Resource::Topic(name_of(topic));
         if self.denied(topic.topic_authorized_operations, &[operation], resource).is_empty() {
@@ -101,8 +105,8 @@ impl Kafka {
             .map_err(|error| self.explain(error, operation, resource))
     }
 
-    /// Fetches metadata for the brokers and the named topics; `None` selects all topics that the principal may describe. Never
-    /// auto-creates topics.
+    /// Fetches metadata for the brokers and the named topics; `None` selects all topics that the
+    /// principal may describe. Never auto-creates topics.
     pub(crate) async fn metadata(&self, names: Option<Vec<String>>) -> Result<MetadataResponse> {
         let topic = |name| MetadataRequestTopic { name: Some(name), ..Default::default() };
         let request = MetadataRequest {
@@ -113,15 +117,20 @@ impl Kafka {
             allow_auto_topic_creation: false,
             ..Default::default()
         };
-        let mut response = self.run(async move |admin| admin.call(&Target::Any, &request).await).await?;
+        let mut response =
+            self.run(async move |admin| admin.call(&Target::Any, &request).await).await?;
         response.topics.sort_by(|a, b| a.name.cmp(&b.name));
-        response.topics.iter_mut().for_each(|topic| topic.partitions.sort_by_key(|it| it.partition_index));
+        response
+            .topics
+            .iter_mut()
+            .for_each(|topic| topic.partitions.sort_by_key(|it| it.partition_index));
         Ok(response)
     }
 
     pub(crate) async fn topic(&self, name: &str) -> Result<TopicMetadata> {
         let absent = || ApiError::not_found(format!("There is no topic {name}."));
-        let topic = self.metadata(Some(vec![name.to_owned()])).await?.topics.pop().ok_or_else(absent)?;
+        let topic =
+            self.metadata(Some(vec![name.to_owned()])).await?.topics.pop().ok_or_else(absent)?;
         match ApiError::check(topic.error_code) {
             Ok(()) => Ok(topic),
             Err(error) if matches!(error.kind, ErrorKind::NotFound | ErrorKind::Invalid) => {
@@ -131,8 +140,8 @@ impl Kafka {
         }
     }
 
-    /// Lists the offset that `spec` selects in every partition of the topics. Each leader gets a separate request, so an unavailable
-    /// broker affects only its own partitions.
+    /// Lists the offset that `spec` selects in every partition of the topics. Each leader gets a
+    /// separate request, so an unavailable broker affects only its own partitions.
     pub(crate) async fn offsets(
         &self,
         topics: &[TopicMetadata],
@@ -153,7 +162,10 @@ impl Kafka {
             async move {
                 let asked = questions.clone();
                 let outcome = match leader {
-                    ..0 => Err(headwater_client::Error::api(ErrorCode::LeaderNotAvailable, None).into()),
+                    ..0 => {
+                        Err(headwater_client::Error::api(ErrorCode::LeaderNotAvailable, None)
+                            .into())
+                    }
                     _ => {
                         let list = async move |admin: &Admin| {
                             Ok(admin.list_offsets_of_existing_topics(asked, isolation).await)
@@ -162,19 +174,22 @@ impl Kafka {
                     }
                 };
                 match outcome {
-                    Ok(each) => {
-                        each.into_iter().map(|(key, offset)| (key, offset.map_err(ApiError::from))).collect()
-                    }
-                    Err(error) => {
-                        questions.into_iter().map(|(key, _)| (key, Err(error.clone()))).collect::<Vec<_>>()
-                    }
+                    Ok(each) => each
+                        .into_iter()
+                        .map(|(key, offset)| (key, offset.map_err(ApiError::from)))
+                        .collect(),
+                    Err(error) => questions
+                        .into_iter()
+                        .map(|(key, _)| (key, Err(error.clone())))
+                        .collect::<Vec<_>>(),
                 }
             }
         };
         concurrently(by_leader, ask).await.into_iter().flatten().collect()
     }
 
-    /// Sends DescribeLogDirs to each of `brokers` concurrently, for `partitions`, or for all partitions if that is `None`.
+    /// Sends DescribeLogDirs to each of `brokers` concurrently, for `partitions`, or for all
+    /// partitions if that is `None`.
     pub(crate) async fn log_directories(
         &self,
         brokers: Vec<i32>,
@@ -193,9 +208,14 @@ impl Kafka {
     }
 }
 
-pub(crate) async fn within_timeout<T>(work: impl Future<Output = headwater_client::Result<T>>) -> Result<T> {
+pub(crate) async fn within_timeout<T>(
+    work: impl Future<Output = headwater_client::Result<T>>,
+) -> Result<T> {
     let late = |_| {
-        ApiError::new(ErrorKind::Unavailable, format!("No broker responded within {} s.", TIMEOUT.as_secs()))
+        ApiError::new(
+            ErrorKind::Unavailable,
+            format!("No broker responded within {} s.", TIMEOUT.as_secs()),
+        )
     };
     Ok(tokio::time::timeout(TIMEOUT, work).await.map_err(late)??)
 }
@@ -229,15 +249,20 @@ pub(crate) fn partitions_of(topic: &TopicMetadata) -> impl Iterator<Item = Topic
     topic.partitions.iter().map(|it| partition(name_of(topic), it.partition_index))
 }
 
-/// Returns a partition's offset from ListOffsets results; `None` if the lookup failed or found no offset.
+/// Returns a partition's offset from ListOffsets results; `None` if the lookup failed or found no
+/// offset.
 pub(crate) fn offset_in(offsets: &Offsets, partition: &TopicPartition) -> Option<i64> {
     offsets.get(partition)?.as_ref().ok().map(|listed| listed.offset).filter(|offset| *offset >= 0)
 }
 
 /// Extracts the single result of an admin request that named exactly one resource.
 pub(crate) fn only<K, T>(mut each: Each<K, T>) -> headwater_client::Result<T> {
-    let missing =
-        || headwater_client::Error::new(headwater_client::ErrorKind::Protocol, "The response has no result.");
+    let missing = || {
+        headwater_client::Error::new(
+            headwater_client::ErrorKind::Protocol,
+            "The response has no result.",
+        )
+    };
     each.pop().ok_or_else(missing)?.1
 }
 
@@ -246,7 +271,8 @@ pub(crate) fn all<K, T>(each: Each<K, T>) -> headwater_client::Result<()> {
     each.into_iter().try_for_each(|(_, outcome)| outcome.map(drop))
 }
 
-/// Runs a task per item, a few at a time, and returns the results in the items' order. Dropping it cancels the tasks.
+/// Runs a task per item, a few at a time, and returns the results in the items' order. Dropping it
+/// cancels the tasks.
 pub(crate) fn concurrently<I, F>(
     items: impl IntoIterator<Item = I>,
     task: impl FnMut(I) -> F,
@@ -265,8 +291,11 @@ where
             }
             match running.join_next().await {
                 Some(Ok((index, result))) => drop(results.insert(index, result)),
-                Some(Err(error)) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
-                // Return the results so far if a task was cancelled, which happens only when the runtime shuts down.
+                Some(Err(error)) if error.is_panic() => {
+                    std::panic::resume_unwind(error.into_panic())
+                }
+                // Return the results so far if a task was cancelled, which happens only when the
+                // runtime shuts down.
                 Some(Err(_)) | None => return results.into_values().collect(),
             }
         }
@@ -281,16 +310,22 @@ mod tests {
 
     #[tokio::test]
     async fn a_topic_that_was_deleted_after_it_was_listed_fails_only_its_own_offsets() {
-        let broker = TestBroker::builder().topic("kept", 1).topic("deleted", 1).start().expect("a broker");
-        let kafka =
-            Kafka::new(SharedAdmin::builder(broker.bootstrap_servers()).build().expect("a client"), "");
+        let broker =
+            TestBroker::builder().topic("kept", 1).topic("deleted", 1).start().expect("a broker");
+        let kafka = Kafka::new(
+            SharedAdmin::builder(broker.bootstrap_servers()).build().expect("a client"),
+            "",
+        );
         let topics = kafka.metadata(None).await.expect("metadata").topics;
-        let list = async || kafka.offsets(&topics, OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await;
+        let list = async || {
+            kafka.offsets(&topics, OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await
+        };
         let (kept, deleted) = (partition("kept", 0), partition("deleted", 0));
         assert_eq!(offset_in(&list().await, &deleted), Some(0));
 
         kafka.admin.delete_topic("deleted").await.expect("the topic exists");
-        // Poll until the topic is gone, because the broker applies the deletion after the controller has responded.
+        // Poll until the topic is gone, because the broker applies the deletion after the
+        // controller has responded.
         for _ in 0..3_000 {
             let offsets = list().await;
             assert_eq!(offset_in(&offsets, &kept), Some(0));

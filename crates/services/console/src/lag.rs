@@ -1,4 +1,5 @@
-//! Collects the offsets of groups of every type, and computes their lag both in records and in time.
+//! Collects the offsets of groups of every type, and computes their lag both in records and in
+//! time.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Mutex;
@@ -11,18 +12,21 @@ use headwater_runtime::sync::lock;
 
 use crate::api::ApiError;
 use crate::error::Result;
-use crate::kafka::{Kafka, TopicMetadata, concurrently, name_of, offset_in, only, partition, within_timeout};
+use crate::kafka::{
+    Kafka, TopicMetadata, concurrently, name_of, offset_in, only, partition, within_timeout,
+};
 use crate::log_bounds::LogBounds;
 use crate::records::{Chunk, Source};
 
-/// The maximum number of unread records that one lag measurement fetches for their timestamps. Later measurements fetch the rest.
+/// The maximum number of unread records that one lag measurement fetches for their timestamps.
+/// Later measurements fetch the rest.
 const MAX_LOOKUPS: usize = 256;
-/// The maximum number of record lookups in remote storage per consumer lag measurement. They run concurrently, so a remote storage outage
-/// delays the measurement by only one fetch timeout.
+/// The maximum number of record lookups in remote storage per consumer lag measurement. They run
+/// concurrently, so a remote storage outage delays the measurement by only one fetch timeout.
 const MAX_REMOTE_LOOKUPS: usize = 8;
 const LOOKUP_BYTES: usize = 4 << 10;
-/// The search for a group's next unconsumed record gives up after this many fetches that return only transaction markers and aborted
-/// records.
+/// The search for a group's next unconsumed record gives up after this many fetches that return
+/// only transaction markers and aborted records.
 const MAX_LOOKUP_FETCHES: usize = 4;
 const MAX_CACHED: usize = 100_000;
 
@@ -33,7 +37,8 @@ pub(crate) struct GroupState {
     pub(crate) state: String,
     pub(crate) assignor: String,
     pub(crate) members: Vec<GroupMember>,
-    /// The group's position in each partition that is assigned to a member or has a committed offset.
+    /// The group's position in each partition that is assigned to a member or has a committed
+    /// offset.
     pub(crate) partitions: BTreeMap<TopicPartition, Position>,
     pub(crate) error: Option<ApiError>,
 }
@@ -52,7 +57,8 @@ pub(crate) struct Position {
     pub(crate) committed: Option<i64>,
     pub(crate) end: Option<i64>,
     pub(crate) lag: Option<i64>,
-    /// The first record that the consumer group has not consumed, if it was looked up. Its timestamp gives the time lag.
+    /// The first record that the consumer group has not consumed, if it was looked up. Its
+    /// timestamp gives the time lag.
     pub(crate) next: Option<NextRecord>,
 }
 
@@ -77,27 +83,32 @@ pub(crate) async fn list(kafka: &Kafka) -> Result<Vec<ListedGroup>> {
     Ok(groups)
 }
 
-/// Fetches the members and committed offsets of each group. A failure is recorded in that group's result and does not affect the other
-/// groups.
+/// Fetches the members and committed offsets of each group. A failure is recorded in that group's
+/// result and does not affect the other groups.
 pub(crate) async fn describe(kafka: &Kafka, groups: Vec<ListedGroup>) -> Vec<GroupState> {
     let describe = |listed: ListedGroup| {
         let kafka = kafka.clone();
         async move {
             let kind = match (listed.group_type.to_lowercase(), listed.protocol_type) {
                 (kind, protocol)
-                    if matches!(&*kind, "classic" | "") && !matches!(&*protocol, "consumer" | "") =>
+                    if matches!(&*kind, "classic" | "")
+                        && !matches!(&*protocol, "consumer" | "") =>
                 {
                     protocol
                 }
                 (kind, _) if kind.is_empty() => "classic".to_owned(),
                 (kind, _) => kind,
             };
-            let mut group =
-                GroupState { id: listed.group_id, kind, state: listed.group_state, ..GroupState::default() };
+            let mut group = GroupState {
+                id: listed.group_id,
+                kind,
+                state: listed.group_state,
+                ..GroupState::default()
+            };
             let outcome = group.load(&kafka).await;
-            group.error = outcome
-                .err()
-                .map(|error| kafka.explain(error, AclOperation::Describe, Resource::Group(&group.id)));
+            group.error = outcome.err().map(|error| {
+                kafka.explain(error, AclOperation::Describe, Resource::Group(&group.id))
+            });
             group
         }
     };
@@ -115,7 +126,8 @@ impl GroupState {
             "streams" => self.load_streams_members(kafka).await?,
             kind => {
                 let described = within_timeout(kafka.admin.describe_group(&self.id)).await?;
-                // Keep member assignments only for consumer groups, because other group protocols do not assign partitions.
+                // Keep member assignments only for consumer groups, because other group protocols
+                // do not assign partitions.
                 let reads_partitions = matches!(kind, "classic" | "consumer");
                 let members = described.members.into_iter().map(|it| {
                     let assignment = if reads_partitions { it.assignment } else { Vec::new() };
@@ -137,7 +149,9 @@ impl GroupState {
         if self.is_share() {
             return self.load_share_offsets(kafka).await;
         }
-        for (partition, committed) in within_timeout(kafka.admin.last_committed_offsets(&self.id)).await? {
+        for (partition, committed) in
+            within_timeout(kafka.admin.last_committed_offsets(&self.id)).await?
+        {
             self.partitions.entry(partition).or_default().committed = Some(committed.offset);
         }
         Ok(())
@@ -145,12 +159,15 @@ impl GroupState {
 
     async fn load_share_members(&mut self, kafka: &Kafka) -> Result<()> {
         let ids = [self.id.clone()];
-        let described =
-            kafka.run(async move |admin: &Admin| only(admin.describe_share_groups(&ids).await)).await?;
+        let described = kafka
+            .run(async move |admin: &Admin| only(admin.describe_share_groups(&ids).await))
+            .await?;
         let members = described.members.into_iter().map(|it| {
             let topics = it.assignment.topic_partitions.iter();
             let assignment = topics
-                .flat_map(|topic| topic.partitions.iter().map(|index| partition(&topic.topic_name, *index)))
+                .flat_map(|topic| {
+                    topic.partitions.iter().map(|index| partition(&topic.topic_name, *index))
+                })
                 .collect();
             GroupMember {
                 id: it.member_id,
@@ -165,42 +182,50 @@ impl GroupState {
         Ok(())
     }
 
-    /// Loads a share group's start offsets and lag. Only the broker can compute the lag, because records after the start offset may
-    /// already be acknowledged.
+    /// Loads a share group's start offsets and lag. Only the broker can compute the lag, because
+    /// records after the start offset may already be acknowledged.
     async fn load_share_offsets(&mut self, kafka: &Kafka) -> Result<()> {
         let id = self.id.clone();
-        for (partition, offset) in
-            kafka.run(async move |admin: &Admin| admin.list_share_group_offsets(&id, None).await).await?
+        for (partition, offset) in kafka
+            .run(async move |admin: &Admin| admin.list_share_group_offsets(&id, None).await)
+            .await?
         {
             if let Ok(Some(offset)) = offset {
                 self.partitions.insert(
                     partition,
-                    Position { committed: Some(offset.start_offset), lag: offset.lag, ..Position::default() },
+                    Position {
+                        committed: Some(offset.start_offset),
+                        lag: offset.lag,
+                        ..Position::default()
+                    },
                 );
             }
         }
         Ok(())
     }
 
-    /// Loads a streams group's members. Each active task is mapped to one partition of each source topic of its subtopology.
+    /// Loads a streams group's members. Each active task is mapped to one partition of each source
+    /// topic of its subtopology.
     async fn load_streams_members(&mut self, kafka: &Kafka) -> Result<()> {
         let ids = [self.id.clone()];
-        let described =
-            kafka.run(async move |admin: &Admin| only(admin.describe_streams_groups(&ids).await)).await?;
+        let described = kafka
+            .run(async move |admin: &Admin| only(admin.describe_streams_groups(&ids).await))
+            .await?;
         let subtopologies =
             described.topology.and_then(|topology| topology.subtopologies).unwrap_or_default();
         let members = described.members.into_iter().map(|it| {
             let mut assignment = Vec::new();
             for tasks in &it.assignment.active_tasks {
-                for sources in subtopologies.iter().filter(|it| it.subtopology_id == tasks.subtopology_id) {
+                for sources in
+                    subtopologies.iter().filter(|it| it.subtopology_id == tasks.subtopology_id)
+                {
                     let topics = sources
                         .source_topics
                         .iter()
                         .chain(sources.repartition_source_topics.iter().map(|it| &it.name));
-                    assignment.extend(
-                        topics
-                            .flat_map(|topic| tasks.partitions.iter().map(|index| partition(topic, *index))),
-                    );
+                    assignment.extend(topics.flat_map(|topic| {
+                        tasks.partitions.iter().map(|index| partition(topic, *index))
+                    }));
                 }
             }
             GroupMember {
@@ -218,15 +243,19 @@ impl GroupState {
 
 type Key = (Uuid, i32, i64);
 
-/// A cache of the first committed record at or after an offset. That record never changes, so a stuck group needs no further fetch.
+/// A cache of the first committed record at or after an offset. That record never changes, so a
+/// stuck group needs no further fetch.
 #[derive(Default)]
 pub(crate) struct NextRecords(Mutex<HashMap<Key, Lookup>>);
 
 impl NextRecords {
     /// Fills in the lag of all partitions. Lag in time needs `READ` on the topic.
     pub(crate) async fn measure(&self, kafka: &Kafka, groups: &mut [GroupState]) -> Result<()> {
-        let names: BTreeSet<_> =
-            groups.iter().flat_map(|group| group.partitions.keys()).map(|it| it.topic.clone()).collect();
+        let names: BTreeSet<_> = groups
+            .iter()
+            .flat_map(|group| group.partitions.keys())
+            .map(|it| it.topic.clone())
+            .collect();
         if names.is_empty() {
             return Ok(());
         }
@@ -242,7 +271,10 @@ impl NextRecords {
             let first = committed.max(offset_in(&bounds.starts, partition).unwrap_or(0));
             position.lag = position.lag.or(Some((end - first).max(0)));
             let topic = by_name[&*partition.topic];
-            if first >= end || position.lag == Some(0) || kafka.require(topic, AclOperation::Read).is_err() {
+            if first >= end
+                || position.lag == Some(0)
+                || kafka.require(topic, AclOperation::Read).is_err()
+            {
                 continue;
             }
             let key = (topic.topic_id, partition.partition.0, first);
@@ -259,13 +291,16 @@ impl NextRecords {
             source.download_timeout = Duration::ZERO;
             lookups.entry(key).or_insert((source, end, Vec::new())).2.push(position);
         }
-        // Only `MAX_LOOKUPS` records are read to measure lag. Prefer partitions with a lag of at most two offsets, which may be only
-        // transaction markers, and then those with the largest lag.
+        // Only `MAX_LOOKUPS` records are read to measure lag. Prefer partitions with a lag of at
+        // most two offsets, which may be only transaction markers, and then those with the largest
+        // lag.
         let mut lookups: Vec<_> = lookups.into_iter().collect();
         lookups.sort_by_key(|((_, _, first), (_, end, _))| (end - first > 2, first - end));
         lookups.truncate(MAX_LOOKUPS);
-        let tasks: Vec<_> =
-            lookups.iter().map(|(key, (source, end, _))| look_up(source.clone(), key.2, *end)).collect();
+        let tasks: Vec<_> = lookups
+            .iter()
+            .map(|(key, (source, end, _))| look_up(source.clone(), key.2, *end))
+            .collect();
         let found = concurrently(tasks, |task| task).await;
         let mut cache = lock(&self.0);
         if cache.len() >= MAX_CACHED {
@@ -291,8 +326,9 @@ enum Lookup {
 }
 
 impl Lookup {
-    /// Updates a group's position with the result of looking up its next unconsumed record: stores that record, or sets the lag to zero
-    /// if there is none. Returns false if the result is unknown or outdated.
+    /// Updates a group's position with the result of looking up its next unconsumed record: stores
+    /// that record, or sets the lag to zero if there is none. Returns false if the result is
+    /// unknown or outdated.
     fn apply(self, position: &mut Position) -> bool {
         match self {
             Self::Record(next) => position.next = Some(next),
@@ -306,8 +342,12 @@ impl Lookup {
 async fn look_up(source: Source, mut offset: i64, end: i64) -> Lookup {
     for _ in 0..MAX_LOOKUP_FETCHES {
         let mut chunk = Chunk::default();
-        // Give up if the fetch fails or returns no batch, as it does while a transaction is open at this offset.
-        let Ok(Some(span)) = source.fetch(offset, LOOKUP_BYTES, offset..end, &mut chunk).await else { break };
+        // Give up if the fetch fails or returns no batch, as it does while a transaction is open at
+        // this offset.
+        let Ok(Some(span)) = source.fetch(offset, LOOKUP_BYTES, offset..end, &mut chunk).await
+        else {
+            break;
+        };
         if let Some(entry) = chunk.entries.iter().find(|entry| entry.is_committed()) {
             return Lookup::Record(NextRecord { offset: entry.offset, timestamp: entry.timestamp });
         }

@@ -1,4 +1,5 @@
-//! The web console: its JSON API and its embedded pages, run by the service host. The pages' sources are in `web/`.
+//! The web console: its JSON API and its embedded pages, run by the service host. The pages'
+//! sources are in `web/`.
 //!
 //! | Path | Job |
 //! | --- | --- |
@@ -11,12 +12,15 @@
 //! | `kafka.rs`, `lag.rs` | requests to brokers with a caller's rights |
 //! | `registry.rs`, `metrics.rs` | requests to the Schema Registry and to the nodes' metrics endpoints |
 //!
-//! **Invariants.** A console request reaches brokers only with its user's credentials. Data that the background sampler collected with
-//! the services' credentials is returned only for resources that the user may describe. Every topic scan holds a permit from a shared
-//! budget, ends when its HTTP connection does, and is limited in bytes and time, except that a dead-letter redrive has no limit and its
-//! preview only a time limit. Until the console is first used, it stores nothing and samples only when a report is requested.
+//! **Invariants.** A console request reaches brokers only with its user's credentials. Data that
+//! the background sampler collected with the services' credentials is returned only for resources
+//! that the user may describe. Every topic scan holds a permit from a shared budget, ends when its
+//! HTTP connection does, and is limited in bytes and time, except that a dead-letter redrive has no
+//! limit and its preview only a time limit. Until the console is first used, it stores nothing and
+//! samples only when a report is requested.
 //!
-//! The console accesses brokers only through the Kafka client and the metrics endpoint, so it also works with Apache Kafka.
+//! The console accesses brokers only through the Kafka client and the metrics endpoint, so it also
+//! works with Apache Kafka.
 
 pub mod api;
 mod assets;
@@ -46,14 +50,19 @@ pub use metrics::MetricsEndpoint;
 /// The definition of the console service.
 pub static CONSOLE: Service = Service {
     settings: settings::ROWS,
-    media_types: &["application/json", "application/vnd.schemaregistry.v1+json", "application/octet-stream"],
+    media_types: &[
+        "application/json",
+        "application/vnd.schemaregistry.v1+json",
+        "application/octet-stream",
+    ],
     is_upload: routes::is_import,
     error_response: error::host_error_response,
     open_paths: Some(|path| routes::is_session(path) || !path.starts_with("/api/")),
     ..Service::new("console", "", |context| start(context, |_| Vec::new()))
 };
 
-/// Builds the router. `local_nodes` finds the metrics endpoints of a cluster's nodes on this machine, by cluster id; it may block.
+/// Builds the router. `local_nodes` finds the metrics endpoints of a cluster's nodes on this
+/// machine, by cluster id; it may block.
 pub fn start(context: Context, local_nodes: fn(&str) -> Vec<MetricsEndpoint>) -> Router {
     context.exempt_from_audit(routes::is_exempt_from_audit);
     let console = console::Console::new(context, local_nodes);

@@ -1,7 +1,9 @@
-//! Looks up the offset range of each partition that is on its leader's local disk, as opposed to only in remote storage.
+//! Looks up the offset range of each partition that is on its leader's local disk, as opposed to
+//! only in remote storage.
 //!
-//! The console's statistics and timelines use only the records on the leaders' local disks. A lookup in remote storage downloads
-//! megabytes, and while it waits, it delays the later responses on the same connection.
+//! The console's statistics and timelines use only the records on the leaders' local disks. A
+//! lookup in remote storage downloads megabytes, and while it waits, it delays the later responses
+//! on the same connection.
 
 use headwater_client::TopicPartition;
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
@@ -11,7 +13,8 @@ use crate::kafka::{Kafka, Offsets, TopicMetadata, name_of, offset_in, partition}
 pub(crate) struct LogBounds {
     pub(crate) starts: Offsets,
     pub(crate) ends: Offsets,
-    /// Each partition's local log start offset. The entries are errors if the brokers are older than Apache Kafka 3.5.
+    /// Each partition's local log start offset. The entries are errors if the brokers are older
+    /// than Apache Kafka 3.5.
     local_starts: Offsets,
 }
 
@@ -26,14 +29,15 @@ impl LogBounds {
         Self { starts, ends, local_starts }
     }
 
-    /// Returns the offset below which the partition's records are only in remote storage, which is its local log start offset; `None` if
-    /// it has no such records.
+    /// Returns the offset below which the partition's records are only in remote storage, which is
+    /// its local log start offset; `None` if it has no such records.
     pub(crate) fn remote_end(&self, key: &TopicPartition) -> Option<i64> {
         let start = offset_in(&self.starts, key)?;
         offset_in(&self.local_starts, key).filter(|local_start| *local_start > start)
     }
 
-    /// Returns the topic's metadata without the partitions whose leader did not respond, or whose records are all in remote storage.
+    /// Returns the topic's metadata without the partitions whose leader did not respond, or whose
+    /// records are all in remote storage.
     pub(crate) fn local_partitions(&self, topic: &TopicMetadata) -> TopicMetadata {
         let mut local = topic.clone();
         local.partitions.retain(|it| {

@@ -1,4 +1,5 @@
-//! Scrapes the metrics endpoints of Headwater nodes for data that the Kafka protocol does not provide.
+//! Scrapes the metrics endpoints of Headwater nodes for data that the Kafka protocol does not
+//! provide.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -57,31 +58,39 @@ impl Metrics {
         }
     }
 
-    /// Scrapes the nodes' metrics endpoints, skipping those that do not respond or belong to another cluster.
+    /// Scrapes the nodes' metrics endpoints, skipping those that do not respond or belong to
+    /// another cluster.
     pub(crate) async fn scrape(&self, cluster_id: &str) -> BTreeMap<i32, NodeFigures> {
         let (find, id) = (self.local_nodes, cluster_id.to_owned());
-        let mut endpoints = tokio::task::spawn_blocking(move || find(&id)).await.unwrap_or_default();
-        let (urls, token) =
-            (self.context.settings().list("metrics.urls"), self.context.settings().text("metrics.token"));
+        let mut endpoints =
+            tokio::task::spawn_blocking(move || find(&id)).await.unwrap_or_default();
+        let (urls, token) = (
+            self.context.settings().list("metrics.urls"),
+            self.context.settings().text("metrics.token"),
+        );
         endpoints.extend(
-            urls.iter().map(|url| MetricsEndpoint { url: url.clone(), token: token.map(str::to_owned) }),
+            urls.iter()
+                .map(|url| MetricsEndpoint { url: url.clone(), token: token.map(str::to_owned) }),
         );
         let read = |endpoint| {
             let (context, cluster_id) = (self.context.clone(), cluster_id.to_owned());
             async move { figures(&get(&context, &endpoint, "/metrics").await?, endpoint, &cluster_id) }
         };
-        let mut nodes: BTreeMap<_, _> = concurrently(endpoints, read).await.into_iter().flatten().collect();
+        let mut nodes: BTreeMap<_, _> =
+            concurrently(endpoints, read).await.into_iter().flatten().collect();
         let mut known = lock(&self.nodes);
         for (id, node) in &mut nodes {
             let Some(before) = known.as_ref().and_then(|known| known.get(id)) else { continue };
             let seconds = node.scraped.duration_since(before.scraped).as_secs_f64().max(0.001);
-            node.rates =
-                Some([0, 1].map(|index| (node.totals[index] - before.totals[index]).max(0.0) / seconds));
+            node.rates = Some(
+                [0, 1].map(|index| (node.totals[index] - before.totals[index]).max(0.0) / seconds),
+            );
         }
         known.insert(nodes).clone()
     }
 
-    /// A group's recent rebalances, newest first; `None` if its coordinator has no known metrics endpoint.
+    /// A group's recent rebalances, newest first; `None` if its coordinator has no known metrics
+    /// endpoint.
     pub(crate) async fn rebalances(
         &self,
         cluster_id: &str,
@@ -108,17 +117,31 @@ async fn get(context: &Context, endpoint: &MetricsEndpoint, path: &str) -> Optio
         request = request.header(header::AUTHORIZATION, format!("Bearer {}", token.trim()));
     }
     let response =
-        tokio::time::timeout(TIMEOUT, context.peers().send(request.body(Bytes::new()).ok()?)).await.ok()?;
-    let response =
-        response.inspect_err(|error| tracing::debug!(%error, "cannot read a node's metrics")).ok()?;
-    response.status().is_success().then(|| Samples::parse(&String::from_utf8_lossy(response.body())))
+        tokio::time::timeout(TIMEOUT, context.peers().send(request.body(Bytes::new()).ok()?))
+            .await
+            .ok()?;
+    let response = response
+        .inspect_err(|error| tracing::debug!(%error, "cannot read a node's metrics"))
+        .ok()?;
+    response
+        .status()
+        .is_success()
+        .then(|| Samples::parse(&String::from_utf8_lossy(response.body())))
 }
 
-fn figures(samples: &Samples, endpoint: MetricsEndpoint, cluster_id: &str) -> Option<(i32, NodeFigures)> {
+fn figures(
+    samples: &Samples,
+    endpoint: MetricsEndpoint,
+    cluster_id: &str,
+) -> Option<(i32, NodeFigures)> {
     samples.label("headwater_info", "cluster_id").filter(|id| *id == cluster_id)?;
-    let total = |name| samples.plain(&format!("kafka_server_brokertopicmetrics_{name}_total")).unwrap_or(0.0);
+    let total = |name| {
+        samples.plain(&format!("kafka_server_brokertopicmetrics_{name}_total")).unwrap_or(0.0)
+    };
     let quantile = |it| {
-        samples.get(PRODUCE_TIME, &[("request", "Produce"), ("quantile", it)]).filter(|ms| ms.is_finite())
+        samples
+            .get(PRODUCE_TIME, &[("request", "Produce"), ("quantile", it)])
+            .filter(|ms| ms.is_finite())
     };
     let (totals, produce_ms) = (["bytesin", "bytesout"].map(total), ["0.50", "0.99"].map(quantile));
     let node = NodeFigures { endpoint, scraped: Instant::now(), totals, rates: None, produce_ms };

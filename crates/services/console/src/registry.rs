@@ -15,8 +15,8 @@ use headwater_serdes::RegistryClient;
 use crate::api::{ApiError, ErrorKind};
 use crate::error::Result;
 
-/// How long the console reuses a schema registry client. Clients cache schemas, so a user who loses a permission can still see them for
-/// this long.
+/// How long the console reuses a schema registry client. Clients cache schemas, so a user who loses
+/// a permission can still see them for this long.
 const CLIENT_LIFETIME: Duration = Duration::from_secs(60);
 const MAX_CLIENTS: usize = 32;
 const TIMEOUT_MS: &str = "5000";
@@ -25,7 +25,8 @@ const TIMEOUT_MS: &str = "5000";
 pub(crate) struct Registries {
     context: Context,
     url: Option<String>,
-    /// The console's own `Authorization` header for the schema registry. If set, it is sent instead of the user's.
+    /// The console's own `Authorization` header for the schema registry. If set, it is sent instead
+    /// of the user's.
     own_authorization: Option<HeaderValue>,
     clients: Mutex<HashMap<Option<HeaderValue>, Arc<Registry>>>,
 }
@@ -34,8 +35,9 @@ impl Registries {
     pub(crate) fn new(context: &Context) -> Self {
         let setting = |name| context.settings().text(name).filter(|text| !text.is_empty());
         let url = setting("schema.registry.url").map(|url| url.trim_end_matches('/').to_owned());
-        let basic =
-            |user_info| HeaderValue::try_from(format!("Basic {}", BASE64_STANDARD.encode(user_info))).ok();
+        let basic = |user_info| {
+            HeaderValue::try_from(format!("Basic {}", BASE64_STANDARD.encode(user_info))).ok()
+        };
         Self {
             context: context.clone(),
             url: url.or_else(|| context.url_of("registry")),
@@ -48,7 +50,8 @@ impl Registries {
         self.url.is_some()
     }
 
-    /// Whether the console uses its own credentials for all schema registry requests, so that the registry cannot distinguish users.
+    /// Whether the console uses its own credentials for all schema registry requests, so that the
+    /// registry cannot distinguish users.
     pub(crate) fn shares_credentials(&self) -> bool {
         self.own_authorization.is_some()
     }
@@ -109,18 +112,20 @@ impl Registry {
         path_and_query: &str,
         body: Bytes,
     ) -> Result<Response<Bytes>> {
-        let mut request = Request::builder().method(method).uri(format!("{}{path_and_query}", self.url));
+        let mut request =
+            Request::builder().method(method).uri(format!("{}{path_and_query}", self.url));
         request = request.header(header::CONTENT_TYPE, "application/vnd.schemaregistry.v1+json");
         if let Some(authorization) = &self.authorization {
             request = request.header(header::AUTHORIZATION, authorization);
         }
-        let request = request
-            .body(body)
-            .map_err(|error| ApiError::invalid(format!("The registry's URL is invalid: {error}")))?;
+        let request = request.body(body).map_err(|error| {
+            ApiError::invalid(format!("The registry's URL is invalid: {error}"))
+        })?;
         Ok(self.context.peers().send(request).await?)
     }
 
-    /// The codec for a schema id. Its JSON uses the declared Protobuf field names, which the schema's page also shows.
+    /// The codec for a schema id. Its JSON uses the declared Protobuf field names, which the
+    /// schema's page also shows.
     pub(crate) async fn codec(&self, subject: &str, id: SchemaId) -> Result<RecordCodec> {
         let options = JsonOptions { protobuf_declared_names: true, ..JsonOptions::default() };
         Ok(self.client.schema_in(subject, id).await?.codec()?.clone().with_options(options))

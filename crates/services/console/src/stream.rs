@@ -10,11 +10,12 @@ use axum::response::{IntoResponse as _, Response};
 use serde::Serialize;
 use tokio::sync::mpsc;
 
-/// The maximum number of queued chunks of a streamed response. Beyond it, the writer waits for the client to read.
+/// The maximum number of queued chunks of a streamed response. Beyond it, the writer waits for the
+/// client to read.
 const MAX_QUEUED: usize = 2;
 
-/// Sends chunks of a response body. An error aborts the connection, so that the client cannot mistake a truncated body for a complete
-/// one.
+/// Sends chunks of a response body. An error aborts the connection, so that the client cannot
+/// mistake a truncated body for a complete one.
 pub(crate) type Sender = mpsc::Sender<io::Result<Vec<u8>>>;
 
 struct ChannelBody(mpsc::Receiver<io::Result<Vec<u8>>>);

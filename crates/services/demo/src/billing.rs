@@ -9,11 +9,14 @@ use crate::feed::{FLIGHTS_PARTITIONS, FLIGHTS_TOPIC, INTERVAL};
 
 pub const GROUP: &str = "billing";
 
-/// Creates the billing consumer group by committing offset 0 for every partition, so that its lag is visible at once. A partition without
-/// a committed offset shows no lag, and the consumer would take seconds to commit for all of them.
+/// Creates the billing consumer group by committing offset 0 for every partition, so that its lag
+/// is visible at once. A partition without a committed offset shows no lag, and the consumer would
+/// take seconds to commit for all of them.
 pub async fn create_group(admin: &SharedAdmin) -> Result<()> {
-    let partition =
-        |index| TopicPartition { topic: FLIGHTS_TOPIC.to_owned(), partition: PartitionIndex(index) };
+    let partition = |index| TopicPartition {
+        topic: FLIGHTS_TOPIC.to_owned(),
+        partition: PartitionIndex(index),
+    };
     let offsets = (0..FLIGHTS_PARTITIONS).map(|index| (partition(index), 0.into())).collect();
     Ok(admin.alter_group_offsets(GROUP, offsets).await?)
 }
@@ -30,8 +33,8 @@ pub async fn run(broker: &str) -> Result<()> {
     loop {
         let record = consumer.next().await?;
         tokio::time::sleep(INTERVAL * 2).await;
-        // Ignore commit errors, which occur during a rebalance, for example when the user adds a consumer. The next commit covers this
-        // offset.
+        // Ignore commit errors, which occur during a rebalance, for example when the user adds a
+        // consumer. The next commit covers this offset.
         let _ = consumer.commit_record(&record).await;
     }
 }

@@ -21,7 +21,8 @@ pub struct Flight {
 }
 
 impl Flight {
-    /// Parses a CSV row by splitting at commas, which suffices because the sample has no quoted cells.
+    /// Parses a CSV row by splitting at commas, which suffices because the sample has no quoted
+    /// cells.
     fn parse(row: &'static str) -> Option<Self> {
         let mut cells = row.split(',');
         Some(Self {
@@ -60,9 +61,15 @@ impl Flight {
         })
     }
 
-    /// Builds the JSON record value that reports this flight's cancellation in the demo topic `cancellations`.
+    /// Builds the JSON record value that reports this flight's cancellation in the demo topic
+    /// `cancellations`.
     pub fn cancellation(&self) -> Value {
-        json!({ "flight": self.designator(), "origin": self.origin, "dest": self.destination, "scheduled": self.scheduled })
+        json!({
+            "flight": self.designator(),
+            "origin": self.origin,
+            "dest": self.destination,
+            "scheduled": self.scheduled
+        })
     }
 }
 
@@ -88,8 +95,8 @@ mod tests {
     fn every_departure_has_a_key_and_fits_the_schema() {
         // Use a dummy registry URL: a schema without references is resolved without a request.
         let registry = RegistryClient::new("http://127.0.0.1:1").expect("a URL");
-        let schema =
-            block_on(registry.resolve(SchemaText::new(SchemaType::Avro, AVRO_SCHEMA))).expect("valid");
+        let schema = block_on(registry.resolve(SchemaText::new(SchemaType::Avro, AVRO_SCHEMA)))
+            .expect("valid");
         let codec = schema.codec().expect("a codec");
         for flight in sample().filter(|flight| !flight.is_cancelled()) {
             let encoded = codec.from_json(&flight.departure().to_string(), &mut Vec::new());

@@ -7,9 +7,10 @@
 //!                                                   └─ cancellations-dlt
 //! ```
 //!
-//! **Invariants.** The demo is an ordinary client of a broker and its services, so its lag and dead letters come from real consumers. All
-//! sample data is embedded in the binary. When [`Demo::ready`] returns, the topics always have the same initial flight records, and more
-//! are produced afterwards.
+//! **Invariants.** The demo is an ordinary client of a broker and its services, so its lag and dead
+//! letters come from real consumers. All sample data is embedded in the binary. When
+//! [`Demo::ready`] returns, the topics always have the same initial flight records, and more are
+//! produced afterwards.
 //!
 //! **Out of scope:** starting the node, and the location of its files.
 
@@ -36,7 +37,8 @@ type Result<T> = std::result::Result<T, Error>;
 const START_TIMEOUT: Duration = Duration::from_secs(120);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// The addresses of the node on which the demo runs. The node must be empty and must not require authentication.
+/// The addresses of the node on which the demo runs. The node must be empty and must not require
+/// authentication.
 #[derive(Clone, Debug)]
 pub struct Addresses {
     /// The broker's address, as `HOST:PORT`.
@@ -45,7 +47,8 @@ pub struct Addresses {
     pub services: String,
 }
 
-/// A handle to the demo applications, which run on their own thread until it is dropped. The handle's futures run on any executor.
+/// A handle to the demo applications, which run on their own thread until it is dropped. The
+/// handle's futures run on any executor.
 pub struct Demo {
     ready: oneshot::Receiver<()>,
     failure: oneshot::Receiver<Error>,
@@ -63,7 +66,9 @@ impl Demo {
                 Err(error) = run(&addresses, set_ready) => drop(report.send(error)),
             }
         };
-        std::thread::Builder::new().name("demo".to_owned()).spawn(move || runtime.block_on(until_dropped))?;
+        std::thread::Builder::new()
+            .name("demo".to_owned())
+            .spawn(move || runtime.block_on(until_dropped))?;
         Ok(Self { ready, failure })
     }
 
@@ -95,7 +100,8 @@ async fn run(addresses: &Addresses, set_ready: oneshot::Sender<()>) -> Result<()
     billing::create_group(&admin).await?;
     pipeline::create(&addresses.services).await?;
     let announce = async {
-        let started = tokio::time::timeout(START_TIMEOUT, wait_for_commits(&admin, first_cancellations));
+        let started =
+            tokio::time::timeout(START_TIMEOUT, wait_for_commits(&admin, first_cancellations));
         started.await.map_err(|_| format!("no results after {} s", START_TIMEOUT.as_secs()))??;
         // Signal readiness. A send error only means that the demo is already stopping.
         let _ = set_ready.send(());
@@ -110,7 +116,8 @@ async fn run(addresses: &Addresses, set_ready: oneshot::Sender<()>) -> Result<()
     Ok(())
 }
 
-/// Waits until the demo's consumer groups have committed offsets, which each does only after storing its results.
+/// Waits until the demo's consumer groups have committed offsets, which each does only after
+/// storing its results.
 async fn wait_for_commits(admin: &SharedAdmin, first_cancellations: i64) -> Result<()> {
     for (group, offset) in
         [(billing::GROUP, 1), (rebooking::GROUP, first_cancellations), (pipeline::SINK_GROUP, 1)]

@@ -1,4 +1,5 @@
-//! The demo's data pipeline: a SQL query that maintains the table `delays`, and a sink connector that writes it to SQLite.
+//! The demo's data pipeline: a SQL query that maintains the table `delays`, and a sink connector
+//! that writes it to SQLite.
 
 use headwater_serdes::RegistryClient;
 use serde_json::json;
@@ -31,7 +32,8 @@ pub async fn create(services_url: &str) -> Result<()> {
             "value.converter.schema.registry.url": format!("{services_url}/registry"),
         },
     });
-    let connect = RegistryClient::builder(&format!("{services_url}/connect")).build_json("Connect worker")?;
+    let connect =
+        RegistryClient::builder(&format!("{services_url}/connect")).build_json("Connect worker")?;
     connect.call("POST", &["connectors"], "", Some(&connector)).await?;
 
     // Send a request to the console to start its sampling of rates and lag.

@@ -1,4 +1,5 @@
-//! A consumer group with dead letters: it rebooks cancelled flights through a simulated booking system, which is down at first.
+//! A consumer group with dead letters: it rebooks cancelled flights through a simulated booking
+//! system, which is down at first.
 
 use std::time::Duration;
 
@@ -11,7 +12,8 @@ use crate::Result;
 use crate::feed::CANCELLATIONS_TOPIC;
 
 pub const GROUP: &str = "rebooking";
-/// The dead-letter topic of the demo topic `cancellations`, named by the listener library's default rule.
+/// The dead-letter topic of the demo topic `cancellations`, named by the listener library's default
+/// rule.
 pub const DEAD_LETTER_TOPIC: &str = "cancellations-dlt";
 const OUTPUT_TOPIC: &str = "rebookings";
 
@@ -19,8 +21,8 @@ const OUTPUT_TOPIC: &str = "rebookings";
 #[error("the booking system does not respond")]
 struct BookingSystemDown;
 
-/// Runs the rebooking consumer, which simulates an outage for records before `outage_end_offset`. A redriven record has a later offset,
-/// so it succeeds.
+/// Runs the rebooking consumer, which simulates an outage for records before `outage_end_offset`. A
+/// redriven record has a later offset, so it succeeds.
 pub async fn run(broker: &str, outage_end_offset: i64) -> Result<()> {
     let rebook = move |message: Message<String>| async move {
         if message.record.offset < outage_end_offset {

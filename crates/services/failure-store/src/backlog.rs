@@ -1,5 +1,5 @@
-//! An async wrapper around the failure store. Its record counts are updated only under the store's lock on a blocking thread, so they
-//! stay correct if a task is cancelled.
+//! An async wrapper around the failure store. Its record counts are updated only under the store's
+//! lock on a blocking thread, so they stay correct if a task is cancelled.
 
 use std::collections::btree_map::Entry;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -24,7 +24,8 @@ pub struct Status {
     pub bytes: u64,
     /// The limit on the total size of the waiting and rejected records, in bytes.
     pub max_bytes: u64,
-    /// The latest error that prevented a stored record from being sent; `None` if no records are waiting to be sent.
+    /// The latest error that prevented a stored record from being sent; `None` if no records are
+    /// waiting to be sent.
     pub last_error: Option<Error>,
 }
 
@@ -43,8 +44,8 @@ pub(crate) struct Backlog {
     max_bytes: u64,
     /// The failure store; `None` after it is closed.
     store: Mutex<Option<Store>>,
-    /// Records queued for insertion into the failure store. They are written in one database transaction, so concurrent sends share a
-    /// disk sync.
+    /// Records queued for insertion into the failure store. They are written in one database
+    /// transaction, so concurrent sends share a disk sync.
     inserts: Mutex<Vec<Insert>>,
     state: watch::Sender<State>,
     /// One resend task for each topic in `Totals::waiting`.
@@ -57,7 +58,12 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 impl Backlog {
     /// Starts resending the records in the failure store.
-    pub fn start(store: Store, totals: Totals, max_bytes: u64, producers: ProducerBuilder) -> Arc<Self> {
+    pub fn start(
+        store: Store,
+        totals: Totals,
+        max_bytes: u64,
+        producers: ProducerBuilder,
+    ) -> Arc<Self> {
         let topics: Vec<String> = totals.waiting.keys().cloned().collect();
         let backlog = Arc::new(Self {
             producers,
@@ -100,10 +106,12 @@ impl Backlog {
         self.state.send_modify(|state| state.last_error = Some(error));
     }
 
-    /// Waits until no stored record is left to resend. Returns false if the producer is closed first.
+    /// Waits until no stored record is left to resend. Returns false if the producer is closed
+    /// first.
     pub async fn emptied(&self) -> bool {
         let mut changes = self.state.subscribe();
-        let state = changes.wait_for(|state| state.is_closed || state.totals.waiting.is_empty()).await;
+        let state =
+            changes.wait_for(|state| state.is_closed || state.totals.waiting.is_empty()).await;
         state.is_ok_and(|state| state.totals.waiting.is_empty())
     }
 
@@ -115,7 +123,8 @@ impl Backlog {
         self.state.send_modify(|state| state.is_closed = true);
     }
 
-    /// Stops the tasks that resend stored records, waits for them to end, and closes and unlocks the failure store's file.
+    /// Stops the tasks that resend stored records, waits for them to end, and closes and unlocks
+    /// the failure store's file.
     pub async fn close(self: &Arc<Self>) {
         self.begin_closing();
         let mut resenders = std::mem::take(&mut *lock(&self.resenders));
@@ -139,9 +148,12 @@ impl Backlog {
         let (backlog, topic) = (Arc::clone(self), record.topic.clone());
         lock(&self.inserts).push((record, done));
         tokio::task::spawn_blocking(move || backlog.insert_all());
-        // Report a dropped result channel as `Closed`, because that happens only when the runtime shuts down.
-        let lost =
-            || SendError { record: Box::new(Record { topic, ..Record::default() }), error: Error::Closed };
+        // Report a dropped result channel as `Closed`, because that happens only when the runtime
+        // shuts down.
+        let lost = || SendError {
+            record: Box::new(Record { topic, ..Record::default() }),
+            error: Error::Closed,
+        };
         is_done.await.unwrap_or_else(|_| Err(lost()))
     }
 
@@ -149,15 +161,17 @@ impl Backlog {
         let mut store = lock(&self.store);
         let (inserts, mut bytes) =
             (std::mem::take(&mut *lock(&self.inserts)), self.state.borrow().totals.bytes);
-        let (fitting, refused): (Vec<Insert>, Vec<Insert>) = inserts.into_iter().partition(|(record, _)| {
-            let fits = bytes + size(record) <= self.max_bytes;
-            bytes += if fits { size(record) } else { 0 };
-            fits
-        });
+        let (fitting, refused): (Vec<Insert>, Vec<Insert>) =
+            inserts.into_iter().partition(|(record, _)| {
+                let fits = bytes + size(record) <= self.max_bytes;
+                bytes += if fits { size(record) } else { 0 };
+                fits
+            });
         let respond = |inserts: Vec<Insert>, outcome: Result<(), Error>| {
             for (record, done) in inserts {
-                let _ =
-                    done.send(outcome.clone().map_err(|error| SendError { record: Box::new(record), error }));
+                let _ = done.send(
+                    outcome.clone().map_err(|error| SendError { record: Box::new(record), error }),
+                );
             }
         };
         respond(refused, Err(Error::Full { max_bytes: self.max_bytes }));
@@ -172,7 +186,8 @@ impl Backlog {
                 totals.bytes = bytes;
                 for record in records() {
                     let entry = totals.waiting.entry(record.topic.clone());
-                    new_topics.extend(matches!(entry, Entry::Vacant(_)).then(|| record.topic.clone()));
+                    new_topics
+                        .extend(matches!(entry, Entry::Vacant(_)).then(|| record.topic.clone()));
                     *entry.or_default() += 1;
                 }
             });
@@ -181,12 +196,17 @@ impl Backlog {
         respond(fitting, outcome);
     }
 
-    pub async fn waiting(self: &Arc<Self>, topic: &str, max_records: usize) -> Result<Vec<Stored>, Error> {
+    pub async fn waiting(
+        self: &Arc<Self>,
+        topic: &str,
+        max_records: usize,
+    ) -> Result<Vec<Stored>, Error> {
         let topic = topic.to_owned();
         self.with_store(move |_, store| store.waiting(&topic, max_records)).await
     }
 
-    /// Deletes acknowledged records from the store and marks rejected ones. Returns whether the topic has more records to send.
+    /// Deletes acknowledged records from the store and marks rejected ones. Returns whether the
+    /// topic has more records to send.
     pub async fn settle(
         self: &Arc<Self>,
         topic: &str,
@@ -194,7 +214,9 @@ impl Backlog {
     ) -> Result<bool, Error> {
         let topic = topic.to_owned();
         self.with_store(move |backlog, store| {
-            store.settle(records.iter().map(|(stored, rejection)| (stored.id, rejection.as_deref())))?;
+            store.settle(
+                records.iter().map(|(stored, rejection)| (stored.id, rejection.as_deref())),
+            )?;
             backlog.state.send_modify(|State { totals, .. }| {
                 for (stored, rejection) in &records {
                     match rejection {

@@ -1,4 +1,5 @@
-//! The errors returned when a record could be neither sent to Kafka nor saved in the local failure store.
+//! The errors returned when a record could be neither sent to Kafka nor saved in the local failure
+//! store.
 
 use headwater_client::Record;
 
@@ -6,7 +7,8 @@ use headwater_client::Record;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// The store has reached its size limit. There is room again when stored records have been sent.
+    /// The store has reached its size limit. There is room again when stored records have been
+    /// sent.
     #[error("the failure store is full: its limit is {max_bytes} bytes")]
     Full {
         /// The store's size limit.
@@ -23,8 +25,8 @@ pub enum Error {
     Closed,
 }
 
-// Implement `From` manually: `#[from]` would make the client error a `source`, so its text would appear twice when the error chain is
-// printed.
+// Implement `From` manually: `#[from]` would make the client error a `source`, so its text would
+// appear twice when the error chain is printed.
 impl From<headwater_client::Error> for Error {
     fn from(error: headwater_client::Error) -> Self {
         Self::Client(error)
@@ -34,7 +36,9 @@ impl From<headwater_client::Error> for Error {
 impl From<rusqlite::Error> for Error {
     fn from(error: rusqlite::Error) -> Self {
         Self::Store(match error.sqlite_error_code() {
-            Some(rusqlite::ErrorCode::DatabaseBusy) => "the file is in use by another producer".to_owned(),
+            Some(rusqlite::ErrorCode::DatabaseBusy) => {
+                "the file is in use by another producer".to_owned()
+            }
             _ => error.to_string(),
         })
     }

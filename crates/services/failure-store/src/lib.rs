@@ -1,4 +1,5 @@
-//! A producer that keeps the records it cannot send in a SQLite file, and sends them when the cluster is back, also after a restart.
+//! A producer that keeps the records it cannot send in a SQLite file, and sends them when the
+//! cluster is back, also after a restart.
 //!
 //! ```no_run
 //! use headwater_client::Record;
@@ -21,12 +22,13 @@
 //! | `resend.rs` | the task that sends the stored records of one topic |
 //! | `store.rs` | the file's format and its statements |
 //!
-//! **Invariants.** When `send` succeeds, the record is acknowledged by all in-sync replicas or synced to the file. A record leaves the
-//! file only after its acknowledgement. While a topic has stored records, new ones are stored after them, so a record never overtakes
-//! one whose `send` had returned. Delivery is at least once: a lost acknowledgement or a crash can repeat records.
+//! **Invariants.** When `send` succeeds, the record is acknowledged by all in-sync replicas or
+//! synced to the file. A record leaves the file only after its acknowledgement. While a topic has
+//! stored records, new ones are stored after them, so a record never overtakes one whose `send` had
+//! returned. Delivery is at least once: a lost acknowledgement or a crash can repeat records.
 //!
-//! The failure store is independent of the application's database. For a record that must be sent if and only if a database transaction
-//! commits, use an outbox.
+//! The failure store is independent of the application's database. For a record that must be sent
+//! if and only if a database transaction commits, use an outbox.
 
 // This crate is a public library, so its API must be documented.
 #![warn(missing_docs)]

@@ -1,4 +1,5 @@
-//! The durable producer and its settings. It decides whether each record is sent to Kafka or written to the local failure store.
+//! The durable producer and its settings. It decides whether each record is sent to Kafka or
+//! written to the local failure store.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -28,23 +29,26 @@ pub struct Builder {
 }
 
 impl Builder {
-    /// Sets a Kafka producer setting, such as `security.protocol`. `acks` is always `all`, and the timeouts are derived from
-    /// [`Builder::send_timeout`].
+    /// Sets a Kafka producer setting, such as `security.protocol`. `acks` is always `all`, and the
+    /// timeouts are derived from [`Builder::send_timeout`].
     pub fn set(self, name: &str, value: impl std::fmt::Display) -> Self {
         Self { producer: self.producer.set(name, value), ..self }
     }
 
-    /// The limit for the size of the stored records; 1 GiB by default. The file is somewhat larger, and reuses its space.
+    /// The limit for the size of the stored records; 1 GiB by default. The file is somewhat larger,
+    /// and reuses its space.
     pub fn max_bytes(self, max_bytes: u64) -> Self {
         Self { max_bytes, ..self }
     }
 
-    /// How long a send waits for the topic's metadata, and then for the acknowledgement, before it stores the record; 5 s by default.
+    /// How long a send waits for the topic's metadata, and then for the acknowledgement, before it
+    /// stores the record; 5 s by default.
     pub fn send_timeout(self, timeout: Duration) -> Self {
         Self { send_timeout: timeout.max(MIN_SEND_TIMEOUT), ..self }
     }
 
-    /// Opens or creates the failure store file, and starts resending its records. Succeeds even if no broker is reachable.
+    /// Opens or creates the failure store file, and starts resending its records. Succeeds even if
+    /// no broker is reachable.
     ///
     /// # Errors
     /// An invalid setting, or a file that is unreadable, not a failure store, or in use.
@@ -54,8 +58,11 @@ impl Builder {
             .acks(Acks::All)
             .set("enable.idempotence", true)
             .set("max.block.ms", send_timeout.as_millis());
-        let direct =
-            common.clone().delivery_timeout(send_timeout).request_timeout(send_timeout / 2).build()?;
+        let direct = common
+            .clone()
+            .delivery_timeout(send_timeout)
+            .request_timeout(send_timeout / 2)
+            .build()?;
         let open = move || {
             let opened = Store::open(&path).and_then(|store| Ok((store.totals()?, store)));
             opened.map_err(|error| match error {
@@ -63,8 +70,10 @@ impl Builder {
                 other => other,
             })
         };
-        let (totals, store) = tokio::task::spawn_blocking(open).await.unwrap_or(Err(Error::Closed))?;
-        let backlog = Backlog::start(store, totals, max_bytes, common.set("delivery.timeout.ms", i32::MAX));
+        let (totals, store) =
+            tokio::task::spawn_blocking(open).await.unwrap_or(Err(Error::Closed))?;
+        let backlog =
+            Backlog::start(store, totals, max_bytes, common.set("delivery.timeout.ms", i32::MAX));
         Ok(DurableProducer(Arc::new(Inner { direct, backlog })))
     }
 }
@@ -78,7 +87,8 @@ pub enum Outcome {
     Stored,
 }
 
-/// A producer with a failure store, for tasks on tokio. Clones share the store. Dropping the last one stops the sending.
+/// A producer with a failure store, for tasks on tokio. Clones share the store. Dropping the last
+/// one stops the sending.
 #[derive(Clone)]
 pub struct DurableProducer(Arc<Inner>);
 
@@ -94,8 +104,8 @@ impl Drop for Inner {
 }
 
 impl DurableProducer {
-    /// Returns a builder for a producer that keeps the records that it cannot send in the file at `path`. Only one producer at a time can
-    /// use that file.
+    /// Returns a builder for a producer that keeps the records that it cannot send in the file at
+    /// `path`. Only one producer at a time can use that file.
     pub fn builder(bootstrap_servers: &str, path: impl Into<PathBuf>) -> Builder {
         Builder {
             producer: SharedProducer::builder(bootstrap_servers),
@@ -105,18 +115,21 @@ impl DurableProducer {
         }
     }
 
-    /// Sends a record to Kafka. If that fails, or if earlier records for its topic are still in the local failure store, stores it there
-    /// for a later retry. A record without a timestamp gets the current time. Concurrent calls share batches and disk syncs, and their
-    /// order is undefined.
+    /// Sends a record to Kafka. If that fails, or if earlier records for its topic are still in the
+    /// local failure store, stores it there for a later retry. A record without a timestamp gets
+    /// the current time. Concurrent calls share batches and disk syncs, and their order is
+    /// undefined.
     ///
     /// # Errors
-    /// The store is full or cannot be written, or the cluster rejects this record. The error returns the record.
+    /// The store is full or cannot be written, or the cluster rejects this record. The error
+    /// returns the record.
     pub async fn send(&self, mut record: Record) -> Result<Outcome, SendError> {
         let Inner { direct, backlog } = &*self.0;
         if backlog.is_closed() {
             return Err(SendError { record: Box::new(record), error: Error::Closed });
         }
-        record.timestamp = record.timestamp.or_else(|| Some(UNIX_EPOCH.elapsed().ok()?.as_millis() as i64));
+        record.timestamp =
+            record.timestamp.or_else(|| Some(UNIX_EPOCH.elapsed().ok()?.as_millis() as i64));
         if !backlog.has_waiting(&record.topic) {
             match direct.send(record.clone()).await {
                 Ok(written) => return Ok(Outcome::Sent(written)),
@@ -124,7 +137,9 @@ impl DurableProducer {
                     return Err(SendError { record: Box::new(record), error: error.into() });
                 }
                 Err(error) => {
-                    tracing::warn!(topic = record.topic, %error, "cannot send a record; storing it");
+                    tracing::warn!(
+                        topic = record.topic, %error, "cannot send a record; storing it"
+                    );
                     backlog.note_error(error.into());
                 }
             }

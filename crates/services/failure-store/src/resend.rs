@@ -1,8 +1,8 @@
-//! Resends one topic's locally stored records in order. Each topic has its own task and producer, so a missing or unauthorized topic does
-//! not delay the others.
+//! Resends one topic's locally stored records in order. Each topic has its own task and producer,
+//! so a missing or unauthorized topic does not delay the others.
 //!
-//! The resending producer is idempotent and has no delivery timeout, which preserves order: a record cannot expire while a later one is
-//! written.
+//! The resending producer is idempotent and has no delivery timeout, which preserves order: a
+//! record cannot expire while a later one is written.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,17 +15,19 @@ use crate::backlog::Backlog;
 use crate::store::{MAX_READ_RECORDS, Stored};
 
 const RETRY_BACKOFF: Duration = Duration::from_secs(1);
-/// How long a closing producer waits for acknowledgements. Records without one are sent again after the next start.
+/// How long a closing producer waits for acknowledgements. Records without one are sent again after
+/// the next start.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Whether the record itself caused the error, so that a retry cannot succeed. A broker returns some error codes for the whole batch of
-/// a bad record, so those count only if the record was sent alone (`is_alone`).
+/// Whether the record itself caused the error, so that a retry cannot succeed. A broker returns
+/// some error codes for the whole batch of a bad record, so those count only if the record was sent
+/// alone (`is_alone`).
 pub(crate) fn is_rejection(error: &headwater_client::Error, is_alone: bool) -> bool {
     match error.code() {
         Some(ErrorCode::MessageTooLarge | ErrorCode::InvalidTopicException) => true,
-        Some(ErrorCode::InvalidRecord | ErrorCode::InvalidTimestamp | ErrorCode::RecordListTooLarge) => {
-            is_alone
-        }
+        Some(
+            ErrorCode::InvalidRecord | ErrorCode::InvalidTimestamp | ErrorCode::RecordListTooLarge,
+        ) => is_alone,
         _ => error.kind() == ErrorKind::RecordTooLarge || error.is_missing_partition(),
     }
 }
@@ -33,11 +35,13 @@ pub(crate) fn is_rejection(error: &headwater_client::Error, is_alone: bool) -> b
 struct Resender {
     backlog: Arc<Backlog>,
     topic: String,
-    /// The number of stored records to resend one at a time after a failure, before batching resumes.
+    /// The number of stored records to resend one at a time after a failure, before batching
+    /// resumes.
     singles: usize,
 }
 
-/// Resends a topic's records from the failure store, retrying after errors. Returns when none are left or when the producer closes.
+/// Resends a topic's records from the failure store, retrying after errors. Returns when none are
+/// left or when the producer closes.
 pub(crate) async fn run(backlog: Arc<Backlog>, topic: String) {
     let mut resender = Resender { backlog, topic, singles: 0 };
     while let Err(error) = resender.send_all().await {
@@ -50,11 +54,12 @@ pub(crate) async fn run(backlog: Arc<Backlog>, topic: String) {
 }
 
 impl Resender {
-    /// Sends the topic's stored records with a new producer, because some errors, such as a failed authentication, are permanent for the
-    /// old one.
+    /// Sends the topic's stored records with a new producer, because some errors, such as a failed
+    /// authentication, are permanent for the old one.
     async fn send_all(&mut self) -> Result<(), Error> {
         let producer = self.backlog.producers.clone().build()?;
-        // Send the first record alone. Until the new producer has the topic's metadata, every record would wait for its own timeout.
+        // Send the first record alone. Until the new producer has the topic's metadata, every
+        // record would wait for its own timeout.
         self.singles = self.singles.max(1);
         while !self.backlog.is_closed() {
             let records = self
@@ -64,16 +69,23 @@ impl Resender {
             let (count, mut outcomes) = (records.len(), Vec::new());
             tokio::select! {
                 sent = send(&producer, &records, &mut outcomes) => sent?,
-                () = async { self.backlog.closed().await; tokio::time::sleep(CLOSE_TIMEOUT).await } => {}
+                () = async {
+                    self.backlog.closed().await; tokio::time::sleep(CLOSE_TIMEOUT).await
+                } => {}
             }
-            // Remove records from the resend queue only up to the first retriable failure. All later ones are sent again, even if they
-            // succeeded, so that their last copies in the topic are in order.
+            // Remove records from the resend queue only up to the first retriable failure. All
+            // later ones are sent again, even if they succeeded, so that their last copies in the
+            // topic are in order.
             let (mut settled, mut failure) = (Vec::new(), None);
             for (stored, outcome) in records.into_iter().zip(outcomes) {
                 match outcome {
                     Ok(()) => settled.push((stored, None)),
                     Err(error) if is_rejection(&error, count == 1) => {
-                        tracing::error!(topic = self.topic, %error, "a stored record was rejected; it stays in the store");
+                        tracing::error!(
+                            topic = self.topic,
+                            %error,
+                            "a stored record was rejected; it stays in the store"
+                        );
                         settled.push((stored, Some(error.to_string())));
                     }
                     Err(error) => {

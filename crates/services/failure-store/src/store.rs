@@ -1,5 +1,5 @@
-//! The SQLite database of the failure store, which keeps records that could not be sent to Kafka. Every call blocks, and every change is
-//! synced before it returns.
+//! The SQLite database of the failure store, which keeps records that could not be sent to Kafka.
+//! Every call blocks, and every change is synced before it returns.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -14,8 +14,8 @@ use crate::Error;
 /// The SQLite application id in the file's header: `HWFS` in ASCII.
 const APPLICATION_ID: i32 = 0x4857_4653;
 const VERSION: i32 = 1;
-/// The SQLite tables of the failure store. The column `rejection` is null for a record that is still to be sent. `AUTOINCREMENT` prevents
-/// reuse of a rejected record's id.
+/// The SQLite tables of the failure store. The column `rejection` is null for a record that is
+/// still to be sent. `AUTOINCREMENT` prevents reuse of a rejected record's id.
 const SCHEMA: &str = "
     CREATE TABLE records (
         id INTEGER PRIMARY KEY AUTOINCREMENT, topic TEXT NOT NULL, partition INTEGER, timestamp INTEGER, key BLOB, value BLOB,
@@ -27,7 +27,8 @@ const SCHEMA: &str = "
 const COLUMNS: &str = "id, topic, partition, timestamp, key, value, bytes, rejection";
 /// The approximate storage overhead of one SQLite row.
 const ROW_OVERHEAD_BYTES: usize = 32;
-/// The size in bytes at which one read of the failure store stops adding records. A read returns at least one record, however large.
+/// The size in bytes at which one read of the failure store stops adding records. A read returns at
+/// least one record, however large.
 const MAX_READ_BYTES: u64 = 1 << 20;
 pub(crate) const MAX_READ_RECORDS: usize = 500;
 
@@ -38,7 +39,8 @@ pub(crate) struct Stored {
     rejection: Option<String>,
 }
 
-/// A stored record that the cluster has rejected. It stays in the store until [`crate::DurableProducer::discard`].
+/// A stored record that the cluster has rejected. It stays in the store until
+/// [`crate::DurableProducer::discard`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RejectedRecord {
@@ -63,17 +65,22 @@ pub(crate) struct Store(Connection);
 /// The number of bytes that a record counts toward the store's size limit, including row overhead.
 pub(crate) fn size(record: &Record) -> u64 {
     let len = |bytes: &Option<Vec<u8>>| bytes.as_ref().map_or(0, Vec::len);
-    let headers: usize =
-        record.headers.iter().map(|(name, value)| ROW_OVERHEAD_BYTES + name.len() + len(value)).sum();
-    // Count the topic name twice in a stored record's size, because the SQLite index holds a copy of it.
-    (ROW_OVERHEAD_BYTES + 2 * record.topic.len() + len(&record.key) + len(&record.value) + headers) as u64
+    let headers: usize = record
+        .headers
+        .iter()
+        .map(|(name, value)| ROW_OVERHEAD_BYTES + name.len() + len(value))
+        .sum();
+    // Count the topic name twice in a stored record's size, because the SQLite index holds a copy
+    // of it.
+    (ROW_OVERHEAD_BYTES + 2 * record.topic.len() + len(&record.key) + len(&record.value) + headers)
+        as u64
 }
 
 impl Store {
     /// Creates the file if it does not exist, and locks it until the store is dropped.
     pub fn open(path: &Path) -> Result<Self, Error> {
-        // Create the file with `create_new`, so that an existing one is not opened: closing a descriptor would release the file lock that
-        // another store in this process holds.
+        // Create the file with `create_new`, so that an existing one is not opened: closing a
+        // descriptor would release the file lock that another store in this process holds.
         match std::fs::File::options().write(true).create_new(true).mode(0o600).open(path) {
             Err(error) if error.kind() != std::io::ErrorKind::AlreadyExists => {
                 return Err(Error::Store(error.to_string()));
@@ -82,19 +89,24 @@ impl Store {
         }
         let connection = Connection::open(path)?;
         connection.busy_timeout(Duration::ZERO)?;
-        connection.execute_batch("PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = FULL; PRAGMA foreign_keys = ON; BEGIN EXCLUSIVE")?;
+        connection.execute_batch(
+            "PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = FULL; PRAGMA foreign_keys = ON; \
+             BEGIN EXCLUSIVE",
+        )?;
         let number = |query: &str| connection.query_row(query, [], |row| row.get::<_, i32>(0));
         match (number("PRAGMA application_id")?, number("PRAGMA user_version")?) {
             (APPLICATION_ID, VERSION) => {}
             (APPLICATION_ID, version) => {
                 return Err(Error::Store(format!("the file has the unknown version {version}")));
             }
-            (0, 0) if number("SELECT count(*) FROM sqlite_schema")? == 0 => {
-                connection.execute_batch(&format!(
-                    "{SCHEMA} PRAGMA application_id = {APPLICATION_ID}; PRAGMA user_version = {VERSION}"
-                ))?
+            (0, 0) if number("SELECT count(*) FROM sqlite_schema")? == 0 => connection
+                .execute_batch(&format!(
+                    "{SCHEMA} PRAGMA application_id = {APPLICATION_ID}; PRAGMA user_version = \
+                     {VERSION}"
+                ))?,
+            _ => {
+                return Err(Error::Store("the file is the database of another program".to_owned()));
             }
-            _ => return Err(Error::Store("the file is the database of another program".to_owned())),
         }
         connection.execute_batch("COMMIT; PRAGMA journal_mode = WAL")?;
         Ok(Self(connection))
@@ -102,9 +114,9 @@ impl Store {
 
     pub fn totals(&self) -> Result<Totals, Error> {
         let mut totals = Totals::default();
-        let mut statement = self
-            .0
-            .prepare("SELECT topic, count(*), count(rejection), sum(bytes) FROM records GROUP BY topic")?;
+        let mut statement = self.0.prepare(
+            "SELECT topic, count(*), count(rejection), sum(bytes) FROM records GROUP BY topic",
+        )?;
         let mut rows = statement.query([])?;
         while let Some(row) = rows.next()? {
             let count = |column: usize| row.get::<_, i64>(column).map(i64::unsigned_abs);
@@ -122,13 +134,21 @@ impl Store {
     pub fn insert<'a>(&mut self, records: impl Iterator<Item = &'a Record>) -> Result<(), Error> {
         let transaction = self.0.transaction()?;
         {
-            let mut insert = transaction
-                .prepare(&format!("INSERT INTO records ({COLUMNS}) VALUES (NULL, ?, ?, ?, ?, ?, ?, NULL)"))?;
-            let mut insert_header = transaction.prepare("INSERT INTO headers VALUES (?, ?, ?, ?)")?;
+            let mut insert = transaction.prepare(&format!(
+                "INSERT INTO records ({COLUMNS}) VALUES (NULL, ?, ?, ?, ?, ?, ?, NULL)"
+            ))?;
+            let mut insert_header =
+                transaction.prepare("INSERT INTO headers VALUES (?, ?, ?, ?)")?;
             for record in records {
                 let Record { topic, partition, timestamp, key, value, headers } = record;
-                let id =
-                    insert.insert(params![topic, partition, timestamp, key, value, size(record) as i64])?;
+                let id = insert.insert(params![
+                    topic,
+                    partition,
+                    timestamp,
+                    key,
+                    value,
+                    size(record) as i64
+                ])?;
                 for (position, (name, value)) in (0_i64..).zip(headers) {
                     insert_header.execute(params![id, position, name, value])?;
                 }
@@ -137,7 +157,8 @@ impl Store {
         Ok(transaction.commit()?)
     }
 
-    /// Reads the first `max_records` stored records that still have to be sent to `topic`, excluding rejected ones.
+    /// Reads the first `max_records` stored records that still have to be sent to `topic`,
+    /// excluding rejected ones.
     pub fn waiting(&self, topic: &str, max_records: usize) -> Result<Vec<Stored>, Error> {
         self.read("topic = ? AND rejection IS NULL", [topic], max_records)
     }
@@ -149,7 +170,11 @@ impl Store {
             record: it.record,
             reason: it.rejection.unwrap_or_default(),
         };
-        Ok(self.read("rejection IS NOT NULL", [], MAX_READ_RECORDS)?.into_iter().map(describe).collect())
+        Ok(self
+            .read("rejection IS NOT NULL", [], MAX_READ_RECORDS)?
+            .into_iter()
+            .map(describe)
+            .collect())
     }
 
     fn read(
@@ -158,8 +183,9 @@ impl Store {
         parameters: impl Params,
         max_records: usize,
     ) -> Result<Vec<Stored>, Error> {
-        let mut select =
-            self.0.prepare(&format!("SELECT {COLUMNS} FROM records WHERE {condition} ORDER BY id"))?;
+        let mut select = self
+            .0
+            .prepare(&format!("SELECT {COLUMNS} FROM records WHERE {condition} ORDER BY id"))?;
         let mut select_headers =
             self.0.prepare("SELECT name, value FROM headers WHERE record = ? ORDER BY position")?;
         let (mut rows, mut found, mut total_bytes) = (select.query(parameters)?, Vec::new(), 0);
@@ -184,15 +210,20 @@ impl Store {
     }
 
     /// Deletes the acknowledged records, and stores the reason for each rejected one.
-    pub fn settle<'a>(&mut self, records: impl Iterator<Item = (i64, Option<&'a str>)>) -> Result<(), Error> {
+    pub fn settle<'a>(
+        &mut self,
+        records: impl Iterator<Item = (i64, Option<&'a str>)>,
+    ) -> Result<(), Error> {
         let transaction = self.0.transaction()?;
         {
             let mut delete = transaction.prepare("DELETE FROM records WHERE id = ?")?;
             for (id, rejection) in records {
                 match rejection {
                     None => delete.execute([id])?,
-                    Some(reason) => transaction
-                        .execute("UPDATE records SET rejection = ? WHERE id = ?", params![reason, id])?,
+                    Some(reason) => transaction.execute(
+                        "UPDATE records SET rejection = ? WHERE id = ?",
+                        params![reason, id],
+                    )?,
                 };
             }
         }

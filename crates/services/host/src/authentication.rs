@@ -1,4 +1,5 @@
-//! Basic and Bearer authentication. The broker checks the credentials: a client with them must complete a SASL exchange.
+//! Basic and Bearer authentication. The broker checks the credentials: a client with them must
+//! complete a SASL exchange.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -21,11 +22,12 @@ use crate::settings::Settings;
 
 /// The maximum number of authenticated callers in the cache. Each holds a broker connection.
 const MAX_CACHED: usize = 256;
-/// The maximum number of concurrent credential checks against the broker, so that requests with wrong passwords cannot exhaust its
-/// connections.
+/// The maximum number of concurrent credential checks against the broker, so that requests with
+/// wrong passwords cannot exhaust its connections.
 const MAX_CHECKS: usize = 16;
 
-/// The authentication cache's key: the SHA-256 of the `Authorization` header. Hashing prevents lookup timing from leaking the password.
+/// The authentication cache's key: the SHA-256 of the `Authorization` header. Hashing prevents
+/// lookup timing from leaking the password.
 type Key = [u8; 32];
 
 /// Callers whose credentials the broker has accepted, each with the time when that expires.
@@ -48,12 +50,14 @@ impl Cache {
         let expiry = Instant::now() + lifetime;
         let mut entries = self.entries();
         if entries.len() >= MAX_CACHED
-            && let Some(oldest) = entries.iter().min_by_key(|(_, (_, expiry))| *expiry).map(|(key, _)| *key)
+            && let Some(oldest) =
+                entries.iter().min_by_key(|(_, (_, expiry))| *expiry).map(|(key, _)| *key)
         {
             entries.remove(&oldest);
         }
         entries.insert(key, (caller, expiry));
-        // Evict the entry on a timer, so that its credentials and connection are freed even if no further request arrives.
+        // Evict the entry on a timer, so that its credentials and connection are freed even if no
+        // further request arrives.
         let cache = Arc::clone(self);
         tokio::spawn(async move {
             tokio::time::sleep_until(expiry).await;
@@ -65,8 +69,8 @@ impl Cache {
 pub(crate) struct Authenticator {
     clients: Clients,
     mechanisms: Vec<SaslMechanism>,
-    /// The SASL mechanism with which each user last authenticated. It is tried first, because the broker logs and counts each attempt
-    /// with a wrong mechanism as a failed authentication.
+    /// The SASL mechanism with which each user last authenticated. It is tried first, because the
+    /// broker logs and counts each attempt with a wrong mechanism as a failed authentication.
     last_mechanisms: Mutex<HashMap<String, SaslMechanism>>,
     subject_claim: String,
     groups_claim: Option<String>,
@@ -93,17 +97,22 @@ impl Authenticator {
         }
     }
 
-    /// Authenticates a request by its `Authorization` header. Fails with 401 for missing or wrong credentials, and with 503 if no broker
-    /// responds.
-    pub(crate) async fn authenticate(&self, header: Option<&HeaderValue>) -> Result<Caller, HttpError> {
-        let header = header.ok_or_else(|| unauthorized("Authentication is required: Basic or Bearer."))?;
+    /// Authenticates a request by its `Authorization` header. Fails with 401 for missing or wrong
+    /// credentials, and with 503 if no broker responds.
+    pub(crate) async fn authenticate(
+        &self,
+        header: Option<&HeaderValue>,
+    ) -> Result<Caller, HttpError> {
+        let header =
+            header.ok_or_else(|| unauthorized("Authentication is required: Basic or Bearer."))?;
         let key = Sha256::digest(header.as_bytes()).into();
         if let Some(caller) = self.cache.get(&key) {
             return Ok(caller);
         }
         let presented = header.to_str().ok().and_then(HeaderCredentials::parse);
-        let presented = presented
-            .ok_or_else(|| unauthorized("The Authorization header is not valid Basic or Bearer."))?;
+        let presented = presented.ok_or_else(|| {
+            unauthorized("The Authorization header is not valid Basic or Bearer.")
+        })?;
         let _permit = self.checks.acquire().await;
         if let Some(caller) = self.cache.get(&key) {
             return Ok(caller);
@@ -136,15 +145,17 @@ impl Authenticator {
         Err(unauthorized("Authentication failed: invalid user name or password."))
     }
 
-    /// Authenticates a bearer token at the broker. Its claims are read only after the broker has accepted it.
+    /// Authenticates a bearer token at the broker. Its claims are read only after the broker has
+    /// accepted it.
     async fn check_token(&self, token: &str) -> Result<(Caller, Duration), HttpError> {
         let clients = self.check(Credentials::bearer(token)).await?;
-        let clients =
-            clients.ok_or_else(|| unauthorized("Authentication failed: the broker refused the token."))?;
+        let clients = clients
+            .ok_or_else(|| unauthorized("Authentication failed: the broker refused the token."))?;
         let claims = Jwt::parse(token).and_then(|jwt| jwt.claims());
         let name = claims.as_ref().and_then(|claims| claims.text(&self.subject_claim).ok()?);
-        let name =
-            name.ok_or_else(|| unauthorized(format!("The token has no claim {}.", self.subject_claim)))?;
+        let name = name.ok_or_else(|| {
+            unauthorized(format!("The token has no claim {}.", self.subject_claim))
+        })?;
         let expiry_ms = claims.as_ref().and_then(|claims| claims.time_ms("exp").ok()?);
         let remaining = expiry_ms.map_or(Duration::MAX, |expiry_ms| {
             let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
@@ -155,10 +166,14 @@ impl Authenticator {
             .zip(self.groups_claim.as_ref())
             .and_then(|(claims, name)| claims.groups(name).ok());
         let groups = groups.into_iter().flatten().map(str::to_owned).collect();
-        Ok((Caller::authenticated(name, clients).with_groups(groups), remaining.min(self.cache_time)))
+        Ok((
+            Caller::authenticated(name, clients).with_groups(groups),
+            remaining.min(self.cache_time),
+        ))
     }
 
-    /// Verifies credentials against a broker. Returns Kafka clients that use them, or `None` if they are rejected.
+    /// Verifies credentials against a broker. Returns Kafka clients that use them, or `None` if
+    /// they are rejected.
     async fn check(&self, credentials: Credentials) -> Result<Option<Clients>, HttpError> {
         let clients = self.clients.with_credentials(credentials);
         // Test the credentials with DescribeCluster, which needs no ACL.
@@ -168,9 +183,9 @@ impl Authenticator {
             Err(error) if error.is_handshake_failure() => Err(unavailable(&error)),
             Err(error) => match error.kind() {
                 ErrorKind::Config
-                | ErrorKind::Api(ErrorCode::SaslAuthenticationFailed | ErrorCode::UnsupportedSaslMechanism) => {
-                    Ok(None)
-                }
+                | ErrorKind::Api(
+                    ErrorCode::SaslAuthenticationFailed | ErrorCode::UnsupportedSaslMechanism,
+                ) => Ok(None),
                 _ => Err(unavailable(&error)),
             },
         }
@@ -181,11 +196,14 @@ pub(crate) fn unauthorized(message: impl Into<String>) -> HttpError {
     HttpError::new(StatusCode::UNAUTHORIZED, message)
 }
 
-/// The 503 for credentials that no broker could check. The cause is only logged, because it would reveal broker addresses to an
-/// unauthenticated caller.
+/// The 503 for credentials that no broker could check. The cause is only logged, because it would
+/// reveal broker addresses to an unauthenticated caller.
 fn unavailable(error: &headwater_client::Error) -> HttpError {
     tracing::warn!(error = format!("{error:#}"), "cannot check credentials at a broker");
-    HttpError::new(StatusCode::SERVICE_UNAVAILABLE, "No broker is available to check the credentials.")
+    HttpError::new(
+        StatusCode::SERVICE_UNAVAILABLE,
+        "No broker is available to check the credentials.",
+    )
 }
 
 /// The content of an `Authorization` header (RFC 7617, RFC 6750).
@@ -205,7 +223,8 @@ impl<'a> HeaderCredentials<'a> {
             .decode(value.trim())
             .ok()
             .filter(|_| scheme.eq_ignore_ascii_case("basic"))?;
-        // Fall back to Latin-1, which Python's `requests` and older Java clients use for Basic credentials.
+        // Fall back to Latin-1, which Python's `requests` and older Java clients use for Basic
+        // credentials.
         let text = String::from_utf8(bytes)
             .unwrap_or_else(|error| error.as_bytes().iter().copied().map(char::from).collect());
         let (user, password) = text.split_once(':')?;
@@ -221,13 +240,16 @@ pub(crate) fn claimed_user(header: &HeaderValue) -> Option<String> {
     }
 }
 
-/// The `Authorization` header with the user name and password of a client's `sasl.jaas.config`, if it has them.
+/// The `Authorization` header with the user name and password of a client's `sasl.jaas.config`, if
+/// it has them.
 #[must_use]
 pub fn basic_authorization(client: &headwater_client::config::Properties) -> Option<HeaderValue> {
-    let options = headwater_base::config::jaas::parse(client.get("sasl.jaas.config")?).ok()?.options;
+    let options =
+        headwater_base::config::jaas::parse(client.get("sasl.jaas.config")?).ok()?.options;
     let user_info = format!("{}:{}", options.get("username")?, options.get("password")?);
     let mut header =
-        HeaderValue::try_from(format!("Basic {}", STANDARD_PAD_INDIFFERENT.encode(user_info))).ok()?;
+        HeaderValue::try_from(format!("Basic {}", STANDARD_PAD_INDIFFERENT.encode(user_info)))
+            .ok()?;
     header.set_sensitive(true);
     Some(header)
 }
@@ -247,7 +269,10 @@ mod tests {
         assert_eq!(HeaderCredentials::parse("basic  YTpiOmM"), basic("a", "b:c"));
         assert_eq!(HeaderCredentials::parse("Basic YTrDpA=="), basic("a", "ä"));
         assert_eq!(HeaderCredentials::parse("Basic YTrk"), basic("a", "ä"));
-        assert_eq!(HeaderCredentials::parse("BEARER a.b.c"), Some(HeaderCredentials::Bearer("a.b.c")));
+        assert_eq!(
+            HeaderCredentials::parse("BEARER a.b.c"),
+            Some(HeaderCredentials::Bearer("a.b.c"))
+        );
         for invalid in ["", "Basic", "Basic YQ==", "Basic !", "Digest YTpi"] {
             assert_eq!(HeaderCredentials::parse(invalid), None, "{invalid}");
         }
@@ -255,7 +280,8 @@ mod tests {
 
     #[tokio::test]
     async fn the_cache_is_bounded_and_forgets() {
-        let base = BaseConfig::from_properties(&crate::Options::new("localhost:1").client).expect("valid");
+        let base =
+            BaseConfig::from_properties(&crate::Options::new("localhost:1").client).expect("valid");
         let caller = Caller::authenticated("a", Clients::new(&base, "test"));
         let key = |index: usize| Key::from(Sha256::digest(index.to_be_bytes()));
         let cache = Arc::<Cache>::default();

@@ -1,7 +1,8 @@
 //! The user behind a request, and what Kafka's ACLs allow that user.
 //!
-//! Authorization is delegated to the broker: a client with the caller's credentials requests the resource's authorized operations. So
-//! super users, prefixed ACLs, DENY rules and custom authorizers apply. Host-based ACLs match the services' address, not the caller's.
+//! Authorization is delegated to the broker: a client with the caller's credentials requests the
+//! resource's authorized operations. So super users, prefixed ACLs, DENY rules and custom
+//! authorizers apply. Host-based ACLs match the services' address, not the caller's.
 
 use std::fmt;
 use std::sync::Arc;
@@ -37,8 +38,8 @@ impl fmt::Display for Resource<'_> {
     }
 }
 
-/// The caller of a request; an axum extractor. Without authentication it is `ANONYMOUS`, may do everything, and has the
-/// service's own clients.
+/// The caller of a request; an axum extractor. Without authentication it is `ANONYMOUS`, may do
+/// everything, and has the service's own clients.
 #[derive(Clone)]
 pub struct Caller {
     name: Option<Arc<str>>,
@@ -97,13 +98,17 @@ impl Caller {
         &self.clients
     }
 
-    /// Whether the ACLs allow an operation; one request to a broker. The caller also needs `DESCRIBE` on the resource, which
-    /// `READ`, `WRITE`, `DELETE` and `ALTER` imply.
+    /// Whether the ACLs allow an operation; one request to a broker. The caller also needs
+    /// `DESCRIBE` on the resource, which `READ`, `WRITE`, `DELETE` and `ALTER` imply.
     ///
     /// # Errors
     /// No broker responds.
     #[boxed(Send)]
-    pub async fn may(&self, operation: AclOperation, resource: Resource<'_>) -> Result<bool, HttpError> {
+    pub async fn may(
+        &self,
+        operation: AclOperation,
+        resource: Resource<'_>,
+    ) -> Result<bool, HttpError> {
         match resource {
             Resource::Topic(name) => Ok(self.may_on_topics(operation, &[name]).await? == [true]),
             Resource::Cluster if !self.is_authenticated() => Ok(true),
@@ -113,8 +118,9 @@ impl Caller {
                     ..Default::default()
                 };
                 let admin = self.clients.admin()?;
-                let response =
-                    admin.run(async move |admin| admin.call(&Target::Any, &request).await).await??;
+                let response = admin
+                    .run(async move |admin| admin.call(&Target::Any, &request).await)
+                    .await??;
                 Ok(includes(response.cluster_authorized_operations, operation))
             }
         }
@@ -133,14 +139,20 @@ impl Caller {
         if !self.is_authenticated() || names.is_empty() {
             return Ok(vec![true; names.len()]);
         }
-        // Skip topic names that are too long for the protocol, so that they do not fail the Metadata request for the others.
+        // Skip topic names that are too long for the protocol, so that they do not fail the
+        // Metadata request for the others.
         let sendable = names.iter().copied().filter(|name| i16::try_from(name.len()).is_ok());
-        let request =
-            MetadataRequest { include_topic_authorized_operations: true, ..metadata_request(sendable) };
+        let request = MetadataRequest {
+            include_topic_authorized_operations: true,
+            ..metadata_request(sendable)
+        };
         let admin = self.clients.admin()?;
-        let response = admin.run(async move |admin| admin.call(&Target::Any, &request).await).await??;
-        let allowed =
-            response.topics.iter().filter(|topic| includes(topic.topic_authorized_operations, operation));
+        let response =
+            admin.run(async move |admin| admin.call(&Target::Any, &request).await).await??;
+        let allowed = response
+            .topics
+            .iter()
+            .filter(|topic| includes(topic.topic_authorized_operations, operation));
         let allowed: std::collections::HashSet<_> =
             allowed.filter_map(|topic| topic.name.as_deref()).collect();
         Ok(names.iter().map(|name| allowed.contains(name)).collect())
@@ -150,11 +162,16 @@ impl Caller {
     ///
     /// # Errors
     /// 403 with the missing permission, or no broker responds.
-    pub async fn require(&self, operation: AclOperation, resource: Resource<'_>) -> Result<(), HttpError> {
+    pub async fn require(
+        &self,
+        operation: AclOperation,
+        resource: Resource<'_>,
+    ) -> Result<(), HttpError> {
         if self.may(operation, resource).await? {
             return Ok(());
         }
-        let message = format!("User:{} is not authorized for {operation} on {resource}.", self.name());
+        let message =
+            format!("User:{} is not authorized for {operation} on {resource}.", self.name());
         Err(HttpError::new(StatusCode::FORBIDDEN, message))
     }
 }
@@ -163,13 +180,15 @@ impl<S: Sync> FromRequestParts<S> for Caller {
     type Rejection = HttpError;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, HttpError> {
-        let missing =
-            || HttpError::new(StatusCode::INTERNAL_SERVER_ERROR, "The request did not pass the host.");
+        let missing = || {
+            HttpError::new(StatusCode::INTERNAL_SERVER_ERROR, "The request did not pass the host.")
+        };
         parts.extensions.get::<Self>().cloned().ok_or_else(missing)
     }
 }
 
-/// Whether an authorized-operations bit set includes `operation`. `i32::MIN`, which means "not reported", includes no operation.
+/// Whether an authorized-operations bit set includes `operation`. `i32::MIN`, which means "not
+/// reported", includes no operation.
 fn includes(operations: i32, operation: AclOperation) -> bool {
     operations & (1 << operation.code()) != 0
 }

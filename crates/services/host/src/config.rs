@@ -1,6 +1,8 @@
 //! Which services run, and with what settings. Nothing here reads a file or opens a socket.
 
-use headwater_base::config::definition::{Definition, NULL, boolean, int, is, list, password, text};
+use headwater_base::config::definition::{
+    Definition, NULL, boolean, int, is, list, password, text,
+};
 use headwater_base::config::host_port::{self, HostPort};
 use headwater_client::config::{Properties, properties};
 use serde::{Deserialize, Serialize};
@@ -60,28 +62,32 @@ pub const HOST_SETTINGS: &[Definition] = &[
     password("ssl.truststore.certificates", NULL).doc("The CAs in PEM, in place of a file."),
 ];
 
-/// Whether a setting in a node's configuration file belongs to the service host or to one of the services in `table`.
+/// Whether a setting in a node's configuration file belongs to the service host or to one of the
+/// services in `table`.
 #[must_use]
 pub fn is_setting(table: &[&Service], key: &str) -> bool {
     let section = key.strip_prefix("headwater.").and_then(|rest| rest.split_once('.'));
-    key.starts_with(PREFIX) || section.is_some_and(|(name, _)| table.iter().any(|row| row.name == name))
+    key.starts_with(PREFIX)
+        || section.is_some_and(|(name, _)| table.iter().any(|row| row.name == name))
 }
 
 /// The host's startup options. They contain secrets, so the type has no `Debug`.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Options {
-    /// The names of the services to run; all if empty. If exactly one is named, it is served at the root URL path instead of under its
-    /// prefix.
+    /// The names of the services to run; all if empty. If exactly one is named, it is served at the
+    /// root URL path instead of under its prefix.
     pub names: Vec<String>,
-    /// The settings of the service host (`headwater.services.*`) and of each service (`headwater.NAME.*`). If only one service is
-    /// selected, its settings may omit the prefix.
+    /// The settings of the service host (`headwater.services.*`) and of each service
+    /// (`headwater.NAME.*`). If only one service is selected, its settings may omit the prefix.
     pub settings: Properties,
-    /// The properties of the services' own Kafka clients. With a SASL protocol, callers have to authenticate.
+    /// The properties of the services' own Kafka clients. With a SASL protocol, callers have to
+    /// authenticate.
     pub client: Properties,
 }
 
 impl Options {
-    /// Creates host options that run all services with default settings, connected to the brokers at `bootstrap_servers`.
+    /// Creates host options that run all services with default settings, connected to the brokers
+    /// at `bootstrap_servers`.
     #[must_use]
     pub fn new(bootstrap_servers: &str) -> Self {
         Self { client: properties([("bootstrap.servers", bootstrap_servers)]), ..Self::default() }
@@ -95,8 +101,8 @@ impl Options {
     }
 }
 
-/// The service host's configuration, parsed and validated from its [`Options`]: the services to run, their settings and the listener
-/// address.
+/// The service host's configuration, parsed and validated from its [`Options`]: the services to
+/// run, their settings and the listener address.
 #[derive(Clone)]
 pub struct Config {
     pub(crate) options: Options,
@@ -110,13 +116,16 @@ pub struct Config {
 }
 
 impl Config {
-    /// Builds and validates the host's configuration from `options`. `table` lists the available services.
+    /// Builds and validates the host's configuration from `options`. `table` lists the available
+    /// services.
     ///
     /// # Errors
-    /// An unknown service, an invalid setting, or a public address that is neither secured nor allowed.
+    /// An unknown service, an invalid setting, or a public address that is neither secured nor
+    /// allowed.
     pub fn read(table: &[&'static Service], options: &Options) -> Result<Self, StartError> {
         let selected = select(table, &options.names)?;
-        let alone = selected.first().copied().filter(|_| selected.len() == 1 && !options.names.is_empty());
+        let alone =
+            selected.first().copied().filter(|_| selected.len() == 1 && !options.names.is_empty());
         let given = &options.settings;
         let host = Settings::parse(HOST_SETTINGS, PREFIX, given)?;
         crate::base_path::check(&host, &selected)?;
@@ -130,7 +139,8 @@ impl Config {
             services.push((service, Settings::parse(service.settings, &prefix, &texts)?));
         }
         let port = alone.and_then(|service| service.usual_port).unwrap_or(SHARED_PORT);
-        let listener = address(&host, "listener")?.unwrap_or(HostPort { host: "127.0.0.1".to_owned(), port });
+        let listener =
+            address(&host, "listener")?.unwrap_or(HostPort { host: "127.0.0.1".to_owned(), port });
         let advertised = address(&host, "advertised.listener")?;
         let config = Self { options: options.clone(), host, services, alone, listener, advertised };
         config.check_exposure()?;
@@ -138,8 +148,8 @@ impl Config {
         Ok(config)
     }
 
-    /// The names of unrecognized settings, for a warning. Settings without the `headwater.` prefix may belong to other programs, so they
-    /// are reported only when a single service is run alone.
+    /// The names of unrecognized settings, for a warning. Settings without the `headwater.` prefix
+    /// may belong to other programs, so they are reported only when a single service is run alone.
     #[must_use]
     pub fn unknown_keys(&self) -> Vec<&str> {
         let has = |rows: &[Definition], name: &str| {
@@ -149,11 +159,14 @@ impl Config {
             if let Some(name) = key.strip_prefix(PREFIX) {
                 return !has(HOST_SETTINGS, name);
             }
-            let Some((section, name)) = key.strip_prefix("headwater.").and_then(|it| it.split_once('.'))
+            let Some((section, name)) =
+                key.strip_prefix("headwater.").and_then(|it| it.split_once('.'))
             else {
                 return self.alone.is_some_and(|service| !has(service.settings, key));
             };
-            self.services.iter().any(|(service, _)| service.name == section && !has(service.settings, name))
+            self.services
+                .iter()
+                .any(|(service, _)| service.name == section && !has(service.settings, name))
         };
         self.options.settings.keys().map(String::as_str).filter(is_unknown).collect()
     }
@@ -163,8 +176,8 @@ impl Config {
         if self.alone.is_some() { "" } else { service.prefix }
     }
 
-    /// Whether HTTP callers must authenticate. True if the connection to the brokers uses SASL, because only then can a broker verify
-    /// their credentials.
+    /// Whether HTTP callers must authenticate. True if the connection to the brokers uses SASL,
+    /// because only then can a broker verify their credentials.
     pub(crate) fn authenticates(&self) -> bool {
         let protocol = self.options.client.get("security.protocol");
         protocol.is_some_and(|protocol| protocol.trim().to_ascii_uppercase().starts_with("SASL"))
@@ -191,20 +204,25 @@ impl Config {
         }
         let (risk, remedy) = match (self.authenticates(), self.encrypts()) {
             (true, true) => return Ok(()),
-            (true, false) => {
-                ("passwords would be sent without TLS", "set headwater.services.ssl.keystore.location")
-            }
+            (true, false) => (
+                "passwords would be sent without TLS",
+                "set headwater.services.ssl.keystore.location",
+            ),
             (false, _) => ("there is no authentication", "secure the cluster"),
         };
         Err(StartError::config(format!(
-            "The services' address {} can be reached from other machines, and {risk}.\nListen on 127.0.0.1, {remedy}, \
-             or accept this with --allow-public (in a file: headwater.services.allow.public=true).",
+            "The services' address {} can be reached from other machines, and {risk}.\nListen on \
+             127.0.0.1, {remedy}, or accept this with --allow-public (in a file: \
+             headwater.services.allow.public=true).",
             self.listener
         )))
     }
 }
 
-fn select(table: &[&'static Service], names: &[String]) -> Result<Vec<&'static Service>, StartError> {
+fn select(
+    table: &[&'static Service],
+    names: &[String],
+) -> Result<Vec<&'static Service>, StartError> {
     if let Some(name) = names.iter().find(|name| table.iter().all(|row| row.name != *name)) {
         let known: Vec<_> = table.iter().map(|row| row.name).collect();
         return Err(StartError::config(format!(
@@ -225,10 +243,14 @@ fn address(settings: &Settings, name: &str) -> Result<Option<HostPort>, StartErr
     if let Ok(port) = text.parse() {
         return Ok(Some(HostPort { host: "127.0.0.1".to_owned(), port }));
     }
-    // Reject an address with a URL scheme, which would have no effect: HTTPS is enabled by configuring a key store.
+    // Reject an address with a URL scheme, which would have no effect: HTTPS is enabled by
+    // configuring a key store.
     let address = host_port::split(text).ok().filter(|_| !text.contains("://"));
-    let invalid =
-        || StartError::config(format!("{PREFIX}{name}={text}: expected HOST:PORT, such as 127.0.0.1:9021"));
+    let invalid = || {
+        StartError::config(format!(
+            "{PREFIX}{name}={text}: expected HOST:PORT, such as 127.0.0.1:9021"
+        ))
+    };
     address.map(Some).ok_or_else(invalid)
 }
 
@@ -243,7 +265,11 @@ mod tests {
     };
     static B: Service = Service::new("b", "/b", |_| axum::Router::new());
 
-    fn read(names: &[&str], settings: &[(&str, &str)], protocol: &str) -> Result<Config, StartError> {
+    fn read(
+        names: &[&str],
+        settings: &[(&str, &str)],
+        protocol: &str,
+    ) -> Result<Config, StartError> {
         let options = Options {
             names: names.iter().map(|name| (*name).to_owned()).collect(),
             settings: properties(settings.iter().copied()),
@@ -254,8 +280,12 @@ mod tests {
 
     #[test]
     fn a_service_named_alone_has_the_root_its_usual_port_and_keys_without_prefix() {
-        let settings =
-            [("size", "7"), ("headwater.a.sise", "1"), ("headwater.services.x", "1"), ("node.id", "1")];
+        let settings = [
+            ("size", "7"),
+            ("headwater.a.sise", "1"),
+            ("headwater.services.x", "1"),
+            ("node.id", "1"),
+        ];
         let shared = read(&[], &settings, "PLAINTEXT").expect("valid");
         assert_eq!((shared.listener.port, shared.services[0].1.integer("size")), (9021, 1));
         assert_eq!(shared.prefix(&A), "/a");
@@ -268,9 +298,13 @@ mod tests {
 
     #[test]
     fn a_row_with_a_star_takes_all_settings_that_begin_so() {
-        let config = read(&["a"], &[("client.x", "1"), ("headwater.a.client.y", "2"), ("clients", "3")], "");
+        let config =
+            read(&["a"], &[("client.x", "1"), ("headwater.a.client.y", "2"), ("clients", "3")], "");
         let config = config.expect("valid");
-        assert_eq!(config.services[0].1.with_prefix("client."), properties([("x", "1"), ("y", "2")]));
+        assert_eq!(
+            config.services[0].1.with_prefix("client."),
+            properties([("x", "1"), ("y", "2")])
+        );
         assert_eq!(config.unknown_keys(), ["clients"]);
     }
 
@@ -279,7 +313,10 @@ mod tests {
         let cases = [
             (read(&["c"], &[], ""), "There is no service c. This build has: a, b"),
             (read(&[], &[("headwater.a.size", "0")], ""), "configuration headwater.a.size"),
-            (read(&[], &[("headwater.services.listener", "https://localhost:1")], ""), "expected HOST:PORT"),
+            (
+                read(&[], &[("headwater.services.listener", "https://localhost:1")], ""),
+                "expected HOST:PORT",
+            ),
             (
                 read(&[], &[("headwater.services.basic.mechanisms", "GSSAPI")], ""),
                 "services.basic.mechanisms",

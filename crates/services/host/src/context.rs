@@ -28,14 +28,16 @@ use crate::sign_on::{RelyingParty, SignOn};
 use crate::state_directory;
 use crate::tasks::{TaskResult, Tasks};
 
-/// A service's background task that is started only if the topic with the service's stored state exists.
+/// A service's background task that is started only if the topic with the service's stored state
+/// exists.
 pub(crate) struct StoredWork {
     pub(crate) topic: String,
     pub(crate) task_name: String,
     pub(crate) task: Pin<Box<dyn Future<Output = TaskResult> + Send>>,
 }
 
-/// The state shared by all services in one host process, such as background tasks, authentication, sessions and metrics.
+/// The state shared by all services in one host process, such as background tasks, authentication,
+/// sessions and metrics.
 pub(crate) struct Common {
     pub(crate) tasks: Tasks,
     /// Cancelled when the shutdown begins.
@@ -58,8 +60,8 @@ pub(crate) struct Common {
     pub(crate) directory: Option<PathBuf>,
     /// The services' state directory for this cluster, initialized on first use.
     pub(crate) state: OnceCell<PathBuf>,
-    /// The background tasks that services register during startup, to be run if they have stored state to resume. `None` once all
-    /// services have started.
+    /// The background tasks that services register during startup, to be run if they have stored
+    /// state to resume. `None` once all services have started.
     pub(crate) stored_work: Mutex<Option<Vec<StoredWork>>>,
 }
 
@@ -98,13 +100,15 @@ impl Context {
         &self.settings
     }
 
-    /// The Kafka clients that authenticate as the services' own principal. They run on a thread of this service.
+    /// The Kafka clients that authenticate as the services' own principal. They run on a thread of
+    /// this service.
     #[must_use]
     pub fn clients(&self) -> &Clients {
         &self.clients
     }
 
-    /// The Kafka client properties of the services' own principal, including credentials, for use by a child process.
+    /// The Kafka client properties of the services' own principal, including credentials, for use
+    /// by a child process.
     #[must_use]
     pub fn client_properties(&self) -> &Properties {
         &self.common.client_properties
@@ -128,7 +132,8 @@ impl Context {
         format!("{}://{}{}", self.common.scheme, self.common.advertised, self.prefix)
     }
 
-    /// The path under which a reverse proxy serves this host, such as `/kafka`, or an empty string. Routers do not see it.
+    /// The path under which a reverse proxy serves this host, such as `/kafka`, or an empty string.
+    /// Routers do not see it.
     #[must_use]
     pub fn base_path(&self) -> &str {
         &self.common.base_path
@@ -147,16 +152,21 @@ impl Context {
         self.common.authenticator.is_some()
     }
 
-    /// Checks the value of an `Authorization` header and starts a session. Returns the caller and the value of `Set-Cookie`.
+    /// Checks the value of an `Authorization` header and starts a session. Returns the caller and
+    /// the value of `Set-Cookie`.
     ///
     /// # Errors
     /// 401 for wrong credentials, 400 if callers need not authenticate, 503 if no broker responds.
     #[boxed(Send)]
-    pub async fn sign_in(&self, authorization: HeaderValue) -> Result<(Caller, HeaderValue), HttpError> {
+    pub async fn sign_in(
+        &self,
+        authorization: HeaderValue,
+    ) -> Result<(Caller, HeaderValue), HttpError> {
         let needless = || HttpError::new(StatusCode::BAD_REQUEST, "This cluster needs no sign-in.");
         let authenticator = self.common.authenticator.as_ref().ok_or_else(needless)?;
         let caller = authenticator.authenticate(Some(&authorization)).await?;
-        let cookie = self.common.sessions.start(caller.name(), SessionCredentials::Header(authorization));
+        let cookie =
+            self.common.sessions.start(caller.name(), SessionCredentials::Header(authorization));
         Ok((caller, cookie))
     }
 
@@ -164,7 +174,11 @@ impl Context {
     #[must_use]
     pub fn sign_on(&self) -> Option<SignOn<'_>> {
         let common = &self.common;
-        Some(SignOn::new(common.relying_party.as_ref()?, common.authenticator.as_ref()?, &common.sessions))
+        Some(SignOn::new(
+            common.relying_party.as_ref()?,
+            common.authenticator.as_ref()?,
+            &common.sessions,
+        ))
     }
 
     /// Ends the session of a request with these headers. Returns the value of `Set-Cookie`.
@@ -173,16 +187,17 @@ impl Context {
         self.common.sessions.end(headers)
     }
 
-    /// Excludes requests from being audited as changes although their HTTP method suggests one: lookups, data traffic, and requests that
-    /// the service [audits itself](Caller::audit). Denied requests are still audited.
+    /// Excludes requests from being audited as changes although their HTTP method suggests one:
+    /// lookups, data traffic, and requests that the service [audits itself](Caller::audit). Denied
+    /// requests are still audited.
     pub fn exempt_from_audit(&self, exemption: Exemption) {
         if let Some(audit) = &self.common.audit {
             audit.exempt(self.name, exemption);
         }
     }
 
-    /// The `Authorization` header with which background work calls another service of this host as the services' principal. `None`
-    /// unless that principal has a user name and a password.
+    /// The `Authorization` header with which background work calls another service of this host as
+    /// the services' principal. `None` unless that principal has a user name and a password.
     #[must_use]
     pub fn own_authorization(&self) -> Option<HeaderValue> {
         self.common.own_authorization.clone()
@@ -194,39 +209,47 @@ impl Context {
         &self.common.peers
     }
 
-    /// Creates and returns the service's directory for local state. It holds no state of another cluster, and `headwater reset`
-    /// deletes it.
+    /// Creates and returns the service's directory for local state. It holds no state of another
+    /// cluster, and `headwater reset` deletes it.
     ///
     /// # Errors
-    /// No broker responds with the cluster id, `headwater.services.dir` is not set, or the file system fails.
+    /// No broker responds with the cluster id, `headwater.services.dir` is not set, or the file
+    /// system fails.
     #[boxed(Send)]
     pub async fn state_directory(&self) -> io::Result<PathBuf> {
         let open = async || {
             let unset = || io::Error::other("headwater.services.dir is not set");
             let directory = self.common.directory.clone().ok_or_else(unset)?;
-            let cluster =
-                async { self.clients.admin()?.describe_cluster().await }.await.map_err(io::Error::other)?;
-            tokio::task::spawn_blocking(move || state_directory::open(&directory, &cluster.id)).await?
+            let cluster = async { self.clients.admin()?.describe_cluster().await }
+                .await
+                .map_err(io::Error::other)?;
+            tokio::task::spawn_blocking(move || state_directory::open(&directory, &cluster.id))
+                .await?
         };
         let directory = self.common.state.get_or_try_init(open).await?.join(self.name);
         state_directory::create(&directory)?;
         Ok(directory)
     }
 
-    /// The directory set by `headwater.services.dir`. Everything in it except the services' state directories belongs to the user.
+    /// The directory set by `headwater.services.dir`. Everything in it except the services' state
+    /// directories belongs to the user.
     #[must_use]
     pub fn directory(&self) -> Option<&std::path::Path> {
         self.common.directory.as_deref()
     }
 
-    /// Whether an earlier run of this service left a [state directory](Self::state_directory). This does blocking file I/O, but sends no
-    /// request to a broker.
+    /// Whether an earlier run of this service left a [state directory](Self::state_directory). This
+    /// does blocking file I/O, but sends no request to a broker.
     #[must_use]
     pub fn has_state(&self) -> bool {
-        self.common.directory.as_ref().is_some_and(|directory| state_directory::exists(directory, self.name))
+        self.common
+            .directory
+            .as_ref()
+            .is_some_and(|directory| state_directory::exists(directory, self.name))
     }
 
-    /// Whether the service host is shutting down. Shutdown waits for open responses, so streaming responses must end once this is true.
+    /// Whether the service host is shutting down. Shutdown waits for open responses, so streaming
+    /// responses must end once this is true.
     #[must_use]
     pub fn is_stopping(&self) -> bool {
         self.common.stopping.is_cancelled()
@@ -237,8 +260,9 @@ impl Context {
         self.common.stopping.cancelled().await;
     }
 
-    /// Runs a named task. Its token is cancelled at the shutdown, after the last request; the host then waits for the task up to
-    /// `shutdown.timeout.ms`. An error or a panic is logged, and `/health` is 503 until a task of that name is spawned again.
+    /// Runs a named task. Its token is cancelled at the shutdown, after the last request; the host
+    /// then waits for the task up to `shutdown.timeout.ms`. An error or a panic is logged, and
+    /// `/health` is 503 until a task of that name is spawned again.
     pub fn spawn<F>(&self, name: &str, task: impl FnOnce(CancellationToken) -> F)
     where
         F: Future<Output = TaskResult> + Send + 'static,
@@ -246,8 +270,9 @@ impl Context {
         self.common.tasks.spawn(format!("{}/{name}", self.name), task(self.common.tasks.token()));
     }
 
-    /// Starts `task` in the background, under the name `SERVICE/resume`, if `topic` exists. One metadata request checks the topics of all
-    /// services; with `resume.interval.ms` it is repeated until the topic exists.
+    /// Starts `task` in the background, under the name `SERVICE/resume`, if `topic` exists. One
+    /// metadata request checks the topics of all services; with `resume.interval.ms` it is repeated
+    /// until the topic exists.
     ///
     /// # Panics
     /// When called after the service's `start` has returned.
@@ -260,27 +285,37 @@ impl Context {
     {
         let token = self.common.tasks.token();
         let task = Box::pin(async move { task(token).await });
-        let work = StoredWork { topic: topic.to_owned(), task_name: format!("{}/resume", self.name), task };
-        let mut stored_work = self.common.stored_work.lock().unwrap_or_else(PoisonError::into_inner);
+        let work = StoredWork {
+            topic: topic.to_owned(),
+            task_name: format!("{}/resume", self.name),
+            task,
+        };
+        let mut stored_work =
+            self.common.stored_work.lock().unwrap_or_else(PoisonError::into_inner);
         stored_work.as_mut().expect("stored work is declared in the service's start").push(work);
     }
 
-    /// Registers `collect`, which supplies a service's status for the `/platform` HTTP endpoint. It is called on demand, one call at a
-    /// time, until `state` is dropped.
+    /// Registers `collect`, which supplies a service's status for the `/platform` HTTP endpoint. It
+    /// is called on demand, one call at a time, until `state` is dropped.
     pub fn add_report<S, F>(&self, name: &'static str, state: &Arc<S>, collect: fn(Arc<S>) -> F)
     where
         S: Send + Sync + 'static,
         F: Future<Output = ServiceReport> + Send + 'static,
     {
         let state = Arc::downgrade(state);
-        self.common.reporters.add(name, Box::new(move || Some(Box::pin(collect(state.upgrade()?)))));
+        self.common
+            .reporters
+            .add(name, Box::new(move || Some(Box::pin(collect(state.upgrade()?)))));
     }
 
-    /// Collects the status reports of all other services, without filtering by permissions, so that this service can use them in its own
-    /// report.
+    /// Collects the status reports of all other services, without filtering by permissions, so that
+    /// this service can use them in its own report.
     #[boxed(Send)]
     pub async fn other_reports(&self) -> Report {
-        Report { services: self.common.reporters.collect(Some(self.name)).await, ..Report::default() }
+        Report {
+            services: self.common.reporters.collect(Some(self.name)).await,
+            ..Report::default()
+        }
     }
 
     /// The state of all services, as far as the caller may see it.
@@ -292,12 +327,14 @@ impl Context {
         reports::restrict(self.common.report().await, caller).await
     }
 
-    /// Adds metrics to `/metrics`: `collect` writes them at each scrape. Name them `headwater_SERVICE_…`.
+    /// Adds metrics to `/metrics`: `collect` writes them at each scrape. Name them
+    /// `headwater_SERVICE_…`.
     pub fn add_metrics(&self, collect: impl Fn(&mut Text) + Send + Sync + 'static) {
         self.common.metrics.add_collector(Box::new(collect));
     }
 
-    /// As [`Self::add_metrics`], for metrics whose labels name users' objects. A caller needs DESCRIBE on the cluster to see them.
+    /// As [`Self::add_metrics`], for metrics whose labels name users' objects. A caller needs
+    /// DESCRIBE on the cluster to see them.
     pub fn add_restricted_metrics(&self, collect: impl Fn(&mut Text) + Send + Sync + 'static) {
         self.common.metrics.add_restricted_collector(Box::new(collect));
     }

@@ -1,4 +1,5 @@
-//! Handles `HttpOnly` cookies, which browser scripts cannot read, and the random tokens that they carry.
+//! Handles `HttpOnly` cookies, which browser scripts cannot read, and the random tokens that they
+//! carry.
 
 use std::time::Duration;
 
@@ -27,7 +28,8 @@ pub(crate) struct Cookie {
 }
 
 impl Cookie {
-    /// Defines a cookie. Its name includes the port, because browsers share cookies between the ports of a host.
+    /// Defines a cookie. Its name includes the port, because browsers share cookies between the
+    /// ports of a host.
     pub(crate) fn new(purpose: &str, port: u16, same_site: &str, is_encrypted: bool) -> Self {
         let secure = if is_encrypted { "; Secure" } else { "" };
         Self {
@@ -37,17 +39,21 @@ impl Cookie {
     }
 
     pub(crate) fn get<'a>(&self, headers: &'a HeaderMap) -> Option<&'a str> {
-        let mut cookies =
-            headers.get_all(header::COOKIE).iter().flat_map(|it| it.as_bytes().split(|byte| *byte == b';'));
-        let value =
-            cookies.find_map(|it| it.trim_ascii().strip_prefix(self.name.as_bytes())?.strip_prefix(b"="))?;
+        let mut cookies = headers
+            .get_all(header::COOKIE)
+            .iter()
+            .flat_map(|it| it.as_bytes().split(|byte| *byte == b';'));
+        let value = cookies.find_map(|it| {
+            it.trim_ascii().strip_prefix(self.name.as_bytes())?.strip_prefix(b"=")
+        })?;
         str::from_utf8(value).ok().filter(|value| !value.is_empty())
     }
 
-    /// Builds the `Set-Cookie` header value. `value` must have no control characters, which holds for Base64 and for text read from a
-    /// header.
+    /// Builds the `Set-Cookie` header value. `value` must have no control characters, which holds
+    /// for Base64 and for text read from a header.
     pub(crate) fn set(&self, value: &str, lifetime: Duration) -> HeaderValue {
-        let text = format!("{}={value}; Max-Age={}; {}", self.name, lifetime.as_secs(), self.attributes);
+        let text =
+            format!("{}={value}; Max-Age={}; {}", self.name, lifetime.as_secs(), self.attributes);
         HeaderValue::try_from(text).expect("no part has a control character")
     }
 

@@ -9,7 +9,8 @@ use headwater_base::config::ConfigError;
 use headwater_client::{ErrorCode, ErrorKind};
 use headwater_tls::Unusable;
 
-/// A failed request. A handler can return it; the host renders it in the format of the handler's service.
+/// A failed request. A handler can return it; the host renders it in the format of the handler's
+/// service.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct HttpError {
@@ -25,7 +26,8 @@ impl HttpError {
         Self { status, message: message.into() }
     }
 
-    /// Converts the error to an HTTP response with the default JSON body, as in Kafka Connect: `{"error_code": 404, "message": "…"}`.
+    /// Converts the error to an HTTP response with the default JSON body, as in Kafka Connect:
+    /// `{"error_code": 404, "message": "…"}`.
     #[must_use]
     pub fn to_json(&self) -> Response {
         let body = serde_json::json!({"error_code": self.status.as_u16(), "message": self.message});
@@ -33,7 +35,8 @@ impl HttpError {
     }
 }
 
-/// Renders the error as plain text, like axum's rejections. The host rewrites both with `Service::error_response`.
+/// Renders the error as plain text, like axum's rejections. The host rewrites both with
+/// `Service::error_response`.
 impl IntoResponse for HttpError {
     fn into_response(self) -> Response {
         (self.status, self.message).into_response()

@@ -31,15 +31,18 @@ use crate::sign_on::RelyingParty;
 use crate::tasks::Tasks;
 use crate::tls::ServerTls;
 
-/// The number of runtime threads: at least two, so that a CPU-bound handler does not stall all others, and few, because the broker
-/// needs the cores.
+/// The number of runtime threads: at least two, so that a CPU-bound handler does not stall all
+/// others, and few, because the broker needs the cores.
 const WORKERS: std::ops::RangeInclusive<usize> = 2..=4;
-/// The stack size of service threads. It is large because services parse nested input recursively; only touched pages use memory.
+/// The stack size of service threads. It is large because services parse nested input recursively;
+/// only touched pages use memory.
 const STACK_BYTES: usize = 8 << 20;
-/// The delay before retrying a failed request that checks whether services have stored work to resume.
+/// The delay before retrying a failed request that checks whether services have stored work to
+/// resume.
 const RESUME_BACKOFF: Duration = Duration::from_secs(5);
 
-/// Running services on a runtime of their own. Dropping the value stops them, and blocks until they have stopped.
+/// Running services on a runtime of their own. Dropping the value stops them, and blocks until they
+/// have stopped.
 pub struct Host {
     /// The tokio runtime; `None` only while the host is being dropped.
     runtime: Option<Runtime>,
@@ -49,7 +52,8 @@ pub struct Host {
     url: String,
 }
 
-/// The parts of the service host's configuration that require reading files: the Kafka client, TLS, peer and OIDC setup.
+/// The parts of the service host's configuration that require reading files: the Kafka client, TLS,
+/// peer and OIDC setup.
 struct LoadedFiles {
     base: BaseConfig,
     tls: Option<ServerTls>,
@@ -65,14 +69,17 @@ impl LoadedFiles {
             base,
             tls: ServerTls::load(&config.host)?,
             peers: Peers::new(&config.host, &config.options.client, config.encrypts())?,
-            relying_party: config.oidc_registration()?.map(|it| RelyingParty::new(it, port)).transpose()?,
+            relying_party: config
+                .oidc_registration()?
+                .map(|it| RelyingParty::new(it, port))
+                .transpose()?,
         })
     }
 }
 
 impl Config {
-    /// Checks that the key store and the Kafka client's files can be loaded. A node thus reports a bad file at startup, instead of
-    /// starting service processes that all fail.
+    /// Checks that the key store and the Kafka client's files can be loaded. A node thus reports a
+    /// bad file at startup, instead of starting service processes that all fail.
     ///
     /// # Errors
     /// A configured file cannot be used; the error says which and why.
@@ -96,9 +103,12 @@ impl Host {
     /// # Errors
     /// Invalid client properties, an unusable key store, or the system refuses threads.
     pub fn start(config: &Config, listeners: Listeners) -> Result<Self, StartError> {
-        let LoadedFiles { base, tls, peers, relying_party } = LoadedFiles::load(config, listeners.port())?;
-        let uses_https = config.encrypts() || relying_party.as_ref().is_some_and(RelyingParty::is_encrypted);
-        let runtime = new_runtime().map_err(|error| StartError::io("the services' threads", error))?;
+        let LoadedFiles { base, tls, peers, relying_party } =
+            LoadedFiles::load(config, listeners.port())?;
+        let uses_https =
+            config.encrypts() || relying_party.as_ref().is_some_and(RelyingParty::is_encrypted);
+        let runtime =
+            new_runtime().map_err(|error| StartError::io("the services' threads", error))?;
         let handle = runtime.handle().clone();
         let _entered = handle.enter();
         let common = Arc::new(Common {
@@ -139,14 +149,20 @@ impl Host {
             shutdown_timeout: config.host.millis("shutdown.timeout.ms"),
             url: listeners.url(config),
         };
-        for (socket, routes) in listeners.sockets.into_iter().zip(start_services(config, &base, &common)) {
+        for (socket, routes) in
+            listeners.sockets.into_iter().zip(start_services(config, &base, &common))
+        {
             host.server.listen(socket, routes).map_err(|error| StartError::io(&host.url, error))?;
         }
         let stored_work = common.stored_work.lock().unwrap_or_else(PoisonError::into_inner).take();
         if let Some(stored_work) = stored_work.filter(|work| !work.is_empty()) {
             let token = host.tasks.token();
-            let resume =
-                resume(base, host.tasks.clone(), stored_work, config.host.millis("resume.interval.ms"));
+            let resume = resume(
+                base,
+                host.tasks.clone(),
+                stored_work,
+                config.host.millis("resume.interval.ms"),
+            );
             host.tasks.spawn("host/resume".to_owned(), async move {
                 token.run_until_cancelled(resume).await;
                 Ok(())
@@ -163,9 +179,11 @@ impl Host {
 }
 
 impl Drop for Host {
-    /// Drains requests before stopping the background tasks, which they may need. Requests get half of the shutdown timeout.
+    /// Drains requests before stopping the background tasks, which they may need. Requests get half
+    /// of the shutdown timeout.
     fn drop(&mut self) {
-        let (server, tasks, limit) = (Arc::clone(&self.server), self.tasks.clone(), self.shutdown_timeout);
+        let (server, tasks, limit) =
+            (Arc::clone(&self.server), self.tasks.clone(), self.shutdown_timeout);
         let (stopped, wait) = std::sync::mpsc::channel();
         let Some(runtime) = self.runtime.take() else { return };
         runtime.spawn(async move {
@@ -175,8 +193,8 @@ impl Drop for Host {
             tasks.stop().await;
             let _ = stopped.send(());
         });
-        // Wait on a channel instead of `block_on`: the timeout must apply even if all runtime workers are stuck, and tests drop a host
-        // inside their own runtime.
+        // Wait on a channel instead of `block_on`: the timeout must apply even if all runtime
+        // workers are stuck, and tests drop a host inside their own runtime.
         if wait.recv_timeout(limit).is_err() {
             tracing::warn!(
                 tasks = self.tasks.running().join(","),
@@ -221,9 +239,15 @@ fn start_services(config: &Config, base: &BaseConfig, common: &Arc<Common>) -> V
         .collect()
 }
 
-/// Resumes the work, such as connectors and queries, of each service whose state topic exists. Checks again for the missing topics every
-/// `interval`, unless it is zero. The admin client and its thread are dropped on return.
-async fn resume(base: BaseConfig, tasks: Tasks, mut stored_work: Vec<StoredWork>, interval: Duration) {
+/// Resumes the work, such as connectors and queries, of each service whose state topic exists.
+/// Checks again for the missing topics every `interval`, unless it is zero. The admin client and
+/// its thread are dropped on return.
+async fn resume(
+    base: BaseConfig,
+    tasks: Tasks,
+    mut stored_work: Vec<StoredWork>,
+    interval: Duration,
+) {
     let clients = Clients::new(&base, "host");
     loop {
         stored_work = resume_existing(&clients, &tasks, stored_work).await;
@@ -234,13 +258,21 @@ async fn resume(base: BaseConfig, tasks: Tasks, mut stored_work: Vec<StoredWork>
     }
 }
 
-/// Resumes each service's stored work if its state topic exists. Returns the work whose topic does not exist.
-async fn resume_existing(clients: &Clients, tasks: &Tasks, stored_work: Vec<StoredWork>) -> Vec<StoredWork> {
+/// Resumes each service's stored work if its state topic exists. Returns the work whose topic does
+/// not exist.
+async fn resume_existing(
+    clients: &Clients,
+    tasks: &Tasks,
+    stored_work: Vec<StoredWork>,
+) -> Vec<StoredWork> {
     let request = metadata_request(stored_work.iter().map(|work| work.topic.as_str()));
     let topics = loop {
         let request = request.clone();
         let response = async {
-            clients.admin()?.run(async move |admin| admin.call(&Target::Any, &request).await).await?
+            clients
+                .admin()?
+                .run(async move |admin| admin.call(&Target::Any, &request).await)
+                .await?
         };
         match response.await {
             Ok(response) => break response.topics,

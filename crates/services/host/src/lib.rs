@@ -1,7 +1,8 @@
 //! Hosts the services (Schema Registry and others) in a process beside the broker.
 //!
-//! A service is defined by a [`Service`], whose `start` turns a [`Context`] into an axum `Router`. The host owns the rest: the tokio
-//! runtime, named tasks and their shutdown, settings, HTTP, TLS, authentication, request limits, `/health`, `/metrics` and `/platform`.
+//! A service is defined by a [`Service`], whose `start` turns a [`Context`] into an axum `Router`.
+//! The host owns the rest: the tokio runtime, named tasks and their shutdown, settings, HTTP, TLS,
+//! authentication, request limits, `/health`, `/metrics` and `/platform`.
 //!
 //! ```no_run
 //! use axum::routing::get;
@@ -26,15 +27,18 @@
 //! ```
 //!
 //! Invariants
-//! - A handler sees only a request that passed the `Host`, `Origin` and content type checks, whose caller is authenticated
-//!   (except on its [`Service::open_paths`]), and whose whole body has arrived within the limits of size and nesting.
-//! - A panic in a handler is a 500 response, a panic in a named task a failed task. Neither ends the process.
-//! - No connection to a broker exists before a service uses one, except for the metadata requests that find stored work.
-//!   A request for `/platform` or `/metrics` counts as a use.
+//! - A handler sees only a request that passed the `Host`, `Origin` and content type checks, whose
+//!   caller is authenticated (except on its [`Service::open_paths`]), and whose whole body has
+//!   arrived within the limits of size and nesting.
+//! - A panic in a handler is a 500 response, a panic in a named task a failed task. Neither ends
+//!   the process.
+//! - No connection to a broker exists before a service uses one, except for the metadata requests
+//!   that find stored work. A request for `/platform` or `/metrics` counts as a use.
 //! - Callers' credentials stay in memory, for a limited time. They are never logged or written.
 //! - A streaming response ends when its credentials or its session do.
 //!
-//! The host does not depend on any specific service, and accesses the broker only through the Kafka client.
+//! The host does not depend on any specific service, and accesses the broker only through the Kafka
+//! client.
 
 pub mod audit;
 mod authentication;

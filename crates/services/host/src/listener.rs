@@ -1,4 +1,5 @@
-//! The listening sockets. A node binds them for its child process, so they stay open while the child restarts.
+//! The listening sockets. A node binds them for its child process, so they stay open while the
+//! child restarts.
 
 use std::io;
 use std::net::{SocketAddr, TcpListener};
@@ -11,7 +12,8 @@ use crate::error::StartError;
 /// The bound sockets of a host.
 #[derive(Debug)]
 pub struct Listeners {
-    /// The listening sockets: the main listener first, then the services' conventional ports in the order of [`usual_ports`].
+    /// The listening sockets: the main listener first, then the services' conventional ports in the
+    /// order of [`usual_ports`].
     pub(crate) sockets: Vec<TcpListener>,
     main: SocketAddr,
 }
@@ -26,7 +28,9 @@ impl Listeners {
         let is_default = config.host.text("listener").is_none_or(str::is_empty);
         let main = match bind(host, config.listener.port) {
             Err(error) if is_default => {
-                tracing::info!(%error, "the services take a free port in place of their default port");
+                tracing::info!(
+                    %error, "the services take a free port in place of their default port"
+                );
                 bind(host, 0)
             }
             outcome => outcome,
@@ -74,10 +78,12 @@ impl Listeners {
     }
 }
 
-/// The services' conventional ports, on which the host also listens if `usual.ports` is set, each with the index of its service.
+/// The services' conventional ports, on which the host also listens if `usual.ports` is set, each
+/// with the index of its service.
 pub(crate) fn usual_ports(config: &Config) -> impl Iterator<Item = (usize, u16)> {
     let is_asked = config.host.boolean("usual.ports") && config.alone.is_none();
-    let ports = config.services.iter().map(move |(service, _)| service.usual_port.filter(|_| is_asked));
+    let ports =
+        config.services.iter().map(move |(service, _)| service.usual_port.filter(|_| is_asked));
     ports.enumerate().filter_map(|(index, port)| Some((index, port?)))
 }
 

@@ -20,7 +20,8 @@ struct Requests {
 pub(crate) struct Metrics {
     requests: Mutex<BTreeMap<(&'static str, StatusCode), Requests>>,
     collectors: RwLock<Vec<Collector>>,
-    /// The collectors of access-restricted metrics, whose labels contain the names of users' resources.
+    /// The collectors of access-restricted metrics, whose labels contain the names of users'
+    /// resources.
     restricted: RwLock<Vec<Collector>>,
 }
 
@@ -52,9 +53,17 @@ impl Metrics {
         let requests = self.requests.lock().unwrap_or_else(PoisonError::into_inner).clone();
         text.family(COUNT, Kind::Counter, "HTTP requests by service and status.");
         for ((service, status), requests) in &requests {
-            text.sample(COUNT, &[("service", service), ("status", status.as_str())], requests.count);
+            text.sample(
+                COUNT,
+                &[("service", service), ("status", status.as_str())],
+                requests.count,
+            );
         }
-        text.family(TIME, Kind::Counter, "Time from the requests' headers to the responses' headers.");
+        text.family(
+            TIME,
+            Kind::Counter,
+            "Time from the requests' headers to the responses' headers.",
+        );
         for ((service, status), requests) in &requests {
             text.sample(
                 TIME,

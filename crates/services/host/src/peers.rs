@@ -20,7 +20,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 type Outcome<T = headwater_http::Body> = Result<Response<T>, Box<dyn Error + Send + Sync>>;
 
-/// An HTTP and HTTPS client. Each request has a connection of its own, so none fails on a connection that went stale.
+/// An HTTP and HTTPS client. Each request has a connection of its own, so none fails on a
+/// connection that went stale.
 pub struct Peers {
     trust_store: Option<Store>,
     trust_properties: Properties,
@@ -44,13 +45,14 @@ impl Peers {
         })
     }
 
-    /// Creates an HTTP client for use outside the service host process. It trusts the CAs given by the `ssl.truststore.*` properties, or
-    /// else the system's CAs.
+    /// Creates an HTTP client for use outside the service host process. It trusts the CAs given by
+    /// the `ssl.truststore.*` properties, or else the system's CAs.
     ///
     /// # Errors
     /// The properties are invalid.
     pub fn trusting(properties: Properties, timeout: Duration) -> Result<Self, StartError> {
-        let trust_store = trust_store(&|key| properties.get(key).map(|text| text.trim().to_owned()))?;
+        let trust_store =
+            trust_store(&|key| properties.get(key).map(|text| text.trim().to_owned()))?;
         Ok(Self {
             trust_store,
             trust_properties: properties,
@@ -66,18 +68,21 @@ impl Peers {
         &self.trust_properties
     }
 
-    /// Sends a request with an absolute URL and reads the whole response. It adds no credentials: to act for a caller, copy the
-    /// `Authorization` header. Headers about the connection, and `Origin`, are removed from the request and from the response.
+    /// Sends a request with an absolute URL and reads the whole response. It adds no credentials:
+    /// to act for a caller, copy the `Authorization` header. Headers about the connection, and
+    /// `Origin`, are removed from the request and from the response.
     ///
     /// # Errors
-    /// 502 if the exchange fails, 504 after `request.timeout.ms`. An instance with HTTPS refuses `http` URLs.
+    /// 502 if the exchange fails, 504 after `request.timeout.ms`. An instance with HTTPS refuses
+    /// `http` URLs.
     pub async fn send(&self, request: Request<Bytes>) -> Result<Response<Bytes>, HttpError> {
         let url = request.uri().clone();
         let whole = async { Ok(read_body(self.connect_and_send(request).await?).await?) };
         self.within_timeout(&url, whole).await
     }
 
-    /// As [`Peers::send`], but the body is read as it arrives, without a limit of size or time. Dropping it closes the connection.
+    /// As [`Peers::send`], but the body is read as it arrives, without a limit of size or time.
+    /// Dropping it closes the connection.
     ///
     /// # Errors
     /// As [`Peers::send`], until the response's headers have arrived.
@@ -94,12 +99,14 @@ impl Peers {
         let peer = url.authority().map(ToString::to_string).unwrap_or_default();
         match tokio::time::timeout(self.timeout, exchange).await {
             Ok(Ok(response)) => Ok(response),
-            Ok(Err(error)) => {
-                Err(HttpError::new(StatusCode::BAD_GATEWAY, format!("The request to {peer} failed: {error}")))
-            }
-            Err(_) => {
-                Err(HttpError::new(StatusCode::GATEWAY_TIMEOUT, format!("The request to {peer} timed out.")))
-            }
+            Ok(Err(error)) => Err(HttpError::new(
+                StatusCode::BAD_GATEWAY,
+                format!("The request to {peer} failed: {error}"),
+            )),
+            Err(_) => Err(HttpError::new(
+                StatusCode::GATEWAY_TIMEOUT,
+                format!("The request to {peer} timed out."),
+            )),
         }
     }
 

@@ -1,7 +1,8 @@
 //! Collects the services' reports on demand.
 //!
-//! Concurrent requests share one collection for each service. A slow collection continues in the background while requests get
-//! the previous report, so a service that hangs delays neither the other reports nor a scrape.
+//! Concurrent requests share one collection for each service. A slow collection continues in the
+//! background while requests get the previous report, so a service that hangs delays neither the
+//! other reports nor a scrape.
 
 use std::collections::BTreeMap;
 use std::pin::Pin;
@@ -21,7 +22,8 @@ use crate::error::HttpError;
 /// How long requests wait for a service's report, measured from when its collection started.
 const MAX_WAIT: Duration = Duration::from_secs(3);
 const COLLECTION_TIMEOUT: Duration = Duration::from_secs(30);
-/// A service's status report is cached for this multiple of the time it took to collect, up to `MAX_REUSE`.
+/// A service's status report is cached for this multiple of the time it took to collect, up to
+/// `MAX_REUSE`.
 const REUSE_FACTOR: u32 = 5;
 const MAX_REUSE: Duration = Duration::from_secs(10);
 /// A service report that is older than this is marked as unknown.
@@ -67,7 +69,10 @@ impl Reporter {
 }
 
 fn overdue(last: ServiceReport) -> ServiceReport {
-    ServiceReport { error: Some("The service did not report its state in time.".to_owned()), ..last }
+    ServiceReport {
+        error: Some("The service did not report its state in time.".to_owned()),
+        ..last
+    }
 }
 
 #[derive(Default)]
@@ -75,8 +80,13 @@ pub(crate) struct Reporters(Mutex<Vec<Reporter>>);
 
 impl Reporters {
     pub(crate) fn add(&self, name: &'static str, collect: Collect) {
-        let reporter =
-            Reporter { name, collect, started: Instant::now(), task: None, latest: watch::Sender::new(None) };
+        let reporter = Reporter {
+            name,
+            collect,
+            started: Instant::now(),
+            task: None,
+            latest: watch::Sender::new(None),
+        };
         self.0.lock().unwrap_or_else(PoisonError::into_inner).push(reporter);
     }
 
@@ -90,8 +100,11 @@ impl Reporters {
         }
         let mut reports = Vec::new();
         for (name, started, mut latest) in pending {
-            let has_ended = |latest: &Latest| latest.as_ref().is_some_and(|(ended, _)| *ended >= started);
-            let _ = timeout_at(started + MAX_WAIT, async { latest.wait_for(has_ended).await.is_ok() }).await;
+            let has_ended =
+                |latest: &Latest| latest.as_ref().is_some_and(|(ended, _)| *ended >= started);
+            let _ =
+                timeout_at(started + MAX_WAIT, async { latest.wait_for(has_ended).await.is_ok() })
+                    .await;
             let report = match latest.borrow().clone() {
                 Some((ended, report)) if ended.elapsed() < MAX_AGE => report,
                 last => overdue(last.map(|(_, report)| report).unwrap_or_default()),
@@ -106,7 +119,11 @@ impl Reporters {
 pub(crate) fn of_host(name: &str, instance: &str, failed_tasks: &[String]) -> ServiceReport {
     let failed = failed_tasks.iter().filter_map(|task| task.strip_prefix(name)?.strip_prefix('/'));
     let problem = |task| {
-        Problem::of_service(name, "has failed", &format!("Its task {task} on {instance} has stopped."))
+        Problem::of_service(
+            name,
+            "has failed",
+            &format!("Its task {task} on {instance} has stopped."),
+        )
     };
     ServiceReport {
         name: name.to_owned(),
@@ -130,15 +147,20 @@ pub(crate) async fn restrict(mut report: Report, caller: &Caller) -> Result<Repo
         ..Visibility::default()
     };
     if report.problems().iter().any(|problem| problem.subject.kind == SubjectKind::Group) {
-        let groups = caller.clients().admin()?.run(async |admin| admin.list_groups(&[], &[]).await).await??;
+        let groups = caller
+            .clients()
+            .admin()?
+            .run(async |admin| admin.list_groups(&[], &[]).await)
+            .await??;
         visibility.groups = groups.into_iter().map(|group| group.group_id).collect();
     }
     report.restrict(&visibility);
     Ok(report)
 }
 
-/// Writes the number of reported problems of each kind as a metric. With `names_subjects`, the counts are split by the affected resource,
-/// in the `subject` label. Every kind always has a sample with an empty `subject`.
+/// Writes the number of reported problems of each kind as a metric. With `names_subjects`, the
+/// counts are split by the affected resource, in the `subject` label. Every kind always has a
+/// sample with an empty `subject`.
 pub(crate) fn write_metrics(report: &Report, names_subjects: bool, text: &mut Text) {
     const PROBLEMS: &str = "headwater_services_problems";
     const UNKNOWN: &str = "headwater_services_state_unknown";

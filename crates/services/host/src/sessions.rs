@@ -1,5 +1,5 @@
-//! Browser sessions. A session cookie identifies credentials that the server keeps in memory and verifies like credentials sent with a
-//! request.
+//! Browser sessions. A session cookie identifies credentials that the server keeps in memory and
+//! verifies like credentials sent with a request.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -42,7 +42,10 @@ pub(crate) struct Sessions {
 
 impl Sessions {
     pub(crate) fn new(port: u16, is_encrypted: bool) -> Self {
-        Self { cookie: Cookie::new("session", port, "Strict", is_encrypted), open: Mutex::default() }
+        Self {
+            cookie: Cookie::new("session", port, "Strict", is_encrypted),
+            open: Mutex::default(),
+        }
     }
 
     /// The sessions that have not expired.
@@ -57,14 +60,16 @@ impl Sessions {
     pub(crate) fn start(&self, user: &str, credentials: SessionCredentials) -> HeaderValue {
         let token = random_token();
         let mut open = self.current();
-        let is_at_limit = open.values().filter(|it| it.user == user).count() >= MAX_SESSIONS_PER_USER;
+        let is_at_limit =
+            open.values().filter(|it| it.user == user).count() >= MAX_SESSIONS_PER_USER;
         if is_at_limit || open.len() >= MAX_SESSIONS {
             let candidates = open.iter().filter(|(_, it)| !is_at_limit || it.user == user);
             if let Some(oldest) = candidates.min_by_key(|(_, it)| it.expiry).map(|(key, _)| *key) {
                 open.remove(&oldest);
             }
         }
-        let session = Session { user: user.to_owned(), credentials, expiry: Instant::now() + LIFETIME };
+        let session =
+            Session { user: user.to_owned(), credentials, expiry: Instant::now() + LIFETIME };
         open.insert(digest(&token), session);
         self.cookie.set(&token, LIFETIME)
     }
@@ -82,11 +87,18 @@ impl Sessions {
         self.cookie.get(headers).map(digest).filter(|key| self.current().contains_key(key))
     }
 
-    /// Finds the single sign-on session for a bearer token that the console has forwarded to another service. The forwarded request can
-    /// then last as long as the session, beyond the token's expiry.
+    /// Finds the single sign-on session for a bearer token that the console has forwarded to
+    /// another service. The forwarded request can then last as long as the session, beyond the
+    /// token's expiry.
     pub(crate) fn find_by_token(&self, authorization: &HeaderValue) -> Option<Key> {
-        let wanted = authorization.as_bytes().starts_with(b"Bearer ").then(|| digest(authorization))?;
-        let has_token = |session: &Session| matches!(&session.credentials, SessionCredentials::SignOn(grant) if grant.has_valid_token(&wanted));
+        let wanted =
+            authorization.as_bytes().starts_with(b"Bearer ").then(|| digest(authorization))?;
+        let has_token = |session: &Session| {
+            matches!(
+                &session.credentials,
+                SessionCredentials::SignOn(grant) if grant.has_valid_token(&wanted)
+            )
+        };
         self.current().iter().find(|(_, session)| has_token(session)).map(|(key, _)| *key)
     }
 
@@ -122,14 +134,19 @@ mod tests {
     fn many_sign_ins_end_only_sessions_of_the_same_user() {
         let sessions = Sessions::new(9021, false);
         let start = |user: &'static str| {
-            let cookie = sessions.start(user, SessionCredentials::Header(HeaderValue::from_static(user)));
+            let cookie =
+                sessions.start(user, SessionCredentials::Header(HeaderValue::from_static(user)));
             let pair = cookie.to_str().expect("ASCII").split(';').next().expect("a pair");
-            HeaderMap::from_iter([(header::COOKIE, format!("a=b; {pair}").parse().expect("a header"))])
+            HeaderMap::from_iter([(
+                header::COOKIE,
+                format!("a=b; {pair}").parse().expect("a header"),
+            )])
         };
         let (other, first) = (start("other"), start("eager"));
         let last = (0..2 * MAX_SESSIONS_PER_USER).map(|_| start("eager")).collect::<Vec<_>>().pop();
-        let user_of =
-            |headers: &HeaderMap| sessions.find(headers).map(|key| sessions.current()[&key].user.clone());
+        let user_of = |headers: &HeaderMap| {
+            sessions.find(headers).map(|key| sessions.current()[&key].user.clone())
+        };
         assert_eq!(user_of(&other).expect("a session"), "other");
         assert_eq!(user_of(&last.expect("a cookie")).expect("a session"), "eager");
         assert_eq!(user_of(&first), None);

@@ -6,7 +6,8 @@ use std::time::Duration;
 use headwater_base::config::{ConfigError, Definition, Fallback, Value};
 use headwater_client::config::Properties;
 
-/// Parsed values by setting name, including defaults. A getter panics if no setting of that name and type is defined.
+/// Parsed values by setting name, including defaults. A getter panics if no setting of that name
+/// and type is defined.
 #[derive(Clone)]
 pub struct Settings {
     values: BTreeMap<&'static str, Value>,
@@ -15,12 +16,17 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// Parses each setting defined in `rows` from `given`, where its name starts with `prefix`. A definition that ends with `*`, such
-    /// as `producer.*`, matches all settings with that prefix; see [`Settings::with_prefix`].
+    /// Parses each setting defined in `rows` from `given`, where its name starts with `prefix`. A
+    /// definition that ends with `*`, such as `producer.*`, matches all settings with that prefix;
+    /// see [`Settings::with_prefix`].
     ///
     /// # Errors
     /// A value is invalid or missing.
-    pub fn parse(rows: &[Definition], prefix: &str, given: &Properties) -> Result<Self, ConfigError> {
+    pub fn parse(
+        rows: &[Definition],
+        prefix: &str,
+        given: &Properties,
+    ) -> Result<Self, ConfigError> {
         let parse = |row: &Definition| {
             let full_name = format!("{prefix}{}", row.name);
             let value = match given.get(&full_name) {
@@ -40,11 +46,13 @@ impl Settings {
         Ok(Self { values: rows.iter().map(parse).collect::<Result<_, _>>()?, families })
     }
 
-    /// The settings that match a wildcard definition such as `producer.*`, as strings and with `prefix` removed.
+    /// The settings that match a wildcard definition such as `producer.*`, as strings and with
+    /// `prefix` removed.
     #[must_use]
     pub fn with_prefix(&self, prefix: &str) -> Properties {
-        let strip =
-            |(name, text): (&String, &String)| Some((name.strip_prefix(prefix)?.to_owned(), text.clone()));
+        let strip = |(name, text): (&String, &String)| {
+            Some((name.strip_prefix(prefix)?.to_owned(), text.clone()))
+        };
         self.families.iter().filter_map(strip).collect()
     }
 
@@ -60,7 +68,8 @@ impl Settings {
         *self.value(name) == Value::Null
     }
 
-    /// The value of a string or password setting; `None` if the setting is unset and has no default.
+    /// The value of a string or password setting; `None` if the setting is unset and has no
+    /// default.
     #[must_use]
     pub fn text(&self, name: &str) -> Option<&str> {
         match self.value(name) {
@@ -83,14 +92,18 @@ impl Settings {
     /// The value of a boolean setting that has a default.
     #[must_use]
     pub fn boolean(&self, name: &str) -> bool {
-        let Value::Boolean(value) = self.value(name) else { panic!("the setting {name} is not a boolean") };
+        let Value::Boolean(value) = self.value(name) else {
+            panic!("the setting {name} is not a boolean")
+        };
         *value
     }
 
     /// The value of a short, int or long setting that has a default.
     #[must_use]
     pub fn integer(&self, name: &str) -> i64 {
-        let Value::Integer(value) = self.value(name) else { panic!("the setting {name} is not an integer") };
+        let Value::Integer(value) = self.value(name) else {
+            panic!("the setting {name} is not an integer")
+        };
         *value
     }
 
@@ -126,8 +139,12 @@ mod tests {
             ("p.n", "0", "Value must be at least 1"),
             ("p.l", "b", "String must be one of: a"),
         ] {
-            let error = Settings::parse(&rows, "p.", &properties([(name, value)])).err().expect(value);
-            assert_eq!(error.0, format!("Invalid value {value} for configuration {name}: {reason}"));
+            let error =
+                Settings::parse(&rows, "p.", &properties([(name, value)])).err().expect(value);
+            assert_eq!(
+                error.0,
+                format!("Invalid value {value} for configuration {name}: {reason}")
+            );
         }
     }
 }

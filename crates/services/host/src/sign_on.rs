@@ -1,7 +1,7 @@
 //! Single sign-on with OpenID Connect: the authorization code flow with PKCE.
 //!
-//! Single sign-on only obtains an OAuth token. The brokers verify it like any client's token, so ACLs remain the only authorization.
-//! Tokens never reach the browser.
+//! Single sign-on only obtains an OAuth token. The brokers verify it like any client's token, so
+//! ACLs remain the only authorization. Tokens never reach the browser.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
@@ -53,21 +53,25 @@ pub struct SignOnResponse {
     iss: Option<String>,
 }
 
-/// The single sign-on state of one service host: the identity provider and the pending sign-in attempts.
+/// The single sign-on state of one service host: the identity provider and the pending sign-in
+/// attempts.
 pub(crate) struct RelyingParty {
     provider: Arc<Provider>,
     /// The pending sign-in attempts, oldest first.
     attempts: Mutex<VecDeque<Attempt>>,
     browser_cookie: Cookie,
-    /// The cookie that passes an error message to the sign-in page. A query parameter would let any link inject text into that page.
+    /// The cookie that passes an error message to the sign-in page. A query parameter would let any
+    /// link inject text into that page.
     failure_cookie: Cookie,
 }
 
 impl RelyingParty {
     pub(crate) fn new(registration: Registration, port: u16) -> Result<Self, StartError> {
-        // Use `SameSite=Lax`, because with `Strict` a browser would not send the cookie when it returns from the identity provider.
-        let cookie =
-            |purpose| Cookie::new(purpose, port, "Lax", registration.console_url.starts_with("https:"));
+        // Use `SameSite=Lax`, because with `Strict` a browser would not send the cookie when it
+        // returns from the identity provider.
+        let cookie = |purpose| {
+            Cookie::new(purpose, port, "Lax", registration.console_url.starts_with("https:"))
+        };
         Ok(Self {
             browser_cookie: cookie("sign-on"),
             failure_cookie: cookie("sign-on-failure"),
@@ -93,7 +97,8 @@ impl RelyingParty {
     }
 }
 
-/// The steps of single sign-on, for the console's routes `/api/session/oidc` and `/api/session/oidc/callback`.
+/// The steps of single sign-on, for the console's routes `/api/session/oidc` and
+/// `/api/session/oidc/callback`.
 #[derive(Clone, Copy)]
 pub struct SignOn<'a> {
     party: &'a RelyingParty,
@@ -114,14 +119,15 @@ impl<'a> SignOn<'a> {
         &self.party.provider.registration
     }
 
-    /// The URL at which a browser starts single sign-on. It is absolute, so that the cookie is set for the host to which the identity
-    /// provider redirects.
+    /// The URL at which a browser starts single sign-on. It is absolute, so that the cookie is set
+    /// for the host to which the identity provider redirects.
     #[must_use]
     pub fn url(&self) -> String {
         format!("{}/api/session/oidc", self.registration().console_url)
     }
 
-    /// Redirects to the provider. `page` is where the browser returns to, as a path and query below the console's URL.
+    /// Redirects to the provider. `page` is where the browser returns to, as a path and query below
+    /// the console's URL.
     #[boxed(Send)]
     pub async fn begin(&self, headers: &HeaderMap, page: &str) -> Response {
         let page = if is_page(page) { page } else { "/" };
@@ -130,7 +136,8 @@ impl<'a> SignOn<'a> {
             Err(error) => return self.show_failure(page, &error),
         };
         // Reuse the browser's cookie, so that several tabs can sign in at the same time.
-        let browser = self.party.browser_cookie.get(headers).map_or_else(random_token, str::to_owned);
+        let browser =
+            self.party.browser_cookie.get(headers).map_or_else(random_token, str::to_owned);
         let [state, nonce, verifier] = std::array::from_fn(|_| random_token());
         let registration = self.registration();
         let query = form(&[
@@ -163,8 +170,8 @@ impl<'a> SignOn<'a> {
         )
     }
 
-    /// Completes single sign-on from the identity provider's response. Redirects the browser to the console, with a session cookie or
-    /// with the reason for a [failure](Self::take_failure).
+    /// Completes single sign-on from the identity provider's response. Redirects the browser to the
+    /// console, with a session cookie or with the reason for a [failure](Self::take_failure).
     #[boxed(Send)]
     pub async fn complete(
         &self,
@@ -177,7 +184,8 @@ impl<'a> SignOn<'a> {
         let event = |outcome| Event::new(Category::Authentication, outcome, "SignIn");
         match self.redeem(attempt.as_ref(), response).await {
             Ok((grant, caller)) => {
-                let groups: String = caller.groups().iter().flat_map(|name| [", Group:", name]).collect();
+                let groups: String =
+                    caller.groups().iter().flat_map(|name| [", Group:", name]).collect();
                 auditor.record(
                     Some(caller.name()),
                     event(Outcome::Success).detail(format!("single sign-on{groups}")),
@@ -220,7 +228,12 @@ impl<'a> SignOn<'a> {
         ];
         let tokens = provider.tokens(&fields).await?;
         let keys = provider.keys().await?;
-        check_id_token(tokens.id_token.as_deref().unwrap_or_default(), &keys, registration, &attempt.nonce)?;
+        check_id_token(
+            tokens.id_token.as_deref().unwrap_or_default(),
+            &keys,
+            registration,
+            &attempt.nonce,
+        )?;
         Grant::new(Arc::clone(provider), tokens, self.authenticator).await
     }
 
@@ -232,8 +245,8 @@ impl<'a> SignOn<'a> {
         )
     }
 
-    /// Reads from a cookie why this browser's last single sign-on attempt failed. Returns the reason and a `Set-Cookie` value that
-    /// deletes the cookie.
+    /// Reads from a cookie why this browser's last single sign-on attempt failed. Returns the
+    /// reason and a `Set-Cookie` value that deletes the cookie.
     #[must_use]
     pub fn take_failure(&self, headers: &HeaderMap) -> Option<(String, HeaderValue)> {
         let cookie = &self.party.failure_cookie;
@@ -242,12 +255,15 @@ impl<'a> SignOn<'a> {
 }
 
 fn redirect(url: String, cookie: HeaderValue) -> Response {
-    (StatusCode::SEE_OTHER, [(header::LOCATION, url)], [(header::SET_COOKIE, cookie)]).into_response()
+    (StatusCode::SEE_OTHER, [(header::LOCATION, url)], [(header::SET_COOKIE, cookie)])
+        .into_response()
 }
 
-/// Whether this path and query are a safe redirect target after sign-in: a page below the console's URL.
+/// Whether this path and query are a safe redirect target after sign-in: a page below the console's
+/// URL.
 fn is_page(text: &str) -> bool {
-    let path = text.split(['?', '#']).next().unwrap_or_default().to_ascii_lowercase().replace("%2e", ".");
+    let path =
+        text.split(['?', '#']).next().unwrap_or_default().to_ascii_lowercase().replace("%2e", ".");
     text.len() <= MAX_PAGE_BYTES
         && text.bytes().all(|byte| byte.is_ascii_graphic())
         && path.starts_with('/')
@@ -266,9 +282,16 @@ mod tests {
         for page in ["/", "/topics/a.b?filter=../x#y"] {
             assert!(is_page(page), "{page}");
         }
-        for page in
-            ["", ".a.test", "@a.test", "//a.test", "/\\a.test", "/%2E./x", "/a\r\nb", "/api/session/oidc"]
-        {
+        for page in [
+            "",
+            ".a.test",
+            "@a.test",
+            "//a.test",
+            "/\\a.test",
+            "/%2E./x",
+            "/a\r\nb",
+            "/api/session/oidc",
+        ] {
             assert!(!is_page(page), "{page}");
         }
     }

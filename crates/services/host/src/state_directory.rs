@@ -1,5 +1,5 @@
-//! The directory for each service's local state: `DIR.services/headwater-state/CLUSTER_ID/SERVICE`. All other files in `DIR.services`
-//! belong to the user.
+//! The directory for each service's local state: `DIR.services/headwater-state/CLUSTER_ID/SERVICE`.
+//! All other files in `DIR.services` belong to the user.
 
 use std::fs;
 use std::io;
@@ -8,14 +8,18 @@ use std::path::{Path, PathBuf};
 
 const STATE: &str = "headwater-state";
 
-/// Creates the services' state directory for this cluster id, and deletes the state directories of other cluster ids.
+/// Creates the services' state directory for this cluster id, and deletes the state directories of
+/// other cluster ids.
 pub(crate) fn open(directory: &Path, cluster_id: &str) -> io::Result<PathBuf> {
     let (state, name) = (directory.join(STATE), file_name(cluster_id));
     create(&state.join(&name))?;
     for entry in fs::read_dir(&state)? {
         let entry = entry?;
         if entry.file_name() != *name && entry.file_type()?.is_dir() {
-            tracing::warn!(directory = %entry.path().display(), "deleting the services' state of another cluster");
+            tracing::warn!(
+                directory = %entry.path().display(),
+                "deleting the services' state of another cluster"
+            );
             fs::remove_dir_all(entry.path())?;
         }
     }
@@ -28,7 +32,8 @@ pub(crate) fn exists(directory: &Path, service: &str) -> bool {
     clusters.any(|cluster| cluster.path().join(service).is_dir())
 }
 
-/// Creates a state directory that only its owner can read, because state can contain copies of records.
+/// Creates a state directory that only its owner can read, because state can contain copies of
+/// records.
 pub(crate) fn create(directory: &Path) -> io::Result<()> {
     fs::DirBuilder::new().recursive(true).mode(0o700).create(directory)
 }
@@ -39,7 +44,9 @@ pub(crate) fn create(directory: &Path) -> io::Result<()> {
 /// A file system operation has failed.
 pub fn delete_state(directory: &Path) -> io::Result<()> {
     match fs::remove_dir_all(directory.join(STATE)) {
-        Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {
+        Err(error)
+            if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) =>
+        {
             Ok(())
         }
         // Removing the parent directory fails, as intended, if the user has files in it.
@@ -47,7 +54,8 @@ pub fn delete_state(directory: &Path) -> io::Result<()> {
     }
 }
 
-/// The directory name for a cluster's state. The cluster id is percent-encoded, because `storage format` accepts any text as an id.
+/// The directory name for a cluster's state. The cluster id is percent-encoded, because
+/// `storage format` accepts any text as an id.
 fn file_name(cluster_id: &str) -> String {
     format!("cluster-{}", headwater_http::percent_encode_name(cluster_id))
 }

@@ -46,12 +46,16 @@ impl Tasks {
         self.shutdown.child_token()
     }
 
-    pub(crate) fn spawn(&self, name: String, task: impl Future<Output = TaskResult> + Send + 'static) {
+    pub(crate) fn spawn(
+        &self,
+        name: String,
+        task: impl Future<Output = TaskResult> + Send + 'static,
+    ) {
         self.spawn_boxed(name, Box::pin(task));
     }
 
-    /// Spawns a named background task. It takes a boxed future, so that tokio's task code is compiled once instead of for each future
-    /// type.
+    /// Spawns a named background task. It takes a boxed future, so that tokio's task code is
+    /// compiled once instead of for each future type.
     fn spawn_boxed(&self, name: String, task: Pin<Box<dyn Future<Output = TaskResult> + Send>>) {
         {
             let mut records = self.records();
@@ -61,7 +65,8 @@ impl Tasks {
         let (tasks, handle) = (self.clone(), self.runtime.spawn(task));
         let watch = async move {
             let outcome = match handle.await {
-                // Do not report a cancelled task as failed: cancellation means that the runtime has stopped.
+                // Do not report a cancelled task as failed: cancellation means that the runtime has
+                // stopped.
                 Err(error) if error.is_cancelled() => Ok(()),
                 outcome => outcome.unwrap_or_else(|panic| Err(panic.into())),
             };
@@ -70,7 +75,8 @@ impl Tasks {
             }
             let mut records = tasks.records();
             let record = records.entry(name.clone()).or_default();
-            (record.running, record.has_failed) = (record.running - 1, record.has_failed || outcome.is_err());
+            (record.running, record.has_failed) =
+                (record.running - 1, record.has_failed || outcome.is_err());
             if record.running == 0 && !record.has_failed {
                 records.remove(&name);
             }
@@ -88,7 +94,11 @@ impl Tasks {
     }
 
     fn names(&self, filter: impl Fn(&Record) -> bool) -> Vec<String> {
-        self.records().iter().filter(|(_, record)| filter(record)).map(|(name, _)| name.clone()).collect()
+        self.records()
+            .iter()
+            .filter(|(_, record)| filter(record))
+            .map(|(name, _)| name.clone())
+            .collect()
     }
 
     /// Signals all background tasks to stop, and waits until they have ended.

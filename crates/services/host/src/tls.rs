@@ -1,5 +1,5 @@
-//! Loads the TLS configuration of the HTTP listeners, and of requests to other service instances, from Kafka-style key stores and trust
-//! stores.
+//! Loads the TLS configuration of the HTTP listeners, and of requests to other service instances,
+//! from Kafka-style key stores and trust stores.
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -28,8 +28,9 @@ pub(crate) struct ServerTls {
 impl ServerTls {
     /// Loads the listeners' TLS configuration; `None` without a key store.
     pub(crate) fn load(settings: &Settings) -> Result<Option<Self>, StartError> {
-        let store = key_store(&|key| settings.text(key).map(str::to_owned))
-            .map_err(|error| StartError::config(format!("headwater.services.ssl.keystore: {error}")))?;
+        let store = key_store(&|key| settings.text(key).map(str::to_owned)).map_err(|error| {
+            StartError::config(format!("headwater.services.ssl.keystore: {error}"))
+        })?;
         let Some(store) = store else { return Ok(None) };
         let current = (modified(&store), acceptor(&store).map_err(StartError::KeyStore)?);
         Ok(Some(Self { store, current: Mutex::new(current) }))
@@ -43,7 +44,9 @@ impl ServerTls {
             match acceptor(&self.store) {
                 Ok(acceptor) => current.1 = acceptor,
                 Err(error) => {
-                    tracing::warn!(%error, "the key store changed but is unusable; keeping the old certificate")
+                    tracing::warn!(
+                        %error, "the key store changed but is unusable; keeping the old certificate"
+                    )
                 }
             }
         }
@@ -56,31 +59,38 @@ fn modified(store: &Store) -> Option<SystemTime> {
 }
 
 fn acceptor(store: &Store) -> Result<TlsAcceptor, Unusable> {
-    let config = Acceptor::rustls_config(&Identity::load(store, &read)?, &Protocols::new(&[], &[])?);
+    let config =
+        Acceptor::rustls_config(&Identity::load(store, &read)?, &Protocols::new(&[], &[])?);
     let mut config = Arc::unwrap_or_clone(config);
-    // List HTTP/1 first in ALPN. The server's order has priority, so only a client without HTTP/1 gets HTTP/2.
+    // List HTTP/1 first in ALPN. The server's order has priority, so only a client without HTTP/1
+    // gets HTTP/2.
     config.alpn_protocols = ["http/1.1", "http/1.0", "h2"].map(Vec::from).into();
     Ok(Arc::new(config).into())
 }
 
-/// The trust store for connections to other service instances: `headwater.services.ssl.truststore.*`, or else the Kafka clients' trust
-/// store. `None` means the system's CAs.
+/// The trust store for connections to other service instances:
+/// `headwater.services.ssl.truststore.*`, or else the Kafka clients' trust store. `None` means the
+/// system's CAs.
 pub(crate) fn peer_trust_store(
     settings: &Settings,
     client: &Properties,
 ) -> Result<Option<Store>, StartError> {
     let own = trust_store(&|key| settings.text(key).map(str::to_owned));
-    match own.map_err(|error| StartError::config(format!("headwater.services.ssl.truststore: {error}")))? {
+    match own.map_err(|error| {
+        StartError::config(format!("headwater.services.ssl.truststore: {error}"))
+    })? {
         Some(store) => Ok(Some(store)),
         None => Ok(trust_store(&|key| client.get(key).map(|text| text.trim().to_owned()))?),
     }
 }
 
-/// The `ssl.truststore.*` properties for [`peer_trust_store`]: from the service's settings if they name a trust store, otherwise from its
-/// Kafka client's.
+/// The `ssl.truststore.*` properties for [`peer_trust_store`]: from the service's settings if they
+/// name a trust store, otherwise from its Kafka client's.
 pub(crate) fn peer_trust_properties(settings: &Settings, client: &Properties) -> Properties {
-    let keys = ["location", "certificates", "type", "password"].map(|key| format!("ssl.truststore.{key}"));
-    let has_own = keys[..2].iter().any(|key| settings.text(key).is_some_and(|text| !text.is_empty()));
+    let keys =
+        ["location", "certificates", "type", "password"].map(|key| format!("ssl.truststore.{key}"));
+    let has_own =
+        keys[..2].iter().any(|key| settings.text(key).is_some_and(|text| !text.is_empty()));
     let value = |key: &str| match has_own {
         true => settings.text(key).map(str::to_owned),
         false => client.get(key).cloned(),

@@ -34,7 +34,8 @@ impl Proxy {
 }
 
 settings! {
-    /// The HTTP proxy settings. `user_setting` is the name of the setting for the proxy user, which differs between connectors.
+    /// The HTTP proxy settings. `user_setting` is the name of the setting for the proxy user, which
+    /// differs between connectors.
     pub struct ProxyConfig(user_setting: &str) {
         .group("Proxy");
         /// The host of an HTTP proxy.
@@ -78,7 +79,8 @@ pub struct Options {
 }
 
 impl Options {
-    /// Creates the default options: a 10 s connect timeout, a 60 s request timeout, a 32 MiB response size limit, and no proxy.
+    /// Creates the default options: a 10 s connect timeout, a 60 s request timeout, a 32 MiB
+    /// response size limit, and no proxy.
     #[must_use]
     pub fn new(tls: Tls) -> Self {
         let (connect_timeout, request_timeout) = (Duration::from_secs(10), Duration::from_secs(60));
@@ -119,11 +121,14 @@ impl Client {
                 None => proxy,
             });
         }
-        Ok(Self { inner: builder.build().map_err(invalid)?, max_response_bytes: options.max_response_bytes })
+        Ok(Self {
+            inner: builder.build().map_err(invalid)?,
+            max_response_bytes: options.max_response_bytes,
+        })
     }
 
-    /// The underlying client, for a library that sends its own requests. It has the TLS settings and time limits, follows no
-    /// redirects, and does not limit the size of responses.
+    /// The underlying client, for a library that sends its own requests. It has the TLS settings
+    /// and time limits, follows no redirects, and does not limit the size of responses.
     #[must_use]
     pub fn reqwest(&self) -> &reqwest::Client {
         &self.inner
@@ -137,18 +142,23 @@ impl Client {
     /// Sends a request once, and returns its response whatever the status is.
     ///
     /// # Errors
-    /// Retriable if no complete response arrives. Fatal if the request is invalid or the response too large.
+    /// Retriable if no complete response arrives. Fatal if the request is invalid or the response
+    /// too large.
     #[boxed(Send)]
     pub async fn send(&self, request: RequestBuilder) -> Result<Response> {
         let mut request = request.build().map_err(|error| {
             let error = error.without_url();
-            ConnectError::fatal(format!("The HTTP request is invalid: {}", causes(&error))).with_source(error)
+            ConnectError::fatal(format!("The HTTP request is invalid: {}", causes(&error)))
+                .with_source(error)
         })?;
         let mut redirects = 0;
         loop {
             let copy = request.try_clone();
             let response = self.exchange(request).await?;
-            match copy.filter(|_| redirects < MAX_REDIRECTS).and_then(|copy| redirected(copy, &response)) {
+            match copy
+                .filter(|_| redirects < MAX_REDIRECTS)
+                .and_then(|copy| redirected(copy, &response))
+            {
                 Some(next) => request = next,
                 None => return Ok(response),
             }
@@ -156,11 +166,16 @@ impl Client {
         }
     }
 
-    /// As [`Self::send`], but repeats the request after a retriable error or status. Returns the last outcome.
+    /// As [`Self::send`], but repeats the request after a retriable error or status. Returns the
+    /// last outcome.
     ///
     /// # Errors
     /// As [`Self::send`].
-    pub async fn send_retrying(&self, request: RequestBuilder, mut retries: Retries) -> Result<Response> {
+    pub async fn send_retrying(
+        &self,
+        request: RequestBuilder,
+        mut retries: Retries,
+    ) -> Result<Response> {
         loop {
             let Some(attempt) = request.try_clone() else { return self.send(request).await };
             let outcome = self.send(attempt).await;
@@ -176,9 +191,11 @@ impl Client {
     }
 
     async fn exchange(&self, request: Request) -> Result<Response> {
-        let (url, authorization) = (request.url().clone(), request.headers().get(AUTHORIZATION).cloned());
+        let (url, authorization) =
+            (request.url().clone(), request.headers().get(AUTHORIZATION).cloned());
         let outage = |error: reqwest::Error| {
-            let what = if error.is_connect() { "Cannot connect to" } else { "No complete response from" };
+            let what =
+                if error.is_connect() { "Cannot connect to" } else { "No complete response from" };
             let error = error.without_url();
             let why = if error.is_timeout() {
                 "timed out".to_owned()
@@ -193,10 +210,12 @@ impl Client {
         while let Some(chunk) = response.chunk().await.map_err(outage)? {
             if body.len() + chunk.len() > limit {
                 if !status.is_success() {
-                    // Truncate an oversized error response instead of failing, so that its HTTP status is still reported.
+                    // Truncate an oversized error response instead of failing, so that its HTTP
+                    // status is still reported.
                     break;
                 }
-                let message = format!("The response from {} is larger than {limit} bytes", origin(&url));
+                let message =
+                    format!("The response from {} is larger than {limit} bytes", origin(&url));
                 return Err(ConnectError::fatal(message));
             }
             body.extend_from_slice(&chunk);
@@ -205,8 +224,9 @@ impl Client {
     }
 }
 
-/// Builds the request that follows a redirect, or returns `None` if it must not be followed. Only a GET follows 301, 302 and 303: turning
-/// a POST into a GET, as other clients do, could succeed without delivering the record.
+/// Builds the request that follows a redirect, or returns `None` if it must not be followed. Only a
+/// GET follows 301, 302 and 303: turning a POST into a GET, as other clients do, could succeed
+/// without delivering the record.
 fn redirected(mut request: Request, response: &Response) -> Option<Request> {
     let is_repeatable = match response.status {
         StatusCode::TEMPORARY_REDIRECT | StatusCode::PERMANENT_REDIRECT => true,

@@ -1,4 +1,5 @@
-//! Delivers a sink's records in order, one request at a time, to an API that accepts or refuses a request as a whole.
+//! Delivers a sink's records in order, one request at a time, to an API that accepts or refuses a
+//! request as a whole.
 
 use std::sync::Arc;
 
@@ -12,7 +13,8 @@ use crate::retry::Retries;
 /// The external HTTP API to which a sink connector delivers records.
 #[async_trait]
 pub trait Destination: Send {
-    /// Sends one HTTP request with as many records from the start of `records` as fit, but at least one.
+    /// Sends one HTTP request with as many records from the start of `records` as fit, but at least
+    /// one.
     async fn send(&mut self, records: &[SinkRecord]) -> Exchange;
 
     /// Whether `send` skips this record instead of delivering it to the destination.
@@ -20,7 +22,8 @@ pub trait Destination: Send {
         false
     }
 
-    /// Handles a record that the destination's HTTP API rejected, by skipping it or reporting it as a bad record.
+    /// Handles a record that the destination's HTTP API rejected, by skipping it or reporting it as
+    /// a bad record.
     ///
     /// # Errors
     /// Bad records are not tolerated.
@@ -41,20 +44,22 @@ pub struct Exchange {
     pub response: Option<Response>,
     /// The outcome of the HTTP request. A failure caused by one of the records is a data error.
     pub result: Result<()>,
-    /// Whether a failed request is retried, so that its error is reported only after the retries are exhausted.
+    /// Whether a failed request is retried, so that its error is reported only after the retries
+    /// are exhausted.
     pub is_retried: bool,
 }
 
 impl Exchange {
-    /// Creates the outcome of an attempt to deliver `count` records that ended without an HTTP response, and is not to be retried.
+    /// Creates the outcome of an attempt to deliver `count` records that ended without an HTTP
+    /// response, and is not to be retried.
     #[must_use]
     pub fn without_response(count: usize, result: Result<()>) -> Self {
         Self { count, response: None, result, is_retried: false }
     }
 }
 
-/// The sink task that sends records to an HTTP [`Destination`]. It keeps state between `put` calls, so that retries and the search for a
-/// bad record can continue in the next call.
+/// The sink task that sends records to an HTTP [`Destination`]. It keeps state between `put` calls,
+/// so that retries and the search for a bad record can continue in the next call.
 pub struct Delivery<D> {
     destination: D,
     context: Context,
@@ -62,13 +67,19 @@ pub struct Delivery<D> {
     error_topic: Option<Arc<ReporterTopic>>,
     all_retries: Retries,
     remaining_retries: Retries,
-    /// A stack of the request sizes still to send while a rejected request is bisected to isolate its bad records.
+    /// A stack of the request sizes still to send while a rejected request is bisected to isolate
+    /// its bad records.
     halves: Vec<usize>,
 }
 
 impl<D: Destination> Delivery<D> {
     /// A task that sends its records to `destination`.
-    pub fn new(destination: D, retries: Retries, reporter: &ReporterConfig, context: Context) -> Self {
+    pub fn new(
+        destination: D,
+        retries: Retries,
+        reporter: &ReporterConfig,
+        context: Context,
+    ) -> Self {
         Self {
             destination,
             context,
@@ -84,12 +95,19 @@ impl<D: Destination> Delivery<D> {
     async fn retries(&mut self, exchange: &Exchange, put: &mut PutContext) -> bool {
         let (Err(error), true) = (&exchange.result, exchange.is_retried) else { return false };
         self.context.set_retrying(Some(error.clone()));
-        self.remaining_retries.back_off(exchange.response.as_ref().and_then(Response::retry_after), put).await
+        self.remaining_retries
+            .back_off(exchange.response.as_ref().and_then(Response::retry_after), put)
+            .await
     }
 
-    /// Handles an HTTP request's final outcome after retries. If the server rejected the data of several records, they are resent in two
-    /// halves.
-    fn settle(&mut self, exchange: Exchange, records: &[SinkRecord], put: &mut PutContext) -> Result<()> {
+    /// Handles an HTTP request's final outcome after retries. If the server rejected the data of
+    /// several records, they are resent in two halves.
+    fn settle(
+        &mut self,
+        exchange: Exchange,
+        records: &[SinkRecord],
+        put: &mut PutContext,
+    ) -> Result<()> {
         let Exchange { count, response, result, .. } = exchange;
         let first = put.acknowledged();
         let status = response.as_ref().map(|response| response.status.as_u16());
@@ -109,8 +127,8 @@ impl<D: Destination> Delivery<D> {
             Ok(()) => {
                 if let Some((topic, response)) = self.result_topic.as_ref().zip(response) {
                     let record = topic.record(&response.body, status);
-                    let sent =
-                        (first..first + count).filter(|index| !self.destination.omits(&records[*index]));
+                    let sent = (first..first + count)
+                        .filter(|index| !self.destination.omits(&records[*index]));
                     sent.for_each(|index| put.publish(index, record.clone()));
                 }
             }

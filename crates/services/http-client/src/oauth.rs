@@ -14,7 +14,8 @@ impl Token {
     /// # Errors
     /// The request was refused, or the response is not JSON.
     pub fn from_response(response: Response) -> Result<Self> {
-        let response = response.success().map_err(|error| error.context("Cannot get an OAuth token"))?;
+        let response =
+            response.success().map_err(|error| error.context("Cannot get an OAuth token"))?;
         serde_json::from_slice(response.content())
             .map(Self)
             .map_err(|why| response.unexpected("an OAuth token", &why).with_source(why))
@@ -25,7 +26,8 @@ impl Token {
     /// # Errors
     /// The response has no such field.
     pub fn field(&self, name: &str) -> Result<&str> {
-        let missing = || ConnectError::fatal(format!("The OAuth token response has no field {name}"));
+        let missing =
+            || ConnectError::fatal(format!("The OAuth token response has no field {name}"));
         self.0[name].as_str().ok_or_else(missing)
     }
 }

@@ -50,7 +50,8 @@ impl Response {
         httpdate::parse_http_date(self.header(DATE.as_str())?).ok()
     }
 
-    /// Returns the delay requested by the `Retry-After` header, which may contain a number of seconds or a date.
+    /// Returns the delay requested by the `Retry-After` header, which may contain a number of
+    /// seconds or a date.
     #[must_use]
     pub fn retry_after(&self) -> Option<Duration> {
         let text = self.header(RETRY_AFTER.as_str())?.trim();
@@ -64,8 +65,8 @@ impl Response {
         self.url.join(self.header(LOCATION.as_str())?).ok()
     }
 
-    /// Converts a failed HTTP response to a connector error that names the server, the status and the start of the body. The error is
-    /// retriable if the status is, and fatal otherwise.
+    /// Converts a failed HTTP response to a connector error that names the server, the status and
+    /// the start of the body. The error is retriable if the status is, and fatal otherwise.
     #[must_use]
     pub fn error(&self) -> ConnectError {
         let detail = match self.location().filter(|_| self.status.is_redirection()) {
@@ -74,7 +75,10 @@ impl Response {
         };
         let separator = if detail.is_empty() { "" } else { ": " };
         let kind = if self.is_retriable() { ErrorKind::Retriable } else { ErrorKind::Fatal };
-        ConnectError::new(kind, format!("{} responded {}{separator}{detail}", origin(&self.url), self.status))
+        ConnectError::new(
+            kind,
+            format!("{} responded {}{separator}{detail}", origin(&self.url), self.status),
+        )
     }
 
     /// Returns the response if its HTTP status is 2xx, and otherwise converts it to an error.
@@ -91,14 +95,18 @@ impl Response {
         self.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&self.body)
     }
 
-    /// A fatal error for a successful response whose body is not what was `expected`. It does not quote the body.
+    /// A fatal error for a successful response whose body is not what was `expected`. It does not
+    /// quote the body.
     #[must_use]
     pub fn unexpected(&self, expected: &str, why: impl fmt::Display) -> ConnectError {
-        ConnectError::fatal(format!("The response from {} is not {expected}: {why}", origin(&self.url)))
+        ConnectError::fatal(format!(
+            "The response from {} is not {expected}: {why}",
+            origin(&self.url)
+        ))
     }
 
-    /// A one-line excerpt of the body. Some servers quote the request in their errors, so its credentials and its URL's path and query
-    /// are removed.
+    /// A one-line excerpt of the body. Some servers quote the request in their errors, so its
+    /// credentials and its URL's path and query are removed.
     fn excerpt(&self) -> String {
         let mut text = String::from_utf8_lossy(self.content()).into_owned();
         let credentials =
@@ -107,9 +115,14 @@ impl Response {
         for secret in secrets.into_iter().flatten().filter(|secret| secret.len() > 3) {
             text = text.replace(secret, "[hidden]");
         }
-        let words =
-            text.split(|it: char| it.is_whitespace() || it.is_control()).filter(|word| !word.is_empty());
-        words.flat_map(|word| " ".chars().chain(word.chars())).skip(1).take(MAX_EXCERPT_CHARS).collect()
+        let words = text
+            .split(|it: char| it.is_whitespace() || it.is_control())
+            .filter(|word| !word.is_empty());
+        words
+            .flat_map(|word| " ".chars().chain(word.chars()))
+            .skip(1)
+            .take(MAX_EXCERPT_CHARS)
+            .collect()
     }
 }
 

@@ -7,16 +7,18 @@ use headwater_base::backoff::Backoff;
 use headwater_connector_api::PutContext;
 
 const MAX_BACKOFF: Duration = Duration::from_secs(10);
-/// The upper limit on the delay that an HTTP `Retry-After` header can request, because a connector task can neither poll nor be paused
-/// during [`Retries::wait`].
+/// The upper limit on the delay that an HTTP `Retry-After` header can request, because a connector
+/// task can neither poll nor be paused during [`Retries::wait`].
 const MAX_RETRY_AFTER: Duration = Duration::from_secs(60);
-/// The total backoff after which a request is not retried, because a waiting task can neither poll nor pause.
+/// The total backoff after which a request is not retried, because a waiting task can neither poll
+/// nor pause.
 const MAX_TOTAL_WAIT: Duration = Duration::from_secs(60);
 
 /// Exponential back-off with jitter for a few attempts.
 ///
-/// The Connect worker also retries outages, without limit, but by restarting the task, which rebalances its group. Retrying a request in
-/// the connector first avoids that after a single HTTP 429 or 503.
+/// The Connect worker also retries outages, without limit, but by restarting the task, which
+/// rebalances its group. Retrying a request in the connector first avoids that after a single HTTP
+/// 429 or 503.
 #[derive(Clone, Copy, Debug)]
 pub struct Retries {
     max_retries: u32,
@@ -26,24 +28,27 @@ pub struct Retries {
 }
 
 impl Retries {
-    /// Creates the retry state of a request, allowing at most `max_retries` attempts after the first. The back-off doubles each time.
+    /// Creates the retry state of a request, allowing at most `max_retries` attempts after the
+    /// first. The back-off doubles each time.
     #[must_use]
     pub fn new(max_retries: u32, backoff: Duration) -> Self {
         let first = backoff.min(MAX_RETRY_AFTER);
-        let backoff = Backoff::new(first.as_millis() as u64, first.max(MAX_BACKOFF).as_millis() as u64);
+        let backoff =
+            Backoff::new(first.as_millis() as u64, first.max(MAX_BACKOFF).as_millis() as u64);
         Self { max_retries, failures: 0, backoff, waited: Duration::ZERO }
     }
 
-    /// Waits after a failed HTTP request, and returns whether to retry it. The server's `retry_after` delay is observed even after the
-    /// last attempt, because the Connect worker's own retry would otherwise come too early.
+    /// Waits after a failed HTTP request, and returns whether to retry it. The server's
+    /// `retry_after` delay is observed even after the last attempt, because the Connect worker's
+    /// own retry would otherwise come too early.
     pub async fn wait(&mut self, retry_after: Option<Duration>) -> bool {
         let (wait, is_repeated) = self.next(retry_after);
         tokio::time::sleep(wait).await;
         is_repeated
     }
 
-    /// Waits before a retry like [`Self::wait`], but within the time limit of the sink task's current `put` call. Check
-    /// [`PutContext::should_yield`] before the next attempt.
+    /// Waits before a retry like [`Self::wait`], but within the time limit of the sink task's
+    /// current `put` call. Check [`PutContext::should_yield`] before the next attempt.
     pub async fn back_off(&mut self, retry_after: Option<Duration>, put: &mut PutContext) -> bool {
         let (wait, is_repeated) = self.next(retry_after);
         put.back_off(wait).await;
@@ -69,7 +74,8 @@ mod tests {
 
     #[test]
     fn tasks_with_the_same_settings_retry_at_different_times() {
-        let waits = [Retries::new(1, Duration::from_secs(1)); 20].map(|mut retries| retries.next(None));
+        let waits =
+            [Retries::new(1, Duration::from_secs(1)); 20].map(|mut retries| retries.next(None));
         assert!(waits.iter().any(|wait| *wait != waits[0]), "{waits:?}");
     }
 
@@ -77,7 +83,8 @@ mod tests {
     fn the_wait_doubles_obeys_retry_after_and_is_bounded() {
         let seconds = Duration::from_secs;
         let mut retries = Retries::new(3, seconds(1));
-        let waits = [None, None, Some(7), Some(2), None].map(|after| retries.next(after.map(seconds)));
+        let waits =
+            [None, None, Some(7), Some(2), None].map(|after| retries.next(after.map(seconds)));
         let expected = [
             (800..=1200, true),
             (1600..=2400, true),
@@ -86,7 +93,10 @@ mod tests {
             (0..=0, false),
         ];
         for ((wait, is_repeated), (range_ms, expects_repeat)) in waits.into_iter().zip(expected) {
-            assert!(range_ms.contains(&wait.as_millis()) && is_repeated == expects_repeat, "{waits:?}");
+            assert!(
+                range_ms.contains(&wait.as_millis()) && is_repeated == expects_repeat,
+                "{waits:?}"
+            );
         }
 
         let mut retries = Retries::new(u32::MAX, seconds(1));

@@ -51,7 +51,12 @@ pub struct Reply(hyper::Response<String>);
 impl Reply {
     /// A response with this status and body.
     pub fn new(status: u16, body: impl ToString) -> Self {
-        Self(hyper::Response::builder().status(status).body(body.to_string()).expect("a valid status"))
+        Self(
+            hyper::Response::builder()
+                .status(status)
+                .body(body.to_string())
+                .expect("a valid status"),
+        )
     }
 
     /// Adds a header to the response.
@@ -62,7 +67,8 @@ impl Reply {
     }
 }
 
-/// An HTTP server for tests, which runs until it is dropped. The handler and the test share a state.
+/// An HTTP server for tests, which runs until it is dropped. The handler and the test share a
+/// state.
 pub struct TestServer<S> {
     url: String,
     state: Arc<Mutex<S>>,
@@ -73,14 +79,16 @@ impl<S: Send + 'static> TestServer<S> {
     /// Listens on a free port.
     pub async fn start(state: S, handler: fn(&mut S, Request) -> Reply) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
-        let url = format!("http://{}", listener.local_addr().expect("a bound socket has an address"));
+        let url =
+            format!("http://{}", listener.local_addr().expect("a bound socket has an address"));
         let state = Arc::new(Mutex::new(state));
         let shared = Arc::clone(&state);
         let acceptor = tokio::spawn(async move {
             let mut connections = JoinSet::new();
             while let Ok((socket, _)) = listener.accept().await {
                 let state = Arc::clone(&shared);
-                let service = service_fn(move |request| respond(Arc::clone(&state), handler, request));
+                let service =
+                    service_fn(move |request| respond(Arc::clone(&state), handler, request));
                 connections.spawn(
                     hyper::server::conn::http1::Builder::new()
                         .serve_connection(TokioIo::new(socket), service),

@@ -13,7 +13,8 @@ use tokio_rustls::rustls::{RootCertStore, ServerConfig};
 use crate::test_server::{Reply, Request, TestServer};
 use crate::*;
 
-/// Starts a test HTTP server that responds with `replies` in order and records the requests that it receives.
+/// Starts a test HTTP server that responds with `replies` in order and records the requests that it
+/// receives.
 async fn scripted(replies: Vec<Reply>) -> TestServer<(Vec<Reply>, Vec<Request>)> {
     TestServer::start((replies, Vec::new()), |(replies, requests), request| {
         requests.push(request);
@@ -30,7 +31,12 @@ fn client(change: impl FnOnce(&mut Options)) -> Client {
 
 async fn send(client: &Client, method: Method, url: &str) -> Result<Response> {
     client
-        .send(client.request(method, parse_url(url).expect("a valid URL")).bearer_auth("t0ken").body("data"))
+        .send(
+            client
+                .request(method, parse_url(url).expect("a valid URL"))
+                .bearer_auth("t0ken")
+                .body("data"),
+        )
         .await
 }
 
@@ -38,12 +44,20 @@ async fn send(client: &Client, method: Method, url: &str) -> Result<Response> {
 async fn a_redirect_is_followed_only_within_the_origin_and_with_the_same_method() {
     let (other, client) = (scripted(Vec::new()).await, client(|_| {}));
     let to = |status, location: &str| Reply::new(status, "").header("location", location);
-    let server = scripted(vec![to(307, "/b"), to(302, "/c"), to(301, "/d"), to(307, other.url())]).await;
-    assert_eq!(send(&client, Method::POST, server.url()).await.expect("the call succeeds").status, 302);
+    let server =
+        scripted(vec![to(307, "/b"), to(302, "/c"), to(301, "/d"), to(307, other.url())]).await;
+    assert_eq!(
+        send(&client, Method::POST, server.url()).await.expect("the call succeeds").status,
+        302
+    );
     let error = send(&client, Method::GET, server.url()).await.expect("the call succeeds").error();
-    assert!(error.message().ends_with(&format!("redirect to {} is not followed", other.url())), "{error}");
-    let seen =
-        Vec::from_iter(server.state().1.iter().map(|it| format!("{} {} {}", it.method, it.target, it.body)));
+    assert!(
+        error.message().ends_with(&format!("redirect to {} is not followed", other.url())),
+        "{error}"
+    );
+    let seen = Vec::from_iter(
+        server.state().1.iter().map(|it| format!("{} {} {}", it.method, it.target, it.body)),
+    );
     assert_eq!(seen, ["POST / data", "POST /b data", "GET / data", "GET /d data"]);
     assert!(other.state().1.is_empty());
 }
@@ -54,20 +68,29 @@ async fn an_error_is_classified_and_shows_no_credentials() {
         Reply::new(403, "Bearer t0ken\n may not use /hook/s3cret?key=k3y"),
         Reply::new(503, "x".repeat(999)),
     ];
-    let (server, client) = (scripted(replies).await, client(|options| options.max_response_bytes = 100));
+    let (server, client) =
+        (scripted(replies).await, client(|options| options.max_response_bytes = 100));
     let url = format!("{}/hook/s3cret?key=k3y", server.url());
     let error = send(&client, Method::GET, &url).await.expect("the call succeeds").error();
-    let expected =
-        format!("{} responded 403 Forbidden: Bearer [hidden] may not use [hidden]?[hidden]", server.url());
+    let expected = format!(
+        "{} responded 403 Forbidden: Bearer [hidden] may not use [hidden]?[hidden]",
+        server.url()
+    );
     assert_eq!((error.kind(), error.message()), (ErrorKind::Fatal, expected.as_str()));
-    assert!(send(&client, Method::GET, &url).await.expect("the call succeeds").error().is_retriable());
+    assert!(
+        send(&client, Method::GET, &url).await.expect("the call succeeds").error().is_retriable()
+    );
 }
 
 #[tokio::test]
 async fn size_and_time_are_limited() {
-    let server = scripted(vec![Reply::new(200, "x".repeat(100)), Reply::new(200, "x".repeat(101))]).await;
+    let server =
+        scripted(vec![Reply::new(200, "x".repeat(100)), Reply::new(200, "x".repeat(101))]).await;
     let small = client(|options| options.max_response_bytes = 100);
-    assert_eq!(send(&small, Method::GET, server.url()).await.expect("the call succeeds").body.len(), 100);
+    assert_eq!(
+        send(&small, Method::GET, server.url()).await.expect("the call succeeds").body.len(),
+        100
+    );
     assert_eq!(
         send(&small, Method::GET, server.url()).await.expect_err("the call fails").kind(),
         ErrorKind::Fatal
@@ -76,18 +99,28 @@ async fn size_and_time_are_limited() {
     let silent = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let origin = format!("http://{}", silent.local_addr().expect("an address"));
     let impatient = client(|options| options.request_timeout = Duration::from_millis(20));
-    let error = send(&impatient, Method::GET, &format!("{origin}/s3cret")).await.expect_err("the call fails");
-    assert!(error.is_retriable() && error.message().ends_with(&format!("{origin}: timed out")), "{error}");
+    let error = send(&impatient, Method::GET, &format!("{origin}/s3cret"))
+        .await
+        .expect_err("the call fails");
+    assert!(
+        error.is_retriable() && error.message().ends_with(&format!("{origin}: timed out")),
+        "{error}"
+    );
 }
 
 #[tokio::test]
 async fn retriable_statuses_are_repeated_and_retry_after_is_read() {
     let dated = Reply::new(429, "").header("date", "Sun, 06 Nov 1994 08:49:37 GMT");
     let dated = dated.header("retry-after", "Sun, 06 Nov 1994 08:50:07 GMT");
-    let replies =
-        vec![Reply::new(429, "").header("retry-after", "0"), Reply::new(502, ""), Reply::new(400, ""), dated];
+    let replies = vec![
+        Reply::new(429, "").header("retry-after", "0"),
+        Reply::new(502, ""),
+        Reply::new(400, ""),
+        dated,
+    ];
     let (server, client) = (scripted(replies).await, client(|_| {}));
-    let request = client.request(Method::POST, parse_url(server.url()).expect("a valid URL")).body("data");
+    let request =
+        client.request(Method::POST, parse_url(server.url()).expect("a valid URL")).body("data");
     assert_eq!(
         client
             .send_retrying(request, Retries::new(9, Duration::ZERO))
@@ -105,8 +138,10 @@ async fn a_proxy_gets_the_request_with_its_own_credentials() {
     let proxy = scripted(vec![Reply::new(200, "")]).await;
     let (url, credentials) =
         (parse_url(proxy.url()).expect("a valid URL"), Some(("a".to_owned(), "b".to_owned())));
-    let (server, client) =
-        (scripted(Vec::new()).await, client(|options| options.proxy = Some(Proxy { url, credentials })));
+    let (server, client) = (
+        scripted(Vec::new()).await,
+        client(|options| options.proxy = Some(Proxy { url, credentials })),
+    );
     send(&client, Method::GET, server.url()).await.expect("the call succeeds");
     let request = proxy.state().1.remove(0);
     assert_eq!(
@@ -119,10 +154,14 @@ async fn a_proxy_gets_the_request_with_its_own_credentials() {
 async fn tls_verifies_the_server_and_presents_the_client_certificate() {
     let [server, user] = ["localhost", "user"]
         .map(|name| rcgen::generate_simple_self_signed([name.to_owned()]).expect("a certificate"));
-    let identity =
-        Identity::pem(server.cert.pem().as_bytes(), server.signing_key.serialize_pem().as_bytes(), None)
-            .expect("a matching key");
-    let base = Acceptor::rustls_config(&identity, &Protocols::new(&[], &[]).expect("valid settings"));
+    let identity = Identity::pem(
+        server.cert.pem().as_bytes(),
+        server.signing_key.serialize_pem().as_bytes(),
+        None,
+    )
+    .expect("a matching key");
+    let base =
+        Acceptor::rustls_config(&identity, &Protocols::new(&[], &[]).expect("valid settings"));
     let mut users = RootCertStore::empty();
     users.add(user.cert.der().clone()).expect("a valid TLS configuration");
     let provider = base.crypto_provider();
@@ -135,8 +174,10 @@ async fn tls_verifies_the_server_and_presents_the_client_certificate() {
                 .expect("valid settings"),
         )
         .with_cert_resolver(Arc::new(identity));
-    let (acceptor, listener) =
-        (TlsAcceptor::from(Arc::new(config)), TcpListener::bind("127.0.0.1:0").await.expect("a free port"));
+    let (acceptor, listener) = (
+        TlsAcceptor::from(Arc::new(config)),
+        TcpListener::bind("127.0.0.1:0").await.expect("a free port"),
+    );
     let url = format!("https://{}", listener.local_addr().expect("an address"));
     tokio::spawn(async move {
         while let Ok((socket, _)) = listener.accept().await {
@@ -149,22 +190,27 @@ async fn tls_verifies_the_server_and_presents_the_client_certificate() {
 
     let mut properties = Properties::new();
     let mut attempt = async |settings: &[(&str, &str)]| {
-        properties
-            .extend(settings.iter().map(|(name, value)| (format!("x.ssl.{name}"), (*value).to_owned())));
-        let config =
-            crate::TlsConfig::declaration().prefixed("x.").parse(&properties).expect("valid settings");
-        let tls =
-            Tls::load(&config, &Context::new("test", 0, FileAccess::Unrestricted)).expect("valid settings");
+        properties.extend(
+            settings.iter().map(|(name, value)| (format!("x.ssl.{name}"), (*value).to_owned())),
+        );
+        let config = crate::TlsConfig::declaration()
+            .prefixed("x.")
+            .parse(&properties)
+            .expect("valid settings");
+        let tls = Tls::load(&config, &Context::new("test", 0, FileAccess::Unrestricted))
+            .expect("valid settings");
         send(&client(|options| options.tls = tls), Method::GET, &url).await
     };
     let error = attempt(&[]).await.expect_err("the call fails");
     assert!(error.message().contains("UnknownIssuer"), "{error}");
-    let error = attempt(&[("truststore.type", "PEM"), ("truststore.certificates", &server.cert.pem())])
-        .await
-        .expect_err("the call fails");
+    let error =
+        attempt(&[("truststore.type", "PEM"), ("truststore.certificates", &server.cert.pem())])
+            .await
+            .expect_err("the call fails");
     assert!(error.message().contains("name") || error.message().contains("Name"), "{error}");
     attempt(&[("endpoint.identification.algorithm", "")]).await.expect_err("the call fails");
     let (chain, key) = (user.cert.pem(), user.signing_key.serialize_pem());
-    let settings = [("keystore.type", "PEM"), ("keystore.certificate.chain", &chain), ("keystore.key", &key)];
+    let settings =
+        [("keystore.type", "PEM"), ("keystore.certificate.chain", &chain), ("keystore.key", &key)];
     assert_eq!(attempt(&settings).await.expect("the call succeeds").status, 204);
 }

@@ -12,8 +12,8 @@ use headwater_tls::{Authorities, ClientTerms, Identity, MAX_STORE_BYTES, Protoco
 
 const STORE_TYPES: &[&str] = &["JKS", "PKCS12", "PEM"];
 
-/// The system's trusted CA certificates. They are loaded once per process, as in a JVM, because otherwise every connector validation and
-/// task restart would parse over a hundred certificates.
+/// The system's trusted CA certificates. They are loaded once per process, as in a JVM, because
+/// otherwise every connector validation and task restart would parse over a hundred certificates.
 static SYSTEM_CAS: LazyLock<Authorities> =
     LazyLock::new(|| Authorities::load(None, &read).expect("a system without CAs trusts none"));
 
@@ -50,14 +50,21 @@ settings! {
             .default("https")
             .one_of(&["https", ""])
             .low();
-        .ignore(&["ssl.protocol", "ssl.provider", "ssl.*manager.algorithm", "ssl.secure.random.implementation"]);
+        .ignore(
+            &[
+                "ssl.protocol",
+                "ssl.provider",
+                "ssl.*manager.algorithm",
+                "ssl.secure.random.implementation"
+            ]
+        );
         .refuse(&["ssl.engine.factory.class"], "Java classes cannot be loaded");
     }
 }
 
 impl TlsConfig {
-    /// Looks up a key store or trust store setting by its Kafka name, for the store configuration code that is shared with brokers and
-    /// Kafka clients.
+    /// Looks up a key store or trust store setting by its Kafka name, for the store configuration
+    /// code that is shared with brokers and Kafka clients.
     fn store_setting(&self, name: &str) -> Option<String> {
         let text: &str = match name {
             "ssl.truststore.location" => &self.trust_store,
@@ -81,17 +88,20 @@ impl TlsConfig {
 pub struct Tls(pub(crate) ClientTerms);
 
 impl Tls {
-    /// Loads the TLS key store and trust store. Their files must be in directories that connectors are allowed to read.
+    /// Loads the TLS key store and trust store. Their files must be in directories that connectors
+    /// are allowed to read.
     ///
     /// # Errors
     /// A store is unusable, or no protocol version or cipher suite is known.
     pub fn load(config: &TlsConfig, context: &Context) -> Result<Self, ConfigProblem> {
         let text = |name: &str| config.store_setting(name);
-        let read_allowed = |path: &Path| read(&context.allowed_path(path).map_err(io::Error::other)?);
-        let authorities = match trust_store(&text).map_err(|why| config.trust_store.invalid(why.0))? {
-            Some(store) => Authorities::load(Some(&store), &read_allowed),
-            None => Ok(SYSTEM_CAS.clone()),
-        };
+        let read_allowed =
+            |path: &Path| read(&context.allowed_path(path).map_err(io::Error::other)?);
+        let authorities =
+            match trust_store(&text).map_err(|why| config.trust_store.invalid(why.0))? {
+                Some(store) => Authorities::load(Some(&store), &read_allowed),
+                None => Ok(SYSTEM_CAS.clone()),
+            };
         let identity = key_store(&text).map_err(|why| config.key_store.invalid(why.0))?;
         let identity = identity.map(|store| Identity::load(&store, &read_allowed)).transpose();
         let protocols = Protocols::new(&config.protocols, &config.cipher_suites);
@@ -109,7 +119,8 @@ impl Tls {
         Self(ClientTerms {
             authorities: SYSTEM_CAS.clone(),
             identity: None,
-            protocols: Protocols::new(&[], &[]).expect("the default versions and cipher suites exist"),
+            protocols: Protocols::new(&[], &[])
+                .expect("the default versions and cipher suites exist"),
             checks_names: true,
         })
     }

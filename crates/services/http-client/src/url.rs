@@ -14,7 +14,8 @@ pub fn parse_url(text: &str) -> Result<Url> {
     })
 }
 
-/// Validates a URL setting with [`parse_url`], in the form that `Validator::Custom` takes. An empty value is valid.
+/// Validates a URL setting with [`parse_url`], in the form that `Validator::Custom` takes. An empty
+/// value is valid.
 ///
 /// # Errors
 /// As [`parse_url`].
@@ -22,13 +23,15 @@ pub fn check_url(text: &str) -> Result<()> {
     if text.is_empty() { Ok(()) } else { parse_url(text).map(drop) }
 }
 
-/// Returns a URL's scheme, host and port, which are safe to display because they contain no credentials.
+/// Returns a URL's scheme, host and port, which are safe to display because they contain no
+/// credentials.
 #[must_use]
 pub fn origin(url: &Url) -> String {
     url.origin().ascii_serialization()
 }
 
-/// Appends `text` with everything but RFC 3986's unreserved characters percent-encoded, for a path segment or a query value.
+/// Appends `text` with everything but RFC 3986's unreserved characters percent-encoded, for a path
+/// segment or a query value.
 pub fn push_encoded(url: &mut String, text: &str) {
     url.extend(headwater_http::percent_encode(text));
 }

@@ -2,7 +2,8 @@
 //!
 //! Invariants
 //! - Each request has its own connection, so none fails on a connection that went stale.
-//! - The path is sent unchanged. reqwest, which the connectors use for proxies and pooling, would resolve a subject named `..`.
+//! - The path is sent unchanged. reqwest, which the connectors use for proxies and pooling, would
+//!   resolve a subject named `..`.
 //! - Redirects are not followed, and no proxy is used.
 //!
 //! Credentials, retries and request timeouts are the caller's responsibility.
@@ -29,12 +30,13 @@ const MAX_RESPONSE_BYTES: usize = 64 << 20;
 
 /// Encodes everything but RFC 3986's unreserved characters, for a path segment or a query value.
 pub fn percent_encode(text: &str) -> PercentEncode<'_> {
-    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+    const RESERVED: &AsciiSet =
+        &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
     utf8_percent_encode(text, RESERVED)
 }
 
-/// Percent-encodes a name, including dots and tildes, so that the result is never `..`. The set of encoded characters must not change,
-/// because directory names on disk depend on it.
+/// Percent-encodes a name, including dots and tildes, so that the result is never `..`. The set of
+/// encoded characters must not change, because directory names on disk depend on it.
 pub fn percent_encode_name(text: &str) -> PercentEncode<'_> {
     const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
     utf8_percent_encode(text, RESERVED)
@@ -85,7 +87,8 @@ impl Connection {
         Ok(Self { socket, host: host.to_owned() })
     }
 
-    /// Sends a request that has a path and a `Host` header, and waits for the headers of the response.
+    /// Sends a request that has a path and a `Host` header, and waits for the headers of the
+    /// response.
     ///
     /// # Errors
     /// The TLS handshake or the exchange has failed.
@@ -96,10 +99,13 @@ impl Connection {
         request: Request<Bytes>,
     ) -> Result<Response<Body>, Error> {
         let transport: Box<dyn Transport> = match tls {
-            Some(tls) => Box::new(tls.connect(ServerName::try_from(self.host)?, self.socket).await?),
+            Some(tls) => {
+                Box::new(tls.connect(ServerName::try_from(self.host)?, self.socket).await?)
+            }
             None => Box::new(self.socket),
         };
-        let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(transport)).await?;
+        let (mut sender, connection) =
+            hyper::client::conn::http1::handshake(TokioIo::new(transport)).await?;
         let connection = AbortOnDropHandle::new(tokio::spawn(connection));
         let response = sender.send_request(request.map(Full::new)).await?;
         let hold_connection = move |frame| {

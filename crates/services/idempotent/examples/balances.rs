@@ -1,6 +1,7 @@
-//! Adds each payment of the topic `payments` to a balance in PostgreSQL once, also across crashes. A payment with the header `id` is
-//! recognized by it, and any other by its offset. The brokers are in `$BOOTSTRAP_SERVERS`, and the database in `$DATABASE_URL`.
-//! The claims are in the database, so they also hold for another `$GROUP_ID`.
+//! Adds each payment of the topic `payments` to a balance in PostgreSQL once, also across crashes.
+//! A payment with the header `id` is recognized by it, and any other by its offset. The brokers are
+//! in `$BOOTSTRAP_SERVERS`, and the database in `$DATABASE_URL`. The claims are in the database, so
+//! they also hold for another `$GROUP_ID`.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,7 +29,8 @@ async fn book(database: &mut Client, message: Message<Payment>) -> Result<(), Er
         None => claim_offset(&transaction, CONSUMER, &message.record).await?,
     };
     if is_new {
-        let add = "INSERT INTO balances VALUES ($1, $2) ON CONFLICT (account) DO UPDATE SET cents = balances.cents + $2";
+        let add = "INSERT INTO balances VALUES ($1, $2) ON CONFLICT (account) DO UPDATE SET cents \
+                   = balances.cents + $2";
         transaction.execute(add, &[&payment.account, &payment.cents]).await?;
     }
     transaction.commit().await
@@ -36,8 +38,10 @@ async fn book(database: &mut Client, message: Message<Payment>) -> Result<(), Er
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
-    let servers = std::env::var("BOOTSTRAP_SERVERS").unwrap_or_else(|_| "localhost:9092".to_owned());
-    let (database, connection) = tokio_postgres::connect(&std::env::var("DATABASE_URL")?, NoTls).await?;
+    let servers =
+        std::env::var("BOOTSTRAP_SERVERS").unwrap_or_else(|_| "localhost:9092".to_owned());
+    let (database, connection) =
+        tokio_postgres::connect(&std::env::var("DATABASE_URL")?, NoTls).await?;
     let connection = tokio::spawn(connection);
     create_tables(&database).await?;
     forget_ids(&database, CONSUMER, ID_RETENTION).await?;

@@ -1,8 +1,9 @@
-//! An idempotent consumer: each record changes a PostgreSQL database once, however often it is delivered.
+//! An idempotent consumer: each record changes a PostgreSQL database once, however often it is
+//! delivered.
 //!
-//! A handler opens a database transaction, claims the record by writing a row that identifies it, and makes its changes only if the
-//! record was not claimed before. That row commits or rolls back with the changes. A concurrent claim of the same record waits until the
-//! first transaction ends.
+//! A handler opens a database transaction, claims the record by writing a row that identifies it,
+//! and makes its changes only if the record was not claimed before. That row commits or rolls back
+//! with the changes. A concurrent claim of the same record waits until the first transaction ends.
 //!
 //! ```no_run
 //! # async fn f(database: &mut tokio_postgres::Client, id: &[u8]) -> Result<(), tokio_postgres::Error> {
@@ -20,8 +21,9 @@
 //! | needs | a unique id in each event | each partition's records in order |
 //! | stores | a row for each event, until [`forget_ids`] | two rows for each partition |
 //!
-//! The `consumer` argument is the scope of deduplication, usually the group id. Each SQL statement is one round trip and is not prepared,
-//! so it also works through a connection pooler in transaction mode. `examples/balances.rs` is a complete program, which
+//! The `consumer` argument is the scope of deduplication, usually the group id. Each SQL statement
+//! is one round trip and is not prepared, so it also works through a connection pooler in
+//! transaction mode. `examples/balances.rs` is a complete program, which
 //! `conformance/scenarios/errors` crash-tests.
 //!
 //! Consuming records and connecting to the database are the caller's responsibility.
@@ -35,7 +37,8 @@ use headwater_client::shared::ConsumerRecord;
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Error, Transaction};
 
-/// The SQL statements that create this library's deduplication tables, for use with a database migration tool.
+/// The SQL statements that create this library's deduplication tables, for use with a database
+/// migration tool.
 pub const TABLES: &str = "\
 CREATE TABLE IF NOT EXISTS consumed_ids (
     consumer text NOT NULL,
@@ -53,17 +56,21 @@ CREATE TABLE IF NOT EXISTS consumed_offsets (
 );
 ";
 
-/// Creates the tables if they do not exist. Several instances of a consumer may call it at the same time.
+/// Creates the tables if they do not exist. Several instances of a consumer may call it at the same
+/// time.
 ///
 /// # Errors
 /// The database's error.
 pub async fn create_tables(database: &Client) -> Result<(), Error> {
-    // Take an advisory lock, because concurrent `CREATE TABLE IF NOT EXISTS` can fail. The statements of one query run in one
-    // transaction, which holds the lock.
-    database.batch_execute(&format!("SELECT pg_advisory_xact_lock(hashtext('consumed_ids')); {TABLES}")).await
+    // Take an advisory lock, because concurrent `CREATE TABLE IF NOT EXISTS` can fail. The
+    // statements of one query run in one transaction, which holds the lock.
+    database
+        .batch_execute(&format!("SELECT pg_advisory_xact_lock(hashtext('consumed_ids')); {TABLES}"))
+        .await
 }
 
-/// Records an event's id, and returns false if it was recorded before. An id can have about 2,000 bytes.
+/// Records an event's id, and returns false if it was recorded before. An id can have about 2,000
+/// bytes.
 ///
 /// # Errors
 /// The database's error, after which the transaction can only be rolled back.
@@ -72,13 +79,17 @@ pub async fn claim_id(
     consumer: &str,
     id: impl AsRef<[u8]>,
 ) -> Result<bool, Error> {
-    let (insert, id) =
-        ("INSERT INTO consumed_ids (consumer, id) VALUES ($1, $2) ON CONFLICT DO NOTHING", id.as_ref());
-    Ok(transaction.execute_typed(insert, &[(&consumer, Type::TEXT), (&id, Type::BYTEA)]).await? == 1)
+    let (insert, id) = (
+        "INSERT INTO consumed_ids (consumer, id) VALUES ($1, $2) ON CONFLICT DO NOTHING",
+        id.as_ref(),
+    );
+    Ok(transaction.execute_typed(insert, &[(&consumer, Type::TEXT), (&id, Type::BYTEA)]).await?
+        == 1)
 }
 
-/// The SQL that records an offset as processed, and returns a row only if the offset is new. The topic id is stored in an extra row for
-/// the topic `NAME@id`, because adding a column would break existing tables.
+/// The SQL that records an offset as processed, and returns a row only if the offset is new. The
+/// topic id is stored in an extra row for the topic `NAME@id`, because adding a column would break
+/// existing tables.
 const CLAIM_OFFSET: &str = "\
 WITH claimed AS (
     INSERT INTO consumed_offsets AS seen (consumer, topic, partition, last_offset) VALUES ($1, $2, $3, $4)
@@ -88,8 +99,9 @@ WITH claimed AS (
     ON CONFLICT (consumer, topic, partition) DO UPDATE SET last_offset = $5 WHERE seen.last_offset <> $5
 ) SELECT 1 FROM claimed";
 
-/// SQL that returns a row if the partition's last consumed offset was stored under a different topic id. It puts the error message in a
-/// PostgreSQL setting, because the `DO` block that raises it cannot take parameters.
+/// SQL that returns a row if the partition's last consumed offset was stored under a different
+/// topic id. It puts the error message in a PostgreSQL setting, because the `DO` block that raises
+/// it cannot take parameters.
 const CHECK_TOPIC_ID: &str = "\
 SELECT set_config('headwater.claim_error', format(
     'Topic %1$s was restored, mirrored or recreated since the last claim, so offset %2$s of partition %3$s may be a new record. \
@@ -99,15 +111,15 @@ FROM consumed_offsets WHERE consumer = $1 AND topic = $2 || '@id' AND partition 
 
 const TOPIC_REPLACED_SQLSTATE: &str = "KT001";
 
-/// Stores the record's offset as processed. Returns false for a duplicate: an offset that is not above the last one stored for its
-/// partition.
+/// Stores the record's offset as processed. Returns false for a duplicate: an offset that is not
+/// above the last one stored for its partition.
 ///
-/// Do not use this when a partition's keys are processed in parallel: a record handled after one with a higher offset is treated as a
-/// duplicate.
+/// Do not use this when a partition's keys are processed in parallel: a record handled after one
+/// with a higher offset is treated as a duplicate.
 ///
 /// # Errors
-/// As [`claim_id`]. It also fails if the offset was claimed under another topic id, because a recreated or restored topic uses
-/// offsets again; see [`is_topic_replaced`].
+/// As [`claim_id`]. It also fails if the offset was claimed under another topic id, because a
+/// recreated or restored topic uses offsets again; see [`is_topic_replaced`].
 pub async fn claim_offset(
     transaction: &Transaction<'_>,
     consumer: &str,
@@ -126,31 +138,35 @@ pub async fn claim_offset(
     if transaction.execute_typed(CLAIM_OFFSET, &parameters).await? == 1 {
         return Ok(true);
     }
-    // Check whether the topic was recreated. Use a separate SQL statement, so that it also sees the changes of a concurrent transaction
-    // that the offset update had to wait for.
+    // Check whether the topic was recreated. Use a separate SQL statement, so that it also sees the
+    // changes of a concurrent transaction that the offset update had to wait for.
     if transaction.execute_typed(CHECK_TOPIC_ID, &parameters).await? == 1 {
         let raise = format!(
-            "DO $$ BEGIN RAISE SQLSTATE '{TOPIC_REPLACED_SQLSTATE}' USING MESSAGE = current_setting('headwater.claim_error'); END $$"
+            "DO $$ BEGIN RAISE SQLSTATE '{TOPIC_REPLACED_SQLSTATE}' USING MESSAGE = \
+             current_setting('headwater.claim_error'); END $$"
         );
         transaction.execute_typed(&raise, &[]).await?;
     }
     Ok(false)
 }
 
-/// Whether [`claim_offset`] failed because the topic id has changed. The error's source explains how to recover. In that case, stop the
-/// consumer instead of sending the record to a dead-letter topic: it may already have been applied, and a redrive would apply it again.
+/// Whether [`claim_offset`] failed because the topic id has changed. The error's source explains
+/// how to recover. In that case, stop the consumer instead of sending the record to a dead-letter
+/// topic: it may already have been applied, and a redrive would apply it again.
 #[must_use]
 pub fn is_topic_replaced(error: &Error) -> bool {
     error.code().is_some_and(|state| state.code() == TOPIC_REPLACED_SQLSTATE)
 }
 
-/// Deletes the deduplication ids that were recorded more than `age` ago, and returns how many were deleted. `age` should exceed the
-/// retention of the topic and of its dead-letter topic.
+/// Deletes the deduplication ids that were recorded more than `age` ago, and returns how many were
+/// deleted. `age` should exceed the retention of the topic and of its dead-letter topic.
 ///
 /// # Errors
 /// The database's error.
 pub async fn forget_ids(database: &Client, consumer: &str, age: Duration) -> Result<u64, Error> {
-    let delete =
-        "DELETE FROM consumed_ids WHERE consumer = $1 AND consumed_at < now() - make_interval(secs => $2)";
-    database.execute_typed(delete, &[(&consumer, Type::TEXT), (&age.as_secs_f64(), Type::FLOAT8)]).await
+    let delete = "DELETE FROM consumed_ids WHERE consumer = $1 AND consumed_at < now() - \
+                  make_interval(secs => $2)";
+    database
+        .execute_typed(delete, &[(&consumer, Type::TEXT), (&age.as_secs_f64(), Type::FLOAT8)])
+        .await
 }

@@ -1,4 +1,5 @@
-//! The program of `bench/run listener`: `listener_speed SERVERS rate TOPIC RECORDS WAY` or `listener_speed SERVERS delay TOPIC SECONDS WAY`.
+//! The program of `bench/run listener`: `listener_speed SERVERS rate TOPIC RECORDS WAY` or
+//! `listener_speed SERVERS delay TOPIC SECONDS WAY`.
 #![allow(clippy::print_stdout)]
 
 use std::hint::black_box;
@@ -24,7 +25,8 @@ const POISON_BACKOFF: Backoff = Backoff::fixed(Duration::from_secs(1), 2);
 
 #[derive(serde::Deserialize)]
 struct Event {
-    /// In `delay`, the microseconds from the program's start to the send; negative for the poison record.
+    /// In `delay`, the microseconds from the program's start to the send; negative for the poison
+    /// record.
     number: i64,
     text: String,
 }
@@ -55,8 +57,10 @@ fn new_group() -> String {
 }
 
 async fn poll_loop(servers: &str, topic: &str, counter: &Counter) -> Result<()> {
-    let mut consumer =
-        SharedConsumer::builder(servers).group(&new_group()).start_at(ResetPolicy::Earliest).build()?;
+    let mut consumer = SharedConsumer::builder(servers)
+        .group(&new_group())
+        .start_at(ResetPolicy::Earliest)
+        .build()?;
     consumer.subscribe([topic]).await?;
     while counter.elapsed.get().is_none() {
         for record in consumer.poll(Duration::from_secs(1)).await? {
@@ -82,7 +86,11 @@ async fn rate(servers: &str, topic: &str, total: u64, way: &str) -> Result<()> {
                 messages.into_iter().for_each(|message| shared.handle(message.value));
                 std::future::ready(Ok(()))
             };
-            listener.start_batches(Immediate(Json), handler).await?.until(counter.done.notified()).await?;
+            listener
+                .start_batches(Immediate(Json), handler)
+                .await?
+                .until(counter.done.notified())
+                .await?;
         }
         _ => {
             let handler = move |message: Message<Event>| {
@@ -92,11 +100,15 @@ async fn rate(servers: &str, topic: &str, total: u64, way: &str) -> Result<()> {
             listener.start(Immediate(Json), handler).await?.until(counter.done.notified()).await?;
         }
     }
-    println!("{}", total as f64 / counter.elapsed.get().ok_or("not all records were read")?.as_secs_f64());
+    println!(
+        "{}",
+        total as f64 / counter.elapsed.get().ok_or("not all records were read")?.as_secs_f64()
+    );
     Ok(())
 }
 
-/// Prints the median, the 99th percentile and the maximum of the milliseconds from a send to its handler.
+/// Prints the median, the 99th percentile and the maximum of the milliseconds from a send to its
+/// handler.
 async fn delay(servers: &str, topic: &str, seconds: u64, way: &str) -> Result<()> {
     let (started, delays) = (Instant::now(), Arc::new(Mutex::new(Vec::new())));
     let (listener, shared) = (Listener::new(servers, &new_group(), [topic]), Arc::clone(&delays));
@@ -111,8 +123,10 @@ async fn delay(servers: &str, topic: &str, seconds: u64, way: &str) -> Result<()
         shared.lock().unwrap_or_else(PoisonError::into_inner).extend(delay_us);
         std::future::ready(delay_us.map(drop).ok_or_else(|| Failure::new("poison")))
     };
-    let (running, producer) =
-        (listener.start(Immediate(Json), handler).await?, SharedProducer::builder(servers).build()?);
+    let (running, producer) = (
+        listener.start(Immediate(Json), handler).await?,
+        SharedProducer::builder(servers).build()?,
+    );
     let event = |key: &str, number: i64| {
         Record::new(topic, format!(r#"{{"number":{number},"text":""}}"#)).with_key(key)
     };

@@ -1,5 +1,6 @@
-//! Writes an invoice for each order, exactly once and for up to 64 customers at a time. An order that fails delays only the later orders
-//! of its customer, until it goes to `orders-dlt`. The brokers are in `$BOOTSTRAP_SERVERS`.
+//! Writes an invoice for each order, exactly once and for up to 64 customers at a time. An order
+//! that fails delays only the later orders of its customer, until it goes to `orders-dlt`. The
+//! brokers are in `$BOOTSTRAP_SERVERS`.
 
 use std::time::Duration;
 
@@ -14,7 +15,8 @@ struct Order {
 }
 
 async fn invoice(message: Message<Order>) -> Result<Record, Failure> {
-    let order = message.value.ok_or_else(|| Failure::new("an order cannot be deleted").permanent())?;
+    let order =
+        message.value.ok_or_else(|| Failure::new("an order cannot be deleted").permanent())?;
     if order.cents < 0 {
         return Err(Failure::new(format!("negative total in order {}", order.id)));
     }
@@ -24,7 +26,8 @@ async fn invoice(message: Message<Order>) -> Result<Record, Failure> {
 
 #[tokio::main]
 async fn main() -> headwater_client::Result<()> {
-    let servers = std::env::var("BOOTSTRAP_SERVERS").unwrap_or_else(|_| "localhost:9092".to_owned());
+    let servers =
+        std::env::var("BOOTSTRAP_SERVERS").unwrap_or_else(|_| "localhost:9092".to_owned());
     let listener = Listener::new(&servers, "invoicing", ["orders"])
         .parallel_keys(64)
         .guarantee(Guarantee::ExactlyOnce)

@@ -1,5 +1,6 @@
-//! Attempts a record three times, one second apart, and then writes it to `statistic.DLT`. Later records of its partition wait. This is
-//! Spring Kafka's `DefaultErrorHandler` with `FixedBackOff(1000, 2)`. The brokers are in `$BOOTSTRAP_SERVERS`.
+//! Attempts a record three times, one second apart, and then writes it to `statistic.DLT`. Later
+//! records of its partition wait. This is Spring Kafka's `DefaultErrorHandler` with
+//! `FixedBackOff(1000, 2)`. The brokers are in `$BOOTSTRAP_SERVERS`.
 #![allow(clippy::print_stdout)]
 
 use std::time::Duration;
@@ -14,7 +15,8 @@ struct Statistic {
 
 #[tokio::main]
 async fn main() -> headwater_client::Result<()> {
-    let servers = std::env::var("BOOTSTRAP_SERVERS").unwrap_or_else(|_| "localhost:9092".to_owned());
+    let servers =
+        std::env::var("BOOTSTRAP_SERVERS").unwrap_or_else(|_| "localhost:9092".to_owned());
     let listener = Listener::new(&servers, "statisticGroup", ["statistic"])
         .retry(Backoff::fixed(Duration::from_secs(1), 2))
         .dead_letter_suffix(".DLT");

@@ -1,5 +1,7 @@
-//! Attempts a record five times through `stat-retry-2000` to `stat-retry-16000`, and then writes it to `stat-dlt`. Later records do not
-//! wait. This is Spring Kafka's `@RetryableTopic(attempts = "5")` with a delay of 2 s that doubles. The brokers are in `$BOOTSTRAP_SERVERS`.
+//! Attempts a record five times through `stat-retry-2000` to `stat-retry-16000`, and then writes it
+//! to `stat-dlt`. Later records do not wait. This is Spring Kafka's
+//! `@RetryableTopic(attempts = "5")` with a delay of 2 s that doubles. The brokers are in
+//! `$BOOTSTRAP_SERVERS`.
 #![allow(clippy::print_stdout)]
 
 use std::time::Duration;
@@ -14,12 +16,10 @@ struct Stat {
 
 #[tokio::main]
 async fn main() -> headwater_client::Result<()> {
-    let servers = std::env::var("BOOTSTRAP_SERVERS").unwrap_or_else(|_| "localhost:9092".to_owned());
-    let listener = Listener::new(&servers, "statGroup", ["stat"]).retry_topics(Backoff::exponential(
-        Duration::from_secs(2),
-        2.0,
-        4,
-    ));
+    let servers =
+        std::env::var("BOOTSTRAP_SERVERS").unwrap_or_else(|_| "localhost:9092".to_owned());
+    let listener = Listener::new(&servers, "statGroup", ["stat"])
+        .retry_topics(Backoff::exponential(Duration::from_secs(2), 2.0, 4));
     let running = listener.start(Immediate(Json), async |message: Message<Stat>| {
         if let Some(stat) = &message.value {
             println!("attempt {} of {}", message.delivery(), stat.count);

@@ -24,7 +24,8 @@ impl Backoff {
         Backoff { initial: delay, multiplier: 1.0, max_delay: delay, retries }
     }
 
-    /// Each delay is `multiplier` times the previous one, up to 30 seconds or [`Backoff::max_delay`]. A multiplier below 1 counts as 1.
+    /// Each delay is `multiplier` times the previous one, up to 30 seconds or
+    /// [`Backoff::max_delay`]. A multiplier below 1 counts as 1.
     #[must_use]
     pub fn exponential(initial: Duration, multiplier: f64, retries: u32) -> Backoff {
         Backoff {
@@ -47,8 +48,8 @@ impl Backoff {
 
     /// The delay after `retried` retries, or `None` if they are used up.
     pub(crate) fn delay(&self, retried: u32) -> Option<Duration> {
-        // Truncate each delay to whole milliseconds before multiplying, as Spring Kafka does. The delays must match Spring's because they
-        // appear in the retry topic names.
+        // Truncate each delay to whole milliseconds before multiplying, as Spring Kafka does. The
+        // delays must match Spring's because they appear in the retry topic names.
         let max_ms = self.max_delay.as_millis() as u64;
         let mut delay_ms = (self.initial.as_millis() as u64).min(max_ms);
         for _ in 0..retried {

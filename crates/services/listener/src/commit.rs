@@ -1,4 +1,5 @@
-//! Produces the records that the listener's handlers emit, and commits the offsets of the input records that caused them.
+//! Produces the records that the listener's handlers emit, and commits the offsets of the input
+//! records that caused them.
 
 use std::collections::BTreeMap;
 
@@ -15,21 +16,27 @@ pub(crate) enum Committer {
     Transactional(SharedTransactionalProducer),
 }
 
-/// Whether an offset commit failed because of a rebalance. Afterwards either the next commit succeeds, or the consumer loses its
-/// partitions.
+/// Whether an offset commit failed because of a rebalance. Afterwards either the next commit
+/// succeeds, or the consumer loses its partitions.
 fn is_rebalancing(error: &Error) -> bool {
     use ErrorCode::{
-        FencedMemberEpoch, IllegalGeneration, RebalanceInProgress, StaleMemberEpoch, UnknownMemberId,
+        FencedMemberEpoch, IllegalGeneration, RebalanceInProgress, StaleMemberEpoch,
+        UnknownMemberId,
     };
     matches!(
         error.code(),
         Some(
-            RebalanceInProgress | IllegalGeneration | UnknownMemberId | StaleMemberEpoch | FencedMemberEpoch
+            RebalanceInProgress
+                | IllegalGeneration
+                | UnknownMemberId
+                | StaleMemberEpoch
+                | FencedMemberEpoch
         )
     )
 }
 
-/// The offsets to commit: those returned by `offset_of` that are past their partition's last committed offset.
+/// The offsets to commit: those returned by `offset_of` that are past their partition's last
+/// committed offset.
 pub(crate) fn advanced(partitions: &Partitions, offset_of: impl Fn(&Partition) -> i64) -> Offsets {
     partitions
         .iter()
@@ -70,9 +77,13 @@ fn note_committed(partitions: &mut Partitions, offsets: &Offsets) {
 
 impl Committer {
     /// Commits, for each partition, the offset before which all records are finished.
-    pub async fn commit(&mut self, consumer: &SharedConsumer, partitions: &mut Partitions) -> Result<()> {
-        // Read the offsets to commit before taking the handlers' output records, so that all output for the records below those offsets
-        // is included.
+    pub async fn commit(
+        &mut self,
+        consumer: &SharedConsumer,
+        partitions: &mut Partitions,
+    ) -> Result<()> {
+        // Read the offsets to commit before taking the handlers' output records, so that all output
+        // for the records below those offsets is included.
         let offsets = advanced(partitions, Partition::finished_to);
         match self {
             Committer::Plain(producer) => {
@@ -80,7 +91,9 @@ impl Committer {
                 commit_offsets(consumer, partitions, offsets).await.map(drop)
             }
             Committer::Transactional(_) if offsets.is_empty() => Ok(()),
-            Committer::Transactional(producer) => transact(producer, consumer, partitions, offsets).await,
+            Committer::Transactional(producer) => {
+                transact(producer, consumer, partitions, offsets).await
+            }
         }
     }
 
@@ -107,8 +120,8 @@ async fn produce(producer: &SharedProducer, partitions: &Partitions) -> Result<(
     Ok(())
 }
 
-/// Produces the handlers' output and commits `offsets` in one transaction. Output of later records is kept for a later transaction,
-/// because a crash would reprocess them.
+/// Produces the handlers' output and commits `offsets` in one transaction. Output of later records
+/// is kept for a later transaction, because a crash would reprocess them.
 async fn transact(
     producer: &mut SharedTransactionalProducer,
     consumer: &SharedConsumer,
@@ -118,10 +131,15 @@ async fn transact(
     let committing = || offsets.iter().map(|(name, end)| (&partitions[name].shared, end.offset));
     let transaction = producer.begin().await?;
     for (shared, end) in committing() {
-        let output: Vec<_> =
-            shared.output().iter().filter(|(cause, _)| *cause < end).map(|(_, it)| it.clone()).collect();
+        let output: Vec<_> = shared
+            .output()
+            .iter()
+            .filter(|(cause, _)| *cause < end)
+            .map(|(_, it)| it.clone())
+            .collect();
         for record in output {
-            // Do not await each record's delivery, because the transaction commit waits for all of them.
+            // Do not await each record's delivery, because the transaction commit waits for all of
+            // them.
             drop(transaction.enqueue(record).await?);
         }
     }

@@ -31,8 +31,10 @@ impl Failure {
     }
 
     pub(crate) fn panicked(payload: &(dyn Any + Send)) -> Failure {
-        let text =
-            payload.downcast_ref::<&str>().copied().or(payload.downcast_ref::<String>().map(String::as_str));
+        let text = payload
+            .downcast_ref::<&str>()
+            .copied()
+            .or(payload.downcast_ref::<String>().map(String::as_str));
         Failure { kind: "panic", ..Failure::new(text.unwrap_or("the handler panicked")) }
     }
 

@@ -21,19 +21,22 @@ pub struct Message<T> {
     pub value: Option<T>,
     /// The record as it was read, from the source topic or from a retry topic.
     pub record: Arc<ConsumerRecord>,
-    /// The number of this handler attempt for the record, from 1. The count restarts in each retry topic, and when the listener restarts.
+    /// The number of this handler attempt for the record, from 1. The count restarts in each retry
+    /// topic, and when the listener restarts.
     pub attempt: u32,
 }
 
 impl<T> Message<T> {
-    /// Returns the record's delivery attempt number: 1 if it was read from the source topic, 2 from the first retry topic, and so on.
+    /// Returns the record's delivery attempt number: 1 if it was read from the source topic, 2 from
+    /// the first retry topic, and so on.
     #[must_use]
     pub fn delivery(&self) -> u32 {
         route::attempts(&self.record)
     }
 }
 
-/// What a handler returns to have it produced: nothing, a record, or several. It is sent only if the handler succeeds.
+/// What a handler returns to have it produced: nothing, a record, or several. It is sent only if
+/// the handler succeeds.
 pub trait Output {
     /// Converts a handler's output to the records to produce.
     fn into_records(self) -> Vec<Record>;
@@ -90,7 +93,11 @@ where
 {
     const MAX_RECORDS: usize = 1;
 
-    async fn call(&self, records: &[Arc<ConsumerRecord>], attempt: u32) -> Result<Vec<Record>, CallError> {
+    async fn call(
+        &self,
+        records: &[Arc<ConsumerRecord>],
+        attempt: u32,
+    ) -> Result<Vec<Record>, CallError> {
         let message = decode(&self.0, &records[0], attempt).await?;
         (self.1)(message).await.map(O::into_records).map_err(CallError::Failed)
     }
@@ -106,7 +113,11 @@ where
 {
     const MAX_RECORDS: usize = 500;
 
-    async fn call(&self, records: &[Arc<ConsumerRecord>], attempt: u32) -> Result<Vec<Record>, CallError> {
+    async fn call(
+        &self,
+        records: &[Arc<ConsumerRecord>],
+        attempt: u32,
+    ) -> Result<Vec<Record>, CallError> {
         let mut messages = Vec::with_capacity(records.len());
         for record in records {
             messages.push(decode(&self.0, record, attempt).await?);
@@ -123,9 +134,14 @@ async fn decode<T>(
     let value = match &record.value {
         None => None,
         Some(bytes) => {
-            match format.decode(Field::new(&record.topic, Part::Value), bytes, &record.headers).await {
+            match format
+                .decode(Field::new(&record.topic, Part::Value), bytes, &record.headers)
+                .await
+            {
                 Ok(value) => Some(value),
-                Err(FormatError::Unfit(error)) => return Err(CallError::Failed(Failure::unreadable(error))),
+                Err(FormatError::Unfit(error)) => {
+                    return Err(CallError::Failed(Failure::unreadable(error)));
+                }
                 Err(FormatError::Failed(error)) => return Err(CallError::Unavailable(error)),
             }
         }
@@ -141,8 +157,9 @@ pub(crate) async fn call(
 ) -> Result<Vec<Record>, CallError> {
     let mut call = pin!(handler.call(records, attempt));
     poll_fn(|context| {
-        catch_unwind(AssertUnwindSafe(|| call.as_mut().poll(context)))
-            .unwrap_or_else(|payload| Poll::Ready(Err(CallError::Failed(Failure::panicked(&*payload)))))
+        catch_unwind(AssertUnwindSafe(|| call.as_mut().poll(context))).unwrap_or_else(|payload| {
+            Poll::Ready(Err(CallError::Failed(Failure::panicked(&*payload))))
+        })
     })
     .await
 }

@@ -1,7 +1,9 @@
-//! Runs an async handler for each record or batch of a consumer group, and deals with the records that fail.
+//! Runs an async handler for each record or batch of a consumer group, and deals with the records
+//! that fail.
 //!
-//! A failed record is first retried in place, then through retry topics, and then written to a dead-letter topic. Topic names, group
-//! names, headers and attempt counts are Spring Kafka's, so Java and Rust consumers can share those topics. `docs/develop/errors.md` has examples.
+//! A failed record is first retried in place, then through retry topics, and then written to a
+//! dead-letter topic. Topic names, group names, headers and attempt counts are Spring Kafka's, so
+//! Java and Rust consumers can share those topics. `docs/develop/errors.md` has examples.
 //!
 //! ```text
 //! listener.rs   the settings, and the start of one stage for the source topics and one for each retry delay
@@ -13,8 +15,9 @@
 //! topics.rs     creates the retry and dead-letter topics, and finds their limits
 //! ```
 //!
-//! Invariants: the records of a key in a partition are handled in order, one at a time; an offset is committed only after every
-//! earlier record is finished and its output is acknowledged, except with [`Guarantee::AtMostOnce`]; memory is bounded for each partition.
+//! Invariants: the records of a key in a partition are handled in order, one at a time; an offset
+//! is committed only after every earlier record is finished and its output is acknowledged, except
+//! with [`Guarantee::AtMostOnce`]; memory is bounded for each partition.
 
 // This crate is a public library, so its API must be documented.
 #![warn(missing_docs)]

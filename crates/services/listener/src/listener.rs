@@ -1,4 +1,5 @@
-//! Configures, starts and stops a listener, which consumes records and passes them to the application's handler.
+//! Configures, starts and stops a listener, which consumes records and passes them to the
+//! application's handler.
 
 use std::error::Error as StdError;
 use std::marker::PhantomData;
@@ -25,11 +26,12 @@ use crate::{Backoff, Failure, Guarantee, Message, Output};
 const MAX_REQUEST_SIZE: &str = "max.request.size";
 /// The maximum number of retry topics. Each needs its own consumer group and connection.
 const MAX_RETRY_TOPICS: usize = 32;
-/// The listener's `transaction.timeout.ms`. It is short because a transaction is open only during one commit, and it limits how long the
-/// partitions' next owner waits after a crash.
+/// The listener's `transaction.timeout.ms`. It is short because a transaction is open only during
+/// one commit, and it limits how long the partitions' next owner waits after a crash.
 const TRANSACTION_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A consumer group with a handler. By default a record is attempted ten times and then written to the topic `SOURCE-dlt`.
+/// A consumer group with a handler. By default a record is attempted ten times and then written to
+/// the topic `SOURCE-dlt`.
 #[must_use]
 pub struct Listener {
     properties: Properties,
@@ -40,7 +42,8 @@ pub struct Listener {
 }
 
 impl Listener {
-    /// A member of `group` that reads `topics`. Without committed offsets it starts at the earliest record.
+    /// A member of `group` that reads `topics`. Without committed offsets it starts at the earliest
+    /// record.
     pub fn new<S: Into<String>>(
         bootstrap_servers: &str,
         group: &str,
@@ -48,7 +51,9 @@ impl Listener {
     ) -> Listener {
         let defaults = [("auto.offset.reset", "earliest"), ("isolation.level", "read_committed")];
         Listener {
-            properties: properties([("bootstrap.servers", bootstrap_servers)].into_iter().chain(defaults)),
+            properties: properties(
+                [("bootstrap.servers", bootstrap_servers)].into_iter().chain(defaults),
+            ),
             group: group.to_owned(),
             topics: topics.into_iter().map(Into::into).collect(),
             dead_letter_suffix: "-dlt".to_owned(),
@@ -62,36 +67,37 @@ impl Listener {
         self
     }
 
-    /// Enables blocking retries of a failed record. Later records of its partition wait meanwhile; with [`Listener::parallel_keys`], only
-    /// those with the same key wait.
+    /// Enables blocking retries of a failed record. Later records of its partition wait meanwhile;
+    /// with [`Listener::parallel_keys`], only those with the same key wait.
     pub fn retry(mut self, backoff: Backoff) -> Listener {
         self.policy.in_place = Some(backoff);
         self
     }
 
-    /// Retries a record in place with `backoff` if the handler's error, or one of its causes, has type `E`. If several such rules match,
-    /// the first one added applies.
+    /// Retries a record in place with `backoff` if the handler's error, or one of its causes, has
+    /// type `E`. If several such rules match, the first one added applies.
     pub fn retry_on<E: StdError + 'static>(mut self, backoff: Backoff) -> Listener {
         self.policy.in_place_by_kind.push((|error| error.is::<E>(), backoff));
         self
     }
 
-    /// Sends a record directly to the dead-letter topic, without retries, if its handler fails with an error of type `E` or an error
-    /// caused by one.
+    /// Sends a record directly to the dead-letter topic, without retries, if its handler fails with
+    /// an error of type `E` or an error caused by one.
     pub fn never_retry<E: StdError + 'static>(mut self) -> Listener {
         self.policy.permanent_kinds.push(|error| error.is::<E>());
         self
     }
 
-    /// Retries failed records through retry topics, one for each back-off delay. Later records do not wait, so per-key ordering is lost.
-    /// Blocking retries are then disabled, unless [`Listener::retry`] or [`Listener::retry_on`] configures them.
+    /// Retries failed records through retry topics, one for each back-off delay. Later records do
+    /// not wait, so per-key ordering is lost. Blocking retries are then disabled, unless
+    /// [`Listener::retry`] or [`Listener::retry_on`] configures them.
     pub fn retry_topics(mut self, backoff: Backoff) -> Listener {
         self.policy.retry_topics = Some(backoff);
         self
     }
 
-    /// Sets the suffix that is appended to a topic's name to form its dead-letter topic: `-dlt` by default, `.DLT` in Spring Kafka
-    /// before 3.3.
+    /// Sets the suffix that is appended to a topic's name to form its dead-letter topic: `-dlt` by
+    /// default, `.DLT` in Spring Kafka before 3.3.
     pub fn dead_letter_suffix(mut self, suffix: &str) -> Listener {
         suffix.clone_into(&mut self.dead_letter_suffix);
         self
@@ -103,17 +109,19 @@ impl Listener {
         self
     }
 
-    /// Handles different keys of a partition in parallel, with at most `calls` handler calls at a time. By default, each partition has
-    /// only one handler call at a time.
+    /// Handles different keys of a partition in parallel, with at most `calls` handler calls at a
+    /// time. By default, each partition has only one handler call at a time.
     pub fn parallel_keys(mut self, calls: usize) -> Listener {
         self.policy.parallel_keys = Some(calls.clamp(1, Semaphore::MAX_PERMITS));
         self
     }
 
-    /// Creates the missing retry and dead-letter topics, and calls `handler` for each record from now on.
+    /// Creates the missing retry and dead-letter topics, and calls `handler` for each record from
+    /// now on.
     ///
     /// # Errors
-    /// Settings that contradict each other, a source topic that does not exist, or the cluster's error.
+    /// Settings that contradict each other, a source topic that does not exist, or the cluster's
+    /// error.
     pub async fn start<T, D, F, Fut, O>(self, format: D, handler: F) -> Result<Running>
     where
         T: Send + 'static,
@@ -125,8 +133,9 @@ impl Listener {
         self.start_stages(EachRecord(format, handler, PhantomData)).await
     }
 
-    /// Like [`Listener::start`], but passes the handler a batch of up to 500 consecutive records of one partition. If a batch fails, the
-    /// handler is called for each record separately, and only the records that fail again are retried.
+    /// Like [`Listener::start`], but passes the handler a batch of up to 500 consecutive records of
+    /// one partition. If a batch fails, the handler is called for each record separately, and only
+    /// the records that fail again are retried.
     ///
     /// # Errors
     /// As [`Listener::start`]. Batches cannot be combined with [`Listener::parallel_keys`].
@@ -143,18 +152,29 @@ impl Listener {
 
     fn contradiction<H: Handler>(&self) -> Option<String> {
         let policy = &self.policy;
-        let retries =
-            policy.in_place.is_some() || policy.retry_topics.is_some() || !policy.in_place_by_kind.is_empty();
+        let retries = policy.in_place.is_some()
+            || policy.retry_topics.is_some()
+            || !policy.in_place_by_kind.is_empty();
         let delay = |retried| policy.retry_topics?.delay(retried as u32);
         if policy.guarantee == Guarantee::AtMostOnce && retries {
             Some("A listener with the guarantee AtMostOnce cannot retry.".to_owned())
         } else if H::MAX_RECORDS > 1 && policy.parallel_keys.is_some() {
-            Some("A batch has the records of many keys, so start_batches cannot be combined with parallel_keys.".to_owned())
+            Some(
+                "A batch has the records of many keys, so start_batches cannot be combined with \
+                 parallel_keys."
+                    .to_owned(),
+            )
         } else if self.dead_letter_suffix.is_empty() {
-            Some("The dead-letter suffix is empty, so failed records would return to their topic.".to_owned())
-        } else if delay(MAX_RETRY_TOPICS).is_some_and(|next| Some(next) != delay(MAX_RETRY_TOPICS - 1)) {
+            Some(
+                "The dead-letter suffix is empty, so failed records would return to their topic."
+                    .to_owned(),
+            )
+        } else if delay(MAX_RETRY_TOPICS)
+            .is_some_and(|next| Some(next) != delay(MAX_RETRY_TOPICS - 1))
+        {
             Some(format!(
-                "The back-off has more than {MAX_RETRY_TOPICS} different delays, and each needs a retry topic."
+                "The back-off has more than {MAX_RETRY_TOPICS} different delays, and each needs a \
+                 retry topic."
             ))
         } else {
             None
@@ -169,7 +189,8 @@ impl Listener {
         let clients = BaseConfig::from_properties(&properties)?;
         let mut routes =
             Routes::new(&group, policy.retry_topics.unwrap_or(Backoff::NONE), &dead_letter_suffix);
-        let request_limit = properties.get(MAX_REQUEST_SIZE).and_then(|text| text.trim().parse().ok());
+        let request_limit =
+            properties.get(MAX_REQUEST_SIZE).and_then(|text| text.trim().parse().ok());
         let max_request_bytes =
             prepare_topics(&clients.admin().build()?, &topics, &mut routes, request_limit).await?;
         let producer = clients.producer().set(MAX_REQUEST_SIZE, max_request_bytes);
@@ -179,8 +200,10 @@ impl Listener {
         for (index, hop) in context.routes.hops.iter().enumerate() {
             let group = format!("{group}{}", hop.suffix);
             let consumer = clients.consumer().group(&group).commit_by_hand();
-            // Retry topics are read from the earliest offset, because a record can be forwarded before their consumer has joined.
-            let builder = if index == 0 { consumer } else { consumer.set("auto.offset.reset", "earliest") };
+            // Retry topics are read from the earliest offset, because a record can be forwarded
+            // before their consumer has joined.
+            let builder =
+                if index == 0 { consumer } else { consumer.set("auto.offset.reset", "earliest") };
             let reset_policy = builder.config()?.reset;
             let mut consumer = builder.build()?;
             consumer.report_discontinuities().await?;
@@ -193,15 +216,23 @@ impl Listener {
     }
 }
 
-async fn committer(producer: ProducerBuilder, group: &str, guarantee: Guarantee) -> Result<Committer> {
+async fn committer(
+    producer: ProducerBuilder,
+    group: &str,
+    guarantee: Guarantee,
+) -> Result<Committer> {
     if guarantee != Guarantee::ExactlyOnce {
         return producer.build().map(Committer::Plain);
     }
-    // Use a random transactional id. It need not be stable, because the group generation fences a previous owner of the partitions
-    // (KIP-447).
-    let unique = std::hash::BuildHasher::hash_one(&std::hash::RandomState::new(), std::process::id());
+    // Use a random transactional id. It need not be stable, because the group generation fences a
+    // previous owner of the partitions (KIP-447).
+    let unique =
+        std::hash::BuildHasher::hash_one(&std::hash::RandomState::new(), std::process::id());
     let producer = producer.set("transaction.timeout.ms", TRANSACTION_TIMEOUT.as_millis());
-    producer.build_transactional(&format!("{group}-{unique:016x}")).await.map(Committer::Transactional)
+    producer
+        .build_transactional(&format!("{group}-{unique:016x}"))
+        .await
+        .map(Committer::Transactional)
 }
 
 /// A listener that runs. Dropping it cancels its handlers and commits nothing more.
@@ -233,7 +264,8 @@ impl Running {
     /// Runs until `stop` is ready, and then shuts down.
     ///
     /// # Errors
-    /// What ended the listener earlier, such as a dead letter that cannot be written. Its record is not committed.
+    /// What ended the listener earlier, such as a dead letter that cannot be written. Its record is
+    /// not committed.
     pub async fn until(mut self, stop: impl Future<Output = ()>) -> Result<()> {
         let ended = tokio::select! {
             () = stop => Ok(()),
@@ -242,7 +274,8 @@ impl Running {
         ended.and(self.shutdown().await)
     }
 
-    /// Waits for the handler calls that are running, commits, and leaves the group. Records that wait for a retry stay uncommitted.
+    /// Waits for the handler calls that are running, commits, and leaves the group. Records that
+    /// wait for a retry stay uncommitted.
     ///
     /// # Errors
     /// As [`Running::until`].

@@ -1,4 +1,5 @@
-//! Queues an assigned partition's records until they are fully processed, either in a single queue or in one queue per record key.
+//! Queues an assigned partition's records until they are fully processed, either in a single queue
+//! or in one queue per record key.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -10,12 +11,13 @@ use headwater_client::shared::ConsumerRecord;
 use headwater_client::{Record, Uuid};
 use tokio::sync::watch;
 
-/// The maximum number of a partition's records that may be unprocessed, or waiting for an earlier record before they can be committed.
-/// Fetching pauses at this limit or at `MAX_BYTES`.
+/// The maximum number of a partition's records that may be unprocessed, or waiting for an earlier
+/// record before they can be committed. Fetching pauses at this limit or at `MAX_BYTES`.
 const MAX_RECORDS: usize = 10_000;
 const MAX_BYTES: usize = 16 << 20;
 
-/// Selects a record's work queue within a partition. Records in the same queue are handled in order.
+/// Selects a record's work queue within a partition. Records in the same queue are handled in
+/// order.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum QueueKey {
     Partition,
@@ -24,7 +26,8 @@ pub(crate) enum QueueKey {
     Offset(i64),
 }
 
-/// The state shared by a partition and the workers that handle its records: pending output, the stop signal and at-most-once progress.
+/// The state shared by a partition and the workers that handle its records: pending output, the
+/// stop signal and at-most-once progress.
 pub(crate) struct Shared {
     /// The records to produce, each with the offset of the input record that it was derived from.
     output: Mutex<Vec<(i64, Record)>>,
@@ -39,12 +42,13 @@ impl Shared {
     }
 }
 
-/// A unit of work for a listener's worker: records from one partition that must be passed to the handler in order.
+/// A unit of work for a listener's worker: records from one partition that must be passed to the
+/// handler in order.
 pub(crate) struct Job {
     pub key: QueueKey,
     pub records: Vec<Arc<ConsumerRecord>>,
-    /// The offset of the first unfinished record, or [`Job::FINISHED`]. It advances past a record only after that record's output is
-    /// stored.
+    /// The offset of the first unfinished record, or [`Job::FINISHED`]. It advances past a record
+    /// only after that record's output is stored.
     pub unfinished: Arc<AtomicI64>,
     pub partition: Arc<Shared>,
 }
@@ -55,8 +59,8 @@ impl Job {
 
 #[derive(Default)]
 struct Queue {
-    /// The first unprocessed offset among the records that this queue has passed to a handler. Set while the handler runs, or if it
-    /// stopped before finishing them.
+    /// The first unprocessed offset among the records that this queue has passed to a handler. Set
+    /// while the handler runs, or if it stopped before finishing them.
     running: Option<Arc<AtomicI64>>,
     waiting: Vec<Arc<ConsumerRecord>>,
 }
@@ -64,8 +68,8 @@ struct Queue {
 pub(crate) struct Partition {
     pub shared: Arc<Shared>,
     pub is_paused: bool,
-    /// Whether fetching is paused until the records in progress are finished, because the log was truncated or recreated and reuses their
-    /// offsets.
+    /// Whether fetching is paused until the records in progress are finished, because the log was
+    /// truncated or recreated and reuses their offsets.
     pub is_draining: bool,
     topic_id: Uuid,
     /// Each leader epoch that was read, with its first offset.
@@ -84,7 +88,9 @@ pub(crate) struct Partition {
 
 fn size(record: &ConsumerRecord) -> usize {
     let len = |bytes: &Option<Vec<u8>>| bytes.as_ref().map_or(0, Vec::len);
-    len(&record.key) + len(&record.value) + record.headers.iter().map(|(_, value)| len(value)).sum::<usize>()
+    len(&record.key)
+        + len(&record.value)
+        + record.headers.iter().map(|(_, value)| len(value)).sum::<usize>()
 }
 
 impl Partition {
@@ -134,7 +140,8 @@ impl Partition {
         }
     }
 
-    /// Takes the waiting records of an idle queue as the next job for a worker. `None` if no queue is ready or the partition is stopping.
+    /// Takes the waiting records of an idle queue as the next job for a worker. `None` if no queue
+    /// is ready or the partition is stopping.
     pub fn next_job(&mut self) -> Option<Job> {
         if *self.shared.is_stopping.borrow() {
             return None;
@@ -164,8 +171,8 @@ impl Partition {
         }
     }
 
-    /// Adds the topic id and leader epoch to `offset` for an offset commit, so that the partition's next consumer can detect a recreated
-    /// topic or a truncated log.
+    /// Adds the topic id and leader epoch to `offset` for an offset commit, so that the partition's
+    /// next consumer can detect a recreated topic or a truncated log.
     pub fn to_commit(&self, offset: i64) -> CommittedOffset {
         let leader_epoch =
             self.epochs.iter().rfind(|(_, first)| *first < offset).map_or(-1, |(epoch, _)| *epoch);
@@ -194,8 +201,11 @@ impl Partition {
 
     pub fn is_full(&self) -> bool {
         let output = self.shared.output();
-        let output_bytes =
-            output.iter().filter_map(|(_, record)| record.value.as_ref()).map(Vec::len).sum::<usize>();
+        let output_bytes = output
+            .iter()
+            .filter_map(|(_, record)| record.value.as_ref())
+            .map(Vec::len)
+            .sum::<usize>();
         self.records + output.len() >= MAX_RECORDS || self.bytes + output_bytes >= MAX_BYTES
     }
 }

@@ -1,5 +1,5 @@
-//! A pool that reuses the allocations of processed records for newly consumed ones. With small records, allocation would otherwise take a
-//! fifth of a listener's time.
+//! A pool that reuses the allocations of processed records for newly consumed ones. With small
+//! records, allocation would otherwise take a fifth of a listener's time.
 
 use std::sync::Arc;
 
@@ -7,7 +7,8 @@ use headwater_client::ConsumedRecord;
 use headwater_client::shared::ConsumerRecord;
 
 const MAX_RECORDS: usize = 8192;
-/// The largest key and value buffer capacity, in bytes, that the pool keeps for reuse. Larger records are freed.
+/// The largest key and value buffer capacity, in bytes, that the pool keeps for reuse. Larger
+/// records are freed.
 const MAX_CAPACITY: usize = 1024;
 
 /// A pool of reusable record allocations, none of which is referenced elsewhere.
@@ -40,7 +41,8 @@ impl RecordPool {
         shared
     }
 
-    /// Returns records to the pool for reuse, if their buffers are small and no handler still references them.
+    /// Returns records to the pool for reuse, if their buffers are small and no handler still
+    /// references them.
     pub fn recycle(&mut self, records: Vec<Arc<ConsumerRecord>>) {
         let capacity = |bytes: &Option<Vec<u8>>| bytes.as_ref().map_or(0, Vec::capacity);
         for mut shared in records.into_iter().take(MAX_RECORDS - self.0.len()) {
@@ -68,7 +70,9 @@ mod tests {
     fn the_pool_is_bounded_and_takes_no_record_that_a_handler_holds() {
         let (mut pool, held) = (RecordPool::default(), record(1));
         pool.recycle(vec![Arc::clone(&held), record(MAX_CAPACITY + 1), record(2)]);
-        assert!(matches!(&pool.0[..], [kept] if kept.value == Some(vec![1; 2]) && kept.headers.is_empty()));
+        assert!(matches!(
+            &pool.0[..], [kept] if kept.value == Some(vec![1; 2]) && kept.headers.is_empty()
+        ));
         assert_eq!(held.headers.len(), 1);
         pool.recycle((0..MAX_RECORDS).map(|_| record(1)).collect());
         assert_eq!(pool.0.len(), MAX_RECORDS);

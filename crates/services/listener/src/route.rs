@@ -1,5 +1,6 @@
-//! Selects the retry or dead-letter topic for a failed record, and builds its headers. Both follow Spring Kafka: `@RetryableTopic` if
-//! there are retry topics, otherwise `DeadLetterPublishingRecoverer`.
+//! Selects the retry or dead-letter topic for a failed record, and builds its headers. Both follow
+//! Spring Kafka: `@RetryableTopic` if there are retry topics, otherwise
+//! `DeadLetterPublishingRecoverer`.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,17 +13,19 @@ use crate::{Backoff, Failure};
 const ATTEMPTS: &str = "retry_topic-attempts";
 const ORIGINAL_TIMESTAMP: &str = "retry_topic-original-timestamp";
 const DUE_TIMESTAMP: &str = "retry_topic-backoff-timestamp";
-/// The name of the header that holds the original consumer group. It keeps its `kafka_dlt-` prefix in retry topics too, unlike the other
-/// headers.
+/// The name of the header that holds the original consumer group. It keeps its `kafka_dlt-` prefix
+/// in retry topics too, unlike the other headers.
 const GROUP: &str = "kafka_dlt-original-consumer-group";
-/// The maximum size of each error text in the headers of a retry or dead-letter record. Longer text is truncated, so that it cannot make
-/// the record too large.
+/// The maximum size of each error text in the headers of a retry or dead-letter record. Longer text
+/// is truncated, so that it cannot make the record too large.
 const MAX_ERROR_BYTES: usize = 2_048;
-/// Upper bounds on the encoding overhead of a single-record batch and of each record header, used to estimate a record's size.
+/// Upper bounds on the encoding overhead of a single-record batch and of each record header, used
+/// to estimate a record's size.
 const BATCH_OVERHEAD_BYTES: usize = 128;
 const HEADER_OVERHEAD_BYTES: usize = 10;
 
-/// One stage of the retry chain, with its own consumer: either the source topics, or their retry topics for one delay.
+/// One stage of the retry chain, with its own consumer: either the source topics, or their retry
+/// topics for one delay.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Hop {
     /// The suffix appended to the source topic names and to the group id.
@@ -50,8 +53,10 @@ pub(crate) struct Routes {
 impl Routes {
     pub fn new(group: &str, retry_topics: Backoff, dead_letter_suffix: &str) -> Routes {
         let mut delays: Vec<Duration> = Vec::new();
-        // Collect the distinct retry delays: each gets one retry topic, which all retries with that delay share.
-        while let Some(delay) = retry_topics.delay(delays.len() as u32).filter(|it| delays.last() != Some(it))
+        // Collect the distinct retry delays: each gets one retry topic, which all retries with that
+        // delay share.
+        while let Some(delay) =
+            retry_topics.delay(delays.len() as u32).filter(|it| delays.last() != Some(it))
         {
             delays.push(delay);
         }
@@ -70,23 +75,35 @@ impl Routes {
         }
     }
 
-    /// How long a record read from retry stage `hop` must still wait before it is retried. The result is capped at that stage's delay, in
-    /// case the due-time header is wrong.
+    /// How long a record read from retry stage `hop` must still wait before it is retried. The
+    /// result is capped at that stage's delay, in case the due-time header is wrong.
     pub fn remaining_delay(&self, hop: usize, record: &ConsumerRecord, now_ms: i64) -> Duration {
         let due_ms = record.header(DUE_TIMESTAMP).and_then(read_big_integer).unwrap_or(0);
-        Duration::from_millis(due_ms.saturating_sub(now_ms).max(0).unsigned_abs()).min(self.hops[hop].delay)
+        Duration::from_millis(due_ms.saturating_sub(now_ms).max(0).unsigned_abs())
+            .min(self.hops[hop].delay)
     }
 
-    /// Builds the copy of a failed record for the next retry topic or the dead-letter topic. `hop` is the position in the chain of retry
-    /// topics at which it failed.
+    /// Builds the copy of a failed record for the next retry topic or the dead-letter topic. `hop`
+    /// is the position in the chain of retry topics at which it failed.
     ///
-    /// A record that was compressed in its source topic can be too large for the retry or dead-letter topic, which would stop the
-    /// listener after every restart. It is therefore dead-lettered without its key, value and own headers; `headwater redrive` reads them
-    /// from the source topic.
-    pub fn forward(&self, hop: usize, record: &ConsumerRecord, failure: &Failure, now_ms: i64) -> Record {
+    /// A record that was compressed in its source topic can be too large for the retry or
+    /// dead-letter topic, which would stop the listener after every restart. It is therefore
+    /// dead-lettered without its key, value and own headers; `headwater redrive` reads them from
+    /// the source topic.
+    pub fn forward(
+        &self,
+        hop: usize,
+        record: &ConsumerRecord,
+        failure: &Failure,
+        now_ms: i64,
+    ) -> Record {
         let is_retried = !failure.is_permanent && attempts(record) <= self.retries;
         let copy = self.copy(hop, record, failure, is_retried, now_ms);
-        if self.destinations.get(&copy.topic).is_none_or(|it| encoded_size(&copy) <= it.max_record_bytes) {
+        if self
+            .destinations
+            .get(&copy.topic)
+            .is_none_or(|it| encoded_size(&copy) <= it.max_record_bytes)
+        {
             return copy;
         }
         let mut reference = record.clone();
@@ -106,7 +123,8 @@ impl Routes {
         let (attempts, suffix) = (attempts(record), &self.hops[hop].suffix);
         let next = is_retried.then(|| &self.hops[(hop + 1).min(self.hops.len() - 1)]);
         let source = record.topic.strip_suffix(suffix.as_str()).unwrap_or(&record.topic);
-        let topic = format!("{source}{}", next.map_or(&self.dead_letter_suffix, |next| &next.suffix));
+        let topic =
+            format!("{source}{}", next.map_or(&self.dead_letter_suffix, |next| &next.suffix));
         let has_retry_topics = self.hops.len() > 1;
         let prefix = if has_retry_topics { "kafka_" } else { "kafka_dlt-" };
 
@@ -117,21 +135,28 @@ impl Routes {
             headers.push((name, Some(text.into_bytes())));
         }
         for (name, value) in origin_headers(prefix, record, format!("{}{suffix}", self.group)) {
-            // If the record has come through a retry topic, keep its existing origin headers, which name the topic where it first failed.
+            // If the record has come through a retry topic, keep its existing origin headers, which
+            // name the topic where it first failed.
             if !has_retry_topics || record.header(&name).is_none() {
                 headers.push((name, Some(value)));
             }
         }
         if has_retry_topics {
-            let first_ms =
-                record.header(ORIGINAL_TIMESTAMP).map_or_else(|| big_integer(record.timestamp), Vec::from);
-            let due_ms = now_ms.saturating_add(next.map_or(0, |next| next.delay.as_millis() as i64));
+            let first_ms = record
+                .header(ORIGINAL_TIMESTAMP)
+                .map_or_else(|| big_integer(record.timestamp), Vec::from);
+            let due_ms =
+                now_ms.saturating_add(next.map_or(0, |next| next.delay.as_millis() as i64));
             let attempts = attempts.saturating_add(1).to_be_bytes().to_vec();
-            let counters =
-                [(ORIGINAL_TIMESTAMP, first_ms), (ATTEMPTS, attempts), (DUE_TIMESTAMP, big_integer(due_ms))];
+            let counters = [
+                (ORIGINAL_TIMESTAMP, first_ms),
+                (ATTEMPTS, attempts),
+                (DUE_TIMESTAMP, big_integer(due_ms)),
+            ];
             headers.extend(counters.map(|(name, value)| (name.to_owned(), Some(value))));
         }
-        let has_partition = self.destinations.get(&topic).is_some_and(|it| record.partition < it.partitions);
+        let has_partition =
+            self.destinations.get(&topic).is_some_and(|it| record.partition < it.partitions);
         let (key, value) = (record.key.clone(), record.value.clone());
         Record {
             topic,
@@ -146,12 +171,13 @@ impl Routes {
 
 fn encoded_size(record: &Record) -> usize {
     let len = |bytes: &Option<Vec<u8>>| bytes.as_ref().map_or(0, Vec::len);
-    let headers = record.headers.iter().map(|(name, value)| HEADER_OVERHEAD_BYTES + name.len() + len(value));
+    let headers =
+        record.headers.iter().map(|(name, value)| HEADER_OVERHEAD_BYTES + name.len() + len(value));
     BATCH_OVERHEAD_BYTES + len(&record.key) + len(&record.value) + headers.sum::<usize>()
 }
 
-/// Reads a record's delivery attempt number from its retry header; 1 if there is none. Also accepts the one-byte form that old versions
-/// of Spring Kafka write.
+/// Reads a record's delivery attempt number from its retry header; 1 if there is none. Also accepts
+/// the one-byte form that old versions of Spring Kafka write.
 pub(crate) fn attempts(record: &ConsumerRecord) -> u32 {
     let count = match record.header(ATTEMPTS) {
         Some(&[count]) => i32::from(count),
@@ -194,7 +220,10 @@ fn big_integer(value: i64) -> Vec<u8> {
 
 fn read_big_integer(bytes: &[u8]) -> Option<i64> {
     let (first, rest) = bytes.split_first().filter(|_| bytes.len() <= 8)?;
-    Some(rest.iter().fold(i64::from(first.cast_signed()), |value, byte| value << 8 | i64::from(*byte)))
+    Some(
+        rest.iter()
+            .fold(i64::from(first.cast_signed()), |value, byte| value << 8 | i64::from(*byte)),
+    )
 }
 
 #[cfg(test)]
@@ -208,7 +237,9 @@ mod tests {
         let routes = Routes::new("g", retry_topics, "-dlt");
         let (mut record, mut path) = (ConsumerRecord::default(), Vec::new());
         record.topic = "t".into();
-        while let Some(hop) = routes.hops.iter().position(|hop| *record.topic == format!("t{}", hop.suffix)) {
+        while let Some(hop) =
+            routes.hops.iter().position(|hop| *record.topic == format!("t{}", hop.suffix))
+        {
             let next = routes.forward(hop, &record, &Failure::new("no"), 0);
             (record.topic, record.headers) = (next.topic.as_str().into(), next.headers);
             path.push(next.topic);

@@ -1,6 +1,7 @@
-//! Runs one consumer, either for the source topics or for the retry topics that share a retry delay. It reads records, starts workers,
-//! commits offsets and handles partition revocations. It keeps polling while workers retry, so that a long back-off does not get it
-//! removed from its group.
+//! Runs one consumer, either for the source topics or for the retry topics that share a retry
+//! delay. It reads records, starts workers, commits offsets and handles partition revocations. It
+//! keeps polling while workers retry, so that a long back-off does not get it removed from its
+//! group.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -22,7 +23,8 @@ use crate::partition::{Job, Partition};
 use crate::pool::RecordPool;
 use crate::worker::{self, Context};
 
-/// The interval between commits, which is also the longest time that a handler's output waits to be produced.
+/// The interval between commits, which is also the longest time that a handler's output waits to be
+/// produced.
 const COMMIT_INTERVAL: Duration = Duration::from_millis(100);
 
 pub(crate) struct Stage<H> {
@@ -60,7 +62,8 @@ impl<H: Handler> Stage<H> {
         }
     }
 
-    /// Runs until `shutdown` is true. After an error nothing more is committed, and running handlers are cancelled.
+    /// Runs until `shutdown` is true. After an error nothing more is committed, and running
+    /// handlers are cancelled.
     pub async fn run(mut self, mut shutdown: watch::Receiver<bool>) -> Result<()> {
         let mut commits = tokio::time::interval(COMMIT_INTERVAL);
         commits.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -97,7 +100,9 @@ impl<H: Handler> Stage<H> {
             Ok(ConsumerEvent::Lost(names)) => self.give_up(&names, false).await?,
             Err(error) if error.retriable() => tracing::warn!(%error, "cannot poll; retrying"),
             Err(error) => match error.discontinuity() {
-                Some(found) if self.reset_policy != ResetPolicy::None => self.continue_after(found).await?,
+                Some(found) if self.reset_policy != ResetPolicy::None => {
+                    self.continue_after(found).await?
+                }
                 _ => return Err(error),
             },
         }
@@ -126,25 +131,32 @@ impl<H: Handler> Stage<H> {
         let mut new = Vec::new();
         for record in batch.records() {
             let name = (record.partition, record.topic);
-            if previous.replace(name) != Some(name) && !self.partitions.contains_key(&record.place()) {
+            if previous.replace(name) != Some(name)
+                && !self.partitions.contains_key(&record.place())
+            {
                 new.push((record.place(), record.offset()));
             }
         }
         if !new.is_empty() {
             let positions = self.consumer.positions().await?;
             for (name, offset) in new {
-                let topic_id = positions.get(&name).map_or(Uuid::ZERO, |it| LogPosition::from(it).topic_id);
-                self.partitions.entry(name).or_insert_with(|| Partition::starting_at(topic_id, offset));
+                let topic_id =
+                    positions.get(&name).map_or(Uuid::ZERO, |it| LogPosition::from(it).topic_id);
+                self.partitions
+                    .entry(name)
+                    .or_insert_with(|| Partition::starting_at(topic_id, offset));
             }
         }
         Ok(())
     }
 
     fn enqueue(&mut self, batch: &Batch) {
-        let (mut records, by_key) = (batch.records().peekable(), self.context.policy.parallel_keys.is_some());
+        let (mut records, by_key) =
+            (batch.records().peekable(), self.context.policy.parallel_keys.is_some());
         while let Some(first) = records.peek() {
             let (topic, index) = (Arc::from(first.topic), first.partition);
-            let partition = self.partitions.get_mut(&first.place()).expect("add_partitions has added it");
+            let partition =
+                self.partitions.get_mut(&first.place()).expect("add_partitions has added it");
             let next = || records.next_if(|it| it.partition == index && *it.topic == *topic);
             partition.extend(
                 std::iter::from_fn(next).fuse().map(|record| self.pool.copy(&record, &topic)),
@@ -179,7 +191,8 @@ impl<H: Handler> Stage<H> {
 
     async fn apply_back_pressure(&mut self) -> Result<()> {
         for (name, partition) in &mut self.partitions {
-            let must_pause = partition.is_full() || (partition.is_draining && !partition.is_drained());
+            let must_pause =
+                partition.is_full() || (partition.is_draining && !partition.is_drained());
             let names = std::slice::from_ref(name);
             match (std::mem::replace(&mut partition.is_paused, must_pause), must_pause) {
                 (false, true) => self.consumer.pause(names).await?,
@@ -191,7 +204,8 @@ impl<H: Handler> Stage<H> {
         Ok(())
     }
 
-    /// Releases partitions: stops dispatching their records, waits for running handler calls, and commits offsets if `can_commit` is set.
+    /// Releases partitions: stops dispatching their records, waits for running handler calls, and
+    /// commits offsets if `can_commit` is set.
     async fn give_up(&mut self, names: &[TopicPartition], can_commit: bool) -> Result<()> {
         for partition in names.iter().filter_map(|name| self.partitions.get(name)) {
             partition.shared.is_stopping.send_replace(true);
@@ -211,8 +225,9 @@ impl<H: Handler> Stage<H> {
         Ok(())
     }
 
-    /// Rewinds each partition's committed offset to the first record that was never passed to the handler, if it was committed ahead of
-    /// processing. The partition's next owner then receives those records.
+    /// Rewinds each partition's committed offset to the first record that was never passed to the
+    /// handler, if it was committed ahead of processing. The partition's next owner then receives
+    /// those records.
     async fn return_unstarted(&mut self, names: &[TopicPartition]) -> Result<()> {
         let mut offsets = Offsets::new();
         for (name, partition) in self.partitions.iter().filter(|(name, _)| names.contains(name)) {

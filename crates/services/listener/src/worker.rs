@@ -1,4 +1,5 @@
-//! Passes a sequence of one partition's records to the listener's handler in order, with blocking retries.
+//! Passes a sequence of one partition's records to the listener's handler in order, with blocking
+//! retries.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -22,12 +23,13 @@ pub(crate) struct Context<H> {
     pub handler: H,
     pub policy: Policy,
     pub routes: Routes,
-    /// Limits the number of concurrent handler calls when record keys are processed in parallel. A record that waits for a retry holds no
-    /// permit.
+    /// Limits the number of concurrent handler calls when record keys are processed in parallel. A
+    /// record that waits for a retry holds no permit.
     pub calls: Option<Semaphore>,
 }
 
-/// Signals that record processing must stop, because the partition is being revoked or the listener is shutting down.
+/// Signals that record processing must stop, because the partition is being revoked or the listener
+/// is shutting down.
 struct Stopped;
 
 struct Worker<'a, H> {
@@ -36,7 +38,8 @@ struct Worker<'a, H> {
     job: &'a Job,
 }
 
-/// Passes a job's records to the handler. Returns the job once all are processed, or once processing of its partition is stopped.
+/// Passes a job's records to the handler. Returns the job once all are processed, or once
+/// processing of its partition is stopped.
 pub(crate) async fn run<H: Handler>(context: Arc<Context<H>>, hop: usize, job: Job) -> Job {
     // Return the job even if it was stopped early, because `Job::unfinished` records its progress.
     let (Ok(()) | Err(Stopped)) = Worker { context: &context, hop, job: &job }.run().await;
@@ -62,11 +65,13 @@ impl<H: Handler> Worker<'_, H> {
                         continue;
                     }
                     Err(failure) if !may_repeat => {
-                        (start..end)
-                            .for_each(|index| self.finish(index, self.forward(&records[index], &failure)));
+                        (start..end).for_each(|index| {
+                            self.finish(index, self.forward(&records[index], &failure))
+                        });
                         continue;
                     }
-                    // The batch failed. Calling the handler once per record finds the records that cause it.
+                    // The batch failed. Calling the handler once per record finds the records that
+                    // cause it.
                     Err(_) => {}
                 }
             }
@@ -77,8 +82,8 @@ impl<H: Handler> Worker<'_, H> {
         Ok(())
     }
 
-    /// Handles a record with in-place retries. Returns the handler's output, or on failure the record for the next retry or dead-letter
-    /// topic.
+    /// Handles a record with in-place retries. Returns the handler's output, or on failure the
+    /// record for the next retry or dead-letter topic.
     async fn handle(&self, record: &Arc<ConsumerRecord>) -> Result<Vec<Record>, Stopped> {
         if self.hop > 0 {
             self.sleep(self.context.routes.remaining_delay(self.hop, record, now_ms())).await?;
@@ -118,7 +123,9 @@ impl<H: Handler> Worker<'_, H> {
             }
             match handler::call(&self.context.handler, records, attempt).await {
                 Ok(output) => return Ok(Ok(output)),
-                Err(CallError::Failed(failure)) => return Ok(Err(self.context.policy.classify(failure))),
+                Err(CallError::Failed(failure)) => {
+                    return Ok(Err(self.context.policy.classify(failure)));
+                }
                 Err(CallError::Unavailable(error)) => {
                     tracing::warn!(%error, "cannot deserialize a record now; retrying")
                 }
@@ -131,7 +138,14 @@ impl<H: Handler> Worker<'_, H> {
     fn forward(&self, record: &ConsumerRecord, failure: &Failure) -> Vec<Record> {
         let copy = self.context.routes.forward(self.hop, record, failure, now_ms());
         let ConsumerRecord { topic, partition, offset, .. } = record;
-        tracing::warn!(%topic, partition, offset, to = copy.topic, error = %failure, "the handler failed; forwarding the record");
+        tracing::warn!(
+            %topic,
+            partition,
+            offset,
+            to = copy.topic,
+            error = %failure,
+            "the handler failed; forwarding the record"
+        );
         vec![copy]
     }
 
@@ -139,14 +153,20 @@ impl<H: Handler> Worker<'_, H> {
     fn finish(&self, index: usize, output: Vec<Record>) {
         let Job { records, unfinished, partition, .. } = self.job;
         if !output.is_empty() {
-            partition.output().extend(output.into_iter().map(|record| (records[index].offset, record)));
+            partition
+                .output()
+                .extend(output.into_iter().map(|record| (records[index].offset, record)));
         }
-        unfinished.store(records.get(index + 1).map_or(Job::FINISHED, |next| next.offset), Ordering::Release);
+        unfinished.store(
+            records.get(index + 1).map_or(Job::FINISHED, |next| next.offset),
+            Ordering::Release,
+        );
     }
 
     async fn sleep(&self, delay: Duration) -> Result<(), Stopped> {
         if delay.is_zero() {
-            // Yield cooperatively, so that a handler that never awaits cannot starve the consumer's poll loop.
+            // Yield cooperatively, so that a handler that never awaits cannot starve the consumer's
+            // poll loop.
             tokio::task::coop::consume_budget().await;
             return Ok(());
         }

@@ -24,22 +24,27 @@ impl Error {
         move |error| Self::File(path.to_owned(), error)
     }
 
-    /// Wraps a client error that concerns one item of a request, prefixing its message with the item's name, `subject`.
+    /// Wraps a client error that concerns one item of a request, prefixing its message with the
+    /// item's name, `subject`.
     pub(crate) fn about(subject: impl fmt::Display, error: &headwater_client::Error) -> Self {
         Self::Refused(format!("{subject}: {}", Self::Client(error.clone())))
     }
 }
 
 fn client_message(error: &headwater_client::Error) -> String {
-    // Fall back to the error code's description if the message is empty, as in FindCoordinator responses.
+    // Fall back to the error code's description if the message is empty, as in FindCoordinator
+    // responses.
     match error.code().filter(|_| error.message().is_empty()) {
         Some(code) => code.message().to_owned(),
         None => error.to_string(),
     }
 }
 
-/// Unwraps the per-resource results of an admin request, or returns the first error with its resource's name.
-pub(crate) fn all<K: fmt::Display, T>(each: headwater_client::admin::Each<K, T>) -> Result<Vec<(K, T)>> {
+/// Unwraps the per-resource results of an admin request, or returns the first error with its
+/// resource's name.
+pub(crate) fn all<K: fmt::Display, T>(
+    each: headwater_client::admin::Each<K, T>,
+) -> Result<Vec<(K, T)>> {
     let checked = each.into_iter().map(|(subject, result)| match result {
         Ok(value) => Ok((subject, value)),
         Err(error) => Err(Error::about(subject, &error)),
@@ -55,7 +60,8 @@ mod tests {
 
     #[test]
     fn an_error_with_an_empty_message_shows_that_of_its_code() {
-        let error = headwater_client::Error::api(ErrorCode::GroupAuthorizationFailed, Some(String::new()));
+        let error =
+            headwater_client::Error::api(ErrorCode::GroupAuthorizationFailed, Some(String::new()));
         assert_eq!(Error::about("g", &error).to_string(), "g: Group authorization failed.");
     }
 }

@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_client::admin::{ConfigResource, IsolationLevel, ListedOffset, OffsetSpec, ResourceType};
+use headwater_client::admin::{
+    ConfigResource, IsolationLevel, ListedOffset, OffsetSpec, ResourceType,
+};
 use headwater_client::messages::describe_log_dirs_response::DescribeLogDirsResult;
 use headwater_client::{Admin, ErrorCode, PartitionIndex, TopicPartition};
 use headwater_health::View;
@@ -50,7 +52,9 @@ impl From<DescribeLogDirsResult> for LogDirectory {
                 directory.has_future_replica |= replica.is_future_key;
                 if !replica.is_future_key {
                     let name = partition(&topic.name, replica.partition_index);
-                    directory.replicas.insert(name, u64::try_from(replica.partition_size).unwrap_or(0));
+                    directory
+                        .replicas
+                        .insert(name, u64::try_from(replica.partition_size).unwrap_or(0));
                 }
             }
         }
@@ -71,36 +75,44 @@ impl Inventory {
         Ok(Self::new(view, described))
     }
 
-    /// Builds the cluster inventory from the brokers that respond. Also returns what is missing from it: unresponsive brokers and hidden
-    /// topics.
+    /// Builds the cluster inventory from the brokers that respond. Also returns what is missing
+    /// from it: unresponsive brokers and hidden topics.
     pub(crate) async fn survey(admin: &Admin) -> Result<(Self, Vec<Unknown>)> {
         let (view, silent) = probed_view(admin).await?;
-        let responding: Vec<_> = view.brokers().into_iter().filter(|id| !silent.contains(id)).collect();
+        let responding: Vec<_> =
+            view.brokers().into_iter().filter(|id| !silent.contains(id)).collect();
         let described = log_directories(admin, &responding).await?;
         let hidden = hidden_topics(admin, &view, described.values().flatten()).await?;
         Ok((Self::new(view, described), Unknown::list(silent, hidden)))
     }
 
-    /// Reads the cluster's inventory like [`Self::of`], but fails if a broker does not respond or the user may not describe a topic.
+    /// Reads the cluster's inventory like [`Self::of`], but fails if a broker does not respond or
+    /// the user may not describe a topic.
     pub async fn complete(admin: &Admin) -> Result<Self> {
         let (inventory, unknown) = Self::survey(admin).await?;
         if unknown.is_empty() {
             return Ok(inventory);
         }
         let causes: Vec<_> = unknown.iter().map(Unknown::to_string).collect();
-        Err(Error::Refused(format!("The load of the brokers is unknown: {}.", causes.join(", and "))))
+        Err(Error::Refused(format!(
+            "The load of the brokers is unknown: {}.",
+            causes.join(", and ")
+        )))
     }
 
     fn new(view: View, described: DescribedDirectories) -> Self {
-        let directories =
-            described.into_iter().map(|(id, all)| (id, all.into_iter().map(LogDirectory::from).collect()));
+        let directories = described
+            .into_iter()
+            .map(|(id, all)| (id, all.into_iter().map(LogDirectory::from).collect()));
         Self { view, directories: directories.collect() }
     }
 
     /// The size of each partition's largest replica.
     pub fn sizes(&self) -> BTreeMap<&TopicPartition, u64> {
         let mut sizes = BTreeMap::new();
-        for (name, bytes) in self.directories.values().flatten().flat_map(|directory| &directory.replicas) {
+        for (name, bytes) in
+            self.directories.values().flatten().flat_map(|directory| &directory.replicas)
+        {
             let size = sizes.entry(name).or_insert(0);
             *size = (*bytes).max(*size);
         }
@@ -110,10 +122,15 @@ impl Inventory {
 
 type DescribedDirectories = BTreeMap<i32, Vec<DescribeLogDirsResult>>;
 
-pub(crate) async fn log_directories(admin: &Admin, brokers: &[i32]) -> Result<DescribedDirectories> {
+pub(crate) async fn log_directories(
+    admin: &Admin,
+    brokers: &[i32],
+) -> Result<DescribedDirectories> {
     let described = admin.describe_log_dirs(brokers, None).await.into_iter();
     described
-        .map(|(id, all)| Ok((id, all.map_err(|error| Error::about(format!("broker {id}"), &error))?)))
+        .map(|(id, all)| {
+            Ok((id, all.map_err(|error| Error::about(format!("broker {id}"), &error))?))
+        })
         .collect()
 }
 
@@ -127,7 +144,8 @@ pub struct TopicSettings {
 }
 
 impl TopicSettings {
-    /// Fetches the settings `names` (all if `None`) of each topic, skipping topics that no longer exist.
+    /// Fetches the settings `names` (all if `None`) of each topic, skipping topics that no longer
+    /// exist.
     pub async fn of(
         admin: &Admin,
         topics: &[String],
@@ -136,7 +154,8 @@ impl TopicSettings {
         Self::describe(admin, topics, names, &[ErrorCode::UnknownTopicOrPartition]).await
     }
 
-    /// Describes topic settings like [`Self::of`], but skips topics whose settings the user may not read.
+    /// Describes topic settings like [`Self::of`], but skips topics whose settings the user may not
+    /// read.
     pub(crate) async fn of_readable(
         admin: &Admin,
         topics: &[String],
@@ -156,8 +175,9 @@ impl TopicSettings {
             names.map(|names| names.iter().copied().map(str::to_owned).collect());
         let mut found = BTreeMap::new();
         for topics in topics.chunks(TOPICS_PER_REQUEST) {
-            let wanted =
-                topics.iter().map(|topic| (ConfigResource::new(ResourceType::Topic, topic), names.clone()));
+            let wanted = topics
+                .iter()
+                .map(|topic| (ConfigResource::new(ResourceType::Topic, topic), names.clone()));
             for (topic, described) in admin.describe_configs(wanted.collect(), false, false).await {
                 let entries = match described {
                     Ok(entries) => entries,
@@ -169,13 +189,18 @@ impl TopicSettings {
                         ));
                     }
                     Err(error) => {
-                        return Err(Error::about(format!("the settings of {}", topic.name), &error));
+                        return Err(Error::about(
+                            format!("the settings of {}", topic.name),
+                            &error,
+                        ));
                     }
                 };
-                let overridden =
-                    entries.iter().filter(|it| it.config_source == TOPIC_SOURCE && it.value.is_some());
+                let overridden = entries
+                    .iter()
+                    .filter(|it| it.config_source == TOPIC_SOURCE && it.value.is_some());
                 let overridden = overridden.map(|it| it.name.clone()).collect();
-                let values = entries.into_iter().filter_map(|it| Some((it.name, it.value?))).collect();
+                let values =
+                    entries.into_iter().filter_map(|it| Some((it.name, it.value?))).collect();
                 found.insert(topic.name, Self { values, overridden });
             }
         }
@@ -191,7 +216,9 @@ impl TopicSettings {
     }
 
     pub fn min_in_sync(&self) -> usize {
-        self.number("min.insync.replicas").and_then(|count| usize::try_from(count).ok()).unwrap_or(1)
+        self.number("min.insync.replicas")
+            .and_then(|count| usize::try_from(count).ok())
+            .unwrap_or(1)
     }
 }
 

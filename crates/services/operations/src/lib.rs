@@ -1,5 +1,5 @@
-//! Cluster operations implemented as a client of the Kafka protocol. All of them also work on Apache Kafka, except writing topic copies
-//! that preserve offsets.
+//! Cluster operations implemented as a client of the Kafka protocol. All of them also work on
+//! Apache Kafka, except writing topic copies that preserve offsets.
 //!
 //! - [`balance`] plans and carries out moves of replicas and leaders.
 //! - [`placement`] chooses the brokers for new replicas.
@@ -11,8 +11,9 @@
 //! - [`remote_metadata`] reads and repairs the metadata of tiered storage.
 //! - [`exact`] writes the copies of a restore or a mirror.
 //!
-//! Each operation reads the cluster's state into plain data, such as an [`Inventory`], and makes its decisions in pure functions. Every
-//! operation that changes a cluster can be interrupted and run again.
+//! Each operation reads the cluster's state into plain data, such as an [`Inventory`], and makes
+//! its decisions in pure functions. Every operation that changes a cluster can be interrupted and
+//! run again.
 //!
 //! **Out of scope:** terminal output, and the processes and files of nodes.
 
@@ -37,6 +38,7 @@ pub trait Observer {
     /// Shows a message to the user.
     fn say(&mut self, sentence: &str);
 
-    /// Reports the operation's progress: `done` of `total` units are finished. `unit` is a plural noun, such as "records".
+    /// Reports the operation's progress: `done` of `total` units are finished. `unit` is a plural
+    /// noun, such as "records".
     fn progress(&mut self, unit: &str, done: u64, total: u64);
 }

@@ -22,13 +22,14 @@ const FETCH_BYTES: i32 = 1024 * 1024;
 pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a request is retried.
 pub(crate) const RETRY_TIMEOUT: Duration = Duration::from_secs(60);
-/// How long UNKNOWN_TOPIC_ID is retried. The leader has already listed the topic's offsets, so a lasting error means that the topic was
-/// deleted.
+/// How long UNKNOWN_TOPIC_ID is retried. The leader has already listed the topic's offsets, so a
+/// lasting error means that the topic was deleted.
 const UNKNOWN_TOPIC_ID_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 const MAX_MARKER_BYTES: usize = 1024;
 
-/// A handle to one partition's log in a cluster: the partition's name and topic id, and the admin client that accesses it.
+/// A handle to one partition's log in a cluster: the partition's name and topic id, and the admin
+/// client that accesses it.
 #[derive(Clone, Copy)]
 pub struct PartitionLog<'a> {
     pub runtime: &'a Runtime,
@@ -47,12 +48,14 @@ pub(crate) struct Fetched {
 
 pub(crate) struct FetchedBatch<'a> {
     pub batch: BatchView<'a>,
-    /// Whether the batch is neither a transaction marker nor part of a transaction that the response lists as aborted.
+    /// Whether the batch is neither a transaction marker nor part of a transaction that the
+    /// response lists as aborted.
     pub is_visible: bool,
 }
 
 impl Fetched {
-    /// Parses the complete batches in the fetched data and verifies their checksums. At least one of them ends after the fetch offset.
+    /// Parses the complete batches in the fetched data and verifies their checksums. At least one
+    /// of them ends after the fetch offset.
     pub(crate) fn batches(&self) -> Result<Vec<FetchedBatch<'_>>> {
         let mut found = Vec::new();
         let mut next_offset = self.fetch_offset;
@@ -88,8 +91,11 @@ pub(crate) fn invalid_batch(offset: i64, cause: impl std::fmt::Display) -> Error
 pub(crate) fn is_abort_marker(batch: &BatchView<'_>) -> bool {
     let marker = || {
         let mut space = Vec::new();
-        let record =
-            batch.records(&mut Scratch::default(), &mut space, MAX_MARKER_BYTES).ok()?.next()?.ok()?;
+        let record = batch
+            .records(&mut Scratch::default(), &mut space, MAX_MARKER_BYTES)
+            .ok()?
+            .next()?
+            .ok()?;
         TransactionMarker::parse(record.key?, record.value?)
     };
     batch.is_control() && marker().is_some_and(|marker| !marker.commit)
@@ -102,19 +108,22 @@ pub(crate) fn check_code(code: i16, message: Option<String>) -> headwater_client
     }
 }
 
-/// Creates the retriable error for a Fetch response that has no data, for example because the request was throttled.
+/// Creates the retriable error for a Fetch response that has no data, for example because the
+/// request was throttled.
 pub(crate) fn no_data() -> ClientError {
     ClientError::api(ErrorCode::RequestTimedOut, Some("its leader returns no data.".to_owned()))
 }
 
-/// How long a partition read is retried after `error`. During mirroring, the retries also delay the other partitions.
+/// How long a partition read is retried after `error`. During mirroring, the retries also delay the
+/// other partitions.
 fn retry_timeout(error: &ClientError) -> Duration {
     if error.is(ErrorCode::UnknownTopicId) { UNKNOWN_TOPIC_ID_TIMEOUT } else { RETRY_TIMEOUT }
 }
 
 pub(crate) fn truncated(offset: i64) -> Error {
     Error::Refused(format!(
-        "it was truncated: records before offset {offset} that were copied are no longer in its log."
+        "it was truncated: records before offset {offset} that were copied are no longer in its \
+         log."
     ))
 }
 
@@ -123,8 +132,13 @@ impl PartitionLog<'_> {
         Target::Leader(self.name.topic.clone(), self.name.partition.0)
     }
 
-    pub(crate) async fn list_offset(&self, spec: OffsetSpec, isolation: IsolationLevel) -> Result<i64> {
-        let listed = self.admin.list_offsets(vec![(self.name.clone(), spec)], isolation).await.pop();
+    pub(crate) async fn list_offset(
+        &self,
+        spec: OffsetSpec,
+        isolation: IsolationLevel,
+    ) -> Result<i64> {
+        let listed =
+            self.admin.list_offsets(vec![(self.name.clone(), spec)], isolation).await.pop();
         Ok(listed.ok_or_else(no_data)?.1?.offset)
     }
 
@@ -137,9 +151,11 @@ impl PartitionLog<'_> {
     ) -> Result<()> {
         while !offsets.is_empty() {
             for it in self.fetch(offsets.start, -1, isolation).await?.batches()? {
-                // Check the base offset only for message format v2, because the header of an older compressed batch has only its last
-                // offset.
-                if (it.batch.magic == 2 && it.batch.base_offset.0 >= offsets.end) || visit(&it)?.is_break() {
+                // Check the base offset only for message format v2, because the header of an older
+                // compressed batch has only its last offset.
+                if (it.batch.magic == 2 && it.batch.base_offset.0 >= offsets.end)
+                    || visit(&it)?.is_break()
+                {
                     return Ok(());
                 }
                 offsets.start = it.batch.next_offset().0;
@@ -148,7 +164,8 @@ impl PartitionLog<'_> {
         Ok(())
     }
 
-    /// Fetches from an offset before the log end. `last_epoch` is the leader epoch of the batch that was read before it, or -1.
+    /// Fetches from an offset before the log end. `last_epoch` is the leader epoch of the batch
+    /// that was read before it, or -1.
     pub(crate) async fn fetch(
         &self,
         fetch_offset: i64,
@@ -164,16 +181,25 @@ impl PartitionLog<'_> {
         let request = FetchRequest {
             max_bytes: FETCH_BYTES,
             isolation_level: i8::from(isolation == IsolationLevel::ReadCommitted),
-            topics: vec![FetchTopic { topic: self.name.topic.clone(), topic_id: self.topic_id, partitions }],
+            topics: vec![FetchTopic {
+                topic: self.name.topic.clone(),
+                topic_id: self.topic_id,
+                partitions,
+            }],
             ..FetchRequest::default()
         };
         let fetched = self
             .call_leader(&request, |response| {
-                let data =
-                    response.responses.into_iter().flat_map(|it| it.partitions).next().ok_or_else(no_data)?;
+                let data = response
+                    .responses
+                    .into_iter()
+                    .flat_map(|it| it.partitions)
+                    .next()
+                    .ok_or_else(no_data)?;
                 check_code(data.error_code, None)?;
                 let aborted = data.aborted_transactions.iter().flatten();
-                let mut aborted = Vec::from_iter(aborted.map(|it| (it.first_offset, it.producer_id)));
+                let mut aborted =
+                    Vec::from_iter(aborted.map(|it| (it.first_offset, it.producer_id)));
                 aborted.sort_unstable();
                 match data.records {
                     Records::Bytes(bytes) if !bytes.is_empty() => {
@@ -189,7 +215,8 @@ impl PartitionLog<'_> {
         Ok(fetched)
     }
 
-    /// Detects log truncation (KIP-320): fails unless the log still contains the records of `leader_epoch` up to `offset`.
+    /// Detects log truncation (KIP-320): fails unless the log still contains the records of
+    /// `leader_epoch` up to `offset`.
     pub(crate) async fn check_not_truncated(&self, offset: i64, leader_epoch: i32) -> Result<()> {
         if leader_epoch < 0 {
             return Ok(());
@@ -202,8 +229,12 @@ impl PartitionLog<'_> {
         let topics = vec![OffsetForLeaderTopic { topic: self.name.topic.clone(), partitions }];
         let epoch_end = self
             .call_leader(&OffsetForLeaderEpochRequest { replica_id: -1, topics }, |response| {
-                let found =
-                    response.topics.into_iter().flat_map(|it| it.partitions).next().ok_or_else(no_data)?;
+                let found = response
+                    .topics
+                    .into_iter()
+                    .flat_map(|it| it.partitions)
+                    .next()
+                    .ok_or_else(no_data)?;
                 check_code(found.error_code, None).map(|()| found.end_offset)
             })
             .await?;
@@ -217,8 +248,15 @@ impl PartitionLog<'_> {
     ) -> Result<T> {
         let start = self.runtime.now();
         loop {
-            match self.admin.call_once(&self.leader(), request, REQUEST_TIMEOUT).await.and_then(&read) {
-                Err(error) if error.retriable() && self.runtime.now() < start + retry_timeout(&error) => {
+            match self
+                .admin
+                .call_once(&self.leader(), request, REQUEST_TIMEOUT)
+                .await
+                .and_then(&read)
+            {
+                Err(error)
+                    if error.retriable() && self.runtime.now() < start + retry_timeout(&error) =>
+                {
                     self.runtime.sleep(RETRY_INTERVAL).await
                 }
                 outcome => return Ok(outcome?),

@@ -17,9 +17,10 @@ struct Load {
     replicas: usize,
 }
 
-/// Plans reassignments that give each partition `wanted` replicas (limited by the number of brokers), none of them on the broker
-/// `leaving`. Other existing replicas stay. A new replica goes preferably to another rack, then to the broker with the fewest replicas.
-/// The broker that leads the fewest partitions becomes the preferred leader.
+/// Plans reassignments that give each partition `wanted` replicas (limited by the number of
+/// brokers), none of them on the broker `leaving`. Other existing replicas stay. A new replica goes
+/// preferably to another rack, then to the broker with the fewest replicas. The broker that leads
+/// the fewest partitions becomes the preferred leader.
 pub fn plan(view: &View, leaving: Option<i32>, wanted: impl Fn(&Placed) -> usize) -> Vec<Move> {
     let stays = |id: &i32| Some(*id) != leaving;
     let rack = |id: &i32| view.members.get(id).and_then(|member| member.rack.as_ref());
@@ -36,7 +37,10 @@ pub fn plan(view: &View, leaving: Option<i32>, wanted: impl Fn(&Placed) -> usize
         while replicas.len() < wanted(partition) {
             let neighbors = |id| replicas.iter().filter(|other| rack(other) == rack(id)).count();
             let free = loads.iter().filter(|(id, _)| !replicas.contains(id));
-            let Some((id, _)) = free.min_by_key(|(id, load)| (neighbors(*id), load.replicas)) else { break };
+            let Some((id, _)) = free.min_by_key(|(id, load)| (neighbors(*id), load.replicas))
+            else {
+                break;
+            };
             replicas.push(*id);
         }
         if replicas != partition.replicas {
@@ -51,9 +55,10 @@ pub fn plan(view: &View, leaving: Option<i32>, wanted: impl Fn(&Placed) -> usize
     moves
 }
 
-/// Plans the reassignments that give each partition of a topic `factor` replicas, all on `brokers`, which must be running. Existing
-/// replicas on those brokers are kept, including the preferred leader if it is one of them. If a partition has too many replicas,
-/// out-of-sync ones are removed first.
+/// Plans the reassignments that give each partition of a topic `factor` replicas, all on `brokers`,
+/// which must be running. Existing replicas on those brokers are kept, including the preferred
+/// leader if it is one of them. If a partition has too many replicas, out-of-sync ones are removed
+/// first.
 pub fn plan_topic(view: &View, topic: &str, brokers: &[i32], factor: usize) -> Vec<Move> {
     let mut trimmed = view.clone();
     trimmed.members.retain(|id, _| brokers.contains(id));
@@ -108,7 +113,10 @@ mod tests {
     #[test]
     fn replicas_and_leaders_are_spread() {
         let view = View::sample("vbbb", &[&[1], &[1], &[1], &[1]]);
-        assert_eq!(replicas(plan(&view, None, |_| 3)), [[1, 2, 3], [4, 1, 2], [3, 1, 4], [2, 1, 3]]);
+        assert_eq!(
+            replicas(plan(&view, None, |_| 3)),
+            [[1, 2, 3], [4, 1, 2], [3, 1, 4], [2, 1, 3]]
+        );
     }
 
     #[test]

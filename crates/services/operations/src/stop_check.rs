@@ -12,17 +12,18 @@ use headwater_health::{IntegrityReport, PartitionRange, Placed, View};
 use crate::error::{Error, Result};
 use crate::inventory::{TopicSettings, log_directories};
 
-/// A voter that lacks more committed metadata records than this is still catching up, and does not count for the majority.
+/// A voter that lacks more committed metadata records than this is still catching up, and does not
+/// count for the majority.
 const MAX_VOTER_LAG: i64 = 1_000;
-/// The longest time that the quorum leader can hold a voter's Fetch request. To prove that a voter was running at some moment, its last
-/// fetch time must be more than this much after that moment.
+/// The longest time that the quorum leader can hold a voter's Fetch request. To prove that a voter
+/// was running at some moment, its last fetch time must be more than this much after that moment.
 const FETCH_WAIT_MS: i64 = 500;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Breakage {
-    /// Stopping the node would leave the controller quorum without a majority: of its `voters` voters, only those in `remaining` would be
-    /// up.
+    /// Stopping the node would leave the controller quorum without a majority: of its `voters`
+    /// voters, only those in `remaining` would be up.
     Quorum { remaining: Vec<i32>, voters: usize },
     /// The node has the only in-sync replica of these partitions.
     Offline(Vec<TopicPartition>),
@@ -41,56 +42,83 @@ impl fmt::Display for Breakage {
             }
             Self::Quorum { remaining, voters } => write!(
                 f,
-                "The controller quorum would lose its majority: of {voters} voters only {} would be up.",
+                "The controller quorum would lose its majority: of {voters} voters only {} would \
+                 be up.",
                 nodes(remaining)
             ),
             Self::Offline(partitions) => write!(f, "{} would have no leader.", some(partitions)),
             Self::UnderMinIsr(partitions) => {
-                write!(f, "{} would fall below min.insync.replicas and refuse acks=all.", some(partitions))
+                write!(
+                    f,
+                    "{} would fall below min.insync.replicas and refuse acks=all.",
+                    some(partitions)
+                )
             }
         }
     }
 }
 
-/// The result of checking whether a node can be stopped safely. It can if `breakages`, `last_copies` and `unknown` are all empty.
+/// The result of checking whether a node can be stopped safely. It can if `breakages`,
+/// `last_copies` and `unknown` are all empty.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Verdict {
     pub breakages: Vec<Breakage>,
-    /// The offset ranges that only this node can read, because the other in-sync replicas have not yet repaired their damaged copies.
+    /// The offset ranges that only this node can read, because the other in-sync replicas have not
+    /// yet repaired their damaged copies.
     pub last_copies: Vec<PartitionRange>,
-    /// The information that the check could not obtain. If there is any, stopping the node may break more than is reported.
+    /// The information that the check could not obtain. If there is any, stopping the node may
+    /// break more than is reported.
     pub unknown: Vec<Unknown>,
-    /// The partitions whose only replica is on the node to be stopped. They go offline with it, however long the stop is delayed.
+    /// The partitions whose only replica is on the node to be stopped. They go offline with it,
+    /// however long the stop is delayed.
     pub unreplicated: Vec<TopicPartition>,
 }
 
 impl Verdict {
-    /// Checks whether `node` can be stopped safely. In addition to the metadata checks of [`check`], the nodes must respond and the user
-    /// must be able to see all topics on the node. With `allow_unreplicated`, partitions with a single replica may go offline.
-    pub async fn of(runtime: &Runtime, admin: &Admin, node: i32, allow_unreplicated: bool) -> Result<Self> {
+    /// Checks whether `node` can be stopped safely. In addition to the metadata checks of
+    /// [`check`], the nodes must respond and the user must be able to see all topics on the node.
+    /// With `allow_unreplicated`, partitions with a single replica may go offline.
+    pub async fn of(
+        runtime: &Runtime,
+        admin: &Admin,
+        node: i32,
+        allow_unreplicated: bool,
+    ) -> Result<Self> {
         let (mut view, mut silent) = probed_view(admin).await?;
         if !view.is_up(node) {
-            return Ok(Self { breakages: check_view(admin, &view, node).await?, ..Self::default() });
+            return Ok(Self {
+                breakages: check_view(admin, &view, node).await?,
+                ..Self::default()
+            });
         }
         let mut hidden = Vec::new();
         if view.brokers().contains(&node) && !silent.contains(&node) {
-            hidden = hidden_topics(admin, &view, log_directories(admin, &[node]).await?.values().flatten())
-                .await?;
+            hidden = hidden_topics(
+                admin,
+                &view,
+                log_directories(admin, &[node]).await?.values().flatten(),
+            )
+            .await?;
             hidden = add_unlisted_topics(admin, &mut view, &hidden).await?;
         }
         if silent.is_empty() && view.voters().contains(&node) {
             silent = silent_voters(runtime, admin, &view).await?;
         }
-        let unreplicated =
-            view.partitions.iter().filter(|it| it.replicas == [node]).map(|it| it.name.clone()).collect();
+        let unreplicated = view
+            .partitions
+            .iter()
+            .filter(|it| it.replicas == [node])
+            .map(|it| it.name.clone())
+            .collect();
         if allow_unreplicated {
             view.partitions.retain(|it| it.replicas != [node]);
         }
         let breakages = check_view(admin, &view, node).await?;
         let mut responding = view.brokers();
         responding.retain(|id| !silent.contains(id));
-        let last_copies = IntegrityReport::of(admin, &responding, &[]).await?.readable_only_on(&view, node);
+        let last_copies =
+            IntegrityReport::of(admin, &responding, &[]).await?.readable_only_on(&view, node);
         Ok(Self { breakages, last_copies, unknown: Unknown::list(silent, hidden), unreplicated })
     }
 
@@ -100,7 +128,8 @@ impl Verdict {
 
     /// The reasons why stopping the node is unsafe, as one message each.
     pub fn reasons(&self) -> Vec<String> {
-        let unknown = self.unknown.iter().map(|it| format!("The effect of the stop is unknown: {it}."));
+        let unknown =
+            self.unknown.iter().map(|it| format!("The effect of the stop is unknown: {it}."));
         let last_copy = self.last_copies.first().map(|range| {
             format!("The other in-sync replicas are damaged, and need this node to repair {range}.")
         });
@@ -108,38 +137,52 @@ impl Verdict {
     }
 }
 
-/// Describes by name the protected topics that topic listings omit, and adds their partitions to `view`. Returns the names that could not
-/// be described.
-async fn add_unlisted_topics(admin: &Admin, view: &mut View, names: &[String]) -> Result<Vec<String>> {
+/// Describes by name the protected topics that topic listings omit, and adds their partitions to
+/// `view`. Returns the names that could not be described.
+async fn add_unlisted_topics(
+    admin: &Admin,
+    view: &mut View,
+    names: &[String],
+) -> Result<Vec<String>> {
     let mut hidden = Vec::new();
     if names.is_empty() {
         return Ok(hidden);
     }
     for (topic, described) in admin.describe_topics(names).await? {
         match described {
-            Ok(described) => view.partitions.extend(described.partitions.into_iter().map(|it| Placed {
-                name: TopicPartition { topic: topic.clone(), partition: PartitionIndex(it.index) },
-                leader: it.leader.unwrap_or(-1),
-                replicas: it.replicas,
-                isr: it.isr,
-            })),
+            Ok(described) => {
+                view.partitions.extend(described.partitions.into_iter().map(|it| Placed {
+                    name: TopicPartition {
+                        topic: topic.clone(),
+                        partition: PartitionIndex(it.index),
+                    },
+                    leader: it.leader.unwrap_or(-1),
+                    replicas: it.replicas,
+                    isr: it.isr,
+                }))
+            }
             Err(_) => hidden.push(topic),
         }
     }
     Ok(hidden)
 }
 
-/// The voters that are reported as up but send no Fetch to the quorum leader during the probe. This detects a frozen controller, which
-/// clients cannot probe directly, and a node that is partitioned from the leader.
+/// The voters that are reported as up but send no Fetch to the quorum leader during the probe. This
+/// detects a frozen controller, which clients cannot probe directly, and a node that is partitioned
+/// from the leader.
 async fn silent_voters(runtime: &Runtime, admin: &Admin, view: &View) -> Result<Vec<i32>> {
     let mut silent = view.those(|it| it.is_voter && it.is_up);
     let (mut quorum, _) = admin.describe_quorum().await?;
-    let began_ms = quorum.current_voters.iter().map(|it| it.last_fetch_timestamp).max().unwrap_or(0);
+    let began_ms =
+        quorum.current_voters.iter().map(|it| it.last_fetch_timestamp).max().unwrap_or(0);
     let deadline = runtime.now() + PROBE_TIMEOUT;
     loop {
-        let fetched =
-            quorum.current_voters.iter().filter(|it| it.last_fetch_timestamp > began_ms + FETCH_WAIT_MS);
-        silent.retain(|id| *id != quorum.leader_id && fetched.clone().all(|it| it.replica_id != *id));
+        let fetched = quorum
+            .current_voters
+            .iter()
+            .filter(|it| it.last_fetch_timestamp > began_ms + FETCH_WAIT_MS);
+        silent
+            .retain(|id| *id != quorum.leader_id && fetched.clone().all(|it| it.replica_id != *id));
         if silent.is_empty() || runtime.now() >= deadline {
             return Ok(silent);
         }
@@ -148,7 +191,8 @@ async fn silent_voters(runtime: &Runtime, admin: &Admin, view: &View) -> Result<
     }
 }
 
-/// Lists what would become unavailable or unsafe if `node` stopped, based on the metadata that the user may see.
+/// Lists what would become unavailable or unsafe if `node` stopped, based on the metadata that the
+/// user may see.
 pub async fn check(admin: &Admin, node: i32) -> Result<Vec<Breakage>> {
     check_view(admin, &View::of(admin).await?, node).await
 }
@@ -180,7 +224,8 @@ fn breakages(view: &View, settings: &BTreeMap<String, TopicSettings>, node: i32)
     let (mut offline, mut under_min_isr) = (Vec::new(), Vec::new());
     for partition in view.partitions.iter().filter(|it| it.isr.contains(&node)) {
         let remaining = partition.isr.iter().filter(|id| **id != node && view.is_up(**id)).count();
-        // The required ISR size is `min.insync.replicas` capped at the replica count, as in the broker.
+        // The required ISR size is `min.insync.replicas` capped at the replica count, as in the
+        // broker.
         let needed = settings.get(&partition.name.topic).map_or(1, TopicSettings::min_in_sync);
         if remaining == 0 {
             offline.push(partition.name.clone());
@@ -199,7 +244,8 @@ mod tests {
 
     fn said(view: &View, min_in_sync: usize, node: i32) -> Vec<String> {
         let values = [("min.insync.replicas".to_owned(), min_in_sync.to_string())].into();
-        let settings = [("t".to_owned(), TopicSettings { values, ..TopicSettings::default() })].into();
+        let settings =
+            [("t".to_owned(), TopicSettings { values, ..TopicSettings::default() })].into();
         breakages(view, &settings, node).iter().map(Breakage::to_string).collect()
     }
 
@@ -215,9 +261,11 @@ mod tests {
         assert_eq!(
             said(&View::sample("vvV", &[&[1, 2, 3], &[2, 3]]), 2, 2),
             [
-                "The controller quorum would lose its majority: of 3 voters only node 1 would be up.",
+                "The controller quorum would lose its majority: of 3 voters only node 1 would be \
+                 up.",
                 "1 partition, such as t-1, would have no leader.",
-                "1 partition, such as t-0, would fall below min.insync.replicas and refuse acks=all.",
+                "1 partition, such as t-0, would fall below min.insync.replicas and refuse \
+                 acks=all.",
             ]
         );
     }

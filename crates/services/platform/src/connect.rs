@@ -1,5 +1,5 @@
-//! The JSON bodies of Kafka Connect's REST API. These types also parse a Java worker's responses, which lack Headwater's additional
-//! fields.
+//! The JSON bodies of Kafka Connect's REST API. These types also parse a Java worker's responses,
+//! which lack Headwater's additional fields.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -77,7 +77,8 @@ impl RunStatus {
     }
 }
 
-/// The fields of a [`RunStatus`] that every Kafka version has. Its state can be one that [`RunState`] lacks, such as `DESTROYED`.
+/// The fields of a [`RunStatus`] that every Kafka version has. Its state can be one that
+/// [`RunState`] lacks, such as `DESTROYED`.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct BasicRunStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -88,7 +89,8 @@ pub struct BasicRunStatus {
     pub worker_id: Option<String>,
 }
 
-/// Headwater's extra fields in a connector or task status. They are also stored in the status topic, where Java workers ignore them.
+/// Headwater's extra fields in a connector or task status. They are also stored in the status
+/// topic, where Java workers ignore them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct RunDetails {
@@ -100,7 +102,8 @@ pub struct RunDetails {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(skip))]
     pub worker_reason: Option<String>,
-    /// The error message of the temporary failure that a running task is currently retrying, if any.
+    /// The error message of the temporary failure that a running task is currently retrying, if
+    /// any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retrying: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -128,13 +131,15 @@ pub struct RunProgress {
 /// The response to `GET /connectors?expand=…`, by connector name.
 pub type Listing<R = RunStatus> = BTreeMap<String, ExpandedConnector<R>>;
 
-/// One connector in the response to `GET /connectors?expand=…`. Only the fields requested with `expand` are present.
+/// One connector in the response to `GET /connectors?expand=…`. Only the fields requested with
+/// `expand` are present.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS), ts(concrete(R = RunStatus)))]
 pub struct ExpandedConnector<R = RunStatus> {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub info: Option<ConnectorInfo>,
-    /// A sink connector's lag: the number of offsets that it has not committed yet. Null for a source connector, or if unknown.
+    /// A sink connector's lag: the number of offsets that it has not committed yet. Null for a
+    /// source connector, or if unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lag: Option<Option<i64>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -145,7 +150,8 @@ pub struct ExpandedConnector<R = RunStatus> {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ConnectorInfo {
-    /// The connector's configuration. Values are optional, because a Java Connect worker can return nulls.
+    /// The connector's configuration. Values are optional, because a Java Connect worker can return
+    /// nulls.
     pub config: BTreeMap<String, Option<String>>,
     pub name: String,
     pub tasks: Vec<TaskName>,
@@ -160,7 +166,8 @@ pub struct TaskName {
     pub task: u32,
 }
 
-/// The topics that a connector has used. The response of `GET /connectors/NAME/topics` maps the connector's name to this object.
+/// The topics that a connector has used. The response of `GET /connectors/NAME/topics` maps the
+/// connector's name to this object.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS), ts(concrete(C = BTreeSet<String>)))]
 pub struct ActiveTopics<C = BTreeSet<String>> {
@@ -190,7 +197,8 @@ pub struct ValidationResult {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ValidatedSetting {
-    /// The setting's definition; null if validation reported a problem for a setting that has no definition.
+    /// The setting's definition; null if validation reported a problem for a setting that has no
+    /// definition.
     pub definition: Option<SettingDefinition>,
     /// A Java worker sends null for a setting that the connector did not validate.
     pub value: Option<SettingValue>,
@@ -228,7 +236,8 @@ pub struct SettingValue {
     pub warnings: Vec<String>,
 }
 
-/// The request of `POST /connectors`. The worker checks the types of the values, so that its errors can name a setting.
+/// The request of `POST /connectors`. The worker checks the types of the values, so that its errors
+/// can name a setting.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct CreateConnector {
@@ -255,24 +264,27 @@ pub struct OffsetList<T = PartitionOffset> {
     pub offsets: Vec<T>,
 }
 
-/// A partition and its offset in Connect's REST API. A source connector defines its own fields for both. A sink connector uses
-/// [`SinkPartition`] and [`SinkOffset`].
+/// A partition and its offset in Connect's REST API. A source connector defines its own fields for
+/// both. A sink connector uses [`SinkPartition`] and [`SinkOffset`].
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PartitionOffset {
-    /// The connector's offset for this partition. In a request to alter offsets, null deletes the offset.
+    /// The connector's offset for this partition. In a request to alter offsets, null deletes the
+    /// offset.
     pub offset: Value,
     pub partition: Value,
 }
 
-/// A sink connector's topic partition in Kafka Connect's offsets API. A request may give the partition as a number or as a string.
+/// A sink connector's topic partition in Kafka Connect's offsets API. A request may give the
+/// partition as a number or as a string.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct SinkPartition {
     pub kafka_partition: Value,
     pub kafka_topic: String,
 }
 
-/// A sink connector's Kafka offset in the Connect REST API. A request may give it as a number or as a string.
+/// A sink connector's Kafka offset in the Connect REST API. A request may give it as a number or as
+/// a string.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct SinkOffset {
     pub kafka_offset: Value,

@@ -1,4 +1,5 @@
-//! Converts connector statuses to the jobs and problems of a platform report, for both native and Java Connect workers.
+//! Converts connector statuses to the jobs and problems of a platform report, for both native and
+//! Java Connect workers.
 
 use std::collections::BTreeSet;
 
@@ -6,8 +7,8 @@ use crate::connect::{ConnectorStatus, ExpandedConnector, RunState, RunStatus, SK
 use crate::{Job, JobState, Owned, Problem, ProblemKind, ServiceReport, SubjectKind};
 
 impl ServiceReport {
-    /// Adds a connector to the platform report: its state, input and output topics, consumer group and problems. `topics` are the topics
-    /// that its tasks have used.
+    /// Adds a connector to the platform report: its state, input and output topics, consumer group
+    /// and problems. `topics` are the topics that its tasks have used.
     pub fn add_connector(&mut self, connector: &ExpandedConnector, mut topics: BTreeSet<String>) {
         let Some(status) = &connector.status else { return };
         let setting = |name: &str| {
@@ -23,9 +24,10 @@ impl ServiceReport {
             group: None,
         };
         if status.kind == "sink" {
-            // Prefer the sink's configured `topics` to its active topics, which include those of earlier configurations.
-            let listed =
-                setting("topics").map(|list| list.split(',').map(|it| it.trim().to_owned()).collect());
+            // Prefer the sink's configured `topics` to its active topics, which include those of
+            // earlier configurations.
+            let listed = setting("topics")
+                .map(|list| list.split(',').map(|it| it.trim().to_owned()).collect());
             job.inputs = listed.unwrap_or(topics);
             job.dead_letter_topic = setting("errors.deadletterqueue.topic.name").map(str::to_owned);
             let group = setting("consumer.override.group.id")
@@ -38,12 +40,12 @@ impl ServiceReport {
             }
             job.outputs = topics;
         }
-        // Do not report skipped records as a connector problem if they go to a dead-letter topic with context headers. They are reported
-        // for that topic instead, until they are redriven.
+        // Do not report skipped records as a connector problem if they go to a dead-letter topic
+        // with context headers. They are reported for that topic instead, until they are redriven.
         let has_headers = setting("errors.deadletterqueue.context.headers.enable")
             .is_some_and(|it| it.eq_ignore_ascii_case("true"));
-        let skipped =
-            skipped_records(&job, status).filter(|_| job.dead_letter_topic.is_none() || !has_headers);
+        let skipped = skipped_records(&job, status)
+            .filter(|_| job.dead_letter_topic.is_none() || !has_headers);
         self.problems.extend(interruption(&job, status).into_iter().chain(skipped));
         self.jobs.push(job);
     }
@@ -66,7 +68,8 @@ fn job_state(status: &ConnectorStatus) -> JobState {
 }
 
 fn interruption(job: &Job, status: &ConnectorStatus) -> Option<Problem> {
-    let problem = |kind, predicate, detail: &str| Problem::new(kind, &job.subject, predicate, detail);
+    let problem =
+        |kind, predicate, detail: &str| Problem::new(kind, &job.subject, predicate, detail);
     match job.state {
         JobState::Failed => {
             let run = status.first_in(RunState::Failed)?;
@@ -76,11 +79,16 @@ fn interruption(job: &Job, status: &ConnectorStatus) -> Option<Problem> {
                     .at(run.details.failed_record.clone()),
             )
         }
-        JobState::Retrying => Some(problem(ProblemKind::ConnectorRetrying, "is retrying", outage(status)?)),
+        JobState::Retrying => {
+            Some(problem(ProblemKind::ConnectorRetrying, "is retrying", outage(status)?))
+        }
         JobState::Starting => {
-            // Report an unassigned task only if it has run on a worker before; otherwise it is just new.
+            // Report an unassigned task only if it has run on a worker before; otherwise it is just
+            // new.
             let former_worker = |run: &RunStatus| {
-                run.worker_id.clone().filter(|id| run.state == RunState::Unassigned && !id.is_empty())
+                run.worker_id
+                    .clone()
+                    .filter(|id| run.state == RunState::Unassigned && !id.is_empty())
             };
             let detail = format!("It last ran on {}.", status.runs().find_map(former_worker)?);
             Some(problem(ProblemKind::ConnectorUnassigned, "is waiting for a worker", &detail))

@@ -1,4 +1,5 @@
-//! Converts HTTP bodies to and from JSON values, and defines the error response body that the services share.
+//! Converts HTTP bodies to and from JSON values, and defines the error response body that the
+//! services share.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize};
@@ -43,7 +44,10 @@ mod tests {
     #[test]
     fn an_error_message_is_read_from_any_object_but_not_from_an_array() {
         assert_eq!(error_message(&json!({"message": "a", "url": "/"})).as_deref(), Some("a"));
-        assert_eq!(error_message(&json!({"message": "a", "error_code": "b"})).as_deref(), Some("a"));
+        assert_eq!(
+            error_message(&json!({"message": "a", "error_code": "b"})).as_deref(),
+            Some("a")
+        );
         assert_eq!(error_message(&json!([404, "a"])), None);
     }
 }

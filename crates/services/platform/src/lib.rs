@@ -1,4 +1,5 @@
-//! Shared JSON types: the services' status reports, and the REST bodies that the CLI commands and the console read.
+//! Shared JSON types: the services' status reports, and the REST bodies that the CLI commands and
+//! the console read.
 //!
 //! | File | Job |
 //! | --- | --- |

@@ -1,10 +1,12 @@
-//! The types that describe a problem in a service's status report, and the affected object, such as a connector or a query.
+//! The types that describe a problem in a service's status report, and the affected object, such as
+//! a connector or a query.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// A longer detail is truncated. The connector's status or the query's description has the whole text.
+/// A longer detail is truncated. The connector's status or the query's description has the whole
+/// text.
 const MAX_DETAIL_CHARS: usize = 500;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -32,7 +34,8 @@ impl SubjectKind {
     }
 }
 
-/// Formats a problem's subject as its kind and name, such as `query DELAYS`. A service is shown by its name only.
+/// Formats a problem's subject as its kind and name, such as `query DELAYS`. A service is shown by
+/// its name only.
 impl fmt::Display for Subject {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.kind {
@@ -93,7 +96,8 @@ impl ProblemKind {
         Self::DeadLetters,
     ];
 
-    /// The name that identifies this kind of problem in JSON, in metrics and in the findings of `headwater doctor`.
+    /// The name that identifies this kind of problem in JSON, in metrics and in the findings of
+    /// `headwater doctor`.
     pub fn name(self) -> &'static str {
         match self {
             Self::ServiceFailed => "service-failed",
@@ -123,7 +127,8 @@ impl ProblemKind {
 pub struct RecordLocation {
     pub topic: String,
     pub partition: i32,
-    /// The record's offset as a decimal string, because JavaScript numbers are exact only up to 53 bits.
+    /// The record's offset as a decimal string, because JavaScript numbers are exact only up to 53
+    /// bits.
     pub offset: String,
 }
 
@@ -147,8 +152,9 @@ pub struct Problem {
 }
 
 impl Problem {
-    /// Creates a problem whose title is the affected object's kind and name, followed by `predicate`. Control characters are replaced by
-    /// spaces, because the title and detail can contain record data.
+    /// Creates a problem whose title is the affected object's kind and name, followed by
+    /// `predicate`. Control characters are replaced by spaces, because the title and detail can
+    /// contain record data.
     pub fn new(kind: ProblemKind, subject: &Subject, predicate: &str, detail: &str) -> Self {
         let mut shortened: String = detail.chars().take(MAX_DETAIL_CHARS).collect();
         if shortened.len() < detail.len() {
@@ -158,7 +164,8 @@ impl Problem {
             kind,
             severity: kind.severity(),
             subject: subject.clone(),
-            title: format!("{:?} {} {predicate}", subject.kind, subject.name).replace(char::is_control, " "),
+            title: format!("{:?} {} {predicate}", subject.kind, subject.name)
+                .replace(char::is_control, " "),
             detail: shortened.replace(char::is_control, " "),
             record: None,
         }
@@ -168,7 +175,12 @@ impl Problem {
         Self::new(ProblemKind::ServiceFailed, &SubjectKind::Service.named(name), predicate, detail)
     }
 
-    pub fn of_skipped_records(kind: ProblemKind, subject: &Subject, count: u64, detail: &str) -> Self {
+    pub fn of_skipped_records(
+        kind: ProblemKind,
+        subject: &Subject,
+        count: u64,
+        detail: &str,
+    ) -> Self {
         let noun = if count == 1 { "record" } else { "records" };
         Self::new(kind, subject, &format!("has skipped {count} {noun}"), detail)
     }

@@ -1,4 +1,5 @@
-//! The response to `GET /platform`, in which each service of one process reports its instances, problems, topics, groups and jobs.
+//! The response to `GET /platform`, in which each service of one process reports its instances,
+//! problems, topics, groups and jobs.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +14,8 @@ pub struct Report {
     /// The advertised `HOST:PORT` of the process that responded.
     pub instance: String,
     pub services: Vec<ServiceReport>,
-    /// The caller lacks DESCRIBE on the cluster, so connectors and other users' objects are left out.
+    /// The caller lacks DESCRIBE on the cluster, so connectors and other users' objects are left
+    /// out.
     pub is_partial: bool,
 }
 
@@ -33,8 +35,9 @@ pub struct ServiceReport {
 }
 
 impl ServiceReport {
-    /// If collecting this report failed, fills in its missing entries from the `previous` report, so that the failure does not clear any
-    /// alert. The list of service instances is not carried over, because it is used to decide whether a node can be stopped safely.
+    /// If collecting this report failed, fills in its missing entries from the `previous` report,
+    /// so that the failure does not clear any alert. The list of service instances is not carried
+    /// over, because it is used to decide whether a node can be stopped safely.
     pub fn complete_from(&mut self, previous: Self) {
         if self.error.is_some() {
             self.add_missing_from(previous);
@@ -50,13 +53,14 @@ impl ServiceReport {
     }
 }
 
-/// An internal topic or consumer group that a service uses, with its owner. It may not have been created yet.
+/// An internal topic or consumer group that a service uses, with its owner. It may not have been
+/// created yet.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Owned {
     pub name: String,
-    /// Whether `name` is a prefix, so that the owner applies to every name that starts with it. If several entries match, the longest is
-    /// used.
+    /// Whether `name` is a prefix, so that the owner applies to every name that starts with it. If
+    /// several entries match, the longest is used.
     pub is_prefix: bool,
     pub owner: Subject,
 }
@@ -106,9 +110,11 @@ pub enum JobState {
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct DeadLetterTopic {
     pub topic: String,
-    /// The number of dead letters that have not been redriven (resent); null if they have not been counted.
+    /// The number of dead letters that have not been redriven (resent); null if they have not been
+    /// counted.
     pub waiting: Option<u64>,
-    /// Whether counting the dead letters timed out, so that the reported count is only a lower bound.
+    /// Whether counting the dead letters timed out, so that the reported count is only a lower
+    /// bound.
     pub is_lower_bound: bool,
     /// The timestamp of the newest pending record in the dead-letter topic.
     pub newest_ms: Option<i64>,
@@ -121,7 +127,8 @@ pub struct DeadLetterTopic {
 impl Report {
     /// Returns the problems of all services, the most urgent first.
     pub fn problems(&self) -> Vec<&Problem> {
-        let mut problems: Vec<_> = self.services.iter().flat_map(|service| &service.problems).collect();
+        let mut problems: Vec<_> =
+            self.services.iter().flat_map(|service| &service.problems).collect();
         problems.sort_by_key(|problem| (problem.kind, &problem.subject));
         problems
     }
@@ -144,15 +151,18 @@ impl Report {
 
     /// Returns the names of the services that run only on `instance`.
     pub fn only_at(&self, instance: &str) -> Vec<&str> {
-        let services = self.services.iter().filter(|service| service.instances.iter().eq([instance]));
+        let services =
+            self.services.iter().filter(|service| service.instances.iter().eq([instance]));
         services.map(|service| service.name.as_str()).collect()
     }
 
-    /// Merges in the report from another services process of the same cluster, without duplicating entries that both reports contain.
+    /// Merges in the report from another services process of the same cluster, without duplicating
+    /// entries that both reports contain.
     pub fn merge(&mut self, other: Report) {
         self.is_partial |= other.is_partial;
         for mut service in other.services {
-            let Some(known) = self.services.iter_mut().find(|known| known.name == service.name) else {
+            let Some(known) = self.services.iter_mut().find(|known| known.name == service.name)
+            else {
                 self.services.push(service);
                 continue;
             };

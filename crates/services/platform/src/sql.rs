@@ -1,5 +1,5 @@
-//! JSON request and response types of the SQL service's endpoints that are not part of ksqlDB's API. The SQL shell and the console use
-//! them.
+//! JSON request and response types of the SQL service's endpoints that are not part of ksqlDB's
+//! API. The SQL shell and the console use them.
 //!
 //! | Route | Request | Response |
 //! | --- | --- | --- |
@@ -13,8 +13,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 
-/// The request body of `/ksql`, `/query`, `/query-stream` and `/script`. ksqlDB's `commandSequenceNumber` field is ignored, because every
-/// statement already waits until all acknowledged catalog changes are applied.
+/// The request body of `/ksql`, `/query`, `/query-stream` and `/script`. ksqlDB's
+/// `commandSequenceNumber` field is ignored, because every statement already waits until all
+/// acknowledged catalog changes are applied.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
@@ -41,14 +42,15 @@ pub struct SessionState {
     pub session_variables: BTreeMap<String, String>,
 }
 
-/// An event in the line-delimited JSON response to a SQL script. The response's other lines are result rows, which are JSON arrays, and
-/// empty keep-alive lines.
+/// An event in the line-delimited JSON response to a SQL script. The response's other lines are
+/// result rows, which are JSON arrays, and empty keep-alive lines.
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub enum ScriptEvent {
     Message(String),
-    /// Starts a query result and describes its columns. If `live` is set, rows keep arriving until the query reaches its LIMIT.
+    /// Starts a query result and describes its columns. If `live` is set, rows keep arriving until
+    /// the query reaches its LIMIT.
     Header {
         columns: Vec<ColumnInfo>,
         live: bool,
@@ -62,9 +64,11 @@ pub enum ScriptEvent {
     },
     /// Marks the end of one result in a SQL script's output.
     End(String),
-    /// The SQL session's `properties` and `sessionVariables`, which the client should send with its next request.
+    /// The SQL session's `properties` and `sessionVariables`, which the client should send with its
+    /// next request.
     Session(SessionState),
-    /// The final event of a SQL script that failed. `line` is the error's line in the script, counted from 1.
+    /// The final event of a SQL script that failed. `line` is the error's line in the script,
+    /// counted from 1.
     Error {
         message: String,
         line: Option<usize>,
@@ -121,7 +125,8 @@ pub struct RunningQuery {
     pub sink_topic: Option<String>,
     /// The lag of the query's consumer group on its source topics, in offsets.
     pub lag: Option<i64>,
-    /// The number of records that the query has skipped because it could not process them, summed over all servers.
+    /// The number of records that the query has skipped because it could not process them, summed
+    /// over all servers.
     pub skipped_records: Option<u64>,
     pub guarantee: &'static str,
 }

@@ -14,8 +14,10 @@ fn with_sink(instance: &str, task: Value, config: Value) -> Report {
         instances: [instance.to_owned()].into(),
         ..Default::default()
     };
-    service
-        .add_connector(&serde_json::from_value(connector).expect("a connector"), ["used".to_owned()].into());
+    service.add_connector(
+        &serde_json::from_value(connector).expect("a connector"),
+        ["used".to_owned()].into(),
+    );
     Report { services: vec![service], ..Default::default() }
 }
 
@@ -29,13 +31,19 @@ fn the_status_of_a_task_decides_the_problem() {
     for (task, expected) in [
         (json!({"state": "RUNNING"}), ""),
         (json!({"state": "UNASSIGNED", "worker_id": ""}), ""),
-        (json!({"state": "UNASSIGNED", "worker_id": "b:1"}), "is waiting for a worker: It last ran on b:1."),
+        (
+            json!({"state": "UNASSIGNED", "worker_id": "b:1"}),
+            "is waiting for a worker: It last ran on b:1.",
+        ),
         (json!({"state": "RUNNING", "retrying": "refused"}), "is retrying: refused"),
         (
             json!({"state": "FAILED", "trace": "A\n\tat Frame\nCaused by:\u{1b}B"}),
             "has failed: A Caused by: B",
         ),
-        (skipping.clone(), "has skipped 2 records: It has errors.tolerance=all and no dead-letter topic."),
+        (
+            skipping.clone(),
+            "has skipped 2 records: It has errors.tolerance=all and no dead-letter topic.",
+        ),
     ] {
         let found = problems(&with_sink("a:1", task, json!({"unset": null}))).concat();
         assert_eq!(found.trim_start_matches("Connector s "), expected);
@@ -66,7 +74,12 @@ fn the_error_of_a_query_needs_its_topics_and_a_connector_needs_the_cluster() {
         let mut report = with_sink("a:1", json!({"state": "FAILED", "trace": "trace"}), json!({}));
         let service = &mut report.services[0];
         let subject = SubjectKind::Query.named("Q");
-        service.problems.push(Problem::new(ProblemKind::QueryFailed, &subject, "has failed", "error"));
+        service.problems.push(Problem::new(
+            ProblemKind::QueryFailed,
+            &subject,
+            "has failed",
+            "error",
+        ));
         service.jobs.push(Job { subject, ..service.jobs[0].clone() });
         let topics = topics.iter().map(|it| (*it).to_owned()).collect();
         report.restrict(&Visibility { cluster, topics, ..Default::default() });
@@ -78,7 +91,10 @@ fn the_error_of_a_query_needs_its_topics_and_a_connector_needs_the_cluster() {
     assert_eq!(seen(false, &["used"]), [unnamed, "Query Q has failed: error"]);
     assert_eq!(
         seen(true, &[]),
-        ["Connector s has failed: trace", "Query Q has failed: The details need DESCRIBE on its topics."]
+        [
+            "Connector s has failed: trace",
+            "Query Q has failed: The details need DESCRIBE on its topics."
+        ]
     );
 }
 

@@ -1,4 +1,5 @@
-//! Generates the front end's types. `UPDATE=1 cargo test -p headwater-platform typescript` rewrites the file.
+//! Generates the front end's types. `UPDATE=1 cargo test -p headwater-platform typescript` rewrites
+//! the file.
 
 use ts_rs::{Config, TS};
 
@@ -21,8 +22,10 @@ fn the_typescript_types_are_current() {
         ValidationResult, ValidatedSetting, SettingDefinition, SettingValue, CreateConnector,
         ScriptEvent, ColumnInfo, Names, SourceNames, RunningQuery, Statements, SessionState,
     ];
-    let generated =
-        format!("// Generated from crates/services/platform. Do not edit.\n\n{}", declarations.join("\n"));
+    let generated = format!(
+        "// Generated from crates/services/platform. Do not edit.\n\n{}",
+        declarations.join("\n")
+    );
     let generated: String = generated.lines().flat_map(|line| [line.trim_end(), "\n"]).collect();
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../web/src/lib/api/platform.ts");
     if std::env::var_os("UPDATE").is_some() {

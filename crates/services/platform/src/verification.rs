@@ -1,5 +1,5 @@
-//! The REST API's progress and result types for verifying a connector's tables against their topics. They include row keys and column
-//! names, but no other column values.
+//! The REST API's progress and result types for verifying a connector's tables against their
+//! topics. They include row keys and column names, but no other column values.
 
 use std::collections::BTreeMap;
 
@@ -52,7 +52,8 @@ pub struct Difference {
     pub columns: Vec<String>,
 }
 
-/// How a key in the destination differs from the source in a connector verification: it is missing, is extra, or has a different value.
+/// How a key in the destination differs from the source in a connector verification: it is missing,
+/// is extra, or has a different value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Kind {

@@ -1,5 +1,6 @@
-//! Filters the services' reports by the caller's permissions. Reports are collected with the services' own principal, so they are reduced
-//! to what the caller could learn through other requests.
+//! Filters the services' reports by the caller's permissions. Reports are collected with the
+//! services' own principal, so they are reduced to what the caller could learn through other
+//! requests.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +11,8 @@ const NEEDS_CLUSTER: &str = "The details need DESCRIBE on the cluster.";
 /// The resources on which a caller has DESCRIBE permission: the cluster, topics and groups.
 #[derive(Debug, Default)]
 pub struct Visibility {
-    /// Whether the caller has DESCRIBE on the cluster, which reveals connector statuses and the names of all topics, groups and queries.
+    /// Whether the caller has DESCRIBE on the cluster, which reveals connector statuses and the
+    /// names of all topics, groups and queries.
     pub cluster: bool,
     /// The topics of [`Report::named_topics`] that the caller may describe.
     pub topics: BTreeSet<String>,
@@ -18,18 +20,21 @@ pub struct Visibility {
 }
 
 impl Report {
-    /// Returns the topics mentioned in the report. [`Report::restrict`] needs the caller's permissions on them to filter the report.
+    /// Returns the topics mentioned in the report. [`Report::restrict`] needs the caller's
+    /// permissions on them to filter the report.
     pub fn named_topics(&self) -> BTreeSet<&str> {
         let of_jobs = self.jobs().flat_map(|job| job.inputs.iter().chain(&job.outputs));
-        let of_records = self.problems().into_iter().filter_map(|it| Some(&it.record.as_ref()?.topic));
+        let of_records =
+            self.problems().into_iter().filter_map(|it| Some(&it.record.as_ref()?.topic));
         let dead_letters = self.services.iter().flat_map(|service| &service.dead_letters);
         let of_letters = dead_letters.flat_map(|it| it.sources.iter().chain([&it.topic]));
         of_jobs.chain(of_records).chain(of_letters).map(String::as_str).collect()
     }
 
     pub fn restrict(&mut self, visible: &Visibility) {
-        let has_visible_topics =
-            |job: &&Job| job.inputs.is_subset(&visible.topics) && job.outputs.is_subset(&visible.topics);
+        let has_visible_topics = |job: &&Job| {
+            job.inputs.is_subset(&visible.topics) && job.outputs.is_subset(&visible.topics)
+        };
         let jobs: BTreeSet<_> =
             self.jobs().filter(has_visible_topics).map(|job| job.subject.clone()).collect();
         let may_describe = |subject: &Subject| match subject.kind {
@@ -56,11 +61,13 @@ impl Report {
                 "The details need DESCRIBE on its topics.".clone_into(&mut problem.detail);
                 problem.record = None;
             }
-            // If critical problems are hidden from the user, show only the kind of the most urgent one. That reveals nothing new, because
-            // every user can read the problem counts per kind in the metrics.
+            // If critical problems are hidden from the user, show only the kind of the most urgent
+            // one. That reveals nothing new, because every user can read the problem counts per
+            // kind in the metrics.
             let subject = SubjectKind::Service.named(&service.name);
             service.problems.extend(
-                hidden_kind.map(|kind| Problem::new(kind, &subject, "reports a failure", NEEDS_CLUSTER)),
+                hidden_kind
+                    .map(|kind| Problem::new(kind, &subject, "reports a failure", NEEDS_CLUSTER)),
             );
             service.jobs.retain(|job| may_name(&job.subject));
             for owned in [&mut service.topics, &mut service.groups] {

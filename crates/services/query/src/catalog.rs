@@ -1,8 +1,9 @@
-//! The SQL catalog's topic: a single partition that logs each catalog change, called a command. Every record has a unique key, so
-//! compaction removes none.
+//! The SQL catalog's topic: a single partition that logs each catalog change, called a command.
+//! Every record has a unique key, so compaction removes none.
 //!
-//! Writes use optimistic concurrency, so no leader is needed. Each command has the sequence number at which it was planned. If another
-//! server's command took that number first, all servers skip it, and its writer plans it again.
+//! Writes use optimistic concurrency, so no leader is needed. Each command has the sequence number
+//! at which it was planned. If another server's command took that number first, all servers skip
+//! it, and its writer plans it again.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,64 +19,72 @@ use tokio::sync::watch;
 use crate::failure::{Failure, Result};
 use crate::ownership::Owners;
 
-/// The timeout for one catalog topic operation. It is shorter than the host's request timeout, so that the error response can name the
-/// cause.
+/// The timeout for one catalog topic operation. It is shorter than the host's request timeout, so
+/// that the error response can name the cause.
 const STEP_TIMEOUT: Duration = Duration::from_secs(15);
-/// How long a SQL statement waits for the catalog topic to be read to its end. After that it uses the local catalog, which may be stale.
+/// How long a SQL statement waits for the catalog topic to be read to its end. After that it uses
+/// the local catalog, which may be stale.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// One change to the SQL catalog, with its sequence number, user and statement, as stored in a record value of the catalog topic.
+/// One change to the SQL catalog, with its sequence number, user and statement, as stored in a
+/// record value of the catalog topic.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Entry {
     /// The sequence number of this SQL catalog change: the number of changes before it.
     pub sequence: u64,
-    /// A unique value by which the writer of this catalog command learns whether it, or a concurrent command with the same sequence
-    /// number, was applied.
+    /// A unique value by which the writer of this catalog command learns whether it, or a
+    /// concurrent command with the same sequence number, was applied.
     pub nonce: u64,
     pub user: String,
-    /// The topics that this stream or table is authorized to shadow, so that in SQL their names refer to it instead. Absent if it may
-    /// shadow any topic.
+    /// The topics that this stream or table is authorized to shadow, so that in SQL their names
+    /// refer to it instead. Absent if it may shadow any topic.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub may_hide: Option<Vec<String>>,
-    /// The ksqlDB command id with which `/status` identifies this statement, such as `stream/NAME/create`.
+    /// The ksqlDB command id with which `/status` identifies this statement, such as
+    /// `stream/NAME/create`.
     pub command_id: String,
     pub message: String,
     pub statement: String,
-    /// The catalog entry's [`Command`] as unparsed JSON, because the command format is versioned separately.
+    /// The catalog entry's [`Command`] as unparsed JSON, because the command format is versioned
+    /// separately.
     pub command: Box<RawValue>,
 }
 
-/// The user and the catalog sequence number of the command that created a persistent query. Replacing the query keeps that number, and
-/// therefore its application id and state.
+/// The user and the catalog sequence number of the command that created a persistent query.
+/// Replacing the query keeps that number, and therefore its application id and state.
 #[derive(Clone, Debug)]
 pub(crate) struct Origin {
     pub user: String,
     sequence: u64,
-    /// The number of times that the query was resumed or replaced. Both actions restart a query that has stopped with an error.
+    /// The number of times that the query was resumed or replaced. Both actions restart a query
+    /// that has stopped with an error.
     pub restarts: u64,
 }
 
-/// The SQL service's state after replaying the catalog topic: the catalog, with the owners and origins of its entries.
+/// The SQL service's state after replaying the catalog topic: the catalog, with the owners and
+/// origins of its entries.
 #[derive(Clone, Default)]
 pub(crate) struct State {
     pub catalog: Catalog,
-    /// The nonce of each applied catalog command, by sequence number. A writer compares it with its own to learn whether its command took
-    /// effect.
+    /// The nonce of each applied catalog command, by sequence number. A writer compares it with its
+    /// own to learn whether its command took effect.
     nonces: Vec<u64>,
-    /// The creating user, command sequence number and restart count of each persistent query, by query id.
+    /// The creating user, command sequence number and restart count of each persistent query, by
+    /// query id.
     pub origins: BTreeMap<String, Origin>,
     pub owners: Owners,
     /// The latest status message of each command, by command id.
     pub messages: BTreeMap<String, String>,
     /// The streams application names ([`State::application`]) of the terminated queries.
     pub terminated: Vec<String>,
-    /// Why the next command in the catalog topic cannot be applied. All later commands are blocked too; queries from earlier commands
-    /// keep running.
+    /// Why the next command in the catalog topic cannot be applied. All later commands are blocked
+    /// too; queries from earlier commands keep running.
     pub blocked: Option<String>,
 }
 
-/// The suffix of a persistent query's Streams application id. It includes the catalog sequence number, so it is never reused.
+/// The suffix of a persistent query's Streams application id. It includes the catalog sequence
+/// number, so it is never reused.
 pub(crate) fn application(sequence: u64, query_id: &str) -> String {
     let legal = query_id.chars().map(|it| if it.is_ascii_alphanumeric() { it } else { '_' });
     format!("{sequence}-{}", legal.take(100).collect::<String>())
@@ -88,7 +97,10 @@ impl State {
 
     /// The [`application`] id suffix of the persistent query with this id.
     pub(crate) fn application(&self, query_id: &str) -> String {
-        application(self.origins.get(query_id).map_or(self.sequence(), |origin| origin.sequence), query_id)
+        application(
+            self.origins.get(query_id).map_or(self.sequence(), |origin| origin.sequence),
+            query_id,
+        )
     }
 
     fn apply(&mut self, value: &[u8]) {
@@ -96,17 +108,21 @@ impl State {
             Ok(entry) if entry.sequence == self.sequence() && self.blocked.is_none() => entry,
             Ok(_) => return,
             Err(error) => {
-                return tracing::warn!(%error, "skipping a record of the SQL catalog that is not a command");
+                return tracing::warn!(
+                    %error, "skipping a record of the SQL catalog that is not a command"
+                );
             }
         };
-        let command = serde_json::from_str::<Command>(entry.command.get())
-            .map_err(|error| headwater_sql::Error::from_cause(headwater_sql::ErrorKind::Statement, error));
+        let command = serde_json::from_str::<Command>(entry.command.get()).map_err(|error| {
+            headwater_sql::Error::from_cause(headwater_sql::ErrorKind::Statement, error)
+        });
         let applied = command.and_then(|it| self.catalog.apply(&it).map(|()| it));
         match applied {
             Ok(command) => self.note(&command, entry),
             Err(headwater_sql::Error { message: reason, .. }) => {
                 let message = format!(
-                    "This server cannot apply command {} of the catalog, which a newer version may have written: {reason}",
+                    "This server cannot apply command {} of the catalog, which a newer version may \
+                     have written: {reason}",
                     entry.sequence
                 );
                 tracing::error!("{message}");
@@ -120,8 +136,12 @@ impl State {
         let ended = self.origins.extract_if(.., |id, _| self.catalog.query(id).is_none());
         self.terminated.extend(ended.map(|(id, origin)| application(origin.sequence, &id)));
         for (id, origin) in &mut self.origins {
-            let is_resumed = matches!(&command.change, headwater_sql::Change::SetPaused(chosen, false) if chosen.as_ref().is_none_or(|it| it == id));
-            origin.restarts += u64::from(is_resumed || command.query().is_some_and(|query| query.id == *id));
+            let is_resumed = matches!(
+                &command.change,
+                headwater_sql::Change::SetPaused(chosen, false) if chosen.as_ref().is_none_or(|it| it == id)
+            );
+            origin.restarts +=
+                u64::from(is_resumed || command.query().is_some_and(|query| query.id == *id));
         }
         if let Some(query) = command.query() {
             self.origins
@@ -139,13 +159,14 @@ impl State {
 pub(crate) struct CatalogLog {
     log: TopicLog,
     state: watch::Receiver<Arc<State>>,
-    /// A lock that lets this server write one catalog change at a time, so that only changes from different servers can conflict.
+    /// A lock that lets this server write one catalog change at a time, so that only changes from
+    /// different servers can conflict.
     pub turn: tokio::sync::Mutex<()>,
 }
 
 impl CatalogLog {
-    /// Opens the SQL catalog by reading its topic to the end. A missing topic counts as empty, and is created by the first catalog
-    /// change.
+    /// Opens the SQL catalog by reading its topic to the end. A missing topic counts as empty, and
+    /// is created by the first catalog change.
     pub(crate) async fn open(context: &Context, topic: &str) -> Result<CatalogLog> {
         let (sender, state) = watch::channel(Arc::<State>::default());
         let builder = context
@@ -155,8 +176,9 @@ impl CatalogLog {
             .client_id("headwater-sql-catalog")
             .timeout(STEP_TIMEOUT);
         let log = builder.open_lazily(move |record| {
-            sender
-                .send_modify(|state| Arc::make_mut(state).apply(record.value.as_deref().unwrap_or_default()));
+            sender.send_modify(|state| {
+                Arc::make_mut(state).apply(record.value.as_deref().unwrap_or_default())
+            });
         });
         Ok(CatalogLog { log: log.await?, state, turn: tokio::sync::Mutex::default() })
     }
@@ -170,24 +192,27 @@ impl CatalogLog {
     }
 
     pub(crate) async fn refreshed(&self) -> Arc<State> {
-        // Use the cached catalog if the refresh fails, so that tables can be read while the brokers are down.
+        // Use the cached catalog if the refresh fails, so that tables can be read while the brokers
+        // are down.
         let _ = tokio::time::timeout(REFRESH_TIMEOUT, self.log.read_to_end()).await;
         self.current()
     }
 
-    /// Reads the catalog topic to its end and returns the up-to-date catalog for planning a command. Fails if a stored command cannot be
-    /// applied.
+    /// Reads the catalog topic to its end and returns the up-to-date catalog for planning a
+    /// command. Fails if a stored command cannot be applied.
     pub(crate) async fn complete(&self) -> Result<Arc<State>> {
         self.log.read_to_end().await?;
         let state = self.current();
         state.blocked.clone().map_or(Ok(state), |reason| Err(Failure::unavailable(reason)))
     }
 
-    /// Appends a catalog change to the catalog topic. Returns false if a concurrent change took its sequence number first, so that it has
-    /// no effect.
+    /// Appends a catalog change to the catalog topic. Returns false if a concurrent change took its
+    /// sequence number first, so that it has no effect.
     pub(crate) async fn append(&self, entry: &Entry) -> Result<bool> {
         let value = serde_json::to_vec(entry).expect("an entry has only string keys");
-        self.log.write(LogEntry::put(format!("{}-{:016x}", entry.sequence, entry.nonce), value)).await?;
+        self.log
+            .write(LogEntry::put(format!("{}-{:016x}", entry.sequence, entry.nonce), value))
+            .await?;
         Ok(self.state.borrow().nonces.get(entry.sequence as usize) == Some(&entry.nonce))
     }
 }
@@ -196,7 +221,8 @@ impl CatalogLog {
 mod tests {
     use super::*;
 
-    /// Catalog topic records in query plan format 1, for compatibility tests: two sources, a join, an aggregation and a terminated query.
+    /// Catalog topic records in query plan format 1, for compatibility tests: two sources, a join,
+    /// an aggregation and a terminated query.
     const VERSION_1: &str = include_str!("../testdata/catalog-v1.jsonl");
 
     fn replay<'a>(lines: impl Iterator<Item = &'a str>) -> State {
@@ -209,12 +235,16 @@ mod tests {
     fn a_stored_catalog_opens_and_a_command_that_lost_its_place_is_skipped() {
         let state = replay(VERSION_1.lines().flat_map(|line| [line, "not a command", line]));
         assert_eq!((state.sequence() as usize, &state.blocked), (VERSION_1.lines().count(), &None));
-        assert_eq!((state.catalog.queries().count(), state.origins.len(), state.terminated.len()), (2, 2, 1));
+        assert_eq!(
+            (state.catalog.queries().count(), state.origins.len(), state.terminated.len()),
+            (2, 2, 1)
+        );
     }
 
     #[test]
     fn the_topics_that_a_name_may_hide_are_read_as_stored() {
-        let sources = replay(include_str!("../testdata/catalog-44d33d9.jsonl").lines()).owners.sources;
+        let sources =
+            replay(include_str!("../testdata/catalog-44d33d9.jsonl").lines()).owners.sources;
         assert_eq!(sources["PAYMENTS"].user, "ann");
         assert_eq!(sources["PAYMENTS"].may_hide, Some(vec!["payments".to_owned()]));
         assert_eq!(sources["OTHER"].may_hide, Some(Vec::new()));
@@ -223,8 +253,13 @@ mod tests {
 
     #[test]
     fn a_command_of_a_newer_version_stops_the_replay() {
-        let newer = VERSION_1.lines().nth(1).expect("a line").replacen("\"version\":1", "\"version\":999", 1);
-        let state = replay(VERSION_1.lines().take(1).chain([newer.as_str()]).chain(VERSION_1.lines()));
+        let newer = VERSION_1.lines().nth(1).expect("a line").replacen(
+            "\"version\":1",
+            "\"version\":999",
+            1,
+        );
+        let state =
+            replay(VERSION_1.lines().take(1).chain([newer.as_str()]).chain(VERSION_1.lines()));
         assert_eq!(state.sequence(), 1);
         assert!(state.blocked.is_some_and(|reason| reason.contains("command 1")));
     }

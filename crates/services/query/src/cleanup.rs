@@ -1,5 +1,5 @@
-//! Deletes the consumer group, internal topics and local state of terminated queries. Every SQL server runs this cleanup, including after
-//! a restart.
+//! Deletes the consumer group, internal topics and local state of terminated queries. Every SQL
+//! server runs this cleanup, including after a restart.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -48,7 +48,8 @@ pub(crate) async fn run(
     Ok(())
 }
 
-/// Deletes the group of a persistent query's streams application. Returns false while the query still runs on any server.
+/// Deletes the group of a persistent query's streams application. Returns false while the query
+/// still runs on any server.
 pub(crate) async fn delete_group(server: &Server, application: &str) -> Result<bool> {
     if server.persistent.get(application).is_some() {
         return Ok(false);
@@ -63,12 +64,14 @@ pub(crate) async fn delete_group(server: &Server, application: &str) -> Result<b
     }
 }
 
-/// Deletes the groups, internal topics and local state of terminated queries. Returns the queries that were skipped because they are
-/// still running.
+/// Deletes the groups, internal topics and local state of terminated queries. Returns the queries
+/// that were skipped because they are still running.
 async fn sweep(server: &Server, applications: &[String]) -> Result<Vec<String>> {
     let admin = server.context.clients().admin()?;
-    let groups: BTreeSet<String> = admin.list_groups().await?.into_iter().map(|group| group.id).collect();
-    let (topics, directory) = (admin.list_topics().await?, server.context.state_directory().await.ok());
+    let groups: BTreeSet<String> =
+        admin.list_groups().await?.into_iter().map(|group| group.id).collect();
+    let (topics, directory) =
+        (admin.list_topics().await?, server.context.state_directory().await.ok());
     let mut remaining = Vec::new();
     for application in applications {
         let id = server.name(application);
@@ -99,8 +102,8 @@ async fn sweep(server: &Server, applications: &[String]) -> Result<Vec<String>> 
     Ok(remaining)
 }
 
-/// Deletes a query's state stores from the shared database. The query's directory is deleted last, because its presence shows that the
-/// stores may still need to be deleted.
+/// Deletes a query's state stores from the shared database. The query's directory is deleted last,
+/// because its presence shows that the stores may still need to be deleted.
 async fn delete_state(server: &Server, application_id: &str, directory: &Path) -> Result<()> {
     if !tokio::fs::try_exists(directory).await.unwrap_or(true) {
         return Ok(());
@@ -108,5 +111,7 @@ async fn delete_state(server: &Server, application_id: &str, directory: &Path) -
     let pool = server.pool().await?;
     tokio::task::block_in_place(|| pool.delete_state(application_id))
         .map_err(|error| Failure::unavailable(error.to_string()))?;
-    tokio::fs::remove_dir_all(directory).await.map_err(|error| Failure::unavailable(error.to_string()))
+    tokio::fs::remove_dir_all(directory)
+        .await
+        .map_err(|error| Failure::unavailable(error.to_string()))
 }

@@ -1,4 +1,5 @@
-//! The blocking callbacks that the service provides to the planner and the queries of `headwater-sql`.
+//! The blocking callbacks that the service provides to the planner and the queries of
+//! `headwater-sql`.
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::io;
@@ -10,7 +11,9 @@ use axum::http::HeaderValue;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_schema::{Schema, SchemaId};
 use headwater_serdes::{RegistryClient, SchemaText, Version, block_on};
-use headwater_sql::{Error, ErrorKind, Host, ProcessingError, ProcessingErrorKind, SpillFile, WriterSchema};
+use headwater_sql::{
+    Error, ErrorKind, Host, ProcessingError, ProcessingErrorKind, SpillFile, WriterSchema,
+};
 use headwater_streams::topology::UnusableRecord;
 use jiff::Timestamp;
 use tokio::runtime::Handle;
@@ -25,15 +28,16 @@ pub(crate) fn random() -> u64 {
     RandomState::new().hash_one(())
 }
 
-/// Returns the Schema Registry URL and the `Authorization` header for it. Configured credentials take precedence; the caller's
-/// `authorization` is used only for the registry in this process.
+/// Returns the Schema Registry URL and the `Authorization` header for it. Configured credentials
+/// take precedence; the caller's `authorization` is used only for the registry in this process.
 pub(crate) fn registry_access(
     server: &Server,
     authorization: Option<HeaderValue>,
 ) -> Option<(String, Option<HeaderValue>)> {
     let setting = |name| server.context.settings().text(name).filter(|text| !text.is_empty());
-    let basic =
-        |user_info| HeaderValue::try_from(format!("Basic {}", BASE64_STANDARD.encode(user_info))).ok();
+    let basic = |user_info| {
+        HeaderValue::try_from(format!("Basic {}", BASE64_STANDARD.encode(user_info))).ok()
+    };
     let configured = setting("schema.registry.basic.auth.user.info").and_then(basic);
     match setting("schema.registry.url") {
         Some(url) => Some((url.to_owned(), configured)),
@@ -79,17 +83,21 @@ impl QueryHost {
         })
     }
 
-    /// Reports records that were deleted before the query could read them. They count as one skipped record.
+    /// Reports records that were deleted before the query could read them. They count as one
+    /// skipped record.
     pub(crate) fn report_deleted(&self, topic: &str, message: String) {
         self.skipped_records.fetch_add(1, Ordering::Relaxed);
         self.warn(message.clone());
-        let error =
-            ProcessingError { kind: ProcessingErrorKind::Processing, message, topic: Some(topic.to_owned()) };
+        let error = ProcessingError {
+            kind: ProcessingErrorKind::Processing,
+            message,
+            topic: Some(topic.to_owned()),
+        };
         self.server.processing_log.write(&self.query_id, &error);
     }
 
-    /// Whether the query reads the processing log, directly or through other queries. It then writes no errors there, because each
-    /// entry could cause another.
+    /// Whether the query reads the processing log, directly or through other queries. It then
+    /// writes no errors there, because each entry could cause another.
     fn follows_processing_log(&self) -> bool {
         self.followed_topics
             .get()
@@ -113,8 +121,8 @@ impl QueryHost {
         warnings
     }
 
-    /// Moves schema lookups to the background. Persistent queries share threads, so a query must retry its record later instead of
-    /// blocking on a slow registry.
+    /// Moves schema lookups to the background. Persistent queries share threads, so a query must
+    /// retry its record later instead of blocking on a slow registry.
     pub(crate) fn look_up_schemas_in_background(&self) {
         self.background.get_or_init(Handle::current);
     }
@@ -125,15 +133,18 @@ impl QueryHost {
 
     fn registry(&self) -> Result<&RegistryClient, Error> {
         let connect = || {
-            let (url, authorization) =
-                registry_access(&self.server, self.authorization.clone()).ok_or_else(|| {
+            let (url, authorization) = registry_access(&self.server, self.authorization.clone())
+                .ok_or_else(|| {
                     Error::unavailable(
-                        "This format needs a Schema Registry. Set headwater.sql.schema.registry.url.",
+                        "This format needs a Schema Registry. Set \
+                         headwater.sql.schema.registry.url.",
                     )
                 })?;
-            let mut builder =
-                RegistryClient::builder(&url).set("max.retries", "1").set("missing.id.cache.ttl.sec", "10");
-            builder = builder.set("http.connect.timeout.ms", "5000").set("http.read.timeout.ms", "25000");
+            let mut builder = RegistryClient::builder(&url)
+                .set("max.retries", "1")
+                .set("missing.id.cache.ttl.sec", "10");
+            builder =
+                builder.set("http.connect.timeout.ms", "5000").set("http.read.timeout.ms", "25000");
             for (name, value) in self.server.context.peers().trust_properties() {
                 builder = builder.set(&format!("schema.registry.{name}"), value);
             }
@@ -149,13 +160,15 @@ impl QueryHost {
 fn found<T>(outcome: headwater_serdes::Result<T>) -> Result<Option<T>, Error> {
     match outcome {
         Err(error) if error.is_not_found() => Ok(None),
-        outcome => outcome.map(Some).map_err(|error| Error::from_cause(ErrorKind::Unavailable, error)),
+        outcome => {
+            outcome.map(Some).map_err(|error| Error::from_cause(ErrorKind::Unavailable, error))
+        }
     }
 }
 
 impl Host for QueryHost {
-    /// Looks up a record's writer schema. Returns `None` if no registry is configured, so that bytes that only resemble a schema id do
-    /// not stall a query.
+    /// Looks up a record's writer schema. Returns `None` if no registry is configured, so that
+    /// bytes that only resemble a schema id do not stall a query.
     fn schema(&self, subject: &str, id: SchemaId) -> Result<Option<Arc<WriterSchema>>, Error> {
         let Ok(registry) = self.registry() else { return Ok(None) };
         self.schemas.get(registry, subject, id, self.background.get())
@@ -175,7 +188,8 @@ impl Host for QueryHost {
         let text = SchemaText::new(schema.kind(), schema.canonical());
         let registered = block_on(self.registry()?.register(subject, &text, false));
         registered.map(|it| it.id).map_err(|error| {
-            Error::unavailable(format!("Cannot register a schema in {subject}: {error}")).with_cause(error)
+            Error::unavailable(format!("Cannot register a schema in {subject}: {error}"))
+                .with_cause(error)
         })
     }
 
@@ -214,7 +228,10 @@ impl Host for QueryHost {
         let context = &self.server.context;
         let directory = Handle::current().block_on(context.state_directory())?;
         let path = directory.join(format!("spill-{:016x}", random()));
-        Ok(Box::new(TemporaryFile::create(&path, context.settings().size("query.max.spill.bytes"))?))
+        Ok(Box::new(TemporaryFile::create(
+            &path,
+            context.settings().size("query.max.spill.bytes"),
+        )?))
     }
 
     fn warn(&self, message: String) {

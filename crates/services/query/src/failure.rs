@@ -11,7 +11,8 @@ use crate::ksql::ErrorBody;
 pub(crate) type Result<T> = std::result::Result<T, Failure>;
 
 pub(crate) const BAD_STATEMENT: u32 = 40_001;
-/// The ksqlDB error code for a query that was sent to the statement endpoint `/ksql` instead of a query endpoint.
+/// The ksqlDB error code for a query that was sent to the statement endpoint `/ksql` instead of a
+/// query endpoint.
 pub(crate) const QUERY_ENDPOINT: u32 = 40_002;
 pub(crate) const TOO_MANY_PUSH_QUERIES: u32 = 40_003;
 pub(crate) const ASSERTION_FAILED: u32 = 41_700;
@@ -44,8 +45,8 @@ impl Failure {
         Failure::http(StatusCode::SERVICE_UNAVAILABLE, message)
     }
 
-    /// Adds the error's line number and an excerpt of the SQL statement to the failure. `lines_before` is the number of script lines that
-    /// precede the statement.
+    /// Adds the error's line number and an excerpt of the SQL statement to the failure.
+    /// `lines_before` is the number of script lines that precede the statement.
     pub(crate) fn located(mut self, statement: &str, lines_before: usize) -> Failure {
         if let Some(cause) = &mut self.cause
             && let Some(excerpt) = cause.excerpt(statement)
@@ -69,7 +70,8 @@ impl Failure {
         ErrorBody::Generic { error_code: self.code, message: &self.message }
     }
 
-    /// Builds the error response for a failed statement. `entities` are the results of the request's earlier statements.
+    /// Builds the error response for a failed statement. `entities` are the results of the
+    /// request's earlier statements.
     pub(crate) fn in_statement(&self, text: &str, entities: Vec<Value>) -> Response {
         let body = ErrorBody::Statement {
             entities,
@@ -99,9 +101,12 @@ impl From<HttpError> for Failure {
 
 impl From<headwater_client::Error> for Failure {
     fn from(error: headwater_client::Error) -> Failure {
-        let is_refusal = matches!(error.kind(), headwater_client::ErrorKind::Api(_)) && !error.retriable();
+        let is_refusal =
+            matches!(error.kind(), headwater_client::ErrorKind::Api(_)) && !error.retriable();
         match HttpError::from(error) {
-            error if is_refusal && error.status.is_server_error() => Failure::statement(error.message),
+            error if is_refusal && error.status.is_server_error() => {
+                Failure::statement(error.message)
+            }
             error => error.into(),
         }
     }
@@ -114,7 +119,8 @@ impl From<headwater_sql::Error> for Failure {
                 Failure::statement(error.to_string())
             }
             headwater_sql::ErrorKind::Unavailable => Failure::unavailable(error.to_string()),
-            // An authorization failure is reported without a position, because the statement's text is not wrong.
+            // An authorization failure is reported without a position, because the statement's text
+            // is not wrong.
             headwater_sql::ErrorKind::Forbidden => {
                 return Failure::http(StatusCode::FORBIDDEN, error.message);
             }

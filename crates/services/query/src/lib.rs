@@ -1,4 +1,5 @@
-//! The SQL service, run by the service host: SQL on streams with ksqlDB's REST API, and its [`shell`] client.
+//! The SQL service, run by the service host: SQL on streams with ksqlDB's REST API, and its
+//! [`shell`] client.
 //!
 //! | Path | Job |
 //! | --- | --- |
@@ -13,12 +14,14 @@
 //! | `engine.rs`, `schemas.rs`, `spill.rs`, `processing_log.rs` | what `headwater-sql` calls back: the registry, temporary files, the log of bad records |
 //! | `unusable.rs` | the policy for records that a query cannot use |
 //!
-//! **Invariants.** A SQL command takes effect only on the catalog version against which it was planned and authorized. A transient query
-//! reads with its caller's credentials, and no faster than the client reads the response. Only persistent queries access users' topics as
-//! the services' principal. No topic is created before the first command. When hosted with other services, the SQL service starts no
-//! connection or thread before its first request.
+//! **Invariants.** A SQL command takes effect only on the catalog version against which it was
+//! planned and authorized. A transient query reads with its caller's credentials, and no faster
+//! than the client reads the response. Only persistent queries access users' topics as the
+//! services' principal. No topic is created before the first command. When hosted with other
+//! services, the SQL service starts no connection or thread before its first request.
 //!
-//! The SQL language is implemented in `headwater-sql`. Brokers are accessed only through the Kafka client.
+//! The SQL language is implemented in `headwater-sql`. Brokers are accessed only through the Kafka
+//! client.
 
 mod catalog;
 mod cleanup;
@@ -59,8 +62,8 @@ pub static SQL: Service = Service {
     settings: settings::ROWS,
     media_types: &["application/json", V1_JSON, "application/vnd.ksql+json", DELIMITED],
     error_response: failure::host_error_response,
-    // Also serve these paths without the service prefix, because ksqlDB clients and the streams group address a server only by host and
-    // port.
+    // Also serve these paths without the service prefix, because ksqlDB clients and the streams
+    // group address a server only by host and port.
     root_paths: &[
         "/ksql",
         "/query",
@@ -72,16 +75,19 @@ pub static SQL: Service = Service {
         "/healthcheck",
     ],
     ..Service::new("sql", "/sql", |context| {
-        // Exempt the HTTP requests from auditing, because each SQL statement in them is audited separately.
+        // Exempt the HTTP requests from auditing, because each SQL statement in them is audited
+        // separately.
         context.exempt_from_audit(|_, _| true);
         rest::router(Server::start(context, spawn_catalog_tasks))
     })
 };
 
 fn spawn_catalog_tasks(server: &Arc<Server>, log: &CatalogLog) {
-    server.context.spawn("queries", |stop| persistent::reconcile(Arc::clone(server), log.subscribe(), stop));
     server
         .context
-        .spawn("offsets", |stop| persistent::offsets::keep(Arc::clone(server), log.subscribe(), stop));
+        .spawn("queries", |stop| persistent::reconcile(Arc::clone(server), log.subscribe(), stop));
+    server.context.spawn("offsets", |stop| {
+        persistent::offsets::keep(Arc::clone(server), log.subscribe(), stop)
+    });
     server.context.spawn("cleanup", |stop| cleanup::run(Arc::clone(server), log.subscribe(), stop));
 }

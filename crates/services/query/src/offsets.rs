@@ -20,8 +20,10 @@ pub(crate) struct Range {
 pub(crate) async fn partitions(admin: &SharedAdmin, topic: &str) -> Result<Vec<TopicPartition>> {
     match admin.describe_topic(topic).await {
         Ok(described) => {
-            let partition =
-                |index| TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) };
+            let partition = |index| TopicPartition {
+                topic: topic.to_owned(),
+                partition: PartitionIndex(index),
+            };
             Ok((0..).take(described.partitions.len()).map(partition).collect())
         }
         Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => {
@@ -31,8 +33,8 @@ pub(crate) async fn partitions(admin: &SharedAdmin, topic: &str) -> Result<Vec<T
     }
 }
 
-/// Sends ListOffsets, and returns one offset per partition, ordered by partition index. The offset is -1 if a requested timestamp is
-/// after all records.
+/// Sends ListOffsets, and returns one offset per partition, ordered by partition index. The offset
+/// is -1 if a requested timestamp is after all records.
 pub(crate) async fn list(
     admin: &SharedAdmin,
     partitions: &[TopicPartition],
@@ -40,15 +42,18 @@ pub(crate) async fn list(
     isolation: IsolationLevel,
 ) -> Result<Vec<i64>> {
     let wanted: Vec<_> = partitions.iter().map(|partition| (partition.clone(), spec)).collect();
-    let mut listed = admin.run(async move |admin| admin.list_offsets(wanted, isolation).await).await?;
+    let mut listed =
+        admin.run(async move |admin| admin.list_offsets(wanted, isolation).await).await?;
     listed.sort_by_key(|(partition, _)| partition.partition);
     listed.into_iter().map(|(_, listed)| Ok(listed?.offset)).collect()
 }
 
-/// The offset range of each of the topic's partitions, from the log start offset to the last stable offset.
+/// The offset range of each of the topic's partitions, from the log start offset to the last stable
+/// offset.
 pub(crate) async fn ranges(admin: &SharedAdmin, topic: &str) -> Result<Vec<Range>> {
     let partitions = partitions(admin, topic).await?;
-    let starts = list(admin, &partitions, OffsetSpec::Earliest, IsolationLevel::ReadCommitted).await?;
+    let starts =
+        list(admin, &partitions, OffsetSpec::Earliest, IsolationLevel::ReadCommitted).await?;
     let ends = list(admin, &partitions, OffsetSpec::Latest, IsolationLevel::ReadCommitted).await?;
     let offsets = starts.into_iter().zip(ends);
     Ok(partitions
@@ -58,28 +63,37 @@ pub(crate) async fn ranges(admin: &SharedAdmin, topic: &str) -> Result<Vec<Range
         .collect())
 }
 
-/// Narrows one topic's offset ranges to the records on the leaders' local disks. Returns `None` if no range starts in remote storage, or
-/// if the offset lookup fails.
+/// Narrows one topic's offset ranges to the records on the leaders' local disks. Returns `None` if
+/// no range starts in remote storage, or if the offset lookup fails.
 pub(crate) async fn local_parts(admin: &SharedAdmin, ranges: &[Range]) -> Option<Vec<Range>> {
     let partitions: Vec<_> = ranges.iter().map(|range| range.partition.clone()).collect();
-    // If this lookup fails, treat all records as local: brokers before Kafka 3.5 reject it, and have no tiered storage.
-    let starts =
-        list(admin, &partitions, OffsetSpec::EarliestLocal, IsolationLevel::ReadCommitted).await.ok()?;
+    // If this lookup fails, treat all records as local: brokers before Kafka 3.5 reject it, and
+    // have no tiered storage.
+    let starts = list(admin, &partitions, OffsetSpec::EarliestLocal, IsolationLevel::ReadCommitted)
+        .await
+        .ok()?;
     let pairs = || ranges.iter().zip(&starts);
     pairs().any(|(range, start)| *start > range.start).then(|| {
         pairs()
-            .map(|(range, start)| Range { start: range.start.max(*start).min(range.end), ..range.clone() })
+            .map(|(range, start)| Range {
+                start: range.start.max(*start).min(range.end),
+                ..range.clone()
+            })
             .collect()
     })
 }
 
-/// The offset ranges of a stream's or table's committed records. For a table, excludes records that were in its topic before the query
-/// that writes it started.
+/// The offset ranges of a stream's or table's committed records. For a table, excludes records that
+/// were in its topic before the query that writes it started.
 pub(crate) async fn of_source(call: &Call, state: &State, source: &Source) -> Result<Vec<Range>> {
     let admin = call.caller.clients().admin()?;
     let mut ranges = match ranges(&admin, &source.topic).await {
-        // Treat a missing processing log topic as empty, because it is created only with its first entry.
-        Err(failure) if failure.code == BAD_STATEMENT && source.topic == call.server.processing_log.topic => {
+        // Treat a missing processing log topic as empty, because it is created only with its first
+        // entry.
+        Err(failure)
+            if failure.code == BAD_STATEMENT
+                && source.topic == call.server.processing_log.topic =>
+        {
             Vec::new()
         }
         ranges => ranges?,
@@ -99,8 +113,8 @@ pub(crate) async fn of_source(call: &Call, state: &State, source: &Source) -> Re
     Ok(ranges)
 }
 
-/// Narrows the offset ranges to those that can match a query's `bounds`. An upper time bound does not shorten a range, because record
-/// timestamps can be in any order.
+/// Narrows the offset ranges to those that can match a query's `bounds`. An upper time bound does
+/// not shorten a range, because record timestamps can be in any order.
 pub(crate) async fn narrowed(
     admin: &SharedAdmin,
     mut ranges: Vec<Range>,

@@ -1,21 +1,21 @@
-//! Tracks the owners of SQL streams, tables and types. Ownership is derived from the catalog's records, each of which names the user who
-//! made the change.
+//! Tracks the owners of SQL streams, tables and types. Ownership is derived from the catalog's
+//! records, each of which names the user who made the change.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_sql::{Change, Command};
 
-/// The authorization data of a stream or table: its owner, the topics that it reads, and the topics that it may hide from SQL queries by
-/// having the same name.
+/// The authorization data of a stream or table: its owner, the topics that it reads, and the topics
+/// that it may hide from SQL queries by having the same name.
 #[derive(Clone, Default)]
 pub(crate) struct Ownership {
     /// The user who created the stream or table. A replacement keeps the owner.
     pub user: String,
-    /// In SQL, a stream or table hides a topic of the same name. These are the topics that this one is allowed to hide; `None` allows
-    /// any.
+    /// In SQL, a stream or table hides a topic of the same name. These are the topics that this one
+    /// is allowed to hide; `None` allows any.
     pub may_hide: Option<Vec<String>>,
-    /// The topics read by the statements that created or replaced this stream or table. Like the statement, they are kept after its query
-    /// is terminated.
+    /// The topics read by the statements that created or replaced this stream or table. Like the
+    /// statement, they are kept after its query is terminated.
     pub read_topics: BTreeSet<String>,
 }
 

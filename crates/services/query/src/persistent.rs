@@ -1,5 +1,5 @@
-//! Runs the persistent queries in the SQL catalog. Every server runs an instance of each query, and the query's streams group distributes
-//! the partitions among them.
+//! Runs the persistent queries in the SQL catalog. Every server runs an instance of each query, and
+//! the query's streams group distributes the partitions among them.
 
 mod creation;
 mod launch;
@@ -23,15 +23,17 @@ pub(crate) use creation::{complete, guarantee, longer_topic_retention_ms};
 use launch::{QueryError, start};
 pub(crate) use offsets::commit_start_offsets;
 
-/// The minimum and maximum delay before a failed query is restarted. The delay doubles with each retry.
-const BACKOFF: std::ops::RangeInclusive<Duration> = Duration::from_secs(1)..=Duration::from_secs(60);
+/// The minimum and maximum delay before a failed query is restarted. The delay doubles with each
+/// retry.
+const BACKOFF: std::ops::RangeInclusive<Duration> =
+    Duration::from_secs(1)..=Duration::from_secs(60);
 
 struct Supervised {
     query: PersistentQuery,
     stop: CancellationToken,
     task: JoinHandle<()>,
-    /// The query's restart count ([`Origin::restarts`](crate::catalog::Origin::restarts)) as last seen in the catalog. A different count
-    /// means that the query was resumed.
+    /// The query's restart count ([`Origin::restarts`](crate::catalog::Origin::restarts)) as last
+    /// seen in the catalog. A different count means that the query was resumed.
     restarts: u64,
 }
 
@@ -48,17 +50,20 @@ pub(crate) async fn reconcile(
         let active = state.catalog.queries().filter(|query| !query.paused && !stop.is_cancelled());
         let wanted: BTreeMap<String, &PersistentQuery> =
             active.map(|query| (state.application(&query.id), query)).collect();
-        let restarts =
-            |query: &PersistentQuery| state.origins.get(&query.id).map_or(0, |origin| origin.restarts);
+        let restarts = |query: &PersistentQuery| {
+            state.origins.get(&query.id).map_or(0, |origin| origin.restarts)
+        };
         let is_outdated = |name: &String, it: &mut Supervised| {
-            let is_resumed = std::mem::replace(&mut it.restarts, restarts(&it.query)) != it.restarts;
+            let is_resumed =
+                std::mem::replace(&mut it.restarts, restarts(&it.query)) != it.restarts;
             wanted.get(name) != Some(&&it.query)
                 || is_resumed && server.persistent.get(name).is_some_and(|it| it.error.is_some())
         };
         let outdated: Vec<_> = supervised.extract_if(.., is_outdated).collect();
         outdated.iter().for_each(|(_, it)| it.stop.cancel());
         for (application, it) in outdated {
-            // Ignore a panic of the query's task: it was already logged, and the Streams instance was dropped with the task.
+            // Ignore a panic of the query's task: it was already logged, and the Streams instance
+            // was dropped with the task.
             let _ = it.task.await;
             server.persistent.remove(&application);
         }
@@ -69,8 +74,12 @@ pub(crate) async fn reconcile(
             supervised.entry(application.clone()).or_insert_with(|| {
                 server.persistent.update(&application, |_| {});
                 let stop = stop.child_token();
-                let task =
-                    tokio::spawn(supervise(Arc::clone(&server), application, query.clone(), stop.clone()));
+                let task = tokio::spawn(supervise(
+                    Arc::clone(&server),
+                    application,
+                    query.clone(),
+                    stop.clone(),
+                ));
                 Supervised { query: query.clone(), stop, task, restarts: restarts(query) }
             });
         }
@@ -87,7 +96,8 @@ async fn supervise(
     stop: CancellationToken,
 ) {
     stop.run_until_cancelled(session_timeout::shorten(&server, &application)).await;
-    let mut delays = Delays::new(*BACKOFF.start(), *BACKOFF.end()).with_jitter(crate::engine::random());
+    let mut delays =
+        Delays::new(*BACKOFF.start(), *BACKOFF.end()).with_jitter(crate::engine::random());
     loop {
         let began = Instant::now();
         let Err(error) = run(&server, &application, &query, &stop).await else { return };
@@ -124,14 +134,18 @@ async fn run(
     };
     let (running, table) = started?;
     let running = Arc::new(running);
-    server.persistent.update(application, |it| (it.running, it.table) = (Some(Arc::clone(&running)), table));
+    server
+        .persistent
+        .update(application, |it| (it.running, it.table) = (Some(Arc::clone(&running)), table));
     let until_failed = async {
         running.until_running().await?;
         server.persistent.update(application, |it| it.error = None);
         running.until_stopped().await
     };
     if let Some(outcome) = stop.run_until_cancelled(until_failed).await {
-        return Err(outcome.err().map_or_else(|| QueryError::temporary("it has stopped"), QueryError::from));
+        return Err(outcome
+            .err()
+            .map_or_else(|| QueryError::temporary("it has stopped"), QueryError::from));
     }
     if let Err(error) = running.close().await {
         tracing::warn!(query = query.id, %error, "a persistent query did not stop cleanly");

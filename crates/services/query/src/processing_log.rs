@@ -1,6 +1,8 @@
-//! The processing log: a topic with a JSON record for each record that a query could not process, in ksqlDB's layout.
+//! The processing log: a topic with a JSON record for each record that a query could not process,
+//! in ksqlDB's layout.
 //!
-//! Queries never block on the processing log. When its queue is full, new entries are dropped and counted.
+//! Queries never block on the processing log. When its queue is full, new entries are dropped and
+//! counted.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -24,7 +26,8 @@ const MAX_MESSAGE_CHARS: usize = 1_000;
 pub(crate) struct ProcessingLog {
     context: Context,
     pub topic: String,
-    /// The topics that persistent queries derive from the processing log, directly or through other queries.
+    /// The topics that persistent queries derive from the processing log, directly or through other
+    /// queries.
     derived_topics: Mutex<BTreeSet<String>>,
     queue: OnceLock<mpsc::Sender<String>>,
     errors: AtomicU64,
@@ -33,7 +36,10 @@ pub(crate) struct ProcessingLog {
 
 impl ProcessingLog {
     pub(crate) fn new(context: &Context, service_id: &str) -> ProcessingLog {
-        let named = context.settings().text("logging.processing.topic.name").filter(|name| !name.is_empty());
+        let named = context
+            .settings()
+            .text("logging.processing.topic.name")
+            .filter(|name| !name.is_empty());
         ProcessingLog {
             context: context.clone(),
             topic: named.map_or_else(|| format!("{service_id}ksql_processing_log"), str::to_owned),
@@ -48,8 +54,9 @@ impl ProcessingLog {
         let mut derived = BTreeSet::new();
         let mut pending = vec![self.topic.as_str()];
         while let Some(topic) = pending.pop() {
-            for query in
-                catalog.queries().filter(|it| it.plan.sources().iter().any(|source| source.topic == topic))
+            for query in catalog
+                .queries()
+                .filter(|it| it.plan.sources().iter().any(|source| source.topic == topic))
             {
                 let sink = query.plan.sink.iter().map(|sink| sink.topic.as_str());
                 let outputs = sink.chain(dead_letter_topic(&query.properties));
@@ -59,7 +66,8 @@ impl ProcessingLog {
         *lock(&self.derived_topics) = derived;
     }
 
-    /// Whether `topic` is the processing log topic or is derived from it, so that a log entry can cause a record there.
+    /// Whether `topic` is the processing log topic or is derived from it, so that a log entry can
+    /// cause a record there.
     pub(crate) fn reaches(&self, topic: &str) -> bool {
         topic == self.topic || lock(&self.derived_topics).contains(topic)
     }
@@ -111,8 +119,13 @@ fn entry(query_id: &str, error: &ProcessingError) -> String {
     let message: String = error.message.chars().take(MAX_MESSAGE_CHARS).collect();
     let time_ms = jiff::Timestamp::now().as_millisecond();
     let details = json!({"type": code, field: {"errorMessage": message, "topic": error.topic}});
-    json!({"logger": format!("processing.{query_id}"), "level": "ERROR", "time": time_ms, "message": details})
-        .to_string()
+    json!({
+        "logger": format!("processing.{query_id}"),
+        "level": "ERROR",
+        "time": time_ms,
+        "message": details
+    })
+    .to_string()
 }
 
 pub(crate) async fn create_topic(admin: &SharedAdmin, topic: &str) -> headwater_client::Result<()> {
@@ -146,7 +159,11 @@ async fn produce(
                 if let Some(delivery) = last { delivery.await.map(drop) } else { Ok(()) }
             };
             if let Err(error) = written.await {
-                tracing::warn!(topic, error = format!("{error:#}"), "cannot write the processing log");
+                tracing::warn!(
+                    topic,
+                    error = format!("{error:#}"),
+                    "cannot write the processing log"
+                );
                 (entries, exists) = (Vec::new(), false);
             }
         }

@@ -1,5 +1,6 @@
-//! The query properties that a user can change with SET or in a request. All other Streams and Kafka client settings are excluded,
-//! because persistent queries run with the service's own principal.
+//! The query properties that a user can change with SET or in a request. All other Streams and
+//! Kafka client settings are excluded, because persistent queries run with the service's own
+//! principal.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +16,8 @@ pub(crate) type Properties = BTreeMap<String, String>;
 pub(crate) const STREAMS: &str = "ksql.streams.";
 pub(crate) const ERROR_POLICY: &str = "ksql.errors.policy";
 pub(crate) const OFFSET_RESET: &str = "ksql.streams.auto.offset.reset";
-/// ksqlDB's flags for features that are always enabled here. They are accepted because existing scripts set them.
+/// ksqlDB's flags for features that are always enabled here. They are accepted because existing
+/// scripts set them.
 const WITHOUT_EFFECT: &[&str] = &[
     "ksql.query.pull.table.scan.enabled",
     "ksql.query.pull.stream.enabled",
@@ -24,7 +26,8 @@ const WITHOUT_EFFECT: &[&str] = &[
     "ksql.suppress.enabled",
 ];
 
-/// The name prefixes of ksqlDB tuning properties that are safe to ignore. Setting one only causes a warning.
+/// The name prefixes of ksqlDB tuning properties that are safe to ignore. Setting one only causes a
+/// warning.
 const IGNORED: &[&str] = &[
     "ksql.query.pull.",
     "ksql.query.push.v2.",
@@ -44,28 +47,39 @@ const IGNORED: &[&str] = &[
 
 pub(crate) fn is_ignored(name: &str) -> bool {
     let lower = name.trim().to_lowercase();
-    let bare =
-        lower.trim_start_matches(STREAMS).trim_start_matches("consumer.").trim_start_matches("producer.");
+    let bare = lower
+        .trim_start_matches(STREAMS)
+        .trim_start_matches("consumer.")
+        .trim_start_matches("producer.");
     IGNORED.iter().any(|prefix| bare.starts_with(prefix)) && !WITHOUT_EFFECT.contains(&bare)
 }
 
 fn settable() -> impl Iterator<Item = &'static Definition> {
     let is_settable = |name: &str| {
-        ["streams.", "output.", "persistence.", "errors.", "source."].iter().any(|it| name.starts_with(it))
+        ["streams.", "output.", "persistence.", "errors.", "source."]
+            .iter()
+            .any(|it| name.starts_with(it))
     };
     ROWS.iter().filter(move |row| is_settable(row.name))
 }
 
-/// Looks up the definition of a SQL session property. Returns `None` for a property that is accepted but ignored, and an error for one
-/// that cannot be set.
+/// Looks up the definition of a SQL session property. Returns `None` for a property that is
+/// accepted but ignored, and an error for one that cannot be set.
 fn find(name: &str) -> Result<Option<&'static Definition>> {
-    let lower = name.trim().to_lowercase().replace("cache.max.bytes.buffering", "statestore.cache.max.bytes");
-    let full = lower.strip_prefix("ksql.").map_or_else(|| format!("streams.{lower}"), str::to_owned);
-    let is_named = |row: &&Definition| row.name == full || row.name.replace("producer.", "") == full;
+    let lower = name
+        .trim()
+        .to_lowercase()
+        .replace("cache.max.bytes.buffering", "statestore.cache.max.bytes");
+    let full =
+        lower.strip_prefix("ksql.").map_or_else(|| format!("streams.{lower}"), str::to_owned);
+    let is_named =
+        |row: &&Definition| row.name == full || row.name.replace("producer.", "") == full;
     match settable().find(is_named) {
-        None if !WITHOUT_EFFECT.contains(&lower.as_str()) && !is_ignored(name) => Err(Failure::statement(
-            format!("The property '{name}' cannot be set. SHOW PROPERTIES lists those that can."),
-        )),
+        None if !WITHOUT_EFFECT.contains(&lower.as_str()) && !is_ignored(name) => {
+            Err(Failure::statement(format!(
+                "The property '{name}' cannot be set. SHOW PROPERTIES lists those that can."
+            )))
+        }
         row => Ok(row),
     }
 }
@@ -99,13 +113,15 @@ pub(crate) fn all(
             .get(&name)
             .cloned()
             .or_else(|| Some(settings.value(row.name).to_string()).filter(|it| !it.is_empty()));
-        let value = if name.starts_with(STREAMS) { value.map(|it| it.to_lowercase()) } else { value };
+        let value =
+            if name.starts_with(STREAMS) { value.map(|it| it.to_lowercase()) } else { value };
         (name, value)
     })
 }
 
-/// The properties to store with a new persistent query. Server-level Streams settings and the error policy are omitted unless the session
-/// overrides them, so that changing them on the server affects existing queries.
+/// The properties to store with a new persistent query. Server-level Streams settings and the error
+/// policy are omitted unless the session overrides them, so that changing them on the server
+/// affects existing queries.
 pub(crate) fn stored(settings: &Settings, session: &Properties) -> Properties {
     let mut properties = effective(settings, session);
     let follows_server = |name: &str| name.starts_with(STREAMS) || name == ERROR_POLICY;
@@ -113,7 +129,8 @@ pub(crate) fn stored(settings: &Settings, session: &Properties) -> Properties {
     properties
 }
 
-/// Combines the server's settings with the overrides, and returns the SQL properties that then have a value.
+/// Combines the server's settings with the overrides, and returns the SQL properties that then have
+/// a value.
 pub(crate) fn effective(settings: &Settings, overrides: &Properties) -> Properties {
     all(settings, overrides).filter_map(|(name, value)| Some((name, value?))).collect()
 }
@@ -135,7 +152,10 @@ mod tests {
         ] {
             set(&mut properties, name, value).expect(name);
         }
-        assert_eq!(properties.values().collect::<Vec<_>>(), ["earliest", "exactly_once_v2", "lz4", "0"]);
+        assert_eq!(
+            properties.values().collect::<Vec<_>>(),
+            ["earliest", "exactly_once_v2", "lz4", "0"]
+        );
         for (name, value) in [
             ("bootstrap.servers", "a:1"),
             ("ksql.service.id", "a"),

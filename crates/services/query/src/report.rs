@@ -46,12 +46,20 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
     for (application, query) in &queries {
         report.problems.extend(skipped_records(server, application, query).await?);
     }
-    // Discover the SQL servers from the group of one running query, because every server is a member of it.
+    // Discover the SQL servers from the group of one running query, because every server is a
+    // member of it.
     let groups = Vec::from_iter(
-        report.jobs.iter().find(|job| job.state == JobState::Running).and_then(|job| job.group.clone()),
+        report
+            .jobs
+            .iter()
+            .find(|job| job.state == JobState::Running)
+            .and_then(|job| job.group.clone()),
     );
-    for (_, group) in admin.run(async move |admin| admin.describe_streams_groups(&groups).await).await? {
-        let endpoints = group.into_iter().flat_map(|it| it.members).filter_map(|it| it.user_endpoint);
+    for (_, group) in
+        admin.run(async move |admin| admin.describe_streams_groups(&groups).await).await?
+    {
+        let endpoints =
+            group.into_iter().flat_map(|it| it.members).filter_map(|it| it.user_endpoint);
         report.instances.extend(endpoints.map(|it| {
             match it.host.contains(':') && !it.host.starts_with('[') {
                 true => format!("[{}]:{}", it.host, it.port),
@@ -62,15 +70,21 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
     Ok(())
 }
 
-/// The name under which a persistent query is reported: that of the stream or table that it creates. An INSERT INTO query uses its query
-/// id, because several can write to one stream.
+/// The name under which a persistent query is reported: that of the stream or table that it
+/// creates. An INSERT INTO query uses its query id, because several can write to one stream.
 fn subject(query: &PersistentQuery) -> Subject {
     let defines_sink = query.id.starts_with("CSAS_") || query.id.starts_with("CTAS_");
-    SubjectKind::Query
-        .named(query.plan.sink.as_ref().filter(|_| defines_sink).map_or(&query.id, |sink| &sink.name))
+    SubjectKind::Query.named(
+        query.plan.sink.as_ref().filter(|_| defines_sink).map_or(&query.id, |sink| &sink.name),
+    )
 }
 
-fn add_query(server: &Server, application: &str, query: &PersistentQuery, report: &mut ServiceReport) {
+fn add_query(
+    server: &Server,
+    application: &str,
+    query: &PersistentQuery,
+    report: &mut ServiceReport,
+) {
     let subject = subject(query);
     let instance = server.persistent.get(application).unwrap_or_default();
     let state = match instance.error {
@@ -96,18 +110,22 @@ fn add_query(server: &Server, application: &str, query: &PersistentQuery, report
     });
 }
 
-/// Reports a query that has recently skipped records. The reasons can quote record data, so they appear only in the processing log, which
-/// has its own ACLs.
+/// Reports a query that has recently skipped records. The reasons can quote record data, so they
+/// appear only in the processing log, which has its own ACLs.
 async fn skipped_records(
     server: &Server,
     application: &str,
     query: &PersistentQuery,
 ) -> Result<Option<Problem>> {
-    let offsets = server.context.clients().admin()?.last_committed_offsets(&server.name(application)).await?;
+    let offsets =
+        server.context.clients().admin()?.last_committed_offsets(&server.name(application)).await?;
     let count = headwater_streams::unusable_records(offsets.iter().map(|(_, offset)| offset));
     Ok(server.persistent.observe_skipped(application, count).then(|| {
         let detail = format!("The topic {} has the reasons.", server.processing_log.topic);
         Problem::of_skipped_records(ProblemKind::QuerySkipsRecords, &subject(query), count, &detail)
-            .at(server.persistent.get(application).and_then(|instance| instance.bad_records.skipped))
+            .at(server
+                .persistent
+                .get(application)
+                .and_then(|instance| instance.bad_records.skipped))
     }))
 }

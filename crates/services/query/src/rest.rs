@@ -1,4 +1,5 @@
-//! The SQL service's REST endpoints. The ksqlDB-compatible ones use ksqlDB's JSON formats; `headwater_platform::sql` defines the others.
+//! The SQL service's REST endpoints. The ksqlDB-compatible ones use ksqlDB's JSON formats;
+//! `headwater_platform::sql` defines the others.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,8 +18,8 @@ use serde_json::value::RawValue;
 use crate::api::{ScriptEvent, SessionState, Statements};
 use crate::failure::{Failure, Result};
 use crate::ksql::{
-    CloseQuery, CommandStatus, CommandStatuses, DELIMITED, Health, HealthCheck, HealthDetails, InfoResponse,
-    InsertArguments, SUCCESS, ServerInfo, V1_JSON,
+    CloseQuery, CommandStatus, CommandStatuses, DELIMITED, Health, HealthCheck, HealthDetails,
+    InfoResponse, InsertArguments, SUCCESS, ServerInfo, V1_JSON,
 };
 use crate::server::{Call, Server};
 use crate::statements::{Accepted, Executed, Session, execute, insert, inspect, present};
@@ -53,12 +54,14 @@ fn malformed(error: impl std::fmt::Display) -> Failure {
     Failure::http(StatusCode::BAD_REQUEST, format!("The request's JSON is invalid: {error}"))
 }
 
-/// Parses a JSON body. axum's extractor is not used, because clients also send bodies without a content type.
+/// Parses a JSON body. axum's extractor is not used, because clients also send bodies without a
+/// content type.
 fn read<T: DeserializeOwned>(body: &[u8]) -> Result<T> {
     serde_json::from_slice(body).map_err(malformed)
 }
 
-/// Parses a request with statements. Every endpoint accepts both `sql` and `ksql`; `field` is the name that it documents.
+/// Parses a request with statements. Every endpoint accepts both `sql` and `ksql`; `field` is the
+/// name that it documents.
 fn read_statements(body: &[u8], field: &str) -> Result<(String, Session)> {
     let request: Statements = serde_json::from_slice(body).map_err(|error| {
         // `serde_json` has no error code for a missing field.
@@ -67,11 +70,13 @@ fn read_statements(body: &[u8], field: &str) -> Result<(String, Session)> {
             None => malformed(error),
         }
     })?;
-    let properties = request.properties.into_iter().chain(request.streams_properties).flatten().collect();
+    let properties =
+        request.properties.into_iter().chain(request.streams_properties).flatten().collect();
     Ok((request.sql, Session::new(properties, request.session_variables.unwrap_or_default())?))
 }
 
-/// Splits a SQL script into statements. Returns each with the number of script lines that precede it.
+/// Splits a SQL script into statements. Returns each with the number of script lines that precede
+/// it.
 fn numbered(script: &str) -> Vec<(&str, usize)> {
     let (mut counted, mut lines) = (0, 0);
     let number = |statement: &str| {
@@ -110,10 +115,14 @@ async fn healthcheck(State(server): State<Arc<Server>>) -> Response {
     );
     let (kafka, catalog) = (matches!(kafka, Ok(Ok(_))), matches!(catalog, Ok(Ok(_))));
     let check = |is_healthy| HealthCheck { is_healthy };
-    let details =
-        HealthDetails { command_runner: check(catalog), kafka: check(kafka), metastore: check(catalog) };
+    let details = HealthDetails {
+        command_runner: check(catalog),
+        kafka: check(kafka),
+        metastore: check(catalog),
+    };
     let status = if kafka && catalog { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
-    (status, Json(Health { details, is_healthy: kafka && catalog, server_state: "READY" })).into_response()
+    (status, Json(Health { details, is_healthy: kafka && catalog, server_state: "READY" }))
+        .into_response()
 }
 
 async fn ksql(call: Call, body: Bytes) -> Result<Response> {
@@ -130,8 +139,13 @@ async fn ksql(call: Call, body: Bytes) -> Result<Response> {
 }
 
 async fn query(call: Call, headers: HeaderMap, body: Bytes) -> Result<Response> {
-    respond_with_rows(call, Layout::Objects { is_delimited: accepts(&headers, DELIMITED) }, &body, "ksql")
-        .await
+    respond_with_rows(
+        call,
+        Layout::Objects { is_delimited: accepts(&headers, DELIMITED) },
+        &body,
+        "ksql",
+    )
+    .await
 }
 
 async fn query_stream(call: Call, headers: HeaderMap, body: Bytes) -> Result<Response> {
@@ -142,7 +156,12 @@ async fn query_stream(call: Call, headers: HeaderMap, body: Bytes) -> Result<Res
     respond_with_rows(call, layout, &body, "sql").await
 }
 
-async fn respond_with_rows(call: Call, layout: Layout, body: &[u8], field: &str) -> Result<Response> {
+async fn respond_with_rows(
+    call: Call,
+    layout: Layout,
+    body: &[u8],
+    field: &str,
+) -> Result<Response> {
     let (script, mut session) = read_statements(body, field)?;
     let [(text, lines_before)] = numbered(&script)[..] else {
         return Err(Failure::statement("This resource takes exactly one statement."));
@@ -210,7 +229,10 @@ async fn close_query(call: Call, body: Bytes) -> Result<()> {
         from_object(&read(&body)?).ok_or_else(|| malformed("queryId is missing"))?;
     match call.server.transient.cancel(&call, &id).await? {
         true => Ok(()),
-        false => Err(Failure::http(StatusCode::BAD_REQUEST, format!("No query {id} runs on this server."))),
+        false => Err(Failure::http(
+            StatusCode::BAD_REQUEST,
+            format!("No query {id} runs on this server."),
+        )),
     }
 }
 
@@ -231,17 +253,20 @@ async fn inserts_stream(call: Call, headers: HeaderMap, body: Bytes) -> Result<R
     })
 }
 
-/// Lists the status of all SQL commands. It is always SUCCESS, because a command is stored only if it succeeds, and before its response
-/// is sent.
+/// Lists the status of all SQL commands. It is always SUCCESS, because a command is stored only if
+/// it succeeds, and before its response is sent.
 async fn statuses(call: Call) -> Result<Json<CommandStatuses>> {
-    let command_statuses = call.state().await?.messages.keys().map(|id| (id.clone(), SUCCESS)).collect();
+    let command_statuses =
+        call.state().await?.messages.keys().map(|id| (id.clone(), SUCCESS)).collect();
     Ok(Json(CommandStatuses { command_statuses }))
 }
 
 async fn status(call: Call, Path(id): Path<String>) -> Result<Json<CommandStatus>> {
     let state = call.state().await?;
-    let found = state.messages.iter().find(|(known, _)| known.replace('`', "") == id.replace('`', ""));
-    let (_, message) =
-        found.ok_or_else(|| Failure::http(StatusCode::NOT_FOUND, format!("There is no command {id}.")))?;
+    let found =
+        state.messages.iter().find(|(known, _)| known.replace('`', "") == id.replace('`', ""));
+    let (_, message) = found.ok_or_else(|| {
+        Failure::http(StatusCode::NOT_FOUND, format!("There is no command {id}."))
+    })?;
     Ok(Json(CommandStatus { message: message.clone(), query_id: None, status: SUCCESS }))
 }

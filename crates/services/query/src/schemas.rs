@@ -14,7 +14,8 @@ use tokio::runtime::Handle;
 use crate::mutex::lock;
 
 const MAX_SCHEMAS: usize = 1_000;
-/// How long the caller that starts a background schema lookup waits for the result. Later callers do not wait for a lookup in progress.
+/// How long the caller that starts a background schema lookup waits for the result. Later callers
+/// do not wait for a lookup in progress.
 const BACKGROUND_WAIT: Duration = Duration::from_millis(50);
 
 /// A registry subject and a schema id.
@@ -44,8 +45,8 @@ fn insert_bounded<T>(map: &Mutex<HashMap<Key, T>>, key: Key, value: T) {
 }
 
 impl Schemas {
-    /// Returns a compiled schema from the cache or the registry. With `background`, a slow lookup returns an error but continues, and a
-    /// later call gets its result.
+    /// Returns a compiled schema from the cache or the registry. With `background`, a slow lookup
+    /// returns an error but continues, and a later call gets its result.
     pub(crate) fn get(
         &self,
         registry: &RegistryClient,
@@ -65,7 +66,8 @@ impl Schemas {
         };
         let failure = response.as_ref().err().filter(|error| !error.is_bad_data());
         let was_failing = self.is_failing.swap(failure.is_some(), Ordering::Relaxed);
-        // Log only failed background lookups, because the error of a blocking lookup is returned to the query's caller.
+        // Log only failed background lookups, because the error of a blocking lookup is returned to
+        // the query's caller.
         if let Some(error) = failure.filter(|_| background.is_some() && !was_failing) {
             tracing::warn!(subject, %id, %error, "cannot look up a schema; retrying");
         }

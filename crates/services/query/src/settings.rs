@@ -1,4 +1,5 @@
-//! The SQL service's settings. A setting that also exists in ksqlDB has the same name, without the prefix `ksql.`.
+//! The SQL service's settings. A setting that also exists in ksqlDB has the same name, without the
+//! prefix `ksql.`.
 
 use headwater_host::definition::{Check, Definition, NULL, int, is, long, password, short, text};
 

@@ -14,9 +14,11 @@ pub(crate) struct TemporaryFile {
 }
 
 impl TemporaryFile {
-    /// Creates a spill file and unlinks it immediately, so that its space is freed even if the process is killed.
+    /// Creates a spill file and unlinks it immediately, so that its space is freed even if the
+    /// process is killed.
     pub(crate) fn create(path: &Path, max_bytes: usize) -> io::Result<TemporaryFile> {
-        let file = File::options().read(true).write(true).create_new(true).mode(0o600).open(path)?;
+        let file =
+            File::options().read(true).write(true).create_new(true).mode(0o600).open(path)?;
         std::fs::remove_file(path)?;
         Ok(TemporaryFile { file, length: 0, max_bytes })
     }
@@ -26,8 +28,10 @@ impl SpillFile for TemporaryFile {
     fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.length += bytes.len();
         if self.length > self.max_bytes {
-            let message =
-                format!("it needs more than {} bytes (headwater.sql.query.max.spill.bytes).", self.max_bytes);
+            let message = format!(
+                "it needs more than {} bytes (headwater.sql.query.max.spill.bytes).",
+                self.max_bytes
+            );
             return Err(io::Error::new(io::ErrorKind::QuotaExceeded, message));
         }
         self.file.write_all(bytes)

@@ -1,4 +1,5 @@
-//! Decides whether a query skips or fails on a record that it cannot process, and collects a statement's warnings.
+//! Decides whether a query skips or fails on a record that it cannot process, and collects a
+//! statement's warnings.
 
 use std::ops::ControlFlow;
 

@@ -1,5 +1,5 @@
-//! Filters and edits records during a redrive. A key or value that uses a registered schema is first converted to JSON, and is serialized
-//! again after an edit.
+//! Filters and edits records during a redrive. A key or value that uses a registered schema is
+//! first converted to JSON, and is serialized again after an edit.
 
 use headwater_client::shared::ConsumerRecord;
 use headwater_client::{Error, ErrorKind};
@@ -21,32 +21,40 @@ fn bytes_of(record: &ConsumerRecord, part: Part) -> Option<&[u8]> {
     if part == Part::Key { record.key.as_deref() } else { record.value.as_deref() }
 }
 
-/// Decodes a key or value with its schema; `None` without a registry, and for bytes that name no schema or do not fit it.
+/// Decodes a key or value with its schema; `None` without a registry, and for bytes that name no
+/// schema or do not fit it.
 async fn decode(
     options: &Options,
     letter: &Letter<'_>,
     record: &ConsumerRecord,
     part: Part,
 ) -> Result<Option<Decoded>, Error> {
-    let (Some(registry), Some(bytes)) = (&options.registry, bytes_of(record, part)) else { return Ok(None) };
+    let (Some(registry), Some(bytes)) = (&options.registry, bytes_of(record, part)) else {
+        return Ok(None);
+    };
     let Ok(frame) = Frame::read(id_header(part, &record.headers), bytes) else { return Ok(None) };
     let topic = letter.topic.or(options.to.as_deref()).unwrap_or(&letter.record.topic);
     let schema = match registry.schema_in(&topic_subject(topic, part), frame.id).await {
         Ok(schema) => schema,
         Err(error) if error.is_bad_data() => return Ok(None),
-        Err(error) => return Err(Error::new(ErrorKind::Disconnected, format!("Schema Registry: {error}"))),
+        Err(error) => {
+            return Err(Error::new(ErrorKind::Disconnected, format!("Schema Registry: {error}")));
+        }
     };
-    let Some((codec, payload)) = schema.codec().ok().and_then(|codec| codec.open(&frame).ok()) else {
+    let Some((codec, payload)) = schema.codec().ok().and_then(|codec| codec.open(&frame).ok())
+    else {
         return Ok(None);
     };
-    // Name the JSON members as the Protobuf schema declares its fields, which is how the console's filters name them.
-    let codec = codec.with_options(JsonOptions { protobuf_declared_names: true, ..JsonOptions::default() });
+    // Name the JSON members as the Protobuf schema declares its fields, which is how the console's
+    // filters name them.
+    let codec =
+        codec.with_options(JsonOptions { protobuf_declared_names: true, ..JsonOptions::default() });
     let (mut json, prefix) = (String::new(), bytes[..bytes.len() - payload.len()].to_vec());
     Ok(codec.to_json(payload, &mut json).is_ok().then_some(Decoded { json, codec, prefix }))
 }
 
-/// Returns `NotSent` unless a dead letter matches all redrive filters. The filters see the key and value of `record`, and the headers and
-/// metadata of the dead letter.
+/// Returns `NotSent` unless a dead letter matches all redrive filters. The filters see the key and
+/// value of `record`, and the headers and metadata of the dead letter.
 pub(crate) async fn filter(
     options: &Options,
     letter: &Letter<'_>,
@@ -58,7 +66,8 @@ pub(crate) async fn filter(
     let reads_key = options.filters.iter().any(Filter::reads_key);
     let reads_value = options.filters.iter().any(Filter::reads_value);
     let key = if reads_key { decode(options, letter, record, Part::Key).await? } else { None };
-    let value = if reads_value { decode(options, letter, record, Part::Value).await? } else { None };
+    let value =
+        if reads_value { decode(options, letter, record, Part::Value).await? } else { None };
     let letter = letter.record;
     let raw = |part| bytes_of(record, part).map_or(Data::Null, Data::Raw);
     let headers: Vec<_> =
@@ -82,7 +91,8 @@ pub(crate) async fn filter(
     })
 }
 
-/// Applies the redrive's edits to a record's key, value and headers. If the value has changed, returns its old and new form.
+/// Applies the redrive's edits to a record's key, value and headers. If the value has changed,
+/// returns its old and new form.
 pub(crate) async fn edit(
     options: &Options,
     letter: &Letter<'_>,
@@ -122,11 +132,12 @@ async fn edit_part(
     let after = match (decoded, after) {
         (Some(Decoded { codec, prefix: mut bytes, .. }), Some(json)) => {
             let json = String::from_utf8_lossy(&json);
-            let encoded =
-                match bytes_of(record, part).filter(|_| !edits.iter().any(|edit| edit.replaces_all())) {
-                    Some(original) => codec.edit(&original[bytes.len()..], &json, &mut bytes),
-                    None => codec.from_json(&json, &mut bytes),
-                };
+            let encoded = match bytes_of(record, part)
+                .filter(|_| !edits.iter().any(|edit| edit.replaces_all()))
+            {
+                Some(original) => codec.edit(&original[bytes.len()..], &json, &mut bytes),
+                None => codec.from_json(&json, &mut bytes),
+            };
             encoded.map_err(|error| cannot(&error))?;
             Some(bytes)
         }

@@ -1,5 +1,5 @@
-//! Edits that are applied to a dead letter's record before it is resent. JSON keeps the order of its members and the digits of its
-//! numbers.
+//! Edits that are applied to a dead letter's record before it is resent. JSON keeps the order of
+//! its members and the digits of its numbers.
 
 use std::fmt;
 
@@ -10,7 +10,8 @@ use serde_json::value::RawValue;
 /// Limits the depth of a field path, because edits are applied recursively.
 const MAX_PATH_DEPTH: usize = 32;
 
-/// One edit of a record. Paths are written as in filters: `key`, `value`, `value.lines.0.count`, `headers.source`.
+/// One edit of a record. Paths are written as in filters: `key`, `value`, `value.lines.0.count`,
+/// `headers.source`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Edit(Change);
 
@@ -43,8 +44,8 @@ pub enum EditError {
 }
 
 impl Edit {
-    /// Parses an edit of the form `PATH=TEXT`, such as `value.count=5`. If the path names a field and the text is not valid JSON, the
-    /// text is used as a string.
+    /// Parses an edit of the form `PATH=TEXT`, such as `value.count=5`. If the path names a field
+    /// and the text is not valid JSON, the text is used as a string.
     pub fn set(assignment: &str) -> Result<Self, EditError> {
         let (path, text) = assignment.split_once('=').ok_or(EditError::NoAssignment)?;
         Self::at(path, Some(text))
@@ -64,8 +65,10 @@ impl Edit {
     }
 
     fn at(path: &str, text: Option<&str>) -> Result<Self, EditError> {
-        let (root, rest) =
-            path.trim().split_once('.').map_or((path.trim(), None), |(root, rest)| (root, Some(rest)));
+        let (root, rest) = path
+            .trim()
+            .split_once('.')
+            .map_or((path.trim(), None), |(root, rest)| (root, Some(rest)));
         let part = match (root, rest) {
             ("key", _) => Part::Key,
             ("value", _) => Part::Value,
@@ -76,18 +79,22 @@ impl Edit {
                 return Err(EditError::UnknownRoot { path: path.to_owned() });
             }
         };
-        let Some(rest) = rest else { return Ok(Self(Change::Whole(part, text.map(str::to_owned)))) };
+        let Some(rest) = rest else {
+            return Ok(Self(Change::Whole(part, text.map(str::to_owned))));
+        };
         let names: Vec<String> = rest.split('.').map(str::to_owned).collect();
         if names.len() > MAX_PATH_DEPTH || names.iter().any(String::is_empty) {
             return Err(EditError::InvalidFieldPath { path: path.to_owned() });
         }
         let json = |text: &str| {
-            serde_json::from_str::<&RawValue>(text).map_or_else(|_| quoted(text), |it| it.get().to_owned())
+            serde_json::from_str::<&RawValue>(text)
+                .map_or_else(|_| quoted(text), |it| it.get().to_owned())
         };
         Ok(Self(Change::Field(part, names, text.map(json))))
     }
 
-    /// Returns the part of the record, key or value, that this edit changes; `None` if it changes a header.
+    /// Returns the part of the record, key or value, that this edit changes; `None` if it changes a
+    /// header.
     pub(crate) fn part(&self) -> Option<Part> {
         match self.0 {
             Change::Whole(part, _) | Change::Field(part, ..) => Some(part),
@@ -101,11 +108,12 @@ impl Edit {
         matches!(self.0, Change::Whole(..))
     }
 
-    /// Applies the edit to a record's key or value. Field edits and text replacements leave a null unchanged.
+    /// Applies the edit to a record's key or value. Field edits and text replacements leave a null
+    /// unchanged.
     pub(crate) fn apply(&self, bytes: Option<Vec<u8>>) -> Result<Option<Vec<u8>>, EditError> {
         let text = |bytes| {
-            // Treat data with a 0 or 1 byte as binary: a schema id prefix starts with one, and the record after it can be valid UTF-8 by
-            // chance.
+            // Treat data with a 0 or 1 byte as binary: a schema id prefix starts with one, and the
+            // record after it can be valid UTF-8 by chance.
             let text = String::from_utf8(bytes).ok().filter(|text| !text.contains(['\0', '\u{1}']));
             text.ok_or(EditError::NotText)
         };
@@ -156,10 +164,12 @@ impl<'de> Visitor<'de> for Members<'de> {
     }
 }
 
-/// Sets or removes the field at `path`, which is not empty. Missing objects on the way to a new field are created.
+/// Sets or removes the field at `path`, which is not empty. Missing objects on the way to a new
+/// field are created.
 fn set_field(json: &str, path: &[String], new: Option<&str>) -> Result<String, EditError> {
     let members = serde_json::from_str::<Members<'_>>(json).map(|members| members.0);
-    // Try joining path segments to match an existing JSON member, because names such as that of a union branch can contain dots.
+    // Try joining path segments to match an existing JSON member, because names such as that of a
+    // union branch can contain dots.
     let exists = |parts: &usize| {
         let name = path[..*parts].join(".");
         members.iter().flatten().any(|(existing, _)| *existing == name)
@@ -186,7 +196,9 @@ fn set_field(json: &str, path: &[String], new: Option<&str>) -> Result<String, E
     }
     let members = members.map_err(|_| EditError::NotInContainer { name: name.clone() })?;
     let missing = (!members.iter().any(|(existing, _)| existing == name)).then_some((name, None));
-    for (member, old) in members.iter().map(|(member, value)| (member, Some(value.get()))).chain(missing) {
+    for (member, old) in
+        members.iter().map(|(member, value)| (member, Some(value.get()))).chain(missing)
+    {
         let value = if member == name { changed(old)? } else { old.map(str::to_owned) };
         pieces.extend(value.map(|value| format!("{}:{value}", quoted(member))));
     }
@@ -202,7 +214,8 @@ mod tests {
 
     fn edited(edit: &str, value: &str) -> Result<String, EditError> {
         let edit = if edit.contains('=') { Edit::set(edit) } else { Edit::unset(edit) }?;
-        Ok(String::from_utf8_lossy(&edit.apply(Some(value.into()))?.unwrap_or_default()).into_owned())
+        Ok(String::from_utf8_lossy(&edit.apply(Some(value.into()))?.unwrap_or_default())
+            .into_owned())
     }
 
     #[test]
@@ -222,7 +235,10 @@ mod tests {
         for (edit, expected) in cases {
             assert_eq!(edited(edit, value).as_deref(), Ok(expected), "{edit}");
         }
-        assert_eq!(edited("value.a.B.id=2", r#"{"a.B":{"id":1}}"#).as_deref(), Ok(r#"{"a.B":{"id":2}}"#));
+        assert_eq!(
+            edited("value.a.B.id=2", r#"{"a.B":{"id":1}}"#).as_deref(),
+            Ok(r#"{"a.B":{"id":2}}"#)
+        );
     }
 
     #[test]
@@ -230,9 +246,14 @@ mod tests {
         for edit in ["count=5", "value..a=1", "headers.=1", "value.a.b=1", "value.list.1=1"] {
             assert!(edited(edit, r#"{"a":1,"list":[0]}"#).is_err(), "{edit}");
         }
-        assert_eq!(edited("value.a=1", "not JSON"), Err(EditError::NotInContainer { name: "a".to_owned() }));
+        assert_eq!(
+            edited("value.a=1", "not JSON"),
+            Err(EditError::NotInContainer { name: "a".to_owned() })
+        );
         let replace = Edit::replace("a", "b");
-        assert!(replace.clone().and_then(|it| it.apply(Some(b"\0\0\0\0\x01\x02a".into()))).is_err());
+        assert!(
+            replace.clone().and_then(|it| it.apply(Some(b"\0\0\0\0\x01\x02a".into()))).is_err()
+        );
         assert_eq!(replace.and_then(|it| it.apply(None)), Ok(None));
     }
 

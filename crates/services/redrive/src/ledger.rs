@@ -1,11 +1,14 @@
-//! The redrive ledger: the offsets of a dead-letter topic that were already resent, stored in the compacted topic [`LEDGER_TOPIC`].
+//! The redrive ledger: the offsets of a dead-letter topic that were already resent, stored in the
+//! compacted topic [`LEDGER_TOPIC`].
 //!
-//! A ledger record's key is `TOPIC_ID/PARTITION/OFFSET` and covers the 4,096 dead-letter offsets starting at OFFSET, which keeps each
-//! update small and within the record size limit. Its value lists the redriven ranges, with exclusive ends:
+//! A ledger record's key is `TOPIC_ID/PARTITION/OFFSET` and covers the 4,096 dead-letter offsets
+//! starting at OFFSET, which keeps each update small and within the record size limit. Its value
+//! lists the redriven ranges, with exclusive ends:
 //! `{"version":1,"topic":"orders-dlt","ranges":[[0,500],[502,510]]}`.
 //!
-//! A recreated or restored dead-letter topic has a new id, so none of its offsets are recorded as redriven. Entries with the same topic
-//! name and an older id show the time up to which its dead letters may already have been redriven.
+//! A recreated or restored dead-letter topic has a new id, so none of its offsets are recorded as
+//! redriven. Entries with the same topic name and an older id show the time up to which its dead
+//! letters may already have been redriven.
 
 pub(crate) mod copy;
 
@@ -24,7 +27,8 @@ pub const LEDGER_TOPIC: &str = "_headwater_redrives";
 const VERSION: u32 = 1;
 const BLOCK_OFFSETS: i64 = 4_096;
 
-/// Identifies one bitmap of redriven offsets in the ledger, by its dead-letter partition and the first offset that it covers.
+/// Identifies one bitmap of redriven offsets in the ledger, by its dead-letter partition and the
+/// first offset that it covers.
 type BlockId = (i32, i64);
 
 /// A bitmap of the resent dead letters in a fixed range of offsets.
@@ -66,7 +70,8 @@ struct Value {
     ranges: Vec<[i64; 2]>,
 }
 
-/// The updated bitmaps of redriven dead-letter offsets, which one transaction writes to the ledger topic.
+/// The updated bitmaps of redriven dead-letter offsets, which one transaction writes to the ledger
+/// topic.
 pub(crate) struct Update(BTreeMap<BlockId, Block>);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -74,7 +79,8 @@ pub(crate) struct Ledger {
     topic: String,
     key_prefix: String,
     blocks: BTreeMap<BlockId, Block>,
-    /// The key of an entry in the redrive's progress topic that this Headwater version cannot parse, if there is one.
+    /// The key of an entry in the redrive's progress topic that this Headwater version cannot
+    /// parse, if there is one.
     unreadable: Option<String>,
     /// The time of the last redrive from an earlier dead-letter topic that had the same name.
     predecessor_sent_ms: Option<i64>,
@@ -91,8 +97,8 @@ impl Ledger {
         }
     }
 
-    /// Loads the offsets of a dead-letter topic that were already redriven. [`LEDGER_TOPIC`], which stores them, is created only if
-    /// `writes` is true.
+    /// Loads the offsets of a dead-letter topic that were already redriven. [`LEDGER_TOPIC`], which
+    /// stores them, is created only if `writes` is true.
     pub async fn load(clients: &BaseConfig, topic: &str, id: Uuid, writes: bool) -> Result<Self> {
         let shared = Arc::new(Mutex::new(Self::new(topic, id)));
         let state = Arc::clone(&shared);
@@ -104,31 +110,35 @@ impl Ledger {
         };
         let builder = clients.topic_log(LEDGER_TOPIC).set("fetch.max.wait.ms", 50);
         let log = if writes { builder.open(apply).await } else { builder.open_lazily(apply).await };
-        log.map_err(about(format!("Topic {LEDGER_TOPIC}, which records the letters that were sent")))?
-            .close()
-            .await;
+        log.map_err(about(format!(
+            "Topic {LEDGER_TOPIC}, which records the letters that were sent"
+        )))?
+        .close()
+        .await;
         let ledger = shared.lock().unwrap_or_else(PoisonError::into_inner).clone();
         match &ledger.unreadable {
             None => Ok(ledger),
             Some(key) => Err(Error::new(
                 ErrorKind::IllegalState,
                 format!(
-                    "The entry {key} of {LEDGER_TOPIC} is damaged or from a newer version of Headwater, so it is unknown which letters were sent."
+                    "The entry {key} of {LEDGER_TOPIC} is damaged or from a newer version of \
+                     Headwater, so it is unknown which letters were sent."
                 ),
             )),
         }
     }
 
     fn note_predecessor(&mut self, key: &str, entry: &ConsumerRecord) {
-        let has_name =
-            |value| serde_json::from_slice::<Value>(value).is_ok_and(|value| value.topic == self.topic);
+        let has_name = |value| {
+            serde_json::from_slice::<Value>(value).is_ok_and(|value| value.topic == self.topic)
+        };
         if !key.starts_with(&self.key_prefix) && entry.value.as_deref().is_some_and(has_name) {
             self.predecessor_sent_ms = self.predecessor_sent_ms.max(Some(entry.timestamp));
         }
     }
 
-    /// Whether a dead letter may already have been resent before its topic was recreated, as by a restore from a backup. This is decided
-    /// by its timestamp, which a restore preserves.
+    /// Whether a dead letter may already have been resent before its topic was recreated, as by a
+    /// restore from a backup. This is decided by its timestamp, which a restore preserves.
     pub fn may_have_sent(&self, letter: &ConsumerRecord) -> bool {
         self.predecessor_sent_ms.is_some_and(|sent_ms| letter.timestamp <= sent_ms)
     }
@@ -144,12 +154,14 @@ impl Ledger {
 
     fn try_replay(&mut self, place: &str, value: Option<&[u8]>) -> Option<()> {
         let (partition, first) = place.split_once('/')?;
-        let id: BlockId = (partition.parse().ok()?, first.parse().ok().filter(|first| *first >= 0)?);
+        let id: BlockId =
+            (partition.parse().ok()?, first.parse().ok().filter(|first| *first >= 0)?);
         let Some(value) = value else {
             self.blocks.remove(&id);
             return Some(());
         };
-        let value = serde_json::from_slice::<Value>(value).ok().filter(|it| it.version == VERSION)?;
+        let value =
+            serde_json::from_slice::<Value>(value).ok().filter(|it| it.version == VERSION)?;
         let mut block = Block::EMPTY;
         for offset in value.ranges.into_iter().flat_map(|[start, end]| start..end) {
             (offset >= 0 && block_of(id.0, offset) == id).then(|| block.insert(offset))?;
@@ -164,13 +176,18 @@ impl Ledger {
 
     /// The number of dead letters in this offset range of the partition that were already redriven.
     pub fn count(&self, partition: i32, offsets: &Range<i64>) -> u64 {
-        let blocks =
-            self.blocks.range(block_of(partition, offsets.start)..).take_while(|(id, _)| id.0 == partition);
-        blocks.flat_map(|((_, first), block)| block.offsets(*first)).filter(|it| offsets.contains(it)).count()
-            as u64
+        let blocks = self
+            .blocks
+            .range(block_of(partition, offsets.start)..)
+            .take_while(|(id, _)| id.0 == partition);
+        blocks
+            .flat_map(|((_, first), block)| block.offsets(*first))
+            .filter(|it| offsets.contains(it))
+            .count() as u64
     }
 
-    /// Builds the update that marks these dead letters, given by partition and offset, as resent in the redrive's stored progress.
+    /// Builds the update that marks these dead letters, given by partition and offset, as resent in
+    /// the redrive's stored progress.
     pub fn update(&self, letters: impl Iterator<Item = (i32, i64)>) -> Update {
         let mut blocks = BTreeMap::new();
         for (partition, offset) in letters {
@@ -180,7 +197,8 @@ impl Ledger {
         Update(blocks)
     }
 
-    /// Encodes an update of the redriven dead-letter offsets as records for the ledger topic, which tracks them.
+    /// Encodes an update of the redriven dead-letter offsets as records for the ledger topic, which
+    /// tracks them.
     pub fn records(&self, update: &Update) -> Vec<Record> {
         let record = |(id, block): (&BlockId, &Block)| {
             let mut ranges: Vec<[i64; 2]> = Vec::new();
@@ -191,7 +209,10 @@ impl Ledger {
                 }
             }
             let value = Value { version: VERSION, topic: self.topic.clone(), ranges };
-            Record { value: Some(serde_json::to_vec(&value).expect("it has no map")), ..self.tombstone(*id) }
+            Record {
+                value: Some(serde_json::to_vec(&value).expect("it has no map")),
+                ..self.tombstone(*id)
+            }
         };
         update.0.iter().map(record).collect()
     }
@@ -201,7 +222,8 @@ impl Ledger {
         self.blocks.extend(update.0);
     }
 
-    /// Creates tombstones for the redrive progress records that cover only dead letters below the partition's log start offset.
+    /// Creates tombstones for the redrive progress records that cover only dead letters below the
+    /// partition's log start offset.
     pub fn expired(&self, partition: i32, log_start_offset: i64) -> impl Iterator<Item = Record> {
         self.blocks
             .range((partition, 0)..block_of(partition, log_start_offset))
@@ -233,11 +255,14 @@ mod tests {
     fn replaying_the_records_gives_the_offsets_that_were_added() {
         for seed in seeds(10) {
             let (mut random, mut expected) = (Random::new(seed), BTreeSet::new());
-            let (mut writer, mut reader) = (Ledger::new("t", Uuid::ZERO), Ledger::new("t", Uuid::ZERO));
+            let (mut writer, mut reader) =
+                (Ledger::new("t", Uuid::ZERO), Ledger::new("t", Uuid::ZERO));
             for _ in 0..8 {
                 let (partition, start) = (random.below(2) as i32, random.below(9_000) as i64);
-                let letters: Vec<_> =
-                    (start..start + 900).filter(|_| !random.one_in(5)).map(|it| (partition, it)).collect();
+                let letters: Vec<_> = (start..start + 900)
+                    .filter(|_| !random.one_in(5))
+                    .map(|it| (partition, it))
+                    .collect();
                 let update = writer.update(letters.iter().copied());
                 writer.records(&update).iter().for_each(|record| replay(&mut reader, record));
                 writer.apply(update);
@@ -248,7 +273,10 @@ mod tests {
                 (0..10_000).all(|it| reader.contains(1, it) == expected.contains(&(1, it))),
                 "seed {seed}"
             );
-            assert_eq!(reader.count(0, &(100..5_000)), expected.range((0, 100)..(0, 5_000)).count() as u64);
+            assert_eq!(
+                reader.count(0, &(100..5_000)),
+                expected.range((0, 100)..(0, 5_000)).count() as u64
+            );
 
             writer.expired(0, 5_000).for_each(|record| replay(&mut reader, &record));
             assert_eq!(

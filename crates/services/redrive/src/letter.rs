@@ -1,4 +1,5 @@
-//! Parses the headers of a dead letter, in the formats of Spring Kafka, Connect, Streams and share groups.
+//! Parses the headers of a dead letter, in the formats of Spring Kafka, Connect, Streams and share
+//! groups.
 
 use headwater_client::Uuid;
 use headwater_client::shared::ConsumerRecord;
@@ -6,18 +7,19 @@ use headwater_client::typed::Headers;
 
 use crate::report::shortened;
 
-/// The header that counts a record's redrives, as decimal text. If the record fails again, every dead-letter format except that of share
-/// groups preserves the header.
+/// The header that counts a record's redrives, as decimal text. If the record fails again, every
+/// dead-letter format except that of share groups preserves the header.
 const REDRIVE_COUNT: &str = "headwater-redrive-count";
 /// The header of a redriven record that identifies its dead letter, as `TOPIC/PARTITION/OFFSET`.
 const REDRIVE_FROM: &str = "headwater-redrive-from";
-/// The prefix of the headers that Spring Kafka adds at each retry topic. Removing them resets a redriven record's attempts.
+/// The prefix of the headers that Spring Kafka adds at each retry topic. Removing them resets a
+/// redriven record's attempts.
 const RETRY_PREFIX: &str = "retry_topic-";
 const MAX_TOPIC_NAME_BYTES: usize = 249;
 /// How far a producer's clock may be ahead of the broker's.
 const CLOCK_SKEW_MS: i64 = 60_000;
-/// Generic error types, which the Rust listener reports for any error that has only a message. For these, the message identifies the
-/// cause.
+/// Generic error types, which the Rust listener reports for any error that has only a message. For
+/// these, the message identifies the cause.
 const UNSPECIFIC_TYPES: [&str; 2] = ["headwater_listener::failure::Failure", "panic"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,7 +33,8 @@ enum Writer {
 #[derive(Debug)]
 struct Dialect {
     writer: Writer,
-    /// The name prefix of the dead-letter headers that hold the original `topic`, `partition` and `offset`.
+    /// The name prefix of the dead-letter headers that hold the original `topic`, `partition` and
+    /// `offset`.
     origin: &'static str,
     /// The names of the dead-letter headers that hold the error's type, the most specific first.
     causes: &'static [&'static str],
@@ -92,20 +95,22 @@ const DIALECTS: &[Dialect] = &[
     },
 ];
 
-/// Whether the record now at a dead letter's source offset is the one that failed. After a restore, a truncation or a topic's recreation,
-/// that offset can hold a different record.
+/// Whether the record now at a dead letter's source offset is the one that failed. After a restore,
+/// a truncation or a topic's recreation, that offset can hold a different record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Identity {
     Same,
     Other,
-    /// The record at the dead letter's source offset may not be the one that failed. The string gives the reason.
+    /// The record at the dead letter's source offset may not be the one that failed. The string
+    /// gives the reason.
     Doubtful(&'static str),
-    /// The record at the source offset may be the one that failed, but the dead letter has nothing except the offset to confirm that.
+    /// The record at the source offset may be the one that failed, but the dead letter has nothing
+    /// except the offset to confirm that.
     Unverified,
 }
 
-/// A dead-letter record with the failure details parsed from its headers. A field is `None` or empty if its header is missing or
-/// malformed.
+/// A dead-letter record with the failure details parsed from its headers. A field is `None` or
+/// empty if its header is missing or malformed.
 #[derive(Debug)]
 pub(crate) struct Letter<'a> {
     pub record: &'a ConsumerRecord,
@@ -121,7 +126,8 @@ pub(crate) struct Letter<'a> {
 
 impl Dialect {
     fn header<'a>(&self, record: &'a ConsumerRecord, suffix: &str) -> Option<&'a [u8]> {
-        let found = record.headers.iter().rfind(|(name, _)| name.strip_prefix(self.origin) == Some(suffix));
+        let found =
+            record.headers.iter().rfind(|(name, _)| name.strip_prefix(self.origin) == Some(suffix));
         found?.1.as_deref()
     }
 
@@ -141,9 +147,11 @@ fn is_topic_name(name: &str) -> bool {
         && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
 }
 
-/// Reads the original topic from a dead letter's headers; `None` if it has no such header. Schema ids in the dead letter belong to that
-/// topic's registry context.
-pub fn source_topic<'a>(headers: impl Iterator<Item = (&'a [u8], Option<&'a [u8]>)>) -> Option<&'a str> {
+/// Reads the original topic from a dead letter's headers; `None` if it has no such header. Schema
+/// ids in the dead letter belong to that topic's registry context.
+pub fn source_topic<'a>(
+    headers: impl Iterator<Item = (&'a [u8], Option<&'a [u8]>)>,
+) -> Option<&'a str> {
     let names_topic = |name: &[u8]| {
         name.strip_suffix(b"topic")
             .is_some_and(|origin| DIALECTS.iter().any(|it| it.origin.as_bytes() == origin))
@@ -154,23 +162,29 @@ pub fn source_topic<'a>(headers: impl Iterator<Item = (&'a [u8], Option<&'a [u8]
 }
 
 impl<'a> Letter<'a> {
-    /// Parses a dead letter's headers. If the record has failed in several systems, the last system's headers are used.
+    /// Parses a dead letter's headers. If the record has failed in several systems, the last
+    /// system's headers are used.
     pub fn parse(record: &'a ConsumerRecord) -> Self {
         let dialect = record.headers.iter().rev().find_map(|(name, _)| {
             DIALECTS.iter().find(|dialect| name.strip_prefix(dialect.origin) == Some("topic"))
         });
         let text = |names: &[&str]| {
-            String::from_utf8_lossy(names.iter().find_map(|name| record.header(name)).unwrap_or_default())
+            String::from_utf8_lossy(
+                names.iter().find_map(|name| record.header(name)).unwrap_or_default(),
+            )
         };
-        let (cause, message) = dialect.map(|it| (text(it.causes), text(it.messages))).unwrap_or_default();
+        let (cause, message) =
+            dialect.map(|it| (text(it.causes), text(it.messages))).unwrap_or_default();
         // Strip the listener method's signature, which Spring Kafka puts before the error message.
         let message = message
             .split_once("; ")
             .filter(|(first, _)| first.starts_with("Listener "))
             .map_or(&*message, |it| it.1);
-        let constant_part = message.split(|c: char| c.is_ascii_digit() || ":\"'\n".contains(c)).next();
-        let summary =
-            constant_part.map(str::trim).filter(|it| !it.is_empty() && UNSPECIFIC_TYPES.contains(&&*cause));
+        let constant_part =
+            message.split(|c: char| c.is_ascii_digit() || ":\"'\n".contains(c)).next();
+        let summary = constant_part
+            .map(str::trim)
+            .filter(|it| !it.is_empty() && UNSPECIFIC_TYPES.contains(&&*cause));
         Letter {
             record,
             dialect,
@@ -193,8 +207,8 @@ impl<'a> Letter<'a> {
         self.dialect.is_none() || self.record.key.is_some() || self.record.value.is_some()
     }
 
-    /// Whether the original record must be read from its source topic: the dead letter has no copy of it, or was written by a share group
-    /// and so lacks the record's headers.
+    /// Whether the original record must be read from its source topic: the dead letter has no copy
+    /// of it, or was written by a share group and so lacks the record's headers.
     pub fn needs_source(&self) -> bool {
         !self.has_copy() || self.writer() == Some(Writer::ShareGroup)
     }
@@ -204,19 +218,21 @@ impl<'a> Letter<'a> {
         str::from_utf8(self.dialect?.header(self.record, "topic.id")?).ok()?.parse().ok()
     }
 
-    /// Checks whether `source`, the record now at the dead letter's original offset in topic `topic_id`, is still the record that failed.
+    /// Checks whether `source`, the record now at the dead letter's original offset in topic
+    /// `topic_id`, is still the record that failed.
     pub fn identify(&self, source: &ConsumerRecord, topic_id: Uuid) -> Identity {
         let same_if = |holds| if holds { Identity::Same } else { Identity::Other };
-        let has_same_content = (&source.key, &source.value) == (&self.record.key, &self.record.value);
+        let has_same_content =
+            (&source.key, &source.value) == (&self.record.key, &self.record.value);
         let Some(dialect) = self.dialect.filter(|_| !self.has_copy()) else {
             return same_if(has_same_content);
         };
         match (dialect.writer, dialect.header(self.record, "topic.id")) {
-            (Writer::Spring, _) => {
-                self.original_timestamp().map_or(Identity::Unverified, |it| same_if(it == source.timestamp))
-            }
-            // Accept the record at the source offset as the one that failed if its content or its timestamp matches. Connect and Streams
-            // dead letters keep the original timestamp.
+            (Writer::Spring, _) => self
+                .original_timestamp()
+                .map_or(Identity::Unverified, |it| same_if(it == source.timestamp)),
+            // Accept the record at the source offset as the one that failed if its content or its
+            // timestamp matches. Connect and Streams dead letters keep the original timestamp.
             (Writer::Connect | Writer::Streams, _)
                 if has_same_content || source.timestamp == self.record.timestamp =>
             {
@@ -228,8 +244,8 @@ impl<'a> Letter<'a> {
             (Writer::ShareGroup, Some(id)) if id != topic_id.to_string().as_bytes() => {
                 Identity::Doubtful("the source topic was restored or recreated")
             }
-            // If the record now at the source offset has a later leader epoch than the one recorded in the dead letter, it is a different
-            // record that reused the offset.
+            // If the record now at the source offset has a later leader epoch than the one recorded
+            // in the dead letter, it is a different record that reused the offset.
             (Writer::ShareGroup, Some(_)) => same_if(
                 dialect
                     .number(self.record, "leader.epoch")
@@ -253,8 +269,8 @@ impl<'a> Letter<'a> {
         let mut copy = self.record.clone();
         copy.timestamp = self.original_timestamp().unwrap_or(copy.timestamp);
         let added = self.dialect.map_or(&[][..], |dialect| dialect.added);
-        // Remove only the last occurrence of each dead-letter header. Earlier ones are from a previous failure, and were part of the
-        // original record.
+        // Remove only the last occurrence of each dead-letter header. Earlier ones are from a
+        // previous failure, and were part of the original record.
         let mut removed = std::collections::BTreeSet::new();
         copy.headers.reverse();
         copy.headers.retain(|(name, _)| {
@@ -265,8 +281,8 @@ impl<'a> Letter<'a> {
         copy
     }
 
-    /// Sets the redrive headers of an outgoing record: the redrive count (`earlier` + 1), and this dead letter's topic, partition and
-    /// offset.
+    /// Sets the redrive headers of an outgoing record: the redrive count (`earlier` + 1), and this
+    /// dead letter's topic, partition and offset.
     pub fn mark(&self, headers: &mut Headers, earlier: u32) {
         let ConsumerRecord { topic, partition, offset, .. } = self.record;
         headers.retain(|(name, _)| name != REDRIVE_COUNT && name != REDRIVE_FROM);
@@ -278,8 +294,8 @@ impl<'a> Letter<'a> {
     }
 }
 
-/// Reads from a record's header how many times it was redriven (resent from a dead-letter topic). A missing header counts as 0, and an
-/// invalid one as 1.
+/// Reads from a record's header how many times it was redriven (resent from a dead-letter topic). A
+/// missing header counts as 0, and an invalid one as 1.
 pub(crate) fn redrive_count(record: &ConsumerRecord) -> u32 {
     let parse = |bytes| str::from_utf8(bytes).ok()?.parse().ok();
     record.header(REDRIVE_COUNT).map_or(0, |bytes| parse(bytes).unwrap_or(1))
@@ -294,19 +310,25 @@ mod tests {
     fn record(headers: &[(&str, &[u8])]) -> ConsumerRecord {
         let mut record = ConsumerRecord::default();
         record.value = Some(b"v".to_vec());
-        record.headers =
-            headers.iter().map(|(name, value)| ((*name).to_owned(), Some(value.to_vec()))).collect();
+        record.headers = headers
+            .iter()
+            .map(|(name, value)| ((*name).to_owned(), Some(value.to_vec())))
+            .collect();
         record
     }
 
-    /// Parses a dead letter with these headers, and formats its source position, error cause, error message and the header names that a
-    /// redrive keeps.
+    /// Parses a dead letter with these headers, and formats its source position, error cause, error
+    /// message and the header names that a redrive keeps.
     fn read(headers: &[(&str, &[u8])]) -> String {
         let record = record(headers);
         let letter = Letter::parse(&record);
         let names: Vec<String> = letter.copy().headers.into_iter().map(|(name, _)| name).collect();
         let Letter { topic, partition, offset, cause, message, .. } = letter;
-        format!("{} {partition:?} {offset:?} {cause}|{message}|{}", topic.unwrap_or("-"), names.join(" "))
+        format!(
+            "{} {partition:?} {offset:?} {cause}|{message}|{}",
+            topic.unwrap_or("-"),
+            names.join(" ")
+        )
     }
 
     #[test]
@@ -316,7 +338,10 @@ mod tests {
             ("own", b""),
             ("kafka_dlt-exception-fqcn", b"ListenerExecutionFailedException"),
             ("kafka_dlt-exception-cause-fqcn", b"java.io.IOException"),
-            ("kafka_dlt-exception-message", b"Listener method 'void f()' threw exception; no disk; no luck"),
+            (
+                "kafka_dlt-exception-message",
+                b"Listener method 'void f()' threw exception; no disk; no luck",
+            ),
             ("kafka_dlt-original-topic", b"t"),
             ("kafka_dlt-original-partition", partition),
             ("kafka_dlt-original-offset", offset),
@@ -360,7 +385,10 @@ mod tests {
     fn a_letter_of_a_letter_returns_to_the_first_dead_letter_topic_with_its_headers() {
         let first: (&str, &[u8]) = ("kafka_dlt-original-topic", b"t");
         for second in ["kafka_dlt-original-topic", "__connect.errors.topic"] {
-            assert_eq!(read(&[first, (second, b"t-dlt")]), "t-dlt None None ||kafka_dlt-original-topic");
+            assert_eq!(
+                read(&[first, (second, b"t-dlt")]),
+                "t-dlt None None ||kafka_dlt-original-topic"
+            );
         }
     }
 
@@ -380,7 +408,11 @@ mod tests {
 
         let id = Uuid::ZERO.to_string();
         letter.headers.extend(
-            record(&[("__dlq.errors.topic.id", id.as_bytes()), ("__dlq.errors.leader.epoch", b"3")]).headers,
+            record(&[
+                ("__dlq.errors.topic.id", id.as_bytes()),
+                ("__dlq.errors.leader.epoch", b"3"),
+            ])
+            .headers,
         );
         source.leader_epoch = 3;
         assert_eq!(identify(&letter, &source), Identity::Same);
@@ -395,20 +427,25 @@ mod tests {
             for _ in 0..random.below(12) {
                 let dialect = random.pick(DIALECTS);
                 let name = match random.below(3) {
-                    0 => (*random.pick(&[dialect.causes, dialect.messages, &[REDRIVE_COUNT]].concat()))
-                        .to_owned(),
+                    0 => (*random
+                        .pick(&[dialect.causes, dialect.messages, &[REDRIVE_COUNT]].concat()))
+                    .to_owned(),
                     _ => format!(
                         "{}{}",
                         dialect.origin,
                         random.pick(&["topic", "partition", "offset", "timestamp"])
                     ),
                 };
-                let value = (0..random.below(10)).map(|_| *random.pick(b"\x00\xff\xc3-19a ;:")).collect();
+                let value =
+                    (0..random.below(10)).map(|_| *random.pick(b"\x00\xff\xc3-19a ;:")).collect();
                 record.headers.push((name, (!random.one_in(8)).then_some(value)));
             }
             let letter = Letter::parse(&record);
             assert!(letter.topic.is_none_or(is_topic_name), "seed {seed}");
-            assert!(letter.partition.unwrap_or(0) >= 0 && letter.offset.unwrap_or(0) >= 0, "seed {seed}");
+            assert!(
+                letter.partition.unwrap_or(0) >= 0 && letter.offset.unwrap_or(0) >= 0,
+                "seed {seed}"
+            );
             let mut copy = letter.copy();
             let earlier = redrive_count(&copy);
             letter.mark(&mut copy.headers, earlier);

@@ -1,5 +1,6 @@
-//! Reads a dead-letter topic and sends its records back to where they failed. `headwater redrive` and the console's dead-letter page
-//! call [`preview`] and [`execute`], whose futures run on any executor.
+//! Reads a dead-letter topic and sends its records back to where they failed. `headwater redrive`
+//! and the console's dead-letter page call [`preview`] and [`execute`], whose futures run on any
+//! executor.
 //!
 //! | File | Job |
 //! | --- | --- |
@@ -11,9 +12,11 @@
 //! | `ledger.rs`, `sender.rs` | the offsets that were sent, and the transactions that record them |
 //! | `options.rs`, `report.rs` | what a caller passes and receives |
 //!
-//! **Invariants.** A redriven record and the ledger entry that marks its dead letter as sent are committed in one transaction. The ledger
-//! is read only after the previous redrive of the topic is fenced. A redrive stops at the end offsets that the topic had when it started.
-//! [`preview`] writes nothing. Memory holds a few fetch responses, one transaction, and one bit per redriven offset.
+//! **Invariants.** A redriven record and the ledger entry that marks its dead letter as sent are
+//! committed in one transaction. The ledger is read only after the previous redrive of the topic is
+//! fenced. A redrive stops at the end offsets that the topic had when it started. [`preview`]
+//! writes nothing. Memory holds a few fetch responses, one transaction, and one bit per redriven
+//! offset.
 //!
 //! A redrive works with any Kafka broker, and never deletes a dead letter.
 
@@ -40,7 +43,8 @@ pub use options::Options;
 pub use report::{Cause, EditExample, Progress, Report, SkipReason, Skipped, Target};
 pub use run::{execute, preview};
 
-/// Returns a function that prefixes an error with the name of the affected resource, which the broker's message omits.
+/// Returns a function that prefixes an error with the name of the affected resource, which the
+/// broker's message omits.
 fn about(resource: impl std::fmt::Display) -> impl Fn(Error) -> Error {
     move |error| Error::new(error.kind(), format!("{resource}: {error:#}"))
 }

@@ -10,8 +10,8 @@ use headwater_client::shared::{BaseConfig, ConsumerRecord, SharedConsumer};
 use headwater_client::{Error, ErrorKind, PartitionIndex, Result, TopicPartition};
 use headwater_macros::boxed;
 
-/// The poll timeout, after which the consumer's positions are checked again. They can advance past transaction markers and aborted
-/// records without any record being returned.
+/// The poll timeout, after which the consumer's positions are checked again. They can advance past
+/// transaction markers and aborted records without any record being returned.
 const POLL_TIMEOUT: Duration = Duration::from_millis(50);
 /// A reader fails if no position advances for this long.
 const STALL_TIMEOUT: Duration = Duration::from_secs(60);
@@ -23,7 +23,8 @@ pub(crate) struct Reader {
     topic: String,
     /// The offsets of each partition that are still to be read.
     remaining: BTreeMap<i32, Range<i64>>,
-    /// The total time spent polling since any partition's position last advanced. Time between polls is not counted.
+    /// The total time spent polling since any partition's position last advanced. Time between
+    /// polls is not counted.
     stalled: Duration,
 }
 
@@ -33,20 +34,31 @@ fn name(topic: &str, partition: i32) -> TopicPartition {
 
 impl Reader {
     pub fn new(clients: &BaseConfig) -> Result<Self> {
-        let consumer = (clients.consumer().commit_by_hand().isolation(IsolationLevel::ReadCommitted))
-            .start_at(ResetPolicy::Earliest)
-            .max_poll_records(MAX_POLL_RECORDS)
-            .set("allow.auto.create.topics", false)
-            .set("fetch.max.bytes", MAX_FETCH_BYTES)
-            // Keep the fetch wait short, because a fetch that waits at the end of a partition delays the first fetch after a seek.
-            .set("fetch.max.wait.ms", POLL_TIMEOUT.as_millis())
-            .build()?;
-        Ok(Self { consumer, topic: String::new(), remaining: BTreeMap::new(), stalled: Duration::ZERO })
+        let consumer =
+            (clients.consumer().commit_by_hand().isolation(IsolationLevel::ReadCommitted))
+                .start_at(ResetPolicy::Earliest)
+                .max_poll_records(MAX_POLL_RECORDS)
+                .set("allow.auto.create.topics", false)
+                .set("fetch.max.bytes", MAX_FETCH_BYTES)
+                // Keep the fetch wait short, because a fetch that waits at the end of a partition
+                // delays the first fetch after a seek.
+                .set("fetch.max.wait.ms", POLL_TIMEOUT.as_millis())
+                .build()?;
+        Ok(Self {
+            consumer,
+            topic: String::new(),
+            remaining: BTreeMap::new(),
+            stalled: Duration::ZERO,
+        })
     }
 
     /// The offsets that can be read now: from the log start offset to the last stable offset.
     #[boxed(Send)]
-    pub async fn available(&self, topic: &str, partitions: Range<i32>) -> Result<BTreeMap<i32, Range<i64>>> {
+    pub async fn available(
+        &self,
+        topic: &str,
+        partitions: Range<i32>,
+    ) -> Result<BTreeMap<i32, Range<i64>>> {
         let starts = self.list_offsets(topic, partitions.clone(), OffsetSpec::Earliest).await?;
         let ends = self.list_offsets(topic, partitions, OffsetSpec::Latest).await?;
         Ok(starts
@@ -67,7 +79,8 @@ impl Reader {
         found.into_iter().map(|(name, listed)| Ok((name.partition.0, listed?.offset))).collect()
     }
 
-    /// Assigns the consumer to the partitions of `topic` in `ranges`, and seeks to the start of each offset range.
+    /// Assigns the consumer to the partitions of `topic` in `ranges`, and seeks to the start of
+    /// each offset range.
     #[boxed(Send)]
     pub async fn start(&mut self, topic: &str, ranges: BTreeMap<i32, Range<i64>>) -> Result<()> {
         (self.topic, self.remaining, self.stalled) = (topic.to_owned(), ranges, Duration::ZERO);
@@ -116,8 +129,10 @@ impl Reader {
             self.consumer.assign(self.unfinished()).await?;
         }
         if self.stalled > STALL_TIMEOUT {
-            let message =
-                format!("no records arrived for {} s; is a partition offline?", STALL_TIMEOUT.as_secs());
+            let message = format!(
+                "no records arrived for {} s; is a partition offline?",
+                STALL_TIMEOUT.as_secs()
+            );
             return Err(Error::new(ErrorKind::Timeout, message));
         }
         Ok(records)

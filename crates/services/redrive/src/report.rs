@@ -7,8 +7,8 @@ use serde::Serialize;
 
 use crate::letter::Letter;
 
-/// The maximum number of rows in the redrive report, which has one row per failure cause and source topic. Any further combinations are
-/// summed in a single row.
+/// The maximum number of rows in the redrive report, which has one row per failure cause and source
+/// topic. Any further combinations are summed in a single row.
 const MAX_CAUSES: usize = 200;
 const OTHER_CAUSES: &str = "(other causes)";
 const MAX_TEXT_BYTES: usize = 300;
@@ -34,15 +34,16 @@ pub struct Report {
     pub selected: u64,
     /// The number of dead letters that this redrive has sent.
     pub sent: u64,
-    /// The counts of selected and skipped dead letters by failure cause and source, the most frequent first.
+    /// The counts of selected and skipped dead letters by failure cause and source, the most
+    /// frequent first.
     pub causes: Vec<Cause>,
     pub skipped: Vec<Skipped>,
     pub targets: Vec<Target>,
-    /// The number of selected dead letters whose original record is fetched by offset without verification, because the dead letter has
-    /// no data to compare with that record.
+    /// The number of selected dead letters whose original record is fetched by offset without
+    /// verification, because the dead letter has no data to compare with that record.
     pub unverified: u64,
-    /// The number of share group dead letters that are redriven without the original headers, because the original record is no longer in
-    /// the source topic.
+    /// The number of share group dead letters that are redriven without the original headers,
+    /// because the original record is no longer in the source topic.
     pub without_headers: u64,
     /// An example of the redrive's edits: the first record value that they changed.
     pub edit_example: Option<EditExample>,
@@ -135,11 +136,13 @@ impl Report {
         let counts = [
             (
                 self.unverified,
-                "Letters that name their record only by its offset, which is wrong if the source topic was restored or recreated since",
+                "Letters that name their record only by its offset, which is wrong if the source \
+                 topic was restored or recreated since",
             ),
             (
                 self.without_headers,
-                "Records that lose their headers, because the source topic no longer has them and a share group copies none",
+                "Records that lose their headers, because the source topic no longer has them and \
+                 a share group copies none",
             ),
         ];
         counts
@@ -175,7 +178,8 @@ impl Report {
         });
         let row = &mut self.causes[index];
         row.letters += 1;
-        (row.oldest_ms, row.newest_ms) = (row.oldest_ms.min(timestamp), row.newest_ms.max(timestamp));
+        (row.oldest_ms, row.newest_ms) =
+            (row.oldest_ms.min(timestamp), row.newest_ms.max(timestamp));
     }
 
     pub(crate) fn count_skipped(
@@ -200,15 +204,18 @@ impl Report {
         self.selected += 1;
         match self.targets.binary_search_by(|row| row.topic.as_str().cmp(topic)) {
             Ok(index) => self.targets[index].records += 1,
-            Err(index) => {
-                self.targets.insert(index, Target { topic: topic.to_owned(), records: 1, is_compacted })
-            }
+            Err(index) => self
+                .targets
+                .insert(index, Target { topic: topic.to_owned(), records: 1, is_compacted }),
         }
     }
 
-    /// Sorts the report's causes and skip reasons, so that their order does not depend on which partition was fetched first.
+    /// Sorts the report's causes and skip reasons, so that their order does not depend on which
+    /// partition was fetched first.
     pub(crate) fn sort(&mut self) {
-        self.causes.sort_by(|a, b| (b.letters, &a.cause, &a.source).cmp(&(a.letters, &b.cause, &b.source)));
+        self.causes.sort_by(|a, b| {
+            (b.letters, &a.cause, &a.source).cmp(&(a.letters, &b.cause, &b.source))
+        });
         self.skipped.sort_by_key(|row| row.reason as u8);
     }
 }

@@ -1,4 +1,5 @@
-//! One redrive pass over a dead-letter topic. A preview selects the same records as a real run, but has no [`Sender`] to produce them.
+//! One redrive pass over a dead-letter topic. A preview selects the same records as a real run, but
+//! has no [`Sender`] to produce them.
 
 use std::collections::BTreeMap;
 use std::ops::{ControlFlow, Range};
@@ -15,7 +16,8 @@ use crate::sources::Sources;
 use crate::topics::Topics;
 use crate::{Options, about, content};
 
-/// Reports what [`execute`] would do, and writes nothing. `on_progress` is called at least after each poll, and can end the run.
+/// Reports what [`execute`] would do, and writes nothing. `on_progress` is called at least after
+/// each poll, and can end the run.
 ///
 /// # Errors
 /// The topic does not exist, [`Options::to`] cannot receive records, or a request has failed.
@@ -28,11 +30,12 @@ pub async fn preview(
     Run::start(clients, topic, options, false).await?.finish(&mut on_progress).await
 }
 
-/// Redrives the selected dead letters that no earlier run has redriven. `on_progress` is called as the run proceeds, and after each
-/// transaction.
+/// Redrives the selected dead letters that no earlier run has redriven. `on_progress` is called as
+/// the run proceeds, and after each transaction.
 ///
 /// # Errors
-/// As [`preview`], and [`Error::is_fenced`] if another run on the topic has started. What was committed stays sent.
+/// As [`preview`], and [`Error::is_fenced`] if another run on the topic has started. What was
+/// committed stays sent.
 pub async fn execute(
     clients: &BaseConfig,
     topic: &str,
@@ -67,38 +70,54 @@ fn skipped(reason: SkipReason, message: impl Into<String>) -> NotSent {
 }
 
 impl<'a> Run<'a> {
-    async fn start(clients: &BaseConfig, topic: &'a str, options: &'a Options, sends: bool) -> Result<Self> {
+    async fn start(
+        clients: &BaseConfig,
+        topic: &'a str,
+        options: &'a Options,
+        sends: bool,
+    ) -> Result<Self> {
         let mut topics = Topics::new(clients.admin().build()?, topic);
         let (topic_id, partitions) = topics.dead_letter_topic().await?;
         if let Some(to) = &options.to {
             match topics.target(to).await {
                 Ok(_) | Err(NotSent::FilteredOut) => {}
-                Err(NotSent::Skipped(_, message)) => return Err(Error::new(ErrorKind::Config, message)),
+                Err(NotSent::Skipped(_, message)) => {
+                    return Err(Error::new(ErrorKind::Config, message));
+                }
                 Err(NotSent::Failed(error)) => return Err(error),
             }
         }
-        let sender = if sends { Some(Sender::new(clients, topic_id, options.rate).await?) } else { None };
+        let sender =
+            if sends { Some(Sender::new(clients, topic_id, options.rate).await?) } else { None };
         let ledger = Ledger::load(clients, topic, topic_id, sends).await?;
-        let (reader, sources, report) = (Reader::new(clients)?, Sources::new(clients)?, Report::default());
-        let mut run = Run { topic, topic_id, options, topics, reader, sources, ledger, sender, report };
-        let available =
-            run.reader.available(topic, 0..partitions).await.map_err(about(format!("Topic {topic}")))?;
+        let (reader, sources, report) =
+            (Reader::new(clients)?, Sources::new(clients)?, Report::default());
+        let mut run =
+            Run { topic, topic_id, options, topics, reader, sources, ledger, sender, report };
+        let available = run
+            .reader
+            .available(topic, 0..partitions)
+            .await
+            .map_err(about(format!("Topic {topic}")))?;
         run.plan(available).await.map(|()| run)
     }
 
-    /// Starts reading each partition at its first dead letter that has not been redriven. Also deletes the stored redrive progress for
-    /// offsets below the log start offsets.
+    /// Starts reading each partition at its first dead letter that has not been redriven. Also
+    /// deletes the stored redrive progress for offsets below the log start offsets.
     async fn plan(&mut self, mut ranges: BTreeMap<i32, Range<i64>>) -> Result<()> {
         let mut tombstones = Vec::new();
         for (partition, range) in &mut ranges {
             tombstones.extend(self.ledger.expired(*partition, range.start));
             if let Some(ends) = &self.options.end_offsets {
-                range.end =
-                    ends.get(partition).map_or(range.start, |end| range.end.min(*end).max(range.start));
+                range.end = ends
+                    .get(partition)
+                    .map_or(range.start, |end| range.end.min(*end).max(range.start));
             }
             self.report.already_sent += self.ledger.count(*partition, range);
-            range.start =
-                range.clone().find(|offset| !self.ledger.contains(*partition, *offset)).unwrap_or(range.end);
+            range.start = range
+                .clone()
+                .find(|offset| !self.ledger.contains(*partition, *offset))
+                .unwrap_or(range.end);
         }
         if let Some(sender) = &mut self.sender {
             sender.delete(tombstones).await?;
@@ -106,7 +125,10 @@ impl<'a> Run<'a> {
         self.reader.start(self.topic, ranges).await
     }
 
-    async fn finish(mut self, on_progress: &mut impl FnMut(Progress) -> ControlFlow<()>) -> Result<Report> {
+    async fn finish(
+        mut self,
+        on_progress: &mut impl FnMut(Progress) -> ControlFlow<()>,
+    ) -> Result<Report> {
         self.report.is_complete = self.read_all(on_progress).await?.is_continue();
         self.report.end_offsets = self.reader.positions();
         self.report.sort();
@@ -124,7 +146,8 @@ impl<'a> Run<'a> {
             on_progress(Progress { read_offsets, total_offsets, sent: run.report.sent })
         };
         while self.reader.remaining_offsets() > 0 {
-            let letters = self.reader.poll().await.map_err(about(format!("Topic {}", self.topic)))?;
+            let letters =
+                self.reader.poll().await.map_err(about(format!("Topic {}", self.topic)))?;
             for (index, letter) in letters.iter().enumerate() {
                 if Some(self.report.selected) == self.options.max_letters {
                     return self.flush().await.map(ControlFlow::Break);
@@ -146,10 +169,13 @@ impl<'a> Run<'a> {
 
     async fn flush(&mut self) -> Result<()> {
         let Some(sender) = &mut self.sender else { return Ok(()) };
-        // Fail if the dead-letter topic was recreated: the consumer reads it by name, but resent offsets are recorded by topic id.
+        // Fail if the dead-letter topic was recreated: the consumer reads it by name, but resent
+        // offsets are recorded by topic id.
         if self.topics.dead_letter_topic().await?.0 != self.topic_id {
-            let message =
-                format!("The topic {} was deleted and created again during the redrive.", self.topic);
+            let message = format!(
+                "The topic {} was deleted and created again during the redrive.",
+                self.topic
+            );
             return Err(Error::new(ErrorKind::IllegalState, message));
         }
         sender.flush(&mut self.ledger, &mut self.report).await
@@ -164,7 +190,9 @@ impl<'a> Run<'a> {
         match (self.prepare(&letter).await, &mut self.sender) {
             (Ok(outgoing), Some(sender)) => sender.push(place, outgoing),
             (Ok(_), None) => {}
-            (Err(NotSent::Skipped(reason, message)), _) => self.report.count_skipped(place, reason, &message),
+            (Err(NotSent::Skipped(reason, message)), _) => {
+                self.report.count_skipped(place, reason, &message)
+            }
             (Err(NotSent::FilteredOut), _) => {
                 self.report.filtered_out += 1;
                 return Ok(());
@@ -220,15 +248,19 @@ impl<'a> Run<'a> {
         let keeps_partition = source.is_some() && record.key == original_key;
         Ok(Record {
             topic: name.to_owned(),
-            partition: letter.partition.filter(|partition| keeps_partition && *partition < target.partitions),
+            partition: letter
+                .partition
+                .filter(|partition| keeps_partition && *partition < target.partitions),
             key: record.key,
             value: record.value,
             headers: record.headers,
-            timestamp: (options.keeps_timestamps && record.timestamp >= 0).then_some(record.timestamp),
+            timestamp: (options.keeps_timestamps && record.timestamp >= 0)
+                .then_some(record.timestamp),
         })
     }
 
-    /// Returns the record that originally failed: from the dead letter if that has a complete copy, otherwise from the source topic.
+    /// Returns the record that originally failed: from the dead letter if that has a complete copy,
+    /// otherwise from the source topic.
     async fn original(
         &mut self,
         letter: &Letter<'_>,
@@ -244,7 +276,9 @@ impl<'a> Run<'a> {
         };
         match self.read_source(letter).await? {
             Some((Identity::Same, record)) => Ok((record, Origin::Exact)),
-            Some((Identity::Doubtful(_) | Identity::Unverified, record)) if self.options.trusts_offsets => {
+            Some((Identity::Doubtful(_) | Identity::Unverified, record))
+                if self.options.trusts_offsets =>
+            {
                 Ok((record, Origin::UnverifiedOffset))
             }
             Some((Identity::Doubtful(reason), _)) => unidentified(reason),
@@ -264,7 +298,8 @@ impl<'a> Run<'a> {
         &mut self,
         letter: &Letter<'_>,
     ) -> std::result::Result<Option<(Identity, ConsumerRecord)>, NotSent> {
-        let (Some(topic), Some(partition), Some(offset)) = (letter.topic, letter.partition, letter.offset)
+        let (Some(topic), Some(partition), Some(offset)) =
+            (letter.topic, letter.partition, letter.offset)
         else {
             return Ok(None);
         };
@@ -284,9 +319,9 @@ impl<'a> Run<'a> {
         };
         match self.sources.read(topic, partition, offset).await {
             Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => Ok(None),
-            read => {
-                Ok(read.map_err(about(format!("Topic {topic}")))?.map(|record| (identify(&record), record)))
-            }
+            read => Ok(read
+                .map_err(about(format!("Topic {topic}")))?
+                .map(|record| (identify(&record), record))),
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Sends redriven records in transactions that also mark their dead letters as redriven in the ledger topic.
+//! Sends redriven records in transactions that also mark their dead letters as redriven in the
+//! ledger topic.
 
 use std::num::NonZeroU32;
 use std::time::{Duration, Instant};
@@ -16,12 +17,14 @@ const MAX_TRANSACTION_RECORDS: usize = 2_000;
 const MAX_TRANSACTION_BYTES: usize = 4 << 20;
 /// A rate-limited redrive sizes its transactions so that it commits about this many per second.
 const TRANSACTIONS_PER_SECOND: usize = 5;
-/// The redrive's transaction timeout. If a redrive is killed, its open transaction blocks `read_committed` consumers of the target topics
-/// for this long, or until the next redrive starts.
+/// The redrive's transaction timeout. If a redrive is killed, its open transaction blocks
+/// `read_committed` consumers of the target topics for this long, or until the next redrive starts.
 const TRANSACTION_TIMEOUT: Duration = Duration::from_secs(30);
-/// The producer's request size limit, raised from the default of 1 MiB so that the topic's `max.message.bytes` is the effective limit.
+/// The producer's request size limit, raised from the default of 1 MiB so that the topic's
+/// `max.message.bytes` is the effective limit.
 const MAX_REQUEST_BYTES: usize = 32 << 20;
-/// A redrive stops after this many rejected records in a row, because isolating each one takes aborted transactions.
+/// A redrive stops after this many rejected records in a row, because isolating each one takes
+/// aborted transactions.
 const MAX_CONSECUTIVE_REJECTIONS: u32 = 50;
 
 /// A record to redrive, with the partition and offset of the dead letter that it came from.
@@ -37,7 +40,8 @@ pub(crate) struct Sender {
     consecutive_rejections: u32,
 }
 
-/// Whether a produce error is caused by the record itself, such as its size or timestamp, so that other records can still be sent.
+/// Whether a produce error is caused by the record itself, such as its size or timestamp, so that
+/// other records can still be sent.
 fn is_rejection(error: &Error) -> bool {
     use ErrorCode::{InvalidRecord, InvalidTimestamp, MessageTooLarge, RecordListTooLarge};
     error.kind() == ErrorKind::RecordTooLarge
@@ -47,13 +51,14 @@ fn is_rejection(error: &Error) -> bool {
         )
 }
 
-/// Maps all errors that indicate fencing by a newer redrive to one error. A producer that is fenced during a transaction may see only
-/// INVALID_TXN_STATE.
+/// Maps all errors that indicate fencing by a newer redrive to one error. A producer that is fenced
+/// during a transaction may see only INVALID_TXN_STATE.
 fn explain(what: &str, error: Error) -> Error {
     let is_fence = |error: &Error| error.is_fenced() || error.is(ErrorCode::InvalidTxnState);
     let cause = std::error::Error::source(&error).and_then(|cause| cause.downcast_ref::<Error>());
     if is_fence(&error) || cause.is_some_and(is_fence) {
-        let message = "Another redrive of this topic has started, or a transaction has timed out. No letter is sent twice.";
+        let message = "Another redrive of this topic has started, or a transaction has timed out. \
+                       No letter is sent twice.";
         return Error::api(ErrorCode::ProducerFenced, Some(message.to_owned()));
     }
     about(what)(error)
@@ -64,9 +69,14 @@ fn not_sent(error: Error) -> Error {
 }
 
 impl Sender {
-    /// Creates the transactional producer for redriving a dead-letter topic. This fences any previous redrive of that topic, and waits
-    /// until its last transaction is committed or aborted.
-    pub async fn new(clients: &BaseConfig, topic_id: Uuid, rate: Option<NonZeroU32>) -> Result<Self> {
+    /// Creates the transactional producer for redriving a dead-letter topic. This fences any
+    /// previous redrive of that topic, and waits until its last transaction is committed or
+    /// aborted.
+    pub async fn new(
+        clients: &BaseConfig,
+        topic_id: Uuid,
+        rate: Option<NonZeroU32>,
+    ) -> Result<Self> {
         let id = format!("headwater-redrive-{topic_id}");
         let builder = (clients.producer().compression(Codec::Lz4).batch_bytes(128 << 10))
             .set("acks", "all")
@@ -92,13 +102,15 @@ impl Sender {
     }
 
     pub fn is_full(&self) -> bool {
-        let by_rate = self.rate.map_or(usize::MAX, |rate| rate.get() as usize / TRANSACTIONS_PER_SECOND);
+        let by_rate =
+            self.rate.map_or(usize::MAX, |rate| rate.get() as usize / TRANSACTIONS_PER_SECOND);
         self.pending.len() >= by_rate.clamp(1, MAX_TRANSACTION_RECORDS)
             || self.pending_bytes >= MAX_TRANSACTION_BYTES
     }
 
-    /// Produces the pending records in order, in transactions. If a record is rejected, aborts the transaction and retries each half
-    /// separately, until that record is isolated and can be skipped.
+    /// Produces the pending records in order, in transactions. If a record is rejected, aborts the
+    /// transaction and retries each half separately, until that record is isolated and can be
+    /// skipped.
     #[boxed(Send)]
     pub async fn flush(&mut self, ledger: &mut Ledger, report: &mut Report) -> Result<()> {
         let pending = std::mem::take(&mut self.pending);
@@ -108,15 +120,17 @@ impl Sender {
             self.limit_rate(part.len()).await?;
             match (self.transact(part, ledger).await.map_err(not_sent)?, part) {
                 (None, _) => {
-                    (report.sent, self.consecutive_rejections) = (report.sent + part.len() as u64, 0)
+                    (report.sent, self.consecutive_rejections) =
+                        (report.sent + part.len() as u64, 0)
                 }
                 (Some(error), [(letter, record)]) => {
                     let message = format!("The topic {} rejects the record: {error}", record.topic);
                     report.count_skipped(*letter, SkipReason::Rejected, &message);
                     self.consecutive_rejections += 1;
                     if self.consecutive_rejections == MAX_CONSECUTIVE_REJECTIONS {
-                        let message =
-                            format!("{MAX_CONSECUTIVE_REJECTIONS} records in a row were rejected. {message}");
+                        let message = format!(
+                            "{MAX_CONSECUTIVE_REJECTIONS} records in a row were rejected. {message}"
+                        );
                         return Err(Error::new(error.kind(), message));
                     }
                 }
@@ -129,8 +143,8 @@ impl Sender {
         Ok(())
     }
 
-    /// Sleeps as long as the redrive rate limit requires. It runs between transactions, so that `read_committed` consumers are not held
-    /// up.
+    /// Sleeps as long as the redrive rate limit requires. It runs between transactions, so that
+    /// `read_committed` consumers are not held up.
     async fn limit_rate(&mut self, records: usize) -> Result<()> {
         let Some(rate) = self.rate else { return Ok(()) };
         let wait = self.not_before.saturating_duration_since(Instant::now());
@@ -138,9 +152,13 @@ impl Sender {
         ClientThread::common()?.run(move |runtime| async move { runtime.sleep(wait).await }).await
     }
 
-    /// Resends dead letters and records them as resent in the ledger topic, in one transaction. If a rejected record aborts the
-    /// transaction, returns that record's error.
-    async fn transact(&mut self, records: &[Outgoing], ledger: &mut Ledger) -> Result<Option<Error>> {
+    /// Resends dead letters and records them as resent in the ledger topic, in one transaction. If
+    /// a rejected record aborts the transaction, returns that record's error.
+    async fn transact(
+        &mut self,
+        records: &[Outgoing],
+        ledger: &mut Ledger,
+    ) -> Result<Option<Error>> {
         let transaction = self.producer.begin().await?;
         let mut deliveries = Vec::with_capacity(records.len());
         for (_, record) in records {
@@ -148,7 +166,8 @@ impl Sender {
         }
         let mut failure: Option<Error> = None;
         for delivery in deliveries {
-            // Prefer a record rejection over other errors: one failed record also fails later ones, even in other partitions.
+            // Prefer a record rejection over other errors: one failed record also fails later ones,
+            // even in other partitions.
             if let Err(error) = delivery.await
                 && !failure.as_ref().is_some_and(is_rejection)
             {
@@ -159,7 +178,8 @@ impl Sender {
             transaction.abort().await?;
             return if is_rejection(&error) { Ok(Some(error)) } else { Err(error) };
         }
-        // Write the ledger last, because an open transaction in the ledger topic delays the start of every other redrive.
+        // Write the ledger last, because an open transaction in the ledger topic delays the start
+        // of every other redrive.
         let update = ledger.update(records.iter().map(|(letter, _)| *letter));
         for record in ledger.records(&update) {
             drop(transaction.enqueue(record).await?);
@@ -169,7 +189,8 @@ impl Sender {
         Ok(None)
     }
 
-    /// Produces `tombstones` in one transaction to the topic that tracks which dead letters were resent.
+    /// Produces `tombstones` in one transaction to the topic that tracks which dead letters were
+    /// resent.
     #[boxed(Send)]
     pub async fn delete(&mut self, tombstones: Vec<Record>) -> Result<()> {
         if tombstones.is_empty() {
@@ -189,7 +210,9 @@ mod tests {
 
     #[test]
     fn a_transaction_that_the_coordinator_has_aborted_counts_as_a_fence() {
-        for code in [ErrorCode::ProducerFenced, ErrorCode::InvalidProducerEpoch, ErrorCode::InvalidTxnState] {
+        for code in
+            [ErrorCode::ProducerFenced, ErrorCode::InvalidProducerEpoch, ErrorCode::InvalidTxnState]
+        {
             assert!(not_sent(Error::api(code, None)).is_fenced(), "{code:?}");
         }
         assert!(!not_sent(Error::api(ErrorCode::TopicAuthorizationFailed, None)).is_fenced());

@@ -1,5 +1,5 @@
-//! Reads and caches the original records that dead letters refer to. A partition's dead letters are mostly in offset order, so one poll
-//! finds the records for many of them.
+//! Reads and caches the original records that dead letters refer to. A partition's dead letters are
+//! mostly in offset order, so one poll finds the records for many of them.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -9,7 +9,8 @@ use headwater_client::shared::{BaseConfig, ConsumerRecord};
 
 use crate::reader::Reader;
 
-/// The maximum number of cached ranges of records from the original topics. The newest range is never evicted, however large it is.
+/// The maximum number of cached ranges of records from the original topics. The newest range is
+/// never evicted, however large it is.
 const MAX_WINDOWS: usize = 256;
 const MAX_BYTES: usize = 16 << 20;
 
@@ -43,10 +44,17 @@ impl Sources {
         Ok(Self { reader: Reader::new(clients)?, windows: VecDeque::new() })
     }
 
-    /// Reads the source record at an offset; `None` if retention or compaction has removed it, or if it was never committed.
-    pub async fn read(&mut self, topic: &str, partition: i32, offset: i64) -> Result<Option<ConsumerRecord>> {
-        let has_offset =
-            |it: &Window| it.partition == partition && it.offsets.contains(&offset) && it.topic == topic;
+    /// Reads the source record at an offset; `None` if retention or compaction has removed it, or
+    /// if it was never committed.
+    pub async fn read(
+        &mut self,
+        topic: &str,
+        partition: i32,
+        offset: i64,
+    ) -> Result<Option<ConsumerRecord>> {
+        let has_offset = |it: &Window| {
+            it.partition == partition && it.offsets.contains(&offset) && it.topic == topic
+        };
         let index = match self.windows.iter().position(has_offset) {
             Some(index) => index,
             None => {

@@ -1,4 +1,5 @@
-//! Looks up the topics named in dead letter headers. Any producer can write those headers, so a topic name is checked before it is used.
+//! Looks up the topics named in dead letter headers. Any producer can write those headers, so a
+//! topic name is checked before it is used.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -33,12 +34,17 @@ pub(crate) struct Topics {
     cache: HashMap<String, std::result::Result<Topic, SkipReason>>,
 }
 
-/// Whether a broker or a service keeps its state in this topic. Kafka's topics, the registry's and ksqlDB's start with an underscore.
+/// Whether a broker or a service keeps its state in this topic. Kafka's topics, the registry's and
+/// ksqlDB's start with an underscore.
 fn is_protected(name: &str, is_compacted: Option<bool>) -> bool {
-    let is_connects = name.replace(['_', '.'], "-").rsplit_once("connect-").is_some_and(|(_, rest)| {
-        CONNECT_STORAGE.contains(&rest.trim_start_matches("cluster-").trim_start_matches("storage-"))
-    });
-    name.starts_with('_') || is_connects || (name.ends_with("-changelog") && is_compacted != Some(false))
+    let is_connects =
+        name.replace(['_', '.'], "-").rsplit_once("connect-").is_some_and(|(_, rest)| {
+            CONNECT_STORAGE
+                .contains(&rest.trim_start_matches("cluster-").trim_start_matches("storage-"))
+        });
+    name.starts_with('_')
+        || is_connects
+        || (name.ends_with("-changelog") && is_compacted != Some(false))
 }
 
 fn skip(name: &str, reason: SkipReason) -> NotSent {
@@ -57,7 +63,8 @@ impl Topics {
         Self { admin, dead_letter_topic: dead_letter_topic.to_owned(), cache: HashMap::new() }
     }
 
-    /// Requests the dead-letter topic's id and partition count from the cluster, bypassing the cache.
+    /// Requests the dead-letter topic's id and partition count from the cluster, bypassing the
+    /// cache.
     pub async fn dead_letter_topic(&self) -> Result<(Uuid, i32)> {
         let name = &self.dead_letter_topic;
         match self.admin.describe_topic(name).await {
@@ -73,12 +80,14 @@ impl Topics {
         }
     }
 
-    /// Looks up the topic that holds a dead letter's original record, and checks that the caller has READ permission on it.
+    /// Looks up the topic that holds a dead letter's original record, and checks that the caller
+    /// has READ permission on it.
     pub async fn source(&mut self, name: &str) -> std::result::Result<Topic, NotSent> {
         self.authorized(name, READ, "read").await
     }
 
-    /// Looks up the destination topic of a redriven record. Fails if it is the dead-letter topic itself, or the user lacks WRITE on it.
+    /// Looks up the destination topic of a redriven record. Fails if it is the dead-letter topic
+    /// itself, or the user lacks WRITE on it.
     pub async fn target(&mut self, name: &str) -> std::result::Result<Topic, NotSent> {
         if name == self.dead_letter_topic {
             let message = format!("The topic {name} is the dead-letter topic itself.");
@@ -101,8 +110,8 @@ impl Topics {
             self.cache.insert(name.to_owned(), described);
         }
         let topic = self.cache[name].clone().map_err(|reason| skip(name, reason))?;
-        // Reject the topic if the user lacks the operation. Skip the check for `i32::MIN`, which means that the broker did not report
-        // authorized operations.
+        // Reject the topic if the user lacks the operation. Skip the check for `i32::MIN`, which
+        // means that the broker did not report authorized operations.
         if topic.authorized_operations != i32::MIN && topic.authorized_operations & operation == 0 {
             let message = format!("Not authorized to {verb} the topic {name}.");
             return Err(NotSent::Skipped(SkipReason::NotAuthorized, message));
@@ -119,10 +128,12 @@ impl Topics {
                 Ok(description) => description,
                 Err(error) => {
                     return match error.code() {
-                        Some(ErrorCode::UnknownTopicOrPartition | ErrorCode::InvalidTopicException) => {
-                            Ok(Err(SkipReason::UnknownTopic))
+                        Some(
+                            ErrorCode::UnknownTopicOrPartition | ErrorCode::InvalidTopicException,
+                        ) => Ok(Err(SkipReason::UnknownTopic)),
+                        Some(ErrorCode::TopicAuthorizationFailed) => {
+                            Ok(Err(SkipReason::NotAuthorized))
                         }
-                        Some(ErrorCode::TopicAuthorizationFailed) => Ok(Err(SkipReason::NotAuthorized)),
                         _ => Err(error),
                     };
                 }
@@ -133,10 +144,20 @@ impl Topics {
         };
         let setting = |name: &str| settings.iter().find(|it| it.name == name)?.value.as_deref();
         let is_compacted = setting("cleanup.policy").map(|policy| policy.contains("compact"));
-        let origins = Arc::new(TopicOrigins::parse(setting(TopicOrigins::SETTING).unwrap_or_default()));
-        let topic =
-            Topic { id, partitions: partitions.len() as i32, is_compacted, origins, authorized_operations };
-        Ok(if is_protected(name, is_compacted) { Err(SkipReason::ProtectedTopic) } else { Ok(topic) })
+        let origins =
+            Arc::new(TopicOrigins::parse(setting(TopicOrigins::SETTING).unwrap_or_default()));
+        let topic = Topic {
+            id,
+            partitions: partitions.len() as i32,
+            is_compacted,
+            origins,
+            authorized_operations,
+        };
+        Ok(if is_protected(name, is_compacted) {
+            Err(SkipReason::ProtectedTopic)
+        } else {
+            Ok(topic)
+        })
     }
 }
 
@@ -160,7 +181,9 @@ mod tests {
         ]) {
             assert!(is_protected(name, Some(true)), "{name}");
         }
-        for name in ["orders", "connect-events", "status", "app-counts-repartition", "product-changelog"] {
+        for name in
+            ["orders", "connect-events", "status", "app-counts-repartition", "product-changelog"]
+        {
             assert!(!is_protected(name, Some(false)), "{name}");
         }
     }

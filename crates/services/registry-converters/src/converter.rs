@@ -7,8 +7,8 @@ use headwater_connect_data::{
     ConnectError, ErrorKind, Properties, Result, Schema, SchemaAndValue, SchemaCache, Written, json,
 };
 use headwater_serdes::{
-    Frame, Part, RecordCodec, RecordError, RegistryClient, ResolvedSchema, SchemaId, SchemaText, SchemaType,
-    Version, topic_subject,
+    Frame, Part, RecordCodec, RecordError, RegistryClient, ResolvedSchema, SchemaId, SchemaText,
+    SchemaType, Version, topic_subject,
 };
 
 use crate::settings::{Options, Selection};
@@ -25,16 +25,17 @@ pub struct RegistryConverter {
     client: RegistryClient,
     /// Cached serialization targets, by Connect schema identity and then by topic.
     targets: SchemaCache<HashMap<String, Arc<Target>>>,
-    /// A cache of the schemas to serialize with, keyed by topic and schema text. It serves schemaless values, and Connect schemas that
-    /// are equal but are separate objects.
+    /// A cache of the schemas to serialize with, keyed by topic and schema text. It serves
+    /// schemaless values, and Connect schemas that are equal but are separate objects.
     targets_by_text: HashMap<(String, String), Arc<Target>>,
-    /// Cached readers, by the address of the parsed schema, because a schema id differs in meaning between contexts.
+    /// Cached readers, by the address of the parsed schema, because a schema id differs in meaning
+    /// between contexts.
     readers: HashMap<usize, Readers>,
 }
 
 struct Readers {
-    /// A weak reference that keeps the schema's memory allocated. The cache is keyed by that memory address, so another schema must not
-    /// reuse it.
+    /// A weak reference that keeps the schema's memory allocated. The cache is keyed by that memory
+    /// address, so another schema must not reuse it.
     _schema: Weak<ResolvedSchema>,
     /// The schema's readers by record name. Only a Protobuf schema can have more than one.
     by_name: Vec<(Option<String>, Reader)>,
@@ -82,7 +83,8 @@ impl RegistryConverter {
         })
     }
 
-    /// Serializes `data` and appends it to `out`, preceded by its schema id. After an error, `out` may end with partial output.
+    /// Serializes `data` and appends it to `out`, preceded by its schema id. After an error, `out`
+    /// may end with partial output.
     pub async fn serialize(
         &mut self,
         topic: &str,
@@ -101,7 +103,9 @@ impl RegistryConverter {
         let start = out.len();
         match (self.format, schema) {
             (SchemaType::Avro, _) => avro::write(out, schema, &data.value, &options)?,
-            (SchemaType::Protobuf, Some(schema)) => protobuf::write(out, schema, &data.value, &options)?,
+            (SchemaType::Protobuf, Some(schema)) => {
+                protobuf::write(out, schema, &data.value, &options)?
+            }
             _ => json::write(out, schema, &data.value, options.json)?,
         }
         if let Some(own) = &target.own {
@@ -149,10 +153,14 @@ impl RegistryConverter {
         let own = client.resolve(SchemaText::new(self.format, text)).await?;
         let subject = self.options.strategy.subject(topic, self.is_key, own.codec()?.record_name());
         let subject = subject.ok_or_else(|| {
-            headwater_serdes::Error::Schema("The subject name strategy needs a schema with a name".to_owned())
+            headwater_serdes::Error::Schema(
+                "The subject name strategy needs a schema with a name".to_owned(),
+            )
         })?;
         let (id, is_strict) = match self.options.selection {
-            Selection::Register => (client.register(&subject, own.source(), normalizes).await?.id, None),
+            Selection::Register => {
+                (client.register(&subject, own.source(), normalizes).await?.id, None)
+            }
             Selection::Lookup => {
                 (client.lookup(&subject, own.source(), normalizes).await?.registration.id, None)
             }
@@ -163,14 +171,19 @@ impl RegistryConverter {
         };
         let id = SchemaId::Id(id);
         let Some(is_strict) = is_strict else {
-            return Ok(Target { prefix: own.codec()?.prefix(id), codec: own.codec()?.clone(), own: None });
+            return Ok(Target {
+                prefix: own.codec()?.prefix(id),
+                codec: own.codec()?.clone(),
+                own: None,
+            });
         };
         let selected = client.schema_in(&subject, id).await?;
-        let problems = if is_strict { selected.parsed().incompatibilities(own.parsed()) } else { Vec::new() };
+        let problems =
+            if is_strict { selected.parsed().incompatibilities(own.parsed()) } else { Vec::new() };
         if selected.format() != self.format || !problems.is_empty() {
-            let reason = problems
-                .first()
-                .map_or("it has another format".to_owned(), |problem| problem.description("selected", "own"));
+            let reason = problems.first().map_or("it has another format".to_owned(), |problem| {
+                problem.description("selected", "own")
+            });
             return Err(headwater_serdes::Error::Schema(format!(
                 "The schema {id} cannot read the record's schema: {reason}"
             )));
@@ -185,8 +198,8 @@ impl RegistryConverter {
         })
     }
 
-    /// Deserializes a key or value with its registered schema. `id_header` is the record's `__key_schema_id` or `__value_schema_id`
-    /// header, if any.
+    /// Deserializes a key or value with its registered schema. `id_header` is the record's
+    /// `__key_schema_id` or `__value_schema_id` header, if any.
     pub async fn deserialize(
         &mut self,
         topic: &str,
@@ -204,7 +217,8 @@ impl RegistryConverter {
                 frame.id
             )));
         }
-        let (codec, record) = registered.codec().map_err(failure)?.open(&frame).map_err(bad_record)?;
+        let (codec, record) =
+            registered.codec().map_err(failure)?.open(&frame).map_err(bad_record)?;
         if self.format != SchemaType::Json || self.options.validates_json {
             codec.validate(record).map_err(bad_record)?;
         }

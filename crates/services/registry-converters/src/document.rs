@@ -1,4 +1,5 @@
-//! Builds schema documents in JSON. They are represented as Connect values, because those preserve the order of object members.
+//! Builds schema documents in JSON. They are represented as Connect values, because those preserve
+//! the order of object members.
 
 use headwater_connect_data::{ConnectError, Result, Schema, SchemaBuilder, Value, json};
 
@@ -22,7 +23,8 @@ impl Object {
         self
     }
 
-    /// Adds the Connect schema's version and parameters to this JSON object, as `connect.version` and `connect.parameters`.
+    /// Adds the Connect schema's version and parameters to this JSON object, as `connect.version`
+    /// and `connect.parameters`.
     pub fn with_connect_metadata(self, schema: &Schema) -> Self {
         let parameters: Vec<_> = schema
             .parameters()
@@ -69,18 +71,21 @@ pub(crate) fn members(value: Option<&Value>) -> impl Iterator<Item = (&str, &Val
     entries.iter().filter_map(|(key, value)| Some((key.as_str()?, value)))
 }
 
-/// Copies `connect.version` and `connect.parameters` from a JSON object to a Connect schema. The inverse of
-/// [`Object::with_connect_metadata`].
+/// Copies `connect.version` and `connect.parameters` from a JSON object to a Connect schema. The
+/// inverse of [`Object::with_connect_metadata`].
 pub(crate) fn read_connect_metadata(builder: SchemaBuilder, object: &Value) -> SchemaBuilder {
-    let builder = integer(object, "connect.version").into_iter().fold(builder, SchemaBuilder::version);
+    let builder =
+        integer(object, "connect.version").into_iter().fold(builder, SchemaBuilder::version);
     members(object.get("connect.parameters"))
         .fold(builder, |builder, (key, value)| builder.parameter(key, value.to_string()))
 }
 
-/// Bounds the expansion of a schema: a named type is expanded wherever it is used, so a short text can describe a huge tree.
+/// Bounds the expansion of a schema: a named type is expanded wherever it is used, so a short text
+/// can describe a huge tree.
 #[derive(Default)]
 pub(crate) struct Expansion {
-    /// The stack of named types whose definitions are being inlined, used to detect recursion and to limit the depth.
+    /// The stack of named types whose definitions are being inlined, used to detect recursion and
+    /// to limit the depth.
     open: Vec<String>,
     types: usize,
 }
@@ -92,12 +97,16 @@ impl Expansion {
     pub fn count_type(&mut self) -> Result<()> {
         self.types += 1;
         if self.types > Self::MAX_TYPES {
-            return Err(ConnectError::data(format!("It expands to more than {} types", Self::MAX_TYPES)));
+            return Err(ConnectError::data(format!(
+                "It expands to more than {} types",
+                Self::MAX_TYPES
+            )));
         }
         Ok(())
     }
 
-    /// Enters a nested type, rejecting recursion and excessive depth. `name` is empty for an anonymous type.
+    /// Enters a nested type, rejecting recursion and excessive depth. `name` is empty for an
+    /// anonymous type.
     pub fn enter(&mut self, name: &str) -> Result<()> {
         if !name.is_empty() && self.open.iter().any(|open| open == name) {
             return Err(ConnectError::data(format!(

@@ -2,8 +2,8 @@
 
 use headwater_connect_data::{ConnectError, Result};
 
-/// Validates an Avro or Protobuf name. With `scrubs`, an invalid name is converted as Confluent does: URL-encoded, with `_` for each
-/// remaining invalid character.
+/// Validates an Avro or Protobuf name. With `scrubs`, an invalid name is converted as Confluent
+/// does: URL-encoded, with `_` for each remaining invalid character.
 pub(crate) fn identifier(name: &str, scrubs: bool) -> Result<String> {
     let is_valid = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'_';
     let starts_with_digit = name.starts_with(|first: char| first.is_ascii_digit());
@@ -12,7 +12,8 @@ pub(crate) fn identifier(name: &str, scrubs: bool) -> Result<String> {
     }
     if !scrubs || name.is_empty() {
         return Err(ConnectError::data(format!(
-            "\"{name}\" is not a valid name in this format; rename it, or set the converter's scrub.invalid.names=true"
+            "\"{name}\" is not a valid name in this format; rename it, or set the converter's \
+             scrub.invalid.names=true"
         )));
     }
     let scrubbed = name.bytes().map(|byte| match byte {

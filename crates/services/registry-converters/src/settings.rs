@@ -1,7 +1,9 @@
 //! The converters' settings, under Confluent's names.
 
 use headwater_connect_data::json::{self, DecimalFormat};
-use headwater_connect_data::{ConfigDef, ConfigProblem, Properties, Secret, Setting, choices, settings};
+use headwater_connect_data::{
+    ConfigDef, ConfigProblem, Properties, Secret, Setting, choices, settings,
+};
 use headwater_serdes::{SchemaType, SubjectNameStrategy};
 
 const PREFIX_SERIALIZER: &str = "io.confluent.kafka.serializers.schema.id.PrefixSchemaIdSerializer";
@@ -30,12 +32,13 @@ fn scrub_setting() -> Setting {
 }
 
 settings! {
-    /// The schema registry client's settings, declared here only for validation and for the console's forms. The client parses them
-    /// itself.
+    /// The schema registry client's settings, declared here only for validation and for the
+    /// console's forms. The client parses them itself.
     struct ClientConfig {
         /// The URLs of the registry.
         _urls: Vec<String> = list("schema.registry.url").required().non_empty();
-        /// The source of the user name and password for basic authentication with the schema registry.
+        /// The source of the user name and password for basic authentication with the schema
+        /// registry.
         _credentials_source: String = string("basic.auth.credentials.source")
             .one_of(&["URL", "USER_INFO", "SASL_INHERIT"])
             .low();
@@ -61,13 +64,17 @@ settings! {
         registers: bool = boolean("auto.register.schemas").default(true).low();
         /// Whether schemas are normalized when they are registered or looked up.
         normalizes: bool = boolean("normalize.schemas").default(false).low();
-        /// Whether records are written with the subject's latest schema version. Applies only if auto.register.schemas is false.
+        /// Whether records are written with the subject's latest schema version. Applies only if
+        /// auto.register.schemas is false.
         uses_latest: bool = boolean("use.latest.version").default(false).low();
-        /// With use.latest.version: whether the subject's latest version must be able to read data written with the record's own schema.
+        /// With use.latest.version: whether the subject's latest version must be able to read data
+        /// written with the record's own schema.
         is_latest_strict: bool = boolean("latest.compatibility.strict").default(true).low();
-        /// The id of the registered schema with which records are written. Applies only if auto.register.schemas is false.
+        /// The id of the registered schema with which records are written. Applies only if
+        /// auto.register.schemas is false.
         schema_id: i32 = int("use.schema.id").default(-1).low();
-        /// Whether the schema selected by use.schema.id must be backward compatible with the record's own schema.
+        /// Whether the schema selected by use.schema.id must be backward compatible with the
+        /// record's own schema.
         is_id_strict: bool = boolean("id.compatibility.strict").default(true).low();
         /// How the subjects of keys are named.
         key_strategy: StrategyClass = class("key.subject.name.strategy").default(StrategyClass::Topic).low();
@@ -80,13 +87,18 @@ settings! {
         .define(only("generalized.sum.type.support", false));
         .define(only("key.schema.id.serializer", PREFIX_SERIALIZER));
         .define(only("value.schema.id.serializer", PREFIX_SERIALIZER));
-        .refuse(&["use.schema.guid", "use.latest.with.metadata"], "use use.schema.id or use.latest.version");
+        .refuse(
+            &["use.schema.guid", "use.latest.with.metadata"],
+            "use use.schema.id or use.latest.version"
+        );
         .refuse(
             &["rule.executors", "rule.executors.*", "rule.actions", "rule.actions.*"],
             "data contract rules are not run"
         );
         .define(only("context.name.strategy", NO_CONTEXT));
-        .ignore(&["schemas.enable", "schemas.cache.*", "max.schemas.per.subject", "latest.cache.*"]);
+        .ignore(
+            &["schemas.enable", "schemas.cache.*", "max.schemas.per.subject", "latest.cache.*"]
+        );
         avro: Option<AvroConfig> = AvroConfig::declaration().only_if(format == SchemaType::Avro);
         protobuf: Option<ProtobufConfig> = ProtobufConfig::declaration()
             .only_if(format == SchemaType::Protobuf);
@@ -99,10 +111,11 @@ settings! {
     struct AvroConfig {
         /// Whether Connect's names, versions and parameters are kept in the schema.
         has_connect_metadata: bool = boolean("connect.meta.data").default(true).low();
-        /// Whether the struct fields that represent the named types of an Avro union use those types' full names, including the
-        /// namespace.
+        /// Whether the struct fields that represent the named types of an Avro union use those
+        /// types' full names, including the namespace.
         uses_full_names: bool = boolean(ENHANCED_AVRO).default(false).low();
-        /// The Protobuf converter's enhanced.protobuf.schema.support, accepted as an alias of enhanced.avro.schema.support.
+        /// The Protobuf converter's enhanced.protobuf.schema.support, accepted as an alias of
+        /// enhanced.avro.schema.support.
         full_names_alias: bool = external(ENHANCED_PROTOBUF).map(is_true);
         scrubs_names: bool = scrub_setting();
         .define(only("flatten.singleton.unions", true));
@@ -113,7 +126,8 @@ settings! {
 settings! {
     #[derive(Default)]
     struct ProtobufConfig {
-        /// Whether nullable fields are declared with Protobuf's optional keyword, so that null values are preserved.
+        /// Whether nullable fields are declared with Protobuf's optional keyword, so that null
+        /// values are preserved.
         labels_optional: bool = boolean("optional.for.nullables").default(false).low();
         /// Whether optional fields use Google's wrapper types, so that null is kept.
         wraps_optional: bool = boolean("wrapper.for.nullables").default(false).low();
@@ -125,7 +139,8 @@ settings! {
         indexes_oneofs: bool = boolean("generate.index.for.unions").default(true).low();
         /// Whether schemas are named with their package.
         uses_full_names: bool = boolean(ENHANCED_PROTOBUF).default(false).low();
-        /// The Avro converter's enhanced.avro.schema.support, accepted as an alias of enhanced.protobuf.schema.support.
+        /// The Avro converter's enhanced.avro.schema.support, accepted as an alias of
+        /// enhanced.protobuf.schema.support.
         full_names_alias: bool = external(ENHANCED_AVRO).map(is_true);
         scrubs_names: bool = scrub_setting();
         .define(only("wrapper.for.raw.primitives", true));
@@ -173,7 +188,8 @@ pub(crate) enum Selection {
     },
 }
 
-/// The combined options of the Avro, Protobuf and JSON Schema converters. Options that do not apply to this converter's format are false.
+/// The combined options of the Avro, Protobuf and JSON Schema converters. Options that do not apply
+/// to this converter's format are false.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Options {
     pub selection: Selection,
@@ -194,7 +210,11 @@ pub(crate) struct Options {
 }
 
 impl Options {
-    pub fn parse(format: SchemaType, properties: &Properties, is_key: bool) -> Result<Self, ConfigProblem> {
+    pub fn parse(
+        format: SchemaType,
+        properties: &Properties,
+        is_key: bool,
+    ) -> Result<Self, ConfigProblem> {
         let config = ConverterConfig::declaration(format).parse(properties)?;
         let avro = config.avro.unwrap_or_default();
         let protobuf = config.protobuf.unwrap_or_default();

@@ -11,8 +11,8 @@ pub(crate) fn undecodable(error: DecodeError) -> ConnectError {
     ConnectError::from_source(ErrorKind::Data, error)
 }
 
-/// Creates a generic error for a record that does not match its schema. It needs no details, because the validation that precedes
-/// decoding reports them.
+/// Creates a generic error for a record that does not match its schema. It needs no details,
+/// because the validation that precedes decoding reports them.
 pub(crate) fn malformed() -> ConnectError {
     ConnectError::data("The record does not fit its schema")
 }
@@ -21,10 +21,15 @@ pub(crate) fn out_of_range(schema: &Schema) -> ConnectError {
     ConnectError::data(format!("A value is out of the range of {schema}"))
 }
 
-/// Checks that `value` matches `schema`, and returns the value to serialize. Null becomes the schema's default if
-/// `replace_null_with_default` is set.
-pub(crate) fn checked<'a>(value: &'a Value, schema: &'a Schema, options: &Options) -> Result<&'a Value> {
-    let value = if options.json.replace_null_with_default { value.or_default(schema) } else { value };
+/// Checks that `value` matches `schema`, and returns the value to serialize. Null becomes the
+/// schema's default if `replace_null_with_default` is set.
+pub(crate) fn checked<'a>(
+    value: &'a Value,
+    schema: &'a Schema,
+    options: &Options,
+) -> Result<&'a Value> {
+    let value =
+        if options.json.replace_null_with_default { value.or_default(schema) } else { value };
     match value {
         Value::Null if schema.is_optional() => Ok(value),
         Value::Null => Err(ConnectError::data("Found null value for non-optional schema")),
@@ -36,7 +41,8 @@ pub(crate) fn checked<'a>(value: &'a Value, schema: &'a Schema, options: &Option
     }
 }
 
-/// Encodes a decimal's unscaled value as bytes. Fails if the decimal's scale differs from its schema's.
+/// Encodes a decimal's unscaled value as bytes. Fails if the decimal's scale differs from its
+/// schema's.
 pub(crate) fn unscaled(decimal: &BigDecimal, schema: &Schema) -> Result<Vec<u8>> {
     match (schema.logical(), decimal.fractional_digit_count()) {
         (Some(Logical::Decimal { scale }), actual) if i64::from(scale) == actual => {

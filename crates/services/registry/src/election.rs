@@ -1,5 +1,5 @@
-//! Leader election among schema registry instances, through a Kafka group. An instance joins the group when it receives its first write
-//! request.
+//! Leader election among schema registry instances, through a Kafka group. An instance joins the
+//! group when it receives its first write request.
 
 use std::time::Duration;
 
@@ -13,12 +13,14 @@ use tokio::sync::watch;
 
 use crate::machine::{self, Identity, Leader, PROTOCOL, PROTOCOL_TYPE};
 
-/// The client id, which distinguishes our group members from those of other registry implementations.
+/// The client id, which distinguishes our group members from those of other registry
+/// implementations.
 pub(crate) const CLIENT_ID: &str = "headwater-registry";
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) const IN_PROGRESS: &str = "an election is in progress";
 
-/// Joins the schema registry's leader election group. The returned channel reports every leader change until the service host stops.
+/// Joins the schema registry's leader election group. The returned channel reports every leader
+/// change until the service host stops.
 pub(crate) fn start(context: &Context) -> watch::Receiver<Leader> {
     let (leader, receiver) = watch::channel(Leader::Electing);
     let group = context.settings().text("schema.registry.group.id").unwrap_or_default().to_owned();
@@ -26,7 +28,9 @@ pub(crate) fn start(context: &Context) -> watch::Receiver<Leader> {
     context.spawn("election", async move |stop| {
         let outcome = election.run(stop).await;
         election.report(Leader::Unknown(
-            outcome.as_ref().map_or_else(|error| format!("{error:#}"), |()| "it is stopping".to_owned()),
+            outcome
+                .as_ref()
+                .map_or_else(|error| format!("{error:#}"), |()| "it is stopping".to_owned()),
         ));
         Ok(outcome?)
     });
@@ -45,21 +49,31 @@ impl Election {
         stop.run_until_cancelled(self.remove_predecessor(&members)).await;
         let mut identity = self.identity(&members);
         let settings = self.context.settings();
-        let builder =
-            self.context.clients().config()?.group_member(&self.group, PROTOCOL_TYPE).client_id(CLIENT_ID);
+        let builder = self
+            .context
+            .clients()
+            .config()?
+            .group_member(&self.group, PROTOCOL_TYPE)
+            .client_id(CLIENT_ID);
         let mut member = builder
             .protocol(PROTOCOL, identity.encode())
             .session_timeout(settings.millis("kafkagroup.session.timeout.ms"))
             .heartbeat_interval(settings.millis("kafkagroup.heartbeat.interval.ms"))
             .build()?;
-        while let Some(outcome) = stop.run_until_cancelled(self.step(&mut member, &mut identity)).await {
+        while let Some(outcome) =
+            stop.run_until_cancelled(self.step(&mut member, &mut identity)).await
+        {
             if let Err(error) = outcome {
                 self.report(Leader::Unknown(format!("{error:#}")));
                 stop.run_until_cancelled(tokio::time::sleep(RETRY_INTERVAL)).await;
             }
         }
         if let Err(error) = member.leave().await {
-            tracing::info!(group = self.group, %error, "cannot leave the registry's group; the session will expire");
+            tracing::info!(
+                group = self.group,
+                %error,
+                "cannot leave the registry's group; the session will expire"
+            );
         }
         Ok(())
     }
@@ -67,9 +81,13 @@ impl Election {
     async fn step(&self, member: &mut GroupMember, identity: &mut Identity) -> Result<()> {
         match member.next().await? {
             GroupEvent::Elected { generation, members } => {
-                let assignment =
-                    machine::assign(members.iter().map(|it| (it.member_id.as_str(), &it.metadata[..])));
-                member.assign(&generation, members.into_iter().map(|it| (it.member_id, assignment.clone())));
+                let assignment = machine::assign(
+                    members.iter().map(|it| (it.member_id.as_str(), &it.metadata[..])),
+                );
+                member.assign(
+                    &generation,
+                    members.into_iter().map(|it| (it.member_id, assignment.clone())),
+                );
             }
             GroupEvent::Assigned { generation, assignment } => {
                 let due = self.identity(&self.members().await);
@@ -93,17 +111,22 @@ impl Election {
         let group = self.group.as_str();
         match leader {
             Leader::This => tracing::info!(group, "this instance is the registry's leader"),
-            Leader::Other(url) => tracing::info!(group, leader = url, "forwarding the registry's writes"),
-            Leader::Electing => tracing::info!(group, reason = IN_PROGRESS, "the registry has no leader"),
+            Leader::Other(url) => {
+                tracing::info!(group, leader = url, "forwarding the registry's writes")
+            }
+            Leader::Electing => {
+                tracing::info!(group, reason = IN_PROGRESS, "the registry has no leader")
+            }
             Leader::Unknown(reason) => tracing::info!(group, reason, "the registry has no leader"),
         }
     }
 
-    /// This instance's address and leader eligibility for the election group. Unless `leader.eligibility` is true or false, it is
-    /// eligible only if the group has no eligible member of another registry implementation.
+    /// This instance's address and leader eligibility for the election group. Unless
+    /// `leader.eligibility` is true or false, it is eligible only if the group has no eligible
+    /// member of another registry implementation.
     fn identity(&self, members: &[DescribedGroupMember]) -> Identity {
-        // Assume that a member without metadata is eligible for leadership, because the coordinator reports no metadata during a
-        // rebalance.
+        // Assume that a member without metadata is eligible for leadership, because the coordinator
+        // reports no metadata during a rebalance.
         let is_rival = |member: &DescribedGroupMember| {
             member.client_id != CLIENT_ID
                 && Identity::decode(&member.member_metadata).is_none_or(|it| it.is_eligible)
@@ -115,16 +138,17 @@ impl Election {
         Identity::new(self.context.scheme(), &address.host, address.port, is_eligible)
     }
 
-    /// The members of the registry's leader election group. Empty if DescribeGroups fails; the following attempt to join reports the
-    /// error.
+    /// The members of the registry's leader election group. Empty if DescribeGroups fails; the
+    /// following attempt to join reports the error.
     async fn members(&self) -> Vec<DescribedGroupMember> {
-        let request = DescribeGroupsRequest { groups: vec![self.group.clone()], ..Default::default() };
+        let request =
+            DescribeGroupsRequest { groups: vec![self.group.clone()], ..Default::default() };
         let groups = self.call(request).await.map(|response| response.groups).unwrap_or_default();
         groups.into_iter().flat_map(|group| group.members).collect()
     }
 
-    /// Removes this instance's previous process from the group. After a kill it is still a member, and the election would wait for its
-    /// session to expire.
+    /// Removes this instance's previous process from the group. After a kill it is still a member,
+    /// and the election would wait for its session to expire.
     async fn remove_predecessor(&self, members: &[DescribedGroupMember]) {
         let url = self.identity(members).url();
         let is_predecessor = |member: &&DescribedGroupMember| {
@@ -132,9 +156,14 @@ impl Election {
                 && Identity::decode(&member.member_metadata).is_some_and(|it| it.url() == url)
         };
         for member in members.iter().filter(is_predecessor) {
-            let members = vec![MemberIdentity { member_id: member.member_id.clone(), ..Default::default() }];
+            let members =
+                vec![MemberIdentity { member_id: member.member_id.clone(), ..Default::default() }];
             if let Err(error) = self
-                .call(LeaveGroupRequest { group_id: self.group.clone(), members, ..Default::default() })
+                .call(LeaveGroupRequest {
+                    group_id: self.group.clone(),
+                    members,
+                    ..Default::default()
+                })
                 .await
             {
                 tracing::debug!(%error, "cannot remove the previous member at this address");

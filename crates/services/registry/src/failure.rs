@@ -1,4 +1,5 @@
-//! Error responses: `{"error_code": 40401, "message": "…"}` and no other member, because old Java clients refuse unknown ones.
+//! Error responses: `{"error_code": 40401, "message": "…"}` and no other member, because old Java
+//! clients refuse unknown ones.
 
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -40,8 +41,8 @@ impl Failure {
         Self { code: UNKNOWN_LEADER, message: format!("The registry has no leader: {reason}.") }
     }
 
-    /// Whether the request failed with 404, in which case it may succeed after the registry has read the latest records of the schemas
-    /// topic.
+    /// Whether the request failed with 404, in which case it may succeed after the registry has
+    /// read the latest records of the schemas topic.
     pub(crate) fn is_not_found(&self) -> bool {
         self.status() == StatusCode::NOT_FOUND
     }

@@ -1,4 +1,5 @@
-//! One instance of the registry. It serves reads from its own state, and makes a write if it is the leader or else forwards it.
+//! One instance of the registry. It serves reads from its own state, and makes a write if it is the
+//! leader or else forwards it.
 
 use std::sync::{Arc, OnceLock, PoisonError, RwLock};
 use std::time::Duration;
@@ -16,14 +17,16 @@ use crate::failure::Failure;
 use crate::machine::Leader;
 use crate::store::Store;
 
-/// How long a write waits for a leader. It covers the session timeout of a leader that was killed, and a rebalance.
+/// How long a write waits for a leader. It covers the session timeout of a leader that was killed,
+/// and a rebalance.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(20);
 /// The pause before a write is forwarded again to a leader that did not respond.
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
-/// The maximum number of times that a request is forwarded to the registry's leader, which prevents loops. Several hops may be needed,
-/// because the leader can change while a request is in flight.
+/// The maximum number of times that a request is forwarded to the registry's leader, which prevents
+/// loops. Several hops may be needed, because the leader can change while a request is in flight.
 const MAX_HOPS: usize = 3;
-/// The HTTP header that is added to a request each time it is forwarded to another registry instance.
+/// The HTTP header that is added to a request each time it is forwarded to another registry
+/// instance.
 const FORWARDED: &str = "x-forward";
 
 /// The result of a registry write: executed by this instance, or forwarded to the leader.
@@ -38,7 +41,8 @@ pub(crate) struct Instance {
     store: Arc<RwLock<Option<Arc<Store>>>>,
     opening: Arc<Mutex<()>>,
     pub leader: Arc<OnceLock<watch::Receiver<Leader>>>,
-    /// Limits how many threads parse and compare schemas at once, which also bounds their memory use.
+    /// Limits how many threads parse and compare schemas at once, which also bounds their memory
+    /// use.
     workers: Arc<Semaphore>,
 }
 
@@ -47,8 +51,13 @@ impl Instance {
         let workers = Arc::new(Semaphore::new(
             std::thread::available_parallelism().map_or(2, |cores| cores.get().max(2)),
         ));
-        let instance =
-            Self { context, store: Arc::default(), opening: Arc::default(), leader: Arc::default(), workers };
+        let instance = Self {
+            context,
+            store: Arc::default(),
+            opening: Arc::default(),
+            leader: Arc::default(),
+            workers,
+        };
         let (store, leader) = (Arc::downgrade(&instance.store), Arc::downgrade(&instance.leader));
         instance.context.add_metrics(move |text| {
             let versions = store
@@ -78,9 +87,13 @@ impl Instance {
         if let Some(store) = current(&self.store) {
             return Ok(store);
         }
-        // The store opens in its own task, so that a large topic is read only once even if the request that began it times out.
-        let (context, slot, opening) =
-            (self.context.clone(), Arc::clone(&self.store), Arc::clone(&self.opening).lock_owned().await);
+        // The store opens in its own task, so that a large topic is read only once even if the
+        // request that began it times out.
+        let (context, slot, opening) = (
+            self.context.clone(),
+            Arc::clone(&self.store),
+            Arc::clone(&self.opening).lock_owned().await,
+        );
         let open = tokio::spawn(async move {
             let _opening = opening;
             if let Some(store) = current(&slot) {
@@ -102,8 +115,8 @@ impl Instance {
         tokio::task::spawn_blocking(move || (work(), permit).0).await.map_err(internal)
     }
 
-    /// Executes the registry write that `decide` computes. `decide` first runs on the local `state`, so a request that is rejected or
-    /// changes nothing needs no leader.
+    /// Executes the registry write that `decide` computes. `decide` first runs on the local
+    /// `state`, so a request that is rejected or changes nothing needs no leader.
     pub(crate) async fn write<T: Send + 'static>(
         &self,
         request: &Request<Bytes>,
@@ -119,7 +132,8 @@ impl Instance {
         let (store, deadline) = (self.store().await?, Instant::now() + LEADER_TIMEOUT);
         while !decision.records.is_empty() {
             if let Some(response) = self.forward_unless_leader(request, deadline).await? {
-                // Refresh the local state after a forwarded write, so that the caller's next read from this instance sees it.
+                // Refresh the local state after a forwarded write, so that the caller's next read
+                // from this instance sees it.
                 store.refreshed().await;
                 return Ok(WriteOutcome::Forwarded(response));
             }
@@ -134,15 +148,16 @@ impl Instance {
             }
             if Instant::now() >= deadline {
                 return Err(Failure::timeout(
-                    "Another instance keeps writing to the schemas topic. Do both use one schema.registry.group.id?",
+                    "Another instance keeps writing to the schemas topic. Do both use one \
+                     schema.registry.group.id?",
                 ));
             }
         }
         Ok(WriteOutcome::Local(decision.response))
     }
 
-    /// Forwards a request to the leader registry instance and returns its response. Returns `None` if this instance is or becomes the
-    /// leader.
+    /// Forwards a request to the leader registry instance and returns its response. Returns `None`
+    /// if this instance is or becomes the leader.
     async fn forward_unless_leader(
         &self,
         request: &Request<Bytes>,
@@ -155,18 +170,24 @@ impl Instance {
                 Leader::This => return Ok(None),
                 Leader::Electing => (Failure::unknown_leader(election::IN_PROGRESS), deadline),
                 Leader::Unknown(reason) => (Failure::unknown_leader(&reason), deadline),
-                Leader::Other(_) if request.headers().get_all(FORWARDED).iter().count() >= MAX_HOPS => {
+                Leader::Other(_)
+                    if request.headers().get_all(FORWARDED).iter().count() >= MAX_HOPS =>
+                {
                     (Failure::unknown_leader("the instances disagree on it"), deadline)
                 }
-                Leader::Other(url) => match self.context.peers().send(forwarded(request, &url)?).await {
-                    Ok(response) => return Ok(Some(response)),
-                    // Never retry a forwarded DELETE: the leader may have executed it, and repeating a DELETE of the latest version would
-                    // delete another version.
-                    Err(error) if request.method() == Method::DELETE => {
-                        return Err(Failure::forwarding(&error));
+                Leader::Other(url) => {
+                    match self.context.peers().send(forwarded(request, &url)?).await {
+                        Ok(response) => return Ok(Some(response)),
+                        // Never retry a forwarded DELETE: the leader may have executed it, and
+                        // repeating a DELETE of the latest version would delete another version.
+                        Err(error) if request.method() == Method::DELETE => {
+                            return Err(Failure::forwarding(&error));
+                        }
+                        Err(error) => {
+                            (Failure::forwarding(&error), Instant::now() + RETRY_INTERVAL)
+                        }
                     }
-                    Err(error) => (Failure::forwarding(&error), Instant::now() + RETRY_INTERVAL),
-                },
+                }
             };
             let has_ended = matches!(timeout_at(next_try, leader.changed()).await, Ok(Err(_)));
             if has_ended || Instant::now() >= deadline {
@@ -180,11 +201,14 @@ fn current(slot: &RwLock<Option<Arc<Store>>>) -> Option<Arc<Store>> {
     slot.read().unwrap_or_else(PoisonError::into_inner).clone().filter(|store| !store.is_obsolete())
 }
 
-/// Copies an HTTP request, including the caller's credentials, for forwarding to the Schema Registry's leader.
+/// Copies an HTTP request, including the caller's credentials, for forwarding to the Schema
+/// Registry's leader.
 fn forwarded(request: &Request<Bytes>, leader: &str) -> Result<Request<Bytes>, Failure> {
     let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
-    let mut builder =
-        Request::builder().method(request.method()).uri(format!("{leader}{path}")).header(FORWARDED, "true");
+    let mut builder = Request::builder()
+        .method(request.method())
+        .uri(format!("{leader}{path}"))
+        .header(FORWARDED, "true");
     for value in request.headers().get_all(FORWARDED) {
         builder = builder.header(FORWARDED, value);
     }
@@ -193,12 +217,15 @@ fn forwarded(request: &Request<Bytes>, leader: &str) -> Result<Request<Bytes>, F
             builder = builder.header(name, value);
         }
     }
-    builder
-        .body(request.body().clone())
-        .map_err(|error| Failure::unknown_leader(&format!("its address {leader} is invalid: {error}")))
+    builder.body(request.body().clone()).map_err(|error| {
+        Failure::unknown_leader(&format!("its address {leader} is invalid: {error}"))
+    })
 }
 
 fn internal(error: impl std::fmt::Display) -> Failure {
     tracing::error!(%error, "a request to the registry failed");
-    Failure::http(StatusCode::INTERNAL_SERVER_ERROR, "Internal error. The services' log has the cause.")
+    Failure::http(
+        StatusCode::INTERNAL_SERVER_ERROR,
+        "Internal error. The services' log has the cause.",
+    )
 }

@@ -7,11 +7,13 @@
 //! | `store.rs` | the state, following `_schemas`, and fenced writes to that topic |
 //! | `election.rs` | membership in the group that elects the leader; `machine/` has its protocol |
 //!
-//! **Invariants.** A write is acknowledged only after its records were read back from the topic. Safety does not depend on the election:
-//! each writer fences the previous one at the broker, and then decides on the whole log. No connection, topic or group exists before the
-//! first request, and neither topic nor group before the first write.
+//! **Invariants.** A write is acknowledged only after its records were read back from the topic.
+//! Safety does not depend on the election: each writer fences the previous one at the broker, and
+//! then decides on the whole log. No connection, topic or group exists before the first request,
+//! and neither topic nor group before the first write.
 //!
-//! The rules for subjects and schemas are in `headwater-subjects`. Brokers are accessed only through the Kafka client.
+//! The rules for subjects and schemas are in `headwater-subjects`. Brokers are accessed only
+//! through the Kafka client.
 
 mod election;
 mod failure;
@@ -33,8 +35,8 @@ pub static REGISTRY: Service = Service {
     settings: settings::ROWS,
     media_types: rest::REQUEST_TYPES,
     error_response: failure::host_error_response,
-    // Also serve these paths without the `/registry` prefix, because other instances learn only the leader's host and port from the
-    // election.
+    // Also serve these paths without the `/registry` prefix, because other instances learn only the
+    // leader's host and port from the election.
     root_paths: &["/subjects", "/config", "/mode", "/contexts"],
     ..Service::new("registry", "/registry", |context| {
         context.exempt_from_audit(rest::is_lookup);

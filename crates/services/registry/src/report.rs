@@ -1,4 +1,5 @@
-//! Builds the registry's status report for the `/platform` endpoint from local state, without network requests.
+//! Builds the registry's status report for the `/platform` endpoint from local state, without
+//! network requests.
 
 use std::sync::Arc;
 
@@ -11,7 +12,9 @@ use crate::machine::Leader;
 pub(crate) async fn collect(instance: Arc<Instance>) -> ServiceReport {
     let owner = SubjectKind::Service.named("registry");
     let owned = |setting| {
-        Vec::from_iter(instance.context.settings().text(setting).map(|name| Owned::exact(name, &owner)))
+        Vec::from_iter(
+            instance.context.settings().text(setting).map(|name| Owned::exact(name, &owner)),
+        )
     };
     let mut report = ServiceReport {
         topics: owned("kafkastore.topic"),

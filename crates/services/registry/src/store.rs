@@ -1,4 +1,5 @@
-//! The Schema Registry's storage: builds the registry's state by consuming the schemas topic, and writes changes to that topic.
+//! The Schema Registry's storage: builds the registry's state by consuming the schemas topic, and
+//! writes changes to that topic.
 
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::sync::mpsc::{SyncSender, sync_channel};
@@ -13,16 +14,18 @@ use headwater_subjects::{Record, Registry};
 use tokio::sync::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
-/// The timeout for one read or write operation on the schemas topic. It is shorter than the HTTP request timeout, so that the error
-/// response can name the cause.
+/// The timeout for one read or write operation on the schemas topic. It is shorter than the HTTP
+/// request timeout, so that the error response can name the cause.
 const STEP_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long a request waits to read the schemas topic to its end before it uses the cached state, so that reads keep working while the
-/// brokers are down.
+/// How long a request waits to read the schemas topic to its end before it uses the cached state,
+/// so that reads keep working while the brokers are down.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long the registry reuses its transactional writer before fencing other writers again. Fencing must be renewed because it lasts
-/// only while the brokers remember the transactional id and producer id, by default for days.
+/// How long the registry reuses its transactional writer before fencing other writers again.
+/// Fencing must be renewed because it lasts only while the brokers remember the transactional id
+/// and producer id, by default for days.
 const FENCE_LIFETIME: Duration = Duration::from_secs(600);
-/// The approximate size of the record batches passed to the loader thread at startup. At most `LOAD_QUEUE` batches are queued.
+/// The approximate size of the record batches passed to the loader thread at startup. At most
+/// `LOAD_QUEUE` batches are queued.
 const LOAD_BATCH_BYTES: usize = 256 << 10;
 const LOAD_QUEUE: usize = 16;
 
@@ -33,8 +36,8 @@ struct ReplayState {
     skipped: AtomicI64,
 }
 
-/// Applies the schemas topic's records on a separate thread while the Kafka client reads the next ones. This nearly halves the registry's
-/// startup time.
+/// Applies the schemas topic's records on a separate thread while the Kafka client reads the next
+/// ones. This nearly halves the registry's startup time.
 struct Loader {
     batch: Vec<ConsumerRecord>,
     batch_bytes: usize,
@@ -43,11 +46,14 @@ struct Loader {
 }
 
 impl Loader {
-    /// Starts the thread that applies the schemas topic's records at startup; `None` if it cannot be spawned.
+    /// Starts the thread that applies the schemas topic's records at startup; `None` if it cannot
+    /// be spawned.
     fn start(applied: Arc<ReplayState>) -> Option<Self> {
         let (batches, received) = sync_channel::<Vec<ConsumerRecord>>(LOAD_QUEUE);
-        let apply_all = move || received.into_iter().flatten().for_each(|record| applied.apply(record));
-        let thread = std::thread::Builder::new().name("registry-load".to_owned()).spawn(apply_all).ok()?;
+        let apply_all =
+            move || received.into_iter().flatten().for_each(|record| applied.apply(record));
+        let thread =
+            std::thread::Builder::new().name("registry-load".to_owned()).spawn(apply_all).ok()?;
         Some(Self { batch: Vec::new(), batch_bytes: 0, batches, thread })
     }
 
@@ -56,7 +62,8 @@ impl Loader {
         self.batch.push(record);
         if self.batch_bytes >= LOAD_BATCH_BYTES {
             self.batch_bytes = 0;
-            // Ignore a send error: it means that the loader thread has panicked, which `finish` reports.
+            // Ignore a send error: it means that the loader thread has panicked, which `finish`
+            // reports.
             let _ = self.batches.send(std::mem::take(&mut self.batch));
         }
     }
@@ -73,7 +80,9 @@ impl ReplayState {
     fn apply(&self, record: ConsumerRecord) {
         let mut state = self.state.write().unwrap_or_else(PoisonError::into_inner);
         let key = record.key.as_deref().unwrap_or_default();
-        if let Err(error) = Arc::make_mut(&mut state).apply_owned(key, record.value, record.timestamp) {
+        if let Err(error) =
+            Arc::make_mut(&mut state).apply_owned(key, record.value, record.timestamp)
+        {
             self.skipped.store(record.offset, Ordering::Release);
             tracing::warn!(
                 topic = &*record.topic,
@@ -91,15 +100,17 @@ pub(crate) struct Store {
     transactional_id: String,
     /// The writer of the schemas topic, with the time at which it fenced earlier writers.
     writer: Mutex<Option<(ExclusiveWriter, Instant)>>,
-    /// Until this time, requests use the cached state without catching up with the schemas topic, because the last refresh timed out.
+    /// Until this time, requests use the cached state without catching up with the schemas topic,
+    /// because the last refresh timed out.
     refresh_paused_until: std::sync::Mutex<Instant>,
-    /// Whether the schemas topic was deleted and recreated, which invalidates the registry state loaded from it.
+    /// Whether the schemas topic was deleted and recreated, which invalidates the registry state
+    /// loaded from it.
     is_obsolete: AtomicBool,
 }
 
 impl Store {
-    /// Opens the registry's store by reading the schemas topic to its end. A missing topic counts as empty, and the first write creates
-    /// it.
+    /// Opens the registry's store by reading the schemas topic to its end. A missing topic counts
+    /// as empty, and the first write creates it.
     pub(crate) async fn open(context: &Context) -> Result<Self> {
         let settings = context.settings();
         let level = settings
@@ -117,18 +128,21 @@ impl Store {
             .topic_log(topic)
             .client_id(crate::election::CLIENT_ID)
             .timeout(STEP_TIMEOUT);
-        if let Ok(replicas @ 1..) = i16::try_from(settings.integer("kafkastore.topic.replication.factor")) {
+        if let Ok(replicas @ 1..) =
+            i16::try_from(settings.integer("kafkastore.topic.replication.factor"))
+        {
             builder = builder.replication_factor(replicas);
         }
         let loader = Arc::new(std::sync::Mutex::new(Loader::start(Arc::clone(&applied))));
         let (follower, loading) = (Arc::clone(&applied), Arc::clone(&loader));
-        let apply = move |record| match &mut *loading.lock().unwrap_or_else(PoisonError::into_inner) {
+        let apply = move |record| match &mut *loading.lock().unwrap_or_else(PoisonError::into_inner)
+        {
             Some(loader) => loader.push(record),
             None => follower.apply(record),
         };
         let log = builder.open_lazily(apply).await?;
-        // Hold the lock while the initial load of the schemas topic finishes, so that newly consumed records are applied after the loaded
-        // ones.
+        // Hold the lock while the initial load of the schemas topic finishes, so that newly
+        // consumed records are applied after the loaded ones.
         let finish = move || {
             let mut slot = loader.lock().unwrap_or_else(PoisonError::into_inner);
             slot.take().is_none_or(Loader::finish)
@@ -152,7 +166,8 @@ impl Store {
         })
     }
 
-    /// A snapshot of the registry's state. Every change creates a new `Arc`, so comparing pointers detects changes.
+    /// A snapshot of the registry's state. Every change creates a new `Arc`, so comparing pointers
+    /// detects changes.
     pub(crate) fn snapshot(&self) -> Arc<Registry> {
         Arc::clone(&self.applied.state.read().unwrap_or_else(PoisonError::into_inner))
     }
@@ -161,10 +176,11 @@ impl Store {
         self.is_obsolete.load(Ordering::Acquire)
     }
 
-    /// Reads the schemas topic to its end and returns the registry state, which then includes all acknowledged writes. Returns the cached
-    /// state if the brokers do not respond in time.
+    /// Reads the schemas topic to its end and returns the registry state, which then includes all
+    /// acknowledged writes. Returns the cached state if the brokers do not respond in time.
     pub(crate) async fn refreshed(&self) -> Arc<Registry> {
-        let paused_until = || self.refresh_paused_until.lock().unwrap_or_else(PoisonError::into_inner);
+        let paused_until =
+            || self.refresh_paused_until.lock().unwrap_or_else(PoisonError::into_inner);
         if Instant::now() >= *paused_until() {
             match tokio::time::timeout(REFRESH_TIMEOUT, self.log.read_to_end()).await {
                 Ok(outcome) => outcome.unwrap_or_else(|error| self.note(&error)),
@@ -180,8 +196,8 @@ impl Store {
         }
     }
 
-    /// Creates a writer that fences all earlier ones. It retries if another instance fences it first, which is safe because its first
-    /// record is a NOOP.
+    /// Creates a writer that fences all earlier ones. It retries if another instance fences it
+    /// first, which is safe because its first record is a NOOP.
     async fn fence(&self) -> Result<ExclusiveWriter> {
         let deadline = Instant::now() + STEP_TIMEOUT;
         loop {
@@ -192,8 +208,8 @@ impl Store {
         }
     }
 
-    /// Takes the write lock for the schemas topic, and fences other writers unless that was done recently. The local state then includes
-    /// all earlier writes.
+    /// Takes the write lock for the schemas topic, and fences other writers unless that was done
+    /// recently. The local state then includes all earlier writes.
     pub(crate) async fn lock(&self) -> Result<WriteLock<'_>> {
         let mut slot = self.writer.lock().await;
         let (writer, fenced_at) =
@@ -212,16 +228,19 @@ pub(crate) struct WriteLock<'a> {
 }
 
 impl WriteLock<'_> {
-    /// Appends the records atomically and reads them back. False means that they did not take effect because another writer came first.
+    /// Appends the records atomically and reads them back. False means that they did not take
+    /// effect because another writer came first.
     pub(crate) async fn append(mut self, records: Vec<Record>) -> Result<bool> {
-        // Take the topic writer out of its slot, and put it back only after a successful write. After an error or a cancellation, the
-        // write's outcome is unknown until a new writer fences this one.
+        // Take the topic writer out of its slot, and put it back only after a successful write.
+        // After an error or a cancellation, the write's outcome is unknown until a new writer
+        // fences this one.
         let (mut writer, fenced_at) = self.slot.take().expect("`lock` has made a writer");
         match writer.write_all(records.into_iter().map(entry)).await {
             Ok(base_offset) => {
                 *self.slot = Some((writer, fenced_at));
-                // Report a write conflict if any of these records was skipped when read back from the schemas topic. A former leader that
-                // runs another registry implementation is not fenced, so it may have written the same schema id first.
+                // Report a write conflict if any of these records was skipped when read back from
+                // the schemas topic. A former leader that runs another registry implementation is
+                // not fenced, so it may have written the same schema id first.
                 Ok(self.store.applied.skipped.load(Ordering::Acquire) < base_offset)
             }
             Err(error) if error.is_fenced() && !error.may_have_been_written() => Ok(false),

@@ -17,7 +17,8 @@ use crate::instances::Instances;
 /// The most records in one produce request. It bounds the memory for their results.
 pub(crate) const MAX_RECORDS: usize = 50_000;
 
-/// The characters that are percent-encoded in URLs: all except the unreserved characters of RFC 3986.
+/// The characters that are percent-encoded in URLs: all except the unreserved characters of
+/// RFC 3986.
 const RESERVED: &percent_encoding::AsciiSet =
     &percent_encoding::NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 
@@ -45,13 +46,19 @@ impl FromRequestParts<Proxy> for Call {
     ) -> std::result::Result<Call, Self::Rejection> {
         let caller = Caller::from_request_parts(parts, proxy).await?;
         let original = parts.extensions.get::<OriginalUri>();
-        let prefix = original.and_then(|uri| uri.path().strip_suffix(parts.uri.path())).unwrap_or_default();
-        Ok(Call { proxy: proxy.clone(), caller, headers: parts.headers.clone(), prefix: prefix.to_owned() })
+        let prefix =
+            original.and_then(|uri| uri.path().strip_suffix(parts.uri.path())).unwrap_or_default();
+        Ok(Call {
+            proxy: proxy.clone(),
+            caller,
+            headers: parts.headers.clone(),
+            prefix: prefix.to_owned(),
+        })
     }
 }
 
-/// Wraps a Kafka client in a distinct type, so that the REST proxy gets its own entry in the per-caller client cache that all services
-/// share.
+/// Wraps a Kafka client in a distinct type, so that the REST proxy gets its own entry in the
+/// per-caller client cache that all services share.
 #[derive(Clone)]
 struct ProxyClient<T>(T);
 
@@ -63,11 +70,12 @@ impl Call {
     /// The absolute URL of a resource of this server.
     pub(crate) fn url(&self, segments: &[&str]) -> String {
         let context = &self.proxy.context;
-        let mut url = match (context.settings().text("advertised.listeners"), self.header(header::HOST)) {
-            (Some(url), _) => url.trim_end_matches('/').to_owned(),
-            (None, Some(host)) => format!("{}://{host}{}", context.scheme(), self.prefix),
-            (None, None) => context.advertised_url(),
-        };
+        let mut url =
+            match (context.settings().text("advertised.listeners"), self.header(header::HOST)) {
+                (Some(url), _) => url.trim_end_matches('/').to_owned(),
+                (None, Some(host)) => format!("{}://{host}{}", context.scheme(), self.prefix),
+                (None, None) => context.advertised_url(),
+            };
         for segment in segments {
             let _ = write!(url, "/{}", percent_encoding::utf8_percent_encode(segment, RESERVED));
         }
@@ -97,8 +105,10 @@ impl Call {
             {
                 builder = builder.set(&format!("schema.registry.{name}"), value);
             }
-            // Forward the `Authorization` header only for authenticated callers, because anonymous callers share one registry client.
-            let authorization = self.header(header::AUTHORIZATION).filter(|_| self.caller.is_authenticated());
+            // Forward the `Authorization` header only for authenticated callers, because anonymous
+            // callers share one registry client.
+            let authorization =
+                self.header(header::AUTHORIZATION).filter(|_| self.caller.is_authenticated());
             builder = match (settings.text("schema.registry.basic.auth.user.info"), authorization) {
                 (Some(user_info), _) => builder.set("basic.auth.user.info", user_info),
                 (None, Some(authorization)) => builder.authorization(authorization),
@@ -112,8 +122,8 @@ impl Call {
     fn producer(&self) -> Result<SharedProducer> {
         let clients = self.caller.clients();
         let build = || {
-            // Keep the producer's timeouts below the default HTTP request timeout of 30 s, so that the caller gets a result for each
-            // record.
+            // Keep the producer's timeouts below the default HTTP request timeout of 30 s, so that
+            // the caller gets a result for each record.
             let builder = clients
                 .config()?
                 .producer()
@@ -124,7 +134,8 @@ impl Call {
                 .set("max.block.ms", 5_000)
                 .set("request.timeout.ms", 10_000)
                 .set("delivery.timeout.ms", 20_000);
-            // Raise `max.request.size`, so that the topic's `max.message.bytes` is the effective limit.
+            // Raise `max.request.size`, so that the topic's `max.message.bytes` is the effective
+            // limit.
             builder.set("max.request.size", 16 << 20).build().map(ProxyClient)
         };
         Ok(clients.cached(build)?.0)
@@ -138,20 +149,26 @@ impl Call {
     ) -> Result<Vec<Result<RecordMetadata>>> {
         let producer = self.producer()?;
         // Explicit partitions are checked first, because the producer would wait for a missing one.
-        let partitions =
-            match records.iter().flatten().any(|record| record.partition.is_some_and(|index| index != 0)) {
-                true => self.admin()?.describe_topic(topic).await?.partitions.len(),
-                false => 1,
-            };
+        let partitions = match records
+            .iter()
+            .flatten()
+            .any(|record| record.partition.is_some_and(|index| index != 0))
+        {
+            true => self.admin()?.describe_topic(topic).await?.partitions.len(),
+            false => 1,
+        };
         let mut results = Vec::with_capacity(records.len());
         let mut records = records.into_iter();
-        // Send records one at a time until the topic is known to exist. If all were queued, each would wait for a missing topic in turn,
-        // and could be written long after the HTTP response.
-        let mut topic_exists = records.len() > 1 && self.admin()?.describe_topic(topic).await.is_ok();
+        // Send records one at a time until the topic is known to exist. If all were queued, each
+        // would wait for a missing topic in turn, and could be written long after the HTTP
+        // response.
+        let mut topic_exists =
+            records.len() > 1 && self.admin()?.describe_topic(topic).await.is_ok();
         while !topic_exists && let Some(record) = records.next() {
             let result = acknowledged(enqueue(&producer, partitions, record).await).await;
             topic_exists = result.is_ok();
-            // After a retriable error, check that the topic exists, because the producer reports a missing topic as a timeout.
+            // After a retriable error, check that the topic exists, because the producer reports a
+            // missing topic as a timeout.
             if result.as_ref().is_err_and(|error| error.kind == ErrorKind::Retriable) {
                 self.admin()?.describe_topic(topic).await?;
                 topic_exists = true;

@@ -8,7 +8,8 @@ use serde::Serialize;
 
 pub(crate) type Result<T> = std::result::Result<T, Error>;
 
-/// The kinds of REST Proxy error. Each variant's value is the response's `error_code`, whose first three digits are the HTTP status.
+/// The kinds of REST Proxy error. Each variant's value is the response's `error_code`, whose first
+/// three digits are the HTTP status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(into = "u16")]
 pub(crate) enum ErrorKind {
@@ -23,8 +24,8 @@ pub(crate) enum ErrorKind {
     FormatMismatch = 40601,
     InstanceExists = 40902,
     IllegalState = 40903,
-    /// The consumer's position is no longer valid in the log. Confluent's API has no such error and silently applies
-    /// `auto.offset.reset`.
+    /// The consumer's position is no longer valid in the log. Confluent's API has no such error and
+    /// silently applies `auto.offset.reset`.
     Discontinuity = 40950,
     TooLarge = 413,
     UnsupportedMediaType = 415,
@@ -81,7 +82,9 @@ impl From<headwater_client::Error> for Error {
             ) => ErrorKind::Authorization,
             ClientError::Api(ErrorCode::SaslAuthenticationFailed) => ErrorKind::Authentication,
             ClientError::Api(ErrorCode::UnknownTopicOrPartition) => ErrorKind::TopicNotFound,
-            ClientError::Api(ErrorCode::MessageTooLarge) | ClientError::RecordTooLarge => ErrorKind::TooLarge,
+            ClientError::Api(ErrorCode::MessageTooLarge) | ClientError::RecordTooLarge => {
+                ErrorKind::TooLarge
+            }
             ClientError::Api(ErrorCode::UnknownServerError) => ErrorKind::Kafka,
             _ if error.retriable() => ErrorKind::Retriable,
             ClientError::Api(_) => ErrorKind::RefusedByBroker,

@@ -4,8 +4,8 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_client::Record;
 use headwater_client::shared::ConsumerRecord;
 use headwater_serdes::{
-    AvroStyle, Encoder, Frame, IdPlacement, JsonOptions, Part, Registration, RegistryClient, ResolvedSchema,
-    SchemaId, SchemaText, SchemaType, Version, id_header,
+    AvroStyle, Encoder, Frame, IdPlacement, JsonOptions, Part, Registration, RegistryClient,
+    ResolvedSchema, SchemaId, SchemaText, SchemaType, Version, id_header,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
@@ -34,7 +34,10 @@ impl Format {
     ];
 
     pub(crate) fn of_v2_name(name: &str) -> Option<Format> {
-        Self::V2.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, format)| *format)
+        Self::V2
+            .iter()
+            .find(|(known, _)| known.eq_ignore_ascii_case(name))
+            .map(|(_, format)| *format)
     }
 
     /// The formats that a `Content-Type` or `Accept` header names.
@@ -48,7 +51,8 @@ impl Format {
     }
 
     pub(crate) fn media_type(self) -> String {
-        let name = Self::V2.iter().find(|(_, format)| *format == self).map_or("binary", |(name, _)| name);
+        let name =
+            Self::V2.iter().find(|(_, format)| *format == self).map_or("binary", |(name, _)| name);
         format!("application/vnd.kafka.{name}.v2+json")
     }
 
@@ -62,10 +66,14 @@ impl Format {
     }
 }
 
-/// Returns the JSON conversion options that match Confluent's REST proxy: Avro uses its standard JSON encoding, and Protobuf includes
-/// fields with default values.
+/// Returns the JSON conversion options that match Confluent's REST proxy: Avro uses its standard
+/// JSON encoding, and Protobuf includes fields with default values.
 fn json_options() -> JsonOptions {
-    JsonOptions { avro_style: AvroStyle::Standard, protobuf_defaults: true, ..JsonOptions::default() }
+    JsonOptions {
+        avro_style: AvroStyle::Standard,
+        protobuf_defaults: true,
+        ..JsonOptions::default()
+    }
 }
 
 fn part_name(part: Part) -> &'static str {
@@ -106,7 +114,8 @@ pub(crate) struct Serializer {
 }
 
 impl Serializer {
-    /// Creates a serializer without a schema. If the format requires a schema, the serializer accepts only null.
+    /// Creates a serializer without a schema. If the format requires a schema, the serializer
+    /// accepts only null.
     pub(crate) fn without_schema(format: Format, part: Part) -> Serializer {
         Serializer { format, schema: None, part }
     }
@@ -127,8 +136,12 @@ impl Serializer {
         };
         let schema = registry.schema_in(&subject, SchemaId::Id(schema_id)).await?;
         let codec = schema.codec()?.clone().with_options(json_options());
-        let encoder =
-            Encoder::new(codec, Registration { id: schema_id, guid: None }, part, IdPlacement::Prefix)?;
+        let encoder = Encoder::new(
+            codec,
+            Registration { id: schema_id, guid: None },
+            part,
+            IdPlacement::Prefix,
+        )?;
         Ok(Serializer {
             format: format_of(&schema),
             schema: Some(UsedSchema { subject, schema_id, schema_version, encoder }),
@@ -136,7 +149,8 @@ impl Serializer {
         })
     }
 
-    /// Serializes `data` as the record's key or value, and returns its size. Pass `None` for a JSON null.
+    /// Serializes `data` as the record's key or value, and returns its size. Pass `None` for a JSON
+    /// null.
     pub(crate) fn write(&self, data: Option<&RawValue>, record: &mut Record) -> Result<usize> {
         let Some(json) = data.map(RawValue::get) else { return Ok(0) };
         let name = part_name(self.part);
@@ -179,8 +193,9 @@ pub(crate) fn from_base64(name: &str, text: &str) -> Result<Vec<u8>> {
         .map_err(|error| ErrorKind::Conversion.with(format!("The {name} is not Base64: {error}")))
 }
 
-/// Removes whitespace and unnecessary escapes from valid JSON, so that equal record keys have the same bytes and go to the same
-/// partition. Unlike parsing and reserializing, this preserves member order and all digits of numbers.
+/// Removes whitespace and unnecessary escapes from valid JSON, so that equal record keys have the
+/// same bytes and go to the same partition. Unlike parsing and reserializing, this preserves member
+/// order and all digits of numbers.
 fn compact(json: &str) -> Result<Vec<u8>> {
     let mut out = Vec::with_capacity(json.len());
     let mut rest = json;
@@ -202,7 +217,11 @@ pub(crate) enum Deserializer {
 }
 
 impl Deserializer {
-    pub(crate) async fn read(&self, record: &ConsumerRecord, part: Part) -> Result<Option<Box<RawValue>>> {
+    pub(crate) async fn read(
+        &self,
+        record: &ConsumerRecord,
+        part: Part,
+    ) -> Result<Option<Box<RawValue>>> {
         let Some(bytes) = (if part == Part::Key { &record.key } else { &record.value }) else {
             return Ok(None);
         };
@@ -231,8 +250,9 @@ mod tests {
     use super::compact;
 
     fn random_json(random: &mut Random, depth: u32) -> Value {
-        let text: String =
-            (0..random.below(6)).map(|_| *random.pick(&['"', '\\', ' ', '\n', 'é', ':', '😀'])).collect();
+        let text: String = (0..random.below(6))
+            .map(|_| *random.pick(&['"', '\\', ' ', '\n', 'é', ':', '😀']))
+            .collect();
         match random.below(if depth == 0 { 2 } else { 4 }) {
             0 => json!(text),
             1 => json!(random.below(1000)),
@@ -246,7 +266,11 @@ mod tests {
         for seed in seeds(300) {
             let value = random_json(&mut Random::new(seed), 3);
             let spread = format!("{value:#}").replace('é', "\\u00e9");
-            assert_eq!(compact(&spread).expect("JSON"), value.to_string().as_bytes(), "seed {seed}");
+            assert_eq!(
+                compact(&spread).expect("JSON"),
+                value.to_string().as_bytes(),
+                "seed {seed}"
+            );
         }
     }
 }

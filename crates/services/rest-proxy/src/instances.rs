@@ -19,8 +19,8 @@ use crate::format::Format;
 const JOIN_TIMEOUT: Duration = Duration::from_secs(15);
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Identifies a consumer instance. It includes the principal, because the instance has its creator's credentials and must be inaccessible
-/// to others.
+/// Identifies a consumer instance. It includes the principal, because the instance has its
+/// creator's credentials and must be inaccessible to others.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(crate) struct InstanceId {
     pub principal: String,
@@ -43,14 +43,18 @@ pub(crate) struct Instance {
     pub subscription: Subscription,
     /// True from a subscription until the group's first assignment.
     pub is_joining: bool,
-    /// By partition, the offset of the first record that was polled but not yet returned in an HTTP response. It is stored in the
-    /// consumer instance because a request can be cancelled.
+    /// By partition, the offset of the first record that was polled but not yet returned in an HTTP
+    /// response. It is stored in the consumer instance because a request can be cancelled.
     undelivered: BTreeMap<TopicPartition, i64>,
     last_used: Instant,
 }
 
 impl Instance {
-    pub(crate) fn new(consumer: SharedConsumer, format: Format, default_timeout: Duration) -> Instance {
+    pub(crate) fn new(
+        consumer: SharedConsumer,
+        format: Format,
+        default_timeout: Duration,
+    ) -> Instance {
         Instance {
             consumer,
             format,
@@ -62,8 +66,9 @@ impl Instance {
         }
     }
 
-    /// Polls the consumer and marks the records as undelivered, so that they are returned again unless [`Instance::set_undelivered`]
-    /// clears them. An HTTP response must not combine two polls, because the second may commit the records of the first.
+    /// Polls the consumer and marks the records as undelivered, so that they are returned again
+    /// unless [`Instance::set_undelivered`] clears them. An HTTP response must not combine two
+    /// polls, because the second may commit the records of the first.
     pub(crate) async fn poll(&mut self, timeout: Duration) -> Result<Vec<ConsumerRecord>> {
         let mut deadline = Instant::now() + if self.is_joining { JOIN_TIMEOUT } else { timeout };
         loop {
@@ -84,11 +89,13 @@ impl Instance {
         }
     }
 
-    /// Polls the consumer. If its position is no longer valid, for example after a log truncation, this request fails. The next request
-    /// resumes without skipping any record that is still in the log.
+    /// Polls the consumer. If its position is no longer valid, for example after a log truncation,
+    /// this request fails. The next request resumes without skipping any record that is still in
+    /// the log.
     async fn poll_event(&mut self, timeout: Duration) -> Result<ConsumerEvent> {
         let event = self.consumer.poll_event(timeout).await;
-        let Some(discontinuity) = event.as_ref().err().and_then(|error| error.discontinuity()) else {
+        let Some(discontinuity) = event.as_ref().err().and_then(|error| error.discontinuity())
+        else {
             return Ok(event?);
         };
         tracing::warn!(%discontinuity, "the position of a consumer instance is no longer valid");
@@ -112,9 +119,12 @@ impl Instance {
         let positions = self.consumer.positions().await?;
         for (partition, &offset) in &self.undelivered {
             let result = match positions.get(partition) {
-                // Keep the leader epoch when seeking back, so that a later log truncation is still detected.
+                // Keep the leader epoch when seeking back, so that a later log truncation is still
+                // detected.
                 Some(current) => {
-                    self.consumer.seek_to_position(partition, LogPosition { offset, ..current.into() }).await
+                    self.consumer
+                        .seek_to_position(partition, LogPosition { offset, ..current.into() })
+                        .await
                 }
                 None => self.consumer.seek(partition, offset).await,
             };
@@ -167,18 +177,20 @@ impl Instances {
         let limit = self.context.settings().size("max.consumer.instances");
         if slots.len() >= limit {
             return Err(ErrorKind::TooManyInstances.with(format!(
-                "This server has {limit} consumer instances (headwater.rest.max.consumer.instances)."
+                "This server has {limit} consumer instances \
+                 (headwater.rest.max.consumer.instances)."
             )));
         }
         slots.insert(id, Arc::new(Mutex::new(Some(instance))));
         Ok(())
     }
 
-    /// Locks a consumer instance, waiting for earlier requests, and rewinds it to the first records that no response has delivered.
+    /// Locks a consumer instance, waiting for earlier requests, and rewinds it to the first records
+    /// that no response has delivered.
     pub(crate) async fn lock(&self, id: &InstanceId) -> Result<LockedInstance> {
         let slot = self.slots().get(id).cloned().ok_or_else(not_found)?;
-        let mut instance =
-            OwnedMutexGuard::try_map(slot.lock_owned().await, Option::as_mut).map_err(|_| not_found())?;
+        let mut instance = OwnedMutexGuard::try_map(slot.lock_owned().await, Option::as_mut)
+            .map_err(|_| not_found())?;
         instance.last_used = Instant::now();
         instance.rewind().await?;
         Ok(instance)
@@ -209,12 +221,19 @@ impl Instances {
                 .ok()
                 .and_then(|mut slot| slot.take_if(|it| it.last_used.elapsed() >= timeout));
             let Some(instance) = idle else { return true };
-            tracing::info!(group = id.group, instance = id.name, "closing an idle consumer instance");
+            tracing::info!(
+                group = id.group,
+                instance = id.name,
+                "closing an idle consumer instance"
+            );
             closing.spawn(instance.close());
             false
         });
         for error in closing.join_all().await.into_iter().filter_map(Result::err) {
-            tracing::warn!(error = error.message, "a consumer instance was closed without its last commit");
+            tracing::warn!(
+                error = error.message,
+                "a consumer instance was closed without its last commit"
+            );
         }
     }
 }

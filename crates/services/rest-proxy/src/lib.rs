@@ -8,7 +8,8 @@
 //! | `instances.rs` | consumer instances: ownership, limit and expiry |
 //!
 //! **Invariants**
-//! - Every request to a broker has the caller's own credentials, so the ACLs are the only authorization.
+//! - Every request to a broker has the caller's own credentials, so the ACLs are the only
+//!   authorization.
 //! - A record is reported as written only after `acks=all`.
 //! - A consumer instance commits no record that was not part of a response.
 
@@ -64,11 +65,15 @@ fn start(context: Context) -> Router {
         !path.starts_with("/v3/") || method == Method::POST && path.contains("/records")
     });
     let instances = Arc::new(instances::Instances::new(context.clone()));
-    v2::routes().merge(v3::routes()).fallback(not_implemented).with_state(call::Proxy { context, instances })
+    v2::routes()
+        .merge(v3::routes())
+        .fallback(not_implemented)
+        .with_state(call::Proxy { context, instances })
 }
 
 async fn not_implemented(method: Method, uri: Uri) -> Error {
     let path = uri.path();
-    ErrorKind::NotImplemented
-        .with(format!("{method} {path} is not implemented. docs/develop/rest-proxy.md lists the routes."))
+    ErrorKind::NotImplemented.with(format!(
+        "{method} {path} is not implemented. docs/develop/rest-proxy.md lists the routes."
+    ))
 }

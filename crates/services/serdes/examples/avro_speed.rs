@@ -1,5 +1,5 @@
-//! For `bench/registry`: `avro_speed URL COUNT` serializes and deserializes COUNT records of `bench/AvroSpeed.java`'s schema,
-//! and prints the records per CPU second of each.
+//! For `bench/registry`: `avro_speed URL COUNT` serializes and deserializes COUNT records of
+//! `bench/AvroSpeed.java`'s schema, and prints the records per CPU second of each.
 #![allow(clippy::print_stdout)]
 
 use std::error::Error;
@@ -30,7 +30,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     let [_, url, count] = &std::env::args().collect::<Vec<_>>()[..] else {
         return Err("usage: avro_speed URL COUNT".into());
     };
-    let (serde, count): (_, usize) = (AvroSerde::<Flight>::new(&RegistryClient::new(url)?)?, count.parse()?);
+    let (serde, count): (_, usize) =
+        (AvroSerde::<Flight>::new(&RegistryClient::new(url)?)?, count.parse()?);
     let flight = |number: i32| Flight {
         time: 1_357_016_400_000 + i64::from(number) * 60_000,
         carrier: "United Air Lines".to_owned(),
@@ -42,7 +43,8 @@ fn main() -> Result<(), Box<dyn Error>> {
         cancelled: number % 8 == 0,
     };
     let flights: Vec<_> = (0..1024).map(flight).collect();
-    let records = flights.iter().map(|it| serde.serialize("flights", it)).collect::<Result<Vec<_>, _>>()?;
+    let records =
+        flights.iter().map(|it| serde.serialize("flights", it)).collect::<Result<Vec<_>, _>>()?;
     serde.deserialize("flights", &records[0])?;
     let began = cpu_seconds()?;
     for flight in flights.iter().cycle().take(count) {

@@ -1,4 +1,5 @@
-//! Our serializers as a peer of Confluent's in `conformance/services/registry`, whose `interop.py` describes the commands.
+//! Our serializers as a peer of Confluent's in `conformance/services/registry`, whose `interop.py`
+//! describes the commands.
 #![allow(clippy::print_stdout)]
 
 use std::error::Error;
@@ -50,7 +51,8 @@ where
 fn main() -> Result<(), Box<dyn Error>> {
     let url = std::env::args().nth(1).ok_or("usage: registry_peer URL")?;
     for line in std::io::stdin().lines() {
-        let (client, command): (_, Value) = (RegistryClient::new(&url)?, serde_json::from_str(&line?)?);
+        let (client, command): (_, Value) =
+            (RegistryClient::new(&url)?, serde_json::from_str(&line?)?);
         let outcome = match command["version"].as_i64() {
             Some(1) => run::<First>(&client, &command),
             Some(2) => run::<Evolved>(&client, &command),

@@ -13,7 +13,8 @@ impl Wake for Unpark {
     }
 }
 
-/// Runs a future of this crate on the calling thread. It blocks only if a request to the registry is needed.
+/// Runs a future of this crate on the calling thread. It blocks only if a request to the registry
+/// is needed.
 pub fn block_on<T>(future: impl Future<Output = T>) -> T {
     let mut future = pin!(future);
     if let Poll::Ready(output) = future.as_mut().poll(&mut Context::from_waker(Waker::noop())) {

@@ -44,8 +44,8 @@ impl<K: Ord + Clone, V: Clone> Cache<K, V> {
         Some(entry.value.clone())
     }
 
-    /// Inserts an entry and evicts the least recently used ones. Eviction scans all entries, which is cheap compared with the registry
-    /// request before each insertion.
+    /// Inserts an entry and evicts the least recently used ones. Eviction scans all entries, which
+    /// is cheap compared with the registry request before each insertion.
     pub fn insert(&self, key: K, value: V, bytes: usize) {
         let state = &mut *self.lock();
         state.uses += 1;

@@ -1,4 +1,5 @@
-//! Converts between JSON and serialized keys or values of any registered schema, for tools that have no Rust type for the data.
+//! Converts between JSON and serialized keys or values of any registered schema, for tools that
+//! have no Rust type for the data.
 
 use std::sync::Arc;
 
@@ -39,17 +40,19 @@ pub fn header_in<'a>(
 }
 
 impl RegistryClient {
-    /// Converts a key or value to JSON, whatever its format. The schema is named by a prefix or by a header.
+    /// Converts a key or value to JSON, whatever its format. The schema is named by a prefix or by
+    /// a header.
     ///
-    /// The record's schema id is looked up in the registry's default context. Use [`Self::decode_from`] for records whose schemas may be
-    /// in other contexts.
+    /// The record's schema id is looked up in the registry's default context. Use
+    /// [`Self::decode_from`] for records whose schemas may be in other contexts.
     pub async fn decode(
         &self,
         part: Part,
         data: &[u8],
         headers: &[(String, Option<Vec<u8>>)],
     ) -> Result<Decoded> {
-        self.decode_frame(Frame::read(id_header(part, headers), data)?, JsonOptions::default()).await
+        self.decode_frame(Frame::read(id_header(part, headers), data)?, JsonOptions::default())
+            .await
     }
 
     /// [`Self::decode`] with options, for a record whose schema id has been read.
@@ -57,7 +60,8 @@ impl RegistryClient {
         Decoded::new(self.schema(frame.id).await?, frame, options)
     }
 
-    /// Converts a record key or value to JSON. Its schema id is looked up in the schema registry context of the topic's subject.
+    /// Converts a record key or value to JSON. Its schema id is looked up in the schema registry
+    /// context of the topic's subject.
     pub async fn decode_from(
         &self,
         topic: &str,
@@ -84,8 +88,8 @@ pub enum IdPlacement {
     /// The schema id precedes the key or value.
     #[default]
     Prefix,
-    /// The record carries its schema's GUID in the header `__key_schema_id` or `__value_schema_id`. This requires Schema Registry
-    /// version 8.
+    /// The record carries its schema's GUID in the header `__key_schema_id` or `__value_schema_id`.
+    /// This requires Schema Registry version 8.
     Header,
 }
 
@@ -99,7 +103,8 @@ pub struct Encoder {
 }
 
 impl Encoder {
-    /// Creates an encoder for a registered schema. `codec` is that schema's codec; for Protobuf, the codec of one of its messages.
+    /// Creates an encoder for a registered schema. `codec` is that schema's codec; for Protobuf,
+    /// the codec of one of its messages.
     pub fn new(
         codec: RecordCodec,
         registration: Registration,
@@ -111,7 +116,8 @@ impl Encoder {
             (IdPlacement::Header, Some(guid)) => SchemaId::Guid(guid),
             (IdPlacement::Header, None) => {
                 return Err(Error::Config(
-                    "The registry reports no GUID, so the schema cannot be named in a header.".to_owned(),
+                    "The registry reports no GUID, so the schema cannot be named in a header."
+                        .to_owned(),
                 ));
             }
         };
@@ -128,8 +134,8 @@ impl Encoder {
         self.frame(json.len(), headers, |out| Ok(self.codec.from_json(json, out)?))
     }
 
-    /// Adds the schema id, as a prefix or a header, to the payload that `write` appends. `size` estimates the payload's length. After an
-    /// error, `headers` is unchanged.
+    /// Adds the schema id, as a prefix or a header, to the payload that `write` appends. `size`
+    /// estimates the payload's length. After an error, `headers` is unchanged.
     #[inline]
     pub fn frame(
         &self,
@@ -142,7 +148,8 @@ impl Encoder {
             out.extend_from_slice(&self.prefix);
         }
         write(&mut out)?;
-        // Remove any schema id header that was copied from another record, because it would take precedence over the id prefix.
+        // Remove any schema id header that was copied from another record, because it would take
+        // precedence over the id prefix.
         headers.retain(|(name, _)| name != self.header);
         if self.placement == IdPlacement::Header {
             headers.push((self.header.to_owned(), Some(self.prefix.clone())));

@@ -46,8 +46,9 @@ impl Error {
         matches!(self, Self::Refused { status: 409, .. })
     }
 
-    /// True if the record or its schema is at fault, so that a consumer may skip the record. Otherwise the registry,
-    /// the network or the credentials are, and the same record can be read later.
+    /// True if the record or its schema is at fault, so that a consumer may skip the record.
+    /// Otherwise the registry, the network or the credentials are, and the same record can be read
+    /// later.
     pub fn is_bad_data(&self) -> bool {
         matches!(self, Self::Schema(_) | Self::Record(_) | Self::Refused { status: 409 | 422, .. })
             || self.is_not_found()
@@ -79,6 +80,10 @@ impl From<Error> for headwater_client::Error {
 
 impl From<Error> for FormatError {
     fn from(error: Error) -> Self {
-        if error.is_bad_data() { Self::Unfit(Unfit(error.to_string())) } else { Self::Failed(error.into()) }
+        if error.is_bad_data() {
+            Self::Unfit(Unfit(error.to_string()))
+        } else {
+            Self::Failed(error.into())
+        }
     }
 }

@@ -16,11 +16,12 @@
 //! # Ok(()) }
 //! ```
 //!
-//! **Invariants.** All futures are `Send` and run on any executor, or on none with [`block_on`]: requests are made on
-//! threads of their own. A record whose schema is cached needs no request. Only the configured URLs are contacted, and
-//! no error contains a credential.
+//! **Invariants.** All futures are `Send` and run on any executor, or on none with [`block_on`]:
+//! requests are made on threads of their own. A record whose schema is cached needs no request.
+//! Only the configured URLs are contacted, and no error contains a credential.
 //!
-//! This crate does not contact brokers. The three schema languages are implemented in `headwater-schema`.
+//! This crate does not contact brokers. The three schema languages are implemented in
+//! `headwater-schema`.
 
 // This crate is a public library, so its API must be documented.
 #![warn(missing_docs)]
@@ -36,12 +37,16 @@ mod schema;
 mod typed;
 
 pub use blocking::block_on;
-pub use client::{Builder, JsonClient, Registration, RegistryClient, SubjectVersion, Version, topic_subject};
+pub use client::{
+    Builder, JsonClient, Registration, RegistryClient, SubjectVersion, Version, topic_subject,
+};
 pub use dynamic::{Decoded, Encoder, IdPlacement, header_in, id_header};
 pub use error::{Error, Result};
 pub use headwater_base::config::SubjectNameStrategy;
 pub use headwater_client::typed::{Headers, Part};
-pub use headwater_schema::{AvroStyle, Frame, JsonOptions, RecordCodec, RecordError, SchemaId, SchemaType};
+pub use headwater_schema::{
+    AvroStyle, Frame, JsonOptions, RecordCodec, RecordError, SchemaId, SchemaType,
+};
 pub use schema::{Reference, ResolvedSchema, SchemaText};
 #[cfg(feature = "avro")]
 pub use typed::avro::AvroSerde;

@@ -1,4 +1,5 @@
-//! The two forms of a registry schema: the source text that is sent to the registry, and the parsed schema with its references resolved.
+//! The two forms of a registry schema: the source text that is sent to the registry, and the parsed
+//! schema with its references resolved.
 
 use headwater_schema::{Dependency, RecordCodec, Schema, SchemaType};
 use serde::{Deserialize, Serialize};
@@ -35,7 +36,8 @@ pub struct Reference {
 }
 
 impl Reference {
-    /// Reads references as the REST API writes them: a JSON array of objects with `name`, `subject` and `version`.
+    /// Reads references as the REST API writes them: a JSON array of objects with `name`, `subject`
+    /// and `version`.
     pub fn parse_list(json: &str) -> Result<Vec<Self>> {
         serde_json::from_str(json)
             .map_err(|error| Error::Config(format!("Invalid list of references: {error}")))
@@ -48,15 +50,18 @@ pub struct ResolvedSchema {
     source: SchemaText,
     parsed: Schema,
     dependencies: Vec<(String, String)>,
-    /// The schema's record codec. It can be an error for a valid schema, such as a Protobuf file without messages.
+    /// The schema's record codec. It can be an error for a valid schema, such as a Protobuf file
+    /// without messages.
     codec: Result<RecordCodec>,
     bytes: usize,
 }
 
 impl ResolvedSchema {
-    /// Parses a schema. `dependencies` are the names and texts of its references, each before the schemas that use it.
+    /// Parses a schema. `dependencies` are the names and texts of its references, each before the
+    /// schemas that use it.
     pub(crate) fn new(source: SchemaText, dependencies: &[(String, String)]) -> Result<Self> {
-        let borrowed: Vec<_> = dependencies.iter().map(|(name, text)| Dependency { name, text }).collect();
+        let borrowed: Vec<_> =
+            dependencies.iter().map(|(name, text)| Dependency { name, text }).collect();
         let parsed = Schema::parse(source.format, &source.text, &borrowed)?;
         let bytes = source.text.len() + borrowed.iter().map(|it| it.text.len()).sum::<usize>();
         Ok(Self {
@@ -88,7 +93,8 @@ impl ResolvedSchema {
         &self.parsed
     }
 
-    /// The codec that validates and converts this schema's records. For Protobuf, it uses the first message type.
+    /// The codec that validates and converts this schema's records. For Protobuf, it uses the first
+    /// message type.
     pub fn codec(&self) -> Result<&RecordCodec> {
         self.codec.as_ref().map_err(Clone::clone)
     }

@@ -46,8 +46,10 @@ async fn instance(bootstrap: &str, settings: &[&str]) -> Outcome {
         .count("words")
         .to(&Topic::new("counts", Text, Number));
     let pairs = settings.iter().filter_map(|setting| setting.split_once('='));
-    let running =
-        pairs.fold(app.build()?.connect(bootstrap), |it, (key, value)| it.set(key, value)).start().await?;
+    let running = pairs
+        .fold(app.build()?.connect(bootstrap), |it, (key, value)| it.set(key, value))
+        .start()
+        .await?;
     tokio::select! {
         outcome = running.until_signal() => Ok(outcome?),
         outcome = print_figures(&running) => outcome,
@@ -62,7 +64,8 @@ async fn print_figures(running: &Running) -> Outcome {
         let counted = counted.ok().and_then(Result::ok).map_or(-1, Option::unwrap_or_default);
         let metrics = running.metrics();
         let tasks = metrics.tasks.iter().filter(|task| task.state == TaskState::Running).count();
-        let figures = format!("figures: lines={counted} tasks={tasks} restored={}", metrics.restored_records);
+        let figures =
+            format!("figures: lines={counted} tasks={tasks} restored={}", metrics.restored_records);
         if figures != printed {
             println!("{figures}");
             printed = figures;
@@ -90,10 +93,13 @@ async fn feed(bootstrap: &str, lines: std::ops::Range<u64>) -> Outcome {
 /// The committed counts of each word must rise strictly, and end at the exact number.
 async fn verify(bootstrap: &str, lines: u64) -> Outcome {
     let mut expected: BTreeMap<Vec<u8>, i64> = BTreeMap::new();
-    (0..lines).flat_map(words).for_each(|word| *expected.entry(word.into_bytes()).or_default() += 1);
+    (0..lines)
+        .flat_map(words)
+        .for_each(|word| *expected.entry(word.into_bytes()).or_default() += 1);
     let builder = SharedConsumer::builder(bootstrap).start_at(ResetPolicy::Earliest);
     let mut consumer = builder.isolation(IsolationLevel::ReadCommitted).build()?;
-    let partition = |index| TopicPartition { topic: "counts".to_owned(), partition: PartitionIndex(index) };
+    let partition =
+        |index| TopicPartition { topic: "counts".to_owned(), partition: PartitionIndex(index) };
     let count = consumer.partitions_for("counts").await?.partitions.len();
     consumer.assign((0..).take(count).map(partition).collect()).await?;
     let (mut counts, began) = (BTreeMap::new(), Instant::now());
@@ -104,14 +110,19 @@ async fn verify(bootstrap: &str, lines: u64) -> Outcome {
             let count = i64::from_be_bytes(record.value().unwrap_or_default().try_into()?);
             let before = counts.insert(word.to_vec(), count).unwrap_or(0);
             if count <= before || count > expected.get(word).copied().unwrap_or(0) {
-                return Err(format!("{} went from {before} to {count}", String::from_utf8_lossy(word)).into());
+                return Err(format!(
+                    "{} went from {before} to {count}",
+                    String::from_utf8_lossy(word)
+                )
+                .into());
             }
         }
         if batch.is_empty() && counts == expected {
             return Ok(());
         }
         if began.elapsed() > Duration::from_secs(120) {
-            let wrong = expected.iter().filter(|(word, count)| counts.get(*word) != Some(count)).count();
+            let wrong =
+                expected.iter().filter(|(word, count)| counts.get(*word) != Some(count)).count();
             return Err(format!("{wrong} of {} counts are too low", expected.len()).into());
         }
     }

@@ -1,4 +1,5 @@
-//! Counts the words of the topic `lines`, exactly once, and writes the counts to `counts`. Start it again to share the work.
+//! Counts the words of the topic `lines`, exactly once, and writes the counts to `counts`. Start it
+//! again to share the work.
 //!
 //! ```text
 //! cargo run -p headwater-streams --example word_count -- localhost:9092

@@ -22,11 +22,12 @@ use crate::supervisor;
 
 /// Turns a [`Topology`] into an [`Application`].
 pub trait Connect {
-    /// Creates a streams application for the cluster at `bootstrap_servers` (comma-separated `host:port` addresses).
+    /// Creates a streams application for the cluster at `bootstrap_servers` (comma-separated
+    /// `host:port` addresses).
     fn connect(self, bootstrap_servers: &str) -> Application;
 
-    /// Creates a Streams application whose Kafka clients use the configuration `base`. Any further client setting given with
-    /// [`Application::set`] must have a prefix such as `consumer.`.
+    /// Creates a Streams application whose Kafka clients use the configuration `base`. Any further
+    /// client setting given with [`Application::set`] must have a prefix such as `consumer.`.
     fn connect_with(self, base: &BaseConfig) -> Application;
 }
 
@@ -52,7 +53,8 @@ impl Connect for Topology {
     }
 }
 
-/// A topology with its settings. Each [`Application::start`] starts one instance; instances with the same application id share the work.
+/// A topology with its settings. Each [`Application::start`] starts one instance; instances with
+/// the same application id share the work.
 #[derive(Clone)]
 #[must_use = "an application does nothing until it is started"]
 pub struct Application {
@@ -62,8 +64,8 @@ pub struct Application {
     listeners: Listeners,
 }
 
-/// An in-memory replacement for the state directory in simulations. It keeps the state stores and the process id across restarts of a
-/// Streams instance.
+/// An in-memory replacement for the state directory in simulations. It keeps the state stores and
+/// the process id across restarts of a Streams instance.
 #[doc(hidden)]
 #[derive(Clone)]
 pub struct SimulatedState(State);
@@ -76,8 +78,9 @@ impl SimulatedState {
 }
 
 impl Application {
-    /// Sets a property of the streams application or its Kafka clients. The prefixes `consumer.`, `main.consumer.`, `restore.consumer.`,
-    /// `producer.` and `admin.` limit it to those clients, and `topic.` applies it to the internal topics.
+    /// Sets a property of the streams application or its Kafka clients. The prefixes `consumer.`,
+    /// `main.consumer.`, `restore.consumer.`, `producer.` and `admin.` limit it to those clients,
+    /// and `topic.` applies it to the internal topics.
     pub fn set(mut self, key: &str, value: impl Display) -> Application {
         self.properties.insert(key.to_owned(), value.to_string());
         self
@@ -98,7 +101,8 @@ impl Application {
         self
     }
 
-    /// Commits output, changelogs and input offsets in one transaction (`processing.guarantee=exactly_once_v2`).
+    /// Commits output, changelogs and input offsets in one transaction
+    /// (`processing.guarantee=exactly_once_v2`).
     pub fn exactly_once(self) -> Application {
         self.set("processing.guarantee", "exactly_once_v2")
     }
@@ -108,28 +112,33 @@ impl Application {
         self.set("num.stream.threads", count)
     }
 
-    /// The directory for stores on disk (`state.dir`); the default is `headwater-streams` in the temporary directory.
+    /// The directory for stores on disk (`state.dir`); the default is `headwater-streams` in the
+    /// temporary directory.
     pub fn state_dir(self, path: impl AsRef<Path>) -> Application {
         self.set("state.dir", path.as_ref().display())
     }
 
-    /// Keeps all stores in memory and uses no directory (`state.in.memory`). Each start then restores them from their changelogs.
+    /// Keeps all stores in memory and uses no directory (`state.in.memory`). Each start then
+    /// restores them from their changelogs.
     pub fn in_memory(self) -> Application {
         self.set("state.in.memory", true)
     }
 
-    /// How often work is committed (`commit.interval.ms`); the default is 1 s, and 100 ms with exactly once.
+    /// How often work is committed (`commit.interval.ms`); the default is 1 s, and 100 ms with
+    /// exactly once.
     pub fn commit_interval(self, interval: Duration) -> Application {
         self.set("commit.interval.ms", interval.as_millis())
     }
 
-    /// The size of the record cache of all tasks together (`statestore.cache.max.bytes`). With 0 every update is emitted.
+    /// The size of the record cache of all tasks together (`statestore.cache.max.bytes`). With 0
+    /// every update is emitted.
     pub fn cache_bytes(self, bytes: usize) -> Application {
         self.set("statestore.cache.max.bytes", bytes)
     }
 
-    /// Sets how many other instances keep a standby copy of each task's state stores (`num.standby.replicas`). The value is written to
-    /// the streams group's configuration on the broker.
+    /// Sets how many other instances keep a standby copy of each task's state stores
+    /// (`num.standby.replicas`). The value is written to the streams group's configuration on the
+    /// broker.
     pub fn standby_replicas(self, count: u16) -> Application {
         self.set("num.standby.replicas", count)
     }
@@ -146,15 +155,22 @@ impl Application {
         }
     }
 
-    /// Calls `listener` for each record that [`BadRecords::Skip`] skips, in place of the log line. It runs on the stream thread, and
-    /// again for a record that is read again after a rollback.
-    pub fn on_skipped_record(self, listener: impl Fn(&BadRecord) + Send + Sync + 'static) -> Application {
-        Application { listeners: Listeners { skipped: Some(Arc::new(listener)), ..self.listeners }, ..self }
+    /// Calls `listener` for each record that [`BadRecords::Skip`] skips, in place of the log line.
+    /// It runs on the stream thread, and again for a record that is read again after a rollback.
+    pub fn on_skipped_record(
+        self,
+        listener: impl Fn(&BadRecord) + Send + Sync + 'static,
+    ) -> Application {
+        Application {
+            listeners: Listeners { skipped: Some(Arc::new(listener)), ..self.listeners },
+            ..self
+        }
     }
 
-    /// Calls `handler` for each record that is unreadable, late or otherwise unusable. `Break` fails the instance. `Continue` skips the
-    /// record, and writes it to the topic of [`BadRecords::DeadLetter`] if that is set. It runs on the stream thread, and again for
-    /// a record that is read again after a rollback.
+    /// Calls `handler` for each record that is unreadable, late or otherwise unusable. `Break`
+    /// fails the instance. `Continue` skips the record, and writes it to the topic of
+    /// [`BadRecords::DeadLetter`] if that is set. It runs on the stream thread, and again for a
+    /// record that is read again after a rollback.
     pub fn on_unusable_record(
         mut self,
         handler: impl Fn(&UnusableRecord) -> ControlFlow<()> + Send + Sync + 'static,
@@ -163,18 +179,21 @@ impl Application {
         self
     }
 
-    /// Serves the queries of other instances on this `host:port` (`query.listener`), and advertises it unless `application.server` is
-    /// set. An address other than loopback needs `query.secret`.
+    /// Serves the queries of other instances on this `host:port` (`query.listener`), and advertises
+    /// it unless `application.server` is set. An address other than loopback needs `query.secret`.
     pub fn serve_queries(self, address: &str) -> Application {
         self.set("query.listener", address)
     }
 
-    /// Starts an instance on threads of its own. The future works on any executor, and completes before the instance has tasks.
+    /// Starts an instance on threads of its own. The future works on any executor, and completes
+    /// before the instance has tasks.
     ///
     /// # Errors
-    /// An invalid setting, a missing topic, an unusable state directory or query address, or a cluster that cannot be reached.
+    /// An invalid setting, a missing topic, an unusable state directory or query address, or a
+    /// cluster that cannot be reached.
     pub async fn start(self) -> Result<Running> {
-        let config = Config::parse(self.topology.application_id(), self.properties, self.connection)?;
+        let config =
+            Config::parse(self.topology.application_id(), self.properties, self.connection)?;
         let config = Config { listeners: self.listeners, ..config };
         let (started, has_started) = oneshot::channel();
         let threads = RealConfig { data_cores: config.threads + 1 };
@@ -185,16 +204,20 @@ impl Application {
         has_started.await.map_err(|_| Error::stopped())?
     }
 
-    /// Starts an instance on the threads of a pool. Its stores are in the pool's database, unless its `state.dir` already has a database.
+    /// Starts an instance on the threads of a pool. Its stores are in the pool's database, unless
+    /// its `state.dir` already has a database.
     ///
     /// # Errors
-    /// As [`Application::start`], or the pool already runs an instance with this application's stores.
+    /// As [`Application::start`], or the pool already runs an instance with this application's
+    /// stores.
     pub async fn start_in(self, pool: &Pool) -> Result<Running> {
-        let config = Config::parse(self.topology.application_id(), self.properties, self.connection)?;
+        let config =
+            Config::parse(self.topology.application_id(), self.properties, self.connection)?;
         let placement = Some(Placement::new(pool, config.threads));
         let config = Config { listeners: self.listeners, placement, ..config };
         let (started, has_started) = oneshot::channel();
-        // Run on the pool's background core: opening and closing state stores blocks, and must not delay other instances' heartbeats.
+        // Run on the pool's background core: opening and closing state stores blocks, and must not
+        // delay other instances' heartbeats.
         pool.0.runtime.spawn_on(pool.0.background_core(), "streams-supervisor", move |runtime| {
             run(runtime, self.topology, config, started)
         });
@@ -206,11 +229,17 @@ impl Application {
     /// # Errors
     /// As [`Application::start`].
     #[doc(hidden)]
-    pub async fn start_simulated(self, runtime: &Runtime, state: &SimulatedState) -> Result<Running> {
-        let config = Config::parse(self.topology.application_id(), self.properties, self.connection)?;
+    pub async fn start_simulated(
+        self,
+        runtime: &Runtime,
+        state: &SimulatedState,
+    ) -> Result<Running> {
+        let config =
+            Config::parse(self.topology.application_id(), self.properties, self.connection)?;
         let config = Config { listeners: self.listeners, ..config };
         let prepared =
-            supervisor::prepare(runtime.clone(), self.topology, config, Some(state.0.clone())).await?;
+            supervisor::prepare(runtime.clone(), self.topology, config, Some(state.0.clone()))
+                .await?;
         let instance = Arc::clone(&prepared.instance);
         let running = Running::new(Arc::clone(&instance));
         runtime.spawn_detached("streams-control", async move {
@@ -221,7 +250,8 @@ impl Application {
     }
 }
 
-/// Runs a Streams instance until it stops. After the startup checks, sends the instance's handle or the startup error to `started`.
+/// Runs a Streams instance until it stops. After the startup checks, sends the instance's handle or
+/// the startup error to `started`.
 async fn run(
     runtime: Runtime,
     topology: Topology,
@@ -233,7 +263,8 @@ async fn run(
         Err(error) => return drop(started.send(Err(error))),
     };
     let instance = Arc::clone(&prepared.instance);
-    // Ignore a send error: if the caller is gone, the handle is dropped, which stops the Streams instance.
+    // Ignore a send error: if the caller is gone, the handle is dropped, which stops the Streams
+    // instance.
     drop(started.send(Ok(Running::new(Arc::clone(&instance)))));
     supervisor::run(prepared).await;
     instance.state.close();

@@ -17,31 +17,38 @@ use crate::pool::Placement;
 
 const MAX_THREADS: usize = 1_024;
 
-/// The main consumer's default settings. Fetch sizes are small, because each input partition buffers two fetches.
+/// The main consumer's default settings. Fetch sizes are small, because each input partition
+/// buffers two fetches.
 const CONSUMER_DEFAULTS: &[(&str, &str)] = &[
     ("auto.offset.reset", "earliest"),
     ("max.partition.fetch.bytes", "262144"),
     ("fetch.max.bytes", "8388608"),
     ("allow.auto.create.topics", "false"),
 ];
-/// The restore consumer's defaults. The fetch wait is short, because a new restoration must wait for the standby tasks' in-flight
-/// fetch.
-const RESTORE_DEFAULTS: &[(&str, &str)] =
-    &[("fetch.max.wait.ms", "100"), ("fetch.max.bytes", "8388608"), ("allow.auto.create.topics", "false")];
+/// The restore consumer's defaults. The fetch wait is short, because a new restoration must wait
+/// for the standby tasks' in-flight fetch.
+const RESTORE_DEFAULTS: &[(&str, &str)] = &[
+    ("fetch.max.wait.ms", "100"),
+    ("fetch.max.bytes", "8388608"),
+    ("allow.auto.create.topics", "false"),
+];
 const PRODUCER_DEFAULTS: &[(&str, &str)] =
     &[("linger.ms", "100"), ("batch.size", "131072"), ("buffer.memory", "16777216")];
 /// Client settings that the library sets itself.
-const RESERVED: &[&str] = &["group.id", "group.instance.id", "enable.auto.commit", "transactional.id"];
+const RESERVED: &[&str] =
+    &["group.id", "group.instance.id", "enable.auto.commit", "transactional.id"];
 
 /// What happens to an input record that cannot be deserialized or has no valid timestamp.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum BadRecords {
-    /// The application commits its progress up to the bad record and then fails. After a restart it reads the bad record again.
+    /// The application commits its progress up to the bad record and then fails. After a restart it
+    /// reads the bad record again.
     #[default]
     Fail,
     /// The record is logged and skipped.
     Skip,
-    /// The record is written to this topic with Kafka Streams' `__streams.errors.*` headers, and skipped.
+    /// The record is written to this topic with Kafka Streams' `__streams.errors.*` headers, and
+    /// skipped.
     DeadLetter(String),
 }
 
@@ -58,10 +65,12 @@ pub(crate) struct Listeners {
     pub(crate) unusable: Option<UnusableHandler>,
 }
 
-/// The source of the Kafka clients' connection settings: the application's properties, or an existing client configuration.
+/// The source of the Kafka clients' connection settings: the application's properties, or an
+/// existing client configuration.
 #[derive(Clone)]
 pub(crate) enum Connection {
-    /// The Kafka clients take their connection settings from the application's properties, optionally with separate credentials.
+    /// The Kafka clients take their connection settings from the application's properties,
+    /// optionally with separate credentials.
     Properties(Option<Credentials>),
     Base(Box<BaseConfig>),
 }
@@ -82,7 +91,8 @@ pub(crate) struct Config {
     pub(crate) max_poll_interval_ms: i32,
     pub(crate) bad_records: BadRecords,
     pub(crate) listeners: Listeners,
-    /// The source topics in which each record must be in the partition given by the hash of its key.
+    /// The source topics in which each record must be in the partition given by the hash of its
+    /// key.
     pub(crate) hashed_topics: Vec<String>,
     pub(crate) checks_state: bool,
     pub(crate) watermark_idle_timeout: Duration,
@@ -141,7 +151,9 @@ impl RemainingProperties {
         expected: &str,
         parse: impl Fn(&str) -> Option<T>,
     ) -> Result<Option<T>> {
-        self.text(key).map(|value| parse(&value).ok_or_else(|| invalid(key, &value, expected))).transpose()
+        self.text(key)
+            .map(|value| parse(&value).ok_or_else(|| invalid(key, &value, expected)))
+            .transpose()
     }
 
     fn at_least<T: FromStr + PartialOrd + std::fmt::Display>(
@@ -169,31 +181,49 @@ impl RemainingProperties {
 }
 
 impl Config {
-    pub(crate) fn parse(application_id: &str, given: Properties, connection: Connection) -> Result<Config> {
+    pub(crate) fn parse(
+        application_id: &str,
+        given: Properties,
+        connection: Connection,
+    ) -> Result<Config> {
         let mut unread = RemainingProperties(given);
         unread.fixed("application.id", application_id)?;
         unread.fixed("group.protocol", "streams")?;
-        let guarantee = |value: &str| ["at_least_once", "exactly_once_v2"].iter().position(|it| *it == value);
+        let guarantee =
+            |value: &str| ["at_least_once", "exactly_once_v2"].iter().position(|it| *it == value);
         let exactly_once =
-            unread.parsed("processing.guarantee", "at_least_once or exactly_once_v2", guarantee)? == Some(1);
+            unread.parsed("processing.guarantee", "at_least_once or exactly_once_v2", guarantee)?
+                == Some(1);
         let commit_interval =
             unread.duration("commit.interval.ms", if exactly_once { 100 } else { 1_000 })?;
-        let threads = |value: &str| value.parse().ok().filter(|count| (1..=MAX_THREADS).contains(count));
-        let in_memory =
-            unread.parsed("state.in.memory", "true or false", |value| value.to_lowercase().parse().ok())?;
+        let threads =
+            |value: &str| value.parse().ok().filter(|count| (1..=MAX_THREADS).contains(count));
+        let in_memory = unread.parsed("state.in.memory", "true or false", |value| {
+            value.to_lowercase().parse().ok()
+        })?;
         let state_dir = unread.text("state.dir").map(PathBuf::from);
         let state_dir = state_dir.unwrap_or_else(|| std::env::temp_dir().join("headwater-streams"));
         Ok(Config {
             exactly_once,
-            threads: unread.parsed("num.stream.threads", "a number from 1 to 1024", threads)?.unwrap_or(1),
+            threads: unread
+                .parsed("num.stream.threads", "a number from 1 to 1024", threads)?
+                .unwrap_or(1),
             state_dir: (in_memory != Some(true)).then_some(state_dir),
             commit_interval,
             cache_bytes: unread.at_least("statestore.cache.max.bytes", 0)?.unwrap_or(10 << 20),
-            uncommitted_bytes: unread.at_least("statestore.uncommitted.max.bytes", 1)?.unwrap_or(8 << 20),
-            block_cache_bytes: unread.at_least("statestore.block.cache.bytes", 0)?.unwrap_or(12 << 20),
-            buffered_records: unread.at_least("buffered.records.per.partition", 1)?.unwrap_or(1_000),
+            uncommitted_bytes: unread
+                .at_least("statestore.uncommitted.max.bytes", 1)?
+                .unwrap_or(8 << 20),
+            block_cache_bytes: unread
+                .at_least("statestore.block.cache.bytes", 0)?
+                .unwrap_or(12 << 20),
+            buffered_records: unread
+                .at_least("buffered.records.per.partition", 1)?
+                .unwrap_or(1_000),
             max_idle_ms: unread.at_least("max.task.idle.ms", -1)?.unwrap_or(0),
-            max_poll_interval_ms: unread.at_least("max.poll.interval.ms", 1_000)?.unwrap_or(300_000),
+            max_poll_interval_ms: unread
+                .at_least("max.poll.interval.ms", 1_000)?
+                .unwrap_or(300_000),
             bad_records: bad_records(&mut unread)?,
             listeners: Listeners::default(),
             placement: None,
@@ -204,7 +234,9 @@ impl Config {
                 .map(|it| it.trim().to_owned())
                 .collect(),
             checks_state: unread
-                .parsed("state.check.enable", "true or false", |value| value.to_lowercase().parse().ok())?
+                .parsed("state.check.enable", "true or false", |value| {
+                    value.to_lowercase().parse().ok()
+                })?
                 .unwrap_or(true),
             watermark_idle_timeout: unread.duration("watermark.idle.timeout.ms", 5_000)?,
             topics: TopicDefaults {
@@ -238,7 +270,8 @@ fn bad_records(unread: &mut RemainingProperties) -> Result<BadRecords> {
     match (unread.text("errors.dead.letter.queue.topic.name"), handler) {
         (Some(_), Some(BadRecords::Fail)) => Err(Error::new(
             ErrorKind::Config,
-            "errors.dead.letter.queue.topic.name skips bad records, so deserialization.exception.handler cannot be fail",
+            "errors.dead.letter.queue.topic.name skips bad records, so \
+             deserialization.exception.handler cannot be fail",
         )),
         (Some(topic), _) => Ok(BadRecords::DeadLetter(topic)),
         (None, handler) => Ok(handler.unwrap_or_default()),
@@ -246,26 +279,33 @@ fn bad_records(unread: &mut RemainingProperties) -> Result<BadRecords> {
 }
 
 impl Clients {
-    /// Splits the remaining properties into each client's settings. `transaction_interval` is the commit interval if exactly-once
-    /// processing is enabled.
+    /// Splits the remaining properties into each client's settings. `transaction_interval` is the
+    /// commit interval if exactly-once processing is enabled.
     fn parse(
         mut unread: RemainingProperties,
         connection: Connection,
         transaction_interval: Option<Duration>,
     ) -> Result<Clients> {
         let timeout = unread.duration("transaction.timeout.ms", 10_000)?;
-        let timeout =
-            unread.at_least("producer.transaction.timeout.ms", 0)?.map_or(timeout, Duration::from_millis);
+        let timeout = unread
+            .at_least("producer.transaction.timeout.ms", 0)?
+            .map_or(timeout, Duration::from_millis);
         let [admin, consumers, main, restore, producer] =
             ["admin.", "consumer.", "main.consumer.", "restore.consumer.", "producer."]
                 .map(|it| unread.prefixed(it));
         let common = unread.0;
         let layers = [&common, &consumers, &main, &restore, &producer];
-        if let Some(key) = RESERVED.iter().find(|key| layers.iter().any(|layer| layer.contains_key(**key))) {
-            return Err(Error::new(ErrorKind::Config, format!("{key} cannot be set: the library sets it")));
+        if let Some(key) =
+            RESERVED.iter().find(|key| layers.iter().any(|layer| layer.contains_key(**key)))
+        {
+            return Err(Error::new(
+                ErrorKind::Config,
+                format!("{key} cannot be set: the library sets it"),
+            ));
         }
         let client = |defaults: &[(&str, &str)], layers: &[&Properties]| {
-            let mut all = properties(defaults.iter().copied().filter(|(key, _)| !common.contains_key(*key)));
+            let mut all =
+                properties(defaults.iter().copied().filter(|(key, _)| !common.contains_key(*key)));
             all.extend(layers.iter().flat_map(|layer| (*layer).clone()));
             all
         };
@@ -282,12 +322,15 @@ impl Clients {
             if interval >= timeout {
                 let (interval, timeout) = (interval.as_millis(), timeout.as_millis());
                 let message = format!(
-                    "commit.interval.ms ({interval}) must be below transaction.timeout.ms ({timeout})"
+                    "commit.interval.ms ({interval}) must be below transaction.timeout.ms \
+                     ({timeout})"
                 );
                 return Err(Error::new(ErrorKind::Config, message));
             }
             clients.consumer.extend(properties([committed]));
-            clients.producer.insert("transaction.timeout.ms".to_owned(), timeout.as_millis().to_string());
+            clients
+                .producer
+                .insert("transaction.timeout.ms".to_owned(), timeout.as_millis().to_string());
         }
         Ok(clients)
     }
@@ -296,12 +339,15 @@ impl Clients {
 fn base_config(common: &Properties, connection: Connection) -> Result<BaseConfig> {
     match (connection, common.keys().next()) {
         (Connection::Properties(None), _) => Ok(BaseConfig::from_properties(common)?),
-        (Connection::Properties(Some(login)), _) => Ok(BaseConfig::from_properties(common)?.login(login)),
+        (Connection::Properties(Some(login)), _) => {
+            Ok(BaseConfig::from_properties(common)?.login(login))
+        }
         (Connection::Base(base), None) => Ok(*base),
         (Connection::Base(_), Some(key)) => Err(Error::new(
             ErrorKind::Config,
             format!(
-                "{key} is unknown; with a BaseConfig, a client setting needs the prefix admin., consumer. or producer."
+                "{key} is unknown; with a BaseConfig, a client setting needs the prefix admin., \
+                 consumer. or producer."
             ),
         )),
     }
@@ -312,7 +358,8 @@ mod tests {
     use super::*;
 
     fn parse(pairs: &[(&str, &str)]) -> Result<Config> {
-        let given = properties([("bootstrap.servers", "a:1")].into_iter().chain(pairs.iter().copied()));
+        let given =
+            properties([("bootstrap.servers", "a:1")].into_iter().chain(pairs.iter().copied()));
         Config::parse("app", given, Connection::Properties(None))
     }
 
@@ -327,20 +374,32 @@ mod tests {
             ("topic.min.insync.replicas", "2"),
         ]);
         let Config { clients, topics, commit_interval, .. } = config.unwrap();
-        assert!(!clients.producer.contains_key("linger.ms"), "the default does not hide the common setting");
+        assert!(
+            !clients.producer.contains_key("linger.ms"),
+            "the default does not hide the common setting"
+        );
         let both = |key: &str| [&*clients.consumer[key], &*clients.restore_consumer[key]];
         assert_eq!(both("fetch.max.bytes"), ["2", "1"]);
         assert_eq!(both("auto.offset.reset"), ["latest", "none"]);
         assert_eq!(both("isolation.level"), ["read_committed"; 2]);
-        assert_eq!((&*topics.configs["min.insync.replicas"], commit_interval.as_millis()), ("2", 100));
+        assert_eq!(
+            (&*topics.configs["min.insync.replicas"], commit_interval.as_millis()),
+            ("2", 100)
+        );
     }
 
     #[test]
     fn an_invalid_setting_is_named() {
         let exactly_once = ("processing.guarantee", "exactly_once_v2");
         for (pairs, message) in [
-            (&[("num.stream.threads", "0")][..], "Invalid value 0 for configuration num.stream.threads"),
-            (&[("processing.guarantee", "exactly_once")], "expected at_least_once or exactly_once_v2"),
+            (
+                &[("num.stream.threads", "0")][..],
+                "Invalid value 0 for configuration num.stream.threads",
+            ),
+            (
+                &[("processing.guarantee", "exactly_once")],
+                "expected at_least_once or exactly_once_v2",
+            ),
             (&[("application.id", "other")], "application.id: expected app"),
             (&[("application.server", "host")], "application.server: expected host:port"),
             (&[("consumer.group.id", "g")], "group.id cannot be set"),
@@ -350,7 +409,10 @@ mod tests {
             ),
         ] {
             let error = parse(pairs).err().unwrap();
-            assert!(error.kind() == ErrorKind::Config && error.to_string().contains(message), "{error}");
+            assert!(
+                error.kind() == ErrorKind::Config && error.to_string().contains(message),
+                "{error}"
+            );
         }
     }
 }

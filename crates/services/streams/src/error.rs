@@ -21,15 +21,18 @@ pub enum ErrorKind {
     State,
     /// The cluster refused a request, or could not be reached at the start.
     Broker,
-    /// A temporary condition: a store is being restored or moved, or a broker is down. The call may be repeated.
+    /// A temporary condition: a store is being restored or moved, or a broker is down. The call may
+    /// be repeated.
     Unavailable,
     /// The application has stopped.
     Stopped,
-    /// The state stores do not match the committed offsets, because the offsets or a changelog topic were deleted.
+    /// The state stores do not match the committed offsets, because the offsets or a changelog
+    /// topic were deleted.
     Inconsistent,
 }
 
-/// An error of the library. `Debug` prints the same sentence as `Display`, so that `main` can return it.
+/// An error of the library. `Debug` prints the same sentence as `Display`, so that `main` can
+/// return it.
 #[derive(Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct Error {
@@ -78,8 +81,8 @@ impl fmt::Debug for Error {
     }
 }
 
-/// Error codes that the Kafka client does not retry, but from which the application recovers by creating a new producer or rejoining the
-/// group.
+/// Error codes that the Kafka client does not retry, but from which the application recovers by
+/// creating a new producer or rejoining the group.
 const RECOVERABLE: &[ErrorCode] = &[
     ErrorCode::FencedMemberEpoch,
     ErrorCode::GroupIdNotFound,

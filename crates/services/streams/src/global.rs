@@ -1,4 +1,5 @@
-//! Keeps the global tables up to date. Stream threads read their committed contents, and wait until they have been loaded.
+//! Keeps the global tables up to date. Stream threads read their committed contents, and wait until
+//! they have been loaded.
 
 use std::time::Duration;
 
@@ -12,7 +13,8 @@ use crate::lookup::{self, Topics};
 use crate::restore::RestoringStore;
 use crate::state::{GLOBAL, StoreId, StoreStatus};
 
-/// How often the topics of global tables are checked for added partitions and for a changed topic id.
+/// How often the topics of global tables are checked for added partitions and for a changed topic
+/// id.
 const TOPIC_CHECK_INTERVAL: Duration = Duration::from_secs(60);
 
 pub(crate) fn store_id(spec: &StoreSpec) -> StoreId {
@@ -25,8 +27,10 @@ pub(crate) async fn run(instance: &Instance) -> Result<()> {
         return Ok(());
     }
     let admin = instance.admin("global-admin")?;
-    lookup::retry(&instance.runtime, "update the global tables", async || follow(instance, &admin).await)
-        .await
+    lookup::retry(&instance.runtime, "update the global tables", async || {
+        follow(instance, &admin).await
+    })
+    .await
 }
 
 async fn follow(instance: &Instance, admin: &Admin) -> Result<()> {
@@ -34,7 +38,8 @@ async fn follow(instance: &Instance, admin: &Admin) -> Result<()> {
     let names: Vec<String> =
         instance.topology.global_stores().iter().filter_map(|it| it.changelog.clone()).collect();
     let topics = lookup::topics(admin, names.clone()).await?;
-    let overrides = with_client_id(&clients.restore_consumer, instance.client_id("global-consumer"));
+    let overrides =
+        with_client_id(&clients.restore_consumer, instance.client_id("global-consumer"));
     let consumer = clients.base.local_consumer(runtime, &overrides)?;
     let mut stores = open(instance, admin, &topics, &consumer).await?;
     let (mut is_loaded, mut check_at) = (false, runtime.now() + TOPIC_CHECK_INTERVAL);
@@ -54,7 +59,10 @@ async fn follow(instance: &Instance, admin: &Admin) -> Result<()> {
         }
         if runtime.now() >= check_at {
             if lookup::topics(admin, names.clone()).await.is_ok_and(|current| current != topics) {
-                return Err(Error::new(ErrorKind::Unavailable, "the topic of a global table has changed"));
+                return Err(Error::new(
+                    ErrorKind::Unavailable,
+                    "the topic of a global table has changed",
+                ));
             }
             check_at = runtime.now() + TOPIC_CHECK_INTERVAL;
         }
@@ -74,7 +82,8 @@ async fn open(
         let partitions: Vec<_> = (0..count).map(|index| lookup::partition(topic, index)).collect();
         let ranges = lookup::log_ranges(admin, &partitions).await?;
         let store = instance.state.acquire(&store_id(spec), spec.in_memory)?;
-        let store = store.ok_or_else(|| Error::new(ErrorKind::Unavailable, "the store is still in use"))?;
+        let store =
+            store.ok_or_else(|| Error::new(ErrorKind::Unavailable, "the store is still in use"))?;
         stores.push(RestoringStore::new(spec, store, partitions, topics, &ranges)?);
     }
     consumer.assign(stores.iter().flat_map(RestoringStore::partitions).collect());

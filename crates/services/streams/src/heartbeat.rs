@@ -1,5 +1,5 @@
-//! Sends the group heartbeats of one stream thread. This runs on the control thread, so heartbeats continue while the stream thread is
-//! busy in user code.
+//! Sends the group heartbeats of one stream thread. This runs on the control thread, so heartbeats
+//! continue while the stream thread is busy in user code.
 
 use std::time::Duration;
 
@@ -14,7 +14,8 @@ use crate::instance::{Instance, ThreadLink};
 use crate::machine::assignment::host_map;
 use crate::machine::member::Step;
 
-/// The timeout of a heartbeat request, short enough for several attempts within the default session timeout of 45 s.
+/// The timeout of a heartbeat request, short enough for several attempts within the default session
+/// timeout of 45 s.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -40,10 +41,13 @@ pub(crate) async fn run(instance: &Instance, index: usize) -> Result<()> {
                 }
             }
             Step::Describe => {
-                let request =
-                    StreamsGroupDescribeRequest { group_ids: vec![group.to_owned()], ..Default::default() };
+                let request = StreamsGroupDescribeRequest {
+                    group_ids: vec![group.to_owned()],
+                    ..Default::default()
+                };
                 let response = admin.call_once(&coordinator, &request, REQUEST_TIMEOUT).await;
-                link.member().on_description(response.as_ref().ok().and_then(|it| it.groups.first()));
+                link.member()
+                    .on_description(response.as_ref().ok().and_then(|it| it.groups.first()));
             }
             Step::Leave(request) => {
                 if link.member().is_lost() {
@@ -53,7 +57,9 @@ pub(crate) async fn run(instance: &Instance, index: usize) -> Result<()> {
                     );
                 }
                 if let Err(error) = admin.call_once(&coordinator, &*request, LEAVE_TIMEOUT).await {
-                    tracing::warn!(group, %error, "cannot leave the group; the session will time out");
+                    tracing::warn!(
+                        group, %error, "cannot leave the group; the session will time out"
+                    );
                 }
             }
             Step::End => break,
@@ -64,7 +70,8 @@ pub(crate) async fn run(instance: &Instance, index: usize) -> Result<()> {
     link.member().failure().cloned().map_or(Ok(()), Err)
 }
 
-/// Sends a StreamsGroupHeartbeat and applies the response. Returns whether the member's assignment was stable both before and after it.
+/// Sends a StreamsGroupHeartbeat and applies the response. Returns whether the member's assignment
+/// was stable both before and after it.
 async fn heartbeat(
     instance: &Instance,
     link: &ThreadLink,

@@ -9,11 +9,13 @@ use crate::instance::{Instance, Status};
 use crate::lookup;
 
 const PARTITION_COUNT_INTERVAL: Duration = Duration::from_secs(60);
-/// The minimum interval between runs of the purge and cleanup tasks, even if a shorter one is configured.
+/// The minimum interval between runs of the purge and cleanup tasks, even if a shorter one is
+/// configured.
 const MIN_INTERVAL: Duration = Duration::from_millis(100);
 const MAX_CLEANUP_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Keeps the partition counts of the input topics current. Queries need them to find a key's partition.
+/// Keeps the partition counts of the input topics current. Queries need them to find a key's
+/// partition.
 pub(crate) async fn count_partitions(instance: &Instance) -> Result<()> {
     let (admin, runtime) = (instance.shared_admin("metadata")?, &instance.runtime);
     let inputs: Vec<String> =
@@ -33,7 +35,9 @@ pub(crate) async fn purge_repartition_topics(instance: &Instance) -> Result<()> 
     loop {
         instance.runtime.sleep(instance.config.purge_interval.max(MIN_INTERVAL)).await;
         let offsets = lock(&instance.purgeable).clone();
-        for (partition, outcome) in admin.delete_records(offsets.clone().into_iter().collect()).await {
+        for (partition, outcome) in
+            admin.delete_records(offsets.clone().into_iter().collect()).await
+        {
             if let Err(error) = &outcome {
                 tracing::warn!(%partition, %error, "cannot purge a repartition topic");
             }

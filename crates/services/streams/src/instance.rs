@@ -25,7 +25,8 @@ use crate::state::State;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Status {
-    /// A thread is joining the group, or an active task is being restored. The other tasks keep running.
+    /// A thread is joining the group, or an active task is being restored. The other tasks keep
+    /// running.
     Rebalancing,
     /// All threads are members of the group, and all their active tasks process records.
     Running,
@@ -43,7 +44,8 @@ impl Status {
     }
 }
 
-/// The state and wake-up signals that a stream thread shares with its group member, whose heartbeats run on the control thread.
+/// The state and wake-up signals that a stream thread shares with its group member, whose
+/// heartbeats run on the control thread.
 pub(crate) struct ThreadLink {
     member: Mutex<Member>,
     pub(crate) wake_thread: Notify,
@@ -56,7 +58,8 @@ impl ThreadLink {
         lock(&self.member)
     }
 
-    /// Updates the stream thread's group member state, and wakes its heartbeat task to act on the update.
+    /// Updates the stream thread's group member state, and wakes its heartbeat task to act on the
+    /// update.
     pub(crate) fn update_member(&self, change: impl FnOnce(&mut Member)) {
         change(&mut self.member());
         self.wake_member.notify_one();
@@ -77,7 +80,8 @@ pub(crate) struct Instance {
     pub(crate) partition_counts: Mutex<BTreeMap<String, i32>>,
     /// The id of each input partition's topic at this instance's last commit.
     pub(crate) committed_topic_ids: Mutex<BTreeMap<TopicPartition, headwater_client::Uuid>>,
-    /// For each repartition topic partition that awaits purging, the committed offset below which its records can be deleted.
+    /// For each repartition topic partition that awaits purging, the committed offset below which
+    /// its records can be deleted.
     pub(crate) purgeable: Mutex<BTreeMap<TopicPartition, i64>>,
     /// Idle connections to the query listeners of other instances.
     pub(crate) connections: Mutex<BTreeMap<Endpoint, Vec<Incoming>>>,
@@ -97,18 +101,25 @@ impl Instance {
         let link = |index: usize| {
             let join = StreamsGroupHeartbeatRequest {
                 group_id: topology.application_id().to_owned(),
-                // Use a stable member id, so that a restarted process gets its tasks back without waiting for the session timeout. The
-                // host name keeps a copied state directory from taking over a running process's members.
+                // Use a stable member id, so that a restarted process gets its tasks back without
+                // waiting for the session timeout. The host name keeps a copied state directory
+                // from taking over a running process's members.
                 member_id: format!("{}-{}-{}", state.process_id, runtime.host_name(), index + 1),
                 rebalance_timeout_ms: config.max_poll_interval_ms,
                 topology: Some(wire_topology(&topology, config.topology_epoch, &config.topics)),
                 process_id: Some(state.process_id.to_string()),
-                user_endpoint: endpoint.clone().map(|Endpoint { host, port }| wire::Endpoint { host, port }),
+                user_endpoint: endpoint
+                    .clone()
+                    .map(|Endpoint { host, port }| wire::Endpoint { host, port }),
                 client_tags: Some(Vec::new()),
                 ..StreamsGroupHeartbeatRequest::default()
             };
             ThreadLink {
-                member: Mutex::new(Member::new(join, session_timeout_ms, runtime.now().as_millis())),
+                member: Mutex::new(Member::new(
+                    join,
+                    session_timeout_ms,
+                    runtime.now().as_millis(),
+                )),
                 wake_thread: Notify::new(),
                 wake_member: Notify::new(),
                 is_running: AtomicBool::new(false),
@@ -134,10 +145,14 @@ impl Instance {
 
     /// The core of a stream thread. A simulated node may have fewer cores than threads.
     pub(crate) fn thread_core(&self, index: usize) -> usize {
-        self.config.placement.as_ref().map_or(index % self.runtime.cores().max(1), |it| it.cores[index])
+        self.config
+            .placement
+            .as_ref()
+            .map_or(index % self.runtime.cores().max(1), |it| it.cores[index])
     }
 
-    /// The core for global tables, queries and cleanup, which may block on the disk and so must not delay heartbeats.
+    /// The core for global tables, queries and cleanup, which may block on the disk and so must not
+    /// delay heartbeats.
     pub(crate) fn background_core(&self) -> usize {
         match &self.config.placement {
             Some(placement) => placement.pool.background_core(),
@@ -156,7 +171,8 @@ impl Instance {
             .local_admin(&self.runtime, &with_client_id(&clients.admin, self.client_id(suffix)))?)
     }
 
-    /// Returns the admin client that a pool's instances share on this thread, or without a pool a new one from [`Instance::admin`].
+    /// Returns the admin client that a pool's instances share on this thread, or without a pool a
+    /// new one from [`Instance::admin`].
     pub(crate) fn shared_admin(&self, suffix: &str) -> Result<Rc<Admin>> {
         match &self.config.placement {
             Some(placement) => placement.pool.admin(),
@@ -179,7 +195,9 @@ impl Instance {
         let mut sums = TaskOffsets::new();
         for (id, checkpoint) in self.state.checkpoints() {
             let subtopology = self.topology.store(&id.name).and_then(|spec| spec.subtopology);
-            if let (Some(subtopology), Some(offset)) = (subtopology, checkpoint.offsets.get(&id.partition)) {
+            if let (Some(subtopology), Some(offset)) =
+                (subtopology, checkpoint.offsets.get(&id.partition))
+            {
                 *sums.entry(TaskId { subtopology, partition: id.partition }).or_default() += offset;
             }
         }
@@ -198,7 +216,8 @@ impl Instance {
         }
         self.status.modify(|status| {
             if matches!(status, Status::Rebalancing | Status::Running) {
-                let all = self.threads.iter().all(|thread| thread.is_running.load(Ordering::SeqCst));
+                let all =
+                    self.threads.iter().all(|thread| thread.is_running.load(Ordering::SeqCst));
                 *status = if all { Status::Running } else { Status::Rebalancing };
             }
         });
@@ -214,9 +233,12 @@ impl Instance {
         self.threads.iter().for_each(|thread| thread.wake_thread.notify_one());
     }
 
-    /// Stops the Streams instance because of an error. If several errors occur, the first is the one returned to the application.
+    /// Stops the Streams instance because of an error. If several errors occur, the first is the
+    /// one returned to the application.
     pub(crate) fn fail(&self, error: Error) {
-        tracing::error!(application = self.topology.application_id(), %error, "the application is stopping");
+        tracing::error!(
+            application = self.topology.application_id(), %error, "the application is stopping"
+        );
         lock(&self.failure).get_or_insert(error);
         self.stop();
     }

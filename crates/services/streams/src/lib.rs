@@ -1,4 +1,5 @@
-//! Kafka Streams for Rust: runs a topology of [`headwater_topology`] against Headwater, or Apache Kafka 4.2 or later.
+//! Kafka Streams for Rust: runs a topology of [`headwater_topology`] against Headwater, or Apache
+//! Kafka 4.2 or later.
 //!
 //! ```no_run
 //! use headwater_streams::prelude::*;
@@ -18,7 +19,8 @@
 //! }
 //! ```
 //!
-//! An instance has these threads, all on the client's runtime, so that the same code runs in the simulation:
+//! An instance has these threads, all on the client's runtime, so that the same code runs in the
+//! simulation:
 //!
 //! | Thread | Work |
 //! | --- | --- |
@@ -29,11 +31,15 @@
 //! Application instances in the same [`Pool`] share the control, stream and background threads.
 //!
 //! Invariants:
-//! - Stores are changed only after the commit in Kafka, atomically with their changelog offsets (`state`).
-//! - Every commit carries the member's id and epoch, and an offset of every task that has output, so the coordinator fences it.
-//! - Memory is bounded by settings: fetched and buffered input, the record cache, uncommitted changes, and the producer's buffer.
+//! - Stores are changed only after the commit in Kafka, atomically with their changelog offsets
+//!   (`state`).
+//! - Every commit carries the member's id and epoch, and an offset of every task that has output,
+//!   so the coordinator fences it.
+//! - Memory is bounded by settings: fetched and buffered input, the record cache, uncommitted
+//!   changes, and the producer's buffer.
 //!
-//! Out of scope: the implementation of operators, task assignment, and the internals of the broker and the other services.
+//! Out of scope: the implementation of operators, task assignment, and the internals of the broker
+//! and the other services.
 
 // This crate is a public library, so its API must be documented.
 #![warn(missing_docs)]

@@ -1,4 +1,5 @@
-//! Looks up the topic metadata and offsets that stream tasks and global tables need before they start.
+//! Looks up the topic metadata and offsets that stream tasks and global tables need before they
+//! start.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -43,7 +44,9 @@ pub(crate) async fn retry<T>(
                 }
                 runtime.sleep(RETRY_BACKOFF).await;
             }
-            outcome => return outcome.map_err(|error| error.context(format_args!("cannot {what}"))),
+            outcome => {
+                return outcome.map_err(|error| error.context(format_args!("cannot {what}")));
+            }
         }
     }
 }
@@ -64,13 +67,15 @@ pub(crate) async fn topics(admin: &Admin, mut names: Vec<String>) -> Result<Topi
     Ok(topics)
 }
 
-/// Lists each partition's offset range. It ends at the high watermark instead of the last stable offset, because an open transaction of
-/// the task's previous owner may still commit.
+/// Lists each partition's offset range. It ends at the high watermark instead of the last stable
+/// offset, because an open transaction of the task's previous owner may still commit.
 pub(crate) async fn log_ranges(admin: &Admin, partitions: &[TopicPartition]) -> Result<LogRanges> {
     let mut ranges = LogRanges::new();
     for spec in [OffsetSpec::Earliest, OffsetSpec::Latest] {
         let requested = partitions.iter().map(|partition| (partition.clone(), spec)).collect();
-        for (partition, listed) in admin.list_offsets(requested, IsolationLevel::ReadUncommitted).await {
+        for (partition, listed) in
+            admin.list_offsets(requested, IsolationLevel::ReadUncommitted).await
+        {
             let offset = listed.map_err(|error| Error::from(error).context(&partition))?.offset;
             ranges.entry(partition).or_insert(offset..offset).end = offset;
         }
@@ -83,8 +88,8 @@ pub(crate) async fn log_ranges(admin: &Admin, partitions: &[TopicPartition]) -> 
     }
 }
 
-/// Fetches a group's committed offsets. With `require_stable`, it fails with a temporary error while an open transaction includes one of
-/// them.
+/// Fetches a group's committed offsets. With `require_stable`, it fails with a temporary error
+/// while an open transaction includes one of them.
 pub(crate) async fn committed_offsets(
     admin: &Admin,
     group: &str,
@@ -95,8 +100,12 @@ pub(crate) async fn committed_offsets(
     if partitions.is_empty() {
         return Ok(offsets);
     }
-    for (partition, committed) in admin.list_group_offsets(group, Some(partitions), require_stable).await? {
-        if let Some(committed) = committed.map_err(|error| Error::from(error).context(&partition))? {
+    for (partition, committed) in
+        admin.list_group_offsets(group, Some(partitions), require_stable).await?
+    {
+        if let Some(committed) =
+            committed.map_err(|error| Error::from(error).context(&partition))?
+        {
             offsets.insert(partition, committed);
         }
     }

@@ -4,8 +4,8 @@ use headwater_runtime::metrics::text::{Format, Kind, Text};
 
 use crate::machine::assignment::TaskId;
 
-/// A snapshot of the metrics of one streams application instance. Counters start at 0 when the instance starts, and include work that was
-/// later rolled back.
+/// A snapshot of the metrics of one streams application instance. Counters start at 0 when the
+/// instance starts, and include work that was later rolled back.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Metrics {
@@ -25,7 +25,8 @@ pub struct Metrics {
     pub cache_misses: u64,
     /// Successful commits.
     pub commits: u64,
-    /// How often a thread has discarded its uncommitted work, because it was fenced or a request failed.
+    /// How often a thread has discarded its uncommitted work, because it was fenced or a request
+    /// failed.
     pub rollbacks: u64,
     /// The tasks of the instance, ordered by id.
     pub tasks: Vec<TaskStatus>,
@@ -64,11 +65,19 @@ impl Metrics {
         let mut text = Text::new(Format::Plain);
         let application = ("application_id", application_id);
         for (name, help, value) in [
-            ("processed_records", "Records read from source and repartition topics.", self.processed_records),
+            (
+                "processed_records",
+                "Records read from source and repartition topics.",
+                self.processed_records,
+            ),
             ("dropped_records", "Records dropped by operators.", self.dropped_records),
             ("bad_records", "Records that could not be deserialized.", self.bad_records),
             ("produced_records", "Records sent to any topic.", self.produced_records),
-            ("restored_records", "Records applied to stores from their changelogs.", self.restored_records),
+            (
+                "restored_records",
+                "Records applied to stores from their changelogs.",
+                self.restored_records,
+            ),
             ("cache_hits", "Store reads served by the record cache.", self.cache_hits),
             ("cache_misses", "Store reads not served by the record cache.", self.cache_misses),
             ("commits", "Successful commits.", self.commits),
@@ -88,8 +97,14 @@ impl Metrics {
             let count = self.tasks.iter().filter(|task| task.state == state).count();
             text.sample("headwater_streams_tasks", &[application, ("state", label)], count);
         }
-        text.family("headwater_streams_task_lag", Kind::Gauge, "Offsets still to be processed or restored.");
-        for (task, lag) in self.tasks.iter().filter_map(|task| Some((task.id.to_string(), task.lag?))) {
+        text.family(
+            "headwater_streams_task_lag",
+            Kind::Gauge,
+            "Offsets still to be processed or restored.",
+        );
+        for (task, lag) in
+            self.tasks.iter().filter_map(|task| Some((task.id.to_string(), task.lag?)))
+        {
             text.sample("headwater_streams_task_lag", &[application, ("task_id", &task)], lag);
         }
         text.finish();

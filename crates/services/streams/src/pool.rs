@@ -15,16 +15,17 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::state::SharedDatabase;
 
 thread_local! {
-    /// The admin client shared by the streams instances on this pool thread. The reference is weak, so the client is dropped when no
-    /// instance uses it.
+    /// The admin client shared by the streams instances on this pool thread. The reference is weak,
+    /// so the client is dropped when no instance uses it.
     static ADMIN: RefCell<Weak<Admin>> = const { RefCell::new(Weak::new()) };
 }
 
 /// Runs many applications of one cluster and one principal on a fixed number of threads.
 ///
-/// Applications in a pool share threads, but each keeps its own group members, consumers, producers and transactions. Their processing
-/// functions must not block, because that delays the other applications on the thread. The threads end when all clones of the pool and
-/// all instances are dropped.
+/// Applications in a pool share threads, but each keeps its own group members, consumers, producers
+/// and transactions. Their processing functions must not block, because that delays the other
+/// applications on the thread. The threads end when all clones of the pool and all instances are
+/// dropped.
 #[derive(Clone)]
 pub struct Pool(pub(crate) Arc<Shared>);
 
@@ -41,8 +42,8 @@ pub(crate) struct Shared {
 }
 
 impl Pool {
-    /// Starts `threads` processing threads, plus two threads for heartbeats and background work. The state store database in `state_dir`
-    /// is not opened until an application has state stores.
+    /// Starts `threads` processing threads, plus two threads for heartbeats and background work.
+    /// The state store database in `state_dir` is not opened until an application has state stores.
     ///
     /// # Errors
     /// A thread cannot be started.
@@ -54,9 +55,10 @@ impl Pool {
             drop(started.send(runtime));
             let _ = stopped.await;
         };
-        RealGround::start_beside("streams-control", RealConfig { data_cores: threads + 1 }, main).map_err(
-            |error| Error::new(ErrorKind::Config, format!("cannot start the stream threads: {error}")),
-        )?;
+        RealGround::start_beside("streams-control", RealConfig { data_cores: threads + 1 }, main)
+            .map_err(|error| {
+            Error::new(ErrorKind::Config, format!("cannot start the stream threads: {error}"))
+        })?;
         Ok(Pool(Arc::new(Shared {
             runtime: has_started.await.map_err(|_| Error::stopped())?,
             database: SharedDatabase::new(state_dir),
@@ -86,7 +88,8 @@ impl Shared {
         if let Some(admin) = ADMIN.with_borrow(Weak::upgrade) {
             return Ok(admin);
         }
-        let overrides = Properties::from([("client.id".to_owned(), "streams-pool-admin".to_owned())]);
+        let overrides =
+            Properties::from([("client.id".to_owned(), "streams-pool-admin".to_owned())]);
         let admin = Rc::new(self.base.local_admin(&self.runtime, &overrides)?);
         ADMIN.set(Rc::downgrade(&admin));
         Ok(admin)
@@ -104,15 +107,17 @@ impl Placement {
     pub(crate) fn new(pool: &Pool, threads: usize) -> Placement {
         let mut loads = lock(&pool.0.loads);
         let choose = |_| {
-            let core = (0..loads.len()).min_by_key(|core| loads[*core]).expect("a pool has a stream core");
+            let core =
+                (0..loads.len()).min_by_key(|core| loads[*core]).expect("a pool has a stream core");
             loads[core] += 1;
             core
         };
         Placement { pool: Arc::clone(&pool.0), cores: (0..threads).map(choose).collect() }
     }
 
-    /// Yields to the other busy stream threads on this core. They resume one at a time with socket polling in between, so each request of
-    /// a commit waits for only one thread's turn, however many applications are busy.
+    /// Yields to the other busy stream threads on this core. They resume one at a time with socket
+    /// polling in between, so each request of a commit waits for only one thread's turn, however
+    /// many applications are busy.
     pub(crate) async fn yield_turn(&self, thread: usize) {
         let _first_in_queue = self.pool.turns[self.cores[thread]].lock().await;
         tokio::task::yield_now().await;

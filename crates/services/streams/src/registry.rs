@@ -1,10 +1,12 @@
-//! Adapts schema registry serializers for use as the key and value formats of a streams application's topics and state stores.
+//! Adapts schema registry serializers for use as the key and value formats of a streams
+//! application's topics and state stores.
 
 use headwater_client::typed::{self, AsyncDeserializer, AsyncSerializer};
 use headwater_serdes::block_on;
 use headwater_topology::{Field, Format, FormatError, Part};
 
-/// Makes a serializer of [`headwater_serdes`] a [`Format`]. It blocks the stream thread while it fetches or registers a schema.
+/// Makes a serializer of [`headwater_serdes`] a [`Format`]. It blocks the stream thread while it
+/// fetches or registers a schema.
 #[derive(Clone, Debug)]
 pub struct RegistryFormat<S>(pub S);
 
@@ -28,7 +30,10 @@ impl<T, S: AsyncSerializer<T> + AsyncDeserializer<T> + Send + Sync + 'static> Fo
 {
     fn encode(&self, field: Field<'_>, value: &T, out: &mut Vec<u8>) -> Result<(), FormatError> {
         let mut headers = Vec::new();
-        out.extend(block_on(self.0.encode(client_field(field), value, &mut headers)).map_err(format_error)?);
+        out.extend(
+            block_on(self.0.encode(client_field(field), value, &mut headers))
+                .map_err(format_error)?,
+        );
         match headers.is_empty() {
             true => Ok(()),
             false => Err(FormatError::Invalid(
@@ -38,6 +43,7 @@ impl<T, S: AsyncSerializer<T> + AsyncDeserializer<T> + Send + Sync + 'static> Fo
     }
 
     fn decode(&self, field: Field<'_>, bytes: &[u8]) -> Result<T, FormatError> {
-        block_on(self.0.decode(client_field(field), bytes, &field.headers.to_vec())).map_err(format_error)
+        block_on(self.0.decode(client_field(field), bytes, &field.headers.to_vec()))
+            .map_err(format_error)
     }
 }

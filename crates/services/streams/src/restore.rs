@@ -1,5 +1,5 @@
-//! Restores a state store from its changelog topic. Standby tasks and global tables use the same code, and follow the changelog
-//! indefinitely.
+//! Restores a state store from its changelog topic. Standby tasks and global tables use the same
+//! code, and follow the changelog indefinitely.
 
 use headwater_client::{Consumer, ErrorKind as ClientErrorKind, TopicPartition};
 use headwater_topology::{Restorer, StoreSpec};
@@ -8,14 +8,16 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::lookup::{LogRanges, Topics};
 use crate::state::BufferedStore;
 
-/// The maximum number of changelog records of one partition that are written to a state store in one batch during restoration.
+/// The maximum number of changelog records of one partition that are written to a state store in
+/// one batch during restoration.
 const RECORDS_PER_BATCH: usize = 4_000;
 
 struct Changelog {
     partition: TopicPartition,
     /// The high watermark when the restore began.
     restore_end: i64,
-    /// The largest end offset seen so far for the changelog partition, from which the restore lag is computed.
+    /// The largest end offset seen so far for the changelog partition, from which the restore lag
+    /// is computed.
     latest_end: i64,
 }
 
@@ -26,8 +28,8 @@ pub(crate) struct RestoringStore {
 }
 
 impl RestoringStore {
-    /// Prepares to restore a state store from its checkpoint. The store is cleared first if the checkpoint is outside the offset ranges
-    /// of its changelog `partitions`.
+    /// Prepares to restore a state store from its checkpoint. The store is cleared first if the
+    /// checkpoint is outside the offset ranges of its changelog `partitions`.
     pub(crate) fn new(
         spec: &StoreSpec,
         mut store: BufferedStore,
@@ -69,9 +71,12 @@ impl RestoringStore {
         self.store.checkpoint.offsets[&changelog.partition.partition.0]
     }
 
-    /// Seeks the consumer to the store's changelog positions. It must already be assigned [`RestoringStore::partitions`].
+    /// Seeks the consumer to the store's changelog positions. It must already be assigned
+    /// [`RestoringStore::partitions`].
     pub(crate) fn seek(&self, consumer: &Consumer) -> Result<()> {
-        self.changelogs.iter().try_for_each(|it| Ok(consumer.seek(&it.partition, self.position(it))?))
+        self.changelogs
+            .iter()
+            .try_for_each(|it| Ok(consumer.seek(&it.partition, self.position(it))?))
     }
 
     pub(crate) fn is_restored(&self) -> bool {
@@ -79,30 +84,42 @@ impl RestoringStore {
     }
 
     pub(crate) fn lag(&self) -> i64 {
-        self.changelogs.iter().map(|changelog| (changelog.latest_end - self.position(changelog)).max(0)).sum()
+        self.changelogs
+            .iter()
+            .map(|changelog| (changelog.latest_end - self.position(changelog)).max(0))
+            .sum()
     }
 
     /// Applies and commits records that have been fetched. Returns their number.
     pub(crate) fn poll(&mut self, consumer: &Consumer) -> Result<usize> {
         let mut count = 0;
         for changelog in &mut self.changelogs {
-            let batch =
-                consumer.poll_partition(&changelog.partition, RECORDS_PER_BATCH).map_err(|error| {
+            let batch = consumer.poll_partition(&changelog.partition, RECORDS_PER_BATCH).map_err(
+                |error| {
                     match error.kind() {
-                        // Treat an invalid changelog offset as a temporary error: the next restore attempt finds the checkpoint out of
-                        // range and clears the store.
-                        ClientErrorKind::NoOffset => Error::new(ErrorKind::Unavailable, error.to_string()),
+                        // Treat an invalid changelog offset as a temporary error: the next restore
+                        // attempt finds the checkpoint out of range and clears the store.
+                        ClientErrorKind::NoOffset => {
+                            Error::new(ErrorKind::Unavailable, error.to_string())
+                        }
                         _ => error.into(),
                     }
-                })?;
+                },
+            )?;
             for record in batch.records.records() {
                 let Some(key) = record.key() else { continue };
                 let headers = record.owned_headers();
-                let applied =
-                    self.restorer.apply(&mut self.store, key, record.value(), record.timestamp(), &headers);
+                let applied = self.restorer.apply(
+                    &mut self.store,
+                    key,
+                    record.value(),
+                    record.timestamp(),
+                    &headers,
+                );
                 applied.map_err(|error| {
                     let (partition, offset) = (&changelog.partition, record.offset());
-                    Error::from(error).context(format_args!("cannot restore offset {offset} of {partition}"))
+                    Error::from(error)
+                        .context(format_args!("cannot restore offset {offset} of {partition}"))
                 })?;
             }
             count += batch.records.len();

@@ -11,7 +11,8 @@ use crate::machine::assignment::Endpoint;
 use crate::metrics::Metrics;
 use crate::query::{StoreReader, TableReader};
 
-/// A running instance. Its futures work on any executor. Dropping it stops the instance without waiting.
+/// A running instance. Its futures work on any executor. Dropping it stops the instance without
+/// waiting.
 #[must_use = "dropping the handle stops the application"]
 pub struct Running {
     instance: Arc<Instance>,
@@ -46,8 +47,8 @@ impl Running {
         self.instance.endpoint.as_ref()
     }
 
-    /// Returns a reader for interactive queries of the store `name`, with key type `K` and value type `V`. For a windowed store, `K` is
-    /// the key without its window.
+    /// Returns a reader for interactive queries of the store `name`, with key type `K` and value
+    /// type `V`. For a windowed store, `K` is the key without its window.
     ///
     /// # Errors
     /// The topology has no store of this name.
@@ -55,7 +56,8 @@ impl Running {
         self.store(name).map(TableReader::new)
     }
 
-    /// Returns a handle for interactive queries of the named state store, with keys and values in serialized form.
+    /// Returns a handle for interactive queries of the named state store, with keys and values in
+    /// serialized form.
     ///
     /// # Errors
     /// The topology has no store of this name.
@@ -68,7 +70,11 @@ impl Running {
     /// # Errors
     /// The instance has failed or stopped.
     pub async fn until_running(&self) -> Result<()> {
-        match self.instance.wait_for(|status| *status == Status::Running || status.has_ended()).await {
+        match self
+            .instance
+            .wait_for(|status| *status == Status::Running || status.has_ended())
+            .await
+        {
             Status::Running => Ok(()),
             Status::Failed(error) => Err(error),
             _ => Err(Error::stopped()),
@@ -86,7 +92,8 @@ impl Running {
         }
     }
 
-    /// Runs until SIGINT, SIGTERM or SIGHUP, and then closes the instance. These signals no longer end the process by themselves.
+    /// Runs until SIGINT, SIGTERM or SIGHUP, and then closes the instance. These signals no longer
+    /// end the process by themselves.
     ///
     /// # Errors
     /// As [`Running::close`], also before a signal.
@@ -98,8 +105,10 @@ impl Running {
             |runtime| async move {
                 match select2(runtime.shutdown_signal(), instance.stopping()).await {
                     Either::First(Err(error)) => {
-                        instance
-                            .fail(Error::new(ErrorKind::Config, format!("cannot handle signals: {error}")));
+                        instance.fail(Error::new(
+                            ErrorKind::Config,
+                            format!("cannot handle signals: {error}"),
+                        ));
                     }
                     _ => instance.stop(),
                 }
@@ -108,7 +117,8 @@ impl Running {
         self.until_stopped().await
     }
 
-    /// Commits, leaves the group, and releases the state directory. It takes at most `close.timeout.ms`.
+    /// Commits, leaves the group, and releases the state directory. It takes at most
+    /// `close.timeout.ms`.
     ///
     /// # Errors
     /// The error that has stopped the instance, or the timeout.

@@ -1,5 +1,5 @@
-//! Starts the async tasks that make up a Streams instance, and stops them in order. It runs on the control thread, or on a pool's
-//! background thread.
+//! Starts the async tasks that make up a Streams instance, and stops them in order. It runs on the
+//! control thread, or on a pool's background thread.
 
 use std::sync::Arc;
 
@@ -28,8 +28,8 @@ pub(crate) struct Prepared {
     listener: Option<Listener>,
 }
 
-/// Prepares an application instance for startup: validates its topics, opens the listener for interactive queries, and opens the state
-/// directory unless `state` is given.
+/// Prepares an application instance for startup: validates its topics, opens the listener for
+/// interactive queries, and opens the state directory unless `state` is given.
 pub(crate) async fn prepare(
     runtime: Runtime,
     topology: Topology,
@@ -38,9 +38,10 @@ pub(crate) async fn prepare(
 ) -> Result<Prepared> {
     let (listener, endpoint) = server::listen(&runtime, &config.queries).await?;
     let clients = &config.clients;
-    let admin = clients
-        .base
-        .local_admin(&runtime, &with_client_id(&clients.admin, format!("{}-admin", config.client_id)))?;
+    let admin = clients.base.local_admin(
+        &runtime,
+        &with_client_id(&clients.admin, format!("{}-admin", config.client_id)),
+    )?;
     let checked = async {
         check_topics(&runtime, &admin, &topology, &config).await?;
         set_standby_replicas(&admin, topology.application_id(), config.standby_replicas).await?;
@@ -59,7 +60,13 @@ pub(crate) async fn prepare(
                 Some(placement) if has_stores => Storage::Shared(&placement.pool.database),
                 Some(_) => Storage::None,
             };
-            State::on_disk(path, topology.application_id(), storage, config.block_cache_bytes, process_id)?
+            State::on_disk(
+                path,
+                topology.application_id(),
+                storage,
+                config.block_cache_bytes,
+                process_id,
+            )?
         }
         (None, None) => State::in_memory(process_id),
     };
@@ -72,7 +79,8 @@ async fn missing_topics(admin: &Admin, names: Vec<String>) -> Result<Vec<String>
     if names.is_empty() {
         return Ok(missing);
     }
-    let unreachable = |error| Error::new(ErrorKind::Broker, format!("cannot reach the cluster: {error:#}"));
+    let unreachable =
+        |error| Error::new(ErrorKind::Broker, format!("cannot reach the cluster: {error:#}"));
     for (name, described) in admin.describe_topics(&names).await.map_err(unreachable)? {
         match described {
             Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => missing.push(name),
@@ -85,11 +93,18 @@ async fn missing_topics(admin: &Admin, names: Vec<String>) -> Result<Vec<String>
     Ok(missing)
 }
 
-/// Checks that the topology's topics exist. Sink topics are checked first, because the broker may auto-create one that is also a source.
-async fn check_topics(runtime: &Runtime, admin: &Admin, topology: &Topology, config: &Config) -> Result<()> {
+/// Checks that the topology's topics exist. Sink topics are checked first, because the broker may
+/// auto-create one that is also a source.
+async fn check_topics(
+    runtime: &Runtime,
+    admin: &Admin,
+    topology: &Topology,
+    config: &Config,
+) -> Result<()> {
     let subtopologies = topology.subtopologies();
-    let internal =
-        subtopologies.iter().flat_map(|it| it.repartition_source_topics.iter().chain(&it.changelog_topics));
+    let internal = subtopologies
+        .iter()
+        .flat_map(|it| it.repartition_source_topics.iter().chain(&it.changelog_topics));
     let mut sinks = topology.written_topics().to_vec();
     internal.for_each(|topic| sinks.retain(|sink| *sink != topic.name));
     if let BadRecords::DeadLetter(topic) = &config.bad_records {
@@ -99,8 +114,9 @@ async fn check_topics(runtime: &Runtime, admin: &Admin, topology: &Topology, con
         let overrides = [("max.block.ms".to_owned(), AUTO_CREATE_TIMEOUT_MS.to_string())].into();
         let producer = config.clients.base.local_producer(runtime, &overrides)?;
         if producer.partitions_for(&topic).await.is_err() {
-            let message =
-                format!("the output topic {topic} does not exist, and the broker does not create it");
+            let message = format!(
+                "the output topic {topic} does not exist, and the broker does not create it"
+            );
             return Err(Error::new(ErrorKind::Topology, message));
         }
     }
@@ -110,7 +126,9 @@ async fn check_topics(runtime: &Runtime, admin: &Admin, topology: &Topology, con
     sources.retain(|source| !topology.written_topics().contains(source));
     match &missing_topics(admin, sources).await?[..] {
         [] => Ok(()),
-        [topic] => Err(Error::new(ErrorKind::Topology, format!("the input topic {topic} does not exist"))),
+        [topic] => {
+            Err(Error::new(ErrorKind::Topology, format!("the input topic {topic} does not exist")))
+        }
         topics => Err(Error::new(
             ErrorKind::Topology,
             format!("the input topics {} do not exist", topics.join(", ")),
@@ -118,14 +136,17 @@ async fn check_topics(runtime: &Runtime, admin: &Admin, topology: &Topology, con
     }
 }
 
-/// Sets `streams.num.standby.replicas`, which in a streams group is a setting of the group instead of its members.
+/// Sets `streams.num.standby.replicas`, which in a streams group is a setting of the group instead
+/// of its members.
 async fn set_standby_replicas(admin: &Admin, group: &str, replicas: Option<u16>) -> Result<()> {
     let Some(replicas) = replicas else { return Ok(()) };
     let name = "streams.num.standby.replicas".to_owned();
-    let change = AlterConfig { name, operation: AlterOperation::Set, value: Some(replicas.to_string()) };
+    let change =
+        AlterConfig { name, operation: AlterOperation::Set, value: Some(replicas.to_string()) };
     let changes = vec![(ConfigResource::new(ResourceType::Group, group), vec![change])];
     let failed = |error| {
-        Error::from(error).context(format_args!("cannot set streams.num.standby.replicas of group {group}"))
+        Error::from(error)
+            .context(format_args!("cannot set streams.num.standby.replicas of group {group}"))
     };
     admin
         .incremental_alter_configs(changes, false)
@@ -134,24 +155,28 @@ async fn set_standby_replicas(admin: &Admin, group: &str, replicas: Option<u16>)
         .try_for_each(|(_, result)| result.map_err(failed))
 }
 
-/// Reads the group's session timeout, which heartbeat responses do not include. Returns the default if the application may not describe
-/// the group's settings.
+/// Reads the group's session timeout, which heartbeat responses do not include. Returns the default
+/// if the application may not describe the group's settings.
 async fn session_timeout_ms(admin: &Admin, group: &str) -> Result<u64> {
     const NAME: &str = "streams.session.timeout.ms";
     let wanted = (ConfigResource::new(ResourceType::Group, group), Some(vec![NAME.to_owned()]));
-    let settings = match admin.describe_configs(vec![wanted], false, false).await.into_iter().next() {
+    let settings = match admin.describe_configs(vec![wanted], false, false).await.into_iter().next()
+    {
         Some((_, Ok(settings))) => settings,
         Some((_, Err(error))) if error.retriable() => {
-            return Err(Error::from(error).context(format_args!("cannot read {NAME} of group {group}")));
+            return Err(
+                Error::from(error).context(format_args!("cannot read {NAME} of group {group}"))
+            );
         }
         _ => Vec::new(),
     };
-    let value = settings.into_iter().find(|setting| setting.name == NAME).and_then(|setting| setting.value);
+    let value =
+        settings.into_iter().find(|setting| setting.name == NAME).and_then(|setting| setting.value);
     Ok(value.and_then(|value| value.parse().ok()).unwrap_or(DEFAULT_SESSION_TIMEOUT_MS))
 }
 
-/// A guard that fails the streams instance if the async task holding it is dropped before finishing, which happens when the library
-/// panics.
+/// A guard that fails the streams instance if the async task holding it is dropped before
+/// finishing, which happens when the library panics.
 struct PanicGuard {
     instance: Option<Arc<Instance>>,
     name: &'static str,
@@ -159,14 +184,17 @@ struct PanicGuard {
 
 impl Drop for PanicGuard {
     fn drop(&mut self) {
-        if let Some(instance) = self.instance.take().filter(|instance| !instance.status.get().has_ended()) {
-            instance.fail(Error::new(ErrorKind::Stopped, format!("{} ended unexpectedly", self.name)));
+        if let Some(instance) =
+            self.instance.take().filter(|instance| !instance.status.get().has_ended())
+        {
+            instance
+                .fail(Error::new(ErrorKind::Stopped, format!("{} ended unexpectedly", self.name)));
         }
     }
 }
 
-/// Spawns an async task of the Streams instance on the given core. An error in the task fails the instance. The returned receiver
-/// completes when the task has ended.
+/// Spawns an async task of the Streams instance on the given core. An error in the task fails the
+/// instance. The returned receiver completes when the task has ended.
 fn spawn(
     instance: &Arc<Instance>,
     core: usize,
@@ -177,7 +205,9 @@ fn spawn(
     let owned = Arc::clone(instance);
     instance.runtime.spawn_on(core, name, move |_| async move {
         let mut guard = PanicGuard { instance: Some(Arc::clone(&owned)), name };
-        if let Either::First(Err(error)) = select2(part(&owned), owned.wait_for(|it| it.has_ended())).await {
+        if let Either::First(Err(error)) =
+            select2(part(&owned), owned.wait_for(|it| it.has_ended())).await
+        {
             owned.fail(error);
         }
         guard.instance = None;
@@ -186,8 +216,8 @@ fn spawn(
     has_ended
 }
 
-/// Spawns an async task of the Streams instance on the core for background work, like [`spawn`], and cancels it when the instance begins
-/// to stop.
+/// Spawns an async task of the Streams instance on the core for background work, like [`spawn`],
+/// and cancels it when the instance begins to stop.
 fn spawn_background(
     instance: &Arc<Instance>,
     name: &'static str,
@@ -201,8 +231,8 @@ fn spawn_background(
     })
 }
 
-/// Runs a streams instance's threads and background tasks until it has stopped. The caller then closes the state stores and publishes the
-/// final status.
+/// Runs a streams instance's threads and background tasks until it has stopped. The caller then
+/// closes the state stores and publishes the final status.
 pub(crate) async fn run(Prepared { instance, listener }: Prepared) {
     let runtime = &instance.runtime;
     let mut parts = vec![
@@ -215,15 +245,23 @@ pub(crate) async fn run(Prepared { instance, listener }: Prepared) {
         let member = async move |instance: &Arc<Instance>| heartbeat::run(instance, index).await;
         parts.push(spawn(&instance, runtime.control_core(), "streams-heartbeat", member));
         let thread = async move |instance: &Arc<Instance>| thread::run(instance, index).await;
-        let thread_has_ended = spawn(&instance, instance.thread_core(index), "streams-thread", thread);
-        parts.push(spawn(&instance, runtime.control_core(), "streams-leave", async move |instance| {
-            let _ = thread_has_ended.await;
-            instance.threads[index].update_member(Member::leave);
-            Ok(())
-        }));
+        let thread_has_ended =
+            spawn(&instance, instance.thread_core(index), "streams-thread", thread);
+        parts.push(spawn(
+            &instance,
+            runtime.control_core(),
+            "streams-leave",
+            async move |instance| {
+                let _ = thread_has_ended.await;
+                instance.threads[index].update_member(Member::leave);
+                Ok(())
+            },
+        ));
     }
     match listener {
-        Some(listener) => drop(select2(instance.stopping(), server::accept(&instance, listener)).await),
+        Some(listener) => {
+            drop(select2(instance.stopping(), server::accept(&instance, listener)).await)
+        }
         None => instance.stopping().await,
     }
     let all_have_ended = async {
@@ -234,7 +272,8 @@ pub(crate) async fn run(Prepared { instance, listener }: Prepared) {
     if runtime.timeout(instance.config.close_timeout, all_have_ended).await.is_err() {
         let timeout_ms = instance.config.close_timeout.as_millis();
         let message = format!(
-            "the application did not stop within close.timeout.ms ({timeout_ms}); its last work may be uncommitted"
+            "the application did not stop within close.timeout.ms ({timeout_ms}); its last work \
+             may be uncommitted"
         );
         instance.fail(Error::new(ErrorKind::Unavailable, message));
     }

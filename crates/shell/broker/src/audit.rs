@@ -1,4 +1,5 @@
-//! The node's audit events. Recording one takes a short lock and never waits for the topic; `audit_writer` empties the buffer.
+//! The node's audit events. Recording one takes a short lock and never waits for the topic;
+//! `audit_writer` empties the buffer.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 

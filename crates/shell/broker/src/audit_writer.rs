@@ -1,5 +1,5 @@
-//! Creates the audit topic and appends this node's events with `acks=all`. A batch whose append fails is sent again, so an event can
-//! appear twice.
+//! Creates the audit topic and appends this node's events with `acks=all`. A batch whose append
+//! fails is sent again, so an event can appear twice.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,8 +15,8 @@ use crate::inter_broker::{InterBrokerSender, InternalProducer};
 
 /// The pause between writes of buffered events to the audit topic.
 const INTERVAL: Duration = Duration::from_millis(250);
-/// How long appends to the audit topic must keep failing before a warning is logged, and the interval between warnings. Shorter failures
-/// are normal during a failover.
+/// How long appends to the audit topic must keep failing before a warning is logged, and the
+/// interval between warnings. Shorter failures are normal during a failover.
 const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 /// How long a shutdown waits for the last appends.
 const STOP_TIMEOUT: Duration = Duration::from_secs(1);
@@ -43,7 +43,10 @@ pub(crate) async fn run(broker: Arc<Broker>) {
         writer.log.buffer().advance(writer.log.now_ms());
         match writer.write_queued().await {
             Ok(()) => warning_due = None,
-            Err(error) if runtime.now() >= *warning_due.get_or_insert(runtime.now() + WARNING_INTERVAL) => {
+            Err(error)
+                if runtime.now()
+                    >= *warning_due.get_or_insert(runtime.now() + WARNING_INTERVAL) =>
+            {
                 let queued = writer.log.buffer().totals().queued;
                 tracing::warn!(code = error.name(), queued, "cannot write to {TOPIC}; retrying");
                 warning_due = None;
@@ -57,7 +60,8 @@ pub(crate) async fn run(broker: Arc<Broker>) {
     }
 }
 
-/// Waits briefly for [`run`] to write the queued audit events, while the partitions still accept appends.
+/// Waits briefly for [`run`] to write the queued audit events, while the partitions still accept
+/// appends.
 pub(crate) async fn flush(broker: &Broker) {
     let Some(log) = &broker.audit else { return };
     log.buffer().advance(u64::MAX);
@@ -70,18 +74,23 @@ pub(crate) async fn flush(broker: &Broker) {
 /// Moves the remaining events to the node's log, after [`run`] has been aborted.
 pub(crate) fn log_unwritten(broker: &Broker) {
     for event in broker.audit.iter().flat_map(|log| log.buffer().drain()) {
-        tracing::info!(event = event.to_json(), "an audit event was not written before the shutdown");
+        tracing::info!(
+            event = event.to_json(),
+            "an audit event was not written before the shutdown"
+        );
     }
 }
 
 impl<'a> Writer<'a> {
     fn new(broker: &'a Broker) -> Option<Self> {
         let security = broker.links.brokers.clone();
-        let sender = InterBrokerSender::new(broker.runtime.clone(), broker.config.file(), security, "audit");
+        let sender =
+            InterBrokerSender::new(broker.runtime.clone(), broker.config.file(), security, "audit");
         Some(Self { broker, log: broker.audit.as_ref()?, sender })
     }
 
-    /// Writes a batch of each partition in turn, so that a busy or failed one does not hold up the others.
+    /// Writes a batch of each partition in turn, so that a busy or failed one does not hold up the
+    /// others.
     async fn write_queued(&self) -> Result<(), ErrorCode> {
         self.create_topic().await?;
         let mut outcome = Ok(());
@@ -90,8 +99,9 @@ impl<'a> Writer<'a> {
                 let events = self.log.buffer().batch(partition);
                 if !events.is_empty() {
                     let appended = self.append(partition, &events).await;
-                    outcome = outcome
-                        .and(appended.map(|()| self.log.buffer().acknowledge(partition, events.len())));
+                    outcome = outcome.and(
+                        appended.map(|()| self.log.buffer().acknowledge(partition, events.len())),
+                    );
                 }
             }
             self.log.buffer().advance(self.log.now_ms());
@@ -106,22 +116,28 @@ impl<'a> Writer<'a> {
             return Ok(());
         }
         let replication_factor = broker.config.current().offsets_topic().replication_factor;
-        // Do not create the audit topic until enough brokers are unfenced for its replication factor; those of a new cluster may still be
-        // starting.
+        // Do not create the audit topic until enough brokers are unfenced for its replication
+        // factor; those of a new cluster may still be starting.
         if image.cluster.brokers().filter(|it| !it.fenced).count()
             < usize::from(replication_factor.unsigned_abs())
         {
             return Err(ErrorCode::InvalidReplicationFactor);
         }
         let configs = TOPIC_SETTINGS.map(|(name, value)| (name, value.to_owned())).into();
-        let topic = InternalTopic { name: TOPIC, partitions: PARTITIONS as i32, replication_factor, configs };
+        let topic = InternalTopic {
+            name: TOPIC,
+            partitions: PARTITIONS as i32,
+            replication_factor,
+            configs,
+        };
         topic.ensure(&broker.partitions, &broker.quorum, &broker.runtime).await
     }
 
     async fn append(&self, partition: usize, events: &[Event]) -> Result<(), ErrorCode> {
         let image = self.broker.image();
         let topic = image.topics.by_name(TOPIC).ok_or(ErrorCode::UnknownTopicOrPartition)?;
-        // Take the index modulo the actual partition count, because an operator may have created the audit topic with fewer partitions.
+        // Take the index modulo the actual partition count, because an operator may have created
+        // the audit topic with fewer partitions.
         let partition = PartitionIndex((partition % topic.partition_count().max(1)) as i32);
         let mut builder = BatchBuilder::new(BatchOptions::default());
         for event in events {
@@ -134,6 +150,8 @@ impl<'a> Writer<'a> {
             partitions: &self.broker.partitions,
             sender: &self.sender,
         };
-        producer.produce(TOPIC, TopicIdPartition { topic_id: topic.id, partition }, builder.build()).await
+        producer
+            .produce(TOPIC, TopicIdPartition { topic_id: topic.id, partition }, builder.build())
+            .await
     }
 }

@@ -1,7 +1,8 @@
 //! Authorization (`org.apache.kafka.server.authorizer.Authorizer`).
 //!
-//! Handlers call [`Request::allows`](crate::api::Request::allows). With `authorizer.class.name` the ACLs in the metadata decide, by the
-//! rules of `headwater_security::acl`; without it everything is allowed.
+//! Handlers call [`Request::allows`](crate::api::Request::allows). With `authorizer.class.name` the
+//! ACLs in the metadata decide, by the rules of `headwater_security::acl`; without it everything is
+//! allowed.
 
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -10,13 +11,16 @@ use headwater_audit::{Category, Event, Outcome};
 use headwater_base::config::node::{AuthorizerConfig, NodeConfig};
 use headwater_base::{AclOperation, Offset, Principal, Resource};
 use headwater_runtime::{LineLimit, Runtime};
-use headwater_security::acl::{Client, Groups, Member, ProtectedResources, Rule, StandardAuthorizer, advice};
+use headwater_security::acl::{
+    Client, Groups, Member, ProtectedResources, Rule, StandardAuthorizer, advice,
+};
 
 use crate::audit::AuditLog;
 use crate::machine::refusals::{DeniedAccess, Refusals};
 use crate::quorum::QuorumHandle;
 
-/// Starts each line of the report of denied requests that suggests a command. `headwater why` completes these commands.
+/// Starts each line of the report of denied requests that suggests a command. `headwater why`
+/// completes these commands.
 pub const ADVICE_LABEL: &str = "  To allow it: ";
 
 /// The authorization policy.
@@ -33,11 +37,18 @@ pub enum Authorizer {
 impl Authorizer {
     /// Creates the configured authorizer.
     #[must_use]
-    pub fn new(config: Option<&AuthorizerConfig>, runtime: &Runtime, quorum: &QuorumHandle) -> Self {
-        config.map_or(Self::AllowAll, |config| NodeRules::new(config, runtime, quorum).into_authorizer(None))
+    pub fn new(
+        config: Option<&AuthorizerConfig>,
+        runtime: &Runtime,
+        quorum: &QuorumHandle,
+    ) -> Self {
+        config.map_or(Self::AllowAll, |config| {
+            NodeRules::new(config, runtime, quorum).into_authorizer(None)
+        })
     }
 
-    /// Creates the configured authorizer like [`Self::new`], adding the node's protected resources and audit log.
+    /// Creates the configured authorizer like [`Self::new`], adding the node's protected resources
+    /// and audit log.
     pub(crate) fn of_node(
         config: &NodeConfig,
         audit: Option<Arc<AuditLog>>,
@@ -59,8 +70,8 @@ impl Authorizer {
         }))
     }
 
-    /// Returns the authorizer for a forwarded request. Unlike [`Self::with_groups`], it writes no audit events, because the forwarding
-    /// broker does.
+    /// Returns the authorizer for a forwarded request. Unlike [`Self::with_groups`], it writes no
+    /// audit events, because the forwarding broker does.
     pub(crate) fn for_forwarded(&self, groups: Groups) -> Self {
         let Self::Acls(acls) = self else { return self.clone() };
         Self::Acls(Arc::new(AclAuthorizer { node: Arc::clone(&acls.node), groups, audit: None }))
@@ -78,8 +89,8 @@ impl Authorizer {
         matches!(self, Self::Acls(_))
     }
 
-    /// Whether a client may perform an operation on a resource. `is_told` means that a denial is returned to the client, and therefore
-    /// logged.
+    /// Whether a client may perform an operation on a resource. `is_told` means that a denial is
+    /// returned to the client, and therefore logged.
     #[must_use]
     pub fn allows(
         &self,
@@ -96,16 +107,24 @@ impl Authorizer {
     }
 
     pub(crate) fn protects(&self, resource: Resource<'_>) -> bool {
-        matches!(self, Self::Acls(acls) if acls.node.protected.contains(resource.kind(), resource.name()))
+        matches!(
+            self, Self::Acls(acls) if acls.node.protected.contains(resource.kind(), resource.name())
+        )
     }
 
-    /// Whether a wildcard (`*`) topic ACL is enough to describe this existing protected topic by name. The client must also have DESCRIBE
-    /// on the cluster, which already reveals the topic's replicas and sizes. Topic listings still omit it, so pattern subscriptions do
-    /// not match it.
-    pub(crate) fn allows_inspection(&self, client: Client<'_>, operation: AclOperation, topic: &str) -> bool {
+    /// Whether a wildcard (`*`) topic ACL is enough to describe this existing protected topic by
+    /// name. The client must also have DESCRIBE on the cluster, which already reveals the topic's
+    /// replicas and sizes. Topic listings still omit it, so pattern subscriptions do not match it.
+    pub(crate) fn allows_inspection(
+        &self,
+        client: Client<'_>,
+        operation: AclOperation,
+        topic: &str,
+    ) -> bool {
         let Self::Acls(acls) = self else { return false };
         let resource = Resource::Topic(topic);
-        if !self.protects(resource) || !acls.allows(client, AclOperation::Describe, Resource::Cluster, false)
+        if !self.protects(resource)
+            || !acls.allows(client, AclOperation::Describe, Resource::Cluster, false)
         {
             return false;
         }
@@ -124,7 +143,8 @@ impl Authorizer {
                 it.member(client),
                 operation,
             ),
-            // A test's authorization function cannot enumerate topics, so check it with the wildcard topic name.
+            // A test's authorization function cannot enumerate topics, so check it with the
+            // wildcard topic name.
             Self::Rules(allows) => allows(client.principal, operation, Resource::Topic("*")),
         }
     }
@@ -134,7 +154,8 @@ impl Authorizer {
     pub fn report(&self) -> String {
         match self {
             Self::Acls(acls) => acls.node.report(),
-            _ => "No ACL is in force: no authorizer is configured (authorizer.class.name).\n".to_owned(),
+            _ => "No ACL is in force: no authorizer is configured (authorizer.class.name).\n"
+                .to_owned(),
         }
     }
 
@@ -162,7 +183,12 @@ impl AclAuthorizer {
     }
 
     fn is_super_user(&self, principal: &Principal) -> bool {
-        self.node.rules.0.super_users.iter().any(|user| user == principal || self.groups.contains(user))
+        self.node
+            .rules
+            .0
+            .super_users
+            .iter()
+            .any(|user| user == principal || self.groups.contains(user))
     }
 
     fn allows(
@@ -175,7 +201,8 @@ impl AclAuthorizer {
         let node = &self.node;
         let image = node.quorum.image();
         if image.provenance.offset == Offset::NONE && !self.is_super_user(client.principal) {
-            // Deny all but super users until the metadata is loaded: a controller listener opens before the ACLs are known.
+            // Deny all but super users until the metadata is loaded: a controller listener opens
+            // before the ACLs are known.
             return false;
         }
         let rule = node.rules.authorize_protecting(
@@ -222,10 +249,20 @@ impl NodeRules {
     }
 
     fn into_authorizer(self, audit: Option<Arc<AuditLog>>) -> Authorizer {
-        Authorizer::Acls(Arc::new(AclAuthorizer { node: Arc::new(self), groups: Groups::new(), audit }))
+        Authorizer::Acls(Arc::new(AclAuthorizer {
+            node: Arc::new(self),
+            groups: Groups::new(),
+            audit,
+        }))
     }
 
-    fn refused(&self, client: Client<'_>, operation: AclOperation, resource: Resource<'_>, rule: Rule<'_>) {
+    fn refused(
+        &self,
+        client: Client<'_>,
+        operation: AclOperation,
+        resource: Resource<'_>,
+        rule: Rule<'_>,
+    ) {
         let denied_access = DeniedAccess {
             principal: client.principal.to_string(),
             host: client.host.to_owned(),
@@ -234,7 +271,9 @@ impl NodeRules {
         };
         let cause = || match rule {
             Rule::NoMatchingAcl if self.protected.contains(resource.kind(), resource.name()) => {
-                format!("{rule}; an ALLOW on * does not cover a resource in headwater.acl.protected.*")
+                format!(
+                    "{rule}; an ALLOW on * does not cover a resource in headwater.acl.protected.*"
+                )
             }
             _ => rule.to_string(),
         };
@@ -279,7 +318,10 @@ impl NodeRules {
         if text.is_empty() {
             text.push_str("No request has been denied by an ACL since this node started.\n");
         }
-        text.push_str("Not recorded: topics, groups and others that are left out of a list for want of the right DESCRIBE.\n");
+        text.push_str(
+            "Not recorded: topics, groups and others that are left out of a list for want of the \
+             right DESCRIBE.\n",
+        );
         text
     }
 }
@@ -290,13 +332,15 @@ impl std::fmt::Debug for AclAuthorizer {
     }
 }
 
-/// An address as Java writes it, and so as ACLs have it: all eight groups of an IPv6 address (`InetAddress.getHostAddress`).
+/// An address as Java writes it, and so as ACLs have it: all eight groups of an IPv6 address
+/// (`InetAddress.getHostAddress`).
 #[must_use]
 pub fn java_host(address: IpAddr) -> String {
     match address.to_canonical() {
         IpAddr::V4(address) => address.to_string(),
         IpAddr::V6(address) => {
-            let groups: Vec<String> = address.segments().iter().map(|group| format!("{group:x}")).collect();
+            let groups: Vec<String> =
+                address.segments().iter().map(|group| format!("{group:x}")).collect();
             groups.join(":")
         }
     }

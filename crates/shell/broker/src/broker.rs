@@ -1,8 +1,9 @@
-//! The state of a node's broker role. Request handlers use it together with [`SharedServer`], the state that the broker and controller
-//! roles share.
+//! The state of a node's broker role. Request handlers use it together with [`SharedServer`], the
+//! state that the broker and controller roles share.
 //!
-//! [`node`](crate::node) builds a [`Broker`] if `process.roles` includes it, and every handler that needs partitions, groups or
-//! sessions uses it. It has no logic of its own: that is in the partitions, the quorum and the state machines.
+//! [`node`](crate::node) builds a [`Broker`] if `process.roles` includes it, and every handler that
+//! needs partitions, groups or sessions uses it. It has no logic of its own: that is in the
+//! partitions, the quorum and the state machines.
 
 use std::ops::Deref;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -136,8 +137,11 @@ impl Broker {
     pub fn replica(&self, topic: &str, index: i32) -> Result<Arc<Partition>, ErrorCode> {
         match self.partitions.topic(topic) {
             Some(topic) => in_topic(&topic, index),
-            // The topic exists but has no replica on this broker; NOT_LEADER_OR_FOLLOWER makes the client refresh its metadata.
-            None if self.image().topics.by_name(topic).is_some() => Err(ErrorCode::NotLeaderOrFollower),
+            // The topic exists but has no replica on this broker; NOT_LEADER_OR_FOLLOWER makes the
+            // client refresh its metadata.
+            None if self.image().topics.by_name(topic).is_some() => {
+                Err(ErrorCode::NotLeaderOrFollower)
+            }
             None => Err(ErrorCode::UnknownTopicOrPartition),
         }
     }
@@ -157,7 +161,9 @@ impl Broker {
     pub fn replica_by_id(&self, topic: Uuid, index: i32) -> Result<Arc<Partition>, ErrorCode> {
         match self.partitions.topic_by_id(topic) {
             Some(topic) => in_topic(&topic, index),
-            None if self.image().topics.by_id(topic).is_some() => Err(ErrorCode::NotLeaderOrFollower),
+            None if self.image().topics.by_id(topic).is_some() => {
+                Err(ErrorCode::NotLeaderOrFollower)
+            }
             None => Err(ErrorCode::UnknownTopicId),
         }
     }
@@ -166,8 +172,8 @@ impl Broker {
 fn in_topic(topic: &TopicPartitions, index: i32) -> Result<Arc<Partition>, ErrorCode> {
     let partition = topic.partition(index)?;
     if partition.directory().failure().is_some() {
-        // For a failed log directory, return KAFKA_STORAGE_ERROR even if this broker is no longer the leader, because there may be no
-        // other replica to redirect the client to.
+        // For a failed log directory, return KAFKA_STORAGE_ERROR even if this broker is no longer
+        // the leader, because there may be no other replica to redirect the client to.
         return Err(ErrorCode::KafkaStorageError);
     }
     Ok(Arc::clone(partition))

@@ -1,7 +1,7 @@
 //! A short pause of transaction commits, during which a backup reads its offsets.
 //!
-//! The pause is best effort, and is neither replicated nor stored. The backup verifies with DescribeTransactions that no transaction
-//! committed while it read its offsets.
+//! The pause is best effort, and is neither replicated nor stored. The backup verifies with
+//! DescribeTransactions that no transaction committed while it read its offsets.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -15,11 +15,13 @@ pub(crate) struct CommitPause {
 }
 
 impl CommitPause {
-    /// Pauses transaction commits for `duration_ms`, at most `MAX_PAUSE_MS`, replacing any current pause. A duration of 0 resumes
-    /// commits.
+    /// Pauses transaction commits for `duration_ms`, at most `MAX_PAUSE_MS`, replacing any current
+    /// pause. A duration of 0 resumes commits.
     pub(crate) fn set(&self, now: Tick, duration_ms: i64) {
-        self.until_ms
-            .store(now.as_millis() + duration_ms.clamp(0, MAX_PAUSE_MS).cast_unsigned(), Ordering::Relaxed);
+        self.until_ms.store(
+            now.as_millis() + duration_ms.clamp(0, MAX_PAUSE_MS).cast_unsigned(),
+            Ordering::Relaxed,
+        );
     }
 
     pub(crate) fn is_active(&self, now: Tick) -> bool {

@@ -4,13 +4,15 @@ use std::future::poll_fn;
 use std::pin::Pin;
 use std::task::Poll;
 
-/// The maximum number of futures in progress at once. It bounds the work of one wake-up, and is well below a coordinator's queue
-/// capacity.
+/// The maximum number of futures in progress at once. It bounds the work of one wake-up, and is
+/// well below a coordinator's queue capacity.
 const WINDOW: usize = 512;
 
-/// Starts the futures in order, each without waiting for the ones before it, and returns their outputs in that order.
+/// Starts the futures in order, each without waiting for the ones before it, and returns their
+/// outputs in that order.
 ///
-/// Concurrent items share one log commit, whereas awaiting them in a loop would wait for a separate commit each.
+/// Concurrent items share one log commit, whereas awaiting them in a loop would wait for a separate
+/// commit each.
 pub(crate) async fn join_all<F: Future>(futures: impl IntoIterator<Item = F>) -> Vec<F::Output> {
     let mut unstarted = futures.into_iter().fuse();
     let mut running: Vec<(usize, Pin<Box<F>>)> = Vec::new();
@@ -57,7 +59,11 @@ mod tests {
             };
             let outputs = join_all((0..=WINDOW).map(part)).await;
             assert_eq!(outputs, (0..=WINDOW).collect::<Vec<_>>());
-            assert_eq!(runtime.now().since(began).as_secs(), 20, "the last one waits for a free place");
+            assert_eq!(
+                runtime.now().since(began).as_secs(),
+                20,
+                "the last one waits for a free place"
+            );
         };
         sim.run_until(task);
     }

@@ -1,5 +1,5 @@
-//! Replication traffic to and from other brokers: counters and throttles (`leader.replication.throttled.replicas`,
-//! `follower.replication.throttled.replicas`).
+//! Replication traffic to and from other brokers: counters and throttles
+//! (`leader.replication.throttled.replicas`, `follower.replication.throttled.replicas`).
 
 use std::sync::{Arc, Mutex};
 
@@ -14,7 +14,8 @@ use crate::live_config::LiveConfig;
 pub(crate) struct ReplicationTraffic {
     /// The byte counter and throttle for replication traffic that this broker sends to followers.
     pub(crate) sent: Direction,
-    /// The replication traffic that this broker fetches as a follower, to which the follower throttle rate applies.
+    /// The replication traffic that this broker fetches as a follower, to which the follower
+    /// throttle rate applies.
     pub(crate) received: Direction,
     /// Replicas that joined the ISR of a partition that this broker leads.
     pub(crate) isr_expands: Counter,
@@ -51,7 +52,8 @@ impl ReplicationTraffic {
 }
 
 impl Direction {
-    /// Records replicated bytes. Throttled replicas in the ISR are never delayed, but count toward the rate.
+    /// Records replicated bytes. Throttled replicas in the ISR are never delayed, but count toward
+    /// the rate.
     pub(crate) fn copied(&self, bytes: u64, is_throttled: bool) {
         self.bytes.add_shared(bytes);
         if is_throttled {
@@ -68,8 +70,11 @@ impl Direction {
 
     fn quota(&self) -> (Quota, i64) {
         let values = self.config.current().replication_quota();
-        let quota =
-            Quota { rate: (self.rate)(&values), windows: values.windows, window_ms: values.window_ms };
+        let quota = Quota {
+            rate: (self.rate)(&values),
+            windows: values.windows,
+            window_ms: values.window_ms,
+        };
         (quota, self.runtime.now().as_millis() as i64)
     }
 }

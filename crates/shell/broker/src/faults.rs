@@ -1,8 +1,9 @@
-//! Fault injection for testing client applications (`headwater.faults`): error responses, delayed responses, and connections closed
-//! without a response.
+//! Fault injection for testing client applications (`headwater.faults`): error responses, delayed
+//! responses, and connections closed without a response.
 //!
-//! A rule is `API:HOW OFTEN:WHAT`, such as `produce:1%:NOT_ENOUGH_REPLICAS`, `fetch:5%:200ms` or `produce:1x:drop`, where `2x` means
-//! the first two requests. The first rule that triggers applies. Rules affect only broker listeners, not controller listeners.
+//! A rule is `API:HOW OFTEN:WHAT`, such as `produce:1%:NOT_ENOUGH_REPLICAS`, `fetch:5%:200ms` or
+//! `produce:1x:drop`, where `2x` means the first two requests. The first rule that triggers
+//! applies. Rules affect only broker listeners, not controller listeners.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -78,7 +79,8 @@ impl Faults {
         self.0.is_empty()
     }
 
-    /// The fault for the next request of an API, if any. `random` returns a uniformly distributed number.
+    /// The fault for the next request of an API, if any. `random` returns a uniformly distributed
+    /// number.
     pub fn strike(&self, key: ApiKey, random: impl Fn() -> u64) -> Option<FaultAction> {
         let strikes = |rule: &&Rule| {
             rule.key == key
@@ -103,10 +105,13 @@ fn rule(text: &str) -> Result<Rule, BadRule> {
     let key = find_api(api).ok_or_else(|| bad("this API is not served to clients"))?;
     let how_often =
         how_often_of(how_often).ok_or_else(|| bad("how often is 1% or, for the first two, 2x"))?;
-    let what = what_of(what)
-        .ok_or_else(|| bad("what happens is an error's name, a time such as 200ms or 2s, or drop"))?;
+    let what = what_of(what).ok_or_else(|| {
+        bad("what happens is an error's name, a time such as 200ms or 2s, or drop")
+    })?;
     if matches!(what, FaultAction::Refused(_)) && !REFUSABLE.contains(&key) {
-        return Err(bad("this API can be late or dropped, but cannot return an error of your choice"));
+        return Err(bad(
+            "this API can be late or dropped, but cannot return an error of your choice",
+        ));
     }
     Ok(Rule { key, how_often, what })
 }
@@ -133,7 +138,9 @@ fn what_of(text: &str) -> Option<FaultAction> {
     let time = |digits: &str| digits.parse::<u64>().ok();
     let milliseconds = match text.strip_suffix("ms") {
         Some(digits) => time(digits),
-        None => text.strip_suffix('s').and_then(time).and_then(|seconds| seconds.checked_mul(1_000)),
+        None => {
+            text.strip_suffix('s').and_then(time).and_then(|seconds| seconds.checked_mul(1_000))
+        }
     };
     if let Some(milliseconds) = milliseconds {
         return Some(FaultAction::Late(Duration::from_millis(milliseconds)))
@@ -149,10 +156,18 @@ mod tests {
 
     #[test]
     fn rules() {
-        let all = ["produce:100%:not_enough_replicas", "join-group:2x:200ms", "Fetch:0%:drop", "fetch:1x:2s"];
+        let all = [
+            "produce:100%:not_enough_replicas",
+            "join-group:2x:200ms",
+            "Fetch:0%:drop",
+            "fetch:1x:2s",
+        ];
         let faults = Faults::parse(all).expect("valid");
         let strike = |key| faults.strike(key, || 999_999);
-        assert_eq!(strike(ApiKey::Produce), Some(FaultAction::Refused(ErrorCode::NotEnoughReplicas)));
+        assert_eq!(
+            strike(ApiKey::Produce),
+            Some(FaultAction::Refused(ErrorCode::NotEnoughReplicas))
+        );
         let late = Some(FaultAction::Late(Duration::from_millis(200)));
         assert_eq!(
             [strike(ApiKey::JoinGroup), strike(ApiKey::JoinGroup), strike(ApiKey::JoinGroup)],

@@ -1,4 +1,5 @@
-//! Log levels that can be changed at run time (KIP-412). They are not persisted: a restart uses the command line's levels.
+//! Log levels that can be changed at run time (KIP-412). They are not persisted: a restart uses the
+//! command line's levels.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -6,9 +7,10 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 /// The logger that all others inherit from.
 pub const ROOT: &str = "root";
 
-/// The names of this node's loggers. A logger inherits the level of its parent module, and ultimately of [`ROOT`]. A storage crate logger
-/// without its own level uses that of the broker crate's logger with the same module path, because administrators and existing log
-/// filters treat the two crates as one.
+/// The names of this node's loggers. A logger inherits the level of its parent module, and
+/// ultimately of [`ROOT`]. A storage crate logger without its own level uses that of the broker
+/// crate's logger with the same module path, because administrators and existing log filters treat
+/// the two crates as one.
 pub const KNOWN: &[&str] = &[
     "headwater",
     "headwater_broker",
@@ -57,7 +59,8 @@ pub const KNOWN: &[&str] = &[
     "headwater_storage::strays",
 ];
 
-/// A log level, named as in Kafka's protocol. Nothing here is more severe than an error, so `Fatal` disables logging.
+/// A log level, named as in Kafka's protocol. Nothing here is more severe than an error, so `Fatal`
+/// disables logging.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LogLevel {
     Fatal,
@@ -105,8 +108,8 @@ pub struct LogLevels {
 }
 
 impl LogLevels {
-    /// The log level of each logger that has one set. A level for a `headwater_broker` logger also applies to the matching
-    /// `headwater_storage` logger, unless that has its own.
+    /// The log level of each logger that has one set. A level for a `headwater_broker` logger also
+    /// applies to the matching `headwater_storage` logger, unless that has its own.
     #[must_use]
     pub fn rules(&self) -> BTreeMap<String, LogLevel> {
         let of_storage = self.own.iter().filter_map(|(name, level)| {
@@ -177,7 +180,8 @@ impl Loggers {
         all
     }
 
-    /// Sets a logger's level. `None` makes the logger inherit its level, and has no effect on the root logger.
+    /// Sets a logger's level. `None` makes the logger inherit its level, and has no effect on the
+    /// root logger.
     pub fn set(&self, logger: &str, level: Option<LogLevel>) {
         let mut state = self.state();
         match level {
@@ -207,7 +211,8 @@ mod tests {
         let seen = Arc::new(Mutex::new(Vec::new()));
         let told = Arc::clone(&seen);
         let levels = LogLevels { root: LogLevel::Warn, own: BTreeMap::new() };
-        loggers.attach(levels, move |levels| told.lock().expect("not poisoned").push(levels.clone()));
+        loggers
+            .attach(levels, move |levels| told.lock().expect("not poisoned").push(levels.clone()));
         loggers.set("headwater_broker", Some(LogLevel::Debug));
         loggers.set(ROOT, Some(LogLevel::Error));
         let all = loggers.all();
@@ -227,7 +232,8 @@ mod tests {
             let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(part).join("src");
             for entry in std::fs::read_dir(source).expect("the sources are there") {
                 let path = entry.expect("an entry").path();
-                let name = path.file_stem().and_then(|name| name.to_str()).expect("a name").to_owned();
+                let name =
+                    path.file_stem().and_then(|name| name.to_str()).expect("a name").to_owned();
                 let logger = format!("headwater_{part}::{name}");
                 if name != "loggers" && logs(&path) {
                     assert!(KNOWN.contains(&logger.as_str()), "{logger}");

@@ -1,7 +1,8 @@
-//! Producer ids in blocks of a thousand: the controller hands out a block, the broker hands out its ids.
+//! Producer ids in blocks of a thousand: the controller hands out a block, the broker hands out its
+//! ids.
 //!
-//! A producer id is never issued twice, even across restarts, because its block is recorded in the metadata log before any id from it is
-//! issued.
+//! A producer id is never issued twice, even across restarts, because its block is recorded in the
+//! metadata log before any id from it is issued.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -24,7 +25,8 @@ impl ProducerIds {
         self.block.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes the next producer id from this broker's current block of ids; `None` if the block is used up.
+    /// Takes the next producer id from this broker's current block of ids; `None` if the block is
+    /// used up.
     pub fn take(&self) -> Option<ProducerId> {
         let mut block = self.block();
         (block.next < block.end).then(|| {

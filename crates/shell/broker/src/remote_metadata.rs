@@ -17,8 +17,8 @@ use crate::shared_server::SharedServer;
 pub(crate) struct RemoteMetadataTopic {
     server: Arc<SharedServer>,
     partitions: Arc<PartitionTable>,
-    /// Sends the requests that read the remote log metadata topic. It has its own connections, so that reads do not wait for the commit
-    /// of an earlier append.
+    /// Sends the requests that read the remote log metadata topic. It has its own connections, so
+    /// that reads do not wait for the commit of an earlier append.
     reads: InterBrokerSender,
     appends: InterBrokerSender,
     /// Lets one task at a time create the topic.
@@ -70,7 +70,8 @@ impl RemoteMetadataTopic {
     }
 
     fn consumer(&self, id: TopicIdPartition) -> Result<InternalConsumer<'_>, ErrorCode> {
-        let leader = Leader::find(&self.server.image(), self.server.config.file(), &self.partitions, id)?;
+        let leader =
+            Leader::find(&self.server.image(), self.server.config.file(), &self.partitions, id)?;
         Ok(InternalConsumer { sender: &self.reads, leader, topic: METADATA_TOPIC, id })
     }
 }

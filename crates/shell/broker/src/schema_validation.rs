@@ -1,11 +1,14 @@
-//! `headwater.schema.validation`: a topic refuses batches whose records do not fit their registered schemas.
+//! `headwater.schema.validation`: a topic refuses batches whose records do not fit their registered
+//! schemas.
 //!
-//! The broker does not parse schemas itself: the program that starts the node supplies a [`RecordValidator`], to which `schemas_follower`
-//! passes the records of the schemas topic. This module runs the validator on dedicated threads, started on first use.
-//! `api/ordered_appends.rs` keeps each connection's batches in order during validation.
+//! The broker does not parse schemas itself: the program that starts the node supplies a
+//! [`RecordValidator`], to which `schemas_follower` passes the records of the schemas topic. This
+//! module runs the validator on dedicated threads, started on first use. `api/ordered_appends.rs`
+//! keeps each connection's batches in order during validation.
 //!
-//! Before a batch is rejected for an unknown schema id, the validator reads all records that were committed to the schemas topic when the
-//! batch arrived. While that topic cannot be read, such a batch gets a retriable error.
+//! Before a batch is rejected for an unknown schema id, the validator reads all records that were
+//! committed to the schemas topic when the batch arrived. While that topic cannot be read, such a
+//! batch gets a retriable error.
 
 use std::cell::RefCell;
 use std::fmt::Debug;
@@ -24,22 +27,25 @@ use headwater_storage::partition::{Partition, Refused};
 
 use crate::corrupt_batch::CorruptBatch;
 
-/// The limit on the total size of batches that wait for schema validation. A single larger batch is counted as exactly this size.
+/// The limit on the total size of batches that wait for schema validation. A single larger batch is
+/// counted as exactly this size.
 const MAX_WAITING_BYTES: u64 = 128 << 20;
-/// The minimum size charged for a batch that awaits validation, which bounds the number of waiting batches.
+/// The minimum size charged for a batch that awaits validation, which bounds the number of waiting
+/// batches.
 const MIN_BATCH_BYTES: u64 = 4 << 10;
 const MAX_WAITING_BATCHES: usize = (MAX_WAITING_BYTES / MIN_BATCH_BYTES) as usize;
 /// The time limit for validating one batch. The validator itself limits only the work per record.
 const MAX_BATCH_TIME: Duration = Duration::from_secs(5);
 /// The maximum number of record errors reported for one rejected batch.
 const MAX_RECORD_ERRORS: usize = 100;
-/// The size limit of a validation error message. It can quote names from a schema, and a string in a Produce response has at most
-/// 32,767 bytes.
+/// The size limit of a validation error message. It can quote names from a schema, and a string in
+/// a Produce response has at most 32,767 bytes.
 const MAX_MESSAGE_BYTES: usize = 1000;
 /// The maximum size of the record decompression buffer that a thread keeps for reuse.
 const MAX_KEPT_BUFFER_BYTES: usize = 4 << 20;
 
-/// Validates records against the registered schemas. Its functions may run for a long time, and a panic in them does not stop the node.
+/// Validates records against the registered schemas. Its functions may run for a long time, and a
+/// panic in them does not stop the node.
 pub trait RecordValidator: Debug + Send + Sync {
     /// The name of the topic that stores the schemas, in partition 0.
     fn schemas_topic(&self) -> &str;
@@ -51,7 +57,11 @@ pub trait RecordValidator: Debug + Send + Sync {
     fn apply(&self, record: &Record<'_>);
 
     /// Creates the check for one batch's records, against the currently known schemas.
-    fn begin<'a>(&'a self, topic: &'a str, strategy: SubjectNameStrategy) -> Box<dyn BatchCheck + 'a>;
+    fn begin<'a>(
+        &'a self,
+        topic: &'a str,
+        strategy: SubjectNameStrategy,
+    ) -> Box<dyn BatchCheck + 'a>;
 }
 
 /// Validates the records of one batch against their schemas. Created by [`RecordValidator::begin`].
@@ -63,17 +73,20 @@ pub trait BatchCheck {
 /// Why a record is refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Violation {
-    /// The record's schema is not registered, or not for this topic. A newer record of the schemas topic could change that.
+    /// The record's schema is not registered, or not for this topic. A newer record of the schemas
+    /// topic could change that.
     Unregistered(String),
     /// The record has no schema id, or does not match its schema.
     Invalid(String),
 }
 
-/// A broker's schema validation state. If no validator is installed, topics that enable validation reject all batches.
+/// A broker's schema validation state. If no validator is installed, topics that enable validation
+/// reject all batches.
 #[derive(Default)]
 pub(crate) struct SchemaValidation(OnceLock<Arc<Installed>>);
 
-/// A request to read the schemas topic up to its current end offset. The channel receives the result.
+/// A request to read the schemas topic up to its current end offset. The channel receives the
+/// result.
 pub(crate) type CatchUp = oneshot::Sender<Result<(), CatchUpError>>;
 
 /// A [`CatchUp`] request failed.
@@ -122,8 +135,8 @@ pub(crate) struct Admission {
 enum Verdict {
     Valid,
     Refused(Refused),
-    /// The record's schema is not in the broker's copy of the registered schemas. The record is rejected only if that copy is up to date;
-    /// otherwise it is checked again.
+    /// The record's schema is not in the broker's copy of the registered schemas. The record is
+    /// rejected only if that copy is up to date; otherwise it is checked again.
     Unregistered(Refused),
 }
 
@@ -135,13 +148,15 @@ fn refused(code: ErrorCode, message: String) -> Refused {
     Refused { message: Some(message), ..Refused::code(code) }
 }
 
-/// Rejects a batch with NOT_ENOUGH_REPLICAS: all producers retry it, and know that nothing was written.
+/// Rejects a batch with NOT_ENOUGH_REPLICAS: all producers retry it, and know that nothing was
+/// written.
 fn retry_later(cause: &str) -> Refused {
     refused(ErrorCode::NotEnoughReplicas, format!("The batch cannot be validated now: {cause}."))
 }
 
 impl SchemaValidation {
-    /// Installs the validator. Also returns the queue of catch-up requests for the task that reads the schemas topic.
+    /// Installs the validator. Also returns the queue of catch-up requests for the task that reads
+    /// the schemas topic.
     pub(crate) fn install(
         &self,
         validator: Arc<dyn RecordValidator>,
@@ -155,19 +170,25 @@ impl SchemaValidation {
     }
 
     /// Admits a batch to the validation queue; `None` if the batch needs no validation.
-    pub(crate) fn admit(&self, partition: &Partition, bytes: usize) -> Result<Option<Admission>, Refused> {
+    pub(crate) fn admit(
+        &self,
+        partition: &Partition,
+        bytes: usize,
+    ) -> Result<Option<Admission>, Refused> {
         let Some(strategy) = partition.schema_validation() else { return Ok(None) };
         let Some(installed) = self.0.get() else {
-            let message =
-                "The topic has headwater.schema.validation=reject, but this build cannot validate records.";
+            let message = "The topic has headwater.schema.validation=reject, but this build cannot \
+                           validate records.";
             return Err(refused(ErrorCode::PolicyViolation, message.to_owned()));
         };
-        // Never validate the schemas topic itself: its records have no schemas, and the registry must be able to write them.
+        // Never validate the schemas topic itself: its records have no schemas, and the registry
+        // must be able to write them.
         if partition.name.topic == installed.validator.schemas_topic() {
             return Ok(None);
         }
-        let place =
-            installed.waiting_bytes.try_acquire((bytes as u64).clamp(MIN_BATCH_BYTES, MAX_WAITING_BYTES));
+        let place = installed
+            .waiting_bytes
+            .try_acquire((bytes as u64).clamp(MIN_BATCH_BYTES, MAX_WAITING_BYTES));
         let place = place.ok_or_else(|| retry_later("too many batches wait for validation"))?;
         Ok(Some(Admission { installed: Arc::clone(installed), strategy, _bytes: place }))
     }
@@ -175,13 +196,15 @@ impl SchemaValidation {
 
 impl Installed {
     pub(crate) fn threads(&self, runtime: &Runtime) -> Result<&IoPool, NoThreads> {
-        let start = || runtime.io_pool("validation", runtime.cores().max(2), MAX_WAITING_BATCHES).ok();
+        let start =
+            || runtime.io_pool("validation", runtime.cores().max(2), MAX_WAITING_BATCHES).ok();
         self.threads.get_or_init(start).as_ref().ok_or(NoThreads)
     }
 
     async fn catch_up(&self) -> Result<(), Refused> {
         let (reply, outcome) = oneshot::channel();
-        // Ignore a failed send: if the schemas topic reader has ended, the closed reply channel reports the error.
+        // Ignore a failed send: if the schemas topic reader has ended, the closed reply channel
+        // reports the error.
         let _ = self.catch_ups.send(reply).await;
         outcome
             .await
@@ -191,8 +214,8 @@ impl Installed {
 }
 
 impl Admission {
-    /// Runs schema validation on a produced batch, and returns the batch if it may be appended. `version` is the Produce request's
-    /// version.
+    /// Runs schema validation on a produced batch, and returns the batch if it may be appended.
+    /// `version` is the Produce request's version.
     pub(crate) async fn validate(
         &self,
         runtime: &Runtime,
@@ -200,7 +223,8 @@ impl Admission {
         version: i16,
         mut batch: Vec<u8>,
     ) -> Result<Vec<u8>, Refused> {
-        let threads = self.installed.threads(runtime).map_err(|cause| retry_later(&cause.to_string()))?;
+        let threads =
+            self.installed.threads(runtime).map_err(|cause| retry_later(&cause.to_string()))?;
         let mut is_up_to_date = !self.installed.is_loaded.load(Ordering::Acquire);
         loop {
             if is_up_to_date {
@@ -248,10 +272,11 @@ impl Job {
             if let Some(Verdict::Valid) = verdict {
                 return Verdict::Valid;
             }
-            // Run the normal batch validation before reporting a schema error, so that a corrupt or oversized batch gets the same error
-            // as in any other topic.
+            // Run the normal batch validation before reporting a schema error, so that a corrupt or
+            // oversized batch gets the same error as in any other topic.
             let settings = self.partition.settings();
-            let rules = settings.rules(&self.partition.name, self.version, self.runtime.wall_clock_ms());
+            let rules =
+                settings.rules(&self.partition.name, self.version, self.runtime.wall_clock_ms());
             match (validate_in_place(batch, &rules, scratch), verdict) {
                 (Err(refusal), _) => Verdict::Refused(refusal.into()),
                 (Ok(_), Some(verdict)) => verdict,
@@ -263,7 +288,8 @@ impl Job {
     /// Validates a batch's records against their schemas; `None` if the records cannot be read.
     fn check(&self, batch: &[u8], scratch: &mut Scratch, space: &mut Vec<u8>) -> Option<Verdict> {
         let max_bytes = self.partition.settings().topic.max_message_bytes;
-        let batch = BatchView::parse(batch).ok().filter(|it| it.bytes().len() <= max_bytes as usize)?;
+        let batch =
+            BatchView::parse(batch).ok().filter(|it| it.bytes().len() <= max_bytes as usize)?;
         let records = batch.records(scratch, space, decompressed_limit(max_bytes)).ok()?;
         let deadline = self.runtime.now() + MAX_BATCH_TIME;
         let mut check = self.validator.begin(&self.partition.name.topic, self.strategy);
@@ -272,7 +298,8 @@ impl Job {
     }
 }
 
-/// Decides whether a batch passes schema validation, from the result for each record. `None` means that a record cannot be decoded.
+/// Decides whether a batch passes schema validation, from the result for each record. `None` means
+/// that a record cannot be decoded.
 fn verdict(
     outcomes: impl Iterator<Item = Option<Result<(), Violation>>>,
     is_late: impl Fn() -> bool,
@@ -282,14 +309,17 @@ fn verdict(
     for (batch_index, outcome) in (0..).zip(outcomes) {
         if let Err(violation) = outcome? {
             has_unregistered |= matches!(violation, Violation::Unregistered(_));
-            let (Violation::Invalid(mut message) | Violation::Unregistered(mut message)) = violation;
+            let (Violation::Invalid(mut message) | Violation::Unregistered(mut message)) =
+                violation;
             message.truncate(message.floor_char_boundary(MAX_MESSAGE_BYTES));
             errors.push(RecordError { batch_index, message });
         }
         let must_stop = batch_index % 4 == 3 && is_late();
         if must_stop && errors.is_empty() {
-            // Return a retriable error, because the time limit can also expire while the broker process is paused or throttled.
-            let cause = format!("it took more than {MAX_BATCH_TIME:?}. If this repeats, lower batch.size");
+            // Return a retriable error, because the time limit can also expire while the broker
+            // process is paused or throttled.
+            let cause =
+                format!("it took more than {MAX_BATCH_TIME:?}. If this repeats, lower batch.size");
             return Some(Verdict::Refused(retry_later(&cause)));
         }
         if must_stop || errors.len() == MAX_RECORD_ERRORS {
@@ -297,8 +327,10 @@ fn verdict(
         }
     }
     let Some(first) = errors.first() else { return Some(Verdict::Valid) };
-    let message =
-        format!("Schema validation refused record {} of the batch. {}", first.batch_index, first.message);
+    let message = format!(
+        "Schema validation refused record {} of the batch. {}",
+        first.batch_index, first.message
+    );
     let refused = Refused { records: errors, ..refused(ErrorCode::InvalidRecord, message) };
     Some(if has_unregistered { Verdict::Unregistered(refused) } else { Verdict::Refused(refused) })
 }
@@ -311,10 +343,15 @@ mod tests {
     fn a_late_batch_can_be_retried_unless_a_record_is_invalid() {
         let refusal = |first| {
             let outcomes = std::iter::once(first).chain(std::iter::repeat_n(Ok(()), 100)).map(Some);
-            let Some(Verdict::Refused(refused)) = verdict(outcomes, || true) else { panic!("not refused") };
+            let Some(Verdict::Refused(refused)) = verdict(outcomes, || true) else {
+                panic!("not refused")
+            };
             (refused.code, refused.records.len())
         };
         assert_eq!(refusal(Ok(())), (ErrorCode::NotEnoughReplicas, 0));
-        assert_eq!(refusal(Err(Violation::Invalid("no id".to_owned()))), (ErrorCode::InvalidRecord, 1));
+        assert_eq!(
+            refusal(Err(Violation::Invalid("no id".to_owned()))),
+            (ErrorCode::InvalidRecord, 1)
+        );
     }
 }

@@ -1,5 +1,5 @@
-//! The task that reads new records of the schemas topic into the broker's schema validator. It runs once a second, and also on demand
-//! when validating a batch needs the latest schemas.
+//! The task that reads new records of the schemas topic into the broker's schema validator. It runs
+//! once a second, and also on demand when validating a batch needs the latest schemas.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -27,14 +27,18 @@ struct Follower {
     next_offset: Offset,
 }
 
-/// Installs the broker's schema validator, and spawns the task that reads the schemas topic. The task is idle until the first batch needs
-/// validation.
+/// Installs the broker's schema validator, and spawns the task that reads the schemas topic. The
+/// task is idle until the first batch needs validation.
 pub(crate) fn spawn(broker: &Arc<Broker>, validator: Arc<dyn RecordValidator>) -> TaskHandle<()> {
     let (installed, requests) = broker.schema_validation.install(validator);
     broker.runtime.spawn_local("schemas follower", run(Arc::clone(broker), installed, requests))
 }
 
-async fn run(broker: Arc<Broker>, installed: Arc<Installed>, mut requests: mpsc::Receiver<CatchUp>) {
+async fn run(
+    broker: Arc<Broker>,
+    installed: Arc<Installed>,
+    mut requests: mpsc::Receiver<CatchUp>,
+) {
     let mut replies = Vec::from_iter(requests.recv().await);
     let runtime = broker.runtime.clone();
     let sender = InterBrokerSender::new(
@@ -53,7 +57,10 @@ async fn run(broker: Arc<Broker>, installed: Arc<Installed>, mut requests: mpsc:
         match &outcome {
             Ok(()) => follower.installed.is_loaded.store(true, Ordering::Release),
             Err(cause) if last_outcome.is_ok() => {
-                tracing::warn!(cause = cause.to_string(), "schema validation cannot see new schemas")
+                tracing::warn!(
+                    cause = cause.to_string(),
+                    "schema validation cannot see new schemas"
+                )
             }
             Err(_) => {}
         }
@@ -69,7 +76,8 @@ async fn run(broker: Arc<Broker>, installed: Arc<Installed>, mut requests: mpsc:
 impl Follower {
     async fn catch_up(&mut self, sender: &InterBrokerSender) -> Result<(), ReadError> {
         let installed = Arc::clone(&self.installed);
-        let (name, threads) = (installed.validator.schemas_topic(), installed.threads(&self.broker.runtime)?);
+        let (name, threads) =
+            (installed.validator.schemas_topic(), installed.threads(&self.broker.runtime)?);
         let image = self.broker.image();
         let Some(topic_id) = image.topics.id_of(name) else { return self.start_over(None).await };
         let id = TopicIdPartition { topic_id, partition: PartitionIndex(0) };
@@ -102,7 +110,8 @@ impl Follower {
     }
 }
 
-/// Passes the schemas topic records at or after `from` to the schema validator. Returns the next offset to read, which is above `from`.
+/// Passes the schemas topic records at or after `from` to the schema validator. Returns the next
+/// offset to read, which is above `from`.
 fn apply(validator: &dyn RecordValidator, from: Offset, bytes: &[u8]) -> Result<Offset, ReadError> {
     let (mut scratch, mut space, mut next) = (Scratch::new(), Vec::new(), from);
     let damaged = |cause| ReadError::Corrupt { from, cause };
@@ -120,7 +129,10 @@ fn apply(validator: &dyn RecordValidator, from: Offset, bytes: &[u8]) -> Result<
             {
                 let record = record.map_err(|error| damaged(error.into()))?;
                 if record.offset >= from && exempt(|| validator.apply(&record)).is_err() {
-                    tracing::error!(offset = %record.offset, "schema validation skips a record of the schemas topic");
+                    tracing::error!(
+                        offset = %record.offset,
+                        "schema validation skips a record of the schemas topic"
+                    );
                 }
             }
         }

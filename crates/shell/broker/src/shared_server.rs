@@ -1,8 +1,8 @@
-//! The state shared by a node's controller and broker (`kafka.server.SharedServer`). It exists from startup, before the metadata quorum
-//! has a leader.
+//! The state shared by a node's controller and broker (`kafka.server.SharedServer`). It exists from
+//! startup, before the metadata quorum has a leader.
 //!
-//! This shared state is all that a controller listener needs: the metadata quorum, but no partitions, groups or sessions, which belong to
-//! the [`Broker`](crate::broker::Broker).
+//! This shared state is all that a controller listener needs: the metadata quorum, but no
+//! partitions, groups or sessions, which belong to the [`Broker`](crate::broker::Broker).
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -34,7 +34,8 @@ use crate::tls::links::Links;
 pub struct Limits {
     /// `socket.request.max.bytes`: the longest frame.
     pub request_max_bytes: i32,
-    /// `queued.max.request.bytes`: the memory limit for requests that are too large for the per-core read buffer.
+    /// `queued.max.request.bytes`: the memory limit for requests that are too large for the
+    /// per-core read buffer.
     pub request_memory_bytes: u64,
     /// `fetch.max.bytes`: the size limit of a Fetch response.
     pub fetch_max_bytes: u64,
@@ -44,15 +45,16 @@ pub struct Limits {
     pub auto_create_topics: bool,
     /// `connections.max.idle.ms`; zero or less is never.
     pub idle_ms: i64,
-    /// The per-address connection limits from `max.connections.per.ip.overrides`, with host names resolved. They can change while the
-    /// node runs.
+    /// The per-address connection limits from `max.connections.per.ip.overrides`, with host names
+    /// resolved. They can change while the node runs.
     pub max_connections_overrides: ArcSwap<BTreeMap<IpAddr, usize>>,
     /// `headwater.faults`: the fault injection rules.
     pub faults: Faults,
 }
 
 impl Limits {
-    /// Returns the connection limit for an IP address: its override if it has one, otherwise `max.connections.per.ip`.
+    /// Returns the connection limit for an IP address: its override if it has one, otherwise
+    /// `max.connections.per.ip`.
     #[must_use]
     pub fn connections_from(&self, address: IpAddr, config: &NodeConfig) -> usize {
         let limit = self.max_connections_overrides.load().get(&address.to_canonical()).copied();
@@ -60,8 +62,8 @@ impl Limits {
     }
 }
 
-/// The request memory limit divided by this number is reserved for fetches and inter-node requests, so that they continue when produce
-/// requests exhaust the main pool.
+/// The request memory limit divided by this number is reserved for fetches and inter-node requests,
+/// so that they continue when produce requests exhaust the main pool.
 const RESERVED_SHARE: u64 = 8;
 
 pub struct SharedServer {
@@ -96,7 +98,8 @@ pub struct SharedServer {
 }
 
 impl SharedServer {
-    /// Creates the state that a node's broker and controller roles share. The metadata quorum must already be started.
+    /// Creates the state that a node's broker and controller roles share. The metadata quorum must
+    /// already be started.
     #[must_use]
     pub fn new(
         runtime: Runtime,
@@ -145,17 +148,21 @@ impl SharedServer {
     /// Whether the finalized `metadata.version` supports cordoned log directories (KIP-1066).
     #[must_use]
     pub fn knows_cordons(&self) -> bool {
-        self.image().features.metadata_version().is_some_and(MetadataVersion::has_cordoned_directories)
+        self.image()
+            .features
+            .metadata_version()
+            .is_some_and(MetadataVersion::has_cordoned_directories)
     }
 
-    /// Whether clients may change the metadata. Startup reconciles the partition directories with the metadata, and until that is done
-    /// no topic may be created or deleted.
+    /// Whether clients may change the metadata. Startup reconciles the partition directories with
+    /// the metadata, and until that is done no topic may be created or deleted.
     #[must_use]
     pub fn takes_operations(&self) -> bool {
         self.takes_operations.load(Ordering::Acquire)
     }
 
-    /// Starts accepting requests that change the metadata. Called once this node's local partitions match the metadata.
+    /// Starts accepting requests that change the metadata. Called once this node's local partitions
+    /// match the metadata.
     pub fn take_operations(&self) {
         self.takes_operations.store(true, Ordering::Release);
     }
@@ -163,7 +170,8 @@ impl SharedServer {
     /// The memory pool that a request with this API key is charged to.
     #[must_use]
     pub fn memory_for(&self, key: Option<ApiKey>) -> &MemoryPool {
-        // Charge only Produce requests, which carry bulk data, to the main pool; all others use the reserved pool.
+        // Charge only Produce requests, which carry bulk data, to the main pool; all others use the
+        // reserved pool.
         if key == Some(ApiKey::Produce) { &self.memory } else { &self.memory_reserved }
     }
 
@@ -171,6 +179,9 @@ impl SharedServer {
     #[must_use]
     pub fn memory_left(&self) -> (u64, u64) {
         let pools = [&self.memory, &self.memory_reserved];
-        (pools.iter().map(|pool| pool.capacity()).sum(), pools.iter().map(|pool| pool.available()).sum())
+        (
+            pools.iter().map(|pool| pool.capacity()).sum(),
+            pools.iter().map(|pool| pool.available()).sum(),
+        )
     }
 }

@@ -26,7 +26,8 @@ impl Subscriber for StorageFollower {
     fn publish<'a>(&'a mut self, loaded: &'a Loaded) -> LocalBoxFuture<'a, ()> {
         Box::pin(async move {
             // Apply the configuration first, so that new logs and topic settings use it.
-            let configured = self.config.follow(self.config.file().node_id, &loaded.image, &loaded.changes);
+            let configured =
+                self.config.follow(self.config.file().node_id, &loaded.image, &loaded.changes);
             self.replicas.changed(loaded, configured).await;
         })
     }

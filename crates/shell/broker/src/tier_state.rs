@@ -5,15 +5,20 @@ use headwater_storage::partition::Partition;
 
 use crate::broker::Broker;
 
-/// The names of the kinds of tiered storage problems, as they appear in metric labels and in the broker's tiered storage report.
-pub(crate) const PROBLEM_KINDS: [&str; 6] = ["copy", "delete", "read", "retention", "gap", "disabled"];
-/// The maximum length of an error message in a replica's tiered storage status. Object store errors can contain a whole HTTP response.
+/// The names of the kinds of tiered storage problems, as they appear in metric labels and in the
+/// broker's tiered storage report.
+pub(crate) const PROBLEM_KINDS: [&str; 6] =
+    ["copy", "delete", "read", "retention", "gap", "disabled"];
+/// The maximum length of an error message in a replica's tiered storage status. Object store errors
+/// can contain a whole HTTP response.
 const MAX_CAUSE_CHARS: usize = 400;
 
 pub(crate) struct TierState {
-    /// The size and copy lag of the replica's remote log; `None` until the broker has read its remote log metadata.
+    /// The size and copy lag of the replica's remote log; `None` until the broker has read its
+    /// remote log metadata.
     pub(crate) remote: Option<ReplicaStatus>,
-    /// The current tiered storage problems, each with its kind, such as `copy` or `read`, and its cause.
+    /// The current tiered storage problems, each with its kind, such as `copy` or `read`, and its
+    /// cause.
     pub(crate) problems: Vec<(&'static str, String)>,
 }
 
@@ -28,8 +33,11 @@ impl TierState {
             return Some(Self { remote: None, problems: vec![("disabled", cause)] });
         };
         let status = manager.status(partition).unwrap_or_default();
-        let problems =
-            status.problems.iter().map(|(activity, error)| (kind(*activity, error), cause(error))).collect();
+        let problems = status
+            .problems
+            .iter()
+            .map(|(activity, error)| (kind(*activity, error), cause(error)))
+            .collect();
         Some(Self { problems, remote: status.tiered_end.is_some().then_some(status) })
     }
 }
@@ -46,5 +54,10 @@ fn kind(activity: Activity, error: &RemoteError) -> &'static str {
 
 /// The error as one line of limited length.
 fn cause(error: &RemoteError) -> String {
-    error.to_string().chars().take(MAX_CAUSE_CHARS).map(|it| if it.is_control() { ' ' } else { it }).collect()
+    error
+        .to_string()
+        .chars()
+        .take(MAX_CAUSE_CHARS)
+        .map(|it| if it.is_control() { ' ' } else { it })
+        .collect()
 }

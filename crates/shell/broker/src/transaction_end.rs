@@ -1,4 +1,5 @@
-//! The contents of a transaction marker: decided by the coordinator, written by the partition leader.
+//! The contents of a transaction marker: decided by the coordinator, written by the partition
+//! leader.
 
 use headwater_base::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 use headwater_records::control::TransactionMarker;
@@ -20,7 +21,8 @@ impl TransactionEnd {
     /// Encodes the marker as a control batch.
     #[must_use]
     pub fn batch(&self, wall_ms: i64) -> Vec<u8> {
-        let marker = TransactionMarker { commit: self.committed, coordinator_epoch: self.coordinator_epoch };
+        let marker =
+            TransactionMarker { commit: self.committed, coordinator_epoch: self.coordinator_epoch };
         let producer = (self.producer_id, self.producer_epoch);
         // Use placeholders for the offset and leader epoch, which the append assigns.
         marker.batch(Offset::ZERO, LeaderEpoch::NONE, producer, wall_ms)

@@ -1,12 +1,18 @@
-//! At-least-once consumption: records are processed first and committed afterwards. After a crash the last records are redelivered, so
-//! processing must be idempotent. `at_least_once TOPIC GROUP`, with the broker in `$BOOTSTRAP`.
+//! At-least-once consumption: records are processed first and committed afterwards. After a crash
+//! the last records are redelivered, so processing must be idempotent. `at_least_once TOPIC GROUP`,
+//! with the broker in `$BOOTSTRAP`.
 #![allow(clippy::print_stdout)]
 
 use std::time::Duration;
 
 use headwater_client::{Consumer, Error, Runtime, config::properties};
 
-async fn read(runtime: Runtime, bootstrap: String, topic: String, group: String) -> Result<(), Error> {
+async fn read(
+    runtime: Runtime,
+    bootstrap: String,
+    topic: String,
+    group: String,
+) -> Result<(), Error> {
     let consumer = Consumer::from_properties(
         &runtime,
         &properties([
@@ -25,7 +31,8 @@ async fn read(runtime: Runtime, bootstrap: String, topic: String, group: String)
         for record in batch.records() {
             println!("{}-{} {}", record.topic, record.partition, record.offset());
         }
-        // Commit only after processing. A rebalance before the commit redelivers the records to another member.
+        // Commit only after processing. A rebalance before the commit redelivers the records to
+        // another member.
         if let Err(error) = consumer.commit().await {
             println!("not committed, so these come again: {error}");
         }

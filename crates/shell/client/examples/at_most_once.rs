@@ -1,12 +1,18 @@
-//! At-most-once consumption: records are committed first and processed afterwards. A crash may skip records, but none is processed
-//! twice. `at_most_once TOPIC GROUP`, with the broker in `$BOOTSTRAP`.
+//! At-most-once consumption: records are committed first and processed afterwards. A crash may skip
+//! records, but none is processed twice. `at_most_once TOPIC GROUP`, with the broker in
+//! `$BOOTSTRAP`.
 #![allow(clippy::print_stdout)]
 
 use std::time::Duration;
 
 use headwater_client::{Consumer, Error, Runtime, config::properties};
 
-async fn read(runtime: Runtime, bootstrap: String, topic: String, group: String) -> Result<(), Error> {
+async fn read(
+    runtime: Runtime,
+    bootstrap: String,
+    topic: String,
+    group: String,
+) -> Result<(), Error> {
     let consumer = Consumer::from_properties(
         &runtime,
         &properties([
@@ -22,7 +28,8 @@ async fn read(runtime: Runtime, bootstrap: String, topic: String, group: String)
         if batch.is_empty() {
             return consumer.close().await;
         }
-        // Commit first, so that these records are never redelivered. If the commit fails, skip them.
+        // Commit first, so that these records are never redelivered. If the commit fails, skip
+        // them.
         if let Err(error) = consumer.commit().await {
             println!("not committed, so not worked on: {error}");
             continue;

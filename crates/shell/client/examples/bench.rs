@@ -1,5 +1,6 @@
-//! Produces or consumes records as fast as possible, for `bench/client`: `bench produce|consume|stream TOPIC COUNT SIZE [key=value…]`,
-//! with the broker in `$BOOTSTRAP`. Prints `seconds=S records=N`.
+//! Produces or consumes records as fast as possible, for `bench/client`: `bench
+//! produce|consume|stream TOPIC COUNT SIZE [key=value…]`, with the broker in `$BOOTSTRAP`. Prints
+//! `seconds=S records=N`.
 #![allow(clippy::print_stdout, clippy::expect_used)]
 
 use std::cell::Cell;
@@ -24,7 +25,8 @@ async fn produce(
     let (begun, written) = (runtime.now(), Rc::new(Cell::new(0)));
     for _ in 0..count {
         let written = written.clone();
-        let told = move |outcome: Result<_, _>| written.set(written.get() + u64::from(outcome.is_ok()));
+        let told =
+            move |outcome: Result<_, _>| written.set(written.get() + u64::from(outcome.is_ok()));
         producer.send_with(Record::new(topic, value.clone()), told).await?;
     }
     producer.flush().await;
@@ -40,7 +42,12 @@ async fn consumer(runtime: &Runtime, mut all: Properties, topic: &str) -> Result
     Ok(consumer)
 }
 
-async fn consume(runtime: Runtime, all: Properties, topic: &str, count: u64) -> Result<(f64, u64), Error> {
+async fn consume(
+    runtime: Runtime,
+    all: Properties,
+    topic: &str,
+    count: u64,
+) -> Result<(f64, u64), Error> {
     let consumer = consumer(&runtime, all, topic).await?;
     let (begun, mut read, mut bytes) = (runtime.now(), 0, 0);
     while read < count {
@@ -57,7 +64,12 @@ async fn consume(runtime: Runtime, all: Properties, topic: &str, count: u64) -> 
     Ok((runtime.now().since(begun).as_secs_f64(), read))
 }
 
-async fn stream(runtime: Runtime, all: Properties, topic: &str, count: u64) -> Result<(f64, u64), Error> {
+async fn stream(
+    runtime: Runtime,
+    all: Properties,
+    topic: &str,
+    count: u64,
+) -> Result<(f64, u64), Error> {
     let consumer = consumer(&runtime, all, topic).await?;
     let mut records = consumer.stream();
     let (begun, mut read, mut bytes) = (runtime.now(), 0, 0);

@@ -1,7 +1,9 @@
-//! Sums orders in an SQLite database exactly once, even across crashes: one database transaction updates both the sums and the offsets.
-//! An order's key is the customer, and its value is the amount.
+//! Sums orders in an SQLite database exactly once, even across crashes: one database transaction
+//! updates both the sums and the offsets. An order's key is the customer, and its value is the
+//! amount.
 //!
-//! `database TOPIC FILE`, with the broker in `$BOOTSTRAP`. `database TOPIC FILE STEP` crashes at that step, to try it out.
+//! `database TOPIC FILE`, with the broker in `$BOOTSTRAP`. `database TOPIC FILE STEP` crashes at
+//! that step, to try it out.
 #![allow(clippy::print_stdout)]
 
 use std::time::Duration;
@@ -40,11 +42,16 @@ impl Crash {
     }
 }
 
-fn count(database: &mut Connection, orders: ConsumerRecords, crash: &mut Crash) -> rusqlite::Result<()> {
+fn count(
+    database: &mut Connection,
+    orders: ConsumerRecords,
+    crash: &mut Crash,
+) -> rusqlite::Result<()> {
     // Take the write lock now, so that two programs on one database still count each order once.
     let transaction = database.transaction_with_behavior(TransactionBehavior::Immediate)?;
     for order in orders {
-        if transaction.execute(ADVANCE, params![&*order.topic, order.partition, order.offset])? == 1 {
+        if transaction.execute(ADVANCE, params![&*order.topic, order.partition, order.offset])? == 1
+        {
             crash.step();
             let customer = String::from_utf8_lossy(order.key.as_deref().unwrap_or_default());
             // An order without a readable amount counts as seen.
@@ -70,11 +77,13 @@ async fn consumer(
         .max_poll_records(10)
         .build()?;
     let described = SharedAdmin::builder(bootstrap).build()?.describe_topic(topic).await?;
-    let partition = |index| TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) };
+    let partition =
+        |index| TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) };
     consumer.assign(described.partitions.iter().map(|it| partition(it.index)).collect()).await?;
     for it in &described.partitions {
         let query = "SELECT next_offset FROM positions WHERE topic = ?1 AND partition = ?2";
-        let known = database.query_row(query, params![topic, it.index], |row| row.get(0)).optional()?;
+        let known =
+            database.query_row(query, params![topic, it.index], |row| row.get(0)).optional()?;
         if let Some(next_offset) = known {
             consumer.seek(&partition(it.index), next_offset).await?;
         }

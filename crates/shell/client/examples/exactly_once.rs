@@ -1,5 +1,6 @@
-//! Copies a topic in upper case exactly once, even across crashes of this program and of brokers: one transaction covers the output
-//! records and the input offsets. `exactly_once FROM TO GROUP`, with the broker in `$BOOTSTRAP`.
+//! Copies a topic in upper case exactly once, even across crashes of this program and of brokers:
+//! one transaction covers the output records and the input offsets. `exactly_once FROM TO GROUP`,
+//! with the broker in `$BOOTSTRAP`.
 #![allow(clippy::print_stdout)]
 
 use std::time::Duration;
@@ -17,7 +18,8 @@ struct Copy {
 impl Copy {
     /// Copies until a poll times out.
     async fn run(&self, runtime: &Runtime) -> Result<(), Error> {
-        // Create the producer first, which ends a previous instance's open transaction before the offsets are read.
+        // Create the producer first, which ends a previous instance's open transaction before the
+        // offsets are read.
         let mut producer = TransactionalProducer::from_properties(
             runtime,
             &properties([
@@ -31,7 +33,8 @@ impl Copy {
             &properties([
                 ("bootstrap.servers", self.bootstrap.as_str()),
                 ("group.id", self.group.as_str()),
-                // After a crash the group does not wait for the session of the member that this one replaces.
+                // After a crash the group does not wait for the session of the member that this one
+                // replaces.
                 ("group.instance.id", self.group.as_str()),
                 ("enable.auto.commit", "false"),
                 ("isolation.level", "read_committed"),
@@ -47,7 +50,8 @@ impl Copy {
             }
             let transaction = producer.begin().await?;
             for record in batch.records() {
-                let text = String::from_utf8_lossy(record.value().unwrap_or_default()).to_uppercase();
+                let text =
+                    String::from_utf8_lossy(record.value().unwrap_or_default()).to_uppercase();
                 // The commit waits for the delivery.
                 drop(transaction.enqueue(Record::new(&self.to, text)).await?);
             }
@@ -60,7 +64,8 @@ impl Copy {
 
 async fn copy(runtime: Runtime, copy: Copy) -> Result<(), Error> {
     while let Err(error) = copy.run(&runtime).await {
-        // The last transaction was committed entirely or not at all, so resume from the committed offsets.
+        // The last transaction was committed entirely or not at all, so resume from the committed
+        // offsets.
         println!("beginning again: {error:#}");
         runtime.sleep(Duration::from_secs(1)).await;
     }

@@ -1,10 +1,12 @@
-//! Reads a topic from its beginning, first in batches, then as a stream, until nothing comes for two seconds.
-//! `first_consumer TOPIC`, with the broker in `$BOOTSTRAP`.
+//! Reads a topic from its beginning, first in batches, then as a stream, until nothing comes for
+//! two seconds. `first_consumer TOPIC`, with the broker in `$BOOTSTRAP`.
 #![allow(clippy::print_stdout)]
 
 use std::time::Duration;
 
-use headwater_client::{Consumer, Error, PartitionIndex, Runtime, TopicPartition, config::properties};
+use headwater_client::{
+    Consumer, Error, PartitionIndex, Runtime, TopicPartition, config::properties,
+};
 
 async fn read(runtime: Runtime, bootstrap: String, topic: String) -> Result<(), Error> {
     let consumer = Consumer::from_properties(

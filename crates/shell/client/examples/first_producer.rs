@@ -1,4 +1,5 @@
-//! Writes a few records, in the three ways there are. `first_producer TOPIC`, with the broker in `$BOOTSTRAP`.
+//! Writes a few records, in the three ways there are. `first_producer TOPIC`, with the broker in
+//! `$BOOTSTRAP`.
 #![allow(clippy::print_stdout)]
 
 use headwater_client::shared::{Codec, SharedProducer};

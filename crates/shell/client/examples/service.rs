@@ -1,5 +1,5 @@
-//! Writes orders from many tasks and reads them in a group, on tokio's usual runtime. `service TOPIC`, with the broker in
-//! `$BOOTSTRAP`.
+//! Writes orders from many tasks and reads them in a group, on tokio's usual runtime.
+//! `service TOPIC`, with the broker in `$BOOTSTRAP`.
 #![allow(clippy::print_stdout)]
 
 use headwater_client::consumer::ResetPolicy;

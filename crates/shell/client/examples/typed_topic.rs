@@ -1,5 +1,6 @@
-//! A topic with text keys and JSON values. Writes three orders and one invalid record, then reads the orders and reports the skipped
-//! record. `typed_topic TOPIC GROUP`, with the broker in `$BOOTSTRAP`.
+//! A topic with text keys and JSON values. Writes three orders and one invalid record, then reads
+//! the orders and reports the skipped record. `typed_topic TOPIC GROUP`, with the broker in
+//! `$BOOTSTRAP`.
 #![allow(clippy::print_stdout)]
 
 use std::time::Duration;
@@ -16,11 +17,18 @@ struct Order {
     count: u32,
 }
 
-async fn run(runtime: Runtime, bootstrap: String, topic: String, group: String) -> Result<(), Error> {
+async fn run(
+    runtime: Runtime,
+    bootstrap: String,
+    topic: String,
+    group: String,
+) -> Result<(), Error> {
     let orders = TypedTopic::<String, Order>::new(&topic, Text, Json);
 
-    let producer =
-        Producer::from_properties(&runtime, &properties([("bootstrap.servers", bootstrap.as_str())]))?;
+    let producer = Producer::from_properties(
+        &runtime,
+        &properties([("bootstrap.servers", bootstrap.as_str())]),
+    )?;
     let writer = TypedProducer::new(&producer, orders.clone());
     for (customer, item, count) in [("ann", "tea", 2), ("bob", "rice", 1), ("ann", "milk", 3)] {
         writer.send(customer.to_owned(), Order { item: item.to_owned(), count }).await?;

@@ -29,20 +29,24 @@ pub enum ErrorKind {
     Serialization,
     /// The client, or this part of it, was closed.
     Closed,
-    /// The call is invalid in the current state: no group, an unassigned partition, or another call in progress.
+    /// The call is invalid in the current state: no group, an unassigned partition, or another call
+    /// in progress.
     IllegalState,
-    /// There is no committed offset and the reset policy is `none`, or a position is invalid ([`Error::discontinuity`]).
+    /// There is no committed offset and the reset policy is `none`, or a position is invalid
+    /// ([`Error::discontinuity`]).
     NoOffset,
     /// A batch whose checksum or content is damaged.
     CorruptRecord,
 }
 
-/// Distinguishes errors of one [`ErrorKind`], for the client itself and the command-line tools. It is not part of the stable API.
+/// Distinguishes errors of one [`ErrorKind`], for the client itself and the command-line tools. It
+/// is not part of the stable API.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ErrorReason {
-    /// A setting has a valid type and range, but fails a further check that Kafka's Java client makes before it is constructed.
+    /// A setting has a valid type and range, but fails a further check that Kafka's Java client
+    /// makes before it is constructed.
     InvalidSetting,
     /// A bootstrap address is not `host:port`.
     InvalidBootstrapAddress,
@@ -58,7 +62,8 @@ pub enum ErrorReason {
     NotAMember,
 }
 
-/// A client error. It displays Kafka's message; `{error:#}` appends the causes, such as the refused connection that led to a timeout.
+/// A client error. It displays Kafka's message; `{error:#}` appends the causes, such as the refused
+/// connection that led to a timeout.
 #[derive(Clone, Debug, Eq)]
 pub struct Error {
     kind: ErrorKind,
@@ -70,10 +75,12 @@ pub struct Error {
     reason: Option<Arc<ErrorReason>>,
 }
 
-/// Equality ignores the internal `reason`, so that an error equals one that an application builds from the same kind and message.
+/// Equality ignores the internal `reason`, so that an error equals one that an application builds
+/// from the same kind and message.
 impl PartialEq for Error {
     fn eq(&self, other: &Error) -> bool {
-        let Error { kind, message, written, is_missing_partition, cause, discontinuity, reason: _ } = self;
+        let Error { kind, message, written, is_missing_partition, cause, discontinuity, reason: _ } =
+            self;
         *kind == other.kind
             && *message == other.message
             && *written == other.written
@@ -104,7 +111,8 @@ impl Error {
         }
     }
 
-    /// A broker's error code, with the broker's message where it sent one and Kafka's default message otherwise.
+    /// A broker's error code, with the broker's message where it sent one and Kafka's default
+    /// message otherwise.
     #[must_use]
     pub fn api(code: ErrorCode, message: Option<String>) -> Error {
         let message = message.unwrap_or_else(|| code.message().to_owned());
@@ -149,16 +157,17 @@ impl Error {
         self
     }
 
-    /// Attaches `last`, the error from waiting for topic metadata, as the cause of this send timeout. Marks the partition as missing if
-    /// the final metadata attempt returned UNKNOWN_TOPIC_OR_PARTITION.
+    /// Attaches `last`, the error from waiting for topic metadata, as the cause of this send
+    /// timeout. Marks the partition as missing if the final metadata attempt returned
+    /// UNKNOWN_TOPIC_OR_PARTITION.
     pub(crate) fn waiting_for_partition(mut self, last: &Error) -> Error {
         self.is_missing_partition =
             last.cause.as_ref().is_some_and(|cause| cause.is(ErrorCode::UnknownTopicOrPartition));
         self.caused_by(last)
     }
 
-    /// Whether a send timed out because the metadata shows that the topic exists but the record's partition does not. False for a timeout
-    /// caused by an outage.
+    /// Whether a send timed out because the metadata shows that the topic exists but the record's
+    /// partition does not. False for a timeout caused by an outage.
     #[must_use]
     pub fn is_missing_partition(&self) -> bool {
         self.is_missing_partition
@@ -193,8 +202,8 @@ impl Error {
         self.kind == ErrorKind::Api(code)
     }
 
-    /// Details of the invalid consumer position that caused this poll error. Set only if [`crate::Consumer::report_discontinuities`] was
-    /// called.
+    /// Details of the invalid consumer position that caused this poll error. Set only if
+    /// [`crate::Consumer::report_discontinuities`] was called.
     #[must_use]
     pub fn discontinuity(&self) -> Option<&Discontinuity> {
         self.discontinuity.as_deref()
@@ -206,15 +215,17 @@ impl Error {
         &self.message
     }
 
-    /// Whether the TLS handshake failed, because one side does not trust the other or does not use TLS (`SslAuthenticationException`).
-    /// The error's cause has the details.
+    /// Whether the TLS handshake failed, because one side does not trust the other or does not use
+    /// TLS (`SslAuthenticationException`). The error's cause has the details.
     #[must_use]
     pub fn is_handshake_failure(&self) -> bool {
-        // Identify the error by its message, because an application can also build it with `Error::new` and Kafka's message.
+        // Identify the error by its message, because an application can also build it with
+        // `Error::new` and Kafka's message.
         self.kind == ErrorKind::Config && self.message == HANDSHAKE_FAILED
     }
 
-    /// Whether the same call may succeed later (`RetriableException`). The client has already exhausted its own retries.
+    /// Whether the same call may succeed later (`RetriableException`). The client has already
+    /// exhausted its own retries.
     #[must_use]
     pub fn retriable(&self) -> bool {
         match self.kind {
@@ -224,15 +235,16 @@ impl Error {
         }
     }
 
-    /// Whether the producer was fenced by a newer one with the same `transactional.id`, and is no longer usable. With
-    /// `transaction.version` below 2, a transaction timeout also fences the producer.
+    /// Whether the producer was fenced by a newer one with the same `transactional.id`, and is no
+    /// longer usable. With `transaction.version` below 2, a transaction timeout also fences the
+    /// producer.
     #[must_use]
     pub fn is_fenced(&self) -> bool {
         matches!(self.code(), Some(ErrorCode::ProducerFenced | ErrorCode::InvalidProducerEpoch))
     }
 
-    /// Whether the write may have succeeded despite this error: the request was sent, and no response proves that it was rejected.
-    /// False means that nothing was written.
+    /// Whether the write may have succeeded despite this error: the request was sent, and no
+    /// response proves that it was rejected. False means that nothing was written.
     #[must_use]
     pub fn may_have_been_written(&self) -> bool {
         self.written
@@ -241,8 +253,9 @@ impl Error {
                 ErrorKind::Api(
                     ErrorCode::NotEnoughReplicasAfterAppend
                         | ErrorCode::RequestTimedOut
-                        // NOT_LEADER_OR_FOLLOWER and KAFKA_STORAGE_ERROR do not prove a rejection: a broker also returns them if it loses
-                        // leadership or its disk while an append awaits replication (`DelayedProduce.tryComplete`).
+                        // NOT_LEADER_OR_FOLLOWER and KAFKA_STORAGE_ERROR do not prove a rejection:
+                        // a broker also returns them if it loses leadership or its disk while an
+                        // append awaits replication (`DelayedProduce.tryComplete`).
                         | ErrorCode::NotLeaderOrFollower
                         | ErrorCode::KafkaStorageError
                         | ErrorCode::UnknownServerError
@@ -269,7 +282,8 @@ impl fmt::Display for Error {
     }
 }
 
-// Implemented by hand, because a derived `source` would return the `Arc`, which callers cannot downcast to `Error`.
+// Implemented by hand, because a derived `source` would return the `Arc`, which callers cannot
+// downcast to `Error`.
 impl std::error::Error for Error {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         self.cause.as_deref().map(|cause| cause as _)

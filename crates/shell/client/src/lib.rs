@@ -1,10 +1,12 @@
 //! A native Kafka client.
 //!
-//! It provides [`Admin`] for all admin APIs, [`Producer`], which is idempotent by default, and [`Consumer`], with manual assignment or
-//! either group protocol. Pooled connections negotiate API versions, so it works with both Headwater and Apache Kafka. Records are read
-//! as borrowing batches or as a `Stream`. [`share`] has the share group consumer, and [`typed`] has topics with serializers. The crate
-//! builds on `runtime`. A client is bound to the core on which it was created and is not `Send`; create one per core. [`shared`] has
-//! handles for programs whose tasks move between threads.
+//! It provides [`Admin`] for all admin APIs, [`Producer`], which is idempotent by default, and
+//! [`Consumer`], with manual assignment or either group protocol. Pooled connections negotiate API
+//! versions, so it works with both Headwater and Apache Kafka. Records are read as borrowing
+//! batches or as a `Stream`. [`share`] has the share group consumer, and [`typed`] has topics with
+//! serializers. The crate builds on `runtime`. A client is bound to the core on which it was
+//! created and is not `Send`; create one per core. [`shared`] has handles for programs whose tasks
+//! move between threads.
 //!
 //! ```no_run
 //! use headwater_client::{Record, Result, shared::SharedProducer};
@@ -45,14 +47,16 @@
 //! # Ok::<(), Error>(())
 //! ```
 //!
-//! Configuration uses Kafka's setting names. `examples/` has complete programs: a first producer and consumer, at-least-once,
-//! at-most-once and exactly-once delivery, and a typed topic.
+//! Configuration uses Kafka's setting names. `examples/` has complete programs: a first producer
+//! and consumer, at-least-once, at-most-once and exactly-once delivery, and a typed topic.
 //!
 //! Invariants:
 //! - The protocol logic is in `machine` and uses no clock, socket or task.
-//! - Every length in a response is checked against the bytes received; every queue has a named bound.
+//! - Every length in a response is checked against the bytes received; every queue has a named
+//!   bound.
 //! - Every future may be dropped at any time; that does not cancel a request that was already sent.
-//! - An [`Error`] says whether the call may be tried again and whether something may have been written.
+//! - An [`Error`] says whether the call may be tried again and whether something may have been
+//!   written.
 //!
 //! The crate depends neither on broker internals nor on its callers.
 
@@ -64,7 +68,8 @@ pub mod admin;
 pub mod config;
 pub mod consumer;
 mod error;
-// The `machine` module is public only because an earlier release exported it; applications do not need it.
+// The `machine` module is public only because an earlier release exported it; applications do not
+// need it.
 #[doc(hidden)]
 pub mod machine;
 mod net;
@@ -90,8 +95,9 @@ pub use headwater_protocol::Request;
 pub use net::routing::Target;
 pub use producer::{Delivery, Producer, Record, RecordMetadata};
 
-/// Runs a program that uses this crate to completion on the calling thread. The clients' background tasks end with it, so close the
-/// clients first: that flushes a producer and makes a consumer leave its group. For use with another executor, see [`shared`].
+/// Runs a program that uses this crate to completion on the calling thread. The clients' background
+/// tasks end with it, so close the clients first: that flushes a producer and makes a consumer
+/// leave its group. For use with another executor, see [`shared`].
 ///
 /// # Errors
 /// The error of `main`, or [`ErrorKind::IllegalState`] if threads cannot be started.
@@ -99,8 +105,8 @@ pub fn run<T, E: From<Error>, F: Future<Output = std::result::Result<T, E>>>(
     main: impl FnOnce(Runtime) -> F,
 ) -> std::result::Result<T, E> {
     let ground = RealGround::start(&RealConfig { data_cores: 1 });
-    let ground =
-        ground.map_err(|error| Error::new(ErrorKind::IllegalState, format!("no threads: {error}")))?;
+    let ground = ground
+        .map_err(|error| Error::new(ErrorKind::IllegalState, format!("no threads: {error}")))?;
     ground.block_on(main)
 }
 

@@ -1,6 +1,7 @@
-//! Decides whether a stored consumer position still refers to the same records. An offset alone cannot show this, because offsets are
-//! reused after a truncation or topic recreation. In an offset-preserving copy of a topic, a position from the source topic is valid up
-//! to the offset that was copied.
+//! Decides whether a stored consumer position still refers to the same records. An offset alone
+//! cannot show this, because offsets are reused after a truncation or topic recreation. In an
+//! offset-preserving copy of a topic, a position from the source topic is valid up to the offset
+//! that was copied.
 
 use std::fmt;
 
@@ -21,18 +22,22 @@ pub struct LogPosition {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum DiscontinuityKind {
-    /// The topic id has changed because the topic was recreated. Reading resumes at the start of the new topic.
+    /// The topic id has changed because the topic was recreated. Reading resumes at the start of
+    /// the new topic.
     TopicRecreated,
-    /// Records that were read are no longer in the log, as after an unclean election or a restore. Reading resumes where the logs diverge.
+    /// Records that were read are no longer in the log, as after an unclean election or a restore.
+    /// Reading resumes where the logs diverge.
     Truncated,
-    /// Retention or DeleteRecords removed offsets that were not read. Reading resumes at the log start offset.
+    /// Retention or DeleteRecords removed offsets that were not read. Reading resumes at the log
+    /// start offset.
     RecordsDeleted,
-    /// The position is after the log's end, and no leader epoch shows where the logs diverge. Reading resumes at the log start offset.
+    /// The position is after the log's end, and no leader epoch shows where the logs diverge.
+    /// Reading resumes at the log start offset.
     BeyondEnd,
 }
 
-/// A consumer position that no longer matches the partition's log, with the cause and where to resume. `Display` names the partition and
-/// the affected offsets.
+/// A consumer position that no longer matches the partition's log, with the cause and where to
+/// resume. `Display` names the partition and the affected offsets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Discontinuity {
@@ -61,42 +66,53 @@ pub(crate) struct LogBounds {
     pub(crate) topic_id: Uuid,
     pub(crate) start_offset: i64,
     pub(crate) end_offset: i64,
-    /// The log's largest leader epoch that is not above the consumer position's epoch, and that epoch's end offset. It is used to detect
-    /// truncation (KIP-320).
+    /// The log's largest leader epoch that is not above the consumer position's epoch, and that
+    /// epoch's end offset. It is used to detect truncation (KIP-320).
     pub(crate) epoch_end: Option<(i32, i64)>,
-    /// If this log is an offset-preserving copy of the topic that the consumer's position came from: the offset up to which records were
-    /// copied.
+    /// If this log is an offset-preserving copy of the topic that the consumer's position came
+    /// from: the offset up to which records were copied.
     pub(crate) origin_end: Option<i64>,
 }
 
-/// Whether the stored and current topic ids are both known and differ, as after the topic was recreated.
+/// Whether the stored and current topic ids are both known and differ, as after the topic was
+/// recreated.
 pub(crate) fn is_other_topic(stored: Uuid, current: Uuid) -> bool {
     !stored.is_zero() && !current.is_zero() && stored != current
 }
 
 impl LogBounds {
     pub(crate) fn check(&self, partition: &TopicPartition, position: LogPosition) -> PositionCheck {
-        let start = LogPosition { topic_id: self.topic_id, offset: self.start_offset, leader_epoch: -1 };
-        // Ignore leader epochs if this topic is a restored or mirrored copy of the position's topic, because their epochs are unrelated.
+        let start =
+            LogPosition { topic_id: self.topic_id, offset: self.start_offset, leader_epoch: -1 };
+        // Ignore leader epochs if this topic is a restored or mirrored copy of the position's
+        // topic, because their epochs are unrelated.
         let (leader_epoch, shared_end) = match self.origin_end {
             Some(end) => (-1, Some((-1, end))),
             None => (position.leader_epoch, self.epoch_end),
         };
         let divergence = shared_end.filter(|(_, end)| (0..position.offset).contains(end));
-        let (kind, resume_at) = if self.origin_end.is_none()
-            && is_other_topic(position.topic_id, self.topic_id)
-        {
-            (DiscontinuityKind::TopicRecreated, start)
-        } else if let Some((leader_epoch, offset)) = divergence {
-            (DiscontinuityKind::Truncated, LogPosition { offset, leader_epoch, ..start })
-        } else if position.offset < self.start_offset {
-            (DiscontinuityKind::RecordsDeleted, start)
-        } else if position.offset > self.end_offset {
-            (DiscontinuityKind::BeyondEnd, start)
-        } else {
-            return PositionCheck::Valid(LogPosition { topic_id: self.topic_id, leader_epoch, ..position });
-        };
-        PositionCheck::Invalid(Discontinuity { partition: partition.clone(), kind, position, resume_at })
+        let (kind, resume_at) =
+            if self.origin_end.is_none() && is_other_topic(position.topic_id, self.topic_id) {
+                (DiscontinuityKind::TopicRecreated, start)
+            } else if let Some((leader_epoch, offset)) = divergence {
+                (DiscontinuityKind::Truncated, LogPosition { offset, leader_epoch, ..start })
+            } else if position.offset < self.start_offset {
+                (DiscontinuityKind::RecordsDeleted, start)
+            } else if position.offset > self.end_offset {
+                (DiscontinuityKind::BeyondEnd, start)
+            } else {
+                return PositionCheck::Valid(LogPosition {
+                    topic_id: self.topic_id,
+                    leader_epoch,
+                    ..position
+                });
+            };
+        PositionCheck::Invalid(Discontinuity {
+            partition: partition.clone(),
+            kind,
+            position,
+            resume_at,
+        })
     }
 }
 
@@ -107,12 +123,14 @@ impl fmt::Display for Discontinuity {
         match kind {
             DiscontinuityKind::TopicRecreated => write!(
                 f,
-                "The topic of {partition} was recreated: offset {offset} belongs to topic id {}, and the id is now {}",
+                "The topic of {partition} was recreated: offset {offset} belongs to topic id {}, \
+                 and the id is now {}",
                 position.topic_id, resume_at.topic_id
             ),
             DiscontinuityKind::Truncated => write!(
                 f,
-                "{partition} was truncated: the records that were read at offsets {} to {} are no longer in the log",
+                "{partition} was truncated: the records that were read at offsets {} to {} are no \
+                 longer in the log",
                 resume_at.offset,
                 offset - 1
             ),
@@ -122,7 +140,11 @@ impl fmt::Display for Discontinuity {
                 resume_at.offset - 1
             ),
             DiscontinuityKind::BeyondEnd => {
-                write!(f, "Offset {offset} is after the end of {partition}, which was truncated or recreated")
+                write!(
+                    f,
+                    "Offset {offset} is after the end of {partition}, which was truncated or \
+                     recreated"
+                )
             }
         }
     }
@@ -138,7 +160,8 @@ mod tests {
     #[test]
     fn a_position_is_valid_only_inside_the_same_log() {
         let partition = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) };
-        // Each case has the position's topic id and offset, the end offset of its leader epoch, and the expected result.
+        // Each case has the position's topic id and offset, the end offset of its leader epoch, and
+        // the expected result.
         for (id, offset, epoch_end, expected) in [
             (7, 10, None, None),
             (0, 50, None, None),

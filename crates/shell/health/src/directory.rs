@@ -29,8 +29,9 @@ impl From<&DescribeLogDirsResult> for Directory {
 }
 
 impl Directory {
-    /// Returns a severity and message if the log directory is offline, full or nearly full. `refuses_records` means that the node rejects
-    /// writes for lack of space, which only its metrics show.
+    /// Returns a severity and message if the log directory is offline, full or nearly full.
+    /// `refuses_records` means that the node rejects writes for lack of space, which only its
+    /// metrics show.
     pub fn finding(&self, refuses_records: bool) -> Option<(Severity, String)> {
         let path = &self.path;
         let free = self.available_bytes as f64 / (self.total_bytes as f64).max(1.0);

@@ -1,24 +1,28 @@
-//! Collects the brokers' reports of damaged offset ranges and of committed records that were truncated. The cluster metadata does not
-//! show damage, because a damaged replica stays in the ISR. Apache Kafka and Headwater releases up to 0.1.2 send no such reports.
+//! Collects the brokers' reports of damaged offset ranges and of committed records that were
+//! truncated. The cluster metadata does not show damage, because a damaged replica stays in the
+//! ISR. Apache Kafka and Headwater releases up to 0.1.2 send no such reports.
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Range;
 
 use headwater_base::extensions::integrity_report::{DAMAGED, LOG_ENDS, TOPIC, TRUNCATED};
-use headwater_client::messages::describe_log_dirs_request::{DescribableLogDirTopic, DescribeLogDirsRequest};
+use headwater_client::messages::describe_log_dirs_request::{
+    DescribableLogDirTopic, DescribeLogDirsRequest,
+};
 use headwater_client::messages::describe_log_dirs_response::DescribeLogDirsResult;
 use headwater_client::{Admin, Error, ErrorCode, PartitionIndex, Result, Target, TopicPartition};
 
 use crate::View;
 
-/// The log integrity information collected from brokers: damaged offset ranges, truncations of committed records, and log end offsets.
+/// The log integrity information collected from brokers: damaged offset ranges, truncations of
+/// committed records, and log end offsets.
 #[derive(Clone, Debug, Default)]
 pub struct IntegrityReport {
     /// The damaged ranges of each partition, with the broker that cannot serve them.
     pub damaged: BTreeMap<TopicPartition, Vec<(i32, Range<i64>)>>,
-    /// The replicas that have truncated committed records, each as its partition, its broker id and the number of truncated bytes saved
-    /// in separate files.
+    /// The replicas that have truncated committed records, each as its partition, its broker id and
+    /// the number of truncated bytes saved in separate files.
     pub truncated: Vec<(TopicPartition, i32, u64)>,
     /// The log end offsets of the replicas of the requested partitions.
     pub log_ends: BTreeMap<(TopicPartition, i32), i64>,
@@ -33,12 +37,19 @@ pub struct PartitionRange {
 
 impl fmt::Display for PartitionRange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "offsets {} to {} of {}", self.offsets.start, self.offsets.end - 1, self.partition)
+        write!(
+            f,
+            "offsets {} to {} of {}",
+            self.offsets.start,
+            self.offsets.end - 1,
+            self.partition
+        )
     }
 }
 
 impl IntegrityReport {
-    /// Fetches the log integrity reports of `brokers`, including the log end offsets of `partitions`. Requires DESCRIBE on the cluster.
+    /// Fetches the log integrity reports of `brokers`, including the log end offsets of
+    /// `partitions`. Requires DESCRIBE on the cluster.
     pub async fn of(admin: &Admin, brokers: &[i32], partitions: &[TopicPartition]) -> Result<Self> {
         let mut requested = partitions.to_vec();
         requested.push(TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(0) });
@@ -49,10 +60,14 @@ impl IntegrityReport {
         Ok(report)
     }
 
-    /// Requests the report of a cluster's only broker over any connection, without using its advertised address.
+    /// Requests the report of a cluster's only broker over any connection, without using its
+    /// advertised address.
     pub async fn of_sole_broker(admin: &Admin, broker: i32) -> Result<Self> {
         let mut report = Self::default();
-        sections_of_any_broker(admin, TOPIC).await?.iter().for_each(|section| report.add(broker, section));
+        sections_of_any_broker(admin, TOPIC)
+            .await?
+            .iter()
+            .for_each(|section| report.add(broker, section));
         Ok(report)
     }
 
@@ -81,12 +96,14 @@ impl IntegrityReport {
         all.filter(|(id, _)| *id == broker).map(|(_, offsets)| offsets.clone()).collect()
     }
 
-    /// Returns the offset ranges that are damaged on every in-sync replica. They can be neither repaired nor copied to a new replica.
+    /// Returns the offset ranges that are damaged on every in-sync replica. They can be neither
+    /// repaired nor copied to a new replica.
     pub fn unreadable(&self, view: &View) -> Vec<PartitionRange> {
         self.damaged_on_all(view, |_| true)
     }
 
-    /// Returns the offset ranges that only `broker` can serve, because they are damaged on all other in-sync replicas.
+    /// Returns the offset ranges that only `broker` can serve, because they are damaged on all
+    /// other in-sync replicas.
     pub fn readable_only_on(&self, view: &View, broker: i32) -> Vec<PartitionRange> {
         let unreadable = self.unreadable(view);
         let mut ranges = self.damaged_on_all(view, |id| id != broker);
@@ -102,9 +119,13 @@ impl IntegrityReport {
         let mut found = Vec::new();
         for partition in view.partitions.iter().filter(|it| self.damaged.contains_key(&it.name)) {
             let replicas = partition.isr.iter().filter(|id| counts(**id) && view.is_up(**id));
-            let common = replicas.map(|id| self.damage_of(&partition.name, *id)).reduce(|common, own| {
-                common.iter().flat_map(|one| own.iter().filter_map(|other| overlap(one, other))).collect()
-            });
+            let common =
+                replicas.map(|id| self.damage_of(&partition.name, *id)).reduce(|common, own| {
+                    common
+                        .iter()
+                        .flat_map(|one| own.iter().filter_map(|other| overlap(one, other)))
+                        .collect()
+                });
             let named = |offsets| PartitionRange { partition: partition.name.clone(), offsets };
             found.extend(common.into_iter().flatten().map(named));
         }
@@ -112,9 +133,14 @@ impl IntegrityReport {
     }
 }
 
-/// Requests a Headwater-specific report from any broker, by sending DescribeLogDirs for the reserved topic name `topic`.
-pub(crate) async fn sections_of_any_broker(admin: &Admin, topic: &str) -> Result<Vec<DescribeLogDirsResult>> {
-    let topics = Some(vec![DescribableLogDirTopic { topic: topic.to_owned(), partitions: vec![0] }]);
+/// Requests a Headwater-specific report from any broker, by sending DescribeLogDirs for the
+/// reserved topic name `topic`.
+pub(crate) async fn sections_of_any_broker(
+    admin: &Admin,
+    topic: &str,
+) -> Result<Vec<DescribeLogDirsResult>> {
+    let topics =
+        Some(vec![DescribableLogDirTopic { topic: topic.to_owned(), partitions: vec![0] }]);
     let response = admin.call(&Target::Any, &DescribeLogDirsRequest { topics }).await?;
     if response.error_code != 0 {
         return Err(Error::api(ErrorCode::from_code(response.error_code), None));
@@ -133,7 +159,8 @@ mod tests {
     #[test]
     fn a_range_is_unreadable_only_where_all_in_sync_replicas_are_damaged() {
         let mut view = View::sample("vvv", &[&[1, 2, 3]]);
-        let damage = vec![(1, 10..30), (2, 0..20), (2, 50..60), (3, 10..15), (3, 15..20), (3, 50..55)];
+        let damage =
+            vec![(1, 10..30), (2, 0..20), (2, 50..60), (3, 10..15), (3, 15..20), (3, 50..55)];
         let damaged = [(view.partitions[0].name.clone(), damage)].into();
         let report = IntegrityReport { damaged, ..IntegrityReport::default() };
         let offsets = |ranges: Vec<PartitionRange>| {

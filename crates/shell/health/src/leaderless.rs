@@ -62,8 +62,8 @@ impl LeaderlessCause {
         let (any, all) = (listed(brokers, "or"), listed(brokers, "and"));
         match self {
             Self::NoElectableReplica => {
-                let lost =
-                    (!brokers.is_empty()).then(|| format!("the log on broker {all} is lost or offline"));
+                let lost = (!brokers.is_empty())
+                    .then(|| format!("the log on broker {all} is lost or offline"));
                 let rest = [
                     "no replica is known to have all committed records; to elect one",
                     "and risk their loss: kafka-leader-election --election-type unclean",
@@ -79,8 +79,12 @@ impl LeaderlessCause {
                 "no running replica is known to have all committed records".to_owned(),
             ],
             Self::NoController => vec!["waiting for a controller to elect a leader".to_owned()],
-            Self::LeaderNotFenced => vec![format!("waiting for the session of broker {any} to expire")],
-            Self::ElectionPending => vec!["waiting for the controller to elect a leader".to_owned()],
+            Self::LeaderNotFenced => {
+                vec![format!("waiting for the session of broker {any} to expire")]
+            }
+            Self::ElectionPending => {
+                vec!["waiting for the controller to elect a leader".to_owned()]
+            }
         }
     }
 }

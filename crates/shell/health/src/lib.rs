@@ -1,6 +1,7 @@
-//! Assesses a cluster's health from the client side, for `headwater status`, `headwater cluster` and the console. It covers nodes and
-//! partitions ([`View`]), information that could not be obtained ([`unknown`]), the causes of leaderless partitions, log directory
-//! problems, damaged and tiered replicas, and a node's metrics text.
+//! Assesses a cluster's health from the client side, for `headwater status`, `headwater cluster`
+//! and the console. It covers nodes and partitions ([`View`]), information that could not be
+//! obtained ([`unknown`]), the causes of leaderless partitions, log directory problems, damaged and
+//! tiered replicas, and a node's metrics text.
 //!
 //! This crate neither displays its findings nor fetches the metrics; its callers do.
 

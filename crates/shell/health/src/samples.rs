@@ -31,7 +31,9 @@ impl Samples {
     /// The value of the first sample that has at least these labels.
     pub fn get(&self, name: &str, labels: &[(&str, &str)]) -> Option<f64> {
         let has = |known: &BTreeMap<String, String>| {
-            labels.iter().all(|(label, value)| known.get(*label).is_some_and(|known| known == value))
+            labels
+                .iter()
+                .all(|(label, value)| known.get(*label).is_some_and(|known| known == value))
         };
         self.of(name).iter().find(|(known, _)| has(known)).map(|(_, value)| *value)
     }
@@ -94,8 +96,14 @@ mod tests {
         let samples = Samples::parse(
             "# HELP a b\na 1\na{x=\"1,}\\\"\",y=\"\"} 2.5\nb{q=\"0.5\"} NaN\nbroken\nc +Inf\n",
         );
-        assert_eq!((samples.plain("a"), samples.get("a", &[("x", "1,}\"")])), (Some(1.0), Some(2.5)));
+        assert_eq!(
+            (samples.plain("a"), samples.get("a", &[("x", "1,}\"")])),
+            (Some(1.0), Some(2.5))
+        );
         assert_eq!((samples.sum("a"), samples.label("b", "q")), (3.5, Some("0.5")));
-        assert!(samples.get("b", &[]).is_some_and(f64::is_nan) && samples.plain("c") == Some(f64::INFINITY));
+        assert!(
+            samples.get("b", &[]).is_some_and(f64::is_nan)
+                && samples.plain("c") == Some(f64::INFINITY)
+        );
     }
 }

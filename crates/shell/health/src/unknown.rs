@@ -1,5 +1,6 @@
-//! The cluster state that a [`View`] cannot show: metadata lists a frozen broker as up until its session expires, and omits topics that
-//! the user may not describe. An affected health check reports "unknown" instead of passing or failing.
+//! The cluster state that a [`View`] cannot show: metadata lists a frozen broker as up until its
+//! session expires, and omits topics that the user may not describe. An affected health check
+//! reports "unknown" instead of passing or failing.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -17,13 +18,13 @@ use crate::words::{nodes, some_of, things};
 
 /// How long a node may take to respond to a trivial request.
 pub const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
-/// The age at which a node's last fetch of the metadata log is stale: four times the longest fetch wait, and less than
-/// [`PROBE_TIMEOUT`].
+/// The age at which a node's last fetch of the metadata log is stale: four times the longest fetch
+/// wait, and less than [`PROBE_TIMEOUT`].
 const STALE_FETCH_MS: i64 = 2_000;
 const LACKS_CLUSTER_DESCRIBE: &str = "the user lacks DESCRIBE on the cluster";
 
-/// A part of the cluster whose state could not be determined. It is displayed as a sentence fragment, without an initial capital or a
-/// final period.
+/// A part of the cluster whose state could not be determined. It is displayed as a sentence
+/// fragment, without an initial capital or a final period.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Unknown {
@@ -41,9 +42,16 @@ impl fmt::Display for Unknown {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::SilentNodes(ids) => {
-                write!(f, "{} {} not respond", nodes(ids), if ids.len() == 1 { "does" } else { "do" })
+                write!(
+                    f,
+                    "{} {} not respond",
+                    nodes(ids),
+                    if ids.len() == 1 { "does" } else { "do" }
+                )
             }
-            Self::UncheckedReplicas(cause) => write!(f, "the replicas were not checked for damage: {cause}"),
+            Self::UncheckedReplicas(cause) => {
+                write!(f, "the replicas were not checked for damage: {cause}")
+            }
             Self::UncheckedTiers(cause) => write!(f, "tiered storage was not checked: {cause}"),
             Self::HiddenTopics(names) => {
                 let names: Vec<_> = names.iter().map(String::as_str).collect();
@@ -59,8 +67,8 @@ impl fmt::Display for Unknown {
 }
 
 impl Unknown {
-    /// Reports that the replicas could not be checked for damage, because the request for an [`IntegrityReport`](crate::IntegrityReport)
-    /// failed with `error`.
+    /// Reports that the replicas could not be checked for damage, because the request for an
+    /// [`IntegrityReport`](crate::IntegrityReport) failed with `error`.
     pub fn unchecked_replicas(error: &Error) -> Self {
         Self::UncheckedReplicas(match error.is(ErrorCode::ClusterAuthorizationFailed) {
             true => LACKS_CLUSTER_DESCRIBE.to_owned(),
@@ -68,8 +76,8 @@ impl Unknown {
         })
     }
 
-    /// Reports that the tiered storage state of `replicas` replicas is unknown, because their remote log metadata has not been read.
-    /// Returns `None` for 0 replicas.
+    /// Reports that the tiered storage state of `replicas` replicas is unknown, because their
+    /// remote log metadata has not been read. Returns `None` for 0 replicas.
     pub fn unread_remote_logs(replicas: u64) -> Option<Self> {
         (replicas > 0).then(|| {
             Self::UncheckedTiers(format!(
@@ -79,8 +87,8 @@ impl Unknown {
         })
     }
 
-    /// Lists the reasons why the cluster's health is partly unknown: nodes that do not respond, and topics that the user may not
-    /// describe. A reason whose list is empty is omitted.
+    /// Lists the reasons why the cluster's health is partly unknown: nodes that do not respond, and
+    /// topics that the user may not describe. A reason whose list is empty is omitted.
     pub fn list(silent_nodes: Vec<i32>, hidden_topics: Vec<String>) -> Vec<Self> {
         let silent = (!silent_nodes.is_empty()).then_some(Self::SilentNodes(silent_nodes));
         let hidden = (!hidden_topics.is_empty()).then_some(Self::HiddenTopics(hidden_topics));
@@ -89,14 +97,16 @@ impl Unknown {
 }
 
 fn metadata_request<'a>(topics: impl IntoIterator<Item = &'a str>) -> MetadataRequest {
-    let topic = |name: &str| MetadataRequestTopic { name: Some(name.to_owned()), ..Default::default() };
+    let topic =
+        |name: &str| MetadataRequestTopic { name: Some(name.to_owned()), ..Default::default() };
     let topics = Some(topics.into_iter().map(topic).collect());
     MetadataRequest { topics, allow_auto_topic_creation: false, ..MetadataRequest::default() }
 }
 
 /// Those of the brokers that do not respond within [`PROBE_TIMEOUT`], in ascending order.
 ///
-/// Call this probe before other admin requests: it opens connections to the responsive brokers, which the client then prefers.
+/// Call this probe before other admin requests: it opens connections to the responsive brokers,
+/// which the client then prefers.
 pub async fn silent_brokers(admin: &Admin, brokers: &[i32]) -> Vec<i32> {
     let request = metadata_request([]);
     let probes = brokers.iter().map(async |id| {
@@ -117,9 +127,10 @@ pub async fn probed_view(admin: &Admin) -> Result<(View, Vec<i32>)> {
     let metadata = admin.call(&Target::Any, &metadata_request([])).await?;
     let mut silent = silent_brokers(admin, &broker_ids(&metadata)).await;
     let view = View::of(admin).await.map_err(|error| match error.code() {
-        Some(code @ ErrorCode::ClusterAuthorizationFailed) => {
-            Error::api(code, Some(format!("Cluster authorization failed: {LACKS_CLUSTER_DESCRIBE}.")))
-        }
+        Some(code @ ErrorCode::ClusterAuthorizationFailed) => Error::api(
+            code,
+            Some(format!("Cluster authorization failed: {LACKS_CLUSTER_DESCRIBE}.")),
+        ),
         _ => error,
     })?;
     silent.retain(|id| view.is_up(*id));
@@ -130,18 +141,20 @@ pub async fn probed_view(admin: &Admin) -> Result<(View, Vec<i32>)> {
 pub fn fetches_metadata(quorum: &PartitionData, node: i32) -> bool {
     let replicas = || quorum.current_voters.iter().chain(&quorum.observers);
     let now_ms = replicas().map(|it| it.last_fetch_timestamp).max().unwrap_or(0);
-    replicas()
-        .any(|it| it.replica_id == node && now_ms.saturating_sub(it.last_fetch_timestamp) < STALE_FETCH_MS)
+    replicas().any(|it| {
+        it.replica_id == node && now_ms.saturating_sub(it.last_fetch_timestamp) < STALE_FETCH_MS
+    })
 }
 
-/// The topics that are stored in `directories` but that the user is not authorized to describe. DescribeLogDirs lists them to any user
-/// with DESCRIBE on the cluster.
+/// The topics that are stored in `directories` but that the user is not authorized to describe.
+/// DescribeLogDirs lists them to any user with DESCRIBE on the cluster.
 pub async fn hidden_topics(
     admin: &Admin,
     view: &View,
     directories: impl IntoIterator<Item = &DescribeLogDirsResult>,
 ) -> Result<Vec<String>> {
-    let stored = directories.into_iter().flat_map(|it| &it.topics).filter(|it| !it.partitions.is_empty());
+    let stored =
+        directories.into_iter().flat_map(|it| &it.topics).filter(|it| !it.partitions.is_empty());
     let mut missing: BTreeSet<&str> = stored.map(|topic| topic.name.as_str()).collect();
     for partition in &view.partitions {
         missing.remove(partition.name.topic.as_str());
@@ -149,10 +162,11 @@ pub async fn hidden_topics(
     if missing.is_empty() {
         return Ok(Vec::new());
     }
-    // Request the missing topics by name and keep only the unauthorized ones: a topic can also be missing because it was just created or
-    // deleted.
+    // Request the missing topics by name and keep only the unauthorized ones: a topic can also be
+    // missing because it was just created or deleted.
     let described = admin.call(&Target::Any, &metadata_request(missing)).await?.topics.into_iter();
-    let denied = described.filter(|topic| topic.error_code == ErrorCode::TopicAuthorizationFailed.code());
+    let denied =
+        described.filter(|topic| topic.error_code == ErrorCode::TopicAuthorizationFailed.code());
     let mut names: Vec<_> = denied.filter_map(|topic| topic.name).collect();
     names.sort_unstable();
     Ok(names)

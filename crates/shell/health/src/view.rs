@@ -8,8 +8,8 @@ use headwater_client::messages::metadata_request::MetadataRequest;
 use headwater_client::messages::metadata_response::MetadataResponse;
 use headwater_client::{Admin, ErrorKind, PartitionIndex, Result, Target, TopicPartition, Uuid};
 
-/// The time without a Fetch from a controller after which it is reported as down. It is more than twice the default
-/// `controller.quorum.fetch.timeout.ms`.
+/// The time without a Fetch from a controller after which it is reported as down. It is more than
+/// twice the default `controller.quorum.fetch.timeout.ms`.
 const SILENCE_MS: i64 = 5_000;
 
 /// A broker or controller node of the cluster.
@@ -24,7 +24,8 @@ pub struct Member {
     pub is_voter: bool,
     /// The directory id of the node's metadata log; zero for static voters.
     pub directory: Uuid,
-    /// The number of committed metadata records that the node lacks, if the quorum leader knows its offset.
+    /// The number of committed metadata records that the node lacks, if the quorum leader knows its
+    /// offset.
     pub lag: Option<i64>,
 }
 
@@ -86,7 +87,8 @@ impl View {
             }));
         }
         view.partitions.sort_by(|one, other| one.name.cmp(&other.name));
-        // Add every broker that has a replica to the node list, because a broker can be unregistered while it still has replicas.
+        // Add every broker that has a replica to the node list, because a broker can be
+        // unregistered while it still has replicas.
         for replica in view.partitions.iter().flat_map(|it| &it.replicas) {
             view.members.entry(*replica).or_default();
         }
@@ -96,10 +98,15 @@ impl View {
     /// Adds the quorum state from a DescribeQuorum response.
     pub fn add_quorum(&mut self, quorum: &PartitionData, response: &DescribeQuorumResponse) {
         self.leader = Some(quorum.leader_id);
-        let now_ms = quorum.current_voters.iter().map(|it| it.last_fetch_timestamp).max().unwrap_or(0);
-        // The quorum leader lists departed observers for minutes. If several have the same node id, use the one that fetched last.
-        let mut observers: Vec<_> =
-            quorum.observers.iter().filter(|it| self.members.contains_key(&it.replica_id)).collect();
+        let now_ms =
+            quorum.current_voters.iter().map(|it| it.last_fetch_timestamp).max().unwrap_or(0);
+        // The quorum leader lists departed observers for minutes. If several have the same node id,
+        // use the one that fetched last.
+        let mut observers: Vec<_> = quorum
+            .observers
+            .iter()
+            .filter(|it| self.members.contains_key(&it.replica_id))
+            .collect();
         observers.sort_by_key(|it| it.last_fetch_timestamp);
         let voters = quorum.current_voters.iter().map(|it| (it, true));
         for (replica, is_voter) in observers.into_iter().map(|it| (it, false)).chain(voters) {
@@ -112,7 +119,9 @@ impl View {
             }
         }
         for node in &response.nodes {
-            if let (Some(member), Some(it)) = (self.members.get_mut(&node.node_id), node.listeners.first()) {
+            if let (Some(member), Some(it)) =
+                (self.members.get_mut(&node.node_id), node.listeners.first())
+            {
                 member.controller = Some((it.name.clone(), address(&it.host, it.port.into())));
             }
         }
@@ -159,14 +168,16 @@ impl View {
         self.members.values().any(|member| member.is_voter && member.directory.is_zero())
     }
 
-    /// Builds a cluster view for tests. `nodes` has one letter per broker, from id 1: `v` is a voter, `o` an observing controller, `b`
-    /// only a broker. An uppercase letter means that the node is down. Node 1 leads the quorum.
+    /// Builds a cluster view for tests. `nodes` has one letter per broker, from id 1: `v` is a
+    /// voter, `o` an observing controller, `b` only a broker. An uppercase letter means that the
+    /// node is down. Node 1 leads the quorum.
     #[doc(hidden)]
     pub fn sample(nodes: &str, partitions: &[&[i32]]) -> Self {
         let member = |(id, kind): (i32, char)| {
             let member = Member {
                 broker: Some(address("host", 9091 + id)),
-                controller: (!"bB".contains(kind)).then(|| ("CONTROLLER".to_owned(), address("host", id))),
+                controller: (!"bB".contains(kind))
+                    .then(|| ("CONTROLLER".to_owned(), address("host", id))),
                 rack: None,
                 is_up: kind.is_lowercase(),
                 is_voter: "vV".contains(kind),

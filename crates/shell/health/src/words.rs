@@ -14,7 +14,9 @@ pub fn nodes(ids: &[i32]) -> String {
 pub fn listed(ids: &[i32], conjunction: &str) -> String {
     let words: Vec<String> = ids.iter().map(i32::to_string).collect();
     match words.as_slice() {
-        [first @ .., last] if !first.is_empty() => format!("{} {conjunction} {last}", first.join(", ")),
+        [first @ .., last] if !first.is_empty() => {
+            format!("{} {conjunction} {last}", first.join(", "))
+        }
         _ => words.concat(),
     }
 }

@@ -44,7 +44,8 @@ impl Destination {
         self.last_error.as_ref().filter(|_| self.link.is_none())
     }
 
-    /// Returns the connection that is open or being opened. A closed connection is replaced after `backoff`.
+    /// Returns the connection that is open or being opened. A closed connection is replaced after
+    /// `backoff`.
     ///
     /// # Errors
     /// The earliest time of the next connection attempt.

@@ -47,7 +47,10 @@ impl LinkError {
 
     /// Whether a client connects again after this failure, instead of reporting it to its caller.
     pub(crate) fn is_retried(&self) -> bool {
-        matches!(self.kind, LinkErrorKind::Disconnected | LinkErrorKind::Protocol | LinkErrorKind::Timeout)
+        matches!(
+            self.kind,
+            LinkErrorKind::Disconnected | LinkErrorKind::Protocol | LinkErrorKind::Timeout
+        )
     }
 
     /// The error for a connection whose task has ended.

@@ -6,7 +6,8 @@ use crate::error::{LinkError, LinkErrorKind, Result};
 const PREFIX: usize = 4;
 /// How many bytes to read from the socket while the next frame's length is still unknown.
 const SMALL_READ: usize = 16 << 10;
-/// The maximum read size, so that memory grows with the bytes received, not with the declared length.
+/// The maximum read size, so that memory grows with the bytes received, not with the declared
+/// length.
 const LARGE_READ: usize = 1 << 20;
 
 /// A frame decoder. Append bytes to [`Frames::buffer`] and take frames from [`Frames::next_frame`].
@@ -23,7 +24,8 @@ impl Frames {
         Frames { buffer: Vec::new(), limit }
     }
 
-    /// Returns the receive buffer for the next socket read, and the maximum number of bytes that the read should append to it.
+    /// Returns the receive buffer for the next socket read, and the maximum number of bytes that
+    /// the read should append to it.
     pub fn buffer(&mut self) -> (&mut Vec<u8>, usize) {
         let wanted = match self.length() {
             Some(length) => (PREFIX + length).saturating_sub(self.buffer.len()),
@@ -38,8 +40,8 @@ impl Frames {
         Some(u32::from_be_bytes(*prefix) as usize)
     }
 
-    /// Whether the input starts with a TLS alert (type 21, version 3.x). Read as a frame length, those bytes exceed the size of any Kafka
-    /// response.
+    /// Whether the input starts with a TLS alert (type 21, version 3.x). Read as a frame length,
+    /// those bytes exceed the size of any Kafka response.
     #[must_use]
     pub fn is_alert(&self) -> bool {
         self.buffer.starts_with(&[21, 3])
@@ -56,7 +58,8 @@ impl Frames {
             return Err(LinkError::new(LinkErrorKind::Protocol, message));
         }
         if length > self.limit {
-            let message = format!("a frame of {length} bytes, of which at most {} are taken", self.limit);
+            let message =
+                format!("a frame of {length} bytes, of which at most {} are taken", self.limit);
             return Err(LinkError::new(LinkErrorKind::Protocol, message));
         }
         let end = PREFIX + length;

@@ -1,15 +1,18 @@
-//! Outgoing Kafka protocol connections: from a client to a broker, from a follower to its leader, and between controllers.
+//! Outgoing Kafka protocol connections: from a client to a broker, from a follower to its leader,
+//! and between controllers.
 //!
 //! ```text
 //! Link::send ─encode→ outbox ─task→ Transport ─→ broker ─→ Transport ─Frames→ ConnectionMachine ─→ the request's receiver
 //! ```
 //!
-//! A [`Link`] is one connection to one address. Requests are typed by [`headwater_protocol::Request`], and responses arrive in request
-//! order. [`LinkConfig`] sets whether API versions are negotiated, the limit of in-flight requests, and encryption and authentication
-//! ([`Security`]). A [`Destination`] replaces a closed link after a back-off.
+//! A [`Link`] is one connection to one address. Requests are typed by
+//! [`headwater_protocol::Request`], and responses arrive in request order. [`LinkConfig`] sets
+//! whether API versions are negotiated, the limit of in-flight requests, and encryption and
+//! authentication ([`Security`]). A [`Destination`] replaces a closed link after a back-off.
 //!
 //! Invariants
-//! - Every request completes, with a response or with an error that says whether the request may have been sent.
+//! - Every request completes, with a response or with an error that says whether the request may
+//!   have been sent.
 //! - Memory grows with the bytes received, not with declared lengths; every queue is bounded.
 //! - [`machine`] and [`frames`] use no sockets, clocks or tasks.
 //!

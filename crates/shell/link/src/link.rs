@@ -1,8 +1,9 @@
 //! One connection: the task that drives its state machine, and the handle that sends requests.
 //!
-//! The task owns the socket. Callers encode requests into the outbox; the task writes them in order and delivers the responses. If a
-//! caller stops waiting, its request stays in flight and the response is dropped. A request timeout closes the connection, as in Kafka:
-//! a broker responds in order, so all later requests would be blocked too.
+//! The task owns the socket. Callers encode requests into the outbox; the task writes them in order
+//! and delivers the responses. If a caller stops waiting, its request stays in flight and the
+//! response is dropped. A request timeout closes the connection, as in Kafka: a broker responds in
+//! order, so all later requests would be blocked too.
 
 mod task;
 
@@ -33,7 +34,8 @@ pub const NOT_CONNECTED: &str = "not connected";
 pub struct LinkConfig {
     /// `client.id`.
     pub client_id: String,
-    /// Whether to send ApiVersions. Connections between replicas skip it and derive the API versions from `metadata.version`.
+    /// Whether to send ApiVersions. Connections between replicas skip it and derive the API
+    /// versions from `metadata.version`.
     pub asks_versions: bool,
     /// The limit of in-flight requests; 1 for quorum connections.
     pub max_in_flight: usize,
@@ -67,7 +69,10 @@ impl Answer {
     pub fn decode<R: Request>(&self) -> Result<R::Response> {
         let mut reader = Reader::new(&self.frame[self.body..]);
         R::Response::decode_message(&mut reader, self.version).map_err(|error| {
-            LinkError::new(LinkErrorKind::Protocol, format!("{} response: {error}", R::API.row().name))
+            LinkError::new(
+                LinkErrorKind::Protocol,
+                format!("{} response: {error}", R::API.row().name),
+            )
         })
     }
 }
@@ -95,7 +100,8 @@ struct Inner {
     name: String,
 }
 
-/// A handle to a connection; clones share it. The connection closes once all handles are dropped and no request is pending.
+/// A handle to a connection; clones share it. The connection closes once all handles are dropped
+/// and no request is pending.
 #[derive(Clone)]
 pub struct Link {
     inner: Rc<Inner>,
@@ -114,8 +120,14 @@ impl Drop for Guard {
 
 impl Link {
     /// Starts connecting. `failures` is the number of consecutive failed attempts so far.
-    pub fn open(runtime: &Runtime, config: &Rc<LinkConfig>, address: HostPort, failures: u32) -> Link {
-        let machine = ConnectionMachine::new(&config.client_id).with_max_in_flight(config.max_in_flight);
+    pub fn open(
+        runtime: &Runtime,
+        config: &Rc<LinkConfig>,
+        address: HostPort,
+        failures: u32,
+    ) -> Link {
+        let machine =
+            ConnectionMachine::new(&config.client_id).with_max_in_flight(config.max_in_flight);
         let inner = Rc::new(Inner {
             machine: RefCell::new(machine),
             outbox: RefCell::default(),
@@ -187,11 +199,12 @@ impl Link {
         }
     }
 
-    /// Sends a request and returns the receiver of its response. `shared` holds the bytes of the request's
-    /// [`headwater_protocol::Records::External`] fields, indexed by token.
+    /// Sends a request and returns the receiver of its response. `shared` holds the bytes of the
+    /// request's [`headwater_protocol::Records::External`] fields, indexed by token.
     ///
     /// # Errors
-    /// If the connection is closed, the in-flight limit is reached, or the version cannot express the request.
+    /// If the connection is closed, the in-flight limit is reached, or the version cannot express
+    /// the request.
     pub fn send<R: Request>(
         &self,
         version: i16,
@@ -217,7 +230,8 @@ impl Link {
         Ok(receiver)
     }
 
-    /// Sends a request that has no response. The receiver completes once all bytes are written to the socket.
+    /// Sends a request that has no response. The receiver completes once all bytes are written to
+    /// the socket.
     ///
     /// # Errors
     /// As for [`Link::send`].
@@ -244,7 +258,8 @@ impl Link {
         if let Some(error) = self.closed() {
             return Err(LinkError { may_have_left: false, ..error });
         }
-        let outgoing = self.inner.machine.borrow_mut().request_dyn(token, version, request, deadline_ms)?;
+        let outgoing =
+            self.inner.machine.borrow_mut().request_dyn(token, version, request, deadline_ms)?;
         put(&mut self.inner.queue().borrow_mut(), outgoing, shared);
         self.inner.wake.notify_one();
         Ok(())
@@ -252,7 +267,8 @@ impl Link {
 }
 
 impl Inner {
-    /// The queue that new requests go to: a holding queue during authentication, otherwise the write queue.
+    /// The queue that new requests go to: a holding queue during authentication, otherwise the
+    /// write queue.
     fn queue(&self) -> &RefCell<VecDeque<Chunk>> {
         if self.machine.borrow().is_logging_in() { &self.held } else { &self.outbox }
     }
@@ -276,7 +292,8 @@ impl Inner {
         self.state.send(LinkState::Closed(error.clone()));
         let mut unsent = std::mem::take(&mut *self.outbox.borrow_mut());
         unsent.append(&mut self.held.borrow_mut());
-        // Report every pending request as possibly sent, because any of them may have reached the peer.
+        // Report every pending request as possibly sent, because any of them may have reached the
+        // peer.
         let error = &LinkError { may_have_left: true, ..error.clone() };
         unsent.into_iter().for_each(|chunk| chunk.end(Err(error.clone())));
         let waiting = std::mem::take(&mut *self.waiting.borrow_mut());

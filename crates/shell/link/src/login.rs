@@ -1,4 +1,5 @@
-//! The client side of SASL authentication (`org.apache.kafka.common.security.authenticator.SaslClientAuthenticator`).
+//! The client side of SASL authentication
+//! (`org.apache.kafka.common.security.authenticator.SaslClientAuthenticator`).
 //!
 //! | state | event | next |
 //! | --- | --- | --- |
@@ -32,14 +33,23 @@ pub(crate) enum Step {
 
 impl Login {
     /// Starts authentication. `random` must be fresh for each call.
-    pub(crate) fn begin(credentials: &Credentials, random: [u8; 16]) -> (Self, SaslHandshakeRequest) {
+    pub(crate) fn begin(
+        credentials: &Credentials,
+        random: [u8; 16],
+    ) -> (Self, SaslHandshakeRequest) {
         let (exchange, first) = Exchange::begin(credentials, random);
         let mechanism = credentials.mechanism().name();
-        (Self { mechanism, exchange, first }, SaslHandshakeRequest { mechanism: mechanism.to_owned() })
+        (
+            Self { mechanism, exchange, first },
+            SaslHandshakeRequest { mechanism: mechanism.to_owned() },
+        )
     }
 
     /// Handles the SaslHandshake response.
-    pub(crate) fn handshaken(&mut self, answer: &SaslHandshakeResponse) -> Result<SaslAuthenticateRequest> {
+    pub(crate) fn handshaken(
+        &mut self,
+        answer: &SaslHandshakeResponse,
+    ) -> Result<SaslAuthenticateRequest> {
         let (mechanism, enabled) = (self.mechanism, format!("[{}]", answer.mechanisms.join(", ")));
         let (code, message) = match ErrorCode::from_code(answer.error_code) {
             ErrorCode::None => {
@@ -47,19 +57,22 @@ impl Login {
             }
             code @ ErrorCode::UnsupportedSaslMechanism => {
                 let message = format!(
-                    "Client SASL mechanism '{mechanism}' not enabled in the server, enabled mechanisms are {enabled}"
+                    "Client SASL mechanism '{mechanism}' not enabled in the server, enabled \
+                     mechanisms are {enabled}"
                 );
                 (code, message)
             }
             code @ ErrorCode::IllegalSaslState => {
                 let message = format!(
-                    "Unexpected handshake request with client mechanism {mechanism}, enabled mechanisms are {enabled}"
+                    "Unexpected handshake request with client mechanism {mechanism}, enabled \
+                     mechanisms are {enabled}"
                 );
                 (code, message)
             }
             code => {
                 let message = format!(
-                    "Unknown error code {}, client mechanism is {mechanism}, enabled mechanisms are {enabled}",
+                    "Unknown error code {}, client mechanism is {mechanism}, enabled mechanisms \
+                     are {enabled}",
                     code.name()
                 );
                 (ErrorCode::IllegalSaslState, message)
@@ -73,18 +86,25 @@ impl Login {
         let refused = |code, message| Err(LinkError::new(LinkErrorKind::Refused(code), message));
         match ErrorCode::from_code(answer.error_code) {
             ErrorCode::None => {}
-            code => return refused(code, answer.error_message.unwrap_or_else(|| code.message().to_owned())),
+            code => {
+                return refused(
+                    code,
+                    answer.error_message.unwrap_or_else(|| code.message().to_owned()),
+                );
+            }
         }
         match self.exchange.step(&answer.auth_bytes) {
             Ok(Some(auth_bytes)) => Ok(Step::Ask(SaslAuthenticateRequest { auth_bytes })),
             Ok(None) => {
-                let lifetime_ms = u64::try_from(answer.session_lifetime_ms).ok().filter(|ms| *ms > 0);
+                let lifetime_ms =
+                    u64::try_from(answer.session_lifetime_ms).ok().filter(|ms| *ms > 0);
                 Ok(Step::Complete(lifetime_ms))
             }
             Err(why) => refused(
                 ErrorCode::SaslAuthenticationFailed,
                 format!(
-                    "An error: ({why}) occurred when evaluating SASL token received from the Kafka Broker."
+                    "An error: ({why}) occurred when evaluating SASL token received from the Kafka \
+                     Broker."
                 ),
             ),
         }

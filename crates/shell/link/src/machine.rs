@@ -1,4 +1,5 @@
-//! The protocol state of a connection: negotiates versions, assigns correlation ids and matches responses to requests.
+//! The protocol state of a connection: negotiates versions, assigns correlation ids and matches
+//! responses to requests.
 //!
 //! | state | event | next |
 //! | --- | --- | --- |
@@ -9,7 +10,8 @@
 //! | (versions are known) | – | ready from the start |
 //! | any | a timeout, an invalid response, failed authentication | the task closes the connection; in-flight requests fail |
 //!
-//! A broker responds in request order, so the next frame is the response to the oldest in-flight request.
+//! A broker responds in request order, so the next frame is the response to the oldest in-flight
+//! request.
 
 use std::collections::VecDeque;
 
@@ -25,10 +27,15 @@ use crate::error::{LinkError, LinkErrorKind, Result};
 use crate::login::{Login, Step};
 use crate::versions::Versions;
 
-/// The object-safe part of [`Request`], so that the code that sends a request is not compiled for each API.
+/// The object-safe part of [`Request`], so that the code that sends a request is not compiled for
+/// each API.
 pub(crate) trait DynRequest {
     fn api_key(&self) -> ApiKey;
-    fn encode_body(&self, writer: &mut Writer, version: i16) -> std::result::Result<(), EncodeError>;
+    fn encode_body(
+        &self,
+        writer: &mut Writer,
+        version: i16,
+    ) -> std::result::Result<(), EncodeError>;
 }
 
 impl<R: Request> DynRequest for R {
@@ -36,15 +43,19 @@ impl<R: Request> DynRequest for R {
         R::API
     }
 
-    fn encode_body(&self, writer: &mut Writer, version: i16) -> std::result::Result<(), EncodeError> {
+    fn encode_body(
+        &self,
+        writer: &mut Writer,
+        version: i16,
+    ) -> std::result::Result<(), EncodeError> {
         self.encode_message(writer, version)
     }
 }
 
 /// The maximum number of in-flight requests on one connection.
 pub const MAX_IN_FLIGHT: usize = 1024;
-/// An encoded request frame without its record batches, which the sender keeps in separate buffers. Each entry of `gaps` identifies one
-/// such buffer and the position at which to insert it.
+/// An encoded request frame without its record batches, which the sender keeps in separate buffers.
+/// Each entry of `gaps` identifies one such buffer and the position at which to insert it.
 #[derive(Debug)]
 pub struct Outgoing {
     /// The encoded request frame, excluding the record batches that are sent from separate buffers.
@@ -99,12 +110,14 @@ pub struct ConnectionMachine {
     session_lifetime_ms: Option<u64>,
 }
 
-/// The request tokens reserved for the connection's own ApiVersions and SASL requests, which distinguish them from the caller's requests.
+/// The request tokens reserved for the connection's own ApiVersions and SASL requests, which
+/// distinguish them from the caller's requests.
 const NEGOTIATION: u64 = u64::MAX;
 const LOGIN: u64 = u64::MAX - 1;
 
 impl ConnectionMachine {
-    /// Creates the protocol state for a newly opened connection, before version negotiation and authentication.
+    /// Creates the protocol state for a newly opened connection, before version negotiation and
+    /// authentication.
     #[must_use]
     pub fn new(client_id: &str) -> ConnectionMachine {
         ConnectionMachine {
@@ -121,8 +134,8 @@ impl ConnectionMachine {
         }
     }
 
-    /// Configures the connection to perform SASL authentication right after API version negotiation. `random` must be new random bytes
-    /// for each call.
+    /// Configures the connection to perform SASL authentication right after API version
+    /// negotiation. `random` must be new random bytes for each call.
     pub fn log_in_first(&mut self, credentials: Credentials, random: [u8; 16]) {
         self.credentials = Some((credentials, random));
     }
@@ -133,7 +146,8 @@ impl ConnectionMachine {
         ConnectionMachine { max_in_flight: max_in_flight.min(MAX_IN_FLIGHT), ..self }
     }
 
-    /// Returns the ApiVersions request, which must be sent first unless the versions are already known.
+    /// Returns the ApiVersions request, which must be sent first unless the versions are already
+    /// known.
     ///
     /// # Errors
     /// When a client id is too long for the protocol.
@@ -143,7 +157,10 @@ impl ConnectionMachine {
 
     fn ask_versions(&mut self, version: i16, deadline_ms: u64) -> Result<Outgoing> {
         self.asks_left = self.asks_left.checked_sub(1).ok_or_else(|| {
-            LinkError::new(LinkErrorKind::UnsupportedVersion, "the node supports no version of ApiVersions")
+            LinkError::new(
+                LinkErrorKind::UnsupportedVersion,
+                "the node supports no version of ApiVersions",
+            )
         })?;
         let request = if version >= 3 {
             ApiVersionsRequest {
@@ -156,7 +173,8 @@ impl ConnectionMachine {
         self.encode(NEGOTIATION, version, &request, Some(deadline_ms))
     }
 
-    /// Returns the SaslHandshake request that starts re-authentication, or the first authentication if versions are not negotiated.
+    /// Returns the SaslHandshake request that starts re-authentication, or the first authentication
+    /// if versions are not negotiated.
     ///
     /// # Errors
     /// If the broker does not support SaslHandshake version 1 or later.
@@ -205,7 +223,8 @@ impl ConnectionMachine {
         self.in_flight.len() + self.held.len()
     }
 
-    /// Encodes a request in the given version. Without a deadline, no response is expected (`acks=0`).
+    /// Encodes a request in the given version. Without a deadline, no response is expected
+    /// (`acks=0`).
     ///
     /// # Errors
     /// If the version cannot express the request, or too many requests are in flight.
@@ -226,9 +245,13 @@ impl ConnectionMachine {
         request: &dyn DynRequest,
         deadline_ms: Option<u64>,
     ) -> Result<Outgoing> {
-        // Allow one extra in-flight request during authentication, so that the SASL request does not count towards `max_in_flight`.
+        // Allow one extra in-flight request during authentication, so that the SASL request does
+        // not count towards `max_in_flight`.
         if self.in_flight() >= self.max_in_flight + usize::from(self.is_logging_in()) {
-            return Err(LinkError::new(LinkErrorKind::TooManyInFlight, "too many requests are in flight"));
+            return Err(LinkError::new(
+                LinkErrorKind::TooManyInFlight,
+                "too many requests are in flight",
+            ));
         }
         self.encode(token, version, request, deadline_ms)
     }
@@ -242,18 +265,29 @@ impl ConnectionMachine {
     ) -> Result<Outgoing> {
         let key = request.api_key();
         let correlation_id = self.next_correlation_id;
-        let refused =
-            |error| LinkError::new(LinkErrorKind::UnsupportedVersion, format!("{}: {error}", key.row().name));
+        let refused = |error| {
+            LinkError::new(
+                LinkErrorKind::UnsupportedVersion,
+                format!("{}: {error}", key.row().name),
+            )
+        };
         let mut writer = Writer::new();
         let frame = writer.begin_frame();
-        header::write_request_header(&mut writer, key, version, correlation_id, Some(&self.client_id))
-            .and_then(|()| request.encode_body(&mut writer, version))
-            .map_err(refused)?;
+        header::write_request_header(
+            &mut writer,
+            key,
+            version,
+            correlation_id,
+            Some(&self.client_id),
+        )
+        .and_then(|()| request.encode_body(&mut writer, version))
+        .map_err(refused)?;
         writer.end_frame(frame);
         self.next_correlation_id = correlation_id.checked_add(1).unwrap_or(0);
         if let Some(deadline_ms) = deadline_ms {
             let is_own = matches!(token, NEGOTIATION | LOGIN);
-            let queue = if self.is_logging_in() && !is_own { &mut self.held } else { &mut self.in_flight };
+            let queue =
+                if self.is_logging_in() && !is_own { &mut self.held } else { &mut self.in_flight };
             queue.push_back(InFlight { correlation_id, key, version, deadline_ms, token });
         }
         let (bytes, gaps) = writer.into_parts();
@@ -266,16 +300,21 @@ impl ConnectionMachine {
     /// If the frame is malformed or matches no request. The connection is then unusable.
     pub fn received(&mut self, frame: &[u8]) -> Result<Incoming> {
         let body = frame.get(4..).unwrap_or_default();
-        let request = self
-            .in_flight
-            .pop_front()
-            .ok_or_else(|| LinkError::new(LinkErrorKind::Protocol, "a response without a request"))?;
+        let request = self.in_flight.pop_front().ok_or_else(|| {
+            LinkError::new(LinkErrorKind::Protocol, "a response without a request")
+        })?;
         let mut reader = Reader::new(body);
-        let correlation_id = header::read_response_header(&mut reader, request.key, request.version)
-            .map_err(|error| LinkError::new(LinkErrorKind::Protocol, format!("response header: {error}")))?;
+        let correlation_id =
+            header::read_response_header(&mut reader, request.key, request.version).map_err(
+                |error| {
+                    LinkError::new(LinkErrorKind::Protocol, format!("response header: {error}"))
+                },
+            )?;
         if correlation_id != request.correlation_id {
-            let message =
-                format!("received correlation id {correlation_id} instead of {}", request.correlation_id);
+            let message = format!(
+                "received correlation id {correlation_id} instead of {}",
+                request.correlation_id
+            );
             return Err(LinkError::new(LinkErrorKind::Protocol, message));
         }
         if request.token == NEGOTIATION {
@@ -294,10 +333,12 @@ impl ConnectionMachine {
             header::read_response_header(&mut reader, ApiKey::ApiVersions, version)?;
             ApiVersionsResponse::decode(&mut reader, version)
         };
-        // Fall back to decoding version 0, which a broker responds with if it does not support the requested ApiVersions version.
-        let response = decode(request.version)
-            .or_else(|error| decode(0).map_err(|_| error))
-            .map_err(|error| LinkError::new(LinkErrorKind::Protocol, format!("ApiVersions: {error}")))?;
+        // Fall back to decoding version 0, which a broker responds with if it does not support the
+        // requested ApiVersions version.
+        let response =
+            decode(request.version).or_else(|error| decode(0).map_err(|_| error)).map_err(
+                |error| LinkError::new(LinkErrorKind::Protocol, format!("ApiVersions: {error}")),
+            )?;
         match ErrorCode::from_code(response.error_code) {
             ErrorCode::None => {
                 self.versions = Some(Versions::new(response));
@@ -312,8 +353,10 @@ impl ConnectionMachine {
                 let response = decode(0).map_err(|error| {
                     LinkError::new(LinkErrorKind::Protocol, format!("ApiVersions: {error}"))
                 })?;
-                let offered = response.api_keys.iter().find(|row| row.api_key == ApiKey::ApiVersions.code());
-                let version = offered.map_or(0, |row| row.max_version).clamp(0, request.version - 1);
+                let offered =
+                    response.api_keys.iter().find(|row| row.api_key == ApiKey::ApiVersions.code());
+                let version =
+                    offered.map_or(0, |row| row.max_version).clamp(0, request.version - 1);
                 self.ask_versions(version, request.deadline_ms).map(Incoming::Ask)
             }
             code => Err(LinkError::new(LinkErrorKind::Refused(code), code.message())),
@@ -414,7 +457,8 @@ mod tests {
         let mut machine = ConnectionMachine::new("c");
         let first = machine.start(10).expect("starts");
         let version = version_of(&first);
-        let answer = frame(ApiKey::ApiVersions, version, 0, &offers(ErrorCode::None, rows), version);
+        let answer =
+            frame(ApiKey::ApiVersions, version, 0, &offers(ErrorCode::None, rows), version);
         assert!(matches!(machine.received(&answer), Ok(Incoming::Ready)));
         machine
     }
@@ -424,7 +468,8 @@ mod tests {
         for (offered, expected) in [(Some(3), 3), (Some(2), 2), (Some(99), 3), (None, 0)] {
             let mut machine = ConnectionMachine::new("c");
             assert_eq!(version_of(&machine.start(10).expect("starts")), 4);
-            let rows: Vec<_> = offered.map(|max| (ApiKey::ApiVersions, 0, max)).into_iter().collect();
+            let rows: Vec<_> =
+                offered.map(|max| (ApiKey::ApiVersions, 0, max)).into_iter().collect();
             let refusal = offers(ErrorCode::UnsupportedVersion, &rows);
             let answer = frame(ApiKey::ApiVersions, 4, 0, &refusal, 0);
             let Ok(Incoming::Ask(again)) = machine.received(&answer) else { panic!("asks again") };
@@ -441,8 +486,13 @@ mod tests {
         let mut machine = ConnectionMachine::new("c");
         machine.start(10).expect("starts");
         for round in 0.. {
-            let refusal =
-                frame(ApiKey::ApiVersions, 0, round, &offers(ErrorCode::UnsupportedVersion, &[]), 0);
+            let refusal = frame(
+                ApiKey::ApiVersions,
+                0,
+                round,
+                &offers(ErrorCode::UnsupportedVersion, &[]),
+                0,
+            );
             if machine.received(&refusal).is_err() {
                 return;
             }
@@ -471,20 +521,29 @@ mod tests {
     fn responses_are_matched_in_order() {
         let mut machine = ready(&[(ApiKey::Metadata, 0, 12)]);
         for token in [70, 71] {
-            machine.request(token, 12, &MetadataRequest::default(), Some(500 + token)).expect("encodes");
+            machine
+                .request(token, 12, &MetadataRequest::default(), Some(500 + token))
+                .expect("encodes");
         }
         assert_eq!((machine.in_flight(), machine.next_deadline_ms()), (2, Some(570)));
         assert_eq!((machine.expired(569), machine.expired(570)), (None, Some("Metadata")));
         let empty = headwater_protocol::messages::metadata_response::MetadataResponse::default();
         let answer = frame(ApiKey::Metadata, 12, 1, &empty, 12);
-        let Ok(Incoming::Answer { token: 70, version: 12, body }) = machine.received(&answer) else {
+        let Ok(Incoming::Answer { token: 70, version: 12, body }) = machine.received(&answer)
+        else {
             panic!("the first answer")
         };
         assert_eq!(body, 9);
         // A response with the wrong correlation id must be rejected as a protocol error.
         let wrong = frame(ApiKey::Metadata, 12, 5, &empty, 12);
-        assert_eq!(machine.received(&wrong).expect_err("wrong number").kind, LinkErrorKind::Protocol);
-        assert_eq!(machine.received(&answer).expect_err("nothing asked").kind, LinkErrorKind::Protocol);
+        assert_eq!(
+            machine.received(&wrong).expect_err("wrong number").kind,
+            LinkErrorKind::Protocol
+        );
+        assert_eq!(
+            machine.received(&answer).expect_err("nothing asked").kind,
+            LinkErrorKind::Protocol
+        );
     }
 
     #[test]

@@ -36,7 +36,8 @@ impl CredentialSource for Credentials {
     }
 }
 
-/// `security.protocol`: `SSL` sets `encryption`, `SASL_PLAINTEXT` sets `login`, and `SASL_SSL` sets both.
+/// `security.protocol`: `SSL` sets `encryption`, `SASL_PLAINTEXT` sets `login`, and `SASL_SSL` sets
+/// both.
 #[derive(Clone, Debug, Default)]
 pub struct Security {
     /// The TLS connector.

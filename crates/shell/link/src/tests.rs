@@ -35,15 +35,16 @@ fn config() -> LinkConfig {
 /// The API, version and correlation id of each request that the server received.
 type ReceivedRequests = Rc<RefCell<Vec<(ApiKey, i16, i32)>>>;
 
-/// Starts a mock server that responds to ApiVersions and to the first `answered` heartbeats of each connection. It echoes a heartbeat's
-/// correlation id as the error code.
+/// Starts a mock server that responds to ApiVersions and to the first `answered` heartbeats of each
+/// connection. It echoes a heartbeat's correlation id as the error code.
 fn server(sim: &Sim, answered: usize) -> (Node, ReceivedRequests) {
     let (node, seen) = (sim.add_node("server", 1), ReceivedRequests::default());
     let (address, all) = (sim.address(node, PORT), Rc::clone(&seen));
     sim.start(node, move |runtime| async move {
         let listener = runtime.listen(address, ListenOptions::default()).await.expect("listens");
         loop {
-            let stream = listener.accept().await.expect("a connection").open(&runtime).expect("a stream");
+            let stream =
+                listener.accept().await.expect("a connection").open(&runtime).expect("a stream");
             runtime.spawn_detached("serve", serve(stream, Rc::clone(&all), answered));
         }
     });
@@ -56,8 +57,11 @@ async fn serve(stream: Stream, seen: ReceivedRequests, answered: usize) {
     while let Ok(count @ 1..) = stream.read(&mut buffer).await {
         frames.buffer().0.extend_from_slice(&buffer[..count]);
         while let Some(frame) = frames.next_frame().expect("a frame") {
-            let request = header::read_request_header(&mut Reader::new(&frame[4..])).expect("a header");
-            let header::ParsedHeader::Known { key, header } = request else { panic!("an unknown API") };
+            let request =
+                header::read_request_header(&mut Reader::new(&frame[4..])).expect("a header");
+            let header::ParsedHeader::Known { key, header } = request else {
+                panic!("an unknown API")
+            };
             let (version, id) = (header.request_api_version, header.correlation_id);
             seen.borrow_mut().push((key, version, id));
             let answer = match key {
@@ -77,7 +81,8 @@ async fn serve(stream: Stream, seen: ReceivedRequests, answered: usize) {
 }
 
 fn offers() -> ApiVersionsResponse {
-    let heartbeat = ApiVersion { api_key: ApiKey::Heartbeat.code(), min_version: 0, max_version: 2 };
+    let heartbeat =
+        ApiVersion { api_key: ApiKey::Heartbeat.code(), min_version: 0, max_version: 2 };
     ApiVersionsResponse { api_keys: vec![heartbeat], ..ApiVersionsResponse::default() }
 }
 
@@ -90,7 +95,8 @@ fn frame_of(key: ApiKey, version: i16, id: i32, body: &impl Message) -> Vec<u8> 
     writer.into_bytes()
 }
 
-/// Starts a simulated mock server, and runs `test` with the server's address and the requests that it receives.
+/// Starts a simulated mock server, and runs `test` with the server's address and the requests that
+/// it receives.
 fn with_server<F>(answered: usize, test: impl FnOnce(Runtime, HostPort, ReceivedRequests) -> F)
 where
     F: Future<Output = ()> + 'static,
@@ -164,7 +170,10 @@ fn a_timeout_closes_the_link_and_reconnecting_backs_off() {
         assert_eq!(behind.await.unwrap().map(|_| ()).unwrap_err().kind, LinkErrorKind::Timeout);
         let retry_at = destination.link(&runtime, &config, backoff).map(|_| ()).unwrap_err();
         let wait = retry_at.since(runtime.now());
-        assert!((Duration::from_millis(150)..Duration::from_millis(250)).contains(&wait), "{wait:?}");
+        assert!(
+            (Duration::from_millis(150)..Duration::from_millis(250)).contains(&wait),
+            "{wait:?}"
+        );
         runtime.sleep_until(retry_at).await;
         let next = destination.link(&runtime, &config, backoff).unwrap();
         next.ready().await.unwrap();

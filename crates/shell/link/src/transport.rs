@@ -1,7 +1,8 @@
 //! Plaintext and TLS transports.
 //!
-//! All reads and writes of outgoing and accepted connections use this type, so no other code depends on encryption. An encrypted
-//! transport cannot use `sendfile`: it reads the file range and encrypts it.
+//! All reads and writes of outgoing and accepted connections use this type, so no other code
+//! depends on encryption. An encrypted transport cannot use `sendfile`: it reads the file range and
+//! encrypts it.
 
 use std::cell::RefCell;
 use std::future::poll_fn;
@@ -23,9 +24,11 @@ thread_local! {
 
 /// A socket whose bytes are encrypted.
 pub trait Encrypted {
-    /// Reads the available bytes; 0 once the peer has closed the connection. `WouldBlock` if none are available.
+    /// Reads the available bytes; 0 once the peer has closed the connection. `WouldBlock` if none
+    /// are available.
     fn try_read(&mut self, buffer: &mut [u8]) -> io::Result<usize>;
-    /// Writes a prefix of `bytes`. After `WouldBlock`, the next call must start with the same bytes, which may already be encrypted.
+    /// Writes a prefix of `bytes`. After `WouldBlock`, the next call must start with the same
+    /// bytes, which may already be encrypted.
     fn try_write(&mut self, bytes: &[u8]) -> io::Result<usize>;
     /// Resumes a blocked write and returns that write's length in bytes; 0 if no write is pending.
     fn try_finish(&mut self) -> io::Result<usize>;
@@ -80,7 +83,8 @@ impl Transport {
         }
     }
 
-    /// Writes a prefix of the concatenated `parts`. Set `more` if another write follows immediately (`MSG_MORE`).
+    /// Writes a prefix of the concatenated `parts`. Set `more` if another write follows immediately
+    /// (`MSG_MORE`).
     ///
     /// # Errors
     /// `WouldBlock` if the send buffer is full.
@@ -95,7 +99,8 @@ impl Transport {
         }
     }
 
-    /// Waits for bytes and appends them to `buffer`, at most `limit`; 0 once the peer has closed the connection.
+    /// Waits for bytes and appends them to `buffer`, at most `limit`; 0 once the peer has closed
+    /// the connection.
     ///
     /// # Errors
     /// Socket and TLS handshake errors.
@@ -128,7 +133,8 @@ impl Transport {
         Ok(())
     }
 
-    /// Sends up to `len` bytes of the file, starting at `offset`. Zero-copy on a plaintext transport.
+    /// Sends up to `len` bytes of the file, starting at `offset`. Zero-copy on a plaintext
+    /// transport.
     ///
     /// # Errors
     /// `WouldBlock` if the send buffer is full.

@@ -38,8 +38,9 @@ impl Versions {
         self.ranges.iter().map(|(key, range)| (*key, *range))
     }
 
-    /// Chooses the highest version of an API that both this client and the node support, within `lowest..=highest`. If `highest` is above
-    /// all known versions, the limit is the request's latest version in [`headwater_protocol::messages`].
+    /// Chooses the highest version of an API that both this client and the node support, within
+    /// `lowest..=highest`. If `highest` is above all known versions, the limit is the request's
+    /// latest version in [`headwater_protocol::messages`].
     ///
     /// # Errors
     /// If there is no common version.
@@ -49,12 +50,14 @@ impl Versions {
             let message = format!("The node does not support {}", shown(row.name));
             return Err(LinkError::new(LinkErrorKind::UnsupportedVersion, message));
         };
-        let highest = if highest > row.max_version { key.max_version_in_messages() } else { highest };
+        let highest =
+            if highest > row.max_version { key.max_version_in_messages() } else { highest };
         let ours = row.max_version - i16::from(row.latest_version_unstable);
         let version = ours.min(highest).min(offered_max);
         if version < row.min_version.max(lowest).max(offered_min) {
             let message = format!(
-                "The node does not support {} with version in range [{lowest},{}]. The supported range is [{offered_min},{offered_max}].",
+                "The node does not support {} with version in range [{lowest},{}]. The supported \
+                 range is [{offered_min},{offered_max}].",
                 shown(row.name),
                 ours.min(highest)
             );

@@ -1,18 +1,22 @@
 //! [`macro@boxed`] compiles an `async fn` once, in the crate that defines it.
 //!
-//! Without boxing, rustc compiles an `async fn`'s state machine, and those of all functions that it awaits, again in every crate that
-//! polls it. A `dyn Future` avoids that. `async-trait` and `async-recursion` also box futures, but they change function signatures, which
-//! would break the client's released API.
+//! Without boxing, rustc compiles an `async fn`'s state machine, and those of all functions that it
+//! awaits, again in every crate that polls it. A `dyn Future` avoids that. `async-trait` and
+//! `async-recursion` also box futures, but they change function signatures, which would break the
+//! client's released API.
 
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote};
 use syn::visit_mut::{self, VisitMut};
-use syn::{Error, FnArg, Ident, ItemFn, Lifetime, Pat, ReturnType, Signature, TypeReference, parse_quote};
+use syn::{
+    Error, FnArg, Ident, ItemFn, Lifetime, Pat, ReturnType, Signature, TypeReference, parse_quote,
+};
 
 /// Runs the body of a non-generic `async fn` as a boxed `dyn Future`, and keeps its signature.
 ///
-/// Each call of a `#[boxed]` function allocates, so avoid it on per-record paths. The future has only the auto traits that the attribute
-/// names, as in `#[boxed(Send)]`. A function without `self` cannot use `Self`.
+/// Each call of a `#[boxed]` function allocates, so avoid it on per-record paths. The future has
+/// only the auto traits that the attribute names, as in `#[boxed(Send)]`. A function without `self`
+/// cannot use `Self`.
 ///
 /// ```
 /// struct Topic(String);
@@ -25,17 +29,23 @@ use syn::{Error, FnArg, Ident, ItemFn, Lifetime, Pat, ReturnType, Signature, Typ
 /// }
 /// ```
 #[proc_macro_attribute]
-pub fn boxed(bounds: proc_macro::TokenStream, item: proc_macro::TokenStream) -> proc_macro::TokenStream {
+pub fn boxed(
+    bounds: proc_macro::TokenStream,
+    item: proc_macro::TokenStream,
+) -> proc_macro::TokenStream {
     let expanded = syn::parse(item).and_then(|function| expand(&bounds.into(), function));
     expanded.unwrap_or_else(Error::into_compile_error).into()
 }
 
-/// Expands an async function `NAME` into three: `NAME_body` has the original body, `NAME_boxed` boxes its future, and `NAME` awaits that
-/// boxed future.
+/// Expands an async function `NAME` into three: `NAME_body` has the original body, `NAME_boxed`
+/// boxes its future, and `NAME` awaits that boxed future.
 fn expand(bounds: &TokenStream, function: ItemFn) -> syn::Result<TokenStream> {
     let ItemFn { attrs, vis, sig, block, .. } = function;
     if sig.asyncness.is_none() || !sig.generics.params.is_empty() {
-        return Err(Error::new_spanned(&sig, "#[boxed] needs an async function without generic parameters"));
+        return Err(Error::new_spanned(
+            &sig,
+            "#[boxed] needs an async function without generic parameters",
+        ));
     }
     let body = Signature { ident: format_ident!("{}_body", sig.ident), ..sig.clone() };
     let outer = sig;
@@ -67,8 +77,8 @@ fn argument_name(input: &FnArg) -> syn::Result<Ident> {
     }
 }
 
-/// Builds the signature of the `_boxed` function, which returns a boxed future. All elided lifetimes become `'boxed`, because a trait
-/// object has only one lifetime bound.
+/// Builds the signature of the `_boxed` function, which returns a boxed future. All elided
+/// lifetimes become `'boxed`, because a trait object has only one lifetime bound.
 fn boxing_signature(outer: &Signature, bounds: &TokenStream) -> Signature {
     let output = match &outer.output {
         ReturnType::Default => quote!(()),

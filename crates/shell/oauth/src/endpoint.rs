@@ -1,4 +1,5 @@
-//! Reads a document from a file, or from an identity provider with retries (`HttpJwtRetriever`, `Retry`).
+//! Reads a document from a file, or from an identity provider with retries (`HttpJwtRetriever`,
+//! `Retry`).
 
 use std::path::Path;
 use std::time::Duration;
@@ -37,7 +38,11 @@ pub(crate) async fn fetch(
     serde_json::from_str(&text).map_err(|error| Failure::new(endpoint, FailureKind::Json(error)))
 }
 
-async fn ask(runtime: &Runtime, provider: &HttpEndpoint, form: Option<&Form>) -> Result<String, FailureKind> {
+async fn ask(
+    runtime: &Runtime,
+    provider: &HttpEndpoint,
+    form: Option<&Form>,
+) -> Result<String, FailureKind> {
     let end = runtime.now() + Duration::from_millis(provider.retry_ms);
     let mut delays = Delays::new(Duration::from_millis(provider.backoff_ms.max(1)), Duration::MAX);
     loop {
@@ -54,12 +59,13 @@ async fn ask(runtime: &Runtime, provider: &HttpEndpoint, form: Option<&Form>) ->
     }
 }
 
-/// Converts the identity provider's error response to a failure. It reports only the HTTP status and the RFC 6749 error code, because the
-/// rest of the response may echo the request.
+/// Converts the identity provider's error response to a failure. It reports only the HTTP status
+/// and the RFC 6749 error code, because the rest of the response may echo the request.
 fn refused(status: u16, body: &[u8]) -> FailureKind {
     let answer: Value = serde_json::from_slice(body).unwrap_or_default();
-    let code =
-        answer["error"].as_str().filter(|code| code.bytes().all(|it| it.is_ascii_lowercase() || it == b'_'));
+    let code = answer["error"]
+        .as_str()
+        .filter(|code| code.bytes().all(|it| it.is_ascii_lowercase() || it == b'_'));
     match code {
         _ if (300..400).contains(&status) => FailureKind::Redirect(status),
         Some(code) => FailureKind::Rejected { status, code: format!("{code:.64}") },

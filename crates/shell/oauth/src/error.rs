@@ -50,7 +50,9 @@ impl FailureKind {
     pub(crate) fn is_permanent(&self) -> bool {
         match self {
             Self::Request(cause) => cause.kind() == io::ErrorKind::InvalidData,
-            Self::Status(status) | Self::Rejected { status, .. } => !matches!(status, 408 | 429 | 500..),
+            Self::Status(status) | Self::Rejected { status, .. } => {
+                !matches!(status, 408 | 429 | 500..)
+            }
             Self::File(_)
             | Self::Redirect(_)
             | Self::Json(_)

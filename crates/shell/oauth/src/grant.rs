@@ -1,5 +1,5 @@
-//! Builds the form-encoded body of an OAuth token request (Kafka's `ClientSecretRequestFormatter`, `ClientAssertionRequestFormatter` and
-//! `JwtBearerRequestFormatter`).
+//! Builds the form-encoded body of an OAuth token request (Kafka's `ClientSecretRequestFormatter`,
+//! `ClientAssertionRequestFormatter` and `JwtBearerRequestFormatter`).
 
 use headwater_base::config::oauth::Grant;
 use headwater_login::base64;
@@ -15,14 +15,17 @@ pub(crate) fn form(runtime: &Runtime, grant: &Grant, scope: Option<&str>) -> Res
     let mut field = |name: &str, value: &str| fields.push(format!("{name}={}", url_encoded(value)));
     match grant {
         Grant::ClientSecret { id, secret, is_url_encoded } => {
-            let pair =
-                [id, &secret.0].map(|text| if *is_url_encoded { url_encoded(text) } else { text.clone() });
+            let pair = [id, &secret.0]
+                .map(|text| if *is_url_encoded { url_encoded(text) } else { text.clone() });
             authorization = Some(format!("Basic {}", base64::encode(pair.join(":").as_bytes())));
             field("grant_type", "client_credentials");
         }
         Grant::ClientAssertion { id, path } => {
             field("grant_type", "client_credentials");
-            field("client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:jwt-bearer");
+            field(
+                "client_assertion_type",
+                "urn:ietf:params:oauth:client-assertion-type:jwt-bearer",
+            );
             field("client_assertion", &read(runtime, path)?);
             if let Some(id) = id {
                 field("client_id", id);

@@ -1,4 +1,5 @@
-//! One HTTP/1.1 request per connection. `ureq-proto` implements the protocol; this module does the I/O.
+//! One HTTP/1.1 request per connection. `ureq-proto` implements the protocol; this module does the
+//! I/O.
 //!
 //! `InvalidData` errors are permanent: a retry would fail in the same way.
 
@@ -11,7 +12,9 @@ use std::time::Duration;
 use headwater_base::config::oauth::HttpEndpoint;
 use headwater_link::{Encryption as _, Transport};
 use headwater_runtime::{Runtime, Stream};
-use headwater_tls::{Authorities, ClientTerms, Connector, Identity, MAX_STORE_BYTES, Protocols, Unusable};
+use headwater_tls::{
+    Authorities, ClientTerms, Connector, Identity, MAX_STORE_BYTES, Protocols, Unusable,
+};
 use ureq_proto::BodyMode;
 use ureq_proto::client::state::RecvResponse;
 use ureq_proto::client::{Call, RecvResponseResult, SendRequestResult};
@@ -58,7 +61,11 @@ pub(crate) async fn exchange(
     .await
 }
 
-async fn within<T>(runtime: &Runtime, ms: u64, work: impl Future<Output = io::Result<T>>) -> io::Result<T> {
+async fn within<T>(
+    runtime: &Runtime,
+    ms: u64,
+    work: impl Future<Output = io::Result<T>>,
+) -> io::Result<T> {
     let late = |_| io::Error::new(ErrorKind::TimedOut, format!("no response within {ms} ms"));
     runtime.timeout(Duration::from_millis(ms), work).await.map_err(late)?
 }
@@ -74,12 +81,17 @@ async fn connect(runtime: &Runtime, host: &str, port: u16, timeout_ms: u64) -> i
     Err(last)
 }
 
-/// Reloads the key store and trust store for each request, so that renewed certificates take effect.
+/// Reloads the key store and trust store for each request, so that renewed certificates take
+/// effect.
 fn terms(runtime: &Runtime, provider: &HttpEndpoint) -> Result<ClientTerms, Unusable> {
     let read = |path: &Path| runtime.read_file(path, MAX_STORE_BYTES);
     Ok(ClientTerms {
         authorities: Authorities::load(provider.trust_store.as_ref(), &read)?,
-        identity: provider.key_store.as_ref().map(|store| Identity::load(store, &read)).transpose()?,
+        identity: provider
+            .key_store
+            .as_ref()
+            .map(|store| Identity::load(store, &read))
+            .transpose()?,
         protocols: Protocols::new(&["TLSv1.2", "TLSv1.3"].map(str::to_owned), &[])?,
         checks_names: true,
     })
@@ -124,12 +136,15 @@ struct Connection {
 impl Connection {
     async fn send(&self, bytes: &[u8]) -> io::Result<()> {
         match self.transport.write_all(bytes).await {
-            Err(error) if error.kind() == ErrorKind::WriteZero => Err(invalid("the request is too long")),
+            Err(error) if error.kind() == ErrorKind::WriteZero => {
+                Err(invalid("the request is too long"))
+            }
             written => written,
         }
     }
 
-    /// Reads more bytes of the response; fails with `UnexpectedEof` if the server has closed the connection.
+    /// Reads more bytes of the response; fails with `UnexpectedEof` if the server has closed the
+    /// connection.
     async fn receive(&mut self) -> io::Result<()> {
         match self.transport.read_vec(&mut self.unread, CHUNK_BYTES).await? {
             0 => Err(io::Error::new(ErrorKind::UnexpectedEof, "the response is truncated")),
@@ -162,7 +177,11 @@ impl Connection {
             body.extend_from_slice(&chunk[..made]);
             if used == 0 {
                 match self.receive().await {
-                    Err(error) if ends_with_connection && error.kind() == ErrorKind::UnexpectedEof => break,
+                    Err(error)
+                        if ends_with_connection && error.kind() == ErrorKind::UnexpectedEof =>
+                    {
+                        break;
+                    }
                     received => received?,
                 }
             }

@@ -1,6 +1,7 @@
 //! An identity provider's public keys (RFC 7517), and signature verification (RFC 7518).
 //!
-//! Only keys that match the token's algorithm are tried. Shared secrets (`HS256`) and `none` are not accepted.
+//! Only keys that match the token's algorithm are tried. Shared secrets (`HS256`) and `none` are
+//! not accepted.
 
 use headwater_base::config::oauth::Endpoint;
 use headwater_login::base64;
@@ -85,10 +86,14 @@ impl KeySet {
             return Err(Unverified::Extension);
         }
         let id = token.header.get("kid");
-        let named = self.0.iter().filter(|key| id.is_none_or(|id| id.as_str() == key.id.as_deref()));
-        let meant = named.filter(|key| key.algorithm.as_deref().is_none_or(|it| it == token.algorithm()));
-        let mut outcomes =
-            meant.filter_map(|key| key.public.has_signed(algorithm, token)).take(MAX_TRIED).peekable();
+        let named =
+            self.0.iter().filter(|key| id.is_none_or(|id| id.as_str() == key.id.as_deref()));
+        let meant =
+            named.filter(|key| key.algorithm.as_deref().is_none_or(|it| it == token.algorithm()));
+        let mut outcomes = meant
+            .filter_map(|key| key.public.has_signed(algorithm, token))
+            .take(MAX_TRIED)
+            .peekable();
         outcomes.peek().ok_or(Unverified::Key)?;
         if outcomes.any(|has_signed| has_signed) { Ok(()) } else { Err(Unverified::Signature) }
     }
@@ -97,28 +102,40 @@ impl KeySet {
 impl Key {
     fn of(key: &Value) -> Option<Self> {
         let text = |name: &str| key[name].as_str();
-        let verifies = key["key_ops"].as_array().is_none_or(|all| all.iter().any(|it| it == "verify"));
+        let verifies =
+            key["key_ops"].as_array().is_none_or(|all| all.iter().any(|it| it == "verify"));
         if !verifies || text("use").is_some_and(|purpose| purpose != "sig") {
             return None;
         }
-        // Some providers use standard Base64 instead of Base64url, or prefix numbers with a zero byte.
+        // Some providers use standard Base64 instead of Base64url, or prefix numbers with a zero
+        // byte.
         let bytes = |name| base64::decode_url(&text(name)?.replace('+', "-").replace('/', "_"));
-        let number = |name| Some(bytes(name)?.into_iter().skip_while(|byte| *byte == 0).collect::<Vec<u8>>());
+        let number = |name| {
+            Some(bytes(name)?.into_iter().skip_while(|byte| *byte == 0).collect::<Vec<u8>>())
+        };
         let coordinate = |name, width: usize| {
             let number = number(name)?;
             Some([vec![0; width.checked_sub(number.len())?], number].concat())
         };
-        // Encode an elliptic-curve public key as an uncompressed SEC 1 point: the byte 4, then x and y.
-        let point = |width| Some([vec![4], coordinate("x", width)?, coordinate("y", width)?].concat());
+        // Encode an elliptic-curve public key as an uncompressed SEC 1 point: the byte 4, then x
+        // and y.
+        let point =
+            |width| Some([vec![4], coordinate("x", width)?, coordinate("y", width)?].concat());
         let curve = text("crv").unwrap_or_default().to_owned();
         let public = match (text("kty")?, curve.as_str()) {
-            ("RSA", _) => Public::Rsa { n: number("n").filter(|n| n.len() >= 2_048 / 8)?, e: number("e")? },
+            ("RSA", _) => {
+                Public::Rsa { n: number("n").filter(|n| n.len() >= 2_048 / 8)?, e: number("e")? }
+            }
             ("EC", "P-256") => Public::Point { curve, bytes: point(32)? },
             ("EC", "P-384") => Public::Point { curve, bytes: point(48)? },
             ("OKP", "Ed25519") => Public::Point { curve, bytes: bytes("x")? },
             _ => return None,
         };
-        Some(Self { id: text("kid").map(str::to_owned), algorithm: text("alg").map(str::to_owned), public })
+        Some(Self {
+            id: text("kid").map(str::to_owned),
+            algorithm: text("alg").map(str::to_owned),
+            public,
+        })
     }
 }
 

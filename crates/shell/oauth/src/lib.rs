@@ -1,13 +1,16 @@
 //! The identity provider client: fetches OAUTHBEARER tokens, and the keys that verify them.
 //!
-//! [`credential_source`] provides links with credentials for each authentication. A [`KeySet`] verifies a token's signature.
+//! [`credential_source`] provides links with credentials for each authentication. A [`KeySet`]
+//! verifies a token's signature.
 //!
 //! Invariants
-//! - Only configured URLs are contacted: redirects are not followed, and URLs and keys embedded in a token are ignored.
+//! - Only configured URLs are contacted: redirects are not followed, and URLs and keys embedded in
+//!   a token are ignored.
 //! - Responses are limited to 1 MiB and have a timeout.
 //! - No error has a token or a secret in it.
 //!
-//! Listeners, SASL messages and the validation of required claims are outside this crate; see `headwater-security`.
+//! Listeners, SASL messages and the validation of required claims are outside this crate; see
+//! `headwater-security`.
 
 mod endpoint;
 mod error;

@@ -1,4 +1,5 @@
-//! A client's token cache (`ExpiringCredentialRefreshingLogin`). All its connections share one token, which is refreshed on demand.
+//! A client's token cache (`ExpiringCredentialRefreshingLogin`). All its connections share one
+//! token, which is refreshed on demand.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -55,10 +56,14 @@ impl CredentialSource for Tokens {
         Box::pin(async move {
             let token = self.token(&runtime).await.map_err(|failure| {
                 let refused = LinkErrorKind::Refused(ErrorCode::SaslAuthenticationFailed);
-                let kind = if failure.is_permanent() { refused } else { LinkErrorKind::Disconnected };
+                let kind =
+                    if failure.is_permanent() { refused } else { LinkErrorKind::Disconnected };
                 LinkError::new(kind, format!("no token from {failure}"))
             })?;
-            Ok(Credentials::Bearer { token: Secret(token), extensions: self.login.extensions.clone() })
+            Ok(Credentials::Bearer {
+                token: Secret(token),
+                extensions: self.login.extensions.clone(),
+            })
         })
     }
 }
@@ -92,8 +97,13 @@ impl Tokens {
         known.outcome.clone().filter(|_| now_ms < known.ask_again_ms)
     }
 
-    /// Stores the result of a token request. While refreshing fails, the old token is used until it expires.
-    fn keep(&self, runtime: &Runtime, said: Result<(String, u64), Failure>) -> Result<String, Failure> {
+    /// Stores the result of a token request. While refreshing fails, the old token is used until it
+    /// expires.
+    fn keep(
+        &self,
+        runtime: &Runtime,
+        said: Result<(String, u64), Failure>,
+    ) -> Result<String, Failure> {
         let (mut known, now_ms) = (self.known(), runtime.wall_clock_ms());
         known.ask_again_ms = now_ms + PAUSE_MS;
         let outcome = match (said, known.outcome.take()) {
@@ -121,19 +131,23 @@ async fn ask(
     scope: Option<&str>,
 ) -> Result<(String, u64), Failure> {
     let answer = fetch(runtime, endpoint, Some(&grant::form(runtime, grant, scope)?)).await?;
-    let mut tokens =
-        ["access_token", "id_token"].into_iter().filter_map(|name| answer[name].as_str().map(str::trim));
+    let mut tokens = ["access_token", "id_token"]
+        .into_iter()
+        .filter_map(|name| answer[name].as_str().map(str::trim));
     let token = tokens.find(|token| jwt::is_bearer_token(token));
     let token = token.ok_or_else(|| Failure::new(endpoint, FailureKind::NoAccessToken))?;
     let life_ms = match Jwt::parse(token).and_then(|token| token.claims()?.time_ms("exp").ok()?) {
-        Some(expires_ms) => u64::try_from(expires_ms.saturating_sub(runtime.wall_clock_ms())).unwrap_or(0),
+        Some(expires_ms) => {
+            u64::try_from(expires_ms.saturating_sub(runtime.wall_clock_ms())).unwrap_or(0)
+        }
         None => answer["expires_in"].as_u64().unwrap_or(0).saturating_mul(1_000),
     };
     Ok((token.to_owned(), life_ms))
 }
 
-/// Computes the delay until a token is refreshed, as a randomized fraction of its lifetime. The configured minimum delay and the margin
-/// before expiry are enforced only if their sum fits in the lifetime.
+/// Computes the delay until a token is refreshed, as a randomized fraction of its lifetime. The
+/// configured minimum delay and the margin before expiry are enforced only if their sum fits in the
+/// lifetime.
 fn used_for_ms(refresh: Refresh, life_ms: u64, random: u64) -> u64 {
     let part = refresh.window_factor + refresh.window_jitter * (random as f64 / u64::MAX as f64);
     let used_ms = (life_ms as f64 * part.min(1.0)) as u64;

@@ -21,7 +21,8 @@ const COPY_THREADS: usize = 2;
 const READ_THREADS: usize = 4;
 const THREAD_QUEUE: usize = 1024;
 const CONCURRENT_CONFIRMATIONS: u64 = 8;
-/// The object key that is read to check that the object store responds. The object is never written and need not exist.
+/// The object key that is read to check that the object store responds. The object is never written
+/// and need not exist.
 const PROBE_KEY: &str = "headwater-probe";
 
 /// Tiered storage counters, accumulated since the broker started.
@@ -46,13 +47,14 @@ pub(crate) struct Context {
     pub(crate) runtime: Runtime,
     pub(crate) storage: Arc<Storage>,
     pub(crate) metadata: Metadata,
-    /// The I/O threads that read local segments for upload to remote storage. Downloads use separate threads, so that they do not wait
-    /// for these long reads.
+    /// The I/O threads that read local segments for upload to remote storage. Downloads use
+    /// separate threads, so that they do not wait for these long reads.
     pub(crate) copy_threads: IoPool,
     pub(crate) read_threads: IoPool,
     /// Limits the concurrent uploads and deletions, and so the memory of the uploads' buffers.
     pub(crate) transfers: Permits,
-    /// Limits the number of concurrent object store requests that confirm that an uploaded segment exists.
+    /// Limits the number of concurrent object store requests that confirm that an uploaded segment
+    /// exists.
     pub(crate) confirmations: Permits,
     pub(crate) copy_throttle: Throttle,
     pub(crate) counters: Counters,
@@ -97,12 +99,13 @@ impl Context {
         send: impl FnOnce(&dyn ObjectStore) -> StoreFuture<T>,
     ) -> Result<T, RemoteError> {
         let response = self.response(exempt(|| send(&*self.store))).await;
-        self.has_responded.fetch_or(matches!(response, Ok(_) | Err(StoreError::NotFound)), Ordering::Relaxed);
+        self.has_responded
+            .fetch_or(matches!(response, Ok(_) | Err(StoreError::NotFound)), Ordering::Relaxed);
         response.map_err(|cause| RemoteError::Store { key: key.to_owned(), cause })
     }
 
-    /// Sends a test read to the object store unless it has already responded once, so that a wrong bucket or wrong credentials are
-    /// reported before the first segment upload.
+    /// Sends a test read to the object store unless it has already responded once, so that a wrong
+    /// bucket or wrong credentials are reported before the first segment upload.
     pub(crate) async fn check_store(&self) -> Result<(), RemoteError> {
         if self.has_responded.load(Ordering::Relaxed) {
             return Ok(());

@@ -22,7 +22,11 @@ pub enum RemoteError {
     Replay(ReplayError),
     #[error(transparent)]
     Log(#[from] LogError),
-    #[error("offsets {} to {} are neither on disk nor listed in {METADATA_TOPIC}", .0.start, .0.end.0 - 1)]
+    #[error(
+        "offsets {} to {} are neither on disk nor listed in {METADATA_TOPIC}",
+        .0.start,
+        .0.end.0 - 1
+    )]
     Gap(Range<Offset>),
     #[error("the records at offset {0} have no leader epoch, which a remote segment needs")]
     NoLeaderEpoch(Offset),
@@ -30,13 +34,15 @@ pub enum RemoteError {
     NoRestartPoint(Offset),
     #[error("a request to the leader failed: {0}")]
     Leader(RequestError),
-    /// The replica's role, log or settings changed during the operation. This is not reported as a problem.
+    /// The replica's role, log or settings changed during the operation. This is not reported as a
+    /// problem.
     #[error("the replica has changed")]
     Outdated,
 }
 
 impl RemoteError {
-    /// Whether the object store error may affect only one object, for example a locked one, so that requests for others may succeed.
+    /// Whether the object store error may affect only one object, for example a locked one, so that
+    /// requests for others may succeed.
     pub(crate) fn may_concern_one_object(&self) -> bool {
         let Self::Store { cause, .. } = self else { return false };
         !matches!(cause, StoreError::NotFound | StoreError::TimedOut)

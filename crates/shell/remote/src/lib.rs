@@ -1,4 +1,5 @@
-//! Tiered storage on a broker (`RemoteLogManager`). This crate performs the I/O; the decision logic is in `core/tier`.
+//! Tiered storage on a broker (`RemoteLogManager`). This crate performs the I/O; the decision logic
+//! is in `core/tier`.
 //!
 //! ```text
 //! copy    COPY_SEGMENT_STARTED committed → log, indexes, manifest → read back → COPY_SEGMENT_FINISHED committed
@@ -8,12 +9,15 @@
 //! ```
 //!
 //! Invariants
-//! - No lock, connection or thread of a log directory waits for the store, and every request to it has a time limit.
-//! - A failed remote read is a retriable error, never OFFSET_OUT_OF_RANGE, which would make a consumer skip.
+//! - No lock, connection or thread of a log directory waits for the store, and every request to it
+//!   has a time limit.
+//! - A failed remote read is a retriable error, never OFFSET_OUT_OF_RANGE, which would make a
+//!   consumer skip.
 //! - Objects never change, so the store needs no conditional writes, and the broker never lists it.
 //!
-//! Tiered storage tasks run on the control core, with checksums and disk reads on this crate's own threads. The broker provides access to
-//! the metadata topic ([`MetadataTopic`]), and the executable provides the [`ObjectStore`].
+//! Tiered storage tasks run on the control core, with checksums and disk reads on this crate's own
+//! threads. The broker provides access to the metadata topic ([`MetadataTopic`]), and the
+//! executable provides the [`ObjectStore`].
 
 mod context;
 mod error;
@@ -77,12 +81,20 @@ impl RemoteLogManager {
     }
 
     /// Copies, expires and deletes segments, until the future is dropped.
-    pub fn run(self: Arc<Self>, images: watch::Receiver<Arc<Image>>) -> LocalBoxFuture<'static, ()> {
-        Box::pin(async move { tasks::run(&self.context, &self.reader, &self.replicas, images).await })
+    pub fn run(
+        self: Arc<Self>,
+        images: watch::Receiver<Arc<Image>>,
+    ) -> LocalBoxFuture<'static, ()> {
+        Box::pin(
+            async move { tasks::run(&self.context, &self.reader, &self.replicas, images).await },
+        )
     }
 
     fn replica(&self, partition: &Partition) -> Option<Arc<Replica>> {
-        lock(&self.replicas).get(&partition.id).filter(|it| std::ptr::eq(&*it.partition, partition)).cloned()
+        lock(&self.replicas)
+            .get(&partition.id)
+            .filter(|it| std::ptr::eq(&*it.partition, partition))
+            .cloned()
     }
 
     /// The state of a replica's remote log; `None` if its topic is not tiered.
@@ -98,8 +110,9 @@ impl RemoteLogManager {
         &self.context.counters
     }
 
-    /// Reads records for a consumer from the local log or from remote storage, without waiting for a download. If the result [is
-    /// downloading](PartitionRead::is_downloading), the delayed fetch `park` is woken when the download ends.
+    /// Reads records for a consumer from the local log or from remote storage, without waiting for
+    /// a download. If the result [is downloading](PartitionRead::is_downloading), the delayed fetch
+    /// `park` is woken when the download ends.
     ///
     /// # Errors
     /// As [`Partition::read_in`].
@@ -120,10 +133,12 @@ impl RemoteLogManager {
         }
     }
 
-    /// Looks up an offset by timestamp in the remote and local segments of a partition that this broker leads.
+    /// Looks up an offset by timestamp in the remote and local segments of a partition that this
+    /// broker leads.
     ///
     /// # Errors
-    /// REQUEST_TIMED_OUT after `timeout`, by default `remote.list.offsets.request.timeout.ms`. KAFKA_STORAGE_ERROR if the store fails.
+    /// REQUEST_TIMED_OUT after `timeout`, by default `remote.list.offsets.request.timeout.ms`.
+    /// KAFKA_STORAGE_ERROR if the store fails.
     pub fn search<'a>(
         &'a self,
         partition: &'a Partition,
@@ -133,7 +148,8 @@ impl RemoteLogManager {
         Box::pin(async move {
             let replica = self.replica(partition).ok_or(ErrorCode::KafkaStorageError)?;
             let timeout = timeout.unwrap_or(self.context.values().list_offsets_timeout);
-            let found = self.context.runtime.timeout(timeout, self.reader.search(&replica, query)).await;
+            let found =
+                self.context.runtime.timeout(timeout, self.reader.search(&replica, query)).await;
             found.unwrap_or(Err(ErrorCode::RequestTimedOut))
         })
     }
@@ -141,7 +157,8 @@ impl RemoteLogManager {
     /// Downloads the state from which a follower continues after OFFSET_MOVED_TO_TIERED_STORAGE.
     ///
     /// # Errors
-    /// The store, the metadata topic or the leader is unavailable, or no remote segment matches the leader's log.
+    /// The store, the metadata topic or the leader is unavailable, or no remote segment matches the
+    /// leader's log.
     pub fn follower_prefix<'a>(
         &'a self,
         partition: &'a Partition,

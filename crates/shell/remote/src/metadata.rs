@@ -1,4 +1,5 @@
-//! Reads and writes `__remote_log_metadata`. A broker replays only the partitions of that topic that it needs, when it needs them.
+//! Reads and writes `__remote_log_metadata`. A broker replays only the partitions of that topic
+//! that it needs, when it needs them.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -17,18 +18,20 @@ use crate::error::RemoteError;
 
 /// The broker's access to the metadata topic. Each call makes one attempt with a time limit.
 pub trait MetadataTopic: Send + Sync {
-    /// Returns the id and partition count of the remote log metadata topic, creating the topic if it does not exist.
+    /// Returns the id and partition count of the remote log metadata topic, creating the topic if
+    /// it does not exist.
     fn locate(&self) -> LocalBoxFuture<'_, Result<(Uuid, usize), ErrorCode>>;
 
-    /// Returns the offset range from `from` to the end of a partition's committed records. Its end is below `from` if the log was
-    /// truncated.
+    /// Returns the offset range from `from` to the end of a partition's committed records. Its end
+    /// is below `from` if the log was truncated.
     fn offsets_from(
         &self,
         partition: TopicIdPartition,
         from: Offset,
     ) -> LocalBoxFuture<'_, Result<Range<Offset>, ErrorCode>>;
 
-    /// Reads committed batches from a partition of the remote log metadata topic, starting with the batch that contains offset `from`.
+    /// Reads committed batches from a partition of the remote log metadata topic, starting with the
+    /// batch that contains offset `from`.
     fn read(
         &self,
         partition: TopicIdPartition,
@@ -54,8 +57,8 @@ struct Shard {
 struct Replayed {
     catalog: Catalog,
     next_offset: Offset,
-    /// The start time and result of the last completed read of the remote log metadata. Tasks that were waiting to read reuse this
-    /// result.
+    /// The start time and result of the last completed read of the remote log metadata. Tasks that
+    /// were waiting to read reuse this result.
     last_read: Option<(Tick, Result<(), ReadFailure>)>,
 }
 
@@ -82,15 +85,23 @@ impl Metadata {
         Ok(TopicIdPartition { topic_id, partition: metadata_partition(partition, count) })
     }
 
-    /// Appends a partition's record to the remote log metadata topic and waits until it is committed. The record may still be committed
-    /// after an error is returned.
-    pub(crate) async fn append(&self, partition: TopicIdPartition, value: &[u8]) -> Result<(), RemoteError> {
+    /// Appends a partition's record to the remote log metadata topic and waits until it is
+    /// committed. The record may still be committed after an error is returned.
+    pub(crate) async fn append(
+        &self,
+        partition: TopicIdPartition,
+        value: &[u8],
+    ) -> Result<(), RemoteError> {
         let mut batch = BatchBuilder::new(BatchOptions::default());
         batch.append(self.runtime.wall_clock_ms(), None, Some(value), &[]);
-        self.topic.append(self.shard_of(partition).await?, batch.build()).await.map_err(RemoteError::Metadata)
+        self.topic
+            .append(self.shard_of(partition).await?, batch.build())
+            .await
+            .map_err(RemoteError::Metadata)
     }
 
-    /// Returns a partition's remote segments. The result may miss metadata changes that were committed within the last `max_age`.
+    /// Returns a partition's remote segments. The result may miss metadata changes that were
+    /// committed within the last `max_age`.
     pub(crate) async fn segments(
         &self,
         partition: TopicIdPartition,
@@ -111,8 +122,8 @@ impl Metadata {
         Ok(partitions.filter(|it| it.iter().next().is_some()).cloned().collect())
     }
 
-    /// Reads a partition of the remote log metadata topic to its end. The in-memory segment metadata does not change while the returned
-    /// permit is held.
+    /// Reads a partition of the remote log metadata topic to its end. The in-memory segment
+    /// metadata does not change while the returned permit is held.
     async fn caught_up(
         &self,
         id: TopicIdPartition,
@@ -125,7 +136,8 @@ impl Metadata {
         let last_read = lock(&shard.state).last_read.take();
         let (started, outcome) = match last_read {
             Some((started, outcome))
-                if started > requested || (outcome.is_ok() && requested.since(started) < max_age) =>
+                if started > requested
+                    || (outcome.is_ok() && requested.since(started) < max_age) =>
             {
                 (started, outcome)
             }
@@ -139,7 +151,11 @@ impl Metadata {
         }
     }
 
-    async fn read_to_end(&self, id: TopicIdPartition, shard: &Arc<Shard>) -> Result<(), ReadFailure> {
+    async fn read_to_end(
+        &self,
+        id: TopicIdPartition,
+        shard: &Arc<Shard>,
+    ) -> Result<(), ReadFailure> {
         let known = lock(&shard.state).next_offset;
         let offsets = self.topic.offsets_from(id, known).await.map_err(ReadFailure::Unavailable)?;
         let mut from = {
@@ -154,10 +170,14 @@ impl Metadata {
             state.next_offset
         };
         while from < offsets.end {
-            let (fetched, shard) =
-                (self.topic.read(id, from).await.map_err(ReadFailure::Unavailable)?, Arc::clone(shard));
-            let next =
-                self.threads.run(move || lock(&shard.state).replay(id.partition, from, &fetched)).await?;
+            let (fetched, shard) = (
+                self.topic.read(id, from).await.map_err(ReadFailure::Unavailable)?,
+                Arc::clone(shard),
+            );
+            let next = self
+                .threads
+                .run(move || lock(&shard.state).replay(id.partition, from, &fetched))
+                .await?;
             if std::mem::replace(&mut from, next) == next {
                 return Err(ReadFailure::Unavailable(ErrorCode::OffsetNotAvailable));
             }
@@ -174,12 +194,15 @@ impl Replayed {
         from: Offset,
         fetched: &[u8],
     ) -> Result<Offset, ReadFailure> {
-        // Replay only batches fetched at the expected offset; others come from a cancelled task's job that finished late.
+        // Replay only batches fetched at the expected offset; others come from a cancelled task's
+        // job that finished late.
         if from == self.next_offset {
             self.catalog.replay(&mut self.next_offset, fetched).map_err(ReadFailure::Damaged)?;
         }
         if let count @ 1.. = std::mem::take(&mut self.catalog.invalid_records) {
-            tracing::error!(%partition, %from, count, "skipped invalid records of {METADATA_TOPIC}");
+            tracing::error!(
+                %partition, %from, count, "skipped invalid records of {METADATA_TOPIC}"
+            );
         }
         Ok(self.next_offset)
     }

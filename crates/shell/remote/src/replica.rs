@@ -1,4 +1,5 @@
-//! The tiered storage state of one local replica: its remote log, its copy lag, and the operations that currently fail.
+//! The tiered storage state of one local replica: its remote log, its copy lag, and the operations
+//! that currently fail.
 
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
@@ -13,14 +14,16 @@ use headwater_tier::{PartitionSegments, RemoteLog, corrected_epochs, earlier_epo
 use crate::context::Context;
 use crate::error::RemoteError;
 
-/// How long the remote log metadata topic may be unavailable before a problem is reported. Shorter outages are normal during startup and
-/// failover.
+/// How long the remote log metadata topic may be unavailable before a problem is reported. Shorter
+/// outages are normal during startup and failover.
 const METADATA_GRACE: Duration = Duration::from_secs(15);
 
-/// The tiered storage operations whose failures are tracked separately: retention, copying, deletion and reads.
+/// The tiered storage operations whose failures are tracked separately: retention, copying,
+/// deletion and reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Activity {
-    /// The tiered storage activity of reading the remote log metadata topic and applying the retention limits.
+    /// The tiered storage activity of reading the remote log metadata topic and applying the
+    /// retention limits.
     Retention,
     Copy,
     Delete,
@@ -37,7 +40,8 @@ pub struct ReplicaStatus {
     pub remote_segments: u64,
     /// The local log data that has not been copied to remote storage yet.
     pub uncopied: Uncopied,
-    /// The tiered storage operations, such as copying or deleting, whose last attempt failed for this replica, each with its error.
+    /// The tiered storage operations, such as copying or deleting, whose last attempt failed for
+    /// this replica, each with its error.
     pub problems: Vec<(Activity, Arc<RemoteError>)>,
 }
 
@@ -48,12 +52,13 @@ pub(crate) struct Tiers {
     pub(crate) segments: Arc<PartitionSegments>,
     /// The first local offset that is not in remote storage.
     pub(crate) tiered_end: Offset,
-    /// The offset below which this broker has confirmed that its local records have copies in its own configured object store.
+    /// The offset below which this broker has confirmed that its local records have copies in its
+    /// own configured object store.
     pub(crate) confirmed_end: Offset,
 }
 
-/// The delayed Fetch requests to wake when tiered storage makes progress. The references are weak, so a completed fetch is not kept
-/// alive.
+/// The delayed Fetch requests to wake when tiered storage makes progress. The references are weak,
+/// so a completed fetch is not kept alive.
 #[derive(Default)]
 pub(crate) struct Waiters(Vec<Weak<ParkedFetch>>);
 
@@ -66,22 +71,25 @@ impl Waiters {
     }
 
     pub(crate) fn wake(&mut self) {
-        self.0.drain(..).filter_map(|fetch| fetch.upgrade()).for_each(|fetch| fetch.progress.notify_one());
+        self.0
+            .drain(..)
+            .filter_map(|fetch| fetch.upgrade())
+            .for_each(|fetch| fetch.progress.notify_one());
     }
 }
 
 #[derive(Default)]
 struct State {
-    /// The replica's view of its remote segments, with the local log's [truncation counter](LogView::generation) at the time that the
-    /// view was built.
+    /// The replica's view of its remote segments, with the local log's [truncation
+    /// counter](LogView::generation) at the time that the view was built.
     remote: Option<(u64, Arc<RemoteLog>)>,
     confirmed_end: Offset,
     waiters: Waiters,
     status: ReplicaStatus,
     /// Since when each [`Activity`] has been failing.
     failing_since: [Option<Tick>; 4],
-    /// The offset at which a read from remote storage last failed. The failure is reported until that offset is read successfully or
-    /// deleted.
+    /// The offset at which a read from remote storage last failed. The failure is reported until
+    /// that offset is read successfully or deleted.
     unreadable: Option<Offset>,
 }
 
@@ -96,12 +104,21 @@ pub(crate) struct Replica {
 
 impl Replica {
     pub(crate) fn new(partition: Arc<Partition>) -> Self {
-        Self { partition, retention_due: Notify::new(), transfer_due: Notify::new(), state: Mutex::default() }
+        Self {
+            partition,
+            retention_due: Notify::new(),
+            transfer_due: Notify::new(),
+            state: Mutex::default(),
+        }
     }
 
-    /// Rebuilds the replica's view of its remote log from the local log and the remote segment metadata, which may be up to `max_age`
-    /// old, and publishes the view to readers.
-    pub(crate) async fn refresh(&self, context: &Context, max_age: Duration) -> Result<Tiers, RemoteError> {
+    /// Rebuilds the replica's view of its remote log from the local log and the remote segment
+    /// metadata, which may be up to `max_age` old, and publishes the view to readers.
+    pub(crate) async fn refresh(
+        &self,
+        context: &Context,
+        max_age: Duration,
+    ) -> Result<Tiers, RemoteError> {
         let segments = context.metadata.segments(self.partition.id, max_age).await?;
         let mut local = self.view()?;
         let mut earlier = earlier_epochs(&segments, &local.offsets, local.epochs.entries());
@@ -134,8 +151,8 @@ impl Replica {
         self.partition.view().ok_or(RemoteError::Outdated)
     }
 
-    /// Returns the partition's remote segments, if they were computed for the current generation of the `local` log. Otherwise requests a
-    /// refresh, which wakes the delayed fetch `park`.
+    /// Returns the partition's remote segments, if they were computed for the current generation of
+    /// the `local` log. Otherwise requests a refresh, which wakes the delayed fetch `park`.
     pub(crate) fn remote_log(
         &self,
         local: &LogView,
@@ -158,8 +175,14 @@ impl Replica {
         lock(&self.state).status.uncopied = uncopied;
     }
 
-    /// Records whether a tiered storage `activity` of this replica succeeded, for [`Replica::status`], and logs a failure.
-    pub(crate) fn report(&self, context: &Context, activity: Activity, error: Option<Arc<RemoteError>>) {
+    /// Records whether a tiered storage `activity` of this replica succeeded, for
+    /// [`Replica::status`], and logs a failure.
+    pub(crate) fn report(
+        &self,
+        context: &Context,
+        activity: Activity,
+        error: Option<Arc<RemoteError>>,
+    ) {
         let (mut state, now) = (lock(&self.state), context.runtime.now());
         state.status.problems.retain(|(known, _)| *known != activity);
         let since = &mut state.failing_since[activity as usize];
@@ -167,12 +190,19 @@ impl Replica {
             *since = None;
             return;
         };
-        if now.since(*since.get_or_insert(now)) < METADATA_GRACE && matches!(*error, RemoteError::Metadata(_))
+        if now.since(*since.get_or_insert(now)) < METADATA_GRACE
+            && matches!(*error, RemoteError::Metadata(_))
         {
             return;
         }
         if let Some(unlogged) = context.warnings.admit(now) {
-            tracing::warn!(partition = %self.partition.name, ?activity, %error, unlogged, "tiered storage failed; retrying");
+            tracing::warn!(
+                partition = %self.partition.name,
+                ?activity,
+                %error,
+                unlogged,
+                "tiered storage failed; retrying"
+            );
         }
         state.status.problems.push((activity, error));
     }
@@ -181,8 +211,13 @@ impl Replica {
         lock(&self.state).unreadable
     }
 
-    /// Stores the offset and error of a failed remote read in the replica's status. Passing `None` clears them.
-    pub(crate) fn report_read(&self, context: &Context, failure: Option<(Offset, Arc<RemoteError>)>) {
+    /// Stores the offset and error of a failed remote read in the replica's status. Passing `None`
+    /// clears them.
+    pub(crate) fn report_read(
+        &self,
+        context: &Context,
+        failure: Option<(Offset, Arc<RemoteError>)>,
+    ) {
         let (offset, error) = failure.unzip();
         lock(&self.state).unreadable = offset;
         self.report(context, Activity::Read, error);

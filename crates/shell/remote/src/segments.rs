@@ -1,4 +1,5 @@
-//! Uploads and downloads the objects that make up a remote segment: its records, its indexes and its manifest.
+//! Uploads and downloads the objects that make up a remote segment: its records, its indexes and
+//! its manifest.
 
 use std::fmt::Display;
 use std::io;
@@ -17,7 +18,11 @@ use crate::error::RemoteError;
 /// The size of a multipart upload's parts, which is the minimum of S3.
 const PART_BYTES: u64 = 5 << 20;
 
-pub(crate) fn invalid(segment: &RemoteSegment, kind: ObjectKind, cause: &dyn Display) -> RemoteError {
+pub(crate) fn invalid(
+    segment: &RemoteSegment,
+    kind: ObjectKind,
+    cause: &dyn Display,
+) -> RemoteError {
     RemoteError::Invalid { key: object_key(segment, kind), cause: cause.to_string() }
 }
 
@@ -43,10 +48,11 @@ pub(crate) async fn get_indexes(
     segment: &Arc<RemoteSegment>,
 ) -> Result<(Manifest, SegmentIndexes), RemoteError> {
     let manifest = get(context, segment, ObjectKind::Manifest, None).await?;
-    let (indexes, segment) = (get(context, segment, ObjectKind::Indexes, None).await?, Arc::clone(segment));
+    let (indexes, segment) =
+        (get(context, segment, ObjectKind::Indexes, None).await?, Arc::clone(segment));
     let decode = move || {
-        let manifest =
-            Manifest::parse(&manifest).map_err(|error| invalid(&segment, ObjectKind::Manifest, &error))?;
+        let manifest = Manifest::parse(&manifest)
+            .map_err(|error| invalid(&segment, ObjectKind::Manifest, &error))?;
         let indexes = manifest
             .decode_indexes(&indexes)
             .map_err(|error| invalid(&segment, ObjectKind::Indexes, &error))?;
@@ -105,7 +111,10 @@ async fn delete_objects(
 }
 
 /// Discards the uploaded parts of a failed copy.
-pub(crate) async fn abort_upload(context: &Context, failed: &RemoteSegment) -> Result<(), RemoteError> {
+pub(crate) async fn abort_upload(
+    context: &Context,
+    failed: &RemoteSegment,
+) -> Result<(), RemoteError> {
     let key = object_key(failed, ObjectKind::Log);
     context.request(&key, |store| store.abort_uploads(&key)).await
 }
@@ -115,14 +124,14 @@ pub(crate) struct Upload<'a> {
     pub(crate) context: &'a Context,
     pub(crate) segment: &'a RemoteSegment,
     pub(crate) source: &'a ExportedSegment,
-    /// Returns whether the segment upload should continue. It is called before each write to the object store; false ends the upload with
-    /// [`RemoteError::Outdated`].
+    /// Returns whether the segment upload should continue. It is called before each write to the
+    /// object store; false ends the upload with [`RemoteError::Outdated`].
     pub(crate) is_wanted: &'a dyn Fn() -> bool,
 }
 
 impl Upload<'_> {
-    /// Uploads the segment's log, indexes and manifest, and verifies each by reading it back, so that verification does not rely on the
-    /// object store's checksums.
+    /// Uploads the segment's log, indexes and manifest, and verifies each by reading it back, so
+    /// that verification does not rely on the object store's checksums.
     pub(crate) async fn run(&self) -> Result<(), RemoteError> {
         self.put_log().await?;
         self.verify_log().await?;
@@ -148,11 +157,16 @@ impl Upload<'_> {
         if len <= PART_BYTES {
             return self.put(ObjectKind::Log, self.read_part(0).await?).await;
         }
-        let (upload, mut tags) = (context.request(&key, |store| store.start_upload(&key)).await?, Vec::new());
+        let (upload, mut tags) =
+            (context.request(&key, |store| store.start_upload(&key)).await?, Vec::new());
         for start in (0..len).step_by(PART_BYTES as usize) {
             let part = self.read_part(start).await?;
             self.pace(part.len()).await?;
-            tags.push(context.request(&key, |store| store.put_part(&key, &upload, tags.len(), part)).await?);
+            tags.push(
+                context
+                    .request(&key, |store| store.put_part(&key, &upload, tags.len(), part))
+                    .await?,
+            );
         }
         context.request(&key, |store| store.complete_upload(&key, &upload, tags)).await
     }
@@ -175,7 +189,12 @@ impl Upload<'_> {
     async fn pace(&self, bytes: usize) -> Result<(), RemoteError> {
         let Context { runtime, copy_throttle, .. } = self.context;
         copy_throttle
-            .moved(runtime, bytes as u64, || self.context.values().copy_rate, || !(self.is_wanted)())
+            .moved(
+                runtime,
+                bytes as u64,
+                || self.context.values().copy_rate,
+                || !(self.is_wanted)(),
+            )
             .await;
         if (self.is_wanted)() { Ok(()) } else { Err(RemoteError::Outdated) }
     }
@@ -184,7 +203,8 @@ impl Upload<'_> {
         planted!(self.context.runtime.planted(), CopyUnverified, return Ok(()));
         let mut start = 0;
         for (len, checksum) in &self.source.checksums {
-            let stored = get(self.context, self.segment, ObjectKind::Log, Some(start..start + len)).await?;
+            let stored =
+                get(self.context, self.segment, ObjectKind::Log, Some(start..start + len)).await?;
             self.check(
                 ObjectKind::Log,
                 self.context.copy_threads.run(move || crc32c(&stored)).await == *checksum,

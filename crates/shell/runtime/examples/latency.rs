@@ -1,5 +1,5 @@
-//! Measures round trips to the I/O pool, to another core and through a socket, and the cost of an idle runtime.
-//! `cargo run --release -p headwater-runtime --example latency [rounds]`
+//! Measures round trips to the I/O pool, to another core and through a socket, and the cost of an
+//! idle runtime. `cargo run --release -p headwater-runtime --example latency [rounds]`
 
 #![allow(clippy::print_stdout, clippy::unwrap_used)]
 
@@ -9,7 +9,8 @@ use std::time::{Duration, Instant};
 
 fn report(name: &str, mut times: Vec<Duration>) {
     times.sort_unstable();
-    let at = |share: f64| times[((times.len() - 1) as f64 * share) as usize].as_nanos() as f64 / 1000.0;
+    let at =
+        |share: f64| times[((times.len() - 1) as f64 * share) as usize].as_nanos() as f64 / 1000.0;
     let (p50, p90, p99, max) = (at(0.5), at(0.9), at(0.99), at(1.0));
     println!("{name:<34} p50 {p50:>8.1}  p90 {p90:>8.1}  p99 {p99:>8.1}  max {max:>8.1} us");
 }
@@ -47,7 +48,11 @@ async fn other_core(runtime: &Runtime, rounds: usize) -> Vec<Duration> {
 }
 
 /// How long one job takes to wake that many tasks of another core, and until the last of them runs.
-async fn wake_many(runtime: &Runtime, rounds: usize, count: usize) -> (Vec<Duration>, Vec<Duration>) {
+async fn wake_many(
+    runtime: &Runtime,
+    rounds: usize,
+    count: usize,
+) -> (Vec<Duration>, Vec<Duration>) {
     let pool = runtime.io_pool("io", 1, 100).unwrap();
     let (mut sends, mut ends) = (Vec::new(), Vec::new());
     for _ in 0..rounds {
@@ -75,7 +80,8 @@ async fn wake_many(runtime: &Runtime, rounds: usize, count: usize) -> (Vec<Durat
 }
 
 async fn socket(runtime: &Runtime, rounds: usize) -> Vec<Duration> {
-    let listener = runtime.listen("127.0.0.1:0".parse().unwrap(), ListenOptions::default()).await.unwrap();
+    let listener =
+        runtime.listen("127.0.0.1:0".parse().unwrap(), ListenOptions::default()).await.unwrap();
     let address = listener.local_addr();
     let here = runtime.clone();
     runtime.spawn_detached("accept", async move {
@@ -115,7 +121,8 @@ fn resident_kib() -> u64 {
 
 /// Opens idle connections, both ends in this process, and says what each costs.
 async fn idle(runtime: &Runtime, connections: usize) {
-    let listener = runtime.listen("127.0.0.1:0".parse().unwrap(), ListenOptions::default()).await.unwrap();
+    let listener =
+        runtime.listen("127.0.0.1:0".parse().unwrap(), ListenOptions::default()).await.unwrap();
     let address = listener.local_addr();
     let before = resident_kib();
     let mut streams = Vec::with_capacity(connections);
@@ -143,7 +150,10 @@ fn main() {
         let (sender, receiver) = oneshot::channel();
         runtime.spawn_on(0, "measure", move |runtime| async move {
             report("pool and back, busy", pool(&runtime, rounds, Duration::ZERO).await);
-            report("pool and back, every 2 ms", pool(&runtime, 1000, Duration::from_millis(2)).await);
+            report(
+                "pool and back, every 2 ms",
+                pool(&runtime, 1000, Duration::from_millis(2)).await,
+            );
             let (sends, ends) = wake_many(&runtime, 500, 100).await;
             report("one job wakes 100 tasks", sends);
             report("  until all have run", ends);

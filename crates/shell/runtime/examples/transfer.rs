@@ -1,9 +1,11 @@
-//! Measures the size above which `sendfile` is cheaper than a read and a write, and the cost of a page cache check.
-//! `cargo run --release -p headwater-runtime --example transfer`
+//! Measures the size above which `sendfile` is cheaper than a read and a write, and the cost of a
+//! page cache check. `cargo run --release -p headwater-runtime --example transfer`
 
 #![allow(clippy::print_stdout, clippy::unwrap_used)]
 
-use headwater_runtime::{DiskFile, ListenOptions, OpenMode, RealConfig, RealGround, Runtime, Stream};
+use headwater_runtime::{
+    DiskFile, ListenOptions, OpenMode, RealConfig, RealGround, Runtime, Stream,
+};
 use std::time::{Duration, Instant};
 
 const ROUNDS: usize = 2_000;
@@ -63,7 +65,10 @@ fn main() {
         for size in [1 << 10, 4 << 10, 16 << 10, 32 << 10, 64 << 10, 256 << 10, 1 << 20] {
             let copied = copied(&runtime, &stream, &*file, size).await;
             let sent = sent(&stream, &*file, size).await;
-            println!("{:>5} KiB: read and write {copied:>7.1} us, sendfile {sent:>7.1} us", size >> 10);
+            println!(
+                "{:>5} KiB: read and write {copied:>7.1} us, sendfile {sent:>7.1} us",
+                size >> 10
+            );
         }
         for size in [4_u64 << 10, 64 << 10, 1 << 20, 64 << 20] {
             let mut times = Vec::new();

@@ -11,7 +11,8 @@ use tokio::runtime::LocalRuntime;
 /// The configuration of the real runtime backend.
 #[derive(Clone, Debug)]
 pub struct RealConfig {
-    /// The number of threads that serve connections, each with its own executor. May be 0 if all work runs on the thread of `main`.
+    /// The number of threads that serve connections, each with its own executor. May be 0 if all
+    /// work runs on the thread of `main`.
     pub data_cores: usize,
 }
 
@@ -46,8 +47,8 @@ impl RealGround {
         Ok(ground)
     }
 
-    /// Starts a runtime on a new thread and runs `main` there, for programs that have another executor or none. The thread exits after
-    /// `main` and need not be joined.
+    /// Starts a runtime on a new thread and runs `main` there, for programs that have another
+    /// executor or none. The thread exits after `main` and need not be joined.
     ///
     /// # Errors
     /// As [`RealGround::start`].
@@ -60,7 +61,8 @@ impl RealGround {
         std::thread::Builder::new().name(name.to_owned()).spawn(move || {
             match RealGround::start(&config) {
                 Ok(ground) => {
-                    // Report the successful start. A send error is ignored, because it means that the calling thread has exited.
+                    // Report the successful start. A send error is ignored, because it means that
+                    // the calling thread has exited.
                     let _ = started.send(Ok(()));
                     ground.block_on(main);
                 }
@@ -77,7 +79,8 @@ impl RealGround {
         self.runtime.clone()
     }
 
-    /// Runs `main` on the control core until it ends; then all tasks on all cores are dropped and the threads end.
+    /// Runs `main` on the control core until it ends; then all tasks on all cores are dropped and
+    /// the threads end.
     pub fn block_on<F: Future>(self, main: impl FnOnce(Runtime) -> F) -> F::Output {
         let runtime = self.runtime();
         let mut output = None;
@@ -85,7 +88,8 @@ impl RealGround {
         output.expect("`main` has completed")
     }
 
-    /// The non-generic part of `block_on`, so that tokio's scheduler is compiled once and not for each caller.
+    /// The non-generic part of `block_on`, so that tokio's scheduler is compiled once and not for
+    /// each caller.
     fn block_on_dyn(self, main: Pin<&mut dyn Future<Output = ()>>) {
         run_control_core(&self.control, self.shared.clone(), main);
     }

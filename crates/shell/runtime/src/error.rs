@@ -3,7 +3,8 @@
 use std::fmt::{Debug, Display};
 use std::io;
 
-/// Adds the failed operation and its target to an I/O error. It is wrapped in an [`io::Error`] of the same kind as the original.
+/// Adds the failed operation and its target to an I/O error. It is wrapped in an [`io::Error`] of
+/// the same kind as the original.
 #[derive(Debug, thiserror::Error)]
 #[error("{operation} {object}: {source}")]
 struct Context {
@@ -12,7 +13,8 @@ struct Context {
     source: io::Error,
 }
 
-/// Wraps an I/O error with the name of the failed operation and its target, keeping the error's `ErrorKind`.
+/// Wraps an I/O error with the name of the failed operation and its target, keeping the error's
+/// `ErrorKind`.
 pub(crate) fn context(
     operation: &'static str,
     object: impl Display,

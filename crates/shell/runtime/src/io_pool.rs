@@ -6,8 +6,9 @@ use crate::simulated::io_pool::{SimIoPool, completion_delay};
 use crate::sync::{Permits, oneshot};
 use crate::types::Job;
 
-/// A fixed-size thread pool that runs blocking jobs in FIFO order. Clones share the threads, which exit when the last clone is dropped
-/// and the queue is empty. In the simulation, jobs run as events, each after its own delay.
+/// A fixed-size thread pool that runs blocking jobs in FIFO order. Clones share the threads, which
+/// exit when the last clone is dropped and the queue is empty. In the simulation, jobs run as
+/// events, each after its own delay.
 #[derive(Clone)]
 pub struct IoPool {
     pub(crate) inner: PoolInner,
@@ -39,12 +40,14 @@ impl IoPool {
         }
     }
 
-    /// Queues a job immediately, ignoring the queue limit. Only for callers that bound their own queued jobs, such as a single worker.
+    /// Queues a job immediately, ignoring the queue limit. Only for callers that bound their own
+    /// queued jobs, such as a single worker.
     pub fn submit_now(&self, job: Job) {
         self.push(job);
     }
 
-    /// Waits for a free queue slot, in FIFO order, and queues the job without waiting for it to run.
+    /// Waits for a free queue slot, in FIFO order, and queues the job without waiting for it to
+    /// run.
     pub async fn submit(&self, job: Job) {
         let place = self.places.acquire(1).await;
         self.push(Box::new(move || {
@@ -53,7 +56,8 @@ impl IoPool {
         }));
     }
 
-    /// Runs `work` on one of the threads and gives its result. When this future is dropped, queued work still runs.
+    /// Runs `work` on one of the threads and gives its result. When this future is dropped, queued
+    /// work still runs.
     pub async fn run<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> T {
         let (sender, receiver) = oneshot::channel();
         let place = self.places.acquire(1).await;
@@ -62,13 +66,16 @@ impl IoPool {
             // Ignore a send error: the caller may have stopped waiting for the job's result.
             let _ = sender.send(work());
         }));
-        // Wait forever if the job was dropped without running. That happens only when a simulated node crashes, which also ends this
-        // task.
+        // Wait forever if the job was dropped without running. That happens only when a simulated
+        // node crashes, which also ends this task.
         let Ok(value) = receiver.await else { return std::future::pending().await };
         if let PoolInner::Sim(pool) = &self.inner {
-            // Delay the completion, so that the node can crash between the job's effect and its notification.
-            let mut news =
-                SimSleep::new(pool.node().clone(), pool.node().now() + completion_delay(pool.node()));
+            // Delay the completion, so that the node can crash between the job's effect and its
+            // notification.
+            let mut news = SimSleep::new(
+                pool.node().clone(),
+                pool.node().now() + completion_delay(pool.node()),
+            );
             std::future::poll_fn(|context| news.poll(context)).await;
         }
         value

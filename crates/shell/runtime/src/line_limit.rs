@@ -1,4 +1,5 @@
-//! Rate-limits log messages that clients can trigger: a few lines per second, then a count of the suppressed ones.
+//! Rate-limits log messages that clients can trigger: a few lines per second, then a count of the
+//! suppressed ones.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -39,7 +40,8 @@ impl LineLimit {
     /// If a line may be logged now, returns the number suppressed since the last one.
     pub fn admit(&self, now: Tick) -> Option<u64> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        // Also start a new rate-limit window if the clock went backwards, which means that the node has restarted.
+        // Also start a new rate-limit window if the clock went backwards, which means that the node
+        // has restarted.
         if now.since(state.began) >= WINDOW || now < state.began {
             (state.began, state.logged) = (now, 0);
         }

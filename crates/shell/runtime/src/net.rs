@@ -1,5 +1,5 @@
-//! Sockets of both runtime backends. All methods take `&self`, so one task can wait for reading and writing at once; two tasks must not
-//! wait for the same direction of one stream.
+//! Sockets of both runtime backends. All methods take `&self`, so one task can wait for reading and
+//! writing at once; two tasks must not wait for the same direction of one stream.
 
 use crate::DiskFile;
 use crate::real::net::{RealIncoming, RealListener, RealStream};
@@ -19,7 +19,8 @@ pub(crate) enum ListenerInner {
     Sim(SimListener),
 }
 
-/// A connection that is not registered with a core: newly accepted, or moving between cores. It is `Send`.
+/// A connection that is not registered with a core: newly accepted, or moving between cores. It is
+/// `Send`.
 pub struct Incoming {
     pub(crate) inner: IncomingInner,
 }
@@ -83,7 +84,8 @@ impl Stream {
         }
     }
 
-    /// Appends at most `limit` available bytes to `buffer`, without zeroing its spare capacity first.
+    /// Appends at most `limit` available bytes to `buffer`, without zeroing its spare capacity
+    /// first.
     ///
     /// # Errors
     /// `WouldBlock` if no bytes are available.
@@ -94,7 +96,8 @@ impl Stream {
         }
     }
 
-    /// Writes a prefix of `bytes`. `more` sets `MSG_MORE`, so that a header and the file range after it are sent in one packet.
+    /// Writes a prefix of `bytes`. `more` sets `MSG_MORE`, so that a header and the file range
+    /// after it are sent in one packet.
     ///
     /// # Errors
     /// `WouldBlock` if the send buffer is full.
@@ -113,9 +116,9 @@ impl Stream {
         }
     }
 
-    /// Sends a prefix of `len` bytes of the file from `offset` on; returns how many, 0 only at the end of the file.
-    /// Real files never pass through user space. Reads that miss the page cache block the core: see
-    /// [`Runtime::is_cached`].
+    /// Sends a prefix of `len` bytes of the file from `offset` on; returns how many, 0 only at the
+    /// end of the file. Real files never pass through user space. Reads that miss the page cache
+    /// block the core: see [`Runtime::is_cached`].
     ///
     /// # Errors
     /// `WouldBlock` if the send buffer is full.
@@ -142,7 +145,8 @@ impl Stream {
         }
     }
 
-    // The following async methods wait for the socket. They are cancellation-safe unless documented otherwise.
+    // The following async methods wait for the socket. They are cancellation-safe unless documented
+    // otherwise.
 
     /// Waits until the socket is readable: data, end of stream or an error.
     pub async fn readable(&self) -> io::Result<()> {
@@ -203,12 +207,16 @@ impl Stream {
         self.when_writable(|| self.try_write_vectored(parts, true)).await
     }
 
-    /// Waits until the socket is writable, then sends part of the file range with [`Stream::try_send_file`].
+    /// Waits until the socket is writable, then sends part of the file range with
+    /// [`Stream::try_send_file`].
     pub async fn send_file(&self, file: &dyn DiskFile, offset: u64, len: u64) -> io::Result<usize> {
         self.when_writable(|| self.try_send_file(file, offset, len)).await
     }
 
-    async fn when_writable(&self, mut write: impl FnMut() -> io::Result<usize>) -> io::Result<usize> {
+    async fn when_writable(
+        &self,
+        mut write: impl FnMut() -> io::Result<usize>,
+    ) -> io::Result<usize> {
         self.take_turn().await;
         loop {
             match write() {
@@ -218,7 +226,8 @@ impl Stream {
         }
     }
 
-    /// Periodically yields to the core's other tasks, so that a stream that is always ready does not starve them.
+    /// Periodically yields to the core's other tasks, so that a stream that is always ready does
+    /// not starve them.
     async fn take_turn(&self) {
         match &self.inner {
             StreamInner::Real(_) => tokio::task::consume_budget().await,
@@ -228,7 +237,8 @@ impl Stream {
 
     // ---- addresses, options and shutdown ----
 
-    /// Deregisters the connection from its core, so that another core can open it. Unread data stays in the socket.
+    /// Deregisters the connection from its core, so that another core can open it. Unread data
+    /// stays in the socket.
     ///
     /// # Errors
     /// Any OS error.
@@ -256,8 +266,8 @@ impl Stream {
         }
     }
 
-    /// Shuts down the write side of the connection. The peer reads the data already written, then EOF. Dropping the stream closes both
-    /// sides.
+    /// Shuts down the write side of the connection. The peer reads the data already written, then
+    /// EOF. Dropping the stream closes both sides.
     pub fn shutdown(&self) -> io::Result<()> {
         match &self.inner {
             StreamInner::Real(stream) => stream.shutdown(),

@@ -1,5 +1,6 @@
-//! A panic is a bug and aborts the process, because half-done work is worse than a restart. The one exception is code without side
-//! effects (a state machine's `decide`), which may be called through [`exempt`].
+//! A panic is a bug and aborts the process, because half-done work is worse than a restart. The one
+//! exception is code without side effects (a state machine's `decide`), which may be called through
+//! [`exempt`].
 
 use std::any::Any;
 use std::cell::Cell;
@@ -17,7 +18,8 @@ pub struct Panicked {
     pub message: String,
 }
 
-/// From now on any panic outside [`exempt`] is printed and aborts the process. Call once, first thing in `main`.
+/// From now on any panic outside [`exempt`] is printed and aborts the process. Call once, first
+/// thing in `main`.
 pub fn install_panic_policy() {
     let print = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |info| {
@@ -29,8 +31,8 @@ pub fn install_panic_policy() {
     }));
 }
 
-/// Runs `work` and catches any panic, which is printed and returned as an error instead of aborting the process. If `work` panics, it
-/// must not have modified any state that outlives it.
+/// Runs `work` and catches any panic, which is printed and returned as an error instead of aborting
+/// the process. If `work` panics, it must not have modified any state that outlives it.
 ///
 /// # Errors
 /// [`Panicked`] with the panic's message.

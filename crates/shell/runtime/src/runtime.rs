@@ -77,7 +77,8 @@ impl Runtime {
         }
     }
 
-    /// Fills `bytes` with cryptographically secure random bytes. In a simulation, they are derived from the seed instead.
+    /// Fills `bytes` with cryptographically secure random bytes. In a simulation, they are derived
+    /// from the seed instead.
     pub fn random_bytes(&self, bytes: &mut [u8]) {
         match &self.ground {
             Backend::Real(_) => real::executor::random_bytes(bytes),
@@ -106,7 +107,11 @@ impl Runtime {
     ///
     /// # Errors
     /// [`Elapsed`] when the time is over; the future is dropped.
-    pub async fn timeout<F: Future>(&self, duration: Duration, future: F) -> Result<F::Output, Elapsed> {
+    pub async fn timeout<F: Future>(
+        &self,
+        duration: Duration,
+        future: F,
+    ) -> Result<F::Output, Elapsed> {
         self.timeout_at(self.now() + duration, future).await
     }
 
@@ -114,7 +119,11 @@ impl Runtime {
     ///
     /// # Errors
     /// [`Elapsed`] when the time is over; the future is dropped.
-    pub async fn timeout_at<F: Future>(&self, deadline: Tick, future: F) -> Result<F::Output, Elapsed> {
+    pub async fn timeout_at<F: Future>(
+        &self,
+        deadline: Tick,
+        future: F,
+    ) -> Result<F::Output, Elapsed> {
         match select2(future, self.sleep_until(deadline)).await {
             Either::First(output) => Ok(output),
             Either::Second(()) => Err(Elapsed),
@@ -132,7 +141,8 @@ impl Runtime {
 
     // ---- tasks ----
 
-    /// The number of data cores, which are numbered from 0. The count excludes the control core, where `main` runs.
+    /// The number of data cores, which are numbered from 0. The count excludes the control core,
+    /// where `main` runs.
     pub fn cores(&self) -> usize {
         match &self.ground {
             Backend::Real(shared) => shared.data_cores(),
@@ -153,7 +163,8 @@ impl Runtime {
         }
     }
 
-    /// The CPU time used by the calling thread. Simulated: arbitrary, so that code that depends on it takes varying paths.
+    /// The CPU time used by the calling thread. Simulated: arbitrary, so that code that depends on
+    /// it takes varying paths.
     pub fn core_time(&self) -> Duration {
         match &self.ground {
             Backend::Real(_) => real::executor::thread_time(),
@@ -172,14 +183,14 @@ impl Runtime {
         handle
     }
 
-    /// Spawns a task on the calling task's core like [`Runtime::spawn_local`], but returns no handle, which saves a little memory per
-    /// task.
+    /// Spawns a task on the calling task's core like [`Runtime::spawn_local`], but returns no
+    /// handle, which saves a little memory per task.
     pub fn spawn_detached(&self, name: &'static str, future: impl Future<Output = ()> + 'static) {
         self.spawn_boxed(name, Box::pin(future));
     }
 
-    /// Spawns a boxed future on the current core. Not generic, so that tokio's task code is compiled once and not for each type of
-    /// future.
+    /// Spawns a boxed future on the current core. Not generic, so that tokio's task code is
+    /// compiled once and not for each type of future.
     fn spawn_boxed(&self, name: &'static str, future: LocalBoxFuture<'static, ()>) {
         match &self.ground {
             Backend::Real(_) => {
@@ -189,8 +200,8 @@ impl Runtime {
         }
     }
 
-    /// Spawns a task on another core. `make` runs on that core and creates the future, which may therefore be `!Send`. Tasks that one
-    /// caller sends to one core start in order.
+    /// Spawns a task on another core. `make` runs on that core and creates the future, which may
+    /// therefore be `!Send`. Tasks that one caller sends to one core start in order.
     pub fn spawn_on<F, Made>(&self, core: usize, name: &'static str, make: F)
     where
         F: FnOnce(Runtime) -> Made + Send + 'static,
@@ -204,7 +215,12 @@ impl Runtime {
         match &self.ground {
             Backend::Real(shared) => shared.spawn_on(core, move || make(runtime)),
             Backend::Sim(node) => {
-                simulated::spawn(node, Some(core), name, Box::pin(async move { make(runtime).await }));
+                simulated::spawn(
+                    node,
+                    Some(core),
+                    name,
+                    Box::pin(async move { make(runtime).await }),
+                );
             }
         }
     }
@@ -215,22 +231,31 @@ impl Runtime {
     ///
     /// # Errors
     /// `AddrInUse` if the port is taken, or another OS error, with the address.
-    pub async fn listen(&self, address: SocketAddr, options: ListenOptions) -> io::Result<Listener> {
+    pub async fn listen(
+        &self,
+        address: SocketAddr,
+        options: ListenOptions,
+    ) -> io::Result<Listener> {
         match &self.ground {
             Backend::Real(_) => real::net::listen(address, options).map(ListenerInner::Real),
-            Backend::Sim(node) => simulated::socket::listen(node, address, options).map(ListenerInner::Sim),
+            Backend::Sim(node) => {
+                simulated::socket::listen(node, address, options).map(ListenerInner::Sim)
+            }
         }
         .map(|inner| Listener { inner })
     }
 
-    /// Connects to `address`, with `TCP_NODELAY` enabled. There is no built-in timeout, so the caller must apply one.
+    /// Connects to `address`, with `TCP_NODELAY` enabled. There is no built-in timeout, so the
+    /// caller must apply one.
     ///
     /// # Errors
     /// Any OS error, with the address.
     pub async fn connect(&self, address: SocketAddr) -> io::Result<Stream> {
         match &self.ground {
             Backend::Real(_) => real::net::connect(address).await.map(StreamInner::Real),
-            Backend::Sim(node) => simulated::socket::connect(node, address).await.map(StreamInner::Sim),
+            Backend::Sim(node) => {
+                simulated::socket::connect(node, address).await.map(StreamInner::Sim)
+            }
         }
         .map(|inner| Stream { inner })
     }
@@ -254,7 +279,8 @@ impl Runtime {
         }
     }
 
-    /// The kernel's boot id, if available. While it is unchanged, no written data has been lost, synced or not.
+    /// The kernel's boot id, if available. While it is unchanged, no written data has been lost,
+    /// synced or not.
     pub fn boot_id(&self) -> Option<String> {
         match &self.ground {
             Backend::Real(_) => os::native::boot_id(),
@@ -283,15 +309,21 @@ impl Runtime {
         let bytes = match &self.ground {
             Backend::Real(_) => return real::disk::read_file(path, max_bytes),
             Backend::Sim(node) => {
-                let (folder, name) = (path.parent().unwrap_or(path), path.file_name().unwrap_or_default());
+                let (folder, name) =
+                    (path.parent().unwrap_or(path), path.file_name().unwrap_or_default());
                 let file = node.disk(folder)?.open(&name.to_string_lossy(), OpenMode::Existing)?;
-                let mut bytes = vec![0; usize::try_from(file.len()?.min(max_bytes + 1)).unwrap_or(0)];
+                let mut bytes =
+                    vec![0; usize::try_from(file.len()?.min(max_bytes + 1)).unwrap_or(0)];
                 let read = file.read_at(&mut bytes, 0)?;
                 bytes.truncate(read);
                 bytes
             }
         };
-        if bytes.len() as u64 > max_bytes { Err(io::ErrorKind::FileTooLarge.into()) } else { Ok(bytes) }
+        if bytes.len() as u64 > max_bytes {
+            Err(io::ErrorKind::FileTooLarge.into())
+        } else {
+            Ok(bytes)
+        }
     }
 
     /// Makes a path absolute without accessing the disk.
@@ -302,7 +334,8 @@ impl Runtime {
         }
     }
 
-    /// Returns the total and usable space of the file system that holds `root`. In a simulation, both are always 1 TiB.
+    /// Returns the total and usable space of the file system that holds `root`. In a simulation,
+    /// both are always 1 TiB.
     ///
     /// # Errors
     /// Any OS error.
@@ -313,7 +346,8 @@ impl Runtime {
         }
     }
 
-    /// The number of open disk files in this process, and the limit at which opening fails. Simulated: zero, and unlimited.
+    /// The number of open disk files in this process, and the limit at which opening fails.
+    /// Simulated: zero, and unlimited.
     pub fn open_files(&self) -> (u64, u64) {
         match &self.ground {
             Backend::Real(_) => real::disk::open_files(),
@@ -321,7 +355,8 @@ impl Runtime {
         }
     }
 
-    /// Waits until the process's open files exceed half of their limit. Never completes in the simulation.
+    /// Waits until the process's open files exceed half of their limit. Never completes in the
+    /// simulation.
     pub async fn files_crowded(&self) {
         match &self.ground {
             Backend::Real(_) => real::disk::files_crowded().await,
@@ -352,8 +387,9 @@ impl Runtime {
         Ok(DirLock { _inner: inner })
     }
 
-    /// Whether all of a file's range is in the page cache, so that reading it does not wait for the disk. Costs a few microseconds per
-    /// MiB. In a simulation the result is random; see [`simulated::SimConfig::cold_read_one_in`].
+    /// Whether all of a file's range is in the page cache, so that reading it does not wait for the
+    /// disk. Costs a few microseconds per MiB. In a simulation the result is random; see
+    /// [`simulated::SimConfig::cold_read_one_in`].
     pub fn is_cached(&self, file: &dyn DiskFile, offset: u64, len: u64) -> bool {
         match file.as_any().downcast_ref::<real::disk::RealFile>() {
             Some(file) => os::calls().is_cached(file.file_ref(), offset, len),
@@ -361,7 +397,8 @@ impl Runtime {
         }
     }
 
-    /// Reads from the page cache without blocking. Returns `None` unless the whole requested range, up to the end of the file, is cached.
+    /// Reads from the page cache without blocking. Returns `None` unless the whole requested range,
+    /// up to the end of the file, is cached.
     ///
     /// # Errors
     /// Any OS error, with the path.
@@ -385,7 +422,8 @@ impl Runtime {
         }
     }
 
-    /// Starts a pool of `threads` threads named `name` for blocking work, with a queue capacity of `queue` jobs.
+    /// Starts a pool of `threads` threads named `name` for blocking work, with a queue capacity of
+    /// `queue` jobs.
     ///
     /// # Errors
     /// If a thread cannot be created.
@@ -399,8 +437,8 @@ impl Runtime {
 
     // ---- the process ----
 
-    /// Waits for SIGINT, SIGTERM or SIGHUP, unless SIGHUP was ignored at startup (`nohup`). After the first call, these signals no
-    /// longer terminate the process.
+    /// Waits for SIGINT, SIGTERM or SIGHUP, unless SIGHUP was ignored at startup (`nohup`). After
+    /// the first call, these signals no longer terminate the process.
     ///
     /// # Errors
     /// If a signal handler cannot be installed.
@@ -411,8 +449,9 @@ impl Runtime {
         }
     }
 
-    /// Waits for a second shutdown signal, which requests an immediate exit. Signals in the first second are ignored as duplicates:
-    /// `timeout`, shells and supervisors signal a process and then its process group.
+    /// Waits for a second shutdown signal, which requests an immediate exit. Signals in the first
+    /// second are ignored as duplicates: `timeout`, shells and supervisors signal a process and
+    /// then its process group.
     ///
     /// # Errors
     /// If a signal handler cannot be installed.
@@ -424,7 +463,8 @@ impl Runtime {
         self.shutdown_signal().await
     }
 
-    /// The process's resource usage; `None` in the simulation. Reads `/proc`, so avoid frequent calls.
+    /// The process's resource usage; `None` in the simulation. Reads `/proc`, so avoid frequent
+    /// calls.
     pub fn process_usage(&self) -> Option<ProcessUsage> {
         match &self.ground {
             Backend::Real(shared) => Some(os::native::process_usage(shared.data_cores())),

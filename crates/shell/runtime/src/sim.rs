@@ -20,10 +20,11 @@
 //! assert_eq!(&greeting, b"hello");
 //! ```
 //!
-//! Rules: a task waits only on this crate's primitives; the tasks of one core run in wake-up order, and the seed decides which core of
-//! which node runs next; time advances only when no task is ready. Synchronous disk calls of tasks take no time; I/O pool jobs and
-//! network operations do. With [`SimConfig::step_one_in`], jobs pause midway, so that tasks, other jobs and crashes interleave with
-//! them (`simulated/steps.rs`).
+//! Rules: a task waits only on this crate's primitives; the tasks of one core run in wake-up order,
+//! and the seed decides which core of which node runs next; time advances only when no task is
+//! ready. Synchronous disk calls of tasks take no time; I/O pool jobs and network operations do.
+//! With [`SimConfig::step_one_in`], jobs pause midway, so that tasks, other jobs and crashes
+//! interleave with them (`simulated/steps.rs`).
 
 use crate::runtime::{Backend, Runtime};
 use crate::simulated::executor::{Entered, Executor};
@@ -44,13 +45,15 @@ use std::sync::Arc;
 use std::task::Waker;
 use std::time::Duration;
 
-/// The simulation reports a livelock after this many task polls during which virtual time does not advance.
+/// The simulation reports a livelock after this many task polls during which virtual time does not
+/// advance.
 const LIVELOCK_POLLS: u64 = 2_000_000;
 
 /// The simulated node on which the test code runs.
 const DRIVER: u32 = 0;
 
-/// A handle to a simulation. Clones share it, so that a task inside the simulation can hold one and kill nodes.
+/// A handle to a simulation. Clones share it, so that a task inside the simulation can hold one and
+/// kill nodes.
 #[derive(Clone)]
 pub struct Sim {
     inner: Rc<Inner>,
@@ -71,7 +74,8 @@ enum Turn {
 }
 
 impl Sim {
-    /// A simulation with the default configuration. With `HEADWATER_TRACE=1` in the environment, all events are printed.
+    /// A simulation with the default configuration. With `HEADWATER_TRACE=1` in the environment,
+    /// all events are printed.
     pub fn new(seed: u64) -> Sim {
         Sim::with_config(seed, SimConfig::default())
     }
@@ -115,8 +119,8 @@ impl Sim {
         SocketAddr::new(node_ip(node.0), port)
     }
 
-    /// Starts a process on a node and returns its runtime. `main` runs on the control core; after it returns, the other tasks continue
-    /// until the node is killed.
+    /// Starts a process on a node and returns its runtime. `main` runs on the control core; after
+    /// it returns, the other tasks continue until the node is killed.
     ///
     /// # Panics
     /// When the node already runs.
@@ -144,13 +148,14 @@ impl Sim {
         self.inner.shared.world().node(node.0).power == Power::Running
     }
 
-    /// Kills the node's process: its tasks are dropped and its sockets are reset. Unsynced writes survive, as they would in the page
-    /// cache.
+    /// Kills the node's process: its tasks are dropped and its sockets are reset. Unsynced writes
+    /// survive, as they would in the page cache.
     pub fn kill(&self, node: Node) {
         self.end(node, Power::ProcessGone);
     }
 
-    /// Simulates a power loss: peers are not notified, and each unsynced write is kept, lost or torn.
+    /// Simulates a power loss: peers are not notified, and each unsynced write is kept, lost or
+    /// torn.
     pub fn power_loss(&self, node: Node) {
         self.end(node, Power::Off);
     }
@@ -181,8 +186,8 @@ impl Sim {
         }
         drop(world);
         self.inner.shared.finish_jobs(stopped);
-        // Drop the node's wakers, jobs and tasks outside the lock, because destructors may call back into the simulation. It ignores
-        // calls from the crashed process.
+        // Drop the node's wakers, jobs and tasks outside the lock, because destructors may call
+        // back into the simulation. It ignores calls from the crashed process.
         drop((wakers, jobs, signal_wakers));
         drop(self.inner.executor.take_tasks(node.0));
         self.set_frozen(node, false);
@@ -209,13 +214,15 @@ impl Sim {
         wakers.into_iter().for_each(Waker::wake);
     }
 
-    /// Cuts the link between two nodes (nothing arrives until it is healed; nothing is lost), or heals it.
+    /// Cuts the link between two nodes (nothing arrives until it is healed; nothing is lost), or
+    /// heals it.
     pub fn set_link(&self, a: Node, b: Node, works: bool) {
         self.set_direction(a, b, works);
         self.set_direction(b, a, works);
     }
 
-    /// Cuts or heals only the direction from `a` to `b`, so that a request can be executed without its response arriving.
+    /// Cuts or heals only the direction from `a` to `b`, so that a request can be executed without
+    /// its response arriving.
     pub fn set_direction(&self, a: Node, b: Node, works: bool) {
         let mut world = self.inner.shared.world();
         let pair = (a.0, b.0);
@@ -229,7 +236,12 @@ impl Sim {
 
     /// Adds `delay` to the packets between two nodes, in both directions.
     pub fn set_link_delay(&self, a: Node, b: Node, delay: Duration) {
-        self.inner.shared.world().network.slow.insert((a.0.min(b.0), a.0.max(b.0)), delay.as_nanos() as u64);
+        self.inner
+            .shared
+            .world()
+            .network
+            .slow
+            .insert((a.0.min(b.0), a.0.max(b.0)), delay.as_nanos() as u64);
     }
 
     /// Breaks all connections between two nodes.
@@ -255,12 +267,16 @@ impl Sim {
         self.inner.shared.world().node(node.0).drift_ppm = drift_ppm;
     }
 
-    /// Suspends the node's process, like SIGSTOP, or resumes it. Its host still accepts connections and bytes, and submitted disk I/O
-    /// completes. Timers that expired in the meantime fire on resumption.
+    /// Suspends the node's process, like SIGSTOP, or resumes it. Its host still accepts connections
+    /// and bytes, and submitted disk I/O completes. Timers that expired in the meantime fire on
+    /// resumption.
     pub fn set_frozen(&self, node: Node, frozen: bool) {
         let mut world = self.inner.shared.world();
         let state = world.node(node.0);
-        self.inner.shared.ready.set_frozen(state.first_lane..=state.first_lane + state.cores, frozen);
+        self.inner
+            .shared
+            .ready
+            .set_frozen(state.first_lane..=state.first_lane + state.cores, frozen);
     }
 
     /// Adds up to `delay` to each later I/O job of the node.
@@ -270,7 +286,12 @@ impl Sim {
 
     /// Replaces one of the node's disks with an empty one.
     pub fn replace_disk(&self, node: Node, root: impl AsRef<Path>) {
-        self.inner.shared.world().node(node.0).disks.insert(root.as_ref().to_owned(), MemDisk::new());
+        self.inner
+            .shared
+            .world()
+            .node(node.0)
+            .disks
+            .insert(root.as_ref().to_owned(), MemDisk::new());
     }
 
     /// Swaps the disks of two stopped nodes.
@@ -280,7 +301,8 @@ impl Sim {
         world.node(a.0).disks = std::mem::replace(&mut world.node(b.0).disks, of_a);
     }
 
-    /// Returns a function that gives the virtual time and the name of the last active node, for log lines.
+    /// Returns a function that gives the virtual time and the name of the last active node, for log
+    /// lines.
     pub fn witness(&self) -> impl Fn() -> (Duration, String) + Send + Sync + use<> {
         let shared = Arc::clone(&self.inner.shared);
         move || {
@@ -298,7 +320,9 @@ impl Sim {
     /// The runtime of the simulated node that runs the test code. That node never crashes.
     pub fn driver(&self) -> Runtime {
         let life = self.inner.shared.world().node(DRIVER).life;
-        Runtime { ground: Backend::Sim(SimNode { shared: self.inner.shared.clone(), node: DRIVER, life }) }
+        Runtime {
+            ground: Backend::Sim(SimNode { shared: self.inner.shared.clone(), node: DRIVER, life }),
+        }
     }
 
     /// Virtual time since the beginning.
@@ -348,9 +372,14 @@ impl Sim {
             match self.turn(limit, &mut polls) {
                 Turn::Moved => {}
                 Turn::Idle => {
-                    panic!("nothing can happen any more; waiting: {}", self.inner.executor.describe())
+                    panic!(
+                        "nothing can happen any more; waiting: {}",
+                        self.inner.executor.describe()
+                    )
                 }
-                Turn::Later => panic!("the time limit is over; waiting: {}", self.inner.executor.describe()),
+                Turn::Later => {
+                    panic!("the time limit is over; waiting: {}", self.inner.executor.describe())
+                }
             }
         }
         handle.take_output().expect("the driver's tasks are not cancelled")

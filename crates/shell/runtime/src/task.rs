@@ -27,7 +27,8 @@ struct Shared<T> {
 }
 
 impl<T> TaskHandle<T> {
-    /// Cancels the task at its next await point. Its future is dropped asynchronously, on the task's own core.
+    /// Cancels the task at its next await point. Its future is dropped asynchronously, on the
+    /// task's own core.
     pub fn abort(&self) {
         let mut shared = lock(&self.shared);
         shared.aborted = true;
@@ -69,7 +70,9 @@ impl<T> std::fmt::Debug for TaskHandle<T> {
 }
 
 /// Wraps a future, and returns it with a handle that can await its result or abort it.
-pub(crate) fn with_handle<F: Future>(future: F) -> (impl Future<Output = ()>, TaskHandle<F::Output>) {
+pub(crate) fn with_handle<F: Future>(
+    future: F,
+) -> (impl Future<Output = ()>, TaskHandle<F::Output>) {
     let shared = Shared { output: None, ended: false, aborted: false, joiner: None, task: None };
     let shared = Arc::new(Mutex::new(shared));
     let end = EndOnDrop { shared: shared.clone() };

@@ -3,7 +3,8 @@
 use std::ops::{Add, AddAssign, Sub};
 use std::time::Duration;
 
-/// A point in monotonic time: nanoseconds since the runtime started. Never decreases; unrelated to the wall clock.
+/// A point in monotonic time: nanoseconds since the runtime started. Never decreases; unrelated to
+/// the wall clock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Tick(pub u64);
 

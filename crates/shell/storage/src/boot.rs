@@ -1,9 +1,10 @@
 //! Detects whether the machine has rebooted since a log directory was last used.
 //!
-//! After a kill, all writes are still in the page cache; after a power loss, any part of the unsynced data may be missing. Recovery
-//! must know which happened: invalid data in the middle of a log is corruption after a kill, but may be an unsynced write after a power
-//! loss. A process therefore stores the boot ID in the directory once its logs are recovered. The file needs no sync, because only a
-//! power loss can lose it.
+//! After a kill, all writes are still in the page cache; after a power loss, any part of the
+//! unsynced data may be missing. Recovery must know which happened: invalid data in the middle of a
+//! log is corruption after a kill, but may be an unsynced write after a power loss. A process
+//! therefore stores the boot ID in the directory once its logs are recovered. The file needs no
+//! sync, because only a power loss can lose it.
 
 use std::io;
 
@@ -17,17 +18,19 @@ const MAX_BYTES: u64 = 1024;
 /// The result of comparing the stored boot ID with the current one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BootStatus {
-    /// The machine has not rebooted since the log directory was last used, so all earlier writes are in the page cache or on disk.
+    /// The machine has not rebooted since the log directory was last used, so all earlier writes
+    /// are in the page cache or on disk.
     Running,
     /// The machine has rebooted, so all data that is visible now is on disk.
     Rebooted,
-    /// It is unknown whether the machine has rebooted, because the stored or current boot ID is missing, as after a failed sync and a
-    /// restart. Readable data may then exist only in the page cache, marked clean.
+    /// It is unknown whether the machine has rebooted, because the stored or current boot ID is
+    /// missing, as after a failed sync and a restart. Readable data may then exist only in the page
+    /// cache, marked clean.
     Unknown,
 }
 
-/// Compares the stored boot ID with `current`, and deletes it if it differs. If this startup is interrupted before all logs are
-/// recovered, the next one must not assume a mere process crash.
+/// Compares the stored boot ID with `current`, and deletes it if it differs. If this startup is
+/// interrupted before all logs are recovered, the next one must not assume a mere process crash.
 pub fn since(disk: &dyn Disk, current: Option<&str>) -> BootStatus {
     let noted = read_whole(disk, FILE, MAX_BYTES).ok().flatten();
     if noted.is_some() && noted.as_deref() == current.map(str::as_bytes) {
@@ -50,18 +53,22 @@ pub fn note(disk: &dyn Disk, current: Option<&str>) {
 
 /// Deletes the stored boot ID, so that the next startup trusts no unsynced data.
 pub fn forget(disk: &dyn Disk) {
-    // Ignore a failure to delete the boot ID file: on a disk that fails this way, the log directory cannot be reopened anyway.
+    // Ignore a failure to delete the boot ID file: on a disk that fails this way, the log directory
+    // cannot be reopened anyway.
     let _ = disk.remove_file(FILE);
 }
 
-/// The suffix that a file or directory has temporarily while it is renamed and renamed back to rewrite its directory entry.
+/// The suffix that a file or directory has temporarily while it is renamed and renamed back to
+/// rewrite its directory entry.
 const RENEWED: &str = ".renewed";
 
 /// Rewrites and syncs the directory entries of all partition directories and their files.
 ///
-/// Each directory entry is renamed and renamed back, which forces it to be written. After a failed directory sync, the kernel may treat
-/// unwritten entries as clean, so another sync would succeed without writing them (as with file pages, which recovery rewrites). A crash
-/// between the renames leaves a `.renewed` suffix and no boot ID, so the next startup repeats this and restores the name.
+/// Each directory entry is renamed and renamed back, which forces it to be written. After a failed
+/// directory sync, the kernel may treat unwritten entries as clean, so another sync would succeed
+/// without writing them (as with file pages, which recovery rewrites). A crash between the renames
+/// leaves a `.renewed` suffix and no boot ID, so the next startup repeats this and restores the
+/// name.
 ///
 /// # Errors
 /// I/O errors.
@@ -73,8 +80,8 @@ pub fn renew_names(disk: &dyn Disk) -> io::Result<()> {
     disk.sync_dir("")
 }
 
-/// Rewrites the directory entries of all subdirectories (if `folders`) or all files in `folder`, by renaming each to a temporary name and
-/// back. Returns their paths.
+/// Rewrites the directory entries of all subdirectories (if `folders`) or all files in `folder`, by
+/// renaming each to a temporary name and back. Returns their paths.
 fn renew(disk: &dyn Disk, folder: &str, folders: bool) -> io::Result<Vec<String>> {
     let mut names = Vec::new();
     for entry in disk.list(folder)?.into_iter().filter(|entry| entry.is_dir == folders) {
@@ -83,7 +90,8 @@ fn renew(disk: &dyn Disk, folder: &str, folders: bool) -> io::Result<Vec<String>
             Some(name) => {
                 disk.rename(&path, name)?;
                 if !folders && disk.exists(&path)? {
-                    // Remove the temporary name. The rename left it in place because both names refer to the same file.
+                    // Remove the temporary name. The rename left it in place because both names
+                    // refer to the same file.
                     disk.remove_file(&path)?;
                 }
                 names.push(name.to_owned());
@@ -121,13 +129,15 @@ mod tests {
         Ok(())
     }
 
-    /// Fails the sync of a partition directory or its parent, kills and restarts the process, and acknowledges a record. Returns the
-    /// number of `seeds` for which a power loss then loses that record.
+    /// Fails the sync of a partition directory or its parent, kills and restarts the process, and
+    /// acknowledges a record. Returns the number of `seeds` for which a power loss then loses that
+    /// record.
     fn losses(failing: &str, renews: bool, seeds: std::ops::Range<u64>) -> usize {
         let lost = |seed: &u64| {
             let disk = MemDisk::new();
             let shared: Arc<dyn Disk> = Arc::new(disk.clone());
-            let mut log = Log::create(Arc::clone(&shared), DIR, LogConfig::default(), None, 1).expect("log");
+            let mut log =
+                Log::create(Arc::clone(&shared), DIR, LogConfig::default(), None, 1).expect("log");
             let sync = |path: &str| Fault {
                 kind: FaultKind::Sync,
                 path: path.to_owned(),
@@ -135,8 +145,8 @@ mod tests {
                 times: 1,
                 error: io::ErrorKind::Other,
             };
-            // Fail only the sync of the directory under test. The log syncs its files, then the partition directory, then the parent
-            // directory.
+            // Fail only the sync of the directory under test. The log syncs its files, then the
+            // partition directory, then the parent directory.
             let after = u64::from(failing.is_empty()) + 1;
             disk.inject(Fault { after, ..sync("") });
             append_and_sync(&mut log, &disk).expect_err("the fault hits");
@@ -148,7 +158,8 @@ mod tests {
                 renew_names(&disk).expect("renewed");
             }
             let context = OpenContext::unclean(Offset::ZERO, true, 1);
-            let (mut log, _) = Log::open(shared, DIR, LogConfig::default(), &context).expect("open");
+            let (mut log, _) =
+                Log::open(shared, DIR, LogConfig::default(), &context).expect("open");
             append_and_sync(&mut log, &disk).expect("the disk is well again");
             disk.power_loss(*seed);
             let again: Arc<dyn Disk> = Arc::new(disk.clone());
@@ -162,7 +173,10 @@ mod tests {
     fn d4_names_that_a_failed_sync_left_in_memory_are_written_again() {
         for failing in [DIR, ""] {
             assert_eq!(losses(failing, true, 0..50), 0, "{failing:?}");
-            assert!(losses(failing, false, 0..50) > 0, "without the renewal the same test finds losses");
+            assert!(
+                losses(failing, false, 0..50) > 0,
+                "without the renewal the same test finds losses"
+            );
         }
     }
 
@@ -173,7 +187,8 @@ mod tests {
             for folder in ["t-0", "u-1"] {
                 disk.create_dir(folder).expect("folder");
                 for name in ["a.log", "a.index"] {
-                    let file = disk.open(&format!("{folder}/{name}"), OpenMode::CreateNew).expect("file");
+                    let file =
+                        disk.open(&format!("{folder}/{name}"), OpenMode::CreateNew).expect("file");
                     file.write_at(name.as_bytes(), 0).expect("write");
                     file.sync_data().expect("sync");
                 }

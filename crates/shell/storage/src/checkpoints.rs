@@ -1,9 +1,11 @@
 //! The checkpoint files of a log directory, kept consistent with its partitions.
 //!
-//! An entry must not outlive its partition, or a new topic of the same name would get a log start offset above its own records. A
-//! partition's entries are therefore removed before its name can be reused ([`Checkpoints::forget`]), and closed partitions are never
-//! checkpointed. An entry must not be removed early either, or deleted records would reappear. So no other operation removes entries: a
-//! caller's list may lack new partitions and those that a failure has closed. One lock is held for each whole write.
+//! An entry must not outlive its partition, or a new topic of the same name would get a log start
+//! offset above its own records. A partition's entries are therefore removed before its name can be
+//! reused ([`Checkpoints::forget`]), and closed partitions are never checkpointed. An entry must
+//! not be removed early either, or deleted records would reappear. So no other operation removes
+//! entries: a caller's list may lack new partitions and those that a failure has closed. One lock
+//! is held for each whole write.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -32,8 +34,9 @@ pub trait CheckpointedLog: Send + Sync {
     fn name(&self) -> &TopicPartition;
     /// The log's current offsets; `None` if the partition is offline.
     fn standing(&self) -> Option<Stopped>;
-    /// Whether this log is still in the log directory that `checkpoints` belongs to. If the log has moved since the caller listed it, a
-    /// checkpoint entry in the old directory would never be removed.
+    /// Whether this log is still in the log directory that `checkpoints` belongs to. If the log has
+    /// moved since the caller listed it, a checkpoint entry in the old directory would never be
+    /// removed.
     fn is_in(&self, checkpoints: &Checkpoints) -> bool;
 }
 
@@ -78,13 +81,19 @@ impl Checkpoints {
     ///
     /// # Errors
     /// I/O errors.
-    pub fn write<L: CheckpointedLog>(&self, disk: &dyn Disk, partitions: &[Arc<L>]) -> Result<(), LogError> {
+    pub fn write<L: CheckpointedLog>(
+        &self,
+        disk: &dyn Disk,
+        partitions: &[Arc<L>],
+    ) -> Result<(), LogError> {
         let mut written = self.written();
         let here = partitions.iter().filter(|it| it.is_in(self));
         let standing = here.filter_map(|it| Some((it.name().clone(), it.standing()?)));
         let says_something = |(name, stood): &(TopicPartition, Stopped)| {
             let at_zero = stood.recovery_point.0 == 0 && stood.log_start_offset.0 == 0;
-            !at_zero || written.recovery_points.contains_key(name) || written.log_starts.contains_key(name)
+            !at_zero
+                || written.recovery_points.contains_key(name)
+                || written.log_starts.contains_key(name)
         };
         let logs = standing.filter(says_something).collect();
         written.update(disk, &logs)
@@ -102,22 +111,29 @@ impl Checkpoints {
         let mut written = self.written();
         let mut wanted = written.high_watermarks.clone();
         let here = partitions.iter().filter(|it| it.is_in(self));
-        wanted.extend(here.filter_map(|it| Some((it.name().clone(), it.standing()?.high_watermark))));
+        wanted
+            .extend(here.filter_map(|it| Some((it.name().clone(), it.standing()?.high_watermark))));
         put(Checkpoint::HighWatermark, disk, &mut written.high_watermarks, wanted)
     }
 
-    /// Adds new partitions to the high watermark checkpoint, once their directories are durable. Startup can then distinguish a lost
-    /// directory from one that was never created.
+    /// Adds new partitions to the high watermark checkpoint, once their directories are durable.
+    /// Startup can then distinguish a lost directory from one that was never created.
     ///
     /// # Errors
     /// I/O errors.
-    pub fn list<L: CheckpointedLog>(&self, disk: &dyn Disk, partitions: &[Arc<L>]) -> Result<(), LogError> {
+    pub fn list<L: CheckpointedLog>(
+        &self,
+        disk: &dyn Disk,
+        partitions: &[Arc<L>],
+    ) -> Result<(), LogError> {
         let mut written = self.written();
-        let unlisted =
-            partitions.iter().filter(|it| it.is_in(self) && !written.high_watermarks.contains_key(it.name()));
+        let unlisted = partitions
+            .iter()
+            .filter(|it| it.is_in(self) && !written.high_watermarks.contains_key(it.name()));
         // Skip partitions whose directory does not exist, which can happen on a full disk.
-        let has_folder =
-            |it: &&Arc<L>| it.standing().is_some() && disk.exists(&it.name().to_string()).unwrap_or(false);
+        let has_folder = |it: &&Arc<L>| {
+            it.standing().is_some() && disk.exists(&it.name().to_string()).unwrap_or(false)
+        };
         let mut wanted: OffsetsByPartition =
             unlisted.filter(has_folder).map(|it| (it.name().clone(), Offset::ZERO)).collect();
         if wanted.is_empty() && written.has_list(disk) {
@@ -130,12 +146,13 @@ impl Checkpoints {
         Ok(())
     }
 
-    /// Whether the checkpoints prove that a partition never had a directory here: the high watermark checkpoint exists (see
-    /// [`Self::list`]), and no checkpoint file has the partition.
+    /// Whether the checkpoints prove that a partition never had a directory here: the high
+    /// watermark checkpoint exists (see [`Self::list`]), and no checkpoint file has the partition.
     #[must_use]
     pub fn rules_out(&self, disk: &dyn Disk, partition: &TopicPartition) -> bool {
         let mut written = self.written();
-        written.has_list(disk) && written.files().iter().all(|(_, offsets)| !offsets.contains_key(partition))
+        written.has_list(disk)
+            && written.files().iter().all(|(_, offsets)| !offsets.contains_key(partition))
     }
 
     /// Checkpoints the final offsets of these closed logs.
@@ -150,7 +167,8 @@ impl Checkpoints {
         self.written().update(disk, logs)
     }
 
-    /// Checkpoints the log start offsets of these partitions, so that they survive a kill. Concurrent callers share one write.
+    /// Checkpoints the log start offsets of these partitions, so that they survive a kill.
+    /// Concurrent callers share one write.
     ///
     /// # Errors
     /// I/O errors.
@@ -171,7 +189,8 @@ impl Checkpoints {
         }
         let result = put(Checkpoint::LogStartOffset, disk, &mut written.log_starts, log_starts);
         if result.is_err() {
-            // The checkpoint write failed. Requeue its partitions, so that callers waiting for the lock do not assume it succeeded.
+            // The checkpoint write failed. Requeue its partitions, so that callers waiting for the
+            // lock do not assume it succeeded.
             moved().extend(waiting);
         }
         result
@@ -189,7 +208,8 @@ impl Checkpoints {
         self.written().cleaner_offsets.get(partition).copied()
     }
 
-    /// Checkpoints a partition's first dirty offset, or removes the entry for `None`. Writes no offset for an offline partition.
+    /// Checkpoints a partition's first dirty offset, or removes the entry for `None`. Writes no
+    /// offset for an offline partition.
     ///
     /// # Errors
     /// I/O errors.
@@ -211,11 +231,17 @@ impl Checkpoints {
         put(Checkpoint::CleanerOffset, disk, &mut written.cleaner_offsets, wanted)
     }
 
-    /// Checkpoints the log start offset of a future replica that is about to become the partition's log in this directory.
+    /// Checkpoints the log start offset of a future replica that is about to become the partition's
+    /// log in this directory.
     ///
     /// # Errors
     /// I/O errors.
-    pub fn put_start(&self, disk: &dyn Disk, name: &TopicPartition, start: Offset) -> Result<(), LogError> {
+    pub fn put_start(
+        &self,
+        disk: &dyn Disk,
+        name: &TopicPartition,
+        start: Offset,
+    ) -> Result<(), LogError> {
         let mut written = self.written();
         let mut log_starts = written.log_starts.clone();
         if start > Offset::ZERO {
@@ -229,13 +255,16 @@ impl Checkpoints {
     /// # Errors
     /// I/O errors.
     pub fn forget(&self, disk: &dyn Disk, gone: &BTreeSet<TopicPartition>) -> Result<(), LogError> {
-        let is_known =
-            self.written().files().iter().any(|(_, offsets)| gone.iter().any(|it| offsets.contains_key(it)));
+        let is_known = self
+            .written()
+            .files()
+            .iter()
+            .any(|(_, offsets)| gone.iter().any(|it| offsets.contains_key(it)));
         if is_known { self.keep(disk, |name| !gone.contains(name)) } else { Ok(()) }
     }
 
-    /// Removes the checkpoint entries of unknown partitions. Such entries can remain if the broker is killed while it deletes a
-    /// partition.
+    /// Removes the checkpoint entries of unknown partitions. Such entries can remain if the broker
+    /// is killed while it deletes a partition.
     ///
     /// # Errors
     /// I/O errors.
@@ -247,7 +276,11 @@ impl Checkpoints {
         self.keep(disk, known)
     }
 
-    fn keep(&self, disk: &dyn Disk, which: impl Fn(&TopicPartition) -> bool) -> Result<(), LogError> {
+    fn keep(
+        &self,
+        disk: &dyn Disk,
+        which: impl Fn(&TopicPartition) -> bool,
+    ) -> Result<(), LogError> {
         let mut written = self.written();
         for (file, offsets) in written.files() {
             if offsets.keys().all(&which) {
@@ -266,7 +299,8 @@ impl Written {
     fn has_list(&self, disk: &dyn Disk) -> bool {
         let file = Checkpoint::HighWatermark;
         !self.high_watermarks.is_empty()
-            || (disk.exists(file.file_name()).unwrap_or(false) && matches!(file.read(disk), Ok((_, None))))
+            || (disk.exists(file.file_name()).unwrap_or(false)
+                && matches!(file.read(disk), Ok((_, None))))
     }
 
     fn files(&mut self) -> [(Checkpoint, &mut OffsetsByPartition); 4] {
@@ -279,7 +313,11 @@ impl Written {
         ]
     }
 
-    fn update(&mut self, disk: &dyn Disk, logs: &BTreeMap<TopicPartition, Stopped>) -> Result<(), LogError> {
+    fn update(
+        &mut self,
+        disk: &dyn Disk,
+        logs: &BTreeMap<TopicPartition, Stopped>,
+    ) -> Result<(), LogError> {
         let with = |written: &OffsetsByPartition, offset: fn(&Stopped) -> Offset| {
             let mut wanted = written.clone();
             wanted.extend(logs.iter().map(|(name, stood)| (name.clone(), offset(stood))));
@@ -319,7 +357,10 @@ mod tests {
     fn a_checkpoint_entry_stays_until_it_is_explicitly_removed() {
         let disk = MemDisk::new();
         const NONE: &[Arc<crate::partition::Partition>] = &[];
-        let name = |partition| TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(partition) };
+        let name = |partition| TopicPartition {
+            topic: "t".to_owned(),
+            partition: PartitionIndex(partition),
+        };
         let stood = |start| Stopped {
             recovery_point: Offset(9),
             log_start_offset: Offset(start),
@@ -328,12 +369,13 @@ mod tests {
         let written = || Checkpoint::LogStartOffset.read(&disk).expect("a file").0;
         let checkpoints = Checkpoints::default();
         checkpoints.put_start(&disk, &name(0), Offset(5)).expect("written");
-        // Partition 0's entry must survive a checkpoint that omits it, as when the caller listed the partitions before it was moved into
-        // this log directory.
+        // Partition 0's entry must survive a checkpoint that omits it, as when the caller listed
+        // the partitions before it was moved into this log directory.
         checkpoints.write_stopped(&disk, &BTreeMap::from([(name(1), stood(2))])).expect("written");
         assert_eq!(written(), BTreeMap::from([(name(0), Offset(5)), (name(1), Offset(2))]));
         checkpoints.write_stopped(&disk, &BTreeMap::from([(name(0), stood(7))])).expect("written");
-        // Existing entries must survive a checkpoint in which no partition reports offsets, as when the log directory fails.
+        // Existing entries must survive a checkpoint in which no partition reports offsets, as when
+        // the log directory fails.
         checkpoints.write(&disk, NONE).expect("written");
         assert_eq!(written(), BTreeMap::from([(name(0), Offset(7)), (name(1), Offset(2))]));
         checkpoints.forget(&disk, &BTreeSet::from([name(0)])).expect("written");

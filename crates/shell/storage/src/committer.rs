@@ -1,16 +1,20 @@
 //! Makes appends durable: one committer per log directory.
 //!
-//! The interface is two calls: a log calls [`Committer::appended`], and an I/O thread later calls its [`SyncedLog::sync`].
+//! The interface is two calls: a log calls [`Committer::appended`], and an I/O thread later calls
+//! its [`SyncedLog::sync`].
 //!
-//! * If a request waits for the append (acks=all, a parked fetch, ListOffsets(latest)), the partition is synced immediately.
+//! * If a request waits for the append (acks=all, a parked fetch, ListOffsets(latest)), the
+//!   partition is synced immediately.
 //! * Otherwise it is synced after [`LAZY_DELAY`] or [`LAZY_BYTES`], whichever comes first.
 //!
-//! A request for a few partitions must not wait for one with thousands. Large requests and lazy syncs therefore have a separate queue
-//! ([`Urgency::Bulk`]), and the two queues are served alternately.
+//! A request for a few partitions must not wait for one with thousands. Large requests and lazy
+//! syncs therefore have a separate queue ([`Urgency::Bulk`]), and the two queues are served
+//! alternately.
 //!
-//! Syncs run on the directory's I/O threads, with a concurrency adapted to the disk ([`Syncs`]). Appends that arrive while their
-//! partition is queued or syncing share the next sync. A partition is in at most one queue, which its [`SyncState`] records under the
-//! partition's lock. The lock order is partition, then committer.
+//! Syncs run on the directory's I/O threads, with a concurrency adapted to the disk ([`Syncs`]).
+//! Appends that arrive while their partition is queued or syncing share the next sync. A partition
+//! is in at most one queue, which its [`SyncState`] records under the partition's lock. The lock
+//! order is partition, then committer.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -27,10 +31,12 @@ pub const LAZY_DELAY: Duration = Duration::from_millis(10);
 /// How many bytes may stay unsynced in a log directory if no request waits for them.
 pub const LAZY_BYTES: u64 = 8 * 1024 * 1024;
 
-/// A log whose appends are synced to disk by a `Committer`, the scheduler of a log directory's fsyncs.
+/// A log whose appends are synced to disk by a `Committer`, the scheduler of a log directory's
+/// fsyncs.
 pub trait SyncedLog: Send + Sync {
-    /// Syncs all appends so far and wakes their waiters. Runs on an I/O thread, and must wrap the disk wait in [`Committer::timed`].
-    /// Appends that arrive meanwhile are passed to [`Committer::appended`] again.
+    /// Syncs all appends so far and wakes their waiters. Runs on an I/O thread, and must wrap the
+    /// disk wait in [`Committer::timed`]. Appends that arrive meanwhile are passed to
+    /// [`Committer::appended`] again.
     fn sync(self: Arc<Self>, committer: &Arc<Committer>);
 }
 
@@ -67,7 +73,8 @@ pub enum SyncState {
 struct Queues {
     urgent: VecDeque<Arc<dyn SyncedLog>>,
     bulk: VecDeque<Arc<dyn SyncedLog>>,
-    /// Whether the next sync is taken from the bulk queue instead of the urgent queue. The two alternate while both have entries.
+    /// Whether the next sync is taken from the bulk queue instead of the urgent queue. The two
+    /// alternate while both have entries.
     bulk_is_next: bool,
     lazy: Vec<Arc<dyn SyncedLog>>,
     lazy_bytes: u64,
@@ -126,12 +133,16 @@ impl Committer {
         let mut queues = self.queues();
         queues.at_disk -= 1;
         if queues.syncs.note(count, bytes, took) {
-            tracing::debug!(most = queues.syncs.most(0), "another number of syncs at once suits the disk");
+            tracing::debug!(
+                most = queues.syncs.most(0),
+                "another number of syncs at once suits the disk"
+            );
         }
         outcome
     }
 
-    /// Returns two counts: the partitions queued for a sync now, and those whose sync is deferred because no request waits for it.
+    /// Returns two counts: the partitions queued for a sync now, and those whose sync is deferred
+    /// because no request waits for it.
     #[must_use]
     pub fn waiting(&self) -> (usize, usize) {
         let queues = self.queues();
@@ -142,7 +153,8 @@ impl Committer {
         self.queues.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Registers an append of `bytes` to `log` and returns the log's new sync state. The caller holds the log's lock.
+    /// Registers an append of `bytes` to `log` and returns the log's new sync state. The caller
+    /// holds the log's lock.
     pub fn appended<L: SyncedLog + 'static>(
         self: &Arc<Self>,
         log: &Arc<L>,
@@ -187,8 +199,8 @@ impl Committer {
         SyncState::Lazy
     }
 
-    /// Schedules the logs whose sync was deferred, by moving them from the `lazy` to the `bulk` queue. Logs that were synced meanwhile
-    /// cause no further I/O.
+    /// Schedules the logs whose sync was deferred, by moving them from the `lazy` to the `bulk`
+    /// queue. Logs that were synced meanwhile cause no further I/O.
     fn promote(self: &Arc<Self>, queues: &mut Queues) {
         let Queues { lazy, bulk, .. } = queues;
         bulk.extend(lazy.drain(..));
@@ -225,8 +237,8 @@ impl Committer {
         }
     }
 
-    /// Queues an fsync, after [`LAZY_DELAY`], for logs that have unsynced appends on which no request is waiting. Runs for the node's
-    /// lifetime, and sleeps while all logs are synced.
+    /// Queues an fsync, after [`LAZY_DELAY`], for logs that have unsynced appends on which no
+    /// request is waiting. Runs for the node's lifetime, and sleeps while all logs are synced.
     pub async fn run_lazy_timer(self: Arc<Self>, runtime: Runtime) {
         loop {
             self.lazy_began.notified().await;

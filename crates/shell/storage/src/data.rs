@@ -1,11 +1,13 @@
 //! The set of a node's log directories: their locks, identities and checkpoints.
 //!
-//! Opening a log directory reads `meta.properties`, the checkpoints and the subdirectory names; it opens no log and changes nothing.
-//! [`DataDirectories::begin`] then removes the clean shutdown marker and the leftovers of interrupted deletions. Directories of topics
-//! that are not in the metadata stay untouched until [`DataDirectories::take_unclaimed`].
+//! Opening a log directory reads `meta.properties`, the checkpoints and the subdirectory names; it
+//! opens no log and changes nothing. [`DataDirectories::begin`] then removes the clean shutdown
+//! marker and the leftovers of interrupted deletions. Directories of topics that are not in the
+//! metadata stay untouched until [`DataDirectories::take_unclaimed`].
 //!
-//! A log directory whose disk fails at startup is offline, and the node continues with the others. Startup fails if that is the
-//! metadata log's directory, or if any directory belongs to another node, is in use or is not formatted.
+//! A log directory whose disk fails at startup is offline, and the node continues with the others.
+//! Startup fails if that is the metadata log's directory, or if any directory belongs to another
+//! node, is in use or is not formatted.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -27,15 +29,17 @@ use crate::log_directory::{LogDirectory, Threads};
 use crate::machine::syncs;
 use crate::own_logs;
 
-/// The number of threads per log directory for syncs and slow appends. It exceeds the limit on concurrent syncs, so that syncs cannot
-/// occupy all threads.
+/// The number of threads per log directory for syncs and slow appends. It exceeds the limit on
+/// concurrent syncs, so that syncs cannot occupy all threads.
 const IO_THREADS: usize = syncs::MOST + 4;
-/// Minimum and maximum threads per log directory for long jobs. `num.recovery.threads.per.data.dir` selects within this range.
+/// Minimum and maximum threads per log directory for long jobs. `num.recovery.threads.per.data.dir`
+/// selects within this range.
 const BACKGROUND_THREADS: std::ops::RangeInclusive<usize> = 4..=64;
 /// Capacity of a thread pool's job queue. Submitters wait when it is full.
 const IO_QUEUE: usize = 4_096;
 
-/// Maximum number of preferred log directories that are remembered for partitions that do not exist yet.
+/// Maximum number of preferred log directories that are remembered for partitions that do not exist
+/// yet.
 const MAX_PREFERRED: usize = 10_000;
 
 /// Why a node's directories cannot be used.
@@ -49,12 +53,15 @@ pub enum DataError {
     Log(String, #[source] LogError),
     /// Another process has locked the directory.
     #[error(
-        "{0}: another process uses this directory (its file .lock is locked); stop it first, or choose \
-         another directory"
+        "{0}: another process uses this directory (its file .lock is locked); stop it first, or \
+         choose another directory"
     )]
     Locked(String),
     /// There is no `meta.properties`.
-    #[error("{0}: no meta.properties is here; format the directory first with `headwater storage format`")]
+    #[error(
+        "{0}: no meta.properties is here; format the directory first with `headwater storage \
+         format`"
+    )]
     NotFormatted(String),
     /// `meta.properties` does not match this node.
     #[error("{0}")]
@@ -77,8 +84,8 @@ pub struct RecoveryHints {
     pub clean: bool,
     /// Whether unsynced writes may be missing.
     pub power_lost: bool,
-    /// Whether only Headwater wrote the data after the recovery point. Recovery must know, because Apache Kafka keeps appending after a
-    /// gap that a power loss left between two segments.
+    /// Whether only Headwater wrote the data after the recovery point. Recovery must know, because
+    /// Apache Kafka keeps appending after a gap that a power loss left between two segments.
     pub own: bool,
     /// All data below this offset is durable and complete.
     pub recovery_point: Offset,
@@ -198,11 +205,12 @@ impl DataDirectories {
         })
     }
 
-    /// Marks the directories as in use until the next clean shutdown. A startup that is aborted before this has changed nothing. Must
-    /// be called before any append to a partition.
+    /// Marks the directories as in use until the next clean shutdown. A startup that is aborted
+    /// before this has changed nothing. Must be called before any append to a partition.
     ///
     /// # Errors
-    /// I/O errors in the metadata log's directory. An error in any other directory takes that one offline.
+    /// I/O errors in the metadata log's directory. An error in any other directory takes that one
+    /// offline.
     pub fn begin(&self) -> Result<(), DataError> {
         self.directories.iter().try_for_each(|directory| match directory.begin() {
             Err(source) if Arc::ptr_eq(&directory.shared, &self.metadata) => {
@@ -228,7 +236,8 @@ impl DataDirectories {
         self.directories.iter().map(|directory| &directory.shared)
     }
 
-    /// The paths of the configured directories that could not be read at startup. They are not among [`Self::all`].
+    /// The paths of the configured directories that could not be read at startup. They are not
+    /// among [`Self::all`].
     #[must_use]
     pub fn unreadable(&self) -> &[String] {
         &self.unreadable
@@ -242,20 +251,27 @@ impl DataDirectories {
 
     /// The directories whose logs were recovered at startup after an unclean shutdown.
     pub fn recovered(&self) -> impl Iterator<Item = &Arc<LogDirectory>> {
-        self.directories.iter().filter(|directory| !directory.clean).map(|directory| &directory.shared)
+        self.directories
+            .iter()
+            .filter(|directory| !directory.clean)
+            .map(|directory| &directory.shared)
     }
 
-    /// Returns the broker epoch of the previous run if all log directories were shut down cleanly in that epoch, which shows that no
-    /// records were lost (KIP-966).
+    /// Returns the broker epoch of the previous run if all log directories were shut down cleanly
+    /// in that epoch, which shows that no records were lost (KIP-966).
     #[must_use]
     pub fn previous_broker_epoch(&self) -> Option<i64> {
         let epoch = self.directories.first()?.broker_epoch?;
-        let agrees = |it: &Directory| it.broker_epoch == Some(epoch) && it.shared.failure().is_none();
+        let agrees =
+            |it: &Directory| it.broker_epoch == Some(epoch) && it.shared.failure().is_none();
         (self.unreadable.is_empty() && self.directories.iter().all(agrees)).then_some(epoch)
     }
 
-    /// Returns the log directories that hold partitions, each with the broker epoch from its clean shutdown file, if any.
-    pub(crate) fn with_clean_epochs(&self) -> impl Iterator<Item = (&Arc<LogDirectory>, Option<i64>)> {
+    /// Returns the log directories that hold partitions, each with the broker epoch from its clean
+    /// shutdown file, if any.
+    pub(crate) fn with_clean_epochs(
+        &self,
+    ) -> impl Iterator<Item = (&Arc<LogDirectory>, Option<i64>)> {
         self.directories.iter().map(|directory| (&directory.shared, directory.broker_epoch))
     }
 
@@ -268,7 +284,10 @@ impl DataDirectories {
     /// Ids of the directories that went offline since the start.
     #[must_use]
     pub fn offline(&self) -> Vec<Uuid> {
-        self.all().filter(|directory| directory.failure().is_some()).map(|directory| directory.id).collect()
+        self.all()
+            .filter(|directory| directory.failure().is_some())
+            .map(|directory| directory.id)
+            .collect()
     }
 
     /// Queues a report of a replica whose log directory differs from the controller's assignment.
@@ -277,11 +296,12 @@ impl DataDirectories {
         self.placing.notify_one();
     }
 
-    /// Waits for and returns the replicas' log directory assignments that have not been reported to the controller. Supports a single
-    /// waiter.
+    /// Waits for and returns the replicas' log directory assignments that have not been reported to
+    /// the controller. Supports a single waiter.
     pub async fn placed(&self) -> Vec<DirectoryAssignment> {
         loop {
-            let placed = std::mem::take(&mut *self.placed.lock().unwrap_or_else(PoisonError::into_inner));
+            let placed =
+                std::mem::take(&mut *self.placed.lock().unwrap_or_else(PoisonError::into_inner));
             if !placed.is_empty() {
                 return placed;
             }
@@ -295,12 +315,13 @@ impl DataDirectories {
         self.directories.first().map_or(&self.metadata, |directory| &directory.shared)
     }
 
-    /// Chooses a partition's log directory and returns its recovery hints. In order of precedence: the directory that has the log, the
-    /// one that the metadata assigns, the one that an administrator chose, and the uncordoned one (KIP-1066) with the fewest
-    /// partitions, or the first if all are cordoned.
+    /// Chooses a partition's log directory and returns its recovery hints. In order of precedence:
+    /// the directory that has the log, the one that the metadata assigns, the one that an
+    /// administrator chose, and the uncordoned one (KIP-1066) with the fewest partitions, or the
+    /// first if all are cordoned.
     ///
-    /// Returns `None` if the partition's log directory is offline, if all log directories are, or if its records may be in an unreadable
-    /// one, because a new empty log must not replace them.
+    /// Returns `None` if the partition's log directory is offline, if all log directories are, or
+    /// if its records may be in an unreadable one, because a new empty log must not replace them.
     #[must_use]
     pub fn place(
         &self,
@@ -309,13 +330,15 @@ impl DataDirectories {
         config: &NodeConfig,
     ) -> Option<(Arc<LogDirectory>, RecoveryHints)> {
         let is_assigned = |it: &&Directory| it.shared.id == assigned;
-        // Prefer the copy in the assigned log directory. A kill during a move can leave the partition in two directories: the assigned
-        // copy is complete, and the other is later handled as a stray.
+        // Prefer the copy in the assigned log directory. A kill during a move can leave the
+        // partition in two directories: the assigned copy is complete, and the other is later
+        // handled as a stray.
         let mut holders = self.directories.iter().filter(|it| it.holds(partition));
         let holder = holders.clone().find(is_assigned).or_else(|| holders.next());
         let has_folder = holder.is_some_and(|it| it.claim(partition));
-        // Also look for a log directory in which this log failed to open earlier. That directory no longer lists the partition, and the
-        // replica's directory assignment may have changed to `LOST`.
+        // Also look for a log directory in which this log failed to open earlier. That directory no
+        // longer lists the partition, and the replica's directory assignment may have changed to
+        // `LOST`.
         let found = holder
             .or_else(|| self.directories.iter().find(|it| it.shared.has_unopened(partition)))
             .or_else(|| self.directories.iter().find(is_assigned));
@@ -340,8 +363,8 @@ impl DataDirectories {
         self.directories.iter().find(|it| it.shared.path == path && it.shared.failure().is_none())
     }
 
-    /// Sets the preferred log directory of a partition that does not exist yet. As in Apache Kafka, it does not survive a restart.
-    /// Ignored if there are too many entries.
+    /// Sets the preferred log directory of a partition that does not exist yet. As in Apache Kafka,
+    /// it does not survive a restart. Ignored if there are too many entries.
     pub fn prefer(&self, partition: TopicPartition, directory: &LogDirectory) {
         let mut preferred = self.preferred.lock().unwrap_or_else(PoisonError::into_inner);
         if preferred.len() < MAX_PREFERRED {
@@ -349,7 +372,8 @@ impl DataDirectories {
         }
     }
 
-    /// Takes the future replicas of moves that a shutdown or kill interrupted, each with its log directory and directory name.
+    /// Takes the future replicas of moves that a shutdown or kill interrupted, each with its log
+    /// directory and directory name.
     #[must_use]
     pub fn take_futures(&self) -> Vec<(Arc<LogDirectory>, String, TopicPartition, bool)> {
         let mut found = Vec::new();
@@ -362,8 +386,8 @@ impl DataDirectories {
         found
     }
 
-    /// Takes the stray partition directories, which match no replica in the metadata. They can no longer be opened as replicas
-    /// afterwards.
+    /// Takes the stray partition directories, which match no replica in the metadata. They can no
+    /// longer be opened as replicas afterwards.
     #[must_use]
     pub fn take_unclaimed(&self) -> Vec<(Arc<LogDirectory>, TopicPartition, RecoveryHints)> {
         let mut found = Vec::new();
@@ -397,11 +421,13 @@ impl Directory {
         }
         let folders = dir::scan(&*disk).map_err(failed)?;
         if !clean && was_used(&*disk, &folders).map_err(failed)? {
-            tracing::info!(dir = %path, "unclean shutdown: logs are recovered from their recovery points");
+            tracing::info!(
+                dir = %path, "unclean shutdown: logs are recovered from their recovery points"
+            );
         }
         if !clean {
-            // Sync the log directory: after a kill, the entries of its partition directories may be only in the page cache, and nothing
-            // else would sync them.
+            // Sync the log directory: after a kill, the entries of its partition directories may be
+            // only in the page cache, and nothing else would sync them.
             disk.sync_dir("").map_err(|source| DataError::Io(path.to_owned(), source))?;
         }
         let partitions = folders.partitions.into_iter().map(|(_, name)| name);
@@ -433,12 +459,13 @@ impl Directory {
     /// Marks the directory as in use, so that a kill from now on counts as an unclean shutdown.
     fn begin(&self) -> Result<(), LogError> {
         let disk = &*self.shared.disk;
-        // Write the marker file which states that no data after the recovery points was written by Apache Kafka. That is also true after
-        // Kafka shut down cleanly, because there is then no data after the recovery points.
+        // Write the marker file which states that no data after the recovery points was written by
+        // Apache Kafka. That is also true after Kafka shut down cleanly, because there is then no
+        // data after the recovery points.
         if self.own || self.clean {
             match own_logs::mark(disk) {
-                // Ignore a transient error, such as a full disk, when writing the `own_logs` marker file. The next checkpoint that has
-                // enough space writes it.
+                // Ignore a transient error, such as a full disk, when writing the `own_logs` marker
+                // file. The next checkpoint that has enough space writes it.
                 Err(error) if error.is_passing() => {}
                 outcome => outcome?,
             }
@@ -448,7 +475,9 @@ impl Directory {
         }
         for folder in &self.deleting {
             dir::remove_folder(disk, folder)?;
-            tracing::info!(dir = %self.shared.path, %folder, "deleted what an interrupted deletion had left");
+            tracing::info!(
+                dir = %self.shared.path, %folder, "deleted what an interrupted deletion had left"
+            );
         }
         Ok(())
     }
@@ -457,14 +486,15 @@ impl Directory {
         self.unclaimed.lock().unwrap_or_else(PoisonError::into_inner).contains(partition)
     }
 
-    /// Marks a partition directory found at startup as in use, so that it is not treated as a stray. Returns false if it does not exist
-    /// here or is already in use.
+    /// Marks a partition directory found at startup as in use, so that it is not treated as a
+    /// stray. Returns false if it does not exist here or is already in use.
     fn claim(&self, partition: &TopicPartition) -> bool {
         self.unclaimed.lock().unwrap_or_else(PoisonError::into_inner).remove(partition)
     }
 
     fn known(&self, partition: &TopicPartition, has_folder: bool) -> RecoveryHints {
-        let of = |offsets: &OffsetsByPartition| offsets.get(partition).copied().unwrap_or(Offset::ZERO);
+        let of =
+            |offsets: &OffsetsByPartition| offsets.get(partition).copied().unwrap_or(Offset::ZERO);
         RecoveryHints {
             has_folder,
             clean: self.clean,
@@ -477,13 +507,15 @@ impl Directory {
     }
 }
 
-/// Whether a log directory has been used. A freshly formatted one holds no log, at most the quorum's bootstrap checkpoint.
+/// Whether a log directory has been used. A freshly formatted one holds no log, at most the
+/// quorum's bootstrap checkpoint.
 fn was_used(disk: &dyn Disk, folders: &Subdirectories) -> Result<bool, LogError> {
     for (folder, partition) in &folders.partitions {
         if partition.topic != headwater_base::METADATA_TOPIC {
             return Ok(true);
         }
-        let files = disk.list(folder).map_err(|source| LogError::Io { path: folder.clone(), source })?;
+        let files =
+            disk.list(folder).map_err(|source| LogError::Io { path: folder.clone(), source })?;
         if files.iter().any(|file| file.name.ends_with(".log")) {
             return Ok(true);
         }
@@ -504,8 +536,16 @@ fn shared(
         let started = runtime.io_pool(name, threads, IO_QUEUE);
         started.map_err(|source| DataError::Io(format!("{path}: threads for files"), source))
     };
-    let threads = Threads { io: pool("io", IO_THREADS)?, background: pool("background", background)? };
-    Ok(LogDirectory::new(runtime, path.to_owned(), id, disk, threads, config.log_dir_reserve_bytes()))
+    let threads =
+        Threads { io: pool("io", IO_THREADS)?, background: pool("background", background)? };
+    Ok(LogDirectory::new(
+        runtime,
+        path.to_owned(),
+        id,
+        disk,
+        threads,
+        config.log_dir_reserve_bytes(),
+    ))
 }
 
 fn open_root(
@@ -527,8 +567,8 @@ fn open_root(
     })?;
     if meta.node_id != node_id {
         return Err(DataError::Identity(format!(
-            "{path}: Stored node id {} doesn't match previous node id {node_id} in meta.properties. If you moved your \
-             data, make sure your configured node id matches",
+            "{path}: Stored node id {} doesn't match previous node id {node_id} in \
+             meta.properties. If you moved your data, make sure your configured node id matches",
             meta.node_id
         )));
     }
@@ -536,7 +576,11 @@ fn open_root(
     Ok((lock, disk, meta))
 }
 
-fn agree(cluster_id: &mut Option<String>, path: &str, meta: &MetaProperties) -> Result<(), DataError> {
+fn agree(
+    cluster_id: &mut Option<String>,
+    path: &str,
+    meta: &MetaProperties,
+) -> Result<(), DataError> {
     let known = cluster_id.get_or_insert_with(|| meta.cluster_id.clone());
     if *known == meta.cluster_id {
         Ok(())
@@ -549,10 +593,14 @@ fn agree(cluster_id: &mut Option<String>, path: &str, meta: &MetaProperties) -> 
 }
 
 fn offsets(disk: &dyn Disk, path: &str, file: Checkpoint) -> Result<OffsetsByPartition, DataError> {
-    let (offsets, damage) = file.read(disk).map_err(|source| DataError::Log(path.to_owned(), source))?;
+    let (offsets, damage) =
+        file.read(disk).map_err(|source| DataError::Log(path.to_owned(), source))?;
     if let Some(error) = damage {
-        // Only warn about a corrupt checkpoint file. Without it, logs are recovered from their start, which is slower but safe.
-        tracing::warn!(dir = %path, file = file.file_name(), %error, "ignoring an unreadable checkpoint");
+        // Only warn about a corrupt checkpoint file. Without it, logs are recovered from their
+        // start, which is slower but safe.
+        tracing::warn!(
+            dir = %path, file = file.file_name(), %error, "ignoring an unreadable checkpoint"
+        );
     }
     Ok(offsets)
 }
@@ -569,7 +617,8 @@ mod tests {
         let used = |disk: &MemDisk| was_used(disk, &dir::scan(disk).expect("scan")).expect("look");
         assert!(!used(&disk));
         disk.create_dir("__cluster_metadata-0").expect("folder");
-        let file = |name: &str| disk.open(&format!("__cluster_metadata-0/{name}"), OpenMode::CreateNew);
+        let file =
+            |name: &str| disk.open(&format!("__cluster_metadata-0/{name}"), OpenMode::CreateNew);
         file("00000000000000000000-0000000000.checkpoint").expect("file");
         assert!(!used(&disk));
         file("00000000000000000000.log").expect("file");

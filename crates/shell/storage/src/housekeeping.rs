@@ -1,6 +1,8 @@
-//! Periodic log maintenance: lazy syncs, checkpoints, retention, closing idle files, and producer expiration.
+//! Periodic log maintenance: lazy syncs, checkpoints, retention, closing idle files, and producer
+//! expiration.
 //!
-//! Log maintenance runs on the log directories' background threads, and holds a partition's lock only briefly.
+//! Log maintenance runs on the log directories' background threads, and holds a partition's lock
+//! only briefly.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,23 +14,27 @@ use crate::log_directory::LogDirectory;
 use crate::partition::{Partition, Retired};
 use crate::{Storage, own_logs};
 
-/// The pause between rounds of closing open log files. Active logs reopen their files, so closing them more often would waste time.
+/// The pause between rounds of closing open log files. Active logs reopen their files, so closing
+/// them more often would waste time.
 const FILES_REST: Duration = Duration::from_millis(100);
-/// The minimum interval between adding new partitions to the high watermark checkpoint, because each round rewrites the whole file.
+/// The minimum interval between adding new partitions to the high watermark checkpoint, because
+/// each round rewrites the whole file.
 const LIST_REST: Duration = Duration::from_millis(100);
 /// How often a log directory whose disk is full is checked for free space.
 const SPACE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// An open file limit below this causes a warning at startup.
 const FEW_FILES: u64 = 10_000;
 
-/// Starts the timer tasks that run deferred fsyncs in each log directory. They start before the other background tasks, because broker
-/// startup itself waits for such syncs.
+/// Starts the timer tasks that run deferred fsyncs in each log directory. They start before the
+/// other background tasks, because broker startup itself waits for such syncs.
 #[must_use]
 pub fn spawn_lazy_syncs(storage: &Storage) -> Vec<TaskHandle<()>> {
     let runtime = &storage.runtime;
     let committers = storage.data.all().map(|directory| Arc::clone(&directory.committer));
     committers
-        .map(|committer| runtime.spawn_local("lazy syncs", committer.run_lazy_timer(runtime.clone())))
+        .map(|committer| {
+            runtime.spawn_local("lazy syncs", committer.run_lazy_timer(runtime.clone()))
+        })
         .collect()
 }
 
@@ -43,7 +49,8 @@ pub(crate) fn spawn(storage: &Arc<Storage>, config: &NodeConfig) -> Vec<TaskHand
     tasks.push(runtime.spawn_local("flush old records", flush_old(Arc::clone(storage), interval)));
     tasks.push(runtime.spawn_local("list partitions", list_partitions(Arc::clone(storage))));
     tasks.push(runtime.spawn_local("close files", close_files(Arc::clone(storage))));
-    let interval = Duration::from_millis(config.log_flush_start_offset_checkpoint_interval_ms().max(1));
+    let interval =
+        Duration::from_millis(config.log_flush_start_offset_checkpoint_interval_ms().max(1));
     let starts = start_checkpoints(Arc::clone(storage), interval);
     tasks.push(runtime.spawn_local("checkpoints of log starts", starts));
     let delay = Duration::from_millis(config.log_initial_task_delay_ms());
@@ -51,17 +58,22 @@ pub(crate) fn spawn(storage: &Arc<Storage>, config: &NodeConfig) -> Vec<TaskHand
     let retention = retention(Arc::clone(storage), delay, interval);
     tasks.push(runtime.spawn_local("retention", retention));
     let interval = Duration::from_millis(config.producer_id_expiration_check_interval_ms().max(1));
-    tasks.push(runtime.spawn_local("expire producers", expire_producers(Arc::clone(storage), interval)));
+    tasks.push(
+        runtime.spawn_local("expire producers", expire_producers(Arc::clone(storage), interval)),
+    );
     for directory in storage.data.all() {
         tasks.push(
-            runtime.spawn_local("watch free space", watch_space(runtime.clone(), Arc::clone(directory))),
+            runtime.spawn_local(
+                "watch free space",
+                watch_space(runtime.clone(), Arc::clone(directory)),
+            ),
         );
     }
     tasks
 }
 
-/// Periodically checks whether a full log directory has free space again. Appends cannot be relied on to detect that, because the
-/// directory's replicas may have left their ISRs.
+/// Periodically checks whether a full log directory has free space again. Appends cannot be relied
+/// on to detect that, because the directory's replicas may have left their ISRs.
 async fn watch_space(runtime: Runtime, directory: Arc<LogDirectory>) {
     loop {
         directory.filled().await;
@@ -82,8 +94,9 @@ async fn expire_producers(storage: Arc<Storage>, interval: Duration) {
     }
 }
 
-/// Periodically syncs all logs and writes their recovery points. Recovered directories are checkpointed immediately, so that a node in
-/// a crash loop does not scan the same records at every startup.
+/// Periodically syncs all logs and writes their recovery points. Recovered directories are
+/// checkpointed immediately, so that a node in a crash loop does not scan the same records at every
+/// startup.
 async fn checkpoints(storage: Arc<Storage>, interval: Duration) {
     let of = async |directory: &Arc<LogDirectory>| {
         let (storage, shared) = (Arc::clone(&storage), Arc::clone(directory));
@@ -103,7 +116,8 @@ async fn checkpoints(storage: Arc<Storage>, interval: Duration) {
 
 /// Syncs all files of the logs in a directory, and checkpoints their recovery points.
 pub(crate) fn checkpoint(storage: &Storage, directory: &Arc<LogDirectory>) {
-    // Store the machine's boot ID in the log directory. This is safe now that startup has recovered from any power loss.
+    // Store the machine's boot ID in the log directory. This is safe now that startup has recovered
+    // from any power loss.
     directory.note_boot(storage.runtime.boot_id().as_deref());
     let partitions = partitions_in(storage, directory);
     for partition in &partitions {
@@ -113,8 +127,9 @@ pub(crate) fn checkpoint(storage: &Storage, directory: &Arc<LogDirectory>) {
         }
     }
     let written = directory.checkpoints.write(&*directory.disk, &partitions).and_then(|()| {
-        // Write the marker file which records that all data after the recovery points is Headwater's, not Apache Kafka's. Skip it if a
-        // log failed to open, because that log has no up-to-date recovery point.
+        // Write the marker file which records that all data after the recovery points is
+        // Headwater's, not Apache Kafka's. Skip it if a log failed to open, because that log has no
+        // up-to-date recovery point.
         if directory.unopened() == 0 { own_logs::mark(&*directory.disk) } else { Ok(()) }
     });
     if let Err(error) = written {
@@ -122,7 +137,8 @@ pub(crate) fn checkpoint(storage: &Storage, directory: &Arc<LogDirectory>) {
     }
 }
 
-/// Periodically checkpoints the log start offsets (`log.flush.start.offset.checkpoint.interval.ms`).
+/// Periodically checkpoints the log start offsets
+/// (`log.flush.start.offset.checkpoint.interval.ms`).
 async fn start_checkpoints(storage: Arc<Storage>, interval: Duration) {
     loop {
         storage.runtime.sleep(interval).await;
@@ -130,8 +146,8 @@ async fn start_checkpoints(storage: Arc<Storage>, interval: Duration) {
             let (storage, shared) = (Arc::clone(&storage), Arc::clone(directory));
             let write = move || {
                 let moved = partitions_in(&storage, &shared).into_iter();
-                let moved =
-                    moved.filter(|it| it.standing().is_some_and(|stood| stood.log_start_offset.0 > 0));
+                let moved = moved
+                    .filter(|it| it.standing().is_some_and(|stood| stood.log_start_offset.0 > 0));
                 if let Err(error) = shared.checkpoints.write_starts(&*shared.disk, moved) {
                     shared.checkpoint_failed(&error, "a checkpoint of the log starts");
                 }
@@ -141,18 +157,21 @@ async fn start_checkpoints(storage: Arc<Storage>, interval: Duration) {
     }
 }
 
-/// Periodically checkpoints the high watermarks (`replica.high.watermark.checkpoint.interval.ms`). A leader that starts without its
-/// followers serves records up to that offset. A single-node cluster does not need this.
+/// Periodically checkpoints the high watermarks (`replica.high.watermark.checkpoint.interval.ms`).
+/// A leader that starts without its followers serves records up to that offset. A single-node
+/// cluster does not need this.
 pub async fn checkpoint_high_watermarks(storage: Arc<Storage>) {
-    let interval =
-        Duration::from_millis(storage.config().replica_high_watermark_checkpoint_interval_ms().max(1));
+    let interval = Duration::from_millis(
+        storage.config().replica_high_watermark_checkpoint_interval_ms().max(1),
+    );
     loop {
         storage.runtime.sleep(interval).await;
         for directory in storage.data.all().filter(|directory| directory.failure().is_none()) {
             let (storage, shared) = (Arc::clone(&storage), Arc::clone(directory));
             let write = move || {
-                if let Err(error) =
-                    shared.checkpoints.write_high_watermarks(&*shared.disk, &partitions_in(&storage, &shared))
+                if let Err(error) = shared
+                    .checkpoints
+                    .write_high_watermarks(&*shared.disk, &partitions_in(&storage, &shared))
                 {
                     shared.checkpoint_failed(&error, "a checkpoint of the high watermarks");
                 }
@@ -168,7 +187,8 @@ async fn list_partitions(storage: Arc<Storage>) {
         for directory in storage.data.all().filter(|directory| directory.failure().is_none()) {
             let (storage, shared) = (Arc::clone(&storage), Arc::clone(directory));
             let write = move || {
-                if let Err(error) = shared.checkpoints.list(&*shared.disk, &partitions_in(&storage, &shared))
+                if let Err(error) =
+                    shared.checkpoints.list(&*shared.disk, &partitions_in(&storage, &shared))
                 {
                     shared.checkpoint_failed(&error, "a checkpoint of new partitions");
                 }
@@ -180,7 +200,8 @@ async fn list_partitions(storage: Arc<Storage>) {
     }
 }
 
-/// Periodically syncs records that have been unsynced for `flush.ms` (`log.flush.scheduler.interval.ms`).
+/// Periodically syncs records that have been unsynced for `flush.ms`
+/// (`log.flush.scheduler.interval.ms`).
 async fn flush_old(storage: Arc<Storage>, interval: Duration) {
     loop {
         storage.runtime.sleep(interval).await;
@@ -189,14 +210,15 @@ async fn flush_old(storage: Arc<Storage>, interval: Duration) {
     }
 }
 
-/// Closes the files of idle logs to stay below half of the open file limit. This cannot wait for the next checkpoint, because tens of
-/// thousands of logs may be written before then.
+/// Closes the files of idle logs to stay below half of the open file limit. This cannot wait for
+/// the next checkpoint, because tens of thousands of logs may be written before then.
 async fn close_files(storage: Arc<Storage>) {
     let (_, most) = storage.runtime.open_files();
     if most < FEW_FILES {
         tracing::warn!(
             most,
-            "few files may be open at once (ulimit -n); with many partitions, opening them over and over costs time"
+            "few files may be open at once (ulimit -n); with many partitions, opening them over \
+             and over costs time"
         );
     }
     let lines = LineLimit::new();
@@ -210,8 +232,9 @@ async fn close_files(storage: Arc<Storage>) {
         if let Some(unlogged) = lines.admit(storage.runtime.now()) {
             tracing::info!(open, left, most, unlogged, "closed the files of idle logs");
         }
-        // Sleep only if over half of the allowed files are still open: their logs are active, so another pass would close none. Otherwise
-        // continue at once, because a client that reads partitions one after another opens hundreds of files in 100 ms.
+        // Sleep only if over half of the allowed files are still open: their logs are active, so
+        // another pass would close none. Otherwise continue at once, because a client that reads
+        // partitions one after another opens hundreds of files in 100 ms.
         if left > most / 2 {
             storage.runtime.sleep(FILES_REST).await;
         }
@@ -244,7 +267,8 @@ pub(crate) async fn retain(
         for partition in partitions {
             match partition.retain(now_ms) {
                 Ok(mut retired) => all.append(&mut retired),
-                // If the error is log corruption, record the damaged range and continue; the next retention check works around it.
+                // If the error is log corruption, record the damaged range and continue; the next
+                // retention check works around it.
                 Err(error) if partition.locate_damage(&error) => {}
                 Err(error) => {
                     shared.checkpoint_failed(&error, "deleting old segments");
@@ -267,10 +291,14 @@ pub fn remove_later(runtime: &Runtime, retired: Retired) {
         let disk = Arc::clone(&directory.disk);
         let (segments, bytes) = (removal.segments, removal.bytes);
         match directory.background.run(move || removal.remove(&*disk)).await {
-            Ok(()) => tracing::info!(dir = %directory.path, segments, bytes, "Deleted segment files"),
+            Ok(()) => tracing::info!(
+                dir = %directory.path, segments, bytes, "Deleted segment files"
+            ),
             // Only log the failure, because the next startup deletes the remaining segment files.
             Err(error) => {
-                tracing::warn!(dir = %directory.path, %error, "cannot remove the files of old segments")
+                tracing::warn!(
+                    dir = %directory.path, %error, "cannot remove the files of old segments"
+                )
             }
         }
     });

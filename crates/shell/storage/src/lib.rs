@@ -1,4 +1,5 @@
-//! Partition storage: opens, appends to, reads and maintains the partition logs in a node's log directories.
+//! Partition storage: opens, appends to, reads and maintains the partition logs in a node's log
+//! directories.
 //!
 //! ```text
 //! append    partition: check the batch (no lock) → sequence, offsets, one write (lock) → committer syncs → high watermark
@@ -10,11 +11,13 @@
 //! Invariants
 //! - In disk mode, only durable records are committed or visible to consumers.
 //! - A sync that failed is never repeated: the directory goes offline.
-//! - A partition's offsets are checkpointed before anything relies on them, and removed before its name can be reused.
-//! - This crate does not call the layers above it, except to wake waiters when a partition makes progress.
+//! - A partition's offsets are checkpointed before anything relies on them, and removed before its
+//!   name can be reused.
+//! - This crate does not call the layers above it, except to wake waiters when a partition makes
+//!   progress.
 //!
-//! This crate does not handle requests, connections, the controller or groups. It uses the `runtime` crate for the operating system and
-//! the executor, and the `log` crate for file formats.
+//! This crate does not handle requests, connections, the controller or groups. It uses the
+//! `runtime` crate for the operating system and the executor, and the `log` crate for file formats.
 
 mod boot;
 pub mod checkpoints;
@@ -76,9 +79,14 @@ pub struct Storage {
 }
 
 impl Storage {
-    /// Creates the storage with no partitions open. Later updates of the shared `config` apply to it too.
+    /// Creates the storage with no partitions open. Later updates of the shared `config` apply to
+    /// it too.
     #[must_use]
-    pub fn new(runtime: Runtime, config: Arc<ArcSwap<NodeConfig>>, data: Arc<DataDirectories>) -> Arc<Self> {
+    pub fn new(
+        runtime: Runtime,
+        config: Arc<ArcSwap<NodeConfig>>,
+        data: Arc<DataDirectories>,
+    ) -> Arc<Self> {
         let moves_at_once = config.load().replica_alter_log_dirs_threads();
         Arc::new(Self {
             runtime,
@@ -94,16 +102,20 @@ impl Storage {
         })
     }
 
-    /// Starts the background tasks, which run for the node's lifetime: housekeeping, scrub and compaction.
+    /// Starts the background tasks, which run for the node's lifetime: housekeeping, scrub and
+    /// compaction.
     #[must_use]
     pub fn spawn_tasks(self: &Arc<Self>, config: &NodeConfig) -> Vec<TaskHandle<()>> {
         let mut tasks = housekeeping::spawn(self, config);
         tasks.push(
-            self.runtime.spawn_local("incarnation marks", incarnation_mark::maintain(Arc::clone(self))),
+            self.runtime
+                .spawn_local("incarnation marks", incarnation_mark::maintain(Arc::clone(self))),
         );
         for directory in self.data.all() {
-            tasks
-                .push(self.runtime.spawn_local("scrub", scrub::run(Arc::clone(self), Arc::clone(directory))));
+            tasks.push(
+                self.runtime
+                    .spawn_local("scrub", scrub::run(Arc::clone(self), Arc::clone(directory))),
+            );
         }
         if config.cleaner().enable {
             tasks.push(self.runtime.spawn_local("compaction", cleaner::run(Arc::clone(self))));

@@ -18,8 +18,9 @@ use crate::committer::Committer;
 use crate::room::DiskReserve;
 use headwater_runtime::LineLimit;
 
-/// The number of microseconds by which an append may exceed the time expected for its size. After a slower append, later appends run on
-/// the log directory's I/O threads, so that other connections on the same core do not wait for the disk.
+/// The number of microseconds by which an append may exceed the time expected for its size. After a
+/// slower append, later appends run on the log directory's I/O threads, so that other connections
+/// on the same core do not wait for the disk.
 pub const SLOW_APPEND_MICROS: u32 = 1_000;
 /// The expected throughput of a log append on a busy machine, in bytes per microsecond.
 const BYTES_A_MICRO: u64 = 250;
@@ -59,7 +60,8 @@ pub struct LogDirectory {
     pub disk: Arc<dyn Disk>,
     /// Threads for short jobs that requests wait for: syncs and slow appends.
     pub io: IoPool,
-    /// Threads for long jobs: opening and deleting many logs, checkpoints, compaction, moves, reports.
+    /// Threads for long jobs: opening and deleting many logs, checkpoints, compaction, moves,
+    /// reports.
     pub background: IoPool,
     /// Syncs the appends of this directory's partitions to disk.
     pub committer: Arc<Committer>,
@@ -82,7 +84,8 @@ pub struct LogDirectory {
 }
 
 impl LogDirectory {
-    /// Creates an online directory. Appends leave `reserve` bytes of its file system free; `None` selects a default based on its size.
+    /// Creates an online directory. Appends leave `reserve` bytes of its file system free; `None`
+    /// selects a default based on its size.
     #[must_use]
     pub fn new(
         runtime: &Runtime,
@@ -136,8 +139,8 @@ impl LogDirectory {
         self.unrecovered.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Records whether a log in this directory could be opened. If not, it is unrecovered, and no marker may be written that declares
-    /// all logs of the directory consistent.
+    /// Records whether a log in this directory could be opened. If not, it is unrecovered, and no
+    /// marker may be written that declares all logs of the directory consistent.
     pub fn note_opening(&self, name: &TopicPartition, opened: bool) {
         let mut unrecovered = self.unrecovered();
         if opened {
@@ -150,7 +153,9 @@ impl LogDirectory {
     /// Whether this directory is online and has a log of the partition that could not be opened.
     pub(crate) fn has_unopened(&self, name: &TopicPartition) -> bool {
         let has_failed = self.unrecovered().contains(name);
-        has_failed && self.failure().is_none() && self.disk.exists(&name.to_string()).unwrap_or(true)
+        has_failed
+            && self.failure().is_none()
+            && self.disk.exists(&name.to_string()).unwrap_or(true)
     }
 
     /// How many logs here could not be opened.
@@ -159,8 +164,8 @@ impl LogDirectory {
         self.unrecovered().len()
     }
 
-    /// Rate-limits log messages about rejected requests. Returns `None` if this message must be suppressed, otherwise the number of
-    /// messages suppressed since the last one.
+    /// Rate-limits log messages about rejected requests. Returns `None` if this message must be
+    /// suppressed, otherwise the number of messages suppressed since the last one.
     #[must_use]
     pub fn admit_line(&self) -> Option<u64> {
         self.refusals.admit(self.committer.now())
@@ -172,12 +177,13 @@ impl LogDirectory {
         self.failure.get().map(String::as_str)
     }
 
-    /// Takes the log directory offline until the node restarts and reloads it, because the page cache cannot be trusted to match the disk
-    /// after a failed sync.
+    /// Takes the log directory offline until the node restarts and reloads it, because the page
+    /// cache cannot be trusted to match the disk after a failed sync.
     pub fn fail(&self, why: &str) {
         if self.failure.set(why.to_owned()).is_ok() {
-            // Delete the stored boot ID and the incarnation marker file, so that the next start treats unsynced data as possibly lost.
-            // After a disk failure that can happen even without a reboot.
+            // Delete the stored boot ID and the incarnation marker file, so that the next start
+            // treats unsynced data as possibly lost. After a disk failure that can happen even
+            // without a reboot.
             boot::forget(&*self.disk);
             crate::incarnation_mark::discard(&*self.disk);
             tracing::error!(dir = %self.path, %why, "log directory goes offline");
@@ -185,25 +191,29 @@ impl LogDirectory {
         }
     }
 
-    /// Handles an error of a maintenance task. A transient one, such as a full disk, is only logged; any other takes the directory
-    /// offline.
+    /// Handles an error of a maintenance task. A transient one, such as a full disk, is only
+    /// logged; any other takes the directory offline.
     pub fn checkpoint_failed(&self, error: &LogError, what: &str) {
         if self.failure().is_none() && error.is_passing() {
-            tracing::warn!(dir = %self.path, %error, "not enough free space for {what}; the next one will try again");
+            tracing::warn!(
+                dir = %self.path,
+                %error,
+                "not enough free space for {what}; the next one will try again"
+            );
         } else {
             self.fail(&format!("{what} failed: {error}"));
         }
     }
 
-    /// Stores the boot ID, which means that recovery from any power loss is complete. Skipped while a log could not be opened, because
-    /// its next recovery must still assume a power loss.
+    /// Stores the boot ID, which means that recovery from any power loss is complete. Skipped while
+    /// a log could not be opened, because its next recovery must still assume a power loss.
     pub fn note_boot(&self, current: Option<&str>) {
         if self.failure().is_none() && self.unopened() == 0 {
             boot::note(&*self.disk, current);
         }
         if self.failure().is_some() {
-            // A failed log directory must not keep its boot ID file. Delete it here too, because a concurrent `fail` call may have tried
-            // to delete it just before it was written.
+            // A failed log directory must not keep its boot ID file. Delete it here too, because a
+            // concurrent `fail` call may have tried to delete it just before it was written.
             boot::forget(&*self.disk);
         }
     }
@@ -215,7 +225,8 @@ impl LogDirectory {
         }
     }
 
-    /// Claims disk space for `bytes` of records. Returns false if free space would fall below the log directory's reserved minimum.
+    /// Claims disk space for `bytes` of records. Returns false if free space would fall below the
+    /// log directory's reserved minimum.
     #[must_use]
     pub fn take_room(&self, bytes: u64) -> bool {
         let has_room = self.room.take(bytes, &*self.disk, &self.path);
@@ -225,7 +236,8 @@ impl LogDirectory {
         has_room
     }
 
-    /// Claims disk space for background work. A failure does not mark the directory full, because records may still fit.
+    /// Claims disk space for background work. A failure does not mark the directory full, because
+    /// records may still fit.
     #[must_use]
     pub fn take_spare_room(&self, bytes: u64) -> bool {
         self.room.take(bytes, &*self.disk, &self.path)
@@ -239,7 +251,8 @@ impl LogDirectory {
         }
     }
 
-    /// Whether a batch was rejected for lack of disk space, and not enough space has been freed since.
+    /// Whether a batch was rejected for lack of disk space, and not enough space has been freed
+    /// since.
     #[must_use]
     pub fn is_full(&self) -> bool {
         self.room.is_full()
@@ -258,8 +271,8 @@ impl LogDirectory {
         }
     }
 
-    /// Waits before deleted files are removed (`file.delete.delay.ms`), but not while their space is needed. A reader that has such a
-    /// file open can still read it.
+    /// Waits before deleted files are removed (`file.delete.delay.ms`), but not while their space
+    /// is needed. A reader that has such a file open can still read it.
     pub async fn delay_deletion(self: &Arc<Self>, runtime: &Runtime, delay: Duration) {
         let shared = Arc::clone(self);
         if !self.background.run(move || shared.room.is_low(&*shared.disk)).await {
@@ -267,7 +280,8 @@ impl LogDirectory {
         }
     }
 
-    /// Records the latency of an append of `bytes`. The estimate is the recent maximum, which decays by an eighth with each append.
+    /// Records the latency of an append of `bytes`. The estimate is the recent maximum, which
+    /// decays by an eighth with each append.
     pub fn append_took(&self, took: Duration, bytes: usize) {
         let waited = (took.as_micros() as u64).saturating_sub(bytes as u64 / BYTES_A_MICRO);
         let before = self.append_micros.load(Ordering::Relaxed);
@@ -275,7 +289,8 @@ impl LogDirectory {
         self.append_micros.store(micros, Ordering::Relaxed);
     }
 
-    /// Whether recent appends were so slow that new ones should run on an I/O thread instead of the connection's thread.
+    /// Whether recent appends were so slow that new ones should run on an I/O thread instead of the
+    /// connection's thread.
     #[must_use]
     pub fn is_slow(&self) -> bool {
         self.append_micros.load(Ordering::Relaxed) > SLOW_APPEND_MICROS

@@ -6,9 +6,10 @@
 //! exchanged  appends are paused, the rest is copied and synced, the future directory gets the partition's name
 //! ```
 //!
-//! If the process is killed during a replica move, there are two cases. If the old and the future directory remain, copying resumes at
-//! the next startup. If two directories have the partition's name, the one assigned by the controller is used. Records that exist only in
-//! the copy are truncated by leader epoch. After a power loss, copying starts over.
+//! If the process is killed during a replica move, there are two cases. If the old and the future
+//! directory remain, copying resumes at the next startup. If two directories have the partition's
+//! name, the one assigned by the controller is used. Records that exist only in the copy are
+//! truncated by leader epoch. After a power loss, copying starts over.
 
 mod copy;
 
@@ -35,8 +36,8 @@ use crate::{RequestError, Storage};
 
 /// How often a move between log directories checks whether pending appends or syncs have finished.
 const REST: Duration = Duration::from_millis(1);
-/// How many times a log directory move checks whether the partition has become idle, before it postpones the switch to the future
-/// replica.
+/// How many times a log directory move checks whether the partition has become idle, before it
+/// postpones the switch to the future replica.
 const REST_LOOKS: usize = 5_000;
 /// Delay before a failed switch to the future replica is retried.
 const RETRY: Duration = Duration::from_secs(1);
@@ -59,7 +60,8 @@ pub struct Moves {
     assigning: Notify,
 }
 
-/// The target directory of a move, which the controller must confirm before the partition switches to it.
+/// The target directory of a move, which the controller must confirm before the partition switches
+/// to it.
 pub struct Assignment {
     /// The partition and its target log directory.
     pub placed: DirectoryAssignment,
@@ -67,9 +69,11 @@ pub struct Assignment {
 }
 
 impl Assignment {
-    /// Delivers the controller's response to a log directory assignment. An error cancels the replica's move to that directory.
+    /// Delivers the controller's response to a log directory assignment. An error cancels the
+    /// replica's move to that directory.
     pub fn answer(self, outcome: Result<(), RequestError>) {
-        // Ignore a failed send, which only means that the replica's move to the log directory was cancelled meanwhile.
+        // Ignore a failed send, which only means that the replica's move to the log directory was
+        // cancelled meanwhile.
         let _ = self.done.send(outcome);
     }
 }
@@ -141,8 +145,8 @@ impl Moves {
         }
     }
 
-    /// Waits for and returns the new log directory assignments of moving replicas, which the controller must confirm. Supports a single
-    /// waiter.
+    /// Waits for and returns the new log directory assignments of moving replicas, which the
+    /// controller must confirm. Supports a single waiter.
     pub async fn assignments(&self) -> Vec<Assignment> {
         loop {
             let asked = std::mem::take(&mut *lock(&self.assignments));
@@ -159,7 +163,8 @@ impl Moves {
         self.assigning.notify_one();
         match outcome.await {
             Ok(answer) => answer.map_err(|why| Failure::Aborted(AbortCause::Assignment(why))),
-            // The controller's response does not arrive during shutdown, so stop the move; it resumes at the next startup.
+            // The controller's response does not arrive during shutdown, so stop the move; it
+            // resumes at the next startup.
             Err(_) => Err(Failure::Over),
         }
     }
@@ -180,11 +185,13 @@ impl Moves {
         self.running().values().cloned().collect()
     }
 
-    /// Stops a replica move between log directories, and unregisters it unless a newer move of the partition has replaced it. Returns
-    /// true if it was unregistered; the caller must then clean up.
+    /// Stops a replica move between log directories, and unregisters it unless a newer move of the
+    /// partition has replaced it. Returns true if it was unregistered; the caller must then clean
+    /// up.
     fn take(&self, moving: &Arc<Move>) -> bool {
         let mut running = self.running();
-        let same = running.get(&moving.partition.id).is_some_and(|known| Arc::ptr_eq(known, moving));
+        let same =
+            running.get(&moving.partition.id).is_some_and(|known| Arc::ptr_eq(known, moving));
         if same {
             running.remove(&moving.partition.id);
         }
@@ -193,8 +200,9 @@ impl Moves {
     }
 }
 
-/// Starts moving a partition to `target`, or cancels its move if it is already there. Returns once the move has started. Completes even
-/// if the caller is dropped, because the next startup would resume a half-started move from its directory.
+/// Starts moving a partition to `target`, or cancels its move if it is already there. Returns once
+/// the move has started. Completes even if the caller is dropped, because the next startup would
+/// resume a half-started move from its directory.
 ///
 /// # Errors
 /// KAFKA_STORAGE_ERROR, INVALID_TOPIC_EXCEPTION for a name that is too long.
@@ -204,7 +212,8 @@ pub async fn alter(
     target: &Arc<LogDirectory>,
 ) -> Result<(), ErrorCode> {
     let runtime = &storage.runtime;
-    let (storage, partition, target) = (Arc::clone(storage), Arc::clone(partition), Arc::clone(target));
+    let (storage, partition, target) =
+        (Arc::clone(storage), Arc::clone(partition), Arc::clone(target));
     let (done, outcome) = oneshot::channel();
     runtime.clone().spawn_on(runtime.control_core(), "request to move", move |_| async move {
         let turn = storage.moves.altering.acquire(1).await;
@@ -234,12 +243,15 @@ async fn alter_now(
     if storage.data.all().any(|directory| directory.failure().is_some()) {
         return Err(ErrorCode::KafkaStorageError);
     }
-    let Some(folder) = names::future_folder_name(&partition.name, folders::unique(&storage.runtime)) else {
+    let Some(folder) =
+        names::future_folder_name(&partition.name, folders::unique(&storage.runtime))
+    else {
         return Err(ErrorCode::InvalidTopicException);
     };
     let (disk, name, of_job) = (Arc::clone(&target.disk), folder.clone(), Arc::clone(partition));
     let now_ms = storage.runtime.wall_clock_ms();
-    let create = move || Log::create(disk, &name, of_job.log_config(), Some(of_job.id.topic_id), now_ms);
+    let create =
+        move || Log::create(disk, &name, of_job.log_config(), Some(of_job.id.topic_id), now_ms);
     match target.background.run(create).await {
         Ok(log) => {
             tracing::info!(partition = %partition.name, from = %partition.directory().path, to = %target.path,
@@ -277,11 +289,12 @@ fn begin(
     });
 }
 
-/// Resumes the moves that a shutdown or kill interrupted. After a power loss they start over, because any part of a copy may be
-/// missing, and such gaps cannot be distinguished from compaction gaps.
+/// Resumes the moves that a shutdown or kill interrupted. After a power loss they start over,
+/// because any part of a copy may be missing, and such gaps cannot be distinguished from compaction
+/// gaps.
 ///
-/// Must finish before the boot ID is stored. Otherwise the next startup would not detect the power loss, and would trust a future replica
-/// that may be incomplete.
+/// Must finish before the boot ID is stored. Otherwise the next startup would not detect the power
+/// loss, and would trust a future replica that may be incomplete.
 pub fn resume(storage: &Arc<Storage>) {
     for (directory, folder, name, power_lost) in storage.data.take_futures() {
         let topic_id = topic_of(&directory, &folder);
@@ -291,7 +304,9 @@ pub fn resume(storage: &Arc<Storage>) {
                 && topic_id.is_none_or(|topic_id| topic_id == partition.id.topic_id)
         });
         let Some(partition) = wanted else {
-            tracing::info!(dir = %directory.path, %folder, "deleting the directory of a finished move");
+            tracing::info!(
+                dir = %directory.path, %folder, "deleting the directory of a finished move"
+            );
             remove_copy(storage, &directory, &folder, &name);
             continue;
         };
@@ -306,14 +321,20 @@ pub fn resume(storage: &Arc<Storage>) {
     }
 }
 
-/// Reads the topic ID from a future replica's `partition.metadata`; `None` for a future replica that has no records yet.
+/// Reads the topic ID from a future replica's `partition.metadata`; `None` for a future replica
+/// that has no records yet.
 fn topic_of(directory: &LogDirectory, folder: &str) -> Option<Uuid> {
     let path = format!("{folder}/{}", names::PARTITION_METADATA);
     parse_partition_metadata(&read_whole(&*directory.disk, &path, MAX_TEXT).ok()??)
 }
 
 /// Opens the future replica that a previous process left, when the machine has not rebooted.
-fn reopen(storage: &Storage, directory: &LogDirectory, folder: &str, partition: &Partition) -> Option<Log> {
+fn reopen(
+    storage: &Storage,
+    directory: &LogDirectory,
+    folder: &str,
+    partition: &Partition,
+) -> Option<Log> {
     let context = OpenContext {
         topic_id: Some(partition.id.topic_id),
         ..OpenContext::unclean(Offset::ZERO, false, storage.runtime.wall_clock_ms())
@@ -321,14 +342,19 @@ fn reopen(storage: &Storage, directory: &LogDirectory, folder: &str, partition: 
     match Log::open(Arc::clone(&directory.disk), folder, partition.log_config(), &context) {
         Ok((log, _)) => Some(log),
         Err(error) => {
-            tracing::warn!(dir = %directory.path, %folder, %error, "deleting the unusable copy of an interrupted move");
+            tracing::warn!(
+                dir = %directory.path,
+                %folder,
+                %error,
+                "deleting the unusable copy of an interrupted move"
+            );
             None
         }
     }
 }
 
-/// Renames a future replica's directory and schedules its deletion. On failure, returns false and prevents the log directory from being
-/// marked as clean.
+/// Renames a future replica's directory and schedules its deletion. On failure, returns false and
+/// prevents the log directory from being marked as clean.
 fn remove_copy(
     storage: &Storage,
     directory: &Arc<LogDirectory>,
@@ -348,14 +374,18 @@ fn remove_copy(
 }
 
 fn begin_anew(storage: &Arc<Storage>, partition: Arc<Partition>, target: Arc<LogDirectory>) {
-    let Some(folder) = names::future_folder_name(&partition.name, folders::unique(&storage.runtime)) else {
+    let Some(folder) =
+        names::future_folder_name(&partition.name, folders::unique(&storage.runtime))
+    else {
         return;
     };
     let (disk, topic_id) = (Arc::clone(&target.disk), Some(partition.id.topic_id));
     let now_ms = storage.runtime.wall_clock_ms();
     match Log::create(disk, &folder, partition.log_config(), topic_id, now_ms) {
         Ok(log) => {
-            tracing::info!(partition = %partition.name, to = %target.path, "restarting an interrupted move");
+            tracing::info!(
+                partition = %partition.name, to = %target.path, "restarting an interrupted move"
+            );
             begin(storage, partition, target, folder, log);
         }
         Err(error) => target.checkpoint_failed(&error, CREATING),
@@ -385,19 +415,22 @@ pub fn stop(moves: &Moves) {
 async fn discard(storage: &Storage, moving: &Arc<Move>) {
     let of_job = Arc::clone(moving);
     let (disk, folder) = (Arc::clone(&moving.target.disk), moving.folder.clone());
-    let renamed = names::delete_folder_name(&moving.partition.name, folders::unique(&storage.runtime));
+    let renamed =
+        names::delete_folder_name(&moving.partition.name, folders::unique(&storage.runtime));
     let remove = move || {
         // Close the future replica's log. Taking its lock waits for any running copy step.
         drop(of_job.log().take());
         if !disk.exists(&folder).unwrap_or(false) {
             return Ok(());
         }
-        dir::mark_deleted(&*disk, &folder, &renamed).and_then(|()| dir::remove_folder(&*disk, &renamed))
+        dir::mark_deleted(&*disk, &folder, &renamed)
+            .and_then(|()| dir::remove_folder(&*disk, &renamed))
     };
     if let Err(error) = moving.target.background.run(remove).await {
         moving.target.checkpoint_failed(&error, "removing the directory of a future replica");
     }
-    // Decrement the target log directory's replica count, unless the partition has already moved there.
+    // Decrement the target log directory's replica count, unless the partition has already moved
+    // there.
     if !Arc::ptr_eq(&moving.partition.directory(), &moving.target) {
         moving.target.replica_went();
     }
@@ -410,14 +443,19 @@ async fn run(storage: Arc<Storage>, moving: Arc<Move>) {
     let name = &moving.partition.name;
     match outcome {
         Ok(()) => {
-            tracing::info!(partition = %name, dir = %moving.target.path, "Successfully replaced current replica \
-                with future replica");
+            tracing::info!(partition = %name, dir = %moving.target.path, "Successfully replaced \
+                current replica with future replica");
             storage.moves.take(&moving);
             return;
         }
         Err(Failure::Over) => {}
         Err(Failure::Aborted(why)) => {
-            tracing::warn!(partition = %name, to = %moving.target.path, %why, "moving the log to another directory was cancelled");
+            tracing::warn!(
+                partition = %name,
+                to = %moving.target.path,
+                %why,
+                "moving the log to another directory was cancelled"
+            );
             cancel(&storage, Arc::clone(&moving)).await;
         }
         Err(Failure::Target(error)) => {
@@ -428,13 +466,17 @@ async fn run(storage: Arc<Storage>, moving: Arc<Move>) {
     restore_assignment(&storage, &moving.partition).await;
 }
 
-/// After a failed move, reports the partition's actual log directory to the controller, retrying until that succeeds or another move
-/// starts. If the controller kept the target directory, it would leave the replica as leader when the actual directory fails.
+/// After a failed move, reports the partition's actual log directory to the controller, retrying
+/// until that succeeds or another move starts. If the controller kept the target directory, it
+/// would leave the replica as leader when the actual directory fails.
 async fn restore_assignment(storage: &Storage, partition: &Arc<Partition>) {
     while storage.moves.of(partition).is_none() && !is_reserved(partition.directory().id) {
         match storage
             .moves
-            .assign(DirectoryAssignment { partition: partition.id, directory: partition.directory().id })
+            .assign(DirectoryAssignment {
+                partition: partition.id,
+                directory: partition.directory().id,
+            })
             .await
         {
             Ok(()) | Err(Failure::Over) => return,
@@ -452,7 +494,8 @@ async fn drive(storage: &Arc<Storage>, moving: &Arc<Move>) -> Result<(), Failure
     catch_up(storage, moving).await?;
     // Sync the copied data before appends are paused.
     in_background(moving, copy::settle).await?;
-    let placed = DirectoryAssignment { partition: moving.partition.id, directory: moving.target.id };
+    let placed =
+        DirectoryAssignment { partition: moving.partition.id, directory: moving.target.id };
     if !is_reserved(moving.target.id) {
         storage.moves.assign(placed).await?;
     }
@@ -465,7 +508,11 @@ async fn drive(storage: &Arc<Storage>, moving: &Arc<Move>) -> Result<(), Failure
                 if moving.is_over() {
                     return Err(Failure::Over);
                 }
-                tracing::info!(partition = %moving.partition.name, %why, "retrying to replace the current replica");
+                tracing::info!(
+                    partition = %moving.partition.name,
+                    %why,
+                    "retrying to replace the current replica"
+                );
                 storage.runtime.sleep(RETRY).await;
             }
         }
@@ -520,8 +567,8 @@ async fn exchange(storage: &Arc<Storage>, moving: &Arc<Move>) -> Result<Swapped,
         storage.runtime.sleep(REST).await;
     }
     let source = partition.directory();
-    // Switch to the future replica on the I/O threads, not on the background threads that run long jobs, because appends are paused until
-    // it completes.
+    // Switch to the future replica on the I/O threads, not on the background threads that run long
+    // jobs, because appends are paused until it completes.
     let swapped = in_pool(moving, &moving.target.io, copy::finish).await;
     if matches!(swapped, Ok(Swapped::Done)) {
         source.replica_went();

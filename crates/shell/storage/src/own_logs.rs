@@ -1,18 +1,21 @@
-//! A marker file which records that all data after a log directory's recovery points was written by Headwater, not by Apache Kafka.
+//! A marker file which records that all data after a log directory's recovery points was written by
+//! Headwater, not by Apache Kafka.
 //!
-//! Apache Kafka's compaction can leave offset gaps after a recovery point, which look like writes lost in a power failure. The marker
-//! file records that all logs in the directory have been recovered and checkpointed, so such gaps are below the recovery points. The file
-//! is synced before any append that a power loss could drop. It is never removed, because it is needed most after an interrupted startup,
-//! when no boot ID is stored (see `boot.rs`).
+//! Apache Kafka's compaction can leave offset gaps after a recovery point, which look like writes
+//! lost in a power failure. The marker file records that all logs in the directory have been
+//! recovered and checkpointed, so such gaps are below the recovery points. The file is synced
+//! before any append that a power loss could drop. It is never removed, because it is needed most
+//! after an interrupted startup, when no boot ID is stored (see `boot.rs`).
 
 use headwater_log::LogError;
 use headwater_log::disk::{Disk, OpenMode};
 
-/// The name of the empty file which shows that Headwater, not Apache Kafka, wrote all data after the log directory's recovery points.
+/// The name of the empty file which shows that Headwater, not Apache Kafka, wrote all data after
+/// the log directory's recovery points.
 const FILE: &str = ".headwater_logs";
 
-/// Whether the log directory has the marker file which records that Headwater, not Apache Kafka, wrote all data after its recovery
-/// points.
+/// Whether the log directory has the marker file which records that Headwater, not Apache Kafka,
+/// wrote all data after its recovery points.
 ///
 /// # Errors
 /// I/O errors.
@@ -20,8 +23,8 @@ pub fn are_marked(disk: &dyn Disk) -> Result<bool, LogError> {
     disk.exists(FILE).map_err(failed(FILE))
 }
 
-/// Durably creates the marker file which records that Headwater, not Apache Kafka, wrote all data after the log directory's recovery
-/// points. Does nothing if the file exists.
+/// Durably creates the marker file which records that Headwater, not Apache Kafka, wrote all data
+/// after the log directory's recovery points. Does nothing if the file exists.
 ///
 /// # Errors
 /// I/O errors.
@@ -31,7 +34,8 @@ pub fn mark(disk: &dyn Disk) -> Result<(), LogError> {
     }
     disk.open(FILE, OpenMode::CreateNew).map_err(failed(FILE))?;
     disk.sync_dir("").map_err(|source| {
-        // Remove the marker file after the failed sync, or the next call would find it and assume that it is durable.
+        // Remove the marker file after the failed sync, or the next call would find it and assume
+        // that it is durable.
         let _ = disk.remove_file(FILE);
         failed("")(source)
     })

@@ -10,7 +10,8 @@ pub enum RequestError {
     /// The response has this error code.
     #[error("{}", .0.name())]
     Rejected(ErrorCode),
-    /// No valid response arrived. The inner error is the sender's, whose type this crate does not depend on.
+    /// No valid response arrived. The inner error is the sender's, whose type this crate does not
+    /// depend on.
     #[error(transparent)]
     Transport(io::Error),
 }

@@ -1,29 +1,34 @@
 //! The disk reserve: free space in a log directory's file system that records may not use.
 //!
-//! When a disk fills up, record appends are rejected first. The reserve leaves space for the metadata log, indexes, checkpoints and
-//! deletions, so an administrator can delete data, after which appends resume automatically. Querying the free space takes about a
-//! microsecond, and is done only once for many appends while plenty is left.
+//! When a disk fills up, record appends are rejected first. The reserve leaves space for the
+//! metadata log, indexes, checkpoints and deletions, so an administrator can delete data, after
+//! which appends resume automatically. Querying the free space takes about a microsecond, and is
+//! done only once for many appends while plenty is left.
 //!
-//! After a batch is rejected for lack of space, the log directory counts as full until it has room for that batch plus a margin. Its
-//! replicas stay out of their ISRs meanwhile; without the margin they would rejoin and leave with every batch.
+//! After a batch is rejected for lack of space, the log directory counts as full until it has room
+//! for that batch plus a margin. Its replicas stay out of their ISRs meanwhile; without the margin
+//! they would rejoin and leave with every batch.
 
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 
 use headwater_log::disk::{Disk, OpenMode, Space};
 
-/// The default amount of free disk space that records may not use. It is capped at the file system's size divided by [`RESERVED_SHARE`].
+/// The default amount of free disk space that records may not use. It is capped at the file
+/// system's size divided by [`RESERVED_SHARE`].
 pub const RESERVE_BYTES: u64 = 64 << 20;
 /// The divisor of the file system's size that caps the default disk reserve; see [`RESERVE_BYTES`].
 pub const RESERVED_SHARE: u64 = 20;
 /// Maximum number of bytes that are appended between two free space checks.
 const LOOK_BYTES: u64 = 16 << 20;
-/// Free disk space is checked again after at most 1/`LOOK_SHARE` of it has been appended, because other log directories and programs may
-/// use it too.
+/// Free disk space is checked again after at most 1/`LOOK_SHARE` of it has been appended, because
+/// other log directories and programs may use it too.
 const LOOK_SHARE: u64 = 8;
-/// The extra free space required before a disk stops counting as full, capped at the file system's size divided by [`MARGIN_SHARE`].
+/// The extra free space required before a disk stops counting as full, capped at the file system's
+/// size divided by [`MARGIN_SHARE`].
 const MARGIN_BYTES: u64 = 64 << 20;
 const MARGIN_SHARE: u64 = 50;
-/// A file that is allocated and removed to test for space: quotas and a lack of inodes do not show in the free bytes.
+/// A file that is allocated and removed to test for space: quotas and a lack of inodes do not show
+/// in the free bytes.
 const PROBE_FILE: &str = ".headwater_space";
 const MIN_PROBE_BYTES: u64 = 64 << 10;
 
@@ -38,7 +43,8 @@ pub struct DiskReserve {
 }
 
 impl DiskReserve {
-    /// Creates the tracker that keeps `reserve` bytes of disk space free. With `None`, the amount depends on the file system's size.
+    /// Creates the tracker that keeps `reserve` bytes of disk space free. With `None`, the amount
+    /// depends on the file system's size.
     #[must_use]
     pub fn new(reserve: Option<u64>) -> Self {
         Self {
@@ -49,13 +55,15 @@ impl DiskReserve {
         }
     }
 
-    /// Accounts for an append of `bytes`. Returns false if free disk space would fall below the reserve.
+    /// Accounts for an append of `bytes`. Returns false if free disk space would fall below the
+    /// reserve.
     pub fn take(&self, bytes: u64, disk: &dyn Disk, path: &str) -> bool {
         let wanted = i64::try_from(bytes).unwrap_or(i64::MAX);
         if self.left.fetch_sub(wanted, Ordering::Relaxed) >= wanted {
             return true;
         }
-        // If the free space is unknown, allow the append: the write itself fails if the disk is full.
+        // If the free space is unknown, allow the append: the write itself fails if the disk is
+        // full.
         let Ok(Some(space)) = disk.space() else {
             self.left.store(LOOK_BYTES as i64, Ordering::Relaxed);
             return true;
@@ -68,24 +76,28 @@ impl DiskReserve {
         has_room
     }
 
-    /// Records that a batch was rejected for lack of disk space. Returns true if the directory did not already count as full.
+    /// Records that a batch was rejected for lack of disk space. Returns true if the directory did
+    /// not already count as full.
     pub fn refused(&self, bytes: u64) -> bool {
         self.refused_bytes.fetch_max(bytes.max(1), Ordering::Relaxed) == 0
     }
 
-    /// Whether the disk is considered full: a batch was rejected for lack of space, and [`DiskReserve::recover`] has not succeeded since.
+    /// Whether the disk is considered full: a batch was rejected for lack of space, and
+    /// [`DiskReserve::recover`] has not succeeded since.
     pub fn is_full(&self) -> bool {
         self.refused_bytes.load(Ordering::Relaxed) > 0
     }
 
-    /// Whether the disk's free space, not counting the reserved space, is below the threshold at which a full disk accepts writes again.
+    /// Whether the disk's free space, not counting the reserved space, is below the threshold at
+    /// which a full disk accepts writes again.
     pub fn is_low(&self, disk: &dyn Disk) -> bool {
         !self.has_margin_after(0, disk)
     }
 
     fn has_margin_after(&self, bytes: u64, disk: &dyn Disk) -> bool {
         let Ok(Some(space)) = disk.space() else { return true };
-        space.free.saturating_sub(self.reserve(space)) >= bytes + MARGIN_BYTES.min(space.total / MARGIN_SHARE)
+        space.free.saturating_sub(self.reserve(space))
+            >= bytes + MARGIN_BYTES.min(space.total / MARGIN_SHARE)
     }
 
     /// Stops treating the disk as full if it has space again.
@@ -117,10 +129,17 @@ impl DiskReserve {
         let reserve = self.reserve(space);
         match (self.full.swap(!has_room, Ordering::Relaxed), has_room) {
             (false, false) => {
-                tracing::error!(dir = %path, free, reserve, "disk full: records are refused until there is free space");
+                tracing::error!(
+                    dir = %path,
+                    free,
+                    reserve,
+                    "disk full: records are refused until there is free space"
+                );
             }
             (true, true) => {
-                tracing::warn!(dir = %path, free, reserve, "free space is back: records are accepted again")
+                tracing::warn!(
+                    dir = %path, free, reserve, "free space is back: records are accepted again"
+                )
             }
             _ => {}
         }
@@ -219,6 +238,9 @@ mod tests {
         let disk = Sized(MemDisk::new(), AtomicU64::new(10), AtomicU64::new(0));
         assert!(DiskReserve::new(Some(0)).take(10, &disk, "d"));
         assert!(!DiskReserve::new(Some(1)).take(10, &disk, "d"));
-        assert!(DiskReserve::new(None).take(10, &MemDisk::new(), "d"), "a disk that does not say has room");
+        assert!(
+            DiskReserve::new(None).take(10, &MemDisk::new(), "d"),
+            "a disk that does not say has room"
+        );
     }
 }

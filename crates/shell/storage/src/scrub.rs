@@ -1,7 +1,9 @@
-//! The background scrub: verifies the closed segments of a log directory, so that damage is found while a healthy replica exists.
+//! The background scrub: verifies the closed segments of a log directory, so that damage is found
+//! while a healthy replica exists.
 //!
-//! The scrub bypasses the page cache, and reads at `headwater.log.scrub.bytes.per.second`. Progress is not stored, so each pass starts
-//! at a random partition: a node that restarts often still covers all of them.
+//! The scrub bypasses the page cache, and reads at `headwater.log.scrub.bytes.per.second`. Progress
+//! is not stored, so each pass starts at a random partition: a node that restarts often still
+//! covers all of them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,8 +19,8 @@ use crate::throttle::Throttle;
 
 /// Bytes that one job of a background thread verifies.
 const STEP_BYTES: u64 = 1 << 20;
-/// The minimum number of bytes that each scrubbed segment counts against the scrub's rate limit. This bounds the number of files opened
-/// per second.
+/// The minimum number of bytes that each scrubbed segment counts against the scrub's rate limit.
+/// This bounds the number of files opened per second.
 const MIN_SEGMENT_BYTES: u64 = 64 << 10;
 /// Maximum interval between two checks of the scrub settings.
 const SETTINGS_INTERVAL: Duration = Duration::from_secs(30);
@@ -53,7 +55,8 @@ pub(crate) async fn run(storage: Arc<Storage>, directory: Arc<LogDirectory>) {
 }
 
 impl Scrubber {
-    /// The scrub rate in bytes per second; `None` while the scrub is off or the directory is offline.
+    /// The scrub rate in bytes per second; `None` while the scrub is off or the directory is
+    /// offline.
     fn rate(&self) -> Option<f64> {
         let rate = self.storage.config().log_scrub_bytes_per_second();
         rate.filter(|_| self.directory.failure().is_none()).map(|rate| rate as f64)
@@ -66,8 +69,10 @@ impl Scrubber {
             let first = self.storage.runtime.random_u64() % partitions.len() as u64;
             partitions.rotate_left(first as usize);
         }
-        // Hold weak references: a scrub pass may take days, and a deleted partition must release its files.
-        let partitions: Vec<_> = partitions.into_iter().map(|partition| Arc::downgrade(&partition)).collect();
+        // Hold weak references: a scrub pass may take days, and a deleted partition must release
+        // its files.
+        let partitions: Vec<_> =
+            partitions.into_iter().map(|partition| Arc::downgrade(&partition)).collect();
         for partition in partitions.into_iter().filter_map(|partition| partition.upgrade()) {
             let (mut from, end) = partition.extent();
             while from < end {
@@ -81,7 +86,8 @@ impl Scrubber {
         self.directory.counters.scrub_passes.add_shared(1);
     }
 
-    /// Verifies the checksums of the closed segment at offset `from`, and returns its end offset; `None` if there is no such segment.
+    /// Verifies the checksums of the closed segment at offset `from`, and returns its end offset;
+    /// `None` if there is no such segment.
     async fn segment(&self, partition: &Arc<Partition>, from: Offset) -> Option<Offset> {
         let (shared, threads) = (Arc::clone(partition), &self.directory.background);
         let planned = threads.run(move || shared.plan_scrub(from)).await;
@@ -96,18 +102,26 @@ impl Scrubber {
                 (shared.scrub(&mut scrub, STEP_BYTES), scrub)
             };
             let (verified, returned) = threads.run(step).await;
-            (bytes, scrub) =
-                (verified.inspect_err(|error| self.failed(partition, error)).unwrap_or(0), returned);
+            (bytes, scrub) = (
+                verified.inspect_err(|error| self.failed(partition, error)).unwrap_or(0),
+                returned,
+            );
             self.directory.counters.scrubbed_bytes.add_shared(bytes);
         }
         Some(end_offset)
     }
 
-    /// Counts and logs a read error. The directory stays online, because no client needs these bytes yet.
+    /// Counts and logs a read error. The directory stays online, because no client needs these
+    /// bytes yet.
     fn failed(&self, partition: &Partition, error: &LogError) {
         if Arc::ptr_eq(&partition.directory(), &self.directory) {
             self.directory.counters.scrub_errors.add_shared(1);
-            tracing::error!(partition = %partition.name, dir = %self.directory.path, %error, "the scrub cannot read a segment");
+            tracing::error!(
+                partition = %partition.name,
+                dir = %self.directory.path,
+                %error,
+                "the scrub cannot read a segment"
+            );
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Clean shutdown: closes all logs and writes the clean shutdown markers, so that the next startup needs no recovery.
+//! Clean shutdown: closes all logs and writes the clean shutdown markers, so that the next startup
+//! needs no recovery.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -15,8 +16,8 @@ use crate::{Storage, moves};
 
 /// Threads that close logs.
 const STOP_THREADS: usize = 16;
-/// How long a leader that is shutting down waits for its followers to catch up. The limit is needed because an unresponsive follower
-/// would stay in the ISR for much longer.
+/// How long a leader that is shutting down waits for its followers to catch up. The limit is needed
+/// because an unresponsive follower would stay in the ISR for much longer.
 const DRAIN_WAIT: Duration = Duration::from_secs(3);
 /// The polling interval while waiting for followers.
 const DRAIN_LOOK: Duration = Duration::from_millis(2);
@@ -25,26 +26,32 @@ const DRAIN_LOOK: Duration = Duration::from_millis(2);
 pub struct StoppedLogs(BTreeMap<String, BTreeMap<TopicPartition, Stopped>>);
 
 impl Storage {
-    /// Waits, for a bounded time, until the in-sync followers have all records that this node acknowledged as leader. The next leader
-    /// then has them all, including those written with acks=1.
+    /// Waits, for a bounded time, until the in-sync followers have all records that this node
+    /// acknowledged as leader. The next leader then has them all, including those written with
+    /// acks=1.
     pub async fn drain(&self) {
         let deadline = self.runtime.now() + DRAIN_WAIT;
-        let mut behind: Vec<_> = self.partitions.all().into_iter().map(|it| (it.drain(), it)).collect();
+        let mut behind: Vec<_> =
+            self.partitions.all().into_iter().map(|it| (it.drain(), it)).collect();
         loop {
             behind.retain(|(end, partition)| !partition.is_replicated_to(*end));
             if behind.is_empty() {
                 return;
             }
             if self.runtime.now() >= deadline {
-                tracing::warn!(partitions = behind.len(), "followers have not caught up; stopping anyway");
+                tracing::warn!(
+                    partitions = behind.len(),
+                    "followers have not caught up; stopping anyway"
+                );
                 return;
             }
             self.runtime.sleep(DRAIN_LOOK).await;
         }
     }
 
-    /// Closes all logs, many of them concurrently. A log written since its last checkpoint needs several syncs, and concurrent syncs
-    /// share one commit of the file system's journal. If a log cannot be closed, only its own log directory goes offline.
+    /// Closes all logs, many of them concurrently. A log written since its last checkpoint needs
+    /// several syncs, and concurrent syncs share one commit of the file system's journal. If a log
+    /// cannot be closed, only its own log directory goes offline.
     ///
     /// # Errors
     /// The thread pool cannot be created.
@@ -55,29 +62,35 @@ impl Storage {
         let mut shares: Vec<Vec<Arc<Partition>>> = vec![Vec::new(); STOP_THREADS];
         let online = |partition: &Arc<Partition>| partition.directory().failure().is_none();
         let partitions = self.partitions.all().into_iter().filter(online);
-        partitions.enumerate().for_each(|(number, partition)| shares[number % STOP_THREADS].push(partition));
+        partitions
+            .enumerate()
+            .for_each(|(number, partition)| shares[number % STOP_THREADS].push(partition));
         let mut tasks = Vec::new();
         for share in shares.into_iter().filter(|share| !share.is_empty()) {
             let threads = threads.clone();
             let stop = move || -> Vec<(Arc<Partition>, Result<Stopped, LogError>)> {
                 share.iter().map(|partition| (Arc::clone(partition), partition.stop())).collect()
             };
-            tasks.push(self.runtime.spawn_local("stop partitions", async move { threads.run(stop).await }));
+            tasks.push(
+                self.runtime.spawn_local("stop partitions", async move { threads.run(stop).await }),
+            );
         }
         let mut stopped = StoppedLogs(BTreeMap::new());
         for task in tasks {
             match task.await {
-                Ok(logs) => {
-                    logs.into_iter().for_each(|(partition, outcome)| stopped.add(&partition, outcome))
-                }
-                // Wait forever: a log-closing task is cancelled only when the runtime shuts down, which cancels this task too.
+                Ok(logs) => logs
+                    .into_iter()
+                    .for_each(|(partition, outcome)| stopped.add(&partition, outcome)),
+                // Wait forever: a log-closing task is cancelled only when the runtime shuts down,
+                // which cancels this task too.
                 Err(_) => std::future::pending().await,
             }
         }
         Ok(stopped)
     }
 
-    /// Writes a clean shutdown marker with `broker_epoch` to each online log directory. Nothing may write to the directories afterwards.
+    /// Writes a clean shutdown marker with `broker_epoch` to each online log directory. Nothing may
+    /// write to the directories afterwards.
     ///
     /// # Errors
     /// I/O errors. The failed directory is left as after a kill; the others are still marked.
@@ -106,8 +119,8 @@ impl StoppedLogs {
     }
 }
 
-/// Writes a directory's checkpoints and clean shutdown marker. Omits the marker if a log could not be opened, because the next startup
-/// would then trust that log's unrecovered files.
+/// Writes a directory's checkpoints and clean shutdown marker. Omits the marker if a log could not
+/// be opened, because the next startup would then trust that log's unrecovered files.
 fn mark(
     directory: &LogDirectory,
     logs: &BTreeMap<TopicPartition, Stopped>,
@@ -118,7 +131,8 @@ fn mark(
         0 => dir::write_clean_shutdown(&*directory.disk, broker_epoch),
         unopened => {
             tracing::warn!(dir = %directory.path, unopened,
-                "some logs could not be opened; the next start will recover all logs of the directory");
+                "some logs could not be opened; the next start will recover all logs of the \
+                 directory");
             Ok(())
         }
     }

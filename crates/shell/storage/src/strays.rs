@@ -1,4 +1,5 @@
-//! Handles stray partition directories at startup: directories that a killed broker left on disk and that the metadata does not list.
+//! Handles stray partition directories at startup: directories that a killed broker left on disk
+//! and that the metadata does not list.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -13,13 +14,16 @@ use crate::folders;
 use crate::log_directory::LogDirectory;
 use crate::partition::Partition;
 
-/// Renames the directories of partitions that are not in the metadata, such as those left by a crash during a deletion, so that a new
-/// topic of the same name does not load them. They are kept for an operator to inspect. Leftovers of moved partitions are deleted.
+/// Renames the directories of partitions that are not in the metadata, such as those left by a
+/// crash during a deletion, so that a new topic of the same name does not load them. They are kept
+/// for an operator to inspect. Leftovers of moved partitions are deleted.
 pub fn set_aside(storage: &Storage) {
     for (directory, name, known) in storage.data.take_unclaimed() {
         let folder = name.to_string();
-        let moved =
-            storage.partitions.partition(&name).filter(|it| !Arc::ptr_eq(&it.directory(), &directory));
+        let moved = storage
+            .partitions
+            .partition(&name)
+            .filter(|it| !Arc::ptr_eq(&it.directory(), &directory));
         if let Some(partition) = moved
             && is_left_of_move(storage, &partition, &directory, &folder, &known)
         {
@@ -42,8 +46,8 @@ pub fn set_aside(storage: &Storage) {
     }
 }
 
-/// Whether a partition's duplicate directory can be treated as the leftover of a move between log directories, because it has no records
-/// beyond the current log's end.
+/// Whether a partition's duplicate directory can be treated as the leftover of a move between log
+/// directories, because it has no records beyond the current log's end.
 fn is_left_of_move(
     storage: &Storage,
     partition: &Partition,
@@ -55,13 +59,19 @@ fn is_left_of_move(
     match Log::open(Arc::clone(&directory.disk), folder, partition.log_config(), &context) {
         Ok((log, _)) => log.log_end_offset() <= partition.extent().1,
         Err(error) => {
-            tracing::warn!(dir = %directory.path, %folder, %error, "cannot read the second directory of a partition");
+            tracing::warn!(
+                dir = %directory.path,
+                %folder,
+                %error,
+                "cannot read the second directory of a partition"
+            );
             false
         }
     }
 }
 
-/// Removes the checkpoint entries of absent partitions, so that a new topic of the same name does not inherit their offsets.
+/// Removes the checkpoint entries of absent partitions, so that a new topic of the same name does
+/// not inherit their offsets.
 pub fn forget(storage: &Storage, image: &Image) {
     let partitions = storage.partitions.all();
     for directory in storage.data.all().filter(|directory| directory.failure().is_none()) {
@@ -72,7 +82,8 @@ pub fn forget(storage: &Storage, image: &Image) {
             .collect();
         let known = |name: &TopicPartition| {
             let topic = image.topics.by_name(&name.topic);
-            topic.is_some_and(|topic| topic.partition(name.partition).is_some()) && !elsewhere.contains(name)
+            topic.is_some_and(|topic| topic.partition(name.partition).is_some())
+                && !elsewhere.contains(name)
         };
         if let Err(error) = directory.checkpoints.forget_others(&*directory.disk, known) {
             directory.fail(&format!("cannot write a checkpoint: {error}"));

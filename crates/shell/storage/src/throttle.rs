@@ -1,4 +1,5 @@
-//! A byte rate limit shared by several tasks (`log.cleaner.io.max.bytes.per.second`, `replica.alter.log.dirs.io.max.bytes.per.second`).
+//! A byte rate limit shared by several tasks (`log.cleaner.io.max.bytes.per.second`,
+//! `replica.alter.log.dirs.io.max.bytes.per.second`).
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -21,8 +22,9 @@ pub struct Throttle {
 }
 
 impl Throttle {
-    /// Accounts for `bytes`, and waits until the total is within the rate or `over` returns true. `rate` returns the current limit in
-    /// bytes per second; `None` disables throttling and clears the accumulated bytes.
+    /// Accounts for `bytes`, and waits until the total is within the rate or `over` returns true.
+    /// `rate` returns the current limit in bytes per second; `None` disables throttling and clears
+    /// the accumulated bytes.
     pub async fn moved(
         &self,
         runtime: &Runtime,
@@ -47,7 +49,9 @@ impl Throttle {
             if pause < 1e-4 {
                 return;
             }
-            runtime.sleep(Duration::try_from_secs_f64(pause).unwrap_or(MAX_PAUSE).min(MAX_PAUSE)).await;
+            runtime
+                .sleep(Duration::try_from_secs_f64(pause).unwrap_or(MAX_PAUSE).min(MAX_PAUSE))
+                .await;
         }
     }
 }

@@ -22,11 +22,13 @@ pub(crate) fn server_message(error: &Error) -> String {
     format!("{advice} ({error})")
 }
 
-/// Explains in plain words why a peer's certificate was rejected. rustls's own messages for most of these errors are only `Debug` output.
+/// Explains in plain words why a peer's certificate was rejected. rustls's own messages for most of
+/// these errors are only `Debug` output.
 fn reason(error: &CertificateError) -> String {
     match error {
         CertificateError::UnknownIssuer => {
-            "its CA is not in the trust store, or the peer did not send the certificate of an intermediate CA"
+            "its CA is not in the trust store, or the peer did not send the certificate of an \
+             intermediate CA"
                 .to_owned()
         }
         CertificateError::Expired => {
@@ -34,7 +36,9 @@ fn reason(error: &CertificateError) -> String {
         }
         CertificateError::NotValidYet => "it is not valid yet; are both clocks right?".to_owned(),
         CertificateError::BadEncoding => "it is not valid X.509".to_owned(),
-        CertificateError::BadSignature => "the peer did not sign the handshake with its key".to_owned(),
+        CertificateError::BadSignature => {
+            "the peer did not sign the handshake with its key".to_owned()
+        }
         CertificateError::Other(rejection) => rejection.0.to_string(),
         other => other.to_string(),
     }
@@ -48,12 +52,12 @@ pub(crate) fn client_message(error: &Error) -> String {
         }
         Error::InvalidCertificate(certificate) => match certificate {
             CertificateError::UnknownIssuer => {
-                "the server's certificate is signed by an unknown CA: ssl.truststore.location must name a file with that \
-                 CA's certificate"
+                "the server's certificate is signed by an unknown CA: ssl.truststore.location must \
+                 name a file with that CA's certificate"
             }
             CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. } => {
-                "the server's certificate does not match the host name, which must be in its subjectAltName, or in its CN \
-                 if it has no subjectAltName"
+                "the server's certificate does not match the host name, which must be in its \
+                 subjectAltName, or in its CN if it has no subjectAltName"
             }
             CertificateError::Expired | CertificateError::ExpiredContext { .. } => {
                 "the server's certificate has expired"
@@ -76,10 +80,14 @@ pub(crate) fn client_message(error: &Error) -> String {
 /// Describes a handshake failure of a client that has no certificate.
 pub(crate) fn client_message_without_certificate(error: &Error) -> String {
     match error {
-        // Treat `bad_certificate` like `certificate_required`, because a Java server sends it when the client certificate is missing.
-        Error::AlertReceived(AlertDescription::CertificateRequired | AlertDescription::BadCertificate) => {
+        // Treat `bad_certificate` like `certificate_required`, because a Java server sends it when
+        // the client certificate is missing.
+        Error::AlertReceived(
+            AlertDescription::CertificateRequired | AlertDescription::BadCertificate,
+        ) => {
             format!(
-                "the server asks for a certificate: ssl.keystore.location has to name one, with its key ({error})"
+                "the server asks for a certificate: ssl.keystore.location has to name one, with \
+                 its key ({error})"
             )
         }
         _ => client_message(error),

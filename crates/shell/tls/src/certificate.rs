@@ -1,13 +1,14 @@
 //! Parses certificates, including X.509 v1, which rustls does not read.
 //!
-//! Names are formatted as in Java (`X500Principal.getName`, RFC 2253), because Kafka's principals are derived from them. As in Java 17,
-//! every string type is read as UTF-8.
+//! Names are formatted as in Java (`X500Principal.getName`, RFC 2253), because Kafka's principals
+//! are derived from them. As in Java 17, every string type is read as UTF-8.
 
 use std::fmt::Write as _;
 
 use crate::der::{BIT_STRING, Element, INTEGER, OBJECT_IDENTIFIER, SEQUENCE, SET};
 
-/// The OIDs of distinguished name attributes that are printed as a keyword, such as `CN`. Other attributes are printed as OIDs.
+/// The OIDs of distinguished name attributes that are printed as a keyword, such as `CN`. Other
+/// attributes are printed as OIDs.
 const KEYWORDS: [(&str, &str); 9] = [
     ("2.5.4.3", "CN"),
     ("2.5.4.6", "C"),
@@ -24,7 +25,8 @@ const VERSION: u8 = 0xa0;
 /// The DER tags of UTF8String, PrintableString, T61String, IA5String, GeneralString and BMPString.
 const TEXTS: [u8; 6] = [0x0c, 0x13, 0x14, 0x16, 0x1b, 0x1e];
 
-/// The DER-encoded fields of an X.509 certificate: subject, issuer, public key, signed data and signature.
+/// The DER-encoded fields of an X.509 certificate: subject, issuer, public key, signed data and
+/// signature.
 pub(crate) struct Certificate<'a> {
     /// The certificate's subject: the DER content of its X.509 `Name`.
     pub(crate) subject: &'a [u8],
@@ -127,7 +129,8 @@ pub(crate) fn dotted(bytes: &[u8]) -> Option<String> {
             continue;
         }
         if text.is_empty() {
-            // DER encodes the first two components of an object identifier as one number, `40 * first + second`, so split it.
+            // DER encodes the first two components of an object identifier as one number,
+            // `40 * first + second`, so split it.
             let first = (number / 40).min(2);
             write!(text, "{first}.{}", number - first * 40).ok()?;
         } else {
@@ -148,7 +151,10 @@ mod tests {
             "310b3009060355040613024445310f300d06035504080c0642617965726e3111300f06035504070c084dc3bc6e6368656e31163014060355040a0c0d4578616d706c652c20496e632e310e300c060355040b0c05612b623d63310e300c06035504030c05616c696365",
             r"CN=alice,OU=a\+b\=c,O=Example\, Inc.,L=München,ST=Bayern,C=DE",
         ),
-        ("311b301906035504030c1220236c65616420616e6420747261696c2020", r"CN=\ \#lead and trail\ \ "),
+        (
+            "311b301906035504030c1220236c65616420616e6420747261696c2020",
+            r"CN=\ \#lead and trail\ \ ",
+        ),
         (
             "311d301b06035504030c146122625c633c643e653b66236700680d692a405f",
             "CN=a\\\"b\\\\c\\<d\\>e\\;f\\#g\\00h\ri*@_",

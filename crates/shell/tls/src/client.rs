@@ -50,13 +50,15 @@ impl Connector {
         Self::with_clock(Arc::new(Clock(runtime.clone())), terms)
     }
 
-    /// The rustls configuration for a client on another executor, such as the services' HTTPS. It uses the system's clock.
+    /// The rustls configuration for a client on another executor, such as the services' HTTPS. It
+    /// uses the system's clock.
     #[must_use]
     pub fn rustls_config(terms: &ClientTerms) -> Arc<ClientConfig> {
         Self::with_clock(Arc::new(DefaultTimeProvider), terms).config
     }
 
-    /// Encrypts a socket that blocks, for a command without a runtime. Returns when the handshake is done.
+    /// Encrypts a socket that blocks, for a command without a runtime. Returns when the handshake
+    /// is done.
     ///
     /// # Errors
     /// Socket errors, and `InvalidData` with the cause if the handshake fails.
@@ -68,7 +70,8 @@ impl Connector {
         Ok(StreamOwned::new(Self::shake_hands(terms, host, &mut socket)?, socket))
     }
 
-    /// Returns the validity period of the earliest-expiring certificate that a server sends in its TLS handshake.
+    /// Returns the validity period of the earliest-expiring certificate that a server sends in its
+    /// TLS handshake.
     ///
     /// # Errors
     /// As [`Self::connect_blocking`].
@@ -91,7 +94,9 @@ impl Connector {
         while connection.is_handshaking() {
             connection.complete_io(socket).map_err(|error| {
                 match error.get_ref().and_then(|cause| cause.downcast_ref()) {
-                    Some(cause) => io::Error::new(io::ErrorKind::InvalidData, (connector.told)(cause)),
+                    Some(cause) => {
+                        io::Error::new(io::ErrorKind::InvalidData, (connector.told)(cause))
+                    }
                     None => error,
                 }
             })?;
@@ -107,8 +112,10 @@ impl Connector {
     }
 
     fn with_clock(clock: Arc<dyn TimeProvider>, terms: &ClientTerms) -> Self {
-        let verifier =
-            ServerVerifier { authorities: terms.authorities.clone(), checks_names: terms.checks_names };
+        let verifier = ServerVerifier {
+            authorities: terms.authorities.clone(),
+            checks_names: terms.checks_names,
+        };
         let protocols = &terms.protocols;
         let config = ClientConfig::builder_with_details(Arc::clone(&protocols.provider), clock)
             .with_protocol_versions(&protocols.versions)
@@ -116,12 +123,14 @@ impl Connector {
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(verifier));
         let (mut config, told): (_, fn(&Error) -> String) = match &terms.identity {
-            Some(identity) => {
-                (config.with_client_cert_resolver(Arc::new(identity.clone())), cause::client_message)
-            }
+            Some(identity) => (
+                config.with_client_cert_resolver(Arc::new(identity.clone())),
+                cause::client_message,
+            ),
             None => (config.with_no_client_auth(), cause::client_message_without_certificate),
         };
-        // Disable TLS session resumption, because a resumed session could outlive the server's certificate.
+        // Disable TLS session resumption, because a resumed session could outlive the server's
+        // certificate.
         config.resumption = Resumption::disabled();
         Self { config: Arc::new(config), told }
     }

@@ -1,4 +1,5 @@
-//! Converts key stores and trust stores to unencrypted PEM, for drivers that build their own TLS configuration and read no other format.
+//! Converts key stores and trust stores to unencrypted PEM, for drivers that build their own TLS
+//! configuration and read no other format.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

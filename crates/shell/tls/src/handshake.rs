@@ -1,4 +1,5 @@
-//! A handshake in memory, to find out whether two configurations work together before either is used.
+//! A handshake in memory, to find out whether two configurations work together before either is
+//! used.
 
 use rustls::Connection;
 use rustls::server::ServerConnection;
@@ -12,7 +13,11 @@ const MAX_FLIGHTS: usize = 8;
 ///
 /// # Errors
 /// Why one side rejects the other.
-pub fn try_handshake(connector: &Connector, host: &str, acceptor: &Acceptor) -> Result<(), HandshakeError> {
+pub fn try_handshake(
+    connector: &Connector,
+    host: &str,
+    acceptor: &Acceptor,
+) -> Result<(), HandshakeError> {
     let mut client = Connection::from(connector.begin(host).map_err(HandshakeError::ClientSetup)?);
     let server = ServerConnection::new(acceptor.0.clone()).map_err(HandshakeError::ServerSetup)?;
     let mut server = Connection::from(server);

@@ -19,7 +19,8 @@ use crate::der::{BIT_STRING, Element, INTEGER, OCTET_STRING, SEQUENCE, element};
 use crate::trust::alternative_names;
 use crate::{ReadFile, Unusable, certificates, contents, in_lines, provider, store};
 
-/// Certificates with their keys. As in Java, the peer gets the first one whose signature scheme it supports.
+/// Certificates with their keys. As in Java, the peer gets the first one whose signature scheme it
+/// supports.
 #[derive(Clone, Debug)]
 pub struct Identity(Arc<CertifiedKeys>);
 
@@ -57,13 +58,20 @@ impl Identity {
         Ok(Self(Arc::new(CertifiedKeys(vec![Arc::new(pair)]))))
     }
 
-    /// Reads the private keys and certificate chains of a JKS or PKCS12 store. The key password defaults to the store password.
+    /// Reads the private keys and certificate chains of a JKS or PKCS12 store. The key password
+    /// defaults to the store password.
     ///
     /// # Errors
     /// If the store is corrupt, a password is wrong, or a key is missing or unusable.
-    pub fn java(store: &[u8], password: &str, key_password: Option<&str>) -> Result<Self, Unusable> {
-        let mut entries = store::read(store, Some(password), Some(key_password.unwrap_or(password)))?.keys;
-        // Order the key store entries as Java does, by the hash map iteration order of their aliases.
+    pub fn java(
+        store: &[u8],
+        password: &str,
+        key_password: Option<&str>,
+    ) -> Result<Self, Unusable> {
+        let mut entries =
+            store::read(store, Some(password), Some(key_password.unwrap_or(password)))?.keys;
+        // Order the key store entries as Java does, by the hash map iteration order of their
+        // aliases.
         let names: Vec<String> = entries.iter().map(|entry| entry.alias.clone()).collect();
         let mut order: Vec<&str> = names.iter().map(String::as_str).collect();
         hash_set_order(&mut order);
@@ -118,7 +126,8 @@ impl Validity {
 }
 
 impl Identity {
-    /// The validity of the first certificate to expire, among the leaf and CA certificates that are sent to peers.
+    /// The validity of the first certificate to expire, among the leaf and CA certificates that are
+    /// sent to peers.
     #[must_use]
     pub fn first_to_expire(&self) -> Option<Validity> {
         Validity::first_to_expire(self.0.0.iter().flat_map(|pair| &pair.cert))
@@ -138,8 +147,9 @@ impl Identity {
 impl CertifiedKeys {
     /// The first key that supports one of the peer's `schemes`, which are in order of preference.
     fn for_schemes(&self, schemes: &[SignatureScheme]) -> Option<&Arc<CertifiedKey>> {
-        let signs =
-            |scheme: &SignatureScheme| self.0.iter().find(|it| it.key.choose_scheme(&[*scheme]).is_some());
+        let signs = |scheme: &SignatureScheme| {
+            self.0.iter().find(|it| it.key.choose_scheme(&[*scheme]).is_some())
+        };
         schemes.iter().find_map(signs)
     }
 }
@@ -151,7 +161,11 @@ impl ResolvesServerCert for Identity {
 }
 
 impl ResolvesClientCert for Identity {
-    fn resolve(&self, authorities: &[&[u8]], schemes: &[SignatureScheme]) -> Option<Arc<CertifiedKey>> {
+    fn resolve(
+        &self,
+        authorities: &[&[u8]],
+        schemes: &[SignatureScheme],
+    ) -> Option<Arc<CertifiedKey>> {
         // Prefer a certificate issued by one of the CAs that the server lists.
         let is_known = |it: &&Arc<CertifiedKey>| {
             let issuer = |certificate: &CertificateDer<'_>| {
@@ -170,7 +184,10 @@ impl ResolvesClientCert for Identity {
 }
 
 /// The private key in PEM.
-pub(crate) fn private_key(pem: &[u8], password: Option<&str>) -> Result<PrivateKeyDer<'static>, Unusable> {
+pub(crate) fn private_key(
+    pem: &[u8],
+    password: Option<&str>,
+) -> Result<PrivateKeyDer<'static>, Unusable> {
     const ENCRYPTED: &str = "BEGIN ENCRYPTED PRIVATE KEY";
     let pem = String::from_utf8_lossy(&in_lines(pem)).into_owned();
     if !pem.contains(ENCRYPTED) {
@@ -179,11 +196,13 @@ pub(crate) fn private_key(pem: &[u8], password: Option<&str>) -> Result<PrivateK
     let Some(password) = password else {
         return Err(Unusable::MissingKeyPassword);
     };
-    // Relabel the `ENCRYPTED PRIVATE KEY` block as `PRIVATE KEY`, so that the PEM parser extracts its bytes for decryption. The parser
-    // does not inspect the content.
+    // Relabel the `ENCRYPTED PRIVATE KEY` block as `PRIVATE KEY`, so that the PEM parser extracts
+    // its bytes for decryption. The parser does not inspect the content.
     let plain = pem.replace("ENCRYPTED PRIVATE KEY", "PRIVATE KEY");
-    let encrypted = PrivateKeyDer::from_pem_slice(plain.as_bytes()).map_err(|_| Unusable::UnreadableKey)?;
-    store::decrypted_key(encrypted.secret_der(), password).map(|key| PrivateKeyDer::Pkcs8(key.into()))
+    let encrypted =
+        PrivateKeyDer::from_pem_slice(plain.as_bytes()).map_err(|_| Unusable::UnreadableKey)?;
+    store::decrypted_key(encrypted.secret_der(), password)
+        .map(|key| PrivateKeyDer::Pkcs8(key.into()))
 }
 
 /// Pairs a certificate chain with its key. rustls would reject X.509 v1, which Java clients accept.
@@ -196,8 +215,9 @@ fn pair(
     let provider = provider();
     let load = |key| provider.key_provider.load_private_key(key);
     let completed = with_public_key(&key, own.public_key);
-    let key =
-        load(key).or_else(|error| completed.map_or(Err(error), |key| load(PrivateKeyDer::Pkcs8(key.into()))));
+    let key = load(key).or_else(|error| {
+        completed.map_or(Err(error), |key| load(PrivateKeyDer::Pkcs8(key.into())))
+    });
     let key = key.map_err(Unusable::UnsupportedKey)?;
     if key.public_key().is_some_and(|public| *public != *own.public_key) {
         return Err(Unusable::KeyMismatch);
@@ -205,12 +225,14 @@ fn pair(
     Ok(CertifiedKey::new(certificates, key))
 }
 
-/// Adds the certificate's public key to an ECDSA private key: Java omits it, but `ring` requires it.
+/// Adds the certificate's public key to an ECDSA private key: Java omits it, but `ring` requires
+/// it.
 pub(crate) fn with_public_key(key: &PrivateKeyDer<'_>, public: &[u8]) -> Option<Vec<u8>> {
     const PUBLIC_KEY: u8 = 0xa1;
     let PrivateKeyDer::Pkcs8(pkcs8) = key else { return None };
     let mut info = Element::read(&mut pkcs8.secret_pkcs8_der(), SEQUENCE)?.content;
-    let (version, algorithm) = (Element::read(&mut info, INTEGER)?, Element::read(&mut info, SEQUENCE)?);
+    let (version, algorithm) =
+        (Element::read(&mut info, INTEGER)?, Element::read(&mut info, SEQUENCE)?);
     let mut private = Element::read(&mut info, OCTET_STRING)?.content;
     let mut private = Element::read(&mut private, SEQUENCE)?.content;
     let (inner_version, secret) =

@@ -1,13 +1,18 @@
 //! TLS for connections, by rustls.
 //!
-//! An [`Acceptor`] has a listener's certificate and key; [`Acceptor::accept`] makes an encrypted transport of a socket. A
-//! [`Connector`] does so for connections to servers that it trusts. The handshake happens as the connection reads and writes.
+//! An [`Acceptor`] has a listener's certificate and key; [`Acceptor::accept`] makes an encrypted
+//! transport of a socket. A [`Connector`] does so for connections to servers that it trusts. The
+//! handshake happens as the connection reads and writes.
 //!
 //! Invariants
-//! - Bytes accepted for writing are either on the socket or tracked as pending: see [`Encrypted::try_write`].
-//! - No peer data reaches the caller before the handshake completes, and rustls buffers at most 64 KiB of it.
-//! - A peer that has a name has proved possession of the key of a trusted certificate with that name.
-//! - So has every server, and its certificate matches the requested host name unless the client disables that check.
+//! - Bytes accepted for writing are either on the socket or tracked as pending: see
+//!   [`Encrypted::try_write`].
+//! - No peer data reaches the caller before the handshake completes, and rustls buffers at most 64
+//!   KiB of it.
+//! - A peer that has a name has proved possession of the key of a trusted certificate with that
+//!   name.
+//! - So has every server, and its certificate matches the requested host name unless the client
+//!   disables that check.
 //! - No error has a part of a key in it.
 //!
 //! Out of scope for this crate: listeners, requests and file access.
@@ -66,7 +71,8 @@ fn contents(path: &str, read: ReadFile<'_>) -> Result<Vec<u8>, Unusable> {
 pub struct Clients(Arc<ClientVerifier>);
 
 impl Clients {
-    /// Accepts clients that this trust store verifies. With `are_required`, a client without a certificate is rejected.
+    /// Accepts clients that this trust store verifies. With `are_required`, a client without a
+    /// certificate is rejected.
     #[must_use]
     pub fn new(authorities: &Authorities, are_required: bool) -> Self {
         Self(Arc::new(ClientVerifier::new(authorities, are_required)))
@@ -83,7 +89,8 @@ impl fmt::Debug for Acceptor {
 }
 
 impl Acceptor {
-    /// Creates a TLS acceptor that presents the certificate in `identity`. If `clients` is `None`, it requests no client certificate.
+    /// Creates a TLS acceptor that presents the certificate in `identity`. If `clients` is `None`,
+    /// it requests no client certificate.
     #[must_use]
     pub fn new(
         runtime: &Runtime,
@@ -94,7 +101,8 @@ impl Acceptor {
         Self::with_clock(Arc::new(Clock(runtime.clone())), identity, protocols, clients)
     }
 
-    /// The rustls configuration for a server on another executor, such as the services' HTTPS. It uses the system's clock.
+    /// The rustls configuration for a server on another executor, such as the services' HTTPS. It
+    /// uses the system's clock.
     #[must_use]
     pub fn rustls_config(identity: &Identity, protocols: &Protocols) -> Arc<ServerConfig> {
         Self::with_clock(Arc::new(DefaultTimeProvider), identity, protocols, None).0
@@ -117,8 +125,9 @@ impl Acceptor {
             .with_client_cert_verifier(verifier)
             .with_cert_resolver(Arc::new(identity.clone()));
         if verifies_clients {
-            // Disable session resumption when client certificates are verified: rustls does not revalidate the certificate of a resumed
-            // session, and resumptions can be chained indefinitely.
+            // Disable session resumption when client certificates are verified: rustls does not
+            // revalidate the certificate of a resumed session, and resumptions can be chained
+            // indefinitely.
             config.session_storage = Arc::new(NoServerSessionStorage {});
         }
         Self(Arc::new(config))
@@ -153,7 +162,8 @@ impl TimeProvider for Clock {
 fn certificates(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, Unusable> {
     let read: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&in_lines(pem)).collect();
     let certificates = read.map_err(|error| match error {
-        // These errors hold the malformed line, which can include a private key from the same PEM text.
+        // These errors hold the malformed line, which can include a private key from the same PEM
+        // text.
         pem::Error::IllegalSectionStart { .. } | pem::Error::MissingSectionEnd { .. } => {
             Unusable::PemBoundary
         }
@@ -167,18 +177,21 @@ fn certificates(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, Unusable> {
 
 #[expect(
     deprecated,
-    reason = "it lacks the exchange of keys that quantum computers do not break; so do clients on Java 17"
+    reason = "it lacks the exchange of keys that quantum computers do not break; so do clients on \
+              Java 17"
 )]
 fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
-/// Puts PEM boundaries on their own lines, because a `.properties` file may have the whole text on one line.
+/// Puts PEM boundaries on their own lines, because a `.properties` file may have the whole text on
+/// one line.
 fn in_lines(pem: &[u8]) -> Vec<u8> {
     let text = String::from_utf8_lossy(pem);
     let mut lines = String::with_capacity(text.len() + 64);
     for (index, part) in text.split("-----").enumerate() {
-        // After splitting at `-----`, the odd parts are the PEM BEGIN and END labels; put each on its own line.
+        // After splitting at `-----`, the odd parts are the PEM BEGIN and END labels; put each on
+        // its own line.
         if index % 2 == 1 {
             lines.extend(["\n-----", part, "-----\n"]);
         } else {

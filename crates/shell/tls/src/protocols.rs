@@ -14,7 +14,8 @@ pub struct Protocols {
     pub(crate) provider: Arc<CryptoProvider>,
 }
 
-/// Obsolete versions that Java recognizes but disables. They may be listed together with a supported one.
+/// Obsolete versions that Java recognizes but disables. They may be listed together with a
+/// supported one.
 const DISABLED_VERSIONS: [&str; 4] = ["SSLv2Hello", "SSLv3", "TLSv1", "TLSv1.1"];
 
 impl Protocols {
@@ -35,12 +36,17 @@ impl Protocols {
             return Err(Unusable::UnknownVersion { name: unknown.clone() });
         }
         let is_wanted = |name: &str| versions.is_empty() || versions.iter().any(|it| it == name);
-        let mut chosen: Vec<_> =
-            spoken.iter().filter(|(name, _)| is_wanted(name)).map(|(_, version)| *version).collect();
+        let mut chosen: Vec<_> = spoken
+            .iter()
+            .filter(|(name, _)| is_wanted(name))
+            .map(|(_, version)| *version)
+            .collect();
         if chosen.is_empty() {
             return Err(Unusable::ObsoleteVersions { names: versions.join(",") });
         }
-        chosen.retain(|it| provider.cipher_suites.iter().any(|suite| suite.version().version == it.version));
+        chosen.retain(|it| {
+            provider.cipher_suites.iter().any(|suite| suite.version().version == it.version)
+        });
         if chosen.is_empty() {
             return Err(Unusable::NoSuiteForVersions);
         }
@@ -53,11 +59,16 @@ fn name(suite: &SupportedCipherSuite) -> String {
     format!("{:?}", suite.suite()).replace("TLS13_", "TLS_")
 }
 
-fn chosen(all: &[SupportedCipherSuite], names: &[String]) -> Result<Vec<SupportedCipherSuite>, Unusable> {
+fn chosen(
+    all: &[SupportedCipherSuite],
+    names: &[String],
+) -> Result<Vec<SupportedCipherSuite>, Unusable> {
     let found = names.iter().map(|wanted| {
-        all.iter().find(|suite| name(suite) == *wanted).copied().ok_or_else(|| Unusable::UnknownSuite {
-            name: wanted.clone(),
-            supported: all.iter().map(name).collect(),
+        all.iter().find(|suite| name(suite) == *wanted).copied().ok_or_else(|| {
+            Unusable::UnknownSuite {
+                name: wanted.clone(),
+                supported: all.iter().map(name).collect(),
+            }
         })
     });
     found.collect()
@@ -71,7 +82,8 @@ mod tests {
         let list = |text: &str| -> Vec<String> {
             text.split(',').filter(|name| !name.is_empty()).map(str::to_owned).collect()
         };
-        let protocols = Protocols::new(&list(versions), &list(suites)).map_err(|error| error.to_string())?;
+        let protocols =
+            Protocols::new(&list(versions), &list(suites)).map_err(|error| error.to_string())?;
         Ok((protocols.versions.len(), protocols.provider.cipher_suites.len()))
     }
 
@@ -82,7 +94,11 @@ mod tests {
         assert_eq!(of("TLSv1.2,TLSv1.1,TLSv1", ""), Ok((1, 9)), "as old files have it");
         let both = "TLS_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384";
         assert_eq!(of("", both), Ok((2, 2)));
-        assert_eq!(of("", "TLS_AES_256_GCM_SHA384"), Ok((1, 1)), "a version without a suite is not offered");
+        assert_eq!(
+            of("", "TLS_AES_256_GCM_SHA384"),
+            Ok((1, 1)),
+            "a version without a suite is not offered"
+        );
     }
 
     #[test]
@@ -90,7 +106,11 @@ mod tests {
         for (versions, suites, why) in [
             ("TLSv1.1", "", "ssl.enabled.protocols is TLSv1.1, of which nothing"),
             ("TLSv1.2,TLSv9", "", "names TLSv9"),
-            ("", "TLS_AES_128_GCM_SHA256,TLS_RSA_WITH_AES_128_CBC_SHA", "names TLS_RSA_WITH_AES_128_CBC_SHA"),
+            (
+                "",
+                "TLS_AES_128_GCM_SHA256,TLS_RSA_WITH_AES_128_CBC_SHA",
+                "names TLS_RSA_WITH_AES_128_CBC_SHA",
+            ),
             ("TLSv1.2", "TLS_AES_128_GCM_SHA256", "no suite of ssl.cipher.suites"),
         ] {
             assert!(of(versions, suites).is_err_and(|said| said.contains(why)), "{why}");

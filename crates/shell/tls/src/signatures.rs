@@ -1,7 +1,8 @@
 //! The signature algorithms that are accepted in certificates and in handshakes.
 //!
-//! The accepted algorithms are those of `ring`, plus ECDSA with SHA-224, SHA-512 or the curve P-521, which `openssl` and `keytool`
-//! produce and `ring` lacks. Certificates may also use RSA-PSS with any salt length.
+//! The accepted algorithms are those of `ring`, plus ECDSA with SHA-224, SHA-512 or the curve
+//! P-521, which `openssl` and `keytool` produce and `ring` lacks. Certificates may also use RSA-PSS
+//! with any salt length.
 
 mod pss;
 
@@ -9,7 +10,8 @@ use p256::ecdsa::signature::hazmat::PrehashVerifier as _;
 use rustls::SignatureScheme;
 use rustls::crypto::WebPkiSupportedAlgorithms;
 use rustls::pki_types::{
-    AlgorithmIdentifier, InvalidSignature, SignatureVerificationAlgorithm, SubjectPublicKeyInfoDer, alg_id,
+    AlgorithmIdentifier, InvalidSignature, SignatureVerificationAlgorithm, SubjectPublicKeyInfoDer,
+    alg_id,
 };
 use sha2::{Digest as _, Sha224, Sha256, Sha384, Sha512};
 use webpki::{RawPublicKeyEntity, ring};
@@ -42,8 +44,8 @@ pub(crate) static ALGORITHMS: WebPkiSupportedAlgorithms = WebPkiSupportedAlgorit
         ring::RSA_PKCS1_2048_8192_SHA384_ABSENT_PARAMS,
         ring::RSA_PKCS1_2048_8192_SHA512_ABSENT_PARAMS,
     ],
-    // List each ECDSA scheme's own curve first, because TLS 1.3 uses only the first algorithm. The other curves are for TLS 1.2, where
-    // the scheme does not fix the curve.
+    // List each ECDSA scheme's own curve first, because TLS 1.3 uses only the first algorithm. The
+    // other curves are for TLS 1.2, where the scheme does not fix the curve.
     mapping: &[
         (
             SignatureScheme::ECDSA_NISTP384_SHA384,
@@ -60,8 +62,8 @@ pub(crate) static ALGORITHMS: WebPkiSupportedAlgorithms = WebPkiSupportedAlgorit
         (SignatureScheme::RSA_PKCS1_SHA512, &[ring::RSA_PKCS1_2048_8192_SHA512]),
         (SignatureScheme::RSA_PKCS1_SHA384, &[ring::RSA_PKCS1_2048_8192_SHA384]),
         (SignatureScheme::RSA_PKCS1_SHA256, &[ring::RSA_PKCS1_2048_8192_SHA256]),
-        // Also advertise P-521 with SHA-512: a Java peer presents its certificate only if the advertised schemes include those that
-        // signed its chain.
+        // Also advertise P-521 with SHA-512: a Java peer presents its certificate only if the
+        // advertised schemes include those that signed its chain.
         (
             SignatureScheme::ECDSA_NISTP521_SHA512,
             &[
@@ -95,23 +97,32 @@ pub(crate) enum SignatureError {
 }
 
 /// Checks that `public_key`, a whole `SubjectPublicKeyInfo`, has signed a certificate.
-pub(crate) fn verify(certificate: &Certificate<'_>, public_key: &[u8]) -> Result<(), SignatureError> {
+pub(crate) fn verify(
+    certificate: &Certificate<'_>,
+    public_key: &[u8],
+) -> Result<(), SignatureError> {
     let named = ALGORITHMS.all.iter().filter(|it| *it.signature_alg_id() == *certificate.algorithm);
     let mut named = named.peekable();
     if named.peek().is_none() {
-        let unsupported = || SignatureError::UnsupportedAlgorithm(algorithm_name(certificate.algorithm));
+        let unsupported =
+            || SignatureError::UnsupportedAlgorithm(algorithm_name(certificate.algorithm));
         let scheme = pss::Scheme::read(certificate.algorithm).ok_or_else(unsupported)?;
-        return if scheme.verifies(certificate, public_key) { Ok(()) } else { Err(SignatureError::Invalid) };
+        return if scheme.verifies(certificate, public_key) {
+            Ok(())
+        } else {
+            Err(SignatureError::Invalid)
+        };
     }
     let key = SubjectPublicKeyInfoDer::from(public_key);
     let key = RawPublicKeyEntity::try_from(&key).map_err(|_| SignatureError::Invalid)?;
-    let is_signed =
-        named.any(|it| key.verify_signature(*it, certificate.signed, certificate.signature).is_ok());
+    let is_signed = named
+        .any(|it| key.verify_signature(*it, certificate.signed, certificate.signature).is_ok());
     if is_signed { Ok(()) } else { Err(SignatureError::Invalid) }
 }
 
 fn algorithm_name(mut identifier: &[u8]) -> String {
-    let number = Element::read(&mut identifier, OBJECT_IDENTIFIER).and_then(|it| dotted(it.content));
+    let number =
+        Element::read(&mut identifier, OBJECT_IDENTIFIER).and_then(|it| dotted(it.content));
     let number = number.unwrap_or_default();
     let known = REFUSED.iter().find(|(known, _)| *known == number);
     known.map_or_else(|| format!("the algorithm {number}"), |(_, name)| (*name).to_owned())
@@ -139,12 +150,17 @@ struct Ecdsa(Curve, Hash);
 const ECDSA_SHA224: AlgorithmIdentifier =
     AlgorithmIdentifier::from_slice(&[0x06, 0x08, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x04, 0x03, 0x01]);
 
-/// The size of a P-521 field element. Hashes are padded to it with leading zeros, which keeps their value, because the ECDSA library
-/// rejects a hash shorter than half of it.
+/// The size of a P-521 field element. Hashes are padded to it with leading zeros, which keeps their
+/// value, because the ECDSA library rejects a hash shorter than half of it.
 const P521_BYTES: usize = 66;
 
 impl SignatureVerificationAlgorithm for Ecdsa {
-    fn verify_signature(&self, key: &[u8], message: &[u8], signature: &[u8]) -> Result<(), InvalidSignature> {
+    fn verify_signature(
+        &self,
+        key: &[u8],
+        message: &[u8],
+        signature: &[u8],
+    ) -> Result<(), InvalidSignature> {
         let hash = match self.1 {
             Hash::Sha224 => Sha224::digest(message).to_vec(),
             Hash::Sha256 => Sha256::digest(message).to_vec(),

@@ -59,8 +59,8 @@ impl TlsStream {
         Ok(())
     }
 
-    /// Writes as much buffered TLS data as the socket accepts without blocking. `poll_readable` then waits for the socket to accept the
-    /// rest.
+    /// Writes as much buffered TLS data as the socket accepts without blocking. `poll_readable`
+    /// then waits for the socket to accept the rest.
     fn flush_some(&mut self) -> io::Result<()> {
         match self.flush() {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => Ok(()),
@@ -74,8 +74,8 @@ impl Encrypted for TlsStream {
         loop {
             match self.connection.reader().read(buffer) {
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
-                // Treat a close without `close_notify` as a normal end of stream, because many clients omit it. Message framing detects
-                // any truncation.
+                // Treat a close without `close_notify` as a normal end of stream, because many
+                // clients omit it. Message framing detects any truncation.
                 Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(0),
                 read => return read,
             }
@@ -104,8 +104,8 @@ impl Encrypted for TlsStream {
 
     fn poll_readable(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         if self.connection.wants_write() && self.owed == 0 {
-            // Also wake when the socket is writable: a handshake message is still unsent, and the peer sends nothing until it has
-            // received it.
+            // Also wake when the socket is writable: a handshake message is still unsent, and the
+            // peer sends nothing until it has received it.
             if let Poll::Ready(ready) = self.stream.poll_writable(context) {
                 return Poll::Ready(ready);
             }
@@ -126,13 +126,15 @@ impl Encrypted for TlsStream {
             return Ok(None);
         };
         let name = Certificate::read(certificate).and_then(|it| it.name());
-        name.map(Some)
-            .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "a certificate without a name"))
+        name.map(Some).ok_or_else(|| {
+            io::Error::new(io::ErrorKind::InvalidData, "a certificate without a name")
+        })
     }
 }
 
 impl Drop for TlsStream {
-    /// Tries to send `close_notify`, so that the peer can distinguish a clean close from a truncation.
+    /// Tries to send `close_notify`, so that the peer can distinguish a clean close from a
+    /// truncation.
     fn drop(&mut self) {
         self.connection.send_close_notify();
         let _ = self.flush();

@@ -1,11 +1,14 @@
-//! Validates a TLS peer's certificate chain by Java's rules (`sun.security.validator.PKIXValidator`), with a few exceptions.
+//! Validates a TLS peer's certificate chain by Java's rules
+//! (`sun.security.validator.PKIXValidator`), with a few exceptions.
 //!
-//! A certificate that is itself in the trust store needs no CA. Any other needs a path to a trusted CA, and not every trusted
-//! certificate is that of a CA: a client's certificate in a trust store does not let that client issue others.
+//! A certificate that is itself in the trust store needs no CA. Any other needs a path to a trusted
+//! CA, and not every trusted certificate is that of a CA: a client's certificate in a trust store
+//! does not let that client issue others.
 //!
-//! Paths are validated here and not by `webpki`, which implements the profile of the public web: it rejects X.509 v1, certificate
-//! policies and constraints on directory names, and it ignores the key usage of intermediate CAs. `testdata/trust` and
-//! `testdata/chains` hold Java's verdicts, and the tests list where ours differ.
+//! Paths are validated here and not by `webpki`, which implements the profile of the public web: it
+//! rejects X.509 v1, certificate policies and constraints on directory names, and it ignores the
+//! key usage of intermediate CAs. `testdata/trust` and `testdata/chains` hold Java's verdicts, and
+//! the tests list where ours differ.
 
 mod names;
 mod path;
@@ -20,7 +23,8 @@ use rustls::client::danger::HandshakeSignatureValid;
 use rustls::pki_types::{CertificateDer, ServerName, SubjectPublicKeyInfoDer, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::{
-    CertificateError, DigitallySignedStruct, DistinguishedName, Error, PeerMisbehaved, SignatureScheme,
+    CertificateError, DigitallySignedStruct, DistinguishedName, Error, PeerMisbehaved,
+    SignatureScheme,
 };
 use webpki::RawPublicKeyEntity;
 use x509_parser::x509::X509Version;
@@ -70,13 +74,16 @@ impl Authorities {
     pub fn load(store: Option<&Store>, read: ReadFile<'_>) -> Result<Self, Unusable> {
         let Some(store) = store else {
             // Use the first readable system CA bundle.
-            let of_system = OF_SYSTEM.iter().find_map(|path| read(Path::new(path)).ok()).unwrap_or_default();
+            let of_system =
+                OF_SYSTEM.iter().find_map(|path| read(Path::new(path)).ok()).unwrap_or_default();
             return Ok(Self::of(certificates(&of_system).unwrap_or_default()));
         };
         let authorities = match store {
             Store::PemFile { path, .. } => Self::pem(&contents(path, read)?),
             Store::PemTexts { certificates, .. } => Self::pem(certificates.as_bytes()),
-            Store::Java { path, password, .. } => Self::java(&contents(path, read)?, password.as_deref()),
+            Store::Java { path, password, .. } => {
+                Self::java(&contents(path, read)?, password.as_deref())
+            }
         };
         authorities.map_err(|error| error.at(&store.to_string()))
     }
@@ -93,13 +100,15 @@ impl Authorities {
         Ok(Self::of(known))
     }
 
-    /// A trust store from JKS or PKCS12: its trusted certificate entries, and the leaf certificate of each key entry.
+    /// A trust store from JKS or PKCS12: its trusted certificate entries, and the leaf certificate
+    /// of each key entry.
     ///
     /// # Errors
     /// If the store is corrupt, the password is wrong, or no certificate is trusted.
     pub fn java(store: &[u8], password: Option<&str>) -> Result<Self, Unusable> {
         let contents = store::read(store, password, None)?;
-        let own = contents.keys.into_iter().filter_map(|entry| entry.certificates.into_iter().next());
+        let own =
+            contents.keys.into_iter().filter_map(|entry| entry.certificates.into_iter().next());
         let authorities = Self::of(contents.trusted.into_iter().chain(own).collect());
         if authorities.known.is_empty() {
             return Err(Unusable::NoTrustedCertificate);
@@ -113,7 +122,10 @@ impl Authorities {
         for certificate in certificates {
             let Ok(parsed) = Parsed::read(&certificate) else { continue };
             if is_ca(&parsed) {
-                anchors.push(Anchor { subject: parsed.subject.clone(), certificate: certificate.clone() });
+                anchors.push(Anchor {
+                    subject: parsed.subject.clone(),
+                    certificate: certificate.clone(),
+                });
             }
             known.push(certificate);
         }
@@ -138,11 +150,13 @@ impl Authorities {
 
 /// Whether a trusted certificate may issue others (`PKIXValidator.verifyTrustAnchor`).
 ///
-/// An X.509 v1 certificate has no basicConstraints. Unlike in Java, it counts as a CA only if it is self-issued, because OpenSSL 3.0
-/// issues v1 client certificates by default.
+/// An X.509 v1 certificate has no basicConstraints. Unlike in Java, it counts as a CA only if it is
+/// self-issued, because OpenSSL 3.0 issues v1 client certificates by default.
 fn is_ca(parsed: &Parsed<'_>) -> bool {
     let certificate = &parsed.x509;
-    let signs = || certificate.key_usage().is_ok_and(|usage| usage.is_none_or(|it| it.value.key_cert_sign()));
+    let signs = || {
+        certificate.key_usage().is_ok_and(|usage| usage.is_none_or(|it| it.value.key_cert_sign()))
+    };
     if certificate.version() == X509Version::V3 {
         certificate.is_ca() && signs()
     } else {
@@ -150,7 +164,8 @@ fn is_ca(parsed: &Parsed<'_>) -> bool {
     }
 }
 
-/// Whether a server's certificate has this name: in its subjectAltName or, where that has no host name, as its CN.
+/// Whether a server's certificate has this name: in its subjectAltName or, where that has no host
+/// name, as its CN.
 pub(crate) fn check_name(shown: &CertificateDer<'_>, name: &ServerName<'_>) -> Result<(), Error> {
     names::check_server_name(&Parsed::read(shown)?, name)
 }
@@ -161,7 +176,8 @@ pub(crate) fn alternative_names(certificate: &CertificateDer<'_>) -> BTreeSet<St
     parsed.iter().flat_map(Parsed::alternative_names).map(ToString::to_string).collect()
 }
 
-/// Verifies a handshake signature with the certificate's raw public key, because `webpki` may reject the whole certificate.
+/// Verifies a handshake signature with the certificate's raw public key, because `webpki` may
+/// reject the whole certificate.
 pub(crate) fn verify_signature(
     message: &[u8],
     shown: &CertificateDer<'_>,

@@ -1,4 +1,5 @@
-//! The history format. It is text, so that clients in any language can write it and it is readable when debugging.
+//! The history format. It is text, so that clients in any language can write it and it is readable
+//! when debugging.
 //!
 //! ```text
 //! MILLISECONDS CLIENT begin   alone|transaction [STEP; STEP; …]
@@ -108,8 +109,9 @@ impl Event {
             _ => return Err(wrong("neither alone nor transaction")),
         };
         let steps = rest.split(';').map(str::trim).filter(|step| !step.is_empty());
-        let steps =
-            steps.map(|step| parse_step(step).ok_or_else(|| wrong(step))).collect::<Result<_, _>>()?;
+        let steps = steps
+            .map(|step| parse_step(step).ok_or_else(|| wrong(step)))
+            .collect::<Result<_, _>>()?;
         Ok(Event { at_ms, client, kind, transaction, steps })
     }
 }
@@ -130,8 +132,12 @@ fn parse_step(text: &str) -> Option<Step> {
         "log" => Step::Log { partition: word()?, records: placed(words)? },
         "end" => Step::End { partition: word()?, offset: word()?.parse().ok()? },
         "seek" => Step::Seek { partition: word()? },
-        "commit" => Step::Commit { group: word()?, partition: word()?, offset: word()?.parse().ok()? },
-        "fetched" => Step::Fetched { group: word()?, partition: word()?, offset: word()?.parse().ok()? },
+        "commit" => {
+            Step::Commit { group: word()?, partition: word()?, offset: word()?.parse().ok()? }
+        }
+        "fetched" => {
+            Step::Fetched { group: word()?, partition: word()?, offset: word()?.parse().ok()? }
+        }
         "assigned" => {
             let generation = word()?.parse().ok()?;
             Step::Assigned { generation, partitions: words.map(str::to_owned).collect() }
@@ -176,11 +182,17 @@ impl fmt::Display for Step {
             Step::Poll { partition, records } => {
                 write!(f, "poll {partition}").and_then(|()| list(f, records))
             }
-            Step::Log { partition, records } => write!(f, "log {partition}").and_then(|()| list(f, records)),
+            Step::Log { partition, records } => {
+                write!(f, "log {partition}").and_then(|()| list(f, records))
+            }
             Step::End { partition, offset } => write!(f, "end {partition} {offset}"),
             Step::Seek { partition } => write!(f, "seek {partition}"),
-            Step::Commit { group, partition, offset } => write!(f, "commit {group} {partition} {offset}"),
-            Step::Fetched { group, partition, offset } => write!(f, "fetched {group} {partition} {offset}"),
+            Step::Commit { group, partition, offset } => {
+                write!(f, "commit {group} {partition} {offset}")
+            }
+            Step::Fetched { group, partition, offset } => {
+                write!(f, "fetched {group} {partition} {offset}")
+            }
             Step::Assigned { generation, partitions } => {
                 write!(f, "assigned {generation} {}", partitions.join(" "))
             }
@@ -206,9 +218,14 @@ mod tests {
         ] {
             assert_eq!(Event::parse(line).map(|event| event.to_string()), Ok(line.to_owned()));
         }
-        for line in
-            ["", "1", "1 2 ends alone", "1 2 begin", "1 2 done alone send t-0", "1 2 done alone poll t-0 7"]
-        {
+        for line in [
+            "",
+            "1",
+            "1 2 ends alone",
+            "1 2 begin",
+            "1 2 done alone send t-0",
+            "1 2 done alone poll t-0 7",
+        ] {
             assert!(Event::parse(line).is_err(), "{line}");
         }
     }

@@ -1,4 +1,5 @@
-//! A history indexed for the anomaly checkers: operations with their outcomes, and the writes and reads of each record.
+//! A history indexed for the anomaly checkers: operations with their outcomes, and the writes and
+//! reads of each record.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -86,9 +87,11 @@ impl History {
             });
             return Ok(());
         }
-        let index = if kind == EventKind::Add { open.get(&client).copied() } else { open.remove(&client) };
+        let index =
+            if kind == EventKind::Add { open.get(&client).copied() } else { open.remove(&client) };
         let operation = index.and_then(|index| self.operations.get_mut(index));
-        let operation = operation.ok_or_else(|| format!("client {client} ends nothing at {at_ms}"))?;
+        let operation =
+            operation.ok_or_else(|| format!("client {client} ends nothing at {at_ms}"))?;
         operation.outcome = match kind {
             EventKind::Add => {
                 operation.steps.extend(steps);
@@ -142,8 +145,11 @@ impl History {
         all.filter(|(_, _, write)| self.operations[write.operation].outcome == Outcome::Done)
     }
 
-    /// Iterates over the steps of all operations in the test history, each paired with the operation that it belongs to.
+    /// Iterates over the steps of all operations in the test history, each paired with the
+    /// operation that it belongs to.
     pub fn steps(&self) -> impl Iterator<Item = (&Operation, &Step)> {
-        self.operations.iter().flat_map(|operation| operation.steps.iter().map(move |step| (operation, step)))
+        self.operations
+            .iter()
+            .flat_map(|operation| operation.steps.iter().map(move |step| (operation, step)))
     }
 }

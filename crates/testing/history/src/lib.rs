@@ -1,7 +1,9 @@
-//! Checks a cluster against the operations and results that its clients recorded. Works with any broker and client implementation.
+//! Checks a cluster against the operations and results that its clients recorded. Works with any
+//! broker and client implementation.
 //!
-//! Clients record a history, one line per event ([`format`]). [`History`] merges the lines, and each of the [`ANOMALIES`] checks for
-//! one anomaly. Most names are from Jepsen's Kafka tests; the others are ours.
+//! Clients record a history, one line per event ([`format`]). [`History`] merges the lines, and
+//! each of the [`ANOMALIES`] checks for one anomaly. Most names are from Jepsen's Kafka tests; the
+//! others are ours.
 //!
 //! ```
 //! let history = headwater_history::History::parse("
@@ -14,8 +16,8 @@
 //! assert_eq!(found[0].anomaly, "lost-write");
 //! ```
 //!
-//! Invariants: each anomaly checker must detect the anomaly in its example history, or the tests and the run fail. An operation without a
-//! recorded result may or may not have taken effect.
+//! Invariants: each anomaly checker must detect the anomaly in its example history, or the tests
+//! and the run fail. An operation without a recorded result may or may not have taken effect.
 //!
 //! The history checker has no knowledge of brokers, logs or protocols.
 

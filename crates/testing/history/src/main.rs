@@ -1,4 +1,5 @@
-//! `headwater-history`: the recording clients and the checker. `conformance/scenarios/history/run` kills the clients and their broker.
+//! `headwater-history`: the recording clients and the checker. `conformance/scenarios/history/run`
+//! kills the clients and their broker.
 #![allow(clippy::print_stdout)]
 
 mod clients;
@@ -42,7 +43,9 @@ fn main() -> ExitCode {
             Ok(())
         }
         ["check", files @ ..] if !files.is_empty() => check(files),
-        [verb, bootstrap, topic, partitions, rest @ ..] => play(verb, bootstrap, topic, partitions, rest),
+        [verb, bootstrap, topic, partitions, rest @ ..] => {
+            play(verb, bootstrap, topic, partitions, rest)
+        }
         _ => Err(USAGE.to_owned()),
     };
     match outcome {
@@ -75,7 +78,9 @@ fn check(files: &[&str]) -> Result<(), String> {
             println!("  {}: {}", found.anomaly, found.what);
         }
     }
-    let of = |outcome| history.operations.iter().filter(|it| it.transaction && it.outcome == outcome).count();
+    let of = |outcome| {
+        history.operations.iter().filter(|it| it.transaction && it.outcome == outcome).count()
+    };
     use headwater_history::Outcome::{Done, Failed, Unknown};
     let there: usize = history.logs.values().map(Vec::len).sum();
     println!(
@@ -94,7 +99,13 @@ fn check(files: &[&str]) -> Result<(), String> {
     Ok(())
 }
 
-fn play(verb: &str, bootstrap: &str, topic: &str, partitions: &str, rest: &[&str]) -> Result<(), String> {
+fn play(
+    verb: &str,
+    bootstrap: &str,
+    topic: &str,
+    partitions: &str,
+    rest: &[&str],
+) -> Result<(), String> {
     let partitions = partitions.parse().map_err(|_| USAGE.to_owned())?;
     let (bootstrap, topic) = (bootstrap.to_owned(), topic.to_owned());
     let (rest, pairs) = rest.split_at(rest.iter().take_while(|word| !word.contains('=')).count());

@@ -1,4 +1,5 @@
-//! Records a client's events. Each line is a single write, so a kill leaves at most one incomplete line.
+//! Records a client's events. Each line is a single write, so a kill leaves at most one incomplete
+//! line.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write as _};
@@ -30,11 +31,13 @@ impl Recorder {
         self.write(EventKind::Begin, steps);
     }
 
-    /// Appends one event to the history file: further steps of the client's current operation, or that operation's outcome.
+    /// Appends one event to the history file: further steps of the client's current operation, or
+    /// that operation's outcome.
     pub fn write(&mut self, kind: EventKind, steps: Vec<Step>) {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let at_ms = u64::try_from(now.as_millis()).unwrap_or(u64::MAX);
-        let event = Event { at_ms, client: self.client, kind, transaction: self.transaction, steps };
+        let event =
+            Event { at_ms, client: self.client, kind, transaction: self.transaction, steps };
         // Exit on a write error, because unrecorded operations cannot be checked.
         if self.file.write_all(format!("{event}\n").as_bytes()).is_err() {
             std::process::exit(1);

@@ -30,20 +30,25 @@ pub struct Attack {
 /// A connection whose frames were slow to complete.
 #[derive(Clone, Copy, Debug)]
 pub struct Slow {
-    /// The sequence number of the connection's first generated frame. Together with `--seed`, it reproduces the frames.
+    /// The sequence number of the connection's first generated frame. Together with `--seed`, it
+    /// reproduces the frames.
     round: u64,
     begun: Instant,
     took: Duration,
 }
 
-/// The time from which the test counts the broker's handling of a frame as slow. It exceeds most wait times that a request can specify.
+/// The time from which the test counts the broker's handling of a frame as slow. It exceeds most
+/// wait times that a request can specify.
 const SLOW: Duration = Duration::from_millis(300);
 
 impl Attack {
-    /// Describes the test's slow requests that were in flight at `moment`, with their types and durations.
+    /// Describes the test's slow requests that were in flight at `moment`, with their types and
+    /// durations.
     pub fn at(&self, corpus: &Corpus, moment: Instant) -> Vec<String> {
-        let under_way =
-            self.slow.iter().filter(|slow| slow.begun <= moment && moment <= slow.begun + slow.took);
+        let under_way = self
+            .slow
+            .iter()
+            .filter(|slow| slow.begun <= moment && moment <= slow.begun + slow.took);
         let text = |slow: &Slow| {
             let kinds: Vec<String> =
                 (slow.round..slow.round + FRAMES).map(|round| corpus.name(round)).collect();
@@ -58,7 +63,8 @@ impl fmt::Display for Attack {
         let Attack { reached, answers, connections, created, .. } = self;
         write!(
             f,
-            "{reached} frames on {connections} connections, {answers} answers, {created} topics by chance"
+            "{reached} frames on {connections} connections, {answers} answers, {created} topics by \
+             chance"
         )
     }
 }
@@ -96,13 +102,14 @@ fn one(
     let mut round = first;
     while reached.load(Ordering::Relaxed) < frames {
         let (first, begun) = (round, Instant::now());
-        let answers =
-            connection(address, corpus, &mut round).map_err(|why| format!("round {first}: {why}"))?;
+        let answers = connection(address, corpus, &mut round)
+            .map_err(|why| format!("round {first}: {why}"))?;
         let took = begun.elapsed();
         if took >= SLOW {
             attack.slow.push(Slow { round: first, begun, took });
         }
-        // Count the frames that reached the broker: those with a response, plus the one that made it disconnect, if any.
+        // Count the frames that reached the broker: those with a response, plus the one that made
+        // it disconnect, if any.
         let here = (answers + 1).min(FRAMES);
         attack.answers += answers;
         attack.reached += here;
@@ -118,7 +125,8 @@ fn one(
     Ok(attack)
 }
 
-/// Sends a few frames, shuts down the write side and reads to the end. Returns the number of responses.
+/// Sends a few frames, shuts down the write side and reads to the end. Returns the number of
+/// responses.
 fn connection(address: &str, corpus: &Corpus, round: &mut u64) -> Result<u64, String> {
     let mut stream = wire::connect(address)?;
     let mut bytes = Vec::new();

@@ -12,7 +12,9 @@ use headwater_protocol::messages::delete_topics_response::DeleteTopicsResponse;
 use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
 use headwater_protocol::messages::metadata_request::MetadataRequest;
 use headwater_protocol::messages::metadata_response::MetadataResponse;
-use headwater_protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use headwater_protocol::messages::produce_request::{
+    PartitionProduceData, ProduceRequest, TopicProduceData,
+};
 use headwater_records::{BatchBuilder, BatchOptions, Codec, Compression};
 
 use crate::generator::sample;
@@ -40,7 +42,8 @@ pub struct Corpus {
 }
 
 impl Corpus {
-    /// Builds the corpus of test requests for every API and version that the broker at `address` advertises.
+    /// Builds the corpus of test requests for every API and version that the broker at `address`
+    /// advertises.
     pub fn of(address: &str) -> Result<Corpus, String> {
         let mut stream = wire::connect(address)?;
         let served = wire::api_versions(&mut stream)?;
@@ -48,8 +51,8 @@ impl Corpus {
         let mut specified = requests()?;
         let (mut kinds, mut messages) = (Vec::new(), Vec::new());
         for api in &served.api_keys {
-            let key =
-                ApiKey::from_code(api.api_key).ok_or_else(|| format!("API {} is unknown", api.api_key))?;
+            let key = ApiKey::from_code(api.api_key)
+                .ok_or_else(|| format!("API {} is unknown", api.api_key))?;
             let message = specified
                 .remove(&api.api_key)
                 .ok_or_else(|| format!("API {} is not specified", api.api_key))?;
@@ -91,8 +94,8 @@ impl Corpus {
             2..=4 => records(round, &mut random),
             _ => {
                 let (frame, header) = self.request(round, &mut random);
-                // A corrupt header is rejected early, so most mutations go to the body, which reaches more code. Some requests stay
-                // valid.
+                // A corrupt header is rejected early, so most mutations go to the body, which
+                // reaches more code. Some requests stay valid.
                 let from = if random.one_in(4) { 4 } else { header };
                 let mut damaged = frame[from..].to_vec();
                 for _ in 0..random.below(3) {
@@ -103,7 +106,8 @@ impl Corpus {
         }
     }
 
-    /// Returns a valid request for the next API and version (round-robin), and the position of its body.
+    /// Returns a valid request for the next API and version (round-robin), and the position of its
+    /// body.
     fn request(&self, round: u64, random: &mut Random) -> (Vec<u8>, usize) {
         let kind = &self.kinds[(round % self.kinds.len() as u64) as usize];
         let Kind { key, version, message } = *kind;
@@ -138,7 +142,8 @@ fn noise(random: &mut Random) -> Vec<u8> {
 /// Gives a frame a wrong length prefix.
 fn lie(mut frame: Vec<u8>, random: &mut Random) -> Vec<u8> {
     let real = frame.len() as i32 - 4;
-    let lies = [i32::MAX, i32::MIN, -1, 0, real - 1, real + 1, 100 << 20, (100 << 20) + 1, real / 2];
+    let lies =
+        [i32::MAX, i32::MIN, -1, 0, real - 1, real + 1, 100 << 20, (100 << 20) + 1, real / 2];
     let lie = lies[random.below(lies.len())];
     frame[..4].copy_from_slice(&lie.to_be_bytes());
     frame
@@ -147,7 +152,8 @@ fn lie(mut frame: Vec<u8>, random: &mut Random) -> Vec<u8> {
 /// A Produce request for an existing topic, with the corruption inside the record batch.
 fn records(round: u64, random: &mut Random) -> Vec<u8> {
     let codecs = [Codec::None, Codec::Gzip, Codec::Snappy, Codec::Lz4, Codec::Zstd];
-    let compression = Compression { codec: codecs[random.below(codecs.len())], ..Compression::default() };
+    let compression =
+        Compression { codec: codecs[random.below(codecs.len())], ..Compression::default() };
     let options = BatchOptions { compression, ..BatchOptions::default() };
     let mut builder = BatchBuilder::new(options);
     for _ in 0..=random.below(20) {
@@ -162,14 +168,19 @@ fn records(round: u64, random: &mut Random) -> Vec<u8> {
         return fetch(random);
     }
     let acks = [-1, 0, 1, 2][random.below(4)];
-    let data = PartitionProduceData { index: random.below(2) as i32, records: Records::Bytes(batch) };
+    let data =
+        PartitionProduceData { index: random.below(2) as i32, records: Records::Bytes(batch) };
     let topic = TopicProduceData {
         name: TARGET.to_owned(),
         partition_data: vec![data],
         ..TopicProduceData::default()
     };
-    let request =
-        ProduceRequest { acks, timeout_ms: 100, topic_data: vec![topic], ..ProduceRequest::default() };
+    let request = ProduceRequest {
+        acks,
+        timeout_ms: 100,
+        topic_data: vec![topic],
+        ..ProduceRequest::default()
+    };
     let version = 3 + random.below(10) as i16;
     wire::frame(ApiKey::Produce, version, 1, &request).unwrap_or_else(|| noise(random))
 }
@@ -184,8 +195,11 @@ fn fetch(random: &mut Random) -> Vec<u8> {
         ..FetchPartition::default()
     };
     let copies = 1 + if random.one_in(20) { 5_000 } else { 0 };
-    let topic =
-        FetchTopic { topic: TARGET.to_owned(), partitions: vec![wanted; copies], ..FetchTopic::default() };
+    let topic = FetchTopic {
+        topic: TARGET.to_owned(),
+        partitions: vec![wanted; copies],
+        ..FetchTopic::default()
+    };
     let request = FetchRequest {
         max_wait_ms: [0, 1, i32::MAX][random.below(3)],
         min_bytes: [0, 1, i32::MAX][random.below(3)],
@@ -195,13 +209,15 @@ fn fetch(random: &mut Random) -> Vec<u8> {
         topics: vec![topic],
         ..FetchRequest::default()
     };
-    wire::frame(ApiKey::Fetch, 4 + random.below(9) as i16, 1, &request).unwrap_or_else(|| noise(random))
+    wire::frame(ApiKey::Fetch, 4 + random.below(9) as i16, 1, &request)
+        .unwrap_or_else(|| noise(random))
 }
 
 /// Loads all request definitions from the Kafka protocol specification, indexed by API key.
 fn requests() -> Result<BTreeMap<i16, Message>, String> {
     let mut found = BTreeMap::new();
-    let files = std::fs::read_dir(SPECIFICATION).map_err(|error| format!("{SPECIFICATION}: {error}"))?;
+    let files =
+        std::fs::read_dir(SPECIFICATION).map_err(|error| format!("{SPECIFICATION}: {error}"))?;
     for file in files.flatten().map(|entry| entry.path()).filter(|path| path.is_file()) {
         let text = std::fs::read_to_string(&file).map_err(|error| error.to_string())?;
         // Skip files that do not parse as messages, such as the list of error codes.
@@ -222,7 +238,8 @@ pub fn create_topic(stream: &mut impl wire::Socket, name: &str) -> Result<(), St
         replication_factor: 1,
         ..CreatableTopic::default()
     };
-    let request = CreateTopicsRequest { topics: vec![topic], timeout_ms: 30_000, ..Default::default() };
+    let request =
+        CreateTopicsRequest { topics: vec![topic], timeout_ms: 30_000, ..Default::default() };
     let answer: CreateTopicsResponse = wire::call(stream, ApiKey::CreateTopics, 6, &request)?;
     match answer.topics.first().map(|topic| topic.error_code) {
         Some(0 | 36) => Ok(()),
@@ -235,13 +252,15 @@ pub fn clean_up(stream: &mut TcpStream) -> Result<usize, String> {
     let request = MetadataRequest { topics: None, ..MetadataRequest::default() };
     let answer: MetadataResponse = wire::call(stream, ApiKey::Metadata, 9, &request)?;
     let names = answer.topics.into_iter().filter_map(|topic| topic.name);
-    let topic_names: Vec<String> =
-        names.filter(|name| name != TARGET && name != "healthy" && !name.starts_with("__")).collect();
+    let topic_names: Vec<String> = names
+        .filter(|name| name != TARGET && name != "healthy" && !name.starts_with("__"))
+        .collect();
     if topic_names.is_empty() {
         return Ok(0);
     }
     let count = topic_names.len();
-    let request = DeleteTopicsRequest { topic_names, timeout_ms: 30_000, ..DeleteTopicsRequest::default() };
+    let request =
+        DeleteTopicsRequest { topic_names, timeout_ms: 30_000, ..DeleteTopicsRequest::default() };
     let _: DeleteTopicsResponse = wire::call(stream, ApiKey::DeleteTopics, 5, &request)?;
     Ok(count)
 }

@@ -1,4 +1,5 @@
-//! Measures disk stalls during the test. Other users of the disk can delay a sync, which is not the broker's fault.
+//! Measures disk stalls during the test. Other users of the disk can delay a sync, which is not the
+//! broker's fault.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt;
@@ -33,7 +34,8 @@ impl Probe {
             let (mut syncs, mut position) = (Vec::new(), 0);
             while !until.load(Ordering::Relaxed) {
                 let begun = Instant::now();
-                // Ignore disk errors: this probe measures only latency, and the broker reports errors itself.
+                // Ignore disk errors: this probe measures only latency, and the broker reports
+                // errors itself.
                 let _ = file.write_all_at(&[0; 128], position).and_then(|()| file.sync_data());
                 position += 128;
                 let took = begun.elapsed();
@@ -54,7 +56,8 @@ impl Probe {
 }
 
 impl Syncs {
-    /// The milliseconds of the given interval during which the disk latency probe was blocked in a slow fsync.
+    /// The milliseconds of the given interval during which the disk latency probe was blocked in a
+    /// slow fsync.
     pub fn held_up_ms(&self, begun: Instant, took: Duration) -> f64 {
         let shared = |(from, lasted): &(Instant, Duration)| {
             let end = (*from + *lasted).min(begun + took);
@@ -71,8 +74,11 @@ mod tests {
     #[test]
     fn only_stalls_within_the_interval_count() {
         let (begun, second) = (Instant::now(), Duration::from_secs(1));
-        let syncs =
-            Syncs(vec![(begun, 2 * second), (begun + 4 * second, second), (begun + 9 * second, second)]);
+        let syncs = Syncs(vec![
+            (begun, 2 * second),
+            (begun + 4 * second, second),
+            (begun + 9 * second, second),
+        ]);
         assert_eq!(syncs.held_up_ms(begun + second, 5 * second), 2_000.0);
         assert_eq!(syncs.held_up_ms(begun + 6 * second, second), 0.0);
     }

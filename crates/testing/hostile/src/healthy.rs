@@ -8,7 +8,9 @@ use std::time::{Duration, Instant, SystemTime};
 
 use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
 use headwater_protocol::messages::fetch_response::FetchResponse;
-use headwater_protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use headwater_protocol::messages::produce_request::{
+    PartitionProduceData, ProduceRequest, TopicProduceData,
+};
 use headwater_protocol::messages::produce_response::ProduceResponse;
 use headwater_protocol::{ApiKey, Records};
 use headwater_records::{BatchBuilder, BatchOptions};
@@ -19,7 +21,8 @@ use crate::wire;
 /// The pause between two rounds of requests by the well-behaved client.
 const PAUSE: Duration = Duration::from_millis(5);
 
-/// The timings of the well-behaved client's slowest round trip of producing a record and fetching it.
+/// The timings of the well-behaved client's slowest round trip of producing a record and fetching
+/// it.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Longest {
     /// Milliseconds until the record was acknowledged.
@@ -53,7 +56,8 @@ pub struct ClientStats {
 
 impl ClientStats {
     fn quantile(&self, share: f64) -> f64 {
-        let at = ((self.times.len() as f64 * share) as usize).min(self.times.len().saturating_sub(1));
+        let at =
+            ((self.times.len() as f64 * share) as usize).min(self.times.len().saturating_sub(1));
         self.times.get(at).copied().unwrap_or(f64::INFINITY)
     }
 
@@ -78,8 +82,8 @@ impl fmt::Display for ClientStats {
     }
 }
 
-/// A well-behaved client that produces and fetches on its own thread, and records its latencies and errors while the broker is under
-/// hostile load.
+/// A well-behaved client that produces and fetches on its own thread, and records its latencies and
+/// errors while the broker is under hostile load.
 pub struct Healthy {
     seen: Arc<Mutex<ClientStats>>,
     stopping: Arc<AtomicBool>,
@@ -125,7 +129,8 @@ impl Healthy {
 
     /// Returns the statistics and resets them.
     pub fn take(&self) -> ClientStats {
-        let mut seen = std::mem::take(&mut *self.seen.lock().unwrap_or_else(PoisonError::into_inner));
+        let mut seen =
+            std::mem::take(&mut *self.seen.lock().unwrap_or_else(PoisonError::into_inner));
         seen.times.sort_by(f64::total_cmp);
         seen
     }
@@ -136,12 +141,19 @@ impl Healthy {
     }
 }
 
-/// Produces one record with acks=all and fetches it. Sets `produced` to the time of the acknowledgement.
-fn round(stream: &mut impl wire::Socket, number: i64, produced: &mut Instant) -> Result<(), String> {
+/// Produces one record with acks=all and fetches it. Sets `produced` to the time of the
+/// acknowledgement.
+fn round(
+    stream: &mut impl wire::Socket,
+    number: i64,
+    produced: &mut Instant,
+) -> Result<(), String> {
     let value = format!("round {number}");
     let mut builder = BatchBuilder::new(BatchOptions::default());
     // Use the current time, or retention could delete the record before the fetch.
-    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).map_err(|error| error.to_string())?;
+    let now = SystemTime::now()
+        .duration_since(SystemTime::UNIX_EPOCH)
+        .map_err(|error| error.to_string())?;
     let now_ms = i64::try_from(now.as_millis()).unwrap_or(i64::MAX);
     builder.append(now_ms, None, Some(value.as_bytes()), &[]);
     let data = PartitionProduceData { index: 0, records: Records::Bytes(builder.build()) };
@@ -150,18 +162,32 @@ fn round(stream: &mut impl wire::Socket, number: i64, produced: &mut Instant) ->
         partition_data: vec![data],
         ..TopicProduceData::default()
     };
-    let request =
-        ProduceRequest { acks: -1, timeout_ms: 30_000, topic_data: vec![topic], ..ProduceRequest::default() };
+    let request = ProduceRequest {
+        acks: -1,
+        timeout_ms: 30_000,
+        topic_data: vec![topic],
+        ..ProduceRequest::default()
+    };
     let answer: ProduceResponse = wire::call(stream, ApiKey::Produce, 9, &request)?;
     *produced = Instant::now();
     let part = answer.responses.first().and_then(|topic| topic.partition_responses.first());
     let part = part.ok_or("an empty answer")?;
     if (part.error_code, part.base_offset) != (0, number) {
-        return Err(format!("record {number} got offset {} and error {}", part.base_offset, part.error_code));
+        return Err(format!(
+            "record {number} got offset {} and error {}",
+            part.base_offset, part.error_code
+        ));
     }
-    let wanted =
-        FetchPartition { fetch_offset: number, partition_max_bytes: 1 << 20, ..FetchPartition::default() };
-    let topic = FetchTopic { topic: "healthy".to_owned(), partitions: vec![wanted], ..FetchTopic::default() };
+    let wanted = FetchPartition {
+        fetch_offset: number,
+        partition_max_bytes: 1 << 20,
+        ..FetchPartition::default()
+    };
+    let topic = FetchTopic {
+        topic: "healthy".to_owned(),
+        partitions: vec![wanted],
+        ..FetchTopic::default()
+    };
     let request = FetchRequest {
         max_wait_ms: 1_000,
         min_bytes: 1,
@@ -170,8 +196,11 @@ fn round(stream: &mut impl wire::Socket, number: i64, produced: &mut Instant) ->
         ..FetchRequest::default()
     };
     let answer: FetchResponse = wire::call(stream, ApiKey::Fetch, 12, &request)?;
-    let part =
-        answer.responses.first().and_then(|topic| topic.partitions.first()).ok_or("nothing fetched")?;
+    let part = answer
+        .responses
+        .first()
+        .and_then(|topic| topic.partitions.first())
+        .ok_or("nothing fetched")?;
     let bytes = part.records.bytes().unwrap_or_default();
     if part.error_code != 0 || !bytes.windows(value.len()).any(|part| part == value.as_bytes()) {
         return Err(format!("record {number} is not there: error {}", part.error_code));

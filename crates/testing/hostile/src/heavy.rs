@@ -1,4 +1,5 @@
-//! Stresses a broker with valid requests of the largest allowed size, such as requests for thousands of topics or partitions.
+//! Stresses a broker with valid requests of the largest allowed size, such as requests for
+//! thousands of topics or partitions.
 
 use std::net::TcpStream;
 use std::time::Instant;
@@ -16,7 +17,9 @@ use headwater_protocol::messages::describe_configs_request::{
 };
 use headwater_protocol::messages::describe_log_dirs_request::DescribeLogDirsRequest;
 use headwater_protocol::messages::metadata_request::{MetadataRequest, MetadataRequestTopic};
-use headwater_protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use headwater_protocol::messages::produce_request::{
+    PartitionProduceData, ProduceRequest, TopicProduceData,
+};
 use headwater_protocol::{ApiKey, Message, Records};
 use headwater_records::{BatchBuilder, BatchOptions};
 
@@ -59,8 +62,8 @@ const STEPS: [Step; 10] = [
     ("many topics are deleted in one request", |address| delete(address, &names())),
 ];
 
-/// Runs each heavy-request load step while a well-behaved client produces and fetches. Returns that client's slowest round trip and its
-/// error count.
+/// Runs each heavy-request load step while a well-behaved client produces and fetches. Returns that
+/// client's slowest round trip and its error count.
 pub fn run(address: &str, healthy: &Healthy) -> Result<(Longest, usize), String> {
     let (mut longest, mut errors) = (Longest::default(), 0);
     for (name, step) in STEPS {
@@ -68,11 +71,13 @@ pub fn run(address: &str, healthy: &Healthy) -> Result<(Longest, usize), String>
         let begun = Instant::now();
         step(address).map_err(|why| format!("{name}: {why}"))?;
         let took = begun.elapsed();
-        // Keep measuring briefly, because background work triggered by the large requests must not slow the healthy client either.
+        // Keep measuring briefly, because background work triggered by the large requests must not
+        // slow the healthy client either.
         std::thread::sleep(std::time::Duration::from_millis(300));
         let seen = healthy.take();
         println!("  {name}, {} ms: beside it {seen}", took.as_millis());
-        // Also count an error if the healthy client completed no produce-and-fetch round during this load step.
+        // Also count an error if the healthy client completed no produce-and-fetch round during
+        // this load step.
         errors += seen.errors + usize::from(seen.rounds == 0);
         if seen.longest().ms() > longest.ms() {
             longest = seen.longest();
@@ -101,17 +106,21 @@ fn create(address: &str, names: &[String], num_partitions: i32) -> Result<(), St
         ..CreatableTopic::default()
     };
     let topics = names.iter().map(topic).collect();
-    let request = CreateTopicsRequest { topics, timeout_ms: 30_000, ..CreateTopicsRequest::default() };
+    let request =
+        CreateTopicsRequest { topics, timeout_ms: 30_000, ..CreateTopicsRequest::default() };
     let mut stream = wire::connect(address)?;
     let answer: CreateTopicsResponse = wire::call(&mut stream, ApiKey::CreateTopics, 6, &request)?;
     expect("create", answer.topics.iter().map(|topic| topic.error_code))
 }
 
 fn more_partitions(address: &str) -> Result<(), String> {
-    let topic = CreatePartitionsTopic { name: "heavy".to_owned(), count: PARTITIONS[1], assignments: None };
-    let request = CreatePartitionsRequest { topics: vec![topic], timeout_ms: 30_000, validate_only: false };
+    let topic =
+        CreatePartitionsTopic { name: "heavy".to_owned(), count: PARTITIONS[1], assignments: None };
+    let request =
+        CreatePartitionsRequest { topics: vec![topic], timeout_ms: 30_000, validate_only: false };
     let mut stream = wire::connect(address)?;
-    let answer: CreatePartitionsResponse = wire::call(&mut stream, ApiKey::CreatePartitions, 3, &request)?;
+    let answer: CreatePartitionsResponse =
+        wire::call(&mut stream, ApiKey::CreatePartitions, 3, &request)?;
     expect("more partitions", answer.results.iter().map(|result| result.error_code))
 }
 
@@ -136,8 +145,12 @@ fn write(address: &str) -> Result<(), String> {
         partition_data: (0..WRITTEN).map(part).collect(),
         ..TopicProduceData::default()
     };
-    let request =
-        ProduceRequest { acks: -1, timeout_ms: 30_000, topic_data: vec![topic], ..ProduceRequest::default() };
+    let request = ProduceRequest {
+        acks: -1,
+        timeout_ms: 30_000,
+        topic_data: vec![topic],
+        ..ProduceRequest::default()
+    };
     ask(&mut wire::connect(address)?, ApiKey::Produce, 9, &request)
 }
 
@@ -147,7 +160,8 @@ fn unknown_topics(address: &str) -> Result<(), String> {
         ..MetadataRequestTopic::default()
     };
     let topics = Some((0..NAMES).map(topic).collect());
-    let request = MetadataRequest { topics, allow_auto_topic_creation: false, ..MetadataRequest::default() };
+    let request =
+        MetadataRequest { topics, allow_auto_topic_creation: false, ..MetadataRequest::default() };
     ask(&mut wire::connect(address)?, ApiKey::Metadata, 12, &request)
 }
 
@@ -166,7 +180,12 @@ fn configurations(address: &str) -> Result<(), String> {
 }
 
 /// Sends a request, waits for the response and discards it.
-fn ask(stream: &mut TcpStream, key: ApiKey, version: i16, request: &impl Message) -> Result<(), String> {
+fn ask(
+    stream: &mut TcpStream,
+    key: ApiKey,
+    version: i16,
+    request: &impl Message,
+) -> Result<(), String> {
     wire::call_raw(stream, key, version, request).map(drop)
 }
 

@@ -2,16 +2,19 @@
 //!
 //!     hostile HOST:PORT --pid BROKER --disk DIR [--frames N] [--p99-ms MS] [--longest-ms MS] [--grown-mib MIB] [--seed N]
 //!
-//! The frames are mutations of valid requests for every advertised API and version (generated from the specification, or built directly
-//! if they carry records), random bytes, wrong length prefixes and truncated frames. A frame counts once the broker has responded or
-//! disconnected. Meanwhile some connections stay idle and others send very slowly. Valid requests of maximum size follow. A probe
-//! appends and syncs in DIR, on the broker's disk: stalls that it sees while the frames are sent are tolerated in the client's latency.
-//! The output ends with `N passed, N failed`.
+//! The frames are mutations of valid requests for every advertised API and version (generated from
+//! the specification, or built directly if they carry records), random bytes, wrong length prefixes
+//! and truncated frames. A frame counts once the broker has responded or disconnected. Meanwhile
+//! some connections stay idle and others send very slowly. Valid requests of maximum size follow. A
+//! probe appends and syncs in DIR, on the broker's disk: stalls that it sees while the frames are
+//! sent are tolerated in the client's latency. The output ends with `N passed, N failed`.
 //!
-//! With `--sasl HOST:PORT --tls HOST:PORT --authority PEM [--crowd N] [--linger-s S]`, unauthenticated clients send the malformed
-//! requests to the broker's SASL and TLS listeners: see [`strangers`].
+//! With `--sasl HOST:PORT --tls HOST:PORT --authority PEM [--crowd N] [--linger-s S]`,
+//! unauthenticated clients send the malformed requests to the broker's SASL and TLS listeners: see
+//! [`strangers`].
 //!
-//! This tool has no knowledge of broker internals. It observes only responses, latencies and resident memory.
+//! This tool has no knowledge of broker internals. It observes only responses, latencies and
+//! resident memory.
 
 #![allow(clippy::print_stdout)] // the output is the product
 
@@ -45,15 +48,18 @@ use healthy::{ClientStats, Healthy};
 
 /// Threads that send malformed frames.
 const ATTACKERS: usize = 6;
-/// The number of idle connections that are opened to measure the broker's memory use per connection.
+/// The number of idle connections that are opened to measure the broker's memory use per
+/// connection.
 const IDLE: usize = 1_000;
 /// Connections that announce a large frame and send it very slowly.
 const TRICKLING: usize = 200;
 /// The maximum broker memory per idle connection, in KiB.
 const IDLE_KIB: u64 = 16;
-/// If the healthy client's slowest round exceeds this many milliseconds, the malformed frames sent during it are reported.
+/// If the healthy client's slowest round exceeds this many milliseconds, the malformed frames sent
+/// during it are reported.
 const NOTABLE_MS: f64 = 100.0;
-/// How long the well-behaved client's baseline latency is measured before any malformed requests are sent.
+/// How long the well-behaved client's baseline latency is measured before any malformed requests
+/// are sent.
 const QUIET: Duration = Duration::from_secs(2);
 
 struct Options {
@@ -148,7 +154,10 @@ fn run(options: &Options) -> Result<u64, String> {
     println!("  {attack} in {:.1} s", took.as_secs_f64());
     let kept = trickling.stop();
     report.result(&format!("{} frames were answered or hung up on", attack.reached), true);
-    report.result(&format!("{kept} of {TRICKLING} trickling connections are still read"), kept == TRICKLING);
+    report.result(
+        &format!("{kept} of {TRICKLING} trickling connections are still read"),
+        kept == TRICKLING,
+    );
     report.result("the idle connections are still served", idle.iter().all(wire::is_alive));
     drop(idle);
     judge_healthy(options, &mut report, &quiet, &beside);
@@ -166,21 +175,36 @@ fn run(options: &Options) -> Result<u64, String> {
     std::thread::sleep(Duration::from_secs(2));
     let after = resident_kib(options.pid)?;
     let grown = after.saturating_sub(before) / 1024;
-    let name = format!("resident memory grew by {grown} MiB, from {} to {} MiB", before / 1024, after / 1024);
+    let name = format!(
+        "resident memory grew by {grown} MiB, from {} to {} MiB",
+        before / 1024,
+        after / 1024
+    );
     report.result(&name, grown <= options.grown_mib);
     let (longest, errors) = heavy::run(&options.address, &healthy)?;
-    report.result(&format!("the healthy client saw {errors} errors beside heavy requests"), errors == 0);
-    // During the large requests, count disk stalls against the well-behaved client's latency limit, because the broker itself causes
-    // those stalls.
+    report.result(
+        &format!("the healthy client saw {errors} errors beside heavy requests"),
+        errors == 0,
+    );
+    // During the large requests, count disk stalls against the well-behaved client's latency limit,
+    // because the broker itself causes those stalls.
     judge_longest(options, &mut report, "beside heavy requests", longest.ms(), 0.0);
     healthy.finish()?;
     println!("{} passed, {} failed", report.passed, report.failed);
     Ok(report.failed)
 }
 
-fn judge_healthy(options: &Options, report: &mut Report, quiet: &ClientStats, beside: &ClientStats) {
+fn judge_healthy(
+    options: &Options,
+    report: &mut Report,
+    quiet: &ClientStats,
+    beside: &ClientStats,
+) {
     report.result(&format!("the healthy client saw {} errors", beside.errors), beside.errors == 0);
-    report.result(&format!("it went on: {} rounds", beside.rounds), beside.rounds > 0 && quiet.rounds > 0);
+    report.result(
+        &format!("it went on: {} rounds", beside.rounds),
+        beside.rounds > 0 && quiet.rounds > 0,
+    );
     let p99 = beside.p99_ms();
     report.result(
         &format!("its p99 was {p99:.1} ms, at most {} ms are allowed", options.p99_ms),
@@ -191,7 +215,8 @@ fn judge_healthy(options: &Options, report: &mut Report, quiet: &ClientStats, be
 fn judge_longest(options: &Options, report: &mut Report, when: &str, ms: f64, disk_ms: f64) {
     let allowed = options.longest_ms;
     let name = format!(
-        "its longest round {when} took {ms:.0} ms, at most {allowed} ms are allowed, and {disk_ms:.0} ms for the disk"
+        "its longest round {when} took {ms:.0} ms, at most {allowed} ms are allowed, and \
+         {disk_ms:.0} ms for the disk"
     );
     report.result(&name, ms - disk_ms <= allowed as f64);
 }

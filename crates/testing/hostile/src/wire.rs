@@ -38,7 +38,12 @@ pub fn connect(address: &str) -> Result<TcpStream, String> {
 }
 
 /// Encodes a request with its length prefix.
-pub fn frame(key: ApiKey, version: i16, correlation_id: i32, body: &impl Message) -> Option<Vec<u8>> {
+pub fn frame(
+    key: ApiKey,
+    version: i16,
+    correlation_id: i32,
+    body: &impl Message,
+) -> Option<Vec<u8>> {
     let mut writer = Writer::new();
     let at = writer.begin_frame();
     write_request_header(&mut writer, key, version, correlation_id, Some("hostile")).ok()?;
@@ -91,7 +96,9 @@ pub fn call_raw(
 ) -> Result<Vec<u8>, String> {
     let bytes = frame(key, version, 1, body).ok_or("cannot be written")?;
     stream.write_all(&bytes).map_err(|error| error.to_string())?;
-    receive(stream).map_err(|error| error.to_string())?.ok_or_else(|| "the broker hung up".to_owned())
+    receive(stream)
+        .map_err(|error| error.to_string())?
+        .ok_or_else(|| "the broker hung up".to_owned())
 }
 
 /// The APIs and versions that the broker supports.

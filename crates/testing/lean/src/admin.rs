@@ -5,19 +5,23 @@ use std::time::{Duration, Instant};
 
 use crate::arguments::Arguments;
 use crate::wire::{
-    CREATE_TOPICS, Connection, DELETE_TOPICS, INCREMENTAL_ALTER_CONFIGS, METADATA, Request, ResponseReader,
-    fetch_request, fetched,
+    CREATE_TOPICS, Connection, DELETE_TOPICS, INCREMENTAL_ALTER_CONFIGS, METADATA, Request,
+    ResponseReader, fetch_request, fetched,
 };
 
 const POLL: Duration = Duration::from_millis(1);
 
-/// Creates the topic and waits until every partition has a leader that serves fetches: Apache Kafka lists leaders before they are
-/// ready.
+/// Creates the topic and waits until every partition has a leader that serves fetches: Apache Kafka
+/// lists leaders before they are ready.
 pub fn create_topic(given: &Arguments) -> Result<String, String> {
     let partitions = given.count("partitions", 1)?;
     let mut connection = Connection::open(&given.broker)?;
     let mut request = Request::new(CREATE_TOPICS, 2, 1);
-    request.i32(1).string(&given.topic).i32(i32::try_from(partitions).map_err(|_| "too many")?).i16(1);
+    request
+        .i32(1)
+        .string(&given.topic)
+        .i32(i32::try_from(partitions).map_err(|_| "too many")?)
+        .i16(1);
     let configs = given.config()?;
     request.i32(0).i32(i32::try_from(configs.len()).map_err(|_| "too many")?);
     for (name, value) in configs {
@@ -86,7 +90,11 @@ pub fn leaders(connection: &mut Connection, topic: &str) -> Result<usize, String
 pub fn alter(given: &Arguments) -> Result<String, String> {
     let configs = given.config()?;
     let mut request = Request::new(INCREMENTAL_ALTER_CONFIGS, 0, 1);
-    request.i32(1).i8(2).string(&given.topic).i32(i32::try_from(configs.len()).map_err(|_| "too many")?);
+    request
+        .i32(1)
+        .i8(2)
+        .string(&given.topic)
+        .i32(i32::try_from(configs.len()).map_err(|_| "too many")?);
     for (name, value) in configs {
         request.string(name).i8(0).string(value);
     }

@@ -15,7 +15,9 @@ impl Arguments {
         let (mut plain, mut options) = (Vec::new(), BTreeMap::new());
         while let Some(word) = words.next() {
             match word.strip_prefix("--") {
-                Some(flag @ ("feed" | "lines")) => drop(options.insert(flag.to_owned(), "1".to_owned())),
+                Some(flag @ ("feed" | "lines")) => {
+                    drop(options.insert(flag.to_owned(), "1".to_owned()))
+                }
                 Some(name) => {
                     let value = words.next().ok_or_else(|| format!("--{name} needs a value"))?;
                     options.insert(name.to_owned(), value);

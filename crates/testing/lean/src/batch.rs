@@ -1,4 +1,5 @@
-//! Record batches (format v2): builds reusable batches without a producer id, and reads uncompressed batches.
+//! Record batches (format v2): builds reusable batches without a producer id, and reads
+//! uncompressed batches.
 
 use std::io::Write;
 
@@ -13,7 +14,8 @@ pub struct Shape {
     pub size: usize,
     /// The number of distinct keys; 0 for null keys.
     pub keys: u64,
-    /// Whether record values are text that compresses about as well as log lines, instead of a plain sequence of letters.
+    /// Whether record values are text that compresses about as well as log lines, instead of a
+    /// plain sequence of letters.
     pub text: bool,
     /// How the records are compressed.
     pub codec: Codec,
@@ -23,7 +25,8 @@ pub struct Shape {
 
 impl Shape {
     /// The parameters of a minimal benchmark batch: one uncompressed record of 100 bytes.
-    pub const ONE: Self = Self { records: 1, size: 100, keys: 0, text: false, codec: Codec::None, seed: 1 };
+    pub const ONE: Self =
+        Self { records: 1, size: 100, keys: 0, text: false, codec: Codec::None, seed: 1 };
 }
 
 /// The transactional bit of a batch's attributes.
@@ -137,14 +140,19 @@ fn letters(size: usize) -> Vec<u8> {
     (0..size).map(|i| b'a' + u8::try_from(i * 7 % 26).expect("below 26")).collect()
 }
 
-/// Generates `size` bytes that resemble a service's JSON log; about half of the content is repetitive.
+/// Generates `size` bytes that resemble a service's JSON log; about half of the content is
+/// repetitive.
 fn text(size: usize, random: &mut u64) -> Vec<u8> {
     const VERBS: [&str; 8] = ["GET", "PUT", "POST", "HEAD", "LIST", "SCAN", "DROP", "SYNC"];
     let mut line = String::new();
     while line.len() < size {
         let (a, b) = (next(random), next(random));
         let verb = VERBS[(a % 8) as usize];
-        line += &format!("{{\"op\":\"{verb}\",\"user\":{},\"ms\":{},\"id\":\"{b:x}\"}}", a % 9_000, a % 997);
+        line += &format!(
+            "{{\"op\":\"{verb}\",\"user\":{},\"ms\":{},\"id\":\"{b:x}\"}}",
+            a % 9_000,
+            a % 997
+        );
     }
     line.truncate(size);
     line.into_bytes()
@@ -187,8 +195,12 @@ pub struct Record<'a> {
     pub value: &'a [u8],
 }
 
-/// Reads the complete batches in `bytes`, verifies their checksums and returns the next offset. Skips control records.
-pub fn records<'a>(bytes: &'a [u8], mut each: impl FnMut(&Record<'a>)) -> Result<Option<i64>, String> {
+/// Reads the complete batches in `bytes`, verifies their checksums and returns the next offset.
+/// Skips control records.
+pub fn records<'a>(
+    bytes: &'a [u8],
+    mut each: impl FnMut(&Record<'a>),
+) -> Result<Option<i64>, String> {
     let (mut next, mut at) = (None, 0);
     while bytes.len() - at >= 61 {
         let mut fields = ResponseReader(&bytes[at..]);
@@ -230,12 +242,14 @@ pub fn records<'a>(bytes: &'a [u8], mut each: impl FnMut(&Record<'a>)) -> Result
     Ok(next)
 }
 
-/// Scans the complete batches in `bytes`. Returns the offset after the last one, their record count and their total size in bytes.
+/// Scans the complete batches in `bytes`. Returns the offset after the last one, their record count
+/// and their total size in bytes.
 pub fn walk(bytes: &[u8]) -> (Option<i64>, u64, usize) {
     let (mut next, mut records, mut at) = (None, 0, 0);
     while bytes.len() - at >= 61 {
-        let int =
-            |from: usize| i32::from_be_bytes(bytes[at + from..at + from + 4].try_into().expect("four bytes"));
+        let int = |from: usize| {
+            i32::from_be_bytes(bytes[at + from..at + from + 4].try_into().expect("four bytes"))
+        };
         let base = i64::from_be_bytes(bytes[at..at + 8].try_into().expect("eight bytes"));
         let Some(length) = usize::try_from(int(8)).ok().map(|length| length + 12) else { break };
         if bytes.len() - at < length {
@@ -248,9 +262,11 @@ pub fn walk(bytes: &[u8]) -> (Option<i64>, u64, usize) {
     (next, records, at)
 }
 
-/// The current time in milliseconds, for record timestamps. Retention would delete records with an old timestamp.
+/// The current time in milliseconds, for record timestamps. Retention would delete records with an
+/// old timestamp.
 pub fn now_ms() -> i64 {
-    let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
+    let now =
+        std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
     i64::try_from(now.as_millis()).unwrap_or(i64::MAX)
 }
 
@@ -265,7 +281,8 @@ mod tests {
 
     #[test]
     fn a_built_batch_is_walked_as_one() {
-        let shape = Shape { records: 3, size: 100, keys: 10, text: true, codec: Codec::None, seed: 1 };
+        let shape =
+            Shape { records: 3, size: 100, keys: 10, text: true, codec: Codec::None, seed: 1 };
         let batch = build(&shape, 1);
         assert_eq!(walk(&batch), (Some(3), 3, batch.len()));
         assert_eq!(walk(&batch[..batch.len() - 1]), (None, 0, 0));

@@ -1,4 +1,5 @@
-//! Runs many members of one consumer group for a benchmark. Like real applications, each member has its own thread and connection.
+//! Runs many members of one consumer group for a benchmark. Like real applications, each member has
+//! its own thread and connection.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -18,12 +19,14 @@ const STACK: usize = 128 << 10;
 pub enum Protocol {
     /// JoinGroup and SyncGroup; the group leader assigns.
     Classic,
-    /// Members use the KIP-848 protocol. The group counts as stable once all `partitions` of the topic are assigned.
+    /// Members use the KIP-848 protocol. The group counts as stable once all `partitions` of the
+    /// topic are assigned.
     Consumer { partitions: usize },
 }
 
 impl Protocol {
-    /// Parses the group protocol from `--protocol classic|consumer`. The consumer protocol also reads `--partitions`.
+    /// Parses the group protocol from `--protocol classic|consumer`. The consumer protocol also
+    /// reads `--partitions`.
     pub fn given(given: &Arguments) -> Result<Self, String> {
         match given.text("protocol", "classic") {
             "classic" => Ok(Self::Classic),
@@ -53,7 +56,13 @@ pub struct GroupMembers {
 
 impl GroupMembers {
     /// An empty group whose members will send a heartbeat every `interval`.
-    pub fn new(broker: &str, group: &str, topic: &str, interval: Duration, protocol: Protocol) -> Self {
+    pub fn new(
+        broker: &str,
+        group: &str,
+        topic: &str,
+        interval: Duration,
+        protocol: Protocol,
+    ) -> Self {
         Self {
             broker: broker.to_owned(),
             group: group.to_owned(),
@@ -82,8 +91,13 @@ impl GroupMembers {
                 Arc::clone(&ends),
             );
             let life = move || {
-                let of =
-                    MemberConfig { broker: &broker, group: &group, topic: &topic, interval, ends: &ending };
+                let of = MemberConfig {
+                    broker: &broker,
+                    group: &group,
+                    topic: &topic,
+                    interval,
+                    ends: &ending,
+                };
                 let done = match protocol {
                     Protocol::Classic => live(number, &of, &standing),
                     Protocol::Consumer { .. } => live_modern(number, &of, &standing),
@@ -95,7 +109,8 @@ impl GroupMembers {
                 }
             };
             let thread = thread::Builder::new().stack_size(STACK).spawn(life);
-            let thread = thread.map_err(|error| format!("a thread for member {number}: {error}"))?;
+            let thread =
+                thread.map_err(|error| format!("a thread for member {number}: {error}"))?;
             self.members.insert(number, (ends, thread));
         }
         Ok(())
@@ -126,16 +141,18 @@ impl GroupMembers {
             if let Some(why) = &known.failed {
                 return Err(why.clone());
             }
-            let newest = known.generations.values().map(|(generation, _)| *generation).max().unwrap_or(-1);
+            let newest =
+                known.generations.values().map(|(generation, _)| *generation).max().unwrap_or(-1);
             let all = known.generations.len() == self.members.len();
-            // With KIP-848, also wait until the partitions are spread evenly, because it reconciles incrementally. The classic protocol
-            // assigns all at once.
+            // With KIP-848, also wait until the partitions are spread evenly, because it reconciles
+            // incrementally. The classic protocol assigns all at once.
             let has = || known.generations.values().map(|(_, partitions)| *partitions);
             let shared = match self.protocol {
                 Protocol::Classic => true,
                 Protocol::Consumer { partitions } => {
                     let least = partitions / self.members.len().max(1);
-                    has().sum::<usize>() == partitions && has().all(|one| one == least || one == least + 1)
+                    has().sum::<usize>() == partitions
+                        && has().all(|one| one == least || one == least + 1)
                 }
             };
             let same = known.generations.values().all(|(generation, _)| *generation == newest);

@@ -1,8 +1,9 @@
-//! Measures the durable write throughput of an otherwise idle disk: the baseline for workloads that sync.
+//! Measures the durable write throughput of an otherwise idle disk: the baseline for workloads that
+//! sync.
 //!
-//! To model a client with a bounded number of bytes in flight, the benchmark repeatedly writes `--bytes` with direct I/O into a
-//! preallocated file and syncs. It splits the bytes among one, two and four writers, and reports the best result, because a broker could
-//! use any of the three.
+//! To model a client with a bounded number of bytes in flight, the benchmark repeatedly writes
+//! `--bytes` with direct I/O into a preallocated file and syncs. It splits the bytes among one, two
+//! and four writers, and reports the best result, because a broker could use any of the three.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, IoSlice};
@@ -59,8 +60,9 @@ fn best(path: &Path, bytes: usize, time: Duration) -> io::Result<f64> {
 fn speed(file: &File, bytes: usize, writers: usize, time: Duration) -> io::Result<f64> {
     let begun = Instant::now();
     let written = thread::scope(|scope| {
-        let write =
-            |writer| move || write(file, writer * PIECES / writers * bytes, bytes / writers, begun + time);
+        let write = |writer| {
+            move || write(file, writer * PIECES / writers * bytes, bytes / writers, begun + time)
+        };
         let threads: Vec<_> = (0..writers).map(|writer| scope.spawn(write(writer))).collect();
         threads
             .into_iter()
@@ -70,7 +72,8 @@ fn speed(file: &File, bytes: usize, writers: usize, time: Duration) -> io::Resul
     Ok(written as f64 / begun.elapsed().as_secs_f64() / 1e6)
 }
 
-/// Repeatedly writes and syncs chunks of `bytes` from position `start` until `end`. Returns the bytes written.
+/// Repeatedly writes and syncs chunks of `bytes` from position `start` until `end`. Returns the
+/// bytes written.
 fn write(file: &File, start: usize, bytes: usize, end: Instant) -> io::Result<usize> {
     let pages = vec![Page([7; PAGE]); bytes / PAGE];
     let mut pieces = 0;

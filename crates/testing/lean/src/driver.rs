@@ -1,7 +1,8 @@
 //! A load generator that sends small requests over many connections from one thread.
 //!
-//! One thread serves all connections, because waking a thread per response would cost the broker, whose send triggers the wakeup, more
-//! than the response itself. At a fixed request rate the thread never sleeps, so that latencies exclude wakeup time.
+//! One thread serves all connections, because waking a thread per response would cost the broker,
+//! whose send triggers the wakeup, more than the response itself. At a fixed request rate the
+//! thread never sleeps, so that latencies exclude wakeup time.
 
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
@@ -44,7 +45,8 @@ impl<'a> Driver<'a> {
         Ok(Self { plan, lines, poll, latencies: Latencies::default() })
     }
 
-    /// Runs a closed-loop load, which keeps a fixed number of requests in flight on each connection, and returns the latencies.
+    /// Runs a closed-loop load, which keeps a fixed number of requests in flight on each
+    /// connection, and returns the latencies.
     pub fn closed_loop(mut self) -> Result<Latencies, String> {
         for index in 0..self.lines.len() {
             for _ in 0..self.plan.in_flight.min(self.plan.share(index)) {

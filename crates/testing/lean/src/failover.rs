@@ -1,6 +1,8 @@
-//! The failover benchmark: measures the times at which a cluster's partitions are available for writes with acks=all.
+//! The failover benchmark: measures the times at which a cluster's partitions are available for
+//! writes with acks=all.
 //!
-//! Each partition's record is sent to every broker and only the leader accepts it, so the results exclude leader discovery.
+//! Each partition's record is sent to every broker and only the leader accepts it, so the results
+//! exclude leader discovery.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -14,8 +16,8 @@ use crate::wire::{Connection, PRODUCE, Request, ResponseReader};
 
 /// The interval between produce attempts for one partition and broker.
 const BETWEEN: Duration = Duration::from_millis(10);
-/// The extra delay between produce attempts for each partition that is still unavailable, so that thousands of rejected requests do not
-/// overload a broker.
+/// The extra delay between produce attempts for each partition that is still unavailable, so that
+/// thousands of rejected requests do not overload a broker.
 const BETWEEN_EACH: Duration = Duration::from_micros(100);
 /// The maximum time to wait for the cluster to accept records; after it, the benchmark fails.
 const LIMIT: Duration = Duration::from_secs(300);
@@ -45,14 +47,16 @@ enum Event {
     InputEnded(Instant),
 }
 
-/// Produces continuously and measures each partition's longest gap between acknowledgements. Prints an empty line once every partition
-/// has acknowledged a record. After standard input is closed, it ends as soon as every partition has acknowledged a newly sent record.
+/// Produces continuously and measures each partition's longest gap between acknowledgements. Prints
+/// an empty line once every partition has acknowledged a record. After standard input is closed, it
+/// ends as soon as every partition has acknowledged a newly sent record.
 pub fn pauses(given: &Arguments) -> Result<String, String> {
     let partitions = given.count("partitions", 1)?;
     let (events, heard) = mpsc::sync_channel(1024);
     for address in given.brokers() {
         for partition in 0..partitions {
-            let (broker, topic, events) = (Broker::new(address), given.topic.clone(), events.clone());
+            let (broker, topic, events) =
+                (Broker::new(address), given.topic.clone(), events.clone());
             thread::spawn(move || broker.keep_offering(&topic, partition, &events));
         }
     }
@@ -63,7 +67,8 @@ pub fn pauses(given: &Arguments) -> Result<String, String> {
     let (mut last, mut longest) = (vec![None; partitions], vec![Duration::ZERO; partitions]);
     let (begun, mut input_ended, mut over) = (Instant::now(), None, BTreeSet::new());
     while over.len() < partitions {
-        let event = LIMIT.checked_sub(begun.elapsed()).and_then(|left| heard.recv_timeout(left).ok());
+        let event =
+            LIMIT.checked_sub(begun.elapsed()).and_then(|left| heard.recv_timeout(left).ok());
         match event.ok_or("a partition takes no records")? {
             Event::InputEnded(at) => input_ended = Some(at),
             Event::Taken { partition, sent, answered } => {
@@ -78,12 +83,14 @@ pub fn pauses(given: &Arguments) -> Result<String, String> {
             }
         }
     }
-    let figure =
-        |(partition, pause): (usize, &Duration)| format!("pause_{partition}_ms={}", pause.as_millis());
+    let figure = |(partition, pause): (usize, &Duration)| {
+        format!("pause_{partition}_ms={}", pause.as_millis())
+    };
     Ok(longest.iter().enumerate().map(figure).collect::<Vec<_>>().join(" "))
 }
 
-/// A broker that the failover benchmark produces to: its address, and a connection while it is reachable.
+/// A broker that the failover benchmark produces to: its address, and a connection while it is
+/// reachable.
 struct Broker {
     address: String,
     connection: Option<Connection>,
@@ -92,7 +99,8 @@ struct Broker {
 
 impl Broker {
     fn new(address: &str) -> Self {
-        let shape = Shape { records: 1, size: 100, keys: 0, text: false, codec: Codec::None, seed: 1 };
+        let shape =
+            Shape { records: 1, size: 100, keys: 0, text: false, codec: Codec::None, seed: 1 };
         // The record has no timestamp, so retention does not delete it.
         Self { address: address.to_owned(), connection: None, batch: batch::build(&shape, -1) }
     }
@@ -102,7 +110,9 @@ impl Broker {
             let (sent, mut waiting) = (Instant::now(), BTreeSet::from([partition as i32]));
             self.offer(topic, &mut waiting);
             let answered = Instant::now();
-            if waiting.is_empty() && events.send(Event::Taken { partition, sent, answered }).is_err() {
+            if waiting.is_empty()
+                && events.send(Event::Taken { partition, sent, answered }).is_err()
+            {
                 return;
             }
             thread::sleep(BETWEEN);
@@ -116,8 +126,13 @@ impl Broker {
         }
     }
 
-    fn try_offer(&mut self, topic: &str, waiting: &mut BTreeSet<i32>) -> Result<Connection, String> {
-        let mut connection = self.connection.take().map_or_else(|| Connection::open(&self.address), Ok)?;
+    fn try_offer(
+        &mut self,
+        topic: &str,
+        waiting: &mut BTreeSet<i32>,
+    ) -> Result<Connection, String> {
+        let mut connection =
+            self.connection.take().map_or_else(|| Connection::open(&self.address), Ok)?;
         let mut request = Request::new(PRODUCE, 7, 0);
         request.i16(-1).i16(-1).i32(30_000).i32(1).string(topic).i32(waiting.len() as i32);
         for partition in waiting.iter() {

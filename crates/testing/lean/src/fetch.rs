@@ -1,4 +1,5 @@
-//! A closed-loop fetch benchmark: each connection repeatedly reads its partitions from start to end.
+//! A closed-loop fetch benchmark: each connection repeatedly reads its partitions from start to
+//! end.
 
 use std::thread;
 use std::time::Instant;

@@ -1,8 +1,9 @@
 //! The baseline for broker benchmarks: a server that does only the I/O that every broker must do.
 //!
-//! The baseline server reads a request, appends it to a file (Produce) or reads the response bytes from the file (other APIs), and
-//! responds, with one epoll thread per core. It forwards each kind of request to a real broker once, and then replays that response. So
-//! any workload runs against it unchanged, and measures the cost of socket and file I/O on this machine.
+//! The baseline server reads a request, appends it to a file (Produce) or reads the response bytes
+//! from the file (other APIs), and responds, with one epoll thread per core. It forwards each kind
+//! of request to a real broker once, and then replays that response. So any workload runs against
+//! it unchanged, and measures the cost of socket and file I/O on this machine.
 
 use std::fs::File;
 use std::io::{self, Read, Write};
@@ -48,15 +49,23 @@ struct Share {
 pub fn run(given: &Arguments) -> Result<String, String> {
     let told = |error: io::Error| error.to_string();
     let path = given.text("file", "floor.data");
-    let file = File::options().read(true).write(true).create(true).truncate(true).open(path).map_err(told)?;
-    let floor = Arc::new(BaselineServer { broker: given.broker.clone(), file, end: AtomicU64::new(0) });
+    let file = File::options()
+        .read(true)
+        .write(true)
+        .create(true)
+        .truncate(true)
+        .open(path)
+        .map_err(told)?;
+    let floor =
+        Arc::new(BaselineServer { broker: given.broker.clone(), file, end: AtomicU64::new(0) });
     let listener = TcpListener::bind("127.0.0.1:0").map_err(told)?;
     println!("port={}", listener.local_addr().map_err(told)?.port());
     let count = thread::available_parallelism().map_err(told)?.get();
     let mut shares = Vec::new();
     for _ in 0..count {
         let poll = epoll::create(CreateFlags::CLOEXEC).map_err(|error| error.to_string())?;
-        let (floor, share) = (Arc::clone(&floor), Arc::new(Share { poll, lines: Mutex::default() }));
+        let (floor, share) =
+            (Arc::clone(&floor), Arc::new(Share { poll, lines: Mutex::default() }));
         shares.push(Arc::clone(&share));
         thread::spawn(move || floor.serve(&share));
     }

@@ -1,4 +1,5 @@
-//! A wire-level member of a classic group: JoinGroup 5, SyncGroup 3, Heartbeat 3, LeaveGroup 3, OffsetCommit 7.
+//! A wire-level member of a classic group: JoinGroup 5, SyncGroup 3, Heartbeat 3, LeaveGroup 3,
+//! OffsetCommit 7.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -18,7 +19,8 @@ const LIST_GROUPS: i16 = 16;
 /// The error code that tells a group member to rejoin.
 pub const REBALANCE_IN_PROGRESS: i16 = 27;
 const MEMBER_ID_REQUIRED: i16 = 79;
-/// The retriable coordinator errors: COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE and NOT_COORDINATOR.
+/// The retriable coordinator errors: COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE and
+/// NOT_COORDINATOR.
 const PASSING: [i16; 3] = [14, 15, 16];
 
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -63,7 +65,8 @@ pub fn find(connection: &mut Connection, group: &str) -> Result<(), String> {
     }
 }
 
-/// Encodes an OffsetCommit request that commits the same offset for the first `partitions` partitions of a topic.
+/// Encodes an OffsetCommit request that commits the same offset for the first `partitions`
+/// partitions of a topic.
 pub fn commit_frame(
     group: &str,
     (generation, member): (i32, &str),
@@ -75,7 +78,11 @@ pub fn commit_frame(
     request.string(group).i32(generation).string(member).i16(-1).i32(1).string(topic);
     request.i32(i32::try_from(partitions).expect("few partitions"));
     for partition in 0..partitions {
-        request.i32(i32::try_from(partition).expect("few partitions")).i64(offset).i32(-1).string("");
+        request
+            .i32(i32::try_from(partition).expect("few partitions"))
+            .i64(offset)
+            .i32(-1)
+            .string("");
     }
     request.frame()
 }
@@ -117,7 +124,12 @@ impl Member {
         let begun = Instant::now();
         loop {
             let mut request = Request::new(JOIN_GROUP, 5, 0);
-            request.string(&self.group).i32(self.session_timeout_ms).i32(60_000).string(&self.id).i16(-1);
+            request
+                .string(&self.group)
+                .i32(self.session_timeout_ms)
+                .i32(60_000)
+                .string(&self.id)
+                .i16(-1);
             request.string("consumer").i32(1).string(PROTOCOL).bytes(&metadata);
             let mut answer = ResponseReader(self.connection.ask(request)?);
             answer.i32()?;
@@ -141,13 +153,16 @@ impl Member {
                 // UNKNOWN_MEMBER_ID: the session timed out, so rejoin as a new member.
                 25 => self.id.clear(),
                 REBALANCE_IN_PROGRESS => {}
-                code if PASSING.contains(&code) && begun.elapsed() < PATIENCE => thread::sleep(RETRY),
+                code if PASSING.contains(&code) && begun.elapsed() < PATIENCE => {
+                    thread::sleep(RETRY)
+                }
                 code => return Err(format!("JoinGroup: error {code}")),
             }
         }
     }
 
-    /// Sends SyncGroup, with the assignments if this member is the leader, and returns the error code.
+    /// Sends SyncGroup, with the assignments if this member is the leader, and returns the error
+    /// code.
     pub fn sync(&mut self, joined: &Joined) -> Result<i16, String> {
         let mut request = Request::new(SYNC_GROUP, 3, 0);
         request.string(&self.group).i32(self.generation).string(&self.id).i16(-1);
@@ -193,7 +208,11 @@ impl Member {
 }
 
 /// The committed offset of partition 0; −1 for none.
-pub fn committed_offset(connection: &mut Connection, group: &str, topic: &str) -> Result<i64, String> {
+pub fn committed_offset(
+    connection: &mut Connection,
+    group: &str,
+    topic: &str,
+) -> Result<i64, String> {
     let mut request = Request::new(OFFSET_FETCH, 5, 0);
     request.string(group).i32(1).string(topic).i32(1).i32(0);
     let mut answer = ResponseReader(connection.ask(request)?);

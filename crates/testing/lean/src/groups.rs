@@ -14,7 +14,8 @@ use crate::usage::Usage;
 use crate::wire::{Connection, earliest, fetch_request, fetched, produce_request, produced};
 
 const PATIENCE: Duration = Duration::from_secs(120);
-/// The heartbeat interval in the rebalance benchmark. On average, members notice a rebalance after half of it.
+/// The heartbeat interval in the rebalance benchmark. On average, members notice a rebalance after
+/// half of it.
 const HEARTBEAT: Duration = Duration::from_millis(50);
 
 /// How long the benchmark retries while the group coordinator may still be loading.
@@ -22,11 +23,13 @@ const WARM: Duration = Duration::from_secs(10);
 
 /// A name that is unique across runs.
 pub fn fresh(what: &str) -> String {
-    let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
+    let now =
+        std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
     format!("{what}-{}-{}", std::process::id(), now.as_nanos())
 }
 
-/// Commits offsets in a closed loop. Each connection has its own group, or cycles through `--groups` groups.
+/// Commits offsets in a closed loop. Each connection has its own group, or cycles through
+/// `--groups` groups.
 pub fn commits(given: &Arguments) -> Result<String, String> {
     let (connections, requests) = (given.count("connections", 1)?, given.count("requests", 1_000)?);
     let (partitions, groups) = (given.count("partitions", 1)?, given.count("groups", 1)?);
@@ -44,7 +47,13 @@ pub fn commits(given: &Arguments) -> Result<String, String> {
     let workers = ready.into_iter().enumerate().collect();
     let latencies = closed_loop(workers, requests / connections, |(index, connection), number| {
         let offset = i64::try_from(number).unwrap_or(i64::MAX);
-        connection.send(&commit_frame(&group_of(*index, number), (-1, ""), topic, partitions, offset))?;
+        connection.send(&commit_frame(
+            &group_of(*index, number),
+            (-1, ""),
+            topic,
+            partitions,
+            offset,
+        ))?;
         committed(connection.receive()?)
     })?;
     let (cost, seconds, count) = (usage.line(), usage.seconds(), latencies.len() as f64);
@@ -72,12 +81,14 @@ fn configure_offsets(given: &Arguments) -> Result<(), String> {
     admin::alter(&given.about("__consumer_offsets")).map(drop)
 }
 
-/// Benchmarks rebalances in a group of `--members` members. In each of `--rounds` rounds, one member joins and one leaves. Measures the
-/// time until all members are in the same generation again.
+/// Benchmarks rebalances in a group of `--members` members. In each of `--rounds` rounds, one
+/// member joins and one leaves. Measures the time until all members are in the same generation
+/// again.
 pub fn rebalance(given: &Arguments) -> Result<String, String> {
     let (members, rounds) = (given.count("members", 10)?, given.count("rounds", 5)?);
     let protocol = Protocol::given(given)?;
-    let mut crowd = GroupMembers::new(&given.broker, &fresh("rebalance"), &given.topic, HEARTBEAT, protocol);
+    let mut crowd =
+        GroupMembers::new(&given.broker, &fresh("rebalance"), &given.topic, HEARTBEAT, protocol);
     let begun = Instant::now();
     crowd.come(members)?;
     let mut generation = crowd.together(0, PATIENCE)?;

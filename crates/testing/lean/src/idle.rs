@@ -8,7 +8,8 @@ use crate::arguments::Arguments;
 use crate::usage::Usage;
 use crate::wire::Connection;
 
-/// Opens the connections, sends ApiVersions on each as clients do, and measures the broker while they are idle.
+/// Opens the connections, sends ApiVersions on each as clients do, and measures the broker while
+/// they are idle.
 pub fn run(given: &Arguments) -> Result<String, String> {
     let (count, seconds) = (given.count("connections", 1000)?, given.count("seconds", 5)?);
     let before = given.pids()?.into_iter().map(resident_kib).sum::<f64>();
@@ -20,7 +21,10 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     let cost = usage.line();
     let grown = given.pids()?.into_iter().map(resident_kib).sum::<f64>() - before;
     drop(connections);
-    Ok(format!("connections={count} opened_ms={opened_ms:.1} grown_mib={:.2} {cost}", grown / 1024.0))
+    Ok(format!(
+        "connections={count} opened_ms={opened_ms:.1} grown_mib={:.2} {cost}",
+        grown / 1024.0
+    ))
 }
 
 /// Resident memory of a process.

@@ -45,7 +45,8 @@ impl Latencies {
     }
 }
 
-/// Repeats `step` in a closed loop, one thread per worker, and returns all latencies. `step` receives the round number.
+/// Repeats `step` in a closed loop, one thread per worker, and returns all latencies. `step`
+/// receives the round number.
 pub fn closed_loop<W: Send>(
     workers: Vec<W>,
     rounds: usize,

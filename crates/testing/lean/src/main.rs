@@ -1,12 +1,13 @@
 //! `lean`: a low-overhead load generator for broker benchmarks.
 //!
-//! What it does: prepares record batches and requests once and sends the same bytes again and again over plain sockets
-//! (Produce 7, Fetch 11), in a closed loop (a fixed number in flight) or an open one (a fixed rate; latency counts from
-//! the *intended* time of sending, so a stalled broker cannot hide its stall). It measures the broker's CPU time around
-//! the run from its process's counters.
+//! What it does: prepares record batches and requests once and sends the same bytes again and again
+//! over plain sockets (Produce 7, Fetch 11), in a closed loop (a fixed number in flight) or an open
+//! one (a fixed rate; latency counts from the *intended* time of sending, so a stalled broker
+//! cannot hide its stall). It measures the broker's CPU time around the run from its process's
+//! counters.
 //!
-//! The load generator depends on no other Headwater crate. It has its own minimal protocol encoding, so that a codec bug cannot go
-//! unnoticed by being in both client and broker.
+//! The load generator depends on no other Headwater crate. It has its own minimal protocol
+//! encoding, so that a codec bug cannot go unnoticed by being in both client and broker.
 //!
 //! Each command prints one line of `name=value` pairs; `bench/run` makes tables of them.
 #![allow(clippy::print_stdout)] // the output is the product

@@ -1,7 +1,8 @@
-//! A wire-level member of a consumer group (KIP-848): ConsumerGroupHeartbeat 0, ConsumerGroupDescribe 0.
+//! A wire-level member of a consumer group (KIP-848): ConsumerGroupHeartbeat 0,
+//! ConsumerGroupDescribe 0.
 //!
-//! This benchmark member behaves like a client without rebalance callbacks: it releases revoked partitions and acknowledges that
-//! immediately.
+//! This benchmark member behaves like a client without rebalance callbacks: it releases revoked
+//! partitions and acknowledges that immediately.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -12,7 +13,8 @@ use crate::wire::{Connection, Request, ResponseReader};
 const CONSUMER_GROUP_HEARTBEAT: i16 = 68;
 const CONSUMER_GROUP_DESCRIBE: i16 = 69;
 
-/// The retriable coordinator errors: COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE and NOT_COORDINATOR.
+/// The retriable coordinator errors: COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE and
+/// NOT_COORDINATOR.
 const PASSING: [i16; 3] = [14, 15, 16];
 /// UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH: the member must rejoin.
 const FENCED: [i16; 2] = [25, 110];
@@ -69,7 +71,9 @@ impl Member {
             match self.heartbeat()? {
                 0 => return Ok(()),
                 code if FENCED.contains(&code) => self.id.clear(),
-                code if PASSING.contains(&code) && begun.elapsed() < PATIENCE => thread::sleep(RETRY),
+                code if PASSING.contains(&code) && begun.elapsed() < PATIENCE => {
+                    thread::sleep(RETRY)
+                }
                 code => return Err(format!("ConsumerGroupHeartbeat: error {code}")),
             }
         }

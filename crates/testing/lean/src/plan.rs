@@ -1,9 +1,11 @@
 //! The requests of a produce load, and their distribution over connections.
 
-/// The largest request size, in bytes, at which several requests fit into a socket buffer; see [`Plan::is_light`].
+/// The largest request size, in bytes, at which several requests fit into a socket buffer; see
+/// [`Plan::is_light`].
 const LIGHT: usize = 4 << 10;
 
-/// The Produce requests that the load generator sends, with the number of connections and the send rate or in-flight limit.
+/// The Produce requests that the load generator sends, with the number of connections and the send
+/// rate or in-flight limit.
 pub struct Plan {
     /// The pre-encoded Produce requests, cycling through the partitions.
     pub frames: Vec<Vec<u8>>,
@@ -19,7 +21,8 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// The number of requests that connection `index` sends, when they are divided evenly among the connections.
+    /// The number of requests that connection `index` sends, when they are divided evenly among the
+    /// connections.
     pub fn share(&self, index: usize) -> usize {
         self.requests / self.connections + usize::from(index < self.requests % self.connections)
     }
@@ -29,7 +32,8 @@ impl Plan {
         &self.frames[(index + number * self.brokers) % self.frames.len()]
     }
 
-    /// Whether requests fit into the socket buffer and get responses, so that one thread can serve all connections.
+    /// Whether requests fit into the socket buffer and get responses, so that one thread can serve
+    /// all connections.
     pub fn is_light(&self) -> bool {
         self.frames[0].len() <= LIGHT && self.acks != 0
     }

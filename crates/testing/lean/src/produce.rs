@@ -1,4 +1,5 @@
-//! Produce load, closed loop (a fixed number of requests in flight on each connection) or open loop (a fixed rate).
+//! Produce load, closed loop (a fixed number of requests in flight on each connection) or open loop
+//! (a fixed rate).
 
 use std::collections::VecDeque;
 use std::fs;
@@ -36,13 +37,17 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     let latencies = thread::scope(|scope| {
         let (plan, sent) = (&plan, &sent);
         let workers = match plan.rate {
-            Some(rate) => vec![scope.spawn(move || Driver::new(plan, connections)?.open_loop(rate))],
+            Some(rate) => {
+                vec![scope.spawn(move || Driver::new(plan, connections)?.open_loop(rate))]
+            }
             None if plan.is_light() && plan.connections > 1 => {
                 vec![scope.spawn(|| Driver::new(plan, connections)?.closed_loop())]
             }
             None => (0..)
                 .zip(connections)
-                .map(|(index, connection)| scope.spawn(move || closed_loop(plan, index, connection, sent)))
+                .map(|(index, connection)| {
+                    scope.spawn(move || closed_loop(plan, index, connection, sent))
+                })
                 .collect(),
         };
         while let Some(feeder) =
@@ -60,7 +65,8 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     let (cost, seconds, requests) = (usage.line(), usage.seconds(), latencies.len() as f64);
     let payload = requests * (shape.records * shape.size) as f64;
     Ok(format!(
-        "requests={requests} requests_s={:.0} records_s={:.0} payload_mb={:.1} wire_mb={:.1} mb_s={:.1} {} {cost}",
+        "requests={requests} requests_s={:.0} records_s={:.0} payload_mb={:.1} wire_mb={:.1} \
+         mb_s={:.1} {} {cost}",
         requests / seconds,
         requests * shape.records as f64 / seconds,
         payload / 1e6,
@@ -70,7 +76,8 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     ))
 }
 
-/// Builds the Produce requests and their pacing from the arguments. Also returns the size of a batch in bytes.
+/// Builds the Produce requests and their pacing from the arguments. Also returns the size of a
+/// batch in bytes.
 fn plan(given: &Arguments, shape: &Shape) -> Result<(Plan, usize), String> {
     let acks = i16::try_from(given.number("acks", -1)?).map_err(|_| "--acks")?;
     let now_ms = batch::now_ms();
@@ -135,8 +142,10 @@ fn take(
     Ok(())
 }
 
-/// Reduces the thread's timer slack, so that sleeps overshoot by about 1 µs instead of the default 50 µs.
+/// Reduces the thread's timer slack, so that sleeps overshoot by about 1 µs instead of the default
+/// 50 µs.
 pub fn sharp_timers() {
-    // Ignore a failure to set the timer slack: send times are then less precise, but equally so for every broker.
+    // Ignore a failure to set the timer slack: send times are then less precise, but equally so for
+    // every broker.
     let _ = fs::write("/proc/thread-self/timerslack_ns", "1");
 }

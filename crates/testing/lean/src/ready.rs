@@ -11,8 +11,9 @@ use crate::wire::{Connection, METADATA, Request, ResponseReader, produce_request
 
 const POLL: Duration = Duration::from_millis(1);
 
-/// Starts `command`, which outlives this process, and waits until Metadata lists a broker. With `--topics NAME,… --partitions N`, also
-/// waits until each topic has N leaders and its last partition has accepted a record.
+/// Starts `command`, which outlives this process, and waits until Metadata lists a broker. With
+/// `--topics NAME,… --partitions N`, also waits until each topic has N leaders and its last
+/// partition has accepted a record.
 pub fn run(given: &Arguments, command: &[String]) -> Result<String, String> {
     let begun = Instant::now();
     let mut pid = 0;
@@ -35,7 +36,10 @@ pub fn run(given: &Arguments, command: &[String]) -> Result<String, String> {
             for topic in &topics {
                 while !takes_records(&given.broker, topic, partitions) {
                     if begun.elapsed() > limit {
-                        return Err(format!("{topic} takes no records within {} s", limit.as_secs()));
+                        return Err(format!(
+                            "{topic} takes no records within {} s",
+                            limit.as_secs()
+                        ));
                     }
                     sleep(POLL);
                 }

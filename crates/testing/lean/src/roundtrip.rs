@@ -1,4 +1,5 @@
-//! Measures end-to-end latency: from a record's scheduled send time until a long-polling consumer receives it.
+//! Measures end-to-end latency: from a record's scheduled send time until a long-polling consumer
+//! receives it.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -10,8 +11,8 @@ use crate::produce::sharp_timers;
 use crate::usage::Usage;
 use crate::wire::{Connection, fetch_request, fetched, produce_request, produced};
 
-/// Runs one fixed-rate producer and long-polling consumers on partition 0, which no other client may use. Measures one latency per
-/// record and consumer.
+/// Runs one fixed-rate producer and long-polling consumers on partition 0, which no other client
+/// may use. Measures one latency per record and consumer.
 pub fn run(given: &Arguments) -> Result<String, String> {
     let (rate, requests) = (given.count("rate", 1000)?, given.count("requests", 10_000)?);
     let acks = i16::try_from(given.number("acks", -1)?).map_err(|_| "--acks")?;

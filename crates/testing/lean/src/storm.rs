@@ -1,7 +1,9 @@
-//! Measures how ten thousand groups and a group of a thousand members on one node affect other clients.
+//! Measures how ten thousand groups and a group of a thousand members on one node affect other
+//! clients.
 //!
-//! Every few milliseconds, healthy clients send a heartbeat and a record with acks=1. Neither waits for the disk, so their latency is
-//! due to the node. The maximum latency is reported for each phase.
+//! Every few milliseconds, healthy clients send a heartbeat and a record with acks=1. Neither waits
+//! for the disk, so their latency is due to the node. The maximum latency is reported for each
+//! phase.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -16,13 +18,15 @@ use crate::groups::fresh;
 use crate::modern;
 use crate::wire::{Connection, produce_request, produced};
 
-/// The names of the benchmark's load phases, in execution order. The first, `quiet`, gives the baseline latency.
+/// The names of the benchmark's load phases, in execution order. The first, `quiet`, gives the
+/// baseline latency.
 const PHASES: [&str; 7] = ["quiet", "groups", "joins", "describe", "comes", "leaves", "ends"];
 const EVERY: Duration = Duration::from_millis(5);
 const PATIENCE: Duration = Duration::from_secs(300);
 /// The large group's heartbeat interval: short, so that members notice a rebalance quickly.
 const HEARTBEAT: Duration = Duration::from_millis(1_000);
-/// The number of OffsetCommit requests kept in flight while the benchmark creates its groups by committing offsets.
+/// The number of OffsetCommit requests kept in flight while the benchmark creates its groups by
+/// committing offsets.
 const WINDOW: usize = 20;
 
 /// The timeout for loading all groups.
@@ -44,7 +48,8 @@ impl HealthyClients {
             (Arc::<AtomicUsize>::default(), Arc::<AtomicBool>::default(), MaxLatencies::default());
         let mut threads = Vec::new();
         for number in 0..count {
-            let mut member = Member::open(&given.broker, &fresh(&format!("healthy{number}")), &given.topic)?;
+            let mut member =
+                Member::open(&given.broker, &fresh(&format!("healthy{number}")), &given.topic)?;
             member.enter()?;
             let frame = produce_request(&given.topic, 0, 1, &batch::build(&Shape::ONE, 1));
             let (phase, over, worst) = (Arc::clone(&phase), Arc::clone(&over), Arc::clone(&worst));
@@ -68,8 +73,8 @@ impl HealthyClients {
     }
 }
 
-/// Runs a well-behaved client that periodically sends a heartbeat and a Produce request, and records their worst latencies in each
-/// benchmark phase.
+/// Runs a well-behaved client that periodically sends a heartbeat and a Produce request, and
+/// records their worst latencies in each benchmark phase.
 fn ask(
     member: &mut Member,
     produce: &[u8],
@@ -102,7 +107,8 @@ fn ask(
     Ok(asked)
 }
 
-/// Runs the benchmark, which creates many groups and one very large group while it measures the latency of well-behaved clients.
+/// Runs the benchmark, which creates many groups and one very large group while it measures the
+/// latency of well-behaved clients.
 pub fn run(given: &Arguments) -> Result<String, String> {
     let (groups, members) = (given.count("groups", 1_000)?, given.count("members", 100)?);
     let healthy = HealthyClients::begin(given, given.count("healthy", 4)?)?;
@@ -157,10 +163,15 @@ pub fn run(given: &Arguments) -> Result<String, String> {
         )
     });
     let phases: Vec<String> = phases.collect();
-    let most = worst[1..].iter().map(|(heartbeat, record)| heartbeat.max(record)).max().copied().unwrap_or(0);
+    let most = worst[1..]
+        .iter()
+        .map(|(heartbeat, record)| heartbeat.max(record))
+        .max()
+        .copied()
+        .unwrap_or(0);
     Ok(format!(
-        "groups={groups} members={members} asked={asked} groups_ms={groups_ms} joins_ms={joins_ms} describe_ms={describe_ms} \
-         comes_ms={comes_ms} leaves_ms={leaves_ms} {} worst_ms={:.1}",
+        "groups={groups} members={members} asked={asked} groups_ms={groups_ms} joins_ms={joins_ms} \
+         describe_ms={describe_ms} comes_ms={comes_ms} leaves_ms={leaves_ms} {} worst_ms={:.1}",
         phases.join(" "),
         most as f64 / 1e3
     ))
@@ -172,12 +183,16 @@ pub fn listed(given: &Arguments) -> Result<String, String> {
     let mut connection = Connection::open(&given.broker)?;
     let begun = Instant::now();
     loop {
-        // Retry on errors, because ListGroups fails while a `__consumer_offsets` partition is loading.
+        // Retry on errors, because ListGroups fails while a `__consumer_offsets` partition is
+        // loading.
         let listed = list(&mut connection);
         if let Ok(count) = &listed
             && usize::try_from(*count).is_ok_and(|count| count >= groups)
         {
-            return Ok(format!("listed={count} listed_ms={:.1}", begun.elapsed().as_secs_f64() * 1e3));
+            return Ok(format!(
+                "listed={count} listed_ms={:.1}",
+                begun.elapsed().as_secs_f64() * 1e3
+            ));
         }
         if begun.elapsed() > LOADED {
             return Err(format!("{listed:?} groups after {LOADED:?}"));
@@ -192,7 +207,13 @@ fn make_groups(given: &Arguments, count: usize) -> Result<(), String> {
     let mut connection = Connection::open(&given.broker)?;
     for number in 0..count + WINDOW {
         if number < count {
-            connection.send(&commit_frame(&format!("{name}-{number}"), (-1, ""), &given.topic, 1, 1))?;
+            connection.send(&commit_frame(
+                &format!("{name}-{number}"),
+                (-1, ""),
+                &given.topic,
+                1,
+                1,
+            ))?;
         }
         if number >= WINDOW {
             committed(connection.receive()?)?;

@@ -1,12 +1,15 @@
-//! Reads a whole topic and checks it against the producer's acknowledgements. Used by `conformance/scenarios/kills`.
+//! Reads a whole topic and checks it against the producer's acknowledgements. Used by
+//! `conformance/scenarios/kills`.
 //!
-//! Each record value is a sequence number followed by padding, and the numbers increase within a partition. A file for each partition has
-//! one little-endian i64 per number sent: the acknowledged offset, or −1.
+//! Each record value is a sequence number followed by padding, and the numbers increase within a
+//! partition. A file for each partition has one little-endian i64 per number sent: the acknowledged
+//! offset, or −1.
 //!
-//! With `--keys N` the producer is still running, a record's key is its number modulo N, and compaction and retention may have removed
-//! records. After reading everything, the command prints `read` and expects one line `RETAINED WHOLE` per partition on standard input.
-//! From number RETAINED on, retention must have removed nothing, and from WHOLE on no record may be missing. In between, only records
-//! superseded by a later one with the same key may be missing.
+//! With `--keys N` the producer is still running, a record's key is its number modulo N, and
+//! compaction and retention may have removed records. After reading everything, the command prints
+//! `read` and expects one line `RETAINED WHOLE` per partition on standard input. From number
+//! RETAINED on, retention must have removed nothing, and from WHOLE on no record may be missing. In
+//! between, only records superseded by a later one with the same key may be missing.
 
 use std::io::BufRead;
 use std::time::{Duration, Instant};
@@ -33,7 +36,9 @@ impl Allowed {
     fn parse(line: &str) -> Result<Self, String> {
         let mut numbers = line.split_whitespace().map(str::parse);
         match (numbers.next(), numbers.next(), numbers.next()) {
-            (Some(Ok(retained_from)), Some(Ok(whole_from)), None) => Ok(Self { retained_from, whole_from }),
+            (Some(Ok(retained_from)), Some(Ok(whole_from)), None) => {
+                Ok(Self { retained_from, whole_from })
+            }
             _ => Err(format!("\"{line}\" is not RETAINED WHOLE")),
         }
     }
@@ -41,14 +46,17 @@ impl Allowed {
 
 /// The verification state of one partition.
 struct PartitionVerifier {
-    /// The number of distinct record keys when verifying a topic with compaction or retention while the producer is running; otherwise 0.
+    /// The number of distinct record keys when verifying a topic with compaction or retention while
+    /// the producer is running; otherwise 0.
     keys: usize,
     /// For each key, the highest record sequence number.
     newest: Vec<i64>,
-    /// The acknowledged offset of each record, indexed by its sequence number; −1 if it was not acknowledged.
+    /// The acknowledged offset of each record, indexed by its sequence number; −1 if it was not
+    /// acknowledged.
     acknowledged: Vec<i64>,
     seen: Vec<bool>,
-    /// The offset of the last verified record, and the sequence number that the benchmark's producer gave it.
+    /// The offset of the last verified record, and the sequence number that the benchmark's
+    /// producer gave it.
     last: Option<(i64, i64)>,
     records: u64,
     digest: u64,
@@ -92,15 +100,18 @@ impl PartitionVerifier {
             }
             if number <= before {
                 let what = if self.seen[at] { "doubled" } else { "out of order" };
-                self.wrong
-                    .push(format!("offset {}: number {number} is {what}, after {before}", record.offset));
+                self.wrong.push(format!(
+                    "offset {}: number {number} is {what}, after {before}",
+                    record.offset
+                ));
             }
         }
         let acknowledged = self.acknowledged[at];
         if acknowledged >= 0 && acknowledged != record.offset && !self.seen[at] {
             let offset = record.offset;
-            self.wrong
-                .push(format!("number {number} lies at {offset}, and was acknowledged at {acknowledged}"));
+            self.wrong.push(format!(
+                "number {number} lies at {offset}, and was acknowledged at {acknowledged}"
+            ));
         }
         self.seen[at] = true;
         self.last = Some((record.offset, number));
@@ -120,10 +131,13 @@ impl PartitionVerifier {
 
     /// Returns all violations. Call after the last record.
     fn end(&mut self, allowed: Option<Allowed>) -> &[String] {
-        let mut lost =
-            self.acknowledged.iter().zip(&self.seen).enumerate().filter(|(number, (offset, seen))| {
-                **offset >= 0 && !**seen && !allowed.is_some_and(|allowed| self.may_miss(*number, allowed))
-            });
+        let mut lost = self.acknowledged.iter().zip(&self.seen).enumerate().filter(
+            |(number, (offset, seen))| {
+                **offset >= 0
+                    && !**seen
+                    && !allowed.is_some_and(|allowed| self.may_miss(*number, allowed))
+            },
+        );
         if let Some((number, (offset, _))) = lost.next() {
             let count = lost.count() + 1;
             self.wrong.push(format!(
@@ -133,7 +147,8 @@ impl PartitionVerifier {
         if allowed.is_some() {
             return &self.wrong;
         }
-        let (sent, end) = (self.acknowledged.len() as i64, self.last.map_or(0, |(_, number)| number + 1));
+        let (sent, end) =
+            (self.acknowledged.len() as i64, self.last.map_or(0, |(_, number)| number + 1));
         if end != sent {
             self.wrong.push(format!(
                 "it ends with number {}, and numbers up to {} were sent",
@@ -149,13 +164,15 @@ impl PartitionVerifier {
 pub fn run(given: &Arguments) -> Result<String, String> {
     let count = given.count("partitions", 1)?;
     let folder = given.text("acknowledged", ".");
-    let keys = usize::try_from(given.number("keys", 0)?).map_err(|_| "--keys must not be negative")?;
+    let keys =
+        usize::try_from(given.number("keys", 0)?).map_err(|_| "--keys must not be negative")?;
     let mut judges = Vec::new();
     for partition in 0..count {
         let path = format!("{folder}/{partition}");
         let bytes = std::fs::read(&path).map_err(|error| format!("{path}: {error}"))?;
-        let offsets =
-            bytes.chunks_exact(8).map(|bytes| i64::from_le_bytes(bytes.try_into().expect("eight bytes")));
+        let offsets = bytes
+            .chunks_exact(8)
+            .map(|bytes| i64::from_le_bytes(bytes.try_into().expect("eight bytes")));
         judges.push(PartitionVerifier::of(offsets.collect(), keys));
     }
     read(given, &mut judges)?;
@@ -178,7 +195,8 @@ pub fn run(given: &Arguments) -> Result<String, String> {
         return Err(wrong.join("; "));
     }
     let records: u64 = judges.iter().map(|judge| judge.records).sum();
-    let digests: Vec<String> = judges.iter().map(|judge| format!("{:016x}", judge.digest)).collect();
+    let digests: Vec<String> =
+        judges.iter().map(|judge| format!("{:016x}", judge.digest)).collect();
     Ok(format!("records={records} digest={}", digests.join("-")))
 }
 
@@ -188,7 +206,13 @@ fn read(given: &Arguments, judges: &mut [PartitionVerifier]) -> Result<(), Strin
     for (partition, judge) in judges.iter_mut().enumerate() {
         let (mut next, mut progress) = (0, Instant::now());
         loop {
-            connection.send(&fetch_request(&given.topic, &[(partition, next)], MAX_BYTES, 1, 100))?;
+            connection.send(&fetch_request(
+                &given.topic,
+                &[(partition, next)],
+                MAX_BYTES,
+                1,
+                100,
+            ))?;
             let (mut end, mut read, mut bad) = (i64::MAX, next, None);
             let outcome = fetched(connection.receive()?, |one| {
                 end = one.high_watermark;
@@ -204,14 +228,18 @@ fn read(given: &Arguments, judges: &mut [PartitionVerifier]) -> Result<(), Strin
                 Ok(()) if read >= end => break,
                 Ok(()) if read > next => progress = Instant::now(),
                 Ok(()) if progress.elapsed() > PATIENCE => {
-                    return Err(format!("partition {partition}: nothing comes at {next}, before {end}"));
+                    return Err(format!(
+                        "partition {partition}: nothing comes at {next}, before {end}"
+                    ));
                 }
                 Err(why) if progress.elapsed() > PATIENCE => return Err(why),
                 Ok(()) => std::thread::sleep(Duration::from_millis(50)),
                 Err(_) => {
                     std::thread::sleep(Duration::from_millis(50));
-                    // After a fetch error, skip ahead to the log start offset, which may have advanced.
-                    read = next.max(earliest(&mut connection, &given.topic, partition).unwrap_or(next));
+                    // After a fetch error, skip ahead to the log start offset, which may have
+                    // advanced.
+                    read = next
+                        .max(earliest(&mut connection, &given.topic, partition).unwrap_or(next));
                 }
             }
             next = read;
@@ -224,8 +252,8 @@ fn read(given: &Arguments, judges: &mut [PartitionVerifier]) -> Result<(), Strin
 mod tests {
     use super::*;
 
-    /// Counts the violations that the verifier finds in the `stored` (offset, record number) pairs, given that ten records were
-    /// acknowledged at offsets 0 to 9.
+    /// Counts the violations that the verifier finds in the `stored` (offset, record number) pairs,
+    /// given that ten records were acknowledged at offsets 0 to 9.
     fn wrong(stored: &[(i64, i64)]) -> usize {
         let mut judge = PartitionVerifier::of((0..10).collect(), 0);
         for (offset, number) in stored {
@@ -263,7 +291,8 @@ mod tests {
 
     #[test]
     fn retention_and_compaction_may_remove_only_the_allowed_records() {
-        // Returns whether the verifier accepts a log in which only `left` remain of ten acknowledged records with three keys.
+        // Returns whether the verifier accepts a log in which only `left` remain of ten
+        // acknowledged records with three keys.
         let fits = |left: &[i64], retained_from, whole_from| {
             let mut judge = PartitionVerifier::of((0..10).collect(), 3);
             for number in left {
@@ -277,7 +306,10 @@ mod tests {
         assert!(fits(&all[4..], 4, 4) && !fits(&all[4..], 3, 3), "retention");
         assert!(fits(&[7, 8, 9], 0, 10), "the last of each key");
         assert!(!fits(&[8, 9], 0, 10) && fits(&[8, 9], 8, 10), "of a key nothing is left");
-        assert!(!fits(&[7, 8, 9], 0, 6) && fits(&[6, 7, 8, 9], 0, 6), "not compacted from the sixth on");
+        assert!(
+            !fits(&[7, 8, 9], 0, 6) && fits(&[6, 7, 8, 9], 0, 6),
+            "not compacted from the sixth on"
+        );
         assert!(fits(&[7, 8, 9, 10, 13], 0, 10), "the writer goes on");
         assert!(!fits(&[7, 9, 8], 0, 10), "a swap");
         assert!(Allowed::parse("3 5").is_ok() && Allowed::parse("3").is_err());

@@ -160,7 +160,8 @@ impl<'a> ResponseReader<'a> {
         }
         Ok(())
     }
-    /// Reads a string with an INT16 length prefix from the response. A null string is returned as empty.
+    /// Reads a string with an INT16 length prefix from the response. A null string is returned as
+    /// empty.
     pub fn string(&mut self) -> Result<&'a [u8], String> {
         let length = self.i16()?;
         self.take(usize::try_from(length).unwrap_or(0))
@@ -183,7 +184,8 @@ const LARGEST: usize = 256 << 20;
 /// Splits socket input into length-prefixed frames. One read consumes all available bytes.
 pub struct Frames {
     buffer: Vec<u8>,
-    /// The buffer position after the last consumed frame. `end` is the position after the last received byte.
+    /// The buffer position after the last consumed frame. `end` is the position after the last
+    /// received byte.
     taken: usize,
     end: usize,
 }
@@ -197,7 +199,9 @@ impl Frames {
     fn begun(&self) -> io::Result<Option<usize>> {
         let size = self.buffer[self.taken..self.end].first_chunk();
         match size.map(|length| 4 + u32::from_be_bytes(*length) as usize) {
-            Some(size) if size > LARGEST => Err(io::Error::other(format!("a frame of {size} bytes"))),
+            Some(size) if size > LARGEST => {
+                Err(io::Error::other(format!("a frame of {size} bytes")))
+            }
             size => Ok(size),
         }
     }
@@ -209,7 +213,9 @@ impl Frames {
 
     /// The next frame with its length prefix, if it is complete.
     pub fn take(&mut self) -> io::Result<Option<&[u8]>> {
-        let Some(size) = self.begun()?.filter(|size| *size <= self.end - self.taken) else { return Ok(None) };
+        let Some(size) = self.begun()?.filter(|size| *size <= self.end - self.taken) else {
+            return Ok(None);
+        };
         self.taken += size;
         Ok(Some(&self.buffer[self.taken - size..self.taken]))
     }
@@ -246,9 +252,10 @@ impl Connection {
         Ok(Self { stream, frames: Frames::new(), awake: false })
     }
 
-    /// Opens `count` connections and sends ApiVersions on each, as clients do, so that all are ready when the load starts. It connects
-    /// sequentially: a burst overflows the broker's `socket.listen.backlog.size`, and the kernel retries only a second later.
-    /// Comma-separated addresses are used round-robin.
+    /// Opens `count` connections and sends ApiVersions on each, as clients do, so that all are
+    /// ready when the load starts. It connects sequentially: a burst overflows the broker's
+    /// `socket.listen.backlog.size`, and the kernel retries only a second later. Comma-separated
+    /// addresses are used round-robin.
     pub fn open_all(addresses: &str, count: usize) -> Result<Vec<Self>, String> {
         let open = |address| {
             let mut connection = Self::open(address)?;
@@ -270,7 +277,8 @@ impl Connection {
         Ok(Self { stream, frames: Frames::new(), awake: false })
     }
 
-    /// Switches to busy polling for responses. This avoids thread wakeups, which add latency and cost CPU time in the sending broker.
+    /// Switches to busy polling for responses. This avoids thread wakeups, which add latency and
+    /// cost CPU time in the sending broker.
     pub fn stay_awake(&mut self) {
         self.awake = true;
     }
@@ -311,7 +319,9 @@ impl Connection {
     pub fn answer(&mut self) -> Result<Option<&[u8]>, String> {
         match self.frames.take().map_err(|error| error.to_string())? {
             None => Ok(None),
-            Some(frame) => frame.get(8..).map(Some).ok_or_else(|| "an answer without a header".to_owned()),
+            Some(frame) => {
+                frame.get(8..).map(Some).ok_or_else(|| "an answer without a header".to_owned())
+            }
         }
     }
 

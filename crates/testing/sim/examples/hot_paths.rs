@@ -1,8 +1,10 @@
-//! Exercises the broker's hot paths to count instructions: `bench/instructions/run` runs this under callgrind.
+//! Exercises the broker's hot paths to count instructions: `bench/instructions/run` runs this under
+//! callgrind.
 //!
-//! A whole node runs on the simulated runtime backend, so runs are deterministic. Each path runs a few times and then more times, with
-//! calls of [`mark`] in between; the difference is the path's cost. The client sends pre-encoded requests and checks responses only for
-//! errors, so that the count reflects the node's work.
+//! A whole node runs on the simulated runtime backend, so runs are deterministic. Each path runs a
+//! few times and then more times, with calls of [`mark`] in between; the difference is the path's
+//! cost. The client sends pre-encoded requests and checks responses only for errors, so that the
+//! count reflects the node's work.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -18,7 +20,9 @@ use headwater_protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
 use headwater_protocol::messages::offset_commit_response::OffsetCommitResponse;
-use headwater_protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use headwater_protocol::messages::produce_request::{
+    PartitionProduceData, ProduceRequest, TopicProduceData,
+};
 use headwater_protocol::messages::produce_response::ProduceResponse;
 use headwater_records::{BatchHeader, Codec};
 use headwater_runtime::Stream;
@@ -59,9 +63,11 @@ fn even() -> SimConfig {
 fn main() {
     let sim = Sim::with_config(1, even());
     let one = |name: &str| (name.to_owned(), "1".to_owned());
-    let overrides =
-        BTreeMap::from(["offsets.topic.replication.factor", "offsets.topic.num.partitions"].map(one));
-    let server = Server::new(&sim, &Shape { cores: 1, directories: 1, overrides, transaction_version: 0 });
+    let overrides = BTreeMap::from(
+        ["offsets.topic.replication.factor", "offsets.topic.num.partitions"].map(one),
+    );
+    let server =
+        Server::new(&sim, &Shape { cores: 1, directories: 1, overrides, transaction_version: 0 });
     let clients = sim.add_node("clients", 1);
     let runtime = sim.start(clients, |_| async {});
     let history = Rc::new(RefCell::new(History::default()));
@@ -95,7 +101,8 @@ async fn take_all(client: &Client, topic: &Topic) {
     measure("produce-1-mb", 1, 3, async || peer.ask(&large, 40).await).await;
 
     let end = end_after(&mut asking, &produce(topic, 1)).await;
-    let waiting: Vec<_> = (end..end + 250).map(|offset| maker.frame(FETCH, &fetch(topic, offset))).collect();
+    let waiting: Vec<_> =
+        (end..end + 250).map(|offset| maker.frame(FETCH, &fetch(topic, offset))).collect();
     let mut waiting = waiting.iter();
     measure("fetch-that-waits", 50, 150, async || {
         consumer.send(waiting.next().expect("one for each record")).await;
@@ -169,13 +176,22 @@ fn produce(topic: &Topic, records: usize) -> ProduceRequest {
     let data = PartitionProduceData { index: 0, records: Records::Bytes(bytes) };
     let topic_data =
         TopicProduceData { topic_id: topic.id, partition_data: vec![data], ..Default::default() };
-    ProduceRequest { transactional_id: None, acks: -1, timeout_ms: 30_000, topic_data: vec![topic_data] }
+    ProduceRequest {
+        transactional_id: None,
+        acks: -1,
+        timeout_ms: 30_000,
+        topic_data: vec![topic_data],
+    }
 }
 
 fn fetch(topic: &Topic, fetch_offset: i64) -> FetchRequest {
-    let partition = FetchPartition { fetch_offset, partition_max_bytes: 1, ..FetchPartition::default() };
-    let topics =
-        vec![FetchTopic { topic_id: topic.id, partitions: vec![partition], ..FetchTopic::default() }];
+    let partition =
+        FetchPartition { fetch_offset, partition_max_bytes: 1, ..FetchPartition::default() };
+    let topics = vec![FetchTopic {
+        topic_id: topic.id,
+        partitions: vec![partition],
+        ..FetchTopic::default()
+    }];
     FetchRequest {
         max_wait_ms: 30_000,
         min_bytes: 1,
@@ -201,7 +217,9 @@ async fn end_after(connection: &mut Connection, request: &ProduceRequest) -> i64
     let answer: ProduceResponse = connection.ask(PRODUCE, request).await.expect("an answer");
     let part = &answer.responses[0].partition_responses[0];
     assert_eq!(part.error_code, 0, "{answer:?}");
-    let Records::Bytes(bytes) = &request.topic_data[0].partition_data[0].records else { unreachable!() };
+    let Records::Bytes(bytes) = &request.topic_data[0].partition_data[0].records else {
+        unreachable!()
+    };
     let header = BatchHeader::parse(bytes).expect("a batch");
     part.base_offset + i64::from(header.record_count)
 }
@@ -209,9 +227,11 @@ async fn end_after(connection: &mut Connection, request: &ProduceRequest) -> i64
 /// Retries FindCoordinator and OffsetCommit until a commit succeeds.
 async fn await_coordinator(client: &Client, connection: &mut Connection, topic: &Topic) {
     for _ in 0..1_000 {
-        let find = FindCoordinatorRequest { coordinator_keys: vec!["g".to_owned()], ..Default::default() };
+        let find =
+            FindCoordinatorRequest { coordinator_keys: vec!["g".to_owned()], ..Default::default() };
         let _: FindCoordinatorResponse = connection.ask(4, &find).await.expect("an answer");
-        let answer: OffsetCommitResponse = connection.ask(COMMIT, &commit(topic)).await.expect("an answer");
+        let answer: OffsetCommitResponse =
+            connection.ask(COMMIT, &commit(topic)).await.expect("an answer");
         if answer.topics[0].partitions[0].error_code == 0 {
             return;
         }

@@ -1,7 +1,8 @@
 //! A simulated client's connection: requests are pipelined, and responses are awaited in order.
 //!
-//! In a cluster, the connection opens a socket per broker on demand and routes each request by [`Routes`]. It fails as soon as a
-//! partition or coordinator that it has used changes leader, just as a connection to a single node fails when the node goes down.
+//! In a cluster, the connection opens a socket per broker on demand and routes each request by
+//! [`Routes`]. It fails as soon as a partition or coordinator that it has used changes leader, just
+//! as a connection to a single node fails when the node goes down.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
@@ -19,7 +20,8 @@ use crate::routes::{Destination, Leader, Routes};
 
 /// The timeout for connecting and for responses, after which the client abandons the connection.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// The multiplier for a simulated client's maximum pause when it runs against a cluster, where failure detection takes longer.
+/// The multiplier for a simulated client's maximum pause when it runs against a cluster, where
+/// failure detection takes longer.
 const CLUSTER_PACE: u32 = 4;
 /// The maximum response size.
 const MAX_ANSWER: usize = 64 << 20;
@@ -52,7 +54,8 @@ pub struct Connection {
     streams: BTreeMap<SocketAddr, Stream>,
     /// The address of the broker that the last request was sent to.
     address: SocketAddr,
-    /// The leader to which this simulated connection has routed each partition's requests, kept to detect leader changes.
+    /// The leader to which this simulated connection has routed each partition's requests, kept to
+    /// detect leader changes.
     leaders: BTreeMap<PartitionId, Leader>,
     next_correlation_id: i32,
     under_way: VecDeque<(SocketAddr, i32, ApiKey, i16)>,
@@ -80,7 +83,8 @@ fn lost(what: impl fmt::Display) -> Lost {
 }
 
 impl Client {
-    /// Creates a connection for the simulated client: to the single node, or lazily to a random broker of a cluster.
+    /// Creates a connection for the simulated client: to the single node, or lazily to a random
+    /// broker of a cluster.
     ///
     /// # Errors
     /// [`Lost`] if the node is unreachable.
@@ -110,7 +114,11 @@ impl Client {
     ///
     /// # Errors
     /// [`Lost`] if there is no response.
-    pub async fn ask<Q: Message + 'static, A: Message>(&self, version: i16, request: &Q) -> Result<A, Lost> {
+    pub async fn ask<Q: Message + 'static, A: Message>(
+        &self,
+        version: i16,
+        request: &Q,
+    ) -> Result<A, Lost> {
         let mut connection = self.connect().await?;
         connection.ask(version, request).await
     }
@@ -120,7 +128,8 @@ impl Client {
         tell(self.history.borrow().incarnation(), self.runtime.now().as_millis() * 1000, what);
     }
 
-    /// Sleeps for a random time of up to `most`. In a cluster simulation, the limit is multiplied by `CLUSTER_PACE`.
+    /// Sleeps for a random time of up to `most`. In a cluster simulation, the limit is multiplied
+    /// by `CLUSTER_PACE`.
     pub async fn pause(&self, most: Duration) {
         let most = if self.routes.is_some() { most * CLUSTER_PACE } else { most };
         let nanos = self.runtime.random_u64() % (most.as_nanos() as u64).max(1);
@@ -133,12 +142,16 @@ impl Connection {
         if !self.streams.contains_key(&self.address) {
             let runtime = &self.client.runtime;
             let connecting = runtime.timeout(PATIENCE, runtime.connect(self.address)).await;
-            self.streams.insert(self.address, connecting.map_err(|_| lost("no connection"))?.map_err(lost)?);
+            self.streams.insert(
+                self.address,
+                connecting.map_err(|_| lost("no connection"))?.map_err(lost)?,
+            );
         }
         Ok(())
     }
 
-    /// Directs this connection to the broker that serves `destination`, until a later request needs a different broker.
+    /// Directs this connection to the broker that serves `destination`, until a later request needs
+    /// a different broker.
     ///
     /// # Errors
     /// [`Lost`] if the destination is unreachable or a leader has changed.
@@ -166,7 +179,11 @@ impl Connection {
     ///
     /// # Errors
     /// [`Lost`] when the connection broke.
-    pub async fn send<Q: Message + 'static>(&mut self, version: i16, request: &Q) -> Result<(), Lost> {
+    pub async fn send<Q: Message + 'static>(
+        &mut self,
+        version: i16,
+        request: &Q,
+    ) -> Result<(), Lost> {
         self.turn_to(Destination::of(request)).await?;
         let frame = self.frame(version, request);
         self.write(&frame).await
@@ -176,7 +193,11 @@ impl Connection {
     ///
     /// # Errors
     /// [`Lost`] when the connection broke.
-    pub async fn send_silent<Q: Message + 'static>(&mut self, version: i16, request: &Q) -> Result<(), Lost> {
+    pub async fn send_silent<Q: Message + 'static>(
+        &mut self,
+        version: i16,
+        request: &Q,
+    ) -> Result<(), Lost> {
         self.turn_to(Destination::of(request)).await?;
         let frame = self.frame(version, request);
         self.under_way.pop_back();
@@ -191,7 +212,9 @@ impl Connection {
         let mut writer = Writer::new();
         let at = writer.begin_frame();
         write_request_header(&mut writer, key, version, correlation_id, Some("sim")).expect("fits");
-        request.encode_message(&mut writer, version).expect("the scenario uses fields that the version has");
+        request
+            .encode_message(&mut writer, version)
+            .expect("the scenario uses fields that the version has");
         writer.end_frame(at);
         self.under_way.push_back((self.address, correlation_id, key, version));
         writer.into_bytes()
@@ -202,8 +225,11 @@ impl Connection {
     /// # Errors
     /// [`Lost`] when the connection broke.
     pub async fn write(&mut self, bytes: &[u8]) -> Result<(), Lost> {
-        let written =
-            self.client.runtime.timeout(PATIENCE, self.streams[&self.address].write_all(bytes)).await;
+        let written = self
+            .client
+            .runtime
+            .timeout(PATIENCE, self.streams[&self.address].write_all(bytes))
+            .await;
         written.map_err(|_| Lost("the node does not read".to_owned()))?.map_err(lost)
     }
 
@@ -233,18 +259,21 @@ impl Connection {
         let reading = read_frame(&self.streams[&address]);
         let frame = self.client.runtime.timeout(PATIENCE, reading).await;
         let frame = frame.map_err(|_| Lost("the request timed out".to_owned()))??;
-        let (_, expected, key, version) = self.under_way.pop_front().expect("a request is in flight");
+        let (_, expected, key, version) =
+            self.under_way.pop_front().expect("a request is in flight");
         let mut reader = Reader::new(&frame);
         let correlation_id = read_response_header(&mut reader, key, version).map_err(lost)?;
         if correlation_id != expected {
-            let what =
-                format!("{key:?}: the response has correlation id {correlation_id}, expected {expected}");
+            let what = format!(
+                "{key:?}: the response has correlation id {correlation_id}, expected {expected}"
+            );
             self.client.history.borrow_mut().disorder.push(what);
             return Err(Lost("responses are out of order".to_owned()));
         }
         let answer = A::decode_message(&mut reader, version).map_err(lost);
         if let Err(error) = &answer {
-            let what = format!("{key:?} version {version}: the response cannot be decoded: {error}");
+            let what =
+                format!("{key:?} version {version}: the response cannot be decoded: {error}");
             self.client.history.borrow_mut().unexplained.push(what);
         }
         answer

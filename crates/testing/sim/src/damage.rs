@@ -4,7 +4,8 @@ use headwater_log::disk::{Disk, MemDisk, OpenMode, read_whole};
 use headwater_runtime::Random;
 
 /// The name suffixes of auxiliary files in a partition directory.
-const IN_PARTITIONS: &[&str] = &[".index", ".timeindex", ".txnindex", ".snapshot", "leader-epoch-checkpoint"];
+const IN_PARTITIONS: &[&str] =
+    &[".index", ".timeindex", ".txnindex", ".snapshot", "leader-epoch-checkpoint"];
 /// The auxiliary files at the top of a log directory.
 const IN_ROOT: &[&str] = &[
     "recovery-point-offset-checkpoint",
@@ -26,8 +27,9 @@ pub fn damage(disk: &MemDisk, random: &mut Random) -> u64 {
         if entry.is_dir && entry.name != METADATA {
             let folder = entry.name;
             let files = disk.list(&folder).unwrap_or_default();
-            let helpers =
-                files.into_iter().filter(|file| IN_PARTITIONS.iter().any(|end| file.name.ends_with(end)));
+            let helpers = files
+                .into_iter()
+                .filter(|file| IN_PARTITIONS.iter().any(|end| file.name.ends_with(end)));
             for file in helpers {
                 harmed += harm(disk, &folder, &format!("{folder}/{}", file.name), random);
             }
@@ -55,7 +57,8 @@ fn fill(disk: &MemDisk, path: &str, random: &mut Random) -> std::io::Result<()> 
     let file = disk.open(path, OpenMode::Existing)?;
     let len = file.len()?;
     match random.below(3) {
-        // Truncate to an odd length, so that the damage is detectable: an index truncated at an entry boundary looks valid.
+        // Truncate to an odd length, so that the damage is detectable: an index truncated at an
+        // entry boundary looks valid.
         0 => file.truncate((len / 2) | 1)?,
         kind => {
             let byte = |random: &mut Random| if kind == 1 { 0 } else { random.next_u64() as u8 };

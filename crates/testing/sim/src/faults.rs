@@ -1,4 +1,5 @@
-//! Chooses the faults of a seed. Each seed enables a random subset, so that faults interact but none masks the others.
+//! Chooses the faults of a seed. Each seed enables a random subset, so that faults interact but
+//! none masks the others.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -13,7 +14,8 @@ use crate::workload::retention::SEGMENT_BYTES;
 use crate::workload::topics::NewTopic;
 use crate::workload::transactions;
 
-/// How the simulation ends one run of a node's process: by a kill, a power loss or a graceful shutdown.
+/// How the simulation ends one run of a node's process: by a kill, a power loss or a graceful
+/// shutdown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Termination {
     /// The process is killed.
@@ -24,8 +26,8 @@ pub enum Termination {
     PowerLossAfterChanges(u64),
     /// The node shuts down gracefully, and may be interrupted while doing so.
     Stop {
-        /// An optional interruption of the graceful shutdown: if the node is still running after the delay, it loses power (`true`) or is
-        /// killed (`false`).
+        /// An optional interruption of the graceful shutdown: if the node is still running after
+        /// the delay, it loses power (`true`) or is killed (`false`).
         interrupted: Option<(Duration, bool)>,
         /// The node loses power after the shutdown.
         then_power_loss: bool,
@@ -59,7 +61,8 @@ pub struct Swarm {
     pub slow_appends: bool,
     /// The wall clock jumps.
     pub clock_jumps: bool,
-    /// Auxiliary files, such as indexes and checkpoints, are deleted or corrupted between incarnations.
+    /// Auxiliary files, such as indexes and checkpoints, are deleted or corrupted between
+    /// incarnations.
     pub damage: bool,
     /// The number of consumer groups.
     pub groups: u64,
@@ -69,12 +72,14 @@ pub struct Swarm {
     pub moves: bool,
     /// Producers run transactions.
     pub transactions: bool,
-    /// A simulated I/O job pauses at one in this many disk modifications, so that other work interleaves with it; 0 means never.
+    /// A simulated I/O job pauses at one in this many disk modifications, so that other work
+    /// interleaves with it; 0 means never.
     pub steps: u64,
 }
 
 impl Swarm {
-    /// A simulation configuration that runs the node `incarnations` times, with all faults disabled.
+    /// A simulation configuration that runs the node `incarnations` times, with all faults
+    /// disabled.
     #[must_use]
     pub fn none(incarnations: u64) -> Self {
         Self {
@@ -128,15 +133,16 @@ impl Swarm {
         swarm
     }
 
-    /// Randomly enables record deletion and log directory moves for a simulation run. It uses a separate random number generator, so that
-    /// a seed that enables neither runs exactly as it would without this step.
+    /// Randomly enables record deletion and log directory moves for a simulation run. It uses a
+    /// separate random number generator, so that a seed that enables neither runs exactly as it
+    /// would without this step.
     #[must_use]
     pub fn reshaping(self, random: &mut Random) -> Self {
         Self { shrinks: random.chance(3), moves: random.chance(4), ..self }
     }
 
-    /// Randomly enables the interleaving of I/O jobs for half of the simulation runs, because it is slow to simulate. Uses a separate
-    /// random stream.
+    /// Randomly enables the interleaving of I/O jobs for half of the simulation runs, because it is
+    /// slow to simulate. Uses a separate random stream.
     #[must_use]
     pub fn stepping(self, random: &mut Random) -> Self {
         let steps = if random.chance(2) { 2 + random.below(8) } else { 0 };
@@ -149,7 +155,8 @@ impl Swarm {
         Self { transactions: random.chance(3), ..self }
     }
 
-    /// Chooses random parameters for the transactional workload, and tells it whether this run may have delayed requests or clock jumps.
+    /// Chooses random parameters for the transactional workload, and tells it whether this run may
+    /// have delayed requests or clock jumps.
     pub fn transaction_plan(&self, random: &mut Random) -> transactions::Plan {
         transactions::Plan {
             late_requests: self.cuts,
@@ -158,14 +165,16 @@ impl Swarm {
         }
     }
 
-    /// Randomly chooses how the node's next run ends: by a kill, a power loss or a graceful shutdown, among the kinds enabled for this
-    /// seed.
+    /// Randomly chooses how the node's next run ends: by a kill, a power loss or a graceful
+    /// shutdown, among the kinds enabled for this seed.
     pub fn termination(&self, random: &mut Random) -> Termination {
         loop {
             match random.below(5) {
                 0 if self.kills => return Termination::Kill,
                 1 if self.power_losses => return Termination::PowerLoss,
-                2 if self.power_losses => return Termination::PowerLossAfterChanges(random.below(60)),
+                2 if self.power_losses => {
+                    return Termination::PowerLossAfterChanges(random.below(60));
+                }
                 3 if self.stops => {
                     let within = Duration::from_micros(random.below(30_000));
                     let interrupted = random.chance(3).then(|| (within, random.chance(2)));
@@ -187,7 +196,8 @@ impl Swarm {
 
 /// A random disk error to inject.
 pub fn disk_error(random: &mut Random) -> Fault {
-    let kinds = [FaultKind::Read, FaultKind::Write, FaultKind::Sync, FaultKind::Sync, FaultKind::Change];
+    let kinds =
+        [FaultKind::Read, FaultKind::Write, FaultKind::Sync, FaultKind::Sync, FaultKind::Change];
     let paths = ["", "", "steady", "__cluster_metadata", ".log", ".snapshot"];
     Fault {
         kind: kinds[random.below(kinds.len() as u64) as usize],
@@ -221,7 +231,10 @@ pub fn shape(random: &mut Random) -> Shape {
     let checkpoint_ms = [5, 40, 60_000][random.below(3) as usize];
     set("log.flush.offset.checkpoint.interval.ms", checkpoint_ms.to_string());
     if random.chance(2) {
-        set("metadata.log.max.record.bytes.between.snapshots", (200 + random.below(2_000)).to_string());
+        set(
+            "metadata.log.max.record.bytes.between.snapshots",
+            (200 + random.below(2_000)).to_string(),
+        );
     }
     set("log.cleaner.backoff.ms", (1 + random.below(30)).to_string());
     if random.chance(2) {
@@ -232,7 +245,10 @@ pub fn shape(random: &mut Random) -> Shape {
     }
     if random.chance(3) {
         set("log.cleaner.threads", (1 + random.below(3)).to_string());
-        set("log.cleaner.io.max.bytes.per.second", (1_000_000 + random.below(50_000_000)).to_string());
+        set(
+            "log.cleaner.io.max.bytes.per.second",
+            (1_000_000 + random.below(50_000_000)).to_string(),
+        );
     }
     if random.chance(4) {
         set("broker.heartbeat.interval.ms", "50".to_owned());
@@ -246,14 +262,15 @@ pub fn shape(random: &mut Random) -> Shape {
     }
 }
 
-/// Configures several log directories if this simulation run moves replicas between them, and frequent retention checks if it deletes old
-/// records.
+/// Configures several log directories if this simulation run moves replicas between them, and
+/// frequent retention checks if it deletes old records.
 pub fn reshape(swarm: &Swarm, random: &mut Random, shape: &mut Shape) {
     if swarm.moves {
         shape.directories = 2 + random.below(2) as usize;
     }
     if swarm.shrinks {
-        let mut set = |name: &str, value: u64| shape.overrides.insert(name.to_owned(), value.to_string());
+        let mut set =
+            |name: &str, value: u64| shape.overrides.insert(name.to_owned(), value.to_string());
         set("log.initial.task.delay.ms", random.below(30));
         set("log.retention.check.interval.ms", 1 + random.below(50));
         let checkpoint_ms = [5, 40, 60_000][random.below(3) as usize];
@@ -264,14 +281,16 @@ pub fn reshape(swarm: &Swarm, random: &mut Random, shape: &mut Shape) {
 /// Configures a node for transactions.
 pub fn transact(plan: &transactions::Plan, random: &mut Random, shape: &mut Shape) {
     shape.transaction_version = plan.level;
-    let mut set = |name: &str, value: u64| shape.overrides.insert(name.to_owned(), value.to_string());
+    let mut set =
+        |name: &str, value: u64| shape.overrides.insert(name.to_owned(), value.to_string());
     set("transaction.state.log.replication.factor", 1);
     set("transaction.state.log.min.isr", 1);
     set("transaction.state.log.num.partitions", 1 + random.below(3));
     set("transaction.state.log.load.buffer.size", 1 + random.below(5_000));
 }
 
-/// Randomly gives a topic a retention limit. A compact-only topic has none and keeps its log start offset.
+/// Randomly gives a topic a retention limit. A compact-only topic has none and keeps its log start
+/// offset.
 pub fn keep_less(swarm: &Swarm, random: &mut Random, configs: &mut BTreeMap<String, String>) {
     let compacted = configs.contains_key("cleanup.policy");
     if (compacted && random.chance(2)) || random.chance(4) {
@@ -281,7 +300,8 @@ pub fn keep_less(swarm: &Swarm, random: &mut Random, configs: &mut BTreeMap<Stri
     if compacted {
         set("cleanup.policy", "compact,delete".to_owned());
     }
-    // Avoid time-based retention if clock jumps are injected, because a jump could expire all records at once.
+    // Avoid time-based retention if clock jumps are injected, because a jump could expire all
+    // records at once.
     let by_time = !swarm.clock_jumps && random.chance(2);
     limit(random, configs, by_time);
 }
@@ -299,7 +319,8 @@ pub fn limit(random: &mut Random, configs: &mut BTreeMap<String, String>, by_tim
     }
 }
 
-/// Adds randomized group coordinator settings to `overrides`, such as short session timeouts and few `__consumer_offsets` partitions.
+/// Adds randomized group coordinator settings to `overrides`, such as short session timeouts and
+/// few `__consumer_offsets` partitions.
 fn groups(random: &mut Random, overrides: &mut BTreeMap<String, String>) {
     let mut set = |name: &str, value: String| overrides.insert(name.to_owned(), value);
     set("offsets.topic.replication.factor", "1".to_owned());
@@ -325,10 +346,15 @@ pub fn offsets_topic(random: &mut Random) -> NewTopic {
         ("file.delete.delay.ms", random.below(100).to_string()),
     ];
     let configs = configs.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
-    NewTopic { name: "__consumer_offsets".to_owned(), partitions: 1 + random.below(3) as i32, configs }
+    NewTopic {
+        name: "__consumer_offsets".to_owned(),
+        partitions: 1 + random.below(3) as i32,
+        configs,
+    }
 }
 
-/// Generates random settings for a simulated topic, such as segment sizes, compression and timestamp type.
+/// Generates random settings for a simulated topic, such as segment sizes, compression and
+/// timestamp type.
 pub fn topic_configs(random: &mut Random) -> BTreeMap<String, String> {
     let mut configs = BTreeMap::new();
     let mut set = |name: &str, value: String| configs.insert(name.to_owned(), value);

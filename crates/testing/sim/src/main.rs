@@ -1,4 +1,5 @@
-//! `cargo run -p headwater-sim -- [--clusters [--tiered] | --shares] --seeds N --from S`: runs seeds and reports the failures.
+//! `cargo run -p headwater-sim -- [--clusters [--tiered] | --shares] --seeds N --from S`: runs
+//! seeds and reports the failures.
 
 use std::io::Write as _;
 use std::process::ExitCode;
@@ -39,7 +40,10 @@ fn main() -> ExitCode {
         for violation in &report.violations {
             say(&format!("FAIL seed {}: {violation}", report.seed));
         }
-        say(&format!("replay: cargo run -p headwater-sim --{kind} --from {} --seeds 1", report.seed));
+        say(&format!(
+            "replay: cargo run -p headwater-sim --{kind} --from {} --seeds 1",
+            report.seed
+        ));
     });
     say(&sums.line());
     say(&format!("{} passed, {} failed", sums.seeds - sums.failed.len() as u64, sums.failed.len()));

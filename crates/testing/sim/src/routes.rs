@@ -1,7 +1,8 @@
 //! Where clients of a cluster send their requests.
 //!
-//! All clients share one metadata cache. The newer leader epoch wins (KIP-320), so clients may use a stale leader but never return to
-//! one. The coordinator of a key is the leader of its partition of an internal topic.
+//! All clients share one metadata cache. The newer leader epoch wins (KIP-320), so clients may use
+//! a stale leader but never return to one. The coordinator of a key is the leader of its partition
+//! of an internal topic.
 
 use std::any::Any;
 use std::cell::RefCell;
@@ -34,7 +35,8 @@ use crate::history::PartitionId;
 pub enum Destination<'a> {
     /// The request needs no particular leader or coordinator, so any broker can handle it.
     Any,
-    /// Send to a partition's leader. The fields are the topic name, the topic id (zero if the request has none) and the partition index.
+    /// Send to a partition's leader. The fields are the topic name, the topic id (zero if the
+    /// request has none) and the partition index.
     Partition(&'a str, Uuid, i32),
     /// The coordinator of a group.
     Group(&'a str),
@@ -60,10 +62,18 @@ impl<'a> Destination<'a> {
             Some(Self::Partition(&topic.topic, topic.topic_id, topic.partitions.first()?.partition))
         } else if let Some(ListOffsetsRequest { topics, .. }) = request.downcast_ref() {
             let topic = topics.first()?;
-            Some(Self::Partition(&topic.name, Uuid::ZERO, topic.partitions.first()?.partition_index))
+            Some(Self::Partition(
+                &topic.name,
+                Uuid::ZERO,
+                topic.partitions.first()?.partition_index,
+            ))
         } else {
             let topic = request.downcast_ref::<DeleteRecordsRequest>()?.topics.first()?;
-            Some(Self::Partition(&topic.name, Uuid::ZERO, topic.partitions.first()?.partition_index))
+            Some(Self::Partition(
+                &topic.name,
+                Uuid::ZERO,
+                topic.partitions.first()?.partition_index,
+            ))
         }
     }
 }
@@ -86,7 +96,9 @@ fn transactional_id(request: &dyn Any) -> Option<&String> {
         .downcast_ref()
         .and_then(|it: &InitProducerIdRequest| it.transactional_id.as_ref())
         .or_else(|| {
-            request.downcast_ref().map(|it: &AddPartitionsToTxnRequest| &it.v3_and_below_transactional_id)
+            request
+                .downcast_ref()
+                .map(|it: &AddPartitionsToTxnRequest| &it.v3_and_below_transactional_id)
         })
         .or_else(|| request.downcast_ref().map(|it: &AddOffsetsToTxnRequest| &it.transactional_id))
         .or_else(|| request.downcast_ref().map(|it: &EndTxnRequest| &it.transactional_id))
@@ -119,7 +131,10 @@ impl Routes {
     /// Creates a routing table that has only the brokers' addresses.
     #[must_use]
     pub fn new(brokers: BTreeMap<i32, SocketAddr>) -> Self {
-        let told = MetadataCache { at_work: brokers.values().copied().collect(), ..MetadataCache::default() };
+        let told = MetadataCache {
+            at_work: brokers.values().copied().collect(),
+            ..MetadataCache::default()
+        };
         Self { brokers, told: RefCell::new(told) }
     }
 
@@ -127,7 +142,8 @@ impl Routes {
     pub fn learn(&self, answer: &MetadataResponse) {
         let mut told = self.told.borrow_mut();
         if !answer.brokers.is_empty() {
-            told.at_work = answer.brokers.iter().map(|broker| self.brokers[&broker.node_id]).collect();
+            told.at_work =
+                answer.brokers.iter().map(|broker| self.brokers[&broker.node_id]).collect();
         }
         for topic in &answer.topics {
             told.topics.insert(
@@ -139,7 +155,10 @@ impl Routes {
                 let leader = Leader { address: *address, epoch: partition.leader_epoch };
                 let known = told
                     .leaders
-                    .entry(PartitionId { topic: topic.topic_id, partition: partition.partition_index })
+                    .entry(PartitionId {
+                        topic: topic.topic_id,
+                        partition: partition.partition_index,
+                    })
                     .or_insert(leader);
                 if known.epoch < leader.epoch {
                     *known = leader;
@@ -164,7 +183,10 @@ impl Routes {
         let of_key = |topic: &str, key: &str| {
             let (topic, partitions) = *topics.get(topic)?;
             let hash = headwater_java::string_hash(key);
-            Some(PartitionId { topic, partition: hash.unsigned_abs().checked_rem(partitions)? as i32 })
+            Some(PartitionId {
+                topic,
+                partition: hash.unsigned_abs().checked_rem(partitions)? as i32,
+            })
         };
         let place = match destination {
             Destination::Any => return None,

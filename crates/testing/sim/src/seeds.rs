@@ -7,15 +7,18 @@ use crate::history::Counts;
 use crate::invariants::Violation;
 use crate::scenario::Report;
 
-/// One in this many seeds is run twice and the event traces are compared, to check that the simulation is deterministic.
+/// One in this many seeds is run twice and the event traces are compared, to check that the
+/// simulation is deterministic.
 const TWICE_ONE_IN: u64 = 10;
 
-/// The combined results of simulation runs with many seeds: summed counters, the seeds that failed, and the elapsed time.
+/// The combined results of simulation runs with many seeds: summed counters, the seeds that failed,
+/// and the elapsed time.
 #[derive(Clone, Debug, Default)]
 pub struct Totals {
     /// The number of seeds run.
     pub seeds: u64,
-    /// The number of random seeds that were simulated twice, to check that the simulation is deterministic.
+    /// The number of random seeds that were simulated twice, to check that the simulation is
+    /// deterministic.
     pub twice: u64,
     /// The number of seeds in which records were read from remote storage.
     pub with_remote_reads: u64,
@@ -41,8 +44,9 @@ impl Totals {
         let of_clusters = match counts.faults {
             0 => String::new(),
             all => format!(
-                ", {all} faults in all, {} replaced disks, {} failed directories, {} full disks, {} flipped bits, {} lost segments, \
-                 {} rollbacks, {} failovers, {} unclean elections, {} reassignments, {} seeds ended early",
+                ", {all} faults in all, {} replaced disks, {} failed directories, {} full disks, \
+                 {} flipped bits, {} lost segments, {} rollbacks, {} failovers, {} unclean \
+                 elections, {} reassignments, {} seeds ended early",
                 counts.replaced_disks,
                 counts.failed_directories,
                 counts.full_disks,
@@ -58,13 +62,17 @@ impl Totals {
         let of_tiers = match (counts.store_faults, counts.remote_read_bytes) {
             (0, 0) => String::new(),
             (faults, bytes) => format!(
-                "; {faults} store faults, {bytes} bytes read from remote storage in {} seeds, {} follower restarts from remote storage",
+                "; {faults} store faults, {bytes} bytes read from remote storage in {} seeds, {} \
+                 follower restarts from remote storage",
                 self.with_remote_reads, counts.remote_restarts
             ),
         };
         format!(
-            "{} seeds ({} twice), {} failed; {} starts, {} power losses, {} kills, {} clean stops, {} disk faults{of_clusters}{of_tiers}; {} \
-             records acknowledged, {} read, {} lost without a durability guarantee; {} assignments, {} offsets committed, {} transactions; in I/O jobs: {} overlaps with another job, {} writes to a file being synced, {} crashes, {} contended locks; {:.1} s, {:.0} seeds a minute",
+            "{} seeds ({} twice), {} failed; {} starts, {} power losses, {} kills, {} clean stops, \
+             {} disk faults{of_clusters}{of_tiers}; {} records acknowledged, {} read, {} lost \
+             without a durability guarantee; {} assignments, {} offsets committed, {} \
+             transactions; in I/O jobs: {} overlaps with another job, {} writes to a file being \
+             synced, {} crashes, {} contended locks; {:.1} s, {:.0} seeds a minute",
             self.seeds,
             self.twice,
             self.failed.len(),

@@ -32,15 +32,16 @@ pub struct Roles {
     pub voters: Vec<i32>,
     /// The broker ids. A node may be both a broker and a controller.
     pub brokers: Vec<i32>,
-    /// Whether the quorum's voters come from the configuration (`kraft.version` 0) instead of the metadata log.
+    /// Whether the quorum's voters come from the configuration (`kraft.version` 0) instead of the
+    /// metadata log.
     pub static_voters: bool,
     /// Feature levels other than `group.version` and `transaction.version`.
     pub features: BTreeMap<String, i16>,
 }
 
 impl Roles {
-    /// Whether the cluster can survive the loss of node `id`'s disks: the node is not a voter, or the quorum is dynamic and has at least
-    /// three voters.
+    /// Whether the cluster can survive the loss of node `id`'s disks: the node is not a voter, or
+    /// the quorum is dynamic and has at least three voters.
     #[must_use]
     pub fn can_replace(&self, id: i32) -> bool {
         !self.voters.contains(&id) || (self.voters.len() > 2 && !self.static_voters)
@@ -48,12 +49,17 @@ impl Roles {
 
     /// The name and value of the setting by which nodes find the quorum.
     fn quorum(&self) -> (&'static str, String) {
-        let listed = |entry: fn(&i32) -> String| self.voters.iter().map(entry).collect::<Vec<_>>().join(",");
+        let listed =
+            |entry: fn(&i32) -> String| self.voters.iter().map(entry).collect::<Vec<_>>().join(",");
         match self.static_voters {
-            true => ("controller.quorum.voters", listed(|id| format!("{id}@node{id}:{CONTROLLER_PORT}"))),
-            false => {
-                ("controller.quorum.bootstrap.servers", listed(|id| format!("node{id}:{CONTROLLER_PORT}")))
-            }
+            true => (
+                "controller.quorum.voters",
+                listed(|id| format!("{id}@node{id}:{CONTROLLER_PORT}")),
+            ),
+            false => (
+                "controller.quorum.bootstrap.servers",
+                listed(|id| format!("node{id}:{CONTROLLER_PORT}")),
+            ),
         }
     }
 }
@@ -105,8 +111,12 @@ impl Server {
     /// Creates a simulated single-node server with formatted disks, without starting it.
     #[must_use]
     pub fn new(sim: &Sim, shape: &Shape) -> Self {
-        let alone =
-            Roles { voters: vec![1], brokers: vec![1], static_voters: false, features: BTreeMap::new() };
+        let alone = Roles {
+            voters: vec![1],
+            brokers: vec![1],
+            static_voters: false,
+            features: BTreeMap::new(),
+        };
         Self::member(sim, shape, &alone, 1)
     }
 
@@ -114,7 +124,8 @@ impl Server {
     #[must_use]
     pub fn member(sim: &Sim, shape: &Shape, roles: &Roles, id: i32) -> Self {
         let node = sim.add_node(&format!("node{id}"), shape.cores);
-        let roots: Vec<String> = (0..shape.directories.max(1)).map(|index| format!("/data{index}")).collect();
+        let roots: Vec<String> =
+            (0..shape.directories.max(1)).map(|index| format!("/data{index}")).collect();
         let config = config(id, roles, &roots, &shape.overrides);
         let server = Self {
             sim: sim.clone(),
@@ -137,7 +148,8 @@ impl Server {
         Self { store, ..self }
     }
 
-    /// Replaces all disks of a stopped node with freshly formatted ones. Each `number` yields different directory ids.
+    /// Replaces all disks of a stopped node with freshly formatted ones. Each `number` yields
+    /// different directory ids.
     pub fn replace_disks(&self, roles: &Roles, number: u64) {
         (0..self.roots.len()).for_each(|index| self.replace_disk(roles, index, number));
     }
@@ -146,14 +158,21 @@ impl Server {
     pub fn replace_disk(&self, roles: &Roles, index: usize, number: u64) {
         let root = &self.roots[index];
         self.sim.replace_disk(self.node, root);
-        format_disk(&self.sim.disk(self.node, root), roles, self.id().0, (number + 1) << 8 | index as u64, 0);
+        format_disk(
+            &self.sim.disk(self.node, root),
+            roles,
+            self.id().0,
+            (number + 1) << 8 | index as u64,
+            0,
+        );
     }
 
     /// Replaces a log directory of a node that is off with the files of `backup`.
     pub fn restore_disk(&self, index: usize, backup: &MemDisk) {
         let root = &self.roots[index];
         self.sim.replace_disk(self.node, root);
-        crate::damage::copy_tree(backup, &self.sim.disk(self.node, root), "").expect("disks without faults");
+        crate::damage::copy_tree(backup, &self.sim.disk(self.node, root), "")
+            .expect("disks without faults");
     }
 
     /// `node.id`.
@@ -198,8 +217,8 @@ impl Server {
         self.phase.borrow().clone()
     }
 
-    /// Starts the simulated node's process. Once the node serves requests, the test callback `disturb` runs alongside it with access to
-    /// the broker's shared state.
+    /// Starts the simulated node's process. Once the node serves requests, the test callback
+    /// `disturb` runs alongside it with access to the broker's shared state.
     pub fn start<F>(&self, disturb: impl FnOnce(Runtime, Arc<Broker>) -> F + 'static)
     where
         F: Future<Output = ()> + 'static,
@@ -250,7 +269,11 @@ async fn live<F>(
 where
     F: Future<Output = ()> + 'static,
 {
-    let mut node = match select2(runtime.shutdown_signal(), node::start_with(runtime, config, options)).await
+    let mut node = match select2(
+        runtime.shutdown_signal(),
+        node::start_with(runtime, config, options),
+    )
+    .await
     {
         Either::First(_) => return Phase::Failed("stopped while starting".to_owned()),
         Either::Second(Ok(node)) => node,
@@ -270,7 +293,12 @@ where
     }
 }
 
-fn config(id: i32, roles: &Roles, roots: &[String], overrides: &BTreeMap<String, String>) -> NodeConfig {
+fn config(
+    id: i32,
+    roles: &Roles,
+    roots: &[String],
+    overrides: &BTreeMap<String, String>,
+) -> NodeConfig {
     let parts = [
         ("broker", "PLAINTEXT", CLIENT_PORT, &roles.brokers),
         ("controller", "CONTROLLER", CONTROLLER_PORT, &roles.voters),
@@ -305,7 +333,8 @@ fn directory_id(node: i32, index: u64) -> Uuid {
     Uuid::from_random(0x5851_F42D_4C95_7F2D ^ place, 0x1405_7B7E_F767_814F)
 }
 
-/// Formats a node's simulated disk: durably writes the files that `headwater storage format` would create.
+/// Formats a node's simulated disk: durably writes the files that `headwater storage format` would
+/// create.
 fn format_disk(disk: &MemDisk, roles: &Roles, node: i32, index: u64, transaction_version: i16) {
     let voter = |id: &i32| VoterNode {
         key: ReplicaKey::new(NodeId(*id), directory_id(*id, 0)),
@@ -324,11 +353,12 @@ fn format_disk(disk: &MemDisk, roles: &Roles, node: i32, index: u64, transaction
     if transaction_version > 0 {
         features.insert("transaction.version".to_owned(), transaction_version);
     }
-    let records: Vec<Vec<u8>> = Bootstrap::new(MetadataVersion::DEFAULT, &features, &BTreeMap::new())
-        .records()
-        .iter()
-        .map(|record| record.to_value().expect("a record of the protocol"))
-        .collect();
+    let records: Vec<Vec<u8>> =
+        Bootstrap::new(MetadataVersion::DEFAULT, &features, &BTreeMap::new())
+            .records()
+            .iter()
+            .map(|record| record.to_value().expect("a record of the protocol"))
+            .collect();
     let format = Format {
         cluster_id: CLUSTER_ID,
         node_id: NodeId(node),

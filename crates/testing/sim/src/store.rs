@@ -13,8 +13,8 @@ use headwater_runtime::sim::Sim;
 use headwater_runtime::sync::lock;
 use headwater_runtime::{Random, Runtime, Tick};
 
-/// The simulated object store's maximum delay for a healthy request or response, in milliseconds. The next two constants are the limits
-/// for slow and for late requests.
+/// The simulated object store's maximum delay for a healthy request or response, in milliseconds.
+/// The next two constants are the limits for slow and for late requests.
 const HEALTHY_MS: u64 = 3;
 const SLOW_MS: u64 = 300;
 const LATE_MS: u64 = 4_000;
@@ -32,7 +32,8 @@ pub enum StoreFault {
     Slow,
     /// The request takes effect, and its connection is reset.
     LostResponse,
-    /// The connection is reset, and the request takes effect up to four seconds later, even if its node is down by then.
+    /// The connection is reset, and the request takes effect up to four seconds later, even if its
+    /// node is down by then.
     LateRequest,
     /// The store's client panics, when it is called or when its future is polled.
     Panic,
@@ -118,7 +119,8 @@ impl SimStore {
         lock(&self.state).injected
     }
 
-    /// Calls `access` with the simulated object store's contents, after applying the delayed requests that are now due.
+    /// Calls `access` with the simulated object store's contents, after applying the delayed
+    /// requests that are now due.
     pub fn with_bucket<T>(&self, access: impl FnOnce(&mut Bucket) -> T) -> T {
         let now = self.clock.now();
         let State { bucket, late, .. } = &mut *lock(&self.state);
@@ -161,8 +163,9 @@ impl StoreClient {
         (is_faulty.then(|| random.pick(faults)), Random::new(random.next_u64()))
     }
 
-    /// Simulates a request to the object store, possibly with an injected fault. `apply` performs it on the bucket, and receives the
-    /// object key and the body, which the fault may have corrupted.
+    /// Simulates a request to the object store, possibly with an injected fault. `apply` performs
+    /// it on the bucket, and receives the object key and the body, which the fault may have
+    /// corrupted.
     fn send<T: 'static>(
         &self,
         key: &str,
@@ -189,7 +192,9 @@ impl StoreClient {
                 Some(StoreFault::Error) => failed("503 Slow Down"),
                 Some(StoreFault::Hang) => pending().await,
                 Some(StoreFault::Panic) => panic_silently(),
-                Some(StoreFault::LostResponse) => store.with_bucket(apply).and(failed("connection reset")),
+                Some(StoreFault::LostResponse) => {
+                    store.with_bucket(apply).and(failed("connection reset"))
+                }
                 Some(StoreFault::LateRequest) => {
                     let due = store.clock.now() + delay(LATE_MS);
                     lock(&store.state).late.push((due, Box::new(|bucket| drop(apply(bucket)))));
@@ -219,10 +224,18 @@ impl ObjectStore for StoreClient {
         })
     }
 
-    fn put_part(&self, key: &str, upload: &str, index: usize, bytes: Vec<u8>) -> StoreFuture<String> {
+    fn put_part(
+        &self,
+        key: &str,
+        upload: &str,
+        index: usize,
+        bytes: Vec<u8>,
+    ) -> StoreFuture<String> {
         let upload = upload.to_owned();
         self.send(key, bytes, move |bucket, key, bytes| {
-            let Some(parts) = bucket.uploads.get_mut(&(key, upload)) else { return failed("NoSuchUpload") };
+            let Some(parts) = bucket.uploads.get_mut(&(key, upload)) else {
+                return failed("NoSuchUpload");
+            };
             parts.insert(index, bytes);
             Ok(index.to_string())
         })
@@ -234,7 +247,8 @@ impl ObjectStore for StoreClient {
             let Some(parts) = bucket.uploads.remove(&(key.clone(), upload)) else {
                 return failed("NoSuchUpload");
             };
-            let has_small_part = parts.values().rev().skip(1).any(|part| part.len() < MIN_PART_BYTES);
+            let has_small_part =
+                parts.values().rev().skip(1).any(|part| part.len() < MIN_PART_BYTES);
             if has_small_part || !parts.keys().map(usize::to_string).eq(tags) {
                 return failed("InvalidPart");
             }

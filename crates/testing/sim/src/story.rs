@@ -1,4 +1,5 @@
-//! Includes the logs of all nodes in the simulation log (`HEADWATER_STORY=1`, or `=debug` for more).
+//! Includes the logs of all nodes in the simulation log (`HEADWATER_STORY=1`, or `=debug` for
+//! more).
 
 use std::fmt;
 use std::time::Duration;
@@ -19,7 +20,8 @@ impl<F: Fn() -> (Duration, String)> FormatTime for TimePrefix<F> {
     }
 }
 
-/// Prints the nodes' log messages on this thread until the guard is dropped, if the simulation log is enabled.
+/// Prints the nodes' log messages on this thread until the guard is dropped, if the simulation log
+/// is enabled.
 pub(crate) fn with_logs(sim: &Sim) -> Option<DefaultGuard> {
     crate::client::tells().then(|| {
         let level = if crate::client::tells_all() { Level::DEBUG } else { Level::INFO };
@@ -27,6 +29,8 @@ pub(crate) fn with_logs(sim: &Sim) -> Option<DefaultGuard> {
             .with_timer(TimePrefix(sim.witness()))
             .with_target(false)
             .with_ansi(false);
-        tracing::subscriber::set_default(lines.with_max_level(level).with_writer(std::io::stderr).finish())
+        tracing::subscriber::set_default(
+            lines.with_max_level(level).with_writer(std::io::stderr).finish(),
+        )
     })
 }

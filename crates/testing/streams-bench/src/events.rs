@@ -1,7 +1,9 @@
-//! Generates the benchmark's input records. Each record is derived deterministically from its sequence number.
+//! Generates the benchmark's input records. Each record is derived deterministically from its
+//! sequence number.
 //!
-//! The auction events follow NEXMark: of 50 events one is a new person, three are auctions and the rest are bids, mostly on recent
-//! auctions and half of them on a hot one. There are 10,000 events in a second of event time.
+//! The auction events follow NEXMark: of 50 events one is a new person, three are auctions and the
+//! rest are bids, mostly on recent auctions and half of them on a hot one. There are 10,000 events
+//! in a second of event time.
 
 use headwater_streams::client::Record;
 use serde::{Deserialize, Serialize};
@@ -43,13 +45,15 @@ fn random(number: i64, salt: u64, end: i64) -> i64 {
     ((bits ^ bits >> 31) % end as u64) as i64
 }
 
-/// Generates input record `number`. `kind` is `lines`, `rows`, `auctions`, or `sellers`, which is `auctions` without the bids.
+/// Generates input record `number`. `kind` is `lines`, `rows`, `auctions`, or `sellers`, which is
+/// `auctions` without the bids.
 pub fn record(kind: &str, data: &str, number: i64, start_ms: i64, keys: i64) -> Option<Record> {
     let (topic, key, value) = match kind {
         "lines" => ("lines", number.to_string().into_bytes(), line(number)),
         "rows" => {
             // Write each key once, then random keys. The values are incompressible.
-            let key = if number < keys { number * 1_000_003 % keys } else { random(number, 0, keys) };
+            let key =
+                if number < keys { number * 1_000_003 % keys } else { random(number, 0, keys) };
             let words = (0..63).flat_map(|salt| random(number, salt + 1, i64::MAX).to_le_bytes());
             ("rows", key.to_be_bytes().to_vec(), words.take(ROW_BYTES).collect())
         }
@@ -59,20 +63,27 @@ pub fn record(kind: &str, data: &str, number: i64, start_ms: i64, keys: i64) -> 
             (topic, key.to_be_bytes().to_vec(), value.expect("numbers and text are JSON"))
         }
     };
-    Some(Record::new(&format!("{data}-{topic}"), value).with_key(key).with_timestamp(start_ms + number / 10))
+    Some(
+        Record::new(&format!("{data}-{topic}"), value)
+            .with_key(key)
+            .with_timestamp(start_ms + number / 10),
+    )
 }
 
 /// A line of ten words of the form `WordN`, where small values of N are the most frequent.
 fn line(number: i64) -> Vec<u8> {
-    let word = |salt| format!("Word{}", random(number, salt, 1 + random(number, salt + 10, VOCABULARY)));
+    let word =
+        |salt| format!("Word{}", random(number, salt, 1 + random(number, salt + 10, VOCABULARY)));
     (0..10).map(word).collect::<Vec<_>>().join(" ").into_bytes()
 }
 
 fn auction_event(number: i64) -> (&'static str, i64, serde_json::Result<Vec<u8>>) {
     let (round, place) = (number / 50, number % 50);
-    let recent = |newest: i64, count: i64, salt| newest - random(number, salt, count.min(newest + 1));
-    let pick =
-        |choices: &[&str], salt| choices[random(number, salt, choices.len() as i64) as usize].to_owned();
+    let recent =
+        |newest: i64, count: i64, salt| newest - random(number, salt, count.min(newest + 1));
+    let pick = |choices: &[&str], salt| {
+        choices[random(number, salt, choices.len() as i64) as usize].to_owned()
+    };
     if place == 0 {
         let (city, state) = (
             pick(&["Phoenix", "Portland", "Boise", "Seattle"], 0),
@@ -90,11 +101,18 @@ fn auction_event(number: i64) -> (&'static str, i64, serde_json::Result<Vec<u8>>
         return (
             "auctions",
             id,
-            serde_json::to_vec(&Auction { id, item: format!("Item number {id}"), seller, category, reserve }),
+            serde_json::to_vec(&Auction {
+                id,
+                item: format!("Item number {id}"),
+                seller,
+                category,
+                reserve,
+            }),
         );
     }
     let newest = round * 3 + 2;
-    let auction = if random(number, 0, 2) == 0 { newest / 100 * 100 } else { recent(newest, 100, 1) };
+    let auction =
+        if random(number, 0, 2) == 0 { newest / 100 * 100 } else { recent(newest, 100, 1) };
     let (bidder, price) = (recent(round, 1000, 2), random(number, 3, 1_000_000));
     let (channel, url) = (
         pick(&["web", "phone", "partner"], 4),

@@ -1,4 +1,5 @@
-//! The Rust side of `bench/streams`. `bench/streams/Workloads.java` has the same applications for Kafka Streams.
+//! The Rust side of `bench/streams`. `bench/streams/Workloads.java` has the same applications for
+//! Kafka Streams.
 //!
 //! ```text
 //! streams-bench BOOTSTRAP run APPLICATION DATA WORKLOAD,… [KEY=VALUE…]   runs until SIGTERM, and prints how many records it has read

@@ -1,4 +1,5 @@
-//! Produces the input records for a benchmarked streams application, waits until it has processed them, and reads its output.
+//! Produces the input records for a benchmarked streams application, waits until it has processed
+//! them, and reads its output.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
@@ -24,7 +25,9 @@ pub async fn feed(servers: &str, records: impl Iterator<Item = Record>) -> Outco
     let (producer, mut deliveries) = (SharedProducer::builder(servers).build()?, VecDeque::new());
     for record in records {
         deliveries.push_back(producer.enqueue(record).await?);
-        if let Some(oldest) = (deliveries.len() > IN_FLIGHT).then(|| deliveries.pop_front()).flatten() {
+        if let Some(oldest) =
+            (deliveries.len() > IN_FLIGHT).then(|| deliveries.pop_front()).flatten()
+        {
             oldest.await?;
         }
     }
@@ -34,7 +37,10 @@ pub async fn feed(servers: &str, records: impl Iterator<Item = Record>) -> Outco
     Ok(())
 }
 
-async fn end_offsets(admin: &SharedAdmin, topics: &[&str]) -> Outcome<BTreeMap<TopicPartition, i64>> {
+async fn end_offsets(
+    admin: &SharedAdmin,
+    topics: &[&str],
+) -> Outcome<BTreeMap<TopicPartition, i64>> {
     let mut questions = Vec::new();
     for topic in topics {
         let count = admin.describe_topic(topic).await?.partitions.len();
@@ -50,8 +56,8 @@ async fn end_offsets(admin: &SharedAdmin, topics: &[&str]) -> Outcome<BTreeMap<T
         .collect()
 }
 
-/// Waits until the application's committed offsets reach the end of its input and repartition topics. `slack` is the lag tolerated for a
-/// trailing transaction marker.
+/// Waits until the application's committed offsets reach the end of its input and repartition
+/// topics. `slack` is the lag tolerated for a trailing transaction marker.
 pub async fn wait(servers: &str, application: &str, slack: i64, inputs: &[&str]) -> Outcome {
     let admin = SharedAdmin::builder(servers).build()?;
     let input_ends = end_offsets(&admin, inputs).await?;
@@ -61,13 +67,15 @@ pub async fn wait(servers: &str, application: &str, slack: i64, inputs: &[&str])
         let Ok(committed) = admin.list_group_offsets(application).await else { continue };
         let committed: BTreeMap<_, _> = committed.into_iter().collect();
         let reached = |ends: &BTreeMap<TopicPartition, i64>, slack| {
-            ends.iter()
-                .all(|(partition, end)| committed.get(partition).map_or(0, |it| it.offset) >= end - slack)
+            ends.iter().all(|(partition, end)| {
+                committed.get(partition).map_or(0, |it| it.offset) >= end - slack
+            })
         };
         if !reached(&input_ends, 0) {
             continue;
         }
-        // Read the internal topics' end offsets only after all input is committed, so that they include all records produced from it.
+        // Read the internal topics' end offsets only after all input is committed, so that they
+        // include all records produced from it.
         let topics = admin.list_topics().await?;
         let internal = topics.iter().map(|topic| topic.name.as_str()).filter(|name| {
             name.starts_with(&format!("{application}-"))
@@ -80,14 +88,15 @@ pub async fn wait(servers: &str, application: &str, slack: i64, inputs: &[&str])
     }
 }
 
-/// Reads a topic and hashes its contents. The hash does not depend on the order of a stream's records, or on how often a table's rows
-/// were updated.
+/// Reads a topic and hashes its contents. The hash does not depend on the order of a stream's
+/// records, or on how often a table's rows were updated.
 pub async fn digest(servers: &str, topic: &str, is_table: bool) -> Outcome {
     fn hash(value: impl Hash) -> u64 {
         BuildHasherDefault::<DefaultHasher>::default().hash_one(value)
     }
     let mut unread = end_offsets(&SharedAdmin::builder(servers).build()?, &[topic]).await?;
-    let builder = SharedConsumer::builder(servers).start_at(ResetPolicy::Earliest).max_poll_records(100_000);
+    let builder =
+        SharedConsumer::builder(servers).start_at(ResetPolicy::Earliest).max_poll_records(100_000);
     let mut consumer = builder.isolation(IsolationLevel::ReadCommitted).build()?;
     consumer.assign(unread.keys().cloned().collect()).await?;
     let (mut rows, mut records) = (HashMap::new(), Vec::new());
@@ -106,6 +115,10 @@ pub async fn digest(servers: &str, topic: &str, is_table: bool) -> Outcome {
         }
     }
     records.extend(rows.into_values());
-    println!("{} {:016x}", records.len(), records.iter().fold(0, |sum: u64, hash| sum.wrapping_add(*hash)));
+    println!(
+        "{} {:016x}",
+        records.len(),
+        records.iter().fold(0, |sum: u64, hash| sum.wrapping_add(*hash))
+    );
     Ok(())
 }

@@ -1,4 +1,5 @@
-//! The stream topologies that the benchmark runs. Each workload writes its output to the topic `APPLICATION-WORKLOAD`.
+//! The stream topologies that the benchmark runs. Each workload writes its output to the topic
+//! `APPLICATION-WORKLOAD`.
 
 use std::cell::LazyCell;
 
@@ -21,8 +22,8 @@ struct Best {
     auction: i64,
 }
 
-/// The grace period of the benchmark's windows and joins. It must cover the timestamp skew between input partitions, because
-/// repartitioning can put records out of order by that much.
+/// The grace period of the benchmark's windows and joins. It must cover the timestamp skew between
+/// input partitions, because repartitioning can put records out of order by that much.
 const GRACE: std::time::Duration = hours(1);
 
 pub fn topology(application: &str, data: &str, names: &str) -> Outcome<Topology> {
@@ -30,19 +31,28 @@ pub fn topology(application: &str, data: &str, names: &str) -> Outcome<Topology>
     app.default_format::<Best>(Json);
     let input = |topic: &str| format!("{data}-{topic}");
     {
-        let bids = LazyCell::new(|| app.stream(&Topic::<i64, Bid>::new(&input("bids"), Number, Json)));
-        let auctions =
-            LazyCell::new(|| app.stream(&Topic::<i64, Auction>::new(&input("auctions"), Number, Json)));
-        let persons =
-            LazyCell::new(|| app.stream(&Topic::<i64, Person>::new(&input("persons"), Number, Json)));
+        let bids =
+            LazyCell::new(|| app.stream(&Topic::<i64, Bid>::new(&input("bids"), Number, Json)));
+        let auctions = LazyCell::new(|| {
+            app.stream(&Topic::<i64, Auction>::new(&input("auctions"), Number, Json))
+        });
+        let persons = LazyCell::new(|| {
+            app.stream(&Topic::<i64, Person>::new(&input("persons"), Number, Json))
+        });
         for name in names.split(',') {
             let output = &format!("{application}-{name}");
             match name {
-                "words" => count_words(app.stream(&Topic::new(&input("lines"), Text, Text)), output),
-                "state" => large_state(app.stream(&Topic::new(&input("rows"), Number, Bytes)), output),
-                "windows" => {
-                    prices(*bids, name).to(&Topic::new(output, TimeWindowed::new(Number, seconds(10)), Json))
+                "words" => {
+                    count_words(app.stream(&Topic::new(&input("lines"), Text, Text)), output)
                 }
+                "state" => {
+                    large_state(app.stream(&Topic::new(&input("rows"), Number, Bytes)), output)
+                }
+                "windows" => prices(*bids, name).to(&Topic::new(
+                    output,
+                    TimeWindowed::new(Number, seconds(10)),
+                    Json,
+                )),
                 "final" => prices(*bids, name)
                     .suppress("final-buffer", Suppressed::until_window_closes())
                     .to(&Topic::new(output, TimeWindowed::new(Number, seconds(10)), Json)),
@@ -67,7 +77,8 @@ fn count_words(lines: Stream<'_, String, String>, output: &str) {
         .to(&Topic::new(output, Text, Number));
 }
 
-/// A workload in which each record reads and updates a state store entry. A lost or duplicated update changes the output.
+/// A workload in which each record reads and updates a state store entry. A lost or duplicated
+/// update changes the output.
 fn large_state(rows: Stream<'_, i64, Vec<u8>>, output: &str) {
     rows.group_by_key()
         .reduce("state", |row, next| {
@@ -92,8 +103,13 @@ fn prices<'a>(bids: Stream<'a, i64, Bid>, store: &str) -> Table<'a, Windowed<i64
     )
 }
 
-/// NEXMark query 3: joins auctions in category 10 with their sellers in Oregon, Idaho or California.
-fn local_items<'a>(auctions: Stream<'a, i64, Auction>, persons: Stream<'a, i64, Person>, output: &str) {
+/// NEXMark query 3: joins auctions in category 10 with their sellers in Oregon, Idaho or
+/// California.
+fn local_items<'a>(
+    auctions: Stream<'a, i64, Auction>,
+    persons: Stream<'a, i64, Person>,
+    output: &str,
+) {
     let local = persons
         .filter(|_, person| ["OR", "ID", "CA"].contains(&person.state.as_str()))
         .to_table("q3-persons");
@@ -109,9 +125,17 @@ fn local_items<'a>(auctions: Stream<'a, i64, Auction>, persons: Stream<'a, i64, 
 }
 
 /// NEXMark 8: the users that open an auction within ten seconds of joining.
-fn new_sellers<'a>(auctions: Stream<'a, i64, Auction>, persons: Stream<'a, i64, Person>, output: &str) {
+fn new_sellers<'a>(
+    auctions: Stream<'a, i64, Auction>,
+    persons: Stream<'a, i64, Person>,
+    output: &str,
+) {
     persons
-        .join("q8", auctions.select_key(|_, auction| auction.seller), Within::after(seconds(10)).grace(GRACE))
+        .join(
+            "q8",
+            auctions.select_key(|_, auction| auction.seller),
+            Within::after(seconds(10)).grace(GRACE),
+        )
         .map_values(|(person, auction)| format!("{}, {}", person.name, auction.reserve))
         .to(&Topic::new(output, Number, Text));
 }

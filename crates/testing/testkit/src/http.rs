@@ -12,10 +12,12 @@ pub struct Response {
     pub body: String,
 }
 
-/// Sends one request to an `http://` URL. `headers` are whole lines. It uses HTTP/1.0, so that the body is never chunked.
+/// Sends one request to an `http://` URL. `headers` are whole lines. It uses HTTP/1.0, so that the
+/// body is never chunked.
 #[track_caller]
 pub fn request(method: &str, url: &str, headers: &[String], body: &str) -> Response {
-    let (host, path) = url.trim_start_matches("http://").split_once('/').expect("the URL has a path");
+    let (host, path) =
+        url.trim_start_matches("http://").split_once('/').expect("the URL has a path");
     let mut stream = TcpStream::connect(host).expect("the server listens");
     stream.set_read_timeout(Some(Duration::from_secs(60))).expect("the timeout is not zero");
     let mut head = vec![
@@ -24,11 +26,14 @@ pub fn request(method: &str, url: &str, headers: &[String], body: &str) -> Respo
         format!("Content-Length: {}", body.len()),
     ];
     head.extend_from_slice(headers);
-    stream.write_all(format!("{}\r\n\r\n{body}", head.join("\r\n")).as_bytes()).expect("the request is sent");
+    stream
+        .write_all(format!("{}\r\n\r\n{body}", head.join("\r\n")).as_bytes())
+        .expect("the request is sent");
     let mut text = String::new();
     stream.read_to_string(&mut text).expect("a response in UTF-8");
     let (head, body) = text.split_once("\r\n\r\n").expect("the response has a head");
-    let content_type = head.lines().find_map(|line| line.strip_prefix("content-type: ")).unwrap_or_default();
+    let content_type =
+        head.lines().find_map(|line| line.strip_prefix("content-type: ")).unwrap_or_default();
     Response {
         status: head[9..12].parse().expect("a status"),
         content_type: content_type.to_owned(),

@@ -1,4 +1,5 @@
-//! Test utilities for all crates. This crate has no dependencies, so every crate can use it as a dev-dependency.
+//! Test utilities for all crates. This crate has no dependencies, so every crate can use it as a
+//! dev-dependency.
 
 pub mod http;
 mod ports;

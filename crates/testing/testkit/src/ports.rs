@@ -1,10 +1,11 @@
-//! Reserves loopback ports for tests that start a server later, or that need an address without a listener.
+//! Reserves loopback ports for tests that start a server later, or that need an address without a
+//! listener.
 
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
 use std::ops::Range;
 
-/// The port range for tests. It is below the ephemeral ports, which any outgoing connection can take, and below the ports of the
-/// conformance suites.
+/// The port range for tests. It is below the ephemeral ports, which any outgoing connection can
+/// take, and below the ports of the conformance suites.
 const PORTS: Range<u16> = 14_000..18_000;
 
 /// A loopback address without a listener. No other test gets its port until this process exits.
@@ -12,7 +13,8 @@ const PORTS: Range<u16> = 14_000..18_000;
 pub fn unused_address() -> SocketAddr {
     let reserve = |port| {
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
-        // Reserve the TCP port against other test processes by holding the UDP port with the same number.
+        // Reserve the TCP port against other test processes by holding the UDP port with the same
+        // number.
         let lock = UdpSocket::bind(address).ok()?;
         TcpListener::bind(address).ok()?;
         std::mem::forget(lock);

@@ -4,7 +4,8 @@ use std::ops::Range;
 
 /// How many seeds a seeded test runs: `HEADWATER_SEEDS`, by default `count`.
 pub fn seed_count(count: u64) -> u64 {
-    std::env::var("HEADWATER_SEEDS").map_or(count, |text| text.parse().expect("HEADWATER_SEEDS is a number"))
+    std::env::var("HEADWATER_SEEDS")
+        .map_or(count, |text| text.parse().expect("HEADWATER_SEEDS is a number"))
 }
 
 /// The random seeds that a randomized test runs, from 0 up to [`seed_count`].

@@ -1,4 +1,5 @@
-//! Scripts: text files of commands and their expected output. `UPDATE=1` rewrites the output; review the diff before committing it.
+//! Scripts: text files of commands and their expected output. `UPDATE=1` rewrites the output;
+//! review the diff before committing it.
 //!
 //! Empty lines and lines that begin with `#` are comments.
 
@@ -7,9 +8,11 @@ use std::path::Path;
 /// How a script separates output from commands.
 #[derive(Clone, Copy, Debug)]
 pub enum Format {
-    /// In the test script, each command is followed by its expected output, indented by this many spaces.
+    /// In the test script, each command is followed by its expected output, indented by this many
+    /// spaces.
     Indented(usize),
-    /// Each script entry is a command of one or more lines, a `----` line, and the expected output up to the next empty line.
+    /// Each script entry is a command of one or more lines, a `----` line, and the expected output
+    /// up to the next empty line.
     Dashes,
     /// Commands begin with `> `; other lines are output.
     Prompt,
@@ -21,14 +24,16 @@ pub fn check(path: &Path, format: Format, run: impl FnMut(&str) -> Vec<String>) 
     compare(path, &play(&read(path), format, run));
 }
 
-/// Compares the commands' output with a script recorded from another program. Unlike [`check`], it never rewrites the script.
+/// Compares the commands' output with a script recorded from another program. Unlike [`check`], it
+/// never rewrites the script.
 #[track_caller]
 pub fn check_recording(path: &Path, format: Format, run: impl FnMut(&str) -> Vec<String>) {
     let text = read(path);
     assert_same(path, &text, &play(&text, format, run), "it is a recording");
 }
 
-/// Asserts that a file's content equals `found`. If the environment variable `UPDATE` is set, writes `found` to the file instead.
+/// Asserts that a file's content equals `found`. If the environment variable `UPDATE` is set,
+/// writes `found` to the file instead.
 #[track_caller]
 pub fn compare(path: &Path, found: &str) {
     if std::env::var_os("UPDATE").is_some() {
@@ -64,7 +69,10 @@ fn play(text: &str, format: Format, mut run: impl FnMut(&str) -> Vec<String>) ->
         };
         played += &format!("{line}\n");
         played.extend(
-            command.iter().flat_map(|command| run(command)).map(|output| format!("{indent}{output}\n")),
+            command
+                .iter()
+                .flat_map(|command| run(command))
+                .map(|output| format!("{indent}{output}\n")),
         );
     }
     assert!(pending.is_empty(), "the last command has no `----`");
@@ -73,7 +81,11 @@ fn play(text: &str, format: Format, mut run: impl FnMut(&str) -> Vec<String>) ->
 
 #[track_caller]
 fn assert_same(path: &Path, expected: &str, found: &str, advice: &str) {
-    let same = expected.lines().zip(found.lines()).take_while(|(expected, found)| expected == found).count();
+    let same = expected
+        .lines()
+        .zip(found.lines())
+        .take_while(|(expected, found)| expected == found)
+        .count();
     let shown = |mark, text: &str| {
         text.lines().skip(same).take(12).map(|line| format!("{mark} {line}\n")).collect::<String>()
     };
@@ -95,7 +107,11 @@ mod tests {
     fn old_output_is_replaced_in_every_format() {
         let cases = [
             (Format::Indented(2), "# c\na\n  old\n\nb\n", "# c\na\n  A\n\nb\n  B\n"),
-            (Format::Dashes, "a\nb\n----\nold\n# old\n\nc\n----\n", "a\nb\n----\nA\nB\n\nc\n----\nC\n"),
+            (
+                Format::Dashes,
+                "a\nb\n----\nold\n# old\n\nc\n----\n",
+                "a\nb\n----\nA\nB\n\nc\n----\nC\n",
+            ),
             (Format::Prompt, "> a\nold\n# c\n> b\n", "> a\nA\n# c\n> b\nB\n"),
         ];
         for (format, before, after) in cases {

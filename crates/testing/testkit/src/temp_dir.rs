@@ -14,7 +14,8 @@ impl TempDir {
     pub fn new(label: &str) -> TempDir {
         static NEXT: AtomicU32 = AtomicU32::new(0);
         let number = NEXT.fetch_add(1, Ordering::Relaxed);
-        let path = std::env::temp_dir().join(format!("headwater-{label}-{}-{number}", std::process::id()));
+        let path =
+            std::env::temp_dir().join(format!("headwater-{label}-{}-{number}", std::process::id()));
         // Remove any directory left by a killed process that had the same process id.
         let _ = std::fs::remove_dir_all(&path);
         std::fs::create_dir_all(&path).expect("the temporary directory is writable");

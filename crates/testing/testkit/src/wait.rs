@@ -3,7 +3,8 @@
 use std::fmt::Debug;
 use std::time::{Duration, Instant};
 
-/// The timeout of every wait, long enough for an overloaded machine. Only a failing test reaches it.
+/// The timeout of every wait, long enough for an overloaded machine. Only a failing test reaches
+/// it.
 const TIMEOUT: Duration = Duration::from_secs(60);
 const INTERVAL: Duration = Duration::from_millis(20);
 
@@ -22,7 +23,9 @@ fn observe_until<T>(mut observe: impl FnMut() -> T, accept: impl Fn(&T) -> bool)
 /// Waits until `observe` returns a value. Panics with `what` after the timeout.
 #[track_caller]
 pub fn wait_for<T>(what: &str, observe: impl FnMut() -> Option<T>) -> T {
-    let Some(value) = observe_until(observe, Option::is_some) else { panic!("timed out waiting: {what}") };
+    let Some(value) = observe_until(observe, Option::is_some) else {
+        panic!("timed out waiting: {what}")
+    };
     value
 }
 

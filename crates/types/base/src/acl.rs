@@ -1,4 +1,5 @@
-//! Principals, operations and resources, as authorizers and ACLs name them (`org.apache.kafka.common.{acl,resource}`).
+//! Principals, operations and resources, as authorizers and ACLs name them
+//! (`org.apache.kafka.common.{acl,resource}`).
 
 mod binding;
 mod codes;
@@ -55,7 +56,8 @@ impl fmt::Display for Principal {
     }
 }
 
-/// The target of an operation. The name is borrowed because the authorizer is called for each topic of a request.
+/// The target of an operation. The name is borrowed because the authorizer is called for each topic
+/// of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Resource<'a> {
     /// A topic, by name.
@@ -99,19 +101,28 @@ impl<'a> Resource<'a> {
         }
     }
 
-    /// Every operation that there is for the type of this resource (`AclEntry.supportedOperations`).
+    /// Every operation that there is for the type of this resource
+    /// (`AclEntry.supportedOperations`).
     #[must_use]
     pub const fn operations(self) -> &'static [AclOperation] {
         use AclOperation::{
-            Alter, AlterConfigs, ClusterAction, Create, CreateTokens, Delete, Describe, DescribeConfigs,
-            DescribeTokens, IdempotentWrite, Read, TwoPhaseCommit, Write,
+            Alter, AlterConfigs, ClusterAction, Create, CreateTokens, Delete, Describe,
+            DescribeConfigs, DescribeTokens, IdempotentWrite, Read, TwoPhaseCommit, Write,
         };
         match self {
-            Self::Topic(_) => &[Read, Write, Create, Describe, Delete, Alter, DescribeConfigs, AlterConfigs],
-            Self::Group(_) => &[Read, Describe, Delete, DescribeConfigs, AlterConfigs],
-            Self::Cluster => {
-                &[Create, ClusterAction, DescribeConfigs, AlterConfigs, IdempotentWrite, Alter, Describe]
+            Self::Topic(_) => {
+                &[Read, Write, Create, Describe, Delete, Alter, DescribeConfigs, AlterConfigs]
             }
+            Self::Group(_) => &[Read, Describe, Delete, DescribeConfigs, AlterConfigs],
+            Self::Cluster => &[
+                Create,
+                ClusterAction,
+                DescribeConfigs,
+                AlterConfigs,
+                IdempotentWrite,
+                Alter,
+                Describe,
+            ],
             Self::TransactionalId(_) => &[Describe, Write, TwoPhaseCommit],
             Self::DelegationToken(_) => &[Describe],
             Self::User(_) => &[CreateTokens, DescribeTokens],
@@ -126,9 +137,11 @@ impl<'a> Resource<'a> {
             Self::Group(_) => ErrorCode::GroupAuthorizationFailed,
             Self::Cluster => ErrorCode::ClusterAuthorizationFailed,
             Self::TransactionalId(_) => ErrorCode::TransactionalIdAuthorizationFailed,
-            // Use the delegation token error for user resources too: Kafka has no code for them, and only delegation token requests use
-            // them.
-            Self::DelegationToken(_) | Self::User(_) => ErrorCode::DelegationTokenAuthorizationFailed,
+            // Use the delegation token error for user resources too: Kafka has no code for them,
+            // and only delegation token requests use them.
+            Self::DelegationToken(_) | Self::User(_) => {
+                ErrorCode::DelegationTokenAuthorizationFailed
+            }
         }
     }
 }

@@ -35,7 +35,8 @@ impl Backoff {
         self.patience_ms
     }
 
-    /// The delay in milliseconds after `failures` consecutive failures (at least one). `random` determines the jitter.
+    /// The delay in milliseconds after `failures` consecutive failures (at least one). `random`
+    /// determines the jitter.
     #[must_use]
     pub fn after(&self, failures: u32, random: u64) -> u64 {
         let base = self.without_jitter(failures);
@@ -45,7 +46,8 @@ impl Backoff {
         moved.min(self.most_ms)
     }
 
-    /// The delay of [`Backoff::after`] in milliseconds without jitter, for a caller whose retries cannot coincide with other callers'.
+    /// The delay of [`Backoff::after`] in milliseconds without jitter, for a caller whose retries
+    /// cannot coincide with other callers'.
     #[must_use]
     pub fn without_jitter(&self, failures: u32) -> u64 {
         self.first_ms.saturating_mul(1 << failures.saturating_sub(1).min(62)).min(self.most_ms)
@@ -78,15 +80,16 @@ impl Delays {
     /// Counts a failure, and returns the delay before the next attempt.
     pub fn next_delay(&mut self) -> Duration {
         self.failures = self.failures.saturating_add(1);
-        self.random = self.random.map(|state| state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1));
+        self.random =
+            self.random.map(|state| state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1));
         Duration::from_millis(match self.random {
             Some(state) => self.backoff.after(self.failures, state >> 32),
             None => self.backoff.without_jitter(self.failures),
         })
     }
 
-    /// Returns the delay before restarting a task or process that failed after running for `ran_for`. If it ran for at least the maximum
-    /// delay, the back-off is reset first.
+    /// Returns the delay before restarting a task or process that failed after running for
+    /// `ran_for`. If it ran for at least the maximum delay, the back-off is reset first.
     pub fn after_run(&mut self, ran_for: Duration) -> Duration {
         if ran_for >= Duration::from_millis(self.backoff.most_ms) {
             self.reset();
@@ -109,7 +112,10 @@ mod tests {
         let max = Duration::from_secs(30);
         let mut delays = Delays::new(Duration::from_millis(100), max);
         let pauses = [Duration::ZERO; 11].map(|ran_for| delays.after_run(ran_for).as_millis());
-        assert_eq!(pauses, [100, 200, 400, 800, 1_600, 3_200, 6_400, 12_800, 25_600, 30_000, 30_000]);
+        assert_eq!(
+            pauses,
+            [100, 200, 400, 800, 1_600, 3_200, 6_400, 12_800, 25_600, 30_000, 30_000]
+        );
         assert_eq!(delays.after_run(max).as_millis(), 100);
     }
 
@@ -118,7 +124,10 @@ mod tests {
         let delays = Delays::new(Duration::from_secs(1), Duration::MAX);
         let first = (0..20).map(|seed| delays.clone().with_jitter(seed).next_delay().as_millis());
         let distinct = std::collections::BTreeSet::from_iter(first);
-        assert!(distinct.len() > 15 && distinct.iter().all(|ms| (800..=1_200).contains(ms)), "{distinct:?}");
+        assert!(
+            distinct.len() > 15 && distinct.iter().all(|ms| (800..=1_200).contains(ms)),
+            "{distinct:?}"
+        );
     }
 
     #[test]

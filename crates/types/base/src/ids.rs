@@ -26,11 +26,13 @@ macro_rules! id {
 }
 
 id! {
-    /// Position of a record in a partition; the first is 0. Negative values have special meanings on the wire.
+    /// Position of a record in a partition; the first is 0. Negative values have special meanings
+    /// on the wire.
     Offset(i64)
 }
 id! {
-    /// The leader epoch of a partition or of the quorum, which increases with each new leader. −1 means unknown.
+    /// The leader epoch of a partition or of the quorum, which increases with each new leader. −1
+    /// means unknown.
     LeaderEpoch(i32)
 }
 id! {
@@ -106,7 +108,8 @@ impl fmt::Display for TopicPartition {
     }
 }
 
-/// A partition identified by topic id, which distinguishes a re-created topic from its deleted predecessor.
+/// A partition identified by topic id, which distinguishes a re-created topic from its deleted
+/// predecessor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TopicIdPartition {
     /// The topic's id.

@@ -1,9 +1,10 @@
 //! The basic shared types: ids, offsets, epochs, error codes and configuration definitions.
 //!
-//! Everything here is a plain value without behaviour that depends on time, files or threads. Every other crate may
-//! use it; it depends only on `headwater-java`.
+//! Everything here is a plain value without behaviour that depends on time, files or threads. Every
+//! other crate may use it; it depends only on `headwater-java`.
 //!
-//! Identifiers follow Kafka's terms. A bound named `last_…` is inclusive; `end_…` and `next_…` are exclusive.
+//! Identifiers follow Kafka's terms. A bound named `last_…` is inclusive; `end_…` and `next_…` are
+//! exclusive.
 
 // Require documentation on all public items, because this crate is part of the public API.
 #![warn(missing_docs)]
@@ -22,7 +23,8 @@ pub mod uuid;
 pub use acl::{AclOperation, Principal, Resource};
 pub use error_code::ErrorCode;
 pub use ids::{
-    LeaderEpoch, NodeId, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicIdPartition, TopicPartition,
+    LeaderEpoch, NodeId, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicIdPartition,
+    TopicPartition,
 };
 pub use planted::PlantedBug;
 pub use uuid::Uuid;

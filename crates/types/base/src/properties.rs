@@ -1,7 +1,8 @@
 //! Java's `.properties` text (`java.util.Properties.load` and `store`): parsed and written.
 //!
-//! Supports comments (`#`, `!`), the three separators (`=`, `:`, whitespace), backslash line continuation, and the escapes
-//! `\t \n \r \f \uXXXX`; any other escaped character is taken literally. [`crate::text`] detects a file's encoding.
+//! Supports comments (`#`, `!`), the three separators (`=`, `:`, whitespace), backslash line
+//! continuation, and the escapes `\t \n \r \f \uXXXX`; any other escaped character is taken
+//! literally. [`crate::text`] detects a file's encoding.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -55,7 +56,8 @@ pub fn parse(text: &str) -> Result<BTreeMap<String, String>, MalformedEscape> {
         }
         let (key, value) = split_entry(&logical);
         let malformed = || MalformedEscape { line: index + 1 };
-        entries.insert(unescape(key).ok_or_else(malformed)?, unescape(value).ok_or_else(malformed)?);
+        entries
+            .insert(unescape(key).ok_or_else(malformed)?, unescape(value).ok_or_else(malformed)?);
     }
     Ok(entries)
 }
@@ -68,7 +70,8 @@ fn ends_in_odd_backslashes(line: &str) -> bool {
     line.bytes().rev().take_while(|byte| *byte == b'\\').count() % 2 == 1
 }
 
-/// Splits a properties line into key and value at the first unescaped separator. Whitespace around a single `=` or `:` is dropped.
+/// Splits a properties line into key and value at the first unescaped separator. Whitespace around
+/// a single `=` or `:` is dropped.
 fn split_entry(line: &str) -> (&str, &str) {
     let mut escaped = false;
     let end = line.find(|c: char| {
@@ -98,7 +101,8 @@ fn unescape(text: &str) -> Option<String> {
             Some('f') => push(&mut units, '\x0c'),
             Some('u') => {
                 let digits: String = characters.by_ref().take(4).collect();
-                let is_hex = digits.len() == 4 && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
+                let is_hex =
+                    digits.len() == 4 && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
                 units.push(u16::from_str_radix(&digits, 16).ok().filter(|_| is_hex)?);
             }
             Some(other) => push(&mut units, other),
@@ -156,9 +160,17 @@ mod tests {
 
     #[test]
     fn separators_and_blanks() {
-        for text in
-            ["k=v", "k:v", "k v", "  k = v", "k\t:\tv", "k   v", "k=v\r\n", "\n\nk = v\n", "#c\n!c\nk=v"]
-        {
+        for text in [
+            "k=v",
+            "k:v",
+            "k v",
+            "  k = v",
+            "k\t:\tv",
+            "k   v",
+            "k=v\r\n",
+            "\n\nk = v\n",
+            "#c\n!c\nk=v",
+        ] {
             assert_eq!(one(text), ("k".to_owned(), "v".to_owned()), "{text:?}");
         }
         assert_eq!(one("k"), ("k".to_owned(), String::new()));

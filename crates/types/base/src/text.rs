@@ -16,7 +16,10 @@ pub enum NotText {
     #[error("it is UTF-32; save it as UTF-8")]
     Utf32,
     /// The file contains NUL characters.
-    #[error("it holds zero bytes, so it is no text, or UTF-16 without a byte-order mark; save it as UTF-8")]
+    #[error(
+        "it holds zero bytes, so it is no text, or UTF-16 without a byte-order mark; save it as \
+         UTF-8"
+    )]
     Zeros,
 }
 

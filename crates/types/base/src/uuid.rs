@@ -1,5 +1,5 @@
-//! 128-bit identifiers in Kafka's notation: base64 with the URL alphabet, without padding, 22 characters
-//! (`org.apache.kafka.common.Uuid`).
+//! 128-bit identifiers in Kafka's notation: base64 with the URL alphabet, without padding, 22
+//! characters (`org.apache.kafka.common.Uuid`).
 
 use std::fmt;
 use std::str::FromStr;
@@ -11,9 +11,11 @@ pub struct Uuid(pub u128);
 const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
 impl Uuid {
-    /// The all-zero UUID, which means "none". As a log directory id, it marks an assignment from before directory ids existed.
+    /// The all-zero UUID, which means "none". As a log directory id, it marks an assignment from
+    /// before directory ids existed.
     pub const ZERO: Uuid = Uuid(0);
-    /// The reserved UUID with the value 1. As a topic id it identifies `__cluster_metadata`; as a log directory id it means unassigned.
+    /// The reserved UUID with the value 1. As a topic id it identifies `__cluster_metadata`; as a
+    /// log directory id it means unassigned.
     pub const ONE: Uuid = Uuid(1);
     /// The topic id of `__cluster_metadata`.
     pub const METADATA_TOPIC: Uuid = Uuid::ONE;
@@ -30,13 +32,15 @@ impl Uuid {
         Self(u128::from_be_bytes(bytes))
     }
 
-    /// A version 4 UUID from 128 random bits. It is never one of the first hundred ids, which Kafka reserves, and its text never begins
-    /// with a dash, which a command line would parse as an option.
+    /// A version 4 UUID from 128 random bits. It is never one of the first hundred ids, which Kafka
+    /// reserves, and its text never begins with a dash, which a command line would parse as an
+    /// option.
     #[must_use]
     pub const fn from_random(high: u64, low: u64) -> Self {
         let high = (high & 0xFFFF_FFFF_FFFF_0FFF) | 0x4000;
         let low = (low & 0x3FFF_FFFF_FFFF_FFFF) | 0x8000_0000_0000_0000;
-        // Avoid a leading dash in the UUID's text: the top six bits are its first base64 character, and 62 encodes the dash.
+        // Avoid a leading dash in the UUID's text: the top six bits are its first base64 character,
+        // and 62 encodes the dash.
         let high = if high >> 58 == 62 { high & !(1 << 58) & !(1 << 63) } else { high };
         Self(((high as u128) << 64) | low as u128)
     }
@@ -50,7 +54,8 @@ impl Uuid {
 
 impl fmt::Display for Uuid {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // Encode the 128 bits as 22 base64 characters: 21 of six bits each, and one with the last two bits padded with zeros.
+        // Encode the 128 bits as 22 base64 characters: 21 of six bits each, and one with the last
+        // two bits padded with zeros.
         let mut text = [0u8; 22];
         for (i, slot) in text.iter_mut().enumerate() {
             let group = if i < 21 { self.0 >> (122 - 6 * i) } else { self.0 << 4 };

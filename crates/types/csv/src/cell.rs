@@ -5,7 +5,8 @@ use std::borrow::Cow;
 #[derive(Clone, Copy, Debug)]
 pub struct Dialect {
     pub delimiter: char,
-    /// Whether spaces after a delimiter are removed, so that a quote after them opens a quoted cell.
+    /// Whether spaces after a delimiter are removed, so that a quote after them opens a quoted
+    /// cell.
     pub skips_spaces: bool,
 }
 
@@ -19,10 +20,12 @@ impl Dialect {
     }
 }
 
-/// The quoted and the unquoted part of a cell. A well-formed cell has only one of them; the caller decides about other cells.
+/// The quoted and the unquoted part of a cell. A well-formed cell has only one of them; the caller
+/// decides about other cells.
 #[derive(Debug)]
 pub struct CellParts<'a> {
-    /// The text inside the quotes, with `""` read as one quote. `None` unless the cell starts with a quote.
+    /// The text inside the quotes, with `""` read as one quote. `None` unless the cell starts with
+    /// a quote.
     pub quoted: Option<Cow<'a, str>>,
     /// Whether the input ends before the closing quote.
     pub has_unclosed_quote: bool,
@@ -38,18 +41,21 @@ pub(crate) enum Position {
     Unquoted,
 }
 
-/// Splits one row into its cells, each with its byte offset in `row`. Line breaks are ordinary characters.
+/// Splits one row into its cells, each with its byte offset in `row`. Line breaks are ordinary
+/// characters.
 pub fn split_row(row: &str, dialect: Dialect) -> impl Iterator<Item = (usize, CellParts<'_>)> {
     let mut rest = Some(row);
     std::iter::from_fn(move || {
         let text = rest?;
-        let (cell, after) = read_cell(text, Position::Start, |character| character == dialect.delimiter);
+        let (cell, after) =
+            read_cell(text, Position::Start, |character| character == dialect.delimiter);
         rest = after.strip_prefix(dialect.delimiter).map(|next| dialect.skip_spaces(next));
         Some((row.len() - text.len(), cell))
     })
 }
 
-/// Reads a cell up to the first unquoted character for which `ends_cell` is true. The returned rest of `text` starts with that character.
+/// Reads a cell up to the first unquoted character for which `ends_cell` is true. The returned rest
+/// of `text` starts with that character.
 pub(crate) fn read_cell(
     text: &str,
     position: Position,
@@ -69,7 +75,8 @@ pub(crate) fn read_cell(
     (CellParts { quoted, has_unclosed_quote: after_quotes.is_none(), unquoted }, rest)
 }
 
-/// Returns the unescaped text before the closing quote, and the text after that quote if there is one.
+/// Returns the unescaped text before the closing quote, and the text after that quote if there is
+/// one.
 fn read_quoted(mut text: &str) -> (Cow<'_, str>, Option<&str>) {
     let mut content = Cow::Borrowed("");
     while let Some((before, after)) = text.split_once('"') {
@@ -89,9 +96,9 @@ mod tests {
     fn a_row_is_split_into_the_parts_of_its_cells() {
         let row = "a\n\"b§ \"c§\"\"\"d§§\"e§";
         let cells = Vec::from_iter(split_row(row, Dialect { delimiter: '§', skips_spaces: true }));
-        let parts = cells
-            .iter()
-            .map(|(offset, cell)| (*offset, cell.quoted.as_deref(), cell.unquoted, cell.has_unclosed_quote));
+        let parts = cells.iter().map(|(offset, cell)| {
+            (*offset, cell.quoted.as_deref(), cell.unquoted, cell.has_unclosed_quote)
+        });
         assert_eq!(
             Vec::from_iter(parts),
             [

@@ -4,8 +4,8 @@ use crate::cell::{Dialect, Position, read_cell};
 
 const LINE_BREAKS: [char; 2] = ['\r', '\n'];
 
-/// Collects the cells of one row from pieces of text. A quoted cell may span lines, and text after its closing quote is part of it. Empty
-/// lines and a byte order mark are skipped.
+/// Collects the cells of one row from pieces of text. A quoted cell may span lines, and text after
+/// its closing quote is part of it. Empty lines and a byte order mark are skipped.
 pub struct RowParser {
     dialect: Dialect,
     max_bytes: usize,
@@ -22,7 +22,8 @@ enum State {
     RowStart,
     AfterDelimiter,
     InCell(Position),
-    /// After a quote that closes a quoted cell, unless the next piece of input starts with a second quote.
+    /// After a quote that closes a quoted cell, unless the next piece of input starts with a second
+    /// quote.
     AfterQuote,
 }
 
@@ -36,7 +37,13 @@ pub enum RowState {
 
 impl RowParser {
     pub fn new(dialect: Dialect, max_bytes: usize) -> Self {
-        Self { dialect, max_bytes, text: String::new(), ends: Vec::new(), state: State::StreamStart }
+        Self {
+            dialect,
+            max_bytes,
+            text: String::new(),
+            ends: Vec::new(),
+            state: State::StreamStart,
+        }
     }
 
     /// Consumes `input` up to the end of the row. After a complete row, call [`Self::clear`].
@@ -68,7 +75,8 @@ impl RowParser {
         RowState::Incomplete
     }
 
-    /// Skips the input that belongs to no cell. Returns the position within a cell at which the rest starts, or `None` if it is empty.
+    /// Skips the input that belongs to no cell. Returns the position within a cell at which the
+    /// rest starts, or `None` if it is empty.
     fn resume(&mut self, input: &mut &str) -> Option<Position> {
         match self.state {
             _ if input.is_empty() => {}
@@ -142,8 +150,9 @@ mod tests {
         let characters = ['"', '"', ',', ',', '\n', '\r', ' ', 'a', 'ö', '\u{feff}'];
         for seed in seeds(2_000) {
             let mut random = Random::new(seed);
-            let pieces: Vec<String> =
-                (0..20).map(|_| (0..random.below(5)).map(|_| *random.pick(&characters)).collect()).collect();
+            let pieces: Vec<String> = (0..20)
+                .map(|_| (0..random.below(5)).map(|_| *random.pick(&characters)).collect())
+                .collect();
             let text = pieces.concat();
             assert_eq!(
                 rows(&pieces, Dialect::new(',')),
@@ -163,7 +172,10 @@ mod tests {
             (format!("\"{}", "\n".repeat(100)), RowState::TooLong),
             (",".repeat(50), RowState::TooLong),
         ] {
-            assert_eq!(RowParser::new(Dialect::new(','), 100).parse(&mut (row + "\n").as_str()), state);
+            assert_eq!(
+                RowParser::new(Dialect::new(','), 100).parse(&mut (row + "\n").as_str()),
+                state
+            );
         }
     }
 }

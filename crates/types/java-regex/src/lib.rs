@@ -1,7 +1,9 @@
-//! A regex engine with Java's look-around and backreferences, for patterns from `headwater_java::regex::translate`.
+//! A regex engine with Java's look-around and backreferences, for patterns from
+//! `headwater_java::regex::translate`.
 //!
-//! A search takes linear time, unless the pattern has look-around or a backreference. Such a search fails at a limit, so it suits only
-//! callers that can report an error. The engine is not in `headwater-java`, because nearly all crates would wait for its dependencies.
+//! A search takes linear time, unless the pattern has look-around or a backreference. Such a search
+//! fails at a limit, so it suits only callers that can report an error. The engine is not in
+//! `headwater-java`, because nearly all crates would wait for its dependencies.
 
 use std::ops::Range;
 
@@ -10,14 +12,14 @@ use regex_syntax::ast::parse::Parser;
 
 /// The maximum number of backtracking steps for one match.
 const MAX_BACKTRACKING_STEPS: usize = 100_000;
-/// The maximum input size for a regex that needs backtracking. A step limit alone is not enough, because one look-around step can scan
-/// the whole text.
+/// The maximum input size for a regex that needs backtracking. A step limit alone is not enough,
+/// because one look-around step can scan the whole text.
 const MAX_BACKTRACKING_TEXT_BYTES: usize = 16 << 10;
-/// The maximum number of matches in one text for a regex that needs backtracking. Each match has its own step budget, so this limit
-/// bounds the total work.
+/// The maximum number of matches in one text for a regex that needs backtracking. Each match has
+/// its own step budget, so this limit bounds the total work.
 const MAX_BACKTRACKING_MATCHES: usize = 1_000;
-/// The maximum number of instructions in a compiled backtracking regex. Each instruction can hold its own automaton, so limiting the
-/// automaton size alone is not enough.
+/// The maximum number of instructions in a compiled backtracking regex. Each instruction can hold
+/// its own automaton, so limiting the automaton size alone is not enough.
 const MAX_INSTRUCTIONS: usize = 512;
 const MAX_AUTOMATON_BYTES: usize = 128 << 10;
 
@@ -37,7 +39,9 @@ pub enum SyntaxError {
 pub enum LimitError {
     #[error("The regular expression needs more than {MAX_BACKTRACKING_STEPS} backtracking steps.")]
     Steps(#[source] Box<fancy_regex::Error>),
-    #[error("Look-around and backreferences need a text of at most {MAX_BACKTRACKING_TEXT_BYTES} bytes.")]
+    #[error(
+        "Look-around and backreferences need a text of at most {MAX_BACKTRACKING_TEXT_BYTES} bytes."
+    )]
     TextLength,
     #[error("Look-around and backreferences allow at most {MAX_BACKTRACKING_MATCHES} matches.")]
     Matches,
@@ -71,26 +75,37 @@ pub fn compile(translated: &str, max_program_bytes: usize) -> Result<Regex, Synt
     }
 }
 
-/// Compiles a translated pattern whose searches cannot fail. Look-around and backreferences are refused.
-pub fn compile_linear(translated: &str, max_program_bytes: usize) -> Result<regex::Regex, SyntaxError> {
-    regex::RegexBuilder::new(translated).size_limit(max_program_bytes).build().map_err(SyntaxError::Linear)
+/// Compiles a translated pattern whose searches cannot fail. Look-around and backreferences are
+/// refused.
+pub fn compile_linear(
+    translated: &str,
+    max_program_bytes: usize,
+) -> Result<regex::Regex, SyntaxError> {
+    regex::RegexBuilder::new(translated)
+        .size_limit(max_program_bytes)
+        .build()
+        .map_err(SyntaxError::Linear)
 }
 
-/// Extracts the reason from a regex syntax error: the last line of its message, without the earlier lines that repeat the pattern.
+/// Extracts the reason from a regex syntax error: the last line of its message, without the earlier
+/// lines that repeat the pattern.
 fn reason(error: &dyn std::error::Error) -> String {
     error.to_string().lines().last().unwrap_or_default().trim_start_matches("error: ").to_owned()
 }
 
-/// Whether a pattern has `\h`, `\H` or `\G`, which `fancy-regex` accepts with another meaning than Java.
+/// Whether a pattern has `\h`, `\H` or `\G`, which `fancy-regex` accepts with another meaning than
+/// Java.
 fn has_differing_escape(pattern: &str) -> bool {
-    pattern.split(r"\\").any(|part| [r"\h", r"\H", r"\G"].iter().any(|escape| part.contains(escape)))
+    pattern
+        .split(r"\\")
+        .any(|part| [r"\h", r"\H", r"\G"].iter().any(|escape| part.contains(escape)))
 }
 
 /// Whether a translated pattern has look-around or a numbered backreference.
 fn needs_backtracking(pattern: &str) -> bool {
-    Parser::new()
-        .parse(pattern)
-        .is_err_and(|error| matches!(error.kind(), UnsupportedLookAround | UnsupportedBackreference))
+    Parser::new().parse(pattern).is_err_and(|error| {
+        matches!(error.kind(), UnsupportedLookAround | UnsupportedBackreference)
+    })
 }
 
 impl Regex {
@@ -157,7 +172,9 @@ impl<'a> Captures<'a> {
     pub fn range(&self) -> Range<usize> {
         match self {
             Captures::Linear(captures) => captures.get_match().range(),
-            Captures::Backtracking(captures) => captures.get(0).expect("group 0 is the match").range(),
+            Captures::Backtracking(captures) => {
+                captures.get(0).expect("group 0 is the match").range()
+            }
         }
     }
 
@@ -168,8 +185,8 @@ impl<'a> Captures<'a> {
         }
     }
 
-    /// Appends `template` to `result`, replacing group references with the captured text. The template uses the syntax of the `regex`
-    /// crate.
+    /// Appends `template` to `result`, replacing group references with the captured text. The
+    /// template uses the syntax of the `regex` crate.
     pub fn expand(&self, template: &str, result: &mut String) {
         match self {
             Captures::Linear(captures) => captures.expand(template, result),
@@ -191,9 +208,12 @@ mod tests {
 
     #[test]
     fn escapes_with_another_meaning_than_in_java_are_refused() {
-        for (pattern, is_valid) in
-            [(r"(?<=a)\h", false), (r"(?<=\G.)", false), (r"(?<=a)\\h", true), (r"(?<=a)\\\H", false)]
-        {
+        for (pattern, is_valid) in [
+            (r"(?<=a)\h", false),
+            (r"(?<=\G.)", false),
+            (r"(?<=a)\\h", true),
+            (r"(?<=a)\\\H", false),
+        ] {
             assert_eq!(compile(pattern, 1 << 20).is_ok(), is_valid, "{pattern}");
         }
     }

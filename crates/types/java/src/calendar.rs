@@ -1,6 +1,8 @@
-//! The proleptic Gregorian calendar of `java.time.LocalDate`, whose range exceeds that of the usual date libraries.
+//! The proleptic Gregorian calendar of `java.time.LocalDate`, whose range exceeds that of the usual
+//! date libraries.
 //!
-//! The calendar repeats in eras of 400 years. Years are counted from March, which puts the leap day last.
+//! The calendar repeats in eras of 400 years. Years are counted from March, which puts the leap day
+//! last.
 
 pub(crate) const DAY_MS: i64 = 86_400_000;
 pub(crate) const MONTHS: [&str; 12] = [
@@ -44,7 +46,11 @@ pub fn civil(days: i64) -> (i64, i64, i64) {
     let year = (day_of_era - day_of_era / 1_460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
     let day_of_year = day_of_era - (365 * year + year / 4 - year / 100);
     let month = (5 * day_of_year + 2) / 153;
-    (era * 400 + year + i64::from(month >= 10), (month + 2) % 12 + 1, day_of_year - (153 * month + 2) / 5 + 1)
+    (
+        era * 400 + year + i64::from(month >= 10),
+        (month + 2) % 12 + 1,
+        day_of_year - (153 * month + 2) / 5 + 1,
+    )
 }
 
 /// The number of days of a month from 1 to 12.
@@ -62,8 +68,8 @@ pub(crate) fn weekday(days: i64) -> i64 {
     (days + 4).rem_euclid(7)
 }
 
-/// Returns the 1-based week number of the day `days` within a period that starts on the day `first`. As in the United States, weeks start
-/// on Sunday.
+/// Returns the 1-based week number of the day `days` within a period that starts on the day
+/// `first`. As in the United States, weeks start on Sunday.
 pub(crate) fn week_since(first: i64, days: i64) -> i64 {
     (days - first + weekday(first)) / 7 + 1
 }

@@ -1,11 +1,12 @@
-//! An equivalent of Java's `GregorianCalendar`. Unlike date libraries, it uses the Julian calendar before 1582-10-15, normalizes
-//! out-of-range fields, and has no limit on the year.
+//! An equivalent of Java's `GregorianCalendar`. Unlike date libraries, it uses the Julian calendar
+//! before 1582-10-15, normalizes out-of-range fields, and has no limit on the year.
 
 use crate::calendar::{civil, days_from_civil, week_since, weekday};
 
 /// 1582-10-15, in days since 1970-01-01.
 const FIRST_GREGORIAN_DAY: i64 = -141_427;
-/// March 1 of 1 BC in the Julian calendar. Years are counted from March, which puts the leap day last.
+/// March 1 of 1 BC in the Julian calendar. Years are counted from March, which puts the leap day
+/// last.
 const JULIAN_ORIGIN_DAY: i64 = -719_470;
 
 /// The year (0 is 1 BC), month and day of a number of days since 1970-01-01.
@@ -23,7 +24,8 @@ pub fn date_of(days: i64) -> (i64, i64, i64) {
 /// Days since 1970-01-01. A month or day out of range carries over.
 #[must_use]
 pub fn days_of(year: i64, month: i64, day: i64) -> i64 {
-    let gregorian = days_from_civil(year + (month - 1).div_euclid(12), (month - 1).rem_euclid(12) + 1, day);
+    let gregorian =
+        days_from_civil(year + (month - 1).div_euclid(12), (month - 1).rem_euclid(12) + 1, day);
     if gregorian >= FIRST_GREGORIAN_DAY {
         return gregorian;
     }

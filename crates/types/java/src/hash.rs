@@ -11,8 +11,8 @@ pub fn long_hash(number: i64) -> i32 {
     (number ^ (number.cast_unsigned() >> 32).cast_signed()) as i32
 }
 
-/// Sorts `items` into the iteration order of a default-sized `HashMap` or `HashSet` that was filled in this order. `hash` is the key's
-/// `hashCode`.
+/// Sorts `items` into the iteration order of a default-sized `HashMap` or `HashSet` that was filled
+/// in this order. `hash` is the key's `hashCode`.
 pub fn hash_order<T>(items: Vec<T>, hash: impl Fn(&T) -> i32) -> Vec<T> {
     hash_order_sized(items, 16, hash)
 }
@@ -23,10 +23,12 @@ pub fn hash_order_sized<T>(items: Vec<T>, capacity: usize, hash: impl Fn(&T) -> 
     reorder(items, &order)
 }
 
-/// Returns the indexes of `count` keys in the order in which a Java `HashMap` would iterate over them. The function is not generic,
-/// because each instantiation of the sort adds about 8 KB of machine code.
+/// Returns the indexes of `count` keys in the order in which a Java `HashMap` would iterate over
+/// them. The function is not generic, because each instantiation of the sort adds about 8 KB of
+/// machine code.
 fn bucket_order(count: usize, capacity: usize, hash: &dyn Fn(usize) -> i32) -> Vec<usize> {
-    // Reproduce `HashMap`'s table size: a power of two that doubles above a load factor of 0.75. Each bucket keeps insertion order.
+    // Reproduce `HashMap`'s table size: a power of two that doubles above a load factor of 0.75.
+    // Each bucket keeps insertion order.
     let mut table = u32::try_from(capacity.max(1).next_power_of_two()).unwrap_or(1 << 30);
     while count as u64 * 4 > u64::from(table) * 3 {
         table *= 2;
@@ -56,7 +58,8 @@ mod tests {
 
     #[test]
     fn the_order_matches_a_java_hash_set() {
-        // `EXPECTED` is the order in which Java prints `new HashSet<>(List.of(...))` with these names.
+        // `EXPECTED` is the order in which Java prints `new HashSet<>(List.of(...))` with these
+        // names.
         let names = vec!["orders", "payments", "greetings", "a", "b", "zz-top"];
         let found = hash_order(names, |name| string_hash(name));
         assert_eq!(found, EXPECTED);

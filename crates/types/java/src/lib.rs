@@ -1,8 +1,10 @@
 //! Numbers, hashes, dates and regular expressions as Java defines them.
 //!
-//! Kafka's formats, partitioning and messages depend on these results. Every crate that must reproduce one uses this crate.
+//! Kafka's formats, partitioning and messages depend on these results. Every crate that must
+//! reproduce one uses this crate.
 //!
-//! Nearly all other crates depend on this one, so it has no large dependencies: callers supply time zone rules and a regex engine.
+//! Nearly all other crates depend on this one, so it has no large dependencies: callers supply time
+//! zone rules and a regex engine.
 
 pub mod calendar;
 pub mod date_time_formatter;

@@ -3,7 +3,8 @@
 use std::fmt;
 use std::str::FromStr;
 
-/// Prints an `f32` or `f64` as `Double.toString` does since Java 19: with the fewest digits that identify it.
+/// Prints an `f32` or `f64` as `Double.toString` does since Java 19: with the fewest digits that
+/// identify it.
 pub struct FloatText<T>(pub T);
 
 impl<T: Copy + Into<f64> + fmt::Debug + fmt::UpperExp> fmt::Display for FloatText<T> {
@@ -20,7 +21,8 @@ impl<T: Copy + Into<f64> + fmt::Debug + fmt::UpperExp> fmt::Display for FloatTex
     }
 }
 
-/// Parses a number like Java's `Double.parseDouble` and `Float.parseFloat`, but does not accept hexadecimal notation.
+/// Parses a number like Java's `Double.parseDouble` and `Float.parseFloat`, but does not accept
+/// hexadecimal notation.
 #[must_use]
 pub fn parse_float<T: FromStr>(text: &str) -> Option<T> {
     let text = text.trim();
@@ -33,8 +35,8 @@ pub fn parse_float<T: FromStr>(text: &str) -> Option<T> {
     }
 }
 
-/// `BigDecimal.toString`, which uses an exponent for a negative scale and for very small numbers. `digits` is the magnitude of the
-/// unscaled value, without leading zeros.
+/// `BigDecimal.toString`, which uses an exponent for a negative scale and for very small numbers.
+/// `digits` is the magnitude of the unscaled value, without leading zeros.
 #[must_use]
 pub fn big_decimal_text(is_negative: bool, digits: &str, scale: i64) -> String {
     let mut text = String::with_capacity(digits.len() + 8);

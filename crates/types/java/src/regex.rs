@@ -1,13 +1,14 @@
 //! Translates the syntax of `java.util.regex.Pattern` into that of the `regex` crate.
 //!
-//! Look-around and backreferences are left untranslated, so the `regex` crate rejects them. This keeps matching linear in time.
+//! Look-around and backreferences are left untranslated, so the `regex` crate rejects them. This
+//! keeps matching linear in time.
 
 use std::fmt::Write as _;
 use std::iter::from_fn;
 
 const POSIX_CLASSES: [&str; 13] = [
-    "Alpha", "Digit", "Alnum", "Upper", "Lower", "Punct", "Space", "XDigit", "Blank", "Cntrl", "Graph",
-    "Print", "ASCII",
+    "Alpha", "Digit", "Alnum", "Upper", "Lower", "Punct", "Space", "XDigit", "Blank", "Cntrl",
+    "Graph", "Print", "ASCII",
 ];
 
 /// Selects which regex escapes match only ASCII characters.
@@ -21,24 +22,31 @@ pub enum Ascii {
     ClassesAndBoundaries,
 }
 
-/// Translates a Java pattern for the `regex` crate. Syntax errors are left for that crate to report.
+/// Translates a Java pattern for the `regex` crate. Syntax errors are left for that crate to
+/// report.
 #[must_use]
 pub fn translate(pattern: &str, ascii: Ascii) -> String {
-    // Java's flag `U` selects Unicode classes, but in the `regex` crate it makes all quantifiers lazy.
+    // Java's flag `U` selects Unicode classes, but in the `regex` crate it makes all quantifiers
+    // lazy.
     let flags = pattern.strip_prefix("(?").and_then(|rest| rest.split_once(')'));
-    let translated = match flags
-        .filter(|(flags, _)| flags.contains('U') && flags.bytes().all(|it| it.is_ascii_alphabetic()))
-    {
+    let translated = match flags.filter(|(flags, _)| {
+        flags.contains('U') && flags.bytes().all(|it| it.is_ascii_alphabetic())
+    }) {
         Some((flags, rest)) => {
-            format!("(?u{}){}", flags.replace(['U', 'u'], ""), translate_escapes(rest, Ascii::Nothing))
+            format!(
+                "(?u{}){}",
+                flags.replace(['U', 'u'], ""),
+                translate_escapes(rest, Ascii::Nothing)
+            )
         }
         None => translate_escapes(pattern, ascii),
     };
     bounded_quantifiers_as_greedy(&translated)
 }
 
-/// Removes the `+` of the possessive quantifiers `?+` and `{n,m}+`. The `regex` crate reads it as a second repetition, which has no upper
-/// bound. For `*+` and `++`, that reading equals the greedy quantifier.
+/// Removes the `+` of the possessive quantifiers `?+` and `{n,m}+`. The `regex` crate reads it as a
+/// second repetition, which has no upper bound. For `*+` and `++`, that reading equals the greedy
+/// quantifier.
 fn bounded_quantifiers_as_greedy(pattern: &str) -> String {
     let mut result = String::new();
     let mut class_depth = 0_usize;
@@ -50,7 +58,9 @@ fn bounded_quantifiers_as_greedy(pattern: &str) -> String {
                 let escape = characters.next();
                 result.extend(escape);
                 // The braces of `\p{L}` and `\x{41}` are not a quantifier.
-                if matches!(escape, Some('p' | 'P' | 'x' | 'u' | 'U')) && characters.peek() == Some(&'{') {
+                if matches!(escape, Some('p' | 'P' | 'x' | 'u' | 'U'))
+                    && characters.peek() == Some(&'{')
+                {
                     result.extend(from_fn(|| characters.next_if(|next| *next != '}')));
                     result.extend(characters.next());
                 }
@@ -67,7 +77,9 @@ fn bounded_quantifiers_as_greedy(pattern: &str) -> String {
             '(' => result.extend(characters.next_if_eq(&'?')),
             '?' | '{' => {
                 if character == '{' {
-                    result.extend(from_fn(|| characters.next_if(|next| matches!(next, '0'..='9' | ','))));
+                    result.extend(from_fn(|| {
+                        characters.next_if(|next| matches!(next, '0'..='9' | ','))
+                    }));
                     let Some(brace) = characters.next_if_eq(&'}') else { continue };
                     result.push(brace);
                 }
@@ -93,7 +105,9 @@ fn translate_escapes(pattern: &str, ascii: Ascii) -> String {
             rest = after;
         } else if !escape.is_ascii_alphanumeric() {
             push_literal(&mut result, escape);
-        } else if let Some((class, after)) = class_name(escape, rest).filter(|_| ascii != Ascii::Nothing) {
+        } else if let Some((class, after)) =
+            class_name(escape, rest).filter(|_| ascii != Ascii::Nothing)
+        {
             let negation = if escape.is_ascii_uppercase() { "^" } else { "" };
             let _ = write!(result, "[{negation}[:{}:]]", class.to_lowercase());
             rest = after;
@@ -112,13 +126,16 @@ fn class_name(escape: char, rest: &str) -> Option<(&str, &str)> {
         'd' => Some(("digit", rest)),
         's' => Some(("space", rest)),
         'w' => Some(("word", rest)),
-        'p' => rest.strip_prefix('{')?.split_once('}').filter(|(name, _)| POSIX_CLASSES.contains(name)),
+        'p' => {
+            rest.strip_prefix('{')?.split_once('}').filter(|(name, _)| POSIX_CLASSES.contains(name))
+        }
         _ => None,
     }
 }
 
 fn push_literal(pattern: &mut String, character: char) {
-    // Write `<` and `>` as hex escapes, because the `regex` crate treats `\<` and `\>` as word boundaries.
+    // Write `<` and `>` as hex escapes, because the `regex` crate treats `\<` and `\>` as word
+    // boundaries.
     if character.is_ascii_punctuation() && !matches!(character, '<' | '>') {
         pattern.extend(['\\', character]);
     } else {
@@ -136,7 +153,9 @@ mod tests {
             translate(r"-?+\d{3}+[a[b]]{1,2}+\p{L}{2}+", Ascii::Nothing),
             r"-?\d{3}[a[b]]{1,2}\p{L}{2}"
         );
-        for unchanged in [r"a++b*+", r"\?+\}+}+", r"\p{L}+\x{41}+", r"[?+][^]?+][[a]?+][\]?+]", r"(a?)+"] {
+        for unchanged in
+            [r"a++b*+", r"\?+\}+}+", r"\p{L}+\x{41}+", r"[?+][^]?+][[a]?+][\]?+]", r"(a?)+"]
+        {
             assert_eq!(translate(unchanged, Ascii::Nothing), unchanged);
         }
     }

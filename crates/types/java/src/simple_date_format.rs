@@ -6,8 +6,8 @@ use crate::calendar::{DAY_MS, MONTHS, WEEKDAYS, week_since, weekday};
 use crate::gregorian_calendar::{date_of, days_of, week_of_year};
 
 const LETTERS: &str = "GyYMLwWDdFEuaHkKhmsSzZX";
-/// The time zone names that can be parsed, with their UTC offsets in hours. A name must be listed before any other name that is a prefix
-/// of it.
+/// The time zone names that can be parsed, with their UTC offsets in hours. A name must be listed
+/// before any other name that is a prefix of it.
 const ZONES: [(&str, i64); 16] = [
     ("Coordinated Universal Time", 0),
     ("UTC", 0),
@@ -26,8 +26,8 @@ const ZONES: [(&str, i64); 16] = [
     ("PST", -8),
     ("PDT", -7),
 ];
-/// The earliest year that a two-digit year can mean. Java derives it from the current date; it is fixed here so that reprocessing a
-/// record gives the same result.
+/// The earliest year that a two-digit year can mean. Java derives it from the current date; it is
+/// fixed here so that reprocessing a record gives the same result.
 const FIRST_TWO_DIGIT_YEAR: i64 = 1950;
 
 /// The offset and the names that a time zone has at one instant.
@@ -66,7 +66,8 @@ impl Part {
     }
 }
 
-/// An invalid `SimpleDateFormat` pattern. The messages are those of Java's `IllegalArgumentException`.
+/// An invalid `SimpleDateFormat` pattern. The messages are those of Java's
+/// `IllegalArgumentException`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DateFormatError {
     #[error("Illegal pattern character '{0}'")]
@@ -85,9 +86,12 @@ impl SimpleDateFormat {
             match character {
                 '\'' if characters.next_if_eq(&'\'').is_some() => parts.push(Part::Literal('\'')),
                 '\'' => quoted = !quoted,
-                _ if quoted || !character.is_ascii_alphabetic() => parts.push(Part::Literal(character)),
+                _ if quoted || !character.is_ascii_alphabetic() => {
+                    parts.push(Part::Literal(character))
+                }
                 _ => {
-                    let count = 1 + std::iter::from_fn(|| characters.next_if_eq(&character)).count();
+                    let count =
+                        1 + std::iter::from_fn(|| characters.next_if_eq(&character)).count();
                     if !LETTERS.contains(character) {
                         return Err(DateFormatError::UnknownLetter(character));
                     }
@@ -124,21 +128,25 @@ impl SimpleDateFormat {
         for part in &self.parts {
             match *part {
                 Part::Literal(character) => text.push(character),
-                Part::Field(letter, count) => format_field(&mut text, letter, count, local_ms, zone),
+                Part::Field(letter, count) => {
+                    format_field(&mut text, letter, count, local_ms, zone)
+                }
             }
         }
         text
     }
 
-    /// Parses `text` into milliseconds since the epoch. As in Java, an out-of-range field carries over into the next larger unit, and
-    /// trailing text is ignored. Always returns `None` for patterns with week fields (`Y`, `w`, `W`, `F`).
+    /// Parses `text` into milliseconds since the epoch. As in Java, an out-of-range field carries
+    /// over into the next larger unit, and trailing text is ignored. Always returns `None` for
+    /// patterns with week fields (`Y`, `w`, `W`, `F`).
     pub fn parse(&self, mut text: &str) -> Option<i64> {
         let mut parsed = Parsed { year: 1970, month: 1, day: 1, ..Parsed::default() };
         for (index, part) in self.parts.iter().enumerate() {
             match *part {
                 Part::Literal(character) => text = text.strip_prefix(character)?,
                 Part::Field(letter, count) => {
-                    // If another numeric field follows without a separator, limit this field to its pattern width.
+                    // If another numeric field follows without a separator, limit this field to its
+                    // pattern width.
                     let abuts = self.parts.get(index + 1).is_some_and(Part::is_number);
                     text = text.trim_start_matches([' ', '\t']);
                     parsed.field(&mut text, letter, count, abuts)?;
@@ -154,8 +162,9 @@ fn format_field(text: &mut String, letter: char, count: usize, local_ms: i64, zo
     let (year, month, day) = date_of(days);
     let hour = ms / 3_600_000;
     let name = |full: &'static str| if count >= 4 { full } else { &full[..3] };
-    let year_of_era =
-        |year: i64| (if year > 0 { year } else { 1 - year }) % if count == 2 { 100 } else { i64::MAX };
+    let year_of_era = |year: i64| {
+        (if year > 0 { year } else { 1 - year }) % if count == 2 { 100 } else { i64::MAX }
+    };
     let number = match letter {
         'G' => return text.push_str(if year > 0 { "AD" } else { "BC" }),
         'M' | 'L' if count >= 3 => return text.push_str(name(MONTHS[month as usize - 1])),
@@ -182,7 +191,8 @@ fn format_field(text: &mut String, letter: char, count: usize, local_ms: i64, zo
         's' => ms / 1000 % 60,
         _ => ms % 1000,
     };
-    write!(text, "{number:0width$}", width = count.min(u16::MAX.into())).expect("a string accepts all text");
+    write!(text, "{number:0width$}", width = count.min(u16::MAX.into()))
+        .expect("a string accepts all text");
 }
 
 /// Appends `+01`, `+0130` or `+01:30`, for a `count` of 1, 2 or 3.
@@ -223,7 +233,8 @@ impl Parsed {
                 let number = take_number(text, if abuts { count } else { usize::MAX })?;
                 match letter {
                     'y' if count <= 2 && before - text.len() == 2 && number >= 0 => {
-                        self.year = FIRST_TWO_DIGIT_YEAR + (number - FIRST_TWO_DIGIT_YEAR).rem_euclid(100);
+                        self.year =
+                            FIRST_TWO_DIGIT_YEAR + (number - FIRST_TWO_DIGIT_YEAR).rem_euclid(100);
                     }
                     'y' => self.year = number,
                     'M' | 'L' => self.month = number,
@@ -245,7 +256,8 @@ impl Parsed {
     }
 
     fn epoch_ms(&self) -> Option<i64> {
-        let days = days_of(if self.is_bc { 1 - self.year } else { self.year }, self.month, self.day);
+        let days =
+            days_of(if self.is_bc { 1 - self.year } else { self.year }, self.month, self.day);
         let hour = self.hour_of_day.unwrap_or(self.hour_of_half_day + 12 * i64::from(self.is_pm));
         let seconds = (hour * 60 + self.minute - self.offset_minutes) * 60 + self.second;
         days.checked_mul(DAY_MS)?.checked_add(seconds * 1000 + self.ms)
@@ -253,18 +265,23 @@ impl Parsed {
 }
 
 fn take_prefix(text: &mut &str, prefix: &str) -> bool {
-    let rest = text.split_at_checked(prefix.len()).filter(|(start, _)| start.eq_ignore_ascii_case(prefix));
+    let rest =
+        text.split_at_checked(prefix.len()).filter(|(start, _)| start.eq_ignore_ascii_case(prefix));
     rest.inspect(|(_, rest)| *text = rest).is_some()
 }
 
 /// Consumes one of `names` or its three-letter abbreviation from `text`, and returns its index.
 fn take_name(text: &mut &str, names: &[&str]) -> Option<usize> {
-    names.iter().position(|name| take_prefix(text, name) || take_prefix(text, name.get(..3).unwrap_or(name)))
+    names.iter().position(|name| {
+        take_prefix(text, name) || take_prefix(text, name.get(..3).unwrap_or(name))
+    })
 }
 
 fn take_number(text: &mut &str, max_length: usize) -> Option<i64> {
-    let is_part = |(index, byte): &(usize, u8)| byte.is_ascii_digit() || (*index, *byte) == (0, b'-');
-    let (number, rest) = text.split_at(text.bytes().enumerate().take(max_length).take_while(is_part).count());
+    let is_part =
+        |(index, byte): &(usize, u8)| byte.is_ascii_digit() || (*index, *byte) == (0, b'-');
+    let (number, rest) =
+        text.split_at(text.bytes().enumerate().take(max_length).take_while(is_part).count());
     *text = rest;
     number.parse::<i32>().ok().map(i64::from)
 }
@@ -276,8 +293,11 @@ fn take_offset(text: &mut &str, has_minutes: bool, has_colon: bool) -> Option<i6
     if has_colon && !take_prefix(text, ":") {
         return None;
     }
-    let minutes =
-        if has_minutes { take_number(text, 2).filter(|minutes| (0..60).contains(minutes))? } else { 0 };
+    let minutes = if has_minutes {
+        take_number(text, 2).filter(|minutes| (0..60).contains(minutes))?
+    } else {
+        0
+    };
     Some(sign * (hours * 60 + minutes))
 }
 

@@ -47,11 +47,20 @@ const fn row(
     flexible_from: i16,
     listeners: &'static [Listener],
 ) -> ApiRow {
-    ApiRow { key, name, min_version, max_version, latest_version_unstable, flexible_from, listeners }
+    ApiRow {
+        key,
+        name,
+        min_version,
+        max_version,
+        latest_version_unstable,
+        flexible_from,
+        listeners,
+    }
 }
 
-/// The minimum Produce version that ApiVersions advertises, although the broker no longer supports it. librdkafka disables compression
-/// unless this version is advertised (`ApiKeys.PRODUCE_API_VERSIONS_RESPONSE_MIN_VERSION`, KAFKA-18659).
+/// The minimum Produce version that ApiVersions advertises, although the broker no longer supports
+/// it. librdkafka disables compression unless this version is advertised
+/// (`ApiKeys.PRODUCE_API_VERSIONS_RESPONSE_MIN_VERSION`, KAFKA-18659).
 pub const PRODUCE_ADVERTISED_MIN_VERSION: i16 = 0;
 
 impl ApiKey {
@@ -91,13 +100,16 @@ impl ApiKey {
         (row.min_version..=row.max_version).contains(&version)
     }
 
-    /// The highest version of this API's structs in [`crate::messages`]. Later versions are in [`crate::messages_4_4`].
+    /// The highest version of this API's structs in [`crate::messages`]. Later versions are in
+    /// [`crate::messages_4_4`].
     #[must_use]
     pub fn max_version_in_messages(self) -> i16 {
         use crate::{Message, messages as m};
         match self {
             Self::ApiVersions => m::api_versions_request::ApiVersionsRequest::MAX_VERSION,
-            Self::TxnOffsetCommit => m::txn_offset_commit_request::TxnOffsetCommitRequest::MAX_VERSION,
+            Self::TxnOffsetCommit => {
+                m::txn_offset_commit_request::TxnOffsetCommitRequest::MAX_VERSION
+            }
             Self::DeleteGroups => m::delete_groups_request::DeleteGroupsRequest::MAX_VERSION,
             Self::StreamsGroupHeartbeat => {
                 m::streams_group_heartbeat_request::StreamsGroupHeartbeatRequest::MAX_VERSION
@@ -121,8 +133,8 @@ impl ApiKey {
         if version >= self.row().flexible_from { 2 } else { 1 }
     }
 
-    /// The response header version: 1 for flexible versions, otherwise 0. ApiVersions always uses 0, so that a client that sent an
-    /// unsupported version can read the response.
+    /// The response header version: 1 for flexible versions, otherwise 0. ApiVersions always uses
+    /// 0, so that a client that sent an unsupported version can read the response.
     #[must_use]
     pub fn response_header_version(self, version: i16) -> i16 {
         i16::from(self != Self::ApiVersions && version >= self.row().flexible_from)

@@ -18,7 +18,8 @@ pub enum DecodeError {
     /// An array's declared length is more than the remaining bytes could hold.
     #[error("more elements than the remaining bytes could hold")]
     ArrayTooLong,
-    /// A known tagged field is shorter than its declared length, or does not exist in this message version.
+    /// A known tagged field is shorter than its declared length, or does not exist in this message
+    /// version.
     #[error("a tagged field of the wrong length or version")]
     Tag,
     /// The decoded form would exceed the memory that was granted to the reader.
@@ -44,8 +45,8 @@ pub enum EncodeError {
     /// An array, bytes or records of more than 2^31 - 2 bytes or elements.
     #[error("more than 2^31 - 2 bytes or elements")]
     TooLong,
-    /// The message contains [`crate::Records::InPlace`], which cannot be encoded because it holds only a position in another message, not
-    /// the bytes.
+    /// The message contains [`crate::Records::InPlace`], which cannot be encoded because it holds
+    /// only a position in another message, not the bytes.
     #[error("records that lie in another message")]
     RecordsElsewhere,
     /// A version that the message does not have.

@@ -1,4 +1,5 @@
-//! The type and version framing of metadata and coordinator records, and the macros that define their record enums.
+//! The type and version framing of metadata and coordinator records, and the macros that define
+//! their record enums.
 
 use crate::{DecodeError, Message, Reader, Writer};
 
@@ -32,7 +33,8 @@ pub enum FrameError {
     Frame(DecodeError),
 }
 
-/// Reads and checks a metadata record's frame version, and returns the record type id and version that follow it.
+/// Reads and checks a metadata record's frame version, and returns the record type id and version
+/// that follow it.
 pub(crate) fn open_frame(r: &mut Reader<'_>) -> Result<(u32, i16), FrameError> {
     let frame = r.unsigned_varint();
     if r.error().is_none() && frame != FRAME_VERSION {
@@ -43,17 +45,22 @@ pub(crate) fn open_frame(r: &mut Reader<'_>) -> Result<(u32, i16), FrameError> {
     r.error().map_or(Ok((key, version)), |error| Err(FrameError::Frame(error)))
 }
 
-/// Writes the header of a metadata record: the frame version, the record type (API key) and the record version.
+/// Writes the header of a metadata record: the frame version, the record type (API key) and the
+/// record version.
 pub(crate) fn put_frame(w: &mut Writer, key: i16, version: i16) {
     w.unsigned_varint(FRAME_VERSION);
     w.unsigned_varint(u32::from(key.cast_unsigned()));
     w.unsigned_varint(u32::from(version.cast_unsigned()));
 }
 
-/// Decodes the message that follows a metadata record's frame header, and fails if any bytes remain after it.
+/// Decodes the message that follows a metadata record's frame header, and fails if any bytes remain
+/// after it.
 pub(crate) fn whole<M: Message>(r: &mut Reader<'_>, version: i16) -> Result<M, FrameError> {
-    let message =
-        M::decode_message(r, version).map_err(|error| FrameError::Message { key: M::KEY, version, error })?;
+    let message = M::decode_message(r, version).map_err(|error| FrameError::Message {
+        key: M::KEY,
+        version,
+        error,
+    })?;
     match r.remaining() {
         0 => Ok(message),
         bytes => Err(FrameError::Trailing(bytes)),
@@ -62,7 +69,11 @@ pub(crate) fn whole<M: Message>(r: &mut Reader<'_>, version: i16) -> Result<M, F
 
 /// Reads a coordinator record's message. Trailing bytes are ignored, as in Kafka.
 pub(crate) fn leading<M: Message>(r: &mut Reader<'_>, version: i16) -> Result<M, FrameError> {
-    M::decode_message(r, version).map_err(|error| FrameError::Message { key: M::KEY, version, error })
+    M::decode_message(r, version).map_err(|error| FrameError::Message {
+        key: M::KEY,
+        version,
+        error,
+    })
 }
 
 /// Reads the record type or version that precedes a coordinator record's key or value.
@@ -143,7 +154,8 @@ macro_rules! record_keys {
                 match self { $(Self::$variant(_) => $key,)* }
             }
 
-            /// Decodes a coordinator record's key: a 16-bit record type, followed by the key message of that type.
+            /// Decodes a coordinator record's key: a 16-bit record type, followed by the key
+            /// message of that type.
             pub fn decode(bytes: &[u8]) -> Result<Self, $crate::FrameError> {
                 let mut r = $crate::Reader::new(bytes);
                 let key = $crate::framing::open_short(&mut r)?;
@@ -189,7 +201,8 @@ macro_rules! record_values {
                 match self { $(Self::$variant(_) => $key,)* }
             }
 
-            /// Decodes the value of a coordinator record of type `key`: a 16-bit version, followed by the message.
+            /// Decodes the value of a coordinator record of type `key`: a 16-bit version, followed
+            /// by the message.
             pub fn decode(key: i16, bytes: &[u8]) -> Result<Self, $crate::FrameError> {
                 let mut r = $crate::Reader::new(bytes);
                 let version = $crate::framing::open_short(&mut r)?;
@@ -199,7 +212,8 @@ macro_rules! record_values {
                 }
             }
 
-            /// Encodes a coordinator record's value: `version` as an INT16, followed by the message in that version.
+            /// Encodes a coordinator record's value: `version` as an INT16, followed by the message
+            /// in that version.
             pub fn encode(&self, version: i16) -> Result<Vec<u8>, $crate::EncodeError> {
                 let mut w = $crate::Writer::new();
                 w.i16(version);

@@ -1,4 +1,5 @@
-//! Headers of requests and responses, whose own version follows from key and version of the request.
+//! Headers of requests and responses, whose own version follows from key and version of the
+//! request.
 
 use crate::data::request_header::RequestHeader;
 use crate::data::response_header::ResponseHeader;
@@ -11,14 +12,16 @@ pub enum ParsedHeader {
     Known {
         /// The request's API key.
         key: ApiKey,
-        /// The decoded request header. Its `request_api_version` is the version that the client sent.
+        /// The decoded request header. Its `request_api_version` is the version that the client
+        /// sent.
         header: RequestHeader,
     },
     /// No API has this key: the connection is closed.
     UnknownKey(i16),
 }
 
-/// Reads a request header. Its version depends on the API key and API version, which come first in every header version.
+/// Reads a request header. Its version depends on the API key and API version, which come first in
+/// every header version.
 pub fn read_request_header(r: &mut Reader<'_>) -> Result<ParsedHeader, DecodeError> {
     let (code, version) = r.peek_two_shorts()?;
     let Some(key) = ApiKey::from_code(code) else { return Ok(ParsedHeader::UnknownKey(code)) };
@@ -61,6 +64,11 @@ pub fn write_response_header(
 }
 
 /// Reads the header of the response to a request of this key and version; gives the correlation id.
-pub fn read_response_header(r: &mut Reader<'_>, key: ApiKey, version: i16) -> Result<i32, DecodeError> {
-    ResponseHeader::decode(r, key.response_header_version(version)).map(|header| header.correlation_id)
+pub fn read_response_header(
+    r: &mut Reader<'_>,
+    key: ApiKey,
+    version: i16,
+) -> Result<i32, DecodeError> {
+    ResponseHeader::decode(r, key.response_header_version(version))
+        .map(|header| header.correlation_id)
 }

@@ -1,24 +1,30 @@
 //! Kafka's wire and record messages, at the versions of Apache Kafka 4.4.0: a generated codec.
 //!
-//! Each message is a plain Rust struct with Kafka's names and defaults, with `decode` from a [`Reader`] and `encode` to a [`Writer`] in
-//! every valid version. The crate also has the table of APIs ([`api`]) and the framing of records in the metadata log and the
-//! coordinators' topics. The specification is in `spec/`, one line per field; `cargo xtask codegen` turns it into the files below
-//! `messages`, `data`, `metadata`, `group`, `transaction`, `share`, `raft` and `storage`, which are committed.
+//! Each message is a plain Rust struct with Kafka's names and defaults, with `decode` from a
+//! [`Reader`] and `encode` to a [`Writer`] in every valid version. The crate also has the table of
+//! APIs ([`api`]) and the framing of records in the metadata log and the coordinators' topics. The
+//! specification is in `spec/`, one line per field; `cargo xtask codegen` turns it into the files
+//! below `messages`, `data`, `metadata`, `group`, `transaction`, `share`, `raft` and `storage`,
+//! which are committed.
 //!
 //! Invariants:
-//! - A decoder never panics, whatever the bytes. Every length is bounded by the bytes that remain, and what is
-//!   allocated is charged to the reader's budget first.
-//! - The first error wins. Reader and writer remember it, later reads give zeros, later writes nothing; `decode` and
-//!   `encode` look once at the end. The generated code stays small that way, and its branches cheap.
-//! - A value that a version cannot carry is an [`EncodeError`], unless Kafka calls the field ignorable.
+//! - A decoder never panics, whatever the bytes. Every length is bounded by the bytes that remain,
+//!   and what is allocated is charged to the reader's budget first.
+//! - The first error wins. Reader and writer remember it, later reads give zeros, later writes
+//!   nothing; `decode` and `encode` look once at the end. The generated code stays small that way,
+//!   and its branches cheap.
+//! - A value that a version cannot carry is an [`EncodeError`], unless Kafka calls the field
+//!   ignorable.
 //! - The encoding is byte for byte that of Apache Kafka's own classes.
 //!
-//! Out of scope for this crate: sockets, where frames come from, the contents of record batches, and which APIs a node serves.
+//! Out of scope for this crate: sockets, where frames come from, the contents of record batches,
+//! and which APIs a node serves.
 //!
 //! Non-obvious:
-//! - The structs in [`messages`] keep their fields, so five APIs end there at the versions of Kafka 4.3. [`messages_4_4`] has all
-//!   their versions.
-//! - Unknown tagged fields are skipped, not kept. Trailing bytes are left to the caller, see [`Reader::remaining`].
+//! - The structs in [`messages`] keep their fields, so five APIs end there at the versions of Kafka
+//!   4.3. [`messages_4_4`] has all their versions.
+//! - Unknown tagged fields are skipped, not kept. Trailing bytes are left to the caller, see
+//!   [`Reader::remaining`].
 //! - Invalid UTF-8 in strings is read as replacement characters, as in Kafka.
 //! - Record bytes of a response need not be in memory: [`Records::External`].
 

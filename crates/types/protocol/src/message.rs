@@ -2,8 +2,8 @@
 
 use crate::{ApiKey, DecodeError, EncodeError, Reader, Writer};
 
-/// A message of the protocol. Every message also has `decode` and `encode` of its own, so that only generic code needs
-/// this trait.
+/// A message of the protocol. Every message also has `decode` and `encode` of its own, so that only
+/// generic code needs this trait.
 pub trait Message: Sized + Default + Clone + std::fmt::Debug + PartialEq {
     /// Kafka's name for the message.
     const NAME: &'static str;
@@ -24,8 +24,8 @@ pub trait Message: Sized + Default + Clone + std::fmt::Debug + PartialEq {
     #[doc(hidden)]
     fn put_fields(&self, w: &mut Writer, version: i16);
 
-    /// Calls `visit` with every error code in a response, including `NONE` (`AbstractResponse.errorCounts`). Does nothing for other
-    /// messages.
+    /// Calls `visit` with every error code in a response, including `NONE`
+    /// (`AbstractResponse.errorCounts`). Does nothing for other messages.
     fn visit_error_codes(&self, visit: &mut dyn FnMut(i16)) {
         let _ = visit;
     }
@@ -116,7 +116,8 @@ mod tests {
 
     #[test]
     fn every_error_code_of_a_response_is_visited() {
-        let partition = MetadataResponsePartition { error_code: 5, ..MetadataResponsePartition::default() };
+        let partition =
+            MetadataResponsePartition { error_code: 5, ..MetadataResponsePartition::default() };
         let topic = |error_code, partitions| MetadataResponseTopic {
             error_code,
             partitions,

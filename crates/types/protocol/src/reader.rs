@@ -1,7 +1,8 @@
 //! Reads Kafka's primitive types from a slice.
 //!
-//! The reader records its first error. After that, reads return zero values and the input counts as exhausted, so that decoding loops
-//! end. Each length is checked against the remaining bytes before allocating, and allocations count against a memory budget.
+//! The reader records its first error. After that, reads return zero values and the input counts as
+//! exhausted, so that decoding loops end. Each length is checked against the remaining bytes before
+//! allocating, and allocations count against a memory budget.
 
 use std::ops::Range;
 
@@ -9,7 +10,8 @@ use headwater_base::Uuid;
 
 use crate::{DecodeError, Records};
 
-/// The bytes of memory that a decoded message may allocate per input byte, in addition to [`FREE_BYTES`].
+/// The bytes of memory that a decoded message may allocate per input byte, in addition to
+/// [`FREE_BYTES`].
 const BYTES_PER_BYTE: usize = 15;
 /// The bytes of memory that any decoded message may allocate, however small its input is.
 const FREE_BYTES: usize = 1 << 20;
@@ -28,10 +30,14 @@ pub struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// Reads `bytes` with the default budget: fifteen bytes of memory for each byte of input, and 1 MiB.
+    /// Reads `bytes` with the default budget: fifteen bytes of memory for each byte of input, and 1
+    /// MiB.
     #[must_use]
     pub fn new(bytes: &'a [u8]) -> Self {
-        Self::with_budget(bytes, bytes.len().saturating_mul(BYTES_PER_BYTE).saturating_add(FREE_BYTES))
+        Self::with_budget(
+            bytes,
+            bytes.len().saturating_mul(BYTES_PER_BYTE).saturating_add(FREE_BYTES),
+        )
     }
 
     /// Reads `bytes`; what is decoded may allocate at most `budget` bytes.
@@ -40,8 +46,8 @@ impl<'a> Reader<'a> {
         Self { bytes, at: 0, end: bytes.len(), budget, error: None, in_place: false }
     }
 
-    /// Makes the reader decode records fields as [`Records::InPlace`] instead of copying them, so that a follower can write fetched
-    /// batches to its log directly from the response buffer.
+    /// Makes the reader decode records fields as [`Records::InPlace`] instead of copying them, so
+    /// that a follower can write fetched batches to its log directly from the response buffer.
     #[must_use]
     pub fn records_in_place(mut self) -> Self {
         self.in_place = true;
@@ -79,7 +85,8 @@ impl<'a> Reader<'a> {
         self.at = self.end;
     }
 
-    /// Charges `bytes` to the allocation budget. If the budget is too small, records an error and returns false.
+    /// Charges `bytes` to the allocation budget. If the budget is too small, records an error and
+    /// returns false.
     fn charge(&mut self, bytes: usize) -> bool {
         match self.budget.checked_sub(bytes) {
             Some(left) => {
@@ -173,8 +180,8 @@ impl<'a> Reader<'a> {
         Uuid::from_bytes(self.fixed())
     }
 
-    /// Reads an unsigned varint of one to five bytes (`ByteUtils.readUnsignedVarint`). Bits beyond the 32nd are dropped, and a sixth byte
-    /// is an error.
+    /// Reads an unsigned varint of one to five bytes (`ByteUtils.readUnsignedVarint`). Bits beyond
+    /// the 32nd are dropped, and a sixth byte is an error.
     #[inline]
     pub fn unsigned_varint(&mut self) -> u32 {
         match self.bytes[self.at..self.end].first() {
@@ -200,10 +207,12 @@ impl<'a> Reader<'a> {
         0
     }
 
-    /// Reads a length prefix. `None` is null, which is an error unless `nullable`. As in Kafka, every negative length means null.
+    /// Reads a length prefix. `None` is null, which is an error unless `nullable`. As in Kafka,
+    /// every negative length means null.
     fn length(&mut self, compact: bool, nullable: bool) -> Option<usize> {
         let length = if compact {
-            // A compact length is the length plus one. Above 2^31 it wraps to a negative number, as in Kafka.
+            // A compact length is the length plus one. Above 2^31 it wraps to a negative number, as
+            // in Kafka.
             self.unsigned_varint().wrapping_sub(1).cast_signed()
         } else {
             self.i32()
@@ -237,8 +246,8 @@ impl<'a> Reader<'a> {
         let bytes = self.take(length);
         match std::str::from_utf8(bytes) {
             Ok(text) => self.charge(bytes.len()).then(|| text.to_string()),
-            // Count three times the length against the allocation budget, because each invalid UTF-8 byte may become a three-byte
-            // replacement character.
+            // Count three times the length against the allocation budget, because each invalid
+            // UTF-8 byte may become a three-byte replacement character.
             Err(_) => self.charge(bytes.len() * 3).then(|| replace_invalid(bytes)),
         }
     }
@@ -279,14 +288,17 @@ impl<'a> Reader<'a> {
         smallest: usize,
         mut element: impl FnMut(&mut Self) -> T,
     ) -> Vec<T> {
-        let Some((length, mut elements)) = self.elements(compact, false, smallest) else { return Vec::new() };
+        let Some((length, mut elements)) = self.elements(compact, false, smallest) else {
+            return Vec::new();
+        };
         while elements.len() < length && self.error.is_none() {
             elements.push(element(self));
         }
         elements
     }
 
-    /// Reads a records field. The batches are copied, unless [`Reader::records_in_place`] was called.
+    /// Reads a records field. The batches are copied, unless [`Reader::records_in_place`] was
+    /// called.
     pub fn records(&mut self, compact: bool, nullable: bool) -> Records {
         if self.in_place {
             let Some(length) = self.length(compact, nullable) else { return Records::Null };
@@ -323,14 +335,21 @@ impl<'a> Reader<'a> {
         Some(elements)
     }
 
-    /// Reads an array's length and allocates its vector, counting the allocation against the message's memory limit.
-    fn elements<T>(&mut self, compact: bool, nullable: bool, smallest: usize) -> Option<(usize, Vec<T>)> {
+    /// Reads an array's length and allocates its vector, counting the allocation against the
+    /// message's memory limit.
+    fn elements<T>(
+        &mut self,
+        compact: bool,
+        nullable: bool,
+        smallest: usize,
+    ) -> Option<(usize, Vec<T>)> {
         let length = self.length(compact, nullable)?;
         if length > self.remaining() / smallest {
             self.fail(DecodeError::ArrayTooLong);
             return None;
         }
-        self.charge(length.saturating_mul(size_of::<T>())).then(|| (length, Vec::with_capacity(length)))
+        self.charge(length.saturating_mul(size_of::<T>()))
+            .then(|| (length, Vec::with_capacity(length)))
     }
 
     /// Reads a nullable struct, which is preceded by a presence byte.
@@ -349,7 +368,8 @@ impl<'a> Reader<'a> {
         None
     }
 
-    /// Reads a nullable struct in a tagged field. It is preceded by a varint, which is zero for null.
+    /// Reads a nullable struct in a tagged field. It is preceded by a varint, which is zero for
+    /// null.
     pub(crate) fn nullable_tagged<T>(
         &mut self,
         version: i16,
@@ -362,7 +382,8 @@ impl<'a> Reader<'a> {
     /// Begins a section of tagged fields.
     pub(crate) fn tags(&mut self) -> Tags {
         let left = self.unsigned_varint();
-        // Reject a tagged field count that the remaining input cannot hold: each field needs at least two bytes, for its tag and length.
+        // Reject a tagged field count that the remaining input cannot hold: each field needs at
+        // least two bytes, for its tag and length.
         if left as usize > self.remaining() / 2 {
             self.fail(DecodeError::ArrayTooLong);
         }
@@ -384,7 +405,8 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// The state of reading a section of tagged fields. The reader's input is limited to the current field.
+/// The state of reading a section of tagged fields. The reader's input is limited to the current
+/// field.
 pub(crate) struct Tags {
     left: u32,
     outer_end: usize,

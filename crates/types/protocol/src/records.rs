@@ -10,17 +10,18 @@ pub enum Records {
     Null,
     /// Record batches that the message holds in memory.
     Bytes(Vec<u8>),
-    /// `len` bytes that the encoder omits. The writer records a [`crate::Gap`] with this token, and the sender inserts the bytes, for
-    /// example from a file. Decoding never produces this variant.
+    /// `len` bytes that the encoder omits. The writer records a [`crate::Gap`] with this token, and
+    /// the sender inserts the bytes, for example from a file. Decoding never produces this variant.
     External {
-        /// The size in bytes of the record batches that are sent separately from the encoded message.
+        /// The size in bytes of the record batches that are sent separately from the encoded
+        /// message.
         len: u32,
-        /// An opaque id of record batches that are stored outside the message. The code that sends the message uses it to insert their
-        /// bytes.
+        /// An opaque id of record batches that are stored outside the message. The code that sends
+        /// the message uses it to insert their bytes.
         token: u64,
     },
-    /// The position of record batches in the decoder's input buffer, which avoids copying them; see [`crate::Reader::records_in_place`].
-    /// This variant is never encoded.
+    /// The position of record batches in the decoder's input buffer, which avoids copying them; see
+    /// [`crate::Reader::records_in_place`]. This variant is never encoded.
     InPlace {
         /// The start position in the reader's input.
         start: usize,

@@ -1,7 +1,7 @@
 //! Zero-copy decoding of Produce requests.
 //!
-//! A broker patches offsets into a producer's batches in the request buffer, and writes them to its log from there. So this view holds
-//! the positions of the records instead of copies.
+//! A broker patches offsets into a producer's batches in the request buffer, and writes them to its
+//! log from there. So this view holds the positions of the records instead of copies.
 
 use std::ops::Range;
 
@@ -105,7 +105,10 @@ mod tests {
         let topic = TopicProduceData {
             name: "t".to_owned(),
             topic_id: Uuid(7),
-            partition_data: vec![partition(0, Records::Bytes(b"abc".to_vec())), partition(5, Records::Null)],
+            partition_data: vec![
+                partition(0, Records::Bytes(b"abc".to_vec())),
+                partition(5, Records::Null),
+            ],
         };
         for version in ProduceRequest::MIN_VERSION..=ProduceRequest::MAX_VERSION {
             let by_id = version >= 13;
@@ -128,7 +131,10 @@ mod tests {
             assert_eq!(partitions[0].records.clone().map(|range| &bytes[range]), Some(&b"abc"[..]));
             assert_eq!((partitions[1].index, &partitions[1].records), (5, &None));
             for cut in 0..bytes.len() {
-                assert!(ProduceRequestView::parse(&bytes[..cut], version).is_err(), "{version} cut at {cut}");
+                assert!(
+                    ProduceRequestView::parse(&bytes[..cut], version).is_err(),
+                    "{version} cut at {cut}"
+                );
             }
         }
     }

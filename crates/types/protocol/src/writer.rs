@@ -1,7 +1,8 @@
 //! Writes Kafka's primitive types to a buffer.
 //!
-//! The writer records its first error, after which its buffer is invalid. The lengths of tagged fields and frames are filled in once
-//! their end is known. Record batches may be omitted from the buffer and inserted when it is sent; see [`Gap`].
+//! The writer records its first error, after which its buffer is invalid. The lengths of tagged
+//! fields and frames are filled in once their end is known. Record batches may be omitted from the
+//! buffer and inserted when it is sent; see [`Gap`].
 
 use headwater_base::Uuid;
 
@@ -10,14 +11,16 @@ use crate::{EncodeError, Records};
 /// The longest string of the protocol.
 const MAX_STRING: usize = i16::MAX as usize;
 
-/// A position in an encoded message at which the sender must insert record batches that are not in the buffer.
+/// A position in an encoded message at which the sender must insert record batches that are not in
+/// the buffer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Gap {
     /// The index in the write buffer at which the separately sent bytes belong.
     pub at: usize,
     /// The number of bytes to insert when the message is sent.
     pub len: u32,
-    /// Identifies the record batches to insert at this position when the message is sent: the token of [`Records::External`].
+    /// Identifies the record batches to insert at this position when the message is sent: the token
+    /// of [`Records::External`].
     pub token: u64,
 }
 
@@ -73,8 +76,8 @@ impl Writer {
         &self.bytes
     }
 
-    /// The positions in the encoded message at which separately sent bytes, such as record batches, are to be inserted, in ascending
-    /// order.
+    /// The positions in the encoded message at which separately sent bytes, such as record batches,
+    /// are to be inserted, in ascending order.
     #[must_use]
     pub fn gaps(&self) -> &[Gap] {
         &self.gaps
@@ -102,22 +105,26 @@ impl Writer {
         self.bytes
     }
 
-    /// Returns the encoded bytes, and the positions at which external record batches must be inserted.
+    /// Returns the encoded bytes, and the positions at which external record batches must be
+    /// inserted.
     #[must_use]
     pub fn into_parts(self) -> (Vec<u8>, Vec<Gap>) {
         (self.bytes, self.gaps)
     }
 
-    /// Begins a frame: four bytes for the length of what follows. Gives the position for [`Writer::end_frame`].
+    /// Begins a frame: four bytes for the length of what follows. Gives the position for
+    /// [`Writer::end_frame`].
     pub fn begin_frame(&mut self) -> usize {
         let at = self.bytes.len();
         self.i32(0);
         at
     }
 
-    /// Writes the length prefix of the frame that began at `at`. The length includes external record batches.
+    /// Writes the length prefix of the frame that began at `at`. The length includes external
+    /// record batches.
     pub fn end_frame(&mut self, at: usize) {
-        let external: u64 = self.gaps.iter().filter(|gap| gap.at > at).map(|gap| u64::from(gap.len)).sum();
+        let external: u64 =
+            self.gaps.iter().filter(|gap| gap.at > at).map(|gap| u64::from(gap.len)).sum();
         let length = (self.bytes.len() - at - 4) as u64 + external;
         match i32::try_from(length) {
             Ok(length) => self.bytes[at..at + 4].copy_from_slice(&length.to_be_bytes()),
@@ -131,7 +138,8 @@ impl Writer {
         self.error.get_or_insert(error);
     }
 
-    /// If `holds` is false, records an encoding error saying that this message version does not support `field`.
+    /// If `holds` is false, records an encoding error saying that this message version does not
+    /// support `field`.
     pub(crate) fn require(&mut self, holds: bool, field: &'static str) {
         if !holds {
             self.fail(EncodeError::NotInVersion(field));
@@ -143,8 +151,8 @@ impl Writer {
         self.bytes.extend_from_slice(bytes);
     }
 
-    /// Records that `len` bytes belong at the current position, without writing them. The sender inserts them later, and identifies them
-    /// by `token`.
+    /// Records that `len` bytes belong at the current position, without writing them. The sender
+    /// inserts them later, and identifies them by `token`.
     pub fn external(&mut self, len: u32, token: u64) {
         self.gaps.push(Gap { at: self.bytes.len(), len, token });
     }
@@ -174,7 +182,8 @@ impl Writer {
         self.raw(&value.to_be_bytes());
     }
 
-    /// Writes `throttle_time_ms` and records its position, so that it can be overwritten later; see [`Writer::throttle_time_at`].
+    /// Writes `throttle_time_ms` and records its position, so that it can be overwritten later; see
+    /// [`Writer::throttle_time_at`].
     pub(crate) fn throttle_time(&mut self, value: i32) {
         self.throttle_time_at = Some(self.bytes.len());
         self.i32(value);
@@ -212,7 +221,9 @@ impl Writer {
     /// Writes the length prefix of bytes or an array.
     fn length(&mut self, compact: bool, length: usize) {
         match i32::try_from(length) {
-            Ok(length) if length < i32::MAX && compact => self.unsigned_varint(length.cast_unsigned() + 1),
+            Ok(length) if length < i32::MAX && compact => {
+                self.unsigned_varint(length.cast_unsigned() + 1)
+            }
             Ok(length) if length < i32::MAX => self.i32(length),
             _ => self.fail(EncodeError::TooLong),
         }
@@ -261,7 +272,8 @@ impl Writer {
         }
     }
 
-    /// Writes a records field. For external batches, records the position at which they must be inserted.
+    /// Writes a records field. For external batches, records the position at which they must be
+    /// inserted.
     pub fn records(&mut self, compact: bool, nullable: bool, records: &Records) {
         match records {
             Records::Null => self.null(compact, nullable),
@@ -320,7 +332,8 @@ impl Writer {
         }
     }
 
-    /// Writes a nullable struct in a tagged field. It is preceded by a varint, which is zero for null.
+    /// Writes a nullable struct in a tagged field. It is preceded by a varint, which is zero for
+    /// null.
     pub(crate) fn nullable_tagged<T>(
         &mut self,
         structure: Option<&T>,
@@ -365,7 +378,8 @@ impl TagsOut {
         self.content = w.bytes.len();
     }
 
-    /// Ends a tagged field: writes its length into the reserved byte, and inserts more bytes if the varint needs them.
+    /// Ends a tagged field: writes its length into the reserved byte, and inserts more bytes if the
+    /// varint needs them.
     pub(crate) fn close(&mut self, w: &mut Writer) {
         let length = w.bytes.len() - self.content;
         let Ok(length) = u32::try_from(length) else { return w.fail(EncodeError::TooLong) };
@@ -380,8 +394,8 @@ impl TagsOut {
         }
     }
 
-    /// Ends the tagged fields section by writing its field count. The one reserved byte suffices, because every message has fewer than
-    /// 128 tagged fields.
+    /// Ends the tagged fields section by writing its field count. The one reserved byte suffices,
+    /// because every message has fewer than 128 tagged fields.
     pub(crate) fn finish(self, w: &mut Writer) {
         w.bytes[self.at] = self.count;
     }

@@ -1,6 +1,8 @@
-//! Measures the cost of produce validation: `cargo run --release -p headwater-records --example validate`.
+//! Measures the cost of produce validation: `cargo run --release -p headwater-records --example
+//! validate`.
 //!
-//! Records of 100 bytes of value and 8 of key, in batches of about 1 KiB, 16 KiB and 1 MiB; the best of five runs each.
+//! Records of 100 bytes of value and 8 of key, in batches of about 1 KiB, 16 KiB and 1 MiB; the
+//! best of five runs each.
 
 #![allow(clippy::print_stdout)]
 
@@ -22,16 +24,24 @@ fn batch(codec: Codec, size: usize) -> Vec<u8> {
     while builder.size() < size {
         let mut value = [0u8; 100];
         for byte in &mut value {
-            state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            state = state
+                .wrapping_mul(6_364_136_223_846_793_005)
+                .wrapping_add(1_442_695_040_888_963_407);
             *byte = b"abcdefghijklmnop"[(state >> 60) as usize];
         }
-        builder.append(NOW + i64::from(builder.record_count()) / 20, Some(b"keykeyke"), Some(&value), &[]);
+        builder.append(
+            NOW + i64::from(builder.record_count()) / 20,
+            Some(b"keykeyke"),
+            Some(&value),
+            &[],
+        );
     }
     builder.build()
 }
 
 fn main() {
-    let topic_partition = TopicPartition { topic: "topic".to_owned(), partition: PartitionIndex(0) };
+    let topic_partition =
+        TopicPartition { topic: "topic".to_owned(), partition: PartitionIndex(0) };
     let rules = Rules {
         topic_partition: &topic_partition,
         produce_version: 12,

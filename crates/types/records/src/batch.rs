@@ -6,7 +6,8 @@ use crate::checksum::{crc32, crc32c};
 pub use crate::header::BatchError;
 use crate::header::{BatchHeader, HEADER_SIZE, at, legacy};
 
-/// A whole batch in memory. Its header's fields are reached directly: `view.base_offset`, `view.last_offset()`.
+/// A whole batch in memory. Its header's fields are reached directly: `view.base_offset`,
+/// `view.last_offset()`.
 #[derive(Clone, Copy, Debug)]
 pub struct BatchView<'a> {
     header: BatchHeader,
@@ -14,7 +15,8 @@ pub struct BatchView<'a> {
 }
 
 impl<'a> BatchView<'a> {
-    /// The batch at the start of `bytes`; what follows it is left alone. Does not verify the checksum.
+    /// The batch at the start of `bytes`; what follows it is left alone. Does not verify the
+    /// checksum.
     pub fn parse(bytes: &'a [u8]) -> Result<BatchView<'a>, BatchError> {
         let header = BatchHeader::parse(bytes)?;
         match bytes.get(..header.size()) {
@@ -65,8 +67,8 @@ impl Deref for BatchView<'_> {
 
 /// Walks the batches of `region`, which begins with a batch.
 ///
-/// The iterator ends after the first error. If the region ends inside a batch, the last item is [`BatchError::Truncated`], and
-/// [`Batches::position`] is the end of the last complete batch.
+/// The iterator ends after the first error. If the region ends inside a batch, the last item is
+/// [`BatchError::Truncated`], and [`Batches::position`] is the end of the last complete batch.
 #[must_use]
 pub fn batches(region: &[u8]) -> Batches<'_> {
     Batches { region, position: 0, failed: false }
@@ -112,7 +114,8 @@ mod tests {
     use headwater_base::Offset;
 
     fn sample(base: i64, count: usize) -> Vec<u8> {
-        let mut builder = BatchBuilder::new(BatchOptions { base_offset: Offset(base), ..Default::default() });
+        let mut builder =
+            BatchBuilder::new(BatchOptions { base_offset: Offset(base), ..Default::default() });
         for index in 0..count {
             builder.append(1_000 + index as i64, None, Some(b"value"), &[]);
         }
@@ -150,6 +153,9 @@ mod tests {
         assert!(matches!(BatchView::parse(&short), Err(BatchError::Truncated { .. })));
         let mut flipped = good.clone();
         *flipped.last_mut().unwrap() ^= 1;
-        assert!(matches!(BatchView::parse(&flipped).unwrap().verify_crc(), Err(BatchError::Crc { .. })));
+        assert!(matches!(
+            BatchView::parse(&flipped).unwrap().verify_crc(),
+            Err(BatchError::Crc { .. })
+        ));
     }
 }

@@ -29,8 +29,8 @@ pub struct BatchOptions {
     pub compression: Compression,
     /// The batch's `LogAppendTime` timestamp in milliseconds; `None` for `CreateTime`.
     pub log_append_time: Option<i64>,
-    /// The time in milliseconds until which compaction keeps the batch's tombstones or marker. It is stored in the base timestamp field
-    /// (KIP-534).
+    /// The time in milliseconds until which compaction keeps the batch's tombstones or marker. It
+    /// is stored in the base timestamp field (KIP-534).
     pub delete_horizon_ms: Option<i64>,
 }
 
@@ -71,12 +71,17 @@ impl BatchOptions {
     }
 }
 
-/// Builds an empty batch that replaces a batch whose records were all removed, preserving its offsets, producer id and sequence numbers.
-/// It is only a header, with no compression and no base timestamp.
+/// Builds an empty batch that replaces a batch whose records were all removed, preserving its
+/// offsets, producer id and sequence numbers. It is only a header, with no compression and no base
+/// timestamp.
 #[must_use]
 pub fn empty_batch(header: &BatchHeader) -> Vec<u8> {
-    let attributes =
-        Attributes::new(Codec::None, header.timestamp_type(), header.is_transactional(), header.is_control());
+    let attributes = Attributes::new(
+        Codec::None,
+        header.timestamp_type(),
+        header.is_transactional(),
+        header.is_control(),
+    );
     let options = BatchOptions { delete_horizon_ms: None, ..BatchOptions::of(header) };
     let mut builder = BatchBuilder::new(options);
     builder.last_offset_delta = header.last_offset_delta;
@@ -121,7 +126,8 @@ impl BatchBuilder {
         self.append_at(self.last_offset_delta + 1, timestamp, key, value, headers);
     }
 
-    /// Appends a record at `offset_delta` after the base offset. Deltas must increase; compaction leaves gaps, producers do not.
+    /// Appends a record at `offset_delta` after the base offset. Deltas must increase; compaction
+    /// leaves gaps, producers do not.
     pub fn append_at(
         &mut self,
         offset_delta: i32,
@@ -147,7 +153,8 @@ impl BatchBuilder {
         );
     }
 
-    /// Sets the last offset delta, even if no record has it, because the last sequence number is derived from it.
+    /// Sets the last offset delta, even if no record has it, because the last sequence number is
+    /// derived from it.
     pub fn end_at(&mut self, offset_delta: i32) {
         assert!(offset_delta >= self.last_offset_delta, "a batch ends behind its records");
         self.last_offset_delta = offset_delta;
@@ -178,7 +185,8 @@ impl BatchBuilder {
             }
             None => TimestampType::CreateTime,
         };
-        let BatchOptions { compression, transactional, control, delete_horizon_ms, .. } = self.options;
+        let BatchOptions { compression, transactional, control, delete_horizon_ms, .. } =
+            self.options;
         if compression.codec != Codec::None {
             let records = self.out.split_off(HEADER_SIZE);
             compression.compress_into(&records, &mut self.out);
@@ -224,7 +232,8 @@ fn put_bytes(out: &mut Vec<u8>, bytes: Option<&[u8]>) {
     }
 }
 
-/// Writes one record in the format of magic 2: length, attributes (none), deltas, key, value, headers.
+/// Writes one record in the format of magic 2: length, attributes (none), deltas, key, value,
+/// headers.
 pub(crate) fn put_record(
     out: &mut Vec<u8>,
     timestamp_delta: i64,
@@ -296,8 +305,12 @@ mod tests {
             assert_eq!((batch.last_offset(), batch.last_sequence()), (Offset(53), 13));
             assert_eq!((batch.record_count, batch.codec()), (1, Some(Codec::Lz4)));
             let (mut scratch, mut space) = (Scratch::new(), Vec::new());
-            let record = batch.records(&mut scratch, &mut space, 1 << 20).unwrap().next().unwrap().unwrap();
-            assert_eq!((record.offset, record.timestamp), (Offset(52), log_append_time.unwrap_or(998)));
+            let record =
+                batch.records(&mut scratch, &mut space, 1 << 20).unwrap().next().unwrap().unwrap();
+            assert_eq!(
+                (record.offset, record.timestamp),
+                (Offset(52), log_append_time.unwrap_or(998))
+            );
         }
     }
 

@@ -13,12 +13,12 @@ pub(crate) fn crc32(bytes: &[u8]) -> u32 {
     checksum(CrcAlgorithm::Crc32IsoHdlc, bytes) as u32
 }
 
-/// Whether a CRC-32C mismatch could be caused by a single flipped bit, either in the `length` bytes of data or in the stored checksum.
-/// `difference` is the XOR of the stored and computed checksums.
+/// Whether a CRC-32C mismatch could be caused by a single flipped bit, either in the `length` bytes
+/// of data or in the stored checksum. `difference` is the XOR of the stored and computed checksums.
 pub(crate) fn is_one_bit(difference: u32, length: usize) -> bool {
     const POLYNOMIAL: u32 = 0x82F6_3B78;
-    // Compute the CRC difference that flipping each bit would cause, starting with the last bit. Each earlier bit takes one more CRC
-    // step.
+    // Compute the CRC difference that flipping each bit would cause, starting with the last bit.
+    // Each earlier bit takes one more CRC step.
     let mut of_bit = POLYNOMIAL;
     let mut is_next = || {
         let found = of_bit == difference;

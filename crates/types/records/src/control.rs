@@ -1,7 +1,8 @@
 //! Control record keys and transaction markers.
 //!
-//! The key is a version and a type (`ControlRecordType`); the value depends on the type. Those of the quorum (leader
-//! change, snapshot header and footer, KRaft version, voters) are messages of the protocol crate.
+//! The key is a version and a type (`ControlRecordType`); the value depends on the type. Those of
+//! the quorum (leader change, snapshot header and footer, KRaft version, voters) are messages of
+//! the protocol crate.
 
 use headwater_base::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
@@ -94,7 +95,8 @@ impl TransactionMarker {
         [0, 0, a, b, c, d]
     }
 
-    /// The control batch that ends the producer's transaction at `now_ms`. It has no sequence numbers.
+    /// The control batch that ends the producer's transaction at `now_ms`. It has no sequence
+    /// numbers.
     #[must_use]
     pub fn batch(
         self,
@@ -127,12 +129,14 @@ mod tests {
     fn markers_round_trip() {
         for commit in [false, true] {
             let marker = TransactionMarker { commit, coordinator_epoch: 77 };
-            let bytes = marker.batch(Offset(3), LeaderEpoch(2), (ProducerId(9), ProducerEpoch(1)), 1234);
+            let bytes =
+                marker.batch(Offset(3), LeaderEpoch(2), (ProducerId(9), ProducerEpoch(1)), 1234);
             let batch = BatchView::parse(&bytes).unwrap();
             assert!(batch.is_control() && batch.is_transactional());
             assert_eq!((batch.base_sequence, batch.max_timestamp), (-1, 1234));
             let mut space = Vec::new();
-            let record = batch.records(&mut Scratch::new(), &mut space, 0).unwrap().next().unwrap().unwrap();
+            let record =
+                batch.records(&mut Scratch::new(), &mut space, 0).unwrap().next().unwrap().unwrap();
             let (key, value) = (record.key.unwrap(), record.value.unwrap());
             assert_eq!(TransactionMarker::parse(key, value), Some(marker));
         }

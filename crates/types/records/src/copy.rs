@@ -1,7 +1,8 @@
 //! Prepares the batches of another log for an exact copy, which keeps their offsets.
 //!
-//! Empty batches cover the offsets that are not copied, so a copy has no gaps between batches. Recovery would treat such a gap as lost
-//! writes, and a follower would conclude that it is out of sync.
+//! Empty batches cover the offsets that are not copied, so a copy has no gaps between batches.
+//! Recovery would treat such a gap as lost writes, and a follower would conclude that it is out of
+//! sync.
 
 use std::ops::Range;
 
@@ -9,19 +10,22 @@ use headwater_base::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
 use crate::header::at;
 use crate::{
-    Attributes, BatchBuilder, BatchHeader, BatchOptions, BatchView, RecordsError, Scratch, empty_batch, patch,
+    Attributes, BatchBuilder, BatchHeader, BatchOptions, BatchView, RecordsError, Scratch,
+    empty_batch, patch,
 };
 
-/// The special `acks` value of a Produce request that appends batches with their original offsets. It waits like `acks=all`. A broker
-/// without this feature returns INVALID_REQUIRED_ACKS instead of assigning new offsets.
+/// The special `acks` value of a Produce request that appends batches with their original offsets.
+/// It waits like `acks=all`. A broker without this feature returns INVALID_REQUIRED_ACKS instead of
+/// assigning new offsets.
 pub const COPY_ACKS: i16 = -100;
 /// The decompressed size that a copied batch may have, whatever the topic's `max.message.bytes` is.
 pub const MAX_DECOMPRESSED_BYTES: usize = 128 << 20;
 /// The most offsets in one append: a segment's indexes hold relative offsets of 31 bits.
 pub const MAX_APPEND_OFFSETS: i64 = i32::MAX as i64;
 
-/// Copies a data batch's records within `offsets` to `out`, as a batch in message format v2 with no producer id. Returns the new header,
-/// or `None` if no record is in the range. The caller must have verified the batch's checksum.
+/// Copies a data batch's records within `offsets` to `out`, as a batch in message format v2 with no
+/// producer id. Returns the new header, or `None` if no record is in the range. The caller must
+/// have verified the batch's checksum.
 ///
 /// # Errors
 /// The batch has to be rebuilt, and its records cannot be read.
@@ -34,7 +38,10 @@ pub fn write_without_producer(
         return Ok(None);
     }
     let position = out.len();
-    if batch.magic == 2 && offsets.start <= batch.base_offset.0 && batch.next_offset().0 <= offsets.end {
+    if batch.magic == 2
+        && offsets.start <= batch.base_offset.0
+        && batch.next_offset().0 <= offsets.end
+    {
         out.extend_from_slice(batch.bytes());
     } else {
         out.append(&mut rebuild(batch, offsets)?);
@@ -49,14 +56,16 @@ pub fn write_without_producer(
     Ok(BatchHeader::parse(bytes).ok())
 }
 
-/// Re-encodes a batch with only its records within `offsets`, using the same compression codec. Returns no bytes if there are none.
+/// Re-encodes a batch with only its records within `offsets`, using the same compression codec.
+/// Returns no bytes if there are none.
 fn rebuild(batch: &BatchView<'_>, offsets: &Range<i64>) -> Result<Vec<u8>, RecordsError> {
     let mut space = Vec::new();
     let records = batch.records(&mut Scratch::new(), &mut space, MAX_DECOMPRESSED_BYTES)?;
     let mut records = records.collect::<Result<Vec<_>, _>>()?;
     records.retain(|record| offsets.contains(&record.offset.0));
     let base_offset = records.first().map_or(Offset::ZERO, |first| first.offset);
-    let mut builder = BatchBuilder::new(BatchOptions { base_offset, ..BatchOptions::of(batch.header()) });
+    let mut builder =
+        BatchBuilder::new(BatchOptions { base_offset, ..BatchOptions::of(batch.header()) });
     let mut last_delta = -1;
     for (index, record) in (0..).zip(records) {
         last_delta = i32::try_from(record.offset - base_offset)
@@ -74,7 +83,8 @@ fn rebuild(batch: &BatchView<'_>, offsets: &Range<i64>) -> Result<Vec<u8>, Recor
     Ok(builder.build())
 }
 
-/// Consecutive batches that a broker appends in one write to an offset-preserving copy of a partition.
+/// Consecutive batches that a broker appends in one write to an offset-preserving copy of a
+/// partition.
 #[derive(Clone, Debug)]
 pub struct Chunk {
     /// The offsets that the batches cover.
@@ -110,14 +120,17 @@ impl CopyBuffer {
         self.chunks.iter().map(|chunk| chunk.bytes.len()).sum()
     }
 
-    /// Buffers the records of a committed data batch that have not been copied yet, up to `end_offset`.
+    /// Buffers the records of a committed data batch that have not been copied yet, up to
+    /// `end_offset`.
     ///
     /// # Errors
     /// As [`write_without_producer`].
     pub fn push(&mut self, batch: &BatchView<'_>, end_offset: i64) -> Result<(), RecordsError> {
         let mut bytes = std::mem::take(&mut self.batch);
         bytes.clear();
-        if let Some(header) = write_without_producer(batch, &(self.next_offset..end_offset), &mut bytes)? {
+        if let Some(header) =
+            write_without_producer(batch, &(self.next_offset..end_offset), &mut bytes)?
+        {
             self.skip_to(header.base_offset.0);
             self.add(&bytes, header.next_offset().0);
         }
@@ -154,12 +167,18 @@ impl CopyBuffer {
     }
 
     fn add(&mut self, batch: &[u8], end_offset: i64) {
-        match self.chunks.last_mut().filter(|last| end_offset - last.offsets.start <= MAX_APPEND_OFFSETS) {
+        match self
+            .chunks
+            .last_mut()
+            .filter(|last| end_offset - last.offsets.start <= MAX_APPEND_OFFSETS)
+        {
             Some(last) => {
                 last.offsets.end = end_offset;
                 last.bytes.extend_from_slice(batch);
             }
-            None => self.chunks.push(Chunk { offsets: self.next_offset..end_offset, bytes: batch.to_vec() }),
+            None => self
+                .chunks
+                .push(Chunk { offsets: self.next_offset..end_offset, bytes: batch.to_vec() }),
         }
         self.next_offset = end_offset;
     }

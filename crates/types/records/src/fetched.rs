@@ -1,7 +1,7 @@
 //! Batches that a replica has fetched from its leader, before they go into its own log.
 //!
-//! The batches keep the leader's offsets and epochs. A response may end within a batch or be corrupted in transit, so each batch is
-//! validated first.
+//! The batches keep the leader's offsets and epochs. A response may end within a batch or be
+//! corrupted in transit, so each batch is validated first.
 
 use headwater_base::{LeaderEpoch, Offset};
 
@@ -39,13 +39,15 @@ pub enum FetchedError {
     },
 }
 
-/// Validates the batches that a replica in leader epoch `epoch` fetched from `next_offset`. `None` if there is no complete batch.
+/// Validates the batches that a replica in leader epoch `epoch` fetched from `next_offset`. `None`
+/// if there is no complete batch.
 ///
-/// Stops at the first batch of a later epoch: the leader has changed since the request, so the replica must fetch again to learn where
-/// its log diverges from the new leader's (KAFKA-18723).
+/// Stops at the first batch of a later epoch: the leader has changed since the request, so the
+/// replica must fetch again to learn where its log diverges from the new leader's (KAFKA-18723).
 ///
 /// # Errors
-/// If a batch is corrupt or out of order. Any valid batches before it are returned again by the next fetch.
+/// If a batch is corrupt or out of order. Any valid batches before it are returned again by the
+/// next fetch.
 pub fn check_fetched(
     region: &[u8],
     mut next_offset: Offset,
@@ -62,8 +64,8 @@ pub fn check_fetched(
             break;
         }
         batch.verify_crc().map_err(|error| FetchedError::Batch { at: next_offset, error })?;
-        // Reject offsets that go backwards. The first batch may start before the fetch offset, and gaps are allowed because compaction
-        // leaves them.
+        // Reject offsets that go backwards. The first batch may start before the fetch offset, and
+        // gaps are allowed because compaction leaves them.
         let overlaps = len == 0 && batch.last_offset() >= next_offset;
         if batch.last_offset_delta < 0 || (batch.base_offset < next_offset && !overlaps) {
             return Err(FetchedError::Offset { first: batch.base_offset, expected: next_offset });
@@ -91,7 +93,11 @@ mod tests {
         bytes
     }
 
-    fn check(region: &[u8], from: i64, epoch: i32) -> Result<Option<(usize, i64, i32)>, FetchedError> {
+    fn check(
+        region: &[u8],
+        from: i64,
+        epoch: i32,
+    ) -> Result<Option<(usize, i64, i32)>, FetchedError> {
         let found = check_fetched(region, Offset(from), LeaderEpoch(epoch))?;
         Ok(found.map(|found| (found.bytes.len(), found.next_offset.0, found.last_epoch.0)))
     }
@@ -122,7 +128,13 @@ mod tests {
         flipped[last] ^= 1;
         assert!(matches!(check(&flipped, 5, 1), Err(FetchedError::Batch { at: Offset(7), .. })));
         let twice = [first.as_slice(), &first].concat();
-        assert_eq!(check(&twice, 5, 1), Err(FetchedError::Offset { first: Offset(5), expected: Offset(7) }));
-        assert_eq!(check(&first, 9, 1), Err(FetchedError::Offset { first: Offset(5), expected: Offset(9) }));
+        assert_eq!(
+            check(&twice, 5, 1),
+            Err(FetchedError::Offset { first: Offset(5), expected: Offset(7) })
+        );
+        assert_eq!(
+            check(&first, 9, 1),
+            Err(FetchedError::Offset { first: Offset(5), expected: Offset(9) })
+        );
     }
 }

@@ -1,16 +1,19 @@
 //! Record batches: views, builder, validation, compression, CRC.
 //!
-//! A batch with magic 2 is a 61-byte header followed by records, which may be compressed as a whole. Message formats 0 and 1 can also be
-//! read (`legacy.rs`), but only magic 2 can be written or modified. This crate reads batches without copying, patches in place the few
-//! fields that a leader assigns, builds new batches, and validates those that clients send.
+//! A batch with magic 2 is a 61-byte header followed by records, which may be compressed as a
+//! whole. Message formats 0 and 1 can also be read (`legacy.rs`), but only magic 2 can be written
+//! or modified. This crate reads batches without copying, patches in place the few fields that a
+//! leader assigns, builds new batches, and validates those that clients send.
 //!
 //! Invariants
-//! - Every length is bounded by the bytes that are there; nothing is allocated from a length found in the input.
+//! - Every length is bounded by the bytes that are there; nothing is allocated from a length found
+//!   in the input.
 //! - Decompressed bytes come out as a stream with an absolute limit.
-//! - The checksum does not cover the first 17 bytes of a batch (base offset, length, leader epoch, magic). So assigning offsets needs
-//!   no new checksum; changing timestamps does.
+//! - The checksum does not cover the first 17 bytes of a batch (base offset, length, leader epoch,
+//!   magic). So assigning offsets needs no new checksum; changing timestamps does.
 //!
-//! Out of scope for this crate: files, segments, producer state (the log checks sequence numbers) and clocks.
+//! Out of scope for this crate: files, segments, producer state (the log checks sequence numbers)
+//! and clocks.
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 

@@ -1,7 +1,7 @@
 //! The fields of a batch that a leader or follower changes in place.
 //!
-//! Each function here requires a complete, already parsed batch of magic 2. Setting the base offset or leader epoch leaves the checksum
-//! valid; the functions that set other fields recompute it.
+//! Each function here requires a complete, already parsed batch of magic 2. Setting the base offset
+//! or leader epoch leaves the checksum valid; the functions that set other fields recompute it.
 
 use headwater_base::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
@@ -22,10 +22,11 @@ pub fn set_leader_epoch(batch: &mut [u8], epoch: LeaderEpoch) {
     put(batch, at::LEADER_EPOCH, epoch.0.to_be_bytes());
 }
 
-/// Sets a batch's timestamp type and max timestamp (ms), and recomputes its CRC. With `LogAppendTime`, the max timestamp becomes the
-/// timestamp of every record.
+/// Sets a batch's timestamp type and max timestamp (ms), and recomputes its CRC. With
+/// `LogAppendTime`, the max timestamp becomes the timestamp of every record.
 pub fn set_max_timestamp_and_type(batch: &mut [u8], timestamps: TimestampType, max_timestamp: i64) {
-    let attributes = Attributes(i16::from_be_bytes([batch[at::ATTRIBUTES], batch[at::ATTRIBUTES + 1]]));
+    let attributes =
+        Attributes(i16::from_be_bytes([batch[at::ATTRIBUTES], batch[at::ATTRIBUTES + 1]]));
     put(batch, at::ATTRIBUTES, attributes.with_timestamp_type(timestamps).0.to_be_bytes());
     put(batch, at::MAX_TIMESTAMP, max_timestamp.to_be_bytes());
     set_crc(batch);
@@ -65,6 +66,9 @@ mod tests {
         view.verify_crc().unwrap();
         assert_eq!((view.base_offset, view.leader_epoch), (Offset(1 << 40), LeaderEpoch(9)));
         assert_eq!((view.max_timestamp, view.timestamp_type()), (99, TimestampType::LogAppendTime));
-        assert_eq!((view.producer_id, view.producer_epoch, view.last_sequence()), (4.into(), 3.into(), 17));
+        assert_eq!(
+            (view.producer_id, view.producer_epoch, view.last_sequence()),
+            (4.into(), 3.into(), 17)
+        );
     }
 }

@@ -1,6 +1,7 @@
 //! Variable-length integers as records carry them: zig-zag, seven bits a byte, lowest group first.
 //!
-//! As in Kafka's `ByteUtils`, a 32-bit varint takes at most five bytes, and a 64-bit one at most ten.
+//! As in Kafka's `ByteUtils`, a 32-bit varint takes at most five bytes, and a 64-bit one at most
+//! ten.
 
 /// Appends `value` as an unsigned varint.
 pub fn put_unsigned(out: &mut Vec<u8>, mut value: u64) {
@@ -40,7 +41,8 @@ fn size_unsigned(value: u64) -> usize {
 /// Reads an unsigned varint of at most `most` bytes: the value and how many bytes it took.
 #[inline(always)]
 fn get_unsigned(bytes: &[u8], most: usize) -> Option<(u64, usize)> {
-    // A fast path with well-predicted branches, because nearly all varints in a record have one or two bytes.
+    // A fast path with well-predicted branches, because nearly all varints in a record have one or
+    // two bytes.
     match *bytes {
         [a, ..] if a < 0x80 => Some((u64::from(a), 1)),
         [a, b, ..] if b < 0x80 => Some((u64::from(a & 0x7f) | u64::from(b) << 7, 2)),

@@ -2,8 +2,8 @@
 
 use super::{Area, Parts};
 
-const RELEASE: &str = "cargo build --quiet --release -p headwater -p headwater-lean -p headwater-hostile -p headwater-history \
-     --features headwater/all-connectors";
+const RELEASE: &str = "cargo build --quiet --release -p headwater -p headwater-lean -p \
+                       headwater-hostile -p headwater-history --features headwater/all-connectors";
 
 const CHECKED: &str = "xtask/cargo-checked build --quiet --examples --tests";
 
@@ -53,7 +53,8 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "install",
-        what: "cargo install --git of this checkout: its time, its size, and its demo in another directory",
+        what: "cargo install --git of this checkout: its time, its size, and its demo in another \
+               directory",
         build: &[],
         parts: Parts::Named { names: &["from-git"], run: "conformance/scenarios/packages/$part" },
     },
@@ -63,33 +64,42 @@ pub(super) const AREAS: &[Area] = &[
         build: &[CHECKED],
         parts: Parts::Named {
             names: &["all"],
-            run: "HEADWATER_TEST_PORTABLE=1 xtask/cargo-checked nextest -E 'not (binary(simulation) | test(reference) | test(gets_its_quota))'",
+            run: "HEADWATER_TEST_PORTABLE=1 xtask/cargo-checked nextest -E 'not \
+                  (binary(simulation) | test(reference) | test(gets_its_quota))'",
         },
     },
     Area {
         name: "platforms",
         what: "a type check for macOS, and the tour on arm64 under qemu; both need a cross toolchain",
         build: &[],
-        parts: Parts::Named { names: &["macos", "arm64"], run: "conformance/scenarios/platforms/$part" },
+        parts: Parts::Named {
+            names: &["macos", "arm64"],
+            run: "conformance/scenarios/platforms/$part",
+        },
     },
     Area {
         name: "manual",
-        what: "the generated reference pages, the site, the release workflow and the PostgreSQL guide; needs mdbook and actionlint",
+        what: "the generated reference pages, the site, the release workflow and the PostgreSQL \
+               guide; needs mdbook and actionlint",
         build: &[RELEASE],
         parts: Parts::Named {
             names: &["all"],
-            run: "conformance/scenarios/docs/reference.py --check && packaging/manual_site.py && actionlint && \
-                  conformance/lib/install postgresql && conformance/scenarios/docs/run docs/process/postgresql-to-sink.md",
+            run: "conformance/scenarios/docs/reference.py --check && packaging/manual_site.py && \
+                  actionlint && conformance/lib/install postgresql && \
+                  conformance/scenarios/docs/run docs/process/postgresql-to-sink.md",
         },
     },
     Area {
         name: "features",
         what: "Connect and the demo without the optional connectors, as the default install has them",
-        build: &["cargo build --quiet --release", "cargo test --quiet -p headwater-connect --lib --no-run"],
+        build: &[
+            "cargo build --quiet --release",
+            "cargo test --quiet -p headwater-connect --lib --no-run",
+        ],
         parts: Parts::Named {
             names: &["default"],
-            run: "cargo test --quiet -p headwater-connect --lib && \
-                  PATH=$(realpath ${CARGO_TARGET_DIR:-target}/release):$PATH conformance/scenarios/packages/demo",
+            run: "cargo test --quiet -p headwater-connect --lib && PATH=$(realpath \
+                  ${CARGO_TARGET_DIR:-target}/release):$PATH conformance/scenarios/packages/demo",
         },
     },
     Area {
@@ -104,7 +114,8 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "strangers",
-        what: "clients that never log in, at listeners with SASL and TLS, until the node has closed them all",
+        what: "clients that never log in, at listeners with SASL and TLS, until the node has \
+               closed them all",
         build: &[RELEASE],
         parts: Parts::Counted {
             total: 200_000,
@@ -114,7 +125,8 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "security",
-        what: "tokens, every client with every credential, secured directories and clusters; ours and the reference",
+        what: "tokens, every client with every credential, secured directories and clusters; ours \
+               and the reference",
         build: &[RELEASE],
         parts: Parts::Named {
             names: &["headwater", "apache"],
@@ -125,7 +137,11 @@ pub(super) const AREAS: &[Area] = &[
         name: "soak",
         what: "the native client over kills and stops, two minutes a part",
         build: &[RELEASE, CHECKED],
-        parts: Parts::Counted { total: 10, count: 1, run: "conformance/clients/native/soak headwater 120" },
+        parts: Parts::Counted {
+            total: 10,
+            count: 1,
+            run: "conformance/clients/native/soak headwater 120",
+        },
     },
     Area {
         name: "native",
@@ -148,7 +164,8 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "handover",
-        what: "directories of Apache Kafka with all its default features, open transactions, a crash, old formats",
+        what: "directories of Apache Kafka with all its default features, open transactions, a \
+               crash, old formats",
         build: &[RELEASE],
         parts: Parts::Named {
             names: &["full", "refusal", "pending", "crashed", "old"],
@@ -157,7 +174,8 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "deployment",
-        what: "the compose file and the Helm chart in namespaces under load: rolling restarts, a lost volume, scaling",
+        what: "the compose file and the Helm chart in namespaces under load: rolling restarts, a \
+               lost volume, scaling",
         build: &[RELEASE],
         parts: Parts::Named {
             names: &["compose", "helm", "helm-secure"],
@@ -168,11 +186,15 @@ pub(super) const AREAS: &[Area] = &[
         name: "groups",
         what: "members of groups in all nine clients",
         build: &[RELEASE],
-        parts: Parts::Named { names: &["headwater"], run: "conformance/scenarios/groups/run $part" },
+        parts: Parts::Named {
+            names: &["headwater"],
+            run: "conformance/scenarios/groups/run $part",
+        },
     },
     Area {
         name: "connectors",
-        what: "200,000 records through each further connector, while the worker and its server are killed",
+        what: "200,000 records through each further connector, while the worker and its server are \
+               killed",
         build: &[RELEASE, CHECKED],
         parts: Parts::Named {
             names: &[
@@ -196,7 +218,8 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "round-trip",
-        what: "200 seeds of tables, changes, DDL and faults through change capture and the JDBC sink, compared with the source database",
+        what: "200 seeds of tables, changes, DDL and faults through change capture and the JDBC \
+               sink, compared with the source database",
         build: &[RELEASE],
         parts: Parts::Named {
             names: &["postgresql", "postgresql-18", "mariadb", "mysql"],
@@ -205,7 +228,8 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "jdbc",
-        what: "100,000 outbox events and a copy of a million rows, while relays, workers, broker and databases are killed",
+        what: "100,000 outbox events and a copy of a million rows, while relays, workers, broker \
+               and databases are killed",
         build: &[RELEASE],
         parts: Parts::Named {
             names: &["outbox-postgresql", "outbox-mariadb", "copy"],
@@ -214,7 +238,8 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "errors",
-        what: "a redrive of 100,000 letters, the examples of error handling, and Spring Kafka beside the listener; ours and the reference",
+        what: "a redrive of 100,000 letters, the examples of error handling, and Spring Kafka \
+               beside the listener; ours and the reference",
         build: &[RELEASE, CHECKED],
         parts: Parts::Named {
             names: &["headwater", "apache"],
@@ -225,20 +250,26 @@ pub(super) const AREAS: &[Area] = &[
         name: "queues",
         what: "Java share consumers that are killed while brokers fail",
         build: &[RELEASE],
-        parts: Parts::Named { names: &["1", "2"], run: "conformance/scenarios/queues/run 60 $part" },
+        parts: Parts::Named {
+            names: &["1", "2"],
+            run: "conformance/scenarios/queues/run 60 $part",
+        },
     },
     Area {
         name: "registry",
-        what: "Schema Registry: Confluent's serializers in three languages, 30 kills of its leader and its broker, and the same checks in front of Apache Kafka",
+        what: "Schema Registry: Confluent's serializers in three languages, 30 kills of its leader \
+               and its broker, and the same checks in front of Apache Kafka",
         build: &[RELEASE, CHECKED],
         parts: Parts::Named {
             names: &["headwater", "apache"],
-            run: "ALL_PEERS=1 KILLS=$([ $part = apache ] && echo 4 || echo 30) conformance/services/registry/run $part",
+            run: "ALL_PEERS=1 KILLS=$([ $part = apache ] && echo 4 || echo 30) \
+                  conformance/services/registry/run $part",
         },
     },
     Area {
         name: "worker",
-        what: "Connect workers are killed in front of brokers of either kind; connectors go to Kafka's worker and back",
+        what: "Connect workers are killed in front of brokers of either kind; connectors go to \
+               Kafka's worker and back",
         build: &[RELEASE],
         parts: Parts::Named {
             names: &["headwater", "apache"],
@@ -247,9 +278,13 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "sql",
-        what: "SQL: queries about the flights beside PostgreSQL, and exact tables while servers and the broker are killed; also in front of Apache Kafka",
+        what: "SQL: queries about the flights beside PostgreSQL, and exact tables while servers \
+               and the broker are killed; also in front of Apache Kafka",
         build: &[RELEASE],
-        parts: Parts::Named { names: &["headwater", "apache"], run: "conformance/services/sql/run $part" },
+        parts: Parts::Named {
+            names: &["headwater", "apache"],
+            run: "conformance/services/sql/run $part",
+        },
     },
     Area {
         name: "sql-duckdb",
@@ -258,7 +293,8 @@ pub(super) const AREAS: &[Area] = &[
         parts: Parts::Counted {
             total: 20,
             count: 10,
-            run: "FIRST_SEED=$((from + 1)) SEEDS=$count QUESTIONS=46 conformance/services/sql/run headwater differential",
+            run: "FIRST_SEED=$((from + 1)) SEEDS=$count QUESTIONS=46 conformance/services/sql/run \
+                  headwater differential",
         },
     },
     Area {
@@ -276,16 +312,19 @@ pub(super) const AREAS: &[Area] = &[
         build: &[CHECKED],
         parts: Parts::Named {
             names: &["exactly_once", "at_least_once"],
-            run: "HEADWATER_SEEDS=100 xtask/cargo-checked nextest --test it -E 'package(headwater-streams)' simulation::$part",
+            run: "HEADWATER_SEEDS=100 xtask/cargo-checked nextest --test it -E \
+                  'package(headwater-streams)' simulation::$part",
         },
     },
     Area {
         name: "console",
-        what: "the console in Chromium: a million records and 10,000 topics, the pipeline under a base path, and its pages in front of Apache Kafka",
+        what: "the console in Chromium: a million records and 10,000 topics, the pipeline under a \
+               base path, and its pages in front of Apache Kafka",
         build: &[RELEASE],
         parts: Parts::Named {
             names: &["large", "pipeline", "apache"],
-            run: "conformance/services/console/run $([ $part = apache ] && echo apache messages pages || echo headwater $part)",
+            run: "conformance/services/console/run $([ $part = apache ] && echo apache messages \
+                  pages || echo headwater $part)",
         },
     },
     Area {
@@ -314,7 +353,8 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "mysql",
-        what: "change capture from MySQL: the connector's own tests, its events beside Debezium's, and a takeover from Debezium",
+        what: "change capture from MySQL: the connector's own tests, its events beside Debezium's, \
+               and a takeover from Debezium",
         build: &[RELEASE, CHECKED],
         parts: Parts::Named {
             names: &["connector", "events", "takeover"],
@@ -323,13 +363,18 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "debezium",
-        what: "a PostgreSQL connector goes from Debezium on the Java worker to ours and back, twice, while rows are written",
+        what: "a PostgreSQL connector goes from Debezium on the Java worker to ours and back, \
+               twice, while rows are written",
         build: &[RELEASE],
-        parts: Parts::Named { names: &["handover"], run: "conformance/services/postgres/run $part" },
+        parts: Parts::Named {
+            names: &["handover"],
+            run: "conformance/services/postgres/run $part",
+        },
     },
     Area {
         name: "disaster",
-        what: "a platform with 30 transactional producers is backed up under load, destroyed and restored",
+        what: "a platform with 30 transactional producers is backed up under load, destroyed and \
+               restored",
         build: &[RELEASE],
         parts: Parts::Counted {
             total: 50,
@@ -339,9 +384,13 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "restore",
-        what: "an index, a bucket, a replication slot and claim_offset that are ahead of a restored backup",
+        what: "an index, a bucket, a replication slot and claim_offset that are ahead of a \
+               restored backup",
         build: &[RELEASE, CHECKED],
-        parts: Parts::Named { names: &["restore"], run: "conformance/services/connectors/run $part" },
+        parts: Parts::Named {
+            names: &["restore"],
+            run: "conformance/services/connectors/run $part",
+        },
     },
     Area {
         name: "migration",
@@ -360,7 +409,8 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "operations",
-        what: "balancing, a restart, the doctor, backup and restore on four brokers of either kind, under load from librdkafka",
+        what: "balancing, a restart, the doctor, backup and restore on four brokers of either \
+               kind, under load from librdkafka",
         build: &[RELEASE],
         parts: Parts::Named {
             names: &["headwater", "apache"],
@@ -369,7 +419,8 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "upgrade",
-        what: "three nodes of an earlier release are upgraded one by one under load from librdkafka, and downgraded",
+        what: "three nodes of an earlier release are upgraded one by one under load from \
+               librdkafka, and downgraded",
         build: &[RELEASE, "conformance/scenarios/rolling/release ec0ba18"],
         parts: Parts::Named {
             names: &["start-ec0ba18", "server-ec0ba18", "start-e51ce38", "server-e51ce38"],
@@ -378,7 +429,8 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "securing",
-        what: "a plaintext cluster gets TLS, SASL and ACLs by the documented steps, under load from librdkafka",
+        what: "a plaintext cluster gets TLS, SASL and ACLs by the documented steps, under load \
+               from librdkafka",
         build: &[RELEASE],
         parts: Parts::Named {
             names: &["start", "server"],
@@ -387,7 +439,8 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "recover",
-        what: "a quorum is rebuilt from one of three killed nodes, while clients of librdkafka keep running",
+        what: "a quorum is rebuilt from one of three killed nodes, while clients of librdkafka \
+               keep running",
         build: &[RELEASE],
         parts: Parts::Named {
             names: &["start", "server"],
@@ -407,7 +460,10 @@ pub(super) const AREAS: &[Area] = &[
         name: "crowd",
         what: "10,000 groups, and one of 1,000 members",
         build: &[RELEASE],
-        parts: Parts::Named { names: &["10000"], run: "conformance/scenarios/crowd/run $part 1000" },
+        parts: Parts::Named {
+            names: &["10000"],
+            run: "conformance/scenarios/crowd/run $part 1000",
+        },
     },
     Area {
         name: "seeds",
@@ -441,7 +497,8 @@ pub(super) const AREAS: &[Area] = &[
         parts: Parts::Counted {
             total: 2_000,
             count: 200,
-            run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --clusters --from $from --seeds $count",
+            run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --clusters --from $from \
+                  --seeds $count",
         },
     },
     Area {
@@ -451,7 +508,8 @@ pub(super) const AREAS: &[Area] = &[
         parts: Parts::Counted {
             total: 1_000,
             count: 200,
-            run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --clusters --tiered --from $from --seeds $count",
+            run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --clusters --tiered --from \
+                  $from --seeds $count",
         },
     },
     Area {
@@ -461,7 +519,8 @@ pub(super) const AREAS: &[Area] = &[
         parts: Parts::Counted {
             total: 1_000,
             count: 200,
-            run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --shares --from $from --seeds $count",
+            run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --shares --from $from --seeds \
+                  $count",
         },
     },
     Area {
@@ -491,7 +550,8 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "kafka-4.4",
-        what: "a cluster of Apache Kafka 4.4 with its default levels: joined, replaced under load, and given back",
+        what: "a cluster of Apache Kafka 4.4 with its default levels: joined, replaced under load, \
+               and given back",
         build: &[RELEASE],
         parts: Parts::Named {
             names: &["sample", "exchange", "exchange-static"],
@@ -513,7 +573,15 @@ pub(super) const AREAS: &[Area] = &[
         what: "the clusters' faults and the history of transactions with Apache Kafka in our place",
         build: &[RELEASE],
         parts: Parts::Named {
-            names: &["replicas", "transactions", "moves", "markers", "failovers", "nemesis", "history"],
+            names: &[
+                "replicas",
+                "transactions",
+                "moves",
+                "markers",
+                "failovers",
+                "nemesis",
+                "history",
+            ],
             run: "if [ $part = history ]; then conformance/scenarios/history/run apache 10; \
                   else FAULTS=15 conformance/scenarios/mixed/run apache $part; fi",
         },
@@ -530,7 +598,8 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "own-tests",
-        what: "Apache Kafka's own integration tests (HEADWATER_SUITES says where they are; default ../shared/suites)",
+        what: "Apache Kafka's own integration tests (HEADWATER_SUITES says where they are; default \
+               ../shared/suites)",
         build: &[RELEASE],
         parts: Parts::Named {
             names: &["clients", "core"],

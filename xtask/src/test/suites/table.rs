@@ -2,7 +2,8 @@
 
 use super::{BINARY, Client, Crates, Load, Suite, When};
 
-/// For suites that run test programs or call cargo, which would wait for the lock on the build directory.
+/// For suites that run test programs or call cargo, which would wait for the lock on the build
+/// directory.
 const WITH_TESTS: &[&str] = &["install", "build", "build-tests"];
 const WITH_LEAN: Crates = Crates::Broker(&["crates/testing/lean"]);
 const WITH_HISTORY: Crates = Crates::Broker(&["crates/testing/history"]);
@@ -74,8 +75,9 @@ pub const SUITES: &[Suite] = &[
         name: "install",
         after: &[],
         crates: Crates::Programs(&[]),
-        run: "conformance/lib/install nextest kafka kcat python go monitoring node java applications valgrind linters postgresql && \
-              conformance/services/console/install && web/run install",
+        run: "conformance/lib/install nextest kafka kcat python go monitoring node java \
+              applications valgrind linters postgresql && conformance/services/console/install && \
+              web/run install",
         ..DEFAULTS
     },
     Suite {
@@ -98,9 +100,11 @@ pub const SUITES: &[Suite] = &[
         when: When::Usually,
         after: &["install", "build"],
         files: Some(&["/Cargo.lock", "/deny.toml"]),
-        // Advisories are skipped, because not every machine can reach their git repository. `cargo fetch` is needed because cargo-deny
-        // checks the crates of every platform, including those that no local build has fetched.
-        run: "conformance/lib/install deny && cargo fetch --quiet --locked && cargo deny --offline check bans licenses sources",
+        // Advisories are skipped, because not every machine can reach their git repository.
+        // `cargo fetch` is needed because cargo-deny checks the crates of every platform, including
+        // those that no local build has fetched.
+        run: "conformance/lib/install deny && cargo fetch --quiet --locked && cargo deny --offline \
+              check bans licenses sources",
         ..DEFAULTS
     },
     Suite {
@@ -110,13 +114,20 @@ pub const SUITES: &[Suite] = &[
         run: "cargo xtask tidy && cargo xtask layers && cargo xtask pages --check",
         ..DEFAULTS
     },
-    Suite { name: "ci-sync", after: &[], crates: Crates::Programs(&[]), run: ".ci/test-sync", ..DEFAULTS },
+    Suite {
+        name: "ci-sync",
+        after: &[],
+        crates: Crates::Programs(&[]),
+        run: ".ci/test-sync",
+        ..DEFAULTS
+    },
     Suite {
         name: "lint",
         load: Load::Background,
         after: &[],
         crates: Crates::All,
-        run: "cargo fmt --all --check && CARGO_INCREMENTAL=0 cargo clippy --workspace --all-targets -- -D warnings",
+        run: "cargo fmt --all --check && CARGO_INCREMENTAL=0 cargo clippy --workspace \
+              --all-targets -- -D warnings",
         ..DEFAULTS
     },
     Suite {
@@ -126,20 +137,23 @@ pub const SUITES: &[Suite] = &[
         run: "conformance/lint/run",
         ..DEFAULTS
     },
-    // Five suites divide the Rust tests. Those that compare with Apache Kafka have `reference` in their path.
+    // Five suites divide the Rust tests. Those that compare with Apache Kafka have `reference` in
+    // their path.
     Suite {
         name: "unit",
         load: Load::Heavy,
         after: WITH_TESTS,
         crates: Crates::All,
-        run: "xtask/cargo-checked nextest -j $(($(nproc) + 1)) -E 'not (binary(processes) | binary(simulation) | test(reference))'",
+        run: "xtask/cargo-checked nextest -j $(($(nproc) + 1)) -E 'not (binary(processes) | \
+              binary(simulation) | test(reference))'",
         ..DEFAULTS
     },
     Suite {
         name: "processes",
         after: WITH_TESTS,
         crates: Crates::Tests(&[BINARY]),
-        run: "xtask/cargo-checked nextest -E 'binary(processes) - test(reference) - test(gets_its_quota)'",
+        run: "xtask/cargo-checked nextest -E 'binary(processes) - test(reference) - \
+              test(gets_its_quota)'",
         ..DEFAULTS
     },
     Suite {
@@ -173,13 +187,25 @@ pub const SUITES: &[Suite] = &[
         run: "xtask/cargo-checked test --quiet --doc --no-fail-fast",
         ..DEFAULTS
     },
-    // The limit is a tenth above the present size, so that growth is noticed. A release build is smaller, and may have 85 MiB.
-    Suite { name: "size", after: &["build"], run: "conformance/scenarios/packages/size 72", ..DEFAULTS },
-    Suite { name: "folded", after: &["build"], run: "conformance/scenarios/packages/folded", ..DEFAULTS },
+    // The limit is a tenth above the present size, so that growth is noticed. A release build is
+    // smaller, and may have 85 MiB.
+    Suite {
+        name: "size",
+        after: &["build"],
+        run: "conformance/scenarios/packages/size 72",
+        ..DEFAULTS
+    },
+    Suite {
+        name: "folded",
+        after: &["build"],
+        run: "conformance/scenarios/packages/folded",
+        ..DEFAULTS
+    },
     Suite {
         name: "mysql-server",
         crates: Crates::Tests(&["crates/connectors/connector-mysql"]),
-        run: "conformance/services/mysql/run connector mysql && conformance/services/connectors/run mysql",
+        run: "conformance/services/mysql/run connector mysql && \
+              conformance/services/connectors/run mysql",
         ..HEAVY_SERVER
     },
     Suite {
@@ -211,8 +237,8 @@ pub const SUITES: &[Suite] = &[
     },
     Suite {
         name: "conformance",
-        run: "conformance/run headwater kcat confluent-kafka java tools franz-go sarama kafka-go kafka-python aiokafka \
-              kafkajs platformatic crossing",
+        run: "conformance/run headwater kcat confluent-kafka java tools franz-go sarama kafka-go \
+              kafka-python aiokafka kafkajs platformatic crossing",
         ..BROKER
     },
     Suite {
@@ -225,7 +251,8 @@ pub const SUITES: &[Suite] = &[
         name: "first-hour",
         after: &["install", "build"],
         // The artifacts that new users start with: test helpers, the container image and packages.
-        run: "conformance/scenarios/testing/run && conformance/scenarios/container/run && conformance/scenarios/packages/run",
+        run: "conformance/scenarios/testing/run && conformance/scenarios/container/run && \
+              conformance/scenarios/packages/run",
         ..DEFAULTS
     },
     Suite { name: "stack", run: "conformance/scenarios/deployment/run stack", ..DEFAULTS },
@@ -306,7 +333,11 @@ pub const SUITES: &[Suite] = &[
         run: "conformance/services/console/run headwater connectors",
         ..DEFAULTS
     },
-    Suite { name: "console-sign-on", run: "conformance/services/console/run headwater sign-on", ..DEFAULTS },
+    Suite {
+        name: "console-sign-on",
+        run: "conformance/services/console/run headwater sign-on",
+        ..DEFAULTS
+    },
     Suite {
         name: "console-clusters",
         run: "conformance/services/console/run headwater secured outage",
@@ -344,7 +375,8 @@ pub const SUITES: &[Suite] = &[
         when: When::Usually,
         after: WITH_TESTS,
         crates: Crates::Programs(&[BINARY, "crates/testing/streams-bench"]),
-        run: "STREAMS_BENCH=${CARGO_TARGET_DIR:-target}/checked/streams-bench bench/streams/handover",
+        run: "STREAMS_BENCH=${CARGO_TARGET_DIR:-target}/checked/streams-bench \
+              bench/streams/handover",
         ..DEFAULTS
     },
     Suite {
@@ -362,7 +394,12 @@ pub const SUITES: &[Suite] = &[
         run: "conformance/scenarios/groups/run headwater java confluent-kafka franz-go",
         ..BROKER
     },
-    Suite { name: "queues", load: Load::Heavy, run: "conformance/scenarios/queues/run", ..DEFAULTS },
+    Suite {
+        name: "queues",
+        load: Load::Heavy,
+        run: "conformance/scenarios/queues/run",
+        ..DEFAULTS
+    },
     Suite {
         name: "errors",
         after: WITH_TESTS,
@@ -377,7 +414,8 @@ pub const SUITES: &[Suite] = &[
     },
     Suite {
         name: "connectors",
-        run: "conformance/services/connectors/run mariadb redis http salesforce mirror mirror-msk registry",
+        run: "conformance/services/connectors/run mariadb redis http salesforce mirror mirror-msk \
+              registry",
         ..DEFAULTS
     },
     Suite { name: "disaster", run: "conformance/scenarios/copies/run disaster", ..DEFAULTS },
@@ -404,12 +442,14 @@ pub const SUITES: &[Suite] = &[
         name: "binlog",
         crates: Crates::Tests(&[BINARY, "crates/connectors/connector-mysql"]),
         after: WITH_TESTS,
-        run: "conformance/services/mysql/run connector mariadb && conformance/services/mysql/run events mariadb",
+        run: "conformance/services/mysql/run connector mariadb && conformance/services/mysql/run \
+              events mariadb",
         ..DEFAULTS
     },
     Suite {
         name: "round-trip",
-        run: "conformance/services/round-trip/run postgresql --planted && conformance/services/round-trip/run mariadb --seeds 2",
+        run: "conformance/services/round-trip/run postgresql --planted && \
+              conformance/services/round-trip/run mariadb --seeds 2",
         ..DEFAULTS
     },
     Suite {

@@ -23,9 +23,15 @@ pub async fn run(
             show(planned, observer);
             plan = planned.clone();
         };
-        let after =
-            balance::execute_with(&session.runtime, &session.admin, planner, throttle, &mut reporter, shown)
-                .await?;
+        let after = balance::execute_with(
+            &session.runtime,
+            &session.admin,
+            planner,
+            throttle,
+            &mut reporter,
+            shown,
+        )
+        .await?;
         if !plan.is_empty() {
             let is_even = Plan::without_space_check(&after)?.reassignments.is_empty();
             reporter.say(if is_even {
@@ -39,7 +45,8 @@ pub async fn run(
         let under_way = session.admin.list_partition_reassignments(None).await?.len() as u64;
         if under_way > 0 {
             return Err(Failure(format!(
-                "The cluster has {} in progress. With --execute this command waits, and then does what is left; --cancel cancels them.",
+                "The cluster has {} in progress. With --execute this command waits, and then does \
+                 what is left; --cancel cancels them.",
                 things(under_way, "reassignment")
             )));
         }
@@ -62,7 +69,9 @@ pub async fn cancel(session: &Session, format: OutputFormat) -> Result<(), Failu
     let partitions: Vec<_> = moves.into_iter().map(|(name, _)| name).collect();
     balance::cancel(&session.runtime, &session.admin, &partitions, &mut reporter).await?;
     if format == OutputFormat::Json {
-        reporter.json(&json!({ "cancelled": Vec::from_iter(partitions.iter().map(ToString::to_string)) }));
+        reporter.json(
+            &json!({ "cancelled": Vec::from_iter(partitions.iter().map(ToString::to_string)) }),
+        );
     }
     Ok(())
 }
@@ -74,15 +83,26 @@ fn show(plan: &Plan, observer: &mut dyn Observer) {
             (before, after) if before == after => before,
             (before, after) => format!("{before} → {after}"),
         };
-        let (replicas, bytes) = (change(|it| it.replicas.to_string()), change(|it| size(it.bytes as f64)));
-        observer.say(&format!("{id:<8}{replicas:<16}{bytes:<26}{}", change(|it| it.leaders.to_string())));
+        let (replicas, bytes) =
+            (change(|it| it.replicas.to_string()), change(|it| size(it.bytes as f64)));
+        observer.say(&format!(
+            "{id:<8}{replicas:<16}{bytes:<26}{}",
+            change(|it| it.leaders.to_string())
+        ));
     }
     let (copies, bytes) = plan.copies();
     let leaders = plan.reassignments.iter().filter(|it| it.from.first() != it.to.first()).count()
         + plan.elections.len();
     let within: u64 = plan.directory_moves.iter().map(|it| it.bytes).sum();
     let steps = [
-        (copies, format!("copies {} ({}) to other brokers", things(copies, "replica"), size(bytes as f64))),
+        (
+            copies,
+            format!(
+                "copies {} ({}) to other brokers",
+                things(copies, "replica"),
+                size(bytes as f64)
+            ),
+        ),
         (
             within,
             format!(
@@ -93,7 +113,8 @@ fn show(plan: &Plan, observer: &mut dyn Observer) {
         ),
         (leaders as u64, format!("changes {}", things(leaders as u64, "leader"))),
     ];
-    let steps: Vec<_> = steps.into_iter().filter(|(count, _)| *count > 0).map(|(_, step)| step).collect();
+    let steps: Vec<_> =
+        steps.into_iter().filter(|(count, _)| *count > 0).map(|(_, step)| step).collect();
     observer.say(&if steps.is_empty() {
         "The cluster is balanced.".to_owned()
     } else {
@@ -101,17 +122,31 @@ fn show(plan: &Plan, observer: &mut dyn Observer) {
     });
 }
 
-/// Converts a balancing plan to JSON. Its `version` and `partitions` fields follow the reassignment file format of
-/// `kafka-reassign-partitions`.
+/// Converts a balancing plan to JSON. Its `version` and `partitions` fields follow the reassignment
+/// file format of `kafka-reassign-partitions`.
 fn to_json(plan: &Plan, is_executed: bool) -> serde_json::Value {
     let partitions = plan.reassignments.iter().map(|it| {
-        json!({"topic": it.partition.topic, "partition": it.partition.partition.0, "replicas": it.to, "from": it.from, "bytes": it.bytes})
+        json!({
+            "topic": it.partition.topic,
+            "partition": it.partition.partition.0,
+            "replicas": it.to,
+            "from": it.from,
+            "bytes": it.bytes
+        })
     });
     let directory_moves = plan.directory_moves.iter().map(|it| {
-        json!({"topic": it.partition.topic, "partition": it.partition.partition.0, "broker": it.broker, "log_dir": it.to, "bytes": it.bytes})
+        json!({
+            "topic": it.partition.topic,
+            "partition": it.partition.partition.0,
+            "broker": it.broker,
+            "log_dir": it.to,
+            "bytes": it.bytes
+        })
     });
-    let brokers =
-        plan.loads.iter().map(|(id, (before, after))| json!({"id": id, "before": before, "after": after}));
+    let brokers = plan
+        .loads
+        .iter()
+        .map(|(id, (before, after))| json!({"id": id, "before": before, "after": after}));
     json!({
         "version": 1,
         "partitions": Vec::from_iter(partitions),

@@ -19,11 +19,12 @@ use crate::remote::watch::Watch;
 use crate::terminal::{OutputFormat, Reporter};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// The timeout for each step of the safety check before `headwater stop`. A cluster that does not respond is already unavailable, and
-/// must not delay the stop.
+/// The timeout for each step of the safety check before `headwater stop`. A cluster that does not
+/// respond is already unavailable, and must not delay the stop.
 const LOCAL_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The parameters of the check that the cluster's services, such as Connect and the Schema Registry, keep running if a node stops.
+/// The parameters of the check that the cluster's services, such as Connect and the Schema
+/// Registry, keep running if a node stops.
 pub struct ServicesCheck {
     pub sources: Sources,
     /// Whether an impact on the services fails the check, instead of causing only a warning.
@@ -60,12 +61,19 @@ impl ServicesCheck {
     }
 }
 
-/// Returns a reason not to stop node `stopping` if it may run the only instance of a service. `nodes` are the brokers that advertise the
-/// instance's host. If there are none, the instance may still be on `stopping` under another host name, so a reason is returned then too.
-fn sole_instance_objection(instance: &str, services: &str, nodes: &[i32], stopping: i32) -> Option<String> {
+/// Returns a reason not to stop node `stopping` if it may run the only instance of a service.
+/// `nodes` are the brokers that advertise the instance's host. If there are none, the instance may
+/// still be on `stopping` under another host name, so a reason is returned then too.
+fn sole_instance_objection(
+    instance: &str,
+    services: &str,
+    nodes: &[i32],
+    stopping: i32,
+) -> Option<String> {
     if nodes.is_empty() {
         return Some(format!(
-            "No broker advertises the host of {instance}, so the node may run the only known instance of these services: {services}."
+            "No broker advertises the host of {instance}, so the node may run the only known \
+             instance of these services: {services}."
         ));
     }
     nodes
@@ -82,11 +90,13 @@ pub async fn run(
     services: &ServicesCheck,
     format: OutputFormat,
 ) -> Result<ExitCode, Failure> {
-    let (admin, watch) = (Admin::from_properties(runtime, given)?, Watch::of_cluster(runtime, given)?);
+    let (admin, watch) =
+        (Admin::from_properties(runtime, given)?, Watch::of_cluster(runtime, given)?);
     let (mut reporter, began) = (Reporter::new(format), runtime.now());
     let (verdict, objections) = loop {
-        let checked =
-            watch.run(async { Ok(Verdict::of(runtime, &admin, node, allow_unreplicated).await?) }).await;
+        let checked = watch
+            .run(async { Ok(Verdict::of(runtime, &admin, node, allow_unreplicated).await?) })
+            .await;
         let waited = runtime.now().since(began);
         if checked.as_ref().is_ok_and(Verdict::can_stop) || waited >= wait {
             let verdict = checked?;
@@ -105,7 +115,8 @@ pub async fn run(
         true => reasons.extend(objections),
         false => objections.iter().for_each(|objection| eprintln!("warning: {objection}")),
     }
-    reporter.say(&format!("Node {node} {}.", if can_stop { "can stop" } else { "cannot stop now" }));
+    reporter
+        .say(&format!("Node {node} {}.", if can_stop { "can stop" } else { "cannot stop now" }));
     reasons.iter().for_each(|reason| reporter.say(reason));
     if let Some(example) = verdict.unreplicated.first() {
         let count = things(verdict.unreplicated.len() as u64, "partition");
@@ -114,21 +125,27 @@ pub async fn run(
         } else {
             " Add replicas, or accept the outage with --allow-unreplicated."
         };
-        reporter.say(&format!("The node has the only replica of {count}, such as {example}.{hint}"));
+        reporter
+            .say(&format!("The node has the only replica of {count}, such as {example}.{hint}"));
     }
     if format == OutputFormat::Json {
         let unknown: Vec<_> = verdict.unknown.iter().map(ToString::to_string).collect();
-        reporter.json(
-            &serde_json::json!({"node": node, "can_stop": can_stop, "reasons": reasons, "unknown": unknown}),
-        );
+        reporter.json(&serde_json::json!({
+            "node": node,
+            "can_stop": can_stop,
+            "reasons": reasons,
+            "unknown": unknown
+        }));
     }
     Ok(if can_stop { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// The reasons why stopping a local node would harm the other nodes. Empty if there are no other nodes, or if the check fails.
+/// The reasons why stopping a local node would harm the other nodes. Empty if there are no other
+/// nodes, or if the check fails.
 pub fn of_local_node(node: &Running) -> Vec<String> {
     let (Some(address), Ok(id)) = (node.address(), node.node_id.parse()) else { return Vec::new() };
-    let Ok(mut given) = credentials::of(node.client_config.as_deref().map(Path::new), &address) else {
+    let Ok(mut given) = credentials::of(node.client_config.as_deref().map(Path::new), &address)
+    else {
         return Vec::new();
     };
     given.insert("bootstrap.servers".to_owned(), address);
@@ -143,7 +160,8 @@ pub fn of_local_node(node: &Running) -> Vec<String> {
 
 async fn local_reasons(runtime: &Runtime, admin: &Admin, id: i32) -> Option<Vec<String>> {
     let cluster = runtime.timeout(LOCAL_TIMEOUT, admin.describe_cluster(false)).await.ok()?.ok()?;
-    let others: Vec<_> = cluster.brokers.iter().map(|it| it.broker_id).filter(|other| *other != id).collect();
+    let others: Vec<_> =
+        cluster.brokers.iter().map(|it| it.broker_id).filter(|other| *other != id).collect();
     if others.is_empty() {
         return None;
     }

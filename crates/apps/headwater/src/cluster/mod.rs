@@ -1,7 +1,8 @@
-//! Views and changes of a running cluster, for `cluster`, `start --join`, `topics replicate` and `status`.
+//! Views and changes of a running cluster, for `cluster`, `start --join`, `topics replicate` and
+//! `status`.
 //!
-//! All operations act as a client, with Kafka's admin requests. Each step reads the cluster's state and does only what is missing, so
-//! an interrupted command can be run again.
+//! All operations act as a client, with Kafka's admin requests. Each step reads the cluster's state
+//! and does only what is missing, so an interrupted command can be run again.
 
 pub mod accept_loss;
 pub mod balance;

@@ -1,5 +1,5 @@
-//! Finds dead brokers that the metadata still lists as unfenced. The metadata is stale in this way while there is no controller, and for
-//! one session timeout after a controller becomes active.
+//! Finds dead brokers that the metadata still lists as unfenced. The metadata is stale in this way
+//! while there is no controller, and for one session timeout after a controller becomes active.
 
 use std::time::Duration;
 
@@ -18,8 +18,13 @@ pub fn unreachable(brokers: &[(i32, String)], timeout: Duration) -> Vec<i32> {
     std::thread::scope(|scope| {
         let probes: Vec<_> = brokers
             .iter()
-            .map(|(id, address)| scope.spawn(move || connect(address, timeout).is_err().then_some(*id)))
+            .map(|(id, address)| {
+                scope.spawn(move || connect(address, timeout).is_err().then_some(*id))
+            })
             .collect();
-        probes.into_iter().filter_map(|probe| probe.join().expect("connecting does not panic")).collect()
+        probes
+            .into_iter()
+            .filter_map(|probe| probe.join().expect("connecting does not panic"))
+            .collect()
     })
 }

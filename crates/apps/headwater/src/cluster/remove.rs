@@ -23,20 +23,22 @@ enum Refusal {
     #[error("Node {node} is needed while others are down. Start or remove {} first.", nodes(.down))]
     OthersDown { node: i32, down: Vec<i32> },
     #[error(
-        "Node {node} is one of controller.quorum.voters, which cannot change. docs/operate/quorum.md explains how to make them dynamic."
+        "Node {node} is one of controller.quorum.voters, which cannot change. \
+         docs/operate/quorum.md explains how to make them dynamic."
     )]
     StaticVoter { node: i32 },
     #[error("Node {node} is the only voter, and no other controller is up to take its place.")]
     OnlyVoter { node: i32 },
     #[error(
         "Node {node} may have the only whole copy of {}, such as {example}. Start it again.\n\
-         To give these records up, delete their topics or use `kafka-leader-election --election-type unclean`.",
+         To give these records up, delete their topics or use `kafka-leader-election \
+         --election-type unclean`.",
         things(*.count, "partition")
     )]
     OnlyCopy { node: i32, count: u64, example: TopicPartition },
     #[error(
-        "{partition} has no leader. Start {} first: the removal lowers min.insync.replicas, and the controller then no longer \
-         knows which replica is complete.",
+        "{partition} has no leader. Start {} first: the removal lowers min.insync.replicas, and \
+         the controller then no longer knows which replica is complete.",
         nodes(.replicas)
     )]
     NoLeader { partition: TopicPartition, replicas: Vec<i32> },
@@ -69,14 +71,21 @@ pub async fn run(session: &Session, node: i32) -> Result<(), Failure> {
     drain(session, node).await?;
     session.say(match crate::nodes::member(&view.cluster_id, node) {
         Some(own) if crate::nodes::end(&own).is_ok() => {
-            // Mark the data directories as removed, or a later `start` would register the node again.
+            // Mark the data directories as removed, or a later `start` would register the node
+            // again.
             for directory in &own.data {
                 let marker = std::path::Path::new(directory).join(REMOVED_FILE);
-                std::fs::write(&marker, "").map_err(|error| Failure::about(marker.display(), error))?;
+                std::fs::write(&marker, "")
+                    .map_err(|error| Failure::about(marker.display(), error))?;
             }
-            format!("Node {node} is removed and stopped. Nothing needs its data in {}", own.data.join(", "))
+            format!(
+                "Node {node} is removed and stopped. Nothing needs its data in {}",
+                own.data.join(", ")
+            )
         }
-        _ if view.is_up(node) => format!("Node {node} is removed. Stop it; nothing needs its data."),
+        _ if view.is_up(node) => {
+            format!("Node {node} is removed. Stop it; nothing needs its data.")
+        }
         _ => format!("Node {node} is removed. Nothing needs its data."),
     });
     if voters.len() < voters::VOTERS {
@@ -85,25 +94,27 @@ pub async fn run(session: &Session, node: i32) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Cancels the reassignments to `node` that an interrupted balance run left behind. If there are none, an existing replication throttle
-/// is only reported, because it may be intentional.
+/// Cancels the reassignments to `node` that an interrupted balance run left behind. If there are
+/// none, an existing replication throttle is only reported, because it may be intentional.
 async fn cancel_moves_to(session: &Session, view: &View, node: i32) -> Result<(), Failure> {
     let mut moves = session.admin.list_partition_reassignments(None).await?;
     moves.retain(|(_, it)| it.adding_replicas.contains(&node) && !it.removing_replicas.is_empty());
     let partitions: Vec<_> = moves.into_iter().map(|(name, _)| name).collect();
     if !partitions.is_empty() {
-        let mut reporter = Reporter::new(if session.quiet { OutputFormat::Json } else { OutputFormat::Text });
+        let mut reporter =
+            Reporter::new(if session.quiet { OutputFormat::Json } else { OutputFormat::Text });
         balance::cancel(&session.runtime, &session.admin, &partitions, &mut reporter).await?;
     } else if let Some(topic) = balance::throttled_topics(&session.admin, view).await?.first() {
         session.say(format!(
-            "The replication of {topic} is throttled, which can slow the removal. `headwater cluster balance --cancel` removes all throttles."
+            "The replication of {topic} is throttled, which can slow the removal. `headwater \
+             cluster balance --cancel` removes all throttles."
         ));
     }
     Ok(())
 }
 
-/// Lowers the default replication factor and `min.insync.replicas` for a cluster that shrinks to `brokers` brokers, so that topics can
-/// still be created, and written to while one broker is down.
+/// Lowers the default replication factor and `min.insync.replicas` for a cluster that shrinks to
+/// `brokers` brokers, so that topics can still be created, and written to while one broker is down.
 async fn lower_defaults(session: &Session, brokers: usize) -> Result<(), Failure> {
     let in_sync = |it: usize| it.min(brokers.max(2) - 1);
     defaults::of_state_topics(session, in_sync).await?;
@@ -140,11 +151,15 @@ fn check(view: &View, node: i32) -> Result<(), Refusal> {
     Err(Refusal::OnlyCopy { node, count: lost.len() as u64, example: example.name.clone() })
 }
 
-/// Refuses to remove a broker if fewer than three would remain and a partition has no leader. Such a removal lowers
-/// `min.insync.replicas`, which makes the controller clear the eligible leader replicas.
+/// Refuses to remove a broker if fewer than three would remain and a partition has no leader. Such
+/// a removal lowers `min.insync.replicas`, which makes the controller clear the eligible leader
+/// replicas.
 fn check_eligible_leaders(view: &View, node: i32) -> Result<(), Refusal> {
-    let lowers = view.members[&node].broker.is_some() && view.those(|it| it.broker.is_some()).len() <= 3;
-    let Some(waiting) = view.partitions.iter().find(|it| lowers && it.leader < 0) else { return Ok(()) };
+    let lowers =
+        view.members[&node].broker.is_some() && view.those(|it| it.broker.is_some()).len() <= 3;
+    let Some(waiting) = view.partitions.iter().find(|it| lowers && it.leader < 0) else {
+        return Ok(());
+    };
     Err(Refusal::NoLeader { partition: waiting.name.clone(), replicas: waiting.replicas.clone() })
 }
 
@@ -163,7 +178,8 @@ mod tests {
             ("vBB", &[2], 3, "t-0 has no leader. Start node 2 first"),
         ];
         for (nodes, replicas, node, expected) in cases {
-            let said = check(&View::sample(nodes, &[replicas]), node).expect_err(expected).to_string();
+            let said =
+                check(&View::sample(nodes, &[replicas]), node).expect_err(expected).to_string();
             assert!(said.contains(expected), "{said}");
         }
         assert_eq!(check(&View::sample("vvV", &[&[3, 1]]), 3), Ok(()));

@@ -13,25 +13,33 @@ use crate::failure::Failure;
 use headwater_health::Placed;
 use headwater_health::words::{nodes, things};
 
-/// The maximum number of partitions in one admin request, because the controller rejects an operation that generates more than 10,000
-/// metadata records.
+/// The maximum number of partitions in one admin request, because the controller rejects an
+/// operation that generates more than 10,000 metadata records.
 const AT_ONCE: usize = 1_000;
 /// The interval between progress messages during a long wait.
 const PROGRESS: Duration = Duration::from_secs(15);
 
-/// Raises the replication factor of `topics`, or of all topics, to at least `wanted`. Returns the number of partitions changed.
-pub async fn replicate(session: &Session, wanted: usize, topics: &[String]) -> Result<usize, Failure> {
+/// Raises the replication factor of `topics`, or of all topics, to at least `wanted`. Returns the
+/// number of partitions changed.
+pub async fn replicate(
+    session: &Session,
+    wanted: usize,
+    topics: &[String],
+) -> Result<usize, Failure> {
     let view = session.view().await?;
     let brokers = view.brokers().len();
     if brokers < wanted {
         return Err(Failure(format!(
-            "Unable to replicate the partition {wanted} time(s): The target replication factor of {wanted} cannot be reached \
-             because only {brokers} broker(s) are registered."
+            "Unable to replicate the partition {wanted} time(s): The target replication factor of \
+             {wanted} cannot be reached because only {brokers} broker(s) are registered."
         )));
     }
-    if let Some(unknown) = topics.iter().find(|name| view.partitions.iter().all(|it| it.name.topic != **name))
+    if let Some(unknown) =
+        topics.iter().find(|name| view.partitions.iter().all(|it| it.name.topic != **name))
     {
-        return Err(Failure(format!("There is no topic {unknown}. `headwater topics` lists them.")));
+        return Err(Failure(format!(
+            "There is no topic {unknown}. `headwater topics` lists them."
+        )));
     }
     let is_meant = |it: &Placed| topics.is_empty() || topics.contains(&it.name.topic);
     reassign(session, None, |it| if is_meant(it) { wanted } else { 0 }).await
@@ -42,7 +50,8 @@ pub async fn drain(session: &Session, node: i32) -> Result<usize, Failure> {
     reassign(session, Some(node), |it| it.replicas.len()).await
 }
 
-/// Reassigns partitions until none is left to move, including those of topics created in the meantime.
+/// Reassigns partitions until none is left to move, including those of topics created in the
+/// meantime.
 async fn reassign(
     session: &Session,
     leaving: Option<i32>,
@@ -56,15 +65,17 @@ async fn reassign(
         .iter()
         .any(|it| it.name.topic.starts_with("__") && it.replicas.len() == 1)
     {
-        // Before adding replicas, wait for the coordinators to move records that earlier releases stored in other internal topic
-        // partitions; that works only with one replica. ListGroups and ListTransactions return once it is done.
+        // Before adding replicas, wait for the coordinators to move records that earlier releases
+        // stored in other internal topic partitions; that works only with one replica. ListGroups
+        // and ListTransactions return once it is done.
         admin.list_groups(&[], &[]).await?;
         admin.list_transactions(&TransactionFilter::default()).await?;
     }
     let mut moved = BTreeSet::new();
     loop {
         let mut view = session.view().await?;
-        let under_way: BTreeMap<_, _> = admin.list_partition_reassignments(None).await?.into_iter().collect();
+        let under_way: BTreeMap<_, _> =
+            admin.list_partition_reassignments(None).await?.into_iter().collect();
         let mut awaited = BTreeSet::new();
         for partition in view.partitions.iter_mut().filter(|it| wanted(it) > 0) {
             let Some(ongoing) = under_way.get(&partition.name) else { continue };
@@ -75,15 +86,19 @@ async fn reassign(
             partition.replicas.retain(|id| !ongoing.removing_replicas.contains(id));
         }
         let planned = plan(&view, leaving, &wanted);
-        let current: BTreeMap<_, _> = view.partitions.iter().map(|it| (&it.name, &it.replicas)).collect();
-        let copied = planned.iter().filter(|(name, to)| to.iter().any(|id| !current[name].contains(id)));
+        let current: BTreeMap<_, _> =
+            view.partitions.iter().map(|it| (&it.name, &it.replicas)).collect();
+        let copied =
+            planned.iter().filter(|(name, to)| to.iter().any(|id| !current[name].contains(id)));
         let copied: BTreeSet<_> = copied.map(|(name, _)| name).collect();
         if !copied.is_empty() {
             check_copyable(admin, &|name| copied.contains(name)).await?;
         }
         for moves in planned.chunks(AT_ONCE) {
             let moves = moves.iter().map(|(name, replicas)| (name.clone(), Some(replicas.clone())));
-            for (partition, outcome) in admin.alter_partition_reassignments(moves.collect(), true).await? {
+            for (partition, outcome) in
+                admin.alter_partition_reassignments(moves.collect(), true).await?
+            {
                 match outcome {
                     Ok(()) => drop(awaited.insert(partition)),
                     Err(error) if error.code() == Some(ErrorCode::UnknownTopicOrPartition) => {}
@@ -99,24 +114,28 @@ async fn reassign(
     }
     let moved = Vec::from_iter(moved);
     for partitions in moved.chunks(AT_ONCE) {
-        // Ignore per-partition election errors: a preferred replica that cannot lead yet is elected automatically later.
+        // Ignore per-partition election errors: a preferred replica that cannot lead yet is elected
+        // automatically later.
         admin.elect_leaders(ElectionType::Preferred, Some(partitions)).await?;
     }
     Ok(moved.len())
 }
 
-/// Waits for the reassignments without a timeout, because they may take hours. The user sees the progress and can interrupt.
+/// Waits for the reassignments without a timeout, because they may take hours. The user sees the
+/// progress and can interrupt.
 async fn wait_for(session: &Session, awaited: &BTreeSet<TopicPartition>) -> Result<(), Failure> {
     let mut told = session.runtime.now();
     loop {
         let mut left = session.admin.list_partition_reassignments(None).await?;
         left.retain(|(name, _)| awaited.contains(name));
-        // Pause even after the final poll, because brokers learn that a reassignment is complete shortly after the controller does.
+        // Pause even after the final poll, because brokers learn that a reassignment is complete
+        // shortly after the controller does.
         session.pause().await;
         let Some((example, _)) = left.first() else { return Ok(()) };
         if session.runtime.now().since(told) >= PROGRESS {
             told = session.runtime.now();
-            // Check for damage again, because the reassignment can be the first to read a corrupt range.
+            // Check for damage again, because the reassignment can be the first to read a corrupt
+            // range.
             let names: BTreeSet<_> = left.iter().map(|(name, _)| name).collect();
             check_copyable(&session.admin, &|name| names.contains(name)).await?;
             let mut down = session.view().await?.those(|it| !it.is_up);

@@ -13,7 +13,8 @@ use super::probe;
 use crate::failure::Failure;
 use headwater_health::{View, address};
 
-/// This prefix and a node id form the name of the topic with which a joining node reserves the id until it has registered.
+/// This prefix and a node id form the name of the topic with which a joining node reserves the id
+/// until it has registered.
 pub const CLAIM_PREFIX: &str = "__headwater_joining_";
 
 /// The interval between polls of the cluster's state.
@@ -28,7 +29,8 @@ pub struct Session {
 }
 
 impl Session {
-    /// Connects and discovers all brokers, because the bootstrap broker may be the one being removed.
+    /// Connects and discovers all brokers, because the bootstrap broker may be the one being
+    /// removed.
     pub async fn open(runtime: &Runtime, given: Properties, quiet: bool) -> Result<Self, Failure> {
         let admin = Admin::from_properties(runtime, &given)?;
         admin.list_topics(false).await?;
@@ -40,9 +42,12 @@ impl Session {
         view.partitions.retain(|it| !it.name.topic.starts_with(CLAIM_PREFIX));
         let unconfirmed = probe::unconfirmed_brokers(&view);
         if !unconfirmed.is_empty() {
-            // Probe the brokers on another thread, because connecting would block the executor, which may be a node's control core.
+            // Probe the brokers on another thread, because connecting would block the executor,
+            // which may be a node's control core.
             let (sender, receiver) = oneshot::channel();
-            std::thread::spawn(move || drop(sender.send(probe::unreachable(&unconfirmed, PROBE_TIMEOUT))));
+            std::thread::spawn(move || {
+                drop(sender.send(probe::unreachable(&unconfirmed, PROBE_TIMEOUT)))
+            });
             for id in receiver.await.unwrap_or_default() {
                 view.members.entry(id).and_modify(|member| member.is_up = false);
             }
@@ -50,9 +55,11 @@ impl Session {
         Ok(view)
     }
 
-    /// All controllers that have ever registered. The request goes to a controller, because brokers report only voters.
+    /// All controllers that have ever registered. The request goes to a controller, because brokers
+    /// report only voters.
     pub async fn controllers(&self, view: &View) -> Result<BTreeMap<i32, HostPort>, Failure> {
-        let up = view.members.values().filter(|it| it.is_up).filter_map(|it| it.controller.as_ref());
+        let up =
+            view.members.values().filter(|it| it.is_up).filter_map(|it| it.controller.as_ref());
         let voters: Vec<String> = up.map(|(_, address)| address.to_string()).collect();
         let mut given = self.given.clone();
         given.remove("bootstrap.servers");
@@ -72,7 +79,8 @@ impl Session {
 
     pub fn say(&self, sentence: impl AsRef<str>) {
         if !self.quiet {
-            // Ignore write errors, so that the cluster operation continues if standard output is closed.
+            // Ignore write errors, so that the cluster operation continues if standard output is
+            // closed.
             let _ = writeln!(std::io::stdout(), "{}", sentence.as_ref());
         }
     }

@@ -1,4 +1,5 @@
-//! Keeps the voter set at one node or three. A quorum of two fails when either voter does, so that size is only transitional.
+//! Keeps the voter set at one node or three. A quorum of two fails when either voter does, so that
+//! size is only transitional.
 
 use std::time::Duration;
 
@@ -20,14 +21,16 @@ enum Change {
     Remove(i32),
 }
 
-/// The next voter change. Voters that are down are removed first and running ones last, which keeps the largest majority.
+/// The next voter change. Voters that are down are removed first and running ones last, which keeps
+/// the largest majority.
 fn next(view: &View, leaving: Option<i32>) -> Option<Change> {
     let stays = |id: &i32| Some(*id) != leaving;
     let (staying, going): (Vec<i32>, Vec<i32>) = view.voters().into_iter().partition(stays);
     let mut spare = view.those(|it| !it.is_voter && it.is_up && it.controller.is_some());
     spare.retain(stays);
     let wanted = if staying.len() + spare.len() >= VOTERS { VOTERS } else { 1 };
-    let surplus = staying.iter().rev().min_by_key(|id| (view.is_up(**id), Some(**id) == view.leader));
+    let surplus =
+        staying.iter().rev().min_by_key(|id| (view.is_up(**id), Some(**id) == view.leader));
     let surplus = surplus.filter(|_| leaving.is_some() && wanted == 1 && staying.len() > 1);
     match going.iter().chain(surplus).min_by_key(|id| view.is_up(**id)) {
         Some(id) if !view.is_up(*id) || staying.len() >= wanted => Some(Change::Remove(*id)),
@@ -35,8 +38,8 @@ fn next(view: &View, leaving: Option<i32>) -> Option<Change> {
     }
 }
 
-/// Adds and removes quorum voters, one at a time, until the cluster has the intended voter set for its nodes. `leaving` is a node that is
-/// being removed from the cluster.
+/// Adds and removes quorum voters, one at a time, until the cluster has the intended voter set for
+/// its nodes. `leaving` is a node that is being removed from the cluster.
 pub async fn settle(session: &Session, leaving: Option<i32>) -> Result<View, Failure> {
     let deadline = session.runtime.now() + PATIENCE;
     loop {
@@ -44,23 +47,29 @@ pub async fn settle(session: &Session, leaving: Option<i32>) -> Result<View, Fai
         let Some(change) = next(&view, leaving) else { return Ok(view) };
         let (Change::Add(id) | Change::Remove(id)) = change;
         let (member, cluster) = (&view.members[&id], Some(view.cluster_id.clone()));
-        let listeners = member.controller.iter().map(|(name, at)| (name.clone(), at.host.clone(), at.port));
+        let listeners =
+            member.controller.iter().map(|(name, at)| (name.clone(), at.host.clone(), at.port));
         let (outcome, done) = match change {
             Change::Add(_) => (
-                session.admin.add_raft_voter(cluster, id, member.directory, listeners.collect()).await,
+                session
+                    .admin
+                    .add_raft_voter(cluster, id, member.directory, listeners.collect())
+                    .await,
                 "is a voter",
             ),
-            Change::Remove(_) => {
-                (session.admin.remove_raft_voter(cluster, id, member.directory).await, "is no voter any more")
-            }
+            Change::Remove(_) => (
+                session.admin.remove_raft_voter(cluster, id, member.directory).await,
+                "is no voter any more",
+            ),
         };
         let Err(error) = outcome else {
             session.say(format!("Node {id} {done}."));
             continue;
         };
-        let was_done = matches!(error.code(), Some(ErrorCode::DuplicateVoter | ErrorCode::VoterNotFound));
-        // Also retry while the node's lag is unknown: a new quorum leader learns an observer's directory id only from the observer's next
-        // fetch.
+        let was_done =
+            matches!(error.code(), Some(ErrorCode::DuplicateVoter | ErrorCode::VoterNotFound));
+        // Also retry while the node's lag is unknown: a new quorum leader learns an observer's
+        // directory id only from the observer's next fetch.
         let passes = was_done || error.retriable() || member.lag.is_none();
         if !passes || session.runtime.now() > deadline {
             return Err(Failure(format!("Cannot change whether node {id} votes: {error:#}")));
@@ -69,7 +78,8 @@ pub async fn settle(session: &Session, leaving: Option<i32>) -> Result<View, Fai
     }
 }
 
-/// Fetches the cluster's state, adding the controller listener addresses of the nodes that could become voters.
+/// Fetches the cluster's state, adding the controller listener addresses of the nodes that could
+/// become voters.
 pub async fn with_candidates(session: &Session) -> Result<View, Failure> {
     let mut view = session.view().await?;
     let listener = view.controllers().next().map(|(name, _)| name.clone()).unwrap_or_default();

@@ -17,12 +17,13 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 /// The time after which the cause of a slow start is logged.
 const EXPLAIN_AFTER: Duration = Duration::from_secs(3);
 
-/// After a delay, logs once which voters a starting node is waiting for. The future never completes; the caller drops it when the node is
-/// ready.
+/// After a delay, logs once which voters a starting node is waiting for. The future never
+/// completes; the caller drops it when the node is ready.
 pub async fn log_cause(runtime: &Runtime, directory: PathBuf) -> Infallible {
     runtime.sleep(EXPLAIN_AFTER).await;
     let (sender, receiver) = oneshot::channel();
-    // Check the voters on a separate thread, because reading the metadata log and connecting would block the control core.
+    // Check the voters on a separate thread, because reading the metadata log and connecting would
+    // block the control core.
     let check = move || drop(sender.send(missing_majority(&directory)));
     if std::thread::Builder::new().name("waiting".to_owned()).spawn(check).is_ok()
         && let Ok(Some(cause)) = receiver.await
@@ -63,13 +64,17 @@ mod tests {
     fn only_a_missing_majority_is_reported() {
         let found = |node_id, up: &[&str]| {
             let voters = (1..=3).map(|id| (id, address("h", id))).collect();
-            describe(&Membership { node_id, voters, ..Membership::default() }, |at| up.contains(&at))
+            describe(&Membership { node_id, voters, ..Membership::default() }, |at| {
+                up.contains(&at)
+            })
         };
-        let alone = "Waiting for voter 2 or 3: the quorum has no majority. No connection to h:2, h:3.";
+        let alone =
+            "Waiting for voter 2 or 3: the quorum has no majority. No connection to h:2, h:3.";
         assert_eq!(found(1, &[]).as_deref(), Some(alone));
         assert_eq!(found(1, &["h:3"]), None);
         assert!(
-            found(4, &[]).is_some_and(|text| text.starts_with("Waiting for 2 of the voters 1, 2 and 3: "))
+            found(4, &[])
+                .is_some_and(|text| text.starts_with("Waiting for 2 of the voters 1, 2 and 3: "))
         );
     }
 }

@@ -6,8 +6,8 @@ use std::process::ExitCode;
 
 use headwater_base::Resource;
 use headwater_base::acl::{
-    AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AclResourceType,
-    PatternType, ResourcePattern, WILDCARD,
+    AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, AclPermissionType,
+    AclResourceType, PatternType, ResourcePattern, WILDCARD,
 };
 use headwater_broker::authorizer::java_host;
 use headwater_client::Admin;
@@ -53,7 +53,8 @@ enum AclsCommand {
 struct Selection {
     /// A user name, a principal such as User:ann, or '*' for all users.
     user: String,
-    /// Such as read, write, create, delete, describe, alter-configs or all. Each resource gets those that its type has.
+    /// Such as read, write, create, delete, describe, alter-configs or all. Each resource gets
+    /// those that its type has.
     #[arg(required = true, value_delimiter = ',', value_parser = operation)]
     operations: Vec<AclOperation>,
     /// A topic, or '*' for all; can be repeated.
@@ -81,8 +82,9 @@ struct Selection {
 
 fn operation(text: &str) -> Result<AclOperation, Failure> {
     let plain = |name: &str| name.replace(['-', '_'], "").to_lowercase();
-    let known =
-        AclOperation::ALL.iter().filter(|it| !matches!(it, AclOperation::Unknown | AclOperation::Any));
+    let known = AclOperation::ALL
+        .iter()
+        .filter(|it| !matches!(it, AclOperation::Unknown | AclOperation::Any));
     known.clone().find(|it| plain(it.name()) == plain(text)).copied().ok_or_else(|| {
         let names: Vec<_> = known.map(|it| it.name().to_lowercase().replace('_', "-")).collect();
         Failure(format!("expected one of {}", names.join(", ")))
@@ -153,8 +155,11 @@ pub(super) fn render(acls: &[AclBinding]) -> (String, Value) {
         table.row(cells);
         listed.push(Value::from_iter(COLUMNS.map(str::to_lowercase).into_iter().zip(cells)));
     }
-    let text =
-        if acls.is_empty() { "There is no ACL.\n".to_owned() } else { table.render(Screen::of_process()) };
+    let text = if acls.is_empty() {
+        "There is no ACL.\n".to_owned()
+    } else {
+        table.render(Screen::of_process())
+    };
     (text, json!(listed))
 }
 
@@ -169,9 +174,13 @@ fn summary(AclBinding { pattern, entry }: &AclBinding) -> String {
     )
 }
 
-async fn create(admin: &Admin, acls: Vec<AclBinding>, format: OutputFormat) -> Result<ExitCode, Failure> {
-    // Detect resource names that end in `*`. Kafka accepts them but takes the `*` literally, so the ACL would not match the intended
-    // resources.
+async fn create(
+    admin: &Admin,
+    acls: Vec<AclBinding>,
+    format: OutputFormat,
+) -> Result<ExitCode, Failure> {
+    // Detect resource names that end in `*`. Kafka accepts them but takes the `*` literally, so the
+    // ACL would not match the intended resources.
     let is_glob = |it: &&ResourcePattern| {
         it.name.ends_with('*') && (it.name != WILDCARD || it.pattern_type == PatternType::Prefixed)
     };
@@ -182,12 +191,17 @@ async fn create(admin: &Admin, acls: Vec<AclBinding>, format: OutputFormat) -> R
         )));
     }
     let created = admin.create_acls(acls).await?.into_iter();
-    let created = created
-        .map(|(acl, outcome)| (summary(&acl), outcome.map_err(|error| Failure::about(summary(&acl), error))));
+    let created = created.map(|(acl, outcome)| {
+        (summary(&acl), outcome.map_err(|error| Failure::about(summary(&acl), error)))
+    });
     outcomes::report("Created", "ACL", format, created)
 }
 
-async fn delete(admin: &Admin, acls: &[AclBinding], format: OutputFormat) -> Result<ExitCode, Failure> {
+async fn delete(
+    admin: &Admin,
+    acls: &[AclBinding],
+    format: OutputFormat,
+) -> Result<ExitCode, Failure> {
     let exactly = |AclBinding { pattern, entry }: AclBinding| AclBindingFilter {
         resource_type: pattern.resource_type,
         name: Some(pattern.name),
@@ -201,7 +215,9 @@ async fn delete(admin: &Admin, acls: &[AclBinding], format: OutputFormat) -> Res
     let deleted = acls.iter().map(summary).zip(results).map(|(acl, (_, matches))| {
         let outcome = match matches.map(|mut matches| matches.pop()) {
             Ok(Some((_, Ok(())))) => Ok(()),
-            Ok(None) => Err(Failure(format!("There is no ACL {acl}. `headwater acls` lists them."))),
+            Ok(None) => {
+                Err(Failure(format!("There is no ACL {acl}. `headwater acls` lists them.")))
+            }
             Ok(Some((_, Err(error)))) | Err(error) => Err(Failure::about(&acl, error)),
         };
         (acl, outcome)
@@ -215,16 +231,31 @@ impl Selection {
         let groups = self.group.iter().map(|name| Resource::Group(name));
         let ids = self.transactional_id.iter().map(|name| Resource::TransactionalId(name));
         let mut acls = BTreeSet::new();
-        for resource in topics.chain(groups).chain(ids).chain(self.cluster.then_some(Resource::Cluster)) {
-            let applies = |it: &AclOperation| *it == AclOperation::All || resource.operations().contains(it);
+        for resource in
+            topics.chain(groups).chain(ids).chain(self.cluster.then_some(Resource::Cluster))
+        {
+            let applies =
+                |it: &AclOperation| *it == AclOperation::All || resource.operations().contains(it);
             if !self.operations.iter().any(applies) {
-                let known = Vec::from_iter(resource.operations().iter().map(|it| it.name())).join(", ");
-                return Err(Failure(format!("A {} has only the operations {known}.", resource.kind())));
+                let known =
+                    Vec::from_iter(resource.operations().iter().map(|it| it.name())).join(", ");
+                return Err(Failure(format!(
+                    "A {} has only the operations {known}.",
+                    resource.kind()
+                )));
             }
-            acls.extend(self.operations.iter().copied().filter(applies).map(|it| self.binding(resource, it)));
+            acls.extend(
+                self.operations
+                    .iter()
+                    .copied()
+                    .filter(applies)
+                    .map(|it| self.binding(resource, it)),
+            );
         }
         match self.operations.iter().find(|it| acls.iter().all(|acl| acl.entry.operation != **it)) {
-            Some(unused) => Err(Failure(format!("None of these resources has the operation {unused}."))),
+            Some(unused) => {
+                Err(Failure(format!("None of these resources has the operation {unused}.")))
+            }
             None => Ok(acls.into_iter().collect()),
         }
     }
@@ -241,7 +272,11 @@ impl Selection {
                 principal: principal(&self.user),
                 host: self.host.map_or_else(|| WILDCARD.to_owned(), java_host),
                 operation,
-                permission_type: if self.deny { AclPermissionType::Deny } else { AclPermissionType::Allow },
+                permission_type: if self.deny {
+                    AclPermissionType::Deny
+                } else {
+                    AclPermissionType::Allow
+                },
             },
         }
     }

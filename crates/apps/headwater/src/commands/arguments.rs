@@ -1,4 +1,5 @@
-//! Shared command-line arguments, such as a topic or a node, that can be given either positionally or with a flag.
+//! Shared command-line arguments, such as a topic or a node, that can be given either positionally
+//! or with a flag.
 
 use std::path::{Path, PathBuf};
 
@@ -37,28 +38,32 @@ pub struct NodeArgument {
 }
 
 impl NodeArgument {
-    /// Returns the port or data directory with which the command line selects a local node, in the form that [`crate::nodes::choose`]
-    /// expects.
+    /// Returns the port or data directory with which the command line selects a local node, in the
+    /// form that [`crate::nodes::choose`] expects.
     pub fn name(&self) -> Result<Option<String>, Failure> {
         let Some(server) = &self.server else {
             return Ok(self.node.clone().or(self.data.as_deref().map(directory_name)));
         };
-        let port = servers::whole(server).and_then(|address| credentials::node_at(&address)?.port());
+        let port =
+            servers::whole(server).and_then(|address| credentials::node_at(&address)?.port());
         let unknown = || {
-            Failure(format!("No node of this machine listens at {server}. `headwater list` shows the nodes."))
+            Failure(format!(
+                "No node of this machine listens at {server}. `headwater list` shows the nodes."
+            ))
         };
         Ok(Some(port.ok_or_else(unknown)?.to_string()))
     }
 }
 
-/// Formats a data directory as a command-line argument. A name that could be mistaken for a port number gets the prefix `./`.
+/// Formats a data directory as a command-line argument. A name that could be mistaken for a port
+/// number gets the prefix `./`.
 pub fn directory_name(directory: &Path) -> String {
     let name = directory.display().to_string();
     if name.parse::<u16>().is_ok() { format!("./{name}") } else { name }
 }
 
-/// Rejects a command line that has a resource name before the subcommand (`NAME describe` instead of `describe NAME`), because the name
-/// would be ignored.
+/// Rejects a command line that has a resource name before the subcommand (`NAME describe` instead
+/// of `describe NAME`), because the name would be ignored.
 pub fn refuse_name_before_verb(name: Option<&String>, has_verb: bool) -> Result<(), Failure> {
     match name.filter(|_| has_verb) {
         Some(name) => {

@@ -1,4 +1,5 @@
-//! The commands `headwater backup`, which saves a cluster's topics to a directory, and `headwater restore`, which restores them.
+//! The commands `headwater backup`, which saves a cluster's topics to a directory, and
+//! `headwater restore`, which restores them.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -42,7 +43,8 @@ pub struct RestoreArguments {
     /// Only this topic; can be repeated. NAME@ID selects one of the versions that the plan lists.
     #[arg(long = "topic", value_name = "NAME")]
     pub topics: Vec<String>,
-    /// End each partition before its first later record. A time such as 2026-03-01T14:30:00Z, or milliseconds since 1970.
+    /// End each partition before its first later record. A time such as 2026-03-01T14:30:00Z, or
+    /// milliseconds since 1970.
     #[arg(long, value_name = "TIME", value_parser = parse_time)]
     pub until: Option<i64>,
     /// Leave out the records of missing and damaged files.
@@ -64,7 +66,8 @@ pub fn run_backup(arguments: &BackupArguments) -> Result<ExitCode, Failure> {
         return verify(arguments, &mut reporter);
     }
     let report = ask(&arguments.server, async |runtime, given| {
-        Ok(backup::backup(&runtime, &given, &arguments.directory, &arguments.topics, &mut reporter).await?)
+        Ok(backup::backup(&runtime, &given, &arguments.directory, &arguments.topics, &mut reporter)
+            .await?)
     })?;
     report.notes.iter().for_each(|note| reporter.say(note));
     reporter.say(&format!(
@@ -88,7 +91,8 @@ fn verify(arguments: &BackupArguments, reporter: &mut Reporter) -> Result<ExitCo
     }
     if !verification.damaged.is_empty() {
         return Err(Failure(format!(
-            "{}\nMove damaged files away. The next backup copies their records again if the cluster still has them.",
+            "{}\nMove damaged files away. The next backup copies their records again if the \
+             cluster still has them.",
             verification.damaged.join("\n")
         )));
     }
@@ -119,7 +123,8 @@ pub fn run_restore(arguments: &RestoreArguments) -> Result<ExitCode, Failure> {
         let shown = |plan: &RestorePlan, observer: &mut dyn Observer| show(plan, now_ms, observer);
         let root = &arguments.directory;
         Ok(if arguments.skip_damaged {
-            backup::restore_undamaged(&runtime, &given, root, &options, &mut reporter, shown).await?
+            backup::restore_undamaged(&runtime, &given, root, &options, &mut reporter, shown)
+                .await?
         } else {
             backup::restore(&runtime, &given, root, &options, &mut reporter, shown).await?
         })
@@ -144,7 +149,8 @@ pub fn run_restore(arguments: &RestoreArguments) -> Result<ExitCode, Failure> {
 
 fn show(plan: &RestorePlan, now_ms: i64, observer: &mut dyn Observer) {
     let age = duration((now_ms - plan.time_ms).max(0) as f64 / 1_000.0);
-    observer.say(&format!("The backup is {age} old. {} will be created.", things(plan.acls, "ACL")));
+    observer
+        .say(&format!("The backup is {age} old. {} will be created.", things(plan.acls, "ACL")));
     let width = plan.topics.iter().map(|topic| topic.name.len()).fold("TOPIC".len(), usize::max);
     observer.say(&format!("{:width$}  PARTITIONS  REPLICAS  GROUPS  RECORDS", "TOPIC"));
     for topic in &plan.topics {
@@ -180,8 +186,12 @@ fn parse_time(text: &str) -> Result<i64, InvalidTime> {
 mod tests {
     #[test]
     fn times_are_parsed_in_each_format() {
-        let same =
-            ["1772375400000", "2026-03-01T14:30:00Z", "2026-03-01 14:30:00", "2026-03-01T16:30:00.000+02:00"];
+        let same = [
+            "1772375400000",
+            "2026-03-01T14:30:00Z",
+            "2026-03-01 14:30:00",
+            "2026-03-01T16:30:00.000+02:00",
+        ];
         assert_eq!(same.map(super::parse_time), [const { Ok(1_772_375_400_000) }; 4]);
         assert!(super::parse_time("yesterday").is_err());
     }

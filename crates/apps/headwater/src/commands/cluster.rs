@@ -27,13 +27,15 @@ pub struct ClusterArguments {
 /// Changes of a cluster. One that was interrupted can be given again.
 #[derive(Debug, clap::Subcommand)]
 pub enum ClusterCommand {
-    /// Make three nodes voters, give all topics three replicas, and raise min.insync.replicas to 2, as the third node does when it joins.
+    /// Make three nodes voters, give all topics three replicas, and raise min.insync.replicas to 2,
+    /// as the third node does when it joins.
     Grow {
         /// The output format.
         #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
         format: OutputFormat,
     },
-    /// Remove a node permanently, even if it is down. Returns when its replicas and its vote have moved.
+    /// Remove a node permanently, even if it is down. Returns when its replicas and its vote have
+    /// moved.
     Remove {
         /// Its node id, as `headwater status` shows it.
         node: i32,
@@ -53,13 +55,19 @@ pub enum ClusterCommand {
         #[arg(long)]
         skip_space_check: bool,
         /// The most that each broker sends or receives for it, in bytes a second.
-        #[arg(long, value_name = "BYTES", default_value_t = DEFAULT_THROTTLE, value_parser = clap::value_parser!(u64).range(1..=i64::MAX as u64))]
+        #[arg(
+            long,
+            value_name = "BYTES",
+            default_value_t = DEFAULT_THROTTLE,
+            value_parser = clap::value_parser!(u64).range(1..=i64::MAX as u64)
+        )]
         throttle: u64,
         /// The output format. JSON has the whole plan, which kafka-reassign-partitions accepts.
         #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
         format: OutputFormat,
     },
-    /// Check whether a node can stop without breaking the quorum or min.insync.replicas. The exit code is 0 if it can.
+    /// Check whether a node can stop without breaking the quorum or min.insync.replicas. The exit
+    /// code is 0 if it can.
     CanStop {
         /// Its node id, as `headwater status` shows it.
         node: i32,
@@ -69,7 +77,8 @@ pub enum ClusterCommand {
         /// Accept that partitions with a single replica are offline while the node is stopped.
         #[arg(long)]
         allow_unreplicated: bool,
-        /// Also refuse if the node runs the only instance of a service, or if that is unknown. Otherwise this is a warning.
+        /// Also refuse if the node runs the only instance of a service, or if that is unknown.
+        /// Otherwise this is a warning.
         #[arg(long)]
         services: bool,
         #[command(flatten)]
@@ -78,7 +87,8 @@ pub enum ClusterCommand {
         #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
         format: OutputFormat,
     },
-    /// Show the records of a topic that are missing or corrupt on every replica, and continue without them.
+    /// Show the records of a topic that are missing or corrupt on every replica, and continue
+    /// without them.
     AcceptLoss {
         /// The topic.
         topic: String,
@@ -92,7 +102,8 @@ pub enum ClusterCommand {
         #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
         format: OutputFormat,
     },
-    /// On a stopped node: show a plan that rebuilds a lost quorum from its metadata log, and what may be lost.
+    /// On a stopped node: show a plan that rebuilds a lost quorum from its metadata log, and what
+    /// may be lost.
     Recover(RecoverArguments),
     /// Show the cluster and its nodes, as `headwater status` does.
     Status {
@@ -106,7 +117,9 @@ pub fn run(arguments: &ClusterArguments) -> Result<ExitCode, Failure> {
     match arguments.command {
         ClusterCommand::Grow { format } => change_members(&arguments.server, format, grow::run),
         ClusterCommand::Remove { node, format } => {
-            change_members(&arguments.server, format, async |session| remove::run(session, node).await)
+            change_members(&arguments.server, format, async |session| {
+                remove::run(session, node).await
+            })
         }
         ClusterCommand::Balance { cancel: true, format, .. } => {
             change(&arguments.server, async |session| balance::cancel(session, format).await)
@@ -126,7 +139,8 @@ pub fn run(arguments: &ClusterArguments) -> Result<ExitCode, Failure> {
                     sources = Sources::at_brokers(&runtime, &given, file).await?;
                 }
                 let services = can_stop::ServicesCheck { sources, is_required: services };
-                can_stop::run(&runtime, &given, node, wait, allow_unreplicated, &services, format).await
+                can_stop::run(&runtime, &given, node, wait, allow_unreplicated, &services, format)
+                    .await
             })
         }
         ClusterCommand::AcceptLoss { ref topic, ref without, execute, format } => {
@@ -135,11 +149,14 @@ pub fn run(arguments: &ClusterArguments) -> Result<ExitCode, Failure> {
             })
         }
         ClusterCommand::Recover(ref arguments) => recover::run(arguments),
-        ClusterCommand::Status { format } => status::run(&StatusArguments::of(&arguments.server, format)),
+        ClusterCommand::Status { format } => {
+            status::run(&StatusArguments::of(&arguments.server, format))
+        }
     }
 }
 
-/// Runs a membership change. JSON output has the resulting live brokers and voters in place of progress messages.
+/// Runs a membership change. JSON output has the resulting live brokers and voters in place of
+/// progress messages.
 fn change_members(
     server: &ServerOption,
     format: OutputFormat,
@@ -156,7 +173,10 @@ fn change_members(
             session.view().await
         };
         let view = watch.run(changed).await?;
-        format.print("", &serde_json::json!({ "brokers": view.brokers(), "voters": view.voters() }))?;
+        format.print(
+            "",
+            &serde_json::json!({ "brokers": view.brokers(), "voters": view.voters() }),
+        )?;
         Ok(ExitCode::SUCCESS)
     })
 }

@@ -12,7 +12,8 @@ use crate::failure::Failure;
 use crate::remote::admin::about_topic;
 use crate::terminal::OutputFormat;
 
-/// The DescribeConfigs `ConfigSource` codes for a value that is set directly on a topic (1) or on a group (8).
+/// The DescribeConfigs `ConfigSource` codes for a value that is set directly on a topic (1) or on a
+/// group (8).
 const OWN_SOURCES: [i8; 2] = [1, 8];
 
 #[derive(Debug, clap::Args)]
@@ -46,7 +47,8 @@ impl ConfigArguments {
         };
         let changes = self.changes();
         if !changes.is_empty() {
-            let altered = admin.incremental_alter_configs(vec![(resource, changes)], false).await.into_iter();
+            let altered =
+                admin.incremental_alter_configs(vec![(resource, changes)], false).await.into_iter();
             let altered = altered.map(|(_, outcome)| (self.name.clone(), outcome.map_err(failure)));
             return outcomes::report("Configured", noun, format, altered);
         }
@@ -57,8 +59,10 @@ impl ConfigArguments {
         let mut table = Table::new(&["SETTING", "VALUE", "SOURCE"]);
         let mut listed = Vec::new();
         for setting in settings {
-            let source = if OWN_SOURCES.contains(&setting.config_source) { noun } else { "default" };
-            listed.push(json!({ "setting": setting.name, "value": setting.value, "source": source }));
+            let source =
+                if OWN_SOURCES.contains(&setting.config_source) { noun } else { "default" };
+            listed
+                .push(json!({ "setting": setting.name, "value": setting.value, "source": source }));
             table.row([setting.name, setting.value.unwrap_or_default(), source.to_owned()]);
         }
         format.print(&table.render(Screen::of_process()), &listed.into())?;
@@ -66,7 +70,10 @@ impl ConfigArguments {
     }
 
     fn changes(&self) -> Vec<AlterConfig> {
-        let set = self.settings.iter().map(|(name, value)| (name, AlterOperation::Set, Some(value.clone())));
+        let set = self
+            .settings
+            .iter()
+            .map(|(name, value)| (name, AlterOperation::Set, Some(value.clone())));
         let unset = self.unset.iter().map(|name| (name, AlterOperation::Delete, None));
         set.chain(unset)
             .map(|(name, operation, value)| AlterConfig { name: name.clone(), operation, value })

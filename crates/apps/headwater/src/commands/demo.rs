@@ -1,4 +1,5 @@
-//! `headwater demo`: a temporary node with sample data and applications, which come from the `headwater-demo` crate.
+//! `headwater demo`: a temporary node with sample data and applications, which come from the
+//! `headwater-demo` crate.
 
 use std::net::TcpListener;
 use std::path::Path;
@@ -14,10 +15,12 @@ use crate::terminal;
 /// Arguments of `demo`.
 #[derive(Debug, clap::Args)]
 pub struct DemoArguments {
-    /// Where clients connect, on loopback; a port alone binds to 127.0.0.1. Default: 127.0.0.1:9092, or a free port if that is taken.
+    /// Where clients connect, on loopback; a port alone binds to 127.0.0.1. Default:
+    /// 127.0.0.1:9092, or a free port if that is taken.
     #[arg(long, value_name = "HOST:PORT")]
     pub listen: Option<String>,
-    /// Where the console and the other services listen. Default: 127.0.0.1:9021, or a free port if that is taken.
+    /// Where the console and the other services listen. Default: 127.0.0.1:9021, or a free port if
+    /// that is taken.
     #[arg(long, value_name = "HOST:PORT")]
     pub services: Option<String>,
 }
@@ -27,7 +30,8 @@ const DEFAULT_ADDRESS: &str = "127.0.0.1:9092";
 const OVERRIDES: [&str; 4] = [
     // Sample often, so that the console's charts show data within seconds.
     "headwater.console.history.interval.ms=2000",
-    // Shorten streams group rebalances: with Kafka's defaults, a new query waits five seconds or more for its tasks.
+    // Shorten streams group rebalances: with Kafka's defaults, a new query waits five seconds or
+    // more for its tasks.
     "group.streams.initial.rebalance.delay.ms=0",
     "group.streams.min.heartbeat.interval.ms=500",
     "group.streams.heartbeat.interval.ms=500",
@@ -35,7 +39,9 @@ const OVERRIDES: [&str; 4] = [
 
 pub fn run(arguments: &DemoArguments) -> Result<ExitCode, Failure> {
     if arguments.services.as_deref() == Some(services::OFF) {
-        return Err(Failure("The demo needs the services, so --services cannot be off.".to_owned()));
+        return Err(Failure(
+            "The demo needs the services, so --services cannot be off.".to_owned(),
+        ));
     }
     let free_address =
         || if TcpListener::bind(DEFAULT_ADDRESS).is_ok() { DEFAULT_ADDRESS } else { "127.0.0.1:0" };
@@ -49,10 +55,12 @@ pub fn run(arguments: &DemoArguments) -> Result<ExitCode, Failure> {
     };
     let applications: &PostStartTask = &|_, node| {
         Box::pin(async move {
-            // The suggested commands need no broker address if the demo is the user's only running cluster.
+            // The suggested commands need no broker address if the demo is the user's only running
+            // cluster.
             let is_alone = nodes::choose_in_cluster(None, "list").is_ok();
-            let announce =
-                |facts: &DemoFacts| terminal::print(&ready_text(&node, facts, &banner::program(), is_alone));
+            let announce = |facts: &DemoFacts| {
+                terminal::print(&ready_text(&node, facts, &banner::program(), is_alone))
+            };
             services::run_demo(
                 node.address().unwrap_or_default(),
                 node.services.clone().unwrap_or_default(),

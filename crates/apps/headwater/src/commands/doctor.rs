@@ -23,7 +23,8 @@ pub struct DoctorArguments {
     pub server: ServerOption,
     #[command(flatten)]
     pub urls: ServicesOption,
-    /// How long to watch the traffic. Below 10, growing lag is not checked; at 0, batch sizes are not either.
+    /// How long to watch the traffic. Below 10, growing lag is not checked; at 0, batch sizes are
+    /// not either.
     #[arg(long, value_name = "SECONDS", default_value_t = 15)]
     pub interval_s: u32,
     /// The output format.
@@ -38,10 +39,12 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
             .urls
             .of_servers(&given["bootstrap.servers"], arguments.server.command_config.as_deref());
         if arguments.interval_s > 0 {
-            // Request the services' reports now, so that a slow report can finish during the sampling interval.
+            // Request the services' reports now, so that a slow report can finish during the
+            // sampling interval.
             sources.read(platform::TIMEOUT);
         }
-        let (admin, clock) = (Admin::from_properties(&runtime, &given)?, || runtime.wall_clock_ms());
+        let (admin, clock) =
+            (Admin::from_properties(&runtime, &given)?, || runtime.wall_clock_ms());
         let gather = async {
             let examination = Examination::begin(&admin, clock).await?;
             for second in 0..arguments.interval_s {
@@ -93,7 +96,9 @@ fn finding_of(problem: &Problem, servers: &str) -> Finding {
         ProblemKind::ConnectorSkipsRecords => {
             "Correct the records. A sink keeps them if errors.deadletterqueue.topic.name is set."
         }
-        ProblemKind::QuerySkipsRecords => "Correct the records, or the columns of the query's source.",
+        ProblemKind::QuerySkipsRecords => {
+            "Correct the records, or the columns of the query's source."
+        }
         ProblemKind::GroupStuck => "Check whether its consumers fail on the next record.",
         ProblemKind::GroupBehind => "Check its consumers, or add more of them.",
         ProblemKind::DeadLetters => "Remove the cause, and send the letters back.",
@@ -118,10 +123,12 @@ fn finding_of(problem: &Problem, servers: &str) -> Finding {
         check: problem.kind.name(),
         title: problem.title.clone(),
         evidence: problem.detail.clone(),
-        advice: command
-            .as_ref()
-            .map_or_else(|| advice.to_owned(), |(shown, _)| format!("{advice} This shows {shown}:")),
-        command: command
-            .map(|(_, arguments)| format!("headwater {arguments} --server {}", doctor::word(servers))),
+        advice: command.as_ref().map_or_else(
+            || advice.to_owned(),
+            |(shown, _)| format!("{advice} This shows {shown}:"),
+        ),
+        command: command.map(|(_, arguments)| {
+            format!("headwater {arguments} --server {}", doctor::word(servers))
+        }),
     }
 }

@@ -7,11 +7,15 @@ const HEADINGS: &[(&str, &[&str])] = &[
     ("Work with data", &["topics", "produce", "consume", "groups", "schemas", "sql", "redrive"]),
     ("Connect other systems", &["connectors", "mirror", "outbox"]),
     ("Control access", &["users", "acls", "why"]),
-    ("Operate a cluster", &["status", "doctor", "cluster", "backup", "restore", "tiered", "storage"]),
+    (
+        "Operate a cluster",
+        &["status", "doctor", "cluster", "backup", "restore", "tiered", "storage"],
+    ),
     ("Other", &["tools", "completion"]),
 ];
 
-/// Groups the subcommands on the help page under several headings. clap's own list supports only one heading.
+/// Groups the subcommands on the help page under several headings. clap's own list supports only
+/// one heading.
 pub fn with_headings(root: Command) -> Command {
     let header = root.get_styles().get_header();
     let literal = root.get_styles().get_literal();
@@ -21,7 +25,8 @@ pub fn with_headings(root: Command) -> Command {
         for command in names.iter().filter_map(|name| root.find_subcommand(name)) {
             let about = command.get_about().map(ToString::to_string).unwrap_or_default();
             let first_sentence = about.split(". ").next().unwrap_or_default();
-            template += &format!("  {literal}{:<10}{literal:#}  {first_sentence}\n", command.get_name());
+            template +=
+                &format!("  {literal}{:<10}{literal:#}  {first_sentence}\n", command.get_name());
         }
     }
     template += &format!(

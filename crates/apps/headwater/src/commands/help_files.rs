@@ -1,4 +1,5 @@
-//! Generates the shell completions and manual pages that packages ship, and the input of the reference pages, from the clap definition.
+//! Generates the shell completions and manual pages that packages ship, and the input of the
+//! reference pages, from the clap definition.
 
 use std::io::Write as _;
 use std::path::Path;
@@ -29,13 +30,18 @@ pub fn manual(command: clap::Command, dir: &Path) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Implements `headwater definitions`, which prints the definitions of all commands, tools, services and roles as JSON.
-/// `conformance/scenarios/docs/reference.py` reads the output.
+/// Implements `headwater definitions`, which prints the definitions of all commands, tools,
+/// services and roles as JSON. `conformance/scenarios/docs/reference.py` reads the output.
 pub fn definitions(mut command: clap::Command) -> Result<ExitCode, Failure> {
     command.build();
     let tools: Value =
         tools().into_iter().map(|tool| json!({"name": tool.name, "about": tool.about})).collect();
-    let all = json!({"command": describe(&command), "tools": tools, "services": services::definitions(), "roles": roles::definitions()});
+    let all = json!({
+        "command": describe(&command),
+        "tools": tools,
+        "services": services::definitions(),
+        "roles": roles::definitions()
+    });
     terminal::print(&format!("{all}\n"))?;
     Ok(ExitCode::SUCCESS)
 }
@@ -47,18 +53,25 @@ fn describe(command: &clap::Command) -> Value {
             "syntax": argument.to_string(),
             "short": argument.get_long().and(argument.get_short()),
             "help": argument.get_long_help().or(argument.get_help()).map(ToString::to_string),
-            "choices": Vec::from_iter(choices.iter().filter(|it| !it.is_hide_set()).map(|it| it.get_name())),
-            "defaults": Vec::from_iter(argument.get_default_values().iter().map(|it| it.to_string_lossy())),
+            "choices": Vec::from_iter(
+                choices.iter().filter(|it| !it.is_hide_set()).map(|it| it.get_name())
+            ),
+            "defaults": Vec::from_iter(
+                argument.get_default_values().iter().map(|it| it.to_string_lossy())
+            ),
             "takes_values": argument.get_action().takes_values(),
             "is_global": argument.is_global_set(),
         })
     };
-    let subcommands = command.get_subcommands().filter(|it| !it.is_hide_set() && it.get_name() != "help");
+    let subcommands =
+        command.get_subcommands().filter(|it| !it.is_hide_set() && it.get_name() != "help");
     json!({
         "name": command.get_name(),
         "about": command.get_long_about().or(command.get_about()).map(ToString::to_string),
         "usage": command.clone().render_usage().to_string(),
-        "arguments": Vec::from_iter(command.get_arguments().filter(|it| !it.is_hide_set()).map(argument)),
+        "arguments": Vec::from_iter(
+            command.get_arguments().filter(|it| !it.is_hide_set()).map(argument)
+        ),
         "commands": Vec::from_iter(subcommands.map(describe)),
     })
 }

@@ -1,5 +1,5 @@
-//! Hides internal topics and groups in list output. On a terminal they are replaced by a summary; piped and JSON output include every
-//! row.
+//! Hides internal topics and groups in list output. On a terminal they are replaced by a summary;
+//! piped and JSON output include every row.
 
 use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
@@ -17,11 +17,12 @@ use crate::services::state::Owners;
 const OWNER: &str = "OWNER";
 /// The maximum number of owners listed in the summary of internal topics and groups.
 const MAX_OWNERS: usize = 8;
-/// How long a topic or group listing waits for the services' report. It is short, because most internal topics and groups are recognized
-/// by their default names.
+/// How long a topic or group listing waits for the services' report. It is short, because most
+/// internal topics and groups are recognized by their default names.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Fetches the services' status report for [`Listing::new`]. Returns an empty report if standard output is not a terminal.
+/// Fetches the services' status report for [`Listing::new`]. Returns an empty report if standard
+/// output is not a terminal.
 pub fn read_report(server: &ServerOption) -> Report {
     match std::io::stdout().is_terminal().then(|| servers::client_properties(server)) {
         Some(Ok(given)) => {
@@ -38,7 +39,8 @@ pub fn read_report(server: &ServerOption) -> Report {
 pub struct Listing {
     pub table: Table,
     kind: AclResourceType,
-    /// Maps internal topics or groups to the service or query that owns them. `None` unless the output is a terminal.
+    /// Maps internal topics or groups to the service or query that owns them. `None` unless the
+    /// output is a terminal.
     owners: Option<Owners>,
     report: Report,
     shows_all: bool,
@@ -59,8 +61,8 @@ impl Listing {
         }
     }
 
-    /// Adds a topic or group to the output table. If it is internal and internal entries are hidden, only records which component owns
-    /// it.
+    /// Adds a topic or group to the output table. If it is internal and internal entries are
+    /// hidden, only records which component owns it.
     pub fn row(&mut self, name: &str, cells: impl IntoIterator<Item = Cell>) {
         let reported = match self.kind {
             AclResourceType::Group => self.report.group_owner(name),
@@ -72,9 +74,12 @@ impl Listing {
             .and_then(|owners| reported.map(ToString::to_string).or_else(|| owners.find(name)))
         {
             Some(owner) if !self.shows_all => self.folded.push(owner),
-            owner => self
-                .table
-                .row([Cell::from(name)].into_iter().chain(cells).chain([owner.unwrap_or_default().into()])),
+            owner => self.table.row(
+                [Cell::from(name)]
+                    .into_iter()
+                    .chain(cells)
+                    .chain([owner.unwrap_or_default().into()]),
+            ),
         }
     }
 
@@ -87,8 +92,10 @@ impl Listing {
         let owners: BTreeSet<&str> = self.folded.iter().map(String::as_str).collect();
         let more = (owners.len() > MAX_OWNERS).then_some("…");
         let owners = Vec::from_iter(owners.into_iter().take(MAX_OWNERS).chain(more)).join(", ");
-        let count =
-            things(self.folded.len() as u64, &format!("internal {}", self.kind.name().to_lowercase()));
+        let count = things(
+            self.folded.len() as u64,
+            &format!("internal {}", self.kind.name().to_lowercase()),
+        );
         format!("{table}--all also lists {count} ({}).\n", owners.escape_debug())
     }
 }
@@ -109,7 +116,10 @@ mod tests {
             listing.render(Screen::default())
         };
         assert_eq!(rendered(false, false), "TOPIC\n_schemas\norders\n");
-        assert_eq!(rendered(true, false), "TOPIC\norders\n--all also lists 1 internal topic (registry).\n");
+        assert_eq!(
+            rendered(true, false),
+            "TOPIC\norders\n--all also lists 1 internal topic (registry).\n"
+        );
         assert_eq!(rendered(true, true), "TOPIC     OWNER\n_schemas  registry\norders\n");
     }
 }

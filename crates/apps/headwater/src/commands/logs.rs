@@ -32,7 +32,8 @@ const INTERVAL: Duration = Duration::from_millis(100);
 
 pub fn run(arguments: &LogsArguments) -> Result<ExitCode, Failure> {
     let path = file_of(arguments.node.name()?.as_deref())?;
-    let mut file = BufReader::new(File::open(&path).map_err(|error| Failure::about(path.display(), error))?);
+    let mut file =
+        BufReader::new(File::open(&path).map_err(|error| Failure::about(path.display(), error))?);
     let mut line = Vec::new();
     loop {
         let copied = match arguments.format {
@@ -59,8 +60,8 @@ fn copy_as_json(file: &mut BufReader<File>, line: &mut Vec<u8>) -> io::Result<()
     Ok(())
 }
 
-/// Converts a log line to JSON. A line that is already JSON is unchanged. A line without a log level, such as panic output, becomes an
-/// object with only a message.
+/// Converts a log line to JSON. A line that is already JSON is unchanged. A line without a log
+/// level, such as panic output, becomes an object with only a message.
 fn json_line(line: &str) -> String {
     if line.starts_with('{') && serde_json::from_str::<serde_json::Value>(line).is_ok() {
         return line.to_owned();
@@ -83,7 +84,8 @@ fn file_of(wanted: Option<&str>) -> Result<PathBuf, Failure> {
             let elsewhere = || {
                 let pid = node.pid;
                 Failure(format!(
-                    "Process {pid} does not log into a file, but to the terminal or service that started it."
+                    "Process {pid} does not log into a file, but to the terminal or service that \
+                     started it."
                 ))
             };
             return node.log.map(PathBuf::from).ok_or_else(elsewhere);
@@ -91,7 +93,8 @@ fn file_of(wanted: Option<&str>) -> Result<PathBuf, Failure> {
         Err(failure) => failure,
     };
     let left = data_directory::choose(wanted.map(Path::new))?.join(LOG_FILE);
-    let others_run = wanted.is_none() && all_running().is_ok_and(|all| all.iter().any(|node| !node.owned));
+    let others_run =
+        wanted.is_none() && all_running().is_ok_and(|all| all.iter().any(|node| !node.owned));
     if others_run || !left.exists() {
         return Err(none);
     }

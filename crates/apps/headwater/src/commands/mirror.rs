@@ -1,4 +1,5 @@
-//! `headwater mirror`: exact copies, or MirrorMaker 2's source and checkpoint connectors without a Connect cluster.
+//! `headwater mirror`: exact copies, or MirrorMaker 2's source and checkpoint connectors without a
+//! Connect cluster.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -29,34 +30,50 @@ pub struct MirrorArguments {
     /// A file with the properties of a client of the target.
     #[arg(long, value_name = "FILE")]
     pub to_config: Option<PathBuf>,
-    /// A topic, or a regular expression for whole names. Can be repeated. Default: all but internal topics.
+    /// A topic, or a regular expression for whole names. Can be repeated. Default: all but internal
+    /// topics.
     #[arg(long, value_name = "PATTERN")]
     pub topic: Vec<String>,
-    /// A consumer group, or a regular expression for whole names. Can be repeated. Default: all groups.
+    /// A consumer group, or a regular expression for whole names. Can be repeated. Default: all
+    /// groups.
     #[arg(long, short, value_name = "PATTERN")]
     pub group: Vec<String>,
-    /// Keep every offset. The target must be Headwater, and its copies refuse producers until --switch.
+    /// Keep every offset. The target must be Headwater, and its copies refuse producers until
+    /// --switch.
     #[arg(long, conflicts_with_all = ["prefix", "accept_differences", "apply_settings"])]
     pub exact: bool,
-    /// With --exact, show the plan of the switch-over: copy the rest, set the groups, promote the copies, create the ACLs.
-    #[arg(long, requires = "exact", conflicts_with_all = ["until_ready", "prefix", "accept_differences", "apply_settings"])]
+    /// With --exact, show the plan of the switch-over: copy the rest, set the groups, promote the
+    /// copies, create the ACLs.
+    #[arg(
+        long,
+        requires = "exact",
+        conflicts_with_all = ["until_ready", "prefix", "accept_differences", "apply_settings"]
+    )]
     pub switch: bool,
     /// Carry out the switch-over.
-    #[arg(long, requires = "switch", conflicts_with_all = ["until_ready", "prefix", "accept_differences", "apply_settings"])]
+    #[arg(
+        long,
+        requires = "switch",
+        conflicts_with_all = ["until_ready", "prefix", "accept_differences", "apply_settings"]
+    )]
     pub execute: bool,
-    /// Name the copies ALIAS.TOPIC, as a mirror in both directions needs. Default: topics keep their names.
+    /// Name the copies ALIAS.TOPIC, as a mirror in both directions needs. Default: topics keep
+    /// their names.
     #[arg(long, value_name = "ALIAS")]
     pub prefix: Option<String>,
-    /// Exit as soon as all consumers can switch, or with --exact when the target has caught up. Default: run until interrupted.
+    /// Exit as soon as all consumers can switch, or with --exact when the target has caught up.
+    /// Default: run until interrupted.
     #[arg(long)]
     pub until_ready: bool,
     /// Let consumers switch although records are missing or a group is ahead in the target.
     #[arg(long)]
     pub accept_differences: bool,
-    /// Compare all records of both clusters by checksums, and exit. With --until-ready, mirror first.
+    /// Compare all records of both clusters by checksums, and exit. With --until-ready, mirror
+    /// first.
     #[arg(long)]
     pub verify: bool,
-    /// Give the copies the source's values of the topic settings that differ, and exit. With --until-ready, mirror first.
+    /// Give the copies the source's values of the topic settings that differ, and exit. With
+    /// --until-ready, mirror first.
     #[arg(long)]
     pub apply_settings: bool,
     /// Any other setting of the connectors, such as topics.exclude=tmp-.*. Can be repeated.
@@ -71,7 +88,8 @@ pub fn run(arguments: &MirrorArguments) -> Result<ExitCode, Failure> {
     let settings = connector_settings(arguments)?;
     let source = client_properties("--from", &arguments.from, arguments.from_config.as_deref())?;
     let target = client_properties("--to", &arguments.to, arguments.to_config.as_deref())?;
-    let MirrorArguments { format, until_ready, accept_differences, verify, apply_settings, .. } = *arguments;
+    let MirrorArguments { format, until_ready, accept_differences, verify, apply_settings, .. } =
+        *arguments;
     if arguments.exact {
         let steps = services::ExactMirrorSteps {
             until_ready,
@@ -92,7 +110,9 @@ pub fn run(arguments: &MirrorArguments) -> Result<ExitCode, Failure> {
             accept_differences,
         )?;
         if !is_ready && until_ready {
-            return Err(Failure("The mirror was interrupted before consumers could switch.".to_owned()));
+            return Err(Failure(
+                "The mirror was interrupted before consumers could switch.".to_owned(),
+            ));
         }
     }
     if verify || apply_settings {
@@ -101,7 +121,11 @@ pub fn run(arguments: &MirrorArguments) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn client_properties(flag: &str, addresses: &str, file: Option<&Path>) -> Result<Properties, Failure> {
+fn client_properties(
+    flag: &str,
+    addresses: &str,
+    file: Option<&Path>,
+) -> Result<Properties, Failure> {
     let addresses: Vec<String> = addresses.split(',').filter_map(servers::whole).collect();
     if addresses.is_empty() {
         return Err(Failure(format!("{flag} is empty: expected HOST:PORT")));
@@ -110,10 +134,11 @@ fn client_properties(flag: &str, addresses: &str, file: Option<&Path>) -> Result
         .map_err(|failure| Failure(format!("{flag}: {failure}")))?;
     let mut properties = credentials::of(file, &addresses.join(","))?;
     properties.insert("bootstrap.servers".to_owned(), addresses.join(","));
-    // Remove the group, instance and transactional ids: the properties file may belong to an application, whose identity the mirror must
-    // not use.
-    properties
-        .retain(|name, _| !["group.id", "group.instance.id", "transactional.id"].contains(&name.as_str()));
+    // Remove the group, instance and transactional ids: the properties file may belong to an
+    // application, whose identity the mirror must not use.
+    properties.retain(|name, _| {
+        !["group.id", "group.instance.id", "transactional.id"].contains(&name.as_str())
+    });
     Ok(properties)
 }
 

@@ -1,4 +1,5 @@
-//! The command line. Each command has a file or a directory here, with its arguments; shared code is outside this module.
+//! The command line. Each command has a file or a directory here, with its arguments; shared code
+//! is outside this module.
 
 mod acls;
 mod arguments;
@@ -54,12 +55,14 @@ use crate::terminal::logging::LogFormat;
 #[derive(Debug, Parser)]
 #[command(name = "headwater", version, propagate_version = true, arg_required_else_help = true)]
 pub struct Cli {
-    /// What to log on standard error: error, warn, info, debug, or pairs such as `warn,headwater_broker=debug`. The
-    /// environment variable HEADWATER_LOG does the same.
+    /// What to log on standard error: error, warn, info, debug, or pairs such as
+    /// `warn,headwater_broker=debug`. The environment variable HEADWATER_LOG does the same.
     #[arg(long, global = true, value_name = "FILTER")]
     pub log: Option<String>,
     /// The format of log lines.
-    #[arg(long, global = true, value_enum, value_name = "FORMAT", default_value_t = LogFormat::Text)]
+    #[arg(
+        long, global = true, value_enum, value_name = "FORMAT", default_value_t = LogFormat::Text
+    )]
     pub log_format: LogFormat,
     /// What to do.
     #[command(subcommand)]
@@ -74,15 +77,18 @@ impl Cli {
 
     /// Parses the process's arguments, and exits if they are invalid.
     pub fn read() -> Self {
-        let mut cli =
-            Self::from_arg_matches(&Self::definition().get_matches()).unwrap_or_else(|error| error.exit());
+        let mut cli = Self::from_arg_matches(&Self::definition().get_matches())
+            .unwrap_or_else(|error| error.exit());
         if let Command::Start(arguments) = &mut cli.command {
-            let format = (cli.log_format == LogFormat::Json).then(|| "--log-format=json".to_owned());
+            let format =
+                (cli.log_format == LogFormat::Json).then(|| "--log-format=json".to_owned());
             arguments.logging =
                 cli.log.iter().map(|filter| format!("--log={filter}")).chain(format).collect();
             if arguments.detached_in.is_some() {
                 let hidden = hidden_overrides::receive();
-                arguments.overrides.extend(hidden.unwrap_or_else(|error| clap::Error::from(error).exit()));
+                arguments
+                    .overrides
+                    .extend(hidden.unwrap_or_else(|error| clap::Error::from(error).exit()));
             }
         }
         cli
@@ -94,9 +100,11 @@ impl Cli {
 pub enum Command {
     /// Start a local node, and format its storage on the first start.
     Start(start::StartArguments),
-    /// Run a command, such as a test suite, with a temporary node whose address is in BOOTSTRAP_SERVERS.
+    /// Run a command, such as a test suite, with a temporary node whose address is in
+    /// BOOTSTRAP_SERVERS.
     Run(run::RunArguments),
-    /// Start a temporary node with real flights, a schema, a query, a connector and dead letters to explore.
+    /// Start a temporary node with real flights, a schema, a query, a connector and dead letters to
+    /// explore.
     Demo(demo::DemoArguments),
     /// Start a node from a server.properties file, exactly as Kafka would read it.
     Server(server::ServerArguments),
@@ -118,7 +126,8 @@ pub enum Command {
     Schemas(schemas::SchemasArguments),
     /// List, apply, pause, restart and delete connectors, and show their status and lag.
     Connectors(connectors::ConnectorsArguments),
-    /// Query topics with SQL, in a shell or from a script. The exit code is 1 if a statement fails, 2 if there is no response.
+    /// Query topics with SQL, in a shell or from a script. The exit code is 1 if a statement fails,
+    /// 2 if there is no response.
     Sql(sql::SqlArguments),
     /// List groups with their lag, or describe, configure or delete them.
     Groups(groups::GroupsArguments),
@@ -126,7 +135,8 @@ pub enum Command {
     Users(users::UsersArguments),
     /// List, create or delete ACLs.
     Acls(acls::AclsArguments),
-    /// Copy topics and group offsets from one cluster to another, and say when consumers can switch.
+    /// Copy topics and group offsets from one cluster to another, and say when consumers can
+    /// switch.
     Mirror(mirror::MirrorArguments),
     /// Send the rows of an outbox table to their topics, each exactly once.
     Outbox(outbox::OutboxArguments),
@@ -138,11 +148,14 @@ pub enum Command {
     Logs(logs::LogsArguments),
     /// Delete all data of `headwater start`, and stop the node if it runs.
     Reset(reset::ResetArguments),
-    /// Show the health of a node or cluster. The exit code is 0 for a healthy one, 1 for one that needs attention, 2 if there is no response.
+    /// Show the health of a node or cluster. The exit code is 0 for a healthy one, 1 for one that
+    /// needs attention, 2 if there is no response.
     Status(status::StatusArguments),
-    /// Look for settings and usage that will cause trouble. The exit code is 0 without findings, otherwise 1.
+    /// Look for settings and usage that will cause trouble. The exit code is 0 without findings,
+    /// otherwise 1.
     Doctor(doctor::DoctorArguments),
-    /// Copy topics, group offsets and ACLs of a running cluster to a directory, or add what is new to it.
+    /// Copy topics, group offsets and ACLs of a running cluster to a directory, or add what is new
+    /// to it.
     Backup(backup::BackupArguments),
     /// Verify a backup and show what it would restore; --execute restores it.
     Restore(backup::RestoreArguments),
@@ -161,7 +174,8 @@ pub enum Command {
         /// The folder.
         dir: PathBuf,
     },
-    /// Print the commands, the services' settings and the image's roles as JSON, for the manual's reference pages.
+    /// Print the commands, the services' settings and the image's roles as JSON, for the manual's
+    /// reference pages.
     #[command(hide = true)]
     Definitions,
     /// Delete a node's temporary folder when standard input ends.
@@ -220,9 +234,11 @@ impl Command {
     pub fn default_log(&self) -> &'static str {
         match self {
             Command::Server(_) | Command::Services(_) | Command::Outbox(_) => "info",
-            // Log at INFO for a background node, because its log file is the only record of what happened.
+            // Log at INFO for a background node, because its log file is the only record of what
+            // happened.
             Command::Start(arguments) if arguments.detached_in.is_some() => "info",
-            // Suppress connection warnings for the commands that report unreachable nodes in their own output.
+            // Suppress connection warnings for the commands that report unreachable nodes in their
+            // own output.
             Command::Cluster(_)
             | Command::Status(_)
             | Command::Stop(_)

@@ -14,8 +14,8 @@ const URL_VARIABLE: &str = "DATABASE_URL";
 /// Arguments of `outbox`.
 #[derive(Debug, clap::Args)]
 pub struct OutboxArguments {
-    /// postgresql://USER:PASSWORD@HOST/DB, mysql://…, sqlite:FILE, or a JDBC URL. Default: $DATABASE_URL, which keeps a password out of
-    /// the list of processes.
+    /// postgresql://USER:PASSWORD@HOST/DB, mysql://…, sqlite:FILE, or a JDBC URL. Default:
+    /// $DATABASE_URL, which keeps a password out of the list of processes.
     #[arg(long, value_name = "URL")]
     pub database: Option<String>,
     /// The outbox table, as TABLE or SCHEMA.TABLE.
@@ -34,9 +34,15 @@ pub struct OutboxArguments {
     #[arg(long, value_name = "URL")]
     pub notify_url: Option<String>,
     /// Notify each time a row has failed this often.
-    #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u16).range(1..))]
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = 5,
+        value_parser = clap::value_parser!(u16).range(1..)
+    )]
     pub notify_after: u16,
-    /// Of the relays with one name, one is active. Default: made from the database's address and the table.
+    /// Of the relays with one name, one is active. Default: made from the database's address and
+    /// the table.
     #[arg(long)]
     pub name: Option<String>,
     /// Any other setting of the connector, such as route.topic.replacement=orders. Can be repeated.
@@ -60,8 +66,9 @@ pub fn run(arguments: &OutboxArguments) -> Result<ExitCode, Failure> {
 
 fn connector_properties(arguments: &OutboxArguments) -> Result<Properties, Failure> {
     let url = arguments.database.clone().or_else(|| std::env::var(URL_VARIABLE).ok());
-    let url =
-        url.ok_or_else(|| Failure(format!("Name the database with --database URL or {URL_VARIABLE}.")))?;
+    let url = url.ok_or_else(|| {
+        Failure(format!("Name the database with --database URL or {URL_VARIABLE}."))
+    })?;
     let named = [
         ("connection.url", Some(url)),
         ("table.name", Some(arguments.table.clone())),

@@ -1,4 +1,5 @@
-//! Prints the per-object results of a command that changes several objects, such as deleting several topics.
+//! Prints the per-object results of a command that changes several objects, such as deleting
+//! several topics.
 
 use std::process::ExitCode;
 
@@ -7,7 +8,8 @@ use serde_json::json;
 use crate::failure::Failure;
 use crate::terminal::OutputFormat;
 
-/// Prints a line such as `Deleted topic orders` for each success, and fails with all errors if there are any.
+/// Prints a line such as `Deleted topic orders` for each success, and fails with all errors if
+/// there are any.
 pub fn report(
     done: &str,
     noun: &str,

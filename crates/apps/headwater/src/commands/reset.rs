@@ -1,4 +1,5 @@
-//! `headwater reset`: deletes the data of a node or a cluster that `headwater start` created, and keeps all other files.
+//! `headwater reset`: deletes the data of a node or a cluster that `headwater start` created, and
+//! keeps all other files.
 
 use std::fs;
 use std::io::{self, BufRead as _, IsTerminal as _, Write as _};
@@ -22,7 +23,8 @@ use headwater_health::words;
 /// Arguments of `reset`.
 #[derive(Debug, clap::Args)]
 pub struct ResetArguments {
-    /// The data directory of `start`. Default: `$XDG_DATA_HOME/headwater`, by default `~/.local/share/headwater`.
+    /// The data directory of `start`. Default: `$XDG_DATA_HOME/headwater`, by default
+    /// `~/.local/share/headwater`.
     #[arg(long, value_name = "DIR")]
     pub data: Option<PathBuf>,
     /// Do not ask.
@@ -68,8 +70,10 @@ pub fn run(arguments: &ResetArguments) -> Result<ExitCode, Failure> {
         return report(format!("{} holds no data of a node.\n", folder.display()), &folder, false);
     }
     let folder = folder.canonicalize().map_err(|error| Failure::about(folder.display(), error))?;
-    let nodes: Vec<_> =
-        folders.iter().filter_map(|folder| node_on(folder).transpose()).collect::<Result<_, _>>()?;
+    let nodes: Vec<_> = folders
+        .iter()
+        .filter_map(|folder| node_on(folder).transpose())
+        .collect::<Result<_, _>>()?;
     if let Some(warning) = member_warning(&folder) {
         eprintln!("{warning}");
     }
@@ -88,15 +92,17 @@ pub fn run(arguments: &ResetArguments) -> Result<ExitCode, Failure> {
     report(format!("Deleted the data in {}\n", folder.display()), &folder, true)
 }
 
-/// Builds a warning about how the reset affects the cluster, if `folder` is the data directory of a node in a multi-node cluster.
+/// Builds a warning about how the reset affects the cluster, if `folder` is the data directory of a
+/// node in a multi-node cluster.
 fn member_warning(folder: &Path) -> Option<String> {
     let membership = Membership::read(folder).filter(|_| !folder.join(REMOVED_FILE).exists())?;
     let (id, others) = (membership.node_id, membership.others());
     let role = if membership.voters.contains_key(&id) { "a voter" } else { "a broker" };
     (membership.contains(id) && !others.is_empty()).then(|| {
         format!(
-            "Warning: node {id} is {role} in a cluster with {}. To that cluster a reset is a lost disk; \
-             `headwater cluster remove {id}` moves the node's replicas and its vote to the others.",
+            "Warning: node {id} is {role} in a cluster with {}. To that cluster a reset is a lost \
+             disk; `headwater cluster remove {id}` moves the node's replicas and its vote to the \
+             others.",
             words::nodes(&others)
         )
     })
@@ -112,17 +118,22 @@ fn agreed(folder: &Path, runs: bool) -> Result<bool, Failure> {
     let first = if runs { "Stop the node and delete" } else { "Delete" };
     print(&format!("{first} all topics and records in {}? [y/N] ", folder.display()));
     let mut answer = String::new();
-    io::stdin().lock().read_line(&mut answer).map_err(|error| Failure::about("standard input", error))?;
+    io::stdin()
+        .lock()
+        .read_line(&mut answer)
+        .map_err(|error| Failure::about("standard input", error))?;
     Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
 }
 
 fn print(text: &str) {
-    // Ignore errors when printing the confirmation prompt: the user will not confirm a prompt that was not shown.
+    // Ignore errors when printing the confirmation prompt: the user will not confirm a prompt that
+    // was not shown.
     let mut screen = io::stderr().lock();
     let _ = screen.write_all(text.as_bytes()).and_then(|()| screen.flush());
 }
 
-/// Deletes a node's files. `meta.properties` is deleted last, so that an interrupted reset can be repeated.
+/// Deletes a node's files. `meta.properties` is deleted last, so that an interrupted reset can be
+/// repeated.
 fn delete(folder: &Path) -> io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
@@ -131,8 +142,8 @@ fn delete(folder: &Path) -> io::Result<()> {
             let is_ours = match parse_folder_name(&name) {
                 Folder::Other => false,
                 Folder::Partition(_) => is_partition(&entry.path())?,
-                // Delete `-delete`, `-future` and `-stray` directories without checking their contents: only a broker creates them, and
-                // they may be empty.
+                // Delete `-delete`, `-future` and `-stray` directories without checking their
+                // contents: only a broker creates them, and they may be empty.
                 Folder::Deleting(_) | Folder::Future(_) | Folder::Stray(_) => true,
             };
             if is_ours {
@@ -144,13 +155,15 @@ fn delete(folder: &Path) -> io::Result<()> {
     }
     fs::remove_file(folder.join(names::META_PROPERTIES))?;
     match fs::remove_dir(folder) {
-        // Keep a directory that cannot be removed because it contains other files or is a mount point.
+        // Keep a directory that cannot be removed because it contains other files or is a mount
+        // point.
         Err(_) if folder.exists() => Ok(()),
         outcome => outcome,
     }
 }
 
-/// Whether a directory contains a partition's files. The name is not enough, because `project-2` may be the user's own directory.
+/// Whether a directory contains a partition's files. The name is not enough, because `project-2`
+/// may be the user's own directory.
 fn is_partition(folder: &Path) -> io::Result<bool> {
     let mut files = fs::read_dir(folder)?.collect::<io::Result<Vec<_>>>()?.into_iter();
     Ok(files.any(|file| {

@@ -18,12 +18,18 @@ pub struct RunArguments {
     #[arg(long = "override", value_name = "KEY=VALUE")]
     pub overrides: Vec<String>,
     /// Run this many nodes as one cluster; BOOTSTRAP_SERVERS lists them all.
-    #[arg(long, value_name = "NODES", value_parser = clap::value_parser!(u16).range(1..=i64::from(MOST_NODES)))]
+    #[arg(
+        long,
+        value_name = "NODES",
+        value_parser = clap::value_parser!(u16).range(1..=i64::from(MOST_NODES))
+    )]
     pub cluster: Option<u16>,
-    /// Require TLS and a password. HEADWATER_CLIENT_CONFIG and HEADWATER_LIBRDKAFKA_CONFIG name the files for clients.
+    /// Require TLS and a password. HEADWATER_CLIENT_CONFIG and HEADWATER_LIBRDKAFKA_CONFIG name the
+    /// files for clients.
     #[arg(long)]
     pub secure: bool,
-    /// Run the services too, on a free port; the command gets the URL of each in an environment variable.
+    /// Run the services too, on a free port; the command gets the URL of each in an environment
+    /// variable.
     #[arg(long)]
     pub services: bool,
     #[command(flatten)]
@@ -51,6 +57,7 @@ pub fn run(arguments: &RunArguments) -> Result<ExitCode, Failure> {
         ..StartArguments::default()
     };
     let variables = std::iter::once(VARIABLE.to_owned()).chain(arguments.variables.iter().cloned());
-    let companion = ChildCommand { words: arguments.command.clone(), variables: variables.collect() };
+    let companion =
+        ChildCommand { words: arguments.command.clone(), variables: variables.collect() };
     start::run_beside(&start, &companion)
 }

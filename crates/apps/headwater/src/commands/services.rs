@@ -1,4 +1,5 @@
-//! `headwater services`: runs the HTTP services, either against any Kafka cluster or as a node's child process.
+//! `headwater services`: runs the HTTP services, either against any Kafka cluster or as a node's
+//! child process.
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -15,13 +16,15 @@ use crate::settings;
 /// Arguments of `services`.
 #[derive(Debug, clap::Args)]
 pub struct ServicesArguments {
-    /// The services to run; without names, all. One that is named alone responds at the root, on its usual port.
+    /// The services to run; without names, all. One that is named alone responds at the root, on
+    /// its usual port.
     #[arg(value_name = "NAME")]
     pub names: Vec<String>,
     /// Brokers of the cluster, separated by commas.
     #[arg(long, value_name = "HOST:PORT", required_unless_present = "of_node")]
     pub bootstrap_server: Option<String>,
-    /// Where the services listen; a port alone binds to 127.0.0.1. Default: 127.0.0.1:9021, or a free port if that is taken.
+    /// Where the services listen; a port alone binds to 127.0.0.1. Default: 127.0.0.1:9021, or a
+    /// free port if that is taken.
     #[arg(long, value_name = "HOST:PORT")]
     pub listen: Option<String>,
     /// A file with the properties of the services' Kafka clients, such as security.protocol.

@@ -32,7 +32,8 @@ pub struct SqlArguments {
     /// Define a variable, which statements use as ${NAME}.
     #[arg(long, short, value_name = "NAME=VALUE", value_parser = variable)]
     define: Vec<(String, String)>,
-    /// The SQL service. Without it: $KSQL_URL, or the service of the cluster's node on this machine.
+    /// The SQL service. Without it: $KSQL_URL, or the service of the cluster's node on this
+    /// machine.
     #[arg(long)]
     url: Option<String>,
     #[command(flatten)]
@@ -40,7 +41,9 @@ pub struct SqlArguments {
 }
 
 fn variable(text: &str) -> Result<(String, String), &'static str> {
-    text.split_once('=').map(|(name, value)| (name.to_owned(), value.to_owned())).ok_or("expected NAME=VALUE")
+    text.split_once('=')
+        .map(|(name, value)| (name.to_owned(), value.to_owned()))
+        .ok_or("expected NAME=VALUE")
 }
 
 pub fn run(arguments: &SqlArguments) -> Result<ExitCode, Failure> {
@@ -48,13 +51,15 @@ pub fn run(arguments: &SqlArguments) -> Result<ExitCode, Failure> {
         Some(file) => Some(services::read_sql_script(file)?),
         None if arguments.statements.is_some() => arguments.statements.clone(),
         None if !arguments.execute.is_empty() => Some(arguments.execute.join("\n;")),
-        None if !io::stdin().is_terminal() => Some(services::read_sql_script(Path::new("/dev/stdin"))?),
+        None if !io::stdin().is_terminal() => {
+            Some(services::read_sql_script(Path::new("/dev/stdin"))?)
+        }
         None => None,
     };
     let Some(target) = target(arguments)? else {
         eprintln!(
-            "No SQL service is known: start a node with `headwater start`, or name one with --url URL. \
-             If several nodes run, choose one with --server PORT."
+            "No SQL service is known: start a node with `headwater start`, or name one with --url \
+             URL. If several nodes run, choose one with --server PORT."
         );
         return Ok(ExitCode::from(2));
     };
@@ -65,8 +70,8 @@ fn url_of(node: &Running) -> Option<String> {
     node.services.as_ref().map(|url| format!("{url}/sql"))
 }
 
-/// Determines which SQL server to connect to, and how. For a secured local node of the current user, it uses that node's CA and Kafka
-/// client credentials, unless `--command-config` is given.
+/// Determines which SQL server to connect to, and how. For a secured local node of the current
+/// user, it uses that node's CA and Kafka client credentials, unless `--command-config` is given.
 fn target(arguments: &SqlArguments) -> Result<Option<SqlTarget>, Failure> {
     let (running, file) =
         (nodes::all_running().unwrap_or_default(), arguments.server.command_config.as_deref());
@@ -78,11 +83,19 @@ fn target(arguments: &SqlArguments) -> Result<Option<SqlTarget>, Failure> {
         };
         running.iter().filter(|it| it.cluster_id == node.cluster_id).find_map(url_of)
     };
-    let variable =
-        || std::env::var(VARIABLE).ok().filter(|url| !url.is_empty() && arguments.server.server.is_none());
-    let Some(url) = arguments.url.clone().or_else(variable).or_else(of_own_node) else { return Ok(None) };
+    let variable = || {
+        std::env::var(VARIABLE)
+            .ok()
+            .filter(|url| !url.is_empty() && arguments.server.server.is_none())
+    };
+    let Some(url) = arguments.url.clone().or_else(variable).or_else(of_own_node) else {
+        return Ok(None);
+    };
     let url = if url.contains("://") { url } else { format!("http://{url}") };
     let node = running.iter().find(|node| url_of(node).is_some_and(|own| own == url));
     let file = file.or(node.and_then(|node| node.client_config.as_deref()).map(Path::new));
-    Ok(Some(SqlTarget { url, client: file.map(settings::read_client).transpose()?.unwrap_or_default() }))
+    Ok(Some(SqlTarget {
+        url,
+        client: file.map(settings::read_client).transpose()?.unwrap_or_default(),
+    }))
 }

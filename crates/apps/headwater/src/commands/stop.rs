@@ -41,8 +41,10 @@ pub fn run(arguments: &StopArguments) -> Result<ExitCode, Failure> {
     let mut stopped = Vec::new();
     for node in &nodes {
         end(node)?;
-        // Report the data as deleted only if the directory is known not to exist; another user's directory may be unreadable.
-        let is_deleted = node.data.iter().all(|data| matches!(Path::new(data).try_exists(), Ok(false)));
+        // Report the data as deleted only if the directory is known not to exist; another user's
+        // directory may be unreadable.
+        let is_deleted =
+            node.data.iter().all(|data| matches!(Path::new(data).try_exists(), Ok(false)));
         stopped.push(json!({ "pid": node.pid, "logDirs": node.data, "dataDeleted": is_deleted }));
         if arguments.format == OutputFormat::Text {
             let data = if is_deleted {
@@ -54,11 +56,14 @@ pub fn run(arguments: &StopArguments) -> Result<ExitCode, Failure> {
             let _ = terminal::print(&format!("Stopped. Its data {data}\n"));
         }
     }
-    arguments.format.print(if nodes.is_empty() { "No node runs.\n" } else { "" }, &stopped.into())?;
+    arguments
+        .format
+        .print(if nodes.is_empty() { "No node runs.\n" } else { "" }, &stopped.into())?;
     Ok(ExitCode::SUCCESS)
 }
 
-/// Warns about what stopping the node would break. Asks for confirmation only on a terminal, so that scripts are not blocked.
+/// Warns about what stopping the node would break. Asks for confirmation only on a terminal, so
+/// that scripts are not blocked.
 fn confirm(node: &Running, is_confirmed: bool) -> Result<(), Failure> {
     let breakages = can_stop::of_local_node(node);
     for breakage in &breakages {
@@ -73,7 +78,9 @@ fn confirm(node: &Running, is_confirmed: bool) -> Result<(), Failure> {
     }
     eprint!("Stop node {} anyway? [y/N] ", node.node_id);
     let mut reply = String::new();
-    std::io::stdin().read_line(&mut reply).map_err(|error| Failure::about("standard input", error))?;
+    std::io::stdin()
+        .read_line(&mut reply)
+        .map_err(|error| Failure::about("standard input", error))?;
     if matches!(reply.trim(), "y" | "Y" | "yes") {
         Ok(())
     } else {

@@ -7,12 +7,16 @@ use crate::failure::Failure;
 /// Parses the value of a command-line option as a time, in milliseconds since 1970.
 pub fn of_flag(flag: &str, text: Option<&str>, now_ms: i64) -> Result<Option<i64>, Failure> {
     let Some(text) = text else { return Ok(None) };
-    let expected =
-        || Failure(format!("{flag} {text}: expected an age such as 2h, or a time such as 2030-01-31T08:00."));
+    let expected = || {
+        Failure(format!(
+            "{flag} {text}: expected an age such as 2h, or a time such as 2030-01-31T08:00."
+        ))
+    };
     parse_time(text, now_ms).map(Some).ok_or_else(expected)
 }
 
-/// Parses an age such as `5m`, or an ISO 8601 date with an optional time and zone, into milliseconds since 1970.
+/// Parses an age such as `5m`, or an ISO 8601 date with an optional time and zone, into
+/// milliseconds since 1970.
 fn parse_time(text: &str, now_ms: i64) -> Option<i64> {
     for (unit, ms) in [('s', 1_000), ('m', 60_000), ('h', 3_600_000), ('d', 86_400_000)] {
         if let Some(count) = text.strip_suffix(unit).and_then(|count| count.parse::<u32>().ok()) {

@@ -1,5 +1,6 @@
-//! Runs the Kafka-compatible command-line tools, either as a subcommand (`headwater kafka-topics …`) or through a symbolic link named
-//! after the tool. Also implements `headwater tools`.
+//! Runs the Kafka-compatible command-line tools, either as a subcommand
+//! (`headwater kafka-topics …`) or through a symbolic link named after the tool. Also implements
+//! `headwater tools`.
 
 use std::ffi::OsString;
 use std::io::Write as _;
@@ -37,7 +38,8 @@ pub enum ToolsCommand {
 pub fn run_by_name() -> Option<ExitCode> {
     let mut words = std::env::args_os();
     let called_as = words.next()?;
-    let called_as = Path::new(&called_as).file_name().map(|name| name.to_string_lossy().into_owned())?;
+    let called_as =
+        Path::new(&called_as).file_name().map(|name| name.to_string_lossy().into_owned())?;
     let tool = find(&called_as).or_else(|| find(&words.next()?.to_string_lossy()))?;
     Some(run(tool, words))
 }
@@ -49,7 +51,8 @@ fn run(tool: &Tool, words: impl Iterator<Item = OsString>) -> ExitCode {
     let mut console = Console::standard();
     let code = tool.run(&arguments, &mut console);
     console.flush();
-    // Truncate the exit code to its low eight bits, as the operating system does for Kafka's Java tools.
+    // Truncate the exit code to its low eight bits, as the operating system does for Kafka's Java
+    // tools.
     ExitCode::from((code & 0xff) as u8)
 }
 
@@ -65,10 +68,10 @@ pub fn administer(command: &ToolsCommand) -> Result<ExitCode, Failure> {
             }
         }
         ToolsCommand::Install { dir } => {
-            let program =
-                std::env::current_exe().map_err(|error| Failure::about("this program's path", error))?;
-            let made =
-                install(&program, dir, &tools()).map_err(|error| Failure::about(dir.display(), error))?;
+            let program = std::env::current_exe()
+                .map_err(|error| Failure::about("this program's path", error))?;
+            let made = install(&program, dir, &tools())
+                .map_err(|error| Failure::about(dir.display(), error))?;
             text = format!("{} links in {}\n", made.len(), dir.display());
         }
     }

@@ -52,7 +52,9 @@ pub enum TopicsCommand {
     /// Create topics.
     Create {
         /// Their names, with a number of partitions or without.
-        #[arg(required = true, value_name = "NAME[:PARTITIONS]", value_parser = first_topics::parse)]
+        #[arg(
+            required = true, value_name = "NAME[:PARTITIONS]", value_parser = first_topics::parse
+        )]
         topics: Vec<FirstTopic>,
         /// The number of partitions for names that have none.
         #[arg(long, short, value_parser = clap::value_parser!(i32).range(1..))]
@@ -118,17 +120,25 @@ async fn execute(
             let wanted = topics.iter().map(|(name, own)| NewTopic {
                 partitions: own.or(*partitions),
                 replication_factor: *replication_factor,
-                configs: config.iter().map(|(name, value)| (name.clone(), Some(value.clone()))).collect(),
+                configs: config
+                    .iter()
+                    .map(|(name, value)| (name.clone(), Some(value.clone())))
+                    .collect(),
                 ..NewTopic::new(name)
             });
             let made = admin.create_topics(wanted.collect(), false).await?;
-            tell("Created", format, made.into_iter().map(|(name, outcome)| (name, outcome.map(drop))))
+            tell(
+                "Created",
+                format,
+                made.into_iter().map(|(name, outcome)| (name, outcome.map(drop))),
+            )
         }
         TopicsCommand::Replicate { replicas, names } => {
             let session = Session::open(runtime, given, format == OutputFormat::Json).await?;
             let moved = replicate(&session, usize::from(*replicas), names).await?;
-            let text =
-                format!("{moved} partitions have got new replicas; now all have {replicas} or more.\n");
+            let text = format!(
+                "{moved} partitions have got new replicas; now all have {replicas} or more.\n"
+            );
             format.print(&text, &json!({ "changedPartitions": moved, "replicas": replicas }))?;
             Ok(ExitCode::SUCCESS)
         }
@@ -144,8 +154,8 @@ fn tell(
     format: OutputFormat,
     outcomes: impl Iterator<Item = (String, headwater_client::Result<()>)>,
 ) -> Result<ExitCode, Failure> {
-    let outcomes =
-        outcomes.map(|(name, outcome)| (name.clone(), outcome.map_err(|error| about_topic(&name, &error))));
+    let outcomes = outcomes
+        .map(|(name, outcome)| (name.clone(), outcome.map_err(|error| about_topic(&name, &error))));
     outcomes::report(done, "topic", format, outcomes)
 }
 
@@ -156,7 +166,11 @@ async fn all_names(admin: &Admin) -> Result<Vec<String>, Failure> {
     Ok(names)
 }
 
-async fn describe(admin: &Admin, names: &[String], format: OutputFormat) -> Result<ExitCode, Failure> {
+async fn describe(
+    admin: &Admin,
+    names: &[String],
+    format: OutputFormat,
+) -> Result<ExitCode, Failure> {
     let names = if names.is_empty() { all_names(admin).await? } else { names.to_vec() };
     let ids = |ids: &[i32]| ids.iter().map(i32::to_string).collect::<Vec<_>>().join(",");
     let mut table = Table::new(&["TOPIC", "PARTITION", "LEADER", "REPLICAS", "ISR"]);
@@ -164,7 +178,13 @@ async fn describe(admin: &Admin, names: &[String], format: OutputFormat) -> Resu
     for (name, described) in admin.describe_topics(&names).await? {
         for it in described.map_err(|error| about_topic(&name, &error))?.partitions {
             let leader = it.leader.map_or("none".to_owned(), |id| id.to_string());
-            table.row([name.clone(), it.index.to_string(), leader, ids(&it.replicas), ids(&it.isr)]);
+            table.row([
+                name.clone(),
+                it.index.to_string(),
+                leader,
+                ids(&it.replicas),
+                ids(&it.isr),
+            ]);
             partitions.push(json!({
                 "topic": name, "partition": it.index, "leader": it.leader, "replicas": it.replicas, "isr": it.isr
             }));
@@ -191,7 +211,8 @@ async fn list(
         // Skip a topic that was deleted in the meantime.
         let Ok(described) = described else { continue };
         for it in &described.partitions {
-            let partition = TopicPartition { topic: topic.clone(), partition: PartitionIndex(it.index) };
+            let partition =
+                TopicPartition { topic: topic.clone(), partition: PartitionIndex(it.index) };
             if it.leader.is_some() { led.push(partition) } else { offline.push(partition) }
         }
         let is_online = described.partitions.iter().all(|it| it.leader.is_some());

@@ -1,4 +1,5 @@
-//! `headwater users`: SCRAM users. A password is never an argument, where other users of the machine could read it.
+//! `headwater users`: SCRAM users. A password is never an argument, where other users of the
+//! machine could read it.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -40,7 +41,8 @@ pub struct UsersArguments {
 
 #[derive(Debug, clap::Subcommand)]
 enum UsersCommand {
-    /// List the SCRAM users, as without a command. PLAIN users, such as admin, are in the node's configuration.
+    /// List the SCRAM users, as without a command. PLAIN users, such as admin, are in the node's
+    /// configuration.
     List,
     /// Show a user's mechanisms and ACLs.
     #[command(visible_alias = "show")]
@@ -77,12 +79,16 @@ pub fn run(arguments: &UsersArguments) -> Result<ExitCode, Failure> {
             (Some(UsersCommand::Describe { name }), _) | (None, Some(name)) => {
                 describe(&admin, name, find(&users, name)?, format).await?;
             }
-            (Some(UsersCommand::Create(NewPassword { name, .. })), _) if users.contains_key(name) => {
+            (Some(UsersCommand::Create(NewPassword { name, .. })), _)
+                if users.contains_key(name) =>
+            {
                 return Err(Failure(format!(
                     "The user {name} exists already. `headwater users password` changes a password."
                 )));
             }
-            (Some(UsersCommand::Create(new)), _) => new.set(&admin, &MECHANISMS, "Created", format).await?,
+            (Some(UsersCommand::Create(new)), _) => {
+                new.set(&admin, &MECHANISMS, "Created", format).await?
+            }
             (Some(UsersCommand::Password(new)), _) => {
                 new.set(&admin, find(&users, &new.name)?, "Updated", format).await?
             }
@@ -99,7 +105,8 @@ pub fn run(arguments: &UsersArguments) -> Result<ExitCode, Failure> {
 }
 
 fn find<'a>(users: &'a Users, name: &str) -> Result<&'a [SaslMechanism], Failure> {
-    let unknown = || Failure(format!("There is no SCRAM user {name}. `headwater users` lists them."));
+    let unknown =
+        || Failure(format!("There is no SCRAM user {name}. `headwater users` lists them."));
     users.get(name).map(Vec::as_slice).ok_or_else(unknown)
 }
 
@@ -136,7 +143,8 @@ async fn describe(
     format: OutputFormat,
 ) -> Result<(), Failure> {
     let (table, acls) = acls::render(&acls_of(admin, name).await?);
-    let text = format!("User {name} authenticates with {}.\n{table}", names(mechanisms).join(" or "));
+    let text =
+        format!("User {name} authenticates with {}.\n{table}", names(mechanisms).join(" or "));
     format.print(&text, &json!({ "user": name, "mechanisms": names(mechanisms), "acls": acls }))
 }
 
@@ -145,14 +153,19 @@ async fn delete(admin: &Admin, users: &Users, name: &str) -> Result<(), Failure>
     alter(admin, find(users, name)?.iter().map(|it| ScramAlteration::delete(name, *it))).await?;
     if has_acls {
         eprintln!(
-            "Warning: the ACLs of {name} stay, and apply to a new user of that name. `headwater acls` lists them."
+            "Warning: the ACLs of {name} stay, and apply to a new user of that name. `headwater \
+             acls` lists them."
         );
     }
     Ok(())
 }
 
-/// Applies SCRAM credential changes with one request each, because a request may change a user only once.
-async fn alter(admin: &Admin, alterations: impl Iterator<Item = ScramAlteration>) -> Result<(), Failure> {
+/// Applies SCRAM credential changes with one request each, because a request may change a user only
+/// once.
+async fn alter(
+    admin: &Admin,
+    alterations: impl Iterator<Item = ScramAlteration>,
+) -> Result<(), Failure> {
     for alteration in alterations {
         for (name, outcome) in admin.alter_user_scram_credentials(vec![alteration]).await? {
             outcome.map_err(|error| Failure::about(format!("user {name}"), error))?;
@@ -173,9 +186,14 @@ impl NewPassword {
             Some(file) => read_password(file)?,
             None => String::from_utf8_lossy(&storage::random_salt()?).into_owned(),
         };
-        alter(admin, mechanisms.iter().map(|it| ScramAlteration::upsert(&self.name, *it, &password))).await?;
+        alter(
+            admin,
+            mechanisms.iter().map(|it| ScramAlteration::upsert(&self.name, *it, &password)),
+        )
+        .await?;
         let generated = self.password_file.is_none().then_some(password);
-        let ending = generated.as_ref().map(|it| format!(" with the password {it}")).unwrap_or_default();
+        let ending =
+            generated.as_ref().map(|it| format!(" with the password {it}")).unwrap_or_default();
         format.print(
             &format!("{done} user {}{ending}\n", self.name),
             &json!({ "user": self.name, "password": generated }),

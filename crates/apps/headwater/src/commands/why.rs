@@ -1,4 +1,5 @@
-//! `headwater why`: explains why requests were denied, using the recent denials that a node has recorded.
+//! `headwater why`: explains why requests were denied, using the recent denials that a node has
+//! recorded.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -24,13 +25,15 @@ pub struct WhyArguments {
 /// What `why` explains.
 #[derive(Debug, clap::Subcommand)]
 pub enum WhyCommand {
-    /// Show failed authentications and requests that ACLs denied, with the command that would allow them.
+    /// Show failed authentications and requests that ACLs denied, with the command that would allow
+    /// them.
     ///
     /// All nodes of the cluster that run on this machine are asked.
     Denied {
         #[command(flatten)]
         node: NodeArgument,
-        /// The address of a node's metrics endpoint, such as 127.0.0.1:9404, or https://localhost:9404 with TLS.
+        /// The address of a node's metrics endpoint, such as 127.0.0.1:9404, or
+        /// https://localhost:9404 with TLS.
         #[arg(long, value_name = "HOST:PORT", conflicts_with = "local_node")]
         metrics: Option<String>,
         /// The output format.
@@ -56,15 +59,20 @@ pub fn run(arguments: &WhyArguments) -> Result<ExitCode, Failure> {
         _ => report.clone(),
     };
     let text = reports.iter().map(section).collect::<Vec<_>>().join("\n");
-    format.print(&text, &reports.iter().map(|(node_id, report)| json(*node_id, report)).collect())?;
+    format
+        .print(&text, &reports.iter().map(|(node_id, report)| json(*node_id, report)).collect())?;
     Ok(ExitCode::SUCCESS)
 }
 
-/// The reports of all local nodes in the cluster of `chosen`, by node id, because any of them may have denied the request.
+/// The reports of all local nodes in the cluster of `chosen`, by node id, because any of them may
+/// have denied the request.
 fn of_cluster(chosen: &Running) -> Result<Vec<(Option<i32>, String)>, Failure> {
     let id = |node: &Running| node.node_id.parse::<i32>().ok();
-    let mut members = nodes::all_running().map_err(|error| Failure::about("the list of nodes", error))?;
-    members.retain(|it| it.is_ready() && it.cluster_id == chosen.cluster_id && it.node_id != chosen.node_id);
+    let mut members =
+        nodes::all_running().map_err(|error| Failure::about("the list of nodes", error))?;
+    members.retain(|it| {
+        it.is_ready() && it.cluster_id == chosen.cluster_id && it.node_id != chosen.node_id
+    });
     if members.is_empty() {
         return Ok(vec![(id(chosen), report(chosen)?)]);
     }
@@ -76,8 +84,8 @@ fn of_cluster(chosen: &Running) -> Result<Vec<(Option<i32>, String)>, Failure> {
         .collect())
 }
 
-/// Converts a node's text report of denied requests to JSON. In the text, each denial is one line, followed by indented lines with its
-/// frequency and suggested commands. All other lines are notes.
+/// Converts a node's text report of denied requests to JSON. In the text, each denial is one line,
+/// followed by indented lines with its frequency and suggested commands. All other lines are notes.
 fn json(node_id: Option<i32>, report: &str) -> Value {
     let (mut denials, mut notes) = (Vec::new(), Vec::new());
     let mut lines = report.lines().filter(|line| !line.is_empty()).peekable();
@@ -85,9 +93,13 @@ fn json(node_id: Option<i32>, report: &str) -> Value {
         let mut details = std::iter::from_fn(|| lines.next_if(|line| line.starts_with(' ')));
         match details.next() {
             Some(frequency) => {
-                let commands: Vec<_> = details.filter_map(|line| Some(line.split_once(": ")?.1)).collect();
-                denials
-                    .push(json!({ "message": message, "frequency": frequency.trim(), "commands": commands }));
+                let commands: Vec<_> =
+                    details.filter_map(|line| Some(line.split_once(": ")?.1)).collect();
+                denials.push(json!({
+                    "message": message,
+                    "frequency": frequency.trim(),
+                    "commands": commands
+                }));
             }
             None => notes.push(message),
         }
@@ -103,11 +115,12 @@ fn report(node: &Running) -> Result<String, Failure> {
     Ok(with_whole_commands(&text, &banner::program(), node.address().as_deref()))
 }
 
-/// Expands the ACL suggestions in a report of denied requests into complete `kafka-acls` commands that can be pasted. For a denied
-/// Describe on a topic, which is only the first permission that a client needs, also adds commands that grant full consumer and producer
-/// access.
+/// Expands the ACL suggestions in a report of denied requests into complete `kafka-acls` commands
+/// that can be pasted. For a denied Describe on a topic, which is only the first permission that a
+/// client needs, also adds commands that grant full consumer and producer access.
 fn with_whole_commands(report: &str, program: &str, address: Option<&str>) -> String {
-    let tool = format!("{program} kafka-acls --bootstrap-server {}", address.unwrap_or("HOST:PORT"));
+    let tool =
+        format!("{program} kafka-acls --bootstrap-server {}", address.unwrap_or("HOST:PORT"));
     let complete = |line: &str| {
         let Some(options) =
             line.strip_prefix(ADVICE_LABEL).and_then(|command| command.strip_prefix("kafka-acls "))
@@ -120,7 +133,9 @@ fn with_whole_commands(report: &str, program: &str, address: Option<&str>) -> St
         if let Some((add, topic)) = describes.filter(|(add, _)| {
             add.starts_with("--add ") && add.matches('\'').count() % 2 == 0 && !add.contains('\\')
         }) {
-            text += &format!("  To let it consume: {tool} {add} --consumer --topic {topic} --group GROUP\n");
+            text += &format!(
+                "  To let it consume: {tool} {add} --consumer --topic {topic} --group GROUP\n"
+            );
             text += &format!("  To let it produce: {tool} {add} --producer --topic {topic}\n");
         }
         text
@@ -134,9 +149,13 @@ mod tests {
 
     #[test]
     fn json_separates_denials_from_notes() {
-        let report = "eve may not Read t\n  once\n  To allow it: kafka-acls --add\n\nNot recorded: lists.\n";
-        let denial =
-            json!({ "message": "eve may not Read t", "frequency": "once", "commands": ["kafka-acls --add"] });
+        let report =
+            "eve may not Read t\n  once\n  To allow it: kafka-acls --add\n\nNot recorded: lists.\n";
+        let denial = json!({
+            "message": "eve may not Read t",
+            "frequency": "once",
+            "commands": ["kafka-acls --add"]
+        });
         assert_eq!(
             json(Some(1), report),
             json!({ "nodeId": 1, "denials": [denial], "notes": ["Not recorded: lists."] })
@@ -145,15 +164,16 @@ mod tests {
 
     #[test]
     fn the_advice_can_be_pasted() {
-        let report =
-            "x\n  To allow it: kafka-acls --add --allow-principal User:eve --operation Describe --topic t\n";
+        let report = "x\n  To allow it: kafka-acls --add --allow-principal User:eve --operation \
+                      Describe --topic t\n";
         let add = "hw kafka-acls --bootstrap-server a:1 --add --allow-principal User:eve";
         let expected = format!(
-            "x\n  To allow it: {add} --operation Describe --topic t\n  \
-             To let it consume: {add} --consumer --topic t --group GROUP\n  To let it produce: {add} --producer --topic t\n"
+            "x\n  To allow it: {add} --operation Describe --topic t\n  To let it consume: {add} \
+             --consumer --topic t --group GROUP\n  To let it produce: {add} --producer --topic t\n"
         );
         assert_eq!(with_whole_commands(report, "hw", Some("a:1")), expected);
-        let quoted = "  To allow it: kafka-acls --add --allow-principal User:eve --operation Read --group 'a --operation Describe --topic b'";
+        let quoted = "  To allow it: kafka-acls --add --allow-principal User:eve --operation Read \
+                      --group 'a --operation Describe --topic b'";
         assert_eq!(with_whole_commands(quoted, "hw", None).lines().count(), 1);
     }
 }

@@ -1,4 +1,5 @@
-//! The banner that is printed when a node is ready: its addresses, its data directory and the next commands to try.
+//! The banner that is printed when a node is ready: its addresses, its data directory and the next
+//! commands to try.
 
 use std::path::Path;
 
@@ -6,29 +7,36 @@ use crate::data_directory::{AUTHORITY_FILE, LIBRDKAFKA_FILE};
 use crate::nodes::Running;
 use crate::remote::Endpoint;
 
-/// The feature flags that are enabled in new clusters but not in those created by earlier releases, each with the group type that it
-/// enables.
+/// The feature flags that are enabled in new clusters but not in those created by earlier releases,
+/// each with the group type that it enables.
 pub const GROUP_FEATURES: [(&str, &str); 2] =
     [("share.version", "share groups"), ("streams.version", "streams groups")];
 
-/// Builds the banner that is printed when `node` is ready. `ending` is the text that tells the user how to stop the node.
+/// Builds the banner that is printed when `node` is ready. `ending` is the text that tells the user
+/// how to stop the node.
 pub fn text(node: &Running, is_new_cluster: bool, program: &str, ending: &str) -> String {
     let metrics = node.metrics.as_deref().map(|it| Endpoint::parse(it).url());
-    let services = node.services.as_ref().map(|url| format!("  console     {url}\n")).unwrap_or_default();
+    let services =
+        node.services.as_ref().map(|url| format!("  console     {url}\n")).unwrap_or_default();
     let text = format!(
-        "Headwater {} is ready.\n\n  listens on  {}\n  data in     {}\n  metrics at  {}\n{services}  cluster id  {}\n",
+        "Headwater {} is ready.\n\n  listens on  {}\n  data in     {}\n  metrics at  {}\n\
+         {services}  cluster id  {}\n",
         env!("CARGO_PKG_VERSION"),
         node.listeners.join(", "),
         node.data.join(", "),
         metrics.as_deref().unwrap_or("-"),
         node.cluster_id,
     );
-    let origin =
-        if is_new_cluster { "\nThe data directory was empty, so a new cluster was created.\n" } else { "" };
+    let origin = if is_new_cluster {
+        "\nThe data directory was empty, so a new cluster was created.\n"
+    } else {
+        ""
+    };
     text + origin + &next_steps(node, program, ending)
 }
 
-/// Builds the banner that is printed when a multi-node cluster is ready, with each node's address and data directories.
+/// Builds the banner that is printed when a multi-node cluster is ready, with each node's address
+/// and data directories.
 pub fn of_cluster(nodes: &[Running], program: &str, ending: &str) -> String {
     let mut text = format!("A cluster of Headwater {} is ready.\n\n", env!("CARGO_PKG_VERSION"));
     for node in nodes {
@@ -60,46 +68,57 @@ fn next_steps(node: &Running, program: &str, ending: &str) -> String {
     text
 }
 
-/// Instructions for enabling disabled features. They are not enabled automatically, because every node's release must support them.
+/// Instructions for enabling disabled features. They are not enabled automatically, because every
+/// node's release must support them.
 fn to_enable(node: &Running, program: &str, address: &str) -> String {
-    let off = GROUP_FEATURES.iter().filter(|(feature, _)| node.features_off.iter().any(|off| off == feature));
+    let off = GROUP_FEATURES
+        .iter()
+        .filter(|(feature, _)| node.features_off.iter().any(|off| off == feature));
     let (flags, names): (String, Vec<&str>) =
         off.map(|(feature, name)| (format!(" --feature {feature}=1"), *name)).unzip();
     if names.is_empty() {
         return String::new();
     }
-    let config =
-        node.client_config.as_ref().map(|file| format!(" --command-config {file}")).unwrap_or_default();
+    let config = node
+        .client_config
+        .as_ref()
+        .map(|file| format!(" --command-config {file}"))
+        .unwrap_or_default();
     format!(
-        "\nThis cluster has {} turned off. Once all of its nodes run this release, turn them on with:\n  \
-         {program} kafka-features --bootstrap-server {address}{config} upgrade{flags}\n",
+        "\nThis cluster has {} turned off. Once all of its nodes run this release, turn them on \
+         with:\n  {program} kafka-features --bootstrap-server {address}{config} upgrade{flags}\n",
         names.join(" and ")
     )
 }
 
 /// Example commands that produce and consume a first record.
 fn to_try(program: &str, address: &str) -> String {
-    // Omit `--server` from the examples if the node is on port 9092, because commands find a node on Kafka's default port without it.
-    let server = if address.ends_with(":9092") { String::new() } else { format!(" --server {address}") };
+    // Omit `--server` from the examples if the node is on port 9092, because commands find a node
+    // on Kafka's default port without it.
+    let server =
+        if address.ends_with(":9092") { String::new() } else { format!(" --server {address}") };
     format!(
-        "\nTo try it:\n  echo hello | {program} produce greetings{server}\n  {program} consume greetings{server}\n"
+        "\nTo try it:\n  echo hello | {program} produce greetings{server}\n  {program} consume \
+         greetings{server}\n"
     )
 }
 
-/// Connection instructions for other clients. The password is only in the files, and is never printed.
+/// Connection instructions for other clients. The password is only in the files, and is never
+/// printed.
 fn for_clients(file: &Path, address: &str) -> String {
     let librdkafka = file.with_file_name(LIBRDKAFKA_FILE);
     let (file, librdkafka) = (file.display(), librdkafka.display());
     format!(
-        "\nOther clients must authenticate, over TLS. These files have all that a client needs, with the password:\n  \
-         Java    {file}\n  \
-         kcat    kcat -F {librdkafka} -b {address} -L\n  \
+        "\nOther clients must authenticate, over TLS. These files have all that a client needs, \
+         with the password:\n  Java    {file}\n  kcat    kcat -F {librdkafka} -b {address} -L\n  \
          Python  dict(line.strip().split(\"=\", 1) for line in open(\"{librdkafka}\"))\n\
-         On another machine, the last two also need a copy of {AUTHORITY_FILE}, with its path in ssl.ca.location.\n"
+         On another machine, the last two also need a copy of {AUTHORITY_FILE}, with its path in \
+         ssl.ca.location.\n"
     )
 }
 
-/// The name by which this program was invoked, such as `target/release/headwater`, so that suggested commands work as printed.
+/// The name by which this program was invoked, such as `target/release/headwater`, so that
+/// suggested commands work as printed.
 pub fn program() -> String {
     std::env::args().next().unwrap_or_else(|| "headwater".to_owned())
 }
@@ -120,15 +139,24 @@ mod tests {
         };
         let said = |node: &Running| text(node, false, "bin/headwater", "Ctrl-C stops it.");
         let first = "| bin/headwater produce greetings\n  bin/headwater consume greetings\n";
-        for part in ["PLAINTEXT://0.0.0.0:9092", "data in     /data", "http://127.0.0.1:9404/metrics", first]
-        {
+        for part in [
+            "PLAINTEXT://0.0.0.0:9092",
+            "data in     /data",
+            "http://127.0.0.1:9404/metrics",
+            first,
+        ] {
             assert!(said(&node).contains(part), "{part}: {}", said(&node));
         }
         assert!(
-            text(&node, true, "", "").contains("a new cluster") && !said(&node).contains("a new cluster")
+            text(&node, true, "", "").contains("a new cluster")
+                && !said(&node).contains("a new cluster")
         );
         assert!(said(&node).ends_with("\n\nCtrl-C stops it.\n"));
         let other = Running { listeners: vec!["PLAINTEXT://127.0.0.1:9192".to_owned()], ..node };
-        assert!(said(&other).contains(" consume greetings --server 127.0.0.1:9192\n"), "{}", said(&other));
+        assert!(
+            said(&other).contains(" consume greetings --server 127.0.0.1:9192\n"),
+            "{}",
+            said(&other)
+        );
     }
 }

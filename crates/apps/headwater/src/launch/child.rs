@@ -1,4 +1,5 @@
-//! The services as a child process of the node. They start after the node is ready, and stop before it.
+//! The services as a child process of the node. They start after the node is ready, and stop before
+//! it.
 
 use std::os::unix::process::CommandExt as _;
 use std::process::Command;
@@ -11,8 +12,8 @@ use crate::nodes::{RunFile, Running};
 use crate::services::{Bound, Plan, Supervisor};
 use crate::terminal::logging;
 
-/// Binds the services' ports and stores their URL in `node`. The node's listeners are already bound, so a default service port never
-/// takes one of their ports.
+/// Binds the services' ports and stores their URL in `node`. The node's listeners are already
+/// bound, so a default service port never takes one of their ports.
 pub fn bind(plan: &Plan, node: &mut Running) -> Result<Bound, Failure> {
     let mut plan = plan.clone();
     plan.client.insert("bootstrap.servers".to_owned(), node.address().unwrap_or_default());
@@ -21,9 +22,13 @@ pub fn bind(plan: &Plan, node: &mut Running) -> Result<Bound, Failure> {
     Ok(bound)
 }
 
-/// Starts the child process for the platform services, and returns its supervisor. Afterwards only the supervisor updates the node's run
-/// file, which `headwater list` reads.
-pub fn spawn(bound: Bound, node: &Running, run_file: Option<&Arc<RunFile>>) -> Result<Supervisor, Failure> {
+/// Starts the child process for the platform services, and returns its supervisor. Afterwards only
+/// the supervisor updates the node's run file, which `headwater list` reads.
+pub fn spawn(
+    bound: Bound,
+    node: &Running,
+    run_file: Option<&Arc<RunFile>>,
+) -> Result<Supervisor, Failure> {
     let (node, run_file) = (node.clone(), run_file.map_or_else(Weak::new, Arc::downgrade));
     bound.spawn(command, move |services_pid| {
         if let Some(Err(error)) =
@@ -40,12 +45,13 @@ fn command() -> Command {
     command
 }
 
-/// Stops the child process that runs the HTTP services. The blocking wait runs on a separate thread, because the node must keep serving
-/// requests while the services shut down.
+/// Stops the child process that runs the HTTP services. The blocking wait runs on a separate
+/// thread, because the node must keep serving requests while the services shut down.
 pub async fn stop(supervisor: Option<Supervisor>) {
     let Some(supervisor) = supervisor else { return };
     let (stopped, wait) = oneshot::channel::<()>();
-    // If the thread cannot be spawned, the supervisor is dropped on this thread, which also stops the services' process.
+    // If the thread cannot be spawned, the supervisor is dropped on this thread, which also stops
+    // the services' process.
     let _ = std::thread::Builder::new()
         .name("services-stop".to_owned())
         .spawn(move || drop((supervisor, stopped)));

@@ -1,4 +1,5 @@
-//! The command that `headwater run` executes. It starts when the node is ready, and the node stops when it exits.
+//! The command that `headwater run` executes. It starts when the node is ready, and the node stops
+//! when it exits.
 
 use std::ffi::OsString;
 use std::io;
@@ -14,7 +15,8 @@ use crate::data_directory::LIBRDKAFKA_FILE;
 use crate::failure::Failure;
 use crate::services;
 
-/// The base exit code for a command that was killed by a signal. As in shells, the signal's number is added to it.
+/// The base exit code for a command that was killed by a signal. As in shells, the signal's number
+/// is added to it.
 const SIGNALLED: i32 = 128;
 
 /// A command, with the environment variables that pass the node's address to it.
@@ -27,8 +29,9 @@ pub struct ChildCommand {
 }
 
 impl ChildCommand {
-    /// Runs the command and returns its exit code. Ctrl-C reaches it from the terminal; other termination signals are forwarded.
-    /// `signal` must already be registered, or a signal that arrives while the command starts would be missed.
+    /// Runs the command and returns its exit code. Ctrl-C reaches it from the terminal; other
+    /// termination signals are forwarded. `signal` must already be registered, or a signal that
+    /// arrives while the command starts would be missed.
     pub async fn run(
         &self,
         runtime: &Runtime,
@@ -58,9 +61,12 @@ impl ChildCommand {
         loop {
             match next {
                 Either::First(Ok(status)) => return Ok(code(status.map_err(about)?)),
-                Either::First(Err(closed)) => return Err(Failure::about(program.display(), closed)),
+                Either::First(Err(closed)) => {
+                    return Err(Failure::about(program.display(), closed));
+                }
                 Either::Second(Ok(Signal::Interrupt)) => {}
-                // Terminate the child command on this signal. Ignore errors, because the child may have exited already.
+                // Terminate the child command on this signal. Ignore errors, because the child may
+                // have exited already.
                 Either::Second(Ok(_)) => drop(terminate(pid)),
                 Either::Second(Err(error)) => return Err(Failure::about("signals", error)),
             }

@@ -42,8 +42,9 @@ pub async fn make(
     let mut given = credentials::of(client_config, address)?;
     given.insert("bootstrap.servers".to_owned(), address.to_owned());
     let admin = Admin::from_properties(runtime, &given).map_err(failed)?;
-    let wanted =
-        topics.iter().map(|(name, partitions)| NewTopic { partitions: *partitions, ..NewTopic::new(name) });
+    let wanted = topics
+        .iter()
+        .map(|(name, partitions)| NewTopic { partitions: *partitions, ..NewTopic::new(name) });
     let made = admin.create_topics(wanted.collect(), false).await.map_err(failed)?;
     admin.close();
     for (name, outcome) in made {

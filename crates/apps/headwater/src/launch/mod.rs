@@ -20,7 +20,8 @@ use headwater_broker::api::Scope;
 use headwater_broker::node::{self, Node};
 use headwater_runtime::sync::{Either, Either3, select2, select3};
 use headwater_runtime::{
-    LocalBoxFuture, RealConfig, RealGround, Runtime, Signal, install_panic_policy, raise_open_file_limit,
+    LocalBoxFuture, RealConfig, RealGround, Runtime, Signal, install_panic_policy,
+    raise_open_file_limit,
 };
 
 use crate::cluster::waiting;
@@ -52,7 +53,8 @@ pub struct Ready<'a> {
     pub ipv6_loopback: bool,
     /// Whether the node belongs to the process that started it, such as a test.
     pub owned: bool,
-    /// Whether startup fails if the node's run file cannot be written, because another process waits for that file to find the node.
+    /// Whether startup fails if the node's run file cannot be written, because another process
+    /// waits for that file to find the node.
     pub must_be_found: bool,
     /// The temporary directory, which is deleted even if the node is killed.
     pub ephemeral: Option<&'a Ephemeral>,
@@ -68,7 +70,8 @@ pub struct Ready<'a> {
     pub says: Option<&'static str>,
     /// Advice to add to the error if a listener's port is in use.
     pub port_conflict_hint: Option<&'static str>,
-    /// Runs after all ports are bound, and before the node reports that it is ready or starts its services. An error fails the start.
+    /// Runs after all ports are bound, and before the node reports that it is ready or starts its
+    /// services. An error fails the start.
     pub before_ready: Option<&'a dyn Fn() -> Result<(), Failure>>,
     /// A task to run once the node is ready. The node stops if it fails.
     pub then: Option<&'a PostStartTask>,
@@ -77,7 +80,8 @@ pub struct Ready<'a> {
 /// A task that needs a ready node.
 pub type PostStartTask = dyn Fn(Runtime, Running) -> LocalBoxFuture<'static, Result<(), Failure>>;
 
-/// Runs the node until SIGINT, SIGTERM or SIGHUP, or until the command started with it exits. A second signal skips the clean shutdown.
+/// Runs the node until SIGINT, SIGTERM or SIGHUP, or until the command started with it exits. A
+/// second signal skips the clean shutdown.
 pub fn run(config: NodeConfig, ready: &Ready<'_>) -> Result<ExitCode, Failure> {
     install_panic_policy();
     if let Some(file) = &ready.port_file {
@@ -97,23 +101,35 @@ pub fn run(config: NodeConfig, ready: &Ready<'_>) -> Result<ExitCode, Failure> {
 
 fn start_failure(error: &node::NodeError, ready: &Ready<'_>) -> Failure {
     match (error, ready.port_conflict_hint) {
-        (node::NodeError::Listen(_, cause), Some(hint)) if cause.kind() == io::ErrorKind::AddrInUse => {
+        (node::NodeError::Listen(_, cause), Some(hint))
+            if cause.kind() == io::ErrorKind::AddrInUse =>
+        {
             Failure(format!("{error}\n{hint}"))
         }
         _ => Failure(error.to_string()),
     }
 }
 
-async fn serve(runtime: Runtime, config: NodeConfig, ready: &Ready<'_>) -> Result<ExitCode, Failure> {
+async fn serve(
+    runtime: Runtime,
+    config: NodeConfig,
+    ready: &Ready<'_>,
+) -> Result<ExitCode, Failure> {
     let mut this = starting(&config, ready);
     let run_file = run_file(&this, ready)?.map(Arc::new);
     let started = runtime.now();
     let mut signal = pin!(runtime.shutdown_signal());
     let record_validator = crate::services::record_validator(&config);
     let object_store = crate::object_store::open(&runtime, &config)?;
-    let options = node::StartOptions { ipv6_loopback: ready.ipv6_loopback, record_validator, object_store };
+    let options =
+        node::StartOptions { ipv6_loopback: ready.ipv6_loopback, record_validator, object_store };
     let waiting = waiting::log_cause(&runtime, config.metadata_log_dir.clone().into());
-    let mut node = match select3(signal.as_mut(), node::start_with(&runtime, config, options), waiting).await
+    let mut node = match select3(
+        signal.as_mut(),
+        node::start_with(&runtime, config, options),
+        waiting,
+    )
+    .await
     {
         Either3::First(_) => return Ok(ExitCode::SUCCESS),
         Either3::Second(node) => node.map_err(|error| start_failure(&error, ready))?,
@@ -140,7 +156,8 @@ async fn serve(runtime: Runtime, config: NodeConfig, ready: &Ready<'_>) -> Resul
         Either::First(stopped) => stopped,
         Either::Second(_) => {
             return Err(Failure(
-                "stopped at once by a second signal; the next start will recover its logs".to_owned(),
+                "stopped at once by a second signal; the next start will recover its logs"
+                    .to_owned(),
             ));
         }
     };
@@ -168,7 +185,8 @@ async fn serve_until_stopped(
         tracing::warn!(%error, "`headwater list` does not know where this node listens");
     }
     let _port_file = announce(&this, ready)?;
-    // Log Kafka's exact startup message, "Kafka Server started", because some tools wait for it in a broker's log.
+    // Log Kafka's exact startup message, "Kafka Server started", because some tools wait for it in
+    // a broker's log.
     let metrics = this.metrics.as_deref().unwrap_or("off");
     tracing::info!(listeners = this.listeners.join(","), metrics, took_ms, "Kafka Server started");
     *supervisor = services.map(|bound| child::spawn(bound, &this, run_file)).transpose()?;
@@ -176,7 +194,13 @@ async fn serve_until_stopped(
         match ready.companion {
             Some(companion) => {
                 companion
-                    .run(runtime, &address, ready.client_config.as_deref(), this.services.as_deref(), signal)
+                    .run(
+                        runtime,
+                        &address,
+                        ready.client_config.as_deref(),
+                        this.services.as_deref(),
+                        signal,
+                    )
                     .await
             }
             None => {
@@ -200,12 +224,15 @@ async fn serve_until_stopped(
 
 /// The contents of the run file before the node has started.
 fn starting(config: &NodeConfig, ready: &Ready<'_>) -> Running {
-    let of = |key: &str| config.file_texts().get(key).map(|text| text.trim().to_owned()).unwrap_or_default();
+    let of = |key: &str| {
+        config.file_texts().get(key).map(|text| text.trim().to_owned()).unwrap_or_default()
+    };
     Running {
         node_id: config.node_id.0.to_string(),
         roles: of("process.roles"),
         command: ready.command.to_owned(),
-        // Store the data directories as absolute paths, because the commands that read the run file may have other working directories.
+        // Store the data directories as absolute paths, because the commands that read the run file
+        // may have other working directories.
         data: directories(config).into_iter().map(whole_path).collect(),
         log: log_file(),
         owned: ready.owned,
@@ -225,12 +252,14 @@ fn log_file() -> Option<String> {
     path.to_str().map(str::to_owned)
 }
 
-/// Writes the run file, through which `headwater list` and `headwater stop` find this node. A failure is only a warning, unless another
-/// process is waiting for the file.
+/// Writes the run file, through which `headwater list` and `headwater stop` find this node. A
+/// failure is only a warning, unless another process is waiting for the file.
 fn run_file(this: &Running, ready: &Ready<'_>) -> Result<Option<RunFile>, Failure> {
     match RunFile::of_this_user(this) {
         Ok(file) => Ok(Some(file)),
-        Err(error) if ready.must_be_found => Err(Failure::about("the directory of run files", error)),
+        Err(error) if ready.must_be_found => {
+            Err(Failure::about("the directory of run files", error))
+        }
         Err(error) => {
             tracing::warn!(%error, "`headwater list` and `stop` will not find this node");
             Ok(None)
@@ -238,17 +267,19 @@ fn run_file(this: &Running, ready: &Ready<'_>) -> Result<Option<RunFile>, Failur
     }
 }
 
-/// Fills in the node details that are known only after startup, such as its bound addresses and cluster id. Client listeners are listed
-/// first.
+/// Fills in the node details that are known only after startup, such as its bound addresses and
+/// cluster id. Client listeners are listed first.
 fn complete(this: &mut Running, node: &Node) {
     let mut bound: Vec<_> = node.bound().iter().collect();
     bound.sort_by_key(|bound| bound.scope != Scope::Broker);
-    this.listeners = bound.iter().map(|bound| format!("{}://{}", bound.name, bound.address)).collect();
+    this.listeners =
+        bound.iter().map(|bound| format!("{}://{}", bound.name, bound.address)).collect();
     let scheme = if node.encrypts_metrics() { "https://" } else { "" };
     this.metrics = node.metrics_address().map(|address| format!("{scheme}{address}"));
     this.cluster_id = node.cluster_id().to_owned();
     let image = node.broker().image();
-    let off = banner::GROUP_FEATURES.iter().filter(|(feature, _)| image.features.level(feature) == 0);
+    let off =
+        banner::GROUP_FEATURES.iter().filter(|(feature, _)| image.features.level(feature) == 0);
     this.features_off = off.map(|(feature, _)| (*feature).to_owned()).collect();
 }
 
@@ -267,7 +298,12 @@ pub fn announce(this: &Running, ready: &Ready<'_>) -> Result<Option<PortFile>, F
         ephemeral.keep(file);
     }
     if ready.banner {
-        text.push_str(&banner::text(this, ready.is_new_cluster, &banner::program(), "Ctrl-C stops it."));
+        text.push_str(&banner::text(
+            this,
+            ready.is_new_cluster,
+            &banner::program(),
+            "Ctrl-C stops it.",
+        ));
     }
     let mut out = io::stdout().lock();
     let written = out.write_all(text.as_bytes()).and_then(|()| out.flush());

@@ -16,7 +16,8 @@ pub struct PortFile {
     mark: FileIdentity,
 }
 
-/// The inode and modification time (seconds, nanoseconds), which distinguish the file from another node's at the same path.
+/// The inode and modification time (seconds, nanoseconds), which distinguish the file from another
+/// node's at the same path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct FileIdentity(i64, i64, i64);
 
@@ -42,8 +43,8 @@ impl PortFile {
     pub fn write(path: &Path, port: u16) -> Result<Self, Failure> {
         let failed = |error| Failure::about(path.display(), error);
         let path = std::path::absolute(path).map_err(failed)?;
-        // Name the temporary file after the full file name and the pid, because files such as `port.1` and `port.2` may be written
-        // concurrently.
+        // Name the temporary file after the full file name and the pid, because files such as
+        // `port.1` and `port.2` may be written concurrently.
         let mut temporary = path.clone().into_os_string();
         temporary.push(format!(".{}.tmp", std::process::id()));
         fs::write(&temporary, format!("{port}\n")).map_err(failed)?;
@@ -52,7 +53,8 @@ impl PortFile {
         Ok(Self { path, mark })
     }
 
-    /// Serializes the file's identity for the cleanup process, which removes the file if this process cannot.
+    /// Serializes the file's identity for the cleanup process, which removes the file if this
+    /// process cannot.
     pub fn to_bytes(&self) -> Vec<u8> {
         let FileIdentity(inode, seconds, nanoseconds) = self.mark;
         let mut bytes = format!("{inode} {seconds} {nanoseconds} ").into_bytes();

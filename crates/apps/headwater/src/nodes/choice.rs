@@ -6,39 +6,52 @@ use super::run_files::{self, Running};
 use super::table::table;
 use crate::failure::Failure;
 
-/// The node that `wanted` names, or without a name the only running node. Nodes owned by tests must be named.
+/// The node that `wanted` names, or without a name the only running node. Nodes owned by tests must
+/// be named.
 pub fn choose(wanted: Option<&str>, command: &str) -> Result<Running, Failure> {
-    let all = run_files::all_running().map_err(|error| Failure::about("the list of nodes", error))?;
+    let all =
+        run_files::all_running().map_err(|error| Failure::about("the list of nodes", error))?;
     among(all, wanted, command)
 }
 
 /// Like [`choose`], for commands that can use any node of a cluster.
 pub fn choose_in_cluster(wanted: Option<&str>, command: &str) -> Result<Running, Failure> {
-    let all = run_files::all_running().map_err(|error| Failure::about("the list of nodes", error))?;
-    let brokers = || all.iter().filter(|node| wanted.is_none() && !node.owned && node.address().is_some());
+    let all =
+        run_files::all_running().map_err(|error| Failure::about("the list of nodes", error))?;
+    let brokers =
+        || all.iter().filter(|node| wanted.is_none() && !node.owned && node.address().is_some());
     match brokers().min_by_key(|node| node.port()) {
-        Some(first) if brokers().all(|node| node.cluster_id == first.cluster_id) => Ok(first.clone()),
+        Some(first) if brokers().all(|node| node.cluster_id == first.cluster_id) => {
+            Ok(first.clone())
+        }
         _ => among(all, wanted, command),
     }
 }
 
-/// Finds a running node by cluster id and node id, among those that this user started with `headwater start`. Nodes started in other ways
-/// are ignored, because unrelated clusters may have the same configured cluster id.
+/// Finds a running node by cluster id and node id, among those that this user started with
+/// `headwater start`. Nodes started in other ways are ignored, because unrelated clusters may have
+/// the same configured cluster id.
 pub fn member(cluster_id: &str, node_id: i32) -> Option<Running> {
     let own = run_files::folder().and_then(|folder| run_files::running(&folder)).ok()?;
     own.into_iter().find(|node| {
-        node.command == "start" && node.cluster_id == cluster_id && node.node_id == node_id.to_string()
+        node.command == "start"
+            && node.cluster_id == cluster_id
+            && node.node_id == node_id.to_string()
     })
 }
 
 /// The node with exactly this client address.
 pub fn node_at(address: &str) -> Option<Running> {
-    run_files::all_running().ok()?.into_iter().find(|node| node.address().as_deref() == Some(address))
+    run_files::all_running()
+        .ok()?
+        .into_iter()
+        .find(|node| node.address().as_deref() == Some(address))
 }
 
 /// The running node that uses a data directory.
 pub fn node_on(folder: &Path) -> Result<Option<Running>, Failure> {
-    let all = run_files::all_running().map_err(|error| Failure::about("the list of nodes", error))?;
+    let all =
+        run_files::all_running().map_err(|error| Failure::about("the list of nodes", error))?;
     Ok(all.into_iter().find(|node| uses(node, folder)))
 }
 
@@ -63,14 +76,18 @@ fn among(all: Vec<Running>, wanted: Option<&str>, command: &str) -> Result<Runni
         (None, true, true) => "No node runs. `headwater start` starts one.".to_owned(),
         (Some(wanted), true, true) => format!("No node runs, so none is {wanted}."),
         (None, true, false) => {
-            format!("Only nodes of tests run. To mean one of them, name it: {example}\n\n{}", table(&all))
+            format!(
+                "Only nodes of tests run. To mean one of them, name it: {example}\n\n{}",
+                table(&all)
+            )
         }
         (None, false, _) => {
             format!("Several nodes run. Name the one that you mean: {example}\n\n{}", table(&meant))
         }
         (Some(wanted), _, _) => {
             format!(
-                "No single node is {wanted}. Name one by its port or its data directory: {example}\n\n{}",
+                "No single node is {wanted}. Name one by its port or its data directory: \
+                 {example}\n\n{}",
                 table(&all)
             )
         }
@@ -96,7 +113,8 @@ mod tests {
 
     #[test]
     fn the_named_node_or_the_only_node_is_chosen() {
-        let (mine, other, test) = (node(9092, "/", false), node(9192, "/usr", false), node(5, "/tmp", true));
+        let (mine, other, test) =
+            (node(9092, "/", false), node(9192, "/usr", false), node(5, "/tmp", true));
         let chosen = |all: &[&Running], wanted: Option<&str>| {
             let all = all.iter().map(|&node| node.clone()).collect();
             among(all, wanted, "stop").map(|node| node.port()).map_err(|failure| failure.0)

@@ -1,4 +1,5 @@
-//! Tracks the nodes that are running on this machine, with one run file for each, and lets commands select and stop a node.
+//! Tracks the nodes that are running on this machine, with one run file for each, and lets commands
+//! select and stop a node.
 
 mod choice;
 mod run_files;

@@ -11,7 +11,8 @@ use headwater_base::properties;
 use headwater_runtime::os::process_start_time;
 use headwater_runtime::user_id;
 
-/// The run file directory of nodes that run as system services. Only root can create directories in `/run`.
+/// The run file directory of nodes that run as system services. Only root can create directories in
+/// `/run`.
 const SYSTEM_FOLDER: &str = "/run/headwater";
 
 /// A running node, as its run file describes it.
@@ -26,7 +27,8 @@ pub struct Running {
     pub roles: String,
     /// The command that started it: `start`, `server`, `run` or `kafka-server-start`.
     pub command: String,
-    /// The listeners as `NAME://HOST:PORT`, the main client listener first. Empty while the node starts.
+    /// The listeners as `NAME://HOST:PORT`, the main client listener first. Empty while the node
+    /// starts.
     pub listeners: Vec<String>,
     /// The running node's log directories (`log.dirs`).
     pub data: Vec<String>,
@@ -42,7 +44,8 @@ pub struct Running {
     pub log: Option<String>,
     /// The properties file for local clients, if they must authenticate.
     pub client_config: Option<String>,
-    /// The feature flags for share groups and streams groups that were disabled (level 0) when the node started.
+    /// The feature flags for share groups and streams groups that were disabled (level 0) when the
+    /// node started.
     pub features_off: Vec<String>,
     /// The node belongs to the process that started it, such as a test.
     pub owned: bool,
@@ -81,7 +84,8 @@ impl Running {
     }
 
     fn text(&self) -> String {
-        let (pid, listeners, data) = (self.pid.to_string(), self.listeners.join(","), self.data.join(","));
+        let (pid, listeners, data) =
+            (self.pid.to_string(), self.listeners.join(","), self.data.join(","));
         let services_pid = self.services_pid.map(|pid| pid.to_string()).unwrap_or_default();
         let entries = [
             ("pid", pid.as_str()),
@@ -105,14 +109,16 @@ impl Running {
 
     fn of(pid: u32, entries: &BTreeMap<String, String>) -> Self {
         let of = |key: &str| entries.get(key).cloned().unwrap_or_default();
-        let list = |key: &str| of(key).split(',').filter(|it| !it.is_empty()).map(str::to_owned).collect();
+        let list =
+            |key: &str| of(key).split(',').filter(|it| !it.is_empty()).map(str::to_owned).collect();
         let optional = |key: &str| Some(of(key)).filter(|value| !value.is_empty());
         Self {
             pid,
             started: of("started"),
             node_id: of("node.id"),
             roles: of("process.roles"),
-            // Default to `kafka-server-start`: older releases wrote no `command` entry, and wrote run files only for that command.
+            // Default to `kafka-server-start`: older releases wrote no `command` entry, and wrote
+            // run files only for that command.
             command: optional("command").unwrap_or_else(|| "kafka-server-start".to_owned()),
             listeners: list("listeners"),
             data: list("log.dirs"),
@@ -132,12 +138,13 @@ impl Running {
     }
 }
 
-/// The locked file through which `headwater` commands discover a running node. It is deleted on drop.
+/// The locked file through which `headwater` commands discover a running node. It is deleted on
+/// drop.
 #[derive(Debug)]
 pub struct RunFile {
     path: PathBuf,
-    /// The open, locked run file. Commands in another PID namespace cannot see the node's process, and detect that it is running by this
-    /// lock.
+    /// The open, locked run file. Commands in another PID namespace cannot see the node's process,
+    /// and detect that it is running by this lock.
     locked: std::sync::Mutex<Option<fs::File>>,
 }
 
@@ -153,7 +160,8 @@ impl RunFile {
         let temporary = self.path.with_extension("tmp");
         fs::write(&temporary, node.text())?;
         let file = fs::File::open(&temporary)?;
-        // Ignore lock errors: on a file system without locks, only the process id shows that the run file is not stale.
+        // Ignore lock errors: on a file system without locks, only the process id shows that the
+        // run file is not stale.
         let _ = file.try_lock_shared();
         fs::rename(&temporary, &self.path)?;
         *locked = Some(file);
@@ -167,9 +175,11 @@ impl Drop for RunFile {
     }
 }
 
-/// This user's run file directory: `HEADWATER_RUN_DIR`, or else a directory under `XDG_RUNTIME_DIR` or the temporary directory.
+/// This user's run file directory: `HEADWATER_RUN_DIR`, or else a directory under `XDG_RUNTIME_DIR`
+/// or the temporary directory.
 pub fn folder() -> io::Result<PathBuf> {
-    let set = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
+    let set =
+        |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
     if let Some(folder) = set("HEADWATER_RUN_DIR") {
         return Ok(folder);
     }
@@ -234,7 +244,9 @@ fn read_all(folder: &Path) -> io::Result<Vec<Running>> {
 }
 
 fn remove_unless_locked(path: &Path) {
-    if fs::File::open(path).is_ok_and(|file| !matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock))) {
+    if fs::File::open(path)
+        .is_ok_and(|file| !matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock)))
+    {
         let _ = fs::remove_file(path);
     }
 }
@@ -269,8 +281,8 @@ mod tests {
             ..Running::this_process()
         };
         let file = write(&folder, &node).expect("written");
-        // Add two stale run files, which must be ignored and deleted: one whose process id has been reused, and one whose process has
-        // exited.
+        // Add two stale run files, which must be ignored and deleted: one whose process id has been
+        // reused, and one whose process has exited.
         fs::write(folder.join("1.pid"), "pid=1\nstarted=0\n").expect("written");
         fs::write(folder.join("0.pid"), "pid=4294967295\nstarted=5\n").expect("written");
         assert_eq!(running(&folder).expect("read"), std::slice::from_ref(&node));
@@ -295,6 +307,9 @@ mod tests {
     fn a_file_without_a_command_is_of_kafka_server_start() {
         let entries = BTreeMap::from([("node.id".to_owned(), "3".to_owned())]);
         let node = Running::of(5, &entries);
-        assert_eq!((node.command.as_str(), node.node_id.as_str(), node.pid), ("kafka-server-start", "3", 5));
+        assert_eq!(
+            (node.command.as_str(), node.node_id.as_str(), node.pid),
+            ("kafka-server-start", "3", 5)
+        );
     }
 }

@@ -39,9 +39,12 @@ pub enum LocationError {
     Path(#[from] std::io::Error),
 }
 
-/// Creates the object store client for tiered storage; `None` unless this node is a broker with tiered storage enabled. It sends no
-/// request, so an outage of the store does not prevent startup.
-pub fn open(runtime: &Runtime, config: &NodeConfig) -> Result<Option<Arc<dyn ObjectStore>>, Failure> {
+/// Creates the object store client for tiered storage; `None` unless this node is a broker with
+/// tiered storage enabled. It sends no request, so an outage of the store does not prevent startup.
+pub fn open(
+    runtime: &Runtime,
+    config: &NodeConfig,
+) -> Result<Option<Arc<dyn ObjectStore>>, Failure> {
     if !config.roles.broker || !config.remote_log().is_enabled {
         return Ok(None);
     }
@@ -51,12 +54,14 @@ pub fn open(runtime: &Runtime, config: &NodeConfig) -> Result<Option<Arc<dyn Obj
             "{MANAGER}: the Java class {class} cannot be loaded. Only {MANAGER_CLASS} is built in."
         ))),
         None => Err(Failure(format!(
-            "{SYSTEM_ENABLE}=true needs a store. Add --tiered-storage, or set {MANAGER}={MANAGER_CLASS} and {PREFIX}*."
+            "{SYSTEM_ENABLE}=true needs a store. Add --tiered-storage, or set \
+             {MANAGER}={MANAGER_CLASS} and {PREFIX}*."
         ))),
     }
 }
 
-/// Opens the object store at `location` for a CLI command. `overrides` are node settings as `NAME=VALUE`.
+/// Opens the object store at `location` for a CLI command. `overrides` are node settings as
+/// `NAME=VALUE`.
 pub fn open_location(
     runtime: &Runtime,
     location: &str,
@@ -70,10 +75,14 @@ pub fn open_location(
 
 /// The node settings that `--tiered-storage LOCATION` sets.
 pub fn settings_for(location: &str) -> Result<Vec<(String, String)>, LocationError> {
-    let mut settings =
-        vec![(SYSTEM_ENABLE.to_owned(), "true".to_owned()), (MANAGER.to_owned(), MANAGER_CLASS.to_owned())];
-    let mut set = |name: &str, value: &str| settings.push((format!("{PREFIX}{name}"), value.to_owned()));
-    let bucket = location.strip_prefix("s3://").map(|rest| rest.split_once('/').unwrap_or((rest, "")));
+    let mut settings = vec![
+        (SYSTEM_ENABLE.to_owned(), "true".to_owned()),
+        (MANAGER.to_owned(), MANAGER_CLASS.to_owned()),
+    ];
+    let mut set =
+        |name: &str, value: &str| settings.push((format!("{PREFIX}{name}"), value.to_owned()));
+    let bucket =
+        location.strip_prefix("s3://").map(|rest| rest.split_once('/').unwrap_or((rest, "")));
     if let Some((bucket, prefix)) = bucket.filter(|(bucket, _)| !bucket.is_empty()) {
         set(BACKEND, S3_CLASS);
         set(BUCKET, bucket);
@@ -95,14 +104,17 @@ pub fn settings_for(location: &str) -> Result<Vec<(String, String)>, LocationErr
 fn without_prefix(settings: &Settings, prefix: &str) -> Settings {
     let mut found = Settings::new();
     found.extend(
-        settings
-            .iter()
-            .filter_map(|(name, value)| Some((name.strip_prefix(prefix)?.to_owned(), value.clone()))),
+        settings.iter().filter_map(|(name, value)| {
+            Some((name.strip_prefix(prefix)?.to_owned(), value.clone()))
+        }),
     );
     found
 }
 
-fn open_backend(runtime: &Runtime, mut settings: Settings) -> Result<Arc<dyn ObjectStore>, Failure> {
+fn open_backend(
+    runtime: &Runtime,
+    mut settings: Settings,
+) -> Result<Arc<dyn ObjectStore>, Failure> {
     settings.retain(|_, value| !value.is_empty());
     let text = |name: &str| settings.get(name).map_or("", String::as_str);
     if ![DIRECTORY_CLASS, S3_CLASS].contains(&text(BACKEND)) {
@@ -126,19 +138,28 @@ fn open_backend(runtime: &Runtime, mut settings: Settings) -> Result<Arc<dyn Obj
 }
 
 #[cfg(feature = "aws")]
-fn open_s3(runtime: &Runtime, settings: &Settings, prefix: &str) -> Result<Arc<dyn ObjectStore>, Failure> {
+fn open_s3(
+    runtime: &Runtime,
+    settings: &Settings,
+    prefix: &str,
+) -> Result<Arc<dyn ObjectStore>, Failure> {
     let store = headwater_remote_s3::S3Store::new(runtime, settings, prefix);
-    Ok(Arc::new(store.map_err(|error| Failure(format!("S3 settings ({PREFIX}storage.*): {error}")))?))
+    Ok(Arc::new(
+        store.map_err(|error| Failure(format!("S3 settings ({PREFIX}storage.*): {error}")))?,
+    ))
 }
 
 #[cfg(not(feature = "aws"))]
 fn open_s3(_: &Runtime, _: &Settings, _: &str) -> Result<Arc<dyn ObjectStore>, Failure> {
     Err(Failure(
-        "This build has no S3 client. Use a package or the image, or build with `cargo build --release --features aws`.".to_owned(),
+        "This build has no S3 client. Use a package or the image, or build with `cargo build \
+         --release --features aws`."
+            .to_owned(),
     ))
 }
 
-/// Adds the settings of `--tiered-storage`. Explicit settings take precedence, but must not select another location.
+/// Adds the settings of `--tiered-storage`. Explicit settings take precedence, but must not select
+/// another location.
 pub fn apply_location(texts: &mut BTreeMap<String, String>, location: &str) -> Result<(), Failure> {
     const FIXED: [&str; 5] = [
         SYSTEM_ENABLE,
@@ -147,11 +168,15 @@ pub fn apply_location(texts: &mut BTreeMap<String, String>, location: &str) -> R
         "rsm.config.storage.s3.bucket.name",
         "rsm.config.key.prefix",
     ];
-    let added = settings_for(location).map_err(|error| Failure::about("--tiered-storage", error))?;
+    let added =
+        settings_for(location).map_err(|error| Failure::about("--tiered-storage", error))?;
     for name in FIXED {
-        let expected = added.iter().find(|(it, _)| it == name).map_or("", |(_, value)| value.as_str());
+        let expected =
+            added.iter().find(|(it, _)| it == name).map_or("", |(_, value)| value.as_str());
         if texts.get(name).is_some_and(|value| value.trim() != expected) {
-            return Err(Failure(format!("The setting {name} conflicts with --tiered-storage {location}.")));
+            return Err(Failure(format!(
+                "The setting {name} conflicts with --tiered-storage {location}."
+            )));
         }
     }
     for (name, value) in added {

@@ -1,9 +1,10 @@
-//! Which settings of Aiven's plugin are used, ignored or refused. An unknown setting is refused, because it may select the location,
-//! the format or the protection of the objects.
+//! Which settings of Aiven's plugin are used, ignored or refused. An unknown setting is refused,
+//! because it may select the location, the format or the protection of the objects.
 
 use super::{BACKEND, BUCKET, KEY_PREFIX, ROOT};
 
-/// The object store settings that Headwater implements. An entry that ends with a dot matches all settings with that prefix.
+/// The object store settings that Headwater implements. An entry that ends with a dot matches all
+/// settings with that prefix.
 const USED: &[&str] = &[
     BACKEND,
     ROOT,
@@ -22,8 +23,8 @@ const USED: &[&str] = &[
     "storage.aws.ssl.",
 ];
 
-/// The settings of Aiven's tiered storage plugin that are ignored: those that only tune its implementation, and those that `check`
-/// accepts only with harmless values.
+/// The settings of Aiven's tiered storage plugin that are ignored: those that only tune its
+/// implementation, and those that `check` accepts only with harmless values.
 const IGNORED: &[&str] = &[
     "chunk.size",
     "compression.",
@@ -45,20 +46,24 @@ pub enum Unsupported {
     #[error("only the format kafka is supported")]
     SegmentFormat,
     #[error(
-        "object keys in the metadata are not read. Remove the setting if all objects have the current key.prefix"
+        "object keys in the metadata are not read. Remove the setting if all objects have the \
+         current key.prefix"
     )]
     ObjectKeysInMetadata,
-    #[error("the prefix must not start with a slash, or contain `//`, `./`, `../` or control characters")]
+    #[error(
+        "the prefix must not start with a slash, or contain `//`, `./`, `../` or control characters"
+    )]
     KeyPrefix,
     #[error("this setting is unknown or not supported")]
     Unknown,
 }
 
-/// Checks whether an object store setting is supported. Returns a warning if it is accepted but has no effect, and an error if it is
-/// rejected.
+/// Checks whether an object store setting is supported. Returns a warning if it is accepted but has
+/// no effect, and an error if it is rejected.
 pub(super) fn check(name: &str, value: &str) -> Result<Option<&'static str>, Unsupported> {
     let is = |expected: &str| value.eq_ignore_ascii_case(expected);
-    let matches = |known: &&str| name == *known || (known.ends_with('.') && name.starts_with(*known));
+    let matches =
+        |known: &&str| name == *known || (known.ends_with('.') && name.starts_with(*known));
     match name {
         KEY_PREFIX => check_prefix(value).map(|()| None),
         "encryption.enabled" if !is("false") => Err(Unsupported::Encryption),
@@ -70,7 +75,9 @@ pub(super) fn check(name: &str, value: &str) -> Result<Option<&'static str>, Uns
             Ok(Some("compressed segments are read, but new ones are copied unchanged"))
         }
         "key.prefix.mask" if !is("false") => Ok(Some("error messages can contain the prefix")),
-        "upload.rate.limit.bytes.per.second" => Ok(Some("use remote.log.manager.copy.max.bytes.per.second")),
+        "upload.rate.limit.bytes.per.second" => {
+            Ok(Some("use remote.log.manager.copy.max.bytes.per.second"))
+        }
         "fetch.chunk.cache.size" => Ok(Some("use headwater.remote.cache.bytes")),
         "storage.s3.api.call.timeout" | "storage.s3.api.call.attempt.timeout" => {
             Ok(Some("use headwater.remote.request.timeout.ms"))
@@ -80,7 +87,8 @@ pub(super) fn check(name: &str, value: &str) -> Result<Option<&'static str>, Uns
     }
 }
 
-/// Rejects an object key prefix that a file system or the S3 client would not use literally, such as one containing `//` or `../`.
+/// Rejects an object key prefix that a file system or the S3 client would not use literally, such
+/// as one containing `//` or `../`.
 pub(super) fn check_prefix(prefix: &str) -> Result<(), Unsupported> {
     if prefix.contains(char::is_control)
         || prefix.rsplit('/').skip(1).any(|name| matches!(name, "" | "." | ".."))

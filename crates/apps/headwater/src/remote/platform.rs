@@ -15,7 +15,8 @@ use crate::failure::Failure;
 use crate::nodes::{self, Running};
 use crate::settings;
 
-/// The timeout for requesting a service host's status report. It is longer than the host itself waits for its services' reports.
+/// The timeout for requesting a service host's status report. It is longer than the host itself
+/// waits for its services' reports.
 pub const TIMEOUT: Duration = Duration::from_secs(5);
 /// The default port of the services.
 const DEFAULT_PORT: u16 = 9021;
@@ -23,13 +24,14 @@ const DEFAULT_PORT: u16 = 9021;
 /// Where the services of other machines are.
 #[derive(Debug, Default, clap::Args)]
 pub struct ServicesOption {
-    /// The services of a node, such as https://host:9021; can be repeated. Default: those of the cluster's nodes on this machine.
+    /// The services of a node, such as https://host:9021; can be repeated. Default: those of the
+    /// cluster's nodes on this machine.
     #[arg(long, value_name = "URL", value_delimiter = ',', value_parser = require_scheme)]
     pub services_url: Vec<String>,
 }
 
-/// Rejects a URL that does not start with `https://` or `http://`. The HTTP client would otherwise default to `http://` and send the
-/// user's Kafka password unencrypted.
+/// Rejects a URL that does not start with `https://` or `http://`. The HTTP client would otherwise
+/// default to `http://` and send the user's Kafka password unencrypted.
 fn require_scheme(url: &str) -> Result<String, &'static str> {
     match url.split_once("://") {
         Some(("https" | "http", _)) => Ok(url.to_owned()),
@@ -77,23 +79,29 @@ pub struct Platform {
 }
 
 impl ServicesOption {
-    /// Returns the connection details for this cluster's HTTP services. `file` is the client properties file from `--command-config`;
-    /// without it, the services of a node on this machine are accessed with that node's own client properties.
+    /// Returns the connection details for this cluster's HTTP services. `file` is the client
+    /// properties file from `--command-config`; without it, the services of a node on this machine
+    /// are accessed with that node's own client properties.
     pub fn of_cluster(&self, cluster_id: &str, file: Option<&Path>) -> Sources {
         let mut local = nodes::all_running().unwrap_or_default();
         local.retain(|node| node.is_ready() && node.cluster_id == cluster_id);
         let source = |url: &String| {
             let url = url.trim_end_matches('/');
-            let node: Option<&Running> = local.iter().find(|node| node.services.as_deref() == Some(url));
+            let node: Option<&Running> =
+                local.iter().find(|node| node.services.as_deref() == Some(url));
             Source {
                 url: url.to_owned(),
                 expected_cluster: None,
                 node_id: node.and_then(|node| node.node_id.parse().ok()),
-                client_file: file.map(Path::to_owned).or_else(|| Some(node?.client_config.as_ref()?.into())),
+                client_file: file
+                    .map(Path::to_owned)
+                    .or_else(|| Some(node?.client_config.as_ref()?.into())),
             }
         };
         match self.services_url.is_empty() {
-            true => Sources(local.iter().filter_map(|node| node.services.as_ref()).map(source).collect()),
+            true => Sources(
+                local.iter().filter_map(|node| node.services.as_ref()).map(source).collect(),
+            ),
             false => Sources(self.services_url.iter().map(source).collect()),
         }
     }
@@ -110,8 +118,9 @@ impl Sources {
         self.0.is_empty()
     }
 
-    /// Discovers the cluster's brokers, and assumes that the platform services listen at their default port on each broker's host.
-    /// `given` holds the Kafka client properties, and `file` is the `--command-config` file.
+    /// Discovers the cluster's brokers, and assumes that the platform services listen at their
+    /// default port on each broker's host. `given` holds the Kafka client properties, and `file` is
+    /// the `--command-config` file.
     pub async fn at_brokers(
         runtime: &Runtime,
         given: &Properties,
@@ -130,8 +139,8 @@ impl Sources {
         ))
     }
 
-    /// Requests the platform status report from all service processes in parallel, and merges the results. Blocks until each has
-    /// responded or timed out.
+    /// Requests the platform status report from all service processes in parallel, and merges the
+    /// results. Blocks until each has responded or timed out.
     pub fn read(&self, timeout: Duration) -> Platform {
         let mut platform = Platform::default();
         std::thread::scope(|scope| {
@@ -149,7 +158,9 @@ impl Sources {
                         } else {
                             ""
                         };
-                        platform.unknown.push(format!("no report from {}: {failure}{hint}", source.url))
+                        platform
+                            .unknown
+                            .push(format!("no report from {}: {failure}{hint}", source.url))
                     }
                 }
             }
@@ -159,15 +170,17 @@ impl Sources {
             Some(format!("the report of {} is incomplete: {}", it.name, it.error.as_ref()?))
         }));
         if platform.report.is_partial {
-            platform.unknown.push("the services' whole report needs DESCRIBE on the cluster".to_owned());
+            platform
+                .unknown
+                .push("the services' whole report needs DESCRIBE on the cluster".to_owned());
         }
         platform
     }
 }
 
 impl Source {
-    /// Builds the address of the services on a broker's host, at their default port. Credentials are sent there only over TLS, because
-    /// the server's identity cannot be verified otherwise.
+    /// Builds the address of the services on a broker's host, at their default port. Credentials
+    /// are sent there only over TLS, because the server's identity cannot be verified otherwise.
     fn at_broker(host: &str, protocol: &str, cluster_id: &str, file: Option<&Path>) -> Self {
         let has_tls = protocol.trim().to_ascii_uppercase().ends_with("SSL");
         let scheme = if has_tls { "https" } else { "http" };
@@ -184,11 +197,13 @@ impl Source {
         let mut properties =
             self.client_file.as_deref().map(settings::read_client).transpose()?.unwrap_or_default();
         if self.expected_cluster.is_some() {
-            // Drop the `schema.registry.` overrides, so that the HTTP services are verified with the Kafka client's TLS settings: their
-            // certificate must match the broker's host name and come from a CA that the Kafka client trusts.
+            // Drop the `schema.registry.` overrides, so that the HTTP services are verified with
+            // the Kafka client's TLS settings: their certificate must match the broker's host name
+            // and come from a CA that the Kafka client trusts.
             properties.retain(|name, _| !name.starts_with("schema.registry."));
         }
-        let has_password = properties.get("sasl.jaas.config").is_some_and(|it| it.contains("password"));
+        let has_password =
+            properties.get("sasl.jaas.config").is_some_and(|it| it.contains("password"));
         if let Some(file) = self.client_file.as_ref().filter(|_| has_password) {
             registry::inherit_credentials(&mut properties, file)?;
         } else {
@@ -203,8 +218,11 @@ impl Source {
             .set("http.read.timeout.ms", &timeout_ms)
             .build_json("services process")?;
         if let Some(expected) = &self.expected_cluster {
-            let metadata = block_on(client.call("GET", &["registry", "v1", "metadata", "id"], "", None))?;
-            if !ServerId::deserialize(metadata).is_ok_and(|id| id.scope.clusters.kafka_cluster == *expected) {
+            let metadata =
+                block_on(client.call("GET", &["registry", "v1", "metadata", "id"], "", None))?;
+            if !ServerId::deserialize(metadata)
+                .is_ok_and(|id| id.scope.clusters.kafka_cluster == *expected)
+            {
                 return Err(Failure("it belongs to another cluster".to_owned()));
             }
         }
@@ -214,7 +232,8 @@ impl Source {
 }
 
 impl Platform {
-    /// Records a problem if no service instance was found, for commands that must check the services.
+    /// Records a problem if no service instance was found, for commands that must check the
+    /// services.
     pub fn require_instances(&mut self) {
         if self.instances.is_empty() && self.unknown.is_empty() {
             self.unknown.push("no services were found; name them with --services-url".to_owned());
@@ -233,7 +252,8 @@ mod tests {
             ("a", "SASL_PLAINTEXT", "http://a:9021", false),
             ("::1", "", "http://[::1]:9021", false),
         ] {
-            let source = Source::at_broker(host, protocol, "id", Some(Path::new("client.properties")));
+            let source =
+                Source::at_broker(host, protocol, "id", Some(Path::new("client.properties")));
             assert_eq!((source.url.as_str(), source.client_file.is_some()), (url, has_credentials));
         }
     }

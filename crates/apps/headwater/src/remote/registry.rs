@@ -14,14 +14,15 @@ use crate::settings;
 pub const URL_SETTING: &str = "schema.registry.url";
 /// The environment variable with the schema registry's URL. `headwater run` sets it.
 const VARIABLE: &str = "SCHEMA_REGISTRY_URL";
-/// The prefixes of the settings in a client properties file that configure the Schema Registry client rather than the Kafka client.
+/// The prefixes of the settings in a client properties file that configure the Schema Registry
+/// client rather than the Kafka client.
 const SETTING_PREFIXES: [&str; 3] = ["schema.registry.", "basic.auth.", "bearer.auth."];
 
 /// Which registry is asked.
 #[derive(Debug, Default, clap::Args)]
 pub struct RegistryOption {
-    /// The schema registry. Without it: schema.registry.url of --command-config, $SCHEMA_REGISTRY_URL, or the
-    /// registry of the cluster's node on this machine.
+    /// The schema registry. Without it: schema.registry.url of --command-config,
+    /// $SCHEMA_REGISTRY_URL, or the registry of the cluster's node on this machine.
     #[arg(long, visible_alias = "schema-registry-url", global = true, value_name = "URL")]
     pub registry: Option<String>,
 }
@@ -33,7 +34,8 @@ impl From<headwater_serdes::Error> for Failure {
 }
 
 impl RegistryOption {
-    /// Creates a client for the schema registry of the cluster that `server` selects; `None` if no registry is known.
+    /// Creates a client for the schema registry of the cluster that `server` selects; `None` if no
+    /// registry is known.
     pub fn find(&self, server: &ServerOption) -> Result<Option<RegistryClient>, Failure> {
         let file = server.command_config.as_deref();
         let mut properties = file.map(settings::read_client).transpose()?.unwrap_or_default();
@@ -45,14 +47,18 @@ impl RegistryOption {
     /// Like [`Self::find`], but fails if no registry is known.
     pub fn require(&self, server: &ServerOption) -> Result<RegistryClient, Failure> {
         self.find(server)?.ok_or_else(|| {
-            Failure("No schema registry is known: name one with --registry URL, or start a node with `headwater start --services`. \
-                     If several nodes run, choose one with --server PORT.".to_owned())
+            Failure(
+                "No schema registry is known: name one with --registry URL, or start a node with \
+                 `headwater start --services`. If several nodes run, choose one with --server PORT."
+                    .to_owned(),
+            )
         })
     }
 }
 
-/// Creates a client for the schema registry whose URL is in `properties` or the environment. Otherwise uses the registry of one of this
-/// user's running nodes, from the cluster of `servers` or, if none are given, from the only running cluster.
+/// Creates a client for the schema registry whose URL is in `properties` or the environment.
+/// Otherwise uses the registry of one of this user's running nodes, from the cluster of `servers`
+/// or, if none are given, from the only running cluster.
 pub fn find(
     mut properties: Properties,
     servers: Option<&[String]>,
@@ -69,15 +75,17 @@ pub fn find(
     let Some(url) = properties.remove(URL_SETTING).or_else(variable).or_else(of_own_node) else {
         return Ok(None);
     };
-    // Match the URL with or without `/registry`, because the services also serve the registry at their root path.
+    // Match the URL with or without `/registry`, because the services also serve the registry at
+    // their root path.
     let root = url.trim_end_matches('/').trim_end_matches("/registry");
     let node = running.iter().find(|node| node.services.as_deref() == Some(root));
     if let Some(file) = node.and_then(|node| node.client_config.as_deref()) {
         inherit_credentials(&mut properties, Path::new(file))?;
     }
-    // Retry only once, because the command is interactive. Cache failed schema id lookups, because many record keys happen to start with
-    // bytes that look like a schema id.
-    let builder = RegistryClient::builder(&url).set("max.retries", "1").set("missing.id.cache.ttl.sec", "10");
+    // Retry only once, because the command is interactive. Cache failed schema id lookups, because
+    // many record keys happen to start with bytes that look like a schema id.
+    let builder =
+        RegistryClient::builder(&url).set("max.retries", "1").set("missing.id.cache.ttl.sec", "10");
     Ok(Some(builder.properties(&properties).build()?))
 }
 
@@ -85,9 +93,12 @@ fn url_of(node: &Running) -> Option<String> {
     node.services.as_ref().map(|url| format!("{url}/registry"))
 }
 
-/// Configures the registry client for a secured local node, using the CA and SASL credentials in that node's client properties file.
-/// Values already in `properties` take precedence.
-pub(super) fn inherit_credentials(properties: &mut Properties, node_file: &Path) -> Result<(), Failure> {
+/// Configures the registry client for a secured local node, using the CA and SASL credentials in
+/// that node's client properties file. Values already in `properties` take precedence.
+pub(super) fn inherit_credentials(
+    properties: &mut Properties,
+    node_file: &Path,
+) -> Result<(), Failure> {
     let of_node = settings::read_client(node_file)?;
     inherit_truststore(properties, &of_node);
     if !properties.keys().any(|key| key.contains("basic.auth.") || key.contains("bearer.auth.")) {
@@ -99,11 +110,13 @@ pub(super) fn inherit_credentials(properties: &mut Properties, node_file: &Path)
     Ok(())
 }
 
-/// Copies the Kafka client's trust store settings to the schema registry client, unless that has its own.
+/// Copies the Kafka client's trust store settings to the schema registry client, unless that has
+/// its own.
 pub(super) fn inherit_truststore(properties: &mut Properties, of_client: &Properties) {
     if !properties.keys().any(|key| key.starts_with("schema.registry.ssl.truststore.")) {
         let trusted = of_client.iter().filter(|(key, _)| key.starts_with("ssl.truststore."));
-        properties.extend(trusted.map(|(key, value)| (format!("schema.registry.{key}"), value.clone())));
+        properties
+            .extend(trusted.map(|(key, value)| (format!("schema.registry.{key}"), value.clone())));
     }
 }
 

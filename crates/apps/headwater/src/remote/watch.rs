@@ -1,4 +1,5 @@
-//! A watchdog that fails a stalled `headwater` client command with the diagnosed cause, instead of letting it retry for minutes.
+//! A watchdog that fails a stalled `headwater` client command with the diagnosed cause, instead of
+//! letting it retry for minutes.
 
 use headwater_client::config::{ClientConfig, Properties};
 use headwater_client::{ErrorCode, Producer, Runtime};
@@ -6,9 +7,10 @@ use headwater_tools::diagnosis::{Cause, Topics, Watchdog};
 
 use crate::failure::Failure;
 
-/// The client timeout settings. If the user sets any of them, a command that makes no progress prints a warning and keeps waiting instead
-/// of failing.
-const TIMEOUT_SETTINGS: [&str; 3] = ["default.api.timeout.ms", "delivery.timeout.ms", "max.block.ms"];
+/// The client timeout settings. If the user sets any of them, a command that makes no progress
+/// prints a warning and keeps waiting instead of failing.
+const TIMEOUT_SETTINGS: [&str; 3] =
+    ["default.api.timeout.ms", "delivery.timeout.ms", "max.block.ms"];
 
 pub struct Watch {
     watchdog: Watchdog,
@@ -33,16 +35,20 @@ impl Watch {
         Self { watchdog: self.watchdog.of_producer(producer), ..self }
     }
 
-    /// Runs `work` under a watchdog. If it stalls for a cause that the watchdog can diagnose, fails with that cause, or only prints a
-    /// warning if `only_warns` is set.
-    pub async fn run<T>(&self, work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    /// Runs `work` under a watchdog. If it stalls for a cause that the watchdog can diagnose, fails
+    /// with that cause, or only prints a warning if `only_warns` is set.
+    pub async fn run<T>(
+        &self,
+        work: impl Future<Output = Result<T, Failure>>,
+    ) -> Result<T, Failure> {
         if self.only_warns {
             return self.watchdog.warn_if_stuck(work, |_| true).await;
         }
         match self.watchdog.abort_if_stuck(work).await? {
-            // On REQUEST_TIMED_OUT, check the cluster for the cause. A controller that has just lost its majority fails its pending
-            // requests before the background check for stalled requests has found the cause. A `Failure` has no code, so this matches
-            // Kafka's standard message for the code.
+            // On REQUEST_TIMED_OUT, check the cluster for the cause. A controller that has just
+            // lost its majority fails its pending requests before the background check for stalled
+            // requests has found the cause. A `Failure` has no code, so this matches Kafka's
+            // standard message for the code.
             Err(failure) if failure.0.contains(ErrorCode::RequestTimedOut.message()) => {
                 self.check().await.map_err(|cause| Failure(format!("{failure}\n{cause}")))?;
                 Err(failure)

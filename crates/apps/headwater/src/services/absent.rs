@@ -131,8 +131,8 @@ pub fn run_child() -> Result<(), Failure> {
     refusal()
 }
 
-/// A no-op in builds without the services. Any service state left by another build is tagged with its cluster id, so a build with
-/// services discards it later.
+/// A no-op in builds without the services. Any service state left by another build is tagged with
+/// its cluster id, so a build with services discards it later.
 pub fn delete_state(_: &Path) -> io::Result<()> {
     Ok(())
 }

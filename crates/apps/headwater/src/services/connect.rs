@@ -1,5 +1,5 @@
-//! The Kafka Connect support that the `headwater` binary supplies: reading configuration files, and applying the log levels set through
-//! `/admin/loggers`.
+//! The Kafka Connect support that the `headwater` binary supplies: reading configuration files, and
+//! applying the log levels set through `/admin/loggers`.
 
 use std::path::Path;
 use std::sync::LazyLock;
@@ -24,20 +24,30 @@ pub(super) fn control_log() {
     });
 }
 
-/// Runs a Connect worker until a signal stops it: in standalone mode if `connector_files` is given, otherwise in distributed mode.
-pub fn run_connect_worker(file: Properties, connector_files: Option<&[String]>) -> Result<(), Failure> {
+/// Runs a Connect worker until a signal stops it: in standalone mode if `connector_files` is given,
+/// otherwise in distributed mode.
+pub fn run_connect_worker(
+    file: Properties,
+    connector_files: Option<&[String]>,
+) -> Result<(), Failure> {
     control_log();
     let outcome = match connector_files {
         Some(files) => {
-            let connectors: Result<Vec<_>, _> = files.iter().map(|file| connector(Path::new(file))).collect();
-            headwater_connect::run_standalone(headwater_connector_table::CONNECTORS, file, &connectors?)
+            let connectors: Result<Vec<_>, _> =
+                files.iter().map(|file| connector(Path::new(file))).collect();
+            headwater_connect::run_standalone(
+                headwater_connector_table::CONNECTORS,
+                file,
+                &connectors?,
+            )
         }
         None => headwater_connect::run_distributed(headwater_connector_table::CONNECTORS, file),
     };
     outcome.map_err(Failure::of)
 }
 
-/// Reads a connector's JSON or properties file and converts it to a request body for `POST /connectors`.
+/// Reads a connector's JSON or properties file and converts it to a request body for
+/// `POST /connectors`.
 pub fn read_connector_file(file: &Path) -> Result<String, Failure> {
     connector(file).map(|connector| connector.to_json())
 }

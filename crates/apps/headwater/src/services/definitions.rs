@@ -8,14 +8,26 @@ use super::table::table;
 
 pub fn definitions() -> Vec<Value> {
     let host = json!({"name": "services", "settings": settings(HOST_SETTINGS)});
-    let services = table().into_iter().map(|it| json!({"name": it.name, "settings": settings(it.settings), "url_variable": it.url_variable, "path": it.prefix}));
+    let services = table().into_iter().map(|it| {
+        json!({
+            "name": it.name,
+            "settings": settings(it.settings),
+            "url_variable": it.url_variable,
+            "path": it.prefix
+        })
+    });
     std::iter::once(host).chain(services).collect()
 }
 
 fn settings(rows: &[Definition]) -> Value {
     let describe = |row: &Definition| {
         let default = if let Fallback::Text(text) = row.default { text } else { "" };
-        json!({"name": row.name, "type": format!("{:?}", row.kind), "default": default, "about": row.documentation})
+        json!({
+            "name": row.name,
+            "type": format!("{:?}", row.kind),
+            "default": default,
+            "about": row.documentation
+        })
     };
     rows.iter().filter(|row| !row.internal).map(describe).collect()
 }

@@ -1,4 +1,5 @@
-//! The `headwater mirror --exact` command: reports the mirror's status, and performs the cutover to the target cluster.
+//! The `headwater mirror --exact` command: reports the mirror's status, and performs the cutover to
+//! the target cluster.
 
 use std::ops::ControlFlow;
 use std::time::Instant;
@@ -16,9 +17,11 @@ use crate::failure::Failure;
 use crate::terminal::{OutputFormat, Reporter};
 
 const REPLICATION_FACTOR: &str = "replication.factor";
-const SETTINGS: [&str; 5] = ["topics", "topics.exclude", "groups", "groups.exclude", REPLICATION_FACTOR];
+const SETTINGS: [&str; 5] =
+    ["topics", "topics.exclude", "groups", "groups.exclude", REPLICATION_FACTOR];
 
-/// Runs `headwater mirror --exact`. `source` and `target` are the client properties for the two clusters.
+/// Runs `headwater mirror --exact`. `source` and `target` are the client properties for the two
+/// clusters.
 pub fn run_exact_mirror(
     source: Properties,
     target: Properties,
@@ -32,12 +35,14 @@ pub fn run_exact_mirror(
             SETTINGS.join(", ")
         )));
     }
-    let replication_factor = settings.get(REPLICATION_FACTOR).map(|it| it.trim().parse()).transpose();
+    let replication_factor =
+        settings.get(REPLICATION_FACTOR).map(|it| it.trim().parse()).transpose();
     let replication_factor =
         replication_factor.map_err(|error| Failure(format!("{REPLICATION_FACTOR}: {error}")))?;
     let request = Request { source, target, settings };
     headwater_client::run(async |runtime| {
-        let selection = request.connectors().await.and_then(|[connector, _]| Selection::new(&connector));
+        let selection =
+            request.connectors().await.and_then(|[connector, _]| Selection::new(&connector));
         let selection = selection.map_err(Failure::of)?;
         let options = MirrorOptions {
             has_topic: &|name| selection.has_topic(name),
@@ -60,14 +65,19 @@ pub fn run_exact_mirror(
     })
 }
 
-async fn copy(mirror: &mut Mirror<'_>, format: OutputFormat, until_ready: bool) -> Result<(), Failure> {
+async fn copy(
+    mirror: &mut Mirror<'_>,
+    format: OutputFormat,
+    until_ready: bool,
+) -> Result<(), Failure> {
     let mut reporter = Reporter::new(format);
     let mut last = MirrorStatus::default();
     let mut reported_at = None::<Instant>;
     let report = |status: &MirrorStatus| {
         let is_done = status.is_settled && status.topics > 0 && (until_ready || status.promoted);
         let changes = changes(status, &last);
-        let is_due = reported_at.is_none_or(|time| *status != last && time.elapsed() >= REPORT_INTERVAL);
+        let is_due =
+            reported_at.is_none_or(|time| *status != last && time.elapsed() >= REPORT_INTERVAL);
         if is_due || is_done || !changes.is_empty() {
             reporter.say(&counts(status.topics, status.partitions, status.total, status.lag));
             changes.iter().for_each(|line| reporter.say(line));
@@ -88,13 +98,16 @@ async fn copy(mirror: &mut Mirror<'_>, format: OutputFormat, until_ready: bool) 
 }
 
 fn changes(status: &MirrorStatus, last: &MirrorStatus) -> Vec<String> {
-    let mut lines = Vec::from_iter(status.notes.difference(&last.notes).map(|it| format!("Note: {it}")));
+    let mut lines =
+        Vec::from_iter(status.notes.difference(&last.notes).map(|it| format!("Note: {it}")));
     lines.extend(status.failures.difference(&last.failures).map(|it| format!("Warning: {it}")));
     lines.extend(status.outages.difference(&last.outages).map(|it| format!("Retrying: {it}")));
     if status.promoted && !last.promoted {
         lines.push("All topics are promoted.".to_owned());
     } else if status.caught_up && !last.caught_up {
-        lines.push("The target has caught up. Add --switch to see the plan of the switch-over.".to_owned());
+        lines.push(
+            "The target has caught up. Add --switch to see the plan of the switch-over.".to_owned(),
+        );
     }
     lines
 }
@@ -117,7 +130,9 @@ async fn switch(
     }
     let omissions = mirror.switch(&plan, steps.verify, &mut reporter).await?;
     omissions.iter().for_each(|omission| reporter.say(&format!("Warning: {omission}")));
-    reporter.say("The switch-over is complete. Start the producers and consumers with the target's address.");
+    reporter.say(
+        "The switch-over is complete. Start the producers and consumers with the target's address.",
+    );
     if format == OutputFormat::Json {
         reporter.json(&json!({"switched": true, "omissions": omissions}));
     }
@@ -130,9 +145,11 @@ fn show(plan: &SwitchPlan, reporter: &mut Reporter) {
         things(plan.lag.cast_unsigned(), "offset"),
         things(plan.quotas as u64, "quota")
     ));
-    for (verb, noun, items) in
-        [("Set", "group", &plan.groups), ("Promote", "topic", &plan.topics), ("Create", "ACL", &plan.acls)]
-    {
+    for (verb, noun, items) in [
+        ("Set", "group", &plan.groups),
+        ("Promote", "topic", &plan.topics),
+        ("Create", "ACL", &plan.acls),
+    ] {
         let end = if items.is_empty() { '.' } else { ':' };
         reporter.say(&format!("{verb} {}{end}", things(items.len() as u64, noun)));
         items.iter().for_each(|item| reporter.say(&format!("  {item}")));

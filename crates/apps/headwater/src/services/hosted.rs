@@ -33,8 +33,11 @@ pub fn is_setting(key: &str) -> bool {
 }
 
 fn read(plan: &Plan, names: &[String]) -> Result<Config, Failure> {
-    let options =
-        Options { names: names.to_vec(), settings: plan.settings.clone(), client: plan.client.clone() };
+    let options = Options {
+        names: names.to_vec(),
+        settings: plan.settings.clone(),
+        client: plan.client.clone(),
+    };
     Ok(Config::read(&table(), &options)?)
 }
 
@@ -44,24 +47,29 @@ fn warn_of_unknown_keys(config: &Config) {
     }
 }
 
-/// Returns the environment variable for each service's URL, such as `SCHEMA_REGISTRY_URL`, with its value for the base URL `url`.
+/// Returns the environment variable for each service's URL, such as `SCHEMA_REGISTRY_URL`, with its
+/// value for the base URL `url`.
 pub fn url_variables(url: &str) -> Vec<(&'static str, String)> {
-    table().iter().filter_map(|row| Some((row.url_variable?, format!("{url}{}", row.prefix)))).collect()
+    table()
+        .iter()
+        .filter_map(|row| Some((row.url_variable?, format!("{url}{}", row.prefix))))
+        .collect()
 }
 
 pub(super) fn check(plan: &Plan) -> Result<(), Failure> {
     read(plan, &[]).map(|config| warn_of_unknown_keys(&config))
 }
 
-/// A node's HTTP services after their listening sockets have been bound, but before their process has started.
+/// A node's HTTP services after their listening sockets have been bound, but before their process
+/// has started.
 pub struct Bound {
     config: Config,
     listeners: Listeners,
 }
 
 impl Bound {
-    /// Validates the services' configuration and binds their sockets. This fails early on errors that would otherwise recur at every
-    /// start of the services' child process.
+    /// Validates the services' configuration and binds their sockets. This fails early on errors
+    /// that would otherwise recur at every start of the services' child process.
     pub fn new(plan: &Plan) -> Result<Self, Failure> {
         let config = read(plan, &[])?;
         config.check_files()?;
@@ -72,7 +80,8 @@ impl Bound {
         self.listeners.url(&self.config)
     }
 
-    /// Starts the child process for the platform services and keeps it running; see [`Supervisor::start`].
+    /// Starts the child process for the platform services and keeps it running; see
+    /// [`Supervisor::start`].
     pub fn spawn(
         self,
         command: fn() -> Command,
@@ -82,8 +91,8 @@ impl Bound {
     }
 }
 
-/// Runs the named services in this process until a shutdown signal. `directory` maps the bound port to the services' default data
-/// directory.
+/// Runs the named services in this process until a shutdown signal. `directory` maps the bound port
+/// to the services' default data directory.
 pub fn run(
     mut plan: Plan,
     names: &[String],
@@ -104,7 +113,8 @@ pub fn run_child() -> Result<(), Failure> {
     Ok(headwater_host::run_child(&table())?)
 }
 
-/// Deletes the platform services' state files from `directory`. Files that the user has put there are kept.
+/// Deletes the platform services' state files from `directory`. Files that the user has put there
+/// are kept.
 pub fn delete_state(directory: &Path) -> io::Result<()> {
     headwater_host::delete_state(directory)
 }

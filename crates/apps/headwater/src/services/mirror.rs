@@ -14,12 +14,13 @@ use crate::terminal::{self, OutputFormat};
 
 /// The minimum interval between two mirroring progress reports that differ only in their counts.
 pub(super) const REPORT_INTERVAL: Duration = Duration::from_secs(5);
-/// `--until-ready` fails after this many consecutive status checks that report a problem needing user action. One check is not enough,
-/// because it is not an atomic snapshot.
+/// `--until-ready` fails after this many consecutive status checks that report a problem needing
+/// user action. One check is not enough, because it is not an atomic snapshot.
 const MAX_BLOCKED_CHECKS: usize = 6;
 
-/// Mirrors a cluster until a signal or a failure, or with `until_ready` until consumers can switch to the target cluster. `source` and
-/// `target` are client properties. Returns whether consumers could switch at the end.
+/// Mirrors a cluster until a signal or a failure, or with `until_ready` until consumers can switch
+/// to the target cluster. `source` and `target` are client properties. Returns whether consumers
+/// could switch at the end.
 pub fn run_mirror(
     source: Properties,
     target: Properties,
@@ -29,7 +30,8 @@ pub fn run_mirror(
     accept_differences: bool,
 ) -> Result<bool, Failure> {
     let request = Request { source, target, settings };
-    let connectors = headwater_client::run(async |_| request.connectors().await.map_err(Failure::of))?;
+    let connectors =
+        headwater_client::run(async |_| request.connectors().await.map_err(Failure::of))?;
     let mut reporter = Reporter { format, last: None };
     let mut blocked = None;
     let monitor = async |worker: headwater_connect::EmbeddedWorker| {
@@ -78,8 +80,8 @@ fn refusal(status: &Status) -> String {
     lines.join("\n")
 }
 
-/// Runs the final steps of a migration: compares the clusters (`--verify`) and, unless that fails, applies the topic settings to the
-/// target cluster (`--apply-settings`).
+/// Runs the final steps of a migration: compares the clusters (`--verify`) and, unless that fails,
+/// applies the topic settings to the target cluster (`--apply-settings`).
 pub fn finish_mirror(
     source: Properties,
     target: Properties,
@@ -115,7 +117,10 @@ pub(super) fn print_outcome(
         output.json(&json!({"compared": subject, "results": results, "failures": failures}));
     }
     if !failures.is_empty() {
-        return Err(Failure(format!("The {subject} of the clusters differ.\n{}", failures.join("\n"))));
+        return Err(Failure(format!(
+            "The {subject} of the clusters differ.\n{}",
+            failures.join("\n")
+        )));
     }
     output.say(&format!("The target has the {subject} of the source."));
     Ok(())
@@ -156,7 +161,8 @@ fn as_json(status: &Status) -> String {
         GroupState::Ready => "ready",
         GroupState::Switched => "switched",
     };
-    let groups = BTreeMap::from_iter(progress.groups.iter().map(|(group, state)| (group, name(state))));
+    let groups =
+        BTreeMap::from_iter(progress.groups.iter().map(|(group, state)| (group, name(state))));
     let Progress { topics, partitions, total, lag, is_caught_up, .. } = progress;
     json!({
         "topics": topics, "partitions": partitions, "total": total, "lag": lag, "caught_up": is_caught_up,
@@ -176,24 +182,33 @@ pub(super) fn counts(topics: usize, partitions: usize, total: i64, lag: i64) -> 
     }
 }
 
-/// Formats the mirror's progress counts, and one line for each status change since the `last` report.
+/// Formats the mirror's progress counts, and one line for each status change since the `last`
+/// report.
 fn as_text(status: &Status, last: &Status) -> String {
     let progress = &status.progress;
-    let mut lines = vec![counts(progress.topics, progress.partitions, progress.total, progress.lag)];
+    let mut lines =
+        vec![counts(progress.topics, progress.partitions, progress.total, progress.lag)];
     lines.extend(status.notes.difference(&last.notes).map(|note| format!("Note: {note}")));
-    let omitted = Vec::from_iter(status.omitted_groups.difference(&last.omitted_groups).map(String::as_str));
+    let omitted =
+        Vec::from_iter(status.omitted_groups.difference(&last.omitted_groups).map(String::as_str));
     if !omitted.is_empty() {
         lines.push(format!("Note: These groups are not mirrored: {}.", omitted.join(", ")));
     }
-    let problems =
-        status.failures.difference(&last.failures).chain(status.differences.difference(&last.differences));
+    let problems = status
+        .failures
+        .difference(&last.failures)
+        .chain(status.differences.difference(&last.differences));
     lines.extend(problems.map(|problem| format!("Warning: {problem}")));
-    for (group, state) in
-        progress.groups.iter().filter(|(group, state)| last.progress.groups.get(*group) != Some(state))
+    for (group, state) in progress
+        .groups
+        .iter()
+        .filter(|(group, state)| last.progress.groups.get(*group) != Some(state))
     {
         lines.push(match state {
             GroupState::Active => {
-                format!("Group {group} has members in the source. Stop them when you want it to switch.")
+                format!(
+                    "Group {group} has members in the source. Stop them when you want it to switch."
+                )
             }
             GroupState::Waiting => continue,
             GroupState::Ready => format!("Group {group} can switch."),
@@ -201,7 +216,8 @@ fn as_text(status: &Status, last: &Status) -> String {
         });
     }
     if status.can_switch() && !last.can_switch() {
-        let groups = if status.omitted_groups.is_empty() { "every group" } else { "the mirrored groups" };
+        let groups =
+            if status.omitted_groups.is_empty() { "every group" } else { "the mirrored groups" };
         lines.push(format!(
             "Consumers can switch: the target has caught up, and it has the offsets of {groups}."
         ));

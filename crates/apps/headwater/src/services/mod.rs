@@ -1,6 +1,8 @@
-//! Defines the services included in this binary, and the settings with which they run. The `headwater-host` crate runs them.
+//! Defines the services included in this binary, and the settings with which they run. The
+//! `headwater-host` crate runs them.
 //!
-//! This is the only source file that names the feature `services`. Without it the binary compiles no service.
+//! This is the only source file that names the feature `services`. Without it the binary compiles
+//! no service.
 
 #[cfg(not(feature = "services"))]
 mod absent;
@@ -49,7 +51,8 @@ pub const DIRECTORY: &str = "headwater.services.dir";
 pub const COMMAND_CONFIG: &str = "headwater.services.command.config";
 pub const RESUME_INTERVAL: &str = "headwater.services.resume.interval.ms";
 
-/// The setting for the parent directory of `connect-files`, the default directory for connectors' files.
+/// The setting for the parent directory of `connect-files`, the default directory for connectors'
+/// files.
 pub const FILES_PARENT: &str = "headwater.connect.files.parent";
 /// The directories that no connector may use.
 const DENIED_PATHS: &str = "headwater.connect.denied.paths";
@@ -101,7 +104,8 @@ impl Plan {
         }
     }
 
-    /// Validates the services' configuration, and returns it if the services should run alongside this node.
+    /// Validates the services' configuration, and returns it if the services should run alongside
+    /// this node.
     pub fn beside(mut self, node: &NodeConfig, demand: Demand) -> Result<Option<Self>, Failure> {
         let demand = match self.get(LISTENER) {
             Some(listener) if listener.eq_ignore_ascii_case(OFF) => {
@@ -113,13 +117,21 @@ impl Plan {
         };
         check(&self)?;
         match (demand, self.obstacle(node)) {
-            (Demand::Asked, Some(obstacle)) => Err(Failure(format!("The services cannot run: {obstacle}."))),
+            (Demand::Asked, Some(obstacle)) => {
+                Err(Failure(format!("The services cannot run: {obstacle}.")))
+            }
             (Demand::None, _) | (Demand::Default, Some(_)) => Ok(None),
             (_, None) => {
                 let log_directory = node.log_dirs.first().unwrap_or(&node.metadata_log_dir);
-                self.set_default(DIRECTORY, directory_beside(Path::new(log_directory)).display().to_string());
+                self.set_default(
+                    DIRECTORY,
+                    directory_beside(Path::new(log_directory)).display().to_string(),
+                );
                 let logs = node.log_dirs.iter().chain([&node.metadata_log_dir]).map(String::as_str);
-                self.set(DENIED_PATHS, logs.chain(self.get(DENIED_PATHS)).collect::<Vec<_>>().join(","));
+                self.set(
+                    DENIED_PATHS,
+                    logs.chain(self.get(DENIED_PATHS)).collect::<Vec<_>>().join(","),
+                );
                 for (of_node, of_services) in INHERITED {
                     if let Some(value) = node.file_texts().get(of_node) {
                         self.set_default(of_services, value.clone());
@@ -130,18 +142,23 @@ impl Plan {
         }
     }
 
-    /// Returns the reason why this node cannot run services, if there is one. The services must be able to connect to its first client
-    /// listener.
+    /// Returns the reason why this node cannot run services, if there is one. The services must be
+    /// able to connect to its first client listener.
     fn obstacle(&self, node: &NodeConfig) -> Option<String> {
         let listeners = &node.listeners;
-        match listeners.bound.iter().find(|listener| !listeners.controller_names.contains(&listener.name)) {
+        match listeners
+            .bound
+            .iter()
+            .find(|listener| !listeners.controller_names.contains(&listener.name))
+        {
             _ if !ARE_BUILT => Some("this build has none".to_owned()),
             None => Some("this node is not a broker".to_owned()),
             Some(listener) => {
                 let is_secured = listener.protocol.has_logins() || listener.protocol.is_encrypted();
                 (is_secured && self.client.is_empty()).then(|| {
                     format!(
-                        "{listener} is secured, so set {COMMAND_CONFIG} to a file with a client's properties"
+                        "{listener} is secured, so set {COMMAND_CONFIG} to a file with a client's \
+                         properties"
                     )
                 })
             }
@@ -157,11 +174,12 @@ const INHERITED: [(&str, &str); 4] = [
     ("sasl.oauthbearer.sub.claim.name", "headwater.services.bearer.sub.claim.name"),
 ];
 
-/// Returns the default state directory for services that run without a node. Its name includes the port, so that instances on one machine
-/// do not share state.
+/// Returns the default state directory for services that run without a node. Its name includes the
+/// port, so that instances on one machine do not share state.
 pub fn directory_of_port(port: u16) -> Option<String> {
-    let directory =
-        crate::data_directory::choose(None).ok()?.with_file_name(format!("headwater-{port}.services"));
+    let directory = crate::data_directory::choose(None)
+        .ok()?
+        .with_file_name(format!("headwater-{port}.services"));
     Some(directory.display().to_string())
 }
 
@@ -189,7 +207,8 @@ pub enum SqlFormat {
     Csv,
 }
 
-/// Reads a file of SQL statements. The file may be at most 8 MiB, the default size limit of a request.
+/// Reads a file of SQL statements. The file may be at most 8 MiB, the default size limit of a
+/// request.
 pub fn read_sql_script(file: &Path) -> Result<String, Failure> {
     crate::schema_file::read_text_within(file, "a script", 8 << 20)
 }
@@ -204,12 +223,15 @@ pub enum Demand {
     Asked,
 }
 
-/// Returns the platform services' state directory, which is the log directory's path plus `.services`. It cannot be inside the log
-/// directory, because Kafka rejects subdirectories that are not partitions.
+/// Returns the platform services' state directory, which is the log directory's path plus
+/// `.services`. It cannot be inside the log directory, because Kafka rejects subdirectories that
+/// are not partitions.
 pub fn directory_beside(log_directory: &Path) -> PathBuf {
-    // Canonicalize the log directory's path, so that `headwater reset` derives the same services directory however the path was written.
+    // Canonicalize the log directory's path, so that `headwater reset` derives the same services
+    // directory however the path was written.
     let whole = log_directory.canonicalize().or_else(|_| std::path::absolute(log_directory));
-    let mut name = whole.as_deref().unwrap_or(log_directory).components().as_path().as_os_str().to_owned();
+    let mut name =
+        whole.as_deref().unwrap_or(log_directory).components().as_path().as_os_str().to_owned();
     name.push(".services");
     name.into()
 }

@@ -19,8 +19,11 @@ pub fn run_sql(
 ) -> Result<ExitCode, Failure> {
     let history_file =
         data_directory::choose(None).ok().map(|data| data.with_file_name("headwater-sql-history"));
-    if let Some(directory) = history_file.as_deref().and_then(Path::parent).filter(|_| script.is_none()) {
-        // Ignore a failure to create the history directory, because the SQL shell also works without a history file.
+    if let Some(directory) =
+        history_file.as_deref().and_then(Path::parent).filter(|_| script.is_none())
+    {
+        // Ignore a failure to create the history directory, because the SQL shell also works
+        // without a history file.
         let _ = std::fs::create_dir_all(directory);
     }
     let shell = Shell {

@@ -1,7 +1,7 @@
 //! The topics, groups and transactional ids in which the services keep their state.
 //!
-//! These names are defined here and not imported from the service crates, because a node built without services must protect them too. A
-//! test checks that both define the same defaults.
+//! These names are defined here and not imported from the service crates, because a node built
+//! without services must protect them too. A test checks that both define the same defaults.
 
 use std::collections::BTreeSet;
 
@@ -12,12 +12,12 @@ use headwater_security::acl::{NameList, ProtectedResources};
 /// The setting that names the registry's topic.
 pub const SCHEMAS_TOPIC: &str = "headwater.registry.kafkastore.topic";
 
-/// The consumer groups of sink connectors. A user who commits offsets in one makes the sink skip records. They are not in [`ROWS`],
-/// because group lists must show them.
+/// The consumer groups of sink connectors. A user who commits offsets in one makes the sink skip
+/// records. They are not in [`ROWS`], because group lists must show them.
 const SINK_GROUPS: &str = "connect-*";
 
-/// A service setting, and the topic, group and transactional id names derived from it. In a name template, `{}` is the setting's value,
-/// and a trailing `*` marks a prefix.
+/// A service setting, and the topic, group and transactional id names derived from it. In a name
+/// template, `{}` is the setting's value, and a trailing `*` marks a prefix.
 pub(super) struct Row {
     pub setting: &'static str,
     pub default: Option<&'static str>,
@@ -45,28 +45,33 @@ pub(super) const ROWS: &[Row] = &[
 ];
 
 impl Row {
-    /// The names of the ACL resources, such as topics or groups, that a service derives from this setting. Covers both the configured and
-    /// the default value, because the default resources keep their records after the setting is changed.
+    /// The names of the ACL resources, such as topics or groups, that a service derives from this
+    /// setting. Covers both the configured and the default value, because the default resources
+    /// keep their records after the setting is changed.
     fn names(&self, kind: AclResourceType, settings: &Properties) -> Vec<String> {
         let configured =
             settings.get(self.setting).map(|value| value.trim()).filter(|value| !value.is_empty());
         let values = self.default.into_iter().chain(configured);
         let names = self.names.iter().filter(|(listed, _)| *listed == kind);
-        values.flat_map(|value| names.clone().map(move |(_, name)| name.replace("{}", value))).collect()
+        values
+            .flat_map(|value| names.clone().map(move |(_, name)| name.replace("{}", value)))
+            .collect()
     }
 }
 
-/// Adds the names of the services' internal topics, groups and transactional ids to a node's `headwater.acl.protected.*` settings.
+/// Adds the names of the services' internal topics, groups and transactional ids to a node's
+/// `headwater.acl.protected.*` settings.
 pub fn protect(settings: &Properties, node: &mut Properties) {
     for (kind, setting) in ProtectedResources::SETTINGS {
-        let mut names: Vec<String> = ROWS.iter().flat_map(|row| row.names(kind, settings)).collect();
+        let mut names: Vec<String> =
+            ROWS.iter().flat_map(|row| row.names(kind, settings)).collect();
         names.extend((kind == Group).then(|| SINK_GROUPS.to_owned()));
         add_names(node, setting, &names.join(","));
     }
 }
 
-/// Builds the `headwater.acl.protected.*` settings that list the services' resources, such as internal topics, to which `settings` gives
-/// non-default names.
+/// Builds the `headwater.acl.protected.*` settings that list the services' resources, such as
+/// internal topics, to which `settings` gives non-default names.
 pub fn configured_names(settings: &Properties) -> Properties {
     let mut lists = Properties::new();
     for (kind, setting) in ProtectedResources::SETTINGS {
@@ -83,11 +88,13 @@ pub fn configured_names(settings: &Properties) -> Properties {
 /// Adds comma-separated names to a list setting.
 pub fn add_names(settings: &mut Properties, setting: &str, names: &str) {
     let list = settings.entry(setting.to_owned()).or_default();
-    let names = list.split(',').chain(names.split(',')).map(str::trim).filter(|name| !name.is_empty());
+    let names =
+        list.split(',').chain(names.split(',')).map(str::trim).filter(|name| !name.is_empty());
     *list = Vec::from_iter(BTreeSet::from_iter(names)).join(",");
 }
 
-/// Identifies which service owns an internal topic or group, based on the services' default topic and group names.
+/// Identifies which service owns an internal topic or group, based on the services' default topic
+/// and group names.
 pub struct Owners(Vec<(&'static str, NameList)>);
 
 impl Owners {
@@ -96,15 +103,16 @@ impl Owners {
             let service = row.setting.split('.').nth(1).unwrap_or_default();
             (service, NameList::parse(&row.names(kind, &Properties::new()).join(",")))
         };
-        // List the topic that tracks redriven dead letters as internal, but do not restrict access to it: users write it with their own
-        // credentials.
+        // List the topic that tracks redriven dead letters as internal, but do not restrict access
+        // to it: users write it with their own credentials.
         let redrive = ("redrive", NameList::parse(headwater_redrive::LEDGER_TOPIC));
-        let tiers = ("tiered storage", NameList::parse(headwater_base::config::remote::METADATA_TOPIC));
+        let tiers =
+            ("tiered storage", NameList::parse(headwater_base::config::remote::METADATA_TOPIC));
         Self(ROWS.iter().map(owned).chain([redrive, tiers]).collect())
     }
 
-    /// The owner of an internal resource name: a service such as `registry`, or a query such as `query DELAYS`. `None` for a user's own
-    /// resource.
+    /// The owner of an internal resource name: a service such as `registry`, or a query such as
+    /// `query DELAYS`. `None` for a user's own resource.
     pub fn find(&self, name: &str) -> Option<String> {
         let (service, _) = self.0.iter().find(|(_, names)| names.contains(name))?;
         Some(query_in(name).map_or_else(|| (*service).to_owned(), |query| format!("query {query}")))
@@ -116,7 +124,9 @@ impl Owners {
 fn query_in(name: &str) -> Option<&str> {
     let parts = name.strip_prefix("_headwater-sql-")?.split('-');
     let id = parts.skip(1).skip_while(|part| part.parse::<u64>().is_err()).nth(1)?;
-    let sink = ["CSAS_", "CTAS_", "CST_"].iter().find_map(|prefix| id.strip_prefix(prefix)?.rsplit_once('_'));
+    let sink = ["CSAS_", "CTAS_", "CST_"]
+        .iter()
+        .find_map(|prefix| id.strip_prefix(prefix)?.rsplit_once('_'));
     Some(sink.map_or(id, |(sink, _)| sink))
 }
 
@@ -138,7 +148,9 @@ mod tests {
         for name in ["hr", "configs", "configs-java", "_headwater-connect-configs"] {
             assert!(protected.contains(Topic, name), "{name}");
         }
-        assert!(protected.contains(Group, "jvm") && protected.contains(TransactionalId, "jvm-source-0"));
+        assert!(
+            protected.contains(Group, "jvm") && protected.contains(TransactionalId, "jvm-source-0")
+        );
         assert!(!protected.contains(Topic, headwater_redrive::LEDGER_TOPIC));
     }
 
@@ -147,7 +159,10 @@ mod tests {
         for (name, owner) in [
             ("_schemas", Some("registry")),
             ("_headwater-sql-default_-catalog", Some("sql")),
-            ("_headwater-sql-default_-1-CTAS_LONG_DELAYS_0-store-changelog", Some("query LONG_DELAYS")),
+            (
+                "_headwater-sql-default_-1-CTAS_LONG_DELAYS_0-store-changelog",
+                Some("query LONG_DELAYS"),
+            ),
             ("_headwater-sql-my-id-12-INSERTQUERY_3", Some("query INSERTQUERY_3")),
             ("_mine", None),
         ] {

@@ -16,8 +16,10 @@ const SERVICES: &[&Service] = &[
     &headwater_rest_proxy::REST_PROXY,
 ];
 
-static CONSOLE: Service =
-    Service { start: |context| headwater_console::start(context, local_nodes), ..headwater_console::CONSOLE };
+static CONSOLE: Service = Service {
+    start: |context| headwater_console::start(context, local_nodes),
+    ..headwater_console::CONSOLE
+};
 
 static CONNECT: Service = Service {
     start: |context| {
@@ -27,11 +29,12 @@ static CONNECT: Service = Service {
     ..headwater_connect::CONNECT
 };
 
-/// Returns the metrics endpoints of the cluster's nodes that the current user runs on this machine. `headwater status` finds nodes in the
-/// same way.
+/// Returns the metrics endpoints of the cluster's nodes that the current user runs on this machine.
+/// `headwater status` finds nodes in the same way.
 fn local_nodes(cluster_id: &str) -> Vec<MetricsEndpoint> {
     let endpoint = |node: nodes::Running| {
-        let token_file = node.client_config.map(|file| Path::new(&file).with_file_name(METRICS_TOKEN_FILE));
+        let token_file =
+            node.client_config.map(|file| Path::new(&file).with_file_name(METRICS_TOKEN_FILE));
         let token = token_file.and_then(|file| std::fs::read_to_string(file).ok());
         Some(MetricsEndpoint { url: node.metrics?, token })
     };
@@ -48,7 +51,8 @@ pub fn table() -> Vec<&'static Service> {
     SERVICES.to_vec()
 }
 
-/// A test service that crashes on request, to show that the node survives a crash of its services. It is not in release builds.
+/// A test service that crashes on request, to show that the node survives a crash of its services.
+/// It is not in release builds.
 #[cfg(debug_assertions)]
 mod crashes {
     use std::hint::black_box;
@@ -97,7 +101,9 @@ mod tests {
         for row in ROWS.iter().filter(|row| row.default.is_some()) {
             let default = SERVICES.iter().find_map(|service| {
                 let name = row.setting.strip_prefix(&format!("headwater.{}.", service.name))?;
-                Some(service.settings.iter().find(|it| it.name == name)?.default_value().to_string())
+                Some(
+                    service.settings.iter().find(|it| it.name == name)?.default_value().to_string(),
+                )
             });
             assert_eq!(default.as_deref(), row.default, "{}", row.setting);
         }

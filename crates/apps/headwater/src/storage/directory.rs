@@ -12,7 +12,8 @@ use headwater_raft::format::FormattedFile;
 /// The file that marks a formatted log directory.
 pub const META_PROPERTIES: &str = "meta.properties";
 
-/// Why `meta.properties` cannot be read. The messages about its entries are Kafka's; none includes the file's path.
+/// Why `meta.properties` cannot be read. The messages about its entries are Kafka's; none includes
+/// the file's path.
 #[derive(Debug, thiserror::Error)]
 pub enum MetaPropertiesError {
     #[error(transparent)]
@@ -47,9 +48,10 @@ impl MetaProperties {
     fn of(entries: &BTreeMap<String, String>) -> Result<Self, MetaPropertiesError> {
         let number = |key: &'static str| match entries.get(key) {
             None => Err(MetaPropertiesError::Missing { key }),
-            Some(text) => {
-                text.trim().parse::<i32>().map_err(|source| MetaPropertiesError::NotANumber { key, source })
-            }
+            Some(text) => text
+                .trim()
+                .parse::<i32>()
+                .map_err(|source| MetaPropertiesError::NotANumber { key, source }),
         };
         let version = if entries.contains_key("version") { number("version")? } else { 0 };
         if !(0..=1).contains(&version) {
@@ -70,20 +72,24 @@ impl MetaProperties {
         Ok(Self { version, cluster_id, node_id, directory_id })
     }
 
-    /// Formats the `meta.properties` entries as `{name=value, …}`, sorted by name, as `kafka-storage` prints them.
+    /// Formats the `meta.properties` entries as `{name=value, …}`, sorted by name, as
+    /// `kafka-storage` prints them.
     pub fn shown(&self) -> String {
         let node_key = if self.version == 0 { "broker.id" } else { "node.id" };
         let mut entries = BTreeMap::from([("version", self.version.to_string())]);
         entries.extend(self.cluster_id.clone().map(|id| ("cluster.id", id)));
         entries.extend(self.node_id.map(|id| (node_key, id.to_string())));
         entries.extend(self.directory_id.map(|id| ("directory.id", id.to_string())));
-        let texts: Vec<String> = entries.iter().map(|(key, value)| format!("{key}={value}")).collect();
+        let texts: Vec<String> =
+            entries.iter().map(|(key, value)| format!("{key}={value}")).collect();
         format!("{{{}}}", texts.join(", "))
     }
 }
 
 /// Reads a directory's `meta.properties`; `None` when there is none.
-pub fn read_meta_properties(directory: &Path) -> Result<Option<MetaProperties>, MetaPropertiesError> {
+pub fn read_meta_properties(
+    directory: &Path,
+) -> Result<Option<MetaProperties>, MetaPropertiesError> {
     let bytes = match fs::read(directory.join(META_PROPERTIES)) {
         Ok(bytes) => bytes,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),

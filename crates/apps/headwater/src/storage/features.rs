@@ -58,8 +58,9 @@ impl Levels {
         eligible_leader_replicas: 1,
     };
 
-    /// The initial feature levels of a single node from `headwater start`. Eligible leader replicas stay disabled until the cluster grows
-    /// to three nodes, so that `--override` can still change `min.insync.replicas`.
+    /// The initial feature levels of a single node from `headwater start`. Eligible leader replicas
+    /// stay disabled until the cluster grows to three nodes, so that `--override` can still change
+    /// `min.insync.replicas`.
     pub const SINGLE_NODE: Levels = Levels { eligible_leader_replicas: 0, ..Self::DEFAULT };
 
     /// Parses the feature levels from `--release-version` and `--feature`.
@@ -73,7 +74,8 @@ impl Levels {
             match name {
                 MetadataVersion::FEATURE if release.is_some() => {
                     return Err(Failure(
-                        "Use --release-version instead of --feature metadata.version=X to avoid ambiguity."
+                        "Use --release-version instead of --feature metadata.version=X to avoid \
+                         ambiguity."
                             .to_owned(),
                     )
                     .into());
@@ -83,7 +85,9 @@ impl Levels {
                         .find(|version| version.0 == level)
                         .ok_or_else(|| no_metadata_version(level))?;
                 }
-                features::KRAFT_VERSION if (0..=1).contains(&level) => levels.kraft_version = Some(level),
+                features::KRAFT_VERSION if (0..=1).contains(&level) => {
+                    levels.kraft_version = Some(level)
+                }
                 _ => {
                     check_level(name, level)?;
                     match name {
@@ -97,8 +101,8 @@ impl Levels {
                 }
             }
         }
-        levels.eligible_leader_replicas =
-            eligible_leaders.unwrap_or(i16::from(levels.metadata_version.0 >= ELIGIBLE_LEADERS_SINCE));
+        levels.eligible_leader_replicas = eligible_leaders
+            .unwrap_or(i16::from(levels.metadata_version.0 >= ELIGIBLE_LEADERS_SINCE));
         features::check_dependency(
             ELIGIBLE_LEADER_REPLICAS,
             levels.eligible_leader_replicas,
@@ -108,13 +112,15 @@ impl Levels {
         Ok(levels)
     }
 
-    /// The bootstrap records: `metadata.version`, then the other features with a nonzero level, sorted by name.
+    /// The bootstrap records: `metadata.version`, then the other features with a nonzero level,
+    /// sorted by name.
     #[must_use]
     pub fn records(self) -> Vec<FeatureLevelRecord> {
         let default = if self.metadata_version.0 >= SECOND_PROTOCOL_SINCE { 2 } else { 0 };
         let transaction_version = self.transaction_version.unwrap_or(default);
-        let streams_version =
-            self.streams_version.unwrap_or(i16::from(self.metadata_version.0 >= STREAMS_GROUPS_SINCE));
+        let streams_version = self
+            .streams_version
+            .unwrap_or(i16::from(self.metadata_version.0 >= STREAMS_GROUPS_SINCE));
         let share_version = self.share_version.unwrap_or(match self.metadata_version.0 {
             DEAD_LETTERS_SINCE.. => 2,
             SHARE_GROUPS_SINCE.. => 1,
@@ -131,7 +137,10 @@ impl Levels {
         [(MetadataVersion::FEATURE, self.metadata_version.0)]
             .into_iter()
             .chain(others)
-            .map(|(name, feature_level)| FeatureLevelRecord { name: name.to_owned(), feature_level })
+            .map(|(name, feature_level)| FeatureLevelRecord {
+                name: name.to_owned(),
+                feature_level,
+            })
             .collect()
     }
 }
@@ -139,7 +148,8 @@ impl Levels {
 fn no_metadata_version(level: i16) -> Failure {
     let (oldest, latest) = (MetadataVersion::OLDEST.0, MetadataVersion::LATEST.0);
     Failure(format!(
-        "No MetadataVersion with feature level {level}. Valid feature levels are from {oldest} to {latest}."
+        "No MetadataVersion with feature level {level}. Valid feature levels are from {oldest} to \
+         {latest}."
     ))
 }
 
@@ -151,7 +161,9 @@ fn check_level(name: &str, level: i16) -> Result<(), Failure> {
         .collect();
     if !others.contains(&name) {
         let known = others.join(", ");
-        return Err(Failure(format!("Unsupported feature: {name}. Supported features are: {known}")));
+        return Err(Failure(format!(
+            "Unsupported feature: {name}. Supported features are: {known}"
+        )));
     }
     let range = features::supported(name);
     if level < range.min || level > range.max {
@@ -165,7 +177,8 @@ fn supported() -> impl Iterator<Item = MetadataVersion> {
 }
 
 fn metadata_version(name: &str) -> Result<MetadataVersion, FormatError> {
-    let found = MetadataVersion::from_name(name).filter(|version| supported().any(|it| it == *version));
+    let found =
+        MetadataVersion::from_name(name).filter(|version| supported().any(|it| it == *version));
     found.ok_or_else(|| {
         let names: Vec<&str> = supported().map(MetadataVersion::name).collect();
         let known = names.join(", ");
@@ -193,7 +206,10 @@ mod tests {
         let cases = [
             (&["group.version=2"][..], "No feature:group.version with feature level 2"),
             (&["share.version=3"], "No feature:share.version with feature level 3"),
-            (&["group.version"], "Can't parse feature=level string group.version: equals sign not found."),
+            (
+                &["group.version"],
+                "Can't parse feature=level string group.version: equals sign not found.",
+            ),
             (
                 &["group.version=x"],
                 "Can't parse feature=level string group.version=x: unable to parse x as a short.",
@@ -207,10 +223,12 @@ mod tests {
             assert_eq!(parse(None, named), Err(message.to_owned()));
         }
         assert!(
-            parse(None, &["x=1"]).is_err_and(|error| error.starts_with("Unsupported feature: x. Supported"))
+            parse(None, &["x=1"])
+                .is_err_and(|error| error.starts_with("Unsupported feature: x. Supported"))
         );
         assert!(
-            parse(Some("3.9"), &[]).is_err_and(|error| error.starts_with("Unknown metadata.version '3.9'. "))
+            parse(Some("3.9"), &[])
+                .is_err_and(|error| error.starts_with("Unknown metadata.version '3.9'. "))
         );
         assert!(parse(Some("4.3"), &["metadata.version=30"]).is_err());
     }
@@ -220,15 +238,21 @@ mod tests {
         let shown = |named: &[&str]| {
             let named: Vec<String> = named.iter().map(|text| (*text).to_owned()).collect();
             let levels = Levels::parse(None, &named).expect("known levels");
-            let records = levels.records().into_iter().map(|it| format!("{}={}", it.name, it.feature_level));
+            let records =
+                levels.records().into_iter().map(|it| format!("{}={}", it.name, it.feature_level));
             records.collect::<Vec<_>>().join(" ")
         };
         assert_eq!(
             shown(&[]),
-            "metadata.version=30 eligible.leader.replicas.version=1 group.version=1 share.version=1 streams.version=1 transaction.version=2"
+            "metadata.version=30 eligible.leader.replicas.version=1 group.version=1 \
+             share.version=1 streams.version=1 transaction.version=2"
         );
         assert_eq!(
-            shown(&["group.version=0", "transaction.version=1", "eligible.leader.replicas.version=0"]),
+            shown(&[
+                "group.version=0",
+                "transaction.version=1",
+                "eligible.leader.replicas.version=0"
+            ]),
             "metadata.version=30 share.version=1 streams.version=1 transaction.version=1"
         );
         assert_eq!(shown(&["metadata.version=23"]), "metadata.version=23 group.version=1");

@@ -8,7 +8,8 @@ use headwater_base::config::node::NodeConfig;
 use crate::failure::Failure;
 use crate::storage::{self, Levels, Plan, Progress, Voter};
 
-/// Formats the directories if none is formatted. `cluster_level` has the initial cluster-wide broker settings.
+/// Formats the directories if none is formatted. `cluster_level` has the initial cluster-wide
+/// broker settings.
 pub fn if_new(
     config: &NodeConfig,
     cluster_id: &str,
@@ -19,7 +20,8 @@ pub fn if_new(
     for directory in storage::directories(config) {
         match storage::read_meta_properties(Path::new(&directory)) {
             Ok(found) => is_new &= found.is_none(),
-            // Do not treat an unreadable directory as new, which would format it. The node handles the error when it starts.
+            // Do not treat an unreadable directory as new, which would format it. The node handles
+            // the error when it starts.
             Err(_) => is_new = false,
         }
     }
@@ -29,7 +31,8 @@ pub fn if_new(
     let begins_quorum = config.roles.controller && config.quorum.voters.is_empty();
     if begins_quorum && config.quorum.bootstrap_servers.len() > 1 {
         return Err(Failure(
-            "controller.quorum.bootstrap.servers names several controllers, and each would begin a cluster of its own.\n\
+            "controller.quorum.bootstrap.servers names several controllers, and each would begin a \
+             cluster of its own.\n\
              Name them in controller.quorum.voters, or run `headwater storage format` first."
                 .to_owned(),
         ));
@@ -38,7 +41,8 @@ pub fn if_new(
     with_voters(config, cluster_id, voters, levels, cluster_level)
 }
 
-/// Formats a node's directories. `initial_voters` is set for a founding voter of a dynamic quorum, and is `None` for any other node.
+/// Formats a node's directories. `initial_voters` is set for a founding voter of a dynamic quorum,
+/// and is `None` for any other node.
 pub fn with_voters(
     config: &NodeConfig,
     cluster_id: &str,
@@ -61,9 +65,12 @@ pub fn with_voters(
     let mut progress = Vec::new();
     let outcome = storage::format_directories(&plan, &mut progress);
     for line in progress {
-        // Log the long list of bootstrap records at DEBUG, so that it does not dominate the log of a first start.
+        // Log the long list of bootstrap records at DEBUG, so that it does not dominate the log of
+        // a first start.
         match line {
-            Progress::BootstrapRecords(line) => tracing::debug!(what = %line, "storage is formatted"),
+            Progress::BootstrapRecords(line) => {
+                tracing::debug!(what = %line, "storage is formatted")
+            }
             Progress::Step(line) => tracing::info!(what = %line, "storage is formatted"),
         }
     }

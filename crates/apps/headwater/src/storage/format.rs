@@ -55,8 +55,8 @@ pub fn directories(config: &NodeConfig) -> Vec<String> {
     directories
 }
 
-/// Builds the voter entry that makes this node the only member of its quorum, from its first advertised controller listener and a new
-/// directory id.
+/// Builds the voter entry that makes this node the only member of its quorum, from its first
+/// advertised controller listener and a new directory id.
 pub fn standalone(config: &NodeConfig) -> Result<Voter, Failure> {
     let listener = config
         .listeners
@@ -80,7 +80,8 @@ enum DirectoryState {
 
 /// A line of the formatter's output.
 pub enum Progress {
-    /// A progress message saying that a log directory is being formatted, is already formatted, or is skipped.
+    /// A progress message saying that a log directory is being formatted, is already formatted, or
+    /// is skipped.
     Step(String),
     /// The output line that shows the new cluster's bootstrap metadata records.
     BootstrapRecords(String),
@@ -98,19 +99,22 @@ pub fn format_directories(plan: &Plan, out: &mut Vec<Progress>) -> Result<(), Fo
             DirectoryState::Unreadable => unreadable.push(directory),
         }
     }
-    // If several directories are already formatted, Kafka's error names the first in Java `HashMap` order. Reproduce that map's capacity
-    // and insertion order to name the same one.
+    // If several directories are already formatted, Kafka's error names the first in Java `HashMap`
+    // order. Reproduce that map's capacity and insertion order to name the same one.
     formatted.sort();
     let capacity = formatted.len() * 4 / 3 + 1;
     let formatted = hash_order_sized(formatted, capacity, |directory| string_hash(directory));
     if let Some(directory) = formatted.first().filter(|_| !plan.ignore_formatted) {
         return Err(Failure(format!(
-            "Log directory {directory} is already formatted. Use --ignore-formatted to ignore this directory and \
-             format the others."
-        )).into());
+            "Log directory {directory} is already formatted. Use --ignore-formatted to ignore this \
+             directory and format the others."
+        ))
+        .into());
     }
     for directory in &unreadable {
-        out.push(Progress::Step(format!("I/O error trying to read log directory {directory}. Ignoring...")));
+        out.push(Progress::Step(format!(
+            "I/O error trying to read log directory {directory}. Ignoring..."
+        )));
     }
     if empty.is_empty() && formatted.is_empty() {
         return Err(Failure("No available log directories to format.".to_owned()).into());
@@ -121,14 +125,20 @@ pub fn format_directories(plan: &Plan, out: &mut Vec<Progress>) -> Result<(), Fo
     }
     let levels = plan.levels.records();
     let configs = configs(plan);
-    out.push(Progress::BootstrapRecords(format!("Bootstrap metadata: {}", shown(&levels, &configs, plan))));
-    // Format the metadata directory last, so that a node has a metadata log only if all other directories are formatted.
+    out.push(Progress::BootstrapRecords(format!(
+        "Bootstrap metadata: {}",
+        shown(&levels, &configs, plan)
+    )));
+    // Format the metadata directory last, so that a node has a metadata log only if all other
+    // directories are formatted.
     empty.sort_by_key(|directory| **directory == plan.metadata_directory);
     let credentials = plan.credentials.iter().cloned().map(MetadataRecord::from);
     let records = levels.into_iter().map(MetadataRecord::from);
     let records = records.chain(configs.into_iter().map(MetadataRecord::from)).chain(credentials);
     let values: Vec<Vec<u8>> = records
-        .map(|record| record.to_value().map_err(|error| Failure(format!("a bootstrap record: {error}"))))
+        .map(|record| {
+            record.to_value().map_err(|error| Failure(format!("a bootstrap record: {error}")))
+        })
         .collect::<Result<_, _>>()?;
     for directory in empty {
         format_one(plan, directory, &values, out)?;
@@ -157,9 +167,9 @@ fn look(plan: &Plan, directory: &str) -> Result<DirectoryState, FormatError> {
     }
     if found.node_id.is_some_and(|id| id != plan.node_id.0) {
         return Err(FormatError::IdMismatch(format!(
-            "Stored node id {} doesn't match previous node id {} in {}. If you moved your data, make sure your \
-             configured node id matches. If you intend to create a new node, you should remove all data in your data \
-             directories.",
+            "Stored node id {} doesn't match previous node id {} in {}. If you moved your data, \
+             make sure your configured node id matches. If you intend to create a new node, you \
+             should remove all data in your data directories.",
             found.node_id.unwrap_or_default(),
             plan.node_id,
             file.display()
@@ -183,9 +193,13 @@ fn format_one(
         (true, Some(_), Some(own)) => ("dynamic metadata voter directory", own.directory_id),
     };
     let version = plan.levels.metadata_version.name();
-    out.push(Progress::Step(format!("Formatting {kind} {directory} with metadata.version {version}.")));
-    let voters: Option<VoterSet> =
-        plan.initial_voters.as_deref().map(|them| voters::voter_set(them, &plan.controller_listener));
+    out.push(Progress::Step(format!(
+        "Formatting {kind} {directory} with metadata.version {version}."
+    )));
+    let voters: Option<VoterSet> = plan
+        .initial_voters
+        .as_deref()
+        .map(|them| voters::voter_set(them, &plan.controller_listener));
     let format = Format {
         cluster_id: &plan.cluster_id,
         node_id: plan.node_id,
@@ -194,8 +208,9 @@ fn format_one(
         now_ms: now_ms(),
     };
     let files = format.files(directory_id, holds_metadata);
-    directory::write_files(Path::new(directory), &files)
-        .map_err(|error| Failure(format!("Error while writing meta.properties file {directory}: {error}")))
+    directory::write_files(Path::new(directory), &files).map_err(|error| {
+        Failure(format!("Error while writing meta.properties file {directory}: {error}"))
+    })
 }
 
 /// The bootstrap config records. Cluster-wide settings use the broker resource with an empty name.
@@ -211,9 +226,9 @@ fn configs(plan: &Plan) -> Vec<ConfigRecord> {
 
 /// Formats the bootstrap metadata records as Java's `toString` does, omitting the SCRAM secrets.
 fn shown(levels: &[FeatureLevelRecord], configs: &[ConfigRecord], plan: &Plan) -> String {
-    let levels = levels
-        .iter()
-        .map(|it| format!("FeatureLevelRecord(name='{}', featureLevel={})", it.name, it.feature_level));
+    let levels = levels.iter().map(|it| {
+        format!("FeatureLevelRecord(name='{}', featureLevel={})", it.name, it.feature_level)
+    });
     let configs = configs.iter().map(|it| {
         format!(
             "ConfigRecord(resourceType={}, resourceName='{}', name='{}', value='{}')",

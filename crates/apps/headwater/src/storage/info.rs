@@ -1,5 +1,5 @@
-//! `headwater storage info`: prints the configured log directories, their `meta.properties` and any problems, like Kafka's
-//! `StorageTool.infoCommand`.
+//! `headwater storage info`: prints the configured log directories, their `meta.properties` and any
+//! problems, like Kafka's `StorageTool.infoCommand`.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -41,7 +41,10 @@ pub fn inspect(config: &Path) -> Result<Report, Failure> {
         }
         match (read_meta_properties(path), &first) {
             (Err(error), _) => {
-                problems.push(format!("Error loading {}: {error}", path.join(META_PROPERTIES).display()));
+                problems.push(format!(
+                    "Error loading {}: {error}",
+                    path.join(META_PROPERTIES).display()
+                ));
             }
             (Ok(None), _) => problems.push(format!("{directory} is not formatted.")),
             (Ok(Some(properties)), None) => first = Some(properties),
@@ -57,8 +60,8 @@ pub fn inspect(config: &Path) -> Result<Report, Failure> {
     }
     if first.as_ref().is_some_and(|first| first.version == 0) {
         problems.push(
-            "The kafka configuration file appears to be for a cluster in KRaft mode, but the directories are \
-             formatted for legacy mode."
+            "The kafka configuration file appears to be for a cluster in KRaft mode, but the \
+             directories are formatted for legacy mode."
                 .to_owned(),
         );
     }
@@ -68,7 +71,11 @@ pub fn inspect(config: &Path) -> Result<Report, Failure> {
 impl Report {
     fn show(&self, out: &mut Vec<String>) {
         let one = self.directories.len() == 1;
-        section(if one { "Found log directory:" } else { "Found log directories:" }, &self.directories, out);
+        section(
+            if one { "Found log directory:" } else { "Found log directories:" },
+            &self.directories,
+            out,
+        );
         if let Some(metadata) = &self.metadata {
             out.push(format!("Found metadata: {}", metadata.shown()));
             out.push(String::new());

@@ -1,7 +1,8 @@
-//! The members of a cluster according to one node's copy of the metadata log, for commands that cannot ask the cluster.
+//! The members of a cluster according to one node's copy of the metadata log, for commands that
+//! cannot ask the cluster.
 //!
-//! A node's local copy of the metadata log may be outdated, and may end with uncommitted records. It is used for warnings and checks
-//! before startup.
+//! A node's local copy of the metadata log may be outdated, and may end with uncommitted records.
+//! It is used for warnings and checks before startup.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -14,8 +15,8 @@ use headwater_records::{BatchView, Scratch, batches};
 
 use super::read_meta_properties;
 
-/// The marker file that shows that a node was removed from its cluster. `cluster remove` writes it into the node's data directory after
-/// stopping the node.
+/// The marker file that shows that a node was removed from its cluster. `cluster remove` writes it
+/// into the node's data directory after stopping the node.
 pub const REMOVED_FILE: &str = ".headwater_removed";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -31,8 +32,8 @@ pub struct Membership {
 }
 
 impl Membership {
-    /// Reads the cluster membership from a directory's newest metadata snapshot and its metadata log, skipping unreadable data. Returns
-    /// `None` if the directory is not formatted.
+    /// Reads the cluster membership from a directory's newest metadata snapshot and its metadata
+    /// log, skipping unreadable data. Returns `None` if the directory is not formatted.
     pub fn read(directory: &Path) -> Option<Self> {
         let node_id = read_meta_properties(directory).ok()??.node_id?;
         let mut membership = Self { node_id, ..Self::default() };
@@ -57,11 +58,13 @@ impl Membership {
         all.into_iter().filter(|id| *id != self.node_id).collect()
     }
 
-    /// Applies the batches of a metadata log or snapshot file, and returns the base offset of the last batch.
+    /// Applies the batches of a metadata log or snapshot file, and returns the base offset of the
+    /// last batch.
     fn replay(&mut self, file: &Path) -> Option<i64> {
         let bytes = std::fs::read(file).ok()?;
         let mut last_offset = None;
-        for batch in batches(&bytes).map_while(Result::ok).take_while(|it| it.verify_crc().is_ok()) {
+        for batch in batches(&bytes).map_while(Result::ok).take_while(|it| it.verify_crc().is_ok())
+        {
             last_offset = Some(batch.header().base_offset.0);
             if batch.header().attributes.is_control() {
                 self.apply_control(&batch)
@@ -85,7 +88,9 @@ impl Membership {
 
     fn apply(&mut self, batch: &BatchView<'_>) {
         let mut space = Vec::new();
-        let Ok(records) = batch.records(&mut Scratch::new(), &mut space, MAX_BATCH_BYTES) else { return };
+        let Ok(records) = batch.records(&mut Scratch::new(), &mut space, MAX_BATCH_BYTES) else {
+            return;
+        };
         for value in records.map_while(Result::ok).filter_map(|record| record.value) {
             match MetadataRecord::decode_value(value) {
                 Ok(MetadataRecord::RegisterBroker(it)) => self.brokers.insert(it.broker_id),
@@ -96,10 +101,11 @@ impl Membership {
     }
 }
 
-/// Lists the files in `directory` that have this extension, oldest first. Sorting by name gives that order, because each name begins with
-/// a zero-padded offset.
+/// Lists the files in `directory` that have this extension, oldest first. Sorting by name gives
+/// that order, because each name begins with a zero-padded offset.
 fn files(directory: &Path, extension: &str) -> Vec<PathBuf> {
-    let entries = std::fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
+    let entries =
+        std::fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
     let mut files: Vec<PathBuf> =
         entries.filter(|it| it.extension().is_some_and(|it| it == extension)).collect();
     files.sort();

@@ -1,4 +1,5 @@
-//! Formats and inspects log directories, for `storage`, `kafka-storage` and the first start of a node.
+//! Formats and inspects log directories, for `storage`, `kafka-storage` and the first start of a
+//! node.
 
 mod directory;
 mod error;

@@ -19,21 +19,23 @@ pub fn parse(argument: &str) -> Result<UserScramCredentialRecord, Failure> {
     let argument = argument.trim();
     let (name, list) = argument.split_once('=').ok_or_else(|| {
         Failure(
-            "Failed to find equals sign in SCRAM argument: it is MECHANISM=[name=NAME,password=PASSWORD]"
+            "Failed to find equals sign in SCRAM argument: it is \
+             MECHANISM=[name=NAME,password=PASSWORD]"
                 .to_owned(),
         )
     })?;
     let mechanism = SaslMechanism::of(name).and_then(|it| Some((it, it.scram_type()?)));
-    let (mechanism, number) =
-        mechanism.ok_or_else(|| Failure(format!("The add-scram mechanism {name} is not supported.")))?;
+    let (mechanism, number) = mechanism
+        .ok_or_else(|| Failure(format!("The add-scram mechanism {name} is not supported.")))?;
     let list = list
         .strip_prefix('[')
         .ok_or_else(|| Failure("Expected configuration string to start with [".to_owned()))?
         .strip_suffix(']')
         .ok_or_else(|| Failure("Expected configuration string to end with ]".to_owned()))?;
     let mut parts = parts(list)?;
-    let user =
-        parts.remove("name").ok_or_else(|| Failure("You must supply 'name' to add-scram".to_owned()))?;
+    let user = parts
+        .remove("name")
+        .ok_or_else(|| Failure("You must supply 'name' to add-scram".to_owned()))?;
     let salt = match parts.remove("salt") {
         Some(text) => Some(decoded(text, "Failed to decode given salt")?),
         None => None,
@@ -46,9 +48,13 @@ pub fn parse(argument: &str) -> Result<UserScramCredentialRecord, Failure> {
             let salted = scram::salted_password(mechanism, password, &salt, iterations);
             (salt, salted)
         }
-        (None, Some(text), Some(salt)) => (salt, decoded(text, "Failed to decode given saltedPassword")?),
+        (None, Some(text), Some(salt)) => {
+            (salt, decoded(text, "Failed to decode given saltedPassword")?)
+        }
         (None, Some(_), None) => {
-            return Err(Failure("You must supply 'salt' with 'saltedpassword' to add-scram".to_owned()));
+            return Err(Failure(
+                "You must supply 'salt' with 'saltedpassword' to add-scram".to_owned(),
+            ));
         }
         (None, None, _) => {
             return Err(Failure(
@@ -91,7 +97,9 @@ fn iterations(text: Option<&str>, mechanism: SaslMechanism) -> Result<i32, Failu
         text.parse().map_err(|_| Failure(format!("Failed to parse iterations count: {text}")))?;
     let refuse = |bound: &str, limit: i32| {
         let name = mechanism.name().replace('-', "_");
-        Err(Failure(format!("The 'iterations' value must be {bound} {limit} for add-scram using {name}")))
+        Err(Failure(format!(
+            "The 'iterations' value must be {bound} {limit} for add-scram using {name}"
+        )))
     };
     match iterations {
         ..scram::MIN_ITERATIONS => refuse(">=", scram::MIN_ITERATIONS),
@@ -116,8 +124,9 @@ mod tests {
 
     #[test]
     fn users_are_read_as_the_reference_reads_them() {
-        let parsed =
-            parse("SCRAM-SHA-512=[name=alice,iterations=8192,salt=\"N3E=\",saltedpassword=\"YCE=\"]");
+        let parsed = parse(
+            "SCRAM-SHA-512=[name=alice,iterations=8192,salt=\"N3E=\",saltedpassword=\"YCE=\"]",
+        );
         let record = parsed.expect("the reference's example");
         assert_eq!((record.name.as_str(), record.mechanism, record.iterations), ("alice", 2, 8192));
         assert_eq!((record.salt.as_slice(), record.stored_key.len()), (&b"7q"[..], 64));
@@ -134,7 +143,10 @@ mod tests {
             ("SCRAM-SHA-256=name=a", "Expected configuration string to start with ["),
             ("SCRAM-SHA-256=[name=a", "Expected configuration string to end with ]"),
             ("SCRAM-SHA-256=[password=hidden]", "You must supply 'name' to add-scram"),
-            ("SCRAM-SHA-256=[name=a]", "You must supply one of 'password' or 'saltedpassword' to add-scram"),
+            (
+                "SCRAM-SHA-256=[name=a]",
+                "You must supply one of 'password' or 'saltedpassword' to add-scram",
+            ),
             ("SCRAM-SHA-256=[name=a,hidden]", "No equals sign found in a SCRAM component"),
             ("SCRAM-SHA-256=[name=a,password=hidden,x=y]", "Unknown SCRAM configurations: x"),
             (
@@ -143,7 +155,10 @@ mod tests {
             ),
         ] {
             let failure = parse(text).expect_err(text).0;
-            assert!(failure.starts_with(message) && !failure.contains("hidden"), "{text}: {failure}");
+            assert!(
+                failure.starts_with(message) && !failure.contains("hidden"),
+                "{text}: {failure}"
+            );
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Parses the initial voters of a dynamic quorum from the command line (`DynamicVoter`, `DynamicVoters`).
+//! Parses the initial voters of a dynamic quorum from the command line (`DynamicVoter`,
+//! `DynamicVoters`).
 
 use std::collections::BTreeSet;
 use std::num::ParseIntError;
@@ -86,7 +87,10 @@ pub fn parse(text: &str) -> Result<Vec<Voter>, Failure> {
     for entry in text.split(',').filter(|entry| !entry.trim().is_empty()) {
         let voter = Voter::parse(entry).map_err(Failure::of)?;
         if !ids.insert(voter.node_id) {
-            return Err(Failure(format!("Node id {} was specified more than once.", voter.node_id)));
+            return Err(Failure(format!(
+                "Node id {} was specified more than once.",
+                voter.node_id
+            )));
         }
         voters.push(voter);
     }
@@ -100,7 +104,11 @@ pub fn parse(text: &str) -> Result<Vec<Voter>, Failure> {
 pub fn voter_set(voters: &[Voter], listener: &str) -> VoterSet {
     VoterSet::new(voters.iter().map(|voter| VoterNode {
         key: ReplicaKey::new(voter.node_id, voter.directory_id),
-        endpoints: vec![Endpoint { name: listener.to_owned(), host: voter.host.clone(), port: voter.port }],
+        endpoints: vec![Endpoint {
+            name: listener.to_owned(),
+            host: voter.host.clone(),
+            port: voter.port,
+        }],
         min_kraft_version: 0,
         max_kraft_version: 1,
     }))
@@ -114,7 +122,10 @@ mod tests {
     fn voters_are_parsed_or_rejected() {
         let id = "JEXY6aqzQY-32P5TStzaFg";
         let voters = parse(&format!("0@example.com:8082:{id},1@[::1]:8083:{id}")).expect("valid");
-        assert_eq!((voters[1].node_id, voters[1].host.as_str(), voters[1].port), (NodeId(1), "::1", 8083));
+        assert_eq!(
+            (voters[1].node_id, voters[1].host.as_str(), voters[1].port),
+            (NodeId(1), "::1", 8083)
+        );
         let cases = [
             ("", "No voters given."),
             ("1", "No @ found in dynamic voter string."),

@@ -34,12 +34,14 @@ struct Running {
 /// The process's only logger.
 static RUNNING: OnceLock<Running> = OnceLock::new();
 
-/// Starts logging. The command line's filter overrides `HEADWATER_LOG`, which overrides the command's default.
+/// Starts logging. The command line's filter overrides `HEADWATER_LOG`, which overrides the
+/// command's default.
 pub fn start(filter: Option<&str>, default: &str, format: LogFormat) -> Result<(), Failure> {
     let from_environment = std::env::var("HEADWATER_LOG").ok();
     let text = filter.or(from_environment.as_deref()).unwrap_or(default);
-    let targets: Targets =
-        text.parse().map_err(|error| Failure(format!("`{text}` does not say what to log: {error}")))?;
+    let targets: Targets = text
+        .parse()
+        .map_err(|error| Failure(format!("`{text}` does not say what to log: {error}")))?;
     let lines = tracing_subscriber::fmt()
         .with_writer(|| OneLine)
         .with_ansi(format == LogFormat::Text && io::stderr().is_terminal() && wants_colours())
@@ -52,16 +54,19 @@ pub fn start(filter: Option<&str>, default: &str, format: LogFormat) -> Result<(
     }
 }
 
-/// Returns the command-line arguments that give a child process the logging configuration with which this process started.
+/// Returns the command-line arguments that give a child process the logging configuration with
+/// which this process started.
 pub fn arguments() -> &'static [String] {
     RUNNING.get().map_or(&[], |running| &running.arguments)
 }
 
-/// Writes each event to standard error as one line, so that client-supplied names cannot forge log lines.
+/// Writes each event to standard error as one line, so that client-supplied names cannot forge log
+/// lines.
 struct OneLine;
 
 impl Write for OneLine {
-    /// Writes one log event to standard error as a single line. The tracing subscriber passes each event in one call.
+    /// Writes one log event to standard error as a single line. The tracing subscriber passes each
+    /// event in one call.
     fn write(&mut self, event: &[u8]) -> io::Result<usize> {
         io::stderr().lock().write_all(&one_line(event))?;
         Ok(event.len())
@@ -72,10 +77,11 @@ impl Write for OneLine {
     }
 }
 
-/// Escapes the control characters before the final newline. ESC is kept for colours; the subscriber already escapes any ESC that is not
-/// its own.
+/// Escapes the control characters before the final newline. ESC is kept for colours; the subscriber
+/// already escapes any ESC that is not its own.
 fn one_line(event: &[u8]) -> Cow<'_, [u8]> {
-    let (line, end) = event.strip_suffix(b"\n").map_or((event, &b""[..]), |line| (line, &b"\n"[..]));
+    let (line, end) =
+        event.strip_suffix(b"\n").map_or((event, &b""[..]), |line| (line, &b"\n"[..]));
     let is_control = |byte: &u8| byte.is_ascii_control() && *byte != b'\x1b';
     if !line.iter().any(is_control) {
         return Cow::Borrowed(event);
@@ -100,15 +106,16 @@ fn install<S: Subscriber + Send + Sync + 'static>(
     tracing::subscriber::set_global_default(lines.with(layer))
         .map_err(|error| Failure(format!("logging cannot start: {error}")))?;
     let change = Box::new(move |targets| {
-        // Ignore a failure to reload the log filter: it only happens after the tracing subscriber is dropped, when nothing is logged
-        // anyway.
+        // Ignore a failure to reload the log filter: it only happens after the tracing subscriber
+        // is dropped, when nothing is logged anyway.
         let _ = handle.reload(targets);
     });
     let _ = RUNNING.set(Running { targets, arguments, change });
     Ok(())
 }
 
-/// Connects the process's log filter to the node's dynamic log levels, so that administrators can change them at runtime.
+/// Connects the process's log filter to the node's dynamic log levels, so that administrators can
+/// change them at runtime.
 pub fn attach(loggers: &Loggers) {
     let Some(running) = RUNNING.get() else { return };
     loggers.attach(levels(&running.targets), |levels| (running.change)(targets(levels)));
@@ -140,7 +147,10 @@ fn level(filter: LevelFilter) -> LogLevel {
 }
 
 fn filter(level: LogLevel) -> LevelFilter {
-    LEVELS.iter().find(|(_, known)| *known == level).map_or(LevelFilter::INFO, |(filter, _)| *filter)
+    LEVELS
+        .iter()
+        .find(|(_, known)| *known == level)
+        .map_or(LevelFilter::INFO, |(filter, _)| *filter)
 }
 
 #[cfg(test)]
@@ -149,8 +159,12 @@ mod tests {
 
     #[test]
     fn an_event_with_control_characters_stays_on_one_line() {
-        let text = |event: &str| String::from_utf8(one_line(event.as_bytes()).into_owned()).expect("text");
+        let text =
+            |event: &str| String::from_utf8(one_line(event.as_bytes()).into_owned()).expect("text");
         assert_eq!(text("WARN topic=a é b\n"), "WARN topic=a é b\n");
-        assert_eq!(text("WARN topic=a\n2026 ERROR b\r\0 c\n"), "WARN topic=a\\n2026 ERROR b\\r\\x00 c\n");
+        assert_eq!(
+            text("WARN topic=a\n2026 ERROR b\r\0 c\n"),
+            "WARN topic=a\\n2026 ERROR b\\r\\x00 c\n"
+        );
     }
 }

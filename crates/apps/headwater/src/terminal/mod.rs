@@ -22,7 +22,8 @@ pub enum OutputFormat {
 }
 
 impl OutputFormat {
-    /// Prints a command's result as `text` or as `json`, depending on this output format. `text` must include its final newline.
+    /// Prints a command's result as `text` or as `json`, depending on this output format. `text`
+    /// must include its final newline.
     pub fn print(self, text: &str, json: &Value) -> Result<(), Failure> {
         match self {
             Self::Text => print(text),
@@ -31,7 +32,8 @@ impl OutputFormat {
     }
 }
 
-/// Writes to standard output. A broken pipe, as when the output is piped to `head`, is not treated as an error.
+/// Writes to standard output. A broken pipe, as when the output is piped to `head`, is not treated
+/// as an error.
 pub fn print(text: &str) -> Result<(), Failure> {
     match io::stdout().write_all(text.as_bytes()) {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {

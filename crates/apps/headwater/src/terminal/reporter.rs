@@ -1,4 +1,5 @@
-//! Shows how a long operation proceeds: sentences on standard output, and a progress line on a terminal.
+//! Shows how a long operation proceeds: sentences on standard output, and a progress line on a
+//! terminal.
 
 use headwater_operations::Observer;
 use headwater_tools::console::Console;
@@ -14,9 +15,14 @@ pub struct Reporter {
 }
 
 impl Reporter {
-    /// Creates a progress reporter. It is silent with the JSON format, so that standard output has only the result.
+    /// Creates a progress reporter. It is silent with the JSON format, so that standard output has
+    /// only the result.
     pub fn new(format: OutputFormat) -> Self {
-        Self { console: Console::standard(), progress: None, is_silent: format == OutputFormat::Json }
+        Self {
+            console: Console::standard(),
+            progress: None,
+            is_silent: format == OutputFormat::Json,
+        }
     }
 
     pub fn json(&mut self, value: &serde_json::Value) {
@@ -45,11 +51,16 @@ impl Observer for Reporter {
     }
 
     fn progress(&mut self, unit: &str, done: u64, total: u64) {
-        if self.progress.as_ref().is_some_and(|(shown, of, _)| (shown.as_str(), *of) != (unit, total)) {
+        if self
+            .progress
+            .as_ref()
+            .is_some_and(|(shown, of, _)| (shown.as_str(), *of) != (unit, total))
+        {
             self.end_progress();
         }
-        let (.., progress) =
-            self.progress.get_or_insert_with(|| (unit.to_owned(), total, Progress::quiet(unit, Some(total))));
+        let (.., progress) = self
+            .progress
+            .get_or_insert_with(|| (unit.to_owned(), total, Progress::quiet(unit, Some(total))));
         progress.at(done, &mut self.console);
     }
 }

@@ -1,4 +1,5 @@
-//! A node is reached over IPv4 and IPv6. On a machine without IPv6 these tests show that it starts without a warning.
+//! A node is reached over IPv4 and IPv6. On a machine without IPv6 these tests show that it starts
+//! without a warning.
 
 use std::net::{Ipv6Addr, SocketAddr, TcpListener};
 use std::process::Command;
@@ -17,7 +18,11 @@ fn has_ipv6() -> bool {
 fn start(folder: &TestDir, listen: &str, overrides: &[&str]) -> Node {
     let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
     command.args(["--log", "warn", "start", "--quiet", "--allow-public", "--listen", listen]);
-    command.arg("--data").arg(folder.path().join("data")).arg("--port-file").arg(folder.path().join("port"));
+    command
+        .arg("--data")
+        .arg(folder.path().join("data"))
+        .arg("--port-file")
+        .arg(folder.path().join("port"));
     command.args(overrides.iter().flat_map(|text| ["--override", text]));
     Node::start_as(folder, command)
 }
@@ -49,10 +54,12 @@ fn loopback_and_wildcard_listeners_serve_both_families() {
 
 #[test]
 fn a_port_that_is_taken_on_ipv6_is_a_warning() {
-    // Bind IPv6 ports until one is also free on IPv4, which the system does not check when it picks an IPv6 port.
+    // Bind IPv6 ports until one is also free on IPv4, which the system does not check when it picks
+    // an IPv6 port.
     let mut taken = (0..100).filter_map(|_| TcpListener::bind((Ipv6Addr::LOCALHOST, 0)).ok());
-    let is_free =
-        |it: &TcpListener| TcpListener::bind(("127.0.0.1", it.local_addr().unwrap().port())).is_ok();
+    let is_free = |it: &TcpListener| {
+        TcpListener::bind(("127.0.0.1", it.local_addr().unwrap().port())).is_ok()
+    };
     let Some(taken) = taken.find(is_free) else { return assert!(!has_ipv6()) };
     let folder = TestDir::new();
     let node = start(

@@ -26,7 +26,9 @@ use headwater_protocol::messages::metadata_request::MetadataRequest;
 use headwater_protocol::messages::metadata_response::MetadataResponse;
 use headwater_protocol::messages::unregister_broker_request::UnregisterBrokerRequest;
 use headwater_protocol::messages::unregister_broker_response::UnregisterBrokerResponse;
-use headwater_protocol::messages::update_features_request::{FeatureUpdateKey, UpdateFeaturesRequest};
+use headwater_protocol::messages::update_features_request::{
+    FeatureUpdateKey, UpdateFeaturesRequest,
+};
 use headwater_protocol::messages::update_features_response::UpdateFeaturesResponse;
 
 use crate::client::{Client, batch};
@@ -35,7 +37,8 @@ use crate::node::{Node, TestDir};
 
 fn grow(client: &mut Client, topic: &str, count: i32) -> (ErrorCode, Option<String>) {
     let more = CreatePartitionsTopic { name: topic.to_owned(), count, assignments: None };
-    let request = CreatePartitionsRequest { topics: vec![more], timeout_ms: 10_000, validate_only: false };
+    let request =
+        CreatePartitionsRequest { topics: vec![more], timeout_ms: 10_000, validate_only: false };
     let mut answer: CreatePartitionsResponse = client.call(ApiKey::CreatePartitions, 3, &request);
     let result = answer.results.remove(0);
     (ErrorCode::from_code(result.error_code), result.error_message)
@@ -49,8 +52,10 @@ fn quorum(client: &mut Client) -> DescribeQuorumResponse {
 
 /// The finalized level of a feature, and the epoch of the features.
 pub fn finalized(client: &mut Client, feature: &str) -> (Option<i16>, i64) {
-    let request =
-        ApiVersionsRequest { client_software_name: "it".to_owned(), client_software_version: "1".to_owned() };
+    let request = ApiVersionsRequest {
+        client_software_name: "it".to_owned(),
+        client_software_version: "1".to_owned(),
+    };
     let answer: ApiVersionsResponse = client.call(ApiKey::ApiVersions, 4, &request);
     let found = answer.finalized_features.iter().find(|row| row.name == feature);
     (found.map(|row| row.max_version_level), answer.finalized_features_epoch)
@@ -63,7 +68,8 @@ fn update(client: &mut Client, feature: &str, level: i16) -> (ErrorCode, Option<
         allow_downgrade: false,
         upgrade_type: 1,
     };
-    let request = UpdateFeaturesRequest { feature_updates: vec![update], ..UpdateFeaturesRequest::default() };
+    let request =
+        UpdateFeaturesRequest { feature_updates: vec![update], ..UpdateFeaturesRequest::default() };
     let answer: UpdateFeaturesResponse = client.call(ApiKey::UpdateFeatures, 2, &request);
     (ErrorCode::from_code(answer.error_code), answer.error_message)
 }
@@ -76,9 +82,18 @@ fn parked(topic: &str, offset: i64) -> FetchRequest {
         partition_max_bytes: 1 << 20,
         ..FetchPartition::default()
     };
-    let topics =
-        vec![FetchTopic { topic: topic.to_owned(), partitions: vec![wanted], ..FetchTopic::default() }];
-    FetchRequest { max_wait_ms: 15_000, min_bytes: 1, max_bytes: 1 << 20, topics, ..FetchRequest::default() }
+    let topics = vec![FetchTopic {
+        topic: topic.to_owned(),
+        partitions: vec![wanted],
+        ..FetchTopic::default()
+    }];
+    FetchRequest {
+        max_wait_ms: 15_000,
+        min_bytes: 1,
+        max_bytes: 1 << 20,
+        topics,
+        ..FetchRequest::default()
+    }
 }
 
 #[test]
@@ -104,7 +119,8 @@ fn partitions_are_added_while_others_are_written_and_read() {
         for count in 2..=9 {
             assert_eq!(grow(&mut admin, "t", count), (ErrorCode::None, None));
             assert_eq!(grow(&mut admin, "quiet", count), (ErrorCode::None, None));
-            // Check that a new partition accepts records on another connection as soon as CreatePartitions has responded.
+            // Check that a new partition accepts records on another connection as soon as
+            // CreatePartitions has responded.
             let answer = node.client().produce("t", -1, &[(count - 1, batch(&["new"]))]).remove(0);
             assert_eq!((answer.error_code, answer.base_offset), (0, 0), "partition {}", count - 1);
         }
@@ -138,10 +154,14 @@ fn a_controller_listener_serves_only_controller_apis() {
     let listener = &described.nodes[0].listeners[0];
     let address: SocketAddr = format!("{}:{}", listener.host, listener.port).parse().unwrap();
     let mut controller = Client::connect(address);
-    let ask = |endpoint_type| DescribeClusterRequest { endpoint_type, ..DescribeClusterRequest::default() };
+    let ask = |endpoint_type| DescribeClusterRequest {
+        endpoint_type,
+        ..DescribeClusterRequest::default()
+    };
     let cluster: DescribeClusterResponse = controller.call(ApiKey::DescribeCluster, 2, &ask(2));
     assert_eq!((cluster.error_code, cluster.controller_id, cluster.endpoint_type), (0, 1, 2));
-    let nodes: Vec<_> = cluster.brokers.iter().map(|it| (it.broker_id, it.host.as_str(), it.port)).collect();
+    let nodes: Vec<_> =
+        cluster.brokers.iter().map(|it| (it.broker_id, it.host.as_str(), it.port)).collect();
     assert_eq!(nodes, [(1, listener.host.as_str(), i32::from(listener.port))]);
     let cluster: DescribeClusterResponse = controller.call(ApiKey::DescribeCluster, 2, &ask(1));
     assert_eq!(ErrorCode::from_code(cluster.error_code), ErrorCode::MismatchedEndpointType);
@@ -154,7 +174,10 @@ fn a_controller_listener_serves_only_controller_apis() {
     let (kind, topic) = (configuration::TOPIC, "from-the-controller");
     assert_eq!(configuration::alter(&mut controller, kind, topic, "retention.ms", Some("5")), None);
     for client in [&mut controller, &mut node.client()] {
-        assert_eq!(configuration::described(client, kind, topic, "retention.ms"), ("5".to_owned(), 1));
+        assert_eq!(
+            configuration::described(client, kind, topic, "retention.ms"),
+            ("5".to_owned(), 1)
+        );
     }
     assert_eq!(quorum(&mut controller).error_code, 0);
     // The controller listener closes the connection on a broker-only request.
@@ -163,16 +186,18 @@ fn a_controller_listener_serves_only_controller_apis() {
     node.stop();
 }
 
-/// Configures and formats a single node with `controller.quorum.voters`, so that `kraft.version` is 0. Returns its properties file and
-/// broker address.
+/// Configures and formats a single node with `controller.quorum.voters`, so that `kraft.version`
+/// is 0. Returns its properties file and broker address.
 pub fn static_voters(folder: &TestDir) -> (PathBuf, SocketAddr) {
-    // The ports are not reserved until the node binds them. If another process takes one, the test fails with a clear error.
+    // The ports are not reserved until the node binds them. If another process takes one, the test
+    // fails with a clear error.
     let free = headwater_testkit::unused_address;
     let (broker, controller) = (free(), free());
     let properties = folder.path().join("server.properties");
     let text = format!(
         "process.roles=broker,controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\n\
-         listeners=PLAINTEXT://{broker},CONTROLLER://{controller}\ncontroller.quorum.voters=1@{controller}\n\
+         listeners=PLAINTEXT://{broker},CONTROLLER://{controller}\n\
+         controller.quorum.voters=1@{controller}\n\
          log.dirs={}\noffsets.topic.replication.factor=1\n",
         folder.path().join("logs").display()
     );
@@ -191,8 +216,9 @@ fn kraft_version_is_raised_and_stays() {
     let mut client = node.client();
     let (level, before) = finalized(&mut client, "kraft.version");
     assert_eq!(level, None, "0 is not said");
-    let voter =
-        |client: &mut Client| quorum(client).topics[0].partitions[0].current_voters[0].replica_directory_id;
+    let voter = |client: &mut Client| {
+        quorum(client).topics[0].partitions[0].current_voters[0].replica_directory_id
+    };
     assert_eq!(voter(&mut client), Uuid::ZERO);
     assert_eq!(update(&mut client, "kraft.version", 1), (ErrorCode::None, None));
     let (level, epoch) = finalized(&mut client, "kraft.version");
@@ -222,8 +248,11 @@ fn a_broker_that_was_unregistered_comes_back_with_a_restart() {
     let request = UnregisterBrokerRequest { broker_id: 1 };
     let answer: UnregisterBrokerResponse = client.call(ApiKey::UnregisterBroker, 0, &request);
     assert_eq!(answer.error_code, 0);
-    let metadata: MetadataResponse =
-        client.call(ApiKey::Metadata, 12, &MetadataRequest { topics: None, ..MetadataRequest::default() });
+    let metadata: MetadataResponse = client.call(
+        ApiKey::Metadata,
+        12,
+        &MetadataRequest { topics: None, ..MetadataRequest::default() },
+    );
     assert_eq!(metadata.brokers, []);
     assert!(metadata.topics[0].partitions.iter().all(|partition| partition.leader_id == -1));
     let refused = client.produce_one("t", batch(&["b"]));

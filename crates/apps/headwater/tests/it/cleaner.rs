@@ -15,13 +15,19 @@ fn fill(client: &mut Client, topic: &str, batches: usize) {
         let mut builder = BatchBuilder::new(BatchOptions::default());
         for key in 0..10 {
             let value = format!("{round} {}", "x".repeat(90));
-            builder.append(now_ms(), Some(format!("key {key}").as_bytes()), Some(value.as_bytes()), &[]);
+            builder.append(
+                now_ms(),
+                Some(format!("key {key}").as_bytes()),
+                Some(value.as_bytes()),
+                &[],
+            );
         }
         assert_eq!(client.produce_one(topic, builder.build()).error_code, 0);
     }
 }
 
-/// Settings that make the log cleaner start immediately, and throttle it so that compacting a test log takes several seconds.
+/// Settings that make the log cleaner start immediately, and throttle it so that compacting a test
+/// log takes several seconds.
 const SLOW: [&str; 2] = ["log.cleaner.backoff.ms=10", "log.cleaner.io.max.bytes.per.second=200000"];
 
 #[test]
@@ -60,14 +66,21 @@ fn a_topic_can_be_deleted_and_recreated_during_compaction() {
     assert!(!log.contains("ERROR") && !log.contains("WARN"), "{log}");
 }
 
-/// The cleaner applies time and size retention to compacted topics after each round, without waiting for the periodic retention check.
+/// The cleaner applies time and size retention to compacted topics after each round, without
+/// waiting for the periodic retention check.
 #[test]
 fn retention_applies_to_compacted_topics_after_each_cleaner_round() {
     let folder = TestDir::new();
-    let node = Node::start_with(&folder, &["log.cleaner.backoff.ms=50", "log.initial.task.delay.ms=3600000"]);
+    let node = Node::start_with(
+        &folder,
+        &["log.cleaner.backoff.ms=50", "log.initial.task.delay.ms=3600000"],
+    );
     let mut client = node.client();
-    let config =
-        [("cleanup.policy", "compact,delete"), ("internal.segment.bytes", "10000"), ("retention.ms", "300")];
+    let config = [
+        ("cleanup.policy", "compact,delete"),
+        ("internal.segment.bytes", "10000"),
+        ("retention.ms", "300"),
+    ];
     client.create_topic("t", 1, &config);
     fill(&mut client, "t", 30);
     wait_until("retention", || client.fetch("t", 0, 300).log_start_offset == 300);

@@ -18,12 +18,17 @@ fn run(arguments: &[&str]) -> Output {
     headwater(arguments).output().unwrap()
 }
 
-/// Runs a command that must exit with code 1 and print nothing on standard output. Returns its standard error.
+/// Runs a command that must exit with code 1 and print nothing on standard output. Returns its
+/// standard error.
 fn refused(arguments: &[&str]) -> String {
     let output = run(arguments);
     let said = String::from_utf8(output.stderr).unwrap();
     assert_eq!(output.status.code(), Some(1), "{arguments:?}: {said}");
-    assert!(output.stdout.is_empty(), "{arguments:?} printed {:?}", String::from_utf8_lossy(&output.stdout));
+    assert!(
+        output.stdout.is_empty(),
+        "{arguments:?} printed {:?}",
+        String::from_utf8_lossy(&output.stdout)
+    );
     said
 }
 
@@ -57,8 +62,10 @@ fn path(folder: &TestDir, name: &str) -> String {
 fn server_properties(folder: &TestDir, more: &str) -> String {
     let file = path(folder, "server.properties");
     let text = format!(
-        "process.roles=broker,controller\nnode.id=1\nlisteners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0\n\
-         controller.listener.names=CONTROLLER\ncontroller.quorum.voters=1@127.0.0.1:9093\nlog.dirs={}\n{more}\n",
+        "process.roles=broker,controller\nnode.id=1\n\
+         listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0\n\
+         controller.listener.names=CONTROLLER\ncontroller.quorum.voters=1@127.0.0.1:9093\n\
+         log.dirs={}\n{more}\n",
         path(folder, "data")
     );
     std::fs::write(&file, text).unwrap();
@@ -83,8 +90,14 @@ fn without_a_command_it_explains_itself() {
 fn an_ephemeral_node_says_where_it_is_and_leaves_nothing_behind() {
     let folder = TestDir::new();
     let port_file = folder.path().join("port");
-    let arguments =
-        ["start", "--ephemeral", "--listen", "127.0.0.1:0", "--port-file", port_file.to_str().unwrap()];
+    let arguments = [
+        "start",
+        "--ephemeral",
+        "--listen",
+        "127.0.0.1:0",
+        "--port-file",
+        port_file.to_str().unwrap(),
+    ];
     let child = headwater(&arguments)
         .env("TMPDIR", folder.path())
         .stdout(Stdio::piped())
@@ -110,7 +123,8 @@ fn a_public_address_requires_allow_public() {
     }
     assert!(!Path::new(&data).exists(), "nothing was made");
     let port_file = folder.path().join("port");
-    let arguments = ["start", "--data", &data, "--listen", "0.0.0.0:0", "--allow-public", "--quiet"];
+    let arguments =
+        ["start", "--data", &data, "--listen", "0.0.0.0:0", "--allow-public", "--quiet"];
     let child = headwater(&arguments)
         .arg("--port-file")
         .arg(&port_file)
@@ -125,8 +139,9 @@ fn a_public_address_requires_allow_public() {
 #[test]
 fn an_invalid_configuration_is_refused() {
     let folder = TestDir::new();
-    let start =
-        |pair: &str| refused(&["start", "--ephemeral", "--listen", "127.0.0.1:0", "--override", pair]);
+    let start = |pair: &str| {
+        refused(&["start", "--ephemeral", "--listen", "127.0.0.1:0", "--override", pair])
+    };
     let cases = [
         ("num.partitions=x", "Invalid value x for configuration num.partitions"),
         ("num.partitions", "--override num.partitions: expected KEY=VALUE"),
@@ -153,11 +168,15 @@ fn a_server_needs_formatted_storage_and_then_serves() {
     let said = refused(&["server", "--config", &file]);
     assert!(said.contains("format the directory first with `headwater storage format`"), "{said}");
     assert!(
-        said.contains("num.io.threads is a setting of Apache Kafka that has no effect in this build"),
+        said.contains(
+            "num.io.threads is a setting of Apache Kafka that has no effect in this build"
+        ),
         "{said}"
     );
 
-    assert!(run(&["storage", "format", "-t", "4L6g3nShT-eMCtK--X86sw", "-c", &file]).status.success());
+    assert!(
+        run(&["storage", "format", "-t", "4L6g3nShT-eMCtK--X86sw", "-c", &file]).status.success()
+    );
     let port_file = folder.path().join("port");
     let log = std::fs::File::create(folder.path().join("log")).unwrap();
     let child = headwater(&["server", "--config", &file, "--port-file"])
@@ -183,12 +202,14 @@ fn connections_are_limited_by_address() {
         stream.set_read_timeout(Some(Duration::from_millis(300))).unwrap();
         stream
     };
-    // Tell accepted connections from refused ones with a read: it times out on an accepted connection, and returns at once on a refused
-    // one.
+    // Tell accepted connections from refused ones with a read: it times out on an accepted
+    // connection, and returns at once on a refused one.
     let is_open = |stream: &mut TcpStream| match stream.read(&mut [0]) {
         Ok(0) => false,
         Ok(_) => panic!("nothing was asked"),
-        Err(error) => matches!(error.kind(), std::io::ErrorKind::WouldBlock | std::io::ErrorKind::TimedOut),
+        Err(error) => {
+            matches!(error.kind(), std::io::ErrorKind::WouldBlock | std::io::ErrorKind::TimedOut)
+        }
     };
     let (mut first, mut second) = (connect(), connect());
     assert!(is_open(&mut first) && is_open(&mut second));

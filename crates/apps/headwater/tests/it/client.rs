@@ -18,7 +18,9 @@ use headwater_protocol::messages::init_producer_id_request::InitProducerIdReques
 use headwater_protocol::messages::init_producer_id_response::InitProducerIdResponse;
 use headwater_protocol::messages::metadata_request::MetadataRequest;
 use headwater_protocol::messages::metadata_response::MetadataResponse;
-use headwater_protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use headwater_protocol::messages::produce_request::{
+    PartitionProduceData, ProduceRequest, TopicProduceData,
+};
 use headwater_protocol::messages::produce_response::{PartitionProduceResponse, ProduceResponse};
 use headwater_protocol::{ApiKey, Message, Reader, Records, Writer};
 use headwater_records::{BatchBuilder, BatchOptions, BatchView, Scratch, batches};
@@ -67,7 +69,10 @@ impl Client {
         match self.stream.read_exact(&mut length) {
             Ok(()) => {}
             Err(error)
-                if matches!(error.kind(), io::ErrorKind::UnexpectedEof | io::ErrorKind::ConnectionReset) =>
+                if matches!(
+                    error.kind(),
+                    io::ErrorKind::UnexpectedEof | io::ErrorKind::ConnectionReset
+                ) =>
             {
                 return None;
             }
@@ -136,7 +141,8 @@ impl Client {
     }
 
     pub fn new_producer(&mut self) -> i64 {
-        let request = InitProducerIdRequest { transactional_id: None, ..InitProducerIdRequest::default() };
+        let request =
+            InitProducerIdRequest { transactional_id: None, ..InitProducerIdRequest::default() };
         let answer: InitProducerIdResponse = self.call(ApiKey::InitProducerId, 4, &request);
         assert_eq!(answer.error_code, 0);
         answer.producer_id
@@ -180,8 +186,11 @@ impl Client {
             partition_max_bytes: 50 << 20,
             ..FetchPartition::default()
         };
-        let topics =
-            vec![FetchTopic { topic: topic.to_owned(), partitions: vec![wanted], ..FetchTopic::default() }];
+        let topics = vec![FetchTopic {
+            topic: topic.to_owned(),
+            partitions: vec![wanted],
+            ..FetchTopic::default()
+        }];
         let request = FetchRequest {
             max_wait_ms: 0,
             max_bytes: 50 << 20,

@@ -14,11 +14,13 @@ use crate::client::Client;
 use crate::node::{Node, TestDir};
 
 const TOPIC: &str = "replicated";
-/// The timeout for waiting on a cluster state. It is long, because failure detection is slow on a busy machine.
+/// The timeout for waiting on a cluster state. It is long, because failure detection is slow on a
+/// busy machine.
 const PATIENCE: Duration = Duration::from_secs(120);
 const LOOK: Duration = Duration::from_millis(50);
 
-/// An address that is always free: each test process derives a loopback IP from its pid, and other programs use 127.0.0.1.
+/// An address that is always free: each test process derives a loopback IP from its pid, and other
+/// programs use 127.0.0.1.
 fn controller_address(port: u16) -> SocketAddr {
     let [_, high, middle, low] = std::process::id().to_be_bytes();
     SocketAddr::from((Ipv4Addr::new(127, 64 + high % 64, middle, low), port))
@@ -38,9 +40,11 @@ impl Member {
             ("broker", "PLAINTEXT://127.0.0.1:0".to_owned()),
             ("controller", format!("CONTROLLER://{controller}")),
         ];
-        let listeners = listeners.into_iter().filter(|(role, _)| roles.contains(role)).map(|(_, it)| it);
+        let listeners =
+            listeners.into_iter().filter(|(role, _)| roles.contains(role)).map(|(_, it)| it);
         let text = format!(
-            "process.roles={roles}\nnode.id={id}\nlisteners={}\ncontroller.listener.names=CONTROLLER\n\
+            "process.roles={roles}\nnode.id={id}\nlisteners={}\n\
+             controller.listener.names=CONTROLLER\n\
              controller.quorum.voters=1@{controller}\nlog.dirs={}\nheadwater.metrics.listener=off\n\
              broker.session.timeout.ms=3000\nbroker.heartbeat.interval.ms=500\n",
             listeners.collect::<Vec<_>>().join(","),
@@ -88,7 +92,8 @@ impl Cluster {
         self.nodes[index] = Some(self.members[index].start());
     }
 
-    /// Stops all nodes, the controller last, because the others need it for their controlled shutdown.
+    /// Stops all nodes, the controller last, because the others need it for their controlled
+    /// shutdown.
     fn stop(self) {
         self.nodes.into_iter().rev().flatten().for_each(Node::stop);
     }
@@ -101,7 +106,11 @@ impl Cluster {
     fn properties(&self, brokers: &[i32]) -> Properties {
         let address = |id: &i32| self.nodes[*id as usize - 1].as_ref().unwrap().address.to_string();
         let servers = brokers.iter().map(address).collect::<Vec<_>>().join(",");
-        properties([("bootstrap.servers", servers.as_str()), ("acks", "all"), ("request.timeout.ms", "5000")])
+        properties([
+            ("bootstrap.servers", servers.as_str()),
+            ("acks", "all"),
+            ("request.timeout.ms", "5000"),
+        ])
     }
 }
 
@@ -140,7 +149,11 @@ async fn create(admin: &Admin, name: &str, replicas: i16, min_in_sync: &str) -> 
 /// The offsets and values of the produced records, by partition.
 type ProducedRecords = BTreeMap<i32, Vec<(i64, Vec<u8>)>>;
 
-async fn write(producer: &Producer, written: &mut ProducedRecords, name: &str) -> Result<(), Error> {
+async fn write(
+    producer: &Producer,
+    written: &mut ProducedRecords,
+    name: &str,
+) -> Result<(), Error> {
     for number in 0..20 {
         let value = format!("{name} {number}");
         let place = producer.send(Record::new(TOPIC, value.clone())).await?;
@@ -156,7 +169,8 @@ fn check(cluster: &Cluster, leaders: &[(i32, Vec<i32>)], written: &ProducedRecor
         let wanted = written.get(&partition).map(Vec::as_slice).unwrap_or_default();
         assert_eq!(found.len(), wanted.len(), "partition {partition}");
         for ((offset, value), (told, written)) in found.iter().zip(wanted) {
-            // Accept an acknowledged offset of -1, because a retried produce request may be acknowledged without an offset.
+            // Accept an acknowledged offset of -1, because a retried produce request may be
+            // acknowledged without an offset.
             assert!(
                 value == written && [*offset, -1].contains(told),
                 "partition {partition}, offset {offset}"
@@ -181,7 +195,8 @@ fn leaders_move_when_a_broker_is_killed_and_nothing_acknowledged_is_lost() {
             cluster.kill(id);
             let others_lead = async || {
                 let found = partitions(&admin).await;
-                !found.is_empty() && found.iter().all(|(leader, isr)| *leader > 0 && !isr.contains(&id))
+                !found.is_empty()
+                    && found.iter().all(|(leader, isr)| *leader > 0 && !isr.contains(&id))
             };
             until(&runtime, "a leader among the others", others_lead).await;
             write(&producer, &mut written, &format!("without {id}")).await?;

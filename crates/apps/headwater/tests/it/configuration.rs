@@ -20,15 +20,25 @@ const BROKER: i8 = 4;
 const LOGGERS: i8 = 8;
 
 /// Sets a setting, or deletes it for `None`. Returns the error message, if any.
-pub fn alter(client: &mut Client, kind: i8, name: &str, key: &str, value: Option<&str>) -> Option<String> {
+pub fn alter(
+    client: &mut Client,
+    kind: i8,
+    name: &str,
+    key: &str,
+    value: Option<&str>,
+) -> Option<String> {
     let config = AlterableConfig {
         name: key.to_owned(),
         config_operation: if value.is_some() { 0 } else { 1 },
         value: value.map(str::to_owned),
     };
-    let resource =
-        AlterConfigsResource { resource_type: kind, resource_name: name.to_owned(), configs: vec![config] };
-    let request = IncrementalAlterConfigsRequest { resources: vec![resource], validate_only: false };
+    let resource = AlterConfigsResource {
+        resource_type: kind,
+        resource_name: name.to_owned(),
+        configs: vec![config],
+    };
+    let request =
+        IncrementalAlterConfigsRequest { resources: vec![resource], validate_only: false };
     let mut answer: IncrementalAlterConfigsResponse =
         client.call(ApiKey::IncrementalAlterConfigs, 1, &request);
     let result = answer.responses.remove(0);
@@ -109,8 +119,10 @@ fn segments_roll_by_the_current_size_and_age_settings() {
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
     let segments = || {
-        let entries = std::fs::read_dir(folder.path().join("data/t-0")).expect("the partition's folder");
-        let names = entries.map(|entry| entry.expect("an entry").file_name().into_string().expect("a name"));
+        let entries =
+            std::fs::read_dir(folder.path().join("data/t-0")).expect("the partition's folder");
+        let names = entries
+            .map(|entry| entry.expect("an entry").file_name().into_string().expect("a name"));
         names.filter(|name| name.ends_with(".log")).count()
     };
     let fill = |client: &mut Client| {
@@ -182,7 +194,11 @@ fn a_broker_refuses_settings_that_it_cannot_apply() {
     }
     let keys = alter(&mut client, BROKER, "1", "foo.bar", Some("secret"));
     assert_eq!(keys, None, "plugins have settings that the broker does not know");
-    assert_eq!(described(&mut client, BROKER, "1", "foo.bar"), (String::new(), 2), "which may be secrets");
+    assert_eq!(
+        described(&mut client, BROKER, "1", "foo.bar"),
+        (String::new(), 2),
+        "which may be secrets"
+    );
 }
 
 #[test]
@@ -200,7 +216,9 @@ fn log_levels_change_at_runtime() {
     assert!(!log_of(&folder).contains("connection closed"));
     set(&mut client, LOGGERS, "1", logger, "DEBUG");
     come_and_go();
-    headwater_testkit::wait_until("the close is logged", || log_of(&folder).contains("connection closed"));
+    headwater_testkit::wait_until("the close is logged", || {
+        log_of(&folder).contains("connection closed")
+    });
     assert_eq!(described(&mut client, LOGGERS, "1", logger), ("DEBUG".to_owned(), 6));
     forget(&mut client, LOGGERS, "1", logger);
     let lines = log_of(&folder).matches("connection closed").count();

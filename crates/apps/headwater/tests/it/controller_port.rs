@@ -1,4 +1,5 @@
-//! Tests that a node keeps its controller port across restarts, because the other voters connect to that port.
+//! Tests that a node keeps its controller port across restarts, because the other voters connect to
+//! that port.
 
 use std::net::{SocketAddr, TcpListener, TcpStream};
 
@@ -8,11 +9,14 @@ use crate::node::{Node, TestDir, log_of};
 fn controller(folder: &TestDir) -> SocketAddr {
     for _ in 0..500 {
         let log = log_of(folder);
-        let found =
-            log.lines().rev().find_map(|line| line.split("CONTROLLER://").nth(1)?.split(['"', ',']).next());
-        // Use the logged controller address only if it accepts connections: the node logs it shortly after binding, so the last line may
-        // still be from an earlier start.
-        if let Some(address) = found.map(|it| it.parse().unwrap()).filter(|it| TcpStream::connect(it).is_ok())
+        let found = log
+            .lines()
+            .rev()
+            .find_map(|line| line.split("CONTROLLER://").nth(1)?.split(['"', ',']).next());
+        // Use the logged controller address only if it accepts connections: the node logs it
+        // shortly after binding, so the last line may still be from an earlier start.
+        if let Some(address) =
+            found.map(|it| it.parse().unwrap()).filter(|it| TcpStream::connect(it).is_ok())
         {
             return address;
         }
@@ -36,7 +40,8 @@ fn the_controllers_port_is_kept_with_the_data() {
     let beside = Node::start(&other);
     assert_eq!(started(&folder), first);
     assert_ne!(controller(&other), first, "two nodes on one machine");
-    // Delete the controller port file, to simulate a data directory from a release that did not write it.
+    // Delete the controller port file, to simulate a data directory from a release that did not
+    // write it.
     std::fs::remove_file(folder.path().join("data/.headwater_controller_port")).unwrap();
     let now = started(&folder);
     assert_eq!(started(&folder), now);
@@ -50,10 +55,12 @@ fn a_port_that_another_program_took_is_given_up_for_a_new_one() {
     let taken = TcpListener::bind(first).unwrap();
     let node = Node::start(&folder);
     let log = log_of(&folder);
-    let said = log.lines().find(|line| line.contains("the controller's saved port is not available"));
+    let said =
+        log.lines().find(|line| line.contains("the controller's saved port is not available"));
     let said = said.unwrap_or_else(|| panic!("{log}"));
     assert!(said.contains(&format!("before={}", first.port())), "{said}");
-    let second = said.split(" port=").nth(1).and_then(|rest| rest.split_whitespace().next()).unwrap();
+    let second =
+        said.split(" port=").nth(1).and_then(|rest| rest.split_whitespace().next()).unwrap();
     node.stop();
     drop(taken);
     assert_eq!(started(&folder).port().to_string(), second, "the new one stays");

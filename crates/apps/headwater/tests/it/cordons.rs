@@ -1,4 +1,5 @@
-//! Cordoned log directories (KIP-1066): their effect on new partitions, replica moves, restarts and metrics.
+//! Cordoned log directories (KIP-1066): their effect on new partitions, replica moves, restarts and
+//! metrics.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
@@ -24,8 +25,11 @@ fn create(client: &mut Client, name: &str) -> i16 {
         replication_factor: 1,
         ..CreatableTopic::default()
     };
-    let request =
-        CreateTopicsRequest { topics: vec![topic], timeout_ms: 10_000, ..CreateTopicsRequest::default() };
+    let request = CreateTopicsRequest {
+        topics: vec![topic],
+        timeout_ms: 10_000,
+        ..CreateTopicsRequest::default()
+    };
     let answer: CreateTopicsResponse = client.call(ApiKey::CreateTopics, 7, &request);
     answer.topics[0].error_code
 }
@@ -56,7 +60,8 @@ fn cordoned_directories_get_nothing_new() {
     client.create_topic("c", 2, &[]);
     assert_eq!(counts(&folder), [4, 1, 4], "a restart forgets no cordon");
     cordon(&mut client, Some("*"));
-    // Retry until topic creation is rejected: the controller learns of cordoned log directories only from the next heartbeat.
+    // Retry until topic creation is rejected: the controller learns of cordoned log directories
+    // only from the next heartbeat.
     wait_until("the refusal", || {
         let error = create(&mut client, "d");
         if error == 0 {
@@ -67,10 +72,14 @@ fn cordoned_directories_get_nothing_new() {
     cordon(&mut client, Some(""));
     wait_until("the end of it", || create(&mut client, "d") == 0);
     wait_until("one more folder", || counts(&folder) == [4, 2, 4]);
-    // The dynamic setting overrides the static one, which applies again when the dynamic one is deleted.
+    // The dynamic setting overrides the static one, which applies again when the dynamic one is
+    // deleted.
     node.stop();
     let dirs = [0, 1, 2].map(|number| path(&folder, number));
-    let file = [format!("log.dirs={}", dirs.join(",")), format!("cordoned.log.dirs={},{}", dirs[1], dirs[2])];
+    let file = [
+        format!("log.dirs={}", dirs.join(",")),
+        format!("cordoned.log.dirs={},{}", dirs[1], dirs[2]),
+    ];
     let node = Node::start_with(&folder, &[&file[0], &file[1]]);
     let mut client = node.client();
     client.create_topic("e", 2, &[]);
@@ -84,7 +93,10 @@ fn cordoned_directories_get_nothing_new() {
 fn static_cordons_apply_from_the_first_partition() {
     let folder = TestDir::new();
     let dirs = [0, 1, 2].map(|number| path(&folder, number));
-    let file = [format!("log.dirs={}", dirs.join(",")), format!("cordoned.log.dirs={},{}", dirs[0], dirs[2])];
+    let file = [
+        format!("log.dirs={}", dirs.join(",")),
+        format!("cordoned.log.dirs={},{}", dirs[0], dirs[2]),
+    ];
     let node = Node::start_with(&folder, &[&file[0], &file[1]]);
     node.client().create_topic("a", 3, &[]);
     assert_eq!(counts(&folder), [0, 3, 0]);
@@ -95,7 +107,8 @@ fn static_cordons_apply_from_the_first_partition() {
         assert_eq!(metrics.get(name, &[("logDirectory", dir.as_str())]), cordoned, "{dir}");
     }
     node.stop();
-    // Restart with all log directories cordoned. The first heartbeat tells the controller, so topic creation fails.
+    // Restart with all log directories cordoned. The first heartbeat tells the controller, so topic
+    // creation fails.
     let all = [&file[0], "cordoned.log.dirs=*"];
     let node = Node::start_with(&folder, &all);
     let mut client = node.client();

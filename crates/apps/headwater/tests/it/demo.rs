@@ -1,4 +1,5 @@
-//! Tests of `headwater demo`, and of the JSON that other `headwater` commands print for the demo's data.
+//! Tests of `headwater demo`, and of the JSON that other `headwater` commands print for the demo's
+//! data.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _};
@@ -21,16 +22,26 @@ impl Demo {
     fn start() -> Self {
         let home = Home::new();
         let mut command = home.headwater("demo --listen 0");
-        command.current_dir(home.path("tmp")).process_group(0).stdout(Stdio::piped()).stderr(Stdio::piped());
+        command
+            .current_dir(home.path("tmp"))
+            .process_group(0)
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped());
         let mut process = command.spawn().unwrap();
         let lines = BufReader::new(process.stdout.take().unwrap()).lines().map(Result::unwrap);
-        let welcome = lines.take_while(|line| !line.starts_with("Ctrl-C")).collect::<Vec<_>>().join("\n");
+        let welcome =
+            lines.take_while(|line| !line.starts_with("Ctrl-C")).collect::<Vec<_>>().join("\n");
         let mut demo = Self { home, process, welcome };
-        assert!(demo.welcome.starts_with("The demo is ready. Open the console at http://"), "{}", demo.log());
+        assert!(
+            demo.welcome.starts_with("The demo is ready. Open the console at http://"),
+            "{}",
+            demo.log()
+        );
         demo
     }
 
-    /// Reads the demo's standard error to its end, which blocks until the demo and all its child processes have exited.
+    /// Reads the demo's standard error to its end, which blocks until the demo and all its child
+    /// processes have exited.
     fn log(&mut self) -> String {
         let mut log = String::new();
         self.process.stderr.take().unwrap().read_to_string(&mut log).unwrap();
@@ -47,7 +58,8 @@ impl Demo {
     fn json_of(&self, mut command: Command) -> Value {
         let output = command.args(["--format", "json"]).output().unwrap();
         assert!(output.status.success(), "{command:?}: {output:?}");
-        serde_json::from_str(String::from_utf8(output.stdout).unwrap().lines().next().unwrap()).unwrap()
+        serde_json::from_str(String::from_utf8(output.stdout).unwrap().lines().next().unwrap())
+            .unwrap()
     }
 
     fn records(&self, topic: &str) -> i64 {
@@ -61,7 +73,8 @@ impl Demo {
     }
 
     fn signal_group(&self, signal: &str) {
-        let _ = Command::new("kill").args([signal, "--", &format!("-{}", self.process.id())]).output();
+        let _ =
+            Command::new("kill").args([signal, "--", &format!("-{}", self.process.id())]).output();
     }
 }
 
@@ -86,7 +99,8 @@ fn all_parts_work_together_and_ctrl_c_leaves_nothing() {
 
     let mut query = demo.home.headwater("sql -e");
     query.arg(
-        "SELECT worst_delay FROM delays WHERE carrier = 'MQ' AND worst_delay = 853 EMIT CHANGES LIMIT 1",
+        "SELECT worst_delay FROM delays WHERE carrier = 'MQ' AND worst_delay = 853 EMIT CHANGES \
+         LIMIT 1",
     );
     assert_eq!(demo.json_of(query), json!({ "WORST_DELAY": 853 }));
     assert_eq!(demo.json("connectors status delays-to-sqlite")["tasks"][0]["state"], "RUNNING");
@@ -96,15 +110,18 @@ fn all_parts_work_together_and_ctrl_c_leaves_nothing() {
     assert_eq!(demo.records("cancellations-dlt"), 4);
     let (code, said) = demo.home.run("redrive cancellations-dlt --execute");
     assert!(code == 0 && said.contains("Sent 4 letters to cancellations."), "{said}");
-    wait_until("a redriven flight is rebooked", || demo.home.run("consume rebookings").1.contains("B6125"));
+    wait_until("a redriven flight is rebooked", || {
+        demo.home.run("consume rebookings").1.contains("B6125")
+    });
     wait_until("more flights arrive", || demo.records("flights") > flights);
 
     demo.signal_group("-INT");
     assert!(demo.process.wait().unwrap().success());
     let log = demo.log();
     assert!(!log.contains("ERROR"), "{log}");
-    let names =
-        |directory| fs::read_dir(demo.home.path(directory)).unwrap().map(|it| it.unwrap().file_name());
+    let names = |directory| {
+        fs::read_dir(demo.home.path(directory)).unwrap().map(|it| it.unwrap().file_name())
+    };
     assert_eq!(names("tmp").chain(names("run")).collect::<Vec<_>>(), [""; 0]);
     assert_eq!(names("").filter(|name| name != "tmp" && name != "run").count(), 0);
 }
@@ -113,7 +130,8 @@ fn all_parts_work_together_and_ctrl_c_leaves_nothing() {
 fn short_commands_print_json() {
     let demo = Demo::start();
     assert_eq!(demo.json("topics create t:2"), json!([{ "topic": "t", "error": null }]));
-    let partition = json!({ "topic": "t", "partition": 1, "leader": 1, "replicas": [1], "isr": [1] });
+    let partition =
+        json!({ "topic": "t", "partition": 1, "leader": 1, "replicas": [1], "isr": [1] });
     assert_eq!(demo.json("topics describe t")[1], partition);
 
     fs::write(demo.home.path("input"), b"k\"=caf\xe9\n").unwrap();
@@ -131,7 +149,10 @@ fn short_commands_print_json() {
     let (code, verdict) =
         demo.home.run(&format!("schemas --format json check flights-value {}", file.display()));
     let verdict: Value = serde_json::from_str(&verdict).unwrap();
-    assert!(code == 1 && verdict["accepted"] == false && verdict["problems"][0].is_string(), "{verdict}");
+    assert!(
+        code == 1 && verdict["accepted"] == false && verdict["problems"][0].is_string(),
+        "{verdict}"
+    );
     assert_eq!(demo.json(&format!("schemas register t-value {}", file.display()))["version"], 1);
     assert_eq!(
         demo.json("connectors pause delays-to-sqlite"),

@@ -11,12 +11,16 @@ use crate::node::{Node, TestDir};
 /// Runs a command with this input. Returns its exit code and the output of both streams.
 pub fn run(server: &str, line: &str, input: &str) -> (i32, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
-    command.args(line.split_whitespace()).env("BOOTSTRAP_SERVERS", server).env_remove("HEADWATER_LOG");
+    command
+        .args(line.split_whitespace())
+        .env("BOOTSTRAP_SERVERS", server)
+        .env_remove("HEADWATER_LOG");
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().unwrap();
     child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
     let output = child.wait_with_output().unwrap();
-    let said = String::from_utf8(output.stdout).unwrap() + &String::from_utf8(output.stderr).unwrap();
+    let said =
+        String::from_utf8(output.stdout).unwrap() + &String::from_utf8(output.stderr).unwrap();
     (output.status.code().unwrap(), said)
 }
 
@@ -31,7 +35,10 @@ fn short_commands_manage_topics_records_and_groups() {
     let created = run("topics create orders:3 more", "");
     assert_eq!(created, (0, "Created topic orders\nCreated topic more\n".to_owned()));
     let (code, said) = run("topics create orders", "");
-    assert!(code == 1 && said.starts_with("topic orders: ") && !said.contains("org.apache"), "{said}");
+    assert!(
+        code == 1 && said.starts_with("topic orders: ") && !said.contains("org.apache"),
+        "{said}"
+    );
 
     assert_eq!(run("produce orders --key-separator =", "a=coffee\nb=tea\n"), (0, String::new()));
     let (code, said) = run("consume orders --keys", "");
@@ -41,11 +48,16 @@ fn short_commands_manage_topics_records_and_groups() {
     assert_eq!(run("consume more", ""), (0, String::new()), "an empty topic ends at once");
     let (_, said) = run("topics", "");
     let row = |name: &str| {
-        said.lines().find(|line| line.starts_with(name)).unwrap().split_whitespace().collect::<Vec<_>>()
+        said.lines()
+            .find(|line| line.starts_with(name))
+            .unwrap()
+            .split_whitespace()
+            .collect::<Vec<_>>()
     };
     assert_eq!((row("orders"), row("more")), (vec!["orders", "3", "2"], vec!["more", "1", "0"]));
 
-    let read = "kafka-console-consumer --topic more --group billing --from-beginning --max-messages 1 --bootstrap-server";
+    let read = "kafka-console-consumer --topic more --group billing --from-beginning \
+                --max-messages 1 --bootstrap-server";
     run("produce more", "one\n");
     assert_eq!(run(&format!("{read} {server}"), "").0, 0);
     run("produce more", "two\nthree\n");
@@ -60,10 +72,14 @@ fn short_commands_manage_topics_records_and_groups() {
     assert_eq!(run("topics delete more", ""), (0, "Deleted topic more\n".to_owned()));
     let (code, said) = run("consume more", "");
     assert!(code == 1 && said.starts_with("There is no topic more."), "{said}");
-    // A command that deletes several topics reports the successful deletions even if another topic's deletion fails.
+    // A command that deletes several topics reports the successful deletions even if another
+    // topic's deletion fails.
     assert_eq!(run("topics create last", "").0, 0);
     let (code, said) = run("topics delete more last", "");
-    assert!(code == 1 && said.contains("Deleted topic last\n") && said.contains("no topic more."), "{said}");
+    assert!(
+        code == 1 && said.contains("Deleted topic last\n") && said.contains("no topic more."),
+        "{said}"
+    );
 }
 
 #[test]
@@ -84,7 +100,10 @@ fn a_refused_connection_is_named_at_once() {
     let begun = Instant::now();
     for line in ["topics", "consume orders", "produce orders", "groups"] {
         let (code, said) = run(&closed, line, "");
-        assert!(code == 1 && said.contains("Connection refused") && said.contains(&closed), "{line}: {said}");
+        assert!(
+            code == 1 && said.contains("Connection refused") && said.contains(&closed),
+            "{line}: {said}"
+        );
     }
     assert!(begun.elapsed() < Duration::from_secs(20));
 }
@@ -93,7 +112,10 @@ fn a_refused_connection_is_named_at_once() {
 fn shells_complete_the_command_line() {
     for shell in ["bash", "zsh", "fish"] {
         let (code, said) = run("", &format!("completion {shell}"), "");
-        assert!(code == 0 && said.contains("port-file") && said.contains("kafka-topics"), "{shell}: {said}");
+        assert!(
+            code == 0 && said.contains("port-file") && said.contains("kafka-topics"),
+            "{shell}: {said}"
+        );
     }
 }
 

@@ -1,4 +1,5 @@
-//! Tests that commands explain why they fail, and that they reject mistakes that would damage a cluster.
+//! Tests that commands explain why they fail, and that they reject mistakes that would damage a
+//! cluster.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader};
@@ -21,7 +22,8 @@ fn file(folder: &TestDir, name: &str, text: &str) -> String {
 
 #[test]
 fn a_port_that_cannot_serve_the_client_is_named() {
-    // Test the connection limit on a separate node: on a shared one, an earlier command's connection could close late and free a slot.
+    // Test the connection limit on a separate node: on a shared one, an earlier command's
+    // connection could close late and free a slot.
     let limited_directory = TestDir::new();
     let limited = Node::start_with(&limited_directory, &["max.connections.per.ip=8"]);
     let folder = TestDir::new();
@@ -42,10 +44,15 @@ fn bootstrap_servers_of_the_properties_file_are_used() {
     let folders = [TestDir::new(), TestDir::new()];
     let [local, named] = [0, 1].map(|index| Node::start(&folders[index]));
     let (local, named) = (local.address.to_string(), named.address.to_string());
-    let config =
-        format!("--command-config {}", file(&folders[0], "staging", &format!("bootstrap.servers={named}")));
+    let config = format!(
+        "--command-config {}",
+        file(&folders[0], "staging", &format!("bootstrap.servers={named}"))
+    );
     assert_eq!(run(&local, &format!("produce t {config}"), "a\n"), (0, String::new()));
-    assert_eq!(run(&local, &format!("consume t --bootstrap-server {named}"), ""), (0, "a\n".to_owned()));
+    assert_eq!(
+        run(&local, &format!("consume t --bootstrap-server {named}"), ""),
+        (0, "a\n".to_owned())
+    );
     assert_eq!(run(&local, "topics", ""), (0, "There is no topic.\n".to_owned()));
     says(&run(&local, &format!("status --format json {config}"), "").1, &["\"topics\": 1"]);
     says(&run(&named, &format!("status --format json -s {local}"), "").1, &["\"topics\": 0"]);
@@ -80,7 +87,8 @@ fn produce_warns_of_mistakes_and_takes_what_the_topic_allows() {
     let large = format!("first\n{}\n", "x".repeat(2 << 20));
     fails(run(&server, "produce t", &large), "line 2: The message is");
     assert_eq!(run(&server, "consume t", "").1, "a\rb\nfirst\n");
-    let create = "kafka-topics --create --topic large --config max.message.bytes=3000000 --bootstrap-server";
+    let create =
+        "kafka-topics --create --topic large --config max.message.bytes=3000000 --bootstrap-server";
     assert_eq!(run(&server, &format!("{create} {server}"), "").0, 0);
     assert_eq!(run(&server, "produce large", &large), (0, String::new()));
     assert!(run(&server, "consume large", "") == (0, large));
@@ -89,7 +97,8 @@ fn produce_warns_of_mistakes_and_takes_what_the_topic_allows() {
 #[test]
 fn produce_names_a_full_disk() {
     let folder = TestDir::new();
-    let node = Node::start_with(&folder, &[&format!("headwater.log.dir.reserve.bytes={}", 1_u64 << 60)]);
+    let node =
+        Node::start_with(&folder, &[&format!("headwater.log.dir.reserve.bytes={}", 1_u64 << 60)]);
     fails(run(&node.address.to_string(), "produce t", "a\n"), "KAFKA_STORAGE_ERROR");
 }
 
@@ -102,25 +111,40 @@ fn a_tool_that_changed_nothing_after_an_error_exits_with_1() {
     let reset = |text: &str| {
         let csv = file(&folder, "offsets.csv", text);
         tool(&format!(
-            "kafka-consumer-groups --reset-offsets --execute --group g --timeout 3000 --from-file {csv}"
+            "kafka-consumer-groups --reset-offsets --execute --group g --timeout 3000 --from-file \
+             {csv}"
         ))
     };
     fails(reset("t,0,x\n"), "Caused by: line 1: the offset \"x\" is not an integer");
     fails(reset("typo,0,0\n"), "WARN topic typo does not exist");
     assert_eq!(reset("topic,partition,offset\nt,0,0\n").0, 0);
-    assert_eq!(tool("kafka-consumer-groups --delete --group g --group none").0, 0, "one was deleted");
+    assert_eq!(
+        tool("kafka-consumer-groups --delete --group g --group none").0,
+        0,
+        "one was deleted"
+    );
     fails(tool("kafka-consumer-groups --delete --group none"), "could not be deleted");
-    let far = file(&folder, "far.json", r#"{"partitions":[{"topic":"t","partition":0,"offset":9}]}"#);
-    fails(tool(&format!("kafka-delete-records --offset-json-file {far}")), "OffsetOutOfRangeException");
-    fails(run("", "kafka-consumer-groups --list --bootstrap-server==localhost:1", ""), "Invalid url");
+    let far =
+        file(&folder, "far.json", r#"{"partitions":[{"topic":"t","partition":0,"offset":9}]}"#);
+    fails(
+        tool(&format!("kafka-delete-records --offset-json-file {far}")),
+        "OffsetOutOfRangeException",
+    );
+    fails(
+        run("", "kafka-consumer-groups --list --bootstrap-server==localhost:1", ""),
+        "Invalid url",
+    );
 }
 
 #[test]
 fn a_cluster_that_loses_nodes_says_which() {
     let user = User::new();
     user.ok("start --cluster 3 --background --listen HOST:21711 --topic t");
-    user.ok("kafka-topics --bootstrap-server HOST:21711 --create --topic moved --replica-assignment 1:3");
-    user.ok("kafka-topics --bootstrap-server HOST:21711 --create --topic only --replica-assignment 3");
+    user.ok("kafka-topics --bootstrap-server HOST:21711 --create --topic moved \
+             --replica-assignment 1:3");
+    user.ok(
+        "kafka-topics --bootstrap-server HOST:21711 --create --topic only --replica-assignment 3",
+    );
     user.ok("stop 21713");
     user.wait_for_metadata(21711..=21712);
     let consumer = user.spawn("consume only");
@@ -128,16 +152,21 @@ fn a_cluster_that_loses_nodes_says_which() {
     let plan = r#"{"partitions":[{"topic":"moved","partition":0,"replicas":[1,2]}]} Save this"#;
     let plan = file(&user.folder, "plan.json", plan);
     user.ok(&format!(
-        "kafka-reassign-partitions --bootstrap-server HOST:21711 --execute --throttle 9999999 --reassignment-json-file {plan}"
+        "kafka-reassign-partitions --bootstrap-server HOST:21711 --execute --throttle 9999999 \
+         --reassignment-json-file {plan}"
     ));
     let third = "--data headwater-cluster/node-3";
     user.refused(&format!("start --background --secure {third}"), "all nodes need the same CA");
     user.refused(&format!("reset {third}"), "`headwater cluster remove 3`");
-    user.refused("start --background --data empty --listen HOST:21713", "would create a second cluster");
+    user.refused(
+        "start --background --data empty --listen HOST:21713",
+        "would create a second cluster",
+    );
     says(&ended(consumer).1, &["partition only-0, with replicas on node 3, has no leader"]);
 
     user.kill("node-2");
-    // The command must report the missing controller even if the quorum leader has not yet noticed that it lost its majority.
+    // The command must report the missing controller even if the quorum leader has not yet noticed
+    // that it lost its majority.
     user.refused("topics create u", "no controller: nodes 2 and 3 are down");
     for command in ["cluster remove 3", "consume only"].map(|words| user.spawn(words)) {
         let (is_ok, said) = ended(command);
@@ -159,18 +188,22 @@ fn a_cluster_that_loses_nodes_says_which() {
 
 #[test]
 fn an_empty_node_at_a_voters_address_does_not_become_a_second_cluster() {
-    // Use two test users to simulate separate machines: neither can discover the other's local nodes.
+    // Use two test users to simulate separate machines: neither can discover the other's local
+    // nodes.
     let (user, other) = (User::new(), User::new());
     let first = "start --background --listen HOST:21721 --controller-port 21731";
     says(&other.ok(first), &["a new cluster was created"]);
     for id in [2, 3] {
-        user.ok(&format!("start --background --data n{id} --listen HOST:2172{id} --join HOST:21721"));
+        user.ok(&format!(
+            "start --background --data n{id} --listen HOST:2172{id} --join HOST:21721"
+        ));
     }
     other.kill("");
     user.until("topics create t -r 2", "Created");
     other.ok("reset --yes");
-    // Format the data directory by starting at another address, as `storage format` would. The conflict with the existing cluster's voter
-    // address can then be detected only once the node runs.
+    // Format the data directory by starting at another address, as `storage format` would. The
+    // conflict with the existing cluster's voter address can then be detected only once the node
+    // runs.
     other.ok("start --background --listen HOST:21724");
     other.ok("stop");
     ended(other.spawn(first));
@@ -179,7 +212,8 @@ fn an_empty_node_at_a_voters_address_does_not_become_a_second_cluster() {
     other.ok("reset --yes");
     other.refused(first, "would create a second cluster");
 
-    // A node that already has topics keeps running at the address of another cluster's voter, and both clusters log a warning.
+    // A node that already has topics keeps running at the address of another cluster's voter, and
+    // both clusters log a warning.
     other.ok("start --background --listen HOST:21724 --topic kept");
     other.ok("stop");
     other.ok(first);
@@ -195,7 +229,8 @@ fn a_cluster_is_finished_secured_and_shrunk() {
     // Simulate a first start that Ctrl-C interrupted during formatting.
     let text = "process.roles=broker,controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\n\
                 listeners=PLAINTEXT://127.0.0.1:1,CONTROLLER://127.0.0.1:2\n\
-                controller.quorum.bootstrap.servers=127.0.0.1:2\nlog.dirs=headwater-cluster/node-1\n";
+                controller.quorum.bootstrap.servers=127.0.0.1:2\n\
+                log.dirs=headwater-cluster/node-1\n";
     user.ok(&format!(
         "storage format -t 4L6g3nShT-eMCtK--X86sw --standalone -c {}",
         file(&user.folder, "1", text)
@@ -210,9 +245,13 @@ fn a_cluster_is_finished_secured_and_shrunk() {
     says(&user.ok("start --cluster 2 --background --secure"), &["over TLS"]);
     assert_eq!(user.ok("consume t"), "plain\n");
     let client =
-        fs::read_to_string(user.folder.path().join("headwater-cluster/node-1/client.properties")).unwrap();
+        fs::read_to_string(user.folder.path().join("headwater-cluster/node-1/client.properties"))
+            .unwrap();
     let wrong = file(&user.folder, "wrong", &client.replace("password", "password=\"x\" other"));
-    user.refused(&format!("topics -s HOST:21742 --command-config {wrong}"), "Authentication failed");
+    user.refused(
+        &format!("topics -s HOST:21742 --command-config {wrong}"),
+        "Authentication failed",
+    );
     says(&user.ok("why denied"), &["Node 1:\nNo request", "Node 2:\nA client from"]);
     user.ok("cluster remove 2");
     user.refused("start --data headwater-cluster/node-2", "was removed from its cluster");
@@ -222,16 +261,17 @@ fn a_cluster_is_finished_secured_and_shrunk() {
 #[test]
 fn run_starts_a_secured_cluster() {
     let user = User::new();
-    // Produce with acks=all before describing the topic, so that every broker knows it. An auto-created topic would have only one
-    // partition.
+    // Produce with acks=all before describing the topic, so that every broker knows it. An
+    // auto-created topic would have only one partition.
     let script = format!(
-        "echo $BOOTSTRAP_SERVERS; echo a | {0} produce t --command-config $HEADWATER_CLIENT_CONFIG; \
-         {0} topics describe --command-config $HEADWATER_CLIENT_CONFIG",
+        "echo $BOOTSTRAP_SERVERS; echo a | {0} produce t --command-config \
+         $HEADWATER_CLIENT_CONFIG; {0} topics describe --command-config $HEADWATER_CLIENT_CONFIG",
         env!("CARGO_BIN_EXE_headwater")
     );
-    let said = succeeded(
-        user.spawn(&format!("run --cluster 3 --secure --topic t:2 sh {}", file(&user.folder, "s", &script))),
-    );
+    let said = succeeded(user.spawn(&format!(
+        "run --cluster 3 --secure --topic t:2 sh {}",
+        file(&user.folder, "s", &script)
+    )));
     let lines: Vec<&str> = said.lines().collect();
     assert_eq!((lines[0].split(',').count(), lines[3].matches(',').count()), (3, 4), "{said}");
     assert_eq!(user.ok("list"), "No node runs.\n");
@@ -240,7 +280,8 @@ fn run_starts_a_secured_cluster() {
 #[test]
 fn logs_shows_a_stopped_node_only_when_none_runs() {
     let home = Home::new();
-    let start = |more: &str| assert_eq!(home.run(&format!("start --background --listen 0 {more}")).0, 0);
+    let start =
+        |more: &str| assert_eq!(home.run(&format!("start --background --listen 0 {more}")).0, 0);
     start("");
     home.run("stop");
     says(&home.run("logs").1, &["No node runs. This is the log of a stopped one"]);

@@ -10,12 +10,16 @@ use crate::node::{Node, TestDir};
 #[test]
 fn requests_fail_are_delayed_and_are_dropped_as_configured() {
     let folder = TestDir::new();
-    let rules = "headwater.faults=produce:1x:NOT_ENOUGH_REPLICAS, produce:1x:300ms, produce:1x:drop";
+    let rules =
+        "headwater.faults=produce:1x:NOT_ENOUGH_REPLICAS, produce:1x:300ms, produce:1x:drop";
     let node = Node::start_with(&folder, &[rules]);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
     let refused = client.produce_one("t", batch(&["refused"]));
-    assert_eq!((refused.error_code, refused.base_offset), (ErrorCode::NotEnoughReplicas.code(), -1));
+    assert_eq!(
+        (refused.error_code, refused.base_offset),
+        (ErrorCode::NotEnoughReplicas.code(), -1)
+    );
     let begun = Instant::now();
     let late = client.produce_one("t", batch(&["late"]));
     assert_eq!((late.error_code, late.base_offset), (0, 0), "what was refused was not written");

@@ -1,4 +1,5 @@
-//! The size and timing of fetch responses: whole batches within the limits (KIP-74), as soon as there are enough bytes.
+//! The size and timing of fetch responses: whole batches within the limits (KIP-74), as soon as
+//! there are enough bytes.
 
 use std::time::{Duration, Instant};
 
@@ -17,12 +18,13 @@ const MUCH: i32 = 50 << 20;
 type PartitionFetch = (i32, i64, i32);
 
 pub fn request(topic: &str, wanted: &[PartitionFetch]) -> FetchRequest {
-    let partition = |(partition, fetch_offset, partition_max_bytes): &PartitionFetch| FetchPartition {
-        partition: *partition,
-        fetch_offset: *fetch_offset,
-        partition_max_bytes: *partition_max_bytes,
-        ..FetchPartition::default()
-    };
+    let partition =
+        |(partition, fetch_offset, partition_max_bytes): &PartitionFetch| FetchPartition {
+            partition: *partition,
+            fetch_offset: *fetch_offset,
+            partition_max_bytes: *partition_max_bytes,
+            ..FetchPartition::default()
+        };
     let partitions = wanted.iter().map(partition).collect();
     let topics = vec![FetchTopic { topic: topic.to_owned(), partitions, ..FetchTopic::default() }];
     FetchRequest { max_bytes: MUCH, session_epoch: -1, topics, ..FetchRequest::default() }
@@ -69,7 +71,11 @@ fn only_the_first_batch_of_a_response_may_exceed_the_limits() {
             let of_each = FetchRequest { isolation_level, ..all(1_000) };
             for request in [of_all, of_each] {
                 let (_, found) = fetch(&mut client, version, &request);
-                assert_eq!(found, [(0, large), (1, 0), (2, small)], "what is left out takes no room");
+                assert_eq!(
+                    found,
+                    [(0, large), (1, 0), (2, small)],
+                    "what is left out takes no room"
+                );
             }
         }
     }
@@ -81,11 +87,17 @@ fn a_session_returns_the_omitted_partitions_next() {
     let node = Node::start_with(&folder, &["fetch.max.bytes=60000"]);
     let mut client = node.client();
     let (large, small) = fill(&mut client);
-    let first =
-        FetchRequest { session_epoch: 0, ..request("t", &[(0, 0, MUCH), (1, 0, MUCH), (2, 0, MUCH)]) };
+    let first = FetchRequest {
+        session_epoch: 0,
+        ..request("t", &[(0, 0, MUCH), (1, 0, MUCH), (2, 0, MUCH)])
+    };
     let (session_id, found) = fetch(&mut client, 12, &first);
     assert_eq!(found, [(0, large), (1, 0), (2, small)]);
-    let second = FetchRequest { session_id, session_epoch: 1, ..request("t", &[(0, 1, MUCH), (2, 1, MUCH)]) };
+    let second = FetchRequest {
+        session_id,
+        session_epoch: 1,
+        ..request("t", &[(0, 1, MUCH), (2, 1, MUCH)])
+    };
     let (_, found) = fetch(&mut client, 12, &second);
     assert_eq!(found, [(1, large)]);
 }
@@ -110,10 +122,17 @@ fn a_fetch_waits_for_missing_bytes_but_not_for_bytes_over_its_limit() {
         };
         let begun = Instant::now();
         let (_, found) = fetch(&mut client, 12, &patient);
-        assert!(begun.elapsed() < Duration::from_secs(15), "{topic}: it waited for what could not come");
+        assert!(
+            begun.elapsed() < Duration::from_secs(15),
+            "{topic}: it waited for what could not come"
+        );
         found[0].1 / LARGE
     };
-    assert_eq!(quick("whole", 0, 1 << 20), 20, "a little less than was asked for, and more is there");
+    assert_eq!(
+        quick("whole", 0, 1 << 20),
+        20,
+        "a little less than was asked for, and more is there"
+    );
     assert_eq!(
         quick("rolled", 19, MUCH),
         1,

@@ -84,7 +84,8 @@ fn p4_nested_empty_arrays_are_charged_for_what_they_decode_to() {
     let mut healthy = node.client();
     assert!(healthy.is_served());
     let before = node.resident_kib();
-    // Build a CreateTopics v5 request with 4 MB of empty topic entries, which take many times more memory once decoded.
+    // Build a CreateTopics v5 request with 4 MB of empty topic entries, which take many times more
+    // memory once decoded.
     let topics = 400_000u32;
     let mut body = Vec::new();
     let mut length = topics + 1;
@@ -99,7 +100,8 @@ fn p4_nested_empty_arrays_are_charged_for_what_they_decode_to() {
     body.extend_from_slice(&[0, 0, 0, 1, 1, 0]);
     let mut hostile = node.client();
     hostile.send_raw(&raw_frame(ApiKey::CreateTopics, 5, &body)).unwrap();
-    // Ignore the response: the node may reject the request or return a result per topic, but it must keep serving other clients.
+    // Ignore the response: the node may reject the request or return a result per topic, but it
+    // must keep serving other clients.
     let _ = hostile.receive();
     assert!(healthy.is_served());
     let grown = node.resident_kib().saturating_sub(before);
@@ -113,7 +115,8 @@ fn p5_a_million_tagged_fields_are_not_kept() {
     let mut healthy = node.client();
     assert!(healthy.is_served());
     let before = node.resident_kib();
-    // Build an ApiVersions v3 body: the client's software name and version, then a million empty tagged fields with ascending tags.
+    // Build an ApiVersions v3 body: the client's software name and version, then a million empty
+    // tagged fields with ascending tags.
     let mut body = vec![2, b'a', 2, b'1', 0xC0, 0x84, 0x3D];
     for tag in 0..1_000_000u32 {
         let mut rest = tag;
@@ -144,7 +147,8 @@ fn p6_every_served_version_survives_a_cut_body() {
             for body in [&[][..], &[0], &[0xFF; 3], &[0xFF; 9], &[0x80; 40], &[0x7F; 40]] {
                 let mut hostile = node.client();
                 hostile.send_raw(&raw_frame(row.key, version, body)).unwrap();
-                // Kafka either closes the connection or responds with an error. Some truncated bodies happen to be valid.
+                // Kafka either closes the connection or responds with an error. Some truncated
+                // bodies happen to be valid.
                 hostile.stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
                 hostile.stream.shutdown(std::net::Shutdown::Write).unwrap();
                 let _ = hostile.receive();
@@ -166,8 +170,10 @@ fn p7_unknown_keys_and_versions() {
         answer.api_keys.iter().map(|api| (api.api_key, api.min_version, api.max_version)).collect();
     assert_eq!(own, [(18, 0, 5)]);
     // The connection remains usable with a supported version.
-    let request =
-        ApiVersionsRequest { client_software_name: "it".to_owned(), client_software_version: "1".to_owned() };
+    let request = ApiVersionsRequest {
+        client_software_name: "it".to_owned(),
+        client_software_version: "1".to_owned(),
+    };
     let answer: ApiVersionsResponse = newer.call(ApiKey::ApiVersions, 4, &request);
     assert_eq!(answer.error_code, 0);
 
@@ -222,7 +228,8 @@ fn a_request_longer_than_allowed_is_refused_by_its_length() {
     assert_eq!(<MetadataRequest as Message>::KEY, 3);
 }
 
-/// A fetch of 100,000 partitions. The response respects `fetch.max.bytes`, whatever limits the request has.
+/// A fetch of 100,000 partitions. The response respects `fetch.max.bytes`, whatever limits the
+/// request has.
 #[test]
 fn p13_a_huge_fetch_is_limited_by_fetch_max_bytes() {
     const ALLOWED: usize = 1_000_000;
@@ -237,8 +244,11 @@ fn p13_a_huge_fetch_is_limited_by_fetch_max_bytes() {
             assert_eq!(answer[0].error_code, 0);
         }
     }
-    let wanted =
-        |partition| FetchPartition { partition, partition_max_bytes: i32::MAX, ..FetchPartition::default() };
+    let wanted = |partition| FetchPartition {
+        partition,
+        partition_max_bytes: i32::MAX,
+        ..FetchPartition::default()
+    };
     let topic = FetchTopic {
         topic: "t".to_owned(),
         partitions: (0..100_000).map(wanted).collect(),

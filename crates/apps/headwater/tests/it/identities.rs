@@ -1,12 +1,13 @@
-//! Tests how the broker handles idempotent producers, also across restarts: sequence checks, deduplication of the last five batches, and
-//! producer epochs.
+//! Tests how the broker handles idempotent producers, also across restarts: sequence checks,
+//! deduplication of the last five batches, and producer epochs.
 
 use headwater_base::error_code::ErrorCode;
 
 use crate::client::{Client, sequenced};
 use crate::node::{Node, TestDir};
 
-/// Produces an idempotent batch of `count` records that starts at `base_sequence`, and returns the response's error code and base offset.
+/// Produces an idempotent batch of `count` records that starts at `base_sequence`, and returns the
+/// response's error code and base offset.
 fn send(
     client: &mut Client,
     producer: i64,
@@ -14,8 +15,9 @@ fn send(
     base_sequence: i32,
     count: usize,
 ) -> (ErrorCode, i64) {
-    let values: Vec<String> =
-        (0..count).map(|i| format!("{producer}/{}", base_sequence.wrapping_add(i as i32))).collect();
+    let values: Vec<String> = (0..count)
+        .map(|i| format!("{producer}/{}", base_sequence.wrapping_add(i as i32)))
+        .collect();
     let values: Vec<&str> = values.iter().map(String::as_str).collect();
     let part = client.produce_one("t", sequenced(producer, epoch, base_sequence, &values));
     (ErrorCode::from_code(part.error_code), part.base_offset)
@@ -32,7 +34,8 @@ fn r6_sequences_are_checked_and_the_last_five_batches_remembered() {
     for i in 0..7 {
         assert_eq!(send(&mut client, producer, 0, 2 * i, 2), (ErrorCode::None, i64::from(2 * i)));
     }
-    // Resending any of the idempotent producer's last five batches succeeds and returns the batch's original offset.
+    // Resending any of the idempotent producer's last five batches succeeds and returns the batch's
+    // original offset.
     for i in 2..7 {
         assert_eq!(send(&mut client, producer, 0, 2 * i, 2), (ErrorCode::None, i64::from(2 * i)));
     }
@@ -41,7 +44,11 @@ fn r6_sequences_are_checked_and_the_last_five_batches_remembered() {
         ErrorCode::OutOfOrderSequenceNumber,
         "older than five"
     );
-    assert_eq!(send(&mut client, producer, 0, 20, 1).0, ErrorCode::OutOfOrderSequenceNumber, "a gap");
+    assert_eq!(
+        send(&mut client, producer, 0, 20, 1).0,
+        ErrorCode::OutOfOrderSequenceNumber,
+        "a gap"
+    );
     assert_eq!(client.read_all("t", 0).len(), 14);
     // A new epoch starts at sequence 0, and fences the old one.
     assert_eq!(send(&mut client, producer, 1, 5, 1).0, ErrorCode::OutOfOrderSequenceNumber);
@@ -62,7 +69,11 @@ fn r6_sequences_wrap_after_the_maximum() {
         "unknown producers begin anywhere"
     );
     assert_eq!(send(&mut client, producer, 0, 0, 1), (ErrorCode::None, 2));
-    assert_eq!(send(&mut client, producer, 0, i32::MAX - 1, 2), (ErrorCode::None, 0), "a duplicate");
+    assert_eq!(
+        send(&mut client, producer, 0, i32::MAX - 1, 2),
+        (ErrorCode::None, 0),
+        "a duplicate"
+    );
 }
 
 #[test]
@@ -86,9 +97,16 @@ fn r6_a_producers_state_survives_stop_and_kill() {
         node = Node::start(&folder);
         client = node.client();
         for i in first + 1..first + 6 {
-            assert_eq!(send(&mut client, producer, 0, i, 1), (ErrorCode::None, i64::from(i)), "a duplicate");
+            assert_eq!(
+                send(&mut client, producer, 0, i, 1),
+                (ErrorCode::None, i64::from(i)),
+                "a duplicate"
+            );
         }
-        assert_eq!(send(&mut client, producer, 0, first + 8, 1).0, ErrorCode::OutOfOrderSequenceNumber);
+        assert_eq!(
+            send(&mut client, producer, 0, first + 8, 1).0,
+            ErrorCode::OutOfOrderSequenceNumber
+        );
         identities.push(client.new_producer());
     }
     assert_eq!(client.read_all("t", 0).len(), 24);

@@ -14,7 +14,8 @@ use headwater_protocol::messages::metadata_request::MetadataRequest;
 use crate::client::{Client, frame};
 use crate::node::{Node, TestDir, log_of};
 
-/// How long to wait before concluding that a request gets no response; longer than a normal response takes.
+/// How long to wait before concluding that a request gets no response; longer than a normal
+/// response takes.
 const MOMENT: Duration = Duration::from_millis(400);
 
 /// Sends a request without waiting for the response.
@@ -65,12 +66,20 @@ fn e1_raising_the_limit_admits_a_waiting_connection() {
 
 /// Changes the configuration of all brokers.
 fn alter(client: &mut Client, name: &str, value: &str) {
-    let config =
-        AlterableConfig { name: name.to_owned(), config_operation: 0, value: Some(value.to_owned()) };
-    let resource =
-        AlterConfigsResource { resource_type: 4, resource_name: String::new(), configs: vec![config] };
-    let request = IncrementalAlterConfigsRequest { resources: vec![resource], validate_only: false };
-    let answer: IncrementalAlterConfigsResponse = client.call(ApiKey::IncrementalAlterConfigs, 1, &request);
+    let config = AlterableConfig {
+        name: name.to_owned(),
+        config_operation: 0,
+        value: Some(value.to_owned()),
+    };
+    let resource = AlterConfigsResource {
+        resource_type: 4,
+        resource_name: String::new(),
+        configs: vec![config],
+    };
+    let request =
+        IncrementalAlterConfigsRequest { resources: vec![resource], validate_only: false };
+    let answer: IncrementalAlterConfigsResponse =
+        client.call(ApiKey::IncrementalAlterConfigs, 1, &request);
     assert_eq!(answer.responses[0].error_code, 0, "{:?}", answer.responses[0].error_message);
 }
 
@@ -105,7 +114,8 @@ fn e1_an_address_with_too_many_connections_is_refused() {
     }
     assert!(clients.iter_mut().all(Client::is_served));
     clients.pop();
-    // Retry until a new connection is served, because the node notices the closed connection asynchronously.
+    // Retry until a new connection is served, because the node notices the closed connection
+    // asynchronously.
     let begun = Instant::now();
     loop {
         let mut next = node.client();
@@ -116,7 +126,8 @@ fn e1_an_address_with_too_many_connections_is_refused() {
         assert!(begun.elapsed() < Duration::from_secs(20));
     }
     let log = log_of(&folder);
-    let lines = log.lines().filter(|line| line.contains("max.connections.per.ip (2) is reached")).count();
+    let lines =
+        log.lines().filter(|line| line.contains("max.connections.per.ip (2) is reached")).count();
     assert!((1..=6).contains(&lines), "one line a second at most:\n{log}");
 }
 
@@ -127,7 +138,8 @@ fn e1_connections_that_come_too_quickly_are_slowed_down() {
     let mut first = node.client();
     assert!(first.is_served());
     let begun = Instant::now();
-    // As in Kafka, a burst of ten seconds' quota is accepted at once; later connections are throttled.
+    // As in Kafka, a burst of ten seconds' quota is accepted at once; later connections are
+    // throttled.
     let mut clients: Vec<Client> = (0..115).map(|_| node.client()).collect();
     for client in &mut clients {
         ask(client);
@@ -142,8 +154,9 @@ fn e1_connections_that_come_too_quickly_are_slowed_down() {
 fn e1_a_listener_has_its_own_limit_and_the_inter_broker_listener_stays_reachable() {
     let folder = TestDir::new();
     let free = headwater_testkit::unused_address().port();
-    let listeners =
-        format!("listeners=PLAINTEXT://127.0.0.1:0,INTERNAL://127.0.0.1:{free},CONTROLLER://127.0.0.1:0");
+    let listeners = format!(
+        "listeners=PLAINTEXT://127.0.0.1:0,INTERNAL://127.0.0.1:{free},CONTROLLER://127.0.0.1:0"
+    );
     let overrides = [
         &listeners,
         "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,INTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT",
@@ -160,7 +173,8 @@ fn e1_a_listener_has_its_own_limit_and_the_inter_broker_listener_stays_reachable
     ask(&mut late);
     assert!(!is_answered(&mut late, MOMENT));
     assert!(busy.is_served());
-    // An inter-broker connection is accepted despite the limit, and the least recently used client connection is closed.
+    // An inter-broker connection is accepted despite the limit, and the least recently used client
+    // connection is closed.
     let internal = SocketAddr::from(([127, 0, 0, 1], free));
     let mut broker = Client::connect(internal);
     assert!(broker.is_served());

@@ -1,4 +1,5 @@
-//! The life cycle of local nodes: background start, list, stop and reset, and the cleanup after other kinds of exit.
+//! The life cycle of local nodes: background start, list, stop and reset, and the cleanup after
+//! other kinds of exit.
 
 use std::fs;
 use std::net::TcpListener;
@@ -51,7 +52,8 @@ impl Home {
     /// Starts an ephemeral node, and returns it with its port.
     fn ephemeral(&self, more: &str) -> (Child, String) {
         let line = format!("start --ephemeral --quiet --listen 127.0.0.1:0 {more} --port-file");
-        let child = self.headwater(&line).arg(self.path("port")).stderr(Stdio::null()).spawn().unwrap();
+        let child =
+            self.headwater(&line).arg(self.path("port")).stderr(Stdio::null()).spawn().unwrap();
         (child, self.port())
     }
 
@@ -71,7 +73,10 @@ pub fn signal(name: &str, pid: u32) {
 }
 
 fn port_of(banner: &str) -> String {
-    let line = banner.lines().find(|line| line.contains("listens on")).unwrap_or_else(|| panic!("{banner}"));
+    let line = banner
+        .lines()
+        .find(|line| line.contains("listens on"))
+        .unwrap_or_else(|| panic!("{banner}"));
     line.split("PLAINTEXT://127.0.0.1:").nth(1).unwrap().split(',').next().unwrap().to_owned()
 }
 
@@ -94,7 +99,10 @@ fn a_node_lives_in_the_background() {
     let (_, listed) = home.run("list");
     assert!(listed.contains(&port) && listed.contains("of a test"), "{listed}");
     let (code, status) = home.run("status --interval-s 0.1");
-    assert!(code == 0 && status.contains(&format!("listens on PLAINTEXT://127.0.0.1:{port}")), "{status}");
+    assert!(
+        code == 0 && status.contains(&format!("listens on PLAINTEXT://127.0.0.1:{port}")),
+        "{status}"
+    );
     let (code, status) = home.run(&format!("status {other} --interval-s 0.1"));
     assert!(code == 0 && status.contains(&format!("127.0.0.1:{other}")), "{status}");
 
@@ -103,7 +111,9 @@ fn a_node_lives_in_the_background() {
     let (_, log) = home.run(&format!("logs --server {port} --format json"));
     let lines = log.lines().map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap());
     assert!(
-        lines.filter(|line| line["level"] == "INFO").any(|line| line["target"] == "headwater::launch"),
+        lines
+            .filter(|line| line["level"] == "INFO")
+            .any(|line| line["target"] == "headwater::launch"),
         "{log}"
     );
     let (code, said) = home.run("stop");
@@ -123,7 +133,8 @@ fn a_node_lives_in_the_background() {
 #[test]
 fn a_failed_background_start_reports_the_cause() {
     let home = Home::new();
-    let (code, said) = home.run("start --background --listen 127.0.0.1:0 --override log.dirs=/proc/none");
+    let (code, said) =
+        home.run("start --background --listen 127.0.0.1:0 --override log.dirs=/proc/none");
     assert!(code == 1 && said.contains("/proc/none"), "{said}");
     let (code, said) = home.run("start --background --listen 0.0.0.0:0 --data new");
     assert!(code == 1 && said.contains("--allow-public") && !Path::new("new").exists(), "{said}");
@@ -137,7 +148,8 @@ fn nothing_is_left_of_a_node_for_a_test() {
     assert_eq!(killed.wait().unwrap().signal(), Some(9));
     wait_until("its folder and port file go", || home.is_clean());
 
-    // An ephemeral node must also stop and remove its files on SIGHUP, which it gets when its terminal is closed.
+    // An ephemeral node must also stop and remove its files on SIGHUP, which it gets when its
+    // terminal is closed.
     let (mut closed, _) = home.ephemeral("");
     signal("-HUP", closed.id());
     assert!(closed.wait().unwrap().success() && home.is_clean());
@@ -145,10 +157,12 @@ fn nothing_is_left_of_a_node_for_a_test() {
     // A stale port file is removed, so that a waiting process cannot read an earlier node's port.
     fs::write(home.path("port"), "1\n").unwrap();
     let port = home.path("port").display().to_string();
-    let (code, said) = home.run(&format!("start --ephemeral --override num.partitions=x --port-file {port}"));
+    let (code, said) =
+        home.run(&format!("start --ephemeral --override num.partitions=x --port-file {port}"));
     assert!(code == 1 && home.is_clean(), "{said}");
 
-    // Check that a node started with `--with-parent` exits when its parent process ends, for whatever reason.
+    // Check that a node started with `--with-parent` exits when its parent process ends, for
+    // whatever reason.
     let start = format!(
         "{} start --ephemeral --with-parent --quiet --listen 127.0.0.1:0 --port-file {} & wait",
         env!("CARGO_BIN_EXE_headwater"),
@@ -181,8 +195,8 @@ fn nohup_is_obeyed() {
 #[test]
 fn a_command_has_a_node_of_its_own() {
     let home = Home::new();
-    let suite = "test \"$BOOTSTRAP_SERVERS\" = \"$OTHER\" && \
-                 \"$0\" kafka-topics --bootstrap-server $BOOTSTRAP_SERVERS --describe --topic orders; exit 3";
+    let suite = "test \"$BOOTSTRAP_SERVERS\" = \"$OTHER\" && \"$0\" kafka-topics \
+                 --bootstrap-server $BOOTSTRAP_SERVERS --describe --topic orders; exit 3";
     let mut run = home.headwater("run --env OTHER --topic orders:3 --topic more -- sh -c");
     let Output { status, stdout, stderr } =
         run.args([suite, env!("CARGO_BIN_EXE_headwater")]).output().unwrap();
@@ -206,8 +220,10 @@ fn a_command_has_a_node_of_its_own() {
 #[test]
 fn a_command_ends_with_its_runner() {
     let home = Home::new();
-    let script =
-        format!("trap 'exit 5' TERM; echo $$ > {}; while :; do sleep 0.01; done", home.path("pid").display());
+    let script = format!(
+        "trap 'exit 5' TERM; echo $$ > {}; while :; do sleep 0.01; done",
+        home.path("pid").display()
+    );
     let start = || home.headwater("run -- sh -c").arg(&script).spawn().unwrap();
     let mut asked = start();
     wait_until("the command runs", || home.path("pid").exists());
@@ -246,7 +262,7 @@ fn a_second_node_has_metrics_of_its_own() {
 fn a_background_start_fails_if_the_port_file_cannot_be_written() {
     let home = Home::new();
     let file = home.path("missing/port");
-    let (code, output) =
-        home.run(&format!("start --background --ephemeral --listen 0 --port-file {}", file.display()));
+    let (code, output) = home
+        .run(&format!("start --background --ephemeral --listen 0 --port-file {}", file.display()));
     assert!(code == 1 && output.contains("missing/port"), "{code}: {output}");
 }

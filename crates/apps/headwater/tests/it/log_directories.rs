@@ -1,4 +1,5 @@
-//! Several log directories: partition placement, DescribeLogDirs, and moves between directories, also across kills.
+//! Several log directories: partition placement, DescribeLogDirs, and moves between directories,
+//! also across kills.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,7 +12,9 @@ use headwater_protocol::messages::alter_replica_log_dirs_request::{
 use headwater_protocol::messages::alter_replica_log_dirs_response::AlterReplicaLogDirsResponse;
 use headwater_protocol::messages::describe_log_dirs_request::DescribeLogDirsRequest;
 use headwater_protocol::messages::describe_log_dirs_response::DescribeLogDirsResponse;
-use headwater_protocol::messages::describe_producers_request::{DescribeProducersRequest, TopicRequest};
+use headwater_protocol::messages::describe_producers_request::{
+    DescribeProducersRequest, TopicRequest,
+};
 use headwater_protocol::messages::describe_producers_response::DescribeProducersResponse;
 use headwater_records::{BatchBuilder, BatchOptions};
 use headwater_testkit::wait_until;
@@ -43,7 +46,8 @@ pub fn lying(client: &mut Client, topic: &str) -> Vec<(String, i32, i64, i64, bo
         let name = result.log_dir.rsplit('/').next().unwrap().to_owned();
         for described in result.topics.iter().filter(|it| it.name == topic) {
             for it in &described.partitions {
-                let entry = (it.partition_index, it.partition_size, it.offset_lag, it.is_future_key);
+                let entry =
+                    (it.partition_index, it.partition_size, it.offset_lag, it.is_future_key);
                 found.push((name.clone(), entry.0, entry.1, entry.2, entry.3));
             }
         }
@@ -95,7 +99,8 @@ fn new_partitions_go_to_the_directory_with_the_fewest() {
     assert_eq!(lying(&mut node.client(), "b"), before);
 }
 
-/// Deleting a topic must not break concurrent flushes and checkpoints, which write files by the paths that the deletion removes.
+/// Deleting a topic must not break concurrent flushes and checkpoints, which write files by the
+/// paths that the deletion removes.
 #[test]
 fn topics_can_be_deleted_during_flushes_and_checkpoints() {
     let folder = TestDir::new();
@@ -138,8 +143,10 @@ fn a_partition_is_moved_with_all_that_belongs_to_it() {
     client.create_topic("t", 1, &[("internal.segment.bytes", "20000")]);
     let producer = client.new_producer();
     for sequence in 0..50 {
-        let part =
-            client.produce_one("t", sequenced(producer, 0, sequence, &["0123456789".repeat(100).as_str()]));
+        let part = client.produce_one(
+            "t",
+            sequenced(producer, 0, sequence, &["0123456789".repeat(100).as_str()]),
+        );
         assert_eq!(part.error_code, 0);
     }
     assert_eq!(delete_records(&mut client, "t", 0, 5), (5, 0));
@@ -152,7 +159,8 @@ fn a_partition_is_moved_with_all_that_belongs_to_it() {
     wait_until("the old folder being gone", || folders(&folder, 0).is_empty());
     assert_eq!(folders(&folder, 1), ["t-0"]);
     // The producer state has moved too: a duplicate is detected, and the next sequence is accepted.
-    let again = client.produce_one("t", sequenced(producer, 0, 49, &["0123456789".repeat(100).as_str()]));
+    let again =
+        client.produce_one("t", sequenced(producer, 0, 49, &["0123456789".repeat(100).as_str()]));
     assert_eq!((again.error_code, again.base_offset), (0, 49));
     let next = client.produce_one("t", sequenced(producer, 0, 50, &["next"]));
     assert_eq!((next.error_code, next.base_offset, next.log_start_offset), (0, 50, 5));
@@ -205,7 +213,10 @@ fn moves_lose_nothing_while_producers_write() {
         let found = client.read_all("t", 0);
         assert_eq!(found.len() as i64, count);
         for (number, (offset, value)) in found.iter().enumerate() {
-            assert_eq!((*offset, value.as_slice()), (number as i64, format!("value {number}").as_bytes()));
+            assert_eq!(
+                (*offset, value.as_slice()),
+                (number as i64, format!("value {number}").as_bytes())
+            );
         }
     };
     check(&mut client);
@@ -245,7 +256,8 @@ fn moves_resume_after_kills_and_can_be_cancelled() {
         wait_until("one folder", || folders(&folder, 0).len() + folders(&folder, 1).len() == 1);
     }
     assert!(was_seen_under_way, "no move was ever caught");
-    // A request to move a replica to the log directory that it is already in cancels the pending move.
+    // A request to move a replica to the log directory that it is already in cancels the pending
+    // move.
     let mut client = node.client();
     let here = there(&mut client);
     let other = if here == "d0" { "d1" } else { "d0" };
@@ -267,8 +279,9 @@ fn e5_more_logs_than_files_may_be_open() {
     let node = Node::start_limited(&folder, 240);
     let mut client = node.client();
     client.create_topic("t", 400, &[]);
-    // Write to more partitions at once than the open file limit allows, until some fail with KAFKA_STORAGE_ERROR. A single request may
-    // have no failure on a busy machine, depending on how quickly other files are closed.
+    // Write to more partitions at once than the open file limit allows, until some fail with
+    // KAFKA_STORAGE_ERROR. A single request may have no failure on a busy machine, depending on how
+    // quickly other files are closed.
     let all: Vec<_> = (0..400).map(|partition| (partition, batch(&["x"]))).collect();
     let mut ends = [0; 400];
     let mut refused = 0;
@@ -292,7 +305,10 @@ fn e5_more_logs_than_files_may_be_open() {
                     56 => refused += 1,
                     other => panic!("error {other}"),
                 }
-                assert!(begun.elapsed() < Duration::from_secs(60), "partition {partition} stays refused");
+                assert!(
+                    begun.elapsed() < Duration::from_secs(60),
+                    "partition {partition} stays refused"
+                );
                 std::thread::sleep(Duration::from_millis(20));
             }
             ends[partition as usize] += 1;
@@ -323,18 +339,21 @@ fn a_move_keeps_to_its_rate_and_follows_when_that_changes() {
         client.create_topic(topic, 1, &[]);
         for _ in 0..6 {
             assert_eq!(
-                client.produce_one(topic, batch(&["0123456789".repeat(50_000).as_str()])).error_code,
+                client
+                    .produce_one(topic, batch(&["0123456789".repeat(50_000).as_str()]))
+                    .error_code,
                 0
             );
         }
     }
     assert_eq!(place_of(&mut client, "t"), "d0");
     let copied = |client: &mut Client| {
-        let both =
-            ["t", "u"].map(|topic| lying(client, topic).iter().filter(|it| it.4).map(|it| it.2).sum::<i64>());
+        let both = ["t", "u"]
+            .map(|topic| lying(client, topic).iter().filter(|it| it.4).map(|it| it.2).sum::<i64>());
         both[0] + both[1]
     };
-    // Check that the throttle limits the combined rate of two concurrent moves between log directories.
+    // Check that the throttle limits the combined rate of two concurrent moves between log
+    // directories.
     throttle(&mut client, Some("400000"));
     let begun = Instant::now();
     assert_eq!(alter(&mut client, "t", &path(&folder, 1)), 0);
@@ -344,7 +363,8 @@ fn a_move_keeps_to_its_rate_and_follows_when_that_changes() {
     let bytes = copied(&mut client);
     let most = 3_000_000 + (400_000.0 * begun.elapsed().as_secs_f64()) as i64;
     assert!(bytes < most && bytes < 6_000_000, "{bytes} bytes in {:?}", begun.elapsed());
-    // Throttle the log directory moves to 1 byte per second, then remove the throttle. Each change applies within a second.
+    // Throttle the log directory moves to 1 byte per second, then remove the throttle. Each change
+    // applies within a second.
     throttle(&mut client, Some("1"));
     std::thread::sleep(Duration::from_millis(1_500));
     let before = copied(&mut client);
@@ -352,7 +372,9 @@ fn a_move_keeps_to_its_rate_and_follows_when_that_changes() {
     assert_eq!(copied(&mut client), before);
     throttle(&mut client, None);
     let lifted = Instant::now();
-    wait_until("the moves", || place_of(&mut client, "t") == "d1" && place_of(&mut client, "u") == "d0");
+    wait_until("the moves", || {
+        place_of(&mut client, "t") == "d1" && place_of(&mut client, "u") == "d0"
+    });
     assert!(lifted.elapsed() < Duration::from_secs(15));
     assert_eq!(client.read_all("t", 0).len(), 6);
 }
@@ -361,7 +383,8 @@ fn a_move_keeps_to_its_rate_and_follows_when_that_changes() {
 fn concurrent_moves_are_limited_by_the_thread_setting() {
     let folder = TestDir::new();
     let dirs = [path(&folder, 0), path(&folder, 1)].join(",");
-    // Allow one move at a time. Also disable controlled shutdown, to check that the data is still complete after a stop without it.
+    // Allow one move at a time. Also disable controlled shutdown, to check that the data is still
+    // complete after a stop without it.
     let file = [
         &format!("log.dirs={dirs}"),
         "num.replica.alter.log.dirs.threads=1",
@@ -384,7 +407,9 @@ fn concurrent_moves_are_limited_by_the_thread_setting() {
     std::thread::sleep(Duration::from_millis(500));
     assert_eq!(copies(&mut client), 1);
     throttle(&mut client, None);
-    wait_until("both moves", || place_of(&mut client, "t") == "d1" && place_of(&mut client, "u") == "d0");
+    wait_until("both moves", || {
+        place_of(&mut client, "t") == "d1" && place_of(&mut client, "u") == "d0"
+    });
     node.stop();
     let node = Node::start_with(&folder, &file);
     let mut client = node.client();
@@ -392,8 +417,8 @@ fn concurrent_moves_are_limited_by_the_thread_setting() {
     assert_eq!(place_of(&mut client, "u"), "d0");
 }
 
-/// After a kill, startup must sync every unsynced log before serving its records, even if there are more logs than the open file limit
-/// allows.
+/// After a kill, startup must sync every unsynced log before serving its records, even if there are
+/// more logs than the open file limit allows.
 #[test]
 fn e5_a_start_gets_through_with_more_unsynced_logs_than_files_may_be_open() {
     let folder = TestDir::new();

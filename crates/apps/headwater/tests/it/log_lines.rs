@@ -26,10 +26,17 @@ fn rejections_are_logged_and_repeats_are_counted() {
     let log = log_of(&folder);
     let refused: Vec<&str> = log.lines().filter(|line| line.contains("records refused")).collect();
     assert!((1..=60).contains(&refused.len()), "{} of 200 refusals were logged", refused.len());
-    assert!(refused[0].contains("partition=t-0 code=\"OUT_OF_ORDER_SEQUENCE_NUMBER\""), "{}", refused[0]);
-    let connections: Vec<&str> = log.lines().filter(|line| line.contains("connection refused")).collect();
+    assert!(
+        refused[0].contains("partition=t-0 code=\"OUT_OF_ORDER_SEQUENCE_NUMBER\""),
+        "{}",
+        refused[0]
+    );
+    let connections: Vec<&str> =
+        log.lines().filter(|line| line.contains("connection refused")).collect();
     assert_eq!(connections.len(), 1, "one address and one cause");
-    for part in ["peer=127.0.0.1:", "listener=\"PLAINTEXT\"", "a frame of 1195725856 bytes", "unlogged=0"] {
+    for part in
+        ["peer=127.0.0.1:", "listener=\"PLAINTEXT\"", "a frame of 1195725856 bytes", "unlogged=0"]
+    {
         assert!(connections[0].contains(part), "{part}: {}", connections[0]);
     }
 }
@@ -51,22 +58,32 @@ fn a_start_logs_the_recovered_state() {
 #[test]
 fn every_log_line_can_be_json() {
     let folder = TestDir::new();
-    let mut node = command_logging(&folder, &[], "debug").args(["--log-format", "json"]).spawn().unwrap();
+    let mut node =
+        command_logging(&folder, &[], "debug").args(["--log-format", "json"]).spawn().unwrap();
     let port = folder.path().join("port");
     let begun = std::time::Instant::now();
     while !port.exists() {
         assert!(begun.elapsed() < std::time::Duration::from_secs(30), "not ready");
         std::thread::sleep(std::time::Duration::from_millis(5));
     }
-    assert!(Command::new("kill").args(["-TERM", &node.id().to_string()]).status().unwrap().success());
+    assert!(
+        Command::new("kill").args(["-TERM", &node.id().to_string()]).status().unwrap().success()
+    );
     let mut log = String::new();
     std::io::Read::read_to_string(&mut node.stderr.take().unwrap(), &mut log).unwrap();
     assert!(node.wait().unwrap().success());
     assert!(log.lines().count() > 3, "{log}");
     for line in log.lines() {
         let fields = line.strip_prefix("{\"time\":\"").and_then(|line| line.strip_suffix('}'));
-        assert!(fields.is_some_and(|fields| fields.contains("\",\"target\":\"headwater")), "{line}");
+        assert!(
+            fields.is_some_and(|fields| fields.contains("\",\"target\":\"headwater")),
+            "{line}"
+        );
     }
-    let started = log.lines().find(|line| line.contains("\"message\":\"Kafka Server started\"")).unwrap();
-    assert!(started.contains("\"level\":\"INFO\"") && started.contains("\"took_ms\":"), "{started}");
+    let started =
+        log.lines().find(|line| line.contains("\"message\":\"Kafka Server started\"")).unwrap();
+    assert!(
+        started.contains("\"level\":\"INFO\"") && started.contains("\"took_ms\":"),
+        "{started}"
+    );
 }

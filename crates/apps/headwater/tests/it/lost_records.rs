@@ -1,4 +1,5 @@
-//! Tests the operator commands that report and accept data loss after a partition's only replica has lost a segment.
+//! Tests the operator commands that report and accept data loss after a partition's only replica
+//! has lost a segment.
 
 use std::path::Path;
 use std::process::Command;
@@ -8,9 +9,9 @@ use serde_json::{Value, json};
 use crate::membership::{User, says};
 
 const SERVER: &str = "--bootstrap-server HOST:9092";
-const START: &str = "start --data one --listen HOST:9092 --background --services off \
-                     --override allow.everyone.if.no.acl.found=true \
-                     --override authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+const START: &str = "start --data one --listen HOST:9092 --background --services off --override \
+                     allow.everyone.if.no.acl.found=true --override \
+                     authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 const RANGE: &str = "offsets 1 to 1 of orders-0";
 
 /// Starts a node with three records in `orders`, each in its own segment.
@@ -18,7 +19,8 @@ fn with_three_segments() -> User {
     let user = User::with_own_address();
     user.ok(START);
     user.ok(&format!(
-        "kafka-topics {SERVER} --create --topic orders --partitions 1 --config internal.segment.bytes=120"
+        "kafka-topics {SERVER} --create --topic orders --partitions 1 --config \
+         internal.segment.bytes=120"
     ));
     for value in ["a", "b", "c"] {
         user.produce("orders", value);
@@ -38,14 +40,18 @@ fn a_lost_range_fails_status_but_not_the_health_check_of_the_image() {
     let user = with_three_segments();
     delete_second_segment(&user);
     user.refused("status --interval-s 0", &format!("PROBLEM no in-sync replica has {RANGE}"));
-    let output = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../packaging/container/health"))
-        .env_clear()
-        .env("PATH", Path::new(env!("CARGO_BIN_EXE_headwater")).parent().unwrap())
-        .env("HEADWATER_RUN_DIR", user.folder.path().join("run"))
-        .output()
-        .unwrap();
+    let output =
+        Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../packaging/container/health"))
+            .env_clear()
+            .env("PATH", Path::new(env!("CARGO_BIN_EXE_headwater")).parent().unwrap())
+            .env("HEADWATER_RUN_DIR", user.folder.path().join("run"))
+            .output()
+            .unwrap();
     assert!(output.status.success(), "{output:?}");
-    says(&String::from_utf8_lossy(&output.stdout), &[&format!("warning no in-sync replica has {RANGE}")]);
+    says(
+        &String::from_utf8_lossy(&output.stdout),
+        &[&format!("warning no in-sync replica has {RANGE}")],
+    );
 }
 
 #[test]
@@ -69,7 +75,8 @@ fn a_backup_names_a_lost_range_and_is_incomplete_if_it_lacks_the_records() {
 fn accept_loss_names_a_missing_permission() {
     let user = with_three_segments();
     delete_second_segment(&user);
-    let allow = |acl: &str| user.ok(&format!("kafka-acls {SERVER} --add --allow-principal User:* {acl}"));
+    let allow =
+        |acl: &str| user.ok(&format!("kafka-acls {SERVER} --add --allow-principal User:* {acl}"));
     let accept = "cluster accept-loss orders --execute";
     allow("--topic orders --operation Describe");
     user.until(&format!("kafka-acls {SERVER} --list"), "orders");
@@ -85,7 +92,9 @@ fn accept_loss_names_a_leaderless_partition_and_handles_the_others() {
     let user = with_three_segments();
     delete_second_segment(&user);
     user.ok("start --data two --listen HOST:9093 --join HOST:9092 --background --services off");
-    user.ok(&format!("kafka-topics {SERVER} --alter --topic orders --partitions 2 --replica-assignment 1,2"));
+    user.ok(&format!(
+        "kafka-topics {SERVER} --alter --topic orders --partitions 2 --replica-assignment 1,2"
+    ));
     user.kill("two");
     user.until(&format!("kafka-topics {SERVER} --describe --topic orders"), "Leader: none");
     user.refused("cluster accept-loss orders --execute", &format!("Accepted the loss of {RANGE}."));
@@ -97,7 +106,8 @@ fn a_single_node_skips_a_segment_that_is_deleted_while_it_runs() {
     let user = with_three_segments();
     user.ok("stop");
     user.ok(&format!(
-        "{START} --override log.initial.task.delay.ms=0 --override headwater.log.scrub.interval.ms=1000"
+        "{START} --override log.initial.task.delay.ms=0 --override \
+         headwater.log.scrub.interval.ms=1000"
     ));
     std::fs::remove_file(user.folder.path().join("one/orders-0/00000000000000000001.log")).unwrap();
     user.status(RANGE);

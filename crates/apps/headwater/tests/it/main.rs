@@ -1,6 +1,7 @@
 //! End-to-end tests, which start the binary as a process, connect to it over sockets, and kill it.
 //!
-//! A test name prefix such as `p1_`, `r6_` or `d15_` identifies the documented failure case whose expected result the test checks.
+//! A test name prefix such as `p1_`, `r6_` or `d15_` identifies the documented failure case whose
+//! expected result the test checks.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 mod address_families;

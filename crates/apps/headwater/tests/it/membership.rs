@@ -17,24 +17,31 @@ const PATIENCE: Duration = Duration::from_secs(120);
 const SAFE: &str = "at risk   nothing if one more node is lost";
 const ELIGIBLE: &str = "eligible.leader.replicas.version is 1";
 
-/// A test fixture that acts as a CLI user, with its own directory and the nodes that it has started. The nodes are killed on drop.
+/// A test fixture that acts as a CLI user, with its own directory and the nodes that it has
+/// started. The nodes are killed on drop.
 pub struct User {
     pub folder: TestDir,
-    /// A loopback address unique to this process, so that tests can use fixed ports. It replaces `HOST` in commands.
+    /// A loopback address unique to this process, so that tests can use fixed ports. It replaces
+    /// `HOST` in commands.
     pub host: String,
 }
 
 impl User {
     pub fn new() -> Self {
         let [_, high, middle, low] = std::process::id().to_be_bytes();
-        Self { folder: TestDir::new(), host: Ipv4Addr::new(127, 64 + high % 64, middle, low).to_string() }
+        Self {
+            folder: TestDir::new(),
+            host: Ipv4Addr::new(127, 64 + high % 64, middle, low).to_string(),
+        }
     }
 
-    /// Creates a test environment with a loopback IP address that no other test in this process uses, so that it can bind fixed ports.
+    /// Creates a test environment with a loopback IP address that no other test in this process
+    /// uses, so that it can bind fixed ports.
     pub fn with_own_address() -> Self {
         static NEXT: AtomicU8 = AtomicU8::new(128);
         let [.., middle, low] = std::process::id().to_be_bytes();
-        let host = Ipv4Addr::new(127, NEXT.fetch_add(1, Ordering::Relaxed), middle, low).to_string();
+        let host =
+            Ipv4Addr::new(127, NEXT.fetch_add(1, Ordering::Relaxed), middle, low).to_string();
         Self { folder: TestDir::new(), host }
     }
 
@@ -75,16 +82,20 @@ impl User {
         }
     }
 
-    /// Waits until the brokers at these ports have all metadata that one of them has now, because a command may read from any of them.
+    /// Waits until the brokers at these ports have all metadata that one of them has now, because a
+    /// command may read from any of them.
     pub fn wait_for_metadata(&self, ports: RangeInclusive<u16>) {
-        // Read a broker's metadata offset from its finalized features epoch, which equals that offset.
+        // Read a broker's metadata offset from its finalized features epoch, which equals that
+        // offset.
         let offset = |port: u16| {
             let mut client = Client::connect(format!("{}:{port}", self.host).parse().unwrap());
             finalized(&mut client, "metadata.version").1
         };
         let latest = ports.clone().map(offset).max().unwrap();
         for port in ports {
-            headwater_testkit::wait_until("the broker has the latest metadata", || offset(port) >= latest);
+            headwater_testkit::wait_until("the broker has the latest metadata", || {
+                offset(port) >= latest
+            });
         }
     }
 
@@ -121,7 +132,8 @@ impl Drop for User {
     }
 }
 
-/// Waits for a command, and returns whether it succeeded, with its output. The output must fit into the pipes.
+/// Waits for a command, and returns whether it succeeded, with its output. The output must fit into
+/// the pipes.
 pub fn ended(mut child: Child) -> (bool, String) {
     let begun = Instant::now();
     while child.try_wait().unwrap().is_none() && begun.elapsed() < PATIENCE {
@@ -149,12 +161,15 @@ pub fn says(said: &str, sentences: &[&str]) {
 #[test]
 fn a_released_node_grows_to_three_and_is_replaced_when_it_dies() {
     let user = User::new();
-    let archive = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/ac9e3a4/start-killed.tar.zst");
+    let archive =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/ac9e3a4/start-killed.tar.zst");
     unpack(&archive, user.folder.path());
-    let start = |more: &str| user.ok(&format!("start --background --override {KEEP_OFFSETS} {more}"));
+    let start =
+        |more: &str| user.ok(&format!("start --background --override {KEEP_OFFSETS} {more}"));
     let contents = |port: u16| {
-        let offsets =
-            user.ok(&format!("kafka-consumer-groups --bootstrap-server HOST:{port} --describe --all-groups"));
+        let offsets = user.ok(&format!(
+            "kafka-consumer-groups --bootstrap-server HOST:{port} --describe --all-groups"
+        ));
         let mut lines: Vec<String> =
             (offsets + &user.ok("consume plain")).lines().map(str::to_owned).collect();
         lines.sort();
@@ -162,8 +177,8 @@ fn a_released_node_grows_to_three_and_is_replaced_when_it_dies() {
     };
     start("--data start-killed --listen HOST:21001");
     let before = contents(21001);
-    // The group's offsets must still be found, although the earlier release that wrote this test data stored them in a different
-    // partition of `__consumer_offsets`.
+    // The group's offsets must still be found, although the earlier release that wrote this test
+    // data stored them in a different partition of `__consumer_offsets`.
     assert_eq!(before.iter().filter(|line| line.starts_with("classic-group")).count(), 3);
     says(
         &start("--data second --listen HOST:21002 --join HOST:21001"),
@@ -172,7 +187,10 @@ fn a_released_node_grows_to_three_and_is_replaced_when_it_dies() {
     user.status("without node 1, there would be no controller");
     user.refused("topics replicate 3", "cannot be reached because only 2 broker(s) are registered");
     let said = start("--data third --listen HOST:21003 --join HOST:21002");
-    says(&said, &["New topics get 3 replicas.", "min.insync.replicas is 2.", ELIGIBLE, "survives the loss"]);
+    says(
+        &said,
+        &["New topics get 3 replicas.", "min.insync.replicas is 2.", ELIGIBLE, "survives the loss"],
+    );
     user.status(SAFE);
     user.produce("new", "before");
 
@@ -206,12 +224,16 @@ fn a_member_listens_at_the_address_that_an_earlier_build_stored() {
 #[test]
 fn three_nodes_start_together_are_all_killed_and_shrink_to_one() {
     let user = User::new();
-    says(&user.ok("start --cluster 3 --background --listen HOST:21011 --topic t"), &["node 3", ":21013"]);
+    says(
+        &user.ok("start --cluster 3 --background --listen HOST:21011 --topic t"),
+        &["node 3", ":21013"],
+    );
     user.produce("t", "three");
     user.status(SAFE);
     user.refused(
         "kafka-topics --bootstrap-server HOST:21012 --create --topic u --replication-factor 4",
-        "The target replication factor of 4 cannot be reached because only 3 broker(s) are registered",
+        "The target replication factor of 4 cannot be reached because only 3 broker(s) are \
+         registered",
     );
     user.kill("");
     user.refused("start --cluster 2", "holds 3 nodes");
@@ -220,14 +242,21 @@ fn three_nodes_start_together_are_all_killed_and_shrink_to_one() {
     let said = user.ok("cluster remove 1");
     says(
         &said,
-        &["min.insync.replicas is 1.", "New topics get 2 replicas.", "Node 1 is removed and stopped."],
+        &[
+            "min.insync.replicas is 1.",
+            "New topics get 2 replicas.",
+            "Node 1 is removed and stopped.",
+        ],
     );
     user.ok("stop --all");
     std::fs::remove_dir_all(user.folder.path().join("headwater-cluster/node-1")).unwrap();
     says(&user.ok("start --cluster 2 --background --listen HOST:21011"), &[":21012", ":21013"]);
     user.produce("t", "two");
     let voter = if said.contains("depends on node 2 now") { 2 } else { 3 };
-    says(&user.ok(&format!("cluster remove {voter}")), &[&format!("depends on node {} now", 5 - voter)]);
+    says(
+        &user.ok(&format!("cluster remove {voter}")),
+        &[&format!("depends on node {} now", 5 - voter)],
+    );
     user.produce("t", "one");
     assert_eq!(user.ok("consume t"), "three\ntwo\none\n");
     user.ok("topics create u");
@@ -261,8 +290,10 @@ fn killed_nodes_are_down_when_no_controller_is_left_to_say_so() {
     user.status(SAFE);
     user.kill("node-2");
     user.kill("node-3");
-    let said =
-        user.until("status --interval-s 0 --timeout-s 2", "3    DOWN   unknown      -      0       0 of 1");
+    let said = user.until(
+        "status --interval-s 0 --timeout-s 2",
+        "3    DOWN   unknown      -      0       0 of 1",
+    );
     says(&said, &["1    up", "2    DOWN", "node 3 is down", "1 active"]);
 }
 
@@ -291,7 +322,9 @@ fn two_nodes_join_a_secured_one_at_the_same_time() {
         "authority.pem client.properties .headwater_authority.key",
     );
     let joining = [2, 3].map(|it| {
-        user.spawn(&format!("start --background --data n{it} --listen HOST:2102{it} --join HOST:21021"))
+        user.spawn(&format!(
+            "start --background --data n{it} --listen HOST:2102{it} --join HOST:21021"
+        ))
     });
     says(&joining.map(succeeded).concat(), &["SASL_SSL://", "survives the loss"]);
     user.status(SAFE);
@@ -329,22 +362,35 @@ fn a_directory_of_another_cluster_does_not_join() {
 fn controllers_from_files_are_changed_with_kafkas_tool() {
     const DIRECTORIES: [&str; 2] = ["JEXY6aqzQY-32P5TStzaFg", "MvDxzVmcRsaTz33bUuRU6A"];
     let user = User::new();
-    let first =
-        format!("--initial-controllers 1@HOST:21041:{},2@HOST:21042:{}", DIRECTORIES[0], DIRECTORIES[1]);
-    let servers = [(1, &*first), (2, &first), (3, "--no-initial-controllers")].map(|(id, quorum)| {
-        let text = format!(
-            "process.roles=controller\nnode.id={id}\nlisteners=CONTROLLER://HOST:2104{id}\ncontroller.listener.names=CONTROLLER\n\
-             controller.quorum.bootstrap.servers=HOST:21041,HOST:21042\nlog.dirs=data-{id}\nheadwater.metrics.listener=off\n"
-        );
-        std::fs::write(user.folder.path().join(format!("{id}.properties")), text.replace("HOST", &user.host)).unwrap();
-        user.ok(&format!("storage format -t 4L6g3nShT-eMCtK--X86sw -c {id}.properties {quorum}"));
-        user.spawn(&format!("--log error server -c {id}.properties"))
-    });
+    let first = format!(
+        "--initial-controllers 1@HOST:21041:{},2@HOST:21042:{}",
+        DIRECTORIES[0], DIRECTORIES[1]
+    );
+    let servers =
+        [(1, &*first), (2, &first), (3, "--no-initial-controllers")].map(|(id, quorum)| {
+            let text = format!(
+                "process.roles=controller\nnode.id={id}\nlisteners=CONTROLLER://HOST:2104{id}\n\
+                 controller.listener.names=CONTROLLER\n\
+                 controller.quorum.bootstrap.servers=HOST:21041,HOST:21042\nlog.dirs=data-{id}\n\
+                 headwater.metrics.listener=off\n"
+            );
+            std::fs::write(
+                user.folder.path().join(format!("{id}.properties")),
+                text.replace("HOST", &user.host),
+            )
+            .unwrap();
+            user.ok(&format!(
+                "storage format -t 4L6g3nShT-eMCtK--X86sw -c {id}.properties {quorum}"
+            ));
+            user.spawn(&format!("--log error server -c {id}.properties"))
+        });
     for port in 21041..=21043 {
         user.until("list", &format!("{port}  ready"));
     }
-    // Bootstrap the quorum tool from controller 3, which is not the leader, so that the tool has to find the leader.
-    let tool = |words: &str| format!("kafka-metadata-quorum --bootstrap-controller HOST:21043 {words}");
+    // Bootstrap the quorum tool from controller 3, which is not the leader, so that the tool has to
+    // find the leader.
+    let tool =
+        |words: &str| format!("kafka-metadata-quorum --bootstrap-controller HOST:21043 {words}");
     let add = tool("--command-config 3.properties add-controller");
     user.until(&tool("describe --replication"), "Observer");
     user.until(&add, "Added controller 3 with directory id");

@@ -13,9 +13,10 @@ use crate::node::{Node, TestDir};
 type MetadataSummary = (ErrorCode, Vec<(Option<String>, Uuid, ErrorCode)>);
 
 fn ask(client: &mut Client, version: i16, topics: &[(Option<&str>, Uuid)]) -> MetadataSummary {
-    let topics = topics
-        .iter()
-        .map(|(name, topic_id)| MetadataRequestTopic { topic_id: *topic_id, name: name.map(str::to_owned) });
+    let topics = topics.iter().map(|(name, topic_id)| MetadataRequestTopic {
+        topic_id: *topic_id,
+        name: name.map(str::to_owned),
+    });
     let request = MetadataRequest {
         topics: Some(topics.collect()),
         allow_auto_topic_creation: true,
@@ -40,17 +41,25 @@ fn one_id_makes_it_a_request_by_ids() {
     let id = topics[0].1;
     assert_eq!(topics, [(t.clone(), id, ErrorCode::None)], "asked for twice, answered once");
     let unknown = Uuid::from_random(1, 2);
-    // Check that a topic name sent with a topic id is ignored, because the Java client sends an empty name with each id.
+    // Check that a topic name sent with a topic id is ignored, because the Java client sends an
+    // empty name with each id.
     for name in [None, Some(""), Some("not-created")] {
         let answer = ask(&mut client, 13, &[(name, id)]);
         assert_eq!(answer, (ErrorCode::None, vec![(t.clone(), id, ErrorCode::None)]), "{name:?}");
         let answer = ask(&mut client, 13, &[(name, unknown)]);
-        assert_eq!(answer, (ErrorCode::None, vec![(None, unknown, ErrorCode::UnknownTopicId)]), "{name:?}");
+        assert_eq!(
+            answer,
+            (ErrorCode::None, vec![(None, unknown, ErrorCode::UnknownTopicId)]),
+            "{name:?}"
+        );
     }
     let mixed = ask(&mut client, 12, &[(Some("not-created"), Uuid::ZERO), (Some(""), id)]);
     assert_eq!(mixed.1, [(t, id, ErrorCode::None)], "names do not count beside an id");
-    let all: MetadataResponse =
-        client.call(ApiKey::Metadata, 12, &MetadataRequest { topics: None, ..MetadataRequest::default() });
+    let all: MetadataResponse = client.call(
+        ApiKey::Metadata,
+        12,
+        &MetadataRequest { topics: None, ..MetadataRequest::default() },
+    );
     assert_eq!(all.topics.len(), 1, "nothing was created");
 }
 

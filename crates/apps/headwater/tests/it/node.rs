@@ -60,7 +60,9 @@ impl Node {
     pub fn start_limited(folder: &TestDir, files: usize) -> Node {
         let whole = command(folder, &[]);
         let mut limited = Command::new("sh");
-        limited.args(["-c", &format!("ulimit -n {files}; exec \"$0\" \"$@\"")]).arg(whole.get_program());
+        limited
+            .args(["-c", &format!("ulimit -n {files}; exec \"$0\" \"$@\"")])
+            .arg(whole.get_program());
         limited.args(whole.get_args()).stdin(Stdio::null()).stdout(Stdio::null());
         Node::start_as(folder, limited)
     }
@@ -74,7 +76,11 @@ impl Node {
     pub fn start_as(folder: &TestDir, mut command: Command) -> Node {
         let port_file = folder.path().join("port");
         let _ = std::fs::remove_file(&port_file);
-        let log = std::fs::File::options().create(true).append(true).open(folder.path().join("log")).unwrap();
+        let log = std::fs::File::options()
+            .create(true)
+            .append(true)
+            .open(folder.path().join("log"))
+            .unwrap();
         let mut child = command.stderr(log).spawn().unwrap();
         let begun = Instant::now();
         let port: u16 = loop {
@@ -92,7 +98,11 @@ impl Node {
 
     /// Runs `headwater server` on a formatted directory.
     pub fn serve(folder: &TestDir, properties: &Path, address: SocketAddr) -> Node {
-        let log = std::fs::File::options().create(true).append(true).open(folder.path().join("log")).unwrap();
+        let log = std::fs::File::options()
+            .create(true)
+            .append(true)
+            .open(folder.path().join("log"))
+            .unwrap();
         let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
         command.args(["--log", "warn", "server", "--config"]).arg(properties);
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
@@ -106,11 +116,15 @@ impl Node {
         node
     }
 
-    /// The metrics address from the node's log. It polls, because the line appears shortly after the node is ready.
+    /// The metrics address from the node's log. It polls, because the line appears shortly after
+    /// the node is ready.
     pub fn metrics(&self, folder: &TestDir) -> SocketAddr {
         for _ in 0..500 {
             let log = log_of(folder);
-            let found = log.lines().rev().find_map(|line| line.split("metrics=\"").nth(1)?.split('"').next());
+            let found = log
+                .lines()
+                .rev()
+                .find_map(|line| line.split("metrics=\"").nth(1)?.split('"').next());
             if let Some(address) = found {
                 return address.parse().unwrap();
             }

@@ -1,4 +1,5 @@
-//! End-to-end tests of replica balancing, rolling restarts, backups and `headwater doctor`, against real node processes.
+//! End-to-end tests of replica balancing, rolling restarts, backups and `headwater doctor`, against
+//! real node processes.
 
 use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
@@ -8,7 +9,9 @@ use std::time::Duration;
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_client::config::Properties;
 use headwater_client::producer::TransactionalProducer;
-use headwater_client::{Admin, Consumer, PartitionIndex, Producer, Record, Runtime, TopicPartition};
+use headwater_client::{
+    Admin, Consumer, PartitionIndex, Producer, Record, Runtime, TopicPartition,
+};
 use serde_json::Value;
 
 use crate::membership::{User, ended, says, succeeded};
@@ -18,13 +21,15 @@ fn json(user: &User, words: &str) -> Value {
     serde_json::from_str(said.lines().next().unwrap()).unwrap_or_else(|_| panic!("{said}"))
 }
 
-/// Runs `work` with the client properties for the test node that listens on `port`, and panics if it fails.
+/// Runs `work` with the client properties for the test node that listens on `port`, and panics if
+/// it fails.
 fn client<T>(
     user: &User,
     port: u16,
     work: impl AsyncFnOnce(&Runtime, Properties) -> headwater_client::Result<T>,
 ) -> T {
-    let properties = Properties::from([("bootstrap.servers".to_owned(), format!("{}:{port}", user.host))]);
+    let properties =
+        Properties::from([("bootstrap.servers".to_owned(), format!("{}:{port}", user.host))]);
     headwater_client::run(async |runtime| work(&runtime, properties).await).unwrap()
 }
 
@@ -32,14 +37,25 @@ fn partition(topic: &str, index: i32) -> TopicPartition {
     TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) }
 }
 
-/// Writes numbered records of `bytes` bytes, to the partitions in turn. Record n has the timestamp `FIRST_MS + n`.
-fn fill(user: &User, port: u16, topic: &str, partitions: i32, numbers: std::ops::Range<i64>, bytes: usize) {
+/// Writes numbered records of `bytes` bytes, to the partitions in turn. Record n has the timestamp
+/// `FIRST_MS + n`.
+fn fill(
+    user: &User,
+    port: u16,
+    topic: &str,
+    partitions: i32,
+    numbers: std::ops::Range<i64>,
+    bytes: usize,
+) {
     client(user, port, async |runtime, properties| {
-        let (producer, mut deliveries) = (Producer::from_properties(runtime, &properties)?, Vec::new());
+        let (producer, mut deliveries) =
+            (Producer::from_properties(runtime, &properties)?, Vec::new());
         for number in numbers {
             let record = Record::new(topic, vec![number as u8; bytes]).with_key(number.to_string());
-            let record = record.with_header("n", number.to_string()).with_timestamp(FIRST_MS + number);
-            deliveries.push(producer.enqueue(record.with_partition(number as i32 % partitions)).await?);
+            let record =
+                record.with_header("n", number.to_string()).with_timestamp(FIRST_MS + number);
+            deliveries
+                .push(producer.enqueue(record.with_partition(number as i32 % partitions)).await?);
         }
         for delivery in deliveries {
             delivery.await?;
@@ -49,7 +65,10 @@ fn fill(user: &User, port: u16, topic: &str, partitions: i32, numbers: std::ops:
 }
 
 fn create(user: &User, topic: &str, options: &str) {
-    user.ok(&format!("kafka-topics --bootstrap-server HOST:9092 --create --topic {topic} --config retention.ms=-1 {options}"));
+    user.ok(&format!(
+        "kafka-topics --bootstrap-server HOST:9092 --create --topic {topic} --config \
+         retention.ms=-1 {options}"
+    ));
 }
 
 const FIRST_MS: i64 = 1_700_000_000_000;
@@ -59,7 +78,8 @@ fn read(user: &User, port: u16, name: &TopicPartition) -> Vec<(i64, String)> {
     client(user, port, async |runtime, mut properties| {
         let latest = vec![(name.clone(), OffsetSpec::Latest)];
         let admin = Admin::from_properties(runtime, &properties)?;
-        let end = admin.list_offsets(latest, IsolationLevel::ReadCommitted).await.remove(0).1?.offset;
+        let end =
+            admin.list_offsets(latest, IsolationLevel::ReadCommitted).await.remove(0).1?.offset;
         properties.insert("isolation.level".to_owned(), "read_committed".to_owned());
         let (consumer, mut found) = (Consumer::from_properties(runtime, &properties)?, Vec::new());
         consumer.assign(vec![name.clone()]);
@@ -69,7 +89,12 @@ fn read(user: &User, port: u16, name: &TopicPartition) -> Vec<(i64, String)> {
                 let value = it.value().map(headwater_records::crc32c);
                 found.push((
                     it.offset(),
-                    format!("{:?} {value:?} {:?} {}", it.key(), Vec::from_iter(it.headers()), it.timestamp()),
+                    format!(
+                        "{:?} {value:?} {:?} {}",
+                        it.key(),
+                        Vec::from_iter(it.headers()),
+                        it.timestamp()
+                    ),
                 ));
             }
         }
@@ -87,7 +112,8 @@ fn a_fourth_node_gets_its_share_although_the_command_is_killed() {
     user.ok("start --cluster 3 --listen HOST:9092 --background");
     create(&user, "orders", "--partitions 12");
     fill(&user, 9092, "orders", 12, 0..1_200, 40_000);
-    let before: Vec<_> = (0..12).map(|index| contents(&user, 9092, &partition("orders", index))).collect();
+    let before: Vec<_> =
+        (0..12).map(|index| contents(&user, 9092, &partition("orders", index))).collect();
     says(&user.ok("cluster balance"), &["The cluster is balanced."]);
     assert_eq!(user.ok("doctor --interval-s 0"), "No findings.\n");
 
@@ -109,8 +135,9 @@ fn a_fourth_node_gets_its_share_although_the_command_is_killed() {
         assert_eq!((&load["replicas"], &load["leaders"]), (&9.into(), &3.into()), "{broker}");
     }
     for entity in ["topics", "brokers"] {
-        let settings =
-            user.ok(&format!("kafka-configs --bootstrap-server HOST:9092 --describe --entity-type {entity}"));
+        let settings = user.ok(&format!(
+            "kafka-configs --bootstrap-server HOST:9092 --describe --entity-type {entity}"
+        ));
         assert!(!settings.contains("throttled"), "{settings}");
     }
     for (index, before) in (0..).zip(before) {
@@ -164,8 +191,8 @@ fn a_rolling_restart_waits_for_each_node_and_leaders_return() {
     user.until("cluster balance", "The cluster is balanced.");
 }
 
-/// Starts a source node on port 9092 and an empty node on 9093. The source has an aborted transaction and a consumer group, and is backed
-/// up twice.
+/// Starts a source node on port 9092 and an empty node on 9093. The source has an aborted
+/// transaction and a consumer group, and is backed up twice.
 fn backed_up() -> User {
     let user = User::with_own_address();
     user.ok("start --data old --listen HOST:9092 --background");
@@ -183,8 +210,12 @@ fn backed_up() -> User {
     says(&user.until("backup saved -b HOST:9092", "has 200 records"), &["SCRAM credentials"]);
     fill(&user, 9092, "orders", 2, 200..3_000, 4_000);
     client(&user, 9092, async |runtime, properties| {
-        let offsets = vec![(partition("orders", 0), 70.into()), (partition("orders", 1), 1_500.into())];
-        Admin::from_properties(runtime, &properties)?.alter_group_offsets("billing", offsets).await.map(drop)
+        let offsets =
+            vec![(partition("orders", 0), 70.into()), (partition("orders", 1), 1_500.into())];
+        Admin::from_properties(runtime, &properties)?
+            .alter_group_offsets("billing", offsets)
+            .await
+            .map(drop)
     });
     says(&user.ok("backup saved -b HOST:9092"), &["Added 2,800 records", "the offsets of 1 group"]);
     user
@@ -192,7 +223,9 @@ fn backed_up() -> User {
 
 fn committed(user: &User, port: u16) -> Vec<i64> {
     let listed = client(user, port, async |runtime, properties| {
-        Admin::from_properties(runtime, &properties)?.list_group_offsets("billing", None, false).await
+        Admin::from_properties(runtime, &properties)?
+            .list_group_offsets("billing", None, false)
+            .await
     });
     let mut offsets: Vec<_> =
         listed.into_iter().map(|(name, it)| (name, it.unwrap().unwrap().offset)).collect();
@@ -203,24 +236,33 @@ fn committed(user: &User, port: u16) -> Vec<i64> {
 #[test]
 fn a_restore_that_is_killed_and_repeated_equals_the_original() {
     let user = backed_up();
-    assert_eq!(user.folder.path().join("saved").metadata().unwrap().permissions().mode() & 0o777, 0o700);
+    assert_eq!(
+        user.folder.path().join("saved").metadata().unwrap().permissions().mode() & 0o777,
+        0o700
+    );
     user.refused("restore saved --execute -b HOST:9092", "The topic orders is not empty.");
     user.refused("backup saved -b HOST:9093", "holds a backup of cluster");
     says(&user.ok("restore saved -b HOST:9093"), &["3,000", "Nothing was changed"]);
     assert!(!user.ok("topics -b HOST:9093").contains("orders"));
 
-    // Slow down the first restore with a producer quota, so that it can be killed before it finishes.
-    let slow = "kafka-configs --bootstrap-server HOST:9093 --alter --entity-type clients --entity-name slow";
+    // Slow down the first restore with a producer quota, so that it can be killed before it
+    // finishes.
+    let slow = "kafka-configs --bootstrap-server HOST:9093 --alter --entity-type clients \
+                --entity-name slow";
     user.ok(&format!("{slow} --add-config producer_byte_rate=100000"));
     std::fs::write(user.folder.path().join("slow"), "client.id=slow\n").unwrap();
     let mut first = user.spawn("restore saved --execute --command-config slow -b HOST:9093");
     user.until("consume orders -n 1 -b HOST:9093", "\0\0\0");
     first.kill().unwrap();
     assert!(!first.wait().unwrap().success());
-    // Restart the broker, so that in-flight requests of the killed restore cannot arrive during the next restore.
+    // Restart the broker, so that in-flight requests of the killed restore cannot arrive during the
+    // next restore.
     user.ok("stop 9093");
     user.ok("start --data new --listen HOST:9093 --background");
-    says(&user.ok("restore saved --execute -b HOST:9093"), &["Restored 1 topic with 3,000 records."]);
+    says(
+        &user.ok("restore saved --execute -b HOST:9093"),
+        &["Restored 1 topic with 3,000 records."],
+    );
 
     for name in [partition("orders", 0), partition("orders", 1)] {
         assert!(contents(&user, 9093, &name) == contents(&user, 9092, &name), "{name}");
@@ -231,11 +273,15 @@ fn a_restore_that_is_killed_and_repeated_equals_the_original() {
         read(&user, port, &partition("orders", 0)).into_iter().find(|it| it.0 == offset).unwrap().1
     };
     assert_eq!(at(9093, 70), at(9092, 70));
-    let settings =
-        |port| user.ok(&format!("kafka-configs --bootstrap-server HOST:{port} --describe --topic orders"));
+    let settings = |port| {
+        user.ok(&format!("kafka-configs --bootstrap-server HOST:{port} --describe --topic orders"))
+    };
     let restored = settings(9093);
     assert!(
-        restored.lines().filter(|line| !line.contains("headwater.copy.origin=")).eq(settings(9092).lines()),
+        restored
+            .lines()
+            .filter(|line| !line.contains("headwater.copy.origin="))
+            .eq(settings(9092).lines()),
         "{restored}"
     );
     assert!(!user.ok("groups -b HOST:9093").contains("restore"));
@@ -245,9 +291,8 @@ fn a_restore_that_is_killed_and_repeated_equals_the_original() {
 fn a_backup_reports_gaps_and_recreated_topics_and_is_restored_to_a_time() {
     let user = backed_up();
     fill(&user, 9092, "orders", 2, 3_000..3_020, 10);
-    user.ok(
-        "kafka-configs --bootstrap-server HOST:9092 --alter --topic orders --delete-config cleanup.policy",
-    );
+    user.ok("kafka-configs --bootstrap-server HOST:9092 --alter --topic orders --delete-config \
+             cleanup.policy");
     client(&user, 9092, async |runtime, properties| {
         let before = vec![(partition("orders", 1), 1_505)];
         Admin::from_properties(runtime, &properties)?.delete_records(before).await.remove(0).1
@@ -262,7 +307,8 @@ fn a_backup_reports_gaps_and_recreated_topics_and_is_restored_to_a_time() {
     succeeded(producer);
     says(&user.ok("backup saved -b HOST:9092"), &["orders was deleted and created again."]);
 
-    let restored = user.ok(&format!("restore saved --until {} --execute -b HOST:9093", FIRST_MS + 149));
+    let restored =
+        user.ok(&format!("restore saved --until {} --execute -b HOST:9093", FIRST_MS + 149));
     says(&restored, &["orders-1 lacks offsets 1500 to 1504.", "with 150 records."]);
     assert_eq!(committed(&user, 9093), [70, 75]);
 
@@ -285,19 +331,25 @@ fn a_backup_of_format_1_is_restored() {
     let user = User::with_own_address();
     let fixture = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/cd40961/backup");
     std::os::unix::fs::symlink(fixture, user.folder.path().join("saved")).unwrap();
-    let authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+    let authorizer =
+        "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
     user.ok(&format!(
-        "start --listen HOST:9092 --background --override {authorizer} --override super.users=User:ANONYMOUS"
+        "start --listen HOST:9092 --background --override {authorizer} --override \
+         super.users=User:ANONYMOUS"
     ));
     says(
         &user.ok("restore saved --execute"),
         &["it has no share groups", "Restored 1 topic with 4 records."],
     );
-    let shown =
-        ["timestamp", "headers", "key"].map(|it| format!("--formatter-property print.{it}=true")).join(" ");
+    let shown = ["timestamp", "headers", "key"]
+        .map(|it| format!("--formatter-property print.{it}=true"))
+        .join(" ");
     let read = format!("--topic kept --partition 0 --offset 2 --max-messages 2 {shown}");
     let records = user.ok(&format!("kafka-console-consumer --bootstrap-server HOST:9092 {read}"));
-    says(&records, &["CreateTime:1798315606517\th:3\tc\tthree\nCreateTime:1798315606978\th:4\tb\tfour\n"]);
+    says(
+        &records,
+        &["CreateTime:1798315606517\th:3\tc\tthree\nCreateTime:1798315606978\th:4\tb\tfour\n"],
+    );
     assert_eq!(committed(&user, 9092), [1, 0]);
     user.until("kafka-acls --bootstrap-server HOST:9092 --list", "principal=User:ann");
 }
@@ -330,7 +382,13 @@ fn the_commands_that_doctor_suggests_fix_its_findings() {
 /// Runs `headwater doctor`, and returns the findings of the check named `check`.
 fn findings_of(user: &User, check: &str, options: &str) -> Vec<Value> {
     let report = json(user, &format!("doctor --interval-s 0{options}"));
-    report["findings"].as_array().unwrap().iter().filter(|it| it["check"] == check).cloned().collect()
+    report["findings"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter(|it| it["check"] == check)
+        .cloned()
+        .collect()
 }
 
 #[test]
@@ -349,7 +407,8 @@ fn the_doctor_aborts_a_hanging_transaction() {
 #[test]
 fn the_doctor_finds_a_certificate_that_expires_within_a_month() {
     let user = User::with_own_address();
-    let write = |name: &str, text: &str| std::fs::write(user.folder.path().join(name), text).unwrap();
+    let write =
+        |name: &str, text: &str| std::fs::write(user.folder.path().join(name), text).unwrap();
     write(
         "tls.properties",
         "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location=trusted.pem\n",
@@ -360,17 +419,25 @@ fn the_doctor_finds_a_certificate_that_expires_within_a_month() {
             rcgen::CertificateParams::new([user.host.clone()]).unwrap(),
         );
         let now = std::time::UNIX_EPOCH.elapsed().unwrap();
-        parameters.not_after = rcgen::date_time_ymd(1970, 1, 1) + now + Duration::from_secs(days * 86_400);
+        parameters.not_after =
+            rcgen::date_time_ymd(1970, 1, 1) + now + Duration::from_secs(days * 86_400);
         let certificate = parameters.self_signed(&key).unwrap().pem();
         write("trusted.pem", &certificate);
         write("node.pem", &(key.serialize_pem() + &certificate));
-        user.ok("start --background --listen HOST:9092 --services off --override ssl.keystore.type=PEM \
-                 --override ssl.keystore.location=node.pem \
-                 --override listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT \
-                 --override listeners=PLAINTEXT://HOST:9092,SSL://HOST:9094,CONTROLLER://127.0.0.1:0");
-        let found = findings_of(&user, "certificate-expiry", " -s HOST:9094 --command-config tls.properties");
+        user.ok("start --background --listen HOST:9092 --services off --override \
+                 ssl.keystore.type=PEM --override ssl.keystore.location=node.pem --override \
+                 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT \
+                 --override \
+                 listeners=PLAINTEXT://HOST:9092,SSL://HOST:9094,CONTROLLER://127.0.0.1:0");
+        let found = findings_of(
+            &user,
+            "certificate-expiry",
+            " -s HOST:9094 --command-config tls.properties",
+        );
         assert_eq!(found.len(), expected, "{found:?}");
-        found.iter().for_each(|it| says(it["evidence"].as_str().unwrap(), &["is valid for 9 d 23 h"]));
+        found
+            .iter()
+            .for_each(|it| says(it["evidence"].as_str().unwrap(), &["is valid for 9 d 23 h"]));
         user.ok("stop");
     }
 }

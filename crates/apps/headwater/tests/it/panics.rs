@@ -1,7 +1,7 @@
 //! Case X4: a panic anywhere ends the process, and a restart recovers all acknowledged data.
 //!
-//! The shipped binary has no switch for panics, so a child process of the test runs the node in-process. An environment variable
-//! selects where it panics.
+//! The shipped binary has no switch for panics, so a child process of the test runs the node
+//! in-process. An environment variable selects where it panics.
 
 use std::collections::BTreeMap;
 use std::os::unix::process::ExitStatusExt;
@@ -29,18 +29,24 @@ fn child() {
     ground.block_on(|runtime| async move {
         let node = node::start(&runtime, config).await.unwrap();
         let address = node.bound()[0].address;
-        // Produce continuously, so that some records are acknowledged before the panic and others are in flight.
+        // Produce continuously, so that some records are acknowledged before the panic and others
+        // are in flight.
         let working = std::thread::spawn(move || {
             let mut client = Client::connect(address);
             for number in 0.. {
                 let part = client.produce_one("t", batch(&[&format!("value {number}")]));
                 assert_eq!(part.error_code, 0);
                 if number == 20 {
-                    std::fs::write(std::path::Path::new(&data).with_extension("acknowledged"), "21").unwrap();
+                    std::fs::write(
+                        std::path::Path::new(&data).with_extension("acknowledged"),
+                        "21",
+                    )
+                    .unwrap();
                 }
             }
         });
-        let marker = std::path::PathBuf::from(std::env::var(DATA).unwrap()).with_extension("acknowledged");
+        let marker =
+            std::path::PathBuf::from(std::env::var(DATA).unwrap()).with_extension("acknowledged");
         while !marker.exists() {
             runtime.sleep(Duration::from_millis(5)).await;
         }
@@ -90,7 +96,10 @@ fn x4_a_panic_in_any_task_ends_the_process_and_nothing_acknowledged_is_lost() {
         let found = client.read_all("t", 0);
         assert!(found.len() >= 21, "{case}: {}", found.len());
         for (number, (offset, value)) in found.iter().enumerate() {
-            assert_eq!((*offset, value.as_slice()), (number as i64, format!("value {number}").as_bytes()));
+            assert_eq!(
+                (*offset, value.as_slice()),
+                (number as i64, format!("value {number}").as_bytes())
+            );
         }
         assert_eq!(client.produce_one("t", batch(&["after"])).error_code, 0);
     }

@@ -29,8 +29,14 @@ fn p8_unread_responses_mute_the_connection_and_keep_their_order() {
     stream.set_nonblocking(true).unwrap();
 
     // Send as many requests as the node and the socket buffers accept while no response is read.
-    let request =
-        |id| frame(ApiKey::Metadata, 12, id, &MetadataRequest { topics: None, ..MetadataRequest::default() });
+    let request = |id| {
+        frame(
+            ApiKey::Metadata,
+            12,
+            id,
+            &MetadataRequest { topics: None, ..MetadataRequest::default() },
+        )
+    };
     let mut rest: Vec<u8> = Vec::new();
     let mut next = 0;
     let mut quiet_since = Instant::now();
@@ -78,8 +84,8 @@ fn a_produce_to_many_new_partitions_stays_ahead_of_the_next_request() {
     let mut client = node.client();
     client.create_topic("t", PARTITIONS, &[]);
     let all: Vec<_> = (0..PARTITIONS).map(|partition| (partition, batch(&["x"]))).collect();
-    // Pipeline a Produce to all new partitions, which waits for an I/O thread to create their files, and a Produce to only the last
-    // partition. The second must not overtake the first.
+    // Pipeline a Produce to all new partitions, which waits for an I/O thread to create their
+    // files, and a Produce to only the last partition. The second must not overtake the first.
     let mut sent = Vec::new();
     for _ in 0..ROUNDS {
         sent.push(client.send(ApiKey::Produce, 9, &produce_request("t", 1, &all)));
@@ -91,7 +97,12 @@ fn a_produce_to_many_new_partitions_stays_ahead_of_the_next_request() {
         let (round, alone) = (place / 2, place % 2);
         for part in &produced.responses[0].partition_responses {
             let expected = if part.index == PARTITIONS - 1 { 2 * round + alone } else { round };
-            assert_eq!((part.error_code, part.base_offset), (0, expected), "partition {}", part.index);
+            assert_eq!(
+                (part.error_code, part.base_offset),
+                (0, expected),
+                "partition {}",
+                part.index
+            );
         }
     }
 }
@@ -112,8 +123,11 @@ fn a_poll_of(partitions: i32) {
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", partitions, &[]);
-    let wanted =
-        |partition| FetchPartition { partition, partition_max_bytes: 1 << 20, ..FetchPartition::default() };
+    let wanted = |partition| FetchPartition {
+        partition,
+        partition_max_bytes: 1 << 20,
+        ..FetchPartition::default()
+    };
     let topic = FetchTopic {
         topic: "t".to_owned(),
         partitions: (0..partitions).map(wanted).collect(),
@@ -128,8 +142,10 @@ fn a_poll_of(partitions: i32) {
     };
     let (begun, last) = (Instant::now(), partitions - 1);
     let first = client.send(ApiKey::Fetch, 12, &fetch);
-    // Send a Produce on the same connection while the Fetch waits. The broker must process it, which completes the Fetch.
-    let second = client.send(ApiKey::Produce, 9, &produce_request("t", -1, &[(last, batch(&["x"]))]));
+    // Send a Produce on the same connection while the Fetch waits. The broker must process it,
+    // which completes the Fetch.
+    let second =
+        client.send(ApiKey::Produce, 9, &produce_request("t", -1, &[(last, batch(&["x"]))]));
     let (answered, fetched): (i32, FetchResponse) = client.receive_as(ApiKey::Fetch, 12);
     assert_eq!(answered, first);
     let told = &fetched.responses[0].partitions;
@@ -144,8 +160,10 @@ fn a_poll_of(partitions: i32) {
 #[test]
 fn e3_more_requests_than_memory_wait_for_their_turn() {
     let folder = TestDir::new();
-    let node =
-        Node::start_with(&folder, &["queued.max.request.bytes=4194304", "socket.request.max.bytes=4194304"]);
+    let node = Node::start_with(
+        &folder,
+        &["queued.max.request.bytes=4194304", "socket.request.max.bytes=4194304"],
+    );
     let mut client = node.client();
     client.create_topic("t", 4, &[("max.message.bytes", "3000000")]);
     let before = node.resident_kib();

@@ -18,7 +18,8 @@ fn produce(user: &User, jobs: Range<u32>) {
 fn consume(user: &User, jobs: Range<u32>, options: &str) {
     let count = jobs.len();
     let output = user.ok(&format!(
-        "kafka-console-share-consumer {SERVER} --topic jobs --group workers --timeout-ms 60000 --max-messages {count}{options}"
+        "kafka-console-share-consumer {SERVER} --topic jobs --group workers --timeout-ms 60000 \
+         --max-messages {count}{options}"
     ));
     let received: BTreeSet<u32> = output.lines().filter_map(|line| line.parse().ok()).collect();
     assert_eq!(received, BTreeSet::from_iter(jobs), "{output}");
@@ -34,7 +35,8 @@ fn records_at_offsets_that_an_unclean_election_has_reused_are_delivered() {
     user.ok(&format!("start --cluster 3 --listen HOST:9092 {OPTIONS}"));
     configure_group(&user, "share.auto.offset.reset=earliest");
     user.ok(&format!(
-        "kafka-topics {SERVER} --create --topic jobs --replica-assignment 2:3 --config min.insync.replicas=1"
+        "kafka-topics {SERVER} --create --topic jobs --replica-assignment 2:3 --config \
+         min.insync.replicas=1"
     ));
     produce(&user, 0..10);
     consume(&user, 0..10, "");
@@ -46,7 +48,9 @@ fn records_at_offsets_that_an_unclean_election_has_reused_are_delivered() {
     let describe = format!("kafka-topics {SERVER} --describe --topic jobs");
     user.until(&describe, "Leader: none");
     user.until(
-        &format!("kafka-leader-election {SERVER} --election-type unclean --topic jobs --partition 0"),
+        &format!(
+            "kafka-leader-election {SERVER} --election-type unclean --topic jobs --partition 0"
+        ),
         "Successfully",
     );
     user.until(&describe, "Leader: 3");
@@ -63,11 +67,16 @@ fn brokers_with_only_cluster_action_write_dead_letters_to_each_other() {
     user.ok(&format!(
         "{create} dlq.jobs --replica-assignment 1 --config errors.deadletterqueue.group.enable=true"
     ));
-    // Brokers and clients are all `User:ANONYMOUS`. Giving the dead-letter topic a READ-only ACL removes their WRITE permission on it.
+    // Brokers and clients are all `User:ANONYMOUS`. Giving the dead-letter topic a READ-only ACL
+    // removes their WRITE permission on it.
     user.ok(&format!(
-        "kafka-acls {SERVER} --add --allow-principal User:ANONYMOUS --operation Read --topic dlq.jobs"
+        "kafka-acls {SERVER} --add --allow-principal User:ANONYMOUS --operation Read --topic \
+         dlq.jobs"
     ));
-    configure_group(&user, "share.auto.offset.reset=earliest,errors.deadletterqueue.topic.name=dlq.jobs");
+    configure_group(
+        &user,
+        "share.auto.offset.reset=earliest,errors.deadletterqueue.topic.name=dlq.jobs",
+    );
     user.wait_for_metadata(9092..=9093);
     produce(&user, 0..3);
     consume(&user, 0..3, " --reject");
@@ -83,10 +92,14 @@ fn a_missing_dead_letter_topic_is_reported_and_growth_protects_the_share_state()
     let user = User::with_own_address();
     user.ok(&format!("start --data one --listen HOST:9092 {OPTIONS}"));
     user.ok("topics create jobs -p 1");
-    configure_group(&user, "share.auto.offset.reset=earliest,errors.deadletterqueue.topic.name=dlq.jobs");
+    configure_group(
+        &user,
+        "share.auto.offset.reset=earliest,errors.deadletterqueue.topic.name=dlq.jobs",
+    );
     produce(&user, 0..200);
     let mut consumer = user.spawn(&format!(
-        "kafka-console-share-consumer {SERVER} --topic jobs --group workers --reject --timeout-ms 120000"
+        "kafka-console-share-consumer {SERVER} --topic jobs --group workers --reject --timeout-ms \
+         120000"
     ));
     user.status("share group workers cannot write its dead letters");
     user.ok("topics create dlq.jobs -p 1");

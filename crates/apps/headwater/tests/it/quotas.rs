@@ -1,5 +1,5 @@
-//! End-to-end tests of client quotas on a real node (cases E2 and E4). Only one throttled rate is measured here; the broker's tests
-//! measure the others in virtual time.
+//! End-to-end tests of client quotas on a real node (cases E2 and E4). Only one throttled rate is
+//! measured here; the broker's tests measure the others in virtual time.
 
 use std::io::ErrorKind;
 use std::time::{Duration, Instant};
@@ -32,12 +32,19 @@ fn set(node: &Node, entity: &[(&str, Option<&str>)], key: &str, value: f64) {
     let ops = vec![OpData { key: key.to_owned(), value, remove: false }];
     let entries = vec![EntryData { entity: entity.iter().map(part).collect(), ops }];
     let request = AlterClientQuotasRequest { entries, validate_only: false };
-    let answer: AlterClientQuotasResponse = node.client().call(ApiKey::AlterClientQuotas, 1, &request);
+    let answer: AlterClientQuotasResponse =
+        node.client().call(ApiKey::AlterClientQuotas, 1, &request);
     assert_eq!(answer.entries[0].error_code, 0, "{:?}", answer.entries[0].error_message);
 }
 
 /// Sends a request with this client id. The client ignores `throttle_time_ms`.
-fn call<M: Message>(client: &mut Client, name: &str, key: ApiKey, version: i16, body: &impl Message) -> M {
+fn call<M: Message>(
+    client: &mut Client,
+    name: &str,
+    key: ApiKey,
+    version: i16,
+    body: &impl Message,
+) -> M {
     client.send_raw(&frame_of(name, key, version, 1, body)).unwrap();
     let frame = client.receive().expect("an answer");
     let mut reader = Reader::new(&frame);
@@ -52,10 +59,12 @@ fn write(client: &mut Client, name: &str, topic: &str) -> i32 {
     answer.throttle_time_ms
 }
 
-/// Whether the node has muted the connection. A short timeout is enough, because responses are normally fast and the tests' throttle
-/// times are much longer.
+/// Whether the node has muted the connection. A short timeout is enough, because responses are
+/// normally fast and the tests' throttle times are much longer.
 fn is_muted(client: &mut Client, name: &str) -> bool {
-    client.send_raw(&frame_of(name, ApiKey::ApiVersions, 0, 2, &ApiVersionsRequest::default())).unwrap();
+    client
+        .send_raw(&frame_of(name, ApiKey::ApiVersions, 0, 2, &ApiVersionsRequest::default()))
+        .unwrap();
     client.stream.set_read_timeout(Some(Duration::from_millis(200))).unwrap();
     client.stream.peek(&mut [0]).is_err_and(|error| error.kind() == ErrorKind::WouldBlock)
 }
@@ -67,17 +76,26 @@ fn e2_a_client_over_its_quota_is_muted_and_others_are_served() {
     let metrics = node.metrics(&folder);
     let mut neighbour = node.client();
     neighbour.create_topic("t", 1, &[]);
-    // Set quotas of one byte per second, so that transferring one kilobyte throttles a client for over 15 minutes.
+    // Set quotas of one byte per second, so that transferring one kilobyte throttles a client for
+    // over 15 minutes.
     set(&node, &[("client-id", Some("writer"))], "producer_byte_rate", 1.0);
-    set(&node, &[("user", Some("ANONYMOUS")), ("client-id", Some("reader"))], "consumer_byte_rate", 1.0);
+    set(
+        &node,
+        &[("user", Some("ANONYMOUS")), ("client-id", Some("reader"))],
+        "consumer_byte_rate",
+        1.0,
+    );
     let (mut writer, mut reader) = (node.client(), node.client());
     let told_ms = write(&mut writer, "writer", "t");
     assert!(told_ms > 900_000, "{told_ms} ms");
-    let partitions = vec![FetchPartition { partition_max_bytes: 1 << 20, ..FetchPartition::default() }];
+    let partitions =
+        vec![FetchPartition { partition_max_bytes: 1 << 20, ..FetchPartition::default() }];
     let topics = vec![FetchTopic { topic: "t".to_owned(), partitions, ..FetchTopic::default() }];
     let request = FetchRequest { max_bytes: 1 << 20, topics, ..FetchRequest::default() };
     let answer: FetchResponse = call(&mut reader, "reader", ApiKey::Fetch, 12, &request);
-    assert!(answer.responses[0].partitions[0].records.bytes().is_some_and(|bytes| bytes.len() > 1_000));
+    assert!(
+        answer.responses[0].partitions[0].records.bytes().is_some_and(|bytes| bytes.len() > 1_000)
+    );
     assert!(answer.throttle_time_ms > 900_000, "{} ms", answer.throttle_time_ms);
     assert!(is_muted(&mut writer, "writer") && is_muted(&mut reader, "reader"));
     for _ in 0..20 {
@@ -88,11 +106,16 @@ fn e2_a_client_over_its_quota_is_muted_and_others_are_served() {
         &[("resource", "Produce"), ("clientId", "writer")][..],
         &[("resource", "Fetch"), ("user", "ANONYMOUS"), ("clientId", "reader")],
     ] {
-        // Accept a byte rate of 0: it is the mean of the recent quota windows, and may have dropped again on a very slow machine.
+        // Accept a byte rate of 0: it is the mean of the recent quota windows, and may have dropped
+        // again on a very slow machine.
         assert!(seen.get("kafka_server_quota_byte_rate", labels) >= 0.0);
         assert!(seen.find("kafka_server_quota_throttle_time", labels).is_some());
     }
-    assert_eq!(seen.count("kafka_server_quota_byte_rate"), 2, "only clients with a quota are measured");
+    assert_eq!(
+        seen.count("kafka_server_quota_byte_rate"),
+        2,
+        "only clients with a quota are measured"
+    );
 }
 
 #[test]
@@ -128,7 +151,8 @@ fn a_client_over_its_request_quota_is_throttled() {
     // Set a request quota of one microsecond per second, which any client exceeds.
     set(&node, &[("client-id", None)], "request_percentage", 0.000_1);
     let mut client = node.client();
-    let throttle_ms = (0..1_000).map(|_| write(&mut client, "busy", "t")).find(|time_ms| *time_ms > 0);
+    let throttle_ms =
+        (0..1_000).map(|_| write(&mut client, "busy", "t")).find(|time_ms| *time_ms > 0);
     let throttle_ms = throttle_ms.expect("a thousand requests take longer than ten microseconds");
     assert!(throttle_ms <= 1_000, "{throttle_ms} ms, more than a window");
 }
@@ -141,8 +165,12 @@ fn e4_changes_beyond_a_quota_are_refused() {
     let mut client = node.client();
     let mut create = |name: &str, partitions: i32, version: i16| {
         let (name, num_partitions) = (name.to_owned(), partitions);
-        let topic =
-            CreatableTopic { name, num_partitions, replication_factor: 1, ..CreatableTopic::default() };
+        let topic = CreatableTopic {
+            name,
+            num_partitions,
+            replication_factor: 1,
+            ..CreatableTopic::default()
+        };
         let request = CreateTopicsRequest { topics: vec![topic], ..CreateTopicsRequest::default() };
         let answer: CreateTopicsResponse = client.call(ApiKey::CreateTopics, version, &request);
         (answer.topics[0].error_code, answer.throttle_time_ms)
@@ -155,8 +183,8 @@ fn e4_changes_beyond_a_quota_are_refused() {
         (50_000..=99_000).contains(&throttle_ms),
         "9.9 partitions at one in ten seconds: {throttle_ms} ms"
     );
-    // Use a new connection, because the throttled one is muted for 90 seconds. A request version that predates THROTTLING_QUOTA_EXCEEDED
-    // succeeds, with a throttle time.
+    // Use a new connection, because the throttled one is muted for 90 seconds. A request version
+    // that predates THROTTLING_QUOTA_EXCEEDED succeeds, with a throttle time.
     let mut client = node.client();
     let request = DeleteTopicsRequest {
         topic_names: vec!["first".to_owned()],

@@ -10,8 +10,10 @@ use serde_json::Value;
 use crate::membership::{User, ended, says, succeeded};
 
 const SAFE: &str = "at risk   nothing if one more node is lost";
-/// A short broker session, because the partitions of a lost leader are offline until its session expires.
-const SESSION: &str = "--override broker.session.timeout.ms=3000 --override broker.heartbeat.interval.ms=300";
+/// A short broker session, because the partitions of a lost leader are offline until its session
+/// expires.
+const SESSION: &str =
+    "--override broker.session.timeout.ms=3000 --override broker.heartbeat.interval.ms=300";
 const FORMER_VOTER: &str = "must rejoin with an empty metadata log";
 
 fn lines(range: std::ops::Range<u32>) -> String {
@@ -28,13 +30,16 @@ fn consumed(user: &User, topic: &str) -> String {
 /// The entries of a data directory whose names start with `prefix`.
 fn entries(user: &User, directory: &str, prefix: &str) -> Vec<PathBuf> {
     let all = user.folder.path().join(directory).read_dir().unwrap().flatten();
-    all.filter(|it| it.file_name().to_string_lossy().starts_with(prefix)).map(|it| it.path()).collect()
+    all.filter(|it| it.file_name().to_string_lossy().starts_with(prefix))
+        .map(|it| it.path())
+        .collect()
 }
 
 #[test]
 fn one_voter_survives_the_loss_of_two_disks() {
     let user = User::with_own_address();
-    let (start, recover) = (format!("start --background {SESSION}"), "cluster recover --data c/node-1");
+    let (start, recover) =
+        (format!("start --background {SESSION}"), "cluster recover --data c/node-1");
     user.ok(&format!("{start} --cluster 3 --data c --listen HOST:21001 --topic t:3"));
     user.produce("t", &lines(0..100));
     user.refused(recover, "another process uses this directory");
@@ -48,7 +53,10 @@ fn one_voter_survives_the_loss_of_two_disks() {
         std::fs::remove_dir_all(user.folder.path().join(lost)).unwrap();
     }
 
-    says(&user.ok(recover), &["Voter 3 at", "does not respond", "What may be lost", "Nothing was changed"]);
+    says(
+        &user.ok(recover),
+        &["Voter 3 at", "does not respond", "What may be lost", "Nothing was changed"],
+    );
     let copies = || entries(&user, "c/node-1", "__cluster_metadata-0.");
     assert_eq!(copies(), [""; 0].map(PathBuf::from));
     let mut interrupted = user.spawn(&format!("{recover} --execute"));
@@ -78,10 +86,13 @@ fn one_voter_survives_the_loss_of_two_disks() {
 #[test]
 fn a_secured_cluster_whose_addresses_all_changed_keeps_the_partitions_of_all_nodes() {
     let mut user = User::with_own_address();
-    // Disable the audit log: the recovery plan counts partitions, and the audit topic's ISRs would depend on timing.
+    // Disable the audit log: the recovery plan counts partitions, and the audit topic's ISRs would
+    // depend on timing.
     let start = format!("start --background {SESSION} --override headwater.audit.enable=false");
     user.ok(&format!("{start} --cluster 3 --secure --data c --listen HOST:21001"));
-    user.ok("kafka-topics --bootstrap-server HOST:21001 --create --topic t --replica-assignment 1,2,3");
+    user.ok(
+        "kafka-topics --bootstrap-server HOST:21001 --create --topic t --replica-assignment 1,2,3",
+    );
     user.produce("t", &lines(0..100));
     user.ok("stop 21001");
     user.refused("cluster recover --data c/node-1 --execute", "needs no recovery");
@@ -92,7 +103,10 @@ fn a_secured_cluster_whose_addresses_all_changed_keeps_the_partitions_of_all_nod
 
     says(
         &user.ok("cluster recover --data c/node-1 --execute"),
-        &["Records of 1 partition, such as t-1: complete only on node 2.", "Node 1 is the only voter."],
+        &[
+            "Records of 1 partition, such as t-1: complete only on node 2.",
+            "Node 1 is the only voter.",
+        ],
     );
     let rejoin = |id| format!("cluster recover --data c/node-{id} --rejoin HOST:21011");
     user.refused(&rejoin(2), "No controller of this cluster responds");
@@ -133,13 +147,17 @@ fn a_node_with_newer_metadata_names_what_it_loses_by_rejoining() {
     assert!(!plan.contains("safe-0"), "{plan}");
 }
 
-/// Writes the properties files and formats the storage of a test cluster: controllers 1 to 3 as static voters, and broker 4.
+/// Writes the properties files and formats the storage of a test cluster: controllers 1 to 3 as
+/// static voters, and broker 4.
 fn format_from_files(user: &User) {
     for id in 1..=4 {
-        let (role, listener) = if id < 4 { ("controller", "CONTROLLER") } else { ("broker", "PLAINTEXT") };
+        let (role, listener) =
+            if id < 4 { ("controller", "CONTROLLER") } else { ("broker", "PLAINTEXT") };
         let text = format!(
-            "process.roles={role}\nnode.id={id}\nlisteners={listener}://HOST:2100{id}\ncontroller.listener.names=CONTROLLER\n\
-             controller.quorum.voters=1@HOST:21001,2@HOST:21002,3@HOST:21003\nlog.dirs=data-{id}\nheadwater.metrics.listener=off\n"
+            "process.roles={role}\nnode.id={id}\nlisteners={listener}://HOST:2100{id}\n\
+             controller.listener.names=CONTROLLER\n\
+             controller.quorum.voters=1@HOST:21001,2@HOST:21002,3@HOST:21003\nlog.dirs=data-{id}\n\
+             headwater.metrics.listener=off\n"
         );
         let file = user.folder.path().join(format!("{id}.properties"));
         std::fs::write(file, text.replace("HOST", &user.host)).unwrap();
@@ -171,7 +189,8 @@ fn a_survivor_that_missed_records_reuses_no_epoch_and_no_producer_id() {
     user.until("list", "21001  ready");
     let produce = |topic: &str, line: &str| user.produce(&format!("{topic} -s HOST:21004"), line);
     produce("t", "000");
-    // Restart controller 1 to make it catch up, so that its metadata log has the new topic before it stays down.
+    // Restart controller 1 to make it catch up, so that its metadata log has the new topic before
+    // it stays down.
     stop(first);
     stop(ready_server(&user, 1));
     for line in ["001", "002"] {
@@ -185,15 +204,20 @@ fn a_survivor_that_missed_records_reuses_no_epoch_and_no_producer_id() {
     drop([second, third].map(ended));
 
     let report = user.ok("cluster recover -c 1.properties --execute --format json");
-    assert_eq!(serde_json::from_str::<Value>(report.lines().next().unwrap()).unwrap()["recovered"], true);
+    assert_eq!(
+        serde_json::from_str::<Value>(report.lines().next().unwrap()).unwrap()["recovered"],
+        true
+    );
     let first = ready_server(&user, 1);
     says(&ended(broker).1, &["was recovered while this node was running"]);
     let quorum = || {
-        let said = user.ok("kafka-metadata-quorum --bootstrap-controller HOST:21001 describe --status");
+        let said =
+            user.ok("kafka-metadata-quorum --bootstrap-controller HOST:21001 describe --status");
         said.lines().filter(|line| line.starts_with("Leader")).collect::<String>()
     };
     let before = quorum();
-    // Start the former voters twice, to check that state left by a refused start does not let them join the new quorum.
+    // Start the former voters twice, to check that state left by a refused start does not let them
+    // join the new quorum.
     for _ in 0..2 {
         for former in [2, 3].map(|id| server(&user, id)) {
             says(&ended(former).1, &[FORMER_VOTER]);
@@ -201,16 +225,25 @@ fn a_survivor_that_missed_records_reuses_no_epoch_and_no_producer_id() {
     }
     assert_eq!(quorum(), before);
     user.refused("cluster recover -c 2.properties --execute", "was recovered already");
-    user.refused("cluster recover -c 2.properties --rejoin HOST:21001 --execute", "Replace that setting");
+    user.refused(
+        "cluster recover -c 2.properties --rejoin HOST:21001 --execute",
+        "Replace that setting",
+    );
 
     let broker = ready_server(&user, 4);
     produce("t", "003");
     assert_eq!(consumed(&user, "t -s HOST:21004"), lines(0..4));
-    assert_eq!(entries(&user, "data-4", "late-0.").len(), 1, "the unknown topic's directory is kept");
+    assert_eq!(
+        entries(&user, "data-4", "late-0.").len(),
+        1,
+        "the unknown topic's directory is kept"
+    );
     stop(broker);
     stop(first);
-    let log = std::fs::read(user.folder.path().join("data-4/t-0/00000000000000000000.log")).unwrap();
-    let written: Vec<_> = batches(&log).flatten().map(|it| (it.leader_epoch, it.producer_id)).collect();
+    let log =
+        std::fs::read(user.folder.path().join("data-4/t-0/00000000000000000000.log")).unwrap();
+    let written: Vec<_> =
+        batches(&log).flatten().map(|it| (it.leader_epoch, it.producer_id)).collect();
     assert_eq!(written.len(), 4);
     assert!(written.is_sorted_by(|a, b| a.0 < b.0 && a.1 < b.1), "{written:?}");
 }

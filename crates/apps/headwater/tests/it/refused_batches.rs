@@ -1,4 +1,5 @@
-//! Tests that the broker rejects invalid produced batches, such as those with a wrong CRC or length, and does not append them.
+//! Tests that the broker rejects invalid produced batches, such as those with a wrong CRC or
+//! length, and does not append them.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::ApiKey;
@@ -59,7 +60,8 @@ fn changed(mut batch: Vec<u8>, change: impl FnOnce(&mut [u8])) -> Vec<u8> {
     batch
 }
 
-/// Checks that each batch is rejected with an expected error, and that the next valid batch gets offset 0.
+/// Checks that each batch is rejected with an expected error, and that the next valid batch gets
+/// offset 0.
 fn all_refused(topic: &str, configs: &[(&str, &str)], cases: Vec<(&str, Vec<u8>, &[ErrorCode])>) {
     let folder = TestDir::new();
     let node = Node::start(&folder);
@@ -106,8 +108,11 @@ fn r4_compressed_records_that_are_damaged_or_too_large() {
     };
     const DAMAGED: &[ErrorCode] = &[ErrorCode::CorruptMessage, ErrorCode::InvalidRecord];
     const BOMB: &[ErrorCode] = &[ErrorCode::MessageTooLarge];
-    const UNKNOWN: &[ErrorCode] =
-        &[ErrorCode::UnsupportedCompressionType, ErrorCode::CorruptMessage, ErrorCode::InvalidRecord];
+    const UNKNOWN: &[ErrorCode] = &[
+        ErrorCode::UnsupportedCompressionType,
+        ErrorCode::CorruptMessage,
+        ErrorCode::InvalidRecord,
+    ];
     let mut cases: Vec<(&str, Vec<u8>, &[ErrorCode])> = Vec::new();
     let text = "some text that can be compressed, that can be compressed";
     for codec in [Codec::Gzip, Codec::Snappy, Codec::Lz4, Codec::Zstd] {
@@ -142,7 +147,8 @@ fn r5_control_and_transactional_batches_from_a_client() {
         base_sequence: 0,
         ..BatchOptions::default()
     });
-    // A transactional batch needs a transactional id. Kafka rejects it before it checks the transaction's state.
+    // A transactional batch needs a transactional id. Kafka rejects it before it checks the
+    // transaction's state.
     const FOREIGN: &[ErrorCode] = &[
         ErrorCode::InvalidTxnState,
         ErrorCode::TransactionalIdAuthorizationFailed,
@@ -178,7 +184,8 @@ fn a_batch_of_a_transaction_that_no_coordinator_knows_holds_up_no_reader() {
         coordinator_keys: vec!["made-up".to_owned()],
         ..FindCoordinatorRequest::default()
     };
-    while client.call::<FindCoordinatorResponse>(ApiKey::FindCoordinator, 4, &find).coordinators[0].error_code
+    while client.call::<FindCoordinatorResponse>(ApiKey::FindCoordinator, 4, &find).coordinators[0]
+        .error_code
         != 0
     {
         std::thread::sleep(std::time::Duration::from_millis(10));
@@ -212,7 +219,8 @@ fn internal_topics_are_written_by_the_admin_client_alone() {
     let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
-    let find = FindCoordinatorRequest { coordinator_keys: vec!["g".to_owned()], ..Default::default() };
+    let find =
+        FindCoordinatorRequest { coordinator_keys: vec!["g".to_owned()], ..Default::default() };
     let there = |client: &mut Client| {
         let answer: FindCoordinatorResponse = client.call(ApiKey::FindCoordinator, 4, &find);
         answer.coordinators[0].error_code == 0
@@ -279,7 +287,10 @@ fn a_batch_above_the_topics_limit_is_too_large() {
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 1, &[("max.message.bytes", "1000")]);
-    assert_eq!(code(&client.produce_one("t", batch(&[&"x".repeat(2_000)]))), ErrorCode::MessageTooLarge);
+    assert_eq!(
+        code(&client.produce_one("t", batch(&[&"x".repeat(2_000)]))),
+        ErrorCode::MessageTooLarge
+    );
     assert_eq!(code(&client.produce_one("t", batch(&["x"]))), ErrorCode::None);
 }
 
@@ -296,7 +307,8 @@ fn acks_that_do_not_exist_and_topics_that_do_not_exist() {
     let refused = client.produce("nowhere", 1, &[(0, batch(&["x"]))]).remove(0);
     assert_eq!(code(&refused), ErrorCode::UnknownTopicOrPartition);
     client.create_topic("two", 1, &[("min.insync.replicas", "2")]);
-    // acks=all must succeed with one replica, because `min.insync.replicas` is capped at the replication factor.
+    // acks=all must succeed with one replica, because `min.insync.replicas` is capped at the
+    // replication factor.
     let taken = client.produce("two", -1, &[(0, batch(&["x"]))]).remove(0);
     assert_eq!(code(&taken), ErrorCode::None);
 }

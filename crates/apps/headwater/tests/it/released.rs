@@ -24,8 +24,8 @@ const UNPACKED_MAX: usize = 64 << 20;
 /// How long reading one partition may take on a busy machine.
 const READ_LIMIT: Duration = Duration::from_secs(120);
 
-/// The setting that keeps the committed offsets in the archived data of past releases. They would otherwise expire after a week, because
-/// their groups are empty.
+/// The setting that keeps the committed offsets in the archived data of past releases. They would
+/// otherwise expire after a week, because their groups are empty.
 pub const KEEP_OFFSETS: &str = "offsets.retention.minutes=2147483647";
 
 /// Expires producer state at once, except that of producers with an open transaction.
@@ -41,8 +41,8 @@ pub fn unpack(archive: &Path, into: &Path) {
     assert!(tar.wait().unwrap().success(), "{}", archive.display());
 }
 
-/// Starts a node on a data directory saved from a released version: with `headwater server` if it has a `server.properties`, otherwise
-/// with `headwater start`.
+/// Starts a node on a data directory saved from a released version: with `headwater server` if it
+/// has a `server.properties`, otherwise with `headwater start`.
 fn open(folder: &TestDir, name: &str) -> Node {
     let stored = folder.path().join(name);
     let properties = stored.join("server.properties");
@@ -54,14 +54,17 @@ fn open(folder: &TestDir, name: &str) -> Node {
     server.args(["--log", "warn", "server", "--config"]).arg(properties);
     server.arg("--port-file").arg(folder.path().join("port"));
     let directory = format!("log.dirs={}", stored.join("logs").display());
-    for text in [KEEP_OFFSETS, &directory, "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0"] {
+    for text in
+        [KEEP_OFFSETS, &directory, "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0"]
+    {
         server.args(["--override", text]);
     }
     server.stdin(Stdio::null()).stdout(Stdio::null());
     Node::start_as(folder, server)
 }
 
-/// The bootstrap address and client properties file of a node or cluster that runs on an earlier release's data directory.
+/// The bootstrap address and client properties file of a node or cluster that runs on an earlier
+/// release's data directory.
 struct Access {
     address: String,
     /// The `client.properties` of a secured directory.
@@ -96,8 +99,9 @@ fn tool(access: &Access, words: &str) -> String {
 }
 
 fn shown(record: ConsumedRecord<'_>) -> (String, String) {
-    let text =
-        |bytes: Option<&[u8]>| bytes.map_or("null".to_owned(), |it| String::from_utf8_lossy(it).into());
+    let text = |bytes: Option<&[u8]>| {
+        bytes.map_or("null".to_owned(), |it| String::from_utf8_lossy(it).into())
+    };
     let mut line = format!("{} {}", record.offset(), text(record.value()));
     for (key, value) in record.headers() {
         write!(line, " {}:{}", String::from_utf8_lossy(key), text(value)).unwrap();
@@ -117,8 +121,12 @@ fn records(
     properties.insert("auto.offset.reset".to_owned(), "none".to_owned());
     let read = async |runtime| {
         let consumer = Consumer::from_properties(&runtime, &properties)?;
-        let end =
-            consumer.list_offsets(vec![(partition.clone(), OffsetSpec::Latest)]).await.remove(0).1?.offset;
+        let end = consumer
+            .list_offsets(vec![(partition.clone(), OffsetSpec::Latest)])
+            .await
+            .remove(0)
+            .1?
+            .offset;
         consumer.assign(vec![partition.clone()]);
         consumer.seek(partition, start)?;
         let (begun, mut found) = (Instant::now(), Vec::new());
@@ -128,48 +136,66 @@ fn records(
         }
         Ok::<_, headwater_client::Error>(found)
     };
-    headwater_client::run(read).unwrap_or_else(|error| panic!("{partition} from {start}: {error:#}"))
+    headwater_client::run(read)
+        .unwrap_or_else(|error| panic!("{partition} from {start}: {error:#}"))
 }
 
 /// The number of records, a checksum of all of them, and the start of the last one.
 fn summary(lines: &[String]) -> String {
     let last: String = lines.last().map_or("", String::as_str).chars().take(60).collect();
-    format!("{} records, checksum {:08x}, the last: {last}", lines.len(), crc32c(lines.join("\n").as_bytes()))
+    format!(
+        "{} records, checksum {:08x}, the last: {last}",
+        lines.len(),
+        crc32c(lines.join("\n").as_bytes())
+    )
 }
 
-/// Keeps the first `columns` columns of a printed table and sorts the rows, so that comparisons ignore row order.
+/// Keeps the first `columns` columns of a printed table and sorts the rows, so that comparisons
+/// ignore row order.
 fn sorted(table: &str, columns: usize) -> String {
-    let row = |line: &str| line.split_whitespace().take(columns).collect::<Vec<_>>().join(" ") + "\n";
+    let row =
+        |line: &str| line.split_whitespace().take(columns).collect::<Vec<_>>().join(" ") + "\n";
     let mut rows: Vec<String> = table.lines().map(row).collect();
     rows.sort_unstable();
     rows.concat()
 }
 
-/// Removes the leader, ISR and ELR of replicated partitions from a topic description, because they depend on the order in which the nodes
-/// start.
+/// Removes the leader, ISR and ELR of replicated partitions from a topic description, because they
+/// depend on the order in which the nodes start.
 fn without_leaders(description: &str) -> String {
     let row = |line: &str| {
-        let is_replicated = line.split('\t').any(|cell| cell.starts_with("Replicas: ") && cell.contains(','));
-        let varies =
-            |cell: &str| ["Leader:", "Isr:", "Elr:", "LastKnownElr:"].iter().any(|it| cell.starts_with(it));
-        line.split('\t').filter(|cell| !(is_replicated && varies(cell))).collect::<Vec<_>>().join("\t") + "\n"
+        let is_replicated =
+            line.split('\t').any(|cell| cell.starts_with("Replicas: ") && cell.contains(','));
+        let varies = |cell: &str| {
+            ["Leader:", "Isr:", "Elr:", "LastKnownElr:"].iter().any(|it| cell.starts_with(it))
+        };
+        line.split('\t')
+            .filter(|cell| !(is_replicated && varies(cell)))
+            .collect::<Vec<_>>()
+            .join("\t")
+            + "\n"
     };
     description.lines().map(row).collect()
 }
 
-/// Dumps a node's user-visible state, such as topics and records, as text without timing-dependent parts such as leaders and compaction
-/// progress.
+/// Dumps a node's user-visible state, such as topics and records, as text without timing-dependent
+/// parts such as leaders and compaction progress.
 fn contents(node: &Access) -> String {
     let mut text = without_leaders(&tool(node, "kafka-topics --describe --exclude-internal"));
     let starts = tool(node, "kafka-get-offsets --exclude-internal-topics --time earliest");
     for line in starts.lines() {
-        let [topic, partition, start] = line.split(':').collect::<Vec<_>>()[..] else { panic!("{line}") };
-        let key =
-            TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(partition.parse().unwrap()) };
+        let [topic, partition, start] = line.split(':').collect::<Vec<_>>()[..] else {
+            panic!("{line}")
+        };
+        let key = TopicPartition {
+            topic: topic.to_owned(),
+            partition: PartitionIndex(partition.parse().unwrap()),
+        };
         let read = |isolation| records(node, &key, start.parse().unwrap(), isolation);
         let found = read("read_uncommitted");
         let lines: Vec<String> = if topic == "compacted" {
-            // Keep the last record of each key and drop deleted keys, so that the result does not depend on compaction.
+            // Keep the last record of each key and drop deleted keys, so that the result does not
+            // depend on compaction.
             let mut last: BTreeMap<String, String> = found.into_iter().collect();
             last.retain(|_, record| record.split(' ').nth(1) != Some("null"));
             last.into_iter().map(|(key, record)| format!("{key} {record}")).collect()
@@ -178,8 +204,10 @@ fn contents(node: &Access) -> String {
         };
         writeln!(text, "{topic}-{partition} from {start}: {}", summary(&lines)).unwrap();
         if topic == "transactions" {
-            let lines: Vec<_> =
-                read("read_committed").iter().map(|(key, record)| format!("{key} {record}")).collect();
+            let lines: Vec<_> = read("read_committed")
+                .iter()
+                .map(|(key, record)| format!("{key} {record}"))
+                .collect();
             writeln!(text, "{key} committed: {}", summary(&lines)).unwrap();
         }
     }
@@ -189,15 +217,18 @@ fn contents(node: &Access) -> String {
     text += &sorted(&tool(node, "kafka-consumer-groups --describe --all-groups"), 6);
     for entity in ["topics", "brokers --entity-default", "users", "clients"] {
         let mut is_audit_topic = false;
-        for line in tool(node, &format!("kafka-configs --describe --entity-type {entity}")).lines() {
-            // Skip the audit topic, which a secured node adds to the data that the earlier release stored.
+        for line in tool(node, &format!("kafka-configs --describe --entity-type {entity}")).lines()
+        {
+            // Skip the audit topic, which a secured node adds to the data that the earlier release
+            // stored.
             if !line.starts_with(' ') {
                 is_audit_topic = line.contains("topic __headwater_audit ");
             }
             if is_audit_topic {
                 continue;
             }
-            // Compare only the text before `sensitive=`. The rest of the line lists default values, which can differ between releases.
+            // Compare only the text before `sensitive=`. The rest of the line lists default values,
+            // which can differ between releases.
             text += line.split(" sensitive=").next().unwrap_or_default();
             text.push('\n');
         }
@@ -208,11 +239,12 @@ fn contents(node: &Access) -> String {
     text.lines().map(|line| line.trim_end().to_owned() + "\n").collect()
 }
 
-/// Lists the archived data directories that released versions wrote, sorted by path: those of clusters if `of_clusters` is true,
-/// otherwise those of single brokers.
+/// Lists the archived data directories that released versions wrote, sorted by path: those of
+/// clusters if `of_clusters` is true, otherwise those of single brokers.
 fn archives(of_clusters: bool) -> Vec<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released");
-    let entries = |folder: &Path| std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+    let entries =
+        |folder: &Path| std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     let releases = entries(&root).filter(|path| path.is_dir());
     let mut archives: Vec<PathBuf> =
         releases.flat_map(|release| entries(&release).collect::<Vec<_>>()).collect();
@@ -232,8 +264,10 @@ fn check(archive: &Path) {
     unpack(archive, folder.path());
     let node = open(&folder, name_of(archive));
     let is_secured = folder.path().join("data/client.properties").exists();
-    let access =
-        Access { client_file: is_secured.then(|| copy_client_file(archive, &folder)), ..Access::of(&node) };
+    let access = Access {
+        client_file: is_secured.then(|| copy_client_file(archive, &folder)),
+        ..Access::of(&node)
+    };
     let found = contents(&access);
     if is_secured {
         check_authentication(&access);
@@ -242,7 +276,8 @@ fn check(archive: &Path) {
     compare(archive, &found);
 }
 
-/// Unpacks `client.properties` as the release wrote it, because clients' existing copies of that file must keep working.
+/// Unpacks `client.properties` as the release wrote it, because clients' existing copies of that
+/// file must keep working.
 fn copy_client_file(archive: &Path, folder: &TestDir) -> PathBuf {
     unpack(archive, folder.path());
     folder.path().join(name_of(archive)).join("client.properties")
@@ -252,13 +287,17 @@ fn copy_client_file(archive: &Path, folder: &TestDir) -> PathBuf {
 fn check_authentication(access: &Access) {
     let base = BaseConfig::from_properties(&access.properties()).unwrap();
     let topics_of_alice = |password: &str| {
-        let alice = Credentials::password("alice", password).with_mechanism(SaslMechanism::ScramSha256);
+        let alice =
+            Credentials::password("alice", password).with_mechanism(SaslMechanism::ScramSha256);
         let admin = base.admin().login(alice).build().unwrap();
         let topics = headwater_client::run(async |_| admin.list_topics().await);
         topics.map(|topics| topics.into_iter().map(|topic| topic.name).collect::<Vec<_>>())
     };
     assert_eq!(topics_of_alice("alice-secret").unwrap(), ["plain"]);
-    assert_eq!(topics_of_alice("wrong").unwrap_err().code(), Some(ErrorCode::SaslAuthenticationFailed));
+    assert_eq!(
+        topics_of_alice("wrong").unwrap_err().code(),
+        Some(ErrorCode::SaslAuthenticationFailed)
+    );
 }
 
 pub fn compare(archive: &Path, found: &str) {
@@ -286,7 +325,8 @@ fn what_a_release_stored_is_read_by_every_later_build() {
 #[test]
 fn metadata_version_33_is_read_and_its_cidr_acls_apply() {
     let folder = TestDir::new();
-    let archive = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/1c28a7d/level-33.tar.zst");
+    let archive =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/1c28a7d/level-33.tar.zst");
     unpack(&archive, folder.path());
     let node = open(&folder, "level-33");
     let access = Access::of(&node);
@@ -297,8 +337,8 @@ fn metadata_version_33_is_read_and_its_cidr_acls_apply() {
     node.stop();
 }
 
-/// This build must be able to run clusters from data archived by earlier releases. The test runs in its own network namespace, because
-/// those nodes reuse their stored ports.
+/// This build must be able to run clusters from data archived by earlier releases. The test runs in
+/// its own network namespace, because those nodes reuse their stored ports.
 #[test]
 fn a_cluster_of_a_release_is_read_by_every_later_build() {
     in_namespace("released::a_cluster_of_a_release_is_read_by_every_later_build", || {
@@ -308,15 +348,16 @@ fn a_cluster_of_a_release_is_read_by_every_later_build() {
     });
 }
 
-/// Reruns the named test in a new network namespace, where it executes `body`. The test also gets its own PID namespace, which guarantees
-/// that the nodes that it starts are killed when it ends.
+/// Reruns the named test in a new network namespace, where it executes `body`. The test also gets
+/// its own PID namespace, which guarantees that the nodes that it starts are killed when it ends.
 pub fn in_namespace(test: &str, body: impl FnOnce()) {
     const INSIDE: &str = "HEADWATER_TEST_IN_NAMESPACE";
     const NAMESPACES: [&str; 3] = ["-Urnpf", "--mount-proc", "--kill-child"];
     if std::env::var_os(INSIDE).is_some() {
         return body();
     }
-    let allowed = Command::new("unshare").args(NAMESPACES).args(["ip", "link", "set", "lo", "up"]).output();
+    let allowed =
+        Command::new("unshare").args(NAMESPACES).args(["ip", "link", "set", "lo", "up"]).output();
     if !allowed.is_ok_and(|output| output.status.success()) {
         assert!(std::env::var_os("CI").is_none(), "no network namespaces here");
         return eprintln!("skipped: this system gives no network namespaces");
@@ -325,7 +366,8 @@ pub fn in_namespace(test: &str, body: impl FnOnce()) {
     // Keep the shell as PID 1 of the namespace, so that it reaps the node processes.
     inner.args(NAMESPACES).args(["sh", "-c", "ip link set lo up && \"$@\"; exit $?", "sh"]);
     inner.arg(std::env::current_exe().unwrap()).env(INSIDE, "1");
-    // Use a separate `TMPDIR`: temporary directories are named after the process id, which is the same in each test's PID namespace.
+    // Use a separate `TMPDIR`: temporary directories are named after the process id, which is the
+    // same in each test's PID namespace.
     let temporary = TestDir::new();
     let output = inner.env("TMPDIR", temporary.path()).args(["--exact", test]).output().unwrap();
     let said = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
@@ -336,8 +378,10 @@ fn check_cluster(archive: &Path) {
     let home = Home::new();
     unpack(archive, &home.path(""));
     let data = home.path(name_of(archive));
-    let (code, said) = home
-        .run(&format!("start --cluster 3 --background --override {KEEP_OFFSETS} --data {}", data.display()));
+    let (code, said) = home.run(&format!(
+        "start --cluster 3 --background --override {KEEP_OFFSETS} --data {}",
+        data.display()
+    ));
     assert_eq!(code, 0, "{said}");
     let found = contents(&Access { address: "127.0.0.1:9092".to_owned(), client_file: None });
     let (code, said) = home.run("stop --all");
@@ -345,7 +389,8 @@ fn check_cluster(archive: &Path) {
     compare(archive, &found);
 }
 
-/// Release ac9e3a4 let a client leave a hanging transaction, which no coordinator ends and which blocks `read_committed` consumers.
+/// Release ac9e3a4 let a client leave a hanging transaction, which no coordinator ends and which
+/// blocks `read_committed` consumers.
 #[test]
 fn a_transaction_that_a_release_left_open_is_found_and_ended() {
     const TOPIC: &str = "plain";
@@ -360,7 +405,8 @@ fn a_transaction_that_a_release_left_open_is_found_and_ended() {
     let begun = part.last_stable_offset;
     assert_eq!(part.high_watermark - begun, 2, "the record of the transaction, and one behind it");
     let found = tool(&Access::of(&node), "kafka-transactions find-hanging --broker-id 1");
-    let found: Vec<Vec<&str>> = found.lines().skip(1).map(|row| row.split_whitespace().collect()).collect();
+    let found: Vec<Vec<&str>> =
+        found.lines().skip(1).map(|row| row.split_whitespace().collect()).collect();
     let start = begun.to_string();
     assert_eq!(found.len(), 1, "{found:?}");
     assert_eq!(found[0][..6], [TOPIC, "1", "4242", "0", "-1", &start]);
@@ -374,7 +420,10 @@ fn a_transaction_that_a_release_left_open_is_found_and_ended() {
     assert!(seen.contains("hanging transactions hold back 1 partition"), "{seen}");
     let partition = format!("--topic {TOPIC} --partition {PARTITION}");
     assert_eq!(
-        tool(&Access::of(&node), &format!("kafka-transactions abort {partition} --start-offset {start}")),
+        tool(
+            &Access::of(&node),
+            &format!("kafka-transactions abort {partition} --start-offset {start}")
+        ),
         ""
     );
     let part = client.fetch_committed(TOPIC, PARTITION, begun);
@@ -384,7 +433,8 @@ fn a_transaction_that_a_release_left_open_is_found_and_ended() {
         aborted.iter().map(|it| (it.producer_id, it.first_offset)).collect::<Vec<_>>(),
         [(4242, begun)]
     );
-    let left = tool(&Access::of(&node), &format!("kafka-transactions find-hanging --topic {TOPIC}"));
+    let left =
+        tool(&Access::of(&node), &format!("kafka-transactions find-hanging --topic {TOPIC}"));
     assert_eq!(left.lines().count(), 1, "{left}");
     let seen = said(&status(&["--metrics", &metrics]));
     assert!(!seen.contains("transaction"), "{seen}");
@@ -401,7 +451,8 @@ fn a_node_of_a_release_says_how_to_turn_share_and_streams_groups_on() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/e51ce38");
     unpack(&root.join(format!("{name}.tar.zst")), &home.path("tmp"));
     let data = home.path("tmp").join(name);
-    let start = format!("start --background --services off --listen 127.0.0.1:0 --data {}", data.display());
+    let start =
+        format!("start --background --services off --listen 127.0.0.1:0 --data {}", data.display());
     let (_, first) = home.run(&start);
     let advice = first.lines().find_map(|line| line.find("kafka-features").map(|at| &line[at..]));
     let raised = advice.map(|command| home.run(command));

@@ -1,4 +1,5 @@
-//! Upgrade tests: checks that the services resume from the state that an earlier release stored (`tests/released/*/platform.tar.zst`).
+//! Upgrade tests: checks that the services resume from the state that an earlier release stored
+//! (`tests/released/*/platform.tar.zst`).
 
 use std::fs::File;
 use std::io::Write as _;
@@ -11,13 +12,14 @@ use rusqlite::{Connection, OpenFlags};
 use crate::living::Home;
 use crate::released::{KEEP_OFFSETS, compare, in_namespace, unpack};
 
-/// How long the services may take to catch up on a busy machine, including the session timeouts of killed group members.
+/// How long the services may take to catch up on a busy machine, including the session timeouts of
+/// killed group members.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(240);
 const CONNECT_FILES: &str = "platform/node.services/connect-files";
 const BROKER: &str = "127.0.0.1:9092";
 
-/// The unpacked data of an earlier release. Its sink connector's settings contain a fixed registry port, so the node must run in its own
-/// network namespace.
+/// The unpacked data of an earlier release. Its sink connector's settings contain a fixed registry
+/// port, so the node must run in its own network namespace.
 struct Platform(Home);
 
 fn archive() -> PathBuf {
@@ -46,10 +48,12 @@ impl Platform {
         String::from_utf8(output.stdout).unwrap()
     }
 
-    /// Appends sales 301 to 500 to the source connector's file. The earlier release has already read the first 300.
+    /// Appends sales 301 to 500 to the source connector's file. The earlier release has already
+    /// read the first 300.
     fn append_sales(&self) {
-        let sale =
-            |n| format!("{{\"city\":\"c{}\",\"amount\":{n},\"at\":{}000}}\n", n % 3, 1_700_000_000 + n);
+        let sale = |n| {
+            format!("{{\"city\":\"c{}\",\"amount\":{n},\"at\":{}000}}\n", n % 3, 1_700_000_000 + n)
+        };
         let path = self.0.path(CONNECT_FILES).join("incoming/sales.jsonl");
         let mut file = File::options().append(true).open(path).unwrap();
         file.write_all((301..=500).map(sale).collect::<String>().as_bytes()).unwrap();
@@ -59,27 +63,36 @@ impl Platform {
     fn redrive_new_dead_letters(&self) {
         let headers = "__connect.errors.topic:jobs,__connect.errors.partition:0";
         std::fs::write(self.0.path("letters"), format!("{headers}\t6\n{headers}\t7\n")).unwrap();
-        let mut producer =
-            self.0.headwater("kafka-console-producer --topic jobs-dlt --reader-property parse.headers=true");
-        producer.args(["--bootstrap-server", BROKER]).stdin(File::open(self.0.path("letters")).unwrap());
+        let mut producer = self.0.headwater(
+            "kafka-console-producer --topic jobs-dlt --reader-property parse.headers=true",
+        );
+        producer
+            .args(["--bootstrap-server", BROKER])
+            .stdin(File::open(self.0.path("letters")).unwrap());
         assert!(producer.status().unwrap().success());
         self.run("redrive jobs-dlt --execute");
-        // Wait for the commit marker: it is written after the commit returns, and `consume` stops at the last stable offset.
-        wait_until("the marker is written", || self.run("consume jobs").lines().any(|job| job == "7"));
+        // Wait for the commit marker: it is written after the commit returns, and `consume` stops
+        // at the last stable offset.
+        wait_until("the marker is written", || {
+            self.run("consume jobs").lines().any(|job| job == "7")
+        });
     }
 
     /// Reads the rows that the JDBC sink has written to the SQLite database `totals.db`.
     fn totals(&self) -> rusqlite::Result<String> {
         let path = self.0.path(CONNECT_FILES).join("totals.db");
         let database = Connection::open_with_flags(path, OpenFlags::SQLITE_OPEN_READ_ONLY)?;
-        let mut query = database
-            .prepare("SELECT city || '|' || n || '|' || total || '|' || mean FROM totals ORDER BY city")?;
+        let mut query = database.prepare(
+            "SELECT city || '|' || n || '|' || total || '|' || mean FROM totals ORDER BY city",
+        )?;
         query.query_map([], |row| Ok(row.get::<_, String>(0)? + "\n"))?.collect()
     }
 
-    /// Runs a pull query on the windowed table `minutes`, and returns its sorted CSV output or its error message.
+    /// Runs a pull query on the windowed table `minutes`, and returns its sorted CSV output or its
+    /// error message.
     fn windows(&self) -> String {
-        let output = self.0.headwater("sql --format csv -e").arg("SELECT * FROM minutes").output().unwrap();
+        let output =
+            self.0.headwater("sql --format csv -e").arg("SELECT * FROM minutes").output().unwrap();
         let text = if output.status.success() { output.stdout } else { output.stderr };
         sorted(&String::from_utf8(text).unwrap()).join("\n") + "\n"
     }
@@ -95,12 +108,14 @@ fn sorted(text: &str) -> Vec<&str> {
     lines
 }
 
-/// Calls `read` until the counts in column `column` of its output add up to the test's 500 sales records, and returns that output.
+/// Calls `read` until the counts in column `column` of its output add up to the test's 500 sales
+/// records, and returns that output.
 fn when_complete(column: usize, read: impl Fn() -> String) -> String {
     let start = Instant::now();
     loop {
         let table = read();
-        let counts = table.lines().filter_map(|row| row.split(['|', ',']).nth(column)?.parse::<u64>().ok());
+        let counts =
+            table.lines().filter_map(|row| row.split(['|', ',']).nth(column)?.parse::<u64>().ok());
         if counts.sum::<u64>() >= 500 {
             return table;
         }
@@ -116,14 +131,15 @@ fn the_services_continue_from_the_state_of_a_release() {
         platform.start("127.0.0.1:9021");
         platform.append_sales();
         platform.redrive_new_dead_letters();
-        let mut found = when_complete(1, || platform.totals().unwrap_or_else(|error| error.to_string()));
+        let mut found =
+            when_complete(1, || platform.totals().unwrap_or_else(|error| error.to_string()));
         found += &when_complete(3, || platform.windows());
         found += &format!("{}\n", platform.run("consume sales").lines().count());
         found += &(Vec::from_iter(platform.run("consume jobs").lines()).join(" ") + "\n");
         // Consume the four remaining jobs; the share group has already acknowledged jobs 1 to 3.
         let options = "--topic jobs --group workers --max-messages 4 --timeout-ms 120000";
-        let jobs =
-            platform.run(&format!("kafka-console-share-consumer --bootstrap-server {BROKER} {options}"));
+        let jobs = platform
+            .run(&format!("kafka-console-share-consumer --bootstrap-server {BROKER} {options}"));
         found += &(sorted(&jobs).join(" ") + "\n");
         found += &platform.schemas();
         platform.run("stop --all");
@@ -143,11 +159,13 @@ fn the_services_continue_from_the_backup_of_a_release() {
         platform.run("stop --all");
         platform.start("127.0.0.1:9021");
         platform.append_sales();
-        let mut tables = when_complete(1, || platform.totals().unwrap_or_else(|error| error.to_string()));
+        let mut tables =
+            when_complete(1, || platform.totals().unwrap_or_else(|error| error.to_string()));
         tables += &when_complete(3, || platform.windows());
         let schemas = platform.schemas();
         platform.run("stop --all");
-        let expected = std::fs::read_to_string(archive().with_file_name("platform.expected")).unwrap();
+        let expected =
+            std::fs::read_to_string(archive().with_file_name("platform.expected")).unwrap();
         assert!(expected.starts_with(&tables), "{tables}");
         assert_eq!(schemas, expected.split_once("\n4 5 6 7\n").unwrap().1);
     });
@@ -159,8 +177,10 @@ fn the_backup_of_a_release_is_continued() {
         let platform = Platform::unpack();
         platform.start("off");
         platform.redrive_new_dead_letters();
-        let contents =
-            || ["sales", "jobs"].map(|topic| sorted(&platform.run(&format!("consume {topic}"))).join("\n"));
+        let contents = || {
+            ["sales", "jobs"]
+                .map(|topic| sorted(&platform.run(&format!("consume {topic}"))).join("\n"))
+        };
         let original = contents();
         platform.run("backup backup");
         platform.run("stop --all");

@@ -1,4 +1,5 @@
-//! Tests of node restarts after clean stops, kills and file corruption, and of two processes that use the same data directory.
+//! Tests of node restarts after clean stops, kills and file corruption, and of two processes that
+//! use the same data directory.
 
 use std::time::Duration;
 
@@ -43,7 +44,8 @@ fn end_of_epoch(client: &mut Client, topic: &str, leader_epoch: i32) -> (i32, i6
     let wanted = OffsetForLeaderPartition { leader_epoch, ..OffsetForLeaderPartition::default() };
     let topics = vec![OffsetForLeaderTopic { topic: topic.to_owned(), partitions: vec![wanted] }];
     let request = OffsetForLeaderEpochRequest { topics, ..OffsetForLeaderEpochRequest::default() };
-    let answer: OffsetForLeaderEpochResponse = client.call(ApiKey::OffsetForLeaderEpoch, 4, &request);
+    let answer: OffsetForLeaderEpochResponse =
+        client.call(ApiKey::OffsetForLeaderEpoch, 4, &request);
     let found = &answer.topics[0].partitions[0];
     assert_eq!(found.error_code, 0);
     (found.leader_epoch, found.end_offset)
@@ -99,8 +101,8 @@ fn d1_a_torn_tail_is_cut_and_nothing_acknowledged_is_lost() {
     assert!(log_of(&folder).contains(&told), "the cut is not in the log:\n{}", log_of(&folder));
 }
 
-/// After a restart, a consumer at the end of an idle topic requests the end offset of its epoch. If the broker does not know it, the
-/// consumer resets its position.
+/// After a restart, a consumer at the end of an idle topic requests the end offset of its epoch. If
+/// the broker does not know it, the consumer resets its position.
 #[test]
 fn an_epoch_ends_where_it_began_if_nothing_was_written_in_it() {
     let folder = TestDir::new();
@@ -190,7 +192,8 @@ fn a_port_conflict_is_reported_clearly() {
     let other = TestDir::new();
     let mut command = command(&other, &[]);
     command.args(["--listen", &node.address.to_string()]);
-    // Expect this start to fail: the base command already has `--listen`, and repeating an option is an error.
+    // Expect this start to fail: the base command already has `--listen`, and repeating an option
+    // is an error.
     let output = command.output().unwrap();
     assert!(!output.status.success());
     let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_headwater"));
@@ -216,7 +219,8 @@ fn everything_is_there_after_many_stops_and_kills() {
     }
 }
 
-/// A single node is killed after writes that did not wait for a disk sync. After the restart it must promptly serve all of those records.
+/// A single node is killed after writes that did not wait for a disk sync. After the restart it
+/// must promptly serve all of those records.
 #[test]
 fn x5_a_killed_node_serves_at_once_and_has_everything() {
     let folder = TestDir::new();
@@ -261,7 +265,8 @@ fn d9_damage_in_the_middle_is_no_torn_tail() {
     fill(&mut client, "t", 0, 20);
     fill(&mut client, "u", 0, 5);
     node.kill();
-    // Flip a bit of a record that complete batches follow. The machine has not lost power, so this cannot be a torn write.
+    // Flip a bit of a record that complete batches follow. The machine has not lost power, so this
+    // cannot be a torn write.
     let log = folder.path().join("data/t-0/00000000000000000000.log");
     let mut bytes = std::fs::read(&log).unwrap();
     let middle = batches_end(&bytes) / 2;
@@ -276,15 +281,17 @@ fn d9_damage_in_the_middle_is_no_torn_tail() {
     assert!(log_of(&folder).contains("damaged at byte"), "{}", log_of(&folder));
 }
 
-/// A clean shutdown lets the next startup skip log recovery. That must not apply to a log that could not be opened: the broker would then
-/// serve corrupt data, or mistake the preallocated space after the last batch for corruption.
+/// A clean shutdown lets the next startup skip log recovery. That must not apply to a log that
+/// could not be opened: the broker would then serve corrupt data, or mistake the preallocated space
+/// after the last batch for corruption.
 #[test]
 fn d9_damage_is_remembered_across_clean_shutdowns_until_repaired() {
     let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("small", 1, &[]);
-    // Use a small index interval: with index entries after the corruption, a start without log recovery never reads the corrupt part.
+    // Use a small index interval: with index entries after the corruption, a start without log
+    // recovery never reads the corrupt part.
     client.create_topic("large", 1, &[("index.interval.bytes", "100")]);
     client.create_topic("whole", 1, &[]);
     fill(&mut client, "small", 0, 8);
@@ -303,11 +310,18 @@ fn d9_damage_is_remembered_across_clean_shutdowns_until_repaired() {
         let mut client = node.client();
         for topic in ["small", "large"] {
             assert_eq!(client.fetch(topic, 0, 0).error_code, 56, "{topic}");
-            assert_eq!(client.produce_one(topic, batch(&["behind the damage"])).error_code, 56, "{topic}");
+            assert_eq!(
+                client.produce_one(topic, batch(&["behind the damage"])).error_code,
+                56,
+                "{topic}"
+            );
         }
         check(&mut client, "whole", 5);
         node.stop();
-        assert!(!folder.path().join("data/.kafka_cleanshutdown").exists(), "not all logs are in order");
+        assert!(
+            !folder.path().join("data/.kafka_cleanshutdown").exists(),
+            "not all logs are in order"
+        );
     }
     whole.iter().for_each(|(path, bytes)| std::fs::write(path, bytes).unwrap());
     let node = Node::start(&folder);
@@ -321,8 +335,8 @@ fn d9_damage_is_remembered_across_clean_shutdowns_until_repaired() {
     check(&mut Node::start(&folder).client(), "large", 202);
 }
 
-/// After a kill, an unassigned partition directory is recovered before it is renamed as stray. An operator may rename it back after a
-/// clean shutdown, when no recovery runs.
+/// After a kill, an unassigned partition directory is recovered before it is renamed as stray. An
+/// operator may rename it back after a clean shutdown, when no recovery runs.
 #[test]
 fn a_stray_directory_from_a_kill_can_be_restored_after_a_clean_shutdown() {
     let folder = TestDir::new();
@@ -331,7 +345,8 @@ fn a_stray_directory_from_a_kill_can_be_restored_after_a_clean_shutdown() {
     client.create_topic("t", 2, &[]);
     for index in 0..2 {
         for i in 0..20 {
-            let part = client.produce("t", -1, &[(index, batch(&[&format!("value {i}")]))]).remove(0);
+            let part =
+                client.produce("t", -1, &[(index, batch(&[&format!("value {i}")]))]).remove(0);
             assert_eq!(part.error_code, 0);
         }
     }
@@ -340,9 +355,12 @@ fn a_stray_directory_from_a_kill_can_be_restored_after_a_clean_shutdown() {
     // Create a stray directory by renaming `t-1` to `t-2`, a partition that is not in the metadata.
     std::fs::rename(data.join("t-1"), data.join("t-2")).unwrap();
     Node::start(&folder).stop();
-    let names =
-        std::fs::read_dir(&data).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
-    let stray = names.filter(|name| name.starts_with("t-2.") && name.ends_with("-stray")).collect::<Vec<_>>();
+    let names = std::fs::read_dir(&data)
+        .unwrap()
+        .map(|entry| entry.unwrap().file_name().into_string().unwrap());
+    let stray = names
+        .filter(|name| name.starts_with("t-2.") && name.ends_with("-stray"))
+        .collect::<Vec<_>>();
     assert_eq!(stray.len(), 1, "{stray:?}");
     std::fs::remove_dir_all(data.join("t-1")).unwrap();
     std::fs::rename(data.join(&stray[0]), data.join("t-1")).unwrap();
@@ -365,8 +383,11 @@ fn b4_a_new_topic_finds_nothing_of_an_old_one() {
     // Simulate a kill between the deletion of a topic and the renaming of its directory.
     let data = folder.path().join("data");
     std::fs::create_dir(data.join("ghost-0")).unwrap();
-    std::fs::copy(data.join("t-0/00000000000000000000.log"), data.join("ghost-0/00000000000000000000.log"))
-        .unwrap();
+    std::fs::copy(
+        data.join("t-0/00000000000000000000.log"),
+        data.join("ghost-0/00000000000000000000.log"),
+    )
+    .unwrap();
     let node = Node::start(&folder);
     let mut client = node.client();
     check(&mut client, "t", 3);
@@ -377,7 +398,10 @@ fn b4_a_new_topic_finds_nothing_of_an_old_one() {
         .unwrap()
         .map(|entry| entry.unwrap().file_name().into_string().unwrap())
         .collect();
-    assert!(names.iter().any(|name| name.starts_with("ghost-0.") && name.ends_with("-stray")), "{names:?}");
+    assert!(
+        names.iter().any(|name| name.starts_with("ghost-0.") && name.ends_with("-stray")),
+        "{names:?}"
+    );
 }
 
 /// A topic is deleted and recreated, and the node dies before the old topic's directory is renamed.
@@ -390,7 +414,8 @@ fn a_recreated_topic_replaces_the_directory_of_the_deleted_one() {
     fill(&mut client, "t", 0, 7);
     node.stop();
     let path = folder.path().join("data/t-0/partition.metadata");
-    std::fs::write(path, "version: 0\ntopic_id: rdygzHc3SKSyI_C3L7o81w").expect("another topic's id");
+    std::fs::write(path, "version: 0\ntopic_id: rdygzHc3SKSyI_C3L7o81w")
+        .expect("another topic's id");
     for life in 0..3 {
         let node = Node::start(&folder);
         let mut client = node.client();

@@ -22,8 +22,11 @@ use headwater_testkit::wait_until;
 use crate::client::{Client, batch, now_ms};
 use crate::node::{Node, TestDir};
 
-const QUICK: [&str; 3] =
-    ["log.retention.check.interval.ms=50", "log.initial.task.delay.ms=0", "log.segment.delete.delay.ms=200"];
+const QUICK: [&str; 3] = [
+    "log.retention.check.interval.ms=50",
+    "log.initial.task.delay.ms=0",
+    "log.segment.delete.delay.ms=200",
+];
 
 /// Sends DeleteRecords for one partition, and returns the response's low watermark and error code.
 pub fn delete_records(client: &mut Client, topic: &str, partition: i32, offset: i64) -> (i64, i16) {
@@ -36,7 +39,8 @@ pub fn delete_records(client: &mut Client, topic: &str, partition: i32, offset: 
 }
 
 fn offset_at(client: &mut Client, topic: &str, timestamp: i64) -> (i64, i16) {
-    let partitions = vec![ListOffsetsPartition { partition_index: 0, current_leader_epoch: -1, timestamp }];
+    let partitions =
+        vec![ListOffsetsPartition { partition_index: 0, current_leader_epoch: -1, timestamp }];
     let topics = vec![ListOffsetsTopic { name: topic.to_owned(), partitions }];
     let request = ListOffsetsRequest { replica_id: -1, topics, ..ListOffsetsRequest::default() };
     let answer: ListOffsetsResponse = client.call(ApiKey::ListOffsets, 11, &request);
@@ -73,9 +77,11 @@ fn segments_expire_by_size_and_time_and_their_files_are_deleted_later() {
     wait_until("retention by size", || offset_at(&mut client, "size", -2).0 > 0);
     // Wait until size retention has reduced the log to four segments of 802 bytes.
     wait_until("files being removed", || {
-        files(&folder, "size-0", ".deleted").is_empty() && files(&folder, "size-0", ".log").len() <= 4
+        files(&folder, "size-0", ".deleted").is_empty()
+            && files(&folder, "size-0", ".log").len() <= 4
     });
-    let bytes: u64 = files(&folder, "size-0", ".log").iter().map(|it| it.metadata().unwrap().len()).sum();
+    let bytes: u64 =
+        files(&folder, "size-0", ".log").iter().map(|it| it.metadata().unwrap().len()).sum();
     assert!((3000..5000).contains(&bytes), "{bytes} bytes are left");
     let start = offset_at(&mut client, "size", -2).0;
     assert_eq!(client.fetch("size", 0, start - 1).error_code, 1, "OFFSET_OUT_OF_RANGE");
@@ -84,7 +90,11 @@ fn segments_expire_by_size_and_time_and_their_files_are_deleted_later() {
     client.create_topic("time", 1, &[SMALL, ("retention.ms", "300")]);
     fill(&mut client, "time", 10);
     wait_until("retention by time", || offset_at(&mut client, "time", -2).0 == 200);
-    assert_eq!(files(&folder, "time-0", "00000000000000000200.log").len(), 1, "the active one is rolled");
+    assert_eq!(
+        files(&folder, "time-0", "00000000000000000200.log").len(),
+        1,
+        "the active one is rolled"
+    );
     assert_eq!(offset_at(&mut client, "time", -1).0, 200);
     fill(&mut client, "time", 1);
 
@@ -99,8 +109,8 @@ fn segments_expire_by_size_and_time_and_their_files_are_deleted_later() {
     let mut client = node.client();
     assert_eq!(offset_at(&mut client, "time", -1).0, 220);
     assert!(offset_at(&mut client, "size", -2).0 >= start);
-    // Wait for the next retention check, because an expired segment reappears if the node was killed before it renamed the segment's
-    // files.
+    // Wait for the next retention check, because an expired segment reappears if the node was
+    // killed before it renamed the segment's files.
     wait_until("retention of what came back", || offset_at(&mut client, "all", -2) == (100, 0));
     assert_eq!(offset_at(&mut client, "all", -1), (100, 0));
 }
@@ -125,7 +135,8 @@ fn dates(client: &mut Client, topic: &str) -> Vec<(i64, i64, String)> {
         for batch in batches(&bytes).map(Result::unwrap) {
             next = batch.next_offset().0;
             let mut space = Vec::new();
-            for record in batch.records(&mut Scratch::new(), &mut space, 1 << 20).unwrap().map(Result::unwrap)
+            for record in
+                batch.records(&mut Scratch::new(), &mut space, 1 << 20).unwrap().map(Result::unwrap)
             {
                 let value = String::from_utf8(record.value.unwrap_or_default().to_vec()).unwrap();
                 found.push((record.offset.0, record.timestamp, value));
@@ -136,7 +147,8 @@ fn dates(client: &mut Client, topic: &str) -> Vec<(i64, i64, String)> {
 
 #[test]
 fn records_of_before_1970_are_kept_found_and_compacted() {
-    // January 1 of year 1 in Unix milliseconds: Go's zero time, which Go producers send if they set no timestamp.
+    // January 1 of year 1 in Unix milliseconds: Go's zero time, which Go producers send if they set
+    // no timestamp.
     const YEAR_1: i64 = -62_135_596_800_000;
     let folder = TestDir::new();
     let quick = [&QUICK[..], &["log.cleaner.backoff.ms=10"]].concat();
@@ -150,7 +162,8 @@ fn records_of_before_1970_are_kept_found_and_compacted() {
         let part = client.produce_one("old", dated(*time, "key", &offset.to_string()));
         assert_eq!((part.error_code, part.base_offset), (0, offset as i64), "{time}");
     }
-    // Retention deletes a record with timestamp 0. Only a segment with all timestamps before 1970 is aged by its file time instead.
+    // Retention deletes a record with timestamp 0. Only a segment with all timestamps before 1970
+    // is aged by its file time instead.
     client.create_topic("of-1970", 1, &[hour]);
     client.produce_one("of-1970", dated(0, "key", "value"));
     wait_until("retention by time", || offset_at(&mut client, "of-1970", -2).0 == 1);
@@ -166,10 +179,14 @@ fn records_of_before_1970_are_kept_found_and_compacted() {
 
     let compacted = [("cleanup.policy", "compact"), ("min.cleanable.dirty.ratio", "0.01"), SMALL];
     client.create_topic("table", 1, &compacted);
-    // Include a tombstone, because compaction replaces its batch's base timestamp with the delete horizon.
+    // Include a tombstone, because compaction replaces its batch's base timestamp with the delete
+    // horizon.
     client.produce_one("table", dated(YEAR_1, "gone", ""));
     for round in 1..40 {
-        client.produce_one("table", dated(YEAR_1 + round, &format!("k{}", round % 2), &round.to_string()));
+        client.produce_one(
+            "table",
+            dated(YEAR_1 + round, &format!("k{}", round % 2), &round.to_string()),
+        );
     }
     wait_until("a compaction", || dates(&mut client, "table").len() < 30);
     node.kill();
@@ -210,12 +227,17 @@ fn deleted_records_stay_deleted_after_a_kill() {
     assert_eq!(offset_at(&mut client, "t", -2), (250, 0));
     assert_eq!(offset_at(&mut client, "t", -1), (401, 0));
     // The segments before the log start offset are deleted.
-    let first =
-        |folder: &TestDir| files(folder, "t-0", ".log")[0].file_stem().unwrap().to_str().unwrap().parse();
+    let first = |folder: &TestDir| {
+        files(folder, "t-0", ".log")[0].file_stem().unwrap().to_str().unwrap().parse()
+    };
     wait_until("the old segments being gone", || matches!(first(&folder), Ok(200..=250)));
     assert_eq!(delete_records(&mut client, "t", 0, -1), (401, 0));
     assert_eq!(offset_at(&mut client, "t", -2), (401, 0));
-    assert_eq!(client.fetch("t", 0, 401).records.bytes().unwrap_or_default(), [0; 0], "no record is left");
+    assert_eq!(
+        client.fetch("t", 0, 401).records.bytes().unwrap_or_default(),
+        [0; 0],
+        "no record is left"
+    );
     client.create_topic("compacted", 1, &[("cleanup.policy", "compact")]);
     assert_eq!(delete_records(&mut client, "compacted", 0, 0), (-1, 44), "POLICY_VIOLATION");
     client.create_topic("both", 1, &[("cleanup.policy", "compact,delete")]);
@@ -244,12 +266,15 @@ fn a_recreated_topic_starts_at_offset_zero() {
     assert_eq!(client.read_all("t", 0).len(), 20);
 }
 
-/// Sends OffsetForLeaderEpoch for partition `t-0`, and returns the error code, leader epoch and end offset.
+/// Sends OffsetForLeaderEpoch for partition `t-0`, and returns the error code, leader epoch and end
+/// offset.
 fn end_of(client: &mut Client, leader_epoch: i32) -> (i16, i32, i64) {
-    let partitions = vec![OffsetForLeaderPartition { partition: 0, current_leader_epoch: -1, leader_epoch }];
+    let partitions =
+        vec![OffsetForLeaderPartition { partition: 0, current_leader_epoch: -1, leader_epoch }];
     let topics = vec![OffsetForLeaderTopic { topic: "t".to_owned(), partitions }];
     let request = OffsetForLeaderEpochRequest { replica_id: -1, topics };
-    let answer: OffsetForLeaderEpochResponse = client.call(ApiKey::OffsetForLeaderEpoch, 4, &request);
+    let answer: OffsetForLeaderEpochResponse =
+        client.call(ApiKey::OffsetForLeaderEpoch, 4, &request);
     let found = &answer.topics[0].partitions[0];
     (found.error_code, found.leader_epoch, found.end_offset)
 }
@@ -269,7 +294,8 @@ fn epochs_end_where_the_log_begins_now() {
     let first = before.iter().find(|it| it.2 == 20).copied().expect("the first epoch");
     assert!(before.iter().any(|it| it.2 == 40), "{before:?}");
     assert_eq!(delete_records(&mut client, "t", 0, 30), (30, 0));
-    // DeleteRecords dropped the first leader epoch, so OffsetForLeaderEpoch for it now returns the new log start offset.
+    // DeleteRecords dropped the first leader epoch, so OffsetForLeaderEpoch for it now returns the
+    // new log start offset.
     assert_eq!(end_of(&mut client, first.1), (0, first.1, 30));
 }
 
@@ -285,23 +311,30 @@ fn produce_at_one(client: &mut Client, topic: &str, count: usize) -> Duration {
 #[test]
 fn flush_messages_and_flush_ms_sync_in_both_modes() {
     let folder = TestDir::new();
-    let node = Node::start_with(&folder, &["log.flush.scheduler.interval.ms=50", "log.preallocate=true"]);
+    let node =
+        Node::start_with(&folder, &["log.flush.scheduler.interval.ms=50", "log.preallocate=true"]);
     let mut client = node.client();
     let memory = ("headwater.acks.all", "memory");
     client.create_topic("each", 1, &[memory, SMALL, ("flush.messages", "1")]);
     client.create_topic("each-on-disk", 1, &[SMALL, ("flush.messages", "1")]);
     client.create_topic("third", 1, &[memory, SMALL, ("flush.messages", "3")]);
     client.create_topic("old", 1, &[memory, ("flush.ms", "100"), SMALL]);
-    // With `flush.messages=1`, each Produce response waits for an fsync. Check that requests complete with both acks=1 and acks=all.
+    // With `flush.messages=1`, each Produce response waits for an fsync. Check that requests
+    // complete with both acks=1 and acks=all.
     produce_at_one(&mut client, "each", 20);
     produce_at_one(&mut client, "each-on-disk", 20);
     assert_eq!(client.produce_one("each", batch(&["x"])).error_code, 0);
-    // With `flush.messages=3`, only every third record waits for a sync. The requests in between must still complete.
+    // With `flush.messages=3`, only every third record waits for a sync. The requests in between
+    // must still complete.
     produce_at_one(&mut client, "third", 10);
     produce_at_one(&mut client, "old", 5);
     std::thread::sleep(Duration::from_millis(400));
     let files = files(&folder, "old-0", ".log");
-    assert_eq!(files[0].metadata().unwrap().len(), 1000, "the segment has all its space from the start");
+    assert_eq!(
+        files[0].metadata().unwrap().len(),
+        1000,
+        "the segment has all its space from the start"
+    );
     node.kill();
     let node = Node::start(&folder);
     let mut client = node.client();

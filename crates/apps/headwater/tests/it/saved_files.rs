@@ -1,4 +1,5 @@
-//! Tests reading `server.properties` in the various encodings and line endings that text editors save.
+//! Tests reading `server.properties` in the various encodings and line endings that text editors
+//! save.
 
 use std::path::Path;
 use std::process::Command;
@@ -17,7 +18,8 @@ fn a_configuration_names_the_same_directory_in_every_encoding() {
     let folder = TestDir::new();
     let data = folder.path().join("Größe");
     let text = format!(
-        "node.id=1\r\n# Größe\r\nprocess.roles=broker,controller\r\ncontroller.listener.names=CONTROLLER\r\n\
+        "node.id=1\r\n# Größe\r\nprocess.roles=broker,controller\r\n\
+         controller.listener.names=CONTROLLER\r\n\
          listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0\r\n\
          controller.quorum.voters=1@127.0.0.1:9093\r\nlog.dirs={}\r\n",
         data.display()
@@ -48,8 +50,11 @@ fn a_configuration_names_the_same_directory_in_every_encoding() {
 fn a_file_that_is_no_text_is_refused_with_the_cause() {
     let folder = TestDir::new();
     let file = folder.path().join("server.properties");
-    std::fs::write(&file, "node.id=1\n".encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>())
-        .unwrap();
+    std::fs::write(
+        &file,
+        "node.id=1\n".encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>(),
+    )
+    .unwrap();
     let (fine, said) = storage(&file, &["info"]);
     assert!(!fine && said.contains("UTF-16 without a byte-order mark"), "{said}");
 }

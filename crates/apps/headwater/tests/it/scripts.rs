@@ -8,7 +8,8 @@ use headwater_testkit::wait_until;
 
 use crate::node::TestDir;
 
-/// Builds a command that runs the Kafka-style script `bin/NAME` in the test directory, with its own run and log directories.
+/// Builds a command that runs the Kafka-style script `bin/NAME` in the test directory, with its own
+/// run and log directories.
 fn script(folder: &Path, name: &str) -> Command {
     let mut command = Command::new(folder.join("bin").join(name));
     command
@@ -27,8 +28,8 @@ fn said(output: &Output) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-/// Creates a test directory with the installed Kafka tool links, a `server.properties` and formatted storage. Also returns that file's
-/// path.
+/// Creates a test directory with the installed Kafka tool links, a `server.properties` and
+/// formatted storage. Also returns that file's path.
 fn prepared() -> (TestDir, String) {
     let folder = TestDir::new();
     let root = folder.path().to_path_buf();
@@ -61,13 +62,17 @@ fn a_daemon_is_found_and_stopped_cleanly() {
     let log = root.join("logs/kafkaServer.out");
     let logged = |text: &str| fs::read_to_string(&log).is_ok_and(|log| log.contains(text));
     let overrides = ["--override", "headwater.metrics.listener=127.0.0.1:0"];
-    let started = run(root, "kafka-server-start.sh", &["-daemon", &file, overrides[0], overrides[1]]);
+    let started =
+        run(root, "kafka-server-start.sh", &["-daemon", &file, overrides[0], overrides[1]]);
     assert!(started.status.success(), "{started:?}");
     wait_until("it starts", || logged("Kafka Server started"));
     let is_daemon = |line: &String| line.contains(&file);
     let lines = fs::read_dir("/proc").unwrap().flatten().map(|it| it.path().join("cmdline"));
     let line = lines.flat_map(fs::read_to_string).find(is_daemon).expect("its process");
-    assert!(!line.contains(overrides[1]) && !logged(":9404"), "they hold and are not shown: {line}");
+    assert!(
+        !line.contains(overrides[1]) && !logged(":9404"),
+        "they hold and are not shown: {line}"
+    );
     let other = run(root, "kafka-server-stop.sh", &["--node-id=8"]);
     assert_eq!((other.status.code(), said(&other).as_str()), (Some(0), ""));
     let other = run(root, "kafka-server-stop", &["--process-role=broker"]);
@@ -75,7 +80,10 @@ fn a_daemon_is_found_and_stopped_cleanly() {
     assert!(!logged("stopping"), "the others' signals are not for it");
     let stopped = run(root, "kafka-server-stop", &["--node-id=7", "--process-role=broker"]);
     assert!(stopped.status.success());
-    assert!(said(&stopped).starts_with("When both node-id and process-role are provided"), "{stopped:?}");
+    assert!(
+        said(&stopped).starts_with("When both node-id and process-role are provided"),
+        "{stopped:?}"
+    );
     wait_until("it stops", || fs::read_dir(root.join("run")).unwrap().next().is_none());
     assert!(logged("stopped") && root.join("data/.kafka_cleanshutdown").exists());
     assert_eq!(said(&run(root, "kafka-server-stop", &[])), "No kafka server to stop\n");
@@ -90,17 +98,27 @@ fn invalid_arguments_start_no_node() {
     let name = root.join("bin/kafka-server-start");
     assert_eq!(
         said(&usage),
-        format!("USAGE: {} [-daemon] server.properties [--override property=value]*\n", name.display())
+        format!(
+            "USAGE: {} [-daemon] server.properties [--override property=value]*\n",
+            name.display()
+        )
     );
     let version = run(root, "kafka-server-start", &["--version"]);
     assert_eq!((version.status.code(), said(&version).as_str()), (Some(0), "4.4.0\n"));
     let cases: [(&[&str], &str); 5] = [
-        (&["--help"], "USAGE: java [options] kafka.Kafka server.properties [--override property=value]*"),
-        (&["/nowhere"], "Exiting Kafka due to fatal exception: java.nio.file.NoSuchFileException: /nowhere"),
+        (
+            &["--help"],
+            "USAGE: java [options] kafka.Kafka server.properties [--override property=value]*",
+        ),
+        (
+            &["/nowhere"],
+            "Exiting Kafka due to fatal exception: java.nio.file.NoSuchFileException: /nowhere",
+        ),
         (&[&file, "more"], "Found non argument parameters: more"),
         (
             &[&file, "--no-such"],
-            "Exiting Kafka due to fatal exception: joptsimple.UnrecognizedOptionException: no-such is not a recognized option",
+            "Exiting Kafka due to fatal exception: joptsimple.UnrecognizedOptionException: no-such \
+             is not a recognized option",
         ),
         (
             &["-daemon", "/nowhere"],

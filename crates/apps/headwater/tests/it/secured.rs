@@ -1,4 +1,5 @@
-//! `headwater start --secure`: only clients with the data directory's credentials can connect, also after restarts.
+//! `headwater start --secure`: only clients with the data directory's credentials can connect, also
+//! after restarts.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -7,13 +8,17 @@ use crate::living::Home;
 
 const FOLDER: &str = ".local/share/headwater";
 
-/// Starts a node in the test's home directory, and returns the security protocol and address of its first listener.
+/// Starts a node in the test's home directory, and returns the security protocol and address of its
+/// first listener.
 fn start(home: &Home, more: &str) -> (String, String) {
     let (code, said) = home.run(&format!(
-        "start --background --listen 127.0.0.1:0 --override headwater.metrics.listener=127.0.0.1:0 {more}"
+        "start --background --listen 127.0.0.1:0 --override headwater.metrics.listener=127.0.0.1:0 \
+         {more}"
     ));
-    let line =
-        said.lines().find(|line| line.contains("listens on")).unwrap_or_else(|| panic!("{code}: {said}"));
+    let line = said
+        .lines()
+        .find(|line| line.contains("listens on"))
+        .unwrap_or_else(|| panic!("{code}: {said}"));
     let listener = line.trim().trim_start_matches("listens on").trim().split(',').next().unwrap();
     let (protocol, address) = listener.split_once("://").unwrap();
     (protocol.to_owned(), address.to_owned())
@@ -33,19 +38,27 @@ fn a_secured_directory_stays_secured_and_keeps_its_topics() {
 
     let (protocol, address) = start(&home, "--secure --topic greetings");
     assert_eq!(protocol, "SASL_SSL");
-    for name in ["client.properties", "librdkafka.conf", ".headwater_authority.key", ".headwater_node.pem"] {
+    for name in
+        ["client.properties", "librdkafka.conf", ".headwater_authority.key", ".headwater_node.pem"]
+    {
         let mode = fs::metadata(home.path(FOLDER).join(name)).unwrap().permissions().mode();
         assert_eq!(mode & 0o777, 0o600, "{name}");
     }
     for line in ["topics".to_owned(), format!("kafka-topics --list --bootstrap-server {address}")] {
         let (code, said) = home.run(&line);
-        assert!(code == 0 && said.contains("before") && said.contains("greetings"), "{line}: {said}");
+        assert!(
+            code == 0 && said.contains("before") && said.contains("greetings"),
+            "{line}: {said}"
+        );
     }
 
     let client = home.path(FOLDER).join("client.properties");
     let with = |edit: &dyn Fn(String) -> String| {
         fs::write(home.path("client"), edit(fs::read_to_string(&client).unwrap())).unwrap();
-        home.run(&format!("topics --server {address} --command-config {}", home.path("client").display()))
+        home.run(&format!(
+            "topics --server {address} --command-config {}",
+            home.path("client").display()
+        ))
     };
     // An unmodified copy of `client.properties` in another directory is enough to connect.
     assert_eq!(with(&|text| text).0, 0);
@@ -78,7 +91,8 @@ fn a_secured_directory_is_private_and_further_super_users_join_the_first() {
     assert!(code == 0 && said.contains("greetings"), "admin has its rights: {said}");
     stop(&home);
 
-    // Make the data directory world-readable, as an earlier release left it. The next start must make it private again.
+    // Make the data directory world-readable, as an earlier release left it. The next start must
+    // make it private again.
     fs::set_permissions(home.path(FOLDER), fs::Permissions::from_mode(0o755)).unwrap();
     start(&home, &more);
     assert_eq!(mode(FOLDER), 0o700);
@@ -109,7 +123,8 @@ fn a_copy_without_the_hidden_files_does_not_open() {
     let home = Home::new();
     start(&home, "--secure");
     stop(&home);
-    // The node must not start without its CA key, nor if `metrics.token` is missing too, as after an interrupted first start.
+    // The node must not start without its CA key, nor if `metrics.token` is missing too, as after
+    // an interrupted first start.
     for name in [".headwater_authority.key", "metrics.token"] {
         fs::remove_file(home.path(FOLDER).join(name)).unwrap();
         let (code, said) = home.run("start --background --listen 127.0.0.1:0");
@@ -128,7 +143,8 @@ fn tools_find_credentials_for_any_node_address_and_password_location() {
     let (_, address) = start(&home, "--secure");
     let (_, endpoints) =
         home.run(&format!("kafka-metadata-quorum --bootstrap-server {address} describe --status"));
-    let controller = endpoints.split("CONTROLLER://").nth(1).and_then(|rest| rest.split('"').next());
+    let controller =
+        endpoints.split("CONTROLLER://").nth(1).and_then(|rest| rest.split('"').next());
     let controller = controller.map(str::to_owned).expect(&endpoints);
     let client = home.path(FOLDER).join("client.properties");
     let indirect = format!(
@@ -166,8 +182,8 @@ fn overrides_are_not_in_the_command_line_of_a_node_in_the_background() {
         .unwrap()
         .filter_map(|it| fs::read_to_string(it.ok()?.path().join("cmdline")).ok());
     let lines: Vec<String> = lines.filter(|line| line.contains(&folder)).collect();
-    let (_, said) =
-        home.run(&format!("kafka-configs --bootstrap-server {address} --describe --all --broker 1"));
+    let (_, said) = home
+        .run(&format!("kafka-configs --bootstrap-server {address} --describe --all --broker 1"));
     stop(&home);
     assert!(!lines.is_empty() && !lines.concat().contains("s3cret"), "{lines:?}");
     assert!(said.contains(" num.partitions=7 "), "{said}");
@@ -180,13 +196,16 @@ fn a_user_of_plain_is_added_while_the_node_runs() {
     let client = fs::read_to_string(home.path(FOLDER).join("client.properties")).unwrap();
     let module = "org.apache.kafka.common.security.plain.PlainLoginModule required";
     let (eve, change) = (home.path("eve"), home.path("change"));
-    fs::write(&eve, format!("{client}\nsasl.jaas.config={module} username=eve password=hers;")).unwrap();
+    fs::write(&eve, format!("{client}\nsasl.jaas.config={module} username=eve password=hers;"))
+        .unwrap();
     let users = format!("{module} username=eve password=hers user_eve=hers;");
     fs::write(&change, format!("listener.name.sasl_ssl.plain.sasl.jaas.config={users}")).unwrap();
-    let comes_in =
-        || home.run(&format!("topics --server {address} --command-config {}", eve.display())).0 == 0;
+    let comes_in = || {
+        home.run(&format!("topics --server {address} --command-config {}", eve.display())).0 == 0
+    };
     assert!(!comes_in());
-    let alter = format!("kafka-configs --bootstrap-server {address} --alter --broker 1 --add-config-file");
+    let alter =
+        format!("kafka-configs --bootstrap-server {address} --alter --broker 1 --add-config-file");
     let (code, said) = home.run(&format!("{alter} {}", change.display()));
     assert!(code == 0 && (0..20).any(|_| comes_in()), "{said}");
     stop(&home);
@@ -195,19 +214,39 @@ fn a_user_of_plain_is_added_while_the_node_runs() {
 #[test]
 fn s6_secrets_are_in_no_log_and_no_description() {
     let home = Home::new();
-    let (_, address) = start(&home, "--secure --log trace --override delegation.token.secret.key=s3cret-key");
+    let (_, address) =
+        start(&home, "--secure --log trace --override delegation.token.secret.key=s3cret-key");
     let client = fs::read_to_string(home.path(FOLDER).join("client.properties")).unwrap();
-    let first = client.split("password\\=\"").nth(1).and_then(|rest| rest.split('"').next()).expect(&client);
+    let first = client
+        .split("password\\=\"")
+        .nth(1)
+        .and_then(|rest| rest.split('"').next())
+        .expect(&client);
     fs::write(home.path("wrong"), client.replace(first, "s3cret-wrong")).unwrap();
     let module = "org.apache.kafka.common.security.plain.PlainLoginModule required";
     let users = format!("{module} user_admin=\"{first}\" user_bob=s3cret-plain;");
-    fs::write(home.path("change"), format!("listener.name.sasl_ssl.plain.sasl.jaas.config={users}")).unwrap();
+    fs::write(
+        home.path("change"),
+        format!("listener.name.sasl_ssl.plain.sasl.jaas.config={users}"),
+    )
+    .unwrap();
     let configs = format!("kafka-configs --bootstrap-server {address}");
     let mut told = String::new();
     for (line, code) in [
-        (format!("{configs} --alter --user eve --add-config SCRAM-SHA-256=[password=s3cret-scram]"), 0),
+        (
+            format!(
+                "{configs} --alter --user eve --add-config SCRAM-SHA-256=[password=s3cret-scram]"
+            ),
+            0,
+        ),
         (format!("{configs} --alter --broker 1 --add-config ssl.key.password=s3cret-store"), 1),
-        (format!("{configs} --alter --broker 1 --add-config-file {}", home.path("change").display()), 0),
+        (
+            format!(
+                "{configs} --alter --broker 1 --add-config-file {}",
+                home.path("change").display()
+            ),
+            0,
+        ),
         (format!("{configs} --describe --all --broker 1"), 0),
         (format!("{configs} --describe --user eve"), 0),
         (format!("topics --server {address} --command-config {}", home.path("wrong").display()), 1),

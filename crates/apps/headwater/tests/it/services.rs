@@ -1,6 +1,7 @@
 //! Tests running the hosted services both as a node's child process and as a standalone command.
 //!
-//! The service `crashes`, which these tests call, exists only in debug builds and only with `HEADWATER_TEST_CRASHES`.
+//! The service `crashes`, which these tests call, exists only in debug builds and only with
+//! `HEADWATER_TEST_CRASHES`.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read, Write};
@@ -32,8 +33,8 @@ impl User {
         command
     }
 
-    /// Runs a `headwater` command line, asserts that it exits with `code`, and returns its standard output followed by its standard
-    /// error.
+    /// Runs a `headwater` command line, asserts that it exits with `code`, and returns its standard
+    /// output followed by its standard error.
     #[track_caller]
     fn run(&self, code: i32, line: &str) -> String {
         let output = self.command(line).output().unwrap();
@@ -50,11 +51,16 @@ impl User {
     /// Reads a property from the `.pid` file of the test's only running node.
     fn fact(&self, key: &str) -> String {
         let files = fs::read_dir(self.0.path("run")).unwrap().map(|entry| entry.unwrap().path());
-        let file = files.into_iter().find(|path| path.extension().is_some_and(|it| it == "pid")).unwrap();
-        headwater_base::properties::parse(&fs::read_to_string(file).unwrap()).unwrap().remove(key).unwrap()
+        let file =
+            files.into_iter().find(|path| path.extension().is_some_and(|it| it == "pid")).unwrap();
+        headwater_base::properties::parse(&fs::read_to_string(file).unwrap())
+            .unwrap()
+            .remove(key)
+            .unwrap()
     }
 
-    /// Waits until the child process that runs the platform services has a process id other than `old`, and returns the new id.
+    /// Waits until the child process that runs the platform services has a process id other than
+    /// `old`, and returns the new id.
     fn child_after(&self, old: u32) -> u32 {
         let new = std::cell::Cell::new(old);
         wait_until("the services have a new process", || {
@@ -80,9 +86,11 @@ fn url_in(banner: &str) -> String {
     line.unwrap_or_else(|| panic!("no services in {banner}")).trim().to_owned()
 }
 
-/// Sends an HTTP request and returns the whole response; empty if the server process exited without responding.
+/// Sends an HTTP request and returns the whole response; empty if the server process exited without
+/// responding.
 fn exchange(mut stream: impl Read + Write, line: &str, header: &str) -> String {
-    let request = format!("{line} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n{header}\r\n");
+    let request =
+        format!("{line} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n{header}\r\n");
     stream.write_all(request.as_bytes()).unwrap();
     let mut response = Vec::new();
     let _ = stream.read_to_end(&mut response);
@@ -122,7 +130,8 @@ fn a_kill_a_panic_and_a_stack_overflow_in_the_child_leave_a_producer_undisturbed
     let user = User::new();
     let url = user.start("--topic t");
     let (is_done, sent) = (AtomicBool::new(false), AtomicUsize::new(0));
-    // Produce on a single connection without retries, so that the test fails if a crash of the services process affects the broker.
+    // Produce on a single connection without retries, so that the test fails if a crash of the
+    // services process affects the broker.
     let mut client = Client::connect(user.broker().parse().unwrap());
     std::thread::scope(|scope| {
         let _stop = StopOnDrop(&is_done);
@@ -162,13 +171,20 @@ fn the_child_is_part_of_its_node_and_never_outlives_it() {
     let list = user.run(0, "list");
     assert!(list.lines().count() == 2 && list.contains(&url), "{list}");
     assert_has(&user.run(0, "list --format json"), &[&url, &child.to_string()]);
-    assert_has(&user.run(0, "status --interval-s 0.1"), &[&format!("services  {url}   process {child}")]);
+    assert_has(
+        &user.run(0, "status --interval-s 0.1"),
+        &[&format!("services  {url}   process {child}")],
+    );
     user.run(0, "stop");
     assert!(has_ended(child));
     let log = user.run(0, "logs");
-    assert!(log.find("services stopped").unwrap() < log.find("headwater::launch: stopped").unwrap(), "{log}");
+    assert!(
+        log.find("services stopped").unwrap() < log.find("headwater::launch: stopped").unwrap(),
+        "{log}"
+    );
 
-    // An unresponsive services process must be killed, both when the node stops and when the node is killed.
+    // An unresponsive services process must be killed, both when the node stops and when the node
+    // is killed.
     for node_signal in ["-TERM", "-KILL"] {
         let url = user.start("--override headwater.services.shutdown.timeout.ms=0");
         let (node, child) = (user.fact("pid").parse().unwrap(), user.child_after(0));
@@ -183,16 +199,21 @@ fn the_child_is_part_of_its_node_and_never_outlives_it() {
 fn a_plain_start_runs_services_and_only_a_default_port_gives_way() {
     let user = User::new();
     let free_port = || headwater_testkit::unused_address().port();
-    let start = |more: &str| user.run(0, &format!("start --background --listen {} {more}", free_port()));
+    let start =
+        |more: &str| user.run(0, &format!("start --background --listen {} {more}", free_port()));
     let (first, second) = (url_in(&start("--data one")), url_in(&start("--data two")));
     assert_ne!(first, second);
     assert_has(&http(&second, "GET /services"), &["200 OK", r#""path":"/crashes""#]);
     assert_has(&http(&second, "GET /"), &["200 OK", "text/html", "frame-ancestors 'none'"]);
     assert_has(&user.run(0, &format!("schemas --url {second}")), &["There are no subjects."]);
     assert!(!start("--data three --services off").contains("  console"));
-    let taken = format!("start --data four --listen 0 --services {}", first.trim_start_matches("http://"));
+    let taken =
+        format!("start --data four --listen 0 --services {}", first.trim_start_matches("http://"));
     assert_has(&user.run(1, &taken), &["The services cannot listen on 127.0.0.1:"]);
-    assert_has(&user.run(1, "start --data five --listen 0 --services 0.0.0.0:0"), &["--allow-public"]);
+    assert_has(
+        &user.run(1, "start --data five --listen 0 --services 0.0.0.0:0"),
+        &["--allow-public"],
+    );
     assert!(!user.0.path("five").exists());
 }
 
@@ -215,7 +236,8 @@ fn reset_deletes_the_services_state_and_no_file_of_the_user() {
     assert!(state.is_dir() && state.starts_with(beside.canonicalize().unwrap()), "{response}");
     fs::write(beside.join("notes.txt"), "mine").unwrap();
     user.run(0, "reset --yes");
-    let left: Vec<_> = fs::read_dir(&beside).unwrap().map(|entry| entry.unwrap().file_name()).collect();
+    let left: Vec<_> =
+        fs::read_dir(&beside).unwrap().map(|entry| entry.unwrap().file_name()).collect();
     assert_eq!(left, ["notes.txt"]);
 }
 
@@ -223,9 +245,13 @@ fn reset_deletes_the_services_state_and_no_file_of_the_user() {
 fn run_names_the_services_only_when_asked_and_leaves_nothing() {
     let user = User::new();
     assert!(!user.run(0, "run -- env").contains("CRASHES_URL"));
-    assert_has(&user.run(0, "run --cluster 2 --services -- env"), &["CRASHES_URL=http://127.0.0.1:"]);
+    assert_has(
+        &user.run(0, "run --cluster 2 --services -- env"),
+        &["CRASHES_URL=http://127.0.0.1:"],
+    );
     let mut command = user.command("run --services -- sh -c");
-    let command = command.arg("echo $CRASHES_URL; read end").stdin(Stdio::piped()).stdout(Stdio::piped());
+    let command =
+        command.arg("echo $CRASHES_URL; read end").stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut run = command.spawn().unwrap();
     let mut output = BufReader::new(run.stdout.take().unwrap()).lines();
     let url = output.next().unwrap().unwrap();
@@ -239,27 +265,34 @@ fn run_names_the_services_only_when_asked_and_leaves_nothing() {
 fn secure_gives_the_services_https_and_a_principal_also_in_an_existing_directory() {
     let user = User::new();
     user.run(0, "start --background --listen 0 --secure --topic t");
-    let add_user =
-        "--alter --entity-type users --entity-name eve --add-config SCRAM-SHA-512=[password=secret]";
+    let add_user = "--alter --entity-type users --entity-name eve --add-config \
+                    SCRAM-SHA-512=[password=secret]";
     user.run(0, &format!("kafka-configs --bootstrap-server {} {add_user}", user.broker()));
     user.run(0, "stop");
     let url = user.start("--override super.users=User:admin");
     let terms = ClientTerms {
-        authorities: Authorities::pem(&fs::read(user.0.path(DATA).join("authority.pem")).unwrap()).unwrap(),
+        authorities: Authorities::pem(&fs::read(user.0.path(DATA).join("authority.pem")).unwrap())
+            .unwrap(),
         identity: None,
         protocols: Protocols::new(&[], &[]).unwrap(),
         checks_names: true,
     };
     let https = |url: &str, line: &str, header: &str| {
         assert!(url.starts_with("https://"), "{url}");
-        exchange(Connector::connect_blocking(&terms, "127.0.0.1", connect(url)).unwrap(), line, header)
+        exchange(
+            Connector::connect_blocking(&terms, "127.0.0.1", connect(url)).unwrap(),
+            line,
+            header,
+        )
     };
-    let (eve, wrong) = ("Authorization: Basic ZXZlOnNlY3JldA==\r\n", "Authorization: Basic ZXZlOndyb25n\r\n");
+    let (eve, wrong) =
+        ("Authorization: Basic ZXZlOnNlY3JldA==\r\n", "Authorization: Basic ZXZlOndyb25n\r\n");
     assert_has(&https(&url, "POST /crashes/use", ""), &["401 Unauthorized"]);
     // Eve has no ACL, but the service sees the topic because it uses the services' own principal.
     assert_has(&https(&url, "POST /crashes/use", eve), &["200 OK", "eve 1 "]);
-    // Change the case of `Basic` to force a new authentication. The SASL mechanism that succeeded before is tried first, so the broker
-    // must still count only one failed attempt each for PLAIN and SCRAM-SHA-256.
+    // Change the case of `Basic` to force a new authentication. The SASL mechanism that succeeded
+    // before is tried first, so the broker must still count only one failed attempt each for PLAIN
+    // and SCRAM-SHA-256.
     assert_has(&https(&url, "GET /services", &eve.replace("Basic", "basic")), &["200 OK"]);
     let denied = user.run(0, "why denied");
     assert_eq!(denied.matches("  once,").count(), 2, "{denied}");
@@ -267,7 +300,8 @@ fn secure_gives_the_services_https_and_a_principal_also_in_an_existing_directory
     let command_line = fs::read(format!("/proc/{}/cmdline", user.child_after(0))).unwrap();
     assert_eq!(command_line, b"headwater\0services\0--of-node\0--log=info\0--log-format=text\0");
 
-    // Run separately, `headwater services` finds the node's security settings, and serves a single named service at the root path.
+    // Run separately, `headwater services` finds the node's security settings, and serves a single
+    // named service at the root path.
     let mut command =
         user.command(&format!("services crashes --bootstrap-server {} --listen 0", user.broker()));
     let mut alone = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
@@ -298,18 +332,24 @@ fn the_command_ignores_a_hangup_under_nohup() {
 #[test]
 fn a_server_runs_services_only_if_its_configuration_has_their_listener() {
     let user = User::new();
-    let mut texts =
-        headwater_base::config::node::start_properties("127.0.0.1:0", user.0.path(DATA).to_str().unwrap());
+    let mut texts = headwater_base::config::node::start_properties(
+        "127.0.0.1:0",
+        user.0.path(DATA).to_str().unwrap(),
+    );
     texts.insert("headwater.metrics.listener".to_owned(), "off".to_owned());
     texts.insert("headwater.services.max.conections".to_owned(), "1".to_owned());
-    let file =
-        headwater_base::properties::write(texts.iter().map(|(key, text)| (key.as_str(), text.as_str())));
+    let file = headwater_base::properties::write(
+        texts.iter().map(|(key, text)| (key.as_str(), text.as_str())),
+    );
     fs::write(user.0.path("server.properties"), file).unwrap();
     user.run(0, "start --background --listen 0");
     user.run(0, "stop");
-    for (more, has_services) in [("", false), ("--override headwater.services.listener=127.0.0.1:0", true)] {
-        let mut command =
-            user.command(&format!("--log warn server --config server.properties --port-file port {more}"));
+    for (more, has_services) in
+        [("", false), ("--override headwater.services.listener=127.0.0.1:0", true)]
+    {
+        let mut command = user.command(&format!(
+            "--log warn server --config server.properties --port-file port {more}"
+        ));
         let server = command.stderr(Stdio::piped()).spawn().unwrap();
         wait_until("the node is ready", || user.0.path("port").exists());
         let url = user.fact("services");

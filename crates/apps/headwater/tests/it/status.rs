@@ -37,24 +37,35 @@ fn a_node_that_serves_is_healthy() {
     assert!(text.starts_with("● healthy"), "{text}");
     assert!(text.contains("node 1  headwater "), "{text}");
     assert!(!text.contains('\x1b'), "colours where no terminal is: {text}");
-    assert_eq!(line(&text, "topics"), "  topics    1   3 partitions   0 offline   0 under-replicated");
+    assert_eq!(
+        line(&text, "topics"),
+        "  topics    1   3 partitions   0 offline   0 under-replicated"
+    );
     assert!(line(&text, "quorum").contains("leader 1   epoch 1"), "{text}");
     assert!(line(&text, "clients").contains("1 PLAINTEXT"), "{text}");
     assert!(!line(&text, "Produce").contains('-') && !line(&text, "sync").contains('-'), "{text}");
-    let json = said(&status(&["--metrics", &format!("http://{metrics}/metrics"), "--format", "json"]));
+    let json =
+        said(&status(&["--metrics", &format!("http://{metrics}/metrics"), "--format", "json"]));
     for part in ["\"healthy\": true,", "\"node_id\": 1,", "\"total\": 3,", "\"problems\": []"] {
         assert!(json.contains(part), "{part}: {json}");
     }
 
-    // Also run `headwater status` with only a bootstrap server, so that it uses just the Kafka protocol.
+    // Also run `headwater status` with only a bootstrap server, so that it uses just the Kafka
+    // protocol.
     let bootstrap = node.address.to_string();
     let seen = status(&["--bootstrap-server", &bootstrap]);
     let text = said(&seen);
     assert_eq!(seen.status.code(), Some(0), "{text}");
-    assert_eq!(line(&text, "topics"), "  topics    1   3 partitions   0 offline   0 under-replicated");
+    assert_eq!(
+        line(&text, "topics"),
+        "  topics    1   3 partitions   0 offline   0 under-replicated"
+    );
     assert!(line(&text, "quorum").contains("leader 1"), "{text}");
     assert!(text.contains(folder.path().join("data").to_str().unwrap()), "{text}");
-    assert_eq!(status(&["--metrics", &metrics, "--bootstrap-server", &bootstrap]).status.code(), Some(0));
+    assert_eq!(
+        status(&["--metrics", &metrics, "--bootstrap-server", &bootstrap]).status.code(),
+        Some(0)
+    );
 
     let closed: SocketAddr = headwater_testkit::unused_address();
     let seen = status(&["--metrics", &metrics, "--bootstrap-server", &closed.to_string()]);
@@ -77,7 +88,11 @@ fn an_address_without_a_response_is_reported() {
     for (arguments, expected) in cases {
         let seen = status(&arguments);
         let error = String::from_utf8(seen.stderr.clone()).unwrap();
-        assert_eq!((seen.status.code(), said(&seen).as_str()), (Some(2), ""), "{arguments:?}: {error}");
+        assert_eq!(
+            (seen.status.code(), said(&seen).as_str()),
+            (Some(2), ""),
+            "{arguments:?}: {error}"
+        );
         assert!(error.contains(expected), "{arguments:?}: {error}");
     }
 }

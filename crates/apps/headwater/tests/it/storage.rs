@@ -1,6 +1,8 @@
-//! Compares `headwater storage` with Apache Kafka's kafka-storage: the same arguments must give the same output and files.
+//! Compares `headwater storage` with Apache Kafka's kafka-storage: the same arguments must give the
+//! same output and files.
 //!
-//! The comparison is with Kafka 4.3.1, whose directory layout and default levels both 4.3 and 4.4 can open.
+//! The comparison is with Kafka 4.3.1, whose directory layout and default levels both 4.3 and 4.4
+//! can open.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -17,9 +19,17 @@ const CONFIGS: &[(&str, &str)] = &[
     ("fixed", "controller.quorum.voters=1@localhost:9093\nlog.dirs=ROOT/fixed"),
     ("dynamic", "controller.quorum.bootstrap.servers=localhost:9093\nlog.dirs=ROOT/dynamic"),
     ("late", "controller.quorum.bootstrap.servers=localhost:9093\nlog.dirs=ROOT/late"),
-    ("several", "controller.quorum.voters=1@localhost:9093\nlog.dirs=ROOT/b,ROOT/a\nmetadata.log.dir=ROOT/m"),
+    (
+        "several",
+        "controller.quorum.voters=1@localhost:9093\nlog.dirs=ROOT/b,ROOT/a\n\
+         metadata.log.dir=ROOT/m",
+    ),
     // The configuration `grown` shares log directories with `several`, and adds a new one.
-    ("grown", "controller.quorum.voters=1@localhost:9093\nlog.dirs=ROOT/a,ROOT/c\nmetadata.log.dir=ROOT/m"),
+    (
+        "grown",
+        "controller.quorum.voters=1@localhost:9093\nlog.dirs=ROOT/a,ROOT/c\n\
+         metadata.log.dir=ROOT/m",
+    ),
     ("other", "controller.quorum.voters=2@localhost:9093\nlog.dirs=ROOT/fixed\nnode.id=2"),
     ("file", "controller.quorum.voters=1@localhost:9093\nlog.dirs=ROOT/fixed.properties"),
 ];
@@ -42,7 +52,8 @@ const RUNS: &[&str] = &[
     "format -t CLUSTER -c ROOT/dynamic.properties --standalone --release-version 4.3-IV0",
     "info -c ROOT/dynamic.properties",
     "format -t CLUSTER -c ROOT/dynamic.properties --standalone --feature group.version=2",
-    "format -t CLUSTER -c ROOT/late.properties --no-initial-controllers --release-version 4.0-IV3 --feature group.version=0",
+    "format -t CLUSTER -c ROOT/late.properties --no-initial-controllers --release-version 4.0-IV3 \
+     --feature group.version=0",
     "info -c ROOT/late.properties",
     "info -c ROOT/several.properties",
     "format -t CLUSTER -c ROOT/several.properties",
@@ -60,7 +71,8 @@ fn prepare(root: &Path) {
     for (name, text) in CONFIGS {
         let node = if text.contains("node.id") { "" } else { "node.id=1\n" };
         let text = format!(
-            "process.roles=broker,controller\n{node}listeners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093\n\
+            "process.roles=broker,controller\n\
+             {node}listeners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093\n\
              controller.listener.names=CONTROLLER\n{text}\n"
         );
         let text = text.replace("ROOT", root.to_str().unwrap());
@@ -73,8 +85,9 @@ fn arguments(run: &str, root: &Path) -> Vec<String> {
     text.split_whitespace().map(|word| word.replace("ROOT", root.to_str().unwrap())).collect()
 }
 
-/// Normalizes the parts that vary between runs: the root path, directory ids, and the line order. Headwater formats the metadata
-/// directory last; Apache Kafka formats it first, and the others in hash order.
+/// Normalizes the parts that vary between runs: the root path, directory ids, and the line order.
+/// Headwater formats the metadata directory last; Apache Kafka formats it first, and the others in
+/// hash order.
 fn normal(text: &str, root: &Path) -> String {
     let text = text.replace(root.to_str().unwrap(), "ROOT");
     let mut parts = text.split("directory.id=");
@@ -89,7 +102,8 @@ fn normal(text: &str, root: &Path) -> String {
     lines.join("\n")
 }
 
-/// Runs each `headwater storage` command in `RUNS`, and returns its normalized output and exit code.
+/// Runs each `headwater storage` command in `RUNS`, and returns its normalized output and exit
+/// code.
 fn ours(root: &Path) -> Vec<String> {
     let run = |run: &&str| {
         let output = Command::new(env!("CARGO_BIN_EXE_headwater"))
@@ -108,10 +122,16 @@ fn ours(root: &Path) -> Vec<String> {
 }
 
 fn theirs(jars: &Path, root: &Path) -> Vec<String> {
-    let source =
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../conformance/oracles/storage/StorageCases.java");
+    let source = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("../../../conformance/oracles/storage/StorageCases.java");
     let mut child = Command::new("java")
-        .args(["-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp"])
+        .args([
+            "-Xmx256m",
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:-UsePerfData",
+            "-cp",
+        ])
         .arg(jars.join("*"))
         .arg(source)
         .stdin(Stdio::piped())
@@ -158,7 +178,9 @@ fn meta(root: &Path, directory: &str) -> BTreeSet<String> {
     let text = std::fs::read_to_string(root.join(directory).join("meta.properties")).unwrap();
     let lines = text.lines().filter(|line| !line.starts_with('#'));
     lines
-        .map(|line| if line.starts_with("directory.id=") { "directory.id" } else { line }.to_owned())
+        .map(|line| {
+            if line.starts_with("directory.id=") { "directory.id" } else { line }.to_owned()
+        })
         .collect()
 }
 
@@ -168,7 +190,8 @@ fn jars() -> Option<PathBuf> {
         None => PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater"),
     };
     let libs = cache.join("kafka-4.3.1/libs");
-    let required = std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
+    let required =
+        std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
     assert!(libs.is_dir() || !required, "the reference's jars are required but absent");
     libs.is_dir().then_some(libs)
 }
@@ -179,7 +202,8 @@ fn reference_storage_commands_say_and_write_the_same() {
         eprintln!("skipped: the reference's jars are absent");
         return;
     };
-    // Run both tools at the same path, one after the other, because the reported directory depends on the hashes of the paths.
+    // Run both tools at the same path, one after the other, because the reported directory depends
+    // on the hashes of the paths.
     let folder = TestDir::new();
     let (here, there) = (folder.path().join("place"), folder.path().join("theirs"));
     prepare(&here);
@@ -204,8 +228,10 @@ fn reference_storage_commands_say_and_write_the_same() {
 #[test]
 fn random_uuids_are_kafkas_and_never_the_same() {
     let one = || {
-        let output =
-            Command::new(env!("CARGO_BIN_EXE_headwater")).args(["storage", "random-uuid"]).output().unwrap();
+        let output = Command::new(env!("CARGO_BIN_EXE_headwater"))
+            .args(["storage", "random-uuid"])
+            .output()
+            .unwrap();
         assert!(output.status.success());
         String::from_utf8(output.stdout).unwrap()
     };

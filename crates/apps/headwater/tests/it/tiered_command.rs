@@ -1,4 +1,5 @@
-//! Tests the `headwater tiered` command against a running node that uses a local directory as its remote storage.
+//! Tests the `headwater tiered` command against a running node that uses a local directory as its
+//! remote storage.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -8,29 +9,36 @@ use headwater_testkit::wait_until;
 use crate::membership::{User, says};
 
 const SERVER: &str = "--bootstrap-server HOST:9092";
-const START: &str = "start --data one --listen HOST:9092 --background --services off --tiered-storage store \
-                     --override remote.log.manager.task.interval.ms=50 --override log.retention.check.interval.ms=50 \
-                     --override log.initial.task.delay.ms=0 --override rlmm.config.remote.log.metadata.topic.num.partitions=1";
+const START: &str = "start --data one --listen HOST:9092 --background --services off \
+                     --tiered-storage store --override remote.log.manager.task.interval.ms=50 \
+                     --override log.retention.check.interval.ms=50 --override \
+                     log.initial.task.delay.ms=0 --override \
+                     rlmm.config.remote.log.metadata.topic.num.partitions=1";
 
 fn entries(directory: &Path) -> Vec<PathBuf> {
-    let mut paths: Vec<_> = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()).collect();
+    let mut paths: Vec<_> =
+        fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()).collect();
     paths.sort();
     paths
 }
 
-/// Starts a node on which the first two records of the topic `orders` are only in remote storage, and returns the remote storage
-/// directory.
+/// Starts a node on which the first two records of the topic `orders` are only in remote storage,
+/// and returns the remote storage directory.
 fn with_two_remote_segments() -> (User, PathBuf) {
     let user = User::with_own_address();
     user.ok(START);
     user.ok(&format!(
-        "kafka-topics {SERVER} --create --topic orders --partitions 1 --config internal.segment.bytes=120 \
-         --config remote.storage.enable=true --config local.retention.bytes=1"
+        "kafka-topics {SERVER} --create --topic orders --partitions 1 --config \
+         internal.segment.bytes=120 --config remote.storage.enable=true --config \
+         local.retention.bytes=1"
     ));
     for value in ["first", "second", "third"] {
         user.produce("orders", value);
     }
-    user.until(&format!("kafka-get-offsets {SERVER} --topic orders --time earliest-local"), "orders:0:2");
+    user.until(
+        &format!("kafka-get-offsets {SERVER} --topic orders --time earliest-local"),
+        "orders:0:2",
+    );
     let store = user.folder.path().join("store");
     (user, store)
 }
@@ -61,7 +69,10 @@ fn verify_finds_damaged_short_missing_and_unknown_objects() {
 fn rebuild_restores_lost_metadata_and_a_missing_store_is_not_recreated() {
     let (user, store) = with_two_remote_segments();
     user.ok("stop");
-    fs::remove_file(user.folder.path().join("one/__remote_log_metadata-0/00000000000000000000.log")).unwrap();
+    fs::remove_file(
+        user.folder.path().join("one/__remote_log_metadata-0/00000000000000000000.log"),
+    )
+    .unwrap();
     fs::rename(&store, store.with_file_name("unmounted")).unwrap();
     user.ok(START);
     user.refused("tiered verify store", "cannot list the store");

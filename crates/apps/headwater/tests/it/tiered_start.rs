@@ -1,17 +1,20 @@
-//! Tests `headwater start --tiered-storage`, and that the `__remote_log_metadata` topic is protected against unsafe changes.
+//! Tests `headwater start --tiered-storage`, and that the `__remote_log_metadata` topic is
+//! protected against unsafe changes.
 
 use crate::membership::{User, says};
 
-const START: &str = "start --background --services off --override remote.log.manager.task.interval.ms=100 \
-    --override rlmm.config.remote.log.metadata.topic.num.partitions=1";
+const START: &str = "start --background --services off --override \
+                     remote.log.manager.task.interval.ms=100 --override \
+                     rlmm.config.remote.log.metadata.topic.num.partitions=1";
 const METADATA: &str = "__remote_log_metadata";
 const SERVER: &str = "--bootstrap-server HOST:9092";
 
 /// Creates the topic `t` with one record that is only in remote storage.
 fn create_tiered_topic(user: &User) {
-    user.ok(
-        &format!("kafka-topics {SERVER} --create --topic t --config remote.storage.enable=true --config local.retention.ms=1"),
-    );
+    user.ok(&format!(
+        "kafka-topics {SERVER} --create --topic t --config remote.storage.enable=true --config \
+         local.retention.ms=1"
+    ));
     user.produce("t", "old");
     user.until(&format!("kafka-get-offsets {SERVER} --topic t --time earliest-local"), "t:0:1");
 }
@@ -24,8 +27,9 @@ fn the_location_is_stored_and_the_metadata_topic_is_protected() {
     user.ok(&format!("{start} --tiered-storage store"));
     user.refused(&format!("topics create {METADATA}"), "Brokers create");
     create_tiered_topic(&user);
-    let deletion =
-        format!(r#"{{"version":1,"partitions":[{{"topic":"{METADATA}","partition":0,"offset":1}}]}}"#);
+    let deletion = format!(
+        r#"{{"version":1,"partitions":[{{"topic":"{METADATA}","partition":0,"offset":1}}]}}"#
+    );
     std::fs::write(user.folder.path().join("deletion"), deletion).unwrap();
     user.until(
         &format!("kafka-delete-records {SERVER} --offset-json-file deletion"),
@@ -35,7 +39,10 @@ fn the_location_is_stored_and_the_metadata_topic_is_protected() {
         ("kafka-topics --delete", "lists the remote segments"),
         ("kafka-topics --alter --partitions 2", "Cannot add partitions"),
         ("kafka-configs --alter --add-config retention.ms=1", "shorten its retention"),
-        ("kafka-configs --alter --add-config remote.storage.enable=true", "cannot use remote log storage"),
+        (
+            "kafka-configs --alter --add-config remote.storage.enable=true",
+            "cannot use remote log storage",
+        ),
     ] {
         user.refused(&format!("{command} {SERVER} --topic {METADATA}"), reason);
     }
@@ -49,7 +56,10 @@ fn the_location_is_stored_and_the_metadata_topic_is_protected() {
     );
     user.ok("stop");
 
-    user.refused(&format!("{start} --tiered-storage other"), "the remote segments of this cluster are in");
+    user.refused(
+        &format!("{start} --tiered-storage other"),
+        "the remote segments of this cluster are in",
+    );
     user.refused(&format!("{start} --override rsm.config.storage.root=other"), "conflicts with");
     user.ok(&start);
     says(&user.ok("consume t"), &["old"]);
@@ -72,8 +82,10 @@ fn joining_nodes_inherit_the_location_and_replicate_the_metadata_topic() {
     let output = user.ok(&format!("{join} --data two --listen HOST:9093"));
     assert!(!output.contains("has no effect"), "{output}");
     user.ok(&format!("{join} --data three --listen HOST:9094"));
-    let described =
-        user.until(&format!("kafka-topics {SERVER} --describe --topic {METADATA}"), "min.insync.replicas=2");
+    let described = user.until(
+        &format!("kafka-topics {SERVER} --describe --topic {METADATA}"),
+        "min.insync.replicas=2",
+    );
     says(&described, &["ReplicationFactor: 3"]);
     user.ok("stop 9092");
     says(&user.ok("consume t"), &["old"]);
@@ -96,7 +108,8 @@ fn the_remote_segments_of_the_first_format_are_read() {
     crate::released::unpack(archive.as_ref(), user.folder.path());
     let file = user.folder.path().join("one/.headwater_tiered");
     let stored = std::fs::read_to_string(&file).unwrap();
-    std::fs::write(file, stored.replace("DIRECTORY", user.folder.path().to_str().unwrap())).unwrap();
+    std::fs::write(file, stored.replace("DIRECTORY", user.folder.path().to_str().unwrap()))
+        .unwrap();
     user.ok(&format!("{START} --data one --listen HOST:9092"));
     says(&user.ok("consume t"), &["a\nb\nc\n"]);
     says(&user.ok("tiered verify store --deep"), &["2 remote segments"]);

@@ -73,7 +73,8 @@ impl Terminal {
         self.lines.lock().unwrap().clone()
     }
 
-    /// Sends SIGINT twice, as `timeout` and shells do (to the process and to its group). Returns the exit code and standard error.
+    /// Sends SIGINT twice, as `timeout` and shells do (to the process and to its group). Returns
+    /// the exit code and standard error.
     fn interrupt(mut self) -> (Option<i32>, String) {
         let id = self.child.id().to_string();
         assert!(Command::new("kill").args(["-INT", &id, &id]).status().unwrap().success());
@@ -93,7 +94,8 @@ fn records(name: &str, count: usize) -> (String, Vec<String>) {
 
 fn produce(node: &Node, name: &str, count: usize) -> Vec<String> {
     let (lines, values) = records(name, count);
-    let words = "kafka-console-producer --topic=test --reader-property parse.key=true --reader-property key.separator=:";
+    let words = "kafka-console-producer --topic=test --reader-property parse.key=true \
+                 --reader-property key.separator=:";
     let printed = tool_reading(node, words, &lines);
     assert_eq!((printed.code, printed.err.as_str()), (Some(0), ""));
     values
@@ -103,7 +105,10 @@ fn produce(node: &Node, name: &str, count: usize) -> Vec<String> {
 fn topics_are_made_listed_and_described() {
     let folder = TestDir::new();
     let node = Node::start(&folder);
-    assert_eq!(tool(&node, "kafka-topics --create --topic=test --partitions=3"), "Created topic test.\n");
+    assert_eq!(
+        tool(&node, "kafka-topics --create --topic=test --partitions=3"),
+        "Created topic test.\n"
+    );
     assert_eq!(tool(&node, "kafka-topics --list"), "test\n");
     let described = tool(&node, "kafka-topics --topic=test --describe");
     let lines: Vec<&str> = described.lines().collect();
@@ -114,12 +119,15 @@ fn topics_are_made_listed_and_described() {
         let begin = format!("\tTopic: test\tPartition: {index}\tLeader: 1\tReplicas: 1\tIsr: 1");
         assert!(line.starts_with(&begin), "{line}");
     }
-    let printed = tool_reading(&node, "kafka-topics --create --topic=many --replication-factor=3", "");
-    let sentence = "Error while executing topic command : Unable to replicate the partition 3 time(s): The target replication \
-                    factor of 3 cannot be reached because only 1 broker(s) are registered or some brokers have all their \
-                    log directories cordoned.\n";
+    let printed =
+        tool_reading(&node, "kafka-topics --create --topic=many --replication-factor=3", "");
+    let sentence = "Error while executing topic command : Unable to replicate the partition 3 \
+                    time(s): The target replication factor of 3 cannot be reached because only 1 \
+                    broker(s) are registered or some brokers have all their log directories \
+                    cordoned.\n";
     assert_eq!((printed.code, printed.out.as_str()), (Some(1), sentence));
-    // Produce plain lines and consume them without `--group`, which must leave no consumer group in the cluster.
+    // Produce plain lines and consume them without `--group`, which must leave no consumer group in
+    // the cluster.
     let lines = "one\ntwo\nthree\n";
     assert_eq!(tool_reading(&node, "kafka-console-producer --topic=test", lines).code, Some(0));
     let words = "kafka-console-consumer --topic=test --from-beginning --max-messages=3";
@@ -153,14 +161,15 @@ fn console_consumers_share_a_topic_and_reread_it_after_a_reset() {
     shown.sort_unstable();
     assert_eq!(shown, written, "each record at one terminal");
     assert!(terminals.iter().all(|it| !it.shown().is_empty()), "each terminal has a part");
-    let header = "GROUP TOPIC PARTITION CURRENT-OFFSET LOG-END-OFFSET LAG CONSUMER-ID HOST CLIENT-ID";
+    let header =
+        "GROUP TOPIC PARTITION CURRENT-OFFSET LOG-END-OFFSET LAG CONSUMER-ID HOST CLIENT-ID";
     let described = tool(&node, DESCRIBE);
     let found = described.lines().find(|line| !line.is_empty()).unwrap_or_default();
     assert_eq!(found.split_whitespace().collect::<Vec<&str>>().join(" "), header);
     let reset = "kafka-consumer-groups --group=x --reset-offsets --topic=test --execute";
     let refused = tool_reading(&node, &format!("{reset} --to-earliest"), "");
-    let state =
-        "Assignments can only be reset if the group 'x' is inactive, but the current state is Stable.";
+    let state = "Assignments can only be reset if the group 'x' is inactive, but the current state \
+                 is Stable.";
     assert!(refused.out.contains(state), "{}{}", refused.out, refused.err);
     for terminal in terminals {
         let count = terminal.shown().len();
@@ -190,11 +199,13 @@ fn a_consumer_that_waits_commits_what_it_has_shown() {
     let folder = TestDir::new();
     let node = Node::start(&folder);
     tool(&node, "kafka-topics --create --topic=test --partitions=3");
-    let consumer = "kafka-console-consumer --topic=test --from-beginning --group=x --consumer-property=auto.commit.interval.ms=100";
+    let consumer = "kafka-console-consumer --topic=test --from-beginning --group=x \
+                    --consumer-property=auto.commit.interval.ms=100";
     let terminal = Terminal::open(&node, consumer);
     produce(&node, "a", 30);
     wait_for("a commit of all records", || {
-        // Tolerate a failing `--describe`, because the group does not exist until the consumer has joined.
+        // Tolerate a failing `--describe`, because the group does not exist until the consumer has
+        // joined.
         let described = tool_reading(&node, DESCRIBE, "").out;
         let committed =
             rows(&described).iter().filter_map(|row| row.get(3)?.parse::<i32>().ok()).sum::<i32>();

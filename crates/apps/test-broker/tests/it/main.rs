@@ -13,10 +13,14 @@ use headwater_client::{Admin, Consumer, Error, Producer, Record, Runtime};
 use headwater_test_broker::TestBroker;
 
 async fn order(runtime: Runtime, address: String) -> Result<(usize, String), Error> {
-    let given =
-        [("bootstrap.servers", address.as_str()), ("group.id", "kitchen"), ("auto.offset.reset", "earliest")];
+    let given = [
+        ("bootstrap.servers", address.as_str()),
+        ("group.id", "kitchen"),
+        ("auto.offset.reset", "earliest"),
+    ];
     let given = properties(given);
-    let topics = Admin::from_properties(&runtime, &given)?.describe_topics(&["orders".to_owned()]).await?;
+    let topics =
+        Admin::from_properties(&runtime, &given)?.describe_topics(&["orders".to_owned()]).await?;
     let partitions = topics.into_iter().next().unwrap().1?.partitions.len();
 
     let producer = Producer::from_properties(&runtime, &given)?;
@@ -26,16 +30,21 @@ async fn order(runtime: Runtime, address: String) -> Result<(usize, String), Err
     let consumer = Consumer::from_properties(&runtime, &given)?;
     consumer.subscribe(&["orders"])?;
     let batch = consumer.poll(Duration::from_secs(30)).await?;
-    let order =
-        batch.records().next().and_then(|record| Some(String::from_utf8_lossy(record.value()?).into_owned()));
+    let order = batch
+        .records()
+        .next()
+        .and_then(|record| Some(String::from_utf8_lossy(record.value()?).into_owned()));
     consumer.close().await?;
     Ok((partitions, order.unwrap_or_default()))
 }
 
 #[test]
 fn two_brokers_in_one_process() {
-    let busy =
-        TestBroker::builder().topic("orders", 3).fault("produce:2x:NOT_ENOUGH_REPLICAS").start().unwrap();
+    let busy = TestBroker::builder()
+        .topic("orders", 3)
+        .fault("produce:2x:NOT_ENOUGH_REPLICAS")
+        .start()
+        .unwrap();
     let other = TestBroker::start().unwrap();
     assert_ne!(busy.bootstrap_servers(), other.bootstrap_servers());
     drop(other);

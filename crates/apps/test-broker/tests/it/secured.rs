@@ -4,15 +4,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use headwater_client::admin::{
-    AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AclResourceType,
-    PatternType, Principal, ResourcePattern, ScramAlteration,
+    AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, AclPermissionType,
+    AclResourceType, PatternType, Principal, ResourcePattern, ScramAlteration,
 };
 use headwater_client::config::{PendingToken, TokenError, TokenProvider, properties};
 use headwater_client::shared::{BaseConfig, Credentials, LogEntry, SaslMechanism};
 use headwater_client::{Admin, Error, ErrorCode, Record, Runtime};
 use headwater_test_broker::TestBroker;
 
-/// A password with a quote, a semicolon and a variable reference, which are all syntax in `sasl.jaas.config`.
+/// A password with a quote, a semicolon and a variable reference, which are all syntax in
+/// `sasl.jaas.config`.
 const ODD_PASSWORD: &str = r#"a"b; ${env:HOME}"#;
 /// An unsigned token of `carol` that expires in 2100.
 const CAROL_TOKEN: &str =
@@ -20,8 +21,8 @@ const CAROL_TOKEN: &str =
 
 fn start() -> (TestBroker, BaseConfig) {
     let plain = format!(
-        "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"admin\" password=\"root\" \
-         user_admin=\"root\" user_alice=\"{}\";",
+        "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"admin\" \
+         password=\"root\" user_admin=\"root\" user_alice=\"{}\";",
         ODD_PASSWORD.replace('"', "\\\"")
     );
     let bearer = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;";
@@ -67,7 +68,8 @@ fn each_client_of_a_base_configuration_acts_as_its_own_user() {
         let alice = Credentials::password("alice", ODD_PASSWORD);
         assert_eq!(visible_topics(&base, alice.clone()).await, Ok(0));
         assert_eq!(visible_topics(&base, Credentials::bearer(CAROL_TOKEN)).await, Ok(0));
-        let refused = base.producer().login(alice.clone()).build_transactional("id").await.unwrap_err();
+        let refused =
+            base.producer().login(alice.clone()).build_transactional("id").await.unwrap_err();
         assert_eq!(refused.code(), Some(ErrorCode::TransactionalIdAuthorizationFailed));
 
         for wrong in [
@@ -100,11 +102,15 @@ impl TokenProvider for RecoveringProvider {
 #[test]
 fn a_token_provider_is_called_again_after_an_outage_and_its_refusal_is_final() {
     let (_broker, base) = start();
-    let admin = |token| base.clone().token_provider(RecoveringProvider(false.into(), token)).admin().build();
+    let admin = |token| {
+        base.clone().token_provider(RecoveringProvider(false.into(), token)).admin().build()
+    };
     headwater_client::run(async |_| {
         base.producer().build()?.send(Record::new("t", "as admin")).await?;
         assert!(admin(Ok(CAROL_TOKEN.to_owned()))?.list_topics().await?.is_empty());
-        for token in [Err(TokenError::Refused("denied".to_owned())), Ok(format!("{CAROL_TOKEN}\x01a=b"))] {
+        for token in
+            [Err(TokenError::Refused("denied".to_owned())), Ok(format!("{CAROL_TOKEN}\x01a=b"))]
+        {
             let error = admin(token)?.list_topics().await.unwrap_err();
             assert_eq!(error.code(), Some(ErrorCode::SaslAuthenticationFailed), "{error:#}");
         }
@@ -162,7 +168,8 @@ fn acls_are_created_described_and_deleted() {
         let as_alice = || base.topic_log("t").login(alice.clone()).open(drop);
         assert_eq!(as_alice().await.unwrap_err().code(), Some(ErrorCode::TopicAuthorizationFailed));
 
-        let (describe, mut invalid) = (alice_may(AclOperation::Describe), alice_may(AclOperation::Read));
+        let (describe, mut invalid) =
+            (alice_may(AclOperation::Describe), alice_may(AclOperation::Read));
         invalid.entry.principal = "alice".to_owned();
         let results = admin.create_acls(vec![invalid, describe.clone()]).await?;
         assert!(results[0].1.is_err() && results[1] == (describe.clone(), Ok(())), "{results:?}");
@@ -172,13 +179,18 @@ fn acls_are_created_described_and_deleted() {
         .await;
         log.write(LogEntry::put("k", "v")).await?;
         let error = as_alice().await.unwrap_err();
-        assert_eq!(error.message(), "Not authorized to access topics: [t]", "a failed read does not wait");
+        assert_eq!(
+            error.message(),
+            "Not authorized to access topics: [t]",
+            "a failed read does not wait"
+        );
 
         let error = admin_as(&runtime, &base, alice).describe_acls(&all).await.unwrap_err();
         assert_eq!(error.code(), Some(ErrorCode::ClusterAuthorizationFailed));
         let deleted = admin.delete_acls(vec![all.clone()]).await?;
         assert_eq!(deleted, [(all.clone(), Ok(vec![(describe, Ok(()))]))]);
-        eventually(&runtime, "no ACL", async || admin.describe_acls(&all).await == Ok(Vec::new())).await;
+        eventually(&runtime, "no ACL", async || admin.describe_acls(&all).await == Ok(Vec::new()))
+            .await;
         Ok::<(), Error>(())
     })
     .unwrap();
@@ -190,16 +202,21 @@ fn a_scram_user_and_a_delegation_token_authenticate_until_they_are_removed() {
     let (_broker, base) = start();
     headwater_client::run(async |runtime| {
         let admin = Admin::new(&runtime, base.admin().config()?);
-        let works =
-            async |credentials: &Credentials| visible_topics(&base, credentials.clone()).await.is_ok();
+        let works = async |credentials: &Credentials| {
+            visible_topics(&base, credentials.clone()).await.is_ok()
+        };
         let upsert = ScramAlteration::upsert("bob", SCRAM, ODD_PASSWORD);
-        let error = admin.alter_user_scram_credentials(vec![upsert.clone().with_iterations(i32::MAX)]).await;
+        let error = admin
+            .alter_user_scram_credentials(vec![upsert.clone().with_iterations(i32::MAX)])
+            .await;
         assert_eq!(error.unwrap_err().message(), "Too many iterations");
-        let results = admin.alter_user_scram_credentials(vec![upsert.with_iterations(4_097)]).await?;
+        let results =
+            admin.alter_user_scram_credentials(vec![upsert.with_iterations(4_097)]).await?;
         assert_eq!(results, [("bob".to_owned(), Ok(()))]);
         let bob = Credentials::password("bob", ODD_PASSWORD).with_mechanism(SCRAM);
         eventually(&runtime, "bob", async || works(&bob).await).await;
-        let users = admin.describe_user_scram_credentials(&["bob".to_owned(), "eve".to_owned()]).await?;
+        let users =
+            admin.describe_user_scram_credentials(&["bob".to_owned(), "eve".to_owned()]).await?;
         let stored = users[0].1.clone()?[0];
         assert_eq!((stored.mechanism, stored.iterations), (Some(SCRAM), 4_097));
         assert_eq!(users[1].1.as_ref().unwrap_err().code(), Some(ErrorCode::ResourceNotFound));
@@ -212,11 +229,17 @@ fn a_scram_user_and_a_delegation_token_authenticate_until_they_are_removed() {
         eventually(&runtime, "the token", async || works(&by_token).await).await;
         assert_eq!(admin.describe_delegation_tokens(&[owner]).await?, std::slice::from_ref(&token));
         let alice = admin_as(&runtime, &base, Credentials::password("alice", ODD_PASSWORD));
-        assert_eq!(alice.renew_delegation_token(token.hmac.clone(), 7_200_000).await, Ok(token.max_ms));
+        assert_eq!(
+            alice.renew_delegation_token(token.hmac.clone(), 7_200_000).await,
+            Ok(token.max_ms)
+        );
 
         alice.expire_delegation_token(token.hmac, -1).await?;
         admin.alter_user_scram_credentials(vec![ScramAlteration::delete("bob", SCRAM)]).await?;
-        eventually(&runtime, "both are gone", async || !works(&bob).await && !works(&by_token).await).await;
+        eventually(&runtime, "both are gone", async || {
+            !works(&bob).await && !works(&by_token).await
+        })
+        .await;
         Ok::<(), Error>(())
     })
     .unwrap();

@@ -4,7 +4,9 @@ use std::pin::pin;
 use std::task::{Context, Waker};
 use std::time::Duration;
 
-use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, FeatureUpdate, ResourceType};
+use headwater_client::admin::{
+    AlterConfig, AlterOperation, ConfigResource, FeatureUpdate, ResourceType,
+};
 use headwater_client::config::{Properties, properties};
 use headwater_client::share::{ShareConsumer, ShareRecords};
 use headwater_client::shared::{ClientThread, SharedShareConsumer};
@@ -14,7 +16,8 @@ use headwater_test_broker::TestBroker;
 const PATIENCE: Duration = Duration::from_secs(60);
 const EXPLICIT: (&str, &str) = ("share.acknowledgement.mode", "explicit");
 
-/// A test fixture with the topic `jobs`, which has five records, and the share group `workers`, which starts at the earliest offset.
+/// A test fixture with the topic `jobs`, which has five records, and the share group `workers`,
+/// which starts at the earliest offset.
 struct Queue {
     runtime: Runtime,
     address: String,
@@ -23,8 +26,9 @@ struct Queue {
 
 impl Queue {
     fn test(group_settings: &[(&str, &str)], test: impl AsyncFnOnce(&Queue) -> Result<(), Error>) {
-        let broker =
-            TestBroker::builder().topic("jobs", 1).set("group.share.min.record.lock.duration.ms", "1000");
+        let broker = TestBroker::builder()
+            .topic("jobs", 1)
+            .set("group.share.min.record.lock.duration.ms", "1000");
         let broker = broker.start().unwrap();
         headwater_client::run(async |runtime| {
             let address = broker.bootstrap_servers().to_owned();
@@ -33,15 +37,20 @@ impl Queue {
                 Admin::from_properties(&runtime, &settings)?,
                 Producer::from_properties(&runtime, &settings)?,
             );
-            let changes = [("share.auto.offset.reset", "earliest")].iter().chain(group_settings).map(
-                |(name, value)| AlterConfig {
+            let changes = [("share.auto.offset.reset", "earliest")]
+                .iter()
+                .chain(group_settings)
+                .map(|(name, value)| AlterConfig {
                     name: (*name).to_owned(),
                     operation: AlterOperation::Set,
                     value: Some((*value).to_owned()),
-                },
-            );
+                });
             let group = ConfigResource::new(ResourceType::Group, "workers");
-            admin.incremental_alter_configs(vec![(group, changes.collect())], false).await.remove(0).1?;
+            admin
+                .incremental_alter_configs(vec![(group, changes.collect())], false)
+                .await
+                .remove(0)
+                .1?;
             for value in ["a", "b", "c", "d", "e"] {
                 drop(producer.enqueue(Record::new("jobs", value)).await?);
             }
@@ -71,15 +80,21 @@ impl Queue {
     }
 
     async fn lag(&self) -> Result<Option<i64>, Error> {
-        Ok(self.admin.list_share_group_offsets("workers", None).await?.remove(0).1?.and_then(|it| it.lag))
+        Ok(self
+            .admin
+            .list_share_group_offsets("workers", None)
+            .await?
+            .remove(0)
+            .1?
+            .and_then(|it| it.lag))
     }
 }
 
 /// Formats each record as its value followed by its delivery count, separated by spaces.
 fn shown(records: &ShareRecords) -> String {
-    let texts = records
-        .iter()
-        .map(|it| format!("{}{}", String::from_utf8_lossy(it.value().unwrap()), it.delivery_count()));
+    let texts = records.iter().map(|it| {
+        format!("{}{}", String::from_utf8_lossy(it.value().unwrap()), it.delivery_count())
+    });
     texts.collect::<Vec<_>>().join(" ")
 }
 
@@ -104,8 +119,8 @@ fn explicit_mode_needs_every_acknowledgement_and_released_records_return() {
         records[3].accept();
         records[4].release();
         let mut again = shown(&consumer.poll(PATIENCE).await?);
-        // Compare only the first redelivered record. The fetch that releases record `e` can return record `b` before that release is
-        // stored, so `e` may be absent.
+        // Compare only the first redelivered record. The fetch that releases record `e` can return
+        // record `b` before that release is stored, so `e` may be absent.
         again.truncate(2);
         assert_eq!(again, "b2");
         consumer.close().await
@@ -115,7 +130,8 @@ fn explicit_mode_needs_every_acknowledgement_and_released_records_return() {
 #[test]
 fn implicit_mode_accepts_at_the_next_poll_and_closing_releases() {
     Queue::test(&[], async |queue| {
-        let first = queue.consumer(&[("share.acquire.mode", "record_limit"), ("max.poll.records", "2")])?;
+        let first =
+            queue.consumer(&[("share.acquire.mode", "record_limit"), ("max.poll.records", "2")])?;
         assert_eq!(shown(&first.poll(PATIENCE).await?), "a1 b1");
         assert_eq!(shown(&first.poll(PATIENCE).await?), "c1 d1");
         first.close().await?;
@@ -151,17 +167,21 @@ fn a_lock_can_be_renewed_only_while_it_is_held() {
 #[test]
 fn records_of_a_cancelled_poll_are_not_accepted() {
     Queue::test(&[], async |queue| {
-        let builder =
-            SharedShareConsumer::builder(&queue.address, "workers").thread(&ClientThread::on(&queue.runtime));
+        let builder = SharedShareConsumer::builder(&queue.address, "workers")
+            .thread(&ClientThread::on(&queue.runtime));
         let mut consumer = builder.build()?;
         consumer.subscribe(["jobs"]).await?;
         {
             // Start a poll and drop it without taking its records.
             let mut poll = pin!(consumer.poll(PATIENCE));
             assert!(poll.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending());
-            queue.runtime.timeout_at(queue.runtime.now() + PATIENCE, queue.assigned()).await.unwrap();
-            // Give the fetch time to complete. If it takes longer, the poll is cancelled without records and the test's result is the
-            // same.
+            queue
+                .runtime
+                .timeout_at(queue.runtime.now() + PATIENCE, queue.assigned())
+                .await
+                .unwrap();
+            // Give the fetch time to complete. If it takes longer, the poll is cancelled without
+            // records and the test's result is the same.
             queue.runtime.sleep(Duration::from_secs(1)).await;
         }
         consumer.commit().await?;
@@ -173,7 +193,8 @@ fn records_of_a_cancelled_poll_are_not_accepted() {
 #[test]
 fn a_cluster_without_share_groups_is_named_as_the_cause() {
     Queue::test(&[], async |queue| {
-        let downgrade = FeatureUpdate { feature: "share.version".to_owned(), level: 0, upgrade_type: 2 };
+        let downgrade =
+            FeatureUpdate { feature: "share.version".to_owned(), level: 0, upgrade_type: 2 };
         queue.admin.update_features(vec![downgrade], false).await?;
         let error = queue.consumer(&[])?.poll(PATIENCE).await.unwrap_err();
         assert_eq!(error.kind(), ErrorKind::UnsupportedVersion);

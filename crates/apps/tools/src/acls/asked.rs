@@ -5,8 +5,8 @@ use std::fmt;
 
 use headwater_base::Resource;
 use headwater_base::acl::{
-    AccessControlEntry, AclBindingFilter, AclOperation, AclPermissionType, AclResourceType, CLUSTER_NAME,
-    PatternType, ResourcePattern, WILDCARD,
+    AccessControlEntry, AclBindingFilter, AclOperation, AclPermissionType, AclResourceType,
+    CLUSTER_NAME, PatternType, ResourcePattern, WILDCARD,
 };
 
 use crate::command_line::usage;
@@ -48,7 +48,11 @@ impl Filter {
 impl fmt::Display for Filter {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let name = self.name.as_deref().unwrap_or("<any>");
-        write!(f, "ResourcePattern(resourceType={}, name={name}, patternType={})", self.kind, self.pattern)
+        write!(
+            f,
+            "ResourcePattern(resourceType={}, name={name}, patternType={})",
+            self.kind, self.pattern
+        )
     }
 }
 
@@ -105,8 +109,8 @@ impl<'a> AclOptions<'a> {
         }
         let rules = self.to_remove(console)?;
         if rules.values().any(BTreeSet::is_empty) {
-            let message =
-                "You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.";
+            let message = "You must specify one of: --allow-principal, --deny-principal when \
+                           trying to add ACLs.";
             return Err(usage(console, rows, message));
         }
         let pattern = |filter: Filter| ResourcePattern {
@@ -117,7 +121,8 @@ impl<'a> AclOptions<'a> {
         Ok(rules.into_iter().map(|(filter, entries)| (pattern(filter), entries)).collect())
     }
 
-    /// Builds the ACLs that `--remove` should delete from the command-line options. An empty set means all ACLs of the resource.
+    /// Builds the ACLs that `--remove` should delete from the command-line options. An empty set
+    /// means all ACLs of the resource.
     pub(super) fn to_remove(&self, console: &mut Console) -> Result<Rules<Filter>, Stop> {
         use AclOperation::{Create, Describe, IdempotentWrite, Read, Write};
         let (produces, consumes) = (self.options.has("producer"), self.options.has("consumer"));
@@ -127,8 +132,9 @@ impl<'a> AclOptions<'a> {
         };
         if !produces && !consumes {
             let operations = self.options.values("operation")?;
-            let entries =
-                self.entries(&operations.iter().map(|name| operation(name.trim())).collect::<Vec<_>>())?;
+            let entries = self.entries(
+                &operations.iter().map(|name| operation(name.trim())).collect::<Vec<_>>(),
+            )?;
             self.named(console)?.iter().for_each(|filter| add(filter, &entries));
         }
         let of = |kind| self.filters.iter().filter(move |filter| filter.kind == kind);
@@ -156,14 +162,15 @@ impl<'a> AclOptions<'a> {
 
     fn named(&self, console: &mut Console) -> Result<&BTreeSet<Filter>, Stop> {
         if self.filters.is_empty() {
-            let message = "You must provide at least one resource: --topic <topic> or --cluster or --group <group> or \
-                           --delegation-token <Delegation Token ID>";
+            let message = "You must provide at least one resource: --topic <topic> or --cluster or \
+                           --group <group> or --delegation-token <Delegation Token ID>";
             return Err(usage(console, self.options.rows(), message));
         }
         Ok(&self.filters)
     }
 
-    /// Builds one access control entry for each combination of operation, principal and host on the command line.
+    /// Builds one access control entry for each combination of operation, principal and host on the
+    /// command line.
     fn entries(&self, operations: &[AclOperation]) -> Result<BTreeSet<AccessControlEntry>, Stop> {
         let mut entries = BTreeSet::new();
         for (permission_type, principal, host) in [
@@ -200,7 +207,8 @@ impl<'a> AclOptions<'a> {
             return Ok(());
         }
         let valid: Vec<&str> = valid.iter().map(|operation| operation.name()).collect();
-        let message = format!("ResourceType {kind} only supports operations [{}]", valid.join(", "));
+        let message =
+            format!("ResourceType {kind} only supports operations [{}]", valid.join(", "));
         Err(usage(console, self.options.rows(), &message))
     }
 }
@@ -229,12 +237,14 @@ fn operation(text: &str) -> AclOperation {
     AclOperation::ALL.iter().copied().find(is_named).unwrap_or(AclOperation::Unknown)
 }
 
-/// Returns the principals given for the command-line option `name`, checking that each has the form `type:name`.
+/// Returns the principals given for the command-line option `name`, checking that each has the form
+/// `type:name`.
 pub(super) fn principals(options: &OptionSet<'_>, name: &str) -> Result<BTreeSet<String>, Stop> {
     let principal = |text: &String| match text.trim() {
         text if text.contains(':') => Ok(text.to_owned()),
         text => {
-            let message = format!("expected a string in format principalType:principalName but got {text}");
+            let message =
+                format!("expected a string in format principalType:principalName but got {text}");
             Err(Thrown::illegal_argument(message).into())
         }
     };

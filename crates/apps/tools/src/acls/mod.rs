@@ -36,13 +36,16 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     let (format, arguments) = crate::format::take(arguments)?;
     let options = match parse(options::OPTIONS, false, &arguments) {
         Ok(options) => options,
-        Err(error) => return Err(crate::command_line::usage(console, options::OPTIONS, &error.to_string())),
+        Err(error) => {
+            return Err(crate::command_line::usage(console, options::OPTIONS, &error.to_string()));
+        }
     };
     options::check(console, &options, &arguments)?;
     let value = |name: &str| options.value(name);
     let (file, servers, controllers) =
         (value("command-config")?, value("bootstrap-server")?, value("bootstrap-controller")?);
-    let properties = bootstrap_properties(file.as_deref(), servers.as_deref(), controllers.as_deref())?;
+    let properties =
+        bootstrap_properties(file.as_deref(), servers.as_deref(), controllers.as_deref())?;
     with_admin(&properties, async |admin| {
         if options.has("add") {
             add(admin, &options, console).await
@@ -59,7 +62,8 @@ async fn add(admin: &Admin, options: &OptionSet<'_>, console: &mut Console) -> R
     for (pattern, entries) in asked.to_add(console)? {
         let existing = requests::describe(admin, &Filter::of_pattern(&pattern).with(None)).await?;
         let acls = entries.into_iter().map(|entry| AclBinding { pattern: pattern.clone(), entry });
-        let (known, new): (Vec<AclBinding>, Vec<AclBinding>) = acls.partition(|acl| existing.contains(acl));
+        let (known, new): (Vec<AclBinding>, Vec<AclBinding>) =
+            acls.partition(|acl| existing.contains(acl));
         for acl in known {
             console.line(format!("Acl {acl} already exists."));
         }
@@ -77,11 +81,14 @@ async fn remove(admin: &Admin, options: &OptionSet<'_>, console: &mut Console) -
     let asked = AclOptions::of(options)?;
     for (filter, entries) in asked.to_remove(console)? {
         let question = if entries.is_empty() {
-            format!("Are you sure you want to delete all ACLs for resource filter `{filter}`? (y/n)")
+            format!(
+                "Are you sure you want to delete all ACLs for resource filter `{filter}`? (y/n)"
+            )
         } else {
             let entries = lines(entries.iter());
             format!(
-                "Are you sure you want to remove ACLs: \n {entries}\n from resource filter `{filter}`? (y/n)"
+                "Are you sure you want to remove ACLs: \n {entries}\n from resource filter \
+                 `{filter}`? (y/n)"
             )
         };
         if options.has("force") || confirms(&question, console)? {
@@ -100,8 +107,8 @@ fn confirms(question: &str, console: &mut Console) -> Result<bool, Stop> {
     console.line(question);
     console.flush();
     if !(std::io::stdin().is_terminal() && std::io::stdout().is_terminal()) {
-        let message = "Cannot invoke \"java.io.Console.readLine()\" because the return value of \"java.lang.System.console()\" \
-                       is null";
+        let message = "Cannot invoke \"java.io.Console.readLine()\" because the return value of \
+                       \"java.lang.System.console()\" is null";
         return Err(Thrown::new("java.lang.NullPointerException", message).into());
     }
     let mut answer = String::new();
@@ -144,8 +151,15 @@ async fn list(
     if format == Format::Json {
         console.line(Json::Array(acls.iter().map(json).collect()).to_string());
     } else {
-        let mut table =
-            Table::new(&["RESOURCE", "NAME", "PATTERN", "PRINCIPAL", "HOST", "OPERATION", "PERMISSION"]);
+        let mut table = Table::new(&[
+            "RESOURCE",
+            "NAME",
+            "PATTERN",
+            "PRINCIPAL",
+            "HOST",
+            "OPERATION",
+            "PERMISSION",
+        ]);
         for AclBinding { pattern, entry } in acls {
             table.row([
                 pattern.resource_type.to_string(),

@@ -1,4 +1,5 @@
-//! Describes, creates and deletes ACLs through the admin client, and reports failures with the same exceptions as `kafka-acls`.
+//! Describes, creates and deletes ACLs through the admin client, and reports failures with the same
+//! exceptions as `kafka-acls`.
 
 use headwater_base::acl::{AclBinding, AclBindingFilter};
 use headwater_client::admin::Each;
@@ -11,11 +12,16 @@ fn failed(error: Error) -> Stop {
 }
 
 fn first_failure<K, T>(results: Result<Each<K, T>, Error>) -> Result<(), Stop> {
-    results.and_then(|each| each.into_iter().try_for_each(|(_, result)| result.map(drop))).map_err(failed)
+    results
+        .and_then(|each| each.into_iter().try_for_each(|(_, result)| result.map(drop)))
+        .map_err(failed)
 }
 
 /// The ACLs that match a filter.
-pub(super) async fn describe(admin: &Admin, filter: &AclBindingFilter) -> Result<Vec<AclBinding>, Stop> {
+pub(super) async fn describe(
+    admin: &Admin,
+    filter: &AclBindingFilter,
+) -> Result<Vec<AclBinding>, Stop> {
     admin.describe_acls(filter).await.map_err(failed)
 }
 

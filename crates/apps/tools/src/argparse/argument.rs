@@ -178,7 +178,8 @@ impl Argument {
         Self { action: Action::Help, ..self }
     }
 
-    /// The name under which the value is stored. Defaults to the first long flag, or else the first name, with `_` for `-`.
+    /// The name under which the value is stored. Defaults to the first long flag, or else the first
+    /// name, with `_` for `-`.
     pub(super) fn dest_name(&self) -> String {
         if let Some(dest) = self.dest {
             return dest.to_owned();
@@ -221,7 +222,9 @@ impl Argument {
             }
         };
         match &value {
-            Value::Integer(number) if !self.choices.is_empty() && !self.choices.contains(number) => {
+            Value::Integer(number)
+                if !self.choices.is_empty() && !self.choices.contains(number) =>
+            {
                 Err(ValueError::InvalidChoice { text, choices: self.choice_text() })
             }
             _ => Ok(value),

@@ -55,8 +55,8 @@ impl<'a> Halt<'a> {
         &self.message
     }
 
-    /// Prints the help page or an option's message to standard output, or the usage and error to standard error. Returns the exit code:
-    /// 1 for an error, otherwise 0.
+    /// Prints the help page or an option's message to standard output, or the usage and error to
+    /// standard error. Returns the exit code: 1 for an error, otherwise 0.
     pub fn show(&self, console: &mut Console) -> i32 {
         if self.reason == Reason::Shown {
             console.line(&self.message);
@@ -78,7 +78,12 @@ impl<'a> Halt<'a> {
         }
         let mut page = usage(&self.chain, width);
         let Some(parser) = self.chain.last() else { return page };
-        page.push_str(&wrap(&format!("{}: error: {}\n", parser.program, self.message), width, 0, ""));
+        page.push_str(&wrap(
+            &format!("{}: error: {}\n", parser.program, self.message),
+            width,
+            0,
+            "",
+        ));
         page.push_str(&self.proposals(parser));
         page
     }
@@ -114,7 +119,8 @@ impl<'a> Halt<'a> {
     }
 }
 
-/// The weighted edit distance: a substitution costs 2, an insertion 1, a deletion 4 and a transposition 0.
+/// The weighted edit distance: a substitution costs 2, an insertion 1, a deletion 4 and a
+/// transposition 0.
 fn distance(from: &str, to: &str) -> usize {
     const OTHER: usize = 2;
     const MORE: usize = 1;

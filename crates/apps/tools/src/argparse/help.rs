@@ -32,7 +32,8 @@ pub fn help_page(chain: &[&Parser], width: usize) -> String {
         page.push_str(&format!("\n{}:\n", parser.commands_title));
         command_entries(parser, width, &mut page);
     }
-    for (index, group) in parser.groups.iter().enumerate().filter(|(_, group)| group.has_section()) {
+    for (index, group) in parser.groups.iter().enumerate().filter(|(_, group)| group.has_section())
+    {
         page.push('\n');
         if !group.title.is_empty() {
             page.push_str(&format!("{}:\n", group.title));
@@ -141,7 +142,8 @@ fn command_names(parser: &Parser) -> String {
     format!("{{{}}}", names.join(","))
 }
 
-/// Formats the usage lines of a command. `chain` lists the parsers from the top-level command down to that command.
+/// Formats the usage lines of a command. `chain` lists the parsers from the top-level command down
+/// to that command.
 pub fn usage(chain: &[&Parser], width: usize) -> String {
     let Some((parser, upper)) = chain.split_last() else { return String::new() };
     let mut pieces = Vec::new();
@@ -174,7 +176,8 @@ pub fn usage(chain: &[&Parser], width: usize) -> String {
 
 fn command_name(chain: &[&Parser], depth: usize) -> Option<String> {
     let above = chain.get(depth.checked_sub(1)?)?;
-    let found = above.commands.iter().find(|command| std::ptr::eq(&raw const command.parser, chain[depth]));
+    let found =
+        above.commands.iter().find(|command| std::ptr::eq(&raw const command.parser, chain[depth]));
     found.map(|command| command.name.to_owned())
 }
 
@@ -195,7 +198,8 @@ fn own_pieces(parser: &Parser, pieces: &mut Vec<String>) {
 fn above_pieces(parser: &Parser, pieces: &mut Vec<String>) {
     let exclusive = |it: &Argument| parser.group_of(it).is_some_and(|group| group.exclusive);
     pieces.extend(parser.options.iter().filter(|it| it.required && !exclusive(it)).map(short));
-    for (index, _) in parser.groups.iter().enumerate().filter(|(_, group)| group.exclusive && group.required)
+    for (index, _) in
+        parser.groups.iter().enumerate().filter(|(_, group)| group.exclusive && group.required)
     {
         exclusive_pieces(parser, index, true, pieces);
     }

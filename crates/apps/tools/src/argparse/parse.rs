@@ -89,7 +89,8 @@ impl<'a> State<'a> {
         word == "--" || (body.len() < word.len() && !body.is_empty() && !is_number)
     }
 
-    /// If the next word names an argument file, replaces it with the file's lines. Returns false if no word is left.
+    /// If the next word names an argument file, replaces it with the file's lines. Returns false if
+    /// no word is left.
     pub(super) fn expand_files(&mut self, chain: &[&'a Parser]) -> Result<bool, Halt<'a>> {
         let prefix = chain.last().and_then(|parser| parser.file_prefix);
         while let Some(word) = self.words.front() {
@@ -160,7 +161,8 @@ impl<'a> Run<'a, '_> {
             return Ok(Some(found));
         }
         let flags = self.parser.options.iter().flat_map(|option| option.names);
-        let mut candidates: Vec<&str> = flags.copied().filter(|known| known.starts_with(flag)).collect();
+        let mut candidates: Vec<&str> =
+            flags.copied().filter(|known| known.starts_with(flag)).collect();
         let first_two: String = flag.chars().take(2).collect();
         if candidates.is_empty() {
             return Ok(None);
@@ -176,7 +178,9 @@ impl<'a> Run<'a, '_> {
 
     /// Whether `word` could be several combined short options.
     fn is_cluster(&self, word: &str) -> bool {
-        let Some(letters) = word.strip_prefix('-').filter(|it| !it.is_empty() && !it.starts_with('-')) else {
+        let Some(letters) =
+            word.strip_prefix('-').filter(|it| !it.is_empty() && !it.starts_with('-'))
+        else {
             return false;
         };
         for letter in letters.chars() {
@@ -220,13 +224,20 @@ impl<'a> Run<'a, '_> {
         Ok(())
     }
 
-    fn obey(&mut self, state: &mut State<'a>, index: usize, value: Option<String>) -> Result<(), Halt<'a>> {
+    fn obey(
+        &mut self,
+        state: &mut State<'a>,
+        index: usize,
+        value: Option<String>,
+    ) -> Result<(), Halt<'a>> {
         let option = &self.parser.options[index];
         self.check_exclusive(index)?;
         let dest = option.dest_name();
         if !option.action.takes_text() {
             if let Some(value) = value {
-                return Err(self.refused_argument(option, &format!("ignore implicit argument '{value}'")));
+                return Err(
+                    self.refused_argument(option, &format!("ignore implicit argument '{value}'"))
+                );
             }
             if is_help(option) {
                 return Err(Halt::new(self.chain, Reason::Help, "Help Screen"));
@@ -238,7 +249,9 @@ impl<'a> Run<'a, '_> {
         } else {
             let value = self.value(state, option, value)?;
             match option.action {
-                Action::Append => state.values.append(&dest, value.unwrap_or(Value::List(Vec::new()))),
+                Action::Append => {
+                    state.values.append(&dest, value.unwrap_or(Value::List(Vec::new())))
+                }
                 _ => state.values.put(&dest, value),
             }
         }
@@ -318,18 +331,22 @@ impl<'a> Run<'a, '_> {
             Some(command) => Some(command),
             None if word.is_empty() => None,
             None => {
-                let mut fitting: Vec<_> = commands.iter().filter(|it| it.name.starts_with(word)).collect();
+                let mut fitting: Vec<_> =
+                    commands.iter().filter(|it| it.name.starts_with(word)).collect();
                 if fitting.len() > 1 {
                     fitting.sort_by_key(|command| command.name);
                     let names: Vec<&str> = fitting.iter().map(|command| command.name).collect();
                     let names = names.join(", ");
-                    return Err(self.refused(format!("ambiguous command: {word} could match {names}")));
+                    return Err(
+                        self.refused(format!("ambiguous command: {word} could match {names}"))
+                    );
                 }
                 fitting.pop()
             }
         };
         let Some(command) = command else {
-            let names: Vec<String> = commands.iter().map(|command| format!("'{}'", command.name)).collect();
+            let names: Vec<String> =
+                commands.iter().map(|command| format!("'{}'", command.name)).collect();
             let message = format!("invalid choice: '{word}' (choose from {})", names.join(", "));
             return Err(Halt::new(self.chain, Reason::UnknownCommand(word.to_owned()), message));
         };
@@ -341,7 +358,8 @@ impl<'a> Run<'a, '_> {
         Ok(())
     }
 
-    /// Parses the positional arguments and checks for required ones. If several are missing, the last is reported.
+    /// Parses the positional arguments and checks for required ones. If several are missing, the
+    /// last is reported.
     fn finish(&mut self, state: &mut State<'a>) -> Result<(), Halt<'a>> {
         self.positionals.read(&mut state.values, self.chain)?;
         if state.deferred.is_some() {
@@ -350,16 +368,21 @@ impl<'a> Run<'a, '_> {
         let mut options = self.parser.options.iter().zip(&self.used).rev();
         let missing = options.find(|(option, used)| option.required && !**used);
         if let Some((option, _)) = missing {
-            state.deferred = Some(self.refused(format!("argument {} is required", option.textual_name())));
+            state.deferred =
+                Some(self.refused(format!("argument {} is required", option.textual_name())));
             return Ok(());
         }
         for (index, group) in self.parser.groups.iter().enumerate() {
             let mut options = self.parser.options.iter().zip(&self.used);
             let is_used = options.any(|(option, used)| *used && option.group == Some(index));
             if group.exclusive && group.required && !is_used {
-                let names: String =
-                    self.parser.members(index).map(|it| format!("{} ", it.textual_name())).collect();
-                state.deferred = Some(self.refused(format!("one of the arguments {names}is required")));
+                let names: String = self
+                    .parser
+                    .members(index)
+                    .map(|it| format!("{} ", it.textual_name()))
+                    .collect();
+                state.deferred =
+                    Some(self.refused(format!("one of the arguments {names}is required")));
             }
         }
         Ok(())

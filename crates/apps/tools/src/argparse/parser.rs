@@ -1,4 +1,5 @@
-//! The argument definitions of a tool or subcommand (`ArgumentParserImpl`, `ArgumentGroupImpl`, `SubparsersImpl`).
+//! The argument definitions of a tool or subcommand (`ArgumentParserImpl`, `ArgumentGroupImpl`,
+//! `SubparsersImpl`).
 
 use super::argument::{Argument, option};
 
@@ -64,7 +65,8 @@ pub struct Parser {
     pub(super) positionals: Vec<Argument>,
     pub(super) groups: Vec<Group>,
     pub(super) commands: Vec<Command>,
-    /// The title of the subcommands' help section. If empty, they are listed with the positional arguments.
+    /// The title of the subcommands' help section. If empty, they are listed with the positional
+    /// arguments.
     pub(super) commands_title: &'static str,
     /// The generic name of a subcommand in help text. If empty, all names are shown.
     pub(super) command_metavar: &'static str,
@@ -121,30 +123,36 @@ impl Parser {
     pub fn group(mut self, group: Group, arguments: impl IntoIterator<Item = Argument>) -> Self {
         let index = self.groups.len();
         self.groups.push(group);
-        arguments
-            .into_iter()
-            .fold(self, |parser, argument| parser.argument(Argument { group: Some(index), ..argument }))
+        arguments.into_iter().fold(self, |parser, argument| {
+            parser.argument(Argument { group: Some(index), ..argument })
+        })
     }
 
-    /// Adds a subcommand, whose arguments `build` declares. The selected name is stored under `command`.
+    /// Adds a subcommand, whose arguments `build` declares. The selected name is stored under
+    /// `command`.
     pub fn command(
         mut self,
         name: &'static str,
         help: &'static str,
         build: impl FnOnce(Self) -> Self,
     ) -> Self {
-        let parser = build(Self { program: self.program, file_prefix: self.file_prefix, ..Self::bare() });
+        let parser =
+            build(Self { program: self.program, file_prefix: self.file_prefix, ..Self::bare() });
         self.commands.push(Command { name, help, parser });
         self
     }
 
-    /// The option group (a help section or a set of mutually exclusive options) that `argument` belongs to, if any.
+    /// The option group (a help section or a set of mutually exclusive options) that `argument`
+    /// belongs to, if any.
     pub(super) fn group_of(&self, argument: &Argument) -> Option<&Group> {
         argument.group.and_then(|index| self.groups.get(index))
     }
 
     /// The options of a group.
     pub(super) fn members(&self, group: usize) -> impl Iterator<Item = &Argument> {
-        self.options.iter().chain(&self.positionals).filter(move |argument| argument.group == Some(group))
+        self.options
+            .iter()
+            .chain(&self.positionals)
+            .filter(move |argument| argument.group == Some(group))
     }
 }

@@ -1,4 +1,5 @@
-//! Positional arguments: values are collected first and assigned at the end (`accumulatePositionalArg`, `processPositionalArgs`).
+//! Positional arguments: values are collected first and assigned at the end
+//! (`accumulatePositionalArg`, `processPositionalArgs`).
 
 use super::argument::{Argument, Count};
 use super::halt::{Halt, Reason};
@@ -26,7 +27,11 @@ impl<'a> Positionals<'a> {
     }
 
     /// Collects the words of the next positional argument.
-    pub fn accumulate(&mut self, state: &mut State<'a>, chain: &[&'a Parser]) -> Result<(), Halt<'a>> {
+    pub fn accumulate(
+        &mut self,
+        state: &mut State<'a>,
+        chain: &[&'a Parser],
+    ) -> Result<(), Halt<'a>> {
         let count = self.arguments[self.next].count;
         if count.is_single() {
             self.words.extend(state.take());
@@ -46,11 +51,12 @@ impl<'a> Positionals<'a> {
         Ok(())
     }
 
-    /// Distributes the command-line words among the positional arguments. Each argument takes as many as it can while leaving enough for
-    /// the later ones.
+    /// Distributes the command-line words among the positional arguments. Each argument takes as
+    /// many as it can while leaving enough for the later ones.
     pub fn read(&mut self, values: &mut Values, chain: &[&'a Parser]) -> Result<(), Halt<'a>> {
-        let fewest =
-            |arguments: &[Argument]| -> usize { arguments.iter().map(|it| it.count.range().0).sum() };
+        let fewest = |arguments: &[Argument]| -> usize {
+            arguments.iter().map(|it| it.count.range().0).sum()
+        };
         if fewest(self.arguments) > self.words.len() {
             return Err(Halt::new(chain, Reason::Other, "too few arguments"));
         }

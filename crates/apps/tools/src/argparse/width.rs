@@ -13,15 +13,23 @@ pub fn format_width() -> usize {
         Ok(columns) => columns.parse().ok(),
         Err(_) => terminal(),
     };
-    columns.map(|columns: usize| columns.saturating_sub(MARGIN)).filter(|width| *width > 0).unwrap_or(DEFAULT)
+    columns
+        .map(|columns: usize| columns.saturating_sub(MARGIN))
+        .filter(|width| *width > 0)
+        .unwrap_or(DEFAULT)
 }
 
 fn terminal() -> Option<usize> {
-    let output = Command::new("sh").args(["-c", "stty -a < /dev/tty"]).stderr(Stdio::null()).output().ok()?;
+    let output = Command::new("sh")
+        .args(["-c", "stty -a < /dev/tty"])
+        .stderr(Stdio::null())
+        .output()
+        .ok()?;
     if !output.status.success() {
         return None;
     }
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
-    let digits: String = text.split("columns ").nth(1)?.chars().take_while(char::is_ascii_digit).collect();
+    let digits: String =
+        text.split("columns ").nth(1)?.chars().take_while(char::is_ascii_digit).collect();
     digits.parse().ok()
 }

@@ -2,7 +2,8 @@
 
 use crate::jopt::line_parts;
 
-/// Wraps `text` at `width` characters. The first line starts at `offset`, later ones after `indent`. Wrapped lines are justified.
+/// Wraps `text` at `width` characters. The first line starts at `offset`, later ones after
+/// `indent`. Wrapped lines are justified.
 pub fn wrap(text: &str, width: usize, offset: usize, indent: &str) -> String {
     let mut page = String::new();
     let mut line = String::new();
@@ -29,7 +30,8 @@ pub fn wrap(text: &str, width: usize, offset: usize, indent: &str) -> String {
     page
 }
 
-/// Justifies a line of `used` characters to `width`. If the gaps cannot all be equal, those in the middle are wider by one.
+/// Justifies a line of `used` characters to `width`. If the gaps cannot all be equal, those in the
+/// middle are wider by one.
 fn spread(line: &str, width: usize, used: usize) -> String {
     let trimmed = line.trim_matches(' ');
     let used = used - (line.chars().count() - trimmed.chars().count());
@@ -38,7 +40,8 @@ fn spread(line: &str, width: usize, used: usize) -> String {
         .zip(trimmed.chars().skip(1))
         .filter(|(letter, next)| *letter != ' ' && *next == ' ')
         .count();
-    // The number of spaces to insert to justify the line; zero if a long word already exceeds the width.
+    // The number of spaces to insert to justify the line; zero if a long word already exceeds the
+    // width.
     let missing = width.saturating_sub(used);
     if gaps == 0 || missing == 0 {
         return trimmed.to_owned();
@@ -64,7 +67,8 @@ const HELP_COLUMN: usize = 25;
 /// If an argument's title is wider than this, its help text starts on the next line.
 const WIDEST_TITLE: usize = 21;
 
-/// Appends one argument's entry to the help page: its flags (`title`), then its help text wrapped to `width`.
+/// Appends one argument's entry to the help page: its flags (`title`), then its help text wrapped
+/// to `width`.
 pub fn entry(title: &str, help: &str, width: usize, page: &mut String) {
     page.push_str("  ");
     page.push_str(title);

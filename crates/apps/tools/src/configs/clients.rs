@@ -34,7 +34,8 @@ pub(super) async fn describe(
         Format::Json => {
             let limits = Json::Array(limits.iter().map(quotas::json).collect());
             let credentials = Json::Array(credentials.iter().map(scram::json).collect());
-            console.line(Json::object([("quotas", limits), ("credentials", credentials)]).to_string());
+            console
+                .line(Json::object([("quotas", limits), ("credentials", credentials)]).to_string());
         }
         Format::Table => {
             for entry in &limits {
@@ -58,12 +59,16 @@ pub(super) async fn alter(
     names: &[String],
     changes: &Changes,
 ) -> Result<(), Stop> {
-    let keys: Vec<&String> = changes.added.iter().map(|(key, _)| key).chain(&changes.deleted).collect();
+    let keys: Vec<&String> =
+        changes.added.iter().map(|(key, _)| key).chain(&changes.deleted).collect();
     if kinds == ["ips"] {
         let unknown: Vec<&str> =
             keys.iter().filter(|key| !quotas::is_ip_key(key)).map(|key| key.as_str()).collect();
         if !unknown.is_empty() {
-            return Err(refused("Only connection quota configs can be added for 'ips'", &unknown.join(", ")));
+            return Err(refused(
+                "Only connection quota configs can be added for 'ips'",
+                &unknown.join(", "),
+            ));
         }
         return quotas::alter(admin, kinds, names, &changes.added, &changes.deleted).await;
     }
@@ -74,12 +79,13 @@ pub(super) async fn alter(
         return quotas::alter(admin, kinds, names, &changes.added, &changes.deleted).await;
     }
     if names.iter().any(String::is_empty) {
-        let message = "The use of --entity-default or --user-defaults is not allowed with User SCRAM Credentials using \
-                       --bootstrap-server.";
+        let message = "The use of --entity-default or --user-defaults is not allowed with User \
+                       SCRAM Credentials using --bootstrap-server.";
         return Err(Thrown::illegal_argument(message).into());
     }
     if keys.iter().any(|key| quotas::is_client_key(key)) {
-        let message = "Cannot alter both quota and SCRAM credential configs simultaneously for 'users' using --bootstrap-server.";
+        let message = "Cannot alter both quota and SCRAM credential configs simultaneously for \
+                       'users' using --bootstrap-server.";
         return Err(Thrown::illegal_argument(message).into());
     }
     let user = names.first().map_or("", String::as_str);
@@ -87,8 +93,10 @@ pub(super) async fn alter(
 }
 
 fn refused(what: &str, names: &str) -> Stop {
-    Thrown::illegal_argument(format!("{what} using --bootstrap-server. Unexpected config names: {names}"))
-        .into()
+    Thrown::illegal_argument(format!(
+        "{what} using --bootstrap-server. Unexpected config names: {names}"
+    ))
+    .into()
 }
 
 /// Rejects keys that are neither quotas nor, for users, SCRAM mechanisms.
@@ -112,7 +120,8 @@ fn check(changes: &Changes, of_client: bool) -> Result<(), Stop> {
         }
         unknown
     };
-    let added = hash_order(changes.added.iter().map(|(key, _)| key).collect(), |key| string_hash(key));
+    let added =
+        hash_order(changes.added.iter().map(|(key, _)| key).collect(), |key| string_hash(key));
     let added = unexpected(added);
     if !added.is_empty() {
         return Err(refused(&what("added"), &added.join(",")));

@@ -45,7 +45,9 @@ pub(super) async fn describe(
         Some(name) => {
             if !all && !exists(admin, kind, name).await? {
                 let kind = singular(kind);
-                console.line(format!("The {kind} '{name}' doesn't exist and doesn't have dynamic config."));
+                console.line(format!(
+                    "The {kind} '{name}' doesn't exist and doesn't have dynamic config."
+                ));
                 return Ok(());
             }
             vec![name.clone()]
@@ -57,7 +59,11 @@ pub(super) async fn describe(
         let title = if name.is_empty() {
             format!("Default configs for {kind} in the cluster are:")
         } else {
-            format!("{} configs for {} {name} are:", if all { "All" } else { "Dynamic" }, singular(kind))
+            format!(
+                "{} configs for {} {name} are:",
+                if all { "All" } else { "Dynamic" },
+                singular(kind)
+            )
         };
         if format == Format::Kafka {
             console.line(&title);
@@ -124,17 +130,22 @@ async fn exists(admin: &Admin, kind: &str, name: &str) -> Result<bool, Stop> {
         }
         "brokers" | "broker-loggers" => {
             let cluster = admin.describe_cluster(false).await.map_err(execution)?;
-            name.is_empty() || cluster.brokers.iter().any(|broker| broker.broker_id.to_string() == name)
+            name.is_empty()
+                || cluster.brokers.iter().any(|broker| broker.broker_id.to_string() == name)
         }
         "client-metrics" => {
-            let found =
-                admin.list_config_resources(&[ResourceType::ClientMetrics]).await.map_err(execution)?;
+            let found = admin
+                .list_config_resources(&[ResourceType::ClientMetrics])
+                .await
+                .map_err(execution)?;
             found.iter().any(|(_, it)| it == name)
         }
         _ => {
             let groups = crate::consumer_groups::all_groups(admin, &[], &[]).await?;
             groups.iter().any(|group| group.group_id == name)
-                || group_resources(admin).await?.is_none_or(|names| names.iter().any(|it| it == name))
+                || group_resources(admin)
+                    .await?
+                    .is_none_or(|names| names.iter().any(|it| it == name))
         }
     })
 }
@@ -161,8 +172,10 @@ async fn everything(admin: &Admin, kind: &str) -> Result<Vec<String>, Stop> {
             ids.chain([String::new()]).collect()
         }
         "client-metrics" => {
-            let found =
-                admin.list_config_resources(&[ResourceType::ClientMetrics]).await.map_err(execution)?;
+            let found = admin
+                .list_config_resources(&[ResourceType::ClientMetrics])
+                .await
+                .map_err(execution)?;
             found.into_iter().map(|(_, name)| name).collect()
         }
         _ => {
@@ -191,11 +204,14 @@ fn check_topic(name: &str) -> Result<(), Thrown> {
         return invalid("'.' or '..' is not allowed".to_owned());
     }
     if name.len() > 249 {
-        return invalid(format!("the length of '{name}' is longer than the max allowed length 249"));
+        return invalid(format!(
+            "the length of '{name}' is longer than the max allowed length 249"
+        ));
     }
     if !name.chars().all(allowed) {
         return invalid(format!(
-            "'{name}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'"
+            "'{name}' contains one or more characters other than ASCII alphanumerics, '.', '_' and \
+             '-'"
         ));
     }
     Ok(())
@@ -203,7 +219,8 @@ fn check_topic(name: &str) -> Result<(), Thrown> {
 
 pub(super) fn broker_id(name: &str, kind: &str) -> Result<(), Thrown> {
     if name.parse::<i32>().is_err() {
-        let message = format!("The entity name for {kind} must be a valid integer broker id, found: {name}");
+        let message =
+            format!("The entity name for {kind} must be a valid integer broker id, found: {name}");
         return Err(Thrown::illegal_argument(message));
     }
     Ok(())

@@ -1,8 +1,11 @@
-//! Quotas of users, clients and IP addresses. The cluster stores them separately from configurations.
+//! Quotas of users, clients and IP addresses. The cluster stores them separately from
+//! configurations.
 
 use headwater_client::admin::{QuotaEntity, QuotaEntityType, QuotaMatch};
 use headwater_client::{Admin, Error};
-use headwater_protocol::messages::describe_client_quotas_response::{EntityData, EntryData, ValueData};
+use headwater_protocol::messages::describe_client_quotas_response::{
+    EntityData, EntryData, ValueData,
+};
 
 use super::INVALID_CONFIGURATION;
 use crate::console::{Stop, Thrown};
@@ -33,10 +36,17 @@ fn entity_type(kind: &str) -> Result<QuotaEntityType, Thrown> {
     }
 }
 
-/// Describes the quotas of exactly these entity types. A type without a name matches all its entities.
-pub(super) async fn find(admin: &Admin, kinds: &[String], names: &[String]) -> Result<Vec<EntryData>, Stop> {
+/// Describes the quotas of exactly these entity types. A type without a name matches all its
+/// entities.
+pub(super) async fn find(
+    admin: &Admin,
+    kinds: &[String],
+    names: &[String],
+) -> Result<Vec<EntryData>, Stop> {
     if names.len() > kinds.len() {
-        return Err(Thrown::illegal_argument("More entity names specified than entity types").into());
+        return Err(
+            Thrown::illegal_argument("More entity names specified than entity types").into()
+        );
     }
     let mut filter = Vec::new();
     for (at, kind) in kinds.iter().enumerate() {
@@ -47,7 +57,8 @@ pub(super) async fn find(admin: &Admin, kinds: &[String], names: &[String]) -> R
         };
         filter.push((entity_type(kind)?, wanted));
     }
-    let mut entries = admin.describe_client_quota_entries(&filter, true).await.map_err(execution)?;
+    let mut entries =
+        admin.describe_client_quota_entries(&filter, true).await.map_err(execution)?;
     for entry in &mut entries {
         let values = std::mem::take(&mut entry.values);
         let count = values.len();
@@ -60,7 +71,10 @@ pub(super) async fn find(admin: &Admin, kinds: &[String], names: &[String]) -> R
 /// The Java hash code of a quota entity (`ClientQuotaEntity.hashCode`).
 fn entity_hash(entity: &[EntityData]) -> i32 {
     let name = |it: &EntityData| it.entity_name.as_deref().map_or(0, string_hash);
-    let sum = entity.iter().map(|it| string_hash(&it.entity_type) ^ name(it)).fold(0_i32, i32::wrapping_add);
+    let sum = entity
+        .iter()
+        .map(|it| string_hash(&it.entity_type) ^ name(it))
+        .fold(0_i32, i32::wrapping_add);
     sum.wrapping_add(31)
 }
 
@@ -84,10 +98,12 @@ pub(super) fn line(entry: &EntryData) -> String {
     format!("Quota configs for {} are {}", described(&entry.entity), values.join(", "))
 }
 
-/// Formats an entity's quotas as JSON: `{entity: {user, client-id}, quotas: {key: value}}`. The default entity's name is null.
+/// Formats an entity's quotas as JSON: `{entity: {user, client-id}, quotas: {key: value}}`. The
+/// default entity's name is null.
 pub(super) fn json(entry: &EntryData) -> Json {
-    let name =
-        |it: &EntityData| (it.entity_type.clone(), it.entity_name.as_ref().map_or(Json::Null, Json::text));
+    let name = |it: &EntityData| {
+        (it.entity_type.clone(), it.entity_name.as_ref().map_or(Json::Null, Json::text))
+    };
     let value = |it: &ValueData| (it.key.clone(), Json::Raw(it.value.to_string()));
     Json::object([
         ("entity", Json::Object(entry.entity.iter().map(name).collect())),
@@ -105,8 +121,11 @@ pub(super) async fn alter(
 ) -> Result<(), Stop> {
     let known = find(admin, kinds, names).await?;
     let known = known.first().map_or(&[][..], |entry| &entry.values);
-    let unknown: Vec<&str> =
-        deleted.iter().filter(|key| !known.iter().any(|it| it.key == **key)).map(String::as_str).collect();
+    let unknown: Vec<&str> = deleted
+        .iter()
+        .filter(|key| !known.iter().any(|it| it.key == **key))
+        .map(String::as_str)
+        .collect();
     if !unknown.is_empty() {
         let message = format!("Invalid config(s): {}", unknown.join(","));
         return Err(Thrown::new(INVALID_CONFIGURATION, message).into());
@@ -118,7 +137,9 @@ pub(super) async fn alter(
     let mut ops = Vec::new();
     for (key, text) in added {
         let value = parse_double(text).ok_or_else(|| {
-            Thrown::illegal_argument(format!("Cannot parse quota configuration value for {key}: {text}"))
+            Thrown::illegal_argument(format!(
+                "Cannot parse quota configuration value for {key}: {text}"
+            ))
         })?;
         ops.push((key.clone(), Some(value)));
     }

@@ -33,7 +33,9 @@ fn name(credential: &ScramCredentialInfo) -> &'static str {
 /// Describes the SCRAM credentials of `users`, or of all users if the list is empty.
 pub(super) async fn find(admin: &Admin, users: &[String]) -> Result<Vec<User>, Stop> {
     let mut found = admin.describe_user_scram_credentials(users).await.map_err(execution)?;
-    found.retain(|(_, result)| !result.as_ref().is_err_and(|error| error.is(ErrorCode::ResourceNotFound)));
+    found.retain(|(_, result)| {
+        !result.as_ref().is_err_and(|error| error.is(ErrorCode::ResourceNotFound))
+    });
     Ok(found)
 }
 
@@ -41,14 +43,18 @@ pub(super) async fn find(admin: &Admin, users: &[String]) -> Result<Vec<User>, S
 pub(super) fn line((user, found): &User) -> String {
     match found {
         Ok(credentials) => {
-            let credential = |it: &ScramCredentialInfo| format!("{}=iterations={}", name(it), it.iterations);
+            let credential =
+                |it: &ScramCredentialInfo| format!("{}=iterations={}", name(it), it.iterations);
             let all: Vec<String> = credentials.iter().map(credential).collect();
             format!("SCRAM credential configs for user-principal '{user}' are {}", all.join(", "))
         }
         Err(error) => {
             let class = exception_class(error);
             let class = class.rsplit('.').next().unwrap_or(&class);
-            format!("Error retrieving SCRAM credential configs for user-principal '{user}': {class}: {error}")
+            format!(
+                "Error retrieving SCRAM credential configs for user-principal '{user}': {class}: \
+                 {error}"
+            )
         }
     }
 }
@@ -77,8 +83,9 @@ pub(super) async fn alter(
     let mut alterations = Vec::new();
     for (name, text) in added {
         let (iterations, password) = parse(name, text)?;
-        alterations
-            .push(ScramAlteration::upsert(user, mechanism(name)?, password).with_iterations(iterations));
+        alterations.push(
+            ScramAlteration::upsert(user, mechanism(name)?, password).with_iterations(iterations),
+        );
     }
     for name in deleted {
         alterations.push(ScramAlteration::delete(user, mechanism(name)?));
@@ -91,25 +98,35 @@ pub(super) async fn alter(
 
 /// Parses `[iterations=N,]password=…`.
 fn parse<'a>(mechanism: &str, text: &'a str) -> Result<(i32, &'a str), Thrown> {
-    let invalid =
-        || Thrown::illegal_argument(format!("Invalid credential property {}=[hidden]", constant(mechanism)));
+    let invalid = || {
+        Thrown::illegal_argument(format!(
+            "Invalid credential property {}=[hidden]",
+            constant(mechanism)
+        ))
+    };
     let (iterations, rest) = match text.strip_prefix("iterations=") {
         Some(rest) => {
             let (digits, rest) = rest.split_once(',').ok_or_else(invalid)?;
             if !digits.strip_prefix('-').unwrap_or(digits).bytes().all(|it| it.is_ascii_digit()) {
                 return Err(invalid());
             }
-            let number =
-                || Thrown::new("java.lang.NumberFormatException", format!("For input string: \"{digits}\""));
+            let number = || {
+                Thrown::new(
+                    "java.lang.NumberFormatException",
+                    format!("For input string: \"{digits}\""),
+                )
+            };
             (digits.parse().map_err(|_| number())?, rest)
         }
         None => (-1, text),
     };
-    let password = rest.strip_prefix("password=").filter(|it| !it.contains('\n')).ok_or_else(invalid)?;
+    let password =
+        rest.strip_prefix("password=").filter(|it| !it.contains('\n')).ok_or_else(invalid)?;
     let iterations = if iterations == -1 { ITERATIONS } else { iterations };
     if iterations < ITERATIONS {
-        let message =
-            format!("Iterations {iterations} is less than the minimum {ITERATIONS} required for {mechanism}");
+        let message = format!(
+            "Iterations {iterations} is less than the minimum {ITERATIONS} required for {mechanism}"
+        );
         return Err(Thrown::illegal_argument(message));
     }
     Ok((iterations, password))
@@ -126,21 +143,32 @@ mod tests {
 
     #[test]
     fn a_credential_is_parsed_into_iterations_and_password() {
-        let parsed =
-            |text: &'static str| parse("SCRAM-SHA-256", text).map_err(|thrown| thrown.text().to_owned());
+        let parsed = |text: &'static str| {
+            parse("SCRAM-SHA-256", text).map_err(|thrown| thrown.text().to_owned())
+        };
         assert_eq!(parsed("password=a,b"), Ok((4096, "a,b")));
         assert_eq!(parsed("iterations=8192,password=x"), Ok((8192, "x")));
         assert_eq!(parsed("iterations=-1,password="), Ok((4096, "")));
-        assert_eq!(parsed("x"), Err("Invalid credential property SCRAM_SHA_256=[hidden]".to_owned()));
-        assert!(parsed("iterations=10,password=x").is_err_and(|text| text.contains("less than the minimum")));
+        assert_eq!(
+            parsed("x"),
+            Err("Invalid credential property SCRAM_SHA_256=[hidden]".to_owned())
+        );
+        assert!(
+            parsed("iterations=10,password=x")
+                .is_err_and(|text| text.contains("less than the minimum"))
+        );
     }
 
     #[test]
     fn the_salted_password_matches_the_test_vector() {
-        // Check the salted password, from which ServerKey and StoredKey are derived (RFC 7677, section 3), with RFC 6070's PBKDF2 inputs
-        // and SHA-256.
-        let salted =
-            headwater_login::scram::salted_password(SaslMechanism::ScramSha256, "password", b"salt", 4096);
+        // Check the salted password, from which ServerKey and StoredKey are derived (RFC 7677,
+        // section 3), with RFC 6070's PBKDF2 inputs and SHA-256.
+        let salted = headwater_login::scram::salted_password(
+            SaslMechanism::ScramSha256,
+            "password",
+            b"salt",
+            4096,
+        );
         let text: String = salted.iter().map(|byte| format!("{byte:02x}")).collect();
         assert_eq!(text, "c5e478d59288c841aa530db6845c4c8d962893a001ce4e11a4963873aa98134a");
     }

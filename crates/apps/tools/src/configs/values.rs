@@ -4,8 +4,8 @@ use crate::cluster::load_properties;
 use crate::console::{Stop, Thrown};
 use crate::jopt::OptionSet;
 
-/// Collects the settings from `--add-config-file` and `--add-config`, which takes precedence, and validates the characters in their
-/// names.
+/// Collects the settings from `--add-config-file` and `--add-config`, which takes precedence, and
+/// validates the characters in their names.
 pub(super) fn to_add(options: &OptionSet<'_>) -> Result<Vec<(String, String)>, Stop> {
     let mut pairs: Vec<(String, String)> = Vec::new();
     if options.has("add-config-file") {
@@ -20,12 +20,16 @@ pub(super) fn to_add(options: &OptionSet<'_>) -> Result<Vec<(String, String)>, S
     }
     let allowed = |letter: char| letter.is_ascii_alphanumeric() || "$._-".contains(letter);
     if let Some((key, _)) = pairs.iter().find(|(key, _)| !key.chars().all(allowed)) {
-        return Err(Thrown::illegal_argument(format!("Invalid character found for config key: {key}")).into());
+        return Err(Thrown::illegal_argument(format!(
+            "Invalid character found for config key: {key}"
+        ))
+        .into());
     }
     Ok(pairs)
 }
 
-/// Parses `k1=v1,k2=[v2,v3]`. Commas and `=` inside brackets belong to the value; the brackets are removed.
+/// Parses `k1=v1,k2=[v2,v3]`. Commas and `=` inside brackets belong to the value; the brackets are
+/// removed.
 fn parse(text: &str) -> Result<Vec<(String, String)>, Thrown> {
     let mut parts = split(text, ',');
     // Like Java's `split`, drop trailing empty parts unless the whole text is empty.
@@ -37,8 +41,8 @@ fn parse(text: &str) -> Result<Vec<(String, String)>, Thrown> {
         let sides = split(part, '=');
         let [key, value] = sides[..] else {
             return Err(Thrown::illegal_argument(
-                "Invalid entity config: all configs to be added must be in the format \"key=val\" or  \
-                 \"key=[val1,val2]\" to group values which contain commas.",
+                "Invalid entity config: all configs to be added must be in the format \"key=val\" \
+                 or  \"key=[val1,val2]\" to group values which contain commas.",
             ));
         };
         pairs.push((key.trim().to_owned(), value.replace(['[', ']'], "").trim().to_owned()));
@@ -46,8 +50,8 @@ fn parse(text: &str) -> Result<Vec<(String, String)>, Thrown> {
     Ok(pairs)
 }
 
-/// Splits `text` at each separator `sign` that is outside square brackets. A separator counts as inside if the next bracket after it is a
-/// closing one.
+/// Splits `text` at each separator `sign` that is outside square brackets. A separator counts as
+/// inside if the next bracket after it is a closing one.
 fn split(text: &str, sign: char) -> Vec<&str> {
     let mut parts = Vec::new();
     let mut start = 0;
@@ -74,8 +78,9 @@ mod tests {
     #[test]
     fn brackets_hold_values_together() {
         let pairs = |text: &str| {
-            parse(text)
-                .map(|pairs| pairs.iter().map(|(k, v)| format!("{k}:{v}")).collect::<Vec<_>>().join(";"))
+            parse(text).map(|pairs| {
+                pairs.iter().map(|(k, v)| format!("{k}:{v}")).collect::<Vec<_>>().join(";")
+            })
         };
         assert_eq!(pairs("a=1,b=[x,y],c= z ").as_deref(), Ok("a:1;b:x,y;c:z"));
         assert_eq!(pairs("a=[k=v,l=w]").as_deref(), Ok("a:k=v,l=w"));

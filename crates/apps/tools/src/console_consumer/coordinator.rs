@@ -1,11 +1,13 @@
-//! Formats records of the coordinators' topics as JSON (`CoordinatorRecordMessageFormatter` and its subclasses).
+//! Formats records of the coordinators' topics as JSON (`CoordinatorRecordMessageFormatter` and its
+//! subclasses).
 
 use super::formatter::RecordFields;
 use crate::console::Thrown;
 use crate::json::Json;
 use crate::records::{Coordinator, read_coordinator_record};
 
-/// Selects which record types of a coordinator's internal topic are printed. All other records are skipped.
+/// Selects which record types of a coordinator's internal topic are printed. All other records are
+/// skipped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CoordinatorFormatter {
     /// Prints the offset commit records of `__consumer_offsets`.
@@ -28,7 +30,8 @@ impl CoordinatorFormatter {
         }
     }
 
-    /// Decodes a coordinator record and appends it to `out` as JSON, without a trailing newline, as Kafka's formatters do.
+    /// Decodes a coordinator record and appends it to `out` as JSON, without a trailing newline, as
+    /// Kafka's formatters do.
     pub(super) fn write(self, record: &RecordFields<'_>, out: &mut Vec<u8>) -> Result<(), Thrown> {
         let Some(key) = record.key else { return Ok(()) };
         let of = match self {

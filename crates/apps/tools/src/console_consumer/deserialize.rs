@@ -34,8 +34,9 @@ pub(super) enum Charset {
 }
 
 impl Deserializer {
-    /// Creates the deserializer for the Java class name `class`, configured by the formatter properties with the prefix `key`. On
-    /// failure, returns the exception that Kafka's tool logs before it continues without a deserializer.
+    /// Creates the deserializer for the Java class name `class`, configured by the formatter
+    /// properties with the prefix `key`. On failure, returns the exception that Kafka's tool logs
+    /// before it continues without a deserializer.
     pub(super) fn new(
         class: &str,
         key: &str,
@@ -44,7 +45,8 @@ impl Deserializer {
     ) -> Result<Self, Thrown> {
         let unknown = || Thrown::new("java.lang.ClassNotFoundException", class);
         let charset = || {
-            let own = if is_key { "key.deserializer.encoding" } else { "value.deserializer.encoding" };
+            let own =
+                if is_key { "key.deserializer.encoding" } else { "value.deserializer.encoding" };
             let name = [own, "deserializer.encoding"]
                 .into_iter()
                 .find_map(|name| properties.get(&format!("{key}.{name}")));
@@ -74,7 +76,9 @@ impl Deserializer {
                 0 => "false".to_owned(),
                 1 => "true".to_owned(),
                 other => {
-                    return Err(failed(format!("Unexpected byte received by BooleanDeserializer: {other}")));
+                    return Err(failed(format!(
+                        "Unexpected byte received by BooleanDeserializer: {other}"
+                    )));
                 }
             },
             // Print a byte array like Java's `toString`: `[B@` and a hash, instead of its contents.
@@ -90,11 +94,12 @@ impl Deserializer {
             Self::Long => i64::from_be_bytes(word("LongDeserializer", data)?).to_string(),
             Self::Short => i16::from_be_bytes(word("ShortDeserializer", data)?).to_string(),
             Self::Text(charset) => charset.text(data),
-            Self::Uuid(charset) => {
-                uuid(&charset.text(data)).ok_or_else(|| failed("Error parsing data into UUID".to_owned()))?
-            }
+            Self::Uuid(charset) => uuid(&charset.text(data))
+                .ok_or_else(|| failed("Error parsing data into UUID".to_owned()))?,
             Self::Void => {
-                return Err(Thrown::illegal_argument("Data should be null for a VoidDeserializer."));
+                return Err(Thrown::illegal_argument(
+                    "Data should be null for a VoidDeserializer.",
+                ));
             }
         })
     }
@@ -110,10 +115,12 @@ fn word<const N: usize>(name: &str, data: &[u8]) -> Result<[u8; N], Thrown> {
 
 /// A content hash, used in place of a Java array's identity hash.
 fn address(data: &[u8]) -> u32 {
-    data.iter().fold(0x811c_9dc5, |hash: u32, byte| (hash ^ u32::from(*byte)).wrapping_mul(0x0100_0193))
+    data.iter()
+        .fold(0x811c_9dc5, |hash: u32, byte| (hash ^ u32::from(*byte)).wrapping_mul(0x0100_0193))
 }
 
-/// Formats bytes like Kafka's `Bytes.toString`: printable ASCII is kept, and backslashes and all other bytes become `\xNN`.
+/// Formats bytes like Kafka's `Bytes.toString`: printable ASCII is kept, and backslashes and all
+/// other bytes become `\xNN`.
 fn printable(data: &[u8]) -> String {
     let mut text = String::new();
     for byte in data {
@@ -126,8 +133,8 @@ fn printable(data: &[u8]) -> String {
     text
 }
 
-/// Normalizes a UUID like Java's `UUID.fromString(text).toString()`: five hyphen-separated hexadecimal numbers, each truncated to its low
-/// digits.
+/// Normalizes a UUID like Java's `UUID.fromString(text).toString()`: five hyphen-separated
+/// hexadecimal numbers, each truncated to its low digits.
 fn uuid(text: &str) -> Option<String> {
     if text.len() > 36 {
         return None;
@@ -179,9 +186,9 @@ impl Charset {
                     _ => (little, data),
                 };
                 let (pairs, rest) = data.as_chunks::<2>();
-                let units = pairs
-                    .iter()
-                    .map(|pair| if little { u16::from_le_bytes(*pair) } else { u16::from_be_bytes(*pair) });
+                let units = pairs.iter().map(|pair| {
+                    if little { u16::from_le_bytes(*pair) } else { u16::from_be_bytes(*pair) }
+                });
                 let mut text: String = char::decode_utf16(units)
                     .map(|letter| letter.unwrap_or(char::REPLACEMENT_CHARACTER))
                     .collect();
@@ -200,8 +207,8 @@ mod tests {
 
     fn shown(name: &str, data: &[u8]) -> Result<String, String> {
         let class = format!("{PACKAGE}{name}Deserializer");
-        let deserializer =
-            Deserializer::new(&class, "key.deserializer", true, &BTreeMap::new()).map_err(|it| it.class)?;
+        let deserializer = Deserializer::new(&class, "key.deserializer", true, &BTreeMap::new())
+            .map_err(|it| it.class)?;
         deserializer.text(data).map_err(|it| it.text().to_owned())
     }
 

@@ -70,14 +70,21 @@ pub(super) enum Formatter {
 
 impl Formatter {
     /// Creates the message formatter for a supported Java formatter class name.
-    pub(super) fn new(class: &str, properties: &BTreeMap<String, String>, console: &mut Console) -> Self {
+    pub(super) fn new(
+        class: &str,
+        properties: &BTreeMap<String, String>,
+        console: &mut Console,
+    ) -> Self {
         match class.strip_prefix(PACKAGE).unwrap_or_default() {
             "OffsetsMessageFormatter" => Self::Coordinator(CoordinatorFormatter::Offsets),
             "GroupMetadataMessageFormatter" => Self::Coordinator(CoordinatorFormatter::Groups),
             "ShareGroupMessageFormatter" => Self::Coordinator(CoordinatorFormatter::ShareGroups),
-            "TransactionLogMessageFormatter" => Self::Coordinator(CoordinatorFormatter::Transactions),
+            "TransactionLogMessageFormatter" => {
+                Self::Coordinator(CoordinatorFormatter::Transactions)
+            }
             "NoOpMessageFormatter" => Self::Nothing,
-            // Use the default formatter for `LoggingMessageFormatter` too: Kafka's scripts hide the extra log lines that it writes.
+            // Use the default formatter for `LoggingMessageFormatter` too: Kafka's scripts hide the
+            // extra log lines that it writes.
             _ => Self::Default(Box::new(DefaultFormatter::new(properties, console))),
         }
     }
@@ -122,7 +129,9 @@ pub(super) struct DefaultFormatter {
 impl DefaultFormatter {
     fn new(properties: &BTreeMap<String, String>, console: &mut Console) -> Self {
         let shows = |name: &str| {
-            properties.get(&format!("print.{name}")).map(|text| text.trim().eq_ignore_ascii_case("true"))
+            properties
+                .get(&format!("print.{name}"))
+                .map(|text| text.trim().eq_ignore_ascii_case("true"))
         };
         let bytes = |key: &str, default: &str| {
             properties.get(key).map_or(default, String::as_str).as_bytes().to_vec()
@@ -173,13 +182,19 @@ impl DefaultFormatter {
         let mut left = columns.iter().filter(|(shown, _)| *shown).peekable();
         while let Some((_, column)) = left.next() {
             self.column(*column, record, out)?;
-            let separator = if left.peek().is_some() { &self.key_separator } else { &self.line_separator };
+            let separator =
+                if left.peek().is_some() { &self.key_separator } else { &self.line_separator };
             out.extend_from_slice(separator);
         }
         Ok(())
     }
 
-    fn column(&self, column: Column, record: &RecordFields<'_>, out: &mut Vec<u8>) -> Result<(), Thrown> {
+    fn column(
+        &self,
+        column: Column,
+        record: &RecordFields<'_>,
+        out: &mut Vec<u8>,
+    ) -> Result<(), Thrown> {
         match column {
             Column::Timestamp if record.is_untimed => out.extend_from_slice(b"NO_TIMESTAMP"),
             Column::Timestamp => {
@@ -192,7 +207,8 @@ impl DefaultFormatter {
                 Some(count) => out.extend(format!("Delivery:{count}").into_bytes()),
                 None => out.extend_from_slice(b"Delivery:NOT_PRESENT"),
             },
-            // Always print `NOT_PRESENT`, because Kafka's console consumer does not pass the leader epoch to its formatter.
+            // Always print `NOT_PRESENT`, because Kafka's console consumer does not pass the leader
+            // epoch to its formatter.
             Column::Epoch => out.extend_from_slice(b"Epoch:NOT_PRESENT"),
             Column::Headers if record.headers.is_empty() => out.extend_from_slice(b"NO_HEADERS"),
             Column::Headers => {
@@ -207,12 +223,16 @@ impl DefaultFormatter {
             }
             Column::Key if let (Some(decoder), None) = (&self.decoder, self.key_deserializer) => {
                 out.extend(
-                    decoder.decode(record.topic, Part::Key, record.key, &record.headers)?.into_bytes(),
+                    decoder
+                        .decode(record.topic, Part::Key, record.key, &record.headers)?
+                        .into_bytes(),
                 );
             }
             Column::Value if let Some(decoder) = &self.decoder => {
                 out.extend(
-                    decoder.decode(record.topic, Part::Value, record.value, &record.headers)?.into_bytes(),
+                    decoder
+                        .decode(record.topic, Part::Value, record.value, &record.headers)?
+                        .into_bytes(),
                 );
             }
             Column::Key => self.content(self.key_deserializer, record.key, out)?,
@@ -221,8 +241,8 @@ impl DefaultFormatter {
         Ok(())
     }
 
-    /// Appends `bytes` to the output, through the deserializer if there is one. A null is replaced with the `null.literal` text, which
-    /// also goes through the deserializer.
+    /// Appends `bytes` to the output, through the deserializer if there is one. A null is replaced
+    /// with the `null.literal` text, which also goes through the deserializer.
     fn content(
         &self,
         deserializer: Option<Deserializer>,
@@ -256,11 +276,14 @@ mod tests {
     use super::*;
 
     fn shown(pairs: &[(&str, &str)], record: &RecordFields<'_>) -> String {
-        let properties = pairs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
+        let properties =
+            pairs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
         let mut console = Console::new(Box::new(std::io::sink()), Box::new(std::io::sink()));
         let class = "org.apache.kafka.tools.consumer.DefaultMessageFormatter";
         let mut out = Vec::new();
-        Formatter::new(class, &properties, &mut console).write(record, &mut out).expect("it can be shown");
+        Formatter::new(class, &properties, &mut console)
+            .write(record, &mut out)
+            .expect("it can be shown");
         String::from_utf8(out).expect("text")
     }
 
@@ -277,9 +300,11 @@ mod tests {
         };
         assert_eq!(shown(&[], &record), "null\n");
         let all = ["timestamp", "partition", "offset", "delivery", "epoch", "headers", "key"];
-        let mut pairs: Vec<(String, &str)> = all.iter().map(|it| (format!("print.{it}"), " TRUE")).collect();
+        let mut pairs: Vec<(String, &str)> =
+            all.iter().map(|it| (format!("print.{it}"), " TRUE")).collect();
         pairs.push(("null.literal".to_owned(), "-"));
-        let pairs: Vec<(&str, &str)> = pairs.iter().map(|(key, value)| (key.as_str(), *value)).collect();
+        let pairs: Vec<(&str, &str)> =
+            pairs.iter().map(|(key, value)| (key.as_str(), *value)).collect();
         assert_eq!(
             shown(&pairs, &record),
             "CreateTime:5\tPartition:2\tOffset:7\tDelivery:NOT_PRESENT\tEpoch:NOT_PRESENT\th:1,g:-\tk\t-\n"

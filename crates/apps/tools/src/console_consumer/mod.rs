@@ -1,7 +1,9 @@
-//! `kafka-console-consumer`: shows records on standard output (`org.apache.kafka.tools.consumer.ConsoleConsumer`).
+//! `kafka-console-consumer`: shows records on standard output
+//! (`org.apache.kafka.tools.consumer.ConsoleConsumer`).
 //!
-//! Differences from Kafka: only Kafka's built-in formatters and deserializers exist, since Java classes cannot be loaded; `--include`
-//! uses RE2 syntax; a generated group is deleted on exit, while Kafka leaves it to expire on the broker.
+//! Differences from Kafka: only Kafka's built-in formatters and deserializers exist, since Java
+//! classes cannot be loaded; `--include` uses RE2 syntax; a generated group is deleted on exit,
+//! while Kafka leaves it to expire on the broker.
 
 mod coordinator;
 mod deserialize;
@@ -75,7 +77,8 @@ fn run(
         })?);
     }
     console.flush();
-    let outcome = block_on(async |runtime| consume(&runtime, asked, &options, &formatter, console).await);
+    let outcome =
+        block_on(async |runtime| consume(&runtime, asked, &options, &formatter, console).await);
     Ok(outcome.unwrap_or_else(|thrown| {
         console.logged_error("Unknown error when running consumer:", LOGGER, &thrown);
         1
@@ -99,7 +102,8 @@ async fn consume(
     let protocol = asked.consumer.get("group.protocol");
     if asked.partition.is_none() && protocol.is_none_or(|it| it.eq_ignore_ascii_case("classic")) {
         console.error_line(
-            "The consumer rebalance protocol (KIP-848) is production-ready! Set group.protocol=consumer to try it out. See \
+            "The consumer rebalance protocol (KIP-848) is production-ready! Set \
+             group.protocol=consumer to try it out. See \
              https://kafka.apache.org/documentation/#consumer_rebalance_protocol",
         );
     }
@@ -146,7 +150,11 @@ async fn consume(
 }
 
 /// Subscribes to the topics, or assigns the requested partition.
-fn begin(consumer: &Consumer, options: &OptionSet<'_>, asked: &ConsumerOptions) -> Result<(), Thrown> {
+fn begin(
+    consumer: &Consumer,
+    options: &OptionSet<'_>,
+    asked: &ConsumerOptions,
+) -> Result<(), Thrown> {
     let Some(topic) = options.value("topic")? else {
         let expression = options.value("include")?.unwrap_or_default();
         if expression.is_empty() {

@@ -16,26 +16,135 @@ pub(super) const OPTIONS: &[Row] = &[
     HELP,
     DISPLAY_VERSION,
     takes(&["topic"], "topic", "The topic to consume from."),
-    takes(&["include"], "Java regex (String)", "Regular expression specifying list of topics to include for consumption."),
-    takes(&["partition"], "partition", "The partition to consume from. Consumption starts from the end of the partition unless '--offset' is specified.").integer(),
-    takes(&["offset"], "consume offset", "The offset to consume from (a non-negative number), or 'earliest' which means from beginning, or 'latest' which means from end").defaults(&["latest"]),
-    takes(&["consumer-property"], "consumer_prop", "(DEPRECATED) Consumer config properties in the form key=value. This option will be removed in a future version. Use --command-property instead."),
-    takes(&["command-property"], "consumer_prop", "Consumer config properties in the form key=value."),
-    takes(&["consumer.config"], "config file", "(DEPRECATED) Consumer config properties file. Note that [command-property] takes precedence over this config. This option will be removed in a future version. Use --command-config instead."),
-    takes(&["command-config"], "config file", "Consumer config properties file. Note that [command-property] takes precedence over this config."),
-    takes(&["formatter"], "class", "The name of a class to use for formatting kafka messages for display.").defaults(&["org.apache.kafka.tools.consumer.DefaultMessageFormatter"]),
-    takes(&["property"], "prop", "(DEPRECATED) The properties to initialize the message formatter. Default properties include: \n print.timestamp=true|false\n print.key=true|false\n print.offset=true|false\n print.epoch=true|false\n print.partition=true|false\n print.headers=true|false\n print.value=true|false\n key.separator=<key.separator>\n line.separator=<line.separator>\n headers.separator=<headers.separator>\n null.literal=<null.literal>\n key.deserializer=<key.deserializer>\n value.deserializer=<value.deserializer>\n header.deserializer=<header.deserializer>\n\nUsers can also pass in customized properties for their formatter; more specifically, users can pass in properties keyed with 'key.deserializer.', 'value.deserializer.' and 'headers.deserializer.' prefixes to configure their deserializers. \nThis option will be removed in a future version. Use --formatter-property instead."),
-    takes(&["formatter-property"], "prop", "The properties to initialize the message formatter. Default properties include: \n print.timestamp=true|false\n print.key=true|false\n print.offset=true|false\n print.epoch=true|false\n print.partition=true|false\n print.headers=true|false\n print.value=true|false\n key.separator=<key.separator>\n line.separator=<line.separator>\n headers.separator=<headers.separator>\n null.literal=<null.literal>\n key.deserializer=<key.deserializer>\n value.deserializer=<value.deserializer>\n header.deserializer=<header.deserializer>\n\nUsers can also pass in customized properties for their formatter; more specifically, users can pass in properties keyed with 'key.deserializer.', 'value.deserializer.' and 'headers.deserializer.' prefixes to configure their deserializers."),
-    takes(&["formatter-config"], "config file", "Config properties file to initialize the message formatter. Note that [formatter-property] takes precedence over this config."),
-    flag(&["from-beginning"], "If the consumer does not already have an established offset to consume from, start with the earliest message present in the log rather than the latest message."),
-    takes(&["max-messages"], "num_messages", "The maximum number of messages to consume before exiting. If not set, consumption is continual.").integer(),
-    takes(&["timeout-ms"], "timeout_ms", "If specified, exit if no message is available for consumption for the specified interval.").long(),
-    flag(&["skip-message-on-error"], "If there is an error when processing a message, skip it instead of halt."),
+    takes(
+        &["include"],
+        "Java regex (String)",
+        "Regular expression specifying list of topics to include for consumption.",
+    ),
+    takes(
+        &["partition"],
+        "partition",
+        "The partition to consume from. Consumption starts from the end of the partition unless \
+         '--offset' is specified.",
+    )
+    .integer(),
+    takes(
+        &["offset"],
+        "consume offset",
+        "The offset to consume from (a non-negative number), or 'earliest' which means from \
+         beginning, or 'latest' which means from end",
+    )
+    .defaults(&["latest"]),
+    takes(
+        &["consumer-property"],
+        "consumer_prop",
+        "(DEPRECATED) Consumer config properties in the form key=value. This option will be \
+         removed in a future version. Use --command-property instead.",
+    ),
+    takes(
+        &["command-property"],
+        "consumer_prop",
+        "Consumer config properties in the form key=value.",
+    ),
+    takes(
+        &["consumer.config"],
+        "config file",
+        "(DEPRECATED) Consumer config properties file. Note that [command-property] takes \
+         precedence over this config. This option will be removed in a future version. Use \
+         --command-config instead.",
+    ),
+    takes(
+        &["command-config"],
+        "config file",
+        "Consumer config properties file. Note that [command-property] takes precedence over this \
+         config.",
+    ),
+    takes(
+        &["formatter"],
+        "class",
+        "The name of a class to use for formatting kafka messages for display.",
+    )
+    .defaults(&["org.apache.kafka.tools.consumer.DefaultMessageFormatter"]),
+    takes(
+        &["property"],
+        "prop",
+        "(DEPRECATED) The properties to initialize the message formatter. Default properties \
+         include: \n print.timestamp=true|false\n print.key=true|false\n print.offset=true|false\n \
+         print.epoch=true|false\n print.partition=true|false\n print.headers=true|false\n \
+         print.value=true|false\n key.separator=<key.separator>\n \
+         line.separator=<line.separator>\n headers.separator=<headers.separator>\n \
+         null.literal=<null.literal>\n key.deserializer=<key.deserializer>\n \
+         value.deserializer=<value.deserializer>\n header.deserializer=<header.deserializer>\n\n\
+         Users can also pass in customized properties for their formatter; more specifically, \
+         users can pass in properties keyed with 'key.deserializer.', 'value.deserializer.' and \
+         'headers.deserializer.' prefixes to configure their deserializers. \nThis option will be \
+         removed in a future version. Use --formatter-property instead.",
+    ),
+    takes(
+        &["formatter-property"],
+        "prop",
+        "The properties to initialize the message formatter. Default properties include: \n \
+         print.timestamp=true|false\n print.key=true|false\n print.offset=true|false\n \
+         print.epoch=true|false\n print.partition=true|false\n print.headers=true|false\n \
+         print.value=true|false\n key.separator=<key.separator>\n \
+         line.separator=<line.separator>\n headers.separator=<headers.separator>\n \
+         null.literal=<null.literal>\n key.deserializer=<key.deserializer>\n \
+         value.deserializer=<value.deserializer>\n header.deserializer=<header.deserializer>\n\n\
+         Users can also pass in customized properties for their formatter; more specifically, \
+         users can pass in properties keyed with 'key.deserializer.', 'value.deserializer.' and \
+         'headers.deserializer.' prefixes to configure their deserializers.",
+    ),
+    takes(
+        &["formatter-config"],
+        "config file",
+        "Config properties file to initialize the message formatter. Note that \
+         [formatter-property] takes precedence over this config.",
+    ),
+    flag(
+        &["from-beginning"],
+        "If the consumer does not already have an established offset to consume from, start with \
+         the earliest message present in the log rather than the latest message.",
+    ),
+    takes(
+        &["max-messages"],
+        "num_messages",
+        "The maximum number of messages to consume before exiting. If not set, consumption is \
+         continual.",
+    )
+    .integer(),
+    takes(
+        &["timeout-ms"],
+        "timeout_ms",
+        "If specified, exit if no message is available for consumption for the specified interval.",
+    )
+    .long(),
+    flag(
+        &["skip-message-on-error"],
+        "If there is an error when processing a message, skip it instead of halt.",
+    ),
     takes(&["bootstrap-server"], "server to connect to", "REQUIRED: The server(s) to connect to."),
-    takes(&["key-deserializer"], "deserializer for keys", "The name of the class to use for deserializing keys."),
-    takes(&["value-deserializer"], "deserializer for values", "The name of the class to use for deserializing values."),
-    flag(&["enable-systest-events"], "Log lifecycle events of the consumer in addition to logging consumed messages. (This is specific for system tests.)"),
-    takes(&["isolation-level"], "", "Set to read_committed in order to filter out transactional messages which are not committed. Set to read_uncommitted to read all messages.").defaults(&["read_uncommitted"]),
+    takes(
+        &["key-deserializer"],
+        "deserializer for keys",
+        "The name of the class to use for deserializing keys.",
+    ),
+    takes(
+        &["value-deserializer"],
+        "deserializer for values",
+        "The name of the class to use for deserializing values.",
+    ),
+    flag(
+        &["enable-systest-events"],
+        "Log lifecycle events of the consumer in addition to logging consumed messages. (This is \
+         specific for system tests.)",
+    ),
+    takes(
+        &["isolation-level"],
+        "",
+        "Set to read_committed in order to filter out transactional messages which are not \
+         committed. Set to read_uncommitted to read all messages.",
+    )
+    .defaults(&["read_uncommitted"]),
     takes(&["group"], "consumer group id", "The consumer group id of the consumer."),
 ];
 
@@ -96,7 +205,12 @@ pub(super) fn ask(
     Ok(ConsumerOptions { partition, start, timeout_ms, consumer, formatter_class, formatter })
 }
 
-pub(super) fn together(console: &mut Console, options: &OptionSet<'_>, old: &str, new: &str) -> Stop {
+pub(super) fn together(
+    console: &mut Console,
+    options: &OptionSet<'_>,
+    old: &str,
+    new: &str,
+) -> Stop {
     let message = format!("Options --{old} and --{new} cannot be specified together.");
     usage(console, options.rows(), &message)
 }
@@ -151,17 +265,21 @@ pub(super) fn named_group(
 ) -> Result<Option<String>, Stop> {
     let mut groups: Vec<String> = Vec::new();
     let named = if options.has("group") { options.value("group")? } else { None };
-    for group in [named.as_ref(), from_file.get("group.id"), extra.get("group.id")].into_iter().flatten() {
+    for group in
+        [named.as_ref(), from_file.get("group.id"), extra.get("group.id")].into_iter().flatten()
+    {
         if !groups.contains(group) {
             groups.push(group.clone());
         }
     }
     if groups.len() > 1 {
-        let quoted: Vec<String> =
-            hash_order(groups, |group| string_hash(group)).iter().map(|group| format!("'{group}'")).collect();
+        let quoted: Vec<String> = hash_order(groups, |group| string_hash(group))
+            .iter()
+            .map(|group| format!("'{group}'"))
+            .collect();
         let message = format!(
-            "The group ids provided in different places (directly using '--group', via '--consumer-property', or via \
-             '--{file_option}') do not match. Detected group ids: {}",
+            "The group ids provided in different places (directly using '--group', via \
+             '--consumer-property', or via '--{file_option}') do not match. Detected group ids: {}",
             quoted.join(", ")
         );
         return Err(usage(console, options.rows(), &message));
@@ -180,7 +298,8 @@ fn complete(
     match consumer.get("auto.offset.reset") {
         Some(reset) if from_beginning && reset != "earliest" => {
             console.error_line(format!(
-                "Can't simultaneously specify --from-beginning and 'auto.offset.reset={reset}', please remove one option"
+                "Can't simultaneously specify --from-beginning and 'auto.offset.reset={reset}', \
+                 please remove one option"
             ));
             return Err(Stop::Exit(1));
         }
@@ -223,7 +342,8 @@ fn start(console: &mut Console, options: &OptionSet<'_>) -> Result<Start, Stop> 
         Ok(offset) if offset >= 0 => Ok(Start::At(offset)),
         _ => {
             let message = format!(
-                "The provided offset value '{text}' is incorrect. Valid values are 'earliest', 'latest', or a non-negative long."
+                "The provided offset value '{text}' is incorrect. Valid values are 'earliest', \
+                 'latest', or a non-negative long."
             );
             Err(usage(console, options.rows(), &message))
         }

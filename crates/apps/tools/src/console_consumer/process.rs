@@ -40,8 +40,8 @@ pub(super) struct PollLoop<'a> {
 }
 
 impl PollLoop<'_> {
-    /// Prints at most `most` records; −1 means no limit. Only formatter errors are returned. Records that were polled but not printed
-    /// do not count as consumed.
+    /// Prints at most `most` records; −1 means no limit. Only formatter errors are returned.
+    /// Records that were polled but not printed do not count as consumed.
     pub(super) async fn run(
         &mut self,
         runtime: &Runtime,
@@ -53,7 +53,12 @@ impl PollLoop<'_> {
         outcome
     }
 
-    async fn read(&mut self, runtime: &Runtime, most: i32, console: &mut Console) -> Result<End, Thrown> {
+    async fn read(
+        &mut self,
+        runtime: &Runtime,
+        most: i32,
+        console: &mut Console,
+    ) -> Result<End, Thrown> {
         let mut signal = pin!(runtime.shutdown_signal());
         while self.count < most || most == -1 {
             let batch = match select2(signal.as_mut(), self.receive(runtime)).await {
@@ -63,7 +68,8 @@ impl PollLoop<'_> {
                     self.progress.end(console);
                     let text = "Error processing message, terminating consumer process:";
                     console.logged_error(text, LOGGER, &thrown);
-                    // The `--timeout-ms` exception has no message. It is not an error, because scripts use it to stop a consumer.
+                    // The `--timeout-ms` exception has no message. It is not an error, because
+                    // scripts use it to stop a consumer.
                     if self.count == 0 && thrown.message.is_some() {
                         console.note_error();
                     }
@@ -96,7 +102,8 @@ impl PollLoop<'_> {
         }
     }
 
-    /// Prints the records of a batch and counts them in `shown`. Returns `Some` if the loop must end.
+    /// Prints the records of a batch and counts them in `shown`. Returns `Some` if the loop must
+    /// end.
     async fn show<S: Future<Output = std::io::Result<Signal>>>(
         &mut self,
         batch: &Batch,
@@ -112,14 +119,20 @@ impl PollLoop<'_> {
             }
             self.count = self.count.wrapping_add(1);
             *shown += 1;
-            if let Err(thrown) = self.formatter.write(&RecordFields::from(record), &mut self.output.pending) {
+            if let Err(thrown) =
+                self.formatter.write(&RecordFields::from(record), &mut self.output.pending)
+            {
                 if !self.skip_failures {
                     failure = Some(thrown);
                     break;
                 }
                 self.output.write().await;
                 self.progress.end(console);
-                console.logged_error("Error processing message, skipping this message:", LOGGER, &thrown);
+                console.logged_error(
+                    "Error processing message, skipping this message:",
+                    LOGGER,
+                    &thrown,
+                );
             }
             if self.output.is_full()
                 && let Some(end) = self.write(signal.as_mut(), console).await

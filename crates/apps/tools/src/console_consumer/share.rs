@@ -1,7 +1,8 @@
-//! `kafka-console-share-consumer`: prints the records of a share group (`org.apache.kafka.tools.consumer.ConsoleShareConsumer`).
+//! `kafka-console-share-consumer`: prints the records of a share group
+//! (`org.apache.kafka.tools.consumer.ConsoleShareConsumer`).
 //!
-//! Unlike in Kafka, a record is acknowledged only after it has been written to standard output. Formatters and deserializers are those
-//! of `kafka-console-consumer`.
+//! Unlike in Kafka, a record is acknowledged only after it has been written to standard output.
+//! Formatters and deserializers are those of `kafka-console-consumer`.
 
 use std::pin::pin;
 use std::time::Duration;
@@ -33,40 +34,73 @@ const OPTIONS: &[Row] = &[
     takes(
         &["consumer-property"],
         "consumer_prop",
-        "(DEPRECATED) Consumer config properties in the form key=value. This option will be removed in a future version. Use --command-property instead.",
+        "(DEPRECATED) Consumer config properties in the form key=value. This option will be \
+         removed in a future version. Use --command-property instead.",
     ),
-    takes(&["command-property"], "consumer_prop", "Consumer config properties in the form key=value."),
+    takes(
+        &["command-property"],
+        "consumer_prop",
+        "Consumer config properties in the form key=value.",
+    ),
     takes(
         &["consumer-config"],
         "config file",
-        "(DEPRECATED) Consumer config properties file. Note that [command-property] takes precedence over this config. This option will be removed in a future version. Use --command-config instead.",
+        "(DEPRECATED) Consumer config properties file. Note that [command-property] takes \
+         precedence over this config. This option will be removed in a future version. Use \
+         --command-config instead.",
     ),
     takes(
         &["command-config"],
         "config file",
-        "Consumer config properties file. Note that [command-property] takes precedence over this config.",
+        "Consumer config properties file. Note that [command-property] takes precedence over this \
+         config.",
     ),
-    takes(&["formatter"], "class", "The name of a class to use for formatting Kafka messages for display.")
-        .defaults(&["org.apache.kafka.tools.consumer.DefaultMessageFormatter"]),
+    takes(
+        &["formatter"],
+        "class",
+        "The name of a class to use for formatting Kafka messages for display.",
+    )
+    .defaults(&["org.apache.kafka.tools.consumer.DefaultMessageFormatter"]),
     takes(
         &["property"],
         "prop",
-        "(DEPRECATED) The properties to initialize the message formatter. Default properties include: \n print.timestamp=true|false\n print.key=true|false\n print.offset=true|false\n print.delivery=true|false\n print.epoch=true|false\n print.partition=true|false\n print.headers=true|false\n print.value=true|false\n key.separator=<key.separator>\n line.separator=<line.separator>\n headers.separator=<headers.separator>\n null.literal=<null.literal>\n key.deserializer=<key.deserializer>\n value.deserializer=<value.deserializer>\n header.deserializer=<header.deserializer>\n\nUsers can also pass in customized properties for their formatter; more specifically, users can pass in properties keyed with 'key.deserializer.', 'value.deserializer.' and 'headers.deserializer.' prefixes to configure their deserializers. \nThis option will be removed in a future version. Use --formatter-property instead.",
+        "(DEPRECATED) The properties to initialize the message formatter. Default properties \
+         include: \n print.timestamp=true|false\n print.key=true|false\n print.offset=true|false\n \
+         print.delivery=true|false\n print.epoch=true|false\n print.partition=true|false\n \
+         print.headers=true|false\n print.value=true|false\n key.separator=<key.separator>\n \
+         line.separator=<line.separator>\n headers.separator=<headers.separator>\n \
+         null.literal=<null.literal>\n key.deserializer=<key.deserializer>\n \
+         value.deserializer=<value.deserializer>\n header.deserializer=<header.deserializer>\n\n\
+         Users can also pass in customized properties for their formatter; more specifically, \
+         users can pass in properties keyed with 'key.deserializer.', 'value.deserializer.' and \
+         'headers.deserializer.' prefixes to configure their deserializers. \nThis option will be \
+         removed in a future version. Use --formatter-property instead.",
     ),
     takes(
         &["formatter-property"],
         "prop",
-        "The properties to initialize the message formatter. Default properties include: \n print.timestamp=true|false\n print.key=true|false\n print.offset=true|false\n print.delivery=true|false\n print.epoch=true|false\n print.partition=true|false\n print.headers=true|false\n print.value=true|false\n key.separator=<key.separator>\n line.separator=<line.separator>\n headers.separator=<headers.separator>\n null.literal=<null.literal>\n key.deserializer=<key.deserializer>\n value.deserializer=<value.deserializer>\n header.deserializer=<header.deserializer>\n\nUsers can also pass in customized properties for their formatter; more specifically, users can pass in properties keyed with 'key.deserializer.', 'value.deserializer.' and 'headers.deserializer.' prefixes to configure their deserializers.",
+        "The properties to initialize the message formatter. Default properties include: \n \
+         print.timestamp=true|false\n print.key=true|false\n print.offset=true|false\n \
+         print.delivery=true|false\n print.epoch=true|false\n print.partition=true|false\n \
+         print.headers=true|false\n print.value=true|false\n key.separator=<key.separator>\n \
+         line.separator=<line.separator>\n headers.separator=<headers.separator>\n \
+         null.literal=<null.literal>\n key.deserializer=<key.deserializer>\n \
+         value.deserializer=<value.deserializer>\n header.deserializer=<header.deserializer>\n\n\
+         Users can also pass in customized properties for their formatter; more specifically, \
+         users can pass in properties keyed with 'key.deserializer.', 'value.deserializer.' and \
+         'headers.deserializer.' prefixes to configure their deserializers.",
     ),
     takes(
         &["formatter-config"],
         "config file",
-        "Config properties file to initialize the message formatter. Note that [formatter-property] takes precedence over this config.",
+        "Config properties file to initialize the message formatter. Note that \
+         [formatter-property] takes precedence over this config.",
     ),
     takes(
         &["max-messages"],
         "num_messages",
-        "The maximum number of messages to consume before exiting. If not set, consumption is continual.",
+        "The maximum number of messages to consume before exiting. If not set, consumption is \
+         continual.",
     )
     .integer(),
     takes(
@@ -95,7 +129,8 @@ const OPTIONS: &[Row] = &[
     takes(&["group"], "share group id", "The share group id of the consumer."),
     flag(
         &["enable-systest-events"],
-        "Log lifecycle events of the share consumer in addition to logging consumed messages. (This is specific for system tests.)",
+        "Log lifecycle events of the share consumer in addition to logging consumed messages. \
+         (This is specific for system tests.)",
     ),
 ];
 
@@ -107,23 +142,29 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
 }
 
 fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
-    let options =
-        parse(OPTIONS, false, arguments).map_err(|error| usage(console, OPTIONS, &error.to_string()))?;
-    let about = "This tool helps to read data from Kafka topics using share groups and outputs it to standard output.";
+    let options = parse(OPTIONS, false, arguments)
+        .map_err(|error| usage(console, OPTIONS, &error.to_string()))?;
+    let about = "This tool helps to read data from Kafka topics using share groups and outputs it \
+                 to standard output.";
     help_or_version(console, &options, arguments, about)?;
     if !options.has("topic") {
         return Err(usage(console, OPTIONS, "--topic is a required argument"));
     }
     require(console, &options, &["bootstrap-server"])?;
     if options.has("reject") && options.has("release") {
-        return Err(usage(console, OPTIONS, "At most one of --reject and --release may be specified."));
+        return Err(usage(
+            console,
+            OPTIONS,
+            "At most one of --reject and --release may be specified.",
+        ));
     }
     let properties = properties(console, &options)?;
     let (class, formatter_properties) = formatter(console, &options)?;
     let formatter = Formatter::new(&class, &formatter_properties, console);
     console.flush();
-    let outcome =
-        block_on(async |runtime| consume(&runtime, &properties, &options, formatter, console).await);
+    let outcome = block_on(async |runtime| {
+        consume(&runtime, &properties, &options, formatter, console).await
+    });
     Ok(outcome.unwrap_or_else(|thrown| {
         console.logged_error("Unknown error when running consumer:", LOGGER, &thrown);
         1
@@ -131,17 +172,23 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
 }
 
 fn properties(console: &mut Console, options: &OptionSet<'_>) -> Result<Properties, Stop> {
-    let renamed = [("consumer-property", "command-property"), ("consumer-config", "command-config")];
-    if let Some((old, new)) = renamed.iter().find(|(old, new)| options.has(old) && options.has(new)) {
+    let renamed =
+        [("consumer-property", "command-property"), ("consumer-config", "command-config")];
+    if let Some((old, new)) = renamed.iter().find(|(old, new)| options.has(old) && options.has(new))
+    {
         return Err(together(console, options, old, new));
     }
     let [property, config] = renamed.map(|(old, new)| newest(console, options, old, new));
-    let mut properties =
-        options.value(config)?.map_or_else(|| Ok(Properties::new()), |file| load_client_properties(&file))?;
+    let mut properties = options
+        .value(config)?
+        .map_or_else(|| Ok(Properties::new()), |file| load_client_properties(&file))?;
     let extra = key_values(&options.values(property)?, true)?;
     let group = named_group(console, options, "consumer-config", &properties, &extra)?;
     properties.extend(extra);
-    properties.insert("bootstrap.servers".to_owned(), options.value("bootstrap-server")?.unwrap_or_default());
+    properties.insert(
+        "bootstrap.servers".to_owned(),
+        options.value("bootstrap-server")?.unwrap_or_default(),
+    );
     properties.insert("group.id".to_owned(), group.unwrap_or_else(|| DEFAULT_ID.to_owned()));
     properties.insert("share.acknowledgement.mode".to_owned(), "explicit".to_owned());
     properties.entry("client.id".to_owned()).or_insert_with(|| DEFAULT_ID.to_owned());
@@ -156,8 +203,10 @@ async fn consume(
     formatter: Formatter,
     console: &mut Console,
 ) -> Result<i32, Thrown> {
-    let timeout =
-        options.integer("timeout-ms")?.and_then(|ms| u64::try_from(ms).ok()).map(Duration::from_millis);
+    let timeout = options
+        .integer("timeout-ms")?
+        .and_then(|ms| u64::try_from(ms).ok())
+        .map(Duration::from_millis);
     let consumer = ShareConsumer::new(runtime, share_consumer_config(properties)?);
     let topic = options.value("topic")?.unwrap_or_default();
     consumer.subscribe([topic]).map_err(|error| Thrown::illegal_argument(error.message()))?;
@@ -165,7 +214,10 @@ async fn consume(
         formatter,
         output: Output::open(runtime)?,
         count: 0,
-        max_count: options.integer("max-messages")?.filter(|max| *max != -1).map_or(i64::MAX, i64::from),
+        max_count: options
+            .integer("max-messages")?
+            .filter(|max| *max != -1)
+            .map_or(i64::MAX, i64::from),
         acknowledge: match (options.has("reject"), options.has("release")) {
             (true, _) => ShareRecord::reject,
             (_, true) => ShareRecord::release,
@@ -173,8 +225,10 @@ async fn consume(
         },
         reject_on_error: options.has("reject-message-on-error"),
     };
-    let outcome = select2(pin!(runtime.shutdown_signal()), printer.run(&consumer, timeout, console)).await;
-    if let Either::First(Err(error)) = select2(pin!(consumer.close()), pin!(runtime.impatient_signal())).await
+    let outcome =
+        select2(pin!(runtime.shutdown_signal()), printer.run(&consumer, timeout, console)).await;
+    if let Either::First(Err(error)) =
+        select2(pin!(consumer.close()), pin!(runtime.impatient_signal())).await
     {
         console.logged_error(
             "Failed to acknowledge records, which will be delivered again:",
@@ -205,7 +259,8 @@ struct Printer {
 }
 
 impl Printer {
-    /// Polls the share consumer and prints its records. Formatter errors are returned; consumer errors are logged and end the loop.
+    /// Polls the share consumer and prints its records. Formatter errors are returned; consumer
+    /// errors are logged and end the loop.
     async fn run(
         &mut self,
         consumer: &ShareConsumer,
@@ -228,20 +283,31 @@ impl Printer {
                     error.into()
                 }
             };
-            console.logged_error("Error processing message, terminating consumer process:", LOGGER, &thrown);
+            console.logged_error(
+                "Error processing message, terminating consumer process:",
+                LOGGER,
+                &thrown,
+            );
             break;
         }
         Ok(())
     }
 
     /// Prints a batch of records, and returns whether standard output could be written.
-    async fn print(&mut self, records: &ShareRecords, console: &mut Console) -> Result<bool, Thrown> {
+    async fn print(
+        &mut self,
+        records: &ShareRecords,
+        console: &mut Console,
+    ) -> Result<bool, Thrown> {
         let (mut printed, mut outcome) = (Vec::new(), Ok(true));
-        for record in records.iter().take(usize::try_from(self.max_count - self.count).unwrap_or(usize::MAX))
+        for record in
+            records.iter().take(usize::try_from(self.max_count - self.count).unwrap_or(usize::MAX))
         {
             self.count += 1;
-            let shown =
-                RecordFields { delivery_count: Some(record.delivery_count()), ..record.record().into() };
+            let shown = RecordFields {
+                delivery_count: Some(record.delivery_count()),
+                ..record.record().into()
+            };
             match self.formatter.write(&shown, &mut self.output.pending) {
                 Ok(()) => printed.push(record),
                 Err(thrown) if self.reject_on_error => {

@@ -51,7 +51,8 @@ impl Lines {
             Some(end) => match rest.get(end + 1) {
                 Some(b'\n') => (end, 2),
                 Some(_) => (end, 1),
-                // A `\r` at the end of the buffer ends the line only at the end of input; otherwise a line feed may still follow.
+                // A `\r` at the end of the buffer ends the line only at the end of input; otherwise
+                // a line feed may still follow.
                 None if self.ended => (end, 1),
                 None => return None,
             },

@@ -31,10 +31,12 @@ fn error(message: impl Into<String>) -> Thrown {
 
 impl LineReader {
     pub(super) fn new(topic: &str, properties: &BTreeMap<String, String>) -> Result<Self, Thrown> {
-        let truth =
-            |key: &str| properties.get(key).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"));
-        let text =
-            |key: &str, default: &str| properties.get(key).cloned().unwrap_or_else(|| default.to_owned());
+        let truth = |key: &str| {
+            properties.get(key).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+        };
+        let text = |key: &str, default: &str| {
+            properties.get(key).cloned().unwrap_or_else(|| default.to_owned())
+        };
         let reader = Self {
             topic: topic.to_owned(),
             parse_key: truth("parse.key"),
@@ -133,7 +135,8 @@ impl LineReader {
             match pair.split_once(self.headers_key_separator.as_str()) {
                 Some((key, _)) if self.is_null(key) => {
                     return Err(error(format!(
-                        "Header keys should not be equal to the null marker '{key}' as they can't be null"
+                        "Header keys should not be equal to the null marker '{key}' as they can't \
+                         be null"
                     )));
                 }
                 Some((key, value)) => headers.push((key.to_owned(), self.bytes(value))),
@@ -155,7 +158,8 @@ mod tests {
     use super::*;
 
     fn reader(pairs: &[(&str, &str)]) -> Result<LineReader, Thrown> {
-        let properties = pairs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
+        let properties =
+            pairs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
         LineReader::new("t", &properties)
     }
 

@@ -1,7 +1,8 @@
-//! `kafka-console-producer`: produces a record for each line of standard input (`org.apache.kafka.tools.ConsoleProducer`).
+//! `kafka-console-producer`: produces a record for each line of standard input
+//! (`org.apache.kafka.tools.ConsoleProducer`).
 //!
-//! Differences from Kafka: `--line-reader` supports only Kafka's built-in reader, since Java classes cannot be loaded; the header
-//! separator is a literal string, not a regular expression.
+//! Differences from Kafka: `--line-reader` supports only Kafka's built-in reader, since Java
+//! classes cannot be loaded; the header separator is a literal string, not a regular expression.
 
 mod input;
 mod lines;
@@ -71,8 +72,9 @@ fn run(
     let properties = options::producer(&options)?;
     let setup = Setup { topic: &topic, properties: &reader_properties, client: &properties };
     reader.encoder = conversion.map(|conversion| conversion(&setup)).transpose()?;
-    let (config, _) = ProducerConfig::from_properties(&properties)
-        .map_err(|error| Thrown::new("org.apache.kafka.common.config.ConfigException", error.message()))?;
+    let (config, _) = ProducerConfig::from_properties(&properties).map_err(|error| {
+        Thrown::new("org.apache.kafka.common.config.ConfigException", error.message())
+    })?;
     console.flush();
     let sync = options.has("sync");
     block_on(async |runtime| {
@@ -80,11 +82,13 @@ fn run(
         runtime.spawn_detached("refusals", warn_of_refusals(runtime.clone(), producer.clone()));
         let outcomes = Rc::new(Outcomes::default());
         let outcome = write(&runtime, &producer, reader, sync, &outcomes, console).await;
-        // Flush and close the producer even after an error, so that the lines already read are produced.
+        // Flush and close the producer even after an error, so that the lines already read are
+        // produced.
         producer.close().await;
         report(&outcomes, console);
         if let Err(Stop::Exit(code)) = outcome {
-            // After a signal, exit directly: a thread is still blocked on standard input, possibly forever.
+            // After a signal, exit directly: a thread is still blocked on standard input, possibly
+            // forever.
             console.flush();
             std::process::exit(code);
         }
@@ -92,7 +96,8 @@ fn run(
     })
 }
 
-/// The console producer's delivery results: errors that are not printed yet, and whether any record was written.
+/// The console producer's delivery results: errors that are not printed yet, and whether any record
+/// was written.
 #[derive(Default)]
 struct Outcomes {
     /// Errors that are not printed yet, in Kafka's log format.
@@ -136,7 +141,9 @@ async fn write(
         let record = reader.record(&line)?;
         if sync {
             let sent = producer.send(record).await;
-            sent.map_err(|error| Thrown::from(error).wrapped("java.util.concurrent.ExecutionException"))?;
+            sent.map_err(|error| {
+                Thrown::from(error).wrapped("java.util.concurrent.ExecutionException")
+            })?;
             continue;
         }
         let told = message(&record);
@@ -155,7 +162,8 @@ async fn write(
     }
 }
 
-/// Returns the exit code that Kafka's Java tool would have when stopped by this signal: 128 plus the signal number.
+/// Returns the exit code that Kafka's Java tool would have when stopped by this signal: 128 plus
+/// the signal number.
 fn exit_code(signal: io::Result<Signal>) -> i32 {
     match signal {
         Ok(Signal::Hangup) => 129,
@@ -189,7 +197,8 @@ fn message(record: &Record) -> String {
 }
 
 fn failure(told: &str, error: &Error) -> String {
-    // Append the Java logger's name, so that the line matches the log output of Kafka's console producer.
+    // Append the Java logger's name, so that the line matches the log output of Kafka's console
+    // producer.
     let logger = "org.apache.kafka.clients.producer.internals.ErrorLoggingCallback";
     format!("{told} {}: {} ({logger})", exception_class(error), error.message())
 }

@@ -31,16 +31,22 @@ pub(super) async fn groups(
     let removed = hash_order(removed, |group| string_hash(group));
     let quoted: Vec<String> = removed.iter().map(|group| format!("'{group}'")).collect();
     if failed.is_empty() {
-        console
-            .line(format!("Deletion of requested consumer groups ({}) was successful.", quoted.join(", ")));
+        console.line(format!(
+            "Deletion of requested consumer groups ({}) was successful.",
+            quoted.join(", ")
+        ));
         return Ok(());
     }
     print_error(console, "Deletion of some consumer groups failed:");
     for (group, thrown) in hash_order(failed, |(group, _)| string_hash(group)) {
-        console.line(format!("* Group '{group}' could not be deleted due to: {}", thrown.described()));
+        console
+            .line(format!("* Group '{group}' could not be deleted due to: {}", thrown.described()));
     }
     if !quoted.is_empty() {
-        console.line(format!("\nThese consumer groups were deleted successfully: {}", quoted.join(", ")));
+        console.line(format!(
+            "\nThese consumer groups were deleted successfully: {}",
+            quoted.join(", ")
+        ));
     }
     Ok(())
 }
@@ -74,11 +80,13 @@ pub(crate) async fn offsets_of_topics(
             unknown.push(topic);
         }
     }
-    let wrapped =
-        |error| Thrown::from(error).wrapped("java.util.concurrent.ExecutionException").text().to_owned();
+    let wrapped = |error| {
+        Thrown::from(error).wrapped("java.util.concurrent.ExecutionException").text().to_owned()
+    };
     if !unknown.is_empty() {
         for (topic, found) in admin.describe_topics(&unknown).await? {
-            let at = |index| TopicPartition { topic: topic.clone(), partition: PartitionIndex(index) };
+            let at =
+                |index| TopicPartition { topic: topic.clone(), partition: PartitionIndex(index) };
             match found {
                 Ok(found) => partitions.extend(found.partitions.iter().map(|it| at(it.index))),
                 Err(error) => results.push((at(-1), Some(wrapped(error)))),
@@ -149,26 +157,35 @@ fn report(
             ErrorCode::GroupSubscribedToTopic
             | ErrorCode::TopicAuthorizationFailed
             | ErrorCode::UnknownTopicOrPartition,
-        ) => print_error(console, "Encountered some partition-level error, see the follow-up details."),
-        Some(code) => print_error(console, &format!("Encountered some unknown error: {}", code.name())),
+        ) => print_error(
+            console,
+            "Encountered some partition-level error, see the follow-up details.",
+        ),
+        Some(code) => {
+            print_error(console, &format!("Encountered some unknown error: {}", code.name()))
+        }
     }
     if format == Format::Table {
         let mut table = Table::new(&["TOPIC", "PARTITION", "STATUS"]);
         for (it, error) in results {
-            let index = if it.partition.0 >= 0 { it.partition.0.to_string() } else { "-".to_owned() };
+            let index =
+                if it.partition.0 >= 0 { it.partition.0.to_string() } else { "-".to_owned() };
             let status = error.map_or_else(|| Cell::good("Successful"), Cell::bad);
             table.row([it.topic.into(), index.into(), status]);
         }
         table.show(console);
         return;
     }
-    let width = results.iter().map(|(it, _)| it.topic.chars().count()).chain([15]).max().unwrap_or(15);
-    let line =
-        |topic: &str, partition: &str, status: &str| format!("\n{topic:width$} {partition:10} {status:15}");
+    let width =
+        results.iter().map(|(it, _)| it.topic.chars().count()).chain([15]).max().unwrap_or(15);
+    let line = |topic: &str, partition: &str, status: &str| {
+        format!("\n{topic:width$} {partition:10} {status:15}")
+    };
     console.text(line("TOPIC", "PARTITION", "STATUS"));
     for (it, error) in results {
         let index = if it.partition.0 >= 0 { it.partition.0.to_string() } else { "-".to_owned() };
-        let status = error.map_or_else(|| "Successful".to_owned(), |error| format!("Error: {error}"));
+        let status =
+            error.map_or_else(|| "Successful".to_owned(), |error| format!("Error: {error}"));
         console.text(line(&it.topic, &index, &status));
     }
     console.line("");

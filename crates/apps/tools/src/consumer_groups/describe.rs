@@ -56,7 +56,8 @@ pub(super) async fn describe(
     let mut groups: BTreeMap<String, Group> = BTreeMap::new();
     for (name, found) in admin.describe_consumer_groups(&names).await {
         let group = found.map_err(Thrown::from).and_then(|found| group_of(&name, found));
-        let group = group.map_err(|thrown| thrown.wrapped("java.util.concurrent.ExecutionException"))?;
+        let group =
+            group.map_err(|thrown| thrown.wrapped("java.util.concurrent.ExecutionException"))?;
         groups.insert(name, group);
     }
     let verbose = options.has("verbose");
@@ -133,13 +134,17 @@ fn group_of(name: &str, found: GroupDescription) -> Result<Group, Thrown> {
 }
 
 fn named(assignment: &Assignment) -> Vec<TopicPartition> {
-    let of = |it: &headwater_protocol::messages::consumer_group_describe_response::TopicPartitions| {
-        let topic = it.topic_name.clone();
-        it.partitions
-            .iter()
-            .map(move |index| TopicPartition { topic: topic.clone(), partition: PartitionIndex(*index) })
-            .collect::<Vec<_>>()
-    };
+    let of =
+        |it: &headwater_protocol::messages::consumer_group_describe_response::TopicPartitions| {
+            let topic = it.topic_name.clone();
+            it.partitions
+                .iter()
+                .map(move |index| TopicPartition {
+                    topic: topic.clone(),
+                    partition: PartitionIndex(*index),
+                })
+                .collect::<Vec<_>>()
+        };
     assignment.topic_partitions.iter().flat_map(of).collect()
 }
 
@@ -148,11 +153,16 @@ fn classic_assignment(bytes: &[u8]) -> Vec<TopicPartition> {
     let Some((version, rest)) = bytes.split_first_chunk::<2>() else { return Vec::new() };
     let version = i16::from_be_bytes(*version).clamp(0, 3);
     let mut reader = Reader::new(rest);
-    let Ok(assignment) = ConsumerProtocolAssignment::decode(&mut reader, version) else { return Vec::new() };
+    let Ok(assignment) = ConsumerProtocolAssignment::decode(&mut reader, version) else {
+        return Vec::new();
+    };
     let mut partitions = Vec::new();
     for topic in assignment.assigned_partitions {
         for index in topic.partitions {
-            partitions.push(TopicPartition { topic: topic.topic.clone(), partition: PartitionIndex(index) });
+            partitions.push(TopicPartition {
+                topic: topic.topic.clone(),
+                partition: PartitionIndex(index),
+            });
         }
     }
     partitions
@@ -177,10 +187,13 @@ pub(crate) async fn committed_offsets(
     group: &str,
 ) -> Result<BTreeMap<TopicPartition, CommittedOffset>, Thrown> {
     let both = |error: Thrown| {
-        error.wrapped("java.util.concurrent.ExecutionException").wrapped("java.lang.RuntimeException")
+        error
+            .wrapped("java.util.concurrent.ExecutionException")
+            .wrapped("java.lang.RuntimeException")
     };
     let mut offsets = BTreeMap::new();
-    let found = admin.list_group_offsets(group, None, false).await.map_err(|error| both(error.into()))?;
+    let found =
+        admin.list_group_offsets(group, None, false).await.map_err(|error| both(error.into()))?;
     for (partition, offset) in found {
         if let Some(offset) = offset.map_err(|error| both(error.into()))? {
             offsets.insert(partition, offset);

@@ -43,7 +43,8 @@ pub(super) fn offsets(group: &Group, rows: &[OffsetRow]) -> Json {
     with(group, [("partitions", Json::Array(rows.iter().map(row).collect()))])
 }
 
-/// Converts a member's assigned partitions to a JSON array of topics, each with its sorted partition indexes.
+/// Converts a member's assigned partitions to a JSON array of topics, each with its sorted
+/// partition indexes.
 fn assignment(partitions: &[TopicPartition]) -> Json {
     let mut topics: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
     for it in partitions {
@@ -60,7 +61,8 @@ fn assignment(partitions: &[TopicPartition]) -> Json {
 /// Builds the JSON description of a consumer group and its members.
 pub(super) fn members(group: &Group) -> Json {
     let member = |it: &Member| {
-        let instance = if it.instance_id.is_empty() { Json::Null } else { Json::text(&it.instance_id) };
+        let instance =
+            if it.instance_id.is_empty() { Json::Null } else { Json::text(&it.instance_id) };
         Json::object([
             ("consumerId", Json::text(&it.id)),
             ("groupInstanceId", instance),

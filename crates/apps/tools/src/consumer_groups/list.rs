@@ -1,4 +1,5 @@
-//! Implements `kafka-consumer-groups --list`, which lists the groups of all brokers, optionally filtered by state and type.
+//! Implements `kafka-consumer-groups --list`, which lists the groups of all brokers, optionally
+//! filtered by state and type.
 
 use headwater_client::{Admin, ErrorKind};
 use headwater_protocol::messages::list_groups_response::ListedGroup;
@@ -12,12 +13,19 @@ use crate::json::Json;
 use crate::table::{Cell, Table};
 
 /// The names of the group states.
-const STATES: [&str; 7] =
-    ["PreparingRebalance", "CompletingRebalance", "Stable", "Dead", "Empty", "Assigning", "Reconciling"];
+const STATES: [&str; 7] = [
+    "PreparingRebalance",
+    "CompletingRebalance",
+    "Stable",
+    "Dead",
+    "Empty",
+    "Assigning",
+    "Reconciling",
+];
 const TYPES: [&str; 2] = ["Classic", "Consumer"];
 
-/// Lists the groups of all brokers without duplicates. The response order is kept, because it determines Kafka's output order for
-/// groups in the same `HashMap` bucket.
+/// Lists the groups of all brokers without duplicates. The response order is kept, because it
+/// determines Kafka's output order for groups in the same `HashMap` bucket.
 pub async fn all_groups(
     admin: &Admin,
     states: &[String],
@@ -41,7 +49,11 @@ pub async fn all_groups(
     Ok(all)
 }
 
-async fn list_groups(admin: &Admin, states: &[String], types: &[String]) -> Result<Vec<ListedGroup>, Thrown> {
+async fn list_groups(
+    admin: &Admin,
+    states: &[String],
+    types: &[String],
+) -> Result<Vec<ListedGroup>, Thrown> {
     let mut all = all_groups(admin, states, types).await?;
     for group in &mut all {
         // Capitalize the group types, which brokers return in lower case.
@@ -57,7 +69,9 @@ async fn list_groups(admin: &Admin, states: &[String], types: &[String]) -> Resu
 pub(super) async fn consumer_groups(admin: &Admin) -> Result<Vec<String>, Thrown> {
     let groups = list_groups(admin, &[], &TYPES.map(str::to_owned)).await;
     let groups = groups.map_err(|thrown| {
-        thrown.wrapped("java.util.concurrent.ExecutionException").wrapped("java.lang.RuntimeException")
+        thrown
+            .wrapped("java.util.concurrent.ExecutionException")
+            .wrapped("java.lang.RuntimeException")
     })?;
     Ok(groups.into_iter().map(|group| group.group_id).collect())
 }
@@ -67,7 +81,8 @@ fn names(text: &str, valid: &[&str], what: &str, plural: &str) -> Result<Vec<Str
     let mut found: Vec<String> = Vec::new();
     for part in text.split(',') {
         let Some(name) = valid.iter().find(|name| name.eq_ignore_ascii_case(part.trim())) else {
-            let message = format!("Invalid {what} list '{text}'. Valid {plural} are: {}", valid.join(", "));
+            let message =
+                format!("Invalid {what} list '{text}'. Valid {plural} are: {}", valid.join(", "));
             return Err(Thrown::illegal_argument(message));
         };
         if !found.iter().any(|it| it == name) {
@@ -89,9 +104,11 @@ pub(super) async fn list(
         return Ok(());
     }
     let types = given(options, "type")?.unwrap_or_default();
-    let types = if types.is_empty() { Vec::new() } else { names(&types, &TYPES, "types", "types")? };
+    let types =
+        if types.is_empty() { Vec::new() } else { names(&types, &TYPES, "types", "types")? };
     let states = given(options, "state")?.unwrap_or_default();
-    let states = if states.is_empty() { Vec::new() } else { names(&states, &STATES, "state", "states")? };
+    let states =
+        if states.is_empty() { Vec::new() } else { names(&states, &STATES, "state", "states")? };
     let groups = list_groups(admin, &states, &types)
         .await
         .map_err(|thrown| thrown.wrapped("java.util.concurrent.ExecutionException"))?;
@@ -109,7 +126,11 @@ pub(super) async fn list(
         Format::Table => {
             let mut table = Table::new(&["GROUP", "TYPE", "STATE"]);
             for it in groups {
-                table.row([it.group_id.into(), it.group_type.into(), Cell::group_state(it.group_state)]);
+                table.row([
+                    it.group_id.into(),
+                    it.group_type.into(),
+                    Cell::group_state(it.group_state),
+                ]);
             }
             table.show(console);
         }

@@ -32,7 +32,8 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     let options = parse(options::OPTIONS, false, &arguments)?;
     options::check(console, &options, &arguments)?;
     if options::ACTIONS.iter().filter(|action| options.has(action)).count() != 1 {
-        let actions: Vec<String> = options::ACTIONS.iter().map(|action| format!("--{action}")).collect();
+        let actions: Vec<String> =
+            options::ACTIONS.iter().map(|action| format!("--{action}")).collect();
         let message = format!("Command must include exactly one action: {}", actions.join(", "));
         return Err(usage(console, options.rows(), &message));
     }
@@ -61,15 +62,18 @@ fn act(options: &OptionSet<'_>, format: Format, console: &mut Console) -> Result
         return Ok(());
     }
     let file = options.value("command-config")?;
-    let mut properties = client_properties(file.as_deref(), options.value("bootstrap-server")?.as_deref())
-        .map_err(|thrown| thrown.wrapped("java.lang.RuntimeException"))?;
+    let mut properties =
+        client_properties(file.as_deref(), options.value("bootstrap-server")?.as_deref())
+            .map_err(|thrown| thrown.wrapped("java.lang.RuntimeException"))?;
     let timeout_ms = options.long("timeout")?.unwrap_or_default();
     let request_ms: i64 =
         properties.get("request.timeout.ms").and_then(|text| text.parse().ok()).unwrap_or(30_000);
     admin_config(&properties)?;
     properties.insert("default.api.timeout.ms".to_owned(), timeout_ms.max(0).to_string());
-    properties.insert("request.timeout.ms".to_owned(), request_ms.min(timeout_ms).max(0).to_string());
-    // Parse the offset reset options even if this action ignores them, so that an invalid value always fails, as in Kafka.
+    properties
+        .insert("request.timeout.ms".to_owned(), request_ms.min(timeout_ms).max(0).to_string());
+    // Parse the offset reset options even if this action ignores them, so that an invalid value
+    // always fails, as in Kafka.
     options.values("to-offset")?;
     options.value("by-duration")?;
     options.value("shift-by")?;
@@ -116,6 +120,8 @@ pub(crate) fn print_error(console: &mut Console, message: &str) {
 fn validate(regex: &str, console: &mut Console) {
     match Pattern::new(regex) {
         Ok(_) => console.line(format!("The regular expression `{regex}` is valid.")),
-        Err(error) => console.line(format!("The regular expression `{regex}` is invalid: {error}.")),
+        Err(error) => {
+            console.line(format!("The regular expression `{regex}` is invalid: {error}."))
+        }
     }
 }

@@ -15,7 +15,8 @@ const MISSING: &str = "-";
 
 type Groups = BTreeMap<String, Group>;
 
-/// Prints a notice if the group is dead, empty or rebalancing. Returns whether there are rows to print.
+/// Prints a notice if the group is dead, empty or rebalancing. Returns whether there are rows to
+/// print.
 fn introduce(group: &Group, rows: usize, console: &mut Console) -> bool {
     let id = &group.id;
     match group.state.as_str() {
@@ -80,7 +81,8 @@ pub(super) fn offsets(
         if !introduce(group, rows.len(), console) {
             continue;
         }
-        let cells: Vec<Vec<String>> = rows.iter().map(|row| offset_cells(group, row, verbose)).collect();
+        let cells: Vec<Vec<String>> =
+            rows.iter().map(|row| offset_cells(group, row, verbose)).collect();
         let member = |row: &OffsetRow| row.member.clone().unwrap_or_else(missing_member);
         let ids: Vec<(String, String, String)> = rows.iter().map(member).collect();
         let mut widths = vec![
@@ -162,7 +164,12 @@ pub(super) fn members(groups: &Groups, verbose: bool, format: Format, console: &
         header.extend(with_instance.then_some("GROUP-INSTANCE-ID"));
         header.extend(["HOST", "CLIENT-ID", "#PARTITIONS"]);
         if verbose {
-            header.extend(["CURRENT-EPOCH", "CURRENT-ASSIGNMENT", "TARGET-EPOCH", "TARGET-ASSIGNMENT"]);
+            header.extend([
+                "CURRENT-EPOCH",
+                "CURRENT-ASSIGNMENT",
+                "TARGET-EPOCH",
+                "TARGET-ASSIGNMENT",
+            ]);
             header.extend(mixed.then_some("UPGRADED"));
         }
         let cells: Vec<Vec<String>> = group
@@ -207,7 +214,11 @@ fn member_cells(
 ) -> Vec<String> {
     let mut cells = vec![group.id.clone(), member.id.clone()];
     cells.extend(with_instance.then(|| member.instance_id.clone()));
-    cells.extend([member.host.clone(), member.client_id.clone(), member.assignment.len().to_string()]);
+    cells.extend([
+        member.host.clone(),
+        member.client_id.clone(),
+        member.assignment.len().to_string(),
+    ]);
     if verbose {
         cells.push(shown(member.epoch));
         cells.push(assignment(&member.assignment));
@@ -247,7 +258,8 @@ pub(super) fn states(
             20,
             20,
         ];
-        let mut cells = vec![group.id.clone(), coordinator, or_missing(&group.assignor), group.state.clone()];
+        let mut cells =
+            vec![group.id.clone(), coordinator, or_missing(&group.assignor), group.state.clone()];
         if verbose {
             widths.extend([15, 25]);
             cells.extend([shown(group.epoch), shown(group.assignment_epoch)]);
@@ -257,8 +269,9 @@ pub(super) fn states(
             let mut table = Table::new(&header);
             table.title(&group.id);
             let state = &group.state;
-            let toned =
-                |text: String| if text == *state { Cell::group_state(text) } else { Cell::from(text) };
+            let toned = |text: String| {
+                if text == *state { Cell::group_state(text) } else { Cell::from(text) }
+            };
             table.row(cells.into_iter().map(toned));
             table.leave_out("GROUP");
             table.show(console);

@@ -1,4 +1,5 @@
-//! Implements `kafka-consumer-groups --reset-offsets`, which computes new offsets for inactive groups and can commit them.
+//! Implements `kafka-consumer-groups --reset-offsets`, which computes new offsets for inactive
+//! groups and can commit them.
 
 use headwater_base::{ErrorCode, TopicPartition};
 use headwater_client::admin::{CommittedOffset, OffsetReset};
@@ -29,8 +30,8 @@ pub(super) async fn reset(
     format: Format,
     console: &mut Console,
 ) -> Result<(), Stop> {
-    // Sort the groups into the output order of Kafka's tool, which passes them through two `HashMap`s: one that grows by insertion, and a
-    // copy sized to fit.
+    // Sort the groups into the output order of Kafka's tool, which passes them through two
+    // `HashMap`s: one that grows by insertion, and a copy sized to fit.
     let names = hash_order(super::groups(admin, options).await?, |name| string_hash(name));
     let room = names.len() * 4 / 3 + 1;
     let names = hash_order_sized(names, room, |name| string_hash(name));
@@ -52,7 +53,8 @@ pub(super) async fn reset(
             print_error(
                 console,
                 &format!(
-                    "Assignments can only be reset if the group '{group}' is inactive, but the current state is {state}."
+                    "Assignments can only be reset if the group '{group}' is inactive, but the \
+                     current state is {state}."
                 ),
             );
         } else {
@@ -81,7 +83,10 @@ pub(crate) fn json(plan: &Plan) -> Json {
                 ("newOffset", Json::Number(*offset)),
             ])
         });
-        Json::object([("group", Json::text(group)), ("partitions", Json::Array(partitions.collect()))])
+        Json::object([
+            ("group", Json::text(group)),
+            ("partitions", Json::Array(partitions.collect())),
+        ])
     });
     Json::Array(groups.collect())
 }
@@ -118,8 +123,8 @@ pub(crate) fn print(plan: &Plan, console: &mut Console) {
     console.line("");
 }
 
-/// Formats a CSV cell as Jackson does (`CsvEncoder._mayNeedQuotes`). It is quoted if it is longer than 24 characters, or contains a comma
-/// or any character before the comma in ASCII order.
+/// Formats a CSV cell as Jackson does (`CsvEncoder._mayNeedQuotes`). It is quoted if it is longer
+/// than 24 characters, or contains a comma or any character before the comma in ASCII order.
 fn cell(text: &str) -> String {
     const LONGEST_LOOKED_THROUGH: usize = 24;
     let is_long = text.encode_utf16().count() > LONGEST_LOOKED_THROUGH;
@@ -130,7 +135,11 @@ fn cell(text: &str) -> String {
     }
 }
 
-pub(crate) fn export(options: &OptionSet<'_>, plan: &Plan, console: &mut Console) -> Result<(), Stop> {
+pub(crate) fn export(
+    options: &OptionSet<'_>,
+    plan: &Plan,
+    console: &mut Console,
+) -> Result<(), Stop> {
     let single = options.values("group")?.len() == 1;
     for (group, offsets) in plan {
         for (it, offset) in offsets {
@@ -165,7 +174,10 @@ async fn reset_group(
             .iter()
             .map(|(it, offset)| {
                 let leader_epoch = -1;
-                (it.clone(), CommittedOffset { offset: *offset, leader_epoch, metadata: String::new() })
+                (
+                    it.clone(),
+                    CommittedOffset { offset: *offset, leader_epoch, metadata: String::new() },
+                )
             })
             .collect();
         for (_, result) in admin.alter_group_offsets(group, commits).await? {
@@ -205,10 +217,11 @@ pub(crate) async fn prepare(
     } else if options.has("to-current") {
         OffsetReset::Current
     } else {
-        let scenarios = "[[to-offset], [shift-by], [to-datetime], [by-duration], [to-earliest], [to-latest], \
-                         [to-current], [from-file]]";
-        let message =
-            format!("Option '[reset-offsets]' requires one of the following scenarios: {scenarios}");
+        let scenarios = "[[to-offset], [shift-by], [to-datetime], [by-duration], [to-earliest], \
+                         [to-latest], [to-current], [from-file]]";
+        let message = format!(
+            "Option '[reset-offsets]' requires one of the following scenarios: {scenarios}"
+        );
         return Err(usage(console, options.rows(), &message));
     };
     resolve(admin, group, &partitions, reset, console).await
@@ -221,8 +234,8 @@ pub(crate) fn to_datetime(text: &str) -> Result<OffsetReset, Thrown> {
         .map_err(|error| Thrown::from(error).wrapped("java.lang.RuntimeException"))
 }
 
-/// Looks up the offsets to which a group would be reset. For a reset by timestamp, warns about partitions that have no record at or after
-/// that time.
+/// Looks up the offsets to which a group would be reset. For a reset by timestamp, warns about
+/// partitions that have no record at or after that time.
 pub(crate) async fn resolve(
     admin: &Admin,
     group: &str,
@@ -249,7 +262,8 @@ fn failed(error: Error) -> Stop {
     thrown.wrapped("java.lang.RuntimeException").into()
 }
 
-/// Rejects a partition that is listed twice, but only if the reset must look up its offset. Kafka's tool fails in the same cases.
+/// Rejects a partition that is listed twice, but only if the reset must look up its offset. Kafka's
+/// tool fails in the same cases.
 async fn refuse_duplicates(
     admin: &Admin,
     group: &str,
@@ -270,14 +284,19 @@ async fn refuse_duplicates(
     }
 }
 
-/// Fails with Kafka's "Duplicate key" error if a partition is listed twice. The message cannot match Kafka's exactly, because Kafka's
-/// contains object identity hashes that vary between JVMs.
+/// Fails with Kafka's "Duplicate key" error if a partition is listed twice. The message cannot
+/// match Kafka's exactly, because Kafka's contains object identity hashes that vary between JVMs.
 fn once(partitions: &[TopicPartition], class: &str) -> Result<(), Thrown> {
-    let Some(twice) = partitions.iter().enumerate().find(|(at, it)| partitions[..*at].contains(it)) else {
+    let Some(twice) = partitions.iter().enumerate().find(|(at, it)| partitions[..*at].contains(it))
+    else {
         return Ok(());
     };
-    let object = format!("org.apache.kafka.clients.admin.OffsetSpec${class}@{:08x}", partition_hash(twice.1));
-    let message = format!("Duplicate key {} (attempted merging values {object} and {object})", twice.1);
+    let object = format!(
+        "org.apache.kafka.clients.admin.OffsetSpec${class}@{:08x}",
+        partition_hash(twice.1)
+    );
+    let message =
+        format!("Duplicate key {} (attempted merging values {object} and {object})", twice.1);
     Err(Thrown::new("java.lang.IllegalStateException", message))
 }
 
@@ -296,7 +315,9 @@ pub(crate) async fn from_file(
     match plan.get(group) {
         Some(wanted) => {
             let partitions: Vec<TopicPartition> = wanted.keys().cloned().collect();
-            warn_if_missing(admin, &partitions, admin.clamp_offsets(wanted.clone())).await.map_err(failed)
+            warn_if_missing(admin, &partitions, admin.clamp_offsets(wanted.clone()))
+                .await
+                .map_err(failed)
         }
         None => {
             print_error(console, &format!("No reset plan for group {group} found."));

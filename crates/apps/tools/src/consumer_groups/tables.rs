@@ -1,4 +1,5 @@
-//! Terminal output for groups: the group name is a title, and rows refer to members by numbers that a second table explains.
+//! Terminal output for groups: the group name is a title, and rows refer to members by numbers that
+//! a second table explains.
 
 use super::describe::{Group, OffsetRow};
 use super::print::{lag, shown};
@@ -14,7 +15,8 @@ pub(super) fn offsets(group: &Group, rows: &[OffsetRow], verbose: bool, screen: 
             members.push(member);
         }
     }
-    let header = ["TOPIC", "PARTITION", "LEADER-EPOCH", "CURRENT-OFFSET", "LOG-END-OFFSET", "LAG", "MEMBER"];
+    let header =
+        ["TOPIC", "PARTITION", "LEADER-EPOCH", "CURRENT-OFFSET", "LOG-END-OFFSET", "LAG", "MEMBER"];
     let table = |with_topics: bool| {
         let mut table = Table::new(&header);
         table.title(&headline(group, &rows));
@@ -23,8 +25,10 @@ pub(super) fn offsets(group: &Group, rows: &[OffsetRow], verbose: bool, screen: 
             if !with_topics && (index == 0 || rows[index - 1].partition.topic != *topic) {
                 table.title(topic);
             }
-            let epoch = row.committed.as_ref().map(|it| it.leader_epoch).filter(|epoch| *epoch >= 0);
-            let member = row.member.as_ref().and_then(|it| members.iter().position(|known| *known == it));
+            let epoch =
+                row.committed.as_ref().map(|it| it.leader_epoch).filter(|epoch| *epoch >= 0);
+            let member =
+                row.member.as_ref().and_then(|it| members.iter().position(|known| *known == it));
             table.row([
                 Cell::from(topic),
                 row.partition.partition.0.to_string().into(),
@@ -76,13 +80,22 @@ fn leave_out_clients<'a>(table: &mut Table, mut ids: impl Iterator<Item = (&'a s
     }
 }
 
-/// Formats a group's members as a table with the group id as its title. `header` and `cells` have the columns of Kafka's tool.
-pub(super) fn members(group: &Group, header: &[&str], cells: Vec<Vec<String>>, screen: Screen) -> String {
+/// Formats a group's members as a table with the group id as its title. `header` and `cells` have
+/// the columns of Kafka's tool.
+pub(super) fn members(
+    group: &Group,
+    header: &[&str],
+    cells: Vec<Vec<String>>,
+    screen: Screen,
+) -> String {
     let mut table = Table::new(header);
     table.title(&format!("{}  {}", group.id, group.state));
     cells.into_iter().for_each(|row| table.row(row));
     table.leave_out("GROUP");
-    leave_out_clients(&mut table, group.members.iter().map(|it| (it.id.as_str(), it.client_id.as_str())));
+    leave_out_clients(
+        &mut table,
+        group.members.iter().map(|it| (it.id.as_str(), it.client_id.as_str())),
+    );
     table.leave_out_unused(&["CURRENT-EPOCH", "TARGET-EPOCH", "TARGET-ASSIGNMENT"]);
     table.render(screen)
 }
@@ -109,11 +122,16 @@ mod tests {
     }
 
     fn row(topic: &str, partition: i32, committed: Option<i64>, member: Option<&str>) -> OffsetRow {
-        let committed =
-            committed.map(|offset| CommittedOffset { offset, leader_epoch: -1, metadata: String::new() });
-        let partition = TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(partition) };
-        let member =
-            member.map(|id| (id.to_owned(), "/10.0.0.7".to_owned(), "billing-7f9c4d5b8-x2x1j".to_owned()));
+        let committed = committed.map(|offset| CommittedOffset {
+            offset,
+            leader_epoch: -1,
+            metadata: String::new(),
+        });
+        let partition =
+            TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(partition) };
+        let member = member.map(|id| {
+            (id.to_owned(), "/10.0.0.7".to_owned(), "billing-7f9c4d5b8-x2x1j".to_owned())
+        });
         OffsetRow { partition, committed, end: Some(1200), member }
     }
 
@@ -140,14 +158,20 @@ z                                      0     1200              1200    0       -
 MEMBER  HOST       CONSUMER-ID
      1  /10.0.0.7  billing-7f9c4d5b8-x2x1j-66f43d22-414e-4386-943e-8ecea25c6606
 ";
-        assert_eq!(at_80(&group("com.example.orders.billing-service-production", "Stable"), &rows), expected);
+        assert_eq!(
+            at_80(&group("com.example.orders.billing-service-production", "Stable"), &rows),
+            expected
+        );
     }
 
     #[test]
     fn a_long_topic_name_is_printed_above_its_partitions() {
         let topic = "com.example.payments.settlement.settlement-requested.v2";
-        let rows =
-            [row(topic, 0, Some(1000), None), row(topic, 1, Some(1100), None), row("z", 0, Some(1200), None)];
+        let rows = [
+            row(topic, 0, Some(1000), None),
+            row(topic, 1, Some(1100), None),
+            row("z", 0, Some(1200), None),
+        ];
         let expected = "\
 settlement  Empty  lag 300
 com.example.payments.settlement.settlement-requested.v2

@@ -6,12 +6,17 @@ use headwater_client::admin::TopicDescription;
 
 use crate::console::{Stop, Thrown};
 
-async fn described(admin: &Admin, partitions: &[TopicPartition]) -> Result<Vec<TopicDescription>, Thrown> {
+async fn described(
+    admin: &Admin,
+    partitions: &[TopicPartition],
+) -> Result<Vec<TopicDescription>, Thrown> {
     let mut topics: Vec<String> = partitions.iter().map(|it| it.topic.clone()).collect();
     topics.sort();
     topics.dedup();
     let wrap = |thrown: Thrown| {
-        thrown.wrapped("java.util.concurrent.ExecutionException").wrapped("java.lang.RuntimeException")
+        thrown
+            .wrapped("java.util.concurrent.ExecutionException")
+            .wrapped("java.lang.RuntimeException")
     };
     if topics.is_empty() {
         return Ok(Vec::new());
@@ -42,11 +47,13 @@ pub(crate) async fn check(admin: &Admin, partitions: &[TopicPartition]) -> Resul
     let topics = described(admin, partitions).await?;
     let exists = |it: &TopicPartition| {
         topics.iter().any(|topic| {
-            topic.name == it.topic && topic.partitions.iter().any(|found| found.index == it.partition.0)
+            topic.name == it.topic
+                && topic.partitions.iter().any(|found| found.index == it.partition.0)
         })
     };
-    let joined =
-        |them: Vec<&TopicPartition>| them.iter().map(|it| it.to_string()).collect::<Vec<_>>().join(",");
+    let joined = |them: Vec<&TopicPartition>| {
+        them.iter().map(|it| it.to_string()).collect::<Vec<_>>().join(",")
+    };
     let missing: Vec<&TopicPartition> = partitions.iter().filter(|it| !exists(it)).collect();
     if !missing.is_empty() {
         return Err(Thrown::new(
@@ -85,7 +92,8 @@ pub(super) fn with_partitions(text: &str) -> Result<Vec<TopicPartition>, Thrown>
 
 /// All partitions that `--topic` names.
 pub(crate) async fn parse(admin: &Admin, topics: &[String]) -> Result<Vec<TopicPartition>, Stop> {
-    let (with, without): (Vec<&String>, Vec<&String>) = topics.iter().partition(|it| it.contains(':'));
+    let (with, without): (Vec<&String>, Vec<&String>) =
+        topics.iter().partition(|it| it.contains(':'));
     let mut partitions = Vec::new();
     for text in with {
         partitions.extend(with_partitions(text)?);

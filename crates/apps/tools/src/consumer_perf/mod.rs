@@ -1,6 +1,8 @@
-//! `kafka-consumer-perf-test`: measures consumer throughput (`org.apache.kafka.tools.ConsumerPerformance`).
+//! `kafka-consumer-perf-test`: measures consumer throughput
+//! (`org.apache.kafka.tools.ConsumerPerformance`).
 //!
-//! Differences from Kafka: `--include` uses RE2 syntax; `--print-metrics` prints only the few Java client metrics that this client has.
+//! Differences from Kafka: `--include` uses RE2 syntax; `--print-metrics` prints only the few Java
+//! client metrics that this client has.
 
 mod options;
 mod report;
@@ -53,7 +55,8 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         let consumer = Consumer::new(&runtime, config);
         let joins = Rc::new(RefCell::new(RebalanceTimes::default()));
         let outcome = measure(&runtime, &consumer, &options, &joins, console).await;
-        // As in Kafka, close the consumer even after an error, so that the records read count as consumed.
+        // As in Kafka, close the consumer even after an error, so that the records read count as
+        // consumed.
         let closed = consumer.close().await;
         outcome?;
         Ok(closed.map_err(Thrown::from)?)
@@ -118,7 +121,8 @@ async fn measure(
         console.line(totals.line(&format));
     }
     if options.has("print-metrics") {
-        let lag = consumer.assignment().iter().filter_map(|partition| consumer.lag(partition)).max();
+        let lag =
+            consumer.assignment().iter().filter_map(|partition| consumer.lag(partition)).max();
         let client_id = options::properties(options)?.remove("client.id").unwrap_or_default();
         report::metrics(console, &client_id, records, lag, &joins.borrow());
     }
@@ -177,8 +181,8 @@ async fn consume(
     }
     if records < wanted {
         console.line(format!(
-            "WARNING: Exiting before consuming the expected number of records: timeout ({timeout_ms} ms) exceeded. You can \
-             use the --timeout option to increase the timeout."
+            "WARNING: Exiting before consuming the expected number of records: timeout \
+             ({timeout_ms} ms) exceeded. You can use the --timeout option to increase the timeout."
         ));
     }
     Ok((records, bytes))

@@ -10,8 +10,8 @@ const MIB: f64 = 1024.0 * 1024.0;
 pub(super) fn header(detailed: bool) -> String {
     let first = if detailed { "time, threadId" } else { "start.time, end.time" };
     format!(
-        "{first}, data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec, rebalance.time.ms, fetch.time.ms, \
-         fetch.MB.sec, fetch.nMsg.sec"
+        "{first}, data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec, rebalance.time.ms, \
+         fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec"
     )
 }
 
@@ -56,7 +56,8 @@ pub(super) struct Progress {
 }
 
 impl Progress {
-    /// The line for the interval since the last report. `join_ms` is the part of it spent without partitions.
+    /// The line for the interval since the last report. `join_ms` is the part of it spent without
+    /// partitions.
     pub(super) fn line(
         &self,
         format: &DateFormat,
@@ -69,7 +70,8 @@ impl Progress {
         let megabytes = (bytes - self.bytes) as f64 / MIB;
         let count = (records - self.records) as f64;
         let fetch_ms = now_ms - self.begin_ms - join_ms;
-        let per_second = |amount: f64| if fetch_ms <= 0 { 0.0 } else { 1000.0 * amount / fetch_ms as f64 };
+        let per_second =
+            |amount: f64| if fetch_ms <= 0 { 0.0 } else { 1000.0 * amount / fetch_ms as f64 };
         let columns = [
             format.format(now_ms),
             "0".to_owned(),
@@ -99,7 +101,11 @@ pub(super) fn metrics(
         ("consumer-coordinator-metrics", "assigned-partitions", assigned),
         ("consumer-coordinator-metrics", "rebalance-total", joins.rebalances as f64),
         ("consumer-fetch-manager-metrics", "records-consumed-total", records as f64),
-        ("consumer-fetch-manager-metrics", "records-lag-max", lag.map_or(f64::NAN, |lag| lag as f64)),
+        (
+            "consumer-fetch-manager-metrics",
+            "records-lag-max",
+            lag.map_or(f64::NAN, |lag| lag as f64),
+        ),
     ];
     let names = all.map(|(group, name, _)| format!("{group}:{name}:{{client-id={client_id}}}"));
     let width = names.iter().map(String::len).max().unwrap_or_default();
@@ -116,7 +122,8 @@ mod tests {
     #[test]
     fn lines_as_the_reference_prints_them() {
         let format = DateFormat::new("'t'").expect("a pattern");
-        let totals = Totals { records: 2000, bytes: 1 << 20, begin_ms: 1000, end_ms: 3000, join_ms: 1000 };
+        let totals =
+            Totals { records: 2000, bytes: 1 << 20, begin_ms: 1000, end_ms: 3000, join_ms: 1000 };
         assert_eq!(
             totals.line(&format),
             "t, t, 1.0000, 0.5000, 2000, 1000.0000, 1000, 1000, 1.0000, 2000.0000"

@@ -1,6 +1,8 @@
-//! `kafka-delegation-tokens`: creates, renews, expires and describes tokens (`org.apache.kafka.tools.DelegationTokenCommand`).
+//! `kafka-delegation-tokens`: creates, renews, expires and describes tokens
+//! (`org.apache.kafka.tools.DelegationTokenCommand`).
 //!
-//! `--describe` without an owner lists all visible tokens, as the help says. Kafka sends an empty owner list and prints none.
+//! `--describe` without an owner lists all visible tokens, as the help says. Kafka sends an empty
+//! owner list and prints none.
 
 mod options;
 
@@ -33,7 +35,8 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     let options = parse(options::OPTIONS, false, arguments)?;
     let action = options::check(console, &options, arguments)?;
     let (file, servers) = (options.value("command-config")?, options.value("bootstrap-server")?);
-    with_admin(&client_properties(file.as_deref(), servers.as_deref())?, async |admin| match action {
+    with_admin(&client_properties(file.as_deref(), servers.as_deref())?, async |admin| match action
+    {
         "create" => create(admin, &options, console).await,
         "describe" => describe(admin, &options, console).await,
         _ => change(admin, &options, action, console).await,
@@ -44,10 +47,14 @@ async fn create(admin: &Admin, options: &OptionSet<'_>, console: &mut Console) -
     let (renewers, lifetime_ms) = (principals(options, RENEWER)?, period_ms(options, MAX_LIFE)?);
     let named = list(&renewers);
     console.line(format!(
-        "Calling create token operation with renewers :{named} , max-life-time-period :{lifetime_ms}"
+        "Calling create token operation with renewers :{named} , max-life-time-period \
+         :{lifetime_ms}"
     ));
     let owners = principals(options, OWNER)?;
-    let token = admin.create_delegation_token(owners.first(), renewers, lifetime_ms).await.map_err(failed)?;
+    let token = admin
+        .create_delegation_token(owners.first(), renewers, lifetime_ms)
+        .await
+        .map_err(failed)?;
     console.line(format!("Created delegation token with tokenId : {}", token.id));
     show(&[token], console)
 }
@@ -67,7 +74,8 @@ async fn change(
     ));
     // Pad the HMAC before decoding it, because Java accepts base64 without padding.
     let padded = format!("{text:=<0$}", text.len().next_multiple_of(4).min(u16::MAX.into()));
-    let hmac = base64::decode(&padded).ok_or_else(|| Thrown::illegal_argument("--hmac is not in base64"))?;
+    let hmac = base64::decode(&padded)
+        .ok_or_else(|| Thrown::illegal_argument("--hmac is not in base64"))?;
     let ends_ms = if is_renewal {
         admin.renew_delegation_token(hmac, period_ms).await.map_err(failed)?
     } else {
@@ -78,10 +86,17 @@ async fn change(
     Ok(())
 }
 
-async fn describe(admin: &Admin, options: &OptionSet<'_>, console: &mut Console) -> Result<(), Stop> {
+async fn describe(
+    admin: &Admin,
+    options: &OptionSet<'_>,
+    console: &mut Console,
+) -> Result<(), Stop> {
     let owners = principals(options, OWNER)?;
-    let whose =
-        if owners.is_empty() { "current user.".to_owned() } else { format!("owners: {}", list(&owners)) };
+    let whose = if owners.is_empty() {
+        "current user.".to_owned()
+    } else {
+        format!("owners: {}", list(&owners))
+    };
     console.line(format!("Calling describe token operation for {whose}"));
     let tokens = admin.describe_delegation_tokens(&owners).await.map_err(failed)?;
     console.text(format!("Total number of tokens : {}", tokens.len()));
@@ -95,26 +110,60 @@ fn failed(error: Error) -> Thrown {
 fn show(tokens: &[DelegationToken], console: &mut Console) -> Result<(), Stop> {
     let date = DateFormat::new(DATE)?;
     let mut row = |cells: [&str; 8]| {
-        let cells =
-            cells.iter().zip([15, 30, 15, 15, 25, 15, 15, 15]).map(|(cell, width)| format!("{cell:width$}"));
+        let cells = cells
+            .iter()
+            .zip([15, 30, 15, 15, 25, 15, 15, 15])
+            .map(|(cell, width)| format!("{cell:width$}"));
         console.line(format!("\n{}", cells.collect::<Vec<_>>().join(" ")));
     };
-    row(["TOKENID", "HMAC", "OWNER", "REQUESTER", "RENEWERS", "ISSUEDATE", "EXPIRYDATE", "MAXDATE"]);
-    for DelegationToken { id, hmac, owner, requester, renewers, issued_ms, expiry_ms, max_ms, .. } in tokens {
+    row([
+        "TOKENID",
+        "HMAC",
+        "OWNER",
+        "REQUESTER",
+        "RENEWERS",
+        "ISSUEDATE",
+        "EXPIRYDATE",
+        "MAXDATE",
+    ]);
+    for DelegationToken {
+        id,
+        hmac,
+        owner,
+        requester,
+        renewers,
+        issued_ms,
+        expiry_ms,
+        max_ms,
+        ..
+    } in tokens
+    {
         let [issued, expires, ends] = [issued_ms, expiry_ms, max_ms].map(|ms| date.format(*ms));
         let (owner, requester) = (owner.to_string(), requester.to_string());
-        row([id, &base64::encode(hmac), &owner, &requester, &list(renewers), &issued, &expires, &ends]);
+        row([
+            id,
+            &base64::encode(hmac),
+            &owner,
+            &requester,
+            &list(renewers),
+            &issued,
+            &expires,
+            &ends,
+        ]);
     }
     Ok(())
 }
 
 fn period_ms(options: &OptionSet<'_>, name: &str) -> Result<i64, Stop> {
-    Ok(options.long(name)?.ok_or_else(|| Thrown::illegal_argument(format!("--{name} needs a number")))?)
+    Ok(options
+        .long(name)?
+        .ok_or_else(|| Thrown::illegal_argument(format!("--{name} needs a number")))?)
 }
 
 fn principals(options: &OptionSet<'_>, name: &str) -> Result<Vec<Principal>, Stop> {
     let parse = |text: &str| {
-        let message = format!("expected a string in format principalType:principalName but got {text}");
+        let message =
+            format!("expected a string in format principalType:principalName but got {text}");
         Principal::parse(text).ok_or_else(|| Thrown::illegal_argument(message).into())
     };
     options.values(name)?.iter().map(|text| parse(text.trim())).collect()

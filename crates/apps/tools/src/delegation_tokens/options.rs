@@ -28,7 +28,8 @@ pub(super) const OPTIONS: &[Row] = &[
     takes_maybe(&["hmac"], "", "HMAC of the delegation token"),
 ];
 
-/// The tool's modes (`--create`, `--renew`, `--expire`, `--describe`), each with its required and its forbidden options.
+/// The tool's modes (`--create`, `--renew`, `--expire`, `--describe`), each with its required and
+/// its forbidden options.
 const ACTIONS: [(&str, &[&str], &[&str]); 4] = [
     ("create", &[MAX_LIFE], &["hmac", RENEW_TIME, EXPIRY_TIME]),
     ("renew", &["hmac", RENEW_TIME], &[RENEWER, MAX_LIFE, EXPIRY_TIME, OWNER]),
@@ -46,7 +47,8 @@ pub(super) fn check(
     help_or_version(console, options, arguments, about)?;
     let mut asked = ACTIONS.into_iter().filter(|(action, ..)| options.has(action));
     let (Some((action, needed, invalid)), None) = (asked.next(), asked.next()) else {
-        let message = "Command must include exactly one action: --create, --renew, --expire or --describe";
+        let message =
+            "Command must include exactly one action: --create, --renew, --expire or --describe";
         return Err(usage(console, OPTIONS, message));
     };
     require(console, options, &["bootstrap-server", "command-config"])?;

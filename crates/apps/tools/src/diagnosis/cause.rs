@@ -63,20 +63,27 @@ pub enum Cause {
 }
 
 impl Cause {
-    /// How long a command waits for this fault to clear. A wrong address never clears; an election or a restart takes seconds.
+    /// How long a command waits for this fault to clear. A wrong address never clears; an election
+    /// or a restart takes seconds.
     pub fn patience(&self) -> Duration {
         Duration::from_secs(match self {
-            Self::Http(_) | Self::ListenerIsPlaintext(_) | Self::ListenerIsTls(_) | Self::Advertised(_) => 0,
+            Self::Http(_)
+            | Self::ListenerIsPlaintext(_)
+            | Self::ListenerIsTls(_)
+            | Self::Advertised(_) => 0,
             Self::NoController { down, brokers } if down.len() * 2 > *brokers => 0,
             Self::ClosesConnections(_) => 2,
-            Self::NoTopic(_) | Self::NoPartition(_) | Self::NoLeader { .. } | Self::Refused { .. } => 5,
+            Self::NoTopic(_)
+            | Self::NoPartition(_)
+            | Self::NoLeader { .. }
+            | Self::Refused { .. } => 5,
             Self::NoController { .. } | Self::NoResponse { .. } => 10,
             Self::Unreachable { .. } => 30,
         })
     }
 
-    /// Converts the result of probing a listener into the reason why the client cannot use it, such as a TLS mismatch. Returns `None` if
-    /// the probe found no problem.
+    /// Converts the result of probing a listener into the reason why the client cannot use it, such
+    /// as a TLS mismatch. Returns `None` if the probe found no problem.
     pub fn of_listener(address: String, listener: Listener, client_uses_tls: bool) -> Option<Self> {
         match listener {
             Listener::Unreachable(reason) => Some(Self::Unreachable { address, reason }),
@@ -94,23 +101,28 @@ impl Cause {
             brokers.iter().zip(is_up).filter(|(_, up)| !**up).map(|(it, _)| it.0).collect();
         down.sort_unstable();
         match brokers.first() {
-            // If no broker is reachable, the advertised addresses are at fault: the bootstrap address has just responded, so a broker is
-            // running.
+            // If no broker is reachable, the advertised addresses are at fault: the bootstrap
+            // address has just responded, so a broker is running.
             Some((_, address)) if down.len() == brokers.len() => Self::Advertised(address.clone()),
             _ => Self::NoController { down, brokers: brokers.len() },
         }
     }
 
-    /// Finds the cause of a stall in a Metadata response: the first missing topic, or else the offline partitions.
+    /// Finds the cause of a stall in a Metadata response: the first missing topic, or else the
+    /// offline partitions.
     pub(super) fn in_topics(metadata: &MetadataResponse) -> Option<Self> {
         let name = |name: &Option<String>| name.clone().unwrap_or_default();
         let unknown = ErrorCode::UnknownTopicOrPartition.code();
         if let Some(topic) = metadata.topics.iter().find(|it| it.error_code == unknown) {
             return Some(Self::NoTopic(name(&topic.name)));
         }
-        let all = metadata.topics.iter().flat_map(|topic| topic.partitions.iter().map(move |it| (topic, it)));
+        let all = metadata
+            .topics
+            .iter()
+            .flat_map(|topic| topic.partitions.iter().map(move |it| (topic, it)));
         let offline: Vec<_> = all.filter(|(_, it)| it.leader_id < 0).collect();
-        let (topic, first) = offline.iter().min_by_key(|(topic, it)| (&topic.name, it.partition_index))?;
+        let (topic, first) =
+            offline.iter().min_by_key(|(topic, it)| (&topic.name, it.partition_index))?;
         Some(Self::NoLeader {
             partition: TopicPartition {
                 topic: name(&topic.name),
@@ -121,16 +133,19 @@ impl Cause {
         })
     }
 
-    /// Finds the topics and partitions that do not exist. For a topic that exists, only the first missing partition in `wanted` is
-    /// returned.
+    /// Finds the topics and partitions that do not exist. For a topic that exists, only the first
+    /// missing partition in `wanted` is returned.
     pub(super) fn missing(
         described: &Each<String, TopicDescription>,
         wanted: &[TopicPartition],
     ) -> Vec<Self> {
         let missing = described.iter().filter_map(|(name, topic)| match topic {
-            Err(error) => error.is(ErrorCode::UnknownTopicOrPartition).then(|| Self::NoTopic(name.clone())),
+            Err(error) => {
+                error.is(ErrorCode::UnknownTopicOrPartition).then(|| Self::NoTopic(name.clone()))
+            }
             Ok(topic) => {
-                let exists = |index: i32| usize::try_from(index).is_ok_and(|it| it < topic.partitions.len());
+                let exists =
+                    |index: i32| usize::try_from(index).is_ok_and(|it| it < topic.partitions.len());
                 let first = wanted.iter().find(|it| it.topic == *name && !exists(it.partition.0));
                 first.cloned().map(Self::NoPartition)
             }
@@ -151,28 +166,43 @@ fn nodes(ids: &[i32]) -> String {
 impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Unreachable { address, reason } => write!(f, "no connection to {address}: {reason}"),
+            Self::Unreachable { address, reason } => {
+                write!(f, "no connection to {address}: {reason}")
+            }
             Self::Http(address) => {
-                write!(f, "{address} is an HTTP server, such as a metrics port, not a Kafka listener")
+                write!(
+                    f,
+                    "{address} is an HTTP server, such as a metrics port, not a Kafka listener"
+                )
             }
             Self::ListenerIsPlaintext(address) => {
-                write!(f, "{address} is a plaintext listener, but the client's security.protocol uses TLS")
+                write!(
+                    f,
+                    "{address} is a plaintext listener, but the client's security.protocol uses TLS"
+                )
             }
             Self::ListenerIsTls(address) => {
-                write!(f, "{address} is a TLS listener, but the client's security.protocol does not use TLS")
+                write!(
+                    f,
+                    "{address} is a TLS listener, but the client's security.protocol does not use \
+                     TLS"
+                )
             }
             Self::ClosesConnections(address) => write!(
                 f,
-                "{address} closes new connections at once, as a broker does at max.connections.per.ip (see its log)"
+                "{address} closes new connections at once, as a broker does at \
+                 max.connections.per.ip (see its log)"
             ),
             Self::NoResponse { last_error } => write!(
                 f,
-                "no response to Metadata ({last_error}): the broker is still starting, requires SASL, or advertises an unreachable address"
+                "no response to Metadata ({last_error}): the broker is still starting, requires \
+                 SASL, or advertises an unreachable address"
             ),
             Self::Advertised(address) => {
                 write!(
                     f,
-                    "the cluster advertises {address}, which cannot be reached from here (advertised.listeners)"
+                    "the cluster advertises {address}, which cannot be reached from here \
+                     (advertised.listeners)"
                 )
             }
             Self::NoController { down, .. } => match down.len() {
@@ -183,7 +213,11 @@ impl fmt::Display for Cause {
             Self::NoTopic(topic) => write!(f, "topic {topic} does not exist"),
             Self::NoPartition(partition) => write!(f, "partition {partition} does not exist"),
             Self::NoLeader { partition, replicas, others } => {
-                write!(f, "partition {partition}, with replicas on {}, has no leader", nodes(replicas))?;
+                write!(
+                    f,
+                    "partition {partition}, with replicas on {}, has no leader",
+                    nodes(replicas)
+                )?;
                 if *others > 0 { write!(f, " (and {others} more)") } else { Ok(()) }
             }
             Self::Refused { partition, error } => {
@@ -194,7 +228,9 @@ impl fmt::Display for Cause {
                     message.trim_end_matches('.')
                 )?;
                 match error.code() {
-                    Some(ErrorCode::KafkaStorageError) => f.write_str(" (its disk is full or has failed)"),
+                    Some(ErrorCode::KafkaStorageError) => {
+                        f.write_str(" (its disk is full or has failed)")
+                    }
                     _ => Ok(()),
                 }
             }
@@ -204,7 +240,9 @@ impl fmt::Display for Cause {
 
 #[cfg(test)]
 mod tests {
-    use headwater_client::messages::metadata_response::{MetadataResponsePartition, MetadataResponseTopic};
+    use headwater_client::messages::metadata_response::{
+        MetadataResponsePartition, MetadataResponseTopic,
+    };
 
     use super::*;
 
@@ -215,7 +253,10 @@ mod tests {
             let cause = Cause::without_controller(&brokers, &is_up);
             (cause.to_string(), cause.patience().is_zero())
         };
-        assert_eq!(found([false, false, true]), ("no controller: nodes 1 and 2 are down".to_owned(), true));
+        assert_eq!(
+            found([false, false, true]),
+            ("no controller: nodes 1 and 2 are down".to_owned(), true)
+        );
         assert_eq!(found([false, true, true]), ("no controller: node 2 is down".to_owned(), false));
         assert!(found([false; 3]).0.starts_with("the cluster advertises host:2, "));
     }
@@ -223,7 +264,10 @@ mod tests {
     #[test]
     fn a_listener_is_at_fault_only_if_it_differs_from_the_client() {
         let fault = |listener, tls| Cause::of_listener("a:1".to_owned(), listener, tls);
-        assert_eq!(fault(Listener::Plaintext, true), Some(Cause::ListenerIsPlaintext("a:1".to_owned())));
+        assert_eq!(
+            fault(Listener::Plaintext, true),
+            Some(Cause::ListenerIsPlaintext("a:1".to_owned()))
+        );
         assert_eq!(fault(Listener::Tls, false), Some(Cause::ListenerIsTls("a:1".to_owned())));
         assert_eq!((fault(Listener::Plaintext, false), fault(Listener::Tls, true)), (None, None));
     }
@@ -238,12 +282,19 @@ mod tests {
         };
         let metadata = |leaders: [(i32, i32); 3]| {
             let partitions = leaders.map(partition).to_vec();
-            let topic =
-                MetadataResponseTopic { name: Some("t".to_owned()), partitions, ..Default::default() };
+            let topic = MetadataResponseTopic {
+                name: Some("t".to_owned()),
+                partitions,
+                ..Default::default()
+            };
             MetadataResponse { topics: vec![topic], ..Default::default() }
         };
         assert_eq!(Cause::in_topics(&metadata([(0, 3), (1, 3), (2, 3)])), None);
-        let cause = Cause::in_topics(&metadata([(2, -1), (0, 3), (1, -1)])).expect("two are offline");
-        assert_eq!(cause.to_string(), "partition t-1, with replicas on node 3, has no leader (and 1 more)");
+        let cause =
+            Cause::in_topics(&metadata([(2, -1), (0, 3), (1, -1)])).expect("two are offline");
+        assert_eq!(
+            cause.to_string(),
+            "partition t-1, with replicas on node 3, has no leader (and 1 more)"
+        );
     }
 }

@@ -1,7 +1,7 @@
 //! Finds out why requests to a cluster do not complete, while the client keeps retrying them.
 //!
-//! The diagnosis uses its own connections with short timeouts. It starts only after an operation has stalled, so a healthy cluster
-//! never sees it.
+//! The diagnosis uses its own connections with short timeouts. It starts only after an operation
+//! has stalled, so a healthy cluster never sees it.
 
 mod cause;
 mod probe;
@@ -51,8 +51,11 @@ impl Watchdog {
     /// Creates a watchdog for a client with this configuration.
     pub fn new(runtime: &Runtime, config: &ClientConfig, topics: Topics) -> Self {
         let timeout_ms = TIMEOUT.as_secs() * 1_000;
-        let config =
-            ClientConfig { api_timeout_ms: timeout_ms, request_timeout_ms: timeout_ms, ..config.clone() };
+        let config = ClientConfig {
+            api_timeout_ms: timeout_ms,
+            request_timeout_ms: timeout_ms,
+            ..config.clone()
+        };
         Self { runtime: runtime.clone(), config, topics, producer: None }
     }
 
@@ -62,8 +65,8 @@ impl Watchdog {
         Self { producer: Some(producer.clone()), ..self }
     }
 
-    /// Runs `work`, and aborts it once a diagnosed cause of a stall has lasted for its timeout ([`Cause::patience`]). Before that, the
-    /// cause is only printed as a warning.
+    /// Runs `work`, and aborts it once a diagnosed cause of a stall has lasted for its timeout
+    /// ([`Cause::patience`]). Before that, the cause is only printed as a warning.
     pub async fn abort_if_stuck<T>(&self, work: impl Future<Output = T>) -> Result<T, Cause> {
         let watch = self.watch(|cause, lasted, is_new| {
             if lasted >= cause.patience() {
@@ -80,8 +83,13 @@ impl Watchdog {
         }
     }
 
-    /// Runs `work` to completion. While it is stalled, prints each newly diagnosed cause that `is_wanted` accepts to standard error.
-    pub async fn warn_if_stuck<T>(&self, work: impl Future<Output = T>, is_wanted: fn(&Cause) -> bool) -> T {
+    /// Runs `work` to completion. While it is stalled, prints each newly diagnosed cause that
+    /// `is_wanted` accepts to standard error.
+    pub async fn warn_if_stuck<T>(
+        &self,
+        work: impl Future<Output = T>,
+        is_wanted: fn(&Cause) -> bool,
+    ) -> T {
         let watch = self.watch(|cause, _, is_new| {
             if is_new && is_wanted(cause) {
                 warn(cause);
@@ -94,8 +102,8 @@ impl Watchdog {
         }
     }
 
-    /// Diagnoses the cluster repeatedly until the callback `judge` returns a value. The callback gets the problem found, how long it has
-    /// lasted, and whether it is new.
+    /// Diagnoses the cluster repeatedly until the callback `judge` returns a value. The callback
+    /// gets the problem found, how long it has lasted, and whether it is new.
     async fn watch<T>(&self, judge: impl Fn(&Cause, Duration, bool) -> Option<T>) -> T {
         let (mut current, mut delays) = (None, Delays::new(FIRST_INTERVAL, MAX_INTERVAL));
         loop {
@@ -125,7 +133,9 @@ impl Watchdog {
             Err(error) if !error.retriable() => return None,
             Err(error) => {
                 let last_error = std::error::Error::source(&error).unwrap_or(&error).to_string();
-                return Some(self.listener_fault().await.unwrap_or(Cause::NoResponse { last_error }));
+                return Some(
+                    self.listener_fault().await.unwrap_or(Cause::NoResponse { last_error }),
+                );
             }
         };
         let brokers = brokers(&admin.0, &metadata).await;
@@ -136,11 +146,13 @@ impl Watchdog {
             return Some(Cause::without_controller(&brokers, &is_up));
         }
         let refusal = self.producer.as_ref().and_then(Producer::last_refusal);
-        Cause::in_topics(&metadata).or(refusal.map(|(partition, error)| Cause::Refused { partition, error }))
+        Cause::in_topics(&metadata)
+            .or(refusal.map(|(partition, error)| Cause::Refused { partition, error }))
     }
 
     fn metadata_request(&self) -> MetadataRequest {
-        let topic = |name: &String| MetadataRequestTopic { name: Some(name.clone()), ..Default::default() };
+        let topic =
+            |name: &String| MetadataRequestTopic { name: Some(name.clone()), ..Default::default() };
         let topics = match &self.topics {
             Topics::Named(names) => Some(names.iter().map(topic).collect()),
             Topics::All => None,
@@ -148,25 +160,31 @@ impl Watchdog {
         MetadataRequest { topics, allow_auto_topic_creation: false, ..MetadataRequest::default() }
     }
 
-    /// Probes all bootstrap addresses. If none is usable, returns the reason for one of them; otherwise `None`.
+    /// Probes all bootstrap addresses. If none is usable, returns the reason for one of them;
+    /// otherwise `None`.
     async fn listener_fault(&self) -> Option<Cause> {
-        let addresses: Vec<String> = self.config.bootstrap.iter().map(ToString::to_string).collect();
+        let addresses: Vec<String> =
+            self.config.bootstrap.iter().map(ToString::to_string).collect();
         let found = probe::each(addresses.clone(), |address| probe(address, TIMEOUT)).await;
         let is_encrypted = self.config.bootstrap.is_encrypted();
-        let faults =
-            addresses.into_iter().zip(found).map(|(at, it)| Cause::of_listener(at, it, is_encrypted));
+        let faults = addresses
+            .into_iter()
+            .zip(found)
+            .map(|(at, it)| Cause::of_listener(at, it, is_encrypted));
         faults.collect::<Option<Vec<Cause>>>()?.into_iter().max_by_key(Cause::patience)
     }
 }
 
-/// Runs `work` on `partitions`. If it stalls because one of them does not exist, says so on standard error.
+/// Runs `work` on `partitions`. If it stalls because one of them does not exist, says so on
+/// standard error.
 pub(crate) async fn warn_if_missing<T>(
     admin: &Admin,
     partitions: &[TopicPartition],
     work: impl Future<Output = T>,
 ) -> T {
     let check = async {
-        let topics: std::collections::BTreeSet<_> = partitions.iter().map(|it| it.topic.clone()).collect();
+        let topics: std::collections::BTreeSet<_> =
+            partitions.iter().map(|it| it.topic.clone()).collect();
         let described = admin.describe_topics(&Vec::from_iter(topics)).await.unwrap_or_default();
         Cause::missing(&described, partitions).iter().for_each(warn);
         std::future::pending::<Infallible>().await
@@ -201,8 +219,12 @@ async fn brokers(admin: &Admin, metadata: &MetadataResponse) -> Vec<(i32, String
         .to_string()
     };
     match admin.describe_cluster(true).await {
-        Ok(cluster) => cluster.brokers.iter().map(|it| (it.broker_id, address(&it.host, it.port))).collect(),
-        Err(_) => metadata.brokers.iter().map(|it| (it.node_id, address(&it.host, it.port))).collect(),
+        Ok(cluster) => {
+            cluster.brokers.iter().map(|it| (it.broker_id, address(&it.host, it.port))).collect()
+        }
+        Err(_) => {
+            metadata.brokers.iter().map(|it| (it.node_id, address(&it.host, it.port))).collect()
+        }
     }
 }
 

@@ -6,10 +6,12 @@ use std::time::Duration;
 
 use headwater_runtime::sync::oneshot;
 
-/// ApiVersions v0 with correlation id 1 and no client id. Brokers respond to it before authentication.
+/// ApiVersions v0 with correlation id 1 and no client id. Brokers respond to it before
+/// authentication.
 const API_VERSIONS: &[u8] = b"\0\0\0\x0a\0\x12\0\0\0\0\0\x01\xff\xff";
 const HTTP_REQUEST: &[u8] = b"HEAD / HTTP/1.0\r\n\r\n";
-/// The response timeout of the first probe request. It is short, because an HTTP server would wait indefinitely for the end of a header.
+/// The response timeout of the first probe request. It is short, because an HTTP server would wait
+/// indefinitely for the end of a header.
 const FIRST_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The kind of server found at an address.
@@ -30,10 +32,12 @@ pub enum Listener {
 /// Connects to `HOST:PORT`, at most twice, and classifies the response.
 pub fn probe(address: &str, timeout: Duration) -> Listener {
     match exchange(address, API_VERSIONS, timeout) {
-        found @ (Listener::Unknown | Listener::Closes) => match exchange(address, HTTP_REQUEST, timeout) {
-            Listener::Http => Listener::Http,
-            _ => found,
-        },
+        found @ (Listener::Unknown | Listener::Closes) => {
+            match exchange(address, HTTP_REQUEST, timeout) {
+                Listener::Http => Listener::Http,
+                _ => found,
+            }
+        }
         found => found,
     }
 }
@@ -44,10 +48,14 @@ pub(super) fn accepts(address: &str, timeout: Duration) -> bool {
 }
 
 /// Runs `check` for all addresses in parallel.
-pub(super) async fn each<T: Send + 'static>(addresses: Vec<String>, check: fn(&str) -> T) -> Vec<T> {
+pub(super) async fn each<T: Send + 'static>(
+    addresses: Vec<String>,
+    check: fn(&str) -> T,
+) -> Vec<T> {
     let start = |address: String| {
         let (sender, receiver) = oneshot::channel();
-        // Ignore a failure to send the probe's result, which means that the diagnosis was cancelled.
+        // Ignore a failure to send the probe's result, which means that the diagnosis was
+        // cancelled.
         std::thread::spawn(move || drop(sender.send(check(&address))));
         receiver
     };
@@ -72,11 +80,14 @@ fn exchange(address: &str, request: &[u8], timeout: Duration) -> Listener {
         Err(error) => return Listener::Unreachable(error.to_string()),
     };
     let mut head = [0; 7];
-    let sent =
-        stream.set_read_timeout(Some(timeout.min(FIRST_TIMEOUT))).and_then(|()| stream.write_all(request));
+    let sent = stream
+        .set_read_timeout(Some(timeout.min(FIRST_TIMEOUT)))
+        .and_then(|()| stream.write_all(request));
     match sent.and_then(|()| stream.read_exact(&mut head)) {
         Ok(()) => classify(head),
-        Err(error) if matches!(error.kind(), io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut) => {
+        Err(error)
+            if matches!(error.kind(), io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut) =>
+        {
             Listener::Unknown
         }
         Err(_) => Listener::Closes,
@@ -88,7 +99,8 @@ fn classify(head: [u8; 7]) -> Listener {
     match head {
         [b'H', b'T', b'T', b'P', b'/', ..] => Listener::Http,
         [21, 3, ..] => Listener::Tls,
-        // A Kafka response: a frame length below 64 KiB, then the leading zero bytes of the correlation id.
+        // A Kafka response: a frame length below 64 KiB, then the leading zero bytes of the
+        // correlation id.
         [0, 0, _, _, 0, 0, 0] => Listener::Plaintext,
         _ => Listener::Unknown,
     }

@@ -60,12 +60,16 @@ impl Batches {
             return Ok(None);
         }
         let prefix = self.read(PREFIX as usize)?;
-        let size = prefix[8..12].iter().fold(0_u32, |size, byte| size << 8 | u32::from(*byte)).cast_signed();
+        let size = prefix[8..12]
+            .iter()
+            .fold(0_u32, |size, byte| size << 8 | u32::from(*byte))
+            .cast_signed();
         if size < MIN_RECORD_SIZE {
             return Err(Thrown::new(
                 "org.apache.kafka.common.errors.CorruptRecordException",
                 format!(
-                    "Found record size {size} smaller than minimum record overhead ({MIN_RECORD_SIZE}) in file {}.",
+                    "Found record size {size} smaller than minimum record overhead \
+                     ({MIN_RECORD_SIZE}) in file {}.",
                     self.name
                 ),
             ));
@@ -90,7 +94,8 @@ impl Batches {
     }
 }
 
-/// Parses `bytes` as exactly one record batch. A failure becomes a `CorruptRecordException` that names `file`.
+/// Parses `bytes` as exactly one record batch. A failure becomes a `CorruptRecordException` that
+/// names `file`.
 pub fn view<'a>(bytes: &'a [u8], file: &str) -> Result<BatchView<'a>, Thrown> {
     BatchView::parse(bytes).map_err(|error| {
         Thrown::new(
@@ -125,7 +130,8 @@ pub(super) fn dump(
     console: &mut Console,
 ) -> Result<(), Thrown> {
     sheet.note(headline(file)?, console);
-    let mut batches = Batches::open(&file.path, 0, u64::try_from(options.max_bytes).unwrap_or_default())?;
+    let mut batches =
+        Batches::open(&file.path, 0, u64::try_from(options.max_bytes).unwrap_or_default())?;
     let mut last_offset = -1;
     let mut at = 0;
     let mut progress = Progress::beside_output("bytes", Some(batches.end()));
@@ -162,7 +168,8 @@ fn headline(file: &File) -> Result<String, Thrown> {
     }
     let number = |range: std::ops::Range<usize>| {
         let text = name.get(range.clone()).ok_or_else(|| {
-            let message = format!("begin {}, end {}, length {}", range.start, range.end, name.len());
+            let message =
+                format!("begin {}, end {}, length {}", range.start, range.end, name.len());
             Thrown::new("java.lang.StringIndexOutOfBoundsException", message)
         })?;
         text.parse::<i64>().map_err(|_| {
@@ -188,8 +195,9 @@ fn batch_line(batch: &BatchView<'_>, at: u64) -> String {
     let last_offset = batch.last_offset().0;
     let text = match batch.magic {
         2 => format!(
-            "baseOffset: {} lastOffset: {last_offset} count: {} baseSequence: {} lastSequence: {} producerId: {} \
-             producerEpoch: {} partitionLeaderEpoch: {} isTransactional: {} isControl: {} deleteHorizonMs: {horizon}",
+            "baseOffset: {} lastOffset: {last_offset} count: {} baseSequence: {} lastSequence: {} \
+             producerId: {} producerEpoch: {} partitionLeaderEpoch: {} isTransactional: {} \
+             isControl: {} deleteHorizonMs: {horizon}",
             batch.base_offset.0,
             batch.record_count,
             batch.base_sequence,
@@ -204,7 +212,8 @@ fn batch_line(batch: &BatchView<'_>, at: u64) -> String {
     };
     let valid = batch.verify_crc().is_ok();
     format!(
-        "{text} position: {at} {}: {} size: {} magic: {} compresscodec: {} crc: {} isvalid: {valid}",
+        "{text} position: {at} {}: {} size: {} magic: {} compresscodec: {} crc: {} isvalid: \
+         {valid}",
         timestamp_type(batch),
         batch.max_timestamp,
         batch.bytes().len(),
@@ -307,7 +316,8 @@ fn record_members(
     record: &Record<'_>,
     options: &LogOptions,
 ) -> Result<(Members, &'static [&'static str]), Thrown> {
-    let size = |bytes: Option<&[u8]>| bytes.map_or(Json::Null, |bytes| Json::Number(bytes.len() as i64));
+    let size =
+        |bytes: Option<&[u8]>| bytes.map_or(Json::Null, |bytes| Json::Number(bytes.len() as i64));
     let headers = record.headers().map(|header| Json::text(utf8_text(header.key)));
     let mut members = vec![
         ("offset", Json::Number(record.offset.0)),
@@ -329,7 +339,8 @@ fn record_members(
         None => Json::Null,
         Some(bytes) => {
             let text = utf8_text(&bytes);
-            // Embed the decoded text as JSON instead of as a string if it comes from a decoder for Kafka's internal records.
+            // Embed the decoded text as JSON instead of as a string if it comes from a decoder for
+            // Kafka's internal records.
             let structured = if options.decoder.is_text() { None } else { Json::parse(&text) };
             structured.unwrap_or(Json::Text(text))
         }
@@ -339,13 +350,15 @@ fn record_members(
     Ok((members, &["offset", "timestamp", "headerKeys", "key", "payload"]))
 }
 
-/// The checksum of each magic 0 or 1 message, and whether it is valid. Empty for magic 2, whose records have no checksum.
+/// The checksum of each magic 0 or 1 message, and whether it is valid. Empty for magic 2, whose
+/// records have no checksum.
 fn old_checksums(batch: &BatchView<'_>) -> Result<Vec<(u32, bool)>, Thrown> {
     if batch.magic == 2 {
         return Ok(Vec::new());
     }
-    legacy::checksums(batch, &mut Scratch::default(), RECORDS_LIMIT)
-        .map_err(|error| Thrown::new("org.apache.kafka.common.InvalidRecordException", error.to_string()))
+    legacy::checksums(batch, &mut Scratch::default(), RECORDS_LIMIT).map_err(|error| {
+        Thrown::new("org.apache.kafka.common.InvalidRecordException", error.to_string())
+    })
 }
 
 fn metadata(
@@ -382,7 +395,8 @@ fn control(record: &Record<'_>) -> Result<String, Thrown> {
     let (title, message) = match kind {
         ControlType::Abort | ControlType::Commit => {
             let name = if kind == ControlType::Abort { "ABORT" } else { "COMMIT" };
-            let epoch = TransactionMarker::parse(key, value).map_or(-1, |marker| marker.coordinator_epoch);
+            let epoch =
+                TransactionMarker::parse(key, value).map_or(-1, |marker| marker.coordinator_epoch);
             return Ok(format!(" endTxnMarker: {name} coordinatorEpoch: {epoch}"));
         }
         ControlType::LeaderChange => ("LeaderChange:", "LeaderChangeMessage"),
@@ -422,15 +436,18 @@ mod tests {
         }
     }
 
-    /// The segments and expected output come from Kafka; see `conformance/oracles/records/OldFormats.java`.
+    /// The segments and expected output come from Kafka; see
+    /// `conformance/oracles/records/OldFormats.java`.
     #[test]
     fn old_message_formats_are_shown_as_the_reference_shows_them() {
-        let data = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../types/records/testdata");
+        let data =
+            std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../types/records/testdata");
         let folder = headwater_testkit::TempDir::new("dump-log");
         let segment = folder.join("00000000000000000000.log");
         for magic in 0..2 {
             std::fs::copy(data.join(format!("format-{magic}.log")), &segment).expect("a copy");
-            let expected = std::fs::read_to_string(data.join(format!("format-{magic}.dump"))).expect("text");
+            let expected =
+                std::fs::read_to_string(data.join(format!("format-{magic}.dump"))).expect("text");
             let out = Collected::default();
             let mut console = Console::new(Box::new(out.clone()), Box::new(std::io::sink()));
             let arguments =

@@ -33,7 +33,9 @@ impl Decoder {
             return Ok(Self::Metadata);
         }
         if options.has("remote-log-metadata-decoder") {
-            return Err(Thrown::illegal_argument("remote log metadata cannot be decoded by this program"));
+            return Err(Thrown::illegal_argument(
+                "remote log metadata cannot be decoded by this program",
+            ));
         }
         if options.has("share-group-state-decoder") {
             return Ok(Self::Coordinator(Coordinator::Share));
@@ -41,7 +43,10 @@ impl Decoder {
         for name in ["value-decoder-class", "key-decoder-class"] {
             let class = options.value(name)?.unwrap_or_default();
             if class != STRING_DECODER {
-                return Err(Thrown::new("java.lang.RuntimeException", "Failed to load decoder class"));
+                return Err(Thrown::new(
+                    "java.lang.RuntimeException",
+                    "Failed to load decoder class",
+                ));
             }
         }
         Ok(Self::Text)
@@ -57,8 +62,9 @@ impl Decoder {
             Self::Text => Ok((record.key.map(text), record.value.map(text))),
             Self::Coordinator(of) => coordinator(*of, record),
             Self::Metadata => {
-                let shown = metadata(record.value.unwrap_or_default())
-                    .unwrap_or_else(|error| format!("Error at {}, skipping. {error}", record.offset.0));
+                let shown = metadata(record.value.unwrap_or_default()).unwrap_or_else(|error| {
+                    format!("Error at {}, skipping. {error}", record.offset.0)
+                });
                 Ok((None, Some(shown.into_bytes())))
             }
         }
@@ -74,12 +80,13 @@ fn text(bytes: &[u8]) -> Vec<u8> {
 #[derive(Debug, thiserror::Error)]
 enum MetadataError {
     #[error(
-        "Could not deserialize metadata record with frame version 0. Note that upgrades from the preview release of \
-         KRaft in 2.8 to newer versions are not supported."
+        "Could not deserialize metadata record with frame version 0. Note that upgrades from the \
+         preview release of KRaft in 2.8 to newer versions are not supported."
     )]
     PreviewFrame,
     #[error(
-        "Could not deserialize metadata record due to unknown frame version {0}(only frame version 1 is supported)"
+        "Could not deserialize metadata record due to unknown frame version {0}(only frame version \
+         1 is supported)"
     )]
     UnknownFrame(i16),
     #[error("org.apache.kafka.common.errors.UnsupportedVersionException: Unknown metadata id {0}")]
@@ -127,7 +134,8 @@ fn metadata(value: &[u8]) -> Result<String, MetadataError> {
 
 /// Reads a varint field of a metadata record's frame.
 fn short(input: &mut Input<'_>, name: &'static str) -> Result<i16, MetadataError> {
-    let number = input.varint().map_err(|source| MetadataError::UnreadableField { name, source })?;
+    let number =
+        input.varint().map_err(|source| MetadataError::UnreadableField { name, source })?;
     // Java reads the varint as signed and truncates it to 16 bits.
     if number.cast_signed() > i32::from(i16::MAX) {
         return Err(MetadataError::FieldTooLarge { name });
@@ -141,7 +149,8 @@ fn coordinator(of: Coordinator, record: &Record<'_>) -> Result<DecodedKeyValue, 
         return Err(Thrown::new(
             "java.lang.RuntimeException",
             format!(
-                "Failed to decode message at offset {offset} using the specified decoder (message had a missing key)"
+                "Failed to decode message at offset {offset} using the specified decoder (message \
+                 had a missing key)"
             ),
         ));
     };
@@ -152,7 +161,9 @@ fn coordinator(of: Coordinator, record: &Record<'_>) -> Result<DecodedKeyValue, 
             let shown = format!("Unknown record type {kind} at offset {offset}, skipping.");
             (Some(shown.into_bytes()), None)
         }
-        Err(error) => (Some(format!("Error at offset {offset}, skipping. {error}").into_bytes()), None),
+        Err(error) => {
+            (Some(format!("Error at offset {offset}, skipping. {error}").into_bytes()), None)
+        }
     })
 }
 
@@ -165,11 +176,14 @@ pub fn coordinator_texts(
     let Some(record) = read_coordinator_record(of, key, value)? else { return Ok(None) };
     let kind = Json::text(record.kind.to_string());
     let key = Json::object([("type", kind), ("data", record.key)]).to_string();
-    let Some((version, mut value)) = record.value else { return Ok(Some((key, "<DELETE>".to_owned()))) };
+    let Some((version, mut value)) = record.value else {
+        return Ok(Some((key, "<DELETE>".to_owned())));
+    };
     if record.value_name == "GroupMetadataValue" {
         show_members(&mut value);
     }
-    let value = Json::object([("version", Json::text(version.to_string())), ("data", value)]).to_string();
+    let value =
+        Json::object([("version", Json::text(version.to_string())), ("data", value)]).to_string();
     Ok(Some((key, value)))
 }
 

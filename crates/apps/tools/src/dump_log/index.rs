@@ -20,11 +20,13 @@ pub(super) struct Entry {
 /// The entries of an index, including the zeroed ones of a preallocated file.
 pub(super) fn entries(path: &std::path::Path, base: i64) -> Result<(Vec<Entry>, usize), Thrown> {
     let bytes = fs::read(path).map_err(|error| unreadable(path, &error))?;
-    let word =
-        |bytes: &[u8]| bytes.iter().fold(0_u32, |word, byte| word << 8 | u32::from(*byte)).cast_signed();
-    let entries = bytes
-        .chunks_exact(ENTRY_SIZE)
-        .map(|entry| Entry { offset: base + i64::from(word(&entry[..4])), position: word(&entry[4..]) });
+    let word = |bytes: &[u8]| {
+        bytes.iter().fold(0_u32, |word, byte| word << 8 | u32::from(*byte)).cast_signed()
+    };
+    let entries = bytes.chunks_exact(ENTRY_SIZE).map(|entry| Entry {
+        offset: base + i64::from(word(&entry[..4])),
+        position: word(&entry[4..]),
+    });
     Ok((entries.collect(), bytes.len()))
 }
 
@@ -49,7 +51,8 @@ pub(super) fn dump(
         sheet.note(format!("{} passed sanity check.", file.shown), console);
         return Ok(());
     }
-    // Collect (index offset, log offset) for each index entry that does not match its batch. They are reported in descending order.
+    // Collect (index offset, log offset) for each index entry that does not match its batch. They
+    // are reported in descending order.
     let mut mismatches: Vec<(i64, i64)> = Vec::new();
     for (index, entry) in entries.iter().enumerate() {
         if entry.offset == base && index > 0 {
@@ -92,13 +95,14 @@ fn check(file: &File, base: i64, entries: &[Entry], length: usize) -> Result<(),
     let name = file.absolute();
     if last < base {
         return corrupt(format!(
-            "Corrupt index found, index file {name} has non-zero size but the last offset is {last} which is less than the \
-             base offset {base}"
+            "Corrupt index found, index file {name} has non-zero size but the last offset is \
+             {last} which is less than the base offset {base}"
         ));
     }
     if !length.is_multiple_of(ENTRY_SIZE) {
         return corrupt(format!(
-            "Index file {name} is corrupt, found {length} bytes which is neither positive nor a multiple of 8"
+            "Index file {name} is corrupt, found {length} bytes which is neither positive nor a \
+             multiple of 8"
         ));
     }
     Ok(())

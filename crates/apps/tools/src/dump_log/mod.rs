@@ -1,7 +1,9 @@
-//! `kafka-dump-log`: prints the contents of the files in a log directory (`org.apache.kafka.tools.DumpLogSegments`).
+//! `kafka-dump-log`: prints the contents of the files in a log directory
+//! (`org.apache.kafka.tools.DumpLogSegments`).
 //!
-//! Differences from Kafka: `--key-decoder-class` and `--value-decoder-class` support only `StringDecoder`, since decoders are Java
-//! classes, and the remote log metadata topic cannot be decoded. This tool never writes, while Kafka creates missing indexes.
+//! Differences from Kafka: `--key-decoder-class` and `--value-decoder-class` support only
+//! `StringDecoder`, since decoders are Java classes, and the remote log metadata topic cannot be
+//! decoded. This tool never writes, while Kafka creates missing indexes.
 
 mod batches;
 mod decoder;
@@ -27,21 +29,81 @@ const CORRUPT_INDEX: &str = "org.apache.kafka.storage.internals.log.CorruptIndex
 const OPTIONS: &[Row] = &[
     HELP,
     DISPLAY_VERSION,
-    flag(&["print-data-log"], "If set, printing the messages content when dumping data logs. Automatically set if any decoder option is specified."),
+    flag(
+        &["print-data-log"],
+        "If set, printing the messages content when dumping data logs. Automatically set if any \
+         decoder option is specified.",
+    ),
     flag(&["verify-index-only"], "If set, just verify the index log without printing its content."),
-    flag(&["index-sanity-check"], "If set, just checks the index sanity without printing its content. This is the same check that is executed on broker startup to determine if an index needs rebuilding or not."),
-    takes(&["files"], "file1, file2, ...", "REQUIRED: The comma separated list of data and index log files to be dumped."),
-    takes(&["max-message-size"], "size", "Size of largest message.").integer().defaults(&["5242880"]),
-    takes(&["max-bytes"], "size", "Limit the amount of total batches read in bytes avoiding reading the whole .log file(s).").integer().defaults(&["2147483647"]),
-    flag(&["deep-iteration"], "If set, uses deep instead of shallow iteration. Automatically set if print-data-log is enabled."),
-    takes_maybe(&["value-decoder-class"], "", "If set, used to deserialize the messages. This class should implement org.apache.kafka.tools.api.Decoder trait. Custom jar should be available in kafka/libs directory.").defaults(&[STRING_DECODER]),
-    takes_maybe(&["key-decoder-class"], "", "If set, used to deserialize the keys. This class should implement org.apache.kafka.tools.api.Decoder trait. Custom jar should be available in kafka/libs directory.").defaults(&[STRING_DECODER]),
-    flag(&["offsets-decoder"], "If set, log data will be parsed as offset data from the __consumer_offsets topic."),
-    flag(&["transaction-log-decoder"], "If set, log data will be parsed as transaction metadata from the __transaction_state topic."),
-    flag(&["cluster-metadata-decoder"], "If set, log data will be parsed as cluster metadata records."),
-    flag(&["remote-log-metadata-decoder"], "If set, log data will be parsed as TopicBasedRemoteLogMetadataManager (RLMM) metadata records. Instead, the value-decoder-class option can be used if a custom RLMM implementation is configured."),
-    flag(&["share-group-state-decoder"], "If set, log data will be parsed as share group state data from the __share_group_state topic."),
-    flag(&["skip-record-metadata"], "Skip metadata when printing records. This flag also skips control records."),
+    flag(
+        &["index-sanity-check"],
+        "If set, just checks the index sanity without printing its content. This is the same check \
+         that is executed on broker startup to determine if an index needs rebuilding or not.",
+    ),
+    takes(
+        &["files"],
+        "file1, file2, ...",
+        "REQUIRED: The comma separated list of data and index log files to be dumped.",
+    ),
+    takes(&["max-message-size"], "size", "Size of largest message.")
+        .integer()
+        .defaults(&["5242880"]),
+    takes(
+        &["max-bytes"],
+        "size",
+        "Limit the amount of total batches read in bytes avoiding reading the whole .log file(s).",
+    )
+    .integer()
+    .defaults(&["2147483647"]),
+    flag(
+        &["deep-iteration"],
+        "If set, uses deep instead of shallow iteration. Automatically set if print-data-log is \
+         enabled.",
+    ),
+    takes_maybe(
+        &["value-decoder-class"],
+        "",
+        "If set, used to deserialize the messages. This class should implement \
+         org.apache.kafka.tools.api.Decoder trait. Custom jar should be available in kafka/libs \
+         directory.",
+    )
+    .defaults(&[STRING_DECODER]),
+    takes_maybe(
+        &["key-decoder-class"],
+        "",
+        "If set, used to deserialize the keys. This class should implement \
+         org.apache.kafka.tools.api.Decoder trait. Custom jar should be available in kafka/libs \
+         directory.",
+    )
+    .defaults(&[STRING_DECODER]),
+    flag(
+        &["offsets-decoder"],
+        "If set, log data will be parsed as offset data from the __consumer_offsets topic.",
+    ),
+    flag(
+        &["transaction-log-decoder"],
+        "If set, log data will be parsed as transaction metadata from the __transaction_state \
+         topic.",
+    ),
+    flag(
+        &["cluster-metadata-decoder"],
+        "If set, log data will be parsed as cluster metadata records.",
+    ),
+    flag(
+        &["remote-log-metadata-decoder"],
+        "If set, log data will be parsed as TopicBasedRemoteLogMetadataManager (RLMM) metadata \
+         records. Instead, the value-decoder-class option can be used if a custom RLMM \
+         implementation is configured.",
+    ),
+    flag(
+        &["share-group-state-decoder"],
+        "If set, log data will be parsed as share group state data from the __share_group_state \
+         topic.",
+    ),
+    flag(
+        &["skip-record-metadata"],
+        "Skip metadata when printing records. This flag also skips control records.",
+    ),
 ];
 
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
@@ -51,8 +113,8 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
 fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     let (format, arguments) = crate::format::take(arguments)?;
     let options = parse(OPTIONS, false, &arguments)?;
-    let about = "This tool helps to parse a log file and dump its contents to the console, useful for debugging a seemingly \
-                 corrupt log segment.";
+    let about = "This tool helps to parse a log file and dump its contents to the console, useful \
+                 for debugging a seemingly corrupt log segment.";
     help_or_version(console, &options, &arguments, about)?;
     require(console, &options, &["files"])?;
     let mut found = Findings::default();
@@ -73,9 +135,13 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
             Some(".index") => {
                 index::dump(&file, &IndexOptions::of(&options)?, &mut found, &mut sheet, console)
             }
-            Some(".timeindex") => {
-                time_index::dump(&file, &IndexOptions::of(&options)?, &mut found, &mut sheet, console)
-            }
+            Some(".timeindex") => time_index::dump(
+                &file,
+                &IndexOptions::of(&options)?,
+                &mut found,
+                &mut sheet,
+                console,
+            ),
             Some(".snapshot") => other::producers(&file, &mut sheet, console),
             Some(".txnindex") => other::transactions(&file, &mut sheet, console),
             _ => {
@@ -141,7 +207,9 @@ impl File {
 fn unreadable(path: &Path, error: &io::Error) -> Thrown {
     let path = path.display();
     match error.kind() {
-        io::ErrorKind::NotFound => Thrown::new("java.nio.file.NoSuchFileException", path.to_string()),
+        io::ErrorKind::NotFound => {
+            Thrown::new("java.nio.file.NoSuchFileException", path.to_string())
+        }
         io::ErrorKind::PermissionDenied => {
             Thrown::new("java.nio.file.AccessDeniedException", path.to_string())
         }
@@ -202,7 +270,8 @@ impl IndexOptions {
 /// Messages grouped by file path.
 type Section = Vec<(String, Vec<String>)>;
 
-/// The index and offset inconsistencies that `kafka-dump-log` has found. They are printed after all files have been dumped.
+/// The index and offset inconsistencies that `kafka-dump-log` has found. They are printed after all
+/// files have been dumped.
 #[derive(Default)]
 struct Findings {
     index_mismatches: Section,

@@ -10,12 +10,23 @@ use crate::console::{Console, Thrown};
 use crate::json::Json;
 
 const TRANSACTION_ENTRY_SIZE: usize = 34;
-const PRODUCER_COLUMNS: [&str; 6] =
-    ["producerId", "producerEpoch", "currentTxnFirstOffset", "lastTimestamp", "lastSequence", "lastOffset"];
-const TRANSACTION_COLUMNS: [&str; 4] = ["producerId", "firstOffset", "lastOffset", "lastStableOffset"];
+const PRODUCER_COLUMNS: [&str; 6] = [
+    "producerId",
+    "producerEpoch",
+    "currentTxnFirstOffset",
+    "lastTimestamp",
+    "lastSequence",
+    "lastOffset",
+];
+const TRANSACTION_COLUMNS: [&str; 4] =
+    ["producerId", "firstOffset", "lastOffset", "lastStableOffset"];
 
 /// Prints a producer state snapshot.
-pub(super) fn producers(file: &File, sheet: &mut RowWriter, console: &mut Console) -> Result<(), Thrown> {
+pub(super) fn producers(
+    file: &File,
+    sheet: &mut RowWriter,
+    console: &mut Console,
+) -> Result<(), Thrown> {
     let bytes = fs::read(&file.path).map_err(|error| unreadable(&file.path, &error))?;
     let producers = match decode(&bytes) {
         Ok(producers) => producers,
@@ -32,7 +43,10 @@ pub(super) fn producers(file: &File, sheet: &mut RowWriter, console: &mut Consol
                 ("producerId", Json::Number(id.0)),
                 ("producerEpoch", Json::Number(i64::from(entry.epoch.0))),
                 ("coordinatorEpoch", Json::Number(i64::from(entry.coordinator_epoch))),
-                ("currentTxnFirstOffset", number(entry.transaction_first_offset.map(|offset| offset.0))),
+                (
+                    "currentTxnFirstOffset",
+                    number(entry.transaction_first_offset.map(|offset| offset.0)),
+                ),
                 ("lastTimestamp", Json::Number(entry.last_timestamp)),
                 ("firstSequence", number(batch.map(|batch| i64::from(batch.first_sequence())))),
                 ("lastSequence", number(batch.map(|batch| i64::from(batch.last_sequence)))),
@@ -46,7 +60,8 @@ pub(super) fn producers(file: &File, sheet: &mut RowWriter, console: &mut Consol
             None => "OptionalLong.empty".to_owned(),
         };
         console.text(format!(
-            "producerId: {} producerEpoch: {} coordinatorEpoch: {} currentTxnFirstOffset: {first} lastTimestamp: {}",
+            "producerId: {} producerEpoch: {} coordinatorEpoch: {} currentTxnFirstOffset: {first} \
+             lastTimestamp: {}",
             id.0, entry.epoch.0, entry.coordinator_epoch, entry.last_timestamp
         ));
         if let Some(batch) = entry.last_batch() {
@@ -72,20 +87,30 @@ fn refusal(error: &SnapshotError, bytes: &[u8]) -> String {
             refusal(&SnapshotError::Version(version.unwrap_or_default()), &[])
         }
         SnapshotError::Version(version) => {
-            format!("Snapshot failed schema validation: Snapshot contained an unknown file version {version}")
+            format!(
+                "Snapshot failed schema validation: Snapshot contained an unknown file version \
+                 {version}"
+            )
         }
         SnapshotError::Crc { stored, computed } => {
             format!(
-                "Snapshot is corrupt (CRC is no longer valid). Stored crc: {stored}. Computed crc: {computed}"
+                "Snapshot is corrupt (CRC is no longer valid). Stored crc: {stored}. Computed crc: \
+                 {computed}"
             )
         }
-        SnapshotError::Length(_) if bytes.len() < 2 => "Snapshot failed schema validation: null".to_owned(),
+        SnapshotError::Length(_) if bytes.len() < 2 => {
+            "Snapshot failed schema validation: null".to_owned()
+        }
         SnapshotError::Length(_) => format!("Snapshot failed schema validation: {error}"),
     }
 }
 
 /// Shows the aborted transactions of a segment.
-pub(super) fn transactions(file: &File, sheet: &mut RowWriter, console: &mut Console) -> Result<(), Thrown> {
+pub(super) fn transactions(
+    file: &File,
+    sheet: &mut RowWriter,
+    console: &mut Console,
+) -> Result<(), Thrown> {
     let bytes = match fs::read(&file.path) {
         Ok(bytes) => bytes,
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
@@ -104,8 +129,9 @@ pub(super) fn transactions(file: &File, sheet: &mut RowWriter, console: &mut Con
             ));
         }
         let version = i16::from_be_bytes([entry[0], entry[1]]);
-        let number =
-            |at: usize| entry[at..at + 8].iter().fold(0_u64, |word, byte| word << 8 | u64::from(*byte));
+        let number = |at: usize| {
+            entry[at..at + 8].iter().fold(0_u64, |word, byte| word << 8 | u64::from(*byte))
+        };
         let number = |at: usize| number(at).cast_signed();
         if !sheet.is_kafka() {
             let members = vec![

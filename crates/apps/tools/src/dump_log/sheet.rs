@@ -118,7 +118,8 @@ mod tests {
         sheet.note("begins".to_owned(), &mut console);
         for offset in 0..2 {
             let valid = Json::Bool(offset == 0);
-            let members = vec![("baseOffset", Json::Number(offset)), ("crc", Json::Null), ("isValid", valid)];
+            let members =
+                vec![("baseOffset", Json::Number(offset)), ("crc", Json::Null), ("isValid", valid)];
             sheet.put("batch", members, &["baseOffset", "isValid"], &mut console);
         }
         sheet.put("record", vec![("payload", Json::text("hello"))], &["payload"], &mut console);
@@ -140,7 +141,8 @@ mod tests {
 
     #[test]
     fn tables_have_their_columns_and_end_where_another_kind_begins() {
-        let expected = "begins\nbaseOffset  isValid\n         0  yes\n         1  no\npayload\nhello\n";
+        let expected =
+            "begins\nbaseOffset  isValid\n         0  yes\n         1  no\npayload\nhello\n";
         assert_eq!(written(Format::Table), expected);
     }
 }

@@ -32,9 +32,13 @@ pub(super) fn dump(
     let entries: Vec<Entry> = bytes
         .chunks_exact(ENTRY_SIZE)
         .map(|entry| {
-            let number = |bytes: &[u8]| bytes.iter().fold(0_u64, |word, byte| word << 8 | u64::from(*byte));
+            let number =
+                |bytes: &[u8]| bytes.iter().fold(0_u64, |word, byte| word << 8 | u64::from(*byte));
             let relative = (number(&entry[8..]) as u32).cast_signed();
-            Entry { timestamp: number(&entry[..8]).cast_signed(), offset: base + i64::from(relative) }
+            Entry {
+                timestamp: number(&entry[..8]).cast_signed(),
+                offset: base + i64::from(relative),
+            }
         })
         .collect();
     if options.sanity_only {
@@ -65,7 +69,8 @@ pub(super) fn dump(
     Ok(())
 }
 
-/// Checks a time index entry's offset and timestamp against the log, scanning from byte `position`. Adds mismatches to `found`.
+/// Checks a time index entry's offset and timestamp against the log, scanning from byte `position`.
+/// Adds mismatches to `found`.
 fn compare(
     file: &File,
     log: &std::path::Path,
@@ -101,8 +106,10 @@ fn compare(
         Findings::add(&mut found.time_mismatches, file, line);
     }
     if previous >= entry.timestamp {
-        let line =
-            format!("  Index timestamp: {}, Previously indexed timestamp: {previous}", entry.timestamp);
+        let line = format!(
+            "  Index timestamp: {}, Previously indexed timestamp: {previous}",
+            entry.timestamp
+        );
         Findings::add(&mut found.time_out_of_order, file, line);
     }
     Ok(())
@@ -114,22 +121,23 @@ fn check(file: &File, base: i64, entries: &[Entry], length: usize) -> Result<(),
     if let (Some(first), Some(last)) = (entries.first(), entries.last()) {
         if last.timestamp < first.timestamp {
             return corrupt(format!(
-                "Corrupt time index found, time index file ({name}) has non-zero size but the last timestamp is {} which is \
-                 less than the first timestamp {}",
+                "Corrupt time index found, time index file ({name}) has non-zero size but the last \
+                 timestamp is {} which is less than the first timestamp {}",
                 last.timestamp, first.timestamp
             ));
         }
         if last.offset < base {
             return corrupt(format!(
-                "Corrupt time index found, time index file ({name}) has non-zero size but the last offset is {} which is less \
-                 than the first offset {base}",
+                "Corrupt time index found, time index file ({name}) has non-zero size but the last \
+                 offset is {} which is less than the first offset {base}",
                 last.offset
             ));
         }
     }
     if !length.is_multiple_of(ENTRY_SIZE) {
         return corrupt(format!(
-            "Time index file {name} is corrupt, found {length} bytes which is neither positive nor a multiple of 12"
+            "Time index file {name} is corrupt, found {length} bytes which is neither positive nor \
+             a multiple of 12"
         ));
     }
     Ok(())

@@ -1,4 +1,5 @@
-//! `kafka-e2e-latency`: the time from writing a record to reading it (`org.apache.kafka.tools.EndToEndLatency`).
+//! `kafka-e2e-latency`: the time from writing a record to reading it
+//! (`org.apache.kafka.tools.EndToEndLatency`).
 
 mod options;
 
@@ -52,9 +53,12 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     console.flush();
     block_on(async |runtime| {
         let now = runtime.wall_clock_ms();
-        let consumer = Consumer::new(&runtime, consumer_config(&consumer_properties(&properties, now))?);
-        let producer = Producer::new(&runtime, producer_config(&producer_properties(&properties, acks))?);
-        let test = Test { runtime: &runtime, consumer: &consumer, producer: &producer, topic, sizes };
+        let consumer =
+            Consumer::new(&runtime, consumer_config(&consumer_properties(&properties, now))?);
+        let producer =
+            Producer::new(&runtime, producer_config(&producer_properties(&properties, acks))?);
+        let test =
+            Test { runtime: &runtime, consumer: &consumer, producer: &producer, topic, sizes };
         let outcome = test.run(&properties, console).await;
         producer.close().await;
         let closed = consumer.close().await;
@@ -80,7 +84,10 @@ fn consumer_properties(properties: &Properties, now_ms: i64) -> Properties {
 }
 
 fn producer_properties(properties: &Properties, acks: String) -> Properties {
-    with(properties, &[("linger.ms", "0"), ("max.block.ms", "9223372036854775807"), ("acks", &acks)])
+    with(
+        properties,
+        &[("linger.ms", "0"), ("max.block.ms", "9223372036854775807"), ("acks", &acks)],
+    )
 }
 
 /// The number and sizes of the records to produce.
@@ -138,10 +145,18 @@ impl Test<'_> {
         if !topics.iter().any(|it| it.name == self.topic) {
             self.create_topic(properties, console).await?;
         }
-        let count =
-            self.consumer.partitions_for(&self.topic).await.map_err(metadata_failure)?.partitions.len();
+        let count = self
+            .consumer
+            .partitions_for(&self.topic)
+            .await
+            .map_err(metadata_failure)?
+            .partitions
+            .len();
         let partitions: Vec<TopicPartition> = (0..count as i32)
-            .map(|index| TopicPartition { topic: self.topic.clone(), partition: PartitionIndex(index) })
+            .map(|index| TopicPartition {
+                topic: self.topic.clone(),
+                partition: PartitionIndex(index),
+            })
             .collect();
         self.consumer.assign(partitions.clone());
         self.consumer.seek_to_end(&partitions)?;
@@ -160,7 +175,9 @@ impl Test<'_> {
             let record = self.record(&mut random);
             let begin = self.runtime.now();
             let sent = self.producer.send(record.clone()).await;
-            sent.map_err(|error| Thrown::from(error).wrapped("java.util.concurrent.ExecutionException"))?;
+            sent.map_err(|error| {
+                Thrown::from(error).wrapped("java.util.concurrent.ExecutionException")
+            })?;
             let batch = self.consumer.poll(POLL).await?;
             let elapsed = self.runtime.now().since(begin);
             if let Some(fault) = fault(&record, &batch) {
@@ -179,7 +196,12 @@ impl Test<'_> {
         console.line(format!("Avg latency: {} ms", fixed4(average)));
         latencies_ms.sort_unstable();
         let at = |part: f64| latencies_ms[(latencies_ms.len() as f64 * part) as usize];
-        console.line(format!("Percentiles: 50th = {}, 99th = {}, 99.9th = {}", at(0.5), at(0.99), at(0.999)));
+        console.line(format!(
+            "Percentiles: 50th = {}, 99th = {}, 99.9th = {}",
+            at(0.5),
+            at(0.99),
+            at(0.999)
+        ));
         Ok(())
     }
 
@@ -196,15 +218,23 @@ impl Test<'_> {
         Record { headers, ..Record::new(&self.topic, value).with_key(key) }
     }
 
-    async fn create_topic(&self, properties: &Properties, console: &mut Console) -> Result<(), Thrown> {
+    async fn create_topic(
+        &self,
+        properties: &Properties,
+        console: &mut Console,
+    ) -> Result<(), Thrown> {
         console.line(format!(
-            "Topic \"{}\" does not exist. Will create topic with 1 partition(s) and replication factor = 1",
+            "Topic \"{}\" does not exist. Will create topic with 1 partition(s) and replication \
+             factor = 1",
             self.topic
         ));
         console.flush();
         let admin = Admin::new(self.runtime, admin_config(properties)?);
-        let topic =
-            NewTopic { partitions: Some(1), replication_factor: Some(1), ..NewTopic::new(&self.topic) };
+        let topic = NewTopic {
+            partitions: Some(1),
+            replication_factor: Some(1),
+            ..NewTopic::new(&self.topic)
+        };
         let results = admin.create_topics(vec![topic], false).await;
         admin.close();
         let failure = match results {
@@ -235,11 +265,14 @@ fn fault(sent: &Record, batch: &Batch) -> Option<String> {
     }
     if read.key != sent.key {
         let (read, sent) = (text(&read.key), text(&sent.key));
-        return Some(format!("The message key read [{read}] did not match the message key sent [{sent}]"));
+        return Some(format!(
+            "The message key read [{read}] did not match the message key sent [{sent}]"
+        ));
     }
     header_fault(sent, &read).or_else(|| {
         let count = batch.len();
-        (count != 1).then(|| format!("Only one result was expected during this test. We found [{count}]"))
+        (count != 1)
+            .then(|| format!("Only one result was expected during this test. We found [{count}]"))
     })
 }
 
@@ -252,7 +285,9 @@ fn header_fault(sent: &Record, read: &OwnedRecord) -> Option<String> {
     }
     // Formats bytes like `Arrays.toString`.
     let shown = |bytes: &Option<Vec<u8>>| match bytes {
-        Some(bytes) => format!("{:?}", bytes.iter().map(|it| it.cast_signed()).collect::<Vec<i8>>()),
+        Some(bytes) => {
+            format!("{:?}", bytes.iter().map(|it| it.cast_signed()).collect::<Vec<i8>>())
+        }
         None => "null".to_owned(),
     };
     for (sent, read) in sent.headers.iter().zip(&read.headers) {
@@ -287,8 +322,13 @@ mod tests {
         let read = OwnedRecord { headers: with(None), ..OwnedRecord::default() };
         assert_eq!(
             header_fault(&sent, &read).as_deref(),
-            Some("The message header read [h:null] did not match the message header sent [h:[1, -1]]")
+            Some(
+                "The message header read [h:null] did not match the message header sent [h:[1, -1]]"
+            )
         );
-        assert_eq!(header_fault(&sent, &OwnedRecord { headers: with(Some(&[1, 0xff])), ..read }), None);
+        assert_eq!(
+            header_fault(&sent, &OwnedRecord { headers: with(Some(&[1, 0xff])), ..read }),
+            None
+        );
     }
 }

@@ -14,19 +14,26 @@ pub(super) const OPTIONS: &[Row] = &[
     ),
     takes(&["topic"], "topic-name", "REQUIRED: The topic to use for the test."),
     takes(&["num-records"], "count", "REQUIRED: The number of messages to send.").integer(),
-    takes(&["producer-acks"], "producer-acks", "REQUIRED: Producer acknowledgements. Must be '1' or 'all'."),
-    takes(&["record-size"], "bytes", "REQUIRED: The size of each message payload in bytes.").integer(),
+    takes(
+        &["producer-acks"],
+        "producer-acks",
+        "REQUIRED: Producer acknowledgements. Must be '1' or 'all'.",
+    ),
+    takes(&["record-size"], "bytes", "REQUIRED: The size of each message payload in bytes.")
+        .integer(),
     takes_maybe(
         &["record-key-size"],
         "bytes",
-        "Optional: The size of the message key in bytes. If not set, messages are sent without a key.",
+        "Optional: The size of the message key in bytes. If not set, messages are sent without a \
+         key.",
     )
     .integer()
     .defaults(&["0"]),
     takes_maybe(
         &["record-header-key-size"],
         "bytes",
-        "Optional: The size of the message header key in bytes. Used together with record-header-size.",
+        "Optional: The size of the message header key in bytes. Used together with \
+         record-header-size.",
     )
     .integer()
     .defaults(&["0"]),
@@ -37,9 +44,13 @@ pub(super) const OPTIONS: &[Row] = &[
     )
     .integer()
     .defaults(&["0"]),
-    takes_maybe(&["num-headers"], "count", "Optional: The number of headers to include in each message.")
-        .integer()
-        .defaults(&["0"]),
+    takes_maybe(
+        &["num-headers"],
+        "count",
+        "Optional: The number of headers to include in each message.",
+    )
+    .integer()
+    .defaults(&["0"]),
     takes_maybe(
         &["command-config"],
         "config-file",
@@ -47,7 +58,8 @@ pub(super) const OPTIONS: &[Row] = &[
     ),
 ];
 
-const REQUIRED: [&str; 5] = ["bootstrap-server", "topic", "num-records", "producer-acks", "record-size"];
+const REQUIRED: [&str; 5] =
+    ["bootstrap-server", "topic", "num-records", "producer-acks", "record-size"];
 
 /// Converts legacy positional arguments to named options.
 pub(super) fn named(console: &mut Console, arguments: &[String]) -> Result<Vec<String>, Thrown> {
@@ -57,18 +69,23 @@ pub(super) fn named(console: &mut Console, arguments: &[String]) -> Result<Vec<S
     }
     if !(5..=6).contains(&arguments.len()) {
         let message = format!(
-            "Invalid number of arguments. Expected 5 or 6 positional arguments, but got {}. Usage: bootstrap-server topic \
-             num-records producer-acks record-size [optional] command-config",
+            "Invalid number of arguments. Expected 5 or 6 positional arguments, but got {}. Usage: \
+             bootstrap-server topic num-records producer-acks record-size [optional] \
+             command-config",
             arguments.len()
         );
         return Err(Thrown::new("org.apache.kafka.tools.TerseException", message));
     }
     console.line(
-        "WARNING: Positional argument usage is deprecated and will be removed in Apache Kafka 5.0. Please use named \
-         arguments instead: --bootstrap-server, --topic, --num-records, --producer-acks, --record-size, --command-config",
+        "WARNING: Positional argument usage is deprecated and will be removed in Apache Kafka 5.0. \
+         Please use named arguments instead: --bootstrap-server, --topic, --num-records, \
+         --producer-acks, --record-size, --command-config",
     );
     let names = REQUIRED.into_iter().chain(["command-config"]);
-    Ok(names.zip(arguments).flat_map(|(name, value)| [format!("--{name}"), value.clone()]).collect())
+    Ok(names
+        .zip(arguments)
+        .flat_map(|(name, value)| [format!("--{name}"), value.clone()])
+        .collect())
 }
 
 /// Rejects missing options and invalid values.
@@ -77,14 +94,14 @@ pub(super) fn check(
     options: &OptionSet<'_>,
     arguments: &[String],
 ) -> Result<(), Stop> {
-    let about =
-        "This tool measures end-to-end latency in Kafka by sending messages and timing their reception.";
+    let about = "This tool measures end-to-end latency in Kafka by sending messages and timing \
+                 their reception.";
     help_or_version(console, options, arguments, about)?;
     require(console, options, &REQUIRED)?;
     let acks = options.value("producer-acks")?.unwrap_or_default();
     if !["1", "all"].contains(&acks.as_str()) {
-        let message = "Invalid value for --producer-acks. Latency testing requires synchronous acknowledgement. Please use \
-                       '1' or 'all'.";
+        let message = "Invalid value for --producer-acks. Latency testing requires synchronous \
+                       acknowledgement. Please use '1' or 'all'.";
         return Err(usage(console, options.rows(), message));
     }
     let least = [

@@ -1,4 +1,5 @@
-//! `kafka-features`: describes and updates feature levels (`org.apache.kafka.tools.FeatureCommand`).
+//! `kafka-features`: describes and updates feature levels
+//! (`org.apache.kafka.tools.FeatureCommand`).
 
 mod options;
 mod update;
@@ -47,12 +48,15 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         _ => {}
     }
     let file = values.text("command_config");
-    let (servers, controllers) = (values.text("bootstrap_server"), values.text("bootstrap_controller"));
-    let properties = bootstrap_properties(file.as_deref(), servers.as_deref(), controllers.as_deref())
-        .map_err(|thrown| match thrown.class.as_str() {
-            NO_BOOTSTRAP => refuse(console, thrown.text()),
-            _ => thrown.into(),
-        })?;
+    let (servers, controllers) =
+        (values.text("bootstrap_server"), values.text("bootstrap_controller"));
+    let properties =
+        bootstrap_properties(file.as_deref(), servers.as_deref(), controllers.as_deref()).map_err(
+            |thrown| match thrown.class.as_str() {
+                NO_BOOTSTRAP => refuse(console, thrown.text()),
+                _ => thrown.into(),
+            },
+        )?;
     let config = admin_config(&properties)?;
     block_on(async |runtime| {
         let admin = admin(&runtime, config);
@@ -79,7 +83,12 @@ fn shown(feature: &str, level: i16) -> String {
     release_name(level).map_or_else(|| format!("UNKNOWN {level}"), str::to_owned)
 }
 
-async fn describe(admin: &Admin, values: &Values, format: Format, console: &mut Console) -> Result<(), Stop> {
+async fn describe(
+    admin: &Admin,
+    values: &Values,
+    format: Format,
+    console: &mut Console,
+) -> Result<(), Stop> {
     let target = match values.integer("node_id") {
         None => Target::Any,
         Some(id) if id < 0 => {
@@ -122,7 +131,8 @@ fn list(features: &[FeatureLevel], epoch: i64, console: &mut Console) {
     for (feature, finalized) in features {
         let level = |level| shown(&feature.name, level);
         console.line(format!(
-            "Feature: {:<40}  SupportedMinVersion: {:<15}  SupportedMaxVersion: {:<15}  FinalizedVersionLevel: {:<15}  Epoch: {epoch}",
+            "Feature: {:<40}  SupportedMinVersion: {:<15}  SupportedMaxVersion: {:<15}  \
+             FinalizedVersionLevel: {:<15}  Epoch: {epoch}",
             feature.name,
             level(feature.min_version),
             level(feature.max_version),
@@ -141,16 +151,22 @@ fn features_json(features: &[FeatureLevel], epoch: i64) -> Json {
         ])
     };
     let epoch = if epoch < 0 { Json::Null } else { Json::Number(epoch) };
-    Json::object([("epoch", epoch), ("features", Json::Array(features.iter().map(feature).collect()))])
+    Json::object([
+        ("epoch", epoch),
+        ("features", Json::Array(features.iter().map(feature).collect())),
+    ])
 }
 
 fn failed(error: headwater_client::Error) -> Thrown {
     let timed_out = matches!(
         error.reason(),
-        Some(ErrorReason::CallTimedOut(call) | ErrorReason::NoNodeForCall(call)) if call == "apiVersions"
+        Some(
+            ErrorReason::CallTimedOut(call) | ErrorReason::NoNodeForCall(call)
+        ) if call == "apiVersions"
     );
     let error = Thrown::from(error);
-    // Use Kafka's timeout message for an unknown node, because the Java client waits for that node until it times out.
+    // Use Kafka's timeout message for an unknown node, because the Java client waits for that node
+    // until it times out.
     let text = if timed_out {
         "Timed out waiting for a node assignment. Call: describeFeatures"
     } else {

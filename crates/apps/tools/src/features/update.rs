@@ -1,4 +1,5 @@
-//! The `kafka-features` subcommands that change feature levels: `upgrade`, `downgrade` and `disable`.
+//! The `kafka-features` subcommands that change feature levels: `upgrade`, `downgrade` and
+//! `disable`.
 
 use std::collections::BTreeMap;
 
@@ -34,7 +35,11 @@ pub async fn update(admin: &Admin, values: &Values, console: &mut Console) -> Re
     let dry_run = values.flag("dry_run");
     let updates: Vec<FeatureUpdate> = levels
         .iter()
-        .map(|(feature, level)| FeatureUpdate { feature: feature.clone(), level: *level, upgrade_type: kind })
+        .map(|(feature, level)| FeatureUpdate {
+            feature: feature.clone(),
+            level: *level,
+            upgrade_type: kind,
+        })
         .collect();
     // Send the feature updates in Java `HashMap` order, as Kafka's tool does.
     let updates = hash_order(updates, |it| string_hash(&it.feature));
@@ -73,7 +78,8 @@ type Levels = BTreeMap<String, i16>;
 fn add(levels: &mut Levels, feature: &str, level: i16, kind: i8) -> Result<(), Stop> {
     if level == 0 && kind == UPGRADE {
         return Err(terse(
-            "The upgradeType flag should be set to SAFE_DOWNGRADE or UNSAFE_DOWNGRADE when the provided maxVersionLevel:0 is < 1.",
+            "The upgradeType flag should be set to SAFE_DOWNGRADE or UNSAFE_DOWNGRADE when the \
+             provided maxVersionLevel:0 is < 1.",
         ));
     }
     if level < 0 {

@@ -1,4 +1,5 @@
-//! Java behaviour that is visible in Kafka's tools, such as hash map order and number parsing and formatting.
+//! Java behaviour that is visible in Kafka's tools, such as hash map order and number parsing and
+//! formatting.
 
 mod date_format;
 mod format;

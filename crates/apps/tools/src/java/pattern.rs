@@ -4,7 +4,8 @@ use headwater_group::regex::{Pattern, SyntaxError};
 
 use crate::console::Thrown;
 
-/// Compiles a regular expression like Java's `Pattern.compile`. Syntax errors have Java's messages where those are easy to derive.
+/// Compiles a regular expression like Java's `Pattern.compile`. Syntax errors have Java's messages
+/// where those are easy to derive.
 pub fn compile_pattern(text: &str) -> Result<Pattern, Thrown> {
     Pattern::new(text).map_err(|error| {
         let length = text.chars().count();

@@ -16,7 +16,8 @@ impl JavaRandom {
         ((self.0 >> (48 - bits)) as u32).cast_signed()
     }
 
-    /// A random integer from 0 to `bound - 1`, like Java's `Random.nextInt(bound)`. `bound` must be positive.
+    /// A random integer from 0 to `bound - 1`, like Java's `Random.nextInt(bound)`. `bound` must be
+    /// positive.
     pub fn next_int(&mut self, bound: i32) -> i32 {
         if bound & (bound - 1) == 0 {
             return ((i64::from(bound) * i64::from(self.next(31))) >> 31) as i32;
@@ -37,7 +38,8 @@ mod tests {
 
     #[test]
     fn the_sequence_matches_java() {
-        // The expected values come from Java's `new Random(0)`: ten calls of `nextInt(26)`, then `nextInt(16)`.
+        // The expected values come from Java's `new Random(0)`: ten calls of `nextInt(26)`, then
+        // `nextInt(16)`.
         let mut random = JavaRandom::new(0);
         let drawn: Vec<i32> = (0..10).map(|_| random.next_int(26)).collect();
         assert_eq!((drawn, random.next_int(16)), (EXPECTED.to_vec(), 5));

@@ -1,6 +1,7 @@
 //! Java's UTF-8 decoding.
 
-/// `new String(bytes, UTF_8)`. Like Rust's lossy decoding, except that a three-byte UTF-16 surrogate is one replacement character.
+/// `new String(bytes, UTF_8)`. Like Rust's lossy decoding, except that a three-byte UTF-16
+/// surrogate is one replacement character.
 pub fn utf8_text(bytes: &[u8]) -> String {
     if let Ok(text) = std::str::from_utf8(bytes) {
         return text.to_owned();
@@ -22,11 +23,14 @@ pub fn utf8_text(bytes: &[u8]) -> String {
 mod tests {
     use super::*;
 
-    /// Hashes the decoding of all sequences of up to four sample bytes, and compares the hash with Java's.
+    /// Hashes the decoding of all sequences of up to four sample bytes, and compares the hash with
+    /// Java's.
     #[test]
     fn invalid_utf8_is_decoded_as_in_java() {
-        const BYTES: [u8; 16] =
-            [0x41, 0x80, 0x90, 0xA0, 0xBF, 0xC0, 0xC2, 0xDF, 0xE0, 0xE4, 0xED, 0xEF, 0xF0, 0xF4, 0xF5, 0xFF];
+        const BYTES: [u8; 16] = [
+            0x41, 0x80, 0x90, 0xA0, 0xBF, 0xC0, 0xC2, 0xDF, 0xE0, 0xE4, 0xED, 0xEF, 0xF0, 0xF4,
+            0xF5, 0xFF,
+        ];
         let mut hash = 0_i64;
         for length in 1..=4 {
             for number in 0..1_usize << (4 * length) {

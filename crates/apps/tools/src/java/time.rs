@@ -39,7 +39,8 @@ fn parse(text: &str) -> Option<i64> {
     let second = number(&mut rest, ".")?;
     let milli = number(&mut rest, "")?;
     let offset_minutes = zone(rest)?;
-    let date_exists = (1..=12).contains(&month) && (1..=days_in_month(year % 400, month)).contains(&day);
+    let date_exists =
+        (1..=12).contains(&month) && (1..=days_in_month(year % 400, month)).contains(&day);
     let fits = date_exists && hour < 24 && minute < 60 && second < 60 && milli < 1000;
     if !fits || year < 1 {
         return None;
@@ -75,8 +76,8 @@ fn zone(text: &str) -> Option<i64> {
     (hours < 24 && minutes < 60).then_some(sign * (hours * 60 + minutes))
 }
 
-/// Parses an ISO 8601 duration such as `P2DT3H4M5.006S` into milliseconds, like Java's `Duration.parse`. The duration and each of its
-/// parts may have a sign.
+/// Parses an ISO 8601 duration such as `P2DT3H4M5.006S` into milliseconds, like Java's
+/// `Duration.parse`. The duration and each of its parts may have a sign.
 pub fn parse_duration_ms(text: &str) -> Option<i64> {
     let upper = text.to_ascii_uppercase();
     let (sign, rest) = match upper.strip_prefix('-') {
@@ -118,8 +119,8 @@ pub fn parse_duration_ms(text: &str) -> Option<i64> {
     (date.is_empty() && time.is_empty()).then_some(sign * total)
 }
 
-/// Parses and consumes one component of an ISO 8601 duration: the number before the letter `unit`. Returns `Some(None)` if it is absent,
-/// and `None` if it is invalid.
+/// Parses and consumes one component of an ISO 8601 duration: the number before the letter `unit`.
+/// Returns `Some(None)` if it is absent, and `None` if it is invalid.
 fn part(rest: &mut &str, unit: char) -> Option<Option<i64>> {
     let Some((number, after)) = rest.split_once(unit) else { return Some(None) };
     *rest = after;
@@ -138,14 +139,20 @@ mod tests {
         assert!(parse_date_time("2023-02-29T12:34:56.789Z").is_err());
         assert_eq!(
             parse_date_time("2023-02-28").map_err(|error| error.to_string()),
-            Err("Error parsing timestamp. It does not contain a 'T' according to ISO8601 format".to_owned())
+            Err("Error parsing timestamp. It does not contain a 'T' according to ISO8601 format"
+                .to_owned())
         );
     }
 
     #[test]
     fn durations() {
-        let cases =
-            [("PT0S", 0), ("P1DT1H", 90_000_000), ("PT-1.5S", -1500), ("-PT1M", -60_000), ("PT1.25S", 1250)];
+        let cases = [
+            ("PT0S", 0),
+            ("P1DT1H", 90_000_000),
+            ("PT-1.5S", -1500),
+            ("-PT1M", -60_000),
+            ("PT1.25S", 1250),
+        ];
         for (text, ms) in cases {
             assert_eq!(parse_duration_ms(text), Some(ms), "{text}");
         }

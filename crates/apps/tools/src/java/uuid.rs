@@ -8,7 +8,8 @@ pub enum UuidError {
     #[error("Input string with prefix `{prefix}` is too long to be decoded as a base64 UUID")]
     TooLong { prefix: String },
     #[error(
-        "Input string `{text}` decoded as {decoded} bytes, which is not equal to the expected 16 bytes of a base64-encoded UUID"
+        "Input string `{text}` decoded as {decoded} bytes, which is not equal to the expected 16 \
+         bytes of a base64-encoded UUID"
     )]
     WrongLength { text: String, decoded: usize },
     #[error("Input string `{text}` is no base64 UUID")]
@@ -80,7 +81,8 @@ mod tests {
             ("a+b", "Illegal base64 character 2b"),
             (
                 "abcd",
-                "Input string `abcd` decoded as 3 bytes, which is not equal to the expected 16 bytes of a base64-encoded UUID",
+                "Input string `abcd` decoded as 3 bytes, which is not equal to the expected 16 \
+                 bytes of a base64-encoded UUID",
             ),
         ];
         for (text, message) in cases {

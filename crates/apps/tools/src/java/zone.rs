@@ -1,4 +1,5 @@
-//! The system time zone, found like Java's default: from `TZ` or `/etc/localtime` (TZif files, RFC 9636).
+//! The system time zone, found like Java's default: from `TZ` or `/etc/localtime` (TZif files, RFC
+//! 9636).
 
 use std::path::PathBuf;
 
@@ -48,10 +49,14 @@ mod tests {
     #[test]
     fn rules_of_summer_time() {
         let berlin = Zone(TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").expect("a rule"));
-        // In 2026, Berlin's daylight saving time lasts from 29 March 01:00 UTC to 25 October 01:00 UTC.
+        // In 2026, Berlin's daylight saving time lasts from 29 March 01:00 UTC to 25 October 01:00
+        // UTC.
         let (begin, end) = (1_774_746_000, 1_792_890_000);
         let at = |seconds: i64| berlin.at(seconds).name;
-        assert_eq!([at(begin - 1), at(begin), at(end - 1), at(end)], ["CET", "CEST", "CEST", "CET"]);
+        assert_eq!(
+            [at(begin - 1), at(begin), at(end - 1), at(end)],
+            ["CET", "CEST", "CEST", "CET"]
+        );
         assert_eq!(berlin.at(begin).offset_s, 7200);
         let sydney = Zone(TimeZone::posix("AEST-10AEDT,M10.1.0,M4.1.0/3").expect("a rule"));
         assert_eq!(

@@ -12,7 +12,8 @@ const INDENT: &str = "  ";
 pub fn help(rows: &[Row]) -> String {
     let mut sorted: Vec<&Row> = rows.iter().collect();
     sorted.sort_by_key(|row| row.names[0]);
-    let header = if rows.iter().any(|row| row.required) { "Option (* = required)" } else { "Option" };
+    let header =
+        if rows.iter().any(|row| row.required) { "Option (* = required)" } else { "Option" };
     let mut cells = vec![
         (header.to_owned(), "Description".to_owned()),
         ("-".repeat(header.len()), "-".repeat("Description".len())),
@@ -21,7 +22,8 @@ pub fn help(rows: &[Row]) -> String {
     let (option_width, description_width) = widths(&cells);
     let mut fitted = Vec::new();
     for (option, description) in &cells {
-        let (options, descriptions) = (fit(option, option_width), fit(description, description_width));
+        let (options, descriptions) =
+            (fit(option, option_width), fit(description, description_width));
         for line in 0..options.len().max(descriptions.len()) {
             let cell = |lines: &[String]| lines.get(line).cloned().unwrap_or_default();
             fitted.push((cell(&options), cell(&descriptions)));
@@ -31,7 +33,9 @@ pub fn help(rows: &[Row]) -> String {
     let separator = " ".repeat(SEPARATOR_WIDTH);
     let mut page = String::new();
     for (option, description) in fitted {
-        page.push_str(&format!("{option:option_width$}{separator}{description:description_width$}\n"));
+        page.push_str(&format!(
+            "{option:option_width$}{separator}{description:description_width$}\n"
+        ));
     }
     page
 }
@@ -61,7 +65,8 @@ fn option_cell(row: &Row) -> String {
         Kind::Integer => "Integer",
         Kind::Long => "Long",
         Kind::Double => "Double",
-        // Show only the part of the option's regex after its last dot, to match joptsimple, which shortens it like a class name.
+        // Show only the part of the option's regex after its last dot, to match joptsimple, which
+        // shortens it like a class name.
         Kind::Pattern { shown, .. } => shown.rsplit('.').next().unwrap_or(shown),
     };
     cell.push_str(&format!(" {open}{kind}"));

@@ -1,7 +1,8 @@
 //! Where a line of the help page may be broken: Java's `BreakIterator.getLineInstance`, for ASCII.
 //!
-//! Unlike Unicode's line breaking rules, Java allows a break after closing punctuation without a following space, so `java.lang` can
-//! break after the dot. A number that follows a break point is not split between its digits.
+//! Unlike Unicode's line breaking rules, Java allows a break after closing punctuation without a
+//! following space, so `java.lang` can break after the dot. A number that follows a break point is
+//! not split between its digits.
 
 /// Splits a line at every allowed break, without dropping characters.
 pub fn parts(line: &str) -> Vec<&str> {
@@ -21,7 +22,8 @@ pub fn parts(line: &str) -> Vec<&str> {
     parts
 }
 
-/// Whether help text may wrap to a new line between `part` and `rest`. `last` is the last character of `part`.
+/// Whether help text may wrap to a new line between `part` and `rest`. `last` is the last character
+/// of `part`.
 fn breaks(part: &str, last: char, rest: &str) -> bool {
     let Some(next) = rest.chars().next() else { return false };
     if is_control(last) {
@@ -36,16 +38,19 @@ fn breaks(part: &str, last: char, rest: &str) -> bool {
         '"' if part.chars().all(is_opening) => false,
         '-' => {
             let prefix = |it: char| it == '-' || is_opening(it);
-            let digit_follows = rest.trim_start_matches(prefix).starts_with(|it: char| it.is_ascii_digit());
+            let digit_follows =
+                rest.trim_start_matches(prefix).starts_with(|it: char| it.is_ascii_digit());
             let begins_number = digit_follows && part.chars().all(prefix);
             !begins_number && !matches!(next, '-' | '$' | '\'')
         }
         ',' | '.' if next.is_ascii_digit() && is_number(&part[..part.len() - 1]) => false,
         last if is_closing(last) => !is_closing(next) && !matches!(next, '$' | '\''),
         _ if matches!(next, '(' | '[' | '{') => true,
-        // Allow a line break between a signed or decimal number and a word that directly follows it.
+        // Allow a line break between a signed or decimal number and a word that directly follows
+        // it.
         _ => {
-            let is_signed = part.trim_start_matches(is_opening).starts_with('-') || part.contains(['.', ',']);
+            let is_signed =
+                part.trim_start_matches(is_opening).starts_with('-') || part.contains(['.', ',']);
             is_signed
                 && is_number(part)
                 && !next.is_ascii_digit()

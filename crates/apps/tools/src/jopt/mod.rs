@@ -1,7 +1,8 @@
 //! An option parser compatible with joptsimple 5.0.4, which most of Kafka's tools use.
 //!
-//! All visible behaviour matches: the accepted syntax (`--name value`, `--name=value`, `-name value`, combined short options,
-//! unambiguous prefixes where a tool allows them), the error messages, and the layout of the help page.
+//! All visible behaviour matches: the accepted syntax (`--name value`, `--name=value`,
+//! `-name value`, combined short options, unambiguous prefixes where a tool allows them), the error
+//! messages, and the layout of the help page.
 
 use crate::console::{Stop, Thrown};
 
@@ -32,7 +33,9 @@ pub enum OptionError {
     #[error("Missing required option(s) [{}]", .0.join(", "))]
     MissingRequired(Vec<String>),
     /// These options depend on another option that is missing.
-    #[error("Option(s) [{}] are unavailable given other options on the command line", .0.join(", "))]
+    #[error(
+        "Option(s) [{}] are unavailable given other options on the command line", .0.join(", ")
+    )]
     Unavailable(Vec<String>),
     /// An argument does not have the option's type.
     #[error("Cannot parse argument '{argument}' of option {option}")]
@@ -47,8 +50,8 @@ pub enum OptionError {
 }
 
 impl OptionError {
-    /// Returns the name of the Java exception class for this option error. It is printed by the tools whose Kafka originals do not catch
-    /// the exception.
+    /// Returns the name of the Java exception class for this option error. It is printed by the
+    /// tools whose Kafka originals do not catch the exception.
     pub fn class(&self) -> &'static str {
         match self {
             Self::Unrecognized(_) => "joptsimple.UnrecognizedOptionException",

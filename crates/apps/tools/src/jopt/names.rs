@@ -15,7 +15,8 @@ impl<'a> Names<'a> {
         Self { rows, abbreviations }
     }
 
-    /// Finds the option that `typed` names, exactly or as a unique prefix. A prefix of two aliases of one option is ambiguous.
+    /// Finds the option that `typed` names, exactly or as a unique prefix. A prefix of two aliases
+    /// of one option is ambiguous.
     pub fn find(&self, typed: &str) -> Option<usize> {
         let exact = self.rows.iter().position(|row| row.names.contains(&typed));
         if exact.is_some() || !self.abbreviations {

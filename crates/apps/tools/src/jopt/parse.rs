@@ -20,8 +20,8 @@ pub fn parse<'a>(
     if !helps {
         check_required(rows, &set)?;
         let unavailable = |(index, row): (usize, &Row)| {
-            let missing =
-                !row.available_if.is_empty() && !row.available_if.iter().any(|other| set.has(other));
+            let missing = !row.available_if.is_empty()
+                && !row.available_if.iter().any(|other| set.has(other));
             (set.detected(index) && missing).then(|| row.slashed())
         };
         let options: Vec<String> = rows.iter().enumerate().filter_map(unavailable).collect();
@@ -34,7 +34,9 @@ pub fn parse<'a>(
 
 fn check_required(rows: &[Row], set: &OptionSet<'_>) -> Result<(), OptionError> {
     let mut missing: Vec<(&str, String)> = Vec::new();
-    for (_, row) in rows.iter().enumerate().filter(|(index, row)| row.required && !set.detected(*index)) {
+    for (_, row) in
+        rows.iter().enumerate().filter(|(index, row)| row.required && !set.detected(*index))
+    {
         missing.extend(row.names.iter().map(|name| (*name, row.slashed())));
     }
     missing.sort();
@@ -76,11 +78,13 @@ impl Parser<'_, '_> {
 
     fn long(&mut self, text: &str) -> Result<(), OptionError> {
         let (name, value) = divide(text);
-        let index = self.names.find(name).ok_or_else(|| OptionError::Unrecognized(name.to_owned()))?;
+        let index =
+            self.names.find(name).ok_or_else(|| OptionError::Unrecognized(name.to_owned()))?;
         self.take(index, value)
     }
 
-    /// Parses `-name`, `-name=value`, or combined short options, of which the last may have its argument attached.
+    /// Parses `-name`, `-name=value`, or combined short options, of which the last may have its
+    /// argument attached.
     fn short(&mut self, text: &str) -> Result<(), OptionError> {
         let (name, value) = divide(text);
         if let Some(index) = self.names.find(name) {

@@ -7,7 +7,8 @@ use std::borrow::Cow;
 pub enum Argument {
     None,
     Required,
-    /// The option's argument is optional: the next command-line word is used unless it looks like an option.
+    /// The option's argument is optional: the next command-line word is used unless it looks like
+    /// an option.
     Optional,
 }
 
@@ -71,7 +72,11 @@ pub const fn flag(names: &'static [&'static str], about: &'static str) -> Row {
 }
 
 /// An option with an argument that the help page calls `label`.
-pub const fn takes(names: &'static [&'static str], label: &'static str, about: &'static str) -> Row {
+pub const fn takes(
+    names: &'static [&'static str],
+    label: &'static str,
+    about: &'static str,
+) -> Row {
     let mut row = flag(names, about);
     row.argument = Argument::Required;
     row.label = label;
@@ -79,7 +84,11 @@ pub const fn takes(names: &'static [&'static str], label: &'static str, about: &
 }
 
 /// An option that may have an argument.
-pub const fn takes_maybe(names: &'static [&'static str], label: &'static str, about: &'static str) -> Row {
+pub const fn takes_maybe(
+    names: &'static [&'static str],
+    label: &'static str,
+    about: &'static str,
+) -> Row {
     let mut row = takes(names, label, about);
     row.argument = Argument::Optional;
     row

@@ -44,7 +44,10 @@ impl<'a> OptionSet<'a> {
     }
 
     fn index(&self, name: &str) -> usize {
-        self.rows.iter().position(|row| row.names.contains(&name)).expect("a tool asks for its own options")
+        self.rows
+            .iter()
+            .position(|row| row.names.contains(&name))
+            .expect("a tool asks for its own options")
     }
 
     /// Whether the option was given.
@@ -52,7 +55,8 @@ impl<'a> OptionSet<'a> {
         self.detected(self.index(name))
     }
 
-    /// The given options in command-line order, including repetitions, each under its first declared name.
+    /// The given options in command-line order, including repetitions, each under its first
+    /// declared name.
     pub fn sequence(&self) -> &[&'a str] {
         &self.sequence
     }
@@ -69,7 +73,10 @@ impl<'a> OptionSet<'a> {
         match &self.given[index] {
             Some(values) if !values.is_empty() => {
                 if let Some(value) = values.iter().find(|value| !row.accepts(value)) {
-                    return Err(OptionError::Conversion { argument: value.clone(), option: row.slashed() });
+                    return Err(OptionError::Conversion {
+                        argument: value.clone(),
+                        option: row.slashed(),
+                    });
                 }
                 Ok(values.clone())
             }

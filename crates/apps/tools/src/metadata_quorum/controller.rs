@@ -12,7 +12,11 @@ type Listener = (String, String, u16);
 
 /// Formats an endpoint as Kafka does.
 pub fn endpoint(name: &str, host: &str, port: u16) -> String {
-    if host.contains(':') { format!("{name}://[{host}]:{port}") } else { format!("{name}://{host}:{port}") }
+    if host.contains(':') {
+        format!("{name}://[{host}]:{port}")
+    } else {
+        format!("{name}://{host}:{port}")
+    }
 }
 
 pub async fn add(
@@ -61,10 +65,12 @@ fn metadata_directory(properties: &Properties) -> Result<String, Stop> {
     if let Some(directory) = properties.get("metadata.log.dir") {
         return Ok(directory.clone());
     }
-    let first = properties.get("log.dirs").and_then(|all| all.trim().split(',').next().map(str::to_owned));
+    let first =
+        properties.get("log.dirs").and_then(|all| all.trim().split(',').next().map(str::to_owned));
     first.ok_or_else(|| {
         terse(
-            "Neither metadata.log.dir nor log.dirs were found. Is this a valid controller configuration file?",
+            "Neither metadata.log.dir nor log.dirs were found. Is this a valid controller \
+             configuration file?",
         )
     })
 }
@@ -72,7 +78,8 @@ fn metadata_directory(properties: &Properties) -> Result<String, Stop> {
 fn directory_id(directory: &str) -> Result<Uuid, Stop> {
     let bytes = std::fs::read(std::path::Path::new(directory).join("meta.properties"));
     let entries = bytes.ok().and_then(|bytes| properties::read(&bytes).ok());
-    let entries = entries.ok_or_else(|| terse(format!("Unable to read meta.properties from {directory}")))?;
+    let entries =
+        entries.ok_or_else(|| terse(format!("Unable to read meta.properties from {directory}")))?;
     let id = entries.get("directory.id").and_then(|id| id.parse().ok());
     id.ok_or_else(|| terse(format!("No directory id found in {directory}")))
 }
@@ -89,7 +96,10 @@ fn controller_listeners(properties: &Properties) -> Result<Vec<Listener>, Stop> 
         }
     }
     let names = properties.get("controller.listener.names").ok_or_else(|| {
-        terse("controller.listener.names was not found. Is this a valid controller configuration file?")
+        terse(
+            "controller.listener.names was not found. Is this a valid controller configuration \
+             file?",
+        )
     })?;
     names
         .split(',')
@@ -104,7 +114,8 @@ fn controller_listeners(properties: &Properties) -> Result<Vec<Listener>, Stop> 
 }
 
 fn parse(entry: &str) -> Result<Listener, Stop> {
-    let invalid = || Thrown::illegal_argument(format!("Unable to parse {entry} to a broker endpoint"));
+    let invalid =
+        || Thrown::illegal_argument(format!("Unable to parse {entry} to a broker endpoint"));
     let (name, address) = entry.split_once("://").ok_or_else(invalid)?;
     let (host, port) = address.rsplit_once(':').ok_or_else(invalid)?;
     let host = host.trim_start_matches('[').trim_end_matches(']');

@@ -23,7 +23,8 @@ pub async fn status(admin: &Admin, format: Format, console: &mut Console) -> Res
     let cluster = admin.describe_cluster(false).await.map_err(failed)?;
     let (quorum, response) = admin.describe_quorum().await.map_err(failed)?;
     let leader = leader(&quorum)?;
-    let slowest = quorum.current_voters.iter().min_by_key(|voter| voter.log_end_offset).unwrap_or(leader);
+    let slowest =
+        quorum.current_voters.iter().min_by_key(|voter| voter.log_end_offset).unwrap_or(leader);
     let lag_ms = if std::ptr::eq(leader, slowest) {
         0
     } else if leader.last_caught_up_timestamp >= 0 && slowest.last_caught_up_timestamp >= 0 {
@@ -34,8 +35,9 @@ pub async fn status(admin: &Admin, format: Format, console: &mut Console) -> Res
     let lag = leader.log_end_offset - slowest.log_end_offset;
     if format == Format::Json {
         // Reuse Kafka's text format for the replica lists, because it is valid JSON.
-        let parsed =
-            |replicas: &[ReplicaState]| Json::parse(&nodes(replicas, &response)).unwrap_or(Json::Null);
+        let parsed = |replicas: &[ReplicaState]| {
+            Json::parse(&nodes(replicas, &response)).unwrap_or(Json::Null)
+        };
         let status = Json::object([
             ("clusterId", Json::text(cluster.cluster_id)),
             ("leaderId", Json::Number(i64::from(quorum.leader_id))),
@@ -88,8 +90,15 @@ fn node(replica: &ReplicaState, response: &DescribeQuorumResponse) -> String {
     text
 }
 
-const HEADER: [&str; 7] =
-    ["NodeId", "DirectoryId", "LogEndOffset", "Lag", "LastFetchTimestamp", "LastCaughtUpTimestamp", "Status"];
+const HEADER: [&str; 7] = [
+    "NodeId",
+    "DirectoryId",
+    "LogEndOffset",
+    "Lag",
+    "LastFetchTimestamp",
+    "LastCaughtUpTimestamp",
+    "Status",
+];
 
 /// Prints the quorum's replication state (`describe --replication`).
 pub async fn replication(
@@ -102,13 +111,15 @@ pub async fn replication(
     let (quorum, _) = admin.describe_quorum().await.map_err(failed)?;
     let now_ms = runtime.wall_clock_ms();
     let leader = leader(&quorum)?;
-    let followers = quorum.current_voters.iter().filter(|voter| voter.replica_id != quorum.leader_id);
+    let followers =
+        quorum.current_voters.iter().filter(|voter| voter.replica_id != quorum.leader_id);
     let all = std::iter::once((leader, "Leader"))
         .chain(followers.map(|voter| (voter, "Follower")))
         .chain(quorum.observers.iter().map(|observer| (observer, "Observer")));
     if format == Format::Json {
         console.line(
-            Json::Array(all.map(|(it, status)| replica_json(it, leader, status)).collect()).to_string(),
+            Json::Array(all.map(|(it, status)| replica_json(it, leader, status)).collect())
+                .to_string(),
         );
         return Ok(());
     }
@@ -137,7 +148,8 @@ pub async fn replication(
     }
     let width = |column: usize| rows.iter().map(|row| row[column].len()).max().unwrap_or_default();
     for row in &rows {
-        let cells = row.iter().enumerate().map(|(column, cell)| format!("{cell:<0$}\t", width(column)));
+        let cells =
+            row.iter().enumerate().map(|(column, cell)| format!("{cell:<0$}\t", width(column)));
         console.line(cells.collect::<String>());
     }
     Ok(())
@@ -158,8 +170,8 @@ fn replica_json(replica: &ReplicaState, leader: &ReplicaState, status: &str) -> 
 fn ago(timestamp: i64, now_ms: i64, what: &str) -> Result<String, Stop> {
     if timestamp <= 0 || timestamp > now_ms {
         let message = format!(
-            "Error while computing relative time, possible drift in system clock.\nCurrent timestamp is {now_ms}, {what} timestamp is \
-             {timestamp}"
+            "Error while computing relative time, possible drift in system clock.\nCurrent \
+             timestamp is {now_ms}, {what} timestamp is {timestamp}"
         );
         return Err(Thrown::new("org.apache.kafka.common.KafkaException", message).into());
     }

@@ -1,4 +1,5 @@
-//! `kafka-metadata-quorum`: describes and changes the controller quorum (`org.apache.kafka.tools.MetadataQuorumCommand`).
+//! `kafka-metadata-quorum`: describes and changes the controller quorum
+//! (`org.apache.kafka.tools.MetadataQuorumCommand`).
 
 mod controller;
 mod describe;
@@ -13,11 +14,16 @@ use crate::format::Format;
 use crate::java::parse_uuid;
 
 fn options() -> Parser {
-    let servers = "A comma-separated list of host:port pairs to use for establishing the connection to the Kafka cluster.";
-    let controllers = "A comma-separated list of host:port pairs to use for establishing the connection to the Kafka controllers.";
-    let either = [option(&["--bootstrap-server"], servers), option(&["--bootstrap-controller"], controllers)];
-    let config = "Property file containing configs to be passed to Admin Client. For add-controller, the file is used to specify \
-                  the controller properties as well.";
+    let servers = "A comma-separated list of host:port pairs to use for establishing the \
+                   connection to the Kafka cluster.";
+    let controllers = "A comma-separated list of host:port pairs to use for establishing the \
+                       connection to the Kafka controllers.";
+    let either = [
+        option(&["--bootstrap-server"], servers),
+        option(&["--bootstrap-controller"], controllers),
+    ];
+    let config = "Property file containing configs to be passed to Admin Client. For \
+                  add-controller, the file is used to specify the controller properties as well.";
     Parser::new("kafka-metadata-quorum", "This tool describes kraft metadata quorum status.")
         .group(Group::exclusive().required(), either)
         .argument(option(&["--command-config"], config).kind(Kind::File))
@@ -28,15 +34,16 @@ fn options() -> Parser {
             let directory =
                 option(&["--controller-directory-id", "-d"], "The directory ID of the controller to remove.");
             let unregister =
-                "If set, also unregister the controller after successfully removing it from the voter set.";
+                "If set, also unregister the controller after successfully removing it from the \
+                 voter set.";
             dry_run(it.argument(id.kind(Kind::Integer).required()).argument(directory.required()))
                 .argument(option(&["--unregister"], unregister).flag())
         })
 }
 
 fn describe_options(parser: Parser) -> Parser {
-    let status = "A short summary of the quorum status and the other provides detailed information about the status of \
-                  replication.";
+    let status = "A short summary of the quorum status and the other provides detailed information \
+                  about the status of replication.";
     let replication = [
         option(&["--replication"], "Detailed information about the status of replication").flag(),
         option(&["--human-readable"], "Human-readable output").flag(),
@@ -89,9 +96,12 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         let outcome = match values.command() {
             "describe" => describe(&admin, &values, format, &runtime, console).await,
             "add-controller" if file.is_none() => Err(terse(
-                "You must supply the configuration file of the controller you are adding when using add-controller.",
+                "You must supply the configuration file of the controller you are adding when \
+                 using add-controller.",
             )),
-            "add-controller" => controller::add(&admin, &properties, values.flag("dry_run"), console).await,
+            "add-controller" => {
+                controller::add(&admin, &properties, values.flag("dry_run"), console).await
+            }
             _ => remove(&admin, &values, console).await,
         };
         admin.close();
@@ -107,19 +117,20 @@ async fn describe(
     console: &mut Console,
 ) -> Result<(), Stop> {
     match (values.flag("status"), values.flag("replication")) {
-        (true, true) => {
-            Err(terse("Only one of --status or --replication should be specified with describe sub-command"))
-        }
+        (true, true) => Err(terse(
+            "Only one of --status or --replication should be specified with describe sub-command",
+        )),
         (false, true) => {
-            describe::replication(admin, format, values.flag("human_readable"), runtime, console).await
+            describe::replication(admin, format, values.flag("human_readable"), runtime, console)
+                .await
         }
         (true, false) if values.flag("human_readable") => {
             Err(terse("The option --human-readable is only supported along with --replication"))
         }
         (true, false) => describe::status(admin, format, console).await,
-        (false, false) => {
-            Err(terse("One of --status or --replication must be specified with describe sub-command"))
-        }
+        (false, false) => Err(terse(
+            "One of --status or --replication must be specified with describe sub-command",
+        )),
     }
 }
 

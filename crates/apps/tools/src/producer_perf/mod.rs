@@ -1,7 +1,8 @@
-//! `kafka-producer-perf-test`: measures producer throughput and latency (`org.apache.kafka.tools.ProducerPerformance`).
+//! `kafka-producer-perf-test`: measures producer throughput and latency
+//! (`org.apache.kafka.tools.ProducerPerformance`).
 //!
-//! Differences from Kafka: `--print-metrics` prints this tool's own counters, not the Java client's metrics; the payload delimiter is a
-//! literal string, not a regular expression.
+//! Differences from Kafka: `--print-metrics` prints this tool's own counters, not the Java client's
+//! metrics; the payload delimiter is a literal string, not a regular expression.
 
 mod options;
 mod payload;
@@ -50,11 +51,16 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         None => Vec::new(),
     };
     let mut properties = options::properties(&values, console)?;
-    // A transactional id enables transactions. If only a transaction duration is given, an id is generated.
+    // A transactional id enables transactions. If only a transaction duration is given, an id is
+    // generated.
     let named = values.text("transactionalId").or_else(|| properties.remove("transactional.id"));
     properties.remove("transactional.id");
     let config = config(&properties)?;
-    let payload = match (payloads.is_empty(), values.integer("recordSize"), values.flag("payloadMonotonic")) {
+    let payload = match (
+        payloads.is_empty(),
+        values.integer("recordSize"),
+        values.flag("payloadMonotonic"),
+    ) {
         (false, ..) => Payload::OneOf(payloads),
         (true, Some(size), _) => Payload::Random(usize::try_from(size).unwrap_or_default()),
         (true, None, true) => Payload::Number,
@@ -74,11 +80,19 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
             producer.close().await;
             load
         } else {
-            properties.insert("transactional.id".to_owned(), named.unwrap_or_else(|| random_id(&runtime)));
-            let mut producer = TransactionalProducer::from_properties(&runtime, &properties).await?;
+            properties.insert(
+                "transactional.id".to_owned(),
+                named.unwrap_or_else(|| random_id(&runtime)),
+            );
+            let mut producer =
+                TransactionalProducer::from_properties(&runtime, &properties).await?;
             let mut load = begin(console);
-            load.in_transactions(&mut producer, duration_ms.unwrap_or(DEFAULT_TRANSACTION_MS), console)
-                .await?;
+            load.in_transactions(
+                &mut producer,
+                duration_ms.unwrap_or(DEFAULT_TRANSACTION_MS),
+                console,
+            )
+            .await?;
             producer.close().await;
             load
         };
@@ -91,14 +105,19 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
 const DEFAULT_TRANSACTION_MS: i64 = 3000;
 
 fn random_id(runtime: &Runtime) -> String {
-    format!("performance-producer-{}", Uuid::from_random(runtime.random_u64(), runtime.random_u64()))
+    format!(
+        "performance-producer-{}",
+        Uuid::from_random(runtime.random_u64(), runtime.random_u64())
+    )
 }
 
-/// Parses the configuration like the Java producer, which rejects settings that would silently disable idempotence.
+/// Parses the configuration like the Java producer, which rejects settings that would silently
+/// disable idempotence.
 fn config(properties: &Properties) -> Result<ProducerConfig, Thrown> {
     producer_config(properties)?;
-    let refused =
-        |error: Error| Thrown::new("org.apache.kafka.common.config.ConfigException", error.message());
+    let refused = |error: Error| {
+        Thrown::new("org.apache.kafka.common.config.ConfigException", error.message())
+    };
     ProducerConfig::strict(properties).map(|(config, _)| config).map_err(refused)
 }
 
@@ -126,13 +145,20 @@ struct Load<'a> {
 }
 
 impl<'a> Load<'a> {
-    fn new(runtime: &'a Runtime, values: &Values, payload: &'a Payload, console: &mut Console) -> Self {
-        let count = |name| values.long(name).and_then(|it| u64::try_from(it).ok()).unwrap_or_default();
+    fn new(
+        runtime: &'a Runtime,
+        values: &Values,
+        payload: &'a Payload,
+        console: &mut Console,
+    ) -> Self {
+        let count =
+            |name| values.long(name).and_then(|it| u64::try_from(it).ok()).unwrap_or_default();
         let (records, warmup) = (count("numRecords"), count("warmupRecords"));
         let interval_ms = values.long("reportingInterval").unwrap_or_default();
         if warmup > 0 {
             console.line(format!(
-                "Warmup first {warmup} records. Steady state results will print after the complete test summary."
+                "Warmup first {warmup} records. Steady state results will print after the complete \
+                 test summary."
             ));
         }
         let progress = Progress {
@@ -191,7 +217,8 @@ impl<'a> Load<'a> {
             }
             // Warm-up records do not count towards the steady state.
             let steady = self.warmup > 0 && number >= self.warmup;
-            let record = Record { key: key.map(String::into_bytes), ..Record::new(&self.topic, value) };
+            let record =
+                Record { key: key.map(String::into_bytes), ..Record::new(&self.topic, value) };
             self.send_one(writer, record, steady, sent_ms).await;
             self.sent += 1;
             tell(&self.progress, console);

@@ -7,16 +7,20 @@ use crate::cluster::load_client_properties;
 use crate::console::{Console, Stop, Thrown};
 
 fn either() -> [Argument; 3] {
-    let exactly =
-        "Note that you must provide exactly one of --record-size, --payload-file or --payload-monotonic.";
+    let exactly = "Note that you must provide exactly one of --record-size, --payload-file or \
+                   --payload-monotonic.";
     let size = format!("Record size in bytes. {exactly}");
     let file = format!(
-        "File to read the record payloads from. This works only for UTF-8 encoded text files. Payloads will be read from this \
-         file and a payload will be randomly selected when sending records. {exactly}"
+        "File to read the record payloads from. This works only for UTF-8 encoded text files. \
+         Payloads will be read from this file and a payload will be randomly selected when sending \
+         records. {exactly}"
     );
     let monotonic = format!("Payload is a monotonically increasing integer. {exactly}");
     [
-        option(&["--record-size"], size).kind(Kind::Integer).metavar("RECORD-SIZE").dest("recordSize"),
+        option(&["--record-size"], size)
+            .kind(Kind::Integer)
+            .metavar("RECORD-SIZE")
+            .dest("recordSize"),
         option(&["--payload-file"], file).metavar("PAYLOAD-FILE").dest("payloadFile"),
         option(&["--payload-monotonic"], monotonic)
             .flag()
@@ -26,22 +30,31 @@ fn either() -> [Argument; 3] {
 }
 
 pub fn options() -> Parser {
-    let about = "This tool is used to verify the producer performance. To enable transactions, you can specify a transactional \
-                 id or set a transaction duration using --transaction-duration-ms. There are three ways to specify the \
-                 transactional id: set transactional.id=<id> via --command-property, set transactional.id=<id> in the config \
-                 file via --command-config, or use --transactional-id <id>.";
-    let server = "The server(s) to connect to. This config takes precedence over bootstrap.servers specified via \
-                  --command-property or --command-config.";
+    let about = "This tool is used to verify the producer performance. To enable transactions, you \
+                 can specify a transactional id or set a transaction duration using \
+                 --transaction-duration-ms. There are three ways to specify the transactional id: \
+                 set transactional.id=<id> via --command-property, set transactional.id=<id> in \
+                 the config file via --command-config, or use --transactional-id <id>.";
+    let server = "The server(s) to connect to. This config takes precedence over bootstrap.servers \
+                  specified via --command-property or --command-config.";
     let group = Group::exclusive().required().about(
-        "Note that you must provide exactly one of --record-size, --payload-file or --payload-monotonic.",
+        "Note that you must provide exactly one of --record-size, --payload-file or \
+         --payload-monotonic.",
     );
-    let throughput = "Throttle maximum record throughput to *approximately* THROUGHPUT records/sec. Set this to -1 to disable \
-                      throttling.";
-    let delimiter = "Provides the delimiter to be used when --payload-file is provided. Defaults to new line. Note that this \
-                     parameter will be ignored if --payload-file is not provided.";
+    let throughput = "Throttle maximum record throughput to *approximately* THROUGHPUT \
+                      records/sec. Set this to -1 to disable throttling.";
+    let delimiter = "Provides the delimiter to be used when --payload-file is provided. Defaults \
+                     to new line. Note that this parameter will be ignored if --payload-file is \
+                     not provided.";
     let parser = Parser::new("kafka-producer-perf-test", about)
-        .argument(option(&["--bootstrap-server"], server).metavar("BOOTSTRAP-SERVER").dest("bootstrapServer"))
-        .argument(option(&["--topic"], "Produce records to this topic.").required().metavar("TOPIC"))
+        .argument(
+            option(&["--bootstrap-server"], server)
+                .metavar("BOOTSTRAP-SERVER")
+                .dest("bootstrapServer"),
+        )
+        .argument(
+            option(&["--topic"], "Produce records to this topic.").required().metavar("TOPIC"),
+        )
         .argument(
             option(&["--num-records"], "Number of records to produce.")
                 .kind(Kind::Long)
@@ -56,18 +69,25 @@ pub fn options() -> Parser {
                 .dest("payloadDelimiter")
                 .default(Value::Text("\\n".to_owned())),
         )
-        .argument(option(&["--throughput"], throughput).kind(Kind::Double).required().metavar("THROUGHPUT"));
+        .argument(
+            option(&["--throughput"], throughput)
+                .kind(Kind::Double)
+                .required()
+                .metavar("THROUGHPUT"),
+        );
     keys(rest(parser))
 }
 
 fn keys(parser: Parser) -> Parser {
-    let range = "The range of keys to use when --key-distribution is 'range' or 'random'. Keys will be integers in [0, KEY-RANGE). \
-                 Required for range and random distributions.";
-    let distribution = "The key distribution to use: 'none' for null keys, 'range' for round-robin keys in [0, KEY-RANGE), or \
-                        'random' for random keys in [0, KEY-RANGE). Requires --record-key-range when set to 'range' or 'random'.";
-    let seed = "Seed for the pseudo-random number generator used by --key-distribution random and random payload generation. The \
-                default value of 0 ensures deterministic, reproducible benchmark runs. Set to a different value when \
-                non-repeating sequences are required.";
+    let range = "The range of keys to use when --key-distribution is 'range' or 'random'. Keys \
+                 will be integers in [0, KEY-RANGE). Required for range and random distributions.";
+    let distribution = "The key distribution to use: 'none' for null keys, 'range' for round-robin \
+                        keys in [0, KEY-RANGE), or 'random' for random keys in [0, KEY-RANGE). \
+                        Requires --record-key-range when set to 'range' or 'random'.";
+    let seed = "Seed for the pseudo-random number generator used by --key-distribution random and \
+                random payload generation. The default value of 0 ensures deterministic, \
+                reproducible benchmark runs. Set to a different value when non-repeating sequences \
+                are required.";
     parser
         .argument(option(&["--record-key-range"], range).kind(Kind::Integer).metavar("KEY-RANGE"))
         .argument(
@@ -76,7 +96,10 @@ fn keys(parser: Parser) -> Parser {
                 .default(Value::Text("none".to_owned())),
         )
         .argument(
-            option(&["--random-seed"], seed).kind(Kind::Long).metavar("RANDOM-SEED").default(Value::Long(0)),
+            option(&["--random-seed"], seed)
+                .kind(Kind::Long)
+                .metavar("RANDOM-SEED")
+                .default(Value::Long(0)),
         )
 }
 
@@ -84,9 +107,9 @@ fn key_refusal(values: &Values) -> Option<&'static str> {
     match (values.text("key_distribution")?.as_str(), values.integer("record_key_range")) {
         (_, Some(..=0)) => Some("--record-key-range should be greater than zero."),
         ("none", None) | ("range" | "random", Some(_)) => None,
-        ("none", _) => {
-            Some("--key-distribution must be 'range' or 'random' when --record-key-range is specified.")
-        }
+        ("none", _) => Some(
+            "--key-distribution must be 'range' or 'random' when --record-key-range is specified.",
+        ),
         ("range" | "random", _) => {
             Some("--record-key-range is required when --key-distribution is 'range' or 'random'.")
         }
@@ -95,32 +118,40 @@ fn key_refusal(values: &Values) -> Option<&'static str> {
 }
 
 fn rest(parser: Parser) -> Parser {
-    let old_props = "(DEPRECATED) Kafka producer related configuration properties like client.id. These configs take precedence \
-                     over those passed via --command-config or --producer.config. This option will be removed in a future \
-                     version. Use --command-property instead. Example: --command-property linger.ms=10 batch.size=32768";
-    let props = "Kafka producer related configuration properties like client.id. These configs take precedence over those passed \
-                 via --command-config or --producer.config. Example: --command-property linger.ms=10 batch.size=32768";
-    let old_config = "(DEPRECATED) Producer config properties file. This option will be removed in a future version. Use \
-                      --command-config instead.";
-    let id = "The transactional id to use. This config takes precedence over the transactional.id specified via \
-              --command-property or --command-config. Note that if the transactional id is not specified while \
-              --transaction-duration-ms is provided, the default value for the transactional id will be performance-producer- \
-              followed by a random uuid.";
-    let duration = "The maximum duration of each transaction. The commitTransaction will be called after this time has elapsed. \
-                    The value should be greater than 0. If the transactional id is specified via --command-property, \
-                    --command-config or --transactional-id but --transaction-duration-ms is not specified, the default value \
-                    will be 3000.";
-    let warmup = "The number of records to treat as warmup. These initial records will not be included in steady-state \
-                  statistics. An additional summary line will be printed describing the steady-state statistics.";
-    let pairs = |argument: Argument| argument.count(Count::AtLeastOne).metavar("PROP-NAME=PROP-VALUE");
+    let old_props = "(DEPRECATED) Kafka producer related configuration properties like client.id. \
+                     These configs take precedence over those passed via --command-config or \
+                     --producer.config. This option will be removed in a future version. Use \
+                     --command-property instead. Example: --command-property linger.ms=10 \
+                     batch.size=32768";
+    let props = "Kafka producer related configuration properties like client.id. These configs \
+                 take precedence over those passed via --command-config or --producer.config. \
+                 Example: --command-property linger.ms=10 batch.size=32768";
+    let old_config = "(DEPRECATED) Producer config properties file. This option will be removed in \
+                      a future version. Use --command-config instead.";
+    let id = "The transactional id to use. This config takes precedence over the transactional.id \
+              specified via --command-property or --command-config. Note that if the transactional \
+              id is not specified while --transaction-duration-ms is provided, the default value \
+              for the transactional id will be performance-producer- followed by a random uuid.";
+    let duration = "The maximum duration of each transaction. The commitTransaction will be called \
+                    after this time has elapsed. The value should be greater than 0. If the \
+                    transactional id is specified via --command-property, --command-config or \
+                    --transactional-id but --transaction-duration-ms is not specified, the default \
+                    value will be 3000.";
+    let warmup = "The number of records to treat as warmup. These initial records will not be \
+                  included in steady-state statistics. An additional summary line will be printed \
+                  describing the steady-state statistics.";
+    let pairs =
+        |argument: Argument| argument.count(Count::AtLeastOne).metavar("PROP-NAME=PROP-VALUE");
     let file = |argument: Argument| argument.metavar("CONFIG-FILE");
-    let long = |argument: Argument, default| argument.kind(Kind::Long).default(Value::Long(default));
+    let long =
+        |argument: Argument, default| argument.kind(Kind::Long).default(Value::Long(default));
     parser
         .argument(pairs(option(&["--producer-props"], old_props)).dest("producerConfig"))
         .argument(pairs(option(&["--command-property"], props)).dest("commandProperties"))
         .argument(file(option(&["--producer.config"], old_config)).dest("producerConfigFile"))
         .argument(
-            file(option(&["--command-config"], "Producer config properties file.")).dest("commandConfigFile"),
+            file(option(&["--command-config"], "Producer config properties file."))
+                .dest("commandConfigFile"),
         )
         .argument(
             option(&["--print-metrics"], "Print out metrics at the end of the test.")
@@ -128,7 +159,9 @@ fn rest(parser: Parser) -> Parser {
                 .metavar("PRINT-METRICS")
                 .dest("printMetrics"),
         )
-        .argument(option(&["--transactional-id"], id).metavar("TRANSACTIONAL-ID").dest("transactionalId"))
+        .argument(
+            option(&["--transactional-id"], id).metavar("TRANSACTIONAL-ID").dest("transactionalId"),
+        )
         .argument(
             option(&["--transaction-duration-ms"], duration)
                 .kind(Kind::Long)
@@ -136,7 +169,9 @@ fn rest(parser: Parser) -> Parser {
                 .dest("transactionDurationMs"),
         )
         .argument(
-            long(option(&["--warmup-records"], warmup), 0).metavar("WARMUP-RECORDS").dest("warmupRecords"),
+            long(option(&["--warmup-records"], warmup), 0)
+                .metavar("WARMUP-RECORDS")
+                .dest("warmupRecords"),
         )
         .argument(
             long(
@@ -173,13 +208,19 @@ pub fn read(arguments: &[String], console: &mut Console) -> Result<Values, Stop>
 fn refusal(values: &Values) -> Option<&'static str> {
     let (records, warmup) = (values.long("numRecords")?, values.long("warmupRecords")?.max(0));
     let has = |name: &str| values.get(name).is_some();
-    let named =
-        ["bootstrapServer", "commandProperties", "producerConfig", "producerConfigFile", "commandConfigFile"];
+    let named = [
+        "bootstrapServer",
+        "commandProperties",
+        "producerConfig",
+        "producerConfigFile",
+        "commandConfigFile",
+    ];
     let cases = [
         (records <= 0, "--num-records should be greater than zero."),
         (
             warmup >= records,
-            "The value for --warmup-records must be strictly fewer than the number of records in the test, --num-records.",
+            "The value for --warmup-records must be strictly fewer than the number of records in \
+             the test, --num-records.",
         ),
         (
             values.integer("recordSize").is_some_and(|size| size <= 0),
@@ -187,8 +228,8 @@ fn refusal(values: &Values) -> Option<&'static str> {
         ),
         (
             !named.iter().any(|name| has(name)),
-            "At least one of --bootstrap-server, --command-property, --producer-props, --producer.config or --command-config \
-             must be specified.",
+            "At least one of --bootstrap-server, --command-property, --producer-props, \
+             --producer.config or --command-config must be specified.",
         ),
         (
             has("commandProperties") && has("producerConfig"),
@@ -211,10 +252,14 @@ fn refusal(values: &Values) -> Option<&'static str> {
 }
 
 /// The producer's configuration.
-pub fn properties(values: &Values, console: &mut Console) -> Result<BTreeMap<String, String>, Thrown> {
+pub fn properties(
+    values: &Values,
+    console: &mut Console,
+) -> Result<BTreeMap<String, String>, Thrown> {
     let mut replaced = |old: &str, new: &str| {
         console.line(format!(
-            "Option {old} has been deprecated and will be removed in a future version. Use {new} instead."
+            "Option {old} has been deprecated and will be removed in a future version. Use {new} \
+             instead."
         ));
     };
     let mut pairs = values.list("commandProperties");

@@ -60,7 +60,8 @@ impl Payload {
 
 /// Reads a payload file and splits it into payloads at the delimiter.
 pub fn read(path: &str, delimiter: &str, console: &mut Console) -> Result<Vec<Vec<u8>>, Thrown> {
-    let absolute = std::path::absolute(path).map_or_else(|_| path.to_owned(), |it| it.display().to_string());
+    let absolute =
+        std::path::absolute(path).map_or_else(|_| path.to_owned(), |it| it.display().to_string());
     console.line(format!("Reading payloads from: {absolute}"));
     let bytes = std::fs::read(path).unwrap_or_default();
     if bytes.is_empty() {

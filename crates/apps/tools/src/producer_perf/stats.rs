@@ -80,7 +80,8 @@ impl Stats {
         if !self.silent {
             let (records, megabytes, average) = self.window.rates(elapsed_ms);
             lines.push(format!(
-                "{} records sent, {} records/sec ({} MB/sec), {} ms avg latency, {}.0 ms max latency.",
+                "{} records sent, {} records/sec ({} MB/sec), {} ms avg latency, {}.0 ms max \
+                 latency.",
                 self.window.count,
                 decimal(records, 1),
                 decimal(megabytes, 2),
@@ -108,8 +109,8 @@ impl Stats {
             self.latencies.get(index).copied().unwrap_or_default()
         };
         format!(
-            "{}{} records sent, {} records/sec ({} MB/sec), {} ms avg latency, {}.00 ms max latency, {} ms 50th, {} ms 95th, \
-             {} ms 99th, {} ms 99.9th.",
+            "{}{} records sent, {} records/sec ({} MB/sec), {} ms avg latency, {}.00 ms max \
+             latency, {} ms 50th, {} ms 95th, {} ms 99th, {} ms 99.9th.",
             self.total.count,
             if self.steady { " steady state" } else { "" },
             decimal(records, 6),
@@ -136,14 +137,13 @@ mod tests {
         }
         assert_eq!(
             stats.record(2000, 100, 5000),
-            [
-                "1000 records sent, 200.0 records/sec (0.02 MB/sec), 500.5 ms avg latency, 2000.0 ms max latency."
-            ]
+            ["1000 records sent, 200.0 records/sec (0.02 MB/sec), 500.5 ms avg latency, 2000.0 \
+                 ms max latency."]
         );
         assert_eq!(
             stats.summary(10_000),
-            "1000 records sent, 100.000000 records/sec (0.01 MB/sec), 500.50 ms avg latency, 2000.00 ms max latency, 500 ms \
-             50th, 950 ms 95th, 990 ms 99th, 2000 ms 99.9th."
+            "1000 records sent, 100.000000 records/sec (0.01 MB/sec), 500.50 ms avg latency, \
+             2000.00 ms max latency, 500 ms 50th, 950 ms 95th, 990 ms 99th, 2000 ms 99.9th."
         );
     }
 }

@@ -1,4 +1,5 @@
-//! Implements `kafka-reassign-partitions --execute` and `--cancel`, which start and cancel the reassignments in a JSON file.
+//! Implements `kafka-reassign-partitions --execute` and `--cancel`, which start and cancel the
+//! reassignments in a JSON file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -41,27 +42,32 @@ pub(super) async fn execute(
     let ongoing = admin.list_partition_reassignments(None).await.map_err(execution)?;
     if !asked.additional && !ongoing.is_empty() {
         return Err(terse(
-            "Cannot execute because there is an existing partition assignment.  Use --additional to override this and create a new \
-             partition assignment in addition to the existing one. The --additional flag can also be used to change the throttle by \
-             resubmitting the current reassignment.",
+            "Cannot execute because there is an existing partition assignment.  Use --additional \
+             to override this and create a new partition assignment in addition to the existing \
+             one. The --additional flag can also be used to change the throttle by resubmitting \
+             the current reassignment.",
         ));
     }
     let cluster = admin.describe_cluster(false).await.map_err(execution)?;
     let known = |broker: &i32| cluster.brokers.iter().any(|it| it.broker_id == *broker);
-    let brokers: BTreeSet<i32> = plan.partitions.iter().flat_map(|(_, replicas)| replicas).copied().collect();
+    let brokers: BTreeSet<i32> =
+        plan.partitions.iter().flat_map(|(_, replicas)| replicas).copied().collect();
     let brokers = hash_order(brokers.into_iter().collect(), |broker| *broker);
     if let Some(broker) = brokers.iter().find(|broker| !known(broker)) {
         return Err(failed(format!("Unknown broker id {broker}")).into());
     }
-    let mut partitions: Vec<TopicPartition> = plan.partitions.iter().map(|(it, _)| it.clone()).collect();
+    let mut partitions: Vec<TopicPartition> =
+        plan.partitions.iter().map(|(it, _)| it.clone()).collect();
     let now = places_of(admin, &partitions).await?;
     console.line(format!(
-        "Current partition replica assignment\n\n{}\n\nSave this to use as the --reassignment-json-file option during rollback",
+        "Current partition replica assignment\n\n{}\n\nSave this to use as the \
+         --reassignment-json-file option during rollback",
         current(admin, &now).await?
     ));
     if asked.throttle >= 0 || asked.directory_throttle >= 0 {
         console.line(
-            "Warning: You must run --verify periodically, until the reassignment completes, to ensure the throttle is removed.",
+            "Warning: You must run --verify periodically, until the reassignment completes, to \
+             ensure the throttle is removed.",
         );
     }
     if asked.throttle >= 0 {
@@ -70,7 +76,8 @@ pub(super) async fn execute(
     if asked.directory_throttle >= 0 {
         throttles::between_directories(admin, plan, asked.directory_throttle, console).await?;
     }
-    let moves = plan.partitions.iter().map(|(it, replicas)| (it.clone(), Some(replicas.clone()))).collect();
+    let moves =
+        plan.partitions.iter().map(|(it, replicas)| (it.clone(), Some(replicas.clone()))).collect();
     let results = admin.alter_partition_reassignments(moves, asked.may_change_factor).await;
     let errors = failures(results.map_err(execution)?);
     if !errors.is_empty() {
@@ -92,14 +99,19 @@ async fn move_replicas(
 ) -> Result<(), Stop> {
     let end = runtime.now() + Duration::from_millis(timeout_ms);
     while !pending.is_empty() {
-        let moves = pending.iter().map(|((broker, it), path)| (it.clone(), *broker, path.clone())).collect();
+        let moves = pending
+            .iter()
+            .map(|((broker, it), path)| (it.clone(), *broker, path.clone()))
+            .collect();
         let mut begun = Vec::new();
         for ((partition, broker), result) in admin.alter_replica_log_dirs(moves).await {
             match result {
                 Ok(()) => begun.push((broker, partition)),
                 Err(error) if error.is(ErrorCode::ReplicaNotAvailable) => {}
                 Err(_) => {
-                    return Err(failed(format!("Failed to alter dir for {partition}-{broker}")).into());
+                    return Err(
+                        failed(format!("Failed to alter dir for {partition}-{broker}")).into()
+                    );
                 }
             }
         }
@@ -108,14 +120,18 @@ async fn move_replicas(
             let path = pending.remove(&replica).unwrap_or_default();
             let (broker, partition) = replica;
             console.line(format!(
-                "Successfully started moving log directory to {path} for replica {partition} with broker {broker} "
+                "Successfully started moving log directory to {path} for replica {partition} with \
+                 broker {broker} "
             ));
         }
         if !pending.is_empty() && runtime.now() >= end {
-            let replicas: Vec<String> = pending.keys().map(|(broker, it)| format!("{it}-{broker}")).collect();
+            let replicas: Vec<String> =
+                pending.keys().map(|(broker, it)| format!("{it}-{broker}")).collect();
             let s = plural(replicas.len());
             let all = replicas.join(",");
-            return Err(terse(format!("Timed out before log directory move{s} could be started for: {all}")));
+            return Err(terse(format!(
+                "Timed out before log directory move{s} could be started for: {all}"
+            )));
         }
         if !pending.is_empty() {
             runtime.sleep(PAUSE).await;
@@ -133,7 +149,8 @@ pub(super) async fn cancel(
     timeout_ms: u64,
     console: &mut Console,
 ) -> Result<(), Stop> {
-    let partitions: Vec<TopicPartition> = plan.partitions.iter().map(|(it, _)| it.clone()).collect();
+    let partitions: Vec<TopicPartition> =
+        plan.partitions.iter().map(|(it, _)| it.clone()).collect();
     let found = admin.list_partition_reassignments(Some(&partitions)).await.map_err(execution)?;
     let mut active: Vec<TopicPartition> = found
         .into_iter()

@@ -17,7 +17,8 @@ use crate::json_file;
 pub(super) type Assignments = BTreeMap<TopicPartition, Vec<i32>>;
 
 fn unknown(message: String) -> Stop {
-    let thrown = Thrown::new("org.apache.kafka.common.errors.UnknownTopicOrPartitionException", message);
+    let thrown =
+        Thrown::new("org.apache.kafka.common.errors.UnknownTopicOrPartitionException", message);
     thrown.wrapped("java.util.concurrent.ExecutionException").into()
 }
 
@@ -34,7 +35,8 @@ pub(super) async fn places(admin: &Admin, topics: BTreeSet<String>) -> Result<As
             Err(error) => return Err(execution(error).into()),
         };
         for it in description.partitions {
-            let partition = TopicPartition { topic: name.clone(), partition: PartitionIndex(it.index) };
+            let partition =
+                TopicPartition { topic: name.clone(), partition: PartitionIndex(it.index) };
             places.insert(partition, it.replicas);
         }
     }
@@ -42,12 +44,17 @@ pub(super) async fn places(admin: &Admin, topics: BTreeSet<String>) -> Result<As
 }
 
 /// The replica assignments of these partitions, which must all exist.
-pub(super) async fn places_of(admin: &Admin, partitions: &[TopicPartition]) -> Result<Assignments, Stop> {
+pub(super) async fn places_of(
+    admin: &Admin,
+    partitions: &[TopicPartition],
+) -> Result<Assignments, Stop> {
     let mut places = places(admin, partitions.iter().map(|it| it.topic.clone()).collect()).await?;
     places.retain(|partition, _| partitions.contains(partition));
     let missing = partitions.iter().filter(|it| !places.contains_key(it)).collect();
-    let missing: Vec<String> =
-        hash_order(missing, |it| partition_hash(it)).into_iter().map(TopicPartition::to_string).collect();
+    let missing: Vec<String> = hash_order(missing, |it| partition_hash(it))
+        .into_iter()
+        .map(TopicPartition::to_string)
+        .collect();
     if missing.is_empty() {
         Ok(places)
     } else {
@@ -69,7 +76,8 @@ pub(super) async fn directories(
 ) -> Result<BTreeMap<Replica, Directories>, Stop> {
     let brokers: BTreeSet<i32> = replicas.iter().map(|(broker, _)| *broker).collect();
     let brokers: Vec<i32> = brokers.into_iter().collect();
-    let partitions: Vec<TopicPartition> = replicas.iter().map(|(_, partition)| partition.clone()).collect();
+    let partitions: Vec<TopicPartition> =
+        replicas.iter().map(|(_, partition)| partition.clone()).collect();
     let mut found: BTreeMap<Replica, Directories> =
         replicas.iter().map(|replica| (replica.clone(), Directories::default())).collect();
     for (broker, answer) in admin.describe_log_dirs(&brokers, Some(&partitions)).await {
@@ -80,7 +88,8 @@ pub(super) async fn directories(
                     let partition = PartitionIndex(it.partition_index);
                     let partition = TopicPartition { topic: topic.name.clone(), partition };
                     let Some(known) = found.get_mut(&(broker, partition)) else { continue };
-                    let place = if it.is_future_key { &mut known.future } else { &mut known.current };
+                    let place =
+                        if it.is_future_key { &mut known.future } else { &mut known.current };
                     *place = Some(directory.log_dir.clone());
                 }
             }
@@ -89,16 +98,20 @@ pub(super) async fn directories(
     Ok(found)
 }
 
-/// Formats assignments as a plan with the replicas' current log directories. Brokers that are down are not queried.
+/// Formats assignments as a plan with the replicas' current log directories. Brokers that are down
+/// are not queried.
 pub(super) async fn current(admin: &Admin, places: &Assignments) -> Result<Json, Stop> {
     let live = admin.describe_cluster(false).await.map_err(execution)?.brokers;
     let replicas: Vec<Replica> = places
         .iter()
-        .flat_map(|(partition, replicas)| replicas.iter().map(|broker| (*broker, partition.clone())))
+        .flat_map(|(partition, replicas)| {
+            replicas.iter().map(|broker| (*broker, partition.clone()))
+        })
         .filter(|(broker, _)| live.iter().any(|it| it.broker_id == *broker))
         .collect();
     let found = directories(admin, &replicas).await?;
-    let known = found.into_iter().filter_map(|(replica, it)| Some((replica, it.current?))).collect();
+    let known =
+        found.into_iter().filter_map(|(replica, it)| Some((replica, it.current?))).collect();
     Ok(written(places, &known))
 }
 
@@ -112,7 +125,10 @@ fn topics(text: &str) -> Result<Vec<String>, Thrown> {
             Json::Text(topic) => topics.push(topic.clone()),
             other => {
                 let class = "com.fasterxml.jackson.databind.JsonMappingException";
-                return Err(Thrown::new(class, format!("Expected `String` value, received {other}")));
+                return Err(Thrown::new(
+                    class,
+                    format!("Expected `String` value, received {other}"),
+                ));
             }
         }
     }
@@ -130,31 +146,39 @@ pub(super) async fn generate(
     let mut ids: Vec<i32> = Vec::new();
     // Ignore trailing commas in the broker list, as Java's `split` does.
     for word in brokers.trim_end_matches(',').split(',') {
-        let wrong =
-            || Thrown::new("java.lang.NumberFormatException", format!("For input string: \"{word}\""));
+        let wrong = || {
+            Thrown::new("java.lang.NumberFormatException", format!("For input string: \"{word}\""))
+        };
         ids.push(word.parse().map_err(|_| wrong())?);
     }
     let twice = doubled(&ids);
     if !twice.is_empty() {
-        return Err(failed(format!("Broker list contains duplicate entries: {}", listed(&twice))).into());
+        return Err(
+            failed(format!("Broker list contains duplicate entries: {}", listed(&twice))).into()
+        );
     }
     let topics = topics(text)?;
     let twice = doubled(&topics);
     if !twice.is_empty() {
-        let message = format!("List of topics to reassign contains duplicate entries: {}", listed(&twice));
+        let message =
+            format!("List of topics to reassign contains duplicate entries: {}", listed(&twice));
         return Err(failed(message).into());
     }
     let places = places(admin, topics.into_iter().collect()).await?;
     let cluster = admin.describe_cluster(false).await.map_err(execution)?;
-    let brokers: Vec<_> = cluster.brokers.into_iter().filter(|it| ids.contains(&it.broker_id)).collect();
+    let brokers: Vec<_> =
+        cluster.brokers.into_iter().filter(|it| ids.contains(&it.broker_id)).collect();
     let without = brokers.iter().filter(|broker| broker.rack.is_none()).count();
     if rack_aware && without != 0 && without != brokers.len() {
-        let message = "Not all brokers have rack information. Add --disable-rack-aware in command line to make replica assignment \
-                       without rack information.";
+        let message = "Not all brokers have rack information. Add --disable-rack-aware in command \
+                       line to make replica assignment without rack information.";
         return Err(operation(message).into());
     }
     let proposed = propose(&places, &brokers, rack_aware)?;
-    console.line(format!("Current partition replica assignment\n{}\n", current(admin, &places).await?));
+    console.line(format!(
+        "Current partition replica assignment\n{}\n",
+        current(admin, &places).await?
+    ));
     console.line(format!(
         "Proposed partition reassignment configuration\n{}",
         written(&proposed, &BTreeMap::new())
@@ -162,16 +186,19 @@ pub(super) async fn generate(
     Ok(())
 }
 
-/// Assigns each topic's partitions to the brokers round-robin, with replicas in different racks where possible.
+/// Assigns each topic's partitions to the brokers round-robin, with replicas in different racks
+/// where possible.
 fn propose(
     places: &Assignments,
     brokers: &[DescribeClusterBroker],
     rack_aware: bool,
 ) -> Result<Assignments, Thrown> {
-    let refused =
-        |message| Thrown::new("org.apache.kafka.common.errors.InvalidReplicationFactorException", message);
+    let refused = |message| {
+        Thrown::new("org.apache.kafka.common.errors.InvalidReplicationFactorException", message)
+    };
     if brokers.is_empty() {
-        let message = "All brokers are currently fenced, or have all their log directories cordoned.";
+        let message =
+            "All brokers are currently fenced, or have all their log directories cordoned.";
         return Err(refused(message.to_owned()));
     }
     let mut proposed = Assignments::new();
@@ -180,8 +207,8 @@ fn propose(
         let factor = *factors.entry(&partition.topic).or_insert(replicas.len());
         if factor > brokers.len() {
             let message = format!(
-                "The target replication factor of {factor} cannot be reached because only {} broker(s) are registered or some \
-                 brokers have all their log directories cordoned.",
+                "The target replication factor of {factor} cannot be reached because only {} \
+                 broker(s) are registered or some brokers have all their log directories cordoned.",
                 brokers.len()
             );
             return Err(refused(message));
@@ -191,7 +218,8 @@ fn propose(
             brokers[first..].iter().chain(&brokers[..first]).collect();
         let mut chosen: Vec<&DescribeClusterBroker> = Vec::new();
         while chosen.len() < factor {
-            let elsewhere = |it: &&DescribeClusterBroker| !chosen.iter().any(|other| other.rack == it.rack);
+            let elsewhere =
+                |it: &&DescribeClusterBroker| !chosen.iter().any(|other| other.rack == it.rack);
             let at = if rack_aware { rest.iter().position(elsewhere) } else { None };
             chosen.push(rest.remove(at.unwrap_or(0)));
         }
@@ -214,11 +242,15 @@ mod tests {
         let brokers = [broker(1, "a"), broker(2, "a"), broker(3, "b")];
         let places: Assignments = (0..3)
             .map(|index| {
-                (TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(index) }, vec![1, 2])
+                (
+                    TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(index) },
+                    vec![1, 2],
+                )
             })
             .collect();
-        let proposed =
-            |rack_aware| propose(&places, &brokers, rack_aware).expect("places").into_values().collect();
+        let proposed = |rack_aware| {
+            propose(&places, &brokers, rack_aware).expect("places").into_values().collect()
+        };
         let (aware, not_aware): (Vec<Vec<i32>>, Vec<Vec<i32>>) = (proposed(true), proposed(false));
         assert_eq!(aware, [[1, 3], [2, 3], [3, 1]]);
         assert_eq!(not_aware, [[1, 2], [2, 3], [3, 1]]);

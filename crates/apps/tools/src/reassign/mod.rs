@@ -1,8 +1,8 @@
-//! `kafka-reassign-partitions`: moves partitions between brokers, and between the log directories of a broker
-//! (`org.apache.kafka.tools.reassign.ReassignPartitionsCommand`).
+//! `kafka-reassign-partitions`: moves partitions between brokers, and between the log directories
+//! of a broker (`org.apache.kafka.tools.reassign.ReassignPartitionsCommand`).
 //!
-//! Differences from Kafka: stack traces, which Kafka prints to standard output, are omitted; `--generate` assigns partitions
-//! round-robin without Kafka's random starting point.
+//! Differences from Kafka: stack traces, which Kafka prints to standard output, are omitted;
+//! `--generate` assigns partitions round-robin without Kafka's random starting point.
 
 mod execute;
 mod generate;
@@ -78,7 +78,9 @@ fn run(options: &OptionSet<'_>, format: Format, console: &mut Console) -> Result
         false => ("bootstrap.servers", "bootstrap-server"),
     };
     properties.insert(key.to_owned(), options.value(option)?.unwrap_or_default());
-    properties.entry("client.id".to_owned()).or_insert_with(|| "reassign-partitions-tool".to_owned());
+    properties
+        .entry("client.id".to_owned())
+        .or_insert_with(|| "reassign-partitions-tool".to_owned());
     let config = admin_config(&properties)?;
     block_on(async |runtime| {
         let admin = admin(&runtime, config);
@@ -101,7 +103,14 @@ async fn act(
     if options.has("generate") {
         let text = read_text(&options.value("topics-to-move-json-file")?.unwrap_or_default())?;
         let brokers = options.value("broker-list")?.unwrap_or_default();
-        return generate::generate(admin, &text, &brokers, !options.has("disable-rack-aware"), console).await;
+        return generate::generate(
+            admin,
+            &text,
+            &brokers,
+            !options.has("disable-rack-aware"),
+            console,
+        )
+        .await;
     }
     let text = read_text(&options.value("reassignment-json-file")?.unwrap_or_default())?;
     let plan = plan::parse(&text)?;
@@ -127,8 +136,9 @@ async fn list(admin: &Admin, format: Format, console: &mut Console) -> Result<()
     let mut found = admin.list_partition_reassignments(None).await.map_err(execution)?;
     found.sort_by(|(one, _), (other, _)| one.cmp(other));
     if format == Format::Json {
-        let ids =
-            |replicas: &[i32]| Json::Array(replicas.iter().map(|id| Json::Number((*id).into())).collect());
+        let ids = |replicas: &[i32]| {
+            Json::Array(replicas.iter().map(|id| Json::Number((*id).into())).collect())
+        };
         let entry = |(partition, it): &(TopicPartition, OngoingPartitionReassignment)| {
             Json::object([
                 ("topic", Json::text(&partition.topic)),
@@ -148,7 +158,8 @@ async fn list(admin: &Admin, format: Format, console: &mut Console) -> Result<()
     if format == Format::Table {
         let mut table = Table::new(&["PARTITION", "REPLICAS", "ADDING", "REMOVING"]);
         for (partition, it) in found {
-            let replicas = [&it.replicas, &it.adding_replicas, &it.removing_replicas].map(|ids| joined(ids));
+            let replicas =
+                [&it.replicas, &it.adding_replicas, &it.removing_replicas].map(|ids| joined(ids));
             let [replicas, adding, removing] = replicas;
             table.row([partition.to_string(), replicas, adding, removing]);
         }

@@ -40,13 +40,15 @@ pub(super) fn parse(text: &str) -> Result<Plan, Thrown> {
             let directories = texts(directories)?;
             if directories.len() != replicas.len() {
                 return Err(failed(format!(
-                    "Size of replicas list {} is different from size of log dirs list {} for partition {partition}",
+                    "Size of replicas list {} is different from size of log dirs list {} for \
+                     partition {partition}",
                     listed(&replicas),
                     listed(&directories)
                 )));
             }
             let named = replicas.iter().zip(directories).filter(|(_, directory)| directory != ANY);
-            plan.directories.extend(named.map(|(broker, path)| ((*broker, partition.clone()), path)));
+            plan.directories
+                .extend(named.map(|(broker, path)| ((*broker, partition.clone()), path)));
         }
         plan.partitions.push((partition, replicas));
     }
@@ -99,8 +101,10 @@ impl Plan {
         let names: Vec<TopicPartition> = self.partitions.iter().map(|(it, _)| it.clone()).collect();
         let twice = doubled(&names);
         if !twice.is_empty() {
-            let message =
-                format!("Partition reassignment contains duplicate topic partitions: {}", joined(&twice));
+            let message = format!(
+                "Partition reassignment contains duplicate topic partitions: {}",
+                joined(&twice)
+            );
             return Err(failed(message));
         }
         let wrong = self.partitions.iter().filter_map(|(partition, replicas)| {
@@ -132,7 +136,10 @@ pub(super) fn written(
         Json::object([
             ("topic", Json::text(&partition.topic)),
             ("partition", Json::Number(i64::from(partition.partition.0))),
-            ("replicas", Json::Array(replicas.iter().map(|it| Json::Number(i64::from(*it))).collect())),
+            (
+                "replicas",
+                Json::Array(replicas.iter().map(|it| Json::Number(i64::from(*it))).collect()),
+            ),
             ("log_dirs", Json::Array(replicas.iter().map(directory).collect())),
         ])
     };
@@ -167,7 +174,8 @@ mod tests {
         );
         assert_eq!(
             refused(r#"{"topic":"a","partition":0,"replicas":[1,1]}"#),
-            "Partition replica lists may not contain duplicate entries: a-0 contains multiple entries for 1"
+            "Partition replica lists may not contain duplicate entries: a-0 contains multiple \
+             entries for 1"
         );
         assert_eq!(
             refused(r#"{"topic":"a","partition":0,"replicas":[1],"log_dirs":[]}"#),

@@ -19,7 +19,10 @@ const DIRECTORY_RATE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
 const LEADER_REPLICAS: &str = "leader.replication.throttled.replicas";
 const FOLLOWER_REPLICAS: &str = "follower.replication.throttled.replicas";
 
-async fn alter(admin: &Admin, changes: Vec<(ConfigResource, Vec<AlterConfig>)>) -> Result<(), Stop> {
+async fn alter(
+    admin: &Admin,
+    changes: Vec<(ConfigResource, Vec<AlterConfig>)>,
+) -> Result<(), Stop> {
     for (_, result) in admin.incremental_alter_configs(changes, false).await {
         result.map_err(execution)?;
     }
@@ -46,19 +49,25 @@ fn of_broker(broker: i32) -> ConfigResource {
 /// Clears the throttles on all brokers, because it is unknown which ones took part.
 pub(super) async fn clear(admin: &Admin, plan: &Plan, console: &mut Console) -> Result<(), Stop> {
     let cluster = admin.describe_cluster(false).await.map_err(execution)?;
-    let mut brokers: BTreeSet<i32> = cluster.brokers.iter().map(|broker| broker.broker_id).collect();
+    let mut brokers: BTreeSet<i32> =
+        cluster.brokers.iter().map(|broker| broker.broker_id).collect();
     brokers.extend(plan.partitions.iter().flat_map(|(_, replicas)| replicas));
     let brokers = hash_order(brokers.into_iter().collect(), |broker| *broker);
     let (s, all) = (plural(brokers.len()), joined(&brokers));
     console.line(format!("Clearing broker-level throttles on broker{s} {all}"));
     let rates = [LEADER_RATE, FOLLOWER_RATE, DIRECTORY_RATE];
-    alter(admin, brokers.iter().map(|broker| (of_broker(*broker), delete(&rates))).collect()).await?;
-    let topics: BTreeSet<&String> = plan.partitions.iter().map(|(partition, _)| &partition.topic).collect();
+    alter(admin, brokers.iter().map(|broker| (of_broker(*broker), delete(&rates))).collect())
+        .await?;
+    let topics: BTreeSet<&String> =
+        plan.partitions.iter().map(|(partition, _)| &partition.topic).collect();
     let topics = hash_order(topics.into_iter().collect(), |topic| string_hash(topic));
     let (s, all) = (plural(topics.len()), joined(&topics));
     console.line(format!("Clearing topic-level throttles on topic{s} {all}"));
     let change = |topic: &&String| {
-        (ConfigResource::new(ResourceType::Topic, topic), delete(&[LEADER_REPLICAS, FOLLOWER_REPLICAS]))
+        (
+            ConfigResource::new(ResourceType::Topic, topic),
+            delete(&[LEADER_REPLICAS, FOLLOWER_REPLICAS]),
+        )
     };
     alter(admin, topics.iter().map(change).collect()).await
 }
@@ -80,9 +89,11 @@ pub(super) async fn between_brokers(
 ) -> Result<(), Stop> {
     let mut moves: BTreeMap<TopicPartition, Move> = BTreeMap::new();
     for (partition, it) in ongoing {
-        // Subtract the adding replicas from `replicas` to get the brokers from which an ongoing reassignment copies data.
+        // Subtract the adding replicas from `replicas` to get the brokers from which an ongoing
+        // reassignment copies data.
         let destinations: BTreeSet<i32> = it.adding_replicas.iter().copied().collect();
-        let sources = it.replicas.iter().copied().filter(|broker| !destinations.contains(broker)).collect();
+        let sources =
+            it.replicas.iter().copied().filter(|broker| !destinations.contains(broker)).collect();
         moves.insert(partition.clone(), Move { sources, destinations });
     }
     for (partition, replicas) in &plan.partitions {
@@ -90,7 +101,8 @@ pub(super) async fn between_brokers(
             Some(ongoing) => ongoing.sources,
             None => now.get(partition).into_iter().flatten().copied().collect(),
         };
-        let destinations = replicas.iter().copied().filter(|broker| !sources.contains(broker)).collect();
+        let destinations =
+            replicas.iter().copied().filter(|broker| !sources.contains(broker)).collect();
         moves.insert(partition.clone(), Move { sources, destinations });
     }
     // The leader and follower throttled replicas of each topic, sorted as strings.
@@ -105,7 +117,8 @@ pub(super) async fn between_brokers(
     }
     let list = |replicas: BTreeSet<String>| replicas.into_iter().collect::<Vec<_>>().join(",");
     let changes = topics.into_iter().map(|(topic, [senders, receivers])| {
-        let changes = vec![set(LEADER_REPLICAS, list(senders)), set(FOLLOWER_REPLICAS, list(receivers))];
+        let changes =
+            vec![set(LEADER_REPLICAS, list(senders)), set(FOLLOWER_REPLICAS, list(receivers))];
         (ConfigResource::new(ResourceType::Topic, topic), changes)
     });
     alter(admin, changes.collect()).await?;

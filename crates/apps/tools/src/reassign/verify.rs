@@ -23,8 +23,12 @@ pub(super) enum MoveState {
     Done,
 }
 
-/// Returns the state of the log directory move for each replica that the reassignment plan assigns to a specific log directory.
-pub(super) async fn moving(admin: &Admin, plan: &Plan) -> Result<BTreeMap<Replica, MoveState>, Stop> {
+/// Returns the state of the log directory move for each replica that the reassignment plan assigns
+/// to a specific log directory.
+pub(super) async fn moving(
+    admin: &Admin,
+    plan: &Plan,
+) -> Result<BTreeMap<Replica, MoveState>, Stop> {
     let replicas: Vec<Replica> = plan.directories.keys().cloned().collect();
     let mut found = directories(admin, &replicas).await?;
     let state = |(replica, target): (&Replica, &String)| {
@@ -44,20 +48,22 @@ fn sentence((broker, partition): &Replica, state: &MoveState, target: &str) -> S
     let replica = format!("{partition}-{broker}");
     match state {
         MoveState::Missing => format!(
-            "Partition {partition} is not found in any live log dir on broker {broker}. There is likely an offline log directory on the \
-             broker."
+            "Partition {partition} is not found in any live log dir on broker {broker}. There is \
+             likely an offline log directory on the broker."
         ),
         MoveState::Active { future, .. } if future == target => {
             format!("Reassignment of replica {replica} is still in progress.")
         }
         MoveState::Active { future, .. } => {
             format!(
-                "Partition {partition} on broker {broker} is being moved to log dir {future} instead of {target}."
+                "Partition {partition} on broker {broker} is being moved to log dir {future} \
+                 instead of {target}."
             )
         }
         MoveState::Cancelled { current } => {
             format!(
-                "Partition {partition} on broker {broker} is not being moved from log dir {current} to {target}."
+                "Partition {partition} on broker {broker} is not being moved from log dir \
+                 {current} to {target}."
             )
         }
         MoveState::Done => format!("Reassignment of replica {replica} completed successfully."),
@@ -77,7 +83,8 @@ pub(super) async fn verify(
         .map(|(partition, _)| partition)
         .filter(|partition| !ongoing.iter().any(|(other, _)| other == *partition))
         .collect();
-    let now = replicas(admin, rest.iter().map(|partition| partition.topic.clone()).collect()).await?;
+    let now =
+        replicas(admin, rest.iter().map(|partition| partition.topic.clone()).collect()).await?;
     if let Some(thrown) = rest.iter().find_map(|partition| one_too_far(partition, &now)) {
         return Err(thrown.into());
     }
@@ -96,13 +103,16 @@ pub(super) async fn verify(
         } else {
             let (current, target) = (joined(current), joined(target));
             console.line(format!(
-                "There is no active reassignment of partition {partition}, but replica set is {current} rather than {target}."
+                "There is no active reassignment of partition {partition}, but replica set is \
+                 {current} rather than {target}."
             ));
         }
     }
     let states = moving(admin, plan).await?;
-    let lines: Vec<String> =
-        states.iter().map(|(replica, state)| sentence(replica, state, &plan.directories[replica])).collect();
+    let lines: Vec<String> = states
+        .iter()
+        .map(|(replica, state)| sentence(replica, state, &plan.directories[replica]))
+        .collect();
     console.line(lines.join("\n"));
     let moves = states.values().any(|state| matches!(state, MoveState::Active { .. }));
     if ongoing.is_empty() && !moves && !preserve_throttles {
@@ -111,8 +121,8 @@ pub(super) async fn verify(
     Ok(())
 }
 
-/// Returns the `IndexOutOfBoundsException` that Kafka's tool throws if a partition index equals the topic's partition count. Kafka
-/// tolerates other nonexistent partitions.
+/// Returns the `IndexOutOfBoundsException` that Kafka's tool throws if a partition index equals the
+/// topic's partition count. Kafka tolerates other nonexistent partitions.
 fn one_too_far(partition: &TopicPartition, now: &Assignments) -> Option<Thrown> {
     let count = now.keys().filter(|it| it.topic == partition.topic).count();
     let message = || format!("Index {count} out of bounds for length {count}");

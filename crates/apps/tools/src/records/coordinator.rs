@@ -29,14 +29,16 @@ pub fn read_coordinator_record(
     let kind = input.int16().map_err(no_version("key"))?;
     let Some((key_message, value_message)) = coordinator_record(of, kind) else { return Ok(None) };
     let key = decode(&key_message, 0, &mut input).map_err(unreadable("key", kind))?;
-    let mut record = CoordinatorRecord { kind, key, value: None, value_name: value_message.name.clone() };
+    let mut record =
+        CoordinatorRecord { kind, key, value: None, value_name: value_message.name.clone() };
     if let Some(value) = value {
         let mut input = Input(value);
         let version = input.int16().map_err(no_version("value"))?;
         if !value_message.has_version(version) {
             return Err(DecodeError::UnknownVersion { kind, version });
         }
-        let value = decode(&value_message, version, &mut input).map_err(unreadable("value", version))?;
+        let value =
+            decode(&value_message, version, &mut input).map_err(unreadable("value", version))?;
         record.value = Some((version, value));
     }
     Ok(Some(record))

@@ -6,7 +6,8 @@ use super::notation::{Field, Message};
 use crate::java::utf8_text;
 use crate::json::Json;
 
-/// Why a message or a coordinator's record cannot be decoded, with Kafka's messages. `part` is `key` or `value`.
+/// Why a message or a coordinator's record cannot be decoded, with Kafka's messages. `part` is
+/// `key` or `value`.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
     #[error("Error reading byte array of {count} byte(s): only {available} byte(s) available")]
@@ -101,7 +102,8 @@ impl Reader<'_> {
                 let tag = input.varint()?;
                 let size = input.varint()? as usize;
                 let mut content = Input(input.take(size)?);
-                let known = |field: &Field| field.tag == Some(tag) && field.versions.contain(self.version);
+                let known =
+                    |field: &Field| field.tag == Some(tag) && field.versions.contain(self.version);
                 if let Some(at) = fields.iter().position(known) {
                     let value = self.tagged(&fields[at], &mut content)?;
                     found[at] = Some(value).filter(|value| !is_default(&fields[at], value));
@@ -109,10 +111,13 @@ impl Reader<'_> {
             }
         }
         let members = found.into_iter().zip(fields);
-        Ok(Json::Object(members.filter_map(|(value, field)| Some((field.name.clone(), value?))).collect()))
+        Ok(Json::Object(
+            members.filter_map(|(value, field)| Some((field.name.clone(), value?))).collect(),
+        ))
     }
 
-    /// Decodes a tagged field. A nullable struct has a different null marker than in an untagged field.
+    /// Decodes a tagged field. A nullable struct has a different null marker than in an untagged
+    /// field.
     fn tagged(&self, field: &Field, input: &mut Input<'_>) -> Result<Json, DecodeError> {
         let nullable = field.nullable.is_some_and(|nullable| nullable.contain(self.version));
         let fields = self.message.structure(field);
@@ -161,7 +166,8 @@ impl Reader<'_> {
                 None => self.null(field)?,
             },
             _ => {
-                let nullable = field.nullable.is_some_and(|nullable| nullable.contain(self.version));
+                let nullable =
+                    field.nullable.is_some_and(|nullable| nullable.contain(self.version));
                 if !field.array && nullable && input.word::<1>()? == [0xff] {
                     return Ok(Json::Null);
                 }
@@ -171,8 +177,8 @@ impl Reader<'_> {
     }
 }
 
-/// Whether `value` is the field's default. A tagged field with its default value is omitted from the output, even if the record encodes
-/// it.
+/// Whether `value` is the field's default. A tagged field with its default value is omitted from
+/// the output, even if the record encodes it.
 fn is_default(field: &Field, value: &Json) -> bool {
     match (value, field.default.as_deref()) {
         (Json::Null, default) => default == Some("null"),
@@ -193,7 +199,8 @@ mod tests {
 
     #[test]
     fn a_tagged_structure_may_be_null() {
-        let (_, message) = coordinator_record(Coordinator::Group, 5).expect("a member of a consumer group");
+        let (_, message) =
+            coordinator_record(Coordinator::Group, 5).expect("a member of a consumer group");
         let begin = [0, 0, 1, 1, 1, 0, 0, 0, 0, 7, 0];
         let read = |tags: &[u8]| {
             let bytes = [&begin[..], tags].concat();

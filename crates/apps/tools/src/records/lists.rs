@@ -71,7 +71,8 @@ const TRANSACTION: &[&str] = &[spec!("transaction/00_transaction_log.txt")];
 /// The schema definitions of the record keys and values in `__share_group_state`.
 const SHARE: &[&str] = &[spec!("share/00_share_snapshot.txt"), spec!("share/01_share_update.txt")];
 
-/// The message schemas of Raft control records, and of the classic consumer protocol's subscriptions and assignments.
+/// The message schemas of Raft control records, and of the classic consumer protocol's
+/// subscriptions and assignments.
 const DATA: &[&str] = &[
     spec!("data/consumer_protocol_assignment.txt"),
     spec!("data/consumer_protocol_subscription.txt"),
@@ -106,7 +107,8 @@ pub fn coordinator_record(of: Coordinator, key: i16) -> Option<(Message, Message
         Coordinator::Share => SHARE,
     };
     let mut messages = texts.iter().map(|text| Message::parse_all(text));
-    let mut found = messages.find(|messages| messages.first().is_some_and(|message| message.key == key))?;
+    let mut found =
+        messages.find(|messages| messages.first().is_some_and(|message| message.key == key))?;
     let value = found.pop()?;
     Some((found.pop()?, value))
 }

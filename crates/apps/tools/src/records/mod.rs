@@ -1,6 +1,7 @@
 //! Records of Kafka's own logs as JSON, in the form of its generated `…JsonConverter`s.
 //!
-//! No record type is hard-coded: schemas are parsed on demand from the protocol's specification files.
+//! No record type is hard-coded: schemas are parsed on demand from the protocol's specification
+//! files.
 
 mod coordinator;
 mod decode;

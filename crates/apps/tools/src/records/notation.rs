@@ -117,7 +117,10 @@ fn nested<'a>(fields: &'a [Field], kind: &str) -> Option<&'a [Field]> {
     })
 }
 
-fn fields<'a>(lines: &mut std::iter::Peekable<impl Iterator<Item = &'a str>>, depth: usize) -> Vec<Field> {
+fn fields<'a>(
+    lines: &mut std::iter::Peekable<impl Iterator<Item = &'a str>>,
+    depth: usize,
+) -> Vec<Field> {
     let mut all: Vec<Field> = Vec::new();
     while let Some(line) = lines.peek() {
         let indent = line.len() - line.trim_start().len();
@@ -139,8 +142,9 @@ fn fields<'a>(lines: &mut std::iter::Peekable<impl Iterator<Item = &'a str>>, de
 
 fn field(line: &str) -> Option<Field> {
     let words: Vec<&str> = line.split(' ').collect();
-    let after =
-        |name: &str| words.iter().position(|word| *word == name).and_then(|at| words.get(at + 1)).copied();
+    let after = |name: &str| {
+        words.iter().position(|word| *word == name).and_then(|at| words.get(at + 1)).copied()
+    };
     let kind = words.get(1)?;
     let mut name = (*words.first()?).to_owned();
     if let Some(first) = name.get_mut(..1) {

@@ -1,4 +1,5 @@
-//! Implements the `kafka-share-groups` options that modify groups: `--delete`, `--delete-offsets` and `--reset-offsets`.
+//! Implements the `kafka-share-groups` options that modify groups: `--delete`, `--delete-offsets`
+//! and `--reset-offsets`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +16,8 @@ use crate::java::{hash_order, hash_order_sized, partition_hash, string_hash};
 use crate::jopt::OptionSet;
 use crate::listing::{Column, Listing, text};
 
-const STATUS_COLUMNS: &[Column] = &[text("TOPIC", "topic", 15).growing(), text("STATUS", "status", 0)];
+const STATUS_COLUMNS: &[Column] =
+    &[text("TOPIC", "topic", 15).growing(), text("STATUS", "status", 0)];
 
 pub(super) async fn delete_groups(
     admin: &Admin,
@@ -39,9 +41,10 @@ pub(super) async fn delete_groups(
                 "org.apache.kafka.common.errors.GroupIdNotFoundException",
                 format!("Group '{group}' is not a share group."),
             ),
-            Some("Dead") => {
-                ("java.lang.IllegalStateException", format!("Share group '{group}' group state is DEAD."))
-            }
+            Some("Dead") => (
+                "java.lang.IllegalStateException",
+                format!("Share group '{group}' group state is DEAD."),
+            ),
             Some(_) => (
                 "org.apache.kafka.common.errors.GroupNotEmptyException",
                 format!("Share group '{group}' is not EMPTY."),
@@ -49,7 +52,8 @@ pub(super) async fn delete_groups(
         };
         failed.push((group, Thrown::new(class, message)));
     }
-    // Print failures in the same order as Kafka's tool, which iterates over a `HashMap` whose capacity depends on their number.
+    // Print failures in the same order as Kafka's tool, which iterates over a `HashMap` whose
+    // capacity depends on their number.
     let mut failed = hash_order(failed, |(group, _)| string_hash(group));
     let room = if failed.is_empty() { 16 } else { failed.len() * 4 / 3 + 1 };
     let mut deleted = Vec::new();
@@ -63,15 +67,22 @@ pub(super) async fn delete_groups(
     let deleted: Vec<String> =
         hash_order(deleted, |it| string_hash(it)).iter().map(|it| format!("'{it}'")).collect();
     if failed.is_empty() {
-        console.line(format!("Deletion of requested share groups ({}) was successful.", deleted.join(", ")));
+        console.line(format!(
+            "Deletion of requested share groups ({}) was successful.",
+            deleted.join(", ")
+        ));
         return Ok(());
     }
     print_error(console, "Deletion of some share groups failed:");
     for (group, thrown) in hash_order_sized(failed, room, |(group, _)| string_hash(group)) {
-        console.line(format!("* Group '{group}' could not be deleted due to: {}", thrown.described()));
+        console
+            .line(format!("* Group '{group}' could not be deleted due to: {}", thrown.described()));
     }
     if !deleted.is_empty() {
-        console.line(format!("\nThese share groups were deleted successfully: {}", deleted.join(", ")));
+        console.line(format!(
+            "\nThese share groups were deleted successfully: {}",
+            deleted.join(", ")
+        ));
     }
     Ok(())
 }
@@ -102,15 +113,20 @@ pub(super) async fn delete_offsets(
             Some(ErrorCode::TopicAuthorizationFailed | ErrorCode::UnknownTopicOrPartition) => {}
             _ => print_error(
                 console,
-                &format!("Encounter some unknown error: {}", Thrown::from(error.clone()).described()),
+                &format!(
+                    "Encounter some unknown error: {}",
+                    Thrown::from(error.clone()).described()
+                ),
             ),
         }
     }
     let mut listing = Listing::new(STATUS_COLUMNS);
     for (topic, result) in results {
         console.note_result(&result);
-        let status =
-            result.map_or_else(|error| format!("Error: {}", error.message()), |()| "Successful".to_owned());
+        let status = result.map_or_else(
+            |error| format!("Error: {}", error.message()),
+            |()| "Successful".to_owned(),
+        );
         listing.rows.push(vec![topic, status]);
     }
     if format == Format::Kafka {
@@ -146,7 +162,9 @@ pub(super) async fn reset_offsets(
     }
     let plan = vec![(group, hash_order(offsets, |(partition, _)| partition_hash(partition)))];
     match format {
-        Format::Kafka | Format::Table if options.has("export") => reset::export(options, &plan, console)?,
+        Format::Kafka | Format::Table if options.has("export") => {
+            reset::export(options, &plan, console)?
+        }
         Format::Kafka => reset::print(&plan, console),
         Format::Table => reset::table(&plan).show(console),
         Format::Json => console.line(reset::json(&plan).to_string()),
@@ -165,7 +183,11 @@ async fn new_offsets(
     }
     let partitions = match options.has("topic") {
         true => targets::parse(admin, &options.values("topic")?).await?,
-        false => describe::offsets(admin, group).await?.into_iter().map(|(partition, _)| partition).collect(),
+        false => describe::offsets(admin, group)
+            .await?
+            .into_iter()
+            .map(|(partition, _)| partition)
+            .collect(),
     };
     targets::check(admin, &partitions).await?;
     let target = match (options.value("to-datetime")?, options.long("to-offset")?) {
@@ -176,8 +198,8 @@ async fn new_offsets(
     };
     let mut offsets = reset::resolve(admin, group, &partitions, target, console).await?;
     if options.has("to-current") {
-        // Only a partition without a start offset falls back to the latest offset. A failed lookup is an error, because that fallback
-        // would skip records.
+        // Only a partition without a start offset falls back to the latest offset. A failed lookup
+        // is an error, because that fallback would skip records.
         for (partition, current) in admin.list_share_group_offsets(group, None).await? {
             if let Some(offset) = offsets.get_mut(&partition)
                 && let Some(current) = current?

@@ -27,8 +27,15 @@ const CLIENT_ID: Column = text("CLIENT-ID", "clientId", 15).growing();
 const PARTITIONS: Column = number("#PARTITIONS", "partitions", 12);
 const ASSIGNMENT: Column = text("ASSIGNMENT", "assignment", 0);
 const MEMBERS: &[Column] = &[GROUP, CONSUMER_ID, HOST, CLIENT_ID, PARTITIONS, ASSIGNMENT];
-const VERBOSE_MEMBERS: &[Column] =
-    &[GROUP, CONSUMER_ID, HOST, CLIENT_ID, PARTITIONS, number("MEMBER-EPOCH", "memberEpoch", 13), ASSIGNMENT];
+const VERBOSE_MEMBERS: &[Column] = &[
+    GROUP,
+    CONSUMER_ID,
+    HOST,
+    CLIENT_ID,
+    PARTITIONS,
+    number("MEMBER-EPOCH", "memberEpoch", 13),
+    ASSIGNMENT,
+];
 
 const COORDINATOR: Column = text("COORDINATOR (ID)", "coordinator", 25).growing();
 const STATE: Column = text("STATE", "state", 15);
@@ -64,8 +71,11 @@ pub(super) async fn describe(
         (_, true) => [STATES, VERBOSE_STATES],
         _ => [OFFSETS, VERBOSE_OFFSETS],
     };
-    let groups =
-        admin.describe_share_groups(&names).await.into_iter().map(|(_, group)| group.map_err(from_future));
+    let groups = admin
+        .describe_share_groups(&names)
+        .await
+        .into_iter()
+        .map(|(_, group)| group.map_err(from_future));
     let mut listing = Listing::new(columns[usize::from(verbose)]);
     for group in groups.collect::<Result<Vec<_>, _>>()? {
         let id = &group.group_id;
@@ -77,7 +87,9 @@ pub(super) async fn describe(
         match (members || state, group.group_state.as_str()) {
             _ if format == Format::Json => {}
             (true, "Dead") => print_error(console, &format!("Share group '{id}' does not exist.")),
-            (true, "Empty") => console.error_line(format!("\nShare group '{id}' has no active members.")),
+            (true, "Empty") => {
+                console.error_line(format!("\nShare group '{id}' has no active members."))
+            }
             (false, _) if rows.is_empty() => {
                 console.line(format!("\nShare group '{id}' has no offset information."))
             }
@@ -103,16 +115,20 @@ pub(super) async fn offsets(
     group: &str,
 ) -> Result<Vec<(TopicPartition, Option<ShareOffset>)>, headwater_client::Error> {
     let found = admin.list_share_group_offsets(group, None).await?;
-    let mut offsets: Vec<_> =
-        found.into_iter().filter_map(|(partition, offset)| Some((partition, offset.ok()?))).collect();
+    let mut offsets: Vec<_> = found
+        .into_iter()
+        .filter_map(|(partition, offset)| Some((partition, offset.ok()?)))
+        .collect();
     offsets.sort_by(|a, b| a.0.cmp(&b.0));
     Ok(offsets)
 }
 
 async fn offset_rows(admin: &Admin, group: &str, verbose: bool) -> Result<Rows, Thrown> {
-    let offsets =
-        offsets(admin, group).await.map_err(|error| from_future(error).wrapped(RUNTIME_EXCEPTION))?;
-    let cell = |value: Option<i64>| value.map_or_else(|| MISSING.to_owned(), |value| value.to_string());
+    let offsets = offsets(admin, group)
+        .await
+        .map_err(|error| from_future(error).wrapped(RUNTIME_EXCEPTION))?;
+    let cell =
+        |value: Option<i64>| value.map_or_else(|| MISSING.to_owned(), |value| value.to_string());
     let row = |(partition, offset): (TopicPartition, Option<ShareOffset>)| {
         let mut row = vec![group.to_owned(), partition.topic, partition.partition.to_string()];
         row.extend(verbose.then(|| cell(offset.and_then(|it| it.leader_epoch).map(i64::from))));
@@ -125,14 +141,15 @@ async fn offset_rows(admin: &Admin, group: &str, verbose: bool) -> Result<Rows, 
 fn member_rows(group: &DescribedGroup, verbose: bool) -> Rows {
     let row = |member: &Member| {
         let topics = &member.assignment.topic_partitions;
-        let mut assignment: Vec<String> = (topics.iter().filter(|topic| !topic.partitions.is_empty()))
-            .map(|topic| {
-                let mut partitions = topic.partitions.clone();
-                partitions.sort_unstable();
-                let partitions: Vec<String> = partitions.iter().map(i32::to_string).collect();
-                format!("{}:{}", topic.topic_name, partitions.join(","))
-            })
-            .collect();
+        let mut assignment: Vec<String> =
+            (topics.iter().filter(|topic| !topic.partitions.is_empty()))
+                .map(|topic| {
+                    let mut partitions = topic.partitions.clone();
+                    partitions.sort_unstable();
+                    let partitions: Vec<String> = partitions.iter().map(i32::to_string).collect();
+                    format!("{}:{}", topic.topic_name, partitions.join(","))
+                })
+                .collect();
         assignment.sort();
         let count: usize = topics.iter().map(|topic| topic.partitions.len()).sum();
         let mut row = [&group.group_id, &member.member_id, &member.client_host, &member.client_id]
@@ -150,7 +167,8 @@ fn member_rows(group: &DescribedGroup, verbose: bool) -> Rows {
 
 async fn state_rows(admin: &Admin, group: &DescribedGroup, verbose: bool) -> Result<Rows, Stop> {
     let (address, id) = coordinator(admin, &group.group_id).await?;
-    let mut row = vec![group.group_id.clone(), format!("{address}  ({id})"), group.group_state.clone()];
+    let mut row =
+        vec![group.group_id.clone(), format!("{address}  ({id})"), group.group_state.clone()];
     if verbose {
         row.extend([group.group_epoch.to_string(), group.assignment_epoch.to_string()]);
     }

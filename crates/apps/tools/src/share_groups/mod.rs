@@ -81,18 +81,24 @@ async fn list(
     let state = |name: &str| {
         STATES.into_iter().find(|state| state.eq_ignore_ascii_case(name.trim())).map(str::to_owned)
     };
-    let states: Option<Vec<String>> = wanted.split(',').filter(|_| !wanted.is_empty()).map(state).collect();
-    let invalid = || format!("Invalid state list '{wanted}'. Valid states are: {}", STATES.join(", "));
+    let states: Option<Vec<String>> =
+        wanted.split(',').filter(|_| !wanted.is_empty()).map(state).collect();
+    let invalid =
+        || format!("Invalid state list '{wanted}'. Valid states are: {}", STATES.join(", "));
     let states = states.ok_or_else(|| Thrown::illegal_argument(invalid()))?;
     let mut listing = Listing::new(LIST_COLUMNS);
     listing.rows.extend(
-        groups_in(admin, &states).await?.into_iter().map(|group| vec![group.group_id, group.group_state]),
+        groups_in(admin, &states)
+            .await?
+            .into_iter()
+            .map(|group| vec![group.group_id, group.group_state]),
     );
     listing.show(format, console);
     Ok(())
 }
 
-/// Lists the share groups that are in one of `states`, or all if `states` is empty, in the order in which Kafka's tool prints them.
+/// Lists the share groups that are in one of `states`, or all if `states` is empty, in the order in
+/// which Kafka's tool prints them.
 async fn groups_in(admin: &Admin, states: &[String]) -> Result<Vec<ListedGroup>, Thrown> {
     let groups = all_groups(admin, states, &["Share".to_owned()])
         .await

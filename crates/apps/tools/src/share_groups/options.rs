@@ -9,29 +9,94 @@ pub(super) const OPTIONS: &[Row] = &[
     DISPLAY_VERSION,
     takes(&["bootstrap-server"], "server to connect to", "REQUIRED: The server(s) to connect to."),
     takes(&["group"], "group id", "The share group id."),
-    takes(&["topic"], "topic", "The topic whose offset information should be deleted or reset. When resetting offsets, partitions can be specified using this format: `topic:0,1,2`, where 0,1,2 are the partitions to be included."),
+    takes(
+        &["topic"],
+        "topic",
+        "The topic whose offset information should be deleted or reset. When resetting offsets, \
+         partitions can be specified using this format: `topic:0,1,2`, where 0,1,2 are the \
+         partitions to be included.",
+    ),
     flag(&["all-topics"], "Apply to all topics. Supported operation: reset-offsets."),
     flag(&["list"], "List all share groups."),
     flag(&["describe"], "Describe share group, members and offset information."),
     flag(&["all-groups"], "Apply to all share groups."),
     flag(&["delete"], "Delete share group."),
-    takes(&["timeout"], "timeout (ms)", "The timeout that can be set for some use cases. For example, it can be used when describing the group to specify the maximum amount of time in milliseconds to wait before the group stabilizes.").long().defaults(&["30000"]),
-    takes(&["command-config"], "command config property file", "Property file containing configs to be passed to Admin Client."),
-    flag(&["reset-offsets"], "Reset offsets of share group. Supports one share group at a time, and instances must be inactive.\nHas 2 execution options: --dry-run to plan which offsets to reset, and --execute to reset the offsets. \nAdditionally, the --export option can be used to generate the offsets in CSV format for export to a file.\nYou must choose one of the following reset specifications: --to-datetime, --to-earliest, --to-latest, --from-file, --to-current, --to-offset.\nTo define the scope, use --all-topics or --topic. The scope must be specified unless you use --from-file.\nFails if neither --dry-run nor --execute is specified."),
-    flag(&["delete-offsets"], "Delete offsets of share group. Supports one share group at a time, and multiple topics."),
-    flag(&["dry-run"], "Output offset reset information without executing the operation. Supported operation: reset-offsets."),
+    takes(
+        &["timeout"],
+        "timeout (ms)",
+        "The timeout that can be set for some use cases. For example, it can be used when \
+         describing the group to specify the maximum amount of time in milliseconds to wait before \
+         the group stabilizes.",
+    )
+    .long()
+    .defaults(&["30000"]),
+    takes(
+        &["command-config"],
+        "command config property file",
+        "Property file containing configs to be passed to Admin Client.",
+    ),
+    flag(
+        &["reset-offsets"],
+        "Reset offsets of share group. Supports one share group at a time, and instances must be \
+         inactive.\nHas 2 execution options: --dry-run to plan which offsets to reset, and \
+         --execute to reset the offsets. \nAdditionally, the --export option can be used to \
+         generate the offsets in CSV format for export to a file.\nYou must choose one of the \
+         following reset specifications: --to-datetime, --to-earliest, --to-latest, --from-file, \
+         --to-current, --to-offset.\nTo define the scope, use --all-topics or --topic. The scope \
+         must be specified unless you use --from-file.\nFails if neither --dry-run nor --execute \
+         is specified.",
+    ),
+    flag(
+        &["delete-offsets"],
+        "Delete offsets of share group. Supports one share group at a time, and multiple topics.",
+    ),
+    flag(
+        &["dry-run"],
+        "Output offset reset information without executing the operation. Supported operation: \
+         reset-offsets.",
+    ),
     flag(&["execute"], "Execute the offset reset operation. Supported operation: reset-offsets."),
-    takes(&["to-datetime"], "datetime", "Reset offsets to offset from datetime. Format: 'YYYY-MM-DDThh:mm:ss.sss'"),
-    flag(&["export"], "Generate offset reset information in CSV format for export to a file. Supported operation: reset-offsets."),
+    takes(
+        &["to-datetime"],
+        "datetime",
+        "Reset offsets to offset from datetime. Format: 'YYYY-MM-DDThh:mm:ss.sss'",
+    ),
+    flag(
+        &["export"],
+        "Generate offset reset information in CSV format for export to a file. Supported \
+         operation: reset-offsets.",
+    ),
     takes(&["to-offset"], "offset", "Reset offsets to a specific offset.").long(),
     takes(&["from-file"], "path to CSV file", "Reset offsets to values defined in CSV file."),
     flag(&["to-current"], "Reset offsets to current offset."),
     flag(&["to-earliest"], "Reset offsets to earliest offset."),
     flag(&["to-latest"], "Reset offsets to latest offset."),
-    flag(&["members"], "Describe members of the group. This option may be used with the --describe option only.").available_if(&["describe"]),
-    flag(&["offsets"], "Describe the group and list all topic partitions in the group along with their offset information. This is the default sub-action and may be used with the --describe option only.").available_if(&["describe"]),
-    takes_maybe(&["state"], "", "When specified with --describe, it displays the state of the group.\nWhen specified with --list, it displays the state of all groups. It can also be used to list groups with specific states. Valid values are Empty, Stable and Dead.").available_if(&["describe", "list"]),
-    flag(&["verbose"], "Provide additional information, if any, when describing the group. This option may be used with the --describe option only.").available_if(&["describe"]),
+    flag(
+        &["members"],
+        "Describe members of the group. This option may be used with the --describe option only.",
+    )
+    .available_if(&["describe"]),
+    flag(
+        &["offsets"],
+        "Describe the group and list all topic partitions in the group along with their offset \
+         information. This is the default sub-action and may be used with the --describe option \
+         only.",
+    )
+    .available_if(&["describe"]),
+    takes_maybe(
+        &["state"],
+        "",
+        "When specified with --describe, it displays the state of the group.\nWhen specified with \
+         --list, it displays the state of all groups. It can also be used to list groups with \
+         specific states. Valid values are Empty, Stable and Dead.",
+    )
+    .available_if(&["describe", "list"]),
+    flag(
+        &["verbose"],
+        "Provide additional information, if any, when describing the group. This option may be \
+         used with the --describe option only.",
+    )
+    .available_if(&["describe"]),
 ];
 
 const ACTIONS: [&str; 5] = ["list", "describe", "delete", "reset-offsets", "delete-offsets"];
@@ -59,7 +124,8 @@ pub(super) fn check(
             exclude(console, options, scope, &["from-file"])?;
         }
         for scenario in SCENARIOS {
-            let others: Vec<&str> = SCENARIOS.into_iter().filter(|other| *other != scenario).collect();
+            let others: Vec<&str> =
+                SCENARIOS.into_iter().filter(|other| *other != scenario).collect();
             exclude(console, options, scenario, &others)?;
         }
     }
@@ -67,13 +133,15 @@ pub(super) fn check(
     exclude(console, options, "group", &["list"])?;
     exclude(console, options, "topic", &["list", "describe"])?;
     if ACTIONS.iter().filter(|action| options.has(action)).count() != 1 {
-        let message = format!("Command must include exactly one action: --{}.", ACTIONS.join(", --"));
+        let message =
+            format!("Command must include exactly one action: --{}.", ACTIONS.join(", --"));
         return Err(usage(console, OPTIONS, &message));
     }
     Ok(())
 }
 
-/// Checks that the combination of command-line options is valid for the chosen action, and returns the first error message if it is not.
+/// Checks that the combination of command-line options is valid for the chosen action, and returns
+/// the first error message if it is not.
 fn violation(options: &OptionSet<'_>) -> Result<Option<String>, OptionError> {
     let count = |names: &[&str]| names.iter().filter(|name| options.has(name)).count();
     let (scopes, modes) = (count(&["group", "all-groups"]), count(&["dry-run", "execute"]));

@@ -1,10 +1,13 @@
-//! Implements `kafka-streams-groups --delete` and `--delete-offsets`, which delete streams groups or their committed offsets.
+//! Implements `kafka-streams-groups --delete` and `--delete-offsets`, which delete streams groups
+//! or their committed offsets.
 
 use std::collections::BTreeMap;
 
 use headwater_client::Admin;
 
-use super::{describe_group, from_future, input_offsets, internal_topics, selected_groups, streams_groups};
+use super::{
+    describe_group, from_future, input_offsets, internal_topics, selected_groups, streams_groups,
+};
 use crate::console::{Console, Stop, Thrown};
 use crate::consumer_groups::delete::offsets_of_topics;
 use crate::consumer_groups::print_error;
@@ -38,8 +41,10 @@ pub(super) async fn groups(
         }
         let mut internal = Vec::new();
         if options.has("delete-all-internal-topics") {
-            internal =
-                internal_topics::deletable(&describe_group(admin, &id).await.map_err(from_future)?, console);
+            internal = internal_topics::deletable(
+                &describe_group(admin, &id).await.map_err(from_future)?,
+                console,
+            );
         }
         for (id, result) in admin.delete_groups(&[id]).await {
             console.note_result(&result);
@@ -61,7 +66,8 @@ pub(super) async fn groups(
     } else if !deleted.is_empty() {
         let groups = deleted.join("', '");
         console.line(format!(
-            "Deletion of associated internal topics of the streams groups ('{groups}') was successful."
+            "Deletion of associated internal topics of the streams groups ('{groups}') was \
+             successful."
         ));
     }
     for (id, thrown) in topic_failures {
@@ -73,7 +79,8 @@ pub(super) async fn groups(
     Ok(())
 }
 
-/// Deletes the groups' internal topics, and returns the last error of each group for which a deletion failed.
+/// Deletes the groups' internal topics, and returns the last error of each group for which a
+/// deletion failed.
 async fn delete_topics<'a>(
     admin: &Admin,
     topics: &'a BTreeMap<String, Vec<String>>,
@@ -94,7 +101,8 @@ async fn delete_topics<'a>(
 fn report(deleted: &[String], failed: &[(String, Thrown)], console: &mut Console) {
     let groups = deleted.join("', '");
     if failed.is_empty() {
-        return console.line(format!("Deletion of requested streams groups ('{groups}') was successful."));
+        return console
+            .line(format!("Deletion of requested streams groups ('{groups}') was successful."));
     }
     print_error(console, "Deletion of some streams groups failed:");
     for (id, thrown) in failed {

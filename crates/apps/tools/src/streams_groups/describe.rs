@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use headwater_base::{ErrorCode, PartitionIndex, TopicPartition};
 use headwater_client::Admin;
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
-use headwater_protocol::messages::streams_group_describe_response::{Assignment, DescribedGroup, Member};
+use headwater_protocol::messages::streams_group_describe_response::{
+    Assignment, DescribedGroup, Member,
+};
 
 use super::{describe_group, from_future, selected_groups, subtopologies};
 use crate::console::{Console, Stop, Thrown};
@@ -50,8 +52,14 @@ const MEMBERS_VERBOSE: &[Column] = &[
     ASSIGNMENTS,
 ];
 const STATES: &[Column] = &[GROUP, COORDINATOR, STATE, MEMBER_COUNT];
-const STATES_VERBOSE: &[Column] =
-    &[GROUP, COORDINATOR, STATE, number("GROUP-EPOCH", "groupEpoch", 15), TARGET_EPOCH, MEMBER_COUNT];
+const STATES_VERBOSE: &[Column] = &[
+    GROUP,
+    COORDINATOR,
+    STATE,
+    number("GROUP-EPOCH", "groupEpoch", 15),
+    TARGET_EPOCH,
+    MEMBER_COUNT,
+];
 
 pub(super) async fn describe(
     admin: &Admin,
@@ -59,7 +67,8 @@ pub(super) async fn describe(
     format: Format,
     console: &mut Console,
 ) -> Result<(), Stop> {
-    let (members, state, verbose) = (options.has("members"), options.has("state"), options.has("verbose"));
+    let (members, state, verbose) =
+        (options.has("members"), options.has("state"), options.has("verbose"));
     let mut listing = Listing::new(match (members, state, verbose) {
         (true, _, false) => MEMBERS,
         (true, _, true) => MEMBERS_VERBOSE,
@@ -71,13 +80,16 @@ pub(super) async fn describe(
     for id in selected_groups(admin, options).await? {
         let group = describe_group(admin, &id).await.map_err(from_future)?;
         if members {
-            listing.rows.extend(group.members.iter().map(|member| member_row(&group, member, verbose)));
+            listing
+                .rows
+                .extend(group.members.iter().map(|member| member_row(&group, member, verbose)));
         } else if state {
             listing.rows.push(state_row(admin, &group, verbose).await?);
         } else {
             listing.rows.extend(offset_rows(admin, &group, format, verbose).await?);
         }
-        // In Kafka's output format, print a separate table for each group. A group without members is printed only with `--state`.
+        // In Kafka's output format, print a separate table for each group. A group without members
+        // is printed only with `--state`.
         if format == Format::Kafka {
             if state && group.members.is_empty() {
                 print_error(console, &format!("Streams group '{id}' has no active members."));
@@ -132,9 +144,14 @@ fn tasks(prefix: &str, assignment: &Assignment) -> String {
     text
 }
 
-async fn state_row(admin: &Admin, group: &DescribedGroup, verbose: bool) -> Result<Vec<String>, Stop> {
+async fn state_row(
+    admin: &Admin,
+    group: &DescribedGroup,
+    verbose: bool,
+) -> Result<Vec<String>, Stop> {
     let (address, node) = coordinator(admin, &group.group_id).await?;
-    let mut row = vec![group.group_id.clone(), format!("{address} ({node})"), group.group_state.clone()];
+    let mut row =
+        vec![group.group_id.clone(), format!("{address} ({node})"), group.group_state.clone()];
     if verbose {
         row.extend([group.group_epoch.to_string(), group.assignment_epoch.to_string()]);
     }
@@ -142,8 +159,8 @@ async fn state_row(admin: &Admin, group: &DescribedGroup, verbose: bool) -> Resu
     Ok(row)
 }
 
-/// The offset table's rows: one for each input partition of an active task and, except in Kafka's output format, for each partition with
-/// a committed offset.
+/// The offset table's rows: one for each input partition of an active task and, except in Kafka's
+/// output format, for each partition with a committed offset.
 async fn offset_rows(
     admin: &Admin,
     group: &DescribedGroup,
@@ -156,17 +173,22 @@ async fn offset_rows(
         partitions.extend(committed.keys().cloned());
     }
     let starts = log_offsets(admin, &partitions, OffsetSpec::Earliest).await?;
-    let mut ends: Vec<_> = log_offsets(admin, &partitions, OffsetSpec::Latest).await?.into_iter().collect();
+    let mut ends: Vec<_> =
+        log_offsets(admin, &partitions, OffsetSpec::Latest).await?.into_iter().collect();
     if format == Format::Kafka {
         ends = hash_order(ends, |(partition, _)| partition_hash(partition));
     }
-    let shown = |value: Option<i64>| value.map_or_else(|| MISSING.to_owned(), |value| value.to_string());
+    let shown =
+        |value: Option<i64>| value.map_or_else(|| MISSING.to_owned(), |value| value.to_string());
     let row = |(partition, end): (TopicPartition, i64)| {
         let offset = committed.get(&partition).map(|it| it.offset);
-        let leader_epoch =
-            committed.get(&partition).map(|it| i64::from(it.leader_epoch)).filter(|epoch| *epoch >= 0);
+        let leader_epoch = committed
+            .get(&partition)
+            .map(|it| i64::from(it.leader_epoch))
+            .filter(|epoch| *epoch >= 0);
         let lag = offset.or_else(|| starts.get(&partition).copied()).map(|position| end - position);
-        let mut row = vec![group.group_id.clone(), partition.topic, partition.partition.0.to_string()];
+        let mut row =
+            vec![group.group_id.clone(), partition.topic, partition.partition.0.to_string()];
         if verbose {
             row.extend([shown(offset), shown(leader_epoch), end.to_string()]);
         }
@@ -179,39 +201,52 @@ async fn offset_rows(
 fn active_partitions(group: &DescribedGroup) -> BTreeSet<TopicPartition> {
     let mut partitions = BTreeSet::new();
     for ids in group.members.iter().flat_map(|member| &member.assignment.active_tasks) {
-        let Some(inputs) = subtopologies(group).find(|it| it.subtopology_id == ids.subtopology_id) else {
+        let Some(inputs) = subtopologies(group).find(|it| it.subtopology_id == ids.subtopology_id)
+        else {
             continue;
         };
-        for topic in
-            inputs.source_topics.iter().chain(inputs.repartition_source_topics.iter().map(|it| &it.name))
+        for topic in inputs
+            .source_topics
+            .iter()
+            .chain(inputs.repartition_source_topics.iter().map(|it| &it.name))
         {
-            let partition =
-                |index: &i32| TopicPartition { topic: topic.clone(), partition: PartitionIndex(*index) };
+            let partition = |index: &i32| TopicPartition {
+                topic: topic.clone(),
+                partition: PartitionIndex(*index),
+            };
             partitions.extend(ids.partitions.iter().map(partition));
         }
     }
     partitions
 }
 
-/// Lists the partitions' offsets for `spec`. Omits partitions that do not exist: a topic can have fewer partitions than its subtopology
-/// has tasks.
+/// Lists the partitions' offsets for `spec`. Omits partitions that do not exist: a topic can have
+/// fewer partitions than its subtopology has tasks.
 async fn log_offsets(
     admin: &Admin,
     partitions: &BTreeSet<TopicPartition>,
     spec: OffsetSpec,
 ) -> Result<BTreeMap<TopicPartition, i64>, Thrown> {
-    let topics: BTreeSet<String> = partitions.iter().map(|partition| partition.topic.clone()).collect();
+    let topics: BTreeSet<String> =
+        partitions.iter().map(|partition| partition.topic.clone()).collect();
     let mut counts = BTreeMap::new();
-    for (name, topic) in admin.describe_topics(&Vec::from_iter(topics)).await.map_err(from_future)? {
+    for (name, topic) in
+        admin.describe_topics(&Vec::from_iter(topics)).await.map_err(from_future)?
+    {
         match topic {
             Ok(topic) => drop(counts.insert(name, topic.partitions.len())),
             Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => {}
             Err(error) => return Err(from_future(error)),
         }
     }
-    let exists =
-        |it: &&TopicPartition| counts.get(&it.topic).is_some_and(|count| (it.partition.0 as usize) < *count);
-    let wanted = partitions.iter().filter(exists).map(|partition| (partition.clone(), spec)).collect();
+    let exists = |it: &&TopicPartition| {
+        counts.get(&it.topic).is_some_and(|count| (it.partition.0 as usize) < *count)
+    };
+    let wanted =
+        partitions.iter().filter(exists).map(|partition| (partition.clone(), spec)).collect();
     let listed = admin.list_offsets(wanted, IsolationLevel::ReadUncommitted).await;
-    listed.into_iter().map(|(partition, found)| Ok((partition, found.map_err(from_future)?.offset))).collect()
+    listed
+        .into_iter()
+        .map(|(partition, found)| Ok((partition, found.map_err(from_future)?.offset)))
+        .collect()
 }

@@ -8,8 +8,12 @@ use crate::consumer_groups::print_error;
 
 /// Whether a name has the form that Kafka Streams gives the internal topics of an application.
 pub(crate) fn is_named_internal(topic: &str, application: &str) -> bool {
-    const SUFFIXES: [&str; 4] =
-        ["-changelog", "-repartition", "-subscription-registration-topic", "-subscription-response-topic"];
+    const SUFFIXES: [&str; 4] = [
+        "-changelog",
+        "-repartition",
+        "-subscription-registration-topic",
+        "-subscription-response-topic",
+    ];
     const NUMBERED: [&str; 2] =
         ["-KTABLE-FK-JOIN-SUBSCRIPTION-REGISTRATION", "-KTABLE-FK-JOIN-SUBSCRIPTION-RESPONSE"];
     let numbered = topic.strip_suffix("-topic").and_then(|rest| rest.rsplit_once('-'));
@@ -22,14 +26,16 @@ pub(crate) fn is_named_internal(topic: &str, application: &str) -> bool {
         && (is_numbered || SUFFIXES.iter().any(|suffix| topic.ends_with(suffix)))
 }
 
-/// Lists the repartition and changelog topics of a streams group that can be deleted. Excludes source topics that serve as changelogs.
-/// Also excludes, and reports, topics that are not named like internal topics.
+/// Lists the repartition and changelog topics of a streams group that can be deleted. Excludes
+/// source topics that serve as changelogs. Also excludes, and reports, topics that are not named
+/// like internal topics.
 pub(super) fn deletable(group: &DescribedGroup, console: &mut Console) -> Vec<String> {
     let internal = subtopologies(group)
         .flat_map(|it| it.repartition_source_topics.iter().chain(&it.state_changelog_topics));
     let (id, mut topics) = (&group.group_id, Vec::new());
     for topic in internal.map(|topic| &topic.name) {
-        if subtopologies(group).any(|it| it.source_topics.contains(topic)) || topics.contains(topic) {
+        if subtopologies(group).any(|it| it.source_topics.contains(topic)) || topics.contains(topic)
+        {
             continue;
         }
         if is_named_internal(topic, id) {
@@ -38,8 +44,8 @@ pub(super) fn deletable(group: &DescribedGroup, console: &mut Console) -> Vec<St
             print_error(
                 console,
                 &format!(
-                    "The internal topic '{topic}' is not inferred as internal and thus will not be deleted with the \
-                     group '{id}'."
+                    "The internal topic '{topic}' is not inferred as internal and thus will not be \
+                     deleted with the group '{id}'."
                 ),
             );
         }

@@ -36,13 +36,17 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
 fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     let (format, arguments) = crate::format::take(arguments)?;
     let options = parse(options::OPTIONS, false, &arguments)?;
-    let outcome =
-        options::check(console, &options, &arguments).and_then(|()| connect(&options, format, console));
+    let outcome = options::check(console, &options, &arguments)
+        .and_then(|()| connect(&options, format, console));
     let Err(Stop::Thrown(thrown)) = outcome else { return outcome };
-    if thrown.class == Thrown::illegal_argument("").class || thrown.class.starts_with("joptsimple.") {
+    if thrown.class == Thrown::illegal_argument("").class || thrown.class.starts_with("joptsimple.")
+    {
         return Err(usage(console, options.rows(), thrown.text()));
     }
-    print_error(console, &format!("Executing streams group command failed due to {}", thrown.text()));
+    print_error(
+        console,
+        &format!("Executing streams group command failed due to {}", thrown.text()),
+    );
     console.error_line(thrown.described());
     thrown.tell_cause(console);
     Err(Stop::Exit(1))
@@ -82,15 +86,18 @@ async fn list(
     console: &mut Console,
 ) -> Result<(), Stop> {
     let wanted = options.value("state")?.unwrap_or_default();
-    let state = |name: &str| STATES.into_iter().find(|state| state.eq_ignore_ascii_case(name.trim()));
-    let states: Option<Vec<&str>> = wanted.split(',').filter(|_| !wanted.is_empty()).map(state).collect();
+    let state =
+        |name: &str| STATES.into_iter().find(|state| state.eq_ignore_ascii_case(name.trim()));
+    let states: Option<Vec<&str>> =
+        wanted.split(',').filter(|_| !wanted.is_empty()).map(state).collect();
     let states = states.ok_or_else(|| {
         Thrown::illegal_argument(format!(
             "Invalid state list '{wanted}'. Valid states are: {}",
             STATES.join(", ")
         ))
     })?;
-    // Filter the groups by state in the client, because Apache Kafka's ListGroups filter does not recognize the name NotReady.
+    // Filter the groups by state in the client, because Apache Kafka's ListGroups filter does not
+    // recognize the name NotReady.
     let mut groups = streams_groups(admin).await?;
     groups.retain(|group| states.is_empty() || states.contains(&group.group_state.as_str()));
     if format == Format::Kafka && !options.has("state") {
@@ -113,8 +120,9 @@ fn from_future(error: Error) -> Thrown {
 /// All streams groups, in Kafka's output order.
 async fn streams_groups(admin: &Admin) -> Result<Vec<ListedGroup>, Thrown> {
     let groups = all_groups(admin, &[], &["Streams".to_owned()]).await;
-    let groups = groups
-        .map_err(|it| it.wrapped("java.util.concurrent.ExecutionException").wrapped(RUNTIME_EXCEPTION))?;
+    let groups = groups.map_err(|it| {
+        it.wrapped("java.util.concurrent.ExecutionException").wrapped(RUNTIME_EXCEPTION)
+    })?;
     Ok(hash_order(groups, |group| string_hash(&group.group_id)))
 }
 
@@ -140,8 +148,9 @@ async fn input_offsets(
     admin: &Admin,
     group: &str,
 ) -> Result<BTreeMap<TopicPartition, CommittedOffset>, Thrown> {
-    let described =
-        describe_group(admin, group).await.map_err(|error| from_future(error).wrapped(RUNTIME_EXCEPTION))?;
+    let described = describe_group(admin, group)
+        .await
+        .map_err(|error| from_future(error).wrapped(RUNTIME_EXCEPTION))?;
     let mut offsets = committed_offsets(admin, group).await?;
     offsets.retain(|partition, _| {
         subtopologies(&described).any(|it| it.source_topics.contains(&partition.topic))

@@ -34,7 +34,8 @@ pub(super) async fn reset(
         let offsets = match group {
             Some(DescribedGroup { group_state: state, members, .. }) if !members.is_empty() => {
                 let message = format!(
-                    "Assignments can only be reset if the group '{id}' is inactive, but the current state is {state}."
+                    "Assignments can only be reset if the group '{id}' is inactive, but the \
+                     current state is {state}."
                 );
                 print_error(console, &message);
                 Vec::new()
@@ -66,7 +67,8 @@ async fn reset_group(
         targets::check(admin, &partitions).await?;
         let committed = committed_offsets(admin, id).await?;
         if !partitions.iter().all(|partition| committed.contains_key(partition)) {
-            // Stop here. Kafka's tool would continue and delete the internal topics, although it has reset no offsets.
+            // Stop here. Kafka's tool would continue and delete the internal topics, although it
+            // has reset no offsets.
             print_error(console, &format!("One or more topics are not part of the group '{id}'."));
             return Ok(Vec::new());
         }
@@ -82,8 +84,10 @@ async fn reset_group(
     };
     let offsets = prepare(admin, options, id, partitions, console).await?;
     if options.has("execute") {
-        let commits =
-            offsets.iter().map(|(partition, offset)| (partition.clone(), (*offset).into())).collect();
+        let commits = offsets
+            .iter()
+            .map(|(partition, offset)| (partition.clone(), (*offset).into()))
+            .collect();
         for (_, result) in admin.alter_group_offsets(id, commits).await? {
             result?;
             console.note_change();
@@ -109,7 +113,8 @@ async fn delete_internal_topics(
     if topics.is_empty() {
         return Ok(());
     }
-    if let Some(error) = admin.delete_topics(&topics).await?.into_iter().find_map(|(_, result)| result.err())
+    if let Some(error) =
+        admin.delete_topics(&topics).await?.into_iter().find_map(|(_, result)| result.err())
     {
         let why = match error.is(ErrorCode::UnknownTopicOrPartition) {
             true => "because the topics do not exist.".to_owned(),

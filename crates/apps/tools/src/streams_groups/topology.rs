@@ -1,4 +1,5 @@
-//! `--describe --topology`: the description that Kafka's topology description plugin has stored (KIP-1331).
+//! `--describe --topology`: the description that Kafka's topology description plugin has stored
+//! (KIP-1331).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,7 +27,8 @@ pub(super) async fn describe(
     let mut outcome = Ok(());
     let mut rows = Vec::new();
     for id in selected_groups(admin, options).await? {
-        let description = admin.describe_streams_topology(&id).await.map_err(from_future)?.as_ref().map(text);
+        let description =
+            admin.describe_streams_topology(&id).await.map_err(from_future)?.as_ref().map(text);
         if description.is_none() {
             outcome = Err(Stop::Exit(1));
         }
@@ -38,9 +40,10 @@ pub(super) async fn describe(
                 ]));
             }
             Some(text) => console.line(text),
-            None => {
-                print_error(console, &format!("No topology description is stored for streams group '{id}'."))
-            }
+            None => print_error(
+                console,
+                &format!("No topology description is stored for streams group '{id}'."),
+            ),
         }
     }
     if format == Format::Json {
@@ -69,9 +72,13 @@ fn subtopology(title: &str, nodes: &[TopologyDescriptionNode]) -> String {
             predecessors.entry(successor).or_default().push(node.name.clone());
         }
     }
-    let sorted = |names: &[String]| Vec::from_iter(BTreeSet::from_iter(names.iter().cloned())).join(", ");
+    let sorted =
+        |names: &[String]| Vec::from_iter(BTreeSet::from_iter(names.iter().cloned())).join(", ");
     let edges = |arrow: &str, names: &[String]| {
-        format!("      {arrow} {}\n", if names.is_empty() { "none".to_owned() } else { sorted(names) })
+        format!(
+            "      {arrow} {}\n",
+            if names.is_empty() { "none".to_owned() } else { sorted(names) }
+        )
     };
     let mut text = format!("   Sub-topology: {title}\n");
     for node in nodes {
@@ -79,9 +86,14 @@ fn subtopology(title: &str, nodes: &[TopologyDescriptionNode]) -> String {
         let to = edges("-->", &node.successors);
         let from = edges("<--", &predecessors.remove(name).unwrap_or_default());
         text += &match node.node_type {
-            SOURCE => format!("    Source: {name} (topics: [{}])\n{to}", sorted(&node.source_topics)),
+            SOURCE => {
+                format!("    Source: {name} (topics: [{}])\n{to}", sorted(&node.source_topics))
+            }
             SINK => {
-                format!("    Sink: {name} (topic: {})\n{from}", node.sink_topic.as_deref().unwrap_or("null"))
+                format!(
+                    "    Sink: {name} (topic: {})\n{from}",
+                    node.sink_topic.as_deref().unwrap_or("null")
+                )
             }
             _ => format!("    Processor: {name} (stores: [{}])\n{to}{from}", sorted(&node.stores)),
         };
@@ -101,9 +113,12 @@ mod tests {
             successors: successors.iter().map(|it| (*it).to_owned()).collect(),
             ..TopologyDescriptionNode::default()
         };
-        let text =
-            subtopology("0", &[node("a", SOURCE, &["c", "b"]), node("b", 2, &[]), node("c", SINK, &[])]);
-        let expected = "Sub-topology: 0|Source: a (topics: [])|--> b, c|Processor: b (stores: [])|--> none|<-- a|Sink: c (topic: null)|<-- a|";
+        let text = subtopology(
+            "0",
+            &[node("a", SOURCE, &["c", "b"]), node("b", 2, &[]), node("c", SINK, &[])],
+        );
+        let expected = "Sub-topology: 0|Source: a (topics: [])|--> b, c|Processor: b (stores: \
+                        [])|--> none|<-- a|Sink: c (topic: null)|<-- a|";
         assert_eq!(text.lines().map(str::trim).collect::<Vec<_>>().join("|"), expected);
     }
 }

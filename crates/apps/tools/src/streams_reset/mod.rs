@@ -1,8 +1,9 @@
-//! `kafka-streams-application-reset`: resets an application's input offsets and deletes its internal topics
-//! (`org.apache.kafka.tools.StreamsResetter`).
+//! `kafka-streams-application-reset`: resets an application's input offsets and deletes its
+//! internal topics (`org.apache.kafka.tools.StreamsResetter`).
 //!
-//! Kafka's tool does not detect the members of a streams group, and so deletes the internal topics of a running application. This tool
-//! treats them like classic group members, also for `--force`; and `--dry-run` removes no members.
+//! Kafka's tool does not detect the members of a streams group, and so deletes the internal topics
+//! of a running application. This tool treats them like classic group members, also for `--force`;
+//! and `--dry-run` removes no members.
 
 mod options;
 mod positions;
@@ -23,8 +24,8 @@ struct Reset<'a> {
     options: &'a OptionSet<'a>,
     application: String,
     dry_run: bool,
-    /// Whether `auto.offset.reset` is `earliest`. If so, `--shift-by` starts from the log start offset in a partition without a committed
-    /// offset.
+    /// Whether `auto.offset.reset` is `earliest`. If so, `--shift-by` starts from the log start
+    /// offset in a partition without a committed offset.
     starts_at_earliest: bool,
 }
 
@@ -44,14 +45,17 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
     let application = options.value("application-id")?.unwrap_or_default();
     if options.has("config-file") {
         console.line(
-            "Option --config-file has been deprecated and will be removed in a future version. Use --command-config instead.",
+            "Option --config-file has been deprecated and will be removed in a future version. Use \
+             --command-config instead.",
         );
     }
     let file = options.value("config-file")?.or(options.value("command-config")?);
-    let bootstrap = options.value("bootstrap-server")?.unwrap_or_else(|| "localhost:9092".to_owned());
+    let bootstrap =
+        options.value("bootstrap-server")?.unwrap_or_else(|| "localhost:9092".to_owned());
     let properties = client_properties(file.as_deref(), Some(&bootstrap))?;
     admin_config(&properties)?;
-    let starts_at_earliest = properties.get("auto.offset.reset").is_some_and(|it| it.trim() == "earliest");
+    let starts_at_earliest =
+        properties.get("auto.offset.reset").is_some_and(|it| it.trim() == "earliest");
     with_admin(&properties, async |admin| {
         let reset = Reset {
             admin,
@@ -61,10 +65,18 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
             starts_at_earliest,
         };
         reset.require_no_members(console).await?;
-        let topics = admin.list_topics(false).await.map_err(from_future)?.into_iter().map(|topic| topic.name);
+        let topics = admin
+            .list_topics(false)
+            .await
+            .map_err(from_future)?
+            .into_iter()
+            .map(|topic| topic.name);
         let topics = hash_order(topics.collect(), |name: &String| string_hash(name));
         if reset.dry_run {
-            console.line("----Dry run displays the actions which will be performed when running Streams Reset Tool----");
+            console.line(
+                "----Dry run displays the actions which will be performed when running Streams \
+                 Reset Tool----",
+            );
         }
         let found_all = reset.reset_offsets(&topics, console).await?;
         reset.delete_internal_topics(topics, console).await?;
@@ -115,9 +127,9 @@ impl Reset<'_> {
         }
         if !self.options.has("force") {
             let message = format!(
-                "Consumer group '{group}' is still active and has following members: [{}]. Make sure to stop all running \
-                 application instances before running the reset tool. You can use option '--force' to remove active members \
-                 from the group.",
+                "Consumer group '{group}' is still active and has following members: [{}]. Make \
+                 sure to stop all running application instances before running the reset tool. You \
+                 can use option '--force' to remove active members from the group.",
                 members.join(", ")
             );
             return Err(Thrown::new("java.lang.IllegalStateException", message));
@@ -134,9 +146,12 @@ impl Reset<'_> {
                 .map(|it| it.1)
                 .collect()
         } else {
-            let member = |member_id| MemberToRemove { member_id, group_instance_id: None, reason: None };
-            let removed =
-                self.admin.remove_group_members(group, members.into_iter().map(member).collect()).await;
+            let member =
+                |member_id| MemberToRemove { member_id, group_instance_id: None, reason: None };
+            let removed = self
+                .admin
+                .remove_group_members(group, members.into_iter().map(member).collect())
+                .await;
             removed.map_err(from_future)?.into_iter().map(|it| it.1).collect()
         };
         // Ignore UNKNOWN_MEMBER_ID, which means that the member has already left the group.
@@ -152,14 +167,16 @@ impl Reset<'_> {
         console: &mut Console,
     ) -> Result<(), Stop> {
         let users =
-            [self.options.values("input-topics")?, self.options.values("intermediate-topics")?].concat();
-        topics.retain(|topic| !users.contains(topic) && is_named_internal(topic, &self.application));
+            [self.options.values("input-topics")?, self.options.values("intermediate-topics")?]
+                .concat();
+        topics
+            .retain(|topic| !users.contains(topic) && is_named_internal(topic, &self.application));
         let specified = self.options.values("internal-topics")?;
         if !specified.iter().all(|topic| topics.contains(topic)) {
             return Err(Thrown::illegal_argument(
-                "Invalid topic specified in the --internal-topics option. Ensure that the topics specified are all internal \
-                 topics. Do a dry run without the --internal-topics option to see the list of all internal topics that can be \
-                 deleted.",
+                "Invalid topic specified in the --internal-topics option. Ensure that the topics \
+                 specified are all internal topics. Do a dry run without the --internal-topics \
+                 option to see the list of all internal topics that can be deleted.",
             )
             .into());
         }
@@ -176,7 +193,9 @@ impl Reset<'_> {
             }
             if let Some(cause) = failure {
                 let message = "Encountered an error deleting one or more topics";
-                return Err(Thrown::new("java.lang.RuntimeException", message).caused_by(&cause).into());
+                return Err(Thrown::new("java.lang.RuntimeException", message)
+                    .caused_by(&cause)
+                    .into());
             }
         }
         console.line("Done.");

@@ -4,50 +4,128 @@ use crate::command_line::{DISPLAY_VERSION, HELP, exclude, help_or_version, usage
 use crate::console::{Console, Stop};
 use crate::jopt::{OptionSet, Row, flag, parse, takes};
 
-const ABOUT: &str = "This tool helps to quickly reset an application in order to reprocess its data from scratch.\n* This tool resets \
-    offsets of input topics to the earliest available offset (by default), or to a specific defined position* This tool \
-    deletes the internal topics that were created by Kafka Streams (topics starting with \"<application.id>-\").\nThe \
-    tool finds these internal topics automatically. If the topics flagged automatically for deletion by the dry-run are \
-    unsuitable, you can specify a subset with the \"--internal-topics\" option.\n* This tool will not delete output \
-    topics (if you want to delete them, you need to do it yourself with the bin/kafka-topics.sh command).\n* This tool \
-    will not clean up the local state on the stream application instances (the persisted stores used to cache \
-    aggregation results).\nYou need to call KafkaStreams#cleanUp() in your application or manually delete them from the \
-    directory specified by \"state.dir\" configuration (${java.io.tmpdir}/kafka-streams/<application.id> by \
-    default).\n* When long session timeout has been configured, active members could take longer to get expired on the \
-    broker thus blocking the reset job to complete. Use the \"--force\" option could remove those left-over members \
-    immediately. Make sure to stop all stream applications when this option is specified to avoid unexpected \
-    disruptions.\n\n*** Important! You will get wrong output if you don't clean up the local stores after running the \
-    reset tool!\n\n*** Warning! This tool makes irreversible changes to your application. It is strongly recommended \
-    that you run this once with \"--dry-run\" to preview your changes before making them.\n\n";
+const ABOUT: &str = "This tool helps to quickly reset an application in order to reprocess its \
+                     data from scratch.\n* This tool resets offsets of input topics to the \
+                     earliest available offset (by default), or to a specific defined position* \
+                     This tool deletes the internal topics that were created by Kafka Streams \
+                     (topics starting with \"<application.id>-\").\nThe tool finds these internal \
+                     topics automatically. If the topics flagged automatically for deletion by the \
+                     dry-run are unsuitable, you can specify a subset with the \
+                     \"--internal-topics\" option.\n* This tool will not delete output topics (if \
+                     you want to delete them, you need to do it yourself with the \
+                     bin/kafka-topics.sh command).\n* This tool will not clean up the local state \
+                     on the stream application instances (the persisted stores used to cache \
+                     aggregation results).\nYou need to call KafkaStreams#cleanUp() in your \
+                     application or manually delete them from the directory specified by \
+                     \"state.dir\" configuration (${java.io.tmpdir}/kafka-streams/<application.id> \
+                     by default).\n* When long session timeout has been configured, active members \
+                     could take longer to get expired on the broker thus blocking the reset job to \
+                     complete. Use the \"--force\" option could remove those left-over members \
+                     immediately. Make sure to stop all stream applications when this option is \
+                     specified to avoid unexpected disruptions.\n\n*** Important! You will get \
+                     wrong output if you don't clean up the local stores after running the reset \
+                     tool!\n\n*** Warning! This tool makes irreversible changes to your \
+                     application. It is strongly recommended that you run this once with \
+                     \"--dry-run\" to preview your changes before making them.\n\n";
 
 const OPTIONS: &[Row] = &[
     HELP,
     DISPLAY_VERSION,
-    takes(&["application-id"], "id", "REQUIRED: The Kafka Streams application ID (application.id).").required(),
-    takes(&["bootstrap-server"], "server to connect to", "The server(s) to connect to. The broker list string in the form HOST1:PORT1,HOST2:PORT2. (default: localhost:9092)"),
-    takes(&["input-topics"], "list", "Comma-separated list of user input topics. For these topics, the tool by default will reset the offset to the earliest available offset. Reset to other offset position by appending other reset offset option, ex: --input-topics foo --shift-by 5").separated_by(','),
-    takes(&["intermediate-topics"], "list", "[deprecated] Comma-separated list of intermediate user topics (topics that are input and output topics). For these topics, the tool will skip to the end.").separated_by(','),
-    takes(&["internal-topics"], "list", "Comma-separated list of internal topics to delete. Must be a subset of the internal topics marked for deletion by the default behaviour (do a dry-run without this option to view these topics).").separated_by(','),
+    takes(
+        &["application-id"],
+        "id",
+        "REQUIRED: The Kafka Streams application ID (application.id).",
+    )
+    .required(),
+    takes(
+        &["bootstrap-server"],
+        "server to connect to",
+        "The server(s) to connect to. The broker list string in the form HOST1:PORT1,HOST2:PORT2. \
+         (default: localhost:9092)",
+    ),
+    takes(
+        &["input-topics"],
+        "list",
+        "Comma-separated list of user input topics. For these topics, the tool by default will \
+         reset the offset to the earliest available offset. Reset to other offset position by \
+         appending other reset offset option, ex: --input-topics foo --shift-by 5",
+    )
+    .separated_by(','),
+    takes(
+        &["intermediate-topics"],
+        "list",
+        "[deprecated] Comma-separated list of intermediate user topics (topics that are input and \
+         output topics). For these topics, the tool will skip to the end.",
+    )
+    .separated_by(','),
+    takes(
+        &["internal-topics"],
+        "list",
+        "Comma-separated list of internal topics to delete. Must be a subset of the internal \
+         topics marked for deletion by the default behaviour (do a dry-run without this option to \
+         view these topics).",
+    )
+    .separated_by(','),
     takes(&["to-offset"], "", "Reset offsets to a specific offset.").long(),
-    takes(&["to-datetime"], "", "Reset offsets to offset from datetime. Format: 'YYYY-MM-DDThh:mm:ss.sss'"),
-    takes(&["by-duration"], "", "Reset offsets to offset by duration from current timestamp. Format: 'PnDTnHnMnS'"),
+    takes(
+        &["to-datetime"],
+        "",
+        "Reset offsets to offset from datetime. Format: 'YYYY-MM-DDThh:mm:ss.sss'",
+    ),
+    takes(
+        &["by-duration"],
+        "",
+        "Reset offsets to offset by duration from current timestamp. Format: 'PnDTnHnMnS'",
+    ),
     flag(&["to-earliest"], "Reset offsets to earliest offset."),
     flag(&["to-latest"], "Reset offsets to latest offset."),
     takes(&["from-file"], "", "Reset offsets to values defined in CSV file."),
-    takes(&["shift-by"], "number-of-offsets", "Reset offsets shifting current offset by 'n', where 'n' can be positive or negative").long(),
-    takes(&["config-file"], "file name", "(DEPRECATED) Property file containing configs to be passed to admin clients and embedded consumer. This option will be removed in a future version. Use --command-config instead."),
-    takes(&["command-config"], "file name", "Config properties file to be passed to admin clients and embedded consumer."),
-    flag(&["force"], "Force the removal of members of the consumer group (intended to remove stopped members if a long session timeout was used). Make sure to shut down all stream applications when this option is specified to avoid unexpected rebalances."),
-    flag(&["dry-run"], "Display the actions that would be performed without executing the reset commands."),
+    takes(
+        &["shift-by"],
+        "number-of-offsets",
+        "Reset offsets shifting current offset by 'n', where 'n' can be positive or negative",
+    )
+    .long(),
+    takes(
+        &["config-file"],
+        "file name",
+        "(DEPRECATED) Property file containing configs to be passed to admin clients and embedded \
+         consumer. This option will be removed in a future version. Use --command-config instead.",
+    ),
+    takes(
+        &["command-config"],
+        "file name",
+        "Config properties file to be passed to admin clients and embedded consumer.",
+    ),
+    flag(
+        &["force"],
+        "Force the removal of members of the consumer group (intended to remove stopped members if \
+         a long session timeout was used). Make sure to shut down all stream applications when \
+         this option is specified to avoid unexpected rebalances.",
+    ),
+    flag(
+        &["dry-run"],
+        "Display the actions that would be performed without executing the reset commands.",
+    ),
 ];
 
 /// The options that select the reset target. At most one may be given.
-const TARGETS: [&str; 7] =
-    ["to-offset", "to-datetime", "by-duration", "to-earliest", "to-latest", "from-file", "shift-by"];
+const TARGETS: [&str; 7] = [
+    "to-offset",
+    "to-datetime",
+    "by-duration",
+    "to-earliest",
+    "to-latest",
+    "from-file",
+    "shift-by",
+];
 
-pub(super) fn read(arguments: &[String], console: &mut Console) -> Result<OptionSet<'static>, Stop> {
-    let options =
-        parse(OPTIONS, false, arguments).map_err(|error| usage(console, OPTIONS, &error.to_string()))?;
+pub(super) fn read(
+    arguments: &[String],
+    console: &mut Console,
+) -> Result<OptionSet<'static>, Stop> {
+    let options = parse(OPTIONS, false, arguments)
+        .map_err(|error| usage(console, OPTIONS, &error.to_string()))?;
     help_or_version(console, &options, arguments, ABOUT)?;
     for (index, target) in TARGETS.iter().enumerate() {
         exclude(console, &options, target, &TARGETS[index + 1..])?;

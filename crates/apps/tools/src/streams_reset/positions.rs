@@ -11,12 +11,15 @@ use crate::consumer_groups::describe::committed_offsets;
 use crate::consumer_groups::plan::{Offsets, lines, without_zero_fraction};
 use crate::consumer_groups::targets;
 use crate::files::read_text;
-use crate::java::{hash_order, hash_order_sized, parse_date_time, parse_duration_ms, partition_hash};
+use crate::java::{
+    hash_order, hash_order_sized, parse_date_time, parse_duration_ms, partition_hash,
+};
 
 const PARSE_EXCEPTION: &str = "java.text.ParseException";
 
 impl Reset<'_> {
-    /// Resets the offsets of the input and intermediate topics, and returns whether all of those topics exist.
+    /// Resets the offsets of the input and intermediate topics, and returns whether all of those
+    /// topics exist.
     pub(super) async fn reset_offsets(
         &self,
         existing: &[String],
@@ -25,8 +28,10 @@ impl Reset<'_> {
         let (inputs, intermediates) =
             (self.options.values("input-topics")?, self.options.values("intermediate-topics")?);
         if self.options.has("intermediate-topics") {
-            console
-                .line("WARN: `--intermediate-topics` is deprecated and will be removed in a future release");
+            console.line(
+                "WARN: `--intermediate-topics` is deprecated and will be removed in a future \
+                 release",
+            );
         }
         if inputs.is_empty() && intermediates.is_empty() {
             console.line("No input or intermediate topics specified. Skipping seek.");
@@ -53,8 +58,12 @@ impl Reset<'_> {
         }
         intermediates.retain(|topic| !inputs.contains(topic));
         if !inputs.is_empty() || !intermediates.is_empty() {
-            self.commit(&self.partitions(&inputs).await?, &self.partitions(&intermediates).await?, console)
-                .await?;
+            self.commit(
+                &self.partitions(&inputs).await?,
+                &self.partitions(&intermediates).await?,
+                console,
+            )
+            .await?;
             console.line("Done.");
         }
         Ok(missing_inputs.is_empty() && missing.is_empty())
@@ -82,18 +91,22 @@ impl Reset<'_> {
             offsets = self.input_offsets(inputs, console).await?;
         }
         for it in inputs {
-            console
-                .line(format!("Topic: {} Partition: {} Offset: {}", it.topic, it.partition.0, offsets[it]));
+            console.line(format!(
+                "Topic: {} Partition: {} Offset: {}",
+                it.topic, it.partition.0, offsets[it]
+            ));
         }
         if !intermediates.is_empty() {
             console.line(format!(
-                "Following intermediate topics offsets will be reset to end (for consumer group {group})"
+                "Following intermediate topics offsets will be reset to end (for consumer group \
+                 {group})"
             ));
             intermediates.iter().for_each(|it| console.line(format!("Topic: {}", it.topic)));
             offsets.extend(self.log_offsets(intermediates, OffsetReset::Latest).await?);
         }
         if !self.dry_run {
-            let commits = offsets.into_iter().map(|(partition, offset)| (partition, offset.into())).collect();
+            let commits =
+                offsets.into_iter().map(|(partition, offset)| (partition, offset.into())).collect();
             self.admin
                 .alter_group_offsets(group, commits)
                 .await?
@@ -103,7 +116,11 @@ impl Reset<'_> {
         Ok(())
     }
 
-    async fn log_offsets(&self, partitions: &[TopicPartition], end: OffsetReset) -> Result<Offsets, Stop> {
+    async fn log_offsets(
+        &self,
+        partitions: &[TopicPartition],
+        end: OffsetReset,
+    ) -> Result<Offsets, Stop> {
         Ok(self.admin.plan_offset_reset(&self.application, partitions, end).await?.offsets)
     }
 
@@ -118,11 +135,14 @@ impl Reset<'_> {
             partitions.iter().map(|partition| (partition.clone(), offset)).collect()
         } else if let Some(distance) = options.long("shift-by")? {
             let committed = committed_offsets(self.admin, &self.application).await?;
-            let default = if self.starts_at_earliest { OffsetReset::Earliest } else { OffsetReset::Latest };
+            let default =
+                if self.starts_at_earliest { OffsetReset::Earliest } else { OffsetReset::Latest };
             let mut positions = self.log_offsets(partitions, default).await?;
             for (partition, position) in &mut positions {
-                *position =
-                    committed.get(partition).map_or(*position, |it| it.offset).saturating_add(distance);
+                *position = committed
+                    .get(partition)
+                    .map_or(*position, |it| it.offset)
+                    .saturating_add(distance);
             }
             positions
         } else if let Some(file) = options.value("from-file")? {
@@ -135,13 +155,15 @@ impl Reset<'_> {
                 .await?;
             for it in partitions.iter().filter(|it| plan.without_record.contains(it)) {
                 console.line(format!(
-                    "Partition {} from topic {} is empty, without a committed record. Falling back to latest known offset.",
+                    "Partition {} from topic {} is empty, without a committed record. Falling back \
+                     to latest known offset.",
                     it.partition.0, it.topic
                 ));
             }
             return Ok(plan.offsets);
         } else {
-            let end = if options.has("to-latest") { OffsetReset::Latest } else { OffsetReset::Earliest };
+            let end =
+                if options.has("to-latest") { OffsetReset::Latest } else { OffsetReset::Earliest };
             return self.log_offsets(partitions, end).await;
         };
         self.clamp(partitions, wanted, console).await
@@ -155,14 +177,17 @@ impl Reset<'_> {
         }
         let Some(text) = self.options.value("by-duration")? else { return Ok(None) };
         let duration_ms = parse_duration_ms(&text).ok_or_else(|| {
-            Thrown::new("java.time.format.DateTimeParseException", "Text cannot be parsed to a Duration")
+            Thrown::new(
+                "java.time.format.DateTimeParseException",
+                "Text cannot be parsed to a Duration",
+            )
         })?;
         let now_ms = jiff::Timestamp::now().as_millisecond();
         Ok(Some(now_ms.saturating_sub(duration_ms)))
     }
 
-    /// Clamps each new offset between its partition's earliest and latest offsets, and prints a notice. As in Kafka, the notice is also
-    /// printed for an offset that equals a bound.
+    /// Clamps each new offset between its partition's earliest and latest offsets, and prints a
+    /// notice. As in Kafka, the notice is also printed for an offset that equals a bound.
     async fn clamp(
         &self,
         partitions: &[TopicPartition],
@@ -180,7 +205,8 @@ impl Reset<'_> {
                 ));
             } else if offset <= start {
                 console.line(format!(
-                    "New offset ({offset}) is lower than earliest offset. Value will be set to {start}"
+                    "New offset ({offset}) is lower than earliest offset. Value will be set to \
+                     {start}"
                 ));
             }
             offsets.insert(partition, offset.max(start).min(end));
@@ -208,10 +234,16 @@ fn read_plan(text: &str, partitions: &[TopicPartition]) -> Result<Offsets, Throw
         else {
             return Err(malformed("has a partition or offset that is not an integer"));
         };
-        plan.insert(TopicPartition { topic: topic.clone(), partition: PartitionIndex(index) }, offset);
+        plan.insert(
+            TopicPartition { topic: topic.clone(), partition: PartitionIndex(index) },
+            offset,
+        );
     }
     if plan.is_empty() {
-        return Err(Thrown::new(PARSE_EXCEPTION, "Error parsing reset plan CSV file. It is empty,"));
+        return Err(Thrown::new(
+            PARSE_EXCEPTION,
+            "Error parsing reset plan CSV file. It is empty,",
+        ));
     }
     if let Some(missing) = partitions.iter().find(|partition| !plan.contains_key(partition)) {
         return Err(Thrown::illegal_argument(format!(
@@ -231,8 +263,10 @@ mod tests {
     use super::*;
 
     fn read(text: &str) -> Result<Vec<i64>, String> {
-        let partitions =
-            [0, 1].map(|index| TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(index) });
+        let partitions = [0, 1].map(|index| TopicPartition {
+            topic: "t".to_owned(),
+            partition: PartitionIndex(index),
+        });
         let plan = read_plan(text, &partitions)
             .map_err(|thrown| thrown.cause.clone().unwrap_or(thrown.described()))?;
         Ok(plan.into_values().collect())

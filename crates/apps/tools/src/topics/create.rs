@@ -55,7 +55,10 @@ fn assignments(text: &str) -> Result<Vec<(i32, Vec<i32>)>, Thrown> {
             let doubled: Vec<String> = doubled.iter().map(i32::to_string).collect();
             return Err(Thrown::new(
                 "org.apache.kafka.tools.AdminCommandFailedException",
-                format!("Partition replica lists may not contain duplicate entries: {}", doubled.join(",")),
+                format!(
+                    "Partition replica lists may not contain duplicate entries: {}",
+                    doubled.join(",")
+                ),
             ));
         }
         let first = all.first().map_or(brokers.len(), |(_, first)| first.len());
@@ -77,7 +80,8 @@ fn configs(texts: &[String]) -> Result<Vec<(String, Option<String>)>, Thrown> {
         let parts: Vec<&str> = text.trim_end_matches('=').split('=').collect();
         let [key, value] = parts[..] else {
             return Err(Thrown::illegal_argument(
-                "requirement failed: Invalid topic config: all configs to be added must be in the format \"key=val\".",
+                "requirement failed: Invalid topic config: all configs to be added must be in the \
+                 format \"key=val\".",
             ));
         };
         let key = key.trim().to_owned();
@@ -95,11 +99,12 @@ pub(super) async fn create(
     let wanted = TopicSpec::of(options)?;
     if wanted.name.contains(['.', '_']) {
         console.line(
-            "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. To avoid \
-             issues it is best to use either, but not both.",
+            "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore \
+             ('_') could collide. To avoid issues it is best to use either, but not both.",
         );
     }
-    if wanted.replication_factor.is_some_and(|factor| !(1..=i32::from(i16::MAX)).contains(&factor)) {
+    if wanted.replication_factor.is_some_and(|factor| !(1..=i32::from(i16::MAX)).contains(&factor))
+    {
         let message = "The replication factor must be between 1 and 32767 inclusive";
         return Err(Thrown::illegal_argument(message).into());
     }
@@ -110,18 +115,22 @@ pub(super) async fn create(
     topic.configs = wanted.configs;
     if wanted.assignments.is_empty() {
         topic.partitions = wanted.partitions;
-        topic.replication_factor = wanted.replication_factor.and_then(|factor| i16::try_from(factor).ok());
+        topic.replication_factor =
+            wanted.replication_factor.and_then(|factor| i16::try_from(factor).ok());
     } else {
         topic.assignments = wanted.assignments;
     }
     if wanted.name.is_empty() {
         let message = "The given topic name '' cannot be represented in a request.";
-        return Err(Thrown::new("org.apache.kafka.common.errors.InvalidTopicException", message).into());
+        return Err(
+            Thrown::new("org.apache.kafka.common.errors.InvalidTopicException", message).into()
+        );
     }
     for (_, result) in admin.create_topics(vec![topic], false).await? {
         match result {
             Ok(_) => console.line(format!("Created topic {}.", wanted.name)),
-            Err(error) if error.is(ErrorCode::TopicAlreadyExists) && options.has("if-not-exists") => {}
+            Err(error)
+                if error.is(ErrorCode::TopicAlreadyExists) && options.has("if-not-exists") => {}
             Err(error) => return Err(error.into()),
         }
     }

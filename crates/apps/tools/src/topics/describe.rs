@@ -1,7 +1,10 @@
-//! `kafka-topics --describe`: prints topics with their partitions, settings and ongoing reassignments.
+//! `kafka-topics --describe`: prints topics with their partitions, settings and ongoing
+//! reassignments.
 
 use headwater_client::Admin;
-use headwater_client::admin::{ConfigResource, PartitionDescription, ResourceType, TopicDescription};
+use headwater_client::admin::{
+    ConfigResource, PartitionDescription, ResourceType, TopicDescription,
+};
 
 use super::{ensure_exists, topic_id, topics};
 use crate::console::{Console, Stop, Thrown};
@@ -11,7 +14,8 @@ use crate::jopt::OptionSet;
 use crate::json::Json;
 use crate::table::{Cell, Table};
 
-/// The DescribeConfigs source id of a setting that has its default value (`ConfigSource.DEFAULT_CONFIG`).
+/// The DescribeConfigs source id of a setting that has its default value
+/// (`ConfigSource.DEFAULT_CONFIG`).
 const DEFAULT_CONFIG: i8 = 5;
 
 /// An ongoing partition reassignment.
@@ -42,7 +46,8 @@ pub(super) async fn describe(
     for (_, topic) in admin.describe_topics(&names).await? {
         found.push(topic.map_err(Thrown::from)?);
     }
-    // Print topics in the same order as Kafka's tool, which passes them through three `HashMap`s with these initial capacities.
+    // Print topics in the same order as Kafka's tool, which passes them through three `HashMap`s
+    // with these initial capacities.
     let count = found.len();
     for capacity in [count, count * 4 / 3 + 1, count] {
         found = hash_order_sized(found, capacity, |topic| string_hash(&topic.name));
@@ -57,7 +62,8 @@ pub(super) async fn describe(
         console.line(Json::Array(all).to_string());
         return Ok(());
     }
-    let mut table = Table::new(&["Topic", "Partition", "Leader", "Replicas", "Isr", "Elr", "LastKnownElr"]);
+    let mut table =
+        Table::new(&["Topic", "Partition", "Leader", "Replicas", "Isr", "Elr", "LastKnownElr"]);
     for one in &described {
         choice.show(one, format, console, &mut table);
     }
@@ -78,16 +84,24 @@ async fn names(admin: &Admin, options: &OptionSet<'_>) -> Result<Vec<String>, St
         return Ok(names);
     };
     let all = admin.list_topics(!options.has("exclude-internal")).await?;
-    let names: Vec<String> = all.into_iter().filter(|topic| topic.id == id).map(|topic| topic.name).collect();
+    let names: Vec<String> =
+        all.into_iter().filter(|topic| topic.id == id).map(|topic| topic.name).collect();
     if names.is_empty() && !options.has("if-exists") {
-        return Err(Thrown::illegal_argument(format!("TopicId '{id}' does not exist as expected")).into());
+        return Err(
+            Thrown::illegal_argument(format!("TopicId '{id}' does not exist as expected")).into()
+        );
     }
     Ok(names)
 }
 
-async fn with_configs(admin: &Admin, topics: Vec<TopicDescription>) -> Result<Vec<Described>, Stop> {
-    let resources =
-        topics.iter().map(|topic| (ConfigResource::new(ResourceType::Topic, &topic.name), None)).collect();
+async fn with_configs(
+    admin: &Admin,
+    topics: Vec<TopicDescription>,
+) -> Result<Vec<Described>, Stop> {
+    let resources = topics
+        .iter()
+        .map(|topic| (ConfigResource::new(ResourceType::Topic, &topic.name), None))
+        .collect();
     let mut answers = admin.describe_configs(resources, false, false).await;
     let mut described = Vec::new();
     for topic in topics {
@@ -148,7 +162,10 @@ impl DescribeFilter<'_> {
     fn replication_factor(&self, topic: &str, partition: &PartitionDescription) -> usize {
         match self.moving(topic, partition) {
             Some(it)
-                if partition.replicas.iter().any(|id| it.adding.contains(id) || it.removing.contains(id)) =>
+                if partition
+                    .replicas
+                    .iter()
+                    .any(|id| it.adding.contains(id) || it.removing.contains(id)) =>
             {
                 it.replicas.len() - it.adding.len()
             }
@@ -174,12 +191,14 @@ impl DescribeFilter<'_> {
                 && self.replication_factor(&one.topic.name, partition) > partition.isr.len()
             || has("unavailable-partitions")
                 && partition.leader.is_none_or(|leader| !self.live.contains(&leader))
-            || has("under-min-isr-partitions") && (partition.leader.is_none() || in_sync < one.min_isr)
+            || has("under-min-isr-partitions")
+                && (partition.leader.is_none() || in_sync < one.min_isr)
             || has("at-min-isr-partitions") && in_sync == one.min_isr
     }
 
     fn headline(&self, one: &Described) -> bool {
-        self.shows_topics() && (!self.options.has("topics-with-overrides") || !one.configs.is_empty())
+        self.shows_topics()
+            && (!self.options.has("topics-with-overrides") || !one.configs.is_empty())
     }
 
     fn show(&self, one: &Described, format: Format, console: &mut Console, table: &mut Table) {
@@ -187,9 +206,12 @@ impl DescribeFilter<'_> {
         if self.headline(one) {
             let configs: Vec<String> =
                 one.configs.iter().map(|(name, value)| format!("{name}={value}")).collect();
-            let id = if topic.id.is_zero() { String::new() } else { format!("\tTopicId: {}", topic.id) };
-            let factor =
-                topic.partitions.first().map_or(0, |first| self.replication_factor(&topic.name, first));
+            let id =
+                if topic.id.is_zero() { String::new() } else { format!("\tTopicId: {}", topic.id) };
+            let factor = topic
+                .partitions
+                .first()
+                .map_or(0, |first| self.replication_factor(&topic.name, first));
             let line = format!(
                 "Topic: {}{id}\tPartitionCount: {}\tReplicationFactor: {factor}\tConfigs: {}",
                 topic.name,
@@ -205,8 +227,10 @@ impl DescribeFilter<'_> {
             return;
         }
         for partition in topic.partitions.iter().filter(|partition| self.shows(one, partition)) {
-            let leader = partition.leader.map_or_else(|| "none".to_owned(), |leader| leader.to_string());
-            let unknown = |ids: &Option<Vec<i32>>| ids.as_deref().map_or_else(|| "N/A".to_owned(), joined);
+            let leader =
+                partition.leader.map_or_else(|| "none".to_owned(), |leader| leader.to_string());
+            let unknown =
+                |ids: &Option<Vec<i32>>| ids.as_deref().map_or_else(|| "N/A".to_owned(), joined);
             let elr = unknown(&partition.eligible_leader_replicas);
             let last_known = unknown(&partition.last_known_elr);
             if format == Format::Table {
@@ -231,8 +255,8 @@ impl DescribeFilter<'_> {
                 )
             });
             console.line(format!(
-                "\tTopic: {}\tPartition: {}\tLeader: {leader}\tReplicas: {}\tIsr: {}{moving}\tElr: {elr}\tLastKnownElr: \
-                 {last_known}",
+                "\tTopic: {}\tPartition: {}\tLeader: {leader}\tReplicas: {}\tIsr: {}{moving}\tElr: \
+                 {elr}\tLastKnownElr: {last_known}",
                 topic.name,
                 partition.index,
                 joined(&partition.replicas),
@@ -242,7 +266,8 @@ impl DescribeFilter<'_> {
     }
 
     fn json(&self, one: &Described) -> Option<Json> {
-        let ids = |ids: &[i32]| Json::Array(ids.iter().map(|id| Json::Number(i64::from(*id))).collect());
+        let ids =
+            |ids: &[i32]| Json::Array(ids.iter().map(|id| Json::Number(i64::from(*id))).collect());
         let partition = |it: &PartitionDescription| {
             let maybe = |list: &Option<Vec<i32>>| list.as_deref().map_or(Json::Null, ids);
             Json::object([
@@ -260,7 +285,8 @@ impl DescribeFilter<'_> {
         if overrides && one.configs.is_empty() || !self.shows_topics() && partitions.is_empty() {
             return None;
         }
-        let configs = one.configs.iter().map(|(name, value)| (name.clone(), Json::text(value))).collect();
+        let configs =
+            one.configs.iter().map(|(name, value)| (name.clone(), Json::text(value))).collect();
         Some(Json::object([
             ("topic", Json::text(&one.topic.name)),
             ("topicId", Json::text(one.topic.id.to_string())),

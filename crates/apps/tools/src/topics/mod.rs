@@ -1,7 +1,8 @@
-//! `kafka-topics`: creates, deletes, describes and alters topics (`org.apache.kafka.tools.TopicCommand`).
+//! `kafka-topics`: creates, deletes, describes and alters topics
+//! (`org.apache.kafka.tools.TopicCommand`).
 //!
-//! Unlike Kafka's `kafka-topics`, this tool leaves the validation of topic settings to the broker, so that Headwater-specific settings
-//! are accepted too.
+//! Unlike Kafka's `kafka-topics`, this tool leaves the validation of topic settings to the broker,
+//! so that Headwater-specific settings are accepted too.
 
 mod create;
 mod describe;
@@ -25,7 +26,8 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
     let options = parse(options::OPTIONS, false, &arguments)?;
     options::check(console, &options, &arguments)?;
     let properties = properties_of(&options)?;
-    // Validate the client configuration first, because its errors are printed differently from later ones.
+    // Validate the client configuration first, because its errors are printed differently from
+    // later ones.
     admin_config(&properties)?;
     match with_admin(&properties, async |admin| act(admin, &options, format, console).await) {
         Ok(()) => Ok(0),
@@ -111,8 +113,14 @@ async fn alter(admin: &Admin, options: &OptionSet<'_>) -> Result<(), Stop> {
             for (_, topic) in described {
                 present = topic.map_err(Thrown::from)?.partitions.len();
             }
-            assignments =
-                Some(wanted.assignments.iter().skip(present).map(|(_, replicas)| replicas.clone()).collect());
+            assignments = Some(
+                wanted
+                    .assignments
+                    .iter()
+                    .skip(present)
+                    .map(|(_, replicas)| replicas.clone())
+                    .collect(),
+            );
         }
         changes.push(NewPartitions { topic: name.clone(), total, assignments });
     }
@@ -125,6 +133,7 @@ async fn alter(admin: &Admin, options: &OptionSet<'_>) -> Result<(), Stop> {
 /// The id that `--topic-id` names, unless it is the zero id.
 fn topic_id(options: &OptionSet<'_>) -> Result<Option<Uuid>, Stop> {
     let Some(text) = options.value("topic-id")? else { return Ok(None) };
-    let id = crate::java::parse_uuid(&text).map_err(|error| Thrown::illegal_argument(error.to_string()))?;
+    let id = crate::java::parse_uuid(&text)
+        .map_err(|error| Thrown::illegal_argument(error.to_string()))?;
     Ok(Some(id).filter(|id| !id.is_zero()))
 }

@@ -6,13 +6,15 @@ use headwater_client::admin::AbortTransaction;
 use super::{Tool, failed, refused};
 use crate::console::{Console, Stop};
 
-const NOT_IDENTIFIED: &str = "The transaction to abort must be identified either with --start-offset (for brokers on 3.0 or above) or with \
-                              --producer-id, --producer-epoch, and --coordinator-epoch (for older brokers)";
+const NOT_IDENTIFIED: &str = "The transaction to abort must be identified either with \
+    --start-offset (for brokers on 3.0 or above) or with --producer-id, --producer-epoch, and \
+    --coordinator-epoch (for older brokers)";
 
 impl Tool<'_> {
     pub(super) async fn abort(&self, console: &mut Console) -> Result<(), Stop> {
         let partition = self.partition();
-        let transaction = match (self.values.long("start_offset"), self.values.long("producer_id")) {
+        let transaction = match (self.values.long("start_offset"), self.values.long("producer_id"))
+        {
             (Some(offset), _) => self.begun_at(partition, offset, console).await?,
             (None, Some(producer_id)) => self.spelled_out(partition, producer_id, console)?,
             (None, None) => return Err(refused(console, NOT_IDENTIFIED)),
@@ -33,15 +35,17 @@ impl Tool<'_> {
         producer_id: i64,
         console: &mut Console,
     ) -> Result<AbortTransaction, Stop> {
-        let missing =
-            |console: &mut Console, name| refused(console, &format!("Missing required argument --{name}"));
+        let missing = |console: &mut Console, name| {
+            refused(console, &format!("Missing required argument --{name}"))
+        };
         let Some(producer_epoch) = self.values.short("producer_epoch") else {
             return Err(missing(console, "producer-epoch"));
         };
         let Some(coordinator_epoch) = self.values.integer("coordinator_epoch") else {
             return Err(missing(console, "coordinator-epoch"));
         };
-        // Raise the coordinator epoch to at least 0: a producer that hangs in its first transaction has −1, which is not a real epoch.
+        // Raise the coordinator epoch to at least 0: a producer that hangs in its first transaction
+        // has −1, which is not a real epoch.
         let coordinator_epoch = coordinator_epoch.max(0);
         Ok(AbortTransaction { partition, producer_id, producer_epoch, coordinator_epoch })
     }
@@ -62,10 +66,12 @@ impl Tool<'_> {
             })?;
         }
         // A start offset of −1 means no open transaction.
-        let begun = producers.iter().find(|it| offset >= 0 && it.current_txn_start_offset == offset);
+        let begun =
+            producers.iter().find(|it| offset >= 0 && it.current_txn_start_offset == offset);
         let Some(producer) = begun else {
             let message = format!(
-                "Could not find any open transactions starting at offset {offset} on partition {partition}"
+                "Could not find any open transactions starting at offset {offset} on partition \
+                 {partition}"
             );
             return Err(refused(console, &message));
         };

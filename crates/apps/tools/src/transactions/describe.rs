@@ -69,7 +69,8 @@ impl Tool<'_> {
         let described = self.admin.describe_transactions(std::slice::from_ref(&id)).await;
         for (_, described) in described {
             let described = described.map_err(|error| {
-                let what = format!("Failed to describe transaction state of transactional-id `{id}`");
+                let what =
+                    format!("Failed to describe transaction state of transactional-id `{id}`");
                 failed(console, &what, "describeTransactions(api=FIND_COORDINATOR)", &error)
             })?;
             show(self.format, &DESCRIBED, &[self.described(&id, described)], console);
@@ -89,7 +90,9 @@ impl Tool<'_> {
             number(it.timeout_ms),
             it.start_time_ms.map_or(Json::Null, number),
             it.start_time_ms.map_or(Json::Null, |start_ms| number(now_ms - start_ms)),
-            Json::Array(partitions.iter().map(|partition| Json::text(partition.to_string())).collect()),
+            Json::Array(
+                partitions.iter().map(|partition| Json::text(partition.to_string())).collect(),
+            ),
         ]
     }
 
@@ -100,10 +103,16 @@ impl Tool<'_> {
         let found = self.producers(broker, &partition).await;
         for (partition, producers) in found {
             let producers = producers.map_err(|error| {
-                let what = format!("Failed to describe producers for partition {partition} on {asked}");
+                let what =
+                    format!("Failed to describe producers for partition {partition} on {asked}");
                 failed(console, &what, producers_call(broker), &error)
             })?;
-            show(self.format, &PRODUCERS, &producers.iter().map(producer).collect::<Vec<_>>(), console);
+            show(
+                self.format,
+                &PRODUCERS,
+                &producers.iter().map(producer).collect::<Vec<_>>(),
+                console,
+            );
         }
         Ok(())
     }

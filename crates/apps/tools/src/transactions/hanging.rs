@@ -34,11 +34,15 @@ impl Tool<'_> {
     pub(super) async fn find_hanging(&self, console: &mut Console) -> Result<(), Stop> {
         let (topic, broker) = (self.values.text("topic"), self.values.integer("broker_id"));
         if topic.is_none() && broker.is_none() {
-            let message = "The `find-hanging` command requires either --topic or --broker-id to limit the scope of the search";
+            let message = "The `find-hanging` command requires either --topic or --broker-id to \
+                           limit the scope of the search";
             return Err(refused(console, message));
         }
         if topic.is_none() && self.values.integer("partition").is_some() {
-            return Err(refused(console, "The --partition argument requires --topic to be provided"));
+            return Err(refused(
+                console,
+                "The --partition argument requires --topic to be provided",
+            ));
         }
         let partitions = self.partitions(topic, broker, console).await?;
         let open = self.open(&partitions, broker, console).await?;
@@ -57,12 +61,15 @@ impl Tool<'_> {
         console: &mut Console,
     ) -> Result<Vec<TopicPartition>, Stop> {
         let topics = match topic {
-            Some(_) if self.values.integer("partition").is_some() => return Ok(vec![self.partition()]),
+            Some(_) if self.values.integer("partition").is_some() => {
+                return Ok(vec![self.partition()]);
+            }
             Some(topic) => vec![topic],
             None => {
                 let listed = self.admin.list_topics(true).await;
-                let listed =
-                    listed.map_err(|error| failed(console, "Failed to list topics", "listTopics", &error))?;
+                let listed = listed.map_err(|error| {
+                    failed(console, "Failed to list topics", "listTopics", &error)
+                })?;
                 hash_order(listed.into_iter().map(|it| it.name).collect(), |name| string_hash(name))
             }
         };
@@ -70,27 +77,28 @@ impl Tool<'_> {
         for batch in topics.chunks(MAX_BATCH) {
             let what = format!("Failed to describe {} topics", batch.len());
             let described = self.admin.describe_topics(batch).await;
-            let described = described.map_err(|error| failed(console, &what, "listNodes", &error))?;
+            let described =
+                described.map_err(|error| failed(console, &what, "listNodes", &error))?;
             for (topic, described) in
                 hash_order_sized(described, batch.len(), |(topic, _)| string_hash(topic))
             {
-                let described = described.map_err(|error| failed(console, &what, "listNodes", &error))?;
+                let described =
+                    described.map_err(|error| failed(console, &what, "listNodes", &error))?;
                 let has_replica = described
                     .partitions
                     .iter()
                     .filter(|it| broker.is_none_or(|broker| it.replicas.contains(&broker)));
-                partitions.extend(
-                    has_replica.map(|it| TopicPartition {
-                        topic: topic.clone(),
-                        partition: PartitionIndex(it.index),
-                    }),
-                );
+                partitions.extend(has_replica.map(|it| TopicPartition {
+                    topic: topic.clone(),
+                    partition: PartitionIndex(it.index),
+                }));
             }
         }
         Ok(partitions)
     }
 
-    /// Finds the open transactions in `partitions` whose producer last wrote to the partition more than `--max-transaction-timeout` ago.
+    /// Finds the open transactions in `partitions` whose producer last wrote to the partition more
+    /// than `--max-transaction-timeout` ago.
     async fn open(
         &self,
         partitions: &[TopicPartition],
@@ -106,14 +114,17 @@ impl Tool<'_> {
                 hash_order_sized(found, batch.len(), |(partition, _)| partition_hash(partition))
             {
                 let producers = producers.map_err(|error| {
-                    let asked = broker.map_or("Optional.empty".to_owned(), |it| format!("Optional[{it}]"));
+                    let asked =
+                        broker.map_or("Optional.empty".to_owned(), |it| format!("Optional[{it}]"));
                     let count = batch.len();
-                    let what =
-                        format!("Failed to describe producers for {count} partitions on broker {asked}");
+                    let what = format!(
+                        "Failed to describe producers for {count} partitions on broker {asked}"
+                    );
                     failed(console, &what, producers_call(broker), &error)
                 })?;
                 let old = producers.into_iter().filter(|it| {
-                    it.current_txn_start_offset >= 0 && now_ms - it.last_timestamp > longest * MS_PER_MINUTE
+                    it.current_txn_start_offset >= 0
+                        && now_ms - it.last_timestamp > longest * MS_PER_MINUTE
                 });
                 open.extend(old.map(|producer| (partition.clone(), producer)));
             }
@@ -121,7 +132,8 @@ impl Tool<'_> {
         Ok(open)
     }
 
-    /// The open transactions that are unknown to the coordinators, or whose partition the coordinator does not list.
+    /// The open transactions that are unknown to the coordinators, or whose partition the
+    /// coordinator does not list.
     async fn unexpected(&self, open: Vec<Open>, console: &mut Console) -> Result<Vec<Open>, Stop> {
         let mut by_producer: Vec<(i64, Vec<Open>)> = Vec::new();
         let mut places: BTreeMap<i64, usize> = BTreeMap::new();
@@ -146,12 +158,17 @@ impl Tool<'_> {
                 Err(error) if error.is(ErrorCode::TransactionalIdNotFound) => {}
                 Err(error) => {
                     let what = format!("Failed to describe {} transactions", ids.len());
-                    return Err(failed(console, &what, "describeTransactions(api=FIND_COORDINATOR)", &error));
+                    return Err(failed(
+                        console,
+                        &what,
+                        "describeTransactions(api=FIND_COORDINATOR)",
+                        &error,
+                    ));
                 }
             }
         }
-        // Reverse the producers to match the output order of Kafka's tool, whose `computeIfAbsent` puts the newest entry first in a
-        // `HashMap` bucket.
+        // Reverse the producers to match the output order of Kafka's tool, whose `computeIfAbsent`
+        // puts the newest entry first in a `HashMap` bucket.
         by_producer.reverse();
         let by_producer = hash_order(by_producer, |(id, _)| long_hash(*id));
         let hangs = |(partition, producer): &Open| {
@@ -170,8 +187,8 @@ impl Tool<'_> {
         let what = format!("Failed to list transactions for {} producers", producer_ids.len());
         let filter = TransactionFilter { producer_ids, ..TransactionFilter::default() };
         let listed = self.admin.list_transactions(&filter).await;
-        let listed =
-            listed.map_err(|error| failed(console, &what, "listTransactions(api=METADATA)", &error))?;
+        let listed = listed
+            .map_err(|error| failed(console, &what, "listTransactions(api=METADATA)", &error))?;
         Ok(listed.into_iter().map(|it| (it.producer_id, it.transactional_id)).collect())
     }
 }

@@ -1,4 +1,5 @@
-//! `kafka-transactions`: describes transactions and producers, and aborts transactions (`org.apache.kafka.tools.TransactionsCommand`).
+//! `kafka-transactions`: describes transactions and producers, and aborts transactions
+//! (`org.apache.kafka.tools.TransactionsCommand`).
 
 mod abort;
 mod describe;
@@ -29,10 +30,15 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         Stop::Exit(if halt.is_help() { 1 } else { code })
     })?;
     let mut properties = match values.text("command_config") {
-        Some(file) => load_client_properties(&file).map_err(|thrown| unreadable(thrown, console))?,
+        Some(file) => {
+            load_client_properties(&file).map_err(|thrown| unreadable(thrown, console))?
+        }
         None => Default::default(),
     };
-    properties.insert("bootstrap.servers".to_owned(), values.text("bootstrap_server").unwrap_or_default());
+    properties.insert(
+        "bootstrap.servers".to_owned(),
+        values.text("bootstrap_server").unwrap_or_default(),
+    );
     let config = admin_config(&properties)?;
     block_on(async |runtime| {
         let admin = admin(&runtime, config);
@@ -42,7 +48,8 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     })
 }
 
-/// Reports a failure to load the properties file. Malformed content is instead reported like an uncaught Java `IllegalArgumentException`.
+/// Reports a failure to load the properties file. Malformed content is instead reported like an
+/// uncaught Java `IllegalArgumentException`.
 fn unreadable(thrown: Thrown, console: &mut Console) -> Stop {
     match thrown.class.as_str() {
         "java.lang.IllegalArgumentException" => thrown.into(),
@@ -60,7 +67,8 @@ fn refused(console: &mut Console, message: &str) -> Stop {
     Stop::Exit(1)
 }
 
-/// Prints a failed request's error and exits with 1. `call` is the call name in Kafka's timeout message.
+/// Prints a failed request's error and exits with 1. `call` is the call name in Kafka's timeout
+/// message.
 fn failed(console: &mut Console, what: &str, call: &str, error: &Error) -> Stop {
     if error.kind() == ErrorKind::Timeout {
         let why = format!("Timed out waiting for a node assignment. Call: {call}");

@@ -14,7 +14,8 @@ pub fn show(format: Format, columns: &[Column], rows: &[Vec<Json>], console: &mu
     match format {
         Format::Json => {
             let member = |((_, name), value): (&Column, &Json)| ((*name).to_owned(), value.clone());
-            let object = |row: &Vec<Json>| Json::Object(columns.iter().zip(row).map(member).collect());
+            let object =
+                |row: &Vec<Json>| Json::Object(columns.iter().zip(row).map(member).collect());
             console.line(Json::Array(rows.iter().map(object).collect()).to_string());
         }
         Format::Table => {
@@ -32,16 +33,19 @@ fn kafka(headers: &[&str], rows: &[Vec<Json>], console: &mut Console) {
     let rows = rows.iter().map(|row| row.iter().map(text).collect());
     let rows: Vec<Vec<String>> = std::iter::once(header).chain(rows).collect();
     let units = |cell: &String| cell.encode_utf16().count();
-    let width = |column: usize| rows.iter().map(|row| units(&row[column])).max().unwrap_or_default();
+    let width =
+        |column: usize| rows.iter().map(|row| units(&row[column])).max().unwrap_or_default();
     let widths: Vec<usize> = (0..headers.len()).map(width).collect();
     for row in &rows {
         let cells = row.iter().zip(&widths);
-        let cells = cells.map(|(cell, width)| format!("{cell}{}\t", " ".repeat(width - units(cell))));
+        let cells =
+            cells.map(|(cell, width)| format!("{cell}{}\t", " ".repeat(width - units(cell))));
         console.line(cells.collect::<String>());
     }
 }
 
-/// Formats a table cell as `kafka-transactions` does: `None` for null, and arrays joined with commas.
+/// Formats a table cell as `kafka-transactions` does: `None` for null, and arrays joined with
+/// commas.
 fn text(value: &Json) -> String {
     match value {
         Json::Null => "None".to_owned(),

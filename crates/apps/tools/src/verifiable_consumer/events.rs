@@ -38,7 +38,8 @@ impl Events {
     /// Emits an event with a timestamp, a name and further fields.
     pub(super) fn tell<const N: usize>(&self, name: &str, more: [(&str, Json); N]) {
         let timestamp = Json::Number(self.runtime.wall_clock_ms());
-        let mut members = vec![("timestamp".to_owned(), timestamp), ("name".to_owned(), Json::text(name))];
+        let mut members =
+            vec![("timestamp".to_owned(), timestamp), ("name".to_owned(), Json::text(name))];
         members.extend(more.map(|(name, value)| (name.to_owned(), value)));
         let line = format!("{}\n", Json::Object(members));
         self.shared.pending.borrow_mut().extend(line.into_bytes());
@@ -74,7 +75,11 @@ async fn write(shared: Rc<Shared>, mut output: Output) {
 }
 
 /// Builds a JSON object with `topic`, `partition` and the numeric fields in `more`.
-pub(super) fn partition_json<const N: usize>(topic: &str, partition: i32, more: [(&str, i64); N]) -> Json {
+pub(super) fn partition_json<const N: usize>(
+    topic: &str,
+    partition: i32,
+    more: [(&str, i64); N],
+) -> Json {
     let mut members = vec![
         ("topic".to_owned(), Json::text(topic)),
         ("partition".to_owned(), Json::Number(i64::from(partition))),
@@ -88,7 +93,8 @@ pub(super) struct Listener(pub(super) Events);
 
 impl Listener {
     fn tell(&self, name: &str, partitions: &[TopicPartition]) {
-        let partitions = partitions.iter().map(|it| partition_json(&it.topic, it.partition.0, [])).collect();
+        let partitions =
+            partitions.iter().map(|it| partition_json(&it.topic, it.partition.0, [])).collect();
         self.0.tell(name, [("partitions", Json::Array(partitions))]);
     }
 }
@@ -103,7 +109,8 @@ impl RebalanceListener for Listener {
         Offsets::new()
     }
 
-    /// Reports lost partitions as revoked, like the default `ConsumerRebalanceListener.onPartitionsLost`.
+    /// Reports lost partitions as revoked, like the default
+    /// `ConsumerRebalanceListener.onPartitionsLost`.
     fn lost(&mut self, partitions: &[TopicPartition]) {
         self.tell("partitions_revoked", partitions);
     }

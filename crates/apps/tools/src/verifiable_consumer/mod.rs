@@ -1,4 +1,5 @@
-//! `kafka-verifiable-consumer`: prints a consumer's events, for tests (`org.apache.kafka.tools.VerifiableConsumer`).
+//! `kafka-verifiable-consumer`: prints a consumer's events, for tests
+//! (`org.apache.kafka.tools.VerifiableConsumer`).
 
 mod events;
 mod options;
@@ -63,7 +64,8 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
             verbose: values.flag("verbose"),
         };
         let signal = work.run(&runtime, &values, console).await;
-        let close_ms = values.integer("closeTimeout").and_then(|ms| u64::try_from(ms).ok()).unwrap_or(0);
+        let close_ms =
+            values.integer("closeTimeout").and_then(|ms| u64::try_from(ms).ok()).unwrap_or(0);
         let closed = runtime.timeout(Duration::from_millis(close_ms), consumer.close()).await;
         if let Ok(Err(error)) = closed {
             failed(console, &error.into());
@@ -99,7 +101,12 @@ struct PollLoop<'a> {
 
 impl PollLoop<'_> {
     /// Consumes until the record limit, an error or a signal. Returns the signal, if any.
-    async fn run(&self, runtime: &Runtime, values: &Values, console: &mut Console) -> Option<Signal> {
+    async fn run(
+        &self,
+        runtime: &Runtime,
+        values: &Values,
+        console: &mut Console,
+    ) -> Option<Signal> {
         self.events.tell("startup_complete", []);
         match self.read(runtime, values).await {
             Ok(Some(signal)) => {
@@ -145,29 +152,34 @@ impl PollLoop<'_> {
         let mut offsets = Offsets::new();
         let mut summaries = Vec::new();
         for (key, records) in by_partition(batch) {
-            let room = if self.most < 0 { usize::MAX } else { (self.most - *count).max(0) as usize };
+            let room =
+                if self.most < 0 { usize::MAX } else { (self.most - *count).max(0) as usize };
             let records = &records[..records.len().min(room)];
             let (Some(first), Some(last)) = (records.first(), records.last()) else { continue };
             let (least, greatest) = (first.offset(), last.offset());
-            let more = [("count", records.len() as i64), ("minOffset", least), ("maxOffset", greatest)];
+            let more =
+                [("count", records.len() as i64), ("minOffset", least), ("maxOffset", greatest)];
             summaries.push(partition_json(&key.topic, key.partition.0, more));
             if self.verbose {
                 records.iter().for_each(|record| self.tell_record(record));
             }
             *count += records.len() as i32;
-            let offset = CommittedOffset { offset: greatest + 1, leader_epoch: -1, metadata: String::new() };
+            let offset =
+                CommittedOffset { offset: greatest + 1, leader_epoch: -1, metadata: String::new() };
             offsets.insert(key, offset);
             if self.most >= 0 && *count >= self.most {
                 break;
             }
         }
         let all = Json::Number(batch.len() as i64);
-        self.events.tell("records_consumed", [("count", all), ("partitions", Json::Array(summaries))]);
+        self.events
+            .tell("records_consumed", [("count", all), ("partitions", Json::Array(summaries))]);
         offsets
     }
 
     fn tell_record(&self, record: &headwater_client::ConsumedRecord<'_>) {
-        let text = |bytes: Option<&[u8]>| bytes.map_or(Json::Null, |bytes| Json::text(utf8_text(bytes)));
+        let text =
+            |bytes: Option<&[u8]>| bytes.map_or(Json::Null, |bytes| Json::text(utf8_text(bytes)));
         let more = [
             ("key", text(record.key())),
             ("value", text(record.value())),
@@ -188,10 +200,13 @@ impl PollLoop<'_> {
         let shown = ("offsets", Json::Array(shown));
         match self.consumer.commit_offsets(offsets).await {
             Ok(()) => self.events.tell("offsets_committed", [shown, ("success", Json::Bool(true))]),
-            Err(error) if error.is(headwater_base::ErrorCode::FencedInstanceId) => return Err(error.into()),
+            Err(error) if error.is(headwater_base::ErrorCode::FencedInstanceId) => {
+                return Err(error.into());
+            }
             Err(error) => {
                 let error = ("error", Json::text(error.message()));
-                self.events.tell("offsets_committed", [shown, error, ("success", Json::Bool(false))]);
+                self.events
+                    .tell("offsets_committed", [shown, error, ("success", Json::Bool(false))]);
             }
         }
         Ok(())
@@ -202,12 +217,16 @@ impl PollLoop<'_> {
 fn by_partition(batch: &Batch) -> Vec<(TopicPartition, Vec<headwater_client::ConsumedRecord<'_>>)> {
     let mut all: Vec<(TopicPartition, Vec<_>)> = Vec::new();
     for record in batch.records() {
-        let same = |key: &TopicPartition| key.partition.0 == record.partition && key.topic == record.topic;
+        let same =
+            |key: &TopicPartition| key.partition.0 == record.partition && key.topic == record.topic;
         match all.last_mut() {
             Some((key, records)) if same(key) => records.push(record),
             _ => {
                 let partition = PartitionIndex(record.partition);
-                all.push((TopicPartition { topic: record.topic.to_owned(), partition }, vec![record]));
+                all.push((
+                    TopicPartition { topic: record.topic.to_owned(), partition },
+                    vec![record],
+                ));
             }
         }
     }

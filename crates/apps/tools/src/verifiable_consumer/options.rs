@@ -10,17 +10,21 @@ const RANGE: &str = "org.apache.kafka.clients.consumer.RangeAssignor";
 
 /// The tool's command line.
 pub(super) fn parser() -> Parser {
-    let about = "This tool consumes messages from a specific topic and emits consumer events (e.g. group rebalances, received \
-                 messages, and offsets committed) as JSON objects to STDOUT.";
-    let servers = "The server(s) to connect to. Comma-separated list of Kafka brokers in the form HOST1:PORT1,HOST2:PORT2,...";
+    let about = "This tool consumes messages from a specific topic and emits consumer events (e.g. \
+                 group rebalances, received messages, and offsets committed) as JSON objects to \
+                 STDOUT.";
+    let servers = "The server(s) to connect to. Comma-separated list of Kafka brokers in the form \
+                   HOST1:PORT1,HOST2:PORT2,...";
     let connection = Group::exclusive()
         .required()
         .title("Connection Group")
         .about("Group of arguments for connection to brokers");
-    let servers = named("--bootstrap-server", "bootstrapServer", "HOST1:PORT1[,HOST2:PORT2[...]]", servers);
-    let parser = Parser::new("verifiable-consumer", about)
-        .group(connection, [servers.required()])
-        .argument(option(&["--topic"], "Consumes messages from this topic.").required().metavar("TOPIC"));
+    let servers =
+        named("--bootstrap-server", "bootstrapServer", "HOST1:PORT1[,HOST2:PORT2[...]]", servers);
+    let parser =
+        Parser::new("verifiable-consumer", about).group(connection, [servers.required()]).argument(
+            option(&["--topic"], "Consumes messages from this topic.").required().metavar("TOPIC"),
+        );
     reading(membership(parser))
 }
 
@@ -42,37 +46,53 @@ fn membership(parser: Parser) -> Parser {
     let instance = "A unique identifier of the consumer instance";
     parser
         .argument(
-            named("--group-protocol", "groupProtocol", "GROUP-PROTOCOL", protocol).default(text("classic")),
+            named("--group-protocol", "groupProtocol", "GROUP-PROTOCOL", protocol)
+                .default(text("classic")),
         )
-        .argument(named("--group-remote-assignor", "groupRemoteAssignor", "GROUP-REMOTE-ASSIGNOR", assignor))
+        .argument(named(
+            "--group-remote-assignor",
+            "groupRemoteAssignor",
+            "GROUP-REMOTE-ASSIGNOR",
+            assignor,
+        ))
         .argument(named("--group-id", "groupId", "GROUP-ID", group).required())
         .argument(named("--group-instance-id", "groupInstanceId", "GROUP-INSTANCE-ID", instance))
 }
 
-/// Adds the command-line options that control consumption: message limit, timeouts, auto-commit, offset reset and assignment strategy.
+/// Adds the command-line options that control consumption: message limit, timeouts, auto-commit,
+/// offset reset and assignment strategy.
 fn reading(parser: Parser) -> Parser {
-    let most = "Consume this many messages. If -1 (the default), the consumer will consume until the process is killed externally";
-    let session = "Set the consumer's session timeout, note that this configuration is not supported when group protocol is \
-                   consumer";
+    let most = "Consume this many messages. If -1 (the default), the consumer will consume until \
+                the process is killed externally";
+    let session = "Set the consumer's session timeout, note that this configuration is not \
+                   supported when group protocol is consumer";
     let close = "Timeout in milliseconds for closing the consumer (default: 30000)";
     let commits = "Enable offset auto-commit on consumer";
     let reset = "Set reset policy (must be either 'earliest', 'latest', or 'none')";
-    let strategy = "Set assignment strategy (e.g. org.apache.kafka.clients.consumer.RoundRobinAssignor); only used if the group \
+    let strategy = "Set assignment strategy (e.g. \
+                    org.apache.kafka.clients.consumer.RoundRobinAssignor); only used if the group \
                     protocol is CLASSIC";
-    let old = "(DEPRECATED) Consumer config properties file. This option will be removed in a future version. Use \
-               --command-config instead";
-    let file =
-        "Config properties file (config options shared with command line parameters will be overridden).";
+    let old = "(DEPRECATED) Consumer config properties file. This option will be removed in a \
+               future version. Use --command-config instead";
+    let file = "Config properties file (config options shared with command line parameters will be \
+                overridden).";
     let most = named("--max-messages", "maxMessages", "MAX-MESSAGES", most);
     let reset = named("--reset-policy", "resetPolicy", "RESET-POLICY", reset);
-    let strategy = named("--assignment-strategy", "assignmentStrategy", "ASSIGNMENT-STRATEGY", strategy);
+    let strategy =
+        named("--assignment-strategy", "assignmentStrategy", "ASSIGNMENT-STRATEGY", strategy);
     parser
         .argument(most.kind(Kind::Integer).default(Value::Integer(-1)))
-        .argument(named("--session-timeout", "sessionTimeout", "TIMEOUT-MS", session).kind(Kind::Integer))
         .argument(
-            option(&["--verbose"], "Enable to log individual consumed records").flag().metavar("VERBOSE"),
+            named("--session-timeout", "sessionTimeout", "TIMEOUT-MS", session).kind(Kind::Integer),
         )
-        .argument(named("--enable-autocommit", "useAutoCommit", "ENABLE-AUTOCOMMIT", commits).flag())
+        .argument(
+            option(&["--verbose"], "Enable to log individual consumed records")
+                .flag()
+                .metavar("VERBOSE"),
+        )
+        .argument(
+            named("--enable-autocommit", "useAutoCommit", "ENABLE-AUTOCOMMIT", commits).flag(),
+        )
         .argument(
             named("--close-timeout", "closeTimeout", "CLOSE-TIMEOUT-MS", close)
                 .kind(Kind::Integer)
@@ -99,11 +119,14 @@ pub(super) fn properties<'a>(
     let refused = |message: &str| Fault::Refused(Halt::refused(parser, message));
     let (old, new) = (values.text("consumer.config"), values.text("commandConfigFile"));
     if old.is_some() && new.is_some() {
-        return Err(refused("Options --consumer.config and --command-config are mutually exclusive."));
+        return Err(refused(
+            "Options --consumer.config and --command-config are mutually exclusive.",
+        ));
     }
     if old.is_some() {
         console.line(
-            "Option --consumer.config has been deprecated and will be removed in a future version. Use --command-config instead.",
+            "Option --consumer.config has been deprecated and will be removed in a future version. \
+             Use --command-config instead.",
         );
     }
     let mut properties = match old.or(new) {
@@ -120,8 +143,9 @@ pub(super) fn properties<'a>(
         "CONSUMER" => set("group.remote.assignor", values.text("groupRemoteAssignor")),
         "CLASSIC" => set("partition.assignment.strategy", values.text("assignmentStrategy")),
         _ => {
-            let message =
-                format!("No enum constant org.apache.kafka.clients.consumer.GroupProtocol.{protocol}");
+            let message = format!(
+                "No enum constant org.apache.kafka.clients.consumer.GroupProtocol.{protocol}"
+            );
             return Err(Fault::Thrown(Thrown::illegal_argument(message)));
         }
     }

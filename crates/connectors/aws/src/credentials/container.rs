@@ -1,5 +1,5 @@
-//! Fetches the AWS credentials of an ECS task or EKS pod. This is implemented here because `object_store` does not support
-//! `AWS_CONTAINER_CREDENTIALS_FULL_URI` without a token file.
+//! Fetches the AWS credentials of an ECS task or EKS pod. This is implemented here because
+//! `object_store` does not support `AWS_CONTAINER_CREDENTIALS_FULL_URI` without a token file.
 
 use std::net::IpAddr;
 
@@ -29,8 +29,10 @@ impl Container {
         let relative = environment.get("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
         let relative = relative.map(|path| format!("http://{}{path}", AGENT_HOSTS[0]));
         let Some(url) = relative.as_deref().or(environment.get(FULL_URI)) else { return Ok(None) };
-        let url =
-            parse_url(url).ok().filter(|url| url.scheme() == "https" || is_local(url)).ok_or_else(|| {
+        let url = parse_url(url)
+            .ok()
+            .filter(|url| url.scheme() == "https" || is_local(url))
+            .ok_or_else(|| {
                 ConnectError::config(format!(
                     "{FULL_URI} must use HTTPS, a loopback address, or the agent of ECS or EKS"
                 ))
@@ -62,12 +64,15 @@ impl Issuer for ContainerProvider {
             None => container.token.clone(),
         };
         let request = client.request(Method::GET, container.url.clone());
-        let request =
-            token.iter().fold(request, |request, token| request.header(AUTHORIZATION, token.trim()));
+        let request = token
+            .iter()
+            .fold(request, |request, token| request.header(AUTHORIZATION, token.trim()));
         let response = client.send(request).await?.success()?;
         let invalid = || response.unexpected("credentials", "a field is missing or invalid");
-        let json: serde_json::Value = serde_json::from_slice(response.content()).map_err(|_| invalid())?;
-        let key = access_key(["AccessKeyId", "SecretAccessKey", "Token"], |name| json[name].as_str())?;
+        let json: serde_json::Value =
+            serde_json::from_slice(response.content()).map_err(|_| invalid())?;
+        let key =
+            access_key(["AccessKeyId", "SecretAccessKey", "Token"], |name| json[name].as_str())?;
         let expiration = json["Expiration"].as_str().map_or(Ok(Timestamp::MAX), str::parse).ok();
         key.zip(expiration).ok_or_else(invalid)
     }
@@ -76,5 +81,7 @@ impl Issuer for ContainerProvider {
 fn is_local(url: &Url) -> bool {
     let host = url.host_str().unwrap_or_default();
     let address = host.trim_matches(['[', ']']).parse::<IpAddr>();
-    host == "localhost" || AGENT_HOSTS.contains(&host) || address.is_ok_and(|address| address.is_loopback())
+    host == "localhost"
+        || AGENT_HOSTS.contains(&host)
+        || address.is_ok_and(|address| address.is_loopback())
 }

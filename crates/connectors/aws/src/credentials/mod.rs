@@ -1,4 +1,5 @@
-//! Finds the source of credentials, in the order of AWS's Java SDK: settings, environment, web identity, profile, container, instance.
+//! Finds the source of credentials, in the order of AWS's Java SDK: settings, environment, web
+//! identity, profile, container, instance.
 
 mod container;
 mod renewal;
@@ -21,12 +22,12 @@ use container::Container;
 pub(crate) const KEY_ID: &str = "aws.access.key.id";
 pub(crate) const SECRET_KEY: &str = "aws.secret.access.key";
 pub(crate) const SESSION_TOKEN: &str = "aws.session.token";
-/// AWS profile settings that select unsupported credential sources. They cause an error, because ignoring one would authenticate as a
-/// different identity.
+/// AWS profile settings that select unsupported credential sources. They cause an error, because
+/// ignoring one would authenticate as a different identity.
 const UNSUPPORTED_IN_PROFILES: [&str; 5] =
     ["role_arn", "credential_process", "sso_session", "sso_start_url", "login_session"];
-/// The connect timeout for local credential endpoints such as instance metadata. It is short, so that validation fails quickly outside
-/// AWS, where they do not respond.
+/// The connect timeout for local credential endpoints such as instance metadata. It is short, so
+/// that validation fails quickly outside AWS, where they do not respond.
 const LOCAL_CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
@@ -49,9 +50,10 @@ impl Source {
             return Ok(Self::Static(key));
         }
         let variable = |name: &str| environment.get(name);
-        if let Some(key) =
-            access_key(["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"], variable)?
-        {
+        if let Some(key) = access_key(
+            ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"],
+            variable,
+        )? {
             return Ok(Self::Static(key));
         }
         let web_identity = |[token_file, role_arn, session_name]: [Option<&str>; 3]| {
@@ -69,7 +71,8 @@ impl Source {
         }
         let profile = environment.profile()?;
         let names = ["web_identity_token_file", "role_arn", "role_session_name"];
-        if let Some(source) = web_identity(names.map(|name| profile.get(name).map(String::as_str)))? {
+        if let Some(source) = web_identity(names.map(|name| profile.get(name).map(String::as_str)))?
+        {
             return Ok(source);
         }
         if let Some(key) = from_profile(&profile, process_name)? {
@@ -78,19 +81,25 @@ impl Source {
         if let Some(container) = Container::find(environment)? {
             return Ok(Self::Container(container));
         }
-        if variable("AWS_EC2_METADATA_DISABLED").is_some_and(|value| value.eq_ignore_ascii_case("true")) {
+        if variable("AWS_EC2_METADATA_DISABLED")
+            .is_some_and(|value| value.eq_ignore_ascii_case("true"))
+        {
             return Err(ConnectError::config(format!(
-                "No AWS credentials were found. Set {KEY_ID} and {SECRET_KEY}, or give the {process_name} credentials by its \
-                 environment, a profile, a web identity or its container; AWS_EC2_METADATA_DISABLED excludes the instance's"
+                "No AWS credentials were found. Set {KEY_ID} and {SECRET_KEY}, or give the \
+                 {process_name} credentials by its environment, a profile, a web identity or its \
+                 container; AWS_EC2_METADATA_DISABLED excludes the instance's"
             )));
         }
         let url = variable("AWS_EC2_METADATA_SERVICE_ENDPOINT");
         Ok(Self::Instance {
-            endpoint: url.map(|url| endpoint(Some(url), "instance metadata", region)).transpose()?,
+            endpoint: url
+                .map(|url| endpoint(Some(url), "instance metadata", region))
+                .transpose()?,
         })
     }
 
-    /// Builds this source's credential provider, which caches temporary credentials and renews them before they expire.
+    /// Builds this source's credential provider, which caches temporary credentials and renews them
+    /// before they expire.
     pub fn provider(self, proxy: Option<Proxy>) -> Result<AwsCredentialProvider> {
         let remote = || Options { request_timeout: REQUEST_TIMEOUT, ..Options::new(Tls::system()) };
         let local = || Client::new(&Options { connect_timeout: LOCAL_CONNECT_TIMEOUT, ..remote() });
@@ -103,12 +112,21 @@ impl Source {
                     .with_config(AmazonS3ConfigKey::RoleArn, role_arn)
                     .with_config(AmazonS3ConfigKey::RoleSessionName, session_name)
                     .with_config(AmazonS3ConfigKey::StsEndpoint, sts_endpoint);
-                ("the web identity", provider_of(builder, Client::new(&Options { proxy, ..remote() })?)?)
+                (
+                    "the web identity",
+                    provider_of(builder, Client::new(&Options { proxy, ..remote() })?)?,
+                )
             }
-            Self::Container(container) => ("the container", renewal::provider(container.issuer(local()?))),
+            Self::Container(container) => {
+                ("the container", renewal::provider(container.issuer(local()?)))
+            }
             Self::Instance { endpoint } => {
-                let builder = endpoint.into_iter().fold(builder, AmazonS3Builder::with_metadata_endpoint);
-                ("instance metadata, and no other source is configured", provider_of(builder, local()?)?)
+                let builder =
+                    endpoint.into_iter().fold(builder, AmazonS3Builder::with_metadata_endpoint);
+                (
+                    "instance metadata, and no other source is configured",
+                    provider_of(builder, local()?)?,
+                )
             }
         };
         Ok(Arc::new(Named { name, inner }))
@@ -124,14 +142,19 @@ pub(crate) fn from_settings(config: &AwsConfig) -> Result<Option<AwsCredential>>
 fn from_profile(profile: &Properties, process_name: &str) -> Result<Option<AwsCredential>> {
     if let Some(name) = UNSUPPORTED_IN_PROFILES.iter().find(|name| profile.contains_key(**name)) {
         return Err(ConnectError::config(format!(
-            "The {process_name}'s AWS profile has {name}, which is not supported. Use an access key or a web identity"
+            "The {process_name}'s AWS profile has {name}, which is not supported. Use an access \
+             key or a web identity"
         )));
     }
-    let property = |name: &str| profile.get(name).map(String::as_str).filter(|value| !value.is_empty());
+    let property =
+        |name: &str| profile.get(name).map(String::as_str).filter(|value| !value.is_empty());
     access_key(["aws_access_key_id", "aws_secret_access_key", "aws_session_token"], property)
 }
 
-fn access_key<'a>(names: [&str; 3], get: impl Fn(&str) -> Option<&'a str>) -> Result<Option<AwsCredential>> {
+fn access_key<'a>(
+    names: [&str; 3],
+    get: impl Fn(&str) -> Option<&'a str>,
+) -> Result<Option<AwsCredential>> {
     checked_key(names, names.map(get))
 }
 
@@ -139,11 +162,18 @@ fn checked_key(names: [&str; 3], values: [Option<&str>; 3]) -> Result<Option<Aws
     let [id_name, secret_name, token_name] = names;
     match values {
         [None, None, _] => Ok(None),
-        // The access key id and the session token become HTTP header values, so they must be printable ASCII.
+        // The access key id and the session token become HTTP header values, so they must be
+        // printable ASCII.
         [id, _, token]
-            if !id.into_iter().chain(token).flat_map(str::bytes).all(|byte| byte.is_ascii_graphic()) =>
+            if !id
+                .into_iter()
+                .chain(token)
+                .flat_map(str::bytes)
+                .all(|byte| byte.is_ascii_graphic()) =>
         {
-            Err(ConnectError::config(format!("{id_name} and {token_name} must be ASCII without spaces")))
+            Err(ConnectError::config(format!(
+                "{id_name} and {token_name} must be ASCII without spaces"
+            )))
         }
         [Some(id), Some(secret), token] => Ok(Some(AwsCredential {
             key_id: id.to_owned(),
@@ -154,11 +184,15 @@ fn checked_key(names: [&str; 3], values: [Option<&str>; 3]) -> Result<Option<Aws
     }
 }
 
-/// Gets the credential provider from a dummy S3 store, because `object_store` exposes its providers only through a store.
+/// Gets the credential provider from a dummy S3 store, because `object_store` exposes its providers
+/// only through a store.
 fn provider_of(builder: AmazonS3Builder, client: Client) -> Result<AwsCredentialProvider> {
     let retry = RetryConfig { max_retries: 1, ..RetryConfig::default() };
-    let store =
-        builder.with_bucket_name("unused").with_retry(retry).with_http_connector(Transport(client)).build();
+    let store = builder
+        .with_bucket_name("unused")
+        .with_retry(retry)
+        .with_http_connector(Transport(client))
+        .build();
     store
         .map(|store| store.credentials().clone())
         .map_err(|error| ConnectError::from_source(ErrorKind::Config, error))
@@ -186,7 +220,8 @@ impl CredentialProvider for Named {
     }
 }
 
-/// Wraps a `ConnectError` in an `object_store` error, from which [`connect_error`] extracts it again.
+/// Wraps a `ConnectError` in an `object_store` error, from which [`connect_error`] extracts it
+/// again.
 fn store_error(error: ConnectError) -> object_store::Error {
     object_store::Error::Generic { store: "AWS", source: Box::new(error) }
 }

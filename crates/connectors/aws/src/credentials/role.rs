@@ -12,13 +12,15 @@ use super::renewal::{self, Issuer};
 use crate::client::Aws;
 use crate::transport::{element, refusal};
 
-pub(crate) const PROVIDER_CLASS: &str = "io.confluent.connect.s3.auth.AwsAssumeRoleCredentialsProvider";
+pub(crate) const PROVIDER_CLASS: &str =
+    "io.confluent.connect.s3.auth.AwsAssumeRoleCredentialsProvider";
 
 settings! {
-    /// The settings for assuming an IAM role. Each connector prefixes their names with that of its credentials provider setting, without
-    /// `.class`.
+    /// The settings for assuming an IAM role. Each connector prefixes their names with that of its
+    /// credentials provider setting, without `.class`.
     pub struct RoleConfig {
-        /// The ARN of an IAM role to assume. The connector's other AWS credentials are used to assume it.
+        /// The ARN of an IAM role to assume. The connector's other AWS credentials are used to
+        /// assume it.
         arn: Named<Option<String>> = string("sts.role.arn").low();
         /// The name of the role's session.
         session_name: Option<String> = string("sts.role.session.name").default("headwater").low();
@@ -27,7 +29,8 @@ settings! {
     }
 }
 
-/// Creates a credential provider that assumes an IAM role. `sts` is an AWS STS client whose credentials are allowed to assume that role.
+/// Creates a credential provider that assumes an IAM role. `sts` is an AWS STS client whose
+/// credentials are allowed to assume that role.
 pub(crate) fn provider(role: &RoleConfig, sts: Aws) -> AwsCredentialProvider {
     let mut form = "Action=AssumeRole&Version=2011-06-15".to_owned();
     let parameters = [
@@ -60,11 +63,15 @@ impl Issuer for AssumeRole {
         let response = self.sts.post("/", headers, self.form.clone().into()).await?;
         let document = String::from_utf8_lossy(&response.body);
         if !response.status.is_success() {
-            return Err(refusal(response.status, &document, "").context("Cannot assume the AWS role"));
+            return Err(
+                refusal(response.status, &document, "").context("Cannot assume the AWS role")
+            );
         }
-        let field = |name: &str| Some(element(&document, name).trim()).filter(|text| !text.is_empty());
+        let field =
+            |name: &str| Some(element(&document, name).trim()).filter(|text| !text.is_empty());
         let key = access_key(["AccessKeyId", "SecretAccessKey", "SessionToken"], field)?;
         let expiration = field("Expiration").and_then(|text| text.parse().ok());
-        key.zip(expiration).ok_or_else(|| response.unexpected("credentials", "a field is missing or invalid"))
+        key.zip(expiration)
+            .ok_or_else(|| response.unexpected("credentials", "a field is missing or invalid"))
     }
 }

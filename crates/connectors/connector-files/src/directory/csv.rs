@@ -1,5 +1,5 @@
-//! Reads CSV files with a header row. All cells are strings; types are not inferred, because values such as `01/02` or `007` are
-//! ambiguous.
+//! Reads CSV files with a header row. All cells are strings; types are not inferred, because values
+//! such as `01/02` or `007` are ambiguous.
 
 use std::io;
 
@@ -21,8 +21,12 @@ impl Rows {
         Self(RowParser::new(Dialect::new(separator), MAX_LINE_BYTES))
     }
 
-    /// Reads the cells of the next CSV row. Returns `None` at the end of the file, or if the row may still be only partly written.
-    pub fn next(&mut self, file: &mut TextFile<'_>) -> io::Result<Option<Result<Vec<&str>, RowError>>> {
+    /// Reads the cells of the next CSV row. Returns `None` at the end of the file, or if the row
+    /// may still be only partly written.
+    pub fn next(
+        &mut self,
+        file: &mut TextFile<'_>,
+    ) -> io::Result<Option<Result<Vec<&str>, RowError>>> {
         let first_line = file.line_number + 1;
         self.0.clear();
         for index in 0.. {
@@ -34,7 +38,9 @@ impl Rows {
                 },
                 None => {
                     let problem = RowError::UnclosedQuote { last_line: file.line_number };
-                    return Ok((index > 0 && file.upload == Upload::Finished).then_some(Err(problem)));
+                    return Ok(
+                        (index > 0 && file.upload == Upload::Finished).then_some(Err(problem))
+                    );
                 }
             };
             match state {
@@ -42,7 +48,8 @@ impl Rows {
                 RowState::Incomplete => {}
                 RowState::TooLong => {
                     return Err(io::Error::other(format!(
-                        "the row in line {first_line} does not end within {MAX_LINE_BYTES} bytes; a quote may not be closed"
+                        "the row in line {first_line} does not end within {MAX_LINE_BYTES} bytes; \
+                         a quote may not be closed"
                     )));
                 }
             }
@@ -61,17 +68,23 @@ fn used<'a, 'b>(cells: &'a [&'b str]) -> &'a [&'b str] {
 }
 
 impl Header {
-    /// Builds the record schema from a CSV header row. `shared` is the previous header's schema, which is reused if it is equal.
+    /// Builds the record schema from a CSV header row. `shared` is the previous header's schema,
+    /// which is reused if it is equal.
     pub fn new(cells: &[&str], line: u64, shared: &mut Option<Schema>) -> Result<Self, RowError> {
         if cells.len() > MAX_COLUMNS {
             return Err(RowError::TooManyColumns { limit: MAX_COLUMNS });
         }
-        let builder =
-            used(cells).iter().zip(1..).fold(SchemaBuilder::structure(), |builder, (name, number)| {
-                let name =
-                    if name.trim().is_empty() { format!("column{number}") } else { name.trim().to_owned() };
+        let builder = used(cells).iter().zip(1..).fold(
+            SchemaBuilder::structure(),
+            |builder, (name, number)| {
+                let name = if name.trim().is_empty() {
+                    format!("column{number}")
+                } else {
+                    name.trim().to_owned()
+                };
                 builder.field(name, Schema::optional(SchemaType::String))
-            });
+            },
+        );
         let schema = builder.build();
         if let Some((_, field)) = schema
             .fields()
@@ -86,7 +99,8 @@ impl Header {
         Ok(Self { schema, line })
     }
 
-    /// Converts a CSV row to a struct. An empty cell becomes a null field, and a blank row a null value.
+    /// Converts a CSV row to a struct. An empty cell becomes a null field, and a blank row a null
+    /// value.
     pub fn value(&self, cells: &[&str]) -> Result<SchemaAndValue, RowError> {
         let (columns, used) = (self.schema.fields().len(), used(cells).len());
         if used == 0 {
@@ -96,10 +110,15 @@ impl Header {
             return Err(RowError::TooManyCells { cells: used, columns, header_line: self.line });
         }
         if cells.len() < columns {
-            return Err(RowError::TooFewCells { cells: cells.len(), columns, header_line: self.line });
+            return Err(RowError::TooFewCells {
+                cells: cells.len(),
+                columns,
+                header_line: self.line,
+            });
         }
-        let values =
-            cells[..columns].iter().map(|cell| if cell.is_empty() { Value::Null } else { (*cell).into() });
+        let values = cells[..columns]
+            .iter()
+            .map(|cell| if cell.is_empty() { Value::Null } else { (*cell).into() });
         Ok(Struct::from_values(self.schema.clone(), values.collect()).into())
     }
 }

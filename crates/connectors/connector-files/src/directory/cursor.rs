@@ -8,8 +8,8 @@ use headwater_connector_api::{ConnectError, Fields, Result};
 
 use crate::checksum;
 
-/// Above this size, a file that grows in place is verified only by the first and last bytes already read. Otherwise each append would
-/// reread the whole file.
+/// Above this size, a file that grows in place is verified only by the first and last bytes already
+/// read. Otherwise each append would reread the whole file.
 const MAX_COMPARED_BYTES: u64 = 16 << 20;
 
 /// A file's inode and modification time, which show whether it was written or replaced.
@@ -21,7 +21,8 @@ pub(super) struct FileStamp {
 
 impl FileStamp {
     pub fn of(metadata: &Metadata) -> Self {
-        let modified_us = metadata.mtime().wrapping_mul(1_000_000).wrapping_add(metadata.mtime_nsec() / 1000);
+        let modified_us =
+            metadata.mtime().wrapping_mul(1_000_000).wrapping_add(metadata.mtime_nsec() / 1000);
         Self { inode: metadata.ino().cast_signed(), modified_us }
     }
 }
@@ -37,9 +38,11 @@ pub(super) struct Place {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Cursor {
     pub next: Place,
-    /// The position of the last row read from the file, if that row had no line break and so may still grow.
+    /// The position of the last row read from the file, if that row had no line break and so may
+    /// still grow.
     pub open_row: Option<Place>,
-    /// The checksum of the first and last bytes read from the file. An offset that a user has set may have none.
+    /// The checksum of the first and last bytes read from the file. An offset that a user has set
+    /// may have none.
     checksum: Option<u32>,
     /// The checksum of all bytes read from the file.
     digest: Option<u32>,
@@ -55,7 +58,8 @@ impl Cursor {
                 lines: number(line).unsigned_abs(),
             })
         };
-        let invalid = || ConnectError::fatal("An offset needs the key 'position' with a number of bytes");
+        let invalid =
+            || ConnectError::fatal("An offset needs the key 'position' with a number of bytes");
         Ok(Self {
             next: place("position", "line").ok_or_else(invalid)?,
             open_row: place("row_position", "row_line"),
@@ -88,15 +92,16 @@ impl Cursor {
             return Ok(false);
         }
         let stamp = FileStamp::of(metadata);
-        let is_large_append =
-            stamp.inode == self.stamp.inode && (MAX_COMPARED_BYTES..metadata.len()).contains(&position);
+        let is_large_append = stamp.inode == self.stamp.inode
+            && (MAX_COMPARED_BYTES..metadata.len()).contains(&position);
         match self.digest.filter(|_| stamp != self.stamp && !is_large_append) {
             Some(digest) => Ok(checksum::extend(checksum::EMPTY, file, 0..position)? == digest),
             None => Ok(true),
         }
     }
 
-    /// Returns a read position at `next` in the file, with updated checksums. The current position's checksums must still match the file.
+    /// Returns a read position at `next` in the file, with updated checksums. The current
+    /// position's checksums must still match the file.
     pub fn moved(
         &self,
         next: Place,

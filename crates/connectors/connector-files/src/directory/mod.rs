@@ -12,12 +12,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_connect_data::{
-    ConfigDef, ConfigProblem, ConnectError, ErrorTolerance, FromSetting, Named, RawValue, Validator, choices,
-    settings,
+    ConfigDef, ConfigProblem, ConnectError, ErrorTolerance, FromSetting, Named, RawValue,
+    Validator, choices, settings,
 };
 use headwater_connector_api::{
-    Connector, Context, FilePath, Problem, Properties, Result, SourceBatch, SourceConnector, SourceOffsets,
-    SourceTask, async_trait,
+    Connector, Context, FilePath, Problem, Properties, Result, SourceBatch, SourceConnector,
+    SourceOffsets, SourceTask, async_trait,
 };
 use regex::Regex;
 
@@ -48,11 +48,13 @@ settings! {
         /// The column or JSON field whose value is used as the record key, as text.
         key_field: Option<String> = string("key.field").high();
         /// A regular expression for the whole name of the files to read.
-        pattern: Regex = string("file.pattern").default(r"(?i)[^.~].*\.(csv|tsv|jsonl|ndjson|json)");
+        pattern: Regex = string("file.pattern").default(
+            r"(?i)[^.~].*\.(csv|tsv|jsonl|ndjson|json)"
+        );
         /// The format of the files. With auto, it is detected from each file's name and first line.
         format: FileFormat = string("format").default("auto");
-        /// The CSV field separator: a single character, or the word tab. If it is not set, it is detected from the header row as a comma,
-        /// semicolon, tab or vertical bar.
+        /// The CSV field separator: a single character, or the word tab. If it is not set, it is
+        /// detected from the header row as a comma, semicolon, tab or vertical bar.
         separator: Option<Separator> = string("csv.separator");
         /// The lines to skip at the start of each file, such as a title.
         skipped_lines: u64 = long("skip.lines").default(0).at_least(0);
@@ -60,8 +62,9 @@ settings! {
         poll_interval: Duration = long("poll.interval.ms").default(1000).at_least(1).low();
         /// How long a file must be unchanged before a last line without a line break is read.
         minimum_age: Named<Duration> = long("file.minimum.age.ms").default(2000).at_least(0).low();
-        /// How long a file must be unchanged before a last line without a line break is read, if a stalled upload may have cut that line
-        /// short. If only file.minimum.age.ms is set, its value is used.
+        /// How long a file must be unchanged before a last line without a line break is read, if a
+        /// stalled upload may have cut that line short. If only file.minimum.age.ms is set, its
+        /// value is used.
         upload_timeout: Named<Duration> = long("file.upload.timeout.ms").default(60_000).at_least(0).low();
         /// The most rows that are read at once.
         batch_size: usize = int("batch.size").default(2000).at_least(1).low();
@@ -77,14 +80,18 @@ impl Separator {
         match text.as_bytes() {
             b"tab" | b"\\t" => Ok(Self(b'\t')),
             [separator] if *separator != b'"' => Ok(Self(*separator)),
-            _ => Err(ConnectError::config("Expected one ASCII character other than a quote, or tab")),
+            _ => {
+                Err(ConnectError::config("Expected one ASCII character other than a quote, or tab"))
+            }
         }
     }
 }
 
 impl FromSetting for Separator {
     const VALIDATOR: Option<Validator> =
-        Some(Validator::Custom(|text| if text.is_empty() { Ok(()) } else { Self::new(text).map(drop) }));
+        Some(Validator::Custom(
+            |text| if text.is_empty() { Ok(()) } else { Self::new(text).map(drop) },
+        ));
 
     fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
         Self::new(value.text).map_err(|reason| value.invalid(reason))
@@ -112,7 +119,8 @@ impl Connector for DirectorySource {
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        let resolved = Settings::declaration().parse(properties).and_then(|it| it.directory.resolve(context));
+        let resolved =
+            Settings::declaration().parse(properties).and_then(|it| it.directory.resolve(context));
         Vec::from_iter(resolved.err().map(Problem::from))
     }
 
@@ -147,7 +155,12 @@ impl SourceConnector for DirectorySource {
         true
     }
 
-    async fn alter_offsets(&self, _: &Properties, offsets: &SourceOffsets, _: &Context) -> Result<bool> {
+    async fn alter_offsets(
+        &self,
+        _: &Properties,
+        offsets: &SourceOffsets,
+        _: &Context,
+    ) -> Result<bool> {
         offsets
             .iter()
             .filter_map(|(_, offset)| offset)

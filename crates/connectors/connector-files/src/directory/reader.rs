@@ -36,16 +36,19 @@ enum Format {
     Csv(Box<Rows>, Header),
 }
 
-/// The line number at which a row starts, and its parsed value or an error. A blank row has a null value.
+/// The line number at which a row starts, and its parsed value or an error. A blank row has a null
+/// value.
 type Row = (u64, Result<SchemaAndValue, RowError>);
 
 impl Reader<'_> {
-    /// Reads the next batch of rows; the cursor is unchanged if there are none. An invalid row ends the batch and fails the next call.
-    /// A data error means that the rest of the file cannot be read.
+    /// Reads the next batch of rows; the cursor is unchanged if there are none. An invalid row ends
+    /// the batch and fails the next call. A data error means that the rest of the file cannot be
+    /// read.
     pub fn read(&self, mut stored: Cursor, shared_schema: &mut Option<Schema>) -> Result<Batch> {
         let mut batch = Batch { records: Vec::new(), cursor: stored, skipped: 0 };
         let failed = |error| self.read_error(error);
-        let mut text = TextFile::open(self.file, self.metadata.len(), self.upload).map_err(failed)?;
+        let mut text =
+            TextFile::open(self.file, self.metadata.len(), self.upload).map_err(failed)?;
         let Some(mut format) = self.format(&mut text, shared_schema)? else { return Ok(batch) };
         if !stored.matches(self.file, self.metadata).map_err(failed)? {
             self.context.warn(format!("{} was replaced, and is read from its start.", self.name));
@@ -82,8 +85,9 @@ impl Reader<'_> {
         Ok(batch)
     }
 
-    /// Seeks to where reading of the file resumes. If the last row read had no line break and has grown since, it is read again. If
-    /// nothing has been appended to such a row, returns its position.
+    /// Seeks to where reading of the file resumes. If the last row read had no line break and has
+    /// grown since, it is read again. If nothing has been appended to such a row, returns its
+    /// position.
     fn resume(&self, text: &mut TextFile<'_>, stored: &Cursor) -> io::Result<Option<Place>> {
         if stored.next.position <= text.position() {
             return Ok(None);
@@ -95,16 +99,20 @@ impl Reader<'_> {
             Some("") => text.line_number = stored.next.lines,
             Some(_) => {
                 self.context.warn(format!(
-                    "{} line {} has grown after it was read, so the topic has an incomplete row before the whole one. \
-                     Raise file.upload.timeout.ms, or rename files after their upload.", self.name, row.lines + 1));
+                    "{} line {} has grown after it was read, so the topic has an incomplete row \
+                     before the whole one. Raise file.upload.timeout.ms, or rename files after \
+                     their upload.",
+                    self.name,
+                    row.lines + 1
+                ));
                 text.seek(row.position, row.lines)?;
             }
         }
         Ok(None)
     }
 
-    /// Converts a read error. `ErrorKind::Other`, which the operating system never returns, means invalid content and becomes a data
-    /// error.
+    /// Converts a read error. `ErrorKind::Other`, which the operating system never returns, means
+    /// invalid content and becomes a data error.
     fn read_error(&self, error: io::Error) -> ConnectError {
         let is_content = error.kind() == io::ErrorKind::Other;
         let error = io_error("read", self.name)(error);
@@ -115,15 +123,22 @@ impl Reader<'_> {
         ConnectError::data(format!("{} line {line}: {problem}", self.name)).with_source(problem)
     }
 
-    /// Determines the file's format by reading up to the first data row. `None` if the file ends before that.
-    fn format(&self, text: &mut TextFile<'_>, shared_schema: &mut Option<Schema>) -> Result<Option<Format>> {
+    /// Determines the file's format by reading up to the first data row. `None` if the file ends
+    /// before that.
+    fn format(
+        &self,
+        text: &mut TextFile<'_>,
+        shared_schema: &mut Option<Schema>,
+    ) -> Result<Option<Format>> {
         let failed = |error| self.read_error(error);
         let mut separator = self.settings.separator.map(|separator| char::from(separator.0));
         loop {
             let before = (text.position(), text.line_number);
             let Some(line) = text.next().map_err(failed)? else { return Ok(None) };
             if before.1 < self.settings.skipped_lines
-                || line.chars().all(|character| character.is_whitespace() || ",;|\"".contains(character))
+                || line
+                    .chars()
+                    .all(|character| character.is_whitespace() || ",;|\"".contains(character))
             {
                 continue;
             }
@@ -140,7 +155,8 @@ impl Reader<'_> {
             if is_json {
                 return Ok(Some(Format::JsonLines));
             }
-            let separator = separator.map_or_else(|| header_delimiter(text, guess), Ok).map_err(failed)?;
+            let separator =
+                separator.map_or_else(|| header_delimiter(text, guess), Ok).map_err(failed)?;
             let mut rows = Box::new(Rows::new(separator));
             let Some(names) = rows.next(text).map_err(failed)? else { return Ok(None) };
             let header = names.and_then(|names| Header::new(&names, before.1 + 1, shared_schema));
@@ -164,7 +180,8 @@ impl Reader<'_> {
     }
 }
 
-/// Detects the delimiter in all lines of the header row, and returns to the start of that row. `guess` is from its first line.
+/// Detects the delimiter in all lines of the header row, and returns to the start of that row.
+/// `guess` is from its first line.
 fn header_delimiter(text: &mut TextFile<'_>, guess: char) -> io::Result<char> {
     let start = place(text);
     Rows::new(guess).next(text)?;
@@ -198,7 +215,8 @@ impl Format {
 }
 
 fn is_json(name: &str, first_line: &str) -> bool {
-    let extension = name.rsplit_once('.').map_or("", |(_, extension)| extension).to_ascii_lowercase();
+    let extension =
+        name.rsplit_once('.').map_or("", |(_, extension)| extension).to_ascii_lowercase();
     let start = first_line.trim();
     ["json", "jsonl", "ndjson"].contains(&&*extension)
         || start == "["

@@ -26,7 +26,8 @@ pub(super) enum RowError {
     InexactNumber { number: String },
     #[error("it is not an object; {JSON_HINT}")]
     NotAnObject,
-    /// Each line is parsed separately, so the line number in `serde_json`'s text is always 1, and is removed.
+    /// Each line is parsed separately, so the line number in `serde_json`'s text is always 1, and
+    /// is removed.
     #[error("{}; {JSON_HINT}", .cause.message().replace("line 1 column", "column"))]
     InvalidJson { cause: ConnectError },
 }

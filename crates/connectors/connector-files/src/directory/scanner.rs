@@ -20,12 +20,15 @@ pub(super) struct Scanner {
     offsets: SourceOffsets,
     pending: BTreeSet<String>,
     last_scan: Option<Instant>,
-    /// The files that have been read to their end, each with its size and `FileStamp` for detecting later changes.
+    /// The files that have been read to their end, each with its size and `FileStamp` for detecting
+    /// later changes.
     finished: HashMap<String, (u64, FileStamp)>,
-    /// The schema of the last CSV header. Files with the same header share it, because converters cache by schema identity.
+    /// The schema of the last CSV header. Files with the same header share it, because converters
+    /// cache by schema identity.
     schema: Option<Schema>,
     skipped_rows: i64,
-    /// The progress status to report if the current scan is waiting for a file's last row to be completed.
+    /// The progress status to report if the current scan is waiting for a file's last row to be
+    /// completed.
     waiting: Option<Progress>,
 }
 
@@ -55,7 +58,8 @@ impl Scanner {
             self.scan(&directory).map_err(io_error("list", &self.settings.directory))?;
         }
         while let Some(name) = self.pending.first().cloned() {
-            // Check each file's path, because a symbolic link can lead out of the allowed directories.
+            // Check each file's path, because a symbolic link can lead out of the allowed
+            // directories.
             let batch = match self.context.allowed_path(directory.join(&name)) {
                 Ok(path) => self.read(&name, &path)?,
                 Err(refusal) => {
@@ -76,12 +80,16 @@ impl Scanner {
         let mut earlier = std::mem::take(&mut self.finished);
         for entry in directory.read_dir()? {
             let entry = entry?;
-            let Some(name) =
-                entry.file_name().into_string().ok().filter(|name| self.settings.pattern.is_match(name))
+            let Some(name) = entry
+                .file_name()
+                .into_string()
+                .ok()
+                .filter(|name| self.settings.pattern.is_match(name))
             else {
                 continue;
             };
-            let Some(metadata) = entry.path().metadata().ok().filter(std::fs::Metadata::is_file) else {
+            let Some(metadata) = entry.path().metadata().ok().filter(std::fs::Metadata::is_file)
+            else {
                 continue;
             };
             let stamp = (metadata.len(), FileStamp::of(&metadata));
@@ -100,9 +108,11 @@ impl Scanner {
             return Ok(batch);
         };
         let upload = Upload::of(&metadata, &self.settings).map_err(io_error("read", name))?;
-        let partition =
-            Fields::new().with("directory", self.settings.directory.to_string()).with("filename", name);
-        let stored = self.offsets.get(&partition).map(Cursor::from_offset).transpose()?.unwrap_or_default();
+        let partition = Fields::new()
+            .with("directory", self.settings.directory.to_string())
+            .with("filename", name);
+        let stored =
+            self.offsets.get(&partition).map(Cursor::from_offset).transpose()?.unwrap_or_default();
 
         let reader = Reader {
             name,

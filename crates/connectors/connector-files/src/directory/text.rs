@@ -1,5 +1,5 @@
-//! Reads the lines of a text file and detects its encoding. A byte order mark selects UTF-16; otherwise a line is UTF-8 or, if invalid,
-//! Windows-1252.
+//! Reads the lines of a text file and detects its encoding. A byte order mark selects UTF-16;
+//! otherwise a line is UTF-8 or, if invalid, Windows-1252.
 
 use std::fs::File;
 use std::io::{self, BufReader, Read, Seek, SeekFrom, Take};
@@ -55,7 +55,9 @@ impl<'a> TextFile<'a> {
             [0xfe, 0xff, ..] => (Units::Utf16Be, 2),
             [0xef, 0xbb, 0xbf, ..] => (Units::Bytes, 3),
             [0, _, 0, _] | [_, 0, _, 0] => {
-                return Err(io::Error::other("it is UTF-16 without a byte order mark; save it as UTF-8"));
+                return Err(io::Error::other(
+                    "it is UTF-16 without a byte order mark; save it as UTF-8",
+                ));
             }
             _ => (Units::Bytes, 0),
         };
@@ -81,7 +83,8 @@ impl<'a> TextFile<'a> {
         self.lines.is_unterminated
     }
 
-    /// Whether the last line returned may be incomplete: it has no line break, and the file may still be written to.
+    /// Whether the last line returned may be incomplete: it has no line break, and the file may
+    /// still be written to.
     pub fn line_may_grow(&self) -> bool {
         self.is_unterminated() && self.upload != Upload::Finished
     }
@@ -102,10 +105,12 @@ impl<'a> TextFile<'a> {
                 self.is_windows_1252 = true;
             }
             (units, _) => {
-                let unit = if units == Units::Utf16Le { u16::from_le_bytes } else { u16::from_be_bytes };
+                let unit =
+                    if units == Units::Utf16Le { u16::from_le_bytes } else { u16::from_be_bytes };
                 let characters = char::decode_utf16(bytes.as_chunks().0.iter().copied().map(unit));
-                self.line
-                    .extend(characters.map(|character| character.unwrap_or(char::REPLACEMENT_CHARACTER)));
+                self.line.extend(
+                    characters.map(|character| character.unwrap_or(char::REPLACEMENT_CHARACTER)),
+                );
             }
         }
         self.line_number += 1;

@@ -4,19 +4,26 @@ use std::ops::Range;
 
 use headwater_connect_data::Record;
 use headwater_connector_api::suite::{SourceFixture, check_source};
-use headwater_connector_api::{Context, Fields, Properties, SourceConnector, SourceOffsets, SourceTask};
+use headwater_connector_api::{
+    Context, Fields, Properties, SourceConnector, SourceOffsets, SourceTask,
+};
 use headwater_connector_files::DirectorySource;
 
 use crate::{TestDirectory, properties};
 
 fn settings(scratch: &TestDirectory, more: &[(&str, &str)]) -> Properties {
     let directory = scratch.path("");
-    let common =
-        [("directory", &*directory), ("topic", "t"), ("poll.interval.ms", "1"), ("file.minimum.age.ms", "0")];
+    let common = [
+        ("directory", &*directory),
+        ("topic", "t"),
+        ("poll.interval.ms", "1"),
+        ("file.minimum.age.ms", "0"),
+    ];
     properties(&[&common, more].concat())
 }
 
-/// A source fixture that writes 70 items per file, alternating between UTF-16 CSV with a two-line cell and JSON Lines.
+/// A source fixture that writes 70 items per file, alternating between UTF-16 CSV with a two-line
+/// cell and JSON Lines.
 struct Items(TestDirectory);
 
 impl SourceFixture for Items {
@@ -31,7 +38,9 @@ impl SourceFixture for Items {
                 file if file % 2 == 1 => {
                     self.0.append(&format!("{file}.jsonl"), format!("{{\"id\":{id}}}\n"))
                 }
-                file => self.0.append(&format!("{file}.csv"), utf16(&format!("{header}{id};\"a\r\nb\"\r\n"))),
+                file => self
+                    .0
+                    .append(&format!("{file}.csv"), utf16(&format!("{header}{id};\"a\r\nb\"\r\n"))),
             }
         }
     }
@@ -61,14 +70,16 @@ async fn start(scratch: &TestDirectory, more: &[(&str, &str)]) -> (Box<dyn Sourc
     )
 }
 
-/// Polls the task until two polls were empty, which guarantees a directory scan. Returns the record values, followed by the error message
-/// if a poll failed.
+/// Polls the task until two polls were empty, which guarantees a directory scan. Returns the record
+/// values, followed by the error message if a poll failed.
 async fn drain(task: &mut Box<dyn SourceTask>) -> Vec<String> {
     let (mut values, mut idle_polls) = (Vec::new(), 0);
     while idle_polls < 2 {
         match task.poll().await {
             Ok(batch) if batch.offsets.is_empty() => idle_polls += 1,
-            Ok(batch) => values.extend(batch.records.iter().map(|record| record.value.value.to_string())),
+            Ok(batch) => {
+                values.extend(batch.records.iter().map(|record| record.value.value.to_string()))
+            }
             Err(error) => return [values, vec![error.to_string()]].concat(),
         }
     }
@@ -194,13 +205,17 @@ async fn hidden_files_and_links_out_of_the_allowed_directory_are_skipped() {
 async fn a_last_row_that_grows_is_written_again_with_a_warning() {
     let scratch = TestDirectory::new();
     let (mut task, context) = start(&scratch, &[]).await;
-    for (piece, expected) in
-        [("a,b\n2,12", "Struct{a=2,b=12}"), ("500", "Struct{a=2,b=12500}"), ("\n3,4\n", "Struct{a=3,b=4}")]
-    {
+    for (piece, expected) in [
+        ("a,b\n2,12", "Struct{a=2,b=12}"),
+        ("500", "Struct{a=2,b=12500}"),
+        ("\n3,4\n", "Struct{a=3,b=4}"),
+    ] {
         scratch.append("a.csv", piece);
         assert_eq!(drain(&mut task).await, [expected]);
     }
-    assert!(matches!(&context.report().warnings[..], [it] if it.starts_with("a.csv line 2 has grown")));
+    assert!(
+        matches!(&context.report().warnings[..], [it] if it.starts_with("a.csv line 2 has grown"))
+    );
 }
 
 #[tokio::test]
@@ -219,13 +234,20 @@ async fn a_change_in_the_middle_of_a_file_is_found_and_an_equal_copy_is_not_read
 async fn offsets_with_and_without_a_digest_stay_valid() {
     let scratch = TestDirectory::new();
     scratch.append("a.csv", "a\n1\n2\n");
-    let released = Fields::new().with("position", 4).with("line", 2).with("checksum", 1_044_080_957_u32);
-    let current = released.clone().with("digest", 4_238_587_817_u32).with("inode", 1).with("modified_us", 1);
+    let released =
+        Fields::new().with("position", 4).with("line", 2).with("checksum", 1_044_080_957_u32);
+    let current =
+        released.clone().with("digest", 4_238_587_817_u32).with("inode", 1).with("modified_us", 1);
     for offset in [released, current] {
         let mut offsets = SourceOffsets::new();
-        offsets.set(Fields::new().with("directory", scratch.path("")).with("filename", "a.csv"), offset);
-        let mut task =
-            DirectorySource.start(&settings(&scratch, &[]), &offsets, scratch.context()).await.unwrap();
+        offsets.set(
+            Fields::new().with("directory", scratch.path("")).with("filename", "a.csv"),
+            offset,
+        );
+        let mut task = DirectorySource
+            .start(&settings(&scratch, &[]), &offsets, scratch.context())
+            .await
+            .unwrap();
         assert_eq!(drain(&mut task).await, ["Struct{a=2}"]);
     }
 }

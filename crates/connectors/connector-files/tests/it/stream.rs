@@ -58,7 +58,8 @@ async fn the_sink_passes_the_suite_after_a_torn_line() {
     check_sink(&FileStreamSink, &mut Numbers(scratch)).await;
 }
 
-/// Polls the source task once, and formats the returned lines and source offsets as one string for assertions.
+/// Polls the source task once, and formats the returned lines and source offsets as one string for
+/// assertions.
 async fn poll(task: &mut Box<dyn SourceTask>) -> String {
     let batch = task.poll().await.unwrap();
     let lines: Vec<_> = batch.records.iter().map(|record| record.value.value.to_string()).collect();
@@ -66,7 +67,10 @@ async fn poll(task: &mut Box<dyn SourceTask>) -> String {
         .offsets
         .iter()
         .map(|(partition, offset)| {
-            format!(" {partition} {}", offset.unwrap().without(FileStreamSource.hidden_offset_fields()))
+            format!(
+                " {partition} {}",
+                offset.unwrap().without(FileStreamSource.hidden_offset_fields())
+            )
         })
         .collect();
     format!("{lines:?}{offsets}")
@@ -97,17 +101,22 @@ async fn only_allowed_files_are_used() {
     scratch.append("../private", "private\n");
     std::os::unix::fs::symlink("../private", scratch.path("link")).unwrap();
     for file in ["../private", "link", ""] {
-        let (settings, context) = (properties(&[("file", file), ("topic", "t")]), scratch.context());
+        let (settings, context) =
+            (properties(&[("file", file), ("topic", "t")]), scratch.context());
         assert_eq!(FileStreamSource.validate(&settings, &context).len(), 1, "{file}");
         assert_eq!(FileStreamSink.validate(&settings, &context).len(), 1, "{file}");
         assert!(
-            FileStreamSource.start(&settings, &SourceOffsets::new(), context.clone()).await.is_err(),
+            FileStreamSource
+                .start(&settings, &SourceOffsets::new(), context.clone())
+                .await
+                .is_err(),
             "{file}"
         );
         assert!(FileStreamSink.start(&settings, context).await.is_err(), "{file}");
     }
     let settings = properties(&[("file", "later"), ("topic", "t")]);
-    let mut task = FileStreamSource.start(&settings, &SourceOffsets::new(), scratch.context()).await.unwrap();
+    let mut task =
+        FileStreamSource.start(&settings, &SourceOffsets::new(), scratch.context()).await.unwrap();
     std::os::unix::fs::symlink("../private", scratch.path("later")).unwrap();
     assert!(task.poll().await.unwrap_err().message().contains("is not allowed"));
 }
@@ -116,7 +125,8 @@ async fn only_allowed_files_are_used() {
 async fn a_rotation_loses_neither_the_end_of_the_old_file_nor_the_start_of_a_longer_one() {
     let scratch = TestDirectory::new();
     let settings = properties(&[("file", "log"), ("topic", "t")]);
-    let mut task = FileStreamSource.start(&settings, &SourceOffsets::new(), scratch.context()).await.unwrap();
+    let mut task =
+        FileStreamSource.start(&settings, &SourceOffsets::new(), scratch.context()).await.unwrap();
     scratch.append("log", "a\n");
     assert!(poll(&mut task).await.starts_with(r#"["a"]"#));
     scratch.append("log", "b\n");
@@ -135,7 +145,8 @@ async fn a_rotation_loses_neither_the_end_of_the_old_file_nor_the_start_of_a_lon
 async fn a_rotated_file_is_followed_while_the_new_one_is_empty() {
     let scratch = TestDirectory::new();
     let settings = properties(&[("file", "log"), ("topic", "t")]);
-    let mut task = FileStreamSource.start(&settings, &SourceOffsets::new(), scratch.context()).await.unwrap();
+    let mut task =
+        FileStreamSource.start(&settings, &SourceOffsets::new(), scratch.context()).await.unwrap();
     scratch.append("log", "a\nla");
     assert!(poll(&mut task).await.starts_with(r#"["a"]"#));
     std::fs::rename(scratch.path("log"), scratch.path("log.1")).unwrap();
@@ -151,7 +162,8 @@ async fn a_rotated_file_is_followed_while_the_new_one_is_empty() {
 async fn a_rotation_before_the_first_line_was_read_loses_no_line() {
     let scratch = TestDirectory::new();
     let settings = properties(&[("file", "log"), ("topic", "t")]);
-    let mut task = FileStreamSource.start(&settings, &SourceOffsets::new(), scratch.context()).await.unwrap();
+    let mut task =
+        FileStreamSource.start(&settings, &SourceOffsets::new(), scratch.context()).await.unwrap();
     scratch.append("log", "");
     assert_eq!(poll(&mut task).await, "[]");
     scratch.append("log", "a\n");
@@ -165,10 +177,18 @@ async fn a_rotation_before_the_first_line_was_read_loses_no_line() {
 async fn run_once(scratch: &TestDirectory, offsets: &mut SourceOffsets) -> (String, String) {
     let context = scratch.context();
     let settings = properties(&[("file", "log"), ("topic", "t")]);
-    let batch =
-        FileStreamSource.start(&settings, offsets, context.clone()).await.unwrap().poll().await.unwrap();
+    let batch = FileStreamSource
+        .start(&settings, offsets, context.clone())
+        .await
+        .unwrap()
+        .poll()
+        .await
+        .unwrap();
     offsets.merge(batch.offsets);
-    (batch.records.iter().map(|it| it.value.value.to_string()).collect(), context.report().warnings.concat())
+    (
+        batch.records.iter().map(|it| it.value.value.to_string()).collect(),
+        context.report().warnings.concat(),
+    )
 }
 
 #[tokio::test]
@@ -198,9 +218,13 @@ async fn a_stored_checksum_tells_a_grown_file_from_a_replaced_one() {
         scratch.append("../private", "a\n1\nprivate\n");
         std::os::unix::fs::symlink("../private", scratch.path("log.1")).unwrap();
         let mut offsets = SourceOffsets::new();
-        let offset = Fields::new().with("position", 4).with("checksum", 1_044_080_957).with("inode", 1);
+        let offset =
+            Fields::new().with("position", 4).with("checksum", 1_044_080_957).with("inode", 1);
         offsets.set(Fields::new().with("filename", "log"), offset);
         let (lines, warnings) = run_once(&scratch, &mut offsets).await;
-        assert_eq!((&*lines, warnings.contains("previous file was not found")), (expected, is_replaced));
+        assert_eq!(
+            (&*lines, warnings.contains("previous file was not found")),
+            (expected, is_replaced)
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! The HTTP sink connector. It batches consecutive records that have the same URL and headers into one request.
+//! The HTTP sink connector. It batches consecutive records that have the same URL and headers into
+//! one request.
 
 mod settings;
 
@@ -16,7 +17,8 @@ use settings::{OnError, OnNull, Settings, SinkConfig};
 /// The size in bytes at which the sink stops adding records to an HTTP request.
 const MAX_BATCH_BYTES: usize = 4 << 20;
 
-/// A sink connector that sends records to an HTTP API, compatible with Confluent's `HttpSinkConnector`.
+/// A sink connector that sends records to an HTTP API, compatible with Confluent's
+/// `HttpSinkConnector`.
 pub struct HttpSink;
 
 #[async_trait]
@@ -35,18 +37,24 @@ impl Connector for HttpSink {
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
         Vec::from_iter(
-            configure(properties, context).map_or_else(Some, |(_, reporter)| reporter.cluster_warning()),
+            configure(properties, context)
+                .map_or_else(Some, |(_, reporter)| reporter.cluster_warning()),
         )
     }
 
-    /// Checks only that an OAuth token can be obtained, if OAuth is used. Nothing is sent to the API itself, because any request could
-    /// have a side effect.
+    /// Checks only that an OAuth token can be obtained, if OAuth is used. Nothing is sent to the
+    /// API itself, because any request could have a side effect.
     async fn check(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
         let Ok((mut api, _)) = configure(properties, context) else { return Vec::new() };
         api.endpoint.check().await.err().into_iter().collect()
     }
 
-    async fn task_configs(&self, _: &Properties, max_tasks: usize, _: &Context) -> Result<Vec<Properties>> {
+    async fn task_configs(
+        &self,
+        _: &Properties,
+        max_tasks: usize,
+        _: &Context,
+    ) -> Result<Vec<Properties>> {
         Ok(vec![Properties::new(); max_tasks])
     }
 }
@@ -60,7 +68,10 @@ impl SinkConnector for HttpSink {
     }
 }
 
-fn configure(properties: &Properties, context: &Context) -> Result<(HttpApi, ReporterConfig), Problem> {
+fn configure(
+    properties: &Properties,
+    context: &Context,
+) -> Result<(HttpApi, ReporterConfig), Problem> {
     let config = SinkConfig::declaration().parse(properties)?;
     let api = HttpApi {
         settings: Settings::new(&config)?,
@@ -89,7 +100,9 @@ impl Destination for HttpApi {
         let Batch { head, body, count } = match self.batch(records) {
             Ok(Some(batch)) => batch,
             Ok(None) => return Exchange::without_response(1, Ok(())),
-            Err(error) => return Exchange::without_response(1, Err(error.with_kind(ErrorKind::Data))),
+            Err(error) => {
+                return Exchange::without_response(1, Err(error.with_kind(ErrorKind::Data)));
+            }
         };
         match self.endpoint.send_authenticated(&head, &body).await {
             Ok(response) => Exchange {
@@ -98,14 +111,18 @@ impl Destination for HttpApi {
                 is_retried: self.endpoint.is_retried(&response),
                 response: Some(response),
             },
-            Err(error) => {
-                Exchange { count, response: None, is_retried: error.is_retriable(), result: Err(error) }
-            }
+            Err(error) => Exchange {
+                count,
+                response: None,
+                is_retried: error.is_retriable(),
+                result: Err(error),
+            },
         }
     }
 
     fn omits(&self, source: &SinkRecord) -> bool {
-        source.record.is_tombstone() && matches!(self.settings.on_null, OnNull::Ignore | OnNull::Log)
+        source.record.is_tombstone()
+            && matches!(self.settings.on_null, OnNull::Ignore | OnNull::Log)
     }
 
     fn reject(
@@ -126,8 +143,8 @@ impl Destination for HttpApi {
 }
 
 impl HttpApi {
-    /// Builds one HTTP request from the leading records that can be sent together. Returns `None` if the first record is to be skipped,
-    /// and an error if it is invalid.
+    /// Builds one HTTP request from the leading records that can be sent together. Returns `None`
+    /// if the first record is to be skipped, and an error if it is invalid.
     fn batch(&self, records: &[SinkRecord]) -> Result<Option<Batch>> {
         let Some((head, first)) = self.request(&records[0])? else { return Ok(None) };
         if head.method == Method::DELETE {
@@ -136,7 +153,10 @@ impl HttpApi {
         let mut bytes = first.len();
         let mut parts = vec![first];
         let mut count = 1;
-        while count < records.len() && parts.len() < self.settings.max_records && bytes < MAX_BATCH_BYTES {
+        while count < records.len()
+            && parts.len() < self.settings.max_records
+            && bytes < MAX_BATCH_BYTES
+        {
             match self.request(&records[count]) {
                 Ok(None) => {}
                 Ok(Some((next, part))) if next == head => {
@@ -154,7 +174,8 @@ impl HttpApi {
         match (source.record.is_tombstone(), self.settings.on_null) {
             (true, OnNull::Ignore) => Ok(None),
             (true, OnNull::Log) => {
-                // One warning for the topic, so that tombstones do not displace the warnings about refused records.
+                // One warning for the topic, so that tombstones do not displace the warnings about
+                // refused records.
                 self.context.warn(format!("Tombstones of {} are skipped.", source.partition.topic));
                 Ok(None)
             }

@@ -36,7 +36,8 @@ choices! {
     pub(super) enum OnError {
         Ignore = "ignore",
         Log = "log",
-        /// Treats the record as failed. errors.tolerance then determines whether the task continues.
+        /// Treats the record as failed. errors.tolerance then determines whether the task
+        /// continues.
         Report = "fail",
     }
 }
@@ -44,14 +45,15 @@ choices! {
 settings! {
     pub(super) struct SinkConfig {
         .group("Requests");
-        /// The URL to which records are sent. It can contain ${topic}, ${partition}, ${offset}, ${key}, and ${FIELD} for a field of the
-        /// record's value.
+        /// The URL to which records are sent. It can contain ${topic}, ${partition}, ${offset},
+        /// ${key}, and ${FIELD} for a field of the record's value.
         url: String = string(URL).required();
         /// The HTTP method.
         method: String = string("request.method").default("POST").one_of(&["POST", "PUT", "PATCH"]);
         /// HTTP request headers, as NAME:VALUE pairs. They can use the same variables as the URL.
         headers: Named<String> = string("headers");
-        /// Additional HTTP request headers that contain secrets. This setting is hidden like a password.
+        /// Additional HTTP request headers that contain secrets. This setting is hidden like a
+        /// password.
         sensitive_headers: Secret = password("sensitive.headers").low();
         /// The text that separates one HTTP header from the next in the list of configured headers.
         header_separator: Verbatim = string("header.separator").default("|").low();
@@ -59,15 +61,17 @@ settings! {
         body_format: BodyFormat = string("request.body.format").default("string");
         /// Whether a tombstone is skipped, is sent as DELETE, or is a bad record.
         on_null: OnNull = string(ON_NULL).default("ignore");
-        /// Whether a record that the HTTP endpoint rejects is skipped or treated as a failed record.
+        /// Whether a record that the HTTP endpoint rejects is skipped or treated as a failed
+        /// record.
         on_error: OnError = string("behavior.on.error").default("fail");
-        /// Additional HTTP status codes, such as 500, for which a record is treated as a bad record once its retries are exhausted.
+        /// Additional HTTP status codes, such as 500, for which a record is treated as a bad record
+        /// once its retries are exhausted.
         bad_statuses: Statuses = string("bad.record.status.codes").low();
         .group("Batches");
         /// The most records in a request.
         max_records: usize = int("batch.max.size").default(1).at_least(1);
-        /// Whether a JSON request body is an array even if the batch size limit is one record. With a higher limit, it is always an
-        /// array.
+        /// Whether a JSON request body is an array even if the batch size limit is one record. With
+        /// a higher limit, it is always an array.
         is_always_array: bool = boolean("batch.json.as.array").default(true).low();
         /// The text that is written before the records in each HTTP request body.
         batch_prefix: Named<Verbatim> = string("batch.prefix").low();
@@ -102,18 +106,23 @@ pub(super) struct Settings {
 
 impl Settings {
     pub(super) fn new(config: &SinkConfig) -> Result<Self, Problem> {
-        let separator = Some(&*config.header_separator.0).filter(|it| !it.is_empty()).unwrap_or("|");
+        let separator =
+            Some(&*config.header_separator.0).filter(|it| !it.is_empty()).unwrap_or("|");
         let headers = [config.headers.as_str(), config.sensitive_headers.expose()].join(separator);
-        let headers = HeaderTemplates::new(&headers, separator).map_err(invalid(&config.headers.name))?;
+        let headers =
+            HeaderTemplates::new(&headers, separator).map_err(invalid(&config.headers.name))?;
         let url = UrlTemplate::new(&config.url).map_err(invalid(URL))?;
         let is_json = config.body_format == BodyFormat::Json;
         let is_array = is_json && (config.is_always_array || config.max_records > 1);
         let or_bracket = |text: &Named<Verbatim>, bracket: &str| {
             if is_array && !text.is_set { bracket.to_owned() } else { text.0.clone() }
         };
-        if config.on_null == OnNull::Delete && url.names().chain(headers.names()).all(|name| name != "key") {
+        if config.on_null == OnNull::Delete
+            && url.names().chain(headers.names()).all(|name| name != "key")
+        {
             let message = format!(
-                "{ON_NULL}=delete needs ${{key}} in {URL} or headers, or a tombstone would delete everything."
+                "{ON_NULL}=delete needs ${{key}} in {URL} or headers, or a tombstone would delete \
+                 everything."
             );
             return Err(Problem::error(ON_NULL, message));
         }
@@ -132,21 +141,26 @@ impl Settings {
             max_records: config.max_records,
             on_null: config.on_null,
             bad_statuses: config.bad_statuses.clone(),
-            // With `errors.tolerance=all`, report failed records to the worker, so that they reach the dead-letter queue instead of being
-            // skipped by `behavior.on.error`.
-            on_error: if config.tolerance == ErrorTolerance::All { OnError::Report } else { config.on_error },
+            // With `errors.tolerance=all`, report failed records to the worker, so that they reach
+            // the dead-letter queue instead of being skipped by `behavior.on.error`.
+            on_error: if config.tolerance == ErrorTolerance::All {
+                OnError::Report
+            } else {
+                config.on_error
+            },
         })
     }
 
-    /// Builds the HTTP method, URL and headers for a record, and the record's part of the request body. An error means that the record is
-    /// invalid.
+    /// Builds the HTTP method, URL and headers for a record, and the record's part of the request
+    /// body. An error means that the record is invalid.
     pub(super) fn request(&self, source: &SinkRecord) -> Result<(Head, Vec<u8>)> {
         let variables = |name: &str| variable(source, name);
         let (url, mut headers) = (self.url.render(&variables)?, self.headers.render(&variables)?);
         if source.record.is_tombstone() {
             return Ok((Head { method: Method::DELETE, url, headers }, Vec::new()));
         }
-        let content_type = if self.is_json { "application/json" } else { "text/plain; charset=UTF-8" };
+        let content_type =
+            if self.is_json { "application/json" } else { "text/plain; charset=UTF-8" };
         headers.entry(CONTENT_TYPE).or_insert(HeaderValue::from_static(content_type));
         Ok((Head { method: self.method.clone(), url, headers }, self.part(&source.record.value)?))
     }
@@ -158,8 +172,9 @@ impl Settings {
             _ => None,
         };
         let is_json_document = |bytes: &[u8]| {
-            std::str::from_utf8(bytes)
-                .is_ok_and(|text| text.trim_start().starts_with(['{', '[']) && Members::parse(text).is_ok())
+            std::str::from_utf8(bytes).is_ok_and(|text| {
+                text.trim_start().starts_with(['{', '[']) && Members::parse(text).is_ok()
+            })
         };
         if let Some(bytes) = bytes.filter(|bytes| !self.is_json || is_json_document(bytes)) {
             return Ok(bytes.to_vec());

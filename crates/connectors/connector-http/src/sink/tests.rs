@@ -83,8 +83,8 @@ impl Fixture {
             .collect()
     }
 
-    /// Sends the records through an HTTP sink task to a mock server that responds with `statuses`. Returns the indexes of the rejected
-    /// records.
+    /// Sends the records through an HTTP sink task to a mock server that responds with `statuses`.
+    /// Returns the indexes of the rejected records.
     async fn put(
         &self,
         properties: &Properties,
@@ -92,7 +92,8 @@ impl Fixture {
         records: Vec<Record>,
     ) -> Result<Vec<usize>> {
         self.0.state().statuses = statuses.iter().copied().collect();
-        let mut task = HttpSink.start(properties, Context::new("test", 0, FileAccess::Unrestricted)).await?;
+        let mut task =
+            HttpSink.start(properties, Context::new("test", 0, FileAccess::Unrestricted)).await?;
         let sink_record = |(record, offset)| SinkRecord {
             record,
             partition: Partition { topic: "items".into(), index: 0 },
@@ -127,21 +128,28 @@ async fn records_with_the_same_url_form_a_request_and_a_tombstone_deletes() {
         record("a/b", Value::Null),
     ];
     assert_eq!(
-        fixture.put(&fixture.settings("/${key}", &more), &[], records).await.expect("the call succeeds"),
+        fixture
+            .put(&fixture.settings("/${key}", &more), &[], records)
+            .await
+            .expect("the call succeeds"),
         [3]
     );
-    let describe = |it: &Request| format!("{} {} {} {}", it.method, it.target, it.header("x-topic"), it.body);
+    let describe =
+        |it: &Request| format!("{} {} {} {}", it.method, it.target, it.header("x-topic"), it.body);
     let requests = Vec::from_iter(fixture.0.state().accepted.iter().map(describe));
     assert_eq!(requests, [r#"POST /a%2Fb items [{"n":1},[2],"1,2"]"#, "DELETE /a%2Fb items "]);
-    let error =
-        fixture.put(&fixture.settings("/", &more), &[], Vec::new()).await.expect_err("the call fails");
+    let error = fixture
+        .put(&fixture.settings("/", &more), &[], Vec::new())
+        .await
+        .expect_err("the call fails");
     assert!(error.message().contains("needs ${key}"), "{error}");
 }
 
 #[tokio::test]
 async fn only_a_refusal_of_the_content_makes_a_record_bad() {
     let fixture = Fixture::new().await;
-    let properties = fixture.settings("/", &[("max.retries", "1"), ("retry.on.status.codes", "409")]);
+    let properties =
+        fixture.settings("/", &[("max.retries", "1"), ("retry.on.status.codes", "409")]);
     let cases: [(&[u16], _); 7] = [
         (&[429], Ok(0)),
         (&[409], Ok(0)),
@@ -153,7 +161,11 @@ async fn only_a_refusal_of_the_content_makes_a_record_bad() {
     ];
     for (statuses, expected) in cases {
         let outcome = fixture.put(&properties, statuses, vec![record("k", "v")]).await;
-        assert_eq!(outcome.map(|bad| bad.len()).map_err(|error| error.kind()), expected, "{statuses:?}");
+        assert_eq!(
+            outcome.map(|bad| bad.len()).map_err(|error| error.kind()),
+            expected,
+            "{statuses:?}"
+        );
     }
 }
 
@@ -192,7 +204,8 @@ async fn it_repeats_nothing_under_faults() {
 #[tokio::test]
 async fn a_listed_status_makes_a_record_bad_after_its_retries() {
     let fixture = Fixture::new().await;
-    let properties = fixture.settings("/", &[("max.retries", "1"), ("bad.record.status.codes", "400-")]);
+    let properties =
+        fixture.settings("/", &[("max.retries", "1"), ("bad.record.status.codes", "400-")]);
     let records = || vec![record("k", "v"); 3];
     assert_eq!(fixture.put(&properties, &[500, 200, 500, 500], records()).await, Ok(vec![1]));
     assert!(fixture.put(&properties, &[401], records()).await.is_err());
@@ -200,7 +213,8 @@ async fn a_listed_status_makes_a_record_bad_after_its_retries() {
 
 #[tokio::test]
 async fn a_warning_names_the_topic_partition_and_offset_of_a_skipped_record() -> Result<()> {
-    let (fixture, context) = (Fixture::new().await, Context::new("test", 0, FileAccess::Unrestricted));
+    let (fixture, context) =
+        (Fixture::new().await, Context::new("test", 0, FileAccess::Unrestricted));
     let properties =
         fixture.settings("/", &[("behavior.on.error", "log"), ("behavior.on.null.values", "log")]);
     let records = [(7, Value::from("bad")), (8, Value::Null)].map(|(offset, value)| SinkRecord {
@@ -208,10 +222,17 @@ async fn a_warning_names_the_topic_partition_and_offset_of_a_skipped_record() ->
         partition: Partition { topic: "consumed".into(), index: 2 },
         offset,
     });
-    HttpSink.start(&properties, context.clone()).await?.put(&records, &mut PutContext::new(false)).await?;
+    HttpSink
+        .start(&properties, context.clone())
+        .await?
+        .put(&records, &mut PutContext::new(false))
+        .await?;
     let warnings = context.report().warnings;
     assert_eq!(warnings.len(), 2, "{warnings:?}");
     assert_eq!(warnings[0], "Tombstones of consumed are skipped.");
-    assert!(warnings[1].starts_with("The record at offset 7 of consumed-2 was skipped. "), "{warnings:?}");
+    assert!(
+        warnings[1].starts_with("The record at offset 7 of consumed-2 was skipped. "),
+        "{warnings:?}"
+    );
     Ok(())
 }

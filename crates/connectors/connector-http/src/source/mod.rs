@@ -1,5 +1,5 @@
-//! The HTTP source connector, which polls a paginated API. If a response advanced the source offset, the next page is requested
-//! immediately; otherwise after the polling interval.
+//! The HTTP source connector, which polls a paginated API. If a response advanced the source
+//! offset, the next page is requested immediately; otherwise after the polling interval.
 
 mod page;
 mod seen;
@@ -12,7 +12,8 @@ use headwater_connect_data::{
     ConfigDef, ConnectError, ErrorKind, Properties, Record, Result, SchemaAndValue,
 };
 use headwater_connector_api::{
-    Connector, Context, Fields, Problem, SourceBatch, SourceConnector, SourceOffsets, SourceTask, async_trait,
+    Connector, Context, Fields, Problem, SourceBatch, SourceConnector, SourceOffsets, SourceTask,
+    async_trait,
 };
 use headwater_http_client::Response;
 use tokio::time::{Instant, sleep_until};
@@ -44,7 +45,8 @@ impl Connector for HttpSource {
         configure(properties, context).err().into_iter().collect()
     }
 
-    /// Checks connectivity without sending a request to the source API, because a request could consume records or quota.
+    /// Checks connectivity without sending a request to the source API, because a request could
+    /// consume records or quota.
     async fn check(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
         let Ok((_, mut endpoint)) = configure(properties, context) else { return Vec::new() };
         endpoint.check().await.err().into_iter().collect()
@@ -79,13 +81,19 @@ impl SourceConnector for HttpSource {
         Ok(Box::new(Task { settings, endpoint, entities, context }))
     }
 
-    /// Exactly-once delivery requires that the API return the same records in the same order for an offset.
+    /// Exactly-once delivery requires that the API return the same records in the same order for an
+    /// offset.
     fn supports_exactly_once(&self, properties: &Properties) -> bool {
         let config = SourceConfig::declaration().parse(properties);
         config.is_ok_and(|config| Settings::new(&config).is_ok_and(|settings| settings.has_offset))
     }
 
-    async fn alter_offsets(&self, _: &Properties, offsets: &SourceOffsets, _: &Context) -> Result<bool> {
+    async fn alter_offsets(
+        &self,
+        _: &Properties,
+        offsets: &SourceOffsets,
+        _: &Context,
+    ) -> Result<bool> {
         offsets
             .iter()
             .filter_map(|(_, offset)| offset)
@@ -125,8 +133,11 @@ struct Task {
 #[async_trait]
 impl SourceTask for Task {
     async fn poll(&mut self) -> Result<SourceBatch> {
-        let entity =
-            self.entities.iter_mut().min_by_key(|entity| entity.due).expect("there is always an entity");
+        let entity = self
+            .entities
+            .iter_mut()
+            .min_by_key(|entity| entity.due)
+            .expect("there is always an entity");
         let mut batch = SourceBatch::default();
         if entity.due > Instant::now() {
             sleep_until(entity.due.min(Instant::now() + MAX_POLL_WAIT)).await;
@@ -139,8 +150,10 @@ impl SourceTask for Task {
         warnings.into_iter().for_each(|warning| self.context.warn(warning));
         tracing::debug!(entity = entity.name, records = records.len(), "read a page");
         let has_moved = self.settings.has_offset && next.offset != entity.position.offset;
-        // Wait after an empty page even if the offset has changed, because an API can return a new cursor with every empty page.
-        let wait = if has_moved && !records.is_empty() { Duration::ZERO } else { self.settings.interval };
+        // Wait after an empty page even if the offset has changed, because an API can return a new
+        // cursor with every empty page.
+        let wait =
+            if has_moved && !records.is_empty() { Duration::ZERO } else { self.settings.interval };
         entity.due = Instant::now() + wait;
         if next != entity.position {
             batch.offsets.set(partition(&entity.name), next.to_fields());
@@ -155,8 +168,10 @@ impl SourceTask for Task {
 }
 
 fn read(settings: &Settings, position: &Position, response: &Response) -> Result<Page> {
-    let body = std::str::from_utf8(response.content()).map_err(|why| response.unexpected("UTF-8", why))?;
-    Page::parse(settings, position, body).map_err(|why| response.unexpected("a page of records", why))
+    let body =
+        std::str::from_utf8(response.content()).map_err(|why| response.unexpected("UTF-8", why))?;
+    Page::parse(settings, position, body)
+        .map_err(|why| response.unexpected("a page of records", why))
 }
 
 #[cfg(test)]

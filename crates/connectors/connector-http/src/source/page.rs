@@ -1,4 +1,5 @@
-//! Extracts the records that were not yet produced from an HTTP API response, and computes the position from which polling continues.
+//! Extracts the records that were not yet produced from an HTTP API response, and computes the
+//! position from which polling continues.
 
 use headwater_connect_data::json::{self, Members};
 use headwater_connect_data::{ConnectError, Result, Value};
@@ -13,10 +14,12 @@ use super::settings::{Mode, Settings};
 pub(super) struct Position {
     /// The value of `${offset}` in the next request.
     pub offset: String,
-    /// Identifies the records of the current API page that were already produced, so that they are skipped when the page is requested
-    /// again. The last page is requested repeatedly, because it points to no next page.
+    /// Identifies the records of the current API page that were already produced, so that they are
+    /// skipped when the page is requested again. The last page is requested repeatedly, because it
+    /// points to no next page.
     seen: SeenRecords,
-    /// In the `CHAINING` offset mode, the largest number of records seen in one response, which estimates the API's page size.
+    /// In the `CHAINING` offset mode, the largest number of records seen in one response, which
+    /// estimates the API's page size.
     page_size: usize,
 }
 
@@ -25,12 +28,15 @@ impl Position {
         Self { offset, ..Self::default() }
     }
 
-    /// The offset for a log line. A cursor other than a page number is hidden, because it can be a session token or a signed URL. So is
-    /// the initial offset, because a config provider may have supplied it.
+    /// The offset for a log line. A cursor other than a page number is hidden, because it can be a
+    /// session token or a signed URL. So is the initial offset, because a config provider may have
+    /// supplied it.
     pub(super) fn loggable_offset(&self, mode: &Mode, initial_offset: &str) -> &str {
         match mode {
             _ if self.offset == initial_offset => "[initial]",
-            Mode::Cursor(_) if !self.offset.is_empty() && self.offset.parse::<u32>().is_err() => "[hidden]",
+            Mode::Cursor(_) if !self.offset.is_empty() && self.offset.parse::<u32>().is_err() => {
+                "[hidden]"
+            }
             _ => &self.offset,
         }
     }
@@ -63,11 +69,14 @@ impl Page {
         let data = body.map_or(Ok(Some("null")), |body| find(body, &settings.data_pointer))?;
         let items = data.map_or(Ok(Vec::new()), items)?;
         let mut warnings = Vec::new();
-        // Only warn if the response has nothing at the data JSON pointer: many APIs omit an empty array, but the pointer may also be
-        // wrong.
+        // Only warn if the response has nothing at the data JSON pointer: many APIs omit an empty
+        // array, but the pointer may also be wrong.
         if data.is_none() {
             let pointer = &settings.data_pointer;
-            warnings.push(format!("A response had nothing at {pointer}. If no records arrive, check http.response.data.json.pointer."));
+            warnings.push(format!(
+                "A response had nothing at {pointer}. If no records arrive, check \
+                 http.response.data.json.pointer."
+            ));
         }
         let key_pointer = settings.key_pointer.as_deref();
         let (new, next) = match &settings.mode {
@@ -79,38 +88,57 @@ impl Page {
                 let next = Position::at(count.saturating_add(items.len() as u64).to_string());
                 (items.clone(), next)
             }
-            Mode::Chaining(pointer) => chain(&items, pointer, key_pointer, position, &mut warnings)?,
+            Mode::Chaining(pointer) => {
+                chain(&items, pointer, key_pointer, position, &mut warnings)?
+            }
             Mode::Cursor(pointer) => {
                 let new = position.seen.unseen(&items, key_pointer);
                 let next = match body.map_or(Ok(None), |body| scalar(body, pointer))? {
-                    Some(cursor) if !cursor.is_empty() && cursor != position.offset => Position::at(cursor),
+                    Some(cursor) if !cursor.is_empty() && cursor != position.offset => {
+                        Position::at(cursor)
+                    }
                     _ if new.is_empty() && items.len() < position.seen.count => position.clone(),
-                    _ => Position { seen: SeenRecords::of(&items, key_pointer), ..position.clone() },
+                    _ => {
+                        Position { seen: SeenRecords::of(&items, key_pointer), ..position.clone() }
+                    }
                 };
                 (new, next)
             }
         };
         let is_same_page = next.offset == position.offset && items.len() == position.seen.count;
         if key_pointer.is_none() && is_same_page && !new.is_empty() && new.len() == items.len() {
-            warnings.push("All records of the last page changed and were written. If a field differs in each response, set http.key.json.pointer to avoid duplicates.".to_owned());
+            warnings.push(
+                "All records of the last page changed and were written. If a field differs in each \
+                 response, set http.key.json.pointer to avoid duplicates."
+                    .to_owned(),
+            );
         }
         if next.seen.count > MAX_HASHES {
-            warnings.push(format!("The last page has more than {MAX_HASHES} records, so only records at its end are recognized as new."));
+            warnings.push(format!(
+                "The last page has more than {MAX_HASHES} records, so only records at its end are \
+                 recognized as new."
+            ));
         }
         if new.iter().any(|item| first_inexact_number(item).is_some()) {
-            warnings.push("A number in a response does not fit into 64 bits, and was rounded.".to_owned());
+            warnings.push(
+                "A number in a response does not fit into 64 bits, and was rounded.".to_owned(),
+            );
         }
         let record = |item: &str| {
-            let key =
-                settings.key_pointer.as_ref().map(|pointer| scalar(item, pointer)).transpose()?.flatten();
+            let key = settings
+                .key_pointer
+                .as_ref()
+                .map(|pointer| scalar(item, pointer))
+                .transpose()?
+                .flatten();
             Ok((key, json::read(item, None, json::Options::default())?))
         };
         Ok(Self { records: new.into_iter().map(record).collect::<Result<_>>()?, next, warnings })
     }
 }
 
-/// Implements the `CHAINING` offset mode, in which the next request's offset comes from the returned items. Returns the items not seen
-/// before, and the next position.
+/// Implements the `CHAINING` offset mode, in which the next request's offset comes from the
+/// returned items. Returns the items not seen before, and the next position.
 fn chain<'a>(
     items: &[&'a str],
     pointer: &str,
@@ -123,16 +151,16 @@ fn chain<'a>(
             .ok_or_else(|| ConnectError::fatal(format!("a record has no offset at {pointer}")))
     };
     let offsets = items.iter().map(offset_of).collect::<Result<Vec<_>>>()?;
-    // Drop the records at the start of the page that were already delivered. An API whose lower bound is inclusive returns the records at
-    // the requested offset again.
+    // Drop the records at the start of the page that were already delivered. An API whose lower
+    // bound is inclusive returns the records at the requested offset again.
     let repeated = offsets.iter().take_while(|it| **it == position.offset).count();
     let mut new = position.seen.unseen(&items[..repeated], key_pointer);
     new.extend(&items[repeated..]);
     let Some(last) = offsets.last().filter(|_| !new.is_empty()) else {
         if repeated > 1 && repeated >= position.page_size {
             warnings.push(format!(
-                "All {repeated} records of a response have the offset {}. If that is a full page, the source cannot get past it: \
-                 request larger pages, or use a unique offset.",
+                "All {repeated} records of a response have the offset {}. If that is a full page, \
+                 the source cannot get past it: request larger pages, or use a unique offset.",
                 position.offset
             ));
         }
@@ -140,10 +168,14 @@ fn chain<'a>(
     };
     let ties = offsets.iter().rev().take_while(|it| *it == last).count();
     let seen = SeenRecords::of(&items[items.len() - ties..], key_pointer);
-    Ok((new, Position { offset: last.clone(), seen, page_size: position.page_size.max(items.len()) }))
+    Ok((
+        new,
+        Position { offset: last.clone(), seen, page_size: position.page_size.max(items.len()) },
+    ))
 }
 
-/// Splits a JSON array into its elements. Any other value is one item, except `null` and `{}`, which give none.
+/// Splits a JSON array into its elements. Any other value is one item, except `null` and `{}`,
+/// which give none.
 fn items(json: &str) -> Result<Vec<&str>> {
     match json {
         "null" | "{}" => Ok(Vec::new()),
@@ -158,7 +190,8 @@ fn elements(array: &str) -> Result<Vec<&str>> {
     Ok(elements.into_iter().map(RawValue::get).collect())
 }
 
-/// The text of the value at an RFC 6901 pointer. It stays text so that a number keeps all its digits.
+/// The text of the value at an RFC 6901 pointer. It stays text so that a number keeps all its
+/// digits.
 fn find<'a>(json: &'a str, pointer: &str) -> Result<Option<&'a str>> {
     let mut json = json.trim();
     for token in pointer.split('/').skip(1) {
@@ -174,9 +207,11 @@ fn find<'a>(json: &'a str, pointer: &str) -> Result<Option<&'a str>> {
     Ok(Some(json))
 }
 
-/// Returns the string or number at a JSON Pointer in `json`, as text; `None` if it is missing or has another type.
+/// Returns the string or number at a JSON Pointer in `json`, as text; `None` if it is missing or
+/// has another type.
 pub(super) fn scalar(json: &str, pointer: &str) -> Result<Option<String>> {
-    let is_number = |json: &str| json.starts_with(|first: char| first == '-' || first.is_ascii_digit());
+    let is_number =
+        |json: &str| json.starts_with(|first: char| first == '-' || first.is_ascii_digit());
     Ok(find(json, pointer)?.and_then(|json| {
         if is_number(json) { Some(json.to_owned()) } else { serde_json::from_str(json).ok() }
     }))

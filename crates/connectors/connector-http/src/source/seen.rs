@@ -1,4 +1,5 @@
-//! Tracks which records of an HTTP response page were already produced, so that they are skipped when the page is requested again.
+//! Tracks which records of an HTTP response page were already produced, so that they are skipped
+//! when the page is requested again.
 
 use std::collections::HashMap;
 
@@ -12,7 +13,8 @@ pub(super) const MAX_HASHES: usize = 10_000;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct SeenRecords {
     pub count: usize,
-    /// The sorted hashes of the page's produced records. If it is empty, the first `count` records count as produced.
+    /// The sorted hashes of the page's produced records. If it is empty, the first `count` records
+    /// count as produced.
     hashes: Vec<u64>,
 }
 
@@ -46,10 +48,13 @@ impl SeenRecords {
         let mut remaining = HashMap::<u64, isize>::new();
         self.hashes.iter().for_each(|hash| *remaining.entry(*hash).or_default() += 1);
         let is_new = |item: &&str| {
-            // Look up the item by the hash of its whole text first, then by the hash of its key. The stored source offset has whole-text
-            // hashes if it was written before a key JSON pointer was configured.
+            // Look up the item by the hash of its whole text first, then by the hash of its key.
+            // The stored source offset has whole-text hashes if it was written before a key JSON
+            // pointer was configured.
             let by_text = Some(hash(item)).filter(|hash| remaining.contains_key(hash));
-            let count = remaining.entry(by_text.unwrap_or_else(|| identity(item, key_pointer))).or_default();
+            let count = remaining
+                .entry(by_text.unwrap_or_else(|| identity(item, key_pointer)))
+                .or_default();
             *count -= 1;
             *count < 0
         };
@@ -57,8 +62,8 @@ impl SeenRecords {
     }
 }
 
-/// The hash that identifies an item: that of its key, or else of its text. The key is preferred, because a field such as a signed URL
-/// changes the text in each response.
+/// The hash that identifies an item: that of its key, or else of its text. The key is preferred,
+/// because a field such as a signed URL changes the text in each response.
 fn identity(item: &str, key_pointer: Option<&str>) -> u64 {
     let key = key_pointer.and_then(|pointer| scalar(item, pointer).ok().flatten());
     hash(key.as_deref().unwrap_or(item))
@@ -66,6 +71,7 @@ fn identity(item: &str, key_pointer: Option<&str>) -> u64 {
 
 /// The FNV-1a hash of an item. Source offsets store these hashes, so the algorithm must not change.
 fn hash(item: &str) -> u64 {
-    item.bytes()
-        .fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
+    item.bytes().fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
+        (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
+    })
 }

@@ -31,9 +31,11 @@ choices! {
 settings! {
     pub(super) struct SourceConfig {
         .group("Requests");
-        /// The URL to poll. It can contain ${offset} and ${entityName}, as can the request's parameters, headers and body.
+        /// The URL to poll. It can contain ${offset} and ${entityName}, as can the request's
+        /// parameters, headers and body.
         url: String = string(URL).required();
-        /// The name of the topic to write to. It can contain ${entityName}, which is replaced by the polled entry of entity.names.
+        /// The name of the topic to write to. It can contain ${entityName}, which is replaced by
+        /// the polled entry of entity.names.
         topic: String = string("topic.name.pattern").required().non_empty();
         /// The names of the API entities to poll. Each is polled separately, with its own offset.
         entities: Vec<String> = list("entity.names");
@@ -50,18 +52,21 @@ settings! {
         headers: Named<String> = string("http.request.headers");
         /// Additional request headers that contain secrets. They are hidden like a password.
         sensitive_headers: Secret = password("http.request.sensitive.headers").low();
-        /// The text that separates one header from the next in http.request.headers and http.request.sensitive.headers.
+        /// The text that separates one header from the next in http.request.headers and
+        /// http.request.sensitive.headers.
         header_separator: String = string("http.request.headers.separator").default("|").non_empty().low();
         /// The body, as JSON or as a form.
         body: String = string("http.request.body").low();
         /// The wait after a response without new records.
         interval: Duration = long("request.interval.ms").default(60_000).at_least(1);
         .group("Responses");
-        /// How the connector derives the offset for its next HTTP request from the previous response.
+        /// How the connector derives the offset for its next HTTP request from the previous
+        /// response.
         mode: Named<OffsetMode> = string("http.offset.mode").default("SIMPLE_INCREMENTING").high();
         /// The pagination offset to use in the first HTTP request.
         initial_offset: Named<Option<String>> = string("http.initial.offset");
-        /// A JSON pointer to the array of records in an HTTP response. By default the whole response is used.
+        /// A JSON pointer to the array of records in an HTTP response. By default the whole
+        /// response is used.
         data_pointer: String = string("http.response.data.json.pointer").checked_by(check_pointer);
         /// In CHAINING mode, the JSON pointer to the offset within each record of a response.
         offset_pointer: Named<Option<String>> = string("http.offset.json.pointer").checked_by(check_pointer);
@@ -80,7 +85,8 @@ pub(super) enum Mode {
     Count,
     /// The offset for the next request is taken from the last record, at this JSON pointer.
     Chaining(String),
-    /// Cursor pagination: the offset for the next request is read from the response, at this JSON pointer.
+    /// Cursor pagination: the offset for the next request is read from the response, at this JSON
+    /// pointer.
     Cursor(String),
 }
 
@@ -94,8 +100,8 @@ pub(super) struct Settings {
     topic: String,
     /// The names of the API entities to poll; a single empty name if none is configured.
     pub entities: Vec<String>,
-    /// Whether the request uses `${offset}`. If not, every response is treated as the complete current state, and all its records are
-    /// written.
+    /// Whether the request uses `${offset}`. If not, every response is treated as the complete
+    /// current state, and all its records are written.
     pub has_offset: bool,
     pub initial_offset: String,
     pub mode: Mode,
@@ -108,14 +114,17 @@ impl Settings {
     pub(super) fn new(config: &SourceConfig) -> Result<Self, Problem> {
         let separator = &config.header_separator;
         let headers = [config.headers.as_str(), config.sensitive_headers.expose()].join(separator);
-        let headers = HeaderTemplates::new(&headers, separator).map_err(invalid(&config.headers.name))?;
+        let headers =
+            HeaderTemplates::new(&headers, separator).map_err(invalid(&config.headers.name))?;
         let url = UrlTemplate::new(&url_with_parameters(config)).map_err(invalid(URL))?;
         let body = Template::new(&config.body);
         let names = Vec::from_iter(url.names().chain(headers.names()).chain(body.names()));
         if let Some(name) = names.iter().find(|name| !matches!(**name, "offset" | "entityName")) {
             return Err(Problem::error(
                 URL,
-                format!("${{{name}}} is unknown; a request can have ${{offset}} and ${{entityName}}."),
+                format!(
+                    "${{{name}}} is unknown; a request can have ${{offset}} and ${{entityName}}."
+                ),
             ));
         }
         let has_offset = names.contains(&"offset");
@@ -147,13 +156,19 @@ impl Settings {
     }
 
     pub(super) fn request(&self, entity: &str, offset: &str) -> Result<(Head, String)> {
-        let variables = |name: &str| Some(if name == "offset" { offset } else { entity }.to_owned());
-        let body = self.body.render(&variables, if self.has_json_body { push_json } else { push_encoded })?;
+        let variables =
+            |name: &str| Some(if name == "offset" { offset } else { entity }.to_owned());
+        let body = self
+            .body
+            .render(&variables, if self.has_json_body { push_json } else { push_encoded })?;
         let mut headers = self.headers.render(&variables)?;
         headers.entry(ACCEPT).or_insert(HeaderValue::from_static("application/json"));
         if !body.is_empty() {
-            let content_type =
-                if self.has_json_body { "application/json" } else { "application/x-www-form-urlencoded" };
+            let content_type = if self.has_json_body {
+                "application/json"
+            } else {
+                "application/x-www-form-urlencoded"
+            };
             headers.entry(CONTENT_TYPE).or_insert(HeaderValue::from_static(content_type));
         }
         Ok((Head { method: self.method.clone(), url: self.url.render(&variables)?, headers }, body))
@@ -174,12 +189,18 @@ fn mode(config: &SourceConfig, has_offset: bool) -> Result<Mode, Problem> {
     let cause = format!("{}={}", config.mode.name, *config.mode);
     let initial = &config.initial_offset;
     match *config.mode {
-        OffsetMode::Count if initial.as_ref().is_some_and(|it| it.parse::<u64>().is_err()) => {
-            Err(Problem::error(&initial.name, format!("{cause} needs a number in {}.", initial.name)))
-        }
+        OffsetMode::Count if initial.as_ref().is_some_and(|it| it.parse::<u64>().is_err()) => Err(
+            Problem::error(&initial.name, format!("{cause} needs a number in {}.", initial.name)),
+        ),
         OffsetMode::Count => Ok(Mode::Count),
-        _ if !has_offset => Err(Problem::error(URL, format!("{cause} needs ${{offset}} in the request."))),
-        OffsetMode::Chaining => Ok(Mode::Chaining(config.offset_pointer.required_by(cause)?.clone())),
-        OffsetMode::Cursor => Ok(Mode::Cursor(config.next_page_pointer.required_by(cause)?.clone())),
+        _ if !has_offset => {
+            Err(Problem::error(URL, format!("{cause} needs ${{offset}} in the request.")))
+        }
+        OffsetMode::Chaining => {
+            Ok(Mode::Chaining(config.offset_pointer.required_by(cause)?.clone()))
+        }
+        OffsetMode::Cursor => {
+            Ok(Mode::Cursor(config.next_page_pointer.required_by(cause)?.clone()))
+        }
     }
 }

@@ -10,12 +10,14 @@ use super::*;
 
 /// A mock API handler that returns items in pages of 30. Items share timestamps in groups of three.
 fn list(count: &mut u64, request: Request) -> Reply {
-    let number =
-        |name: &str| request.parameter(name).map(|text| text.trim_start_matches("a/&+").parse().unwrap_or(0));
+    let number = |name: &str| {
+        request.parameter(name).map(|text| text.trim_start_matches("a/&+").parse().unwrap_or(0))
+    };
     let first = number("skip")
         .or_else(|| number("since").map(|time: u64| (time * 3).max(1) - 1))
         .expect("an offset parameter");
-    let items = Vec::from_iter((first + 1..=*count).take(30).map(|id| json!({"id": id, "time": id / 3})));
+    let items =
+        Vec::from_iter((first + 1..=*count).take(30).map(|id| json!({"id": id, "time": id / 3})));
     let next = (first + 30 < *count).then(|| format!("a/&+{}", first + 30));
     Reply::new(200, json!({"data": {"items": items}, "next": next}))
 }
@@ -41,7 +43,10 @@ impl SourceFixture for Fixture {
 
     fn id_of(&self, record: &Record) -> Option<u64> {
         let id = record.value.value.get("id")?.as_i64()?;
-        assert_eq!((&*record.topic, record.key.value.as_str()), ("api-items", Some(&*id.to_string())));
+        assert_eq!(
+            (&*record.topic, record.key.value.as_str()),
+            ("api-items", Some(&*id.to_string()))
+        );
         id.try_into().ok()
     }
 }
@@ -52,7 +57,8 @@ async fn fixture(settings: &'static [(&str, &str)]) -> Fixture {
 
 #[tokio::test]
 async fn counting_passes_the_shared_suite() {
-    check_source(&HttpSource, &mut fixture(&[("http.request.parameters", "skip=${offset}")]).await).await;
+    check_source(&HttpSource, &mut fixture(&[("http.request.parameters", "skip=${offset}")]).await)
+        .await;
 }
 
 #[tokio::test]
@@ -81,10 +87,13 @@ async fn without_an_offset_the_whole_response_is_written_once_in_an_interval() {
     let mut fixture =
         fixture(&[("http.request.parameters", "skip=0"), ("request.interval.ms", "3600000")]).await;
     fixture.append(1..4).await;
-    let (properties, context) = (fixture.properties(), Context::new("test", 0, FileAccess::Unrestricted));
+    let (properties, context) =
+        (fixture.properties(), Context::new("test", 0, FileAccess::Unrestricted));
     assert!(!HttpSource.supports_exactly_once(&properties));
-    let mut task =
-        HttpSource.start(&properties, &SourceOffsets::new(), context).await.expect("the call succeeds");
+    let mut task = HttpSource
+        .start(&properties, &SourceOffsets::new(), context)
+        .await
+        .expect("the call succeeds");
     assert_eq!(
         [
             task.poll().await.expect("the call succeeds").records.len(),
@@ -96,16 +105,21 @@ async fn without_an_offset_the_whole_response_is_written_once_in_an_interval() {
 
 #[tokio::test]
 async fn a_data_pointer_that_finds_nothing_is_a_warning() {
-    let fixture =
-        fixture(&[("http.request.parameters", "skip=0"), ("http.response.data.json.pointer", "/item")]).await;
+    let fixture = fixture(&[
+        ("http.request.parameters", "skip=0"),
+        ("http.response.data.json.pointer", "/item"),
+    ])
+    .await;
     let context = Context::new("test", 0, FileAccess::Unrestricted);
-    let task = HttpSource.start(&fixture.properties(), &SourceOffsets::new(), context.clone()).await;
+    let task =
+        HttpSource.start(&fixture.properties(), &SourceOffsets::new(), context.clone()).await;
     assert!(task.expect("valid settings").poll().await.expect("a response").records.is_empty());
     assert!(context.report().warnings[0].contains("nothing at /item"));
 }
 
-/// Reads each of `pages` from a mock HTTP server with a new source task. Each character of a page is the id of one record, and all
-/// records have the same timestamp. Returns the produced ids and the warnings.
+/// Reads each of `pages` from a mock HTTP server with a new source task. Each character of a page
+/// is the id of one record, and all records have the same timestamp. Returns the produced ids and
+/// the warnings.
 async fn read_pages(mode: &str, stored: Fields, pages: &[&str]) -> Result<(String, Vec<String>)> {
     let server = TestServer::start(String::new(), |page, _| {
         Reply::new(200, json!(Vec::from_iter(page.chars().map(|id| json!({"id": id, "time": 1})))))
@@ -136,7 +150,8 @@ async fn read_pages(mode: &str, stored: Fields, pages: &[&str]) -> Result<(Strin
 }
 
 #[tokio::test]
-async fn the_records_of_a_changing_page_are_identified_also_after_an_offset_without_hashes() -> Result<()> {
+async fn the_records_of_a_changing_page_are_identified_also_after_an_offset_without_hashes()
+-> Result<()> {
     for mode in ["CURSOR_PAGINATION", "CHAINING"] {
         let stored = Fields::new().with("offset", "1").with("skipped", 1);
         assert_eq!(
@@ -150,10 +165,14 @@ async fn the_records_of_a_changing_page_are_identified_also_after_an_offset_with
 
 #[tokio::test]
 async fn stored_hashes_stay_valid_and_a_page_of_equal_offsets_is_a_warning() -> Result<()> {
-    let stored = Fields::new().with("offset", "1").with("skipped", 1).with("hashes", "3a30ffe6a0592368");
+    let stored =
+        Fields::new().with("offset", "1").with("skipped", 1).with("hashes", "3a30ffe6a0592368");
     let (ids, warnings) = read_pages("CHAINING", stored, &["abc", "abc"]).await?;
     assert_eq!(ids, "ac");
-    assert!(warnings.concat().starts_with("All 3 records of a response have the offset 1."), "{warnings:?}");
+    assert!(
+        warnings.concat().starts_with("All 3 records of a response have the offset 1."),
+        "{warnings:?}"
+    );
     Ok(())
 }
 

@@ -1,11 +1,12 @@
-//! Reads a target table's column details, unique indexes and triggers from the database catalog, and determines whether the order of
-//! writes to it matters.
+//! Reads a target table's column details, unique indexes and triggers from the database catalog,
+//! and determines whether the order of writes to it matters.
 
 use std::collections::BTreeMap;
 
 use headwater_database::{Connection, Dialect, Result, Row, TableName};
 
-/// A table's definition. It is read again for each batch, and a change invalidates mappings and prepared statements.
+/// A table's definition. It is read again for each batch, and a change invalidates mappings and
+/// prepared statements.
 #[derive(Debug, PartialEq)]
 pub(super) struct Definition {
     pub columns: BTreeMap<String, ColumnDefinition>,
@@ -16,10 +17,11 @@ pub(super) struct Definition {
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct ColumnDefinition {
-    /// The column's type name without a length: the base type for a domain, and the element type for an array.
+    /// The column's type name without a length: the base type for a domain, and the element type
+    /// for an array.
     pub type_name: String,
-    /// Whether the column's collation compares strings byte by byte, apart from trailing spaces, so that different strings are different
-    /// keys.
+    /// Whether the column's collation compares strings byte by byte, apart from trailing spaces, so
+    /// that different strings are different keys.
     pub compares_bytes: bool,
     /// Whether the column is `GENERATED ALWAYS AS IDENTITY`, so that an UPDATE cannot set it.
     pub is_insert_only: bool,
@@ -32,12 +34,14 @@ pub(super) enum Triggers {
     None,
     /// The table's triggers run as each row is written.
     Immediate,
-    /// The table has PostgreSQL AFTER triggers, which run only after a statement has written all its rows.
+    /// The table has PostgreSQL AFTER triggers, which run only after a statement has written all
+    /// its rows.
     AfterStatement,
 }
 
 impl Definition {
-    /// Reads a table's definition from the database catalog. The result has no columns if the table does not exist.
+    /// Reads a table's definition from the database catalog. The result has no columns if the table
+    /// does not exist.
     pub(super) async fn read(connection: &mut Connection, table: &TableName) -> Result<Self> {
         let queries = Queries::new(table, connection.dialect());
         let column = |row: &Row| {
@@ -67,9 +71,12 @@ impl Definition {
     }
 }
 
-/// Whether changes to different rows of `table` can be reordered: it is a plain table without a foreign key, rule or second unique
-/// constraint.
-pub(super) async fn has_independent_rows(connection: &mut Connection, table: &TableName) -> Result<bool> {
+/// Whether changes to different rows of `table` can be reordered: it is a plain table without a
+/// foreign key, rule or second unique constraint.
+pub(super) async fn has_independent_rows(
+    connection: &mut Connection,
+    table: &TableName,
+) -> Result<bool> {
     let sql = Queries::new(table, connection.dialect()).independence();
     Ok(connection.query_cell(&sql).await?.is_true())
 }
@@ -83,8 +90,9 @@ pub(super) async fn cascade_warning(
     let child = connection.query_cell(&sql).await?;
     Ok(child.to_text().map(|child| {
         format!(
-            "A foreign key from {child} to {table} has an ON DELETE action. A delete that is repeated after a crash can remove or change \
-             newer rows of {child}. Drop that foreign key, or run `headwater connectors verify` after a crash."
+            "A foreign key from {child} to {table} has an ON DELETE action. A delete that is \
+             repeated after a crash can remove or change newer rows of {child}. Drop that foreign \
+             key, or run `headwater connectors verify` after a crash."
         )
     }))
 }
@@ -128,37 +136,45 @@ impl Queries {
                 "SELECT column_name, data_type, RIGHT(collation_name, 4) = '_bin' AND data_type <> 'enum', 0, CONCAT_WS(' ', column_type, is_nullable, extra)
                  FROM information_schema.columns WHERE table_schema = {schema} AND table_name = {name}"
             ),
-            Dialect::Sqlite => format!("SELECT name, '', 0, 0, type || `notnull` || pk || hidden FROM pragma_table_xinfo({name})"),
+            Dialect::Sqlite => format!(
+                "SELECT name, '', 0, 0, type || `notnull` || pk || hidden FROM \
+                 pragma_table_xinfo({name})"
+            ),
         }
     }
 
-    /// The catalog query for the table's triggers. Its result is NULL if there are none, 1 if one runs after the whole statement, and
-    /// otherwise 0.
+    /// The catalog query for the table's triggers. Its result is NULL if there are none, 1 if one
+    /// runs after the whole statement, and otherwise 0.
     fn triggers(&self) -> String {
         let Self { schema, name, tree, .. } = self;
         match self.dialect {
             // The bits 2 and 64 of `tgtype` mean BEFORE and INSTEAD OF.
             Dialect::Postgres => format!(
-                "SELECT max((tgtype & 66 = 0)::int) FROM pg_trigger WHERE tgrelid IN {tree} AND NOT tgisinternal AND tgenabled <> 'D'"
+                "SELECT max((tgtype & 66 = 0)::int) FROM pg_trigger WHERE tgrelid IN {tree} AND \
+                 NOT tgisinternal AND tgenabled <> 'D'"
             ),
             Dialect::MySql => format!(
-                "SELECT 0 FROM information_schema.triggers WHERE event_object_schema = {schema} AND event_object_table = {name}"
+                "SELECT 0 FROM information_schema.triggers WHERE event_object_schema = {schema} \
+                 AND event_object_table = {name}"
             ),
             Dialect::Sqlite => format!(
-                "SELECT 0 FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = {name} COLLATE NOCASE"
+                "SELECT 0 FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = {name} COLLATE \
+                 NOCASE"
             ),
         }
     }
 
-    /// Builds the SQL query for the name of one table whose foreign key references this table with ON DELETE CASCADE, SET NULL or SET
-    /// DEFAULT. The query returns NULL if there is none.
+    /// Builds the SQL query for the name of one table whose foreign key references this table with
+    /// ON DELETE CASCADE, SET NULL or SET DEFAULT. The query returns NULL if there is none.
     fn cascade(&self) -> String {
         let Self { schema, name, tree, .. } = self;
         match self.dialect {
             Dialect::Postgres => format!(
-                "SELECT min(conrelid::regclass::text) FROM pg_constraint WHERE confdeltype IN ('c', 'n', 'd') AND confrelid IN {tree}"
+                "SELECT min(conrelid::regclass::text) FROM pg_constraint WHERE confdeltype IN \
+                 ('c', 'n', 'd') AND confrelid IN {tree}"
             ),
-            // Also filter on `constraint_schema`; otherwise MariaDB opens every table on the server to run this query.
+            // Also filter on `constraint_schema`; otherwise MariaDB opens every table on the server
+            // to run this query.
             Dialect::MySql => format!(
                 "SELECT MIN(table_name) FROM information_schema.referential_constraints WHERE constraint_schema = {schema}
                    AND unique_constraint_schema = {schema} AND referenced_table_name = {name} AND delete_rule IN ('CASCADE', 'SET NULL')"
@@ -180,8 +196,8 @@ impl Queries {
                    AND NOT EXISTS (SELECT FROM pg_constraint WHERE contype = 'f' AND (conrelid IN {tree} OR confrelid IN {tree}))
                  FROM pg_class c WHERE c.oid IN {tree}"
             ),
-            // On MySQL, allow reordering row changes only if the user has the TRIGGER privilege on the whole database. Without it, the
-            // catalog may hide triggers and referencing tables.
+            // On MySQL, allow reordering row changes only if the user has the TRIGGER privilege on
+            // the whole database. Without it, the catalog may hide triggers and referencing tables.
             Dialect::MySql => format!(
                 "SELECT table_type = 'BASE TABLE'
                    AND EXISTS (SELECT 1 FROM (SELECT grantee, privilege_type FROM information_schema.user_privileges UNION ALL
@@ -193,7 +209,8 @@ impl Queries {
                      WHERE constraint_schema = {schema} AND table_name = {name} OR unique_constraint_schema = {schema} AND referenced_table_name = {name})
                  FROM information_schema.tables WHERE table_schema = {schema} AND table_name = {name}"
             ),
-            // Never reorder writes on SQLite: its statements need no network round trip, so that would save little.
+            // Never reorder writes on SQLite: its statements need no network round trip, so that
+            // would save little.
             Dialect::Sqlite => "SELECT 0".to_owned(),
         }
     }

@@ -1,4 +1,5 @@
-//! Determines the database operation for a sink record: a plain record, a tombstone or a Debezium change event.
+//! Determines the database operation for a sink record: a plain record, a tombstone or a Debezium
+//! change event.
 
 use headwater_connect_data::{ConnectError, ErrorKind, Record, Result, Struct, Value};
 use headwater_database::TableName;
@@ -17,14 +18,21 @@ impl<'a> Event<'a> {
     pub(super) fn of(record: &'a Record, settings: &Settings) -> Result<Option<Self>> {
         let delete = settings.deletes.then_some(Self::Delete);
         let value = match &record.value.value {
-            // Skip a tombstone if the table name comes from the envelope, which a tombstone lacks. The preceding delete event has
-            // removed the row.
-            Value::Null => return Ok(delete.filter(|_| !settings.table_format.contains(SOURCE_FIELD))),
+            // Skip a tombstone if the table name comes from the envelope, which a tombstone lacks.
+            // The preceding delete event has removed the row.
+            Value::Null => {
+                return Ok(delete.filter(|_| !settings.table_format.contains(SOURCE_FIELD)));
+            }
             Value::Struct(value) => value,
             other => {
                 return Err(ConnectError::data(format!(
-                    "The value must be a struct with a schema, but is {}. Use Avro, Protobuf, JSON Schema, or JSON with schemas.enable=true.",
-                    if record.value.schema.is_none() { "without a schema" } else { other.type_name() }
+                    "The value must be a struct with a schema, but is {}. Use Avro, Protobuf, JSON \
+                     Schema, or JSON with schemas.enable=true.",
+                    if record.value.schema.is_none() {
+                        "without a schema"
+                    } else {
+                        other.type_name()
+                    }
                 )));
             }
         };
@@ -53,7 +61,8 @@ impl<'a> Event<'a> {
     }
 }
 
-/// The prefix of a variable in the table name format that refers to a field of the Debezium event's `source` block.
+/// The prefix of a variable in the table name format that refers to a field of the Debezium event's
+/// `source` block.
 pub(super) const SOURCE_FIELD: &str = "${source.";
 
 pub(super) fn table_name(record: &Record, settings: &Settings) -> Result<TableName> {

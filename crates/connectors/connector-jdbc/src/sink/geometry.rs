@@ -1,4 +1,5 @@
-//! Debezium's geometry structs in the notations of MySQL, PostGIS and PostgreSQL's own geometric types.
+//! Debezium's geometry structs in the notations of MySQL, PostGIS and PostgreSQL's own geometric
+//! types.
 
 use headwater_change_events::values::to_hex;
 use headwater_connect_data::Value;
@@ -36,13 +37,17 @@ pub(super) fn cell(value: &Value, type_name: &str, dialect: Dialect) -> Option<C
             [&u32::try_from(srid).ok()?.to_le_bytes()[..], &Wkb::of(value)?.standard()].concat(),
         ));
     }
-    let number = |name| if let Value::Float64(number) = value.get(name)? { Some(*number) } else { None };
+    let number =
+        |name| if let Value::Float64(number) = value.get(name)? { Some(*number) } else { None };
     Some(Cell::Text(match type_name {
         "geometry" | "geography" => format!("SRID={srid};{}", to_hex(&Wkb::of(value)?.standard())),
         "line" => format!("{{{},{},{}}}", number("a")?, number("b")?, number("c")?),
-        "circle" => format!("<{},{}>", Wkb::of(value.get("center")?)?.points()?.first()?, number("radius")?),
+        "circle" => {
+            format!("<{},{}>", Wkb::of(value.get("center")?)?.points()?.first()?, number("radius")?)
+        }
         _ => {
-            let is_closed = value.get("extensions").and_then(|it| it.get("closed")?.as_str()) == Some("true");
+            let is_closed =
+                value.get("extensions").and_then(|it| it.get("closed")?.as_str()) == Some("true");
             match (type_name, &Wkb::of(value)?.points()?[..]) {
                 ("point", [point]) => point.clone(),
                 ("box", [corner, _, opposite, _, _]) => format!("{corner},{opposite}"),
@@ -75,7 +80,8 @@ impl<'a> Wkb<'a> {
         Some(Self { shape: shape & !HAS_SRID, ..wkb })
     }
 
-    /// Consumes the next `N`-byte number of the WKB value, and returns its bytes in big-endian order.
+    /// Consumes the next `N`-byte number of the WKB value, and returns its bytes in big-endian
+    /// order.
     fn take<const N: usize>(&mut self) -> Option<[u8; N]> {
         let mut bytes: [u8; N] = self.body.split_off(..N)?.try_into().ok()?;
         if self.is_little_endian {
@@ -90,11 +96,13 @@ impl<'a> Wkb<'a> {
 
     /// The geometry as standard WKB, without a spatial reference id.
     fn standard(&self) -> Vec<u8> {
-        let shape = if self.is_little_endian { self.shape.to_le_bytes() } else { self.shape.to_be_bytes() };
+        let shape =
+            if self.is_little_endian { self.shape.to_le_bytes() } else { self.shape.to_be_bytes() };
         [&[self.is_little_endian.into()][..], &shape, self.body].concat()
     }
 
-    /// Reads the coordinates of a point, a line string or a single-ring polygon, and formats each pair as `(x,y)`.
+    /// Reads the coordinates of a point, a line string or a single-ring polygon, and formats each
+    /// pair as `(x,y)`.
     fn points(mut self) -> Option<Vec<String>> {
         let count = match self.shape {
             1 => 1,
@@ -118,8 +126,10 @@ mod tests {
         for seed in seeds(200) {
             let mut random = Random::new(seed);
             let order = random.below(2) as u8;
-            let mut numbers = Vec::from([2 | HAS_SRID, 4326, 2].map(|number| number.to_be_bytes().to_vec()));
-            numbers.extend([1.5, -2.0, 0.0, seed as f64].map(|number| number.to_be_bytes().to_vec()));
+            let mut numbers =
+                Vec::from([2 | HAS_SRID, 4326, 2].map(|number| number.to_be_bytes().to_vec()));
+            numbers
+                .extend([1.5, -2.0, 0.0, seed as f64].map(|number| number.to_be_bytes().to_vec()));
             numbers.iter_mut().filter(|_| order == 1).for_each(|bytes| bytes.reverse());
             let bytes = [vec![order], numbers.concat()].concat();
             let path = |bytes: &[u8]| {

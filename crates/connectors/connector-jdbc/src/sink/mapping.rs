@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use headwater_change_events::list;
-use headwater_connect_data::{ConnectError, ErrorKind, Record, Result, Schema, SchemaType, Struct, Value};
+use headwater_connect_data::{
+    ConnectError, ErrorKind, Record, Result, Schema, SchemaType, Struct, Value,
+};
 use headwater_connector_api::{Context, SinkRecord};
 use headwater_database::{Cell, Column, ColumnType, Dialect, Table, TableName};
 
@@ -33,8 +35,13 @@ pub(super) struct Field {
     origin: Origin,
 }
 
-/// The record's fields that map to table columns, primary key fields first. `row` is `None` for a delete.
-pub(super) fn fields(record: &Record, row: Option<&Struct>, settings: &Settings) -> Result<Vec<Field>> {
+/// The record's fields that map to table columns, primary key fields first. `row` is `None` for a
+/// delete.
+pub(super) fn fields(
+    record: &Record,
+    row: Option<&Struct>,
+    settings: &Settings,
+) -> Result<Vec<Field>> {
     let mut fields = key_fields(record, row, settings)?;
     let key_count = fields.len();
     for (index, field) in row.iter().flat_map(|row| row.schema().fields()).enumerate() {
@@ -58,7 +65,10 @@ pub(super) fn fields(record: &Record, row: Option<&Struct>, settings: &Settings)
             .dialect()
             .check_identifier(&field.name)
             .map_err(|error| ConnectError::from_source(ErrorKind::Data, error))?;
-        if fields[..index].iter().any(|other| settings.dialect().is_same_column(&other.name, &field.name)) {
+        if fields[..index]
+            .iter()
+            .any(|other| settings.dialect().is_same_column(&other.name, &field.name))
+        {
             return Err(ConnectError::data(format!(
                 "Two fields of the record have the column name {:?}.",
                 field.name
@@ -87,8 +97,12 @@ fn key_fields(record: &Record, row: Option<&Struct>, settings: &Settings) -> Res
         }
         let named: Option<Vec<Field>> =
             names.iter().map(|name| schema.field_index(name).map(field)).collect();
-        let missing =
-            || ConnectError::data(format!("The record lacks a field of {setting}={}.", names.join(",")));
+        let missing = || {
+            ConnectError::data(format!(
+                "The record lacks a field of {setting}={}.",
+                names.join(",")
+            ))
+        };
         named.filter(|fields| !fields.is_empty()).ok_or_else(missing)
     };
     match (settings.key_mode, &record.key.value, &record.key.schema, row) {
@@ -106,9 +120,11 @@ fn key_fields(record: &Record, row: Option<&Struct>, settings: &Settings) -> Res
                 .collect())
         }
         (KeyMode::RecordKey, Value::Struct(value), ..) => of_struct(value, Origin::KeyField),
-        (KeyMode::RecordKey, Value::Null, ..) | (KeyMode::RecordKey, _, None, _) => Err(ConnectError::data(
-            format!("With {key_mode}=record_key, a record needs a key with a schema."),
-        )),
+        (KeyMode::RecordKey, Value::Null, ..) | (KeyMode::RecordKey, _, None, _) => {
+            Err(ConnectError::data(format!(
+                "With {key_mode}=record_key, a record needs a key with a schema."
+            )))
+        }
         (KeyMode::RecordKey, _, Some(schema), _) => match &names[..] {
             [name] => Ok(vec![key(name, schema.clone(), Origin::Key)]),
             _ => Err(ConnectError::data(format!(
@@ -130,8 +146,9 @@ pub(super) struct Layout {
     /// The number of trailing columns that can be inserted but not updated.
     pub insert_only_count: usize,
     pub triggers: Triggers,
-    /// Whether to UPDATE each row, and INSERT it if it is missing, instead of using a native upsert. A native upsert fails even for an
-    /// existing row if a NOT NULL column is omitted, and in MySQL it overwrites any other row that matches in a unique index.
+    /// Whether to UPDATE each row, and INSERT it if it is missing, instead of using a native
+    /// upsert. A native upsert fails even for an existing row if a NOT NULL column is omitted, and
+    /// in MySQL it overwrites any other row that matches in a unique index.
     pub avoids_upsert: bool,
 }
 
@@ -147,17 +164,20 @@ impl Layout {
         }
     }
 
-    /// Splits per-column items into those of the key columns and those of the columns that an UPDATE sets.
+    /// Splits per-column items into those of the key columns and those of the columns that an
+    /// UPDATE sets.
     pub(super) fn key_and_updated<'a, T>(&self, items: &'a [T]) -> (&'a [T], &'a [T]) {
         items[..items.len() - self.insert_only_count].split_at(self.key_count)
     }
 
-    /// Whether an upsert can conflict only on the key columns. That requires a unique index on exactly those columns, and no other unique
-    /// index on a column that the sink writes or on an expression (an empty column name).
+    /// Whether an upsert can conflict only on the key columns. That requires a unique index on
+    /// exactly those columns, and no other unique index on a column that the sink writes or on an
+    /// expression (an empty column name).
     fn conflicts_only_by_key(&self, unique_indexes: &[Vec<String>]) -> bool {
         let key = &self.columns[..self.key_count];
-        let is_key =
-            |index: &Vec<String>| index.len() == key.len() && index.iter().all(|column| key.contains(column));
+        let is_key = |index: &Vec<String>| {
+            index.len() == key.len() && index.iter().all(|column| key.contains(column))
+        };
         let is_written = |column: &String| column.is_empty() || self.columns.contains(column);
         unique_indexes.iter().any(is_key)
             && unique_indexes.iter().all(|index| is_key(index) || !index.iter().any(is_written))
@@ -180,15 +200,21 @@ pub(super) struct Change {
     pub layout: Arc<Layout>,
     /// The value of each column to write.
     pub cells: Vec<Cell>,
-    /// Whether the change's key is the table's primary key in canonical form. Two changes with this flag and different keys always affect
-    /// different rows.
+    /// Whether the change's key is the table's primary key in canonical form. Two changes with this
+    /// flag and different keys always affect different rows.
     pub has_exact_key: bool,
 }
 
 impl Change {
     pub(super) fn truncate(index: usize, table: TableName) -> Self {
         let layout = Arc::new(Layout::new(table, Vec::new(), 0));
-        Self { index, operation: Operation::Truncate, layout, cells: Vec::new(), has_exact_key: false }
+        Self {
+            index,
+            operation: Operation::Truncate,
+            layout,
+            cells: Vec::new(),
+            has_exact_key: false,
+        }
     }
 
     pub(super) fn key(&self) -> &[Cell] {
@@ -209,15 +235,18 @@ impl Binding {
         self.definition.is_insert_only && !self.field.is_key
     }
 
-    /// Whether this key value is in canonical form, so that two different such values always identify different rows. See
-    /// [`Change::has_exact_key`].
+    /// Whether this key value is in canonical form, so that two different such values always
+    /// identify different rows. See [`Change::has_exact_key`].
     fn is_exact(&self, cell: &Cell) -> bool {
         match (cell, self.column.column_type) {
             (Cell::Integer(_), ColumnType::Integer(_)) => true,
             (Cell::Text(text), _) if self.definition.type_name == "uuid" => {
-                text.split('-').map(str::len).eq([8, 4, 4, 4, 12]) && !text.contains(char::is_uppercase)
+                text.split('-').map(str::len).eq([8, 4, 4, 4, 12])
+                    && !text.contains(char::is_uppercase)
             }
-            (Cell::Text(text), ColumnType::Text) => self.definition.compares_bytes && !text.ends_with(' '),
+            (Cell::Text(text), ColumnType::Text) => {
+                self.definition.compares_bytes && !text.ends_with(' ')
+            }
             _ => false,
         }
     }
@@ -244,7 +273,8 @@ impl Mapping {
     ) -> Result<Self> {
         let mut columns: Vec<Binding> = Vec::new();
         for field in fields {
-            let column = table.column(&field.name).expect("missing columns were added or refused").clone();
+            let column =
+                table.column(&field.name).expect("missing columns were added or refused").clone();
             if columns.iter().any(|other| other.column.name == column.name) {
                 return Err(ConnectError::data(format!(
                     "Two fields of the record match the column {:?}.",
@@ -262,12 +292,15 @@ impl Mapping {
         }
         columns.sort_by_key(Binding::is_insert_only);
         let names = columns.iter().map(|it| it.column.name.clone()).collect();
-        let mut layout =
-            Layout::new(table.name.clone(), names, columns.iter().filter(|it| it.field.is_key).count());
+        let mut layout = Layout::new(
+            table.name.clone(),
+            names,
+            columns.iter().filter(|it| it.field.is_key).count(),
+        );
         layout.insert_only_count = columns.iter().filter(|it| it.is_insert_only()).count();
         layout.triggers = definition.triggers;
-        layout.avoids_upsert =
-            settings.dialect() == Dialect::MySql && !layout.conflicts_only_by_key(&definition.unique_indexes);
+        layout.avoids_upsert = settings.dialect() == Dialect::MySql
+            && !layout.conflicts_only_by_key(&definition.unique_indexes);
         let key = &layout.columns[..layout.key_count];
         Ok(Self {
             key_schema: key_schema(record, settings).cloned(),
@@ -279,7 +312,8 @@ impl Mapping {
         })
     }
 
-    /// Warns about destination columns that will not store the source's values exactly, for example because they are less precise.
+    /// Warns about destination columns that will not store the source's values exactly, for example
+    /// because they are less precise.
     pub(super) fn warn(&self, settings: &Settings, context: &Context) {
         let warn = |message: &str, applies: fn(&Binding) -> bool| {
             let columns = self.columns.iter().filter(|it| applies(it));
@@ -290,15 +324,19 @@ impl Mapping {
             }
         };
         if settings.dialect() != Dialect::Sqlite {
-            warn("The database rounds values in columns that are less precise than their fields", |it| {
-                loses_precision(&it.field.schema, it.column.column_type)
-            });
+            warn(
+                "The database rounds values in columns that are less precise than their fields",
+                |it| loses_precision(&it.field.schema, it.column.column_type),
+            );
         }
-        // Give the warning about optional fields with defaults for only one table: the task status holds only a few warnings.
+        // Give the warning about optional fields with defaults for only one table: the task status
+        // holds only a few warnings.
         if let Some(message) = &settings.null_warning
             && !context.report().warnings.iter().any(|warning| warning.starts_with(message))
         {
-            warn(message, |it| it.field.schema.is_optional() && it.field.schema.default_value().is_some());
+            warn(message, |it| {
+                it.field.schema.is_optional() && it.field.schema.default_value().is_some()
+            });
         }
     }
 
@@ -307,7 +345,8 @@ impl Mapping {
             && self.key_schema.as_ref() == key_schema(record, settings)
     }
 
-    /// Converts a sink record to a table row change. The record must [fit](Self::fits) this mapping.
+    /// Converts a sink record to a table row change. The record must [fit](Self::fits) this
+    /// mapping.
     pub(super) fn change(
         &self,
         index: usize,
@@ -325,16 +364,16 @@ impl Mapping {
             };
             let coordinate;
             let value = match (field.origin, &source.record.key.value, row) {
-                (Origin::RowField(at), _, Some(row)) | (Origin::KeyField(at), Value::Struct(row), _) => {
-                    &row.values()[at]
-                }
+                (Origin::RowField(at), _, Some(row))
+                | (Origin::KeyField(at), Value::Struct(row), _) => &row.values()[at],
                 (Origin::Key, key, _) => key,
                 (origin, ..) => {
                     coordinate = kafka_coordinate(origin, source);
                     &coordinate
                 }
             };
-            let value = if settings.replaces_null { value.or_default(&field.schema) } else { value };
+            let value =
+                if settings.replaces_null { value.or_default(&field.schema) } else { value };
             let refused = |why: &str| {
                 ConnectError::data(format!(
                     "Cannot write the column {:?} of {}: {why}.",
@@ -352,11 +391,16 @@ impl Mapping {
                 omitted.push(column);
                 continue;
             }
-            cells.push(encoder.cell(value, &field.schema, *meaning, column.column_type).map_err(refused)?);
+            cells.push(
+                encoder
+                    .cell(value, &field.schema, *meaning, column.column_type)
+                    .map_err(refused)?,
+            );
         }
         let operation = if row.is_some() { Operation::Write } else { Operation::Delete };
         let mut key = self.columns.iter().zip(&cells).take(self.layout.key_count);
-        let has_exact_key = self.uses_primary_key && key.all(|(binding, cell)| binding.is_exact(cell));
+        let has_exact_key =
+            self.uses_primary_key && key.all(|(binding, cell)| binding.is_exact(cell));
         Ok(Change { index, operation, layout: self.layout_without(&omitted), cells, has_exact_key })
     }
 
@@ -364,12 +408,16 @@ impl Mapping {
         if omitted.is_empty() {
             return Arc::clone(&self.layout);
         }
-        let kept =
-            self.layout.columns.iter().filter(|name| !omitted.iter().any(|column| column.name == **name));
+        let kept = self
+            .layout
+            .columns
+            .iter()
+            .filter(|name| !omitted.iter().any(|column| column.name == **name));
         Arc::new(Layout {
             table: self.layout.table.clone(),
             columns: kept.cloned().collect(),
-            avoids_upsert: self.layout.avoids_upsert || omitted.iter().any(|column| !column.is_nullable),
+            avoids_upsert: self.layout.avoids_upsert
+                || omitted.iter().any(|column| !column.is_nullable),
             ..*self.layout
         })
     }
@@ -380,7 +428,8 @@ fn key_schema<'a>(record: &'a Record, settings: &Settings) -> Option<&'a Schema>
     own.or(record.key.schema.as_ref()).filter(|_| settings.key_mode == KeyMode::RecordKey)
 }
 
-/// The record's topic, partition or offset, as `origin` selects. Null for other origins, such as a field of a null key.
+/// The record's topic, partition or offset, as `origin` selects. Null for other origins, such as a
+/// field of a null key.
 fn kafka_coordinate(origin: Origin, source: &SinkRecord) -> Value {
     match origin {
         Origin::Topic => Value::String(Arc::clone(&source.partition.topic)),

@@ -1,5 +1,5 @@
-//! The JDBC sink connector. `event` and `mapping` convert records to row changes, `plan` orders and groups the changes according to the
-//! table metadata from `catalog`, and `writer` executes them.
+//! The JDBC sink connector. `event` and `mapping` convert records to row changes, `plan` orders and
+//! groups the changes according to the table metadata from `catalog`, and `writer` executes them.
 
 mod catalog;
 mod event;
@@ -26,11 +26,12 @@ use crate::connection::URL;
 use settings::{Flavor, Settings};
 use task::Task;
 
-/// The time limit for checking tables for cascading foreign keys during validation, so that a connector with many topics does not time
-/// out.
+/// The time limit for checking tables for cascading foreign keys during validation, so that a
+/// connector with many topics does not time out.
 const CASCADE_CHECK_TIME: Duration = Duration::from_secs(3);
 
-/// A sink connector that writes records to database tables, compatible with Confluent's `JdbcSinkConnector`.
+/// A sink connector that writes records to database tables, compatible with Confluent's
+/// `JdbcSinkConnector`.
 pub struct JdbcSink;
 
 /// Debezium's `JdbcSinkConnector`: the same sink with other names for its settings.
@@ -84,7 +85,11 @@ macro_rules! sink_connector {
                 Ok(Some(Box::new(verification::Targets::open($flavor, properties, context).await?)))
             }
 
-            async fn start(&self, properties: &Properties, context: Context) -> Result<Box<dyn SinkTask>> {
+            async fn start(
+                &self,
+                properties: &Properties,
+                context: Context,
+            ) -> Result<Box<dyn SinkTask>> {
                 let settings = Settings::parse($flavor, properties, &context);
                 let settings = settings.map_err(|problem| ConnectError::config(problem.message))?;
                 Ok(Box::new(Task::start(settings, context).await?))
@@ -106,19 +111,24 @@ sink_connector!(
     "io.debezium.connector.jdbc.JdbcSinkConnectorTask"
 );
 
-/// Validates the settings and the database connection, and checks for cascading deletes. Returns the first error or warning.
+/// Validates the settings and the database connection, and checks for cascading deletes. Returns
+/// the first error or warning.
 async fn check(flavor: Flavor, properties: &Properties, context: &Context) -> Result<(), Problem> {
     let settings = Settings::parse(flavor, properties, context)?;
     // A missing SQLite file is not an error, because the task will create it.
-    if settings.creates_tables && matches!(&settings.database, Database::Sqlite(path) if !path.exists()) {
+    if settings.creates_tables
+        && matches!(&settings.database, Database::Sqlite(path) if !path.exists())
+    {
         return Ok(());
     }
-    let problem = |error: headwater_database::Error| Problem::error(URL, format!("Check {URL}: {error}"));
+    let problem =
+        |error: headwater_database::Error| Problem::error(URL, format!("Check {URL}: {error}"));
     let mut connection = Connection::open(&settings.database).await.map_err(problem)?;
     let Some(topics) = properties.get("topics").filter(|_| settings.deletes) else { return Ok(()) };
     let started = Instant::now();
     for topic in topics.split(',') {
-        // Ignore table lookup errors during validation, because a transform may route the records to another table.
+        // Ignore table lookup errors during validation, because a transform may route the records
+        // to another table.
         let record = Record::new(topic.trim(), SchemaAndValue::NULL, SchemaAndValue::NULL);
         if started.elapsed() < CASCADE_CHECK_TIME
             && let Ok(table) = event::table_name(&record, &settings)

@@ -1,7 +1,9 @@
-//! Orders row changes and groups them into multi-row SQL statements, with the same result as applying them one by one.
+//! Orders row changes and groups them into multi-row SQL statements, with the same result as
+//! applying them one by one.
 //!
-//! By default, row changes keep their order, and only consecutive ones share a SQL statement. For a table whose rows are independent, the
-//! deletes run first and then the last write of each key, in key order.
+//! By default, row changes keep their order, and only consecutive ones share a SQL statement. For a
+//! table whose rows are independent, the deletes run first and then the last write of each key, in
+//! key order.
 
 use std::cmp::Ordering;
 use std::collections::{BTreeSet, HashMap, HashSet};
@@ -11,11 +13,13 @@ use headwater_database::{Cell, TableName};
 use super::catalog::Triggers;
 use super::mapping::{Change, Operation};
 
-/// A non-empty group of row changes with the same operation and columns. No key is written twice in it, which PostgreSQL would reject.
+/// A non-empty group of row changes with the same operation and columns. No key is written twice in
+/// it, which PostgreSQL would reject.
 pub(super) type Group<'a> = Vec<&'a Change>;
 
-/// Groups row changes into SQL statements. Only changes to `independent` tables, where a change affects only the row with its key, may be
-/// reordered. A change that must keep its position is a barrier that no other change moves across.
+/// Groups row changes into SQL statements. Only changes to `independent` tables, where a change
+/// affects only the row with its key, may be reordered. A change that must keep its position is a
+/// barrier that no other change moves across.
 pub(super) fn plan<'a>(changes: &'a [Change], independent: &HashSet<&TableName>) -> Vec<Group<'a>> {
     let is_free = |change: &Change| may_move(change) && independent.contains(&change.layout.table);
     let mut groups = Vec::new();
@@ -43,8 +47,8 @@ fn key_columns(change: &Change) -> &[String] {
 }
 
 fn group_neighbours<'a>(changes: &'a [Change], groups: &mut Vec<Group<'a>>) {
-    // If the table has per-row triggers, combine writes into one statement, but not deletes: a statement writes rows in the given order,
-    // but deletes them in any order.
+    // If the table has per-row triggers, combine writes into one statement, but not deletes: a
+    // statement writes rows in the given order, but deletes them in any order.
     let shares_statement = |change: &Change| match change.layout.triggers {
         Triggers::None => true,
         Triggers::Immediate => change.operation == Operation::Write,
@@ -101,7 +105,8 @@ fn by_table(changes: &[Change]) -> Vec<Vec<&Change>> {
 }
 
 fn reduce<'a>(changes: &mut [&'a Change], groups: &mut Vec<Group<'a>>) {
-    // Group the changes into rounds that run in order: round 0 has the deletes, and round N has the Nth remaining write of each key.
+    // Group the changes into rounds that run in order: round 0 has the deletes, and round N has the
+    // Nth remaining write of each key.
     let mut rounds: Vec<Vec<Group<'a>>> = Vec::new();
     let mut add = |round: usize, change: &'a Change| {
         rounds.resize_with(rounds.len().max(round + 1), Vec::new);
@@ -115,10 +120,10 @@ fn reduce<'a>(changes: &mut [&'a Change], groups: &mut Vec<Group<'a>>) {
     for history in changes.chunk_by(|left, right| compare_keys(left, right).is_eq()) {
         let last_delete = history.iter().rposition(|change| change.operation == Operation::Delete);
         last_delete.into_iter().for_each(|at| add(0, history[at]));
-        // Of a key's consecutive writes, keep only the last if they have the same columns. Writes with different columns must each be
-        // executed.
-        let writes =
-            history[last_delete.map_or(0, |at| at + 1)..].chunk_by(|left, right| is_alike(left, right));
+        // Of a key's consecutive writes, keep only the last if they have the same columns. Writes
+        // with different columns must each be executed.
+        let writes = history[last_delete.map_or(0, |at| at + 1)..]
+            .chunk_by(|left, right| is_alike(left, right));
         writes.enumerate().for_each(|(round, same)| add(round + 1, same[same.len() - 1]));
     }
     groups.extend(rounds.into_iter().flatten());
@@ -129,7 +134,8 @@ fn is_alike(left: &Change, right: &Change) -> bool {
 }
 
 fn compare_keys(left: &Change, right: &Change) -> Ordering {
-    let mut orders = left.key().iter().zip(right.key()).map(|(left, right)| compare_cells(left, right));
+    let mut orders =
+        left.key().iter().zip(right.key()).map(|(left, right)| compare_cells(left, right));
     orders.find(|order| order.is_ne()).unwrap_or_else(|| left.key().len().cmp(&right.key().len()))
 }
 
@@ -160,14 +166,17 @@ mod tests {
     use super::super::mapping::Layout;
     use super::*;
 
-    /// A test model of the database: applies the changes in order, and returns for each table, key and column the index of the change
-    /// that last wrote it.
+    /// A test model of the database: applies the changes in order, and returns for each table, key
+    /// and column the index of the change that last wrote it.
     fn apply<'a>(
         changes: impl Iterator<Item = &'a Change>,
     ) -> BTreeMap<(&'a str, Option<i64>), BTreeMap<&'a str, usize>> {
         let mut rows = BTreeMap::from([(("a", Some(0)), BTreeMap::from([("old", 0)]))]);
         for change in changes {
-            let key = (change.layout.table.name.as_str(), change.cells.first().and_then(Cell::to_integer));
+            let key = (
+                change.layout.table.name.as_str(),
+                change.cells.first().and_then(Cell::to_integer),
+            );
             match change.operation {
                 Operation::Truncate => rows.retain(|(table, _), _| *table != key.0),
                 Operation::Delete => drop(rows.remove(&key)),
@@ -186,8 +195,11 @@ mod tests {
             return Change::truncate(index, table);
         }
         let operation = if random.one_in(4) { Operation::Delete } else { Operation::Write };
-        let columns =
-            random.pick(&["id x y", "id x y", "id x", "id y"]).split(' ').map(str::to_owned).collect();
+        let columns = random
+            .pick(&["id x y", "id x y", "id x", "id y"])
+            .split(' ')
+            .map(str::to_owned)
+            .collect();
         let layout = Arc::new(Layout::new(table, columns, 1));
         Change {
             index,
@@ -205,14 +217,25 @@ mod tests {
             let changes: Vec<Change> =
                 (0..random.below(40)).map(|index| random_change(index, &mut random)).collect();
             assert!(
-                plan(&changes, &HashSet::new()).concat().iter().map(|it| it.index).eq(0..changes.len()),
+                plan(&changes, &HashSet::new())
+                    .concat()
+                    .iter()
+                    .map(|it| it.index)
+                    .eq(0..changes.len()),
                 "seed {seed}"
             );
-            let groups = plan(&changes, &changes.iter().take(2).map(|it| &it.layout.table).collect());
-            assert_eq!(apply(groups.iter().flatten().copied()), apply(changes.iter()), "seed {seed}");
+            let groups =
+                plan(&changes, &changes.iter().take(2).map(|it| &it.layout.table).collect());
+            assert_eq!(
+                apply(groups.iter().flatten().copied()),
+                apply(changes.iter()),
+                "seed {seed}"
+            );
             for group in groups.iter().filter(|group| group[0].operation == Operation::Write) {
-                let keys: Vec<_> =
-                    group.iter().map(|change| change.cells.first().and_then(Cell::to_integer)).collect();
+                let keys: Vec<_> = group
+                    .iter()
+                    .map(|change| change.cells.first().and_then(Cell::to_integer))
+                    .collect();
                 assert_eq!(keys.len(), BTreeSet::from_iter(&keys).len(), "seed {seed}");
             }
         }

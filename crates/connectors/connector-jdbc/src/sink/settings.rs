@@ -50,7 +50,8 @@ choices! {
 }
 
 impl Flavor {
-    /// Selects Confluent's or Debezium's name for a setting, according to the connector class in use.
+    /// Selects Confluent's or Debezium's name for a setting, according to the connector class in
+    /// use.
     fn name(self, confluent: &'static str, debezium: &'static str) -> &'static str {
         if self == Self::Confluent { confluent } else { debezium }
     }
@@ -87,11 +88,14 @@ impl Flavor {
 settings! {
     struct SinkConfig(flavor: Flavor) {
         .group("Database");
-        connection: ConnectionConfig = ConnectionConfig::declaration(flavor.name("connection.user", "connection.username"));
+        connection: ConnectionConfig = ConnectionConfig::declaration(
+            flavor.name("connection.user", "connection.username")
+        );
         /// The time zone that is assumed for timestamp columns that do not store one.
         time_zone: Named<Zone> = string(flavor.name("db.timezone", "use.time.zone")).default("UTC");
         .group("Writes");
-        /// The kind of SQL statement used to write each record. Only upsert and update are idempotent if a record is delivered again.
+        /// The kind of SQL statement used to write each record. Only upsert and update are
+        /// idempotent if a record is delivered again.
         insert_mode: InsertMode = string("insert.mode").default("insert").high();
         /// Where the primary key comes from.
         key_mode: KeyMode = string(flavor.key_mode()).default("none").high();
@@ -101,7 +105,8 @@ settings! {
         deletes: bool = boolean("delete.enabled").default(false);
         /// Whether truncate events empty tables.
         truncates: bool = boolean("truncate.enabled").default(false);
-        /// The marker that a change event carries in place of an unavailable value. A field with this value leaves its column unchanged.
+        /// The marker that a change event carries in place of an unavailable value. A field with
+        /// this value leaves its column unchanged.
         placeholder: Option<String> = string("unavailable.value.placeholder").default(UNAVAILABLE).low();
         .ignore(&["batch.size"]);
         .group("Tables");
@@ -120,14 +125,16 @@ settings! {
         creates_tables: bool = boolean("auto.create").default(false).high();
         /// Whether missing columns are added.
         adds_columns: bool = boolean("auto.evolve").default(false).high();
-        /// Whether table and column names keep their case, like quoted identifiers. With never, they are converted to lower case on
-        /// PostgreSQL.
+        /// Whether table and column names keep their case, like quoted identifiers. With never,
+        /// they are converted to lower case on PostgreSQL.
         quoting: Quoting = string("quote.sql.identifiers").default("always").low();
         /// Whether null is written as the default of the field's schema.
         replaces_null: bool = boolean("replace.null.with.default").default(true).low();
         .only("date.timezone", "UTC", "dates are never shifted");
         .only("date.calendar.system", "PROLEPTIC_GREGORIAN", "dates are Gregorian");
-        .refuse(&["timestamp.fields.list"], "convert the fields with the TimestampConverter transform");
+        .refuse(
+            &["timestamp.fields.list"], "convert the fields with the TimestampConverter transform"
+        );
         .ignore(&["max.retries", "retry.backoff.ms", "table.types", "trim.sensitive.log"]);
         .ignore(&["timestamp.precision.mode", "mssql.*"]);
     }
@@ -137,21 +144,42 @@ settings! {
     struct DebeziumConfig {
         /// The value's fields to leave out, each as FIELD or TOPIC:FIELD.
         excluded_fields: Vec<String> = list("field.exclude.list");
-        /// The schema evolution mode. If it is set to basic, the connector creates missing tables and columns.
+        /// The schema evolution mode. If it is set to basic, the connector creates missing tables
+        /// and columns.
         evolution: Evolution = string("schema.evolution").default("none").high();
-        /// Whether table and column names keep their case, like quoted identifiers. If false, they are converted to lower case on
-        /// PostgreSQL.
+        /// Whether table and column names keep their case, like quoted identifiers. If false, they
+        /// are converted to lower case on PostgreSQL.
         quotes: bool = boolean("quote.identifiers").default(false).low();
         /// The former name of collection.name.format.
         former_table_format: Named<String> = string("table.name.format").low();
         /// The former name of use.time.zone.
         former_time_zone: Named<Zone> = string("database.time_zone").default("UTC").low();
-        .only("collection.naming.strategy", "io.debezium.sink.naming.DefaultCollectionNamingStrategy", JAVA_CLASS);
-        .only("table.naming.strategy", "io.debezium.connector.jdbc.naming.DefaultTableNamingStrategy", JAVA_CLASS);
-        .only("column.naming.strategy", "io.debezium.connector.jdbc.naming.DefaultColumnNamingStrategy", JAVA_CLASS);
+        .only(
+            "collection.naming.strategy",
+            "io.debezium.sink.naming.DefaultCollectionNamingStrategy",
+            JAVA_CLASS
+        );
+        .only(
+            "table.naming.strategy",
+            "io.debezium.connector.jdbc.naming.DefaultTableNamingStrategy",
+            JAVA_CLASS
+        );
+        .only(
+            "column.naming.strategy",
+            "io.debezium.connector.jdbc.naming.DefaultColumnNamingStrategy",
+            JAVA_CLASS
+        );
         .only("collection.table.format", "${table}", "use collection.name.format");
-        .only("keyed.message.batch.mode", "deduplication", "a batch may write only the last record of each key");
-        .only("cloud.events.schema.name.pattern", r".*CloudEvents\.Envelope$", "CloudEvents are not read");
+        .only(
+            "keyed.message.batch.mode",
+            "deduplication",
+            "a batch may write only the last record of each key"
+        );
+        .only(
+            "cloud.events.schema.name.pattern",
+            r".*CloudEvents\.Envelope$",
+            "CloudEvents are not read"
+        );
         .refuse(&["collection.naming.*", "column.naming.*"], "naming strategies are Java classes");
         .ignore(&["use.reduction.buffer", "flush.*", "dialect.*", "hibernate.*"]);
     }
@@ -171,20 +199,25 @@ pub(super) struct Settings {
     pub creates_tables: bool,
     pub adds_columns: bool,
     pub replaces_null: bool,
-    /// The warning that NULL in an optional field may be replaced by the field's default; the affected fields are listed after it. Not
-    /// set if NULL is known to be preserved.
+    /// The warning that NULL in an optional field may be replaced by the field's default; the
+    /// affected fields are listed after it. Not set if NULL is known to be preserved.
     pub null_warning: Option<String>,
-    /// Whether table and column names are converted to the letter case that PostgreSQL gives to unquoted names. The generated SQL always
-    /// quotes names.
+    /// Whether table and column names are converted to the letter case that PostgreSQL gives to
+    /// unquoted names. The generated SQL always quotes names.
     folds_names: bool,
     included_fields: Vec<String>,
     excluded_fields: Vec<String>,
 }
 
 impl Settings {
-    pub(super) fn parse(flavor: Flavor, properties: &Properties, context: &Context) -> Result<Self, Problem> {
+    pub(super) fn parse(
+        flavor: Flavor,
+        properties: &Properties,
+        context: &Context,
+    ) -> Result<Self, Problem> {
         let config = SinkConfig::declaration(flavor).parse(properties)?;
-        let settings = Self::new(flavor, &config, connection::database(&config.connection, context)?);
+        let settings =
+            Self::new(flavor, &config, connection::database(&config.connection, context)?);
         let (key_mode, key_fields) = (flavor.key_mode(), flavor.key_fields());
         if settings.insert_mode != InsertMode::Insert && settings.key_mode == KeyMode::None {
             let mode = config.insert_mode;
@@ -201,7 +234,8 @@ impl Settings {
         }
         if settings.key_mode == KeyMode::Kafka && ![0, 3].contains(&settings.key_fields.len()) {
             let message = format!(
-                "With {key_mode}=kafka, {key_fields} names three columns: topic, partition and offset."
+                "With {key_mode}=kafka, {key_fields} names three columns: topic, partition and \
+                 offset."
             );
             return Err(Problem::error(key_fields, message));
         }
@@ -218,16 +252,17 @@ impl Settings {
         let confluent = config.confluent.as_ref();
         let debezium = config.debezium.as_ref();
         let evolves = debezium.is_some_and(|it| it.evolution == Evolution::Basic);
-        let quotes =
-            debezium.is_some_and(|it| it.quotes) || confluent.is_some_and(|it| it.quoting == Quoting::Always);
-        let time_zone =
-            debezium.map_or(&config.time_zone, |it| config.time_zone.or_alias(&it.former_time_zone));
-        let table_format =
-            debezium.map_or(&config.table_format, |it| config.table_format.or_alias(&it.former_table_format));
+        let quotes = debezium.is_some_and(|it| it.quotes)
+            || confluent.is_some_and(|it| it.quoting == Quoting::Always);
+        let time_zone = debezium
+            .map_or(&config.time_zone, |it| config.time_zone.or_alias(&it.former_time_zone));
+        let table_format = debezium.map_or(&config.table_format, |it| {
+            config.table_format.or_alias(&it.former_table_format)
+        });
         let marker = config.placeholder.as_deref().unwrap_or(UNAVAILABLE);
         let replaces_null = confluent.is_some_and(|it| it.replaces_null);
-        let warning =
-            "Unless replace.null.with.default=false, the sink writes the default in place of NULL for";
+        let warning = "Unless replace.null.with.default=false, the sink writes the default in \
+                       place of NULL for";
         Self {
             flavor,
             time_zone: time_zone.0.clone(),
@@ -257,19 +292,22 @@ impl Settings {
         self.database.dialect()
     }
 
-    /// Converts a name from a record to a SQL identifier, lowercasing it if the settings require that.
+    /// Converts a name from a record to a SQL identifier, lowercasing it if the settings require
+    /// that.
     pub(super) fn identifier(&self, name: &str) -> String {
         if self.folds_names { name.to_ascii_lowercase() } else { name.to_owned() }
     }
 
-    /// Whether the include and exclude lists allow this value field of `topic` to be written to the table. Primary key fields are written
-    /// regardless.
+    /// Whether the include and exclude lists allow this value field of `topic` to be written to the
+    /// table. Primary key fields are written regardless.
     pub(super) fn includes(&self, topic: &str, field: &str) -> bool {
         let of_topic = |entries: &[String]| -> Vec<bool> {
-            let entries = entries.iter().map(|entry| entry.split_once(':').unwrap_or((topic, entry)));
+            let entries =
+                entries.iter().map(|entry| entry.split_once(':').unwrap_or((topic, entry)));
             entries.filter(|(scope, _)| *scope == topic).map(|(_, name)| name == field).collect()
         };
         let included = of_topic(&self.included_fields);
-        (included.is_empty() || included.contains(&true)) && !of_topic(&self.excluded_fields).contains(&true)
+        (included.is_empty() || included.contains(&true))
+            && !of_topic(&self.excluded_fields).contains(&true)
     }
 }

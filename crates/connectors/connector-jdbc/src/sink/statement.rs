@@ -1,4 +1,5 @@
-//! Builds the JDBC sink's SQL statements. Except in an UPDATE, their parameters are in column order.
+//! Builds the JDBC sink's SQL statements. Except in an UPDATE, their parameters are in column
+//! order.
 
 use headwater_database::Dialect;
 
@@ -6,10 +7,13 @@ use super::mapping::Layout;
 
 pub(super) fn insert(layout: &Layout, rows: usize, dialect: Dialect) -> String {
     let columns = quoted(&layout.columns, dialect).join(", ");
-    // Use OVERRIDING SYSTEM VALUE on PostgreSQL, because the records supply the values of identity columns too.
+    // Use OVERRIDING SYSTEM VALUE on PostgreSQL, because the records supply the values of identity
+    // columns too.
     let overriding = if dialect == Dialect::Postgres { " OVERRIDING SYSTEM VALUE" } else { "" };
-    let mut sql =
-        format!("INSERT INTO {} ({columns}){overriding} VALUES ", dialect.quote_table(&layout.table));
+    let mut sql = format!(
+        "INSERT INTO {} ({columns}){overriding} VALUES ",
+        dialect.quote_table(&layout.table)
+    );
     let width = layout.columns.len();
     for row in 0..rows {
         sql.push_str(if row == 0 { "(" } else { ",(" });
@@ -23,12 +27,19 @@ pub(super) fn upsert(layout: &Layout, rows: usize, dialect: Dialect) -> String {
     let columns = quoted(&layout.columns, dialect);
     let (key, others) = layout.key_and_updated(&columns);
     let assignments = |value: fn(&str) -> String| {
-        others.iter().map(|column| format!("{column} = {}", value(column))).collect::<Vec<_>>().join(", ")
+        others
+            .iter()
+            .map(|column| format!("{column} = {}", value(column)))
+            .collect::<Vec<_>>()
+            .join(", ")
     };
     let clause = match (dialect, others.is_empty()) {
         (Dialect::MySql, true) => format!(" ON DUPLICATE KEY UPDATE {0} = {0}", key[0]),
         (Dialect::MySql, false) => {
-            format!(" ON DUPLICATE KEY UPDATE {}", assignments(|column| format!("VALUES({column})")))
+            format!(
+                " ON DUPLICATE KEY UPDATE {}",
+                assignments(|column| format!("VALUES({column})"))
+            )
         }
         (_, true) => format!(" ON CONFLICT ({}) DO NOTHING", key.join(", ")),
         (_, false) => format!(
@@ -69,7 +80,8 @@ pub(super) fn delete(layout: &Layout, rows: usize, dialect: Dialect) -> String {
     sql
 }
 
-/// The statement that empties a table. It uses DELETE, because TRUNCATE would end MySQL's transaction.
+/// The statement that empties a table. It uses DELETE, because TRUNCATE would end MySQL's
+/// transaction.
 pub(super) fn truncate(layout: &Layout, dialect: Dialect) -> String {
     format!("DELETE FROM {}", dialect.quote_table(&layout.table))
 }

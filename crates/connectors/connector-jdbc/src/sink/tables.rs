@@ -12,7 +12,8 @@ use super::settings::Settings;
 use super::types::{LogicalType, sql_type};
 use super::values::Encoder;
 
-/// Caches table metadata during one `put`, so that rejected records do not each cost a catalog query.
+/// Caches table metadata during one `put`, so that rejected records do not each cost a catalog
+/// query.
 pub(super) struct Tables {
     found: HashMap<TableName, Option<Table>>,
     context: Context,
@@ -23,7 +24,8 @@ impl Tables {
         Self { found: HashMap::new(), context }
     }
 
-    /// Looks up a table. A missing table gives `None` if automatic table creation is enabled, and otherwise an error.
+    /// Looks up a table. A missing table gives `None` if automatic table creation is enabled, and
+    /// otherwise an error.
     pub(super) async fn find(
         &mut self,
         connection: &mut Connection,
@@ -81,20 +83,28 @@ impl Tables {
                 )
             };
             table = self
-                .alter_with_defaults(connection, name, sql, |table| table.column(&field.name).is_some())
+                .alter_with_defaults(connection, name, sql, |table| {
+                    table.column(&field.name).is_some()
+                })
                 .await?;
-            let is_filled_at_source = !field.schema.is_optional() || field.schema.default_value().is_some();
+            let is_filled_at_source =
+                !field.schema.is_optional() || field.schema.default_value().is_some();
             if is_filled_at_source && default_literal(&field.schema, settings).is_none() {
                 self.context.warn(format!(
-                    "The new column {:?} of {name} is NULL in existing rows, because its field has no constant default. Snapshot the source table again.", field.name));
+                    "The new column {:?} of {name} is NULL in existing rows, because its field has \
+                     no constant default. Snapshot the source table again.",
+                    field.name
+                ));
             } else if field.schema.default_value().is_some_and(may_be_computed) {
                 self.context.warn(format!(
-                    "The new column {:?} of {name} is zero or empty in existing rows. If its default is computed at the source, snapshot the table again.",
+                    "The new column {:?} of {name} is zero or empty in existing rows. If its \
+                     default is computed at the source, snapshot the table again.",
                     field.name
                 ));
             } else if has_unwritten_column(&table, fields) {
                 self.context.warn(format!(
-                    "The new column {:?} of {name} has no source values in existing rows. If it is a renamed column, snapshot the source table again.",
+                    "The new column {:?} of {name} has no source values in existing rows. If it is \
+                     a renamed column, snapshot the source table again.",
                     field.name
                 ));
             }
@@ -102,8 +112,8 @@ impl Tables {
         Ok(table)
     }
 
-    /// Runs DDL with DEFAULT clauses, and retries without them if it fails: MySQL before 8.0.13 allows no defaults for text and JSON
-    /// columns. `sql` builds either form.
+    /// Runs DDL with DEFAULT clauses, and retries without them if it fails: MySQL before 8.0.13
+    /// allows no defaults for text and JSON columns. `sql` builds either form.
     async fn alter_with_defaults(
         &mut self,
         connection: &mut Connection,
@@ -115,7 +125,8 @@ impl Tables {
             Err(error) if !error.is_retriable() && sql(true) != sql(false) => {
                 let table = self.alter(connection, name, &sql(false), is_done).await?;
                 self.context.warn(format!(
-                    "New columns of {name} have no defaults, so older rows have NULL in them: {error}"
+                    "New columns of {name} have no defaults, so older rows have NULL in them: \
+                     {error}"
                 ));
                 Ok(table)
             }
@@ -144,18 +155,21 @@ impl Tables {
             (None, Err(error)) => {
                 Err(ConnectError::fatal(format!("{sql} failed: {error}")).with_source(error))
             }
-            (None, Ok(())) => {
-                Err(ConnectError::fatal(format!("The change of the table {name} is not visible after {sql}")))
-            }
+            (None, Ok(())) => Err(ConnectError::fatal(format!(
+                "The change of the table {name} is not visible after {sql}"
+            ))),
         }
     }
 }
 
-/// Whether the table has a column that no record field writes. If the record also has a new field, a source column may have been renamed;
-/// change events give no other indication of that.
+/// Whether the table has a column that no record field writes. If the record also has a new field,
+/// a source column may have been renamed; change events give no other indication of that.
 fn has_unwritten_column(table: &Table, fields: &[Field]) -> bool {
     let is_written = |name: &str| {
-        fields.iter().filter_map(|field| table.column(&field.name)).any(|column| column.name == name)
+        fields
+            .iter()
+            .filter_map(|field| table.column(&field.name))
+            .any(|column| column.name == name)
     };
     table.columns.iter().any(|column| !column.is_generated && !is_written(&column.name))
 }
@@ -164,19 +178,21 @@ fn has_unwritten_column(table: &Table, fields: &[Field]) -> bool {
 fn column(field: &Field, has_default: bool, settings: &Settings) -> String {
     let dialect = settings.dialect();
     let column_type = sql_type(&field.schema, field.is_key, dialect);
-    let default = match default_literal(&field.schema, settings).filter(|_| has_default && !field.is_key) {
-        // Parenthesize the default, because MySQL accepts only expressions as defaults of text, blob and JSON columns.
-        Some(literal) if ["LONGTEXT", "LONGBLOB", "JSON"].contains(&&*column_type) => {
-            format!(" DEFAULT ({literal})")
-        }
-        Some(literal) => format!(" DEFAULT {literal}"),
-        None => String::new(),
-    };
+    let default =
+        match default_literal(&field.schema, settings).filter(|_| has_default && !field.is_key) {
+            // Parenthesize the default, because MySQL accepts only expressions as defaults of text,
+            // blob and JSON columns.
+            Some(literal) if ["LONGTEXT", "LONGBLOB", "JSON"].contains(&&*column_type) => {
+                format!(" DEFAULT ({literal})")
+            }
+            Some(literal) => format!(" DEFAULT {literal}"),
+            None => String::new(),
+        };
     format!("{} {column_type}{default}", dialect.quote(&field.name))
 }
 
-/// Whether a column default is zero or empty, and so may be a substitute for an expression: Debezium reports the same value for
-/// `nextval()` and for `DEFAULT 0`.
+/// Whether a column default is zero or empty, and so may be a substitute for an expression:
+/// Debezium reports the same value for `nextval()` and for `DEFAULT 0`.
 fn may_be_computed(default: &Value) -> bool {
     match default {
         Value::Float32(number) => *number == 0.0,
@@ -186,8 +202,9 @@ fn may_be_computed(default: &Value) -> bool {
     }
 }
 
-/// Formats a schema's default value as a SQL literal. Returns `None` if there is no default, or if it is the Unix epoch or the nil UUID,
-/// which Debezium substitutes for computed defaults such as `now()`.
+/// Formats a schema's default value as a SQL literal. Returns `None` if there is no default, or if
+/// it is the Unix epoch or the nil UUID, which Debezium substitutes for computed defaults such as
+/// `now()`.
 fn default_literal(schema: &Schema, settings: &Settings) -> Option<String> {
     let value = schema.default_value()?;
     let meaning = LogicalType::of(schema);
@@ -211,10 +228,12 @@ fn default_literal(schema: &Schema, settings: &Settings) -> Option<String> {
     };
     let encoder = Encoder { dialect, time_zone: &settings.time_zone, type_name: "" };
     Some(match (encoder.cell(value, schema, meaning, column_type).ok()?, dialect) {
-        // Quote an integer default, because for a boolean column PostgreSQL implicitly converts text but not an integer.
+        // Quote an integer default, because for a boolean column PostgreSQL implicitly converts
+        // text but not an integer.
         (Cell::Integer(number), Dialect::Postgres) => format!("'{number}'"),
-        // Write text that has quotes, backslashes or non-ASCII characters as a binary literal. MySQL stores a default expression as text
-        // and parses it again, which can change its escapes and character set.
+        // Write text that has quotes, backslashes or non-ASCII characters as a binary literal.
+        // MySQL stores a default expression as text and parses it again, which can change its
+        // escapes and character set.
         (Cell::Text(text), Dialect::MySql) if !text.is_ascii() || text.contains(['\'', '\\']) => {
             format!("CONVERT({} USING utf8mb4)", dialect.literal(&Cell::Bytes(text.into_bytes())))
         }
@@ -222,7 +241,12 @@ fn default_literal(schema: &Schema, settings: &Settings) -> Option<String> {
     })
 }
 
-fn create_table(name: &TableName, fields: &[Field], has_defaults: bool, settings: &Settings) -> String {
+fn create_table(
+    name: &TableName,
+    fields: &[Field],
+    has_defaults: bool,
+    settings: &Settings,
+) -> String {
     let dialect = settings.dialect();
     let column = |field: &Field| {
         let is_required =
@@ -231,8 +255,11 @@ fn create_table(name: &TableName, fields: &[Field], has_defaults: bool, settings
         column(field, has_defaults, settings) + constraint
     };
     let mut parts: Vec<String> = fields.iter().map(column).collect();
-    let key: Vec<String> =
-        fields.iter().filter(|field| field.is_key).map(|field| dialect.quote(&field.name)).collect();
+    let key: Vec<String> = fields
+        .iter()
+        .filter(|field| field.is_key)
+        .map(|field| dialect.quote(&field.name))
+        .collect();
     if !key.is_empty() {
         parts.push(format!("PRIMARY KEY ({})", key.join(", ")));
     }

@@ -6,7 +6,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use headwater_connect_data::{ErrorKind, Result};
-use headwater_connector_api::{BadRecords, Context, Durable, SinkRecord, SinkTask, TopicInfo, async_trait};
+use headwater_connector_api::{
+    BadRecords, Context, Durable, SinkRecord, SinkTask, TopicInfo, async_trait,
+};
 use headwater_database::{Connection, TableName};
 use tracing::info;
 
@@ -21,19 +23,23 @@ use super::writer;
 /// The maximum number of topic-table pairs whose field-to-column mappings are cached.
 const MAX_TARGETS: usize = 4096;
 
-/// The maximum number of record schemas whose field-to-column mappings are cached for one topic-table pair.
+/// The maximum number of record schemas whose field-to-column mappings are cached for one
+/// topic-table pair.
 const MAX_SCHEMAS: usize = 16;
 
-/// A batch with at most this many statements is written in record order, without querying the catalog for whether it may be reordered.
+/// A batch with at most this many statements is written in record order, without querying the
+/// catalog for whether it may be reordered.
 const FEW_STATEMENTS: usize = 8;
 
-/// The cache key of a target table: the topic, plus the table name if the topic alone does not determine it.
+/// The cache key of a target table: the topic, plus the table name if the topic alone does not
+/// determine it.
 type Route = (Arc<str>, Option<TableName>);
 
 struct Target {
     table: TableName,
     definition: Definition,
-    /// The sequence number of the record batch during which the table's definition was last read from the database.
+    /// The sequence number of the record batch during which the table's definition was last read
+    /// from the database.
     batch: u64,
     /// The mappings from record fields to columns, newest first.
     mappings: Vec<Mapping>,
@@ -48,8 +54,8 @@ pub(super) struct Task {
     partition_counts: HashMap<String, i32>,
     /// The number of `put` calls so far, used to detect the first use of a table within each call.
     batch: u64,
-    /// How long the database catalog queries took when the task last checked whether writes may be reordered. They can be slow, because
-    /// MariaDB opens every table on the server for them.
+    /// How long the database catalog queries took when the task last checked whether writes may be
+    /// reordered. They can be slow, because MariaDB opens every table on the server for them.
     catalog_time: Duration,
     /// The average time of a statement in the last batch.
     statement_time: Duration,
@@ -85,7 +91,8 @@ impl Task {
         let record = &source.record;
         let Some(event) = Event::of(record, settings)? else { return Ok(None) };
         let row = event.row();
-        let by_source = settings.table_format.contains(SOURCE_FIELD).then(|| table_name(record, settings));
+        let by_source =
+            settings.table_format.contains(SOURCE_FIELD).then(|| table_name(record, settings));
         let target = match targets.entry((Arc::clone(&record.topic), by_source.transpose()?)) {
             Entry::Occupied(entry) => entry.into_mut(),
             Entry::Vacant(entry) => {
@@ -103,10 +110,13 @@ impl Task {
             target.refresh(connection, settings).await?;
         }
         let topic = &*source.partition.topic;
-        if matches!(event, Event::Truncate) && partition_counts.get(topic).is_some_and(|count| *count > 1) {
+        if matches!(event, Event::Truncate)
+            && partition_counts.get(topic).is_some_and(|count| *count > 1)
+        {
             context.warn_of_gap(format!(
-                "A truncate event of {topic} is not ordered with the records of the topic's other partitions, so {} can lack newer rows \
-                 or keep older ones. To find them, run: headwater connectors verify {}",
+                "A truncate event of {topic} is not ordered with the records of the topic's other \
+                 partitions, so {} can lack newer rows or keep older ones. To find them, run: \
+                 headwater connectors verify {}",
                 target.table,
                 context.connector_name()
             ));
@@ -125,7 +135,8 @@ impl Task {
         }
         let fields = fields(record, row, settings)?;
         let table = tables.provide(connection, &target.table, &fields, settings).await?;
-        if table.columns.iter().any(|column| !target.definition.columns.contains_key(&column.name)) {
+        if table.columns.iter().any(|column| !target.definition.columns.contains_key(&column.name))
+        {
             target.refresh(connection, settings).await?;
         }
         let mapping = Mapping::new(record, row, fields, &table, &target.definition, settings)?;
@@ -136,17 +147,23 @@ impl Task {
         change.map(Some)
     }
 
-    /// Returns the tables whose row changes may be reordered. Finding them takes a query of the database's catalog, so none are returned
-    /// unless reordering can save more time than that query takes.
-    async fn independent_tables<'a>(&mut self, changes: &'a [Change]) -> Result<HashSet<&'a TableName>> {
+    /// Returns the tables whose row changes may be reordered. Finding them takes a query of the
+    /// database's catalog, so none are returned unless reordering can save more time than that
+    /// query takes.
+    async fn independent_tables<'a>(
+        &mut self,
+        changes: &'a [Change],
+    ) -> Result<HashSet<&'a TableName>> {
         let mut independent = HashSet::new();
         let statements = match self.settings.insert_mode {
             InsertMode::Insert => 0,
             _ => plan(changes, &independent).len(),
         };
-        if statements <= FEW_STATEMENTS || self.statement_time * (statements as u32) < self.catalog_time {
-            // Reduce the estimated cost of a catalog query each time the query is skipped, so that one slow measurement does not disable
-            // it permanently.
+        if statements <= FEW_STATEMENTS
+            || self.statement_time * (statements as u32) < self.catalog_time
+        {
+            // Reduce the estimated cost of a catalog query each time the query is skipped, so that
+            // one slow measurement does not disable it permanently.
             self.catalog_time -= self.catalog_time / 64;
             return Ok(independent);
         }
@@ -164,7 +181,8 @@ impl Task {
 }
 
 impl Target {
-    /// Rereads the table definition. If it has changed, reconnects, because prepared statements keep their old parameter types.
+    /// Rereads the table definition. If it has changed, reconnects, because prepared statements
+    /// keep their old parameter types.
     async fn refresh(&mut self, connection: &mut Connection, settings: &Settings) -> Result<()> {
         let definition = Definition::read(connection, &self.table).await?;
         if definition != self.definition && !self.definition.columns.is_empty() {
@@ -190,8 +208,8 @@ impl SinkTask for Task {
     async fn put(&mut self, records: &[SinkRecord], bad: &mut BadRecords) -> Result<Durable> {
         if self.targets.len() > MAX_TARGETS {
             self.targets.clear();
-            // After clearing the table cache, reconnect to drop the prepared statements too, because later DDL on those tables would no
-            // longer be detected.
+            // After clearing the table cache, reconnect to drop the prepared statements too,
+            // because later DDL on those tables would no longer be detected.
             self.connection = Connection::open(&self.settings.database).await?;
         }
         self.batch += 1;
@@ -201,7 +219,9 @@ impl SinkTask for Task {
         for (index, record) in records.iter().enumerate() {
             match self.change(index, record, &mut tables).await {
                 Ok(change) => changes.extend(change),
-                Err(error) if error.kind() == ErrorKind::Data => bad.report(index, error.message())?,
+                Err(error) if error.kind() == ErrorKind::Data => {
+                    bad.report(index, error.message())?
+                }
                 Err(error) => return Err(error),
             }
         }
@@ -210,16 +230,22 @@ impl SinkTask for Task {
         }
         let independent = self.independent_tables(&changes).await?;
         let started = Instant::now();
-        let outcome =
-            writer::write(&mut self.connection, &changes, &independent, self.settings.insert_mode, bad).await;
+        let outcome = writer::write(
+            &mut self.connection,
+            &changes,
+            &independent,
+            self.settings.insert_mode,
+            bad,
+        )
+        .await;
         match outcome {
             Ok(groups) => {
                 // Count BEGIN and COMMIT in the average statement time.
                 self.statement_time = started.elapsed() / (groups as u32 + 2);
                 Ok(Durable::All)
             }
-            // Make the error retriable, because the cached table definition may be stale. The restarted task reads it again, and fails if
-            // the error persists.
+            // Make the error retriable, because the cached table definition may be stale. The
+            // restarted task reads it again, and fails if the error persists.
             Err(error) if error.kind() == ErrorKind::Fatal && has_old_mappings => {
                 Err(error.with_kind(ErrorKind::Retriable))
             }

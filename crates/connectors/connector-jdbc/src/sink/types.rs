@@ -1,18 +1,21 @@
-//! Determines a field's logical type, such as decimal or date, from its Connect schema, and the SQL column type to create for it.
+//! Determines a field's logical type, such as decimal or date, from its Connect schema, and the SQL
+//! column type to create for it.
 
 use headwater_connect_data::{Logical, Schema, SchemaType};
 use headwater_database::{ColumnType, Dialect};
 
 use crate::time::{MICROSECOND, MILLISECOND, Nanos};
 
-/// A field's logical type, such as decimal or date, which the underlying Connect value type alone does not show.
+/// A field's logical type, such as decimal or date, which the underlying Connect value type alone
+/// does not show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum LogicalType {
     Plain,
     Decimal {
         scale: i32,
     },
-    /// A decimal with a variable scale, represented as a struct of its scale and its unscaled value.
+    /// A decimal with a variable scale, represented as a struct of its scale and its unscaled
+    /// value.
     VariableDecimal,
     /// Days since 1970.
     Date,
@@ -46,7 +49,9 @@ impl LogicalType {
         }
         match schema.name().and_then(|name| name.strip_prefix("io.debezium.")).unwrap_or_default() {
             "data.VariableScaleDecimal" => Self::VariableDecimal,
-            "data.Bits" => Self::Bits(schema.parameter("length").and_then(|it| it.parse().ok()).unwrap_or(0)),
+            "data.Bits" => {
+                Self::Bits(schema.parameter("length").and_then(|it| it.parse().ok()).unwrap_or(0))
+            }
             "data.Json" => Self::Json,
             "data.Uuid" => Self::Uuid,
             "time.Date" => Self::Date,
@@ -67,8 +72,10 @@ impl LogicalType {
 
 /// Chooses the SQL type with which to create a column for a Connect schema.
 pub(super) fn sql_type(schema: &Schema, is_key: bool, dialect: Dialect) -> String {
-    // Use a bounded, case-sensitive type for text keys: MySQL cannot index unbounded text, and by default ignores case in comparisons.
-    let text = ["TEXT", if is_key { "VARCHAR(255) COLLATE utf8mb4_bin" } else { "LONGTEXT" }, "TEXT"];
+    // Use a bounded, case-sensitive type for text keys: MySQL cannot index unbounded text, and by
+    // default ignores case in comparisons.
+    let text =
+        ["TEXT", if is_key { "VARCHAR(255) COLLATE utf8mb4_bin" } else { "LONGTEXT" }, "TEXT"];
     let binary = if is_key { "VARBINARY(255)" } else { "LONGBLOB" };
     let types = match (LogicalType::of(schema), schema.schema_type()) {
         (LogicalType::Decimal { scale }, _) if dialect == Dialect::MySql => {
@@ -123,7 +130,9 @@ pub(super) fn loses_precision(schema: &Schema, column: ColumnType) -> bool {
             LogicalType::LocalTimestamp(_) | LogicalType::Instant | LogicalType::ZonedTimestamp,
             ColumnType::Date | ColumnType::Time,
         ) => true,
-        (LogicalType::Decimal { scale }, ColumnType::Decimal(Some((_, kept)))) => scale > kept.into(),
+        (LogicalType::Decimal { scale }, ColumnType::Decimal(Some((_, kept)))) => {
+            scale > kept.into()
+        }
         (LogicalType::Decimal { scale }, ColumnType::Integer(_)) => scale > 0,
         (_, ColumnType::Float(32)) => schema.schema_type() == SchemaType::Float64,
         (_, ColumnType::Integer(_)) => {

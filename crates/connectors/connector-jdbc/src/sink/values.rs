@@ -11,14 +11,16 @@ use super::geometry;
 use super::types::LogicalType;
 use crate::time::{self, DAY, MILLISECOND, Nanos};
 
-/// The largest decimal scale that PostgreSQL supports. The limit also bounds the length of a decimal's text form.
+/// The largest decimal scale that PostgreSQL supports. The limit also bounds the length of a
+/// decimal's text form.
 const MAX_SCALE: u64 = 16_383;
 
-/// Debezium encodes PostgreSQL's `infinity` and `-infinity` timestamps as numbers of at least this magnitude.
+/// Debezium encodes PostgreSQL's `infinity` and `-infinity` timestamps as numbers of at least this
+/// magnitude.
 const INFINITY: u64 = 9_223_372_036_825_200_000;
 
-/// The number of days from 1970 to the latest date that PostgreSQL supports. Debezium encodes infinite dates as day counts beyond this
-/// limit.
+/// The number of days from 1970 to the latest date that PostgreSQL supports. Debezium encodes
+/// infinite dates as day counts beyond this limit.
 const MAX_DAYS: u64 = 2_145_042_905;
 
 /// Why a value cannot be written. It never quotes the value.
@@ -49,16 +51,19 @@ impl Encoder<'_> {
             (Value::Map(_) | Value::String(_), _) if self.type_name == "hstore" => {
                 self.hstore(value, schema)?
             }
-            (Value::Array(items), _) if self.type_name == "vector" && self.dialect == Dialect::MySql => {
+            (Value::Array(items), _)
+                if self.type_name == "vector" && self.dialect == Dialect::MySql =>
+            {
                 mysql_vector(items)?
             }
-            (_, LogicalType::Plain | LogicalType::Json | LogicalType::Uuid | LogicalType::Interval) => {
-                self.plain(value, schema, column)?
-            }
+            (
+                _,
+                LogicalType::Plain | LogicalType::Json | LogicalType::Uuid | LogicalType::Interval,
+            ) => self.plain(value, schema, column)?,
             _ => self.logical(value, meaning, column)?,
         };
-        // Match the value's type to the column's: MySQL compares text with a number numerically, so a key of the wrong type could match
-        // another row.
+        // Match the value's type to the column's: MySQL compares text with a number numerically, so
+        // a key of the wrong type could match another row.
         match (cell, column) {
             (Cell::Integer(number), ColumnType::Text) => Ok(Cell::Text(number.to_string())),
             (Cell::Text(text), ColumnType::Integer(_)) if self.dialect == Dialect::MySql => {
@@ -80,12 +85,17 @@ impl Encoder<'_> {
             Value::String(text) => Cell::from(&**text),
             Value::Boolean(flag) if column == ColumnType::Text => Cell::Text(flag.to_string()),
             Value::Boolean(flag) => Cell::Integer((*flag).into()),
-            Value::Float32(number) if column == ColumnType::Float(32) => self.float((*number).into())?,
-            // Convert the `f32` through its decimal text, because widening it directly would turn 0.1 into 0.10000000149.
+            Value::Float32(number) if column == ColumnType::Float(32) => {
+                self.float((*number).into())?
+            }
+            // Convert the `f32` through its decimal text, because widening it directly would turn
+            // 0.1 into 0.10000000149.
             Value::Float32(number) => self.float(number.to_string().parse().unwrap_or(f64::NAN))?,
             Value::Float64(number) => self.float(*number)?,
             Value::Bytes(bytes) => Cell::Bytes(bytes.clone()),
-            Value::Array(items) if column == ColumnType::Array => Cell::Text(self.array(items, schema)?),
+            Value::Array(items) if column == ColumnType::Array => {
+                Cell::Text(self.array(items, schema)?)
+            }
             Value::Array(_) | Value::Map(_) | Value::Struct(_) => {
                 Cell::Text(self.json(value, Some(schema))?.to_string())
             }
@@ -93,13 +103,16 @@ impl Encoder<'_> {
         })
     }
 
-    /// Converts a map or a JSON object to `hstore`. Any other text is assumed to be in PostgreSQL's notation.
+    /// Converts a map or a JSON object to `hstore`. Any other text is assumed to be in PostgreSQL's
+    /// notation.
     fn hstore(self, value: &Value, schema: &Schema) -> Result<Cell, Refusal> {
         let json = match value {
             Value::String(text) => serde_json::from_str(text).unwrap_or_default(),
             map => self.json(map, Some(schema))?,
         };
-        let Json::Object(members) = json else { return self.plain(value, schema, ColumnType::Other) };
+        let Json::Object(members) = json else {
+            return self.plain(value, schema, ColumnType::Other);
+        };
         let pair = |(key, value): (&String, &Json)| match value {
             Json::Null => format!("{}=>NULL", quoted(key)),
             Json::String(text) => format!("{}=>{}", quoted(key), quoted(text)),
@@ -116,7 +129,12 @@ impl Encoder<'_> {
         }
     }
 
-    fn logical(self, value: &Value, meaning: LogicalType, column: ColumnType) -> Result<Cell, Refusal> {
+    fn logical(
+        self,
+        value: &Value,
+        meaning: LogicalType,
+        column: ColumnType,
+    ) -> Result<Cell, Refusal> {
         let count = match *value {
             Value::Date(count) | Value::Time(count) => Some(count.into()),
             Value::Timestamp(count) => Some(count),
@@ -124,7 +142,11 @@ impl Encoder<'_> {
         };
         let is_postgres = self.dialect == Dialect::Postgres;
         let in_zone = |instant: Nanos| {
-            if column == ColumnType::Instant { instant } else { time::to_local(instant, self.time_zone) }
+            if column == ColumnType::Instant {
+                instant
+            } else {
+                time::to_local(instant, self.time_zone)
+            }
         };
         let text = match (meaning, value, count) {
             (_, _, Some(count)) if matches!(column, ColumnType::Integer(_)) => {
@@ -134,7 +156,9 @@ impl Encoder<'_> {
                 Some(infinity(days))
             }
             (LogicalType::Date, _, Some(days)) => time::date_text(Nanos::from(days) * DAY),
-            (LogicalType::Time(unit), _, Some(count)) => Some(time::time_text(Nanos::from(count) * unit)),
+            (LogicalType::Time(unit), _, Some(count)) => {
+                Some(time::time_text(Nanos::from(count) * unit))
+            }
             (LogicalType::LocalTimestamp(_) | LogicalType::Instant, _, Some(count))
                 if is_postgres && count.unsigned_abs() >= INFINITY =>
             {
@@ -146,16 +170,22 @@ impl Encoder<'_> {
             (LogicalType::Instant, _, Some(count)) => {
                 time::timestamp_text(in_zone(Nanos::from(count) * MILLISECOND))
             }
-            (LogicalType::Duration, _, Some(micros)) if column == ColumnType::Other && is_postgres => {
+            (LogicalType::Duration, _, Some(micros))
+                if column == ColumnType::Other && is_postgres =>
+            {
                 Some(format!("{micros} microseconds"))
             }
             (LogicalType::Duration, _, Some(micros)) => return Ok(Cell::Integer(micros)),
-            (LogicalType::ZonedTimestamp, Value::String(text), _) => match time::parse_timestamp(text) {
-                Some(instant) if column != ColumnType::Text => time::timestamp_text(in_zone(instant)),
-                // Pass the string on unchanged if the column is text or the string does not parse, such as `infinity`. The database
-                // validates it.
-                _ => Some(text.to_string()),
-            },
+            (LogicalType::ZonedTimestamp, Value::String(text), _) => {
+                match time::parse_timestamp(text) {
+                    Some(instant) if column != ColumnType::Text => {
+                        time::timestamp_text(in_zone(instant))
+                    }
+                    // Pass the string on unchanged if the column is text or the string does not
+                    // parse, such as `infinity`. The database validates it.
+                    _ => Some(text.to_string()),
+                }
+            }
             (LogicalType::ZonedTime, Value::String(text), _) if column == ColumnType::Time => {
                 Some(text.trim_end_matches('Z').to_owned())
             }
@@ -167,12 +197,14 @@ impl Encoder<'_> {
                 return Ok(Cell::Bytes(bytes.iter().rev().copied().collect()));
             }
             (_, Value::Decimal(number), _) => Some(decimal_text(number)?),
-            (LogicalType::VariableDecimal, _, _) => match (value.get("value"), value.get("scale")) {
-                (Some(Value::Bytes(bytes)), Some(Value::Int32(scale))) => {
-                    Some(decimal_text(&decimal_from_bytes(bytes, *scale))?)
+            (LogicalType::VariableDecimal, _, _) => {
+                match (value.get("value"), value.get("scale")) {
+                    (Some(Value::Bytes(bytes)), Some(Value::Int32(scale))) => {
+                        Some(decimal_text(&decimal_from_bytes(bytes, *scale))?)
+                    }
+                    _ => return Err(MISMATCH),
                 }
-                _ => return Err(MISMATCH),
-            },
+            }
             _ => return Err(MISMATCH),
         };
         text.map(Cell::Text).ok_or("the date is beyond the year 9999")
@@ -182,8 +214,11 @@ impl Encoder<'_> {
     fn array(self, items: &[Value], schema: &Schema) -> Result<String, Refusal> {
         let schema = schema.value_schema().ok_or(MISMATCH)?;
         let meaning = LogicalType::of(schema);
-        let column =
-            if meaning == LogicalType::ZonedTimestamp { ColumnType::Instant } else { ColumnType::Other };
+        let column = if meaning == LogicalType::ZonedTimestamp {
+            ColumnType::Instant
+        } else {
+            ColumnType::Other
+        };
         let item = |item: &Value| {
             if let Value::Array(items) = item {
                 return self.array(items, schema);
@@ -200,7 +235,8 @@ impl Encoder<'_> {
         Ok(format!("{{{}}}", items.iter().map(item).collect::<Result<Vec<_>, _>>()?.join(",")))
     }
 
-    /// Converts a Connect value to JSON. Decimals, dates and times become strings, and bytes become Base64.
+    /// Converts a Connect value to JSON. Decimals, dates and times become strings, and bytes become
+    /// Base64.
     fn json(self, value: &Value, schema: Option<&Schema>) -> Result<Json, Refusal> {
         let inner = schema.and_then(Schema::value_schema);
         let meaning = schema.map_or(LogicalType::Plain, LogicalType::of);
@@ -214,9 +250,9 @@ impl Encoder<'_> {
             Value::Boolean(flag) => (*flag).into(),
             Value::Float32(number) => (*number).into(),
             Value::Float64(number) => (*number).into(),
-            Value::Array(items) => {
-                Json::Array(items.iter().map(|item| self.json(item, inner)).collect::<Result<_, _>>()?)
-            }
+            Value::Array(items) => Json::Array(
+                items.iter().map(|item| self.json(item, inner)).collect::<Result<_, _>>()?,
+            ),
             Value::Map(entries) => {
                 let entry = |(key, value): &(Value, Value)| {
                     let key = self.json(key, schema.and_then(Schema::key_schema))?;
@@ -247,8 +283,9 @@ fn decimal_text(number: &BigDecimal) -> Result<String, Refusal> {
     Ok(number.to_plain_string())
 }
 
-/// Formats a Debezium bit string as binary digits, zero-padded to `length` because Debezium drops leading zero bytes. A variable-length
-/// type, which Debezium gives the maximum length, is not padded.
+/// Formats a Debezium bit string as binary digits, zero-padded to `length` because Debezium drops
+/// leading zero bytes. A variable-length type, which Debezium gives the maximum length, is not
+/// padded.
 fn bit_string(bytes: &[u8], length: usize) -> String {
     let bits: String = bytes.iter().rev().map(|byte| format!("{byte:08b}")).collect();
     let length = if length > usize::from(u16::MAX) { 0 } else { length };

@@ -1,7 +1,9 @@
-//! Normalizes Kafka records and target table rows to the same representation, so that the worker can compare them for verification.
+//! Normalizes Kafka records and target table rows to the same representation, so that the worker
+//! can compare them for verification.
 //!
-//! Only the database knows how it stores a value and compares keys. Kafka records are therefore written to a temporary table with the
-//! target table's column types, and read back in the same way as the target's rows.
+//! Only the database knows how it stores a value and compares keys. Kafka records are therefore
+//! written to a temporary table with the target table's column types, and read back in the same way
+//! as the target's rows.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
@@ -20,7 +22,8 @@ use super::settings::{Flavor, KeyMode, Settings};
 use super::statement;
 use super::writer::statement_rows;
 
-/// The name prefix of the temporary staging tables, and the name of their column that holds a record's index.
+/// The name prefix of the temporary staging tables, and the name of their column that holds a
+/// record's index.
 const STAGING: &str = "headwater_verification";
 const MAX_STAGING_TABLES: usize = 64;
 const MAX_MAPPINGS: usize = 16;
@@ -30,7 +33,8 @@ struct Target {
     table: Table,
     definition: Definition,
     mappings: Vec<Mapping>,
-    /// The names of the table's key columns, taken from the first Kafka record that maps to the table.
+    /// The names of the table's key columns, taken from the first Kafka record that maps to the
+    /// table.
     key: Vec<String>,
     /// The non-key columns that occur in any record of the table.
     columns: BTreeSet<String>,
@@ -70,7 +74,11 @@ impl SinkTables for Targets {
             }
         }
         for group in groups {
-            let effect = if group[0].operation == Operation::Delete { Effect::Delete } else { Effect::Write };
+            let effect = if group[0].operation == Operation::Delete {
+                Effect::Delete
+            } else {
+                Effect::Write
+            };
             let staging = self.staging_table(&group[0].layout).await?;
             self.insert(&staging, &Vec::from_iter(&group)).await?;
             for (index, row) in self.read_back(&staging, &group[0].layout).await? {
@@ -86,10 +94,14 @@ impl SinkTables for Targets {
             if key.is_empty() {
                 continue;
             }
-            let layout =
-                Layout::new(table.name.clone(), key.iter().chain(columns).cloned().collect(), key.len());
+            let layout = Layout::new(
+                table.name.clone(),
+                key.iter().chain(columns).cloned().collect(),
+                key.len(),
+            );
             let names: Vec<_> = layout.columns.iter().map(|name| dialect.quote(name)).collect();
-            let sql = format!("SELECT {} FROM {}", names.join(", "), dialect.quote_table(&table.name));
+            let sql =
+                format!("SELECT {} FROM {}", names.join(", "), dialect.quote_table(&table.name));
             let mut cursor = self.connection.cursor(&sql).await?;
             let convert = row_converter(&layout);
             loop {
@@ -114,7 +126,11 @@ impl SinkTables for Targets {
 }
 
 impl Targets {
-    pub(super) async fn open(flavor: Flavor, properties: &Properties, context: &Context) -> Result<Self> {
+    pub(super) async fn open(
+        flavor: Flavor,
+        properties: &Properties,
+        context: &Context,
+    ) -> Result<Self> {
         let settings = Settings::parse(flavor, properties, context)
             .map_err(|problem| ConnectError::config(problem.message))?;
         if settings.key_mode == KeyMode::None {
@@ -133,7 +149,8 @@ impl Targets {
         })
     }
 
-    /// Converts a record to a row change as the sink task does, but runs no DDL. A field whose column has been dropped is left out.
+    /// Converts a record to a row change as the sink task does, but runs no DDL. A field whose
+    /// column has been dropped is left out.
     async fn change(&mut self, index: usize, source: &SinkRecord) -> Result<Option<Change>> {
         let Self { settings, connection, context, targets, .. } = self;
         let record = &source.record;
@@ -150,7 +167,13 @@ impl Targets {
             let definition = Definition::read(connection, &name).await?;
             targets.insert(
                 name.clone(),
-                Target { table, definition, mappings: Vec::new(), key: Vec::new(), columns: BTreeSet::new() },
+                Target {
+                    table,
+                    definition,
+                    mappings: Vec::new(),
+                    key: Vec::new(),
+                    columns: BTreeSet::new(),
+                },
             );
         }
         let target = targets.get_mut(&name).expect("it was just added");
@@ -167,9 +190,10 @@ impl Targets {
                 context.warn(format!("{name} has no column for the field {}.", field.name));
             }
             target.mappings.truncate(MAX_MAPPINGS - 1);
-            target
-                .mappings
-                .insert(0, Mapping::new(record, row, present, &target.table, &target.definition, settings)?);
+            target.mappings.insert(
+                0,
+                Mapping::new(record, row, present, &target.table, &target.definition, settings)?,
+            );
         }
         let change = target.mappings[known.unwrap_or(0)].change(index, source, row, settings)?;
         let (key, columns) = change.layout.columns.split_at(change.layout.key_count);
@@ -187,7 +211,8 @@ impl Targets {
         Ok(Some(change))
     }
 
-    /// Prepares an empty temporary table with the target table's columns and a last column for the record's index.
+    /// Prepares an empty temporary table with the target table's columns and a last column for the
+    /// record's index.
     async fn staging_table(&mut self, layout: &Arc<Layout>) -> Result<Layout> {
         let dialect = self.connection.dialect();
         let known = self.staged.iter().position(|staged| staged == layout);
@@ -199,13 +224,15 @@ impl Targets {
         let schema = dialect
             .choose([Some("pg_temp"), layout.table.schema.as_deref(), Some("temp")])
             .map(str::to_owned);
-        let table = TableName { schema, name: format!("{STAGING}_{}", known.unwrap_or(self.staged.len())) };
+        let table =
+            TableName { schema, name: format!("{STAGING}_{}", known.unwrap_or(self.staged.len())) };
         let name = dialect.quote_table(&table);
         let sql = if known.is_some() {
             format!("{} {name}", dialect.choose(["TRUNCATE", "DELETE FROM", "DELETE FROM"]))
         } else {
             self.staged.push(Arc::clone(layout));
-            let columns = Vec::from_iter(layout.columns.iter().map(|name| dialect.quote(name))).join(", ");
+            let columns =
+                Vec::from_iter(layout.columns.iter().map(|name| dialect.quote(name))).join(", ");
             format!(
                 "CREATE TEMPORARY TABLE {name} AS SELECT {columns}, 0 AS {STAGING} FROM {} LIMIT 0",
                 dialect.quote_table(&layout.table)
@@ -227,7 +254,9 @@ impl Targets {
             let parameters: Vec<&Cell> = rows.iter().flat_map(|change| &change.cells).collect();
             let sql = statement::insert(staging, rows.len(), self.connection.dialect());
             match self.connection.execute(&sql, &parameters).await {
-                Err(error) if error.kind() != database::ErrorKind::BadRow => return Err(error.into()),
+                Err(error) if error.kind() != database::ErrorKind::BadRow => {
+                    return Err(error.into());
+                }
                 Err(_) if rows.len() > 1 => pending.extend(rows.chunks(rows.len() / 2)),
                 _ => {}
             }
@@ -235,11 +264,17 @@ impl Targets {
         Ok(())
     }
 
-    /// Reads the rows of the verification's staging table, each with the index of the record that it came from. If the target table has a
-    /// matching row, its key values are used, because a collation can treat differently spelled keys as equal.
-    async fn read_back(&mut self, staging: &Layout, layout: &Layout) -> Result<Vec<(usize, TableRow)>> {
+    /// Reads the rows of the verification's staging table, each with the index of the record that
+    /// it came from. If the target table has a matching row, its key values are used, because a
+    /// collation can treat differently spelled keys as equal.
+    async fn read_back(
+        &mut self,
+        staging: &Layout,
+        layout: &Layout,
+    ) -> Result<Vec<(usize, TableRow)>> {
         let dialect = self.connection.dialect();
-        let key: Vec<_> = layout.columns[..layout.key_count].iter().map(|name| dialect.quote(name)).collect();
+        let key: Vec<_> =
+            layout.columns[..layout.key_count].iter().map(|name| dialect.quote(name)).collect();
         let staged = staging.columns.iter().map(|name| format!("s.{}", dialect.quote(name)));
         let sql = format!(
             "SELECT {} FROM {} s LEFT JOIN {} t ON {}",
@@ -272,9 +307,13 @@ fn row_converter(layout: &Layout) -> impl Fn(Row) -> TableRow {
     };
     move |row| {
         let mut cells = names.iter().zip(row);
-        let key: serde_json::Value =
-            cells.by_ref().take(layout.key_count).map(|(name, cell)| (&**name, text(cell))).collect();
-        let columns = cells.map(|(name, cell)| (Arc::clone(name), Value::from(text(cell)))).collect();
+        let key: serde_json::Value = cells
+            .by_ref()
+            .take(layout.key_count)
+            .map(|(name, cell)| (&**name, text(cell)))
+            .collect();
+        let columns =
+            cells.map(|(name, cell)| (Arc::clone(name), Value::from(text(cell)))).collect();
         TableRow { table: Arc::clone(&table), key: key.to_string(), columns }
     }
 }

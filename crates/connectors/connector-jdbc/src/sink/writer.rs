@@ -1,4 +1,5 @@
-//! Writes the JDBC sink's changes in database transactions, and bisects a failed batch to find the rejected rows.
+//! Writes the JDBC sink's changes in database transactions, and bisects a failed batch to find the
+//! rejected rows.
 
 use std::collections::HashSet;
 
@@ -14,16 +15,19 @@ use super::statement;
 /// The most rows of one statement.
 const MAX_ROWS: usize = 512;
 
-/// The most bytes of a statement with several rows; below MySQL's smallest default for `max_allowed_packet`.
+/// The most bytes of a statement with several rows; below MySQL's smallest default for
+/// `max_allowed_packet`.
 const MAX_BYTES: usize = 2 << 20;
 
-/// Writes all changes in one transaction. If a row is rejected, it writes each half in the same way, down to single rows.
+/// Writes all changes in one transaction. If a row is rejected, it writes each half in the same
+/// way, down to single rows.
 ///
-/// The batch is bisected in its original record order. So if a record is rejected, an earlier record with the same key is still written,
-/// as are two records whose keys only the database considers equal. Returns the number of groups of changes written.
+/// The batch is bisected in its original record order. So if a record is rejected, an earlier
+/// record with the same key is still written, as are two records whose keys only the database
+/// considers equal. Returns the number of groups of changes written.
 ///
-/// On an error, the parts of the batch that were already committed are reported as written, so that a restarted task does not insert
-/// their rows again.
+/// On an error, the parts of the batch that were already committed are reported as written, so that
+/// a restarted task does not insert their rows again.
 pub(super) async fn write(
     connection: &mut Connection,
     changes: &[Change],
@@ -33,8 +37,8 @@ pub(super) async fn write(
 ) -> Result<usize> {
     let mut groups = 0;
     let mut pending = vec![changes];
-    // Retry after the first failure even for a single row, because the cause may be a statement that was prepared before a column's type
-    // changed.
+    // Retry after the first failure even for a single row, because the cause may be a statement
+    // that was prepared before a column's type changed.
     let mut has_failed = false;
     while let Some(part) = pending.pop() {
         match transaction(connection, part, independent, mode).await {
@@ -88,7 +92,9 @@ async fn write_group(
 ) -> database::Result<()> {
     let (layout, dialect) = (&*group[0].layout, connection.dialect());
     let text: fn(&Layout, usize, Dialect) -> String = match (group[0].operation, mode) {
-        (Operation::Truncate, _) => return connection.run(&statement::truncate(layout, dialect)).await,
+        (Operation::Truncate, _) => {
+            return connection.run(&statement::truncate(layout, dialect)).await;
+        }
         (Operation::Delete, _) => statement::delete,
         (Operation::Write, InsertMode::Insert) => statement::insert,
         (Operation::Write, InsertMode::Upsert) if !layout.avoids_upsert => statement::upsert,
@@ -121,14 +127,16 @@ async fn update_each(
     Ok(())
 }
 
-/// The number of rows for the next statement. It is a power of two, so that few distinct statements have to be prepared.
+/// The number of rows for the next statement. It is a power of two, so that few distinct statements
+/// have to be prepared.
 pub(super) fn statement_rows(group: &[&Change]) -> usize {
     let mut bytes = 0;
-    let fitting = group.iter().take(MAX_ROWS.min(Dialect::MAX_PARAMETERS / group[0].cells.len())).take_while(
-        |change| {
+    let fitting = group
+        .iter()
+        .take(MAX_ROWS.min(Dialect::MAX_PARAMETERS / group[0].cells.len()))
+        .take_while(|change| {
             bytes += change.cells.iter().map(Cell::size).sum::<usize>();
             bytes <= MAX_BYTES
-        },
-    );
+        });
     1 << fitting.count().max(1).ilog2()
 }

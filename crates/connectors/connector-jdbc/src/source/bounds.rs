@@ -8,7 +8,8 @@ use jiff::tz::TimeZone;
 use super::settings::Settings;
 use crate::time::{self, MILLISECOND, Nanos, SECOND};
 
-/// A row's values in the timestamp column and the incrementing column. Each is `None` if the connector's `mode` does not use that column.
+/// A row's values in the timestamp column and the incrementing column. Each is `None` if the
+/// connector's `mode` does not use that column.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Position {
     pub instant: Option<Nanos>,
@@ -16,13 +17,16 @@ pub(super) struct Position {
 }
 
 impl Position {
-    /// Parses a source offset in the format of Confluent's JDBC connector. Its `timestamp_nanos` field is the entire fractional second,
-    /// including the milliseconds.
+    /// Parses a source offset in the format of Confluent's JDBC connector. Its `timestamp_nanos`
+    /// field is the entire fractional second, including the milliseconds.
     pub(super) fn from_offset(offset: &Fields) -> Self {
-        let instant = offset.integer("timestamp").map(|ms| match offset.integer("timestamp_nanos") {
-            Some(nanos) if nanos > 0 => Nanos::from(ms.div_euclid(1000)) * SECOND + Nanos::from(nanos),
-            _ => Nanos::from(ms) * MILLISECOND,
-        });
+        let instant =
+            offset.integer("timestamp").map(|ms| match offset.integer("timestamp_nanos") {
+                Some(nanos) if nanos > 0 => {
+                    Nanos::from(ms.div_euclid(1000)) * SECOND + Nanos::from(nanos)
+                }
+                _ => Nanos::from(ms) * MILLISECOND,
+            });
         Self { instant, id: offset.integer("incrementing") }
     }
 
@@ -49,15 +53,19 @@ pub(super) struct Order {
 }
 
 impl Order {
-    /// Resolves the timestamp and incrementing columns that order the polled rows. For a custom query, `table` has the result's columns
-    /// and `is_table` is false.
+    /// Resolves the timestamp and incrementing columns that order the polled rows. For a custom
+    /// query, `table` has the result's columns and `is_table` is false.
     pub(super) fn new(table: &Table, is_table: bool, settings: &Settings) -> Result<Self> {
         let (dialect, name) = (settings.database.dialect(), table.name.to_string());
         let mut order =
             Self { dialect, timestamp: None, incrementing: None, zone: settings.time_zone.clone() };
-        let check_not_null = |columns: &[&Column]| match columns.iter().all(|column| column.is_nullable) {
+        let check_not_null = |columns: &[&Column]| match columns
+            .iter()
+            .all(|column| column.is_nullable)
+        {
             true if is_table && settings.requires_not_null => Err(ConnectError::config(format!(
-                "the column {:?} may be null, and such rows would be skipped; make it NOT NULL, or set validate.non.null=false",
+                "the column {:?} may be null, and such rows would be skipped; make it NOT NULL, or \
+                 set validate.non.null=false",
                 columns[0].name
             ))),
             _ => Ok(()),
@@ -70,7 +78,9 @@ impl Order {
             let is_integer = |kind| {
                 matches!(
                     kind,
-                    ColumnType::Integer(_) | ColumnType::Decimal(None | Some((_, 0))) | ColumnType::Other
+                    ColumnType::Integer(_)
+                        | ColumnType::Decimal(None | Some((_, 0)))
+                        | ColumnType::Other
                 )
             };
             let column = find(table, name, "an integer", is_integer)?;
@@ -80,10 +90,16 @@ impl Order {
         if settings.mode.has_timestamp() {
             let is_time = |kind| {
                 dialect == Dialect::Sqlite
-                    || matches!(kind, ColumnType::Timestamp | ColumnType::Instant | ColumnType::Date)
+                    || matches!(
+                        kind,
+                        ColumnType::Timestamp | ColumnType::Instant | ColumnType::Date
+                    )
             };
-            let columns =
-                settings.timestamp.of(&name).iter().map(|name| find(table, name, "a timestamp", is_time));
+            let columns = settings
+                .timestamp
+                .of(&name)
+                .iter()
+                .map(|name| find(table, name, "a timestamp", is_time));
             let columns: Vec<&Column> = columns.collect::<Result<_>>()?;
             if columns.is_empty() {
                 return Err(ConnectError::config("timestamp.columns.mapping has no entry for it"));
@@ -105,30 +121,42 @@ impl Order {
     /// Parses a row's position from the values of [`Self::expressions`].
     pub(super) fn position(&self, cells: &[Cell]) -> Result<Position> {
         let mut position = Position::default();
-        let invalid = |what: &str| ConnectError::fatal(format!("a row's {what} is null or invalid"));
+        let invalid =
+            |what: &str| ConnectError::fatal(format!("a row's {what} is null or invalid"));
         if self.timestamp.is_some() {
             let local = cells.first().and_then(|cell| time::parse_timestamp(&cell.to_text()?));
-            position.instant = Some(time::to_instant(local.ok_or_else(|| invalid("timestamp"))?, &self.zone));
+            position.instant =
+                Some(time::to_instant(local.ok_or_else(|| invalid("timestamp"))?, &self.zone));
         }
         if self.incrementing.is_some() {
-            position.id =
-                Some(cells.last().and_then(Cell::to_integer).ok_or_else(|| invalid("incrementing value"))?);
+            position.id = Some(
+                cells
+                    .last()
+                    .and_then(Cell::to_integer)
+                    .ok_or_else(|| invalid("incrementing value"))?,
+            );
         }
         Ok(position)
     }
 
-    /// Builds the SQL condition that selects the rows after position `last` and before the timestamp of `end`. Without a timestamp
-    /// column, it selects rows up to and including the incrementing id of `end`.
+    /// Builds the SQL condition that selects the rows after position `last` and before the
+    /// timestamp of `end`. Without a timestamp column, it selects rows up to and including the
+    /// incrementing id of `end`.
     pub(super) fn condition(&self, last: Position, end: Position) -> String {
-        let after = |id: &str| last.id.map_or(format!("{id} IS NOT NULL"), |last| format!("{id} > {last}"));
+        let after =
+            |id: &str| last.id.map_or(format!("{id} IS NOT NULL"), |last| format!("{id} > {last}"));
         let Some(time) = &self.timestamp else {
-            let (Some(id), Some(end)) = (&self.incrementing, end.id) else { return "1 = 0".to_owned() };
+            let (Some(id), Some(end)) = (&self.incrementing, end.id) else {
+                return "1 = 0".to_owned();
+            };
             return format!("{} AND {id} <= {end}", after(id));
         };
-        let (start, end) = (self.literal(last.instant.unwrap_or(0)), self.literal(end.instant.unwrap_or(0)));
+        let (start, end) =
+            (self.literal(last.instant.unwrap_or(0)), self.literal(end.instant.unwrap_or(0)));
         match &self.incrementing {
             Some(id) => format!(
-                "{time} >= {start} AND {time} < {end} AND ({time} > {start} AND {id} IS NOT NULL OR {})",
+                "{time} >= {start} AND {time} < {end} AND ({time} > {start} AND {id} IS NOT NULL \
+                 OR {})",
                 after(id)
             ),
             None => format!("{time} > {start} AND {time} < {end}"),
@@ -137,7 +165,8 @@ impl Order {
 
     fn literal(&self, instant: Nanos) -> String {
         let local = time::to_local(instant, &self.zone);
-        let text = |nanos| time::timestamp_text(nanos).unwrap_or_else(|| "9999-12-31 23:59:59".to_owned());
+        let text =
+            |nanos| time::timestamp_text(nanos).unwrap_or_else(|| "9999-12-31 23:59:59".to_owned());
         match self.dialect {
             Dialect::Sqlite => format!(
                 "'{}.{:03}'",
@@ -155,7 +184,8 @@ fn find<'a>(
     kind: &str,
     has_kind: impl Fn(ColumnType) -> bool,
 ) -> Result<&'a Column> {
-    // Also accept a qualified column name such as `orders.id`, which Confluent's connector needs for a custom query.
+    // Also accept a qualified column name such as `orders.id`, which Confluent's connector needs
+    // for a custom query.
     match table.column(name).or_else(|| table.column(name.rsplit('.').next()?)) {
         Some(column) if has_kind(column.column_type) => Ok(column),
         Some(_) => Err(ConnectError::config(format!("the column {name:?} is not {kind}"))),
@@ -165,14 +195,18 @@ fn find<'a>(
 
 fn timestamp_expression(columns: &[&Column], dialect: Dialect) -> String {
     let names: Vec<String> = columns.iter().map(|column| dialect.quote(&column.name)).collect();
-    let first =
-        if let [name] = &names[..] { name.clone() } else { format!("COALESCE({})", names.join(", ")) };
+    let first = if let [name] = &names[..] {
+        name.clone()
+    } else {
+        format!("COALESCE({})", names.join(", "))
+    };
     if dialect != Dialect::Sqlite {
         return first;
     }
     // Normalize timestamps to one text format, because SQLite compares them as text.
     let format = "'%Y-%m-%d %H:%M:%f'";
     format!(
-        "iif(typeof({first}) = 'integer', strftime({format}, {first} / 1000.0, 'unixepoch'), strftime({format}, {first}))"
+        "iif(typeof({first}) = 'integer', strftime({format}, {first} / 1000.0, 'unixepoch'), \
+         strftime({format}, {first}))"
     )
 }

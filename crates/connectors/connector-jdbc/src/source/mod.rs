@@ -1,4 +1,5 @@
-//! The polling source: each table or query has a `Poller`, and one background task runs them in turn.
+//! The polling source: each table or query has a `Poller`, and one background task runs them in
+//! turn.
 
 mod bounds;
 mod poller;
@@ -22,7 +23,8 @@ use settings::{Mode, Settings};
 use tables::Subject;
 use task::Task;
 
-/// A source connector that polls database tables, compatible with Confluent's `JdbcSourceConnector`.
+/// A source connector that polls database tables, compatible with Confluent's
+/// `JdbcSourceConnector`.
 pub struct JdbcSource;
 
 #[async_trait]
@@ -61,7 +63,8 @@ impl Connector for JdbcSource {
         if settings.query.is_some() {
             return Ok(vec![Properties::new()]);
         }
-        let names = tables::discover(&mut Connection::open(&settings.database).await?, &settings).await?;
+        let names =
+            tables::discover(&mut Connection::open(&settings.database).await?, &settings).await?;
         Ok(tables::distribute(&names, max_tasks))
     }
 
@@ -88,13 +91,17 @@ impl SourceConnector for JdbcSource {
             let offset = offsets.get(&subject.partition()).map(tracing::field::display);
             tracing::info!(mode = %settings.mode, offset, "polling {subject}");
         }
-        let pollers = subjects.into_iter().map(|subject| Poller::new(subject, offsets, &settings)).collect();
+        let pollers =
+            subjects.into_iter().map(|subject| Poller::new(subject, offsets, &settings)).collect();
         Ok(Box::new(Task::spawn(connection, pollers, settings, context)))
     }
 
-    /// Exactly-once delivery requires a mode with an incrementing column, because only that gives each row a unique source offset.
+    /// Exactly-once delivery requires a mode with an incrementing column, because only that gives
+    /// each row a unique source offset.
     fn supports_exactly_once(&self, properties: &Properties) -> bool {
-        properties.get("mode").is_some_and(|mode| Mode::parse(&mode.trim().to_lowercase()).has_incrementing())
+        properties
+            .get("mode")
+            .is_some_and(|mode| Mode::parse(&mode.trim().to_lowercase()).has_incrementing())
     }
 }
 
@@ -104,7 +111,8 @@ fn parse(properties: &Properties, context: &Context) -> Result<Settings> {
 
 async fn check(properties: &Properties, context: &Context) -> Result<(), Problem> {
     let settings = Settings::parse(properties, context)?;
-    let unreachable = |error: headwater_database::Error| Problem::error(URL, format!("Check {URL}: {error}"));
+    let unreachable =
+        |error: headwater_database::Error| Problem::error(URL, format!("Check {URL}: {error}"));
     let mut connection = Connection::open(&settings.database).await.map_err(unreachable)?;
     let (setting, subjects) = match &settings.query {
         Some(query) => ("query", vec![Subject::Query(query.clone())]),

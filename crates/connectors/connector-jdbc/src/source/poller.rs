@@ -24,7 +24,8 @@ const LONG_WAIT: Duration = Duration::from_secs(60);
 
 pub(super) type Batches = mpsc::Sender<Result<SourceBatch>>;
 
-/// A range of rows with a fixed upper bound. It is read after the transactions that may write to it have ended.
+/// A range of rows with a fixed upper bound. It is read after the transactions that may write to it
+/// have ended.
 struct Range {
     end: Position,
     writers: Writers,
@@ -38,8 +39,8 @@ pub(super) struct Poller {
     /// The position up to which all rows have been returned.
     last: Position,
     waiting: Option<Range>,
-    /// The current columns and their record schema. The schema is reused until the columns change, because converters cache by schema
-    /// identity.
+    /// The current columns and their record schema. The schema is reused until the columns change,
+    /// because converters cache by schema identity.
     shape: Option<(Vec<Column>, Schema)>,
 }
 
@@ -63,13 +64,21 @@ impl Poller {
         self.look_up(connection, settings).await.map_err(|error| error.context(context))
     }
 
-    async fn look_up(&mut self, connection: &mut Connection, settings: &Settings) -> Result<Option<Order>> {
+    async fn look_up(
+        &mut self,
+        connection: &mut Connection,
+        settings: &Settings,
+    ) -> Result<Option<Order>> {
         let (table, name) = match &self.subject {
             Subject::Table(name) => (connection.table(name).await?, Some(name.name.as_str())),
             Subject::Query(query) => {
                 let name = TableName { schema: None, name: String::new() };
                 (
-                    Some(Table { name, columns: connection.describe(query).await?, primary_key: Vec::new() }),
+                    Some(Table {
+                        name,
+                        columns: connection.describe(query).await?,
+                        primary_key: Vec::new(),
+                    }),
                     None,
                 )
             }
@@ -86,7 +95,8 @@ impl Poller {
         Ok(Some(order))
     }
 
-    /// Queries the database for new rows and emits them as records. Returns whether to poll again without a pause.
+    /// Queries the database for new rows and emits them as records. Returns whether to poll again
+    /// without a pause.
     pub(super) async fn poll(
         &mut self,
         connection: &mut Connection,
@@ -96,18 +106,21 @@ impl Poller {
     ) -> Result<bool> {
         let Some(order) = self.describe(connection, settings).await? else { return Ok(false) };
         let polled = async {
-            let Some(sql) = self.next_query(connection, &order, settings, context, batches).await? else {
+            let Some(sql) = self.next_query(connection, &order, settings, context, batches).await?
+            else {
                 return Ok(false);
             };
             let has_read = self.read(connection, &sql, &order, settings, batches).await?;
-            // Poll again immediately if `query.suffix` is set, because it may contain a LIMIT that left rows unread.
+            // Poll again immediately if `query.suffix` is set, because it may contain a LIMIT that
+            // left rows unread.
             Ok(has_read && settings.mode != Mode::Bulk && !settings.query_suffix.is_empty())
         };
         let polled: Result<bool> = polled.await;
         polled.map_err(|error| error.context(format_args!("Cannot poll {}", self.subject)))
     }
 
-    /// Builds the SQL query for the next range of rows; `None` while open transactions may still add rows to that range.
+    /// Builds the SQL query for the next range of rows; `None` while open transactions may still
+    /// add rows to that range.
     async fn next_query(
         &mut self,
         connection: &mut Connection,
@@ -119,7 +132,8 @@ impl Poller {
         let (dialect, suffix) = (connection.dialect(), &settings.query_suffix);
         let relation = self.subject.relation(dialect);
         let columns = self.shape.iter().flat_map(|(columns, _)| columns);
-        let columns = columns.map(|column| dialect.quote(&column.name)).collect::<Vec<_>>().join(", ");
+        let columns =
+            columns.map(|column| dialect.quote(&column.name)).collect::<Vec<_>>().join(", ");
         match (&self.subject, settings.mode) {
             (Subject::Query(query), Mode::Bulk) => return Ok(Some(format!("{query}\n{suffix}"))),
             (Subject::Table(_), Mode::Bulk) => {
@@ -144,7 +158,8 @@ impl Poller {
         {
             if range.since.elapsed() > LONG_WAIT {
                 context.warn(format!(
-                    "A poll of {} has waited over a minute for an open transaction ({WAIT_FOR_WRITERS}).",
+                    "A poll of {} has waited over a minute for an open transaction \
+                     ({WAIT_FOR_WRITERS}).",
                     self.subject
                 ));
             }
@@ -170,17 +185,22 @@ impl Poller {
                     self.subject.relation(connection.dialect())
                 ))
                 .await?;
-            return if largest == Cell::Null { Ok(Position::default()) } else { order.position(&[largest]) };
+            return if largest == Cell::Null {
+                Ok(Position::default())
+            } else {
+                order.position(&[largest])
+            };
         }
         let now = database_time(connection).await?;
         if let (None, Some(initial_ms)) = (self.last.instant, settings.initial_timestamp_ms) {
             self.last.instant =
                 Some(if initial_ms < 0 { now } else { Nanos::from(initial_ms) * MILLISECOND });
-            // Store the initial offset immediately, because after a restart the current time would be later and rows would be skipped.
+            // Store the initial offset immediately, because after a restart the current time would
+            // be later and rows would be skipped.
             self.send(Vec::new(), batches).await?;
         }
-        // Round the upper bound down to a whole second, because a column without fractional seconds can still get more rows with the
-        // current second.
+        // Round the upper bound down to a whole second, because a column without fractional seconds
+        // can still get more rows with the current second.
         Ok(Position { instant: Some((now - settings.delay).div_euclid(SECOND) * SECOND), id: None })
     }
 
@@ -201,7 +221,8 @@ impl Poller {
             let width = row.len() - key_count;
             let position = order.position(&row[width..])?;
             row.truncate(width);
-            // Several rows can share a timestamp, so advance the source offset past a row only once a row that sorts later has been read.
+            // Several rows can share a timestamp, so advance the source offset past a row only once
+            // a row that sorts later has been read.
             let is_new_position = newest != Some(position);
             self.last = newest.filter(|_| is_new_position).unwrap_or(self.last);
             let is_full = records.len() >= BATCH_RECORDS || bytes >= BATCH_BYTES;
@@ -228,7 +249,8 @@ impl Poller {
     }
 }
 
-/// Reads the current time from the database server, because its clock is the one that sets the rows' timestamps.
+/// Reads the current time from the database server, because its clock is the one that sets the
+/// rows' timestamps.
 async fn database_time(connection: &mut Connection) -> Result<Nanos> {
     let sql = match connection.dialect() {
         Dialect::Postgres => "SELECT now()",

@@ -8,7 +8,11 @@ use headwater_database::{Cell, Column, ColumnType, Dialect, Row};
 use super::settings::{NumericMapping, Settings};
 use crate::time::{self, DAY, MILLISECOND, Nanos};
 
-pub(super) fn schema(name: Option<&str>, columns: &[Column], settings: &Settings) -> Result<Schema> {
+pub(super) fn schema(
+    name: Option<&str>,
+    columns: &[Column],
+    settings: &Settings,
+) -> Result<Schema> {
     let named = name.iter().fold(SchemaBuilder::structure(), |builder, name| builder.name(*name));
     let add = |builder: SchemaBuilder, column: &Column| {
         builder.field(
@@ -27,7 +31,9 @@ fn field(column: ColumnType, settings: &Settings) -> SchemaBuilder {
         (ColumnType::Integer(32), _) => SchemaType::Int32,
         (ColumnType::Integer(_), _) => SchemaType::Int64,
         (ColumnType::Float(32), _) => SchemaType::Float32,
-        (ColumnType::Decimal(Some((precision @ ..=18, 0))), mapping) if mapping != NumericMapping::None => {
+        (ColumnType::Decimal(Some((precision @ ..=18, 0))), mapping)
+            if mapping != NumericMapping::None =>
+        {
             match precision {
                 ..=2 => SchemaType::Int8,
                 3..=4 => SchemaType::Int16,
@@ -37,7 +43,9 @@ fn field(column: ColumnType, settings: &Settings) -> SchemaBuilder {
         }
         (ColumnType::Float(_), _)
         | (ColumnType::Decimal(Some((..=18, 1..))), NumericMapping::BestFit)
-        | (ColumnType::Decimal(None | Some((_, 1..))), NumericMapping::EagerDouble) => SchemaType::Float64,
+        | (ColumnType::Decimal(None | Some((_, 1..))), NumericMapping::EagerDouble) => {
+            SchemaType::Float64
+        }
         (ColumnType::Decimal(Some((_, scale))), _) => return SchemaBuilder::decimal(scale.into()),
         (ColumnType::Bytes, _) => SchemaType::Bytes,
         (ColumnType::Date, _) => return SchemaBuilder::date(),
@@ -46,7 +54,8 @@ fn field(column: ColumnType, settings: &Settings) -> SchemaBuilder {
             SchemaType::Int64
         }
         (ColumnType::Timestamp | ColumnType::Instant, _) => return SchemaBuilder::timestamp(),
-        // Map a decimal column without a declared scale to a string, because Connect's Decimal type needs a fixed scale.
+        // Map a decimal column without a declared scale to a string, because Connect's Decimal type
+        // needs a fixed scale.
         (
             ColumnType::Decimal(None)
             | ColumnType::Text
@@ -90,11 +99,13 @@ fn value(cell: Cell, column: &Column, schema: &Schema, settings: &Settings) -> O
             return date_or_timestamp(&cell, column, settings);
         }
         (ColumnType::Time, _) => {
-            let nanos = time::parse_time(&cell.to_text()?).filter(|nanos| (0..=DAY).contains(nanos))?;
+            let nanos =
+                time::parse_time(&cell.to_text()?).filter(|nanos| (0..=DAY).contains(nanos))?;
             Value::Time((nanos / MILLISECOND) as i32)
         }
         (ColumnType::Decimal(Some((_, scale))), SchemaType::Bytes) => {
-            // Reject a decimal that does not fit the declared scale instead of rounding it; SQLite does not enforce the scale.
+            // Reject a decimal that does not fit the declared scale instead of rounding it; SQLite
+            // does not enforce the scale.
             let number: BigDecimal =
                 cell.to_text().filter(|text| !text.contains(['e', 'E']))?.parse().ok()?;
             Some(number.with_scale(scale.into())).filter(|scaled| *scaled == number)?.into()
@@ -115,7 +126,8 @@ fn date_or_timestamp(cell: &Cell, column: &Column, settings: &Settings) -> Optio
     let is_date = column.column_type == ColumnType::Date;
     let is_local = column.column_type == ColumnType::Timestamp;
     let nanos = match cell {
-        // Read an integer timestamp as epoch milliseconds, which is how SQLite's JDBC driver stores it.
+        // Read an integer timestamp as epoch milliseconds, which is how SQLite's JDBC driver stores
+        // it.
         Cell::Integer(ms) => Nanos::from(*ms) * MILLISECOND,
         Cell::Text(text) => match time::parse_timestamp(text) {
             Some(local) if is_local => time::to_instant(local, &settings.time_zone),

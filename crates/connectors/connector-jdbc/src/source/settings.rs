@@ -16,7 +16,8 @@ use crate::time::{MICROSECOND, MILLISECOND, Nanos};
 
 pub(super) const WAIT_FOR_WRITERS: &str = "headwater.wait.for.writers";
 
-/// Reads from the connector's settings how often to look for new tables; `None` if any setting is invalid.
+/// Reads from the connector's settings how often to look for new tables; `None` if any setting is
+/// invalid.
 pub(super) fn table_poll_interval(properties: &Properties) -> Option<Duration> {
     Some(SourceConfig::declaration().parse(properties).ok()?.tables.poll_interval)
 }
@@ -66,7 +67,8 @@ settings! {
         query: Option<String> = string("query");
         /// SQL appended to each query, such as LIMIT 1000.
         query_suffix: String = string("query.suffix").low();
-        /// The prefix that is added to a table's name to form its topic name. With a custom query, it is the whole topic name.
+        /// The prefix that is added to a table's name to form its topic name. With a custom query,
+        /// it is the whole topic name.
         topic_prefix: String = string("topic.prefix").high();
         .group("Mode");
         /// How new and changed rows are found.
@@ -79,13 +81,15 @@ settings! {
         incrementing_mapping: Named<Vec<String>> = list("incrementing.column.mapping").low();
         /// The timestamp columns by table, as PATTERN:[COLUMN|COLUMN].
         timestamp_mapping: Named<Vec<String>> = list("timestamp.columns.mapping").low();
-        /// The timestamp from which the first query reads rows, in milliseconds since 1970; -1 means the current time.
+        /// The timestamp from which the first query reads rows, in milliseconds since 1970; -1
+        /// means the current time.
         initial_timestamp_ms: Option<i64> = long("timestamp.initial").at_least(-1).low();
-        /// How old a row's timestamp must be before the row is read. With a negative delay, rows whose timestamps are in the future are
-        /// read too.
+        /// How old a row's timestamp must be before the row is read. With a negative delay, rows
+        /// whose timestamps are in the future are read too.
         delay_ms: i64 = long("timestamp.delay.interval.ms").default(0);
-        /// Whether a table's incrementing column, and at least one of its timestamp columns, must be declared NOT NULL if the mode uses
-        /// them. Rows without an incrementing value or a timestamp would be skipped.
+        /// Whether a table's incrementing column, and at least one of its timestamp columns, must
+        /// be declared NOT NULL if the mode uses them. Rows without an incrementing value or a
+        /// timestamp would be skipped.
         requires_not_null: bool = boolean("validate.non.null").default(true).low();
         /// Whether to wait for open transactions, whose rows could otherwise be skipped.
         waits_for_writers: bool = boolean(WAIT_FOR_WRITERS).default(true).low();
@@ -98,7 +102,8 @@ settings! {
         maps_by_precision: bool = boolean("numeric.precision.mapping").default(false).low();
         /// How timestamps are represented.
         granularity: Granularity = string("timestamp.granularity").default("connect_logical").low();
-        /// The transaction isolation level. It has no effect: at every accepted level, each poll reads one snapshot of committed rows.
+        /// The transaction isolation level. It has no effect: at every accepted level, each poll
+        /// reads one snapshot of committed rows.
         _isolation: String = string("transaction.isolation.mode")
             .default("DEFAULT")
             .one_of(&["DEFAULT", "READ_COMMITTED", "REPEATABLE_READ", "SERIALIZABLE"])
@@ -151,7 +156,8 @@ choices! {
     }
 }
 
-/// Selects columns for each table: a list of column names per table name pattern, and a default list for all other tables.
+/// Selects columns for each table: a list of column names per table name pattern, and a default
+/// list for all other tables.
 pub(super) struct ColumnChoice {
     by_table: Vec<(Regex, Vec<String>)>,
     otherwise: Vec<String>,
@@ -163,10 +169,12 @@ impl ColumnChoice {
             let (pattern, columns) = entry
                 .rsplit_once(':')
                 .ok_or_else(|| ConnectError::config("an entry must be PATTERN:COLUMN"))?;
-            let columns = columns.trim_matches(['[', ']', ' ']).split('|').map(|it| it.trim().to_owned());
+            let columns =
+                columns.trim_matches(['[', ']', ' ']).split('|').map(|it| it.trim().to_owned());
             Ok((full_match_regex(pattern)?, columns.collect()))
         };
-        let by_table: Result<_, ConnectError> = mapping.iter().map(String::as_str).map(entry).collect();
+        let by_table: Result<_, ConnectError> =
+            mapping.iter().map(String::as_str).map(entry).collect();
         Ok(Self { by_table: by_table.map_err(|why| mapping.invalid(why))?, otherwise })
     }
 
@@ -194,7 +202,8 @@ pub(super) struct Settings {
     pub waits_for_writers: bool,
     pub poll_interval: Duration,
     pub numeric_mapping: NumericMapping,
-    /// If set, timestamps are produced as plain numbers in this time unit, instead of as Kafka Connect's Timestamp type.
+    /// If set, timestamps are produced as plain numbers in this time unit, instead of as Kafka
+    /// Connect's Timestamp type.
     pub timestamp_unit: Option<Nanos>,
 }
 
@@ -208,7 +217,10 @@ impl Settings {
             query_suffix: config.query_suffix,
             topic_prefix: config.topic_prefix,
             mode: config.mode,
-            incrementing: ColumnChoice::parse(config.incrementing_columns, &config.incrementing_mapping)?,
+            incrementing: ColumnChoice::parse(
+                config.incrementing_columns,
+                &config.incrementing_mapping,
+            )?,
             timestamp: ColumnChoice::parse(config.timestamp_columns, &config.timestamp_mapping)?,
             initial_timestamp_ms: config.initial_timestamp_ms,
             delay: Nanos::from(config.delay_ms) * MILLISECOND,
@@ -228,9 +240,13 @@ impl Settings {
             tables: config.tables,
         };
         if settings.query.is_some() && settings.topic_prefix.is_empty() {
-            return Err(Problem::error("topic.prefix", "With a query, topic.prefix must name the topic."));
+            return Err(Problem::error(
+                "topic.prefix",
+                "With a query, topic.prefix must name the topic.",
+            ));
         }
-        let TablesConfig { whitelist, blacklist, included_tables, excluded_tables, .. } = &settings.tables;
+        let TablesConfig { whitelist, blacklist, included_tables, excluded_tables, .. } =
+            &settings.tables;
         let lists = [whitelist, blacklist].map(|it| (&it.name, it.len()));
         let patterns = [included_tables, excluded_tables].map(|it| (&it.name, it.len()));
         if settings.query.is_some()
@@ -242,7 +258,10 @@ impl Settings {
             && settings.timestamp.otherwise.is_empty()
             && settings.timestamp.by_table.is_empty()
         {
-            return Err(Problem::error("timestamp.column.name", "This mode needs timestamp.column.name."));
+            return Err(Problem::error(
+                "timestamp.column.name",
+                "This mode needs timestamp.column.name.",
+            ));
         }
         Ok(settings)
     }

@@ -10,7 +10,8 @@ use regex::Regex;
 
 use super::settings::{Settings, TableType, TablesConfig};
 
-/// The task setting that lists the task's tables: comma-separated quoted names, as Confluent's connector writes them.
+/// The task setting that lists the task's tables: comma-separated quoted names, as Confluent's
+/// connector writes them.
 const TABLES: &str = "tables";
 
 /// The table or custom query that the source polls.
@@ -24,7 +25,9 @@ impl Subject {
     /// The source partition, as Confluent's connector names it.
     pub(super) fn partition(&self) -> Fields {
         match self {
-            Self::Table(name) => Fields::new().with("protocol", "1").with("table", name.to_string()),
+            Self::Table(name) => {
+                Fields::new().with("protocol", "1").with("table", name.to_string())
+            }
             Self::Query(_) => Fields::new().with("query", "query"),
         }
     }
@@ -33,7 +36,8 @@ impl Subject {
     pub(super) fn relation(&self, dialect: Dialect) -> String {
         match self {
             Self::Table(name) => dialect.quote_table(name),
-            // Put the closing parenthesis on a new line, because the user's query may end in a SQL line comment.
+            // Put the closing parenthesis on a new line, because the user's query may end in a SQL
+            // line comment.
             Self::Query(query) => format!("({query}\n) AS polled"),
         }
     }
@@ -61,19 +65,26 @@ pub(super) async fn discover(
     if config.types.contains(&TableType::View) {
         names.extend(connection.table_names(true).await?);
     } else if config.types.contains(&TableType::MaterializedView) && dialect == Dialect::Postgres {
-        let rows = connection.query("SELECT schemaname, matviewname FROM pg_catalog.pg_matviews").await?;
+        let rows =
+            connection.query("SELECT schemaname, matviewname FROM pg_catalog.pg_matviews").await?;
         names.extend(rows.into_iter().filter_map(|mut row| {
             Some(TableName { name: row.pop()?.into_text()?, schema: row.pop()?.into_text() })
         }));
     }
     let compile = |pattern: &str| full_match_regex(pattern).map_err(database::Error::fatal_from);
-    let like = if dialect == Dialect::MySql { &config.catalog_pattern } else { &config.schema_pattern };
+    let like =
+        if dialect == Dialect::MySql { &config.catalog_pattern } else { &config.schema_pattern };
     let schemas = like
         .as_ref()
         .map(|like| compile(&regex::escape(like).replace('%', ".*").replace('_', ".")))
         .transpose()?;
-    let TablesConfig { whitelist, blacklist, included_tables: included, excluded_tables: excluded, .. } =
-        config;
+    let TablesConfig {
+        whitelist,
+        blacklist,
+        included_tables: included,
+        excluded_tables: excluded,
+        ..
+    } = config;
     names.retain(|table| {
         let is_named = |entry: &String| {
             let named = TableName::parse(entry, dialect);
@@ -105,8 +116,12 @@ pub(super) async fn discover(
 pub(super) fn distribute(names: &[TableName], max_tasks: usize) -> Vec<Properties> {
     let tasks = max_tasks.min(names.len());
     let of_task = |task: usize| {
-        let quoted: Vec<String> =
-            names.iter().skip(task).step_by(tasks).map(|name| Dialect::Postgres.quote_table(name)).collect();
+        let quoted: Vec<String> = names
+            .iter()
+            .skip(task)
+            .step_by(tasks)
+            .map(|name| Dialect::Postgres.quote_table(name))
+            .collect();
         Properties::from([(TABLES.to_owned(), quoted.join(","))])
     };
     (0..tasks).map(of_task).collect()

@@ -1,4 +1,5 @@
-//! The JDBC source task. A query result can be larger than memory, so a background task keeps the database cursor open between polls.
+//! The JDBC source task. A query result can be larger than memory, so a background task keeps the
+//! database cursor open between polls.
 
 use std::time::Duration;
 
@@ -30,7 +31,8 @@ impl Task {
         let (sender, batches) = mpsc::channel(1);
         let reader = tokio::spawn(async move {
             if let Err(error) = run(connection, pollers, &settings, &context, &sender).await {
-                // Pass the error to the source task, ignoring a closed channel: the task may have been dropped.
+                // Pass the error to the source task, ignoring a closed channel: the task may have
+                // been dropped.
                 let _ = sender.send(Err(error)).await;
             }
         });
@@ -48,7 +50,8 @@ async fn run(
     while let Some(poller) = pollers.iter_mut().min_by_key(|poller| poller.due) {
         sleep_until(poller.due).await;
         let has_more = poller.poll(&mut connection, settings, context, batches).await?;
-        poller.due = Instant::now() + if has_more { Duration::ZERO } else { settings.poll_interval };
+        poller.due =
+            Instant::now() + if has_more { Duration::ZERO } else { settings.poll_interval };
     }
     Err(ConnectError::config("The task has no table to poll."))
 }
@@ -57,7 +60,9 @@ async fn run(
 impl SourceTask for Task {
     async fn poll(&mut self) -> Result<SourceBatch> {
         match timeout(MAX_WAIT, self.batches.recv()).await {
-            Ok(batch) => batch.unwrap_or_else(|| Err(ConnectError::fatal("The task's reader has panicked."))),
+            Ok(batch) => {
+                batch.unwrap_or_else(|| Err(ConnectError::fatal("The task's reader has panicked.")))
+            }
             Err(_) => Ok(SourceBatch::default()),
         }
     }

@@ -1,4 +1,5 @@
-//! Integration tests of the JDBC connectors against SQLite, and against any database servers specified in environment variables.
+//! Integration tests of the JDBC connectors against SQLite, and against any database servers
+//! specified in environment variables.
 
 mod each_database;
 mod settings;

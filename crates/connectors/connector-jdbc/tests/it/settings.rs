@@ -27,7 +27,11 @@ fn what_would_change_the_data_is_refused_by_name() {
         (&DebeziumJdbcSink, "column.naming.strategy=a.B", "column.naming.strategy"),
         (&JdbcSource, "mode=timestamp", "timestamp.column.name"),
         (&JdbcSource, "mode=bulk; query=SELECT 1", "topic.prefix"),
-        (&JdbcSource, "mode=bulk; transaction.isolation.mode=READ_UNCOMMITTED", "transaction.isolation.mode"),
+        (
+            &JdbcSource,
+            "mode=bulk; transaction.isolation.mode=READ_UNCOMMITTED",
+            "transaction.isolation.mode",
+        ),
     ];
     for (connector, settings, expected) in cases {
         let found = problems(connector, settings);
@@ -40,7 +44,8 @@ fn tuning_is_accepted() {
     assert_eq!(
         problems(
             &JdbcSink,
-            "batch.size=9; max.retries=1; connection.attempts=1; dialect.name=PostgreSqlDatabaseDialect"
+            "batch.size=9; max.retries=1; connection.attempts=1; \
+             dialect.name=PostgreSqlDatabaseDialect"
         ),
         ""
     );
@@ -52,7 +57,10 @@ fn tuning_is_accepted() {
         ""
     );
     assert_eq!(
-        problems(&JdbcSource, "mode=bulk; batch.max.rows=9; connection.loginTimeout=10; table.types=table"),
+        problems(
+            &JdbcSource,
+            "mode=bulk; batch.max.rows=9; connection.loginTimeout=10; table.types=table"
+        ),
         ""
     );
 }

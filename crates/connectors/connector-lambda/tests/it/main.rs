@@ -9,18 +9,22 @@ use headwater_connector_api::suite::{
     Faults, FaultySinkFixture, SinkFixture, check_sink, check_sink_under_faults,
 };
 use headwater_connector_api::{
-    BadRecords, Connector, Context, FileAccess, Partition, Properties, Result, SinkConnector, SinkRecord,
+    BadRecords, Connector, Context, FileAccess, Partition, Properties, Result, SinkConnector,
+    SinkRecord,
 };
 use headwater_connector_lambda::LambdaSink;
 use headwater_http_client::test_server::{Reply, Request, TestServer};
 
-/// A trust store with a single CA. Loading the system's CAs for each task would take most of the tests' time.
-const ONE_CA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../shell/broker/testdata/tls/authority.pem");
+/// A trust store with a single CA. Loading the system's CAs for each task would take most of the
+/// tests' time.
+const ONE_CA: &str =
+    concat!(env!("CARGO_MANIFEST_DIR"), "/../../shell/broker/testdata/tls/authority.pem");
 const POISON: i64 = -1;
 
 #[derive(Default)]
 struct Lambda {
-    /// The error responses that the mock returns to the next requests instead of running the function.
+    /// The error responses that the mock returns to the next requests instead of running the
+    /// function.
     refusals: VecDeque<Reply>,
     requests: Vec<Request>,
     faults: Faults,
@@ -66,14 +70,21 @@ struct Fixture {
 impl Fixture {
     async fn new(refusals: impl Into<VecDeque<Reply>>) -> Self {
         let server =
-            TestServer::start(Lambda { refusals: refusals.into(), ..Lambda::default() }, respond).await;
+            TestServer::start(Lambda { refusals: refusals.into(), ..Lambda::default() }, respond)
+                .await;
         Self { server, context: Context::new("test", 0, FileAccess::Unrestricted) }
     }
 
-    /// Puts the records into a new sink task, and returns the index and error of each rejected record.
-    async fn put(&self, settings: &[(&str, &str)], records: Vec<Record>) -> Result<Vec<(usize, String)>> {
+    /// Puts the records into a new sink task, and returns the index and error of each rejected
+    /// record.
+    async fn put(
+        &self,
+        settings: &[(&str, &str)],
+        records: Vec<Record>,
+    ) -> Result<Vec<(usize, String)>> {
         let mut properties = self.properties();
-        properties.extend(settings.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
+        properties
+            .extend(settings.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
         let partition = Partition { topic: "orders".into(), index: 2 };
         let numbered = records.into_iter().zip(0..);
         let records: Vec<_> = numbered
@@ -142,10 +153,17 @@ async fn the_payload_has_confluents_shape() {
 async fn batches_are_cut_by_bytes_and_an_oversized_record_is_not_sent() {
     let fixture = Fixture::new([]).await;
     let records = [400, 400, 400, 1100, 1].map(|kib| record("x".repeat(kib << 10)));
-    let bad = fixture.put(&[("aws.lambda.invocation.type", "async")], records.into()).await.unwrap();
-    assert!(matches!(&bad[..], [(3, message)] if message.ends_with("Lambda accepts 1048576")), "{bad:?}");
+    let bad =
+        fixture.put(&[("aws.lambda.invocation.type", "async")], records.into()).await.unwrap();
+    assert!(
+        matches!(&bad[..], [(3, message)] if message.ends_with("Lambda accepts 1048576")),
+        "{bad:?}"
+    );
     let lambda = fixture.server.state();
-    assert_eq!(Vec::from_iter(lambda.requests.iter().map(|request| request.body.len() >> 10)), [800, 400, 1]);
+    assert_eq!(
+        Vec::from_iter(lambda.requests.iter().map(|request| request.body.len() >> 10)),
+        [800, 400, 1]
+    );
     assert_eq!(lambda.requests[0].header("x-amz-invocation-type"), "Event");
 }
 
@@ -177,10 +195,15 @@ async fn errors_that_no_record_causes_are_not_bad_records() {
         ),
         (refusal(409, "ResourceConflictException"), ErrorKind::Retriable, "first line"),
         (refusal(403, "ExpiredTokenException"), ErrorKind::Retriable, "first line"),
-        (function_error("Runtime.ImportModuleError"), ErrorKind::Fatal, "Runtime.ImportModuleError: no"),
+        (
+            function_error("Runtime.ImportModuleError"),
+            ErrorKind::Fatal,
+            "Runtime.ImportModuleError: no",
+        ),
     ] {
         let fixture = Fixture::new([reply]).await;
-        let error = fixture.put(&[("behavior.on.error", "ignore")], vec![record(1_i64)]).await.unwrap_err();
+        let error =
+            fixture.put(&[("behavior.on.error", "ignore")], vec![record(1_i64)]).await.unwrap_err();
         assert!(error.kind() == kind && error.message().ends_with(ending), "{error:?}");
     }
 }
@@ -188,19 +211,22 @@ async fn errors_that_no_record_causes_are_not_bad_records() {
 #[tokio::test]
 async fn behavior_on_error_log_skips_only_the_failing_record() {
     let fixture = Fixture::new([]).await;
-    let bad =
-        fixture.put(&[("behavior.on.error", "log")], [1, POISON, 2, 3].map(record).into()).await.unwrap();
+    let bad = fixture
+        .put(&[("behavior.on.error", "log")], [1, POISON, 2, 3].map(record).into())
+        .await
+        .unwrap();
     assert_eq!((bad, fixture.server.state().accepted.clone()), (vec![], vec![1, 2, 3]));
-    let warning =
-        "The record at offset 1 of orders-2 was skipped. The function has failed with ValueError: no";
+    let warning = "The record at offset 1 of orders-2 was skipped. The function has failed with \
+                   ValueError: no";
     assert_eq!(fixture.context.report().warnings, [warning]);
 }
 
 #[test]
 fn settings_that_would_change_the_data_are_refused_by_name() {
     for name in ["record.converter.class", "aws.credentials.provider.profile"] {
-        let problems =
-            LambdaSink.config_def().validate(&Properties::from([(name.to_owned(), "x".to_owned())]));
+        let problems = LambdaSink
+            .config_def()
+            .validate(&Properties::from([(name.to_owned(), "x".to_owned())]));
         assert!(problems.iter().any(|problem| problem.name == name), "{name}");
     }
 }
@@ -220,8 +246,9 @@ async fn it_repeats_nothing_under_faults() {
 async fn results_and_errors_go_to_the_reporter_topics() {
     let fixture = Fixture::new([]).await;
     let mut properties = fixture.properties();
-    properties
-        .extend(["result", "error"].map(|kind| (format!("reporter.{kind}.topic.name"), kind.to_owned())));
+    properties.extend(
+        ["result", "error"].map(|kind| (format!("reporter.{kind}.topic.name"), kind.to_owned())),
+    );
     let partition = Partition { topic: "orders".into(), index: 0 };
     let records = [1, POISON].map(|value| SinkRecord {
         record: record(value),
@@ -236,10 +263,9 @@ async fn results_and_errors_go_to_the_reporter_topics() {
         .put(&records, &mut put)
         .await
         .unwrap();
-    let reported = put
-        .reporter_records()
-        .iter()
-        .map(|(index, it)| format!("{index} {} {}", it.topic.name, String::from_utf8_lossy(&it.value)));
+    let reported = put.reporter_records().iter().map(|(index, it)| {
+        format!("{index} {} {}", it.topic.name, String::from_utf8_lossy(&it.value))
+    });
     assert_eq!(
         Vec::from_iter(reported),
         [r#"0 result "null""#, r#"1 error "The function has failed with ValueError: no""#]

@@ -1,5 +1,5 @@
-//! Translates a source offset that no offset sync covers into a target offset, by comparing both clusters' records between the two
-//! nearest offset syncs.
+//! Translates a source offset that no offset sync covers into a target offset, by comparing both
+//! clusters' records between the two nearest offset syncs.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,8 @@ const MAX_CACHED: usize = 100_000;
 #[derive(Clone, Copy)]
 pub(crate) struct Translation {
     pub offset: i64,
-    /// Whether the offset translation is exact: a consumer that resumes at `offset` in the target neither skips nor repeats a record.
+    /// Whether the offset translation is exact: a consumer that resumes at `offset` in the target
+    /// neither skips nor repeats a record.
     pub is_exact: bool,
 }
 
@@ -39,9 +40,9 @@ impl Locator {
         })
     }
 
-    /// Translates a source offset to a target offset, given its `location` among the offset syncs. Returns `None` if that location is
-    /// beyond the target's end offset, `target_end`: the syncs were then written after `target_end` was read, or belong to a deleted
-    /// topic.
+    /// Translates a source offset to a target offset, given its `location` among the offset syncs.
+    /// Returns `None` if that location is beyond the target's end offset, `target_end`: the syncs
+    /// were then written after `target_end` was read, or belong to a deleted topic.
     pub(crate) async fn translate(
         &mut self,
         flow: &Flow,
@@ -62,13 +63,15 @@ impl Locator {
         }
         let mut consumed = self.source.scan(partition, gap.upstream_start..gap.upstream).await?;
         let remote = flow.remote_partition(partition);
-        let mut copies = self.target.scan(&remote, gap.downstream_start..gap.downstream_end).await?;
+        let mut copies =
+            self.target.scan(&remote, gap.downstream_start..gap.downstream_end).await?;
         let mut translation = Translation { offset: gap.downstream_start, is_exact: true };
         while translation.is_exact
             && let Some(record) = consumed.next().await?
         {
-            // Skip the target's copies of records that the source has since deleted. Stop at the first copy with the source record's
-            // timestamp, because searching further could match a later, identical record.
+            // Skip the target's copies of records that the source has since deleted. Stop at the
+            // first copy with the source record's timestamp, because searching further could match
+            // a later, identical record.
             let mut copy = copies.next().await?;
             while copy.is_some_and(|copy| copy.timestamp != record.timestamp) {
                 copy = copies.next().await?;
@@ -83,8 +86,8 @@ impl Locator {
         Ok(Some(remember(&mut self.translations, key, translation)))
     }
 
-    /// Whether the target partition, whose log start offset is `target_start`, still contains the first mirrored record at or after
-    /// `location`.
+    /// Whether the target partition, whose log start offset is `target_start`, still contains the
+    /// first mirrored record at or after `location`.
     pub(crate) async fn is_present(
         &mut self,
         flow: &Flow,
@@ -95,17 +98,21 @@ impl Locator {
         let gap = match location {
             Location::At(offset) => return Ok(offset >= target_start),
             Location::End(_) => return Ok(true),
-            Location::Between(gap) => Gap { downstream_start: gap.downstream_start.max(target_start), ..gap },
+            Location::Between(gap) => {
+                Gap { downstream_start: gap.downstream_start.max(target_start), ..gap }
+            }
         };
         let key = (partition.clone(), gap);
         if let Some(known) = self.presence.get(&key) {
             return Ok(*known);
         }
-        let Some(record) = self.source.first(partition, gap.upstream..gap.upstream_end).await? else {
+        let Some(record) = self.source.first(partition, gap.upstream..gap.upstream_end).await?
+        else {
             return Ok(remember(&mut self.presence, key, gap.downstream_end >= target_start));
         };
         let remote = flow.remote_partition(partition);
-        let mut copies = self.target.scan(&remote, gap.downstream_start..gap.downstream_end).await?;
+        let mut copies =
+            self.target.scan(&remote, gap.downstream_start..gap.downstream_end).await?;
         let mut is_present = false;
         while !is_present && let Some(copy) = copies.next().await? {
             is_present = copy.content == record.content;

@@ -1,5 +1,5 @@
-//! `MirrorCheckpointConnector`. Its single task discovers consumer groups itself, so a new group needs no task reconfiguration or
-//! restart.
+//! `MirrorCheckpointConnector`. Its single task discovers consumer groups itself, so a new group
+//! needs no task reconfiguration or restart.
 
 pub(crate) mod locator;
 pub(crate) mod store;
@@ -12,7 +12,8 @@ use headwater_client::admin::CommittedOffset;
 use headwater_client::shared::{GroupListing, SharedAdmin};
 use headwater_connect_data::{ConfigDef, Named};
 use headwater_connector_api::{
-    Connector, Context, Problem, Properties, Result, SourceConnector, SourceOffsets, SourceTask, async_trait,
+    Connector, Context, Problem, Properties, Result, SourceConnector, SourceOffsets, SourceTask,
+    async_trait,
 };
 
 use crate::cluster::Cluster;
@@ -46,10 +47,11 @@ pub(crate) fn has_members(group: &GroupListing) -> bool {
 /// What to do if an open transaction is committing one of a group's offsets.
 #[derive(Clone, Copy)]
 pub(crate) enum PendingOffsets {
-    /// Ignore the open transaction and read the group's last committed offset, because a running exactly-once application often has a
-    /// pending offset commit.
+    /// Ignore the open transaction and read the group's last committed offset, because a running
+    /// exactly-once application often has a pending offset commit.
     Ignore,
-    /// Fail the group's offset lookup with a retriable error while a transaction has a pending offset commit.
+    /// Fail the group's offset lookup with a retriable error while a transaction has a pending
+    /// offset commit.
     Fail,
 }
 
@@ -63,7 +65,8 @@ pub(crate) async fn group_offsets(
         PendingOffsets::Ignore => admin.last_committed_offsets(group).await,
         PendingOffsets::Fail => admin.list_group_offsets(group).await,
     };
-    let offsets = flow.tolerate(cluster, &format!("Cannot read the offsets of group {group}"), outcome)?;
+    let offsets =
+        flow.tolerate(cluster, &format!("Cannot read the offsets of group {group}"), outcome)?;
     Ok(offsets.into_iter().flatten().filter(|(_, committed)| committed.offset >= 0).collect())
 }
 
@@ -95,9 +98,14 @@ impl Connector for MirrorCheckpoint {
             && config.flow.is_enabled
         {
             let required = [&config.emission.is_enabled, &config.flow.topics.emits_syncs];
-            problems.extend(required.into_iter().filter(|it| !it.value).map(|Named { name, .. }| {
-                Problem::error(name, format!("MirrorCheckpointConnector cannot run with {name}=false."))
-            }));
+            problems.extend(required.into_iter().filter(|it| !it.value).map(
+                |Named { name, .. }| {
+                    Problem::error(
+                        name,
+                        format!("MirrorCheckpointConnector cannot run with {name}=false."),
+                    )
+                },
+            ));
         }
         problems.extend(Flow::validate(flow(properties, context), &CLUSTERS));
         problems
@@ -107,7 +115,12 @@ impl Connector for MirrorCheckpoint {
         Flow::check(flow(properties, context), &CLUSTERS).await
     }
 
-    async fn task_configs(&self, properties: &Properties, _: usize, _: &Context) -> Result<Vec<Properties>> {
+    async fn task_configs(
+        &self,
+        properties: &Properties,
+        _: usize,
+        _: &Context,
+    ) -> Result<Vec<Properties>> {
         let config = CheckpointConfig::declaration().parse(properties)?;
         let interval = config.emission.interval().filter(|_| config.flow.is_enabled);
         Ok(Vec::from_iter(interval.map(|_| Properties::new())))

@@ -41,7 +41,8 @@ impl<S: Default + Send + 'static> Table<S> {
         Ok(Self { cluster, log: log.await.map_err(|error| cluster.error(error))?, state })
     }
 
-    /// Waits until the in-memory state reflects every record that was written to its topic before the call.
+    /// Waits until the in-memory state reflects every record that was written to its topic before
+    /// the call.
     pub(crate) async fn refresh(&self) -> Result<()> {
         self.log.read_to_end().await.map_err(|error| self.cluster.error(error))
     }
@@ -75,7 +76,9 @@ impl Checkpoints {
         flow.ensure_internal_topic(Cluster::Target, &topic, replicas).await?;
         Self::read(flow, Cluster::Target, &topic, |checkpoints, record| {
             let checkpoint = Checkpoint::decode(record.key.as_deref()?, record.value.as_deref()?)?;
-            checkpoints.insert((checkpoint.group.clone(), checkpoint.target.clone()), checkpoint).map(drop)
+            checkpoints
+                .insert((checkpoint.group.clone(), checkpoint.target.clone()), checkpoint)
+                .map(drop)
         })
         .await
     }

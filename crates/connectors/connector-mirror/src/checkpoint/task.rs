@@ -1,5 +1,5 @@
-//! The checkpoint connector's task. It periodically translates every group's offsets, commits them in the target cluster, and emits the
-//! changed ones as checkpoint records.
+//! The checkpoint connector's task. It periodically translates every group's offsets, commits them
+//! in the target cluster, and emits the changed ones as checkpoint records.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,9 @@ use headwater_client::admin::CommittedOffset;
 use headwater_client::consumer::LogPosition;
 use headwater_client::shared::GroupListing;
 use headwater_client::{ErrorCode, TopicPartition};
-use headwater_connector_api::{Context, Fields, Result, SourceBatch, SourceTask, async_trait, now_ms};
+use headwater_connector_api::{
+    Context, Fields, Result, SourceBatch, SourceTask, async_trait, now_ms,
+};
 
 use super::locator::Locator;
 use super::store::{CheckpointMap, Checkpoints, Syncs};
@@ -26,7 +28,8 @@ pub(super) struct CheckpointTask {
     group_filter: GroupFilter,
     admins: Admins,
     syncs: Syncs,
-    /// Translates offsets by comparing records. Used only in a migration, because it needs permission to read both clusters.
+    /// Translates offsets by comparing records. Used only in a migration, because it needs
+    /// permission to read both clusters.
     locator: Option<Locator>,
     groups: Vec<GroupListing>,
     /// The last checkpoint emitted for each consumer group and partition.
@@ -51,14 +54,22 @@ impl CheckpointTask {
     pub(super) async fn start(config: CheckpointConfig, context: &Context) -> Result<Self> {
         let flow = Flow::new(&config.flow, context);
         let admins = Admins::new(&flow)?;
-        let emitted = std::mem::take(&mut *Checkpoints::open(&flow, &config.replicas).await?.state());
+        let emitted =
+            std::mem::take(&mut *Checkpoints::open(&flow, &config.replicas).await?.state());
         let groups = list_groups(&config.groups, admins.of(Cluster::Source)).await?;
-        tracing::info!(groups = groups.len(), checkpoints = emitted.len(), "translating group offsets");
+        tracing::info!(
+            groups = groups.len(),
+            checkpoints = emitted.len(),
+            "translating group offsets"
+        );
         Ok(Self {
             syncs: Syncs::open(&flow).await?,
             locator: flow.config.topics.is_migration.then(|| Locator::new(&flow)).transpose()?,
             groups,
-            committed: emitted.iter().map(|(key, checkpoint)| (key.clone(), checkpoint.downstream)).collect(),
+            committed: emitted
+                .iter()
+                .map(|(key, checkpoint)| (key.clone(), checkpoint.downstream))
+                .collect(),
             emitted,
             refresh_timer: Timer::new(config.refresh_interval),
             emit_timer: Timer::new(config.emission.interval()),
@@ -89,43 +100,62 @@ impl CheckpointTask {
     async fn checkpoints_of(&mut self, group: &GroupListing) -> Result<Vec<Checkpoint>> {
         let flow = &self.flow;
         let mut offsets =
-            group_offsets(flow, self.admins.of(Cluster::Source), &group.id, PendingOffsets::Ignore).await?;
+            group_offsets(flow, self.admins.of(Cluster::Source), &group.id, PendingOffsets::Ignore)
+                .await?;
         offsets.retain(|source, _| flow.mirrors(&source.topic));
         let mut checkpoints = Vec::new();
         for (source, committed) in offsets {
             let key = (group.id.clone(), flow.remote_partition(&source));
             let Some(&Extent { start, end }) = self.round.extents.get(&key.1) else { continue };
             let upstream = committed.offset;
-            // Translate the committed offset, taking into account the target end offset read for this round of checkpoints. An offset
-            // sync can exceed that end offset if it was written later or belongs to a deleted topic.
+            // Translate the committed offset, taking into account the target end offset read for
+            // this round of checkpoints. An offset sync can exceed that end offset if it was
+            // written later or belongs to a deleted topic.
             let downstream = match &mut self.locator {
-                // For a group without members, translate the offset without using the previous checkpoint, which may refer to the target
-                // topic of an earlier trial migration.
+                // For a group without members, translate the offset without using the previous
+                // checkpoint, which may refer to the target topic of an earlier trial migration.
                 Some(locator) if !has_members(group) => {
-                    let translation =
-                        locator.translate(flow, &source, self.syncs.locate(&source, upstream), end).await?;
+                    let translation = locator
+                        .translate(flow, &source, self.syncs.locate(&source, upstream), end)
+                        .await?;
                     translation.map_or(start, |it| it.offset.max(start))
                 }
                 _ => {
                     let previous = self.emitted.get(&key).map(|it| (it.upstream, it.downstream));
-                    choose(upstream, self.syncs.translate(&source, upstream), previous, (start, end))
+                    choose(
+                        upstream,
+                        self.syncs.translate(&source, upstream),
+                        previous,
+                        (start, end),
+                    )
                 }
             };
-            // Drop offset metadata that has the source's topic id, or a consumer would mistake the target topic for a recreated one.
+            // Drop offset metadata that has the source's topic id, or a consumer would mistake the
+            // target topic for a recreated one.
             let has_topic_id = !LogPosition::from(&committed).topic_id.is_zero();
             let metadata = if has_topic_id { String::new() } else { committed.metadata };
-            checkpoints.push(Checkpoint { group: key.0, target: key.1, upstream, downstream, metadata });
+            checkpoints.push(Checkpoint {
+                group: key.0,
+                target: key.1,
+                upstream,
+                downstream,
+                metadata,
+            });
         }
         Ok(checkpoints)
     }
 
-    /// Commits a group's translated offsets in the target cluster. An offset is lowered only if this connector committed its current
-    /// value.
+    /// Commits a group's translated offsets in the target cluster. An offset is lowered only if
+    /// this connector committed its current value.
     async fn commit(&mut self, group: &str, checkpoints: &[Checkpoint]) -> Result<()> {
         let current =
-            group_offsets(&self.flow, self.admins.of(Cluster::Target), group, PendingOffsets::Fail).await?;
+            group_offsets(&self.flow, self.admins.of(Cluster::Target), group, PendingOffsets::Fail)
+                .await?;
         let key = |checkpoint: &Checkpoint| (group.to_owned(), checkpoint.target.clone());
-        let is_due = |it: &&Checkpoint| match current.get(&it.target).map(|committed| committed.offset) {
+        let is_due = |it: &&Checkpoint| match current
+            .get(&it.target)
+            .map(|committed| committed.offset)
+        {
             Some(offset) if offset > it.downstream => self.committed.get(&key(it)) == Some(&offset),
             offset => offset != Some(it.downstream),
         };
@@ -140,17 +170,27 @@ impl CheckpointTask {
         };
         let offsets = due.iter().map(|it| (it.target.clone(), offset(it))).collect();
         match self.admins.target.alter_group_offsets(group, offsets).await {
-            // Ignore the commit errors that mean that the group has active members in the target cluster.
+            // Ignore the commit errors that mean that the group has active members in the target
+            // cluster.
             Err(error)
-                if error.is(ErrorCode::UnknownMemberId) || error.is(ErrorCode::RebalanceInProgress) => {}
+                if error.is(ErrorCode::UnknownMemberId)
+                    || error.is(ErrorCode::RebalanceInProgress) => {}
             outcome => {
                 if self
                     .flow
-                    .tolerate(Cluster::Target, &format!("Cannot commit offsets for group {group}"), outcome)?
+                    .tolerate(
+                        Cluster::Target,
+                        &format!("Cannot commit offsets for group {group}"),
+                        outcome,
+                    )?
                     .is_some()
                 {
                     if due.iter().all(|it| self.committed.contains_key(&key(it))) {
-                        tracing::debug!(group, partitions = due.len(), "committed offsets in the target");
+                        tracing::debug!(
+                            group,
+                            partitions = due.len(),
+                            "committed offsets in the target"
+                        );
                     } else {
                         tracing::info!(
                             group,
@@ -174,9 +214,12 @@ impl CheckpointTask {
                 checkpoint.value(),
                 now_ms(),
             ));
-            let partition =
-                Fields::new().with("partition", key.1.partition.0).with("topic", key.1.topic.as_str());
-            batch.offsets.set(partition.with("group", key.0.as_str()), Fields::new().with("offset", 0));
+            let partition = Fields::new()
+                .with("partition", key.1.partition.0)
+                .with("topic", key.1.topic.as_str());
+            batch
+                .offsets
+                .set(partition.with("group", key.0.as_str()), Fields::new().with("offset", 0));
             self.emitted.insert(key, checkpoint);
         }
     }
@@ -206,12 +249,13 @@ impl SourceTask for CheckpointTask {
     }
 }
 
-/// Chooses a group's offset in the target cluster for its source offset `upstream`: the highest one that is known to skip no unconsumed
-/// record.
+/// Chooses a group's offset in the target cluster for its source offset `upstream`: the highest one
+/// that is known to skip no unconsumed record.
 ///
-/// Uses the higher of the translated offset and the previous checkpoint, because translation gets coarser as offset syncs age. The
-/// checkpoint is ignored if the group was rewound or the target log truncated. The fallback is the log start offset, because a consumer
-/// without a valid offset would by default skip to the end.
+/// Uses the higher of the translated offset and the previous checkpoint, because translation gets
+/// coarser as offset syncs age. The checkpoint is ignored if the group was rewound or the target
+/// log truncated. The fallback is the log start offset, because a consumer without a valid offset
+/// would by default skip to the end.
 fn choose(
     upstream: i64,
     translated: Option<i64>,
@@ -221,7 +265,11 @@ fn choose(
     let previous = previous
         .filter(|(previous_upstream, _)| *previous_upstream <= upstream)
         .map(|(_, downstream)| downstream);
-    [translated, previous].into_iter().flatten().filter(|offset| *offset <= end).fold(first, i64::max)
+    [translated, previous]
+        .into_iter()
+        .flatten()
+        .filter(|offset| *offset <= end)
+        .fold(first, i64::max)
 }
 
 #[cfg(test)]

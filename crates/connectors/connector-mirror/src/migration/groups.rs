@@ -1,4 +1,5 @@
-//! Checks for each consumer group whether its committed offsets in the target cluster would let it resume at the correct records.
+//! Checks for each consumer group whether its committed offsets in the target cluster would let it
+//! resume at the correct records.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,17 +19,22 @@ impl Monitor {
         status: &mut Status,
     ) -> Result<()> {
         let in_target = list_groups(&self.group_filter, self.admins.of(Cluster::Target)).await?;
-        let active_in_target = BTreeSet::from_iter(in_target.into_iter().filter(has_members).map(|it| it.id));
-        for group in self.admins.source.list_groups().await.map_err(|error| Cluster::Source.error(error))? {
+        let active_in_target =
+            BTreeSet::from_iter(in_target.into_iter().filter(has_members).map(|it| it.id));
+        for group in
+            self.admins.source.list_groups().await.map_err(|error| Cluster::Source.error(error))?
+        {
             if !self.group_filter.accepts(&group.id) || group.kind.eq_ignore_ascii_case("share") {
                 status.omitted_groups.insert(group.id);
                 continue;
             }
-            // For a group without members, fail on pending transactional offsets: it is not ready to switch until its last transaction
-            // has ended.
-            let pending = if has_members(&group) { PendingOffsets::Ignore } else { PendingOffsets::Fail };
+            // For a group without members, fail on pending transactional offsets: it is not ready
+            // to switch until its last transaction has ended.
+            let pending =
+                if has_members(&group) { PendingOffsets::Ignore } else { PendingOffsets::Fail };
             let mut offsets =
-                group_offsets(&self.flow, self.admins.of(Cluster::Source), &group.id, pending).await?;
+                group_offsets(&self.flow, self.admins.of(Cluster::Source), &group.id, pending)
+                    .await?;
             offsets.retain(|partition, _| partitions.contains_key(partition));
             let state = if offsets.is_empty() {
                 continue;
@@ -53,20 +59,23 @@ impl Monitor {
         partitions: &BTreeMap<TopicPartition, MirroredPartition>,
         status: &mut Status,
     ) -> Result<GroupState> {
-        // Read the checkpoints before the group's target offsets, because the checkpoint task commits offsets before it writes the
-        // checkpoint.
+        // Read the checkpoints before the group's target offsets, because the checkpoint task
+        // commits offsets before it writes the checkpoint.
         let checkpoints = Vec::from_iter(offsets.keys().map(|partition| {
             let key = (group.to_owned(), self.flow.remote_partition(partition));
             self.checkpoints.state().get(&key).map(|it| (it.upstream, it.downstream))
         }));
         let commits =
-            group_offsets(&self.flow, self.admins.of(Cluster::Target), group, PendingOffsets::Fail).await?;
+            group_offsets(&self.flow, self.admins.of(Cluster::Target), group, PendingOffsets::Fail)
+                .await?;
         let mut differences = Vec::new();
         for ((partition, upstream), checkpoint) in offsets.iter().zip(checkpoints) {
             let upstream = upstream.offset;
             let remote = self.flow.remote_partition(partition);
-            let (Some(&MirroredPartition { source, target: Some(target), next_offset }), Some(committed)) =
-                (partitions.get(partition), commits.get(&remote).map(|it| it.offset))
+            let (
+                Some(&MirroredPartition { source, target: Some(target), next_offset }),
+                Some(committed),
+            ) = (partitions.get(partition), commits.get(&remote).map(|it| it.offset))
             else {
                 return Ok(GroupState::Waiting);
             };
@@ -74,23 +83,27 @@ impl Monitor {
                 return Ok(GroupState::Waiting);
             }
             let location = self.syncs.locate(partition, upstream);
-            let translation = self.locator.translate(&self.flow, partition, location, target.end).await?;
+            let translation =
+                self.locator.translate(&self.flow, partition, location, target.end).await?;
             let expected = translation.map_or(target.start, |it| it.offset.max(target.start));
-            // Treat the committed and the expected offset as equivalent if only transaction markers lie between them.
+            // Treat the committed and the expected offset as equivalent if only transaction markers
+            // lie between them.
             let between = committed.min(expected)..committed.max(expected);
             let is_equivalent = (target.start..=target.end).contains(&committed)
                 && self.locator.target.first(&remote, between).await?.is_none();
             if !is_equivalent {
-                // Keep waiting if the checkpoint task can still correct the group's offset in the target cluster. That task can advance
-                // any offset, but rewinds only an offset that it committed itself.
+                // Keep waiting if the checkpoint task can still correct the group's offset in the
+                // target cluster. That task can advance any offset, but rewinds only an offset that
+                // it committed itself.
                 if committed < expected
                     || checkpoint.is_none_or(|(from, to)| from != upstream || to == committed)
                 {
                     return Ok(GroupState::Waiting);
                 }
                 differences.push(format!(
-                    "Group {group} is ahead in the target: it has offset {committed} of {remote} instead of {expected}, and would \
-                     skip records. Unless it has already switched, delete the group in the target."
+                    "Group {group} is ahead in the target: it has offset {committed} of {remote} \
+                     instead of {expected}, and would skip records. Unless it has already \
+                     switched, delete the group in the target."
                 ));
             }
             if target.start > 0
@@ -101,7 +114,9 @@ impl Monitor {
                     "The target has deleted records of {partition} that group {group} has not read."
                 ));
             } else if translation.is_some_and(|it| !it.is_exact) {
-                status.notes.insert(format!("Group {group} may read some records of {remote} again."));
+                status
+                    .notes
+                    .insert(format!("Group {group} may read some records of {remote} again."));
             }
         }
         if differences.is_empty() {

@@ -1,5 +1,5 @@
-//! Cluster migration with `headwater mirror`: the settings of its source and checkpoint connectors, and the status that shows when
-//! consumers can switch to the target cluster.
+//! Cluster migration with `headwater mirror`: the settings of its source and checkpoint connectors,
+//! and the status that shows when consumers can switch to the target cluster.
 
 mod groups;
 mod monitor;
@@ -11,7 +11,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use headwater_client::config::properties;
-use headwater_connector_api::{ConnectError, Connector as _, Context, FileAccess, Properties, Result};
+use headwater_connector_api::{
+    ConnectError, Connector as _, Context, FileAccess, Properties, Result,
+};
 
 pub use self::monitor::Monitor;
 pub use self::settings::apply_settings;
@@ -38,7 +40,8 @@ pub struct Request {
 }
 
 impl Request {
-    /// Builds the configurations of the mirror's source connector and checkpoint connector. This call connects to both clusters.
+    /// Builds the configurations of the mirror's source connector and checkpoint connector. This
+    /// call connects to both clusters.
     ///
     /// # Errors
     /// A setting is invalid, or a cluster does not respond or refuses the credentials.
@@ -47,15 +50,18 @@ impl Request {
             ("source.cluster.alias", "source"),
             ("replication.policy.class", Policy::Identity.to_string().as_str()),
             ("source.consumer.isolation.level", "read_committed"),
-            // Offset syncs are stored in the target cluster, so that the source cluster is only read.
+            // Offset syncs are stored in the target cluster, so that the source cluster is only
+            // read.
             ("offset-syncs.topic.location", "target"),
             ("heartbeats.replication.enabled", "false"),
             ("replication.factor", "-1"),
-            // Copy the source's defaults for these settings, because different target defaults could delete or reject records.
+            // Copy the source's defaults for these settings, because different target defaults
+            // could delete or reject records.
             (SOURCE_DEFAULTS, "cleanup.policy,retention.ms,retention.bytes,max.message.bytes"),
             (MAX_REQUEST_SIZE, "16777216"),
             (MIGRATION, "true"),
-            // Do not exclude `connect-*` groups, because in a migration the sink connectors move to the target too.
+            // Do not exclude `connect-*` groups, because in a migration the sink connectors move to
+            // the target too.
             ("groups.exclude", "console-consumer-.*,__.*"),
             ("sync.topic.acls.enabled", "false"),
             ("sync.group.offsets.enabled", "true"),
@@ -67,7 +73,9 @@ impl Request {
         ]);
         for (cluster, client) in [("source", &self.source), ("target", &self.target)] {
             shared.extend(
-                client.iter().map(|(name, value)| (format!("{cluster}.cluster.{name}"), value.clone())),
+                client
+                    .iter()
+                    .map(|(name, value)| (format!("{cluster}.cluster.{name}"), value.clone())),
             );
         }
         shared.extend(self.settings.clone());
@@ -75,20 +83,23 @@ impl Request {
         let source_id = flow.cluster_id(Cluster::Source, Some(CONNECT_TIMEOUT)).await?;
         flow.cluster_id(Cluster::Target, Some(CONNECT_TIMEOUT)).await?;
         if !self.settings.contains_key("source.cluster.alias") {
-            // Derive the source alias from the cluster id: source offsets are stored under the alias, so it must be unique per source and
-            // independent of broker addresses.
+            // Derive the source alias from the cluster id: source offsets are stored under the
+            // alias, so it must be unique per source and independent of broker addresses.
             let id = source_id.replace(|it: char| !it.is_ascii_alphanumeric() && it != '_', "-");
             shared.insert("source.cluster.alias".to_owned(), format!("cluster-{id}"));
         }
-        let name =
-            shared.remove("name").unwrap_or_else(|| format!("mirror-{}", shared["source.cluster.alias"]));
-        Ok([(name.clone(), MirrorSource.class()), (format!("{name}-groups"), MirrorCheckpoint.class())].map(
-            |(name, class)| {
-                let mut connector = shared.clone();
-                connector.extend(properties([("name", name.as_str()), ("connector.class", class)]));
-                connector
-            },
-        ))
+        let name = shared
+            .remove("name")
+            .unwrap_or_else(|| format!("mirror-{}", shared["source.cluster.alias"]));
+        Ok([
+            (name.clone(), MirrorSource.class()),
+            (format!("{name}-groups"), MirrorCheckpoint.class()),
+        ]
+        .map(|(name, class)| {
+            let mut connector = shared.clone();
+            connector.extend(properties([("name", name.as_str()), ("connector.class", class)]));
+            connector
+        }))
     }
 }
 
@@ -99,7 +110,8 @@ pub struct Selection {
 }
 
 impl Selection {
-    /// Parses the topic and group selection from the settings of the mirror's source or checkpoint connector.
+    /// Parses the topic and group selection from the settings of the mirror's source or checkpoint
+    /// connector.
     ///
     /// # Errors
     /// A setting is invalid.
@@ -126,7 +138,8 @@ fn context() -> Context {
     Context::new("headwater-mirror", 0, FileAccess::Unrestricted)
 }
 
-/// Turns the first warning into an error. A warning means that a topic or group could not be read, so the result would be incomplete.
+/// Turns the first warning into an error. A warning means that a topic or group could not be read,
+/// so the result would be incomplete.
 fn fail_on_warning(flow: &Flow) -> Result<()> {
     flow.context
         .report()
@@ -145,7 +158,8 @@ pub enum GroupState {
     Waiting,
     /// The group's consumers can start in the target cluster.
     Ready,
-    /// The consumer group has moved: it has members in the target cluster and none in the source cluster.
+    /// The consumer group has moved: it has members in the target cluster and none in the source
+    /// cluster.
     Switched,
 }
 
@@ -167,17 +181,21 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// Whether clients can switch to the target cluster: at least one topic is mirrored, mirroring has caught up, and every group's final
-    /// offsets are in the target.
+    /// Whether clients can switch to the target cluster: at least one topic is mirrored, mirroring
+    /// has caught up, and every group's final offsets are in the target.
     #[must_use]
     pub fn can_switch(&self) -> bool {
         self.topics > 0
             && self.is_caught_up
-            && self.groups.values().all(|state| matches!(state, GroupState::Ready | GroupState::Switched))
+            && self
+                .groups
+                .values()
+                .all(|state| matches!(state, GroupState::Ready | GroupState::Switched))
     }
 }
 
-/// The progress of a migration, with messages about failures, differences between the clusters, and groups that are not mirrored.
+/// The progress of a migration, with messages about failures, differences between the clusters, and
+/// groups that are not mirrored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Status {
@@ -185,36 +203,38 @@ pub struct Status {
     pub progress: Progress,
     /// Partitions that the mirror has stopped copying.
     pub failures: BTreeSet<String>,
-    /// Messages about differences between the clusters: records that are missing or extra in the target, and consumer groups that would
-    /// skip records there.
+    /// Messages about differences between the clusters: records that are missing or extra in the
+    /// target, and consumer groups that would skip records there.
     pub differences: BTreeSet<String>,
     /// Findings that do not prevent consumers from switching clusters.
     pub notes: BTreeSet<String>,
-    /// The groups whose offsets are not migrated: share groups, and groups that the settings exclude.
+    /// The groups whose offsets are not migrated: share groups, and groups that the settings
+    /// exclude.
     pub omitted_groups: BTreeSet<String>,
-    /// The consumer groups whose switch to the target cluster is blocked only by the entries in `differences`.
+    /// The consumer groups whose switch to the target cluster is blocked only by the entries in
+    /// `differences`.
     differing_groups: BTreeSet<String>,
     /// Whether every mirrored partition has either caught up with the source cluster or failed.
     is_settled: bool,
 }
 
 impl Status {
-    /// Whether clients can switch to the target cluster: it has all of the source's records, and every consumer group would resume at the
-    /// correct record.
+    /// Whether clients can switch to the target cluster: it has all of the source's records, and
+    /// every consumer group would resume at the correct record.
     #[must_use]
     pub fn can_switch(&self) -> bool {
         self.progress.can_switch() && self.differences.is_empty()
     }
 
-    /// Whether the mirror has copied all that it can, but failures or differences remain that the user must resolve before consumers
-    /// switch to the target cluster.
+    /// Whether the mirror has copied all that it can, but failures or differences remain that the
+    /// user must resolve before consumers switch to the target cluster.
     #[must_use]
     pub fn is_blocked(&self) -> bool {
         self.is_settled && !(self.failures.is_empty() && self.differences.is_empty())
     }
 
-    /// Accepts the differences between the source and target clusters: reports them only as notes, and marks the differing groups as
-    /// ready.
+    /// Accepts the differences between the source and target clusters: reports them only as notes,
+    /// and marks the differing groups as ready.
     pub fn accept_differences(&mut self) {
         self.notes.append(&mut self.differences);
         let groups = std::mem::take(&mut self.differing_groups);
@@ -222,7 +242,8 @@ impl Status {
     }
 }
 
-/// The result of [`verify`] or [`apply_settings`]: messages for the user about matches and differences between the two clusters.
+/// The result of [`verify`] or [`apply_settings`]: messages for the user about matches and
+/// differences between the two clusters.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Outcome {
@@ -233,10 +254,16 @@ pub struct Outcome {
 }
 
 impl Outcome {
-    /// Creates an outcome with a failure for each topic that is missing in the target cluster or has a different partition count there.
-    fn for_topics(flow: &Flow, topics: &BTreeMap<String, Topic>, copies: &BTreeMap<String, Topic>) -> Self {
-        let mut failures =
-            Vec::from_iter(topics.values().filter_map(|topic| partition_mismatch(flow, topic, copies)));
+    /// Creates an outcome with a failure for each topic that is missing in the target cluster or
+    /// has a different partition count there.
+    fn for_topics(
+        flow: &Flow,
+        topics: &BTreeMap<String, Topic>,
+        copies: &BTreeMap<String, Topic>,
+    ) -> Self {
+        let mut failures = Vec::from_iter(
+            topics.values().filter_map(|topic| partition_mismatch(flow, topic, copies)),
+        );
         if topics.is_empty() {
             failures.push("No topic of the source matches.".to_owned());
         }
@@ -244,13 +271,18 @@ impl Outcome {
     }
 }
 
-fn partition_mismatch(flow: &Flow, topic: &Topic, copies: &BTreeMap<String, Topic>) -> Option<String> {
+fn partition_mismatch(
+    flow: &Flow,
+    topic: &Topic,
+    copies: &BTreeMap<String, Topic>,
+) -> Option<String> {
     let Topic { name, partition_count, .. } = topic;
     match copies.get(&flow.naming.remote(name)).map(|copy| copy.partition_count) {
         None => Some(format!("Topic {name} has no copy in the target.")),
         Some(count) if count == *partition_count => None,
         Some(count) => Some(format!(
-            "The partition count of {name} is {partition_count} in the source and {count} in the target."
+            "The partition count of {name} is {partition_count} in the source and {count} in the \
+             target."
         )),
     }
 }

@@ -23,7 +23,8 @@ pub(super) async fn list(flow: &Flow, admins: &Admins) -> Result<Vec<String>> {
     notes.push(format!("Users, quotas, group settings and {acls} are not mirrored."));
     if !flow.is_migration() {
         notes.push(
-            "The target's records are not checked, because of transforms or migration.enabled=false."
+            "The target's records are not checked, because of transforms or \
+             migration.enabled=false."
                 .to_owned(),
         );
     }
@@ -31,20 +32,26 @@ pub(super) async fn list(flow: &Flow, admins: &Admins) -> Result<Vec<String>> {
         && process_count(admins, name).await? > 1
     {
         notes.push(format!(
-            "Another process also runs the mirror {name}. Only one of them copies, with its own options; the other is a standby. \
-             To mirror other topics at the same time, add --set name=NAME."
+            "Another process also runs the mirror {name}. Only one of them copies, with its own \
+             options; the other is a standby. To mirror other topics at the same time, add --set \
+             name=NAME."
         ));
     }
     Ok(notes)
 }
 
-/// The number of running mirror processes, counted as the members of the embedded Connect workers' group.
+/// The number of running mirror processes, counted as the members of the embedded Connect workers'
+/// group.
 async fn process_count(admins: &Admins, connector: &str) -> Result<usize> {
     let group = format!("headwater-connector-{connector}");
-    let request = DescribeGroupsRequest { groups: vec![group.clone()], ..DescribeGroupsRequest::default() };
-    let response =
-        admins.target.run(async move |admin| admin.call(&Target::Group(group), &request).await).await;
+    let request =
+        DescribeGroupsRequest { groups: vec![group.clone()], ..DescribeGroupsRequest::default() };
+    let response = admins
+        .target
+        .run(async move |admin| admin.call(&Target::Group(group), &request).await)
+        .await;
     let groups = response.flatten().map_err(|error| Cluster::Target.error(error))?.groups;
-    // Count members only while the group is stable, because during a rebalance it can still include a killed process.
+    // Count members only while the group is stable, because during a rebalance it can still include
+    // a killed process.
     Ok(groups.iter().filter(|it| it.group_state == "Stable").map(|it| it.members.len()).sum())
 }

@@ -13,8 +13,8 @@ use crate::source::topic_settings::{FROM_TOPIC, TOPICS_PER_REQUEST, describe};
 use crate::source::topics::{self, Admins, Topic};
 
 const MIN_ISR: &str = "min.insync.replicas";
-/// Substrings that identify the topic settings on which applications depend. These matter for a migration even if their values are broker
-/// defaults.
+/// Substrings that identify the topic settings on which applications depend. These matter for a
+/// migration even if their values are broker defaults.
 const SIGNIFICANT: [&str; 6] = [
     "retention.",
     "cleanup.policy",
@@ -49,14 +49,22 @@ pub(super) struct Comparison {
 }
 
 impl Comparison {
-    pub(super) async fn read(flow: &Flow, admins: &Admins, topics: &BTreeMap<String, Topic>) -> Result<Self> {
+    pub(super) async fn read(
+        flow: &Flow,
+        admins: &Admins,
+        topics: &BTreeMap<String, Topic>,
+    ) -> Result<Self> {
         let mut comparison = Self::default();
         for names in Vec::from_iter(topics.keys().cloned()).chunks(TOPICS_PER_REQUEST) {
             let remotes = names.iter().map(|name| flow.naming.remote(name)).collect();
             let targets = describe(flow, admins.of(Cluster::Target), remotes).await?;
-            for (topic, source) in describe(flow, admins.of(Cluster::Source), names.to_vec()).await? {
+            for (topic, source) in
+                describe(flow, admins.of(Cluster::Source), names.to_vec()).await?
+            {
                 let remote = flow.naming.remote(&topic);
-                for difference in source.iter().filter_map(|entry| difference(entry, targets.get(&remote)?)) {
+                for difference in
+                    source.iter().filter_map(|entry| difference(entry, targets.get(&remote)?))
+                {
                     comparison.differences.entry(difference).or_default().push(remote.clone());
                 }
                 comparison.retention.insert(topic, retention(&source));
@@ -70,7 +78,8 @@ impl Comparison {
             let topics = topics.join(", ");
             match target {
                 Some(target) => format!(
-                    "{name} is {source} in the source and {target} in the target for {topics}. Use --apply-settings before producers switch."
+                    "{name} is {source} in the source and {target} in the target for {topics}. Use \
+                     --apply-settings before producers switch."
                 ),
                 None => format!("The target does not support {name}={source} of {topics}."),
             }
@@ -80,12 +89,19 @@ impl Comparison {
 
 fn retention(settings: &[Entry]) -> Retention {
     let value = |name| {
-        settings.iter().find(|it| it.name == name).and_then(|it| it.value.as_deref()).unwrap_or_default()
+        settings
+            .iter()
+            .find(|it| it.name == name)
+            .and_then(|it| it.value.as_deref())
+            .unwrap_or_default()
     };
     let policy = value("cleanup.policy");
     Retention {
         is_compacted: policy.contains("compact"),
-        time_ms: value("retention.ms").parse().ok().filter(|ms| *ms >= 0 && policy.contains("delete")),
+        time_ms: value("retention.ms")
+            .parse()
+            .ok()
+            .filter(|ms| *ms >= 0 && policy.contains("delete")),
     }
 }
 
@@ -105,8 +121,8 @@ fn difference(source: &Entry, target: &[Entry]) -> Option<Difference> {
     })
 }
 
-/// Updates the mirrored topics' settings that differ from the source topics. `connector` is the configuration of either the source or the
-/// checkpoint connector.
+/// Updates the mirrored topics' settings that differ from the source topics. `connector` is the
+/// configuration of either the source or the checkpoint connector.
 ///
 /// # Errors
 /// A cluster cannot be read. A setting that the target refuses is a failure in the result.
@@ -119,15 +135,20 @@ pub async fn apply_settings(connector: &Properties) -> Result<Outcome> {
     for (Difference { name, source, target }, remotes) in
         Comparison::read(&flow, &admins, &topics).await?.differences
     {
-        for Topic { name: topic, replication_factor, .. } in remotes.iter().filter_map(|it| copies.get(it)) {
+        for Topic { name: topic, replication_factor, .. } in
+            remotes.iter().filter_map(|it| copies.get(it))
+        {
             if target.is_none() {
                 outcome.results.push(format!("{topic}: the target does not support {name}."));
-            } else if name == MIN_ISR && source.parse().is_ok_and(|count: usize| count > *replication_factor)
+            } else if name == MIN_ISR
+                && source.parse().is_ok_and(|count: usize| count > *replication_factor)
             {
                 outcome.failures.push(format!(
-                    "{topic}: {name}={source} was not set, because the replication factor is {replication_factor}."
+                    "{topic}: {name}={source} was not set, because the replication factor is \
+                     {replication_factor}."
                 ));
-            } else if let Err(error) = admins.target.set_topic_config(topic, &[(&name, Some(&source))]).await
+            } else if let Err(error) =
+                admins.target.set_topic_config(topic, &[(&name, Some(&source))]).await
             {
                 outcome.failures.push(format!("{topic}: {name}={source} was not set: {error}"));
             } else {

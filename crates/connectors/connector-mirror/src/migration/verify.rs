@@ -1,4 +1,5 @@
-//! Compares all committed records of both clusters by checksums. It uses none of the mirror's state.
+//! Compares all committed records of both clusters by checksums. It uses none of the mirror's
+//! state.
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hasher as _};
@@ -18,8 +19,9 @@ struct Summary {
     checksum: u64,
 }
 
-/// Verifies a migration by comparing every mirrored partition between the source and target clusters. `connector` is the configuration of
-/// either the source connector or the checkpoint connector.
+/// Verifies a migration by comparing every mirrored partition between the source and target
+/// clusters. `connector` is the configuration of either the source connector or the checkpoint
+/// connector.
 ///
 /// # Errors
 /// A cluster cannot be read. A partition that differs is a failure in the result.
@@ -44,7 +46,8 @@ pub async fn verify(connector: &Properties) -> Result<Outcome> {
         let summarize = async |scan: Scan<'_>| {
             if is_compacted { latest_values(scan).await } else { in_order(scan, 0).await }
         };
-        let original = summarize(source_scanner.scan(&partition, source.start..source.end).await?).await?;
+        let original =
+            summarize(source_scanner.scan(&partition, source.start..source.end).await?).await?;
         let copy = summarize(target_scanner.scan(&remote, target.start..target.end).await?).await?;
         let unit = if is_compacted { "keys" } else { "records" };
         let count = original.records;
@@ -55,14 +58,16 @@ pub async fn verify(connector: &Properties) -> Result<Outcome> {
             && source.start > 0
             && older > 0
             && original
-                == in_order(target_scanner.scan(&remote, target.start..target.end).await?, older).await?
+                == in_order(target_scanner.scan(&remote, target.start..target.end).await?, older)
+                    .await?
         {
             outcome.results.push(format!(
                 "{partition}: {count} records are equal. The target also has {older} older ones."
             ));
         } else {
             outcome.failures.push(format!(
-                "{partition}: the checksums differ. The source has {count} {unit}, and the target {}.",
+                "{partition}: the checksums differ. The source has {count} {unit}, and the target \
+                 {}.",
                 copy.records
             ));
         }
@@ -83,8 +88,8 @@ async fn in_order(mut scan: Scan<'_>, skipped: u64) -> Result<Summary> {
     Ok(Summary { records, checksum: hasher.finish() })
 }
 
-/// Counts and checksums the latest value of each key. Earlier records are not comparable, because the two clusters compact at different
-/// times.
+/// Counts and checksums the latest value of each key. Earlier records are not comparable, because
+/// the two clusters compact at different times.
 async fn latest_values(mut scan: Scan<'_>) -> Result<Summary> {
     let mut latest = HashMap::new();
     while let Some(record) = scan.next().await? {
@@ -94,5 +99,8 @@ async fn latest_values(mut scan: Scan<'_>) -> Result<Summary> {
             latest.insert(record.key, record.content);
         }
     }
-    Ok(Summary { records: latest.len() as u64, checksum: latest.into_values().fold(0, u64::wrapping_add) })
+    Ok(Summary {
+        records: latest.len() as u64,
+        checksum: latest.into_values().fold(0, u64::wrapping_add),
+    })
 }

@@ -8,10 +8,11 @@ use headwater_connector_api::Properties;
 #[cfg(feature = "aws")]
 pub(crate) use tokens::client;
 
-/// Whether the client settings select MSK IAM authentication: by the mechanism `AWS_MSK_IAM`, or by AWS's OAUTHBEARER callback handler.
-/// MSK accepts both on the same port.
+/// Whether the client settings select MSK IAM authentication: by the mechanism `AWS_MSK_IAM`, or by
+/// AWS's OAUTHBEARER callback handler. MSK accepts both on the same port.
 pub(crate) fn uses_iam(settings: &Properties) -> bool {
-    let is = |name: &str, value: &str| settings.get(name).is_some_and(|given| given.trim() == value);
+    let is =
+        |name: &str, value: &str| settings.get(name).is_some_and(|given| given.trim() == value);
     let handler = "software.amazon.msk.auth.iam.IAMOAuthBearerLoginCallbackHandler";
     is("sasl.mechanism", "AWS_MSK_IAM")
         || is("sasl.mechanism", "OAUTHBEARER") && is("sasl.login.callback.handler.class", handler)

@@ -1,4 +1,5 @@
-//! Supplies the Kafka client with a newly signed Amazon MSK IAM token each time that it authenticates.
+//! Supplies the Kafka client with a newly signed Amazon MSK IAM token each time that it
+//! authenticates.
 
 use std::sync::LazyLock;
 
@@ -9,7 +10,8 @@ use headwater_client::shared::BaseConfig;
 use headwater_connector_api::{ConnectError, Context, Properties, Result};
 use tokio::runtime::{Builder, Runtime};
 
-/// The tokio runtime for AWS credential requests. It is needed because the Kafka clients run on a different executor.
+/// The tokio runtime for AWS credential requests. It is needed because the Kafka clients run on a
+/// different executor.
 static RUNTIME: LazyLock<std::io::Result<Runtime>> = LazyLock::new(|| {
     Builder::new_multi_thread().worker_threads(1).thread_name("msk-iam").enable_all().build()
 });
@@ -20,7 +22,8 @@ pub(crate) fn client(mut settings: Properties, context: &Context) -> Result<Base
     if !text("security.protocol").eq_ignore_ascii_case("SASL_SSL") {
         return Err(ConnectError::config("IAM authentication needs security.protocol=SASL_SSL."));
     }
-    // Reject a custom callback handler instead of ignoring it, because it could select a different AWS identity.
+    // Reject a custom callback handler instead of ignoring it, because it could select a different
+    // AWS identity.
     let handler = text("sasl.client.callback.handler.class");
     if !handler.is_empty() && !handler.starts_with("software.amazon.msk.auth.iam.") {
         return Err(ConnectError::config(format!("The Java class {handler} cannot be loaded.")));
@@ -42,7 +45,8 @@ impl TokenProvider for Tokens {
     fn token(&self) -> PendingToken {
         let signer = self.0.clone();
         Box::pin(async move {
-            let runtime = RUNTIME.as_ref().map_err(|error| TokenError::Refused(error.to_string()))?;
+            let runtime =
+                RUNTIME.as_ref().map_err(|error| TokenError::Refused(error.to_string()))?;
             let signed = runtime.spawn(async move { signer.token().await }).await;
             signed.map_err(|error| TokenError::Refused(error.to_string()))?.map_err(|error| {
                 match error.is_retriable() {

@@ -1,5 +1,5 @@
-//! The `MirrorSourceConnector`. The connector creates target topics and partitions and assigns the partitions to tasks, which copy the
-//! records.
+//! The `MirrorSourceConnector`. The connector creates target topics and partitions and assigns the
+//! partitions to tasks, which copy the records.
 
 mod acls;
 pub(crate) mod limits;
@@ -14,8 +14,8 @@ use std::time::Duration;
 use headwater_client::TopicPartition;
 use headwater_connect_data::ConfigDef;
 use headwater_connector_api::{
-    ConnectError, Connector, Context, Fields, Problem, Properties, Result, SourceConnector, SourceOffsets,
-    SourceTask, async_trait,
+    ConnectError, Connector, Context, Fields, Problem, Properties, Result, SourceConnector,
+    SourceOffsets, SourceTask, async_trait,
 };
 
 use crate::cluster::Cluster;
@@ -23,8 +23,8 @@ use crate::flow::{Flow, client_settings};
 use crate::settings::{self, ASSIGNED_PARTITIONS, SourceConfig};
 use topics::Admins;
 
-/// A Headwater-specific task setting with the topic ids. It changes, and so restarts the task, when a source or target topic is
-/// recreated.
+/// A Headwater-specific task setting with the topic ids. It changes, and so restarts the task, when
+/// a source or target topic is recreated.
 const TOPIC_IDS: &str = "task.topic.ids";
 const CLUSTERS: [Cluster; 2] = [Cluster::Source, Cluster::Target];
 
@@ -35,8 +35,8 @@ fn flow(properties: &Properties, context: &Context) -> Result<Flow> {
     Ok(Flow::new(&SourceConfig::declaration().parse(properties)?.flow, context))
 }
 
-/// Builds the Connect source partition under which the offset of the last copied record is stored. Its fields are in the same order as in
-/// Java's MirrorMaker 2.
+/// Builds the Connect source partition under which the offset of the last copied record is stored.
+/// Its fields are in the same order as in Java's MirrorMaker 2.
 pub(crate) fn source_partition(flow: &Flow, partition: &TopicPartition) -> Fields {
     let cluster = Fields::new().with("cluster", flow.naming.source_alias.as_str());
     cluster.with("partition", partition.partition.0).with("topic", partition.topic.as_str())
@@ -66,9 +66,11 @@ impl Connector for MirrorSource {
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
         let mut problems = Flow::validate(flow(properties, context), &CLUSTERS);
-        let is_required = properties.get("exactly.once.support").is_some_and(|it| it.trim() == "required");
+        let is_required =
+            properties.get("exactly.once.support").is_some_and(|it| it.trim() == "required");
         if is_required && !self.supports_exactly_once(properties) {
-            let message = "Exactly once needs source.consumer.isolation.level=read_committed; otherwise aborted records are copied.";
+            let message = "Exactly once needs source.consumer.isolation.level=read_committed; \
+                           otherwise aborted records are copied.";
             problems.push(Problem::error("exactly.once.support", message));
         }
         problems
@@ -104,8 +106,9 @@ impl Connector for MirrorSource {
             Some(copy) if flow.is_migration() => format!("{}:{}", topic.id, copy.id),
             _ => topic.id.to_string(),
         };
-        let partitions =
-            Vec::from_iter(topics.iter().flat_map(|topic| topic.partitions().map(|it| (it, ids(topic)))));
+        let partitions = Vec::from_iter(
+            topics.iter().flat_map(|topic| topic.partitions().map(|it| (it, ids(topic)))),
+        );
         let task_count = max_tasks.min(partitions.len());
         let task = |index: usize| {
             let own = partitions.iter().skip(index).step_by(task_count);
@@ -144,14 +147,22 @@ impl SourceConnector for MirrorSource {
         consumer.get("isolation.level").is_some_and(|level| level.trim() == "read_committed")
     }
 
-    async fn alter_offsets(&self, _: &Properties, offsets: &SourceOffsets, _: &Context) -> Result<bool> {
-        let is_count = |fields: &Fields, name| fields.integer(name).is_some_and(|number| number >= 0);
-        for (partition, offset) in offsets.iter().filter_map(|(partition, offset)| Some((partition, offset?)))
+    async fn alter_offsets(
+        &self,
+        _: &Properties,
+        offsets: &SourceOffsets,
+        _: &Context,
+    ) -> Result<bool> {
+        let is_count =
+            |fields: &Fields, name| fields.integer(name).is_some_and(|number| number >= 0);
+        for (partition, offset) in
+            offsets.iter().filter_map(|(partition, offset)| Some((partition, offset?)))
         {
             let has_names = partition.text("cluster").and(partition.text("topic")).is_some();
             if !(has_names && is_count(partition, "partition") && is_count(offset, "offset")) {
                 return Err(ConnectError::config(format!(
-                    "Invalid offset {offset} for partition {partition}: a partition has cluster, topic and partition, and an offset has offset. Numbers cannot be negative."
+                    "Invalid offset {offset} for partition {partition}: a partition has cluster, \
+                     topic and partition, and an offset has offset. Numbers cannot be negative."
                 )));
             }
         }

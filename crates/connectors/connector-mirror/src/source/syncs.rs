@@ -11,8 +11,9 @@ use crate::flow::Flow;
 use crate::formats::{OffsetSync, partition};
 use crate::offset_map::Run;
 
-/// The maximum number of contiguous offset ranges, per partition and commit, that each get their own offset sync. With more ranges,
-/// offset syncs are written only every `offset.lag.max` records; otherwise a heavily compacted topic would need one for each record.
+/// The maximum number of contiguous offset ranges, per partition and commit, that each get their
+/// own offset sync. With more ranges, offset syncs are written only every `offset.lag.max` records;
+/// otherwise a heavily compacted topic would need one for each record.
 const MAX_EXACT_RUNS: usize = 64;
 
 pub(super) struct SyncWriter {
@@ -25,14 +26,24 @@ pub(super) struct SyncWriter {
 }
 
 impl SyncWriter {
-    pub(super) fn new(flow: &Flow, max_lag: i64, source_topics: HashMap<Arc<str>, String>) -> Result<Self> {
+    pub(super) fn new(
+        flow: &Flow,
+        max_lag: i64,
+        source_topics: HashMap<Arc<str>, String>,
+    ) -> Result<Self> {
         let (cluster, topic) = flow.offset_syncs();
-        let producer =
-            flow.client(cluster, "producer")?.producer().build().map_err(|error| cluster.error(error))?;
+        let producer = flow
+            .client(cluster, "producer")?
+            .producer()
+            .build()
+            .map_err(|error| cluster.error(error))?;
         Ok(Self { cluster, topic, producer, max_lag: max_lag.max(1), source_topics })
     }
 
-    async fn write(&self, partitions: BTreeMap<(&str, i32), Vec<Run>>) -> headwater_client::Result<()> {
+    async fn write(
+        &self,
+        partitions: BTreeMap<(&str, i32), Vec<Run>>,
+    ) -> headwater_client::Result<()> {
         let mut deliveries = Vec::new();
         for ((topic, index), runs) in partitions {
             for run in select(&runs, self.max_lag) {
@@ -61,17 +72,23 @@ impl WriteObserver for SyncWriter {
             }
         }
         let outcome = self.write(partitions).await;
-        outcome.map_err(|error| self.cluster.error(error).context(format!("Cannot write to {}", self.topic)))
+        outcome.map_err(|error| {
+            self.cluster.error(error).context(format!("Cannot write to {}", self.topic))
+        })
     }
 }
 
-/// Selects the mirrored offset ranges that get an offset sync. Long ranges are split, because Kafka's checkpoint connector sees only the
-/// last record of each.
+/// Selects the mirrored offset ranges that get an offset sync. Long ranges are split, because
+/// Kafka's checkpoint connector sees only the last record of each.
 fn select(runs: &[Run], max_lag: i64) -> Vec<Run> {
     let (mut selected, mut unsynced) = (Vec::new(), 0);
     for (index, run) in runs.iter().enumerate() {
         unsynced += run.length;
-        if runs.len() <= MAX_EXACT_RUNS || unsynced >= max_lag || index == 0 || index == runs.len() - 1 {
+        if runs.len() <= MAX_EXACT_RUNS
+            || unsynced >= max_lag
+            || index == 0
+            || index == runs.len() - 1
+        {
             unsynced = 0;
             let part = |start| Run {
                 upstream: run.upstream + start,
@@ -90,8 +107,9 @@ mod tests {
 
     #[test]
     fn syncs_are_about_offset_lag_max_apart_and_include_the_last_record() {
-        let ends =
-            |runs: &[Run]| Vec::from_iter(select(runs, 100).iter().map(|it| it.downstream + it.length));
+        let ends = |runs: &[Run]| {
+            Vec::from_iter(select(runs, 100).iter().map(|it| it.downstream + it.length))
+        };
         assert_eq!(
             ends(&[
                 Run { upstream: 7, downstream: 0, length: 250 },
@@ -99,8 +117,11 @@ mod tests {
             ]),
             [100, 200, 250, 251]
         );
-        let compacted =
-            Vec::from_iter((0..250).map(|index| Run { upstream: 2 * index, downstream: index, length: 1 }));
+        let compacted = Vec::from_iter((0..250).map(|index| Run {
+            upstream: 2 * index,
+            downstream: index,
+            length: 1,
+        }));
         assert_eq!(ends(&compacted), [1, 101, 201, 250]);
     }
 }

@@ -1,4 +1,5 @@
-//! The mirror source task, which consumes its assigned partitions from the source cluster for the worker to write to the target cluster.
+//! The mirror source task, which consumes its assigned partitions from the source cluster for the
+//! worker to write to the target cluster.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -9,7 +10,8 @@ use headwater_client::shared::SharedConsumer;
 use headwater_client::{ConsumedRecord, TopicPartition};
 use headwater_connect_data::{Header, Record, Schema, SchemaAndValue, SchemaType};
 use headwater_connector_api::{
-    ConnectError, Context, Result, SourceBatch, SourceOffsets, SourceTask, WriteObserver, async_trait, now_ms,
+    ConnectError, Context, Result, SourceBatch, SourceOffsets, SourceTask, WriteObserver,
+    async_trait, now_ms,
 };
 use tokio::task::JoinSet;
 use tokio::time::sleep;
@@ -29,7 +31,8 @@ use crate::settings::{ASSIGNED_PARTITIONS, SourceConfig};
 
 struct TopicState {
     remote: Arc<str>,
-    /// The target topic's limits, such as on record size and timestamps. Set only in a migration (`headwater mirror`).
+    /// The target topic's limits, such as on record size and timestamps. Set only in a migration
+    /// (`headwater mirror`).
     limits: Option<Limits>,
 }
 
@@ -39,7 +42,8 @@ pub(super) struct MirrorTask {
     topics: HashMap<String, TopicState>,
     admins: Arc<Admins>,
     positions: BTreeMap<TopicPartition, Position>,
-    /// The partitions whose mirroring position has changed, and must be stored as a source offset with the next batch.
+    /// The partitions whose mirroring position has changed, and must be stored as a source offset
+    /// with the next batch.
     changed: BTreeSet<TopicPartition>,
     /// The timer for advancing the stored `positions` to the source consumer's current positions.
     position_check: Timer,
@@ -60,18 +64,22 @@ impl MirrorTask {
         offsets: &SourceOffsets,
     ) -> Result<Self> {
         let parse = |text: &str| {
-            text.rsplit_once('-').and_then(|(topic, index)| Some(partition(topic, index.parse().ok()?)))
+            text.rsplit_once('-')
+                .and_then(|(topic, index)| Some(partition(topic, index.parse().ok()?)))
         };
         let partitions: Option<Vec<_>> =
             config.assigned_partitions.iter().map(String::as_str).map(parse).collect();
-        let mut partitions =
-            partitions.ok_or_else(|| ConnectError::config(format!("{ASSIGNED_PARTITIONS} is malformed.")))?;
+        let mut partitions = partitions
+            .ok_or_else(|| ConnectError::config(format!("{ASSIGNED_PARTITIONS} is malformed.")))?;
         let flow = Arc::new(Flow::new(&config.flow, context));
         let admins = &Arc::new(Admins::new(&flow)?);
-        let existing = topics::list(&flow, admins.of(Cluster::Source), |name| flow.mirrors(name)).await?;
+        let existing =
+            topics::list(&flow, admins.of(Cluster::Source), |name| flow.mirrors(name)).await?;
         partitions.retain(|it| existing.contains_key(&it.topic));
-        let state = |topic: &str| TopicState { remote: flow.naming.remote(topic).into(), limits: None };
-        let topics = HashMap::from_iter(partitions.iter().map(|it| (it.topic.clone(), state(&it.topic))));
+        let state =
+            |topic: &str| TopicState { remote: flow.naming.remote(topic).into(), limits: None };
+        let topics =
+            HashMap::from_iter(partitions.iter().map(|it| (it.topic.clone(), state(&it.topic))));
         let source_topics =
             topics.iter().map(|(name, state)| (Arc::clone(&state.remote), name.clone())).collect();
         let syncs = flow
@@ -108,7 +116,11 @@ impl MirrorTask {
         }
         task.apply_reset_policy(offsets).await?;
         task.seek(&existing).await?;
-        tracing::info!(topics = task.topics.len(), partitions = task.positions.len(), "mirroring records");
+        tracing::info!(
+            topics = task.topics.len(),
+            partitions = task.positions.len(),
+            "mirroring records"
+        );
         Ok(task)
     }
 
@@ -117,15 +129,18 @@ impl MirrorTask {
         for states in states.chunks_mut(topic_settings::TOPICS_PER_REQUEST) {
             let remotes = states.iter().map(|state| state.remote.to_string()).collect();
             let settings =
-                topic_settings::describe(&self.flow, self.admins.of(Cluster::Target), remotes).await?;
+                topic_settings::describe(&self.flow, self.admins.of(Cluster::Target), remotes)
+                    .await?;
             for state in states {
-                state.limits = settings.get(&*state.remote).map(|settings| Limits::new(&self.flow, settings));
+                state.limits =
+                    settings.get(&*state.remote).map(|settings| Limits::new(&self.flow, settings));
             }
         }
         Ok(())
     }
 
-    /// Detects recreated target topics, and mirrors their partitions again from the start unless they already have records.
+    /// Detects recreated target topics, and mirrors their partitions again from the start unless
+    /// they already have records.
     async fn check_copies(&mut self) -> Result<()> {
         let copies = topics::list_copies(&self.flow, &self.admins, self.topics.keys()).await?;
         let extents = topics::extents(&self.flow, self.admins.of(Cluster::Target), &copies).await?;
@@ -133,11 +148,15 @@ impl MirrorTask {
         for (partition, stored) in self.positions.clone() {
             let remote = self.flow.remote_partition(&partition);
             let Some((copy, extent)) = copies.get(&remote.topic).zip(extents.get(&remote)) else {
-                return Err(ConnectError::retriable(format!("The target does not have {remote} yet.")));
+                return Err(ConnectError::retriable(format!(
+                    "The target does not have {remote} yet."
+                )));
             };
-            let is_recreated = stored.next_offset > 0 && is_other_topic(stored.target_topic_id, copy.id);
+            let is_recreated =
+                stored.next_offset > 0 && is_other_topic(stored.target_topic_id, copy.id);
             if is_recreated && scanner.first(&remote, extent.start..extent.end).await?.is_some() {
-                let cause = "its copy was recreated and already has records. Stop the mirror, delete the topic in the target, and start the mirror.";
+                let cause = "its copy was recreated and already has records. Stop the mirror, \
+                             delete the topic in the target, and start the mirror.";
                 self.stop_partition(&partition, cause).await?;
                 continue;
             }
@@ -147,8 +166,8 @@ impl MirrorTask {
         Ok(())
     }
 
-    /// Applies `auto.offset.reset` to partitions without a stored offset. Does nothing for the default, `earliest`, which [`Self::seek`]
-    /// handles.
+    /// Applies `auto.offset.reset` to partitions without a stored offset. Does nothing for the
+    /// default, `earliest`, which [`Self::seek`] handles.
     async fn apply_reset_policy(&mut self, offsets: &SourceOffsets) -> Result<()> {
         let given = client_settings(&self.flow.config.properties, Cluster::Source, "consumer");
         if given.get("auto.offset.reset").is_none_or(|policy| policy.trim() == "earliest") {
@@ -165,8 +184,10 @@ impl MirrorTask {
 
     async fn seek(&mut self, existing: &BTreeMap<String, topics::Topic>) -> Result<()> {
         let partitions = Vec::from_iter(self.positions.keys().cloned());
-        let starts =
-            self.flow.list_offsets(self.admins.of(Cluster::Source), partitions, OffsetSpec::Earliest).await?;
+        let starts = self
+            .flow
+            .list_offsets(self.admins.of(Cluster::Source), partitions, OffsetSpec::Earliest)
+            .await?;
         for (partition, position) in &mut self.positions {
             if position.next_offset == 0 || position.topic_id.is_zero() {
                 position.topic_id = existing[&partition.topic].id;
@@ -174,12 +195,16 @@ impl MirrorTask {
             if position.next_offset == 0 {
                 position.next_offset = starts.get(partition).copied().unwrap_or(0);
             }
-            self.consumer.seek_to_position(partition, position.log_position()).await.map_err(source_error)?;
+            self.consumer
+                .seek_to_position(partition, position.log_position())
+                .await
+                .map_err(source_error)?;
         }
         Ok(())
     }
 
-    /// Returns a partition's position for modification, and marks it to be stored with the next batch.
+    /// Returns a partition's position for modification, and marks it to be stored with the next
+    /// batch.
     fn update(&mut self, partition: &TopicPartition) -> &mut Position {
         self.changed.insert(partition.clone());
         self.positions.entry(partition.clone()).or_default()
@@ -188,7 +213,8 @@ impl MirrorTask {
     /// Stops mirroring one partition. The other partitions continue.
     async fn stop_partition(&mut self, partition: &TopicPartition, cause: &str) -> Result<()> {
         let position = self.update(partition);
-        let message = format!("{partition} is not mirrored from offset {} on: {cause}", position.next_offset);
+        let message =
+            format!("{partition} is not mirrored from offset {} on: {cause}", position.next_offset);
         position.stopped = Some((now_ms(), message.clone()));
         self.flow.context.warn(message);
         self.consumer.pause(std::slice::from_ref(partition)).await.map_err(source_error)
@@ -205,10 +231,12 @@ impl MirrorTask {
         self.consumer.resume_after(discontinuity).await.map_err(source_error)
     }
 
-    /// Prepares the target topic to accept one partition's records. Returns the index of the first record that it cannot accept, with the
-    /// cause.
+    /// Prepares the target topic to accept one partition's records. Returns the index of the first
+    /// record that it cannot accept, with the cause.
     async fn admit(&mut self, records: &[ConsumedRecord<'_>]) -> Result<Option<(usize, String)>> {
-        let Some(TopicState { remote, limits: Some(limits) }) = self.topics.get_mut(records[0].topic) else {
+        let Some(TopicState { remote, limits: Some(limits) }) =
+            self.topics.get_mut(records[0].topic)
+        else {
             return Ok(None);
         };
         let now_ms = now_ms();
@@ -226,8 +254,9 @@ impl MirrorTask {
                          Set producer.override.compression.type. Cause: {error}"
                     )),
                     Err(error) => {
-                        let cause =
-                            format!("the copy needs {name}={value}, which the target refuses: {error}");
+                        let cause = format!(
+                            "the copy needs {name}={value}, which the target refuses: {error}"
+                        );
                         return Ok(Some((index, cause)));
                     }
                 }
@@ -237,8 +266,13 @@ impl MirrorTask {
         Ok(None)
     }
 
-    /// Converts consumed records of one source partition for the target topic, and adds them to `batch`.
-    async fn copy(&mut self, records: &[ConsumedRecord<'_>], batch: &mut SourceBatch) -> Result<()> {
+    /// Converts consumed records of one source partition for the target topic, and adds them to
+    /// `batch`.
+    async fn copy(
+        &mut self,
+        records: &[ConsumedRecord<'_>],
+        batch: &mut SourceBatch,
+    ) -> Result<()> {
         let partition = records[0].place();
         if self.positions[&partition].stopped.is_some() {
             return Ok(());
@@ -280,7 +314,8 @@ impl SourceTask for MirrorTask {
     async fn poll(&mut self) -> Result<SourceBatch> {
         let mut batch = SourceBatch::default();
         if self.topics.is_empty() {
-            // Idle if all of the task's topics were deleted, until the connector notices that at its next topic refresh.
+            // Idle if all of the task's topics were deleted, until the connector notices that at
+            // its next topic refresh.
             sleep(POLL_TIMEOUT).await;
             return Ok(batch);
         }
@@ -297,8 +332,8 @@ impl SourceTask for MirrorTask {
                 None => return Err(source_error(error)),
             },
         }
-        // Periodically store the consumer's positions, which also advance past transaction markers and aborted records. Otherwise a
-        // transactional topic would always appear to lag.
+        // Periodically store the consumer's positions, which also advance past transaction markers
+        // and aborted records. Otherwise a transactional topic would always appear to lag.
         if self.position_check.take() {
             for (partition, consumed) in self.consumer.positions().await.map_err(source_error)? {
                 let position = &self.positions[&partition];
@@ -308,9 +343,10 @@ impl SourceTask for MirrorTask {
             }
         }
         for partition in std::mem::take(&mut self.changed) {
-            batch
-                .offsets
-                .set(source_partition(&self.flow, &partition), self.positions[&partition].to_fields());
+            batch.offsets.set(
+                source_partition(&self.flow, &partition),
+                self.positions[&partition].to_fields(),
+            );
         }
         Ok(batch)
     }
@@ -324,22 +360,24 @@ fn is_same_partition(left: &ConsumedRecord<'_>, right: &ConsumedRecord<'_>) -> b
     left.partition == right.partition && left.topic == right.topic
 }
 
-/// Starts the periodic sync of topic settings and ACLs to the target cluster. Each task syncs the settings of the topics whose partition
-/// 0 it mirrors; only task 0 syncs ACLs.
+/// Starts the periodic sync of topic settings and ACLs to the target cluster. Each task syncs the
+/// settings of the topics whose partition 0 it mirrors; only task 0 syncs ACLs.
 fn copy_settings_and_acls(
     flow: &Arc<Flow>,
     config: &SourceConfig,
     admins: &Arc<Admins>,
     partitions: &[TopicPartition],
 ) -> JoinSet<()> {
-    let topics =
-        Vec::from_iter(partitions.iter().filter(|it| it.partition.0 == 0).map(|it| it.topic.clone()));
+    let topics = Vec::from_iter(
+        partitions.iter().filter(|it| it.partition.0 == 0).map(|it| it.topic.clone()),
+    );
     let rules = SettingRules::new(flow, config);
     let mut settings_timer = Timer::new(config.settings_interval);
     let mut acls_timer = Timer::new(config.acls_interval.filter(|_| flow.context.task_id() == 0));
     let (flow, admins, mut tasks) = (Arc::clone(flow), Arc::clone(admins), JoinSet::new());
     let copy = async move {
-        // Only warn if syncing topic settings or ACLs fails, so that records keep being mirrored. The next interval retries.
+        // Only warn if syncing topic settings or ACLs fails, so that records keep being mirrored.
+        // The next interval retries.
         let warn = |error: ConnectError| flow.context.warn(error.to_string());
         let mut copied_acls = Vec::new();
         loop {

@@ -1,4 +1,5 @@
-//! Selects the topic settings to mirror, and keeps them in sync from the source cluster to the target.
+//! Selects the topic settings to mirror, and keeps them in sync from the source cluster to the
+//! target.
 
 use std::collections::BTreeMap;
 
@@ -38,14 +39,15 @@ impl SettingRules {
         }
     }
 
-    /// The value that a source topic's setting should have on the target topic. `Some(None)` means the target's default, and `None` that
-    /// the setting is not synchronized.
+    /// The value that a source topic's setting should have on the target topic. `Some(None)` means
+    /// the target's default, and `None` that the setting is not synchronized.
     fn wanted<'a>(&self, entry: &'a Entry) -> Option<Option<&'a str>> {
         if entry.read_only || entry.is_sensitive || self.excluded.matches(&entry.name) {
             return None;
         }
-        // Also match the timestamp limits under their `log.` prefixed names, which Kafka's default exclude list uses. Skip this in
-        // migration mode, which copies these limits and raises them only if a record needs it.
+        // Also match the timestamp limits under their `log.` prefixed names, which Kafka's default
+        // exclude list uses. Skip this in migration mode, which copies these limits and raises them
+        // only if a record needs it.
         if !self.is_migration
             && entry.name.starts_with("message.timestamp.")
             && self.excluded.matches(&format!("log.{}", entry.name))
@@ -67,11 +69,16 @@ impl SettingRules {
             .collect()
     }
 
-    /// Returns the setting changes needed to bring the target topic in line with the source topic. Settings that the target cluster does
-    /// not know are skipped.
-    fn changes<'a>(&self, source: &'a [Entry], target: &[Entry]) -> Vec<(&'a str, Option<&'a str>)> {
+    /// Returns the setting changes needed to bring the target topic in line with the source topic.
+    /// Settings that the target cluster does not know are skipped.
+    fn changes<'a>(
+        &self,
+        source: &'a [Entry],
+        target: &[Entry],
+    ) -> Vec<(&'a str, Option<&'a str>)> {
         let change = |entry: &'a Entry| {
-            let (wanted, current) = (self.wanted(entry)?, target.iter().find(|it| it.name == entry.name)?);
+            let (wanted, current) =
+                (self.wanted(entry)?, target.iter().find(|it| it.name == entry.name)?);
             let own = current.value.as_deref().filter(|_| current.config_source == FROM_TOPIC);
             let is_kept = self.is_migration && is_needed_by_records(entry, current);
             (own != wanted && !is_kept).then_some((entry.name.as_str(), wanted))
@@ -80,8 +87,8 @@ impl SettingRules {
     }
 }
 
-/// Whether the target topic must keep its own value of a setting, because the source's value would lower a size or timestamp limit or
-/// remove the compression codec.
+/// Whether the target topic must keep its own value of a setting, because the source's value would
+/// lower a size or timestamp limit or remove the compression codec.
 fn is_needed_by_records(source: &Entry, target: &Entry) -> bool {
     let number = |entry: &Entry| entry.value.as_ref()?.parse::<i64>().ok();
     match source.name.as_str() {
@@ -104,10 +111,14 @@ pub(crate) async fn describe(
     }
     let resources =
         topics.iter().map(|name| (ConfigResource::new(ResourceType::Topic, name), None)).collect();
-    let described = admin.run(async move |admin| admin.describe_configs(resources, false, false).await).await;
+    let described =
+        admin.run(async move |admin| admin.describe_configs(resources, false, false).await).await;
     for (resource, outcome) in described.map_err(|error| cluster.error(error))? {
-        let entries =
-            flow.tolerate(cluster, &format!("Cannot read the settings of topic {}", resource.name), outcome)?;
+        let entries = flow.tolerate(
+            cluster,
+            &format!("Cannot read the settings of topic {}", resource.name),
+            outcome,
+        )?;
         settings.extend(entries.map(|entries| (resource.name, entries)));
     }
     Ok(settings)
@@ -125,8 +136,10 @@ pub(super) async fn sync(
         let of_target = describe(flow, admins.of(Cluster::Target), remotes).await?;
         for (topic, source) in describe(flow, admins.of(Cluster::Source), topics.to_vec()).await? {
             let remote = flow.naming.remote(&topic);
-            let changes =
-                of_target.get(&remote).map(|target| rules.changes(&source, target)).unwrap_or_default();
+            let changes = of_target
+                .get(&remote)
+                .map(|target| rules.changes(&source, target))
+                .unwrap_or_default();
             if !changes.is_empty() {
                 let outcome = alter(flow, &admins.target, &remote, &changes).await;
                 flow.tolerate(
@@ -140,7 +153,8 @@ pub(super) async fn sync(
     Ok(())
 }
 
-/// Alters a target topic's settings. If the changes are rejected together, they are retried one by one.
+/// Alters a target topic's settings. If the changes are rejected together, they are retried one by
+/// one.
 async fn alter(
     flow: &Flow,
     admin: &SharedAdmin,
@@ -178,6 +192,7 @@ pub(super) fn is_refusal(error: &Error) -> bool {
 }
 
 pub(super) fn warn_refused(flow: &Flow, setting: &str, error: &Error) {
-    flow.context
-        .warn(format!("The topic setting {setting} is not copied, because the target refuses it: {error}"));
+    flow.context.warn(format!(
+        "The topic setting {setting} is not copied, because the target refuses it: {error}"
+    ));
 }

@@ -30,16 +30,20 @@ impl Admins {
     }
 
     pub(crate) async fn refuse_same_cluster(&self) -> Result<()> {
-        let source = self.source.describe_cluster().await.map_err(|error| Cluster::Source.error(error))?;
-        let target = self.target.describe_cluster().await.map_err(|error| Cluster::Target.error(error))?;
-        // Compare broker addresses too, because distinct clusters formatted from the same example configuration have the same cluster id.
+        let source =
+            self.source.describe_cluster().await.map_err(|error| Cluster::Source.error(error))?;
+        let target =
+            self.target.describe_cluster().await.map_err(|error| Cluster::Target.error(error))?;
+        // Compare broker addresses too, because distinct clusters formatted from the same example
+        // configuration have the same cluster id.
         let shares_broker = source
             .brokers
             .iter()
             .any(|a| target.brokers.iter().any(|b| (&a.host, a.port) == (&b.host, b.port)));
         if source.id == target.id && shares_broker {
             return Err(ConnectError::fatal(
-                "The source and the target are the same cluster, so each topic would be copied into itself without end.",
+                "The source and the target are the same cluster, so each topic would be copied \
+                 into itself without end.",
             ));
         }
         Ok(())
@@ -66,21 +70,29 @@ pub(crate) async fn list(
     accepts: impl Fn(&str) -> bool,
 ) -> Result<BTreeMap<String, Topic>> {
     let listed = admin.list_topics().await.map_err(|error| cluster.error(error))?;
-    let names = Vec::from_iter(listed.into_iter().map(|topic| topic.name).filter(|name| accepts(name)));
+    let names =
+        Vec::from_iter(listed.into_iter().map(|topic| topic.name).filter(|name| accepts(name)));
     let mut topics = BTreeMap::new();
     if names.is_empty() {
         return Ok(topics);
     }
     let described = admin.run(async move |admin| admin.describe_topics(&names).await).await;
     for (name, outcome) in described.flatten().map_err(|error| cluster.error(error))? {
-        if let Some(it) = flow.tolerate(cluster, &format!("Cannot describe topic {name}"), outcome)? {
+        if let Some(it) =
+            flow.tolerate(cluster, &format!("Cannot describe topic {name}"), outcome)?
+        {
             topics.insert(
                 name,
                 Topic {
                     name: it.name,
                     id: it.id,
                     partition_count: it.partitions.len() as i32,
-                    replication_factor: it.partitions.iter().map(|it| it.replicas.len()).min().unwrap_or(0),
+                    replication_factor: it
+                        .partitions
+                        .iter()
+                        .map(|it| it.replicas.len())
+                        .min()
+                        .unwrap_or(0),
                 },
             );
         }
@@ -113,22 +125,24 @@ pub(crate) async fn extents(
     Ok(ends.into_iter().filter_map(extent).collect())
 }
 
-/// Creates missing topics and partitions in the target cluster. Returns the source topics that are ready to be mirrored, and logs a
-/// warning for the others.
+/// Creates missing topics and partitions in the target cluster. Returns the source topics that are
+/// ready to be mirrored, and logs a warning for the others.
 pub(super) async fn prepare_target(
     flow: &Flow,
     config: &SourceConfig,
     admins: &Admins,
 ) -> Result<Vec<Topic>> {
     let topics = list(flow, admins.of(Cluster::Source), |name| flow.mirrors(name)).await?;
-    let topics =
-        BTreeMap::from_iter(topics.into_values().map(|topic| (flow.naming.remote(&topic.name), topic)));
+    let topics = BTreeMap::from_iter(
+        topics.into_values().map(|topic| (flow.naming.remote(&topic.name), topic)),
+    );
     let existing = list(flow, admins.of(Cluster::Target), |name| topics.contains_key(name)).await?;
     let missing = topics
         .iter()
         .filter(|(remote, _)| !existing.contains_key(*remote))
         .map(|(_, topic)| topic.name.clone());
-    let settings = topic_settings::describe(flow, admins.of(Cluster::Source), missing.collect()).await?;
+    let settings =
+        topic_settings::describe(flow, admins.of(Cluster::Source), missing.collect()).await?;
     let (rules, mut prepared) = (SettingRules::new(flow, config), Vec::new());
     for (remote, topic) in topics {
         let outcome = match (existing.get(&remote), settings.get(&topic.name)) {
@@ -136,12 +150,17 @@ pub(super) async fn prepare_target(
             (Some(_), _) => {
                 let partitions = topic.partition_count;
                 let added = admins.target.create_partitions(&remote, partitions).await;
-                added.inspect(|()| info!(topic = remote, partitions, "added partitions in the target"))
+                added.inspect(|()| {
+                    info!(topic = remote, partitions, "added partitions in the target")
+                })
             }
             (None, Some(settings)) => {
                 let configs = rules.of_new_topic(settings);
-                let new =
-                    NewTopic { partitions: Some(topic.partition_count), configs, ..NewTopic::new(&remote) };
+                let new = NewTopic {
+                    partitions: Some(topic.partition_count),
+                    configs,
+                    ..NewTopic::new(&remote)
+                };
                 create(flow, config, &admins.target, new).await
             }
             (None, None) => continue,
@@ -152,8 +171,8 @@ pub(super) async fn prepare_target(
     Ok(prepared)
 }
 
-/// Creates a target topic, omitting the settings that the target cluster rejects: other Kafka versions and hosted services support
-/// different settings.
+/// Creates a target topic, omitting the settings that the target cluster rejects: other Kafka
+/// versions and hosted services support different settings.
 async fn create(
     flow: &Flow,
     config: &SourceConfig,
@@ -166,8 +185,9 @@ async fn create(
         for setting in std::mem::take(&mut topic.configs) {
             let mut attempt = topic.clone();
             attempt.configs.push(setting.clone());
-            let validated =
-                admin.run(async move |admin| admin.create_topics(vec![attempt], true).await).await??;
+            let validated = admin
+                .run(async move |admin| admin.create_topics(vec![attempt], true).await)
+                .await??;
             match validated.into_iter().find_map(|(_, outcome)| outcome.err()) {
                 None => topic.configs.push(setting),
                 Some(error) if topic_settings::is_refusal(&error) => {
@@ -181,5 +201,6 @@ async fn create(
     if outcome.is_ok() {
         info!(topic = topic.name, partitions = topic.partitions, "created a topic in the target");
     }
-    outcome.or_else(|error| if error.is(ErrorCode::TopicAlreadyExists) { Ok(()) } else { Err(error) })
+    outcome
+        .or_else(|error| if error.is(ErrorCode::TopicAlreadyExists) { Ok(()) } else { Err(error) })
 }

@@ -1,8 +1,8 @@
-//! Converts between BSON and JSON text. The output is identical to that of MongoDB's Java driver, and the input may use the MongoDB shell
-//! syntax that the driver accepts.
+//! Converts between BSON and JSON text. The output is identical to that of MongoDB's Java driver,
+//! and the input may use the MongoDB shell syntax that the driver accepts.
 //!
-//! The `bson` crate's JSON conversion is not used, because it lacks the legacy `STRICT` mode, and formats spacing, escapes and doubles
-//! differently from the Java driver.
+//! The `bson` crate's JSON conversion is not used, because it lacks the legacy `STRICT` mode, and
+//! formats spacing, escapes and doubles differently from the Java driver.
 
 mod read;
 #[cfg(test)]

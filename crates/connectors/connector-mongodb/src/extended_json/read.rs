@@ -1,4 +1,5 @@
-//! JSON text to BSON: Extended JSON v1 and v2, and the shell's unquoted names, single quotes, `/patterns/` and constructors.
+//! JSON text to BSON: Extended JSON v1 and v2, and the shell's unquoted names, single quotes,
+//! `/patterns/` and constructors.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -7,7 +8,8 @@ use jiff::civil;
 use jiff::tz::TimeZone;
 use mongodb::bson::oid::ObjectId;
 use mongodb::bson::{
-    Binary, Bson, DateTime, Document, JavaScriptCodeWithScope, RawDocumentBuf, Regex, Timestamp, Uuid,
+    Binary, Bson, DateTime, Document, JavaScriptCodeWithScope, RawDocumentBuf, Regex, Timestamp,
+    Uuid,
 };
 
 /// The maximum nesting depth of a document that MongoDB stores.
@@ -57,19 +59,23 @@ pub fn parse_document(text: &str) -> Result<Document> {
     into_document(parse(text)?)
 }
 
-/// Parses an Extended JSON array of documents, such as an aggregation pipeline. Empty text gives an empty list.
+/// Parses an Extended JSON array of documents, such as an aggregation pipeline. Empty text gives an
+/// empty list.
 pub fn parse_documents(text: &str) -> Result<Vec<Document>> {
     if text.trim().is_empty() {
         return Ok(Vec::new());
     }
-    let Bson::Array(items) = parse(text)? else { return Err(ConnectError::data("The JSON is not an array")) };
+    let Bson::Array(items) = parse(text)? else {
+        return Err(ConnectError::data("The JSON is not an array"));
+    };
     items.into_iter().map(into_document).collect()
 }
 
 /// Parses an ISO 8601 date, which is in UTC unless it has an offset.
 pub fn parse_date(text: &str) -> Option<DateTime> {
     let with_offset = text.parse::<jiff::Timestamp>().ok().map(jiff::Timestamp::as_millisecond);
-    // Fall back to a civil date in UTC: the range of `jiff::Timestamp` ends before the last day of 9999, a common value for "never".
+    // Fall back to a civil date in UTC: the range of `jiff::Timestamp` ends before the last day of
+    // 9999, a common value for "never".
     let in_utc = || {
         let date: civil::DateTime = text.strip_suffix('Z').unwrap_or(text).parse().ok()?;
         let epoch = TimeZone::UTC.to_datetime(jiff::Timestamp::UNIX_EPOCH);
@@ -123,7 +129,8 @@ impl<'a> Parser<'a> {
             let arguments = self.values(')')?;
             return constructor(word, &arguments).ok_or(SyntaxError::InvalidConstructor);
         }
-        let is_number = word.trim_start_matches('-').starts_with(|first: char| first.is_ascii_digit());
+        let is_number =
+            word.trim_start_matches('-').starts_with(|first: char| first.is_ascii_digit());
         let value = match word {
             "true" | "false" => Some(Bson::Boolean(word == "true")),
             "null" => Some(Bson::Null),
@@ -143,7 +150,8 @@ impl<'a> Parser<'a> {
         Ok(values)
     }
 
-    /// Parses list items up to the closing character `end`. As in MongoDB's Java driver, the commas between them are optional.
+    /// Parses list items up to the closing character `end`. As in MongoDB's Java driver, the commas
+    /// between them are optional.
     fn items(
         &mut self,
         end: char,
@@ -162,7 +170,8 @@ impl<'a> Parser<'a> {
     }
 
     fn name(&mut self) -> Result<String, SyntaxError> {
-        let name = self.string()?.or_else(|| Some(self.word().to_owned()).filter(|word| !word.is_empty()));
+        let name =
+            self.string()?.or_else(|| Some(self.word().to_owned()).filter(|word| !word.is_empty()));
         name.filter(|_| self.eat(':')).ok_or(SyntaxError::ExpectedName)
     }
 
@@ -181,11 +190,14 @@ impl<'a> Parser<'a> {
 
     /// Reads a quoted string; `None` if the input does not continue with a quote.
     fn string(&mut self) -> Result<Option<String>, SyntaxError> {
-        let Some(quote) = ['"', '\''].into_iter().find(|quote| self.eat(*quote)) else { return Ok(None) };
+        let Some(quote) = ['"', '\''].into_iter().find(|quote| self.eat(*quote)) else {
+            return Ok(None);
+        };
         let mut text = String::new();
         loop {
-            let (plain, rest) =
-                self.rest.split_at(self.rest.find([quote, '\\']).ok_or(SyntaxError::UnterminatedString)?);
+            let (plain, rest) = self
+                .rest
+                .split_at(self.rest.find([quote, '\\']).ok_or(SyntaxError::UnterminatedString)?);
             text.push_str(plain);
             if let Some(rest) = rest.strip_prefix(quote) {
                 self.rest = rest;
@@ -235,7 +247,8 @@ impl<'a> Parser<'a> {
     }
 }
 
-/// The value that an object such as `{"$oid": …}` represents. Any other object, a query operator too, stays a document.
+/// The value that an object such as `{"$oid": …}` represents. Any other object, a query operator
+/// too, stays a document.
 fn typed(document: Document) -> Result<Bson, SyntaxError> {
     if document.len() > 2 || !document.keys().next().is_some_and(|name| name.starts_with('$')) {
         return Ok(Bson::Document(document));
@@ -249,18 +262,24 @@ fn typed(document: Document) -> Result<Bson, SyntaxError> {
         [("$numberInt", number)] => call("NumberInt", number),
         [("$numberLong", number)] => call("NumberLong", number),
         [("$numberDecimal", number)] => call("NumberDecimal", number),
-        [("$numberDouble", number)] => number.as_str().and_then(|text| text.parse().ok()).map(Bson::Double),
+        [("$numberDouble", number)] => {
+            number.as_str().and_then(|text| text.parse().ok()).map(Bson::Double)
+        }
         [("$date", date)] => call("Date", date),
         [("$uuid", uuid)] => call("UUID", uuid),
         [("$binary", data), ("$type", subtype)] => binary(data, subtype),
         [("$binary", parts)] => {
             pair(parts, "base64", "subType").and_then(|[data, subtype]| binary(&data, &subtype))
         }
-        [("$timestamp", parts)] => pair(parts, "t", "i").and_then(|parts| constructor("Timestamp", &parts)),
+        [("$timestamp", parts)] => {
+            pair(parts, "t", "i").and_then(|parts| constructor("Timestamp", &parts))
+        }
         [("$regularExpression", parts)] => {
             pair(parts, "pattern", "options").and_then(|parts| constructor("RegExp", &parts))
         }
-        [("$options", Bson::String(options)), ("$regex", Bson::String(pattern))] => regex(pattern, options),
+        [("$options", Bson::String(options)), ("$regex", Bson::String(pattern))] => {
+            regex(pattern, options)
+        }
         [("$dbPointer", parts)] => {
             pair(parts, "$ref", "$id").and_then(|parts| constructor("DBPointer", &parts))
         }
@@ -314,7 +333,8 @@ fn integer(value: &Bson) -> Option<i64> {
     }
 }
 
-/// Builds a BSON binary value from base64 data and a subtype, which is a number or hexadecimal text.
+/// Builds a BSON binary value from base64 data and a subtype, which is a number or hexadecimal
+/// text.
 fn binary(base64: &Bson, subtype: &Bson) -> Option<Bson> {
     let subtype = match subtype {
         Bson::String(hex) => u8::from_str_radix(hex, 16).ok()?,
@@ -327,17 +347,28 @@ fn regex(pattern: &str, options: &str) -> Option<Bson> {
     let mut options: Vec<char> = options.chars().collect();
     options.sort_unstable();
     Some(
-        Regex { pattern: pattern.try_into().ok()?, options: String::from_iter(options).try_into().ok()? }
-            .into(),
+        Regex {
+            pattern: pattern.try_into().ok()?,
+            options: String::from_iter(options).try_into().ok()?,
+        }
+        .into(),
     )
 }
 
-/// Builds a BSON DBPointer by decoding hand-built bytes, because the `bson` crate has no constructor for it.
+/// Builds a BSON DBPointer by decoding hand-built bytes, because the `bson` crate has no
+/// constructor for it.
 fn pointer(namespace: &str, id: ObjectId) -> Option<Bson> {
     let length = |bytes: usize| i32::try_from(bytes).ok().map(i32::to_le_bytes);
-    let body =
-        [b"\x0c\0", &length(namespace.len() + 1)?[..], namespace.as_bytes(), b"\0", &id.bytes(), b"\0"]
-            .concat();
-    let encoded = RawDocumentBuf::from_bytes([&length(body.len() + 4)?[..], &body].concat()).ok()?;
+    let body = [
+        b"\x0c\0",
+        &length(namespace.len() + 1)?[..],
+        namespace.as_bytes(),
+        b"\0",
+        &id.bytes(),
+        b"\0",
+    ]
+    .concat();
+    let encoded =
+        RawDocumentBuf::from_bytes([&length(body.len() + 4)?[..], &body].concat()).ok()?;
     encoded.get("").ok()??.try_into().ok()
 }

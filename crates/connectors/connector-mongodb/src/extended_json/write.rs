@@ -23,7 +23,8 @@ pub enum Mode {
     Strict,
     Relaxed,
     Canonical,
-    /// MongoDB's relaxed Extended JSON, except that object ids, dates, decimals, binary data and symbols are plain strings.
+    /// MongoDB's relaxed Extended JSON, except that object ids, dates, decimals, binary data and
+    /// symbols are plain strings.
     Simplified,
 }
 
@@ -56,7 +57,8 @@ impl Style {
     }
 }
 
-/// For each character of the basic plane, whether Java escapes it: marks, modifier letters, line separators and invisible characters.
+/// For each character of the basic plane, whether Java escapes it: marks, modifier letters, line
+/// separators and invisible characters.
 static ESCAPED: LazyLock<Vec<bool>> = LazyLock::new(|| {
     let pattern = Regex::new(r"[\p{M}\p{Lm}\p{C}\p{Zl}\p{Zp}]").expect("the pattern is valid");
     let is_escaped = |character: char| pattern.is_match(character.encode_utf8(&mut [0; 4]));
@@ -77,7 +79,9 @@ impl Writer {
             RawBsonRef::Array(array) => self.elements(array.iter_elements(), false)?,
             RawBsonRef::Null => self.out.push_str("null"),
             RawBsonRef::Boolean(value) => self.plain(value),
-            RawBsonRef::Int32(number) if mode == Mode::Canonical => self.tagged("$numberInt", number),
+            RawBsonRef::Int32(number) if mode == Mode::Canonical => {
+                self.tagged("$numberInt", number)
+            }
             RawBsonRef::Int32(number) => self.plain(number),
             RawBsonRef::Int64(number) if matches!(mode, Mode::Strict | Mode::Canonical) => {
                 self.tagged("$numberLong", number)
@@ -126,8 +130,11 @@ impl Writer {
             }
             match element.value() {
                 Ok(value) => self.value(value)?,
-                // MongoDB can store strings with invalid UTF-8. Decode them with replacement characters, as the Java driver does.
-                Err(_) => self.value(element.value_utf8_lossy().map_err(invalid_bson)?.as_raw_bson_ref())?,
+                // MongoDB can store strings with invalid UTF-8. Decode them with replacement
+                // characters, as the Java driver does.
+                Err(_) => {
+                    self.value(element.value_utf8_lossy().map_err(invalid_bson)?.as_raw_bson_ref())?
+                }
             }
         }
         self.out.push(if has_names { '}' } else { ']' });
@@ -144,7 +151,8 @@ impl Writer {
         Ok(())
     }
 
-    /// Writes a JSON object, nested as the field `wrapper` of an outer object if that name is given.
+    /// Writes a JSON object, nested as the field `wrapper` of an outer object if that name is
+    /// given.
     fn wrapped(&mut self, wrapper: Option<&str>, members: &[(&str, RawBsonRef<'_>)]) -> Result<()> {
         let Some(wrapper) = wrapper else { return self.object(members) };
         self.out.push('{');
@@ -177,8 +185,11 @@ impl Writer {
     }
 
     fn date(&mut self, ms: i64) {
-        let civil =
-            || DateTime::constant(1970, 1, 1, 0, 0, 0, 0).checked_add(SignedDuration::from_millis(ms)).ok();
+        let civil = || {
+            DateTime::constant(1970, 1, 1, 0, 0, 0, 0)
+                .checked_add(SignedDuration::from_millis(ms))
+                .ok()
+        };
         let date = match self.style.mode {
             Mode::Strict => return self.plain(format_args!(r#"{{"$date": {ms}}}"#)),
             Mode::Canonical => None,
@@ -196,9 +207,8 @@ impl Writer {
             (STANDARD.encode(binary.bytes), u8::from(binary.subtype), self.style.comma);
         match self.style.mode {
             Mode::Simplified => self.string(&data),
-            Mode::Strict => {
-                self.plain(format_args!(r#"{{"$binary": "{data}"{comma}"$type": "{subtype:02X}"}}"#))
-            }
+            Mode::Strict => self
+                .plain(format_args!(r#"{{"$binary": "{data}"{comma}"$type": "{subtype:02X}"}}"#)),
             _ => self.plain(format_args!(
                 r#"{{"$binary": {{"base64": "{data}"{comma}"subType": "{subtype:02X}"}}}}"#
             )),
@@ -209,20 +219,24 @@ impl Writer {
         let (pattern, options) = (regex.pattern.as_str().into(), regex.options.as_str().into());
         match self.style.mode {
             Mode::Strict => self.object(&[("$regex", pattern), ("$options", options)]),
-            _ => self.wrapped(Some("$regularExpression"), &[("pattern", pattern), ("options", options)]),
+            _ => self
+                .wrapped(Some("$regularExpression"), &[("pattern", pattern), ("options", options)]),
         }
     }
 
-    /// Writes a BSON DBPointer as JSON. Its namespace and id are read from its encoding, because the `bson` crate keeps them private.
+    /// Writes a BSON DBPointer as JSON. Its namespace and id are read from its encoding, because
+    /// the `bson` crate keeps them private.
     fn pointer(&mut self, pointer: RawBsonRef<'_>) -> Result<()> {
-        // The bytes before a DBPointer's namespace: the document length, the element type, the empty field name and the namespace length.
+        // The bytes before a DBPointer's namespace: the document length, the element type, the
+        // empty field name and the namespace length.
         const HEAD: usize = 4 + 1 + 1 + 4;
         let mut encoded = RawDocumentBuf::new();
         encoded.append(cstr!(""), pointer);
         let body = &encoded.as_bytes()[HEAD..encoded.as_bytes().len() - 1];
         let (namespace, id) = body.split_last_chunk().expect("a pointer ends with an id");
         let namespace = String::from_utf8_lossy(&namespace[..namespace.len() - 1]);
-        let members = [("$ref", namespace.as_ref().into()), ("$id", ObjectId::from_bytes(*id).into())];
+        let members =
+            [("$ref", namespace.as_ref().into()), ("$id", ObjectId::from_bytes(*id).into())];
         self.wrapped((self.style.mode == Mode::Canonical).then_some("$dbPointer"), &members)
     }
 

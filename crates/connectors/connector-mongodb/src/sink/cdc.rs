@@ -1,5 +1,5 @@
-//! Implements `change.data.capture.handler`: the sink applies change events to the collection as inserts, updates and deletes, instead of
-//! storing each event as a document.
+//! Implements `change.data.capture.handler`: the sink applies change events to the collection as
+//! inserts, updates and deletes, instead of storing each event as a document.
 
 use headwater_connect_data::{ConnectError, Result};
 use mongodb::bson::{Bson, Document, doc};
@@ -27,15 +27,19 @@ impl Handler {
         }
     }
 
-    /// Converts a change event to MongoDB writes. A tombstone, or an event that changes no document, yields none.
+    /// Converts a change event to MongoDB writes. A tombstone, or an event that changes no
+    /// document, yields none.
     pub fn writes(self, mut documents: Documents) -> Result<Vec<Write>> {
         let Some(event) = documents.value.take() else { return Ok(Vec::new()) };
         match self {
             Self::ChangeStream => change_stream(event),
-            Self::DebeziumMongoDb => Ok(vec![debezium_mongodb(documents.required(Part::Key)?, &event)?]),
-            Self::DebeziumSql => {
-                Ok(vec![debezium_sql(documents.get(Part::Key)?.cloned().unwrap_or_default(), event)?])
+            Self::DebeziumMongoDb => {
+                Ok(vec![debezium_mongodb(documents.required(Part::Key)?, &event)?])
             }
+            Self::DebeziumSql => Ok(vec![debezium_sql(
+                documents.get(Part::Key)?.cloned().unwrap_or_default(),
+                event,
+            )?]),
         }
     }
 }
@@ -56,7 +60,10 @@ fn change_stream(mut event: Document) -> Result<Vec<Write>> {
     let has_document = event.get_document("fullDocument").is_ok();
     let write = match text(&event, "operationType")? {
         "update" if !has_document => {
-            return update(take(&mut event, "documentKey")?, take(&mut event, "updateDescription")?);
+            return update(
+                take(&mut event, "documentKey")?,
+                take(&mut event, "updateDescription")?,
+            );
         }
         "insert" | "replace" | "update" => {
             Write::replace(take(&mut event, "documentKey")?, take(&mut event, "fullDocument")?)
@@ -67,8 +74,8 @@ fn change_stream(mut event: Document) -> Result<Vec<Write>> {
     Ok(vec![write?])
 }
 
-/// Converts a change stream's update description to writes. Array truncations get a separate write, because one update cannot change both
-/// an array and its items.
+/// Converts a change stream's update description to writes. Array truncations get a separate write,
+/// because one update cannot change both an array and its items.
 fn update(key: Document, mut description: Document) -> Result<Vec<Write>> {
     let truncation = |array: &Bson| {
         let array = array.as_document()?;
@@ -106,13 +113,14 @@ fn debezium_mongodb(key: &Document, event: &Document) -> Result<Write> {
     }
 }
 
-/// Converts a Debezium event from a SQL database to a write. The key columns form the `_id`; a row without a key is matched by all of its
-/// `before` values.
+/// Converts a Debezium event from a SQL database to a write. The key columns form the `_id`; a row
+/// without a key is matched by all of its `before` values.
 fn debezium_sql(key: Document, mut event: Document) -> Result<Write> {
     let operation = text(&event, "op")?.to_owned();
     let row = |event: &mut Document| {
-        take(event, "after")
-            .map(|row| row.into_iter().filter(|(name, _)| !key.contains_key(name)).collect::<Document>())
+        take(event, "after").map(|row| {
+            row.into_iter().filter(|(name, _)| !key.contains_key(name)).collect::<Document>()
+        })
     };
     match operation.as_str() {
         "c" | "r" if key.is_empty() => Write::insert(&row(&mut event)?),

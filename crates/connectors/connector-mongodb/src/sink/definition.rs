@@ -127,12 +127,14 @@ impl Projections {
 }
 
 settings! {
-    /// The settings that name the record fields from which the target database or collection name is read. `kind` is `database` or
-    /// `collection`.
+    /// The settings that name the record fields from which the target database or collection name
+    /// is read. `kind` is `database` or `collection`.
     pub struct NameFields(kind: &str) {
-        /// The path of the field in the record key that holds the name of the target database or collection.
+        /// The path of the field in the record key that holds the name of the target database or
+        /// collection.
         key: Named<Option<String>> = string(format!("namespace.mapper.key.{kind}.field")).low();
-        /// The path of the field in the record's value that contains the name of the target database or collection.
+        /// The path of the field in the record's value that contains the name of the target
+        /// database or collection.
         value: Named<Option<String>> = string(format!("namespace.mapper.value.{kind}.field")).low();
     }
 }
@@ -145,9 +147,11 @@ settings! {
         database: Named<Option<String>> = string("database").high();
         /// The collection to write to. By default it has the topic's name.
         collection: Option<String> = string("collection").high();
-        /// How the target database and collection are chosen: from the connector's settings, or from fields of each record.
+        /// How the target database and collection are chosen: from the connector's settings, or
+        /// from fields of each record.
         mapper: Mapper = string("namespace.mapper").default(Mapper::Default).low();
-        /// Whether it is an error if a record lacks a field from which namespace.mapper takes the database or collection name.
+        /// Whether it is an error if a record lacks a field from which namespace.mapper takes the
+        /// database or collection name.
         requires_name_fields: bool = boolean("namespace.mapper.error.if.invalid").default(false).low();
         database_fields: NameFields = NameFields::declaration("database");
         collection_fields: NameFields = NameFields::declaration("collection");
@@ -160,14 +164,17 @@ settings! {
             .default("")
             .one_of(&["", "seconds", "minutes", "hours"])
             .low();
-        /// The number of seconds after which documents in the time series collection expire; 0 means never.
+        /// The number of seconds after which documents in the time series collection expire; 0
+        /// means never.
         expiry_s: i64 = long("timeseries.expire.after.seconds").default(0).at_least(0).low();
-        /// Whether a value in the time series' time field is converted to a BSON date if it is epoch milliseconds or ISO 8601 text.
+        /// Whether a value in the time series' time field is converted to a BSON date if it is
+        /// epoch milliseconds or ISO 8601 text.
         converts_time: bool = boolean("timeseries.timefield.auto.convert").default(false).low();
         .group("Writes");
         /// How a document's _id is chosen if the record's value has none.
         id_class: IdClass = string("document.id.strategy").default(IdClass::ObjectId);
-        /// Whether the id from document.id.strategy replaces an _id field that the record value already has.
+        /// Whether the id from document.id.strategy replaces an _id field that the record value
+        /// already has.
         overwrites_ids: bool = boolean("document.id.strategy.overwrite.existing").default(false);
         /// The format in which a generated UUID is stored as a document's id.
         uuid_format: UuidFormat = string("document.id.strategy.uuid.format").default("string").low();
@@ -177,8 +184,8 @@ settings! {
         deletes: Named<bool> = boolean("delete.on.null.values").default(false);
         /// The strategy for finding the document that a tombstone deletes.
         delete_model: DeleteModel = string("delete.writemodel.strategy").default(DeleteModel::Default).low();
-        /// The handler class for a change data capture format. If set, records are treated as change events and applied to the
-        /// collection, instead of being stored as documents.
+        /// The handler class for a change data capture format. If set, records are treated as
+        /// change events and applied to the collection, instead of being stored as documents.
         handler: HandlerClass = string("change.data.capture.handler").default("");
         .group("Processors");
         /// The post-processors that modify each document before it is written.
@@ -186,9 +193,11 @@ settings! {
             .default(ProcessorClass::AddId)
             .validator(Validator::OneOf(ProcessorClass::NAMES))
             .low();
-        /// The fields to rename, as a JSON array of objects that each have an oldName and a newName.
+        /// The fields to rename, as a JSON array of objects that each have an oldName and a
+        /// newName.
         renamed_fields: Named<String> = string("field.renamer.mapping").low();
-        /// Rules that rename fields by regular expression, as a JSON array of objects with the members regexp, pattern and replace.
+        /// Rules that rename fields by regular expression, as a JSON array of objects with the
+        /// members regexp, pattern and replace.
         renaming_patterns: Named<String> = string("field.renamer.regexp").low();
         projections: Projections = Projections::declaration();
         id_projections: Projections = Projections::declaration().prefixed("document.id.strategy.partial.");
@@ -199,19 +208,26 @@ settings! {
         commands_between_pauses: u64 = int("rate.limiting.every.n").default(0).at_least(0).low();
         /// How many milliseconds the task pauses after every rate.limiting.every.n commands.
         pause: Duration = int("rate.limiting.timeout").default(0).at_least(0).low();
-        /// The error tolerance for writes to MongoDB. If set to all or data, a record that cannot be written is skipped. Writes that fail
-        /// because of an outage are always retried.
+        /// The error tolerance for writes to MongoDB. If set to all or data, a record that cannot
+        /// be written is skipped. Writes that fail because of an outage are always retried.
         mongo_tolerance: Named<Option<MongoTolerance>> = string("mongo.errors.tolerance").low();
         tolerance: ErrorTolerance = ErrorTolerance::declaration();
         dead_letter_topic: Option<String> = external("errors.deadletterqueue.topic.name");
         topics: Vec<String> = external("topics");
         /// topic.override.TOPIC.SETTING replaces a setting for one topic.
         overrides: Properties = string(format!("{OVERRIDE}*")).low();
-        .define(boolean("csfle.enabled").default(false).refused("fields would be stored unencrypted."));
+        .define(
+            boolean("csfle.enabled").default(false).refused("fields would be stored unencrypted.")
+        );
         .define(password("csfle.*").ignored());
-        .define(class("field.value.transformer").refused("this connector cannot load Java classes."));
+        .define(
+            class("field.value.transformer").refused("this connector cannot load Java classes.")
+        );
         .refuse(
-            &["timeseries.timefield.auto.convert.date.format", "timeseries.timefield.auto.convert.locale.language.tag"],
+            &[
+                "timeseries.timefield.auto.convert.date.format",
+                "timeseries.timefield.auto.convert.locale.language.tag"
+            ],
             "use the transform TimestampConverter."
         );
         .ignore(&["bulk.write.ordered", "max.num.retries", "retries.defer.timeout"]);

@@ -22,7 +22,8 @@ impl Part {
 }
 
 pub struct Documents {
-    /// The record's key as a document. A conversion error, as for plain text, is reported only if the key is used.
+    /// The record's key as a document. A conversion error, as for plain text, is reported only if
+    /// the key is used.
     key: Result<Option<Document>>,
     pub value: Option<Document>,
 }
@@ -30,7 +31,10 @@ pub struct Documents {
 impl Documents {
     pub fn of(record: &Record) -> Result<Self> {
         let key = document(&record.key).map_err(|error| error.context("The key"));
-        Ok(Self { key, value: document(&record.value).map_err(|error| error.context("The value"))? })
+        Ok(Self {
+            key,
+            value: document(&record.value).map_err(|error| error.context("The value"))?,
+        })
     }
 
     /// The record's key or value as a document; `None` if it is null.
@@ -42,7 +46,8 @@ impl Documents {
     }
 
     pub fn required(&mut self, part: Part) -> Result<&mut Document> {
-        self.get(part)?.ok_or_else(|| ConnectError::data(format!("The record has no {}.", part.name())))
+        self.get(part)?
+            .ok_or_else(|| ConnectError::data(format!("The record has no {}.", part.name())))
     }
 }
 
@@ -54,7 +59,10 @@ fn document(data: &SchemaAndValue) -> Result<Option<Document>> {
         Value::Bytes(bytes) => from_bytes(bytes).map(Some),
         other => match bson(other)? {
             Bson::Document(document) => Ok(Some(document)),
-            _ => Err(ConnectError::data(format!("A value of type {} is not a document.", other.type_name()))),
+            _ => Err(ConnectError::data(format!(
+                "A value of type {} is not a document.",
+                other.type_name()
+            ))),
         },
     }
 }
@@ -65,7 +73,8 @@ fn from_bytes(bytes: &[u8]) -> Result<Document> {
     raw.try_into().map_err(invalid_bson)
 }
 
-/// Rejects BSON that is nested too deeply, because the conversion to `Document` is recursive and has no depth limit.
+/// Rejects BSON that is nested too deeply, because the conversion to `Document` is recursive and
+/// has no depth limit.
 fn check_depth(elements: RawIter<'_>, depth: usize) -> Result<()> {
     if depth > MAX_DEPTH {
         return Err(ConnectError::data("The document is nested too deeply."));
@@ -74,7 +83,9 @@ fn check_depth(elements: RawIter<'_>, depth: usize) -> Result<()> {
         match element.and_then(|element| element.value()).map_err(invalid_bson)? {
             RawBsonRef::Document(inner) => check_depth(inner.iter_elements(), depth + 1)?,
             RawBsonRef::Array(inner) => check_depth(inner.iter_elements(), depth + 1)?,
-            RawBsonRef::JavaScriptCodeWithScope(code) => check_depth(code.scope.iter_elements(), depth + 1)?,
+            RawBsonRef::JavaScriptCodeWithScope(code) => {
+                check_depth(code.scope.iter_elements(), depth + 1)?
+            }
             _ => {}
         }
     }
@@ -92,10 +103,14 @@ fn bson(value: &Value) -> Result<Bson> {
         Value::Float32(number) => Bson::Double((*number).into()),
         Value::Float64(number) => Bson::Double(*number),
         Value::String(text) => Bson::String(text.to_string()),
-        Value::Bytes(bytes) => Binary { subtype: BinarySubtype::Generic, bytes: bytes.clone() }.into(),
+        Value::Bytes(bytes) => {
+            Binary { subtype: BinarySubtype::Generic, bytes: bytes.clone() }.into()
+        }
         Value::Decimal(number) => {
             let number = decimal_text(number).parse();
-            Bson::Decimal128(number.map_err(|_| ConnectError::data("A decimal does not fit Decimal128."))?)
+            Bson::Decimal128(
+                number.map_err(|_| ConnectError::data("A decimal does not fit Decimal128."))?,
+            )
         }
         Value::Date(_) | Value::Time(_) | Value::Timestamp(_) => {
             DateTime::from_millis(value.epoch_ms().unwrap_or_default()).into()
@@ -111,15 +126,16 @@ fn bson(value: &Value) -> Result<Bson> {
             Bson::Document(entries.iter().map(entry).collect::<Result<_>>()?)
         }
         Value::Struct(structure) => {
-            let fields = structure
-                .iter()
-                .map(|(field, value)| Ok((field.name.to_string(), bson(value.or_default(&field.schema))?)));
+            let fields = structure.iter().map(|(field, value)| {
+                Ok((field.name.to_string(), bson(value.or_default(&field.schema))?))
+            });
             Bson::Document(fields.collect::<Result<_>>()?)
         }
     })
 }
 
-/// Looks up the document field whose name is exactly `path`, or else follows `path` as a dotted path through nested documents.
+/// Looks up the document field whose name is exactly `path`, or else follows `path` as a dotted
+/// path through nested documents.
 pub fn lookup<'a>(document: &'a Document, path: &str) -> Option<&'a Bson> {
     document.get(path).or_else(|| {
         let (first, rest) = path.split_once('.')?;
@@ -139,6 +155,7 @@ pub fn each_document(value: &mut Bson, mut visit: impl FnMut(&mut Document)) {
 /// Keeps the fields for which `keep` returns true. It may change their values.
 pub fn retain(document: &mut Document, mut keep: impl FnMut(&str, &mut Bson) -> bool) {
     let fields = std::mem::take(document).into_iter();
-    *document =
-        fields.filter_map(|(name, mut value)| keep(&name, &mut value).then_some((name, value))).collect();
+    *document = fields
+        .filter_map(|(name, mut value)| keep(&name, &mut value).then_some((name, value)))
+        .collect();
 }

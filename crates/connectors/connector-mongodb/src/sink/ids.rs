@@ -37,8 +37,9 @@ impl IdStrategy {
         })
     }
 
-    /// Builds the strategy that derives a document's `_id` from selected fields of the record's key or value. If the strategy has no
-    /// projection settings of its own, the sink's general key or value projection selects the fields.
+    /// Builds the strategy that derives a document's `_id` from selected fields of the record's key
+    /// or value. If the strategy has no projection settings of its own, the sink's general key or
+    /// value projection selects the fields.
     fn partial(config: &SinkConfig, part: Part) -> Result<Self, ConfigProblem> {
         let own = config.id_projections.of(part);
         let general = config.projections.of(part);
@@ -52,7 +53,8 @@ impl IdStrategy {
         }
     }
 
-    /// Whether this strategy derives the document id from the record key, so that a tombstone can identify the document to delete.
+    /// Whether this strategy derives the document id from the record key, so that a tombstone can
+    /// identify the document to delete.
     pub fn uses_key(&self) -> bool {
         matches!(
             self,
@@ -69,9 +71,11 @@ impl IdStrategy {
             Self::Uuid { is_binary: true } => Uuid::new().into(),
             Self::Uuid { is_binary: false } => Uuid::new().to_string().into(),
             Self::Coordinates => {
-                format!("{}#{}#{}", record.record.topic, record.partition.index, record.offset).into()
+                format!("{}#{}#{}", record.record.topic, record.partition.index, record.offset)
+                    .into()
             }
-            // Require a record key. The Java connector gives all keyless records the same empty `_id`, so they overwrite each other.
+            // Require a record key. The Java connector gives all keyless records the same empty
+            // `_id`, so they overwrite each other.
             Self::FullKey => documents.required(Part::Key)?.clone().into(),
             Self::Provided(part) => provided(documents, *part)?,
             Self::UuidProvided(part) => match provided(documents, *part)? {

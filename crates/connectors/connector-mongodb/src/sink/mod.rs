@@ -46,7 +46,12 @@ impl Connector for MongoSink {
         }
     }
 
-    async fn task_configs(&self, _: &Properties, max_tasks: usize, _: &Context) -> Result<Vec<Properties>> {
+    async fn task_configs(
+        &self,
+        _: &Properties,
+        max_tasks: usize,
+        _: &Context,
+    ) -> Result<Vec<Properties>> {
         Ok(vec![Properties::new(); max_tasks])
     }
 }

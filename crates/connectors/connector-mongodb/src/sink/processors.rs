@@ -1,4 +1,5 @@
-//! The post-processors (`post.processor.chain`) that modify a record's key and value documents before they are written to MongoDB.
+//! The post-processors (`post.processor.chain`) that modify a record's key and value documents
+//! before they are written to MongoDB.
 
 use headwater_connect_data::java::{brace_group_numbers, full_match_regex, search_regex};
 use headwater_connect_data::{ConnectError, Named, Result};
@@ -21,8 +22,8 @@ pub enum Processor {
     ConvertTime { field: String },
 }
 
-/// A rule for renaming fields: if a field's path, such as `value.address.city`, matches `path`, then `pattern` in its name is replaced by
-/// `replacement`.
+/// A rule for renaming fields: if a field's path, such as `value.address.city`, matches `path`,
+/// then `pattern` in its name is replaced by `replacement`.
 pub struct Renaming {
     path: Regex,
     pattern: Regex,
@@ -44,10 +45,16 @@ impl Processor {
         Ok(chain)
     }
 
-    fn parse(class: ProcessorClass, config: &SinkConfig, ids: &IdStrategy) -> Result<Self, Problem> {
+    fn parse(
+        class: ProcessorClass,
+        config: &SinkConfig,
+        ids: &IdStrategy,
+    ) -> Result<Self, Problem> {
         let paths = |part| &config.projections.of(part).paths;
         Ok(match class {
-            ProcessorClass::AddId => Self::AddId { strategy: ids.clone(), overwrites: config.overwrites_ids },
+            ProcessorClass::AddId => {
+                Self::AddId { strategy: ids.clone(), overwrites: config.overwrites_ids }
+            }
             ProcessorClass::AddCoordinates => Self::AddCoordinates,
             ProcessorClass::RemoveNulls => Self::RemoveNulls,
             ProcessorClass::RenameByMapping => renamings(&config.renamed_fields, |entry| {
@@ -58,10 +65,18 @@ impl Processor {
                 let replacement = brace_group_numbers(member(entry, "replace")?);
                 Renaming::new(member(entry, "regexp")?, member(entry, "pattern")?, replacement)
             })?,
-            ProcessorClass::AllowKey => Self::Project(Part::Key, Projection::allow(paths(Part::Key))),
-            ProcessorClass::AllowValue => Self::Project(Part::Value, Projection::allow(paths(Part::Value))),
-            ProcessorClass::BlockKey => Self::Project(Part::Key, Projection::block(paths(Part::Key))),
-            ProcessorClass::BlockValue => Self::Project(Part::Value, Projection::block(paths(Part::Value))),
+            ProcessorClass::AllowKey => {
+                Self::Project(Part::Key, Projection::allow(paths(Part::Key)))
+            }
+            ProcessorClass::AllowValue => {
+                Self::Project(Part::Value, Projection::allow(paths(Part::Value)))
+            }
+            ProcessorClass::BlockKey => {
+                Self::Project(Part::Key, Projection::block(paths(Part::Key)))
+            }
+            ProcessorClass::BlockValue => {
+                Self::Project(Part::Value, Projection::block(paths(Part::Value)))
+            }
         })
     }
 
@@ -88,7 +103,9 @@ impl Processor {
                 let coordinates =
                     format!("{}-{}-{}", record.record.topic, record.partition.index, record.offset);
                 value.insert("topic-partition-offset", coordinates);
-                value.extend(record.record.timestamp_ms.map(|ms| ("CREATE_TIME".to_owned(), ms.into())));
+                value.extend(
+                    record.record.timestamp_ms.map(|ms| ("CREATE_TIME".to_owned(), ms.into())),
+                );
             }
             (Self::RemoveNulls, Some(value)) => remove_nulls(value),
             (Self::ConvertTime { field }, Some(value)) => {
@@ -109,7 +126,8 @@ fn renamings(
     setting: &Named<String>,
     parse: fn(&Document) -> Result<Renaming>,
 ) -> Result<Processor, Problem> {
-    let renamings = parse_documents(setting).and_then(|entries| entries.iter().map(parse).collect());
+    let renamings =
+        parse_documents(setting).and_then(|entries| entries.iter().map(parse).collect());
     renamings.map(Processor::Rename).map_err(|reason| setting.invalid(reason).into())
 }
 
@@ -119,14 +137,16 @@ fn member<'a>(entry: &'a Document, name: &str) -> Result<&'a str> {
         .map_err(|error| ConnectError::config(format!("An entry has no {name}")).with_source(error))
 }
 
-/// Applies the renaming rules to a document, recursively. A renamed field moves to the end, or is dropped if its new name already exists.
+/// Applies the renaming rules to a document, recursively. A renamed field moves to the end, or is
+/// dropped if its new name already exists.
 fn rename(document: &mut Document, path: &str, renamings: &[Renaming]) {
     let mut renamed = Vec::new();
     retain(document, |name, value| {
         let field = format!("{path}.{name}");
         let matching = renamings.iter().filter(|renaming| renaming.path.is_match(&field));
-        let new_name = matching
-            .fold(name.to_owned(), |name, it| it.pattern.replace_all(&name, &it.replacement).into_owned());
+        let new_name = matching.fold(name.to_owned(), |name, it| {
+            it.pattern.replace_all(&name, &it.replacement).into_owned()
+        });
         if let Bson::Document(inner) = value {
             rename(inner, &format!("{path}.{new_name}"), renamings);
         }
@@ -148,7 +168,8 @@ fn remove_nulls(document: &mut Document) {
     });
 }
 
-/// Converts a value to a BSON date. A value that is not a time is left unchanged, and the server rejects it.
+/// Converts a value to a BSON date. A value that is not a time is left unchanged, and the server
+/// rejects it.
 fn convert_time(value: &mut Bson) {
     let date = match &*value {
         Bson::Int32(ms) => Some(DateTime::from_millis((*ms).into())),

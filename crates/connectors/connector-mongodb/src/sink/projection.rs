@@ -1,4 +1,5 @@
-//! Allow lists and block lists of fields. In a path, `*` is any name, `**` is everything below, and `a*` is any name with that prefix.
+//! Allow lists and block lists of fields. In a path, `*` is any name, `**` is everything below, and
+//! `a*` is any name with that prefix.
 
 use mongodb::bson::{Bson, Document};
 
@@ -28,17 +29,19 @@ impl Projection {
     }
 }
 
-/// Matches the first segment of a dotted `path` against the field `name`. Returns `None` on a mismatch, and otherwise the rest of the
-/// path, if any.
+/// Matches the first segment of a dotted `path` against the field `name`. Returns `None` on a
+/// mismatch, and otherwise the rest of the path, if any.
 fn step<'a>(path: &'a str, name: &str) -> Option<Option<&'a str>> {
-    let (first, rest) = path.split_once('.').map_or((path, None), |(first, rest)| (first, Some(rest)));
-    let matches =
-        first.strip_suffix('*').map_or(first == name, |prefix| prefix == "*" || name.starts_with(prefix));
+    let (first, rest) =
+        path.split_once('.').map_or((path, None), |(first, rest)| (first, Some(rest)));
+    let matches = first
+        .strip_suffix('*')
+        .map_or(first == name, |prefix| prefix == "*" || name.starts_with(prefix));
     matches.then_some(rest)
 }
 
-/// Keeps only the fields on the allow list. As in the Java connector, a listed field keeps only its listed subfields, while a prefix
-/// pattern keeps all of them.
+/// Keeps only the fields on the allow list. As in the Java connector, a listed field keeps only its
+/// listed subfields, while a prefix pattern keeps all of them.
 fn allow(document: &mut Document, paths: &[&str]) {
     retain(document, |name, value| {
         let keeps_all = |path: &str| path != "*" && path.ends_with('*');
@@ -50,7 +53,8 @@ fn allow(document: &mut Document, paths: &[&str]) {
     });
 }
 
-/// Removes the fields that match a block list path. As in the Java connector, `*` removes every field that is not a document.
+/// Removes the fields that match a block list path. As in the Java connector, `*` removes every
+/// field that is not a document.
 fn block(document: &mut Document, path: &str) {
     retain(document, |name, value| match step(path, name) {
         None => true,

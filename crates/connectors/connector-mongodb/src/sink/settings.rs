@@ -1,4 +1,5 @@
-//! The sink's per-topic settings, and the conversion of records to MongoDB writes according to them.
+//! The sink's per-topic settings, and the conversion of records to MongoDB writes according to
+//! them.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,7 +9,9 @@ use headwater_connector_api::{Context, Problem, SinkRecord};
 use mongodb::bson::{Bson, DateTime, Document, doc};
 
 use super::cdc::Handler;
-use super::definition::{DeleteModel, Mapper, MongoTolerance, NameFields, OVERRIDE, SinkConfig, WriteModel};
+use super::definition::{
+    DeleteModel, Mapper, MongoTolerance, NameFields, OVERRIDE, SinkConfig, WriteModel,
+};
 use super::documents::{Documents, Part, lookup};
 use super::ids::IdStrategy;
 use super::processors::Processor;
@@ -19,9 +22,11 @@ const DEFAULT_BATCH_SIZE: usize = 2000;
 
 pub struct Settings {
     pub deployment: Deployment,
-    /// Whether the sink task skips bad records itself, because reporting them to the worker would fail the task.
+    /// Whether the sink task skips bad records itself, because reporting them to the worker would
+    /// fail the task.
     pub skips_bad_records: bool,
-    /// The settings for topics without per-topic overrides; `None` if a database is configured only in those overrides.
+    /// The settings for topics without per-topic overrides; `None` if a database is configured only
+    /// in those overrides.
     default: Option<TopicSettings>,
     overridden: BTreeMap<String, TopicSettings>,
 }
@@ -33,12 +38,13 @@ impl Settings {
         let config = declaration.parse(properties)?;
         let mut by_topic: BTreeMap<String, Properties> = BTreeMap::new();
         for (name, value) in config.overrides.clone() {
-            // An override is named `TOPIC.SETTING`. Both parts can contain dots, so try each dot as the separator.
+            // An override is named `TOPIC.SETTING`. Both parts can contain dots, so try each dot as
+            // the separator.
             let mut splits = name.match_indices('.').map(|(at, _)| (&name[..at], &name[at + 1..]));
             let split = splits.find(|(_, setting)| definition.setting(setting).is_some());
-            let Some((topic, setting)) = split
-                .filter(|(_, setting)| !setting.starts_with("connection.") && !setting.contains("errors."))
-            else {
+            let Some((topic, setting)) = split.filter(|(_, setting)| {
+                !setting.starts_with("connection.") && !setting.contains("errors.")
+            }) else {
                 return Err(invalid(
                     &format!("{OVERRIDE}{name}"),
                     "It does not end with a setting that a topic can override",
@@ -50,9 +56,11 @@ impl Settings {
                 .insert(setting.to_owned(), value);
         }
         let topics = &config.topics;
-        let has_default = topics.is_empty() || topics.iter().any(|topic| !by_topic.contains_key(topic));
-        let parse =
-            |(topic, properties)| Ok((topic, TopicSettings::parse(&declaration.parse(&properties)?)?));
+        let has_default =
+            topics.is_empty() || topics.iter().any(|topic| !by_topic.contains_key(topic));
+        let parse = |(topic, properties)| {
+            Ok((topic, TopicSettings::parse(&declaration.parse(&properties)?)?))
+        };
         Ok(Self {
             deployment: config.connection.deployment(context)?,
             skips_bad_records: skips_bad_records(&config)?,
@@ -65,7 +73,9 @@ impl Settings {
 
     pub fn of_topic(&self, topic: &str) -> Result<&TopicSettings> {
         let settings = self.overridden.get(topic).or(self.default.as_ref());
-        settings.ok_or_else(|| ConnectError::config(format!("No database is set for the topic {topic}.")))
+        settings.ok_or_else(|| {
+            ConnectError::config(format!("No database is set for the topic {topic}."))
+        })
     }
 }
 
@@ -74,11 +84,16 @@ fn skips_bad_records(config: &SinkConfig) -> Result<bool, ConfigProblem> {
         (None, _)
         | (Some(MongoTolerance::None), ErrorTolerance::None)
         | (Some(MongoTolerance::Data), ErrorTolerance::All) => Ok(false),
-        // The task may skip bad records itself only if there is no dead-letter topic, because only the worker can write to one.
-        (Some(MongoTolerance::Data), ErrorTolerance::None) if config.dead_letter_topic.is_none() => Ok(true),
-        _ => {
-            Err(config.mongo_tolerance.invalid("Set errors.tolerance to match. An outage is never tolerated"))
+        // The task may skip bad records itself only if there is no dead-letter topic, because only
+        // the worker can write to one.
+        (Some(MongoTolerance::Data), ErrorTolerance::None)
+            if config.dead_letter_topic.is_none() =>
+        {
+            Ok(true)
         }
+        _ => Err(config
+            .mongo_tolerance
+            .invalid("Set errors.tolerance to match. An outage is never tolerated")),
     }
 }
 
@@ -124,7 +139,9 @@ impl Name {
     fn of(&self, documents: &mut Documents, topic: &str) -> Result<String> {
         if let Some((part, path)) = &self.field {
             match documents.get(*part)?.and_then(|document| lookup(document, path)?.as_str()) {
-                Some(name) if !name.is_empty() && !name.contains('\0') => return Ok(name.to_owned()),
+                Some(name) if !name.is_empty() && !name.contains('\0') => {
+                    return Ok(name.to_owned());
+                }
                 None if !self.is_field_required => {}
                 _ => {
                     return Err(ConnectError::data(format!(
@@ -145,9 +162,11 @@ pub struct TopicSettings {
     processors: Vec<Processor>,
     ids: IdStrategy,
     action: Action,
-    /// Whether writes match documents by the fields inside `_id` (the business key). The server then generates the stored `_id`.
+    /// Whether writes match documents by the fields inside `_id` (the business key). The server
+    /// then generates the stored `_id`.
     has_business_key: bool,
-    /// How a tombstone deletes a document: `Some(true)` by business key, `Some(false)` by `_id`. `None` if tombstones do not delete.
+    /// How a tombstone deletes a document: `Some(true)` by business key, `Some(false)` by `_id`.
+    /// `None` if tombstones do not delete.
     tombstones: Option<bool>,
     /// The options for MongoDB's `create` command, if the target is a time series collection.
     pub time_series: Option<Document>,
@@ -251,32 +270,41 @@ impl TopicSettings {
             Action::Update { has_timestamps: true } => {
                 let (key, now) = (key(&mut value)?, DateTime::now());
                 value.insert("_modifiedTS", now);
-                Write::update(key, doc! { "$set": value, "$setOnInsert": { "_insertedTS": now } }, true)
+                Write::update(
+                    key,
+                    doc! { "$set": value, "$setOnInsert": { "_insertedTS": now } },
+                    true,
+                )
             }
         }
     }
 
-    /// Builds the query filter for a write: a match on `_id`, or on the fields inside `id` if that is a business key.
+    /// Builds the query filter for a write: a match on `_id`, or on the fields inside `id` if that
+    /// is a business key.
     fn key(&self, id: Bson, is_business_key: bool) -> Result<Document> {
         match id {
             id if !is_business_key => Ok(doc! { "_id": id }),
-            Bson::Document(fields) if matches!(self.ids, IdStrategy::Partial(..)) => Ok(flatten(fields)),
+            Bson::Document(fields) if matches!(self.ids, IdStrategy::Partial(..)) => {
+                Ok(flatten(fields))
+            }
             Bson::Document(fields) => Ok(fields),
             _ => Err(ConnectError::data(
-                "The _id is not a document with the business key. If values have an _id, set document.id.strategy.overwrite.existing.",
+                "The _id is not a document with the business key. If values have an _id, set \
+                 document.id.strategy.overwrite.existing.",
             )),
         }
     }
 }
 
-/// Flattens nested fields to dotted paths, so that other subfields of the stored document do not matter.
+/// Flattens nested fields to dotted paths, so that other subfields of the stored document do not
+/// matter.
 fn flatten(fields: Document) -> Document {
     let mut flat = Document::new();
     for (name, value) in fields {
         match value {
-            Bson::Document(inner) => {
-                flat.extend(flatten(inner).into_iter().map(|(path, value)| (format!("{name}.{path}"), value)))
-            }
+            Bson::Document(inner) => flat.extend(
+                flatten(inner).into_iter().map(|(path, value)| (format!("{name}.{path}"), value)),
+            ),
             value => drop(flat.insert(name, value)),
         }
     }
@@ -285,7 +313,8 @@ fn flatten(fields: Document) -> Document {
 
 fn time_series(config: &SinkConfig) -> Option<Document> {
     let mut series = doc! { "timeField": config.time_field.as_deref()? };
-    for (option, value) in [("metaField", &config.meta_field), ("granularity", &config.granularity)] {
+    for (option, value) in [("metaField", &config.meta_field), ("granularity", &config.granularity)]
+    {
         series.extend(value.as_deref().map(|value| (option.to_owned(), value.into())));
     }
     let mut options = doc! { "timeseries": series };

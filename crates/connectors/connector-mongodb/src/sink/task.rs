@@ -1,5 +1,5 @@
-//! The MongoDB sink task. It sends consecutive writes of the same type to the same collection as one ordered write command, and
-//! identifies the records that the server rejects.
+//! The MongoDB sink task. It sends consecutive writes of the same type to the same collection as
+//! one ordered write command, and identifies the records that the server rejects.
 
 use std::collections::HashSet;
 use std::ops::ControlFlow;
@@ -7,7 +7,9 @@ use std::ops::ControlFlow;
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::{Context, Durable, PutContext, SinkRecord, SinkTask, async_trait};
 use mongodb::Client;
-use mongodb::bson::{Document, RawArrayBuf, RawDocumentBuf, doc, rawdoc, serialize_to_raw_document_buf};
+use mongodb::bson::{
+    Document, RawArrayBuf, RawDocumentBuf, doc, rawdoc, serialize_to_raw_document_buf,
+};
 use mongodb::options::{Acknowledgment, WriteConcern};
 
 use super::settings::{Settings, TopicSettings};
@@ -17,32 +19,37 @@ use crate::connection::{Namespace, classify, code, invalid_bson, is_transient};
 /// The maximum size of the statements in one write command: half of MongoDB's 16 MiB limit.
 const MAX_COMMAND_BYTES: usize = 8 * 1024 * 1024;
 const NAMESPACE_EXISTS: i32 = 48;
-/// The MongoDB error codes with which a single invalid statement makes a whole write command fail: `BadValue`, `FailedToParse`,
-/// `TypeMismatch`, `Overflow`, `InvalidBSON`, `InvalidNamespace` and `BSONObjectTooLarge`.
+/// The MongoDB error codes with which a single invalid statement makes a whole write command fail:
+/// `BadValue`, `FailedToParse`, `TypeMismatch`, `Overflow`, `InvalidBSON`, `InvalidNamespace` and
+/// `BSONObjectTooLarge`.
 const STATEMENT_CODES: [i32; 7] = [2, 9, 14, 15, 22, 73, 10334];
-/// MongoDB error codes that would fail every write, not just one record: `Unauthorized`, and exceeded Atlas or server quotas.
+/// MongoDB error codes that would fail every write, not just one record: `Unauthorized`, and
+/// exceeded Atlas or server quotas.
 const TARGET_CODES: [i32; 3] = [13, 8000, 12501];
 
-/// A MongoDB write operation, with the index of its record in the batch passed to the sink task's `put`.
+/// A MongoDB write operation, with the index of its record in the batch passed to the sink task's
+/// `put`.
 struct PlannedWrite<'a> {
     index: usize,
     record: &'a SinkRecord,
     settings: &'a TopicSettings,
     namespace: Namespace,
     write: Write,
-    /// How many records from the start of the `put` batch are fully written once this write succeeds; `None` if the written records are
-    /// not a prefix of the batch at that point.
+    /// How many records from the start of the `put` batch are fully written once this write
+    /// succeeds; `None` if the written records are not a prefix of the batch at that point.
     prefix: Option<usize>,
 }
 
-/// The result of a write command. Statements before a rejected one were applied, and those after it were not.
+/// The result of a write command. Statements before a rejected one were applied, and those after it
+/// were not.
 enum Outcome {
     Written,
     Refused {
         statement: usize,
         message: String,
     },
-    /// The server rejected the whole command without identifying the invalid statement. Nothing was applied.
+    /// The server rejected the whole command without identifying the invalid statement. Nothing was
+    /// applied.
     Rejected(String),
 }
 
@@ -63,8 +70,8 @@ struct Writer {
 impl Task {
     pub async fn start(settings: Settings, context: Context) -> Result<Self> {
         let client = settings.deployment.connect().await?.client;
-        // Default to a journaled majority write concern: Kafka offsets are committed after the response, so a write must survive a
-        // failover and a crash.
+        // Default to a journaled majority write concern: Kafka offsets are committed after the
+        // response, so a write must survive a failover and a crash.
         let mut concern: WriteConcern = client.write_concern().cloned().unwrap_or_default();
         if concern.w.is_none() {
             concern.w = Some(Acknowledgment::Majority);
@@ -105,7 +112,8 @@ impl SinkTask for Task {
                 Err(error) => self.writer.reject(put, index, record, error.message())?,
             }
         }
-        // Group the writes by collection. The sort is stable, because the order within a collection matters.
+        // Group the writes by collection. The sort is stable, because the order within a collection
+        // matters.
         planned.sort_by(|left, right| left.namespace.cmp(&right.namespace));
         let prefixes = prefixes(&Vec::from_iter(planned.iter().map(|it| it.index)));
         planned.iter_mut().zip(prefixes).for_each(|(planned, prefix)| planned.prefix = prefix);
@@ -121,8 +129,9 @@ impl SinkTask for Task {
     }
 }
 
-/// For each planned write, computes how many records at the start of the batch are fully written once it completes
-/// ([`PlannedWrite::prefix`]). `indexes` holds each write's record index, in execution order.
+/// For each planned write, computes how many records at the start of the batch are fully written
+/// once it completes ([`PlannedWrite::prefix`]). `indexes` holds each write's record index, in
+/// execution order.
 pub(super) fn prefixes(indexes: &[usize]) -> Vec<Option<usize>> {
     let ends = indexes.iter().scan(0, |end, index| {
         *end = (index + 1).max(*end);
@@ -138,7 +147,13 @@ pub(super) fn prefixes(indexes: &[usize]) -> Vec<Option<usize>> {
 }
 
 impl Writer {
-    fn reject(&self, put: &mut PutContext, index: usize, record: &SinkRecord, reason: &str) -> Result<()> {
+    fn reject(
+        &self,
+        put: &mut PutContext,
+        index: usize,
+        record: &SinkRecord,
+        reason: &str,
+    ) -> Result<()> {
         if !self.skips_bad_records {
             return put.report(index, reason);
         }
@@ -147,8 +162,8 @@ impl Writer {
         Ok(())
     }
 
-    /// Sends a sequence of write statements to one MongoDB collection, in batches. Returns `Break` if the sink task's current `put` call
-    /// must end.
+    /// Sends a sequence of write statements to one MongoDB collection, in batches. Returns `Break`
+    /// if the sink task's current `put` call must end.
     async fn write_run(
         &mut self,
         mut run: &[PlannedWrite<'_>],
@@ -168,16 +183,24 @@ impl Writer {
             let count = fitting.count().max(1);
             let (done, refusal) = match self.send(&run[..count]).await? {
                 Outcome::Written => (count, None),
-                Outcome::Refused { statement, message } => (statement.min(count - 1) + 1, Some(message)),
-                Outcome::Rejected(message) => (usize::from(count == 1), (count == 1).then_some(message)),
+                Outcome::Refused { statement, message } => {
+                    (statement.min(count - 1) + 1, Some(message))
+                }
+                Outcome::Rejected(message) => {
+                    (usize::from(count == 1), (count == 1).then_some(message))
+                }
             };
             if let Some(message) = refusal {
                 let PlannedWrite { index, record, .. } = run[done - 1];
                 self.reject(put, index, record, &format!("MongoDB refuses the record: {message}"))?;
             }
-            // Halve the bulk write size after a rejection and double it after a success, so that many bad records do not cause the same
-            // statements to be resent repeatedly.
-            limit = if done == count { (limit * 2).min(settings.batch_size) } else { (count / 2).max(1) };
+            // Halve the bulk write size after a rejection and double it after a success, so that
+            // many bad records do not cause the same statements to be resent repeatedly.
+            limit = if done == count {
+                (limit * 2).min(settings.batch_size)
+            } else {
+                (count / 2).max(1)
+            };
             put.acknowledge(run[..done].iter().rev().find_map(|it| it.prefix).unwrap_or(0));
             let may_yield = run[..done].last().is_some_and(|it| it.prefix.is_some());
             run = &run[done..];
@@ -226,7 +249,9 @@ impl Writer {
             let mut command = doc! { "create": &namespace.collection };
             command.extend(options.clone());
             match self.client.database(&namespace.database).run_command(command).await {
-                Err(error) if code(&error) != Some(NAMESPACE_EXISTS) => return Err(classify(&error)),
+                Err(error) if code(&error) != Some(NAMESPACE_EXISTS) => {
+                    return Err(classify(&error));
+                }
                 _ => {}
             }
         }
@@ -237,11 +262,18 @@ impl Writer {
 /// Classifies the response to a write command, which can report write errors even with `ok: 1`.
 fn outcome(response: &Document) -> Result<Outcome> {
     let describe = |error: &Document| {
-        (error.get_i32("code").unwrap_or_default(), error.get_str("errmsg").unwrap_or_default().to_owned())
+        (
+            error.get_i32("code").unwrap_or_default(),
+            error.get_str("errmsg").unwrap_or_default().to_owned(),
+        )
     };
     let failure = |(code, message): (i32, String)| {
         let message = format!("MongoDB: error {code}: {message}");
-        if is_transient(code) { ConnectError::retriable(message) } else { ConnectError::fatal(message) }
+        if is_transient(code) {
+            ConnectError::retriable(message)
+        } else {
+            ConnectError::fatal(message)
+        }
     };
     if let Ok(error) = response.get_document("writeConcernError") {
         return Err(failure(describe(error)));
@@ -254,9 +286,10 @@ fn outcome(response: &Document) -> Result<Outcome> {
         (code, message) if is_transient(code) || TARGET_CODES.contains(&code) => {
             Err(failure((code, message)))
         }
-        (_, message) => {
-            Ok(Outcome::Refused { statement: error.get_i32("index").unwrap_or_default() as usize, message })
-        }
+        (_, message) => Ok(Outcome::Refused {
+            statement: error.get_i32("index").unwrap_or_default() as usize,
+            message,
+        }),
     }
 }
 
@@ -267,11 +300,15 @@ mod tests {
     #[test]
     fn an_outage_inside_a_successful_response_is_not_a_bad_record() {
         let is_retriable = |response| outcome(&response).err().map(|error| error.is_retriable());
-        assert_eq!(is_retriable(doc! { "writeErrors": [{ "index": 0, "code": 11602 }] }), Some(true));
         assert_eq!(
-            is_retriable(
-                doc! { "writeErrors": [{ "index": 0, "code": 11000 }], "writeConcernError": { "code": 64 } }
-            ),
+            is_retriable(doc! { "writeErrors": [{ "index": 0, "code": 11602 }] }),
+            Some(true)
+        );
+        assert_eq!(
+            is_retriable(doc! {
+                "writeErrors": [{ "index": 0, "code": 11000 }],
+                "writeConcernError": { "code": 64 }
+            }),
             Some(true)
         );
         assert_eq!(is_retriable(doc! { "writeErrors": [{ "index": 0, "code": 13 }] }), Some(false));

@@ -1,4 +1,5 @@
-//! Tests of records that the MongoDB sink must not write unchanged. The comparison tests against the Java sink do not cover these cases.
+//! Tests of records that the MongoDB sink must not write unchanged. The comparison tests against
+//! the Java sink do not cover these cases.
 
 use headwater_connect_data::{Properties, Record, Result, SchemaAndValue};
 use headwater_connector_api::{Context, FileAccess, Partition, SinkRecord};
@@ -7,7 +8,10 @@ use super::settings::Settings;
 use crate::extended_json::{Mode, Style};
 
 const PARTIAL_VALUE: [(&str, &str); 4] = [
-    ("document.id.strategy", "com.mongodb.kafka.connect.sink.processor.id.strategy.PartialValueStrategy"),
+    (
+        "document.id.strategy",
+        "com.mongodb.kafka.connect.sink.processor.id.strategy.PartialValueStrategy",
+    ),
     ("value.projection.type", "AllowList"),
     ("value.projection.list", "k"),
     (
@@ -27,8 +31,10 @@ fn settings(pairs: &[(&str, &str)]) -> Result<Settings, String> {
 }
 
 fn statements(pairs: &[(&str, &str)], value: &str) -> Result<Vec<String>> {
-    let record = Record::new("a.b", SchemaAndValue::string("not JSON"), SchemaAndValue::string(value));
-    let record = SinkRecord { record, partition: Partition { topic: "a.b".into(), index: 0 }, offset: 0 };
+    let record =
+        Record::new("a.b", SchemaAndValue::string("not JSON"), SchemaAndValue::string(value));
+    let record =
+        SinkRecord { record, partition: Partition { topic: "a.b".into(), index: 0 }, offset: 0 };
     let (_, writes) = settings(pairs).expect("valid settings").of_topic("a.b")?.writes(&record)?;
     writes.iter().map(|write| Style::spaced(Mode::Relaxed).document(&write.statement)).collect()
 }
@@ -42,7 +48,10 @@ fn nothing_in_a_record_becomes_an_operator() {
     );
     assert!(statements(&[], r#"{"_id": 1, "$set": {"a": 1}}"#).is_err());
     assert!(statements(&PARTIAL_VALUE, r#"{"k": /./}"#).is_ok_and(|it| it[0].contains("$eq")));
-    assert!(statements(&PARTIAL_VALUE, r#"{"other": 1}"#).is_err(), "an empty key would match any document");
+    assert!(
+        statements(&PARTIAL_VALUE, r#"{"other": 1}"#).is_err(),
+        "an empty key would match any document"
+    );
 }
 
 #[test]
@@ -51,10 +60,12 @@ fn an_update_truncates_arrays_before_it_sets_their_items() {
         "topic.override.a.b.change.data.capture.handler",
         "com.mongodb.kafka.connect.sink.cdc.mongodb.ChangeStreamHandler",
     )];
-    let event = "{operationType: 'update', documentKey: {_id: 1}, fullDocument: null, updateDescription: \
-        {updatedFields: {'a.0': 5}, removedFields: [], truncatedArrays: [{field: 'a', newSize: 2}]}}";
+    let event = "{operationType: 'update', documentKey: {_id: 1}, fullDocument: null, \
+                 updateDescription: {updatedFields: {'a.0': 5}, removedFields: [], \
+                 truncatedArrays: [{field: 'a', newSize: 2}]}}";
     let expected = [r#"{"$push": {"a": {"$each": [], "$slice": 2}}}"#, r#"{"$set": {"a.0": 5}}"#];
-    let expected = expected.map(|update| format!(r#"{{"q": {{"_id": 1}}, "u": {update}, "upsert": false}}"#));
+    let expected =
+        expected.map(|update| format!(r#"{{"q": {{"_id": 1}}, "u": {update}, "upsert": false}}"#));
     assert_eq!(statements(&handler, event), Ok(expected.to_vec()));
 }
 
@@ -79,7 +90,9 @@ fn a_put_is_acknowledged_only_where_the_written_records_are_a_prefix() {
 
 #[test]
 fn the_task_skips_bad_records_only_if_the_worker_would_fail_and_no_dead_letters_are_expected() {
-    let skips = |other| settings(&[("mongo.errors.tolerance", "all"), other]).map(|it| it.skips_bad_records);
+    let skips = |other| {
+        settings(&[("mongo.errors.tolerance", "all"), other]).map(|it| it.skips_bad_records)
+    };
     assert_eq!(skips(("errors.tolerance", "none")), Ok(true));
     assert_eq!(skips(("errors.tolerance", "all")), Ok(false));
     assert_eq!(

@@ -1,4 +1,5 @@
-//! Builds one statement of a MongoDB `insert`, `update` or `delete` command. Record data is never interpreted as a MongoDB operator.
+//! Builds one statement of a MongoDB `insert`, `update` or `delete` command. Record data is never
+//! interpreted as a MongoDB operator.
 
 use headwater_connect_data::{ConnectError, Result};
 use mongodb::bson::{Bson, Document, RawDocumentBuf, doc};
@@ -32,8 +33,8 @@ impl Write {
         Self::update(key, document, true)
     }
 
-    /// Builds a MongoDB update statement for the document with `key`. The update `operators` are not checked, because the connector
-    /// itself builds them.
+    /// Builds a MongoDB update statement for the document with `key`. The update `operators` are
+    /// not checked, because the connector itself builds them.
     pub fn update(key: Document, operators: Document, upserts: bool) -> Result<Self> {
         Self::new(Command::Update, &doc! { "q": filter(key)?, "u": operators, "upsert": upserts })
     }
@@ -64,7 +65,9 @@ fn check_name(name: &str) -> Result<()> {
 
 fn filter(key: Document) -> Result<Document> {
     if key.is_empty() {
-        return Err(ConnectError::data("The record's key has no fields, so it would match any document."));
+        return Err(ConnectError::data(
+            "The record's key has no fields, so it would match any document.",
+        ));
     }
     let condition = |(name, value): (String, Bson)| {
         check_name(&name)?;

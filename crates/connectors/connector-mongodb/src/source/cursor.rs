@@ -29,7 +29,11 @@ pub struct Cursor {
 }
 
 impl Cursor {
-    pub async fn open(database: &Database, command: Document, is_change_stream: bool) -> Result<Self> {
+    pub async fn open(
+        database: &Database,
+        command: Document,
+        is_change_stream: bool,
+    ) -> Result<Self> {
         let mut request = database.run_cursor_command(command).batch_size(BATCH_SIZE);
         if let Some(criteria) = database.selection_criteria() {
             request = request.selection_criteria(criteria.clone());
@@ -38,19 +42,26 @@ impl Cursor {
             request = request.cursor_type(CursorType::TailableAwait).max_time(AWAIT_TIME);
         }
         let batches = request.batch().await?;
-        let mut cursor =
-            Self { batches, documents: VecDeque::new(), post_batch_token: None, is_exhausted: false };
+        let mut cursor = Self {
+            batches,
+            documents: VecDeque::new(),
+            post_batch_token: None,
+            is_exhausted: false,
+        };
         cursor.fill().await?;
         Ok(cursor)
     }
 
-    /// Fetches the MongoDB cursor's next batch if no documents are buffered. If the request outlasts the poll timeout, returns without
-    /// documents; the next call continues the same request.
+    /// Fetches the MongoDB cursor's next batch if no documents are buffered. If the request
+    /// outlasts the poll timeout, returns without documents; the next call continues the same
+    /// request.
     pub async fn fill(&mut self) -> Result<()> {
         if !self.documents.is_empty() {
             return Ok(());
         }
-        let Ok(next) = tokio::time::timeout(POLL_TIME, self.batches.next()).await else { return Ok(()) };
+        let Ok(next) = tokio::time::timeout(POLL_TIME, self.batches.next()).await else {
+            return Ok(());
+        };
         let Some(batch) = next.transpose()? else {
             self.is_exhausted = true;
             return Ok(());
@@ -59,7 +70,8 @@ impl Cursor {
             self.documents.extend(document?.as_document().map(ToOwned::to_owned));
         }
         let cursor = batch.as_raw_document().get_document("cursor")?;
-        self.post_batch_token = cursor.get_document("postBatchResumeToken").ok().map(ToOwned::to_owned);
+        self.post_batch_token =
+            cursor.get_document("postBatchResumeToken").ok().map(ToOwned::to_owned);
         Ok(())
     }
 }

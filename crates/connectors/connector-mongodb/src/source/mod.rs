@@ -1,4 +1,5 @@
-//! The MongoDB change data capture connectors, which read an optional snapshot and then follow a change stream.
+//! The MongoDB change data capture connectors, which read an optional snapshot and then follow a
+//! change stream.
 
 mod cursor;
 mod debezium;
@@ -49,12 +50,13 @@ struct Source {
     format: Box<dyn Format>,
 }
 
-/// Builds source records and source offsets in the format of a particular Java MongoDB connector, for compatibility with it.
+/// Builds source records and source offsets in the format of a particular Java MongoDB connector,
+/// for compatibility with it.
 trait Format: Send + Sync {
     fn partition(&self) -> Fields;
 
-    /// Extracts the change stream position from a source offset. Returns `None` if there is none; the connector then starts as on its
-    /// first run.
+    /// Extracts the change stream position from a source offset. Returns `None` if there is none;
+    /// the connector then starts as on its first run.
     fn position(&self, offset: &Fields) -> Result<Option<Position>>;
 
     /// The source offset for a stream position; `None` if the offset format cannot express it.
@@ -63,12 +65,12 @@ trait Format: Send + Sync {
     /// Whether a snapshot looks for collections in this database.
     fn includes_database(&self, database: &str) -> bool;
 
-    /// Returns the aggregation pipeline stages that a snapshot applies after sorting the collection by `_id`. Returns `None` if the
-    /// collection is excluded from the snapshot.
+    /// Returns the aggregation pipeline stages that a snapshot applies after sorting the collection
+    /// by `_id`. Returns `None` if the collection is excluded from the snapshot.
     fn snapshot_stages(&self, namespace: &Namespace) -> Option<Vec<Document>>;
 
-    /// Extracts the document's original `_id` from a result of the snapshot's aggregation pipeline. If it is unavailable, an interrupted
-    /// snapshot reads the whole collection again.
+    /// Extracts the document's original `_id` from a result of the snapshot's aggregation pipeline.
+    /// If it is unavailable, an interrupted snapshot reads the whole collection again.
     fn snapshot_id<'a>(&self, result: &'a RawDocument) -> Option<RawBsonRef<'a>>;
 
     fn read(

@@ -1,4 +1,5 @@
-//! The MongoDB source connector's position: where its change stream resumes, and the progress of any incomplete snapshot.
+//! The MongoDB source connector's position: where its change stream resumes, and the progress of
+//! any incomplete snapshot.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -8,8 +9,8 @@ use mongodb::bson::{RawDocument, RawDocumentBuf, Timestamp};
 
 use crate::connection::Namespace;
 
-/// One of the fields that Headwater adds to a source offset to resume a snapshot. The Java connectors ignore these fields and restart an
-/// interrupted snapshot.
+/// One of the fields that Headwater adds to a source offset to resume a snapshot. The Java
+/// connectors ignore these fields and restart an interrupted snapshot.
 const COLLECTION: &str = "snapshot_collection";
 const ID: &str = "snapshot_id";
 
@@ -21,7 +22,8 @@ pub enum Resume {
 }
 
 impl Resume {
-    /// The cluster time of this resume position. A resume token's `_data` has it in hexadecimal, after the type byte `82`.
+    /// The cluster time of this resume position. A resume token's `_data` has it in hexadecimal,
+    /// after the type byte `82`.
     pub fn time(&self) -> Option<Timestamp> {
         let data = match self {
             Self::At(time) => return Some(*time),
@@ -50,8 +52,10 @@ pub struct SnapshotPosition {
 
 impl SnapshotPosition {
     pub fn from_offset(offset: &Fields) -> Result<Self> {
-        let last =
-            offset.text(ID).map(|text| from_base64(text).ok_or_else(|| invalid_offset(ID))).transpose()?;
+        let last = offset
+            .text(ID)
+            .map(|text| from_base64(text).ok_or_else(|| invalid_offset(ID)))
+            .transpose()?;
         Ok(Self { collection: offset.text(COLLECTION).and_then(Namespace::parse), last })
     }
 

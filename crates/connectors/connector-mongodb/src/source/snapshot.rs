@@ -26,7 +26,8 @@ pub struct Snapshot {
     /// The collections that are not yet opened, each with its pipeline.
     remaining: VecDeque<(Namespace, Vec<Document>)>,
     current: Option<(Arc<Namespace>, Cursor)>,
-    /// The most recently read document, which is held back until it is known whether it is the last one.
+    /// The most recently read document, which is held back until it is known whether it is the last
+    /// one.
     held: Option<(Arc<Namespace>, RawDocumentBuf)>,
     read_concern: Document,
     /// The snapshot's position; `None` once the snapshot is complete.
@@ -44,7 +45,9 @@ impl Snapshot {
     ) -> Result<Self> {
         let mut namespaces =
             list_collections(client, scope, format).await.map_err(|error| classify(&error))?;
-        namespaces.retain(|it| position.collection.as_ref().is_none_or(|first| order(it) >= order(first)));
+        namespaces.retain(|it| {
+            position.collection.as_ref().is_none_or(|first| order(it) >= order(first))
+        });
         namespaces.sort_by(|left, right| order(left).cmp(&order(right)));
         let mut remaining = VecDeque::new();
         for namespace in namespaces {
@@ -54,9 +57,10 @@ impl Snapshot {
                 position.last.as_ref().filter(|_| position.collection.as_ref() == Some(&namespace))
             {
                 let id = Document::try_from(last).map_err(invalid_bson)?.remove("_id");
-                // Resume after the last `_id` with `$expr`, whose `$gt` also compares values of different BSON types, unlike the query
-                // operator.
-                pipeline.push(doc! { "$match": { "$expr": { "$gt": ["$_id", { "$literal": id }] } } });
+                // Resume after the last `_id` with `$expr`, whose `$gt` also compares values of
+                // different BSON types, unlike the query operator.
+                pipeline
+                    .push(doc! { "$match": { "$expr": { "$gt": ["$_id", { "$literal": id }] } } });
             }
             pipeline.push(doc! { "$sort": { "_id": 1 } });
             pipeline.extend(stages);
@@ -104,8 +108,9 @@ impl Snapshot {
             progress.done += count;
         }
         if let Some((namespace, document)) = last {
-            let last =
-                format.snapshot_id(&document).map(|id| RawDocumentBuf::from_iter([(cstr!("_id"), id)]));
+            let last = format
+                .snapshot_id(&document)
+                .map(|id| RawDocumentBuf::from_iter([(cstr!("_id"), id)]));
             self.position =
                 Some(SnapshotPosition { collection: Some(Arc::unwrap_or_clone(namespace)), last });
         }
@@ -117,7 +122,8 @@ impl Snapshot {
         let Some((namespace, pipeline)) = self.remaining.pop_front() else { return Ok(()) };
         let database = client.database(&namespace.database);
         let count = database.run_command(doc! { "count": &namespace.collection }).await.ok();
-        let total = count.and_then(|count| count.get_i64("n").or(count.get_i32("n").map(i64::from)).ok());
+        let total =
+            count.and_then(|count| count.get_i64("n").or(count.get_i32("n").map(i64::from)).ok());
         self.progress = Some(Progress {
             description: format!("snapshot of {namespace}"),
             done: 0,
@@ -135,8 +141,8 @@ impl Snapshot {
     }
 }
 
-/// The MongoDB read concern for snapshots: reads return only majority-committed data and include all writes before the change stream's
-/// position, even on a secondary.
+/// The MongoDB read concern for snapshots: reads return only majority-committed data and include
+/// all writes before the change stream's position, even on a secondary.
 async fn read_concern(client: &Client) -> Result<Document, Error> {
     let response = client.database("admin").run_command(doc! { "ping": 1 }).await?;
     let now = response.get_document("$clusterTime")?.get_timestamp("clusterTime")?;
@@ -154,7 +160,9 @@ async fn list_collections(
         Scope::Database(database) => vec![database.clone()],
         Scope::Deployment => client.list_database_names().await?,
     };
-    databases.retain(|name| !INTERNAL_DATABASES.contains(&name.as_str()) && format.includes_database(name));
+    databases.retain(|name| {
+        !INTERNAL_DATABASES.contains(&name.as_str()) && format.includes_database(name)
+    });
     let mut namespaces = Vec::new();
     for database in databases {
         let handle = client.database(&database);

@@ -11,8 +11,8 @@ use crate::connection::{Connection, Namespace, classify, code, invalid_bson};
 pub const SPLIT_STAGE: &str = "$changeStreamSplitLargeEvent";
 /// The wire version of MongoDB 7.0, from which large change events can be split.
 const FIRST_WIRE_VERSION_THAT_SPLITS: i32 = 21;
-/// The MongoDB error codes with which a change stream cannot resume: `CappedPositionLost`, `ChangeStreamFatalError` and
-/// `ChangeStreamHistoryLost`.
+/// The MongoDB error codes with which a change stream cannot resume: `CappedPositionLost`,
+/// `ChangeStreamFatalError` and `ChangeStreamHistoryLost`.
 const POSITION_LOST: [i32; 3] = [136, 280, 286];
 
 /// The scope of a change stream: a deployment, a database or a collection.
@@ -45,7 +45,8 @@ impl StreamSpec {
     fn command(&self, resume: Option<&Resume>, wire_version: i32) -> Result<(&str, Document)> {
         let mut options = self.options.clone();
         match resume {
-            // Unlike `resumeAfter`, `startAfter` also resumes after a collection was dropped or renamed.
+            // Unlike `resumeAfter`, `startAfter` also resumes after a collection was dropped or
+            // renamed.
             Some(Resume::After(token)) => {
                 options.insert("startAfter", Document::try_from(token).map_err(invalid_bson)?)
             }
@@ -65,17 +66,22 @@ impl StreamSpec {
         let mut pipeline = vec![doc! { "$changeStream": options }];
         pipeline.extend(self.stages.iter().cloned());
         let is_supported = wire_version >= FIRST_WIRE_VERSION_THAT_SPLITS;
-        let splits = self.split == Split::Always || (self.split == Split::IfSupported && is_supported);
+        let splits =
+            self.split == Split::Always || (self.split == Split::IfSupported && is_supported);
         if splits && !pipeline.iter().any(|stage| stage.contains_key(SPLIT_STAGE)) {
             pipeline.push(doc! { SPLIT_STAGE: {} });
         }
         // Request an empty first batch, whose resume token is the change stream's start position.
-        let mut command = doc! { "aggregate": target, "pipeline": pipeline, "cursor": { "batchSize": 0 } };
-        command.extend(self.collation.clone().map(|collation| ("collation".to_owned(), collation.into())));
+        let mut command =
+            doc! { "aggregate": target, "pipeline": pipeline, "cursor": { "batchSize": 0 } };
+        command.extend(
+            self.collation.clone().map(|collation| ("collation".to_owned(), collation.into())),
+        );
         Ok((database, command))
     }
 
-    /// Whether MongoDB adds the current full document to each update event when the event is read (`fullDocument: updateLookup`).
+    /// Whether MongoDB adds the current full document to each update event when the event is read
+    /// (`fullDocument: updateLookup`).
     pub fn looks_up_documents(&self) -> bool {
         self.options.get_str("fullDocument").is_ok_and(|mode| mode == "updateLookup")
     }
@@ -106,9 +112,9 @@ impl From<StreamError> for ConnectError {
     fn from(error: StreamError) -> Self {
         match error {
             StreamError::PositionLost(error) => Self::fatal(format!(
-                "The change stream cannot continue at the stored position, so changes would be missing. The oplog may have been \
-                 truncated. Delete the connector's offsets to start anew; Debezium's class also has snapshot.mode=when_needed. \
-                 MongoDB: {}",
+                "The change stream cannot continue at the stored position, so changes would be \
+                 missing. The oplog may have been truncated. Delete the connector's offsets to \
+                 start anew; Debezium's class also has snapshot.mode=when_needed. MongoDB: {}",
                 error.kind
             )),
             StreamError::Other(error) => error,
@@ -131,18 +137,21 @@ impl Stream {
         resume: Option<&Resume>,
     ) -> Result<Self, StreamError> {
         if !connection.has_change_streams {
-            let message = "The server is standalone and has no change streams. Start it with --replSet and run rs.initiate().";
+            let message = "The server is standalone and has no change streams. Start it with \
+                           --replSet and run rs.initiate().";
             return Err(ConnectError::fatal(message).into());
         }
         let (database, command) = spec.command(resume, connection.wire_version)?;
         let mut cursor = Cursor::open(&connection.client.database(database), command, true).await?;
         let start = cursor.post_batch_token.take().map(Resume::After);
         let resume = resume.cloned().or(start);
-        let resume = resume.ok_or_else(|| ConnectError::fatal("The server has returned no resume token."))?;
+        let resume = resume
+            .ok_or_else(|| ConnectError::fatal("The server has returned no resume token."))?;
         Ok(Self { cursor, fragments: Fragments::default(), resume })
     }
 
-    /// Whether the server has closed the change stream, because the watched collection or database was dropped or renamed.
+    /// Whether the server has closed the change stream, because the watched collection or database
+    /// was dropped or renamed.
     pub fn is_closed(&self) -> bool {
         self.cursor.is_exhausted
     }
@@ -159,8 +168,8 @@ impl Stream {
         if let Some(last) = events.last() {
             self.resume = Resume::After(last.get_document("_id").map_err(invalid_bson)?.to_owned());
         }
-        // Advance to the post-batch resume token, so that an idle collection's position stays within the oplog. Skip this during a
-        // split event, because the token may point into it.
+        // Advance to the post-batch resume token, so that an idle collection's position stays
+        // within the oplog. Skip this during a split event, because the token may point into it.
         if self.cursor.documents.is_empty()
             && self.fragments.0.is_none()
             && let Some(token) = self.cursor.post_batch_token.take()
@@ -176,12 +185,15 @@ impl Stream {
 struct Fragments(Option<RawDocumentBuf>);
 
 impl Fragments {
-    /// Reassembles a split change event. Returns the event once it is complete, with the resume token of its last fragment.
+    /// Reassembles a split change event. Returns the event once it is complete, with the resume
+    /// token of its last fragment.
     fn add(&mut self, event: RawDocumentBuf) -> Result<Option<RawDocumentBuf>> {
         let Ok(split) = event.get_document("splitEvent") else { return Ok(Some(event)) };
         let mut fields = self.0.take().unwrap_or_default();
         append_fields(&mut fields, &event)?;
-        if split.get_i32("fragment").map_err(invalid_bson)? < split.get_i32("of").map_err(invalid_bson)? {
+        if split.get_i32("fragment").map_err(invalid_bson)?
+            < split.get_i32("of").map_err(invalid_bson)?
+        {
             self.0 = Some(fields);
             return Ok(None);
         }
@@ -211,10 +223,15 @@ mod tests {
     #[test]
     fn fragments_become_one_event_with_the_last_token() {
         let mut fragments = Fragments::default();
-        let first = rawdoc! { "_id": { "_data": "1" }, "splitEvent": { "fragment": 1, "of": 2 }, "a": 1 };
-        let second = rawdoc! { "_id": { "_data": "2" }, "splitEvent": { "fragment": 2, "of": 2 }, "b": 2 };
+        let first =
+            rawdoc! { "_id": { "_data": "1" }, "splitEvent": { "fragment": 1, "of": 2 }, "a": 1 };
+        let second =
+            rawdoc! { "_id": { "_data": "2" }, "splitEvent": { "fragment": 2, "of": 2 }, "b": 2 };
         assert_eq!(fragments.add(first), Ok(None));
-        assert_eq!(fragments.add(second), Ok(Some(rawdoc! { "_id": { "_data": "2" }, "a": 1, "b": 2 })));
+        assert_eq!(
+            fragments.add(second),
+            Ok(Some(rawdoc! { "_id": { "_data": "2" }, "a": 1, "b": 2 }))
+        );
         assert!(fragments.0.is_none());
     }
 }

@@ -1,4 +1,5 @@
-//! The source task shared by the Debezium and MongoDB connector classes. It resumes a snapshot or a change stream from the stored offset.
+//! The source task shared by the Debezium and MongoDB connector classes. It resumes a snapshot or a
+//! change stream from the stored offset.
 
 use std::time::Instant;
 
@@ -12,9 +13,10 @@ use super::stream::{Stream, StreamError};
 use super::{SnapshotMode, Source};
 use crate::connection::Connection;
 
-const LOOKUP_WARNING: &str = "The document of an update is looked up when the event is read, so it can be a later state. For the \
-    state after the update, enable changeStreamPreAndPostImages on the collections, and set capture.mode.full.update.type=post_image \
-    (Debezium) or change.stream.full.document=required (MongoDB's class).";
+const LOOKUP_WARNING: &str = "The document of an update is looked up when the event is read, so it \
+    can be a later state. For the state after the update, enable changeStreamPreAndPostImages on \
+    the collections, and set capture.mode.full.update.type=post_image (Debezium) or \
+    change.stream.full.document=required (MongoDB's class).";
 
 /// A MongoDB source task. It opens its snapshot and its change stream lazily from `position`.
 pub struct Task {
@@ -39,8 +41,14 @@ impl Task {
         };
         let position = match (stored.clone(), source.snapshot_mode, source.start_time) {
             (Some(stored), SnapshotMode::NoData, _) => Position { snapshot: None, ..stored },
-            (None, SnapshotMode::NoData, Some(time)) => Position { resume: Resume::At(time), snapshot: None },
-            (Some(stored), mode, _) if mode != SnapshotMode::Always || stored.snapshot.is_some() => stored,
+            (None, SnapshotMode::NoData, Some(time)) => {
+                Position { resume: Resume::At(time), snapshot: None }
+            }
+            (Some(stored), mode, _)
+                if mode != SnapshotMode::Always || stored.snapshot.is_some() =>
+            {
+                stored
+            }
             _ => current_position(&connection, &source).await?,
         };
         if source.stream.looks_up_documents() && source.snapshot_mode != SnapshotMode::InitialOnly {
@@ -64,7 +72,11 @@ impl Task {
         })
     }
 
-    async fn poll_snapshot(&mut self, position: SnapshotPosition, out: &mut Vec<Record>) -> Result<()> {
+    async fn poll_snapshot(
+        &mut self,
+        position: SnapshotPosition,
+        out: &mut Vec<Record>,
+    ) -> Result<()> {
         let (client, format) = (&self.connection.client, &mut *self.source.format);
         let mut snapshot = match self.snapshot.take() {
             Some(snapshot) => snapshot,
@@ -85,7 +97,8 @@ impl Task {
             Some(stream) if !stream.is_closed() => stream,
             _ => {
                 tracing::info!("opening the change stream");
-                Stream::open(&self.connection, &self.source.stream, Some(&self.position.resume)).await?
+                Stream::open(&self.connection, &self.source.stream, Some(&self.position.resume))
+                    .await?
             }
         };
         for event in stream.next_events().await? {
@@ -93,7 +106,11 @@ impl Task {
         }
         self.position.resume.clone_from(&stream.resume);
         self.stream = Some(stream);
-        if self.source.heartbeat_interval.is_some_and(|interval| self.last_heartbeat.elapsed() >= interval) {
+        if self
+            .source
+            .heartbeat_interval
+            .is_some_and(|interval| self.last_heartbeat.elapsed() >= interval)
+        {
             self.last_heartbeat = Instant::now();
             out.extend(self.source.format.heartbeat(&self.position));
         }
@@ -101,7 +118,8 @@ impl Task {
     }
 }
 
-/// A start position at the current end of the oplog, with a pending snapshot if the snapshot mode has one.
+/// A start position at the current end of the oplog, with a pending snapshot if the snapshot mode
+/// has one.
 async fn current_position(connection: &Connection, source: &Source) -> Result<Position> {
     let resume = Stream::open(connection, &source.stream, None).await?.resume;
     Ok(Position {
@@ -121,7 +139,10 @@ impl SourceTask for Task {
         } else {
             match self.poll_stream(&mut batch.records).await {
                 Err(StreamError::PositionLost(_)) if mode == SnapshotMode::WhenNeeded => {
-                    self.context.warn("The stored position has left the oplog. A new snapshot follows; deletions in the gap are missing.");
+                    self.context.warn(
+                        "The stored position has left the oplog. A new snapshot follows; deletions \
+                         in the gap are missing.",
+                    );
                     self.position = current_position(&self.connection, &self.source).await?;
                 }
                 outcome => outcome?,

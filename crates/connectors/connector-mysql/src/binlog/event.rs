@@ -25,7 +25,8 @@ pub enum Message<'a> {
         file: String,
         position: u64,
     },
-    /// A GTID event precedes each transaction and each statement outside one. In MariaDB it also replaces BEGIN.
+    /// A GTID event precedes each transaction and each statement outside one. In MariaDB it also
+    /// replaces BEGIN.
     Gtid {
         gtid: Option<Gtid>,
         commit_time_us: Option<i64>,
@@ -94,13 +95,17 @@ impl<'a> Message<'a> {
         Some(match event_type {
             2 => Self::Query(Query::new(&event.read_event().ok()?)),
             4 => {
-                // Detect a checksum by computing it, because the first rotate event precedes the format description event that declares
-                // checksums.
-                let has_checksum =
-                    event.calc_checksum(BinlogChecksumAlg::BINLOG_CHECKSUM_ALG_CRC32) == CRC_RESIDUE;
+                // Detect a checksum by computing it, because the first rotate event precedes the
+                // format description event that declares checksums.
+                let has_checksum = event
+                    .calc_checksum(BinlogChecksumAlg::BINLOG_CHECKSUM_ALG_CRC32)
+                    == CRC_RESIDUE;
                 let position = reader.little_endian(8)?;
-                let file =
-                    reader.take(reader.rest().len().checked_sub(if has_checksum { 4 } else { 0 })?)?;
+                let file = reader.take(reader.rest().len().checked_sub(if has_checksum {
+                    4
+                } else {
+                    0
+                })?)?;
                 Self::Rotate { file: String::from_utf8_lossy(file).into_owned(), position }
             }
             16 => Self::Commit { is_only_prepared: false },
@@ -120,7 +125,8 @@ impl<'a> Message<'a> {
             }
             34 => Self::Gtid { gtid: None, commit_time_us: None, begins: false },
             162 => {
-                let (sequence, domain) = (reader.little_endian(8)?, reader.little_endian(4)? as u32);
+                let (sequence, domain) =
+                    (reader.little_endian(8)?, reader.little_endian(4)? as u32);
                 let gtid = Gtid::MariaDb { domain, server: event.header().server_id(), sequence };
                 Self::Gtid {
                     gtid: Some(gtid),
@@ -157,9 +163,10 @@ impl Query {
             match variable.get_value() {
                 Ok(StatusVarVal::SqlMode(mode)) => query.sql_mode = SqlMode(mode.0),
                 Ok(StatusVarVal::Charset { charset_client, collation_server, .. }) => {
-                    (query.client_collation, query.server_collation) = (charset_client, collation_server);
-                    // Stop parsing status variables after the character sets, because MySQL and MariaDB use different codes for the later
-                    // ones.
+                    (query.client_collation, query.server_collation) =
+                        (charset_client, collation_server);
+                    // Stop parsing status variables after the character sets, because MySQL and
+                    // MariaDB use different codes for the later ones.
                     break;
                 }
                 _ => {}
@@ -169,8 +176,8 @@ impl Query {
     }
 }
 
-/// Returns the event's start and end positions in its binlog file; `None` for events inside a compressed transaction and for some MariaDB
-/// events, which have no position.
+/// Returns the event's start and end positions in its binlog file; `None` for events inside a
+/// compressed transaction and for some MariaDB events, which have no position.
 pub fn extent(event: &Event) -> Option<(u64, u64)> {
     let (end, size) = (event.header().log_pos(), event.header().event_size());
     (end != 0).then(|| (end.wrapping_sub(size).into(), end.into()))

@@ -22,13 +22,16 @@ use crate::schema::TableId;
 use crate::server::{Connection, Server, driver_error};
 use crate::settings::Settings;
 
-/// MySQL's error code when the server cannot read the requested binlog (`ER_SOURCE_FATAL_ERROR_READING_BINLOG`).
+/// MySQL's error code when the server cannot read the requested binlog
+/// (`ER_SOURCE_FATAL_ERROR_READING_BINLOG`).
 const CANNOT_READ_BINLOG: u16 = 1236;
-/// MariaDB's error `ER_SLAVE_SAME_ID`: another replication client has connected with the same server id.
+/// MariaDB's error `ER_SLAVE_SAME_ID`: another replication client has connected with the same
+/// server id.
 const SAME_SERVER_ID: u16 = 4052;
 
 pub enum Error {
-    /// The server cannot stream the binlog from the requested position. Holds the server's error message.
+    /// The server cannot stream the binlog from the requested position. Holds the server's error
+    /// message.
     Unavailable(String),
     Other(ConnectError),
 }
@@ -36,22 +39,26 @@ pub enum Error {
 impl From<mysql_async::Error> for Error {
     fn from(error: mysql_async::Error) -> Self {
         match error {
-            // MySQL reports a duplicate server id with its general code for binary log errors, so only the message identifies it.
+            // MySQL reports a duplicate server id with its general code for binary log errors, so
+            // only the message identifies it.
             mysql_async::Error::Server(it)
-                if it.code == SAME_SERVER_ID || it.message.contains("same server_uuid/server_id") =>
+                if it.code == SAME_SERVER_ID
+                    || it.message.contains("same server_uuid/server_id") =>
             {
                 Self::Other(ConnectError::fatal(
                     "Another connector or replica has connected with the same database.server.id.",
                 ))
             }
-            mysql_async::Error::Server(it) if it.code == CANNOT_READ_BINLOG => Self::Unavailable(it.message),
+            mysql_async::Error::Server(it) if it.code == CANNOT_READ_BINLOG => {
+                Self::Unavailable(it.message)
+            }
             other => Self::Other(driver_error(other)),
         }
     }
 }
 
-/// Converts a binlog error to a connector error. An unavailable binlog is retriable, because the restarted task checks whether the server
-/// has really lost the stored binlog position.
+/// Converts a binlog error to a connector error. An unavailable binlog is retriable, because the
+/// restarted task checks whether the server has really lost the stored binlog position.
 impl From<Error> for ConnectError {
     fn from(error: Error) -> Self {
         match error {
@@ -66,8 +73,8 @@ impl From<Error> for ConnectError {
 pub struct Binlog(BinlogStream);
 
 impl Binlog {
-    /// Opens a binlog stream at `position`. With server id 0, the stream ends at the current end of the binlog and disconnects no other
-    /// replica.
+    /// Opens a binlog stream at `position`. With server id 0, the stream ends at the current end of
+    /// the binlog and disconnects no other replica.
     pub async fn open(
         settings: &Settings,
         server: &Server,
@@ -75,9 +82,14 @@ impl Binlog {
         server_id: u32,
     ) -> Result<Self> {
         let mut connection = Connection::open(settings).await?;
-        // Request a heartbeat every second, so that both sides detect a dead connection. `@mariadb_slave_capability` makes MariaDB send
-        // its GTIDs.
-        connection.run("SET @master_heartbeat_period = 1000000000, @source_heartbeat_period = 1000000000, @mariadb_slave_capability = 4").await?;
+        // Request a heartbeat every second, so that both sides detect a dead connection.
+        // `@mariadb_slave_capability` makes MariaDB send its GTIDs.
+        connection
+            .run(
+                "SET @master_heartbeat_period = 1000000000, @source_heartbeat_period = 1000000000, \
+                 @mariadb_slave_capability = 4",
+            )
+            .await?;
         let mut request = BinlogStreamRequest::new(server_id);
         if server_id == 0 {
             request = request.with_non_blocking();
@@ -106,14 +118,15 @@ pub fn malformed(event: &Event) -> ConnectError {
     ))
 }
 
-/// Scans the binlog from `position` for DDL, and returns the tables and databases that it changed. For all others, the current definition
-/// is also valid at `position`.
+/// Scans the binlog from `position` for DDL, and returns the tables and databases that it changed.
+/// For all others, the current definition is also valid at `position`.
 pub async fn changed_since(
     settings: &Settings,
     server: &Server,
     position: &Position,
 ) -> Result<ChangedTables> {
-    let (mut binlog, mut changed) = (Binlog::open(settings, server, position, 0).await?, BTreeSet::new());
+    let (mut binlog, mut changed) =
+        (Binlog::open(settings, server, position, 0).await?, BTreeSet::new());
     while let Some(event) = binlog.next().await? {
         if let Some(Message::Query(query)) = Message::parse(&event) {
             changed.extend(query.statement(server).1.targets());
@@ -136,10 +149,15 @@ impl ChangedTables {
 }
 
 /// Checks that MySQL can still stream its binlog from `position`. Returns the reason if it cannot.
-pub async fn missing(settings: &Settings, server: &Server, position: &Position) -> Result<Option<String>> {
+pub async fn missing(
+    settings: &Settings,
+    server: &Server,
+    position: &Position,
+) -> Result<Option<String>> {
     let mut binlog = Binlog::open(settings, server, position, 0).await?;
-    // Read three events to verify the position. The first two prove nothing: MySQL sends the rotate event before it opens the binlog
-    // file, and the format description before it seeks to the position.
+    // Read three events to verify the position. The first two prove nothing: MySQL sends the rotate
+    // event before it opens the binlog file, and the format description before it seeks to the
+    // position.
     for _ in 0..3 {
         match binlog.next().await {
             Ok(Some(_)) => {}

@@ -1,7 +1,7 @@
 //! Decodes the binlog's table map events and row images, without any I/O.
 //!
-//! This module replaces the MySQL driver's binlog row decoder, which rebuilds the column metadata for each row and reads integer
-//! signedness from metadata that the server may omit.
+//! This module replaces the MySQL driver's binlog row decoder, which rebuilds the column metadata
+//! for each row and reads integer signedness from metadata that the server may omit.
 
 use headwater_change_events::time::SECOND_US;
 
@@ -27,7 +27,8 @@ enum Storage {
     },
     Year,
     Date,
-    /// A TIME column, with the size of its fractional seconds in bytes. `None` is the format before MySQL 5.6.
+    /// A TIME column, with the size of its fractional seconds in bytes. `None` is the format before
+    /// MySQL 5.6.
     Time(Option<u8>),
     DateTime(Option<u8>),
     Timestamp(Option<u8>),
@@ -49,7 +50,9 @@ impl Storage {
             3 => Self::Integer { bytes: 4 },
             4 => metadata.byte().and(Some(Self::Float))?,
             5 => metadata.byte().and(Some(Self::Double))?,
-            packed::DECIMAL => Self::Decimal { precision: metadata.byte()?, scale: metadata.byte()? },
+            packed::DECIMAL => {
+                Self::Decimal { precision: metadata.byte()?, scale: metadata.byte()? }
+            }
             16 => Self::Bits { bytes: metadata.byte()?.min(1).checked_add(metadata.byte()?)? },
             13 => Self::Year,
             packed::DATE | 14 => Self::Date,
@@ -58,16 +61,19 @@ impl Storage {
             packed::TIMESTAMP => Self::Timestamp(None),
             17..=19 => {
                 let fraction = Some(metadata.byte()?.min(6).div_ceil(2));
-                [Self::Timestamp, Self::DateTime, Self::Time][usize::from(column_type - 17)](fraction)
+                [Self::Timestamp, Self::DateTime, Self::Time][usize::from(column_type - 17)](
+                    fraction,
+                )
             }
             15 | 253 => Self::Variable(length_bytes(metadata.little_endian(2)?)),
-            // The column type codes of VECTOR (242), BLOB and TEXT (249 to 252), and GEOMETRY (255).
+            // The column type codes of VECTOR (242), BLOB and TEXT (249 to 252), and GEOMETRY
+            // (255).
             242 | 249..=252 | 255 => Self::Variable(metadata.byte()?),
             245 => Self::Json(metadata.byte()?),
             254 => match (metadata.byte()?, metadata.byte()?) {
                 (247 | 248, bytes @ 1..=8) => Self::Enum { bytes },
-                // Bits 0x30 of the first metadata byte are the inverted high bits of the column's length, and so determine the size of
-                // its length prefix.
+                // Bits 0x30 of the first metadata byte are the inverted high bits of the column's
+                // length, and so determine the size of its length prefix.
                 (real_type, _) => Self::Fixed(if real_type & 0x30 == 0x30 { 1 } else { 2 }),
             },
             _ => return None,
@@ -77,7 +83,8 @@ impl Storage {
     fn holds(self, family: Family, has_fraction: bool) -> bool {
         match (self, family) {
             (Self::Integer { bytes }, Family::Integer { bytes: expected }) => bytes == expected,
-            // Reject MariaDB's old temporal format if the column has fractional seconds, because the binlog does not give its size.
+            // Reject MariaDB's old temporal format if the column has fractional seconds, because
+            // the binlog does not give its size.
             (Self::Time(fraction), Family::Time)
             | (Self::DateTime(fraction), Family::DateTime)
             | (Self::Timestamp(fraction), Family::Timestamp) => fraction.is_some() || !has_fraction,
@@ -87,7 +94,10 @@ impl Storage {
             | (Self::Bits { .. }, Family::Bits)
             | (Self::Year, Family::Year)
             | (Self::Date, Family::Date)
-            | (Self::Fixed(_), Family::Text | Family::Binary | Family::Uuid | Family::Address { .. })
+            | (
+                Self::Fixed(_),
+                Family::Text | Family::Binary | Family::Uuid | Family::Address { .. },
+            )
             | (Self::Variable(_), Family::Text | Family::Binary | Family::Json)
             | (Self::Variable(_), Family::Point | Family::Geometry | Family::Vector)
             | (Self::Json(_), Family::Json)
@@ -102,19 +112,25 @@ impl Storage {
             Some(reader.big_endian(bytes.into())? * 100u64.pow(3 - u32::from(bytes)))
         };
         // The old temporal formats store a time as the decimal number HHMMSS.
-        let clock_us =
-            |digits: i64| (digits / 10_000 * 3600 + digits / 100 % 100 * 60 + digits % 100) * SECOND_US;
+        let clock_us = |digits: i64| {
+            (digits / 10_000 * 3600 + digits / 100 % 100 * 60 + digits % 100) * SECOND_US
+        };
         Some(match self {
             Self::Integer { bytes } | Self::Enum { bytes } => {
                 Cell::Integer { bits: reader.little_endian(bytes.into())?, bytes }
             }
             Self::Float => Cell::Float(f32::from_bits(reader.little_endian(4)? as u32)),
             Self::Double => Cell::Double(f64::from_bits(reader.little_endian(8)?)),
-            Self::Decimal { precision, scale } => Cell::Decimal(packed::decimal(precision, scale, reader)?),
+            Self::Decimal { precision, scale } => {
+                Cell::Decimal(packed::decimal(precision, scale, reader)?)
+            }
             Self::Bits { bytes } => Cell::Bytes(reader.take(bytes.into())?),
             Self::Year => {
                 let since_1900 = u64::from(reader.byte()?);
-                Cell::Integer { bits: if since_1900 == 0 { 0 } else { 1900 + since_1900 }, bytes: 8 }
+                Cell::Integer {
+                    bits: if since_1900 == 0 { 0 } else { 1900 + since_1900 },
+                    bytes: 8,
+                }
             }
             Self::Date => {
                 let bits = reader.little_endian(3)?;
@@ -126,17 +142,23 @@ impl Storage {
                 })
             }
             Self::Time(Some(bytes)) => {
-                // Decode the TIME's seconds and fraction together as one biased integer, because the fraction of a negative time borrows
-                // from its seconds.
+                // Decode the TIME's seconds and fraction together as one biased integer, because
+                // the fraction of a negative time borrows from its seconds.
                 let bits = 8 * u32::from(bytes);
-                let signed = reader.big_endian(3 + usize::from(bytes))?.cast_signed() - (0x80_0000 << bits);
-                let fraction = (signed.abs() & ((1 << bits) - 1)) * 100i64.pow(3 - u32::from(bytes));
-                Cell::Time(packed::time_us(signed.signum() * (signed.abs() >> bits << 24 | fraction)))
+                let signed =
+                    reader.big_endian(3 + usize::from(bytes))?.cast_signed() - (0x80_0000 << bits);
+                let fraction =
+                    (signed.abs() & ((1 << bits) - 1)) * 100i64.pow(3 - u32::from(bytes));
+                Cell::Time(packed::time_us(
+                    signed.signum() * (signed.abs() >> bits << 24 | fraction),
+                ))
             }
-            Self::Time(None) => Cell::Time(clock_us((reader.little_endian(3)? << 40).cast_signed() >> 40)),
-            Self::DateTime(Some(bytes)) => {
-                Cell::DateTime(packed::date_time(reader.big_endian(5)? << 24 | fraction_us(reader, bytes)?))
+            Self::Time(None) => {
+                Cell::Time(clock_us((reader.little_endian(3)? << 40).cast_signed() >> 40))
             }
+            Self::DateTime(Some(bytes)) => Cell::DateTime(packed::date_time(
+                reader.big_endian(5)? << 24 | fraction_us(reader, bytes)?,
+            )),
             Self::DateTime(None) => {
                 let digits = reader.little_endian(8)?;
                 let (date, us) = (digits / 1_000_000, clock_us((digits % 1_000_000).cast_signed()));
@@ -150,7 +172,9 @@ impl Storage {
             Self::Timestamp(Some(bytes)) => Cell::Timestamp(
                 (reader.big_endian(4)? * 1_000_000 + fraction_us(reader, bytes)?).cast_signed(),
             ),
-            Self::Timestamp(None) => Cell::Timestamp(reader.little_endian(4)?.cast_signed() * SECOND_US),
+            Self::Timestamp(None) => {
+                Cell::Timestamp(reader.little_endian(4)?.cast_signed() * SECOND_US)
+            }
             Self::Fixed(width) => Cell::Unpadded(reader.prefixed(width.into())?),
             Self::Variable(width) => Cell::Bytes(reader.prefixed(width.into())?),
             Self::Json(width) => Cell::BinaryJson(reader.prefixed(width.into())?),
@@ -172,16 +196,19 @@ impl<'a> TableMap<'a> {
     pub fn parse(data: &'a [u8]) -> Option<Self> {
         let mut reader = Reader::new(data);
         let (number, _flags) = (reader.little_endian(6)?, reader.take(2)?);
-        let mut name =
-            || reader.prefixed(1).zip(reader.byte()).and_then(|(name, _nul)| str::from_utf8(name).ok());
+        let mut name = || {
+            reader.prefixed(1).zip(reader.byte()).and_then(|(name, _nul)| str::from_utf8(name).ok())
+        };
         Some(Self { number, database: name()?, name: name()?, columns: reader })
     }
 
-    /// Parses the column layout; `None` if it is malformed or has an unsupported type, such as a compressed column of MariaDB.
+    /// Parses the column layout; `None` if it is malformed or has an unsupported type, such as a
+    /// compressed column of MariaDB.
     pub fn layout(&self) -> Option<Layout> {
         let mut reader = self.columns;
         let (types, mut metadata) = (reader.string()?, Reader::new(reader.string()?));
-        let columns = types.iter().map(|it| Storage::parse(*it, &mut metadata)).collect::<Option<_>>()?;
+        let columns =
+            types.iter().map(|it| Storage::parse(*it, &mut metadata)).collect::<Option<_>>()?;
         let _nullable = reader.take(types.len().div_ceil(8))?;
         let metadata = Metadata::parse(reader);
         Some(Layout { columns, names: metadata.names(), metadata })
@@ -198,11 +225,13 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// Whether the binlog's column types, and its column names if present, match the table `definition`. Allows for the hidden hash
-    /// column that MariaDB appends for each unique key on long text.
+    /// Whether the binlog's column types, and its column names if present, match the table
+    /// `definition`. Allows for the hidden hash column that MariaDB appends for each unique key on
+    /// long text.
     pub fn fits(&self, definition: &Definition, is_mariadb: bool) -> bool {
         let is_hash = |index: usize| {
-            let has_its_name = self.names.get(index).is_none_or(|name| name.starts_with("DB_ROW_HASH_"));
+            let has_its_name =
+                self.names.get(index).is_none_or(|name| name.starts_with("DB_ROW_HASH_"));
             is_mariadb
                 && definition.has_unique_key
                 && self.columns[index] == Storage::Integer { bytes: 8 }
@@ -210,14 +239,18 @@ impl Layout {
         };
         (definition.columns.len()..self.columns.len()).all(is_hash)
             && definition.columns.iter().enumerate().all(|(index, column)| {
-                self.columns.get(index).is_some_and(|it| it.holds(column.family(), column.length > Some(0)))
+                self.columns
+                    .get(index)
+                    .is_some_and(|it| it.holds(column.family(), column.length > Some(0)))
                     && self.names.get(index).is_none_or(|name| is_same_name(name, &column.name))
             })
     }
 
-    /// Decodes the next row image of a binlog row event into `cells`, replacing their contents. The image must include all columns.
+    /// Decodes the next row image of a binlog row event into `cells`, replacing their contents. The
+    /// image must include all columns.
     pub fn read_image<'a>(&self, reader: &mut Reader<'a>, cells: &mut Vec<Cell<'a>>) -> Option<()> {
-        let nulls = reader.take(self.columns.len().div_ceil(8)).filter(|nulls| !nulls.is_empty())?;
+        let nulls =
+            reader.take(self.columns.len().div_ceil(8)).filter(|nulls| !nulls.is_empty())?;
         cells.clear();
         for (index, storage) in self.columns.iter().enumerate() {
             cells.push(if is_set(nulls, index) { Cell::Null } else { storage.read(reader)? });
@@ -230,7 +263,8 @@ fn is_set(bitmap: &[u8], index: usize) -> bool {
     bitmap[index / 8] >> (index % 8) & 1 == 1
 }
 
-/// A binlog rows event, which contains changed rows of one table. An update has a before image and an after image for each row.
+/// A binlog rows event, which contains changed rows of one table. An update has a before image and
+/// an after image for each row.
 #[derive(Clone, Copy, Debug)]
 pub struct Rows<'a> {
     pub table_number: u64,

@@ -1,4 +1,5 @@
-//! Unit tests of the binlog value decoders. `conformance/services/mysql` also compares rows from a real server with Debezium's output.
+//! Unit tests of the binlog value decoders. `conformance/services/mysql` also compares rows from a
+//! real server with Debezium's output.
 
 use headwater_testkit::{Random, seeds};
 
@@ -9,7 +10,8 @@ use crate::types::{Cell, json, packed};
 
 #[test]
 fn decimals_are_read_as_the_server_documents_them() {
-    let read = |precision, scale, bytes: &[u8]| packed::decimal(precision, scale, &mut Reader::new(bytes));
+    let read =
+        |precision, scale, bytes: &[u8]| packed::decimal(precision, scale, &mut Reader::new(bytes));
     assert_eq!(read(14, 4, b"\x81\x0d\xfb\x38\xd2\x04\xd2").as_deref(), Some("1234567890.1234"));
     assert_eq!(read(14, 4, b"\x7e\xf2\x04\xc7\x2d\xfb\x2d").as_deref(), Some("-1234567890.1234"));
     assert_eq!(read(2, 2, b"\x85").as_deref(), Some("0.05"));
@@ -23,7 +25,8 @@ fn spaces_are_removed_from_json_except_in_strings() {
 
 #[test]
 fn no_bytes_make_the_decoders_panic() {
-    const TYPES: [u8; 20] = [1, 2, 3, 4, 5, 7, 8, 9, 10, 11, 12, 13, 15, 16, 17, 18, 19, 245, 246, 254];
+    const TYPES: [u8; 20] =
+        [1, 2, 3, 4, 5, 7, 8, 9, 10, 11, 12, 13, 15, 16, 17, 18, 19, 245, 246, 254];
     let mut images = 0;
     for seed in seeds(5000) {
         let mut random = Random::new(seed);

@@ -1,11 +1,12 @@
-//! Applies the clauses of one ALTER TABLE statement to a stored table definition, in the order in which MySQL applies them.
+//! Applies the clauses of one ALTER TABLE statement to a stored table definition, in the order in
+//! which MySQL applies them.
 
 use super::{Alteration, Place};
 use crate::schema::{Column, Definition, UniqueIndex, is_same_name};
 
 impl Definition {
-    /// Applies ALTER TABLE clauses to the stored table definition. Returns `None` if they cannot be applied, which means that the stored
-    /// definition did not match the real table.
+    /// Applies ALTER TABLE clauses to the stored table definition. Returns `None` if they cannot be
+    /// applied, which means that the stored definition did not match the real table.
     pub fn altered(&self, alterations: &[Alteration], database_charset: &str) -> Option<Self> {
         let mut table = Self { columns: Vec::new(), ..self.clone() };
         table.keep_columns(self, alterations)?;
@@ -25,8 +26,10 @@ impl Definition {
                 Alteration::Comment(comment) => table.comment = Some(comment.clone()),
                 Alteration::Charset { name, converts_columns } => {
                     name.as_deref().unwrap_or(database_charset).clone_into(&mut table.charset);
-                    let is_converted = |column: &&mut Column| column.charset.as_deref() != Some("binary");
-                    for column in table.columns.iter_mut().filter(is_converted).filter(|_| *converts_columns)
+                    let is_converted =
+                        |column: &&mut Column| column.charset.as_deref() != Some("binary");
+                    for column in
+                        table.columns.iter_mut().filter(is_converted).filter(|_| *converts_columns)
                     {
                         column.charset = None;
                     }
@@ -42,7 +45,8 @@ impl Definition {
         has_charsets.then_some(table)
     }
 
-    /// Applies the ALTER TABLE clauses that drop or change existing columns. Names refer to the old table, so two columns can swap names.
+    /// Applies the ALTER TABLE clauses that drop or change existing columns. Names refer to the old
+    /// table, so two columns can swap names.
     fn keep_columns(&mut self, old: &Self, alterations: &[Alteration]) -> Option<()> {
         let mut columns: Vec<Option<Column>> = old.columns.iter().cloned().map(Some).collect();
         let mut names: Vec<Option<&str>> =
@@ -53,7 +57,9 @@ impl Definition {
                     Some(index) => (columns[index], names[index]) = (None, None),
                     None => if_exists.then_some(())?,
                 },
-                Alteration::Change { old: name, column, place, if_exists } => match old.position(name) {
+                Alteration::Change { old: name, column, place, if_exists } => match old
+                    .position(name)
+                {
                     Some(index) => {
                         (columns[index], names[index]) =
                             (place.is_none().then(|| column.clone()), Some(column.name.as_str()));
@@ -71,16 +77,21 @@ impl Definition {
                 _ => {}
             }
         }
-        for key in self.unique_indexes.iter_mut().map(|index| &mut index.columns).chain([&mut self.key]) {
-            *key = key.iter().filter_map(|name| Some(names[old.position(name)?]?.to_owned())).collect();
+        for key in
+            self.unique_indexes.iter_mut().map(|index| &mut index.columns).chain([&mut self.key])
+        {
+            *key = key
+                .iter()
+                .filter_map(|name| Some(names[old.position(name)?]?.to_owned()))
+                .collect();
         }
         self.unique_indexes.retain(|index| !index.columns.is_empty());
         self.columns = columns.into_iter().flatten().collect();
         Some(())
     }
 
-    /// Inserts the columns that an ALTER TABLE statement adds or moves. An AFTER clause refers to a column of the altered table, not of
-    /// the original.
+    /// Inserts the columns that an ALTER TABLE statement adds or moves. An AFTER clause refers to a
+    /// column of the altered table, not of the original.
     fn place_columns(&mut self, old: &Self, alterations: &[Alteration]) -> Option<()> {
         for alteration in alterations {
             let (column, place) = match alteration {
@@ -144,10 +155,12 @@ impl Definition {
         }
     }
 
-    /// If the table has no primary key, uses the first unique index whose columns are all NOT NULL as its key.
+    /// If the table has no primary key, uses the first unique index whose columns are all NOT NULL
+    /// as its key.
     fn choose_key(&mut self) {
-        let is_required =
-            |name: &String| self.position(name).is_some_and(|index| self.columns[index].is_required);
+        let is_required = |name: &String| {
+            self.position(name).is_some_and(|index| self.columns[index].is_required)
+        };
         if self.key.is_empty()
             && let Some(index) =
                 self.unique_indexes.iter().find(|index| index.columns.iter().all(is_required))
@@ -160,10 +173,11 @@ impl Definition {
         names.iter().map(|name| Some(self.columns[self.position(name)?].name.clone())).collect()
     }
 
-    /// The name that the server gives an unnamed index: that of its first column, with a numeric suffix if the name is taken.
+    /// The name that the server gives an unnamed index: that of its first column, with a numeric
+    /// suffix if the name is taken.
     fn index_name(&self, column: &str) -> String {
-        let mut names =
-            std::iter::once(column.to_owned()).chain((2..).map(|number| format!("{column}_{number}")));
+        let mut names = std::iter::once(column.to_owned())
+            .chain((2..).map(|number| format!("{column}_{number}")));
         names
             .find(|name| !self.unique_indexes.iter().any(|index| is_same_name(&index.name, name)))
             .expect("the names are endless")

@@ -27,7 +27,8 @@ const LONG_TYPE_NAMES: [&str; 14] = [
 ];
 
 impl Parser<'_> {
-    /// Parses a column definition and its FIRST or AFTER position. A key declared on the column is added to `alterations`.
+    /// Parses a column definition and its FIRST or AFTER position. A key declared on the column is
+    /// added to `alterations`.
     pub fn column(&mut self, alterations: &mut Vec<Alteration>) -> Option<(Column, Option<Place>)> {
         let (mut column, mut place) = (Column { name: self.name()?, ..Column::default() }, None);
         self.data_type(&mut column)?;
@@ -57,25 +58,35 @@ impl Parser<'_> {
             arguments = self.list(Self::name)?;
             self.eat_symbol(')').then_some(())?;
         }
-        let number = |index: usize| arguments.get(index).map(|text| text.parse().unwrap_or(i32::MAX));
+        let number =
+            |index: usize| arguments.get(index).map(|text| text.parse().unwrap_or(i32::MAX));
         (column.length, column.scale) = match column.family() {
             Family::Enum => (Some(1), None),
             Family::Set => (i32::try_from(arguments.len() * 2).ok().map(|length| length - 1), None),
-            Family::Decimal => (number(0).filter(|digits| *digits > 0).or(Some(10)), number(1).or(Some(0))),
+            Family::Decimal => {
+                (number(0).filter(|digits| *digits > 0).or(Some(10)), number(1).or(Some(0)))
+            }
             Family::Bits => (number(0).or(Some(1)), None),
             _ => (number(0), number(1)),
         };
         if let Family::Enum | Family::Set = column.family() {
-            column.labels = arguments.iter().map(|label| label.trim_end_matches(' ').to_owned()).collect();
+            column.labels =
+                arguments.iter().map(|label| label.trim_end_matches(' ').to_owned()).collect();
         }
-        if ["NATIONAL", "NCHAR", "NVARCHAR"].iter().any(|prefix| column.type_name.starts_with(prefix)) {
+        if ["NATIONAL", "NCHAR", "NVARCHAR"]
+            .iter()
+            .any(|prefix| column.type_name.starts_with(prefix))
+        {
             column.charset = Some("utf8".to_owned());
         }
         let mut suffix = "";
         while self.is_at_any("SIGNED UNSIGNED ZEROFILL") {
             let word = self.take()?;
-            let options =
-                [("SIGNED", " SIGNED"), ("UNSIGNED", " UNSIGNED"), ("ZEROFILL", " UNSIGNED ZEROFILL")];
+            let options = [
+                ("SIGNED", " SIGNED"),
+                ("UNSIGNED", " UNSIGNED"),
+                ("ZEROFILL", " UNSIGNED ZEROFILL"),
+            ];
             suffix = suffix.max(options.iter().find(|(keyword, _)| word.is(keyword))?.1);
         }
         column.type_name.push_str(suffix);
@@ -86,11 +97,13 @@ impl Parser<'_> {
     fn attribute(&mut self, column: &mut Column, alterations: &mut Vec<Alteration>) -> Option<()> {
         let start = self.position();
         if let Some(charset) = self.charset_clause() {
-            column.charset = column.charset.take().or(Some(charset).filter(|name| name != "default"));
+            column.charset =
+                column.charset.take().or(Some(charset).filter(|name| name != "default"));
         } else if self.is_at_any("ASCII UNICODE BYTE") {
             let (word, charsets) =
                 (self.take()?, [("ASCII", "latin1"), ("UNICODE", "ucs2"), ("BYTE", "binary")]);
-            column.charset = charsets.iter().find(|(keyword, _)| word.is(keyword)).map(|it| it.1.to_owned());
+            column.charset =
+                charsets.iter().find(|(keyword, _)| word.is(keyword)).map(|it| it.1.to_owned());
         } else if self.eat("BINARY") {
             column.type_name.push_str(" BINARY");
         } else if self.eat("NOT NULL") {
@@ -132,8 +145,8 @@ impl Parser<'_> {
         Some(())
     }
 
-    /// Parses a column's DEFAULT value, and returns the literal's text, or the binary digits of a bit value. Returns `None` for NULL, a
-    /// hexadecimal literal or an expression.
+    /// Parses a column's DEFAULT value, and returns the literal's text, or the binary digits of a
+    /// bit value. Returns `None` for NULL, a hexadecimal literal or an expression.
     pub fn default_value(&mut self) -> Option<String> {
         let sign = if self.eat_symbol('-') { "-" } else { "" };
         self.eat_symbol('+');
@@ -143,7 +156,9 @@ impl Parser<'_> {
         }
         match self.take()? {
             Token::Text(text) => Some(text),
-            now if now.is_any("CURRENT_TIMESTAMP NOW LOCALTIME LOCALTIMESTAMP") => Some(EPOCH.to_owned()),
+            now if now.is_any("CURRENT_TIMESTAMP NOW LOCALTIME LOCALTIMESTAMP") => {
+                Some(EPOCH.to_owned())
+            }
             // Parse a string literal with a prefix such as `b`, `N`, `_utf8mb4` or `DATE`.
             Token::Word(prefix) if matches!(self.peek(), Some(Token::Text(_))) => {
                 self.name().filter(|_| !prefix.eq_ignore_ascii_case("x"))

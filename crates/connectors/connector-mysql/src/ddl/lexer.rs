@@ -23,8 +23,8 @@ pub enum Token<'a> {
     Symbol(char),
 }
 
-/// A tokenizer for MySQL DDL. It treats the content of versioned comments (`/*! … */`) as SQL. This is safe because, in the binlog, the
-/// server removes the `!` from those that it did not execute.
+/// A tokenizer for MySQL DDL. It treats the content of versioned comments (`/*! … */`) as SQL. This
+/// is safe because, in the binlog, the server removes the `!` from those that it did not execute.
 pub struct Lexer<'a> {
     rest: &'a str,
     mode: SqlMode,
@@ -46,7 +46,9 @@ impl<'a> Lexer<'a> {
                 code.trim_start_matches(|c: char| c.is_ascii_digit())
             } else if let Some(comment) = rest.strip_prefix("/*") {
                 comment.split_once("*/").map_or("", |(_, after)| after)
-            } else if let Some(after) = rest.strip_prefix("*/").filter(|_| self.is_in_versioned_comment) {
+            } else if let Some(after) =
+                rest.strip_prefix("*/").filter(|_| self.is_in_versioned_comment)
+            {
                 self.is_in_versioned_comment = false;
                 after
             } else if is_line_comment {
@@ -84,20 +86,22 @@ impl<'a> Lexer<'a> {
         text
     }
 
-    /// Consumes a keyword, an unquoted name or a number. A number includes its decimal point and the sign of its exponent.
+    /// Consumes a keyword, an unquoted name or a number. A number includes its decimal point and
+    /// the sign of its exponent.
     fn word(&mut self) -> &'a str {
         let is_number = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
         let ends_word = |&(index, c): &(usize, char)| {
             let before = &self.rest[..index];
             match c {
                 '.' => !is_number(before) || before.contains('.'),
-                '+' | '-' => {
-                    !before.strip_suffix(['e', 'E']).is_some_and(|it| !it.is_empty() && is_number(it))
-                }
+                '+' | '-' => !before
+                    .strip_suffix(['e', 'E'])
+                    .is_some_and(|it| !it.is_empty() && is_number(it)),
                 _ => !is_word_character(c),
             }
         };
-        let end = self.rest.char_indices().find(ends_word).map_or(self.rest.len(), |(index, _)| index);
+        let end =
+            self.rest.char_indices().find(ends_word).map_or(self.rest.len(), |(index, _)| index);
         let (word, rest) = self.rest.split_at(end);
         self.rest = rest;
         word
@@ -116,7 +120,9 @@ impl<'a> Iterator for Lexer<'a> {
         Some(match self.rest.chars().next()? {
             '`' => Token::QuotedName(self.quoted('`', false)),
             '"' if self.mode.has_ansi_quotes() => Token::QuotedName(self.quoted('"', false)),
-            quote @ ('\'' | '"') => Token::Text(self.quoted(quote, self.mode.has_backslash_escapes())),
+            quote @ ('\'' | '"') => {
+                Token::Text(self.quoted(quote, self.mode.has_backslash_escapes()))
+            }
             c if is_word_character(c) => Token::Word(self.word()),
             symbol => {
                 self.rest = &self.rest[1..];

@@ -1,7 +1,9 @@
-//! Parses and applies the statements that change the definition of a table. Everything here is pure.
+//! Parses and applies the statements that change the definition of a table. Everything here is
+//! pure.
 //!
-//! The server has accepted each statement, so the parser does not validate. It skips the clauses that do not affect columns or the
-//! key. `sqlparser` would instead reject each clause that it does not know.
+//! The server has accepted each statement, so the parser does not validate. It skips the clauses
+//! that do not affect columns or the key. `sqlparser` would instead reject each clause that it does
+//! not know.
 
 mod alter;
 mod columns;
@@ -15,7 +17,8 @@ use parser::Parser;
 
 use crate::schema::{Column, TableId};
 
-/// The MySQL session settings that affect how a DDL statement is parsed: default database, SQL mode, character set and case folding.
+/// The MySQL session settings that affect how a DDL statement is parsed: default database, SQL
+/// mode, character set and case folding.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Session<'a> {
     pub database: &'a str,
@@ -85,8 +88,8 @@ pub enum Alteration {
         default: Option<String>,
     },
     PrimaryKey(Vec<String>),
-    /// A unique key. Debezium uses the first one as the key of a table without a primary key, and accepts a nullable column only if
-    /// UNIQUE is in the column definition.
+    /// A unique key. Debezium uses the first one as the key of a table without a primary key, and
+    /// accepts a nullable column only if UNIQUE is in the column definition.
     UniqueKey {
         name: Option<String>,
         columns: Vec<String>,
@@ -98,7 +101,8 @@ pub enum Alteration {
         old: String,
         new: String,
     },
-    /// The clause removes or replaces rows of a partition or a tablespace, without row events in the binlog.
+    /// The clause removes or replaces rows of a partition or a tablespace, without row events in
+    /// the binlog.
     UnloggedRows,
     /// Changes the table's character set. A name of `None` means the database's default.
     Charset {
@@ -111,7 +115,11 @@ pub enum Alteration {
 
 impl Alteration {
     fn drop_index(name: String) -> Self {
-        if name.eq_ignore_ascii_case("PRIMARY") { Self::DropPrimaryKey } else { Self::DropIndex(name) }
+        if name.eq_ignore_ascii_case("PRIMARY") {
+            Self::DropPrimaryKey
+        } else {
+            Self::DropIndex(name)
+        }
     }
 }
 
@@ -148,7 +156,9 @@ impl Statement {
             | Self::DropDatabase(name) => {
                 vec![TableId::of_database(name)]
             }
-            Self::CreateTable { id, .. } | Self::CreateTableLike { id, .. } | Self::Unparsed(id) => {
+            Self::CreateTable { id, .. }
+            | Self::CreateTableLike { id, .. }
+            | Self::Unparsed(id) => {
                 vec![id.clone()]
             }
             Self::AlterTable(id, alterations) => {

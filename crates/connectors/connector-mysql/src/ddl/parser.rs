@@ -1,5 +1,5 @@
-//! The token cursor of the MySQL DDL parser, and the parsing of a statement's leading keywords. Methods return `None` for unrecognized
-//! syntax.
+//! The token cursor of the MySQL DDL parser, and the parsing of a statement's leading keywords.
+//! Methods return `None` for unrecognized syntax.
 
 use super::lexer::Token;
 use super::{Alteration, Session, Statement};
@@ -48,8 +48,8 @@ impl<'a> Parser<'a> {
     /// Consumes the next tokens if they match all words of `phrase`, and returns whether they did.
     pub fn eat(&mut self, phrase: &str) -> bool {
         let mut words = phrase.split(' ').enumerate();
-        let follows =
-            words.all(|(ahead, word)| self.tokens.get(self.index + ahead).is_some_and(|it| it.is(word)));
+        let follows = words
+            .all(|(ahead, word)| self.tokens.get(self.index + ahead).is_some_and(|it| it.is(word)));
         self.index += if follows { phrase.split(' ').count() } else { 0 };
         follows
     }
@@ -78,7 +78,8 @@ impl<'a> Parser<'a> {
     pub fn skip(&mut self) {
         let mut depth = 0;
         while let Some(token) = self.take() {
-            depth += i32::from(token == Token::Symbol('(')) - i32::from(token == Token::Symbol(')'));
+            depth +=
+                i32::from(token == Token::Symbol('(')) - i32::from(token == Token::Symbol(')'));
             if depth <= 0 {
                 return;
             }
@@ -123,15 +124,16 @@ impl<'a> Parser<'a> {
         Some(TableId::new(&self.name()?, "", self.session.folds_names).database.to_string())
     }
 
-    /// Parses an optional CHARACTER SET or COLLATE clause, and returns the name of its character set. The keyword DEFAULT is returned as
-    /// `default`.
+    /// Parses an optional CHARACTER SET or COLLATE clause, and returns the name of its character
+    /// set. The keyword DEFAULT is returned as `default`.
     pub fn charset_clause(&mut self) -> Option<String> {
         if !(self.eat("CHARACTER SET") || self.eat("CHAR SET") || self.eat_any("CHARSET COLLATE")) {
             return None;
         }
         self.eat_symbol('=');
         let name = self.name()?.to_ascii_lowercase();
-        // MariaDB's `uca…` collations name no character set; they apply to the one that the column already has.
+        // MariaDB's `uca…` collations name no character set; they apply to the one that the column
+        // already has.
         name.split('_').next().filter(|charset| !charset.starts_with("uca")).map(str::to_owned)
     }
 
@@ -157,12 +159,15 @@ impl<'a> Parser<'a> {
         self.eat("OR REPLACE");
         if self.eat_any("DATABASE SCHEMA") {
             let (if_missing, name) = (self.eat("IF NOT EXISTS"), self.database_name()?);
-            let charset = self.database_charset().unwrap_or_else(|| self.session.server_charset.to_owned());
+            let charset =
+                self.database_charset().unwrap_or_else(|| self.session.server_charset.to_owned());
             return Some(Statement::CreateDatabase { name, charset, if_missing });
         }
         if self.eat("TABLE") {
             let (if_missing, id) = (self.eat("IF NOT EXISTS"), self.table_name()?);
-            return Some(self.create_table(id.clone(), if_missing).unwrap_or(Statement::Unparsed(id)));
+            return Some(
+                self.create_table(id.clone(), if_missing).unwrap_or(Statement::Unparsed(id)),
+            );
         }
         let is_unique = self.eat("UNIQUE");
         self.eat_any("FULLTEXT SPATIAL VECTOR");
@@ -178,7 +183,8 @@ impl<'a> Parser<'a> {
     fn alter(&mut self) -> Option<Statement> {
         if self.eat_any("DATABASE SCHEMA") {
             let has_name = !self.is_at_any("DEFAULT CHARACTER CHARSET COLLATE");
-            let name = if has_name { self.database_name()? } else { self.session.database.to_owned() };
+            let name =
+                if has_name { self.database_name()? } else { self.session.database.to_owned() };
             return Some(Statement::AlterDatabase { name, charset: self.database_charset() });
         }
         while self.eat_any("ONLINE IGNORE") {}
@@ -228,7 +234,9 @@ impl<'a> Parser<'a> {
     fn database_charset(&mut self) -> Option<String> {
         while self.peek().is_some() {
             match self.charset_clause() {
-                Some(name) if name == "default" => return Some(self.session.server_charset.to_owned()),
+                Some(name) if name == "default" => {
+                    return Some(self.session.server_charset.to_owned());
+                }
                 Some(name) => return Some(name),
                 None => self.skip(),
             }

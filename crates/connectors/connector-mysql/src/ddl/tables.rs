@@ -4,20 +4,26 @@ use super::parser::Parser;
 use super::{Alteration, Statement};
 use crate::schema::TableId;
 
-/// The keywords that start a table constraint or index. They are reserved, so they cannot be unquoted column names.
+/// The keywords that start a table constraint or index. They are reserved, so they cannot be
+/// unquoted column names.
 const CONSTRAINTS: &str = "CONSTRAINT PRIMARY UNIQUE KEY INDEX FULLTEXT SPATIAL FOREIGN CHECK";
 
 impl Parser<'_> {
     pub fn create_table(&mut self, id: TableId, if_missing: bool) -> Option<Statement> {
         let has_list = self.eat_symbol('(');
         if self.eat("LIKE") {
-            return Some(Statement::CreateTableLike { id, if_missing, original: self.table_name()? });
+            return Some(Statement::CreateTableLike {
+                id,
+                if_missing,
+                original: self.table_name()?,
+            });
         }
         has_list.then_some(())?;
         let mut alterations = Vec::new();
         self.elements(&mut alterations)?;
         while self.peek().is_some() && !self.is_at_any("PARTITION") {
-            // CREATE TABLE … SELECT is not parsed: in a row-based binlog, the server replaces the query with column definitions.
+            // CREATE TABLE … SELECT is not parsed: in a row-based binlog, the server replaces the
+            // query with column definitions.
             if self.is_at_any("SELECT") {
                 return None;
             }
@@ -57,10 +63,15 @@ impl Parser<'_> {
         if !self.is_at('(') && !self.is_at_any("USING") {
             name = self.name();
         }
-        self.key_columns().map(|columns| Alteration::UniqueKey { name, columns, allows_null: false })
+        self.key_columns().map(|columns| Alteration::UniqueKey {
+            name,
+            columns,
+            allows_null: false,
+        })
     }
 
-    /// Skips to an index definition's column list and returns the column names. `None` if the list contains an expression.
+    /// Skips to an index definition's column list and returns the column names. `None` if the list
+    /// contains an expression.
     pub fn key_columns(&mut self) -> Option<Vec<String>> {
         while !self.eat_symbol('(') {
             self.take()?;
@@ -116,7 +127,11 @@ impl Parser<'_> {
             Some(())
         } else if self.eat("ADD") {
             self.eat("COLUMN");
-            if self.eat_symbol('(') { self.elements(alterations) } else { self.element(alterations) }
+            if self.eat_symbol('(') {
+                self.elements(alterations)
+            } else {
+                self.element(alterations)
+            }
         } else if self.is_at_any("CHANGE MODIFY") {
             self.change(alterations)
         } else if self.eat("DROP") {

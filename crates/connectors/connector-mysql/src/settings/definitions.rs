@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use headwater_change_events::definitions::{
-    EventsConfig, FailureMode, HeartbeatConfig, IncrementalConfig, KafkaSignalConfig, SkippedOperations,
-    SnapshotConfig, TableLists, TopicPrefix, refused, topic_part,
+    EventsConfig, FailureMode, HeartbeatConfig, IncrementalConfig, KafkaSignalConfig,
+    SkippedOperations, SnapshotConfig, TableLists, TopicPrefix, refused, topic_part,
 };
 use headwater_change_events::time::TimeMode;
 use headwater_change_events::values::{BinaryMode, DecimalMode};
@@ -21,7 +21,9 @@ pub fn config_def(class: BinlogConnector) -> ConfigDef {
 /// The TLS modes of a connector class. The first is the default.
 fn tls_modes(class: BinlogConnector) -> &'static [&'static str] {
     match class {
-        BinlogConnector::MySql => &["preferred", "disabled", "required", "verify_ca", "verify_identity"],
+        BinlogConnector::MySql => {
+            &["preferred", "disabled", "required", "verify_ca", "verify_identity"]
+        }
         BinlogConnector::MariaDb => &["disable", "trust", "verify-ca", "verify-full"],
     }
 }
@@ -39,8 +41,8 @@ settings! {
         password: Secret = password("database.password").high();
         /// The connector's id as a replica. No other server or connector may have it.
         server_id: u32 = long("database.server.id").required().between(1, u32::MAX.into());
-        /// The prefix of the topic names, which have the form PREFIX.DATABASE.TABLE. It also identifies the connector's stored source
-        /// offset.
+        /// The prefix of the topic names, which have the form PREFIX.DATABASE.TABLE. It also
+        /// identifies the connector's stored source offset.
         prefix: TopicPrefix = topic_part("topic.prefix").required();
         /// Whether TLS is required, and what is verified.
         tls_mode: Named<String> = string("database.ssl.mode")
@@ -65,13 +67,15 @@ settings! {
     pub struct BinlogConfig(connector: BinlogConnector) {
         connection: ConnectionConfig = ConnectionConfig::declaration(connector);
         .group("Replication");
-        /// Whether to resume streaming from the stored binlog file and position, even if the stored offset also has GTIDs.
+        /// Whether to resume streaming from the stored binlog file and position, even if the stored
+        /// offset also has GTIDs.
         ignores_gtids: bool = boolean("gtid.ignore.on.recovery").default(false).low();
-        /// How long the task waits for a binlog event or server heartbeat before it reconnects, in milliseconds. It waits at least 5
-        /// seconds.
+        /// How long the task waits for a binlog event or server heartbeat before it reconnects, in
+        /// milliseconds. It waits at least 5 seconds.
         max_silence: Duration = long("connect.keep.alive.interval.ms").default(60_000).at_least(1).low();
         heartbeat: HeartbeatConfig = HeartbeatConfig::declaration();
-        /// Whether change events include the SQL statement that caused them. Requires MySQL with binlog_rows_query_log_events=ON.
+        /// Whether change events include the SQL statement that caused them. Requires MySQL with
+        /// binlog_rows_query_log_events=ON.
         includes_queries: bool = boolean("include.query").default(false).low();
         .group("Selection");
         /// Regular expressions for the databases to capture.
@@ -83,7 +87,8 @@ settings! {
         table_lists: TableLists = TableLists::declaration("DATABASE");
         /// Whether the server's own databases are left out.
         ignores_builtin: bool = boolean("table.ignore.builtin").default(true).low();
-        /// The operations for which no change events are emitted: c (create), u (update), d (delete), t (truncate), or none.
+        /// The operations for which no change events are emitted: c (create), u (update), d
+        /// (delete), t (truncate), or none.
         skipped_operations: SkippedOperations = list("skipped.operations").default("t");
         /// Whether updates that change no captured column are left out.
         skips_unchanged: bool = boolean("skip.messages.without.change").default(false);
@@ -91,8 +96,8 @@ settings! {
         /// When the connector takes a snapshot of the tables' existing rows.
         snapshot_mode: SnapshotMode = string("snapshot.mode").default("initial").high();
         snapshot: SnapshotConfig = SnapshotConfig::declaration("DATABASE");
-        /// How long a snapshot blocks writes to the database. With minimal, writes are blocked only while the binlog position is read;
-        /// with extended, for the whole snapshot.
+        /// How long a snapshot blocks writes to the database. With minimal, writes are blocked only
+        /// while the binlog position is read; with extended, for the whole snapshot.
         locking_mode: LockingMode = string("snapshot.locking.mode").default("minimal");
         /// How long to wait for the database locks that a snapshot needs.
         lock_timeout: Duration = long("snapshot.lock.timeout.ms").default(10_000).at_least(0).low();
@@ -102,14 +107,19 @@ settings! {
         /// Whether schema changes are written to the topic that topic.prefix names.
         includes_schema_changes: bool = boolean("include.schema.changes").default(true);
         /// Whether snapshots and schema change events cover only captured tables.
-        tracks_only_captured_tables: bool = boolean("schema.history.internal.store.only.captured.tables.ddl")
+        tracks_only_captured_tables: bool = boolean(
+            "schema.history.internal.store.only.captured.tables.ddl"
+        )
             .default(false)
             .low();
         /// Whether snapshots and schema change events cover only captured databases.
-        tracks_only_captured_databases: bool = boolean("schema.history.internal.store.only.captured.databases.ddl")
+        tracks_only_captured_databases: bool = boolean(
+            "schema.history.internal.store.only.captured.databases.ddl"
+        )
             .default(false)
             .low();
-        /// Whether a binlog row from a table with an unknown definition fails the task or is skipped.
+        /// Whether a binlog row from a table with an unknown definition fails the task or is
+        /// skipped.
         unknown_definitions: FailureMode = string("inconsistent.schema.handling.mode")
             .default("fail")
             .low()
@@ -117,17 +127,27 @@ settings! {
         .group("Values");
         /// How change events represent DECIMAL values. With precise, they appear as Base64 in JSON.
         decimal_mode: DecimalMode = string("decimal.handling.mode").default("precise");
-        /// How BIGINT UNSIGNED values are represented. With long, values of 2^63 and above become negative.
+        /// How BIGINT UNSIGNED values are represented. With long, values of 2^63 and above become
+        /// negative.
         unsigned_mode: UnsignedMode = string("bigint.unsigned.handling.mode").default("long");
         /// How DATE, TIME and DATETIME columns are represented in change events.
         time_mode: TimeMode = string("time.precision.mode")
             .default("adaptive_time_microseconds")
-            .one_of(&["adaptive_time_microseconds", "connect", "isostring", "microseconds", "nanoseconds"]);
+            .one_of(
+                &[
+                    "adaptive_time_microseconds",
+                    "connect",
+                    "isostring",
+                    "microseconds",
+                    "nanoseconds"
+                ]
+            );
         /// How the values of BINARY, VARBINARY and BLOB columns are represented in change events.
         binary_mode: BinaryMode = string("binary.handling.mode").default("bytes");
         /// Whether the years 0 to 99 become 1970 to 2069.
         adjusts_years: bool = boolean("enable.time.adjuster").default(true).low();
-        /// What happens if a column value cannot be converted to its schema's type: it becomes null, or the task fails.
+        /// What happens if a column value cannot be converted to its schema's type: it becomes
+        /// null, or the task fails.
         conversion_failures: FailureMode = string("event.converting.failure.handling.mode")
             .default("warn")
             .low();
@@ -138,7 +158,10 @@ settings! {
         .ignore(&Vec::from_iter(IGNORED.split(' ')));
         .embed("", refused(source_maker(connector)));
         .only("binlog.buffer.size", "0", "transactions are not buffered.");
-        .refuse(&["gtid.source.includes", "gtid.source.excludes"], "the transactions of all sources are captured.");
+        .refuse(
+            &["gtid.source.includes", "gtid.source.excludes"],
+            "the transactions of all sources are captured."
+        );
         .refuse(&["database.*", "driver.*"], "it is a property of the JDBC driver.");
     }
 }
@@ -150,8 +173,8 @@ choices! {
         Always = "always",
         WhenNeeded = "when_needed",
         NoData = "no_data" | "schema_only",
-        /// Resumes from the stored offset with the database's current table definitions. As in Debezium, they are assumed not to have
-        /// changed since that offset.
+        /// Resumes from the stored offset with the database's current table definitions. As in
+        /// Debezium, they are assumed not to have changed since that offset.
         Recovery = "recovery" | "schema_only_recovery",
     }
 }
@@ -171,21 +194,32 @@ choices! {
     }
 }
 
-/// The Debezium settings that are accepted but ignored. They tune the Java implementation or its schema history, or apply only together
-/// with a setting that this connector rejects.
-const IGNORED: &str = "binlog.net.* connect.keep.alive connect.keep.alive.max.reconnect.attempts connection.validation.timeout.ms \
-    custom.metric.tags custom.sanitize.pattern database.allowPublicKeyRetrieval database.connectTimeout database.connectionTimeZone \
-    database.dbname database.history* database.jdbc.driver database.protocol database.query.timeout.ms database.server.id.offset \
-    database.server.name database.serverTimezone database.socketTimeout ddl.parser.type \
-    driver.allowPublicKeyRetrieval driver.connectTimeout driver.connectionTimeZone driver.socketTimeout errors.max.retries \
-    event.deserialization.failure.handling.mode event.processing.failure.handling.mode executor.shutdown.timeout.ms \
-    gtid.source.filter.dml.events guardrail.collections.max heartbeat.topics.prefix incremental.snapshot.* internal.* database.names \
-    legacy.snapshot.max.threads max.batch.size max.queue.size max.queue.size.in.bytes memory.management.* \
-    min.row.count.to.stream.results notification.http.* notification.sink.topic.name openlineage.* poll.interval.ms query.fetch.size \
-    read.only resolve.create.table.like.schema retriable.restart.connector.wait.ms schema.history.internal* signal.emit.failure.* \
-    signal.poll.interval.ms snapshot.delay.ms snapshot.fetch.size snapshot.locking.mode.custom.name snapshot.max.threads* \
-    snapshot.mode.configuration.based.* snapshot.mode.custom.name snapshot.query.mode.custom.name snapshot.tables.order.by.row.count \
-    statistics.metrics.enabled streaming.delay.ms topic.cache.size unavailable.value.placeholder use.nongraceful.disconnect";
+/// The Debezium settings that are accepted but ignored. They tune the Java implementation or its
+/// schema history, or apply only together with a setting that this connector rejects.
+const IGNORED: &str = "binlog.net.* connect.keep.alive connect.keep.alive.max.reconnect.attempts \
+                       connection.validation.timeout.ms custom.metric.tags custom.sanitize.pattern \
+                       database.allowPublicKeyRetrieval database.connectTimeout \
+                       database.connectionTimeZone database.dbname database.history* \
+                       database.jdbc.driver database.protocol database.query.timeout.ms \
+                       database.server.id.offset database.server.name database.serverTimezone \
+                       database.socketTimeout ddl.parser.type driver.allowPublicKeyRetrieval \
+                       driver.connectTimeout driver.connectionTimeZone driver.socketTimeout \
+                       errors.max.retries event.deserialization.failure.handling.mode \
+                       event.processing.failure.handling.mode executor.shutdown.timeout.ms \
+                       gtid.source.filter.dml.events guardrail.collections.max \
+                       heartbeat.topics.prefix incremental.snapshot.* internal.* database.names \
+                       legacy.snapshot.max.threads max.batch.size max.queue.size \
+                       max.queue.size.in.bytes memory.management.* min.row.count.to.stream.results \
+                       notification.http.* notification.sink.topic.name openlineage.* \
+                       poll.interval.ms query.fetch.size read.only \
+                       resolve.create.table.like.schema retriable.restart.connector.wait.ms \
+                       schema.history.internal* signal.emit.failure.* signal.poll.interval.ms \
+                       snapshot.delay.ms snapshot.fetch.size snapshot.locking.mode.custom.name \
+                       snapshot.max.threads* snapshot.mode.configuration.based.* \
+                       snapshot.mode.custom.name snapshot.query.mode.custom.name \
+                       snapshot.tables.order.by.row.count statistics.metrics.enabled \
+                       streaming.delay.ms topic.cache.size unavailable.value.placeholder \
+                       use.nongraceful.disconnect";
 
 fn source_maker(class: BinlogConnector) -> &'static str {
     match class {

@@ -64,10 +64,11 @@ impl Settings {
         is_selected || self.common.is_signal_table(id)
     }
 
-    /// Whether a snapshot reads the table's definition and its DDL produces schema change events. This can include uncaptured tables,
-    /// which may be renamed to a captured name.
+    /// Whether a snapshot reads the table's definition and its DDL produces schema change events.
+    /// This can include uncaptured tables, which may be renamed to a captured name.
     pub fn tracks(&self, id: &TableId) -> bool {
-        match (self.config.tracks_only_captured_tables, self.config.tracks_only_captured_databases) {
+        match (self.config.tracks_only_captured_tables, self.config.tracks_only_captured_databases)
+        {
             (true, _) => self.captures(id),
             (_, true) => self.captures(&TableId::of_database(&id.database)),
             _ => !self.is_system(id),
@@ -105,11 +106,16 @@ fn databases(config: &BinlogConfig) -> Result<Filter, Problem> {
 }
 
 fn server(config: &ConnectionConfig, context: &Context) -> Result<ServerSettings, Problem> {
-    let file = |file: &Option<FilePath>| file.as_ref().map(|file| file.resolve(context)).transpose();
-    let password =
-        |secret: &Secret| Some(secret.expose_verbatim()).filter(|text| !text.is_empty()).map(Password::new);
+    let file =
+        |file: &Option<FilePath>| file.as_ref().map(|file| file.resolve(context)).transpose();
+    let password = |secret: &Secret| {
+        Some(secret.expose_verbatim()).filter(|text| !text.is_empty()).map(Password::new)
+    };
     Ok(ServerSettings {
-        addresses: vec![Address { host: config.host.trim_matches(['[', ']']).to_owned(), port: config.port }],
+        addresses: vec![Address {
+            host: config.host.trim_matches(['[', ']']).to_owned(),
+            port: config.port,
+        }],
         user: config.user.clone(),
         password: password(&config.password),
         tls: TlsSettings {

@@ -77,7 +77,8 @@ impl Changes {
         (self.source.server_id, self.source.row) = (event.header().server_id(), 0);
         let unreadable = |setting| {
             ConnectError::fatal(format!(
-                "The binary log has an event that was written with {setting}, which is not supported."
+                "The binary log has an event that was written with {setting}, which is not \
+                 supported."
             ))
         };
         match message {
@@ -97,7 +98,10 @@ impl Changes {
             Message::Query(query) => self.query(&query, schemas, batch)?,
             Message::Commit { is_only_prepared } => {
                 if is_only_prepared && self.has_events {
-                    self.session.context.warn("An XA transaction has its events when it is prepared, even if it is rolled back later.");
+                    self.session.context.warn(
+                        "An XA transaction has its events when it is prepared, even if it is \
+                         rolled back later.",
+                    );
                 }
                 self.end(batch);
             }
@@ -106,7 +110,9 @@ impl Changes {
             }
             Message::TableMap(data) => {
                 let map = TableMap::parse(data).ok_or_else(|| malformed(event))?;
-                self.tables.map(data, map, self.transactions.position(), schemas, &self.session).await?;
+                self.tables
+                    .map(data, map, self.transactions.position(), schemas, &self.session)
+                    .await?;
             }
             Message::Rows(operation, rows) => {
                 self.rows(event, operation, rows, batch)?;
@@ -122,10 +128,14 @@ impl Changes {
             Message::Unreadable { setting } => return Err(unreadable(setting)),
             Message::Incident => {
                 return Err(ConnectError::fatal(
-                    "The binary log has an incident event: the server has left changes out. Reset the offsets for a new snapshot.",
+                    "The binary log has an incident event: the server has left changes out. Reset \
+                     the offsets for a new snapshot.",
                 ));
             }
-            Message::RowsQuery(_) | Message::UnreadableRows { .. } | Message::Heartbeat | Message::Other => {}
+            Message::RowsQuery(_)
+            | Message::UnreadableRows { .. }
+            | Message::Heartbeat
+            | Message::Other => {}
         }
         self.transactions.count_event();
         Ok(())
@@ -135,15 +145,17 @@ impl Changes {
         let is_new = self.transactions.begin(&self.source.file, self.source.offset);
         self.transaction_id = self.has_metadata.then(|| self.transactions.id().into());
         let id = self.transaction_id.clone().filter(|_| is_new);
-        batch.records.extend(id.map(|id| self.session.events.envelopes.begin(id, self.source.time_us)));
+        batch
+            .records
+            .extend(id.map(|id| self.session.events.envelopes.begin(id, self.source.time_us)));
     }
 
     fn end(&mut self, batch: &mut Batch) {
         let counts = self.transactions.end(&self.source.file, self.end).counts;
         let id = self.transaction_id.take();
-        batch
-            .records
-            .extend(id.map(|id| self.session.events.envelopes.end(id, &counts, self.source.time_us)));
+        batch.records.extend(
+            id.map(|id| self.session.events.envelopes.end(id, &counts, self.source.time_us)),
+        );
         (self.source.thread, self.source.query) = (None, Value::Null);
         self.has_events = false;
         self.tables.limit();
@@ -160,7 +172,10 @@ impl Changes {
         }
         if sql.starts_with(b"ROLLBACK") {
             if self.has_events {
-                self.session.context.warn("A transaction that changed a non-transactional table was rolled back. All its changes have events.");
+                self.session.context.warn(
+                    "A transaction that changed a non-transactional table was rolled back. All its \
+                     changes have events.",
+                );
             }
         } else if sql != b"COMMIT" && self.transactions.sent_rows() != i64::MAX {
             self.statement(query, schemas, batch)?;
@@ -183,13 +198,19 @@ impl Changes {
                 if session.settings.captures(id)
                     && matches!(alterations[..], [.., Alteration::UnloggedRows]) =>
             {
-                session.context.warn_of_gap(format!("A tablespace or partition of {id} was truncated, dropped or exchanged. Its rows have no events."));
+                session.context.warn_of_gap(format!(
+                    "A tablespace or partition of {id} was truncated, dropped or exchanged. Its \
+                     rows have no events."
+                ));
             }
             Statement::ChangeRows
                 if session.settings.captures(&TableId::of_database(&query.database))
                     || names_captured_table(&sql, schemas, &session) =>
             {
-                session.context.warn_of_gap("A session whose binlog_format is not ROW has changed rows. Those changes have no events.");
+                session.context.warn_of_gap(
+                    "A session whose binlog_format is not ROW has changed rows. Those changes have \
+                     no events.",
+                );
             }
             _ => {}
         }
@@ -217,11 +238,14 @@ impl Changes {
         let common = &self.session.settings.common;
         if common.skips('t') && !common.skipped_operations.is_set {
             self.session.context.warn_of_gap(format!(
-                "The table {id} was truncated, and no event says so. Set skipped.operations=none to get one."
+                "The table {id} was truncated, and no event says so. Set skipped.operations=none \
+                 to get one."
             ));
         }
-        // Use an empty table definition if none is known: a truncate event has no row data, so it needs no columns.
-        let table = self.tables.table(id, &schemas.get(id).cloned().unwrap_or_default(), &self.session)?;
+        // Use an empty table definition if none is known: a truncate event has no row data, so it
+        // needs no columns.
+        let table =
+            self.tables.table(id, &schemas.get(id).cloned().unwrap_or_default(), &self.session)?;
         self.send(
             &table,
             Change::new(Operation::Truncate, SchemaAndValue::NULL, Value::Null, Value::Null),
@@ -253,7 +277,10 @@ impl Changes {
         while !rows.images.rest().is_empty() {
             let mut places = Vec::new();
             let mut image = || {
-                captured.layout.read_image(&mut rows.images, &mut cells).ok_or_else(|| malformed(event))?;
+                captured
+                    .layout
+                    .read_image(&mut rows.images, &mut cells)
+                    .ok_or_else(|| malformed(event))?;
                 places.extend(self.incremental.place(&captured.table, &cells)?);
                 captured.table.convert(&cells)
             };
@@ -280,15 +307,22 @@ impl Changes {
         self.has_events = true;
         let block = self.transaction_id.clone().map(|id| {
             let counts = &mut self.transactions.progress().counts;
-            let order = *counts.entry(table.id.to_string()).and_modify(|count| *count += 1).or_insert(1);
+            let order =
+                *counts.entry(table.id.to_string()).and_modify(|count| *count += 1).or_insert(1);
             transaction_block(id, counts.values().sum(), order)
         });
-        table.push_event(&self.session.events, change, &self.source, block.into(), &mut batch.records);
+        table.push_event(
+            &self.session.events,
+            change,
+            &self.source,
+            block.into(),
+            &mut batch.records,
+        );
     }
 }
 
-/// Whether the SQL statement mentions a captured table as `DATABASE.TABLE`. Such a name applies regardless of the session's default
-/// database.
+/// Whether the SQL statement mentions a captured table as `DATABASE.TABLE`. Such a name applies
+/// regardless of the session's default database.
 fn names_captured_table(sql: &str, schemas: &Schemas, session: &Session) -> bool {
     let unquoted = sql.replace(['`', '"'], "");
     unquoted
@@ -303,8 +337,8 @@ fn warn_of_replaced_tables(tables: &[TableId], session: &Session) {
     let names: BTreeSet<_> = captured.map(ToString::to_string).collect();
     if !names.is_empty() {
         session.context.warn_of_gap(format!(
-            "Rows that were removed or added by dropping, renaming or replacing these tables have no events: {}. \
-             To find them, run: headwater connectors verify {}",
+            "Rows that were removed or added by dropping, renaming or replacing these tables have \
+             no events: {}. To find them, run: headwater connectors verify {}",
             list(&Vec::from_iter(names)),
             session.context.connector_name()
         ));

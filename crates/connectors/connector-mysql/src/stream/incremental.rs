@@ -1,14 +1,17 @@
-//! Incremental snapshots: tables are read in key ranges while the stream continues, without a write to the database.
+//! Incremental snapshots: tables are read in key ranges while the stream continues, without a write
+//! to the database.
 //!
-//! An incremental snapshot reads a chunk only once all streamed transactions are visible to queries, so its rows are not older than any
-//! emitted event. The chunk is sent when the stream passes the binlog end position recorded at the read. A row that changes in between is
-//! dropped, because its change event replaces it.
+//! An incremental snapshot reads a chunk only once all streamed transactions are visible to
+//! queries, so its rows are not older than any emitted event. The chunk is sent when the stream
+//! passes the binlog end position recorded at the read. A row that changes in between is dropped,
+//! because its change event replaces it.
 
 use std::collections::HashMap;
 use std::sync::Arc;
 
 use headwater_change_events::{
-    Batch, Change, KeyedRow, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest, kafka_signals,
+    Batch, Change, KeyedRow, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest,
+    kafka_signals,
 };
 use headwater_connect_data::{ConnectError, Result, Value};
 use headwater_connector_api::{Progress, Signal, now_us};
@@ -32,8 +35,9 @@ struct TableScan {
     table: Arc<Table>,
     estimated_rows: u64,
     sent_rows: u64,
-    /// The snapshot chunk that was read but not yet emitted, and the binlog's end position after the read. A read error is also held back
-    /// until streaming reaches that position, because a preceding DDL statement may have caused it.
+    /// The snapshot chunk that was read but not yet emitted, and the binlog's end position after
+    /// the read. A read error is also held back until streaming reaches that position, because a
+    /// preceding DDL statement may have caused it.
     chunk: Option<(Result<Chunk>, Position)>,
 }
 
@@ -60,7 +64,8 @@ impl Incremental {
         let signal = [0, 1, 2].map(|index| {
             row.as_struct().and_then(|row| row.values().get(index)?.as_str()).unwrap_or_default()
         });
-        if SnapshotQueue::is_watermark(signal[1]) || kafka_signals::is_only_channel(&session.settings.common)
+        if SnapshotQueue::is_watermark(signal[1])
+            || kafka_signals::is_only_channel(&session.settings.common)
         {
             return Ok(());
         }
@@ -71,12 +76,17 @@ impl Incremental {
 
     pub async fn kafka_signal(&mut self, signal: Signal, session: &Session) -> Result<()> {
         let tables = self.prepare_signal(session).await?;
-        self.queue.kafka_signal(signal, &session.settings.common.kafka_signals, tables, &session.context);
+        self.queue.kafka_signal(
+            signal,
+            &session.settings.common.kafka_signals,
+            tables,
+            &session.context,
+        );
         Ok(())
     }
 
-    /// Prepares to apply an incremental snapshot signal: discards the chunk of rows not yet emitted, and returns the names of the tables
-    /// that the connector captures.
+    /// Prepares to apply an incremental snapshot signal: discards the chunk of rows not yet
+    /// emitted, and returns the names of the tables that the connector captures.
     async fn prepare_signal(&mut self, session: &Session) -> Result<Vec<String>> {
         self.current = None;
         let tables = Connection::open(&session.settings).await?.tables(&session.server).await?;
@@ -104,7 +114,8 @@ impl Incremental {
             },
         };
         if current.chunk.is_none()
-            && let Some(locking) = locking_clause(&mut current.connection, streamed, session).await?
+            && let Some(locking) =
+                locking_clause(&mut current.connection, streamed, session).await?
         {
             let chunk = current.query(request, self.queue.last_key(), locking, session).await;
             current.chunk = Some((chunk, current.connection.position(&session.server).await?));
@@ -114,30 +125,36 @@ impl Incremental {
 
     /// The index of a streamed row in the pending chunk of the incremental snapshot.
     pub fn place(&mut self, table: &Table, row: &[Cell<'_>]) -> Result<Option<usize>> {
-        self.current
-            .take_if(|current| current.table.id == table.id && current.table.definition != table.definition);
+        self.current.take_if(|current| {
+            current.table.id == table.id && current.table.definition != table.definition
+        });
         match &self.current {
-            Some(TableScan { table: read, chunk: Some((Ok(chunk), _)), .. }) if read.id == table.id => {
+            Some(TableScan { table: read, chunk: Some((Ok(chunk), _)), .. })
+                if read.id == table.id =>
+            {
                 Ok(chunk.by_identity.get(&table.identity(row)?).copied())
             }
             _ => Ok(None),
         }
     }
 
-    /// Removes rows from the pending incremental snapshot chunk, because a streamed change event supersedes them.
+    /// Removes rows from the pending incremental snapshot chunk, because a streamed change event
+    /// supersedes them.
     pub fn supersede(&mut self, places: &[usize]) {
         if let Some(TableScan { chunk: Some((Ok(chunk), _)), .. }) = &mut self.current {
             places.iter().for_each(|place| chunk.rows[*place] = None);
         }
     }
 
-    /// Discards the incremental snapshot's current key range if its table has changed, so that the range is read again.
+    /// Discards the incremental snapshot's current key range if its table has changed, so that the
+    /// range is read again.
     pub fn table_changed(&mut self, id: &TableId) {
         self.current.take_if(|current| current.table.id == *id || id.is_database());
     }
 
-    /// Emits the buffered chunk of incremental snapshot rows, once the binlog stream has reached the position at which the chunk was
-    /// read. Call it between transactions, with the current binlog position.
+    /// Emits the buffered chunk of incremental snapshot rows, once the binlog stream has reached
+    /// the position at which the chunk was read. Call it between transactions, with the current
+    /// binlog position.
     pub fn send_chunk(
         &mut self,
         file: &Arc<str>,
@@ -165,7 +182,13 @@ impl Incremental {
         current.sent_rows += chunk.rows.len() as u64;
         for (key, after) in chunk.rows.into_iter().flatten() {
             let change = Change::new(Operation::Read, key, Value::Null, after);
-            current.table.push_event(&session.events, change, &source, Value::Null, &mut batch.records);
+            current.table.push_event(
+                &session.events,
+                change,
+                &source,
+                Value::Null,
+                &mut batch.records,
+            );
         }
         session.context.set_progress(Some(Progress {
             description: format!("incremental snapshot of {}", current.table.id),
@@ -180,19 +203,24 @@ impl Incremental {
     }
 }
 
-/// Returns the locking clause, possibly empty, that a snapshot query needs in order to see all transactions already read from the binlog.
-/// Returns `None` if they are not visible yet, which can happen because a transaction is written to the binlog before queries see it.
+/// Returns the locking clause, possibly empty, that a snapshot query needs in order to see all
+/// transactions already read from the binlog. Returns `None` if they are not visible yet, which can
+/// happen because a transaction is written to the binlog before queries see it.
 pub async fn locking_clause(
     connection: &mut Connection,
     streamed: &Position,
     session: &Session,
 ) -> Result<Option<&'static str>> {
     let is_visible = if session.server.is_mariadb {
-        // Outside a transaction, `committed_offset` returns the binlog position of the last commit that queries can see.
+        // Outside a transaction, `committed_offset` returns the binlog position of the last commit
+        // that queries can see.
         let (file, offset) = connection.committed_offset().await?;
         streamed.is_reached_at(&file, offset)
     } else if let Some(gtids) = session.server.usable_gtids(&session.settings, streamed) {
-        connection.row::<1>(&format!("SELECT GTID_SUBSET('{gtids}', @@global.gtid_executed)")).await? == ["1"]
+        connection
+            .row::<1>(&format!("SELECT GTID_SUBSET('{gtids}', @@global.gtid_executed)"))
+            .await?
+            == ["1"]
     } else {
         return Ok(Some("LOCK IN SHARE MODE"));
     };
@@ -208,13 +236,16 @@ impl TableScan {
     ) -> Result<Self> {
         let mut connection = Connection::open(&session.settings).await?;
         let mut all = connection.tables(&session.server).await?.into_iter();
-        let found = all.find(|(id, _)| id.to_string() == request.table && session.settings.captures(id));
-        let (id, estimated_rows) = found.ok_or_else(|| ConnectError::data("It is not a captured table."))?;
+        let found =
+            all.find(|(id, _)| id.to_string() == request.table && session.settings.captures(id));
+        let (id, estimated_rows) =
+            found.ok_or_else(|| ConnectError::data("It is not a captured table."))?;
         let definition = match schemas.get(&id) {
             Some(definition) => definition.clone(),
             None => connection.definition(&id).await?.1,
         };
-        // Disable result conversion, so that text arrives in its column's character set, as it does in the binlog.
+        // Disable result conversion, so that text arrives in its column's character set, as it does
+        // in the binlog.
         connection.run("SET character_set_results = binary").await?;
         connection.run("SET SESSION TRANSACTION READ ONLY").await?;
         Ok(Self {
@@ -237,7 +268,8 @@ impl TableScan {
         let definition = &table.definition;
         let range = KeyRange::new(definition, request.surrogate_key.as_deref())?;
         let size = session.settings.common.incremental.chunk_rows;
-        // Select only the needed columns, because the user may lack the privilege to read the others.
+        // Select only the needed columns, because the user may lack the privilege to read the
+        // others.
         let columns = definition.columns.iter().enumerate().map(|(index, column)| {
             if table.uses(index) || definition.key.contains(&column.name) {
                 quoted(&column.name)
@@ -250,12 +282,17 @@ impl TableScan {
             columns.chain(range.key_texts()).collect::<Vec<_>>().join(", "),
             table.id.quoted(),
             last_key.and_then(|key| range.after(key)).as_deref().unwrap_or("true"),
-            request.condition.as_deref().filter(|condition| !condition.is_empty()).unwrap_or("true"),
+            request
+                .condition
+                .as_deref()
+                .filter(|condition| !condition.is_empty())
+                .unwrap_or("true"),
             range.order(),
         );
-        // Use a prepared statement, because the text protocol rounds FLOAT and would allow a second SQL statement in the snapshot's
-        // condition.
-        let rows: Vec<mysql_async::Row> = self.connection.0.exec(sql, ()).await.map_err(driver_error)?;
+        // Use a prepared statement, because the text protocol rounds FLOAT and would allow a second
+        // SQL statement in the snapshot's condition.
+        let rows: Vec<mysql_async::Row> =
+            self.connection.0.exec(sql, ()).await.map_err(driver_error)?;
         let mut chunk = Chunk::default();
         for (place, row) in rows.iter().enumerate() {
             let cells: Vec<_> = row
@@ -271,7 +308,8 @@ impl TableScan {
             let key: Option<_> = (definition.columns.len()..last.len())
                 .map(|index| last.get_opt::<String, _>(index)?.ok())
                 .collect();
-            chunk.last_key = Some(key.ok_or_else(|| ConnectError::data("A row has NULL in its key."))?);
+            chunk.last_key =
+                Some(key.ok_or_else(|| ConnectError::data("A row has NULL in its key."))?);
         }
         Ok(chunk)
     }

@@ -1,4 +1,5 @@
-//! Pure functions that build the SQL for keyset pagination: ordering a table by its key, and selecting the rows after a given key.
+//! Pure functions that build the SQL for keyset pagination: ordering a table by its key, and
+//! selecting the rows after a given key.
 
 use headwater_change_events::values::{decimal, from_hex};
 use headwater_connect_data::{ConnectError, Result};
@@ -8,8 +9,8 @@ use crate::schema::{Definition, Family, quoted};
 /// How a column's value is stored in the offset and compared.
 #[derive(Clone, Copy)]
 enum Form {
-    /// A numeric key column, including ENUM, SET and BIT, which sort by their numeric value. It needs a numeric literal, because MySQL
-    /// would compare a string literal as floating point.
+    /// A numeric key column, including ENUM, SET and BIT, which sort by their numeric value. It
+    /// needs a numeric literal, because MySQL would compare a string literal as floating point.
     Number,
     /// A binary key value, written in hexadecimal.
     Bytes,
@@ -17,11 +18,13 @@ enum Form {
     Text,
 }
 
-/// The quoted names of the key columns by which an incremental snapshot orders a table's rows, to read them in ranges.
+/// The quoted names of the key columns by which an incremental snapshot orders a table's rows, to
+/// read them in ranges.
 pub struct KeyRange(Vec<(String, Form)>);
 
 impl KeyRange {
-    /// Orders rows by the surrogate key, if any, and then by the table's key, because surrogate key values may repeat.
+    /// Orders rows by the surrogate key, if any, and then by the table's key, because surrogate key
+    /// values may repeat.
     pub fn new(table: &Definition, surrogate_key: Option<&str>) -> Result<Self> {
         let part = |name: &str| {
             let column = &table.columns[table.position(name)?];
@@ -51,7 +54,10 @@ impl KeyRange {
             .chain(table.key.iter().map(String::as_str));
         let parts: Option<Vec<_>> = names.map(part).collect();
         parts.filter(|_| !table.key.is_empty()).map(Self).ok_or_else(|| {
-            ConnectError::data("It needs a primary or unique key. That key and any surrogate-key must be NOT NULL, and not floating-point.")
+            ConnectError::data(
+                "It needs a primary or unique key. That key and any surrogate-key must be NOT \
+                 NULL, and not floating-point.",
+            )
         })
     }
 
@@ -59,7 +65,8 @@ impl KeyRange {
         self.0.iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", ")
     }
 
-    /// SQL expressions that select each key column as text, in the form that [`Self::after`] accepts.
+    /// SQL expressions that select each key column as text, in the form that [`Self::after`]
+    /// accepts.
     pub fn key_texts(&self) -> impl Iterator<Item = String> {
         self.0.iter().map(|(name, form)| match form {
             Form::Number => format!("CAST({name} + 0 AS CHAR)"),
@@ -68,8 +75,8 @@ impl KeyRange {
         })
     }
 
-    /// The SQL condition for rows after `key`; `None` if the values do not fit the key columns. It uses OR, because a row comparison
-    /// would not use the index.
+    /// The SQL condition for rows after `key`; `None` if the values do not fit the key columns. It
+    /// uses OR, because a row comparison would not use the index.
     pub fn after(&self, key: &[String]) -> Option<String> {
         let mut condition = None;
         for ((name, form), text) in self.0.iter().zip(key).rev() {
@@ -78,8 +85,9 @@ impl KeyRange {
                 Form::Bytes => from_hex(text).map(|_| format!("x'{text}'")),
                 Form::Text => from_hex(text).map(|_| format!("_utf8mb4 x'{text}'")),
             }?;
-            let on_tie =
-                condition.map(|rest| format!(" OR {name} = {value} AND ({rest})")).unwrap_or_default();
+            let on_tie = condition
+                .map(|rest| format!(" OR {name} = {value} AND ({rest})"))
+                .unwrap_or_default();
             condition = Some(format!("{name} > {value}{on_tie}"));
         }
         condition.filter(|_| key.len() == self.0.len())

@@ -23,7 +23,8 @@ use crate::server::{Connection, Server};
 use crate::session::Session;
 use changes::Changes;
 
-/// While only uncaptured tables change, the binlog position is stored at this interval, so that the server can purge old binlog files.
+/// While only uncaptured tables change, the binlog position is stored at this interval, so that the
+/// server can purge old binlog files.
 const IDLE_OFFSETS: Duration = Duration::from_secs(5);
 /// How often the server's settings are checked again.
 const INSPECTIONS: Duration = Duration::from_secs(30);
@@ -36,12 +37,13 @@ pub struct Stream {
     session: Arc<Session>,
     binlog: Binlog,
     changes: Changes,
-    /// The time spent waiting for the binlog since the last event, used to detect a dead connection. Time during which the task is paused
-    /// does not count.
+    /// The time spent waiting for the binlog since the last event, used to detect a dead
+    /// connection. Time during which the task is paused does not count.
     silence: Duration,
     idle_offsets: Timer,
     inspections: Timer,
-    /// How far the current file has been read, including events between transactions. None before the server has named the file.
+    /// How far the current file has been read, including events between transactions. None before
+    /// the server has named the file.
     read_offset: Option<u64>,
     heartbeats: Option<Timer>,
 }
@@ -49,7 +51,8 @@ pub struct Stream {
 impl Stream {
     pub async fn start(session: Arc<Session>, offset: Offset) -> Result<Self> {
         let settings = &session.settings;
-        let heartbeats = Some(settings.config.heartbeat.interval).filter(|period| !period.is_zero());
+        let heartbeats =
+            Some(settings.config.heartbeat.interval).filter(|period| !period.is_zero());
         let position = &offset.position;
         tracing::info!(file = position.file, position = position.offset, "streaming changes");
         let mut inspections = Timer::new(INSPECTIONS);
@@ -78,10 +81,14 @@ impl Stream {
     }
 
     pub fn offset(&self) -> Offset {
-        Offset { incremental: self.changes.incremental.queue.clone(), ..self.changes.transactions.offset() }
+        Offset {
+            incremental: self.changes.incremental.queue.clone(),
+            ..self.changes.transactions.offset()
+        }
     }
 
-    /// Fills the batch from the binlog. Returns whether the offset should be stored even if the batch has no records.
+    /// Fills the batch from the binlog. Returns whether the offset should be stored even if the
+    /// batch has no records.
     pub async fn poll(&mut self, schemas: &mut Schemas, batch: &mut Batch) -> Result<bool> {
         if self.inspections.fires() {
             self.inspect().await?;
@@ -112,8 +119,9 @@ impl Stream {
                     next
                 }
             };
-            let event = next?
-                .ok_or_else(|| ConnectError::retriable("The server has ended the binary log stream."))?;
+            let event = next?.ok_or_else(|| {
+                ConnectError::retriable("The server has ended the binary log stream.")
+            })?;
             self.silence = Duration::ZERO;
             let message = Message::parse(&event).ok_or_else(|| malformed(&event))?;
             self.read_offset = match message {
@@ -129,7 +137,9 @@ impl Stream {
                 message => self.changes.apply(&event, message, schemas, batch).await?,
             }
         }
-        lag_ms.into_iter().for_each(|lag_ms| self.session.context.set_gauge("lag_ms", lag_ms.max(0)));
+        lag_ms
+            .into_iter()
+            .for_each(|lag_ms| self.session.context.set_gauge("lag_ms", lag_ms.max(0)));
         if self.silence > MIN_SILENCE.max(self.session.settings.config.max_silence) {
             return Err(ConnectError::retriable("The server has stopped sending heartbeats."));
         }
@@ -140,9 +150,11 @@ impl Stream {
     }
 
     pub async fn has_reached(&mut self, position: &Position) -> Result<bool> {
-        let is_read =
-            self.read_offset.is_some_and(|offset| position.is_reached_at(&self.changes.source.file, offset));
-        if !is_read || self.is_in_transaction() || self.changes.incremental.queue.active().is_some() {
+        let is_read = self
+            .read_offset
+            .is_some_and(|offset| position.is_reached_at(&self.changes.source.file, offset));
+        if !is_read || self.is_in_transaction() || self.changes.incremental.queue.active().is_some()
+        {
             return Ok(false);
         }
         let mut connection = Connection::open(&self.session.settings).await?;
@@ -174,13 +186,19 @@ impl Stream {
         let Session { settings, context, .. } = &*self.session;
         let mut connection = Connection::open(settings).await?;
         let server = Server::inspect(&mut connection).await?;
-        inspection::report(inspection::log_problems(&mut connection, settings, &server).await?, context)
+        inspection::report(
+            inspection::log_problems(&mut connection, settings, &server).await?,
+            context,
+        )
     }
 
     async fn heartbeat(&mut self, batch: &mut Batch) -> Result<()> {
         if let Some(sql) = self.session.settings.config.heartbeat.query.as_deref() {
             let mut connection = Connection::open(&self.session.settings).await?;
-            connection.run(sql).await.map_err(|error| error.context("heartbeat.action.query failed"))?;
+            connection
+                .run(sql)
+                .await
+                .map_err(|error| error.context("heartbeat.action.query failed"))?;
         }
         batch.records.push(self.session.events.envelopes.heartbeat());
         Ok(())

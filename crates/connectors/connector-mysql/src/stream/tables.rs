@@ -15,7 +15,8 @@ use crate::session::Session;
 use crate::settings::SnapshotMode;
 use crate::table::Table;
 
-/// The maximum number of cached table maps. The limit is needed because a table gets a new binlog id each time the server opens it.
+/// The maximum number of cached table maps. The limit is needed because a table gets a new binlog
+/// id each time the server opens it.
 const MAX_MAPPINGS: usize = 4096;
 
 pub struct MappedTable {
@@ -42,13 +43,15 @@ impl Tables {
         let mapping = self.mappings.get(&number);
         let error = || {
             ConnectError::fatal(
-                "The binary log has rows without a table map. The offset must be at the start of a transaction.",
+                "The binary log has rows without a table map. The offset must be at the start of a \
+                 transaction.",
             )
         };
         Ok(mapping.ok_or_else(error)?.captured.clone())
     }
 
-    /// Clears the table map cache if it is too large. That is safe between statements, because each statement repeats its table maps.
+    /// Clears the table map cache if it is too large. That is safe between statements, because each
+    /// statement repeats its table maps.
     pub fn limit(&mut self) {
         if self.mappings.len() > MAX_MAPPINGS {
             self.mappings.clear();
@@ -57,7 +60,8 @@ impl Tables {
 
     pub fn forget(&mut self, id: &TableId) {
         self.mappings.clear();
-        self.tables.retain(|known, _| known != id && !(id.is_database() && known.database == id.database));
+        self.tables
+            .retain(|known, _| known != id && !(id.is_database() && known.database == id.database));
     }
 
     pub fn table(
@@ -89,7 +93,8 @@ impl Tables {
         if session.settings.captures(&id) {
             let unsupported = || {
                 ConnectError::fatal(format!(
-                    "{id} has a column whose form in the binary log is not supported, such as a COMPRESSED one."
+                    "{id} has a column whose form in the binary log is not supported, such as a \
+                     COMPRESSED one."
                 ))
             };
             let layout = map.layout().ok_or_else(unsupported)?;
@@ -101,7 +106,9 @@ impl Tables {
                     session.server.is_mariadb,
                 );
                 if logged != *definition {
-                    tracing::info!(table = %id, "corrected a definition from the binary log's metadata");
+                    tracing::info!(
+                        table = %id, "corrected a definition from the binary log's metadata"
+                    );
                 }
                 let definition = Arc::new(logged);
                 schemas.set(&id, Some(definition.clone()));
@@ -130,11 +137,12 @@ async fn definition(
     if let Some(known) = schemas.get(id).filter(|it| layout.fits(it, server.is_mariadb)) {
         return Ok(Some(known.clone()));
     }
-    // Read the table's current definition first and scan the binlog for DDL afterwards, so that no schema change is missed between the
-    // two steps.
+    // Read the table's current definition first and scan the binlog for DDL afterwards, so that no
+    // schema change is missed between the two steps.
     let present = Connection::open(settings).await?.definition(id).await;
     let is_trusted = settings.config.snapshot_mode == SnapshotMode::Recovery;
-    let is_changed = !is_trusted && binlog::changed_since(settings, server, position).await?.contains(id);
+    let is_changed =
+        !is_trusted && binlog::changed_since(settings, server, position).await?.contains(id);
     let usable = if is_changed { None } else { Some(present?.1) };
     if let Some(definition) = usable.filter(|it| layout.fits(it, server.is_mariadb)) {
         schemas.set(id, Some(definition.clone()));
@@ -147,7 +155,8 @@ async fn definition(
     match settings.config.unknown_definitions {
         FailureMode::Fail => {
             return Err(ConnectError::fatal(format!(
-                "{cause} Reset the offsets for a new snapshot, or see inconsistent.schema.handling.mode."
+                "{cause} Reset the offsets for a new snapshot, or see \
+                 inconsistent.schema.handling.mode."
             )));
         }
         FailureMode::Warn => context.warn(format!("{cause} Its rows are left out.")),

@@ -1,4 +1,5 @@
-//! Tracks binlog transaction boundaries, and how much of a transaction was already emitted before a restart. Does no I/O.
+//! Tracks binlog transaction boundaries, and how much of a transaction was already emitted before a
+//! restart. Does no I/O.
 
 use std::mem;
 
@@ -6,10 +7,11 @@ use crate::gtid::Gtid;
 use crate::offset::{Offset, Position, Progress};
 
 pub struct Transactions {
-    /// The binlog position at the start of the open transaction, or else at the end of the last one.
+    /// The binlog position at the start of the open transaction, or else at the end of the last
+    /// one.
     position: Position,
-    /// How far the open transaction has been processed. After a restart, holds the stored progress of the transaction at `position` until
-    /// the binlog reader reaches it.
+    /// How far the open transaction has been processed. After a restart, holds the stored progress
+    /// of the transaction at `position` until the binlog reader reaches it.
     progress: Progress,
     /// The number of binlog events read in the open transaction; `None` outside a transaction.
     events: Option<i64>,
@@ -31,7 +33,11 @@ impl Transactions {
     }
 
     pub fn offset(&self) -> Offset {
-        Offset { position: self.position.clone(), progress: self.progress.clone(), ..Offset::default() }
+        Offset {
+            position: self.position.clone(),
+            progress: self.progress.clone(),
+            ..Offset::default()
+        }
     }
 
     pub fn position(&self) -> &Position {
@@ -57,19 +63,21 @@ impl Transactions {
     }
 
     pub fn rotate(&mut self, file: &str, offset: u64) {
-        // Ignore a rotate event for the current file: a binlog request by GTID set streams from the file's start, which can be before the
-        // stored position.
+        // Ignore a rotate event for the current file: a binlog request by GTID set streams from the
+        // file's start, which can be before the stored position.
         if !self.is_open() && self.progress.events == 0 && self.position.file != file {
             self.move_to(file, offset);
         }
     }
 
-    /// Handles the start of a binlog transaction. Returns false if some of its events were already emitted before a restart. After a
-    /// switch to another server, whose binlog events differ, the whole transaction is emitted again.
+    /// Handles the start of a binlog transaction. Returns false if some of its events were already
+    /// emitted before a restart. After a switch to another server, whose binlog events differ, the
+    /// whole transaction is emitted again.
     pub fn begin(&mut self, file: &str, offset: u64) -> bool {
         let start = self.gtid_offset.take().unwrap_or(offset);
-        // Reset the count of already emitted events unless the stored offset points to this transaction: either to its GTID event, or to
-        // its BEGIN, as in offsets that Debezium wrote.
+        // Reset the count of already emitted events unless the stored offset points to this
+        // transaction: either to its GTID event, or to its BEGIN, as in offsets that Debezium
+        // wrote.
         if self.position.file != file || ![start, offset].contains(&self.position.offset) {
             self.progress = Progress::default();
         }
@@ -78,7 +86,8 @@ impl Transactions {
         self.progress.events == 0
     }
 
-    /// Returns how many rows of the current binlog event were already sent before the task restarted; `i64::MAX` if all of them were.
+    /// Returns how many rows of the current binlog event were already sent before the task
+    /// restarted; `i64::MAX` if all of them were.
     pub fn sent_rows(&self) -> i64 {
         match self.events {
             Some(events) if events < self.progress.events => i64::MAX,
@@ -96,8 +105,8 @@ impl Transactions {
         }
     }
 
-    /// Advances the binlog position to `offset`, where a transaction or a standalone statement ends, and adds its GTID to the processed
-    /// set.
+    /// Advances the binlog position to `offset`, where a transaction or a standalone statement
+    /// ends, and adds its GTID to the processed set.
     pub fn end(&mut self, file: &str, offset: u64) -> Progress {
         if let (Some(gtids), Some(gtid)) = (&mut self.position.gtids, self.gtid.take()) {
             gtids.add(gtid);
@@ -120,7 +129,8 @@ mod tests {
     fn sent_rows(file: &str) -> Vec<i64> {
         let position = Position { file: "a.1".to_owned(), offset: 100, gtids: None };
         let progress = Progress { events: 2, rows: 5, ..Progress::default() };
-        let mut transactions = Transactions::new(Offset { position, progress, ..Offset::default() });
+        let mut transactions =
+            Transactions::new(Offset { position, progress, ..Offset::default() });
         transactions.rotate(file, 4);
         assert_eq!(
             transactions.offset().position.offset,

@@ -1,4 +1,5 @@
-//! Tests that need a MySQL or MariaDB server. `conformance/services/mysql/run connector SERVER` runs them one at a time.
+//! Tests that need a MySQL or MariaDB server. `conformance/services/mysql/run connector SERVER`
+//! runs them one at a time.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -11,7 +12,8 @@ use headwater_connector_api::{Connector as _, SourceOffsets, SourceTask};
 use super::database::{Database, properties};
 use crate::BinlogConnector;
 
-/// Creates a test database with one row (id 0) and completes the connector's snapshot, so that later changes come from the binlog.
+/// Creates a test database with one row (id 0) and completes the connector's snapshot, so that
+/// later changes come from the binlog.
 async fn streaming(name: &'static str) -> Database {
     let mut database = Database::create(name).await;
     database.append(0..1).await;
@@ -42,7 +44,8 @@ async fn a_restart_after_each_batch_repeats_no_row_of_a_snapshot_or_a_transactio
     for (ids, settings) in [(0..2500, "false"), (2500..7000, "false"), (7000..11_000, "true")] {
         database.append(ids.clone()).await;
         while found.len() < ids.end as usize {
-            let batch = database.read(&[("gtid.ignore.on.recovery", settings)], 1).await.expect("rows");
+            let batch =
+                database.read(&[("gtid.ignore.on.recovery", settings)], 1).await.expect("rows");
             assert!(batch.len() < 3000, "a batch is bounded");
             found.extend(batch);
         }
@@ -55,13 +58,29 @@ async fn a_restart_after_each_batch_repeats_no_row_of_a_snapshot_or_a_transactio
 async fn old_rows_are_decoded_with_the_definition_of_their_time() {
     let mut database = streaming("history").await;
     database
-        .run("ALTER TABLE t ADD a char(1) CHARSET latin1, ADD b char(1); INSERT INTO t VALUES (1, 'é', 'b')")
+        .run(
+            "ALTER TABLE t ADD a char(1) CHARSET latin1, ADD b char(1); INSERT INTO t VALUES (1, \
+             'é', 'b')",
+        )
         .await;
     assert_eq!(database.read(&[], 1).await, rows(&["id=1,a=é,b=b"]));
-    database.run("INSERT INTO t VALUES (2, 'é', 'b'); ALTER TABLE t CHANGE a b char(1), CHANGE b a char(1); INSERT INTO t VALUES (3, 'é', 'a')").await;
-    database.run("CREATE TABLE ghost LIKE t; ALTER TABLE ghost DROP b; RENAME TABLE t TO old, ghost TO t; INSERT INTO t VALUES (4, 'a')").await;
     database
-        .run("DROP TABLE t, old; CREATE TABLE t (x enum('y', 'z')); INSERT INTO t VALUES ('z'); DROP TABLE t")
+        .run(
+            "INSERT INTO t VALUES (2, 'é', 'b'); ALTER TABLE t CHANGE a b char(1), CHANGE b a \
+             char(1); INSERT INTO t VALUES (3, 'é', 'a')",
+        )
+        .await;
+    database
+        .run(
+            "CREATE TABLE ghost LIKE t; ALTER TABLE ghost DROP b; RENAME TABLE t TO old, ghost TO \
+             t; INSERT INTO t VALUES (4, 'a')",
+        )
+        .await;
+    database
+        .run(
+            "DROP TABLE t, old; CREATE TABLE t (x enum('y', 'z')); INSERT INTO t VALUES ('z'); \
+             DROP TABLE t",
+        )
         .await;
     let expected = rows(&["id=2,a=é,b=b", "id=3,b=é,a=a", "id=4,a=a", "x=z"]);
     assert_eq!(database.read(&[("table.include.list", "history.t")], 4).await, expected);
@@ -69,10 +88,12 @@ async fn old_rows_are_decoded_with_the_definition_of_their_time() {
 
 #[tokio::test]
 #[ignore = "needs a server"]
-async fn an_offset_without_definitions_uses_the_catalog_only_for_tables_that_have_not_changed_since() {
+async fn an_offset_without_definitions_uses_the_catalog_only_for_tables_that_have_not_changed_since()
+ {
     let mut database = streaming("foreign_offset").await;
     let key = partition("foreign_offset");
-    let position = database.offsets.get(&key).expect("an offset").clone().with("schema_version", ());
+    let position =
+        database.offsets.get(&key).expect("an offset").clone().with("schema_version", ());
     let mut offsets = SourceOffsets::new();
     offsets.set(key, position);
     database.append(1..2).await;
@@ -81,7 +102,9 @@ async fn an_offset_without_definitions_uses_the_catalog_only_for_tables_that_hav
 
     database.run("ALTER TABLE t CHANGE id renamed int; INSERT INTO t VALUES (2)").await;
     database.offsets = offsets;
-    assert!(failure(&mut database, &[]).await.contains("The definition of foreign_offset.t at bin."));
+    assert!(
+        failure(&mut database, &[]).await.contains("The definition of foreign_offset.t at bin.")
+    );
     assert_eq!(
         database.read(&[("inconsistent.schema.handling.mode", "warn")], 1).await,
         rows(&["renamed=2"])
@@ -93,9 +116,14 @@ async fn an_offset_without_definitions_uses_the_catalog_only_for_tables_that_hav
 async fn a_purged_log_stops_the_task_unless_a_snapshot_is_allowed() {
     let mut database = streaming("purged").await;
     database.run("UPDATE t SET id = 1; FLUSH BINARY LOGS").await;
-    // Repeat the purge, because the server keeps a binlog file while a replica reads it, and until its transactions are checkpointed.
-    while let [_, .., [last]] = &database.connection.rows("SHOW BINARY LOGS").await.expect("files")[..] {
-        database.run(&format!("FLUSH ENGINE LOGS; PURGE BINARY LOGS TO '{last}'; DO sleep(0.05)")).await;
+    // Repeat the purge, because the server keeps a binlog file while a replica reads it, and until
+    // its transactions are checkpointed.
+    while let [_, .., [last]] =
+        &database.connection.rows("SHOW BINARY LOGS").await.expect("files")[..]
+    {
+        database
+            .run(&format!("FLUSH ENGINE LOGS; PURGE BINARY LOGS TO '{last}'; DO sleep(0.05)"))
+            .await;
     }
     assert!(failure(&mut database, &[]).await.contains("changes would be lost"));
     assert!(
@@ -111,8 +139,13 @@ async fn a_purged_log_stops_the_task_unless_a_snapshot_is_allowed() {
 async fn after_a_failover_the_stream_continues_by_gtids_whatever_the_file() {
     let mut database = streaming("failover").await;
     let key = partition("failover");
-    let position =
-        database.offsets.get(&key).expect("an offset").clone().with("file", "other.000099").with("pos", 77);
+    let position = database
+        .offsets
+        .get(&key)
+        .expect("an offset")
+        .clone()
+        .with("file", "other.000099")
+        .with("pos", 77);
     database.offsets.set(key, position);
     database.append(1..2).await;
     assert_eq!(database.read(&[], 1).await, rows(&["id=1"]));
@@ -128,7 +161,11 @@ async fn writers_continue_during_a_snapshot_and_their_changes_follow_it() {
     let mut ids = Vec::new();
     while ids.len() < 4 {
         let records = task.poll().await.expect("a batch").records;
-        ids.extend(records.iter().filter_map(|record| record.value.value.get("after")?.get("id")?.as_i64()));
+        ids.extend(
+            records
+                .iter()
+                .filter_map(|record| record.value.value.get("after")?.get("id")?.as_i64()),
+        );
     }
     assert_eq!(ids, [0, 1, 2, -1]);
 }
@@ -137,12 +174,20 @@ async fn writers_continue_during_a_snapshot_and_their_changes_follow_it() {
 #[ignore = "needs a server"]
 async fn settings_that_lose_data_are_named() {
     let mut database = streaming("minimal").await;
-    database.run("ALTER TABLE t ADD a int; SET binlog_row_image = MINIMAL; UPDATE t SET a = 1").await;
+    database
+        .run("ALTER TABLE t ADD a int; SET binlog_row_image = MINIMAL; UPDATE t SET a = 1")
+        .await;
     assert!(failure(&mut database, &[]).await.contains("binlog_row_image=FULL"));
-    database.run("CREATE TABLE child (big bigint unsigned, id int, FOREIGN KEY (id) REFERENCES t (id) ON DELETE CASCADE)").await;
+    database
+        .run(
+            "CREATE TABLE child (big bigint unsigned, id int, FOREIGN KEY (id) REFERENCES t (id) \
+             ON DELETE CASCADE)",
+        )
+        .await;
     let context = database.context.clone();
     let check = async |settings| {
-        let problems = BinlogConnector::MySql.check(&properties("minimal", settings), &context).await;
+        let problems =
+            BinlogConnector::MySql.check(&properties("minimal", settings), &context).await;
         problems
             .into_iter()
             .map(|it| format!("{} {}", it.is_warning, it.message))
@@ -171,22 +216,30 @@ async fn snapshot_and_stream_give_the_same_values() {
     let (columns, values, setting) = match database.is_mariadb().await {
         true => (
             "u uuid, u4 uuid, i4 inet4, i6 inet6, long_text text, UNIQUE (long_text)",
-            "'123e4567-e89b-12d3-a456-426655440000', '0b0e4567-e89b-42d3-a456-426655440001', '10.1.0.0', '2001:db8::', 'x'",
+            "'123e4567-e89b-12d3-a456-426655440000', '0b0e4567-e89b-42d3-a456-426655440001', \
+             '10.1.0.0', '2001:db8::', 'x'",
             "SET GLOBAL binlog_row_metadata = FULL",
         ),
         false => (
             "j json, k json, v vector(2), INDEX ((id + 1))",
-            "JSON_ARRAY(1.50, 1e20, 1e-7, 1e-20, 3e0, 18446744073709551615, DATE '2024-02-29', TIME '-01:02:03.5', \
-             TIMESTAMP '2024-02-29 13:14:15', CAST(repeat('a', 70) AS BINARY)), JSON_OBJECT('a b', repeat('\\\\ ', 40000), 'n', -70000), STRING_TO_VECTOR('[1.5, 2]')",
-            "SET GLOBAL binlog_row_metadata = FULL; SET binlog_transaction_compression = ON; SET gtid_next = 'AUTOMATIC:tag'",
+            "JSON_ARRAY(1.50, 1e20, 1e-7, 1e-20, 3e0, 18446744073709551615, DATE '2024-02-29', \
+             TIME '-01:02:03.5', TIMESTAMP '2024-02-29 13:14:15', CAST(repeat('a', 70) AS \
+             BINARY)), JSON_OBJECT('a b', repeat('\\\\ ', 40000), 'n', -70000), \
+             STRING_TO_VECTOR('[1.5, 2]')",
+            "SET GLOBAL binlog_row_metadata = FULL; SET binlog_transaction_compression = ON; SET \
+             gtid_next = 'AUTOMATIC:tag'",
         ),
     };
-    let common = "f float, z decimal(6, 2) zerofill, e enum('ü') CHARSET latin1, c char(3) CHARSET utf32, b char(3) CHARSET binary, h int INVISIBLE DEFAULT 5";
+    let common = "f float, z decimal(6, 2) zerofill, e enum('ü') CHARSET latin1, c char(3) CHARSET \
+                  utf32, b char(3) CHARSET binary, h int INVISIBLE DEFAULT 5";
     database.run(&format!("CREATE TABLE wide (id int, {common}, {columns})")).await;
     let insert = format!("INSERT INTO wide VALUES (1, 1.2345678, 1.5, 'ü', '😀', 'a', {values})");
     database.run(&insert).await;
     let snapshot = database.read(&[], 1).await.expect("a row");
-    assert!(snapshot[0].starts_with("Struct{id=1,f=1.2345678,z=1.50,e=ü,c=😀,b=YQAA,h=5,"), "{snapshot:?}");
+    assert!(
+        snapshot[0].starts_with("Struct{id=1,f=1.2345678,z=1.50,e=ü,c=😀,b=YQAA,h=5,"),
+        "{snapshot:?}"
+    );
     database.run(&format!("DELETE FROM wide; {setting}; {insert}")).await;
     let streamed = database.read(&[("skipped.operations", "d")], 1).await;
     database.run("SET GLOBAL binlog_row_metadata = DEFAULT").await;
@@ -199,14 +252,18 @@ async fn snapshot_and_stream_give_the_same_values() {
 async fn a_user_with_a_password_and_without_the_global_lock_can_capture() {
     let mut database = Database::create("restricted").await;
     // Require TLS only on MySQL, which generates its own server certificate.
-    let (tls, mode) = if database.is_mariadb().await { ("NONE", "disabled") } else { ("SSL", "required") };
+    let (tls, mode) =
+        if database.is_mariadb().await { ("NONE", "disabled") } else { ("SSL", "required") };
     let user = "cdc@'127.0.0.1'";
     database
         .run(&format!(
             "CREATE USER {user} IDENTIFIED BY ' pass word' REQUIRE {tls}; INSERT INTO t VALUES (1)"
         ))
         .await;
-    database.run(&format!("GRANT SELECT, LOCK TABLES ON restricted.* TO {user}; GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO {user}")).await;
+    database.run(&format!(
+        "GRANT SELECT, LOCK TABLES ON restricted.* TO {user}; GRANT REPLICATION SLAVE, REPLICATION \
+         CLIENT ON *.* TO {user}"
+    )).await;
     let mut settings = [
         ("database.user", "cdc"),
         ("database.password", " pass word"),
@@ -243,8 +300,10 @@ async fn a_table_that_is_swapped_during_the_snapshot_is_read_again() {
 async fn the_metadata_in_the_log_corrects_a_definition() {
     let mut database = Database::create("unlogged").await;
     let special = if database.is_mariadb().await { "uuid" } else { "vector(2)" };
-    database.run(&format!("ALTER TABLE t ADD (y year, b bit(3), d decimal, g point, j json, x {special}, raw blob, m int, n int, \
-        s set('😀'), e enum('new', 'paid'), k char(1) CHARSET latin1, c varchar(5) CHARSET latin1); INSERT INTO t (id) VALUES (0)")).await;
+    database.run(&format!("ALTER TABLE t ADD (y year, b bit(3), d decimal, g point, j json, x \
+                           {special}, raw blob, m int, n int, s set('😀'), e enum('new', 'paid'), k \
+                           char(1) CHARSET latin1, c varchar(5) CHARSET latin1); INSERT INTO t \
+                           (id) VALUES (0)")).await;
     database.read(&[], 1).await.expect("a row");
     database.run("SET GLOBAL binlog_row_metadata = FULL; SET sql_log_bin = 0;
         ALTER TABLE t MODIFY n int unsigned, MODIFY e enum('new', 'held', 'paid'), MODIFY c varchar(5) CHARSET utf8mb4; SET sql_log_bin = 1;
@@ -256,7 +315,9 @@ async fn the_metadata_in_the_log_corrects_a_definition() {
 #[ignore = "needs a server"]
 async fn the_key_follows_changes_of_unique_indexes() {
     let mut database = streaming("unique_keys").await;
-    database.run("CREATE TABLE u (a int NOT NULL, b int NOT NULL, c int NOT NULL, UNIQUE u (a))").await;
+    database
+        .run("CREATE TABLE u (a int NOT NULL, b int NOT NULL, c int NOT NULL, UNIQUE u (a))")
+        .await;
     let mut task = database
         .start(&[("include.schema.changes", "false"), ("skipped.operations", "d")])
         .await
@@ -265,12 +326,17 @@ async fn the_key_follows_changes_of_unique_indexes() {
         ("ALTER TABLE u DROP INDEX u, ADD UNIQUE u (a, b)", "Struct{a=1,b=2}"),
         ("ALTER TABLE u ADD UNIQUE (c), RENAME INDEX u TO v; DROP INDEX v ON u", "Struct{c=3}"),
         (
-            "CREATE UNIQUE INDEX w ON u (b); ALTER TABLE u CHANGE b d int NOT NULL, DROP CONSTRAINT c",
+            "CREATE UNIQUE INDEX w ON u (b); ALTER TABLE u CHANGE b d int NOT NULL, DROP \
+             CONSTRAINT c",
             "Struct{d=2}",
         ),
     ] {
         database.run(&format!("{change}; INSERT INTO u VALUES (1, 2, 3); DELETE FROM u")).await;
-        assert_eq!(next_records(&mut *task, &mut database).await[0].key.value.to_string(), key, "{change}");
+        assert_eq!(
+            next_records(&mut *task, &mut database).await[0].key.value.to_string(),
+            key,
+            "{change}"
+        );
     }
 }
 
@@ -282,7 +348,11 @@ async fn next_records(task: &mut dyn SourceTask, database: &mut Database) -> Vec
         if !batch.records.is_empty() {
             return batch.records;
         }
-        assert!(started.elapsed() < Duration::from_secs(120), "no records: {:?}", database.context.report());
+        assert!(
+            started.elapsed() < Duration::from_secs(120),
+            "no records: {:?}",
+            database.context.report()
+        );
     }
 }
 
@@ -290,8 +360,18 @@ async fn next_records(task: &mut dyn SourceTask, database: &mut Database) -> Vec
 #[ignore = "needs a server"]
 async fn only_statements_about_captured_tables_give_warnings() {
     let mut database = streaming("warned").await;
-    database.run("CREATE TABLE other (id int); XA START 'x'; INSERT INTO other VALUES (1); XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x'").await;
-    database.run("ALTER TABLE t ADD n int DEFAULT 1; ALTER TABLE t PARTITION BY HASH (id); ALTER TABLE t TRUNCATE PARTITION p0").await;
+    database
+        .run(
+            "CREATE TABLE other (id int); XA START 'x'; INSERT INTO other VALUES (1); XA END 'x'; \
+             XA PREPARE 'x'; XA COMMIT 'x'",
+        )
+        .await;
+    database
+        .run(
+            "ALTER TABLE t ADD n int DEFAULT 1; ALTER TABLE t PARTITION BY HASH (id); ALTER TABLE \
+             t TRUNCATE PARTITION p0",
+        )
+        .await;
     database.append(1..2).await;
     database.read(&[("table.include.list", "warned.t")], 1).await.expect("a row");
     let warnings = database.context.report().warnings.concat();
@@ -315,10 +395,14 @@ async fn a_table_that_is_swapped_during_the_stream_is_named_in_a_warning() {
 #[ignore = "needs a server"]
 async fn a_logged_statement_from_another_database_gives_a_warning() {
     let mut database = streaming("qualified").await;
-    database.run("CREATE DATABASE unqualified; USE unqualified; SET binlog_format = STATEMENT").await;
+    database
+        .run("CREATE DATABASE unqualified; USE unqualified; SET binlog_format = STATEMENT")
+        .await;
     // Use REPEATABLE READ, because InnoDB rejects statement-based logging under READ COMMITTED.
     database.run("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ").await;
-    database.run("INSERT INTO `qualified`.t VALUES (7); SET binlog_format = ROW; USE qualified").await;
+    database
+        .run("INSERT INTO `qualified`.t VALUES (7); SET binlog_format = ROW; USE qualified")
+        .await;
     database.append(1..2).await;
     assert_eq!(database.read(&[], 1).await, rows(&["id=1"]));
     let warnings = database.context.report().warnings.concat();
@@ -330,7 +414,8 @@ async fn a_logged_statement_from_another_database_gives_a_warning() {
 async fn a_file_position_of_another_server_is_refused() {
     let mut database = streaming("other_server").await;
     let key = partition("other_server");
-    let position = database.offsets.get(&key).expect("an offset").clone().with("headwater_server", "7");
+    let position =
+        database.offsets.get(&key).expect("an offset").clone().with("headwater_server", "7");
     database.offsets.set(key, position);
     database.append(1..2).await;
     assert!(
@@ -368,7 +453,8 @@ async fn an_incremental_snapshot_gives_each_row_despite_changes_ddl_and_restarts
                 6 | 12 => task = database.start(&settings).await.expect("a task"),
                 ..10 => database
                     .run(&format!(
-                        "UPDATE items SET n = {round} WHERE id % 5 = 0; DELETE FROM items WHERE id = {round}"
+                        "UPDATE items SET n = {round} WHERE id % 5 = 0; DELETE FROM items WHERE id \
+                         = {round}"
                     ))
                     .await,
                 _ => {}
@@ -383,8 +469,11 @@ async fn an_incremental_snapshot_gives_each_row_despite_changes_ddl_and_restarts
                     (None, None) => {}
                 }
             }
-            let expected =
-                database.connection.rows("SELECT id, n FROM items ORDER BY id").await.expect("rows");
+            let expected = database
+                .connection
+                .rows("SELECT id, n FROM items ORDER BY id")
+                .await
+                .expect("rows");
             if copy.iter().map(|(id, n)| [id.to_string(), n.to_string()]).eq(expected) {
                 break;
             }
@@ -398,7 +487,9 @@ async fn a_server_that_leaves_changes_out_of_its_log_is_refused() {
     let mut database = Database::create("ignored").await;
     database.append(0..1).await;
     assert!(
-        failure(&mut database, &[]).await.contains("keeps the changes of ignored.t out of the binary log")
+        failure(&mut database, &[])
+            .await
+            .contains("keeps the changes of ignored.t out of the binary log")
     );
 
     let mut database = streaming("replicated").await;
@@ -421,7 +512,8 @@ async fn a_table_that_is_added_to_the_lists_is_named_in_a_warning() {
     let mut database = Database::create("added").await;
     database.run("CREATE TABLE u (id int PRIMARY KEY); INSERT INTO t VALUES (1)").await;
     database.read(&[("table.include.list", "added.t")], 1).await.expect("a snapshot");
-    let stored = database.offsets.iter().find_map(|(_, offset)| offset?.text("headwater_selection"));
+    let stored =
+        database.offsets.iter().find_map(|(_, offset)| offset?.text("headwater_selection"));
     assert_eq!(stored, Some(r#"{"database.include.list":"added","table.include.list":"added.t"}"#));
     database.start(&[]).await.expect("a task");
     let warnings = database.context.report().warnings;
@@ -434,8 +526,9 @@ async fn a_definition_that_was_stored_without_unique_indexes_gets_them() {
     let mut database = Database::create("completed").await;
     database.run("CREATE TABLE u (a int NOT NULL, UNIQUE one (a)); INSERT INTO u VALUES (1)").await;
     database.read(&[], 1).await.expect("a snapshot");
-    let partition =
-        headwater_change_events::partition("completed").with("database", "completed").with("table", "u");
+    let partition = headwater_change_events::partition("completed")
+        .with("database", "completed")
+        .with("table", "u");
     let entry = database.offsets.get(&partition).expect("an entry").clone();
     let complete = entry.text("definition").expect("a definition");
     let old = complete.replace(r#","unique_indexes":[{"name":"one","columns":["a"]}]"#, "");
@@ -443,5 +536,8 @@ async fn a_definition_that_was_stored_without_unique_indexes_gets_them() {
     database.offsets.set(partition.clone(), entry.clone().with("definition", old));
     database.run("INSERT INTO u VALUES (2)").await;
     database.read(&[], 1).await.expect("a change");
-    assert_eq!(database.offsets.get(&partition).and_then(|entry| entry.text("definition")), Some(complete));
+    assert_eq!(
+        database.offsets.get(&partition).and_then(|entry| entry.text("definition")),
+        Some(complete)
+    );
 }

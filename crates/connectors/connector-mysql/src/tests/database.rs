@@ -1,11 +1,14 @@
-//! Test fixtures: a database on the MySQL server at `MYSQL_PORT`, and a connector task that reads it.
+//! Test fixtures: a database on the MySQL server at `MYSQL_PORT`, and a connector task that reads
+//! it.
 
 use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use headwater_connect_data::{Properties, Record, Result};
 use headwater_connector_api::suite::SourceFixture;
-use headwater_connector_api::{Context, FileAccess, SourceConnector as _, SourceOffsets, SourceTask};
+use headwater_connector_api::{
+    Context, FileAccess, SourceConnector as _, SourceOffsets, SourceTask,
+};
 
 use crate::BinlogConnector;
 use crate::server::Connection;
@@ -50,7 +53,8 @@ impl Database {
         let mut database = Self { name, connection, context, offsets: SourceOffsets::new() };
         database
             .run(&format!(
-                "CREATE DATABASE {name} CHARSET utf8mb4; USE {name}; CREATE TABLE t (id int PRIMARY KEY)"
+                "CREATE DATABASE {name} CHARSET utf8mb4; USE {name}; CREATE TABLE t (id int \
+                 PRIMARY KEY)"
             ))
             .await;
         database
@@ -63,7 +67,8 @@ impl Database {
     }
 
     pub async fn is_mariadb(&mut self) -> bool {
-        self.connection.row::<1>("SELECT version()").await.expect("a version")[0].contains("MariaDB")
+        self.connection.row::<1>("SELECT version()").await.expect("a version")[0]
+            .contains("MariaDB")
     }
 
     pub async fn start(&self, settings: &[(&str, &str)]) -> Result<Box<dyn SourceTask>> {
@@ -72,9 +77,11 @@ impl Database {
             .await
     }
 
-    /// Runs a source task until it has emitted at least `count` change events, then drops it. Returns the `after` field of each event.
+    /// Runs a source task until it has emitted at least `count` change events, then drops it.
+    /// Returns the `after` field of each event.
     pub async fn read(&mut self, settings: &[(&str, &str)], count: usize) -> Result<Vec<String>> {
-        let (mut task, mut rows, started) = (self.start(settings).await?, Vec::new(), Instant::now());
+        let (mut task, mut rows, started) =
+            (self.start(settings).await?, Vec::new(), Instant::now());
         while rows.len() < count {
             assert!(
                 started.elapsed() < Duration::from_secs(60),
@@ -85,7 +92,10 @@ impl Database {
             let batch = task.poll().await?;
             self.offsets.merge(batch.offsets);
             rows.extend(
-                batch.records.iter().filter_map(|record| Some(record.value.value.get("after")?.to_string())),
+                batch
+                    .records
+                    .iter()
+                    .filter_map(|record| Some(record.value.value.get("after")?.to_string())),
             );
         }
         Ok(rows)

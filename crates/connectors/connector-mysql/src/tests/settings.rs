@@ -8,7 +8,9 @@ fn problems(class: BinlogConnector, settings: &[(&str, &str)]) -> Vec<String> {
     let (properties, context) =
         (properties("shop", settings), Context::new("test", 0, FileAccess::within("/allowed")));
     let defined = class.config_def().validate(&properties).into_iter().map(|problem| problem.name);
-    defined.chain(class.validate(&properties, &context).into_iter().map(|problem| problem.setting)).collect()
+    defined
+        .chain(class.validate(&properties, &context).into_iter().map(|problem| problem.setting))
+        .collect()
 }
 
 #[test]
@@ -21,7 +23,8 @@ fn every_setting_of_debezium_is_obeyed_ignored_or_refused() {
         for line in settings.lines() {
             let (name, default) = line.split_once('=').unzip();
             let name = name.unwrap_or(line);
-            let setting = def.setting(name).filter(|setting| setting.name != "database.*").expect(name);
+            let setting =
+                def.setting(name).filter(|setting| setting.name != "database.*").expect(name);
             if let Some(default) = default.filter(|_| setting.support != Support::Ignored) {
                 assert_eq!(setting.default.as_deref(), Some(default), "{name}");
             }

@@ -1,4 +1,5 @@
-//! Decodes text in MySQL's character sets. Both snapshots and the binlog deliver values as raw bytes in the column's character set.
+//! Decodes text in MySQL's character sets. Both snapshots and the binlog deliver values as raw
+//! bytes in the column's character set.
 
 use std::borrow::Cow;
 
@@ -27,8 +28,8 @@ impl Charset {
             "euckr" => "euc-kr",
             "tis620" => "tis-620",
             "macroman" => "macintosh",
-            // Use all other charset names directly as encoding labels. This is right for `latin1` too: both MySQL and the label mean
-            // windows-1252.
+            // Use all other charset names directly as encoding labels. This is right for `latin1`
+            // too: both MySQL and the label mean windows-1252.
             other => other,
         };
         Encoding::for_label(label.as_bytes()).map_or(Self::Unsupported, Self::Encoding)
@@ -37,9 +38,12 @@ impl Charset {
     pub fn decode(self, bytes: &[u8]) -> Option<Cow<'_, str>> {
         match self {
             Self::Encoding(encoding) => Some(encoding.decode_without_bom_handling(bytes).0),
-            Self::Utf32 => {
-                bytes.as_chunks().0.iter().map(|unit| char::from_u32(u32::from_be_bytes(*unit))).collect()
-            }
+            Self::Utf32 => bytes
+                .as_chunks()
+                .0
+                .iter()
+                .map(|unit| char::from_u32(u32::from_be_bytes(*unit)))
+                .collect(),
             Self::Unsupported => bytes.is_ascii().then(|| String::from_utf8_lossy(bytes)),
         }
     }

@@ -1,4 +1,5 @@
-//! Converts MySQL JSON values to compact text, from either the binlog's binary format or a query result's text.
+//! Converts MySQL JSON values to compact text, from either the binlog's binary format or a query
+//! result's text.
 
 use std::fmt::Write as _;
 
@@ -9,7 +10,8 @@ use crate::reader::Reader;
 
 /// The maximum nesting depth of a JSON value. MySQL's own limit is 100.
 const MAX_DEPTH: usize = 150;
-/// Limits the text size relative to the binary size. In a corrupt document, overlapping values could otherwise expand without bound.
+/// Limits the text size relative to the binary size. In a corrupt document, overlapping values
+/// could otherwise expand without bound.
 const MAX_EXPANSION: usize = 16;
 const LITERAL: u8 = 4;
 const INT16: u8 = 5;
@@ -28,9 +30,11 @@ pub fn from_text(text: &str) -> String {
 }
 
 pub fn from_binary(document: &[u8]) -> Option<String> {
-    // Treat an empty value as JSON `null`, as a query does. A NOT NULL JSON column that was given no value is empty.
+    // Treat an empty value as JSON `null`, as a query does. A NOT NULL JSON column that was given
+    // no value is empty.
     let Some((value_type, data)) = document.split_first() else { return Some("null".to_owned()) };
-    let mut writer = Writer { text: String::new(), max_length: (document.len() + 8) * MAX_EXPANSION };
+    let mut writer =
+        Writer { text: String::new(), max_length: (document.len() + 8) * MAX_EXPANSION };
     writer.value(*value_type, data, 0)?;
     Some(writer.text)
 }
@@ -46,7 +50,12 @@ impl Writer {
         let (mut reader, text) = (Reader::new(data), &mut self.text);
         match value_type {
             0..=3 => {
-                return self.container(value_type < 2, if value_type & 1 == 0 { 2 } else { 4 }, data, depth);
+                return self.container(
+                    value_type < 2,
+                    if value_type & 1 == 0 { 2 } else { 4 },
+                    data,
+                    depth,
+                );
             }
             LITERAL => text.write_str(["null", "true", "false"].get(usize::from(reader.byte()?))?),
             INT16 => write!(text, "{}", reader.little_endian(2)? as i16),
@@ -68,9 +77,15 @@ impl Writer {
         Some(())
     }
 
-    /// Writes a binary JSON object or array as text. Its header has the count, the size, the key entries and the value entries; counts
-    /// and offsets take `width` bytes.
-    fn container(&mut self, is_object: bool, width: usize, data: &[u8], depth: usize) -> Option<()> {
+    /// Writes a binary JSON object or array as text. Its header has the count, the size, the key
+    /// entries and the value entries; counts and offsets take `width` bytes.
+    fn container(
+        &mut self,
+        is_object: bool,
+        width: usize,
+        data: &[u8],
+        depth: usize,
+    ) -> Option<()> {
         let mut keys = Reader::new(data);
         let count = keys.little_endian(width)? as usize;
         keys.take(width)?;
@@ -80,7 +95,8 @@ impl Writer {
         for index in 0..count {
             self.text.extend((index > 0).then_some(','));
             if is_object {
-                let (offset, length) = (keys.little_endian(width)? as usize, keys.little_endian(2)? as usize);
+                let (offset, length) =
+                    (keys.little_endian(width)? as usize, keys.little_endian(2)? as usize);
                 self.string(data.get(offset..)?.get(..length)?)?;
                 self.text.push(':');
             }
@@ -127,19 +143,29 @@ fn opaque(column_type: u8, data: &[u8]) -> Option<String> {
     let mut reader = Reader::new(data);
     let time = |us: i64| {
         let (sign, s) = (if us < 0 { "-" } else { "" }, us.abs() / 1_000_000);
-        format!("{sign}{:02}:{:02}:{:02}.{:06}", s / 3600, s / 60 % 60, s % 60, us.abs() % 1_000_000)
+        format!(
+            "{sign}{:02}:{:02}:{:02}.{:06}",
+            s / 3600,
+            s / 60 % 60,
+            s % 60,
+            us.abs() % 1_000_000
+        )
     };
     Some(match column_type {
         packed::DECIMAL => packed::decimal(reader.byte()?, reader.byte()?, &mut reader)?,
-        packed::TIME => format!("\"{}\"", time(packed::time_us(reader.little_endian(8)?.cast_signed()))),
+        packed::TIME => {
+            format!("\"{}\"", time(packed::time_us(reader.little_endian(8)?.cast_signed())))
+        }
         packed::DATE | packed::DATETIME | packed::TIMESTAMP => {
             let DateTime { year, month, day, us } = packed::date_time(reader.little_endian(8)?);
-            let time = if column_type == packed::DATE { String::new() } else { format!(" {}", time(us)) };
+            let time =
+                if column_type == packed::DATE { String::new() } else { format!(" {}", time(us)) };
             format!("\"{year:04}-{month:02}-{day:02}{time}\"")
         }
         _ => {
             // Wrap the Base64 text at 76 characters, as MySQL does.
-            let lines = data.chunks(57).map(|line| BinaryMode::Base64.value(line.to_vec()).to_string());
+            let lines =
+                data.chunks(57).map(|line| BinaryMode::Base64.value(line.to_vec()).to_string());
             format!("\"base64:type{column_type}:{}\"", lines.collect::<Vec<_>>().join("\\n"))
         }
     })

@@ -1,5 +1,5 @@
-//! Converts MySQL column types to Connect schemas and column values to Connect values, as Debezium does. These pure functions are used
-//! for both snapshots and binlog streaming.
+//! Converts MySQL column types to Connect schemas and column values to Connect values, as Debezium
+//! does. These pure functions are used for both snapshots and binlog streaming.
 
 mod charset;
 mod defaults;
@@ -12,8 +12,8 @@ use std::sync::Arc;
 
 use headwater_change_events::time::{DAY_US, Instant, TimeMode, Unit, days_from_civil};
 use headwater_change_events::values::{
-    BinaryMode, DecimalMode, decimal, geometry_schema, hyphenated, named, point_schema, vector_schema,
-    with_scale,
+    BinaryMode, DecimalMode, decimal, geometry_schema, hyphenated, named, point_schema,
+    vector_schema, with_scale,
 };
 use headwater_connect_data::{BigDecimal, Schema, SchemaBuilder, SchemaType, Struct, Value};
 
@@ -25,7 +25,8 @@ use crate::schema::{Column, Family};
 #[derive(Clone, Debug, PartialEq)]
 pub enum Cell<'a> {
     Null,
-    /// An integer, whose signedness comes from the column definition. The binlog also stores ENUM and SET values as integers.
+    /// An integer, whose signedness comes from the column definition. The binlog also stores ENUM
+    /// and SET values as integers.
     Integer {
         bits: u64,
         bytes: u8,
@@ -60,18 +61,23 @@ impl DateTime {
         self.month == 0 || self.day == 0
     }
 
-    /// Converts the date and time to an instant. With `adjusts_year` (`enable.time.adjuster`), two-digit years map to 1970 through 2069.
+    /// Converts the date and time to an instant. With `adjusts_year` (`enable.time.adjuster`),
+    /// two-digit years map to 1970 through 2069.
     fn instant(self, adjusts_year: bool) -> Instant {
         let year = match self.year {
             0..70 if adjusts_year => self.year + 2000,
             70..100 if adjusts_year => self.year + 1900,
             year => year,
         };
-        Instant { days: days_from_civil(year.into(), self.month.into(), self.day.into()), us: self.us }
+        Instant {
+            days: days_from_civil(year.into(), self.month.into(), self.day.into()),
+            us: self.us,
+        }
     }
 }
 
-/// The connector settings that select how decimal, temporal, binary and unsigned MySQL values are represented in change events.
+/// The connector settings that select how decimal, temporal, binary and unsigned MySQL values are
+/// represented in change events.
 #[derive(Clone, Copy, Debug)]
 pub struct Modes {
     pub decimal: DecimalMode,
@@ -85,7 +91,8 @@ pub struct Modes {
 #[derive(Clone, Debug)]
 pub enum Kind {
     Boolean,
-    /// An integer column. A `schema_type` of `Bytes` means that BIGINT UNSIGNED is represented as a Connect decimal.
+    /// An integer column. A `schema_type` of `Bytes` means that BIGINT UNSIGNED is represented as a
+    /// Connect decimal.
     Integer {
         schema_type: SchemaType,
         is_unsigned: bool,
@@ -137,8 +144,10 @@ impl Kind {
     /// Chooses a column's representation; `None` for an unknown type.
     pub fn of(column: &Column, modes: &Modes) -> Option<Self> {
         let (length, adjusts_year) = (column.length.unwrap_or_default(), modes.adjusts_years);
-        let (digits, charset) =
-            (length.clamp(0, 6) as usize, Charset::named(column.charset.as_deref().unwrap_or("utf8")));
+        let (digits, charset) = (
+            length.clamp(0, 6) as usize,
+            Charset::named(column.charset.as_deref().unwrap_or("utf8")),
+        );
         Some(match column.family() {
             Family::Boolean => Self::Boolean,
             Family::Integer { bytes } => {
@@ -163,10 +172,14 @@ impl Kind {
             Family::Year => Self::Year,
             Family::Date => Self::Date { unit: modes.time.date_unit(), adjusts_year },
             Family::Time => Self::Time(modes.time.time_unit(digits)),
-            Family::DateTime => Self::DateTime { unit: modes.time.timestamp_unit(digits), adjusts_year },
+            Family::DateTime => {
+                Self::DateTime { unit: modes.time.timestamp_unit(digits), adjusts_year }
+            }
             Family::Timestamp => Self::Timestamp { digits },
             Family::Text => Self::Text(charset),
-            Family::Binary => Self::Binary { mode: modes.binary, length: length.clamp(1, 255) as usize },
+            Family::Binary => {
+                Self::Binary { mode: modes.binary, length: length.clamp(1, 255) as usize }
+            }
             family @ (Family::Enum | Family::Set) => {
                 let labels = column.labels.iter().map(|label| label.as_str().into()).collect();
                 Self::Enum { labels, charset, is_set: family == Family::Set }
@@ -184,7 +197,9 @@ impl Kind {
     pub fn schema(&self) -> SchemaBuilder {
         match self {
             Self::Boolean | Self::Bits { length: 1 } => SchemaBuilder::new(SchemaType::Boolean),
-            Self::Integer { schema_type: SchemaType::Bytes, .. } => DecimalMode::Precise.schema(20, 0),
+            Self::Integer { schema_type: SchemaType::Bytes, .. } => {
+                DecimalMode::Precise.schema(20, 0)
+            }
             Self::Integer { schema_type, .. } => SchemaBuilder::new(*schema_type),
             Self::Float32 => SchemaBuilder::new(SchemaType::Float32),
             Self::Float64 => SchemaBuilder::new(SchemaType::Float64),
@@ -213,8 +228,8 @@ impl Kind {
         }
     }
 
-    /// Converts a cell to a Connect value; `None` if `schema`, built from [`Self::schema`], cannot represent it. A zero date becomes
-    /// null.
+    /// Converts a cell to a Connect value; `None` if `schema`, built from [`Self::schema`], cannot
+    /// represent it. A zero date becomes null.
     pub fn value(&self, cell: &Cell<'_>, schema: &Schema) -> Option<Value> {
         Some(match (self, cell) {
             (_, Cell::Null | Cell::Timestamp(0)) => Value::Null,
@@ -224,8 +239,12 @@ impl Kind {
             (Self::Float64, Cell::Float(number)) => Value::Float64((*number).into()),
             (Self::Float64, Cell::Double(number)) => Value::Float64(*number),
             (Self::Decimal { .. }, Cell::Decimal(text)) => self.bytes(text.as_bytes(), schema)?,
-            (Self::Binary { mode, length }, Cell::Unpadded(bytes)) => mode.value(padded(bytes, *length)),
-            (Self::Uuid, Cell::Unpadded(bytes)) => hyphenated(padded(bytes, 16).first_chunk()?).into(),
+            (Self::Binary { mode, length }, Cell::Unpadded(bytes)) => {
+                mode.value(padded(bytes, *length))
+            }
+            (Self::Uuid, Cell::Unpadded(bytes)) => {
+                hyphenated(padded(bytes, 16).first_chunk()?).into()
+            }
             (Self::Address { bytes: 4 }, Cell::Unpadded(bytes)) => {
                 Ipv4Addr::from(*padded(bytes, 4).first_chunk::<4>()?).to_string().into()
             }
@@ -240,16 +259,22 @@ impl Kind {
             (Self::DateTime { unit, adjusts_year }, Cell::DateTime(time)) => {
                 unit.timestamp(time.instant(*adjusts_year))?
             }
-            (Self::Timestamp { digits }, Cell::DateTime(time)) => time.instant(false).iso(*digits).into(),
+            (Self::Timestamp { digits }, Cell::DateTime(time)) => {
+                time.instant(false).iso(*digits).into()
+            }
             (Self::Timestamp { digits }, Cell::Timestamp(us)) => {
                 Instant { days: us / DAY_US, us: us % DAY_US }.iso(*digits).into()
             }
-            (Self::Time(Unit::Connect | Unit::IsoString), Cell::Time(us)) if !(0..DAY_US).contains(us) => {
+            (Self::Time(Unit::Connect | Unit::IsoString), Cell::Time(us))
+                if !(0..DAY_US).contains(us) =>
+            {
                 return None;
             }
             (Self::Time(unit), Cell::Time(us)) => unit.time(*us)?,
             (Self::Json, Cell::BinaryJson(document)) => json::from_binary(document)?.into(),
-            (Self::Json, Cell::JsonText(text)) => json::from_text(&String::from_utf8_lossy(text)).into(),
+            (Self::Json, Cell::JsonText(text)) => {
+                json::from_text(&String::from_utf8_lossy(text)).into()
+            }
             _ => return None,
         })
     }
@@ -271,10 +296,13 @@ impl Kind {
             }
             // Emit an empty string for ENUM index 0, which MySQL stores for an invalid value.
             Self::Enum { .. } if bits == 0 => "".into(),
-            Self::Enum { labels, is_set: false, .. } => labels.get(bits as usize - 1)?.clone().into(),
+            Self::Enum { labels, is_set: false, .. } => {
+                labels.get(bits as usize - 1)?.clone().into()
+            }
             Self::Enum { labels, .. } => {
-                let members =
-                    (0..64).filter(|index| bits >> index & 1 == 1).map(|index| labels.get(index).cloned());
+                let members = (0..64)
+                    .filter(|index| bits >> index & 1 == 1)
+                    .map(|index| labels.get(index).cloned());
                 members.collect::<Option<Vec<_>>>()?.join(",").into()
             }
             _ => return None,
@@ -294,17 +322,21 @@ impl Kind {
                 match mode {
                     DecimalMode::Precise => with_scale(decimal(text)?, *scale).into(),
                     DecimalMode::Double => Value::Float64(text.parse().ok()?),
-                    DecimalMode::String => with_scale(decimal(text)?, *scale).to_plain_string().into(),
+                    DecimalMode::String => {
+                        with_scale(decimal(text)?, *scale).to_plain_string().into()
+                    }
                 }
             }
-            Self::Vector => {
-                Value::Array(bytes.as_chunks().0.iter().map(|it| f32::from_le_bytes(*it).into()).collect())
-            }
+            Self::Vector => Value::Array(
+                bytes.as_chunks().0.iter().map(|it| f32::from_le_bytes(*it).into()).collect(),
+            ),
             Self::Point | Self::Geometry => {
-                // MySQL stores a geometry as a 4-byte spatial reference id followed by its well-known binary (WKB) form, little-endian.
+                // MySQL stores a geometry as a 4-byte spatial reference id followed by its
+                // well-known binary (WKB) form, little-endian.
                 let (srid, wkb) = bytes.split_first_chunk()?;
                 let srid = Some(i32::from_le_bytes(*srid)).filter(|srid| *srid != 0).into();
-                let coordinate = |at: usize| Some(f64::from_le_bytes(*wkb.get(at..)?.first_chunk()?).into());
+                let coordinate =
+                    |at: usize| Some(f64::from_le_bytes(*wkb.get(at..)?.first_chunk()?).into());
                 let values = match self {
                     Self::Point => vec![coordinate(5)?, coordinate(13)?, wkb.into(), srid],
                     _ => vec![wkb.into(), srid, Value::Null],

@@ -4,8 +4,8 @@ use std::time::{Duration, Instant};
 use headwater_connect_data::{Record, Value};
 use headwater_connector_api::suite::{SourceFixture, check_source};
 use headwater_connector_api::{
-    Connector, Context, FileAccess, Properties, RecordFailure, SourceBatch, SourceConnector, SourceOffsets,
-    SourceTask,
+    Connector, Context, FileAccess, Properties, RecordFailure, SourceBatch, SourceConnector,
+    SourceOffsets, SourceTask,
 };
 use headwater_connector_outbox::{OutboxSource, create_table};
 use headwater_database::testing::TestDatabase;
@@ -28,7 +28,8 @@ impl Outbox {
     async fn all(table: &'static str, settings: &[(&'static str, &str)]) -> Vec<Self> {
         let mut all = Vec::new();
         for database in TestDatabase::all(env!("CARGO_TARGET_TMPDIR"), table).await {
-            let settings = settings.iter().map(|(name, value)| (*name, (*value).to_owned())).collect();
+            let settings =
+                settings.iter().map(|(name, value)| (*name, (*value).to_owned())).collect();
             let mut outbox = Self { database, table, settings };
             outbox.create().await;
             all.push(outbox);
@@ -80,7 +81,10 @@ impl SourceFixture for Outbox {
             ("table.name", self.table.to_owned()),
             ("poll.interval.ms", "5".to_owned()),
         ];
-        own.iter().chain(&self.settings).map(|(name, value)| ((*name).to_owned(), value.clone())).collect()
+        own.iter()
+            .chain(&self.settings)
+            .map(|(name, value)| ((*name).to_owned(), value.clone()))
+            .collect()
     }
 
     async fn append(&mut self, ids: Range<u64>) {
@@ -92,7 +96,8 @@ impl SourceFixture for Outbox {
     }
 }
 
-/// Polls the source task until it returns a non-empty batch, and returns that batch without committing it.
+/// Polls the source task until it returns a non-empty batch, and returns that batch without
+/// committing it.
 async fn next(task: &mut dyn SourceTask) -> SourceBatch {
     let deadline = Instant::now() + PATIENCE;
     loop {
@@ -141,8 +146,11 @@ async fn a_record_is_that_of_debeziums_router() {
         outbox.insert(&[("order", "a", 7)]).await;
         let record = next(&mut *outbox.start(&SourceOffsets::new()).await).await.records.remove(0);
         let id = outbox.database.rows("SELECT id FROM routed").await.remove(0);
-        let headers: Vec<_> =
-            record.headers.iter().map(|header| (&*header.key, header.value.value.as_str())).collect();
+        let headers: Vec<_> = record
+            .headers
+            .iter()
+            .map(|header| (&*header.key, header.value.value.as_str()))
+            .collect();
         assert_eq!(headers, [("id", Some(id.as_str())), ("eventType", Some("Placed"))]);
         assert_eq!(
             (&*record.topic, record.partition, record.timestamp_ms),
@@ -220,7 +228,10 @@ async fn a_failing_row_holds_only_its_aggregate_and_is_reported() {
         assert_eq!(payloads(&commit_next(&mut *task).await), ["3", "5"]);
         let failed = outbox
             .database
-            .rows("SELECT seq, failures, last_error FROM failing WHERE retry_at IS NOT NULL ORDER BY seq")
+            .rows(
+                "SELECT seq, failures, last_error FROM failing WHERE retry_at IS NOT NULL ORDER BY \
+                 seq",
+            )
             .await;
         assert_eq!(
             failed,
@@ -261,7 +272,9 @@ async fn a_second_relay_waits_and_a_table_without_the_relays_columns_is_refused(
         let problems = OutboxSource.check(&properties, &context()).await;
         outbox
             .database
-            .run(problems[0].message.split_once(": ").expect("the statement that adds the column").1)
+            .run(
+                problems[0].message.split_once(": ").expect("the statement that adds the column").1,
+            )
             .await;
         assert_eq!(OutboxSource.check(&properties, &context()).await, []);
     }

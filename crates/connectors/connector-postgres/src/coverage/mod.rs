@@ -1,5 +1,5 @@
-//! Checks that PostgreSQL replicates the changes of each captured table. The `monitor` module runs the check periodically; `history` and
-//! `partitions` detect missed changes.
+//! Checks that PostgreSQL replicates the changes of each captured table. The `monitor` module runs
+//! the check periodically; `history` and `partitions` detect missed changes.
 
 mod history;
 mod monitor;
@@ -30,8 +30,9 @@ enum Fault {
 }
 
 impl Fault {
-    /// Whether this reason for not capturing a table's changes counts as an error. A table outside the publication is not an error if
-    /// there is no table include list, because the publication then defines what is captured.
+    /// Whether this reason for not capturing a table's changes counts as an error. A table outside
+    /// the publication is not an error if there is no table include list, because the publication
+    /// then defines what is captured.
     fn is_error(self, settings: &Settings) -> bool {
         match self {
             Self::Unlogged | Self::Unpublished => {
@@ -39,20 +40,29 @@ impl Fault {
                     && settings.config.publication_mode.value != PublicationMode::NoTables
             }
             Self::UnderCapturedPartitions => false,
-            Self::UnderUncapturedPartitions | Self::UnderUncapturedRoot | Self::MissingOperations => true,
+            Self::UnderUncapturedPartitions
+            | Self::UnderUncapturedRoot
+            | Self::MissingOperations => true,
         }
     }
 
-    fn message(self, tables: &[&TableEntry], publication: &Publication, settings: &Settings) -> String {
+    fn message(
+        self,
+        tables: &[&TableEntry],
+        publication: &Publication,
+        settings: &Settings,
+    ) -> String {
         let names = list(&tables.iter().map(|table| table.id.to_string()).collect::<Vec<_>>());
         let alter = format!("ALTER PUBLICATION {}", identifier(&settings.publication));
         match self {
             Self::Unlogged => format!(
-                "No changes will arrive from unlogged tables: {names}. Exclude them, or for each run: ALTER TABLE {} SET LOGGED",
+                "No changes will arrive from unlogged tables: {names}. Exclude them, or for each \
+                 run: ALTER TABLE {} SET LOGGED",
                 tables[0].id.quoted()
             ),
             Self::Unpublished if publication.is_managed(settings) => format!(
-                "No changes will arrive from tables that are not in the publication: {names}. Each is added when it has a primary key or another usable replica identity."
+                "No changes will arrive from tables that are not in the publication: {names}. Each \
+                 is added when it has a primary key or another usable replica identity."
             ),
             Self::Unpublished => {
                 let sql = table_list(tables.iter().copied()).filter(|_| self.is_error(settings));
@@ -60,20 +70,26 @@ impl Fault {
                     .map(|tables| format!(" Exclude them, or run: {alter} ADD TABLE {tables}"))
                     .unwrap_or_default();
                 format!(
-                    "No changes will arrive from tables that are not in the publication: {names}.{advice}"
+                    "No changes will arrive from tables that are not in the publication: \
+                     {names}.{advice}"
                 )
             }
             Self::UnderUncapturedPartitions => format!(
-                "Changes of {names} are published under the names of partitions that are not captured. Capture those, or run: {alter} SET (publish_via_partition_root = true)"
+                "Changes of {names} are published under the names of partitions that are not \
+                 captured. Capture those, or run: {alter} SET (publish_via_partition_root = true)"
             ),
             Self::UnderCapturedPartitions => format!(
-                "Changes of {names} go only to the topics of captured partitions, because the publication lacks publish_via_partition_root."
+                "Changes of {names} go only to the topics of captured partitions, because the \
+                 publication lacks publish_via_partition_root."
             ),
             Self::UnderUncapturedRoot => format!(
-                "Changes of {names} are published under a root table that is not captured. Capture it, or run: {alter} SET (publish_via_partition_root = false)"
+                "Changes of {names} are published under a root table that is not captured. Capture \
+                 it, or run: {alter} SET (publish_via_partition_root = false)"
             ),
             Self::MissingOperations => format!(
-                "The publication has only the operations '{}' of {names}. List the others in skipped.operations, choose another publication.name, or run: {alter} SET (publish = '{}')",
+                "The publication has only the operations '{}' of {names}. List the others in \
+                 skipped.operations, choose another publication.name, or run: {alter} SET (publish \
+                 = '{}')",
                 publication.operations.join(","),
                 publication.required_operations(settings).join(",")
             ),
@@ -81,11 +97,17 @@ impl Fault {
     }
 }
 
-/// Checks whether the publication delivers the changes of each captured table that has its own topic. Returns
-/// [`Delivery::since`](crate::publication::Delivery::since) if it does, and otherwise the reason why not.
-fn assess<'a>(setup: &'a Setup<'_>, publication: &Publication) -> Vec<(&'a TableEntry, Result<u32, Fault>)> {
-    let with_partitions: BTreeSet<_> = setup.tables.iter().flat_map(|table| &table.ancestors).collect();
-    let with_captured_partitions: BTreeSet<_> = setup.captured().flat_map(|table| &table.ancestors).collect();
+/// Checks whether the publication delivers the changes of each captured table that has its own
+/// topic. Returns [`Delivery::since`](crate::publication::Delivery::since) if it does, and
+/// otherwise the reason why not.
+fn assess<'a>(
+    setup: &'a Setup<'_>,
+    publication: &Publication,
+) -> Vec<(&'a TableEntry, Result<u32, Fault>)> {
+    let with_partitions: BTreeSet<_> =
+        setup.tables.iter().flat_map(|table| &table.ancestors).collect();
+    let with_captured_partitions: BTreeSet<_> =
+        setup.captured().flat_map(|table| &table.ancestors).collect();
     let has_operations = publication.required_operations(setup.settings) == publication.operations;
     let status = |table: &TableEntry| {
         let delivery = publication.delivery(table);
@@ -103,12 +125,14 @@ fn assess<'a>(setup: &'a Setup<'_>, publication: &Publication) -> Vec<(&'a Table
             Some(delivery) => Ok(delivery.since),
         }
     };
-    let tables = setup.captured().filter(|table| !publication.is_part_of_captured(table, setup.settings));
+    let tables =
+        setup.captured().filter(|table| !publication.is_part_of_captured(table, setup.settings));
     tables.map(|table| (table, status(table))).collect()
 }
 
-/// Returns errors and warnings for the captured tables whose changes `publication` does not deliver. The caller passes either the
-/// existing publication or the one that the task will set up when it starts.
+/// Returns errors and warnings for the captured tables whose changes `publication` does not
+/// deliver. The caller passes either the existing publication or the one that the task will set up
+/// when it starts.
 pub fn problems(setup: &Setup<'_>, publication: &Publication) -> Vec<Problem> {
     const SETTING: &str = "publication.name";
     let mut faults: BTreeMap<Fault, Vec<&TableEntry>> = BTreeMap::new();
@@ -135,7 +159,8 @@ pub fn problems(setup: &Setup<'_>, publication: &Publication) -> Vec<Problem> {
         .collect();
     if !blocked.is_empty() {
         let message = format!(
-            "PostgreSQL refuses UPDATE and DELETE on published tables without a usable replica identity: {}.",
+            "PostgreSQL refuses UPDATE and DELETE on published tables without a usable replica \
+             identity: {}.",
             list(&blocked)
         );
         problems.push(Problem::warning(SETTING, message));

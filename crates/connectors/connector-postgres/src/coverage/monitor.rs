@@ -1,5 +1,5 @@
-//! Monitors and repairs the PostgreSQL publication while a task runs. Changes that were missed while a table was not published are
-//! backfilled or reported.
+//! Monitors and repairs the PostgreSQL publication while a task runs. Changes that were missed
+//! while a table was not published are backfilled or reported.
 
 use headwater_change_events::{SnapshotRequest, Timer, list};
 use headwater_connect_data::{ConnectError, Result};
@@ -17,8 +17,9 @@ use crate::setup::{Setup, SetupPhase};
 const HISTORY: &str = "headwater_tables";
 const PARTITIONS: &str = "headwater_partitions";
 
-/// The snapshots to start and the error to raise after a check found that the captured tables have changed. The tables' new state and the
-/// snapshot requests must be stored in one source offset before the task fails.
+/// The snapshots to start and the error to raise after a check found that the captured tables have
+/// changed. The tables' new state and the snapshot requests must be stored in one source offset
+/// before the task fails.
 #[derive(Default)]
 pub struct Outcome {
     pub snapshots: Vec<SnapshotRequest>,
@@ -28,15 +29,16 @@ pub struct Outcome {
 pub struct Monitor {
     history: History,
     partitions: Partitions,
-    /// The serialized history of the captured tables and the serialized list of their PostgreSQL partitions, each with the name of the
-    /// source offset field that stores it.
+    /// The serialized history of the captured tables and the serialized list of their PostgreSQL
+    /// partitions, each with the name of the source offset field that stores it.
     texts: [(&'static str, Option<String>); 2],
     timer: Timer,
     pending: Option<Outcome>,
 }
 
 impl Monitor {
-    /// Creates the publication monitor. `continued` is the source offset from which the task resumes, if any.
+    /// Creates the publication monitor. `continued` is the source offset from which the task
+    /// resumes, if any.
     pub fn new(settings: &Settings, continued: Option<&Fields>) -> Self {
         let text = |name| continued.and_then(|offset| offset.text(name));
         Self {
@@ -53,8 +55,8 @@ impl Monitor {
         texts.fold(offset, |offset, (name, text)| offset.with(name, text))
     }
 
-    /// Sets up the PostgreSQL publication for a task that has no stream position to resume. Changes that the publication missed since an
-    /// interrupted snapshot are handled when streaming starts.
+    /// Sets up the PostgreSQL publication for a task that has no stream position to resume. Changes
+    /// that the publication missed since an interrupted snapshot are handled when streaming starts.
     pub async fn prepare(&mut self, session: &mut Session) -> Result<()> {
         let Session { settings, catalog, context, .. } = session;
         let mut setup = Setup::read(catalog, settings).await?;
@@ -67,9 +69,13 @@ impl Monitor {
         Self::report(&setup, context)
     }
 
-    /// Checks the PostgreSQL publication if the check interval has passed and no streamed transaction is open. Returns the pending result
-    /// of a check, if any.
-    pub async fn poll(&mut self, session: &mut Session, is_in_transaction: bool) -> Result<Option<Outcome>> {
+    /// Checks the PostgreSQL publication if the check interval has passed and no streamed
+    /// transaction is open. Returns the pending result of a check, if any.
+    pub async fn poll(
+        &mut self,
+        session: &mut Session,
+        is_in_transaction: bool,
+    ) -> Result<Option<Outcome>> {
         if self.pending.is_none() && !is_in_transaction && self.timer.fires() {
             self.check(session, SetupPhase::Interval).await?;
         }
@@ -81,8 +87,12 @@ impl Monitor {
         let before = self.history.clone();
         let mut setup = Setup::read(&mut session.catalog, &settings).await?;
         let mut observe = |setup: &mut Setup<'_>| -> Vec<_> {
-            let gaps =
-                self.history.observe(setup).into_iter().map(|(table, gap)| (table.id.clone(), gap)).collect();
+            let gaps = self
+                .history
+                .observe(setup)
+                .into_iter()
+                .map(|(table, gap)| (table.id.clone(), gap))
+                .collect();
             setup.new_tables = self.history.new_tables(setup, phase);
             gaps
         };
@@ -98,14 +108,16 @@ impl Monitor {
         let mut outcome = fill(gaps, session).await?;
         fill_partitions(changes, &mut outcome.snapshots, session).await?;
         self.store(&session.context);
-        // If row changes were missed and the publication check also failed, report the missed changes. They are detected only once,
-        // whereas a publication problem is found again after a restart.
+        // If row changes were missed and the publication check also failed, report the missed
+        // changes. They are detected only once, whereas a publication problem is found again after
+        // a restart.
         self.pending = Some(Outcome { failure: outcome.failure.or(result.err()), ..outcome });
         Ok(())
     }
 
     fn report(setup: &Setup<'_>, context: &Context) -> Result<()> {
-        for problem in setup.publication.iter().flat_map(|publication| problems(setup, publication)) {
+        for problem in setup.publication.iter().flat_map(|publication| problems(setup, publication))
+        {
             if !problem.is_warning {
                 return Err(ConnectError::fatal(problem.message));
             }
@@ -118,12 +130,14 @@ impl Monitor {
         let history = self.history.to_text();
         if self.partitions.is_too_large() {
             context.warn(format!(
-                "With more than {MAX_STORED_PARTITIONS} partitions, one that is attached or detached while the task is not running is not noticed."
+                "With more than {MAX_STORED_PARTITIONS} partitions, one that is attached or \
+                 detached while the task is not running is not noticed."
             ));
         }
         if history.is_none() {
             context.warn(format!(
-                "With more than {MAX_STORED_TABLES} captured tables, a table that is replaced or published again while the task is not running is not noticed."
+                "With more than {MAX_STORED_TABLES} captured tables, a table that is replaced or \
+                 published again while the task is not running is not noticed."
             ));
         }
         self.texts = [(HISTORY, history), (PARTITIONS, self.partitions.to_text())];
@@ -145,7 +159,8 @@ async fn fill_partitions(
 ) -> Result<()> {
     for id in changes.detached {
         session.context.warn_of_gap(format!(
-            "A partition of {id} was detached or dropped, and its rows have no delete events. To write them, run: headwater connectors verify {} --repair",
+            "A partition of {id} was detached or dropped, and its rows have no delete events. To \
+             write them, run: headwater connectors verify {} --repair",
             session.context.connector_name()
         ));
     }
@@ -154,13 +169,17 @@ async fn fill_partitions(
         if snapshots.iter().any(|request| request.table == table && request.condition.is_none()) {
             continue;
         }
-        if session.settings.config.snapshot_mode == SnapshotMode::NoData || !may_read(&id, session).await? {
+        if session.settings.config.snapshot_mode == SnapshotMode::NoData
+            || !may_read(&id, session).await?
+        {
             session.context.warn_of_gap(format!(
-                "A partition was attached to {id}, and its existing rows have no events. The table has no key, or the snapshot settings do not allow reading it."
+                "A partition was attached to {id}, and its existing rows have no events. The table \
+                 has no key, or the snapshot settings do not allow reading it."
             ));
             continue;
         }
-        // Use the table partition's bounds as the snapshot condition, so that the server prunes the other range or list partitions.
+        // Use the table partition's bounds as the snapshot condition, so that the server prunes the
+        // other range or list partitions.
         let bounds = session
             .catalog
             .connection
@@ -180,8 +199,10 @@ async fn fill(gaps: Vec<(TableId, Gap)>, session: &mut Session) -> Result<Outcom
     let mut unread = Vec::new();
     let mut lost = Vec::new();
     for (id, gap) in gaps {
-        let request = SnapshotRequest { table: id.to_string(), condition: None, surrogate_key: None };
-        let is_wanted = gap == Gap::Created || session.settings.config.snapshot_mode != SnapshotMode::NoData;
+        let request =
+            SnapshotRequest { table: id.to_string(), condition: None, surrogate_key: None };
+        let is_wanted =
+            gap == Gap::Created || session.settings.config.snapshot_mode != SnapshotMode::NoData;
         match gap {
             _ if session.settings.common.is_signal_table(&id) => {}
             Gap::Added => unread.push(request.table),
@@ -192,7 +213,8 @@ async fn fill(gaps: Vec<(TableId, Gap)>, session: &mut Session) -> Result<Outcom
     }
     let missing = |names: &[String]| {
         format!(
-            "Changes of {} may be missing, because the table was replaced, was not published for a time, or has another row filter or column list.",
+            "Changes of {} may be missing, because the table was replaced, was not published for a \
+             time, or has another row filter or column list.",
             list(names)
         )
     };
@@ -200,19 +222,20 @@ async fn fill(gaps: Vec<(TableId, Gap)>, session: &mut Session) -> Result<Outcom
         let names: Vec<_> = outcome.snapshots.iter().map(|request| request.table.clone()).collect();
         session.context.warn_of_gap(
             missing(&names)
-                + " An incremental snapshot reads it again. Rows that were removed have no delete events.",
+                + " An incremental snapshot reads it again. Rows that were removed have no delete \
+                   events.",
         );
     }
     if !unread.is_empty() {
-        session.context.warn_of_gap(
-            format!(
-                "Earlier rows of added or replaced tables have no events until an execute-snapshot signal names them: {}.",
-                list(&unread)
-            ),
-        );
+        session.context.warn_of_gap(format!(
+            "Earlier rows of added or replaced tables have no events until an execute-snapshot \
+             signal names them: {}.",
+            list(&unread)
+        ));
     }
     if !lost.is_empty() {
-        let advice = " It has no key, or the snapshot settings do not allow reading it. Reset the offsets for a new snapshot, or restart the task to accept the gap.";
+        let advice = " It has no key, or the snapshot settings do not allow reading it. Reset the \
+                      offsets for a new snapshot, or restart the task to accept the gap.";
         outcome.failure = Some(ConnectError::fatal(missing(&lost) + advice));
     }
     Ok(outcome)

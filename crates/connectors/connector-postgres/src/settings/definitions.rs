@@ -1,18 +1,18 @@
-//! Defines every setting of Debezium 3.7's PostgreSQL connector. Each is implemented, ignored because it only tunes performance, or
-//! rejected.
+//! Defines every setting of Debezium 3.7's PostgreSQL connector. Each is implemented, ignored
+//! because it only tunes performance, or rejected.
 
 use std::time::Duration;
 
 use headwater_change_events::definitions::{
-    EventsConfig, FailureMode, HeartbeatConfig, IncrementalConfig, KafkaSignalConfig, SkippedOperations,
-    SnapshotConfig, TableLists, TopicPrefix, refused, topic_part,
+    EventsConfig, FailureMode, HeartbeatConfig, IncrementalConfig, KafkaSignalConfig,
+    SkippedOperations, SnapshotConfig, TableLists, TopicPrefix, refused, topic_part,
 };
 use headwater_change_events::time::TimeMode;
 use headwater_change_events::values::{BinaryMode, DecimalMode};
 use headwater_change_events::{Mappers, Patterns, UnavailableValue};
 use headwater_connect_data::{
-    ConfigDef, ConfigProblem, ConnectError, FromSetting, Named, Properties, RawValue, Result, Secret,
-    choices, settings,
+    ConfigDef, ConfigProblem, ConnectError, FromSetting, Named, Properties, RawValue, Result,
+    Secret, choices, settings,
 };
 use headwater_connector_api::FilePath;
 
@@ -35,10 +35,11 @@ settings! {
         password: Secret = password("database.password").high();
         /// The database to capture.
         database: String = string("database.dbname").required().non_empty();
-        /// The prefix of the topic names, which have the form PREFIX.SCHEMA.TABLE. It is also the name under which the connector's source
-        /// offset is stored.
+        /// The prefix of the topic names, which have the form PREFIX.SCHEMA.TABLE. It is also the
+        /// name under which the connector's source offset is stored.
         prefix: TopicPrefix = topic_part("topic.prefix").required();
-        /// Whether the connection to PostgreSQL requires TLS, and how the server's certificate is verified.
+        /// Whether the connection to PostgreSQL requires TLS, and how the server's certificate is
+        /// verified.
         tls_mode: Named<String> = string("database.sslmode")
             .default("prefer")
             .one_of(&["prefer", "disable", "allow", "require", "verify-ca", "verify-full"]);
@@ -65,13 +66,14 @@ settings! {
         slot: String = string("slot.name").default("debezium").high().checked_by(check_slot_name);
         /// The publication to stream.
         publication: String = string("publication.name").default("dbz_publication").non_empty();
-        /// Which tables to include when the connector creates a missing publication. The value filtered also updates an existing
-        /// publication.
+        /// Which tables to include when the connector creates a missing publication. The value
+        /// filtered also updates an existing publication.
         publication_mode: Named<PublicationMode> = string("publication.autocreate.mode").default("all_tables");
         /// Whether a new publication reports changes of partitions under their root table.
         publishes_via_root: Named<bool> = boolean("publish.via.partition.root").default(false);
-        /// The replica identities that the connector sets on tables at startup, as TABLE_REGEX:IDENTITY pairs. IDENTITY is DEFAULT, FULL,
-        /// NOTHING, or INDEX followed by an index name.
+        /// The replica identities that the connector sets on tables at startup, as
+        /// TABLE_REGEX:IDENTITY pairs. IDENTITY is DEFAULT, FULL, NOTHING, or INDEX followed by an
+        /// index name.
         replica_identities: Vec<ReplicaIdentity> = string("replica.identity.autoset.values");
         /// Whether a new slot is synchronized to standbys, from PostgreSQL 17 on.
         slot_fails_over: bool = boolean("slot.failover").default(false);
@@ -79,16 +81,17 @@ settings! {
         drops_slot_on_stop: bool = boolean("slot.drop.on.stop").default(false);
         /// Additional options to pass to the logical decoding plugin, as NAME=VALUE;NAME=VALUE.
         stream_options: String = string("slot.stream.params").low();
-        /// How often the connector reports its WAL position to the server, stores its source offset while no changes arrive, and checks
-        /// the publication.
+        /// How often the connector reports its WAL position to the server, stores its source offset
+        /// while no changes arrive, and checks the publication.
         status_interval: Duration = int("status.update.interval.ms").default(10_000).at_least(1).low();
-        /// Whether the connector confirms its position to PostgreSQL. With manual, it never advances the replication slot.
+        /// Whether the connector confirms its position to PostgreSQL. With manual, it never
+        /// advances the replication slot.
         flush_mode: FlushMode = string("lsn.flush.mode").default("connector").low();
-        /// Whether the connector confirms processed LSNs to the replication slot. Setting it to false is the same as
-        /// lsn.flush.mode=manual.
+        /// Whether the connector confirms processed LSNs to the replication slot. Setting it to
+        /// false is the same as lsn.flush.mode=manual.
         flushes_lsn: bool = boolean("flush.lsn.source").default(true).low();
-        /// What to do if the replication slot is ahead of the stored offset. With trust_slot or trust_greater_lsn, the connector
-        /// continues from the slot's position.
+        /// What to do if the replication slot is ahead of the stored offset. With trust_slot or
+        /// trust_greater_lsn, the connector continues from the slot's position.
         offset_mismatch: OffsetMismatch = string("offset.mismatch.strategy").default("no_validation").low();
         heartbeat: HeartbeatConfig = HeartbeatConfig::declaration();
         .group("Selection");
@@ -103,42 +106,49 @@ settings! {
         excluded_messages: Named<Patterns> = list("message.prefix.exclude.list").low();
         /// Whether PostGIS's table spatial_ref_sys is left out.
         ignores_builtin: bool = boolean("table.ignore.builtin").default(true).low();
-        /// The operations for which no change events are emitted: c (insert), u (update), d (delete), t (truncate), or none.
+        /// The operations for which no change events are emitted: c (insert), u (update), d
+        /// (delete), t (truncate), or none.
         skipped_operations: SkippedOperations = list("skipped.operations").default("t");
-        /// Whether updates that change no captured column are left out. Needs REPLICA IDENTITY FULL.
+        /// Whether updates that change no captured column are left out. Needs REPLICA IDENTITY
+        /// FULL.
         skips_unchanged: bool = boolean("skip.messages.without.change").default(false);
         .group("Snapshots");
         /// When existing rows are read.
         snapshot_mode: SnapshotMode = string("snapshot.mode").default("initial").high();
         snapshot: SnapshotConfig = SnapshotConfig::declaration("SCHEMA");
-        /// How tables are locked during a snapshot. The value shared prevents changes to their definitions until the snapshot ends.
+        /// How tables are locked during a snapshot. The value shared prevents changes to their
+        /// definitions until the snapshot ends.
         locking_mode: LockingMode = string("snapshot.locking.mode").default("none").low();
         /// How long a snapshot waits to lock its tables, in milliseconds.
         lock_timeout: Duration = long("snapshot.lock.timeout.ms").default(10_000).at_least(0).low();
         incremental: IncrementalConfig = IncrementalConfig::declaration("SCHEMA");
         events: EventsConfig = EventsConfig::declaration();
         .group("Values");
-        /// How numeric and money columns are represented in change events. With precise, the values appear as Base64 in JSON.
+        /// How numeric and money columns are represented in change events. With precise, the values
+        /// appear as Base64 in JSON.
         decimal_mode: DecimalMode = string("decimal.handling.mode").default("precise");
         /// How the values of date, time and timestamp columns are represented.
         time_mode: TimeMode = string("time.precision.mode").default("adaptive");
         /// How change events represent the values of bytea columns.
         binary_mode: BinaryMode = string("binary.handling.mode").default("bytes");
-        /// How PostgreSQL interval values are represented: as a number of microseconds, or as an ISO 8601 duration.
+        /// How PostgreSQL interval values are represented: as a number of microseconds, or as an
+        /// ISO 8601 duration.
         interval_mode: IntervalMode = string("interval.handling.mode").default("numeric").low();
         /// How change events represent the values of hstore columns.
         hstore_mode: HstoreMode = string("hstore.handling.mode").default("json").low();
         /// The number of decimal places in columns of PostgreSQL's money type.
         money_digits: i32 = short("money.fraction.digits").default(2).low().between(0, 10);
-        /// Whether to include columns whose data type the connector does not support. Their values are the bytes of PostgreSQL's text
-        /// representation.
+        /// Whether to include columns whose data type the connector does not support. Their values
+        /// are the bytes of PostgreSQL's text representation.
         includes_unknown: bool = boolean("include.unknown.datatypes").default(false);
-        /// The marker that a change event carries in place of an unchanged TOAST value, which PostgreSQL does not send. To give it as
-        /// bytes, write hex: followed by hexadecimal digits.
+        /// The marker that a change event carries in place of an unchanged TOAST value, which
+        /// PostgreSQL does not send. To give it as bytes, write hex: followed by hexadecimal
+        /// digits.
         placeholder: UnavailableValue = string("unavailable.value.placeholder")
             .default("__debezium_unavailable_value")
             .low();
-        /// Whether a column value that cannot be converted to its schema type is replaced with null or fails the task.
+        /// Whether a column value that cannot be converted to its schema type is replaced with null
+        /// or fails the task.
         conversion_failures: FailureMode = string("event.converting.failure.handling.mode")
             .default("warn")
             .low();
@@ -217,7 +227,9 @@ choices! {
 fn check_slot_name(name: &str) -> Result<()> {
     match name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_')) {
         true if (1..=63).contains(&name.len()) => Ok(()),
-        _ => Err(ConnectError::config("A slot name has 1 to 63 lower-case letters, digits and underscores")),
+        _ => Err(ConnectError::config(
+            "A slot name has 1 to 63 lower-case letters, digits and underscores",
+        )),
     }
 }
 
@@ -238,27 +250,41 @@ impl FromSetting for ReplicaIdentity {
                 format!("USING INDEX {}", identifier(&index.to_ascii_lowercase()))
             }
             _ => {
-                return Err(
-                    value.invalid("Expected TABLE:DEFAULT, TABLE:FULL, TABLE:NOTHING or TABLE:INDEX NAME")
-                );
+                return Err(value.invalid(
+                    "Expected TABLE:DEFAULT, TABLE:FULL, TABLE:NOTHING or TABLE:INDEX NAME",
+                ));
             }
         };
-        Ok(Self { tables: Patterns::new([tables]).map_err(|reason| value.invalid(reason))?, identity })
+        Ok(Self {
+            tables: Patterns::new([tables]).map_err(|reason| value.invalid(reason))?,
+            identity,
+        })
     }
 }
 
-/// Settings that are accepted but ignored, because they only tune the Java implementation or have no effect in Debezium's PostgreSQL
-/// connector either.
-const IGNORED: &str = "connection.validation.timeout.ms custom.metric.tags custom.sanitize.pattern database.ApplicationName \
-    database.connectTimeout database.exclude.list database.history* database.include.list database.loginTimeout \
-    database.names database.serverTimezone database.whitelist \
-    database.query.timeout.ms database.server.id database.server.name database.socketTimeout database.tcpKeepAlive \
-    driver.ApplicationName driver.connectTimeout driver.loginTimeout driver.socketTimeout driver.tcpKeepAlive errors.max.retries \
-    event.processing.failure.handling.mode executor.shutdown.timeout.ms guardrail.collections.max heartbeat.topics.prefix \
-    incremental.snapshot.allow.schema.changes incremental.snapshot.watermarking.strategy internal.* legacy.snapshot.max.threads \
-    lsn.flush.timeout.* max.batch.size max.queue.size max.queue.size.in.bytes memory.management.* notification.http.* \
-    notification.sink.topic.name openlineage.* poll.interval.ms query.fetch.size read.only retriable.restart.connector.wait.ms \
-    schema.refresh.mode signal.emit.failure.* signal.poll.interval.ms slot.max.retries slot.retry.delay.ms snapshot.delay.ms \
-    snapshot.fetch.size snapshot.isolation.mode snapshot.locking.mode.custom.name snapshot.max.threads* \
-    snapshot.mode.configuration.based.* snapshot.mode.custom.name snapshot.query.mode.custom.name \
-    snapshot.tables.order.by.row.count statistics.metrics.enabled streaming.delay.ms topic.cache.size";
+/// Settings that are accepted but ignored, because they only tune the Java implementation or have
+/// no effect in Debezium's PostgreSQL connector either.
+const IGNORED: &str = "connection.validation.timeout.ms custom.metric.tags custom.sanitize.pattern \
+                       database.ApplicationName database.connectTimeout database.exclude.list \
+                       database.history* database.include.list database.loginTimeout \
+                       database.names database.serverTimezone database.whitelist \
+                       database.query.timeout.ms database.server.id database.server.name \
+                       database.socketTimeout database.tcpKeepAlive driver.ApplicationName \
+                       driver.connectTimeout driver.loginTimeout driver.socketTimeout \
+                       driver.tcpKeepAlive errors.max.retries \
+                       event.processing.failure.handling.mode executor.shutdown.timeout.ms \
+                       guardrail.collections.max heartbeat.topics.prefix \
+                       incremental.snapshot.allow.schema.changes \
+                       incremental.snapshot.watermarking.strategy internal.* \
+                       legacy.snapshot.max.threads lsn.flush.timeout.* max.batch.size \
+                       max.queue.size max.queue.size.in.bytes memory.management.* \
+                       notification.http.* notification.sink.topic.name openlineage.* \
+                       poll.interval.ms query.fetch.size read.only \
+                       retriable.restart.connector.wait.ms schema.refresh.mode \
+                       signal.emit.failure.* signal.poll.interval.ms slot.max.retries \
+                       slot.retry.delay.ms snapshot.delay.ms snapshot.fetch.size \
+                       snapshot.isolation.mode snapshot.locking.mode.custom.name \
+                       snapshot.max.threads* snapshot.mode.configuration.based.* \
+                       snapshot.mode.custom.name snapshot.query.mode.custom.name \
+                       snapshot.tables.order.by.row.count statistics.metrics.enabled \
+                       streaming.delay.ms topic.cache.size";

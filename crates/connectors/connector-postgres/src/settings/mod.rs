@@ -7,7 +7,9 @@ use headwater_connect_data::{ConfigProblem, Properties, Result, Secret};
 use headwater_connector_api::{Context, FilePath, Problem};
 use headwater_database::{Address, Password, ServerSettings, TlsSettings};
 
-use definitions::{ConnectionConfig, FlushMode, HstoreMode, IntervalMode, OffsetMismatch, PostgresConfig};
+use definitions::{
+    ConnectionConfig, FlushMode, HstoreMode, IntervalMode, OffsetMismatch, PostgresConfig,
+};
 pub use definitions::{LockingMode, PublicationMode, ReplicaIdentity, SnapshotMode, config_def};
 
 use crate::catalog::TableId;
@@ -31,7 +33,8 @@ impl Settings {
         Ok(Self {
             common: common(&config)?,
             server: server(&config.connection, context)?,
-            // Lower-case the publication name: Debezium does not quote it, so PostgreSQL folds it to lower case.
+            // Lower-case the publication name: Debezium does not quote it, so PostgreSQL folds it
+            // to lower case.
             publication: config.publication.to_ascii_lowercase(),
             schemas: Filter::new(&config.included_schemas, &config.excluded_schemas)?,
             message_prefixes: Filter::new(&config.included_messages, &config.excluded_messages)?,
@@ -62,25 +65,35 @@ impl Settings {
 
     /// Whether `snapshot.include.collection.list` allows reading the table.
     pub fn snapshots(&self, table: &TableId) -> bool {
-        self.common.snapshot_tables.is_empty() || self.common.snapshot_tables.matches(&table.to_string())
+        self.common.snapshot_tables.is_empty()
+            || self.common.snapshot_tables.matches(&table.to_string())
     }
 
     pub fn advances_slot(&self) -> bool {
         self.config.flushes_lsn && self.config.flush_mode != FlushMode::Manual
     }
 
-    /// Whether the offset mismatch strategy accepts a replication slot that has advanced beyond the stored source offset.
+    /// Whether the offset mismatch strategy accepts a replication slot that has advanced beyond the
+    /// stored source offset.
     pub fn trusts_slot(&self) -> bool {
-        matches!(self.config.offset_mismatch, OffsetMismatch::TrustSlot | OffsetMismatch::TrustGreaterLsn)
+        matches!(
+            self.config.offset_mismatch,
+            OffsetMismatch::TrustSlot | OffsetMismatch::TrustGreaterLsn
+        )
     }
 }
 
 fn server(config: &ConnectionConfig, context: &Context) -> Result<ServerSettings, Problem> {
-    let file = |file: &Option<FilePath>| file.as_ref().map(|file| file.resolve(context)).transpose();
-    let password =
-        |secret: &Secret| Some(secret.expose_verbatim()).filter(|text| !text.is_empty()).map(Password::new);
+    let file =
+        |file: &Option<FilePath>| file.as_ref().map(|file| file.resolve(context)).transpose();
+    let password = |secret: &Secret| {
+        Some(secret.expose_verbatim()).filter(|text| !text.is_empty()).map(Password::new)
+    };
     Ok(ServerSettings {
-        addresses: vec![Address { host: config.host.trim_matches(['[', ']']).to_owned(), port: config.port }],
+        addresses: vec![Address {
+            host: config.host.trim_matches(['[', ']']).to_owned(),
+            port: config.port,
+        }],
         user: config.user.clone(),
         password: password(&config.password),
         database: config.database.clone(),

@@ -1,4 +1,5 @@
-//! Converts `pgoutput` messages to source records, and tracks the replication position that they have reached.
+//! Converts `pgoutput` messages to source records, and tracks the replication position that they
+//! have reached.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
@@ -20,8 +21,8 @@ use crate::table::{Columns, Table};
 use crate::wire::pgoutput::{Message, Relation, RowChange, RowOperation};
 use crate::wire::{Cell, Lsn};
 
-/// How many recently streamed transaction ids are kept for visibility checks. No more can be committed but not yet visible, because each
-/// such transaction holds a connection.
+/// How many recently streamed transaction ids are kept for visibility checks. No more can be
+/// committed but not yet visible, because each such transaction holds a connection.
 const RECENT_TRANSACTIONS: usize = 4096;
 
 struct CapturedRelation {
@@ -32,15 +33,17 @@ struct CapturedRelation {
 }
 
 impl CapturedRelation {
-    /// If a streamed row has NULL in a NOT NULL column, returns a copy of the table definition in which that column is nullable. This can
-    /// happen because NOT NULL comes from the current catalog, which may be newer than the row. Only complete rows are checked.
+    /// If a streamed row has NULL in a NOT NULL column, returns a copy of the table definition in
+    /// which that column is nullable. This can happen because NOT NULL comes from the current
+    /// catalog, which may be newer than the row. Only complete rows are checked.
     fn relaxed(&self, (old, new): Rows<'_>, session: &Session) -> Result<Option<Self>> {
         let mut definition = None;
         for row in new.into_iter().chain(old.filter(|_| self.has_full_identity)) {
             for (index, (cell, column)) in row.iter().zip(&self.table.columns).enumerate() {
                 if column.is_required && *cell == Cell::Null {
-                    let column =
-                        &mut definition.get_or_insert_with(|| self.definition.clone()).columns[index];
+                    let column = &mut definition
+                        .get_or_insert_with(|| self.definition.clone())
+                        .columns[index];
                     column.is_required = false;
                     // Remove the column's default, which a converter would write in place of NULL.
                     column.default = None;
@@ -48,7 +51,8 @@ impl CapturedRelation {
             }
         }
         let Some(definition) = definition else { return Ok(None) };
-        let table = Table::new(definition.clone(), Columns::All, &session.settings, &session.context)?;
+        let table =
+            Table::new(definition.clone(), Columns::All, &session.settings, &session.context)?;
         Ok(Some(Self { table, definition, ..*self }))
     }
 }
@@ -58,7 +62,8 @@ pub struct Changes {
     pub incremental: Incremental,
     /// The tables by OID; `None` for a table that is published but not captured.
     relations: HashMap<u32, Option<Arc<CapturedRelation>>>,
-    /// The position of the current transaction's last replication message, whether its event was emitted in this run or before a restart.
+    /// The position of the current transaction's last replication message, whether its event was
+    /// emitted in this run or before a restart.
     step: Step,
     source: Source,
     recent_xids: VecDeque<u32>,
@@ -87,7 +92,8 @@ impl Changes {
         self.incremental.read_chunk(session, self.recent_xids.make_contiguous()).await
     }
 
-    /// Waits for the transactions received from the replication stream to become visible to SQL queries, and returns whether they are.
+    /// Waits for the transactions received from the replication stream to become visible to SQL
+    /// queries, and returns whether they are.
     pub async fn are_visible(&mut self, session: &mut Session) -> Result<bool> {
         session.catalog.await_visible(self.recent_xids.make_contiguous()).await
     }
@@ -105,10 +111,14 @@ impl Changes {
     ) -> Result<()> {
         self.source.lsn = Some(lsn);
         match message {
-            Message::Begin { xid, commit_time_us } => self.begin(xid, commit_time_us, lsn, session, batch),
+            Message::Begin { xid, commit_time_us } => {
+                self.begin(xid, commit_time_us, lsn, session, batch)
+            }
             Message::Commit { end } => {
                 let transaction = self.position.transaction.take().filter(|_| self.has_metadata);
-                batch.records.extend(transaction.map(|it| session.events.end(&it, end, self.source.time_us)));
+                batch.records.extend(
+                    transaction.map(|it| session.events.end(&it, end, self.source.time_us)),
+                );
                 self.complete(end);
             }
             Message::Origin { name, lsn } => self.source.origin = Some((name.into(), lsn)),
@@ -131,7 +141,12 @@ impl Changes {
                     && session.settings.message_prefixes.accepts(prefix)
                 {
                     let block = self.count(&"LOGICAL_DECODING_MESSAGE");
-                    batch.records.push(session.events.message(prefix, content, &self.source, block));
+                    batch.records.push(session.events.message(
+                        prefix,
+                        content,
+                        &self.source,
+                        block,
+                    ));
                 }
             }
         }
@@ -152,7 +167,9 @@ impl Changes {
         self.recent_xids.push_back(xid);
         if self.position.transaction.as_ref().is_none_or(|stored| stored.xid != xid) {
             let transaction = self.position.transaction.insert(Transaction::begin(xid, lsn));
-            batch.records.extend(self.has_metadata.then(|| session.events.begin(transaction, lsn, time_us)));
+            batch
+                .records
+                .extend(self.has_metadata.then(|| session.events.begin(transaction, lsn, time_us)));
         }
     }
 
@@ -161,36 +178,52 @@ impl Changes {
         self.source.last_commit = Some(end);
     }
 
-    /// Advances the position to the current replication message. Returns false if that message was already sent before a restart.
+    /// Advances the position to the current replication message. Returns false if that message was
+    /// already sent before a restart.
     fn advance(&mut self, message_type: &'static str) -> Result<bool> {
         let transaction = self.position.transaction.as_mut();
-        let transaction = transaction
-            .ok_or_else(|| ConnectError::fatal("PostgreSQL sent a change outside a transaction."))?;
+        let transaction = transaction.ok_or_else(|| {
+            ConnectError::fatal("PostgreSQL sent a change outside a transaction.")
+        })?;
         Ok(transaction.advance(self.step, message_type))
     }
 
-    /// Counts a change event in the current transaction, and returns the event's `transaction` metadata field; null if transaction
-    /// metadata is disabled.
+    /// Counts a change event in the current transaction, and returns the event's `transaction`
+    /// metadata field; null if transaction metadata is disabled.
     fn count(&mut self, table: &dyn std::fmt::Display) -> Value {
-        let Some(transaction) = self.position.transaction.as_mut().filter(|_| self.has_metadata) else {
+        let Some(transaction) = self.position.transaction.as_mut().filter(|_| self.has_metadata)
+        else {
             return Value::Null;
         };
-        let order = *transaction.counts.entry(table.to_string()).and_modify(|count| *count += 1).or_insert(1);
+        let order = *transaction
+            .counts
+            .entry(table.to_string())
+            .and_modify(|count| *count += 1)
+            .or_insert(1);
         transaction_block(transaction, self.step.lsn, order)
     }
 
     async fn define(&mut self, relation: &Relation<'_>, session: &mut Session) -> Result<()> {
-        let id = TableId { oid: relation.oid, schema: relation.schema.into(), name: relation.name.into() };
+        let id = TableId {
+            oid: relation.oid,
+            schema: relation.schema.into(),
+            name: relation.name.into(),
+        };
         let mut captured = None;
         if session.settings.captures(&id) {
-            // Wait until the current transaction is visible before reading the catalog, because it may have created the table.
+            // Wait until the current transaction is visible before reading the catalog, because it
+            // may have created the table.
             session.catalog.await_visible(self.recent_xids.back().copied().as_slice()).await?;
             let definition = session.catalog.define_relation(id, relation).await?;
-            let table = Table::new(definition.clone(), Columns::All, &session.settings, &session.context)?;
+            let table =
+                Table::new(definition.clone(), Columns::All, &session.settings, &session.context)?;
             let has_identity = relation.columns.iter().any(|column| column.is_in_identity);
-            if has_identity && table.key_columns().any(|index| !relation.columns[index].is_in_identity) {
+            if has_identity
+                && table.key_columns().any(|index| !relation.columns[index].is_in_identity)
+            {
                 session.context.warn(format!(
-                    "The key of {} is not part of its replica identity, so delete events have a wrong key. Set REPLICA IDENTITY FULL.",
+                    "The key of {} is not part of its replica identity, so delete events have a \
+                     wrong key. Set REPLICA IDENTITY FULL.",
                     table.id
                 ));
             }
@@ -213,20 +246,29 @@ impl Changes {
         })
     }
 
-    fn truncate(&mut self, lsn: Lsn, oid: u32, session: &mut Session, batch: &mut Batch) -> Result<()> {
+    fn truncate(
+        &mut self,
+        lsn: Lsn,
+        oid: u32,
+        session: &mut Session,
+        batch: &mut Batch,
+    ) -> Result<()> {
         let Some(captured) = self.captured(oid)? else { return Ok(()) };
         self.step = self.step.next_row(lsn);
         if !self.advance("TRUNCATE")? {
             return Ok(());
         }
         self.incremental.table_changed(oid);
-        if session.settings.common.skips('t') && !session.settings.common.skipped_operations.is_set {
+        if session.settings.common.skips('t') && !session.settings.common.skipped_operations.is_set
+        {
             let id = &captured.table.id;
             session.context.warn_of_gap(format!(
-                "The table {id} was truncated, and no event says so. Set skipped.operations=none to get one."
+                "The table {id} was truncated, and no event says so. Set skipped.operations=none \
+                 to get one."
             ));
         }
-        let change = Change::new(Operation::Truncate, SchemaAndValue::NULL, Value::Null, Value::Null);
+        let change =
+            Change::new(Operation::Truncate, SchemaAndValue::NULL, Value::Null, Value::Null);
         self.send(&captured.table, change, session, batch);
         Ok(())
     }
@@ -261,7 +303,9 @@ impl Changes {
             complete_from_old(new, old.as_deref());
             missing.extend(match superseded {
                 Some(values) => values,
-                None => reread_unchanged(table, old.as_deref(), new, self.source.xid, session).await?,
+                None => {
+                    reread_unchanged(table, old.as_deref(), new, self.source.xid, session).await?
+                }
             });
             for (index, value) in &missing {
                 new[*index] = value.as_deref().map_or(Cell::Null, Cell::Text);
@@ -287,9 +331,11 @@ impl Changes {
         session: &mut Session,
         batch: &mut Batch,
     ) -> Result<()> {
-        let convert = |row: &[Cell<'_>]| Ok::<_, ConnectError>((table.key(row)?, table.value(row)?));
+        let convert =
+            |row: &[Cell<'_>]| Ok::<_, ConnectError>((table.key(row)?, table.value(row)?));
         let (old, new) = (rows.0.map(convert).transpose()?, rows.1.map(convert).transpose()?);
-        let operation = [Operation::Create, Operation::Update, Operation::Delete][operation as usize];
+        let operation =
+            [Operation::Create, Operation::Update, Operation::Delete][operation as usize];
         for change in session.events.envelopes.changes_of_row(operation, old, new) {
             self.send(table, change, session, batch);
         }

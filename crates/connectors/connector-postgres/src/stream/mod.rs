@@ -22,10 +22,11 @@ pub struct Stream {
     received: Lsn,
     /// The LSN that is stored in Kafka, and therefore confirmed to the replication slot.
     confirmed: Lsn,
-    /// The LSN before which all committed transactions have been sent, as of the last source offset that a poll returned.
+    /// The LSN before which all committed transactions have been sent, as of the last source offset
+    /// that a poll returned.
     reported: Option<Lsn>,
-    /// Whether PostgreSQL has requested a standby status update. It does so before the replication connection times out, and before
-    /// shutting down, when it waits for the confirmation.
+    /// Whether PostgreSQL has requested a standby status update. It does so before the replication
+    /// connection times out, and before shutting down, when it waits for the confirmation.
     wants_reply: bool,
     status: Timer,
     idle_offsets: Timer,
@@ -48,7 +49,8 @@ impl Stream {
             ("publication_names", crate::wire::identifier(&settings.publication)),
         ];
         options.extend((connection.major_version() >= 14).then(|| ("messages", "true".to_owned())));
-        let extra = settings.config.stream_options.split(';').filter_map(|pair| pair.split_once('='));
+        let extra =
+            settings.config.stream_options.split(';').filter_map(|pair| pair.split_once('='));
         options.extend(extra.map(|(name, value)| (name.trim(), value.trim().to_owned())));
         let replication =
             Replication::start(connection, &settings.config.slot, position.end(), &options).await?;
@@ -76,16 +78,20 @@ impl Stream {
         self.changes.position.transaction.is_some()
     }
 
-    /// Fills the batch with change events from the replication stream. Returns the source offset after the batch if that offset should be
-    /// stored.
-    pub async fn poll(&mut self, session: &mut Session, batch: &mut Batch) -> Result<Option<Fields>> {
+    /// Fills the batch with change events from the replication stream. Returns the source offset
+    /// after the batch if that offset should be stored.
+    pub async fn poll(
+        &mut self,
+        session: &mut Session,
+        batch: &mut Batch,
+    ) -> Result<Option<Fields>> {
         self.changes.read_chunk(session).await?;
         let was_in_transaction = self.is_in_transaction();
         while !batch.is_full() {
             if !self.is_in_transaction() {
                 self.changes.send_chunk(session, batch)?;
-                // End a half-full batch at this transaction boundary; under constant load, batches could otherwise always end inside a
-                // transaction.
+                // End a half-full batch at this transaction boundary; under constant load, batches
+                // could otherwise always end inside a transaction.
                 if batch.is_half_full() {
                     break;
                 }
@@ -108,8 +114,8 @@ impl Stream {
         }
         self.heartbeat(session, batch).await?;
         let Position { complete, .. } = self.changes.position;
-        // Report the source offset periodically even if no captured table changes, so that the replication slot advances past changes to
-        // other tables and databases.
+        // Report the source offset periodically even if no captured table changes, so that the
+        // replication slot advances past changes to other tables and databases.
         let is_due = !batch.is_empty()
             || self.changes.incremental.queue.take_is_modified()
             || (self.reported != Some(complete)

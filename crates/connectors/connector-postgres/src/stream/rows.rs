@@ -1,4 +1,5 @@
-//! Recovers the values of TOAST columns that an update did not change, which PostgreSQL omits from the replication stream.
+//! Recovers the values of TOAST columns that an update did not change, which PostgreSQL omits from
+//! the replication stream.
 
 use headwater_connect_data::Result;
 
@@ -6,7 +7,8 @@ use crate::session::Session;
 use crate::table::{ColumnValues, Table};
 use crate::wire::{Cell, literal};
 
-/// Copies unchanged TOAST values from the old row, which has them under REPLICA IDENTITY FULL, and always for key columns.
+/// Copies unchanged TOAST values from the old row, which has them under REPLICA IDENTITY FULL, and
+/// always for key columns.
 pub fn complete_from_old<'a>(new: &mut [Cell<'a>], old: Option<&[Cell<'a>]>) {
     for (new, old) in new.iter_mut().zip(old.unwrap_or_default()) {
         if let (Cell::Unchanged, Cell::Text(_)) = (*new, old) {
@@ -15,9 +17,10 @@ pub fn complete_from_old<'a>(new: &mut [Cell<'a>], old: Option<&[Cell<'a>]>) {
     }
 }
 
-/// Queries the table for unchanged TOAST values, which PostgreSQL omits from an update, if the event cannot just mark them as
-/// unavailable. That is the case after a key change, since consumers have no earlier value under the new key, and for types that have no
-/// such marker. If the row has changed again meanwhile, the events for those changes follow.
+/// Queries the table for unchanged TOAST values, which PostgreSQL omits from an update, if the
+/// event cannot just mark them as unavailable. That is the case after a key change, since consumers
+/// have no earlier value under the new key, and for types that have no such marker. If the row has
+/// changed again meanwhile, the events for those changes follow.
 pub async fn reread_unchanged(
     table: &Table,
     old: Option<&[Cell<'_>]>,
@@ -25,9 +28,11 @@ pub async fn reread_unchanged(
     xid: Option<i64>,
     session: &mut Session,
 ) -> Result<ColumnValues> {
-    let is_key_change = old.is_some_and(|old| table.key_columns().any(|index| old[index] != new[index]));
-    let wanted =
-        table.unchanged_columns(new).filter(|(_, has_placeholder)| is_key_change || !has_placeholder);
+    let is_key_change =
+        old.is_some_and(|old| table.key_columns().any(|index| old[index] != new[index]));
+    let wanted = table
+        .unchanged_columns(new)
+        .filter(|(_, has_placeholder)| is_key_change || !has_placeholder);
     let wanted: Vec<usize> = wanted.map(|(index, _)| index).collect();
     if wanted.is_empty() || table.unique_columns.is_empty() {
         return Ok(Vec::new());
@@ -45,7 +50,9 @@ pub async fn reread_unchanged(
     );
     let rows = match session.catalog.connection.query(&sql).await {
         Err(error) if !error.is_retriable() => {
-            session.context.warn(format!("Cannot read unchanged TOAST values of {}: {error}", table.id));
+            session
+                .context
+                .warn(format!("Cannot read unchanged TOAST values of {}: {error}", table.id));
             Vec::new()
         }
         outcome => outcome?,

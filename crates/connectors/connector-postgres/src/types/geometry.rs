@@ -1,13 +1,16 @@
 //! PostgreSQL's geometric types, those of PostGIS, and the vectors of pgvector.
 
-use headwater_change_events::values::{from_hex, geometry_schema, named, point_schema, vector_schema};
+use headwater_change_events::values::{
+    from_hex, geometry_schema, named, point_schema, vector_schema,
+};
 use headwater_connect_data::{Schema, SchemaBuilder, SchemaType, Struct, Value};
 
 /// The geometry type codes of the well-known binary (WKB) format.
 const WKB_POINT: u32 = 1;
 const WKB_LINE_STRING: u32 = 2;
 const WKB_POLYGON: u32 = 3;
-/// The bit in a PostGIS binary geometry's type code that means that a spatial reference id (SRID) follows.
+/// The bit in a PostGIS binary geometry's type code that means that a spatial reference id (SRID)
+/// follows.
 const WKB_HAS_SRID: u32 = 0x2000_0000;
 
 #[derive(Clone, Copy, Debug)]
@@ -46,8 +49,10 @@ impl Shape {
     }
 
     pub fn schema(self) -> SchemaBuilder {
-        let structure = |name: &str, doc: &str| named(SchemaType::Struct, &format!("data.{name}")).doc(doc);
-        let (double, srid) = (|| Schema::required(SchemaType::Float64), Schema::optional(SchemaType::Int32));
+        let structure =
+            |name: &str, doc: &str| named(SchemaType::Struct, &format!("data.{name}")).doc(doc);
+        let (double, srid) =
+            (|| Schema::required(SchemaType::Float64), Schema::optional(SchemaType::Int32));
         match self {
             Self::Point => point_schema(),
             Self::Line => ["a", "b", "c"]
@@ -62,12 +67,17 @@ impl Shape {
             Self::Geography => structure("geometry.Geography", "Geography")
                 .field("wkb", Schema::required(SchemaType::Bytes))
                 .field("srid", srid),
-            Self::Segment | Self::Box | Self::Path | Self::Polygon | Self::Geometry => geometry_schema(),
+            Self::Segment | Self::Box | Self::Path | Self::Polygon | Self::Geometry => {
+                geometry_schema()
+            }
             Self::Vector => vector_schema(SchemaType::Float64, "DoubleVector"),
             Self::HalfVector => vector_schema(SchemaType::Float32, "FloatVector"),
             Self::SparseVector => structure("SparseDoubleVector", "Sparse double vector")
                 .field("dimensions", Schema::required(SchemaType::Int16))
-                .field("vector", SchemaBuilder::map(Schema::required(SchemaType::Int16), double()).build()),
+                .field(
+                    "vector",
+                    SchemaBuilder::map(Schema::required(SchemaType::Int16), double()).build(),
+                ),
         }
     }
 
@@ -101,7 +111,8 @@ impl Shape {
             .filter(|part| !part.is_empty());
         let numbers: Vec<f64> = parts.map(|part| part.parse().ok()).collect::<Option<_>>()?;
         let outline = |wkb_type, points: &[f64], extensions: &[(&str, &str)]| {
-            let extensions = extensions.iter().map(|(key, value)| ((*key).into(), (*value).into())).collect();
+            let extensions =
+                extensions.iter().map(|(key, value)| ((*key).into(), (*value).into())).collect();
             structure(vec![wkb(wkb_type, points).into(), Value::Null, Value::Map(extensions)])
         };
         let short = |number: f64| i16::try_from(number as i64).ok().map(Value::Int16);
@@ -123,13 +134,18 @@ impl Shape {
                 let closing: &[f64] = if points.ends_with(&[x, y]) { &[] } else { &[x, y] };
                 outline(WKB_POLYGON, &[points, closing].concat(), &[("type", "polygon")])
             }
-            (Self::Vector, items) => Some(Value::Array(items.iter().map(|item| (*item).into()).collect())),
+            (Self::Vector, items) => {
+                Some(Value::Array(items.iter().map(|item| (*item).into()).collect()))
+            }
             (Self::HalfVector, items) => {
                 Some(Value::Array(items.iter().map(|item| (*item as f32).into()).collect()))
             }
             (Self::SparseVector, [entries @ .., dimensions]) => {
-                let entries =
-                    entries.as_chunks().0.iter().map(|[index, item]| Some((short(*index)?, (*item).into())));
+                let entries = entries
+                    .as_chunks()
+                    .0
+                    .iter()
+                    .map(|[index, item]| Some((short(*index)?, (*item).into())));
                 structure(vec![short(*dimensions)?, Value::Map(entries.collect::<Option<_>>()?)])
             }
             _ => None,
@@ -138,8 +154,11 @@ impl Shape {
 }
 
 fn point(schema: &Schema, x: f64, y: f64) -> Value {
-    Struct::from_values(schema.clone(), vec![x.into(), y.into(), wkb(WKB_POINT, &[x, y]).into(), Value::Null])
-        .into()
+    Struct::from_values(
+        schema.clone(),
+        vec![x.into(), y.into(), wkb(WKB_POINT, &[x, y]).into(), Value::Null],
+    )
+    .into()
 }
 
 /// Encodes a geometry as little-endian WKB. A polygon has one ring.

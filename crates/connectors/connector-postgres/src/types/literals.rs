@@ -4,7 +4,8 @@
 pub fn array(text: &str, delimiter: char) -> Option<Vec<Option<String>>> {
     // Skip the bounds prefix, such as `[0:2]=`, of an array whose lower bound is not 1.
     let text = if text.starts_with('[') { text.split_once('=')?.1 } else { text };
-    let mut rest = text.strip_prefix('{')?.strip_suffix('}').filter(|inner| !inner.starts_with('{'))?;
+    let mut rest =
+        text.strip_prefix('{')?.strip_suffix('}').filter(|inner| !inner.starts_with('{'))?;
     let mut elements = Vec::new();
     while !rest.is_empty() {
         if !elements.is_empty() {
@@ -56,7 +57,8 @@ fn quoted(rest: &mut &str) -> Option<String> {
     Some(text)
 }
 
-/// Converts a bit string to bytes like Java's `BitSet.toByteArray`: little-endian, without the bytes above the highest set bit.
+/// Converts a bit string to bytes like Java's `BitSet.toByteArray`: little-endian, without the
+/// bytes above the highest set bit.
 pub fn bits(text: &str) -> Option<Vec<u8>> {
     let byte = |digits: &[u8]| u8::from_str_radix(str::from_utf8(digits).ok()?, 2).ok();
     text.trim_start_matches('0').as_bytes().rchunks(8).map(byte).collect()

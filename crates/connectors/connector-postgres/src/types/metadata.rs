@@ -1,4 +1,5 @@
-//! The length and scale that PostgreSQL's JDBC driver reports for a column, for `column.propagate.source.type`.
+//! The length and scale that PostgreSQL's JDBC driver reports for a column, for
+//! `column.propagate.source.type`.
 
 use super::PgType;
 use super::numeric::precision_and_scale;

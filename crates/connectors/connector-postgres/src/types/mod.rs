@@ -1,4 +1,5 @@
-//! Maps PostgreSQL column types to Connect schemas, and their text values to Connect values, as Debezium does. This module does no I/O.
+//! Maps PostgreSQL column types to Connect schemas, and their text values to Connect values, as
+//! Debezium does. This module does no I/O.
 
 mod defaults;
 mod geometry;
@@ -34,7 +35,8 @@ pub struct PgType {
     pub array_delimiter: Option<char>,
 }
 
-/// The settings that determine how PostgreSQL types, such as decimals, times and binary data, are represented in change events.
+/// The settings that determine how PostgreSQL types, such as decimals, times and binary data, are
+/// represented in change events.
 #[derive(Clone, Copy, Debug)]
 pub struct Modes {
     pub decimal: DecimalMode,
@@ -66,7 +68,8 @@ pub enum Kind {
         length: i32,
     },
     Bytea(BinaryMode),
-    /// A PostgreSQL type that Debezium does not support. Values are emitted as the bytes of their text representation.
+    /// A PostgreSQL type that Debezium does not support. Values are emitted as the bytes of their
+    /// text representation.
     Unknown(BinaryMode),
     Hstore {
         as_map: bool,
@@ -87,8 +90,8 @@ impl Kind {
         let unknown = || modes.includes_unknown.then_some(Self::Unknown(modes.binary));
         let scalar = Self::of_scalar(pg_type, modes).or_else(unknown)?;
         let Some(delimiter) = pg_type.array_delimiter else { return Some(scalar) };
-        let is_left_out =
-            ["money", "name", "interval", "varbit", "xml", "point", "refcursor"].contains(&&*pg_type.name);
+        let is_left_out = ["money", "name", "interval", "varbit", "xml", "point", "refcursor"]
+            .contains(&&*pg_type.name);
         (!is_left_out).then(|| Self::Array { element: Box::new(scalar), delimiter })
     }
 
@@ -100,7 +103,9 @@ impl Kind {
         Some(match name {
             "bool" => Self::Boolean,
             "bit" | "varbit" if modifier == 1 => Self::Boolean,
-            "bit" | "varbit" => Self::Bits { length: if modifier < 0 { i32::MAX } else { modifier } },
+            "bit" | "varbit" => {
+                Self::Bits { length: if modifier < 0 { i32::MAX } else { modifier } }
+            }
             "int2" => Self::Int16,
             "int4" => Self::Int32,
             "int8" | "oid" => Self::Int64,
@@ -108,9 +113,9 @@ impl Kind {
             "float8" => Self::Float64,
             "numeric" => Self::Numeric(Numeric::decimal(modifier, modes.decimal)),
             "money" => Self::Numeric(Numeric::money(modes.money_digits, modes.decimal)),
-            "text" | "varchar" | "bpchar" | "char" | "name" | "citext" | "isbn" | "inet" | "cidr"
-            | "macaddr" | "macaddr8" | "int4range" | "int8range" | "numrange" | "tsrange" | "tstzrange"
-            | "daterange" => Self::Text(None),
+            "text" | "varchar" | "bpchar" | "char" | "name" | "citext" | "isbn" | "inet"
+            | "cidr" | "macaddr" | "macaddr8" | "int4range" | "int8range" | "numrange"
+            | "tsrange" | "tstzrange" | "daterange" => Self::Text(None),
             "json" | "jsonb" => Self::Text(Some(JSON)),
             "uuid" => Self::Text(Some(UUID)),
             "xml" => Self::Text(Some("data.Xml")),
@@ -126,7 +131,8 @@ impl Kind {
         })
     }
 
-    /// The Connect schema of this type. It is required, except for the geometric types that Debezium always makes optional.
+    /// The Connect schema of this type. It is required, except for the geometric types that
+    /// Debezium always makes optional.
     pub fn schema(&self) -> SchemaBuilder {
         match self {
             Self::Boolean => SchemaBuilder::new(SchemaType::Boolean),
@@ -139,7 +145,9 @@ impl Kind {
             Self::Temporal(temporal) => temporal.schema(),
             Self::Text(None) => SchemaBuilder::new(SchemaType::String),
             Self::Text(Some(name)) => named(SchemaType::String, name),
-            Self::Enum { allowed } => named(SchemaType::String, "data.Enum").parameter("allowed", allowed),
+            Self::Enum { allowed } => {
+                named(SchemaType::String, "data.Enum").parameter("allowed", allowed)
+            }
             Self::Bits { length } => {
                 named(SchemaType::Bytes, "data.Bits").parameter("length", length.to_string())
             }
@@ -155,8 +163,8 @@ impl Kind {
         }
     }
 
-    /// Parses a value from PostgreSQL's text output format. Returns `None` if `schema`, which was built from [`Self::schema`], cannot
-    /// represent the value.
+    /// Parses a value from PostgreSQL's text output format. Returns `None` if `schema`, which was
+    /// built from [`Self::schema`], cannot represent the value.
     pub fn parse(&self, text: &str, schema: &Schema) -> Option<Value> {
         Some(match self {
             Self::Boolean => Value::Boolean(matches!(text, "t" | "true" | "1")),
@@ -180,13 +188,17 @@ impl Kind {
                     None => schema.is_optional().then_some(Value::Null),
                 };
                 Value::Array(
-                    literals::array(text, *delimiter)?.into_iter().map(parse).collect::<Option<_>>()?,
+                    literals::array(text, *delimiter)?
+                        .into_iter()
+                        .map(parse)
+                        .collect::<Option<_>>()?,
                 )
             }
         })
     }
 
-    /// Returns the type's zero value. It fills a required field whose value is not in the WAL, such as a non-key column of a deleted row.
+    /// Returns the type's zero value. It fills a required field whose value is not in the WAL, such
+    /// as a non-key column of a deleted row.
     pub fn zero(&self, schema: &Schema) -> Value {
         let text = match self {
             Self::Temporal(temporal) => return temporal.zero(),
@@ -203,8 +215,8 @@ impl Kind {
         self.parse(text, schema).expect("each kind parses the text of its zero")
     }
 
-    /// The marker value that a change event carries for an unchanged TOAST column; `None` if the type has no value that a consumer could
-    /// recognize as the marker.
+    /// The marker value that a change event carries for an unchanged TOAST column; `None` if the
+    /// type has no value that a consumer could recognize as the marker.
     pub fn placeholder(&self, placeholder: &UnavailableValue) -> Option<Value> {
         let text = Value::from(placeholder.text.clone());
         let signed = placeholder.numbers();
@@ -230,7 +242,9 @@ impl Kind {
 
 fn hstore_value(pairs: Vec<(String, Option<String>)>, as_map: bool) -> Value {
     if as_map {
-        return Value::Map(pairs.into_iter().map(|(key, value)| (key.into(), value.into())).collect());
+        return Value::Map(
+            pairs.into_iter().map(|(key, value)| (key.into(), value.into())).collect(),
+        );
     }
     let member = |(key, value): (String, Option<String>)| {
         format!("{}:{}", serde_json::Value::from(key), serde_json::Value::from(value))

@@ -1,5 +1,5 @@
-//! Converts PostgreSQL `numeric` and `money` values to Connect values. Floating point, which can lose precision, is used only with
-//! `decimal.handling.mode=double`.
+//! Converts PostgreSQL `numeric` and `money` values to Connect values. Floating point, which can
+//! lose precision, is used only with `decimal.handling.mode=double`.
 
 use std::borrow::Cow;
 
@@ -15,7 +15,8 @@ pub struct Numeric {
     is_money: bool,
 }
 
-/// The precision and scale in the modifier of `numeric`. The scale has 11 bits, and can be negative from PostgreSQL 15 on.
+/// The precision and scale in the modifier of `numeric`. The scale has 11 bits, and can be negative
+/// from PostgreSQL 15 on.
 pub fn precision_and_scale(modifier: i32) -> Option<(i32, i32)> {
     let packed = modifier.checked_sub(4).filter(|packed| *packed >= 0)?;
     Some((packed >> 16, ((packed & 0x7ff) ^ 0x400) - 0x400))
@@ -45,13 +46,16 @@ impl Numeric {
     }
 
     pub fn parse(self, text: &str, schema: &Schema) -> Option<Value> {
-        let text = if self.is_money { Cow::Owned(self.plain_money(text)) } else { Cow::Borrowed(text) };
+        let text =
+            if self.is_money { Cow::Owned(self.plain_money(text)) } else { Cow::Borrowed(text) };
         Some(match (self.mode, self.scale, &*text) {
             (DecimalMode::Double, ..) => Value::Float64(text.parse().ok()?),
             (DecimalMode::String, _, "NaN") => "NAN".into(),
             (DecimalMode::String, _, "Infinity") => "POSITIVE_INFINITY".into(),
             (DecimalMode::String, _, "-Infinity") => "NEGATIVE_INFINITY".into(),
-            (DecimalMode::String, Some(scale), text) if fraction(text).len() < scale.max(0) as usize => {
+            (DecimalMode::String, Some(scale), text)
+                if fraction(text).len() < scale.max(0) as usize =>
+            {
                 with_scale(decimal(text)?, scale).to_plain_string().into()
             }
             (DecimalMode::String, _, text) => text.into(),
@@ -67,8 +71,9 @@ impl Numeric {
         })
     }
 
-    /// Converts a PostgreSQL `money` string to a plain decimal, removing the `lc_monetary` formatting. A separator followed by three
-    /// digits is a thousands separator, unless the currency has three decimals.
+    /// Converts a PostgreSQL `money` string to a plain decimal, removing the `lc_monetary`
+    /// formatting. A separator followed by three digits is a thousands separator, unless the
+    /// currency has three decimals.
     fn plain_money(self, text: &str) -> String {
         let digits = |part: &str| part.chars().filter(char::is_ascii_digit).collect::<String>();
         let sign = if text.contains(['-', '(']) { "-" } else { "" };

@@ -1,5 +1,5 @@
-//! Parses PostgreSQL dates and times in the ISO date style, and intervals in the `postgres` interval style. The results do not depend on
-//! the host's time zone.
+//! Parses PostgreSQL dates and times in the ISO date style, and intervals in the `postgres`
+//! interval style. The results do not depend on the host's time zone.
 
 use headwater_change_events::time::{DAY_US, Instant, SECOND_US, Unit, days_from_civil};
 use headwater_change_events::values::named;
@@ -68,8 +68,11 @@ impl Temporal {
     }
 
     pub fn zero(self) -> Value {
-        let without_fraction =
-            if let Self::ZonedTimestamp { .. } = self { Self::ZonedTimestamp { digits: 0 } } else { self };
+        let without_fraction = if let Self::ZonedTimestamp { .. } = self {
+            Self::ZonedTimestamp { digits: 0 }
+        } else {
+            self
+        };
         without_fraction.parse(self.zero_text()).expect("each kind parses the text of its zero")
     }
 }
@@ -85,7 +88,8 @@ fn date_value(text: &str, unit: Unit) -> Option<Value> {
 }
 
 fn timestamp_value(text: &str, unit: Unit) -> Option<Value> {
-    // Map `infinity` and `-infinity` to the JDBC driver's millisecond values, or to the `i64` limits for finer units.
+    // Map `infinity` and `-infinity` to the JDBC driver's millisecond values, or to the `i64`
+    // limits for finer units.
     let (instant, limit) = match text {
         "infinity" => (Instant::from_ms(9_223_372_036_825_200_000), Some(i64::MAX)),
         "-infinity" => (Instant::from_ms(-9_223_372_036_832_400_000), Some(i64::MIN)),
@@ -102,12 +106,13 @@ fn parse_instant(text: &str) -> Option<Instant> {
     let (text, is_bc) = text.strip_suffix(" BC").map_or((text, false), |text| (text, true));
     let (date, time) = text.split_once(' ').unwrap_or((text, "00:00:00"));
     let [year, month, day] = three_numbers(date, b'-')?;
-    let (days, us) = (days_from_civil(if is_bc { 1 - year } else { year }, month, day), utc_time_us(time)?);
+    let (days, us) =
+        (days_from_civil(if is_bc { 1 - year } else { year }, month, day), utc_time_us(time)?);
     Some(Instant { days: days + us.div_euclid(DAY_US), us: us.rem_euclid(DAY_US) })
 }
 
-/// Parses three unsigned integers separated by `separator`. Each must fit 32 bits, so that date and time arithmetic on them cannot
-/// overflow.
+/// Parses three unsigned integers separated by `separator`. Each must fit 32 bits, so that date and
+/// time arithmetic on them cannot overflow.
 fn three_numbers(text: &str, separator: u8) -> Option<[i64; 3]> {
     let (mut numbers, mut index) = ([0u32; 3], 0);
     for byte in text.bytes() {
@@ -121,24 +126,28 @@ fn three_numbers(text: &str, separator: u8) -> Option<[i64; 3]> {
     (index == 2).then(|| numbers.map(i64::from))
 }
 
-/// Parses a time such as `13:14:15[.123]` into microseconds. The hours of an interval can exceed 24.
+/// Parses a time such as `13:14:15[.123]` into microseconds. The hours of an interval can
+/// exceed 24.
 fn time_of_day_us(text: &str) -> Option<i64> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, "0"));
     let [hours, minutes, seconds] = three_numbers(whole, b':')?;
-    let us = i64::from(fraction.parse::<u32>().ok()?) * 10i64.pow(6usize.checked_sub(fraction.len())? as u32);
+    let us = i64::from(fraction.parse::<u32>().ok()?)
+        * 10i64.pow(6usize.checked_sub(fraction.len())? as u32);
     ((hours * 60 + minutes) * 60 + seconds).checked_mul(SECOND_US)?.checked_add(us)
 }
 
-/// Parses a time of day into microseconds since midnight, converted to UTC if it has a time zone offset. The result can be in the
-/// previous or next day.
+/// Parses a time of day into microseconds since midnight, converted to UTC if it has a time zone
+/// offset. The result can be in the previous or next day.
 fn utc_time_us(text: &str) -> Option<i64> {
     let Some((time, offset)) = text.split_once(['+', '-']) else { return time_of_day_us(text) };
     let part_s = |(part, unit): (&str, i64)| Some(i64::from(part.parse::<u8>().ok()?) * unit);
     let offset_s: i64 = offset.split(':').zip([3600, 60, 1]).map(part_s).sum::<Option<_>>()?;
-    time_of_day_us(time)?.checked_add(if text.contains('-') { offset_s } else { -offset_s } * SECOND_US)
+    time_of_day_us(time)?
+        .checked_add(if text.contains('-') { offset_s } else { -offset_s } * SECOND_US)
 }
 
-/// Parses an interval such as `1 year 2 mons -3 days +04:05:06.78`, in which every part is optional.
+/// Parses an interval such as `1 year 2 mons -3 days +04:05:06.78`, in which every part is
+/// optional.
 fn interval_value(text: &str, as_string: bool) -> Option<Value> {
     let ([mut years, mut months, mut days], mut us) = ([0i32; 3], 0);
     let mut words = text.split(' ');
@@ -155,14 +164,20 @@ fn interval_value(text: &str, as_string: bool) -> Option<Value> {
             _ => return None,
         } = word.parse().ok()?;
     }
-    let (hours, minutes, us) = (us / (3600 * SECOND_US), us / (60 * SECOND_US) % 60, us % (60 * SECOND_US));
+    let (hours, minutes, us) =
+        (us / (3600 * SECOND_US), us / (60 * SECOND_US) % 60, us % (60 * SECOND_US));
     if as_string {
-        let seconds =
-            format!("{}{}.{:06}", if us < 0 { "-" } else { "" }, us.abs() / SECOND_US, us.abs() % SECOND_US);
+        let seconds = format!(
+            "{}{}.{:06}",
+            if us < 0 { "-" } else { "" },
+            us.abs() / SECOND_US,
+            us.abs() % SECOND_US
+        );
         let seconds = seconds.trim_end_matches('0').trim_end_matches('.');
         return Some(format!("P{years}Y{months}M{days}DT{hours}H{minutes}M{seconds}S").into());
     }
-    // Convert the interval to microseconds with Debezium's floating-point formula, so that the rounding matches.
+    // Convert the interval to microseconds with Debezium's floating-point formula, so that the
+    // rounding matches.
     let days = (f64::from(years) * 12.0 + f64::from(months)) * (365.25 / 12.0) + f64::from(days);
     let seconds = (us / SECOND_US) as f64 + (us % SECOND_US) as f64 / 1e6;
     Some(Value::Int64(

@@ -1,4 +1,5 @@
-//! Property tests of the parsers for PostgreSQL's text values. `conformance/services/postgres` compares their results with Debezium's.
+//! Property tests of the parsers for PostgreSQL's text values. `conformance/services/postgres`
+//! compares their results with Debezium's.
 
 use headwater_change_events::time::days_from_civil;
 use headwater_connect_data::BigDecimal;
@@ -74,7 +75,11 @@ fn any_text_gives_no_value_or_one_that_fits_the_schema() {
     for seed in seeds(4000) {
         let random = &mut Random::new(seed);
         let modes = Modes {
-            decimal: *random.pick(&[DecimalMode::Precise, DecimalMode::Double, DecimalMode::String]),
+            decimal: *random.pick(&[
+                DecimalMode::Precise,
+                DecimalMode::Double,
+                DecimalMode::String,
+            ]),
             time: *random.pick(&[Adaptive, Connect, IsoString, Microseconds]),
             binary: *random.pick(&[BinaryMode::Bytes, BinaryMode::Hex]),
             interval_as_string: random.one_in(2),
@@ -112,10 +117,13 @@ fn any_text_gives_no_value_or_one_that_fits_the_schema() {
 fn arrays_and_hstores_return_what_was_written() {
     for seed in seeds(1000) {
         let random = &mut Random::new(seed);
-        let items: Vec<_> =
-            (0..random.below(4)).map(|_| (!random.one_in(4)).then(|| random_text(random))).collect();
+        let items: Vec<_> = (0..random.below(4))
+            .map(|_| (!random.one_in(4)).then(|| random_text(random)))
+            .collect();
         let element = |item: &Option<String>| match item {
-            Some(text) if !text.is_empty() && !text.contains(['N', '"', '\\', ',', '{', '}', ' ']) => {
+            Some(text)
+                if !text.is_empty() && !text.contains(['N', '"', '\\', ',', '{', '}', ' ']) =>
+            {
                 text.clone()
             }
             _ => item.as_deref().map_or("NULL".to_owned(), quote),
@@ -140,8 +148,10 @@ fn arrays_and_hstores_return_what_was_written() {
 fn decimals_keep_every_digit() {
     for seed in seeds(1000) {
         let random = &mut Random::new(seed);
-        let (sign, whole, scale) = (*random.pick(&["", "-"]), 1 + random.below(40), random.below(20));
-        let mut digits = |count| (0..count).map(|_| *random.pick(&['0', '1', '9', '9'])).collect::<String>();
+        let (sign, whole, scale) =
+            (*random.pick(&["", "-"]), 1 + random.below(40), random.below(20));
+        let mut digits =
+            |count| (0..count).map(|_| *random.pick(&['0', '1', '9', '9'])).collect::<String>();
         let text = format!("{sign}{}.{}", digits(whole), digits(scale));
         let text = text.trim_end_matches('.');
         let expected: BigDecimal = text.parse().expect("a decimal");
@@ -150,13 +160,22 @@ fn decimals_keep_every_digit() {
         else {
             panic!("seed {seed}: {text}");
         };
-        assert_eq!((&*fixed, fixed.fractional_digit_count()), (&expected, scale as i64), "seed {seed}");
+        assert_eq!(
+            (&*fixed, fixed.fractional_digit_count()),
+            (&expected, scale as i64),
+            "seed {seed}"
+        );
         let free = parse("numeric", text).expect("a decimal");
-        let (Some(Value::Int32(scale)), Some(Value::Bytes(bytes))) = (free.get("scale"), free.get("value"))
+        let (Some(Value::Int32(scale)), Some(Value::Bytes(bytes))) =
+            (free.get("scale"), free.get("value"))
         else {
             panic!("seed {seed}: {free:?}");
         };
-        assert_eq!(headwater_connect_data::decimal_from_bytes(bytes, *scale), expected, "seed {seed}");
+        assert_eq!(
+            headwater_connect_data::decimal_from_bytes(bytes, *scale),
+            expected,
+            "seed {seed}"
+        );
     }
 }
 
@@ -179,7 +198,8 @@ fn the_calendar_counts_each_day_once_and_dates_are_written_as_read() {
     assert_eq!(days_from_civil(1970, 1, 1), 0);
     for seed in seeds(2000) {
         let random = &mut Random::new(seed);
-        let year = *random.pick(&[1, 1, 100]) * (1 + random.below(99) as i64) + *random.pick(&[0, 0, 1900]);
+        let year = *random.pick(&[1, 1, 100]) * (1 + random.below(99) as i64)
+            + *random.pick(&[0, 0, 1900]);
         let (year, month) = (year.min(9999), 1 + random.below(12));
         let is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
         let last = [31, 28 + i64::from(is_leap), 31, 30, 31, 30, 31, 31, 30, 31, 30, 31][month - 1];
@@ -199,10 +219,13 @@ fn a_time_that_does_not_fit_its_unit_is_not_wrapped() {
 
 #[test]
 fn types_of_extensions_that_a_stock_server_lacks() {
-    let geometry =
-        parse("geometry", "0101000020E6100000000000000000F03F0000000000000040").expect("a geometry");
+    let geometry = parse("geometry", "0101000020E6100000000000000000F03F0000000000000040")
+        .expect("a geometry");
     assert_eq!(geometry.get("srid"), Some(&Value::Int32(4326)));
-    assert_eq!(parse("vector", "[1,-2.5]"), Some(Value::Array(vec![1.0f64.into(), (-2.5f64).into()])));
+    assert_eq!(
+        parse("vector", "[1,-2.5]"),
+        Some(Value::Array(vec![1.0f64.into(), (-2.5f64).into()]))
+    );
     let sparse = parse("sparsevec", "{3:1.5}/5").expect("a vector");
     assert_eq!(sparse.get("dimensions"), Some(&Value::Int16(5)));
     assert_eq!(sparse.get("vector"), Some(&Value::Map(vec![(3i16.into(), 1.5f64.into())])));

@@ -1,6 +1,8 @@
-//! A connection that uses the simple query protocol, the only one that a replication connection accepts.
+//! A connection that uses the simple query protocol, the only one that a replication connection
+//! accepts.
 //!
-//! Snapshots and the replication stream both deliver values as text under the same session settings, so one parser serves both.
+//! Snapshots and the replication stream both deliver values as text under the same session
+//! settings, so one parser serves both.
 
 use std::io;
 use std::str::FromStr;
@@ -24,8 +26,8 @@ const READ_BYTES: usize = 256 << 10;
 const MAX_MESSAGE_BYTES: usize = 1 << 30;
 const OLDEST_VERSION: u32 = 12;
 
-/// The session settings of each connection, which override the role's and the database's defaults. The value parsers depend on these
-/// output formats.
+/// The session settings of each connection, which override the role's and the database's defaults.
+/// The value parsers depend on these output formats.
 const SESSION: [(&str, &str); 10] = [
     ("client_encoding", "UTF8"),
     ("DateStyle", "ISO"),
@@ -34,7 +36,8 @@ const SESSION: [(&str, &str); 10] = [
     ("extra_float_digits", "3"),
     ("bytea_output", "hex"),
     ("standard_conforming_strings", "on"),
-    // Make a query fail if row-level security would filter it, because the replication stream has all rows.
+    // Make a query fail if row-level security would filter it, because the replication stream has
+    // all rows.
     ("row_security", "off"),
     ("statement_timeout", "0"),
     ("idle_in_transaction_session_timeout", "0"),
@@ -60,7 +63,8 @@ impl Frame {
             return Ok(self);
         }
         let field = |code: u8| {
-            let found = self.body.split(|byte| *byte == 0).find_map(|field| field.strip_prefix(&[code]));
+            let found =
+                self.body.split(|byte| *byte == 0).find_map(|field| field.strip_prefix(&[code]));
             String::from_utf8_lossy(found.unwrap_or_default())
         };
         Err(Error::from_sqlstate(&field(b'C'), &field(b'M')).into())
@@ -105,11 +109,13 @@ pub struct Connection {
 }
 
 impl Connection {
-    /// Connects and authenticates. With `is_replication`, the connection accepts replication commands as well as SQL.
+    /// Connects and authenticates. With `is_replication`, the connection accepts replication
+    /// commands as well as SQL.
     pub async fn open(server: &ServerSettings, is_replication: bool) -> Result<Self> {
         let stream = open_stream(server).await?;
         let mut connection = Self { stream, input: BytesMut::new(), major_version: 0 };
-        let started = timeout(server.connect_timeout, connection.start_session(server, is_replication)).await;
+        let started =
+            timeout(server.connect_timeout, connection.start_session(server, is_replication)).await;
         started.map_err(|_| {
             ConnectError::retriable("PostgreSQL did not complete the authentication in time.")
         })??;
@@ -119,7 +125,8 @@ impl Connection {
         match connection.major_version {
             OLDEST_VERSION.. => Ok(connection),
             version => Err(ConnectError::fatal(format!(
-                "PostgreSQL {version} is not supported. The connector needs version {OLDEST_VERSION} or later."
+                "PostgreSQL {version} is not supported. The connector needs version \
+                 {OLDEST_VERSION} or later."
             ))),
         }
     }
@@ -142,7 +149,8 @@ impl Connection {
                 Frame::READY_FOR_QUERY => return Ok(()),
                 Frame::PARAMETER_STATUS if reader.c_string()? == "server_version" => {
                     let major = reader.c_string()?.split(|c: char| !c.is_ascii_digit()).next();
-                    self.major_version = major.and_then(|digits| digits.parse().ok()).unwrap_or_default();
+                    self.major_version =
+                        major.and_then(|digits| digits.parse().ok()).unwrap_or_default();
                 }
                 _ => {}
             }
@@ -167,11 +175,14 @@ impl Connection {
             }
             (SASL, Some(password)) => self.scram(password).await?,
             (CLEARTEXT | MD5 | SASL, None) => {
-                return Err(ConnectError::fatal("PostgreSQL requires a password: set database.password."));
+                return Err(ConnectError::fatal(
+                    "PostgreSQL requires a password: set database.password.",
+                ));
             }
             _ => {
                 return Err(ConnectError::fatal(
-                    "PostgreSQL requires an authentication method other than scram-sha-256, md5, password or cert.",
+                    "PostgreSQL requires an authentication method other than scram-sha-256, md5, \
+                     password or cert.",
                 ));
             }
         }
@@ -183,7 +194,8 @@ impl Connection {
             ConnectError::fatal(format!("SCRAM authentication failed: {error}")).with_source(error)
         };
         let mut scram = ScramSha256::new(password, ChannelBinding::unsupported());
-        self.send(|output| frontend::sasl_initial_response(SCRAM_SHA_256, scram.message(), output)).await?;
+        self.send(|output| frontend::sasl_initial_response(SCRAM_SHA_256, scram.message(), output))
+            .await?;
         scram.update(&self.authentication_message().await?.1).map_err(failed)?;
         self.send(|output| frontend::sasl_response(scram.message(), output)).await?;
         scram.finish(&self.authentication_message().await?.1).map_err(failed)
@@ -195,7 +207,10 @@ impl Connection {
         Ok((method.ok_or_else(malformed)?, body))
     }
 
-    pub(super) async fn send(&mut self, write: impl FnOnce(&mut BytesMut) -> io::Result<()>) -> Result<()> {
+    pub(super) async fn send(
+        &mut self,
+        write: impl FnOnce(&mut BytesMut) -> io::Result<()>,
+    ) -> Result<()> {
         let mut output = BytesMut::new();
         write(&mut output).map_err(|error| {
             ConnectError::fatal(format!("Cannot send a request: {error}")).with_source(error)
@@ -209,7 +224,8 @@ impl Connection {
         self.send(|output| frontend::query(sql, output)).await
     }
 
-    /// Runs statements and returns all their rows. The connection remains usable after an error that is not retriable.
+    /// Runs statements and returns all their rows. The connection remains usable after an error
+    /// that is not retriable.
     pub async fn query(&mut self, sql: &str) -> Result<Vec<Row>> {
         self.send_query(sql).await?;
         let (mut rows, mut failure) = (Vec::new(), None);
@@ -217,7 +233,9 @@ impl Connection {
             match self.next().await.map(Frame::checked) {
                 Err(lost) => return Err(failure.unwrap_or(lost)),
                 Ok(Err(error)) => failure = Some(error),
-                Ok(Ok(Frame { tag: Frame::READY_FOR_QUERY, .. })) => return failure.map_or(Ok(rows), Err),
+                Ok(Ok(Frame { tag: Frame::READY_FOR_QUERY, .. })) => {
+                    return failure.map_or(Ok(rows), Err);
+                }
                 Ok(Ok(Frame { tag: Frame::DATA_ROW, body })) => {
                     let cells = data_row(&body)?.into_iter();
                     rows.push(Row(cells.map(|cell| cell.text().map(str::to_owned)).collect()));
@@ -260,7 +278,8 @@ impl Connection {
         }
     }
 
-    /// Receives more bytes, and returns whether there were any. Without a deadline it takes only those that have arrived.
+    /// Receives more bytes, and returns whether there were any. Without a deadline it takes only
+    /// those that have arrived.
     pub async fn receive(&mut self, deadline: Option<Instant>) -> Result<bool> {
         let outcome = match deadline {
             Some(deadline) => timeout_at(deadline, self.read()).await.ok(),

@@ -1,4 +1,5 @@
-//! PostgreSQL's protocol: simple queries with text results, streaming replication, and the messages of `pgoutput`.
+//! PostgreSQL's protocol: simple queries with text results, streaming replication, and the messages
+//! of `pgoutput`.
 
 mod connection;
 pub mod pgoutput;

@@ -1,4 +1,5 @@
-//! Version 1 of `pgoutput`'s protocol, in which the server sends whole transactions in commit order, one row in each message.
+//! Version 1 of `pgoutput`'s protocol, in which the server sends whole transactions in commit
+//! order, one row in each message.
 
 use headwater_connect_data::Result;
 
@@ -19,11 +20,11 @@ pub enum Message<'a> {
         name: &'a str,
         lsn: Lsn,
     },
-    /// A table's definition. PostgreSQL sends it before the table's first change in a session, and again whenever the definition may have
-    /// changed.
+    /// A table's definition. PostgreSQL sends it before the table's first change in a session, and
+    /// again whenever the definition may have changed.
     Relation(Relation<'a>),
-    /// A pgoutput message that announces a user-defined type. Its content is ignored, because the system catalog describes the type in
-    /// more detail.
+    /// A pgoutput message that announces a user-defined type. Its content is ignored, because the
+    /// system catalog describes the type in more detail.
     Type,
     Row(RowChange<'a>),
     Truncate {
@@ -37,8 +38,9 @@ pub enum Message<'a> {
     },
 }
 
-/// An inserted, updated or deleted row. An insert has only the `new` values and a delete only the `old` values. An update includes the
-/// `old` values if it changes a replica identity column, or if the table has REPLICA IDENTITY FULL.
+/// An inserted, updated or deleted row. An insert has only the `new` values and a delete only the
+/// `old` values. An update includes the `old` values if it changes a replica identity column, or if
+/// the table has REPLICA IDENTITY FULL.
 #[derive(Debug, PartialEq, Eq)]
 pub struct RowChange<'a> {
     pub relation: u32,
@@ -59,7 +61,8 @@ pub struct Relation<'a> {
     pub oid: u32,
     pub schema: &'a str,
     pub name: &'a str,
-    /// `relreplident`: `d` for the primary key, `i` for an index, `f` for all columns, `n` for none.
+    /// `relreplident`: `d` for the primary key, `i` for an index, `f` for all columns, `n` for
+    /// none.
     pub identity: u8,
     pub columns: Vec<RelationColumn<'a>>,
 }
@@ -92,12 +95,18 @@ pub fn parse(payload: &[u8]) -> Result<Message<'_>> {
         b'D' => Message::Row(row_change(reader, RowOperation::Delete)?),
         b'T' => {
             let (count, _options) = (reader.u32()?, reader.u8()?);
-            Message::Truncate { relations: (0..count).map(|_| reader.u32()).collect::<Result<_>>()? }
+            Message::Truncate {
+                relations: (0..count).map(|_| reader.u32()).collect::<Result<_>>()?,
+            }
         }
         b'M' => {
             let (flags, _lsn, prefix, length) =
                 (reader.u8()?, reader.lsn()?, reader.c_string()?, reader.u32()?);
-            Message::Logical { is_transactional: flags & 1 != 0, prefix, content: reader.bytes(length)? }
+            Message::Logical {
+                is_transactional: flags & 1 != 0,
+                prefix,
+                content: reader.bytes(length)?,
+            }
         }
         _ => return Err(malformed()),
     })
@@ -126,7 +135,9 @@ fn row_change<'a>(reader: &mut Reader<'a>, operation: RowOperation) -> Result<Ro
     let (old, new) = match (operation, marker) {
         (RowOperation::Insert | RowOperation::Update, b'N') => (None, first),
         (RowOperation::Delete, b'K' | b'O') => (first, None),
-        (RowOperation::Update, b'K' | b'O') if reader.u8()? == b'N' => (first, Some(tuple(reader)?)),
+        (RowOperation::Update, b'K' | b'O') if reader.u8()? == b'N' => {
+            (first, Some(tuple(reader)?))
+        }
         _ => return Err(malformed()),
     };
     Ok(RowChange { relation, operation, old, new })
@@ -191,15 +202,16 @@ mod tests {
 
     fn row(random: &mut Random, bytes: &mut Vec<u8>, operation: RowOperation) -> Message<'static> {
         let (relation, old_marker) = (number(random, bytes), *random.pick(b"KO"));
-        let has_old =
-            operation == RowOperation::Delete || (operation == RowOperation::Update && random.one_in(2));
+        let has_old = operation == RowOperation::Delete
+            || (operation == RowOperation::Update && random.one_in(2));
         let old = has_old.then(|| cells(random, bytes, old_marker));
         let new = (operation != RowOperation::Delete).then(|| cells(random, bytes, b'N'));
         Message::Row(RowChange { relation, operation, old, new })
     }
 
     fn table(random: &mut Random, bytes: &mut Vec<u8>) -> Message<'static> {
-        let (oid, schema, name) = (number(random, bytes), c_string(random, bytes), c_string(random, bytes));
+        let (oid, schema, name) =
+            (number(random, bytes), c_string(random, bytes), c_string(random, bytes));
         let (identity, count) = (*random.pick(b"dnfi"), random.below(4) as u8);
         bytes.extend([identity, 0, count]);
         let column = |index: u8| {
@@ -215,7 +227,8 @@ mod tests {
         Message::Relation(Relation { oid, schema, name, identity, columns })
     }
 
-    /// Generates a random `pgoutput` message, and its encoding according to PostgreSQL's protocol documentation.
+    /// Generates a random `pgoutput` message, and its encoding according to PostgreSQL's protocol
+    /// documentation.
     fn generate(random: &mut Random) -> (Message<'static>, Vec<u8>) {
         let mut written = vec![*random.pick(b"BCORIUDTM")];
         let bytes = &mut written;

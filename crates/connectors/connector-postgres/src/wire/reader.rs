@@ -48,7 +48,9 @@ impl<'a> Reader<'a> {
 
     pub fn text(&mut self, length: u32) -> Result<&'a str> {
         str::from_utf8(self.bytes(length)?).map_err(|_| {
-            ConnectError::fatal("PostgreSQL sent text that is not UTF-8. Check the encoding of the database.")
+            ConnectError::fatal(
+                "PostgreSQL sent text that is not UTF-8. Check the encoding of the database.",
+            )
         })
     }
 

@@ -1,4 +1,5 @@
-//! The streaming replication protocol: log data and keepalives from the server, status updates to it.
+//! The streaming replication protocol: log data and keepalives from the server, status updates to
+//! it.
 
 use bytes::{BufMut as _, Bytes, BytesMut};
 use headwater_connect_data::{ConnectError, Result};
@@ -31,11 +32,14 @@ impl Replication {
         start: Lsn,
         options: &[(&str, String)],
     ) -> Result<Self> {
-        // Quote option values by only doubling single quotes, because replication commands have no `E'…'` syntax.
-        let option =
-            |(name, value): &(&str, String)| format!("{} '{}'", identifier(name), value.replace('\'', "''"));
+        // Quote option values by only doubling single quotes, because replication commands have no
+        // `E'…'` syntax.
+        let option = |(name, value): &(&str, String)| {
+            format!("{} '{}'", identifier(name), value.replace('\'', "''"))
+        };
         let options = options.iter().map(option).collect::<Vec<_>>().join(", ");
-        let command = format!("START_REPLICATION SLOT {} LOGICAL {start} ({options})", identifier(slot));
+        let command =
+            format!("START_REPLICATION SLOT {} LOGICAL {start} ({options})", identifier(slot));
         connection.send_query(&command).await?;
         while connection.next().await?.checked()?.tag != COPY_BOTH_RESPONSE {}
         Ok(Self(connection))
@@ -48,7 +52,9 @@ impl Replication {
             match tag {
                 COPY_DATA => return parse(&body).map(Some),
                 COPY_DONE | COMMAND_COMPLETE => {
-                    return Err(ConnectError::retriable("PostgreSQL ended the replication stream."));
+                    return Err(ConnectError::retriable(
+                        "PostgreSQL ended the replication stream.",
+                    ));
                 }
                 _ => {}
             }
@@ -56,7 +62,8 @@ impl Replication {
         Ok(None)
     }
 
-    /// Receives more bytes of the replication stream, and returns whether there were any. See [`Connection::receive`].
+    /// Receives more bytes of the replication stream, and returns whether there were any. See
+    /// [`Connection::receive`].
     pub async fn receive(&mut self, deadline: Option<Instant>) -> Result<bool> {
         self.0.receive(deadline).await
     }
@@ -68,7 +75,8 @@ impl Replication {
             output.put_u8(COPY_DATA);
             output.put_u32(LENGTH);
             output.put_u8(b'r');
-            // Send `received` as the standby status update's written LSN, and `confirmed` as both its flushed and applied LSNs.
+            // Send `received` as the standby status update's written LSN, and `confirmed` as both
+            // its flushed and applied LSNs.
             [received, confirmed, confirmed].iter().for_each(|lsn| output.put_u64(lsn.0));
             output.put_i64(now_us() - EPOCH_US);
             output.put_u8(0);

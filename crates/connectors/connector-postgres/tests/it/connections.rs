@@ -3,26 +3,35 @@ use headwater_connector_postgres::PostgresConnector;
 
 use crate::database::{Database, ITEMS, context};
 
-/// Tests SCRAM, MD5 and clear-text password authentication. The server's `pg_hba.conf` assigns one method to each test user, and accepts
-/// those users only over TLS.
+/// Tests SCRAM, MD5 and clear-text password authentication. The server's `pg_hba.conf` assigns one
+/// method to each test user, and accepts those users only over TLS.
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
 async fn passwords_and_tls() {
-    let mut database = Database::create("passwords", ITEMS, &[("database.sslmode", "verify-full")]).await;
+    let mut database =
+        Database::create("passwords", ITEMS, &[("database.sslmode", "verify-full")]).await;
     database.set("database.sslrootcert", &std::env::var("POSTGRES_CA").expect("the CA's file"));
-    database.sql("CREATE PUBLICATION dbz_publication FOR TABLE items; GRANT SELECT ON items TO PUBLIC").await;
+    database
+        .sql("CREATE PUBLICATION dbz_publication FOR TABLE items; GRANT SELECT ON items TO PUBLIC")
+        .await;
     for (id, (user, encryption)) in
-        [("by_scram", "scram-sha-256"), ("by_md5", "md5"), ("by_password", "md5")].into_iter().enumerate()
+        [("by_scram", "scram-sha-256"), ("by_md5", "md5"), ("by_password", "md5")]
+            .into_iter()
+            .enumerate()
     {
         database
             .sql(&format!(
-                "SET password_encryption = '{encryption}'; CREATE USER {user} REPLICATION PASSWORD ' sécret '"
+                "SET password_encryption = '{encryption}'; CREATE USER {user} REPLICATION PASSWORD \
+                 ' sécret '"
             ))
             .await;
         database.set("database.user", user);
         database.set("database.password", "wrong-secret");
         let failure = database.failure().await;
-        assert!(failure.contains("authentication failed") && !failure.contains("secret"), "{failure}");
+        assert!(
+            failure.contains("authentication failed") && !failure.contains("secret"),
+            "{failure}"
+        );
         database.set("database.password", " sécret ");
         let mut task = database.start().await;
         database.sql(&format!("INSERT INTO items VALUES ({id})")).await;

@@ -1,8 +1,10 @@
-//! Tests that the connector either delivers all changes of each captured table or reports why it cannot.
+//! Tests that the connector either delivers all changes of each captured table or reports why it
+//! cannot.
 
 use crate::database::{Database, ITEMS, field, reads, replica};
 
-const PARTITIONED: &str = "CREATE TABLE items (id int PRIMARY KEY, n int, body text) PARTITION BY RANGE (id);
+const PARTITIONED: &str =
+    "CREATE TABLE items (id int PRIMARY KEY, n int, body text) PARTITION BY RANGE (id);
     CREATE TABLE part PARTITION OF items DEFAULT; INSERT INTO items VALUES (1, 0, 'a');";
 const ONLY_ITEMS: (&str, &str) = ("table.include.list", "public.items");
 const FILTERED: (&str, &str) = ("publication.autocreate.mode", "filtered");
@@ -23,7 +25,8 @@ async fn each_row_and_change_of_a_partitioned_table_is_sent_once() {
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
 async fn a_publication_that_omits_changes_fails_with_the_statement_that_fixes_it() {
-    let schema = format!("{PARTITIONED} CREATE PUBLICATION dbz_publication WITH (publish = 'insert')");
+    let schema =
+        format!("{PARTITIONED} CREATE PUBLICATION dbz_publication WITH (publish = 'insert')");
     let mut database = Database::create("omitting", &schema, &[ONLY_ITEMS]).await;
     for _ in ["table", "root", "operations"] {
         let failure = database.failure().await;
@@ -62,7 +65,9 @@ async fn a_recreated_table_is_published_and_read_again() {
     for is_restarted in [false, true] {
         task.catch_up(&mut database).await;
         database
-            .sql(&format!("DROP TABLE items; {ITEMS} INSERT INTO items VALUES (1, 0, '{is_restarted}')"))
+            .sql(&format!(
+                "DROP TABLE items; {ITEMS} INSERT INTO items VALUES (1, 0, '{is_restarted}')"
+            ))
             .await;
         if is_restarted {
             drop(task);
@@ -72,7 +77,11 @@ async fn a_recreated_table_is_published_and_read_again() {
         database.sql("INSERT INTO items VALUES (2, 0, 'b')").await;
         records.extend(task.catch_up(&mut database).await);
         assert_eq!(replica(&records, "items"), database.rows("items").await);
-        assert!(task.warnings().contains("Changes of public.items may be missing"), "{}", task.warnings());
+        assert!(
+            task.warnings().contains("Changes of public.items may be missing"),
+            "{}",
+            task.warnings()
+        );
     }
 }
 
@@ -88,7 +97,11 @@ async fn a_table_that_was_left_out_of_the_lists_for_a_time_is_read_again() {
 
     database.set("table.include.list", "public.other,public.items");
     let mut task = database.start().await;
-    assert!(task.warnings().contains("Changes of public.items may be missing"), "{}", task.warnings());
+    assert!(
+        task.warnings().contains("Changes of public.items may be missing"),
+        "{}",
+        task.warnings()
+    );
     let records = task.read(&mut database, 1).await;
     assert_eq!(replica(&records, "items"), database.rows("items").await);
 }
@@ -96,9 +109,12 @@ async fn a_table_that_was_left_out_of_the_lists_for_a_time_is_read_again() {
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
 async fn a_gap_that_no_snapshot_may_fill_fails_the_task_once() {
-    let mut database = Database::create("unfilled", ITEMS, &[FILTERED, ("snapshot.mode", "no_data")]).await;
+    let mut database =
+        Database::create("unfilled", ITEMS, &[FILTERED, ("snapshot.mode", "no_data")]).await;
     database.start().await.catch_up(&mut database).await;
-    database.sql("ALTER PUBLICATION dbz_publication DROP TABLE items; INSERT INTO items VALUES (1)").await;
+    database
+        .sql("ALTER PUBLICATION dbz_publication DROP TABLE items; INSERT INTO items VALUES (1)")
+        .await;
     let error = database.start().await.error(&mut database).await;
     assert!(error.message().contains("Changes of public.items may be missing"), "{error}");
     assert_eq!(database.start().await.catch_up(&mut database).await, []);
@@ -123,12 +139,17 @@ async fn the_snapshot_obeys_the_row_filter_and_the_column_list() {
 #[ignore = "needs PostgreSQL"]
 async fn row_level_security_fails_the_snapshot() {
     let schema = format!(
-        "{ITEMS} ALTER TABLE items ENABLE ROW LEVEL SECURITY; CREATE PUBLICATION dbz_publication FOR TABLE items"
+        "{ITEMS} ALTER TABLE items ENABLE ROW LEVEL SECURITY; CREATE PUBLICATION dbz_publication \
+         FOR TABLE items"
     );
-    let settings =
-        [("database.initial.statements", "SET ROLE pg_read_all_data"), ("snapshot.mode", "initial_only")];
+    let settings = [
+        ("database.initial.statements", "SET ROLE pg_read_all_data"),
+        ("snapshot.mode", "initial_only"),
+    ];
     let mut database = Database::create("row_security", &schema, &settings).await;
-    assert!(database.start().await.error(&mut database).await.message().contains("row-level security"));
+    assert!(
+        database.start().await.error(&mut database).await.message().contains("row-level security")
+    );
 }
 
 #[tokio::test]
@@ -137,7 +158,8 @@ async fn the_application_can_still_update_after_the_connector_starts() {
     let partitioned = PARTITIONED.replace("PRIMARY KEY", "");
     let keyless = format!("{ITEMS} CREATE TABLE part (n int)");
     let generated = format!(
-        "{keyless}; ALTER TABLE part ADD twice int GENERATED ALWAYS AS (n * 2) STORED, REPLICA IDENTITY FULL"
+        "{keyless}; ALTER TABLE part ADD twice int GENERATED ALWAYS AS (n * 2) STORED, REPLICA \
+         IDENTITY FULL"
     );
     let autoset = ("replica.identity.autoset.values", "public.items:FULL");
     for (name, schema, settings) in [
@@ -159,7 +181,9 @@ async fn a_new_table_that_cannot_be_published_is_a_warning_until_it_can() {
     let settings = [FILTERED, ("table.include.list", "public.items,public.keyless,public.scratch")];
     let mut database = Database::create("ordinary_ddl", ITEMS, &settings).await;
     database.start().await.catch_up(&mut database).await;
-    database.sql("CREATE TABLE keyless AS SELECT 1 AS id; CREATE UNLOGGED TABLE scratch (id int)").await;
+    database
+        .sql("CREATE TABLE keyless AS SELECT 1 AS id; CREATE UNLOGGED TABLE scratch (id int)")
+        .await;
     let mut task = database.start().await;
     task.catch_up(&mut database).await;
     for warning in ["not in the publication: public.keyless", "unlogged tables: public.scratch"] {
@@ -173,12 +197,18 @@ async fn a_new_table_that_cannot_be_published_is_a_warning_until_it_can() {
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
 async fn an_attached_partition_is_read_and_a_detached_one_is_reported() {
-    let schema =
-        format!("{PARTITIONED} CREATE TABLE old (LIKE items); INSERT INTO old VALUES (10, 0, 'old')");
+    let schema = format!(
+        "{PARTITIONED} CREATE TABLE old (LIKE items); INSERT INTO old VALUES (10, 0, 'old')"
+    );
     let mut database = Database::create("attached", &schema, &[ONLY_ITEMS, FILTERED]).await;
     let mut records = database.start().await.catch_up(&mut database).await;
     let attach = "ALTER TABLE items ATTACH PARTITION old FOR VALUES FROM (10) TO (20)";
-    database.sql("CREATE TABLE created PARTITION OF items FOR VALUES FROM (20) TO (30); INSERT INTO items VALUES (20, 0, 'b')").await;
+    database
+        .sql(
+            "CREATE TABLE created PARTITION OF items FOR VALUES FROM (20) TO (30); INSERT INTO \
+             items VALUES (20, 0, 'b')",
+        )
+        .await;
     database.sql(attach).await;
     let mut task = database.start().await;
     records.extend(task.read(&mut database, 2).await);
@@ -186,13 +216,19 @@ async fn an_attached_partition_is_read_and_a_detached_one_is_reported() {
     assert!(!task.warnings().contains("partition"), "{}", task.warnings());
 
     database
-        .sql(&format!("ALTER TABLE items DETACH PARTITION old; UPDATE old SET body = 'changed'; {attach}"))
+        .sql(&format!(
+            "ALTER TABLE items DETACH PARTITION old; UPDATE old SET body = 'changed'; {attach}"
+        ))
         .await;
     while replica(&records, "items") != database.rows("items").await {
         records.extend(task.poll(&mut database).await);
     }
     assert_eq!(reads(&records), 3, "the first row, and the attached one twice");
-    assert!(task.warnings().contains("A partition of public.items was detached"), "{}", task.warnings());
+    assert!(
+        task.warnings().contains("A partition of public.items was detached"),
+        "{}",
+        task.warnings()
+    );
 }
 
 #[tokio::test]
@@ -205,7 +241,9 @@ async fn rows_that_a_changed_or_lifted_row_filter_admits_are_read() {
     let mut database = Database::create("changed_filter", &schema, &[]).await;
     let mut task = database.start().await;
     task.catch_up(&mut database).await;
-    for (change, rows) in [("SET TABLE items WHERE (id > 1)", 2), ("ADD TABLES IN SCHEMA public", 3)] {
+    for (change, rows) in
+        [("SET TABLE items WHERE (id > 1)", 2), ("ADD TABLES IN SCHEMA public", 3)]
+    {
         database.sql(&format!("ALTER PUBLICATION dbz_publication {change}")).await;
         assert_eq!(replica(&task.read(&mut database, rows).await, "items").len(), rows);
     }

@@ -1,10 +1,13 @@
-//! Test fixtures: a PostgreSQL database for one test, and a harness that runs a source task the way a Connect worker does.
+//! Test fixtures: a PostgreSQL database for one test, and a harness that runs a source task the way
+//! a Connect worker does.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use headwater_connect_data::{ConnectError, Properties, Record, Result, Value};
-use headwater_connector_api::{Context, FileAccess, SourceConnector as _, SourceOffsets, SourceTask};
+use headwater_connector_api::{
+    Context, FileAccess, SourceConnector as _, SourceOffsets, SourceTask,
+};
 use headwater_connector_postgres::PostgresConnector;
 use headwater_database::{Address, ServerSettings, postgres};
 use tokio_postgres::Client;
@@ -22,7 +25,11 @@ pub fn properties(settings: &[(&str, &str)]) -> Properties {
         ("database.dbname", "d"),
         ("topic.prefix", "p"),
     ];
-    required.iter().chain(settings).map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
+    required
+        .iter()
+        .chain(settings)
+        .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
+        .collect()
 }
 
 pub struct Database {
@@ -38,7 +45,8 @@ fn port() -> String {
 }
 
 pub async fn connect(database: &str) -> Client {
-    let addresses = vec![Address { host: "127.0.0.1".to_owned(), port: port().parse().expect("a port") }];
+    let addresses =
+        vec![Address { host: "127.0.0.1".to_owned(), port: port().parse().expect("a port") }];
     let server = ServerSettings {
         addresses,
         database: database.to_owned(),
@@ -82,13 +90,20 @@ impl Database {
     }
 
     pub async fn text(&self, expression: &str) -> String {
-        self.client.query_one(&format!("SELECT ({expression})::text"), &[]).await.expect(expression).get(0)
+        self.client
+            .query_one(&format!("SELECT ({expression})::text"), &[])
+            .await
+            .expect(expression)
+            .get(0)
     }
 
     /// Evaluates a SQL expression on the test slot's row in `pg_replication_slots`.
     pub async fn slot(&self, expression: &str) -> String {
-        self.text(&format!("SELECT {expression} FROM pg_replication_slots WHERE slot_name = '{}'", self.name))
-            .await
+        self.text(&format!(
+            "SELECT {expression} FROM pg_replication_slots WHERE slot_name = '{}'",
+            self.name
+        ))
+        .await
     }
 
     pub async fn await_inactive_slot(&self) {
@@ -101,14 +116,19 @@ impl Database {
 
     /// Reads a test table as a map from its `id` column to its `body` column.
     pub async fn rows(&self, table: &str) -> BTreeMap<i64, String> {
-        let rows = self.client.query(&format!("SELECT id::int8, body FROM {table}"), &[]).await.expect(table);
+        let rows = self
+            .client
+            .query(&format!("SELECT id::int8, body FROM {table}"), &[])
+            .await
+            .expect(table);
         rows.iter().map(|row| (row.get(0), row.get(1))).collect()
     }
 
     pub async fn try_start(&self) -> Result<RunningTask> {
         self.await_inactive_slot().await;
         let context = context();
-        let task = PostgresConnector.start(&self.properties, &self.offsets, context.clone()).await?;
+        let task =
+            PostgresConnector.start(&self.properties, &self.offsets, context.clone()).await?;
         Ok(RunningTask { task, context, deadline: Instant::now() + PATIENCE })
     }
 
@@ -131,9 +151,14 @@ pub struct RunningTask {
 }
 
 impl RunningTask {
-    /// Polls the source task once, commits the batch's source offsets as a worker would, and returns its records.
+    /// Polls the source task once, commits the batch's source offsets as a worker would, and
+    /// returns its records.
     pub async fn poll(&mut self, database: &mut Database) -> Vec<Record> {
-        assert!(Instant::now() < self.deadline, "the awaited state is reached: {:?}", self.context.report());
+        assert!(
+            Instant::now() < self.deadline,
+            "the awaited state is reached: {:?}",
+            self.context.report()
+        );
         let batch = self.task.poll().await.expect("a poll succeeds");
         self.task.committed(&batch.offsets).await.expect("a commit succeeds");
         database.offsets.merge(batch.offsets);
@@ -148,7 +173,8 @@ impl RunningTask {
         records
     }
 
-    /// Polls the source task until it has captured all transactions committed in the database so far, and returns their records.
+    /// Polls the source task until it has captured all transactions committed in the database so
+    /// far, and returns their records.
     pub async fn catch_up(&mut self, database: &mut Database) -> Vec<Record> {
         database.sql("SELECT pg_logical_emit_message(true, 'end', '')").await;
         let mut records: Vec<Record> = Vec::new();
@@ -175,17 +201,20 @@ impl RunningTask {
     }
 }
 
-/// The value at a dotted path, such as `after.id`, in a Debezium change event; null if it is missing.
+/// The value at a dotted path, such as `after.id`, in a Debezium change event; null if it is
+/// missing.
 pub fn field<'a>(record: &'a Record, path: &str) -> &'a Value {
-    path.split('.').try_fold(&record.value.value, |value, name| value.get(name)).unwrap_or(&Value::Null)
+    path.split('.')
+        .try_fold(&record.value.value, |value, name| value.get(name))
+        .unwrap_or(&Value::Null)
 }
 
 pub fn id(record: &Record) -> Option<i64> {
     record.key.value.get("id")?.as_i64()
 }
 
-/// Replays change events into a map from row id to body, as a sink would. Debezium's unavailable-value placeholder leaves the body
-/// unchanged.
+/// Replays change events into a map from row id to body, as a sink would. Debezium's
+/// unavailable-value placeholder leaves the body unchanged.
 pub fn replica(records: &[Record], table: &str) -> BTreeMap<i64, String> {
     let mut rows = BTreeMap::new();
     for record in records.iter().filter(|record| *record.topic == format!("p.public.{table}")) {
@@ -203,5 +232,7 @@ pub fn reads(records: &[Record]) -> usize {
     records.iter().filter(|record| field(record, "op").as_str() == Some("r")).count()
 }
 
-/// The DDL of the test table `items`. A `body` of more than 2,000 bytes is stored out of line (TOAST).
-pub const ITEMS: &str = "CREATE TABLE items (id int PRIMARY KEY, n int, body text); ALTER TABLE items ALTER body SET STORAGE EXTERNAL;";
+/// The DDL of the test table `items`. A `body` of more than 2,000 bytes is stored out of line
+/// (TOAST).
+pub const ITEMS: &str = "CREATE TABLE items (id int PRIMARY KEY, n int, body text); ALTER TABLE \
+                         items ALTER body SET STORAGE EXTERNAL;";

@@ -1,5 +1,5 @@
-//! Tests that each row change is decoded with the table definition in effect when it was made, and that changes are read only from the
-//! server to which the stored offset belongs.
+//! Tests that each row change is decoded with the table definition in effect when it was made, and
+//! that changes are read only from the server to which the stored offset belongs.
 
 use headwater_change_events::partition;
 use headwater_connect_data::Value;
@@ -23,7 +23,8 @@ async fn a_table_or_column_that_is_swapped_during_the_snapshot_is_read_again() {
         ("dropped_column", "ALTER TABLE items DROP n"),
     ] {
         let mut database =
-            Database::create(name, &format!("{ITEMS} INSERT INTO items VALUES (1, 0, 'a')"), &[]).await;
+            Database::create(name, &format!("{ITEMS} INSERT INTO items VALUES (1, 0, 'a')"), &[])
+                .await;
         let mut task = database.start().await;
         database.sql(migration).await;
         assert!(task.error(&mut database).await.is_retriable(), "{name}");
@@ -41,10 +42,16 @@ async fn the_key_is_the_replica_identity_and_never_a_partial_index() {
     for (name, identity, key) in
         [("by_index", "USING INDEX c", "Struct{c=3}"), ("by_full", "FULL", "Struct{b=2}")]
     {
-        let mut database =
-            Database::create(name, &format!("{schema}; ALTER TABLE t REPLICA IDENTITY {identity}"), &[])
-                .await;
-        assert_eq!(database.start().await.catch_up(&mut database).await[0].key.value.to_string(), key);
+        let mut database = Database::create(
+            name,
+            &format!("{schema}; ALTER TABLE t REPLICA IDENTITY {identity}"),
+            &[],
+        )
+        .await;
+        assert_eq!(
+            database.start().await.catch_up(&mut database).await[0].key.value.to_string(),
+            key
+        );
     }
 }
 
@@ -57,7 +64,10 @@ async fn later_constraints_do_not_change_earlier_events() {
     database.sql("ALTER TABLE items DROP CONSTRAINT items_pkey, ADD PRIMARY KEY (id, n)").await;
     let records = database.start().await.catch_up(&mut database).await;
     assert_eq!(field(&records[0], "after.n"), &Value::Null);
-    assert_eq!(records[0].value.value.validate(records[0].value.schema.as_ref().expect("a schema")), Ok(()));
+    assert_eq!(
+        records[0].value.value.validate(records[0].value.schema.as_ref().expect("a schema")),
+        Ok(())
+    );
     assert_eq!(records[1].key.value.to_string(), "Struct{id=1}");
 }
 
@@ -74,9 +84,12 @@ async fn unreliable_keys_and_values_are_reported() {
     ];
     let mut database = Database::create("unreliable", &schema, &settings).await;
     let mut task = database.start().await;
-    database.sql("INSERT INTO items VALUES (1, 0, repeat('x', 3000)); UPDATE items SET n = 1").await;
+    database
+        .sql("INSERT INTO items VALUES (1, 0, repeat('x', 3000)); UPDATE items SET n = 1")
+        .await;
     task.catch_up(&mut database).await;
-    for words in ["deferrable", "public.t.bits", "ignore.default.for.nullables=true", "placeholder"] {
+    for words in ["deferrable", "public.t.bits", "ignore.default.for.nullables=true", "placeholder"]
+    {
         assert!(task.warnings().contains(words), "{words}: {}", task.warnings());
     }
 }

@@ -1,5 +1,5 @@
-//! Tests the PostgreSQL connector directly, without a Connect worker. The ignored tests need the server that
-//! `conformance/services/postgres/run connector` starts.
+//! Tests the PostgreSQL connector directly, without a Connect worker. The ignored tests need the
+//! server that `conformance/services/postgres/run connector` starts.
 
 mod connections;
 mod coverage;

@@ -7,10 +7,18 @@ use crate::database::properties;
 fn problems(settings: &[(&str, &str)]) -> Vec<String> {
     let (properties, context) =
         (properties(settings), Context::new("test", 0, FileAccess::within("/allowed")));
-    let defined =
-        PostgresConnector.config_def().validate(&properties).into_iter().map(|problem| problem.name);
+    let defined = PostgresConnector
+        .config_def()
+        .validate(&properties)
+        .into_iter()
+        .map(|problem| problem.name);
     defined
-        .chain(PostgresConnector.validate(&properties, &context).into_iter().map(|problem| problem.setting))
+        .chain(
+            PostgresConnector
+                .validate(&properties, &context)
+                .into_iter()
+                .map(|problem| problem.setting),
+        )
         .collect()
 }
 
@@ -21,7 +29,8 @@ fn every_setting_of_debezium_is_obeyed_ignored_or_refused() {
         let (name, default) = line.split_once('=').unzip();
         let name = name.unwrap_or(line);
         let setting = def.setting(name).filter(|setting| setting.name != "database.*").expect(name);
-        // Skip `plugin.name`, because Debezium's default decoding plugin is an unsupported extension.
+        // Skip `plugin.name`, because Debezium's default decoding plugin is an unsupported
+        // extension.
         let Some(default) = default.filter(|_| name != "plugin.name") else { continue };
         assert_eq!(problems(&[(name, default)]), [""; 0], "{line}");
         if setting.support != Support::Ignored {

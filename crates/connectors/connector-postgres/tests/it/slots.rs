@@ -9,8 +9,9 @@ async fn the_slot_advances_only_to_stored_offsets_and_status_is_sent_without_pol
     database.sql("INSERT INTO items VALUES (1)").await;
     while running.task.poll().await.expect("a poll").records.is_empty() {}
     let now = database.text("clock_timestamp()").await;
-    let has_replied =
-        format!("EXISTS (SELECT FROM pg_stat_replication WHERE pid = active_pid AND reply_time > '{now}')");
+    let has_replied = format!(
+        "EXISTS (SELECT FROM pg_stat_replication WHERE pid = active_pid AND reply_time > '{now}')"
+    );
     for attempt in 0.. {
         running.task.keep_alive().await.expect("a status");
         if database.slot(&has_replied).await == "true" {

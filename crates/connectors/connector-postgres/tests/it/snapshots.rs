@@ -1,27 +1,36 @@
 use crate::database::{Database, ITEMS, connect, field, reads, replica};
 
-const ROWS: &str = "INSERT INTO items SELECT id, 0, repeat('x', CASE id WHEN 3000 THEN 3000 ELSE 20 END) FROM generate_series(1, 4000) id;";
+const ROWS: &str = "INSERT INTO items SELECT id, 0, repeat('x', CASE id WHEN 3000 THEN 3000 ELSE \
+                    20 END) FROM generate_series(1, 4000) id;";
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
 async fn a_change_during_the_snapshot_is_only_in_the_stream() {
-    let mut database = Database::create("consistent", &format!("{ITEMS} {ROWS} ANALYZE items"), &[]).await;
+    let mut database =
+        Database::create("consistent", &format!("{ITEMS} {ROWS} ANALYZE items"), &[]).await;
     let mut task = database.start().await;
     database
-        .sql("INSERT INTO items VALUES (0, 0, 'new'); UPDATE items SET body = 'changed' WHERE id = 4000")
+        .sql(
+            "INSERT INTO items VALUES (0, 0, 'new'); UPDATE items SET body = 'changed' WHERE id = \
+             4000",
+        )
         .await;
     let mut records = task.read(&mut database, 1).await;
     let progress = task.context.report().progress.expect("progress");
     assert_eq!((progress.done, progress.total), (records.len() as u64, Some(4000)));
     records.extend(task.catch_up(&mut database).await);
-    assert_eq!((reads(&records), records.len(), task.context.report().progress), (4000, 4002, None));
+    assert_eq!(
+        (reads(&records), records.len(), task.context.report().progress),
+        (4000, 4002, None)
+    );
     assert_ne!(field(&records[3999], "after.body").as_str(), Some("changed"));
 }
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
 async fn an_interrupted_snapshot_continues_and_misses_no_change() {
-    let schema = format!("CREATE TABLE first (id int PRIMARY KEY); INSERT INTO first VALUES (1); {ITEMS}");
+    let schema =
+        format!("CREATE TABLE first (id int PRIMARY KEY); INSERT INTO first VALUES (1); {ITEMS}");
     let mut database = Database::create("interrupted", &schema, &[]).await;
     // Roll back an insert and vacuum the table, to leave free space in its first page.
     for statement in
@@ -31,8 +40,8 @@ async fn an_interrupted_snapshot_continues_and_misses_no_change() {
     }
     let mut records = database.start().await.read(&mut database, 1000).await;
     database.sql("DELETE FROM items WHERE id = 600").await;
-    // Update a row that the snapshot has not read yet. This moves it to a page that was already read, and its change event lacks the
-    // TOAST value.
+    // Update a row that the snapshot has not read yet. This moves it to a page that was already
+    // read, and its change event lacks the TOAST value.
     connect("interrupted")
         .await
         .batch_execute("UPDATE items SET n = 1 WHERE id = 3000")
@@ -81,7 +90,8 @@ async fn initial_only_needs_no_slot_and_always_reads_again() {
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
 async fn an_incremental_snapshot_never_goes_back_in_time_and_continues_after_a_restart() {
-    let schema = format!("{ITEMS} {ROWS} CREATE TABLE signals (id text PRIMARY KEY, type text, data text)");
+    let schema =
+        format!("{ITEMS} {ROWS} CREATE TABLE signals (id text PRIMARY KEY, type text, data text)");
     let settings = [
         ("snapshot.mode", "no_data"),
         ("table.include.list", "public.items"),
@@ -96,10 +106,12 @@ async fn an_incremental_snapshot_never_goes_back_in_time_and_continues_after_a_r
     drop(task);
     let mut task = database.start().await;
     for round in 1.. {
-        // Each round's changes commit before an incremental snapshot chunk is read, but are streamed after it.
+        // Each round's changes commit before an incremental snapshot chunk is read, but are
+        // streamed after it.
         database
             .sql(&format!(
-                "UPDATE items SET n = {round} WHERE id % 100 = 0; DELETE FROM items WHERE id % 100 = {round}"
+                "UPDATE items SET n = {round} WHERE id % 100 = 0; DELETE FROM items WHERE id % 100 \
+                 = {round}"
             ))
             .await;
         records.extend(task.poll(&mut database).await);

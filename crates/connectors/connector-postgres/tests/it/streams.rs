@@ -12,7 +12,11 @@ impl SourceFixture for Database {
     }
 
     async fn append(&mut self, ids: Range<u64>) {
-        self.sql(&format!("INSERT INTO items SELECT generate_series({}, {} - 1)", ids.start, ids.end)).await;
+        self.sql(&format!(
+            "INSERT INTO items SELECT generate_series({}, {} - 1)",
+            ids.start, ids.end
+        ))
+        .await;
     }
 
     fn id_of(&self, record: &Record) -> Option<u64> {
@@ -32,16 +36,21 @@ async fn interleaved_transactions_continue_exactly_after_a_crash_in_any_batch() 
     let mut database =
         Database::create("interleaved", ITEMS, &[("provide.transaction.metadata", "true")]).await;
     database.start().await.catch_up(&mut database).await;
-    // The transaction that commits last has the lowest and the highest LSNs. Its first rows are in a subtransaction and share LSNs.
+    // The transaction that commits last has the lowest and the highest LSNs. Its first rows are in
+    // a subtransaction and share LSNs.
     let other = connect("interleaved").await;
     other
-        .batch_execute("BEGIN; SAVEPOINT s; COPY items (id) FROM PROGRAM 'seq 1501 4000'; RELEASE s")
+        .batch_execute(
+            "BEGIN; SAVEPOINT s; COPY items (id) FROM PROGRAM 'seq 1501 4000'; RELEASE s",
+        )
         .await
         .expect("a copy");
     database.append(1..1501).await;
     other.batch_execute("INSERT INTO items VALUES (4001); COMMIT").await.expect("a commit");
     let mut records: Vec<Record> = Vec::new();
-    while records.iter().filter(|record| field(record, "event_count").as_i64() > Some(1)).count() < 2 {
+    while records.iter().filter(|record| field(record, "event_count").as_i64() > Some(1)).count()
+        < 2
+    {
         records.extend(database.start().await.read(&mut database, 1).await);
     }
     assert_eq!(Vec::from_iter(records.iter().filter_map(id)), Vec::from_iter(1..4002));
@@ -84,21 +93,27 @@ async fn old_changes_are_read_with_the_columns_that_they_had() {
         database.sql(statement).await;
     }
     let records = database.start().await.catch_up(&mut database).await;
-    let rows = Vec::from_iter(records.iter().map(|record| (id(record), field(record, "after.n").clone())));
+    let rows =
+        Vec::from_iter(records.iter().map(|record| (id(record), field(record, "after.n").clone())));
     assert_eq!(rows, [(Some(1), Value::Int32(7)), (Some(2), "a".into())]);
 }
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
 async fn what_events_cannot_show_is_reported() {
-    let mut database =
-        Database::create("reported", "CREATE TABLE t (id int PRIMARY KEY, amount numeric, q tsquery)", &[])
-            .await;
+    let mut database = Database::create(
+        "reported",
+        "CREATE TABLE t (id int PRIMARY KEY, amount numeric, q tsquery)",
+        &[],
+    )
+    .await;
     let mut task = database.start().await;
     task.catch_up(&mut database).await;
     database.sql("INSERT INTO t VALUES (1, 'NaN'); TRUNCATE t").await;
     assert_eq!(task.catch_up(&mut database).await.len(), 1);
-    for words in ["public.t was truncated", "public.t.amount does not fit", "public.t.q is left out"] {
+    for words in
+        ["public.t was truncated", "public.t.amount does not fit", "public.t.q is left out"]
+    {
         assert!(task.warnings().contains(words), "{}", task.warnings());
     }
     drop(task);
@@ -117,10 +132,15 @@ async fn what_events_cannot_show_is_reported() {
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
 async fn heartbeats_run_their_query() {
-    let settings =
-        [("heartbeat.interval.ms", "3600000"), ("heartbeat.action.query", "INSERT INTO items VALUES (7)")];
+    let settings = [
+        ("heartbeat.interval.ms", "3600000"),
+        ("heartbeat.action.query", "INSERT INTO items VALUES (7)"),
+    ];
     let mut database = Database::create("heartbeats", ITEMS, &settings).await;
     let records = database.start().await.read(&mut database, 2).await;
     assert_eq!((&*records[0].topic, records[0].partition), ("__debezium-heartbeat.p", Some(0)));
-    assert_eq!((records[0].key.value.get("serverName"), id(&records[1])), (Some(&"p".into()), Some(7)));
+    assert_eq!(
+        (records[0].key.value.get("serverName"), id(&records[1])),
+        (Some(&"p".into()), Some(7))
+    );
 }

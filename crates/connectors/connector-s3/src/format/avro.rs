@@ -1,4 +1,5 @@
-//! The Avro object container file format for S3 objects. Connect values map to Avro as they do in `AvroConverter`.
+//! The Avro object container file format for S3 objects. Connect values map to Avro as they do in
+//! `AvroConverter`.
 
 use std::hash::{BuildHasher, RandomState};
 use std::io::{self, Read, Write};
@@ -11,7 +12,9 @@ use flate2::write::DeflateEncoder;
 use headwater_connect_data::{Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Value};
 use headwater_registry_converters::{AvroDatumReader, AvroDatumWriter};
 
-use super::{Codec, Decoder, Encoder, Encoding, MAX_DECOMPRESSED_BYTES, damaged, unreadable, unwritable};
+use super::{
+    Codec, Decoder, Encoder, Encoding, MAX_DECOMPRESSED_BYTES, damaged, unreadable, unwritable,
+};
 
 const MAGIC: &[u8] = b"Obj\x01";
 const SYNC_BYTES: usize = 16;
@@ -24,12 +27,14 @@ struct Framing(AvroDatumWriter, AvroDatumReader);
 static METADATA: LazyLock<Framing> = LazyLock::new(|| {
     Framing::new(&SchemaBuilder::map(Schema::string(), Schema::required(SchemaType::Bytes)).build())
 });
-static LONG: LazyLock<Framing> = LazyLock::new(|| Framing::new(&Schema::required(SchemaType::Int64)));
+static LONG: LazyLock<Framing> =
+    LazyLock::new(|| Framing::new(&Schema::required(SchemaType::Int64)));
 
 impl Framing {
     fn new(schema: &Schema) -> Self {
         let writer = AvroDatumWriter::new(Some(schema), false).expect("Avro has this type");
-        let reader = AvroDatumReader::new(writer.schema_text()).expect("the writer's schema is valid");
+        let reader =
+            AvroDatumReader::new(writer.schema_text()).expect("the writer's schema is valid");
         Self(writer, reader)
     }
 }
@@ -46,7 +51,13 @@ pub(super) struct Writer {
 impl Writer {
     pub fn new(encoding: &Encoding, schema: Option<&Schema>) -> Result<Self> {
         let datum = AvroDatumWriter::new(schema, encoding.has_connect_metadata)?;
-        Ok(Self { datum, codec: encoding.codec, data: Vec::new(), blocks: Vec::new(), last_start: 0 })
+        Ok(Self {
+            datum,
+            codec: encoding.codec,
+            data: Vec::new(),
+            blocks: Vec::new(),
+            last_start: 0,
+        })
     }
 }
 
@@ -79,7 +90,8 @@ impl Encoder for Writer {
             Codec::Zstd => "zstandard",
         };
         let metadata = [("avro.schema", self.datum.schema_text()), ("avro.codec", codec_name)];
-        let metadata = Value::Map(metadata.map(|(name, text)| (name.into(), text.as_bytes().into())).into());
+        let metadata =
+            Value::Map(metadata.map(|(name, text)| (name.into(), text.as_bytes().into())).into());
         // The Avro sync marker is random, so that no record can contain it.
         let sync = [0, 1].map(|half| RandomState::new().hash_one(half).to_le_bytes()).concat();
         let mut file = MAGIC.to_vec();
@@ -120,7 +132,8 @@ fn compress(codec: Codec, data: &[u8]) -> io::Result<Vec<u8>> {
 }
 
 fn decompress(codec_name: &[u8], block: &[u8]) -> io::Result<Vec<u8>> {
-    /// An upper bound on Snappy's compression ratio, used to validate a block's declared size. At best, Snappy encodes 64 bytes in 3.
+    /// An upper bound on Snappy's compression ratio, used to validate a block's declared size. At
+    /// best, Snappy encodes 64 bytes in 3.
     const MAX_SNAPPY_RATIO: usize = 22;
     let read = |decoder: &mut dyn Read| {
         let mut data = Vec::new();
@@ -136,7 +149,11 @@ fn decompress(codec_name: &[u8], block: &[u8]) -> io::Result<Vec<u8>> {
                 return Err(io::Error::other("a block has an impossible length"));
             }
             let data = snap::raw::Decoder::new().decompress_vec(block)?;
-            if checksum(&data) == *expected { Ok(data) } else { Err(io::Error::other("wrong checksum")) }
+            if checksum(&data) == *expected {
+                Ok(data)
+            } else {
+                Err(io::Error::other("wrong checksum"))
+            }
         }
         _ => Err(io::Error::other("unknown codec")),
     }
@@ -204,6 +221,7 @@ fn take_datum(bytes: &mut Bytes, reader: &AvroDatumReader) -> Result<SchemaAndVa
 }
 
 fn take_length(bytes: &mut Bytes) -> Result<usize> {
-    let length = take_datum(bytes, &LONG.1)?.value.as_i64().and_then(|length| length.try_into().ok());
+    let length =
+        take_datum(bytes, &LONG.1)?.value.as_i64().and_then(|length| length.try_into().ok());
     length.ok_or_else(|| damaged("a length is negative"))
 }

@@ -24,7 +24,13 @@ pub(super) struct Writer {
 impl Writer {
     pub fn new(encoding: &Encoding, schema: Option<&Schema>) -> Self {
         let options = Options { numeric_decimals: encoding.has_numeric_decimals, ..OPTIONS };
-        Self { schema: schema.cloned(), options, codec: encoding.codec, lines: Vec::new(), last_start: 0 }
+        Self {
+            schema: schema.cloned(),
+            options,
+            codec: encoding.codec,
+            lines: Vec::new(),
+            last_start: 0,
+        }
     }
 }
 
@@ -53,7 +59,9 @@ impl Encoder for Writer {
 
 pub(super) fn read(schema: Option<Schema>, file: Bytes) -> Decoder {
     let text: Box<dyn BufRead + Send> = match file.starts_with(&GZIP_MAGIC) {
-        true => Box::new(BufReader::new(GzDecoder::new(Cursor::new(file)).take(MAX_DECOMPRESSED_BYTES))),
+        true => {
+            Box::new(BufReader::new(GzDecoder::new(Cursor::new(file)).take(MAX_DECOMPRESSED_BYTES)))
+        }
         false => Box::new(Cursor::new(file)),
     };
     Box::new(text.lines().map(move |line| {

@@ -1,6 +1,8 @@
-//! The file formats of the S3 connectors. Each file stores one part of the records (values, keys or headers), all with the same schema.
+//! The file formats of the S3 connectors. Each file stores one part of the records (values, keys or
+//! headers), all with the same schema.
 //!
-//! The sink never replaces nulls with schema defaults, so that the S3 source connector restores the original values.
+//! The sink never replaces nulls with schema defaults, so that the S3 source connector restores the
+//! original values.
 
 mod avro;
 mod json;
@@ -10,7 +12,8 @@ use bytes::Bytes;
 use headwater_connect_data::{ConnectError, Result, Schema, SchemaAndValue, Value, choices};
 use serde::{Deserialize, Serialize};
 
-/// The maximum decompressed size of a file or of one of its blocks. It is larger than the S3 sink's largest buffer.
+/// The maximum decompressed size of a file or of one of its blocks. It is larger than the S3 sink's
+/// largest buffer.
 const MAX_DECOMPRESSED_BYTES: u64 = 2 << 30;
 
 choices! {
@@ -73,7 +76,8 @@ impl Encoding {
         format!("{part}.{format}")
     }
 
-    /// Creates an encoder for one output file in the configured format. Returns a data error if the format cannot represent the schema.
+    /// Creates an encoder for one output file in the configured format. Returns a data error if the
+    /// format cannot represent the schema.
     pub fn encoder(&self, part: Part, schema: Option<&Schema>) -> Result<Box<dyn Encoder>> {
         Ok(match self.format {
             Format::Json => Box::new(json::Writer::new(self, schema)),
@@ -93,7 +97,8 @@ pub(crate) trait Encoder: Send + Sync {
 
     fn buffered_bytes(&self) -> usize;
 
-    /// Finishes encoding and returns the file's bytes. Compression is slow, so call this on a blocking thread.
+    /// Finishes encoding and returns the file's bytes. Compression is slow, so call this on a
+    /// blocking thread.
     fn finish(self: Box<Self>) -> Result<Vec<u8>>;
 }
 
@@ -101,7 +106,12 @@ pub(crate) trait Encoder: Send + Sync {
 pub(crate) type Decoder = Box<dyn Iterator<Item = Result<SchemaAndValue>> + Send>;
 
 /// Creates a decoder for a file. `schema` must be the one that the file was written with.
-pub(crate) fn decoder(format: Format, part: Part, schema: Option<Schema>, file: Bytes) -> Result<Decoder> {
+pub(crate) fn decoder(
+    format: Format,
+    part: Part,
+    schema: Option<Schema>,
+    file: Bytes,
+) -> Result<Decoder> {
     match format {
         Format::Json => Ok(json::read(schema, file)),
         Format::Avro => avro::read(file),

@@ -1,4 +1,5 @@
-//! The buffered records of one Kafka partition: a set of files for each directory and combination of schemas.
+//! The buffered records of one Kafka partition: a set of files for each directory and combination
+//! of schemas.
 
 use std::collections::HashMap;
 
@@ -14,7 +15,8 @@ const FILE_BYTES: usize = 512;
 /// The memory overhead of a buffered record: its timestamp, and its entry in the record order.
 const RECORD_BYTES: usize = size_of::<i64>() + size_of::<(usize, usize)>();
 
-/// The schema and data of each [`Part`] of a record (value, key and headers); `None` for a part that is not written to S3.
+/// The schema and data of each [`Part`] of a record (value, key and headers); `None` for a part
+/// that is not written to S3.
 type Parts<'a> = [Option<(Option<&'a Schema>, &'a Value)>; 3];
 
 pub(super) struct OpenFile {
@@ -34,8 +36,9 @@ pub(super) struct OpenFileSet {
 #[derive(Default)]
 pub(super) struct Batch {
     pub file_sets: Vec<OpenFileSet>,
-    /// The original order of the buffered records, which are spread over several sets of output files. It is run-length encoded as (file
-    /// set index, record count) pairs, as in the commit object on S3.
+    /// The original order of the buffered records, which are spread over several sets of output
+    /// files. It is run-length encoded as (file set index, record count) pairs, as in the commit
+    /// object on S3.
     pub order: Vec<(usize, usize)>,
     pub timestamps: Vec<i64>,
     /// Maps each S3 output directory to the indexes of its entries in `file_sets`.
@@ -56,8 +59,14 @@ impl Batch {
         self.file_sets.first().map(|set| set.first_offset)
     }
 
-    /// Adds a record, unless it is an ignored tombstone. An error is a data error and leaves the batch unchanged.
-    pub fn add(&mut self, settings: &Settings, sink_record: &SinkRecord, now_ms: i64) -> Result<()> {
+    /// Adds a record, unless it is an ignored tombstone. An error is a data error and leaves the
+    /// batch unchanged.
+    pub fn add(
+        &mut self,
+        settings: &Settings,
+        sink_record: &SinkRecord,
+        now_ms: i64,
+    ) -> Result<()> {
         let record = &sink_record.record;
         let directory = match (&settings.on_null, record.is_tombstone()) {
             (_, false) => settings.partitioner.directory(sink_record, now_ms)?,
@@ -108,9 +117,15 @@ impl Batch {
 }
 
 impl OpenFileSet {
-    /// Starts the S3 files for the records that have the same directory and schemas as `first`. The file names contain the original topic
-    /// name, so they stay unique when a transform routes several topics to one.
-    fn new(settings: &Settings, directory: &str, first: &SinkRecord, parts: &Parts<'_>) -> Result<Self> {
+    /// Starts the S3 files for the records that have the same directory and schemas as `first`. The
+    /// file names contain the original topic name, so they stay unique when a transform routes
+    /// several topics to one.
+    fn new(
+        settings: &Settings,
+        directory: &str,
+        first: &SinkRecord,
+        parts: &Parts<'_>,
+    ) -> Result<Self> {
         let Settings { file_delimiter: delimiter, offset_width: width, .. } = settings;
         let (topic, index, offset) =
             (key::escape(&first.partition.topic), first.partition.index, first.offset);

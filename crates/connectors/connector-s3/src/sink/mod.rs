@@ -1,4 +1,5 @@
-//! The sink: `partitioner` chooses a record's directory, `batch` buffers it, `task` decides when to commit, and `writer` commits.
+//! The sink: `partitioner` chooses a record's directory, `batch` buffers it, `task` decides when to
+//! commit, and `writer` commits.
 
 mod batch;
 mod partitioner;
@@ -38,9 +39,13 @@ impl Connector for S3Sink {
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        // Report nothing for settings that fail `ConfigDef` validation, because the worker reports those.
+        // Report nothing for settings that fail `ConfigDef` validation, because the worker reports
+        // those.
         let Ok(config) = SinkConfig::declaration().parse(properties) else { return Vec::new() };
-        [config.bucket.validate(context).err(), Settings::new(&config).err()].into_iter().flatten().collect()
+        [config.bucket.validate(context).err(), Settings::new(&config).err()]
+            .into_iter()
+            .flatten()
+            .collect()
     }
 
     async fn check(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
@@ -48,7 +53,12 @@ impl Connector for S3Sink {
         Bucket::check(&config.bucket, context).await.err().into_iter().collect()
     }
 
-    async fn task_configs(&self, _: &Properties, max_tasks: usize, _: &Context) -> Result<Vec<Properties>> {
+    async fn task_configs(
+        &self,
+        _: &Properties,
+        max_tasks: usize,
+        _: &Context,
+    ) -> Result<Vec<Properties>> {
         Ok(vec![Properties::new(); max_tasks])
     }
 }
@@ -58,8 +68,10 @@ impl SinkConnector for S3Sink {
     async fn start(&self, properties: &Properties, context: Context) -> Result<Box<dyn SinkTask>> {
         let config = SinkConfig::declaration().parse(properties)?;
         let settings = Settings::new(&config)?;
-        let bucket = Bucket::new(&config.bucket, config.sends_digest.then_some(Checksum::SHA256), &context)?;
-        // Check the bucket first, so that the task does not join its consumer group during an S3 outage.
+        let bucket =
+            Bucket::new(&config.bucket, config.sends_digest.then_some(Checksum::SHA256), &context)?;
+        // Check the bucket first, so that the task does not join its consumer group during an S3
+        // outage.
         bucket.list(&settings.topics_dir, 1, None).await?;
         Ok(Box::new(Task::new(bucket, settings, context)))
     }
@@ -77,7 +89,8 @@ mod tests {
             ("flush.size", "1"),
             (PATH_STYLE_ALIAS, "no"),
         ];
-        let properties = Properties::from(settings.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        let properties =
+            Properties::from(settings.map(|(name, value)| (name.to_owned(), value.to_owned())));
         SinkConfig::declaration().parse(&properties).expect("valid settings");
     }
 }

@@ -1,4 +1,5 @@
-//! Chooses the S3 subdirectory for a record within its topic's directory: by Kafka partition, by field values or by time.
+//! Chooses the S3 subdirectory for a record within its topic's directory: by Kafka partition, by
+//! field values or by time.
 
 use headwater_connect_data::java::{SimpleDateFormat, literal_text};
 use headwater_connect_data::{ConnectError, ErrorKind, Named, Result, Value, choices, settings};
@@ -37,7 +38,8 @@ settings! {
         .group("Partitioner");
         /// How records are divided into directories.
         class: PartitionerClass = class("partitioner.class").default(PartitionerClass::Default).high();
-        /// The record fields by which FieldPartitioner partitions the output. Use dots to name nested fields.
+        /// The record fields by which FieldPartitioner partitions the output. Use dots to name
+        /// nested fields.
         fields: Named<Vec<String>> = list("partition.field.name");
         /// The directory path that TimeBasedPartitioner writes to, as a Joda-Time date pattern.
         path_format: Named<String> = string("path.format");
@@ -49,7 +51,8 @@ settings! {
             .checked_by(check_time_zone);
         /// The locale for month and day names in path.format. Only English is supported.
         locale: String = string("locale").low();
-        /// The source of the timestamp that is used for time-based partitioning and for file rotation by rotate.interval.ms.
+        /// The source of the timestamp that is used for time-based partitioning and for file
+        /// rotation by rotate.interval.ms.
         time_source: TimeSource = string("timestamp.extractor").default("Wallclock");
         /// The record field that holds the timestamp if timestamp.extractor is RecordField.
         time_field: String = string("timestamp.field").default("timestamp");
@@ -85,16 +88,20 @@ pub(super) struct Partitioner {
 impl Partitioner {
     pub fn new(config: &PartitionerConfig) -> Result<Self, Problem> {
         let time = |pattern: &str, duration_ms| {
-            let format =
-                date_format(pattern, &config.locale).map_err(|reason| config.path_format.invalid(reason))?;
+            let format = date_format(pattern, &config.locale)
+                .map_err(|reason| config.path_format.invalid(reason))?;
             Ok(Scheme::Time { format, duration_ms })
         };
         let missing = |name| Err(Problem::error(name, format!("This partitioner needs {name}.")));
         let scheme = match config.class {
             PartitionerClass::Field if config.fields.is_empty() => missing(&config.fields.name),
             PartitionerClass::Field => Ok(Scheme::Fields(config.fields.to_vec())),
-            PartitionerClass::TimeBased if config.path_format.is_empty() => missing(&config.path_format.name),
-            PartitionerClass::TimeBased if *config.duration_ms <= 0 => missing(&config.duration_ms.name),
+            PartitionerClass::TimeBased if config.path_format.is_empty() => {
+                missing(&config.path_format.name)
+            }
+            PartitionerClass::TimeBased if *config.duration_ms <= 0 => {
+                missing(&config.duration_ms.name)
+            }
             PartitionerClass::TimeBased => time(&config.path_format, *config.duration_ms),
             PartitionerClass::Daily => time("'year'=YYYY/'month'=MM/'day'=dd", DAY_MS),
             PartitionerClass::Hourly => time("'year'=YYYY/'month'=MM/'day'=dd/'hour'=HH", HOUR_MS),
@@ -113,13 +120,17 @@ impl Partitioner {
         match &self.scheme {
             Scheme::KafkaPartition => Ok(format!("partition={}", record.partition.index)),
             Scheme::Fields(names) => {
-                let segment =
-                    |name: &String| Ok(format!("{}={}", key::escape(name), field_text(record, name)?));
+                let segment = |name: &String| {
+                    Ok(format!("{}={}", key::escape(name), field_text(record, name)?))
+                };
                 Ok(names.iter().map(segment).collect::<Result<Vec<_>>>()?.join("/"))
             }
             Scheme::Time { format, duration_ms } => {
                 let local_ms = self.local_ms(self.time_ms(record, now_ms)?)?;
-                Ok(format.format(local_ms - local_ms.rem_euclid(*duration_ms)).trim_matches('/').to_owned())
+                Ok(format
+                    .format(local_ms - local_ms.rem_euclid(*duration_ms))
+                    .trim_matches('/')
+                    .to_owned())
             }
         }
     }
@@ -128,9 +139,10 @@ impl Partitioner {
     pub fn time_ms(&self, record: &SinkRecord, now_ms: i64) -> Result<i64> {
         match &self.extractor {
             Extractor::Wallclock => Ok(now_ms),
-            Extractor::Record => {
-                record.record.timestamp_ms.ok_or_else(|| ConnectError::data("The record has no timestamp"))
-            }
+            Extractor::Record => record
+                .record
+                .timestamp_ms
+                .ok_or_else(|| ConnectError::data("The record has no timestamp")),
             Extractor::Field(name) => {
                 let value = field(record, name)?;
                 let parsed = || value.as_str().and_then(|text| self.parse_time(text));
@@ -143,7 +155,8 @@ impl Partitioner {
         }
     }
 
-    /// Parses a timestamp into milliseconds since 1970. A time without a UTC offset is interpreted in the connector's time zone.
+    /// Parses a timestamp into milliseconds since 1970. A time without a UTC offset is interpreted
+    /// in the connector's time zone.
     fn parse_time(&self, text: &str) -> Option<i64> {
         let local = || self.zone.to_timestamp(text.parse().ok()?).ok();
         text.parse::<Timestamp>()
@@ -159,8 +172,9 @@ impl Partitioner {
         Ok(epoch_ms + i64::from(self.zone.to_offset(time).seconds()) * 1000)
     }
 
-    /// Returns the time of the next scheduled file rotation: the next multiple of `interval_ms`, counted from local midnight. With an
-    /// interval shorter than a day, it is never later than the next midnight.
+    /// Returns the time of the next scheduled file rotation: the next multiple of `interval_ms`,
+    /// counted from local midnight. With an interval shorter than a day, it is never later than the
+    /// next midnight.
     pub fn next_scheduled_ms(&self, now_ms: i64, interval_ms: i64) -> i64 {
         let since_midnight = self.local_ms(now_ms).unwrap_or(now_ms).rem_euclid(DAY_MS);
         let next = (since_midnight / interval_ms + 1).saturating_mul(interval_ms);
@@ -168,8 +182,8 @@ impl Partitioner {
     }
 }
 
-/// Looks up a field in the record's value. A name with dots is first tried as one top-level field name, and then as a path to a nested
-/// field.
+/// Looks up a field in the record's value. A name with dots is first tried as one top-level field
+/// name, and then as a path to a nested field.
 fn field<'a>(record: &'a SinkRecord, name: &str) -> Result<&'a Value> {
     let root = &record.record.value.value;
     let nested = || name.split('.').try_fold(root, |value, name| value.get(name));
@@ -198,14 +212,15 @@ fn check_time_zone(name: &str) -> Result<()> {
         .map_err(|error| ConnectError::config("Not the name of a time zone").with_source(error))
 }
 
-/// Compiles a Joda-Time date pattern as a `SimpleDateFormat`, accepting only pattern letters that both support. `Y` is read as the
-/// calendar year, as in Joda-Time.
+/// Compiles a Joda-Time date pattern as a `SimpleDateFormat`, accepting only pattern letters that
+/// both support. `Y` is read as the calendar year, as in Joda-Time.
 fn date_format(pattern: &str, locale: &str) -> Result<SimpleDateFormat> {
     let mut pieces: Vec<String> = pattern.split('\'').map(str::to_owned).collect();
     let is_english =
         locale.is_empty() || ["en", "us"].contains(&locale.to_lowercase().get(..2).unwrap_or(""));
     for unquoted in pieces.iter_mut().step_by(2) {
-        let is_unknown = |letter: &char| letter.is_ascii_alphabetic() && !"YyMDdEaHhKkms".contains(*letter);
+        let is_unknown =
+            |letter: &char| letter.is_ascii_alphabetic() && !"YyMDdEaHhKkms".contains(*letter);
         if let Some(letter) = unquoted.chars().find(is_unknown) {
             return Err(ConnectError::config(format!(
                 "the letter {letter} is not supported; put text in single quotes"

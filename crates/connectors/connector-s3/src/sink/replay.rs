@@ -1,5 +1,6 @@
-//! Verifies that a consumed record below the last S3 commit's end offset was really written to S3. Its offset alone does not prove that:
-//! the sink may have started at a later offset, or its consumer may have been moved past it.
+//! Verifies that a consumed record below the last S3 commit's end offset was really written to S3.
+//! Its offset alone does not prove that: the sink may have started at a later offset, or its
+//! consumer may have been moved past it.
 
 use std::collections::HashMap;
 
@@ -14,16 +15,23 @@ pub(super) struct ReplayCheck {
     /// The start offsets of the S3 commits that follow the one being checked, newest first.
     later_starts: Vec<i64>,
     next_offset: i64,
-    /// The end offset of the stored S3 commit against which redelivered records are currently being checked.
+    /// The end offset of the stored S3 commit against which redelivered records are currently being
+    /// checked.
     end_offset: i64,
-    /// By timestamp, the number of records in the current S3 commit that the consumer has not yet redelivered.
+    /// By timestamp, the number of records in the current S3 commit that the consumer has not yet
+    /// redelivered.
     timestamps: HashMap<i64, usize>,
 }
 
 impl ReplayCheck {
-    /// Verifies that a redelivered record is already stored in an S3 commit. Call it for each redelivered record that the sink would
-    /// otherwise write.
-    pub async fn check(&mut self, bucket: &Bucket, log: &CommitLog, record: &SinkRecord) -> Result<()> {
+    /// Verifies that a redelivered record is already stored in an S3 commit. Call it for each
+    /// redelivered record that the sink would otherwise write.
+    pub async fn check(
+        &mut self,
+        bucket: &Bucket,
+        log: &CommitLog,
+        record: &SinkRecord,
+    ) -> Result<()> {
         let offset = record.offset;
         if offset < self.next_offset {
             *self = Self::default();
@@ -32,13 +40,16 @@ impl ReplayCheck {
         if offset >= self.end_offset {
             self.load(bucket, log, offset).await?;
         }
-        // A record that was stored without a timestamp matches a replayed record with any timestamp.
-        let is_stored = |timestamp: &i64| self.timestamps.get(timestamp).is_some_and(|count| *count > 0);
+        // A record that was stored without a timestamp matches a replayed record with any
+        // timestamp.
+        let is_stored =
+            |timestamp: &i64| self.timestamps.get(timestamp).is_some_and(|count| *count > 0);
         let timestamp = record.record.timestamp_ms.filter(is_stored).unwrap_or(-1);
         let Some(count @ 1..) = self.timestamps.get_mut(&timestamp) else {
             return Err(ConnectError::fatal(format!(
-                "No commit in {} has the record at offset {offset}, and later offsets are written already. To write it, use another \
-                 topics.dir. To skip it, move the connector's offset forward",
+                "No commit in {} has the record at offset {offset}, and later offsets are written \
+                 already. To write it, use another topics.dir. To skip it, move the connector's \
+                 offset forward",
                 log.directory()
             )));
         };
@@ -46,7 +57,8 @@ impl ReplayCheck {
         Ok(())
     }
 
-    /// Loads the end offset and record timestamps of the commit in the S3 bucket that covers `offset`, if there is one.
+    /// Loads the end offset and record timestamps of the commit in the S3 bucket that covers
+    /// `offset`, if there is one.
     async fn load(&mut self, bucket: &Bucket, log: &CommitLog, offset: i64) -> Result<()> {
         self.timestamps.clear();
         if self.later_starts.first().is_none_or(|newest| *newest <= offset) {
@@ -58,7 +70,9 @@ impl ReplayCheck {
             && let Some(commit) = log.read(bucket, start).await?.filter(|it| offset < it.end_offset)
         {
             self.end_offset = commit.end_offset;
-            commit.timestamps().for_each(|timestamp| *self.timestamps.entry(timestamp).or_default() += 1);
+            commit
+                .timestamps()
+                .for_each(|timestamp| *self.timestamps.entry(timestamp).or_default() += 1);
         }
         Ok(())
     }

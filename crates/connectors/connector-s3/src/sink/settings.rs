@@ -56,7 +56,8 @@ settings! {
         stores_headers: bool = boolean("store.kafka.headers").default(false);
         /// The format of the files with headers.
         header_format: Format = class("headers.format.class").default(Format::Avro).low();
-        /// How a tombstone is handled: it is treated as an error, it is skipped, or its key is written to a separate directory.
+        /// How a tombstone is handled: it is treated as an error, it is skipped, or its key is
+        /// written to a separate directory.
         on_null: NullBehavior = string(ON_NULL).default("fail");
         /// The name of the S3 directory to which tombstone records are written.
         tombstone_directory: String = string("tombstone.encoded.partition")
@@ -77,24 +78,36 @@ settings! {
             .one_of(&["none", "uncompressed", "snappy", "gzip", "zstd"]);
         /// The format in which decimals are written to JSON files.
         decimal_format: DecimalFormat = string("json.decimal.format").default("BASE64").low();
-        /// Whether the written Avro schemas include the names, versions and parameters of the Connect schemas.
+        /// Whether the written Avro schemas include the names, versions and parameters of the
+        /// Connect schemas.
         has_connect_metadata: bool = boolean("connect.meta.data").default(true).low();
-        .only("schema.compatibility", "NONE", "records are not projected to another schema; each schema has its own files");
+        .only(
+            "schema.compatibility",
+            "NONE",
+            "records are not projected to another schema; each schema has its own files"
+        );
         .ignore(&["enhanced.avro.schema.support", "allow.optional.map.keys", "schemas.cache.*"]);
         .ignore(&["report.null.values.to.dlq", "format.bytearray.*"]);
         partitioner: PartitionerConfig = PartitionerConfig::declaration();
         .group("Rotation");
         /// A Kafka partition's files are committed when they have this many records.
         flush_size: usize = int("flush.size").required().at_least(1);
-        /// The rotation interval. Files are committed when the timestamps of their records span this interval, or when they have been
-        /// open for this long.
+        /// The rotation interval. Files are committed when the timestamps of their records span
+        /// this interval, or when they have been open for this long.
         rotate_interval_ms: i64 = long("rotate.interval.ms").default(-1).high();
-        /// The interval in milliseconds at which files are committed. The schedule is aligned to midnight.
+        /// The interval in milliseconds at which files are committed. The schedule is aligned to
+        /// midnight.
         schedule_interval_ms: i64 = long("rotate.schedule.interval.ms").default(-1);
-        /// The maximum number of bytes that a task buffers across all its partitions. When it is exceeded, the partition with the most
-        /// buffered data is committed to S3.
+        /// The maximum number of bytes that a task buffers across all its partitions. When it is
+        /// exceeded, the partition with the most buffered data is committed to S3.
         buffer_memory: usize = long("s3.buffer.memory").default(64 << 20).between(1024, 1 << 30);
-        .ignore(&["rotate.file.on.partition.change", "partitioner.max.open.files", "max.write.duration.ms"]);
+        .ignore(
+            &[
+                "rotate.file.on.partition.change",
+                "partitioner.max.open.files",
+                "max.write.duration.ms"
+            ]
+        );
         .ignore(&["s3.elastic.buffer.*", "retry.backoff.ms", "max.files.scan.limit"]);
         .group("Objects");
         /// What separates topic, partition and offset in a file's name.
@@ -105,14 +118,18 @@ settings! {
         part_size: usize = int("s3.part.size").default(25 << 20).at_least(5 << 20).low();
         /// Whether commits use If-None-Match, which fences a task that has lost its partitions.
         has_conditional_writes: bool = boolean("enable.conditional.writes").default(true).low();
-        /// Whether a missing file of the last commit is written again. Enable it if no other program moves or deletes new files.
+        /// Whether a missing file of the last commit is written again. Enable it if no other
+        /// program moves or deletes new files.
         rewrites_missing_files: bool = boolean("s3.rewrite.missing.files").default(false).low();
         /// Whether files have the tags startOffset, endOffset and recordCount.
         has_tags: bool = boolean("s3.object.tagging").default(false).low();
         /// Additional tags for the S3 objects, each as key:value.
         tags: Vec<String> = list(TAGS).low();
         .only("s3.schema.partition.affix.type", "NONE", "schema names are not part of object keys");
-        .refuse(&["s3.acl.canned"], "use a bucket policy, or the object ownership \"bucket owner enforced\"");
+        .refuse(
+            &["s3.acl.canned"],
+            "use a bucket policy, or the object ownership \"bucket owner enforced\""
+        );
         /// Whether uploads have a SHA-256 checksum, which Object Lock requires.
         sends_digest: bool = boolean("s3.send.digest").default(true).low();
         .ignore(&["s3.object.behavior.on.tagging.error"]);
@@ -154,7 +171,10 @@ impl Settings {
                 OnNull::Write(key::escape(&config.tombstone_directory))
             }
             NullBehavior::Write => {
-                return Err(Problem::error(ON_NULL, format!("{ON_NULL}=write needs store.kafka.keys=true.")));
+                return Err(Problem::error(
+                    ON_NULL,
+                    format!("{ON_NULL}=write needs store.kafka.keys=true."),
+                ));
             }
         };
         Ok(Self {
@@ -189,7 +209,9 @@ fn encoding(config: &SinkConfig, format: Format) -> Encoding {
     let level = u32::try_from(config.gzip_level).ok().filter(|_| format == Format::Json);
     let codec = match name {
         CodecName::None => Codec::None,
-        CodecName::Deflate => Codec::Deflate(level.map(flate2::Compression::new).unwrap_or_default()),
+        CodecName::Deflate => {
+            Codec::Deflate(level.map(flate2::Compression::new).unwrap_or_default())
+        }
         CodecName::Snappy => Codec::Snappy,
         CodecName::Zstd => Codec::Zstd,
     };
@@ -202,8 +224,10 @@ fn encoding(config: &SinkConfig, format: Format) -> Encoding {
 }
 
 fn tags(pairs: &[String]) -> Result<Vec<(String, String)>, Problem> {
-    let pair = |text: &str| text.split_once(':').map(|(key, value)| (key.to_owned(), value.to_owned()));
+    let pair =
+        |text: &str| text.split_once(':').map(|(key, value)| (key.to_owned(), value.to_owned()));
     let tags: Option<Vec<_>> = pairs.iter().map(String::as_str).map(pair).collect();
-    tags.filter(|tags| tags.len() <= MAX_EXTRA_TAGS)
-        .ok_or_else(|| Problem::error(TAGS, format!("{TAGS} takes up to {MAX_EXTRA_TAGS} pairs key:value.")))
+    tags.filter(|tags| tags.len() <= MAX_EXTRA_TAGS).ok_or_else(|| {
+        Problem::error(TAGS, format!("{TAGS} takes up to {MAX_EXTRA_TAGS} pairs key:value."))
+    })
 }

@@ -1,4 +1,5 @@
-//! The S3 sink task: buffers the records of each Kafka partition, and decides when to commit a buffer to the bucket.
+//! The S3 sink task: buffers the records of each Kafka partition, and decides when to commit a
+//! buffer to the bucket.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +18,8 @@ struct PartitionState {
     writer: Writer,
     batch: Batch,
     consumed: ConsumerProgress,
-    /// The timestamp that the timestamp extractor returned for the first record of the buffered batch.
+    /// The timestamp that the timestamp extractor returned for the first record of the buffered
+    /// batch.
     first_time_ms: Option<i64>,
     /// The wall-clock time by which the partition's buffered records must be committed to S3.
     deadline_ms: Option<i64>,
@@ -49,26 +51,32 @@ impl Task {
 
     /// Whether the record is in the bucket already.
     async fn is_replayed(&mut self, record: &SinkRecord) -> Result<bool> {
-        // Commit the buffer if offsets go backward: the topic was recreated or truncated, so the buffer has the only copy of the old
-        // records.
-        let next_offset = self.partitions.get(&record.partition).and_then(|state| state.consumed.next_offset);
+        // Commit the buffer if offsets go backward: the topic was recreated or truncated, so the
+        // buffer has the only copy of the old records.
+        let next_offset =
+            self.partitions.get(&record.partition).and_then(|state| state.consumed.next_offset);
         if Some(record.offset) < next_offset {
             self.commit(&record.partition).await?;
         }
-        let state = self.partitions.entry(record.partition.clone()).or_insert_with_key(|partition| {
-            let log =
-                CommitLog::new(&self.settings.topics_dir, self.context.connector_name(), partition.clone());
-            PartitionState {
-                writer: Writer::new(log),
-                batch: Batch::default(),
-                consumed: ConsumerProgress::default(),
-                first_time_ms: None,
-                deadline_ms: None,
-            }
-        });
-        // If offsets were skipped, reload the partition's commits from S3, because another task may have owned it in between. A task
-        // without buffered records is not notified of rebalances.
-        let has_gap = |next: i64| record.offset > next && state.writer.end_offset() <= Some(record.offset);
+        let state =
+            self.partitions.entry(record.partition.clone()).or_insert_with_key(|partition| {
+                let log = CommitLog::new(
+                    &self.settings.topics_dir,
+                    self.context.connector_name(),
+                    partition.clone(),
+                );
+                PartitionState {
+                    writer: Writer::new(log),
+                    batch: Batch::default(),
+                    consumed: ConsumerProgress::default(),
+                    first_time_ms: None,
+                    deadline_ms: None,
+                }
+            });
+        // If offsets were skipped, reload the partition's commits from S3, because another task may
+        // have owned it in between. A task without buffered records is not notified of rebalances.
+        let has_gap =
+            |next: i64| record.offset > next && state.writer.end_offset() <= Some(record.offset);
         if state.batch.records() == 0 && state.consumed.next_offset.is_none_or(has_gap) {
             state.writer.recover(&self.bucket, &self.settings, record.offset).await?;
         }
@@ -85,8 +93,10 @@ impl Task {
     /// Buffers a record. The inner error means that the record itself is invalid.
     async fn buffer(&mut self, record: &SinkRecord, now_ms: i64) -> Result<Result<()>> {
         let interval_ms = self.settings.rotate_interval_ms;
-        // A record from which no timestamp can be extracted, such as a tombstone, does not trigger time-based file rotation.
-        let time_ms = interval_ms.and_then(|_| self.settings.partitioner.time_ms(record, now_ms).ok());
+        // A record from which no timestamp can be extracted, such as a tombstone, does not trigger
+        // time-based file rotation.
+        let time_ms =
+            interval_ms.and_then(|_| self.settings.partitioner.time_ms(record, now_ms).ok());
         let first_time_ms = self.partitions[&record.partition].first_time_ms;
         if time_ms
             .zip(first_time_ms)
@@ -133,7 +143,8 @@ impl Task {
     }
 
     async fn commit_overdue(&mut self, now_ms: i64) -> Result<()> {
-        self.commit_where(|state| state.deadline_ms.is_some_and(|deadline| deadline <= now_ms)).await
+        self.commit_where(|state| state.deadline_ms.is_some_and(|deadline| deadline <= now_ms))
+            .await
     }
 
     fn report(&self) -> Durable {
@@ -165,8 +176,9 @@ impl SinkTask for Task {
     async fn put(&mut self, records: &[SinkRecord], bad: &mut BadRecords) -> Result<Durable> {
         let now_ms = jiff::Timestamp::now().as_millisecond();
         self.commit_overdue(now_ms).await?;
-        // Validate redelivered records that are already committed to S3 by adding them to a throwaway batch. Invalid ones must be
-        // reported again, because their dead letters may not have been written before that commit.
+        // Validate redelivered records that are already committed to S3 by adding them to a
+        // throwaway batch. Invalid ones must be reported again, because their dead letters may not
+        // have been written before that commit.
         let mut discarded = Batch::default();
         for (index, record) in records.iter().enumerate() {
             let outcome = if self.is_replayed(record).await? {
@@ -174,7 +186,10 @@ impl SinkTask for Task {
                 let before = discarded.records();
                 let added = discarded.add(&self.settings, record, now_ms);
                 if discarded.records() > before {
-                    let state = self.partitions.get_mut(&record.partition).expect("is_replayed has added it");
+                    let state = self
+                        .partitions
+                        .get_mut(&record.partition)
+                        .expect("is_replayed has added it");
                     state.writer.replay(&self.bucket, &self.settings, record).await?;
                 }
                 added
@@ -199,9 +214,9 @@ impl SinkTask for Task {
     }
 }
 
-/// Computes the wall-clock time at which a new batch of records must be committed to S3: the next scheduled rotation or the end of
-/// `rotate.interval.ms`, whichever is first. The interval applies here too, because on an idle topic no later record would trigger the
-/// rotation.
+/// Computes the wall-clock time at which a new batch of records must be committed to S3: the next
+/// scheduled rotation or the end of `rotate.interval.ms`, whichever is first. The interval applies
+/// here too, because on an idle topic no later record would trigger the rotation.
 fn deadline_ms(settings: &Settings, now_ms: i64) -> Option<i64> {
     let aged = settings.rotate_interval_ms.map(|interval| now_ms.saturating_add(interval));
     let scheduled = settings

@@ -57,11 +57,16 @@ impl Writer {
         self.last.as_ref().map(|last| last.end_offset)
     }
 
-    /// Reads the partition's last commit from S3 and completes any uploads that the previous task left unfinished. `next_offset` is the
-    /// consumer's position.
-    pub async fn recover(&mut self, bucket: &Bucket, settings: &Settings, next_offset: i64) -> Result<()> {
-        // Discard a planned repair of the last commit's S3 files if it has not begun, and reread that commit, because another task may
-        // have repaired the files meanwhile.
+    /// Reads the partition's last commit from S3 and completes any uploads that the previous task
+    /// left unfinished. `next_offset` is the consumer's position.
+    pub async fn recover(
+        &mut self,
+        bucket: &Bucket,
+        settings: &Settings,
+        next_offset: i64,
+    ) -> Result<()> {
+        // Discard a planned repair of the last commit's S3 files if it has not begun, and reread
+        // that commit, because another task may have repaired the files meanwhile.
         if self.repair.take_if(|repair| !repair.has_begun()).is_some() {
             self.last = None;
         }
@@ -81,8 +86,8 @@ impl Writer {
         })?;
         let IncompleteFiles { missing, to_rewrite } = complete(bucket, settings, &commit).await?;
         self.last = Some((&commit).into());
-        // Check for missing files only if the consumer is still before the end of this S3 commit. Otherwise the files were already
-        // published, and the user may have moved them.
+        // Check for missing files only if the consumer is still before the end of this S3 commit.
+        // Otherwise the files were already published, and the user may have moved them.
         if next_offset < commit.end_offset {
             if let Some(file) = missing.first() {
                 return Err(self.missing_file(&commit, file));
@@ -92,15 +97,23 @@ impl Writer {
         Ok(())
     }
 
-    /// The offset from which the partition must be consumed again to rewrite the files of an incomplete commit, if there is one.
+    /// The offset from which the partition must be consumed again to rewrite the files of an
+    /// incomplete commit, if there is one.
     pub fn repair_offset(&self) -> Option<i64> {
         self.repair.as_ref().map(|repair| repair.commit.start_offset)
     }
 
-    /// Handles a record that is delivered again after it was committed to S3. If it belongs to files that need repair, collects it and
-    /// uploads the files after their last record. Otherwise checks that it is in a committed file.
-    pub async fn replay(&mut self, bucket: &Bucket, settings: &Settings, record: &SinkRecord) -> Result<()> {
-        let Some(mut repair) = self.repair.take_if(|repair| record.offset >= repair.commit.start_offset)
+    /// Handles a record that is delivered again after it was committed to S3. If it belongs to
+    /// files that need repair, collects it and uploads the files after their last record. Otherwise
+    /// checks that it is in a committed file.
+    pub async fn replay(
+        &mut self,
+        bucket: &Bucket,
+        settings: &Settings,
+        record: &SinkRecord,
+    ) -> Result<()> {
+        let Some(mut repair) =
+            self.repair.take_if(|repair| record.offset >= repair.commit.start_offset)
         else {
             return self.replays.check(bucket, &self.log, record).await;
         };
@@ -115,7 +128,8 @@ impl Writer {
             for File { upload, .. } in
                 upload_set(bucket, settings, set, [None; 3]).await?.into_iter().flatten()
             {
-                if !repair.commit.uploads().any(|it| it.key == upload.key && it.size == upload.size) {
+                if !repair.commit.uploads().any(|it| it.key == upload.key && it.size == upload.size)
+                {
                     bucket.abort(&upload).await;
                     return Err(self.cannot_repair(&repair));
                 }
@@ -127,15 +141,22 @@ impl Writer {
         Ok(())
     }
 
-    /// Whether the record is already in S3, because its offset is below the end of the last commit. Fails if that offset was reused after
-    /// the topic was recreated or truncated.
+    /// Whether the record is already in S3, because its offset is below the end of the last commit.
+    /// Fails if that offset was reused after the topic was recreated or truncated.
     pub fn has_written(&self, record: &SinkRecord, topic_id: Option<&str>) -> Result<bool> {
         let Some(last) = self.last.as_ref().filter(|last| record.offset < last.end_offset) else {
-            return self.repair.as_ref().map_or(Ok(false), |repair| Err(self.cannot_repair(repair)));
+            return self
+                .repair
+                .as_ref()
+                .map_or(Ok(false), |repair| Err(self.cannot_repair(repair)));
         };
-        let reason = if topic_id.zip(last.topic_id.as_deref()).is_some_and(|(id, last_id)| id != last_id) {
+        let reason = if topic_id
+            .zip(last.topic_id.as_deref())
+            .is_some_and(|(id, last_id)| id != last_id)
+        {
             "the topic was recreated"
-        } else if record.record.timestamp_ms.is_some_and(|timestamp| timestamp > last.max_timestamp) {
+        } else if record.record.timestamp_ms.is_some_and(|timestamp| timestamp > last.max_timestamp)
+        {
             "it is newer than all records that were written, so the partition was truncated"
         } else {
             return Ok(true);
@@ -149,7 +170,8 @@ impl Writer {
         )))
     }
 
-    /// Commits the batch. The commit's offset range covers all records consumed since the last commit, including skipped ones.
+    /// Commits the batch. The commit's offset range covers all records consumed since the last
+    /// commit, including skipped ones.
     pub async fn commit(
         &mut self,
         bucket: &Bucket,
@@ -157,7 +179,8 @@ impl Writer {
         batch: Batch,
         consumed: &ConsumerProgress,
     ) -> Result<()> {
-        let Some((first_offset, end_offset)) = batch.first_offset().zip(consumed.next_offset) else {
+        let Some((first_offset, end_offset)) = batch.first_offset().zip(consumed.next_offset)
+        else {
             return Ok(());
         };
         let Batch { file_sets, order, timestamps, .. } = batch;
@@ -170,15 +193,18 @@ impl Writer {
         let mut schemas = Vec::new();
         let mut uploads = Vec::new();
         for set in file_sets {
-            let indexes =
-                set.files.each_ref().map(|file| Some(intern(&mut schemas, file.as_ref()?.schema.as_ref()?)));
+            let indexes = set
+                .files
+                .each_ref()
+                .map(|file| Some(intern(&mut schemas, file.as_ref()?.schema.as_ref()?)));
             uploads.push(upload_set(bucket, settings, set, indexes));
         }
         let previous = std::iter::once(&0).chain(&timestamps);
         let timestamp_deltas =
             timestamps.iter().zip(previous).map(|(this, last)| this.wrapping_sub(*last)).collect();
         let schemas = schemas.iter().map(schema_json).collect::<Result<_>>()?;
-        let file_sets = stream::iter(uploads).buffered(MAX_CONCURRENT_UPLOADS).try_collect().await?;
+        let file_sets =
+            stream::iter(uploads).buffered(MAX_CONCURRENT_UPLOADS).try_collect().await?;
         let commit = Commit {
             version: commit::VERSION,
             topic_id: consumed.topic_id.clone(),
@@ -205,21 +231,28 @@ impl Writer {
         Ok(())
     }
 
-    /// Fails if an object key already exists, because completing an upload would overwrite it. It may be another connector's file for
-    /// an earlier topic with the same name.
+    /// Fails if an object key already exists, because completing an upload would overwrite it. It
+    /// may be another connector's file for an earlier topic with the same name.
     async fn check_unused_keys(&self, bucket: &Bucket, keys: Vec<String>) -> Result<()> {
         let lookups = Vec::from_iter(keys.iter().map(|key| bucket.exists(key)));
-        let found: Vec<bool> = stream::iter(lookups).buffered(MAX_CONCURRENT_UPLOADS).try_collect().await?;
-        let Some((key, _)) = keys.iter().zip(found).find(|(_, exists)| *exists) else { return Ok(()) };
-        if self.log.newest(bucket, 0, 1).await?.pop() != self.last.as_ref().map(|last| last.start_offset) {
+        let found: Vec<bool> =
+            stream::iter(lookups).buffered(MAX_CONCURRENT_UPLOADS).try_collect().await?;
+        let Some((key, _)) = keys.iter().zip(found).find(|(_, exists)| *exists) else {
+            return Ok(());
+        };
+        if self.log.newest(bucket, 0, 1).await?.pop()
+            != self.last.as_ref().map(|last| last.start_offset)
+        {
             return Err(ConnectError::retriable(format!("Another task has written {key}")));
         }
         Err(ConnectError::fatal(format!(
-            "The file {key} exists, and is not in this connector's commits. Use another topics.dir, or move the file, so that it is not replaced"
+            "The file {key} exists, and is not in this connector's commits. Use another \
+             topics.dir, or move the file, so that it is not replaced"
         )))
     }
 
-    /// Writes the commit's JSON object to S3. This is the commit point: the uploaded files are made visible only if it succeeds.
+    /// Writes the commit's JSON object to S3. This is the commit point: the uploaded files are made
+    /// visible only if it succeeds.
     async fn append(&self, bucket: &Bucket, commit: &Commit, is_conditional: bool) -> Result<()> {
         let key = self.log.key(commit.start_offset);
         let bytes = serde_json::to_vec(commit).expect("a commit has only JSON's types");
@@ -227,15 +260,16 @@ impl Writer {
             return Ok(());
         }
         match self.log.read(bucket, commit.start_offset).await? {
-            // The existing commit object is this task's own: an earlier attempt succeeded, but its response was lost.
+            // The existing commit object is this task's own: an earlier attempt succeeded, but its
+            // response was lost.
             Some(stored) if stored.uploads().eq(commit.uploads()) => return Ok(()),
             Some(_) => {
                 for upload in commit.uploads() {
                     bucket.abort(upload).await;
                 }
             }
-            // Do not abort the multipart uploads: the commit object that this write conflicts with may be from this task's own earlier
-            // attempt.
+            // Do not abort the multipart uploads: the commit object that this write conflicts with
+            // may be from this task's own earlier attempt.
             None => {}
         }
         Err(ConnectError::retriable(format!("Another task has written the commit {key}")))
@@ -243,8 +277,9 @@ impl Writer {
 
     fn cannot_repair(&self, repair: &Repair) -> ConnectError {
         ConnectError::fatal(format!(
-            "The store has lost the upload of {}, and its records or the connector's settings have changed since. \
-             To write the present records, delete {} and the other files that it names",
+            "The store has lost the upload of {}, and its records or the connector's settings have \
+             changed since. To write the present records, delete {} and the other files that it \
+             names",
             repair.keys.join(", "),
             self.log.key(repair.commit.start_offset)
         ))
@@ -252,29 +287,34 @@ impl Writer {
 
     fn missing_file(&self, commit: &Commit, file: &str) -> ConnectError {
         ConnectError::fatal(format!(
-            "The file {file} and its upload are missing. If you moved the file, set the connector's offset to {}. \
-             To write its records again, set s3.rewrite.missing.files=true, or delete {} and the other files that it names",
+            "The file {file} and its upload are missing. If you moved the file, set the \
+             connector's offset to {}. To write its records again, set \
+             s3.rewrite.missing.files=true, or delete {} and the other files that it names",
             commit.end_offset,
             self.log.key(commit.start_offset)
         ))
     }
 }
 
-/// Creates the error for a multipart upload that the object store has lost. It is retriable, because the restarted task repairs the
-/// incomplete commit.
+/// Creates the error for a multipart upload that the object store has lost. It is retriable,
+/// because the restarted task repairs the incomplete commit.
 fn lost_upload(key: &str) -> ConnectError {
     ConnectError::retriable(format!("The store has lost the upload of {key}"))
 }
 
-/// The object keys of an S3 commit's files whose uploads could not be completed: those that are missing, and those that must be written
-/// again.
+/// The object keys of an S3 commit's files whose uploads could not be completed: those that are
+/// missing, and those that must be written again.
 #[derive(Default)]
 struct IncompleteFiles {
     missing: Vec<String>,
     to_rewrite: Vec<String>,
 }
 
-async fn complete(bucket: &Bucket, settings: &Settings, commit: &Commit) -> Result<IncompleteFiles> {
+async fn complete(
+    bucket: &Bucket,
+    settings: &Settings,
+    commit: &Commit,
+) -> Result<IncompleteFiles> {
     let uploads: Vec<&Upload> = commit.uploads().collect();
     let requests: Vec<_> = uploads.iter().map(|upload| bucket.complete(upload)).collect();
     let results: Vec<Completion> =
@@ -328,6 +368,7 @@ fn intern(schemas: &mut Vec<Schema>, schema: &Schema) -> usize {
 fn schema_json(schema: &Schema) -> Result<Box<RawValue>> {
     let mut text = Vec::new();
     json::write_schema(&mut text, Some(schema), json::Options::default())?;
-    serde_json::from_slice(&text)
-        .map_err(|error| ConnectError::fatal(format!("Cannot store a schema: {error}")).with_source(error))
+    serde_json::from_slice(&text).map_err(|error| {
+        ConnectError::fatal(format!("Cannot store a schema: {error}")).with_source(error)
+    })
 }

@@ -1,5 +1,5 @@
-//! The S3 source connector, which restores the sink's output. `task` follows the sink's commit logs in the bucket, and `records` reads
-//! the records of one commit in their original order.
+//! The S3 source connector, which restores the sink's output. `task` follows the sink's commit logs
+//! in the bucket, and `records` reads the records of one commit in their original order.
 
 mod records;
 mod settings;
@@ -14,8 +14,8 @@ use crate::bucket::Bucket;
 use settings::{SourceConfig, TASK_COUNT, TASK_INDEX};
 use task::Task;
 
-/// A source connector that restores the records that [`crate::S3Sink`] wrote to S3, compatible with Confluent's `S3SourceConnector` in
-/// `RESTORE_BACKUP` mode.
+/// A source connector that restores the records that [`crate::S3Sink`] wrote to S3, compatible with
+/// Confluent's `S3SourceConnector` in `RESTORE_BACKUP` mode.
 pub struct S3Source;
 
 #[async_trait]
@@ -33,7 +33,8 @@ impl Connector for S3Source {
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        // Report nothing for settings that fail `ConfigDef` validation, because the worker reports those.
+        // Report nothing for settings that fail `ConfigDef` validation, because the worker reports
+        // those.
         let Ok(config) = SourceConfig::declaration().parse(properties) else { return Vec::new() };
         config.bucket.validate(context).err().into_iter().collect()
     }
@@ -43,7 +44,12 @@ impl Connector for S3Source {
         Bucket::check(&config.bucket, context).await.err().into_iter().collect()
     }
 
-    async fn task_configs(&self, _: &Properties, max_tasks: usize, _: &Context) -> Result<Vec<Properties>> {
+    async fn task_configs(
+        &self,
+        _: &Properties,
+        max_tasks: usize,
+        _: &Context,
+    ) -> Result<Vec<Properties>> {
         let config = |index: usize| {
             Properties::from(
                 [(TASK_INDEX, index), (TASK_COUNT, max_tasks)]

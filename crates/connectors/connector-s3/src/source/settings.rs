@@ -30,17 +30,22 @@ settings! {
         sink_name: Option<String> = string(SINK_NAME);
         /// How often the bucket is listed for new commits.
         poll_interval: Duration = long("s3.poll.interval.ms").default(60_000).at_least(1);
-        /// What happens if a file is missing or damaged: either the task fails, or it skips the remaining records that the sink committed
-        /// together with that file.
+        /// What happens if a file is missing or damaged: either the task fails, or it skips the
+        /// remaining records that the sink committed together with that file.
         on_error: OnError = string("behavior.on.error").default("fail");
         task_index: Option<i64> = external(TASK_INDEX);
         task_count: Option<i64> = external(TASK_COUNT);
-        .define(boolean(PATH_STYLE_ALIAS).low().doc("Another name of s3.path.style.access.enabled."));
+        .define(
+            boolean(PATH_STYLE_ALIAS).low().doc("Another name of s3.path.style.access.enabled.")
+        );
         .only("mode", "RESTORE_BACKUP", RESTORES_ONLY);
         .refuse(&["topic.regex.list", "value.schema"], RESTORES_ONLY);
-        .define(long("file.discovery.starting.timestamp").default(0).refused("set the offsets instead"));
+        .define(
+            long("file.discovery.starting.timestamp").default(0).refused("set the offsets instead")
+        );
         .define(boolean("file.metadata.headers.enable").default(false).refused(RESTORES_ONLY));
-        // Ignore the format and partitioner settings, because the sink's commit objects list the files and their formats.
+        // Ignore the format and partitioner settings, because the sink's commit objects list the
+        // files and their formats.
         .ignore(&["format.*", "partitioner.class", "partition.field.name", "path.format", "csv.*"]);
         .ignore(&["record.batch.max.size", "task.batch.size", "schema.cache.size", "bucket.*"]);
     }

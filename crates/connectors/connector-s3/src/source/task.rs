@@ -1,5 +1,5 @@
-//! The S3 source task. Its source offset for a partition is the start offset of a sink commit, with the number of that commit's records
-//! already restored.
+//! The S3 source task. Its source offset for a partition is the start offset of a sink commit, with
+//! the number of that commit's records already restored.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -19,10 +19,12 @@ const MAX_BATCH_RECORDS: usize = 2000;
 const MAX_BATCH_BYTES: usize = 1 << 20;
 const MAX_POLL_WAIT: Duration = Duration::from_millis(500);
 
-/// The sets of files (commits) that the S3 sink wrote for one partition, and that this source task has yet to restore to Kafka.
+/// The sets of files (commits) that the S3 sink wrote for one partition, and that this source task
+/// has yet to restore to Kafka.
 struct Backlog {
     log: CommitLog,
-    /// The start offsets of the S3 sink commits that remain to be restored, newest first; never empty.
+    /// The start offsets of the S3 sink commits that remain to be restored, newest first; never
+    /// empty.
     starts: Vec<i64>,
 }
 
@@ -47,27 +49,39 @@ pub(super) struct Task {
 }
 
 impl Task {
-    pub async fn start(config: SourceConfig, offsets: SourceOffsets, context: Context) -> Result<Self> {
+    pub async fn start(
+        config: SourceConfig,
+        offsets: SourceOffsets,
+        context: Context,
+    ) -> Result<Self> {
         let bucket = Bucket::new(&config.bucket, None, &context)?;
         let (backlogs, next_listing) = (VecDeque::new(), Instant::now());
-        let mut task = Self { bucket, config, context, offsets, backlogs, open: None, next_listing };
+        let mut task =
+            Self { bucket, config, context, offsets, backlogs, open: None, next_listing };
         task.list().await?;
         Ok(task)
     }
 
     async fn list(&mut self) -> Result<()> {
         let topics_dir = self.config.bucket.topics_dir();
-        let logs = CommitLog::find(&self.bucket, topics_dir, self.config.sink_name.as_deref()).await?;
+        let logs =
+            CommitLog::find(&self.bucket, topics_dir, self.config.sink_name.as_deref()).await?;
         if logs.is_empty() {
             self.context.warn(format!(
-                "No commits were found below \"{topics_dir}\". The source restores only what Headwater's S3 sink wrote."
+                "No commits were found below \"{topics_dir}\". The source restores only what \
+                 Headwater's S3 sink wrote."
             ));
         }
         for log in self.own_logs(logs)? {
             let from = self.position(&log.partition).map_or(0, |(start_offset, _)| start_offset);
             let starts = log.newest(&self.bucket, from, usize::MAX).await?;
             if !starts.is_empty() {
-                tracing::info!(log = log.directory(), from, commits = starts.len(), "restoring commits");
+                tracing::info!(
+                    log = log.directory(),
+                    from,
+                    commits = starts.len(),
+                    "restoring commits"
+                );
                 self.backlogs.push_back(Backlog { log, starts });
             }
         }
@@ -82,15 +96,18 @@ impl Task {
         let mut own = BTreeMap::new();
         for log in logs {
             let Partition { topic, index } = &log.partition;
-            let is_included = patterns.is_empty() || patterns.iter().any(|pattern| pattern.is_match(topic));
-            // Assign partitions to tasks by hash, so that all tasks agree regardless of the bucket's other contents.
+            let is_included =
+                patterns.is_empty() || patterns.iter().any(|pattern| pattern.is_match(topic));
+            // Assign partitions to tasks by hash, so that all tasks agree regardless of the
+            // bucket's other contents.
             let hash = topic.bytes().map(i64::from).sum::<i64>() + i64::from(*index);
             if is_included
                 && hash.rem_euclid(task_count) == task_index
                 && let Some(other) = own.insert(log.partition.clone(), log.clone())
             {
                 return Err(ConnectError::config(format!(
-                    "Two sinks have written the same partition: {} and {}. Choose one with {SINK_NAME}",
+                    "Two sinks have written the same partition: {} and {}. Choose one with \
+                     {SINK_NAME}",
                     other.directory(),
                     log.directory()
                 )));
@@ -104,7 +121,8 @@ impl Task {
         Some((offset.integer("commit")?, offset.integer("records").unwrap_or(0)))
     }
 
-    /// Opens the next set of files that the S3 sink connector committed for a partition, unless they are not visible in the bucket yet.
+    /// Opens the next set of files that the S3 sink connector committed for a partition, unless
+    /// they are not visible in the bucket yet.
     async fn open_next(&mut self, mut backlog: Backlog) -> Result<()> {
         let start_offset = backlog.starts.pop().expect("a backlog is not empty");
         let restored = match self.position(&backlog.log.partition) {
@@ -140,8 +158,8 @@ impl Task {
             .ok_or_else(|| missing(MissingObject { key: log.key(start_offset) }))?;
         let files = match records::download(&self.bucket, &commit).await? {
             Ok(files) => files,
-            // Retry later if a file of the newest commit is missing: the sink is still completing the uploads, or will do so when it
-            // restarts.
+            // Retry later if a file of the newest commit is missing: the sink is still completing
+            // the uploads, or will do so when it restarts.
             Err(_) if later.is_empty() => return Ok(None),
             Err(object) => return Err(missing(object)),
         };
@@ -206,7 +224,10 @@ impl SourceTask for Task {
             match self.backlogs.pop_front() {
                 Some(backlog) => self.open_next(backlog).await?,
                 None if Instant::now() >= self.next_listing => self.list().await?,
-                None => tokio::time::sleep_until(self.next_listing.min(Instant::now() + MAX_POLL_WAIT)).await,
+                None => {
+                    tokio::time::sleep_until(self.next_listing.min(Instant::now() + MAX_POLL_WAIT))
+                        .await
+                }
             }
         }
         let remaining: usize = self.backlogs.iter().map(|backlog| backlog.starts.len()).sum();
@@ -227,7 +248,9 @@ fn record_bytes(record: &Record) -> usize {
                 Value::String(text) => text.len(),
                 Value::Bytes(data) => data.len(),
                 Value::Array(items) => items.iter().map(bytes).sum(),
-                Value::Map(entries) => entries.iter().map(|(key, value)| bytes(key) + bytes(value)).sum(),
+                Value::Map(entries) => {
+                    entries.iter().map(|(key, value)| bytes(key) + bytes(value)).sum()
+                }
                 Value::Struct(fields) => fields.values().iter().map(bytes).sum(),
                 _ => 0,
             }

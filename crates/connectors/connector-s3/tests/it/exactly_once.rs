@@ -1,4 +1,5 @@
-//! Tests of the S3 sink's exactly-once delivery under crashes, lost responses and fencing, and of when it commits buffered records.
+//! Tests of the S3 sink's exactly-once delivery under crashes, lost responses and fencing, and of
+//! when it commits buffered records.
 
 use headwater_connect_data::{ErrorKind, Record, SchemaAndValue};
 use headwater_connector_api::suite::{SinkFixture, check_sink};
@@ -36,12 +37,15 @@ async fn the_sink_passes_the_shared_suite() {
 }
 
 #[tokio::test]
-async fn a_crash_at_any_request_loses_and_repeats_nothing_although_files_are_cut_elsewhere_afterwards() {
+async fn a_crash_at_any_request_loses_and_repeats_nothing_although_files_are_cut_elsewhere_afterwards()
+ {
     let mock = Mock::start().await;
     let settings = [BY_GROUP, &[("flush.size", "4")]].concat();
     mock.write(&settings, &items(0..8)).await.unwrap();
     let requests = mock.state().requests;
-    for (at, fault) in (1..=requests).flat_map(|at| [(at, Fault::Outage), (at, Fault::OutageAfterEffect)]) {
+    for (at, fault) in
+        (1..=requests).flat_map(|at| [(at, Fault::Outage), (at, Fault::OutageAfterEffect)])
+    {
         *mock.state() = State { fault: Some((at, fault)), ..State::default() };
         let error = mock.write(&settings, &items(0..8)).await.unwrap_err();
         assert!(error.is_retriable(), "{at} {fault:?}: {error}");
@@ -123,7 +127,8 @@ async fn a_missing_file_is_rewritten_on_request_and_a_replaced_file_is_not() {
     assert_eq!(mock.stored_ids(), Vec::from_iter(0..7));
 }
 
-/// Returns a mock S3 in which the sink has committed a file (the odd ids among records 4 to 8) whose multipart upload has lost its parts.
+/// Returns a mock S3 in which the sink has committed a file (the odd ids among records 4 to 8)
+/// whose multipart upload has lost its parts.
 async fn with_lost_parts(settings: Settings<'_>) -> Mock {
     let mock = Mock::start().await;
     mock.write(settings, &items(0..4)).await.unwrap();
@@ -156,9 +161,12 @@ async fn a_file_whose_upload_lost_its_parts_is_written_again_and_holds_the_offse
 #[tokio::test]
 async fn a_lost_file_is_not_replaced_by_one_with_other_records_or_another_encoding() {
     let mock = with_lost_parts(BY_GROUP).await;
-    let without = |offset| Vec::from_iter(items(4..12).into_iter().filter(|it| it.offset != offset));
+    let without =
+        |offset| Vec::from_iter(items(4..12).into_iter().filter(|it| it.offset != offset));
     let gzip: Settings<'_> = &[("s3.compression.type", "gzip")];
-    for (settings, records) in [(BY_GROUP, without(5)), (BY_GROUP, without(8)), (gzip, items(4..12))] {
+    for (settings, records) in
+        [(BY_GROUP, without(5)), (BY_GROUP, without(8)), (gzip, items(4..12))]
+    {
         let error = mock.write(settings, &records).await.unwrap_err();
         assert!(
             error.kind() == ErrorKind::Fatal && error.message().contains("have changed since"),
@@ -215,7 +223,11 @@ async fn record_time_rotates_files_and_a_quiet_topic_is_flushed_too() {
     let mock = Mock::start().await;
     let by_record = [("rotate.interval.ms", "3600000"), ("timestamp.extractor", "Record")];
     let records = [0, 3_599_999, 3_600_000].map(|id| grouped(id, 0));
-    mock.sink(&by_record).await.put(&consumed(0, records), &mut BadRecords::new(false)).await.unwrap();
+    mock.sink(&by_record)
+        .await
+        .put(&consumed(0, records), &mut BadRecords::new(false))
+        .await
+        .unwrap();
     assert_eq!(mock.stored_ids(), [0, 3_599_999]);
 
     for setting in ["rotate.interval.ms", "rotate.schedule.interval.ms"] {
@@ -223,7 +235,10 @@ async fn record_time_rotates_files_and_a_quiet_topic_is_flushed_too() {
         let mut task = mock.sink(&[(setting, "5"), by_record[1]]).await;
         task.put(&items(0..2), &mut BadRecords::new(false)).await.unwrap();
         tokio::time::sleep(std::time::Duration::from_millis(50)).await;
-        assert_eq!((task.flush(Flush::Periodic).await, mock.stored_ids()), (Ok(Durable::All), vec![0, 1]));
+        assert_eq!(
+            (task.flush(Flush::Periodic).await, mock.stored_ids()),
+            (Ok(Durable::All), vec![0, 1])
+        );
     }
 }
 

@@ -1,7 +1,8 @@
 //! What the sink writes in each format is what the source restores.
 
 use headwater_connect_data::{
-    BigDecimal, Header, Logical, Record, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
+    BigDecimal, Header, Logical, Record, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct,
+    Value,
 };
 use headwater_connector_api::SourceOffsets;
 use headwater_testkit::{Random, seeds};
@@ -25,9 +26,13 @@ const ENCODINGS: [(&str, &str, &str); 10] = [
 fn settings(
     (format, setting, codec): (&'static str, &'static str, &'static str),
 ) -> Vec<(&'static str, &'static str)> {
-    let formats = ["format.class", "keys.format.class", "headers.format.class"].map(|name| (name, format));
-    let parts =
-        [("store.kafka.keys", "true"), ("store.kafka.headers", "true"), ("behavior.on.null.values", "write")];
+    let formats =
+        ["format.class", "keys.format.class", "headers.format.class"].map(|name| (name, format));
+    let parts = [
+        ("store.kafka.keys", "true"),
+        ("store.kafka.headers", "true"),
+        ("behavior.on.null.values", "write"),
+    ];
     [&formats[..], &parts, &[(setting, codec)]].concat()
 }
 
@@ -44,10 +49,10 @@ fn any_schema(random: &mut Random, depth: usize) -> Schema {
             .clone(),
         2 => SchemaBuilder::array(any_schema(random, depth - 1)),
         3 => SchemaBuilder::map(Schema::string(), any_schema(random, depth - 1)),
-        _ => (0..=random.below(4))
-            .fold(SchemaBuilder::structure().name(format!("S{}", random.next_u64())), |builder, index| {
-                builder.field(format!("f{index}"), any_schema(random, depth - 1))
-            }),
+        _ => (0..=random.below(4)).fold(
+            SchemaBuilder::structure().name(format!("S{}", random.next_u64())),
+            |builder, index| builder.field(format!("f{index}"), any_schema(random, depth - 1)),
+        ),
     };
     builder.optional_if(random.one_in(2)).build()
 }
@@ -56,7 +61,9 @@ fn any_value(random: &mut Random, schema: &Schema) -> Value {
     let number = random.next_u64().cast_signed();
     match (schema.logical(), schema.schema_type()) {
         _ if schema.is_optional() && random.one_in(4) => Value::Null,
-        (Some(Logical::Decimal { scale }), _) => BigDecimal::new(number.into(), scale.into()).into(),
+        (Some(Logical::Decimal { scale }), _) => {
+            BigDecimal::new(number.into(), scale.into()).into()
+        }
         (Some(Logical::Date), _) => Value::Date((number % 50_000) as i32),
         (Some(Logical::Time), _) => Value::Time(number.rem_euclid(86_400_000) as i32),
         (Some(Logical::Timestamp), _) => Value::Timestamp(number),
@@ -70,15 +77,20 @@ fn any_value(random: &mut Random, schema: &Schema) -> Value {
         (_, SchemaType::String) => "é\n\"😀".repeat(random.below(3)).into(),
         (_, SchemaType::Bytes) => number.to_le_bytes()[..random.below(8)].into(),
         (_, SchemaType::Array) => Value::Array(
-            (0..random.below(3)).map(|_| any_value(random, schema.value_schema().unwrap())).collect(),
+            (0..random.below(3))
+                .map(|_| any_value(random, schema.value_schema().unwrap()))
+                .collect(),
         ),
         (_, SchemaType::Map) => Value::Map(
             (0..random.below(3))
-                .map(|key| (key.to_string().into(), any_value(random, schema.value_schema().unwrap())))
+                .map(|key| {
+                    (key.to_string().into(), any_value(random, schema.value_schema().unwrap()))
+                })
                 .collect(),
         ),
         (_, SchemaType::Struct) => {
-            let values = schema.fields().iter().map(|field| any_value(random, &field.schema)).collect();
+            let values =
+                schema.fields().iter().map(|field| any_value(random, &field.schema)).collect();
             Struct::from_values(schema.clone(), values).into()
         }
     }
@@ -87,7 +99,8 @@ fn any_value(random: &mut Random, schema: &Schema) -> Value {
 fn any_record(random: &mut Random, key_schema: &Schema, value_schema: &Schema) -> Record {
     let key = SchemaAndValue::new(key_schema.clone(), any_value(random, key_schema));
     let value = Some(any_value(random, value_schema)).filter(|value| !value.is_null());
-    let value = value.map_or(SchemaAndValue::NULL, |value| SchemaAndValue::new(value_schema.clone(), value));
+    let value = value
+        .map_or(SchemaAndValue::NULL, |value| SchemaAndValue::new(value_schema.clone(), value));
     let values = [
         SchemaAndValue::NULL,
         SchemaAndValue::string("007"),
@@ -96,7 +109,9 @@ fn any_record(random: &mut Random, key_schema: &Schema, value_schema: &Schema) -
     Record {
         partition: Some(0),
         timestamp_ms: random.one_in(2).then(|| (random.next_u64() >> 1).cast_signed()),
-        headers: (0..random.below(3)).map(|_| Header::new("h", random.pick(&values).clone())).collect(),
+        headers: (0..random.below(3))
+            .map(|_| Header::new("h", random.pick(&values).clone()))
+            .collect(),
         ..Record::new("orders", if random.one_in(5) { SchemaAndValue::NULL } else { key }, value)
     }
 }
@@ -120,7 +135,10 @@ async fn records_of_any_schemas_are_restored_in_their_order() {
         for encodings in [&ENCODINGS[..2], &ENCODINGS[2..6], &ENCODINGS[6..]] {
             let encoding = encodings[seed as usize % encodings.len()];
             mock.state().objects.clear();
-            assert_eq!(mock.write(&settings(encoding), &consumed(0, records.clone())).await.unwrap(), []);
+            assert_eq!(
+                mock.write(&settings(encoding), &consumed(0, records.clone())).await.unwrap(),
+                []
+            );
             assert_restored(&mock, &records, (seed, encoding)).await;
         }
     }
@@ -152,7 +170,8 @@ async fn a_damaged_avro_file_is_an_error_and_no_panic() {
         if seed % 10 == 0 || mock.files().is_empty() {
             mock.state().objects.clear();
             let (_, setting, codec) = *random.pick(&ENCODINGS[2..6]);
-            let record = Record::new("orders", SchemaAndValue::NULL, SchemaAndValue::string("text"));
+            let record =
+                Record::new("orders", SchemaAndValue::NULL, SchemaAndValue::string("text"));
             mock.write(&[("format.class", AVRO), (setting, codec)], &consumed(0, vec![record; 3]))
                 .await
                 .unwrap();

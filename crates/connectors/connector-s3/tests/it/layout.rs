@@ -15,12 +15,15 @@ const HOURLY: (&str, &str) =
 #[tokio::test]
 async fn keys_have_confluents_layout() {
     let mock = Mock::start().await;
-    // This timestamp of 2024 falls in the first week of 2025, and on the next day in Tokyo's time zone.
+    // This timestamp of 2024 falls in the first week of 2025, and on the next day in Tokyo's time
+    // zone.
     let mut record = grouped(0, "2024-12-30T22:40:00Z");
     record.timestamp_ms = Some(1_735_598_400_000);
-    let quarters = [TIME_BASED, ("path.format", "'Y'=YYYY/MM-dd/HHmm/"), ("partition.duration.ms", "900000")];
+    let quarters =
+        [TIME_BASED, ("path.format", "'Y'=YYYY/MM-dd/HHmm/"), ("partition.duration.ms", "900000")];
     let by_field =
-        [&quarters[..], &[("timestamp.extractor", "RecordField"), ("timestamp.field", "group")]].concat();
+        [&quarters[..], &[("timestamp.extractor", "RecordField"), ("timestamp.field", "group")]]
+            .concat();
     let cases: [(Settings<'_>, &str); 4] = [
         (&[], "topics/orders/partition=0/orders+0+0000000007.json"),
         (
@@ -56,12 +59,14 @@ async fn record_text_stays_one_segment_of_a_key() {
         Value::Null,
         "x".repeat(300).into(),
     ];
-    let mut records: Vec<_> = groups.into_iter().zip(0..).map(|(group, id)| grouped(id, group)).collect();
+    let mut records: Vec<_> =
+        groups.into_iter().zip(0..).map(|(group, id)| grouped(id, group)).collect();
     records.push(headwater_connect_data::Record { topic: "..".into(), ..grouped(6, "") });
     let bad = mock.write(BY_GROUP, &consumed(0, records)).await.unwrap();
     assert!(matches!(&bad[..], [(5, message)] if message.contains("255")), "{bad:?}");
-    let directories =
-        Vec::from_iter(mock.files().into_iter().map(|key| key.rsplit_once('/').unwrap().0.to_owned()));
+    let directories = Vec::from_iter(
+        mock.files().into_iter().map(|key| key.rsplit_once('/').unwrap().0.to_owned()),
+    );
     let expected = [
         "topics/%2E%2E/group=",
         "topics/orders/group=..%2F..%2Fx",
@@ -104,14 +109,18 @@ async fn wrong_settings_are_named() {
     ];
     for (settings, expected) in cases {
         let properties = mock.properties(settings);
-        let refused = S3Sink.config_def().validate(&properties).into_iter().map(|problem| problem.name);
+        let refused =
+            S3Sink.config_def().validate(&properties).into_iter().map(|problem| problem.name);
         let names: Vec<_> = refused
             .chain(S3Sink.validate(&properties, &context()).into_iter().map(|it| it.setting))
             .collect();
         assert_eq!(names, [expected]);
     }
     let error = mock.write(&[("s3.bucket.name", "other")], &[]).await.unwrap_err();
-    assert!(error.kind() == ErrorKind::Fatal && error.message().contains("NoSuchBucket"), "{error}");
+    assert!(
+        error.kind() == ErrorKind::Fatal && error.message().contains("NoSuchBucket"),
+        "{error}"
+    );
     let bad = mock.write(&[("format.class", PARQUET)], &items(0..1)).await.unwrap();
     assert!(bad[0].1.starts_with("Parquet needs a schema"), "{bad:?}");
 }
@@ -126,5 +135,8 @@ async fn a_time_zone_may_be_an_offset_and_milliseconds_may_be_text() {
         ("timestamp.field", "group"),
     ];
     mock.write(&settings, &consumed(0, [grouped(0, "1700000000000")])).await.unwrap();
-    assert_eq!(mock.files(), ["topics/orders/year=2023/month=11/day=15/hour=06/orders+0+0000000000.json"]);
+    assert_eq!(
+        mock.files(),
+        ["topics/orders/year=2023/month=11/day=15/hour=06/orders+0+0000000000.json"]
+    );
 }

@@ -1,4 +1,5 @@
-//! Tests the S3 connectors against an in-memory S3 mock. `conformance/services/connectors` runs them against MinIO.
+//! Tests the S3 connectors against an in-memory S3 mock. `conformance/services/connectors` runs
+//! them against MinIO.
 
 #![allow(clippy::unwrap_used)]
 
@@ -18,8 +19,10 @@ use headwater_connector_api::{
 use headwater_connector_s3::{S3Sink, S3Source};
 use mock::Mock;
 
-/// A trust store with a single CA. Loading the system's CAs for each task would take most of the tests' time.
-const ONE_CA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../shell/broker/testdata/tls/authority.pem");
+/// A trust store with a single CA. Loading the system's CAs for each task would take most of the
+/// tests' time.
+const ONE_CA: &str =
+    concat!(env!("CARGO_MANIFEST_DIR"), "/../../shell/broker/testdata/tls/authority.pem");
 const JSON: &str = "io.confluent.connect.s3.format.json.JsonFormat";
 const AVRO: &str = "io.confluent.connect.s3.format.avro.AvroFormat";
 const PARQUET: &str = "io.confluent.connect.s3.format.parquet.ParquetFormat";
@@ -48,14 +51,17 @@ fn items(ids: Range<i64>) -> Vec<SinkRecord> {
 fn consumed(first_offset: i64, records: impl IntoIterator<Item = Record>) -> Vec<SinkRecord> {
     let partition = Partition { topic: "orders".into(), index: 0 };
     let numbered = records.into_iter().zip(first_offset..);
-    numbered.map(|(record, offset)| SinkRecord { record, partition: partition.clone(), offset }).collect()
+    numbered
+        .map(|(record, offset)| SinkRecord { record, partition: partition.clone(), offset })
+        .collect()
 }
 
 fn id_of(record: &Record) -> i64 {
     record.value.value.get("id").and_then(Value::as_i64).unwrap()
 }
 
-/// Writes records to the sink task and flushes it. Returns the index and error message of each rejected record.
+/// Writes records to the sink task and flushes it. Returns the index and error message of each
+/// rejected record.
 async fn write(task: &mut dyn SinkTask, records: &[SinkRecord]) -> Result<Vec<(usize, String)>> {
     let mut bad = BadRecords::new(true);
     task.put(records, &mut bad).await?;
@@ -77,19 +83,32 @@ impl Mock {
             ("s3.part.retries", "0"),
             ("s3.poll.interval.ms", "1"),
         ];
-        common.iter().chain(settings).map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
+        common
+            .iter()
+            .chain(settings)
+            .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
+            .collect()
     }
 
     async fn sink(&self, settings: Settings<'_>) -> Box<dyn SinkTask> {
         S3Sink.start(&self.properties(settings), context()).await.unwrap()
     }
 
-    async fn write(&self, settings: Settings<'_>, records: &[SinkRecord]) -> Result<Vec<(usize, String)>> {
+    async fn write(
+        &self,
+        settings: Settings<'_>,
+        records: &[SinkRecord],
+    ) -> Result<Vec<(usize, String)>> {
         write(&mut *S3Sink.start(&self.properties(settings), context()).await?, records).await
     }
 
-    /// Runs the S3 source connector from `offsets`, and returns the records that it finds in one listing of the bucket.
-    async fn restore(&self, settings: Settings<'_>, offsets: &SourceOffsets) -> Result<Vec<Record>> {
+    /// Runs the S3 source connector from `offsets`, and returns the records that it finds in one
+    /// listing of the bucket.
+    async fn restore(
+        &self,
+        settings: Settings<'_>,
+        offsets: &SourceOffsets,
+    ) -> Result<Vec<Record>> {
         let (context, mut records) = (context(), Vec::new());
         let mut task = S3Source.start(&self.properties(settings), offsets, context.clone()).await?;
         loop {
@@ -112,7 +131,8 @@ impl Mock {
     /// The ids in all JSON files, sorted, with their duplicates.
     fn stored_ids(&self) -> Vec<i64> {
         let text: String = self.files().iter().map(|key| self.text(key)).collect();
-        let id = |line| serde_json::from_str::<serde_json::Value>(line).unwrap()["id"].as_i64().unwrap();
+        let id =
+            |line| serde_json::from_str::<serde_json::Value>(line).unwrap()["id"].as_i64().unwrap();
         let mut ids: Vec<i64> = text.lines().map(id).collect();
         ids.sort_unstable();
         ids

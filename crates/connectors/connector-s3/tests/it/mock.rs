@@ -25,12 +25,13 @@ pub struct State {
     pub uploads: BTreeMap<String, Vec<u8>>,
     /// The headers of the requests that started multipart uploads.
     pub upload_headers: Vec<HeaderMap>,
-    /// Fault injection: the next attempt to complete a multipart upload whose object key contains this text loses the uploaded parts, as
-    /// an interrupted completion can on MinIO.
+    /// Fault injection: the next attempt to complete a multipart upload whose object key contains
+    /// this text loses the uploaded parts, as an interrupted completion can on MinIO.
     pub loses_parts_of: Option<&'static str>,
     pub without_parts: BTreeSet<String>,
     pub requests: usize,
-    /// Whether the mock bucket simulates S3 Object Lock, and so rejects uploads without a SHA-256 checksum.
+    /// Whether the mock bucket simulates S3 Object Lock, and so rejects uploads without a SHA-256
+    /// checksum.
     pub has_object_lock: bool,
     /// The fault to inject, with the number of the request that it applies to.
     pub fault: Option<(usize, Fault)>,
@@ -46,15 +47,20 @@ type Parameters = BTreeMap<String, String>;
 impl Mock {
     pub async fn start() -> Self {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let mock = Self { url: format!("http://{}", listener.local_addr().unwrap()), state: Arc::default() };
+        let mock = Self {
+            url: format!("http://{}", listener.local_addr().unwrap()),
+            state: Arc::default(),
+        };
         let state = Arc::clone(&mock.state);
         let handler = move |method: Method,
                             uri: Uri,
                             Query(query): Query<Parameters>,
                             headers: HeaderMap,
                             body: Bytes| async move {
-            let (status, body) =
-                state.lock().unwrap().serve(|state| state.apply(&method, &uri, &query, headers, &body));
+            let (status, body) = state
+                .lock()
+                .unwrap()
+                .serve(|state| state.apply(&method, &uri, &query, headers, &body));
             (StatusCode::from_u16(status).unwrap(), [("etag", "\"tag\"")], body).into_response()
         };
         let listener = listener.tap_io(|socket| socket.set_nodelay(true).unwrap());
@@ -96,15 +102,20 @@ impl State {
         headers: HeaderMap,
         body: &[u8],
     ) -> (u16, Vec<u8>) {
-        let Some(key) = uri.path().strip_prefix("/bucket") else { return error(404, "NoSuchBucket") };
+        let Some(key) = uri.path().strip_prefix("/bucket") else {
+            return error(404, "NoSuchBucket");
+        };
         let key = String::from(object_store::path::Path::from_url_path(key).unwrap());
         let document = match (method.as_str(), query.get("uploadId")) {
             (_, Some(id)) if !self.uploads.contains_key(id) => return error(404, "NoSuchUpload"),
-            ("PUT", _) if self.has_object_lock && !headers.contains_key("x-amz-checksum-sha256") => {
+            ("PUT", _)
+                if self.has_object_lock && !headers.contains_key("x-amz-checksum-sha256") =>
+            {
                 return error(400, "InvalidRequest");
             }
             ("PUT", Some(id)) => {
-                // Store only one part per multipart upload, because no file in these tests has more.
+                // Store only one part per multipart upload, because no file in these tests has
+                // more.
                 self.uploads.insert(id.clone(), body.to_vec());
                 String::new()
             }
@@ -128,7 +139,9 @@ impl State {
                 self.uploads.insert(self.requests.to_string(), Vec::new());
                 format!("<Result><UploadId>{}</UploadId></Result>", self.requests)
             }
-            ("PUT", None) if headers.contains_key("if-none-match") && self.objects.contains_key(&key) => {
+            ("PUT", None)
+                if headers.contains_key("if-none-match") && self.objects.contains_key(&key) =>
+            {
                 return error(412, "PreconditionFailed");
             }
             ("PUT", None) => {
@@ -149,23 +162,27 @@ impl State {
     fn list(&self, query: &Parameters) -> String {
         let parameter = |name| query.get(name).map_or("", String::as_str);
         let prefix = parameter("prefix");
-        let mut keys = self
-            .objects
-            .keys()
-            .filter(|key| key.starts_with(prefix) && key.as_str() >= parameter("continuation-token"));
+        let mut keys = self.objects.keys().filter(|key| {
+            key.starts_with(prefix) && key.as_str() >= parameter("continuation-token")
+        });
         let items: String = if query.contains_key("delimiter") {
-            let names: BTreeSet<_> =
-                keys.by_ref().filter_map(|key| Some(key[prefix.len()..].split_once('/')?.0)).collect();
+            let names: BTreeSet<_> = keys
+                .by_ref()
+                .filter_map(|key| Some(key[prefix.len()..].split_once('/')?.0))
+                .collect();
             names
                 .iter()
-                .map(|name| format!("<CommonPrefixes><Prefix>{prefix}{name}/</Prefix></CommonPrefixes>"))
+                .map(|name| {
+                    format!("<CommonPrefixes><Prefix>{prefix}{name}/</Prefix></CommonPrefixes>")
+                })
                 .collect()
         } else {
             let rest = "<Size>1</Size><LastModified>2020-01-01T00:00:00Z</LastModified>";
             let page = keys.by_ref().take(parameter("max-keys").parse().unwrap());
             page.map(|key| format!("<Contents><Key>{key}</Key>{rest}</Contents>")).collect()
         };
-        let token = keys.next().map(|key| format!("<NextContinuationToken>{key}</NextContinuationToken>"));
+        let token =
+            keys.next().map(|key| format!("<NextContinuationToken>{key}</NextContinuationToken>"));
         format!("<Result>{items}{}</Result>", token.unwrap_or_default())
     }
 }

@@ -1,4 +1,5 @@
-//! Tests of the S3 source connector: source offsets, multiple tasks, missing objects, and the stored format of the sink's commits.
+//! Tests of the S3 source connector: source offsets, multiple tasks, missing objects, and the
+//! stored format of the sink's commits.
 
 use std::ops::Range;
 
@@ -67,17 +68,28 @@ async fn tasks_share_the_partitions_and_settings_select_topics_and_sinks() {
     let (mock, none, mut records) = (Mock::start().await, SourceOffsets::new(), items(0..3));
     records.iter_mut().for_each(|record| record.partition.index = record.offset as i32);
     mock.write(&[], &records).await.unwrap();
-    let share =
-        async |index| ids(&mock.restore(&[("task.index", index), ("task.count", "2")], &none).await.unwrap());
+    let share = async |index| {
+        ids(&mock.restore(&[("task.index", index), ("task.count", "2")], &none).await.unwrap())
+    };
     let mut shares = [share("0").await, share("1").await];
     shares.sort();
     assert_eq!(shares, [vec![0, 2], vec![1]]);
     assert_eq!(mock.restore(&[("topic.include.list", "order")], &none).await.unwrap(), []);
 
-    let (key, commit) =
-        mock.state().objects.first_key_value().map(|(key, bytes)| (key.clone(), bytes.clone())).unwrap();
+    let (key, commit) = mock
+        .state()
+        .objects
+        .first_key_value()
+        .map(|(key, bytes)| (key.clone(), bytes.clone()))
+        .unwrap();
     mock.state().objects.insert(key.replace("/sink/", "/other/"), commit);
-    assert!(mock.restore(&[], &none).await.unwrap_err().message().ends_with("Choose one with sink.name"));
+    assert!(
+        mock.restore(&[], &none)
+            .await
+            .unwrap_err()
+            .message()
+            .ends_with("Choose one with sink.name")
+    );
     assert_eq!(ids(&mock.restore(&[("sink.name", "other")], &none).await.unwrap()), [0]);
 }
 
@@ -86,15 +98,19 @@ async fn tasks_share_the_partitions_and_settings_select_topics_and_sinks() {
 async fn a_commit_of_version_1_is_restored_and_continued() {
     let mock = Mock::start().await;
     let objects = [
-        ("topics/_commits/sink/orders+0/9999999999999999999-0.json", include_str!("commit-v1.json")),
+        (
+            "topics/_commits/sink/orders+0/9999999999999999999-0.json",
+            include_str!("commit-v1.json"),
+        ),
         ("topics/orders/partition=0/orders+0+0000000000.json", "\"a\"\n\"b\"\n"),
         ("topics/orders/tombstone/orders+0+0000000001.keys.json", "\"k\"\n"),
     ];
     mock.state().objects.extend(objects.map(|(key, text)| (key.to_owned(), text.into())));
     let (text, null) = (SchemaAndValue::string, SchemaAndValue::NULL);
     let restored = mock.restore(&[], &SourceOffsets::new()).await.unwrap();
-    let restored =
-        Vec::from_iter(restored.into_iter().map(|record| (record.key, record.value, record.timestamp_ms)));
+    let restored = Vec::from_iter(
+        restored.into_iter().map(|record| (record.key, record.value, record.timestamp_ms)),
+    );
     assert_eq!(
         restored,
         [

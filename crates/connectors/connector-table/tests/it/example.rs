@@ -45,7 +45,8 @@ async fn it_passes_the_shared_suite() {
 #[test]
 fn the_guide_shows_it_whole_in_under_100_lines() {
     let source = include_str!("example_sink.rs");
-    let guide = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../CONTRIBUTING.md"));
+    let guide =
+        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../CONTRIBUTING.md"));
     assert!(guide.unwrap().contains(source), "copy example_sink.rs into CONTRIBUTING.md");
     assert!(source.lines().count() < 100);
 }

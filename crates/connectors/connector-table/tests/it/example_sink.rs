@@ -41,7 +41,8 @@ impl SinkConnector for WebhookSink {
     async fn start(&self, properties: &Properties, context: Context) -> Result<Box<dyn SinkTask>> {
         let config = WebhookConfig::declaration().parse(properties)?;
         let tls = Tls::load(&config.tls, &context)?;
-        let client = Client::new(&Options { request_timeout: config.timeout, ..Options::new(tls) })?;
+        let client =
+            Client::new(&Options { request_timeout: config.timeout, ..Options::new(tls) })?;
         Ok(Box::new(Task { client, url: parse_url(&config.url)?, token: config.token }))
     }
 }
@@ -57,7 +58,8 @@ impl SinkTask for Task {
     async fn put(&mut self, records: &[SinkRecord], put: &mut PutContext) -> Result<Durable> {
         for (index, SinkRecord { record, .. }) in records.iter().enumerate() {
             let request = self.client.request(Method::POST, self.url.clone());
-            let request = request.bearer_auth(self.token.expose()).body(record.value.value.to_string());
+            let request =
+                request.bearer_auth(self.token.expose()).body(record.value.value.to_string());
             let response = self.client.send(request).await?;
             match response.status.as_u16() {
                 200..300 => {}

@@ -10,7 +10,9 @@ mod settings_page;
 #[test]
 fn a_build_has_a_class_exactly_if_it_has_its_feature() {
     let enabled = [cfg!(feature = "aws"), cfg!(feature = "mongodb")];
-    for ((_, classes), is_enabled) in headwater_connect::OPTIONAL_CONNECTORS.into_iter().zip(enabled) {
+    for ((_, classes), is_enabled) in
+        headwater_connect::OPTIONAL_CONNECTORS.into_iter().zip(enabled)
+    {
         for class in classes {
             let is_built = headwater_connector_table::CONNECTORS
                 .iter()

@@ -1,8 +1,10 @@
-//! Tests that connector settings from earlier releases keep their name, type, default and accepted values. New settings, choices and
-//! plugins are allowed, as is implementing a setting that used to be rejected or ignored.
+//! Tests that connector settings from earlier releases keep their name, type, default and accepted
+//! values. New settings, choices and plugins are allowed, as is implementing a setting that used to
+//! be rejected or ignored.
 //!
-//! `tests/released/RELEASE.tsv` has a row for each setting of each `ConfigDef`. To record a release, add it to `RELEASES` and run this
-//! test at that commit with `UPDATE=1` and `--all-features`. An existing file is never rewritten.
+//! `tests/released/RELEASE.tsv` has a row for each setting of each `ConfigDef`. To record a
+//! release, add it to `RELEASES` and run this test at that commit with `UPDATE=1` and
+//! `--all-features`. An existing file is never rewritten.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -13,13 +15,15 @@ use headwater_connect_data::{
 use headwater_connector_api::Plugin;
 use headwater_connector_table::CONNECTORS;
 
-// Include the source of the common connector settings directly: the worker does not export them, and the REST API omits their validators.
+// Include the source of the common connector settings directly: the worker does not export them,
+// and the REST API omits their validators.
 #[path = "../../../../services/connect/src/config/common.rs"]
 mod common;
 
 const RELEASES: &[&str] = &["ec0ba18"];
 
-/// Sample setting values. The test describes a setting's custom validator by listing which of these values it accepts.
+/// Sample setting values. The test describes a setting's custom validator by listing which of these
+/// values it accepts.
 const SAMPLES: &[&str] = &[
     "",
     "-1",
@@ -38,20 +42,35 @@ const SAMPLES: &[&str] = &[
     "a:header",
 ];
 
-/// Returns the configuration definition of every Connect plugin, keyed by the plugin's type and class name.
+/// Returns the configuration definition of every Connect plugin, keyed by the plugin's type and
+/// class name.
 fn definitions() -> BTreeMap<String, ConfigDef> {
     let mut all = BTreeMap::new();
-    let topic_creation = Properties::from([("topic.creation.groups".to_owned(), "GROUP".to_owned())]);
+    let topic_creation =
+        Properties::from([("topic.creation.groups".to_owned(), "GROUP".to_owned())]);
     for plugin in CONNECTORS {
         let kind = if matches!(plugin, Plugin::Source(_)) { "source" } else { "sink" };
-        all.insert(format!("{kind} {}", plugin.connector().class()), plugin.connector().config_def());
+        all.insert(
+            format!("{kind} {}", plugin.connector().class()),
+            plugin.connector().config_def(),
+        );
         all.insert(format!("every {kind}"), common::definition(*plugin, &topic_creation));
     }
-    all.extend(transforms::ALL.iter().map(|it| (format!("transformation {}", it.class), (it.config_def)())));
-    all.extend(predicates::ALL.iter().map(|it| (format!("predicate {}", it.class), (it.config_def)())));
-    all.extend(converters::ALL.iter().map(|it| (format!("converter {}", it.class), (it.config_def)())));
     all.extend(
-        converters::HEADER.iter().map(|it| (format!("header_converter {}", it.class), (it.config_def)())),
+        transforms::ALL
+            .iter()
+            .map(|it| (format!("transformation {}", it.class), (it.config_def)())),
+    );
+    all.extend(
+        predicates::ALL.iter().map(|it| (format!("predicate {}", it.class), (it.config_def)())),
+    );
+    all.extend(
+        converters::ALL.iter().map(|it| (format!("converter {}", it.class), (it.config_def)())),
+    );
+    all.extend(
+        converters::HEADER
+            .iter()
+            .map(|it| (format!("header_converter {}", it.class), (it.config_def)())),
     );
     all.extend(
         headwater_registry_converters::ALL
@@ -72,14 +91,18 @@ fn is_disabled(plugin: &str) -> bool {
     is_connector && features.iter().any(|(package, enabled)| plugin.contains(package) && !enabled)
 }
 
-/// Formats a setting's definition as a tab-separated line: name, type, whether it is required, default, and accepted values.
+/// Formats a setting's definition as a tab-separated line: name, type, whether it is required,
+/// default, and accepted values.
 fn row(setting: &Setting) -> String {
     let accepted = match (&setting.support, setting.validator) {
         (Support::Ignored, _) => "ignored".to_owned(),
         (Support::Refused(_), _) => "refused".to_owned(),
         (Support::Obeyed, None) => "any".to_owned(),
         (Support::Obeyed, Some(Validator::Custom(check))) => {
-            format!("Custom({:?})", Vec::from_iter(SAMPLES.iter().filter(|value| check(value).is_ok())))
+            format!(
+                "Custom({:?})",
+                Vec::from_iter(SAMPLES.iter().filter(|value| check(value).is_ok()))
+            )
         }
         (Support::Obeyed, Some(validator)) => format!("{validator:?}"),
     };
@@ -90,18 +113,21 @@ fn row(setting: &Setting) -> String {
 
 fn record(definitions: &BTreeMap<String, ConfigDef>) -> String {
     let sections = definitions.iter().map(|(plugin, definition)| {
-        let mut rows: Vec<_> = definition.settings().iter().map(|setting| row(setting) + "\n").collect();
+        let mut rows: Vec<_> =
+            definition.settings().iter().map(|setting| row(setting) + "\n").collect();
         rows.sort();
         format!("{plugin}\n{}", rows.concat())
     });
     Vec::from_iter(sections).join("\n")
 }
 
-/// Whether a setting's current definition accepts every configuration that its released definition accepts.
+/// Whether a setting's current definition accepts every configuration that its released definition
+/// accepts.
 fn is_compatible(released: &str, current: &str) -> bool {
     let (definition, accepted) = released.rsplit_once('\t').unwrap();
     let Some((current_definition, now_accepted)) = current.rsplit_once('\t') else { return false };
-    let choices = |list: &str| Vec::from_iter(list.split('"').skip(1).step_by(2).map(str::to_owned));
+    let choices =
+        |list: &str| Vec::from_iter(list.split('"').skip(1).step_by(2).map(str::to_owned));
     let has_more_choices = accepted.contains("([")
         && accepted.split('(').next() == now_accepted.split('(').next()
         && choices(accepted).iter().all(|choice| choices(now_accepted).contains(choice));
@@ -111,7 +137,10 @@ fn is_compatible(released: &str, current: &str) -> bool {
         "ignored" => current_definition.contains("\toptional\t") && now_accepted != "refused",
         _ => {
             definition == current_definition
-                && (accepted == now_accepted || now_accepted == "any" || has_more_choices || has_more_syntax)
+                && (accepted == now_accepted
+                    || now_accepted == "any"
+                    || has_more_choices
+                    || has_more_syntax)
         }
     }
 }
@@ -139,7 +168,8 @@ fn changes(recorded: &str, definitions: &BTreeMap<String, ConfigDef>) -> Vec<Str
 fn released_settings_are_unchanged() {
     let definitions = definitions();
     for release in RELEASES {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/released/{release}.tsv"));
+        let path =
+            Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/released/{release}.tsv"));
         if std::env::var_os("UPDATE").is_some() && !path.exists() {
             std::fs::write(&path, record(&definitions)).unwrap();
         }
@@ -158,12 +188,19 @@ fn a_changed_setting_is_reported_and_a_new_one_is_not() {
     };
     let size = || Setting::int("size").default(5);
     let recorded = record(&plugin(vec![size()]));
-    assert!(changes(&recorded, &plugin(vec![Setting::int("new"), size().doc("Reworded.")])).is_empty());
+    assert!(
+        changes(&recorded, &plugin(vec![Setting::int("new"), size().doc("Reworded.")])).is_empty()
+    );
     assert_eq!(changes(&recorded, &BTreeMap::new()), ["sink Test is missing"]);
     let (renamed, retyped) = (Setting::int("length").default(5), Setting::long("size").default(5));
-    for changed in
-        [renamed, retyped, size().default(6), size().at_least(1), size().required(), size().ignored()]
-    {
+    for changed in [
+        renamed,
+        retyped,
+        size().default(6),
+        size().at_least(1),
+        size().required(),
+        size().ignored(),
+    ] {
         assert_eq!(changes(&recorded, &plugin(vec![changed.clone()])).len(), 1, "{changed:?}");
     }
 }

@@ -24,7 +24,8 @@ impl<T: AsyncRead + AsyncWrite + Unpin + Send + Sync> Transport for T {}
 /// An open transport to a PostgreSQL server, ready for the StartupMessage.
 pub type Stream = Box<dyn Transport>;
 
-/// Connects and negotiates TLS as the settings require, for a caller that speaks the protocol itself.
+/// Connects and negotiates TLS as the settings require, for a caller that speaks the protocol
+/// itself.
 ///
 /// # Errors
 /// No address is reachable, or TLS fails.
@@ -45,8 +46,9 @@ pub async fn connect(settings: &ServerSettings) -> Result<Client> {
 async fn stream_to(address: &Address, settings: &ServerSettings) -> Result<Stream> {
     let socket = TcpStream::connect((address.host.as_str(), address.port)).await?;
     socket.set_nodelay(true)?;
-    SockRef::from(&socket)
-        .set_tcp_keepalive(&TcpKeepalive::new().with_time(KEEPALIVE).with_interval(KEEPALIVE / 3))?;
+    SockRef::from(&socket).set_tcp_keepalive(
+        &TcpKeepalive::new().with_time(KEEPALIVE).with_interval(KEEPALIVE / 3),
+    )?;
     tls::negotiate(socket, &address.host, &settings.tls).await
 }
 
@@ -56,7 +58,10 @@ async fn client_of(address: &Address, settings: &ServerSettings) -> Result<Clien
     }
     let mut config = Config::new();
     // Disable the driver's own TLS, because `stream_to` negotiates it.
-    config.ssl_mode(SslMode::Disable).user(&settings.user).application_name(&settings.application_name);
+    config
+        .ssl_mode(SslMode::Disable)
+        .user(&settings.user)
+        .application_name(&settings.application_name);
     if !settings.database.is_empty() {
         config.dbname(&settings.database);
     }
@@ -66,8 +71,10 @@ async fn client_of(address: &Address, settings: &ServerSettings) -> Result<Clien
     if let Some(options) = &settings.options {
         config.options(options);
     }
-    let (client, connection) = config.connect_raw(stream_to(address, settings).await?, NoTls).await?;
-    // Drive the connection in a detached task. If it fails, the client's next call reports the error.
+    let (client, connection) =
+        config.connect_raw(stream_to(address, settings).await?, NoTls).await?;
+    // Drive the connection in a detached task. If it fails, the client's next call reports the
+    // error.
     tokio::spawn(connection);
     if let Some(path) = &settings.search_path {
         let path = Dialect::Postgres.literal(&path.as_str().into());
@@ -75,7 +82,10 @@ async fn client_of(address: &Address, settings: &ServerSettings) -> Result<Clien
     }
     if settings.primary_only {
         let result = client.simple_query("SHOW transaction_read_only").await?;
-        if result.iter().any(|it| matches!(it, SimpleQueryMessage::Row(row) if row.get(0) == Some("on"))) {
+        if result
+            .iter()
+            .any(|it| matches!(it, SimpleQueryMessage::Row(row) if row.get(0) == Some("on")))
+        {
             return Err(Error::outage("the server is read-only"));
         }
     }

@@ -1,4 +1,5 @@
-//! Statements on PostgreSQL. Parameters and results are in text format, so every type of the server can be read and written.
+//! Statements on PostgreSQL. Parameters and results are in text format, so every type of the server
+//! can be read and written.
 
 use std::collections::HashMap;
 use std::fmt::Write as _;
@@ -15,8 +16,9 @@ use crate::{Cell, Column, ColumnType, Result, Row, ServerSettings};
 /// Prepared statements kept per session.
 const MAX_STATEMENTS: usize = 64;
 
-const SETUP: &str = "SET TimeZone = 'UTC'; SET DateStyle = 'ISO'; SET bytea_output = 'hex'; SET extra_float_digits = 3; \
-    SELECT set_config('synchronous_commit', 'local', false) WHERE current_setting('synchronous_commit') = 'off'";
+const SETUP: &str = "SET TimeZone = 'UTC'; SET DateStyle = 'ISO'; SET bytea_output = 'hex'; SET \
+                     extra_float_digits = 3; SELECT set_config('synchronous_commit', 'local', \
+                     false) WHERE current_setting('synchronous_commit') = 'off'";
 
 pub(crate) struct Session {
     client: Client,
@@ -49,7 +51,8 @@ impl Session {
         let parameters: Vec<TextFormat<'_>> = parameters.iter().copied().map(TextFormat).collect();
         let result = self.client.execute_raw(&statement, parameters).await;
         if result.is_err() {
-            // Drop the prepared statements after an error: their parameter types are fixed, and a column's type may have changed.
+            // Drop the prepared statements after an error: their parameter types are fixed, and a
+            // column's type may have changed.
             self.statements.clear();
         }
         Ok(result?)
@@ -58,7 +61,9 @@ impl Session {
     pub(crate) async fn describe(&self, sql: &str) -> Result<Vec<Column>> {
         let statement = self.client.prepare(sql).await?;
         let columns = statement.columns().iter();
-        Ok(columns.map(|it| Column::new(it.name(), column_type(it.type_(), it.type_modifier()))).collect())
+        Ok(columns
+            .map(|it| Column::new(it.name(), column_type(it.type_(), it.type_modifier())))
+            .collect())
     }
 
     pub(crate) async fn rows(&self, sql: &str) -> Result<Rows> {
@@ -74,8 +79,8 @@ fn column_type(declared: &Type, modifier: i32) -> ColumnType {
         Type::INT8 | Type::OID => ColumnType::Integer(64),
         Type::FLOAT4 => ColumnType::Float(32),
         Type::FLOAT8 => ColumnType::Float(64),
-        // Decode the `numeric` type modifier: after subtracting 4, the upper 16 bits are the precision and the lowest 11 bits the signed
-        // scale.
+        // Decode the `numeric` type modifier: after subtracting 4, the upper 16 bits are the
+        // precision and the lowest 11 bits the signed scale.
         Type::NUMERIC => ColumnType::Decimal((modifier >= 4).then(|| {
             let bits = modifier - 4;
             ((bits >> 16) as u16, (((bits & 0x7ff) ^ 1024) - 1024) as i16)

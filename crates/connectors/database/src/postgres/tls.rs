@@ -8,7 +8,9 @@ use headwater_tls::{Authorities, ClientTerms, Connector, Identity, Protocols, Un
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
-use tokio_rustls::rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use tokio_rustls::rustls::client::danger::{
+    HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier,
+};
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use tokio_rustls::rustls::{self, ClientConfig, DigitallySignedStruct, SignatureScheme};
 
@@ -19,12 +21,17 @@ use crate::{Error, Password, Result, TlsMode, TlsSettings};
 /// PostgreSQL's SSLRequest message: the length 8 and the request code 80877103.
 const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 4, 210, 22, 47];
 
-pub(super) async fn negotiate(mut socket: TcpStream, host: &str, settings: &TlsSettings) -> Result<Stream> {
+pub(super) async fn negotiate(
+    mut socket: TcpStream,
+    host: &str,
+    settings: &TlsSettings,
+) -> Result<Stream> {
     if settings.mode == TlsMode::Disable {
         return Ok(Box::new(socket));
     }
     socket.write_all(&SSL_REQUEST).await?;
-    // Read exactly one response byte, so that plaintext received before the TLS handshake cannot be mistaken for encrypted data.
+    // Read exactly one response byte, so that plaintext received before the TLS handshake cannot be
+    // mistaken for encrypted data.
     match socket.read_u8().await? {
         b'S' => {}
         b'N' if settings.mode == TlsMode::Prefer => return Ok(Box::new(socket)),
@@ -41,9 +48,8 @@ pub(super) async fn negotiate(mut socket: TcpStream, host: &str, settings: &TlsS
 fn client_config(settings: &TlsSettings) -> Result<ClientConfig> {
     let verifies = settings.verifies_certificate();
     let authorities = match &settings.root_certificates {
-        Some(path) => {
-            Authorities::pem(&settings.trusted_certificates(path)?).map_err(|why| unusable(path, why))?
-        }
+        Some(path) => Authorities::pem(&settings.trusted_certificates(path)?)
+            .map_err(|why| unusable(path, why))?,
         None => {
             let read = |path: &Path| if verifies { read_limited(path) } else { Ok(Vec::new()) };
             Authorities::load(None, &read).map_err(Error::fatal_from)?
@@ -57,14 +63,17 @@ fn client_config(settings: &TlsSettings) -> Result<ClientConfig> {
     };
     let mut config = Arc::unwrap_or_clone(Connector::rustls_config(&terms));
     if !verifies {
-        let schemes = config.crypto_provider().signature_verification_algorithms.supported_schemes();
+        let schemes =
+            config.crypto_provider().signature_verification_algorithms.supported_schemes();
         config.dangerous().set_certificate_verifier(Arc::new(AnyCertificate(schemes)));
     }
     Ok(config)
 }
 
 fn identity(settings: &TlsSettings) -> Result<Option<Identity>> {
-    let Some(key_path) = settings.key.as_ref().or(settings.certificate.as_ref()) else { return Ok(None) };
+    let Some(key_path) = settings.key.as_ref().or(settings.certificate.as_ref()) else {
+        return Ok(None);
+    };
     let key = read_tls_file(key_path)?;
     let password = settings.key_password.as_ref().map(Password::expose);
     let is_pem = key.windows(10).any(|window| window == b"-----BEGIN");
@@ -87,7 +96,8 @@ fn unusable(path: &Path, why: Unusable) -> Error {
     Error::fatal_from(why).context(path.display())
 }
 
-/// Accepts any certificate, for the modes `prefer` and `require`, which encrypt without authenticating the server.
+/// Accepts any certificate, for the modes `prefer` and `require`, which encrypt without
+/// authenticating the server.
 #[derive(Debug)]
 struct AnyCertificate(Vec<SignatureScheme>);
 

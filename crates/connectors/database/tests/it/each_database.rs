@@ -1,7 +1,9 @@
 use std::path::Path;
 
 use headwater_database::testing::TestDatabase;
-use headwater_database::{Cell, ColumnType, Connection, Database, Dialect, ErrorKind, Result, TableName};
+use headwater_database::{
+    Cell, ColumnType, Connection, Database, Dialect, ErrorKind, Result, TableName,
+};
 
 const DIRECTORY: &str = env!("CARGO_TARGET_TMPDIR");
 
@@ -13,7 +15,8 @@ async fn names_and_text_stay_what_they_are() {
         let quoted = dialect.quote(odd);
         database
             .run(&format!(
-                "CREATE TABLE {quoted} (id BIGINT NOT NULL PRIMARY KEY, {quoted} TEXT, price DECIMAL(9,2))"
+                "CREATE TABLE {quoted} (id BIGINT NOT NULL PRIMARY KEY, {quoted} TEXT, price \
+                 DECIMAL(9,2))"
             ))
             .await;
         let mut insert = format!("INSERT INTO {quoted} (id, {quoted}) VALUES (1, ");
@@ -26,15 +29,21 @@ async fn names_and_text_stay_what_they_are() {
         );
         assert_eq!(
             database
-                .rows(&format!("SELECT {quoted} FROM {quoted} WHERE {quoted} = {}", dialect.literal(&text)))
+                .rows(&format!(
+                    "SELECT {quoted} FROM {quoted} WHERE {quoted} = {}",
+                    dialect.literal(&text)
+                ))
                 .await,
             [odd]
         );
 
         let name = TableName { schema: None, name: odd.to_owned() };
         let table = database.connection.table(&name).await.expect("a look-up").expect("the table");
-        let columns: Vec<_> =
-            table.columns.iter().map(|it| (it.name.as_str(), it.column_type, it.is_nullable)).collect();
+        let columns: Vec<_> = table
+            .columns
+            .iter()
+            .map(|it| (it.name.as_str(), it.column_type, it.is_nullable))
+            .collect();
         assert_eq!(
             columns,
             [
@@ -79,7 +88,8 @@ async fn tls_and_passwords() {
     let certificates =
         std::env::var("HEADWATER_TEST_CERTIFICATES").expect("the directory of the certificates");
     let connect = async |url: &str| -> Result<Connection> {
-        let database = Database::parse(url, &|path: &Path| Ok(Path::new(&certificates).join(path)))?;
+        let database =
+            Database::parse(url, &|path: &Path| Ok(Path::new(&certificates).join(path)))?;
         Connection::open(&database).await
     };
     let servers = TestDatabase::all(DIRECTORY, "tls").await.split_off(1);
@@ -94,9 +104,13 @@ async fn tls_and_passwords() {
             (by_address, "sslmode=disable", false),
             (by_address, "sslmode=require&password=s3cr3t", false),
             (by_address, "sslmode=require&sslrootcert=other.pem", false),
-            // `verify-ca` by IP address works only with PostgreSQL, because the MySQL driver always verifies the host name along with the
-            // certificate.
-            (by_address, "sslmode=verify-ca&sslrootcert=ca.pem", database.dialect == Dialect::Postgres),
+            // `verify-ca` by IP address works only with PostgreSQL, because the MySQL driver always
+            // verifies the host name along with the certificate.
+            (
+                by_address,
+                "sslmode=verify-ca&sslrootcert=ca.pem",
+                database.dialect == Dialect::Postgres,
+            ),
             (by_address, "sslmode=verify-full&sslrootcert=ca.pem", false),
             (&by_name, "sslmode=verify-full&sslrootcert=ca.pem", true),
             (&by_name, "sslmode=verify-full&sslrootcert=other.pem", false),
@@ -112,9 +126,9 @@ async fn tls_and_passwords() {
             let error = connect(&url).await.err();
             assert_eq!(error.is_none(), is_accepted, "{url}: {error:?}");
             assert!(
-                error
-                    .as_ref()
-                    .is_none_or(|it| it.kind() == ErrorKind::Fatal && !it.to_string().contains("s3cr3t")),
+                error.as_ref().is_none_or(
+                    |it| it.kind() == ErrorKind::Fatal && !it.to_string().contains("s3cr3t")
+                ),
                 "{url}: {error:?}"
             );
         }

@@ -35,8 +35,12 @@ fn jdbc_urls_and_ordinary_ones_mean_the_same() {
         server("mysql://ann@db:3306/shop")
     );
     assert_eq!(server("postgres://ann:a@b+c@db").password, Some(Password::new("a@b+c")));
-    assert_eq!(parse("jdbc:postgresql://[::1]:1,b/shop").expect("valid").to_string(), "[::1]:1,b:5432/shop");
-    for url in ["jdbc:sqlite:a b.db", "sqlite://a b.db", "jdbc:sqlite:file:a%20b.db?busy_timeout=1"] {
+    assert_eq!(
+        parse("jdbc:postgresql://[::1]:1,b/shop").expect("valid").to_string(),
+        "[::1]:1,b:5432/shop"
+    );
+    for url in ["jdbc:sqlite:a b.db", "sqlite://a b.db", "jdbc:sqlite:file:a%20b.db?busy_timeout=1"]
+    {
         assert_eq!(parse(url), Ok(Database::Sqlite(PathBuf::from("/allowed/a b.db"))));
     }
 }
@@ -88,8 +92,8 @@ fn no_message_has_a_password_that_lacks_percent_encoding() {
             0 => format!("postgres://ann:{password}@db/shop?sslmode=require"),
             _ => format!("jdbc:mysql://db/shop?password={password}"),
         };
-        let shown =
-            parse(&url).map_or_else(|error| error.to_string(), |database| format!("{database} {database:?}"));
+        let shown = parse(&url)
+            .map_or_else(|error| error.to_string(), |database| format!("{database} {database:?}"));
         assert!(!shown.contains("4711"), "{url}: {shown}");
     }
 }
@@ -98,8 +102,11 @@ fn no_message_has_a_password_that_lacks_percent_encoding() {
 fn a_quoted_table_name_is_read_back() {
     for seed in seeds(500) {
         let mut random = Random::new(seed);
-        let mut part =
-            || (0..=random.below(4)).map(|_| *random.pick(&["a", ".", "\"", "`", "é"])).collect::<String>();
+        let mut part = || {
+            (0..=random.below(4))
+                .map(|_| *random.pick(&["a", ".", "\"", "`", "é"]))
+                .collect::<String>()
+        };
         let name = TableName { schema: Some(part()), name: part() };
         for dialect in [Dialect::Postgres, Dialect::MySql] {
             assert_eq!(
@@ -109,7 +116,10 @@ fn a_quoted_table_name_is_read_back() {
             );
         }
     }
-    assert!(matches!(TableName::parse(&"a".repeat(64), Dialect::Postgres), Err(NameError::TooLong(_))));
+    assert!(matches!(
+        TableName::parse(&"a".repeat(64), Dialect::Postgres),
+        Err(NameError::TooLong(_))
+    ));
 }
 
 #[test]

@@ -1,4 +1,5 @@
-//! Setting definitions, as Kafka's `ConfigDef`. Validation, the REST API and the console's forms are made from them.
+//! Setting definitions, as Kafka's `ConfigDef`. Validation, the REST API and the console's forms
+//! are made from them.
 
 mod declaration;
 mod parsed;
@@ -41,7 +42,8 @@ impl From<ConfigProblem> for ConnectError {
     }
 }
 
-/// The settings of a plugin, in the order in which a form shows them. As in Kafka, a name that is not defined is not an error.
+/// The settings of a plugin, in the order in which a form shows them. As in Kafka, a name that is
+/// not defined is not an error.
 #[derive(Debug, Clone, Default)]
 #[must_use]
 pub struct ConfigDef {
@@ -76,8 +78,8 @@ impl ConfigDef {
         names.iter().fold(self, |def, name| def.define(Setting::string(*name).ignored()))
     }
 
-    /// Declares settings that are rejected unless empty, because they are not implemented and ignoring them would change the data. A `*`
-    /// in a name matches any text.
+    /// Declares settings that are rejected unless empty, because they are not implemented and
+    /// ignoring them would change the data. A `*` in a name matches any text.
     pub fn refuse(self, names: &[&str], reason: &str) -> Self {
         names.iter().fold(self, |def, name| def.define(Setting::string(*name).refused(reason)))
     }

@@ -5,11 +5,12 @@ use std::fmt;
 use super::setting::split_list;
 use super::{ConfigDef, Properties, Setting, SettingType, Support};
 
-/// The settings parsed by [`ConfigDef::parse`], with values trimmed as in Kafka. Getters without `optional` in their name are meant for
-/// settings that are required or have a default; for an unset setting they return an empty value, zero or false.
+/// The settings parsed by [`ConfigDef::parse`], with values trimmed as in Kafka. Getters without
+/// `optional` in their name are meant for settings that are required or have a default; for an
+/// unset setting they return an empty value, zero or false.
 ///
-/// A getter panics if the name is neither defined nor set, so a mistyped name never reads as false. [`crate::settings!`] finds that
-/// mistake at compile time.
+/// A getter panics if the name is neither defined nor set, so a mistyped name never reads as false.
+/// [`crate::settings!`] finds that mistake at compile time.
 #[derive(Clone)]
 pub struct Config {
     originals: Properties,
@@ -34,7 +35,8 @@ impl Config {
                 (*spelling).clone_into(value);
             }
         }
-        let patterns = def.settings().iter().filter(|it| it.is_pattern() && it.support == Support::Obeyed);
+        let patterns =
+            def.settings().iter().filter(|it| it.is_pattern() && it.support == Support::Obeyed);
         Self { originals: originals.clone(), values, patterns: patterns.cloned().collect() }
     }
 
@@ -44,7 +46,8 @@ impl Config {
     }
 
     fn assert_defined(&self, name: &str) {
-        let is_defined = self.values.contains_key(name) || self.patterns.iter().any(|it| it.matches(name));
+        let is_defined =
+            self.values.contains_key(name) || self.patterns.iter().any(|it| it.matches(name));
         assert!(is_defined, "the setting {name} is read but not defined");
     }
 
@@ -55,8 +58,9 @@ impl Config {
 
     /// Returns the user's settings whose names start with `prefix`, with that prefix removed.
     pub fn with_prefix(&self, prefix: &str) -> Properties {
-        let stripped =
-            |(name, value): (&String, &String)| Some((name.strip_prefix(prefix)?.to_owned(), value.clone()));
+        let stripped = |(name, value): (&String, &String)| {
+            Some((name.strip_prefix(prefix)?.to_owned(), value.clone()))
+        };
         self.originals.iter().filter_map(stripped).collect()
     }
 

@@ -35,7 +35,9 @@ impl SettingType {
 
     fn check(self, value: &str) -> Result<()> {
         let is_valid = match self {
-            Self::Boolean if !value.eq_ignore_ascii_case("true") && !value.eq_ignore_ascii_case("false") => {
+            Self::Boolean
+                if !value.eq_ignore_ascii_case("true") && !value.eq_ignore_ascii_case("false") =>
+            {
                 return Err(ConnectError::config("Expected value to be either true or false"));
             }
             Self::Short => value.parse::<i16>().is_ok(),
@@ -76,11 +78,13 @@ pub enum Support {
     Obeyed,
     /// The setting only tunes the Java implementation. Any value is accepted.
     Ignored,
-    /// Ignoring the setting would change the data. Only an empty value and the default are accepted; the string is the reason.
+    /// Ignoring the setting would change the data. Only an empty value and the default are
+    /// accepted; the string is the reason.
     Refused(String),
 }
 
-/// A rule for a value that has the right type. For a list, `OneOf`, `OneOfIgnoreCase` and `Regex` apply to each item.
+/// A rule for a value that has the right type. For a list, `OneOf`, `OneOfIgnoreCase` and `Regex`
+/// apply to each item.
 #[derive(Debug, Clone, Copy)]
 pub enum Validator {
     AtLeast(i64),
@@ -91,7 +95,8 @@ pub enum Validator {
     Regex,
     /// One regular expression, which may have look-around and backreferences.
     BacktrackingRegex,
-    /// A custom validation function. It receives the setting's trimmed value, and returns a configuration error if it is invalid.
+    /// A custom validation function. It receives the setting's trimmed value, and returns a
+    /// configuration error if it is invalid.
     Custom(fn(&str) -> Result<()>),
 }
 
@@ -110,7 +115,9 @@ impl Validator {
                 Err(ConnectError::config(format!("String must be one of: {}", valid.join(", "))))
             }
             Self::OneOfIgnoreCase(valid)
-                if !items.iter().all(|item| valid.iter().any(|valid| valid.eq_ignore_ascii_case(item))) =>
+                if !items
+                    .iter()
+                    .all(|item| valid.iter().any(|valid| valid.eq_ignore_ascii_case(item))) =>
             {
                 Err(ConnectError::config(format!(
                     "String must be one of (case insensitive): {}",
@@ -118,8 +125,12 @@ impl Validator {
                 )))
             }
             Self::NonEmpty if items.is_empty() => Err(ConnectError::config("Empty list")),
-            Self::NonEmpty if value.is_empty() => Err(ConnectError::config("String must be non-empty")),
-            Self::Regex => items.iter().try_for_each(|item| crate::java::full_match_regex(item).map(drop)),
+            Self::NonEmpty if value.is_empty() => {
+                Err(ConnectError::config("String must be non-empty"))
+            }
+            Self::Regex => {
+                items.iter().try_for_each(|item| crate::java::full_match_regex(item).map(drop))
+            }
             Self::BacktrackingRegex => crate::java::backtracking_full_match_regex(value).map(drop),
             Self::Custom(check) => check(value),
             _ => Ok(()),
@@ -131,8 +142,8 @@ pub(super) fn split_list(value: &str) -> Vec<&str> {
     if value.trim().is_empty() { Vec::new() } else { value.split(',').map(str::trim).collect() }
 }
 
-/// The definition of a Connect setting. By default a setting is optional, has no default value, has medium importance, and is implemented
-/// rather than ignored or rejected.
+/// The definition of a Connect setting. By default a setting is optional, has no default value, has
+/// medium importance, and is implemented rather than ignored or rejected.
 #[derive(Debug, Clone)]
 #[must_use]
 pub struct Setting {
@@ -173,7 +184,14 @@ impl Setting {
         }
     }
 
-    constructors!(boolean => Boolean, string => String, short => Short, int => Int, long => Long, double => Double);
+    constructors!(
+        boolean => Boolean,
+        string => String,
+        short => Short,
+        int => Int,
+        long => Long,
+        double => Double
+    );
     constructors!(list => List, class => Class, password => Password);
 
     /// Marks the setting as required, which also gives it high importance.
@@ -279,14 +297,17 @@ impl Setting {
     /// Checks the value given for `name`, with Kafka's messages.
     pub fn check(&self, name: &str, value: Option<&str>) -> Result<()> {
         let Some(value) = value.map(str::trim) else {
-            let missing = format!("Missing required configuration \"{name}\" which has no default value.");
+            let missing =
+                format!("Missing required configuration \"{name}\" which has no default value.");
             return if self.required { Err(ConnectError::config(missing)) } else { Ok(()) };
         };
         match &self.support {
             Support::Ignored => return Ok(()),
             Support::Refused(reason) => {
-                let is_default =
-                    self.default.as_deref().is_some_and(|default| default.eq_ignore_ascii_case(value));
+                let is_default = self
+                    .default
+                    .as_deref()
+                    .is_some_and(|default| default.eq_ignore_ascii_case(value));
                 let refusal = format!("The setting {name} is not supported: {reason}");
                 return if value.is_empty() || is_default {
                     Ok(())
@@ -301,6 +322,8 @@ impl Setting {
             .and_then(|()| {
                 self.validator.map_or(Ok(()), |validator| validator.check(self.setting_type, value))
             })
-            .map_err(|error| error.context(format_args!("Invalid value {shown} for configuration {name}")))
+            .map_err(|error| {
+                error.context(format_args!("Invalid value {shown} for configuration {name}"))
+            })
     }
 }

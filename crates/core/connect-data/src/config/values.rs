@@ -83,7 +83,8 @@ impl FromSetting for headwater_java_regex::Regex {
     const VALIDATOR: Option<Validator> = Some(Validator::BacktrackingRegex);
 
     fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
-        crate::java::backtracking_full_match_regex(value.text).map_err(|reason| value.invalid(reason))
+        crate::java::backtracking_full_match_regex(value.text)
+            .map_err(|reason| value.invalid(reason))
     }
 }
 
@@ -101,7 +102,10 @@ impl<T: FromSetting> FromSetting for Vec<T> {
     const VALIDATOR: Option<Validator> = T::VALIDATOR;
 
     fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
-        split_list(value.text).into_iter().map(|text| T::parse(RawValue { text, ..value })).collect()
+        split_list(value.text)
+            .into_iter()
+            .map(|text| T::parse(RawValue { text, ..value }))
+            .collect()
     }
 }
 
@@ -125,7 +129,8 @@ impl Secret {
         self.0.trim()
     }
 
-    /// Returns the secret's text without trimming leading or trailing whitespace, which is how Debezium reads it.
+    /// Returns the secret's text without trimming leading or trailing whitespace, which is how
+    /// Debezium reads it.
     pub fn expose_verbatim(&self) -> &str {
         &self.0
     }
@@ -159,7 +164,8 @@ impl<T> Named<T> {
         ConfigProblem::invalid(&self.name, reason)
     }
 
-    /// Chooses between a setting and its alias: returns `alias` if the user set only that one, otherwise this setting.
+    /// Chooses between a setting and its alias: returns `alias` if the user set only that one,
+    /// otherwise this setting.
     pub fn or_alias<'a>(&'a self, alias: &'a Self) -> &'a Self {
         if alias.is_set && !self.is_set { alias } else { self }
     }
@@ -187,11 +193,16 @@ impl<T: FromSetting> FromSetting for Named<T> {
     const IS_SECRET: bool = T::IS_SECRET;
 
     fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
-        Ok(Self { name: value.name.to_owned(), value: T::parse(value)?, is_set: value.original.is_some() })
+        Ok(Self {
+            name: value.name.to_owned(),
+            value: T::parse(value)?,
+            is_set: value.original.is_some(),
+        })
     }
 }
 
-/// Implements [`FromSetting`] with a `fn(&str) -> Result<Type, ConnectError>`, which also validates the setting.
+/// Implements [`FromSetting`] with a `fn(&str) -> Result<Type, ConnectError>`, which also validates
+/// the setting.
 #[macro_export]
 macro_rules! parsed_by {
     ($type:ty, $parse:path) => {
@@ -199,7 +210,9 @@ macro_rules! parsed_by {
             const VALIDATOR: Option<$crate::Validator> =
                 Some($crate::Validator::Custom(|text| $parse(text).map(drop)));
 
-            fn parse(value: $crate::RawValue<'_>) -> ::std::result::Result<Self, $crate::ConfigProblem> {
+            fn parse(
+                value: $crate::RawValue<'_>,
+            ) -> ::std::result::Result<Self, $crate::ConfigProblem> {
                 $parse(value.text).map_err(|reason| value.invalid(reason))
             }
         }
@@ -209,12 +222,14 @@ macro_rules! parsed_by {
 parsed_by!(SimpleDateFormat, parse_date_format);
 
 fn parse_date_format(pattern: &str) -> Result<SimpleDateFormat, ConnectError> {
-    SimpleDateFormat::new(pattern).map_err(|error| ConnectError::from_source(ErrorKind::Config, error))
+    SimpleDateFormat::new(pattern)
+        .map_err(|error| ConnectError::from_source(ErrorKind::Config, error))
 }
 
 /// Declares an enum whose variants are the values of a setting, in any case.
 ///
-/// `Variant = "a" | "b"` has two spellings, and `Display` writes the first. With `enum Name in "com.example."`, every value has that prefix.
+/// `Variant = "a" | "b"` has two spellings, and `Display` writes the first. With
+/// `enum Name in "com.example."`, every value has that prefix.
 #[macro_export]
 macro_rules! choices {
     ($(#[$attribute:meta])* $visibility:vis enum $name:ident { $($variants:tt)* }) => {

@@ -1,4 +1,5 @@
-//! Connect converters that pass byte arrays through unchanged, and encode numbers and booleans in big-endian binary form.
+//! Connect converters that pass byte arrays through unchanged, and encode numbers and booleans in
+//! big-endian binary form.
 
 use crate::{ConnectError, Converter, Result, Schema, SchemaAndValue, SchemaType, Value, Written};
 
@@ -30,14 +31,25 @@ impl Converter for Binary {
         let Some(bytes) = bytes else { return Ok(SchemaAndValue::new(schema, Value::Null)) };
         let value: Option<Value> = match self.0 {
             SchemaType::Boolean => matches!(bytes, [0 | 1]).then(|| (bytes == [1]).into()),
-            SchemaType::Int16 => bytes.try_into().ok().map(|bytes| i16::from_be_bytes(bytes).into()),
-            SchemaType::Int32 => bytes.try_into().ok().map(|bytes| i32::from_be_bytes(bytes).into()),
-            SchemaType::Int64 => bytes.try_into().ok().map(|bytes| i64::from_be_bytes(bytes).into()),
-            SchemaType::Float32 => bytes.try_into().ok().map(|bytes| f32::from_be_bytes(bytes).into()),
-            SchemaType::Float64 => bytes.try_into().ok().map(|bytes| f64::from_be_bytes(bytes).into()),
+            SchemaType::Int16 => {
+                bytes.try_into().ok().map(|bytes| i16::from_be_bytes(bytes).into())
+            }
+            SchemaType::Int32 => {
+                bytes.try_into().ok().map(|bytes| i32::from_be_bytes(bytes).into())
+            }
+            SchemaType::Int64 => {
+                bytes.try_into().ok().map(|bytes| i64::from_be_bytes(bytes).into())
+            }
+            SchemaType::Float32 => {
+                bytes.try_into().ok().map(|bytes| f32::from_be_bytes(bytes).into())
+            }
+            SchemaType::Float64 => {
+                bytes.try_into().ok().map(|bytes| f64::from_be_bytes(bytes).into())
+            }
             _ => Some(bytes.into()),
         };
-        let invalid = || ConnectError::data(format!("The {} bytes are not a valid {}", bytes.len(), self.0));
+        let invalid =
+            || ConnectError::data(format!("The {} bytes are not a valid {}", bytes.len(), self.0));
         Ok(SchemaAndValue::new(schema, value.ok_or_else(invalid)?))
     }
 }

@@ -12,10 +12,11 @@ use crate::{
 /// The mapping of one connector's change events to CloudEvents.
 struct Origin {
     connector: &'static str,
-    /// The components of a CloudEvents id that follow the connector name. Each is a label and the field of the change event's source
-    /// block that supplies its value.
+    /// The components of a CloudEvents id that follow the connector name. Each is a label and the
+    /// field of the change event's source block that supplies its value.
     id: &'static [(&'static str, &'static str)],
-    /// The fields of the Debezium envelope that are copied into the CloudEvent's data attribute. An empty list means all fields.
+    /// The fields of the Debezium envelope that are copied into the CloudEvent's data attribute. An
+    /// empty list means all fields.
     data: &'static [&'static str],
 }
 
@@ -25,7 +26,11 @@ const ORIGINS: &[Origin] = &[
         id: &[("lsn", "lsn"), ("txId", "txId"), ("sequence", "sequence")],
         data: &["before", "after"],
     },
-    Origin { connector: "mysql", id: &[("file", "file"), ("pos", "pos")], data: &["before", "after"] },
+    Origin {
+        connector: "mysql",
+        id: &[("file", "file"), ("pos", "pos")],
+        data: &["before", "after"],
+    },
     Origin { connector: "mariadb", id: &[("file", "file"), ("pos", "pos")], data: &[] },
     Origin {
         connector: "mongodb",
@@ -40,7 +45,8 @@ const METADATA: &str = "value,id:generate,type:generate,traceparent:header,dataS
 
 settings! {
     struct CloudEventsConfig {
-        /// Whether each CloudEvent includes Debezium's extension attributes, whose names start with iodebezium.
+        /// Whether each CloudEvent includes Debezium's extension attributes, whose names start with
+        /// iodebezium.
         has_extensions: bool = boolean("extension.attributes.enable").default(true);
         .only("serializer.type", "json", AVRO);
         .only("data.serializer.type", "json", AVRO);
@@ -73,8 +79,8 @@ struct CloudEventsConverter {
 }
 
 impl Converter for CloudEventsConverter {
-    /// Serializes a Debezium change event as a CloudEvent. As in Debezium, the result is null for heartbeats, transaction boundaries and
-    /// schema changes.
+    /// Serializes a Debezium change event as a CloudEvent. As in Debezium, the result is null for
+    /// heartbeats, transaction boundaries and schema changes.
     fn serialize(&mut self, data: &SchemaAndValue, out: &mut Vec<u8>) -> Result<Written> {
         let name = data.schema.as_ref().and_then(Schema::name).unwrap_or_default();
         let envelope = match &data.value {
@@ -82,8 +88,8 @@ impl Converter for CloudEventsConverter {
             value if value.is_null() || name.starts_with("io.debezium.connector.") => {
                 return Ok(Written::Null);
             }
-            // Reject a record without a change event envelope, such as a flattened row. Debezium writes null for it, which consumers
-            // mistake for a delete.
+            // Reject a record without a change event envelope, such as a flattened row. Debezium
+            // writes null for it, which consumers mistake for a delete.
             _ => {
                 return Err(ConnectError::data(
                     "CloudEventsConverter needs a change event with its envelope.",
@@ -92,10 +98,13 @@ impl Converter for CloudEventsConverter {
         };
         let source = envelope.get("source").and_then(Value::as_struct);
         let connector = source.and_then(|source| source.get("connector")?.as_str());
-        let (source, origin) =
-            source.zip(ORIGINS.iter().find(|origin| Some(origin.connector) == connector)).ok_or_else(
-                || ConnectError::data("The change event is not from PostgreSQL, MySQL, MariaDB or MongoDB."),
-            )?;
+        let (source, origin) = source
+            .zip(ORIGINS.iter().find(|origin| Some(origin.connector) == connector))
+            .ok_or_else(|| {
+                ConnectError::data(
+                    "The change event is not from PostgreSQL, MySQL, MariaDB or MongoDB.",
+                )
+            })?;
         out.push(b'{');
         write_context(out, source, origin)?;
         if self.has_extensions {
@@ -112,9 +121,11 @@ impl Converter for CloudEventsConverter {
                 .fields(fields.cloned())
                 .try_build()
         })?;
-        let values = schema.fields().iter().map(|field| envelope.get(&field.name).cloned().into()).collect();
+        let values =
+            schema.fields().iter().map(|field| envelope.get(&field.name).cloned().into()).collect();
         out.extend_from_slice(b"\"data\":");
-        let written = self.data.serialize(&Struct::from_values(schema.clone(), values).into(), out)?;
+        let written =
+            self.data.serialize(&Struct::from_values(schema.clone(), values).into(), out)?;
         out.push(b'}');
         Ok(written)
     }
@@ -122,7 +133,9 @@ impl Converter for CloudEventsConverter {
     fn deserialize(&mut self, bytes: Option<&[u8]>) -> Result<SchemaAndValue> {
         let Some(bytes) = bytes else { return Ok(SchemaAndValue::NULL) };
         let invalid = || {
-            ConnectError::data("The value is not a CloudEvent in JSON with id, source, specversion and type.")
+            ConnectError::data(
+                "The value is not a CloudEvent in JSON with id, source, specversion and type.",
+            )
         };
         let is_event = |members: &Members<'_>| {
             ["id", "source", "specversion", "type"].iter().all(|name| members.get(name).is_some())
@@ -144,7 +157,8 @@ impl Converter for CloudEventsConverter {
 fn write_context(out: &mut Vec<u8>, source: &Struct, origin: &Origin) -> Result<()> {
     let field = |name| source.get(name).unwrap_or(&Value::Null);
     let time = field("ts_ms").as_i64().and_then(|ms| Timestamp::from_millisecond(ms).ok());
-    let time = time.ok_or_else(|| ConnectError::data("The change event has no valid source.ts_ms."))?;
+    let time =
+        time.ok_or_else(|| ConnectError::data("The change event has no valid source.ts_ms."))?;
     let mut id = format!("name:{}", field("name"));
     id.extend(origin.id.iter().map(|(label, name)| format!(";{label}:{}", field(name))));
     let attributes = [
@@ -160,7 +174,8 @@ fn write_context(out: &mut Vec<u8>, source: &Struct, origin: &Origin) -> Result<
 
 fn write_extensions(out: &mut Vec<u8>, envelope: &Struct, source: &Struct) -> Result<()> {
     let mut write = |prefix: &str, name: &str, value: Option<&Value>| {
-        let name: String = prefix.chars().chain(name.chars().filter(char::is_ascii_alphanumeric)).collect();
+        let name: String =
+            prefix.chars().chain(name.chars().filter(char::is_ascii_alphanumeric)).collect();
         write_attribute(out, &name, value.unwrap_or(&Value::Null))
     };
     write("iodebezium", "op", envelope.get("op"))?;

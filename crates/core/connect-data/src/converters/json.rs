@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use crate::json::{self, DecimalFormat, Members, Options};
 use crate::{
-    ConfigDef, ConnectError, Converter, ErrorKind, Properties, Result, Schema, SchemaAndValue, SchemaCache,
-    Written, settings,
+    ConfigDef, ConnectError, Converter, ErrorKind, Properties, Result, Schema, SchemaAndValue,
+    SchemaCache, Written, settings,
 };
 
 /// The size limit of the cache of parsed schemas, in bytes. The cache is cleared when it is full.
@@ -42,10 +42,14 @@ impl JsonConfig {
             replace_null_with_default: self.replaces_null,
             numeric_decimals: self.decimal_format == DecimalFormat::Numeric,
         };
-        let fixed_schema = json::read_schema(self.fixed_schema.as_deref().unwrap_or("null"), options)
-            .map_err(|error| {
-                error.with_kind(ErrorKind::Config).context("Invalid value for configuration schema.content")
-            })?;
+        let fixed_schema =
+            json::read_schema(self.fixed_schema.as_deref().unwrap_or("null"), options).map_err(
+                |error| {
+                    error
+                        .with_kind(ErrorKind::Config)
+                        .context("Invalid value for configuration schema.content")
+                },
+            )?;
         Ok(Box::new(JsonConverter {
             options,
             has_schemas: self.has_schemas,
@@ -67,8 +71,9 @@ struct JsonConverter {
     /// The parsed schemas, keyed by their JSON.
     parsed: BTreeMap<String, Option<Schema>>,
     parsed_bytes: usize,
-    /// A cache of the last JSON envelope's text before its payload, and the schema parsed from it. The schema makes up most of a record,
-    /// and comparing its text is far cheaper than parsing it again.
+    /// A cache of the last JSON envelope's text before its payload, and the schema parsed from it.
+    /// The schema makes up most of a record, and comparing its text is far cheaper than parsing it
+    /// again.
     last: Option<(String, Option<Schema>)>,
 }
 
@@ -89,8 +94,9 @@ impl JsonConverter {
             members.and_then(|members| members.get("schema").zip(members.get("payload")))
         else {
             return Err(ConnectError::data(
-                "JsonConverter with schemas.enable requires \"schema\" and \"payload\" fields and may not contain additional fields. \
-                 If you are trying to deserialize plain JSON data, set schemas.enable=false in your converter configuration.",
+                "JsonConverter with schemas.enable requires \"schema\" and \"payload\" fields and \
+                 may not contain additional fields. If you are trying to deserialize plain JSON \
+                 data, set schemas.enable=false in your converter configuration.",
             ));
         };
         let schema = self.parse_schema(schema_text)?;
@@ -141,8 +147,9 @@ impl Converter for JsonConverter {
         if let Some(data) = self.read_with_last_schema(bytes) {
             return Ok(data);
         }
-        let text = str::from_utf8(bytes)
-            .map_err(|error| ConnectError::data(format!("Invalid JSON: {error}")).with_source(error))?;
+        let text = str::from_utf8(bytes).map_err(|error| {
+            ConnectError::data(format!("Invalid JSON: {error}")).with_source(error)
+        })?;
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         match (self.has_schemas, &self.fixed_schema) {
             (false, _) if text.trim().is_empty() => Ok(SchemaAndValue::NULL),

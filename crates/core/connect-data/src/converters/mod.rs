@@ -1,4 +1,5 @@
-//! The converters that Kafka ships, and Debezium's for CloudEvents. Those that use a Schema Registry are in `headwater-registry-converters`.
+//! The converters that Kafka ships, and Debezium's for CloudEvents. Those that use a Schema
+//! Registry are in `headwater-registry-converters`.
 
 mod binary;
 mod cloud_events;
@@ -18,11 +19,16 @@ macro_rules! binary {
     };
 }
 
-/// The class of the converter for CloudEvents, which has only a part of the features of the Java class.
+/// The class of the converter for CloudEvents, which has only a part of the features of the Java
+/// class.
 pub const CLOUD_EVENTS: &str = "io.debezium.converters.CloudEventsConverter";
 
 const PLUGINS: &[Plugin<dyn Converter>] = &[
-    Plugin { class: CLOUD_EVENTS, config_def: cloud_events::config_def, create: cloud_events::create },
+    Plugin {
+        class: CLOUD_EVENTS,
+        config_def: cloud_events::config_def,
+        create: cloud_events::create,
+    },
     binary!("BooleanConverter", Boolean),
     binary!("ByteArrayConverter", Bytes),
     binary!("DoubleConverter", Float64),
@@ -58,5 +64,6 @@ pub fn find(name: &str) -> Option<&'static Plugin<dyn Converter>> {
 }
 
 pub fn find_header(name: &str) -> Option<&'static Plugin<dyn Converter>> {
-    Plugin::find(HEADER, name, "HeaderConverter").or_else(|| Plugin::find(HEADER, name, "Converter"))
+    Plugin::find(HEADER, name, "HeaderConverter")
+        .or_else(|| Plugin::find(HEADER, name, "Converter"))
 }

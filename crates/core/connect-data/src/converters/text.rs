@@ -4,8 +4,8 @@ use std::borrow::Cow;
 
 use crate::java::{literal_text, parse_literal};
 use crate::{
-    ConfigDef, ConnectError, Converter, Properties, Result, Schema, SchemaAndValue, SchemaType, Value,
-    Written, parsed_by, settings,
+    ConfigDef, ConnectError, Converter, Properties, Result, Schema, SchemaAndValue, SchemaType,
+    Value, Written, parsed_by, settings,
 };
 
 settings! {
@@ -28,7 +28,8 @@ pub(super) fn create(properties: &Properties) -> Result<Box<dyn Converter>> {
 #[derive(Clone, Copy, PartialEq)]
 enum Charset {
     Utf8,
-    /// A single-byte character set, which encodes each code point up to its maximum as one byte of the same value.
+    /// A single-byte character set, which encodes each code point up to its maximum as one byte of
+    /// the same value.
     SingleByte {
         last: u8,
     },
@@ -50,7 +51,8 @@ impl Charset {
             "UTF16BE" => Ok(Self::Utf16Be),
             "UTF16LE" => Ok(Self::Utf16Le),
             _ => Err(ConnectError::config(
-                "The supported character sets are UTF-8, US-ASCII, ISO-8859-1, UTF-16, UTF-16BE and UTF-16LE",
+                "The supported character sets are UTF-8, US-ASCII, ISO-8859-1, UTF-16, UTF-16BE \
+                 and UTF-16LE",
             )),
         }
     }
@@ -71,18 +73,24 @@ impl Charset {
         }
     }
 
-    /// Decodes bytes in this character set. As in Java, invalid bytes become the Unicode replacement character.
+    /// Decodes bytes in this character set. As in Java, invalid bytes become the Unicode
+    /// replacement character.
     fn decode(self, bytes: &[u8]) -> Cow<'_, str> {
         match (self, bytes) {
             (Self::Utf8, _) => String::from_utf8_lossy(bytes),
-            (Self::SingleByte { last }, _) => bytes
-                .iter()
-                .map(|byte| if *byte <= last { char::from(*byte) } else { char::REPLACEMENT_CHARACTER })
-                .collect(),
+            (Self::SingleByte { last }, _) => {
+                bytes
+                    .iter()
+                    .map(|byte| {
+                        if *byte <= last { char::from(*byte) } else { char::REPLACEMENT_CHARACTER }
+                    })
+                    .collect()
+            }
             (Self::Utf16, [0xff, 0xfe, rest @ ..]) => Self::Utf16Le.decode(rest),
             (Self::Utf16, [0xfe, 0xff, rest @ ..]) => Self::Utf16Be.decode(rest),
             _ => {
-                let unit = if self == Self::Utf16Le { u16::from_le_bytes } else { u16::from_be_bytes };
+                let unit =
+                    if self == Self::Utf16Le { u16::from_le_bytes } else { u16::from_be_bytes };
                 let units: Vec<u16> =
                     bytes.chunks(2).map(|pair| pair.try_into().map_or(0xfffd, unit)).collect();
                 String::from_utf16_lossy(&units).into()
@@ -121,6 +129,7 @@ impl Converter for SimpleHeaderConverter {
     }
 
     fn deserialize(&mut self, bytes: Option<&[u8]>) -> Result<SchemaAndValue> {
-        Ok(bytes.map_or(SchemaAndValue::NULL, |bytes| parse_literal(&String::from_utf8_lossy(bytes))))
+        Ok(bytes
+            .map_or(SchemaAndValue::NULL, |bytes| parse_literal(&String::from_utf8_lossy(bytes))))
     }
 }

@@ -10,26 +10,31 @@ use crate::{Schema, SchemaAndValue, SchemaBuilder, SchemaType, Value};
 /// Text with deeper nesting than this is parsed as a plain string.
 const MAX_DEPTH: usize = 64;
 
-/// Infers a value and its schema from text. Anything that is not a boolean, number, date, time, array or map is a string.
+/// Infers a value and its schema from text. Anything that is not a boolean, number, date, time,
+/// array or map is a string.
 pub fn parse_literal(text: &str) -> SchemaAndValue {
     if let Some(keyword) = keyword(text.trim()) {
         return keyword;
     }
     let mut tokens = Tokens { rest: text };
     let parsed = tokens.composite_or_number(0);
-    // Keep the text as a string if anything follows the first value. Kafka's Java parser ignores the rest, and so reads `10:30` and
-    // `10,30` as 10.
+    // Keep the text as a string if anything follows the first value. Kafka's Java parser ignores
+    // the rest, and so reads `10:30` and `10,30` as 10.
     parsed.filter(|_| tokens.rest.trim().is_empty()).unwrap_or_else(|| SchemaAndValue::string(text))
 }
 
 fn keyword(word: &str) -> Option<SchemaAndValue> {
     match word {
         "null" => Some(SchemaAndValue::NULL),
-        _ => Some(SchemaAndValue::new(Schema::required(SchemaType::Boolean), word.parse::<bool>().ok()?)),
+        _ => Some(SchemaAndValue::new(
+            Schema::required(SchemaType::Boolean),
+            word.parse::<bool>().ok()?,
+        )),
     }
 }
 
-/// Splits a literal's text into tokens. Each token is either an unescaped delimiter or the text between two delimiters.
+/// Splits a literal's text into tokens. Each token is either an unescaped delimiter or the text
+/// between two delimiters.
 #[derive(Clone, Copy)]
 struct Tokens<'a> {
     rest: &'a str,
@@ -43,7 +48,8 @@ impl<'a> Tokens<'a> {
             escaped = !escaped && byte == b'\\';
             is_delimiter
         });
-        let (token, rest) = self.rest.split_at(delimiter.map_or(self.rest.len(), |position| position.max(1)));
+        let (token, rest) =
+            self.rest.split_at(delimiter.map_or(self.rest.len(), |position| position.max(1)));
         self.rest = rest;
         Some(token).filter(|token| !token.is_empty())
     }
@@ -54,11 +60,14 @@ impl<'a> Tokens<'a> {
 
     fn element(&mut self, depth: usize) -> Option<SchemaAndValue> {
         if self.take('"') {
-            let content: String = std::iter::from_fn(|| self.next().filter(|token| *token != "\"")).collect();
+            let content: String =
+                std::iter::from_fn(|| self.next().filter(|token| *token != "\"")).collect();
             return Some(temporal(&content).unwrap_or_else(|| SchemaAndValue::string(content)));
         }
         let mut ahead = *self;
-        keyword(ahead.next()?.trim()).inspect(|_| *self = ahead).or_else(|| self.composite_or_number(depth))
+        keyword(ahead.next()?.trim())
+            .inspect(|_| *self = ahead)
+            .or_else(|| self.composite_or_number(depth))
     }
 
     fn composite_or_number(&mut self, depth: usize) -> Option<SchemaAndValue> {
@@ -78,7 +87,8 @@ impl<'a> Tokens<'a> {
         // Look ahead four tokens for a time of day, which its two colons split into five tokens.
         let mut ahead = *self;
         let time: Option<String> = (0..4).map(|_| ahead.next()).collect();
-        let time = time.and_then(|time| temporal(&format!("{token}{time}"))).inspect(|_| *self = ahead);
+        let time =
+            time.and_then(|time| temporal(&format!("{token}{time}"))).inspect(|_| *self = ahead);
         time.or_else(|| temporal(token)).or_else(|| number(token))
     }
 
@@ -107,12 +117,16 @@ impl<'a> Tokens<'a> {
             (Some(keys), Some(values)) => SchemaBuilder::map(keys, values),
             _ => SchemaBuilder::new(SchemaType::Map),
         };
-        Some(SchemaAndValue::new(builder.build(), Value::map(keys.into_iter().zip(values).collect())))
+        Some(SchemaAndValue::new(
+            builder.build(),
+            Value::map(keys.into_iter().zip(values).collect()),
+        ))
     }
 }
 
-/// Infers a common schema for the elements of a collection, widening numbers as needed. Other mixtures of types are returned without a
-/// schema. Returns `None` if nulls are mixed with values that have a common schema.
+/// Infers a common schema for the elements of a collection, widening numbers as needed. Other
+/// mixtures of types are returned without a schema. Returns `None` if nulls are mixed with values
+/// that have a common schema.
 fn align(elements: Vec<SchemaAndValue>) -> Option<(Option<Schema>, Vec<Value>)> {
     let is_number =
         |schema: &Schema| schema.schema_type() <= SchemaType::Float64 && schema.logical().is_none();
@@ -124,16 +138,19 @@ fn align(elements: Vec<SchemaAndValue>) -> Option<(Option<Schema>, Vec<Value>)> 
         first.filter(|first| schemas().all(|schema| schema == *first))
     };
     let common = common.cloned();
-    let widen = |value: Value| match (common.as_ref().map(Schema::schema_type), value.as_i64(), value) {
-        (Some(_), _, Value::Null) => None,
-        (Some(SchemaType::Int16), Some(integer), _) => Some(Value::Int16(integer as i16)),
-        (Some(SchemaType::Int32), Some(integer), _) => Some(Value::Int32(integer as i32)),
-        (Some(SchemaType::Int64), Some(integer), _) => Some(Value::Int64(integer)),
-        (Some(SchemaType::Float32), Some(integer), _) => Some(Value::Float32(integer as f32)),
-        (Some(SchemaType::Float64), Some(integer), _) => Some(Value::Float64(integer as f64)),
-        (Some(SchemaType::Float64), _, Value::Float32(narrow)) => Some(Value::Float64(narrow.into())),
-        (_, _, value) => Some(value),
-    };
+    let widen =
+        |value: Value| match (common.as_ref().map(Schema::schema_type), value.as_i64(), value) {
+            (Some(_), _, Value::Null) => None,
+            (Some(SchemaType::Int16), Some(integer), _) => Some(Value::Int16(integer as i16)),
+            (Some(SchemaType::Int32), Some(integer), _) => Some(Value::Int32(integer as i32)),
+            (Some(SchemaType::Int64), Some(integer), _) => Some(Value::Int64(integer)),
+            (Some(SchemaType::Float32), Some(integer), _) => Some(Value::Float32(integer as f32)),
+            (Some(SchemaType::Float64), Some(integer), _) => Some(Value::Float64(integer as f64)),
+            (Some(SchemaType::Float64), _, Value::Float32(narrow)) => {
+                Some(Value::Float64(narrow.into()))
+            }
+            (_, _, value) => Some(value),
+        };
     let values = elements.into_iter().map(|element| widen(element.value)).collect::<Option<_>>()?;
     Some((common, values))
 }
@@ -142,7 +159,10 @@ fn temporal(text: &str) -> Option<SchemaAndValue> {
     let text = text.replace("\\:", ":");
     let parse = |pattern| SimpleDateFormat::constant(pattern).parse(&text);
     let (schema, value) = match text.len() {
-        10 => (SchemaBuilder::date(), Value::Date(parse(DATE_PATTERN)?.div_euclid(DAY_MS).try_into().ok()?)),
+        10 => (
+            SchemaBuilder::date(),
+            Value::Date(parse(DATE_PATTERN)?.div_euclid(DAY_MS).try_into().ok()?),
+        ),
         13 => (SchemaBuilder::time(), Value::Time(parse(TIME_PATTERN)?.try_into().ok()?)),
         24 => (SchemaBuilder::timestamp(), Value::Timestamp(parse(TIMESTAMP_PATTERN)?)),
         _ => return None,
@@ -150,7 +170,8 @@ fn temporal(text: &str) -> Option<SchemaAndValue> {
     Some(SchemaAndValue::new(schema.build(), value))
 }
 
-/// Parses a number as the narrowest type that holds it. A fraction gets the narrowest floating-point type whose range covers it.
+/// Parses a number as the narrowest type that holds it. A fraction gets the narrowest
+/// floating-point type whose range covers it.
 fn number(text: &str) -> Option<SchemaAndValue> {
     let decimal = parse_decimal(text)?;
     let wide: f64 = text.parse().ok()?;

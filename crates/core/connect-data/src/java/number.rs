@@ -20,7 +20,8 @@ pub fn parse_decimal(text: &str) -> Option<BigDecimal> {
     (decimal.fractional_digit_count().unsigned_abs() <= u64::from(MAX_SCALE)).then_some(decimal)
 }
 
-/// Formats a decimal like Java's `BigDecimal.toString`, which uses an exponent for a negative scale and for very small numbers.
+/// Formats a decimal like Java's `BigDecimal.toString`, which uses an exponent for a negative scale
+/// and for very small numbers.
 pub fn decimal_text(decimal: &BigDecimal) -> String {
     let (unscaled, scale) = decimal.as_bigint_and_scale();
     let is_negative = unscaled.sign() == bigdecimal::num_bigint::Sign::Minus;

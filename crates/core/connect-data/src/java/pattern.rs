@@ -8,8 +8,9 @@ use crate::{ConnectError, ErrorKind, Result};
 /// The size limit of a compiled regular expression, equal to the `regex` crate's default.
 const MAX_PROGRAM_BYTES: usize = 10 << 20;
 
-/// Translates a Java regular expression for the `regex` crate. Unlike in Java, `\w` matches all Unicode letters; existing table and
-/// column lists rely on that. A pattern that does not compile that way, such as `[\w-.]` or one with look-around, has Java's ASCII classes.
+/// Translates a Java regular expression for the `regex` crate. Unlike in Java, `\w` matches all
+/// Unicode letters; existing table and column lists rely on that. A pattern that does not compile
+/// that way, such as `[\w-.]` or one with look-around, has Java's ASCII classes.
 fn translated(pattern: &str) -> String {
     let unicode = translate(pattern, Ascii::Nothing);
     let ascii = translate(pattern, Ascii::Classes);
@@ -24,15 +25,17 @@ fn invalid_regex(error: SyntaxError) -> ConnectError {
     ConnectError::from_source(ErrorKind::Config, error).context("Invalid regex")
 }
 
-/// Compiles a Java regular expression so that it must match the whole input, as with `Matcher.matches`. An invalid pattern gives a
-/// configuration error with a one-line message.
+/// Compiles a Java regular expression so that it must match the whole input, as with
+/// `Matcher.matches`. An invalid pattern gives a configuration error with a one-line message.
 ///
-/// Patterns with look-around or backreferences are rejected at compile time, so that matching never returns an error.
+/// Patterns with look-around or backreferences are rejected at compile time, so that matching never
+/// returns an error.
 pub fn full_match_regex(pattern: &str) -> Result<regex::Regex> {
     anchored(pattern, compile_linear)
 }
 
-/// Compiles a pattern that may match anywhere in a text, as with Java's `Matcher.find`. It has the limits of [`full_match_regex`].
+/// Compiles a pattern that may match anywhere in a text, as with Java's `Matcher.find`. It has the
+/// limits of [`full_match_regex`].
 pub fn search_regex(pattern: &str) -> Result<regex::Regex> {
     compile_linear(&translated(pattern))
 }
@@ -41,25 +44,29 @@ fn compile_linear(pattern: &str) -> Result<regex::Regex> {
     headwater_java_regex::compile_linear(pattern, MAX_PROGRAM_BYTES).map_err(invalid_regex)
 }
 
-/// Writes each `$1` of a replacement string as `${1}`. Java reads `$1_x` as group 1 and text, the `regex` crate as a group named `1_x`.
+/// Writes each `$1` of a replacement string as `${1}`. Java reads `$1_x` as group 1 and text, the
+/// `regex` crate as a group named `1_x`.
 pub fn brace_group_numbers(replacement: &str) -> String {
     let numbers = regex::Regex::new(r"\$([0-9])").expect("the pattern is valid");
     numbers.replace_all(replacement, "$${$1}").into_owned()
 }
 
-/// Compiles a Java pattern that must match the whole input. Unlike [`full_match_regex`], it supports lookaround and backreferences.
+/// Compiles a Java pattern that must match the whole input. Unlike [`full_match_regex`], it
+/// supports lookaround and backreferences.
 pub(crate) fn backtracking_full_match_regex(pattern: &str) -> Result<Regex> {
     anchored(pattern, compile)
 }
 
 fn anchored<T>(pattern: &str, compile: fn(&str) -> Result<T>) -> Result<T> {
     let pattern = translated(pattern);
-    // Compile the pattern alone first, because the added group would balance a pattern such as `a)(b`.
+    // Compile the pattern alone first, because the added group would balance a pattern such as
+    // `a)(b`.
     compile(&pattern)?;
     compile(&format!("^(?:{pattern})$"))
 }
 
-/// A regex and a replacement string that work like Java's `Matcher.replaceFirst`, but only on strings that the regex matches in full.
+/// A regex and a replacement string that work like Java's `Matcher.replaceFirst`, but only on
+/// strings that the regex matches in full.
 pub(crate) struct Replacement {
     whole: Regex,
     first: Regex,
@@ -104,7 +111,8 @@ fn template(regex: &Regex, replacement: &str) -> Result<String> {
                 escaped => template.push(escaped),
             },
             '$' if characters.next_if_eq(&'{').is_some() => {
-                let name: String = characters.by_ref().take_while(|character| *character != '}').collect();
+                let name: String =
+                    characters.by_ref().take_while(|character| *character != '}').collect();
                 if !regex.has_group(&name) {
                     return Err(ConnectError::config(format!(
                         "The replacement uses the group {name}, which the regex does not have"
@@ -113,7 +121,8 @@ fn template(regex: &Regex, replacement: &str) -> Result<String> {
                 template.push_str(&format!("${{{name}}}"));
             }
             '$' => {
-                // Extend the group number after `$` by further digits only while a capture group with that number exists.
+                // Extend the group number after `$` by further digits only while a capture group
+                // with that number exists.
                 let mut group = None;
                 while let Some(longer) = (characters.peek().and_then(|digit| digit.to_digit(10)))
                     .map(|digit| group.unwrap_or(0) * 10 + digit as usize)
@@ -123,7 +132,9 @@ fn template(regex: &Regex, replacement: &str) -> Result<String> {
                     characters.next();
                 }
                 let group = group.ok_or_else(|| {
-                    ConnectError::config("A $ in the replacement is not followed by a group of the regex")
+                    ConnectError::config(
+                        "A $ in the replacement is not followed by a group of the regex",
+                    )
                 })?;
                 template.push_str(&format!("${{{group}}}"));
             }
@@ -154,9 +165,11 @@ mod tests {
 
     #[test]
     fn invalid_patterns_and_replacements_are_configuration_errors() {
-        for error in
-            [full_match_regex("a)(b").err(), search_regex("(").err(), Replacement::new("(", "").err()]
-        {
+        for error in [
+            full_match_regex("a)(b").err(),
+            search_regex("(").err(),
+            Replacement::new("(", "").err(),
+        ] {
             let error = error.expect("the pattern is invalid");
             let cause = error.find_source::<SyntaxError>().expect("the cause is kept");
             assert_eq!(error, ConnectError::config(format!("Invalid regex: {cause}")));
@@ -169,7 +182,11 @@ mod tests {
 
     #[test]
     fn a_look_around_pattern_can_repeat_a_class() {
-        let replacement = Replacement::new(r"(?!tmp)(\w{3})_(.*)", "$2").expect("the pattern is valid");
-        assert_eq!(replacement.apply("abc_orders").expect("the text is short").as_deref(), Some("orders"));
+        let replacement =
+            Replacement::new(r"(?!tmp)(\w{3})_(.*)", "$2").expect("the pattern is valid");
+        assert_eq!(
+            replacement.apply("abc_orders").expect("the text is short").as_deref(),
+            Some("orders")
+        );
     }
 }

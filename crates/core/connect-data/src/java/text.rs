@@ -13,7 +13,8 @@ pub(super) const DATE_PATTERN: &str = "yyyy-MM-dd";
 pub(super) const TIME_PATTERN: &str = "HH:mm:ss.SSS'Z'";
 pub(super) const TIMESTAMP_PATTERN: &str = "yyyy-MM-dd'T'HH:mm:ss.SSS'Z'";
 
-/// Formats a value as Java's `toString` does, except that a byte array is printed in base64 instead of as an object address.
+/// Formats a value as Java's `toString` does, except that a byte array is printed in base64 instead
+/// of as an object address.
 impl fmt::Display for Value {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -31,7 +32,9 @@ impl fmt::Display for Value {
                 let format = SimpleDateFormat::constant("EEE MMM dd HH:mm:ss zzz y");
                 formatter.write_str(&format.format(self.epoch_ms().unwrap_or_default()))
             }
-            Self::Array(items) => write!(formatter, "[{}]", join(items.iter().map(Self::to_string), ", ")),
+            Self::Array(items) => {
+                write!(formatter, "[{}]", join(items.iter().map(Self::to_string), ", "))
+            }
             Self::Map(entries) => {
                 write!(
                     formatter,
@@ -52,14 +55,15 @@ fn join(items: impl Iterator<Item = String>, separator: &str) -> String {
     items.collect::<Vec<_>>().join(separator)
 }
 
-/// Formats a value as Kafka's `SimpleHeaderConverter` does. [`super::parse_literal`] parses the result.
+/// Formats a value as Kafka's `SimpleHeaderConverter` does. [`super::parse_literal`] parses the
+/// result.
 pub fn literal_text(value: &Value) -> String {
     let entry = |key: &Value, value: &Value| format!("{}:{}", embedded(key), embedded(value));
     match value {
         Value::Date(_) | Value::Time(_) | Value::Timestamp(_) => {
             let epoch_ms = value.epoch_ms().unwrap_or_default();
-            // Omit the date only for TIME and TIMESTAMP values on 1970-01-01. Kafka omits it for every value before 1970-01-02, which
-            // loses information.
+            // Omit the date only for TIME and TIMESTAMP values on 1970-01-01. Kafka omits it for
+            // every value before 1970-01-02, which loses information.
             let pattern = match epoch_ms {
                 0..DAY_MS if !matches!(value, Value::Date(_)) => TIME_PATTERN,
                 _ if epoch_ms % DAY_MS == 0 => DATE_PATTERN,
@@ -72,9 +76,9 @@ pub fn literal_text(value: &Value) -> String {
             format!("{{{}}}", join(entries.iter().map(|(key, value)| entry(key, value)), ","))
         }
         Value::Struct(value) => {
-            let fields = value
-                .iter()
-                .map(|(field, value)| entry(&field.name.clone().into(), value.or_default(&field.schema)));
+            let fields = value.iter().map(|(field, value)| {
+                entry(&field.name.clone().into(), value.or_default(&field.schema))
+            });
             format!("{{{}}}", join(fields, ","))
         }
         other => other.to_string(),

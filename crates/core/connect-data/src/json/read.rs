@@ -5,7 +5,8 @@ use std::fmt;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::de::{
-    self, Deserialize, DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Unexpected, Visitor,
+    self, Deserialize, DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Unexpected,
+    Visitor,
 };
 use serde_json::value::RawValue;
 
@@ -14,8 +15,9 @@ use crate::java::{parse_decimal, parse_float};
 use crate::value::DAY_MS;
 use crate::{ConnectError, Logical, Result, Schema, SchemaType, Struct, Value, decimal_from_bytes};
 
-/// Parses JSON into a Connect value. Without a schema, an object becomes a map, an integer an `Int64`, and any other number a `Float64`.
-/// With a schema, unknown members are ignored, and a value of the wrong type is an error.
+/// Parses JSON into a Connect value. Without a schema, an object becomes a map, an integer an
+/// `Int64`, and any other number a `Float64`. With a schema, unknown members are ignored, and a
+/// value of the wrong type is an error.
 pub fn read(text: &str, schema: Option<&Schema>, options: Options) -> Result<Value> {
     let mut parser = serde_json::Deserializer::from_str(text);
     let value = Reader { schema, options }.deserialize(&mut parser);
@@ -43,7 +45,8 @@ impl<'a> Members<'a> {
         self.0.iter().rfind(|(known, _)| known == name).map(|(_, value)| value.get())
     }
 
-    /// Deserializes the JSON object's member `name` as `T`; `None` if it is missing or has another type.
+    /// Deserializes the JSON object's member `name` as `T`; `None` if it is missing or has another
+    /// type.
     pub fn typed<T: Deserialize<'a>>(&self, name: &str) -> Option<T> {
         serde_json::from_str(self.get(name)?).ok()
     }
@@ -107,7 +110,8 @@ impl<'a> Reader<'a> {
         E::invalid_type(Unexpected::Other(found), &self)
     }
 
-    /// Parses a decimal or a 32-bit float directly from its JSON text, because going through an `f64` would round it.
+    /// Parses a decimal or a 32-bit float directly from its JSON text, because going through an
+    /// `f64` would round it.
     fn exact_number<E: de::Error>(self, text: &str) -> Result<Value, E> {
         if text == "null" {
             return self.null("");
@@ -115,15 +119,18 @@ impl<'a> Reader<'a> {
         let quoted = || serde_json::from_str::<String>(text).ok();
         let value = match self.schema.and_then(Schema::logical) {
             Some(Logical::Decimal { scale }) if text.starts_with('"') => {
-                let bytes =
-                    quoted().and_then(|text| STANDARD.decode(text).ok()).filter(|bytes| !bytes.is_empty());
+                let bytes = quoted()
+                    .and_then(|text| STANDARD.decode(text).ok())
+                    .filter(|bytes| !bytes.is_empty());
                 bytes.map(|bytes| decimal_from_bytes(&bytes, scale).into())
             }
             Some(Logical::Decimal { scale }) => parse_decimal(text).map(|decimal| {
                 let scaled = decimal.with_scale(scale.into());
                 Value::from(if scaled == decimal { scaled } else { decimal })
             }),
-            _ if text.starts_with('"') => quoted().and_then(|text| parse_float(&text)).map(Value::Float32),
+            _ if text.starts_with('"') => {
+                quoted().and_then(|text| parse_float(&text)).map(Value::Float32)
+            }
             _ => text.parse().ok().map(Value::Float32),
         };
         value.ok_or_else(|| self.unexpected("a value that is not such a number"))
@@ -188,29 +195,35 @@ impl<'de> Visitor<'de> for Reader<'_> {
     }
 
     fn visit_i64<E: de::Error>(self, number: i64) -> Result<Value, E> {
-        let value = match (self.schema.and_then(Schema::logical), self.schema_type(SchemaType::Int64)) {
-            (Some(Logical::Date), _) => number.try_into().ok().map(Value::Date),
-            (Some(Logical::Time), _) => (0..=DAY_MS).contains(&number).then_some(Value::Time(number as i32)),
-            (Some(Logical::Timestamp), _) => Some(Value::Timestamp(number)),
-            (_, SchemaType::Int8) => number.try_into().ok().map(Value::Int8),
-            (_, SchemaType::Int16) => number.try_into().ok().map(Value::Int16),
-            (_, SchemaType::Int32) => number.try_into().ok().map(Value::Int32),
-            (_, SchemaType::Int64) => Some(Value::Int64(number)),
-            (_, SchemaType::Float64) => Some(Value::Float64(number as f64)),
-            _ => return Err(self.unexpected("a number")),
-        };
+        let value =
+            match (self.schema.and_then(Schema::logical), self.schema_type(SchemaType::Int64)) {
+                (Some(Logical::Date), _) => number.try_into().ok().map(Value::Date),
+                (Some(Logical::Time), _) => {
+                    (0..=DAY_MS).contains(&number).then_some(Value::Time(number as i32))
+                }
+                (Some(Logical::Timestamp), _) => Some(Value::Timestamp(number)),
+                (_, SchemaType::Int8) => number.try_into().ok().map(Value::Int8),
+                (_, SchemaType::Int16) => number.try_into().ok().map(Value::Int16),
+                (_, SchemaType::Int32) => number.try_into().ok().map(Value::Int32),
+                (_, SchemaType::Int64) => Some(Value::Int64(number)),
+                (_, SchemaType::Float64) => Some(Value::Float64(number as f64)),
+                _ => return Err(self.unexpected("a number")),
+            };
         value.ok_or_else(|| self.unexpected("a number out of range"))
     }
 
     fn visit_u64<E: de::Error>(self, number: u64) -> Result<Value, E> {
-        i64::try_from(number).map_or_else(|_| self.visit_f64(number as f64), |number| self.visit_i64(number))
+        i64::try_from(number)
+            .map_or_else(|_| self.visit_f64(number as f64), |number| self.visit_i64(number))
     }
 
     fn visit_f64<E: de::Error>(self, number: f64) -> Result<Value, E> {
         const MAX_EXACT_INTEGER: f64 = (1_u64 << f64::MANTISSA_DIGITS) as f64;
         match self.schema_type(SchemaType::Float64) {
             SchemaType::Float64 => Ok(number.into()),
-            _ if number.fract() == 0.0 && number.abs() <= MAX_EXACT_INTEGER => self.visit_i64(number as i64),
+            _ if number.fract() == 0.0 && number.abs() <= MAX_EXACT_INTEGER => {
+                self.visit_i64(number as i64)
+            }
             _ => Err(self.unexpected("a fraction or a number out of range")),
         }
     }
@@ -218,9 +231,10 @@ impl<'de> Visitor<'de> for Reader<'_> {
     fn visit_str<E: de::Error>(self, text: &str) -> Result<Value, E> {
         match self.schema_type(SchemaType::String) {
             SchemaType::String => Ok(text.into()),
-            SchemaType::Bytes => {
-                STANDARD.decode(text).map(Value::Bytes).map_err(|_| self.unexpected("invalid base64"))
-            }
+            SchemaType::Bytes => STANDARD
+                .decode(text)
+                .map(Value::Bytes)
+                .map_err(|_| self.unexpected("invalid base64")),
             SchemaType::Float64 => {
                 parse_float(text).map(Value::Float64).ok_or_else(|| self.unexpected("a string"))
             }
@@ -236,8 +250,9 @@ impl<'de> Visitor<'de> for Reader<'_> {
                 .collect::<Result<_, _>>()
                 .map(Value::Array),
             SchemaType::Map if keys.is_none_or(|keys| keys.schema_type() != SchemaType::String) => {
-                let pairs =
-                    std::iter::from_fn(|| items.next_element_seed(Pair(self.with(keys), values)).transpose());
+                let pairs = std::iter::from_fn(|| {
+                    items.next_element_seed(Pair(self.with(keys), values)).transpose()
+                });
                 pairs.collect::<Result<_, _>>().map(Value::map)
             }
             _ => Err(self.unexpected("an array")),
@@ -250,7 +265,8 @@ impl<'de> Visitor<'de> for Reader<'_> {
         match (self.schema, self.schema_type(SchemaType::Map)) {
             (Some(schema), SchemaType::Struct) => self.structure(schema, members),
             (_, SchemaType::Map) if keys.schema_type(SchemaType::String) == SchemaType::String => {
-                let entries = std::iter::from_fn(|| members.next_entry_seed(keys, values).transpose());
+                let entries =
+                    std::iter::from_fn(|| members.next_entry_seed(keys, values).transpose());
                 entries.collect::<Result<_, _>>().map(Value::map)
             }
             _ => Err(self.unexpected("an object")),
@@ -258,8 +274,8 @@ impl<'de> Visitor<'de> for Reader<'_> {
     }
 }
 
-/// Finds the index of the schema field for a JSON member name, without copying the name. It tries the next field first, because members
-/// are usually in schema order.
+/// Finds the index of the schema field for a JSON member name, without copying the name. It tries
+/// the next field first, because members are usually in schema order.
 struct FieldIndex<'a> {
     schema: &'a Schema,
     expected: usize,
@@ -281,12 +297,14 @@ impl Visitor<'_> for FieldIndex<'_> {
     }
 
     fn visit_str<E>(self, name: &str) -> Result<Self::Value, E> {
-        let is_expected = self.schema.fields().get(self.expected).is_some_and(|field| &*field.name == name);
+        let is_expected =
+            self.schema.fields().get(self.expected).is_some_and(|field| &*field.name == name);
         Ok(if is_expected { Some(self.expected) } else { self.schema.field_index(name) })
     }
 }
 
-/// Deserializes one entry of a map with non-string keys, which JSON represents as a `[key, value]` pair.
+/// Deserializes one entry of a map with non-string keys, which JSON represents as a `[key, value]`
+/// pair.
 struct Pair<'a>(Reader<'a>, Reader<'a>);
 
 impl<'de> DeserializeSeed<'de> for Pair<'_> {
@@ -305,7 +323,11 @@ impl<'de> Visitor<'de> for Pair<'_> {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Self::Value, A::Error> {
-        let key = items.next_element_seed(self.0)?.ok_or_else(|| de::Error::invalid_length(0, &self))?;
-        Ok((key, items.next_element_seed(self.1)?.ok_or_else(|| de::Error::invalid_length(1, &self))?))
+        let key =
+            items.next_element_seed(self.0)?.ok_or_else(|| de::Error::invalid_length(0, &self))?;
+        Ok((
+            key,
+            items.next_element_seed(self.1)?.ok_or_else(|| de::Error::invalid_length(1, &self))?,
+        ))
     }
 }

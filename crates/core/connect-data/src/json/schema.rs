@@ -10,8 +10,8 @@ const MAX_DEPTH: usize = 100;
 
 /// The JSON type names, in the order of [`SchemaType`].
 const TYPE_NAMES: [&str; 12] = [
-    "int8", "int16", "int32", "int64", "float", "double", "boolean", "string", "bytes", "array", "map",
-    "struct",
+    "int8", "int16", "int32", "int64", "float", "double", "boolean", "string", "bytes", "array",
+    "map", "struct",
 ];
 
 pub fn write_schema(out: &mut Vec<u8>, schema: Option<&Schema>, options: Options) -> Result<()> {
@@ -30,7 +30,12 @@ fn member<'a>(out: &'a mut Vec<u8>, name: &str) -> &'a mut Vec<u8> {
     out
 }
 
-fn write_named(out: &mut Vec<u8>, schema: &Schema, field_name: Option<&str>, options: Options) -> Result<()> {
+fn write_named(
+    out: &mut Vec<u8>,
+    schema: &Schema,
+    field_name: Option<&str>,
+    options: Options,
+) -> Result<()> {
     out.extend_from_slice(b"{\"type\":");
     write_string(out, TYPE_NAMES[schema.schema_type() as usize]);
     match schema.schema_type() {
@@ -39,9 +44,11 @@ fn write_named(out: &mut Vec<u8>, schema: &Schema, field_name: Option<&str>, opt
             write_schema(member(out, "keys"), schema.key_schema(), options)?;
             write_schema(member(out, "values"), schema.value_schema(), options)?;
         }
-        SchemaType::Struct => write_list(member(out, "fields"), b"[]", schema.fields(), |out, field| {
-            write_named(out, &field.schema, Some(&field.name), options)
-        })?,
+        SchemaType::Struct => {
+            write_list(member(out, "fields"), b"[]", schema.fields(), |out, field| {
+                write_named(out, &field.schema, Some(&field.name), options)
+            })?
+        }
         _ => {}
     }
     write(member(out, "optional"), None, &schema.is_optional().into(), options)?;
@@ -101,8 +108,8 @@ fn schema_of(json: &Members<'_>, options: Options, depth: usize) -> Result<Schem
     }
     let schema = builder.try_build()?;
     let Some(default) = json.get("default") else { return Ok(schema) };
-    let default =
-        read(default, Some(&schema), options).map_err(|error| error.context("Invalid default value"))?;
+    let default = read(default, Some(&schema), options)
+        .map_err(|error| error.context("Invalid default value"))?;
     Ok(schema.to_builder().default_value(default).build())
 }
 
@@ -110,7 +117,8 @@ fn builder_of(json: &Members<'_>, options: Options, depth: usize) -> Result<Sche
     let name: String =
         json.typed("type").ok_or_else(|| ConnectError::data("Schema must contain 'type' field"))?;
     let nested = |member: &str| {
-        let missing = || ConnectError::data(format!("The schema of type {name} has no \"{member}\""));
+        let missing =
+            || ConnectError::data(format!("The schema of type {name} has no \"{member}\""));
         schema_of(&members(json.get(member).ok_or_else(missing)?)?, options, depth + 1)
     };
     match name.as_str() {
@@ -118,13 +126,15 @@ fn builder_of(json: &Members<'_>, options: Options, depth: usize) -> Result<Sche
         "map" => Ok(SchemaBuilder::map(nested("keys")?, nested("values")?)),
         "struct" => {
             let fields: Option<Vec<&RawValue>> = json.typed("fields");
-            let fields = fields
-                .ok_or_else(|| ConnectError::data("Struct schema's \"fields\" argument is not an array."))?;
+            let fields = fields.ok_or_else(|| {
+                ConnectError::data("Struct schema's \"fields\" argument is not an array.")
+            })?;
             fields.into_iter().try_fold(SchemaBuilder::structure(), |builder, field| {
                 let field = members(field.get())?;
                 let name = field.typed::<String>("field");
-                let name = name
-                    .ok_or_else(|| ConnectError::data("Struct schema's field name not specified properly"))?;
+                let name = name.ok_or_else(|| {
+                    ConnectError::data("Struct schema's field name not specified properly")
+                })?;
                 Ok(builder.field(name, schema_of(&field, options, depth + 1)?))
             })
         }

@@ -12,7 +12,12 @@ use crate::java::{FloatText, decimal_text};
 use crate::{ConnectError, Logical, Result, Schema, SchemaType, Struct, Value, decimal_to_bytes};
 
 /// Appends `value`, and checks it against `schema` if there is one.
-pub fn write(out: &mut Vec<u8>, schema: Option<&Schema>, value: &Value, options: Options) -> Result<()> {
+pub fn write(
+    out: &mut Vec<u8>,
+    schema: Option<&Schema>,
+    value: &Value,
+    options: Options,
+) -> Result<()> {
     match schema {
         Some(schema) if value.is_null() => return write_null(out, schema, options),
         Some(schema) if !value.has_type_of(schema) => return Err(value.mismatch(schema)),
@@ -54,7 +59,9 @@ pub fn write(out: &mut Vec<u8>, schema: Option<&Schema>, value: &Value, options:
 
 fn write_null(out: &mut Vec<u8>, schema: &Schema, options: Options) -> Result<()> {
     match schema.default_value() {
-        Some(default) if options.replace_null_with_default => write(out, Some(schema), default, options),
+        Some(default) if options.replace_null_with_default => {
+            write(out, Some(schema), default, options)
+        }
         _ if schema.is_optional() => write(out, None, &Value::Null, options),
         _ => Err(ConnectError::data(
             "Conversion error: null value for field that is required and has no default value",
@@ -79,7 +86,12 @@ pub(super) fn write_list<T>(
     Ok(())
 }
 
-fn write_struct(out: &mut Vec<u8>, schema: Option<&Schema>, value: &Struct, options: Options) -> Result<()> {
+fn write_struct(
+    out: &mut Vec<u8>,
+    schema: Option<&Schema>,
+    value: &Struct,
+    options: Options,
+) -> Result<()> {
     if let Some(schema) = schema.filter(|schema| !value.has_fields_of(schema)) {
         return Err(ConnectError::data(format!(
             "Mismatching schema: the struct does not have the fields of {schema}"
@@ -93,14 +105,16 @@ fn write_struct(out: &mut Vec<u8>, schema: Option<&Schema>, value: &Struct, opti
     })
 }
 
-/// Writes a map as a JSON object if its keys are strings, and otherwise as an array of key-value pairs.
+/// Writes a map as a JSON object if its keys are strings, and otherwise as an array of key-value
+/// pairs.
 fn write_map(
     out: &mut Vec<u8>,
     schema: Option<&Schema>,
     entries: &[(Value, Value)],
     options: Options,
 ) -> Result<()> {
-    let (keys, values) = (schema.and_then(Schema::key_schema), schema.and_then(Schema::value_schema));
+    let (keys, values) =
+        (schema.and_then(Schema::key_schema), schema.and_then(Schema::value_schema));
     let is_object = match keys {
         Some(keys) => keys.schema_type() == SchemaType::String,
         None => entries.iter().all(|(key, _)| key.as_str().is_some()),
@@ -134,7 +148,8 @@ fn write_decimal(
         _ if options.numeric_decimals => out.extend_from_slice(decimal_text(decimal).as_bytes()),
         Some(Logical::Decimal { scale }) if i64::from(scale) != actual => {
             return Err(ConnectError::data(format!(
-                "Decimal value has mismatching scale for given Decimal schema. Schema has scale {scale}, value has scale {actual}."
+                "Decimal value has mismatching scale for given Decimal schema. Schema has scale \
+                 {scale}, value has scale {actual}."
             )));
         }
         _ => write_base64(out, &decimal_to_bytes(decimal)),
@@ -146,7 +161,8 @@ fn write_integer(out: &mut Vec<u8>, number: i64) {
     serde_json::to_writer(out, &number).expect("a vector accepts all bytes");
 }
 
-/// Writes a floating-point number. NaN and the infinities are written as strings, because JSON cannot represent them.
+/// Writes a floating-point number. NaN and the infinities are written as strings, because JSON
+/// cannot represent them.
 fn write_float(out: &mut Vec<u8>, text: impl fmt::Display, is_finite: bool) {
     let quote = if is_finite { "" } else { "\"" };
     write!(out, "{quote}{text}{quote}").expect("a vector accepts all bytes");
@@ -158,8 +174,8 @@ fn write_base64(out: &mut Vec<u8>, bytes: &[u8]) {
     STANDARD.encode_slice(bytes, &mut out[start..]).expect("the space was just added");
 }
 
-/// Whether a byte starts a character that needs a JSON escape. As in Jackson, that includes four-byte UTF-8 characters, which become
-/// surrogate pairs.
+/// Whether a byte starts a character that needs a JSON escape. As in Jackson, that includes
+/// four-byte UTF-8 characters, which become surrogate pairs.
 fn needs_escape(byte: u8) -> bool {
     (byte < b' ') | (byte == b'"') | (byte == b'\\') | (byte >= 0xf0)
 }
@@ -168,7 +184,8 @@ fn needs_escape(byte: u8) -> bool {
 pub fn write_string(out: &mut Vec<u8>, text: &str) {
     out.reserve(text.len() + 2);
     out.push(b'"');
-    // Scan for escapes with `fold` instead of `any`: without an early exit, the compiler vectorizes the loop.
+    // Scan for escapes with `fold` instead of `any`: without an early exit, the compiler vectorizes
+    // the loop.
     if text.bytes().fold(false, |found, byte| found | needs_escape(byte)) {
         write_escaped(out, text);
     } else {

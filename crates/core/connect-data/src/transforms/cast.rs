@@ -6,8 +6,8 @@ use super::fields::{Defaults, require_map, require_struct, struct_like};
 use super::{Configurable, PartTransform};
 use crate::java::{decimal_text, literal_text, parse_float, truncate_decimal};
 use crate::{
-    ConfigDef, ConnectError, Field, Properties, Record, Result, Schema, SchemaAndValue, SchemaBuilder,
-    SchemaCache, SchemaType, Struct, Value, parsed_by, settings,
+    ConfigDef, ConnectError, Field, Properties, Record, Result, Schema, SchemaAndValue,
+    SchemaBuilder, SchemaCache, SchemaType, Struct, Value, parsed_by, settings,
 };
 
 const PURPOSE: &str = "cast types";
@@ -26,18 +26,23 @@ enum Spec {
 impl Spec {
     fn parse(text: &str) -> Result<Self> {
         let target = |name: &str| {
-            let mut types = SchemaType::PRIMITIVES.into_iter().filter(|target| *target != SchemaType::Bytes);
+            let mut types =
+                SchemaType::PRIMITIVES.into_iter().filter(|target| *target != SchemaType::Bytes);
             types.find(|target| target.name().eq_ignore_ascii_case(name.trim())).ok_or_else(|| {
-                ConnectError::config(format!("Cannot cast to \"{}\"; the types are int8, int16, int32, int64, float32, float64, boolean and string", name.trim()))
+                ConnectError::config(format!(
+                    "Cannot cast to \"{}\"; the types are int8, int16, int32, int64, float32, \
+                     float64, boolean and string",
+                    name.trim()
+                ))
             })
         };
         if !text.contains([':', ',']) {
             return target(text).map(Self::Whole);
         }
         let casts = text.split(',').map(|cast| {
-            let (field, name) = cast
-                .split_once(':')
-                .ok_or_else(|| ConnectError::config("A cast of the entire value must be the only cast"))?;
+            let (field, name) = cast.split_once(':').ok_or_else(|| {
+                ConnectError::config("A cast of the entire value must be the only cast")
+            })?;
             Ok((field.trim().into(), target(name)?))
         });
         casts.collect::<Result<_>>().map(Self::Fields)
@@ -54,7 +59,8 @@ impl Spec {
             Ok(builder.optional_if(original.is_optional()).default_value(default).build())
         };
         if let Self::Whole(target) = *self {
-            // Drop the schema name and parameters of a logical type, because they would not describe the value after the cast.
+            // Drop the schema name and parameters of a logical type, because they would not
+            // describe the value after the cast.
             let builder = SchemaBuilder::new(target);
             return finish(
                 if original.logical().is_some() { builder } else { builder.basics_of(original) },
@@ -80,7 +86,8 @@ parsed_by!(Spec, Spec::parse);
 
 settings! {
     struct CastConfig {
-        /// Fields and their new types, such as id:int64,price:float64, or one type for the entire value.
+        /// Fields and their new types, such as id:int64,price:float64, or one type for the entire
+        /// value.
         spec: Spec = list("spec").required();
         defaults: Defaults = Defaults::setting();
     }
@@ -105,7 +112,8 @@ impl PartTransform for Cast {
         let mut schema_of = |original: &Schema| {
             self.schemas.get_or_try_insert(original, || self.spec.schema(original)).cloned()
         };
-        let in_field = |name: &str, error: ConnectError| error.context(format_args!("Field \"{name}\""));
+        let in_field =
+            |name: &str, error: ConnectError| error.context(format_args!("Field \"{name}\""));
         match (&self.spec, data.schema) {
             (Spec::Whole(target), schema) => Ok(SchemaAndValue {
                 schema: schema.as_ref().map(schema_of).transpose()?,
@@ -123,13 +131,14 @@ impl PartTransform for Cast {
             (Spec::Fields(_), Some(_)) => {
                 let value = require_struct(data.value, PURPOSE)?;
                 let schema = schema_of(value.schema())?;
-                let values =
-                    self.defaults.values(value).into_iter().zip(schema.fields()).map(|(value, field)| {
-                        match self.spec.target(&field.name) {
-                            Some(target) => cast(value, target).map_err(|error| in_field(&field.name, error)),
-                            None => Ok(value),
+                let values = self.defaults.values(value).into_iter().zip(schema.fields()).map(
+                    |(value, field)| match self.spec.target(&field.name) {
+                        Some(target) => {
+                            cast(value, target).map_err(|error| in_field(&field.name, error))
                         }
-                    });
+                        None => Ok(value),
+                    },
+                );
                 let values = values.collect::<Result<_>>()?;
                 Ok(Struct::from_values(schema, values).into())
             }
@@ -144,8 +153,8 @@ fn cast(value: Value, target: SchemaType) -> Result<Value> {
             value.type_name()
         ))
     };
-    // Compute the value's Java `int`, `long` and floating-point conversions separately, because Java narrows a float through `int`, not
-    // through `long`.
+    // Compute the value's Java `int`, `long` and floating-point conversions separately, because
+    // Java narrows a float through `int`, not through `long`.
     let (int, long, wide) = match &value {
         Value::Null => return Ok(Value::Null),
         Value::Array(_) | Value::Map(_) | Value::Struct(_) => return Err(unsupported()),
@@ -154,9 +163,11 @@ fn cast(value: Value, target: SchemaType) -> Result<Value> {
         Value::Bytes(_) => return Err(unsupported()),
         Value::Float32(number) => (*number as i32, *number as i64, Some(f64::from(*number))),
         Value::Float64(number) => (*number as i32, *number as i64, Some(*number)),
-        Value::Decimal(decimal) => {
-            (truncate_decimal(decimal) as i32, truncate_decimal(decimal), decimal_text(decimal).parse().ok())
-        }
+        Value::Decimal(decimal) => (
+            truncate_decimal(decimal) as i32,
+            truncate_decimal(decimal),
+            decimal_text(decimal).parse().ok(),
+        ),
         Value::Boolean(value) => ((*value).into(), (*value).into(), None),
         Value::Date(number) | Value::Time(number) => (*number, (*number).into(), None),
         other => {
@@ -185,5 +196,7 @@ fn parse(text: &str, target: SchemaType) -> Result<Value> {
         SchemaType::Float64 => parse_float(text).map(Value::Float64),
         _ => Some(Value::Boolean(text.eq_ignore_ascii_case("true"))),
     };
-    value.ok_or_else(|| ConnectError::data(format!("The string is not a number in the range of {target}")))
+    value.ok_or_else(|| {
+        ConnectError::data(format!("The string is not a number in the range of {target}"))
+    })
 }

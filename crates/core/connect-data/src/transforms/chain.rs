@@ -1,11 +1,12 @@
 //! The transforms of one connector, with their predicates.
 
 use crate::{
-    Config, ConfigDef, ConfigProblem, ConnectError, Named, Plugin, Predicate, Properties, Record, Result,
-    Transform, parsed_by, predicates, settings,
+    Config, ConfigDef, ConfigProblem, ConnectError, Named, Plugin, Predicate, Properties, Record,
+    Result, Transform, parsed_by, predicates, settings,
 };
 
-/// The transforms and predicates configured by a connector's `transforms` and `predicates` settings.
+/// The transforms and predicates configured by a connector's `transforms` and `predicates`
+/// settings.
 #[derive(Default)]
 pub struct TransformChain {
     stages: Vec<Stage>,
@@ -43,12 +44,14 @@ impl TransformChain {
     pub fn new(properties: &Properties) -> Result<Self> {
         let config = Self::config_def(properties).parse(properties)?;
         let stages = aliases(properties, "transforms").map(|alias| {
-            Stage::new(&config, alias).map_err(|error| error.context(format_args!("Transform {alias}")))
+            Stage::new(&config, alias)
+                .map_err(|error| error.context(format_args!("Transform {alias}")))
         });
         Ok(Self { stages: stages.collect::<Result<_>>()? })
     }
 
-    /// Builds the setting definitions of all transforms and predicates that a connector's configuration lists.
+    /// Builds the setting definitions of all transforms and predicates that a connector's
+    /// configuration lists.
     pub fn config_def(properties: &Properties) -> ConfigDef {
         let mut def = ConfigDef::new();
         for alias in aliases(properties, "transforms") {
@@ -70,7 +73,8 @@ impl TransformChain {
         def
     }
 
-    /// Returns all validation errors. An error that concerns several settings of a transform is reported for its `type`.
+    /// Returns all validation errors. An error that concerns several settings of a transform is
+    /// reported for its `type`.
     pub fn validate(properties: &Properties) -> Vec<ConfigProblem> {
         let def = Self::config_def(properties);
         let Ok(config) = def.parse(properties) else { return def.validate(properties) };
@@ -87,9 +91,12 @@ impl TransformChain {
         self.stages.is_empty()
     }
 
-    /// Applies the transforms to a record in order. Returns `None` if one of them drops the record. An error includes the class name of
-    /// the transform that failed.
-    pub fn apply(&mut self, mut record: Record) -> Result<Option<Record>, (&'static str, ConnectError)> {
+    /// Applies the transforms to a record in order. Returns `None` if one of them drops the record.
+    /// An error includes the class name of the transform that failed.
+    pub fn apply(
+        &mut self,
+        mut record: Record,
+    ) -> Result<Option<Record>, (&'static str, ConnectError)> {
         for stage in &mut self.stages {
             if let Some(predicate) = &stage.predicate
                 && predicate.test(&record).map_err(|error| (stage.class, error))? == stage.negate
@@ -135,7 +142,10 @@ impl Stage {
     }
 }
 
-fn aliases<'a>(properties: &'a Properties, setting: &str) -> impl Iterator<Item = &'a str> + use<'a> {
+fn aliases<'a>(
+    properties: &'a Properties,
+    setting: &str,
+) -> impl Iterator<Item = &'a str> + use<'a> {
     properties
         .get(setting)
         .into_iter()
@@ -169,9 +179,11 @@ fn known<'a, T: ?Sized>(
 ) -> Result<&'a Plugin<T>> {
     match found {
         Some(plugin) => Ok(plugin),
-        None if all.iter().any(|plugin| plugin.class.ends_with(&format!("{name}$Key"))) => Err(
-            ConnectError::config(format!("This class is abstract. Did you mean {name}$Key or {name}$Value?")),
-        ),
+        None if all.iter().any(|plugin| plugin.class.ends_with(&format!("{name}$Key"))) => {
+            Err(ConnectError::config(format!(
+                "This class is abstract. Did you mean {name}$Key or {name}$Value?"
+            )))
+        }
         None => Err(ConnectError::config(format!("Class {name} could not be found."))),
     }
 }

@@ -2,7 +2,9 @@
 
 use super::fields::{Defaults, require_map, require_struct, unknown_field};
 use super::{Configurable, PartTransform};
-use crate::{ConfigDef, ConnectError, Properties, Record, Result, SchemaAndValue, Value, choices, settings};
+use crate::{
+    ConfigDef, ConnectError, Properties, Record, Result, SchemaAndValue, Value, choices, settings,
+};
 
 const PURPOSE: &str = "field extraction";
 
@@ -44,8 +46,8 @@ impl Configurable for ExtractField {
     }
 }
 
-/// Splits a dotted field path into names, which may be quoted with backticks. A backtick ends a quoted name only if it is unescaped and
-/// is followed by a dot or the end of the path.
+/// Splits a dotted field path into names, which may be quoted with backticks. A backtick ends a
+/// quoted name only if it is unescaped and is followed by a dot or the end of the path.
 fn parse_path(text: &str) -> Result<Vec<String>> {
     let mut path = Vec::new();
     let mut pieces = text.split('.');
@@ -56,11 +58,12 @@ fn parse_path(text: &str) -> Result<Vec<String>> {
         };
         let mut name = String::new();
         while !piece.ends_with('`') || piece.ends_with("\\`") {
-            name +=
-                &piece.strip_suffix("\\`").map_or_else(|| format!("{piece}."), |start| format!("{start}`."));
-            piece = pieces
-                .next()
-                .ok_or_else(|| ConnectError::config(format!("Incomplete backtick pair in path: [{text}]")))?;
+            name += &piece
+                .strip_suffix("\\`")
+                .map_or_else(|| format!("{piece}."), |start| format!("{start}`."));
+            piece = pieces.next().ok_or_else(|| {
+                ConnectError::config(format!("Incomplete backtick pair in path: [{text}]"))
+            })?;
         }
         path.push(name + &piece[..piece.len() - 1]);
     }
@@ -72,16 +75,20 @@ impl PartTransform for ExtractField {
         let SchemaAndValue { mut schema, mut value } = data;
         for (depth, name) in self.path.iter().enumerate() {
             let Some(parent) = schema.take() else {
-                value = if value.is_null() { value } else { require_map(value, PURPOSE)?.remove(name) };
+                value =
+                    if value.is_null() { value } else { require_map(value, PURPOSE)?.remove(name) };
                 continue;
             };
             let field = parent.field(name).ok_or_else(|| unknown_field(&self.path.join(".")))?;
             if !value.is_null() {
                 let mut fields = require_struct(value, PURPOSE)?;
                 let index = fields.schema().field_index(name);
-                let defaults = if depth + 1 == self.path.len() { self.defaults } else { Defaults(true) };
+                let defaults =
+                    if depth + 1 == self.path.len() { self.defaults } else { Defaults(true) };
                 value = defaults.apply(
-                    index.map_or(Value::Null, |index| std::mem::take(&mut fields.values_mut()[index])),
+                    index.map_or(Value::Null, |index| {
+                        std::mem::take(&mut fields.values_mut()[index])
+                    }),
                     &field.schema,
                 );
             }

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use crate::{
-    ConfigProblem, ConnectError, FromSetting, RawValue, Result, Schema, SchemaBuilder, Setting, Struct,
-    Value, choices,
+    ConfigProblem, ConnectError, FromSetting, RawValue, Result, Schema, SchemaBuilder, Setting,
+    Struct, Value, choices,
 };
 
 choices! {
@@ -33,7 +33,11 @@ impl Defaults {
     }
 
     pub fn apply(self, value: Value, schema: &Schema) -> Value {
-        if self.0 && value.is_null() { schema.default_value().cloned().unwrap_or_default() } else { value }
+        if self.0 && value.is_null() {
+            schema.default_value().cloned().unwrap_or_default()
+        } else {
+            value
+        }
     }
 
     /// The values of all fields.
@@ -60,13 +64,17 @@ pub(super) fn unknown_field(name: &str) -> ConnectError {
     ConnectError::data(format!("Unknown field: {name}"))
 }
 
-/// Starts a struct schema that has no fields yet, copying the name, version, documentation and parameters of `schema`.
+/// Starts a struct schema that has no fields yet, copying the name, version, documentation and
+/// parameters of `schema`.
 pub(super) fn struct_like(schema: &Schema) -> SchemaBuilder {
     SchemaBuilder::structure().basics_of(schema)
 }
 
 pub(super) fn not_a_struct(value: &Value, purpose: &str) -> ConnectError {
-    ConnectError::data(format!("Only Struct objects supported for [{purpose}], found: {}", value.type_name()))
+    ConnectError::data(format!(
+        "Only Struct objects supported for [{purpose}], found: {}",
+        value.type_name()
+    ))
 }
 
 pub(super) fn not_a_map(value: &Value, purpose: &str) -> ConnectError {
@@ -81,7 +89,11 @@ pub(super) fn require_struct(value: Value, purpose: &str) -> Result<Struct> {
 }
 
 pub(super) fn require_map(value: Value, purpose: &str) -> Result<Entries> {
-    if let Value::Map(entries) = value { Ok(Entries(entries)) } else { Err(not_a_map(&value, purpose)) }
+    if let Value::Map(entries) = value {
+        Ok(Entries(entries))
+    } else {
+        Err(not_a_map(&value, purpose))
+    }
 }
 
 /// A map whose keys are field names.
@@ -92,7 +104,8 @@ impl Entries {
         self.0.iter().position(|(key, _)| key.as_str() == Some(name))
     }
 
-    /// Returns a mutable reference to the map's value for `name`, inserting null first if the key is absent.
+    /// Returns a mutable reference to the map's value for `name`, inserting null first if the key
+    /// is absent.
     pub fn entry(&mut self, name: &Arc<str>) -> &mut Value {
         let position = self.position(name).unwrap_or_else(|| {
             self.0.push((name.clone().into(), Value::Null));
@@ -101,7 +114,11 @@ impl Entries {
         &mut self.0[position].1
     }
 
-    pub fn update(&mut self, name: &Arc<str>, change: impl FnOnce(Value) -> Result<Value>) -> Result<()> {
+    pub fn update(
+        &mut self,
+        name: &Arc<str>,
+        change: impl FnOnce(Value) -> Result<Value>,
+    ) -> Result<()> {
         let value = self.entry(name);
         *value = change(std::mem::take(value))?;
         Ok(())

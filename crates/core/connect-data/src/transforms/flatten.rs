@@ -3,8 +3,8 @@
 use super::fields::{Defaults, require_map, require_struct, struct_like};
 use super::{Configurable, PartTransform};
 use crate::{
-    ConfigDef, ConnectError, Field, Properties, Record, Result, Schema, SchemaAndValue, SchemaCache,
-    SchemaType, Struct, Value, settings,
+    ConfigDef, ConnectError, Field, Properties, Record, Result, Schema, SchemaAndValue,
+    SchemaCache, SchemaType, Struct, Value, settings,
 };
 
 const PURPOSE: &str = "flattening";
@@ -18,7 +18,8 @@ struct Delimiter(String);
 
 settings! {
     struct FlattenConfig {
-        /// The delimiter with which the names of nested fields are joined into one flattened field name.
+        /// The delimiter with which the names of nested fields are joined into one flattened field
+        /// name.
         delimiter: String = string("delimiter").default(".");
     }
 }
@@ -48,7 +49,13 @@ impl PartTransform for Flatten {
         let nested = original.schema().clone();
         let schema = self.schemas.get_or_try_insert(&nested, || {
             let mut fields = Vec::new();
-            self.delimiter.fields(&nested, "", nested.is_optional(), nested.default_value(), &mut fields)?;
+            self.delimiter.fields(
+                &nested,
+                "",
+                nested.is_optional(),
+                nested.default_value(),
+                &mut fields,
+            )?;
             struct_like(&nested).fields(fields).try_build()
         })?;
         let mut values = Vec::with_capacity(schema.fields().len());
@@ -72,8 +79,9 @@ impl Delimiter {
         }
     }
 
-    /// Appends the flattened fields of the struct schema `nested` to `flat`. A field becomes optional if any enclosing struct is
-    /// optional. A field without its own default takes it from the enclosing struct's default value.
+    /// Appends the flattened fields of the struct schema `nested` to `flat`. A field becomes
+    /// optional if any enclosing struct is optional. A field without its own default takes it from
+    /// the enclosing struct's default value.
     fn fields(
         &self,
         nested: &Schema,
@@ -89,13 +97,17 @@ impl Delimiter {
                 SchemaType::Struct => self.fields(schema, &name, optional, default, flat)?,
                 SchemaType::Map => {
                     let message = format!(
-                        "Flatten transformation does not support MAP for record with schemas (for field {name})."
+                        "Flatten transformation does not support MAP for record with schemas (for \
+                         field {name})."
                     );
                     return Err(ConnectError::data(message));
                 }
                 _ => {
-                    let schema =
-                        schema.to_builder().optional_if(optional).default_value(default.cloned()).build();
+                    let schema = schema
+                        .to_builder()
+                        .optional_if(optional)
+                        .default_value(default.cloned())
+                        .build();
                     flat.push(Field { name: name.into(), schema });
                 }
             }
@@ -104,7 +116,8 @@ impl Delimiter {
     }
 }
 
-/// Appends the values of a struct's fields to `flat`, recursing into nested structs. A null struct yields a null for each of its fields.
+/// Appends the values of a struct's fields to `flat`, recursing into nested structs. A null struct
+/// yields a null for each of its fields.
 fn flatten_values(schema: &Schema, value: Value, flat: &mut Vec<Value>) -> Result<()> {
     let defaults = Defaults(!value.is_null());
     let values = match value {

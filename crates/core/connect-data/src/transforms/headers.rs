@@ -1,5 +1,5 @@
-//! The transforms for record headers: `InsertHeader` adds one, `DropHeaders` removes some, and `HeaderFrom` makes them from key or value
-//! fields.
+//! The transforms for record headers: `InsertHeader` adds one, `DropHeaders` removes some, and
+//! `HeaderFrom` makes them from key or value fields.
 
 use std::sync::Arc;
 
@@ -7,8 +7,8 @@ use super::fields::{Defaults, Operation, Projection, not_a_map, require_map, req
 use super::{Configurable, PartTransform};
 use crate::java::parse_literal;
 use crate::{
-    ConfigDef, ConnectError, Header, Properties, Record, Result, SchemaAndValue, SchemaCache, Transform,
-    Value, settings,
+    ConfigDef, ConnectError, Header, Properties, Record, Result, SchemaAndValue, SchemaCache,
+    Transform, Value, settings,
 };
 
 pub(super) struct InsertHeader(Header);
@@ -79,9 +79,11 @@ settings! {
     struct HeaderFromConfig {
         /// The fields that become headers.
         fields: Vec<Arc<str>> = list("fields").required().non_empty();
-        /// The names of the headers to create, one for each entry of the fields setting and in the same order.
+        /// The names of the headers to create, one for each entry of the fields setting and in the
+        /// same order.
         headers: Vec<Arc<str>> = list("headers").required().non_empty();
-        /// Whether the fields are copied or moved into headers. With move, the original fields are removed.
+        /// Whether the fields are copied or moved into headers. With move, the original fields are
+        /// removed.
         operation: Operation = string("operation").required().one_of_exactly(Operation::NAMES);
         defaults: Defaults = Defaults::setting();
     }
@@ -113,7 +115,10 @@ impl PartTransform for HeaderFrom {
             (_, Value::Null) => Ok(data),
             (None, Value::Map(_)) => {
                 let header = |(field, name): (&Arc<str>, &Arc<str>)| {
-                    Header::new(name.clone(), SchemaAndValue::schemaless(data.value.get(field).cloned()))
+                    Header::new(
+                        name.clone(),
+                        SchemaAndValue::schemaless(data.value.get(field).cloned()),
+                    )
                 };
                 record.headers.extend(pairs.map(header));
                 let mut entries = require_map(data.value, purpose)?;
@@ -127,7 +132,9 @@ impl PartTransform for HeaderFrom {
                 let value = require_struct(data.value, purpose)?;
                 for (field, name) in pairs {
                     let (schema, value) = self.defaults.field(&value, field)?;
-                    record.headers.push(Header::new(name.clone(), SchemaAndValue::new(schema, value)));
+                    record
+                        .headers
+                        .push(Header::new(name.clone(), SchemaAndValue::new(schema, value)));
                 }
                 if !self.moves {
                     return Ok(value.into());

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use super::{Configurable, PartTransform};
 use crate::{
-    ConfigDef, Properties, Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaCache, Struct, Value,
-    settings,
+    ConfigDef, Properties, Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaCache,
+    Struct, Value, settings,
 };
 
 pub(super) struct HoistField {
@@ -34,10 +34,17 @@ impl Configurable for HoistField {
 impl PartTransform for HoistField {
     fn apply(&mut self, data: SchemaAndValue, _: &mut Record) -> Result<SchemaAndValue> {
         let Some(inner) = data.schema else {
-            return Ok(SchemaAndValue::schemaless(Value::Map(vec![(self.field.clone().into(), data.value)])));
+            return Ok(SchemaAndValue::schemaless(Value::Map(vec![(
+                self.field.clone().into(),
+                data.value,
+            )])));
         };
-        let wrap = || SchemaBuilder::structure().field(self.field.clone(), inner.clone()).try_build();
-        Ok(Struct::from_values(self.schemas.get_or_try_insert(&inner, wrap)?.clone(), vec![data.value])
-            .into())
+        let wrap =
+            || SchemaBuilder::structure().field(self.field.clone(), inner.clone()).try_build();
+        Ok(Struct::from_values(
+            self.schemas.get_or_try_insert(&inner, wrap)?.clone(),
+            vec![data.value],
+        )
+        .into())
     }
 }

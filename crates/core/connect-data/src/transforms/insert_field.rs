@@ -3,8 +3,8 @@
 use super::fields::{Defaults, require_map, require_struct, struct_like};
 use super::{Configurable, PartTransform};
 use crate::{
-    ConfigDef, ConnectError, Field, Named, Properties, Record, Result, Schema, SchemaAndValue, SchemaBuilder,
-    SchemaCache, SchemaType, Struct, Value, settings,
+    ConfigDef, ConnectError, Field, Named, Properties, Record, Result, Schema, SchemaAndValue,
+    SchemaBuilder, SchemaCache, SchemaType, Struct, Value, settings,
 };
 
 const PURPOSE: &str = "field insertion";
@@ -27,16 +27,20 @@ pub(super) struct InsertField {
 
 settings! {
     struct InsertFieldConfig {
-        /// The name of the field in which to insert the topic name. Append ! to make the field required.
+        /// The name of the field in which to insert the topic name. Append ! to make the field
+        /// required.
         topic_field: Option<String> = string("topic.field");
-        /// The name of the field in which to insert the record's partition. A trailing ! makes it a required field.
+        /// The name of the field in which to insert the record's partition. A trailing ! makes it a
+        /// required field.
         partition_field: Option<String> = string("partition.field");
-        /// The name of the field in which to insert the record's offset, for sink connectors only. A trailing ! makes it a required
-        /// field.
+        /// The name of the field in which to insert the record's offset, for sink connectors only.
+        /// A trailing ! makes it a required field.
         offset_field: Option<String> = string("offset.field");
-        /// The name of the field in which to insert the record's timestamp. Append ! to make the field required.
+        /// The name of the field in which to insert the record's timestamp. Append ! to make the
+        /// field required.
         timestamp_field: Option<String> = string("timestamp.field");
-        /// The name of the inserted field that holds static.value. End the name with ! to make the field required in the schema.
+        /// The name of the inserted field that holds static.value. End the name with ! to make the
+        /// field required in the schema.
         static_field: Option<String> = string("static.field");
         /// The value of static.field.
         static_value: Named<String> = string("static.value");
@@ -68,7 +72,10 @@ impl Configurable for InsertField {
                 Source::Timestamp => SchemaBuilder::timestamp(),
             };
             let name = spec.strip_suffix(['!', '?']).unwrap_or(spec).into();
-            Some((source, Field { name, schema: builder.optional_if(!spec.ends_with('!')).build() }))
+            Some((
+                source,
+                Field { name, schema: builder.optional_if(!spec.ends_with('!')).build() },
+            ))
         };
         let fields: Vec<_> = sources.into_iter().filter_map(field).collect();
         if fields.is_empty() {
@@ -78,7 +85,12 @@ impl Configurable for InsertField {
             return Err(ConnectError::config("static.field is set, but static.value is not"));
         }
         let static_value = config.static_value.value.into();
-        Ok(Self { fields, static_value, defaults: config.defaults, schemas: SchemaCache::default() })
+        Ok(Self {
+            fields,
+            static_value,
+            defaults: config.defaults,
+            schemas: SchemaCache::default(),
+        })
     }
 }
 
@@ -114,11 +126,17 @@ impl PartTransform for InsertField {
             return Ok(SchemaAndValue::schemaless(entries));
         }
         let value = require_struct(data.value, PURPOSE)?;
-        let fields =
-            value.schema().fields().iter().chain(self.fields.iter().map(|(_, field)| field)).cloned();
+        let fields = value
+            .schema()
+            .fields()
+            .iter()
+            .chain(self.fields.iter().map(|(_, field)| field))
+            .cloned();
         let schema = self
             .schemas
-            .get_or_try_insert(value.schema(), || struct_like(value.schema()).fields(fields).try_build())?
+            .get_or_try_insert(value.schema(), || {
+                struct_like(value.schema()).fields(fields).try_build()
+            })?
             .clone();
         let mut values = self.defaults.values(value);
         for (source, _) in &self.fields {

@@ -7,7 +7,9 @@ use bigdecimal::BigDecimal;
 use super::fields::{Defaults, require_map, require_struct};
 use super::{Configurable, PartTransform};
 use crate::java::{parse_decimal, truncate_decimal};
-use crate::{ConfigDef, ConnectError, Properties, Record, Result, SchemaAndValue, Struct, Value, settings};
+use crate::{
+    ConfigDef, ConnectError, Properties, Record, Result, SchemaAndValue, Struct, Value, settings,
+};
 
 const PURPOSE: &str = "mask fields";
 
@@ -21,7 +23,8 @@ settings! {
     struct MaskFieldConfig {
         /// The fields to mask.
         fields: Vec<Arc<str>> = list("fields").required().non_empty();
-        /// The value that replaces each masked field. If it is set, the masked fields must be numbers or strings.
+        /// The value that replaces each masked field. If it is set, the masked fields must be
+        /// numbers or strings.
         replacement: Option<Arc<str>> = string("replacement").non_empty().low();
         defaults: Defaults = Defaults::setting();
     }
@@ -43,8 +46,9 @@ impl MaskField {
     fn mask(&self, value: Value) -> Result<Value> {
         let digits = self.replacement.as_deref().unwrap_or("0");
         let number = || {
-            parse_decimal(digits)
-                .ok_or_else(|| ConnectError::data(format!("The replacement {digits} is not a number")))
+            parse_decimal(digits).ok_or_else(|| {
+                ConnectError::data(format!("The replacement {digits} is not a number"))
+            })
         };
         let integer = || number().map(|number| truncate_decimal(&number));
         let rescale = |number: BigDecimal, scale| {
@@ -57,11 +61,17 @@ impl MaskField {
             (Value::Int16(_), _) => Value::Int16(integer()? as i16),
             (Value::Int32(_), _) => Value::Int32(integer()? as i32),
             (Value::Int64(_), _) => Value::Int64(integer()?),
-            (Value::Float32(_), _) => number().map(|_| Value::Float32(digits.parse().unwrap_or_default()))?,
-            (Value::Float64(_), _) => number().map(|_| Value::Float64(digits.parse().unwrap_or_default()))?,
-            // Give the replacement the original decimal's scale, because converters reject a decimal whose scale differs from its
-            // schema's.
-            (Value::Decimal(decimal), _) => rescale(number()?, decimal.fractional_digit_count()).into(),
+            (Value::Float32(_), _) => {
+                number().map(|_| Value::Float32(digits.parse().unwrap_or_default()))?
+            }
+            (Value::Float64(_), _) => {
+                number().map(|_| Value::Float64(digits.parse().unwrap_or_default()))?
+            }
+            // Give the replacement the original decimal's scale, because converters reject a
+            // decimal whose scale differs from its schema's.
+            (Value::Decimal(decimal), _) => {
+                rescale(number()?, decimal.fractional_digit_count()).into()
+            }
             (Value::Boolean(_), None) => Value::Boolean(false),
             (Value::Date(_), None) => Value::Date(0),
             (Value::Time(_), None) => Value::Time(0),
@@ -86,7 +96,9 @@ impl PartTransform for MaskField {
         }
         if data.schema.is_none() {
             let mut entries = require_map(data.value, PURPOSE)?;
-            self.fields.iter().try_for_each(|field| entries.update(field, |value| self.mask(value)))?;
+            self.fields
+                .iter()
+                .try_for_each(|field| entries.update(field, |value| self.mask(value)))?;
             return Ok(SchemaAndValue::schemaless(entries));
         }
         let value = require_struct(data.value, PURPOSE)?;

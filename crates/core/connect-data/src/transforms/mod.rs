@@ -28,7 +28,8 @@ trait Configurable: Sized + Send + 'static {
     fn new(properties: &Properties) -> Result<Self>;
 }
 
-/// A transform of either the record key or the record value, selected by the class name suffix `$Key` or `$Value`.
+/// A transform of either the record key or the record value, selected by the class name suffix
+/// `$Key` or `$Value`.
 trait PartTransform: Configurable {
     /// Transforms `data`, the key or value that has been taken out of `record`.
     fn apply(&mut self, data: SchemaAndValue, record: &mut Record) -> Result<SchemaAndValue>;
@@ -49,7 +50,11 @@ impl<T: PartTransform> Transform for OnPart<T> {
 }
 
 const fn on_record<T: Configurable + Transform>(class: &'static str) -> Plugin<dyn Transform> {
-    Plugin { class, config_def: T::config_def, create: |properties| Ok(Box::new(T::new(properties)?)) }
+    Plugin {
+        class,
+        config_def: T::config_def,
+        create: |properties| Ok(Box::new(T::new(properties)?)),
+    }
 }
 
 const fn on_key<T: PartTransform>(class: &'static str) -> Plugin<dyn Transform> {
@@ -67,12 +72,16 @@ const fn on_value<T: PartTransform>(class: &'static str) -> Plugin<dyn Transform
         class,
         config_def: T::config_def,
         create: |properties| {
-            Ok(Box::new(OnPart { transform: T::new(properties)?, part: |record| &mut record.value }))
+            Ok(Box::new(OnPart {
+                transform: T::new(properties)?,
+                part: |record| &mut record.value,
+            }))
         },
     }
 }
 
-/// Kafka's `Filter` transform, which drops every record it is applied to. A predicate selects those records.
+/// Kafka's `Filter` transform, which drops every record it is applied to. A predicate selects those
+/// records.
 struct Filter;
 
 impl Configurable for Filter {
@@ -96,10 +105,14 @@ pub const ALL: &[Plugin<dyn Transform>] = &[
         "io.debezium.connector.postgresql.transforms.DecodeLogicalDecodingMessageContent",
     ),
     on_record::<debezium::ByLogicalTableRouter>("io.debezium.transforms.ByLogicalTableRouter"),
-    on_record::<debezium::ExtractChangedRecordState>("io.debezium.transforms.ExtractChangedRecordState"),
+    on_record::<debezium::ExtractChangedRecordState>(
+        "io.debezium.transforms.ExtractChangedRecordState",
+    ),
     on_record::<debezium::ExtractNewRecordState>("io.debezium.transforms.ExtractNewRecordState"),
     on_record::<debezium::HeaderToValue>("io.debezium.transforms.HeaderToValue"),
-    on_record::<debezium::SchemaChangeEventFilter>("io.debezium.transforms.SchemaChangeEventFilter"),
+    on_record::<debezium::SchemaChangeEventFilter>(
+        "io.debezium.transforms.SchemaChangeEventFilter",
+    ),
     on_record::<debezium::TimezoneConverter>("io.debezium.transforms.TimezoneConverter"),
     on_record::<debezium::ToLogicalTopicRouter>("io.debezium.transforms.ToLogicalTopicRouter"),
     on_record::<debezium::EventRouter>("io.debezium.transforms.outbox.EventRouter"),
@@ -107,7 +120,9 @@ pub const ALL: &[Plugin<dyn Transform>] = &[
     on_value::<cast::Cast>("org.apache.kafka.connect.transforms.Cast$Value"),
     on_record::<headers::DropHeaders>("org.apache.kafka.connect.transforms.DropHeaders"),
     on_key::<extract_field::ExtractField>("org.apache.kafka.connect.transforms.ExtractField$Key"),
-    on_value::<extract_field::ExtractField>("org.apache.kafka.connect.transforms.ExtractField$Value"),
+    on_value::<extract_field::ExtractField>(
+        "org.apache.kafka.connect.transforms.ExtractField$Value",
+    ),
     on_record::<Filter>("org.apache.kafka.connect.transforms.Filter"),
     on_key::<flatten::Flatten>("org.apache.kafka.connect.transforms.Flatten$Key"),
     on_value::<flatten::Flatten>("org.apache.kafka.connect.transforms.Flatten$Value"),
@@ -122,7 +137,9 @@ pub const ALL: &[Plugin<dyn Transform>] = &[
     on_value::<mask_field::MaskField>("org.apache.kafka.connect.transforms.MaskField$Value"),
     on_record::<routers::RegexRouter>("org.apache.kafka.connect.transforms.RegexRouter"),
     on_key::<replace_field::ReplaceField>("org.apache.kafka.connect.transforms.ReplaceField$Key"),
-    on_value::<replace_field::ReplaceField>("org.apache.kafka.connect.transforms.ReplaceField$Value"),
+    on_value::<replace_field::ReplaceField>(
+        "org.apache.kafka.connect.transforms.ReplaceField$Value",
+    ),
     on_key::<set_schema_metadata::SetSchemaMetadata>(
         "org.apache.kafka.connect.transforms.SetSchemaMetadata$Key",
     ),

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use super::fields::{Defaults, Projection, require_map, require_struct};
 use super::{Configurable, PartTransform};
 use crate::{
-    ConfigDef, ConnectError, Properties, Record, Result, SchemaAndValue, SchemaCache, Value, parsed_by,
-    settings,
+    ConfigDef, ConnectError, Properties, Record, Result, SchemaAndValue, SchemaCache, Value,
+    parsed_by, settings,
 };
 
 const PURPOSE: &str = "field replacement";
@@ -27,8 +27,8 @@ struct Selection {
 impl Selection {
     /// The field's name after renaming; `None` if the field is removed.
     fn new_name(&self, name: &Arc<str>) -> Option<Arc<str>> {
-        let is_kept =
-            !self.exclude.contains(name) && (self.include.is_empty() || self.include.contains(name));
+        let is_kept = !self.exclude.contains(name)
+            && (self.include.is_empty() || self.include.contains(name));
         is_kept.then(|| self.renames.0.get(&**name).unwrap_or(name).clone())
     }
 }
@@ -55,7 +55,8 @@ settings! {
         /// The fields to rename, as OLD:NEW pairs, such as foo:bar,abc:xyz.
         renames: Renames = list("renames").default("");
         defaults: Defaults = Defaults::setting();
-        /// The former name of the exclude setting. If both are set, the fields listed in either one are removed.
+        /// The former name of the exclude setting. If both are set, the fields listed in either one
+        /// are removed.
         blacklist: Vec<Arc<str>> = list("blacklist").low();
         /// The former name of include. It applies if that is empty.
         whitelist: Vec<Arc<str>> = list("whitelist").low();
@@ -84,15 +85,20 @@ impl PartTransform for ReplaceField {
             return Ok(data);
         }
         if data.schema.is_none() {
-            let entries =
-                require_map(data.value, PURPOSE)?.0.into_iter().filter_map(|(key, value)| match &key {
+            let entries = require_map(data.value, PURPOSE)?.0.into_iter().filter_map(
+                |(key, value)| match &key {
                     Value::String(name) => Some((self.selection.new_name(name)?.into(), value)),
                     _ => Some((key, value)).filter(|_| self.selection.include.is_empty()),
-                });
+                },
+            );
             return Ok(SchemaAndValue::schemaless(Value::map(entries.collect())));
         }
         let value = require_struct(data.value, PURPOSE)?;
         let project = || Projection::new(value.schema(), |name| self.selection.new_name(name));
-        Ok(self.projections.get_or_try_insert(value.schema(), project)?.apply(value, self.defaults).into())
+        Ok(self
+            .projections
+            .get_or_try_insert(value.schema(), project)?
+            .apply(value, self.defaults)
+            .into())
     }
 }

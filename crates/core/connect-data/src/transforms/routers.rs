@@ -13,7 +13,8 @@ pub(super) struct RegexRouter {
 }
 
 impl RegexRouter {
-    /// The maximum number of cached mappings from original to new topic names. A full cache is cleared.
+    /// The maximum number of cached mappings from original to new topic names. A full cache is
+    /// cleared.
     const MAX_ROUTES: usize = 4096;
 
     pub fn with(regex: &str, replacement: &str) -> Result<Self> {
@@ -66,7 +67,8 @@ pub(super) struct TimestampRouter {
 
 settings! {
     struct TimestampRouterConfig {
-        /// The format of the new topic name, in which ${topic} and ${timestamp} are replaced by the record's topic and timestamp.
+        /// The format of the new topic name, in which ${topic} and ${timestamp} are replaced by the
+        /// record's topic and timestamp.
         topic_format: String = string("topic.format").default("${topic}-${timestamp}").high();
         /// A SimpleDateFormat pattern, in UTC.
         timestamp_format: SimpleDateFormat = string("timestamp.format").default("yyyyMMdd").high();

@@ -3,8 +3,8 @@
 use super::fields::Defaults;
 use super::{Configurable, PartTransform};
 use crate::{
-    ConfigDef, ConnectError, Properties, Record, Result, Schema, SchemaAndValue, SchemaCache, Struct, Value,
-    settings,
+    ConfigDef, ConnectError, Properties, Record, Result, Schema, SchemaAndValue, SchemaCache,
+    Struct, Value, settings,
 };
 
 pub(super) struct SetSchemaMetadata {
@@ -44,7 +44,9 @@ impl PartTransform for SetSchemaMetadata {
         let original = match data.schema {
             Some(schema) => schema,
             None if data.value.is_null() => return Ok(SchemaAndValue::NULL),
-            None => return Err(ConnectError::data("Schema required for [updating schema metadata]")),
+            None => {
+                return Err(ConnectError::data("Schema required for [updating schema metadata]"));
+            }
         };
         let schema = self.schemas.get_or_try_insert(&original, || {
             let builder = original.to_builder().name_if(self.name.as_deref().or(original.name()));

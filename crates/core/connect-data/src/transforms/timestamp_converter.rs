@@ -1,4 +1,5 @@
-//! The `TimestampConverter` transform: converts between formatted strings, Unix time, and Connect's Date, Time and Timestamp types.
+//! The `TimestampConverter` transform: converts between formatted strings, Unix time, and Connect's
+//! Date, Time and Timestamp types.
 
 use std::sync::Arc;
 
@@ -7,8 +8,8 @@ use super::{Configurable, PartTransform};
 use crate::java::SimpleDateFormat;
 use crate::value::DAY_MS;
 use crate::{
-    ConfigDef, ConnectError, Field, Properties, Record, Result, Schema, SchemaAndValue, SchemaBuilder,
-    SchemaCache, SchemaType, Struct, Value, choices, settings,
+    ConfigDef, ConnectError, Field, Properties, Record, Result, Schema, SchemaAndValue,
+    SchemaBuilder, SchemaCache, SchemaType, Struct, Value, choices, settings,
 };
 
 const PURPOSE: &str = "converting timestamp formats";
@@ -92,8 +93,8 @@ impl Configurable for TimestampConverter {
 const NO_FORMAT: &str =
     "TimestampConverter requires format option to be specified when using string timestamps";
 
-/// Converts a time from one unit to another; each unit is given in nanoseconds. Like Java's `TimeUnit`, it truncates toward zero and
-/// saturates on overflow.
+/// Converts a time from one unit to another; each unit is given in nanoseconds. Like Java's
+/// `TimeUnit`, it truncates toward zero and saturates on overflow.
 fn change_unit(time: i64, from_ns: i128, to_ns: i128) -> i64 {
     (i128::from(time) * from_ns / to_ns).clamp(i64::MIN.into(), i64::MAX.into()) as i64
 }
@@ -164,7 +165,9 @@ impl PartTransform for TimestampConverter {
         };
         let original = data.value.as_struct().map(Struct::schema).or(data.schema.as_ref());
         let schema = original
-            .map(|original| self.schemas.get_or_try_insert(original, || Ok(derive(original))).cloned())
+            .map(|original| {
+                self.schemas.get_or_try_insert(original, || Ok(derive(original))).cloned()
+            })
             .transpose()?;
         let value = match (self.field.as_ref().filter(|_| !data.value.is_null()), &schema) {
             (None, _) => conversion.apply(data.value)?,

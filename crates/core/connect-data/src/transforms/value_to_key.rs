@@ -5,8 +5,8 @@ use std::sync::Arc;
 use super::Configurable;
 use super::fields::{Defaults, not_a_map, not_a_struct, unknown_field};
 use crate::{
-    ConfigDef, ConnectError, Properties, Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaCache,
-    Struct, Transform, Value, settings,
+    ConfigDef, ConnectError, Properties, Record, Result, Schema, SchemaAndValue, SchemaBuilder,
+    SchemaCache, Struct, Transform, Value, settings,
 };
 
 const PURPOSE: &str = "copying fields from value to key";
@@ -31,7 +31,8 @@ impl Configurable for ValueToKey {
     }
 
     fn new(properties: &Properties) -> Result<Self> {
-        let ValueToKeyConfig { fields, defaults } = ValueToKeyConfig::declaration().parse(properties)?;
+        let ValueToKeyConfig { fields, defaults } =
+            ValueToKeyConfig::declaration().parse(properties)?;
         Ok(Self { fields, defaults, schemas: SchemaCache::default() })
     }
 }
@@ -42,22 +43,26 @@ impl Transform for ValueToKey {
             // Reject a tombstone, because with its original key it could delete a different row.
             (_, Value::Null) => {
                 return Err(ConnectError::data(
-                    "A tombstone has no fields for a key; exclude it with the predicate RecordIsTombstone",
+                    "A tombstone has no fields for a key; exclude it with the predicate \
+                     RecordIsTombstone",
                 ));
             }
             (None, map @ Value::Map(_)) => {
-                let entries =
-                    self.fields.iter().map(|field| (field.clone().into(), map.get(field).cloned().into()));
+                let entries = self
+                    .fields
+                    .iter()
+                    .map(|field| (field.clone().into(), map.get(field).cloned().into()));
                 SchemaAndValue::schemaless(Value::map(entries.collect()))
             }
             (None, other) => return Err(not_a_map(other, PURPOSE)),
             (Some(_), Value::Struct(value)) => {
                 let schema = self.schemas.get_or_try_insert(value.schema(), || {
-                    let fields = self
-                        .fields
-                        .iter()
-                        .map(|name| value.schema().field(name).cloned().ok_or_else(|| unknown_field(name)));
-                    SchemaBuilder::structure().fields(fields.collect::<Result<Vec<_>>>()?).try_build()
+                    let fields = self.fields.iter().map(|name| {
+                        value.schema().field(name).cloned().ok_or_else(|| unknown_field(name))
+                    });
+                    SchemaBuilder::structure()
+                        .fields(fields.collect::<Result<Vec<_>>>()?)
+                        .try_build()
                 })?;
                 let values = self.fields.iter().map(|name| Ok(self.defaults.field(value, name)?.1));
                 Struct::from_values(schema.clone(), values.collect::<Result<_>>()?).into()

@@ -1,9 +1,10 @@
-//! Tests of inputs on which the Java converters and transforms lose data or fail, but this crate's do not.
-//! `docs/connectors/converters.md` and `transforms.md` list these cases.
+//! Tests of inputs on which the Java converters and transforms lose data or fail, but this crate's
+//! do not. `docs/connectors/converters.md` and `transforms.md` list these cases.
 
 use crate::recorded::Interpreter;
 
-/// Runs test script commands in a new interpreter, and returns the last command's output or error message.
+/// Runs test script commands in a new interpreter, and returns the last command's output or error
+/// message.
 fn last(commands: &[&str]) -> String {
     let mut interpreter = Interpreter::default();
     let results: Vec<_> = commands.iter().map(|command| interpreter.run(command)).collect();
@@ -16,7 +17,10 @@ fn json_of_the_wrong_type_is_an_error_and_not_zero() {
         [("int32", "\"12\""), ("int8", "300"), ("int64", "1.5"), ("boolean", "1"), ("string", "1")]
     {
         let read = format!(r#"read {{"schema":{{"type":"{schema_type}"}},"payload":{payload}}}"#);
-        assert!(last(&["converter Json", &read]).starts_with("The JSON does not fit its schema"), "{read}");
+        assert!(
+            last(&["converter Json", &read]).starts_with("The JSON does not fit its schema"),
+            "{read}"
+        );
     }
     assert_eq!(
         last(&["converter Json", r#"read {"schema":{"type":"double"},"payload":"NaN"}"#]),
@@ -41,20 +45,32 @@ fn members_keep_their_order() {
 #[test]
 fn a_header_that_only_starts_with_a_number_stays_whole() {
     for text in ["10:30", "1,2", "[1] and more"] {
-        assert_eq!(last(&["converter Simple", &format!("read {text}")]), format!("string => \"{text}\""));
+        assert_eq!(
+            last(&["converter Simple", &format!("read {text}")]),
+            format!("string => \"{text}\"")
+        );
     }
 }
 
 #[test]
 fn a_date_before_1970_is_cast_to_a_date() {
-    let apply = r#"apply value={"type":"int32","name":"org.apache.kafka.connect.data.Date"} => -365"#;
-    assert_eq!(last(&["transform Cast$Value spec=string", apply]), "value string => \"1969-01-01\"");
+    let apply =
+        r#"apply value={"type":"int32","name":"org.apache.kafka.connect.data.Date"} => -365"#;
+    assert_eq!(
+        last(&["transform Cast$Value spec=string", apply]),
+        "value string => \"1969-01-01\""
+    );
 }
 
 #[test]
 fn tombstones_pass() {
-    for transform in ["MaskField$Value fields=a", "HeaderFrom$Value fields=a; headers=b; operation=move"] {
-        assert_eq!(last(&[&format!("transform {transform}"), "apply key=1"]), "key 1i64\nvalue null");
+    for transform in
+        ["MaskField$Value fields=a", "HeaderFrom$Value fields=a; headers=b; operation=move"]
+    {
+        assert_eq!(
+            last(&[&format!("transform {transform}"), "apply key=1"]),
+            "key 1i64\nvalue null"
+        );
     }
 }
 
@@ -69,7 +85,10 @@ fn a_masked_decimal_keeps_its_scale() {
 fn removed_settings_are_not_silently_ignored() {
     for settings in ["blacklist=password; exclude=other", "whitelist=id"] {
         let transform = format!("transform ReplaceField$Value {settings}");
-        assert_eq!(last(&[&transform, r#"apply value={"id":1,"password":2}"#]), r#"value {"id": 1i64}"#);
+        assert_eq!(
+            last(&[&transform, r#"apply value={"id":1,"password":2}"#]),
+            r#"value {"id": 1i64}"#
+        );
     }
     for ambiguous in ["drop.tombstones=true", "delete.handling.mode=drop"] {
         assert!(
@@ -79,13 +98,15 @@ fn removed_settings_are_not_silently_ignored() {
     }
     let unwrap = "transform ExtractNewRecordState drop.tombstones=false";
     assert_eq!(last(&[unwrap, "apply key=1"]), "key 1i64\nvalue null");
-    assert_eq!(last(&[&format!("{unwrap}; delete.tombstone.handling.mode=drop"), "apply key=1"]), "dropped");
+    assert_eq!(
+        last(&[&format!("{unwrap}; delete.tombstone.handling.mode=drop"), "apply key=1"]),
+        "dropped"
+    );
 }
 
 #[test]
 fn a_nested_struct_that_gets_a_header_stays_optional() {
-    let schema =
-        r#"{"type":"struct","fields":[{"type":"struct","fields":[],"optional":true,"field":"after"}]}"#;
+    let schema = r#"{"type":"struct","fields":[{"type":"struct","fields":[],"optional":true,"field":"after"}]}"#;
     let apply = format!(r#"apply value={schema} => {{}}; header.a={{"type":"int8"}} => 1"#);
     let transform = "transform HeaderToValue headers=a; fields=after.a; operation=move";
     assert_eq!(last(&[transform, &apply]), "value struct{after: struct?{a: int8}} => (null)");

@@ -1,5 +1,5 @@
-//! Compares converters, transforms and predicates with the recorded output of the Java classes for the same input
-//! (`conformance/oracles/connect-data`).
+//! Compares converters, transforms and predicates with the recorded output of the Java classes for
+//! the same input (`conformance/oracles/connect-data`).
 //!
 //! | Command | Effect |
 //! | --- | --- |
@@ -14,8 +14,8 @@ use std::path::Path;
 
 use headwater_connect_data::json::{self, Options};
 use headwater_connect_data::{
-    Converter, Header, Predicate, Properties, Record, Result, Schema, SchemaAndValue, SchemaType, Transform,
-    Value, Written, converters, predicates, transforms,
+    Converter, Header, Predicate, Properties, Record, Result, Schema, SchemaAndValue, SchemaType,
+    Transform, Value, Written, converters, predicates, transforms,
 };
 use headwater_testkit::script::{self, Format};
 
@@ -49,8 +49,9 @@ fn data(text: &str) -> SchemaAndValue {
 pub fn record(text: &str) -> Record {
     let parts = settings(text);
     let part = |name| parts.get(name).map_or(SchemaAndValue::NULL, |text| data(text));
-    let header =
-        |(name, text): (&String, &String)| Some(Header::new(name.strip_prefix("header.")?, data(text)));
+    let header = |(name, text): (&String, &String)| {
+        Some(Header::new(name.strip_prefix("header.")?, data(text)))
+    };
     Record {
         partition: Some(2),
         offset: Some(42),
@@ -62,7 +63,8 @@ pub fn record(text: &str) -> Record {
 
 impl Interpreter {
     pub fn run(&mut self, line: &str) -> Result<Vec<String>> {
-        let line = self.macros.iter().fold(line.to_owned(), |line, (name, text)| line.replace(name, text));
+        let line =
+            self.macros.iter().fold(line.to_owned(), |line, (name, text)| line.replace(name, text));
         let (command, argument) = split(&line, " ");
         let (name, rest) = split(argument, " ");
         match command {
@@ -83,16 +85,29 @@ impl Interpreter {
             }
             "write" => {
                 let mut bytes = Vec::new();
-                let written = self.converter.as_mut().unwrap().serialize(&data(argument), &mut bytes)?;
-                return Ok(vec![if written == Written::Null { "<null>".to_owned() } else { escape(&bytes) }]);
+                let written =
+                    self.converter.as_mut().unwrap().serialize(&data(argument), &mut bytes)?;
+                return Ok(vec![if written == Written::Null {
+                    "<null>".to_owned()
+                } else {
+                    escape(&bytes)
+                }]);
             }
             "read" => {
                 return Ok(vec![describe(
                     &self.converter.as_mut().unwrap().deserialize(unescape(argument).as_deref())?,
                 )]);
             }
-            "apply" => return Ok(describe_record(self.transform.as_mut().unwrap().apply(record(argument))?)),
-            "test" => return Ok(vec![self.predicate.as_ref().unwrap().test(&record(argument))?.to_string()]),
+            "apply" => {
+                return Ok(describe_record(
+                    self.transform.as_mut().unwrap().apply(record(argument))?,
+                ));
+            }
+            "test" => {
+                return Ok(vec![
+                    self.predicate.as_ref().unwrap().test(&record(argument))?.to_string(),
+                ]);
+            }
             _ => panic!("unknown command {line}"),
         }
         Ok(Vec::new())
@@ -108,16 +123,22 @@ fn describe_record(record: Option<Record>) -> Vec<String> {
         record.timestamp_ms.unwrap_or(-1)
     );
     let mut lines = Vec::from_iter(Some(metadata).filter(|metadata| metadata != "record t 2 -1"));
-    lines.extend((record.key != SchemaAndValue::NULL).then(|| format!("key {}", describe(&record.key))));
+    lines.extend(
+        (record.key != SchemaAndValue::NULL).then(|| format!("key {}", describe(&record.key))),
+    );
     lines.push(format!("value {}", describe(&record.value)));
     lines.extend(
-        record.headers.iter().map(|header| format!("header {} {}", header.key, describe(&header.value))),
+        record
+            .headers
+            .iter()
+            .map(|header| format!("header {} {}", header.key, describe(&header.value))),
     );
     lines
 }
 
 fn describe(data: &SchemaAndValue) -> String {
-    let schema = data.schema.as_ref().map(|schema| format!("{} => ", describe_schema(Some(schema))));
+    let schema =
+        data.schema.as_ref().map(|schema| format!("{} => ", describe_schema(Some(schema))));
     schema.unwrap_or_default() + &describe_value(&data.value)
 }
 
@@ -127,9 +148,12 @@ fn join(items: impl Iterator<Item = String>) -> String {
 
 fn describe_schema(schema: Option<&Schema>) -> String {
     let Some(schema) = schema else { return "none".to_owned() };
-    let mut text = schema.schema_type().name().to_lowercase() + if schema.is_optional() { "?" } else { "" };
+    let mut text =
+        schema.schema_type().name().to_lowercase() + if schema.is_optional() { "?" } else { "" };
     text.extend(
-        schema.name().map(|name| format!("<{}>", name.replace("org.apache.kafka.connect.data.", ""))),
+        schema
+            .name()
+            .map(|name| format!("<{}>", name.replace("org.apache.kafka.connect.data.", ""))),
     );
     text.extend(schema.version().map(|version| format!("v{version}")));
     text.extend(schema.doc().map(|doc| format!("'{doc}'")));
@@ -141,7 +165,11 @@ fn describe_schema(schema: Option<&Schema>) -> String {
     text += &match schema.schema_type() {
         SchemaType::Array => format!("[{}]", describe_schema(schema.value_schema())),
         SchemaType::Map => {
-            format!("[{}, {}]", describe_schema(schema.key_schema()), describe_schema(schema.value_schema()))
+            format!(
+                "[{}, {}]",
+                describe_schema(schema.key_schema()),
+                describe_schema(schema.value_schema())
+            )
         }
         SchemaType::Struct => format!("{{{}}}", join(fields)),
         _ => String::new(),
@@ -155,7 +183,9 @@ fn describe_value(value: &Value) -> String {
         Value::Null | Value::Boolean(_) => value.to_string(),
         Value::String(text) => format!("\"{}\"", escape(text.as_bytes())),
         Value::Bytes(bytes) => format!("b\"{}\"", escape(bytes)),
-        Value::Date(_) | Value::Time(_) | Value::Timestamp(_) => format!("{}ms", value.epoch_ms().unwrap()),
+        Value::Date(_) | Value::Time(_) | Value::Timestamp(_) => {
+            format!("{}ms", value.epoch_ms().unwrap())
+        }
         Value::Decimal(_) => format!("{value}dec"),
         Value::Array(items) => format!("[{}]", join(items.iter().map(describe_value))),
         Value::Struct(fields) => format!("({})", join(fields.values().iter().map(describe_value))),
@@ -167,7 +197,9 @@ fn describe_value(value: &Value) -> String {
             entries.sort();
             format!("{{{}}}", entries.join(", "))
         }
-        number => format!("{number}{}", number.type_name().replace("INT", "i").replace("FLOAT", "f")),
+        number => {
+            format!("{number}{}", number.type_name().replace("INT", "i").replace("FLOAT", "f"))
+        }
     }
 }
 
@@ -175,7 +207,11 @@ fn escape(bytes: &[u8]) -> String {
     let is_plain = |byte: u8| (b' '..127).contains(&byte) && byte != b'%';
     bytes
         .iter()
-        .map(|byte| if is_plain(*byte) { char::from(*byte).to_string() } else { format!("%{byte:02X}") })
+        .map(
+            |byte| {
+                if is_plain(*byte) { char::from(*byte).to_string() } else { format!("%{byte:02X}") }
+            },
+        )
         .collect()
 }
 
@@ -184,11 +220,9 @@ fn unescape(text: &str) -> Option<Vec<u8>> {
     let first = pieces.next()?.bytes();
     Some(
         first
-            .chain(
-                pieces.flat_map(|piece| {
-                    u8::from_str_radix(&piece[..2], 16).into_iter().chain(piece[2..].bytes())
-                }),
-            )
+            .chain(pieces.flat_map(|piece| {
+                u8::from_str_radix(&piece[..2], 16).into_iter().chain(piece[2..].bytes())
+            }))
             .collect(),
     )
 }

@@ -2,8 +2,8 @@
 
 use headwater_connect_data::java::{SimpleDateFormat, parse_literal};
 use headwater_connect_data::{
-    Logical, Properties, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value, converters,
-    decimal_from_bytes,
+    Logical, Properties, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
+    converters, decimal_from_bytes,
 };
 use headwater_testkit::{Random, seeds};
 
@@ -45,14 +45,19 @@ fn value(random: &mut Random, schema: &Schema) -> Value {
         (_, SchemaType::Float32) => f32::from_bits(bits as u32).max(f32::NEG_INFINITY).into(),
         (_, SchemaType::Float64) => f64::from_bits(bits).max(f64::NEG_INFINITY).into(),
         (_, SchemaType::Boolean) => random.one_in(2).into(),
-        (_, SchemaType::String) => text(random, &["a", "\"", "\\", "\n", "\u{1}", "é", "😀"]).into(),
+        (_, SchemaType::String) => {
+            text(random, &["a", "\"", "\\", "\n", "\u{1}", "é", "😀"]).into()
+        }
         (_, SchemaType::Bytes) => bits.to_be_bytes()[random.below(9)..].into(),
         (_, SchemaType::Array) => Value::Array(
             (0..random.below(3)).map(|_| value(random, schema.value_schema().unwrap())).collect(),
         ),
         (_, SchemaType::Map) => {
             let entry = |_| {
-                (value(random, schema.key_schema().unwrap()), value(random, schema.value_schema().unwrap()))
+                (
+                    value(random, schema.key_schema().unwrap()),
+                    value(random, schema.value_schema().unwrap()),
+                )
             };
             Value::map((0..bits % 4).map(entry).collect())
         }
@@ -75,13 +80,16 @@ fn json_reads_what_it_wrote_and_survives_damage() {
         let mut converter = converters::find("Json").unwrap().create(&properties).unwrap();
         let schema = schema(random, 0);
         for _ in 0..3 {
-            let (data, mut bytes) = (SchemaAndValue::new(schema.clone(), value(random, &schema)), Vec::new());
+            let (data, mut bytes) =
+                (SchemaAndValue::new(schema.clone(), value(random, &schema)), Vec::new());
             data.value.validate(&schema).unwrap();
             let _ = converter.serialize(&data, &mut bytes).unwrap();
             assert_eq!(converter.deserialize(Some(&bytes)), Ok(data), "seed {seed}");
             let position = random.below(bytes.len());
             bytes[position] = *random.pick(b"{}[]\",:0-en\xff");
-            if let Ok(SchemaAndValue { schema: Some(schema), value }) = converter.deserialize(Some(&bytes)) {
+            if let Ok(SchemaAndValue { schema: Some(schema), value }) =
+                converter.deserialize(Some(&bytes))
+            {
                 assert_eq!(value.validate(&schema), Ok(()), "seed {seed}");
             }
         }
@@ -114,7 +122,11 @@ fn any_text_is_a_literal_that_fits_its_schema() {
     for seed in seeds(3000) {
         let text = text(&mut Random::new(seed), &pieces);
         let parsed = parse_literal(&text);
-        assert_eq!(parsed.schema.map_or(Ok(()), |schema| parsed.value.validate(&schema)), Ok(()), "{text}");
+        assert_eq!(
+            parsed.schema.map_or(Ok(()), |schema| parsed.value.validate(&schema)),
+            Ok(()),
+            "{text}"
+        );
     }
     let deep = "[".repeat(100_000);
     assert_eq!(parse_literal(&deep), SchemaAndValue::string(deep));
@@ -127,7 +139,8 @@ fn a_formatted_time_is_parsed_back_and_no_pattern_panics() {
         let random = &mut Random::new(seed);
         let epoch_ms = random.next_u64() as i64 >> (1 + random.below(40));
         assert_eq!(full.parse(&full.format(epoch_ms)), Some(epoch_ms), "{}", full.format(epoch_ms));
-        let pattern = text(random, &["y", "Y", "M", "d", "D", "w", "E", "H", "S", "z", "X", "'", "-", "é"]);
+        let pattern =
+            text(random, &["y", "Y", "M", "d", "D", "w", "E", "H", "S", "z", "X", "'", "-", "é"]);
         if let Ok(format) = SimpleDateFormat::new(&pattern) {
             format.parse(&format.format(random.next_u64() as i64));
             format.parse(&text(random, &["2147483647", "1", "-", "+", "é", "GMT", "Feb"]));

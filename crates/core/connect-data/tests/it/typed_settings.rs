@@ -4,7 +4,8 @@ use std::panic::catch_unwind;
 use std::time::Duration;
 
 use headwater_connect_data::{
-    ConfigDef, ConfigProblem, ErrorTolerance, Named, Properties, Secret, Setting, Verbatim, choices, settings,
+    ConfigDef, ConfigProblem, ErrorTolerance, Named, Properties, Secret, Setting, Verbatim,
+    choices, settings,
 };
 
 choices! {
@@ -61,7 +62,10 @@ fn values_are_typed_and_secrets_are_hidden() {
         ("errors.tolerance", "all"),
     ];
     let sample = parse(&given).unwrap();
-    assert_eq!((sample.mode, sample.timeout.as_millis(), &*sample.separator.0), (Mode::Safe, 5, "\n"));
+    assert_eq!(
+        (sample.mode, sample.timeout.as_millis(), &*sample.separator.0),
+        (Mode::Safe, 5, "\n")
+    );
     assert_eq!(sample.server.password.required_by("TLS").unwrap().expose(), "marlin");
     assert_eq!(sample.server.tolerance, ErrorTolerance::All);
     assert!(!format!("{sample:?}").contains("marlin"));
@@ -91,7 +95,8 @@ fn a_wildcard_collects_its_settings_under_the_prefix() {
 
 #[test]
 fn a_mistyped_name_does_not_read_as_false() {
-    let definition = ConfigDef::new().define(Setting::boolean("db.tls")).define(Setting::boolean("table.*"));
+    let definition =
+        ConfigDef::new().define(Setting::boolean("db.tls")).define(Setting::boolean("table.*"));
     let config = definition.ignore(&["db.*"]).parse(&Properties::new()).unwrap();
     assert!(!config.boolean("db.tls") && !config.boolean("table.orders"));
     assert!(catch_unwind(|| config.boolean("db.tsl")).is_err());
@@ -104,10 +109,19 @@ fn a_field_whose_type_does_not_fit_is_refused() {
     use headwater_connect_data::declare::{FieldSource, boolean, password};
 
     assert!(
-        catch_unwind(|| FieldSource::<bool>::add_to(boolean("no.default"), &mut ConfigDef::new(), ""))
-            .is_err()
+        catch_unwind(|| FieldSource::<bool>::add_to(
+            boolean("no.default"),
+            &mut ConfigDef::new(),
+            ""
+        ))
+        .is_err()
     );
     assert!(
-        catch_unwind(|| FieldSource::<String>::add_to(password("shown"), &mut ConfigDef::new(), "")).is_err()
+        catch_unwind(|| FieldSource::<String>::add_to(
+            password("shown"),
+            &mut ConfigDef::new(),
+            ""
+        ))
+        .is_err()
     );
 }

@@ -1,9 +1,9 @@
-//! Parses ACLs in test scripts, written as `TYPE PATTERN NAME PRINCIPAL HOST OPERATION PERMISSION`. In a filter, `any` matches every
-//! value of a field.
+//! Parses ACLs in test scripts, written as `TYPE PATTERN NAME PRINCIPAL HOST OPERATION PERMISSION`.
+//! In a filter, `any` matches every value of a field.
 
 use headwater_base::acl::{
-    AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AclResourceType,
-    PatternType, ResourcePattern,
+    AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, AclPermissionType,
+    AclResourceType, PatternType, ResourcePattern,
 };
 use headwater_controller::{ApiError, CreateAcls, Decision, DeleteAcls};
 
@@ -52,8 +52,9 @@ fn refused(error: &ApiError) -> String {
 /// Runs the script command `create-acls`, which has one ACL per line.
 pub fn create(world: &mut World, command: &[Vec<String>]) -> Decision<Vec<String>> {
     let acls = command[1..].iter().map(|words| acl(words)).collect();
-    let line =
-        |result: Result<(), ApiError>| result.map_or_else(|error| refused(&error), |()| "created".to_owned());
+    let line = |result: Result<(), ApiError>| {
+        result.map_or_else(|error| refused(&error), |()| "created".to_owned())
+    };
     world.run(CreateAcls(acls)).map(|results| results.into_iter().map(line).collect())
 }
 

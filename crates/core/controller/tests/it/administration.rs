@@ -1,5 +1,6 @@
-//! CreatePartitions, ElectLeaders, reassignments and UpdateFeatures in the scripts' notation, and their responses as text.
-//! `ControllerGolden.java` in `conformance/oracles/controller` uses the same format.
+//! CreatePartitions, ElectLeaders, reassignments and UpdateFeatures in the scripts' notation, and
+//! their responses as text. `ControllerGolden.java` in `conformance/oracles/controller` uses the
+//! same format.
 
 use headwater_controller::{Decision, UpdateFeatures};
 use headwater_protocol::messages::alter_partition_reassignments_request::{
@@ -18,7 +19,9 @@ use headwater_protocol::messages::list_partition_reassignments_request::{
     ListPartitionReassignmentsRequest, ListPartitionReassignmentsTopics,
 };
 use headwater_protocol::messages::list_partition_reassignments_response::ListPartitionReassignmentsResponse;
-use headwater_protocol::messages::update_features_request::{FeatureUpdateKey, UpdateFeaturesRequest};
+use headwater_protocol::messages::update_features_request::{
+    FeatureUpdateKey, UpdateFeaturesRequest,
+};
 use headwater_protocol::messages::update_features_response::UpdateFeaturesResponse;
 
 use crate::requests::{error, flag, number, short_name, value};
@@ -32,7 +35,8 @@ fn shown(ids: &[i32]) -> String {
     ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
 }
 
-/// Runs a command if this file handles it. Returns the output lines, sorted where their order is irrelevant.
+/// Runs a command if this file handles it. Returns the output lines, sorted where their order is
+/// irrelevant.
 pub fn run(world: &mut World, command: &[Vec<String>]) -> Option<Decision<Vec<String>>> {
     let (words, lines) = command.split_first()?;
     let mut decision = match words[0].as_str() {
@@ -67,7 +71,8 @@ pub fn run(world: &mut World, command: &[Vec<String>]) -> Option<Decision<Vec<St
         }
         "reassignments" => {
             let request = ListPartitionReassignmentsRequest {
-                topics: (!flag(words, "all")).then(|| lines.iter().map(|line| asked(line)).collect()),
+                topics: (!flag(words, "all"))
+                    .then(|| lines.iter().map(|line| asked(line)).collect()),
                 ..ListPartitionReassignmentsRequest::default()
             };
             world.run(request).map(|response| reassignments_answer(&response))
@@ -79,7 +84,9 @@ pub fn run(world: &mut World, command: &[Vec<String>]) -> Option<Decision<Vec<St
                 ..UpdateFeaturesRequest::default()
             };
             let version = value(words, "version").map_or(2, number);
-            world.run(UpdateFeatures { request, version }).map(|response| features_answer(&response))
+            world
+                .run(UpdateFeatures { request, version })
+                .map(|response| features_answer(&response))
         }
         _ => return None,
     };
@@ -89,12 +96,14 @@ pub fn run(world: &mut World, command: &[Vec<String>]) -> Option<Decision<Vec<St
 
 fn more_partitions(words: &[String]) -> CreatePartitionsTopic {
     let assignments = words.iter().filter_map(|word| word.strip_prefix("assign="));
-    let assignments: Vec<_> =
-        assignments.map(|brokers| CreatePartitionsAssignment { broker_ids: list(brokers) }).collect();
+    let assignments: Vec<_> = assignments
+        .map(|brokers| CreatePartitionsAssignment { broker_ids: list(brokers) })
+        .collect();
     CreatePartitionsTopic {
         name: words[0].clone(),
         count: value(words, "count").map_or(0, number),
-        assignments: (!assignments.is_empty() || flag(words, "no-assignments")).then_some(assignments),
+        assignments: (!assignments.is_empty() || flag(words, "no-assignments"))
+            .then_some(assignments),
     }
 }
 
@@ -113,7 +122,10 @@ fn reassigned(words: &[String]) -> ReassignableTopic {
             replicas: (replicas != "null").then(|| list(replicas)),
         }
     };
-    ReassignableTopic { name: words[0].clone(), partitions: words[1..].iter().map(partition).collect() }
+    ReassignableTopic {
+        name: words[0].clone(),
+        partitions: words[1..].iter().map(partition).collect(),
+    }
 }
 
 fn asked(words: &[String]) -> ListPartitionReassignmentsTopics {

@@ -12,10 +12,13 @@ use crate::{administration, laws, requests, script};
 
 fn check(name: &str) {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata/kafka");
-    let properties = std::fs::read_to_string(folder.join("broker.properties")).expect("can be read");
-    let pairs: Vec<(&str, &str)> = properties.lines().filter_map(|line| line.split_once('=')).collect();
+    let properties =
+        std::fs::read_to_string(folder.join("broker.properties")).expect("can be read");
+    let pairs: Vec<(&str, &str)> =
+        properties.lines().filter_map(|line| line.split_once('=')).collect();
     let mut config = config(1, true, &pairs);
-    // Use `kraft.version` 0, because the expected responses were recorded from a Kafka node with a static voter set.
+    // Use `kraft.version` 0, because the expected responses were recorded from a Kafka node with a
+    // static voter set.
     config.kraft_version = 0;
     let mut world = World::new(config);
     let features = BTreeMap::from([("eligible.leader.replicas.version".to_owned(), 1)]);
@@ -29,8 +32,8 @@ fn check(name: &str) {
         if command[0][0] == "create" {
             let response = world.run(requests::create_request(command)).answer;
             let lines = requests::create_answer(command, &response, &mut world.ids);
-            // Strip the partition limit from the error message, because Kafka's message omits it. `limits.rs` checks that ours includes
-            // it.
+            // Strip the partition limit from the error message, because Kafka's message omits it.
+            // `limits.rs` checks that ours includes it.
             lines.into_iter().map(|line| line.replace(" The limit is 10000.", "")).collect()
         } else {
             let response = world.run(requests::delete_request(command, &world.ids)).answer;

@@ -10,9 +10,9 @@ use headwater_protocol::metadata::MetadataRecord;
 
 use crate::world::World;
 
-/// Asserts the invariants that must hold after every controller operation: a leader is an active ISR member; the ISR and the ELR are
-/// disjoint subsets of the replicas; a single-replica partition can have an empty ISR only if ELR is enabled; every replica has a log
-/// directory.
+/// Asserts the invariants that must hold after every controller operation: a leader is an active
+/// ISR member; the ISR and the ELR are disjoint subsets of the replicas; a single-replica partition
+/// can have an empty ISR only if ELR is enabled; every replica has a log directory.
 pub fn invariants(controller: &Controller) {
     let image = controller.image();
     for topic in image.topics.iter() {
@@ -22,9 +22,15 @@ pub fn invariants(controller: &Controller) {
                 partition.replicas.len() > 1 || image.features.level(ELIGIBLE_LEADER_REPLICAS) > 0;
             assert!(!partition.isr.is_empty() || may_be_empty, "{what}");
             for eligible in &partition.eligible_leader_replicas {
-                assert!(partition.replicas.contains(eligible) && !partition.isr.contains(eligible), "{what}");
+                assert!(
+                    partition.replicas.contains(eligible) && !partition.isr.contains(eligible),
+                    "{what}"
+                );
             }
-            assert!(partition.isr.iter().all(|member| partition.replicas.contains(member)), "{what}");
+            assert!(
+                partition.isr.iter().all(|member| partition.replicas.contains(member)),
+                "{what}"
+            );
             assert_eq!(partition.replicas.len(), partition.directories.len(), "{what}");
             if partition.leader != NodeId::NONE {
                 assert!(partition.isr.contains(&partition.leader), "{what}");
@@ -44,9 +50,11 @@ fn through_bytes(record: &MetadataRecord, version: MetadataVersion) -> MetadataR
     MetadataRecord::decode_value(&writer.into_bytes()).expect("can be decoded")
 }
 
-/// Checks that replaying the metadata log or a snapshot, after encoding and decoding its records, reproduces the controller's state.
+/// Checks that replaying the metadata log or a snapshot, after encoding and decoding its records,
+/// reproduces the controller's state.
 pub fn replay(world: &World) {
-    let version = world.controller.image().features.metadata_version().unwrap_or(MetadataVersion::DEFAULT);
+    let version =
+        world.controller.image().features.metadata_version().unwrap_or(MetadataVersion::DEFAULT);
     let config = world.controller.config().clone();
     let mut replayed = Controller::new(config.clone());
     for (offset, record) in (0i64..).zip(&world.log) {
@@ -58,7 +66,8 @@ pub fn replay(world: &World) {
     for record in world.controller.image().records() {
         delta.replay(&through_bytes(&record, version)).expect("a snapshot can be replayed");
     }
-    let provenance = Provenance { offset: world.end() + -1, epoch: LeaderEpoch(1), last_timestamp_ms: 0 };
+    let provenance =
+        Provenance { offset: world.end() + -1, epoch: LeaderEpoch(1), last_timestamp_ms: 0 };
     let (image, _) = delta.apply(provenance);
     let from_snapshot = Controller::from_image(config, image);
     assert!(from_snapshot.same_state(&world.controller, false), "a snapshot gives the same state");
@@ -68,15 +77,16 @@ pub fn replay(world: &World) {
     }
 }
 
-/// Checks that a broker that loads the metadata log in batches of `size` records gets the same image as the controller, and that each
-/// delta reports all its changes.
+/// Checks that a broker that loads the metadata log in batches of `size` records gets the same
+/// image as the controller, and that each delta reports all its changes.
 fn loaded(world: &World, size: usize) {
     let mut loader = Loader::new(Image::default());
     let mut offset = Offset(0);
     let mut published = Image::default();
     for records in world.log.chunks(size.min(world.log.len().max(1))) {
         let last_offset = offset + (records.len() as i64 - 1);
-        let batch = Batch { base_offset: offset, last_offset, epoch: LeaderEpoch(1), append_time_ms: 0 };
+        let batch =
+            Batch { base_offset: offset, last_offset, epoch: LeaderEpoch(1), append_time_ms: 0 };
         let mut images = loader.load(batch, records).expect("the log can be loaded");
         images.extend(loader.publish());
         for loaded in images {
@@ -90,7 +100,8 @@ fn loaded(world: &World, size: usize) {
     assert!(published.same_content(world.controller.image()), "brokers see the controller's image");
 }
 
-/// Whether a delta's changes cover all differences. They may also include changes that were reverted.
+/// Whether a delta's changes cover all differences. They may also include changes that were
+/// reverted.
 fn covers(changes: &headwater_metadata::Changes, differs: &headwater_metadata::Changes) -> bool {
     let partitions = |topic, indexes: &std::collections::BTreeSet<_>| {
         changes.partitions.get(topic).is_some_and(|changed| indexes.is_subset(changed))

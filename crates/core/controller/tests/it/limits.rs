@@ -1,4 +1,5 @@
-//! Tests the intentional differences from Apache Kafka in the limits of CreateTopics and CreatePartitions.
+//! Tests the intentional differences from Apache Kafka in the limits of CreateTopics and
+//! CreatePartitions.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +24,8 @@ fn one_broker() -> World {
 
 /// A CreateTopics entry with one replica and a `retention.ms` override.
 fn topic(name: &str, num_partitions: i32) -> CreatableTopic {
-    let configs = vec![CreatableTopicConfig { name: "retention.ms".to_owned(), value: Some("1".to_owned()) }];
+    let configs =
+        vec![CreatableTopicConfig { name: "retention.ms".to_owned(), value: Some("1".to_owned()) }];
     CreatableTopic {
         name: name.to_owned(),
         num_partitions,
@@ -62,11 +64,15 @@ fn the_topics_of_coordinators_cannot_grow() {
         ("__other", ErrorCode::None),
     ] {
         assert_eq!(create(&mut world, vec![topic(name, 3)], false), None);
-        let topics = vec![CreatePartitionsTopic { name: name.to_owned(), count: 7, assignments: None }];
-        let decision = world.run(CreatePartitionsRequest { topics, ..CreatePartitionsRequest::default() });
+        let topics =
+            vec![CreatePartitionsTopic { name: name.to_owned(), count: 7, assignments: None }];
+        let decision =
+            world.run(CreatePartitionsRequest { topics, ..CreatePartitionsRequest::default() });
         let result = &decision.answer.results[0];
         assert_eq!(result.error_code, expected.code(), "{name}");
         assert_eq!(decision.records.is_empty(), expected != ErrorCode::None, "{name}");
-        assert!(result.error_message.as_ref().is_none_or(|it| it.contains("would no longer be found")));
+        assert!(
+            result.error_message.as_ref().is_none_or(|it| it.contains("would no longer be found"))
+        );
     }
 }

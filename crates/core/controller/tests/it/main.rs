@@ -1,5 +1,6 @@
-//! The controller driven by scripts. `UPDATE=1 cargo test -p headwater-controller` rewrites their expected output, except under
-//! `testdata/kafka`, which was recorded from Apache Kafka (`conformance/oracles/controller/run`).
+//! The controller driven by scripts. `UPDATE=1 cargo test -p headwater-controller` rewrites their
+//! expected output, except under `testdata/kafka`, which was recorded from Apache Kafka
+//! (`conformance/oracles/controller/run`).
 
 mod acls;
 mod administration;

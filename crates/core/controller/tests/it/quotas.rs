@@ -1,4 +1,5 @@
-//! Tests the controller mutation quota: requests that exceed a client's quota, and changes to the quota.
+//! Tests the controller mutation quota: requests that exceed a client's quota, and changes to the
+//! quota.
 
 use headwater_controller::{AlterClientQuotas, Bootstrap, DeleteTopics, MutatingClient, OfClient};
 use headwater_metadata::MetadataVersion;
@@ -18,11 +19,18 @@ const EXCEEDED: i16 = 89;
 
 fn world(pairs: &[(&str, &str)]) -> World {
     let mut world = World::new(config(1, true, pairs));
-    world.activate(Bootstrap::new(MetadataVersion::DEFAULT, &Default::default(), &Default::default()));
+    world.activate(Bootstrap::new(
+        MetadataVersion::DEFAULT,
+        &Default::default(),
+        &Default::default(),
+    ));
     world.start_broker(1);
-    let entity = vec![EntityData { entity_type: "user".to_owned(), entity_name: Some("u".to_owned()) }];
-    let ops = vec![OpData { key: "controller_mutation_rate".to_owned(), value: 1.0, remove: false }];
-    let request = AlterClientQuotasRequest { entries: vec![EntryData { entity, ops }], validate_only: false };
+    let entity =
+        vec![EntityData { entity_type: "user".to_owned(), entity_name: Some("u".to_owned()) }];
+    let ops =
+        vec![OpData { key: "controller_mutation_rate".to_owned(), value: 1.0, remove: false }];
+    let request =
+        AlterClientQuotasRequest { entries: vec![EntryData { entity, ops }], validate_only: false };
     let decision = world.run(AlterClientQuotas { request, ..AlterClientQuotas::default() });
     assert_eq!((decision.answer.entries[0].error_code, decision.records.len()), (0, 1));
     world
@@ -46,7 +54,13 @@ fn creation(name: &str, num_partitions: i32) -> CreateTopicsRequest {
 }
 
 /// Creates a topic as `user`. Returns the error code and the throttle time.
-fn create(world: &mut World, user: &str, knows_refusal: bool, name: &str, partitions: i32) -> (i16, i32) {
+fn create(
+    world: &mut World,
+    user: &str,
+    knows_refusal: bool,
+    name: &str,
+    partitions: i32,
+) -> (i16, i32) {
     let answer = world.run(by(user, knows_refusal, creation(name, partitions))).answer;
     (answer.topics[0].error_code, answer.throttle_time_ms)
 }
@@ -54,7 +68,8 @@ fn create(world: &mut World, user: &str, knows_refusal: bool, name: &str, partit
 #[test]
 fn e4_mutations_beyond_a_quota_are_rejected_until_the_bucket_refills() {
     let mut world = world(&[]);
-    // The quota's token bucket starts with eleven seconds' worth of tokens, so the first request is not throttled.
+    // The quota's token bucket starts with eleven seconds' worth of tokens, so the first request is
+    // not throttled.
     assert_eq!(create(&mut world, "u", true, "a", 16), (0, 0));
     assert_eq!(create(&mut world, "u", true, "b", 1), (EXCEEDED, 5_000));
     assert_eq!(create(&mut world, "v", true, "c", 100), (0, 0), "another user has no quota");
@@ -63,11 +78,13 @@ fn e4_mutations_beyond_a_quota_are_rejected_until_the_bucket_refills() {
     let more = CreatePartitionsRequest { topics, ..CreatePartitionsRequest::default() };
     let answer = world.run(by("u", true, more)).answer;
     assert_eq!((answer.results[0].error_code, answer.throttle_time_ms), (EXCEEDED, 5_000));
-    let request = DeleteTopicsRequest { topic_names: vec!["a".to_owned()], ..DeleteTopicsRequest::default() };
+    let request =
+        DeleteTopicsRequest { topic_names: vec!["a".to_owned()], ..DeleteTopicsRequest::default() };
     let delete = DeleteTopics { request, version: 5 };
     let refused = world.run(by("u", true, delete.clone()));
     assert_eq!((refused.answer.responses[0].error_code, refused.records.len()), (EXCEEDED, 0));
-    // With an older API version, a request that exceeds the quota succeeds and gets a throttle time.
+    // With an older API version, a request that exceeds the quota succeeds and gets a throttle
+    // time.
     assert_eq!(create(&mut world, "u", false, "d", 1), (0, 6_000));
     world.now_ms += 6_000;
     assert_eq!(world.run(by("u", true, delete)).answer.responses[0].error_code, 0);

@@ -1,4 +1,5 @@
-//! A seeded random number generator: Knuth's linear congruential generator, whose upper bits are the most random.
+//! A seeded random number generator: Knuth's linear congruential generator, whose upper bits are
+//! the most random.
 
 pub struct Random(u64);
 
@@ -8,7 +9,8 @@ impl Random {
     }
 
     pub fn below(&mut self, end: usize) -> usize {
-        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        self.0 =
+            self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.0 >> 33) as usize % end
     }
 

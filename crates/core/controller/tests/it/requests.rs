@@ -1,5 +1,5 @@
-//! CreateTopics and DeleteTopics in the scripts' notation, and their responses as text. `ControllerGolden.java` in
-//! `conformance/oracles/controller` uses the same format.
+//! CreateTopics and DeleteTopics in the scripts' notation, and their responses as text.
+//! `ControllerGolden.java` in `conformance/oracles/controller` uses the same format.
 
 use std::collections::BTreeMap;
 
@@ -20,9 +20,9 @@ pub fn flag(words: &[String], name: &str) -> bool {
 }
 
 pub fn value<'a>(words: &'a [String], key: &str) -> Option<&'a str> {
-    words
-        .iter()
-        .find_map(|word| word.split_once('=').filter(|(name, _)| *name == key).map(|(_, value)| value))
+    words.iter().find_map(|word| {
+        word.split_once('=').filter(|(name, _)| *name == key).map(|(_, value)| value)
+    })
 }
 
 pub fn number<T: std::str::FromStr>(text: &str) -> T {
@@ -68,15 +68,25 @@ fn creatable(words: &[String]) -> CreatableTopic {
 }
 
 /// The response as sorted lines. Records the ids of the created topics.
-pub fn create_answer(command: &[Vec<String>], response: &CreateTopicsResponse, ids: &mut Ids) -> Vec<String> {
+pub fn create_answer(
+    command: &[Vec<String>],
+    response: &CreateTopicsResponse,
+    ids: &mut Ids,
+) -> Vec<String> {
     let version: i16 = value(&command[0], "version").map_or(7, number);
     let (validate, show) = (flag(&command[0], "validate"), flag(&command[0], "show"));
     let mut lines = Vec::new();
     for result in &response.topics {
-        let mut line =
-            format!("{}: {}", short_name(&result.name), error(result.error_code, &result.error_message));
+        let mut line = format!(
+            "{}: {}",
+            short_name(&result.name),
+            error(result.error_code, &result.error_message)
+        );
         if result.error_code == 0 && version >= 5 {
-            line += &format!(" partitions={} factor={}", result.num_partitions, result.replication_factor);
+            line += &format!(
+                " partitions={} factor={}",
+                result.num_partitions, result.replication_factor
+            );
             for config in result.configs.iter().flatten() {
                 let (name, source) = (&config.name, config.config_source);
                 let value = config.value.as_deref().unwrap_or("null");
@@ -121,15 +131,21 @@ pub fn delete_request(command: &[Vec<String>], ids: &Ids) -> DeleteTopics {
 }
 
 /// Formats a DeleteTopics response as sorted lines.
-pub fn delete_answer(command: &[Vec<String>], response: &DeleteTopicsResponse, ids: &Ids) -> Vec<String> {
+pub fn delete_answer(
+    command: &[Vec<String>],
+    response: &DeleteTopicsResponse,
+    ids: &Ids,
+) -> Vec<String> {
     let version: i16 = value(&command[0], "version").map_or(6, number);
-    let line = |result: &headwater_protocol::messages::delete_topics_response::DeletableTopicResult| {
-        let name = result.name.as_deref().map_or("null".to_owned(), short_name);
-        // Ignore the topic id before version 6 and the error message before version 5, which those DeleteTopics responses lack.
-        let id = if version >= 6 { result.topic_id } else { Uuid::ZERO };
-        let message = if version >= 5 { result.error_message.clone() } else { None };
-        format!("{name} {}: {}", id_name(id, ids), error(result.error_code, &message))
-    };
+    let line =
+        |result: &headwater_protocol::messages::delete_topics_response::DeletableTopicResult| {
+            let name = result.name.as_deref().map_or("null".to_owned(), short_name);
+            // Ignore the topic id before version 6 and the error message before version 5, which
+            // those DeleteTopics responses lack.
+            let id = if version >= 6 { result.topic_id } else { Uuid::ZERO };
+            let message = if version >= 5 { result.error_message.clone() } else { None };
+            format!("{name} {}: {}", id_name(id, ids), error(result.error_code, &message))
+        };
     let mut lines: Vec<String> = response.responses.iter().map(line).collect();
     lines.sort();
     lines
@@ -142,7 +158,9 @@ fn id_name(id: Uuid, ids: &Ids) -> String {
     if id.0 >> 64 == 77 {
         return format!("id({})", id.0 & u128::from(u64::MAX));
     }
-    ids.iter().find(|(_, known)| **known == id).map_or("id(?)".to_owned(), |(name, _)| format!("id({name})"))
+    ids.iter()
+        .find(|(_, known)| **known == id)
+        .map_or("id(?)".to_owned(), |(name, _)| format!("id({name})"))
 }
 
 pub fn short_name(name: &str) -> String {

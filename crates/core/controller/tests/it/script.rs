@@ -1,6 +1,7 @@
 //! Splits script commands into words.
 
-/// Splits a script line at spaces. Quoted text is one word, and `x*250` expands to `x` repeated 250 times.
+/// Splits a script line at spaces. Quoted text is one word, and `x*250` expands to `x` repeated 250
+/// times.
 pub fn words(line: &str) -> Vec<String> {
     let mut words = Vec::new();
     let (mut word, mut quoted, mut any) = (String::new(), false, false);

@@ -5,9 +5,9 @@ use std::path::Path;
 
 use headwater_controller::missing::Waivers;
 use headwater_controller::{
-    AlterConfigOp, AlterConfigs, AlterMode, BalanceLeaders, Bootstrap, ConfigChange, ConfigReplacement,
-    Decision, ElectMissingLeaders, FenceDeadBroker, FenceStaleBroker, IncrementalAlterConfigs, LowerFeatures,
-    RegisterRemoteBroker, Results,
+    AlterConfigOp, AlterConfigs, AlterMode, BalanceLeaders, Bootstrap, ConfigChange,
+    ConfigReplacement, Decision, ElectMissingLeaders, FenceDeadBroker, FenceStaleBroker,
+    IncrementalAlterConfigs, LowerFeatures, RegisterRemoteBroker, Results,
 };
 use headwater_metadata::{ConfigResource, MetadataVersion, ResourceType};
 use headwater_protocol::messages::allocate_producer_ids_request::AllocateProducerIdsRequest;
@@ -31,7 +31,8 @@ use crate::requests::{flag, number, value};
 use crate::world::{World, config, directory, registration};
 use crate::{acls, administration, in_sync, laws, requests, script, show};
 
-/// Runs one script. Checks that replay reproduces the state, at the end and whenever the script starts a new controller.
+/// Runs one script. Checks that replay reproduces the state, at the end and whenever the script
+/// starts a new controller.
 fn check(name: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata").join(name);
     let mut world = World::new(config(1, true, &[]));
@@ -61,18 +62,20 @@ fn run(world: &mut World, command: &[Vec<String>]) -> Vec<String> {
             Vec::new()
         }
         "voters" => {
-            world
-                .controller
-                .set_voters(words[1..].iter().map(|id| headwater_base::NodeId(number(id))).collect());
+            world.controller.set_voters(
+                words[1..].iter().map(|id| headwater_base::NodeId(number(id))).collect(),
+            );
             Vec::new()
         }
         "open-transaction" => {
             world.append(BeginTransactionRecord { name: Some("torn".to_owned()) }.into());
-            world.append(ConfigRecord { name: "torn".to_owned(), ..ConfigRecord::default() }.into());
+            world
+                .append(ConfigRecord { name: "torn".to_owned(), ..ConfigRecord::default() }.into());
             Vec::new()
         }
         _ => {
-            let decision = administration::run(world, command).unwrap_or_else(|| decided(world, command));
+            let decision =
+                administration::run(world, command).unwrap_or_else(|| decided(world, command));
             let mut lines = told(world, &decision);
             lines.extend(decision.answer);
             lines
@@ -87,8 +90,9 @@ fn new_config(words: &[String]) -> headwater_controller::ControllerConfig {
     config(value(words, "id").map_or(1, number), value(words, "broker") != Some("false"), &pairs)
 }
 
-/// Registers a broker from a script command. Its previous incarnation is still connected, unless the command has `closed`. With `here`,
-/// the broker runs in the controller's process. With `intact`, it sends its previous broker epoch.
+/// Registers a broker from a script command. Its previous incarnation is still connected, unless
+/// the command has `closed`. With `here`, the broker runs in the controller's process. With
+/// `intact`, it sends its previous broker epoch.
 fn register(world: &mut World, words: &[String]) -> Decision<Vec<String>> {
     let mut request = registration_of(words);
     if flag(words, "intact") {
@@ -100,8 +104,11 @@ fn register(world: &mut World, words: &[String]) -> Decision<Vec<String>> {
         false => world.run(RegisterRemoteBroker { request, connected_epoch }),
     };
     decision.map(|(response, refusal)| {
-        let answer =
-            format!("{} epoch={}", requests::error(response.error_code, &None), response.broker_epoch);
+        let answer = format!(
+            "{} epoch={}",
+            requests::error(response.error_code, &None),
+            response.broker_epoch
+        );
         refusal.map(|error| format!("log: {error}")).into_iter().chain([answer]).collect()
     })
 }
@@ -130,8 +137,12 @@ fn registration_of(
     words: &[String],
 ) -> headwater_protocol::messages::broker_registration_request::BrokerRegistrationRequest {
     let incarnation = value(words, "incarnation").map_or(1, number);
-    let numbers: Vec<i32> =
-        value(words, "dirs").unwrap_or_default().split(',').filter(|n| !n.is_empty()).map(number).collect();
+    let numbers: Vec<i32> = value(words, "dirs")
+        .unwrap_or_default()
+        .split(',')
+        .filter(|n| !n.is_empty())
+        .map(number)
+        .collect();
     let mut request = registration(number(&words[1]), incarnation, &numbers);
     request.previous_broker_epoch = value(words, "previous").map_or(-1, number);
     request.listeners[0].port = value(words, "port").map_or(9092, number);
@@ -182,9 +193,13 @@ fn decided(world: &mut World, command: &[Vec<String>]) -> Decision<Vec<String>> 
         "register" => register(world, words),
         "dead" => {
             let broker = headwater_base::NodeId(number(&words[1]));
-            world.run(FenceDeadBroker { broker, epoch: epoch(world, words, broker.0) }).map(|_| Vec::new())
+            world
+                .run(FenceDeadBroker { broker, epoch: epoch(world, words, broker.0) })
+                .map(|_| Vec::new())
         }
-        "elect-missing" => world.run(ElectMissingLeaders).map(|again| vec![format!("again: {again}")]),
+        "elect-missing" => {
+            world.run(ElectMissingLeaders).map(|again| vec![format!("again: {again}")])
+        }
         "heartbeat" => world.run(heartbeat(world, words)).map(|r| {
             let marks = [
                 (r.is_caught_up, " caught-up"),
@@ -223,8 +238,10 @@ fn decided(world: &mut World, command: &[Vec<String>]) -> Decision<Vec<String>> 
             world.run(request).map(|r| vec![requests::error(r.error_code, &r.error_message)])
         }
         "assign" => world.run(assignments(world, command)).map(|r| {
-            let partitions = r.directories.iter().flat_map(|d| &d.topics).flat_map(|t| &t.partitions);
-            let lines = partitions.map(|p| format!("{}: {}", p.partition_index, code(p.error_code)));
+            let partitions =
+                r.directories.iter().flat_map(|d| &d.topics).flat_map(|t| &t.partitions);
+            let lines =
+                partitions.map(|p| format!("{}: {}", p.partition_index, code(p.error_code)));
             std::iter::once(code(r.error_code)).chain(lines).collect()
         }),
         "in-sync" => in_sync::run(world, command),
@@ -243,7 +260,8 @@ fn decided(world: &mut World, command: &[Vec<String>]) -> Decision<Vec<String>> 
 
 /// Parses bootstrap metadata from `[level=N] [FEATURE.version=N]… [KEY=VALUE]…`.
 fn bootstrap(words: &[String]) -> Bootstrap {
-    let (mut level, mut features, mut configs) = (MetadataVersion::DEFAULT, BTreeMap::new(), BTreeMap::new());
+    let (mut level, mut features, mut configs) =
+        (MetadataVersion::DEFAULT, BTreeMap::new(), BTreeMap::new());
     for (key, value) in words[1..].iter().filter_map(|word| word.split_once('=')) {
         if key == "level" {
             level = MetadataVersion(number(value));
@@ -256,7 +274,8 @@ fn bootstrap(words: &[String]) -> Bootstrap {
     Bootstrap::new(level, &features, &configs)
 }
 
-/// Builds a SCRAM request from the script lines `add USER MECHANISM [iterations=N]` and `delete USER MECHANISM`.
+/// Builds a SCRAM request from the script lines `add USER MECHANISM [iterations=N]` and
+/// `delete USER MECHANISM`.
 fn scram_request(command: &[Vec<String>]) -> AlterUserScramCredentialsRequest {
     let mut request = AlterUserScramCredentialsRequest::default();
     for words in &command[1..] {
@@ -280,13 +299,15 @@ fn scram_request(command: &[Vec<String>]) -> AlterUserScramCredentialsRequest {
 
 /// The broker epoch given in a script command, or else the broker's registered epoch.
 pub fn epoch(world: &World, words: &[String], broker_id: i32) -> i64 {
-    let known = || world.controller.broker_epochs().get(&headwater_base::NodeId(broker_id)).copied();
+    let known =
+        || world.controller.broker_epochs().get(&headwater_base::NodeId(broker_id)).copied();
     value(words, "epoch").map_or_else(|| known().unwrap_or(-1), number)
 }
 
 fn heartbeat(world: &World, words: &[String]) -> BrokerHeartbeatRequest {
-    let directories =
-        |text: &str| text.split(',').filter(|n| !n.is_empty()).map(|n| directory(number(n))).collect();
+    let directories = |text: &str| {
+        text.split(',').filter(|n| !n.is_empty()).map(|n| directory(number(n))).collect()
+    };
     let broker_id = number(&words[1]);
     BrokerHeartbeatRequest {
         broker_id,
@@ -300,10 +321,11 @@ fn heartbeat(world: &World, words: &[String]) -> BrokerHeartbeatRequest {
 }
 
 fn altered(results: Results) -> Vec<String> {
-    let line = |(resource, result): (ConfigResource, Result<(), headwater_controller::ApiError>)| {
-        let what = format!("{}:{}", resource.kind.0, resource.name);
-        result.map_or_else(|error| format!("{what} {error}"), |()| format!("{what} NONE"))
-    };
+    let line =
+        |(resource, result): (ConfigResource, Result<(), headwater_controller::ApiError>)| {
+            let what = format!("{}:{}", resource.kind.0, resource.name);
+            result.map_or_else(|error| format!("{what} {error}"), |()| format!("{what} NONE"))
+        };
     results.into_iter().map(line).collect()
 }
 
@@ -311,7 +333,8 @@ fn alter_mode(words: &[String]) -> AlterMode {
     AlterMode { validate_only: flag(words, "validate"), direct: flag(words, "direct") }
 }
 
-/// Builds an AssignReplicasToDirs request. Each script line has a directory or `lost`, a topic and partitions.
+/// Builds an AssignReplicasToDirs request. Each script line has a directory or `lost`, a topic and
+/// partitions.
 fn assignments(world: &World, command: &[Vec<String>]) -> AssignReplicasToDirsRequest {
     let broker_id = number(&command[0][1]);
     let epoch = world.controller.broker_epochs().get(&headwater_base::NodeId(broker_id)).copied();
@@ -323,7 +346,10 @@ fn assignments(world: &World, command: &[Vec<String>]) -> AssignReplicasToDirsRe
         },
         topics: vec![TopicData {
             topic_id: world.ids.get(&words[1]).copied().unwrap_or(headwater_base::Uuid(9)),
-            partitions: words[2..].iter().map(|n| PartitionData { partition_index: number(n) }).collect(),
+            partitions: words[2..]
+                .iter()
+                .map(|n| PartitionData { partition_index: number(n) })
+                .collect(),
         }],
     };
     AssignReplicasToDirsRequest {

@@ -48,10 +48,14 @@ impl Names {
             R::PartitionChange(r) => self.partition_change(r),
             R::RegisterBroker(r) => register_broker(r),
             R::BrokerRegistrationChange(r) => registration_change(r),
-            R::UnregisterBroker(r) => format!("UnregisterBroker {} epoch={}", r.broker_id, r.broker_epoch),
+            R::UnregisterBroker(r) => {
+                format!("UnregisterBroker {} epoch={}", r.broker_id, r.broker_epoch)
+            }
             R::RegisterController(r) => format!("RegisterController {}", r.controller_id),
             R::FeatureLevel(r) => format!("FeatureLevel {}={}", r.name, r.feature_level),
-            R::ProducerIds(r) => format!("ProducerIds next={} broker={}", r.next_producer_id, r.broker_id),
+            R::ProducerIds(r) => {
+                format!("ProducerIds next={} broker={}", r.next_producer_id, r.broker_id)
+            }
             R::Config(r) => {
                 let value = r.value.as_deref().unwrap_or("null");
                 format!("Config {}:{} {}={value}", r.resource_type, r.resource_name, r.name)
@@ -78,10 +82,14 @@ impl Names {
                 r.permission_type
             ),
             R::RemoveAccessControlEntry(_) => "RemoveAccessControlEntry".to_owned(),
-            R::BeginTransaction(r) => format!("BeginTransaction {:?}", r.name.as_deref().unwrap_or("")),
+            R::BeginTransaction(r) => {
+                format!("BeginTransaction {:?}", r.name.as_deref().unwrap_or(""))
+            }
             R::ClearElr(r) => format!("ClearElr {:?}", r.topic_name),
             R::EndTransaction(_) => "EndTransaction".to_owned(),
-            R::AbortTransaction(r) => format!("AbortTransaction {:?}", r.reason.as_deref().unwrap_or("")),
+            R::AbortTransaction(r) => {
+                format!("AbortTransaction {:?}", r.reason.as_deref().unwrap_or(""))
+            }
             other => format!("{other:?}"),
         }
     }

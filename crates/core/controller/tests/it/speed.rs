@@ -1,5 +1,6 @@
-//! Measures how long the controller takes to handle the largest request. The time limit is generous, so that it detects a complexity
-//! regression but tolerates a slow machine. `cargo test --release -p headwater-controller speed -- --nocapture` prints the timings.
+//! Measures how long the controller takes to handle the largest request. The time limit is
+//! generous, so that it detects a complexity regression but tolerates a slow machine. `cargo test
+//! --release -p headwater-controller speed -- --nocapture` prints the timings.
 
 use std::time::Instant;
 
@@ -9,7 +10,8 @@ use headwater_protocol::messages::create_topics_request::{CreatableTopic, Create
 
 use crate::world::{World, config};
 
-/// The most partitions that one CreateTopics request can create: Kafka's limit of 10,000 metadata records, less the topic record.
+/// The most partitions that one CreateTopics request can create: Kafka's limit of 10,000 metadata
+/// records, less the topic record.
 const PARTITIONS: i32 = 9_999;
 
 #[test]
@@ -36,7 +38,8 @@ fn partitions_cost_the_same_in_a_large_cluster() {
         let decided = each(began);
         assert_eq!(decision.answer.topics[0].error_code, 0);
         assert_eq!(decision.records.len(), 10_000);
-        // Hold a second reference to the metadata image while the records are applied, as a broker does.
+        // Hold a second reference to the metadata image while the records are applied, as a broker
+        // does.
         let image = controller.image().clone();
         let began = Instant::now();
         for record in &decision.records {
@@ -45,7 +48,10 @@ fn partitions_cost_the_same_in_a_large_cluster() {
         }
         let applied = each(began);
         drop(image);
-        println!("{}: microseconds for each partition: decide {decided:.2}, apply {applied:.2}", topic + 1);
+        println!(
+            "{}: microseconds for each partition: decide {decided:.2}, apply {applied:.2}",
+            topic + 1
+        );
         worst = worst.max(decided + applied);
     }
     assert!(worst < 500.0, "{worst} microseconds for a partition");

@@ -1,7 +1,9 @@
 //! The test fixture: a controller and its metadata log.
 
 use headwater_base::{NodeId, Offset, Uuid};
-use headwater_controller::{Activate, Bootstrap, Context, Controller, ControllerConfig, Decision, Operation};
+use headwater_controller::{
+    Activate, Bootstrap, Context, Controller, ControllerConfig, Decision, Operation,
+};
 use headwater_protocol::messages::broker_registration_request::{
     BrokerRegistrationRequest, Feature, Listener,
 };
@@ -25,7 +27,10 @@ pub fn config(node_id: i32, is_broker: bool, pairs: &[(&str, &str)]) -> Controll
         node_id: NodeId(node_id),
         cluster_id: "cluster".to_owned(),
         is_broker,
-        static_config: pairs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect(),
+        static_config: pairs
+            .iter()
+            .map(|(key, value)| ((*key).to_owned(), (*value).to_owned()))
+            .collect(),
         kraft_version: 1,
         ignores_case: false,
     }
@@ -92,12 +97,13 @@ impl World {
     pub fn start_broker(&mut self, id: i32) {
         let response = self.run(registration(id, 1, &[id])).answer;
         assert_eq!(response.error_code, 0);
-        let heartbeat = headwater_protocol::messages::broker_heartbeat_request::BrokerHeartbeatRequest {
-            broker_id: id,
-            broker_epoch: response.broker_epoch,
-            current_metadata_offset: self.end().0,
-            ..Default::default()
-        };
+        let heartbeat =
+            headwater_protocol::messages::broker_heartbeat_request::BrokerHeartbeatRequest {
+                broker_id: id,
+                broker_epoch: response.broker_epoch,
+                current_metadata_offset: self.end().0,
+                ..Default::default()
+            };
         assert!(!self.run(heartbeat).answer.is_fenced);
     }
 }

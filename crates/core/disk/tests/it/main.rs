@@ -69,7 +69,10 @@ fn large_writes_tear_at_sectors() {
         let found = contents(&disk, "a").unwrap();
         for (sector, bytes) in found.chunks(512).enumerate() {
             let data = if sector == 0 { &bytes[100.min(bytes.len())..] } else { bytes };
-            assert!(data.iter().all(|byte| *byte == 7) || data.iter().all(|byte| *byte == 0), "seed {seed}");
+            assert!(
+                data.iter().all(|byte| *byte == 7) || data.iter().all(|byte| *byte == 0),
+                "seed {seed}"
+            );
         }
         torn += usize::from(found.iter().filter(|byte| **byte == 7).count() % 2000 != 0);
     }

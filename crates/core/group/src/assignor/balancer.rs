@@ -1,8 +1,8 @@
 //! Selects the subscribers of one topic that lose and gain partitions (`MemberAssignmentBalancer`).
 //!
-//! Members are sorted by partition count, and two ranges of that list hold the least and the most loaded members. Each member selected
-//! from them is assumed to gain or lose one partition. When a range is exhausted, it expands to include the members that now have the
-//! same count.
+//! Members are sorted by partition count, and two ranges of that list hold the least and the most
+//! loaded members. Each member selected from them is assumed to gain or lose one partition. When a
+//! range is exhausted, it expands to include the members that now have the same count.
 
 use super::Owner;
 
@@ -32,8 +32,8 @@ impl Balancer {
         }
     }
 
-    /// Resets the balancer for one topic's subscribers (at least one). Returns the difference between their highest and lowest partition
-    /// counts.
+    /// Resets the balancer for one topic's subscribers (at least one). Returns the difference
+    /// between their highest and lowest partition counts.
     pub(super) fn begin(&mut self, subscribers: &[Owner], sizes: &[i64]) -> i64 {
         self.members.clear();
         self.members.extend_from_slice(subscribers);
@@ -58,7 +58,9 @@ impl Balancer {
     pub(super) fn least_loaded(&mut self, sizes: &[i64]) -> Owner {
         if self.low_next >= self.low_end {
             self.low_level += 1;
-            while self.low_end < self.members.len() && self.size_at(self.low_end, sizes) == self.low_level {
+            while self.low_end < self.members.len()
+                && self.size_at(self.low_end, sizes) == self.low_level
+            {
                 self.low_end += 1;
             }
             self.low_next = 0;
@@ -72,13 +74,14 @@ impl Balancer {
     pub(super) fn most_loaded(&mut self, sizes: &[i64]) -> Option<Owner> {
         if self.high_next <= self.high_start {
             if self.high_end <= self.high_start && self.high_start > 0 {
-                // All members with the most partitions have been excluded from giving one up, so continue with those that have the next
-                // most.
+                // All members with the most partitions have been excluded from giving one up, so
+                // continue with those that have the next most.
                 self.high_level = self.size_at(self.high_start - 1, sizes);
             } else {
                 self.high_level -= 1;
             }
-            while self.high_start > 0 && self.size_at(self.high_start - 1, sizes) == self.high_level {
+            while self.high_start > 0 && self.size_at(self.high_start - 1, sizes) == self.high_level
+            {
                 self.high_start -= 1;
             }
             self.high_next = self.high_end;
@@ -87,7 +90,8 @@ impl Balancer {
         Some(self.members[self.high_next])
     }
 
-    /// Excludes the member that [`Balancer::most_loaded`] last returned, because it has no partition of this topic left.
+    /// Excludes the member that [`Balancer::most_loaded`] last returned, because it has no
+    /// partition of this topic left.
     pub(super) fn exclude_most_loaded(&mut self) {
         self.high_end -= 1;
         self.members.swap(self.high_next, self.high_end);

@@ -1,8 +1,10 @@
-//! The `uniform` assignor for members with different subscriptions (`UniformHeterogeneousAssignmentBuilder`).
+//! The `uniform` assignor for members with different subscriptions
+//! (`UniformHeterogeneousAssignmentBuilder`).
 //!
-//! Members keep their partitions of topics that they still subscribe to. Unassigned partitions go, topic by topic, to the least loaded
-//! subscriber. Then partitions move from the most to the least loaded members, in rounds over all topics, until a round changes nothing
-//! or the round limit is reached.
+//! Members keep their partitions of topics that they still subscribe to. Unassigned partitions go,
+//! topic by topic, to the least loaded subscriber. Then partitions move from the most to the least
+//! loaded members, in rounds over all topics, until a round changes nothing or the round limit is
+//! reached.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -12,7 +14,8 @@ use headwater_base::Uuid;
 use super::balancer::Balancer;
 use super::{GroupAssignment, GroupSpec, Owner, Owners, PartitionCounts, UNASSIGNED, UnknownTopic};
 
-/// The maximum number of balancing rounds. Most groups need one; each further round roughly halves the imbalance.
+/// The maximum number of balancing rounds. Most groups need one; each further round roughly halves
+/// the imbalance.
 const MAX_ROUNDS: usize = 16;
 
 pub(super) fn assign(
@@ -26,8 +29,12 @@ pub(super) fn assign(
         }
     }
     let owners = Owners::new(subscribers.keys(), counts)?;
-    let mut builder =
-        Builder { owners, subscribers, sizes: vec![0; group.members.len()], balancer: Balancer::new() };
+    let mut builder = Builder {
+        owners,
+        subscribers,
+        sizes: vec![0; group.members.len()],
+        balancer: Balancer::new(),
+    };
     builder.keep(group);
     builder.hand_out();
     builder.balance();
@@ -70,7 +77,8 @@ impl Builder {
         self.sort(&mut topics);
         for topic in topics {
             self.balancer.begin(&self.subscribers[&topic], &self.sizes);
-            let owners = self.owners.by_topic.get_mut(&topic).expect("every subscribed topic has owners");
+            let owners =
+                self.owners.by_topic.get_mut(&topic).expect("every subscribed topic has owners");
             for owner in owners.iter_mut().filter(|owner| **owner == UNASSIGNED) {
                 *owner = self.balancer.least_loaded(&self.sizes);
                 self.sizes[*owner as usize] += 1;
@@ -78,12 +86,16 @@ impl Builder {
         }
     }
 
-    /// Sorts topics by partitions per subscriber (descending), then by subscriber count, then by topic id.
+    /// Sorts topics by partitions per subscriber (descending), then by subscriber count, then by
+    /// topic id.
     fn sort(&self, topics: &mut [Uuid]) {
-        let facts = |topic: &Uuid| (self.owners.by_topic[topic].len(), self.subscribers[topic].len());
+        let facts =
+            |topic: &Uuid| (self.owners.by_topic[topic].len(), self.subscribers[topic].len());
         topics.sort_by(|left, right| {
-            let ((left_count, left_members), (right_count, right_members)) = (facts(left), facts(right));
-            // Sort the topics with the most partitions per subscriber first. Cross-multiplying compares the ratios without division.
+            let ((left_count, left_members), (right_count, right_members)) =
+                (facts(left), facts(right));
+            // Sort the topics with the most partitions per subscriber first. Cross-multiplying
+            // compares the ratios without division.
             let share = (right_count * left_members).cmp(&(left_count * right_members));
             share.then(left_members.cmp(&right_members)).then_with(|| java_order(*left, *right))
         });
@@ -106,15 +118,16 @@ impl Builder {
         }
     }
 
-    /// Moves partitions of one topic between its subscribers until they are balanced, or until the most loaded members have no partition
-    /// of it left. Returns whether any partition moved.
+    /// Moves partitions of one topic between its subscribers until they are balanced, or until the
+    /// most loaded members have no partition of it left. Returns whether any partition moved.
     fn balance_topic(&mut self, topic: Uuid) -> bool {
         if self.balancer.begin(&self.subscribers[&topic], &self.sizes) <= 1 {
             return false;
         }
-        let owners = self.owners.by_topic.get_mut(&topic).expect("every subscribed topic has owners");
-        // List each member's partitions once, in ascending order. The lists need no updates, because a partition moves at most once in
-        // this pass.
+        let owners =
+            self.owners.by_topic.get_mut(&topic).expect("every subscribed topic has owners");
+        // List each member's partitions once, in ascending order. The lists need no updates,
+        // because a partition moves at most once in this pass.
         let mut given: BTreeMap<Owner, Vec<usize>> = BTreeMap::new();
         for (partition, owner) in owners.iter().enumerate() {
             given.entry(*owner).or_default().push(partition);

@@ -1,7 +1,9 @@
-//! The `uniform` assignor for members with identical subscriptions (`UniformHomogeneousAssignmentBuilder`).
+//! The `uniform` assignor for members with identical subscriptions
+//! (`UniformHomogeneousAssignmentBuilder`).
 //!
-//! Partition counts differ by at most one. Members keep their partitions up to their quota; the rest go to members below quota. The
-//! remainder of the division stays with members that already have an extra partition, or else goes to the last members.
+//! Partition counts differ by at most one. Members keep their partitions up to their quota; the
+//! rest go to members below quota. The remainder of the division stays with members that already
+//! have an extra partition, or else goes to the last members.
 
 use headwater_base::Uuid;
 
@@ -36,8 +38,8 @@ pub(super) fn assign(
             }
         }
         if may_have_more && quota > 0 && group.members.len() - index as usize > extra {
-            // Do not give this member one of the partitions left over by an even split: it has no extra partition to keep, and enough
-            // later members can take one.
+            // Do not give this member one of the partitions left over by an even split: it has no
+            // extra partition to keep, and enough later members can take one.
             quota -= 1;
             may_have_more = false;
         }

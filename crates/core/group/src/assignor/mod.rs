@@ -1,7 +1,8 @@
 //! Server-side partition assignors of the consumer protocol.
 //!
-//! Pure functions from a [`GroupSpec`] to a target assignment. They depend only on their input and its order, so every node computes
-//! the same result. Like Kafka's two assignors, they ignore racks (`org.apache.kafka.coordinator.group.assignor` of 4.3.1).
+//! Pure functions from a [`GroupSpec`] to a target assignment. They depend only on their input and
+//! its order, so every node computes the same result. Like Kafka's two assignors, they ignore racks
+//! (`org.apache.kafka.coordinator.group.assignor` of 4.3.1).
 //!
 //! To add an assignor, create a file in this module and an entry in [`ASSIGNORS`].
 
@@ -19,7 +20,8 @@ use headwater_base::Uuid;
 /// Partitions by topic. Each list is sorted, non-empty and free of duplicates.
 pub type TopicPartitions = BTreeMap<Uuid, Vec<i32>>;
 
-/// Whether all members subscribe to the same topic names, including names of topics that do not exist.
+/// Whether all members subscribe to the same topic names, including names of topics that do not
+/// exist.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SubscriptionType {
     Homogeneous,
@@ -34,7 +36,8 @@ pub struct MemberSpec<'a> {
     pub instance_id: Option<&'a str>,
     /// The subscribed topics that exist, sorted and without duplicates.
     pub subscribed: &'a [Uuid],
-    /// The member's target assignment, not its owned partitions. A rejoining static member inherits that of its old member id.
+    /// The member's target assignment, not its owned partitions. A rejoining static member inherits
+    /// that of its old member id.
     pub assigned: Arc<TopicPartitions>,
 }
 
@@ -69,7 +72,8 @@ impl fmt::Display for UnknownTopic {
     }
 }
 
-/// The new target assignment of each member, in the order of the [`GroupSpec`]. An unchanged assignment reuses its `Arc`.
+/// The new target assignment of each member, in the order of the [`GroupSpec`]. An unchanged
+/// assignment reuses its `Arc`.
 pub type GroupAssignment = Vec<Arc<TopicPartitions>>;
 
 type Assign = fn(&GroupSpec<'_>, &dyn PartitionCounts) -> Result<GroupAssignment, UnknownTopic>;
@@ -111,11 +115,17 @@ impl fmt::Debug for Assignor {
 }
 
 /// All assignors; the first is the default of `group.consumer.assignors`.
-pub static ASSIGNORS: [Assignor; 2] =
-    [Assignor { name: "uniform", assign: uniform }, Assignor { name: "range", assign: range::assign }];
+pub static ASSIGNORS: [Assignor; 2] = [
+    Assignor { name: "uniform", assign: uniform },
+    Assignor { name: "range", assign: range::assign },
+];
 
-/// `uniform`: balances partition counts while moving as few partitions as it can (`UniformAssignor`).
-fn uniform(group: &GroupSpec<'_>, counts: &dyn PartitionCounts) -> Result<GroupAssignment, UnknownTopic> {
+/// `uniform`: balances partition counts while moving as few partitions as it can
+/// (`UniformAssignor`).
+fn uniform(
+    group: &GroupSpec<'_>,
+    counts: &dyn PartitionCounts,
+) -> Result<GroupAssignment, UnknownTopic> {
     match group.subscription_type {
         SubscriptionType::Homogeneous => homogeneous::assign(group, counts),
         SubscriptionType::Heterogeneous => heterogeneous::assign(group, counts),
@@ -170,10 +180,8 @@ impl Owners {
 /// Reuses the `Arc` of each member whose target assignment is unchanged.
 fn unchanged_or_new(group: &GroupSpec<'_>, targets: Vec<TopicPartitions>) -> GroupAssignment {
     let both = group.members.iter().zip(targets);
-    both.map(
-        |(member, target)| {
-            if *member.assigned == target { Arc::clone(&member.assigned) } else { Arc::new(target) }
-        },
-    )
+    both.map(|(member, target)| {
+        if *member.assigned == target { Arc::clone(&member.assigned) } else { Arc::new(target) }
+    })
     .collect()
 }

@@ -1,7 +1,9 @@
-//! `range`: each topic is split into one contiguous range per subscriber, in the same member order for every topic, so that topics with
-//! equal partition counts are co-partitioned (`RangeAssignor`).
+//! `range`: each topic is split into one contiguous range per subscriber, in the same member order
+//! for every topic, so that topics with equal partition counts are co-partitioned
+//! (`RangeAssignor`).
 //!
-//! Static members come first, sorted by instance id, so that restarting them does not change the order.
+//! Static members come first, sorted by instance id, so that restarting them does not change the
+//! order.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -9,7 +11,8 @@ use std::collections::BTreeMap;
 use headwater_base::Uuid;
 
 use super::{
-    GroupAssignment, GroupSpec, MemberSpec, PartitionCounts, TopicPartitions, UnknownTopic, unchanged_or_new,
+    GroupAssignment, GroupSpec, MemberSpec, PartitionCounts, TopicPartitions, UnknownTopic,
+    unchanged_or_new,
 };
 
 /// The state of splitting one topic into ranges.
@@ -17,7 +20,8 @@ struct RangeSplit {
     /// The topic's next unassigned partition, out of `count` partitions.
     next: i32,
     count: i32,
-    /// The base number of partitions per member. `extra` counts the members that are still to get one more.
+    /// The base number of partitions per member. `extra` counts the members that are still to get
+    /// one more.
     quota: i32,
     extra: i32,
 }

@@ -1,9 +1,12 @@
-//! The state of one operation on a classic group: a working copy of the group, and the records and responses so far.
+//! The state of one operation on a classic group: a working copy of the group, and the records and
+//! responses so far.
 
 use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
-use headwater_protocol::messages::join_group_response::{JoinGroupResponse, JoinGroupResponseMember};
+use headwater_protocol::messages::join_group_response::{
+    JoinGroupResponse, JoinGroupResponseMember,
+};
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 
 use crate::UNKNOWN_MEMBER;
@@ -13,7 +16,8 @@ use crate::state::classic::group::{ClassicGroup, ClassicState};
 use crate::state::classic::member::Member;
 use crate::timers::{Deadline, TimerKey, Timers};
 
-/// How long a new member may wait for its first JoinGroup request to complete (`CLASSIC_GROUP_NEW_MEMBER_JOIN_TIMEOUT_MS`).
+/// How long a new member may wait for its first JoinGroup request to complete
+/// (`CLASSIC_GROUP_NEW_MEMBER_JOIN_TIMEOUT_MS`).
 pub(crate) const NEW_MEMBER_JOIN_TIMEOUT_MS: i64 = 5 * 60 * 1_000;
 
 pub(crate) struct DecisionBuilder<'a> {
@@ -28,7 +32,8 @@ impl<'a> DecisionBuilder<'a> {
         Self { context, timers, group, out: Decision::default() }
     }
 
-    /// Finishes a classic group operation. Returns the records to write, the responses to send, and the group's new in-memory state.
+    /// Finishes a classic group operation. Returns the records to write, the responses to send, and
+    /// the group's new in-memory state.
     pub(crate) fn done(mut self) -> Decision {
         self.out.soft.push(Soft::Group(Arc::new(self.group)));
         self.out
@@ -93,7 +98,9 @@ impl<'a> DecisionBuilder<'a> {
 
     /// Restarts a member's session timer.
     pub(crate) fn heard(&mut self, member: &Arc<str>) {
-        if let Some(session_ms) = self.group.members.get(member).map(|known| known.session_timeout_ms) {
+        if let Some(session_ms) =
+            self.group.members.get(member).map(|known| known.session_timeout_ms)
+        {
             self.member_timer(member, Some(i64::from(session_ms)));
         }
     }
@@ -125,7 +132,8 @@ impl<'a> DecisionBuilder<'a> {
         waiting.is_some()
     }
 
-    /// Builds a member's JoinGroup response for the current generation. Only the group leader's response lists the members.
+    /// Builds a member's JoinGroup response for the current generation. Only the group leader's
+    /// response lists the members.
     pub(crate) fn joined(&self, member: &str) -> JoinGroupResponse {
         let group = &self.group;
         let protocol = group.protocol.as_deref().unwrap_or_default();

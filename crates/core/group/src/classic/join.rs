@@ -28,7 +28,8 @@ use crate::state::classic::group::{ClassicGroup, ClassicState};
 use crate::state::classic::member::Member;
 use crate::state::{Group, Shard};
 
-/// The first version in which a member without an id gets MEMBER_ID_REQUIRED and must rejoin (KIP-394).
+/// The first version in which a member without an id gets MEMBER_ID_REQUIRED and must rejoin
+/// (KIP-394).
 pub(crate) const MEMBER_ID_REQUIRED_FROM: i16 = 4;
 
 /// A JoinGroup request and its sender.
@@ -106,7 +107,10 @@ impl Shard {
         }
         if !tombstones.is_empty() {
             let before = self.protocol_of(&request.group_id).unwrap_or_default();
-            work.event(EventKind::Migrated, format!("the empty {before} group becomes a classic group"));
+            work.event(
+                EventKind::Migrated,
+                format!("the empty {before} group becomes a classic group"),
+            );
             tombstones.append(&mut work.out.records);
             work.out.records = tombstones;
         }
@@ -130,7 +134,8 @@ impl DecisionBuilder<'_> {
             self.join_unknown(joining);
         } else if self.group.pending_joins.contains(member) {
             if request.group_instance_id.is_some() {
-                // Reject a pending member id that comes with an instance id, because only dynamic members can be pending.
+                // Reject a pending member id that comes with an instance id, because only dynamic
+                // members can be pending.
                 return self.refuse(joining, member, ErrorCode::UnknownServerError);
             }
             self.add(joining, Arc::from(member));
@@ -145,8 +150,8 @@ impl DecisionBuilder<'_> {
         }
     }
 
-    /// Whether the group has room for a member. In PreparingRebalance only members that have rejoined count, so that the last ones are
-    /// excluded after `group.max.size` was lowered.
+    /// Whether the group has room for a member. In PreparingRebalance only members that have
+    /// rejoined count, so that the last ones are excluded after `group.max.size` was lowered.
     fn accepts(&self, member: &str) -> bool {
         let (group, max) = (&self.group, self.context.config.max_size);
         let known = group.members.get(member);
@@ -161,7 +166,8 @@ impl DecisionBuilder<'_> {
         }
     }
 
-    /// Reports the eviction of a member that rejoins a full group after `group.max.size` was lowered.
+    /// Reports the eviction of a member that rejoins a full group after `group.max.size` was
+    /// lowered.
     fn no_room_for(&mut self, member: &str) {
         let Some(known) = self.group.members.get(member) else { return };
         let eviction = Eviction {
@@ -212,23 +218,33 @@ impl DecisionBuilder<'_> {
             initial.member_added = true;
         }
         group.put(Member::joined(Arc::clone(&id), joining.request, joining.caller, joining.ticket));
-        // Start a timer that removes the new member if its join does not complete in time. It sends no heartbeats before the JoinGroup
-        // response, so its departure could not be detected otherwise.
+        // Start a timer that removes the new member if its join does not complete in time. It sends
+        // no heartbeats before the JoinGroup response, so its departure could not be detected
+        // otherwise.
         self.member_timer(&id, Some(NEW_MEMBER_JOIN_TIMEOUT_MS));
-        self.rebalance_or_complete(&format!("member {id} joins; client reason: {}", joining.reason()));
+        self.rebalance_or_complete(&format!(
+            "member {id} joins; client reason: {}",
+            joining.reason()
+        ));
     }
 
     /// Handles JoinGroup from an existing member.
     fn join_again(&mut self, joining: &Joining<'_>, member: &Arc<Member>) {
         let same = member.protocols == joining.request.protocols;
         let reason = match self.group.state {
-            ClassicState::Empty => return self.refuse(joining, &member.id, ErrorCode::UnknownMemberId),
+            ClassicState::Empty => {
+                return self.refuse(joining, &member.id, ErrorCode::UnknownMemberId);
+            }
             ClassicState::PreparingRebalance => "joins while the group rebalances",
-            ClassicState::CompletingRebalance if same => return self.resend_generation(joining, &member.id),
+            ClassicState::CompletingRebalance if same => {
+                return self.resend_generation(joining, &member.id);
+            }
             ClassicState::Stable if same && !self.group.is_leader(&member.id) => {
                 return self.resend_generation(joining, &member.id);
             }
-            ClassicState::Stable if self.group.is_leader(&member.id) => "leads the group and joins again",
+            ClassicState::Stable if self.group.is_leader(&member.id) => {
+                "leads the group and joins again"
+            }
             ClassicState::CompletingRebalance | ClassicState::Stable => "joins with other metadata",
         };
         let reason = format!("member {} {reason}; client reason: {}", member.id, joining.reason());
@@ -240,7 +256,8 @@ impl DecisionBuilder<'_> {
     pub(super) fn update(&mut self, joining: &Joining<'_>, id: &str) {
         let superseded = self.group.members.get(id).and_then(|member| member.joining);
         if let Some(ticket) = superseded {
-            // Fail the member's pending JoinGroup, which this retry supersedes. It needs a response to unblock its connection.
+            // Fail the member's pending JoinGroup, which this retry supersedes. It needs a response
+            // to unblock its connection.
             self.answer(ticket, join_refused(id, ErrorCode::RebalanceInProgress));
         }
         self.change(id, |member| {

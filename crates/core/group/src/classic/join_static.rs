@@ -1,8 +1,8 @@
 //! A static member rejoins without a member id and replaces its previous incarnation (KIP-345,
 //! `updateStaticMemberThenRebalanceOrCompleteJoin`).
 //!
-//! The old member id is fenced. A stable group whose protocol is unchanged does not rebalance: the member gets the current generation
-//! and its previous assignment.
+//! The old member id is fenced. A stable group whose protocol is unchanged does not rebalance: the
+//! member gets the current generation and its previous assignment.
 
 use std::sync::Arc;
 
@@ -14,11 +14,17 @@ use crate::event::{EventKind, replaced};
 use crate::state::classic::group::ClassicState;
 use crate::state::classic::member::Member;
 
-/// The first version whose response can list the members while instructing the leader to skip the assignment (KIP-814).
+/// The first version whose response can list the members while instructing the leader to skip the
+/// assignment (KIP-814).
 const SKIP_ASSIGNMENT_FROM: i16 = 9;
 
 impl DecisionBuilder<'_> {
-    pub(super) fn replace_static(&mut self, joining: &Joining<'_>, before: &Arc<str>, id: Arc<str>) {
+    pub(super) fn replace_static(
+        &mut self,
+        joining: &Joining<'_>,
+        before: &Arc<str>,
+        id: Arc<str>,
+    ) {
         let was_leader = self.group.is_leader(before);
         let old_leader = self.group.leader.clone();
         self.put_in_place(before, &id);
@@ -30,18 +36,22 @@ impl DecisionBuilder<'_> {
                     return self.same_generation(joining, &id, was_leader, old_leader);
                 }
                 self.prepare_rebalance(&format!(
-                    "static member {id} comes back, and the group's protocol changes; client reason: {}",
+                    "static member {id} comes back, and the group's protocol changes; client \
+                     reason: {}",
                     joining.reason()
                 ));
             }
             ClassicState::CompletingRebalance => {
-                // Restart the rebalance, because the group leader may be assigning partitions to the old member id.
+                // Restart the rebalance, because the group leader may be assigning partitions to
+                // the old member id.
                 self.prepare_rebalance(&format!(
                     "static member {id} comes back while the leader assigns; client reason: {}",
                     joining.reason()
                 ));
             }
-            ClassicState::PreparingRebalance | ClassicState::Empty => self.complete_join_if_all_are_there(),
+            ClassicState::PreparingRebalance | ClassicState::Empty => {
+                self.complete_join_if_all_are_there()
+            }
         }
     }
 
@@ -53,7 +63,10 @@ impl DecisionBuilder<'_> {
         let was_leader = self.group.is_leader(before);
         let last = self.timers.silent_ms(&self.group.id, before, self.context.now_ms);
         if let Some(removed) = self.group.remove(before) {
-            self.event(EventKind::Replaced, replaced(id, before, removed.instance_id.as_deref(), last));
+            self.event(
+                EventKind::Replaced,
+                replaced(id, before, removed.instance_id.as_deref(), last),
+            );
             self.group.put(Member { id: Arc::clone(id), is_new: false, ..Member::clone(&removed) });
         }
         if was_leader {
@@ -72,7 +85,8 @@ impl DecisionBuilder<'_> {
         if joining.version >= SKIP_ASSIGNMENT_FROM {
             answer.skip_assignment = was_leader;
         } else {
-            // Return the old leader id, so that the member acts as a follower and computes no assignment.
+            // Return the old leader id, so that the member acts as a follower and computes no
+            // assignment.
             answer.members.clear();
             answer.leader = old_leader.as_deref().unwrap_or_default().to_owned();
         }

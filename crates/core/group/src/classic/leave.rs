@@ -1,5 +1,5 @@
-//! LeaveGroup (key 13) for a classic group, from a member or from an admin client that lists instance ids
-//! (`classicGroupLeaveToClassicGroup`).
+//! LeaveGroup (key 13) for a classic group, from a member or from an admin client that lists
+//! instance ids (`classicGroupLeaveToClassicGroup`).
 
 use std::sync::Arc;
 
@@ -22,7 +22,8 @@ impl Shard {
         request: &LeaveGroupRequest,
     ) -> Decision {
         let refuse = |error: ErrorCode| {
-            let answer = LeaveGroupResponse { error_code: error.code(), ..LeaveGroupResponse::default() };
+            let answer =
+                LeaveGroupResponse { error_code: error.code(), ..LeaveGroupResponse::default() };
             Decision::answer(ticket, answer)
         };
         if request.group_id.is_empty() {
@@ -33,14 +34,20 @@ impl Shard {
         }
         let Some(group) = self.classic(&request.group_id) else {
             // There is no such classic group, so each listed member gets UNKNOWN_MEMBER_ID.
-            let members = request.members.iter().map(|member| respond(member, ErrorCode::UnknownMemberId));
-            let answer = LeaveGroupResponse { members: members.collect(), ..LeaveGroupResponse::default() };
+            let members =
+                request.members.iter().map(|member| respond(member, ErrorCode::UnknownMemberId));
+            let answer =
+                LeaveGroupResponse { members: members.collect(), ..LeaveGroupResponse::default() };
             return Decision::answer(ticket, answer);
         };
         let mut work = DecisionBuilder::new(context, &self.timers, ClassicGroup::clone(group));
-        let members: Vec<MemberResponse> = request.members.iter().map(|member| work.leaves(member)).collect();
-        let left: Vec<&str> =
-            members.iter().filter(|member| member.error_code == 0).map(|member| &*member.member_id).collect();
+        let members: Vec<MemberResponse> =
+            request.members.iter().map(|member| work.leaves(member)).collect();
+        let left: Vec<&str> = members
+            .iter()
+            .filter(|member| member.error_code == 0)
+            .map(|member| &*member.member_id)
+            .collect();
         if !left.is_empty() {
             let reason = format!("members ({}) left", left.join(", "));
             match work.group.state {

@@ -1,4 +1,5 @@
-//! Groups of the classic protocol: the group leader computes the assignment, and the coordinator tracks membership.
+//! Groups of the classic protocol: the group leader computes the assignment, and the coordinator
+//! tracks membership.
 //!
 //! | state | comes from | goes to, when |
 //! |---|---|---|
@@ -7,7 +8,8 @@
 //! | CompletingRebalance | PreparingRebalance | Stable: the leader has sent the assignment; PreparingRebalance: a member joins, leaves or times out |
 //! | Stable | CompletingRebalance; loading | PreparingRebalance: a member joins, leaves or times out |
 //!
-//! A "simple" group has no members and no protocol: it stores the offsets of consumers that use manual assignment.
+//! A "simple" group has no members and no protocol: it stores the offsets of consumers that use
+//! manual assignment.
 
 mod builder;
 mod heartbeat;

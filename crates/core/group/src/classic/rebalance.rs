@@ -19,7 +19,8 @@ impl DecisionBuilder<'_> {
         }
     }
 
-    /// Moves the group to PreparingRebalance, in which all members must rejoin (`prepareRebalance`).
+    /// Moves the group to PreparingRebalance, in which all members must rejoin
+    /// (`prepareRebalance`).
     pub(crate) fn prepare_rebalance(&mut self, reason: &str) {
         if self.group.state == ClassicState::CompletingRebalance {
             self.reset_assignments();
@@ -49,7 +50,8 @@ impl DecisionBuilder<'_> {
         }
     }
 
-    /// Delays the first rebalance of an empty group, because an application's members usually start in quick succession.
+    /// Delays the first rebalance of an empty group, because an application's members usually start
+    /// in quick succession.
     fn wait_for_more(&mut self) {
         let delay_ms = i64::from(self.context.config.initial_rebalance_delay_ms);
         let remaining_ms = (self.group.rebalance_timeout_ms() - delay_ms).max(0);
@@ -57,13 +59,15 @@ impl DecisionBuilder<'_> {
         self.join_timer(Some(delay_ms));
     }
 
-    /// Handles the expiry of the join timer: completes the join phase or extends the initial rebalance delay.
+    /// Handles the expiry of the join timer: completes the join phase or extends the initial
+    /// rebalance delay.
     pub(crate) fn join_time_is_up(&mut self) {
         let Some(initial) = self.group.initial else { return self.complete_join() };
         if !initial.member_added || initial.remaining_ms == 0 {
             return self.complete_join();
         }
-        let step_ms = i64::from(self.context.config.initial_rebalance_delay_ms).min(initial.remaining_ms);
+        let step_ms =
+            i64::from(self.context.config.initial_rebalance_delay_ms).min(initial.remaining_ms);
         self.group.initial = Some(InitialWait {
             delay_ms: step_ms,
             remaining_ms: (initial.remaining_ms - initial.delay_ms).max(0),
@@ -72,7 +76,8 @@ impl DecisionBuilder<'_> {
         self.join_timer(Some(step_ms));
     }
 
-    /// Completes the join phase if all members have joined (`maybeCompleteJoinPhase`), except during the initial rebalance delay.
+    /// Completes the join phase if all members have joined (`maybeCompleteJoinPhase`), except
+    /// during the initial rebalance delay.
     pub(super) fn complete_join_if_all_are_there(&mut self) {
         let preparing = self.group.state == ClassicState::PreparingRebalance;
         if preparing && self.group.initial.is_none() && self.group.all_joined() {
@@ -80,8 +85,8 @@ impl DecisionBuilder<'_> {
         }
     }
 
-    /// Starts the next generation and evicts members that did not rejoin (`completeClassicGroupJoin`). Static members stay until their
-    /// sessions expire.
+    /// Starts the next generation and evicts members that did not rejoin
+    /// (`completeClassicGroupJoin`). Static members stay until their sessions expire.
     pub(super) fn complete_join(&mut self) {
         self.group.initial = None;
         self.join_timer(None);
@@ -99,7 +104,8 @@ impl DecisionBuilder<'_> {
             self.remove_member(&id);
         }
         if !self.elect_leader() && !self.group.members.is_empty() {
-            // No member has rejoined, so wait another rebalance timeout for the remaining static members.
+            // No member has rejoined, so wait another rebalance timeout for the remaining static
+            // members.
             let wait_ms = self.group.rebalance_timeout_ms();
             self.event(EventKind::Rebalance, format!("no member came; waits another {wait_ms} ms"));
             return self.join_timer(Some(wait_ms));
@@ -132,7 +138,8 @@ impl DecisionBuilder<'_> {
             return self.out.records.push(record);
         }
         self.move_to(ClassicState::CompletingRebalance);
-        let (members, leader) = (self.group.members.len(), self.group.leader.clone().unwrap_or_default());
+        let (members, leader) =
+            (self.group.members.len(), self.group.leader.clone().unwrap_or_default());
         self.event(EventKind::Generation, format!("{members} members, leader {leader}"));
         let ids: Vec<Arc<str>> = self.group.members.keys().cloned().collect();
         for id in ids {
@@ -148,7 +155,8 @@ impl DecisionBuilder<'_> {
 
     /// The sync timer is due: evicts members that have not sent SyncGroup (`expirePendingSync`).
     pub(crate) fn sync_time_is_up(&mut self) {
-        let waiting = matches!(self.group.state, ClassicState::CompletingRebalance | ClassicState::Stable);
+        let waiting =
+            matches!(self.group.state, ClassicState::CompletingRebalance | ClassicState::Stable);
         let silent: Vec<Arc<str>> = self.group.pending_syncs.iter().cloned().collect();
         self.sync_timer(None);
         if !waiting || silent.is_empty() {
@@ -160,10 +168,14 @@ impl DecisionBuilder<'_> {
             self.evicted((Limit::Sync, limit_ms), id, &deadline, "did not ask for its assignment");
             self.remove_member(id);
         }
-        self.prepare_rebalance(&format!("{} members did not ask for their assignment", silent.len()));
+        self.prepare_rebalance(&format!(
+            "{} members did not ask for their assignment",
+            silent.len()
+        ));
     }
 
-    /// Evicts a member whose session or join timeout has expired (`expireClassicGroupMemberHeartbeat`).
+    /// Evicts a member whose session or join timeout has expired
+    /// (`expireClassicGroupMemberHeartbeat`).
     pub(crate) fn member_time_is_up(&mut self, id: &Arc<str>) {
         self.member_timer(id, None);
         let deadline = TimerKey::Member(Arc::clone(&self.group.id), Arc::clone(id));
@@ -191,14 +203,16 @@ impl DecisionBuilder<'_> {
     /// Starts or advances a rebalance after a member was removed.
     pub(super) fn without(&mut self, reason: &str) {
         match self.group.state {
-            ClassicState::Stable | ClassicState::CompletingRebalance => self.prepare_rebalance(reason),
+            ClassicState::Stable | ClassicState::CompletingRebalance => {
+                self.prepare_rebalance(reason)
+            }
             ClassicState::PreparingRebalance => self.complete_join_if_all_joined(),
             ClassicState::Empty => {}
         }
     }
 
-    /// Completes the join phase like [`DecisionBuilder::complete_join_if_all_are_there`], but also during the initial rebalance delay,
-    /// because the group may have no members left.
+    /// Completes the join phase like [`DecisionBuilder::complete_join_if_all_are_there`], but also
+    /// during the initial rebalance delay, because the group may have no members left.
     fn complete_join_if_all_joined(&mut self) {
         if self.group.state == ClassicState::PreparingRebalance && self.group.all_joined() {
             self.complete_join();

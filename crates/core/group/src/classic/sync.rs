@@ -1,7 +1,8 @@
-//! Handles SyncGroup (key 14) for a classic group: the group leader submits the assignment, and each member receives its part
-//! (`classicGroupSyncToClassicGroup`).
+//! Handles SyncGroup (key 14) for a classic group: the group leader submits the assignment, and
+//! each member receives its part (`classicGroupSyncToClassicGroup`).
 //!
-//! The group is stable as soon as the record of its generation is appended. The responses are sent when it is committed.
+//! The group is stable as soon as the record of its generation is appended. The responses are sent
+//! when it is committed.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -47,7 +48,8 @@ fn check(group: &ClassicGroup, request: &SyncGroupRequest) -> Result<(), ErrorCo
     if request.generation_id != group.generation {
         return Err(ErrorCode::IllegalGeneration);
     }
-    // Validate the protocol type and name only if present, because SyncGroup requests before version 5 omit them.
+    // Validate the protocol type and name only if present, because SyncGroup requests before
+    // version 5 omit them.
     let differs = |said: &Option<String>, known: &Option<Arc<str>>| {
         said.as_deref().is_some_and(|said| known.as_deref().is_some_and(|known| known != said))
     };
@@ -83,10 +85,14 @@ impl DecisionBuilder<'_> {
         }
     }
 
-    /// Stores the group leader's assignment and makes the group Stable. Members that the leader omitted get an empty assignment.
+    /// Stores the group leader's assignment and makes the group Stable. Members that the leader
+    /// omitted get an empty assignment.
     fn assign(&mut self, request: SyncGroupRequest) {
-        let mut given: BTreeMap<String, Vec<u8>> =
-            request.assignments.into_iter().map(|given| (given.member_id, given.assignment)).collect();
+        let mut given: BTreeMap<String, Vec<u8>> = request
+            .assignments
+            .into_iter()
+            .map(|given| (given.member_id, given.assignment))
+            .collect();
         let ids: Vec<Arc<str>> = self.group.members.keys().cloned().collect();
         for id in &ids {
             let assignment = given.remove(&**id).unwrap_or_default();

@@ -10,7 +10,8 @@ use headwater_metadata::{ConfigResource, Image, ResourceType};
 use self::share::ShareConfig;
 use self::streams::StreamsConfig;
 
-/// The group coordinator's limits and timeouts. They are passed to each operation, so configuration changes take effect immediately.
+/// The group coordinator's limits and timeouts. They are passed to each operation, so configuration
+/// changes take effect immediately.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupConfig {
     /// `group.min.session.timeout.ms`.
@@ -43,16 +44,27 @@ impl GroupConfig {
 
     /// The heartbeat interval of a consumer group.
     pub(crate) fn heartbeat_interval_ms(&self, image: &Image, group: &str) -> i32 {
-        of_group(image, group, "consumer.heartbeat.interval.ms", &self.consumer.heartbeat_interval_ms)
+        of_group(
+            image,
+            group,
+            "consumer.heartbeat.interval.ms",
+            &self.consumer.heartbeat_interval_ms,
+        )
     }
 
     /// The minimum time between two target assignments of a consumer group.
     pub(crate) fn assignment_interval_ms(&self, image: &Image, group: &str) -> i32 {
-        of_group(image, group, "consumer.assignment.interval.ms", &self.consumer.assignment_interval_ms)
+        of_group(
+            image,
+            group,
+            "consumer.assignment.interval.ms",
+            &self.consumer.assignment_interval_ms,
+        )
     }
 }
 
-/// The effective value of a group setting: the group's override clamped to the node's bounds, or the default.
+/// The effective value of a group setting: the group's override clamped to the node's bounds, or
+/// the default.
 pub(crate) fn of_group(image: &Image, group: &str, key: &str, broker: &Bounded) -> i32 {
     let resource = ConfigResource { kind: ResourceType::GROUP, name: Arc::from(group) };
     let own = image.configs.value(&resource, key);
@@ -90,14 +102,16 @@ pub struct Bounded {
 }
 
 impl Bounded {
-    /// Returns the setting's effective value for a group: the group's override, clamped to the minimum and maximum, or else the default.
+    /// Returns the setting's effective value for a group: the group's override, clamped to the
+    /// minimum and maximum, or else the default.
     #[must_use]
     pub fn of_group(&self, own: Option<i32>) -> i32 {
         own.map_or(self.default, |own| own.min(self.max).max(self.min))
     }
 }
 
-/// The directions in which a non-empty group may convert between the classic and consumer protocols.
+/// The directions in which a non-empty group may convert between the classic and consumer
+/// protocols.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MigrationPolicy {
     Disabled,

@@ -6,7 +6,8 @@ use headwater_metadata::{ConfigResource, Image, ResourceType};
 
 use super::{Bounded, of_group};
 
-/// The `group.streams.*` settings: the node's defaults, and the bounds for a group's `streams.*` overrides.
+/// The `group.streams.*` settings: the node's defaults, and the bounds for a group's `streams.*`
+/// overrides.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamsConfig {
     /// `group.streams.session.timeout.ms`.
@@ -50,21 +51,33 @@ impl StreamsConfig {
         let tags = image.configs.value(&resource, "streams.rack.aware.assignment.tags");
         GroupSettings {
             session_timeout_ms: value("streams.session.timeout.ms", &self.session_timeout_ms),
-            heartbeat_interval_ms: value("streams.heartbeat.interval.ms", &self.heartbeat_interval_ms),
-            assignment_interval_ms: value("streams.assignment.interval.ms", &self.assignment_interval_ms),
+            heartbeat_interval_ms: value(
+                "streams.heartbeat.interval.ms",
+                &self.heartbeat_interval_ms,
+            ),
+            assignment_interval_ms: value(
+                "streams.assignment.interval.ms",
+                &self.assignment_interval_ms,
+            ),
             initial_rebalance_delay_ms: value(
                 "streams.initial.rebalance.delay.ms",
                 &self.initial_rebalance_delay_ms,
             ),
             standby_replicas: value("streams.num.standby.replicas", &self.standby_replicas),
-            task_offset_interval_ms: value("streams.task.offset.interval.ms", &self.task_offset_interval_ms),
+            task_offset_interval_ms: value(
+                "streams.task.offset.interval.ms",
+                &self.task_offset_interval_ms,
+            ),
             acceptable_recovery_lag: lag
                 .and_then(|lag| lag.trim().parse().ok())
                 .unwrap_or(self.acceptable_recovery_lag),
             rack_aware_tags: match tags {
-                Some(tags) => {
-                    tags.split(',').map(str::trim).filter(|tag| !tag.is_empty()).map(str::to_owned).collect()
-                }
+                Some(tags) => tags
+                    .split(',')
+                    .map(str::trim)
+                    .filter(|tag| !tag.is_empty())
+                    .map(str::to_owned)
+                    .collect(),
                 None => self.rack_aware_tags.clone(),
             },
         }

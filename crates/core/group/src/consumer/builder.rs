@@ -36,8 +36,8 @@ pub(super) struct Target {
     pub(super) partitions: Arc<TopicPartitions>,
 }
 
-/// Collects the records, timer changes and events of one consumer group operation. The group itself changes only when those records are
-/// applied.
+/// Collects the records, timer changes and events of one consumer group operation. The group itself
+/// changes only when those records are applied.
 pub(super) struct DecisionBuilder<'a> {
     pub(super) context: &'a Context<'a>,
     pub(super) shard: &'a Shard,
@@ -48,7 +48,11 @@ pub(super) struct DecisionBuilder<'a> {
 }
 
 impl<'a> DecisionBuilder<'a> {
-    pub(super) fn new(context: &'a Context<'a>, shard: &'a Shard, group: Arc<ConsumerGroup>) -> Self {
+    pub(super) fn new(
+        context: &'a Context<'a>,
+        shard: &'a Shard,
+        group: Arc<ConsumerGroup>,
+    ) -> Self {
         let epoch = group.epoch;
         Self { context, shard, group, epoch, out: Decision::default() }
     }
@@ -59,7 +63,8 @@ impl<'a> DecisionBuilder<'a> {
     }
 
     pub(super) fn timer(&mut self, key: TimerKey, after_ms: Option<i32>) {
-        let deadline = after_ms.map(|after_ms| Deadline::after(self.context.now_ms, i64::from(after_ms)));
+        let deadline =
+            after_ms.map(|after_ms| Deadline::after(self.context.now_ms, i64::from(after_ms)));
         self.out.soft.push(Soft::Timer(key, deadline));
     }
 
@@ -78,7 +83,8 @@ impl<'a> DecisionBuilder<'a> {
         }
     }
 
-    /// Recomputes the group's metadata hash, and bumps the epoch if it changed or `why` is set (`updateSubscriptionMetadata`).
+    /// Recomputes the group's metadata hash, and bumps the epoch if it changed or `why` is set
+    /// (`updateSubscriptionMetadata`).
     pub(super) fn update_metadata(
         &mut self,
         why: Option<String>,
@@ -87,13 +93,15 @@ impl<'a> DecisionBuilder<'a> {
     ) -> Subscribed {
         let group = Arc::clone(&self.group);
         let subscriptions = subscriptions_with(&group, old, new);
-        let hash = metadata_hash(self.context.image, subscriptions.topics.keys().map(|topic| &**topic));
+        let hash =
+            metadata_hash(self.context.image, subscriptions.topics.keys().map(|topic| &**topic));
         let comes_back =
             new.instance_id.as_ref().is_some_and(|instance| group.instances.contains_key(instance));
         let is_new = !group.members.contains_key(&new.id) && !comes_back;
         let kind = subscriptions.kind(group.members.len() + usize::from(is_new));
         let mut epoch = group.epoch;
-        let changed = (hash != group.metadata_hash).then(|| "topics of the group changed".to_owned());
+        let changed =
+            (hash != group.metadata_hash).then(|| "topics of the group changed".to_owned());
         if let Some(why) = why.or(changed) {
             epoch += 1;
             self.epoch = epoch;
@@ -122,8 +130,8 @@ impl<'a> DecisionBuilder<'a> {
         self.out.soft.push(Soft::MetadataRefresh(Arc::clone(&self.group.id), refresh));
     }
 
-    /// Recomputes the target assignment if it is older than the group epoch and the assignment interval has passed
-    /// (`maybeUpdateTargetAssignment`).
+    /// Recomputes the target assignment if it is older than the group epoch and the assignment
+    /// interval has passed (`maybeUpdateTargetAssignment`).
     pub(super) fn update_target(
         &mut self,
         subscribed: &Subscribed,
@@ -141,13 +149,18 @@ impl<'a> DecisionBuilder<'a> {
             Ok(computed) => computed,
             Err(error) => {
                 let epoch = subscribed.epoch;
-                let message = format!("Failed to compute a new target assignment for epoch {epoch}: {error}");
+                let message =
+                    format!("Failed to compute a new target assignment for epoch {epoch}: {error}");
                 return refuse(ErrorCode::UnknownServerError, message);
             }
         };
         let (members, name) = (computed.members, assignor.name);
         self.out.records.extend(computed.records);
-        self.out.records.push(records::target_epoch(&group.id, subscribed.epoch, self.context.wall_ms));
+        self.out.records.push(records::target_epoch(
+            &group.id,
+            subscribed.epoch,
+            self.context.wall_ms,
+        ));
         self.event(
             EventKind::Generation,
             subscribed.epoch,
@@ -156,11 +169,13 @@ impl<'a> DecisionBuilder<'a> {
         Ok(Target { epoch: subscribed.epoch, partitions: computed.of_member })
     }
 
-    /// Whether the assignment interval has passed. It counts as passed if the clock was set back. Apache Kafka waits for the clock to
-    /// catch up, leaving new members idle and the partitions of departed members unassigned.
+    /// Whether the assignment interval has passed. It counts as passed if the clock was set back.
+    /// Apache Kafka waits for the clock to catch up, leaving new members idle and the partitions of
+    /// departed members unassigned.
     fn may_compute_target(&self) -> bool {
-        let interval_ms =
-            i64::from(self.context.config.assignment_interval_ms(self.context.image, &self.group.id));
+        let interval_ms = i64::from(
+            self.context.config.assignment_interval_ms(self.context.image, &self.group.id),
+        );
         let last_ms = self.group.assignment_timestamp_ms;
         last_ms == 0 || interval_ms == 0 || self.context.since_ms(last_ms) >= interval_ms
     }
@@ -191,8 +206,8 @@ impl<'a> DecisionBuilder<'a> {
             Err(Fenced) => {
                 return refuse(
                     ErrorCode::FencedMemberEpoch,
-                    "The consumer group member is in a unknown state. The member must abandon all its \
-                     partitions and rejoin.",
+                    "The consumer group member is in a unknown state. The member must abandon all \
+                     its partitions and rejoin.",
                 );
             }
         };
@@ -211,9 +226,12 @@ impl<'a> DecisionBuilder<'a> {
         if !member.is_reconciled_to(target_epoch) || target_epoch < self.epoch {
             return;
         }
-        let replaced = member.instance_id.as_ref().and_then(|instance| group.instances.get(instance));
-        let mut others =
-            group.members.values().filter(|other| other.id != member.id && Some(&other.id) != replaced);
+        let replaced =
+            member.instance_id.as_ref().and_then(|instance| group.instances.get(instance));
+        let mut others = group
+            .members
+            .values()
+            .filter(|other| other.id != member.id && Some(&other.id) != replaced);
         if others.all(|other| other.is_reconciled_to(target_epoch)) {
             let reason = format!("member {} is the last one to have what it shall have", member.id);
             self.event(EventKind::Stable, target_epoch, reason);
@@ -222,7 +240,11 @@ impl<'a> DecisionBuilder<'a> {
 }
 
 /// The group's subscriptions after one member's change (`computeSubscribedTopicNames`).
-fn subscriptions_with(group: &ConsumerGroup, old: &ConsumerMember, new: &ConsumerMember) -> Subscriptions {
+fn subscriptions_with(
+    group: &ConsumerGroup,
+    old: &ConsumerMember,
+    new: &ConsumerMember,
+) -> Subscriptions {
     let mut subscriptions = group.subscriptions.clone();
     if let Some(regex) = old.regex().filter(|regex| new.regex() != Some(regex))
         && subscriptions.members_of(regex) == 1

@@ -1,4 +1,5 @@
-//! Validation of a ConsumerGroupHeartbeat request that needs no group state (`GroupCoordinatorService`).
+//! Validation of a ConsumerGroupHeartbeat request that needs no group state
+//! (`GroupCoordinatorService`).
 
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
@@ -25,7 +26,9 @@ pub fn check_heartbeat(
 ) -> Result<(), (ErrorCode, String)> {
     let invalid = |message: &str| Err((ErrorCode::InvalidRequest, message.to_owned()));
     let epoch = request.member_epoch;
-    if (version >= CLIENTS_OWN_ID_FROM || epoch > 0 || epoch == LEAVE_EPOCH) && is_blank(&request.member_id) {
+    if (version >= CLIENTS_OWN_ID_FROM || epoch > 0 || epoch == LEAVE_EPOCH)
+        && is_blank(&request.member_id)
+    {
         return invalid("MemberId can't be empty.");
     }
     if is_blank(&request.group_id) {
@@ -46,7 +49,8 @@ pub fn check_heartbeat(
         }
         if request.subscribed_topic_names.is_none() && request.subscribed_topic_regex.is_none() {
             return invalid(
-                "Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.",
+                "Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when \
+                 (re-)joining.",
             );
         }
     } else if epoch == AWAY_EPOCH {
@@ -57,9 +61,12 @@ pub fn check_heartbeat(
         return invalid("MemberEpoch is invalid.");
     }
     let assignors = &config.consumer.assignors;
-    if let Some(wanted) = request.server_assignor.as_ref().filter(|wanted| !assignors.contains(wanted)) {
+    if let Some(wanted) =
+        request.server_assignor.as_ref().filter(|wanted| !assignors.contains(wanted))
+    {
         let supported = assignors.join(", ");
-        let message = format!("ServerAssignor {wanted} is not supported. Supported assignors: {supported}.");
+        let message =
+            format!("ServerAssignor {wanted} is not supported. Supported assignors: {supported}.");
         return Err((ErrorCode::UnsupportedAssignor, message));
     }
     Ok(())
@@ -94,15 +101,20 @@ mod tests {
         assert_eq!(words(&without_id, 0), "", "the coordinator gives one");
         assert_eq!(words(&without_id, 1), "INVALID_REQUEST MemberId can't be empty.");
         let owns = ConsumerGroupHeartbeatRequest { topic_partitions: None, ..joins() };
-        assert_eq!(words(&owns, 1), "INVALID_REQUEST TopicPartitions must be empty when (re-)joining.");
+        assert_eq!(
+            words(&owns, 1),
+            "INVALID_REQUEST TopicPartitions must be empty when (re-)joining."
+        );
         let away = ConsumerGroupHeartbeatRequest { member_epoch: AWAY_EPOCH, ..joins() };
         assert_eq!(words(&away, 1), "INVALID_REQUEST InstanceId can't be null.");
         let lower = ConsumerGroupHeartbeatRequest { member_epoch: -3, ..joins() };
         assert_eq!(words(&lower, 1), "INVALID_REQUEST MemberEpoch is invalid.");
-        let other = ConsumerGroupHeartbeatRequest { server_assignor: Some("x".to_owned()), ..joins() };
+        let other =
+            ConsumerGroupHeartbeatRequest { server_assignor: Some("x".to_owned()), ..joins() };
         assert_eq!(
             words(&other, 1),
-            "UNSUPPORTED_ASSIGNOR ServerAssignor x is not supported. Supported assignors: uniform, range."
+            "UNSUPPORTED_ASSIGNOR ServerAssignor x is not supported. Supported assignors: uniform, \
+             range."
         );
     }
 }

@@ -1,7 +1,9 @@
-//! JoinGroup from a classic member to a group of the consumer protocol (`classicGroupJoinToConsumerGroup`).
+//! JoinGroup from a classic member to a group of the consumer protocol
+//! (`classicGroupJoinToConsumerGroup`).
 //!
-//! The member is reconciled like any other, but its protocol has no revocation step and no epochs. It gets its epoch as the generation,
-//! is never the leader, receives its assignment through SyncGroup, and must rejoin whenever that changes.
+//! The member is reconciled like any other, but its protocol has no revocation step and no epochs.
+//! It gets its epoch as the generation, is never the leader, receives its assignment through
+//! SyncGroup, and must rejoin whenever that changes.
 
 use std::sync::Arc;
 
@@ -67,7 +69,8 @@ impl DecisionBuilder<'_> {
         }
         let is_unknown = request.member_id == UNKNOWN_MEMBER;
         let id: Arc<str> = if is_unknown {
-            let random = Uuid::from_random((self.context.random >> 64) as u64, self.context.random as u64);
+            let random =
+                Uuid::from_random((self.context.random >> 64) as u64, self.context.random as u64);
             Arc::from(random.to_string())
         } else {
             Arc::from(request.member_id.as_str())
@@ -83,7 +86,10 @@ impl DecisionBuilder<'_> {
         }
         let metadata = request.protocols.first().map(|protocol| protocol.metadata.as_slice());
         let Some(subscription) = metadata.and_then(embedded::subscription) else {
-            return refuse(ErrorCode::UnknownServerError, "the embedded consumer protocol is malformed");
+            return refuse(
+                ErrorCode::UnknownServerError,
+                "the embedded consumer protocol is malformed",
+            );
         };
         let member = match instance {
             None => match group.members.get(&id) {
@@ -111,7 +117,8 @@ impl DecisionBuilder<'_> {
         subscription: ConsumerProtocolSubscription,
     ) -> Result<ConsumerMember, Refusal> {
         let group = Arc::clone(&self.group);
-        let holder = request.group_instance_id.as_deref().and_then(|instance| group.static_member(instance));
+        let holder =
+            request.group_instance_id.as_deref().and_then(|instance| group.static_member(instance));
         let downgrades = holder.is_some_and(|holder| self.downgrades_with(holder));
         let owned = owned_partitions(self.context, &subscription);
         let updated = joined(member, request, caller, subscription);
@@ -119,7 +126,8 @@ impl DecisionBuilder<'_> {
             self.out.records.push(records::subscription(&group.id, &updated));
         }
         let names_changed = updated.subscribed != member.subscribed;
-        let changed = self.update_regexes(member, &updated, caller)? != RegexChange::None || names_changed;
+        let changed =
+            self.update_regexes(member, &updated, caller)? != RegexChange::None || names_changed;
         let why = changed.then(|| {
             let (id, client) = (&updated.id, &updated.client_id);
             format!("classic member {id} (client {client}) joins or subscribes to other topics")
@@ -143,19 +151,26 @@ impl DecisionBuilder<'_> {
         Ok(reached)
     }
 
-    /// Downgrades the group when a classic member replaces the last consumer-protocol member, which was static.
+    /// Downgrades the group when a classic member replaces the last consumer-protocol member, which
+    /// was static.
     ///
-    /// The downgraded group always rebalances, whereas Apache Kafka skips the rebalance if the assignment is up to date. Without a
-    /// rebalance no member knows that it is the leader, so the partitions of an expanded or recreated topic would stay unassigned.
+    /// The downgraded group always rebalances, whereas Apache Kafka skips the rebalance if the
+    /// assignment is up to date. Without a rebalance no member knows that it is the leader, so the
+    /// partitions of an expanded or recreated topic would stay unassigned.
     fn downgrade_with(&mut self, joining: &ConsumerMember) {
-        let reason =
-            format!("downgrade group {} from consumer to classic: it has no leader yet", self.group.id);
+        let reason = format!(
+            "downgrade group {} from consumer to classic: it has no leader yet",
+            self.group.id
+        );
         self.downgrade(&Downgrade { leaving: &[], joining: Some(joining), rebalance: reason });
     }
 }
 
 /// The partitions that the member reports as owned, by topic id.
-fn owned_partitions(context: &Context<'_>, subscription: &ConsumerProtocolSubscription) -> Vec<Owned> {
+fn owned_partitions(
+    context: &Context<'_>,
+    subscription: &ConsumerProtocolSubscription,
+) -> Vec<Owned> {
     let topics = subscription.owned_partitions.iter().filter_map(|topic| {
         let topic_id = context.image.topics.id_of(&topic.topic)?;
         Some(Owned { topic_id, partitions: topic.partitions.clone() })
@@ -171,8 +186,10 @@ fn joined(
     subscription: ConsumerProtocolSubscription,
 ) -> ConsumerMember {
     let protocols = request.protocols.iter();
-    let supported_protocols =
-        protocols.map(|known| ClassicProtocol { name: known.name.clone(), metadata: known.metadata.clone() });
+    let supported_protocols = protocols.map(|known| ClassicProtocol {
+        name: known.name.clone(),
+        metadata: known.metadata.clone(),
+    });
     let classic = ClassicMemberMetadata {
         session_timeout_ms: request.session_timeout_ms,
         supported_protocols: supported_protocols.collect(),
@@ -180,7 +197,10 @@ fn joined(
     let instance_id = request.group_instance_id.as_deref().map(Arc::from);
     ConsumerMember {
         instance_id: instance_id.or_else(|| member.instance_id.clone()),
-        rack_id: subscription.rack_id.filter(|rack| !rack.is_empty()).or_else(|| member.rack_id.clone()),
+        rack_id: subscription
+            .rack_id
+            .filter(|rack| !rack.is_empty())
+            .or_else(|| member.rack_id.clone()),
         rebalance_timeout_ms: match request.rebalance_timeout_ms {
             NOT_SAID => member.rebalance_timeout_ms,
             said => said,

@@ -1,4 +1,5 @@
-//! SyncGroup, Heartbeat and LeaveGroup of classic members of a consumer group (`classicGroup…ToConsumerGroup`).
+//! SyncGroup, Heartbeat and LeaveGroup of classic members of a consumer group
+//! (`classicGroup…ToConsumerGroup`).
 
 use std::sync::Arc;
 
@@ -116,7 +117,8 @@ fn find_leaving<'a>(
         error: ErrorCode::UnknownMemberId,
         message: format!("Instance id {instance} is unknown."),
     })?;
-    // Validate the member id only if present, because an admin client may send only the instance id.
+    // Validate the member id only if present, because an admin client may send only the instance
+    // id.
     if identity.member_id != UNKNOWN_MEMBER {
         check_not_fenced(holder, &identity.member_id, instance)?;
     }
@@ -130,21 +132,26 @@ impl DecisionBuilder<'_> {
         let (member, session_ms) =
             group.classic_member(&request.member_id, instance, request.generation_id)?;
         let protocol = member.classic_protocol().unwrap_or_default();
-        let differs = |said: &Option<String>, known: &str| said.as_deref().is_some_and(|said| said != known);
+        let differs =
+            |said: &Option<String>, known: &str| said.as_deref().is_some_and(|said| said != known);
         if differs(&request.protocol_type, CONSUMER) || differs(&request.protocol_name, protocol) {
             return Err(ErrorCode::InconsistentGroupProtocol);
         }
-        if group.assignment_epoch > member.epoch && member.state != MemberState::UnrevokedPartitions {
+        if group.assignment_epoch > member.epoch && member.state != MemberState::UnrevokedPartitions
+        {
             self.expect_join(member);
             return Err(ErrorCode::RebalanceInProgress);
         }
         let sync = TimerKey::MemberSync(Arc::clone(&group.id), Arc::clone(&member.id));
         self.timer(sync, None);
         self.session_timer(&member.id, Some(session_ms));
-        let metadata = member.classic.as_ref().and_then(|classic| classic.supported_protocols.first());
-        let version = metadata.and_then(|protocol| embedded::version(&protocol.metadata)).unwrap_or(0);
+        let metadata =
+            member.classic.as_ref().and_then(|classic| classic.supported_protocols.first());
+        let version =
+            metadata.and_then(|protocol| embedded::version(&protocol.metadata)).unwrap_or(0);
         let has = member.assigned.iter();
-        let has = has.map(|(topic, partitions)| (*topic, partitions.keys().copied().collect())).collect();
+        let has =
+            has.map(|(topic, partitions)| (*topic, partitions.keys().copied().collect())).collect();
         Ok(SyncGroupResponse {
             protocol_type: request.protocol_type.clone(),
             protocol_name: request.protocol_name.clone(),

@@ -1,4 +1,5 @@
-//! ConsumerGroupDescribe (key 69): the current state of a consumer group (`ConsumerGroup.asDescribedGroup`).
+//! ConsumerGroupDescribe (key 69): the current state of a consumer group
+//! (`ConsumerGroup.asDescribedGroup`).
 
 use std::collections::BTreeMap;
 
@@ -17,7 +18,11 @@ const CLASSIC_MEMBER: i8 = 0;
 const CONSUMER_MEMBER: i8 = 1;
 
 impl Shard {
-    pub(crate) fn describe_consumer_group(&self, context: &Context<'_>, id: &str) -> DescribedGroup {
+    pub(crate) fn describe_consumer_group(
+        &self,
+        context: &Context<'_>,
+        id: &str,
+    ) -> DescribedGroup {
         let described = DescribedGroup { group_id: id.to_owned(), ..DescribedGroup::default() };
         let group = match self.known_consumer_group(id) {
             Ok(group) => group,
@@ -35,8 +40,14 @@ impl Shard {
             group_epoch: group.epoch,
             assignment_epoch: group.assignment_epoch,
             assignor_name: group.preferred_assignor(None, None).unwrap_or(configured),
-            // List members in descending id order. Kafka's hash table yields sequential ids in that order, and Kafka's tests rely on it.
-            members: group.members.values().rev().map(|known| member(context, group, known)).collect(),
+            // List members in descending id order. Kafka's hash table yields sequential ids in that
+            // order, and Kafka's tests rely on it.
+            members: group
+                .members
+                .values()
+                .rev()
+                .map(|known| member(context, group, known))
+                .collect(),
             ..described
         }
     }

@@ -1,4 +1,5 @@
-//! A consumer group becomes a classic group when its last consumer-protocol member is gone (`convertToClassicGroup`).
+//! A consumer group becomes a classic group when its last consumer-protocol member is gone
+//! (`convertToClassicGroup`).
 
 use std::sync::Arc;
 
@@ -22,23 +23,29 @@ pub(super) struct Downgrade<'a> {
 }
 
 impl DecisionBuilder<'_> {
-    /// Downgrades the group to the classic protocol if only classic members remain without those in `leaving`. Returns whether it did.
+    /// Downgrades the group to the classic protocol if only classic members remain without those in
+    /// `leaving`. Returns whether it did.
     pub(super) fn downgrade_without(&mut self, leaving: &[Arc<ConsumerMember>]) -> bool {
         let group = Arc::clone(&self.group);
         let leaving_classic = leaving.iter().filter(|member| member.classic.is_some()).count();
         let stay = group.members.len() - leaving.len();
-        if group.classic_members - leaving_classic != stay || stay == 0 || !self.may_downgrade(stay) {
+        if group.classic_members - leaving_classic != stay || stay == 0 || !self.may_downgrade(stay)
+        {
             return false;
         }
-        let reason = format!("downgrade group {} from consumer to classic for member leaving", group.id);
+        let reason =
+            format!("downgrade group {} from consumer to classic for member leaving", group.id);
         self.downgrade(&Downgrade { leaving, joining: None, rebalance: reason });
         true
     }
 
-    /// Whether the group downgrades to the classic protocol when a classic member replaces the static member `replaced`.
+    /// Whether the group downgrades to the classic protocol when a classic member replaces the
+    /// static member `replaced`.
     pub(super) fn downgrades_with(&self, replaced: &ConsumerMember) -> bool {
         let members = self.group.members.len();
-        replaced.classic.is_none() && self.group.classic_members == members - 1 && self.may_downgrade(members)
+        replaced.classic.is_none()
+            && self.group.classic_members == members - 1
+            && self.may_downgrade(members)
     }
 
     fn may_downgrade(&self, members: usize) -> bool {
@@ -51,8 +58,8 @@ impl DecisionBuilder<'_> {
         let replaced = downgrade.joining.and_then(|joining| {
             group.instances.get(joining.instance_id.as_ref()?).map(|holder| (holder, &joining.id))
         });
-        // Write the replaced static member's tombstones under the new member id, because this operation has already moved its records to
-        // that id.
+        // Write the replaced static member's tombstones under the new member id, because this
+        // operation has already moved its records to that id.
         self.out.records.extend(group_tombstones(&group, |id| match &replaced {
             Some((holder, joining)) if ***holder == *id => joining,
             _ => id,
@@ -70,7 +77,8 @@ impl DecisionBuilder<'_> {
         self.out.records.extend(done.records);
         self.out.replies.extend(done.replies);
         self.out.events.extend(done.events);
-        // Keep only the classic group's in-memory changes, because the consumer group's tombstone discards its in-memory state.
+        // Keep only the classic group's in-memory changes, because the consumer group's tombstone
+        // discards its in-memory state.
         self.out.soft = done.soft;
     }
 
@@ -94,7 +102,8 @@ impl DecisionBuilder<'_> {
         let protocol = classic.protocol.clone().unwrap_or_default();
         let members: Vec<Arc<Member>> = classic.members.values().cloned().collect();
         for member in members {
-            let holder = member.instance_id.as_ref().and_then(|instance| group.instances.get(instance));
+            let holder =
+                member.instance_id.as_ref().and_then(|instance| group.instances.get(instance));
             let target = group.target(holder.unwrap_or(&member.id));
             let version = embedded::version(member.metadata(&protocol)).unwrap_or(0);
             let assignment = embedded::assignment_bytes(self.context.image, &target, version);

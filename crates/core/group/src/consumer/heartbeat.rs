@@ -1,5 +1,5 @@
-//! ConsumerGroupHeartbeat (key 68): a member joins, reports its subscription and owned partitions, and receives its assignment
-//! (`GroupMetadataManager.consumerGroupHeartbeat`).
+//! ConsumerGroupHeartbeat (key 68): a member joins, reports its subscription and owned partitions,
+//! and receives its assignment (`GroupMetadataManager.consumerGroupHeartbeat`).
 //!
 //! | member epoch | meaning |
 //! |---|---|
@@ -8,8 +8,8 @@
 //! | −1 | leaves (`leave.rs`) |
 //! | −2 | a static member leaves temporarily (`leave.rs`) |
 //!
-//! A subscription change bumps the group epoch. The next heartbeat computes the target assignment, and each member converges to it
-//! through its own heartbeats (`reconcile.rs`).
+//! A subscription change bumps the group epoch. The next heartbeat computes the target assignment,
+//! and each member converges to it through its own heartbeats (`reconcile.rs`).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -88,9 +88,13 @@ impl Shard {
                 Ok(DecisionBuilder::new(context, self, Arc::new(ConsumerGroup::new(Arc::from(id)))))
             }
             None => refuse(ErrorCode::GroupIdNotFound, format!("Consumer group {id} not found.")),
-            Some((_, Group::Consumer(group))) => Ok(DecisionBuilder::new(context, self, Arc::clone(group))),
+            Some((_, Group::Consumer(group))) => {
+                Ok(DecisionBuilder::new(context, self, Arc::clone(group)))
+            }
             Some((_, Group::Classic(group))) if joins => self.upgrade(context, group),
-            Some(_) => refuse(ErrorCode::GroupIdNotFound, format!("Group {id} is not a consumer group.")),
+            Some(_) => {
+                refuse(ErrorCode::GroupIdNotFound, format!("Group {id} is not a consumer group."))
+            }
         }
     }
 }
@@ -103,7 +107,8 @@ impl DecisionBuilder<'_> {
             && group.members.len() >= max
             && (member.is_empty() || !group.members.contains_key(member))
         {
-            let message = format!("The consumer group has reached its maximum capacity of {max} members.");
+            let message =
+                format!("The consumer group has reached its maximum capacity of {max} members.");
             return refuse(ErrorCode::GroupMaxSizeReached, message);
         }
         Ok(())
@@ -141,13 +146,17 @@ impl DecisionBuilder<'_> {
             Some(self.context.config.session_timeout_ms(self.context.image, &group.id)),
         );
         let is_full = request.rebalance_timeout_ms != NOT_SAID
-            && (request.subscribed_topic_names.is_some() || request.subscribed_topic_regex.is_some())
+            && (request.subscribed_topic_names.is_some()
+                || request.subscribed_topic_regex.is_some())
             && request.topic_partitions.is_some();
         let tells = request.member_epoch == 0 || is_full || reached.assigned != member.assigned;
         Ok(ConsumerGroupHeartbeatResponse {
             member_id: Some(reached.id.to_string()),
             member_epoch: reached.epoch,
-            heartbeat_interval_ms: self.context.config.heartbeat_interval_ms(self.context.image, &group.id),
+            heartbeat_interval_ms: self
+                .context
+                .config
+                .heartbeat_interval_ms(self.context.image, &group.id),
             assignment: tells.then(|| to_answer(&reached.assigned)),
             ..ConsumerGroupHeartbeatResponse::default()
         })
@@ -166,7 +175,8 @@ fn why(group: &ConsumerGroup, old: &ConsumerMember, new: &ConsumerMember) -> Str
     }
 }
 
-/// Returns a copy of the group member with the heartbeat request's fields applied. Fields that the request omits keep their values.
+/// Returns a copy of the group member with the heartbeat request's fields applied. Fields that the
+/// request omits keep their values.
 fn updated(
     member: &ConsumerMember,
     request: &ConsumerGroupHeartbeatRequest,

@@ -1,4 +1,5 @@
-//! Finds or creates the member that sent a request (`getOrMaybeSubscribeDynamicConsumerGroupMember`, `…Static…`).
+//! Finds or creates the member that sent a request
+//! (`getOrMaybeSubscribeDynamicConsumerGroupMember`, `…Static…`).
 //!
 //! | sender | join | later heartbeat |
 //! |---|---|---|
@@ -7,7 +8,8 @@
 //! | a static member, instance released (−2) | replaces it and inherits its assignment | FENCED_INSTANCE_ID under another id |
 //! | a static member, instance in use | UNRELEASED_INSTANCE_ID | FENCED_INSTANCE_ID under another id |
 //!
-//! If the old or the new member uses the classic protocol, the instance id need not be released first.
+//! If the old or the new member uses the classic protocol, the instance id need not be released
+//! first.
 
 use std::sync::Arc;
 
@@ -34,26 +36,40 @@ impl ConsumerGroup {
     }
 
     /// Looks up a static member by instance id, and validates its member id.
-    pub(super) fn known_static(&self, member: &str, instance: &str) -> Result<&Arc<ConsumerMember>, Refusal> {
+    pub(super) fn known_static(
+        &self,
+        member: &str,
+        instance: &str,
+    ) -> Result<&Arc<ConsumerMember>, Refusal> {
         let Some(holder) = self.static_member(instance) else {
-            return refuse(ErrorCode::UnknownMemberId, format!("Instance id {instance} is unknown."));
+            return refuse(
+                ErrorCode::UnknownMemberId,
+                format!("Instance id {instance} is unknown."),
+            );
         };
         check_not_fenced(holder, member, instance)?;
         Ok(holder)
     }
 }
 
-pub(super) fn check_not_fenced(holder: &ConsumerMember, member: &str, instance: &str) -> Result<(), Refusal> {
+pub(super) fn check_not_fenced(
+    holder: &ConsumerMember,
+    member: &str,
+    instance: &str,
+) -> Result<(), Refusal> {
     if &*holder.id == member {
         return Ok(());
     }
-    let message =
-        format!("Static member {member} with instance id {instance} was fenced by member {}.", holder.id);
+    let message = format!(
+        "Static member {member} with instance id {instance} was fenced by member {}.",
+        holder.id
+    );
     refuse(ErrorCode::FencedInstanceId, message)
 }
 
 impl DecisionBuilder<'_> {
-    /// Looks up or creates the member that sent a heartbeat, and validates its epoch. Returns the member's state before the heartbeat.
+    /// Looks up or creates the member that sent a heartbeat, and validates its epoch. Returns the
+    /// member's state before the heartbeat.
     pub(super) fn find_or_make(
         &mut self,
         id: &Arc<str>,
@@ -92,8 +108,8 @@ impl DecisionBuilder<'_> {
         };
         if !speaks_classic && holder.classic.is_none() && holder.epoch != AWAY_EPOCH {
             let message = format!(
-                "Static member {id} with instance id {instance} cannot join the group because the instance id is \
-                 owned by {} member.",
+                "Static member {id} with instance id {instance} cannot join the group because the \
+                 instance id is owned by {} member.",
                 holder.id
             );
             return refuse(ErrorCode::UnreleasedInstanceId, message);
@@ -105,7 +121,11 @@ impl DecisionBuilder<'_> {
             ..ConsumerMember::clone(holder)
         };
         let last = self.shard.timers.silent_ms(&group.id, &holder.id, self.context.now_ms);
-        self.event(EventKind::Replaced, group.epoch, replaced(id, &holder.id, Some(instance), last));
+        self.event(
+            EventKind::Replaced,
+            group.epoch,
+            replaced(id, &holder.id, Some(instance), last),
+        );
         self.forget_timers(&holder.id);
         self.out.records.extend(records::member_tombstones(&group.id, &holder.id));
         self.out.records.push(records::subscription(&group.id, &member));
@@ -116,13 +136,17 @@ impl DecisionBuilder<'_> {
 }
 
 /// Validates the member epoch of a heartbeat (`throwIfConsumerGroupMemberEpochIsInvalid`).
-fn check_epoch(member: &ConsumerMember, epoch: i32, owned: Option<&[Owned]>) -> Result<(), Refusal> {
+fn check_epoch(
+    member: &ConsumerMember,
+    epoch: i32,
+    owned: Option<&[Owned]>,
+) -> Result<(), Refusal> {
     let known = member.epoch;
     let relation = if epoch > known {
         "greater"
     } else {
-        // A member that missed a heartbeat response sends its previous epoch. Accept that epoch if the member owns only assigned
-        // partitions.
+        // A member that missed a heartbeat response sends its previous epoch. Accept that epoch if
+        // the member owns only assigned partitions.
         let asks_again = epoch == member.previous_epoch && has_only(owned, member);
         if epoch == 0 || epoch == known || asks_again {
             return Ok(());
@@ -130,8 +154,8 @@ fn check_epoch(member: &ConsumerMember, epoch: i32, owned: Option<&[Owned]>) -> 
         "smaller"
     };
     let message = format!(
-        "The consumer group member has a {relation} member epoch ({epoch}) than the one known by the group \
-         coordinator ({known}). The member must abandon all its partitions and rejoin."
+        "The consumer group member has a {relation} member epoch ({epoch}) than the one known by \
+         the group coordinator ({known}). The member must abandon all its partitions and rejoin."
     );
     refuse(ErrorCode::FencedMemberEpoch, message)
 }
@@ -140,7 +164,10 @@ fn has_only(owned: Option<&[Owned]>, member: &ConsumerMember) -> bool {
     owned.is_some_and(|owned| {
         owned.iter().all(|topic| {
             member.assigned.contains_key(&topic.topic_id)
-                && topic.partitions.iter().all(|index| holds(&member.assigned, topic.topic_id, *index))
+                && topic
+                    .partitions
+                    .iter()
+                    .all(|index| holds(&member.assigned, topic.topic_id, *index))
         })
     })
 }

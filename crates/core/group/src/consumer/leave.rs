@@ -1,4 +1,5 @@
-//! A member leaves permanently or temporarily, or is fenced (`consumerGroupLeave`, `consumerGroupFenceMembers`).
+//! A member leaves permanently or temporarily, or is fenced (`consumerGroupLeave`,
+//! `consumerGroupFenceMembers`).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,7 +24,9 @@ impl Shard {
     pub(super) fn known_consumer_group(&self, id: &str) -> Result<&Arc<ConsumerGroup>, Refusal> {
         match self.groups.get(id) {
             Some(Group::Consumer(group)) => Ok(group),
-            Some(_) => refuse(ErrorCode::GroupIdNotFound, format!("Group {id} is not a consumer group.")),
+            Some(_) => {
+                refuse(ErrorCode::GroupIdNotFound, format!("Group {id} is not a consumer group."))
+            }
             None => refuse(ErrorCode::GroupIdNotFound, format!("Group {id} not found.")),
         }
     }
@@ -59,11 +62,17 @@ impl Shard {
     }
 }
 
-/// Returns the state of a static member that leaves temporarily: it keeps its assigned partitions and releases those pending revocation.
+/// Returns the state of a static member that leaves temporarily: it keeps its assigned partitions
+/// and releases those pending revocation.
 fn away(member: &ConsumerMember) -> ConsumerMember {
     let mut assigned = member.assigned.clone();
     assigned.values_mut().flat_map(BTreeMap::values_mut).for_each(|since| *since = 0);
-    ConsumerMember { epoch: AWAY_EPOCH, assigned, revoking: PartitionEpochs::new(), ..member.clone() }
+    ConsumerMember {
+        epoch: AWAY_EPOCH,
+        assigned,
+        revoking: PartitionEpochs::new(),
+        ..member.clone()
+    }
 }
 
 impl DecisionBuilder<'_> {
@@ -84,20 +93,27 @@ impl DecisionBuilder<'_> {
         for regex in group.subscriptions.regexes.keys() {
             if subscriptions.members_of(regex) == 0 {
                 self.out.records.push(records::regex_tombstone(&group.id, regex));
-                let topics = group.regexes.get(regex).into_iter().flat_map(|resolved| &resolved.topics);
+                let topics =
+                    group.regexes.get(regex).into_iter().flat_map(|resolved| &resolved.topics);
                 subscriptions.matches_no_more(topics);
             }
         }
-        let hash = metadata_hash(self.context.image, subscriptions.topics.keys().map(|topic| &**topic));
+        let hash =
+            metadata_hash(self.context.image, subscriptions.topics.keys().map(|topic| &**topic));
         let epoch = group.epoch + 1;
         self.out.records.push(records::epoch(&group.id, epoch, hash));
         if group.members.len() == members.len() {
-            // Reset the assignment timestamp, so that the next member does not wait for the assignment interval.
+            // Reset the assignment timestamp, so that the next member does not wait for the
+            // assignment interval.
             self.out.records.push(records::target_epoch(&group.id, epoch, 0));
             self.event(EventKind::Empty, epoch, "the last member is gone");
         } else {
             let ids: Vec<&str> = members.iter().map(|member| &*member.id).collect();
-            self.event(EventKind::Rebalance, epoch, format!("members ({}) are gone", ids.join(", ")));
+            self.event(
+                EventKind::Rebalance,
+                epoch,
+                format!("members ({}) are gone", ids.join(", ")),
+            );
         }
     }
 }

@@ -1,5 +1,5 @@
-//! A hash of the metadata of a group's topics. When it changes, the target assignment is out of date (`Utils.computeGroupHash`,
-//! `Utils.computeTopicHash`).
+//! A hash of the metadata of a group's topics. When it changes, the target assignment is out of
+//! date (`Utils.computeGroupHash`, `Utils.computeTopicHash`).
 
 use headwater_metadata::{Image, TopicImage};
 
@@ -8,7 +8,8 @@ use super::xxh3;
 /// The version of the hash input format.
 const MAGIC: u8 = 0;
 
-/// Hash input in the encoding of `hash4j`'s stream: little-endian numbers, and strings as UTF-16 followed by their length.
+/// Hash input in the encoding of `hash4j`'s stream: little-endian numbers, and strings as UTF-16
+/// followed by their length.
 #[derive(Default)]
 struct Input(Vec<u8>);
 
@@ -31,7 +32,8 @@ impl Input {
 /// Hashes the named topics that exist. The names must be sorted and unique.
 pub(crate) fn metadata_hash<'a>(image: &Image, topics: impl IntoIterator<Item = &'a str>) -> i64 {
     let mut all = Input::default();
-    // Kafka hashes topics in UTF-16 order of their names. Topic names are ASCII, so Rust's string order is the same.
+    // Kafka hashes topics in UTF-16 order of their names. Topic names are ASCII, so Rust's string
+    // order is the same.
     for topic in topics.into_iter().filter_map(|name| image.topics.by_name(name)) {
         all.long(topic_hash(image, topic));
     }
@@ -46,7 +48,8 @@ fn topic_hash(image: &Image, topic: &TopicImage) -> u64 {
     input.int(topic.partition_count());
     for (index, partition) in topic.partitions() {
         input.0.extend(index.0.to_le_bytes());
-        let racks = partition.replicas.iter().filter_map(|id| image.cluster.broker(*id)?.rack.as_deref());
+        let racks =
+            partition.replicas.iter().filter_map(|id| image.cluster.broker(*id)?.rack.as_deref());
         let mut racks: Vec<&str> = racks.collect();
         racks.sort_unstable_by(|a, b| a.encode_utf16().cmp(b.encode_utf16()));
         for rack in racks {
@@ -83,7 +86,8 @@ mod tests {
             replicas,
             ..PartitionRecord::default()
         };
-        let topic = |name: &str, id: u8| TopicRecord { name: name.to_owned(), topic_id: Uuid(id.into()) };
+        let topic =
+            |name: &str, id: u8| TopicRecord { name: name.to_owned(), topic_id: Uuid(id.into()) };
         let records: [MetadataRecord; 7] = [
             broker(1, "b").into(),
             broker(2, "a").into(),
@@ -98,13 +102,22 @@ mod tests {
         delta.apply(Provenance::default()).0
     }
 
-    /// The expected hashes come from `hash4j` 0.22, with the input that Kafka 4.3.1's `Utils.computeTopicHash` builds.
+    /// The expected hashes come from `hash4j` 0.22, with the input that Kafka 4.3.1's
+    /// `Utils.computeTopicHash` builds.
     #[test]
     fn hashes_topics_as_the_reference() {
         let image = image();
-        assert_eq!(metadata_hash(&image, ["t"]), 8_259_859_780_893_143_415, "brokers that are not known");
+        assert_eq!(
+            metadata_hash(&image, ["t"]),
+            8_259_859_780_893_143_415,
+            "brokers that are not known"
+        );
         assert_eq!(metadata_hash(&image, ["t", "u"]), -4_576_323_257_935_644_285, "racks in order");
-        assert_eq!(metadata_hash(&image, ["gone", "t"]), 8_259_859_780_893_143_415, "no such topic");
+        assert_eq!(
+            metadata_hash(&image, ["gone", "t"]),
+            8_259_859_780_893_143_415,
+            "no such topic"
+        );
         assert_eq!(metadata_hash(&image, ["gone"]), 0);
     }
 }

@@ -1,5 +1,5 @@
-//! Groups of the consumer protocol (KIP-848): the coordinator computes a target assignment, and each member converges to it through its
-//! own heartbeats, without pausing the others.
+//! Groups of the consumer protocol (KIP-848): the coordinator computes a target assignment, and
+//! each member converges to it through its own heartbeats, without pausing the others.
 //!
 //! | state of a group | when |
 //! |---|---|
@@ -8,9 +8,10 @@
 //! | Reconciling | a member has not reached the assignment epoch or its full target assignment |
 //! | Stable | all members are reconciled |
 //!
-//! The *group epoch* grows with every change that requires a new target assignment. The *assignment epoch* is the group epoch for which
-//! that was computed. The *member epoch* is the one that a member has reached. A partition has one owner, and is not reassigned until
-//! that member has acknowledged the revocation.
+//! The *group epoch* grows with every change that requires a new target assignment. The *assignment
+//! epoch* is the group epoch for which that was computed. The *member epoch* is the one that a
+//! member has reached. A partition has one owner, and is not reassigned until that member has
+//! acknowledged the revocation.
 //!
 //! All group state is built from log records: request handlers only emit records and set timers.
 

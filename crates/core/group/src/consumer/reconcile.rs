@@ -1,4 +1,5 @@
-//! One reconciliation step from a member's current assignment to its target (`CurrentAssignmentBuilder`).
+//! One reconciliation step from a member's current assignment to its target
+//! (`CurrentAssignmentBuilder`).
 //!
 //! | state | what happens | next |
 //! |---|---|---|
@@ -10,9 +11,10 @@
 //! | Unknown, owns no partitions | the next assignment is computed | see below |
 //! | Unknown, may own partitions | the member is fenced | |
 //!
-//! Revocation comes first: the member stays in its epoch, in UnrevokedPartitions, until it reports that it owns none of the revoked
-//! partitions. It then advances to the target's epoch and gets the partitions that are free. It is in UnreleasedPartitions while others
-//! own the rest, and then Stable.
+//! Revocation comes first: the member stays in its epoch, in UnrevokedPartitions, until it reports
+//! that it owns none of the revoked partitions. It then advances to the target's epoch and gets the
+//! partitions that are free. It is in UnreleasedPartitions while others own the rest, and then
+//! Stable.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -49,7 +51,9 @@ impl Reconciliation<'_> {
     /// The member after one reconciliation step; `None` if it is unchanged.
     pub(super) fn step(&self, member: &ConsumerMember) -> Result<Option<ConsumerMember>, Fenced> {
         Ok(match member.state {
-            MemberState::Stable if member.epoch != self.epoch => Some(self.difference(member, member.epoch)),
+            MemberState::Stable if member.epoch != self.epoch => {
+                Some(self.difference(member, member.epoch))
+            }
             MemberState::UnrevokedPartitions if !self.still_has(&member.revoking) => {
                 Some(self.difference(member, member.epoch))
             }
@@ -67,15 +71,19 @@ impl Reconciliation<'_> {
     /// Whether the member may still own any of these partitions.
     fn still_has(&self, partitions: &PartitionEpochs) -> bool {
         let Some(owned) = self.owned else { return true };
-        owned
-            .iter()
-            .any(|topic| topic.partitions.iter().any(|index| holds(partitions, topic.topic_id, *index)))
+        owned.iter().any(|topic| {
+            topic.partitions.iter().any(|index| holds(partitions, topic.topic_id, *index))
+        })
     }
 
-    /// Revokes the partitions of unsubscribed topics immediately, because the member must not consume them.
+    /// Revokes the partitions of unsubscribed topics immediately, because the member must not
+    /// consume them.
     fn drop_unwanted(&self, member: &ConsumerMember) -> Option<ConsumerMember> {
-        let (assigned, unwanted): (PartitionEpochs, PartitionEpochs) =
-            member.assigned.clone().into_iter().partition(|(topic, _)| self.subscribed.contains(topic));
+        let (assigned, unwanted): (PartitionEpochs, PartitionEpochs) = member
+            .assigned
+            .clone()
+            .into_iter()
+            .partition(|(topic, _)| self.subscribed.contains(topic));
         if unwanted.is_empty() {
             return None;
         }
@@ -106,8 +114,12 @@ impl Reconciliation<'_> {
                 to.entry(*topic).or_default().insert(*partition, *since);
             }
         }
-        for (topic, partitions) in self.target.iter().filter(|(topic, _)| self.subscribed.contains(topic)) {
-            for partition in partitions.iter().filter(|index| !holds(&member.assigned, *topic, **index)) {
+        for (topic, partitions) in
+            self.target.iter().filter(|(topic, _)| self.subscribed.contains(topic))
+        {
+            for partition in
+                partitions.iter().filter(|index| !holds(&member.assigned, *topic, **index))
+            {
                 let free = self.group.owner_epoch(*topic, *partition).is_none()
                     || holds(&member.revoking, *topic, *partition);
                 if free {
@@ -124,7 +136,13 @@ impl Reconciliation<'_> {
         for (topic, partition) in coming {
             assigned.entry(topic).or_default().insert(partition, self.epoch);
         }
-        let state = if some_unreleased { MemberState::UnreleasedPartitions } else { MemberState::Stable };
-        ConsumerMember { state, assigned, revoking: PartitionEpochs::new(), ..member.in_epoch(self.epoch) }
+        let state =
+            if some_unreleased { MemberState::UnreleasedPartitions } else { MemberState::Stable };
+        ConsumerMember {
+            state,
+            assigned,
+            revoking: PartitionEpochs::new(),
+            ..member.in_epoch(self.epoch)
+        }
     }
 }

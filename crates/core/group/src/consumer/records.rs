@@ -1,4 +1,5 @@
-//! Builds the `__consumer_offsets` records that store the state of consumer groups, like Kafka's `GroupCoordinatorRecordHelpers`.
+//! Builds the `__consumer_offsets` records that store the state of consumer groups, like Kafka's
+//! `GroupCoordinatorRecordHelpers`.
 
 use headwater_protocol::group::consumer_group_current_member_assignment_key::ConsumerGroupCurrentMemberAssignmentKey;
 use headwater_protocol::group::consumer_group_member_metadata_key::ConsumerGroupMemberMetadataKey;
@@ -23,15 +24,24 @@ fn member_key(group: &str, member: &str) -> ConsumerGroupMemberMetadataKey {
 }
 
 fn current_key(group: &str, member: &str) -> ConsumerGroupCurrentMemberAssignmentKey {
-    ConsumerGroupCurrentMemberAssignmentKey { group_id: group.to_owned(), member_id: member.to_owned() }
+    ConsumerGroupCurrentMemberAssignmentKey {
+        group_id: group.to_owned(),
+        member_id: member.to_owned(),
+    }
 }
 
 fn target_key(group: &str, member: &str) -> ConsumerGroupTargetAssignmentMemberKey {
-    ConsumerGroupTargetAssignmentMemberKey { group_id: group.to_owned(), member_id: member.to_owned() }
+    ConsumerGroupTargetAssignmentMemberKey {
+        group_id: group.to_owned(),
+        member_id: member.to_owned(),
+    }
 }
 
 fn regex_key(group: &str, regex: &str) -> ConsumerGroupRegularExpressionKey {
-    ConsumerGroupRegularExpressionKey { group_id: group.to_owned(), regular_expression: regex.to_owned() }
+    ConsumerGroupRegularExpressionKey {
+        group_id: group.to_owned(),
+        regular_expression: regex.to_owned(),
+    }
 }
 
 /// Builds the coordinator record that stores a consumer group member's metadata and subscription.
@@ -46,14 +56,20 @@ pub(super) fn current(group: &str, member: &ConsumerMember) -> GroupRecord {
 
 /// A member's target assignment.
 pub(super) fn target(group: &str, member: &str, partitions: &TopicPartitions) -> GroupRecord {
-    let value = ConsumerGroupTargetAssignmentMemberValue { topic_partitions: to_target(partitions) };
+    let value =
+        ConsumerGroupTargetAssignmentMemberValue { topic_partitions: to_target(partitions) };
     GroupRecord::ConsumerTarget(target_key(group, member), Some(value))
 }
 
 /// The record that stores the group's assignment epoch.
-pub(super) fn target_epoch(group: &str, assignment_epoch: i32, assignment_timestamp: i64) -> GroupRecord {
+pub(super) fn target_epoch(
+    group: &str,
+    assignment_epoch: i32,
+    assignment_timestamp: i64,
+) -> GroupRecord {
     let key = ConsumerGroupTargetAssignmentMetadataKey { group_id: group.to_owned() };
-    let value = ConsumerGroupTargetAssignmentMetadataValue { assignment_epoch, assignment_timestamp };
+    let value =
+        ConsumerGroupTargetAssignmentMetadataValue { assignment_epoch, assignment_timestamp };
     GroupRecord::ConsumerTargetEpoch(key, Some(value))
 }
 
@@ -102,13 +118,22 @@ pub(super) fn group_tombstones<'a>(
     let members: Vec<&str> = group.members.keys().map(|member| member_id(member)).collect();
     let targets_key = ConsumerGroupTargetAssignmentMetadataKey { group_id: id.to_owned() };
     let mut records = Vec::new();
-    records.extend(members.iter().map(|member| GroupRecord::ConsumerCurrent(current_key(id, member), None)));
-    records.extend(members.iter().map(|member| GroupRecord::ConsumerTarget(target_key(id, member), None)));
+    records.extend(
+        members.iter().map(|member| GroupRecord::ConsumerCurrent(current_key(id, member), None)),
+    );
+    records.extend(
+        members.iter().map(|member| GroupRecord::ConsumerTarget(target_key(id, member), None)),
+    );
     records.push(GroupRecord::ConsumerTargetEpoch(targets_key, None));
-    records.extend(members.iter().map(|member| GroupRecord::ConsumerMember(member_key(id, member), None)));
+    records.extend(
+        members.iter().map(|member| GroupRecord::ConsumerMember(member_key(id, member), None)),
+    );
     records.extend(group.regexes.keys().map(|regex| regex_tombstone(id, regex)));
     records.push(legacy_metadata_tombstone(id));
-    records.push(GroupRecord::ConsumerGroup(ConsumerGroupMetadataKey { group_id: id.to_owned() }, None));
+    records.push(GroupRecord::ConsumerGroup(
+        ConsumerGroupMetadataKey { group_id: id.to_owned() },
+        None,
+    ));
     records
 }
 

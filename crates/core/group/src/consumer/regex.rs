@@ -1,9 +1,10 @@
-//! Subscriptions by regular expression. A [`RegexJob`] resolves the matching topics outside the coordinator, and the result is stored
-//! in the log (`maybeUpdateRegularExpressions`, `TopicRegexResolver`).
+//! Subscriptions by regular expression. A [`RegexJob`] resolves the matching topics outside the
+//! coordinator, and the result is stored in the log (`maybeUpdateRegularExpressions`,
+//! `TopicRegexResolver`).
 //!
-//! All expressions of a group are resolved together: when one is new, when topics are created, and every
-//! `group.consumer.regex.refresh.interval.ms`, but at most every ten seconds. A member whose expression is not resolved yet keeps its
-//! target assignment.
+//! All expressions of a group are resolved together: when one is new, when topics are created, and
+//! every `group.consumer.regex.refresh.interval.ms`, but at most every ten seconds. A member whose
+//! expression is not resolved yet keeps its target assignment.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,20 +27,24 @@ use crate::state::{Group, Shard};
 /// The minimum interval between two resolutions of a group's regex subscriptions into topic names.
 const MIN_INTERVAL_MS: i64 = 10_000;
 
-/// A regex resolution job without a result after this time is considered lost: it never ran, or its result could not be written.
+/// A regex resolution job without a result after this time is considered lost: it never ran, or its
+/// result could not be written.
 const JOB_LOST_AFTER_MS: i64 = 60_000;
 
 /// How a request changed a member's regular expression.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RegexChange {
     None,
-    /// The member's subscription regex has changed, and its matching topics have not been resolved yet.
+    /// The member's subscription regex has changed, and its matching topics have not been resolved
+    /// yet.
     Changed,
-    /// The member's subscription regex was removed, or changed to one whose matching topics are already known.
+    /// The member's subscription regex was removed, or changed to one whose matching topics are
+    /// already known.
     Resolved,
 }
 
-/// Resolves a group's regular expressions. It scans all topics, so it must not run on the coordinator's thread.
+/// Resolves a group's regular expressions. It scans all topics, so it must not run on the
+/// coordinator's thread.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RegexJob {
     group: Arc<str>,
@@ -63,8 +68,8 @@ impl RegexResult {
 }
 
 impl RegexJob {
-    /// Matches the group's subscription regexes against the topics in the metadata image. Excludes topics that the member whose heartbeat
-    /// started this job is not authorized to describe.
+    /// Matches the group's subscription regexes against the topics in the metadata image. Excludes
+    /// topics that the member whose heartbeat started this job is not authorized to describe.
     #[must_use]
     pub fn run(
         self,
@@ -75,7 +80,8 @@ impl RegexJob {
         let Self { group, asker, regexes } = self;
         let version = image.provenance.offset.0;
         let resolve = |regex: Arc<str>| {
-            // A stored regular expression that does not compile was written by another broker version. Treat it as matching no topic.
+            // A stored regular expression that does not compile was written by another broker
+            // version. Treat it as matching no topic.
             let pattern = Pattern::new(&regex).ok();
             let names = image.topics.iter().map(|topic| &*topic.name);
             let matching = names
@@ -101,7 +107,9 @@ impl DecisionBuilder<'_> {
         let mut is_new = false;
         if old.regex != new.regex {
             change = RegexChange::Changed;
-            if let Some(regex) = old.regex().filter(|regex| group.subscriptions.members_of(regex) == 1) {
+            if let Some(regex) =
+                old.regex().filter(|regex| group.subscriptions.members_of(regex) == 1)
+            {
                 self.out.records.push(records::regex_tombstone(&group.id, regex));
             }
             match new.regex() {
@@ -122,11 +130,18 @@ impl DecisionBuilder<'_> {
         Ok(change)
     }
 
-    fn resolve_if_due(&mut self, old: &ConsumerMember, new: &ConsumerMember, asker: &Caller, is_new: bool) {
+    fn resolve_if_due(
+        &mut self,
+        old: &ConsumerMember,
+        new: &ConsumerMember,
+        asker: &Caller,
+        is_new: bool,
+    ) {
         let (group, now_ms) = (Arc::clone(&self.group), self.context.now_ms);
         let last = group.last_resolution();
         let since_last_ms = last.map_or(i64::MAX, |last| self.context.since_ms(last.timestamp_ms));
-        let is_running = self.shard.resolving.get(&group.id).is_some_and(|until_ms| now_ms < *until_ms);
+        let is_running =
+            self.shard.resolving.get(&group.id).is_some_and(|until_ms| now_ms < *until_ms);
         if is_running || since_last_ms <= MIN_INTERVAL_MS {
             return;
         }
@@ -147,16 +162,21 @@ impl DecisionBuilder<'_> {
             || since_last_ms > interval_ms;
         if is_due && !wanted.is_empty() {
             let regexes = wanted.into_keys().map(Arc::from).collect();
-            self.out.effects.push(RegexJob { group: Arc::clone(&group.id), asker: asker.clone(), regexes });
+            self.out.effects.push(RegexJob {
+                group: Arc::clone(&group.id),
+                asker: asker.clone(),
+                regexes,
+            });
             let until_ms = now_ms.saturating_add(JOB_LOST_AFTER_MS);
             self.out.soft.push(Soft::Resolving(Arc::clone(&group.id), Some(until_ms)));
         }
     }
 }
 
-/// Whether any member that subscribes to this new regex still has partitions in its target assignment, which may need reassigning. If the
-/// regex matches no topic, Apache Kafka does not bump the group epoch, and so leaves those partitions without an owner until the group
-/// next changes.
+/// Whether any member that subscribes to this new regex still has partitions in its target
+/// assignment, which may need reassigning. If the regex matches no topic, Apache Kafka does not
+/// bump the group epoch, and so leaves those partitions without an owner until the group next
+/// changes.
 fn frees_something(group: &ConsumerGroup, regex: &str) -> bool {
     let mut members = group.members.values().filter(|member| member.regex() == Some(regex));
     members.any(|member| !group.target(&member.id).is_empty())

@@ -8,7 +8,8 @@ use crate::state::consumer::group::ConsumerGroup;
 use crate::state::consumer::member::ConsumerMember;
 use crate::state::{Group, Shard};
 
-/// The value of the assignment epoch after its record is tombstoned, while the group is being deleted.
+/// The value of the assignment epoch after its record is tombstoned, while the group is being
+/// deleted.
 const NO_EPOCH: i32 = -1;
 
 impl Shard {
@@ -31,15 +32,18 @@ impl Shard {
             GroupRecord::ConsumerMember(key, value) => {
                 let Some(group) = self.consumer_for(&key.group_id, value.is_some()) else { return };
                 match value {
-                    Some(value) => group.put(member(group, &key.member_id).with_subscription(value)),
+                    Some(value) => {
+                        group.put(member(group, &key.member_id).with_subscription(value))
+                    }
                     None => group.remove(&key.member_id),
                 }
             }
             GroupRecord::ConsumerTargetEpoch(key, value) => {
                 let Some(group) = self.consumer_for(&key.group_id, value.is_some()) else { return };
-                (group.assignment_epoch, group.assignment_timestamp_ms) = value
-                    .as_ref()
-                    .map_or((NO_EPOCH, 0), |value| (value.assignment_epoch, value.assignment_timestamp));
+                (group.assignment_epoch, group.assignment_timestamp_ms) =
+                    value.as_ref().map_or((NO_EPOCH, 0), |value| {
+                        (value.assignment_epoch, value.assignment_timestamp)
+                    });
             }
             GroupRecord::ConsumerTarget(key, value) => {
                 let Some(group) = self.consumer_for(&key.group_id, value.is_some()) else { return };
@@ -78,17 +82,19 @@ impl Shard {
         }
     }
 
-    /// Returns the consumer group that a replayed record applies to. A missing group is created only with `create`, which is false for
-    /// tombstones.
+    /// Returns the consumer group that a replayed record applies to. A missing group is created
+    /// only with `create`, which is false for tombstones.
     fn consumer_for(&mut self, id: &str, create: bool) -> Option<&mut ConsumerGroup> {
         let is_there = matches!(self.groups.get(id), Some(Group::Consumer(_)));
         (create || is_there).then(|| self.consumer_mut(id))
     }
 
-    /// Gets or creates the consumer group for a replayed record. An existing group of another type is replaced; it can only be one that
-    /// just stores offsets, because any other is deleted by a tombstone first.
+    /// Gets or creates the consumer group for a replayed record. An existing group of another type
+    /// is replaced; it can only be one that just stores offsets, because any other is deleted by a
+    /// tombstone first.
     fn consumer_mut(&mut self, id: &str) -> &mut ConsumerGroup {
-        let id = self.groups.get_key_value(id).map_or_else(|| Arc::from(id), |(id, _)| Arc::clone(id));
+        let id =
+            self.groups.get_key_value(id).map_or_else(|| Arc::from(id), |(id, _)| Arc::clone(id));
         let group = self
             .groups
             .entry(Arc::clone(&id))

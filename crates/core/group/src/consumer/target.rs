@@ -26,7 +26,8 @@ impl PartitionCounts for Counts<'_> {
 
 /// A new target assignment.
 pub(super) struct Computed {
-    /// The coordinator records that store the new target assignment of each member whose target changed.
+    /// The coordinator records that store the new target assignment of each member whose target
+    /// changed.
     pub(super) records: Vec<GroupRecord>,
     /// The target assignment of the member that sent the request.
     pub(super) of_member: Arc<TopicPartitions>,
@@ -44,7 +45,11 @@ pub(super) fn assignor(
     let preferred = group.preferred_assignor(Some(old), Some(new));
     let configured = context.config.consumer.assignors.first();
     let named = |name: &String| Assignor::by_name(name);
-    preferred.as_ref().and_then(named).or_else(|| configured.and_then(named)).unwrap_or(&ASSIGNORS[0])
+    preferred
+        .as_ref()
+        .and_then(named)
+        .or_else(|| configured.and_then(named))
+        .unwrap_or(&ASSIGNORS[0])
 }
 
 /// Caches topic ids for members with identical subscriptions.
@@ -57,7 +62,12 @@ struct Lookups<'a> {
 const MAX_LOOKUPS: usize = 8;
 
 impl<'a> Lookups<'a> {
-    fn topics(&mut self, image: &Image, group: &'a ConsumerGroup, member: &'a ConsumerMember) -> Vec<Uuid> {
+    fn topics(
+        &mut self,
+        image: &Image,
+        group: &'a ConsumerGroup,
+        member: &'a ConsumerMember,
+    ) -> Vec<Uuid> {
         let wanted = (&*member.subscribed, member.regex());
         if let Some(known) = self.known.iter().find(|known| (known.0, known.1) == wanted) {
             return known.2.clone();
@@ -71,7 +81,8 @@ impl<'a> Lookups<'a> {
     }
 }
 
-/// Computes the group's target assignment, including the member `changed`, which is new, updated, or replaces a static member.
+/// Computes the group's target assignment, including the member `changed`, which is new, updated,
+/// or replaces a static member.
 pub(super) fn compute(
     image: &Image,
     group: &ConsumerGroup,
@@ -80,7 +91,10 @@ pub(super) fn compute(
     subscription_type: SubscriptionType,
 ) -> Result<Computed, UnknownTopic> {
     let replaced = changed.instance_id.as_ref().and_then(|instance| group.instances.get(instance));
-    let others = group.members.values().filter(|other| other.id != changed.id && Some(&other.id) != replaced);
+    let others = group
+        .members
+        .values()
+        .filter(|other| other.id != changed.id && Some(&other.id) != replaced);
     let mut members: Vec<&ConsumerMember> = others.map(|other| &**other).chain([changed]).collect();
     members.sort_unstable_by(|a, b| a.id.cmp(&b.id));
     let mut lookups = Lookups::default();
@@ -98,10 +112,13 @@ pub(super) fn compute(
     });
     let spec = GroupSpec { members: specs.collect(), subscription_type };
     let targets = assignor.assign(&spec, &Counts(image))?;
-    let mut computed = Computed { records: Vec::new(), of_member: Arc::default(), members: members.len() };
+    let mut computed =
+        Computed { records: Vec::new(), of_member: Arc::default(), members: members.len() };
     for (member, target) in members.iter().zip(targets) {
-        let same =
-            group.targets.get(&member.id).is_some_and(|old| Arc::ptr_eq(old, &target) || *old == target);
+        let same = group
+            .targets
+            .get(&member.id)
+            .is_some_and(|old| Arc::ptr_eq(old, &target) || *old == target);
         if !same {
             computed.records.push(records::target(&group.id, &member.id, &target));
         }

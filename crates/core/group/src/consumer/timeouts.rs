@@ -36,7 +36,8 @@ pub(crate) fn time_is_up(
             client: member.client_id.clone(),
             limit,
             limit_value: i64::from(limit_ms),
-            measured: deadline.map_or(i64::from(limit_ms), |deadline| deadline.waited_ms(context.now_ms)),
+            measured: deadline
+                .map_or(i64::from(limit_ms), |deadline| deadline.waited_ms(context.now_ms)),
             silent_ms: shard.timers.silent_ms(&group.id, &member.id, context.now_ms),
             what,
             since_load: deadline.is_some_and(|deadline| deadline.since_load),
@@ -47,8 +48,8 @@ pub(crate) fn time_is_up(
     work.out
 }
 
-/// Describes the timeout that a member exceeded when the timer `key` fired: its kind, its value in milliseconds, and a message for the
-/// log.
+/// Describes the timeout that a member exceeded when the timer `key` fired: its kind, its value in
+/// milliseconds, and a message for the log.
 fn limit_exceeded(
     context: &Context<'_>,
     group: &ConsumerGroup,
@@ -64,16 +65,20 @@ fn limit_exceeded(
             );
             Some((Limit::Session, session_ms, "was not heard of".to_owned()))
         }
-        // The rebalance timeout does not apply to a static member that left temporarily, because it has nothing left to revoke.
+        // The rebalance timeout does not apply to a static member that left temporarily, because it
+        // has nothing left to revoke.
         TimerKey::Rebalance(..)
             if member.state == MemberState::UnrevokedPartitions && epoch != AWAY_EPOCH =>
         {
             let what = format!("did not give up its partitions in epoch {epoch}");
             Some((Limit::Rebalance, rebalance_ms, what))
         }
-        // Join and sync timeouts do not apply to a member that has switched to the consumer protocol.
+        // Join and sync timeouts do not apply to a member that has switched to the consumer
+        // protocol.
         TimerKey::MemberJoin(..) | TimerKey::MemberSync(..) if member.classic.is_none() => None,
-        TimerKey::MemberJoin(..) => Some((Limit::Rebalance, rebalance_ms, "did not join again".to_owned())),
+        TimerKey::MemberJoin(..) => {
+            Some((Limit::Rebalance, rebalance_ms, "did not join again".to_owned()))
+        }
         TimerKey::MemberSync(..) => {
             Some((Limit::Sync, rebalance_ms, "did not ask for its assignment".to_owned()))
         }

@@ -1,7 +1,9 @@
-//! A classic group becomes a consumer group when the first consumer-protocol member joins (`convertToConsumerGroup`).
+//! A classic group becomes a consumer group when the first consumer-protocol member joins
+//! (`convertToConsumerGroup`).
 //!
-//! An empty classic group is replaced by a new consumer group. Otherwise its members move to the consumer group with their assignments
-//! and keep using the classic protocol; those with a pending request must rejoin.
+//! An empty classic group is replaced by a new consumer group. Otherwise its members move to the
+//! consumer group with their assignments and keep using the classic protocol; those with a pending
+//! request must rejoin.
 
 use std::sync::Arc;
 
@@ -64,8 +66,10 @@ impl Shard {
         work.out.records.push(tombstone);
         let records = records::whole_group(&work.group);
         work.out.records.extend(records);
-        let reason =
-            format!("the classic group with {} members becomes a consumer group", classic.members.len());
+        let reason = format!(
+            "the classic group with {} members becomes a consumer group",
+            classic.members.len()
+        );
         work.event(EventKind::Migrated, classic.generation, reason);
         Ok(work)
     }
@@ -87,7 +91,8 @@ fn check(context: &Context<'_>, classic: &ClassicGroup) -> Result<(), Refusal> {
 }
 
 fn cannot<T>(classic: &ClassicGroup, why: &str) -> Result<T, Refusal> {
-    let message = format!("Cannot upgrade classic group {} to consumer group because {why}.", classic.id);
+    let message =
+        format!("Cannot upgrade classic group {} to consumer group because {why}.", classic.id);
     refuse(ErrorCode::GroupIdNotFound, message)
 }
 
@@ -97,7 +102,8 @@ fn converted(context: &Context<'_>, classic: &ClassicGroup) -> Result<ConsumerGr
     let generation = classic.generation;
     let mut group = ConsumerGroup::new(Arc::clone(&classic.id));
     (group.epoch, group.assignment_epoch) = (generation, generation);
-    // Before its first generation the group has no protocol, so select one that all members support.
+    // Before its first generation the group has no protocol, so select one that all members
+    // support.
     let Some(protocol) = classic.protocol.clone().or_else(|| classic.elect_protocol()) else {
         return cannot(classic, MALFORMED);
     };
@@ -113,16 +119,18 @@ fn converted(context: &Context<'_>, classic: &ClassicGroup) -> Result<ConsumerGr
             if assignment.user_data.as_ref().is_some_and(|data| !data.is_empty()) {
                 return cannot(
                     classic,
-                    "an unsupported custom assignor is in use. Please refer to the documentation or switch to a \
-                     default assignor before re-attempting the upgrade",
+                    "an unsupported custom assignor is in use. Please refer to the documentation \
+                     or switch to a default assignor before re-attempting the upgrade",
                 );
             }
             target = embedded::by_id(context.image, &assignment);
         }
         group.targets.insert(Arc::clone(&member.id), Arc::new(target.clone()));
         let protocols = member.protocols.iter();
-        let supported_protocols = protocols
-            .map(|known| ClassicProtocol { name: known.name.clone(), metadata: known.metadata.clone() });
+        let supported_protocols = protocols.map(|known| ClassicProtocol {
+            name: known.name.clone(),
+            metadata: known.metadata.clone(),
+        });
         let classic_metadata = ClassicMemberMetadata {
             session_timeout_ms: member.session_timeout_ms,
             supported_protocols: supported_protocols.collect(),
@@ -148,12 +156,14 @@ fn converted(context: &Context<'_>, classic: &ClassicGroup) -> Result<ConsumerGr
     Ok(group)
 }
 
-/// Whether every current partition of the group's subscribed topics is assigned to exactly one member.
+/// Whether every current partition of the group's subscribed topics is assigned to exactly one
+/// member.
 ///
-/// This decides whether an upgraded group gets a metadata hash, since the classic protocol does not store the metadata that its
-/// assignment was based on. With a hash, a rejoining static member causes no reassignment. Without one, the next heartbeat bumps the
-/// group epoch, which is needed after an unfinished rebalance or if partitions were added. (Apache Kafka always stores the current hash,
-/// so the new partitions stay unassigned.)
+/// This decides whether an upgraded group gets a metadata hash, since the classic protocol does not
+/// store the metadata that its assignment was based on. With a hash, a rejoining static member
+/// causes no reassignment. Without one, the next heartbeat bumps the group epoch, which is needed
+/// after an unfinished rebalance or if partitions were added. (Apache Kafka always stores the
+/// current hash, so the new partitions stay unassigned.)
 fn assigns_all(image: &Image, group: &ConsumerGroup) -> bool {
     let topics = group.subscriptions.topics.keys().filter_map(|name| image.topics.by_name(name));
     let mut existing: Vec<(Uuid, i32)> =

@@ -1,7 +1,8 @@
-//! XXH3, 64 bits, without seed (`hash4j`'s `Hashing.xxh3_64`): the hash in `ConsumerGroupMetadataValue.metadataHash`.
+//! XXH3, 64 bits, without seed (`hash4j`'s `Hashing.xxh3_64`): the hash in
+//! `ConsumerGroupMetadataValue.metadataHash`.
 //!
-//! The hash algorithm must match Apache Kafka's, because a Kafka coordinator that loads the group compares the stored metadata hash with
-//! one that it computes.
+//! The hash algorithm must match Apache Kafka's, because a Kafka coordinator that loads the group
+//! compares the stored metadata hash with one that it computes.
 
 pub(super) fn hash(bytes: &[u8]) -> u64 {
     twox_hash::XxHash3_64::oneshot(bytes)

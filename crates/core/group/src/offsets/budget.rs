@@ -1,5 +1,5 @@
-//! Limits the size of the tombstones that one offset cleanup pass writes, to keep the batch far below the default `max.message.bytes`.
-//! The remaining tombstones wait for the next pass.
+//! Limits the size of the tombstones that one offset cleanup pass writes, to keep the batch far
+//! below the default `max.message.bytes`. The remaining tombstones wait for the next pass.
 
 use crate::record::GroupRecord;
 
@@ -24,9 +24,11 @@ impl Tombstones {
         true
     }
 
-    /// Adds all tombstones of a group, even beyond the batch size limit, because they must be written together.
+    /// Adds all tombstones of a group, even beyond the batch size limit, because they must be
+    /// written together.
     pub(super) fn push_group(&mut self, id: &str, records: Vec<GroupRecord>) {
-        self.bytes += records.iter().map(|record| record.tombstone_bytes().max(id.len())).sum::<usize>();
+        self.bytes +=
+            records.iter().map(|record| record.tombstone_bytes().max(id.len())).sum::<usize>();
         self.records.extend(records);
     }
 

@@ -1,7 +1,7 @@
 //! OffsetCommit (key 8), from a group member or a consumer with manual assignment (`commitOffset`).
 //!
-//! In a classic group a commit renews the member's session. The response waits until the records are committed. Metadata that is too
-//! long fails only its own partition.
+//! In a classic group a commit renews the member's session. The response waits until the records
+//! are committed. Metadata that is too long fails only its own partition.
 
 use std::sync::Arc;
 
@@ -78,8 +78,8 @@ impl Shard {
         Decision { records, soft, events, ..Decision::answer(ticket, answer) }
     }
 
-    /// Checks that the sender of an OffsetCommit request may commit for the group. If the commit also renews the member's session,
-    /// returns that state change.
+    /// Checks that the sender of an OffsetCommit request may commit for the group. If the commit
+    /// also renews the member's session, returns that state change.
     fn may_commit(
         &self,
         context: &Context<'_>,
@@ -99,20 +99,26 @@ impl Shard {
             Group::Share(_) => return Err(ErrorCode::GroupIdNotFound),
             Group::Classic(group) => group,
             Group::Streams(group) => return group.check_commit(request, version).map(|()| None),
-            Group::Consumer(group) => return check_consumer(context, group, request, version).map(|()| None),
+            Group::Consumer(group) => {
+                return check_consumer(context, group, request, version).map(|()| None);
+            }
         };
         check_member(group, request)?;
-        let sessions_run = matches!(group.state, ClassicState::Stable | ClassicState::PreparingRebalance);
+        let sessions_run =
+            matches!(group.state, ClassicState::Stable | ClassicState::PreparingRebalance);
         let member = group.members.get(request.member_id.as_str()).filter(|_| sessions_run);
         Ok(member.map(|member| {
             let key = TimerKey::Member(Arc::clone(&group.id), Arc::clone(&member.id));
-            Soft::Timer(key, Some(Deadline::after(context.now_ms, i64::from(member.session_timeout_ms))))
+            Soft::Timer(
+                key,
+                Some(Deadline::after(context.now_ms, i64::from(member.session_timeout_ms))),
+            )
         }))
     }
 }
 
-/// Validates the member epoch of an offset commit (`ConsumerGroup.validateOffsetCommit`). An older epoch is accepted only for partitions
-/// that the member has owned since that epoch (KIP-1251).
+/// Validates the member epoch of an offset commit (`ConsumerGroup.validateOffsetCommit`). An older
+/// epoch is accepted only for partitions that the member has owned since that epoch (KIP-1251).
 fn check_consumer(
     context: &Context<'_>,
     group: &ConsumerGroup,
@@ -135,11 +141,13 @@ fn check_consumer(
     if epoch > member.epoch {
         return Err(stale);
     }
-    let had_since =
-        |topic: Uuid, partition: i32| member.has_since(topic, partition).is_some_and(|since| epoch >= since);
+    let had_since = |topic: Uuid, partition: i32| {
+        member.has_since(topic, partition).is_some_and(|since| epoch >= since)
+    };
     let all = request.topics.iter().all(|topic| {
         let partitions = topic.partitions.iter();
-        // Skip the ownership check for partitions whose offset metadata is too large, because their commit fails anyway.
+        // Skip the ownership check for partitions whose offset metadata is too large, because their
+        // commit fails anyway.
         let mut partitions =
             partitions.filter(|partition| check_metadata(context, partition) == ErrorCode::None);
         partitions.all(|partition| had_since(topic.topic_id, partition.partition_index))
@@ -147,7 +155,8 @@ fn check_consumer(
     if all { Ok(()) } else { Err(stale) }
 }
 
-/// Validates the member and generation of a commit to a classic group (`ClassicGroup.validateOffsetCommit`).
+/// Validates the member and generation of a commit to a classic group
+/// (`ClassicGroup.validateOffsetCommit`).
 fn check_member(group: &ClassicGroup, request: &OffsetCommitRequest) -> Result<(), ErrorCode> {
     let (generation, instance) =
         (request.generation_id_or_member_epoch, request.group_instance_id.as_deref());
@@ -200,11 +209,18 @@ fn value(
     }
 }
 
-fn answer_for(partition: &OffsetCommitRequestPartition, error: ErrorCode) -> OffsetCommitResponsePartition {
-    OffsetCommitResponsePartition { partition_index: partition.partition_index, error_code: error.code() }
+fn answer_for(
+    partition: &OffsetCommitRequestPartition,
+    error: ErrorCode,
+) -> OffsetCommitResponsePartition {
+    OffsetCommitResponsePartition {
+        partition_index: partition.partition_index,
+        error_code: error.code(),
+    }
 }
 
-/// An OffsetCommit response with the same error for each partition, because it has no top-level error.
+/// An OffsetCommit response with the same error for each partition, because it has no top-level
+/// error.
 fn refused(request: &OffsetCommitRequest, error: ErrorCode) -> OffsetCommitResponse {
     let topics = request.topics.iter().map(|topic| OffsetCommitResponseTopic {
         name: topic.name.clone(),

@@ -1,7 +1,8 @@
-//! TxnOffsetCommit (key 28): offsets that take effect when the producer's transaction commits (`commitTransactionalOffset`).
+//! TxnOffsetCommit (key 28): offsets that take effect when the producer's transaction commits
+//! (`commitTransactionalOffset`).
 //!
-//! The broker verifies the producer's transaction before this operation runs. Until the transaction ends, OffsetFetch requests that
-//! require stable offsets must retry.
+//! The broker verifies the producer's transaction before this operation runs. Until the transaction
+//! ends, OffsetFetch requests that require stable offsets must retry.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{ProducerEpoch, ProducerId, Uuid};
@@ -44,7 +45,9 @@ impl Shard {
     ) -> Decision {
         if let Err(mut error) = self.check_transactional(context, request) {
             let has_no_group = !self.groups.contains_key(request.group_id.as_str());
-            if *version < PRECISE_ERRORS_FROM && (has_no_group || error == ErrorCode::StaleMemberEpoch) {
+            if *version < PRECISE_ERRORS_FROM
+                && (has_no_group || error == ErrorCode::StaleMemberEpoch)
+            {
                 error = ErrorCode::IllegalGeneration;
             }
             return Decision::answer(ticket, refused(request, error));
@@ -65,7 +68,8 @@ impl Shard {
                         topic: topic.name.clone(),
                         partition: partition.partition_index,
                     };
-                    records.push(GroupRecord::Offset(key, Some(value(context, partition, topic_id))));
+                    records
+                        .push(GroupRecord::Offset(key, Some(value(context, partition, topic_id))));
                 }
                 partitions.push(answer_for(partition, error));
             }
@@ -84,7 +88,8 @@ impl Shard {
         Decision { records, transaction, events, ..Decision::answer(ticket, answer) }
     }
 
-    /// Validates the member. Older clients send no member id, and are fenced only by their transactional id.
+    /// Validates the member. Older clients send no member id, and are fenced only by their
+    /// transactional id.
     fn check_transactional(
         &self,
         context: &Context<'_>,
@@ -133,9 +138,13 @@ fn check_consumer(
     let mut partitions =
         request.topics.iter().flat_map(|topic| topic.partitions.iter().map(|it| (&topic.name, it)));
     let may_commit = epoch == member.epoch
-        || (epoch < member.epoch && partitions.all(|(topic, it)| had_since(topic, it.partition_index)));
-    let stale =
-        if member.classic.is_some() { ErrorCode::IllegalGeneration } else { ErrorCode::StaleMemberEpoch };
+        || (epoch < member.epoch
+            && partitions.all(|(topic, it)| had_since(topic, it.partition_index)));
+    let stale = if member.classic.is_some() {
+        ErrorCode::IllegalGeneration
+    } else {
+        ErrorCode::StaleMemberEpoch
+    };
     if may_commit { Ok(()) } else { Err(stale) }
 }
 
@@ -158,10 +167,14 @@ fn answer_for(
     partition: &TxnOffsetCommitRequestPartition,
     error: ErrorCode,
 ) -> TxnOffsetCommitResponsePartition {
-    TxnOffsetCommitResponsePartition { partition_index: partition.partition_index, error_code: error.code() }
+    TxnOffsetCommitResponsePartition {
+        partition_index: partition.partition_index,
+        error_code: error.code(),
+    }
 }
 
-/// A TxnOffsetCommit response with the same error for each partition, because it has no top-level error.
+/// A TxnOffsetCommit response with the same error for each partition, because it has no top-level
+/// error.
 fn refused(request: &TxnOffsetCommitRequest, error: ErrorCode) -> TxnOffsetCommitResponse {
     let topics = request.topics.iter().map(|topic| TxnOffsetCommitResponseTopic {
         name: topic.name.clone(),

@@ -23,7 +23,10 @@ impl Shard {
         request: &OffsetDeleteRequest,
     ) -> Decision {
         let refuse = |error: ErrorCode| {
-            let answer = OffsetDeleteResponse { error_code: error.code(), ..OffsetDeleteResponse::default() };
+            let answer = OffsetDeleteResponse {
+                error_code: error.code(),
+                ..OffsetDeleteResponse::default()
+            };
             Decision::answer(ticket, answer)
         };
         if request.group_id.is_empty() {
@@ -39,7 +42,8 @@ impl Shard {
             && group.state != ClassicState::Empty
             && !group.is_consumer()
         {
-            // Reject the deletion: the members are not consumers, so their subscriptions are unknown.
+            // Reject the deletion: the members are not consumers, so their subscriptions are
+            // unknown.
             return refuse(ErrorCode::NonEmptyGroup);
         }
         let mut records = Vec::new();
@@ -63,12 +67,15 @@ impl Shard {
         Decision { independent: records.len(), records, events, ..Decision::answer(ticket, answer) }
     }
 
-    /// Builds tombstones for the committed offsets of deleted topics, including topics that were recreated since. Returns at most one
-    /// batch of them.
+    /// Builds tombstones for the committed offsets of deleted topics, including topics that were
+    /// recreated since. Returns at most one batch of them.
     pub(crate) fn forget_deleted_topics(&self, image: &Image) -> Vec<GroupRecord> {
-        // Deduplicate by group and partition, because one tombstone deletes both the committed offset and a pending transactional one.
+        // Deduplicate by group and partition, because one tombstone deletes both the committed
+        // offset and a pending transactional one.
         let (mut tombstones, mut seen) = (Tombstones::default(), BTreeSet::new());
-        for (group, topic, partition) in self.offsets.of_deleted_topics(|topic| image.topics.id_of(topic)) {
+        for (group, topic, partition) in
+            self.offsets.of_deleted_topics(|topic| image.topics.id_of(topic))
+        {
             if seen.insert((group, topic, partition))
                 && !tombstones.push(GroupRecord::offset_tombstone(group, topic, partition))
             {

@@ -1,4 +1,5 @@
-//! Expires offsets, and groups that have none left (`cleanupExpiredOffsets`, `cleanupGroupMetadata`).
+//! Expires offsets, and groups that have none left (`cleanupExpiredOffsets`,
+//! `cleanupGroupMetadata`).
 //!
 //! | group | an offset expires `offsets.retention.minutes` after |
 //! |---|---|
@@ -22,8 +23,8 @@ use crate::state::{Group, Shard};
 use crate::timers::{Deadline, TimerKey};
 
 impl Shard {
-    /// Creates tombstones for expired offsets, and for empty groups without offsets. If they do not fit in one batch, the next expiration
-    /// pass is scheduled immediately.
+    /// Creates tombstones for expired offsets, and for empty groups without offsets. If they do not
+    /// fit in one batch, the next expiration pass is scheduled immediately.
     #[must_use]
     pub fn expire_offsets(&self, context: &Context<'_>) -> Decision {
         let (mut tombstones, mut events) = (Tombstones::default(), Vec::new());
@@ -35,10 +36,15 @@ impl Shard {
         }
         let is_offset = |record: &&GroupRecord| matches!(record, GroupRecord::Offset(..));
         events.push(Event::OffsetsExpired(tombstones.records.iter().filter(is_offset).count()));
-        let pause_ms =
-            if tombstones.is_full() { 0 } else { context.config.offsets_retention_check_interval_ms };
-        let soft =
-            vec![Soft::Timer(TimerKey::ExpiredOffsets, Some(Deadline::after(context.now_ms, pause_ms)))];
+        let pause_ms = if tombstones.is_full() {
+            0
+        } else {
+            context.config.offsets_retention_check_interval_ms
+        };
+        let soft = vec![Soft::Timer(
+            TimerKey::ExpiredOffsets,
+            Some(Deadline::after(context.now_ms, pause_ms)),
+        )];
         Decision { records: tombstones.records, events, soft, ..Decision::default() }
     }
 
@@ -60,11 +66,13 @@ impl Shard {
                 let expired = !in_use
                     && is_expired(context, group, committed)
                     && !self.offsets.is_pending(id, topic, partition);
-                let gone = expired && tombstones.push(GroupRecord::offset_tombstone(id, topic, partition));
+                let gone =
+                    expired && tombstones.push(GroupRecord::offset_tombstone(id, topic, partition));
                 left |= !gone;
             }
         }
-        if left || !group.is_empty() || group.is_expected() || self.offsets.has_open_transaction(id) {
+        if left || !group.is_empty() || group.is_expected() || self.offsets.has_open_transaction(id)
+        {
             return None;
         }
         tombstones.push_group(id, self.group_tombstones(id));
@@ -74,7 +82,8 @@ impl Shard {
 }
 
 impl Group {
-    /// Whether this is a classic group with pending members, which have a member id but have not joined with it yet.
+    /// Whether this is a classic group with pending members, which have a member id but have not
+    /// joined with it yet.
     fn is_expected(&self) -> bool {
         matches!(self, Group::Classic(group) if !group.pending_joins.is_empty())
     }
@@ -108,7 +117,9 @@ fn base_ms(group: &Group, committed: &CommittedOffset) -> Option<i64> {
     let empty_since = group.state_since_ms.filter(|_| group.protocol_type.is_some());
     match group.state {
         ClassicState::Empty => Some(empty_since.unwrap_or(committed_ms)),
-        ClassicState::Stable => (group.is_consumer() && group.subscribed.is_some()).then_some(committed_ms),
+        ClassicState::Stable => {
+            (group.is_consumer() && group.subscribed.is_some()).then_some(committed_ms)
+        }
         ClassicState::PreparingRebalance | ClassicState::CompletingRebalance => None,
     }
 }

@@ -1,8 +1,10 @@
-//! OffsetFetch (key 9): the committed offsets of one group, for some or all partitions (`fetchOffsets`, `fetchAllOffsets`).
+//! OffsetFetch (key 9): the committed offsets of one group, for some or all partitions
+//! (`fetchOffsets`, `fetchAllOffsets`).
 //!
-//! An unknown group has no offsets. A request by topic id ignores offsets of a deleted topic with the same name. If the request requires
-//! stable offsets, an offset that an open transaction may change gives UNSTABLE_OFFSET_COMMIT. The coordinator runtime delays the
-//! response until the group's records are committed.
+//! An unknown group has no offsets. A request by topic id ignores offsets of a deleted topic with
+//! the same name. If the request requires stable offsets, an offset that an open transaction may
+//! change gives UNSTABLE_OFFSET_COMMIT. The coordinator runtime delays the response until the
+//! group's records are committed.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::offset_fetch_request::OffsetFetchRequestGroup;
@@ -39,8 +41,10 @@ impl Shard {
                         .iter()
                         .map(|partition| {
                             let known = self.offsets.get(group, &topic.name, *partition);
-                            let known = known.filter(|it| exists && !it.has_other_topic_id(topic.topic_id));
-                            let unstable = stable && self.offsets.is_pending(group, &topic.name, *partition);
+                            let known =
+                                known.filter(|it| exists && !it.has_other_topic_id(topic.topic_id));
+                            let unstable =
+                                stable && self.offsets.is_pending(group, &topic.name, *partition);
                             fetched(*partition, known, unstable)
                         })
                         .collect(),
@@ -54,7 +58,8 @@ impl Shard {
                     name: topic.to_string(),
                     partitions: partitions
                         .map(|(partition, known)| {
-                            let unstable = stable && self.offsets.is_pending(group, topic, partition);
+                            let unstable =
+                                stable && self.offsets.is_pending(group, topic, partition);
                             fetched(partition, Some(known), unstable)
                         })
                         .collect(),
@@ -67,7 +72,8 @@ impl Shard {
 }
 
 impl Shard {
-    /// Validates the member id and member epoch of an OffsetFetch request (`ConsumerGroup.validateOffsetFetch`).
+    /// Validates the member id and member epoch of an OffsetFetch request
+    /// (`ConsumerGroup.validateOffsetFetch`).
     fn may_fetch(&self, request: &OffsetFetchRequestGroup) -> Result<(), ErrorCode> {
         let group = match self.groups.get(request.group_id.as_str()) {
             Some(Group::Consumer(group)) => group,
@@ -87,7 +93,11 @@ impl Shard {
     }
 }
 
-fn fetched(partition: i32, known: Option<&CommittedOffset>, unstable: bool) -> OffsetFetchResponsePartitions {
+fn fetched(
+    partition: i32,
+    known: Option<&CommittedOffset>,
+    unstable: bool,
+) -> OffsetFetchResponsePartitions {
     let error = if unstable { ErrorCode::UnstableOffsetCommit } else { ErrorCode::None };
     let known = known.filter(|_| !unstable);
     OffsetFetchResponsePartitions {

@@ -1,4 +1,5 @@
-//! Records of `__consumer_offsets`, as this crate writes and reads them (`GroupCoordinatorRecordHelpers`).
+//! Records of `__consumer_offsets`, as this crate writes and reads them
+//! (`GroupCoordinatorRecordHelpers`).
 
 pub(crate) mod share;
 pub(crate) mod streams;
@@ -27,18 +28,22 @@ use headwater_protocol::{EncodeError, FrameError};
 use self::share::ShareRecord;
 use self::streams::StreamsRecord;
 
-/// The version of the group metadata record's value. This and `OFFSET_COMMIT_VERSION` are the versions that Kafka 4.3.1 writes.
+/// The version of the group metadata record's value. This and `OFFSET_COMMIT_VERSION` are the
+/// versions that Kafka 4.3.1 writes.
 const GROUP_METADATA_VERSION: i16 = 3;
 const OFFSET_COMMIT_VERSION: i16 = 4;
 /// The version of all consumer group records.
 const CONSUMER_GROUP_VERSION: i16 = 0;
-/// The only version of the offset commit record that stores an expiry time, which clients can request before OffsetCommit v5.
+/// The only version of the offset commit record that stores an expiry time, which clients can
+/// request before OffsetCommit v5.
 const OFFSET_COMMIT_EXPIRING_VERSION: i16 = 1;
 
-/// A `__consumer_offsets` record, which changes the group coordinator's state. A value of `None` is a tombstone.
+/// A `__consumer_offsets` record, which changes the group coordinator's state. A value of `None` is
+/// a tombstone.
 #[derive(Clone, Debug, PartialEq)]
 pub enum GroupRecord {
-    /// The group metadata record of a classic group, which stores one generation with its members and assignments.
+    /// The group metadata record of a classic group, which stores one generation with its members
+    /// and assignments.
     Group(GroupMetadataKey, Option<GroupMetadataValue>),
     /// A `__consumer_offsets` record for a streams group, with the group's id.
     Streams(String, StreamsRecord),
@@ -48,8 +53,12 @@ pub enum GroupRecord {
     Share(ShareRecord),
     /// The epoch of a consumer group.
     ConsumerGroup(ConsumerGroupMetadataKey, Option<ConsumerGroupMetadataValue>),
-    /// A ConsumerGroupPartitionMetadata record, in which Kafka before 4.1 stored the metadata of a consumer group's subscribed topics.
-    ConsumerPartitionMetadata(ConsumerGroupPartitionMetadataKey, Option<ConsumerGroupPartitionMetadataValue>),
+    /// A ConsumerGroupPartitionMetadata record, in which Kafka before 4.1 stored the metadata of a
+    /// consumer group's subscribed topics.
+    ConsumerPartitionMetadata(
+        ConsumerGroupPartitionMetadataKey,
+        Option<ConsumerGroupPartitionMetadataValue>,
+    ),
     /// The metadata and subscription of a consumer group member.
     ConsumerMember(ConsumerGroupMemberMetadataKey, Option<ConsumerGroupMemberMetadataValue>),
     /// The assignment epoch of a consumer group.
@@ -58,7 +67,10 @@ pub enum GroupRecord {
         Option<ConsumerGroupTargetAssignmentMetadataValue>,
     ),
     /// The target assignment of a consumer group member.
-    ConsumerTarget(ConsumerGroupTargetAssignmentMemberKey, Option<ConsumerGroupTargetAssignmentMemberValue>),
+    ConsumerTarget(
+        ConsumerGroupTargetAssignmentMemberKey,
+        Option<ConsumerGroupTargetAssignmentMemberValue>,
+    ),
     /// The current assignment of a consumer group member.
     ConsumerCurrent(
         ConsumerGroupCurrentMemberAssignmentKey,
@@ -69,8 +81,8 @@ pub enum GroupRecord {
 }
 
 impl GroupRecord {
-    /// A no-op record: an offset tombstone for the empty topic name. Apache Kafka replays it without effect too, and compaction removes
-    /// it.
+    /// A no-op record: an offset tombstone for the empty topic name. Apache Kafka replays it
+    /// without effect too, and compaction removes it.
     pub(crate) fn no_op(group: String) -> Self {
         Self::Offset(OffsetCommitKey { group, topic: String::new(), partition: 0 }, None)
     }
@@ -91,7 +103,8 @@ impl GroupRecord {
         let names = match self {
             GroupRecord::Offset(key, _) => key.group.len() + key.topic.len(),
             GroupRecord::Group(key, _) => key.group.len(),
-            // Ignore the key size of other record types: a group has few such records, and they are deleted together.
+            // Ignore the key size of other record types: a group has few such records, and they are
+            // deleted together.
             _ => 0,
         };
         OVERHEAD + names
@@ -103,9 +116,10 @@ impl GroupRecord {
     /// When a string is longer than the format can carry.
     pub fn encode(&self) -> Result<(Vec<u8>, Option<Vec<u8>>), EncodeError> {
         let (key, value): (RecordKey, Option<(RecordValue, i16)>) = match self {
-            GroupRecord::Group(key, value) => {
-                (key.clone().into(), value.clone().map(|value| (value.into(), GROUP_METADATA_VERSION)))
-            }
+            GroupRecord::Group(key, value) => (
+                key.clone().into(),
+                value.clone().map(|value| (value.into(), GROUP_METADATA_VERSION)),
+            ),
             GroupRecord::Offset(key, value) => {
                 let value = value.clone().map(|value| {
                     let version = match value.expire_timestamp {
@@ -119,9 +133,13 @@ impl GroupRecord {
             GroupRecord::Share(record) => record.parts(),
             GroupRecord::Streams(group, record) => record.to_parts(group),
             GroupRecord::ConsumerGroup(key, value) => (key.clone().into(), of_consumer(value)),
-            GroupRecord::ConsumerPartitionMetadata(key, value) => (key.clone().into(), of_consumer(value)),
+            GroupRecord::ConsumerPartitionMetadata(key, value) => {
+                (key.clone().into(), of_consumer(value))
+            }
             GroupRecord::ConsumerMember(key, value) => (key.clone().into(), of_consumer(value)),
-            GroupRecord::ConsumerTargetEpoch(key, value) => (key.clone().into(), of_consumer(value)),
+            GroupRecord::ConsumerTargetEpoch(key, value) => {
+                (key.clone().into(), of_consumer(value))
+            }
             GroupRecord::ConsumerTarget(key, value) => (key.clone().into(), of_consumer(value)),
             GroupRecord::ConsumerCurrent(key, value) => (key.clone().into(), of_consumer(value)),
             GroupRecord::ConsumerRegex(key, value) => (key.clone().into(), of_consumer(value)),
@@ -148,7 +166,9 @@ impl GroupRecord {
         macro_rules! of_kind {
             ($kind:ident, $record:ident, $key:expr) => {
                 match value.map(decoded).transpose()? {
-                    Some(RecordValue::$record(value)) => Some(GroupRecord::$kind($key, Some(value))),
+                    Some(RecordValue::$record(value)) => {
+                        Some(GroupRecord::$kind($key, Some(value)))
+                    }
                     None => Some(GroupRecord::$kind($key, None)),
                     Some(_) => None,
                 }
@@ -179,7 +199,11 @@ impl GroupRecord {
                 of_kind!(ConsumerRegex, ConsumerGroupRegularExpression, key)
             }
             RecordKey::LegacyOffsetCommit(key) => {
-                let key = OffsetCommitKey { group: key.group, topic: key.topic, partition: key.partition };
+                let key = OffsetCommitKey {
+                    group: key.group,
+                    topic: key.topic,
+                    partition: key.partition,
+                };
                 match value.map(decoded).transpose()? {
                     Some(RecordValue::LegacyOffsetCommit(value)) => {
                         let value = OffsetCommitValue {
@@ -211,14 +235,22 @@ mod tests {
     #[test]
     fn records_survive_encoding_and_decoding() {
         let key = OffsetCommitKey { group: "g".into(), topic: "t".into(), partition: 3 };
-        let plain =
-            OffsetCommitValue { offset: 7, leader_epoch: 2, metadata: "m".into(), ..Default::default() };
-        let expiring = OffsetCommitValue { expire_timestamp: 99, leader_epoch: -1, ..plain.clone() };
+        let plain = OffsetCommitValue {
+            offset: 7,
+            leader_epoch: 2,
+            metadata: "m".into(),
+            ..Default::default()
+        };
+        let expiring =
+            OffsetCommitValue { expire_timestamp: 99, leader_epoch: -1, ..plain.clone() };
         let records = [
             GroupRecord::Offset(key.clone(), Some(plain)),
             GroupRecord::Offset(key.clone(), Some(expiring)),
             GroupRecord::Offset(key, None),
-            GroupRecord::Group(GroupMetadataKey { group: "g".into() }, Some(GroupMetadataValue::default())),
+            GroupRecord::Group(
+                GroupMetadataKey { group: "g".into() },
+                Some(GroupMetadataValue::default()),
+            ),
             GroupRecord::group_tombstone("g"),
         ];
         for record in records {
@@ -231,7 +263,10 @@ mod tests {
     fn p14_unknown_record_types_are_skipped_and_malformed_records_rejected() {
         assert_eq!(GroupRecord::decode(&[0, 98, 0, 1, b'g'], Some(&[0, 0, 0, 0, 0, 1])), Ok(None));
         assert_eq!(GroupRecord::decode(&[0, 99, 1, 2, 3], None), Ok(None));
-        assert!(GroupRecord::decode(&[0, 2, 0, 9, b'g'], None).is_err(), "a length beyond the bytes");
+        assert!(
+            GroupRecord::decode(&[0, 2, 0, 9, b'g'], None).is_err(),
+            "a length beyond the bytes"
+        );
         assert!(GroupRecord::decode(&[0], None).is_err());
         assert!(GroupRecord::decode(&[0, 2, 0, 1, b'g'], Some(&[0, 3, 127])).is_err());
     }

@@ -25,17 +25,20 @@ pub enum ShareRecord {
     Member(MemberKey, Option<MemberValue>),
     /// The `ShareGroupMetadata` record, which stores the share group's epoch.
     Epoch(EpochKey, Option<EpochValue>),
-    /// A ShareGroupTargetAssignmentMetadata record, which stores the epoch of the group's target assignment.
+    /// A ShareGroupTargetAssignmentMetadata record, which stores the epoch of the group's target
+    /// assignment.
     TargetEpoch(TargetEpochKey, Option<TargetEpochValue>),
     /// A member's target assignment.
     Target(TargetKey, Option<TargetValue>),
     /// A member's current assignment.
     Current(CurrentKey, Option<CurrentValue>),
-    /// A ShareGroupStatePartitionMetadata record, which lists the partitions for which the group has share state.
+    /// A ShareGroupStatePartitionMetadata record, which lists the partitions for which the group
+    /// has share state.
     Topics(TopicsKey, Option<TopicsValue>),
 }
 
-/// Generates the conversions between each `ShareRecord` variant and the matching [`RecordKey`] and [`RecordValue`] variants.
+/// Generates the conversions between each `ShareRecord` variant and the matching [`RecordKey`] and
+/// [`RecordValue`] variants.
 macro_rules! codec {
     ($($variant:ident = $wire:ident,)*) => {
         impl ShareRecord {

@@ -20,8 +20,8 @@ use super::GroupRecord;
 /// The version of all streams group record values.
 const VERSION: i16 = 0;
 
-/// A coordinator record of a streams group, without the group id. In the variants, a `String` is a member id and a `None` value is a
-/// tombstone.
+/// A coordinator record of a streams group, without the group id. In the variants, a `String` is a
+/// member id and a `None` value is a tombstone.
 #[derive(Clone, Debug, PartialEq)]
 pub enum StreamsRecord {
     /// The streams group's metadata record, which holds the group epoch.
@@ -54,7 +54,9 @@ impl StreamsRecord {
             Self::Member(member_id, value) => {
                 parts(StreamsGroupMemberMetadataKey { group_id, member_id }, value)
             }
-            Self::TargetMetadata(value) => parts(StreamsGroupTargetAssignmentMetadataKey { group_id }, value),
+            Self::TargetMetadata(value) => {
+                parts(StreamsGroupTargetAssignmentMetadataKey { group_id }, value)
+            }
             Self::Target(member_id, value) => {
                 parts(StreamsGroupTargetAssignmentMemberKey { group_id, member_id }, value)
             }
@@ -65,7 +67,10 @@ impl StreamsRecord {
     }
 
     /// Decodes a record; `None` if its key does not belong to a streams group.
-    pub(crate) fn decode(key: RecordKey, value: Option<&[u8]>) -> Result<Option<GroupRecord>, FrameError> {
+    pub(crate) fn decode(
+        key: RecordKey,
+        value: Option<&[u8]>,
+    ) -> Result<Option<GroupRecord>, FrameError> {
         let kind = key.key();
         macro_rules! value {
             ($variant:ident) => {
@@ -89,12 +94,14 @@ impl StreamsRecord {
             RecordKey::StreamsGroupTargetAssignmentMetadata(key) => {
                 (key.group_id, Self::TargetMetadata(value!(StreamsGroupTargetAssignmentMetadata)))
             }
-            RecordKey::StreamsGroupTargetAssignmentMember(key) => {
-                (key.group_id, Self::Target(key.member_id, value!(StreamsGroupTargetAssignmentMember)))
-            }
-            RecordKey::StreamsGroupCurrentMemberAssignment(key) => {
-                (key.group_id, Self::Current(key.member_id, value!(StreamsGroupCurrentMemberAssignment)))
-            }
+            RecordKey::StreamsGroupTargetAssignmentMember(key) => (
+                key.group_id,
+                Self::Target(key.member_id, value!(StreamsGroupTargetAssignmentMember)),
+            ),
+            RecordKey::StreamsGroupCurrentMemberAssignment(key) => (
+                key.group_id,
+                Self::Current(key.member_id, value!(StreamsGroupCurrentMemberAssignment)),
+            ),
             _ => return Ok(None),
         };
         Ok(Some(GroupRecord::Streams(group, record)))

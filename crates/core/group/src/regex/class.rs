@@ -6,18 +6,19 @@ use super::SyntaxError;
 use super::translate::{Cursor, literal};
 
 const POSIX: [&str; 14] = [
-    "alnum", "alpha", "ascii", "blank", "cntrl", "digit", "graph", "lower", "print", "punct", "space",
-    "upper", "word", "xdigit",
+    "alnum", "alpha", "ascii", "blank", "cntrl", "digit", "graph", "lower", "print", "punct",
+    "space", "upper", "word", "xdigit",
 ];
 
 /// General categories that RE2 knows.
 const CATEGORIES: [&str; 37] = [
-    "C", "Cc", "Cf", "Co", "Cs", "L", "Ll", "Lm", "Lo", "Lt", "Lu", "M", "Mc", "Me", "Mn", "N", "Nd", "Nl",
-    "No", "P", "Pc", "Pd", "Pe", "Pf", "Pi", "Po", "Ps", "S", "Sc", "Sk", "Sm", "So", "Z", "Zl", "Zp", "Zs",
-    "Any",
+    "C", "Cc", "Cf", "Co", "Cs", "L", "Ll", "Lm", "Lo", "Lt", "Lu", "M", "Mc", "Me", "Mn", "N",
+    "Nd", "Nl", "No", "P", "Pc", "Pd", "Pe", "Pf", "Pi", "Po", "Ps", "S", "Sc", "Sk", "Sm", "So",
+    "Z", "Zl", "Zp", "Zs", "Any",
 ];
 
-/// The expansion of `\d`, `\s`, `\w` and their negations, for use in brackets. They are ASCII-only in RE2.
+/// The expansion of `\d`, `\s`, `\w` and their negations, for use in brackets. They are ASCII-only
+/// in RE2.
 pub(super) fn perl_class(char: char) -> Option<&'static str> {
     Some(match char {
         'd' => "0-9",
@@ -89,7 +90,8 @@ fn posix_class(cursor: &mut Cursor, out: &mut String) -> Result<bool, SyntaxErro
     Ok(true)
 }
 
-/// Translates one item of a regex character class: the character `low`, or a range such as `a-z` that starts with it.
+/// Translates one item of a regex character class: the character `low`, or a range such as `a-z`
+/// that starts with it.
 fn range(cursor: &mut Cursor, out: &mut String, low: char) -> Result<(), SyntaxError> {
     literal(out, low);
     let dash = cursor.take("-");
@@ -110,7 +112,8 @@ fn range(cursor: &mut Cursor, out: &mut String, low: char) -> Result<(), SyntaxE
     Ok(())
 }
 
-/// Translates a Unicode class escape, such as `\pL`, `\p{Greek}` or `\P{^Greek}`, whose backslash has been consumed.
+/// Translates a Unicode class escape, such as `\pL`, `\p{Greek}` or `\P{^Greek}`, whose backslash
+/// has been consumed.
 pub(super) fn unicode_class(cursor: &mut Cursor, out: &mut String) -> Result<(), SyntaxError> {
     let mut negative = cursor.next() == Some('P');
     let name = match cursor.next() {
@@ -127,7 +130,8 @@ pub(super) fn unicode_class(cursor: &mut Cursor, out: &mut String) -> Result<(),
     };
     let not = if negative { "^" } else { "" };
     if name == "Cs" {
-        // Surrogates never occur in a string, so the class matches nothing, or everything if negated.
+        // Surrogates never occur in a string, so the class matches nothing, or everything if
+        // negated.
         write!(out, r"[{}\x{{0}}-\x{{10FFFF}}]", if negative { "" } else { "^" })
             .expect("a string takes all");
     } else if CATEGORIES.contains(&name) {
@@ -173,8 +177,9 @@ pub(super) fn escape(cursor: &mut Cursor) -> Result<char, SyntaxError> {
 
 /// Parses the digits of a `\x` escape, such as `41` or `{1F600}`.
 fn hexadecimal(cursor: &mut Cursor) -> Result<u32, SyntaxError> {
-    let digit =
-        |cursor: &mut Cursor| cursor.next().and_then(|char| char.to_digit(16)).ok_or(SyntaxError::Escape);
+    let digit = |cursor: &mut Cursor| {
+        cursor.next().and_then(|char| char.to_digit(16)).ok_or(SyntaxError::Escape)
+    };
     if !cursor.take("{") {
         return Ok(digit(cursor)? * 16 + digit(cursor)?);
     }

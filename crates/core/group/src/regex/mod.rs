@@ -1,10 +1,11 @@
 //! Regular expressions for topic subscriptions: RE2 syntax, matched in linear time.
 //!
-//! Kafka uses RE2/J. An expression is parsed with that library's rules and error messages, then translated for the `regex` crate, which
-//! lacks `\Q…\E` and octal escapes and accepts some syntax that RE2/J rejects.
+//! Kafka uses RE2/J. An expression is parsed with that library's rules and error messages, then
+//! translated for the `regex` crate, which lacks `\Q…\E` and octal escapes and accepts some syntax
+//! that RE2/J rejects.
 //!
-//! The nesting of an expression is limited by [`MAX_NESTING`], and its compiled size by [`MAX_PROGRAM_BYTES`]. Kafka has no such
-//! limits.
+//! The nesting of an expression is limited by [`MAX_NESTING`], and its compiled size by
+//! [`MAX_PROGRAM_BYTES`]. Kafka has no such limits.
 
 mod class;
 mod translate;
@@ -13,8 +14,8 @@ use regex::{Regex, RegexBuilder};
 
 /// The maximum nesting depth of parentheses in a regular expression.
 pub const MAX_NESTING: u32 = 200;
-/// The maximum size of a compiled subscription regex. It is enough for several hundred thousand literal characters, or for a long name
-/// repeated 1,000 times.
+/// The maximum size of a compiled subscription regex. It is enough for several hundred thousand
+/// literal characters, or for a long name repeated 1,000 times.
 pub const MAX_PROGRAM_BYTES: usize = 2 << 20;
 /// The maximum size of the DFA cache of one search.
 const MAX_CACHE_BYTES: usize = 1 << 20;
@@ -52,7 +53,8 @@ pub enum SyntaxError {
 }
 
 impl SyntaxError {
-    /// The message that goes with INVALID_REGULAR_EXPRESSION (`Utils.throwIfRegularExpressionIsInvalid`).
+    /// The message that goes with INVALID_REGULAR_EXPRESSION
+    /// (`Utils.throwIfRegularExpressionIsInvalid`).
     #[must_use]
     pub fn message(self, expression: &str) -> String {
         format!("SubscribedTopicRegex `{expression}` is not a valid regular expression: {self}.")
@@ -88,8 +90,8 @@ fn build(text: &str) -> Result<Regex, SyntaxError> {
         .build()
         .map_err(|error| match error {
             regex::Error::CompiledTooBig(_) => SyntaxError::TooLarge,
-            // The earlier translation has caught all syntax errors but two: an unknown Unicode script name, and a repetition after a
-            // group that only sets flags, such as `(?i)*`.
+            // The earlier translation has caught all syntax errors but two: an unknown Unicode
+            // script name, and a repetition after a group that only sets flags, such as `(?i)*`.
             _ if translated.contains(r"\p{") || translated.contains(r"\P{") => SyntaxError::Range,
             _ => SyntaxError::Repeat,
         })

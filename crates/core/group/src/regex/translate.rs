@@ -1,4 +1,5 @@
-//! Translates RE2 syntax to that of the `regex` crate. All groups become non-capturing, because captures are not used.
+//! Translates RE2 syntax to that of the `regex` crate. All groups become non-capturing, because
+//! captures are not used.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -36,7 +37,8 @@ impl Cursor {
         comes
     }
 
-    /// Consumes input through `end` and returns the text before it. If `end` is absent, consumes nothing and returns `None`.
+    /// Consumes input through `end` and returns the text before it. If `end` is absent, consumes
+    /// nothing and returns `None`.
     pub(super) fn take_until(&mut self, end: &str) -> Option<String> {
         let start = self.at;
         while self.at < self.chars.len() {
@@ -103,8 +105,8 @@ pub(super) fn translate(text: &str) -> Result<String, SyntaxError> {
                 Some(counts) => repeat(&mut cursor, &mut out, before, &counts)?,
                 None => {
                     literal(&mut out, '{');
-                    // Record a literal `{` as a repetition operator, because RE2/J treats it as one when another repetition operator
-                    // follows.
+                    // Record a literal `{` as a repetition operator, because RE2/J treats it as one
+                    // when another repetition operator follows.
                     PreviousToken::Repeat
                 }
             },
@@ -149,7 +151,8 @@ fn repeat(
     Ok(PreviousToken::Repeat)
 }
 
-/// Parses repetition counts after `{`: `2}`, `2,}` or `2,3}`. Otherwise returns `None`, and the brace is a literal.
+/// Parses repetition counts after `{`: `2}`, `2,}` or `2,3}`. Otherwise returns `None`, and the
+/// brace is a literal.
 fn counts(cursor: &mut Cursor) -> Result<Option<String>, SyntaxError> {
     let start = cursor.at;
     let parsed = (|| {
@@ -188,15 +191,21 @@ fn number(cursor: &mut Cursor) -> Option<u32> {
     (digits == 1 || digits > 1 && cursor.chars[start] != '0').then_some(value)
 }
 
-/// Translates the start of a group after its opening parenthesis. Returns false for a flags-only group such as `(?i)`.
-fn group(cursor: &mut Cursor, out: &mut String, names: &mut BTreeSet<String>) -> Result<bool, SyntaxError> {
+/// Translates the start of a group after its opening parenthesis. Returns false for a flags-only
+/// group such as `(?i)`.
+fn group(
+    cursor: &mut Cursor,
+    out: &mut String,
+    names: &mut BTreeSet<String>,
+) -> Result<bool, SyntaxError> {
     if !cursor.take("?") {
         out.push_str("(?:");
         return Ok(true);
     }
     if cursor.take("P<") || cursor.take("<") {
         let name = cursor.take_until(">").ok_or(SyntaxError::NamedCapture)?;
-        if name.is_empty() || !name.chars().all(|char| char.is_ascii_alphanumeric() || char == '_') {
+        if name.is_empty() || !name.chars().all(|char| char.is_ascii_alphanumeric() || char == '_')
+        {
             return Err(SyntaxError::NamedCapture);
         }
         if !names.insert(name) {
@@ -222,14 +231,19 @@ fn flags(cursor: &mut Cursor, out: &mut String) -> Result<bool, SyntaxError> {
             }
             Some(end @ (':' | ')')) if any || !negative => {
                 let on = |sign| {
-                    FLAGS.iter().zip(set).filter(move |(_, flag)| *flag == Some(sign)).map(|(flag, _)| flag)
+                    FLAGS
+                        .iter()
+                        .zip(set)
+                        .filter(move |(_, flag)| *flag == Some(sign))
+                        .map(|(flag, _)| flag)
                 };
                 let mut text: String = on(true).collect();
                 if on(false).next().is_some() {
                     text.push('-');
                     text.extend(on(false));
                 }
-                // Omit an empty flags group, which is a no-op in RE2/J but an error in the `regex` crate.
+                // Omit an empty flags group, which is a no-op in RE2/J but an error in the `regex`
+                // crate.
                 if end == ':' || !text.is_empty() {
                     write!(out, "(?{text}{end}").expect("a string takes all");
                 }
@@ -266,7 +280,8 @@ fn backslash(cursor: &mut Cursor, out: &mut String) -> Result<bool, SyntaxError>
         }
         Some(char @ ('b' | 'B')) => {
             cursor.next();
-            // Disable Unicode mode for `\b` and `\B`, because word boundaries are ASCII-only in RE2.
+            // Disable Unicode mode for `\b` and `\B`, because word boundaries are ASCII-only in
+            // RE2.
             write!(out, r"(?-u:\{char})").expect("a string takes all");
             Ok(true)
         }

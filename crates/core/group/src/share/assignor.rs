@@ -1,9 +1,10 @@
-//! The `simple` share group assignor (`SimpleAssignor`): assigns every partition to at least one member, and at least one partition to
-//! every member.
+//! The `simple` share group assignor (`SimpleAssignor`): assigns every partition to at least one
+//! member, and at least one partition to every member.
 //!
-//! With M members and P partitions, each partition is shared by ⌈M / P⌉ members, and the members' assignments differ in size by at
-//! most one. Members keep their partitions where that allows it. If all members have the same subscription, the partitions of all
-//! topics are distributed together, otherwise topic by topic.
+//! With M members and P partitions, each partition is shared by ⌈M / P⌉ members, and the members'
+//! assignments differ in size by at most one. Members keep their partitions where that allows it.
+//! If all members have the same subscription, the partitions of all topics are distributed
+//! together, otherwise topic by topic.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -26,7 +27,10 @@ pub(super) struct Candidate<'a> {
 }
 
 /// The target assignment of each member, in the order of `members`.
-pub(super) fn assign(members: &[Candidate<'_>], assignable: &TopicPartitions) -> Vec<TopicPartitions> {
+pub(super) fn assign(
+    members: &[Candidate<'_>],
+    assignable: &TopicPartitions,
+) -> Vec<TopicPartitions> {
     let topics: Vec<Uuid> = assignable.keys().copied().collect();
     let is_homogeneous = members.windows(2).all(|pair| pair[0].topics == pair[1].topics);
     let mut targets = vec![TopicPartitions::new(); members.len()];
@@ -60,7 +64,8 @@ fn distribute(partitions: &[Partition], previous: Vec<Vec<Partition>>) -> Vec<BT
     let sharing = members.div_ceil(partitions.len());
     let slots = sharing * partitions.len();
     let mut free: BTreeMap<Partition, usize> = partitions.iter().map(|it| (*it, sharing)).collect();
-    // If the partitions do not divide evenly, give the extra ones to the members that had the most, so that few move.
+    // If the partitions do not divide evenly, give the extra ones to the members that had the most,
+    // so that few move.
     let mut order: Vec<usize> = (0..members).collect();
     order.sort_by_key(|member| Reverse(previous[*member].len()));
     let mut unfilled = VecDeque::new();
@@ -80,8 +85,10 @@ fn distribute(partitions: &[Partition], previous: Vec<Vec<Partition>>) -> Vec<BT
     }
     for (partition, left) in free {
         for _ in 0..left {
-            // Pick a member that is below its quota and lacks this partition. If there is none, the partition is shared by fewer members.
-            let next = unfilled.iter().position(|(member, _)| !assigned[*member].contains(&partition));
+            // Pick a member that is below its quota and lacks this partition. If there is none, the
+            // partition is shared by fewer members.
+            let next =
+                unfilled.iter().position(|(member, _)| !assigned[*member].contains(&partition));
             let Some((member, quota)) = next.and_then(|at| unfilled.remove(at)) else { break };
             assigned[member].insert(partition);
             if assigned[member].len() < quota {
@@ -120,7 +127,10 @@ mod tests {
                     let kept = |(now, before): (&BTreeSet<Partition>, &Vec<Partition>)| {
                         before.is_empty() || now.iter().all(|it| before.contains(it))
                     };
-                    assert!(assigned.iter().zip(&previous).all(kept), "only the new member gains partitions");
+                    assert!(
+                        assigned.iter().zip(&previous).all(kept),
+                        "only the new member gains partitions"
+                    );
                 }
                 previous = assigned.into_iter().map(Vec::from_iter).collect();
             }

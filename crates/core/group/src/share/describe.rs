@@ -17,7 +17,11 @@ pub struct DescribeShareGroup {
 }
 
 impl Shard {
-    pub(super) fn describe_share_group(&self, context: &Context<'_>, group_id: String) -> DescribedGroup {
+    pub(super) fn describe_share_group(
+        &self,
+        context: &Context<'_>,
+        group_id: String,
+    ) -> DescribedGroup {
         match self.share_group(&group_id) {
             Ok(group) => DescribedGroup {
                 group_id,
@@ -25,7 +29,11 @@ impl Shard {
                 group_epoch: group.epoch,
                 assignment_epoch: group.assignment_epoch,
                 assignor_name: assignor::NAME.to_owned(),
-                members: group.members.iter().map(|(id, member)| describe(context, id, member)).collect(),
+                members: group
+                    .members
+                    .iter()
+                    .map(|(id, member)| describe(context, id, member))
+                    .collect(),
                 ..DescribedGroup::default()
             },
             Err((error, message)) => DescribedGroup {

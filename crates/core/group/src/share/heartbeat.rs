@@ -1,11 +1,14 @@
-//! ShareGroupHeartbeat (key 76) and the session timeout (`GroupMetadataManager.shareGroupHeartbeat`).
+//! ShareGroupHeartbeat (key 76) and the session timeout
+//! (`GroupMetadataManager.shareGroupHeartbeat`).
 //!
-//! The group epoch grows when a subscription or a subscribed topic changes, when a member leaves, and when initialized partitions
-//! are not assigned yet. The next heartbeat computes the target assignment for it.
+//! The group epoch grows when a subscription or a subscribed topic changes, when a member leaves,
+//! and when initialized partitions are not assigned yet. The next heartbeat computes the target
+//! assignment for it.
 //!
-//! Two differences from Kafka. A member whose assignment is about to change is told to send its next heartbeat after
-//! [`PENDING_INTERVAL_MS`], so that a new group does not wait a whole heartbeat interval for its first record. And a repeated
-//! initialization gets a new epoch, so that a late request of the failed attempt cannot reset a partition that is in use.
+//! Two differences from Kafka. A member whose assignment is about to change is told to send its
+//! next heartbeat after [`PENDING_INTERVAL_MS`], so that a new group does not wait a whole
+//! heartbeat interval for its first record. And a repeated initialization gets a new epoch, so that
+//! a late request of the failed attempt cannot reset a partition that is in use.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -31,7 +34,8 @@ use crate::state::share::group::{Assignment, LEAVE_EPOCH, ShareGroup, ShareMembe
 use crate::state::share::topics::StateTopic;
 use crate::timers::{Deadline, TimerKey};
 
-/// The heartbeat interval while partitions are being initialized or the target assignment is out of date.
+/// The heartbeat interval while partitions are being initialized or the target assignment is out of
+/// date.
 const PENDING_INTERVAL_MS: i32 = 250;
 
 /// A ShareGroupHeartbeat request that [`check_heartbeat`] has validated.
@@ -41,7 +45,8 @@ pub struct ShareGroupHeartbeat {
     pub caller: Caller,
 }
 
-/// The response to a ShareGroupHeartbeat request, and any subscribed partitions whose share state must be initialized.
+/// The response to a ShareGroupHeartbeat request, and any subscribed partitions whose share state
+/// must be initialized.
 #[derive(Clone, Debug)]
 pub struct HeartbeatOutcome {
     pub response: ShareGroupHeartbeatResponse,
@@ -75,7 +80,9 @@ pub fn check_heartbeat(request: &ShareGroupHeartbeatRequest) -> Result<(), Inval
         Err(InvalidHeartbeat::EmptyGroupId)
     } else if request.rack_id.as_deref().is_some_and(is_blank) {
         Err(InvalidHeartbeat::EmptyRackId)
-    } else if request.member_epoch == 0 && request.subscribed_topic_names.as_ref().is_none_or(Vec::is_empty) {
+    } else if request.member_epoch == 0
+        && request.subscribed_topic_names.as_ref().is_none_or(Vec::is_empty)
+    {
         Err(InvalidHeartbeat::NoSubscription)
     } else if request.member_epoch < LEAVE_EPOCH {
         Err(InvalidHeartbeat::MemberEpoch)
@@ -106,14 +113,16 @@ impl Shard {
         }
         let group = self.share_group_or_new(id)?;
         let member = admit(context, &group, request)?;
-        let topics = request.subscribed_topic_names.as_ref().map(|names| names.iter().cloned().collect());
+        let topics =
+            request.subscribed_topic_names.as_ref().map(|names| names.iter().cloned().collect());
         let subscription = Subscription {
             rack_id: request.rack_id.clone().or_else(|| member.subscription.rack_id.clone()),
             client_id: caller.client_id.clone(),
             client_host: caller.client_host.clone(),
             topics: topics.unwrap_or_else(|| member.subscription.topics.clone()),
         };
-        let mut subscriptions: BTreeMap<_, _> = group.subscriptions_without(&request.member_id).collect();
+        let mut subscriptions: BTreeMap<_, _> =
+            group.subscriptions_without(&request.member_id).collect();
         subscriptions.insert(&request.member_id, &subscription.topics);
         let heartbeat = Heartbeat {
             context,
@@ -140,7 +149,8 @@ fn admit(
     let (received, max) = (request.member_epoch, context.config.share.max_size);
     let Some(member) = group.members.get(request.member_id.as_str()) else {
         if group.members.len() >= max {
-            let message = format!("The share group has reached its maximum capacity of {max} members.");
+            let message =
+                format!("The share group has reached its maximum capacity of {max} members.");
             return Err((ErrorCode::GroupMaxSizeReached, message));
         }
         return if received == 0 {
@@ -150,17 +160,22 @@ fn admit(
         };
     };
     let Assignment { epoch, previous_epoch, .. } = member.assignment;
-    // Also accept the previous member epoch, which a member sends if it missed the last heartbeat response.
+    // Also accept the previous member epoch, which a member sends if it missed the last heartbeat
+    // response.
     if received == 0 || received == epoch || received == previous_epoch {
         return Ok(member.clone());
     }
     let (relation, previous) = match received > epoch {
         true => ("greater", String::new()),
-        false => ("smaller", format!(", and it does not match the previous member epoch ({previous_epoch})")),
+        false => (
+            "smaller",
+            format!(", and it does not match the previous member epoch ({previous_epoch})"),
+        ),
     };
     let message = format!(
-        "The share group member has a {relation} member epoch ({received}) than the one known by the group \
-         coordinator ({epoch}){previous}. The member must abandon all its partitions and rejoin."
+        "The share group member has a {relation} member epoch ({received}) than the one known by \
+         the group coordinator ({epoch}){previous}. The member must abandon all its partitions and \
+         rejoin."
     );
     Err((ErrorCode::FencedMemberEpoch, message))
 }
@@ -193,14 +208,17 @@ impl Heartbeat<'_> {
     fn decide(mut self, is_initializing: bool) -> (Decision, HeartbeatOutcome) {
         let Self { context, group, request, .. } = self;
         if *self.subscription != self.member.subscription {
-            self.decision.records.push(group.member_record(&request.member_id, Some(self.subscription)));
+            self.decision
+                .records
+                .push(group.member_record(&request.member_id, Some(self.subscription)));
         }
         let (assignable, missing) = self.partitions(is_initializing);
         let epoch = self.update_epoch(&assignable, !missing.is_empty());
         let (target_epoch, target) = self.update_target(epoch, &assignable);
         let assignment = self.reconcile(target_epoch, target);
         let timeout_ms = context.config.share_session_timeout_ms(context.image, &group.id);
-        let session = TimerKey::Member(Arc::clone(&group.id), Arc::from(request.member_id.as_str()));
+        let session =
+            TimerKey::Member(Arc::clone(&group.id), Arc::from(request.member_id.as_str()));
         self.decision
             .soft
             .push(Soft::Timer(session, Some(Deadline::after(context.now_ms, timeout_ms.into()))));
@@ -209,7 +227,8 @@ impl Heartbeat<'_> {
             Initialization { state_epoch: epoch, partitions: missing }
         });
         let configured = &context.config.share.heartbeat_interval_ms;
-        let mut interval_ms = of_group(context.image, &group.id, "share.heartbeat.interval.ms", configured);
+        let mut interval_ms =
+            of_group(context.image, &group.id, "share.heartbeat.interval.ms", configured);
         if target_epoch < epoch
             || initialization.is_some()
             || (is_initializing && !group.topics.initializing.is_empty())
@@ -219,27 +238,33 @@ impl Heartbeat<'_> {
         let sends_assignment = request.subscribed_topic_names.is_some()
             || assignment.partitions != self.member.assignment.partitions;
         let topics = assignment.partitions.into_iter();
-        let topics = topics.map(|(topic_id, partitions)| response::TopicPartitions { topic_id, partitions });
+        let topics =
+            topics.map(|(topic_id, partitions)| response::TopicPartitions { topic_id, partitions });
         let response = ShareGroupHeartbeatResponse {
             member_id: Some(request.member_id.clone()),
             member_epoch: assignment.epoch,
             heartbeat_interval_ms: interval_ms,
-            assignment: sends_assignment.then(|| response::Assignment { topic_partitions: topics.collect() }),
+            assignment: sends_assignment
+                .then(|| response::Assignment { topic_partitions: topics.collect() }),
             ..ShareGroupHeartbeatResponse::default()
         };
         (self.decision, HeartbeatOutcome { response, initialization })
     }
 
-    /// Returns two sets of subscribed partitions: those whose share state is initialized, and those whose initialization must still be
-    /// requested.
+    /// Returns two sets of subscribed partitions: those whose share state is initialized, and those
+    /// whose initialization must still be requested.
     fn partitions(&self, is_initializing: bool) -> (TopicPartitions, TopicPartitions) {
         let (mut assignable, mut missing) = (TopicPartitions::new(), TopicPartitions::new());
-        for topic in self.subscribed.iter().filter_map(|name| self.context.image.topics.by_name(name)) {
+        for topic in
+            self.subscribed.iter().filter_map(|name| self.context.image.topics.by_name(name))
+        {
             let initialized = self.group.topics.initialized.get(&topic.id);
-            let requested = self.group.topics.initializing.get(&topic.id).filter(|_| is_initializing);
+            let requested =
+                self.group.topics.initializing.get(&topic.id).filter(|_| is_initializing);
             for (index, _) in topic.partitions() {
-                let has =
-                    |state: Option<&StateTopic>| state.is_some_and(|it| it.partitions.contains(&index.0));
+                let has = |state: Option<&StateTopic>| {
+                    state.is_some_and(|it| it.partitions.contains(&index.0))
+                };
                 if has(initialized) {
                     assignable.entry(topic.id).or_default().push(index.0);
                 } else if !has(requested) {
@@ -250,10 +275,11 @@ impl Heartbeat<'_> {
         (assignable, missing)
     }
 
-    /// Returns the share group's epoch after this heartbeat, bumped if its members, subscriptions, topics or share state initialization
-    /// require a new assignment.
+    /// Returns the share group's epoch after this heartbeat, bumped if its members, subscriptions,
+    /// topics or share state initialization require a new assignment.
     fn update_epoch(&mut self, assignable: &TopicPartitions, initializes: bool) -> i32 {
-        let (group, id, client) = (self.group, &self.request.member_id, &self.subscription.client_id);
+        let (group, id, client) =
+            (self.group, &self.request.member_id, &self.subscription.client_id);
         let hash = metadata_hash(self.context.image, self.subscribed.iter().copied());
         let reason = if !group.members.contains_key(id.as_str()) {
             format!("member {id} (client {client}) joins")
@@ -282,20 +308,27 @@ impl Heartbeat<'_> {
         })
     }
 
-    /// Returns the assignment epoch and the member's target assignment. Recomputes them first if they are out of date and
-    /// `share.assignment.interval.ms` has passed.
-    fn update_target(&mut self, epoch: i32, assignable: &TopicPartitions) -> (i32, TopicPartitions) {
+    /// Returns the assignment epoch and the member's target assignment. Recomputes them first if
+    /// they are out of date and `share.assignment.interval.ms` has passed.
+    fn update_target(
+        &mut self,
+        epoch: i32,
+        assignable: &TopicPartitions,
+    ) -> (i32, TopicPartitions) {
         let Self { context, group, request, .. } = *self;
         let configured = &context.config.share.assignment_interval_ms;
-        let interval_ms = of_group(context.image, &group.id, "share.assignment.interval.ms", configured);
+        let interval_ms =
+            of_group(context.image, &group.id, "share.assignment.interval.ms", configured);
         let last_ms = group.assignment_timestamp_ms;
         let mut own = group.targets.get(request.member_id.as_str()).cloned().unwrap_or_default();
-        if group.assignment_epoch >= epoch || (last_ms != 0 && context.since_ms(last_ms) < interval_ms.into())
+        if group.assignment_epoch >= epoch
+            || (last_ms != 0 && context.since_ms(last_ms) < interval_ms.into())
         {
             return (group.assignment_epoch, own);
         }
         let candidates = self.subscriptions.iter().map(|(id, names)| {
-            let topics = self.topic_ids(names).filter(|topic| assignable.contains_key(topic)).collect();
+            let topics =
+                self.topic_ids(names).filter(|topic| assignable.contains_key(topic)).collect();
             Candidate { topics, previous: group.targets.get(*id) }
         });
         let targets = assignor::assign(&candidates.collect::<Vec<_>>(), assignable);
@@ -308,8 +341,11 @@ impl Heartbeat<'_> {
             }
         }
         self.decision.records.push(group.target_epoch_record(epoch, context.wall_ms));
-        let reason =
-            format!("{} computed the targets of {} members", assignor::NAME, self.subscriptions.len());
+        let reason = format!(
+            "{} computed the targets of {} members",
+            assignor::NAME,
+            self.subscriptions.len()
+        );
         self.event(EventKind::Generation, epoch, reason);
         (epoch, own)
     }
@@ -319,10 +355,13 @@ impl Heartbeat<'_> {
         let subscribed: BTreeSet<Uuid> = self.topic_ids(&self.subscription.topics).collect();
         partitions.retain(|topic, _| subscribed.contains(topic));
         let before = &self.member.assignment;
-        let previous_epoch = if epoch == before.epoch { before.previous_epoch } else { before.epoch };
+        let previous_epoch =
+            if epoch == before.epoch { before.previous_epoch } else { before.epoch };
         let assignment = Assignment { epoch, previous_epoch, partitions };
         if assignment != *before {
-            self.decision.records.push(self.group.current_record(&self.request.member_id, Some(&assignment)));
+            self.decision
+                .records
+                .push(self.group.current_record(&self.request.member_id, Some(&assignment)));
         }
         assignment
     }
@@ -332,13 +371,19 @@ impl Heartbeat<'_> {
     }
 
     fn event(&mut self, kind: EventKind, epoch: i32, reason: String) {
-        self.decision.events.push(Event::Group(GroupEvent::new(kind, &self.group.id, epoch, reason)));
+        self.decision.events.push(Event::Group(GroupEvent::new(
+            kind,
+            &self.group.id,
+            epoch,
+            reason,
+        )));
     }
 }
 
 fn leave(context: &Context<'_>, group: &ShareGroup, member: &str) -> Decided<HeartbeatOutcome> {
     let (id, _) = group.members.get_key_value(member).ok_or_else(|| unknown(group, member))?;
-    let event = GroupEvent::new(EventKind::Left, &group.id, group.epoch, format!("member {id} left"));
+    let event =
+        GroupEvent::new(EventKind::Left, &group.id, group.epoch, format!("member {id} left"));
     let response = ShareGroupHeartbeatResponse {
         member_id: Some(id.to_string()),
         member_epoch: LEAVE_EPOCH,
@@ -347,7 +392,12 @@ fn leave(context: &Context<'_>, group: &ShareGroup, member: &str) -> Decided<Hea
     Ok((remove(context, group, id, event), HeartbeatOutcome { response, initialization: None }))
 }
 
-fn remove(context: &Context<'_>, group: &ShareGroup, member: &Arc<str>, event: GroupEvent) -> Decision {
+fn remove(
+    context: &Context<'_>,
+    group: &ShareGroup,
+    member: &Arc<str>,
+    event: GroupEvent,
+) -> Decision {
     let subscribed = names(group.subscriptions_without(member).map(|(_, topics)| topics));
     let mut records = Vec::from(group.member_tombstones(member));
     records.push(group.epoch_record(group.epoch + 1, metadata_hash(context.image, subscribed)));

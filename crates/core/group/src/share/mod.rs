@@ -1,11 +1,14 @@
-//! Share groups (KIP-932): membership, assignment, and the list of partitions that have share state.
+//! Share groups (KIP-932): membership, assignment, and the list of partitions that have share
+//! state.
 //!
-//! Several members may read one partition, so nothing is ever revoked: a member moves to its target assignment with its next
-//! heartbeat. A group is `Empty` or `Stable`, has no committed offsets, and never expires.
+//! Several members may read one partition, so nothing is ever revoked: a member moves to its target
+//! assignment with its next heartbeat. A group is `Empty` or `Stable`, has no committed offsets,
+//! and never expires.
 //!
-//! The share coordinator stores which records a group has consumed, and a partition is assigned only after its state is initialized
-//! there. Initialization and deletion each take three steps: the group coordinator records the intent, the broker calls the share
-//! coordinator, and the group coordinator records the outcome (`state.rs`).
+//! The share coordinator stores which records a group has consumed, and a partition is assigned
+//! only after its state is initialized there. Initialization and deletion each take three steps:
+//! the group coordinator records the intent, the broker calls the share coordinator, and the group
+//! coordinator records the outcome (`state.rs`).
 
 mod assignor;
 mod describe;
@@ -41,9 +44,13 @@ headwater_coordinator::operations! { Shard,
     ShareGroupHeartbeat => Result<HeartbeatOutcome, ShareError>, |it| Some(&it.request.group_id),
         |shard, context, ticket, it| answered(ticket, shard.share_heartbeat(context, &it));
     DescribeShareGroup => DescribedGroup, |it| Some(&it.group),
-        |shard, context, ticket, it| Decision::answer(ticket, shard.describe_share_group(context, it.group));
+        |shard, context, ticket, it| Decision::answer(
+            ticket, shard.describe_share_group(context, it.group)
+        );
     InitializedPartitions => TopicPartitions, |it| Some(&it.group),
-        |shard, _context, ticket, it| Decision::answer(ticket, shard.initialized_partitions(&it.group));
+        |shard, _context, ticket, it| Decision::answer(
+            ticket, shard.initialized_partitions(&it.group)
+        );
     BeginStateReset => Result<Initialization, ShareError>, |it| Some(&it.group),
         |shard, context, ticket, it| answered(ticket, shard.begin_state_reset(context, it));
     StateInitialized => Result<(), ShareError>, |it| Some(&it.group),
@@ -54,7 +61,8 @@ headwater_coordinator::operations! { Shard,
         |shard, _context, ticket, it| answered(ticket, shard.state_deleted(&it));
 }
 
-/// The result of a share group operation: its state changes and return value, or an error, in which case nothing changes.
+/// The result of a share group operation: its state changes and return value, or an error, in which
+/// case nothing changes.
 type Decided<T> = Result<(Decision, T), ShareError>;
 
 fn answered<T: Send + 'static>(
@@ -72,7 +80,9 @@ impl Shard {
     fn share_group(&self, id: &str) -> Result<&Arc<ShareGroup>, ShareError> {
         match self.groups.get(id) {
             Some(Group::Share(group)) => Ok(group),
-            Some(_) => Err((ErrorCode::GroupIdNotFound, format!("Group {id} is not a share group."))),
+            Some(_) => {
+                Err((ErrorCode::GroupIdNotFound, format!("Group {id} is not a share group.")))
+            }
             None => Err((ErrorCode::GroupIdNotFound, format!("Group {id} not found."))),
         }
     }

@@ -27,7 +27,11 @@ use crate::state::share::topics::StateTopics;
 use crate::state::{Group, Shard};
 
 impl ShareGroup {
-    pub(super) fn member_record(&self, member: &str, subscription: Option<&Subscription>) -> GroupRecord {
+    pub(super) fn member_record(
+        &self,
+        member: &str,
+        subscription: Option<&Subscription>,
+    ) -> GroupRecord {
         let key = MemberKey { group_id: self.id.to_string(), member_id: member.to_owned() };
         let value = subscription.map(|subscription| MemberValue {
             rack_id: subscription.rack_id.clone(),
@@ -53,17 +57,26 @@ impl ShareGroup {
         GroupRecord::Share(ShareRecord::TargetEpoch(key, Some(value)))
     }
 
-    pub(super) fn target_record(&self, member: &str, partitions: Option<&TopicPartitions>) -> GroupRecord {
+    pub(super) fn target_record(
+        &self,
+        member: &str,
+        partitions: Option<&TopicPartitions>,
+    ) -> GroupRecord {
         let key = TargetKey { group_id: self.id.to_string(), member_id: member.to_owned() };
         let topic = |(topic_id, partitions): (&Uuid, &Vec<i32>)| target::TopicPartition {
             topic_id: *topic_id,
             partitions: partitions.clone(),
         };
-        let value = partitions.map(|all| TargetValue { topic_partitions: all.iter().map(topic).collect() });
+        let value =
+            partitions.map(|all| TargetValue { topic_partitions: all.iter().map(topic).collect() });
         GroupRecord::Share(ShareRecord::Target(key, value))
     }
 
-    pub(super) fn current_record(&self, member: &str, assignment: Option<&Assignment>) -> GroupRecord {
+    pub(super) fn current_record(
+        &self,
+        member: &str,
+        assignment: Option<&Assignment>,
+    ) -> GroupRecord {
         let key = CurrentKey { group_id: self.id.to_string(), member_id: member.to_owned() };
         let topic = |(topic_id, partitions): (&Uuid, &Vec<i32>)| current::TopicPartitions {
             topic_id: *topic_id,
@@ -84,7 +97,8 @@ impl ShareGroup {
         GroupRecord::Share(ShareRecord::Topics(key, Some(topics.to_value())))
     }
 
-    /// The tombstones that delete a member, in the order that Apache Kafka requires when it loads the log.
+    /// The tombstones that delete a member, in the order that Apache Kafka requires when it loads
+    /// the log.
     pub(super) fn member_tombstones(&self, member: &str) -> [GroupRecord; 3] {
         [
             self.current_record(member, None),
@@ -127,7 +141,8 @@ impl ShareGroup {
             }
             ShareRecord::Target(key, None) => drop(self.targets.remove(key.member_id.as_str())),
             ShareRecord::Target(key, Some(value)) => {
-                let topics = value.topic_partitions.iter().map(|topic| (topic.topic_id, &topic.partitions));
+                let topics =
+                    value.topic_partitions.iter().map(|topic| (topic.topic_id, &topic.partitions));
                 self.targets.insert(Arc::from(key.member_id.as_str()), normalized(topics));
             }
             ShareRecord::Current(key, None) => {
@@ -136,13 +151,16 @@ impl ShareGroup {
                 }
             }
             ShareRecord::Current(key, Some(value)) => {
-                let topics =
-                    value.assigned_partitions.iter().map(|topic| (topic.topic_id, &topic.partitions));
-                self.members.entry(Arc::from(key.member_id.as_str())).or_default().assignment = Assignment {
-                    epoch: value.member_epoch,
-                    previous_epoch: value.previous_member_epoch,
-                    partitions: normalized(topics),
-                };
+                let topics = value
+                    .assigned_partitions
+                    .iter()
+                    .map(|topic| (topic.topic_id, &topic.partitions));
+                self.members.entry(Arc::from(key.member_id.as_str())).or_default().assignment =
+                    Assignment {
+                        epoch: value.member_epoch,
+                        previous_epoch: value.previous_member_epoch,
+                        partitions: normalized(topics),
+                    };
             }
             ShareRecord::Topics(_, value) => {
                 self.topics = value.as_ref().map(StateTopics::of_value).unwrap_or_default();
@@ -153,17 +171,19 @@ impl ShareGroup {
 
 /// Sorts and deduplicates partitions, because Apache Kafka writes them in hash set order.
 fn normalized<'a>(topics: impl Iterator<Item = (Uuid, &'a Vec<i32>)>) -> TopicPartitions {
-    let sorted = topics.filter(|(_, partitions)| !partitions.is_empty()).map(|(topic, partitions)| {
-        let mut partitions = partitions.clone();
-        partitions.sort_unstable();
-        partitions.dedup();
-        (topic, partitions)
-    });
+    let sorted =
+        topics.filter(|(_, partitions)| !partitions.is_empty()).map(|(topic, partitions)| {
+            let mut partitions = partitions.clone();
+            partitions.sort_unstable();
+            partitions.dedup();
+            (topic, partitions)
+        });
     sorted.collect()
 }
 
 impl Shard {
-    /// Applies a record. Any record but a tombstone creates the group, because compaction may have removed the earlier ones.
+    /// Applies a record. Any record but a tombstone creates the group, because compaction may have
+    /// removed the earlier ones.
     pub(crate) fn apply_to_share_group(&mut self, record: &ShareRecord) {
         let (id, is_tombstone) = record.subject();
         if self.share_group(id).is_err() {

@@ -1,5 +1,5 @@
-//! Tracks which partitions of a share group have state at the share coordinator (`__consumer_offsets` record type 15), and the operations
-//! that initialize and delete that state.
+//! Tracks which partitions of a share group have state at the share coordinator
+//! (`__consumer_offsets` record type 15), and the operations that initialize and delete that state.
 
 use std::sync::Arc;
 
@@ -15,8 +15,8 @@ use crate::state::share::topics::{StateTopic, StateTopics};
 use crate::state::{Group, Shard};
 use crate::timers::{Deadline, TimerKey};
 
-/// The partitions of a share group whose state the broker must initialize at the share coordinator. The broker reports the outcome with
-/// [`StateInitialized`].
+/// The partitions of a share group whose state the broker must initialize at the share coordinator.
+/// The broker reports the outcome with [`StateInitialized`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Initialization {
     /// The group epoch. It fences share partitions that were loaded earlier.
@@ -24,7 +24,8 @@ pub struct Initialization {
     pub partitions: TopicPartitions,
 }
 
-/// Tells the group coordinator for which partitions the [`Initialization`] of share state has succeeded or failed.
+/// Tells the group coordinator for which partitions the [`Initialization`] of share state has
+/// succeeded or failed.
 #[derive(Clone, Debug)]
 pub struct StateInitialized {
     /// The id of the share group whose state initialization is reported.
@@ -44,7 +45,8 @@ pub struct BeginStateReset {
     pub partitions: TopicPartitions,
 }
 
-/// The first step of DeleteShareGroupOffsets and DeleteGroups. Its result is the partitions whose state has to be deleted.
+/// The first step of DeleteShareGroupOffsets and DeleteGroups. Its result is the partitions whose
+/// state has to be deleted.
 #[derive(Clone, Debug)]
 pub struct BeginStateDeletion {
     /// `group.id`.
@@ -74,7 +76,8 @@ impl ShareGroup {
         self.topics != StateTopics::default()
     }
 
-    /// Records that partitions are being initialized. Until the retry interval is over, heartbeats do not request them again.
+    /// Records that partitions are being initialized. Until the retry interval is over, heartbeats
+    /// do not request them again.
     pub(super) fn begin_initialization(
         &self,
         context: &Context<'_>,
@@ -90,8 +93,13 @@ impl ShareGroup {
             topics.deleting.remove(id);
         }
         decision.records.push(self.topics_record(&topics));
-        let retry = Deadline::after(context.now_ms, context.config.share.initialize_retry_interval_ms.into());
-        decision.soft.push(Soft::Timer(TimerKey::ShareInitialization(Arc::clone(&self.id)), Some(retry)));
+        let retry = Deadline::after(
+            context.now_ms,
+            context.config.share.initialize_retry_interval_ms.into(),
+        );
+        decision
+            .soft
+            .push(Soft::Timer(TimerKey::ShareInitialization(Arc::clone(&self.id)), Some(retry)));
     }
 
     fn check_empty(&self) -> Result<(), ShareError> {
@@ -108,7 +116,8 @@ impl ShareGroup {
 
 impl Shard {
     pub(super) fn initialized_partitions(&self, group: &str) -> TopicPartitions {
-        let topics = self.share_group(group).into_iter().flat_map(|group| &group.topics.initialized);
+        let topics =
+            self.share_group(group).into_iter().flat_map(|group| &group.topics.initialized);
         topics.map(|(id, topic)| (*id, topic.partitions.iter().copied().collect())).collect()
     }
 
@@ -126,13 +135,14 @@ impl Shard {
         Ok((decision, Initialization { state_epoch: group.epoch, partitions }))
     }
 
-    /// Records the result of initializing share state. Partitions that are no longer initializing were deleted meanwhile, and stay
-    /// deleted.
+    /// Records the result of initializing share state. Partitions that are no longer initializing
+    /// were deleted meanwhile, and stay deleted.
     pub(super) fn state_initialized(&self, outcome: &StateInitialized) -> Decided<()> {
         let group = self.share_group(&outcome.group)?;
         let mut topics = group.topics.clone();
         for (id, partitions) in &outcome.succeeded {
-            if let Some(StateTopic { name, partitions }) = topics.take_initializing(*id, partitions) {
+            if let Some(StateTopic { name, partitions }) = topics.take_initializing(*id, partitions)
+            {
                 let topic = topics.initialized.entry(*id).or_default();
                 topic.name = name;
                 topic.partitions.extend(partitions);
@@ -157,7 +167,8 @@ impl Shard {
                 continue;
             }
             topics.remove(id);
-            // Request state deletion only for topics that still exist; the share coordinator deletes the state of deleted topics itself.
+            // Request state deletion only for topics that still exist; the share coordinator
+            // deletes the state of deleted topics itself.
             if let Some(topic) = context.image.topics.by_id(id) {
                 topics.deleting.insert(id, topic.name.to_string());
                 partitions.insert(id, topic.partitions().map(|(index, _)| index.0).collect());
@@ -173,7 +184,8 @@ impl Shard {
         Ok((group.with_topics(&topics), ()))
     }
 
-    /// Removes deleted topics from the first share group that lists any. One group at a time keeps the batch small.
+    /// Removes deleted topics from the first share group that lists any. One group at a time keeps
+    /// the batch small.
     pub(crate) fn forget_deleted_share_topics(&self, image: &Image) -> Option<GroupRecord> {
         self.groups.values().find_map(|group| {
             let Group::Share(group) = group else { return None };

@@ -1,4 +1,5 @@
-//! Tests of share group operations. After each operation, replaying the encoded log must reproduce the group's state.
+//! Tests of share group operations. After each operation, replaying the encoded log must reproduce
+//! the group's state.
 
 use headwater_base::{Offset, Uuid};
 use headwater_coordinator::{ChangedTopics, Machine, Operation, Ticket};
@@ -54,7 +55,8 @@ impl World {
     fn commit(&mut self, decision: &mut Decision) {
         for record in &decision.records {
             let (key, value) = record.encode().expect("short strings");
-            let read = GroupRecord::decode(&key, value.as_deref()).expect("valid").expect("a known kind");
+            let read =
+                GroupRecord::decode(&key, value.as_deref()).expect("valid").expect("a known kind");
             self.shard.apply(Offset(0), None, record);
             self.replayed.apply(Offset(0), None, &read);
         }
@@ -77,7 +79,11 @@ impl World {
         }
     }
 
-    fn heartbeat(&mut self, member: &str, member_epoch: i32) -> Result<HeartbeatOutcome, ErrorCode> {
+    fn heartbeat(
+        &mut self,
+        member: &str,
+        member_epoch: i32,
+    ) -> Result<HeartbeatOutcome, ErrorCode> {
         let request = ShareGroupHeartbeatRequest {
             group_id: "g".to_owned(),
             member_id: member.to_owned(),
@@ -85,10 +91,12 @@ impl World {
             rack_id: None,
             subscribed_topic_names: Some(vec!["t".to_owned()]),
         };
-        self.ask(ShareGroupHeartbeat { request, caller: Caller::default() }).map_err(|(error, _)| error)
+        self.ask(ShareGroupHeartbeat { request, caller: Caller::default() })
+            .map_err(|(error, _)| error)
     }
 
-    /// Sends a heartbeat for `member`, and returns the member epoch and the assigned partitions in the response.
+    /// Sends a heartbeat for `member`, and returns the member epoch and the assigned partitions in
+    /// the response.
     fn assigned(&mut self, member: &str, epoch: i32) -> (i32, Vec<i32>) {
         let response = self.heartbeat(member, epoch).expect("a member").response;
         let topics = response.assignment.expect("a full request").topic_partitions;
@@ -96,14 +104,16 @@ impl World {
     }
 
     fn initialized(&mut self, succeeded: TopicPartitions) {
-        let outcome = StateInitialized { group: "g".to_owned(), succeeded, failed: TopicPartitions::new() };
+        let outcome =
+            StateInitialized { group: "g".to_owned(), succeeded, failed: TopicPartitions::new() };
         self.ask(outcome).expect("the group exists");
     }
 
     /// A stable share group in which member `a` has both partitions in epoch 3.
     fn stable() -> Self {
         let mut world = Self::new();
-        let initialization = world.heartbeat("a", 0).expect("it joins").initialization.expect("no state yet");
+        let initialization =
+            world.heartbeat("a", 0).expect("it joins").initialization.expect("no state yet");
         world.initialized(initialization.partitions);
         world.pass(1_000);
         assert_eq!(world.assigned("a", 2), (3, vec![0, 1]));
@@ -147,7 +157,8 @@ fn added_partitions_are_initialized_alone() {
     let mut world = World::stable();
     assert_eq!(world.heartbeat("a", 3).expect("a member").response.heartbeat_interval_ms, 5_000);
     world.image = image(3);
-    let initialization = world.heartbeat("a", 3).expect("a member").initialization.expect("a new partition");
+    let initialization =
+        world.heartbeat("a", 3).expect("a member").initialization.expect("a new partition");
     assert_eq!(initialization.partitions, TopicPartitions::from([(TOPIC, vec![2])]));
 }
 
@@ -176,14 +187,22 @@ fn only_the_current_and_the_previous_epoch_are_accepted() {
 fn a_group_is_deleted_only_after_its_state() {
     let mut world = World::stable();
     let deletion = BeginStateDeletion { group: "g".to_owned(), topics: None };
-    assert_eq!(world.ask(deletion.clone()).map_err(|(error, _)| error), Err(ErrorCode::NonEmptyGroup));
+    assert_eq!(
+        world.ask(deletion.clone()).map_err(|(error, _)| error),
+        Err(ErrorCode::NonEmptyGroup)
+    );
     world.heartbeat("a", -1).expect("it leaves");
     assert_eq!(world.ask(deletion.clone()), Ok(both()));
     assert_eq!(world.delete_group(), ErrorCode::CoordinatorNotAvailable);
     assert_eq!(world.ask(deletion), Ok(both()), "a failed deletion can be repeated");
-    world.ask(StateDeleted { group: "g".to_owned(), topics: vec![TOPIC] }).expect("the group exists");
+    world
+        .ask(StateDeleted { group: "g".to_owned(), topics: vec![TOPIC] })
+        .expect("the group exists");
     assert_eq!(world.delete_group(), ErrorCode::None);
-    assert_eq!((world.shard.replicated(), world.shard.timer_count()), (Shard::default().replicated(), 0));
+    assert_eq!(
+        (world.shard.replicated(), world.shard.timer_count()),
+        (Shard::default().replicated(), 0)
+    );
 }
 
 #[test]

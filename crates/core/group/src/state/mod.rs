@@ -63,7 +63,8 @@ impl Group {
     /// Whether members consume a topic.
     pub(crate) fn is_subscribed_to(&self, topic: &str) -> bool {
         match self {
-            // Always false for a share group: it has no committed offsets that a subscription could protect from deletion.
+            // Always false for a share group: it has no committed offsets that a subscription could
+            // protect from deletion.
             Group::Share(_) => false,
             Group::Classic(group) => group.is_subscribed_to(topic),
             Group::Consumer(group) => group.is_subscribed_to(topic),
@@ -77,8 +78,8 @@ impl Group {
 pub struct Refresh {
     /// The monotonic time in milliseconds at which the topic metadata expires.
     pub(crate) deadline_ms: i64,
-    /// The group epoch after the last topic metadata refresh. A lower current epoch means that the records written by that refresh were
-    /// lost.
+    /// The group epoch after the last topic metadata refresh. A lower current epoch means that the
+    /// records written by that refresh were lost.
     pub(crate) epoch: i32,
 }
 
@@ -89,7 +90,8 @@ pub struct Shard {
     pub(crate) timers: Timers,
     /// The consumer groups whose topics have not changed since their last metadata refresh.
     pub(crate) refreshes: BTreeMap<Arc<str>, Refresh>,
-    /// For each group whose subscription regexes are being matched against topic names, the deadline of that job.
+    /// For each group whose subscription regexes are being matched against topic names, the
+    /// deadline of that job.
     pub(crate) resolving: BTreeMap<Arc<str>, i64>,
     /// The state of streams groups that is not in the log.
     pub(crate) streams: BTreeMap<Arc<str>, streams::soft::SoftState>,
@@ -166,7 +168,8 @@ impl Shard {
         self.timers.len()
     }
 
-    /// Dumps the coordinator's persistent state as text. Two coordinators that applied the same records produce the same dump.
+    /// Dumps the coordinator's persistent state as text. Two coordinators that applied the same
+    /// records produce the same dump.
     #[must_use]
     pub fn replicated(&self) -> String {
         let mut text = String::new();

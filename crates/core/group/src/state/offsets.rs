@@ -12,8 +12,8 @@ use crate::record::GroupRecord;
 /// One committed offset.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommittedOffset {
-    /// The log offset of the commit record. If a transactional offset commit conflicts with another commit, the one with the higher log
-    /// offset takes effect.
+    /// The log offset of the commit record. If a transactional offset commit conflicts with another
+    /// commit, the one with the higher log offset takes effect.
     pub record_offset: Offset,
     /// Next offset to consume.
     pub offset: i64,
@@ -30,7 +30,8 @@ pub struct CommittedOffset {
 }
 
 impl CommittedOffset {
-    /// Whether the offset belongs to a different topic with the same name (`isMismatchedTopicId`). False if either id is unknown.
+    /// Whether the offset belongs to a different topic with the same name (`isMismatchedTopicId`).
+    /// False if either id is unknown.
     pub(crate) fn has_other_topic_id(&self, topic_id: Uuid) -> bool {
         !self.topic_id.is_zero() && !topic_id.is_zero() && self.topic_id != topic_id
     }
@@ -53,12 +54,14 @@ pub(crate) struct Offsets {
 impl Offsets {
     /// Iterates over all committed offsets, as tuples of group, topic, partition and offset.
     pub(crate) fn all(&self) -> impl Iterator<Item = (Arc<str>, Arc<str>, i32, i64)> {
-        let topics =
-            self.by_group.iter().flat_map(|(group, topics)| topics.iter().map(move |it| (group, it)));
+        let topics = self
+            .by_group
+            .iter()
+            .flat_map(|(group, topics)| topics.iter().map(move |it| (group, it)));
         topics.flat_map(|(group, (topic, partitions))| {
-            partitions
-                .iter()
-                .map(|(partition, at)| (Arc::clone(group), Arc::clone(topic), *partition, at.offset))
+            partitions.iter().map(|(partition, at)| {
+                (Arc::clone(group), Arc::clone(topic), *partition, at.offset)
+            })
         })
     }
 
@@ -116,7 +119,13 @@ impl Offsets {
         }
     }
 
-    fn materialize(&mut self, group: &Arc<str>, topic: &Arc<str>, partition: i32, offset: CommittedOffset) {
+    fn materialize(
+        &mut self,
+        group: &Arc<str>,
+        topic: &Arc<str>,
+        partition: i32,
+        offset: CommittedOffset,
+    ) {
         let topics = self.by_group.entry(Arc::clone(group)).or_default();
         let partitions = topics.entry(Arc::clone(topic)).or_default();
         match partitions.get(&partition) {
@@ -146,7 +155,8 @@ impl Offsets {
     /// Whether an open transaction has a pending commit for this partition.
     pub(crate) fn is_pending(&self, group: &str, topic: &str, partition: i32) -> bool {
         self.open.get(group).into_iter().flatten().any(|producer| {
-            let offset = self.pending.get(producer).and_then(|pending| pending.get(group)?.get(topic));
+            let offset =
+                self.pending.get(producer).and_then(|pending| pending.get(group)?.get(topic));
             offset.is_some_and(|partitions| partitions.contains_key(&partition))
         })
     }
@@ -171,7 +181,8 @@ impl Offsets {
             .collect()
     }
 
-    /// The group, topic and partition of each offset of a deleted topic. `id_of` returns the current id for a topic name.
+    /// The group, topic and partition of each offset of a deleted topic. `id_of` returns the
+    /// current id for a topic name.
     pub(crate) fn of_deleted_topics(
         &self,
         id_of: impl Fn(&str) -> Option<Uuid>,
@@ -184,12 +195,15 @@ impl Offsets {
             let now = id_of(topic);
             let is_gone = move |partition: i32, committed: &CommittedOffset| match now {
                 None => true,
-                // Keep the deleted topic's offset while a transactional commit is pending, because a tombstone would also delete the
-                // pending offset of the recreated topic.
-                Some(id) => committed.has_other_topic_id(id) && !self.is_pending(group, topic, partition),
+                // Keep the deleted topic's offset while a transactional commit is pending, because
+                // a tombstone would also delete the pending offset of the recreated topic.
+                Some(id) => {
+                    committed.has_other_topic_id(id) && !self.is_pending(group, topic, partition)
+                }
             };
-            let gone =
-                partitions.iter().filter(move |(partition, committed)| is_gone(**partition, committed));
+            let gone = partitions
+                .iter()
+                .filter(move |(partition, committed)| is_gone(**partition, committed));
             gone.map(move |(partition, _)| (group, topic, *partition))
         })
     }
@@ -203,7 +217,11 @@ impl Offsets {
     }
 }
 
-fn put(groups: &mut ByGroup, key: &OffsetCommitKey, committed: CommittedOffset) -> Option<CommittedOffset> {
+fn put(
+    groups: &mut ByGroup,
+    key: &OffsetCommitKey,
+    committed: CommittedOffset,
+) -> Option<CommittedOffset> {
     let topics = match groups.get_mut(key.group.as_str()) {
         Some(topics) => topics,
         None => groups.entry(Arc::from(key.group.as_str())).or_default(),

@@ -1,17 +1,19 @@
-//! The sticky task assignor for streams groups (`StickyTaskAssignor`), extended to consider the task offsets that members report.
+//! The sticky task assignor for streams groups (`StickyTaskAssignor`), extended to consider the
+//! task offsets that members report.
 //!
-//! No member gets more than its quota, an even share of the tasks, by stickiness. Within the quotas an active task goes to the
-//! first of:
+//! No member gets more than its quota, an even share of the tasks, by stickiness. Within the quotas
+//! an active task goes to the first of:
 //! 1. its previous owner;
 //! 2. a member that had its standby;
 //! 3. the process that reports the highest offset for it;
 //! 4. the member with the fewest tasks, in the least loaded process.
 //!
-//! An overloaded member first gives up the tasks whose state an underloaded process has on disk. A restarted instance therefore gets its
-//! old tasks back, even if other instances ran them meanwhile.
+//! An overloaded member first gives up the tasks whose state an underloaded process has on disk. A
+//! restarted instance therefore gets its old tasks back, even if other instances ran them
+//! meanwhile.
 //!
-//! Standby tasks are assigned by the same preferences as active tasks, but never to a process that already has the task. Racks and client
-//! tags are ignored.
+//! Standby tasks are assigned by the same preferences as active tasks, but never to a process that
+//! already has the task. Racks and client tags are ignored.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,7 +24,8 @@ use crate::state::streams::task::{Role, TaskId, TaskOffsets, Tasks};
 /// A member as the assignor sees it.
 #[derive(Clone, Copy, Debug)]
 pub struct MemberSpec<'a> {
-    /// The process id. The threads of one instance are members with the same id, and share their state on disk.
+    /// The process id. The threads of one instance are members with the same id, and share their
+    /// state on disk.
     pub process: &'a str,
     /// The member's previous target assignment.
     pub previous: &'a Tasks,
@@ -55,7 +58,8 @@ pub fn assign(
         (0..it.tasks).map(move |partition| TaskId { subtopology: Arc::clone(&id), partition })
     };
     let active: Vec<TaskId> = subtopologies.iter().flat_map(tasks_of).collect();
-    let stateful: Vec<TaskId> = subtopologies.iter().filter(|it| it.is_stateful).flat_map(tasks_of).collect();
+    let stateful: Vec<TaskId> =
+        subtopologies.iter().filter(|it| it.is_stateful).flat_map(tasks_of).collect();
     let mut placement = Placement::new(members, active.len(), stateful.len() * standby_replicas);
     let history = History::new(members, &placement, active.len());
     placement.assign_active(&history, active);
@@ -68,9 +72,11 @@ pub fn assign(
 struct History<'a> {
     active: BTreeMap<&'a TaskId, usize>,
     standbys: BTreeMap<&'a TaskId, Vec<usize>>,
-    /// For each task, the Streams processes that have its state on disk, the highest task offset first.
+    /// For each task, the Streams processes that have its state on disk, the highest task offset
+    /// first.
     on_disk: BTreeMap<&'a TaskId, BTreeSet<(Reverse<i64>, usize)>>,
-    /// The Streams processes that had fewer than their fair share of active tasks in the previous assignment.
+    /// The Streams processes that had fewer than their fair share of active tasks in the previous
+    /// assignment.
     underloaded: BTreeSet<usize>,
 }
 
@@ -103,7 +109,8 @@ impl<'a> History<'a> {
     }
 }
 
-/// Tracks the maximum number of tasks per member: the remaining tasks divided by the members that are not yet full, rounded up.
+/// Tracks the maximum number of tasks per member: the remaining tasks divided by the members that
+/// are not yet full, rounded up.
 struct Quota {
     tasks: usize,
     members: usize,
@@ -137,8 +144,8 @@ struct Process {
 }
 
 impl Process {
-    /// Returns a sort key for a Streams process's load: first the task count of its least loaded member, then its average number of tasks
-    /// per member as a fixed-point number.
+    /// Returns a sort key for a Streams process's load: first the task count of its least loaded
+    /// member, then its average number of tasks per member as a fixed-point number.
     fn load(&self) -> Load {
         let least = self.members.first().map_or(0, |(tasks, _)| *tasks);
         (least, ((self.tasks.len() as u64) << 32) / self.members.len() as u64)
@@ -179,14 +186,18 @@ impl Placement {
     }
 
     fn assign_active(&mut self, history: &History<'_>, mut tasks: Vec<TaskId>) {
-        // Sort tasks by partition first, so that a member keeps the same partition numbers across subtopologies.
+        // Sort tasks by partition first, so that a member keeps the same partition numbers across
+        // subtopologies.
         tasks.sort_by(|a, b| (a.partition, &a.subtopology).cmp(&(b.partition, &b.subtopology)));
         let owner = |task: &TaskId| history.active.get(task).copied();
         tasks.retain(|task| {
-            let keeper = owner(task).filter(|owner| !self.is_wanted_elsewhere(history, task, *owner));
+            let keeper =
+                owner(task).filter(|owner| !self.is_wanted_elsewhere(history, task, *owner));
             !self.place_within_quota(Role::Active, task, keeper)
         });
-        tasks.retain(|task| owner(task).is_some() || !self.place_with_state(history, Role::Active, task));
+        tasks.retain(|task| {
+            owner(task).is_some() || !self.place_with_state(history, Role::Active, task)
+        });
         tasks.retain(|task| !self.place_within_quota(Role::Active, task, owner(task)));
         tasks.retain(|task| !self.place_with_state(history, Role::Active, task));
         tasks.sort();
@@ -218,24 +229,27 @@ impl Placement {
             .any(|process| process != own && history.underloaded.contains(&process))
     }
 
-    /// Assigns a task to a member that had it as a standby, least loaded first, or else to a process that has the task's state on disk.
+    /// Assigns a task to a member that had it as a standby, least loaded first, or else to a
+    /// process that has the task's state on disk.
     fn place_with_state(&mut self, history: &History<'_>, role: Role, task: &TaskId) -> bool {
         let mut candidates = history.standbys.get(task).cloned().unwrap_or_default();
         candidates.sort_by_key(|member| self.processes[self.members[*member].process].load());
-        candidates
-            .extend(history.processes_with_state(task).map(|it| self.processes[it].least_loaded_member()));
+        candidates.extend(
+            history.processes_with_state(task).map(|it| self.processes[it].least_loaded_member()),
+        );
         self.place_within_quota(role, task, candidates)
     }
 
-    /// Assigns a task to the first candidate member that is below its quota and whose process does not have the task. Returns false if
-    /// there is none.
+    /// Assigns a task to the first candidate member that is below its quota and whose process does
+    /// not have the task. Returns false if there is none.
     fn place_within_quota(
         &mut self,
         role: Role,
         task: &TaskId,
         candidates: impl IntoIterator<Item = usize>,
     ) -> bool {
-        let quota = if role == Role::Active { &self.active_quota } else { &self.total_quota }.per_member();
+        let quota =
+            if role == Role::Active { &self.active_quota } else { &self.total_quota }.per_member();
         let found = candidates.into_iter().find(|index| {
             let member = &self.members[*index];
             member.tasks.len() < quota && !self.processes[member.process].tasks.contains(task)

@@ -10,15 +10,18 @@ use headwater_protocol::messages_4_4::streams_group_heartbeat_request::{
 use crate::consumer::is_blank;
 use crate::state::streams::member::{JOIN_EPOCH, STATIC_LEAVE_EPOCH};
 
-/// The maximum number of subtopologies, because deriving partition counts takes quadratic time in the worst case.
+/// The maximum number of subtopologies, because deriving partition counts takes quadratic time in
+/// the worst case.
 const MAX_SUBTOPOLOGIES: usize = 2_000;
-/// The maximum number of task offsets that a member may report, because the coordinator keeps them in memory.
+/// The maximum number of task offsets that a member may report, because the coordinator keeps them
+/// in memory.
 const MAX_TASK_OFFSETS: usize = 100_000;
 
 /// Checks a request before it goes to its coordinator.
 ///
 /// # Errors
-/// INVALID_REQUEST or STREAMS_INVALID_TOPOLOGY with a message, which is Kafka's where Kafka has the check.
+/// INVALID_REQUEST or STREAMS_INVALID_TOPOLOGY with a message, which is Kafka's where Kafka has the
+/// check.
 pub fn check_heartbeat(request: &StreamsGroupHeartbeatRequest) -> Result<(), (ErrorCode, String)> {
     if let Some(message) = unsupported(request).or_else(|| invalid(request)) {
         return Err((ErrorCode::InvalidRequest, message));
@@ -42,9 +45,13 @@ fn unsupported(request: &StreamsGroupHeartbeatRequest) -> Option<String> {
 fn invalid(request: &StreamsGroupHeartbeatRequest) -> Option<String> {
     let (epoch, joins) = (request.member_epoch, request.member_epoch == JOIN_EPOCH);
     let lists = [&request.active_tasks, &request.standby_tasks, &request.warmup_tasks];
-    let [active, standby, warmup] = lists.map(|list| joins && list.as_ref().is_none_or(|it| !it.is_empty()));
-    let offsets =
-        [&request.task_offsets, &request.task_end_offsets].into_iter().flatten().map(Vec::len).max();
+    let [active, standby, warmup] =
+        lists.map(|list| joins && list.as_ref().is_none_or(|it| !it.is_empty()));
+    let offsets = [&request.task_offsets, &request.task_end_offsets]
+        .into_iter()
+        .flatten()
+        .map(Vec::len)
+        .max();
     let rules = [
         (is_blank(&request.member_id), "MemberId can't be empty."),
         (is_blank(&request.group_id), "GroupId can't be empty."),
@@ -82,30 +89,39 @@ fn invalid_topology(topology: &Topology) -> Option<String> {
         return Some(format!("A topology can have at most {MAX_SUBTOPOLOGIES} subtopologies."));
     }
     let mut ids = BTreeSet::new();
-    if let Some(duplicate) = topology.subtopologies.iter().find(|it| !ids.insert(&it.subtopology_id)) {
+    if let Some(duplicate) =
+        topology.subtopologies.iter().find(|it| !ids.insert(&it.subtopology_id))
+    {
         return Some(format!("Subtopology {} is defined twice.", duplicate.subtopology_id));
     }
     topology.subtopologies.iter().find_map(invalid_subtopology)
 }
 
 fn invalid_subtopology(subtopology: &Subtopology) -> Option<String> {
-    if let Some(topic) = subtopology.state_changelog_topics.iter().find(|topic| topic.partitions != 0) {
+    if let Some(topic) =
+        subtopology.state_changelog_topics.iter().find(|topic| topic.partitions != 0)
+    {
         return Some(format!(
             "Changelog topic {} must have an undefined partition count, but it is set to {}.",
             topic.name, topic.partitions
         ));
     }
-    if let Some(topic) = subtopology.repartition_source_topics.iter().find(|topic| topic.partitions < 0) {
+    if let Some(topic) =
+        subtopology.repartition_source_topics.iter().find(|topic| topic.partitions < 0)
+    {
         return Some(format!("Repartition topic {} has a negative partition count.", topic.name));
     }
-    let exist =
-        |indexes: &[i16], len| indexes.iter().all(|index| usize::try_from(*index).is_ok_and(|it| it < len));
+    let exist = |indexes: &[i16], len| {
+        indexes.iter().all(|index| usize::try_from(*index).is_ok_and(|it| it < len))
+    };
     let valid = subtopology.copartition_groups.iter().all(|group| {
         exist(&group.source_topics, subtopology.source_topics.len())
             && exist(&group.repartition_source_topics, subtopology.repartition_source_topics.len())
     });
     let id = &subtopology.subtopology_id;
     (!valid).then(|| {
-        format!("A copartition group of subtopology {id} refers to a topic that it does not consume.")
+        format!(
+            "A copartition group of subtopology {id} refers to a topic that it does not consume."
+        )
     })
 }

@@ -1,4 +1,5 @@
-//! StreamsGroupDescribe (key 89): a group's topology, members and assignments (`StreamsGroup.asDescribedGroup`).
+//! StreamsGroupDescribe (key 89): a group's topology, members and assignments
+//! (`StreamsGroup.asDescribedGroup`).
 
 use headwater_metadata::Image;
 use headwater_protocol::group::streams_group_topology_value as stored;
@@ -23,7 +24,11 @@ pub struct DescribeStreamsGroup {
 }
 
 impl Shard {
-    pub(crate) fn describe_streams_group(&self, context: &Context<'_>, id: &str) -> response::DescribedGroup {
+    pub(crate) fn describe_streams_group(
+        &self,
+        context: &Context<'_>,
+        id: &str,
+    ) -> response::DescribedGroup {
         let described = response::DescribedGroup { group_id: id.to_owned(), ..Default::default() };
         let group = match self.streams_group(id) {
             Ok(group) => group,
@@ -32,7 +37,8 @@ impl Shard {
                 return response::DescribedGroup { error_code, error_message, ..described };
             }
         };
-        let offsets = |member: &Member| self.streams.get(id).and_then(|soft| soft.offsets.get(&member.id));
+        let offsets =
+            |member: &Member| self.streams.get(id).and_then(|soft| soft.offsets.get(&member.id));
         let image = group.is_validated().then_some(context.image);
         response::DescribedGroup {
             group_state: group.state_name().to_owned(),
@@ -46,13 +52,15 @@ impl Shard {
     }
 }
 
-/// Converts a topology for the StreamsGroupDescribe response. With a metadata `image`, internal topics show their actual partition
-/// counts; otherwise the counts that the application sent.
+/// Converts a topology for the StreamsGroupDescribe response. With a metadata `image`, internal
+/// topics show their actual partition counts; otherwise the counts that the application sent.
 fn topology(topology: &Topology, image: Option<&Image>) -> response::Topology {
     let topic = |topic: &stored::TopicInfo| response::TopicInfo {
         name: topic.name.clone(),
         partitions: image
-            .and_then(|image| i32::try_from(image.topics.by_name(&topic.name)?.partition_count()).ok())
+            .and_then(|image| {
+                i32::try_from(image.topics.by_name(&topic.name)?.partition_count()).ok()
+            })
             .unwrap_or(topic.partitions),
         replication_factor: topic.replication_factor,
         topic_configs: topic.topic_configs.iter().map(|it| key_value(&it.key, &it.value)).collect(),
@@ -77,7 +85,11 @@ fn topology(topology: &Topology, image: Option<&Image>) -> response::Topology {
     response::Topology { epoch: topology.epoch, subtopologies: Some(subtopologies.collect()) }
 }
 
-fn member(group: &StreamsGroup, member: &Member, offsets: Option<&ReportedOffsets>) -> response::Member {
+fn member(
+    group: &StreamsGroup,
+    member: &Member,
+    offsets: Option<&ReportedOffsets>,
+) -> response::Member {
     let metadata = &member.metadata;
     let endpoint = metadata.user_endpoint.as_ref();
     response::Member {
@@ -89,7 +101,8 @@ fn member(group: &StreamsGroup, member: &Member, offsets: Option<&ReportedOffset
         client_host: metadata.client_host.clone(),
         topology_epoch: metadata.topology_epoch,
         process_id: metadata.process_id.clone(),
-        user_endpoint: endpoint.map(|it| response::Endpoint { host: it.host.clone(), port: it.port }),
+        user_endpoint: endpoint
+            .map(|it| response::Endpoint { host: it.host.clone(), port: it.port }),
         client_tags: metadata.client_tags.iter().map(|it| key_value(&it.key, &it.value)).collect(),
         task_offsets: offsets.map(|it| task_offsets(&it.current)).unwrap_or_default(),
         task_end_offsets: offsets.map(|it| task_offsets(&it.end)).unwrap_or_default(),

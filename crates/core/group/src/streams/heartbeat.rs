@@ -1,9 +1,10 @@
 //! StreamsGroupHeartbeat (key 88): a member joins or reports its tasks, and learns its assignment
 //! (`GroupMetadataManager.streamsGroupHeartbeat`).
 //!
-//! The steps: update the member and the topology; check the topology against the topics; bump the group epoch if any of these
-//! changed; compute the target assignment if it is older than the epoch; reconcile the member. Missing or wrongly partitioned
-//! topics are a status in the response, not an error.
+//! The steps: update the member and the topology; check the topology against the topics; bump the
+//! group epoch if any of these changed; compute the target assignment if it is older than the
+//! epoch; reconcile the member. Missing or wrongly partitioned topics are a status in the response,
+//! not an error.
 
 use std::sync::Arc;
 
@@ -35,8 +36,8 @@ use crate::state::streams::topology::{self, ConfiguredTopology, StatusCode, Topo
 use crate::state::{Group, Shard};
 use crate::timers::TimerKey;
 
-/// The task offset reporting interval in version 0 heartbeat responses. Members that have not reported offsets to the current coordinator
-/// get 0 instead.
+/// The task offset reporting interval in version 0 heartbeat responses. Members that have not
+/// reported offsets to the current coordinator get 0 instead.
 const TASK_OFFSET_INTERVAL_MS: i32 = 10_000;
 /// The heartbeat interval of a member that is about to get tasks.
 const WAITING_HEARTBEAT_INTERVAL_MS: i32 = 500;
@@ -50,7 +51,8 @@ pub struct StreamsGroupHeartbeat {
     pub version: i16,
 }
 
-/// The response to a StreamsGroupHeartbeat request, and any missing internal topics that the broker must create.
+/// The response to a StreamsGroupHeartbeat request, and any missing internal topics that the broker
+/// must create.
 #[derive(Clone, Debug, Default)]
 pub struct HeartbeatResult {
     pub response: StreamsGroupHeartbeatResponse,
@@ -59,11 +61,15 @@ pub struct HeartbeatResult {
 }
 
 impl HeartbeatResult {
-    /// Builds a StreamsGroupHeartbeat response with this error, and with no internal topics to create.
+    /// Builds a StreamsGroupHeartbeat response with this error, and with no internal topics to
+    /// create.
     #[must_use]
     pub fn error(error: ErrorCode, error_message: Option<String>) -> Self {
-        let response =
-            StreamsGroupHeartbeatResponse { error_code: error.code(), error_message, ..Default::default() };
+        let response = StreamsGroupHeartbeatResponse {
+            error_code: error.code(),
+            error_message,
+            ..Default::default()
+        };
         Self { response, missing_topics: Vec::new() }
     }
 }
@@ -103,7 +109,10 @@ impl Shard {
         let group = match &created {
             Some(group) => group,
             None if existing.is_none() && epoch > JOIN_EPOCH => {
-                return refuse(ErrorCode::GroupIdNotFound, format!("Streams group {id} not found."));
+                return refuse(
+                    ErrorCode::GroupIdNotFound,
+                    format!("Streams group {id} not found."),
+                );
             }
             None => self.streams_group(id)?,
         };
@@ -141,7 +150,11 @@ impl Update<'_> {
         if configured.problem.is_none() {
             check_tasks_exist(&configured, owned.iter().flatten().map(|(_, task)| task))?;
         }
-        self.update_epoch(needs_rebalance(&before, &member).then_some(&member), &topology, &configured);
+        self.update_epoch(
+            needs_rebalance(&before, &member).then_some(&member),
+            &topology,
+            &configured,
+        );
         let offsets = self.update_offsets(&member.id, request, &topology);
         let (target, delay) = self.update_target(
             &topology,
@@ -152,10 +165,11 @@ impl Update<'_> {
         let session = TimerKey::Member(Arc::clone(&self.group.id), Arc::clone(&member.id));
         self.timer(session, Some(self.settings.session_timeout_ms));
 
-        // Resend the assignment if the member reports owning different tasks, because a response may have been lost. Apache Kafka does
-        // not resend it within an epoch. Skip this if a new target assignment is pending.
-        let is_out_of_step =
-            delay.is_none() && owned.is_some_and(|owned| !owned.iter().eq(member.assignment.assigned.keys()));
+        // Resend the assignment if the member reports owning different tasks, because a response
+        // may have been lost. Apache Kafka does not resend it within an epoch. Skip this if a new
+        // target assignment is pending.
+        let is_out_of_step = delay.is_none()
+            && owned.is_some_and(|owned| !owned.iter().eq(member.assignment.assigned.keys()));
         let mut response = self.response(request, &before, &member, &topology, is_out_of_step);
         if version >= 1 {
             response.task_offset_interval_ms = self.settings.task_offset_interval_ms;
@@ -172,7 +186,8 @@ impl Update<'_> {
         let statuses = [
             stale_topology(&member, &topology),
             delay.map(|it| {
-                StatusCode::AssignmentDelayed.with(format!("Assignment delayed due to the configured {it}."))
+                StatusCode::AssignmentDelayed
+                    .with(format!("Assignment delayed due to the configured {it}."))
             }),
             configured.problem.as_ref().map(|(code, detail)| code.with(detail)),
             self.shutdown_status(request),
@@ -203,23 +218,26 @@ impl Update<'_> {
         }
         let member = self.group.member(&request.member_id)?;
         let current = &member.assignment;
-        // Accept the previous member epoch if the member owns only assigned tasks, because the last heartbeat response may have been
-        // lost.
+        // Accept the previous member epoch if the member owns only assigned tasks, because the last
+        // heartbeat response may have been lost.
         let missed_a_response = received == current.previous_epoch
-            && owned.is_some_and(|owned| owned.iter().all(|task| current.assigned.contains_key(task)));
+            && owned
+                .is_some_and(|owned| owned.iter().all(|task| current.assigned.contains_key(task)));
         if received == current.epoch || missed_a_response {
             return Ok(Arc::clone(member));
         }
         let relation = if received > current.epoch { "greater" } else { "smaller" };
         let message = format!(
-            "The streams group member has a {relation} member epoch ({received}) than the one known by the group \
-             coordinator ({}). The member must abandon all its partitions and rejoin.",
+            "The streams group member has a {relation} member epoch ({received}) than the one \
+             known by the group coordinator ({}). The member must abandon all its partitions and \
+             rejoin.",
             current.epoch
         );
         refuse(ErrorCode::FencedMemberEpoch, message)
     }
 
-    /// Returns the streams group's topology after this heartbeat, and the result of checking it against the cluster's current topics.
+    /// Returns the streams group's topology after this heartbeat, and the result of checking it
+    /// against the cluster's current topics.
     fn update_topology(
         &mut self,
         request: &StreamsGroupHeartbeatRequest,
@@ -230,7 +248,10 @@ impl Update<'_> {
             let sent = Topology::from_record(&record);
             if topology.as_ref().is_none_or(|known| sent.epoch >= known.epoch && sent != **known) {
                 if topology.is_some() && !self.group.members.is_empty() {
-                    return refuse(ErrorCode::InvalidRequest, "Topology updates are not supported yet.");
+                    return refuse(
+                        ErrorCode::InvalidRequest,
+                        "Topology updates are not supported yet.",
+                    );
                 }
                 self.write(StreamsRecord::Topology(Some(record)));
                 (topology, configured) = (Some(Arc::new(sent)), None);
@@ -269,8 +290,11 @@ impl Update<'_> {
         };
         let mut reason = match changed {
             Some(Member { id, metadata, .. }) => {
-                let change =
-                    if self.group.members.contains_key(id) { "changed its metadata" } else { "joined" };
+                let change = if self.group.members.contains_key(id) {
+                    "changed its metadata"
+                } else {
+                    "joined"
+                };
                 format!("member {id} (client {}) {change}", metadata.client_id)
             }
             None if metadata == before => return,
@@ -285,8 +309,9 @@ impl Update<'_> {
         self.bump_epoch(metadata, EventKind::Rebalance, reason);
     }
 
-    /// Updates a streams member's task offsets (the positions of its local state) from its heartbeat, and returns them if any are known.
-    /// An offset list that the request omits keeps its previous value.
+    /// Updates a streams member's task offsets (the positions of its local state) from its
+    /// heartbeat, and returns them if any are known. An offset list that the request omits keeps
+    /// its previous value.
     fn update_offsets(
         &mut self,
         member: &Arc<str>,
@@ -298,7 +323,8 @@ impl Update<'_> {
             return known.map(|known| known.current);
         }
         let known = known.unwrap_or_default();
-        // Ignore unknown subtopologies: a state directory can still hold tasks of an earlier topology.
+        // Ignore unknown subtopologies: a state directory can still hold tasks of an earlier
+        // topology.
         let of_topology = |it: &TaskOffset| {
             let (id, _) = topology.subtopologies.get_key_value(it.subtopology_id.as_str())?;
             Some((TaskId { subtopology: Arc::clone(id), partition: it.partition }, it.offset))
@@ -311,8 +337,8 @@ impl Update<'_> {
         Some(current)
     }
 
-    /// Recomputes the target assignment if it is due. Returns the target of the heartbeat's member and, if recomputation is delayed, the
-    /// setting that delays it.
+    /// Recomputes the target assignment if it is due. Returns the target of the heartbeat's member
+    /// and, if recomputation is delayed, the setting that delays it.
     fn update_target(
         &mut self,
         topology: &Topology,
@@ -323,7 +349,10 @@ impl Update<'_> {
         let initial_delay = TimerKey::Join(Arc::clone(&group.id));
         let mut waits_for_members =
             group.topology.is_some() && self.shard.timers.get(&initial_delay).is_some();
-        if group.members.is_empty() && !waits_for_members && self.settings.initial_rebalance_delay_ms > 0 {
+        if group.members.is_empty()
+            && !waits_for_members
+            && self.settings.initial_rebalance_delay_ms > 0
+        {
             self.timer(initial_delay, Some(self.settings.initial_rebalance_delay_ms));
             waits_for_members = true;
         }
@@ -336,7 +365,10 @@ impl Update<'_> {
             (last, Some("assignment interval"))
         } else {
             (
-                Target { epoch: self.metadata.epoch, tasks: self.assign(topology, configured, Some(sender)) },
+                Target {
+                    epoch: self.metadata.epoch,
+                    tasks: self.assign(topology, configured, Some(sender)),
+                },
                 None,
             )
         }
@@ -374,8 +406,8 @@ impl Update<'_> {
         is_out_of_step: bool,
     ) -> StreamsGroupHeartbeatResponse {
         let assigned = &member.assignment.assigned;
-        // Also send the tasks if the request's member epoch differs from the stored one: the member is joining, or missed a response that
-        // may have carried them.
+        // Also send the tasks if the request's member epoch differs from the stored one: the member
+        // is joining, or missed a response that may have carried them.
         let sends_tasks = request.member_epoch == JOIN_EPOCH
             || request.member_epoch != before.assignment.epoch
             || *assigned != before.assignment.assigned
@@ -385,9 +417,12 @@ impl Update<'_> {
         let endpoint = &member.metadata.user_endpoint;
         let endpoints_changed = *endpoint != before.metadata.user_endpoint
             || endpoint.is_some() && *assigned != before.assignment.assigned;
-        // Do not bump the endpoint information epoch in the heartbeat that creates the group, so that it returns 0, as in Kafka.
-        let endpoint_epoch = self.endpoint_epoch(endpoints_changed && self.group.topology.is_some());
-        let sends_endpoints = endpoints_changed || endpoint_epoch != request.endpoint_information_epoch;
+        // Do not bump the endpoint information epoch in the heartbeat that creates the group, so
+        // that it returns 0, as in Kafka.
+        let endpoint_epoch =
+            self.endpoint_epoch(endpoints_changed && self.group.topology.is_some());
+        let sends_endpoints =
+            endpoints_changed || endpoint_epoch != request.endpoint_information_epoch;
         StreamsGroupHeartbeatResponse {
             member_id: member.id.to_string(),
             member_epoch: member.assignment.epoch,
@@ -406,8 +441,8 @@ impl Update<'_> {
     fn shutdown_status(&mut self, request: &StreamsGroupHeartbeatRequest) -> Option<Status> {
         let member = self.update_shutdown(request)?;
         Some(StatusCode::ShutdownApplication.with(format!(
-            "Streams group member {member} encountered a fatal error and requested a shutdown for the entire \
-             application."
+            "Streams group member {member} encountered a fatal error and requested a shutdown for \
+             the entire application."
         )))
     }
 }
@@ -418,12 +453,18 @@ fn owned_tasks(request: &StreamsGroupHeartbeatRequest) -> Option<Tasks> {
         (Role::Standby, request.standby_tasks.as_ref()?),
         (Role::Warmup, request.warmup_tasks.as_ref()?),
     ];
-    let entries = lists.into_iter().flat_map(|(role, list)| list.iter().map(move |entry| (role, entry)));
+    let entries =
+        lists.into_iter().flat_map(|(role, list)| list.iter().map(move |entry| (role, entry)));
     Some(entries.flat_map(|(role, it)| expand(role, &it.subtopology_id, &it.partitions)).collect())
 }
 
-/// Returns a copy of the member, updated with the metadata in its heartbeat. Fields that the request omits stay unchanged.
-fn updated_member(member: &Member, request: &StreamsGroupHeartbeatRequest, caller: &Caller) -> Member {
+/// Returns a copy of the member, updated with the metadata in its heartbeat. Fields that the
+/// request omits stay unchanged.
+fn updated_member(
+    member: &Member,
+    request: &StreamsGroupHeartbeatRequest,
+    caller: &Caller,
+) -> Member {
     let mut member = member.clone();
     let metadata = &mut member.metadata;
     metadata.client_id.clone_from(&caller.client_id);
@@ -444,13 +485,16 @@ fn updated_member(member: &Member, request: &StreamsGroupHeartbeatRequest, calle
         metadata.process_id.clone_from(process);
     }
     if let Some(endpoint) = &request.user_endpoint {
-        metadata.user_endpoint = Some(Endpoint { host: endpoint.host.clone(), port: endpoint.port });
+        metadata.user_endpoint =
+            Some(Endpoint { host: endpoint.host.clone(), port: endpoint.port });
     } else if request.member_epoch == JOIN_EPOCH {
         metadata.user_endpoint = None;
     }
     if let Some(tags) = &request.client_tags {
-        metadata.client_tags =
-            tags.iter().map(|it| KeyValue { key: it.key.clone(), value: it.value.clone() }).collect();
+        metadata.client_tags = tags
+            .iter()
+            .map(|it| KeyValue { key: it.key.clone(), value: it.value.clone() })
+            .collect();
         metadata.client_tags.sort_by(|a, b| a.key.cmp(&b.key));
     }
     member
@@ -464,7 +508,8 @@ fn check_tasks_exist<'a>(
         let message = match configured.task_counts.get(subtopology) {
             Some(count) if (0..*count).contains(partition) => continue,
             Some(count) => format!(
-                "Task {partition} for subtopology {subtopology} is invalid. Number of tasks for this subtopology: {count}"
+                "Task {partition} for subtopology {subtopology} is invalid. Number of tasks for \
+                 this subtopology: {count}"
             ),
             None => format!("Subtopology {subtopology} does not exist in the topology."),
         };
@@ -475,8 +520,9 @@ fn check_tasks_exist<'a>(
 
 fn stale_topology(member: &Member, topology: &Topology) -> Option<Status> {
     let (own, group) = (member.metadata.topology_epoch, topology.epoch);
-    let detail =
-        || format!("The member's topology epoch {own} is behind the group's topology epoch {group}.");
+    let detail = || {
+        format!("The member's topology epoch {own} is behind the group's topology epoch {group}.")
+    };
     (own < group).then(|| StatusCode::StaleTopology.with(detail()))
 }
 
@@ -485,8 +531,8 @@ fn missing_tags(member: &Member, required: &[String]) -> Option<Status> {
     let missing: Vec<&str> = required.iter().map(String::as_str).filter(is_missing).collect();
     (!missing.is_empty()).then(|| {
         StatusCode::MissingClientTags.with(format!(
-            "Missing required client tags for rack-aware standby assignment: [{}]. Configure them via \
-             'client.tag.<tagKey>' in your Streams config.",
+            "Missing required client tags for rack-aware standby assignment: [{}]. Configure them \
+             via 'client.tag.<tagKey>' in your Streams config.",
             missing.join(", ")
         ))
     })

@@ -1,5 +1,5 @@
-//! Handles members leaving a streams group or timing out, and the end of the initial rebalance delay (`streamsGroupLeave`,
-//! `streamsGroupFenceMember`).
+//! Handles members leaving a streams group or timing out, and the end of the initial rebalance
+//! delay (`streamsGroupLeave`, `streamsGroupFenceMember`).
 
 use std::sync::Arc;
 
@@ -20,7 +20,12 @@ use crate::state::streams::soft::SoftChange;
 use crate::timers::TimerKey;
 
 /// Handles a timer of the group that is due.
-pub(crate) fn expire(context: &Context<'_>, shard: &Shard, group: &StreamsGroup, key: &TimerKey) -> Decision {
+pub(crate) fn expire(
+    context: &Context<'_>,
+    shard: &Shard,
+    group: &StreamsGroup,
+    key: &TimerKey,
+) -> Decision {
     let mut update = Update::new(context, shard, group);
     update.timer(key.clone(), None);
     match (key, key.member().and_then(|member| group.members.get(member))) {
@@ -60,9 +65,12 @@ impl Update<'_> {
         Ok(HeartbeatResult { response, missing_topics: Vec::new() })
     }
 
-    /// Records this heartbeat's request to shut down the streams application, if it is the first. Returns the id of the member that first
-    /// requested the shutdown, if any.
-    pub(super) fn update_shutdown(&mut self, request: &StreamsGroupHeartbeatRequest) -> Option<Arc<str>> {
+    /// Records this heartbeat's request to shut down the streams application, if it is the first.
+    /// Returns the id of the member that first requested the shutdown, if any.
+    pub(super) fn update_shutdown(
+        &mut self,
+        request: &StreamsGroupHeartbeatRequest,
+    ) -> Option<Arc<str>> {
         let earlier = self.soft.and_then(|soft| soft.shutdown_requested_by.clone());
         if earlier.is_some() || !request.shutdown_application {
             return earlier;
@@ -72,8 +80,8 @@ impl Update<'_> {
         Some(member)
     }
 
-    /// Computes the group's target assignment when the initial rebalance delay ends. If topics changed since the last heartbeat, the
-    /// computation is left to the next heartbeat.
+    /// Computes the group's target assignment when the initial rebalance delay ends. If topics
+    /// changed since the last heartbeat, the computation is left to the next heartbeat.
     fn end_initial_delay(&mut self) {
         let group = self.group;
         if let Some(topology) = &group.topology
@@ -103,7 +111,11 @@ impl Update<'_> {
             what: what.to_owned(),
             since_load: deadline.is_some_and(|deadline| deadline.since_load),
         };
-        self.decision.events.push(Event::Group(GroupEvent::evicted(&group.id, group.epoch(), eviction)));
+        self.decision.events.push(Event::Group(GroupEvent::evicted(
+            &group.id,
+            group.epoch(),
+            eviction,
+        )));
         self.remove(member);
     }
 
@@ -124,13 +136,23 @@ impl Update<'_> {
         self.endpoint_epoch(member.metadata.user_endpoint.is_some());
         if self.group.members.len() == 1 {
             self.change(SoftChange::Shutdown(None));
-            self.bump_epoch(self.metadata, EventKind::Empty, "the last member was removed".to_owned());
-            self.write(StreamsRecord::TargetMetadata(Some(StreamsGroupTargetAssignmentMetadataValue {
-                assignment_epoch: self.metadata.epoch,
-                assignment_timestamp: 0,
-            })));
+            self.bump_epoch(
+                self.metadata,
+                EventKind::Empty,
+                "the last member was removed".to_owned(),
+            );
+            self.write(StreamsRecord::TargetMetadata(Some(
+                StreamsGroupTargetAssignmentMetadataValue {
+                    assignment_epoch: self.metadata.epoch,
+                    assignment_timestamp: 0,
+                },
+            )));
         } else {
-            self.bump_epoch(self.metadata, EventKind::Rebalance, format!("member {} was removed", member.id));
+            self.bump_epoch(
+                self.metadata,
+                EventKind::Rebalance,
+                format!("member {} was removed", member.id),
+            );
         }
     }
 }

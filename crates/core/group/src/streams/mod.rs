@@ -8,11 +8,13 @@
 //! | Reconciling | a member has not reached its target assignment |
 //! | Stable | all members are reconciled |
 //!
-//! A task is one partition of a subtopology. Epochs and reconciliation work as in consumer groups. Invariants: an active task has
-//! one owner, and a process never has a task twice, in whatever role.
+//! A task is one partition of a subtopology. Epochs and reconciliation work as in consumer groups.
+//! Invariants: an active task has one owner, and a process never has a task twice, in whatever
+//! role.
 //!
-//! Two extensions over Apache Kafka 4.4.0, which use the same record formats: a member that joins an empty group may supply a new
-//! topology, and a member that waits for tasks gets a shorter heartbeat interval.
+//! Two extensions over Apache Kafka 4.4.0, which use the same record formats: a member that joins
+//! an empty group may supply a new topology, and a member that waits for tasks gets a shorter
+//! heartbeat interval.
 
 pub mod assignor;
 mod check;

@@ -1,4 +1,5 @@
-//! Which members may commit and fetch offsets (`StreamsGroup.validateOffsetCommit`, `validateOffsetFetch`).
+//! Which members may commit and fetch offsets (`StreamsGroup.validateOffsetCommit`,
+//! `validateOffsetFetch`).
 
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -16,15 +17,24 @@ use crate::state::streams::task::{Role, TaskId};
 const MEMBER_EPOCH_FROM: i16 = 9;
 
 impl StreamsGroup {
-    pub(crate) fn check_commit(&self, request: &OffsetCommitRequest, version: i16) -> Result<(), ErrorCode> {
+    pub(crate) fn check_commit(
+        &self,
+        request: &OffsetCommitRequest,
+        version: i16,
+    ) -> Result<(), ErrorCode> {
         let epoch = request.generation_id_or_member_epoch;
         let Some(member) = self.committer(&request.member_id, epoch)? else { return Ok(()) };
         if version < MEMBER_EPOCH_FROM {
             return Err(ErrorCode::UnsupportedVersion);
         }
-        let partitions = (request.topics.iter())
-            .flat_map(|topic| topic.partitions.iter().map(|it| (topic.name.as_str(), it.partition_index)));
-        if self.may_commit(member, epoch, partitions) { Ok(()) } else { Err(ErrorCode::StaleMemberEpoch) }
+        let partitions = (request.topics.iter()).flat_map(|topic| {
+            topic.partitions.iter().map(|it| (topic.name.as_str(), it.partition_index))
+        });
+        if self.may_commit(member, epoch, partitions) {
+            Ok(())
+        } else {
+            Err(ErrorCode::StaleMemberEpoch)
+        }
     }
 
     pub(crate) fn check_transactional_commit(
@@ -33,9 +43,14 @@ impl StreamsGroup {
     ) -> Result<(), ErrorCode> {
         let epoch = request.generation_id_or_member_epoch;
         let Some(member) = self.committer(&request.member_id, epoch)? else { return Ok(()) };
-        let partitions = (request.topics.iter())
-            .flat_map(|topic| topic.partitions.iter().map(|it| (topic.name.as_str(), it.partition_index)));
-        if self.may_commit(member, epoch, partitions) { Ok(()) } else { Err(ErrorCode::StaleMemberEpoch) }
+        let partitions = (request.topics.iter()).flat_map(|topic| {
+            topic.partitions.iter().map(|it| (topic.name.as_str(), it.partition_index))
+        });
+        if self.may_commit(member, epoch, partitions) {
+            Ok(())
+        } else {
+            Err(ErrorCode::StaleMemberEpoch)
+        }
     }
 
     pub(crate) fn check_fetch(&self, request: &OffsetFetchRequestGroup) -> Result<(), ErrorCode> {
@@ -47,7 +62,8 @@ impl StreamsGroup {
         if request.member_epoch == epoch { Ok(()) } else { Err(ErrorCode::StaleMemberEpoch) }
     }
 
-    /// Looks up the member that commits offsets. `None` for an admin client, which may commit while the group is empty.
+    /// Looks up the member that commits offsets. `None` for an admin client, which may commit while
+    /// the group is empty.
     fn committer(&self, id: &str, epoch: i32) -> Result<Option<&Arc<Member>>, ErrorCode> {
         if epoch < 0 && self.members.is_empty() {
             return Ok(None);
@@ -55,8 +71,8 @@ impl StreamsGroup {
         self.members.get(id).map(Some).ok_or(ErrorCode::UnknownMemberId)
     }
 
-    /// Whether a member may commit offsets for these partitions with member epoch `epoch`. An older epoch is accepted only for active
-    /// tasks that the member has owned since that epoch.
+    /// Whether a member may commit offsets for these partitions with member epoch `epoch`. An older
+    /// epoch is accepted only for active tasks that the member has owned since that epoch.
     fn may_commit<'a>(
         &self,
         member: &Member,
@@ -72,9 +88,8 @@ impl StreamsGroup {
         match epoch.cmp(&current.epoch) {
             Ordering::Equal => true,
             Ordering::Greater => false,
-            Ordering::Less => {
-                partitions.all(|(topic, index)| assigned_in(topic, index).is_some_and(|it| epoch >= it))
-            }
+            Ordering::Less => partitions
+                .all(|(topic, index)| assigned_in(topic, index).is_some_and(|it| epoch >= it)),
         }
     }
 }

@@ -1,17 +1,23 @@
-//! Derives the partition counts of internal topics and the number of tasks from the source topics (`InternalTopicManager`).
+//! Derives the partition counts of internal topics and the number of tasks from the source topics
+//! (`InternalTopicManager`).
 //!
-//! 1. A repartition topic without a fixed count gets the largest count among the inputs of the subtopology that writes it.
+//! 1. A repartition topic without a fixed count gets the largest count among the inputs of the
+//!    subtopology that writes it.
 //! 2. Repartition topics in a copartition group get the group's count.
-//! 3. A subtopology has as many tasks as its largest input has partitions, and so have its changelog topics.
+//! 3. A subtopology has as many tasks as its largest input has partitions, and so have its
+//!    changelog topics.
 //!
-//! The derived partition counts must match Apache Kafka's, so that an application can migrate between Kafka and Headwater.
+//! The derived partition counts must match Apache Kafka's, so that an application can migrate
+//! between Kafka and Headwater.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
 use headwater_metadata::Image;
-use headwater_protocol::group::streams_group_topology_value::{CopartitionGroup, Subtopology, TopicInfo};
+use headwater_protocol::group::streams_group_topology_value::{
+    CopartitionGroup, Subtopology, TopicInfo,
+};
 use headwater_protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 
 use crate::consumer::metadata_hash;
@@ -38,7 +44,8 @@ fn incorrectly_partitioned<T>(detail: String) -> Result<T, Failure> {
 pub(super) fn configure(topology: &Topology, image: &Image) -> Result<ConfiguredTopology, Refusal> {
     let metadata_hash = metadata_hash(image, topology.required_topics.iter().map(String::as_str));
     let mut subtopologies: Vec<&Subtopology> = topology.subtopologies.values().collect();
-    // Sort subtopologies in numeric id order (shorter ids first), because Kafka Streams numbers them from the sources downstream.
+    // Sort subtopologies in numeric id order (shorter ids first), because Kafka Streams numbers
+    // them from the sources downstream.
     subtopologies.sort_by_key(|it| it.subtopology_id.len());
     let counts = Counts { image, subtopologies, decided: BTreeMap::new() };
     match counts.configure() {
@@ -48,7 +55,9 @@ pub(super) fn configure(topology: &Topology, image: &Image) -> Result<Configured
             problem: Some((code, detail)),
             ..ConfiguredTopology::default()
         }),
-        Err(Failure::InvalidTopology(message)) => refuse(ErrorCode::StreamsInvalidTopology, message),
+        Err(Failure::InvalidTopology(message)) => {
+            refuse(ErrorCode::StreamsInvalidTopology, message)
+        }
     }
 }
 
@@ -61,14 +70,17 @@ struct Counts<'a> {
 
 impl<'a> Counts<'a> {
     fn configure(mut self) -> Result<ConfiguredTopology, Failure> {
-        let sources = self.subtopologies.iter().flat_map(|it| &it.source_topics).map(String::as_str);
-        let missing: BTreeSet<&str> = sources.filter(|topic| self.existing(topic).is_none()).collect();
+        let sources =
+            self.subtopologies.iter().flat_map(|it| &it.source_topics).map(String::as_str);
+        let missing: BTreeSet<&str> =
+            sources.filter(|topic| self.existing(topic).is_none()).collect();
         if !missing.is_empty() {
             let detail = format!("Source topics {} are missing.", summarize(missing.into_iter()));
             return Err(Failure::NotReady(StatusCode::MissingSourceTopics, detail));
         }
         let fixed = self.repartition_topics().filter(|topic| topic.partitions != UNDEFINED);
-        let fixed: BTreeMap<&str, i32> = fixed.map(|topic| (topic.name.as_str(), topic.partitions)).collect();
+        let fixed: BTreeMap<&str, i32> =
+            fixed.map(|topic| (topic.name.as_str(), topic.partitions)).collect();
         self.decided.clone_from(&fixed);
         self.decide_repartition_topics()?;
         for subtopology in self.subtopologies.clone() {
@@ -82,8 +94,10 @@ impl<'a> Counts<'a> {
             return Ok(ConfiguredTopology { task_counts, ..ConfiguredTopology::default() });
         }
         let names = summarize(missing_internal_topics.iter().map(|topic| topic.name.as_str()));
-        let problem =
-            Some((StatusCode::MissingInternalTopics, format!("Internal topics are missing: {names}")));
+        let problem = Some((
+            StatusCode::MissingInternalTopics,
+            format!("Internal topics are missing: {names}"),
+        ));
         Ok(ConfiguredTopology { problem, missing_internal_topics, ..ConfiguredTopology::default() })
     }
 
@@ -109,8 +123,8 @@ impl<'a> Counts<'a> {
             open.retain(|subtopology| !self.decide_sinks(subtopology));
             if open.len() == before {
                 return Err(Failure::InvalidTopology(
-                    "Failed to compute number of partitions for all repartition topics. There may be loops in the \
-                     topology that cannot be resolved."
+                    "Failed to compute number of partitions for all repartition topics. There may \
+                     be loops in the topology that cannot be resolved."
                         .to_owned(),
                 ));
             }
@@ -119,13 +133,14 @@ impl<'a> Counts<'a> {
             return Ok(());
         }
         Err(Failure::InvalidTopology(
-            "Failed to compute number of partitions for all repartition topics, because a repartition source topic \
-             is never used as a sink topic."
+            "Failed to compute number of partitions for all repartition topics, because a \
+             repartition source topic is never used as a sink topic."
                 .to_owned(),
         ))
     }
 
-    /// Derives the partition counts of the repartition topics that a subtopology writes. Returns whether all of them are now known.
+    /// Derives the partition counts of the repartition topics that a subtopology writes. Returns
+    /// whether all of them are now known.
     fn decide_sinks(&mut self, subtopology: &'a Subtopology) -> bool {
         let sources = subtopology.source_topics.iter().filter_map(|topic| self.existing(topic));
         let upstream = subtopology.repartition_source_topics.iter();
@@ -149,23 +164,27 @@ impl<'a> Counts<'a> {
         let with_count = |topic: &'a String| Some((topic.as_str(), self.count(topic)?));
         let sources = select(&subtopology.source_topics, &group.source_topics);
         let sources: BTreeMap<&str, i32> = sources.filter_map(with_count).collect();
-        let internal = select(&subtopology.repartition_source_topics, &group.repartition_source_topics);
-        let internal: BTreeMap<&str, i32> = internal.filter_map(|topic| with_count(&topic.name)).collect();
-        let Some(largest) = internal.values().chain(sources.values()).max().copied() else { return Ok(()) };
+        let internal =
+            select(&subtopology.repartition_source_topics, &group.repartition_source_topics);
+        let internal: BTreeMap<&str, i32> =
+            internal.filter_map(|topic| with_count(&topic.name)).collect();
+        let Some(largest) = internal.values().chain(sources.values()).max().copied() else {
+            return Ok(());
+        };
         let count = if !sources.is_empty() {
             same_count(sources.values().copied(), &sources)?
         } else if fixed.is_empty() {
             largest
         } else {
-            // As in Kafka, require equal counts for all of the topology's repartition topics with an explicit partition count, not only
-            // for those in this copartition group.
+            // As in Kafka, require equal counts for all of the topology's repartition topics with
+            // an explicit partition count, not only for those in this copartition group.
             same_count(fixed.keys().filter_map(|topic| self.count(topic)), &internal)?
         };
         for (topic, own) in internal {
             if fixed.contains_key(topic) && own != count {
                 return incorrectly_partitioned(format!(
-                    "Number of partitions [{own}] of repartition topic [{topic}] doesn't match number of partitions \
-                     [{count}] of the source topic."
+                    "Number of partitions [{own}] of repartition topic [{topic}] doesn't match \
+                     number of partitions [{count}] of the source topic."
                 ));
             }
             self.decided.insert(topic, count);
@@ -181,8 +200,9 @@ impl<'a> Counts<'a> {
             let tasks = tasks.ok_or_else(|| {
                 Failure::InvalidTopology(format!("No source topics found for subtopology {id}"))
             })?;
-            self.decided
-                .extend(subtopology.state_changelog_topics.iter().map(|it| (it.name.as_str(), tasks)));
+            self.decided.extend(
+                subtopology.state_changelog_topics.iter().map(|it| (it.name.as_str(), tasks)),
+            );
             task_counts.insert(Arc::from(id), tasks);
         }
         Ok(task_counts)
@@ -190,16 +210,21 @@ impl<'a> Counts<'a> {
 
     fn missing_internal_topics(&self) -> Result<Vec<CreatableTopic>, Failure> {
         let changelogs = self.subtopologies.iter().flat_map(|it| &it.state_changelog_topics);
-        let internal: BTreeMap<&str, &TopicInfo> =
-            self.repartition_topics().chain(changelogs).map(|topic| (topic.name.as_str(), topic)).collect();
+        let internal: BTreeMap<&str, &TopicInfo> = self
+            .repartition_topics()
+            .chain(changelogs)
+            .map(|topic| (topic.name.as_str(), topic))
+            .collect();
         let mut missing = Vec::new();
         for (name, topic) in internal {
-            let expected = if topic.partitions == UNDEFINED { self.decided[name] } else { topic.partitions };
+            let expected =
+                if topic.partitions == UNDEFINED { self.decided[name] } else { topic.partitions };
             match self.existing(name) {
                 None => missing.push(creatable(topic, expected)),
                 Some(found) if found != expected => {
                     return incorrectly_partitioned(format!(
-                        "Existing topic {name} has different number of partitions: expected {expected}, found {found}"
+                        "Existing topic {name} has different number of partitions: expected \
+                         {expected}, found {found}"
                     ));
                 }
                 Some(_) => {}
@@ -214,7 +239,10 @@ fn select<'a, T>(items: &'a [T], indexes: &[i16]) -> impl Iterator<Item = &'a T>
 }
 
 /// The common value of `counts`. If they differ, fails with a status that lists `topics`.
-fn same_count(mut counts: impl Iterator<Item = i32>, topics: &BTreeMap<&str, i32>) -> Result<i32, Failure> {
+fn same_count(
+    mut counts: impl Iterator<Item = i32>,
+    topics: &BTreeMap<&str, i32>,
+) -> Result<i32, Failure> {
     match counts.next() {
         Some(first) if counts.all(|count| count == first) => Ok(first),
         _ => {

@@ -1,7 +1,8 @@
 //! Moves a member one step toward its target assignment (`CurrentAssignmentBuilder`).
 //!
-//! A member first revokes the tasks that it must give up, while keeping its old epoch. It then moves to the target assignment's epoch,
-//! and gets each new task as soon as the previous owner has released it.
+//! A member first revokes the tasks that it must give up, while keeping its old epoch. It then
+//! moves to the target assignment's epoch, and gets each new task as soon as the previous owner has
+//! released it.
 
 use headwater_base::error_code::ErrorCode;
 
@@ -11,7 +12,8 @@ use crate::state::streams::group::StreamsGroup;
 use crate::state::streams::member::{Assignment, Member, MemberState};
 use crate::state::streams::task::{Role, TaskEpochs, Tasks};
 
-/// Computes the member's next assignment; `None` if it is unchanged. `owned` has the tasks that the member reports in its heartbeat.
+/// Computes the member's next assignment; `None` if it is unchanged. `owned` has the tasks that the
+/// member reports in its heartbeat.
 pub(super) fn next_assignment(
     group: &StreamsGroup,
     member: &Member,
@@ -31,7 +33,8 @@ pub(super) fn next_assignment(
         MemberState::Unknown => {
             return refuse(
                 ErrorCode::FencedMemberEpoch,
-                "The streams group member is in a unknown state. The member must abandon all its tasks and rejoin.",
+                "The streams group member is in a unknown state. The member must abandon all its \
+                 tasks and rejoin.",
             );
         }
     };
@@ -40,7 +43,13 @@ pub(super) fn next_assignment(
     let previous_epoch = current.epoch;
     if may_own_any(&revoking) {
         let state = MemberState::UnrevokedTasks;
-        return Ok(Some(Assignment { epoch: revocation_epoch, previous_epoch, state, assigned, revoking }));
+        return Ok(Some(Assignment {
+            epoch: revocation_epoch,
+            previous_epoch,
+            state,
+            assigned,
+            revoking,
+        }));
     }
     let mut state = MemberState::Stable;
     for task in target.tasks.iter().filter(|task| !current.assigned.contains_key(task)) {
@@ -50,7 +59,12 @@ pub(super) fn next_assignment(
             assigned.insert(task.clone(), if task.0 == Role::Active { target.epoch } else { 0 });
         }
     }
-    let next =
-        Assignment { epoch: target.epoch, previous_epoch, state, assigned, revoking: TaskEpochs::new() };
+    let next = Assignment {
+        epoch: target.epoch,
+        previous_epoch,
+        state,
+        assigned,
+        revoking: TaskEpochs::new(),
+    };
     Ok((next != *current).then_some(next))
 }

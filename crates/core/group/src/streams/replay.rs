@@ -18,8 +18,8 @@ impl Shard {
             if is_tombstone(record) {
                 return;
             }
-            // Create the streams group, replacing any group of another type. Such a group can only hold offsets, because earlier
-            // tombstones deleted any other.
+            // Create the streams group, replacing any group of another type. Such a group can only
+            // hold offsets, because earlier tombstones deleted any other.
             let id: Arc<str> = Arc::from(id);
             self.groups.insert(Arc::clone(&id), Group::Streams(Arc::new(StreamsGroup::new(id))));
         }
@@ -58,8 +58,9 @@ impl StreamsGroup {
             }
             StreamsRecord::Member(id, None) => drop(self.remove_member(id)),
             StreamsRecord::TargetMetadata(value) => {
-                (self.assignment_epoch, self.assignment_timestamp_ms) =
-                    value.as_ref().map_or((NO_EPOCH, 0), |it| (it.assignment_epoch, it.assignment_timestamp));
+                (self.assignment_epoch, self.assignment_timestamp_ms) = value
+                    .as_ref()
+                    .map_or((NO_EPOCH, 0), |it| (it.assignment_epoch, it.assignment_timestamp));
             }
             StreamsRecord::Target(id, Some(value)) => {
                 self.targets.insert(Arc::from(id.as_str()), Arc::new(target::from_record(value)));
@@ -70,7 +71,9 @@ impl StreamsGroup {
             }
             StreamsRecord::Current(id, None) => {
                 if self.members.contains_key(id.as_str()) {
-                    self.update_member(id, |member| member.assignment = Assignment::empty(LEAVE_EPOCH));
+                    self.update_member(id, |member| {
+                        member.assignment = Assignment::empty(LEAVE_EPOCH)
+                    });
                 }
             }
         }

@@ -1,5 +1,5 @@
-//! Decides when to recompute a streams group's target assignment, computes it, and builds the records that store it
-//! (`TargetAssignmentBuilder`).
+//! Decides when to recompute a streams group's target assignment, computes it, and builds the
+//! records that store it (`TargetAssignmentBuilder`).
 
 use std::sync::Arc;
 
@@ -37,19 +37,24 @@ impl Update<'_> {
         last_ms == 0 || self.context.since_ms(last_ms) >= i64::from(interval_ms)
     }
 
-    /// Computes and stores the target assignment for the current group epoch. Returns the tasks assigned to `sender`, the member whose
-    /// heartbeat is being handled.
+    /// Computes and stores the target assignment for the current group epoch. Returns the tasks
+    /// assigned to `sender`, the member whose heartbeat is being handled.
     pub(super) fn assign(
         &mut self,
         topology: &Topology,
         configured: &ConfiguredTopology,
         sender: Option<Sender<'_>>,
     ) -> Arc<Tasks> {
-        let (group, soft, no_tasks, no_offsets) = (self.group, self.soft, Tasks::new(), TaskOffsets::new());
-        let reported = |id| soft.and_then(|soft| soft.offsets.get(id)).map_or(&no_offsets, |it| &*it.current);
-        let others =
-            group.members.values().filter(|it| sender.is_none_or(|sender| sender.member.id != it.id));
-        let mut members: Vec<(&Member, &TaskOffsets)> = others.map(|it| (&**it, reported(&it.id))).collect();
+        let (group, soft, no_tasks, no_offsets) =
+            (self.group, self.soft, Tasks::new(), TaskOffsets::new());
+        let reported =
+            |id| soft.and_then(|soft| soft.offsets.get(id)).map_or(&no_offsets, |it| &*it.current);
+        let others = group
+            .members
+            .values()
+            .filter(|it| sender.is_none_or(|sender| sender.member.id != it.id));
+        let mut members: Vec<(&Member, &TaskOffsets)> =
+            others.map(|it| (&**it, reported(&it.id))).collect();
         members.extend(sender.map(|sender| (sender.member, sender.offsets.unwrap_or(&no_offsets))));
         members.sort_by_key(|(member, _)| &member.id);
         let specs = members.iter().map(|(member, offsets)| MemberSpec {
@@ -65,10 +70,16 @@ impl Update<'_> {
                 .get(id)
                 .is_some_and(|it| !it.state_changelog_topics.is_empty()),
         });
-        let standbys =
-            self.metadata.standby_replicas.and_then(|count| usize::try_from(count).ok()).unwrap_or(0);
-        let assigned =
-            assignor::assign(&specs.collect::<Vec<_>>(), &subtopologies.collect::<Vec<_>>(), standbys);
+        let standbys = self
+            .metadata
+            .standby_replicas
+            .and_then(|count| usize::try_from(count).ok())
+            .unwrap_or(0);
+        let assigned = assignor::assign(
+            &specs.collect::<Vec<_>>(),
+            &subtopologies.collect::<Vec<_>>(),
+            standbys,
+        );
 
         let mut of_sender = Tasks::new();
         for ((member, _), tasks) in members.iter().zip(assigned) {
@@ -79,10 +90,12 @@ impl Update<'_> {
                 of_sender = tasks;
             }
         }
-        self.write(StreamsRecord::TargetMetadata(Some(StreamsGroupTargetAssignmentMetadataValue {
-            assignment_epoch: self.metadata.epoch,
-            assignment_timestamp: self.context.wall_ms,
-        })));
+        self.write(StreamsRecord::TargetMetadata(Some(
+            StreamsGroupTargetAssignmentMetadataValue {
+                assignment_epoch: self.metadata.epoch,
+                assignment_timestamp: self.context.wall_ms,
+            },
+        )));
         let (tasks, members) =
             (configured.task_counts.values().map(|it| i64::from(*it)).sum::<i64>(), members.len());
         self.event(EventKind::Generation, format!("assigned {tasks} tasks to {members} members"));
@@ -92,7 +105,10 @@ impl Update<'_> {
 
 pub(super) fn to_record(tasks: &Tasks) -> StreamsGroupTargetAssignmentMemberValue {
     let list = |role| {
-        by_subtopology(tasks, role, |subtopology_id, partitions| TaskIds { subtopology_id, partitions })
+        by_subtopology(tasks, role, |subtopology_id, partitions| TaskIds {
+            subtopology_id,
+            partitions,
+        })
     };
     StreamsGroupTargetAssignmentMemberValue {
         active_tasks: list(Role::Active),
@@ -108,6 +124,8 @@ pub(super) fn from_record(value: &StreamsGroupTargetAssignmentMemberValue) -> Ta
         (Role::Warmup, &value.warmup_tasks),
     ]
     .into_iter()
-    .flat_map(|(role, list)| list.iter().flat_map(move |it| expand(role, &it.subtopology_id, &it.partitions)))
+    .flat_map(|(role, list)| {
+        list.iter().flat_map(move |it| expand(role, &it.subtopology_id, &it.partitions))
+    })
     .collect()
 }

@@ -12,8 +12,8 @@ use crate::state::streams::group::{GroupMetadata, StreamsGroup};
 use crate::state::streams::soft::{SoftChange, SoftState};
 use crate::timers::{Deadline, TimerKey};
 
-/// An operation in progress on a streams group. `group` and `soft` (in-memory state) stay as they were before the operation; its changes
-/// are collected in `decision`.
+/// An operation in progress on a streams group. `group` and `soft` (in-memory state) stay as they
+/// were before the operation; its changes are collected in `decision`.
 pub(super) struct Update<'a> {
     pub(super) context: &'a Context<'a>,
     pub(super) shard: &'a Shard,
@@ -55,9 +55,11 @@ impl<'a> Update<'a> {
         )));
     }
 
-    /// Schedules a streams group timer to fire after `after_ms`, or cancels the timer if `after_ms` is `None`.
+    /// Schedules a streams group timer to fire after `after_ms`, or cancels the timer if `after_ms`
+    /// is `None`.
     pub(super) fn timer(&mut self, key: TimerKey, after_ms: Option<i32>) {
-        let deadline = after_ms.map(|after_ms| Deadline::after(self.context.now_ms, i64::from(after_ms)));
+        let deadline =
+            after_ms.map(|after_ms| Deadline::after(self.context.now_ms, i64::from(after_ms)));
         self.decision.soft.push(Soft::Timer(key, deadline));
     }
 

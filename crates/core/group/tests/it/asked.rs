@@ -2,8 +2,8 @@
 
 use headwater_base::error_code::ErrorCode;
 use headwater_group::{
-    Caller, CommitOffsets, ConsumerGroupHeartbeat, DeleteGroup, DescribeConsumerGroup, DescribeGroup,
-    FetchOffsets, JoinGroup,
+    Caller, CommitOffsets, ConsumerGroupHeartbeat, DeleteGroup, DescribeConsumerGroup,
+    DescribeGroup, FetchOffsets, JoinGroup,
 };
 use headwater_protocol::messages::consumer_group_describe_response::DescribedGroup as DescribedConsumerGroup;
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
@@ -93,9 +93,11 @@ impl World {
             }
             Input::List(request) => self.operate(client, request, Answer::List),
             Input::Delete(group) => self.operate(client, DeleteGroup { group }, Answer::Delete),
-            Input::ConsumerHeartbeat(request, caller) => {
-                self.operate(client, ConsumerGroupHeartbeat { request, caller }, Answer::ConsumerHeartbeat)
-            }
+            Input::ConsumerHeartbeat(request, caller) => self.operate(
+                client,
+                ConsumerGroupHeartbeat { request, caller },
+                Answer::ConsumerHeartbeat,
+            ),
             Input::ConsumerDescribe(group) => {
                 self.operate(client, DescribeConsumerGroup { group }, Answer::ConsumerDescribe)
             }

@@ -1,5 +1,5 @@
-//! The server-side assignors: invariants, and a comparison with Apache Kafka's classes on random groups
-//! (`conformance/scenarios/groups/Assign.java`).
+//! The server-side assignors: invariants, and a comparison with Apache Kafka's classes on random
+//! groups (`conformance/scenarios/groups/Assign.java`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -37,14 +37,16 @@ struct Member {
     assigned: Arc<TopicPartitions>,
 }
 
-/// A simulated consumer group, with its members and topics, which the test changes between runs of the assignor.
+/// A simulated consumer group, with its members and topics, which the test changes between runs of
+/// the assignor.
 #[derive(Clone)]
 struct Group {
     assignor: &'static Assignor,
     counts: BTreeMap<Uuid, i32>,
     members: BTreeMap<String, Member>,
     same: bool,
-    /// Whether to generate member ids that Kafka's hash sets iterate in sorted order, which makes its assignments predictable.
+    /// Whether to generate member ids that Kafka's hash sets iterate in sorted order, which makes
+    /// its assignments predictable.
     ordered: bool,
     joined: usize,
 }
@@ -83,14 +85,15 @@ impl Group {
         }
         for _ in 0..rng.below(4) {
             self.joined += 1;
-            let instance =
-                (rng.below(3) == 0).then(|| format!("i{}", rng.below(1_000) * 1_000 + self.joined as u64));
+            let instance = (rng.below(3) == 0)
+                .then(|| format!("i{}", rng.below(1_000) * 1_000 + self.joined as u64));
             let id = format!("m{}-{}", rng.below(100), self.joined);
             let subscribed = self.subscription(rng);
             self.members.insert(id, Member { instance, subscribed, ..Member::default() });
         }
         if !self.members.is_empty() && rng.below(2) == 0 {
-            let gone = self.members.keys().nth(rng.below(self.members.len() as u64) as usize).cloned();
+            let gone =
+                self.members.keys().nth(rng.below(self.members.len() as u64) as usize).cloned();
             self.members.remove(&gone.expect("it was counted"));
         }
         let fresh: Vec<Vec<Uuid>> = self.members.iter().map(|_| self.subscription(rng)).collect();
@@ -125,12 +128,14 @@ impl Group {
         for (id, count) in &self.counts {
             writeln!(out, "topic {} {} {count}", (id.0 >> 64) as i64, id.0 as i64).unwrap();
         }
-        let index = |topic: &Uuid| self.counts.keys().position(|known| known == topic).unwrap().to_string();
+        let index =
+            |topic: &Uuid| self.counts.keys().position(|known| known == topic).unwrap().to_string();
         for (id, member) in &self.members {
             let topics: Vec<String> = member.subscribed.iter().map(index).collect();
             let topics = if topics.is_empty() { "-".into() } else { topics.join(",") };
             let instance = member.instance.as_deref().unwrap_or("-");
-            writeln!(out, "member {id} {instance} {topics} {}", self.show(&member.assigned)).unwrap();
+            writeln!(out, "member {id} {instance} {topics} {}", self.show(&member.assigned))
+                .unwrap();
         }
         out.push_str("end\n");
     }
@@ -154,15 +159,21 @@ impl Group {
             for (topic, partitions) in target.iter() {
                 assert!(member.subscribed.contains(topic) && !partitions.is_empty());
                 assert!(partitions.windows(2).all(|pair| pair[0] < pair[1]));
-                assert!(partitions.iter().all(|&partition| owned.insert((*topic, partition))), "owned twice");
-                assert!(partitions.iter().all(|partition| (0..self.counts[topic]).contains(partition)));
+                assert!(
+                    partitions.iter().all(|&partition| owned.insert((*topic, partition))),
+                    "owned twice"
+                );
+                assert!(
+                    partitions.iter().all(|partition| (0..self.counts[topic]).contains(partition))
+                );
             }
         }
         let wanted: BTreeSet<Uuid> =
             self.members.values().flat_map(|member| member.subscribed.clone()).collect();
         let total: i32 = wanted.iter().map(|topic| self.counts[topic]).sum();
         assert_eq!(owned.len(), total as usize, "all that is wanted is owned");
-        let sizes: Vec<usize> = targets.iter().map(|target| target.values().map(Vec::len).sum()).collect();
+        let sizes: Vec<usize> =
+            targets.iter().map(|target| target.values().map(Vec::len).sum()).collect();
         if self.same && self.assignor.name == "uniform" {
             let (least, most) = (sizes.iter().min(), sizes.iter().max());
             assert!(most.zip(least).is_none_or(|(most, least)| most - least <= 1), "{sizes:?}");
@@ -181,13 +192,15 @@ impl Group {
         self.members
             .values()
             .zip(lines)
-            .map(|(member, line)| pairs(&self.show(&member.assigned)).intersection(&pairs(line)).count())
+            .map(|(member, line)| {
+                pairs(&self.show(&member.assigned)).intersection(&pairs(line)).count()
+            })
             .sum()
     }
 }
 
-/// Generates random groups, changes each over several rounds, and returns every round's group and checked target assignment. Each round
-/// starts from the previous target assignment.
+/// Generates random groups, changes each over several rounds, and returns every round's group and
+/// checked target assignment. Each round starts from the previous target assignment.
 fn rounds(seed: u64, count: usize) -> Vec<(Group, Vec<Arc<TopicPartitions>>)> {
     let mut rng = Rng(seed);
     let mut all = Vec::new();
@@ -227,13 +240,15 @@ fn an_unknown_topic_is_an_error_and_a_partition_that_does_not_exist_is_dropped()
         for subscription_type in [SubscriptionType::Homogeneous, SubscriptionType::Heterogeneous] {
             let group = GroupSpec { members: vec![member.clone()], subscription_type };
             assert!(assignor.assign(&group, &BTreeMap::new()).is_err());
-            let targets = assignor.assign(&group, &BTreeMap::from([(topic, 2)])).expect("it is known");
+            let targets =
+                assignor.assign(&group, &BTreeMap::from([(topic, 2)])).expect("it is known");
             assert_eq!(*targets[0], BTreeMap::from([(topic, vec![0, 1])]));
         }
     }
 }
 
-/// Times each assignor on a group with 1,000 members and 10,000 partitions: for the initial assignment, and after one more member joins.
+/// Times each assignor on a group with 1,000 members and 10,000 partitions: for the initial
+/// assignment, and after one more member joins.
 #[test]
 fn a_large_group_is_assigned_quickly() {
     let counts: BTreeMap<Uuid, i32> = (0..100).map(|topic| (Uuid(topic + 2), 100)).collect();
@@ -263,7 +278,8 @@ fn a_large_group_is_assigned_quickly() {
             let second = begin.elapsed();
             group.check(&targets);
             eprintln!("{assignor:?} {same}: {first:?}, then {second:?}");
-            // Allow each assignment far more time than it needs, because the test machine may be busy.
+            // Allow each assignment far more time than it needs, because the test machine may be
+            // busy.
             assert!(first.as_secs() < 30 && second.as_secs() < 30, "tens of ms when optimized");
         }
     }
@@ -280,9 +296,16 @@ fn reference_assigns_the_same() {
     let directory = headwater_testkit::TempDir::new("assignors");
     let file = directory.join("input");
     std::fs::write(&file, text).unwrap();
-    let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/scenarios/groups/Assign.java");
+    let program =
+        concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/scenarios/groups/Assign.java");
     let output = Command::new("java")
-        .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp"])
+        .args([
+            "-Xmx512m",
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:-UsePerfData",
+            "-cp",
+        ])
         .arg(jars.join("*"))
         .arg(program)
         .arg(&file)
@@ -297,8 +320,9 @@ fn reference_assigns_the_same() {
         let theirs: Vec<&str> = theirs.by_ref().take(ours.len()).collect();
         let mut case = String::new();
         group.text(&mut case);
-        // Require identical assignments only where they do not depend on Kafka's arbitrary hash set order, which matters when several
-        // topics are distributed together. Otherwise compare assignment sizes and retained partitions.
+        // Require identical assignments only where they do not depend on Kafka's arbitrary hash set
+        // order, which matters when several topics are distributed together. Otherwise compare
+        // assignment sizes and retained partitions.
         if group.ordered || !group.same || group.assignor.name == "range" {
             assert_eq!(ours, theirs, "{case}");
             equal += 1;
@@ -311,10 +335,14 @@ fn reference_assigns_the_same() {
             similar += 1;
         }
     }
-    assert!(theirs.next().is_none() && equal > 1_000 && similar > 300, "{equal} equal, {similar} similar");
+    assert!(
+        theirs.next().is_none() && equal > 1_000 && similar > 300,
+        "{equal} equal, {similar} similar"
+    );
 }
 
-/// The directory of Apache Kafka's jars. If it is missing, returns `None`, or panics with `HEADWATER_REQUIRE_REFERENCE=1`.
+/// The directory of Apache Kafka's jars. If it is missing, returns `None`, or panics with
+/// `HEADWATER_REQUIRE_REFERENCE=1`.
 pub fn jars() -> Option<PathBuf> {
     let cache = match std::env::var_os("HEADWATER_CACHE") {
         Some(cache) => PathBuf::from(cache),
@@ -324,7 +352,8 @@ pub fn jars() -> Option<PathBuf> {
     if libs.is_dir() {
         return Some(libs);
     }
-    let required = std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
+    let required =
+        std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
     assert!(!required, "the reference's jars are required but absent");
     eprintln!("skipped: the reference's jars are absent");
     None

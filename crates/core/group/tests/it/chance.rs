@@ -1,17 +1,23 @@
-//! Randomized tests of classic groups. After each step they check the invariants, and that replaying the log gives the same state. Once
-//! faults stop, every request must get a response.
+//! Randomized tests of classic groups. After each step they check the invariants, and that
+//! replaying the log gives the same state. Once faults stop, every request must get a response.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_group::Caller;
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
-use headwater_protocol::messages::join_group_request::{JoinGroupRequest, JoinGroupRequestProtocol};
+use headwater_protocol::messages::join_group_request::{
+    JoinGroupRequest, JoinGroupRequestProtocol,
+};
 use headwater_protocol::messages::leave_group_request::{LeaveGroupRequest, MemberIdentity};
 use headwater_protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
-use headwater_protocol::messages::offset_fetch_request::{OffsetFetchRequestGroup, OffsetFetchRequestTopics};
-use headwater_protocol::messages::sync_group_request::{SyncGroupRequest, SyncGroupRequestAssignment};
+use headwater_protocol::messages::offset_fetch_request::{
+    OffsetFetchRequestGroup, OffsetFetchRequestTopics,
+};
+use headwater_protocol::messages::sync_group_request::{
+    SyncGroupRequest, SyncGroupRequestAssignment,
+};
 
 use crate::asked::{Answer, Input};
 use crate::world::{Outcome, World};
@@ -40,7 +46,10 @@ struct RandomScenario {
 
 impl RandomScenario {
     fn next(&mut self, below: u64) -> u64 {
-        self.seed = self.seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        self.seed = self
+            .seed
+            .wrapping_mul(6_364_136_223_846_793_005)
+            .wrapping_add(1_442_695_040_888_963_407);
         (self.seed >> 33) % below
     }
 
@@ -55,17 +64,23 @@ impl RandomScenario {
                     }
                     if joined.error_code == 0 {
                         client.generation = joined.generation_id;
-                        client.leads = joined.members.iter().map(|member| member.member_id.clone()).collect();
+                        client.leads =
+                            joined.members.iter().map(|member| member.member_id.clone()).collect();
                         let known = self.generations.entry(joined.generation_id).or_default();
                         known.insert(joined.member_id.clone());
                         if !client.leads.is_empty() && !joined.skip_assignment {
-                            assert!(client.leads.contains(&joined.member_id), "a leader is a member");
+                            assert!(
+                                client.leads.contains(&joined.member_id),
+                                "a leader is a member"
+                            );
                         }
                     } else if joined.error_code == 25 || joined.error_code == 82 {
                         client.member.clear();
                     }
                 }
-                Answer::Sync(synced) if matches!(synced.error_code, 25 | 22 | 82) => client.member.clear(),
+                Answer::Sync(synced) if matches!(synced.error_code, 25 | 22 | 82) => {
+                    client.member.clear()
+                }
                 _ => {}
             }
         }
@@ -180,7 +195,9 @@ impl RandomScenario {
             ..OffsetFetchRequestGroup::default()
         };
         let outcome = self.world.ask("observer", Input::FetchOffsets(request, true));
-        let Some((_, Answer::FetchOffsets(answer))) = outcome.answers.first() else { panic!("no answer") };
+        let Some((_, Answer::FetchOffsets(answer))) = outcome.answers.first() else {
+            panic!("no answer")
+        };
         for partition in &answer.topics[0].partitions {
             let expected = self.committed[&partition.partition_index];
             assert_eq!(partition.committed_offset, expected, "the last commit counts");

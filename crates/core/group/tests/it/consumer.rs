@@ -1,11 +1,13 @@
 //! Script commands for groups of the consumer protocol.
 //!
 //! - `topic t 3` creates or grows a topic to three partitions; `drop t` deletes it.
-//! - `A joins g t,u`: client A joins group g and subscribes to t and u. Options: `regex=`, `instance=`, `rebalance=`, `assignor=`, and
-//!   `as=B` to use B's member id.
-//! - `A beats`: a minimal heartbeat with the last received epoch. Options: `epoch=`, `topics=`, `regex=` and `owns=t:0,1;u:0` (`owns=-`
-//!   for nothing, `owns=told` for the last received assignment). Also `A leaves` and `A goes away` (temporarily).
-//! - `set max=2`, `set interval=0`, `set policy=upgrade`: node settings; `gset g key=value`: a group setting.
+//! - `A joins g t,u`: client A joins group g and subscribes to t and u. Options: `regex=`,
+//!   `instance=`, `rebalance=`, `assignor=`, and `as=B` to use B's member id.
+//! - `A beats`: a minimal heartbeat with the last received epoch. Options: `epoch=`, `topics=`,
+//!   `regex=` and `owns=t:0,1;u:0` (`owns=-` for nothing, `owns=told` for the last received
+//!   assignment). Also `A leaves` and `A goes away` (temporarily).
+//! - `set max=2`, `set interval=0`, `set policy=upgrade`: node settings; `gset g key=value`: a
+//!   group setting.
 //! - `simple g t-0 5`: a commit by a non-member.
 //! - `cdescribe g`, `list`, and `resolve`, which runs the pending regex jobs.
 
@@ -60,7 +62,8 @@ impl World {
         self.image = delta.apply(Provenance { offset, ..Provenance::default() }).0;
     }
 
-    /// Creates a topic with `partitions` partitions, or adds partitions to an existing topic, and notifies the coordinator.
+    /// Creates a topic with `partitions` partitions, or adds partitions to an existing topic, and
+    /// notifies the coordinator.
     pub fn set_topic(&mut self, name: &str, partitions: i32) {
         let fresh = Uuid(topic_id(name).0 | self.dropped << 64);
         let id = self.image.topics.id_of(name).unwrap_or(fresh);
@@ -95,10 +98,13 @@ impl World {
     }
 }
 
-/// Whether a test script line, split into words, is one of the script commands for the consumer group protocol.
+/// Whether a test script line, split into words, is one of the script commands for the consumer
+/// group protocol.
 pub fn is_consumers(words: &[&str]) -> bool {
-    matches!(words, ["topic" | "drop" | "cdescribe" | "list" | "resolve" | "set" | "gset" | "simple", ..])
-        || matches!(words, [_, "joins" | "beats" | "leaves" | "goes", ..])
+    matches!(
+        words,
+        ["topic" | "drop" | "cdescribe" | "list" | "resolve" | "set" | "gset" | "simple", ..]
+    ) || matches!(words, [_, "joins" | "beats" | "leaves" | "goes", ..])
 }
 
 fn names(text: &str) -> Vec<String> {
@@ -121,7 +127,9 @@ impl Player {
                 let config = &mut world.config.consumer;
                 match name {
                     "max" => config.max_size = value.parse().expect("a number"),
-                    "interval" => config.assignment_interval_ms.default = value.parse().expect("a number"),
+                    "interval" => {
+                        config.assignment_interval_ms.default = value.parse().expect("a number")
+                    }
                     "policy" => config.migration = MigrationPolicy::parse(value).expect("a policy"),
                     other => panic!("no setting {other}"),
                 }
@@ -140,7 +148,9 @@ impl Player {
             }
             ["resolve"] => {
                 let outcomes = world.run_jobs();
-                return outcomes.iter().fold(String::new(), |text, outcome| text + &self.show(outcome));
+                return outcomes
+                    .iter()
+                    .fold(String::new(), |text, outcome| text + &self.show(outcome));
             }
             ["simple", group, place, offset] => {
                 let (name, partition_index) = topic_partition(place);
@@ -165,9 +175,12 @@ impl Player {
             ["cdescribe", group] => ("describe", Input::ConsumerDescribe((*group).to_owned())),
             ["list", filters @ ..] => {
                 let given = Words::of(filters);
-                let filter = |name: &str| given.named.get(name).map(|text| names(text)).unwrap_or_default();
-                let request =
-                    ListGroupsRequest { states_filter: filter("states"), types_filter: filter("types") };
+                let filter =
+                    |name: &str| given.named.get(name).map(|text| names(text)).unwrap_or_default();
+                let request = ListGroupsRequest {
+                    states_filter: filter("states"),
+                    types_filter: filter("types"),
+                };
                 ("list", Input::List(request))
             }
             [client, verb, words @ ..] => (*client, self.heartbeat(client, verb, words)),
@@ -186,8 +199,11 @@ impl Player {
         if verb == "joins" {
             self.groups.insert(client.to_owned(), given.plain[0].to_owned());
             let id = given.named.get("as").map(|other| self.id(other)).unwrap_or_default();
-            let id =
-                if id.is_empty() && !given.named.contains_key("v0") { format!("id-{client}") } else { id };
+            let id = if id.is_empty() && !given.named.contains_key("v0") {
+                format!("id-{client}")
+            } else {
+                id
+            };
             self.members.insert(client.to_owned(), id);
             if let Some(instance) = text("instance") {
                 self.instances.insert(client.to_owned(), instance);
@@ -201,7 +217,8 @@ impl Player {
                 .split(';')
                 .map(|topic| {
                     let (name, partitions) = topic.split_once(':').expect("topic:partitions");
-                    let partitions = partitions.split(',').map(|index| index.parse().expect("a partition"));
+                    let partitions =
+                        partitions.split(',').map(|index| index.parse().expect("a partition"));
                     (topic_id(name), partitions.collect())
                 })
                 .collect(),
@@ -218,7 +235,9 @@ impl Player {
             server_assignor: text("assignor"),
             topic_partitions: owns.map(|owns| {
                 let owned = owns.into_iter();
-                owned.map(|(topic_id, partitions)| TopicPartitions { topic_id, partitions }).collect()
+                owned
+                    .map(|(topic_id, partitions)| TopicPartitions { topic_id, partitions })
+                    .collect()
             }),
             rack_id: None,
         };
@@ -255,7 +274,8 @@ impl Player {
         reached.epoch = answer.member_epoch;
         if let Some(assignment) = &answer.assignment {
             let topics = assignment.topic_partitions.iter();
-            reached.assigned = topics.map(|topic| (topic.topic_id, topic.partitions.clone())).collect();
+            reached.assigned =
+                topics.map(|topic| (topic.topic_id, topic.partitions.clone())).collect();
         }
     }
 }
@@ -271,23 +291,38 @@ fn show_partitions<'a>(topics: impl Iterator<Item = (Uuid, &'a [i32])>) -> Strin
 
 pub fn show_heartbeat(answer: &ConsumerGroupHeartbeatResponse) -> String {
     if answer.error_code != 0 {
-        return format!("{} {}", error(answer.error_code), answer.error_message.as_deref().unwrap_or("-"));
+        return format!(
+            "{} {}",
+            error(answer.error_code),
+            answer.error_message.as_deref().unwrap_or("-")
+        );
     }
     let assignment = answer.assignment.as_ref().map(|assignment| {
-        show_partitions(assignment.topic_partitions.iter().map(|topic| (topic.topic_id, &*topic.partitions)))
+        show_partitions(
+            assignment.topic_partitions.iter().map(|topic| (topic.topic_id, &*topic.partitions)),
+        )
     });
-    let assignment = assignment.map_or_else(|| "the same".to_owned(), |shown| format!("has {shown}"));
+    let assignment =
+        assignment.map_or_else(|| "the same".to_owned(), |shown| format!("has {shown}"));
     format!("in epoch {}, {assignment}", answer.member_epoch)
 }
 
 pub fn show_group(group: &DescribedGroup) -> String {
     if group.error_code != 0 {
-        return format!("{} {}", error(group.error_code), group.error_message.as_deref().unwrap_or("-"));
+        return format!(
+            "{} {}",
+            error(group.error_code),
+            group.error_message.as_deref().unwrap_or("-")
+        );
     }
-    let (state, epoch, assignment_epoch) = (&group.group_state, group.group_epoch, group.assignment_epoch);
-    let mut text = format!("{state} epoch {epoch} target of {assignment_epoch} by {}", group.assignor_name);
+    let (state, epoch, assignment_epoch) =
+        (&group.group_state, group.group_epoch, group.assignment_epoch);
+    let mut text =
+        format!("{state} epoch {epoch} target of {assignment_epoch} by {}", group.assignor_name);
     let show = |assignment: &Assignment| {
-        show_partitions(assignment.topic_partitions.iter().map(|topic| (topic.topic_id, &*topic.partitions)))
+        show_partitions(
+            assignment.topic_partitions.iter().map(|topic| (topic.topic_id, &*topic.partitions)),
+        )
     };
     for member in &group.members {
         let (has, shall) = (show(&member.assignment), show(&member.target_assignment));
@@ -303,15 +338,26 @@ pub fn show_group(group: &DescribedGroup) -> String {
 
 pub fn show_consumer_record(record: &GroupRecord) -> String {
     match record {
-        GroupRecord::ConsumerGroup(key, Some(value)) => format!("{} epoch {}", key.group_id, value.epoch),
+        GroupRecord::ConsumerGroup(key, Some(value)) => {
+            format!("{} epoch {}", key.group_id, value.epoch)
+        }
         GroupRecord::ConsumerGroup(key, None) => format!("{} is gone", key.group_id),
-        GroupRecord::ConsumerPartitionMetadata(key, _) => format!("{} legacy topics are gone", key.group_id),
+        GroupRecord::ConsumerPartitionMetadata(key, _) => {
+            format!("{} legacy topics are gone", key.group_id)
+        }
         GroupRecord::ConsumerMember(key, Some(value)) => {
-            let kind = if value.classic_member_metadata.is_some() { "classic member" } else { "member" };
+            let kind =
+                if value.classic_member_metadata.is_some() { "classic member" } else { "member" };
             let (topics, regex) =
                 (value.subscribed_topic_names.join(","), value.subscribed_topic_regex.as_deref());
-            let regex = regex.filter(|regex| !regex.is_empty()).map(|regex| format!(" regex {regex}"));
-            format!("{} {kind} {} wants {topics}{}", key.group_id, key.member_id, regex.unwrap_or_default())
+            let regex =
+                regex.filter(|regex| !regex.is_empty()).map(|regex| format!(" regex {regex}"));
+            format!(
+                "{} {kind} {} wants {topics}{}",
+                key.group_id,
+                key.member_id,
+                regex.unwrap_or_default()
+            )
         }
         GroupRecord::ConsumerMember(key, None) => {
             format!("{} member {} is gone", key.group_id, key.member_id)
@@ -319,9 +365,12 @@ pub fn show_consumer_record(record: &GroupRecord) -> String {
         GroupRecord::ConsumerTargetEpoch(key, Some(value)) => {
             format!("{} target epoch {}", key.group_id, value.assignment_epoch)
         }
-        GroupRecord::ConsumerTargetEpoch(key, None) => format!("{} target epoch is gone", key.group_id),
+        GroupRecord::ConsumerTargetEpoch(key, None) => {
+            format!("{} target epoch is gone", key.group_id)
+        }
         GroupRecord::ConsumerTarget(key, Some(value)) => {
-            let topics = value.topic_partitions.iter().map(|topic| (topic.topic_id, &*topic.partitions));
+            let topics =
+                value.topic_partitions.iter().map(|topic| (topic.topic_id, &*topic.partitions));
             format!("{} target {} {}", key.group_id, key.member_id, show_partitions(topics))
         }
         GroupRecord::ConsumerTarget(key, None) => {
@@ -334,7 +383,9 @@ pub fn show_consumer_record(record: &GroupRecord) -> String {
             };
             let (has, revokes) =
                 (show(&value.assigned_partitions), show(&value.partitions_pending_revocation));
-            let state = ["stable", "unrevoked", "unreleased"].get(value.state as usize).unwrap_or(&"unknown");
+            let state = ["stable", "unrevoked", "unreleased"]
+                .get(value.state as usize)
+                .unwrap_or(&"unknown");
             let (group, member, epoch) = (&key.group_id, &key.member_id, value.member_epoch);
             format!("{group} current {member} epoch {epoch} {state} has {has} gives up {revokes}")
         }
@@ -342,7 +393,12 @@ pub fn show_consumer_record(record: &GroupRecord) -> String {
             format!("{} current {} is gone", key.group_id, key.member_id)
         }
         GroupRecord::ConsumerRegex(key, Some(value)) => {
-            format!("{} regex {} matches {}", key.group_id, key.regular_expression, value.topics.join(","))
+            format!(
+                "{} regex {} matches {}",
+                key.group_id,
+                key.regular_expression,
+                value.topics.join(",")
+            )
         }
         GroupRecord::ConsumerRegex(key, None) => {
             format!("{} regex {} is gone", key.group_id, key.regular_expression)

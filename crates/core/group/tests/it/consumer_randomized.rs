@@ -1,9 +1,9 @@
-//! Random groups of the consumer protocol: members of both protocols join, leave, stall, lose responses and are evicted, while topics
-//! are created, grown and deleted and the node restarts.
+//! Random groups of the consumer protocol: members of both protocols join, leave, stall, lose
+//! responses and are evicted, while topics are created, grown and deleted and the node restarts.
 //!
-//! Invariants: replay reproduces the state; no partition has two owners, in the coordinator's view or the clients'; epochs never
-//! decrease. Once faults stop, every member reaches its target and every subscribed partition has one owner. Without heartbeats, all
-//! sessions expire.
+//! Invariants: replay reproduces the state; no partition has two owners, in the coordinator's view
+//! or the clients'; epochs never decrease. Once faults stop, every member reaches its target and
+//! every subscribed partition has one owner. Without heartbeats, all sessions expire.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,9 +18,13 @@ use headwater_protocol::messages::consumer_group_heartbeat_request::{
 };
 use headwater_protocol::messages::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse;
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
-use headwater_protocol::messages::join_group_request::{JoinGroupRequest, JoinGroupRequestProtocol};
+use headwater_protocol::messages::join_group_request::{
+    JoinGroupRequest, JoinGroupRequestProtocol,
+};
 use headwater_protocol::messages::leave_group_request::{LeaveGroupRequest, MemberIdentity};
-use headwater_protocol::messages::sync_group_request::{SyncGroupRequest, SyncGroupRequestAssignment};
+use headwater_protocol::messages::sync_group_request::{
+    SyncGroupRequest, SyncGroupRequestAssignment,
+};
 
 use crate::asked::{Answer, Input};
 use crate::world::{Outcome, World};
@@ -44,7 +48,8 @@ struct Client {
     wishes: bool,
     epoch: i32,
     joined: bool,
-    /// Whether this classic-protocol client still has to send SyncGroup. If it is the group leader, `leads` lists the members.
+    /// Whether this classic-protocol client still has to send SyncGroup. If it is the group leader,
+    /// `leads` lists the members.
     syncs: bool,
     leads: Vec<String>,
     waits: bool,
@@ -76,16 +81,20 @@ fn read(image: &Image, assignment: &[u8]) -> Partitions {
     if assignment.is_empty() {
         return Partitions::new();
     }
-    let read =
-        ConsumerProtocolAssignment::decode(&mut Reader::new(&assignment[2..]), 0).expect("an assignment");
+    let read = ConsumerProtocolAssignment::decode(&mut Reader::new(&assignment[2..]), 0)
+        .expect("an assignment");
     let topics = read.assigned_partitions.iter();
-    let existing = topics.filter_map(|topic| Some((image.topics.id_of(&topic.topic)?, &topic.partitions)));
+    let existing =
+        topics.filter_map(|topic| Some((image.topics.id_of(&topic.topic)?, &topic.partitions)));
     existing.flat_map(|(id, partitions)| partitions.iter().map(move |index| (id, *index))).collect()
 }
 
 impl RandomScenario {
     fn next(&mut self, below: u64) -> u64 {
-        self.seed = self.seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        self.seed = self
+            .seed
+            .wrapping_mul(6_364_136_223_846_793_005)
+            .wrapping_add(1_442_695_040_888_963_407);
         (self.seed >> 33) % below
     }
 
@@ -100,8 +109,8 @@ impl RandomScenario {
             }
             self.client(&name).waits = false;
             if self.next(12) == 0 && self.lives > 0 {
-                // Simulate a lost response: the client keeps its partitions, drops its possibly stale pending assignment, and sends a
-                // full request next.
+                // Simulate a lost response: the client keeps its partitions, drops its possibly
+                // stale pending assignment, and sends a full request next.
                 let client = self.client(&name);
                 (client.told, client.wishes) = (None, true);
                 continue;
@@ -112,7 +121,8 @@ impl RandomScenario {
                     let client = self.client(&name);
                     match answer.error_code {
                         0 => {
-                            (client.member, client.epoch) = (answer.member_id, answer.generation_id);
+                            (client.member, client.epoch) =
+                                (answer.member_id, answer.generation_id);
                             client.leads =
                                 answer.members.into_iter().map(|member| member.member_id).collect();
                             (client.joined, client.syncs) = (true, true);
@@ -160,8 +170,9 @@ impl RandomScenario {
                 (client.epoch, client.joined, client.wishes) = (answer.member_epoch, true, false);
                 if let Some(assignment) = &answer.assignment {
                     let topics = assignment.topic_partitions.iter();
-                    let told = topics
-                        .flat_map(|topic| topic.partitions.iter().map(|index| (topic.topic_id, *index)));
+                    let told = topics.flat_map(|topic| {
+                        topic.partitions.iter().map(|index| (topic.topic_id, *index))
+                    });
                     client.told = Some(told.collect());
                 }
             }
@@ -173,9 +184,13 @@ impl RandomScenario {
 
     fn consumer(&mut self, name: &str) -> Input {
         let says_all = self.next(3) > 0;
-        // Take ownership of newly assigned partitions before building the heartbeat, because a client must not report them as unowned and
-        // then start using them.
-        if self.clients[name].told.as_ref().is_some_and(|told| self.clients[name].owned.is_subset(told)) {
+        // Take ownership of newly assigned partitions before building the heartbeat, because a
+        // client must not report them as unowned and then start using them.
+        if self.clients[name]
+            .told
+            .as_ref()
+            .is_some_and(|told| self.clients[name].owned.is_subset(told))
+        {
             self.adopt(name);
         }
         let client = self.client(name).clone();
@@ -183,7 +198,9 @@ impl RandomScenario {
         for (topic, index) in client.owned.iter().filter(|_| client.joined) {
             owned.entry(*topic).or_default().push(*index);
         }
-        let owned = owned.into_iter().map(|(topic_id, partitions)| TopicPartitions { topic_id, partitions });
+        let owned = owned
+            .into_iter()
+            .map(|(topic_id, partitions)| TopicPartitions { topic_id, partitions });
         if !client.joined {
             self.client(name).forget();
         }
@@ -201,7 +218,11 @@ impl RandomScenario {
         };
         Input::ConsumerHeartbeat(
             request,
-            Caller { client_id: name.to_owned(), client_host: "/h".to_owned(), ..Caller::default() },
+            Caller {
+                client_id: name.to_owned(),
+                client_host: "/h".to_owned(),
+                ..Caller::default()
+            },
         )
     }
 
@@ -229,7 +250,11 @@ impl RandomScenario {
                 protocols: vec![JoinGroupRequestProtocol { name: "range".to_owned(), metadata }],
                 reason: None,
             };
-            return Input::Join(request, Caller { client_id: name.to_owned(), ..Caller::default() }, version);
+            return Input::Join(
+                request,
+                Caller { client_id: name.to_owned(), ..Caller::default() },
+                version,
+            );
         }
         if client.syncs {
             let assignments =
@@ -257,7 +282,8 @@ impl RandomScenario {
     /// The assignment that a classic leader gives a member: its share of topic `a`.
     fn share(&self, at: usize, of: usize) -> Vec<u8> {
         let count = self.world.image.topics.by_name("a").map_or(0, |topic| topic.partition_count());
-        let mine: Vec<i32> = (0..count).filter(|index| index % of == at).map(|index| index as i32).collect();
+        let mine: Vec<i32> =
+            (0..count).filter(|index| index % of == at).map(|index| index as i32).collect();
         let mut bytes = vec![0, 0, 0, 0, 0, 1, 0, 1, b'a'];
         bytes.extend((mine.len() as i32).to_be_bytes());
         mine.iter().for_each(|index| bytes.extend(index.to_be_bytes()));
@@ -278,21 +304,26 @@ impl RandomScenario {
         if self.client(name).waits {
             return;
         }
-        let input = if self.client(name).is_classic { self.classic(name) } else { self.consumer(name) };
+        let input =
+            if self.client(name).is_classic { self.classic(name) } else { self.consumer(name) };
         self.ask(name, input);
     }
 
     fn leave(&mut self, name: &str) {
         let client = self.client(name).clone();
-        let (member, away) = (client.member.clone(), client.instance.is_some() && self.next(2) == 0);
+        let (member, away) =
+            (client.member.clone(), client.instance.is_some() && self.next(2) == 0);
         if client.waits || member.is_empty() {
             return;
         }
         self.client(name).forget();
         if client.is_classic {
             self.client(name).member.clear();
-            let identity =
-                MemberIdentity { member_id: member, group_instance_id: client.instance, reason: None };
+            let identity = MemberIdentity {
+                member_id: member,
+                group_instance_id: client.instance,
+                reason: None,
+            };
             let request = LeaveGroupRequest {
                 group_id: "g".to_owned(),
                 members: vec![identity],
@@ -327,17 +358,19 @@ impl RandomScenario {
     fn wish(&mut self, name: &str) {
         let choice = self.next(6);
         let client = self.client(name);
-        let topics: &[&str] = [&["a"][..], &["a", "b"], &["b"], &["c", "a"], &[], &["a"]][choice as usize];
+        let topics: &[&str] =
+            [&["a"][..], &["a", "b"], &["b"], &["c", "a"], &[], &["a"]][choice as usize];
         client.topics = topics.iter().map(|topic| (*topic).to_owned()).collect();
-        client.regex =
-            (!client.is_classic && choice >= 4).then(|| ["[ab]", "b|c"][choice as usize - 4].to_owned());
+        client.regex = (!client.is_classic && choice >= 4)
+            .then(|| ["[ab]", "b|c"][choice as usize - 4].to_owned());
         client.wishes = true;
         client.joined &= !client.is_classic;
     }
 
     fn change_topics(&mut self) {
         let name = ["a", "b", "c"][self.next(3) as usize];
-        let count = self.world.image.topics.by_name(name).map_or(0, |topic| topic.partition_count());
+        let count =
+            self.world.image.topics.by_name(name).map_or(0, |topic| topic.partition_count());
         if count > 0 && self.next(4) == 0 {
             self.world.drop_topic(name);
         } else if count < 7 {
@@ -357,7 +390,8 @@ impl RandomScenario {
     fn check(&mut self) {
         let group = self.described();
         if group.error_code != 0 {
-            // Reset the tracked epochs, because the group was deleted or downgraded to the classic protocol and its epochs start over.
+            // Reset the tracked epochs, because the group was deleted or downgraded to the classic
+            // protocol and its epochs start over.
             (self.epoch, self.member_epochs) = (0, BTreeMap::new());
             return;
         }
@@ -370,21 +404,32 @@ impl RandomScenario {
             for topic in &member.assignment.topic_partitions {
                 for index in &topic.partitions {
                     let other = has.insert((topic.topic_id, *index), &member.member_id);
-                    assert_eq!(other, None, "{}-{index} and {}", topic.topic_name, member.member_id);
+                    assert_eq!(
+                        other, None,
+                        "{}-{index} and {}",
+                        topic.topic_name, member.member_id
+                    );
                 }
             }
             let before = self.member_epochs.get(&member.member_id).copied().unwrap_or(0);
             let may_be = member.member_epoch >= before || member.member_epoch == -2;
-            assert!(may_be, "{} goes back from {before} to {}", member.member_id, member.member_epoch);
+            assert!(
+                may_be,
+                "{} goes back from {before} to {}",
+                member.member_id, member.member_epoch
+            );
             assert!(member.member_epoch <= group.assignment_epoch, "{} is ahead", member.member_id);
             epochs.insert(member.member_id.clone(), member.member_epoch.max(0));
         }
         self.member_epochs = epochs;
-        // The coordinator must agree with each current member about the partitions that the member owns.
+        // The coordinator must agree with each current member about the partitions that the member
+        // owns.
         for client in self.clients.values().filter(|client| client.joined && !client.is_classic) {
             if group.members.iter().any(|member| member.member_id == client.member) {
-                let existing =
-                    client.owned.iter().filter(|(id, _)| self.world.image.topics.by_id(*id).is_some());
+                let existing = client
+                    .owned
+                    .iter()
+                    .filter(|(id, _)| self.world.image.topics.by_id(*id).is_some());
                 for owned in existing {
                     assert_eq!(has.get(owned), Some(&&*client.member), "{owned:?} is not its own");
                 }
@@ -432,7 +477,8 @@ impl RandomScenario {
         }
     }
 
-    /// Lets the group stabilize: runs two simulated minutes without faults or changes, with a heartbeat from every client each second.
+    /// Lets the group stabilize: runs two simulated minutes without faults or changes, with a
+    /// heartbeat from every client each second.
     fn come_to_rest(&mut self) {
         self.world.broken = false;
         self.lives = 0;
@@ -485,14 +531,20 @@ fn play(seed: u64) {
         for client in game.clients.values() {
             client.owned.iter().for_each(|owned| *owners.entry(*owned).or_default() += 1);
             wanted.extend(client.topics.iter().map(String::as_str));
-            let matched =
-                client.regex.as_deref().map(|regex| if regex == "[ab]" { ["a", "b"] } else { ["b", "c"] });
+            let matched = client
+                .regex
+                .as_deref()
+                .map(|regex| if regex == "[ab]" { ["a", "b"] } else { ["b", "c"] });
             wanted.extend(matched.into_iter().flatten());
         }
         for topic in wanted.iter().filter_map(|name| game.world.image.topics.by_name(name)) {
             for index in 0..topic.partition_count() as i32 {
                 let count = owners.get(&(topic.id, index)).copied().unwrap_or(0);
-                assert_eq!(count, 1, "seed {seed}: {}-{index} has {count} owners in the end", topic.name);
+                assert_eq!(
+                    count, 1,
+                    "seed {seed}: {}-{index} has {count} owners in the end",
+                    topic.name
+                );
             }
         }
     }

@@ -1,4 +1,5 @@
-//! Compares regular expressions with what RE2/J accepts, rejects and matches (`conformance/scenarios/groups/Expressions.java`).
+//! Compares regular expressions with what RE2/J accepts, rejects and matches
+//! (`conformance/scenarios/groups/Expressions.java`).
 
 use std::process::Command;
 
@@ -83,11 +84,18 @@ const PARTS: [&str; 66] = [
 
 fn ours(text: &str) -> String {
     match Pattern::new(text) {
-        Ok(pattern) => NAMES.iter().map(|name| if pattern.matches(name) { '1' } else { '0' }).collect(),
+        Ok(pattern) => {
+            NAMES.iter().map(|name| if pattern.matches(name) { '1' } else { '0' }).collect()
+        }
         Err(error) => {
             let message = error.message(text);
-            let start = format!("SubscribedTopicRegex `{text}` is not a valid regular expression: ");
-            message.strip_prefix(&start).and_then(|rest| rest.strip_suffix('.')).expect("the form").to_owned()
+            let start =
+                format!("SubscribedTopicRegex `{text}` is not a valid regular expression: ");
+            message
+                .strip_prefix(&start)
+                .and_then(|rest| rest.strip_suffix('.'))
+                .expect("the form")
+                .to_owned()
         }
     }
 }
@@ -117,8 +125,11 @@ fn an_expression_that_costs_too_much_is_refused() {
 fn reference_takes_the_same_expressions() {
     let Some(jars) = jars() else { return };
     let mut rng = Rng(7);
-    let mut texts: Vec<String> =
-        KNOWN.lines().filter_map(|line| line.split_once("  =>  ")).map(|(text, _)| text.to_owned()).collect();
+    let mut texts: Vec<String> = KNOWN
+        .lines()
+        .filter_map(|line| line.split_once("  =>  "))
+        .map(|(text, _)| text.to_owned())
+        .collect();
     for _ in 0..6_000 {
         let parts = 1 + rng.below(6);
         texts.push((0..parts).map(|_| PARTS[rng.below(PARTS.len() as u64) as usize]).collect());
@@ -126,10 +137,18 @@ fn reference_takes_the_same_expressions() {
     let directory = headwater_testkit::TempDir::new("expressions");
     let file = directory.join("input");
     std::fs::write(&file, texts.join("\n")).unwrap();
-    let program =
-        concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/scenarios/groups/Expressions.java");
+    let program = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../../conformance/scenarios/groups/Expressions.java"
+    );
     let output = Command::new("java")
-        .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp"])
+        .args([
+            "-Xmx512m",
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:-UsePerfData",
+            "-cp",
+        ])
         .arg(jars.join("*"))
         .arg(program)
         .arg(&file)
@@ -142,11 +161,16 @@ fn reference_takes_the_same_expressions() {
     assert_eq!(theirs.lines().count(), texts.len());
     for (text, theirs) in texts.iter().zip(theirs.lines()) {
         let ours = ours(text);
-        // Ignore a known difference for patterns with `(?i)`: RE2/J applies a repetition directly after the flags to the preceding item,
-        // whereas Headwater rejects it.
+        // Ignore a known difference for patterns with `(?i)`: RE2/J applies a repetition directly
+        // after the flags to the preceding item, whereas Headwater rejects it.
         if ours != theirs && !text.contains("(?i)") {
             different.push(format!("{text}  ours {ours}  theirs {theirs}"));
         }
     }
-    assert!(different.is_empty(), "{}: {:#?}", different.len(), &different[..different.len().min(40)]);
+    assert!(
+        different.is_empty(),
+        "{}: {:#?}",
+        different.len(),
+        &different[..different.len().min(40)]
+    );
 }

@@ -1,4 +1,5 @@
-//! Scripted and randomized tests of the group coordinator. `UPDATE=1 cargo test -p headwater-group` rewrites the expected output.
+//! Scripted and randomized tests of the group coordinator. `UPDATE=1 cargo test -p headwater-group`
+//! rewrites the expected output.
 #![allow(clippy::unwrap_used)]
 
 mod asked;

@@ -1,15 +1,18 @@
-//! Script-driven tests of the group coordinator. In a script, each command is followed by its expected output.
+//! Script-driven tests of the group coordinator. In a script, each command is followed by its
+//! expected output.
 //!
-//! `A join g range:x` — client A joins group g; further words: `as=B` with B's member id, `instance=`, `session=`,
-//! `rebalance=`, `v=`. `A sync 1 A=x B=y` (`A=t:0,1` for partitions), `A heartbeat 1`, `A leave`, `A commit 1 t-0=5`,
-//! `A txncommit 1 7 t-0=5` (in the transaction of producer 7), `fetch g t-0 t-1`,
-//! `describe g`, `delete g`, `kick g i` (an administrator takes an instance out), `deleteoffset g t-0`, `expire offsets`, `deleted topic t`, `wait 3000`, `late 250` (time passes
-//! and the deadlines are looked at afterwards), `config max=2`,
-//! `read g t-0` (a fetch that names topics by their ids),
-//! `clock -600000` (the wall clock is set back by ten minutes), `disk broken`, `disk whole`, `restart`.
+//! `A join g range:x` — client A joins group g; further words: `as=B` with B's member id,
+//! `instance=`, `session=`, `rebalance=`, `v=`. `A sync 1 A=x B=y` (`A=t:0,1` for partitions),
+//! `A heartbeat 1`, `A leave`, `A commit 1 t-0=5`, `A txncommit 1 7 t-0=5` (in the transaction of
+//! producer 7), `fetch g t-0 t-1`, `describe g`, `delete g`, `kick g i` (an administrator takes an
+//! instance out), `deleteoffset g t-0`, `expire offsets`, `deleted topic t`, `wait 3000`,
+//! `late 250` (time passes and the deadlines are looked at afterwards), `config max=2`,
+//! `read g t-0` (a fetch that names topics by their ids), `clock -600000` (the wall clock is set
+//! back by ten minutes), `disk broken`, `disk whole`, `restart`.
 //!
-//! Transactional offsets can be written directly to the log, as Apache Kafka would: `producer 7 sends g t-0=9`, `producer 7 commits`,
-//! `producer 7 aborts`. `peek g t-0` is a fetch that does not require stable offsets.
+//! Transactional offsets can be written directly to the log, as Apache Kafka would:
+//! `producer 7 sends g t-0=9`, `producer 7 commits`, `producer 7 aborts`. `peek g t-0` is a fetch
+//! that does not require stable offsets.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -23,7 +26,9 @@ use headwater_group::{Caller, GroupRecord};
 use headwater_protocol::group::offset_commit_key::OffsetCommitKey;
 use headwater_protocol::group::offset_commit_value::OffsetCommitValue;
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
-use headwater_protocol::messages::join_group_request::{JoinGroupRequest, JoinGroupRequestProtocol};
+use headwater_protocol::messages::join_group_request::{
+    JoinGroupRequest, JoinGroupRequestProtocol,
+};
 use headwater_protocol::messages::join_group_response::JoinGroupResponse;
 use headwater_protocol::messages::leave_group_request::{LeaveGroupRequest, MemberIdentity};
 use headwater_protocol::messages::offset_commit_request::{
@@ -32,15 +37,21 @@ use headwater_protocol::messages::offset_commit_request::{
 use headwater_protocol::messages::offset_delete_request::{
     OffsetDeleteRequest, OffsetDeleteRequestPartition, OffsetDeleteRequestTopic,
 };
-use headwater_protocol::messages::offset_fetch_request::{OffsetFetchRequestGroup, OffsetFetchRequestTopics};
-use headwater_protocol::messages::sync_group_request::{SyncGroupRequest, SyncGroupRequestAssignment};
+use headwater_protocol::messages::offset_fetch_request::{
+    OffsetFetchRequestGroup, OffsetFetchRequestTopics,
+};
+use headwater_protocol::messages::sync_group_request::{
+    SyncGroupRequest, SyncGroupRequestAssignment,
+};
 use headwater_protocol::messages_4_4::txn_offset_commit_request::{
     TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
 };
 use headwater_testkit::script::{self, Format};
 
 use crate::asked::{Answer, Input};
-use crate::consumer::{Reached, is_consumers, show_consumer_record, show_group, show_heartbeat, topic_id};
+use crate::consumer::{
+    Reached, is_consumers, show_consumer_record, show_group, show_heartbeat, topic_id,
+};
 use crate::world::{Logged, Outcome, World};
 
 #[derive(Default)]
@@ -97,7 +108,11 @@ pub fn topic_partition(text: &str) -> (&str, i32) {
 }
 
 /// Builds an OffsetFetch request for the given partitions of a group, or for all of them.
-fn fetch_request(group: &str, places: &[&str], id_of: impl Fn(&str) -> Uuid) -> OffsetFetchRequestGroup {
+fn fetch_request(
+    group: &str,
+    places: &[&str],
+    id_of: impl Fn(&str) -> Uuid,
+) -> OffsetFetchRequestGroup {
     let topic = |place: &&str| {
         let (name, partition) = topic_partition(place);
         OffsetFetchRequestTopics {
@@ -113,8 +128,8 @@ fn fetch_request(group: &str, places: &[&str], id_of: impl Fn(&str) -> Uuid) -> 
     }
 }
 
-/// Converts the script command `producer N sends …`, `commits` or `aborts` to a log entry: a transactional offset commit or a transaction
-/// marker.
+/// Converts the script command `producer N sends …`, `commits` or `aborts` to a log entry: a
+/// transactional offset commit or a transaction marker.
 fn transactional(producer: ProducerId, words: &[&str]) -> Logged {
     match words {
         ["commits"] => Logged::End(producer, true),
@@ -122,7 +137,8 @@ fn transactional(producer: ProducerId, words: &[&str]) -> Logged {
         ["sends", group, commit] => {
             let (place, offset) = commit.split_once('=').expect("topic-partition=offset");
             let (topic, partition) = topic_partition(place);
-            let key = OffsetCommitKey { group: (*group).to_owned(), topic: topic.to_owned(), partition };
+            let key =
+                OffsetCommitKey { group: (*group).to_owned(), topic: topic.to_owned(), partition };
             let value = OffsetCommitValue {
                 offset: offset.parse().expect("an offset"),
                 expire_timestamp: -1,
@@ -145,7 +161,8 @@ impl Player {
 
     fn input(&mut self, client: &str, verb: &str, words: &[&str]) -> Input {
         let given = Words::of(words);
-        let generation = || given.plain.first().map_or(-1, |text| text.parse().expect("a generation"));
+        let generation =
+            || given.plain.first().map_or(-1, |text| text.parse().expect("a generation"));
         let (member_id, group_id) = (self.id(client), self.group(client));
         let group_instance_id = self.instances.get(client).cloned();
         match verb {
@@ -316,9 +333,12 @@ impl Player {
                 if outcome.refused {
                     return format!("{client} nothing was written, nothing has changed\n");
                 }
-                // Run the timers that are already due: without an initial rebalance delay, the first rebalance completes immediately.
+                // Run the timers that are already due: without an initial rebalance delay, the
+                // first rebalance completes immediately.
                 let at_once = world.pass(0);
-                at_once.iter().fold(self.show(&outcome), |text, (_, outcome)| text + &self.show(outcome))
+                at_once
+                    .iter()
+                    .fold(self.show(&outcome), |text, (_, outcome)| text + &self.show(outcome))
             }
         }
     }
@@ -326,9 +346,10 @@ impl Player {
     fn asked<'a>(&mut self, words: &[&'a str]) -> (&'a str, Input) {
         match words {
             ["expire", "offsets"] => ("-", Input::ExpireOffsets),
-            [verb @ ("fetch" | "peek"), group, places @ ..] => {
-                (*verb, Input::FetchOffsets(fetch_request(group, places, |_| Uuid::ZERO), *verb == "fetch"))
-            }
+            [verb @ ("fetch" | "peek"), group, places @ ..] => (
+                *verb,
+                Input::FetchOffsets(fetch_request(group, places, |_| Uuid::ZERO), *verb == "fetch"),
+            ),
             ["kick", group, instance] => {
                 let identity = MemberIdentity {
                     group_instance_id: Some((*instance).to_owned()),
@@ -399,7 +420,8 @@ fn show_join(answer: &JoinGroupResponse) -> String {
     if answer.error_code != 0 {
         return error(answer.error_code);
     }
-    let members: Vec<&str> = answer.members.iter().map(|member| member.member_id.as_str()).collect();
+    let members: Vec<&str> =
+        answer.members.iter().map(|member| member.member_id.as_str()).collect();
     let skip = if answer.skip_assignment { ", need not assign" } else { "" };
     format!(
         "in generation {} with {}, leader {}, members [{}]{skip}",
@@ -419,9 +441,12 @@ fn show_answer(answer: &Answer) -> String {
         Answer::Sync(answer) => error(answer.error_code),
         Answer::Heartbeat(code) => code.name().to_owned(),
         Answer::Leave(answer) if answer.error_code != 0 => error(answer.error_code),
-        Answer::Leave(answer) => {
-            answer.members.iter().map(|member| error(member.error_code)).collect::<Vec<_>>().join(" ")
-        }
+        Answer::Leave(answer) => answer
+            .members
+            .iter()
+            .map(|member| error(member.error_code))
+            .collect::<Vec<_>>()
+            .join(" "),
         Answer::CommitOffsets(answer) => {
             let partitions = answer.topics.iter().flat_map(|topic| &topic.partitions);
             partitions.map(|partition| error(partition.error_code)).collect::<Vec<_>>().join(" ")
@@ -448,7 +473,8 @@ fn show_answer(answer: &Answer) -> String {
             partitions.map(|partition| error(partition.error_code)).collect::<Vec<_>>().join(" ")
         }
         Answer::Describe(group) => {
-            let members: Vec<&str> = group.members.iter().map(|member| member.member_id.as_str()).collect();
+            let members: Vec<&str> =
+                group.members.iter().map(|member| member.member_id.as_str()).collect();
             let (state, code) = (&group.group_state, error(group.error_code));
             format!(
                 "{state} {code} {:?} {:?} [{}]",
@@ -481,7 +507,10 @@ fn show_record(record: &GroupRecord) -> String {
             });
             let members = members.collect::<Vec<_>>().join(" ");
             let leader = value.leader.as_deref().unwrap_or("-");
-            format!("group {} generation {} leader {leader} [{members}]", key.group, value.generation)
+            format!(
+                "group {} generation {} leader {leader} [{members}]",
+                key.group, value.generation
+            )
         }
         GroupRecord::Offset(key, None) => {
             format!("offset {} {}-{} is gone", key.group, key.topic, key.partition)

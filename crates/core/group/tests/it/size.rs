@@ -1,12 +1,14 @@
-//! Scale tests (case T9) with 100,000 groups, and with 10,000 members in one group. Every coordinator operation must be fast, because it
-//! blocks other requests to the shard.
+//! Scale tests (case T9) with 100,000 groups, and with 10,000 members in one group. Every
+//! coordinator operation must be fast, because it blocks other requests to the shard.
 
 use std::time::{Duration, Instant};
 
 use headwater_base::error_code::ErrorCode;
 use headwater_group::Caller;
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
-use headwater_protocol::messages::join_group_request::{JoinGroupRequest, JoinGroupRequestProtocol};
+use headwater_protocol::messages::join_group_request::{
+    JoinGroupRequest, JoinGroupRequestProtocol,
+};
 use headwater_protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
@@ -17,8 +19,8 @@ use crate::world::{Outcome, World};
 
 const GROUPS: usize = 100_000;
 const MEMBERS: usize = 10_000;
-/// The time limit for one coordinator operation, generous enough for a busy machine. In a debug build, an operation takes 45 to 850 ms,
-/// and a rebalance of 10,000 members takes 4 s.
+/// The time limit for one coordinator operation, generous enough for a busy machine. In a debug
+/// build, an operation takes 45 to 850 ms, and a rebalance of 10,000 members takes 4 s.
 const LONG: Duration = Duration::from_secs(30);
 
 /// A test coordinator, and the duration of its slowest operation.
@@ -41,7 +43,8 @@ impl TimedWorld {
         outcome
     }
 
-    /// Sends a ConsumerGroupHeartbeat. Returns the error, the epoch and the number of assigned partitions.
+    /// Sends a ConsumerGroupHeartbeat. Returns the error, the epoch and the number of assigned
+    /// partitions.
     fn beat(&mut self, member: &str, epoch: i32) -> (i16, i32, usize) {
         let request = ConsumerGroupHeartbeatRequest {
             group_id: "large".to_owned(),
@@ -53,7 +56,8 @@ impl TimedWorld {
             ..ConsumerGroupHeartbeatRequest::default()
         };
         let outcome = self.ask(member, Input::ConsumerHeartbeat(request, Caller::default()));
-        let Some((_, Answer::ConsumerHeartbeat(answer))) = outcome.answers.into_iter().next() else {
+        let Some((_, Answer::ConsumerHeartbeat(answer))) = outcome.answers.into_iter().next()
+        else {
             panic!("an answer");
         };
         let given = answer.assignment.iter().flat_map(|given| &given.topic_partitions);
@@ -102,7 +106,8 @@ fn t9_a_hundred_thousand_groups() {
 fn t9_ten_thousand_members_of_a_consumer_group() {
     let mut watched = TimedWorld::new();
     watched.world.config.consumer.max_size = MEMBERS;
-    // Use far fewer partitions than members to keep the test fast, because each join hashes the topic metadata.
+    // Use far fewer partitions than members to keep the test fast, because each join hashes the
+    // topic metadata.
     watched.world.set_topic("t", 100);
     for number in 0..MEMBERS {
         let (error, ..) = watched.beat(&format!("member-{number:05}"), 0);
@@ -124,22 +129,33 @@ fn t9_ten_thousand_members_of_a_classic_group() {
             session_timeout_ms: 45_000,
             rebalance_timeout_ms: 60_000,
             protocol_type: "consumer".to_owned(),
-            protocols: vec![JoinGroupRequestProtocol { name: "range".to_owned(), metadata: b"x".to_vec() }],
+            protocols: vec![JoinGroupRequestProtocol {
+                name: "range".to_owned(),
+                metadata: b"x".to_vec(),
+            }],
             ..JoinGroupRequest::default()
         };
         watched.ask(client, Input::Join(request, Caller::default(), 3))
     };
     for number in 0..MEMBERS {
-        assert!(join(&mut watched, &format!("member-{number}")).answers.is_empty(), "member {number} waits");
+        assert!(
+            join(&mut watched, &format!("member-{number}")).answers.is_empty(),
+            "member {number} waits"
+        );
     }
     let refused = join(&mut watched, "one-more").answers;
     assert!(
-        matches!(&refused[0].1, Answer::Join(answer) if answer.error_code == ErrorCode::GroupMaxSizeReached.code()),
+        matches!(
+            &refused[0].1,
+            Answer::Join(answer) if answer.error_code == ErrorCode::GroupMaxSizeReached.code()
+        ),
         "{refused:?}"
     );
-    // Advance time by the whole rebalance timeout, because the continuous joins have extended the initial rebalance delay that far.
+    // Advance time by the whole rebalance timeout, because the continuous joins have extended the
+    // initial rebalance delay that far.
     let begun = Instant::now();
-    let answered: usize = watched.world.pass(60_000).iter().map(|(_, outcome)| outcome.answers.len()).sum();
+    let answered: usize =
+        watched.world.pass(60_000).iter().map(|(_, outcome)| outcome.answers.len()).sum();
     assert_eq!(answered, MEMBERS, "all are in the first generation");
     assert!(begun.elapsed() < LONG, "{:?} for the generation", begun.elapsed());
     assert!(watched.longest < LONG, "{:?} for a join", watched.longest);

@@ -1,5 +1,5 @@
-//! The group coordinator's test harness: one coordinator shard with an in-memory log, a manually advanced clock, and clients that
-//! remember their member ids.
+//! The group coordinator's test harness: one coordinator shard with an in-memory log, a manually
+//! advanced clock, and clients that remember their member ids.
 
 use std::collections::BTreeMap;
 
@@ -33,9 +33,11 @@ pub struct World {
     pub jobs: Vec<RegexJob>,
     /// The number of deleted topics, used to give a recreated topic a new id.
     pub dropped: u128,
-    /// The requests that await a response, by request number: the client's name, and the function that converts the response.
+    /// The requests that await a response, by request number: the client's name, and the function
+    /// that converts the response.
     asked: BTreeMap<u64, (String, ToAnswer)>,
-    /// Whether the test skips comparing the coordinator's state before and after each operation, which is slow for large states.
+    /// Whether the test skips comparing the coordinator's state before and after each operation,
+    /// which is slow for large states.
     pub large: bool,
     /// While set, appends to the coordinator's log fail.
     pub broken: bool,
@@ -94,14 +96,16 @@ impl World {
         let ticket = self.tickets;
         let wrap = move |reply: Reply| wrap(reply.into_answer());
         self.asked.insert(ticket, (client.to_owned(), Box::new(wrap)));
-        let outcome = self.decide(|shard, context| operation.decide(shard, context, Ticket::new(ticket)));
+        let outcome =
+            self.decide(|shard, context| operation.decide(shard, context, Ticket::new(ticket)));
         if outcome.refused {
             self.asked.remove(&ticket);
         }
         outcome
     }
 
-    /// Runs `decide` against the test coordinator's state, then appends the records that it returns to the log and applies them.
+    /// Runs `decide` against the test coordinator's state, then appends the records that it returns
+    /// to the log and applies them.
     pub fn decide(&mut self, decide: impl FnOnce(&Shard, &Context<'_>) -> Decision) -> Outcome {
         self.random += 1;
         let look = |shard: &Shard| if self.large { String::new() } else { format!("{shard:?}") };
@@ -117,12 +121,16 @@ impl World {
                 .expect("what was written")
                 .expect("a kind of ours");
             assert_eq!(&read, record);
-            self.write(Logged::Record(decision.transaction.map(|it| it.producer_id), record.clone()));
+            self.write(Logged::Record(
+                decision.transaction.map(|it| it.producer_id),
+                record.clone(),
+            ));
         }
         self.jobs.extend(decision.effects);
         decision.soft.into_iter().for_each(|soft| self.shard.apply_soft(soft));
         let answers = decision.replies.into_iter().map(|reply| {
-            let (client, wrap) = self.asked.remove(&reply.ticket).expect("each request is answered once");
+            let (client, wrap) =
+                self.asked.remove(&reply.ticket).expect("each request is answered once");
             (client, wrap(reply))
         });
         let events = decision.events.into_iter().filter_map(|event| match event {
@@ -164,9 +172,11 @@ impl World {
     pub fn run_jobs(&mut self) -> Vec<Outcome> {
         let mut outcomes = Vec::new();
         for job in std::mem::take(&mut self.jobs) {
-            let result = job
-                .run(&self.image, self.now_ms + self.wall_ahead_ms, |_, topic| !topic.starts_with("hidden"));
-            outcomes.push(self.decide(|shard, context| result.decide(shard, context, Ticket::new(0))));
+            let result = job.run(&self.image, self.now_ms + self.wall_ahead_ms, |_, topic| {
+                !topic.starts_with("hidden")
+            });
+            outcomes
+                .push(self.decide(|shard, context| result.decide(shard, context, Ticket::new(0))));
         }
         outcomes
     }
@@ -175,7 +185,9 @@ impl World {
     pub fn pass(&mut self, ms: i64) -> Vec<(i64, Outcome)> {
         let until = self.now_ms + ms;
         let mut outcomes = Vec::new();
-        while let Some(deadline) = self.shard.next_deadline_ms().filter(|deadline| *deadline <= until) {
+        while let Some(deadline) =
+            self.shard.next_deadline_ms().filter(|deadline| *deadline <= until)
+        {
             self.now_ms = self.now_ms.max(deadline);
             let outcome = self.decide(|shard, context| shard.expire(context));
             if outcome.refused {
@@ -189,7 +201,11 @@ impl World {
 
     /// Checks that replaying the log reproduces the state.
     pub fn check_law(&self) {
-        assert_eq!(self.reloaded().replicated(), self.shard.replicated(), "the log alone tells the same");
+        assert_eq!(
+            self.reloaded().replicated(),
+            self.shard.replicated(),
+            "the log alone tells the same"
+        );
     }
 
     /// Rebuilds the group coordinator's state by replaying the test's log, as after a failover.
@@ -202,7 +218,9 @@ impl World {
 
 fn replay(shard: &mut Shard, offset: usize, logged: &Logged) {
     match logged {
-        Logged::Record(transaction, record) => shard.apply(Offset(offset as i64), *transaction, record),
+        Logged::Record(transaction, record) => {
+            shard.apply(Offset(offset as i64), *transaction, record)
+        }
         Logged::End(producer, committed) => shard.apply_transaction_end(*producer, *committed),
     }
 }

@@ -1,13 +1,15 @@
-//! Decides which records of a batch compaction retains (`Cleaner.cleanInto`, `MemoryRecords.filterTo`).
+//! Decides which records of a batch compaction retains (`Cleaner.cleanInto`,
+//! `MemoryRecords.filterTo`).
 //!
 //! | batch                                             | if no record remains  |
 //! | holds the last record of a producer               | kept, empty           |
 //! | the last one of the cleanable range               | kept, empty           |
 //! | all others                                        | dropped               |
 //!
-//! Records of aborted transactions are dropped. Other records are retained if they are the latest for their key or are beyond the
-//! offset map's range. A tombstone, or the marker of a transaction with no remaining records, gets a delete horizon when first seen.
-//! The horizon is written into its batch, and only a compaction at or after that time drops it (KIP-534).
+//! Records of aborted transactions are dropped. Other records are retained if they are the latest
+//! for their key or are beyond the offset map's range. A tombstone, or the marker of a transaction
+//! with no remaining records, gets a delete horizon when first seen. The horizon is written into
+//! its batch, and only a compaction at or after that time drops it (KIP-534).
 
 use headwater_base::Offset;
 use headwater_records::{
@@ -71,8 +73,8 @@ impl Rules<'_> {
                 || batch.delete_horizon_ms().is_none_or(|horizon_ms| self.now_ms < horizon_ms))
     }
 
-    /// Appends the retained part of the batch to `out`. `decided` means that the batch belongs to an aborted transaction, or is the
-    /// marker of a transaction with no remaining records.
+    /// Appends the retained part of the batch to `out`. `decided` means that the batch belongs to
+    /// an aborted transaction, or is the marker of a transaction with no remaining records.
     pub(super) fn filter(
         &self,
         batch: &BatchView<'_>,
@@ -82,7 +84,8 @@ impl Rules<'_> {
     ) -> Result<Counts, RecordsError> {
         let over = batch.delete_horizon_ms().is_some_and(|horizon_ms| horizon_ms <= self.now_ms);
         let discard = if batch.is_control() { decided && over } else { decided };
-        let keep_empty = self.is_last_of_producer(batch) || batch.next_offset() == self.first_uncleanable;
+        let keep_empty =
+            self.is_last_of_producer(batch) || batch.next_offset() == self.first_uncleanable;
         let mut counts = Counts::default();
         if discard {
             if keep_empty {
@@ -101,7 +104,10 @@ impl Rules<'_> {
             let delta = record.offset - batch.base_offset;
             if delta <= before || delta > i64::from(batch.last_offset_delta) {
                 let index = kept.len() as i32;
-                return Err(RecordsError::Malformed { index, what: "an offset that is not the batch's" });
+                return Err(RecordsError::Malformed {
+                    index,
+                    what: "an offset that is not the batch's",
+                });
             }
             before = delta;
             let keep = self.keeps(batch, &record, &mut counts);

@@ -1,4 +1,5 @@
-//! Groups segments for merging (`Cleaner.groupSegmentsBySize`), so that compaction does not leave ever smaller segments.
+//! Groups segments for merging (`Cleaner.groupSegmentsBySize`), so that compaction does not leave
+//! ever smaller segments.
 
 use std::collections::VecDeque;
 use std::sync::Arc;

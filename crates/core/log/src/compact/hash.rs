@@ -1,7 +1,7 @@
 //! 128-bit SipHash-2-4 (Aumasson and Bernstein), which hashes record keys for the offset map.
 //!
-//! A hash collision would lose a record. With 128 bits a collision is as unlikely as with MD5, and unlike with MD5, the secret key
-//! prevents an attacker from constructing one.
+//! A hash collision would lose a record. With 128 bits a collision is as unlikely as with MD5, and
+//! unlike with MD5, the secret key prevents an attacker from constructing one.
 
 /// The secret SipHash key.
 pub(super) type HashKey = [u64; 2];

@@ -1,5 +1,5 @@
-//! Compaction as a state machine. Each step reads one chunk, writes the retained records and returns the byte count, so the caller can
-//! pause, throttle or abort between steps.
+//! Compaction as a state machine. Each step reads one chunk, writes the retained records and
+//! returns the byte count, so the caller can pause, throttle or abort between steps.
 //!
 //! | phase  | work of one step                                           | next    |
 //! | keys   | reads a chunk of the dirty range into the offset map       | groups  |
@@ -29,7 +29,8 @@ use crate::log::Log;
 use crate::names::{FileKind, Stage};
 use crate::segment::{Preallocation, Segment};
 
-/// Output is synced after this many bytes, so that no step blocks for long, nor a thread that waits for the step.
+/// Output is synced after this many bytes, so that no step blocks for long, nor a thread that waits
+/// for the step.
 const SYNC_BYTES: u64 = 16 << 20;
 
 /// Resource limits of a compaction.
@@ -79,7 +80,8 @@ pub struct Outcome {
 pub enum Step {
     /// The step read and wrote this many bytes, and more work remains.
     Moved(u64),
-    /// The cleaned files are complete and synced. The caller must swap them in ([`Replacement::run`]) before the next step.
+    /// The cleaned files are complete and synced. The caller must swap them in
+    /// ([`Replacement::run`]) before the next step.
     Ready(Replacement),
     /// The compaction has finished.
     Over(Outcome),
@@ -169,11 +171,13 @@ impl Compaction {
         self.statistics
     }
 
-    /// Runs the next step. After an error the caller must [abandon](Compaction::abandon) the compaction.
+    /// Runs the next step. After an error the caller must [abandon](Compaction::abandon) the
+    /// compaction.
     ///
     /// # Errors
-    /// I/O errors; [`LogError::Corrupt`] for unreadable batches; [`LogError::Replaced`] if segments were removed meanwhile, for example
-    /// by retention, in which case a new compaction may be started.
+    /// I/O errors; [`LogError::Corrupt`] for unreadable batches; [`LogError::Replaced`] if segments
+    /// were removed meanwhile, for example by retention, in which case a new compaction may be
+    /// started.
     pub fn step(&mut self, view: &dyn LogView) -> Result<Step, LogError> {
         match std::mem::replace(&mut self.phase, Phase::Over) {
             Phase::Keys(pass) => self.read_keys(pass),
@@ -198,8 +202,10 @@ impl Compaction {
         self.statistics.map_utilization = self.map.len() as f64 / self.limits.slots.max(1) as f64;
         let end = self.outcome().first_dirty;
         let upper = self.segments.partition_point(|segment| segment.base() < end);
-        let (bytes, index_bytes) = (u64::from(self.segment_bytes), u64::from(self.segment_index_bytes));
-        self.groups = group(&self.segments[..upper], bytes, index_bytes, self.range.first_uncleanable)?;
+        let (bytes, index_bytes) =
+            (u64::from(self.segment_bytes), u64::from(self.segment_index_bytes));
+        self.groups =
+            group(&self.segments[..upper], bytes, index_bytes, self.range.first_uncleanable)?;
         self.phase = Phase::Groups;
         Ok(Step::Moved(0))
     }
@@ -213,7 +219,8 @@ impl Compaction {
         let target = Segment::create(disk, dir, base, self.index_interval_bytes, Stage::Cleaned)?;
         let producers = view.last_records();
         let target = Arc::new(target);
-        let copying = Copying { group, at: 0, walk: None, target, producers, out: Vec::new(), unsynced: 0 };
+        let copying =
+            Copying { group, at: 0, walk: None, target, producers, out: Vec::new(), unsynced: 0 };
         self.phase = Phase::Copy(Box::new(copying));
         Ok(Step::Moved(0))
     }
@@ -229,8 +236,9 @@ impl Compaction {
                 };
                 self.transactions.add(view.aborted_transactions(segment.base(), upper)?);
                 let mut bases = self.segments.iter().map(|known| known.base());
-                let next_base =
-                    bases.find(|base| *base > segment.base()).expect("the active segment is not compacted");
+                let next_base = bases
+                    .find(|base| *base > segment.base())
+                    .expect("the active segment is not compacted");
                 Walk::new(segment, Offset::ZERO..next_base, &self.epochs, self.limits.io_bytes)?
             }
         };
@@ -289,7 +297,12 @@ impl Compaction {
         let size = target.size()? + out.len() as u64;
         if size > i32::MAX as u64 {
             let found = format!("{size} bytes of what stays");
-            return Err(target.damaged(size, target.base(), "a segment of at most 2³¹−1 bytes", found));
+            return Err(target.damaged(
+                size,
+                target.base(),
+                "a segment of at most 2³¹−1 bytes",
+                found,
+            ));
         }
         let headers = batches(out)
             .map(|batch| batch.map(|batch| *batch.header()))
@@ -322,8 +335,8 @@ impl Compaction {
         Ok(Step::Ready(Replacement::new(self.disk.clone(), self.dir.clone(), target, group)))
     }
 
-    /// Aborts the compaction and deletes its incomplete `.cleaned` files. The next startup deletes any that remain. Further steps do
-    /// nothing.
+    /// Aborts the compaction and deletes its incomplete `.cleaned` files. The next startup deletes
+    /// any that remain. Further steps do nothing.
     pub fn abandon(&mut self) {
         self.phase = Phase::Over;
         if let Some(base) = self.unfinished.take() {

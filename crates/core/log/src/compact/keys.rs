@@ -1,4 +1,5 @@
-//! The first compaction pass: builds the offset map from the keys of the dirty range (`Cleaner.buildOffsetMap`).
+//! The first compaction pass: builds the offset map from the keys of the dirty range
+//! (`Cleaner.buildOffsetMap`).
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -18,27 +19,31 @@ use crate::segment::Segment;
 use crate::segment::scan::HeaderScan;
 use crate::segment::verify::{Bounds, Verifier};
 
-/// The control type of a control batch's first record. The outer `None` means that the batch is empty.
+/// The control type of a control batch's first record. The outer `None` means that the batch is
+/// empty.
 #[allow(clippy::option_option)]
 pub(super) fn control_kind(
     batch: &BatchView<'_>,
     workspace: &mut Workspace,
 ) -> Result<Option<Option<ControlType>>, RecordsError> {
     let Workspace { scratch, space, .. } = workspace;
-    let Some(record) = batch.records(scratch, space, RECORDS_LIMIT)?.next() else { return Ok(None) };
+    let Some(record) = batch.records(scratch, space, RECORDS_LIMIT)?.next() else {
+        return Ok(None);
+    };
     Ok(Some(record?.key.and_then(ControlType::from_key)))
 }
 
 /// A resumable scan over the batches of one segment.
 pub(super) struct Walk {
     pub(super) segment: Arc<Segment>,
-    /// Verifies each batch, so that compaction neither treats a corrupt offset as the latest for its key nor hides the corruption among
-    /// new offset gaps.
+    /// Verifies each batch, so that compaction neither treats a corrupt offset as the latest for
+    /// its key nor hides the corruption among new offset gaps.
     verifier: Verifier,
 }
 
 impl Walk {
-    /// Starts a scan of the batches in `offsets`, a range that ends at the next segment's base offset.
+    /// Starts a scan of the batches in `offsets`, a range that ends at the next segment's base
+    /// offset.
     pub(super) fn new(
         segment: &Arc<Segment>,
         offsets: Range<Offset>,
@@ -48,7 +53,9 @@ impl Walk {
         let (from, size) = (offsets.start, segment.size()?);
         let start = match from <= segment.base() {
             true => 0,
-            false => segment.locate(from, size, ReadMode::MayWait)?.map_or(size, |located| located.position),
+            false => segment
+                .locate(from, size, ReadMode::MayWait)?
+                .map_or(size, |located| located.position),
         };
         let scan = HeaderScan::new(segment.batches_file()?, start, size, chunk);
         let bounds = Bounds { size, end_offset: offsets.end, epochs: epochs.clone() };
@@ -58,8 +65,8 @@ impl Walk {
         })
     }
 
-    /// Passes whole batches to `see` until about `bytes` are read, `see` returns false, or the segment ends. Returns the number of
-    /// bytes read, or `None` when the scan is finished.
+    /// Passes whole batches to `see` until about `bytes` are read, `see` returns false, or the
+    /// segment ends. Returns the number of bytes read, or `None` when the scan is finished.
     pub(super) fn advance(
         &mut self,
         bytes: u64,
@@ -71,7 +78,8 @@ impl Walk {
             let damaged = |offset: Offset, found: String| {
                 self.segment.damaged(before, offset, "a batch that can be read", found)
             };
-            let next = self.verifier.next(true).map_err(|source| self.segment.read_failed(source))?;
+            let next =
+                self.verifier.next(true).map_err(|source| self.segment.read_failed(source))?;
             let located = match next {
                 None => return Ok((before > from).then_some(before - from)),
                 Some(found) => found.map_err(|fault| damaged(fault.offset, fault.cause))?,
@@ -79,9 +87,11 @@ impl Walk {
             let base = located.header.base_offset;
             let bytes_of =
                 self.verifier.batch(&located).map_err(|source| self.segment.read_failed(source))?;
-            let batch = BatchView::parse(bytes_of).map_err(|error| damaged(base, error.to_string()))?;
+            let batch =
+                BatchView::parse(bytes_of).map_err(|error| damaged(base, error.to_string()))?;
             let renewed = renewed(&batch).map_err(|error| damaged(base, error.to_string()))?;
-            let batch = renewed.as_deref().map_or(Ok(batch), BatchView::parse).expect("was just built");
+            let batch =
+                renewed.as_deref().map_or(Ok(batch), BatchView::parse).expect("was just built");
             let wanted = see(&batch).map_err(|error| damaged(base, error.to_string()))?;
             let read = self.verifier.position() - from;
             if !wanted || read >= bytes {
@@ -91,8 +101,9 @@ impl Walk {
     }
 }
 
-/// Converts a batch in a legacy message format to v2, as Apache Kafka does during compaction. Its tombstones get a normal delete
-/// horizon; Kafka uses the age of the segment file instead, and may drop them immediately.
+/// Converts a batch in a legacy message format to v2, as Apache Kafka does during compaction. Its
+/// tombstones get a normal delete horizon; Kafka uses the age of the segment file instead, and may
+/// drop them immediately.
 fn renewed(batch: &BatchView<'_>) -> Result<Option<Vec<u8>>, RecordsError> {
     let is_old = batch.magic != 2;
     is_old.then(|| batch.to_current_format(&mut Scratch::new(), RECORDS_LIMIT)).transpose()
@@ -120,8 +131,10 @@ impl KeyPass {
         let (start, end) = (range.first_dirty, range.first_uncleanable);
         let first = segments.partition_point(|segment| segment.base() <= start).saturating_sub(1);
         let last = segments.partition_point(|segment| segment.base() < end).max(first);
-        let next_base = |index: usize| if index + 1 < last { segments[index + 1].base() } else { end };
-        let dirty = (first..last).map(|index| (segments[index].clone(), next_base(index))).collect();
+        let next_base =
+            |index: usize| if index + 1 < last { segments[index + 1].base() } else { end };
+        let dirty =
+            (first..last).map(|index| (segments[index].clone(), next_base(index))).collect();
         let mut transactions = CleanedTransactions::default();
         transactions.add(view.aborted_transactions(start, end)?);
         Ok(KeyPass {
@@ -163,7 +176,8 @@ impl KeyPass {
                 Ok(Some(bytes))
             }
             None => {
-                // Advance the offset map to just before the next segment's base offset, because a segment can end with an offset gap.
+                // Advance the offset map to just before the next segment's base offset, because a
+                // segment can end with an offset gap.
                 map.set_latest_offset(*next_base + -1);
                 self.at += 1;
                 Ok(Some(0))

@@ -1,4 +1,5 @@
-//! Log compaction, which keeps the latest record of each key (`Cleaner`, `LogCleanerManager` of Apache Kafka).
+//! Log compaction, which keeps the latest record of each key (`Cleaner`, `LogCleanerManager` of
+//! Apache Kafka).
 //!
 //! ```text
 //! range.rs     the cleanable range and its dirty ratio
@@ -11,8 +12,10 @@
 //!
 //! Invariants
 //! - The last record of a key is never dropped, except a tombstone whose delete horizon has passed.
-//! - After a crash the log is unchanged or has a compacted prefix: a tombstone is never removed before the records that it deletes.
-//! - Memory: the offset map has at most [`CompactionLimits::slots`] entries, and buffers grow to the largest batch.
+//! - After a crash the log is unchanged or has a compacted prefix: a tombstone is never removed
+//!   before the records that it deletes.
+//! - Memory: the offset map has at most [`CompactionLimits::slots`] entries, and buffers grow to
+//!   the largest batch.
 //!
 //! This module has no clock, threads or schedule. The caller passes the time once, at the start.
 
@@ -41,11 +44,12 @@ pub use swap::Replacement;
 
 pub use crate::log::WithLog;
 
-/// Identifies a producer's last batch. Compaction never drops it, because the producer state depends on it.
+/// Identifies a producer's last batch. Compaction never drops it, because the producer state
+/// depends on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LastRecord {
-    /// The offset of the producer's last data record. `None` if it wrote no data in its current epoch, in which case compaction retains
-    /// that epoch's transaction markers.
+    /// The offset of the producer's last data record. `None` if it wrote no data in its current
+    /// epoch, in which case compaction retains that epoch's transaction markers.
     pub last_data_offset: Option<Offset>,
     /// The producer's current epoch.
     pub epoch: ProducerEpoch,
@@ -59,23 +63,33 @@ pub trait LogView {
     /// The last record of each producer in the producer state.
     fn last_records(&self) -> LastRecords;
 
-    /// The aborted transactions with records between the offsets `from` and `upper`; see [`Log::aborted_transactions`].
+    /// The aborted transactions with records between the offsets `from` and `upper`; see
+    /// [`Log::aborted_transactions`].
     ///
     /// # Errors
     /// I/O errors.
-    fn aborted_transactions(&self, from: Offset, upper: Offset) -> Result<Vec<AbortedTransaction>, LogError>;
+    fn aborted_transactions(
+        &self,
+        from: Offset,
+        upper: Offset,
+    ) -> Result<Vec<AbortedTransaction>, LogError>;
 }
 
 impl LogView for Log {
     fn last_records(&self) -> LastRecords {
         let last = |(id, entry): (ProducerId, &crate::producer::entry::ProducerEntry)| {
-            let last_data_offset = entry.last_batch().map(|batch| batch.last_offset).filter(|at| at.0 >= 0);
+            let last_data_offset =
+                entry.last_batch().map(|batch| batch.last_offset).filter(|at| at.0 >= 0);
             (id, LastRecord { last_data_offset, epoch: entry.epoch })
         };
         self.producers().iter().map(last).collect()
     }
 
-    fn aborted_transactions(&self, from: Offset, upper: Offset) -> Result<Vec<AbortedTransaction>, LogError> {
+    fn aborted_transactions(
+        &self,
+        from: Offset,
+        upper: Offset,
+    ) -> Result<Vec<AbortedTransaction>, LogError> {
         Log::aborted_transactions(self, from, upper)
     }
 }

@@ -1,7 +1,7 @@
 //! The last offset of each key, for as many keys as memory allows (`SkimpyOffsetMap`).
 //!
-//! The map stores only hashes of keys, and never removes entries. Its table is allocated once, sized for the possible number of keys up
-//! to the configured limit.
+//! The map stores only hashes of keys, and never removes entries. Its table is allocated once,
+//! sized for the possible number of keys up to the configured limit.
 
 use headwater_base::Offset;
 
@@ -13,8 +13,8 @@ pub const BYTES_PER_ENTRY: usize = 24;
 /// Number of double-hashing probes before the lookup falls back to linear probing.
 const SPREAD_PROBES: u64 = 8;
 
-/// At least one in this many slots stays free, regardless of the settings: in a full table, looking up an absent key would scan every
-/// slot.
+/// At least one in this many slots stays free, regardless of the settings: in a full table, looking
+/// up an absent key would scan every slot.
 const PLACES_PER_FREE_ONE: usize = 16;
 
 /// The key's hash and its offset plus one; all zeros in an empty slot.
@@ -30,9 +30,11 @@ pub(super) struct OffsetMap {
 }
 
 impl OffsetMap {
-    /// Creates a map that holds up to `slots * load_factor` keys. `expected` is an upper bound on the number of keys.
+    /// Creates a map that holds up to `slots * load_factor` keys. `expected` is an upper bound on
+    /// the number of keys.
     pub(super) fn new(key: HashKey, slots: usize, load_factor: f64, expected: usize) -> OffsetMap {
-        let most = ((slots as f64 * load_factor) as usize).min(slots - slots.div_ceil(PLACES_PER_FREE_ONE));
+        let most = ((slots as f64 * load_factor) as usize)
+            .min(slots - slots.div_ceil(PLACES_PER_FREE_ONE));
         // Keep the table at most three quarters full, if the memory limit allows.
         let places = slots.min(expected.saturating_add(expected / 3).saturating_add(16));
         OffsetMap { key, table: vec![[0; 3]; places], entries: 0, most, latest: Offset(-1) }
@@ -53,7 +55,8 @@ impl OffsetMap {
         self.latest = offset;
     }
 
-    /// The slot that holds the hash, or the free slot for it. `None` if the hash is absent and the table is full.
+    /// The slot that holds the hash, or the free slot for it. `None` if the hash is absent and the
+    /// table is full.
     fn find(&self, [low, high]: [u64; 2]) -> Option<usize> {
         let fits = |place: usize| {
             let entry = &self.table[place];
@@ -70,8 +73,8 @@ impl OffsetMap {
         (place + 1..self.table.len()).chain(0..place).find(|place| fits(*place))
     }
 
-    /// Stores a key's offset, which must exceed all earlier offsets. Returns false if the map is full, even for a key that it already
-    /// contains.
+    /// Stores a key's offset, which must exceed all earlier offsets. Returns false if the map is
+    /// full, even for a key that it already contains.
     #[must_use]
     pub(super) fn put(&mut self, key: &[u8], offset: Offset) -> bool {
         if self.entries >= self.most {
@@ -115,7 +118,10 @@ mod tests {
             }
         }
         assert_eq!((put, map.len(), map.table.len()), (900, 900, 1_000));
-        assert!(!map.put(&8_u64.to_be_bytes(), Offset(6_000)), "nor does it take old keys any more");
+        assert!(
+            !map.put(&8_u64.to_be_bytes(), Offset(6_000)),
+            "nor does it take old keys any more"
+        );
         for key in 0..2_000_u64 {
             let expected = match key {
                 7 => Some(Offset(5_000)),
@@ -128,12 +134,19 @@ mod tests {
 
     #[test]
     fn becomes_full_with_any_load_factor() {
-        for (load_factor, slots) in
-            [(0.9, 1), (1.0, 160), (2.0, 160), (f64::INFINITY, 160), (1.0, 0), (-1.0, 9), (f64::NAN, 9)]
-        {
+        for (load_factor, slots) in [
+            (0.9, 1),
+            (1.0, 160),
+            (2.0, 160),
+            (f64::INFINITY, 160),
+            (1.0, 0),
+            (-1.0, 9),
+            (f64::NAN, 9),
+        ] {
             let mut map = OffsetMap::new([1, 2], slots, load_factor, usize::MAX);
-            let taken =
-                (0..1_000_u64).take_while(|key| map.put(&key.to_be_bytes(), Offset(*key as i64))).count();
+            let taken = (0..1_000_u64)
+                .take_while(|key| map.put(&key.to_be_bytes(), Offset(*key as i64)))
+                .count();
             assert_eq!(taken, if slots == 160 { 150 } else { 0 }, "{load_factor} of {slots}");
             let found = (0..1_000_u64).filter(|key| map.get(&key.to_be_bytes()).is_some()).count();
             assert_eq!(found, taken, "{load_factor} of {slots}");

@@ -18,7 +18,8 @@ pub struct Cleanable {
     pub reset: Option<Reset>,
     /// The size in bytes of the already compacted part of the log, before `first_dirty`.
     pub clean_bytes: u64,
-    /// The size in bytes of the dirty (not yet compacted) part of the log that is eligible for compaction.
+    /// The size in bytes of the dirty (not yet compacted) part of the log that is eligible for
+    /// compaction.
     pub cleanable_bytes: u64,
     /// By how many milliseconds the oldest dirty record exceeds `max.compaction.lag.ms`.
     pub overdue_ms: i64,
@@ -29,7 +30,8 @@ pub struct Cleanable {
 pub enum Reset {
     /// The checkpoint is below the log start offset.
     BeforeStart,
-    /// The log cleaner's checkpointed offset is above the log end offset, so compaction restarts at the log start offset.
+    /// The log cleaner's checkpointed offset is above the log end offset, so compaction restarts at
+    /// the log start offset.
     BehindEnd,
 }
 
@@ -49,14 +51,16 @@ impl Cleanable {
         }
     }
 
-    /// Whether there are cleanable bytes, and either the dirty ratio exceeds `min_ratio` or compaction is overdue.
+    /// Whether there are cleanable bytes, and either the dirty ratio exceeds `min_ratio` or
+    /// compaction is overdue.
     #[must_use]
     pub fn is_due(&self, min_ratio: f64) -> bool {
         self.cleanable_bytes > 0 && (self.overdue_ms > 0 || self.dirty_ratio() > min_ratio)
     }
 }
 
-/// A snapshot of a log's segments and offsets, for computing the cleanable range without the log's lock.
+/// A snapshot of a log's segments and offsets, for computing the cleanable range without the log's
+/// lock.
 pub struct Extent {
     segments: Arc<Vec<Arc<Segment>>>,
     start: Offset,
@@ -82,13 +86,19 @@ impl Log {
 }
 
 impl Extent {
-    /// The cleanable range, given the cleaner checkpoint. `None` if the log has no segment. May read segment files that are not loaded
-    /// yet.
+    /// The cleanable range, given the cleaner checkpoint. `None` if the log has no segment. May
+    /// read segment files that are not loaded yet.
     ///
     /// # Errors
     /// I/O errors; [`LogError::Replaced`] when segments have left the log meanwhile.
-    pub fn cleanable(&self, checkpoint: Option<Offset>, now_ms: i64) -> Result<Option<Cleanable>, LogError> {
-        let Some(active) = self.segments.last().map(|active| active.base()) else { return Ok(None) };
+    pub fn cleanable(
+        &self,
+        checkpoint: Option<Offset>,
+        now_ms: i64,
+    ) -> Result<Option<Cleanable>, LogError> {
+        let Some(active) = self.segments.last().map(|active| active.base()) else {
+            return Ok(None);
+        };
         let (first_dirty, reset) = match checkpoint.unwrap_or(self.start) {
             at if at < self.start => (self.start, Some(Reset::BeforeStart)),
             at if at > self.end => (self.start, Some(Reset::BehindEnd)),
@@ -96,14 +106,17 @@ impl Extent {
         };
         let mut uncleanable = active.min(self.last_stable);
         if self.min_lag_ms > 0
-            && let Some(young) = self.first_younger(first_dirty, now_ms.saturating_sub(self.min_lag_ms))?
+            && let Some(young) =
+                self.first_younger(first_dirty, now_ms.saturating_sub(self.min_lag_ms))?
         {
             uncleanable = uncleanable.min(young);
         }
         let inactive = self.inactive_from(uncleanable.max(first_dirty));
         let first_uncleanable = inactive.first().map_or(active, |segment| segment.base());
-        let before = |upper: Offset| self.segments.partition_point(|segment| segment.base() < upper);
-        let dirty = self.index_of(first_dirty.min(first_uncleanable)).min(before(first_uncleanable));
+        let before =
+            |upper: Offset| self.segments.partition_point(|segment| segment.base() < upper);
+        let dirty =
+            self.index_of(first_dirty.min(first_uncleanable)).min(before(first_uncleanable));
         let bytes = |from: usize, to: usize| -> Result<u64, LogError> {
             self.segments[from..to].iter().map(|segment| segment.size()).sum()
         };

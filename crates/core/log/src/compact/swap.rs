@@ -12,8 +12,8 @@
 //! | 5    | `.swap` → the final names, synced, listed         |                | the new one                           |
 //! | 6    | claim released                                    | held           | the new one                           |
 //!
-//! The order in which old segments are removed (step 4) matters: while an old segment exists, so must all later ones. Otherwise a crash
-//! could restore a record but not its tombstone.
+//! The order in which old segments are removed (step 4) matters: while an old segment exists, so
+//! must all later ones. Otherwise a crash could restore a record but not its tombstone.
 //!
 //! Only segments below the recovery point are replaced; see `log/compacted.rs`.
 
@@ -28,8 +28,8 @@ use crate::log::{Log, WithLog};
 use crate::names::{FileKind, Stage, file_name, stage_suffix};
 use crate::segment::Segment;
 
-/// The order in which a segment's files are swapped after compaction. The `.log` file is last, so that it never exists without its
-/// indexes.
+/// The order in which a segment's files are swapped after compaction. The `.log` file is last, so
+/// that it never exists without its indexes.
 const KINDS: [FileKind; 4] =
     [FileKind::TransactionIndex, FileKind::TimeIndex, FileKind::Index, FileKind::Log];
 
@@ -56,12 +56,13 @@ impl Replacement {
         self.old.iter().map(|segment| segment.base())
     }
 
-    /// Swaps in the compacted segment while the log stays in use. This blocks on disk syncs, so it needs a dedicated thread. Returns the
-    /// replaced files, which the caller should delete after a delay that lets reads finish; otherwise the next startup deletes them.
+    /// Swaps in the compacted segment while the log stays in use. This blocks on disk syncs, so it
+    /// needs a dedicated thread. Returns the replaced files, which the caller should delete after a
+    /// delay that lets reads finish; otherwise the next startup deletes them.
     ///
     /// # Errors
-    /// [`LogError::Replaced`] if the old segments have changed or are not yet durable; the log is then unmodified. After an I/O error
-    /// during the swap, the log rejects further changes.
+    /// [`LogError::Replaced`] if the old segments have changed or are not yet durable; the log is
+    /// then unmodified. After an I/O error during the swap, the log rejects further changes.
     pub fn run(&self, with_log: WithLog<'_>) -> Result<Vec<String>, LogError> {
         let mut claimed = None;
         with_log(&mut |log| claimed = log.claim(&self.old).zip(Some(log.manifest())));
@@ -69,10 +70,14 @@ impl Replacement {
             let _ = remove_stage(self.disk.as_ref(), &self.dir, self.new.base(), Stage::Cleaned);
             return Err(LogError::Replaced(self.new.path(FileKind::Log)));
         };
-        let noted =
-            if end > compacted_to { note_compacted(self.disk.as_ref(), &self.dir, end) } else { Ok(()) };
+        let noted = if end > compacted_to {
+            note_compacted(self.disk.as_ref(), &self.dir, end)
+        } else {
+            Ok(())
+        };
         if let Err(error) = noted.and_then(|()| manifest.remove(self.new.base()..end)) {
-            // Cancel the swap and delete the `.cleaned` files. No live segment file has changed yet, so the log stays usable.
+            // Cancel the swap and delete the `.cleaned` files. No live segment file has changed
+            // yet, so the log stays usable.
             with_log(&mut |log| log.release(None));
             let _ = remove_stage(self.disk.as_ref(), &self.dir, self.new.base(), Stage::Cleaned);
             return Err(error);
@@ -84,7 +89,8 @@ impl Replacement {
                 log.set_compacted_to(end.max(compacted_to));
             });
             result = self.rename_old().and_then(|()| self.new.rename(Stage::Final));
-            result = result.and_then(|()| self.sync_names()).and_then(|()| manifest.insert(&self.new));
+            result =
+                result.and_then(|()| self.sync_names()).and_then(|()| manifest.insert(&self.new));
         }
         with_log(&mut |log| log.release(result.as_ref().err()));
         result?;
@@ -113,7 +119,8 @@ impl Replacement {
         Ok(())
     }
 
-    /// Deletes the producer snapshots of the replaced segments, except the first, which now belongs to the new segment.
+    /// Deletes the producer snapshots of the replaced segments, except the first, which now belongs
+    /// to the new segment.
     fn remove_snapshots(&self) -> Result<(), LogError> {
         for segment in &self.old[1..] {
             let path = format!("{}/{}", self.dir, file_name(segment.base(), FileKind::Snapshot));
@@ -129,22 +136,30 @@ fn deleted(path: &str) -> String {
 
 fn remove(disk: &dyn Disk, path: &str) -> Result<(), LogError> {
     match disk.remove_file(path) {
-        Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(LogError::io(path)(error)),
+        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+            Err(LogError::io(path)(error))
+        }
         _ => Ok(()),
     }
 }
 
 /// Deletes any files of a segment that have the suffix of `stage`.
-pub(super) fn remove_stage(disk: &dyn Disk, dir: &str, base: Offset, stage: Stage) -> Result<(), LogError> {
+pub(super) fn remove_stage(
+    disk: &dyn Disk,
+    dir: &str,
+    base: Offset,
+    stage: Stage,
+) -> Result<(), LogError> {
     KINDS.iter().try_for_each(|kind| {
         remove(disk, &format!("{dir}/{}{}", file_name(base, *kind), stage_suffix(stage)))
     })
 }
 
 impl Log {
-    /// Reserves the segments `old` for replacement by compaction, if all are still in the log, none is active, and they end at or below
-    /// the recovery point. No other operation removes segments until [`Log::release`]. Returns the next segment's base offset and the
-    /// offset up to which the log was previously compacted.
+    /// Reserves the segments `old` for replacement by compaction, if all are still in the log, none
+    /// is active, and they end at or below the recovery point. No other operation removes segments
+    /// until [`Log::release`]. Returns the next segment's base offset and the offset up to which
+    /// the log was previously compacted.
     fn claim(&mut self, old: &[Arc<Segment>]) -> Option<(Offset, Offset)> {
         let segments = self.segments();
         let at = segments.iter().position(|segment| Arc::ptr_eq(segment, &old[0]))?;
@@ -157,7 +172,8 @@ impl Log {
         Some((end, self.compacted_to()))
     }
 
-    /// Replaces the segments in memory. Reads that were planned on the old segments must be retried.
+    /// Replaces the segments in memory. Reads that were planned on the old segments must be
+    /// retried.
     fn install(&mut self, old: &[Arc<Segment>], new: &Arc<Segment>) {
         old.iter().for_each(|segment| segment.retire());
         self.replace_segments(old, new);

@@ -1,5 +1,6 @@
-//! Tracks ongoing transactions while compaction reads batches in order (`CleanedTransactionMetadata`). Identifies aborted batches, and
-//! markers whose transaction has no remaining records.
+//! Tracks ongoing transactions while compaction reads batches in order
+//! (`CleanedTransactionMetadata`). Identifies aborted batches, and markers whose transaction has no
+//! remaining records.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -56,8 +57,8 @@ impl CleanedTransactions {
         }
     }
 
-    /// Processes a control batch. Returns true if its transaction has no remaining records, and the aborted transaction to keep in the
-    /// index, if any. `kind` is `None` for an empty batch.
+    /// Processes a control batch. Returns true if its transaction has no remaining records, and the
+    /// aborted transaction to keep in the index, if any. `kind` is `None` for an empty batch.
     pub(super) fn on_control(
         &mut self,
         header: &BatchHeader,

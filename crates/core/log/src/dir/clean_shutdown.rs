@@ -1,7 +1,8 @@
-//! The marker file `.kafka_cleanshutdown`, which shows that the previous broker process closed all logs in the log directory cleanly.
+//! The marker file `.kafka_cleanshutdown`, which shows that the previous broker process closed all
+//! logs in the log directory cleanly.
 //!
-//! Kafka writes JSON with its broker epoch, which the next process reports as the previous broker epoch (KIP-966). An empty file, as
-//! older versions write, is also valid but has no epoch.
+//! Kafka writes JSON with its broker epoch, which the next process reports as the previous broker
+//! epoch (KIP-966). An empty file, as older versions write, is also valid but has no epoch.
 
 use super::remove_durably;
 use crate::disk::{Disk, read_whole, replace_whole};
@@ -39,7 +40,8 @@ fn parse(bytes: &[u8]) -> Option<i64> {
     field.trim().parse().ok()
 }
 
-/// Writes the clean shutdown marker. Call it after all logs are closed and the checkpoints are written.
+/// Writes the clean shutdown marker. Call it after all logs are closed and the checkpoints are
+/// written.
 ///
 /// # Errors
 /// I/O errors.
@@ -67,7 +69,10 @@ mod tests {
         assert_eq!(read_clean_shutdown(&disk).unwrap(), None);
         write_clean_shutdown(&disk, 17).unwrap();
         disk.power_loss(1);
-        assert_eq!(read_clean_shutdown(&disk).unwrap(), Some(CleanShutdown { broker_epoch: Some(17) }));
+        assert_eq!(
+            read_clean_shutdown(&disk).unwrap(),
+            Some(CleanShutdown { broker_epoch: Some(17) })
+        );
         remove_clean_shutdown(&disk).unwrap();
         disk.power_loss(2);
         assert_eq!(read_clean_shutdown(&disk).unwrap(), None);

@@ -37,14 +37,17 @@ pub enum MetaPropertiesError {
 impl MetaProperties {
     fn parse(bytes: &[u8]) -> Result<MetaProperties, MetaPropertiesError> {
         let values = properties::read(bytes).map_err(|_| MetaPropertiesError::NotText)?;
-        let value =
-            |key: &'static str| values.get(key).map(|text| text.trim()).ok_or(MetaPropertiesError::Key(key));
+        let value = |key: &'static str| {
+            values.get(key).map(|text| text.trim()).ok_or(MetaPropertiesError::Key(key))
+        };
         if value("version")? != "1" {
             return Err(MetaPropertiesError::Key("version"));
         }
         let node_id = value("node.id")?.parse().map_err(|_| MetaPropertiesError::Key("node.id"))?;
         let directory_id = match values.get("directory.id") {
-            Some(id) => Some(id.trim().parse().map_err(|_| MetaPropertiesError::Key("directory.id"))?),
+            Some(id) => {
+                Some(id.trim().parse().map_err(|_| MetaPropertiesError::Key("directory.id"))?)
+            }
             None => None,
         };
         Ok(MetaProperties {
@@ -57,7 +60,8 @@ impl MetaProperties {
     /// Formats the contents of `meta.properties`.
     #[must_use]
     pub fn text(&self) -> String {
-        let (directory_id, node_id) = (self.directory_id.map(|id| id.to_string()), self.node_id.to_string());
+        let (directory_id, node_id) =
+            (self.directory_id.map(|id| id.to_string()), self.node_id.to_string());
         let entries = [
             ("cluster.id", Some(self.cluster_id.as_str())),
             ("directory.id", directory_id.as_deref()),
@@ -75,7 +79,8 @@ impl MetaProperties {
 /// See [`MetaPropertiesError`].
 pub fn read_meta_properties(disk: &dyn Disk) -> Result<MetaProperties, MetaPropertiesError> {
     let bytes = read_whole(disk, META_PROPERTIES, 1 << 20);
-    let bytes = bytes.map_err(|source| MetaPropertiesError::Log(LogError::io(META_PROPERTIES)(source)))?;
+    let bytes =
+        bytes.map_err(|source| MetaPropertiesError::Log(LogError::io(META_PROPERTIES)(source)))?;
     let bytes = bytes.ok_or(MetaPropertiesError::Missing)?;
     MetaProperties::parse(&bytes)
 }
@@ -85,7 +90,8 @@ pub fn read_meta_properties(disk: &dyn Disk) -> Result<MetaProperties, MetaPrope
 /// # Errors
 /// I/O errors.
 pub fn write_meta_properties(disk: &dyn Disk, properties: &MetaProperties) -> Result<(), LogError> {
-    replace_whole(disk, META_PROPERTIES, properties.text().as_bytes()).map_err(LogError::io(META_PROPERTIES))
+    replace_whole(disk, META_PROPERTIES, properties.text().as_bytes())
+        .map_err(LogError::io(META_PROPERTIES))
 }
 
 #[cfg(test)]

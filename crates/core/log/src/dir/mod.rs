@@ -1,6 +1,7 @@
 //! One log directory: its top-level files, and the scan for partition directories.
 //!
-//! The runtime, not this module, locks the directory's `.lock` file, because file locking needs the operating system.
+//! The runtime, not this module, locks the directory's `.lock` file, because file locking needs the
+//! operating system.
 
 mod clean_shutdown;
 mod meta_properties;
@@ -17,8 +18,12 @@ use crate::names::{
     RECOVERY_POINT_CHECKPOINT, parse_folder_name,
 };
 
-pub use clean_shutdown::{CleanShutdown, read_clean_shutdown, remove_clean_shutdown, write_clean_shutdown};
-pub use meta_properties::{MetaProperties, MetaPropertiesError, read_meta_properties, write_meta_properties};
+pub use clean_shutdown::{
+    CleanShutdown, read_clean_shutdown, remove_clean_shutdown, write_clean_shutdown,
+};
+pub use meta_properties::{
+    MetaProperties, MetaPropertiesError, read_meta_properties, write_meta_properties,
+};
 
 /// Maximum size of a checkpoint file.
 const MAX_FILE: u64 = 256 << 20;
@@ -28,7 +33,8 @@ const MAX_FILE: u64 = 256 << 20;
 pub enum Checkpoint {
     /// `recovery-point-offset-checkpoint`: the offsets below which startup needs no recovery.
     RecoveryPoint,
-    /// `log-start-offset-checkpoint`: log start offsets that are above the first segment's base offset.
+    /// `log-start-offset-checkpoint`: log start offsets that are above the first segment's base
+    /// offset.
     LogStartOffset,
     /// `replication-offset-checkpoint`: high watermarks.
     HighWatermark,
@@ -48,12 +54,15 @@ impl Checkpoint {
         }
     }
 
-    /// Reads the checkpoint. A missing or corrupt file yields no entries, which is always safe. The second value is the parse error, if
-    /// any.
+    /// Reads the checkpoint. A missing or corrupt file yields no entries, which is always safe. The
+    /// second value is the parse error, if any.
     ///
     /// # Errors
     /// I/O errors.
-    pub fn read(self, disk: &dyn Disk) -> Result<(OffsetsByPartition, Option<CheckpointError>), LogError> {
+    pub fn read(
+        self,
+        disk: &dyn Disk,
+    ) -> Result<(OffsetsByPartition, Option<CheckpointError>), LogError> {
         let name = self.file_name();
         let bytes = read_whole(disk, name, MAX_FILE).map_err(LogError::io(name))?;
         match parse_offsets(&bytes.unwrap_or_default()) {
@@ -108,14 +117,15 @@ pub fn scan(disk: &dyn Disk) -> Result<Subdirectories, LogError> {
     Ok(folders)
 }
 
-/// Whether a formatted log directory is on a file system that ignores the case of names, as the default one of macOS does.
+/// Whether a formatted log directory is on a file system that ignores the case of names, as the
+/// default one of macOS does.
 #[must_use]
 pub fn ignores_case(disk: &dyn Disk) -> bool {
     disk.exists(&crate::names::META_PROPERTIES.to_ascii_uppercase()).unwrap_or(false)
 }
 
-/// Durably renames a partition's directory to mark it deleted, which frees the name for a new partition. Delete the files with
-/// [`remove_folder`] once they have no readers.
+/// Durably renames a partition's directory to mark it deleted, which frees the name for a new
+/// partition. Delete the files with [`remove_folder`] once they have no readers.
 ///
 /// # Errors
 /// I/O errors.
@@ -192,7 +202,10 @@ mod tests {
                 copy.power_loss(seed);
                 let (found, damage) = Checkpoint::RecoveryPoint.read(&copy).unwrap();
                 assert_eq!(damage, None);
-                assert!(found == offsets(2) || (!done && found == offsets(1)), "{changes} {seed}: {found:?}");
+                assert!(
+                    found == offsets(2) || (!done && found == offsets(1)),
+                    "{changes} {seed}: {found:?}"
+                );
             }
             let copy = disk.fork();
             copy.fail_after_changes(changes);

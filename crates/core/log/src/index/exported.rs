@@ -9,7 +9,8 @@ use super::time::TimeEntry;
 use super::transaction;
 use crate::producer::AbortedTransaction;
 
-/// The contents of the files that accompany a remote segment, in Kafka's formats (`LogSegmentData`).
+/// The contents of the files that accompany a remote segment, in Kafka's formats
+/// (`LogSegmentData`).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SegmentIndexes {
     /// The contents of the remote segment's offset index, in Kafka's format.
@@ -31,16 +32,19 @@ fn entries<E: Entry>(bytes: &[u8]) -> impl Iterator<Item = E> {
 impl SegmentIndexes {
     /// The last offset and the byte position of each indexed batch of the segment at `base`.
     pub fn positions(&self, base: Offset) -> impl Iterator<Item = (Offset, u64)> {
-        entries(&self.offsets)
-            .map(move |it: OffsetEntry| (base + i64::from(it.relative_offset), u64::from(it.position)))
+        entries(&self.offsets).map(move |it: OffsetEntry| {
+            (base + i64::from(it.relative_offset), u64::from(it.position))
+        })
     }
 
     /// Pairs of an offset and the largest timestamp up to it, for the segment at `base`.
     pub fn timestamps(&self, base: Offset) -> impl Iterator<Item = (Offset, i64)> {
-        entries(&self.times).map(move |it: TimeEntry| (base + i64::from(it.relative_offset), it.timestamp))
+        entries(&self.times)
+            .map(move |it: TimeEntry| (base + i64::from(it.relative_offset), it.timestamp))
     }
 
-    /// The transactions with an abort marker in the segment at `base`; `None` if their index is invalid.
+    /// The transactions with an abort marker in the segment at `base`; `None` if their index is
+    /// invalid.
     #[must_use]
     pub fn aborted(&self, base: Offset) -> Option<Vec<AbortedTransaction>> {
         transaction::decode(&self.transactions, base)
@@ -82,7 +86,8 @@ impl IndexBuilder {
         if self.position - self.indexed_position > self.interval_bytes
             && relative == i64::from(relative_offset)
         {
-            OffsetEntry { relative_offset, position: self.position }.encode(&mut self.indexes.offsets);
+            OffsetEntry { relative_offset, position: self.position }
+                .encode(&mut self.indexes.offsets);
             self.indexed_position = self.position;
             self.index_time();
         }

@@ -1,7 +1,9 @@
-//! An index file of fixed-size entries in ascending order. The newest entries may be buffered in memory.
+//! An index file of fixed-size entries in ascending order. The newest entries may be buffered in
+//! memory.
 //!
-//! The index keeps in memory only its unwritten entries, every [`BLOCK`]th entry, and the most recently read block. A lookup therefore
-//! costs at most one disk read, and a gigabyte of log needs a few KiB of memory.
+//! The index keeps in memory only its unwritten entries, every [`BLOCK`]th entry, and the most
+//! recently read block. A lookup therefore costs at most one disk read, and a gigabyte of log needs
+//! a few KiB of memory.
 
 use std::io;
 use std::sync::Arc;
@@ -12,7 +14,8 @@ use crate::disk::{Disk, DiskFile, OpenMode, ReadMode};
 pub(crate) trait Entry: Copy {
     /// Size of an entry on disk, in bytes.
     const SIZE: usize;
-    /// Whether the entry is all zeros, as in the index files that Kafka preallocates for active segments.
+    /// Whether the entry is all zeros, as in the index files that Kafka preallocates for active
+    /// segments.
     fn is_blank(&self) -> bool;
     fn decode(bytes: &[u8]) -> Self;
     fn encode(&self, out: &mut Vec<u8>);
@@ -56,8 +59,13 @@ impl<E: Entry> IndexFile<E> {
         }
     }
 
-    /// Opens the file of an index. `None` when there is none, or it is not a whole number of entries.
-    pub(crate) fn load(disk: Arc<dyn Disk>, path: String, mode: ReadMode) -> io::Result<Option<Self>> {
+    /// Opens the file of an index. `None` when there is none, or it is not a whole number of
+    /// entries.
+    pub(crate) fn load(
+        disk: Arc<dyn Disk>,
+        path: String,
+        mode: ReadMode,
+    ) -> io::Result<Option<Self>> {
         let file = match disk.open(&path, OpenMode::Existing) {
             Ok(file) => file,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
@@ -88,7 +96,8 @@ impl<E: Entry> IndexFile<E> {
         }
     }
 
-    /// Reduces the index's entry count to exclude the unused, zero-filled entries at the end of a preallocated file.
+    /// Reduces the index's entry count to exclude the unused, zero-filled entries at the end of a
+    /// preallocated file.
     fn trim_blank(&mut self, mode: ReadMode) -> io::Result<()> {
         if !self.last_stored(mode)?.is_some_and(|last| last.is_blank()) {
             return Ok(());
@@ -96,7 +105,11 @@ impl<E: Entry> IndexFile<E> {
         let (mut low, mut high) = (0, self.stored - 1);
         while low < high {
             let middle = low + (high - low) / 2;
-            if self.read_entries(middle, 1, mode)?[0].is_blank() { high = middle } else { low = middle + 1 }
+            if self.read_entries(middle, 1, mode)?[0].is_blank() {
+                high = middle
+            } else {
+                low = middle + 1
+            }
         }
         self.stored = low;
         self.stale = true;
@@ -125,13 +138,14 @@ impl<E: Entry> IndexFile<E> {
 
     fn read_entries(&mut self, slot: u32, count: u32, mode: ReadMode) -> io::Result<Vec<E>> {
         let mut bytes = vec![0; count as usize * E::SIZE];
-        // Ignore a short read: if another program deleted or truncated the index file, the missing entries stay zeroed, and the segment
-        // rebuilds the index.
+        // Ignore a short read: if another program deleted or truncated the index file, the missing
+        // entries stay zeroed, and the segment rebuilds the index.
         mode.read_at(&**self.open()?, &mut bytes, u64::from(slot) * E::SIZE as u64)?;
         Ok(bytes.chunks_exact(E::SIZE).map(E::decode).collect())
     }
 
-    /// Returns the index entries in block `number` of the file, reading the block unless it is the cached one.
+    /// Returns the index entries in block `number` of the file, reading the block unless it is the
+    /// cached one.
     fn block(&mut self, number: u32, mode: ReadMode) -> io::Result<&[E]> {
         if self.block.as_ref().is_none_or(|(known, _)| *known != number) {
             let start = number * BLOCK;
@@ -149,8 +163,13 @@ impl<E: Entry> IndexFile<E> {
         }
     }
 
-    /// The number of leading index entries that satisfy the predicate `before`, which must hold only for a prefix of the index.
-    pub(crate) fn partition_point(&mut self, mode: ReadMode, before: impl Fn(&E) -> bool) -> io::Result<u32> {
+    /// The number of leading index entries that satisfy the predicate `before`, which must hold
+    /// only for a prefix of the index.
+    pub(crate) fn partition_point(
+        &mut self,
+        mode: ReadMode,
+        before: impl Fn(&E) -> bool,
+    ) -> io::Result<u32> {
         if self.tail.first().is_some_and(&before) {
             return Ok(self.stored + self.tail.partition_point(&before) as u32);
         }
@@ -160,8 +179,8 @@ impl<E: Entry> IndexFile<E> {
         Ok(number * BLOCK + self.block(number, mode)?.partition_point(&before) as u32)
     }
 
-    /// Checks the order of the index file's entries: `follows(previous, entry)` must be true for each. `start` serves as the predecessor
-    /// of the first.
+    /// Checks the order of the index file's entries: `follows(previous, entry)` must be true for
+    /// each. `start` serves as the predecessor of the first.
     pub(crate) fn is_sorted(
         &mut self,
         mode: ReadMode,
@@ -246,7 +265,8 @@ impl<E: Entry> IndexFile<E> {
         Ok(())
     }
 
-    /// Flushes the buffered entries and closes the file. If the flush fails, the file is still closed and the entries stay buffered.
+    /// Flushes the buffered entries and closes the file. If the flush fails, the file is still
+    /// closed and the entries stay buffered.
     pub(crate) fn finish(&mut self) -> io::Result<()> {
         let flushed = self.flush();
         self.close();

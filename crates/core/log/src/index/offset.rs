@@ -1,7 +1,7 @@
 //! The offset index (`.index`), which maps offsets to byte positions.
 //!
-//! An entry is the last offset of a batch, relative to the segment's base offset, and the batch's byte position; both
-//! grow strictly.
+//! An entry is the last offset of a batch, relative to the segment's base offset, and the batch's
+//! byte position; both grow strictly.
 
 use super::fixed::Entry;
 
@@ -22,7 +22,9 @@ impl Entry for OffsetEntry {
     }
 
     fn decode(bytes: &[u8]) -> Self {
-        let word = |at: usize| u32::from_be_bytes([bytes[at], bytes[at + 1], bytes[at + 2], bytes[at + 3]]);
+        let word = |at: usize| {
+            u32::from_be_bytes([bytes[at], bytes[at + 1], bytes[at + 2], bytes[at + 3]])
+        };
         OffsetEntry { relative_offset: word(0), position: word(4) }
     }
 

@@ -1,7 +1,7 @@
 //! The time index (`.timeindex`), which maps timestamps to offsets.
 //!
-//! An entry is the largest timestamp so far and the last offset of the batch that has it, relative to the segment's
-//! base offset. Timestamps grow strictly; offsets do not fall.
+//! An entry is the largest timestamp so far and the last offset of the batch that has it, relative
+//! to the segment's base offset. Timestamps grow strictly; offsets do not fall.
 
 use super::fixed::Entry;
 

@@ -9,8 +9,8 @@ use crate::producer::AbortedTransaction;
 pub(crate) const ENTRY_SIZE: usize = 34;
 const VERSION: i16 = 0;
 
-/// The CRC-32C of the first `len` bytes of a transaction index. Kafka's index format has no checksum, so this one is stored in the log's
-/// manifest file.
+/// The CRC-32C of the first `len` bytes of a transaction index. Kafka's index format has no
+/// checksum, so this one is stored in the log's manifest file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Checksum {
     pub(crate) len: usize,

@@ -1,7 +1,8 @@
 //! Appends record batches to a partition's log, as a leader or as a follower.
 //!
-//! An append checks the batch structure, checks producer sequences and transactions, rolls if needed, writes once, and only then
-//! updates the in-memory state. A failure before the write changes nothing; a failed write is truncated away.
+//! An append checks the batch structure, checks producer sequences and transactions, rolls if
+//! needed, writes once, and only then updates the in-memory state. A failure before the write
+//! changes nothing; a failed write is truncated away.
 
 use std::sync::Arc;
 
@@ -55,7 +56,8 @@ pub struct Appended {
 pub enum Append {
     /// The batches are in the log, not yet durable.
     Appended(Appended),
-    /// The batches are duplicates, and nothing was written. Holds the offsets of the original append.
+    /// The batches are duplicates, and nothing was written. Holds the offsets of the original
+    /// append.
     Duplicate(Appended),
 }
 
@@ -91,7 +93,8 @@ pub enum AppendError {
     Invalid(&'static str),
     /// RECORD_LIST_TOO_LARGE: more bytes than a segment may have.
     #[error(
-        "Message batch size is {size} bytes in append, which exceeds the maximum configured segment size of {limit}."
+        "Message batch size is {size} bytes in append, which exceeds the maximum configured \
+         segment size of {limit}."
     )]
     TooLarge {
         /// The size in bytes of the rejected append, which exceeds `segment.bytes`.
@@ -99,8 +102,11 @@ pub enum AppendError {
         /// The `segment.bytes` limit that the append exceeds.
         limit: u32,
     },
-    /// A follower or observer received offsets below its log end offset, or copied batches do not start at it.
-    #[error("Unexpected offset in append. First offset {first} is less than the next offset {expected}.")]
+    /// A follower or observer received offsets below its log end offset, or copied batches do not
+    /// start at it.
+    #[error(
+        "Unexpected offset in append. First offset {first} is less than the next offset {expected}."
+    )]
     UnexpectedOffset {
         /// The base offset of the batch that was rejected.
         first: Offset,
@@ -148,8 +154,8 @@ pub(super) fn check_producers(
 }
 
 impl Log {
-    /// Appends batches as the leader: assigns offsets and the leader epoch in place, checks the producer state, and writes. Client
-    /// batches must have passed `validate_in_place`.
+    /// Appends batches as the leader: assigns offsets and the leader epoch in place, checks the
+    /// producer state, and writes. Client batches must have passed `validate_in_place`.
     ///
     /// # Errors
     /// See [`AppendError`]. The log is unchanged, but offsets may have been assigned in `bytes`.
@@ -193,17 +199,22 @@ impl Log {
             }
             let batch = BatchView::parse(bytes).map_err(AppendError::Malformed)?;
             let (origin, version) = (context.origin, context.transaction_version);
-            let checked = check_producers(&self.producers, &mut update, &batch, header, origin, version);
+            let checked =
+                check_producers(&self.producers, &mut update, &batch, header, origin, version);
             if let Err(error) = checked {
-                return self.find_earlier_duplicate(header)?.map(Append::duplicate_of).ok_or(error.into());
+                return self
+                    .find_earlier_duplicate(header)?
+                    .map(Append::duplicate_of)
+                    .ok_or(error.into());
             }
         }
         self.check_size(bytes)?;
         self.write(bytes, &headers, update, context.now_ms).map(Append::Appended)
     }
 
-    /// Appends batches copied from another partition, as the leader. They keep their offsets, get the leader epoch in place, and must
-    /// have passed `validate_copied`. The append is one write, even if it is larger than `segment.bytes`.
+    /// Appends batches copied from another partition, as the leader. They keep their offsets, get
+    /// the leader epoch in place, and must have passed `validate_copied`. The append is one write,
+    /// even if it is larger than `segment.bytes`.
     ///
     /// # Errors
     /// See [`AppendError`]; the log is unchanged.
@@ -236,12 +247,16 @@ impl Log {
 
     /// Appends batches that a follower or observer fetched, keeping their offsets and epochs.
     ///
-    /// A single fetched batch that exceeds `segment.bytes` is written to its own segment rather than rejected, because the leader
-    /// accepted it under an earlier setting.
+    /// A single fetched batch that exceeds `segment.bytes` is written to its own segment rather
+    /// than rejected, because the leader accepted it under an earlier setting.
     ///
     /// # Errors
     /// See [`AppendError`]; the log is unchanged.
-    pub fn append_as_follower(&mut self, bytes: &[u8], now_ms: i64) -> Result<Appended, AppendError> {
+    pub fn append_as_follower(
+        &mut self,
+        bytes: &[u8],
+        now_ms: i64,
+    ) -> Result<Appended, AppendError> {
         self.check_poison()?;
         let headers = parse(bytes)?;
         if headers.len() > 1 {
@@ -249,8 +264,8 @@ impl Log {
         }
         let mut expected = self.log_end_offset;
         for header in &headers {
-            // Allow the first batch of an empty log to start below the log end offset, because the fetch offset may fall inside that
-            // batch.
+            // Allow the first batch of an empty log to start below the log end offset, because the
+            // fetch offset may fall inside that batch.
             let overlaps = self.log_end_offset == self.log_start_offset
                 && expected == self.log_end_offset
                 && header.last_offset() >= expected;
@@ -269,7 +284,10 @@ impl Log {
 
     fn check_size(&self, bytes: &[u8]) -> Result<(), AppendError> {
         if bytes.len() as u64 > u64::from(self.config.segment_bytes) {
-            return Err(AppendError::TooLarge { size: bytes.len(), limit: self.config.segment_bytes });
+            return Err(AppendError::TooLarge {
+                size: bytes.len(),
+                limit: self.config.segment_bytes,
+            });
         }
         Ok(())
     }
@@ -300,7 +318,8 @@ impl Log {
         now_ms: i64,
     ) -> Result<Appended, AppendError> {
         debug_assert!(
-            first.base_offset >= self.log_end_offset || self.log_start_offset == self.log_end_offset,
+            first.base_offset >= self.log_end_offset
+                || self.log_start_offset == self.log_end_offset,
             "only the first batch of an empty log may begin below the log end offset"
         );
         debug_assert!(
@@ -315,14 +334,18 @@ impl Log {
             self.segment_for_append(bytes.len(), first, last.last_offset(), max_timestamp, now_ms)?;
         let ahead = Preallocation {
             preallocate: self.config.preallocate_bytes.into(),
-            zeros: if self.sync.is_in_small_steps() { self.config.headroom_bytes.into() } else { 0 },
+            zeros: if self.sync.is_in_small_steps() {
+                self.config.headroom_bytes.into()
+            } else {
+                0
+            },
             reserve: self.config.reserve_bytes.into(),
             limit: self.config.segment_bytes.into(),
         };
         if let Err((error, cut_failed)) = segment.append(bytes, headers, ahead) {
             if cut_failed {
-                // The rollback failed, so mark the log unusable instead of returning the possibly transient write error: the end of the
-                // file is unknown, even if space is freed.
+                // The rollback failed, so mark the log unusable instead of returning the possibly
+                // transient write error: the end of the file is unknown, even if space is freed.
                 let why = format!("{error}, and the file could not be cut back");
                 self.poison(&why);
                 return Err(LogError::Poisoned(why).into());
@@ -342,16 +365,25 @@ impl Log {
         if !aborted.is_empty()
             && let Err(error) = self.add_aborted(&segment, &aborted)
         {
-            // Mark the log unusable: the abort markers are in the log, but their transactions could not be added to the transaction
-            // index, so readers would not know that they were aborted.
+            // Mark the log unusable: the abort markers are in the log, but their transactions could
+            // not be added to the transaction index, so readers would not know that they were
+            // aborted.
             self.poison(&error.to_string());
         }
-        Ok(Appended { base_offset: first.base_offset, last_offset: last.last_offset(), max_timestamp })
+        Ok(Appended {
+            base_offset: first.base_offset,
+            last_offset: last.last_offset(),
+            max_timestamp,
+        })
     }
 
-    /// Adds aborted transactions to the active segment's transaction index. A missing or corrupt index is rebuilt, which reads the
-    /// segment once.
-    fn add_aborted(&self, active: &Segment, aborted: &[AbortedTransaction]) -> Result<(), LogError> {
+    /// Adds aborted transactions to the active segment's transaction index. A missing or corrupt
+    /// index is rebuilt, which reads the segment once.
+    fn add_aborted(
+        &self,
+        active: &Segment,
+        aborted: &[AbortedTransaction],
+    ) -> Result<(), LogError> {
         if !active.add_aborted(aborted)? {
             self.rebuild_aborted(self.segments.len() - 1)?;
         }
@@ -369,7 +401,8 @@ impl Log {
     ) -> Result<Arc<Segment>, LogError> {
         let fits = last_offset - self.log_end_offset <= i64::from(i32::MAX);
         let Some(active) = self.active().cloned() else {
-            let base = if fits { self.log_end_offset.min(first.base_offset) } else { first.base_offset };
+            let base =
+                if fits { self.log_end_offset.min(first.base_offset) } else { first.base_offset };
             return self.add_segment(base, now_ms);
         };
         let used = active.size()?;
@@ -379,12 +412,14 @@ impl Log {
         };
         let limit_ms = self.config.segment_ms - self.config.jitter_ms(&self.dir, active.base().0);
         let is_due = used + size as u64 > u64::from(self.config.segment_bytes) || aged > limit_ms;
-        let roll = (used > 0 && is_due) || active.is_full(last_offset, self.config.segment_index_bytes)?;
+        let roll =
+            (used > 0 && is_due) || active.is_full(last_offset, self.config.segment_index_bytes)?;
         if !roll {
             return Ok(active);
         }
-        // Roll at the log end offset if possible, so that compaction gaps stay inside a segment: recovery treats a gap between segments
-        // as lost writes. Always do so for a replicated legacy-format batch, whose header has no base offset if it is compressed.
+        // Roll at the log end offset if possible, so that compaction gaps stay inside a segment:
+        // recovery treats a gap between segments as lost writes. Always do so for a replicated
+        // legacy-format batch, whose header has no base offset if it is compressed.
         let begin = if fits || first.magic != 2 { self.log_end_offset } else { first.base_offset };
         self.roll_at(begin.max(self.log_end_offset), now_ms)
     }
@@ -411,8 +446,9 @@ impl Log {
         self.add_segment(base, now_ms)
     }
 
-    /// Syncs the directory if a whole segment was filled without a directory sync. Otherwise a power loss could drop this segment's
-    /// directory entry but keep a later one, and the log would lose its beginning.
+    /// Syncs the directory if a whole segment was filled without a directory sync. Otherwise a
+    /// power loss could drop this segment's directory entry but keep a later one, and the log would
+    /// lose its beginning.
     fn sync_directory_before_roll(&mut self) -> Result<(), LogError> {
         if !self.sync.has_unsynced_names() {
             return Ok(());
@@ -426,9 +462,14 @@ impl Log {
         Ok(())
     }
 
-    pub(super) fn add_segment(&mut self, base: Offset, now_ms: i64) -> Result<Arc<Segment>, LogError> {
+    pub(super) fn add_segment(
+        &mut self,
+        base: Offset,
+        now_ms: i64,
+    ) -> Result<Arc<Segment>, LogError> {
         let interval = self.config.index_interval_bytes;
-        let segment = Segment::create(self.disk.clone(), self.dir.clone(), base, interval, Stage::Final)?;
+        let segment =
+            Segment::create(self.disk.clone(), self.dir.clone(), base, interval, Stage::Final)?;
         let segment = Arc::new(segment);
         Arc::make_mut(&mut self.segments).push(segment.clone());
         if self.segments.len() > 1 {

@@ -1,8 +1,10 @@
-//! Log support for compaction: segment access, segment replacement, and the file that records the compacted offset.
+//! Log support for compaction: segment access, segment replacement, and the file that records the
+//! compacted offset.
 //!
-//! The compacted offset is stored so that recovery does not mistake compaction gaps for lost writes. If compaction has since been
-//! disabled, recovery after a power loss truncates at any offset gap between segments above the recovery point. Only segments below the
-//! recovery point are compacted, but the recovery point's checkpoint can be lost.
+//! The compacted offset is stored so that recovery does not mistake compaction gaps for lost
+//! writes. If compaction has since been disabled, recovery after a power loss truncates at any
+//! offset gap between segments above the recovery point. Only segments below the recovery point are
+//! compacted, but the recovery point's checkpoint can be lost.
 
 use std::sync::Arc;
 
@@ -17,7 +19,8 @@ use crate::segment::Segment;
 /// Maximum size of the compacted-offset file, which holds one number.
 const MAX_NOTE: u64 = 1024;
 
-/// Atomically and durably writes the file that stores the offset up to which the log has been compacted.
+/// Atomically and durably writes the file that stores the offset up to which the log has been
+/// compacted.
 pub(crate) fn note_compacted(disk: &dyn Disk, dir: &str, offset: Offset) -> Result<(), LogError> {
     let path = format!("{dir}/{COMPACTED}");
     replace_whole(disk, &path, format!("{offset}\n").as_bytes()).map_err(LogError::io(&path))
@@ -43,8 +46,9 @@ impl Log {
         self.compacted_to
     }
 
-    /// Records that this log is a copy of one that was compacted up to `offset` ([`Log::compacted_to`]). The value is capped at the
-    /// durable offset, because recovery assumes that the compacted range is durable.
+    /// Records that this log is a copy of one that was compacted up to `offset`
+    /// ([`Log::compacted_to`]). The value is capped at the durable offset, because recovery assumes
+    /// that the compacted range is durable.
     ///
     /// # Errors
     /// I/O errors.
@@ -57,7 +61,8 @@ impl Log {
         Ok(())
     }
 
-    /// Sets the in-memory offset up to which the log is compacted. Call it after that offset has been written to disk.
+    /// Sets the in-memory offset up to which the log is compacted. Call it after that offset has
+    /// been written to disk.
     pub(crate) fn set_compacted_to(&mut self, offset: Offset) {
         self.compacted_to = offset;
     }
@@ -76,8 +81,8 @@ impl Log {
         Ok(())
     }
 
-    /// After the log is truncated to `end`, lowers the stored offset up to which it has been compacted, because the records appended from
-    /// `end` on will be uncompacted.
+    /// After the log is truncated to `end`, lowers the stored offset up to which it has been
+    /// compacted, because the records appended from `end` on will be uncompacted.
     pub(super) fn forget_compacted(&mut self, end: Offset) -> Result<(), LogError> {
         if self.compacted_to > end {
             note_compacted(self.disk.as_ref(), &self.dir, end)?;
@@ -92,7 +97,8 @@ impl Log {
         self.claimed
     }
 
-    /// Fails while compaction is replacing segments, because truncation must wait until the replacement is complete.
+    /// Fails while compaction is replacing segments, because truncation must wait until the
+    /// replacement is complete.
     pub(super) fn check_claim(&self) -> Result<(), LogError> {
         if self.claimed { Err(LogError::Replaced(self.dir.to_string())) } else { Ok(()) }
     }

@@ -1,8 +1,9 @@
 //! Rebuilds the leader epoch cache from batches.
 //!
-//! The batch CRC does not cover the leader epoch. A corrupt epoch in the cache would hide later epochs, and a follower with too high an
-//! epoch could never fetch again. Epochs never decrease, so an out-of-order epoch is not cached. The background scrub then detects that
-//! batch by its mismatch with the cache.
+//! The batch CRC does not cover the leader epoch. A corrupt epoch in the cache would hide later
+//! epochs, and a follower with too high an epoch could never fetch again. Epochs never decrease, so
+//! an out-of-order epoch is not cached. The background scrub then detects that batch by its
+//! mismatch with the cache.
 
 use std::collections::VecDeque;
 
@@ -10,8 +11,8 @@ use headwater_base::{LeaderEpoch, Offset};
 
 use crate::epochs::LeaderEpochs;
 
-/// The number of later batches that each batch's leader epoch is compared with. A single comparison could not show which of the two
-/// epochs is corrupt.
+/// The number of later batches that each batch's leader epoch is compared with. A single comparison
+/// could not show which of the two epochs is corrupt.
 const LOOKAHEAD: usize = 2;
 
 pub(super) struct EpochRecovery {
@@ -26,7 +27,8 @@ impl EpochRecovery {
     }
 
     pub(super) fn add_batch(&mut self, epoch: LeaderEpoch, base_offset: Offset) {
-        if epoch == LeaderEpoch::NONE || self.epochs.latest().is_some_and(|it| base_offset < it.start_offset)
+        if epoch == LeaderEpoch::NONE
+            || self.epochs.latest().is_some_and(|it| base_offset < it.start_offset)
         {
             return;
         }
@@ -47,9 +49,12 @@ impl EpochRecovery {
         let Some((stored, base_offset)) = self.undecided.pop_front() else { return };
         let previous = self.epochs.latest().map(|it| it.epoch);
         let lowest = previous.unwrap_or(LeaderEpoch(0));
-        let following = || self.undecided.iter().map(|(epoch, _)| *epoch).filter(|epoch| *epoch >= lowest);
-        let is_in_order = stored >= lowest && following().max().is_none_or(|highest| stored <= highest);
-        // Replace an out-of-order (corrupt) leader epoch with the neighbouring epoch from which it differs in the fewest bits.
+        let following =
+            || self.undecided.iter().map(|(epoch, _)| *epoch).filter(|epoch| *epoch >= lowest);
+        let is_in_order =
+            stored >= lowest && following().max().is_none_or(|highest| stored <= highest);
+        // Replace an out-of-order (corrupt) leader epoch with the neighbouring epoch from which it
+        // differs in the fewest bits.
         let neighbours = previous.into_iter().chain(following().next());
         let epoch = if is_in_order {
             Some(stored)
@@ -71,7 +76,12 @@ mod tests {
         for (offset, epoch) in (0..).zip(batches) {
             recovery.add_batch(LeaderEpoch(*epoch), Offset(offset));
         }
-        recovery.finish().entries().iter().map(|entry| (entry.epoch.0, entry.start_offset.0)).collect()
+        recovery
+            .finish()
+            .entries()
+            .iter()
+            .map(|entry| (entry.epoch.0, entry.start_offset.0))
+            .collect()
     }
 
     #[test]
@@ -82,7 +92,9 @@ mod tests {
     #[test]
     fn a_flipped_bit_that_breaks_the_order_changes_nothing() {
         let intact = [8, 8, 8, 11, 11, 13, 13, 13];
-        for (index, bit) in (0..intact.len() - 1).flat_map(|index| (3..32).map(move |bit| (index, bit))) {
+        for (index, bit) in
+            (0..intact.len() - 1).flat_map(|index| (3..32).map(move |bit| (index, bit)))
+        {
             let mut batches = intact;
             batches[index] ^= 1 << bit;
             if batches[0] < 0 || !batches.is_sorted() {

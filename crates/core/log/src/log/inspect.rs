@@ -1,4 +1,5 @@
-//! Verification of a whole segment, for the scrub and after a read has failed. It finds the exact extent of any damage.
+//! Verification of a whole segment, for the scrub and after a read has failed. It finds the exact
+//! extent of any damage.
 
 use std::sync::Arc;
 
@@ -34,8 +35,8 @@ impl Inspection {
         self.bounds.end_offset
     }
 
-    /// Verifies about the next `max_bytes` bytes of the segment. Returns the number of bytes verified, which is 0 at the end of the
-    /// segment.
+    /// Verifies about the next `max_bytes` bytes of the segment. Returns the number of bytes
+    /// verified, which is 0 at the end of the segment.
     ///
     /// # Errors
     /// I/O errors, or [`LogError::Replaced`] if the segment has left the log.
@@ -70,7 +71,9 @@ impl Inspection {
                 None => break,
                 Some(Ok(_)) => {}
                 Some(Err(fault)) => {
-                    self.found.push(verifier.skip(fault, file, path.clone()).map_err(LogError::io(&path))?);
+                    self.found.push(
+                        verifier.skip(fault, file, path.clone()).map_err(LogError::io(&path))?,
+                    );
                 }
             }
         }
@@ -79,7 +82,8 @@ impl Inspection {
 }
 
 impl Log {
-    /// Prepares the background verification (scrub) of the first closed segment that ends after `from`. Its reads bypass the page cache.
+    /// Prepares the background verification (scrub) of the first closed segment that ends after
+    /// `from`. Its reads bypass the page cache.
     ///
     /// # Errors
     /// I/O errors.
@@ -91,7 +95,8 @@ impl Log {
         self.inspection(index, Some(self.disk.clone())).map(Some)
     }
 
-    /// Prepares a full verification of the segment named in a [`LogError::Corrupt`]; `None` if that segment is no longer in the log.
+    /// Prepares a full verification of the segment named in a [`LogError::Corrupt`]; `None` if that
+    /// segment is no longer in the log.
     ///
     /// # Errors
     /// I/O errors.
@@ -100,16 +105,22 @@ impl Log {
         index.map(|index| self.inspection(index, None)).transpose()
     }
 
-    fn inspection(&self, index: usize, uncached: Option<Arc<dyn Disk>>) -> Result<Inspection, LogError> {
+    fn inspection(
+        &self,
+        index: usize,
+        uncached: Option<Arc<dyn Disk>>,
+    ) -> Result<Inspection, LogError> {
         let segment = self.segments[index].clone();
-        let end_offset = self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base());
+        let end_offset =
+            self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base());
         let bounds = Bounds { size: segment.size()?, end_offset, epochs: self.epochs.clone() };
         Ok(Inspection { segment, bounds, uncached, reader: None, found: Vec::new() })
     }
 
-    /// Recreates a segment's `.log` file as an empty file, after verification found that another program deleted it. This ends the
-    /// segment's verification. Returns the ranges of batches that are now missing. The caller must prevent concurrent retention,
-    /// compaction, truncation and syncs.
+    /// Recreates a segment's `.log` file as an empty file, after verification found that another
+    /// program deleted it. This ends the segment's verification. Returns the ranges of batches that
+    /// are now missing. The caller must prevent concurrent retention, compaction, truncation and
+    /// syncs.
     ///
     /// # Errors
     /// I/O errors, or [`LogError::Replaced`] if the segment has left the log.
@@ -121,7 +132,8 @@ impl Log {
         };
         self.create_empty_file(segment)?;
         segment.close()?;
-        // Report no damage if the missing segment was empty, as it can be after compaction: no record was lost with it.
+        // Report no damage if the missing segment was empty, as it can be after compaction: no
+        // record was lost with it.
         if inspection.bounds.size == 0 {
             return Ok(Vec::new());
         }
@@ -134,12 +146,13 @@ impl Log {
         Ok(segment.damage())
     }
 
-    /// Records the damage that an inspection has found so far, and returns the new ranges. The log must not have been truncated since
-    /// the inspection was planned.
+    /// Records the damage that an inspection has found so far, and returns the new ranges. The log
+    /// must not have been truncated since the inspection was planned.
     pub fn record_damage(&mut self, inspection: &mut Inspection) -> Vec<Damage> {
         let mut found = std::mem::take(&mut inspection.found);
         let segment = &inspection.segment;
-        let is_in_log = !found.is_empty() && self.segments.iter().any(|known| Arc::ptr_eq(known, segment));
+        let is_in_log =
+            !found.is_empty() && self.segments.iter().any(|known| Arc::ptr_eq(known, segment));
         found.retain(|damage| is_in_log && segment.add_damage(damage.clone()));
         self.may_be_damaged |= !found.is_empty();
         found

@@ -1,8 +1,9 @@
 //! Handles segment files that differ from the manifest, the log's stored list of its segments.
 //!
-//! A deleted file is created again, empty, and a file of another size is truncated after its last valid batch. The offsets up to the
-//! next segment are then [missing](crate::Damage::is_missing), and a repair appends their batches. At every step the directory has only
-//! valid segments, so Apache Kafka can open it.
+//! A deleted file is created again, empty, and a file of another size is truncated after its last
+//! valid batch. The offsets up to the next segment are then [missing](crate::Damage::is_missing),
+//! and a repair appends their batches. At every step the directory has only valid segments, so
+//! Apache Kafka can open it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -20,11 +21,12 @@ use crate::producer::ProducerState;
 use crate::segment::Segment;
 use crate::segment::expected::{Entry, Size};
 
-/// The result of comparing a partition directory with its segment manifest: the listed segments, and the closed ones that differ from
-/// their entries.
+/// The result of comparing a partition directory with its segment manifest: the listed segments,
+/// and the closed ones that differ from their entries.
 pub(super) struct Inventory {
     listed: Entries,
-    /// The closed segments that differ from the manifest, by base offset, with the offset after their last valid batch.
+    /// The closed segments that differ from the manifest, by base offset, with the offset after
+    /// their last valid batch.
     changed: BTreeMap<Offset, Offset>,
 }
 
@@ -46,7 +48,8 @@ impl Log {
         Arc::clone(&self.manifest)
     }
 
-    /// The list of segments to store in the log's manifest; `None` while compaction is replacing segments.
+    /// The list of segments to store in the log's manifest; `None` while compaction is replacing
+    /// segments.
     pub(super) fn listing(&self) -> Option<Listing> {
         self.manifest.listing(self.shared_segments()).filter(|_| !self.claimed)
     }
@@ -60,11 +63,17 @@ impl Log {
     ) -> Result<Inventory, LogError> {
         let listed = self.manifest.load()?;
         report.lost_manifest = listed.is_none();
-        let mut inventory = Inventory { listed: listed.unwrap_or_default(), changed: BTreeMap::new() };
-        let bases: BTreeSet<Offset> = found.iter().chain(inventory.listed.keys()).copied().collect();
+        let mut inventory =
+            Inventory { listed: listed.unwrap_or_default(), changed: BTreeMap::new() };
+        let bases: BTreeSet<Offset> =
+            found.iter().chain(inventory.listed.keys()).copied().collect();
         for base in &bases {
-            let segment =
-                Segment::new(self.disk.clone(), self.dir.clone(), *base, self.config.index_interval_bytes);
+            let segment = Segment::new(
+                self.disk.clone(),
+                self.dir.clone(),
+                *base,
+                self.config.index_interval_bytes,
+            );
             let is_deleted = found.binary_search(base).is_err();
             let is_last = bases.last() == Some(base);
             let has_changed = match inventory.listed.get(base).map(|entry| entry.size) {
@@ -72,15 +81,20 @@ impl Log {
                 Some(Size::Closed(bytes)) => segment.size()? != bytes,
                 Some(Size::Incomplete) => true,
                 Some(Size::Active) => false,
-                // In a tiered log, recheck a segment that an interrupted deletion removed from the manifest but left on disk, so that its
-                // offsets stay readable.
-                None => self.is_tiered() && inventory.listed.keys().next().is_some_and(|first| base < first),
+                // In a tiered log, recheck a segment that an interrupted deletion removed from the
+                // manifest but left on disk, so that its offsets stay readable.
+                None => {
+                    self.is_tiered()
+                        && inventory.listed.keys().next().is_some_and(|first| base < first)
+                }
             };
             if is_deleted {
                 self.create_empty_file(&segment)?;
             }
-            // Report no loss for a segment that the manifest lists as empty, which compaction can produce.
-            let was_empty = inventory.listed.get(base).is_some_and(|entry| entry.size == Size::Closed(0));
+            // Report no loss for a segment that the manifest lists as empty, which compaction can
+            // produce.
+            let was_empty =
+                inventory.listed.get(base).is_some_and(|entry| entry.size == Size::Closed(0));
             if is_last {
                 report.lost_active_segment = is_deleted;
             } else if has_changed && !was_empty {
@@ -102,8 +116,9 @@ impl Log {
         self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))
     }
 
-    /// Applies the result of comparing the log's files with its manifest: tells each segment which of its offsets are missing, and the
-    /// values against which to check its indexes. Must run after log recovery, which resets that state.
+    /// Applies the result of comparing the log's files with its manifest: tells each segment which
+    /// of its offsets are missing, and the values against which to check its indexes. Must run
+    /// after log recovery, which resets that state.
     pub(super) fn apply_inventory(
         &mut self,
         inventory: &Inventory,
@@ -125,9 +140,13 @@ impl Log {
         Ok(())
     }
 
-    /// Recomputes the transaction state of segments that differ from the manifest. Such a segment may be complete, because a repair was
-    /// interrupted just before finishing or an operator restored the file.
-    pub(super) fn replay_changed_segments(&mut self, inventory: &Inventory) -> Result<(), LogError> {
+    /// Recomputes the transaction state of segments that differ from the manifest. Such a segment
+    /// may be complete, because a repair was interrupted just before finishing or an operator
+    /// restored the file.
+    pub(super) fn replay_changed_segments(
+        &mut self,
+        inventory: &Inventory,
+    ) -> Result<(), LogError> {
         for index in 0..self.segments.len().saturating_sub(1) {
             if self.segments[index].missing().is_some() {
                 self.rebuild_aborted(index)?;
@@ -138,30 +157,35 @@ impl Log {
         Ok(())
     }
 
-    /// After a closed segment's missing batches have been restored, recomputes the leader epochs, transaction indexes and producer state
-    /// that were built without them. Usually the producer snapshot at the segment's end was written before the batches were lost, so no
-    /// later segment has to be read.
+    /// After a closed segment's missing batches have been restored, recomputes the leader epochs,
+    /// transaction indexes and producer state that were built without them. Usually the producer
+    /// snapshot at the segment's end was written before the batches were lost, so no later segment
+    /// has to be read.
     ///
-    /// Producer snapshots at segment boundaries are corrected instead of deleted, because only they still have the sequence numbers of
-    /// lost batches.
+    /// Producer snapshots at segment boundaries are corrected instead of deleted, because only they
+    /// still have the sequence numbers of lost batches.
     pub(super) fn replay_completed(&mut self, index: usize) -> Result<(), LogError> {
         let segment = self.segments[index].clone();
         self.restore_epochs(&segment)?;
-        let mut state = self.replay_segment(self.load_producers(segment.base(), i64::MIN)?, index)?;
+        let mut state =
+            self.replay_segment(self.load_producers(segment.base(), i64::MIN)?, index)?;
         let stored = self.snapshot_at(state.map_end_offset())?;
         if stored.as_ref().is_some_and(|stored| stored.includes(&state, segment.base())) {
             return Ok(());
         }
         let bases: Vec<Offset> = self.segment_bases().collect();
-        self.remove_snapshots(|offset| offset > segment.base() && bases.binary_search(&offset).is_err())?;
+        self.remove_snapshots(|offset| {
+            offset > segment.base() && bases.binary_search(&offset).is_err()
+        })?;
         self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))?;
         let first_snapshot = stored.map(|stored| {
             state.merge_sequences(&stored);
             state.clone()
         });
         for later in index + 1..bases.len() {
-            // If this later segment also has missing batches, its replay resumes from a producer snapshot that may not cover the repaired
-            // segment. So save the producer sequence numbers now, and merge them back afterwards.
+            // If this later segment also has missing batches, its replay resumes from a producer
+            // snapshot that may not cover the repaired segment. So save the producer sequence
+            // numbers now, and merge them back afterwards.
             let before = self.segments[later].missing().map(|_| state.clone());
             state = self.replay_segment(state, later)?;
             state.merge_sequences(&before.unwrap_or_default());
@@ -169,8 +193,8 @@ impl Log {
                 self.correct_snapshot(&mut state)?;
             }
         }
-        // Replace the repaired segment's producer snapshot last. The segment is still marked incomplete, so after a crash before this
-        // point the producer state is rebuilt again.
+        // Replace the repaired segment's producer snapshot last. The segment is still marked
+        // incomplete, so after a crash before this point the producer state is rebuilt again.
         if let Some(snapshot) = first_snapshot {
             self.replace_snapshot(&snapshot)?;
         }
@@ -178,8 +202,9 @@ impl Log {
         self.note_unreplayed()
     }
 
-    /// Updates the stored producer snapshot at the end offset of `state`. The snapshot's sequence numbers are first merged into `state`;
-    /// the snapshot is then rewritten if it is missing or differs from `state`.
+    /// Updates the stored producer snapshot at the end offset of `state`. The snapshot's sequence
+    /// numbers are first merged into `state`; the snapshot is then rewritten if it is missing or
+    /// differs from `state`.
     fn correct_snapshot(&mut self, state: &mut ProducerState) -> Result<(), LogError> {
         let Some(stored) = self.snapshot_at(state.map_end_offset())? else {
             return self.write_snapshot_of(state);
@@ -193,8 +218,13 @@ impl Log {
         replace_whole(self.disk.as_ref(), &path, &state.snapshot()).map_err(LogError::io(&path))
     }
 
-    /// Replays one segment onto `state`, the producer state at its base offset, and corrects the segment's transaction index.
-    fn replay_segment(&self, state: ProducerState, index: usize) -> Result<ProducerState, LogError> {
+    /// Replays one segment onto `state`, the producer state at its base offset, and corrects the
+    /// segment's transaction index.
+    fn replay_segment(
+        &self,
+        state: ProducerState,
+        index: usize,
+    ) -> Result<ProducerState, LogError> {
         let segment = &self.segments[index];
         if let Some(corrupt) =
             segment.damage().into_iter().find(|it| !it.is_missing() && !it.offsets.is_empty())
@@ -215,7 +245,8 @@ impl Log {
             self.epochs.insert(header.leader_epoch, header.base_offset.max(start));
             Ok(())
         })?;
-        // Write the leader epoch file now, not at the next checkpoint, because recovery trusts it below the recovery point.
+        // Write the leader epoch file now, not at the next checkpoint, because recovery trusts it
+        // below the recovery point.
         let path = self.path(LEADER_EPOCH_CHECKPOINT);
         replace_whole(self.disk.as_ref(), &path, &format_epochs(self.epochs.entries()))
             .map_err(LogError::io(&path))

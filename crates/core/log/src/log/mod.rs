@@ -70,28 +70,33 @@ pub struct Log {
     epochs_wait: bool,
     producers: ProducerState,
     sync: sync::SyncState,
-    /// Whether closing the log must seal and sync the active segment even without unsynced appends, because its files may not be in their
-    /// clean shutdown state.
+    /// Whether closing the log must seal and sync the active segment even without unsynced appends,
+    /// because its files may not be in their clean shutdown state.
     unsettled: bool,
-    /// Whether recovery changed the length of the active segment's file. If so, a clean shutdown must sync that file.
+    /// Whether recovery changed the length of the active segment's file. If so, a clean shutdown
+    /// must sync that file.
     length_is_new: bool,
-    /// Whether a segment replacement is in progress. While it is, no segment may be removed from the log.
+    /// Whether a segment replacement is in progress. While it is, no segment may be removed from
+    /// the log.
     claimed: bool,
     /// The offset up to which the log was compacted, as stored in [`crate::names::COMPACTED`].
     compacted_to: Offset,
-    /// Whether the partition's directory has yet to be created, because the attempts so far have failed.
+    /// Whether the partition's directory has yet to be created, because the attempts so far have
+    /// failed.
     folder_is_missing: bool,
     /// Files with data that recovery or truncation removed, oldest first.
     set_aside: Vec<SetAside>,
-    /// Whether damage was recorded since the log was opened. If not, the segments need not be checked for it.
+    /// Whether damage was recorded since the log was opened. If not, the segments need not be
+    /// checked for it.
     may_be_damaged: bool,
-    /// The offset range in which damaged batches were skipped while the producer state was rebuilt. Duplicate detection lacks those
-    /// batches.
+    /// The offset range in which damaged batches were skipped while the producer state was rebuilt.
+    /// Duplicate detection lacks those batches.
     unreplayed: Option<Range<Offset>>,
-    /// Pending searches for a producer's earlier batches in remote storage. An append requests such a search to detect duplicates.
+    /// Pending searches for a producer's earlier batches in remote storage. An append requests such
+    /// a search to detect duplicates.
     batch_searches: Vec<BatchSearch>,
-    /// Whether batches missing from this log are skipped as permanently lost, because no other replica can restore them; see
-    /// [`Log::accept_losses`].
+    /// Whether batches missing from this log are skipped as permanently lost, because no other
+    /// replica can restore them; see [`Log::accept_losses`].
     skips_missing: bool,
     poisoned: Option<String>,
 }
@@ -115,7 +120,8 @@ impl Log {
         &self.config
     }
 
-    /// Replaces the settings. They apply from the next append. If they disable tiering, the log starts at its first local record.
+    /// Replaces the settings. They apply from the next append. If they disable tiering, the log
+    /// starts at its first local record.
     pub fn set_config(&mut self, config: LogConfig) {
         if config.local_retention.is_none() && self.has_remote_prefix() {
             self.set_log_start_offset(self.local_start_offset());
@@ -135,16 +141,18 @@ impl Log {
         self.log_end_offset
     }
 
-    /// How far a `read_committed` consumer may read: the first offset of an undecided transaction, or the high
-    /// watermark.
+    /// How far a `read_committed` consumer may read: the first offset of an undecided transaction,
+    /// or the high watermark.
     #[must_use]
     pub fn last_stable_offset(&self, high_watermark: Offset) -> Offset {
         planted!(self.config.planted, StablePastOpen, return high_watermark);
         let unstable = self.producers.first_unstable_offset(high_watermark);
-        unstable.map_or(high_watermark, |offset| offset.max(self.log_start_offset).min(high_watermark))
+        unstable
+            .map_or(high_watermark, |offset| offset.max(self.log_start_offset).min(high_watermark))
     }
 
-    /// Passes on the high watermark, so that completed transactions below it can be dropped from the producer state.
+    /// Passes on the high watermark, so that completed transactions below it can be dropped from
+    /// the producer state.
     pub fn on_high_watermark(&mut self, high_watermark: Offset) {
         self.producers.on_high_watermark(high_watermark);
     }
@@ -178,16 +186,17 @@ impl Log {
         self.epochs.end_offset_for(epoch, self.log_end_offset)
     }
 
-    /// Records that a leader epoch starts at the log end offset. A new leader calls this before it appends.
+    /// Records that a leader epoch starts at the log end offset. A new leader calls this before it
+    /// appends.
     ///
-    /// The checkpoint file is not written for an epoch without records: the first epoch after a restart would start at the same offset
-    /// and replace the entry.
+    /// The checkpoint file is not written for an epoch without records: the first epoch after a
+    /// restart would start at the same offset and replace the entry.
     pub fn assign_epoch(&mut self, epoch: LeaderEpoch) {
         self.epochs_wait |= self.epochs.assign(epoch, self.log_end_offset);
     }
 
-    /// Copies the leader epoch cache from the log of which this log is a complete copy. The copied batches do not show where an epoch
-    /// started if compaction removed its first batches.
+    /// Copies the leader epoch cache from the log of which this log is a complete copy. The copied
+    /// batches do not show where an epoch started if compaction removed its first batches.
     pub fn copy_epochs_of(&mut self, original: &Log) {
         if self.epochs != original.epochs {
             self.epochs = original.epochs.clone();
@@ -214,8 +223,8 @@ impl Log {
         self.segments.iter().map(|segment| segment.base())
     }
 
-    /// Marks the log as failed, so that it rejects all further changes. Used, for instance, after a failed sync, when the state in memory
-    /// may not match the disk.
+    /// Marks the log as failed, so that it rejects all further changes. Used, for instance, after a
+    /// failed sync, when the state in memory may not match the disk.
     pub fn poison(&mut self, why: &str) {
         self.poisoned.get_or_insert_with(|| why.to_owned());
     }

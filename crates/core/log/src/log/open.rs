@@ -1,4 +1,5 @@
-//! Opening a log: cleans up interrupted operations, runs recovery, and loads leader epochs and producer state.
+//! Opening a log: cleans up interrupted operations, runs recovery, and loads leader epochs and
+//! producer state.
 
 use std::sync::Arc;
 
@@ -32,9 +33,10 @@ pub struct OpenContext {
     pub clean_shutdown: bool,
     /// Whether unsynced writes may be missing: the machine has rebooted, or may have.
     pub power_lost: bool,
-    /// Whether the segments after the recovery point are known to be contiguous, because Apache Kafka has not compacted them. If so, a
-    /// gap between segments after a power loss marks the start of unsynced data, and the log is truncated there. Otherwise the gap is
-    /// attributed to compaction, and nothing is dropped.
+    /// Whether the segments after the recovery point are known to be contiguous, because Apache
+    /// Kafka has not compacted them. If so, a gap between segments after a power loss marks the
+    /// start of unsynced data, and the log is truncated there. Otherwise the gap is attributed to
+    /// compaction, and nothing is dropped.
     pub gapless: bool,
     /// The recovery point from `recovery-point-offset-checkpoint`; 0 if it has no entry.
     pub recovery_point: Offset,
@@ -62,7 +64,12 @@ impl OpenContext {
     /// The inputs for opening a log after an unclean shutdown.
     #[must_use]
     pub fn unclean(recovery_point: Offset, power_lost: bool, now_ms: i64) -> OpenContext {
-        OpenContext { clean_shutdown: false, power_lost, recovery_point, ..OpenContext::clean(now_ms) }
+        OpenContext {
+            clean_shutdown: false,
+            power_lost,
+            recovery_point,
+            ..OpenContext::clean(now_ms)
+        }
     }
 }
 
@@ -85,8 +92,8 @@ pub struct RecoveryReport {
     pub missing_before: Option<Offset>,
     /// The file of the last segment was missing.
     pub lost_active_segment: bool,
-    /// Whether the manifest, the file that lists the log's segments, was damaged, so that recovery could not check the segments against
-    /// it.
+    /// Whether the manifest, the file that lists the log's segments, was damaged, so that recovery
+    /// could not check the segments against it.
     pub lost_manifest: bool,
 }
 
@@ -116,7 +123,9 @@ impl RecoveryReport {
             ));
         }
         for base in &self.dropped_segments {
-            lines.push(format!("dropped the segment at offset {base}: what comes before it is missing"));
+            lines.push(format!(
+                "dropped the segment at offset {base}: what comes before it is missing"
+            ));
         }
         for SetAside { file, offset, bytes, kind, .. } in &self.set_aside {
             let cause = match kind {
@@ -124,7 +133,8 @@ impl RecoveryReport {
                 AsideKind::Committed => "a truncation below the high watermark",
             };
             lines.push(format!(
-                "{file}: keeps {bytes} bytes from offset {offset} on that {cause} took out of the log, for seven days"
+                "{file}: keeps {bytes} bytes from offset {offset} on that {cause} took out of the \
+                 log, for seven days"
             ));
         }
         for file in &self.rebuilt {
@@ -132,7 +142,8 @@ impl RecoveryReport {
         }
         if self.lost_manifest {
             lines.push(
-                "the segment manifest was damaged: missing segments cannot be detected at this start"
+                "the segment manifest was damaged: missing segments cannot be detected at this \
+                 start"
                     .to_owned(),
             );
         }
@@ -146,9 +157,10 @@ impl RecoveryReport {
 }
 
 impl Log {
-    /// Creates the directory of a new, empty log; on a full disk this is deferred to the first append. Writes no file and syncs
-    /// nothing: the first [`super::SyncPlan`] covers the directory, unless the caller syncs the log directory for many new logs at once
-    /// and calls [`Log::folder_is_durable`].
+    /// Creates the directory of a new, empty log; on a full disk this is deferred to the first
+    /// append. Writes no file and syncs nothing: the first [`super::SyncPlan`] covers the
+    /// directory, unless the caller syncs the log directory for many new logs at once and calls
+    /// [`Log::folder_is_durable`].
     ///
     /// # Errors
     /// I/O errors; `AlreadyExists` if the directory exists.
@@ -163,8 +175,8 @@ impl Log {
         log.topic_id = topic_id;
         log.folder_is_missing = true;
         match log.create_folder() {
-            // Ignore a transient failure to create the directory: the first append retries, so a partition created on a full disk works
-            // once space is freed.
+            // Ignore a transient failure to create the directory: the first append retries, so a
+            // partition created on a full disk works once space is freed.
             Err(error) if error.is_passing() => Ok(log),
             outcome => outcome.map(|()| log),
         }
@@ -180,7 +192,12 @@ impl Log {
         Ok(())
     }
 
-    pub(super) fn empty(disk: Arc<dyn Disk>, dir_name: &str, config: LogConfig, now_ms: i64) -> Log {
+    pub(super) fn empty(
+        disk: Arc<dyn Disk>,
+        dir_name: &str,
+        config: LogConfig,
+        now_ms: i64,
+    ) -> Log {
         let dir: Arc<str> = dir_name.into();
         Log {
             manifest: Arc::new(Manifest::new(disk.clone(), dir.clone(), config.has_manifest)),
@@ -214,7 +231,8 @@ impl Log {
     /// Opens the log in a directory.
     ///
     /// # Errors
-    /// [`LogError::Corrupt`] if durable records are damaged; [`LogError::InconsistentTopicId`]; I/O errors.
+    /// [`LogError::Corrupt`] if durable records are damaged; [`LogError::InconsistentTopicId`]; I/O
+    /// errors.
     pub fn open(
         disk: Arc<dyn Disk>,
         dir_name: &str,
@@ -234,24 +252,25 @@ impl Log {
         log.find_end(context, trusted, inventory.synced_to(), &mut report)?;
         log.apply_inventory(&inventory, context)?;
         if log.topic_id_written {
-            // Schedule a sync of `partition.metadata` if needed: it may be unsynced if the previous process was killed, or closed the log
-            // while it was empty.
+            // Schedule a sync of `partition.metadata` if needed: it may be unsynced if the previous
+            // process was killed, or closed the log while it was empty.
             log.sync.topic_id_found(!log.segments.is_empty());
         }
         if log.epochs.entries().is_empty() {
-            // Do not report the leader epoch checkpoint as rebuilt if there are no epochs, which is normal for an empty log written by
-            // Apache Kafka.
+            // Do not report the leader epoch checkpoint as rebuilt if there are no epochs, which is
+            // normal for an empty log written by Apache Kafka.
             report.rebuilt.retain(|file| !file.ends_with(LEADER_EPOCH_CHECKPOINT));
         }
         log.restart_if_below_log_start(context, &mut report)?;
-        // Drop trailing leader epochs that have no records, as in every idle log written by Apache Kafka. The checkpoint file is updated
-        // at the next append.
+        // Drop trailing leader epochs that have no records, as in every idle log written by Apache
+        // Kafka. The checkpoint file is updated at the next append.
         log.epochs_wait = log.epochs.truncate_from_end(log.log_end_offset);
         if log.epochs.truncate_from_start(log.log_start_offset) {
             log.sync.epochs_changed();
         }
         if log.segments.is_empty() && swept.has_snapshots() {
-            // Delete the producer snapshots of a log without segments, because they describe records that were lost in a power failure.
+            // Delete the producer snapshots of a log without segments, because they describe
+            // records that were lost in a power failure.
             log.remove_snapshots(|_| true)?;
         }
         log.open_producers(context, &mut report)?;
@@ -264,12 +283,17 @@ impl Log {
         Ok((log, report))
     }
 
-    /// Records that the partition directory is durable, because the log directory was synced after [`Log::create`].
+    /// Records that the partition directory is durable, because the log directory was synced after
+    /// [`Log::create`].
     pub fn folder_is_durable(&mut self) {
         self.sync.folder_is_durable();
     }
 
-    fn load_topic_id(&mut self, swept: &DirectoryContents, expected: Option<Uuid>) -> Result<(), LogError> {
+    fn load_topic_id(
+        &mut self,
+        swept: &DirectoryContents,
+        expected: Option<Uuid>,
+    ) -> Result<(), LogError> {
         self.topic_id = expected;
         if !swept.has(PARTITION_METADATA) {
             return Ok(());
@@ -277,7 +301,9 @@ impl Log {
         let path = self.path(PARTITION_METADATA);
         let bytes = read_whole(self.disk.as_ref(), &path, MAX_TEXT).map_err(LogError::io(&path))?;
         // Ignore a missing or torn `partition.metadata`; it is rewritten before the next append.
-        let Some(found) = bytes.and_then(|bytes| parse_partition_metadata(&bytes)) else { return Ok(()) };
+        let Some(found) = bytes.and_then(|bytes| parse_partition_metadata(&bytes)) else {
+            return Ok(());
+        };
         match expected {
             Some(expected) if expected != found => {
                 Err(LogError::InconsistentTopicId { folder: self.dir.to_string(), expected, found })
@@ -290,20 +316,26 @@ impl Log {
         }
     }
 
-    /// Whether `partition.metadata` still has to be written. Creating a log skips it, because thousands may be created at once. The
-    /// first append or checkpoint writes it, since Apache Kafka treats a directory without it as stray.
+    /// Whether `partition.metadata` still has to be written. Creating a log skips it, because
+    /// thousands may be created at once. The first append or checkpoint writes it, since Apache
+    /// Kafka treats a directory without it as stray.
     #[must_use]
     pub fn lacks_topic_id(&self) -> bool {
         self.topic_id.is_some() && !self.topic_id_written && !self.folder_is_missing
     }
 
-    /// Writes `partition.metadata` before the first record, so that records on disk always have a topic ID.
+    /// Writes `partition.metadata` before the first record, so that records on disk always have a
+    /// topic ID.
     pub(super) fn write_topic_id(&mut self) -> Result<(), LogError> {
-        let Some(topic_id) = self.topic_id.filter(|_| !self.topic_id_written) else { return Ok(()) };
+        let Some(topic_id) = self.topic_id.filter(|_| !self.topic_id_written) else {
+            return Ok(());
+        };
         let path = self.path(PARTITION_METADATA);
         let temporary = format!("{path}.tmp");
-        let file = self.disk.open(&temporary, OpenMode::Create).map_err(LogError::io(&temporary))?;
-        let written = file.truncate(0).and_then(|()| file.write_at(&format_partition_metadata(topic_id), 0));
+        let file =
+            self.disk.open(&temporary, OpenMode::Create).map_err(LogError::io(&temporary))?;
+        let written =
+            file.truncate(0).and_then(|()| file.write_at(&format_partition_metadata(topic_id), 0));
         written.map_err(LogError::io(&temporary))?;
         self.disk.rename(&temporary, &path).map_err(LogError::io(&path))?;
         self.topic_id_written = true;
@@ -311,7 +343,8 @@ impl Log {
         Ok(())
     }
 
-    /// Loads `leader-epoch-checkpoint`. Returns false if the leader epochs must instead be rebuilt by scanning all batches.
+    /// Loads `leader-epoch-checkpoint`. Returns false if the leader epochs must instead be rebuilt
+    /// by scanning all batches.
     fn load_epochs(
         &mut self,
         swept: &DirectoryContents,
@@ -326,16 +359,19 @@ impl Log {
         };
         let entries = bytes.and_then(|bytes| parse_epochs(&bytes).ok());
         if let Some(epochs) = entries.and_then(LeaderEpochs::from_entries) {
-            // Do not trust an empty leader epoch checkpoint in a log with segments, because it results from an incomplete write.
+            // Do not trust an empty leader epoch checkpoint in a log with segments, because it
+            // results from an incomplete write.
             let empty = epochs.entries().is_empty() && !self.segments.is_empty();
             self.epochs = epochs;
             if !empty {
                 return Ok(true);
             }
         }
-        // No separate scan for leader epochs is needed if recovery starts at the first batch, because recovery then collects them all.
+        // No separate scan for leader epochs is needed if recovery starts at the first batch,
+        // because recovery then collects them all.
         let first = self.segments.first().map(|first| first.base());
-        let walked = !context.clean_shutdown && first.is_some_and(|first| context.recovery_point <= first);
+        let walked =
+            !context.clean_shutdown && first.is_some_and(|first| context.recovery_point <= first);
         if first.is_none() || walked {
             return Ok(true);
         }
@@ -343,7 +379,8 @@ impl Log {
         Ok(false)
     }
 
-    /// Finds the log end offset: from the last batches after a clean shutdown, otherwise by recovery.
+    /// Finds the log end offset: from the last batches after a clean shutdown, otherwise by
+    /// recovery.
     fn find_end(
         &mut self,
         context: &OpenContext,
@@ -355,8 +392,8 @@ impl Log {
         let Some(active) = self.active().cloned() else {
             self.log_end_offset = self.log_start_offset;
             self.sync = SyncState::starting_at(self.log_end_offset);
-            // Include the parent directory in the next sync: this log was never synced, so its partition directory may not be durable
-            // either.
+            // Include the parent directory in the next sync: this log was never synced, so its
+            // partition directory may not be durable either.
             self.sync.folder_may_be_new();
             return Ok(());
         };
@@ -372,15 +409,18 @@ impl Log {
         } else {
             let mut first = self.segment_for(recovery_point);
             if first > 0 && self.segments[first].base() == recovery_point {
-                // Also recover the previous segment: its records are durable, but the file changes made when it was rolled may not be.
+                // Also recover the previous segment: its records are durable, but the file changes
+                // made when it was rolled may not be.
                 first -= 1;
             }
             if epochs_trusted {
-                // Drop leader epoch entries after the recovery point: the file dates from the last checkpoint, and their records may have
-                // been truncated since. Keep the epochs of remote records, which were stored before their local segments were deleted.
+                // Drop leader epoch entries after the recovery point: the file dates from the last
+                // checkpoint, and their records may have been truncated since. Keep the epochs of
+                // remote records, which were stored before their local segments were deleted.
                 let remote_end =
                     if self.has_remote_prefix() { self.local_start_offset() } else { Offset::ZERO };
-                self.epochs.truncate_from_end(recovery_point.max(self.compacted_to).max(remote_end));
+                self.epochs
+                    .truncate_from_end(recovery_point.max(self.compacted_to).max(remote_end));
             } else {
                 self.collect_epochs(first)?;
             }
@@ -390,8 +430,8 @@ impl Log {
             self.sync.truncated(self.log_end_offset);
             let covered = active.base() < recovery_point && self.log_end_offset <= recovery_point;
             if !covered || !report.is_quiet() {
-                // Include directory entries and leader epochs in the next sync, because changes after the recovery point may never have
-                // been synced.
+                // Include directory entries and leader epochs in the next sync, because changes
+                // after the recovery point may never have been synced.
                 self.sync.folder_may_be_new();
                 self.sync.names_changed();
                 self.sync.epochs_changed();
@@ -423,8 +463,9 @@ impl Log {
                 next_base,
                 now_ms: context.now_ms,
             };
-            let found = segment
-                .recover(&task, &mut |header| epochs.add_batch(header.leader_epoch, header.base_offset))?;
+            let found = segment.recover(&task, &mut |header| {
+                epochs.add_batch(header.leader_epoch, header.base_offset)
+            })?;
             report.scanned_bytes += found.scanned;
             self.log_end_offset = found.end_offset;
             if found.rebuilt && recovery_point > segment.base() {
@@ -443,7 +484,8 @@ impl Log {
             if next_base.is_some() {
                 segment.seal()?;
                 self.sync.sealed(segment.clone());
-                // Close each recovered segment, because the number of segments may exceed the open file limit.
+                // Close each recovered segment, because the number of segments may exceed the open
+                // file limit.
                 segment.close()?;
             }
         }
@@ -451,7 +493,8 @@ impl Log {
         Ok(())
     }
 
-    /// If the log start offset is above the log end offset, empties the log and restarts it at the log start offset.
+    /// If the log start offset is above the log end offset, empties the log and restarts it at the
+    /// log start offset.
     fn restart_if_below_log_start(
         &mut self,
         context: &OpenContext,
@@ -471,10 +514,11 @@ impl Log {
     fn collect_epochs(&mut self, count: usize) -> Result<(), LogError> {
         let mut epochs = EpochRecovery::new(LeaderEpochs::default());
         for segment in &self.segments[..count] {
-            let mut see = |header: &BatchHeader, _: &mut dyn FnMut() -> Result<Vec<u8>, LogError>| {
-                epochs.add_batch(header.leader_epoch, header.base_offset);
-                Ok(())
-            };
+            let mut see =
+                |header: &BatchHeader, _: &mut dyn FnMut() -> Result<Vec<u8>, LogError>| {
+                    epochs.add_batch(header.leader_epoch, header.base_offset);
+                    Ok(())
+                };
             segment.with_temporary_handles(|| segment.walk(Offset::ZERO, &mut see))?;
         }
         self.epochs = epochs.finish();

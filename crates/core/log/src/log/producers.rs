@@ -22,12 +22,14 @@ impl Log {
             Some((offset, FileKind::Snapshot, Stage::Final)) => Some(offset),
             _ => None,
         };
-        let mut offsets: Vec<Offset> = entries.iter().filter_map(|entry| snapshot(&entry.name)).collect();
+        let mut offsets: Vec<Offset> =
+            entries.iter().filter_map(|entry| snapshot(&entry.name)).collect();
         offsets.sort_unstable_by(|a, b| b.cmp(a));
         Ok(offsets)
     }
 
-    /// The producer state of the newest valid snapshot at or below `limit`, or else an empty state at the first segment.
+    /// The producer state of the newest valid snapshot at or below `limit`, or else an empty state
+    /// at the first segment.
     fn newest_snapshot(&self, limit: Offset, now_ms: i64) -> Result<ProducerState, LogError> {
         let first = self.segments.first().map_or(self.log_end_offset, |first| first.base());
         for offset in self.snapshots()? {
@@ -44,7 +46,8 @@ impl Log {
                     let expiration = self.config.producer_id_expiration_ms;
                     return Ok(ProducerState::from_snapshot(offset, entries, now_ms, expiration));
                 }
-                // Delete the corrupt snapshot, unless this is a read-only view: the live log may still be writing the file.
+                // Delete the corrupt snapshot, unless this is a read-only view: the live log may
+                // still be writing the file.
                 Err(_) if self.is_writable() => self.remove_if_there(&path)?,
                 Err(_) => {}
             }
@@ -52,19 +55,25 @@ impl Log {
         Ok(ProducerState::starting_at(first))
     }
 
-    /// Loads the producer state snapshot at exactly `offset`, if there is one. `offset` must be after the first segment's base offset.
+    /// Loads the producer state snapshot at exactly `offset`, if there is one. `offset` must be
+    /// after the first segment's base offset.
     pub(super) fn snapshot_at(&self, offset: Offset) -> Result<Option<ProducerState>, LogError> {
-        Ok(Some(self.newest_snapshot(offset, i64::MIN)?).filter(|state| state.map_end_offset() == offset))
+        Ok(Some(self.newest_snapshot(offset, i64::MIN)?)
+            .filter(|state| state.map_end_offset() == offset))
     }
 
     /// The producer state at `end`, from the newest snapshot and the batches after it.
-    pub(super) fn load_producers(&self, end: Offset, now_ms: i64) -> Result<ProducerState, LogError> {
+    pub(super) fn load_producers(
+        &self,
+        end: Offset,
+        now_ms: i64,
+    ) -> Result<ProducerState, LogError> {
         let state = self.newest_snapshot(end, now_ms)?;
         Ok(self.replay(state, end)?.0)
     }
 
-    /// Replays the log's batches into the producer `state`, from the offset that it has reached up to `end`. Returns the new state and
-    /// the transactions aborted in that range.
+    /// Replays the log's batches into the producer `state`, from the offset that it has reached up
+    /// to `end`. Returns the new state and the transactions aborted in that range.
     pub(super) fn replay(
         &self,
         mut state: ProducerState,
@@ -79,26 +88,34 @@ impl Log {
             if segment.base() >= end {
                 break;
             }
-            let mut see = |header: &BatchHeader, batch: &mut dyn FnMut() -> Result<Vec<u8>, LogError>| {
-                if header.base_offset < from || header.base_offset >= end || !header.has_producer_id() {
-                    return Ok(());
-                }
-                // Only control batches must be read in full; for the others the header is enough.
-                let whole = if header.is_control() { batch()? } else { Vec::new() };
-                aborted.append(&mut take_in(&mut state, header, &whole));
-                Ok(())
-            };
+            let mut see =
+                |header: &BatchHeader, batch: &mut dyn FnMut() -> Result<Vec<u8>, LogError>| {
+                    if header.base_offset < from
+                        || header.base_offset >= end
+                        || !header.has_producer_id()
+                    {
+                        return Ok(());
+                    }
+                    // Only control batches must be read in full; for the others the header is
+                    // enough.
+                    let whole = if header.is_control() { batch()? } else { Vec::new() };
+                    aborted.append(&mut take_in(&mut state, header, &whole));
+                    Ok(())
+                };
             segment.with_temporary_handles(|| segment.walk(from, &mut see))?;
             if let Some(missing) = segment.missing().filter(|missing| missing.end <= end) {
                 let snapshot = self.snapshot_at(missing.end)?;
-                aborted.append(&mut state.skip_missing(missing.start.max(from)..missing.end, snapshot));
+                aborted.append(
+                    &mut state.skip_missing(missing.start.max(from)..missing.end, snapshot),
+                );
             }
         }
         aborted.append(&mut state.commit(Update::default(), end));
         Ok((state, aborted))
     }
 
-    /// Loads the producer state when the log is opened, and corrects the transaction indexes that recovery could not trust.
+    /// Loads the producer state when the log is opened, and corrects the transaction indexes that
+    /// recovery could not trust.
     pub(super) fn open_producers(
         &mut self,
         context: &OpenContext,
@@ -109,12 +126,14 @@ impl Log {
             return Ok(());
         }
         let end = self.log_end_offset;
-        // After a crash, trust only durable producer snapshots: those up to the recovery point, and the first segment's, which was synced
-        // before earlier segments were deleted.
+        // After a crash, trust only durable producer snapshots: those up to the recovery point, and
+        // the first segment's, which was synced before earlier segments were deleted.
         let first = self.segments[self.segment_for(self.log_start_offset)].base();
-        let limit = if context.clean_shutdown { end } else { end.min(context.recovery_point.max(first)) };
+        let limit =
+            if context.clean_shutdown { end } else { end.min(context.recovery_point.max(first)) };
         if !context.clean_shutdown {
-            // Delete producer snapshots above the durable limit, because they may describe records that were lost in a power failure.
+            // Delete producer snapshots above the durable limit, because they may describe records
+            // that were lost in a power failure.
             self.remove_snapshots(|offset| offset > limit)?;
         }
         let mut state = self.newest_snapshot(limit, context.now_ms)?;
@@ -139,16 +158,17 @@ impl Log {
         self.remove_stray_snapshots()
     }
 
-    /// Replaces the transaction index entries for abort markers at or after `from` with `replayed`. If `power_lost`, even an index that
-    /// reads correctly is not trusted, because it may be correct only in the page cache.
+    /// Replaces the transaction index entries for abort markers at or after `from` with `replayed`.
+    /// If `power_lost`, even an index that reads correctly is not trusted, because it may be
+    /// correct only in the page cache.
     fn reconcile_transaction_indexes(
         &self,
         from: Offset,
         replayed: &[AbortedTransaction],
         power_lost: bool,
     ) -> Result<(), LogError> {
-        // Also check the segment that ends at `from`, because its transaction index may list abort markers that have since been
-        // truncated.
+        // Also check the segment that ends at `from`, because its transaction index may list abort
+        // markers that have since been truncated.
         for index in self.segment_for(from + -1)..self.segments.len() {
             let segment = &self.segments[index];
             let end = self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base());
@@ -175,7 +195,10 @@ impl Log {
     }
 
     /// Builds a segment's transaction index again, from the newest snapshot before it.
-    pub(super) fn rebuild_aborted(&self, index: usize) -> Result<Vec<AbortedTransaction>, LogError> {
+    pub(super) fn rebuild_aborted(
+        &self,
+        index: usize,
+    ) -> Result<Vec<AbortedTransaction>, LogError> {
         let segment = &self.segments[index];
         let end = self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base());
         let state = self.newest_snapshot(segment.base(), i64::MIN)?;
@@ -185,12 +208,14 @@ impl Log {
         Ok(aborted)
     }
 
-    /// Removes the snapshots above the log end offset, and those that are neither at a segment's base offset nor the newest.
+    /// Removes the snapshots above the log end offset, and those that are neither at a segment's
+    /// base offset nor the newest.
     fn remove_stray_snapshots(&self) -> Result<(), LogError> {
         let snapshots = self.snapshots()?;
         let newest = snapshots.iter().find(|offset| **offset <= self.log_end_offset).copied();
         for offset in snapshots {
-            let of_segment = self.segments.binary_search_by_key(&offset, |segment| segment.base()).is_ok();
+            let of_segment =
+                self.segments.binary_search_by_key(&offset, |segment| segment.base()).is_ok();
             if offset > self.log_end_offset || !(of_segment || Some(offset) == newest) {
                 self.remove_if_there(&self.path(&file_name(offset, FileKind::Snapshot)))?;
             }
@@ -207,8 +232,8 @@ impl Log {
     }
 
     pub(super) fn write_snapshot_of(&mut self, state: &mut ProducerState) -> Result<(), LogError> {
-        // Skip the producer snapshot if the batches just before its offset are missing from the log. Recovery would wrongly assume that
-        // the snapshot covers them.
+        // Skip the producer snapshot if the batches just before its offset are missing from the
+        // log. Recovery would wrongly assume that the snapshot covers them.
         let offset = state.map_end_offset();
         if self.damage().iter().any(|it| it.is_missing() && it.offsets.end == offset) {
             return Ok(());
@@ -230,8 +255,9 @@ impl Log {
         Ok(())
     }
 
-    /// Ensures that a producer snapshot exists at `base` before the earlier segments are deleted, since it becomes the only record of
-    /// their producers. Returns its path; the caller must sync it before deleting their files.
+    /// Ensures that a producer snapshot exists at `base` before the earlier segments are deleted,
+    /// since it becomes the only record of their producers. Returns its path; the caller must sync
+    /// it before deleting their files.
     pub(super) fn keep_producers(&mut self, base: Offset) -> Result<Option<String>, LogError> {
         let mut state = self.newest_snapshot(base, i64::MIN)?;
         if state.map_end_offset() < base {
@@ -244,11 +270,17 @@ impl Log {
 }
 
 /// Applies one batch of the log to the producer state.
-fn take_in(state: &mut ProducerState, header: &BatchHeader, whole: &[u8]) -> Vec<AbortedTransaction> {
+fn take_in(
+    state: &mut ProducerState,
+    header: &BatchHeader,
+    whole: &[u8],
+) -> Vec<AbortedTransaction> {
     let mut update = Update::default();
     let checked = if header.is_control() {
         match BatchView::parse(whole) {
-            Ok(batch) => check_producers(state, &mut update, &batch, header, Origin::Replication, -1),
+            Ok(batch) => {
+                check_producers(state, &mut update, &batch, header, Origin::Replication, -1)
+            }
             Err(_) => Ok(()),
         }
     } else {

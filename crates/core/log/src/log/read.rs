@@ -26,7 +26,8 @@ pub struct LogSlice {
     pub base_offset: Offset,
     /// Base offset of the segment that contains the slice.
     pub segment_base_offset: Offset,
-    /// An offset that is larger than those of all records in the slice: where a search for aborted transactions ends.
+    /// An offset that is larger than those of all records in the slice: where a search for aborted
+    /// transactions ends.
     pub end_offset_bound: Offset,
 }
 
@@ -35,10 +36,11 @@ pub struct LogSlice {
 pub struct Found {
     /// The batches that fit the size limit; `None` if the first one does not.
     pub slice: Option<LogSlice>,
-    /// Bytes from the first batch to the read's upper bound or the end of the segment, ignoring the size limit.
+    /// Bytes from the first batch to the read's upper bound or the end of the segment, ignoring the
+    /// size limit.
     pub available: u64,
-    /// Whether a later segment has more data below the upper bound. A read never spans segments, so waiting for new records would not
-    /// make it larger.
+    /// Whether a later segment has more data below the upper bound. A read never spans segments, so
+    /// waiting for new records would not make it larger.
     pub goes_on: bool,
 }
 
@@ -58,7 +60,8 @@ pub struct ReadPlan {
 }
 
 impl Log {
-    /// Plans a read from `from` up to `upper` (the high watermark or last stable offset). `None` if that range is empty.
+    /// Plans a read from `from` up to `upper` (the high watermark or last stable offset). `None` if
+    /// that range is empty.
     ///
     /// # Errors
     /// `OffsetOutOfRange` outside of the local start and end offset.
@@ -88,8 +91,9 @@ impl Log {
         }))
     }
 
-    /// Reads up to `max_bytes` of whole batches below `upper`, starting with the one that contains `from`. With `min_one`, the first
-    /// batch is returned even if it is larger. `None` if there is no batch to return.
+    /// Reads up to `max_bytes` of whole batches below `upper`, starting with the one that contains
+    /// `from`. With `min_one`, the first batch is returned even if it is larger. `None` if there is
+    /// no batch to return.
     ///
     /// # Errors
     /// See [`ReadError`].
@@ -106,7 +110,8 @@ impl Log {
         }
     }
 
-    /// The aborted transactions with records between `from` and `upper`, by first offset, for a `read_committed` Fetch response.
+    /// The aborted transactions with records between `from` and `upper`, by first offset, for a
+    /// `read_committed` Fetch response.
     ///
     /// # Errors
     /// I/O errors.
@@ -119,13 +124,16 @@ impl Log {
         let segments = self.segments.clone();
         let first = if segments.is_empty() { 0 } else { self.segment_for(from) };
         for (index, segment) in segments.iter().enumerate().skip(first) {
-            let complete = match segment.collect_aborted(from, upper, &mut found, ReadMode::MayWait)? {
-                Some(complete) => complete,
-                None => {
-                    self.rebuild_aborted(index)?;
-                    segment.collect_aborted(from, upper, &mut found, ReadMode::MayWait)?.unwrap_or(false)
-                }
-            };
+            let complete =
+                match segment.collect_aborted(from, upper, &mut found, ReadMode::MayWait)? {
+                    Some(complete) => complete,
+                    None => {
+                        self.rebuild_aborted(index)?;
+                        segment
+                            .collect_aborted(from, upper, &mut found, ReadMode::MayWait)?
+                            .unwrap_or(false)
+                    }
+                };
             if complete {
                 break;
             }
@@ -134,11 +142,13 @@ impl Log {
         Ok(found)
     }
 
-    /// A read-only view of the log without its active segment. It lets [`Log::aborted_transactions`] read whole segments to rebuild
-    /// their indexes without blocking the live log.
+    /// A read-only view of the log without its active segment. It lets
+    /// [`Log::aborted_transactions`] read whole segments to rebuild their indexes without blocking
+    /// the live log.
     #[must_use]
     pub fn sealed(&self) -> Log {
-        let mut sealed = Log::empty(self.disk.clone(), &self.dir, self.config.clone(), self.active_since_ms);
+        let mut sealed =
+            Log::empty(self.disk.clone(), &self.dir, self.config.clone(), self.active_since_ms);
         let mut segments = Vec::clone(&self.segments);
         sealed.log_end_offset = segments.pop().map_or(self.log_end_offset, |active| active.base());
         sealed.log_start_offset = self.log_start_offset.min(sealed.log_end_offset);
@@ -162,14 +172,16 @@ impl ReadPlan {
         ReadPlan { skips_missing, ..self }
     }
 
-    /// Fails if one of these aborted transactions ends in a segment with missing batches, because it may appear aborted only through the
-    /// loss of its commit marker.
+    /// Fails if one of these aborted transactions ends in a segment with missing batches, because
+    /// it may appear aborted only through the loss of its commit marker.
     ///
     /// # Errors
     /// [`LogError::Damaged`], unless the read skips missing batches.
     pub fn check_markers(&self, aborted: &[AbortedTransaction]) -> Result<(), LogError> {
-        for marker in aborted.iter().map(|entry| entry.last_offset).filter(|_| !self.skips_missing) {
-            let index = self.segments.partition_point(|segment| segment.base() <= marker).saturating_sub(1);
+        for marker in aborted.iter().map(|entry| entry.last_offset).filter(|_| !self.skips_missing)
+        {
+            let index =
+                self.segments.partition_point(|segment| segment.base() <= marker).saturating_sub(1);
             if let Some(damage) = self.segments[index].damage().pop()
                 && damage.is_missing()
             {
@@ -185,8 +197,9 @@ impl ReadPlan {
         Ok(if index + 1 == self.segments.len() { size.min(self.active_size) } else { size })
     }
 
-    /// Returns the aborted transactions that overlap a log slice read with this read plan; see [`Log::aborted_transactions`]. Returns
-    /// `None` if a transaction index must be rebuilt first, which requires access to the log itself.
+    /// Returns the aborted transactions that overlap a log slice read with this read plan; see
+    /// [`Log::aborted_transactions`]. Returns `None` if a transaction index must be rebuilt first,
+    /// which requires access to the log itself.
     ///
     /// # Errors
     /// As [`ReadPlan::resolve`].
@@ -196,9 +209,15 @@ impl ReadPlan {
         mode: ReadMode,
     ) -> Result<Option<Vec<AbortedTransaction>>, LogError> {
         let mut found = Vec::new();
-        let first = self.segments.partition_point(|segment| segment.base() < slice.segment_base_offset);
+        let first =
+            self.segments.partition_point(|segment| segment.base() < slice.segment_base_offset);
         for segment in &self.segments[first..] {
-            match segment.collect_aborted(slice.base_offset, slice.end_offset_bound, &mut found, mode)? {
+            match segment.collect_aborted(
+                slice.base_offset,
+                slice.end_offset_bound,
+                &mut found,
+                mode,
+            )? {
                 Some(true) => break,
                 Some(false) => {}
                 None => return Ok(None),
@@ -208,41 +227,58 @@ impl ReadPlan {
         Ok(Some(found))
     }
 
-    /// Whether the slice's segment has been replaced. If so, the log may no longer list all aborted transactions of the slice.
+    /// Whether the slice's segment has been replaced. If so, the log may no longer list all aborted
+    /// transactions of the slice.
     #[must_use]
     pub fn is_outdated(&self, slice: &LogSlice) -> bool {
-        let at = self.segments.binary_search_by_key(&slice.segment_base_offset, |segment| segment.base());
+        let at = self
+            .segments
+            .binary_search_by_key(&slice.segment_base_offset, |segment| segment.base());
         at.is_ok_and(|at| self.segments[at].is_retired())
     }
 
     /// Resolves the read to a file region; see [`Log::read`].
     ///
     /// # Errors
-    /// I/O errors; [`LogError::Damaged`] for known damage and [`LogError::Corrupt`] for new damage; a cache miss
-    /// ([`LogError::is_not_cached`]) in [`ReadMode::CachedOnly`]; [`LogError::Replaced`] if the log has changed and the read must be
-    /// planned again.
-    pub fn resolve(&self, max_bytes: u64, min_one: bool, mode: ReadMode) -> Result<Found, LogError> {
+    /// I/O errors; [`LogError::Damaged`] for known damage and [`LogError::Corrupt`] for new damage;
+    /// a cache miss ([`LogError::is_not_cached`]) in [`ReadMode::CachedOnly`];
+    /// [`LogError::Replaced`] if the log has changed and the read must be planned again.
+    pub fn resolve(
+        &self,
+        max_bytes: u64,
+        min_one: bool,
+        mode: ReadMode,
+    ) -> Result<Found, LogError> {
         for index in self.first..self.segments.len() {
             let segment = &self.segments[index];
             let size = self.size_of(index)?;
             let Integrity { damage, fresh_from } = segment.integrity(self.from);
             let damage = damage.filter(|damage| !(self.skips_missing && damage.is_missing()));
-            let next_base = self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base());
+            let next_base =
+                self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base());
             let verify = |first_offset: Offset, start: u64, end: u64| {
                 let is_fresh = fresh_from.is_some_and(|fresh_from| start >= fresh_from);
                 match self.verification {
                     Verification::None => Ok(()),
                     Verification::ByAge if is_fresh => Ok(()),
                     verification => {
-                        let bounds = Bounds { size, end_offset: next_base, epochs: self.epochs.clone() };
-                        segment.verify(self.from..first_offset, start..end, bounds, (verification, mode))
+                        let bounds =
+                            Bounds { size, end_offset: next_base, epochs: self.epochs.clone() };
+                        segment.verify(
+                            self.from..first_offset,
+                            start..end,
+                            bounds,
+                            (verification, mode),
+                        )
                     }
                 }
             };
             let readable = damage.as_ref().map_or(size, |damage| damage.bytes.start.min(size));
-            let Some(first) = segment.locate(self.from, size, mode)?.filter(|it| it.position < readable)
+            let Some(first) =
+                segment.locate(self.from, size, mode)?.filter(|it| it.position < readable)
             else {
-                // No batch was found, so verify the segment's tail: a corrupt batch offset must not be mistaken for a compaction gap.
+                // No batch was found, so verify the segment's tail: a corrupt batch offset must not
+                // be mistaken for a compaction gap.
                 verify(next_base, readable, readable)?;
                 match damage {
                     Some(damage) => return Err(LogError::Damaged(Box::new(damage))),
@@ -253,11 +289,14 @@ impl ReadPlan {
                 verify(first.header.base_offset, first.position, first.position)?;
                 break;
             }
-            let cut = if self.upper < next_base { segment.locate(self.upper, size, mode)? } else { None };
+            let cut =
+                if self.upper < next_base { segment.locate(self.upper, size, mode)? } else { None };
             let limit = cut.map_or(size, |cut| cut.position).clamp(first.position, readable);
             let goes_on = self.upper > damage.map_or(next_base, |damage| damage.offsets.start);
             let found = Found { slice: None, available: limit - first.position, goes_on };
-            let Some(end) = end(segment, &first, limit, max_bytes, min_one, mode)? else { return Ok(found) };
+            let Some(end) = end(segment, &first, limit, max_bytes, min_one, mode)? else {
+                return Ok(found);
+            };
             verify(first.header.base_offset, first.position, end)?;
             let bound = if end == size { None } else { segment.offset_after(end, mode)? };
             let slice = LogSlice {
@@ -274,9 +313,10 @@ impl ReadPlan {
     }
 }
 
-/// Returns the file position after the last whole batch that fits into `max_bytes`. If the first batch does not fit, returns its end if
-/// `min_one` is set, and otherwise `None`. Partial batches are excluded, because a client would mistake one for an oversized record, and
-/// it would use response space that other partitions need.
+/// Returns the file position after the last whole batch that fits into `max_bytes`. If the first
+/// batch does not fit, returns its end if `min_one` is set, and otherwise `None`. Partial batches
+/// are excluded, because a client would mistake one for an oversized record, and it would use
+/// response space that other partitions need.
 fn end(
     segment: &Segment,
     first: &Located,

@@ -1,8 +1,9 @@
 //! Deletion of the oldest segments of a log.
 //!
-//! Under the log's lock, segments are only removed from memory ([`Log::delete_segments`]). Their files are handled without the lock
-//! ([`Removal`]): renamed, oldest first, and deleted after a delay for readers. After a crash, files that were not yet renamed are
-//! loaded as segments again, and are never followed by a gap.
+//! Under the log's lock, segments are only removed from memory ([`Log::delete_segments`]). Their
+//! files are handled without the lock ([`Removal`]): renamed, oldest first, and deleted after a
+//! delay for readers. After a crash, files that were not yet renamed are loaded as segments again,
+//! and are never followed by a gap.
 
 use std::io;
 use std::sync::Arc;
@@ -35,8 +36,9 @@ pub struct Removal {
 }
 
 impl Removal {
-    /// Renames the segment files to `.deleted`, so that startup does not load them, and deletes their producer snapshots. Syncs after
-    /// each segment, so that a segment restored by a power loss is never followed by a gap.
+    /// Renames the segment files to `.deleted`, so that startup does not load them, and deletes
+    /// their producer snapshots. Syncs after each segment, so that a segment restored by a power
+    /// loss is never followed by a gap.
     ///
     /// # Errors
     /// The first I/O error. Segments that were not renamed are loaded again at the next startup.
@@ -50,8 +52,8 @@ impl Removal {
         }
         manifest.remove(..self.first_left).map_err(LogError::into_io)?;
         for files in &self.files {
-            // Sync the directory before renaming each segment's files for deletion. If all old segments are deleted, the first sync also
-            // makes the new active segment durable.
+            // Sync the directory before renaming each segment's files for deletion. If all old
+            // segments are deleted, the first sync also makes the new active segment durable.
             disk.sync_dir(&self.dir)?;
             for path in files {
                 match disk.rename(path, &deleted(path)) {
@@ -74,7 +76,8 @@ impl Removal {
     /// Deletes the files of the removed segments, which were renamed to `.deleted` earlier.
     ///
     /// # Errors
-    /// The first I/O error; the remaining files are still attempted. The next startup deletes any that are left.
+    /// The first I/O error; the remaining files are still attempted. The next startup deletes any
+    /// that are left.
     pub fn remove(&self, disk: &dyn Disk) -> io::Result<()> {
         let mut result = Ok(());
         for path in self.files.iter().flatten() {
@@ -108,11 +111,12 @@ fn remove(disk: &dyn Disk, path: &str) -> io::Result<()> {
 }
 
 impl Log {
-    /// Removes up to `count` of the oldest segments and advances the log start offset. Only durable segments are removed: if a power
-    /// loss restored a torn one, recovery would truncate everything after it. Rolls first if the active segment is included. The
-    /// [`Removal`] deletes the files without the log's lock; until they are renamed, the log must not be truncated or closed for a
-    /// clean shutdown, or a gap could follow them. Removes nothing while compaction is swapping segments. Reads that were planned on
-    /// removed segments must be retried.
+    /// Removes up to `count` of the oldest segments and advances the log start offset. Only durable
+    /// segments are removed: if a power loss restored a torn one, recovery would truncate
+    /// everything after it. Rolls first if the active segment is included. The [`Removal`] deletes
+    /// the files without the log's lock; until they are renamed, the log must not be truncated or
+    /// closed for a clean shutdown, or a gap could follow them. Removes nothing while compaction is
+    /// swapping segments. Reads that were planned on removed segments must be retried.
     ///
     /// # Errors
     /// I/O errors; no segment is removed in that case.
@@ -123,7 +127,11 @@ impl Log {
     }
 
     /// Removes segments as [`Log::delete_segments`] does, but keeps the log start offset.
-    pub(super) fn delete_local_segments(&mut self, count: usize, now_ms: i64) -> Result<Removal, LogError> {
+    pub(super) fn delete_local_segments(
+        &mut self,
+        count: usize,
+        now_ms: i64,
+    ) -> Result<Removal, LogError> {
         self.check_poison()?;
         let durable = self.durable_offset();
         if count >= self.segments.len() && self.log_end_offset <= durable {
@@ -145,14 +153,16 @@ impl Log {
         let gone: Vec<Arc<Segment>> = Arc::make_mut(&mut self.segments).drain(..count).collect();
         const KINDS: [FileKind; 4] =
             [FileKind::Log, FileKind::Index, FileKind::TimeIndex, FileKind::TransactionIndex];
-        removal.files = gone.iter().map(|segment| KINDS.map(|kind| segment.path(kind)).to_vec()).collect();
+        removal.files =
+            gone.iter().map(|segment| KINDS.map(|kind| segment.path(kind)).to_vec()).collect();
         gone.iter().for_each(|segment| segment.retire());
         self.sync.deleted(start);
         Ok(removal)
     }
 
-    /// Advances the log start offset to `offset`, which must not exceed the high watermark, and returns whether it changed. Deletes no
-    /// file; see [`Log::delete_segments`]. The caller writes the new offset to `log-start-offset-checkpoint`.
+    /// Advances the log start offset to `offset`, which must not exceed the high watermark, and
+    /// returns whether it changed. Deletes no file; see [`Log::delete_segments`]. The caller writes
+    /// the new offset to `log-start-offset-checkpoint`.
     ///
     /// # Errors
     /// [`LogError::Poisoned`] after an earlier failure.

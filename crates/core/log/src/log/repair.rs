@@ -1,5 +1,5 @@
-//! Repairs a damaged range of the log with batches fetched from another replica. No valid batch is modified, so the replica can stay in
-//! the ISR.
+//! Repairs a damaged range of the log with batches fetched from another replica. No valid batch is
+//! modified, so the replica can stay in the ISR.
 //!
 //! | fetched batches | repair | after a crash |
 //! |---|---|---|
@@ -28,15 +28,16 @@ use crate::segment::sync::SyncKind;
 /// Size of the copy buffer in bytes.
 const CHUNK_BYTES: u64 = 1 << 20;
 
-/// A planned repair of one damaged range of a log segment, with the segment and manifest that it changes.
+/// A planned repair of one damaged range of a log segment, with the segment and manifest that it
+/// changes.
 pub struct Repair {
     disk: Arc<dyn Disk>,
     dir: Arc<str>,
     segment: Arc<Segment>,
     manifest: Arc<Manifest>,
     damage: Damage,
-    /// The end offset of the damaged segment if the repair may replace that segment, which requires it to be closed and below the
-    /// recovery point; otherwise `None`.
+    /// The end offset of the damaged segment if the repair may replace that segment, which requires
+    /// it to be closed and below the recovery point; otherwise `None`.
     replaceable_to: Option<Offset>,
     compacted_to: Offset,
 }
@@ -72,8 +73,8 @@ pub enum RepairError {
 /// Batches fetched from another replica to replace a damaged range of the log.
 struct Patch<'a> {
     bytes: &'a [u8],
-    /// The offset from which the repair must fetch more batches from the other replica; `None` if the fetched batches cover the damaged
-    /// range.
+    /// The offset from which the repair must fetch more batches from the other replica; `None` if
+    /// the fetched batches cover the damaged range.
     continues_at: Option<Offset>,
 }
 
@@ -111,7 +112,8 @@ impl Log {
     pub fn plan_repair(&self, offset: Offset) -> Option<Repair> {
         let index = self.segment_for(offset);
         let segment = self.segments.get(index)?.clone();
-        let damage = segment.damage().into_iter().find(|damage| damage.offsets.contains(&offset))?;
+        let damage =
+            segment.damage().into_iter().find(|damage| damage.offsets.contains(&offset))?;
         let next_base = self.segments.get(index + 1).map(|next| next.base());
         Some(Repair {
             disk: self.disk.clone(),
@@ -124,15 +126,22 @@ impl Log {
         })
     }
 
-    /// Replaces the `.log` file of the segment `old` by renaming the file `copy` over it. Reads that had already selected the old segment
-    /// must be retried.
-    fn install_copy(&mut self, old: &Arc<Segment>, copy: &str, damage: Vec<Damage>) -> Result<(), LogError> {
+    /// Replaces the `.log` file of the segment `old` by renaming the file `copy` over it. Reads
+    /// that had already selected the old segment must be retried.
+    fn install_copy(
+        &mut self,
+        old: &Arc<Segment>,
+        copy: &str,
+        damage: Vec<Damage>,
+    ) -> Result<(), LogError> {
         self.check_poison()?;
         old.retire();
         let path = old.path(FileKind::Log);
         let indexes = [FileKind::Index, FileKind::TimeIndex];
-        let removed = indexes.into_iter().try_for_each(|kind| self.remove_if_there(&old.path(kind)));
-        if let Err(error) = removed.and_then(|()| self.disk.rename(copy, &path).map_err(LogError::io(&path)))
+        let removed =
+            indexes.into_iter().try_for_each(|kind| self.remove_if_there(&old.path(kind)));
+        if let Err(error) =
+            removed.and_then(|()| self.disk.rename(copy, &path).map_err(LogError::io(&path)))
         {
             self.poison(&error.to_string());
             return Err(LogError::Poisoned(error.to_string()));
@@ -152,8 +161,9 @@ impl Repair {
         &self.damage
     }
 
-    /// Durably repairs a damaged offset range with `fetched`, the batches that another replica returned for the range's first offset.
-    /// Truncation, retention, compaction and syncs of the log must have been blocked since the repair was planned.
+    /// Durably repairs a damaged offset range with `fetched`, the batches that another replica
+    /// returned for the range's first offset. Truncation, retention, compaction and syncs of the
+    /// log must have been blocked since the repair was planned.
     ///
     /// # Errors
     /// I/O errors.
@@ -190,9 +200,10 @@ impl Repair {
 
     fn append(&self, patch: &Patch<'_>, with_log: WithLog<'_>) -> Result<Repaired, LogError> {
         let Repair { segment, manifest, damage: Damage { bytes, offsets, .. }, .. } = self;
-        // Mark the segment as incomplete in the manifest first. Otherwise a partly repaired file that happens to have the expected size
-        // would look complete.
-        manifest.update(|entries| entries.extend([(segment.base(), Entry::new(Size::Incomplete))]))?;
+        // Mark the segment as incomplete in the manifest first. Otherwise a partly repaired file
+        // that happens to have the expected size would look complete.
+        manifest
+            .update(|entries| entries.extend([(segment.base(), Entry::new(Size::Incomplete))]))?;
         segment.replace_tail(bytes.start, patch.bytes)?;
         if let Some(offset) = patch.continues_at {
             return segment.set_missing(offset..offsets.end).map(|()| Repaired::Partly);
@@ -216,8 +227,8 @@ impl Repair {
         manifest.insert(segment).map(|()| Repaired::Completely)
     }
 
-    /// The segment's damaged ranges that remain after the fetched batches are written. `new_end` is the new position of the bytes that
-    /// followed the repaired range.
+    /// The segment's damaged ranges that remain after the fetched batches are written. `new_end` is
+    /// the new position of the bytes that followed the repaired range.
     fn remaining(&self, patch: &Patch<'_>, new_end: u64) -> Vec<Damage> {
         let Range { start, end } = self.damage.bytes;
         let after_patch = |mut damage: Damage| {
@@ -232,15 +243,21 @@ impl Repair {
         self.segment.damage().into_iter().filter_map(after_patch).collect()
     }
 
-    fn replace(&self, patch: &Patch<'_>, end_offset: Offset, with_log: WithLog<'_>) -> Result<(), LogError> {
+    fn replace(
+        &self,
+        patch: &Patch<'_>,
+        end_offset: Offset,
+        with_log: WithLog<'_>,
+    ) -> Result<(), LogError> {
         if end_offset > self.compacted_to {
-            // Mark the segment as compacted, because the batches fetched from the other replica may have compaction gaps.
+            // Mark the segment as compacted, because the batches fetched from the other replica may
+            // have compaction gaps.
             note_compacted(self.disk.as_ref(), &self.dir, end_offset)?;
             with_log(&mut |log| log.set_compacted_to(end_offset));
         }
         let Range { start, end } = self.damage.bytes;
-        // If the fetched batches cover only part of the damaged range, insert them before the damaged bytes, which remain to mark the
-        // missing offsets.
+        // If the fetched batches cover only part of the damaged range, insert them before the
+        // damaged bytes, which remain to mark the missing offsets.
         let rest = if patch.continues_at.is_some() { start } else { end };
         let (source, size) = (self.segment.file()?, self.segment.size()?);
         let path = format!("{}.tmp", self.damage.file);
@@ -262,12 +279,16 @@ impl Repair {
         }
         let mut installed = Ok(());
         with_log(&mut |log| {
-            installed = log.install_copy(&self.segment, &path, self.remaining(patch, patch_end + end - rest));
+            installed = log.install_copy(
+                &self.segment,
+                &path,
+                self.remaining(patch, patch_end + end - rest),
+            );
         });
         installed?;
         self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))?;
-        // Rebuild the transaction index, because the fetched batches may have different markers. An index entry without its abort marker
-        // would hide later committed records.
+        // Rebuild the transaction index, because the fetched batches may have different markers. An
+        // index entry without its abort marker would hide later committed records.
         let mut rebuilt = Ok(());
         with_log(&mut |log| {
             let index = log.segment_for(self.segment.base());
@@ -279,7 +300,12 @@ impl Repair {
     }
 }
 
-fn copy(source: &dyn DiskFile, bytes: Range<u64>, target: &dyn DiskFile, to: u64) -> io::Result<()> {
+fn copy(
+    source: &dyn DiskFile,
+    bytes: Range<u64>,
+    target: &dyn DiskFile,
+    to: u64,
+) -> io::Result<()> {
     let mut buffer = vec![0; CHUNK_BYTES.min(bytes.end - bytes.start) as usize];
     for position in bytes.clone().step_by(CHUNK_BYTES as usize) {
         let chunk = &mut buffer[..CHUNK_BYTES.min(bytes.end - position) as usize];

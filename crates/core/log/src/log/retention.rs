@@ -10,15 +10,16 @@ use crate::error::LogError;
 pub enum Reason {
     /// All records of the segments are older than `retention.ms`.
     Time,
-    /// Size-based retention: the log still has at least `retention.bytes` after these segments are deleted.
+    /// Size-based retention: the log still has at least `retention.bytes` after these segments are
+    /// deleted.
     Size,
     /// The segments are entirely below the log start offset.
     Start,
 }
 
 impl Reason {
-    /// The reasons for deleting segments, in the order in which retention checks them: log start offset, size, time. Each check sees only
-    /// the segments that the earlier ones kept.
+    /// The reasons for deleting segments, in the order in which retention checks them: log start
+    /// offset, size, time. Each check sees only the segments that the earlier ones kept.
     pub const ALL: [Reason; 3] = [Reason::Start, Reason::Size, Reason::Time];
 }
 
@@ -29,7 +30,8 @@ pub struct DeletableSegment {
     pub base_offset: Offset,
     /// The size of the segment's batches.
     pub bytes: u64,
-    /// The segment's largest record timestamp, or else its modification time, in milliseconds. Determines its age.
+    /// The segment's largest record timestamp, or else its modification time, in milliseconds.
+    /// Determines its age.
     pub largest_timestamp: i64,
 }
 
@@ -53,8 +55,9 @@ impl Log {
         Ok(most)
     }
 
-    /// The oldest segments that one retention rule can delete now. They must end at or below `high_watermark`, so that the log start
-    /// offset never exceeds it. The time and size rules include the active segment, unless it is empty.
+    /// The oldest segments that one retention rule can delete now. They must end at or below
+    /// `high_watermark`, so that the log start offset never exceeds it. The time and size rules
+    /// include the active segment, unless it is empty.
     ///
     /// # Errors
     /// I/O errors.
@@ -68,11 +71,13 @@ impl Log {
             Reason::Time => self.config.retention_ms < 0,
             Reason::Size => self.config.retention_bytes < 0,
             Reason::Start => {
-                self.log_start_offset <= self.segments.first().map_or(Offset(i64::MAX), |it| it.base())
+                self.log_start_offset
+                    <= self.segments.first().map_or(Offset(i64::MAX), |it| it.base())
             }
         };
         let mut deletable = Vec::new();
-        // Delete nothing if this limit is off, or if older records are in remote storage: the leader must expire those first.
+        // Delete nothing if this limit is off, or if older records are in remote storage: the
+        // leader must expire those first.
         if off || self.has_remote_prefix() {
             return Ok(deletable);
         }
@@ -83,15 +88,19 @@ impl Log {
         for (index, segment) in self.segments.iter().enumerate() {
             let next = self.segments.get(index + 1).map(|next| next.base());
             let bytes = segment.size()?;
-            if next.unwrap_or(self.log_end_offset) > high_watermark || (next.is_none() && bytes == 0) {
+            if next.unwrap_or(self.log_end_offset) > high_watermark
+                || (next.is_none() && bytes == 0)
+            {
                 break;
             }
             let largest_timestamp = segment.largest_timestamp()?;
             let goes = match reason {
                 Reason::Time if bytes == 0 && segment.missing().is_some() => true,
-                // A segment that compaction emptied is aged by its modification time. If that is unknown, it is deletable.
-                Reason::Time => largest_timestamp
-                    .map_or(bytes == 0, |largest| now_ms.saturating_sub(largest) > self.config.retention_ms),
+                // A segment that compaction emptied is aged by its modification time. If that is
+                // unknown, it is deletable.
+                Reason::Time => largest_timestamp.map_or(bytes == 0, |largest| {
+                    now_ms.saturating_sub(largest) > self.config.retention_ms
+                }),
                 Reason::Size => bytes <= over,
                 Reason::Start => next.is_some_and(|next| next <= self.log_start_offset),
             };
@@ -100,10 +109,14 @@ impl Log {
             }
             over = over.saturating_sub(bytes);
             let largest_timestamp = largest_timestamp.unwrap_or(-1);
-            deletable.push(DeletableSegment { base_offset: segment.base(), bytes, largest_timestamp });
+            deletable.push(DeletableSegment {
+                base_offset: segment.base(),
+                bytes,
+                largest_timestamp,
+            });
         }
-        // If a segment has lost batches, delete it only together with a later complete segment, because the age and size of those batches
-        // are unknown.
+        // If a segment has lost batches, delete it only together with a later complete segment,
+        // because the age and size of those batches are unknown.
         if reason != Reason::Start {
             let last_complete =
                 self.segments[..deletable.len()].iter().rposition(|it| it.missing().is_none());

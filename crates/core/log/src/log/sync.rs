@@ -1,11 +1,12 @@
 //! Tracks which parts of a log are durable, and plans syncs.
 //!
-//! The log itself never waits for a sync. It returns a plan that lists the files to sync; the caller runs the plan and reports its
-//! completion.
+//! The log itself never waits for a sync. It returns a plan that lists the files to sync; the
+//! caller runs the plan and reports its completion.
 //!
-//! - [`SyncKind::Data`] makes appended records durable: it syncs the `.log` files, and the directory if a file is new.
-//! - [`SyncKind::Checkpoint`] also syncs indexes, producer snapshots and leader epochs, which startup trusts without checking. Only
-//!   this kind advances the recovery point.
+//! - [`SyncKind::Data`] makes appended records durable: it syncs the `.log` files, and the
+//!   directory if a file is new.
+//! - [`SyncKind::Checkpoint`] also syncs indexes, producer snapshots and leader epochs, which
+//!   startup trusts without checking. Only this kind advances the recovery point.
 
 use std::io;
 use std::sync::Arc;
@@ -21,7 +22,8 @@ use crate::names::{FileKind, LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA, file_n
 use crate::segment::Segment;
 use crate::segment::sync::{SyncKind, into_permanent};
 
-/// The segments, files and directories that one sync must make durable, collected so that the I/O can run without the log's lock.
+/// The segments, files and directories that one sync must make durable, collected so that the I/O
+/// can run without the log's lock.
 pub struct SyncPlan {
     kind: SyncKind,
     segments: Vec<Arc<Segment>>,
@@ -29,11 +31,13 @@ pub struct SyncPlan {
     files: Vec<String>,
     replace: Vec<(String, Vec<u8>)>,
     dirs: Vec<String>,
-    /// The update of the segment manifest. It is written last, after the segments that it lists and their directory entries are durable.
+    /// The update of the segment manifest. It is written last, after the segments that it lists and
+    /// their directory entries are durable.
     listing: Option<Listing>,
     end_offset: Offset,
     bytes: u64,
-    /// The log's counters of directory changes, epoch changes, truncations and sealed segments when the sync was planned.
+    /// The log's counters of directory changes, epoch changes, truncations and sealed segments when
+    /// the sync was planned.
     names: u64,
     epochs: u64,
     truncations: u64,
@@ -69,14 +73,17 @@ impl SyncPlan {
     /// Whether this pending log sync has no files or directories to write or fsync.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.segments.is_empty() && self.files.is_empty() && self.dirs.is_empty() && self.replace.is_empty()
+        self.segments.is_empty()
+            && self.files.is_empty()
+            && self.dirs.is_empty()
+            && self.replace.is_empty()
     }
 
     /// Runs the syncs sequentially, with few files open at a time.
     ///
     /// # Errors
-    /// The first I/O error; no part of the plan then counts as durable. Retry only if the error is [transient](LogError::is_passing),
-    /// which a failed sync never is.
+    /// The first I/O error; no part of the plan then counts as durable. Retry only if the error is
+    /// [transient](LogError::is_passing), which a failed sync never is.
     pub fn run(&self, disk: &dyn Disk) -> io::Result<()> {
         self.segments.iter().try_for_each(|segment| segment.sync(self.kind))?;
         for path in &self.files {
@@ -89,8 +96,8 @@ impl SyncPlan {
         for (path, bytes) in &self.replace {
             replace_whole(disk, path, bytes)?;
         }
-        // Treat directory sync errors as permanent, except for running out of file descriptors: that error comes from opening the
-        // directory, so it is safe to retry.
+        // Treat directory sync errors as permanent, except for running out of file descriptors:
+        // that error comes from opening the directory, so it is safe to retry.
         let failed = |error| if lacks_descriptor(&error) { error } else { into_permanent(error) };
         self.dirs.iter().try_for_each(|dir| disk.sync_dir(dir).map_err(failed))?;
         self.listing.as_ref().map_or(Ok(()), Listing::store).map_err(LogError::into_io)
@@ -104,37 +111,43 @@ pub(super) struct SyncState {
     durable: Offset,
     /// Everything below this offset is durable, including indexes.
     recovery_point: Offset,
-    /// The number of changes to the partition directory's entries. `names_synced` counts those that have been synced.
+    /// The number of changes to the partition directory's entries. `names_synced` counts those that
+    /// have been synced.
     names: u64,
     names_synced: u64,
     epochs: u64,
     epochs_synced: u64,
     /// Whether the partition directory is new, so that its parent needs a sync too.
     folder_is_new: bool,
-    /// The number of log truncations. It detects an fsync that was prepared before a truncation, which must not mark later appends as
-    /// durable.
+    /// The number of log truncations. It detects an fsync that was prepared before a truncation,
+    /// which must not mark later appends as durable.
     truncations: u64,
-    /// The offsets of the producer state snapshot of the last checkpoint, and of the snapshots written since.
+    /// The offsets of the producer state snapshot of the last checkpoint, and of the snapshots
+    /// written since.
     snapshots: Vec<Offset>,
     topic_id_is_new: bool,
-    /// The rolled segments that still need a sync or a checkpoint. Rolling a segment may truncate preallocated space and write index
-    /// entries, so it needs a sync even if all its records were durable.
+    /// The rolled segments that still need a sync or a checkpoint. Rolling a segment may truncate
+    /// preallocated space and write index entries, so it needs a sync even if all its records were
+    /// durable.
     sealed: Vec<Sealed>,
     sealed_since_checkpoint: Vec<Sealed>,
     seals: u64,
-    /// Bytes appended since the last data sync was planned, and the moving average of bytes per data sync.
+    /// Bytes appended since the last data sync was planned, and the moving average of bytes per
+    /// data sync.
     appended: u64,
     usual_step: Option<u64>,
 }
 
-/// A segment is pre-filled with zeros only if its log typically writes at most this many bytes per sync. Up to this size, writing twice
-/// (zeros, then data) costs less than the file system journal commit that extending the file would need.
+/// A segment is pre-filled with zeros only if its log typically writes at most this many bytes per
+/// sync. Up to this size, writing twice (zeros, then data) costs less than the file system journal
+/// commit that extending the file would need.
 const SMALL_STEP: u64 = 80 << 10;
-/// The maximum bytes that one fsync contributes to the moving average of bytes per fsync, so that a single large one has no lasting
-/// effect.
+/// The maximum bytes that one fsync contributes to the moving average of bytes per fsync, so that a
+/// single large one has no lasting effect.
 const LARGE_STEP: u64 = 8 * SMALL_STEP;
 
-/// A segment that is no longer active, with a sequence number that orders it among the log's segment rolls.
+/// A segment that is no longer active, with a sequence number that orders it among the log's
+/// segment rolls.
 type Sealed = (u64, Arc<Segment>);
 
 impl SyncState {
@@ -146,13 +159,15 @@ impl SyncState {
         self.appended += bytes;
     }
 
-    /// Whether recent syncs wrote little data on average, in which case the log preallocates by writing zeros. One small sync among large
-    /// ones must not enable that, because it would double the bytes written by the following large syncs.
+    /// Whether recent syncs wrote little data on average, in which case the log preallocates by
+    /// writing zeros. One small sync among large ones must not enable that, because it would double
+    /// the bytes written by the following large syncs.
     pub(super) fn is_in_small_steps(&self) -> bool {
         self.usual_step.is_some_and(|bytes| bytes <= SMALL_STEP)
     }
 
-    /// Returns the number of bytes appended to the log since the last call, and updates the moving average of that number.
+    /// Returns the number of bytes appended to the log since the last call, and updates the moving
+    /// average of that number.
     fn take_step(&mut self) -> u64 {
         let bytes = std::mem::take(&mut self.appended);
         let step = bytes.min(LARGE_STEP);
@@ -184,7 +199,8 @@ impl SyncState {
         self.names += 1;
     }
 
-    /// Notes that the partition directory may have just been created, so that the next directory sync also syncs its parent.
+    /// Notes that the partition directory may have just been created, so that the next directory
+    /// sync also syncs its parent.
     pub(super) fn folder_may_be_new(&mut self) {
         self.folder_is_new = true;
     }
@@ -242,10 +258,18 @@ impl SyncState {
     }
 }
 
-/// Iterates over the segments that a sync covers: the earlier `sealed` segments, then `segments`, without duplicates.
-fn covered<'a>(segments: &'a [Arc<Segment>], sealed: &'a [Sealed]) -> impl Iterator<Item = &'a Arc<Segment>> {
+/// Iterates over the segments that a sync covers: the earlier `sealed` segments, then `segments`,
+/// without duplicates.
+fn covered<'a>(
+    segments: &'a [Arc<Segment>],
+    sealed: &'a [Sealed],
+) -> impl Iterator<Item = &'a Arc<Segment>> {
     let first = segments.first().map_or(Offset(i64::MAX), |first| first.base());
-    sealed.iter().map(|(_, segment)| segment).filter(move |segment| segment.base() < first).chain(segments)
+    sealed
+        .iter()
+        .map(|(_, segment)| segment)
+        .filter(move |segment| segment.base() < first)
+        .chain(segments)
 }
 
 impl Log {
@@ -265,8 +289,9 @@ impl Log {
     #[must_use]
     pub fn is_dirty(&self, kind: SyncKind) -> bool {
         let sync = &self.sync;
-        let data =
-            sync.durable < self.log_end_offset || sync.names != sync.names_synced || !sync.sealed.is_empty();
+        let data = sync.durable < self.log_end_offset
+            || sync.names != sync.names_synced
+            || !sync.sealed.is_empty();
         match kind {
             SyncKind::Data => data,
             SyncKind::Checkpoint => {
@@ -279,8 +304,9 @@ impl Log {
         }
     }
 
-    /// Returns a plan of the log's files that need an fsync. For a checkpoint, it first writes a producer snapshot and the topic ID. A
-    /// checkpoint syncs several files, so request one only after the log has grown substantially.
+    /// Returns a plan of the log's files that need an fsync. For a checkpoint, it first writes a
+    /// producer snapshot and the topic ID. A checkpoint syncs several files, so request one only
+    /// after the log has grown substantially.
     ///
     /// # Errors
     /// I/O errors.
@@ -318,7 +344,8 @@ impl Log {
             }
             SyncKind::Checkpoint => self.add_checkpoint(&mut plan),
         }
-        // Sync the topic ID with the first records: a replica needs it to detect that its topic was recreated while it was offline.
+        // Sync the topic ID with the first records: a replica needs it to detect that its topic was
+        // recreated while it was offline.
         if sync.topic_id_is_new {
             plan.files.push(self.path(PARTITION_METADATA));
         }
@@ -338,17 +365,19 @@ impl Log {
 
     fn add_checkpoint(&self, plan: &mut SyncPlan) {
         let sync = &self.sync;
-        let covered = covered(self.segments_from(sync.recovery_point), &sync.sealed_since_checkpoint);
+        let covered =
+            covered(self.segments_from(sync.recovery_point), &sync.sealed_since_checkpoint);
         plan.segments = covered.cloned().collect();
         let snapshots = sync.snapshots.iter().map(|offset| file_name(*offset, FileKind::Snapshot));
         plan.files = snapshots.map(|name| self.path(&name)).collect();
         if sync.epochs != sync.epochs_synced {
-            plan.replace.push((self.path(LEADER_EPOCH_CHECKPOINT), format_epochs(self.epochs.entries())));
+            plan.replace
+                .push((self.path(LEADER_EPOCH_CHECKPOINT), format_epochs(self.epochs.entries())));
         }
     }
 
-    /// Records that the fsyncs in `plan` have completed. Unless the log was truncated meanwhile, this advances its durable offset and,
-    /// for a checkpoint, its recovery point.
+    /// Records that the fsyncs in `plan` have completed. Unless the log was truncated meanwhile,
+    /// this advances its durable offset and, for a checkpoint, its recovery point.
     pub fn mark_durable(&mut self, plan: &SyncPlan) {
         let sync = &mut self.sync;
         sync.names_synced = sync.names_synced.max(plan.names);
@@ -372,13 +401,16 @@ impl Log {
         }
     }
 
-    /// Deletes the producer snapshots since the last checkpoint, except the newest and those at segment base offsets.
+    /// Deletes the producer snapshots since the last checkpoint, except the newest and those at
+    /// segment base offsets.
     fn drop_old_snapshots(&mut self) {
         let keep = self.sync.snapshots.pop();
         for offset in std::mem::replace(&mut self.sync.snapshots, keep.into_iter().collect()) {
-            let of_segment = self.segments.binary_search_by_key(&offset, |segment| segment.base()).is_ok();
+            let of_segment =
+                self.segments.binary_search_by_key(&offset, |segment| segment.base()).is_ok();
             if !of_segment {
-                // Ignore a failure to delete the old producer snapshot; the next startup deletes it.
+                // Ignore a failure to delete the old producer snapshot; the next startup deletes
+                // it.
                 let _ = self.remove_if_there(&self.path(&file_name(offset, FileKind::Snapshot)));
             }
         }

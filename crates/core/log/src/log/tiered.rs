@@ -22,14 +22,16 @@ use crate::producer::ProducerState;
 use crate::segment::Segment;
 use crate::segment::expected::{Entry, Size};
 
-/// The state that a replica needs to start its local log after the records that are in remote storage: their offset range, leader epochs
-/// and producer state.
+/// The state that a replica needs to start its local log after the records that are in remote
+/// storage: their offset range, leader epochs and producer state.
 pub struct LogPrefix {
-    /// The offset range that the replica does not store locally: from the log start offset to its first local offset.
+    /// The offset range that the replica does not store locally: from the log start offset to its
+    /// first local offset.
     pub offsets: Range<Offset>,
     /// The leader epoch history of the earlier records that the replica does not store locally.
     pub epochs: LeaderEpochs,
-    /// The producer state at the end of the log's tiered part, which precedes this replica's local log.
+    /// The producer state at the end of the log's tiered part, which precedes this replica's local
+    /// log.
     pub producers: ProducerState,
 }
 
@@ -53,8 +55,8 @@ impl Log {
         self.local_start_offset() > self.log_start_offset
     }
 
-    /// Returns the leader epochs and the producer state at the local log start offset. They initialize the future replica when a tiered
-    /// log moves to another log directory.
+    /// Returns the leader epochs and the producer state at the local log start offset. They
+    /// initialize the future replica when a tiered log moves to another log directory.
     ///
     /// # Errors
     /// I/O errors.
@@ -64,8 +66,8 @@ impl Log {
         Ok(LogPrefix { offsets, epochs: self.epochs.clone(), producers })
     }
 
-    /// Durably deletes all local segments and restarts the log at the end of `prefix`, which has the offsets, leader epochs and producer
-    /// state of the records in remote storage.
+    /// Durably deletes all local segments and restarts the log at the end of `prefix`, which has
+    /// the offsets, leader epochs and producer state of the records in remote storage.
     ///
     /// # Errors
     /// I/O errors; then the log refuses further changes.
@@ -75,15 +77,16 @@ impl Log {
         let LogPrefix { offsets, mut epochs, producers } = prefix;
         epochs.truncate_from_end(offsets.end);
         epochs.truncate_from_start(offsets.start);
-        // Create the segment after the epoch checkpoint and the producer snapshot. A crash in between leaves an empty log, and opening it
-        // discards those files.
+        // Create the segment after the epoch checkpoint and the producer snapshot. A crash in
+        // between leaves an empty log, and opening it discards those files.
         self.write_topic_id()?;
         self.replace_file(LEADER_EPOCH_CHECKPOINT, &format_epochs(epochs.entries()))?;
         let installed = self
             .replace_file(&file_name(offsets.end, FileKind::Snapshot), &producers.snapshot())
             .and_then(|()| self.add_segment(offsets.end, now_ms))
             .and_then(|_| {
-                (self.log_end_offset, self.epochs, self.producers) = (offsets.end, epochs, producers);
+                (self.log_end_offset, self.epochs, self.producers) =
+                    (offsets.end, epochs, producers);
                 self.close()
             });
         installed.inspect_err(|error| self.poison(&error.to_string()))
@@ -94,8 +97,9 @@ impl Log {
         replace_whole(self.disk.as_ref(), &path, bytes).map_err(LogError::io(&path))
     }
 
-    /// Adds the leader epochs of records in remote storage to the epoch cache; `earlier` lists them newest first. They are missing after
-    /// a lost epoch checkpoint was rebuilt from the local batches.
+    /// Adds the leader epochs of records in remote storage to the epoch cache; `earlier` lists them
+    /// newest first. They are missing after a lost epoch checkpoint was rebuilt from the local
+    /// batches.
     pub fn restore_remote_epochs(&mut self, earlier: &[EpochEntry]) {
         for entry in earlier {
             self.epochs.insert(entry.epoch, entry.start_offset);
@@ -103,7 +107,8 @@ impl Log {
         }
     }
 
-    /// Rolls the active segment if local retention has passed for it, so that the last records of an idle log are copied too.
+    /// Rolls the active segment if local retention has passed for it, so that the last records of
+    /// an idle log are copied too.
     ///
     /// # Errors
     /// I/O errors.
@@ -111,12 +116,13 @@ impl Log {
         let (Some(limits), Some(active)) = (self.config.local_retention, self.active()) else {
             return Ok(());
         };
-        let is_due = active.size()? > 0 && limits.ms >= 0 && active.local_age_ms(now_ms)? > limits.ms;
+        let is_due =
+            active.size()? > 0 && limits.ms >= 0 && active.local_age_ms(now_ms)? > limits.ms;
         if is_due { self.roll(now_ms) } else { Ok(()) }
     }
 
-    /// The local start offset that local retention allows, if all records below `tiered_end` are in remote storage. A damaged
-    /// segment expires at once, so that its remote copy is read instead.
+    /// The local start offset that local retention allows, if all records below `tiered_end` are in
+    /// remote storage. A damaged segment expires at once, so that its remote copy is read instead.
     ///
     /// # Errors
     /// I/O errors.
@@ -138,20 +144,26 @@ impl Log {
         Ok(start)
     }
 
-    /// Removes the local segments that end at or below `offset`, whose records must be in remote storage. It stops at the recovery
-    /// point, because only a checkpoint makes their leader epochs durable.
+    /// Removes the local segments that end at or below `offset`, whose records must be in remote
+    /// storage. It stops at the recovery point, because only a checkpoint makes their leader epochs
+    /// durable.
     ///
     /// # Errors
     /// As [`Log::delete_segments`].
-    pub fn delete_copied_segments(&mut self, offset: Offset, now_ms: i64) -> Result<Removal, LogError> {
+    pub fn delete_copied_segments(
+        &mut self,
+        offset: Offset,
+        now_ms: i64,
+    ) -> Result<Removal, LogError> {
         match self.segment_for(offset.min(self.recovery_point())) {
             count @ 1.. if self.is_tiered() => self.delete_local_segments(count, now_ms),
             _ => Ok(Removal::default()),
         }
     }
 
-    /// Splits a range of offsets that are missing from the local log into two segments at `tiered_end`, the end offset of the remote log,
-    /// so that the part with a remote copy can be deleted. Does nothing unless such a range contains `tiered_end`.
+    /// Splits a range of offsets that are missing from the local log into two segments at
+    /// `tiered_end`, the end offset of the remote log, so that the part with a remote copy can be
+    /// deleted. Does nothing unless such a range contains `tiered_end`.
     ///
     /// # Errors
     /// I/O errors.
@@ -163,9 +175,14 @@ impl Log {
         };
         let Some(missing) = missing.filter(is_inside) else { return Ok(()) };
         self.check_poison()?;
-        let rest =
-            Segment::new(self.disk.clone(), self.dir.clone(), tiered_end, self.config.index_interval_bytes);
-        self.manifest.update(|entries| entries.extend([(tiered_end, Entry::new(Size::Incomplete))]))?;
+        let rest = Segment::new(
+            self.disk.clone(),
+            self.dir.clone(),
+            tiered_end,
+            self.config.index_interval_bytes,
+        );
+        self.manifest
+            .update(|entries| entries.extend([(tiered_end, Entry::new(Size::Incomplete))]))?;
         self.create_empty_file(&rest)?;
         rest.set_missing(tiered_end..missing.end)?;
         self.segments[index].set_missing(missing.start..tiered_end)?;

@@ -22,7 +22,8 @@ impl Log {
         TimeSearch { segments: Arc::clone(&self.segments), from: self.local_start_offset() }
     }
 
-    /// The leader epoch of the record at `offset`, as ListOffsets returns it for the earliest offset.
+    /// The leader epoch of the record at `offset`, as ListOffsets returns it for the earliest
+    /// offset.
     #[must_use]
     pub fn epoch_for_offset(&self, offset: Offset) -> Option<LeaderEpoch> {
         self.epochs.epoch_for_offset(offset)
@@ -36,15 +37,18 @@ impl TimeSearch {
         self.from
     }
 
-    /// The first record whose timestamp is not smaller than `timestamp` (milliseconds), and the epoch of its batch.
+    /// The first record whose timestamp is not smaller than `timestamp` (milliseconds), and the
+    /// epoch of its batch.
     ///
     /// # Errors
-    /// I/O errors and corruption; [`LogError::Replaced`] if the log has changed and the search must be planned again.
+    /// I/O errors and corruption; [`LogError::Replaced`] if the log has changed and the search must
+    /// be planned again.
     pub fn offset_for_timestamp(
         &self,
         timestamp: i64,
     ) -> Result<Option<(TimestampOffset, LeaderEpoch)>, LogError> {
-        let first = self.segments.partition_point(|segment| segment.base() <= self.from).saturating_sub(1);
+        let first =
+            self.segments.partition_point(|segment| segment.base() <= self.from).saturating_sub(1);
         for segment in self.segments.iter().skip(first) {
             if segment.max_timestamp()?.timestamp < timestamp {
                 continue;

@@ -14,11 +14,13 @@ use crate::producer::ProducerState;
 use crate::segment::Segment;
 
 impl Log {
-    /// Takes the log out of `self`, so that it can be truncated to `offset` without blocking other threads. A substitute log remains,
-    /// which has no records, rejects changes, and reports an upper bound of the new log end offset.
+    /// Takes the log out of `self`, so that it can be truncated to `offset` without blocking other
+    /// threads. A substitute log remains, which has no records, rejects changes, and reports an
+    /// upper bound of the new log end offset.
     #[must_use]
     pub fn lend(&mut self, offset: Offset) -> Log {
-        let mut rest = Log::empty(self.disk.clone(), &self.dir, self.config.clone(), self.active_since_ms);
+        let mut rest =
+            Log::empty(self.disk.clone(), &self.dir, self.config.clone(), self.active_since_ms);
         rest.log_end_offset = self.log_end_offset.min(offset);
         rest.log_start_offset = self.log_start_offset.min(rest.log_end_offset);
         rest.sync = SyncState::starting_at(self.recovery_point().min(rest.log_end_offset));
@@ -36,13 +38,15 @@ impl Log {
         if self.segments.is_empty() {
             return Ok(offset);
         }
-        let batch = self.segments[self.segment_for(offset)].locate(offset, u64::MAX, ReadMode::MayWait)?;
+        let batch =
+            self.segments[self.segment_for(offset)].locate(offset, u64::MAX, ReadMode::MayWait)?;
         let around = batch.map(|batch| batch.header).filter(|header| header.base_offset < offset);
         Ok(around.map_or(offset, |header| header.last_offset() + 1))
     }
 
-    /// Durably truncates the log to end before `offset`. A batch that contains `offset` is removed whole, so the new end may be lower.
-    /// The recovery point and log start offset may decrease, and must be checkpointed before the next append.
+    /// Durably truncates the log to end before `offset`. A batch that contains `offset` is removed
+    /// whole, so the new end may be lower. The recovery point and log start offset may decrease,
+    /// and must be checkpointed before the next append.
     ///
     /// # Errors
     /// I/O errors; then the log refuses further changes.
@@ -50,11 +54,12 @@ impl Log {
         self.truncate(offset, None, now_ms)
     }
 
-    /// Truncates like [`Log::truncate_to`], but first saves the removed batches in backup files of the given kind; see
-    /// [`Log::set_aside`].
+    /// Truncates like [`Log::truncate_to`], but first saves the removed batches in backup files of
+    /// the given kind; see [`Log::set_aside`].
     ///
     /// # Errors
-    /// I/O errors. If there is no space to copy the truncated part of a segment, the log is unchanged.
+    /// I/O errors. If there is no space to copy the truncated part of a segment, the log is
+    /// unchanged.
     pub fn truncate_and_set_aside(
         &mut self,
         offset: Offset,
@@ -64,12 +69,18 @@ impl Log {
         self.truncate(offset, Some(kind), now_ms)
     }
 
-    fn truncate(&mut self, offset: Offset, aside: Option<AsideKind>, now_ms: i64) -> Result<(), LogError> {
+    fn truncate(
+        &mut self,
+        offset: Offset,
+        aside: Option<AsideKind>,
+        now_ms: i64,
+    ) -> Result<(), LogError> {
         self.check_poison()?;
         self.check_claim()?;
         if offset >= self.log_end_offset {
-            // Even if no record is truncated, remove an epoch entry at the log end, left by a former leader that appended nothing. The
-            // next leader does not know that epoch, and would report divergence forever (`UnifiedLog.truncateTo`).
+            // Even if no record is truncated, remove an epoch entry at the log end, left by a
+            // former leader that appended nothing. The next leader does not know that epoch, and
+            // would report divergence forever (`UnifiedLog.truncateTo`).
             self.epochs_wait |= self.epochs.truncate_from_end(self.log_end_offset);
             return Ok(());
         }
@@ -77,10 +88,11 @@ impl Log {
             return self.truncate_all(offset, aside, now_ms);
         }
         let last = self.segment_for(offset);
-        // Find the truncation point and save the removed batches before changing the log: the lookup may find damage, and the copy may
-        // run out of space.
+        // Find the truncation point and save the removed batches before changing the log: the
+        // lookup may find damage, and the copy may run out of space.
         let keep = match (self.segments[last].cut_point(offset)?, aside) {
-            // If the truncation removes the whole segment, preserve its data by renaming the file instead of copying it.
+            // If the truncation removes the whole segment, preserve its data by renaming the file
+            // instead of copying it.
             (Some((0, _)), Some(_)) if last == 0 => {
                 return self.truncate_all(self.segments[0].base(), aside, now_ms);
             }
@@ -138,7 +150,11 @@ impl Log {
             file.sync_data().map_err(LogError::io(&self.dir))?;
         }
         self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))?;
-        planted!(self.config.planted, ProducersOutliveTruncation, return self.forget_compacted(end));
+        planted!(
+            self.config.planted,
+            ProducersOutliveTruncation,
+            return self.forget_compacted(end)
+        );
         self.producers = self.load_producers(end, now_ms)?;
         self.note_unreplayed()?;
         self.forget_compacted(end)
@@ -156,17 +172,23 @@ impl Log {
         Ok(())
     }
 
-    /// Deletes all segments and restarts the log at `offset`, as a follower does when the leader's log start offset is above its own
-    /// log end offset. As with [`Log::truncate_to`], the recovery point must be checkpointed afterwards.
+    /// Deletes all segments and restarts the log at `offset`, as a follower does when the leader's
+    /// log start offset is above its own log end offset. As with [`Log::truncate_to`], the recovery
+    /// point must be checkpointed afterwards.
     ///
     /// # Errors
     /// I/O errors; then the log refuses further changes.
-    pub fn truncate_fully_and_start_at(&mut self, offset: Offset, now_ms: i64) -> Result<(), LogError> {
+    pub fn truncate_fully_and_start_at(
+        &mut self,
+        offset: Offset,
+        now_ms: i64,
+    ) -> Result<(), LogError> {
         self.restart_at(offset, None, now_ms)
     }
 
-    /// Removes all segments and restarts the empty log at `offset`. A tiered log restarts no later than its log start offset, because a
-    /// higher log start offset would make this replica delete the remote records once it becomes leader.
+    /// Removes all segments and restarts the empty log at `offset`. A tiered log restarts no later
+    /// than its log start offset, because a higher log start offset would make this replica delete
+    /// the remote records once it becomes leader.
     fn truncate_all(
         &mut self,
         offset: Offset,
@@ -177,7 +199,12 @@ impl Log {
         self.restart_at(start, aside, now_ms)
     }
 
-    fn restart_at(&mut self, offset: Offset, aside: Option<AsideKind>, now_ms: i64) -> Result<(), LogError> {
+    fn restart_at(
+        &mut self,
+        offset: Offset,
+        aside: Option<AsideKind>,
+        now_ms: i64,
+    ) -> Result<(), LogError> {
         self.check_poison()?;
         self.check_claim()?;
         let result = self.drop_all(aside, now_ms);
@@ -208,10 +235,11 @@ impl Log {
         self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))
     }
 
-    /// Deletes a segment's files. The `.log` is deleted first and durably, so that segments disappear in order even in a crash; the
-    /// next startup removes orphaned indexes.
+    /// Deletes a segment's files. The `.log` is deleted first and durably, so that segments
+    /// disappear in order even in a crash; the next startup removes orphaned indexes.
     fn remove_segment(&self, segment: &Segment) -> Result<(), LogError> {
-        // Stop the segment from reopening its files, because a new segment may soon reuse their names.
+        // Stop the segment from reopening its files, because a new segment may soon reuse their
+        // names.
         segment.retire();
         self.remove_if_there(&segment.path(FileKind::Log))?;
         self.remove_indexes(segment)
@@ -229,7 +257,8 @@ impl Log {
         }
         segment.retire();
         let path = segment.path(FileKind::Log);
-        let kept = keep_file(self.disk.as_ref(), (&self.dir, &path), (kind, segment.base(), now_ms))?;
+        let kept =
+            keep_file(self.disk.as_ref(), (&self.dir, &path), (kind, segment.base(), now_ms))?;
         self.set_aside.push(kept);
         self.remove_indexes(segment)
     }
@@ -246,14 +275,15 @@ impl Log {
         }
     }
 
-    /// Returns the unexpired files in which data removed from the log was saved, oldest first. An operator may have deleted some of them.
+    /// Returns the unexpired files in which data removed from the log was saved, oldest first. An
+    /// operator may have deleted some of them.
     #[must_use]
     pub fn set_aside(&self) -> &[SetAside] {
         &self.set_aside
     }
 
-    /// Stops tracking the expired set-aside files (saved copies of data that was removed from the log), and returns them. The caller must
-    /// delete them.
+    /// Stops tracking the expired set-aside files (saved copies of data that was removed from the
+    /// log), and returns them. The caller must delete them.
     pub fn take_old_set_aside(&mut self, now_ms: i64) -> Vec<SetAside> {
         let (over, left) = self.set_aside.drain(..).partition(|aside| aside.is_over(now_ms));
         self.set_aside = left;
@@ -281,7 +311,9 @@ impl Log {
 
     pub(super) fn remove_if_there(&self, path: &str) -> Result<(), LogError> {
         match self.disk.remove_file(path) {
-            Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(LogError::io(path)(error)),
+            Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+                Err(LogError::io(path)(error))
+            }
             _ => Ok(()),
         }
     }

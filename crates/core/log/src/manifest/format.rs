@@ -1,7 +1,8 @@
-//! The text format of a log's segment manifest: a header, one line per segment, and a CRC-32C of the preceding text.
+//! The text format of a log's segment manifest: a header, one line per segment, and a CRC-32C of
+//! the preceding text.
 //!
-//! Each segment's line in the manifest has its base offset, size and largest timestamp, and the length and CRC-32C of its transaction
-//! index.
+//! Each segment's line in the manifest has its base offset, size and largest timestamp, and the
+//! length and CRC-32C of its transaction index.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -25,7 +26,8 @@ pub(super) fn encode(entries: &Entries) -> String {
             Size::Closed(bytes) => bytes.to_string(),
             Size::Incomplete => "incomplete".to_owned(),
         };
-        writeln!(text, "{base} {size} {max_timestamp} {len} {crc}").expect("writing to a string cannot fail");
+        writeln!(text, "{base} {size} {max_timestamp} {len} {crc}")
+            .expect("writing to a string cannot fail");
     }
     format!("{text}crc {}\n", crc32c(text.as_bytes()))
 }
@@ -40,7 +42,9 @@ pub(super) fn decode(bytes: &[u8]) -> Option<Entries> {
 }
 
 fn decode_line(line: &str) -> Option<(Offset, Entry)> {
-    let [base, size, max_timestamp, len, crc] = line.split(' ').collect::<Vec<_>>()[..] else { return None };
+    let [base, size, max_timestamp, len, crc] = line.split(' ').collect::<Vec<_>>()[..] else {
+        return None;
+    };
     let size = match size {
         "active" => Size::Active,
         "incomplete" => Size::Incomplete,
@@ -57,7 +61,9 @@ fn decode_line(line: &str) -> Option<(Offset, Entry)> {
 mod tests {
     use super::*;
 
-    const VERSION_1: &str = "headwater segment manifest 1\n0 1500 1000 34 7\n20 incomplete -1 0 0\n40 active -1 0 0\ncrc 1224998926\n";
+    const VERSION_1: &str = "headwater segment manifest 1\n0 1500 1000 34 7\n20 incomplete -1 0 0\n\
+                             40 active -1 0 0\n\
+                             crc 1224998926\n";
 
     #[test]
     fn the_format_is_stable() {

@@ -1,10 +1,11 @@
 //! The manifest: a file that lists the segments that a log must have.
 //!
-//! A segment is listed after it is durable, and removed from the list, durably, before retention, compaction or truncation changes its
-//! file. After any crash the manifest therefore lists only files that exist, and a difference is damage (`log/missing.rs`).
+//! A segment is listed after it is durable, and removed from the list, durably, before retention,
+//! compaction or truncation changes its file. After any crash the manifest therefore lists only
+//! files that exist, and a difference is damage (`log/missing.rs`).
 //!
-//! The manifest is written without holding the log's lock. A version number prevents an outdated segment list ([`Listing`]) from
-//! overwriting a newer one.
+//! The manifest is written without holding the log's lock. A version number prevents an outdated
+//! segment list ([`Listing`]) from overwriting a newer one.
 
 mod format;
 
@@ -32,7 +33,8 @@ pub(crate) struct Manifest {
     disk: Arc<dyn Disk>,
     dir: Arc<str>,
     is_enabled: bool,
-    /// Incremented whenever the log's segments change. The manifest file is out of date while this differs from `listed_version`.
+    /// Incremented whenever the log's segments change. The manifest file is out of date while this
+    /// differs from `listed_version`.
     version: AtomicU64,
     /// The version of the segment list that was last written to the manifest.
     listed_version: AtomicU64,
@@ -47,7 +49,8 @@ struct Stored {
     version: u64,
 }
 
-/// A snapshot of a log's segment list, to be written to the manifest file once those segments are durable.
+/// A snapshot of a log's segment list, to be written to the manifest file once those segments are
+/// durable.
 pub(crate) struct Listing {
     manifest: Arc<Manifest>,
     segments: Arc<Vec<Arc<Segment>>>,
@@ -70,7 +73,8 @@ impl Manifest {
         format!("{}/{MANIFEST}", self.dir)
     }
 
-    /// Reads the manifest. A missing file lists no segments. A damaged file is deleted, and the result is `None`.
+    /// Reads the manifest. A missing file lists no segments. A damaged file is deleted, and the
+    /// result is `None`.
     pub(crate) fn load(&self) -> Result<Option<Entries>, LogError> {
         let path = self.path();
         let entries = match read_whole(self.disk.as_ref(), &path, MAX_BYTES) {
@@ -94,7 +98,8 @@ impl Manifest {
     }
 
     pub(crate) fn is_outdated(&self) -> bool {
-        self.is_enabled && self.version.load(Ordering::Acquire) != self.listed_version.load(Ordering::Acquire)
+        self.is_enabled
+            && self.version.load(Ordering::Acquire) != self.listed_version.load(Ordering::Acquire)
     }
 
     pub(crate) fn listing(self: &Arc<Self>, segments: Arc<Vec<Arc<Segment>>>) -> Option<Listing> {
@@ -111,7 +116,8 @@ impl Manifest {
         stored.version = self.version.fetch_add(1, Ordering::AcqRel) + 1;
         let mut entries = stored.entries.clone();
         change(&mut entries);
-        // Rewrite the manifest even if its entries are unchanged, because a killed process may not have synced its rename of the file.
+        // Rewrite the manifest even if its entries are unchanged, because a killed process may not
+        // have synced its rename of the file.
         if entries.is_empty() && stored.entries.is_empty() {
             Ok(())
         } else {
@@ -119,8 +125,8 @@ impl Manifest {
         }
     }
 
-    /// Removes the segments with these base offsets from the manifest. If the disk is too full to rewrite the manifest, deletes the
-    /// manifest file, so that retention can still free space.
+    /// Removes the segments with these base offsets from the manifest. If the disk is too full to
+    /// rewrite the manifest, deletes the manifest file, so that retention can still free space.
     pub(crate) fn remove(&self, bases: impl RangeBounds<Offset>) -> Result<(), LogError> {
         match self.update(|entries| entries.retain(|base, _| !bases.contains(base))) {
             Err(error) if error.is_no_space() => self.update(Entries::clear),
@@ -128,11 +134,13 @@ impl Manifest {
         }
     }
 
-    /// Adds a closed, durable segment to the manifest. If the write fails from resource exhaustion, the next sync adds it.
+    /// Adds a closed, durable segment to the manifest. If the write fails from resource exhaustion,
+    /// the next sync adds it.
     pub(crate) fn insert(&self, segment: &Segment) -> Result<(), LogError> {
         let entry = segment.manifest_entry(false);
         unless_temporary(
-            entry.and_then(|entry| self.update(|entries| entries.extend([(segment.base(), entry)]))),
+            entry
+                .and_then(|entry| self.update(|entries| entries.extend([(segment.base(), entry)]))),
         )
     }
 
@@ -152,8 +160,8 @@ impl Manifest {
         self.disk.sync_dir(&self.dir).map_err(failed).map_err(LogError::io(&self.dir))
     }
 
-    /// Atomically replaces the manifest file. The caller syncs the directory separately, because a failed replacement may be retried but
-    /// a failed directory sync must not.
+    /// Atomically replaces the manifest file. The caller syncs the directory separately, because a
+    /// failed replacement may be retried but a failed directory sync must not.
     fn replace(&self, path: &str, bytes: &[u8]) -> io::Result<()> {
         let temporary = format!("{path}.tmp");
         let file = self.disk.open(&temporary, OpenMode::Create)?;
@@ -165,8 +173,8 @@ impl Manifest {
 }
 
 impl Listing {
-    /// Writes the manifest if the segment list has changed. A failure due to resource exhaustion is ignored, and leaves the manifest
-    /// outdated.
+    /// Writes the manifest if the segment list has changed. A failure due to resource exhaustion is
+    /// ignored, and leaves the manifest outdated.
     pub(crate) fn store(&self) -> Result<(), LogError> {
         unless_temporary(self.try_store())
     }
@@ -182,8 +190,8 @@ impl Listing {
             return Ok(());
         }
         stored.version = *version;
-        // Do not create a segment manifest for a log with a single segment, as most small partitions have. The log directory's checkpoint
-        // files are sufficient for such a log.
+        // Do not create a segment manifest for a log with a single segment, as most small
+        // partitions have. The log directory's checkpoint files are sufficient for such a log.
         let is_trivial =
             stored.entries.is_empty() && entries.values().all(|it| *it == Entry::new(Size::Active));
         if !is_trivial && entries != stored.entries {

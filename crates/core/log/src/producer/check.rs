@@ -10,8 +10,8 @@
 //! | not transactional inside an open transaction     | INVALID_TXN_STATE                                  |
 //! | marker of an older coordinator                   | TRANSACTION_COORDINATOR_FENCED                     |
 //!
-//! Kafka 4.3 no longer returns DUPLICATE_SEQUENCE_NUMBER or UNKNOWN_PRODUCER_ID for a Produce request: an unknown producer may start
-//! with any sequence.
+//! Kafka 4.3 no longer returns DUPLICATE_SEQUENCE_NUMBER or UNKNOWN_PRODUCER_ID for a Produce
+//! request: an unknown producer may start with any sequence.
 
 use headwater_base::{Offset, ProducerEpoch, ProducerId};
 use headwater_records::BatchHeader;
@@ -23,10 +23,11 @@ use super::entry::{BatchMetadata, ProducerEntry};
 pub enum Origin {
     /// A Produce request: epochs, sequences and transactions are checked.
     Client,
-    /// The append comes from a coordinator on this node, or is a transaction marker. Its producer epoch is validated, but its sequence
-    /// numbers are not.
+    /// The append comes from a coordinator on this node, or is a transaction marker. Its producer
+    /// epoch is validated, but its sequence numbers are not.
     Coordinator,
-    /// Batches replicated from the partition leader or KRaft leader, which has already validated them.
+    /// Batches replicated from the partition leader or KRaft leader, which has already validated
+    /// them.
     Replication,
 }
 
@@ -55,9 +56,11 @@ pub enum ProducerError {
         offset: Offset,
         /// First sequence number of the batch.
         sequence: i32,
-        /// The producer's last appended sequence number; −1 if it has appended nothing in this producer epoch.
+        /// The producer's last appended sequence number; −1 if it has appended nothing in this
+        /// producer epoch.
         current: i32,
-        /// The batch's producer epoch and the current producer epoch, if the batch starts a new epoch.
+        /// The batch's producer epoch and the current producer epoch, if the batch starts a new
+        /// epoch.
         new_epoch: Option<(ProducerEpoch, ProducerEpoch)>,
     },
     /// INVALID_TXN_STATE: the producer sent a non-transactional batch during a transaction.
@@ -92,10 +95,16 @@ impl ProducerError {
     #[must_use]
     pub fn message(&self, name: &str) -> String {
         match self {
-            Self::InvalidProducerEpoch { producer_id, offset, epoch, current, transaction_version } => {
+            Self::InvalidProducerEpoch {
+                producer_id,
+                offset,
+                epoch,
+                current,
+                transaction_version,
+            } => {
                 format!(
-                    "Epoch of producer {producer_id} at offset {offset} in {name} is {epoch}, which is {} the last seen \
-                 epoch {current} (TV{transaction_version})",
+                    "Epoch of producer {producer_id} at offset {offset} in {name} is {epoch}, \
+                     which is {} the last seen epoch {current} (TV{transaction_version})",
                     if *transaction_version >= 2 { "<=" } else { "<" },
                 )
             }
@@ -107,24 +116,27 @@ impl ProducerError {
                 ..
             } => {
                 format!(
-                    "Invalid sequence number for new epoch of producer {producer_id}at offset {offset} in partition \
-                     {name}: {epoch} (request epoch), {sequence} (seq. number), {current} (current producer epoch)"
+                    "Invalid sequence number for new epoch of producer {producer_id}at offset \
+                     {offset} in partition {name}: {epoch} (request epoch), {sequence} (seq. \
+                     number), {current} (current producer epoch)"
                 )
             }
             Self::OutOfOrderSequence { producer_id, offset, sequence, current, .. } => format!(
-                "Out of order sequence number for producer {producer_id} at offset {offset} in partition {name}: \
-                 {sequence} (incoming seq. number), {current} (current end sequence number)"
+                "Out of order sequence number for producer {producer_id} at offset {offset} in \
+                 partition {name}: {sequence} (incoming seq. number), {current} (current end \
+                 sequence number)"
             ),
             Self::InvalidTransactionState { producer_id, offset } => format!(
-                "Expected transactional write from producer {producer_id} at offset {offset} in partition {name}"
+                "Expected transactional write from producer {producer_id} at offset {offset} in \
+                 partition {name}"
             ),
             Self::CoordinatorFenced { producer_id, offset, coordinator_epoch, current } => format!(
-                "Invalid coordinator epoch for producerId {producer_id} at offset {offset} in partition {name}: \
-                 {coordinator_epoch} (zombie), {current} (current)"
+                "Invalid coordinator epoch for producerId {producer_id} at offset {offset} in \
+                 partition {name}: {coordinator_epoch} (zombie), {current} (current)"
             ),
             Self::MalformedMarker { producer_id, offset } => format!(
-                "Control batch of producer {producer_id} at offset {offset} in partition {name} holds no transaction \
-                 marker"
+                "Control batch of producer {producer_id} at offset {offset} in partition {name} \
+                 holds no transaction marker"
             ),
         }
     }
@@ -154,27 +166,40 @@ pub struct CompletedTransaction {
     pub aborted: bool,
 }
 
-/// A producer's tentative state while an append is validated. It replaces the current state if the append succeeds.
+/// A producer's tentative state while an append is validated. It replaces the current state if the
+/// append succeeds.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Pending {
     pub(super) producer_id: ProducerId,
     pub(super) entry: ProducerEntry,
-    /// Whether the log had state for this producer's epoch before the append. If not, any first sequence number is accepted.
+    /// Whether the log had state for this producer's epoch before the append. If not, any first
+    /// sequence number is accepted.
     known: bool,
     origin: Origin,
 }
 
 impl Pending {
-    pub(super) fn new(producer_id: ProducerId, entry: Option<&ProducerEntry>, origin: Origin) -> Pending {
+    pub(super) fn new(
+        producer_id: ProducerId,
+        entry: Option<&ProducerEntry>,
+        origin: Origin,
+    ) -> Pending {
         let entry = entry.copied().unwrap_or_default();
         Pending { producer_id, entry, known: entry.epoch != ProducerEpoch::NONE, origin }
     }
 
-    fn check_epoch(&self, epoch: ProducerEpoch, offset: Offset, version: i16) -> Result<(), ProducerError> {
+    fn check_epoch(
+        &self,
+        epoch: ProducerEpoch,
+        offset: Offset,
+        version: i16,
+    ) -> Result<(), ProducerError> {
         let current = self.entry.epoch;
         let fenced = if version >= 2 { epoch <= current } else { epoch < current };
-        // With transaction version 2, a marker that is retried after its transaction has ended is harmlessly written again.
-        let repeated = version >= 2 && epoch == current && self.entry.transaction_first_offset.is_none();
+        // With transaction version 2, a marker that is retried after its transaction has ended is
+        // harmlessly written again.
+        let repeated =
+            version >= 2 && epoch == current && self.entry.transaction_first_offset.is_none();
         if !fenced || repeated || self.origin == Origin::Replication {
             return Ok(());
         }
@@ -246,12 +271,13 @@ impl Pending {
                 current,
             });
         }
-        let completed = self.entry.transaction_first_offset.map(|first_offset| CompletedTransaction {
-            producer_id: self.producer_id,
-            first_offset,
-            last_offset: offset,
-            aborted: !marker.commit,
-        });
+        let completed =
+            self.entry.transaction_first_offset.map(|first_offset| CompletedTransaction {
+                producer_id: self.producer_id,
+                first_offset,
+                last_offset: offset,
+                aborted: !marker.commit,
+            });
         self.entry.set_epoch(batch.producer_epoch);
         self.entry.coordinator_epoch = marker.coordinator_epoch;
         self.entry.last_timestamp = marker.timestamp;

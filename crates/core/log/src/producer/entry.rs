@@ -47,7 +47,9 @@ impl BatchMetadata {
         let first = self.last_sequence.wrapping_sub(self.offset_delta);
         if self.last_sequence < self.offset_delta {
             // The sequence numbers wrapped around within this batch. They wrap modulo 2³¹, not 2³².
-            i32::MAX.wrapping_sub(self.offset_delta.wrapping_sub(self.last_sequence)).wrapping_add(1)
+            i32::MAX
+                .wrapping_sub(self.offset_delta.wrapping_sub(self.last_sequence))
+                .wrapping_add(1)
         } else {
             first
         }
@@ -67,7 +69,8 @@ pub struct ProducerEntry {
     pub transaction_first_offset: Option<Offset>,
     pub(super) batches: [BatchMetadata; BATCHES_TO_RETAIN],
     pub(super) count: u8,
-    /// Whether the producer's recent batches are all known. False after loading a snapshot, which holds only the last batch.
+    /// Whether the producer's recent batches are all known. False after loading a snapshot, which
+    /// holds only the last batch.
     pub(super) complete: bool,
 }
 
@@ -116,7 +119,8 @@ impl ProducerEntry {
         }
     }
 
-    /// Marks this producer state as incomplete: the log may contain further batches from the producer's current epoch.
+    /// Marks this producer state as incomplete: the log may contain further batches from the
+    /// producer's current epoch.
     pub(super) fn set_incomplete(&mut self) {
         self.complete = false;
     }
@@ -127,8 +131,8 @@ impl ProducerEntry {
         self.complete || usize::from(self.count) == BATCHES_TO_RETAIN
     }
 
-    /// Completes the producer's recent batches for duplicate detection by prepending the older batches in `before` (oldest first), as far
-    /// as they fit.
+    /// Completes the producer's recent batches for duplicate detection by prepending the older
+    /// batches in `before` (oldest first), as far as they fit.
     pub(super) fn complete(&mut self, before: &[BatchMetadata]) {
         self.complete = true;
         let room = BATCHES_TO_RETAIN - usize::from(self.count);
@@ -150,7 +154,8 @@ impl ProducerEntry {
         self.last_timestamp = batch.timestamp;
     }
 
-    /// The retained batch with exactly the sequence numbers of `batch`, if `batch` has the current epoch.
+    /// The retained batch with exactly the sequence numbers of `batch`, if `batch` has the current
+    /// epoch.
     #[must_use]
     pub fn find_duplicate(&self, batch: &BatchHeader) -> Option<BatchMetadata> {
         if batch.producer_epoch != self.epoch {
@@ -159,10 +164,12 @@ impl ProducerEntry {
         self.batches().iter().find(|known| known.has_sequences_of(batch)).copied()
     }
 
-    /// Whether the producer has been idle for `expiration_ms`. A producer with an open transaction never expires.
+    /// Whether the producer has been idle for `expiration_ms`. A producer with an open transaction
+    /// never expires.
     #[must_use]
     pub fn is_expired(&self, now_ms: i64, expiration_ms: i64) -> bool {
-        self.transaction_first_offset.is_none() && now_ms.saturating_sub(self.last_timestamp) >= expiration_ms
+        self.transaction_first_offset.is_none()
+            && now_ms.saturating_sub(self.last_timestamp) >= expiration_ms
     }
 }
 

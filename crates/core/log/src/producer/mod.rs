@@ -19,9 +19,11 @@ pub struct ProducerState {
     producers: BTreeMap<ProducerId, ProducerEntry>,
     /// Open transactions by first offset.
     ongoing: BTreeMap<Offset, ProducerId>,
-    /// Ended transactions by first offset, with the marker's offset, until the high watermark has passed the marker.
+    /// Ended transactions by first offset, with the marker's offset, until the high watermark has
+    /// passed the marker.
     unreplicated: BTreeMap<Offset, Offset>,
-    /// The offset up to which (exclusive) the log's batches have been applied to the producer state.
+    /// The offset up to which (exclusive) the log's batches have been applied to the producer
+    /// state.
     map_end_offset: Offset,
     /// Offset of the newest snapshot that is written or was loaded.
     snapshot_offset: Offset,
@@ -40,7 +42,11 @@ impl ProducerState {
     /// An empty producer state at `offset`.
     #[must_use]
     pub fn starting_at(offset: Offset) -> ProducerState {
-        ProducerState { map_end_offset: offset, snapshot_offset: offset, ..ProducerState::default() }
+        ProducerState {
+            map_end_offset: offset,
+            snapshot_offset: offset,
+            ..ProducerState::default()
+        }
     }
 
     /// The state of one producer.
@@ -66,7 +72,8 @@ impl ProducerState {
         self.producers.is_empty()
     }
 
-    /// The offset up to which (exclusive) the log's batches have been applied to the producer state.
+    /// The offset up to which (exclusive) the log's batches have been applied to the producer
+    /// state.
     #[must_use]
     pub fn map_end_offset(&self) -> Offset {
         self.map_end_offset
@@ -88,7 +95,8 @@ impl ProducerState {
         self.ongoing.keys().next().copied()
     }
 
-    /// The oldest offset of a transaction that is open, or whose marker is at or above `high_watermark`.
+    /// The oldest offset of a transaction that is open, or whose marker is at or above
+    /// `high_watermark`.
     #[must_use]
     pub fn first_unstable_offset(&self, high_watermark: Offset) -> Option<Offset> {
         let undecided = self.first_undecided_offset();
@@ -132,7 +140,8 @@ impl ProducerState {
         if batch.is_control() {
             // A control batch that compaction has emptied has no marker and is ignored.
             if let Some(marker) = marker
-                && let Some(completed) = pending.append_marker(batch, marker, transaction_version)?
+                && let Some(completed) =
+                    pending.append_marker(batch, marker, transaction_version)?
             {
                 update.completed.push(completed);
             }
@@ -142,8 +151,13 @@ impl ProducerState {
         Ok(())
     }
 
-    /// Applies the changes of an append. Returns the aborted transactions with their last stable offsets, for the transaction index.
-    pub(crate) fn commit(&mut self, update: Update, next_offset: Offset) -> Vec<AbortedTransaction> {
+    /// Applies the changes of an append. Returns the aborted transactions with their last stable
+    /// offsets, for the transaction index.
+    pub(crate) fn commit(
+        &mut self,
+        update: Update,
+        next_offset: Offset,
+    ) -> Vec<AbortedTransaction> {
         for pending in update.pending {
             self.producers.insert(pending.producer_id, pending.entry);
         }
@@ -169,14 +183,15 @@ impl ProducerState {
     }
 
     fn last_stable_offset_after(&self, completed: &CompletedTransaction) -> Offset {
-        // Consider only open transactions that start before this marker: a follower appends many batches at once, so later ones may
-        // already be tracked.
+        // Consider only open transactions that start before this marker: a follower appends many
+        // batches at once, so later ones may already be tracked.
         let mut before = self.ongoing.range(..completed.last_offset).map(|(first, _)| *first);
         before.find(|first| *first != completed.first_offset).unwrap_or(completed.last_offset + 1)
     }
 
-    /// Advances the producer state past a range of lost batches, using the producer snapshot at the range's end if there is one. Open
-    /// transactions whose markers may have been in the range are treated as aborted there, and are returned.
+    /// Advances the producer state past a range of lost batches, using the producer snapshot at the
+    /// range's end if there is one. Open transactions whose markers may have been in the range are
+    /// treated as aborted there, and are returned.
     pub(crate) fn skip_missing(
         &mut self,
         missing: Range<Offset>,
@@ -188,7 +203,8 @@ impl ProducerState {
         if let Some(snapshot) = snapshot {
             *self = snapshot;
         }
-        let ended = open.into_iter().filter(|(first_offset, _)| !self.ongoing.contains_key(first_offset));
+        let ended =
+            open.into_iter().filter(|(first_offset, _)| !self.ongoing.contains_key(first_offset));
         ended
             .zip(missing.start.0..)
             .map(|((first_offset, producer_id), offset)| AbortedTransaction {
@@ -200,8 +216,8 @@ impl ProducerState {
             .collect()
     }
 
-    /// Whether this producer state has the same open transactions as `other`, and the same last batch for each producer that wrote at or
-    /// after offset `from`.
+    /// Whether this producer state has the same open transactions as `other`, and the same last
+    /// batch for each producer that wrote at or after offset `from`.
     pub(crate) fn includes(&self, other: &ProducerState, from: Offset) -> bool {
         let last_offset = |entry: &ProducerEntry| entry.last_batch().map(|batch| batch.last_offset);
         let mut recent = other.iter().filter(|(_, entry)| last_offset(entry) >= Some(from));
@@ -209,21 +225,28 @@ impl ProducerState {
             && recent.all(|(id, entry)| self.get(id).and_then(last_offset) == last_offset(entry))
     }
 
-    /// Merges in each producer's epoch and sequence numbers from `other` if they are newer there. Open transactions are left unchanged.
+    /// Merges in each producer's epoch and sequence numbers from `other` if they are newer there.
+    /// Open transactions are left unchanged.
     pub(crate) fn merge_sequences(&mut self, other: &ProducerState) {
-        let recency =
-            |entry: &ProducerEntry| (entry.epoch, entry.last_batch().map(|batch| batch.last_offset));
+        let recency = |entry: &ProducerEntry| {
+            (entry.epoch, entry.last_batch().map(|batch| batch.last_offset))
+        };
         for (id, entry) in other.iter() {
             let known = self.get(id);
             if known.is_none_or(|known| recency(known) < recency(entry)) {
-                let transaction_first_offset = known.and_then(|known| known.transaction_first_offset);
+                let transaction_first_offset =
+                    known.and_then(|known| known.transaction_first_offset);
                 self.producers.insert(id, ProducerEntry { transaction_first_offset, ..*entry });
             }
         }
     }
 
     /// Adds earlier batches that were looked up in the log, oldest first, to a producer's entry.
-    pub(crate) fn complete(&mut self, id: ProducerId, before: &[BatchMetadata]) -> Option<&ProducerEntry> {
+    pub(crate) fn complete(
+        &mut self,
+        id: ProducerId,
+        before: &[BatchMetadata],
+    ) -> Option<&ProducerEntry> {
         let entry = self.producers.get_mut(&id)?;
         entry.complete(before);
         Some(entry)

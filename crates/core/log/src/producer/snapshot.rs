@@ -29,7 +29,9 @@ pub enum SnapshotError {
 }
 
 /// Encodes a producer state snapshot. The format stores only the newest batch of each producer.
-pub fn encode<'a>(producers: impl ExactSizeIterator<Item = (ProducerId, &'a ProducerEntry)>) -> Vec<u8> {
+pub fn encode<'a>(
+    producers: impl ExactSizeIterator<Item = (ProducerId, &'a ProducerEntry)>,
+) -> Vec<u8> {
     let mut out = Vec::with_capacity(ENTRIES_AT + 4 + producers.len() * ENTRY_SIZE);
     out.extend(VERSION.to_be_bytes());
     out.extend([0; 4]);
@@ -50,7 +52,8 @@ pub fn encode<'a>(producers: impl ExactSizeIterator<Item = (ProducerId, &'a Prod
     out
 }
 
-/// Removes and returns the first `N` bytes. Panics if there are fewer, so the caller must check the length.
+/// Removes and returns the first `N` bytes. Panics if there are fewer, so the caller must check the
+/// length.
 fn take<const N: usize>(bytes: &mut &[u8]) -> [u8; N] {
     let (head, rest) = bytes.split_first_chunk::<N>().expect("the length was checked");
     *bytes = rest;
@@ -76,7 +79,9 @@ pub fn decode(bytes: &[u8]) -> Result<Vec<(ProducerId, ProducerEntry)>, Snapshot
         return Err(SnapshotError::Crc { stored, computed });
     }
     let count = i32::from_be_bytes(take(&mut rest));
-    if usize::try_from(count).ok().and_then(|count| count.checked_mul(ENTRY_SIZE)) != Some(rest.len()) {
+    if usize::try_from(count).ok().and_then(|count| count.checked_mul(ENTRY_SIZE))
+        != Some(rest.len())
+    {
         return Err(SnapshotError::Length(bytes.len()));
     }
     Ok((0..count).map(|_| decode_entry(&mut rest)).collect())
@@ -93,7 +98,10 @@ fn decode_entry(rest: &mut &[u8]) -> (ProducerId, ProducerEntry) {
     let transaction = i64::from_be_bytes(take(rest));
     let mut entry = ProducerEntry { epoch, ..ProducerEntry::default() };
     if last_offset.0 >= 0 {
-        entry.add_batch(epoch, BatchMetadata { last_sequence, last_offset, offset_delta, timestamp });
+        entry.add_batch(
+            epoch,
+            BatchMetadata { last_sequence, last_offset, offset_delta, timestamp },
+        );
     }
     entry.last_timestamp = timestamp;
     entry.coordinator_epoch = coordinator_epoch;
@@ -109,11 +117,19 @@ mod tests {
     #[test]
     fn round_trip_and_d11_garbage() {
         let mut some = ProducerEntry { coordinator_epoch: 4, ..ProducerEntry::default() };
-        let batch =
-            BatchMetadata { last_sequence: 9, last_offset: Offset(99), offset_delta: 9, timestamp: 1_000 };
+        let batch = BatchMetadata {
+            last_sequence: 9,
+            last_offset: Offset(99),
+            offset_delta: 9,
+            timestamp: 1_000,
+        };
         some.add_batch(ProducerEpoch(2), batch);
         some.transaction_first_offset = Some(Offset(80));
-        let none = ProducerEntry { epoch: ProducerEpoch(1), last_timestamp: 5, ..ProducerEntry::default() };
+        let none = ProducerEntry {
+            epoch: ProducerEpoch(1),
+            last_timestamp: 5,
+            ..ProducerEntry::default()
+        };
         let mut producers = vec![(ProducerId(7), some), (ProducerId(8), none)];
         producers.iter_mut().for_each(|(_, entry)| entry.set_incomplete());
         let bytes = encode(producers.iter().map(|(id, entry)| (*id, entry)));

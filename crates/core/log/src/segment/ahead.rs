@@ -5,8 +5,8 @@
 //! | write zeros | logs with small syncs, which then write no metadata | the same |
 //! | reserve blocks only | all other logs, so that appends and writeback do not wait for block allocation | nothing |
 //!
-//! All unused preallocated space is released when the segment is sealed. Blocks reserved beyond the file's length are also released when
-//! the log is idle, and after a crash.
+//! All unused preallocated space is released when the segment is sealed. Blocks reserved beyond the
+//! file's length are also released when the log is idle, and after a crash.
 
 use std::io::{self, IoSlice};
 use std::sync::Arc;
@@ -21,11 +21,13 @@ use crate::names::FileKind;
 pub(crate) struct Preallocation {
     /// Step size in bytes for allocating blocks and extending the file; 0 disables it.
     pub(crate) preallocate: u64,
-    /// The maximum number of zero bytes written at a time to preallocate the segment file; 0 disables this.
+    /// The maximum number of zero bytes written at a time to preallocate the segment file; 0
+    /// disables this.
     pub(crate) zeros: u64,
     /// Maximum step size in bytes for reserving blocks; 0 disables it.
     pub(crate) reserve: u64,
-    /// The file position up to which zeros are written or blocks are reserved ahead of appends. It does not limit `preallocate`.
+    /// The file position up to which zeros are written or blocks are reserved ahead of appends. It
+    /// does not limit `preallocate`.
     pub(crate) limit: u64,
 }
 
@@ -35,7 +37,8 @@ impl Preallocation {
         Preallocation { preallocate: 0, zeros: 0, reserve: 0, limit: 0 };
 }
 
-/// The minimum number of bytes that are preallocated by writing zeros after the end of a segment's data.
+/// The minimum number of bytes that are preallocated by writing zeros after the end of a segment's
+/// data.
 const LEAST_HEADROOM: u64 = 32 << 10;
 /// Minimum size of a block reservation, in bytes.
 const LEAST_RESERVED: u64 = 1 << 20;
@@ -45,8 +48,8 @@ const PAGE: u64 = 4 << 10;
 static ZEROS: [u8; 16 << 10] = [0; 16 << 10];
 
 impl Segment {
-    /// Preallocates space in the segment file after an append that spans `position..end`. The boolean returned with an error is true if
-    /// the file could not be truncated back afterwards.
+    /// Preallocates space in the segment file after an append that spans `position..end`. The
+    /// boolean returned with an error is true if the file could not be truncated back afterwards.
     pub(super) fn make_room(
         &self,
         file: &Arc<dyn DiskFile>,
@@ -71,15 +74,15 @@ impl Segment {
         if made.is_ok() {
             return Ok(());
         }
-        // Disable preallocation after it fails, or every append would retry it on a full disk. The append continues, because the records
-        // may still fit.
+        // Disable preallocation after it fails, or every append would retry it on a full disk. The
+        // append continues, because the records may still fit.
         state.no_headroom = true;
         (state.allocated, state.reserved) = (position, 0);
         file.truncate(position).map_err(|source| (self.failed(FileKind::Log)(source), true))
     }
 
-    /// Preallocates disk blocks after the segment's end: half its current size, but at most a small fraction of the free space, because a
-    /// thousand logs may preallocate at once.
+    /// Preallocates disk blocks after the segment's end: half its current size, but at most a small
+    /// fraction of the free space, because a thousand logs may preallocate at once.
     fn reserve(
         &self,
         file: &Arc<dyn DiskFile>,
@@ -97,16 +100,16 @@ impl Segment {
         if share >= least {
             file.reserve(wanted)?;
         }
-        // Advance `reserved` even if the disk was too full to preallocate, so that free space is not checked again until the segment has
-        // grown to that size.
+        // Advance `reserved` even if the disk was too full to preallocate, so that free space is
+        // not checked again until the segment has grown to that size.
         state.reserved = wanted;
         Ok(())
     }
 }
 
 impl State {
-    /// Preallocates the segment file by writing zeros after its end. The amount grows with the segment's size, so that a small log uses
-    /// little space. No byte is written more than twice.
+    /// Preallocates the segment file by writing zeros after its end. The amount grows with the
+    /// segment's size, so that a small log uses little space. No byte is written more than twice.
     fn write_zeros(
         &mut self,
         file: &Arc<dyn DiskFile>,
@@ -123,7 +126,8 @@ impl State {
         Ok(())
     }
 
-    /// Releases the blocks reserved past the end of the file. A failure only wastes space until the segment is deleted.
+    /// Releases the blocks reserved past the end of the file. A failure only wastes space until the
+    /// segment is deleted.
     pub(super) fn release_reserved(&mut self) {
         if let Some(file) = &self.log
             && self.reserved > self.allocated
@@ -133,8 +137,8 @@ impl State {
         self.reserved = 0;
     }
 
-    /// Frees the disk blocks that an earlier broker process may have preallocated past the end of the segment file. Skips files that are
-    /// too short to have been preallocated.
+    /// Frees the disk blocks that an earlier broker process may have preallocated past the end of
+    /// the segment file. Skips files that are too short to have been preallocated.
     pub(super) fn give_back_unknown(&mut self) {
         if self.allocated >= 2 * LEAST_RESERVED {
             self.reserved = u64::MAX;

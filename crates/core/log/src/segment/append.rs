@@ -16,8 +16,8 @@ use crate::names::FileKind;
 use crate::producer::AbortedTransaction;
 
 impl Segment {
-    /// Appends `bytes`, the batches described by `headers`. A failed write is rolled back by truncating the file; the error's flag is
-    /// true if that failed too.
+    /// Appends `bytes`, the batches described by `headers`. A failed write is rolled back by
+    /// truncating the file; the error's flag is true if that failed too.
     pub(crate) fn append(
         &self,
         bytes: &[u8],
@@ -34,7 +34,8 @@ impl Segment {
             self.make_room(&file, &mut state, position, end, ahead)?;
         }
         if let Err(source) = file.write_at(bytes, position) {
-            // Sync the truncation, so that the discarded bytes cannot reappear among later writes after a power loss.
+            // Sync the truncation, so that the discarded bytes cannot reappear among later writes
+            // after a power loss.
             let cut = file.truncate(position).and_then(|()| file.sync_data());
             (state.allocated, state.reserved) = (position, 0);
             return Err((self.failed(FileKind::Log)(source), cut.is_err()));
@@ -47,9 +48,10 @@ impl Segment {
             self.note(&mut state, Located { position, header: *header });
             position += header.size() as u64;
         }
-        // Flush full index buffers and ignore errors: unwritten entries stay in memory, and the next segment roll or checkpoint reports
-        // the error.
-        let full = |state: &State| state.offsets.as_ref().is_some_and(|offsets| offsets.wants_flush());
+        // Flush full index buffers and ignore errors: unwritten entries stay in memory, and the
+        // next segment roll or checkpoint reports the error.
+        let full =
+            |state: &State| state.offsets.as_ref().is_some_and(|offsets| offsets.wants_flush());
         if full(&state) {
             let _ = self.flush_indexes(&mut state);
         }
@@ -59,9 +61,11 @@ impl Segment {
     /// Updates the indexes for a batch that has been written to the file.
     pub(super) fn note(&self, state: &mut State, located: Located) {
         let header = &located.header;
-        let max = state.max_timestamp.get_or_insert(TimestampOffset { timestamp: -1, offset: self.base });
+        let max =
+            state.max_timestamp.get_or_insert(TimestampOffset { timestamp: -1, offset: self.base });
         if header.max_timestamp > max.timestamp {
-            *max = TimestampOffset { timestamp: header.max_timestamp, offset: header.last_offset() };
+            *max =
+                TimestampOffset { timestamp: header.max_timestamp, offset: header.last_offset() };
         }
         let max = *max;
         if located.position == 0 {
@@ -107,7 +111,9 @@ impl Segment {
             return Ok(());
         }
         let mut bytes = Vec::new();
-        aborted[state.aborted_stored..].iter().for_each(|entry| transaction::encode(entry, &mut bytes));
+        aborted[state.aborted_stored..]
+            .iter()
+            .for_each(|entry| transaction::encode(entry, &mut bytes));
         let position = (state.aborted_stored * transaction::ENTRY_SIZE) as u64;
         let written = self.transaction_index()?.write_at(&bytes, position);
         written.map_err(self.failed(FileKind::TransactionIndex))?;
@@ -115,8 +121,9 @@ impl Segment {
         Ok(())
     }
 
-    /// Adds aborted transactions to the index; entries that cannot be written now stay buffered. Returns false if the index is missing
-    /// or corrupt (see [`Segment::aborted`]), because a new index with only these entries would hide earlier aborts.
+    /// Adds aborted transactions to the index; entries that cannot be written now stay buffered.
+    /// Returns false if the index is missing or corrupt (see [`Segment::aborted`]), because a new
+    /// index with only these entries would hide earlier aborts.
     pub(crate) fn add_aborted(&self, entries: &[AbortedTransaction]) -> Result<bool, LogError> {
         let mut state = self.lock();
         if !self.knows_aborted(&mut state, ReadMode::MayWait)? {
@@ -128,16 +135,22 @@ impl Segment {
     }
 
     /// Whether an index is full, or `last_offset` is too far from the base offset to be indexed.
-    pub(crate) fn is_full(&self, last_offset: Offset, max_index_bytes: u32) -> Result<bool, LogError> {
+    pub(crate) fn is_full(
+        &self,
+        last_offset: Offset,
+        max_index_bytes: u32,
+    ) -> Result<bool, LogError> {
         let mut state = self.lock();
         self.load_tail(&mut state, ReadMode::MayWait)?;
-        let entries = |len: Option<u32>, size: u32| len.is_some_and(|len| len >= max_index_bytes / size);
+        let entries =
+            |len: Option<u32>, size: u32| len.is_some_and(|len| len >= max_index_bytes / size);
         let full = entries(state.offsets.as_ref().map(|index| index.len()), 8)
             || entries(state.times.as_ref().map(|index| index.len()), 12);
         Ok(full || last_offset - self.base > i64::from(i32::MAX))
     }
 
-    /// Flushes all buffered state, so that the segment's files are complete and valid for Kafka. Returns whether a file changed.
+    /// Flushes all buffered state, so that the segment's files are complete and valid for Kafka.
+    /// Returns whether a file changed.
     pub(crate) fn seal(&self) -> Result<bool, LogError> {
         let mut state = self.lock();
         self.load_tail(&mut state, ReadMode::MayWait)?;
@@ -160,16 +173,19 @@ impl Segment {
         Ok(padded || waiting)
     }
 
-    /// Opens or creates the transaction index. An existing file lists all aborted transactions; a missing file means that they are
-    /// unknown.
+    /// Opens or creates the transaction index. An existing file lists all aborted transactions; a
+    /// missing file means that they are unknown.
     fn transaction_index(&self) -> Result<Arc<dyn DiskFile>, LogError> {
         let path = self.path(FileKind::TransactionIndex);
         self.disk.open(&path, OpenMode::Create).map_err(LogError::io(&path))
     }
 
-    /// Opens the segment's transaction index. A missing file is created only if the segment's aborted transactions are loaded in memory;
-    /// otherwise returns `None`.
-    fn known_transaction_index(&self, state: &State) -> Result<Option<Arc<dyn DiskFile>>, LogError> {
+    /// Opens the segment's transaction index. A missing file is created only if the segment's
+    /// aborted transactions are loaded in memory; otherwise returns `None`.
+    fn known_transaction_index(
+        &self,
+        state: &State,
+    ) -> Result<Option<Arc<dyn DiskFile>>, LogError> {
         if state.aborted.is_some() {
             return self.transaction_index().map(Some);
         }
@@ -180,8 +196,9 @@ impl Segment {
         }
     }
 
-    /// Flushes the indexes and returns the segment's files for syncing, the `.log` first. Closes the segment's own index handles, so that
-    /// checkpointing thousands of logs does not leave three files open for each.
+    /// Flushes the indexes and returns the segment's files for syncing, the `.log` first. Closes
+    /// the segment's own index handles, so that checkpointing thousands of logs does not leave
+    /// three files open for each.
     pub(crate) fn files(&self) -> Result<Vec<Arc<dyn DiskFile>>, LogError> {
         let mut state = self.lock();
         let was_open = state.log.is_some();

@@ -1,4 +1,5 @@
-//! Checks a segment against its manifest entry, and handles a segment whose last batches are missing.
+//! Checks a segment against its manifest entry, and handles a segment whose last batches are
+//! missing.
 
 use std::ops::Range;
 
@@ -40,39 +41,49 @@ impl Entry {
     }
 }
 
-/// A segment's maximum timestamp and transaction index checksum as stored in the log's manifest. An index that contradicts them is
-/// rebuilt from the batches.
+/// A segment's maximum timestamp and transaction index checksum as stored in the log's manifest. An
+/// index that contradicts them is rebuilt from the batches.
 #[derive(Default)]
 pub(super) struct Expected {
     pub(super) max_timestamp: Option<i64>,
     pub(super) transaction_index: Option<Checksum>,
-    /// The offset from which log recovery rebuilds the transaction index. Entries for markers at or after it need not match the stored
-    /// checksum.
+    /// The offset from which log recovery rebuilds the transaction index. Entries for markers at or
+    /// after it need not match the stored checksum.
     recovered_from: Option<Offset>,
 }
 
 impl Expected {
-    pub(super) fn accepts_transactions(&self, bytes: &[u8], entries: &[AbortedTransaction]) -> bool {
+    pub(super) fn accepts_transactions(
+        &self,
+        bytes: &[u8],
+        entries: &[AbortedTransaction],
+    ) -> bool {
         let Some(checksum) = self.transaction_index else { return true };
-        let is_recovered =
-            |entry: &AbortedTransaction| self.recovered_from.is_some_and(|from| entry.last_offset >= from);
+        let is_recovered = |entry: &AbortedTransaction| {
+            self.recovered_from.is_some_and(|from| entry.last_offset >= from)
+        };
         bytes.get(..checksum.len).map(Checksum::of) == Some(checksum)
             && entries.get(checksum.len / ENTRY_SIZE).is_none_or(is_recovered)
     }
 }
 
 impl State {
-    /// Whether to keep using a transaction index that has no checksum instead of rebuilding it. True if the segment has a corrupt range,
-    /// whose transaction markers a rebuild would miss.
+    /// Whether to keep using a transaction index that has no checksum instead of rebuilding it.
+    /// True if the segment has a corrupt range, whose transaction markers a rebuild would miss.
     pub(super) fn keeps_unverified_transactions(&self) -> bool {
         self.expected.transaction_index.is_some_and(|checksum| checksum.len == 0)
             && self.damage.iter().any(|damage| !damage.is_missing())
     }
 
-    /// Recomputes the expected checksum of the segment's transaction index if aborted transactions were added since it was last computed.
+    /// Recomputes the expected checksum of the segment's transaction index if aborted transactions
+    /// were added since it was last computed.
     pub(super) fn update_checksum(&mut self) {
         let Some(aborted) = &self.aborted else { return };
-        if self.expected.transaction_index.is_none_or(|known| known.len != aborted.len() * ENTRY_SIZE) {
+        if self
+            .expected
+            .transaction_index
+            .is_none_or(|known| known.len != aborted.len() * ENTRY_SIZE)
+        {
             let mut bytes = Vec::new();
             aborted.iter().for_each(|entry| transaction::encode(entry, &mut bytes));
             self.expected.transaction_index = Some(Checksum::of(&bytes));
@@ -81,13 +92,16 @@ impl State {
 }
 
 impl Segment {
-    /// Stores the segment's largest timestamp and transaction index checksum as listed in the log's manifest file. The segment's indexes
-    /// are checked against these values when they are read.
+    /// Stores the segment's largest timestamp and transaction index checksum as listed in the log's
+    /// manifest file. The segment's indexes are checked against these values when they are read.
     pub(crate) fn expect(&self, entry: &Entry, recovered_from: Option<Offset>) {
         let mut state = self.lock();
         let max_timestamp = Some(entry.max_timestamp);
-        state.expected =
-            Expected { max_timestamp, transaction_index: Some(entry.transaction_index), recovered_from };
+        state.expected = Expected {
+            max_timestamp,
+            transaction_index: Some(entry.transaction_index),
+            recovered_from,
+        };
         if state.max_timestamp.is_some_and(|max| max.timestamp < entry.max_timestamp) {
             state.forget_indexes();
         }
@@ -103,7 +117,8 @@ impl Segment {
         let mut state = self.lock();
         self.check_retired(&state)?;
         state.update_checksum();
-        entry.transaction_index = state.expected.transaction_index.unwrap_or(entry.transaction_index);
+        entry.transaction_index =
+            state.expected.transaction_index.unwrap_or(entry.transaction_index);
         if matches!(size, Size::Closed(_)) {
             let loaded = state.max_timestamp.map(|max| max.timestamp);
             entry.max_timestamp = loaded.or(state.expected.max_timestamp).unwrap_or(-1);
@@ -111,27 +126,41 @@ impl Segment {
         Ok(entry)
     }
 
-    /// The offsets between the last batch and the next segment, if their batches are known to be missing.
+    /// The offsets between the last batch and the next segment, if their batches are known to be
+    /// missing.
     pub(crate) fn missing(&self) -> Option<Range<Offset>> {
-        self.lock().damage.last().filter(|damage| damage.is_missing()).map(|damage| damage.offsets.clone())
+        self.lock()
+            .damage
+            .last()
+            .filter(|damage| damage.is_missing())
+            .map(|damage| damage.offsets.clone())
     }
 
-    /// Sets the offset range that this segment has lost (see [`Segment::missing`]). An empty range means that the segment is complete.
+    /// Sets the offset range that this segment has lost (see [`Segment::missing`]). An empty range
+    /// means that the segment is complete.
     pub(crate) fn set_missing(&self, offsets: Range<Offset>) -> Result<(), LogError> {
         let size = self.size()?;
         let mut damage = self.damage();
         damage.retain(|damage| !damage.is_missing());
         if !offsets.is_empty() {
             let cause = "the file was deleted, truncated or replaced".to_owned();
-            damage.push(Damage { file: self.path(FileKind::Log), bytes: size..size, offsets, cause });
+            damage.push(Damage {
+                file: self.path(FileKind::Log),
+                bytes: size..size,
+                offsets,
+                cause,
+            });
         }
         self.set_damage(damage);
         Ok(())
     }
 
-    /// Truncates the segment after its last valid batch. Returns the offset after that batch, and the backup file with the removed bytes,
-    /// if any.
-    pub(crate) fn keep_valid_prefix(&self, now_ms: i64) -> Result<(Offset, Option<SetAside>), LogError> {
+    /// Truncates the segment after its last valid batch. Returns the offset after that batch, and
+    /// the backup file with the removed bytes, if any.
+    pub(crate) fn keep_valid_prefix(
+        &self,
+        now_ms: i64,
+    ) -> Result<(Offset, Option<SetAside>), LogError> {
         let file = self.batches_file()?;
         let size = self.size()?;
         let mut scan = BatchScan::new(file.clone(), 0, size, self.base);

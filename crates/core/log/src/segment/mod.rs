@@ -1,7 +1,8 @@
 //! One segment: a `.log` file and its indexes.
 //!
-//! A segment is shared between the log, which appends to the newest one, and readers, which may look up batches without the log's lock.
-//! Files are opened at first use and closed by [`Segment::close`].
+//! A segment is shared between the log, which appends to the newest one, and readers, which may
+//! look up batches without the log's lock. Files are opened at first use and closed by
+//! [`Segment::close`].
 
 mod ahead;
 mod append;
@@ -45,8 +46,8 @@ pub struct TimestampOffset {
     pub offset: Offset,
 }
 
-/// The number of batch positions that a segment caches in each of two places: at its end, so that tail reads need no search, and at the
-/// most recent lookup.
+/// The number of batch positions that a segment caches in each of two places: at its end, so that
+/// tail reads need no search, and at the most recent lookup.
 const RECENT_BATCHES: usize = 32;
 
 pub(crate) struct Segment {
@@ -62,14 +63,16 @@ pub(crate) struct Segment {
 #[derive(Default)]
 pub(crate) struct State {
     log: Option<Arc<dyn DiskFile>>,
-    /// Size of the valid batches; a preallocated file may be longer. `None` until the file's length has been read.
+    /// Size of the valid batches; a preallocated file may be longer. `None` until the file's length
+    /// has been read.
     size: Option<u64>,
     /// Bytes that the file is known to have.
     allocated: u64,
-    /// The byte position up to which disk blocks are reserved for the segment file. It is less than `allocated` if no blocks are reserved
-    /// past the end of the file.
+    /// The byte position up to which disk blocks are reserved for the segment file. It is less than
+    /// `allocated` if no blocks are reserved past the end of the file.
     reserved: u64,
-    /// Whether preallocating the segment file, by writing zeros or reserving blocks, has failed. It is then not attempted again.
+    /// Whether preallocating the segment file, by writing zeros or reserving blocks, has failed. It
+    /// is then not attempted again.
     no_headroom: bool,
     offsets: Option<IndexFile<OffsetEntry>>,
     times: Option<IndexFile<TimeEntry>>,
@@ -84,19 +87,25 @@ pub(crate) struct State {
     /// The largest timestamp of the first batch, once known.
     first_timestamp: Option<i64>,
     recent: VecDeque<Located>,
-    /// The locations of the consecutive batches found by the last lookup, cached because a reader usually fetches those batches next.
+    /// The locations of the consecutive batches found by the last lookup, cached because a reader
+    /// usually fetches those batches next.
     seen: Vec<Located>,
-    /// This segment's entry in the log's manifest file, against which its index files are checked when they are read.
+    /// This segment's entry in the log's manifest file, against which its index files are checked
+    /// when they are read.
     expected: expected::Expected,
     /// Ranges that failed verification, in file order.
     damage: Vec<Damage>,
-    /// Whether the segment's index files must be rebuilt, because they do not reflect the currently known damaged ranges.
+    /// Whether the segment's index files must be rebuilt, because they do not reflect the currently
+    /// known damaged ranges.
     indexes_outdated: bool,
-    /// Whether this process created the segment, and so has already checked the CRC of every batch in it.
+    /// Whether this process created the segment, and so has already checked the CRC of every batch
+    /// in it.
     is_own: bool,
-    /// The file position of the first byte appended since the segment's file was opened; `None` once the segment is closed.
+    /// The file position of the first byte appended since the segment's file was opened; `None`
+    /// once the segment is closed.
     fresh_from: Option<u64>,
-    /// The segment was removed or replaced. Its file names may be reused, so it must not open them again.
+    /// The segment was removed or replaced. Its file names may be reused, so it must not open them
+    /// again.
     retired: bool,
 }
 
@@ -111,7 +120,8 @@ impl Segment {
         Segment { disk, dir, base, index_interval_bytes, stage, state: Mutex::default() }
     }
 
-    /// Creates an empty segment and its `.log` file. Compaction creates its output with [`Stage::Cleaned`].
+    /// Creates an empty segment and its `.log` file. Compaction creates its output with
+    /// [`Stage::Cleaned`].
     pub(crate) fn create(
         disk: Arc<dyn Disk>,
         dir: Arc<str>,
@@ -126,15 +136,17 @@ impl Segment {
             let path = segment.path(FileKind::Log);
             let file = segment.disk.open(&path, OpenMode::Create).map_err(LogError::io(&path))?;
             if !file.is_empty().map_err(LogError::io(&path))? {
-                // Truncate the existing file: its contents are left over from a failed attempt or a power loss, and nothing refers to
-                // them.
+                // Truncate the existing file: its contents are left over from a failed attempt or a
+                // power loss, and nothing refers to them.
                 file.truncate(0).map_err(LogError::io(&path))?;
             }
             state.log = Some(file);
             state.size = Some(0);
             state.is_own = true;
-            state.offsets = Some(IndexFile::empty(segment.disk.clone(), segment.path(FileKind::Index)));
-            state.times = Some(IndexFile::empty(segment.disk.clone(), segment.path(FileKind::TimeIndex)));
+            state.offsets =
+                Some(IndexFile::empty(segment.disk.clone(), segment.path(FileKind::Index)));
+            state.times =
+                Some(IndexFile::empty(segment.disk.clone(), segment.path(FileKind::TimeIndex)));
             state.aborted = Some(Vec::new());
             state.max_timestamp = Some(TimestampOffset { timestamp: -1, offset: base });
         }
@@ -204,8 +216,9 @@ impl Segment {
         Ok(size)
     }
 
-    /// Closes the files and drops the read caches. Buffered index entries are flushed, or stay in memory if that fails. The flush opens
-    /// at most one file, after closing another, so this works even when the process has run out of descriptors.
+    /// Closes the files and drops the read caches. Buffered index entries are flushed, or stay in
+    /// memory if that fails. The flush opens at most one file, after closing another, so this works
+    /// even when the process has run out of descriptors.
     pub(crate) fn close(&self) -> Result<(), LogError> {
         let mut state = self.lock();
         state.release_reserved();
@@ -224,7 +237,8 @@ impl Segment {
         offsets.map_err(self.failed(FileKind::Index))
     }
 
-    /// Runs `work`, then closes the segment unless it was already open: the number of segments may exceed the open file limit.
+    /// Runs `work`, then closes the segment unless it was already open: the number of segments may
+    /// exceed the open file limit.
     pub(crate) fn with_temporary_handles<T>(
         &self,
         work: impl FnOnce() -> Result<T, LogError>,

@@ -19,7 +19,8 @@ use crate::producer::AbortedTransaction;
 const MAX_TRANSACTION_INDEX: u64 = 1 << 30;
 
 impl Segment {
-    /// Loads the indexes and the state derived from the last batches, unless they are already loaded.
+    /// Loads the indexes and the state derived from the last batches, unless they are already
+    /// loaded.
     pub(super) fn load_tail(&self, state: &mut State, mode: ReadMode) -> Result<(), LogError> {
         if state.offsets.is_some() && state.times.is_some() && state.max_timestamp.is_some() {
             return Ok(());
@@ -35,7 +36,8 @@ impl Segment {
         }
     }
 
-    /// Loads the segment's indexes. Returns false if they are missing, outdated or inconsistent with the segment's last batches.
+    /// Loads the segment's indexes. Returns false if they are missing, outdated or inconsistent
+    /// with the segment's last batches.
     fn load_what_fits(&self, state: &mut State, mode: ReadMode) -> Result<bool, LogError> {
         Ok(!state.indexes_outdated
             && self.load_indexes(state, mode)?
@@ -56,18 +58,22 @@ impl Segment {
     /// Opens the offset and time indexes. Returns false if one is missing or invalid.
     fn load_indexes(&self, state: &mut State, mode: ReadMode) -> Result<bool, LogError> {
         let size = self.valid_size(state)?;
-        let offsets = IndexFile::<OffsetEntry>::load(self.disk.clone(), self.path(FileKind::Index), mode);
-        let times = IndexFile::<TimeEntry>::load(self.disk.clone(), self.path(FileKind::TimeIndex), mode);
+        let offsets =
+            IndexFile::<OffsetEntry>::load(self.disk.clone(), self.path(FileKind::Index), mode);
+        let times =
+            IndexFile::<TimeEntry>::load(self.disk.clone(), self.path(FileKind::TimeIndex), mode);
         let offsets = offsets.map_err(self.failed(FileKind::Index))?;
         let times = times.map_err(self.failed(FileKind::TimeIndex))?;
         let (Some(mut offsets), Some(mut times)) = (offsets, times) else { return Ok(false) };
-        let sane = are_sane(&mut offsets, &mut times, size, mode).map_err(self.failed(FileKind::Index))?;
+        let sane =
+            are_sane(&mut offsets, &mut times, size, mode).map_err(self.failed(FileKind::Index))?;
         state.offsets = Some(offsets);
         state.times = Some(times);
         Ok(sane)
     }
 
-    /// Scans from the last index entry to the end of the segment. Returns false if the entry does not match the batches.
+    /// Scans from the last index entry to the end of the segment. Returns false if the entry does
+    /// not match the batches.
     pub(super) fn walk_tail(&self, state: &mut State, mode: ReadMode) -> Result<bool, LogError> {
         let size = self.valid_size(state)?;
         let last = state.offsets.as_ref().and_then(IndexFile::last);
@@ -79,10 +85,12 @@ impl Segment {
             },
             None => TimestampOffset { timestamp: -1, offset: self.base },
         };
-        let mut scan =
-            HeaderScan::lookup(self.log_file(state)?, start, size).reading(mode).skipping(&state.damage);
+        let mut scan = HeaderScan::lookup(self.log_file(state)?, start, size)
+            .reading(mode)
+            .skipping(&state.damage);
         let mut recent = VecDeque::new();
-        let mut expected = last.map_or(self.base, |entry| self.base + i64::from(entry.relative_offset));
+        let mut expected =
+            last.map_or(self.base, |entry| self.base + i64::from(entry.relative_offset));
         let mut entry = last;
         while let Some(found) = scan.next().map_err(self.failed(FileKind::Log))? {
             let located = match found {
@@ -92,8 +100,8 @@ impl Segment {
             };
             let header = &located.header;
             let fits = match entry.take() {
-                // An indexed batch must match its offset index entry, and its timestamp must not exceed the time index's maximum, which
-                // was updated when the batch was indexed.
+                // An indexed batch must match its offset index entry, and its timestamp must not
+                // exceed the time index's maximum, which was updated when the batch was indexed.
                 Some(entry) => {
                     header.last_offset() == self.base + i64::from(entry.relative_offset)
                         && header.max_timestamp <= max.timestamp
@@ -105,7 +113,10 @@ impl Segment {
             }
             expected = header.next_offset();
             if header.max_timestamp > max.timestamp {
-                max = TimestampOffset { timestamp: header.max_timestamp, offset: header.last_offset() };
+                max = TimestampOffset {
+                    timestamp: header.max_timestamp,
+                    offset: header.last_offset(),
+                };
             }
             if recent.len() == super::RECENT_BATCHES {
                 recent.pop_front();
@@ -122,8 +133,13 @@ impl Segment {
         Ok(true)
     }
 
-    /// Rebuilds the offset and time indexes. A partial index is discarded on failure, because it would hide the later batches.
-    pub(super) fn rebuild_indexes(&self, state: &mut State, mode: ReadMode) -> Result<(), LogError> {
+    /// Rebuilds the offset and time indexes. A partial index is discarded on failure, because it
+    /// would hide the later batches.
+    pub(super) fn rebuild_indexes(
+        &self,
+        state: &mut State,
+        mode: ReadMode,
+    ) -> Result<(), LogError> {
         self.build_indexes(state, mode).inspect_err(|_| state.forget_indexes())?;
         state.indexes_outdated = false;
         self.flush_indexes(state)
@@ -132,20 +148,22 @@ impl Segment {
     fn build_indexes(&self, state: &mut State, mode: ReadMode) -> Result<(), LogError> {
         let size = self.valid_size(state)?;
         state.start_indexes(self);
-        let mut scan = HeaderScan::walk(self.log_file(state)?, 0, size).reading(mode).skipping(&state.damage);
+        let mut scan =
+            HeaderScan::walk(self.log_file(state)?, 0, size).reading(mode).skipping(&state.damage);
         let mut expected = self.base;
         while let Some(found) = scan.next().map_err(self.failed(FileKind::Log))? {
-            let checked: Result<_, ScanError> =
-                found.and_then(|located| check_offsets(&located.header, expected).map(|()| located));
-            let located = checked.map_err(|broken| self.broken(scan.position(), expected, &broken))?;
+            let checked: Result<_, ScanError> = found
+                .and_then(|located| check_offsets(&located.header, expected).map(|()| located));
+            let located =
+                checked.map_err(|broken| self.broken(scan.position(), expected, &broken))?;
             expected = located.header.next_offset();
             self.note(state, located);
         }
         Ok(())
     }
 
-    /// The segment's aborted transactions, read at first use. An invalid file fails with `InvalidData`, which makes the log rebuild the
-    /// index.
+    /// The segment's aborted transactions, read at first use. An invalid file fails with
+    /// `InvalidData`, which makes the log rebuild the index.
     pub(super) fn load_aborted<'a>(
         &self,
         state: &'a mut State,
@@ -162,7 +180,9 @@ impl Segment {
                     state.keeps_unverified_transactions()
                         || state.expected.accepts_transactions(&bytes, entries)
                 })
-                .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "not a transaction index"))
+                .ok_or_else(|| {
+                    io::Error::new(io::ErrorKind::InvalidData, "not a transaction index")
+                })
                 .map_err(failed)?;
             state.aborted_stored = aborted.len();
             state.aborted = Some(aborted);
@@ -170,8 +190,9 @@ impl Segment {
         Ok(state.aborted.get_or_insert_default())
     }
 
-    /// Collects the aborted transactions with records in `from..upper`. Returns true if no later segment can have more, and `None` if the
-    /// transaction index is missing or invalid; see [`Segment::aborted`].
+    /// Collects the aborted transactions with records in `from..upper`. Returns true if no later
+    /// segment can have more, and `None` if the transaction index is missing or invalid; see
+    /// [`Segment::aborted`].
     pub(crate) fn collect_aborted(
         &self,
         from: Offset,
@@ -197,7 +218,11 @@ impl Segment {
     }
 
     /// Whether the transaction index exists and is valid.
-    pub(super) fn knows_aborted(&self, state: &mut State, mode: ReadMode) -> Result<bool, LogError> {
+    pub(super) fn knows_aborted(
+        &self,
+        state: &mut State,
+        mode: ReadMode,
+    ) -> Result<bool, LogError> {
         if state.aborted.is_some() {
             return Ok(true);
         }
@@ -208,13 +233,16 @@ impl Segment {
         }
         match self.load_aborted(state, mode) {
             Ok(_) => Ok(true),
-            Err(LogError::Io { source, .. }) if source.kind() == io::ErrorKind::InvalidData => Ok(false),
+            Err(LogError::Io { source, .. }) if source.kind() == io::ErrorKind::InvalidData => {
+                Ok(false)
+            }
             Err(error) => Err(error),
         }
     }
 
-    /// The segment's aborted transactions; `None` if they are unknown because the index is invalid or missing. Kafka writes no index
-    /// for a segment without aborts; this log writes one after scanning the segment.
+    /// The segment's aborted transactions; `None` if they are unknown because the index is invalid
+    /// or missing. Kafka writes no index for a segment without aborts; this log writes one after
+    /// scanning the segment.
     pub(crate) fn aborted(&self) -> Result<Option<Vec<AbortedTransaction>>, LogError> {
         let mut state = self.lock();
         if !self.knows_aborted(&mut state, ReadMode::MayWait)? {
@@ -249,13 +277,17 @@ pub(super) fn are_sane(
 ) -> io::Result<bool> {
     let start = OffsetEntry { relative_offset: 0, position: 0 };
     let grows = |a: &OffsetEntry, b: &OffsetEntry| {
-        a.relative_offset < b.relative_offset && a.position < b.position && u64::from(b.position) < size
+        a.relative_offset < b.relative_offset
+            && a.position < b.position
+            && u64::from(b.position) < size
     };
     if !offsets.is_sorted(mode, start, grows)? {
         return Ok(false);
     }
     let start = TimeEntry { timestamp: -1, relative_offset: 0 };
-    times.is_sorted(mode, start, |a, b| a.timestamp < b.timestamp && a.relative_offset <= b.relative_offset)
+    times.is_sorted(mode, start, |a, b| {
+        a.timestamp < b.timestamp && a.relative_offset <= b.relative_offset
+    })
 }
 
 impl State {
@@ -268,10 +300,12 @@ impl State {
         self.seen = Vec::new();
     }
 
-    /// Resets the offset and time indexes to empty, so that a scan from the first batch can rebuild them.
+    /// Resets the offset and time indexes to empty, so that a scan from the first batch can rebuild
+    /// them.
     pub(super) fn start_indexes(&mut self, segment: &Segment) {
         self.offsets = Some(IndexFile::empty(segment.disk.clone(), segment.path(FileKind::Index)));
-        self.times = Some(IndexFile::empty(segment.disk.clone(), segment.path(FileKind::TimeIndex)));
+        self.times =
+            Some(IndexFile::empty(segment.disk.clone(), segment.path(FileKind::TimeIndex)));
         self.max_timestamp = Some(TimestampOffset { timestamp: -1, offset: segment.base });
         self.unindexed_bytes = 0;
         self.first_timestamp = None;

@@ -1,17 +1,20 @@
 //! Recovery of one segment after an unclean shutdown.
 //!
-//! The scan starts at the last valid index entry before the recovery point, and verifies checksums and offsets from there. An invalid
-//! batch is one of two cases:
+//! The scan starts at the last valid index entry before the recovery point, and verifies checksums
+//! and offsets from there. An invalid batch is one of two cases:
 //!
-//! - *A torn tail:* no valid batch follows. The segment is truncated there, and the removed bytes are set aside (`aside.rs`). Trailing
-//!   zeros in the last segment stay as preallocated space.
-//! - *Damage:* valid batches follow, in this or a later segment. If only the process crashed, no write can be missing in the middle,
-//!   and truncation would lose acknowledged records, so recovery fails. After a possible power loss or a failed sync, unsynced writes
-//!   may be missing in the middle and leave zeroed sectors. No later data was then acknowledged as durable, and the segment is
-//!   truncated. Without a zeroed sector, or if one flipped bit explains the invalid batch, it is still damage.
+//! - *A torn tail:* no valid batch follows. The segment is truncated there, and the removed bytes
+//!   are set aside (`aside.rs`). Trailing zeros in the last segment stay as preallocated space.
+//! - *Damage:* valid batches follow, in this or a later segment. If only the process crashed, no
+//!   write can be missing in the middle, and truncation would lose acknowledged records, so
+//!   recovery fails. After a possible power loss or a failed sync, unsynced writes may be missing
+//!   in the middle and leave zeroed sectors. No later data was then acknowledged as durable, and
+//!   the segment is truncated. Without a zeroed sector, or if one flipped bit explains the invalid
+//!   batch, it is still damage.
 //!
-//! An offset gap between two segments is neither a torn write nor corruption: compaction leaves such gaps, and its progress may be
-//! unknown. Gaps count as lost writes only in a log that was never compacted.
+//! An offset gap between two segments is neither a torn write nor corruption: compaction leaves
+//! such gaps, and its progress may be unknown. Gaps count as lost writes only in a log that was
+//! never compacted.
 
 use std::io;
 use std::ops::Range;
@@ -44,7 +47,8 @@ pub struct Cut {
     pub end_offset: Offset,
     /// Describes the invalid data at the truncation point.
     pub found: String,
-    /// Whether valid batches were dropped too, because they followed a write lost in a power failure.
+    /// Whether valid batches were dropped too, because they followed a write lost in a power
+    /// failure.
     pub beyond_hole: bool,
     /// The disk had no space for a copy of the truncated bytes, which contained no valid batch.
     pub no_room: bool,
@@ -58,7 +62,8 @@ pub(crate) struct RecoveryParams {
     pub(crate) synced_to: Offset,
     /// Whether unsynced writes may be missing.
     pub(crate) power_lost: bool,
-    /// Whether compaction is known to have left no gaps between segments; see [`crate::OpenContext::gapless`].
+    /// Whether compaction is known to have left no gaps between segments; see
+    /// [`crate::OpenContext::gapless`].
     pub(crate) gapless: bool,
     /// Base offset of the next segment, if there is one.
     pub(crate) next_base: Option<Offset>,
@@ -67,7 +72,8 @@ pub(crate) struct RecoveryParams {
 }
 
 impl RecoveryParams {
-    /// Whether all records of the segment were synced: none of them can be missing for lack of a sync.
+    /// Whether all records of the segment were synced: none of them can be missing for lack of a
+    /// sync.
     fn is_settled(&self) -> bool {
         self.next_base.is_some_and(|base| base <= self.recovery_point.max(self.synced_to))
     }
@@ -86,7 +92,8 @@ pub(crate) struct Recovered {
     /// The offset after the last batch.
     pub(crate) end_offset: Offset,
     pub(crate) cut: Option<Cut>,
-    /// The separate file in which recovery saved the bytes that it truncated from the segment, if any.
+    /// The separate file in which recovery saved the bytes that it truncated from the segment, if
+    /// any.
     pub(crate) set_aside: Option<SetAside>,
     /// Bytes that were read and verified.
     pub(crate) scanned: u64,
@@ -97,8 +104,8 @@ pub(crate) struct Recovered {
 }
 
 impl Segment {
-    /// Recovers the segment after an unclean shutdown: verifies its batches and truncates a torn tail. Calls `see` for every scanned
-    /// batch.
+    /// Recovers the segment after an unclean shutdown: verifies its batches and truncates a torn
+    /// tail. Calls `see` for every scanned batch.
     pub(crate) fn recover(
         &self,
         task: &RecoveryParams,
@@ -106,13 +113,14 @@ impl Segment {
     ) -> Result<Recovered, LogError> {
         let mut state = self.lock();
         let (file, len) = self.reset_state(&mut state)?;
-        let (start, expected, rebuilt) = match self.trusted_start(&mut state, task.recovery_point, len)? {
-            Some(located) => (located.position, located.header.base_offset, false),
-            None => {
-                state.start_indexes(self);
-                (0, self.base, true)
-            }
-        };
+        let (start, expected, rebuilt) =
+            match self.trusted_start(&mut state, task.recovery_point, len)? {
+                Some(located) => (located.position, located.header.base_offset, false),
+                None => {
+                    state.start_indexes(self);
+                    (0, self.base, true)
+                }
+            };
         let mut scan = BatchScan::new(file.clone(), start, len, expected);
         let mut jump = None;
         let broken = loop {
@@ -135,15 +143,17 @@ impl Segment {
         let mut set_aside = None;
         let (cut, room) = match broken {
             Some(broken) => {
-                // Check first whether the tail is all zeros, as after preallocation or if the file length reached the disk before the
-                // data. The tail can be a gigabyte, and this check is much faster than searching for batches.
+                // Check first whether the tail is all zeros, as after preallocation or if the file
+                // length reached the disk before the data. The tail can be a gigabyte, and this
+                // check is much faster than searching for batches.
                 let padding = is_zero(&file, position, len).map_err(self.failed(FileKind::Log))?;
                 if padding && task.next_base.is_none() && !ends_inside_batch(&broken) {
-                    // Keep the trailing zeros as preallocated space: no data was lost, and no stale bytes can reappear among later
-                    // appends.
+                    // Keep the trailing zeros as preallocated space: no data was lost, and no stale
+                    // bytes can reappear among later appends.
                     (None, len)
                 } else {
-                    let mut cut = self.judge(&file, task, position..len, padding, end_offset, &broken)?;
+                    let mut cut =
+                        self.judge(&file, task, position..len, padding, end_offset, &broken)?;
                     set_aside = self.keep(&file, position..len, &mut cut, task.now_ms)?;
                     (Some(cut), position)
                 }
@@ -160,7 +170,8 @@ impl Segment {
             cut,
             set_aside,
             scanned: position - start,
-            // Report an index rebuild only if the offset index now has entries. A short segment's indexes are normally empty.
+            // Report an index rebuild only if the offset index now has entries. A short segment's
+            // indexes are normally empty.
             rebuilt: rebuilt && state.offsets.as_ref().is_some_and(|offsets| offsets.len() > 0),
         })
     }
@@ -177,8 +188,9 @@ impl Segment {
         Ok((file, len))
     }
 
-    /// Finds the batch at which recovery can start scanning: the last indexed one before the recovery point. Truncates the indexes to
-    /// that entry. Returns `None` if the whole segment must be scanned.
+    /// Finds the batch at which recovery can start scanning: the last indexed one before the
+    /// recovery point. Truncates the indexes to that entry. Returns `None` if the whole segment
+    /// must be scanned.
     fn trusted_start(
         &self,
         state: &mut State,
@@ -188,8 +200,11 @@ impl Segment {
         if recovery_point <= self.base {
             return Ok(None);
         }
-        let offsets =
-            IndexFile::<OffsetEntry>::load(self.disk.clone(), self.path(FileKind::Index), ReadMode::MayWait);
+        let offsets = IndexFile::<OffsetEntry>::load(
+            self.disk.clone(),
+            self.path(FileKind::Index),
+            ReadMode::MayWait,
+        );
         let times = IndexFile::<TimeEntry>::load(
             self.disk.clone(),
             self.path(FileKind::TimeIndex),
@@ -199,12 +214,16 @@ impl Segment {
         let times = times.map_err(self.failed(FileKind::TimeIndex))?;
         let (Some(mut offsets), Some(mut times)) = (offsets, times) else { return Ok(None) };
         let limit = self.relative(recovery_point);
-        let slot = offsets.partition_point(ReadMode::MayWait, |entry| entry.relative_offset < limit);
-        let Some(slot) = slot.map_err(self.failed(FileKind::Index))?.checked_sub(1) else { return Ok(None) };
+        let slot =
+            offsets.partition_point(ReadMode::MayWait, |entry| entry.relative_offset < limit);
+        let Some(slot) = slot.map_err(self.failed(FileKind::Index))?.checked_sub(1) else {
+            return Ok(None);
+        };
         offsets.truncate(slot + 1).map_err(self.failed(FileKind::Index))?;
         let Some(entry) = offsets.last() else { return Ok(None) };
-        let kept =
-            times.partition_point(ReadMode::MayWait, |time| time.relative_offset <= entry.relative_offset);
+        let kept = times.partition_point(ReadMode::MayWait, |time| {
+            time.relative_offset <= entry.relative_offset
+        });
         let kept = kept.map_err(self.failed(FileKind::TimeIndex))?;
         times.truncate(kept).map_err(self.failed(FileKind::TimeIndex))?;
         if !super::rebuild::are_sane(&mut offsets, &mut times, len, ReadMode::MayWait)
@@ -214,7 +233,9 @@ impl Segment {
         }
         let file = self.log_file(state)?;
         let mut scan = BatchScan::new(file, u64::from(entry.position), len, self.base);
-        let Some(Ok(located)) = scan.next().map_err(self.failed(FileKind::Log))? else { return Ok(None) };
+        let Some(Ok(located)) = scan.next().map_err(self.failed(FileKind::Log))? else {
+            return Ok(None);
+        };
         if self.relative(located.header.last_offset()) != entry.relative_offset {
             return Ok(None);
         }
@@ -225,8 +246,8 @@ impl Segment {
             },
             None => TimestampOffset { timestamp: -1, offset: self.base },
         };
-        // Scan the whole segment if the indexed batch has a later timestamp than the time index records, as happens with a zero-filled
-        // time index.
+        // Scan the whole segment if the indexed batch has a later timestamp than the time index
+        // records, as happens with a zero-filled time index.
         if located.header.max_timestamp > max.timestamp {
             return Ok(None);
         }
@@ -236,8 +257,9 @@ impl Segment {
         Ok(Some(located))
     }
 
-    /// Detects a corrupt base offset, which the CRC does not cover. A forward jump in offsets is corruption if a later batch returns to
-    /// the skipped offsets, or if the next segment `overlaps`.
+    /// Detects a corrupt base offset, which the CRC does not cover. A forward jump in offsets is
+    /// corruption if a later batch returns to the skipped offsets, or if the next segment
+    /// `overlaps`.
     fn check_jump(
         &self,
         jump: Option<(Located, Offset)>,
@@ -249,13 +271,18 @@ impl Segment {
         let back = matches!(broken, Some(ScanError::Offsets { found, .. }) if *found > expected);
         if back || overlaps || found - self.base > i64::from(i32::MAX) {
             let expected_text = format!("base offset {expected}");
-            return Err(self.damaged(located.position, expected, &expected_text, format!("{found}")));
+            return Err(self.damaged(
+                located.position,
+                expected,
+                &expected_text,
+                format!("{found}"),
+            ));
         }
         Ok(())
     }
 
-    /// Decides during recovery whether a segment's invalid `tail` is an incomplete write, which can be truncated, or corruption.
-    /// `padding` means that the tail is all zeros.
+    /// Decides during recovery whether a segment's invalid `tail` is an incomplete write, which can
+    /// be truncated, or corruption. `padding` means that the tail is all zeros.
     fn judge(
         &self,
         file: &Arc<dyn DiskFile>,
@@ -267,10 +294,13 @@ impl Segment {
     ) -> Result<Cut, LogError> {
         let failed = || self.failed(FileKind::Log);
         let Range { start: position, end: len } = tail;
-        let follows =
-            if padding { None } else { next_valid(file, position + 1, len, expected).map_err(failed())? };
-        // Decide whether the segment's trailing zeros are padding or lost records. Lost records can be detected only by an offset gap
-        // before the next segment.
+        let follows = if padding {
+            None
+        } else {
+            next_valid(file, position + 1, len, expected).map_err(failed())?
+        };
+        // Decide whether the segment's trailing zeros are padding or lost records. Lost records can
+        // be detected only by an offset gap before the next segment.
         let may_end_here = task.is_settled() || (task.power_lost && !task.gapless);
         let complete = padding && (task.next_base == Some(expected) || may_end_here);
         let beyond_hole = follows.is_some() || (task.next_base.is_some() && !complete);
@@ -278,11 +308,14 @@ impl Segment {
             let hole_end = follows.unwrap_or(len);
             let zeros = task.power_lost
                 && !task.is_settled()
-                && has_hole(file, position..hole_end, follows.is_none(), expected).map_err(failed())?;
-            // After a power loss, treat a file that ends inside a batch as a lost write: its length update was lost with the unsynced
-            // data.
-            let shortened =
-                task.power_lost && !task.is_settled() && follows.is_none() && ends_inside_batch(broken);
+                && has_hole(file, position..hole_end, follows.is_none(), expected)
+                    .map_err(failed())?;
+            // After a power loss, treat a file that ends inside a batch as a lost write: its length
+            // update was lost with the unsynced data.
+            let shortened = task.power_lost
+                && !task.is_settled()
+                && follows.is_none()
+                && ends_inside_batch(broken);
             if !zeros && !shortened {
                 let behind = match follows {
                     Some(at) => format!("{broken}, and a valid batch at byte {at}"),
@@ -302,7 +335,8 @@ impl Segment {
         })
     }
 
-    /// Copies the bytes that recovery will truncate to a backup file. A full disk fails recovery only if valid batches would be lost.
+    /// Copies the bytes that recovery will truncate to a backup file. A full disk fails recovery
+    /// only if valid batches would be lost.
     fn keep(
         &self,
         file: &Arc<dyn DiskFile>,
@@ -333,23 +367,32 @@ impl Segment {
         room: u64,
     ) -> Result<(), LogError> {
         if room < state.allocated {
-            // Sync the truncation, so that the discarded bytes cannot reappear among later writes after a power loss.
-            file.truncate(room).and_then(|()| file.sync_data()).map_err(self.failed(FileKind::Log))?;
+            // Sync the truncation, so that the discarded bytes cannot reappear among later writes
+            // after a power loss.
+            file.truncate(room)
+                .and_then(|()| file.sync_data())
+                .map_err(self.failed(FileKind::Log))?;
         }
         state.size = Some(end);
         state.allocated = room;
         self.flush_indexes(state)
     }
 
-    /// Where a truncation to `offset` cuts the file, and the first offset that it removes. `None` if it removes nothing.
+    /// Where a truncation to `offset` cuts the file, and the first offset that it removes. `None`
+    /// if it removes nothing.
     ///
-    /// Truncation removes the whole batch or damaged range that contains `offset`. It also removes a damaged range that would be left at
-    /// the segment's end, because the log end offset is read from the last batch.
+    /// Truncation removes the whole batch or damaged range that contains `offset`. It also removes
+    /// a damaged range that would be left at the segment's end, because the log end offset is read
+    /// from the last batch.
     pub(crate) fn cut_point(&self, offset: Offset) -> Result<Option<(u64, Offset)>, LogError> {
         self.cut_point_in(&mut self.lock(), offset)
     }
 
-    fn cut_point_in(&self, state: &mut State, offset: Offset) -> Result<Option<(u64, Offset)>, LogError> {
+    fn cut_point_in(
+        &self,
+        state: &mut State,
+        offset: Offset,
+    ) -> Result<Option<(u64, Offset)>, LogError> {
         let size = self.valid_size(state)?;
         self.load_tail(state, ReadMode::MayWait)?;
         let batch = self.locate_in(state, offset, size, ReadMode::MayWait)?;
@@ -365,9 +408,13 @@ impl Segment {
     /// Durably truncates the segment at its [`Segment::cut_point`].
     pub(crate) fn truncate(&self, offset: Offset) -> Result<(), LogError> {
         let mut state = self.lock();
-        let Some((position, first_cut)) = self.cut_point_in(&mut state, offset)? else { return Ok(()) };
+        let Some((position, first_cut)) = self.cut_point_in(&mut state, offset)? else {
+            return Ok(());
+        };
         let file = self.log_file(&mut state)?;
-        file.truncate(position).and_then(|()| file.sync_data()).map_err(self.failed(FileKind::Log))?;
+        file.truncate(position)
+            .and_then(|()| file.sync_data())
+            .map_err(self.failed(FileKind::Log))?;
         state.size = Some(position);
         (state.allocated, state.reserved) = (position, 0);
         state.recent.clear();
@@ -378,12 +425,13 @@ impl Segment {
         state.expected.max_timestamp = None;
         let relative = self.relative(first_cut);
         if let Some(offsets) = &mut state.offsets {
-            let kept =
-                offsets.partition_point(ReadMode::MayWait, |entry| u64::from(entry.position) < position);
+            let kept = offsets
+                .partition_point(ReadMode::MayWait, |entry| u64::from(entry.position) < position);
             kept.and_then(|kept| offsets.truncate(kept)).map_err(self.failed(FileKind::Index))?;
         }
         if let Some(times) = &mut state.times {
-            let kept = times.partition_point(ReadMode::MayWait, |entry| entry.relative_offset < relative);
+            let kept =
+                times.partition_point(ReadMode::MayWait, |entry| entry.relative_offset < relative);
             kept.and_then(|kept| times.truncate(kept)).map_err(self.failed(FileKind::TimeIndex))?;
         }
         if position == 0 {
@@ -398,8 +446,9 @@ fn ends_inside_batch(broken: &ScanError) -> bool {
     matches!(broken, ScanError::NoBatch(headwater_records::BatchError::Truncated { .. }))
 }
 
-/// Rewrites the byte range and sets the file's length again. After a failed sync, the page cache can hold data that is marked clean but
-/// is not on disk, so the next sync would succeed without writing it. The same can apply to a truncated length.
+/// Rewrites the byte range and sets the file's length again. After a failed sync, the page cache
+/// can hold data that is marked clean but is not on disk, so the next sync would succeed without
+/// writing it. The same can apply to a truncated length.
 fn rewrite(file: &Arc<dyn DiskFile>, Range { start, end }: Range<u64>, len: u64) -> io::Result<()> {
     let mut position = start;
     let mut chunk = vec![0; (end - start).min(CHUNK as u64) as usize];

@@ -9,12 +9,14 @@ use crate::error::LogError;
 use crate::names::{FileKind, Stage, file_name, stage_suffix};
 
 impl Segment {
-    /// Renames the segment's files so that they have the suffix for `stage`, such as `.swap`. The `.log` file is renamed last. Readers
-    /// are blocked meanwhile.
+    /// Renames the segment's files so that they have the suffix for `stage`, such as `.swap`. The
+    /// `.log` file is renamed last. Readers are blocked meanwhile.
     pub(crate) fn rename(&self, stage: Stage) -> Result<(), LogError> {
         let mut state = self.lock();
         self.flush_indexes(&mut state)?;
-        for kind in [FileKind::TransactionIndex, FileKind::TimeIndex, FileKind::Index, FileKind::Log] {
+        for kind in
+            [FileKind::TransactionIndex, FileKind::TimeIndex, FileKind::Index, FileKind::Log]
+        {
             let from = self.path(kind);
             let to = format!("{}/{}{}", self.dir, file_name(self.base, kind), stage_suffix(stage));
             self.disk.rename(&from, &to).map_err(LogError::io(&from))?;

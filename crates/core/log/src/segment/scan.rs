@@ -32,7 +32,10 @@ impl std::fmt::Display for ScanError {
 
 /// Checks that a header continues a log whose next offset is `expected`.
 pub(crate) fn check_offsets(header: &BatchHeader, expected: Offset) -> Result<(), ScanError> {
-    if header.base_offset < expected || header.last_offset_delta < 0 || header.base_offset.0 > i64::MAX / 2 {
+    if header.base_offset < expected
+        || header.last_offset_delta < 0
+        || header.base_offset.0 > i64::MAX / 2
+    {
         return Err(ScanError::Offsets { expected, found: header.base_offset });
     }
     Ok(())
@@ -66,7 +69,8 @@ impl Window {
         position >= self.start && position + len as u64 <= self.start + self.bytes.len() as u64
     }
 
-    /// Reads `len` bytes at file position `position` through the buffer. Returns fewer if the position `end` comes first.
+    /// Reads `len` bytes at file position `position` through the buffer. Returns fewer if the
+    /// position `end` comes first.
     fn get(&mut self, position: u64, len: usize, end: u64) -> io::Result<&[u8]> {
         let len = len.min(end.saturating_sub(position) as usize);
         if !self.holds(position, len) {
@@ -88,9 +92,11 @@ pub(crate) struct HeaderScan {
     end: u64,
     /// Byte ranges that the scan skips, in file order.
     skips: Vec<Range<u64>>,
-    /// The batch size from which the scan reads only the next batch header instead of a full chunk, to avoid reading record data.
+    /// The batch size from which the scan reads only the next batch header instead of a full chunk,
+    /// to avoid reading record data.
     sparse_from: usize,
-    /// The read-ahead size in bytes, used while the scanned batches are small (below `sparse_from` bytes).
+    /// The read-ahead size in bytes, used while the scanned batches are small (below `sparse_from`
+    /// bytes).
     chunk: usize,
 }
 
@@ -100,18 +106,25 @@ const LOOKUP_CHUNK: usize = 4096;
 const WALK_CHUNK: usize = 256 * 1024;
 
 impl HeaderScan {
-    /// Creates a batch header scan with a small read buffer, for lookups that visit only a few batches.
+    /// Creates a batch header scan with a small read buffer, for lookups that visit only a few
+    /// batches.
     pub(crate) fn lookup(file: Arc<dyn DiskFile>, position: u64, end: u64) -> HeaderScan {
         HeaderScan::new(file, position, end, LOOKUP_CHUNK)
     }
 
-    /// Creates a scan of batch headers that reads the file in large chunks, for iterating over many batches.
+    /// Creates a scan of batch headers that reads the file in large chunks, for iterating over many
+    /// batches.
     pub(crate) fn walk(file: Arc<dyn DiskFile>, position: u64, end: u64) -> HeaderScan {
         HeaderScan::new(file, position, end, WALK_CHUNK)
     }
 
     /// A scan that reads `chunk` bytes at a time.
-    pub(crate) fn new(file: Arc<dyn DiskFile>, position: u64, end: u64, chunk: usize) -> HeaderScan {
+    pub(crate) fn new(
+        file: Arc<dyn DiskFile>,
+        position: u64,
+        end: u64,
+        chunk: usize,
+    ) -> HeaderScan {
         HeaderScan {
             window: Window { file, start: 0, bytes: Vec::new(), chunk, mode: ReadMode::MayWait },
             position,
@@ -192,7 +205,8 @@ impl HeaderScan {
         Ok(Some(Ok(located)))
     }
 
-    /// Iterates over the next batches of the segment for as long as their headers are already in the read buffer.
+    /// Iterates over the next batches of the segment for as long as their headers are already in
+    /// the read buffer.
     pub(crate) fn buffered(&mut self) -> impl Iterator<Item = Located> {
         std::iter::from_fn(|| {
             let is_read = self.window.holds(self.position, HEADER_SIZE);
@@ -213,7 +227,12 @@ pub(crate) struct BatchScan {
 }
 
 impl BatchScan {
-    pub(crate) fn new(file: Arc<dyn DiskFile>, position: u64, end: u64, expected: Offset) -> BatchScan {
+    pub(crate) fn new(
+        file: Arc<dyn DiskFile>,
+        position: u64,
+        end: u64,
+        expected: Offset,
+    ) -> BatchScan {
         BatchScan { headers: HeaderScan::new(file, position, end, 4 * WALK_CHUNK), expected }
     }
 
@@ -237,7 +256,9 @@ impl BatchScan {
         let valid = match check_offsets(&located.header, self.expected) {
             Ok(()) => {
                 let bytes = self.headers.batch(&located)?;
-                BatchView::parse(bytes).and_then(|batch| batch.verify_crc()).map_err(ScanError::NoBatch)
+                BatchView::parse(bytes)
+                    .and_then(|batch| batch.verify_crc())
+                    .map_err(ScanError::NoBatch)
             }
             Err(broken) => Err(broken),
         };

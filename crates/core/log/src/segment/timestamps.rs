@@ -20,7 +20,8 @@ impl Segment {
         Ok(state.max_timestamp.unwrap_or(TimestampOffset { timestamp: -1, offset: self.base }))
     }
 
-    /// The time that determines the segment's age: the largest record timestamp, or else the file's modification time, if known.
+    /// The time that determines the segment's age: the largest record timestamp, or else the file's
+    /// modification time, if known.
     pub(crate) fn largest_timestamp(&self) -> Result<Option<i64>, LogError> {
         let max = self.max_timestamp()?.timestamp;
         if max >= 0 {
@@ -30,8 +31,9 @@ impl Segment {
         self.log_file(&mut state)?.modified_ms().map_err(self.failed(FileKind::Log))
     }
 
-    /// Computes the segment's age, for local retention and for the delay before it is copied to remote storage. If the largest record
-    /// timestamp is in the future, which would keep the segment on disk, the file's modification time is used instead.
+    /// Computes the segment's age, for local retention and for the delay before it is copied to
+    /// remote storage. If the largest record timestamp is in the future, which would keep the
+    /// segment on disk, the file's modification time is used instead.
     pub(crate) fn local_age_ms(&self, now_ms: i64) -> Result<i64, LogError> {
         self.with_temporary_handles(|| {
             let time_ms = match self.largest_timestamp()? {
@@ -56,15 +58,17 @@ impl Segment {
             let size = self.valid_size(&mut state)?;
             let mut scan = HeaderScan::lookup(self.log_file(&mut state)?, 0, size);
             let first = scan.next().map_err(self.failed(FileKind::Log))?;
-            state.first_timestamp = first.and_then(Result::ok).map(|located| located.header.max_timestamp);
+            state.first_timestamp =
+                first.and_then(Result::ok).map(|located| located.header.max_timestamp);
         }
         Ok(state.first_timestamp)
     }
 
     /// The first record from `from` on whose timestamp is not smaller than `timestamp`.
     ///
-    /// The start position is looked up under the segment's lock. The batches are scanned without it, because with out-of-order
-    /// timestamps the scan may cover the whole segment and would block appends.
+    /// The start position is looked up under the segment's lock. The batches are scanned without
+    /// it, because with out-of-order timestamps the scan may cover the whole segment and would
+    /// block appends.
     pub(crate) fn find_by_timestamp(
         &self,
         timestamp: i64,
@@ -97,8 +101,8 @@ impl Segment {
         Ok(None)
     }
 
-    /// Uses the time index to find the file position from which to scan for `timestamp`; `None` if the index is inconsistent with the
-    /// segment's batches.
+    /// Uses the time index to find the file position from which to scan for `timestamp`; `None` if
+    /// the index is inconsistent with the segment's batches.
     fn start_for_timestamp(
         &self,
         state: &mut State,
@@ -108,7 +112,8 @@ impl Segment {
     ) -> Result<Option<u64>, LogError> {
         let Some(times) = &mut state.times else { return Ok(Some(0)) };
         let mut floor = || {
-            let after = times.partition_point(ReadMode::MayWait, |entry| entry.timestamp <= timestamp)?;
+            let after =
+                times.partition_point(ReadMode::MayWait, |entry| entry.timestamp <= timestamp)?;
             after.checked_sub(1).map(|slot| times.read(slot, ReadMode::MayWait)).transpose()
         };
         let entry = floor().map_err(self.failed(FileKind::TimeIndex))?;
@@ -116,7 +121,9 @@ impl Segment {
         if let Some(entry) = entry {
             let offset = self.base + i64::from(entry.relative_offset);
             match self.locate_in(state, offset, size, ReadMode::MayWait)? {
-                Some(located) if located.header.max_timestamp == entry.timestamp => start = located.position,
+                Some(located) if located.header.max_timestamp == entry.timestamp => {
+                    start = located.position
+                }
                 _ => return Ok(None),
             }
         }
@@ -133,7 +140,9 @@ impl Segment {
         &self,
         max: TimestampOffset,
     ) -> Result<Option<(TimestampOffset, LeaderEpoch)>, LogError> {
-        let Some(located) = self.locate(max.offset, u64::MAX, ReadMode::MayWait)? else { return Ok(None) };
+        let Some(located) = self.locate(max.offset, u64::MAX, ReadMode::MayWait)? else {
+            return Ok(None);
+        };
         let found = self.find_record(&*self.file()?, &located, |at, _| at == max.timestamp)?;
         Ok(found.map(|found| (found, located.header.leader_epoch)))
     }
@@ -157,7 +166,10 @@ impl Segment {
         for record in records.map_err(|error| damaged(error.to_string()))? {
             let record = record.map_err(|error| damaged(error.to_string()))?;
             if fits(record.timestamp, record.offset) {
-                return Ok(Some(TimestampOffset { timestamp: record.timestamp, offset: record.offset }));
+                return Ok(Some(TimestampOffset {
+                    timestamp: record.timestamp,
+                    offset: record.offset,
+                }));
             }
         }
         Ok(None)

@@ -14,8 +14,8 @@ use crate::disk::DiskFile;
 const SECTOR: u64 = 512;
 /// The number of bytes per read while a segment's tail is examined.
 pub(super) const CHUNK: usize = 1 << 20;
-/// The size of the base offset field at the start of a batch. Torn write detection ignores fewer zero bytes than this at a batch's start,
-/// because valid offsets have leading zeros.
+/// The size of the base offset field at the start of a batch. Torn write detection ignores fewer
+/// zero bytes than this at a batch's start, because valid offsets have leading zeros.
 const OFFSET_BYTES: u64 = 8;
 
 /// Whether the region holds only zeros.
@@ -34,8 +34,9 @@ pub(super) fn is_zero(file: &Arc<dyn DiskFile>, start: u64, end: u64) -> io::Res
     Ok(true)
 }
 
-/// Detects a lost write by looking for a zeroed sector between an invalid batch and the next valid one (or the end of the file). Record
-/// data can also contain such zeros, so a batch that differs from a valid one by only one bit is treated as corrupt instead.
+/// Detects a lost write by looking for a zeroed sector between an invalid batch and the next valid
+/// one (or the end of the file). Record data can also contain such zeros, so a batch that differs
+/// from a valid one by only one bit is treated as corrupt instead.
 pub(super) fn has_hole(
     file: &Arc<dyn DiskFile>,
     region: Range<u64>,
@@ -47,18 +48,22 @@ pub(super) fn has_hole(
     let mut sector = [0; SECTOR as usize];
     while position < end {
         let next = ((position / SECTOR + 1) * SECTOR).min(end);
-        // An all-zero sector indicates a lost write, but skip partial sectors whose zeros prove nothing. If a valid batch starts in the
-        // last sector (with more than its leading zeros), that sector was written, because sector writes are atomic. In the first sector,
-        // which may start with synced data, a few zeros may be just the start of a base offset.
+        // An all-zero sector indicates a lost write, but skip partial sectors whose zeros prove
+        // nothing. If a valid batch starts in the last sector (with more than its leading zeros),
+        // that sector was written, because sector writes are atomic. In the first sector, which may
+        // start with synced data, a few zeros may be just the start of a base offset.
         let left = next.next_multiple_of(SECTOR) - next;
         let is_whole = left < OFFSET_BYTES || ends_file;
         if is_whole && (position > start || next - position >= OFFSET_BYTES) {
             let bytes = &mut sector[..(next - position) as usize];
             let read = file.read_at(bytes, position)?;
             if bytes[..read].iter().all(|byte| *byte == 0) {
-                // Zeros at the start of the invalid region always indicate a lost write, because no batch begins with so many zero bytes.
+                // Zeros at the start of the invalid region always indicate a lost write, because no
+                // batch begins with so many zero bytes.
                 let zero_tail = if ends_file && next == end { read } else { 0 };
-                return Ok(position == start || !is_one_bit_off(file, start..end, expected, zero_tail)?);
+                return Ok(
+                    position == start || !is_one_bit_off(file, start..end, expected, zero_tail)?
+                );
             }
         }
         position = next;
@@ -66,8 +71,9 @@ pub(super) fn has_hole(
     Ok(false)
 }
 
-/// Whether the bytes in `region` would be a valid batch if a single bit were flipped. A bit in the last `zero_tail` bytes does not count,
-/// because a lost write of the file's short last sector could also differ by just one bit.
+/// Whether the bytes in `region` would be a valid batch if a single bit were flipped. A bit in the
+/// last `zero_tail` bytes does not count, because a lost write of the file's short last sector
+/// could also differ by just one bit.
 fn is_one_bit_off(
     file: &Arc<dyn DiskFile>,
     region: Range<u64>,
@@ -77,9 +83,12 @@ fn is_one_bit_off(
     let size = region.end - region.start;
     let mut length = [0; 4];
     file.read_at(&mut length, region.start + OFFSET_BYTES)?;
-    if (u64::from(u32::from_be_bytes(length)) ^ size.saturating_sub(LOG_OVERHEAD as u64)).count_ones() > 1 {
-        // The batch length differs from the region's size in more than one bit, so this is not a single bit flip. Skip reading the
-        // region, which may be a gigabyte.
+    if (u64::from(u32::from_be_bytes(length)) ^ size.saturating_sub(LOG_OVERHEAD as u64))
+        .count_ones()
+        > 1
+    {
+        // The batch length differs from the region's size in more than one bit, so this is not a
+        // single bit flip. Skip reading the region, which may be a gigabyte.
         return Ok(false);
     }
     let mut bytes = vec![0; size as usize];
@@ -95,8 +104,8 @@ fn is_one_bit_off(
     }))
 }
 
-/// Searches the file from byte `start` for a valid batch whose base offset is plausible, given that the log should continue at offset
-/// `expected`. Returns the position of the first one.
+/// Searches the file from byte `start` for a valid batch whose base offset is plausible, given that
+/// the log should continue at offset `expected`. Returns the position of the first one.
 pub(super) fn next_valid(
     file: &Arc<dyn DiskFile>,
     start: u64,

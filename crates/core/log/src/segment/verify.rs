@@ -7,8 +7,8 @@
 //! | leader epoch | the leader epoch cache |
 //! | magic | the known formats, and the CRC of the format that it names |
 //!
-//! Offset gaps between batches are valid, because compaction leaves them. A corrupt base offset that still falls within such a gap cannot
-//! be detected.
+//! Offset gaps between batches are valid, because compaction leaves them. A corrupt base offset
+//! that still falls within such a gap cannot be detected.
 
 use std::io;
 use std::sync::Arc;
@@ -22,7 +22,8 @@ use crate::damage::Damage;
 use crate::disk::DiskFile;
 use crate::epochs::LeaderEpochs;
 
-/// The size above which a batch is read only if a valid header follows it, because a corrupt length field can span most of the segment.
+/// The size above which a batch is read only if a valid header follows it, because a corrupt length
+/// field can span most of the segment.
 const LARGE_BATCH_BYTES: usize = 4 << 20;
 
 /// A segment's size, end offset and leader epochs, which the log knows without reading it.
@@ -51,14 +52,20 @@ pub(crate) struct Verifier {
     bounds: Bounds,
     known: Vec<Damage>,
     expected: Offset,
-    /// Whether the previous batch is unknown or its leader epoch differed from the leader epoch cache. If so, a mismatch in the current
-    /// batch is not reported.
+    /// Whether the previous batch is unknown or its leader epoch differed from the leader epoch
+    /// cache. If so, a mismatch in the current batch is not reported.
     after_other_epoch: bool,
 }
 
 impl Verifier {
-    /// Creates a batch verifier. `scan` must start at a batch and cover the rest of the segment, whose base offset is `base`.
-    pub(crate) fn new(scan: HeaderScan, base: Offset, bounds: Bounds, known: Vec<Damage>) -> Verifier {
+    /// Creates a batch verifier. `scan` must start at a batch and cover the rest of the segment,
+    /// whose base offset is `base`.
+    pub(crate) fn new(
+        scan: HeaderScan,
+        base: Offset,
+        bounds: Bounds,
+        known: Vec<Damage>,
+    ) -> Verifier {
         let after_other_epoch = scan.position() > 0;
         Verifier { scan: scan.skipping(&known), bounds, known, expected: base, after_other_epoch }
     }
@@ -68,7 +75,8 @@ impl Verifier {
         self.scan.position()
     }
 
-    /// Verifies the next batch, including its CRC if `with_crc` is set. Returns `None` at the end of the segment.
+    /// Verifies the next batch, including its CRC if `with_crc` is set. Returns `None` at the end
+    /// of the segment.
     pub(crate) fn next(&mut self, with_crc: bool) -> io::Result<Option<Result<Located, Fault>>> {
         for damage in &self.known {
             if damage.bytes.start == self.scan.position() {
@@ -102,25 +110,38 @@ impl Verifier {
         if (with_crc || header.magic != 2)
             && let Some(cause) = self.crc_fault(batch)?
         {
-            // Skip the whole corrupt batch if the next batch's base offset confirms its length, because record data may contain bytes
-            // that look like batches.
+            // Skip the whole corrupt batch if the next batch's base offset confirms its length,
+            // because record data may contain bytes that look like batches.
             let following = self.scan.peek()?.map(|next| next.header.base_offset);
-            let following = following.or((batch.end() == self.bounds.size).then_some(self.bounds.end_offset));
+            let following =
+                following.or((batch.end() == self.bounds.size).then_some(self.bounds.end_offset));
             let length_holds = following == Some(header.next_offset());
             return Ok(Some((cause, if length_holds { batch.end() } else { batch.position + 1 })));
         }
         let (base, expected, end) = (header.base_offset, self.expected, self.bounds.end_offset);
-        if base < expected || base >= end || header.last_offset_delta < 0 || header.next_offset() > end {
-            return Ok(Some((format!("base offset {base} is outside {expected}..{end}"), batch.end())));
+        if base < expected
+            || base >= end
+            || header.last_offset_delta < 0
+            || header.next_offset() > end
+        {
+            return Ok(Some((
+                format!("base offset {base} is outside {expected}..{end}"),
+                batch.end(),
+            )));
         }
         if base > expected
             && let Some(next) = self.scan.peek()?
             && next.header.base_offset < header.next_offset()
         {
-            // Two batches overlap, so this base offset is too high or the next is too low. Treat both batches as damaged, unless this one
-            // would exactly fill the offset gap before the next; then only this one is damaged.
-            let fits = expected + i64::from(header.last_offset_delta) + 1 == next.header.base_offset;
-            let cause = format!("base offset {base} overlaps the next batch at {}", next.header.base_offset);
+            // Two batches overlap, so this base offset is too high or the next is too low. Treat
+            // both batches as damaged, unless this one would exactly fill the offset gap before the
+            // next; then only this one is damaged.
+            let fits =
+                expected + i64::from(header.last_offset_delta) + 1 == next.header.base_offset;
+            let cause = format!(
+                "base offset {base} overlaps the next batch at {}",
+                next.header.base_offset
+            );
             return Ok(Some((cause, if fits { batch.end() } else { next.end() })));
         }
         Ok(self.epoch_fault(header)?.map(|cause| (cause, batch.end())))
@@ -131,12 +152,13 @@ impl Verifier {
         if size > LARGE_BATCH_BYTES && self.scan.is_broken_ahead()? {
             return Ok(Some(format!("no batch follows a length of {size} bytes")));
         }
-        let verified = BatchView::parse(self.scan.batch(batch)?).and_then(|batch| batch.verify_crc());
+        let verified =
+            BatchView::parse(self.scan.batch(batch)?).and_then(|batch| batch.verify_crc());
         Ok(verified.err().map(|error| error.to_string()))
     }
 
-    /// Reports a batch whose leader epoch differs from the leader epoch cache. The cache has no checksum, so the batch is trusted if an
-    /// adjacent batch also disagrees with the cache.
+    /// Reports a batch whose leader epoch differs from the leader epoch cache. The cache has no
+    /// checksum, so the batch is trusted if an adjacent batch also disagrees with the cache.
     fn epoch_fault(&mut self, header: &BatchHeader) -> io::Result<Option<String>> {
         let cached = self.other_epoch(header);
         let after_other_epoch = std::mem::replace(&mut self.after_other_epoch, cached.is_some());
@@ -150,7 +172,8 @@ impl Verifier {
     /// If a batch's leader epoch disagrees with the leader epoch cache, returns the cached epoch.
     fn other_epoch(&self, header: &BatchHeader) -> Option<LeaderEpoch> {
         let cached = self.bounds.epochs.epoch_for_offset(header.base_offset)?;
-        (header.leader_epoch != LeaderEpoch::NONE && header.leader_epoch != cached).then_some(cached)
+        (header.leader_epoch != LeaderEpoch::NONE && header.leader_epoch != cached)
+            .then_some(cached)
     }
 
     /// Continues at the next valid batch, and returns the damaged range before it.
@@ -167,7 +190,10 @@ impl Verifier {
             if let Some(Ok(Located { header, .. })) = self.scan.next()?
                 && header.next_offset() <= end_offset
                 && !self.scan.is_broken_ahead()?
-                && self.scan.peek()?.is_none_or(|next| next.header.base_offset >= header.next_offset())
+                && self
+                    .scan
+                    .peek()?
+                    .is_none_or(|next| next.header.base_offset >= header.next_offset())
             {
                 resume = (position, header.base_offset);
                 break;

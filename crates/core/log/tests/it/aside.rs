@@ -1,11 +1,14 @@
-//! Tests that data which recovery removes from a log is saved in separate files, reported, and deleted after a week.
+//! Tests that data which recovery removes from a log is saved in separate files, reported, and
+//! deleted after a week.
 
 use std::io::ErrorKind;
 
 use headwater_base::Offset;
 use headwater_log::aside::KEPT_MS;
 use headwater_log::disk::{Fault, FaultKind, read_whole};
-use headwater_log::{Disk, Log, LogConfig, LogError, MemDisk, OpenContext, OpenMode, SetAside, SyncKind};
+use headwater_log::{
+    Disk, Log, LogConfig, LogError, MemDisk, OpenContext, OpenMode, SetAside, SyncKind,
+};
 use headwater_records::{BatchBuilder, BatchOptions};
 
 use crate::support::*;
@@ -46,7 +49,8 @@ fn gaps_between_segments_are_attributed_to_compaction_at_any_recovery_point() {
         for power_lost in [false, true] {
             let disk = MemDisk::new();
             let left = with_gap(&disk);
-            let context = OpenContext { clean_shutdown, ..OpenContext::unclean(Offset(0), power_lost, NOW) };
+            let context =
+                OpenContext { clean_shutdown, ..OpenContext::unclean(Offset(0), power_lost, NOW) };
             let (log, report) = open(&disk, small(), context);
             assert!(report.cuts.is_empty() && report.dropped_segments.is_empty(), "{report:?}");
             assert_eq!((contents(&log), report.set_aside), (left, Vec::new()));
@@ -59,7 +63,8 @@ fn a_follower_of_a_compacted_log_leaves_no_gap_between_segments() {
     let disk = MemDisk::new();
     let mut log = create(&disk, small());
     for base_offset in (0..40).map(|number| Offset(number * 10)) {
-        let mut builder = BatchBuilder::new(BatchOptions { base_offset, ..BatchOptions::default() });
+        let mut builder =
+            BatchBuilder::new(BatchOptions { base_offset, ..BatchOptions::default() });
         builder.append(NOW, Some(b"key"), Some(&[7; 200]), &[]);
         log.append_as_follower(&builder.build(), NOW).unwrap();
     }
@@ -89,12 +94,16 @@ fn a_gap_in_an_uncompacted_log_is_a_loss_and_later_segments_are_set_aside() {
         let offset = Offset(name[..20].parse().unwrap());
         let kept = report.set_aside.iter().find(|kept| kept.offset == offset).unwrap();
         assert_eq!((kept.bytes, &whole(&disk, &kept.file)), (bytes.len() as u64, bytes));
-        assert!(report.lines().iter().any(|line| line.starts_with(&kept.file)), "{:?}", report.lines());
+        assert!(
+            report.lines().iter().any(|line| line.starts_with(&kept.file)),
+            "{:?}",
+            report.lines()
+        );
     }
 }
 
-/// Recovers a log whose last batch is partially written. Returns the log, the file in which recovery saved the truncated data, and the
-/// bytes of the partial batch.
+/// Recovers a log whose last batch is partially written. Returns the log, the file in which
+/// recovery saved the truncated data, and the bytes of the partial batch.
 fn torn(disk: &MemDisk) -> (Log, SetAside, Vec<u8>) {
     drop(filled(disk, LogConfig::default(), 5));
     disk.sync_dir("").unwrap();
@@ -104,7 +113,8 @@ fn torn(disk: &MemDisk) -> (Log, SetAside, Vec<u8>) {
     // Add unused preallocated space after the torn batch.
     let file = disk.open(FIRST, OpenMode::Existing).unwrap();
     file.truncate(file.len().unwrap() + 5000).unwrap();
-    let (log, report) = open(disk, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
+    let (log, report) =
+        open(disk, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
     let [kept] = &report.set_aside[..] else { panic!("{report:?}") };
     (log, kept.clone(), tail)
 }
@@ -115,7 +125,8 @@ fn a_torn_tail_is_set_aside_without_trailing_zeros() {
     let (log, kept, tail) = torn(&disk);
     assert_eq!((log.log_end_offset(), kept.offset), (Offset(8), Offset(8)));
     assert_eq!(whole(&disk, &kept.file), tail);
-    // Check that both the truncation and the file that preserves the truncated bytes survive a power loss.
+    // Check that both the truncation and the file that preserves the truncated bytes survive a
+    // power loss.
     drop(log);
     for seed in 0..20 {
         let dark = disk.fork();
@@ -134,7 +145,8 @@ fn set_aside_files_are_reported_at_each_startup_and_deleted_after_a_week() {
     let (mut log, report) = at(NOW + KEPT_MS - 1);
     assert_eq!(report.set_aside, std::slice::from_ref(&kept));
     assert_eq!((report.is_quiet(), report.lines().len()), (true, 1));
-    // A set-aside file also expires without a restart: the broker's retention check finds it once it is a week old.
+    // A set-aside file also expires without a restart: the broker's retention check finds it once
+    // it is a week old.
     assert_eq!(log.take_old_set_aside(NOW + KEPT_MS - 1), []);
     assert_eq!(log.take_old_set_aside(NOW + KEPT_MS), std::slice::from_ref(&kept));
     let (_, report) = open(&disk, LogConfig::default(), OpenContext::clean(NOW + KEPT_MS));
@@ -155,7 +167,8 @@ fn a_full_disk_does_not_keep_a_log_with_a_torn_write_from_opening() {
         error: ErrorKind::StorageFull,
     };
     disk.inject(full);
-    let (log, report) = open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), false, NOW));
+    let (log, report) =
+        open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), false, NOW));
     assert_eq!((log.log_end_offset(), report.set_aside.len()), (Offset(8), 0));
     assert!(report.lines()[0].contains("no room to keep them"), "{:?}", report.lines());
     assert!(!files(&disk).iter().any(|name| name.contains("aside")), "{:?}", files(&disk));
@@ -167,7 +180,8 @@ fn a_corrupt_swap_file_does_not_delete_its_source_segments() {
     let log = filled(&disk, small(), 40);
     let second = log.segment_bases().nth(1).unwrap();
     drop(log);
-    // Simulate a kill while the first two segments are being replaced: the first is already renamed to `.deleted`.
+    // Simulate a kill while the first two segments are being replaced: the first is already renamed
+    // to `.deleted`.
     let swap = format!("{FIRST}.swap");
     let copy = disk.open(&swap, OpenMode::CreateNew).unwrap();
     let old = format!("{DIR}/{:020}.log", second.0);
@@ -178,7 +192,9 @@ fn a_corrupt_swap_file_does_not_delete_its_source_segments() {
     assert_eq!(expected.len(), 40);
     flip(&disk, &swap, 300);
     let before = files(&disk);
-    let error = Log::open(std::sync::Arc::new(disk.clone()), DIR, small(), &context).map(|_| ()).unwrap_err();
+    let error = Log::open(std::sync::Arc::new(disk.clone()), DIR, small(), &context)
+        .map(|_| ())
+        .unwrap_err();
     assert!(matches!(error, LogError::Corrupt { .. }), "{error}");
     assert_eq!(files(&disk), before);
 }

@@ -1,5 +1,6 @@
-//! Compacts the same log for several rounds with both Headwater's cleaner and Apache Kafka's (`conformance/oracles/log/Compact.java`),
-//! and compares the results; see `conformance/oracles/log/README.md`.
+//! Compacts the same log for several rounds with both Headwater's cleaner and Apache Kafka's
+//! (`conformance/oracles/log/Compact.java`), and compares the results; see
+//! `conformance/oracles/log/README.md`.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -45,15 +46,15 @@ impl Case {
             producer_id_expiration_ms: i64::from(i32::MAX),
             ..LogConfig::default()
         };
-        let limits = CompactionLimits { slots, load_factor: 0.75, io_bytes: 4_000, hash_key: [seed, 7] };
+        let limits =
+            CompactionLimits { slots, load_factor: 0.75, io_bytes: 4_000, hash_key: [seed, 7] };
         Case { seed, config, limits, checkpoint: -1 }
     }
 
     fn settings(&self) -> String {
         let config = &self.config;
         format!(
-            "cleanup.policy=compact,internal.segment.bytes={},index.interval.bytes={},delete.retention.ms={},\
-             min.compaction.lag.ms={},max.compaction.lag.ms={},segment.ms={}",
+            "cleanup.policy=compact,internal.segment.bytes={},index.interval.bytes={},delete.retention.ms={},min.compaction.lag.ms={},max.compaction.lag.ms={},segment.ms={}",
             config.segment_bytes,
             config.index_interval_bytes,
             config.delete_retention_ms,
@@ -68,8 +69,13 @@ impl Case {
         let disk = Arc::new(StdDisk(root.clone()));
         let log = if root.exists() {
             let context = OpenContext::clean(START);
-            let (log, report) = Log::open(disk.clone(), "t-0", self.config.clone(), &context).unwrap();
-            assert!(report.cuts.is_empty() && report.missing_before.is_none(), "{side} {}", self.seed);
+            let (log, report) =
+                Log::open(disk.clone(), "t-0", self.config.clone(), &context).unwrap();
+            assert!(
+                report.cuts.is_empty() && report.missing_before.is_none(),
+                "{side} {}",
+                self.seed
+            );
             log
         } else {
             std::fs::create_dir_all(&root).unwrap();
@@ -84,7 +90,9 @@ fn fill(log: &mut Log, seed: u64, round: usize, now: i64) {
     let mut rng = Rng(seed * 1_000 + round as u64);
     let epoch = LeaderEpoch(round as i32);
     let mut sequences: Vec<(i64, i16, i32)> = (0..5)
-        .map(|id| (8_000 + id, (round / 2) as i16, next_sequence(log, 8_000 + id, (round / 2) as i16)))
+        .map(|id| {
+            (8_000 + id, (round / 2) as i16, next_sequence(log, 8_000 + id, (round / 2) as i16))
+        })
         .collect();
     let keys = 5 + rng.below(40);
     for step in 0..60 {
@@ -105,7 +113,8 @@ fn fill(log: &mut Log, seed: u64, round: usize, now: i64) {
         }
         let producer = (who < 5).then(|| sequences[who]);
         let count = 1 + rng.below(6);
-        let bytes = batch(&mut rng, producer, transactional, count, keys, now - 20_000 + step * 100);
+        let bytes =
+            batch(&mut rng, producer, transactional, count, keys, now - 20_000 + step * 100);
         let context = AppendContext::client(epoch, now);
         log.append_as_leader(&mut bytes.clone(), &context).unwrap();
         if let Some((_, _, sequence)) = sequences.get_mut(who) {
@@ -122,7 +131,9 @@ fn fill(log: &mut Log, seed: u64, round: usize, now: i64) {
 
 fn next_sequence(log: &Log, id: i64, epoch: i16) -> i32 {
     let entry = log.producers().get(ProducerId(id));
-    entry.filter(|entry| entry.epoch == ProducerEpoch(epoch)).map_or(0, |entry| entry.last_sequence() + 1)
+    entry
+        .filter(|entry| entry.epoch == ProducerEpoch(epoch))
+        .map_or(0, |entry| entry.last_sequence() + 1)
 }
 
 fn batch(
@@ -147,7 +158,8 @@ fn batch(
         let key = format!("key-{}", rng.below(keys));
         let key = (rng.below(40) != 0).then_some(key.as_bytes());
         let value: Vec<u8> = (0..rng.below(120)).map(|_| rng.below(30) as u8).collect();
-        let headers = [Header { key: b"h", value: Some(b"x") }, Header { key: b"none", value: None }];
+        let headers =
+            [Header { key: b"h", value: Some(b"x") }, Header { key: b"none", value: None }];
         let headers = &headers[..rng.below(3) as usize];
         let value = (rng.below(5) != 0).then_some(value.as_slice());
         builder.append(at + (index as i64 * 13) % 40, key, value, headers);
@@ -216,15 +228,26 @@ fn aborted(root: &Path, side: &str, case: &Case) -> Vec<(String, Vec<u8>)> {
     read.filter(|(_, bytes)| !bytes.is_empty()).collect()
 }
 
-/// Runs Apache Kafka's log cleaner on each test case's partition under the directory `{side}-{seed}`, and returns its output lines.
-fn compact_with_reference(jars: &Path, root: &Path, side: &str, cases: &[Case], now: i64) -> Vec<String> {
+/// Runs Apache Kafka's log cleaner on each test case's partition under the directory
+/// `{side}-{seed}`, and returns its output lines.
+fn compact_with_reference(
+    jars: &Path,
+    root: &Path,
+    side: &str,
+    cases: &[Case],
+    now: i64,
+) -> Vec<String> {
     let mut jobs = String::new();
     for case in cases {
         let folder = root.join(format!("{side}-{}", case.seed)).join("t-0");
         let (limits, settings) = (case.limits, case.settings());
         let (slots, load_factor) = (limits.slots, limits.load_factor);
-        let _ =
-            writeln!(jobs, "{} {now} {} {slots} {load_factor} {settings}", folder.display(), case.checkpoint);
+        let _ = writeln!(
+            jobs,
+            "{} {now} {} {slots} {load_factor} {settings}",
+            folder.display(),
+            case.checkpoint
+        );
     }
     let file = root.join("jobs");
     std::fs::write(&file, jobs).unwrap();
@@ -254,11 +277,15 @@ fn compact_with_ours(case: &Case, disk: &StdDisk, log: &mut Log, now: i64) -> St
 
 /// The fields of an output line, without the byte counts, which depend on the compression library.
 fn offsets(line: &str) -> Vec<&str> {
-    line.split(' ').enumerate().filter(|(at, _)| !(3..5).contains(at)).map(|(_, word)| word).collect()
+    line.split(' ')
+        .enumerate()
+        .filter(|(at, _)| !(3..5).contains(at))
+        .map(|(_, word)| word)
+        .collect()
 }
 
-/// Appends to each test case's logs and compacts them with both Kafka's cleaner and Headwater's, for several rounds. Compares the
-/// results, and updates the cases' cleaner checkpoints.
+/// Appends to each test case's logs and compacts them with both Kafka's cleaner and Headwater's,
+/// for several rounds. Compares the results, and updates the cases' cleaner checkpoints.
 fn play(jars: &Path, root: &Path, cases: &mut [Case]) {
     for round in 0..ROUNDS {
         let now = START + round as i64 * DELETE_RETENTION_MS / 2;
@@ -284,7 +311,8 @@ fn play(jars: &Path, root: &Path, cases: &mut [Case]) {
             let (_, reference) = case.open(root, "kafka");
             let (ours_all, theirs_all) = (listing(&log), listing(&reference));
             if ours_all != theirs_all {
-                let differs = ours_all.lines().zip(theirs_all.lines()).find(|(ours, theirs)| ours != theirs);
+                let differs =
+                    ours_all.lines().zip(theirs_all.lines()).find(|(ours, theirs)| ours != theirs);
                 panic!("{what}: {differs:?}\nours\n{ours_all}\ntheirs\n{theirs_all}");
             }
             if let Ok(next) = ours.rsplit(' ').next().unwrap_or_default().parse() {
@@ -296,8 +324,8 @@ fn play(jars: &Path, root: &Path, cases: &mut [Case]) {
 
 #[test]
 fn compaction_retains_the_same_records_as_the_reference() {
-    // Compare with Kafka 4.3.1: our cleaner keeps the header of the last batch of each compaction, whereas Kafka 4.4 does so only at the
-    // high watermark.
+    // Compare with Kafka 4.3.1: our cleaner keeps the header of the last batch of each compaction,
+    // whereas Kafka 4.4 does so only at the high watermark.
     let Some(jars) = jars_of("4.3.1") else { return };
     let folder = TempDir::new("log-compact");
     let count = headwater_testkit::seed_count(8);
@@ -315,7 +343,8 @@ fn compaction_retains_the_same_records_as_the_reference() {
     assert!(logs.contains("deleteHorizonMs: OptionalLong["), "tombstones that wait");
 }
 
-/// Runs one more compaction round, in which Kafka's cleaner compacts Headwater's output and vice versa.
+/// Runs one more compaction round, in which Kafka's cleaner compacts Headwater's output and vice
+/// versa.
 fn go_on_crosswise(jars: &Path, root: &Path, cases: &[Case]) {
     let now = START + ROUNDS as i64 * DELETE_RETENTION_MS / 2;
     for case in cases {
@@ -343,7 +372,10 @@ fn dumped(jars: &Path, root: &Path, side: &str, cases: &[Case]) -> String {
     for case in cases {
         let dir = root.join(format!("{side}-{}", case.seed)).join("t-0");
         for entry in StdDisk(dir.clone()).list("").unwrap() {
-            if [".log", ".index", ".timeindex", ".txnindex"].iter().any(|kind| entry.name.ends_with(kind)) {
+            if [".log", ".index", ".timeindex", ".txnindex"]
+                .iter()
+                .any(|kind| entry.name.ends_with(kind))
+            {
                 paths.push(dir.join(entry.name).display().to_string());
             }
         }
@@ -353,9 +385,14 @@ fn dumped(jars: &Path, root: &Path, side: &str, cases: &[Case]) -> String {
         run(jars, &[tool, "--deep-iteration", "--print-data-log", "--files", &paths.join(",")]);
     if side == "ours" {
         quiet(&errors);
-        for bad in
-            ["ound timestamp mismatch", "ound out of order", "ismatch", "not found", "Exception", "corrupt"]
-        {
+        for bad in [
+            "ound timestamp mismatch",
+            "ound out of order",
+            "ismatch",
+            "not found",
+            "Exception",
+            "corrupt",
+        ] {
             assert!(!logs.contains(bad), "{logs}");
         }
     }

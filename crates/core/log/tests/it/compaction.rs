@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use headwater_base::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 use headwater_log::compact::{Cleanable, Compaction, CompactionLimits, Outcome, Step};
 use headwater_log::{
-    AppendContext, Disk, Log, LogConfig, LogError, MemDisk, OpenContext, OpenMode, ReadMode, SyncKind,
+    AppendContext, Disk, Log, LogConfig, LogError, MemDisk, OpenContext, OpenMode, ReadMode,
+    SyncKind,
 };
 use headwater_records::{BatchBuilder, BatchOptions, Scratch, batches};
 
@@ -46,7 +47,8 @@ pub fn compact(
     }
 }
 
-/// Appends one batch of key-value `records` with the timestamp `at`. An empty value becomes a tombstone.
+/// Appends one batch of key-value `records` with the timestamp `at`. An empty value becomes a
+/// tombstone.
 pub fn put(log: &mut Log, records: &[(&str, &str)], at: i64) {
     let mut builder = BatchBuilder::new(BatchOptions::default());
     for (key, value) in records {
@@ -67,7 +69,11 @@ pub fn seen(log: &Log) -> Vec<(i64, String, Option<String>)> {
         for record in batch.records(&mut Scratch::new(), &mut space, 1 << 20).unwrap() {
             let record = record.unwrap();
             let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).unwrap();
-            seen.push((record.offset.0, record.key.map_or(String::new(), text), record.value.map(text)));
+            seen.push((
+                record.offset.0,
+                record.key.map_or(String::new(), text),
+                record.value.map(text),
+            ));
         }
     }
     seen
@@ -149,7 +155,8 @@ fn keeps_the_last_record_per_key_and_tombstones_until_their_horizon() {
     log.roll(NOW).unwrap();
     put(&mut log, &[("d", "1")], NOW);
     durable(&mut log, &disk);
-    let (_, outcome) = compact(&mut log, &disk, Some(outcome.first_dirty), LIMITS, 5_999).unwrap().unwrap();
+    let (_, outcome) =
+        compact(&mut log, &disk, Some(outcome.first_dirty), LIMITS, 5_999).unwrap().unwrap();
     assert_eq!(pairs(&seen(&log)), ["2:c=1", "4:b=-", "5:a=3", "6:d=1"], "not before the horizon");
     assert_eq!(log.segment_count(), 2, "two became one");
     log.roll(NOW).unwrap();
@@ -163,7 +170,9 @@ fn keeps_the_last_record_per_key_and_tombstones_until_their_horizon() {
 fn reads_that_started_before_a_swap_finish_or_must_retry() {
     let disk = MemDisk::new();
     let mut log = create(&disk, config());
-    (0..20).for_each(|round| put(&mut log, &[("a", "long value of a"), ("b", &format!("{round}"))], NOW));
+    (0..20).for_each(|round| {
+        put(&mut log, &[("a", "long value of a"), ("b", &format!("{round}"))], NOW)
+    });
     durable(&mut log, &disk);
     let slice = log.read(Offset(0), 10_000, true, log.log_end_offset()).unwrap().unwrap();
     let plan = log.plan_read(Offset(0), log.log_end_offset()).unwrap().unwrap();
@@ -205,8 +214,8 @@ fn nothing_is_replaced_that_has_changed_or_is_not_durable() {
     assert!(!files(&disk).iter().any(|name| name.contains(".cleaned") || name.contains(".swap")));
 }
 
-/// Builds a log that contains every kind of record that a compaction at time 10_000 removes. Returns it with the previous compaction's
-/// checkpoint offset.
+/// Builds a log that contains every kind of record that a compaction at time 10_000 removes.
+/// Returns it with the previous compaction's checkpoint offset.
 pub fn prepared(disk: &MemDisk) -> (Log, Offset) {
     let mut log = create(disk, config());
     disk.sync_dir("").unwrap();
@@ -256,7 +265,10 @@ fn d16_every_crash_point_of_a_compaction_leaves_the_same_table() {
             let recovery_point = if seed % 3 == 0 { Offset(0) } else { recovery_point };
             let context = OpenContext::unclean(recovery_point, power_lost, NOW);
             let (mut log, report) = open(&disk, config(), context);
-            let what = format!("{changes} changes, seed {seed}, {result:?}, {report:?}, {:?}", files(&disk));
+            let what = format!(
+                "{changes} changes, seed {seed}, {result:?}, {report:?}, {:?}",
+                files(&disk)
+            );
             assert!(report.cuts.is_empty() && report.dropped_segments.is_empty(), "{what}");
             assert_eq!(report.missing_before, None, "{what}");
             assert_eq!(log.log_end_offset(), end, "{what}");
@@ -264,7 +276,8 @@ fn d16_every_crash_point_of_a_compaction_leaves_the_same_table() {
             let left = pairs(&seen(&log));
             assert!(left.iter().all(|record| before.contains(record)), "{what}");
             assert!(left.len() < before.len() || !finished, "{what}");
-            // Check that the recovered log accepts appends, and that compacting it again keeps all live keys.
+            // Check that the recovered log accepts appends, and that compacting it again keeps all
+            // live keys.
             put(&mut log, &[("after", "1")], NOW);
             durable(&mut log, &disk);
             compact(&mut log, &disk, Some(checkpoint), LIMITS, 10_000).unwrap();
@@ -285,8 +298,8 @@ fn d16_every_crash_point_of_a_compaction_leaves_the_same_table() {
     assert!(points > 30, "{points} crash points");
 }
 
-/// A compacted segment must keep the modification time of the last segment merged into it, because time-based retention uses that time if
-/// no record timestamps are left.
+/// A compacted segment must keep the modification time of the last segment merged into it, because
+/// time-based retention uses that time if no record timestamps are left.
 #[test]
 fn a_compacted_segment_keeps_the_modification_time_of_its_last_source() {
     let disk = MemDisk::new();
@@ -319,7 +332,9 @@ fn compaction_terminates_with_a_load_factor_of_one_or_more() {
         let expected = table(&log);
         let limits = CompactionLimits { slots: 32, load_factor, ..LIMITS };
         let mut checkpoint = None;
-        while let Some((range, outcome)) = compact(&mut log, &disk, checkpoint, limits, 5_000).unwrap() {
+        while let Some((range, outcome)) =
+            compact(&mut log, &disk, checkpoint, limits, 5_000).unwrap()
+        {
             assert!(outcome.first_dirty > range.first_dirty, "{load_factor}");
             checkpoint = Some(outcome.first_dirty);
         }
@@ -327,7 +342,8 @@ fn compaction_terminates_with_a_load_factor_of_one_or_more() {
     }
 }
 
-/// Compaction must remove aborted records even after an idle log has closed its files and dropped its cached batch positions.
+/// Compaction must remove aborted records even after an idle log has closed its files and dropped
+/// its cached batch positions.
 #[test]
 fn compacting_an_idle_log_removes_all_aborted_records() {
     let disk = MemDisk::new();
@@ -353,5 +369,9 @@ fn compacting_an_idle_log_removes_all_aborted_records() {
     assert_eq!(pairs(&seen(&log)).iter().filter(|it| it.contains("aborted")).count(), 0);
     assert_eq!(table(&log).get("a").map(String::as_str), Some("before"));
     let end = log.log_end_offset();
-    assert_eq!(log.aborted_transactions(Offset(0), end).unwrap().len(), 1, "its marker is there still");
+    assert_eq!(
+        log.aborted_transactions(Offset(0), end).unwrap().len(),
+        1,
+        "its marker is there still"
+    );
 }

@@ -38,8 +38,9 @@ fn disk_sync_root(disk: &MemDisk) {
     headwater_log::Disk::sync_dir(disk, "").unwrap();
 }
 
-/// Runs `operation` with a power loss after 0, 1, 2, … disk changes, and checks recovery for several outcomes of the unsynced changes.
-/// `kept` is the number of durable batches that must always survive.
+/// Runs `operation` with a power loss after 0, 1, 2, … disk changes, and checks recovery for
+/// several outcomes of the unsynced changes. `kept` is the number of durable batches that must
+/// always survive.
 fn enumerate(operation: impl Fn(&mut Log, &MemDisk) -> bool, kept: impl Fn(&Case) -> usize) {
     let mut points = 0;
     for changes in 0.. {
@@ -53,11 +54,17 @@ fn enumerate(operation: impl Fn(&mut Log, &MemDisk) -> bool, kept: impl Fn(&Case
             let end = log.log_end_offset();
             drop(log);
             disk.power_loss(seed);
-            let context = OpenContext { gapless: true, ..OpenContext::unclean(recovery_point, true, NOW) };
+            let context =
+                OpenContext { gapless: true, ..OpenContext::unclean(recovery_point, true, NOW) };
             let (mut log, report) = open(&disk, small(), context);
             let found = contents(&log);
             let what = format!("{changes} changes, seed {seed}: {report:?}");
-            assert!(found.len() >= kept(&case), "{} of {} batches, {what}", found.len(), case.durable);
+            assert!(
+                found.len() >= kept(&case),
+                "{} of {} batches, {what}",
+                found.len(),
+                case.durable
+            );
             let common = found.len().min(case.batches.len());
             assert_eq!(found[..common], case.batches[..common], "{what}");
             assert!(log.log_end_offset() <= end.max(Offset(32)), "{what}");
@@ -121,7 +128,8 @@ fn d16_roll_and_close() {
 
 #[test]
 fn d16_truncate() {
-    // Truncate above and below the recovery point. All batches before the target offset must survive.
+    // Truncate above and below the recovery point. All batches before the target offset must
+    // survive.
     for end in [28, 9] {
         enumerate(|log, _| log.truncate_to(Offset(end), NOW).is_ok(), |_| end as usize / 2);
     }
@@ -138,10 +146,15 @@ fn d16_truncate_fully() {
             finished = log.truncate_fully_and_start_at(Offset(100), NOW).is_ok();
             drop(log);
             disk.power_loss(seed);
-            let context = OpenContext { gapless: true, ..OpenContext::unclean(Offset(0), true, NOW) };
+            let context =
+                OpenContext { gapless: true, ..OpenContext::unclean(Offset(0), true, NOW) };
             let (log, _) = open(&disk, small(), context);
             let found = contents(&log);
-            assert_eq!(found[..], case.batches[..found.len()], "a prefix or nothing: {changes} {seed}");
+            assert_eq!(
+                found[..],
+                case.batches[..found.len()],
+                "a prefix or nothing: {changes} {seed}"
+            );
             if finished {
                 assert!(found.is_empty());
             }
@@ -168,10 +181,13 @@ fn d16_retention() {
             finished = delete(&mut log, &disk);
             drop(log);
             disk.power_loss(seed);
-            let context =
-                OpenContext { gapless: true, ..OpenContext::unclean(case.recovery_point, true, NOW) };
+            let context = OpenContext {
+                gapless: true,
+                ..OpenContext::unclean(case.recovery_point, true, NOW)
+            };
             let (mut log, report) = open(&disk, small(), context);
-            // Segments whose deletion was not synced may reappear, but never with a gap between them.
+            // Segments whose deletion was not synced may reappear, but never with a gap between
+            // them.
             let found = contents(&log);
             let tail = &case.batches[case.batches.len() - found.len()..];
             assert_eq!(found, tail, "{changes} {seed}: {report:?}");
@@ -193,7 +209,8 @@ fn d3_a_new_partition_whose_directory_is_not_synced() {
         sync(&mut log, &disk, SyncKind::Data);
         append(&mut log, records(2));
         disk.power_loss(seed);
-        let (log, _) = open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
+        let (log, _) =
+            open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
         assert!(!contents(&log).is_empty(), "seed {seed}");
     }
 }
@@ -234,8 +251,11 @@ fn d3_an_unsynced_directory_is_synced_with_its_first_records() {
                 }
                 drop(log);
                 disk.process_crash();
-                let context =
-                    if clean { OpenContext::clean(NOW) } else { OpenContext::unclean(Offset(0), false, NOW) };
+                let context = if clean {
+                    OpenContext::clean(NOW)
+                } else {
+                    OpenContext::unclean(Offset(0), false, NOW)
+                };
                 let (mut log, _) = open(&disk, small(), context);
                 append(&mut log, records(2));
                 sync(&mut log, &disk, SyncKind::Data);
@@ -257,7 +277,8 @@ fn without_the_sync_the_same_test_finds_losses() {
         disk_sync_root(&disk);
         append(&mut log, records(2));
         disk.power_loss(*seed);
-        let (log, _) = open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
+        let (log, _) =
+            open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
         contents(&log).is_empty()
     });
     assert!(lost.count() > 10);

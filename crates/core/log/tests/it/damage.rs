@@ -1,4 +1,5 @@
-//! Tests log recovery from an incomplete last write (a torn tail), and from corruption in the middle of a log.
+//! Tests log recovery from an incomplete last write (a torn tail), and from corruption in the
+//! middle of a log.
 
 use std::sync::Arc;
 
@@ -25,7 +26,8 @@ fn d1_a_torn_tail_is_truncated_and_reported() {
     for cut in [1, 11, 12, 20, 60, 61, 62, size - 1] {
         let copy = disk.fork();
         copy.open(FIRST, OpenMode::Existing).unwrap().truncate(9 * size + cut).unwrap();
-        let (log, report) = open(&copy, LogConfig::default(), OpenContext::unclean(Offset(0), false, NOW));
+        let (log, report) =
+            open(&copy, LogConfig::default(), OpenContext::unclean(Offset(0), false, NOW));
         assert_eq!(contents(&log).len(), 9, "{cut}");
         let told = &report.cuts[0];
         assert_eq!((told.position, told.bytes, told.end_offset), (9 * size, cut, Offset(18)));
@@ -39,7 +41,8 @@ fn d1_a_flip_in_the_last_batch_is_a_torn_tail() {
     let disk = MemDisk::new();
     let (_, size) = ten(&disk);
     flip(&disk, FIRST, 9 * size + 100);
-    let (log, report) = open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), false, NOW));
+    let (log, report) =
+        open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), false, NOW));
     assert_eq!((contents(&log).len(), report.cuts.len()), (9, 1));
 }
 
@@ -109,7 +112,8 @@ fn d9_a_sector_that_a_power_loss_left_out_is_a_torn_tail() {
     let start = (4 * size).next_multiple_of(512);
     zeros.write_at(&[0; 512], start).unwrap();
     let copy = disk.fork();
-    let (log, report) = open(&copy, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
+    let (log, report) =
+        open(&copy, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
     let whole = (start / size) as usize;
     assert_eq!(contents(&log).len(), whole);
     assert!(report.cuts[0].beyond_hole);
@@ -120,14 +124,16 @@ fn d9_a_sector_that_a_power_loss_left_out_is_a_torn_tail() {
     );
 }
 
-/// A log with a first batch whose size depends on `shift`, followed by three batches with `value`. Also returns their positions.
+/// A log with a first batch whose size depends on `shift`, followed by three batches with `value`.
+/// Also returns their positions.
 fn at_alignment(shift: usize, value: &[u8]) -> (MemDisk, Vec<u64>) {
     let disk = MemDisk::new();
     let mut log = create(&disk, LogConfig::default());
     append(&mut log, records(3).long(200 + shift));
     let mut begins = vec![log.size_bytes().unwrap()];
     for _ in 0..3 {
-        let mut builder = headwater_records::BatchBuilder::new(headwater_records::BatchOptions::default());
+        let mut builder =
+            headwater_records::BatchBuilder::new(headwater_records::BatchOptions::default());
         builder.append(NOW, Some(b"key"), Some(value), &[]);
         try_append(&mut log, builder.build(), headwater_log::Origin::Client).unwrap();
         begins.push(log.size_bytes().unwrap());
@@ -150,7 +156,10 @@ fn d9_a_flipped_bit_is_no_hole_at_any_alignment_whatever_the_values_hold() {
                 let context = OpenContext::unclean(Offset(0), true, NOW);
                 let opened = Log::open(Arc::new(copy), DIR, LogConfig::default(), &context);
                 let error = opened.map(|(_, report)| report.cuts).unwrap_err();
-                assert!(matches!(error, LogError::Corrupt { .. }), "shift {shift}, byte {at}: {error}");
+                assert!(
+                    matches!(error, LogError::Corrupt { .. }),
+                    "shift {shift}, byte {at}: {error}"
+                );
             }
         }
     }
@@ -163,7 +172,8 @@ fn d9_a_lost_last_sector_with_a_single_set_bit_is_a_hole() {
         batch.append(NOW, None, Some(&vec![1; value_len]), &[]);
         batch.build()
     };
-    // Size the batch so that only two bytes are in the second disk sector: the value's last byte and the record's header count.
+    // Size the batch so that only two bytes are in the second disk sector: the value's last byte
+    // and the record's header count.
     let batch = (400..512).map(batch_of).find(|batch| batch.len() == 514).unwrap();
     let disk = MemDisk::new();
     let mut log = create(&disk, LogConfig::default());
@@ -171,7 +181,8 @@ fn d9_a_lost_last_sector_with_a_single_set_bit_is_a_hole() {
     log.roll(NOW).unwrap();
     append(&mut log, records(1));
     disk.open(FIRST, OpenMode::Existing).unwrap().write_at(&[0; 2], 512).unwrap();
-    let (log, report) = open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
+    let (log, report) =
+        open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
     assert_eq!((log.log_end_offset(), report.cuts.len()), (Offset(0), 1));
 }
 
@@ -182,7 +193,8 @@ fn d9_a_lost_sector_is_a_hole_at_any_alignment() {
         let whole = contents(&open(&disk.fork(), LogConfig::default(), OpenContext::clean(NOW)).0);
         for sector in begins[0] / 512..begins[3] / 512 {
             let copy = disk.fork();
-            // Zero the sector only from the first unsynced batch on, because data that was synced earlier survives a power loss.
+            // Zero the sector only from the first unsynced batch on, because data that was synced
+            // earlier survives a power loss.
             let start = (sector * 512).max(begins[0]);
             let zeros = vec![0; (sector * 512 + 512 - start) as usize];
             copy.open(FIRST, OpenMode::Existing).unwrap().write_at(&zeros, start).unwrap();
@@ -190,9 +202,13 @@ fn d9_a_lost_sector_is_a_hole_at_any_alignment() {
             let (log, report) = open(&copy, LogConfig::default(), context);
             let left = contents(&log);
             assert_eq!(left, whole[..left.len()], "shift {shift}, sector {sector}: {report:?}");
-            assert_eq!(left.len() < whole.len(), !report.cuts.is_empty(), "shift {shift}, sector {sector}");
-            // Recovery must truncate the log unless fewer than eight bytes were zeroed: the first seven bytes of a base offset may
-            // already be zero.
+            assert_eq!(
+                left.len() < whole.len(),
+                !report.cuts.is_empty(),
+                "shift {shift}, sector {sector}"
+            );
+            // Recovery must truncate the log unless fewer than eight bytes were zeroed: the first
+            // seven bytes of a base offset may already be zero.
             assert!(left.len() < whole.len() || zeros.len() < 8, "shift {shift}, sector {sector}");
         }
     }
@@ -215,11 +231,16 @@ fn gaps_that_compaction_left_before_the_recovery_point_lose_nothing() {
     first.truncate(first.len().unwrap() - 2 * size).unwrap();
     first.sync_data().unwrap();
     disk.remove_file(&FIRST.replace(".log", ".index")).unwrap();
-    // Test only recovery points after the missing batches: recovery would treat a gap above the point as a lost unsynced write.
+    // Test only recovery points after the missing batches: recovery would treat a gap above the
+    // point as a lost unsynced write.
     for recovery_point in bases[1..].iter().copied().chain([Offset(60)]) {
-        let context = OpenContext { gapless: true, ..OpenContext::unclean(recovery_point, true, NOW) };
+        let context =
+            OpenContext { gapless: true, ..OpenContext::unclean(recovery_point, true, NOW) };
         let (log, report) = open(&disk.fork(), small(), context);
-        assert!(report.cuts.is_empty() && report.dropped_segments.is_empty(), "{recovery_point}: {report:?}");
+        assert!(
+            report.cuts.is_empty() && report.dropped_segments.is_empty(),
+            "{recovery_point}: {report:?}"
+        );
         assert_eq!(contents(&log).len(), 28, "{recovery_point}");
     }
 }
@@ -263,7 +284,8 @@ fn a_directory_with_another_topic_id_is_rejected() {
         topic_id: Some(headwater_base::Uuid(78)),
         ..OpenContext::unclean(Offset(0), false, NOW)
     };
-    let error = Log::open(Arc::new(disk), DIR, LogConfig::default(), &context).map(|_| ()).unwrap_err();
+    let error =
+        Log::open(Arc::new(disk), DIR, LogConfig::default(), &context).map(|_| ()).unwrap_err();
     assert!(matches!(error, LogError::InconsistentTopicId { .. }));
 }
 
@@ -273,8 +295,8 @@ fn fail_a_sync(disk: &MemDisk) {
     disk.inject(Fault { kind, path: ".log".to_owned(), after: 0, times: 1, error });
 }
 
-/// Tests that a rolled segment's preallocated space is truncated again after a failed sync. The first truncation may exist only in
-/// memory, and no later recovery checks the segment again.
+/// Tests that a rolled segment's preallocated space is truncated again after a failed sync. The
+/// first truncation may exist only in memory, and no later recovery checks the segment again.
 #[test]
 fn d4_a_length_that_a_failed_sync_left_in_memory_is_set_again() {
     let disk = MemDisk::new();
@@ -300,8 +322,8 @@ fn d4_a_length_that_a_failed_sync_left_in_memory_is_set_again() {
     }
 }
 
-/// If the sync of one shutdown fails, the next clean shutdown must make the segment's truncated length durable, even with no append in
-/// between.
+/// If the sync of one shutdown fails, the next clean shutdown must make the segment's truncated
+/// length durable, even with no append in between.
 #[test]
 fn d4_a_length_that_a_failed_stop_left_in_memory_is_synced_by_the_next() {
     let disk = MemDisk::new();
@@ -328,8 +350,8 @@ fn d4_a_length_that_a_failed_stop_left_in_memory_is_synced_by_the_next() {
     }
 }
 
-/// Recovery must rewrite a transaction index entry whose sync failed. If the entry were lost, `read_committed` consumers would receive
-/// aborted records.
+/// Recovery must rewrite a transaction index entry whose sync failed. If the entry were lost,
+/// `read_committed` consumers would receive aborted records.
 #[test]
 fn d4_an_aborted_transaction_that_a_failed_sync_left_in_memory_is_written_again() {
     let disk = MemDisk::new();
@@ -359,7 +381,8 @@ fn d4_an_aborted_transaction_that_a_failed_sync_left_in_memory_is_written_again(
 #[test]
 fn d11_a_marker_rebuilds_a_damaged_or_missing_transaction_index() {
     let path = "t-0/00000000000000000000.txnindex";
-    let damaged = |disk: &MemDisk| disk.open(path, OpenMode::Existing).unwrap().write_at(&[0x5a; 34], 0);
+    let damaged =
+        |disk: &MemDisk| disk.open(path, OpenMode::Existing).unwrap().write_at(&[0x5a; 34], 0);
     let missing = |disk: &MemDisk| disk.remove_file(path);
     for harm in [&damaged as &dyn Fn(&MemDisk) -> std::io::Result<()>, &missing] {
         let disk = MemDisk::new();
@@ -379,13 +402,15 @@ fn d11_a_marker_rebuilds_a_damaged_or_missing_transaction_index() {
     }
 }
 
-/// A checkpoint, roll or clean shutdown must not write an empty transaction index unless the segment is known to have no aborts.
+/// A checkpoint, roll or clean shutdown must not write an empty transaction index unless the
+/// segment is known to have no aborts.
 #[test]
 fn d11_a_missing_transaction_index_is_not_replaced_by_an_empty_one() {
     let path = "t-0/00000000000000000000.txnindex";
     let checkpoint = |log: &mut Log, disk: &MemDisk| sync(log, disk, SyncKind::Checkpoint);
-    let roll =
-        |log: &mut Log, _: &MemDisk| assert_eq!(append(log, records(9).long(80)).base_offset, Offset(4));
+    let roll = |log: &mut Log, _: &MemDisk| {
+        assert_eq!(append(log, records(9).long(80)).base_offset, Offset(4))
+    };
     let close = |log: &mut Log, _: &MemDisk| log.close().unwrap();
     for step in [&checkpoint as &dyn Fn(&mut Log, &MemDisk), &roll, &close] {
         let disk = MemDisk::new();
@@ -403,7 +428,8 @@ fn d11_a_missing_transaction_index_is_not_replaced_by_an_empty_one() {
     }
 }
 
-/// Recovery must rewrite batches that a failed sync left in the page cache, where they are readable after a restart but not on disk.
+/// Recovery must rewrite batches that a failed sync left in the page cache, where they are readable
+/// after a restart but not on disk.
 #[test]
 fn d4_what_a_failed_sync_left_in_the_page_cache_is_written_again() {
     let disk = MemDisk::new();
@@ -422,14 +448,16 @@ fn d4_what_a_failed_sync_left_in_the_page_cache_is_written_again() {
     assert!(log.dirty(SyncKind::Data).unwrap().run(&disk).is_err());
     drop(log);
     disk.process_crash();
-    let (mut log, _) = open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
+    let (mut log, _) =
+        open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
     assert_eq!(log.log_end_offset(), Offset(4));
     sync(&mut log, &disk, SyncKind::Data);
     assert_eq!(log.durable_offset(), Offset(4));
     for seed in 0..10 {
         let dark = disk.fork();
         dark.power_loss(seed);
-        let (log, _) = open(&dark, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
+        let (log, _) =
+            open(&dark, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
         assert_eq!(log.log_end_offset(), Offset(4), "{seed}");
     }
 }

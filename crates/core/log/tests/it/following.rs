@@ -33,9 +33,13 @@ fn filled(disk: &MemDisk) -> Log {
     log
 }
 
-/// Collects the valid batches from the log and from the files that preserve data removed from it, in offset order and without duplicates.
+/// Collects the valid batches from the log and from the files that preserve data removed from it,
+/// in offset order and without duplicates.
 fn everywhere(disk: &MemDisk, log: &Log) -> Vec<u8> {
-    let aside = log.set_aside().iter().map(|aside| read_whole(disk, &aside.file, u64::MAX).unwrap().unwrap());
+    let aside = log
+        .set_aside()
+        .iter()
+        .map(|aside| read_whole(disk, &aside.file, u64::MAX).unwrap().unwrap());
     let files: Vec<Vec<u8>> = aside.chain([read_all(log)]).collect();
     let all = files.iter().flat_map(|file| batches(file).map_while(Result::ok));
     let mut all: Vec<&[u8]> =
@@ -53,7 +57,8 @@ fn d16_committed_records_survive_a_truncation_and_a_crash_at_any_step_of_it() {
             let mut log = filled(&disk);
             let before = read_all(&log);
             disk.fail_after_changes(changes);
-            let is_done = log.truncate_and_set_aside(Offset(offset), AsideKind::Committed, NOW).is_ok();
+            let is_done =
+                log.truncate_and_set_aside(Offset(offset), AsideKind::Committed, NOW).is_ok();
             disk.power_loss(changes);
             let (mut log, _) = open(&disk, small(), OpenContext::unclean(Offset(90), true, NOW));
             assert!(everywhere(&disk, &log) == before, "to {offset}, after {changes} changes");
@@ -73,15 +78,17 @@ fn without_disk_space_for_the_copy_nothing_is_truncated() {
     let disk = MemDisk::new();
     let mut log = filled(&disk);
     disk.set_capacity(disk.used());
-    assert!(log.truncate_and_set_aside(Offset(7), AsideKind::Committed, NOW).unwrap_err().is_no_space());
+    assert!(
+        log.truncate_and_set_aside(Offset(7), AsideKind::Committed, NOW).unwrap_err().is_no_space()
+    );
     assert_eq!(contents(&log).len(), 30);
     disk.set_capacity(u64::MAX);
     log.truncate_and_set_aside(Offset(7), AsideKind::Committed, NOW).unwrap();
     assert_eq!(contents(&log).len(), 2);
 }
 
-/// Recovery must not restore a truncated leader epoch from a stale `leader-epoch-checkpoint`. The file can be stale after a crash,
-/// because syncing records does not rewrite it.
+/// Recovery must not restore a truncated leader epoch from a stale `leader-epoch-checkpoint`. The
+/// file can be stale after a crash, because syncing records does not rewrite it.
 #[test]
 fn an_epoch_that_was_truncated_does_not_return_after_a_crash() {
     let replicate = |log: &mut Log, epoch: i32, count: i64| {
@@ -102,7 +109,8 @@ fn an_epoch_that_was_truncated_does_not_return_after_a_crash() {
         replicate(&mut log, refetched_epoch, 5);
         sync(&mut log, &disk, SyncKind::Data);
         disk.power_loss(1);
-        let (opened, _) = open(&disk, small(), OpenContext::unclean(log.recovery_point(), true, NOW));
+        let (opened, _) =
+            open(&disk, small(), OpenContext::unclean(log.recovery_point(), true, NOW));
         assert_eq!((opened.log_end_offset(), opened.epochs()), (Offset(8), log.epochs()));
     }
 }

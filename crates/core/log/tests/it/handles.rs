@@ -1,4 +1,5 @@
-//! File descriptor limits: idle logs close their files, even when the process has no descriptor left.
+//! File descriptor limits: idle logs close their files, even when the process has no descriptor
+//! left.
 
 use std::any::Any;
 use std::io::{self, IoSlice};
@@ -111,7 +112,11 @@ impl DiskFile for CountedFile {
 }
 
 /// Creates `count` logs on a disk that allows `most` open files.
-fn logs(count: usize, most: usize, config: &LogConfig) -> (Vec<Log>, Arc<AtomicUsize>, Arc<Limited>) {
+fn logs(
+    count: usize,
+    most: usize,
+    config: &LogConfig,
+) -> (Vec<Log>, Arc<AtomicUsize>, Arc<Limited>) {
     let open = Arc::new(AtomicUsize::new(0));
     let disk = Arc::new(Limited { disk: MemDisk::new(), most, open: Arc::clone(&open) });
     let create = |index: usize| {
@@ -134,7 +139,8 @@ fn e5_new_logs_that_hold_every_handle_give_them_back() {
     let (mut logs, open, _) = logs(8, 5, &LogConfig::default());
     let taken: Vec<bool> = logs.iter_mut().map(append).collect();
     assert_eq!(taken.iter().filter(|taken| **taken).count(), 5, "the others have no handle");
-    // Closing idle logs must succeed although their index files do not exist yet and no file descriptor is free to create them.
+    // Closing idle logs must succeed although their index files do not exist yet and no file
+    // descriptor is free to create them.
     for log in &logs {
         log.close_idle().unwrap();
     }
@@ -153,8 +159,9 @@ fn e5_index_entries_that_cannot_be_written_wait_in_memory() {
         assert!(append(&mut logs[0]));
     }
     // Use up all descriptors, so that not even one index can be opened.
-    let taken: Vec<_> =
-        (0..).map_while(|number| disk.open(&format!("other-{number}"), OpenMode::Create).ok()).collect();
+    let taken: Vec<_> = (0..)
+        .map_while(|number| disk.open(&format!("other-{number}"), OpenMode::Create).ok())
+        .collect();
     disk.open.fetch_add(1, Ordering::Relaxed);
     assert!(logs[0].close_idle().unwrap_err().is_passing());
     assert_eq!(open.load(Ordering::Relaxed), 100, "the log has none open; one was put on top");
@@ -202,12 +209,14 @@ fn a_short_log_has_no_index_to_build_after_a_kill() {
     assert!(try_append(&mut log, records(2).bytes(), Origin::Client).is_ok());
     sync(&mut log, &disk, SyncKind::Checkpoint);
     disk.process_crash();
-    let (log, report) = open(&disk, LogConfig::default(), OpenContext::unclean(Offset(2), false, NOW));
+    let (log, report) =
+        open(&disk, LogConfig::default(), OpenContext::unclean(Offset(2), false, NOW));
     assert!(report.is_quiet(), "{report:?}");
     assert_eq!(contents(&log), [(0, 2)]);
 }
 
-/// Checks that a log can be recovered after a kill even if it has more segments than the limit on open files.
+/// Checks that a log can be recovered after a kill even if it has more segments than the limit on
+/// open files.
 #[test]
 fn e5_a_log_may_have_more_segments_than_files_may_be_open() {
     let (mut logs, open, disk) = logs(1, usize::MAX, &small());

@@ -5,8 +5,8 @@ use std::ops::Range;
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_log::names::MANIFEST;
 use headwater_log::{
-    Append, AppendContext, AppendError, Disk, Log, LogConfig, LogError, MemDisk, OpenContext, OpenMode,
-    Origin, ReadError, ReadMode, Repaired, SyncKind,
+    Append, AppendContext, AppendError, Disk, Log, LogConfig, LogError, MemDisk, OpenContext,
+    OpenMode, Origin, ReadError, ReadMode, Repaired, SyncKind,
 };
 use headwater_records::batches;
 
@@ -16,8 +16,8 @@ fn config() -> LogConfig {
     LogConfig { has_manifest: true, ..small() }
 }
 
-/// Builds a log with several segments and leader epochs, in which two producers' transactions overlap so that one is open at every
-/// offset.
+/// Builds a log with several segments and leader epochs, in which two producers' transactions
+/// overlap so that one is open at every offset.
 fn filled(disk: &MemDisk) -> Log {
     let mut log = create(disk, config());
     append(&mut log, records(2).of(1, 0, 0).transactional());
@@ -27,7 +27,8 @@ fn filled(disk: &MemDisk) -> Log {
         let timestamp = NOW + i64::from(round % 4) * 10;
         let batch = records(2).of(starts, 0, round / 2 * 2).at(timestamp).transactional();
         log.append_as_leader(&mut batch.bytes(), &client).unwrap();
-        let coordinator = AppendContext { origin: Origin::Coordinator, transaction_version: 0, ..client };
+        let coordinator =
+            AppendContext { origin: Origin::Coordinator, transaction_version: 0, ..client };
         log.append_as_leader(&mut marker(ends, 0, round % 3 != 0, 0), &coordinator).unwrap();
     }
     sync(&mut log, disk, SyncKind::Data);
@@ -35,8 +36,8 @@ fn filled(disk: &MemDisk) -> Log {
     log
 }
 
-/// Fills a log and stops it, cleanly or by a crash. Returns a copy of its disk, the original log to use as a healthy replica, and the
-/// context for opening the copy.
+/// Fills a log and stops it, cleanly or by a crash. Returns a copy of its disk, the original log to
+/// use as a healthy replica, and the context for opening the copy.
 fn stopped(is_clean: bool) -> (MemDisk, Log, OpenContext) {
     let disk = MemDisk::new();
     let mut log = filled(&disk);
@@ -95,9 +96,15 @@ fn a_deleted_or_truncated_segment_is_damage_until_it_is_repaired() {
             lose(&disk, offsets.start, keep);
             open(&disk, config(), context).0.close().unwrap();
             let (mut log, _) = open(&disk, config(), OpenContext::clean(NOW));
-            assert_eq!((log.log_start_offset(), log.log_end_offset()), (Offset(0), healthy.log_end_offset()));
+            assert_eq!(
+                (log.log_start_offset(), log.log_end_offset()),
+                (Offset(0), healthy.log_end_offset())
+            );
             let missing = log.damage()[0].offsets.clone();
-            assert_eq!((missing.start > offsets.start, missing.end), (keep == Some(700), offsets.end));
+            assert_eq!(
+                (missing.start > offsets.start, missing.end),
+                (keep == Some(700), offsets.end)
+            );
             let read = log.read(missing.start, 100, true, log.log_end_offset());
             assert!(matches!(read, Err(ReadError::Log(LogError::Damaged(_)))));
 
@@ -139,8 +146,9 @@ fn an_interrupted_deletion_or_truncation_is_no_damage() {
         let delayed = log.dirty(SyncKind::Checkpoint).unwrap();
         let removal = log.delete_segments(1, NOW).unwrap();
         disk.fail_after_changes(point);
-        let is_done =
-            removal.run(&disk).is_ok() && log.truncate_to(end, NOW).is_ok() && delayed.run(&disk).is_ok();
+        let is_done = removal.run(&disk).is_ok()
+            && log.truncate_to(end, NOW).is_ok()
+            && delayed.run(&disk).is_ok();
         disk.power_loss(point);
         let (log, report) = open(&disk, config(), OpenContext::unclean(Offset(0), true, NOW));
         assert!(log.damage().is_empty() && !report.lost_active_segment, "point {point}");
@@ -167,9 +175,13 @@ fn retention_works_on_a_full_disk() {
 fn retention_deletes_an_incomplete_segment_only_with_a_later_one() {
     let (disk, _, context) = stopped(true);
     lose(&disk, Offset(0), None);
-    let (log, _) =
-        open(&disk, LogConfig { retention_ms: 1_000, retention_bytes: 1 << 20, ..config() }, context);
-    let deletable = |now_ms| log.deletable_segments(log.log_end_offset(), now_ms).unwrap().map(|it| it.0);
+    let (log, _) = open(
+        &disk,
+        LogConfig { retention_ms: 1_000, retention_bytes: 1 << 20, ..config() },
+        context,
+    );
+    let deletable =
+        |now_ms| log.deletable_segments(log.log_end_offset(), now_ms).unwrap().map(|it| it.0);
     assert_eq!(deletable(NOW), None);
     assert_eq!(deletable(NOW + 2_000), Some(log.segment_count()));
 }
@@ -190,7 +202,8 @@ fn a_changed_transaction_index_is_rebuilt() {
             assert_same(&open(&disk.fork(), config(), crashed).0, &healthy);
             assert_same(&open(&disk.fork(), config(), clean).0, &healthy);
             if position > 0 {
-                // Repeat without the segment manifest, as after an upgrade from a release that did not write one.
+                // Repeat without the segment manifest, as after an upgrade from a release that did
+                // not write one.
                 disk.remove_file(&format!("{DIR}/{MANIFEST}")).unwrap();
                 assert_same(&open(&disk, config(), clean).0, &healthy);
             }
@@ -198,13 +211,16 @@ fn a_changed_transaction_index_is_rebuilt() {
     }
 }
 
-/// Reads the log as a `read_committed` consumer of an unreplicated partition would. Returns the base offsets of the data batches that it
-/// receives, and its final position.
+/// Reads the log as a `read_committed` consumer of an unreplicated partition would. Returns the
+/// base offsets of the data batches that it receives, and its final position.
 fn read_committed(log: &Log) -> (Vec<Offset>, Offset) {
     let mut delivered = Vec::new();
     let mut position = Offset(0);
-    while let Some(plan) = log.plan_read(position, log.last_stable_offset(log.log_end_offset())).unwrap() {
-        let slice = plan.skipping_missing(true).resolve(1, true, ReadMode::MayWait).unwrap().slice.unwrap();
+    while let Some(plan) =
+        log.plan_read(position, log.last_stable_offset(log.log_end_offset())).unwrap()
+    {
+        let slice =
+            plan.skipping_missing(true).resolve(1, true, ReadMode::MayWait).unwrap().slice.unwrap();
         let mut bytes = vec![0; slice.len as usize];
         slice.file.read_at(&mut bytes, slice.position).unwrap();
         let header = *batches(&bytes).next().unwrap().unwrap().header();
@@ -289,10 +305,13 @@ fn an_accepted_loss_reaches_the_followers_and_commits_no_aborted_transaction() {
             let (delivered, position) = read_committed(&leader);
             assert_eq!(position, end);
             assert!(delivered.iter().all(|offset| committed.contains(offset)), "{is_clean} {keep}");
-            assert!(committed.iter().filter(|it| **it >= offsets.end).all(|it| delivered.contains(it)));
+            assert!(
+                committed.iter().filter(|it| **it >= offsets.end).all(|it| delivered.contains(it))
+            );
             assert!(leader.plan_time_search().offset_for_timestamp(0).unwrap().is_some());
 
-            // Replicate the log to a new replica, which must derive its transaction indexes from the batches alone.
+            // Replicate the log to a new replica, which must derive its transaction indexes from
+            // the batches alone.
             let mut added = create(&MemDisk::new(), config());
             for batch in batches(&read_all(&leader)) {
                 added.append_as_follower(batch.unwrap().bytes(), NOW).unwrap();
@@ -306,8 +325,8 @@ fn an_accepted_loss_reaches_the_followers_and_commits_no_aborted_transaction() {
     }
 }
 
-/// Builds a four-segment log in which idempotent producer 1 has a batch in each of the first three segments, and producer 2 has its only
-/// batch in the third.
+/// Builds a four-segment log in which idempotent producer 1 has a batch in each of the first three
+/// segments, and producer 2 has its only batch in the third.
 fn with_idempotent_producers(disk: &MemDisk) -> Log {
     let mut log = create(disk, config());
     for sequence in 0..3 {
@@ -320,7 +339,8 @@ fn with_idempotent_producers(disk: &MemDisk) -> Log {
     log
 }
 
-/// Resends a batch. Returns its original offset, or `None` if the log cannot decide because of damage.
+/// Resends a batch. Returns its original offset, or `None` if the log cannot decide because of
+/// damage.
 #[track_caller]
 fn resend(log: &mut Log, producer: i64, sequence: i32) -> Option<i64> {
     match try_append(log, records(1).of(producer, 0, sequence).bytes(), Origin::Client) {
@@ -407,7 +427,8 @@ fn an_aborted_transaction_leaves_the_index_with_its_marker() {
 #[test]
 fn a_lost_end_of_unknown_length_has_room_for_all_abort_markers() {
     let mut log = create(&MemDisk::new(), config());
-    (1..=2).for_each(|producer| _ = append(&mut log, records(1).of(producer, 0, 0).transactional()));
+    (1..=2)
+        .for_each(|producer| _ = append(&mut log, records(1).of(producer, 0, 0).transactional()));
     let mut log = log.skip_lost_end(Offset(2), NOW).unwrap();
     log.accept_losses(NOW).unwrap();
     assert_eq!(log.damage()[0].offsets, Offset(4)..Offset(5));
@@ -445,7 +466,8 @@ fn an_accepted_loss_keeps_the_sequences_of_idle_producers() {
 
         let crashed = disk.fork();
         crashed.power_loss(0);
-        let (recovered, _) = open(&crashed, config(), OpenContext::unclean(log.recovery_point(), true, NOW));
+        let (recovered, _) =
+            open(&crashed, config(), OpenContext::unclean(log.recovery_point(), true, NOW));
         for mut log in [log, recovered] {
             assert_eq!(log.last_stable_offset(Offset(7)), Offset(7));
             (1..=2).for_each(|producer| _ = append(&mut log, records(1).of(producer, 0, 2)));
@@ -464,5 +486,8 @@ fn a_file_that_is_deleted_under_an_open_log_is_missing_as_after_a_restart() {
     assert_eq!(log.recreate_file(&scrub).unwrap(), restarted.damage());
     log.accept_losses(NOW).unwrap();
     restarted.accept_losses(NOW).unwrap();
-    assert_eq!((log.damage(), read_committed(&log)), (restarted.damage(), read_committed(&restarted)));
+    assert_eq!(
+        (log.damage(), read_committed(&log)),
+        (restarted.damage(), read_committed(&restarted))
+    );
 }

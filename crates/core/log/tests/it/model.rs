@@ -1,10 +1,13 @@
-//! Random operations checked against a model: durable records are never lost, recovery yields a prefix, and all lookups are correct.
+//! Random operations checked against a model: durable records are never lost, recovery yields a
+//! prefix, and all lookups are correct.
 //!
-//! `HEADWATER_SEEDS` sets the number of random operation sequences to test (default 1000); `HEADWATER_SEED` runs only the sequence with
-//! that seed.
+//! `HEADWATER_SEEDS` sets the number of random operation sequences to test (default 1000);
+//! `HEADWATER_SEED` runs only the sequence with that seed.
 
 use headwater_base::{LeaderEpoch, Offset, ProducerId};
-use headwater_log::{AppendContext, Disk, Log, LogConfig, MemDisk, OpenContext, Origin, Removal, SyncKind};
+use headwater_log::{
+    AppendContext, Disk, Log, LogConfig, MemDisk, OpenContext, Origin, Removal, SyncKind,
+};
 use headwater_records::batches;
 
 use crate::support::*;
@@ -63,7 +66,17 @@ impl World {
         let log = create(&disk, config.clone());
         disk.sync_dir("").unwrap();
         let model = Model::default();
-        World { rng, disk, config, log, model, epoch: 0, clock: NOW, trail: Vec::new(), leaving: None }
+        World {
+            rng,
+            disk,
+            config,
+            log,
+            model,
+            epoch: 0,
+            clock: NOW,
+            trail: Vec::new(),
+            leaving: None,
+        }
     }
 
     fn end(&self) -> i64 {
@@ -77,7 +90,8 @@ impl World {
         if self.rng.below(2) == 0 {
             let id = 1 + self.rng.below(3) as i64;
             let entry = self.log.producers().get(ProducerId(id));
-            let (epoch, last) = entry.map_or((0, -1), |entry| (entry.epoch.0, entry.last_sequence()));
+            let (epoch, last) =
+                entry.map_or((0, -1), |entry| (entry.epoch.0, entry.last_sequence()));
             let open = entry.is_some_and(|entry| entry.transaction_first_offset.is_some());
             if open && self.rng.below(2) == 0 {
                 return self.end_transaction(id, epoch);
@@ -92,7 +106,8 @@ impl World {
         let place = self.log.append_as_leader(&mut bytes, &context)?.place();
         assert_eq!(place.base_offset.0, self.end());
         let last_sequence = |first: i32| first + count as i32 - 1;
-        let producer = spec.producer.map(|(id, epoch, first)| (id, epoch, first, last_sequence(first)));
+        let producer =
+            spec.producer.map(|(id, epoch, first)| (id, epoch, first, last_sequence(first)));
         self.model.batches.push(Written {
             first: place.base_offset.0,
             next: place.last_offset.0 + 1,
@@ -131,7 +146,8 @@ impl World {
         let plan = self.log.dirty(kind)?;
         let end = self.end();
         if self.rng.below(3) == 0 {
-            // Sometimes append after the sync was planned; the sync must not mark those records as durable.
+            // Sometimes append after the sync was planned; the sync must not mark those records as
+            // durable.
             self.append()?;
         }
         plan.run(&self.disk)?;
@@ -248,7 +264,8 @@ impl World {
         assert!(end <= self.end() && report.missing_before.is_none(), "{report:?}");
         self.model.batches.retain(|batch| batch.next <= end);
         if self.log.segment_count() == 0 {
-            // The log start offset was above all recovered records, so the log restarted empty at that offset.
+            // The log start offset was above all recovered records, so the log restarted empty at
+            // that offset.
             self.model.batches.retain(|batch| batch.first >= self.model.start);
         }
         assert_eq!(end, self.end(), "{report:?}");
@@ -339,29 +356,43 @@ impl World {
         }
         let end = Offset(self.end());
         for (id, (epoch, sequence)) in last {
-            // A producer whose batches are all below the log start offset may be missing, but its state must never be wrong.
+            // A producer whose batches are all below the log start offset may be missing, but its
+            // state must never be wrong.
             match self.log.producers().get(ProducerId(id)) {
                 Some(entry) => {
-                    assert_eq!((entry.epoch.0, entry.last_sequence()), (epoch, sequence), "producer {id}");
+                    assert_eq!(
+                        (entry.epoch.0, entry.last_sequence()),
+                        (epoch, sequence),
+                        "producer {id}"
+                    );
                 }
                 None => {
-                    let newest =
-                        self.model.batches.iter().rev().find(|b| b.producer.is_some_and(|p| p.0 == id));
+                    let newest = self
+                        .model
+                        .batches
+                        .iter()
+                        .rev()
+                        .find(|b| b.producer.is_some_and(|p| p.0 == id));
                     assert!(newest.unwrap().next <= self.model.start, "producer {id} is forgotten");
                 }
             }
         }
         let first_open = open.values().min().map_or(end.0, |first| *first);
         if first_open >= self.model.start {
-            assert_eq!(self.log.producers().first_undecided_offset().map_or(end.0, |at| at.0), first_open);
+            assert_eq!(
+                self.log.producers().first_undecided_offset().map_or(end.0, |at| at.0),
+                first_open
+            );
         }
         let start = Offset(self.model.start);
         let found: Vec<_> = self.log.aborted_transactions(start, end).unwrap();
-        let found: Vec<_> = found.iter().map(|entry| (entry.first_offset.0, entry.last_offset.0)).collect();
+        let found: Vec<_> =
+            found.iter().map(|entry| (entry.first_offset.0, entry.last_offset.0)).collect();
         let first_segment = self.log.segment_bases().next().map_or(end.0, |base| base.0);
         aborted.retain(|(first, last)| *last >= self.model.start && *first >= first_segment);
         aborted.sort_unstable();
-        let found: Vec<_> = found.into_iter().filter(|(first, _)| *first >= first_segment).collect();
+        let found: Vec<_> =
+            found.into_iter().filter(|(first, _)| *first >= first_segment).collect();
         assert_eq!(found, aborted);
     }
 
@@ -371,20 +402,26 @@ impl World {
         let records = self.model.batches.iter().flat_map(|batch| {
             let view = batches(&batch.bytes).next().unwrap().unwrap();
             let at = view.base_timestamp;
-            (0..view.record_count).map(move |index| (at + i64::from(index), batch.first + i64::from(index)))
+            (0..view.record_count)
+                .map(move |index| (at + i64::from(index), batch.first + i64::from(index)))
         });
         let mut readable = records.filter(|(_, offset)| *offset >= self.model.start);
         let expected = readable.find(|(at, _)| *at >= wanted);
         let found = self.log.plan_time_search().offset_for_timestamp(wanted).unwrap();
         let found = found.map(|(found, _)| (found.timestamp, found.offset.0));
-        // The timestamp lookup can also return transaction markers, whose timestamp is the test's current time.
+        // The timestamp lookup can also return transaction markers, whose timestamp is the test's
+        // current time.
         assert_eq!(found, expected, "at {wanted}");
     }
 
     fn check_epochs(&self) {
         for batch in self.model.batches.iter().filter(|batch| batch.next > self.model.start) {
             let at = batch.first.max(self.model.start);
-            assert_eq!(self.log.epoch_for_offset(Offset(at)), Some(LeaderEpoch(batch.epoch)), "at {at}");
+            assert_eq!(
+                self.log.epoch_for_offset(Offset(at)),
+                Some(LeaderEpoch(batch.epoch)),
+                "at {at}"
+            );
         }
     }
 }

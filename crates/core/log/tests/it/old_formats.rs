@@ -1,4 +1,5 @@
-//! Segments of message formats 0 and 1, which Apache Kafka wrote (`conformance/oracles/records/OldFormats.java`).
+//! Segments of message formats 0 and 1, which Apache Kafka wrote
+//! (`conformance/oracles/records/OldFormats.java`).
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -7,7 +8,8 @@ use std::sync::Arc;
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_log::compact::{Compaction, CompactionLimits, Step};
 use headwater_log::{
-    Append, AppendContext, AppendError, Disk, Log, LogConfig, MemDisk, OpenContext, OpenMode, SyncKind,
+    Append, AppendContext, AppendError, Disk, Log, LogConfig, MemDisk, OpenContext, OpenMode,
+    SyncKind,
 };
 use headwater_records::{BatchError, Scratch, batches};
 
@@ -26,7 +28,8 @@ fn config() -> LogConfig {
     LogConfig { index_interval_bytes: 200, ..LogConfig::default() }
 }
 
-/// Creates an in-memory disk with a one-segment log in the legacy message format `magic`. Also returns the segment's bytes.
+/// Creates an in-memory disk with a one-segment log in the legacy message format `magic`. Also
+/// returns the segment's bytes.
 fn disk(magic: i8) -> (MemDisk, Vec<u8>) {
     let (disk, segment) = (MemDisk::new(), fixture(&format!("format-{magic}.log")));
     disk.create_dir(DIR).unwrap();
@@ -34,8 +37,8 @@ fn disk(magic: i8) -> (MemDisk, Vec<u8>) {
     (disk, segment)
 }
 
-/// Formats the offset, timestamp, key and value of each record as a line, in the format of the expected-output file that Apache Kafka
-/// generated.
+/// Formats the offset, timestamp, key and value of each record as a line, in the format of the
+/// expected-output file that Apache Kafka generated.
 fn lines(log: &Log) -> Vec<String> {
     let text = |bytes: Option<&[u8]>| {
         bytes.map_or("null".into(), |it| format!("\"{}\"", String::from_utf8_lossy(it)))
@@ -57,7 +60,11 @@ fn lines(log: &Log) -> Vec<String> {
 }
 
 fn expected(magic: i8) -> Vec<String> {
-    String::from_utf8(fixture(&format!("format-{magic}.txt"))).unwrap().lines().map(str::to_owned).collect()
+    String::from_utf8(fixture(&format!("format-{magic}.txt")))
+        .unwrap()
+        .lines()
+        .map(str::to_owned)
+        .collect()
 }
 
 #[test]
@@ -78,7 +85,8 @@ fn legacy_segments_are_opened_read_unchanged_and_appended_to() {
             sync(&mut log, &disk, SyncKind::Checkpoint);
             let recovery_point = log.recovery_point();
             drop(log);
-            let (log, report) = open(&disk, config(), OpenContext::unclean(recovery_point, true, NOW));
+            let (log, report) =
+                open(&disk, config(), OpenContext::unclean(recovery_point, true, NOW));
             assert!(report.is_quiet(), "{report:?}");
             assert_eq!(read_all(&log)[..segment.len()], segment);
             assert_eq!(log.log_end_offset(), END + 2);
@@ -93,7 +101,9 @@ fn each_offset_and_timestamp_is_found() {
         let (log, _) = open(&disk, config(), OpenContext::clean(NOW));
         let rows: Vec<(i64, i64)> = expected(magic)
             .iter()
-            .map(|line| line.split(' ').take(2).map(|word| word.parse().unwrap()).collect::<Vec<i64>>())
+            .map(|line| {
+                line.split(' ').take(2).map(|word| word.parse().unwrap()).collect::<Vec<i64>>()
+            })
             .map(|pair| (pair[0], pair[1]))
             .collect();
         for from in 0..END.0 {
@@ -104,16 +114,23 @@ fn each_offset_and_timestamp_is_found() {
             let first = rows.iter().find(|(offset, _)| *offset >= from).unwrap().0;
             let mut space = Vec::new();
             let mut found = batch.records(&mut Scratch::new(), &mut space, 1 << 20).unwrap();
-            assert!(found.any(|record| record.unwrap().offset.0 == first), "format {magic}, offset {from}");
+            assert!(
+                found.any(|record| record.unwrap().offset.0 == first),
+                "format {magic}, offset {from}"
+            );
         }
         let search = log.plan_time_search();
         let newest = rows.iter().map(|(_, at)| *at).max().unwrap();
         for (_, at) in &rows {
             for wanted in [at - 1, *at, at + 1] {
-                let first =
-                    rows.iter().find(|(_, at)| *at >= wanted && wanted >= 0).map(|(offset, _)| *offset);
-                let found =
-                    search.offset_for_timestamp(wanted.max(0)).unwrap().map(|(found, _)| found.offset.0);
+                let first = rows
+                    .iter()
+                    .find(|(_, at)| *at >= wanted && wanted >= 0)
+                    .map(|(offset, _)| *offset);
+                let found = search
+                    .offset_for_timestamp(wanted.max(0))
+                    .unwrap()
+                    .map(|(found, _)| found.offset.0);
                 assert_eq!(found, first, "format {magic}, time {wanted}");
             }
         }
@@ -139,7 +156,10 @@ fn damage_in_legacy_segments_is_distinguished_from_a_torn_tail() {
         let (log, report) = open(&torn, config(), context);
         assert_eq!((read_all(&log).len(), report.cuts.len(), report.set_aside.len()), (last, 1, 1));
         flip(&disk, FIRST, ends[ends.len() - 3] as u64 + 20);
-        assert!(Log::open(Arc::new(disk), DIR, config(), &context).is_err(), "a valid batch follows");
+        assert!(
+            Log::open(Arc::new(disk), DIR, config(), &context).is_err(),
+            "a valid batch follows"
+        );
     }
 }
 
@@ -155,13 +175,18 @@ fn followers_copy_legacy_batches_unchanged_and_leaders_reject_them() {
         assert!(log.segment_count() > 2);
         assert_eq!((read_all(&log), log.log_end_offset()), (segment.clone(), END));
         for from in 0..END.0 {
-            assert!(log.read(Offset(from), 1, true, END).unwrap().unwrap().base_offset.0 >= from, "{from}");
+            assert!(
+                log.read(Offset(from), 1, true, END).unwrap().unwrap().base_offset.0 >= from,
+                "{from}"
+            );
         }
         let context = AppendContext::client(LeaderEpoch(0), NOW);
-        let refused: Result<Append, AppendError> = log.append_as_leader(&mut segment.clone(), &context);
-        assert!(
-            matches!(refused, Err(AppendError::Malformed(BatchError::UnsupportedMagic(found))) if found == magic)
-        );
+        let refused: Result<Append, AppendError> =
+            log.append_as_leader(&mut segment.clone(), &context);
+        assert!(matches!(
+            refused,
+            Err(AppendError::Malformed(BatchError::UnsupportedMagic(found))) if found == magic
+        ));
     }
 }
 
@@ -182,7 +207,8 @@ fn compaction_keeps_the_last_record_of_each_key_in_the_current_format() {
         let mut wanted: Vec<String> = last.into_values().collect();
         wanted.sort_by_key(|line| line.split(' ').next().unwrap().parse::<i64>().unwrap());
         let range = log.extent(log.log_end_offset()).cleanable(None, NOW).unwrap().unwrap();
-        let limits = CompactionLimits { slots: 1000, load_factor: 0.9, io_bytes: 500, hash_key: [1, 2] };
+        let limits =
+            CompactionLimits { slots: 1000, load_factor: 0.9, io_bytes: 500, hash_key: [1, 2] };
         let mut compaction = Compaction::new(&log, range, limits, NOW).unwrap();
         loop {
             match compaction.step(&log).unwrap() {

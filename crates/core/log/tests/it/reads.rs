@@ -1,4 +1,5 @@
-//! Tests of log reads: returned file ranges, size limits, timestamp lookups and aborted transactions.
+//! Tests of log reads: returned file ranges, size limits, timestamp lookups and aborted
+//! transactions.
 
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_log::names::{FileKind, file_name};
@@ -25,7 +26,8 @@ fn every_offset_is_found_with_and_without_handles_and_after_a_restart() {
             assert_eq!(slice.base_offset.0, offset / 2 * 2);
             let mut bytes = vec![0; slice.len as usize];
             slice.file.read_at(&mut bytes, slice.position).unwrap();
-            let found: Vec<i64> = batches(&bytes).map(|batch| batch.unwrap().base_offset.0).collect();
+            let found: Vec<i64> =
+                batches(&bytes).map(|batch| batch.unwrap().base_offset.0).collect();
             assert_eq!(found, [offset / 2 * 2], "one batch, and whole");
         }
         if round == 0 {
@@ -41,11 +43,16 @@ fn every_offset_is_found_with_and_without_handles_and_after_a_restart() {
 fn limits_by_bytes_and_upper_offset() {
     let (_disk, log) = filled(60);
     let size = records(2).bytes().len() as u64;
-    let read = |from, max, min_one, upper| log.read(Offset(from), max, min_one, Offset(upper)).unwrap();
+    let read =
+        |from, max, min_one, upper| log.read(Offset(from), max, min_one, Offset(upper)).unwrap();
     for upper in 1..=8 {
         let slice = read(0, 10_000, true, upper);
         let whole = upper as u64 / 2;
-        assert_eq!(slice.map_or(0, |slice| slice.len), whole * size, "batches that end before {upper}");
+        assert_eq!(
+            slice.map_or(0, |slice| slice.len),
+            whole * size,
+            "batches that end before {upper}"
+        );
     }
     assert!(read(0, size - 1, false, 120).is_none(), "not even the first batch fits");
     assert_eq!(read(0, size, false, 120).unwrap().len, size);
@@ -62,7 +69,11 @@ fn limits_by_bytes_and_upper_offset() {
 fn a_read_ends_at_a_batch_boundary_for_any_limit() {
     // Use a large index interval, so that most read size limits fall between two index entries.
     let interval = 900;
-    let config = LogConfig { segment_bytes: 1 << 20, index_interval_bytes: interval, ..LogConfig::default() };
+    let config = LogConfig {
+        segment_bytes: 1 << 20,
+        index_interval_bytes: interval,
+        ..LogConfig::default()
+    };
     let mut log = create(&MemDisk::new(), config);
     let mut ends = vec![0];
     for index in 0..100 {
@@ -138,20 +149,27 @@ fn a_plan_knows_that_its_segment_was_cut_off() {
         append(&mut log, records(1));
     }
     let read = plan.resolve(10_000, true, ReadMode::MayWait).map(|found| found.available);
-    assert!(matches!(read, Err(LogError::Replaced(_))), "{read:?}: the file of that name is another one");
+    assert!(
+        matches!(read, Err(LogError::Replaced(_))),
+        "{read:?}: the file of that name is another one"
+    );
 }
 
 #[test]
 fn offsets_by_timestamp() {
     let disk = MemDisk::new();
     let mut log = create(&disk, small());
-    // Append batches of two records, one millisecond apart. The batch at index 10 has an out-of-order timestamp, older than all others.
-    let times: Vec<i64> = (0..60).map(|index| if index == 10 { 500 } else { 1000 + 10 * index }).collect();
+    // Append batches of two records, one millisecond apart. The batch at index 10 has an
+    // out-of-order timestamp, older than all others.
+    let times: Vec<i64> =
+        (0..60).map(|index| if index == 10 { 500 } else { 1000 + 10 * index }).collect();
     for at in &times {
         append(&mut log, records(2).at(*at));
     }
-    let all: Vec<(i64, i64)> =
-        (0..).zip(&times).flat_map(|(index, at)| [(*at, 2 * index), (at + 1, 2 * index + 1)]).collect();
+    let all: Vec<(i64, i64)> = (0..)
+        .zip(&times)
+        .flat_map(|(index, at)| [(*at, 2 * index), (at + 1, 2 * index + 1)])
+        .collect();
     let expected = |wanted: i64| all.iter().find(|(at, _)| *at >= wanted).copied();
     for _ in 0..2 {
         for wanted in (490..1700).step_by(3) {
@@ -168,7 +186,10 @@ fn offsets_by_timestamp() {
         log = open(&disk, small(), OpenContext::clean(NOW)).0;
     }
     log.increase_log_start_offset(Offset(31)).unwrap();
-    assert_eq!(log.plan_time_search().offset_for_timestamp(0).unwrap().unwrap().0.offset, Offset(31));
+    assert_eq!(
+        log.plan_time_search().offset_for_timestamp(0).unwrap().unwrap().0.offset,
+        Offset(31)
+    );
     assert!(create(&MemDisk::new(), small()).plan_time_search().max_timestamp().unwrap().is_none());
 }
 
@@ -222,7 +243,8 @@ fn missing_transaction_indexes_are_rebuilt_from_a_read_only_view() {
     let (active, others) = bases.split_last().unwrap();
     assert!(others.len() > 2);
     for base in others {
-        disk.remove_file(&format!("{DIR}/{}", file_name(*base, FileKind::TransactionIndex))).unwrap();
+        disk.remove_file(&format!("{DIR}/{}", file_name(*base, FileKind::TransactionIndex)))
+            .unwrap();
     }
     let (mut log, _) = open(&disk, small(), OpenContext::clean(NOW));
     let plan = log.plan_read(Offset(0), end).unwrap().unwrap();
@@ -237,11 +259,14 @@ fn missing_transaction_indexes_are_rebuilt_from_a_read_only_view() {
     let first: Vec<_> =
         all.iter().filter(|entry| entry.first_offset < slice.end_offset_bound).copied().collect();
     assert_eq!(plan.aborted_transactions(&slice, ReadMode::MayWait).unwrap(), Some(first));
-    assert_eq!(log.aborted_transactions(Offset(0), log.log_end_offset()).unwrap().len(), all.len() + 1);
+    assert_eq!(
+        log.aborted_transactions(Offset(0), log.log_end_offset()).unwrap().len(),
+        all.len() + 1
+    );
 }
 
-/// A follower that appends many batches at once must not write too high a last stable offset to its transaction index. Readers would then
-/// stop searching for aborted transactions too early.
+/// A follower that appends many batches at once must not write too high a last stable offset to its
+/// transaction index. Readers would then stop searching for aborted transactions too early.
 #[test]
 fn a_follower_that_copies_all_at_once_knows_each_aborted_transaction() {
     let mut leader = create(&MemDisk::new(), LogConfig::default());
@@ -252,7 +277,8 @@ fn a_follower_that_copies_all_at_once_knows_each_aborted_transaction() {
     let mut follower = create(&MemDisk::new(), LogConfig::default());
     follower.append_as_follower(&read_all(&leader), NOW).unwrap();
     for upper in (1..=6).map(Offset) {
-        let aborted = |log: &headwater_log::Log| log.aborted_transactions(Offset(0), upper).unwrap();
+        let aborted =
+            |log: &headwater_log::Log| log.aborted_transactions(Offset(0), upper).unwrap();
         assert_eq!(aborted(&follower), aborted(&leader), "below {upper}");
     }
 }

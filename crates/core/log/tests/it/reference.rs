@@ -1,14 +1,19 @@
-//! Exchanges partition directories between this log and Apache Kafka; see `conformance/oracles/log/README.md`.
+//! Exchanges partition directories between this log and Apache Kafka; see
+//! `conformance/oracles/log/README.md`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
 
-use headwater_base::{LeaderEpoch, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicPartition, Uuid};
+use headwater_base::{
+    LeaderEpoch, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicPartition, Uuid,
+};
 use headwater_log::dir::{self, Checkpoint};
 use headwater_log::{AppendContext, Disk, Log, LogConfig, OpenContext, Origin};
-use headwater_records::{BatchBuilder, BatchOptions, Codec, Compression, Header, Scratch, batches, crc32c};
+use headwater_records::{
+    BatchBuilder, BatchOptions, Codec, Compression, Header, Scratch, batches, crc32c,
+};
 use headwater_testkit::TempDir;
 
 use crate::std_disk::StdDisk;
@@ -16,7 +21,8 @@ use crate::support::{NOW, Rng, marker};
 
 pub const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../..");
 
-/// Finds the directory with Apache Kafka's jars. If they are missing, returns `None`, or fails the test if they are required.
+/// Finds the directory with Apache Kafka's jars. If they are missing, returns `None`, or fails the
+/// test if they are required.
 pub fn jars() -> Option<PathBuf> {
     jars_of("4.4.0")
 }
@@ -30,7 +36,8 @@ pub fn jars_of(release: &str) -> Option<PathBuf> {
     if libs.is_dir() {
         return Some(libs);
     }
-    let required = std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
+    let required =
+        std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
     assert!(!required, "the reference's jars are required but absent");
     eprintln!("skipped: the reference's jars are absent");
     None
@@ -40,14 +47,18 @@ pub fn java(jars: &Path, args: &[&str]) -> String {
     run(jars, args).0
 }
 
-/// Runs a class of `conformance/oracles/log`. The first call compiles them into `directory`: Java's source launcher would do so each time.
+/// Runs a class of `conformance/oracles/log`. The first call compiles them into `directory`: Java's
+/// source launcher would do so each time.
 pub fn oracle(jars: &Path, directory: &Path, args: &[&str]) -> String {
     let classes = directory.join("classes").display().to_string();
     let class_path = format!("{classes}:{}/*", jars.display());
     if !Path::new(&classes).exists() {
-        let sources =
-            ["Compact", "LogClient"].map(|name| format!("{REPOSITORY}/conformance/oracles/log/{name}.java"));
-        java(jars, &["com.sun.tools.javac.Main", "-proc:none", "-d", &classes, &sources[0], &sources[1]]);
+        let sources = ["Compact", "LogClient"]
+            .map(|name| format!("{REPOSITORY}/conformance/oracles/log/{name}.java"));
+        java(
+            jars,
+            &["com.sun.tools.javac.Main", "-proc:none", "-d", &classes, &sources[0], &sources[1]],
+        );
     }
     java(jars, &[&["-cp", &class_path], args].concat())
 }
@@ -55,18 +66,30 @@ pub fn oracle(jars: &Path, directory: &Path, args: &[&str]) -> String {
 /// Runs a Java class, and returns its stdout and stderr.
 pub fn run(jars: &Path, args: &[&str]) -> (String, String) {
     let output = Command::new("java")
-        .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp"])
+        .args([
+            "-Xmx512m",
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:-UsePerfData",
+            "-cp",
+        ])
         .arg(jars.join("*"))
         .args(args)
         .output()
         .expect("java runs");
-    let (out, err) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    let (out, err) =
+        (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     assert!(output.status.success(), "{args:?}: {out}{err}");
     (out.into_owned(), err.into_owned())
 }
 
 fn config() -> LogConfig {
-    LogConfig { segment_bytes: 64 * 1024, segment_ms: i64::MAX, has_manifest: true, ..LogConfig::default() }
+    LogConfig {
+        segment_bytes: 64 * 1024,
+        segment_ms: i64::MAX,
+        has_manifest: true,
+        ..LogConfig::default()
+    }
 }
 
 /// Appends batches of every kind, and returns the number of records visible to a consumer.
@@ -95,7 +118,8 @@ fn fill(log: &mut Log, epoch: i32, rounds: usize) -> usize {
         for index in 0..1 + rng.below(20) {
             let value: Vec<u8> = (0..rng.below(300)).map(|_| rng.below(20) as u8).collect();
             let key = format!("key-{round}-{index}");
-            let headers = [Header { key: b"round", value: Some(b"x") }, Header { key: b"none", value: None }];
+            let headers =
+                [Header { key: b"round", value: Some(b"x") }, Header { key: b"none", value: None }];
             let at = 1_700_000_000_000 + round as i64 * 100 + index as i64;
             let value = (index % 5 != 4).then_some(value.as_slice());
             builder.append(at, (index % 3 != 2).then_some(key.as_bytes()), value, &headers);
@@ -105,7 +129,8 @@ fn fill(log: &mut Log, epoch: i32, rounds: usize) -> usize {
         log.append_as_leader(&mut builder.build(), &context).unwrap();
         if transactional && rng.below(2) == 0 {
             let mut bytes = marker(5_002, 0, rng.below(2) == 0, 0);
-            let context = AppendContext { origin: Origin::Coordinator, transaction_version: 0, ..context };
+            let context =
+                AppendContext { origin: Origin::Coordinator, transaction_version: 0, ..context };
             log.append_as_leader(&mut bytes, &context).unwrap();
         }
     }
@@ -114,7 +139,9 @@ fn fill(log: &mut Log, epoch: i32, rounds: usize) -> usize {
 
 /// `offset timestamp key-hash value-hash` of every record that a consumer sees.
 fn lines(log: &Log, committed_only: bool) -> Vec<String> {
-    let hash = |bytes: Option<&[u8]>| bytes.map_or("null".to_owned(), |bytes| format!("{:x}", crc32c(bytes)));
+    let hash = |bytes: Option<&[u8]>| {
+        bytes.map_or("null".to_owned(), |bytes| format!("{:x}", crc32c(bytes)))
+    };
     let mut lines = Vec::new();
     let mut from = log.log_start_offset();
     let end = log.log_end_offset();
@@ -178,9 +205,14 @@ fn kafka_dump_log_finds_nothing_wrong() {
     assert_eq!(data, count, "records that the tool has seen");
     let indexes = of(&[".index", ".timeindex", ".txnindex", ".snapshot"]);
     let found = java(&jars, &[tool, "--files", &indexes]);
-    for bad in
-        ["ound timestamp mismatch", "ound out of order", "mismatch", "not found", "Exception", "corrupt"]
-    {
+    for bad in [
+        "ound timestamp mismatch",
+        "ound out of order",
+        "mismatch",
+        "not found",
+        "Exception",
+        "corrupt",
+    ] {
         assert!(!found.contains(bad), "{found}");
     }
     let entries = found.lines().filter(|line| line.starts_with("offset: ")).count();
@@ -196,14 +228,17 @@ fn kafka_dump_log_finds_nothing_wrong() {
     quiet(&run(&jars, &[tool, "--verify-index-only", "--files", &only]).1);
 }
 
-/// Asserts that `DumpLogSegments` reported no problem on stderr, which otherwise has only logger output.
+/// Asserts that `DumpLogSegments` reported no problem on stderr, which otherwise has only logger
+/// output.
 pub fn quiet(errors: &str) {
     let words = ["ismatch", "Found", "Exception", "corrupt", "Non consecutive", "Unexpected"];
-    let bad: Vec<&str> = errors.lines().filter(|line| words.iter().any(|word| line.contains(word))).collect();
+    let bad: Vec<&str> =
+        errors.lines().filter(|line| words.iter().any(|word| line.contains(word))).collect();
     assert!(bad.is_empty(), "{errors}");
 }
 
-/// An Apache Kafka broker in a directory. [`Broker::stop`] shuts it down cleanly; dropping it kills it.
+/// An Apache Kafka broker in a directory. [`Broker::stop`] shuts it down cleanly; dropping it kills
+/// it.
 struct Broker {
     folder: PathBuf,
     port: String,
@@ -225,7 +260,8 @@ impl Broker {
 
     fn client(&self, jars: &Path, what: &str, topic: &str, args: &[&str]) -> String {
         let bootstrap = format!("127.0.0.1:{}", self.port);
-        let settings = format!("-Dlog4j2.configurationFile={}", self.folder.join("log4j2.yaml").display());
+        let settings =
+            format!("-Dlog4j2.configurationFile={}", self.folder.join("log4j2.yaml").display());
         oracle(
             jars,
             &self.folder,
@@ -269,7 +305,10 @@ fn open_stopped(data: &Path, folder: &str) -> Log {
     assert!(dir::read_meta_properties(&disk).unwrap().directory_id.is_some());
     let partition = |name: &str| {
         let (topic, index) = name.rsplit_once('-').unwrap();
-        TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index.parse().unwrap()) }
+        TopicPartition {
+            topic: topic.to_owned(),
+            partition: PartitionIndex(index.parse().unwrap()),
+        }
     };
     let (points, damage) = Checkpoint::RecoveryPoint.read(&disk).unwrap();
     assert_eq!(damage, None);
@@ -286,8 +325,10 @@ fn close_in_order(mut log: Log, data: &Path) {
     let disk = StdDisk(data.to_owned());
     let (mut points, _) = Checkpoint::RecoveryPoint.read(&disk).unwrap();
     let (topic, index) = log.dir_name().rsplit_once('-').unwrap();
-    let partition =
-        TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index.parse().unwrap()) };
+    let partition = TopicPartition {
+        topic: topic.to_owned(),
+        partition: PartitionIndex(index.parse().unwrap()),
+    };
     points.insert(partition, log.recovery_point());
     Checkpoint::RecoveryPoint.write(&disk, &points).unwrap();
     dir::write_clean_shutdown(&disk, 1).unwrap();
@@ -355,7 +396,8 @@ fn partition_directories_round_trip_through_apache_kafka() {
     assert_eq!(lines(&open_stopped(&data, "ours-0"), true), committed);
 }
 
-/// Ends all open transactions, which would block consumers forever because no coordinator knows them.
+/// Ends all open transactions, which would block consumers forever because no coordinator knows
+/// them.
 fn end_transactions(log: &mut Log, epoch: i32) {
     let open: Vec<(i64, i16)> = log
         .producers()
@@ -374,7 +416,8 @@ fn end_transactions(log: &mut Log, epoch: i32) {
     }
 }
 
-/// Replaces the Kafka broker's empty partition with a Headwater log. Returns the records that consumers must see.
+/// Replaces the Kafka broker's empty partition with a Headwater log. Returns the records that
+/// consumers must see.
 fn replace_folder(data: &Path) -> (Vec<String>, Vec<String>) {
     let topic_id = open_stopped(data, "ours-0").topic_id().expect("the broker has written it");
     let disk = Arc::new(StdDisk(data.to_owned()));

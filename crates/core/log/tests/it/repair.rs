@@ -1,8 +1,11 @@
-//! Tests that indexes and other files derived from the record batches are rebuilt if they are missing or corrupt (failure case D11).
+//! Tests that indexes and other files derived from the record batches are rebuilt if they are
+//! missing or corrupt (failure case D11).
 
 use headwater_base::Offset;
 use headwater_log::disk::{Fault, FaultKind};
-use headwater_log::{Disk, Log, LogConfig, LogError, MemDisk, OpenContext, OpenMode, ReadError, SyncKind};
+use headwater_log::{
+    Disk, Log, LogConfig, LogError, MemDisk, OpenContext, OpenMode, ReadError, SyncKind,
+};
 
 use crate::support::*;
 
@@ -16,7 +19,10 @@ fn rich(disk: &MemDisk) -> Log {
             let context = headwater_log::AppendContext::client(epoch, NOW);
             log.append_as_leader(&mut spec.bytes(), &context).unwrap();
         };
-        append(&mut log, records(2).of(1, 0, 2 * round).at(1000 + i64::from(round)).transactional());
+        append(
+            &mut log,
+            records(2).of(1, 0, 2 * round).at(1000 + i64::from(round)).transactional(),
+        );
         append(&mut log, records(2).at(2000 + i64::from(round)));
         append(&mut log, records(1).of(2, 0, round).at(3000 + i64::from(round)));
         let context = headwater_log::AppendContext {
@@ -30,24 +36,32 @@ fn rich(disk: &MemDisk) -> Log {
     log
 }
 
-/// Formats the log's records, leader epochs, producer state, aborted transactions and timestamp lookups as text, so that tests can
-/// compare two logs.
+/// Formats the log's records, leader epochs, producer state, aborted transactions and timestamp
+/// lookups as text, so that tests can compare two logs.
 fn answers(log: &Log) -> String {
     let end = log.log_end_offset();
     let mut text = format!("{:?}\n{:?}\n", contents(log), log.epochs());
     for (id, entry) in log.producers().iter() {
-        // Leave the producer's last batch timestamp out of the comparison, because a producer snapshot stores the last transaction
-        // marker's timestamp instead.
+        // Leave the producer's last batch timestamp out of the comparison, because a producer
+        // snapshot stores the last transaction marker's timestamp instead.
         let last = entry.last_batch().map(|batch| (batch.first_offset(), batch.last_offset));
-        text +=
-            &format!("{id} {} {} {} {last:?}\n", entry.epoch, entry.last_sequence(), entry.last_timestamp);
+        text += &format!(
+            "{id} {} {} {} {last:?}\n",
+            entry.epoch,
+            entry.last_sequence(),
+            entry.last_timestamp
+        );
     }
     text += &format!("{:?}\n", log.aborted_transactions(Offset(0), end).unwrap());
     text += &format!("{:?}\n", log.aborted_transactions(Offset(40), Offset(60)).unwrap());
     for at in (0..4000).step_by(50) {
         text += &format!("{:?}\n", log.plan_time_search().offset_for_timestamp(at).unwrap());
     }
-    text + &format!("{:?} {:?}", log.plan_time_search().max_timestamp().unwrap(), log.last_stable_offset(end))
+    text + &format!(
+        "{:?} {:?}",
+        log.plan_time_search().max_timestamp().unwrap(),
+        log.last_stable_offset(end)
+    )
 }
 
 type Damage = fn(&MemDisk, &str);
@@ -83,7 +97,8 @@ const DAMAGES: [(&str, Damage); 7] = [
     }),
 ];
 
-const KINDS: [&str; 5] = [".index", ".timeindex", ".txnindex", ".snapshot", "leader-epoch-checkpoint"];
+const KINDS: [&str; 5] =
+    [".index", ".timeindex", ".txnindex", ".snapshot", "leader-epoch-checkpoint"];
 
 fn contexts(recovery_point: Offset) -> [(&'static str, OpenContext); 3] {
     [
@@ -103,11 +118,13 @@ fn d11_missing_and_garbage_files_are_built_again() {
     assert_eq!(recovery_point, log.log_end_offset());
     assert!(log.segment_count() > 4);
     for kind in KINDS {
-        let victims: Vec<String> = files(&disk).into_iter().filter(|name| name.ends_with(kind)).collect();
+        let victims: Vec<String> =
+            files(&disk).into_iter().filter(|name| name.ends_with(kind)).collect();
         assert!(!victims.is_empty(), "{kind}");
         for (what, damage) in DAMAGES {
             for (how, context) in contexts(recovery_point) {
-                // Test a shortened index only with a full recovery scan: if it lost whole entries at its end, it still looks valid.
+                // Test a shortened index only with a full recovery scan: if it lost whole entries
+                // at its end, it still looks valid.
                 let shorter = match kind {
                     ".txnindex" => matches!(what, "empty" | "short"),
                     ".timeindex" => what == "short",
@@ -129,8 +146,10 @@ fn d11_missing_and_garbage_files_are_built_again() {
 #[test]
 fn a_failed_lookup_leaves_no_partial_index() {
     let disk = MemDisk::new();
-    // Use large segments, so that scanning one takes several reads. Opening the log reads only the last segment.
-    let config = LogConfig { index_interval_bytes: 100, segment_bytes: 1_500_000, ..LogConfig::default() };
+    // Use large segments, so that scanning one takes several reads. Opening the log reads only the
+    // last segment.
+    let config =
+        LogConfig { index_interval_bytes: 100, segment_bytes: 1_500_000, ..LogConfig::default() };
     let mut log = create(&disk, config.clone());
     for index in 0..60 {
         append(&mut log, records(2).long(20_000).at(1_000 + index));
@@ -147,7 +166,13 @@ fn a_failed_lookup_leaves_no_partial_index() {
         }
         let (log, _) = open(&copy, config.clone(), OpenContext::clean(NOW));
         let error = std::io::ErrorKind::WouldBlock;
-        copy.inject(Fault { kind: FaultKind::Read, path: "t-0".to_owned(), after, times: 1, error });
+        copy.inject(Fault {
+            kind: FaultKind::Read,
+            path: "t-0".to_owned(),
+            after,
+            times: 1,
+            error,
+        });
         match log.read(Offset(60), 1, true, end) {
             Ok(found) => assert!(found.is_some()),
             Err(ReadError::Log(error @ LogError::Io { .. })) => {
@@ -157,7 +182,11 @@ fn a_failed_lookup_leaves_no_partial_index() {
             Err(error) => panic!("{error}"),
         }
         copy.heal();
-        assert_eq!(answers(&log), expected, "without an index: {without_index}, after {after} reads");
+        assert_eq!(
+            answers(&log),
+            expected,
+            "without an index: {without_index}, after {after} reads"
+        );
     }
     assert!(failed > 5, "{failed}");
 }
@@ -170,7 +199,8 @@ fn d11_one_flipped_bit_in_an_index_changes_no_result() {
     log.close().unwrap();
     let mut rng = Rng(1);
     for kind in [".index", ".timeindex"] {
-        let victims: Vec<String> = files(&disk).into_iter().filter(|name| name.ends_with(kind)).collect();
+        let victims: Vec<String> =
+            files(&disk).into_iter().filter(|name| name.ends_with(kind)).collect();
         for name in victims {
             let path = format!("{DIR}/{name}");
             let len = disk.open(&path, OpenMode::Existing).unwrap().len().unwrap();
@@ -184,7 +214,8 @@ fn d11_one_flipped_bit_in_an_index_changes_no_result() {
     }
 }
 
-/// Checks a read from each offset of the first segment, without the positions that an earlier read has cached.
+/// Checks a read from each offset of the first segment, without the positions that an earlier read
+/// has cached.
 fn assert_reads_whole_batches(log: &Log, case: &str) {
     for from in (0..log.segment_bases().nth(1).unwrap().0).map(Offset) {
         log.close_idle().unwrap();
@@ -193,7 +224,10 @@ fn assert_reads_whole_batches(log: &Log, case: &str) {
         let mut bytes = vec![0; slice.len as usize];
         slice.file.read_at(&mut bytes, slice.position).unwrap();
         for batch in headwater_records::batches(&bytes) {
-            assert!(batch.is_ok_and(|it| it.last_offset() < slice.end_offset_bound), "{case}: from {from}");
+            assert!(
+                batch.is_ok_and(|it| it.last_offset() < slice.end_offset_bound),
+                "{case}: from {from}"
+            );
         }
     }
 }
@@ -241,7 +275,8 @@ fn leftovers_of_interrupted_operations_are_swept() {
     let expected = answers(&log);
     log.close().unwrap();
     let bases: Vec<i64> = log.segment_bases().map(|base| base.0).collect();
-    let touch = |name: &str| disk.open(&format!("{DIR}/{name}"), OpenMode::Create).map(|_| ()).unwrap();
+    let touch =
+        |name: &str| disk.open(&format!("{DIR}/{name}"), OpenMode::Create).map(|_| ()).unwrap();
     touch("00000000000000000500.index");
     touch("00000000000000000007.log.deleted");
     touch("00000000000000000007.timeindex.cleaned");
@@ -254,14 +289,17 @@ fn leftovers_of_interrupted_operations_are_swept() {
     };
     let both = [read(bases[1]), read(bases[2])].concat();
     let swap = format!("{DIR}/{:020}.log.swap", bases[1]);
-    // Remove the leftover `.cleaned` file. Otherwise recovery would treat the compaction as unfinished and discard the `.swap` segment.
+    // Remove the leftover `.cleaned` file. Otherwise recovery would treat the compaction as
+    // unfinished and discard the `.swap` segment.
     disk.remove_file(&format!("{DIR}/00000000000000000007.timeindex.cleaned")).unwrap();
     disk.open(&swap, OpenMode::Create).unwrap().write_at(&both, 0).unwrap();
     let (log, report) = open(&disk, small(), OpenContext::clean(NOW));
     assert_eq!(answers(&log), expected);
     assert_eq!(log.segment_count(), bases.len() - 1);
     assert!(report.swept.len() >= 4, "{report:?}");
-    let odd = |name: &&String| name.contains(".swap") || name.ends_with(".deleted") || name.ends_with(".tmp");
+    let odd = |name: &&String| {
+        name.contains(".swap") || name.ends_with(".deleted") || name.ends_with(".tmp")
+    };
     let left: Vec<String> = files(&disk).iter().filter(odd).cloned().collect();
     assert_eq!(left, ["00000000000000000000-0000000000.checkpoint.deleted"], "the quorum's own");
 }
@@ -280,11 +318,16 @@ fn no_batches_are_scanned_after_a_clean_shutdown() {
     let (_, report) = open(&disk, LogConfig::default(), OpenContext::clean(NOW));
     let after = disk.stats();
     assert!(report.is_quiet());
-    assert!(after.bytes_read - before.bytes_read < size / 50, "{}", after.bytes_read - before.bytes_read);
+    assert!(
+        after.bytes_read - before.bytes_read < size / 50,
+        "{}",
+        after.bytes_read - before.bytes_read
+    );
     assert_eq!(after.changes, before.changes, "and nothing is written");
 }
 
-/// A zeroed time index looks like unused preallocated space, but a non-empty offset index shows that it had entries.
+/// A zeroed time index looks like unused preallocated space, but a non-empty offset index shows
+/// that it had entries.
 #[test]
 fn d11_a_zeroed_time_index_is_rebuilt() {
     let disk = MemDisk::new();
@@ -301,11 +344,13 @@ fn d11_a_zeroed_time_index_is_rebuilt() {
     file.write_at(&vec![0; file.len().unwrap() as usize], 0).unwrap();
     let (log, _) = open(&disk, config, OpenContext::unclean(recovery_point, true, NOW));
     assert_eq!(log.log_end_offset(), end);
-    let found = log.plan_time_search().offset_for_timestamp(1_000).unwrap().map(|(found, _)| found.offset);
+    let found =
+        log.plan_time_search().offset_for_timestamp(1_000).unwrap().map(|(found, _)| found.offset);
     assert_eq!(found, Some(Offset(0)));
 }
 
-/// An empty log, such as one that was moved after all its records were deleted, must not reuse offsets, even without a checkpoint.
+/// An empty log, such as one that was moved after all its records were deleted, must not reuse
+/// offsets, even without a checkpoint.
 #[test]
 fn d11_an_empty_log_keeps_its_end_offset() {
     let disk = MemDisk::new();

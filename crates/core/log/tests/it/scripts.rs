@@ -1,5 +1,5 @@
-//! Script tests (`testdata/*.txt`) of segment rolling, recovery, retention, epochs and sequences. `UPDATE=1` rewrites the expected
-//! output.
+//! Script tests (`testdata/*.txt`) of segment rolling, recovery, retention, epochs and sequences.
+//! `UPDATE=1` rewrites the expected output.
 //!
 //! Each script ends with a replay check: the `.log` files alone must reproduce the same log state.
 
@@ -87,7 +87,9 @@ impl Stage {
                 (self.log, self.clean, self.power_lost) = (None, true, false);
             }
             "open" => return self.open(),
-            "flip" => flip(&self.disk, &path(arguments[0]), arguments[1].parse().expect("a position")),
+            "flip" => {
+                flip(&self.disk, &path(arguments[0]), arguments[1].parse().expect("a position"))
+            }
             "cut" => self.cut(arguments),
             "remove" => self.disk.remove_file(&path(arguments[0])).expect("is there"),
             "truncate" => {
@@ -104,9 +106,9 @@ impl Stage {
             "end_of_epoch" => {
                 let epoch = LeaderEpoch(arguments[0].parse().expect("an epoch"));
                 let found = self.log().end_offset_for_epoch(epoch);
-                return vec![
-                    found.map_or("unknown".to_owned(), |(epoch, end)| format!("epoch {epoch} ends at {end}")),
-                ];
+                return vec![found.map_or("unknown".to_owned(), |(epoch, end)| {
+                    format!("epoch {epoch} ends at {end}")
+                })];
             }
             "show" => return vec![self.state(), format!("files: {}", files(&self.disk).join(" "))],
             other => panic!("no such command: {other}"),
@@ -116,7 +118,8 @@ impl Stage {
 
     fn configure(&mut self, words: &[&str]) {
         let config = &mut self.config;
-        config.segment_bytes = number(words, "segment.bytes", i64::from(config.segment_bytes)) as u32;
+        config.segment_bytes =
+            number(words, "segment.bytes", i64::from(config.segment_bytes)) as u32;
         config.segment_ms = number(words, "segment.ms", config.segment_ms);
         config.segment_index_bytes =
             number(words, "segment.index.bytes", i64::from(config.segment_index_bytes)) as u32;
@@ -128,10 +131,12 @@ impl Stage {
         }
     }
 
-    /// Runs the test script command that appends a batch: `append RECORDS [len=BYTES] [at=MS] [now=MS] [producer=ID/EPOCH/SEQUENCE]`.
+    /// Runs the test script command that appends a batch: `append RECORDS [len=BYTES] [at=MS]
+    /// [now=MS] [producer=ID/EPOCH/SEQUENCE]`.
     fn append(&mut self, words: &[&str]) -> Vec<String> {
         let producer = value(words, "producer").map(|text| {
-            let parts: Vec<i64> = text.split('/').map(|part| part.parse().expect("a number")).collect();
+            let parts: Vec<i64> =
+                text.split('/').map(|part| part.parse().expect("a number")).collect();
             (parts[0], parts[1] as i16, parts[2] as i32)
         });
         let at = number(words, "at", NOW);
@@ -150,7 +155,9 @@ impl Stage {
         };
         let before = self.log().segment_count();
         let said = match self.log().append_as_leader(&mut spec.bytes(), &context) {
-            Ok(Append::Appended(place)) => format!("{} to {}", place.base_offset, place.last_offset),
+            Ok(Append::Appended(place)) => {
+                format!("{} to {}", place.base_offset, place.last_offset)
+            }
             Ok(Append::Duplicate(place)) => {
                 format!("duplicate of {} to {}", place.base_offset, place.last_offset)
             }
@@ -172,7 +179,8 @@ impl Stage {
             recovery_point: self.recovery_point,
             ..OpenContext::clean(NOW)
         };
-        match Log::open(std::sync::Arc::new(self.disk.clone()), DIR, self.config.clone(), &context) {
+        match Log::open(std::sync::Arc::new(self.disk.clone()), DIR, self.config.clone(), &context)
+        {
             Ok((log, report)) => {
                 self.log = Some(log);
                 let mut lines = report.lines();
@@ -205,8 +213,13 @@ impl Stage {
         for base in log.segment_bases() {
             write!(text, " [{base}").expect("a string takes everything");
         }
-        write!(text, ", durable to {}, recovery point {}", log.durable_offset(), log.recovery_point())
-            .expect("a string takes everything");
+        write!(
+            text,
+            ", durable to {}, recovery point {}",
+            log.durable_offset(),
+            log.recovery_point()
+        )
+        .expect("a string takes everything");
         for entry in log.epochs().entries() {
             write!(text, ", epoch {} from {}", entry.epoch, entry.start_offset)
                 .expect("a string takes everything");
@@ -214,18 +227,22 @@ impl Stage {
         text
     }
 
-    /// Formats the log's contents, leader epochs and producer state for comparison. All must be recoverable from the batches alone.
+    /// Formats the log's contents, leader epochs and producer state for comparison. All must be
+    /// recoverable from the batches alone.
     fn follows(log: &Log) -> String {
-        let producers: Vec<_> =
-            log.producers().iter().map(|(id, entry)| (id, entry.epoch, entry.last_sequence())).collect();
+        let producers: Vec<_> = log
+            .producers()
+            .iter()
+            .map(|(id, entry)| (id, entry.epoch, entry.last_sequence()))
+            .collect();
         format!("{:?} {:?} {producers:?}", contents(log), log.epochs().entries())
     }
 
     fn replay_law(mut self) {
         let Some(log) = self.log.take() else { return };
         if log.log_start_offset() > Offset::ZERO {
-            // Skip the check that the log's state can be rebuilt from its `.log` files alone: a log start offset inside a segment is
-            // stored only in the log directory's checkpoint.
+            // Skip the check that the log's state can be rebuilt from its `.log` files alone: a log
+            // start offset inside a segment is stored only in the log directory's checkpoint.
             return;
         }
         let expected = Stage::follows(&log);
@@ -239,7 +256,8 @@ impl Stage {
     }
 }
 
-/// Runs a script. Each unindented line is a command, and the indented lines after it are its expected output.
+/// Runs a script. Each unindented line is a command, and the indented lines after it are its
+/// expected output.
 fn check(file: &Path) {
     let mut stage = Stage::new();
     script::check(file, Format::Indented(2), |line| stage.run(line));
@@ -249,8 +267,10 @@ fn check(file: &Path) {
 #[test]
 fn scripts_produce_their_expected_output() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata");
-    let mut scripts: Vec<_> =
-        std::fs::read_dir(folder).expect("testdata").map(|entry| entry.expect("an entry").path()).collect();
+    let mut scripts: Vec<_> = std::fs::read_dir(folder)
+        .expect("testdata")
+        .map(|entry| entry.expect("an entry").path())
+        .collect();
     scripts.sort();
     assert!(scripts.len() >= 5, "scripts are missing");
     scripts.iter().for_each(|script| check(script));

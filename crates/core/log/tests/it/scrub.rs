@@ -1,13 +1,13 @@
-//! Tests of corruption in closed segments: verified reads must never return or skip corrupt data, an inspection must find its extent, and
-//! a repair must remove it.
+//! Tests of corruption in closed segments: verified reads must never return or skip corrupt data,
+//! an inspection must find its extent, and a repair must remove it.
 
 use std::ops::Range;
 
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_log::disk::read_whole;
 use headwater_log::{
-    Damage, Disk, Log, LogConfig, LogError, MemDisk, OpenContext, OpenMode, ReadMode, RepairError, Repaired,
-    SyncKind, Verification,
+    Damage, Disk, Log, LogConfig, LogError, MemDisk, OpenContext, OpenMode, ReadMode, RepairError,
+    Repaired, SyncKind, Verification,
 };
 use headwater_records::{HEADER_SIZE, batches, patch};
 
@@ -15,7 +15,8 @@ use crate::support::*;
 
 const FIRST_SEGMENT: &str = "t-0/00000000000000000000.log";
 
-/// Builds a batch of three records at offset `base`, with its leader epoch set as in a leader's log.
+/// Builds a batch of three records at offset `base`, with its leader epoch set as in a leader's
+/// log.
 fn batch(base: i64, value_len: usize) -> Vec<u8> {
     let mut bytes = records(3).at(NOW + base).long(value_len).bytes();
     patch::set_base_offset(&mut bytes, Offset(base));
@@ -38,7 +39,8 @@ fn usual() -> Vec<Vec<u8>> {
     (0..24).map(|index| batch(index * 3, 20)).collect()
 }
 
-/// Reads from the log the way a partition does: if the read finds new corruption, inspects the segment and retries once.
+/// Reads from the log the way a partition does: if the read finds new corruption, inspects the
+/// segment and retries once.
 fn fetch(log: &mut Log, from: i64, max_bytes: u64, mode: ReadMode) -> Result<Vec<u8>, Damage> {
     for _ in 0..2 {
         let plan = log.plan_read(Offset(from), log.log_end_offset()).unwrap().unwrap();
@@ -61,7 +63,8 @@ fn fetch(log: &mut Log, from: i64, max_bytes: u64, mode: ReadMode) -> Result<Vec
     panic!("the inspection did not find what the read from {from} found");
 }
 
-/// Reads the log like a consumer that seeks past damage. Returns the batches read and the offset ranges skipped.
+/// Reads the log like a consumer that seeks past damage. Returns the batches read and the offset
+/// ranges skipped.
 fn consume(log: &mut Log, max_bytes: u64, mode: ReadMode) -> (Vec<Vec<u8>>, Vec<Range<i64>>) {
     let (mut served, mut passed, mut from) = (Vec::new(), Vec::new(), 0);
     while from < log.log_end_offset().0 {
@@ -102,7 +105,8 @@ fn overwrite(disk: &MemDisk, bytes: Range<usize>) {
     file.sync_data().unwrap();
 }
 
-/// Flips each header bit and some record bits, in a segment's first batch, an epoch's first batch, and a segment's last batch.
+/// Flips each header bit and some record bits, in a segment's first batch, an epoch's first batch,
+/// and a segment's last batch.
 fn for_each_flip(check: impl Fn(&MemDisk, &mut Log, usize, &str)) {
     let (all, clean) = (usual(), MemDisk::new());
     log_of(&clean, small(), &all).close().unwrap();
@@ -138,8 +142,16 @@ fn d7_the_scrub_finds_a_flipped_bit_and_a_repair_restores_the_file() {
         let base = index as i64 * 3;
         assert_eq!(scrub(log), [(base, base + 3)], "{case}");
         assert_eq!(repair(log, base, &all[index..]), Repaired::Completely, "{case}");
-        assert_eq!(read_whole(disk, FIRST_SEGMENT, u64::MAX).unwrap().unwrap(), all[..10].concat(), "{case}");
-        assert_eq!((scrub(log), consume(log, 500, ReadMode::MayWait).0), (Vec::new(), all.clone()), "{case}");
+        assert_eq!(
+            read_whole(disk, FIRST_SEGMENT, u64::MAX).unwrap().unwrap(),
+            all[..10].concat(),
+            "{case}"
+        );
+        assert_eq!(
+            (scrub(log), consume(log, 500, ReadMode::MayWait).0),
+            (Vec::new(), all.clone()),
+            "{case}"
+        );
     });
 }
 
@@ -163,9 +175,13 @@ fn gaps_and_an_outdated_epoch_cache_are_no_damage() {
     let all: Vec<_> = (0..24).map(|index| batch(index * 7 + 2, 20)).collect();
     let disk = MemDisk::new();
     log_of(&disk, small(), &all).close().unwrap();
-    headwater_log::disk::replace_whole(&disk, "t-0/leader-epoch-checkpoint", b"0\n2\n4 0\n6 20\n").unwrap();
+    headwater_log::disk::replace_whole(&disk, "t-0/leader-epoch-checkpoint", b"0\n2\n4 0\n6 20\n")
+        .unwrap();
     let (mut log, _) = open(&disk, small(), OpenContext::clean(NOW));
-    assert_eq!((scrub(&mut log), consume(&mut log, 1, ReadMode::MayWait)), (Vec::new(), (all, Vec::new())));
+    assert_eq!(
+        (scrub(&mut log), consume(&mut log, 1, ReadMode::MayWait)),
+        (Vec::new(), (all, Vec::new()))
+    );
 }
 
 #[test]
@@ -187,7 +203,8 @@ fn d12_a_range_of_several_batches_is_repaired_in_parts() {
     assert_eq!(read_whole(&disk, FIRST_SEGMENT, u64::MAX).unwrap().unwrap(), all[..10].concat());
 }
 
-/// The repair fetches batches of a different size, because the other replica has compacted its log more or less than this replica.
+/// The repair fetches batches of a different size, because the other replica has compacted its log
+/// more or less than this replica.
 #[test]
 fn batches_of_another_size_replace_the_segment_whenever_the_node_crashes() {
     let all = usual();
@@ -230,6 +247,10 @@ fn a_truncation_does_not_leave_damage_at_the_end() {
         flip(&disk, FIRST_SEGMENT, 2 * all[0].len() as u64 + 100);
         scrub(&mut log);
         log.truncate_to(Offset(offset), NOW).unwrap();
-        assert_eq!((log.log_end_offset().0, log.damage().len()), (end, usize::from(end > 6)), "{offset}");
+        assert_eq!(
+            (log.log_end_offset().0, log.damage().len()),
+            (end, usize::from(end > 6)),
+            "{offset}"
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! Tests how the log validates producers' sequence numbers, epochs and transactions (failure case R6).
+//! Tests how the log validates producers' sequence numbers, epochs and transactions (failure case
+//! R6).
 
 use headwater_base::{Offset, ProducerEpoch, ProducerId};
 use headwater_log::{
@@ -35,7 +36,10 @@ fn r6_the_last_five_batches_are_recognized() {
     let end = log.log_end_offset();
     for index in 2..7 {
         let first = i64::from(index) * 10;
-        assert_eq!(duplicate_of(client(&mut log, records(10).of(1, 0, index * 10))), (first, first + 9));
+        assert_eq!(
+            duplicate_of(client(&mut log, records(10).of(1, 0, index * 10))),
+            (first, first + 9)
+        );
     }
     for (sequence, count) in [(0, 10), (10, 10), (65, 5), (60, 9), (71, 1), (80, 10)] {
         let error = refusal(client(&mut log, records(count).of(1, 0, sequence)));
@@ -56,7 +60,10 @@ fn r6_epochs_fence() {
     assert!(matches!(error, ProducerError::OutOfOrderSequence { new_epoch: Some(_), .. }));
     append(&mut log, records(1).of(1, 4, 0));
     let error = refusal(client(&mut log, records(2).of(1, 3, 0)));
-    assert!(matches!(error, ProducerError::InvalidProducerEpoch { .. }), "no duplicate of an old epoch");
+    assert!(
+        matches!(error, ProducerError::InvalidProducerEpoch { .. }),
+        "no duplicate of an old epoch"
+    );
 }
 
 #[test]
@@ -124,8 +131,9 @@ fn r6_five_batches_survive_every_kind_of_restart() {
     append(&mut log, records(1).of(2, 0, 20));
 }
 
-/// Duplicate detection needs a producer's last five batches. The producer snapshot has only the last one, and with one batch per segment
-/// the other four must be read from four different segments.
+/// Duplicate detection needs a producer's last five batches. The producer snapshot has only the
+/// last one, and with one batch per segment the other four must be read from four different
+/// segments.
 #[test]
 fn r6_five_batches_in_five_segments_survive_a_restart() {
     let disk = MemDisk::new();
@@ -140,14 +148,18 @@ fn r6_five_batches_in_five_segments_survive_a_restart() {
     let (mut log, _) = open(&disk, config, OpenContext::unclean(recovery_point, false, NOW));
     for index in 2..7 {
         let first = i64::from(index) * 10;
-        assert_eq!(duplicate_of(client(&mut log, records(10).of(1, 0, index * 10))), (first, first + 9));
+        assert_eq!(
+            duplicate_of(client(&mut log, records(10).of(1, 0, index * 10))),
+            (first, first + 9)
+        );
     }
 }
 
 #[test]
 fn r6_idle_producers_expire() {
     let disk = MemDisk::new();
-    let mut log = create(&disk, LogConfig { producer_id_expiration_ms: 1000, ..LogConfig::default() });
+    let mut log =
+        create(&disk, LogConfig { producer_id_expiration_ms: 1000, ..LogConfig::default() });
     append(&mut log, records(1).of(1, 0, 0));
     append(&mut log, records(1).of(2, 0, 0).transactional());
     log.expire_producers(NOW + 999);
@@ -170,7 +182,11 @@ fn r6_transactions_hold_the_last_stable_offset() {
     let error = refusal(client(&mut log, records(1).of(1, 0, 2)));
     assert!(matches!(error, ProducerError::InvalidTransactionState { .. }));
     append_marker(&mut log, 1, 0, false);
-    assert_eq!(log.last_stable_offset(Offset(6)), Offset(2), "the marker is above the high watermark");
+    assert_eq!(
+        log.last_stable_offset(Offset(6)),
+        Offset(2),
+        "the marker is above the high watermark"
+    );
     log.on_high_watermark(log.log_end_offset());
     assert_eq!(log.last_stable_offset(log.log_end_offset()), Offset(4));
     append_marker(&mut log, 2, 0, true);
@@ -196,8 +212,14 @@ fn r6_markers_are_fenced_by_producer_and_coordinator_epoch() {
         };
         log.append_as_leader(&mut marker(1, epoch, true, coordinator), &context)
     };
-    assert!(matches!(refusal(write(&mut log, 4, 0, 1)), ProducerError::InvalidProducerEpoch { .. }));
-    assert!(matches!(refusal(write(&mut log, 5, 0, 2)), ProducerError::InvalidProducerEpoch { .. }));
+    assert!(matches!(
+        refusal(write(&mut log, 4, 0, 1)),
+        ProducerError::InvalidProducerEpoch { .. }
+    ));
+    assert!(matches!(
+        refusal(write(&mut log, 5, 0, 2)),
+        ProducerError::InvalidProducerEpoch { .. }
+    ));
     write(&mut log, 6, 3, 2).unwrap();
     write(&mut log, 6, 3, 2).unwrap();
     assert!(matches!(refusal(write(&mut log, 6, 2, 1)), ProducerError::CoordinatorFenced { .. }));

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use headwater_base::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, Uuid};
 use headwater_log::{
-    Append, AppendContext, AppendError, Appended, Disk, Log, LogConfig, MemDisk, OpenContext, Origin,
-    RecoveryReport, SyncKind,
+    Append, AppendContext, AppendError, Appended, Disk, Log, LogConfig, MemDisk, OpenContext,
+    Origin, RecoveryReport, SyncKind,
 };
 use headwater_records::control::TransactionMarker;
 use headwater_records::{BatchBuilder, BatchOptions, BatchView, batches};
@@ -67,7 +67,8 @@ impl Spec {
             ..BatchOptions::default()
         });
         for index in 0..self.count {
-            // Fill the record value with random non-zero bytes, so that recovery cannot mistake it for padding or a lost write.
+            // Fill the record value with random non-zero bytes, so that recovery cannot mistake it
+            // for padding or a lost write.
             let mut rng = Rng(self.timestamp as u64 ^ (index as u64) << 32 ^ sequence as u64);
             let value: Vec<u8> = (0..self.value_len).map(|_| 1 + rng.below(255) as u8).collect();
             builder.append(self.timestamp + index as i64, None, Some(&value), &[]);
@@ -93,8 +94,13 @@ pub fn open(disk: &MemDisk, config: LogConfig, context: OpenContext) -> (Log, Re
     Log::open(Arc::new(disk.clone()), DIR, config, &context).unwrap()
 }
 
-pub fn try_append(log: &mut Log, mut bytes: Vec<u8>, origin: Origin) -> Result<Append, AppendError> {
-    let context = AppendContext { leader_epoch: LeaderEpoch(0), origin, transaction_version: 0, now_ms: NOW };
+pub fn try_append(
+    log: &mut Log,
+    mut bytes: Vec<u8>,
+    origin: Origin,
+) -> Result<Append, AppendError> {
+    let context =
+        AppendContext { leader_epoch: LeaderEpoch(0), origin, transaction_version: 0, now_ms: NOW };
     log.append_as_leader(&mut bytes, &context)
 }
 

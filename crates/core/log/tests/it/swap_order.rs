@@ -1,7 +1,9 @@
-//! D16: the order of file operations when compacted segments replace old ones, and when startup resumes a replacement.
+//! D16: the order of file operations when compacted segments replace old ones, and when startup
+//! resumes a replacement.
 //!
-//! A disk records its operations in a journal, which is checked against ordering rules. Each rule names the crash outcome that it
-//! prevents. The rules themselves are tested with journals in which one step is moved or omitted.
+//! A disk records its operations in a journal, which is checked against ordering rules. Each rule
+//! names the crash outcome that it prevents. The rules themselves are tested with journals in which
+//! one step is moved or omitted.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, IoSlice};
@@ -26,7 +28,8 @@ enum Event {
     SyncNames,
     Rename(String, String),
     Remove(String),
-    /// A new segment is about to replace the segments with these base offsets. It takes the first base offset.
+    /// A new segment is about to replace the segments with these base offsets. It takes the first
+    /// base offset.
     Replaces(Vec<i64>),
 }
 
@@ -156,11 +159,11 @@ struct Watch {
     loose: BTreeSet<String>,
     /// For each new segment, the base offsets of the segments that it replaces.
     groups: Vec<Vec<i64>>,
-    /// The end offset of each compacted segment, by base offset. When startup resumes a swap, old segments after that end offset may stay
-    /// unchanged.
+    /// The end offset of each compacted segment, by base offset. When startup resumes a swap, old
+    /// segments after that end offset may stay unchanged.
     ends: BTreeMap<i64, i64>,
-    /// Whether the recorded disk operations come from startup recovery, which may find a swap's files renamed in any order. A running log
-    /// always renames the `.log` file last.
+    /// Whether the recorded disk operations come from startup recovery, which may find a swap's
+    /// files renamed in any order. A running log always renames the `.log` file last.
     is_start: bool,
 }
 
@@ -176,7 +179,8 @@ impl Watch {
         }
     }
 
-    /// Checks a journal of disk operations against the swap's ordering rules, and returns the first violation with its position.
+    /// Checks a journal of disk operations against the swap's ordering rules, and returns the first
+    /// violation with its position.
     fn watch(&mut self, journal: &[Event]) -> Result<(), String> {
         for (at, event) in journal.iter().enumerate() {
             self.step(event).map_err(|why| format!("{at}: {event:?}: {why}"))?;
@@ -221,7 +225,8 @@ impl Watch {
         KINDS.into_iter().map(name).filter(|name| self.names.contains(name)).collect()
     }
 
-    /// Finds a file of the segment at `base` whose name has the suffix of one of `stages` and is not synced yet.
+    /// Finds a file of the segment at `base` whose name has the suffix of one of `stages` and is
+    /// not synced yet.
     fn loose_of(&self, base: i64, stages: &[Stage]) -> Option<&String> {
         self.loose.iter().find(|name| {
             parse_file_name(name).is_some_and(|(offset, kind, stage)| {
@@ -238,7 +243,9 @@ impl Watch {
         match (stage, next) {
             (Stage::Cleaned, Some(Stage::Swap)) => self.to_swap(from, base, kind),
             (Stage::Swap, Some(Stage::Final)) => self.to_final(group, kind),
-            (Stage::Final, Some(Stage::Deleted) | None) if kind == FileKind::Snapshot => self.is_over(group),
+            (Stage::Final, Some(Stage::Deleted) | None) if kind == FileKind::Snapshot => {
+                self.is_over(group)
+            }
             (Stage::Final, Some(Stage::Deleted) | None) if self.is_orphan(base, kind) => Ok(()),
             (Stage::Final, Some(Stage::Deleted) | None) => self.goes(group, base),
             (Stage::Deleted, None) if !self.is_start => self.is_over(group),
@@ -253,7 +260,8 @@ impl Watch {
             && !self.names.contains(&file_name(Offset(base), FileKind::Log))
     }
 
-    /// Checks a rename to `.swap`. The files must be durable first, because startup treats `.swap` files as complete.
+    /// Checks a rename to `.swap`. The files must be durable first, because startup treats `.swap`
+    /// files as complete.
     fn to_swap(&self, from: &str, base: i64, kind: FileKind) -> Result<(), String> {
         let cleaned = self.at(base, Stage::Cleaned);
         let all = cleaned.iter().chain(&[COMPACTED.to_owned()]).cloned().collect::<Vec<_>>();
@@ -272,8 +280,8 @@ impl Watch {
         Ok(())
     }
 
-    /// Checks the removal of an old segment. Its replacement must exist first, and older segments must be removed before later ones, or
-    /// a crash could restore a record without its tombstone.
+    /// Checks the removal of an old segment. Its replacement must exist first, and older segments
+    /// must be removed before later ones, or a crash could restore a record without its tombstone.
     fn goes(&self, group: &[i64], base: i64) -> Result<(), String> {
         let new = group[0];
         let swap = self.at(new, Stage::Swap);
@@ -297,13 +305,16 @@ impl Watch {
         Ok(())
     }
 
-    /// Checks the rename of a compacted segment's file from `.swap` to its final name. The replaced segments must already be gone,
-    /// because nothing marks them as obsolete afterwards.
+    /// Checks the rename of a compacted segment's file from `.swap` to its final name. The replaced
+    /// segments must already be gone, because nothing marks them as obsolete afterwards.
     fn to_final(&self, group: &[i64], kind: FileKind) -> Result<(), String> {
         let new = group[0];
         for base in group {
-            if let Some(name) = self.at(*base, Stage::Final).iter().find(|name| name.ends_with(".log")) {
-                // At startup, allow the new segment's own `.log` to have its final name already, while its indexes are not renamed yet.
+            if let Some(name) =
+                self.at(*base, Stage::Final).iter().find(|name| name.ends_with(".log"))
+            {
+                // At startup, allow the new segment's own `.log` to have its final name already,
+                // while its indexes are not renamed yet.
                 let may_stay = *base == new || self.ends.get(&new).is_some_and(|end| base >= end);
                 if !(self.is_start && may_stay) {
                     return Err(format!("{name} is still there"));
@@ -321,8 +332,9 @@ impl Watch {
         Ok(())
     }
 
-    /// Checks that the segment swap is complete: the compacted segment's files have their final names, and the renames are synced. Until
-    /// then, files that a resumed swap may need or replace must not be deleted.
+    /// Checks that the segment swap is complete: the compacted segment's files have their final
+    /// names, and the renames are synced. Until then, files that a resumed swap may need or replace
+    /// must not be deleted.
     fn is_over(&self, group: &[i64]) -> Result<(), String> {
         if let Some(name) = self.at(group[0], Stage::Swap).first() {
             return Err(format!("{name} has not got its name"));
@@ -354,7 +366,10 @@ fn compact_recorded(
 ) -> Result<(), headwater_log::LogError> {
     let end = log.log_end_offset();
     log.on_high_watermark(end);
-    let range = log.extent(end).cleanable(Some(checkpoint), 10_000)?.expect("there is something to compact");
+    let range = log
+        .extent(end)
+        .cleanable(Some(checkpoint), 10_000)?
+        .expect("there is something to compact");
     let mut compaction = Compaction::new(log, range, LIMITS, 10_000)?;
     loop {
         match compaction.step(log)? {
@@ -386,8 +401,10 @@ fn journal() -> (Watch, Vec<Event>) {
 #[test]
 fn d16_compacted_segments_are_swapped_in_a_safe_order() {
     let (watch, journal) = journal();
-    let groups: Vec<_> =
-        journal.iter().filter(|event| matches!(event, Replaces(bases) if bases.len() > 1)).collect();
+    let groups: Vec<_> = journal
+        .iter()
+        .filter(|event| matches!(event, Replaces(bases) if bases.len() > 1))
+        .collect();
     assert!(!groups.is_empty(), "several segments become one");
     let mut after = watch.clone();
     after.watch(&journal).unwrap();
@@ -399,12 +416,14 @@ fn d16_compacted_segments_are_swapped_in_a_safe_order() {
     );
 }
 
-/// Extracts from the recorded disk operations those that write and swap in one compacted segment. The predicate `which` selects the
-/// segment; it receives each `Replaces` event together with the following event.
+/// Extracts from the recorded disk operations those that write and swap in one compacted segment.
+/// The predicate `which` selects the segment; it receives each `Replaces` event together with the
+/// following event.
 fn one_group(journal: &[Event], which: impl Fn(&[Event]) -> bool) -> Vec<Event> {
     let begins = |pair: &[Event]| matches!(&pair[0], Replaces(_)) && which(pair);
     let at = journal.windows(2).position(begins).expect("such a group");
-    let begin = journal[..at].iter().rposition(|event| matches!(event, Remove(_))).map_or(0, |at| at + 1);
+    let begin =
+        journal[..at].iter().rposition(|event| matches!(event, Remove(_))).map_or(0, |at| at + 1);
     let is_next = |event: &Event| matches!(event, Write(name) if name.ends_with(".cleaned"));
     let len = journal[at..].iter().position(is_next);
     journal[begin..len.map_or(journal.len(), |len| at + len)].to_vec()
@@ -439,7 +458,8 @@ fn without(journal: &[Event], at: usize) -> Vec<Event> {
     planted
 }
 
-/// Reorders the recorded disk operations: later ones that match `which` are moved ahead of index `before`.
+/// Reorders the recorded disk operations: later ones that match `which` are moved ahead of index
+/// `before`.
 fn moved(journal: &[Event], which: impl Fn(&Event) -> bool, before: usize) -> Vec<Event> {
     let (early, late): (Vec<Event>, Vec<Event>) =
         journal[before..].iter().cloned().partition(|event| which(event));
@@ -451,7 +471,8 @@ fn d16_the_rules_find_wrong_orders() {
     let (mut watch, whole) = journal();
     let journal = one_group(&whole, |pair| matches!(&pair[0], Replaces(bases) if bases.len() > 1));
     let noted = one_group(&whole, |pair| is_note(&pair[1]));
-    // Remove the initial compacted-offset file, so that one from an earlier compaction cannot satisfy the ordering rule.
+    // Remove the initial compacted-offset file, so that one from an earlier compaction cannot
+    // satisfy the ordering rule.
     let with_note = watch.clone();
     watch.names.remove(COMPACTED);
     let objection = |planted: &[Event]| {
@@ -462,7 +483,10 @@ fn d16_the_rules_find_wrong_orders() {
     let (swap, deleted, gets_name) = (to(Stage::Swap), to(Stage::Deleted), to(Stage::Final));
     let names_after = |at: usize| at + first(&journal[at..], |event| *event == SyncNames);
     let mut planted = vec![
-        ("the names of .swap are not synced", without(&journal, names_after(last(&journal, &swap)))),
+        (
+            "the names of .swap are not synced",
+            without(&journal, names_after(last(&journal, &swap))),
+        ),
         ("the log is called .swap first", {
             moved(&journal, |event| swap(event) && of_log(event), first(&journal, &swap))
         }),
@@ -471,7 +495,10 @@ fn d16_the_rules_find_wrong_orders() {
             let early = journal[first(&journal, &deleted)].clone();
             moved(&journal, |event| *event == early, last(&journal, &swap) + 1)
         }),
-        ("the new one gets its name too early", moved(&journal, &gets_name, first(&journal, &deleted))),
+        (
+            "the new one gets its name too early",
+            moved(&journal, &gets_name, first(&journal, &deleted)),
+        ),
         ("the new log gets its name first", {
             moved(&journal, |event| gets_name(event) && of_log(event), first(&journal, &gets_name))
         }),
@@ -488,11 +515,15 @@ fn d16_the_rules_find_wrong_orders() {
             moved(&journal, |event| matches!(event, Remove(_)), first(&journal, &gets_name))
         }),
     ];
-    let bases = journal.iter().find_map(|event| if let Replaces(bases) = event { Some(bases) } else { None });
+    let bases = journal
+        .iter()
+        .find_map(|event| if let Replaces(bases) = event { Some(bases) } else { None });
     let newest = *bases.and_then(|bases| bases.last()).expect("a group");
     let of_newest = |event: &Event| {
         deleted(event)
-            && matches!(event, Rename(from, _) if parse_file_name(from).is_some_and(|it| it.0.0 == newest))
+            && matches!(
+                event, Rename(from, _) if parse_file_name(from).is_some_and(|it| it.0.0 == newest)
+            )
     };
     planted.push(("the newest goes first", moved(&journal, of_newest, first(&journal, &deleted))));
     for (at, event) in journal.iter().enumerate() {
@@ -522,7 +553,8 @@ fn ends(disk: &MemDisk) -> BTreeMap<i64, i64> {
     ends
 }
 
-/// After a crash at any point of a segment swap, startup also orders its file operations safely, whatever was left unsynced.
+/// After a crash at any point of a segment swap, startup also orders its file operations safely,
+/// whatever was left unsynced.
 #[test]
 fn d16_startup_resumes_a_swap_in_a_safe_order() {
     let mut went_on = 0;
@@ -557,7 +589,8 @@ fn d16_startup_resumes_a_swap_in_a_safe_order() {
     assert!(went_on > 10, "{went_on} starts had a replacement to finish");
 }
 
-/// Every key keeps its latest value after a kill during a segment swap and a power loss during the startup that resumes it.
+/// Every key keeps its latest value after a kill during a segment swap and a power loss during the
+/// startup that resumes it.
 #[test]
 fn d16_two_crashes_leave_the_same_table() {
     let mut swaps = 0;

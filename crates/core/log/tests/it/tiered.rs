@@ -5,7 +5,9 @@ use headwater_base::{LeaderEpoch, Offset, ProducerId};
 use headwater_log::checkpoint::EpochEntry;
 use headwater_log::names::LEADER_EPOCH_CHECKPOINT;
 use headwater_log::producer::snapshot;
-use headwater_log::{AppendContext, Disk, Log, LogConfig, MemDisk, OpenContext, ReadError, SyncKind};
+use headwater_log::{
+    AppendContext, Disk, Log, LogConfig, MemDisk, OpenContext, ReadError, SyncKind,
+};
 use headwater_records::crc32c;
 
 use crate::support::*;
@@ -20,8 +22,8 @@ fn config() -> LogConfig {
     retaining(-1, -1)
 }
 
-/// Four synced segments of equal size, with ten offsets each. The leader epoch changes every six offsets. A record's sequence is its
-/// offset, and its timestamp is `NOW` plus its offset.
+/// Four synced segments of equal size, with ten offsets each. The leader epoch changes every six
+/// offsets. A record's sequence is its offset, and its timestamp is `NOW` plus its offset.
 fn synced(disk: &MemDisk, kind: SyncKind) -> Log {
     let mut log = create(disk, config());
     for offset in (0..40_i32).step_by(2) {
@@ -29,8 +31,11 @@ fn synced(disk: &MemDisk, kind: SyncKind) -> Log {
             log.roll(NOW).unwrap();
         }
         let batch = records(2).of(1, 0, offset).at(NOW + i64::from(offset));
-        log.append_as_leader(&mut batch.bytes(), &AppendContext::client(LeaderEpoch(offset / 6), NOW))
-            .unwrap();
+        log.append_as_leader(
+            &mut batch.bytes(),
+            &AppendContext::client(LeaderEpoch(offset / 6), NOW),
+        )
+        .unwrap();
     }
     sync(&mut log, disk, kind);
     log
@@ -51,7 +56,8 @@ fn bounds(log: &Log) -> [i64; 3] {
     [log.log_start_offset().0, log.local_start_offset().0, log.log_end_offset().0]
 }
 
-/// Checks that the leader epochs and the producer state cover the whole log, and that every local offset is readable.
+/// Checks that the leader epochs and the producer state cover the whole log, and that every local
+/// offset is readable.
 #[track_caller]
 fn assert_complete(log: &Log, case: &str) {
     let [start, local_start, end] = bounds(log);
@@ -77,7 +83,10 @@ fn an_export_can_begin_inside_a_segment() {
     let exported = log.sealed().export(Offset(13), END).unwrap().unwrap();
     assert_eq!((exported.offsets, exported.max_timestamp), (Offset(12)..Offset(20), NOW + 19));
     let size = records(2).bytes().len();
-    assert_eq!(exported.checksums, [(4 * size as u64, crc32c(&read_all(&log)[6 * size..10 * size]))]);
+    assert_eq!(
+        exported.checksums,
+        [(4 * size as u64, crc32c(&read_all(&log)[6 * size..10 * size]))]
+    );
     assert_eq!(exported.epochs, log.epochs().entries()[2..4]);
     let indexes = exported.indexes;
     assert_eq!(indexes.leader_epochs, b"0\n4\n0 0\n1 6\n2 12\n3 18\n");
@@ -172,8 +181,8 @@ fn truncation_never_raises_the_log_start_offset() {
     }
 }
 
-/// Runs `operation` on a log that ends at `end`, with a power loss after each of its disk changes. `check` gets the bounds of the
-/// recovered log, and whether the operation had finished.
+/// Runs `operation` on a log that ends at `end`, with a power loss after each of its disk changes.
+/// `check` gets the bounds of the recovered log, and whether the operation had finished.
 fn at_each_crash_point(
     end: Offset,
     operation: impl Fn(&mut Log, &MemDisk) -> bool,
@@ -208,8 +217,12 @@ fn at_each_crash_point(
 fn local_deletion_survives_a_power_loss_at_each_step() {
     at_each_crash_point(
         END,
-        |log, disk| log.delete_copied_segments(Offset(20), NOW).is_ok_and(|it| it.run(disk).is_ok()),
-        |bounds, is_finished| matches!((bounds, is_finished), ([0, 20, 40], _) | ([0, 0 | 10, 40], false)),
+        |log, disk| {
+            log.delete_copied_segments(Offset(20), NOW).is_ok_and(|it| it.run(disk).is_ok())
+        },
+        |bounds, is_finished| {
+            matches!((bounds, is_finished), ([0, 20, 40], _) | ([0, 0 | 10, 40], false))
+        },
     );
 }
 
@@ -232,8 +245,10 @@ fn the_epochs_of_remote_records_can_be_restored() {
     disk.remove_file(&format!("{DIR}/{LEADER_EPOCH_CHECKPOINT}")).unwrap();
     let (mut log, _) = open(&disk, config(), OpenContext::clean(NOW));
     assert_eq!(log.epochs().entries()[0].start_offset, Offset(20));
-    let entry =
-        |epoch: i32| EpochEntry { epoch: LeaderEpoch(epoch), start_offset: Offset(i64::from(epoch) * 6) };
+    let entry = |epoch: i32| EpochEntry {
+        epoch: LeaderEpoch(epoch),
+        start_offset: Offset(i64::from(epoch) * 6),
+    };
     log.restore_remote_epochs(&[3, 2, 1, 0].map(entry));
     log.close().unwrap();
     assert_complete(&open(&disk, config(), OpenContext::clean(NOW)).0, "restored");

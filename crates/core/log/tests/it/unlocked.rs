@@ -13,7 +13,8 @@ use headwater_log::{Disk, DiskFile, Log, LogConfig, MemDisk, OpenMode};
 
 use crate::support::{DIR, NOW, append, records};
 
-/// The number of disk reads allowed before the test blocks the reader; more than an index lookup needs.
+/// The number of disk reads allowed before the test blocks the reader; more than an index lookup
+/// needs.
 const LOOK: u64 = 12;
 /// How long a read waits before it gives up.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -108,11 +109,12 @@ impl DiskFile for GatedFile {
 fn records_are_appended_while_a_search_by_time_walks_their_segment() {
     let (stopped, has_stopped) = sync_channel(1);
     let (goes_on, advance) = sync_channel(1);
-    let gate = Arc::new(Gate { left: AtomicU64::new(u64::MAX), stopped, advance: Mutex::new(advance) });
+    let gate =
+        Arc::new(Gate { left: AtomicU64::new(u64::MAX), stopped, advance: Mutex::new(advance) });
     let disk = Arc::new(Gated { disk: MemDisk::new(), gate: Arc::clone(&gate) });
     let mut log = Log::create(disk, DIR, LogConfig::default(), None, NOW).unwrap();
-    // Force a full scan: the first record has the largest timestamp and is then deleted, so the time index cannot rule out any later
-    // record.
+    // Force a full scan: the first record has the largest timestamp and is then deleted, so the
+    // time index cannot rule out any later record.
     append(&mut log, records(1).at(NOW));
     for _ in 0..2_000 {
         append(&mut log, records(1).at(NOW - 1_000).long(100));

@@ -19,7 +19,10 @@ fn an_empty_log_is_a_directory_and_an_append_is_one_write() {
     }
     let after = disk.stats();
     assert_eq!(after.writes - before.writes, 100);
-    assert_eq!((after.reads - before.reads, after.opens - before.opens, after.file_syncs), (0, 0, 0));
+    assert_eq!(
+        (after.reads - before.reads, after.opens - before.opens, after.file_syncs),
+        (0, 0, 0)
+    );
 }
 
 #[test]
@@ -42,7 +45,8 @@ fn rolls_by_size_time_and_index() {
     assert_eq!(bases, [0, 2, 4]);
 
     let disk = MemDisk::new();
-    let config = LogConfig { segment_index_bytes: 24, index_interval_bytes: 1, ..LogConfig::default() };
+    let config =
+        LogConfig { segment_index_bytes: 24, index_interval_bytes: 1, ..LogConfig::default() };
     let mut log = create(&disk, config);
     for _ in 0..10 {
         append(&mut log, records(1).at(-1));
@@ -109,7 +113,13 @@ fn d4_after_a_failed_sync_nothing_more_becomes_durable() {
     let mut log = create(&disk, small());
     append(&mut log, records(2));
     let error = std::io::ErrorKind::Other;
-    disk.inject(Fault { kind: FaultKind::Sync, path: ".log".to_owned(), after: 0, times: 1, error });
+    disk.inject(Fault {
+        kind: FaultKind::Sync,
+        path: ".log".to_owned(),
+        after: 0,
+        times: 1,
+        error,
+    });
     let plan = log.dirty(SyncKind::Data).unwrap();
     let failure = plan.run(&disk).unwrap_err();
     assert_eq!(log.durable_offset(), Offset(0));
@@ -119,8 +129,8 @@ fn d4_after_a_failed_sync_nothing_more_becomes_durable() {
     assert_eq!(contents(&log), [(0, 2)]);
 }
 
-/// A sync must fail if another program has removed or renamed the segment file, because an unlinked file's data is lost when the process
-/// exits, even if it was synced.
+/// A sync must fail if another program has removed or renamed the segment file, because an unlinked
+/// file's data is lost when the process exits, even if it was synced.
 #[test]
 fn a_sync_fails_if_another_program_removed_the_file() {
     let whole = "t-0/00000000000000000000.log";
@@ -181,7 +191,9 @@ fn d6_a_full_disk_recovers_by_itself() {
 
 #[test]
 fn a_roll_that_fails_half_way_leaves_the_log_as_it_was() {
-    for (after, kind) in (0..8).flat_map(|after| [(after, FaultKind::Change), (after, FaultKind::Write)]) {
+    for (after, kind) in
+        (0..8).flat_map(|after| [(after, FaultKind::Change), (after, FaultKind::Write)])
+    {
         let disk = MemDisk::new();
         let mut log = create(&disk, LogConfig { segment_bytes: 200, ..small() });
         append(&mut log, records(3).of(1, 0, 0));
@@ -347,10 +359,12 @@ fn preallocated_space_stays_after_a_kill_and_d12_trailing_zeros_are_not_batches(
     let disk = MemDisk::new();
     let mut log = create(&disk, config.clone());
     append(&mut log, records(2));
-    let file = disk.open("t-0/00000000000000000000.log", headwater_log::OpenMode::Existing).unwrap();
+    let file =
+        disk.open("t-0/00000000000000000000.log", headwater_log::OpenMode::Existing).unwrap();
     assert_eq!(file.len().unwrap(), 4096);
     disk.process_crash();
-    let (mut log, report) = open(&disk, config.clone(), OpenContext::unclean(Offset(0), false, NOW));
+    let (mut log, report) =
+        open(&disk, config.clone(), OpenContext::unclean(Offset(0), false, NOW));
     assert!(report.is_quiet(), "{report:?}");
     assert_eq!((contents(&log), lengths(&disk, &log).0), (vec![(0, 2)], 4096));
     for _ in 0..20 {
@@ -370,7 +384,8 @@ fn synced(disk: &MemDisk, log: &mut headwater_log::Log) {
 
 /// Returns the file length of the log's only segment, and the total size of the batches in it.
 fn lengths(disk: &MemDisk, log: &headwater_log::Log) -> (u64, u64) {
-    let file = disk.open("t-0/00000000000000000000.log", headwater_log::OpenMode::Existing).unwrap();
+    let file =
+        disk.open("t-0/00000000000000000000.log", headwater_log::OpenMode::Existing).unwrap();
     (file.len().unwrap(), log.size_bytes().unwrap())
 }
 
@@ -420,7 +435,8 @@ fn the_topic_id_is_synced_with_the_first_records() {
         append(&mut log, records(2));
         synced(&disk, &mut log);
         disk.power_loss(seed);
-        let (log, _) = open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
+        let (log, _) =
+            open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
         assert_eq!(log.topic_id(), id, "seed {seed}");
     }
 }
@@ -443,7 +459,8 @@ fn the_topic_id_is_synced_even_after_a_restart_before_the_first_sync() {
         append(&mut log, records(2));
         synced(&disk, &mut log);
         disk.power_loss(seed);
-        let (log, _) = open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
+        let (log, _) =
+            open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
         assert_eq!(log.topic_id(), id, "seed {seed}, killed: {is_killed}");
     }
 }
@@ -483,7 +500,8 @@ fn an_append_succeeds_without_space_to_write_zeros_ahead() {
 
 /// The disk space preallocated beyond the end of the log's only segment file, in bytes.
 fn reserved(disk: &MemDisk, log: &headwater_log::Log) -> u64 {
-    let lengths: u64 = disk.list("t-0").unwrap().iter().map(|entry| file_len(disk, &entry.name)).sum();
+    let lengths: u64 =
+        disk.list("t-0").unwrap().iter().map(|entry| file_len(disk, &entry.name)).sum();
     assert_eq!(lengths_of_log(disk), log.size_bytes().unwrap(), "the length tells nothing of it");
     disk.used() - lengths
 }

@@ -1,5 +1,6 @@
-//! Tests with a `__cluster_metadata` log and snapshots written by Apache Kafka 4.3.1 (`conformance/oracles/metadata/run`). They cover
-//! every record type that client requests can produce, a clean restart, and a restart after a kill.
+//! Tests with a `__cluster_metadata` log and snapshots written by Apache Kafka 4.3.1
+//! (`conformance/oracles/metadata/run`). They cover every record type that client requests can
+//! produce, a clean restart, and a restart after a kill.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -18,8 +19,8 @@ fn folder() -> PathBuf {
 /// A record with its original bytes.
 type EncodedRecord = (MetadataRecord, Vec<u8>);
 
-/// Reads the non-control batches of a metadata file. Returns each batch's offsets, epoch and append time, with its records in decoded and
-/// encoded form.
+/// Reads the non-control batches of a metadata file. Returns each batch's offsets, epoch and append
+/// time, with its records in decoded and encoded form.
 fn read(path: &Path) -> Vec<(Batch, Vec<EncodedRecord>)> {
     let bytes = std::fs::read(path).expect("the fixture can be read");
     let mut read = Vec::new();
@@ -52,10 +53,13 @@ fn checkpoints() -> Vec<(Offset, LeaderEpoch, PathBuf)> {
     for entry in std::fs::read_dir(folder()).expect("the folder exists") {
         let path = entry.expect("an entry").path();
         let name = path.file_name().and_then(|name| name.to_str()).expect("a name").to_owned();
-        if let Some((end, epoch)) = name.strip_suffix(".checkpoint").and_then(|name| name.split_once('-')) {
+        if let Some((end, epoch)) =
+            name.strip_suffix(".checkpoint").and_then(|name| name.split_once('-'))
+        {
             let end: i64 = end.parse().expect("an offset");
             let epoch: i32 = epoch.parse().expect("an epoch");
-            // Subtract one to get the snapshot's last offset, because the file name has its exclusive end offset.
+            // Subtract one to get the snapshot's last offset, because the file name has its
+            // exclusive end offset.
             found.push((Offset(end - 1), LeaderEpoch(epoch), path));
         }
     }
@@ -75,7 +79,8 @@ fn replayed(records: &[MetadataRecord]) -> Image {
     delta.apply(Provenance::default()).0
 }
 
-/// Builds the metadata image by replaying the log up to and including offset `last`, or the whole log if that is `None`.
+/// Builds the metadata image by replaying the log up to and including offset `last`, or the whole
+/// log if that is `None`.
 fn loaded(last: Option<Offset>) -> Image {
     let mut loader = Loader::new(Image::default());
     for (batch, records) in read(&folder().join("00000000000000000000.log")) {
@@ -92,22 +97,28 @@ fn loaded(last: Option<Offset>) -> Image {
 #[test]
 fn nothing_in_the_log_is_unknown() {
     let mut kinds = BTreeSet::new();
-    let mut files = vec![folder().join("00000000000000000000.log"), folder().join("bootstrap.checkpoint")];
+    let mut files =
+        vec![folder().join("00000000000000000000.log"), folder().join("bootstrap.checkpoint")];
     files.extend(checkpoints().into_iter().map(|(_, _, path)| path));
     for file in &files {
         for (record, bytes) in read(file).into_iter().flat_map(|(_, records)| records) {
             kinds.insert(record.name());
-            // Re-encode the record in the version that Headwater would write. The result must equal the bytes that Kafka wrote.
+            // Re-encode the record in the version that Headwater would write. The result must equal
+            // the bytes that Kafka wrote.
             let mut writer = Writer::new();
             let version = MetadataVersion::DEFAULT.record_version(&record);
             record.encode_value(&mut writer, version).expect("can be encoded");
             assert_eq!(writer.into_bytes(), bytes, "{record:?}");
         }
     }
-    // Client requests cannot produce these records: transaction aborts, ZooKeeper migration state, and the two fencing records that
-    // Kafka 4.3 reads but never writes.
-    let never =
-        ["AbortTransactionRecord", "ZkMigrationStateRecord", "FenceBrokerRecord", "UnfenceBrokerRecord"];
+    // Client requests cannot produce these records: transaction aborts, ZooKeeper migration state,
+    // and the two fencing records that Kafka 4.3 reads but never writes.
+    let never = [
+        "AbortTransactionRecord",
+        "ZkMigrationStateRecord",
+        "FenceBrokerRecord",
+        "UnfenceBrokerRecord",
+    ];
     for never in never.into_iter().chain(["UnregisterBrokerRecord"]) {
         assert!(!kinds.contains(never), "{never}");
     }
@@ -133,7 +144,9 @@ fn snapshots_match_the_log() {
         };
         assert_eq!(bytes(&from_log.records()), bytes(&records), "{path:?}");
         let first = from_log.records().into_iter().next();
-        assert!(matches!(first, Some(MetadataRecord::FeatureLevel(r)) if r.name == MetadataVersion::FEATURE));
+        assert!(matches!(
+            first, Some(MetadataRecord::FeatureLevel(r)) if r.name == MetadataVersion::FEATURE
+        ));
     }
 }
 
@@ -149,7 +162,9 @@ fn sorted(record: &MetadataRecord) -> MetadataRecord {
             r.end_points.sort_by(|a, b| a.name.cmp(&b.name));
             r.features.sort_by(|a, b| a.name.cmp(&b.name));
         }
-        MetadataRecord::ClientQuota(r) => r.entity.sort_by(|a, b| a.entity_type.cmp(&b.entity_type)),
+        MetadataRecord::ClientQuota(r) => {
+            r.entity.sort_by(|a, b| a.entity_type.cmp(&b.entity_type))
+        }
         _ => {}
     }
     record
@@ -193,7 +208,8 @@ fn the_image_holds_what_the_clients_did() {
         for (_, partition) in topic.partitions() {
             assert_eq!(*partition.directories, *broker.directories);
             assert_ne!(partition.directories[0], Uuid::ZERO);
-            // Each of the two broker restarts removed and restored the leader, which bumped the leader epoch twice.
+            // Each of the two broker restarts removed and restored the leader, which bumped the
+            // leader epoch twice.
             assert!(partition.leader_epoch.0 >= 4, "{partition:?}");
         }
     }

@@ -1,4 +1,5 @@
-//! Property tests that replay random sequences of metadata records and check the resulting metadata images.
+//! Property tests that replay random sequences of metadata records and check the resulting metadata
+//! images.
 
 use headwater_base::{LeaderEpoch, Offset, Uuid};
 use headwater_metadata::loader::Batch;
@@ -124,7 +125,8 @@ fn transactions_are_published_whole_or_not_at_all() {
     let abort = MetadataRecord::from(AbortTransactionRecord { reason: None });
     let mut loader = Loader::new(Image::default());
 
-    // Begin a metadata transaction in the middle of a batch. The records before it must be published as a separate image.
+    // Begin a metadata transaction in the middle of a batch. The records before it must be
+    // published as a separate image.
     let records = [topic("a", 1), begin.clone(), topic("b", 2)];
     let published = loader.load(batch(0, 3), &records).expect("valid");
     assert_eq!(published.len(), 1);
@@ -133,7 +135,8 @@ fn transactions_are_published_whole_or_not_at_all() {
     assert!(loader.publish().is_none());
     assert_eq!(names(loader.image()), ["a"]);
 
-    // End the open metadata transaction in a later batch. The topics of both batches must be published together.
+    // End the open metadata transaction in a later batch. The topics of both batches must be
+    // published together.
     loader.load(batch(3, 2), &[topic("c", 3), end.clone()]).expect("valid");
     let loaded = loader.publish().expect("something to publish");
     assert_eq!(names(&loaded.image), ["a", "b", "c"]);
@@ -162,7 +165,10 @@ fn transactions_are_published_whole_or_not_at_all() {
         published.iter().map(|loaded| names(&loaded.image)).collect::<Vec<_>>(),
         [["a", "b", "c", "e"]]
     );
-    assert_eq!(names(&loader.publish().expect("something to publish").image), ["a", "b", "c", "e", "g"]);
+    assert_eq!(
+        names(&loader.publish().expect("something to publish").image),
+        ["a", "b", "c", "e", "g"]
+    );
     assert!(loader.publish().is_none());
 
     for wrong in [vec![end], vec![abort], vec![begin.clone(), begin]] {
@@ -175,9 +181,11 @@ fn transactions_are_published_whole_or_not_at_all() {
 
 #[test]
 fn u3_unknown_records_are_refused() {
-    // The bytes are frame version, record type and record version. The cases are types unknown to Kafka 4.4, an unknown record version
-    // and an unknown frame version.
-    for bytes in [&[1, 30, 0][..], &[1, 6, 0], &[1, 13, 0], &[1, 16, 0], &[1, 20, 1, 0], &[2, 20, 0, 0]] {
+    // The bytes are frame version, record type and record version. The cases are types unknown to
+    // Kafka 4.4, an unknown record version and an unknown frame version.
+    for bytes in
+        [&[1, 30, 0][..], &[1, 6, 0], &[1, 13, 0], &[1, 16, 0], &[1, 20, 1, 0], &[2, 20, 0, 0]]
+    {
         assert!(MetadataRecord::decode_value(bytes).is_err(), "{bytes:?}");
     }
     assert!(MetadataRecord::decode_value(&[1, 20, 0, 0]).is_ok());
@@ -188,12 +196,18 @@ fn u3_records_that_do_not_fit_are_refused() {
     let mut image = image_of(&[
         topic("a", 1),
         PartitionRecord { partition_id: 0, topic_id: Uuid(1), ..PartitionRecord::default() }.into(),
-        RegisterBrokerRecord { broker_id: 1, broker_epoch: 5, ..RegisterBrokerRecord::default() }.into(),
+        RegisterBrokerRecord { broker_id: 1, broker_epoch: 5, ..RegisterBrokerRecord::default() }
+            .into(),
     ]);
     let before = image.clone();
     let change = |broker_id, broker_epoch, fenced| {
         let default = BrokerRegistrationChangeRecord::default();
-        MetadataRecord::from(BrokerRegistrationChangeRecord { broker_id, broker_epoch, fenced, ..default })
+        MetadataRecord::from(BrokerRegistrationChangeRecord {
+            broker_id,
+            broker_epoch,
+            fenced,
+            ..default
+        })
     };
     let level = |name: &str, feature_level| {
         MetadataRecord::from(FeatureLevelRecord { name: name.to_owned(), feature_level })
@@ -216,7 +230,12 @@ fn u3_records_that_do_not_fit_are_refused() {
         partition(1, 9).into(),
         partition(9, 0).into(),
         two_directories.into(),
-        PartitionRecord { topic_id: Uuid(1), leader_recovery_state: 2, ..PartitionRecord::default() }.into(),
+        PartitionRecord {
+            topic_id: Uuid(1),
+            leader_recovery_state: 2,
+            ..PartitionRecord::default()
+        }
+        .into(),
         PartitionChangeRecord { leader_recovery_state: 2, ..partition(1, 0) }.into(),
         RemoveTopicRecord { topic_id: Uuid(9) }.into(),
         UnregisterBrokerRecord { broker_id: 2, broker_epoch: 5 }.into(),

@@ -1,4 +1,5 @@
-//! Tests of the image against a log that Apache Kafka wrote, and property tests with random records.
+//! Tests of the image against a log that Apache Kafka wrote, and property tests with random
+//! records.
 
 mod apache;
 mod laws;

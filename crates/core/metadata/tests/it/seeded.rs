@@ -91,8 +91,10 @@ impl Existing {
             }
             1 => {
                 let chosen = self.topics.get(random.below(4) as usize);
-                ClearElrRecord { topic_name: chosen.map_or(String::new(), |(name, _, _)| name.clone()) }
-                    .into()
+                ClearElrRecord {
+                    topic_name: chosen.map_or(String::new(), |(name, _, _)| name.clone()),
+                }
+                .into()
             }
             _ => {
                 let name = format!("topic{}", random.below(12));
@@ -168,7 +170,12 @@ impl Existing {
                 incarnation_id: self.fresh(),
                 broker_epoch,
                 end_points: (0..random.below(3))
-                    .map(|n| BrokerEndpoint { name: name(n), host: name(n), port: 9, security_protocol: 2 })
+                    .map(|n| BrokerEndpoint {
+                        name: name(n),
+                        host: name(n),
+                        port: 9,
+                        security_protocol: 2,
+                    })
                     .collect(),
                 features: (0..random.below(3))
                     .map(|n| BrokerFeature {
@@ -235,7 +242,9 @@ impl Existing {
             }
             .into(),
             3 => RemoveUserScramCredentialRecord { name: user, mechanism }.into(),
-            4 => DelegationTokenRecord { token_id: user, ..DelegationTokenRecord::default() }.into(),
+            4 => {
+                DelegationTokenRecord { token_id: user, ..DelegationTokenRecord::default() }.into()
+            }
             5 => RemoveDelegationTokenRecord { token_id: user }.into(),
             6 => quota_record(random, user),
             7 => ProducerIdsRecord {

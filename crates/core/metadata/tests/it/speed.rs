@@ -1,4 +1,5 @@
-//! Tests that applying a small change to a large metadata image costs no more than applying it to a small one.
+//! Tests that applying a small change to a large metadata image costs no more than applying it to a
+//! small one.
 
 use std::time::{Duration, Instant};
 
@@ -69,8 +70,10 @@ fn a_change_of_one_partition_copies_little() {
     println!("one partition and one key changed in {fastest:?}");
     assert!(fastest < Duration::from_millis(2), "{fastest:?}");
     let epochs = |image: &Image| {
-        let partition =
-            image.topics.by_name("topic50").and_then(|t| t.partition(headwater_base::PartitionIndex(77)));
+        let partition = image
+            .topics
+            .by_name("topic50")
+            .and_then(|t| t.partition(headwater_base::PartitionIndex(77)));
         partition.expect("exists").partition_epoch
     };
     assert_eq!(epochs(&kept[0]) + 50, epochs(&image));

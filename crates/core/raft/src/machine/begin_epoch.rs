@@ -1,10 +1,13 @@
-//! BeginQuorumEpoch: a leader announces its epoch and endpoints to the voters that are not fetching from it.
+//! BeginQuorumEpoch: a leader announces its epoch and endpoints to the voters that are not fetching
+//! from it.
 
 use headwater_base::{ErrorCode, METADATA_TOPIC, NodeId};
 use headwater_protocol::messages::begin_quorum_epoch_request::{
     BeginQuorumEpochRequest, LeaderEndpoint, PartitionData, TopicData,
 };
-use headwater_protocol::messages::begin_quorum_epoch_response::{self as response, BeginQuorumEpochResponse};
+use headwater_protocol::messages::begin_quorum_epoch_response::{
+    self as response, BeginQuorumEpochResponse,
+};
 
 use super::roles::{election_response, told};
 use super::{Purpose, Raft, State};
@@ -14,7 +17,8 @@ use crate::voters::Endpoint;
 
 impl<L: RaftLog> Raft<L> {
     pub(super) fn announce_if_due(&mut self) {
-        let (now_ms, interval_ms) = (self.now.monotonic_ms, (self.config.timeouts.fetch_ms / 2).max(1));
+        let (now_ms, interval_ms) =
+            (self.now.monotonic_ms, (self.config.timeouts.fetch_ms / 2).max(1));
         if self.leader().is_none_or(|leader| now_ms < leader.announce_at_ms) {
             return;
         }
@@ -60,7 +64,9 @@ impl<L: RaftLog> Raft<L> {
         let said = the_partition!(request).ok_or(ErrorCode::InvalidRequest);
         let said = match self.check_cluster(request.cluster_id.as_deref()).and(said) {
             Ok(said) => said,
-            Err(error) => return BeginQuorumEpochResponse { error_code: error.code(), ..Default::default() },
+            Err(error) => {
+                return BeginQuorumEpochResponse { error_code: error.code(), ..Default::default() };
+            }
         };
         let outcome = self.check_sender(said.leader_id, said.leader_epoch).and_then(|()| {
             let endpoints = listeners!(request.leader_endpoints => Endpoint);

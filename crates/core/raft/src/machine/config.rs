@@ -8,7 +8,8 @@ use crate::voters::VoterNode;
 /// The node's identity and quorum settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Config {
-    /// The local replica's node id and directory id, its controller endpoints, and the `kraft.version` levels that it supports.
+    /// The local replica's node id and directory id, its controller endpoints, and the
+    /// `kraft.version` levels that it supports.
     pub local: VoterNode,
     /// Whether `process.roles` includes `controller`. Only then can the node vote.
     pub is_controller: bool,
@@ -16,7 +17,8 @@ pub struct Config {
     pub cluster_id: String,
     /// The listener by which controllers are reached: the first of `controller.listener.names`.
     pub listener: String,
-    /// `controller.quorum.bootstrap.servers`: addresses for leader discovery, in addition to the voters.
+    /// `controller.quorum.bootstrap.servers`: addresses for leader discovery, in addition to the
+    /// voters.
     pub bootstrap_servers: Vec<HostPort>,
     /// `controller.quorum.auto.join.enable`.
     pub auto_join: bool,
@@ -70,7 +72,8 @@ impl Config {
 }
 
 impl Timeouts {
-    /// The time without fetches from a majority after which a leader resigns (`LeaderState.CHECK_QUORUM_TIMEOUT_FACTOR`).
+    /// The time without fetches from a majority after which a leader resigns
+    /// (`LeaderState.CHECK_QUORUM_TIMEOUT_FACTOR`).
     pub(super) fn check_quorum_ms(self) -> i64 {
         self.fetch_ms + self.fetch_ms / 2
     }

@@ -1,4 +1,5 @@
-//! Downloads a snapshot in chunks when the replica's log end offset is below the leader's log start offset (KIP-630).
+//! Downloads a snapshot in chunks when the replica's log end offset is below the leader's log start
+//! offset (KIP-630).
 
 use headwater_base::{ErrorCode, METADATA_TOPIC};
 use headwater_protocol::Records;
@@ -13,7 +14,8 @@ use super::{Action, NEVER, Raft};
 use crate::log::RaftLog;
 use crate::snapshot::{SnapshotHeader, SnapshotId};
 
-/// A snapshot download in progress. A role change cancels it, because another leader's file for the same id has different bytes.
+/// A snapshot download in progress. A role change cancels it, because another leader's file for the
+/// same id has different bytes.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Download {
     id: SnapshotId,
@@ -31,7 +33,10 @@ impl<L: RaftLog> Raft<L> {
         Ok(())
     }
 
-    pub(super) fn snapshot_request(&self, Download { id, position }: Download) -> FetchSnapshotRequest {
+    pub(super) fn snapshot_request(
+        &self,
+        Download { id, position }: Download,
+    ) -> FetchSnapshotRequest {
         let partition = PartitionSnapshot {
             partition: 0,
             current_leader_epoch: self.election.epoch.0,
@@ -43,28 +48,43 @@ impl<L: RaftLog> Raft<L> {
             cluster_id: Some(self.config.cluster_id.clone()),
             replica_id: self.local_id().0,
             max_bytes: self.config.fetch_snapshot_max_bytes,
-            topics: vec![TopicSnapshot { name: METADATA_TOPIC.to_owned(), partitions: vec![partition] }],
+            topics: vec![TopicSnapshot {
+                name: METADATA_TOPIC.to_owned(),
+                partitions: vec![partition],
+            }],
         }
     }
 
-    pub(super) fn on_piece(&mut self, mut response: FetchSnapshotResponse) -> Result<(), FetchFailure> {
+    pub(super) fn on_piece(
+        &mut self,
+        mut response: FetchSnapshotResponse,
+    ) -> Result<(), FetchFailure> {
         check_error(response.error_code)?;
         let misfit = || FetchFailure::Retriable("a piece of a snapshot does not fit".to_owned());
-        let piece = response.topics.pop().and_then(|mut topic| topic.partitions.pop()).ok_or_else(misfit)?;
+        let piece = response
+            .topics
+            .pop()
+            .and_then(|mut topic| topic.partitions.pop())
+            .ok_or_else(misfit)?;
         let error = ErrorCode::from_code(piece.error_code);
         let is_gone = matches!(error, ErrorCode::SnapshotNotFound | ErrorCode::PositionOutOfRange);
         self.check_fetched_from(
             &told!(response, piece.current_leader),
             if is_gone { 0 } else { piece.error_code },
         )?;
-        // Abandon the download if the leader has deleted the snapshot; the next Fetch response names its newer one.
-        let Some(Download { id, position }) = self.fetcher.download.take().filter(|_| !is_gone) else {
+        // Abandon the download if the leader has deleted the snapshot; the next Fetch response
+        // names its newer one.
+        let Some(Download { id, position }) = self.fetcher.download.take().filter(|_| !is_gone)
+        else {
             return Ok(());
         };
         let Records::Bytes(bytes) = piece.unaligned_records else { return Err(misfit()) };
         let (end, size) = (position + bytes.len() as u64, u64::try_from(piece.size).unwrap_or(0));
         let place = (piece.snapshot_id.end_offset, piece.snapshot_id.epoch, piece.position);
-        if place != (id.end_offset.0, id.epoch.0, position.cast_signed()) || bytes.is_empty() || end > size {
+        if place != (id.end_offset.0, id.epoch.0, position.cast_signed())
+            || bytes.is_empty()
+            || end > size
+        {
             return Err(misfit());
         }
         let is_last = end == size;

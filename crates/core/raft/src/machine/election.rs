@@ -1,4 +1,5 @@
-//! Running an election: first pre-votes, which change no persistent state (KIP-996), then votes in the next epoch.
+//! Running an election: first pre-votes, which change no persistent state (KIP-996), then votes in
+//! the next epoch.
 
 use std::collections::BTreeSet;
 
@@ -24,9 +25,10 @@ pub(super) struct Ballot {
 }
 
 impl<L: RaftLog> Raft<L> {
-    /// Whether this replica may run for leader: it is a voter, or its removal from the voter set is not known to be committed. The second
-    /// case prevents a deadlock: if only this replica has the removal record, the others need its vote, but it rejects them because their
-    /// logs are shorter.
+    /// Whether this replica may run for leader: it is a voter, or its removal from the voter set is
+    /// not known to be committed. The second case prevents a deadlock: if only this replica has the
+    /// removal record, the others need its vote, but it rejects them because their logs are
+    /// shorter.
     pub(super) fn may_be_candidate(&self) -> bool {
         let changed_at = self.history.changed_at();
         let is_leaving = || {
@@ -45,7 +47,8 @@ impl<L: RaftLog> Raft<L> {
         ms + (self.now.random % ms.unsigned_abs()).cast_signed()
     }
 
-    /// Schedules an election when there is no live leader. Voters are staggered by id, and back off after each lost election.
+    /// Schedules an election when there is no live leader. Voters are staggered by id, and back off
+    /// after each lost election.
     pub(super) fn schedule_election(&mut self) {
         let timeouts = self.config.timeouts;
         let is_before = |id: &NodeId| *id < self.local_id() && Some(*id) != self.election.leader_id;
@@ -96,11 +99,15 @@ impl<L: RaftLog> Raft<L> {
         VoteRequest {
             cluster_id: Some(self.config.cluster_id.clone()),
             voter_id: voter.node_id.0,
-            topics: vec![TopicData { topic_name: METADATA_TOPIC.to_owned(), partitions: vec![partition] }],
+            topics: vec![TopicData {
+                topic_name: METADATA_TOPIC.to_owned(),
+                partitions: vec![partition],
+            }],
         }
     }
 
-    /// The directory id for a Vote request. The receiver rejects a mismatch, so that a new disk cannot vote for the old one.
+    /// The directory id for a Vote request. The receiver rejects a mismatch, so that a new disk
+    /// cannot vote for the old one.
     fn directory_to_ask(&self, voter: ReplicaKey) -> Uuid {
         planted!(self.config.planted, NewDiskVotes, return Uuid::ZERO);
         voter.directory_id
@@ -112,14 +119,21 @@ impl<L: RaftLog> Raft<L> {
         if let Some(response) = &response {
             if response.error_code != 0 {
                 let error = ErrorCode::from_code(response.error_code).name();
-                self.actions.push_back(Action::Warn(format!("node {voter} responded to Vote with {error}")));
+                self.actions.push_back(Action::Warn(format!(
+                    "node {voter} responded to Vote with {error}"
+                )));
             } else if let Some(partition) = the_partition!(response) {
                 if self.learn(&told!(response, partition)) {
                     return;
                 }
-                is_granted = partition.vote_granted && partition.leader_epoch == self.election.epoch.0;
-                if !is_granted && self.election.leader_id == Some(voter) && partition.leader_id == voter.0 {
-                    // The current leader rejected the vote, so it is alive: abandon the election and follow it again.
+                is_granted =
+                    partition.vote_granted && partition.leader_epoch == self.election.epoch.0;
+                if !is_granted
+                    && self.election.leader_id == Some(voter)
+                    && partition.leader_id == voter.0
+                {
+                    // The current leader rejected the vote, so it is alive: abandon the election
+                    // and follow it again.
                     return self.lose_election();
                 }
             }
@@ -148,8 +162,8 @@ impl<L: RaftLog> Raft<L> {
         match self.election.leader_id {
             Some(leader) => {
                 self.follow(leader, Vec::new());
-                // Start the next election after half the usual timeout: if the known leader is alive, it responds to the first Fetch
-                // immediately.
+                // Start the next election after half the usual timeout: if the known leader is
+                // alive, it responds to the first Fetch immediately.
                 self.schedule_election_within(self.election_timeout_ms() / 2);
             }
             None => {
@@ -161,8 +175,11 @@ impl<L: RaftLog> Raft<L> {
 
     pub(super) fn on_persisted(&mut self) {
         match self.state {
-            // Restart the election timer: Vote requests are sent only after the disk write, which may be slow.
-            State::Candidate(_) => self.timeout_at_ms = self.now.monotonic_ms + self.election_timeout_ms(),
+            // Restart the election timer: Vote requests are sent only after the disk write, which
+            // may be slow.
+            State::Candidate(_) => {
+                self.timeout_at_ms = self.now.monotonic_ms + self.election_timeout_ms()
+            }
             State::Leader(_) => self.begin_epoch(),
             _ => {}
         }

@@ -1,4 +1,5 @@
-//! The inputs of the Raft state machine, such as requests and clock readings, and its outputs: the I/O that its caller must perform.
+//! The inputs of the Raft state machine, such as requests and clock readings, and its outputs: the
+//! I/O that its caller must perform.
 
 use std::sync::Arc;
 
@@ -22,7 +23,8 @@ pub struct Now {
     pub random: u64,
 }
 
-/// The id that the Raft state machine's caller assigns to an incoming request, to match it with its response.
+/// The id that the Raft state machine's caller assigns to an incoming request, to match it with its
+/// response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ticket(pub u64);
 
@@ -44,8 +46,8 @@ pub enum NoResponse {
 pub enum Event {
     /// The Raft state machine's next timer has expired.
     Time,
-    /// A Raft request has arrived from another node. The state machine emits exactly one response for it, now or later, matched by
-    /// `ticket`.
+    /// A Raft request has arrived from another node. The state machine emits exactly one response
+    /// for it, now or later, matched by `ticket`.
     Request {
         /// An id for this incoming request, which the Raft state machine returns with the response.
         ticket: Ticket,
@@ -60,27 +62,31 @@ pub enum Event {
         /// The response, or the reason why there is none.
         response: Result<Response, NoResponse>,
     },
-    /// The election state is now durable in `quorum-state`, as [`Action::PersistElectionState`] requested.
+    /// The election state is now durable in `quorum-state`, as [`Action::PersistElectionState`]
+    /// requested.
     ElectionStatePersisted,
-    /// Tells the Raft state machine that the log sync that it requested with [`Action::Sync`] has completed.
+    /// Tells the Raft state machine that the log sync that it requested with [`Action::Sync`] has
+    /// completed.
     Synced,
-    /// The last chunk of a snapshot is stored, and the log is empty and starts at the snapshot's end offset.
+    /// The last chunk of a snapshot is stored, and the log is empty and starts at the snapshot's
+    /// end offset.
     SnapshotInstalled(SnapshotHeader),
     /// The node is going to stop: see [`Raft::is_stopped`](super::Raft::is_stopped).
     Shutdown,
 }
 
-/// An I/O operation that the Raft state machine asks its caller to perform, such as syncing the log or sending a message. The caller must
-/// execute them in order.
+/// An I/O operation that the Raft state machine asks its caller to perform, such as syncing the log
+/// or sending a message. The caller must execute them in order.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Action {
-    /// The caller must durably write this state to the `quorum-state` file and report [`Event::ElectionStatePersisted`] before it does
-    /// anything else.
+    /// The caller must durably write this state to the `quorum-state` file and report
+    /// [`Event::ElectionStatePersisted`] before it does anything else.
     PersistElectionState(ElectionState),
-    /// Flush the log up to its current end, and report [`Event::Synced`]. Other events continue meanwhile.
+    /// Flush the log up to its current end, and report [`Event::Synced`]. Other events continue
+    /// meanwhile.
     Sync,
-    /// Send a Raft request to a controller, without queueing it after other requests, and report one [`Event::Response`] within the
-    /// request timeout.
+    /// Send a Raft request to a controller, without queueing it after other requests, and report
+    /// one [`Event::Response`] within the request timeout.
     Send {
         /// Identifies the request in the matching [`Event::Response`].
         id: RequestId,
@@ -88,7 +94,8 @@ pub enum Action {
         to: HostPort,
         request: Request,
     },
-    /// Tells the caller of the Raft state machine to send `response` to the pending request that `ticket` identifies.
+    /// Tells the caller of the Raft state machine to send `response` to the pending request that
+    /// `ticket` identifies.
     Answer {
         /// Identifies the pending Raft request to which the response must be sent.
         ticket: Ticket,
@@ -116,8 +123,8 @@ pub enum Action {
         /// The byte range in the snapshot file.
         bytes: std::ops::Range<u64>,
     },
-    /// Write a chunk of a snapshot. After the last one, durably replace the log with the snapshot, and report
-    /// [`Event::SnapshotInstalled`] before any other event.
+    /// Write a chunk of a snapshot. After the last one, durably replace the log with the snapshot,
+    /// and report [`Event::SnapshotInstalled`] before any other event.
     StoreSnapshot {
         id: SnapshotId,
         /// The byte position in the snapshot file at which to write; 0 starts the file over.
@@ -126,8 +133,10 @@ pub enum Action {
         /// Whether this chunk completes the file.
         is_last: bool,
     },
-    /// Log this warning for the operator. The Raft state machine retries the failed operation itself.
+    /// Log this warning for the operator. The Raft state machine retries the failed operation
+    /// itself.
     Warn(String),
-    /// Reports a fatal error, after which the caller must pass no more events to the Raft state machine.
+    /// Reports a fatal error, after which the caller must pass no more events to the Raft state
+    /// machine.
     Fail(String),
 }

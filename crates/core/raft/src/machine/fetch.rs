@@ -1,14 +1,15 @@
 //! The leader's handling of Fetch requests (`KafkaRaftClient.handleFetchRequest`).
 //!
-//! A voter's fetch offset acknowledges that it has all earlier records on disk. A fetch at the log end waits until there are records,
-//! the high watermark advances, or it times out. The leader sends records before they are committed or synced locally.
+//! A voter's fetch offset acknowledges that it has all earlier records on disk. A fetch at the log
+//! end waits until there are records, the high watermark advances, or it times out. The leader
+//! sends records before they are committed or synced locally.
 
 use headwater_base::{ErrorCode, LeaderEpoch, METADATA_TOPIC, NodeId, Offset, Uuid, planted};
 use headwater_protocol::Records;
 use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest};
 use headwater_protocol::messages::fetch_response::{
-    EpochEndOffset, FetchResponse, FetchableTopicResponse, LeaderIdAndEpoch, NodeEndpoint, PartitionData,
-    SnapshotId,
+    EpochEndOffset, FetchResponse, FetchableTopicResponse, LeaderIdAndEpoch, NodeEndpoint,
+    PartitionData, SnapshotId,
 };
 use headwater_replica::LogEnd;
 
@@ -18,7 +19,8 @@ use crate::log::RaftLog;
 use crate::messages::only;
 use crate::voters::ReplicaKey;
 
-/// The maximum number of Fetch requests that the Raft leader holds while waiting for new records. Further ones get an immediate response.
+/// The maximum number of Fetch requests that the Raft leader holds while waiting for new records.
+/// Further ones get an immediate response.
 const MOST_PARKED: usize = 10_000;
 /// The upper limit applied to the `MaxWaitMs` of a Fetch request.
 const LONGEST_WAIT_MS: i32 = 30_000;
@@ -31,7 +33,8 @@ pub(super) struct ParkedFetch {
     ticket: Ticket,
     listener: String,
     offset: Offset,
-    /// The high watermark that the fetching replica already knows. The waiting fetch completes when the leader's exceeds it.
+    /// The high watermark that the fetching replica already knows. The waiting fetch completes when
+    /// the leader's exceeds it.
     high_watermark: i64,
     max_bytes: u64,
     pub deadline_ms: i64,
@@ -44,24 +47,30 @@ fn refusal(error: ErrorCode) -> PartitionData {
 impl<L: RaftLog> Raft<L> {
     pub(super) fn on_fetch(&mut self, ticket: Ticket, listener: &str, request: &FetchRequest) {
         let topic = only(&request.topics).filter(|topic| topic.topic_id == Uuid::METADATA_TOPIC);
-        let asked = topic.and_then(|topic| only(&topic.partitions)).filter(|asked| asked.partition == 0);
+        let asked =
+            topic.and_then(|topic| only(&topic.partitions)).filter(|asked| asked.partition == 0);
         let asked = match self
             .check_cluster(request.cluster_id.as_deref())
             .and(asked.ok_or(ErrorCode::InvalidRequest))
         {
             Ok(asked) => asked,
             Err(error) => {
-                return self.answer(ticket, FetchResponse { error_code: error.code(), ..Default::default() });
+                return self.answer(
+                    ticket,
+                    FetchResponse { error_code: error.code(), ..Default::default() },
+                );
             }
         };
         let mut partition = PartitionData::default();
         match self.note_fetch(request, asked) {
             Ok(FetchPosition::Valid) => return self.park(ticket, listener, request, asked),
             Ok(FetchPosition::Diverging(end)) => {
-                partition.diverging_epoch = EpochEndOffset { epoch: end.epoch.0, end_offset: end.offset.0 };
+                partition.diverging_epoch =
+                    EpochEndOffset { epoch: end.epoch.0, end_offset: end.offset.0 };
             }
             Ok(FetchPosition::Snapshot(id)) => {
-                partition.snapshot_id = SnapshotId { epoch: id.epoch.0, end_offset: id.end_offset.0 };
+                partition.snapshot_id =
+                    SnapshotId { epoch: id.epoch.0, end_offset: id.end_offset.0 };
             }
             Err(error) => partition = refusal(error),
         }
@@ -79,18 +88,22 @@ impl<L: RaftLog> Raft<L> {
             return Err(ErrorCode::InvalidRequest);
         }
         self.check_leader(asked.current_leader_epoch)?;
-        // Take the larger of the two replica id fields, because the Fetch version determines which one is set.
+        // Take the larger of the two replica id fields, because the Fetch version determines which
+        // one is set.
         let node_id = NodeId(request.replica_id.max(request.replica_state.replica_id));
         if node_id == self.local_id() {
-            let why = format!("another node fetches the metadata log under this node's id {node_id}");
+            let why =
+                format!("another node fetches the metadata log under this node's id {node_id}");
             self.actions.push_back(Action::Warn(why));
             return Err(ErrorCode::UnknownServerError);
         }
         let (offset, end) = (Offset(asked.fetch_offset), self.log.end());
         let snapshots: Vec<_> = self.log.snapshots().iter().map(|info| info.id).collect();
         let end_of_epoch = &|epoch| self.log.end_of_epoch(epoch);
-        let log = LeaderLog { start: self.log.start_offset(), end, snapshots: &snapshots, end_of_epoch };
-        let position = log.position(LogEnd { offset, epoch: LeaderEpoch(asked.last_fetched_epoch) });
+        let log =
+            LeaderLog { start: self.log.start_offset(), end, snapshots: &snapshots, end_of_epoch };
+        let position =
+            log.position(LogEnd { offset, epoch: LeaderEpoch(asked.last_fetched_epoch) });
         let counts = self.counts_for_commit(&position);
         let key = ReplicaKey::new(node_id, asked.replica_directory_id);
         if let State::Leader(leader) = &mut self.state
@@ -103,20 +116,31 @@ impl<L: RaftLog> Raft<L> {
         Ok(position)
     }
 
-    /// Whether a replica's fetch counts towards the high watermark: only if its log matches the leader's up to the fetch offset.
+    /// Whether a replica's fetch counts towards the high watermark: only if its log matches the
+    /// leader's up to the fetch offset.
     fn counts_for_commit(&self, position: &FetchPosition) -> bool {
         planted!(self.config.planted, DivergedVoterCounts, return true);
         *position == FetchPosition::Valid
     }
 
-    /// Adds a Fetch request to the delayed fetches. It completes right after the current event if there are new records or a new high
-    /// watermark, even one that this fetch advanced.
-    fn park(&mut self, ticket: Ticket, listener: &str, request: &FetchRequest, asked: &FetchPartition) {
-        // Cap the replica's reported high watermark at the leader's, because Fetch requests before version 18 do not carry that field.
+    /// Adds a Fetch request to the delayed fetches. It completes right after the current event if
+    /// there are new records or a new high watermark, even one that this fetch advanced.
+    fn park(
+        &mut self,
+        ticket: Ticket,
+        listener: &str,
+        request: &FetchRequest,
+        asked: &FetchPartition,
+    ) {
+        // Cap the replica's reported high watermark at the leader's, because Fetch requests before
+        // version 18 do not carry that field.
         let high_watermark = asked.high_watermark.min(self.advertised_high_watermark());
         let State::Leader(leader) = &mut self.state else { return };
-        let wait_ms =
-            if leader.parked.len() < MOST_PARKED { request.max_wait_ms.min(LONGEST_WAIT_MS) } else { 0 };
+        let wait_ms = if leader.parked.len() < MOST_PARKED {
+            request.max_wait_ms.min(LONGEST_WAIT_MS)
+        } else {
+            0
+        };
         leader.parked.push(ParkedFetch {
             ticket,
             listener: listener.to_owned(),
@@ -132,13 +156,20 @@ impl<L: RaftLog> Raft<L> {
             (self.log.end().offset, self.advertised_high_watermark(), self.now.monotonic_ms);
         let State::Leader(leader) = &mut self.state else { return };
         let is_due = |fetch: &mut ParkedFetch| {
-            end > fetch.offset || high_watermark > fetch.high_watermark || fetch.deadline_ms <= now_ms
+            end > fetch.offset
+                || high_watermark > fetch.high_watermark
+                || fetch.deadline_ms <= now_ms
         };
         let due: Vec<ParkedFetch> = leader.parked.extract_if(.., is_due).collect();
         for ParkedFetch { ticket, listener, offset: from, max_bytes, .. } in due {
             let response = self.fetch_response(&listener, PartitionData::default());
             if from < end {
-                self.actions.push_back(Action::AnswerWithRecords { ticket, response, from, max_bytes });
+                self.actions.push_back(Action::AnswerWithRecords {
+                    ticket,
+                    response,
+                    from,
+                    max_bytes,
+                });
             } else {
                 self.answer(ticket, response);
             }
@@ -152,8 +183,8 @@ impl<L: RaftLog> Raft<L> {
         );
     }
 
-    /// Returns the high watermark to send in Fetch responses. A new leader sends −1, because its own high watermark may still be lower
-    /// than its followers'.
+    /// Returns the high watermark to send in Fetch responses. A new leader sends −1, because its
+    /// own high watermark may still be lower than its followers'.
     fn advertised_high_watermark(&self) -> i64 {
         if self.is_established_leader() { self.high_watermark.0 } else { -1 }
     }
@@ -161,9 +192,16 @@ impl<L: RaftLog> Raft<L> {
     fn fetch_response(&self, listener: &str, partition: PartitionData) -> FetchResponse {
         let told = self.tell(listener);
         let partition = PartitionData {
-            high_watermark: if partition.error_code == 0 { self.advertised_high_watermark() } else { -1 },
+            high_watermark: if partition.error_code == 0 {
+                self.advertised_high_watermark()
+            } else {
+                -1
+            },
             log_start_offset: self.log.start_offset().0,
-            current_leader: LeaderIdAndEpoch { leader_id: told.leader_id, leader_epoch: told.epoch },
+            current_leader: LeaderIdAndEpoch {
+                leader_id: told.leader_id,
+                leader_epoch: told.epoch,
+            },
             records: Records::Bytes(Vec::new()),
             ..partition
         };

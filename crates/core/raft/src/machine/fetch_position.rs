@@ -1,4 +1,5 @@
-//! Validates a replica's fetch offset and epoch (`RaftLog.validateOffsetAndEpoch`, `KafkaRaftLog.endOffsetForEpoch`).
+//! Validates a replica's fetch offset and epoch (`RaftLog.validateOffsetAndEpoch`,
+//! `KafkaRaftLog.endOffsetForEpoch`).
 
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_replica::LogEnd;
@@ -10,7 +11,8 @@ use crate::snapshot::SnapshotId;
 pub(super) enum FetchPosition {
     /// The replica can fetch from this offset.
     Valid,
-    /// The replica's log diverges. Holds the leader's end offset of the last epoch that both may share.
+    /// The replica's log diverges. Holds the leader's end offset of the last epoch that both may
+    /// share.
     Diverging(LogEnd),
     /// The replica must fetch this snapshot first.
     Snapshot(SnapshotId),
@@ -22,17 +24,19 @@ pub(super) struct LeaderLog<'a> {
     pub end: LogEnd,
     /// The ids of the Raft snapshots on disk, in ascending order.
     pub snapshots: &'a [SnapshotId],
-    /// Looks up the largest leader epoch up to the given one, and its end offset; see [`crate::RaftLog::end_of_epoch`].
+    /// Looks up the largest leader epoch up to the given one, and its end offset; see
+    /// [`crate::RaftLog::end_of_epoch`].
     pub end_of_epoch: &'a dyn Fn(LeaderEpoch) -> Option<LogEnd>,
 }
 
 impl LeaderLog<'_> {
-    /// Validates a replica's fetch offset and last epoch (`asked`): the fetch is valid, diverges, or needs a snapshot.
+    /// Validates a replica's fetch offset and last epoch (`asked`): the fetch is valid, diverges,
+    /// or needs a snapshot.
     pub(super) fn position(&self, asked: LogEnd) -> FetchPosition {
         let (earliest, latest) = (self.snapshots.first().copied(), self.snapshots.last().copied());
         if asked.offset == Offset::ZERO {
-            // Send a replica with an empty log the latest snapshot, which is smaller than the log that it covers. Skip the bootstrap
-            // checkpoint, which has no records.
+            // Send a replica with an empty log the latest snapshot, which is smaller than the log
+            // that it covers. Skip the bootstrap checkpoint, which has no records.
             return match latest {
                 Some(latest) if latest != SnapshotId::BOOTSTRAP => FetchPosition::Snapshot(latest),
                 _ => FetchPosition::Valid,
@@ -45,9 +49,11 @@ impl LeaderLog<'_> {
             }
         }
         let end = match ((self.end_of_epoch)(asked.epoch), earliest) {
-            // If the requested epoch ends where the earliest snapshot ends, report that snapshot's epoch, the oldest one that the log
-            // knows.
-            (Some(end), Some(first)) if end.offset == first.end_offset && end.epoch == asked.epoch => {
+            // If the requested epoch ends where the earliest snapshot ends, report that snapshot's
+            // epoch, the oldest one that the log knows.
+            (Some(end), Some(first))
+                if end.offset == first.end_offset && end.epoch == asked.epoch =>
+            {
                 LogEnd { offset: first.end_offset, epoch: first.epoch }
             }
             (Some(end), _) => end,
@@ -73,7 +79,8 @@ mod tests {
         SnapshotId { end_offset: Offset(end_offset), epoch: LeaderEpoch(epoch) }
     }
 
-    /// Validates a fetch position against a test log in which epoch 2 ends at offset 20 and epoch 4 at offset 30.
+    /// Validates a fetch position against a test log in which epoch 2 ends at offset 20 and epoch 4
+    /// at offset 30.
     fn position(start: i64, snapshots: &[SnapshotId], asked: LogEnd) -> FetchPosition {
         let end_of_epoch = |epoch: LeaderEpoch| match epoch.0 {
             ..=1 => Some(LogEnd { offset: Offset(start), epoch }),
@@ -81,7 +88,12 @@ mod tests {
             4 => Some(end(30, 4)),
             _ => None,
         };
-        let log = LeaderLog { start: Offset(start), end: end(30, 4), snapshots, end_of_epoch: &end_of_epoch };
+        let log = LeaderLog {
+            start: Offset(start),
+            end: end(30, 4),
+            snapshots,
+            end_of_epoch: &end_of_epoch,
+        };
         log.position(asked)
     }
 
@@ -92,10 +104,22 @@ mod tests {
         for asked in [end(0, 0), end(20, 2), end(7, 2), end(30, 4), end(25, 4)] {
             assert_eq!(position(0, &all, asked), Valid, "{asked:?}");
         }
-        assert_eq!(position(0, &all, end(22, 2)), Diverging(end(20, 2)), "a tail that was never committed");
-        assert_eq!(position(0, &all, end(22, 3)), Diverging(end(20, 2)), "an epoch without records here");
+        assert_eq!(
+            position(0, &all, end(22, 2)),
+            Diverging(end(20, 2)),
+            "a tail that was never committed"
+        );
+        assert_eq!(
+            position(0, &all, end(22, 3)),
+            Diverging(end(20, 2)),
+            "an epoch without records here"
+        );
         assert_eq!(position(0, &all, end(31, 4)), Diverging(end(30, 4)), "behind the leader's end");
-        assert_eq!(position(0, &all, end(31, 5)), Diverging(end(30, 4)), "an epoch that is not known here");
+        assert_eq!(
+            position(0, &all, end(31, 5)),
+            Diverging(end(30, 4)),
+            "an epoch that is not known here"
+        );
     }
 
     #[test]
@@ -104,8 +128,16 @@ mod tests {
         let two = [snapshot(10, 2), snapshot(25, 4)];
         assert_eq!(position(10, &two, end(0, 0)), Snapshot(two[1]), "an empty log");
         assert_eq!(position(10, &two, end(9, 2)), Snapshot(two[1]), "before the start");
-        assert_eq!(position(10, &two, end(10, 1)), Snapshot(two[1]), "another record before the start");
-        assert_eq!(position(10, &two, end(12, 1)), Snapshot(two[1]), "an epoch before the oldest snapshot's");
+        assert_eq!(
+            position(10, &two, end(10, 1)),
+            Snapshot(two[1]),
+            "another record before the start"
+        );
+        assert_eq!(
+            position(10, &two, end(12, 1)),
+            Snapshot(two[1]),
+            "an epoch before the oldest snapshot's"
+        );
         assert_eq!(position(10, &two, end(10, 2)), Valid, "exactly at the start");
         assert_eq!(position(10, &two, end(26, 4)), Valid);
     }

@@ -1,4 +1,5 @@
-//! How a replica discovers and follows the leader. At most one fetch is in flight, and the log does not change meanwhile.
+//! How a replica discovers and follows the leader. At most one fetch is in flight, and the log does
+//! not change meanwhile.
 //!
 //! | Response | Next |
 //! |---|---|
@@ -11,7 +12,9 @@
 use headwater_base::config::host_port::HostPort;
 use headwater_base::{ErrorCode, LeaderEpoch, METADATA_TOPIC, Offset, Uuid, planted};
 use headwater_protocol::Records;
-use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic, ReplicaState};
+use headwater_protocol::messages::fetch_request::{
+    FetchPartition, FetchRequest, FetchTopic, ReplicaState,
+};
 use headwater_protocol::messages::fetch_response::FetchResponse;
 use headwater_records::{batches, check_fetched};
 use headwater_replica::{LogEnd, truncation_offset};
@@ -25,17 +28,19 @@ use crate::snapshot::SnapshotId;
 
 /// The longest time that the leader may hold a fetch (`KafkaRaftClient.MAX_FETCH_WAIT_MS`).
 const MAX_WAIT_MS: i64 = 500;
-/// Controls the back-off after failed fetches, which is `controller.quorum.retry.backoff.ms` multiplied by `min(1 + failures /
-/// PAUSE_STEPS, PAUSE_STEPS)`.
+/// Controls the back-off after failed fetches, which is `controller.quorum.retry.backoff.ms`
+/// multiplied by `min(1 + failures / PAUSE_STEPS, PAUSE_STEPS)`.
 const PAUSE_STEPS: i64 = 10;
 
 #[derive(Debug, Default)]
 pub(super) struct Fetcher {
     /// The time of the next fetch; [`NEVER`] while one is in flight.
     next_at_ms: i64,
-    /// A fetch from the leader failed, so the next goes to another server, which may know a new leader.
+    /// A fetch from the leader failed, so the next goes to another server, which may know a new
+    /// leader.
     asks_others: bool,
-    /// The round-robin counter that selects which server other than the leader gets the next Raft Fetch request.
+    /// The round-robin counter that selects which server other than the leader gets the next Raft
+    /// Fetch request.
     turn: usize,
     failures: i64,
     pub download: Option<Download>,
@@ -105,7 +110,8 @@ impl<L: RaftLog> Raft<L> {
                 .endpoints
                 .iter()
                 .any(|own| own.host == server.host && own.port == server.port);
-            // Skip this node's own address, including one with port 0, which denotes this node on an ephemeral port.
+            // Skip this node's own address, including one with port 0, which denotes this node on
+            // an ephemeral port.
             if !is_own && server.port != 0 && !servers.contains(server) {
                 servers.push(server.clone());
             }
@@ -120,7 +126,9 @@ impl<L: RaftLog> Raft<L> {
 
     pub(super) fn next_fetch_ms(&self) -> i64 {
         match self.state {
-            State::Unattached | State::Follower(_) if !self.waits_for_disk() => self.fetcher.next_at_ms,
+            State::Unattached | State::Follower(_) if !self.waits_for_disk() => {
+                self.fetcher.next_at_ms
+            }
             _ => NEVER,
         }
     }
@@ -151,7 +159,10 @@ impl<L: RaftLog> Raft<L> {
     fn fetch_request(&self) -> FetchRequest {
         let (local, end, timeouts) = (self.config.local.key, self.log.end(), self.config.timeouts);
         // Sending a high watermark of −1 makes the leader respond immediately.
-        let knows = matches!(&self.state, State::Follower(it) if it.is_leader_alive && it.leader_high_watermark.is_some());
+        let knows = matches!(
+            &self.state,
+            State::Follower(it) if it.is_leader_alive && it.leader_high_watermark.is_some()
+        );
         let partition = FetchPartition {
             partition: 0,
             current_leader_epoch: self.election.epoch.0,
@@ -178,7 +189,11 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    pub(super) fn on_fetch_response(&mut self, asked: &HostPort, response: Result<Response, NoResponse>) {
+    pub(super) fn on_fetch_response(
+        &mut self,
+        asked: &HostPort,
+        response: Result<Response, NoResponse>,
+    ) {
         self.fetcher.next_at_ms = self.now.monotonic_ms;
         let outcome = match response {
             Ok(Response::Fetch(response)) => self.on_fetched(&response),
@@ -209,7 +224,8 @@ impl<L: RaftLog> Raft<L> {
         fetcher.next_at_ms += self.config.timeouts.retry_backoff_ms.max(1) * steps;
     }
 
-    /// Checks that a fetch response has no error and comes from the leader that this replica follows. If so, restarts the fetch timeout.
+    /// Checks that a fetch response has no error and comes from the leader that this replica
+    /// follows. If so, restarts the fetch timeout.
     pub(super) fn check_fetched_from(
         &mut self,
         told: &LeaderInfo<'_>,
@@ -233,8 +249,9 @@ impl<L: RaftLog> Raft<L> {
     fn on_fetched(&mut self, response: &FetchResponse) -> Result<(), FetchFailure> {
         check_error(response.error_code)?;
         let partition = only(&response.responses).and_then(|topic| only(&topic.partitions));
-        let partition = partition
-            .ok_or_else(|| FetchFailure::Retriable("a Fetch response names no partition".to_owned()))?;
+        let partition = partition.ok_or_else(|| {
+            FetchFailure::Retriable("a Fetch response names no partition".to_owned())
+        })?;
         self.check_fetched_from(&told!(response, partition.current_leader), partition.error_code)?;
         let (diverging, snapshot) = (&partition.diverging_epoch, &partition.snapshot_id);
         if diverging.epoch >= 0 {
@@ -254,8 +271,8 @@ impl<L: RaftLog> Raft<L> {
         {
             self.append_fetched(bytes)?;
         }
-        // Adopt the leader's high watermark only after a fetch without divergence, which shows that the local log is a prefix of the
-        // leader's.
+        // Adopt the leader's high watermark only after a fetch without divergence, which shows that
+        // the local log is a prefix of the leader's.
         if let State::Follower(follower) = &mut self.state
             && partition.high_watermark >= 0
         {
@@ -266,16 +283,20 @@ impl<L: RaftLog> Raft<L> {
         Ok(())
     }
 
-    /// Appends fetched records one batch at a time, because a response may be larger than a segment.
+    /// Appends fetched records one batch at a time, because a response may be larger than a
+    /// segment.
     fn append_fetched(&mut self, bytes: &[u8]) -> Result<(), FetchFailure> {
-        let damaged = |why: String| FetchFailure::Retriable(format!("what was fetched is damaged: {why}"));
+        let damaged =
+            |why: String| FetchFailure::Retriable(format!("what was fetched is damaged: {why}"));
         let fetched = check_fetched(bytes, self.log.end().offset, self.election.epoch)
             .map_err(|error| damaged(error.to_string()))?;
         let fetched = fetched.ok_or_else(|| damaged("it holds no whole batch".to_owned()))?;
         for batch in batches(fetched.bytes).flatten() {
             let (offset, end) = (batch.base_offset, self.log.end().offset);
             if offset != end {
-                return Err(damaged(format!("a batch begins at offset {offset}, and the log ends at {end}")));
+                return Err(damaged(format!(
+                    "a batch begins at offset {offset}, and the log ends at {end}"
+                )));
             }
             self.log.append_as_follower(batch.bytes(), self.now.wall_ms)?;
             self.history
@@ -295,11 +316,15 @@ impl<L: RaftLog> Raft<L> {
         let offset = self.common_end(diverging);
         if offset < self.high_watermark {
             return Err(FetchFailure::Fatal(format!(
-                "the quorum's leader asks to cut the metadata log at offset {offset}, and records below {} are committed",
+                "the quorum's leader asks to cut the metadata log at offset {offset}, and records \
+                 below {} are committed",
                 self.high_watermark
             )));
         }
-        debug_assert!(self.syncing.is_none() || self.has_planted_bug(), "a truncation during a sync");
+        debug_assert!(
+            self.syncing.is_none() || self.has_planted_bug(),
+            "a truncation during a sync"
+        );
         self.log.truncate_to(offset, self.now.wall_ms)?;
         let end = self.log.end().offset;
         self.durable_end_offset = self.durable_end_offset.min(end);

@@ -1,5 +1,5 @@
-//! The Raft leader role (`LeaderState`): it starts its epoch, appends records and advances the high watermark. It resigns if a majority
-//! of voters stops fetching.
+//! The Raft leader role (`LeaderState`): it starts its epoch, appends records and advances the high
+//! watermark. It resigns if a majority of voters stops fetching.
 
 use std::collections::BTreeSet;
 
@@ -50,7 +50,8 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// Whether this node is the leader and the first batch of its epoch is committed, which also commits all records of earlier epochs.
+    /// Whether this node is the leader and the first batch of its epoch is committed, which also
+    /// commits all records of earlier epochs.
     #[must_use]
     pub fn is_established_leader(&self) -> bool {
         self.leader().is_some_and(|leader| self.high_watermark > leader.epoch_start)
@@ -73,7 +74,8 @@ impl<L: RaftLog> Raft<L> {
         })));
     }
 
-    /// Appends the first batch of the epoch. It includes the voters if the log has none yet, or if the leader's own entry is outdated.
+    /// Appends the first batch of the epoch. It includes the voters if the log has none yet, or if
+    /// the leader's own entry is outdated.
     pub(super) fn begin_epoch(&mut self) {
         let State::Leader(leader) = &mut self.state else { return };
         leader.since_ms = self.now.monotonic_ms;
@@ -97,7 +99,8 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// Appends an application batch to the log. The caller must then execute the pending actions, as after `step`.
+    /// Appends an application batch to the log. The caller must then execute the pending actions,
+    /// as after `step`.
     ///
     /// # Errors
     /// If this node is not an established leader or the append fails. Nothing was appended.
@@ -122,8 +125,9 @@ impl<L: RaftLog> Raft<L> {
         Ok(())
     }
 
-    /// Resigns if appends have been failing for as long as followers would wait for a dead leader. A leader that cannot append still
-    /// responds to fetches, so its followers would never elect another.
+    /// Resigns if appends have been failing for as long as followers would wait for a dead leader.
+    /// A leader that cannot append still responds to fetches, so its followers would never elect
+    /// another.
     fn resign_if_log_stays_full(&mut self, was_refused: bool) {
         let now_ms = self.now.monotonic_ms;
         let State::Leader(leader) = &mut self.state else { return };
@@ -137,13 +141,19 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    pub(super) fn append(&mut self, batch: Vec<u8>, sets: Option<Membership>) -> Result<(), LogFailure> {
+    pub(super) fn append(
+        &mut self,
+        batch: Vec<u8>,
+        sets: Option<Membership>,
+    ) -> Result<(), LogFailure> {
         debug_assert_eq!(self.role(), Role::Leader, "only the leader appends new batches");
         debug_assert!(
             self.log.end().epoch <= self.election.epoch || self.has_planted_bug(),
             "the log has a later epoch than its leader"
         );
-        if let Err(failure) = self.log.append_as_leader(batch, self.election.epoch, self.now.wall_ms) {
+        if let Err(failure) =
+            self.log.append_as_leader(batch, self.election.epoch, self.now.wall_ms)
+        {
             if !failure.is_passing {
                 self.actions.push_back(Action::Fail(failure.why.clone()));
             }
@@ -155,8 +165,9 @@ impl<L: RaftLog> Raft<L> {
         Ok(())
     }
 
-    /// Runs the Raft leader's pending work after each event: advances the high watermark, completes a voter change, responds to waiting
-    /// fetches and announces its leadership if due. Resigns if this node may no longer lead.
+    /// Runs the Raft leader's pending work after each event: advances the high watermark, completes
+    /// a voter change, responds to waiting fetches and announces its leadership if due. Resigns if
+    /// this node may no longer lead.
     pub(super) fn lead(&mut self) {
         self.advance_high_watermark();
         self.finish_voter_change();
@@ -181,13 +192,16 @@ impl<L: RaftLog> Raft<L> {
             .unwrap_or(NEVER)
     }
 
-    /// Advances the high watermark to the offset that a majority of voters has on disk; the leader need not be among them. That offset
-    /// must be in the current leader epoch, because until then even a majority's records from earlier epochs can be overwritten.
+    /// Advances the high watermark to the offset that a majority of voters has on disk; the leader
+    /// need not be among them. That offset must be in the current leader epoch, because until then
+    /// even a majority's records from earlier epochs can be overwritten.
     fn advance_high_watermark(&mut self) {
         let Some(leader) = self.leader() else { return };
         let on_disk = |voter: &VoterNode| match voter.key.names(self.config.local.key) {
             true => self.own_end_on_disk(),
-            false => leader.replicas.of(voter.key).map_or(Offset::ZERO, |replica| replica.log_end_offset),
+            false => {
+                leader.replicas.of(voter.key).map_or(Offset::ZERO, |replica| replica.log_end_offset)
+            }
         };
         let Some(majority) = self.voters().reached_by_majority(on_disk) else { return };
         debug_assert!(
@@ -208,12 +222,15 @@ impl<L: RaftLog> Raft<L> {
         self.durable_end_offset
     }
 
-    /// The time at which the leader resigns unless a majority fetches. The others may have a new leader by then.
+    /// The time at which the leader resigns unless a majority fetches. The others may have a new
+    /// leader by then.
     pub(super) fn check_quorum_at_ms(&self, leader: &Leader) -> i64 {
         planted!(self.config.planted, NoCheckQuorum, return NEVER);
         let heard_at_ms = |voter: &VoterNode| match voter.key.names(self.config.local.key) {
             true => NEVER,
-            false => leader.replicas.of(voter.key).map_or(leader.since_ms, |replica| replica.heard_at_ms),
+            false => {
+                leader.replicas.of(voter.key).map_or(leader.since_ms, |replica| replica.heard_at_ms)
+            }
         };
         let heard = self.voters().reached_by_majority(heard_at_ms);
         heard.unwrap_or(NEVER).saturating_add(self.config.timeouts.check_quorum_ms())

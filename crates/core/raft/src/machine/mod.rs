@@ -11,11 +11,13 @@
 //! | Leader | no fetches of a majority, its own removal is committed, shutdown | Resigned |
 //! | Resigned | all EndQuorumEpoch requests are done, or timeout | Unattached in the next epoch |
 //!
-//! An observer is always Unattached or Follower. Each step first applies the event to the state. A changed epoch, vote or leader is then
-//! persisted before any other action. Finally `proceed` starts the work that is due in the new state.
+//! An observer is always Unattached or Follower. Each step first applies the event to the state. A
+//! changed epoch, vote or leader is then persisted before any other action. Finally `proceed`
+//! starts the work that is due in the new state.
 //!
-//! Kafka detects a failed leader only by timeouts. This implementation also treats a refused connection as a failure and requests
-//! pre-votes immediately. That cannot depose a leader from which a majority still fetches, because those voters reject the pre-vote.
+//! Kafka detects a failed leader only by timeouts. This implementation also treats a refused
+//! connection as a failure and requests pre-votes immediately. That cannot depose a leader from
+//! which a majority still fetches, because those voters reject the pre-vote.
 
 mod add_voter;
 mod begin_epoch;
@@ -99,7 +101,8 @@ pub struct Raft<L> {
     /// In-flight requests. A role change clears them, so that their responses are ignored.
     requests: BTreeMap<RequestId, Purpose>,
     next_request: u64,
-    /// During shutdown: the time until which this replica stays up, because other voters may need its vote.
+    /// During shutdown: the time until which this replica stays up, because other voters may need
+    /// its vote.
     stop_at_ms: Option<i64>,
     /// Whether this voter has detected that the quorum was recovered without it.
     is_superseded: bool,
@@ -108,15 +111,18 @@ pub struct Raft<L> {
 }
 
 impl<L: RaftLog> Raft<L> {
-    /// Advances the Raft state machine by one event. The caller must then perform all I/O that [`Raft::next_action`] returns before
-    /// passing another event, except for the events that this I/O itself requires.
+    /// Advances the Raft state machine by one event. The caller must then perform all I/O that
+    /// [`Raft::next_action`] returns before passing another event, except for the events that this
+    /// I/O itself requires.
     pub fn step(&mut self, now: Now, event: Event) {
         self.now = now;
         let first_action = self.actions.len();
         let high_watermark = self.high_watermark;
         match event {
             Event::Time => self.on_time(),
-            Event::Request { ticket, listener, request } => self.on_request(ticket, &listener, request),
+            Event::Request { ticket, listener, request } => {
+                self.on_request(ticket, &listener, request)
+            }
             Event::Response { id, response } => self.on_response(id, response),
             Event::ElectionStatePersisted => self.on_persisted(),
             Event::Synced => {
@@ -137,14 +143,16 @@ impl<L: RaftLog> Raft<L> {
             self.persisted = self.election;
             planted!(self.config.planted, VoteNotPersisted, {
                 let without_vote = ElectionState { voted: None, ..self.election };
-                return self.actions.insert(first_action, Action::PersistElectionState(without_vote));
+                return self
+                    .actions
+                    .insert(first_action, Action::PersistElectionState(without_vote));
             });
             self.actions.insert(first_action, Action::PersistElectionState(self.election));
         }
     }
 
-    /// Dequeues the next operation, such as sending a request or syncing the log, that the caller must perform for the Raft state
-    /// machine.
+    /// Dequeues the next operation, such as sending a request or syncing the log, that the caller
+    /// must perform for the Raft state machine.
     pub fn next_action(&mut self) -> Option<Action> {
         self.actions.pop_front()
     }
@@ -170,7 +178,9 @@ impl<L: RaftLog> Raft<L> {
             Request::UpdateRaftVoter(request) => self.on_update_voter(listener, &request).into(),
             Request::ApiVersions(_) => self.supported_versions().into(),
             Request::Fetch(request) => return self.on_fetch(ticket, listener, &request),
-            Request::FetchSnapshot(request) => return self.on_fetch_snapshot(ticket, listener, &request),
+            Request::FetchSnapshot(request) => {
+                return self.on_fetch_snapshot(ticket, listener, &request);
+            }
             Request::AddRaftVoter(request) => return self.on_add_voter(ticket, &request),
             Request::RemoveRaftVoter(request) => return self.on_remove_voter(ticket, &request),
         };
@@ -203,8 +213,8 @@ impl<L: RaftLog> Raft<L> {
         self.update_own_entry();
     }
 
-    /// Whether this controller has unsynced records. Observers that may become voters sync too, because their fetch offsets count
-    /// towards the high watermark as soon as they are added.
+    /// Whether this controller has unsynced records. Observers that may become voters sync too,
+    /// because their fetch offsets count towards the high watermark as soon as they are added.
     fn must_sync(&self) -> bool {
         self.config.is_controller && self.durable_end_offset < self.log.end().offset
     }
@@ -236,8 +246,8 @@ impl<L: RaftLog> Raft<L> {
         &self.log
     }
 
-    /// Mutable access to the metadata log, for the caller's syncs, reads and snapshot management. Only the Raft state machine itself may
-    /// append or truncate.
+    /// Mutable access to the metadata log, for the caller's syncs, reads and snapshot management.
+    /// Only the Raft state machine itself may append or truncate.
     pub fn log_mut(&mut self) -> &mut L {
         &mut self.log
     }
@@ -277,7 +287,8 @@ impl<L: RaftLog> Raft<L> {
         self.config.is_controller && self.voters().contains(self.config.local.key)
     }
 
-    /// Whether this replica is the only voter. It then wins every election, and all of its log will be committed.
+    /// Whether this replica is the only voter. It then wins every election, and all of its log will
+    /// be committed.
     #[must_use]
     pub fn is_only_voter(&self) -> bool {
         self.is_voter() && self.voters().len() == 1

@@ -1,7 +1,7 @@
 //! RemoveRaftVoter: a voter becomes an observer (`RemoveVoterHandler`).
 //!
-//! A leader that removes itself keeps leading, without counting towards the majority, until the change is committed. The last voter
-//! cannot be removed.
+//! A leader that removes itself keeps leading, without counting towards the majority, until the
+//! change is committed. The last voter cannot be removed.
 
 use headwater_base::{ErrorCode, NodeId};
 use headwater_protocol::messages::remove_raft_voter_request::RemoveRaftVoterRequest;
@@ -17,15 +17,21 @@ impl<L: RaftLog> Raft<L> {
         self.await_stage(VoterChangeRequest::Remove(ticket), stage);
     }
 
-    fn remove_voter(&mut self, request: &RemoveRaftVoterRequest) -> Result<Stage, VoterChangeError> {
+    fn remove_voter(
+        &mut self,
+        request: &RemoveRaftVoterRequest,
+    ) -> Result<Stage, VoterChangeError> {
         let key = ReplicaKey::new(NodeId(request.voter_id), request.voter_directory_id);
         self.check_change_request("Remove", request.cluster_id.as_deref(), key)?;
         self.check_no_change_pending()?;
         self.check_dynamic("removing")?;
         let voters = self.voters();
         if !voters.contains(key) || voters.len() == 1 {
-            let why =
-                format!("Cannot remove voter {} from the set of voters {}", shown(key), all_shown(voters));
+            let why = format!(
+                "Cannot remove voter {} from the set of voters {}",
+                shown(key),
+                all_shown(voters)
+            );
             return Err(VoterChangeError(ErrorCode::VoterNotFound, why));
         }
         self.append_voters(VoterSet::new(

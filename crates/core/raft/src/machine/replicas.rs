@@ -8,7 +8,8 @@ use super::{Now, Raft};
 use crate::log::RaftLog;
 use crate::voters::{ReplicaKey, VoterNode, VoterSet};
 
-/// The time without a fetch after which the leader stops tracking an observer (`OBSERVER_SESSION_TIMEOUT_MS`).
+/// The time without a fetch after which the leader stops tracking an observer
+/// (`OBSERVER_SESSION_TIMEOUT_MS`).
 const SESSION_MS: i64 = 300_000;
 /// The maximum number of tracked observers; more than any cluster has brokers.
 const MOST_OBSERVERS: usize = 10_000;
@@ -70,12 +71,13 @@ pub(super) struct Replicas(BTreeMap<ReplicaKey, ReplicaState>);
 impl Replicas {
     /// The state of the replica that matches `key`.
     pub(super) fn of(&self, key: ReplicaKey) -> Option<&ReplicaState> {
-        let of_node =
-            ReplicaKey::new(key.node_id, Uuid::ZERO)..=ReplicaKey::new(key.node_id, Uuid(u128::MAX));
+        let of_node = ReplicaKey::new(key.node_id, Uuid::ZERO)
+            ..=ReplicaKey::new(key.node_id, Uuid(u128::MAX));
         self.0.range(of_node).map(|(_, state)| state).find(|state| key.names(state.key))
     }
 
-    /// Records that a replica is alive, and returns its state. `None` if it has no node id, or if the observer limit is reached.
+    /// Records that a replica is alive, and returns its state. `None` if it has no node id, or if
+    /// the observer limit is reached.
     pub(super) fn heard(
         &mut self,
         key: ReplicaKey,
@@ -84,8 +86,9 @@ impl Replicas {
     ) -> Option<&mut ReplicaState> {
         if !self.0.contains_key(&key) {
             let votes = voters.contains(key);
-            // Before tracking a new replica, drop expired observers and any entry for the same voter with another directory id. A static
-            // voter matches every directory id, so it would otherwise be counted twice.
+            // Before tracking a new replica, drop expired observers and any entry for the same
+            // voter with another directory id. A static voter matches every directory id, so it
+            // would otherwise be counted twice.
             self.0.retain(|known, state| match voters.contains(*known) {
                 true => !votes || known.node_id != key.node_id,
                 false => now_ms - state.heard_at_ms < SESSION_MS,
@@ -111,7 +114,8 @@ impl<L: RaftLog> Raft<L> {
             let known = if key.names(own.key) { Some(&own) } else { replicas.of(key) };
             known.map_or(ReplicaState::unknown(key), |state| ReplicaState { key, ..*state })
         };
-        let lately = replicas.0.values().filter(|state| now.monotonic_ms - state.heard_at_ms < SESSION_MS);
+        let lately =
+            replicas.0.values().filter(|state| now.monotonic_ms - state.heard_at_ms < SESSION_MS);
         let observers = lately.chain([&own]).filter(|state| !self.voters().contains(state.key));
         Some(Replication {
             voters: self.voters().iter().map(of_voter).collect(),

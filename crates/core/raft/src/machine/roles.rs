@@ -12,8 +12,8 @@ use crate::log::RaftLog;
 use crate::recovery;
 use crate::voters::{Endpoint, KRaftVersion, ReplicaKey};
 
-/// The most that one request may raise the epoch; otherwise a bad request could exhaust all epochs. A replica that really lags this far
-/// learns the epoch from the responses to its own requests.
+/// The most that one request may raise the epoch; otherwise a bad request could exhaust all epochs.
+/// A replica that really lags this far learns the epoch from the responses to its own requests.
 const LARGEST_EPOCH_STEP: i32 = 1_000_000;
 
 /// The current Raft role of a replica.
@@ -34,7 +34,8 @@ pub enum Role {
     Resigned,
 }
 
-/// The node's current Raft role, such as follower, candidate or leader, with the state specific to that role.
+/// The node's current Raft role, such as follower, candidate or leader, with the state specific to
+/// that role.
 #[derive(Debug)]
 pub(super) enum State {
     Unattached,
@@ -53,7 +54,8 @@ pub(super) struct Follower {
     pub leader_high_watermark: Option<Offset>,
     /// The leader knows this voter's directory id and supported `kraft.version` levels.
     pub has_updated_leader: bool,
-    /// The earliest time at which this follower may send the leader another request to change its own voter entry.
+    /// The earliest time at which this follower may send the leader another request to change its
+    /// own voter entry.
     pub own_entry_at_ms: i64,
 }
 
@@ -77,7 +79,8 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// Whether this voter has detected that the quorum was recovered without it. The node must then stop and rejoin with an empty log.
+    /// Whether this voter has detected that the quorum was recovered without it. The node must then
+    /// stop and rejoin with an empty log.
     #[must_use]
     pub fn is_superseded(&self) -> bool {
         self.is_superseded
@@ -89,8 +92,8 @@ impl<L: RaftLog> Raft<L> {
         Endpoint::address_on(&self.leader_endpoints, &self.config.listener)
     }
 
-    /// Switches the replica to a new Raft role: restarts the role's timeout, forgets in-flight requests, resets fetching, and ends its
-    /// leadership if it was the leader.
+    /// Switches the replica to a new Raft role: restarts the role's timeout, forgets in-flight
+    /// requests, resets fetching, and ends its leadership if it was the leader.
     pub(super) fn enter(&mut self, state: State) {
         let timeout_ms = match state {
             State::Follower(_) => self.config.timeouts.fetch_ms,
@@ -105,7 +108,11 @@ impl<L: RaftLog> Raft<L> {
     }
 
     pub(super) fn enter_epoch(&mut self, epoch: LeaderEpoch) {
-        debug_assert!(epoch > self.election.epoch, "entering {epoch:?} would erase {:?}", self.election);
+        debug_assert!(
+            epoch > self.election.epoch,
+            "entering {epoch:?} would erase {:?}",
+            self.election
+        );
         self.election = ElectionState::of(epoch);
         self.leader_endpoints.clear();
         self.enter(State::Unattached);
@@ -134,7 +141,12 @@ impl<L: RaftLog> Raft<L> {
     }
 
     /// Handles a request from the leader of `epoch`, which is the current epoch or a later one.
-    pub(super) fn hear_from_leader(&mut self, epoch: i32, leader: NodeId, endpoints: Vec<Endpoint>) {
+    pub(super) fn hear_from_leader(
+        &mut self,
+        epoch: i32,
+        leader: NodeId,
+        endpoints: Vec<Endpoint>,
+    ) {
         if epoch > self.election.epoch.0 {
             self.enter_epoch(LeaderEpoch(epoch));
         }
@@ -143,35 +155,44 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// Applies the leader id and epoch reported in a response. Returns true if this replica's role changed, which makes the rest of the
-    /// response obsolete.
+    /// Applies the leader id and epoch reported in a response. Returns true if this replica's role
+    /// changed, which makes the rest of the response obsolete.
     pub(super) fn learn(&mut self, told: &LeaderInfo<'_>) -> bool {
-        if self.may_be_candidate() && recovery::lies_between(self.election.epoch, LeaderEpoch(told.epoch)) {
+        if self.may_be_candidate()
+            && recovery::lies_between(self.election.epoch, LeaderEpoch(told.epoch))
+        {
             self.is_superseded = true;
             return false;
         }
         let leader = Some(NodeId(told.leader_id)).filter(|id| id.0 >= 0 && *id != self.local_id());
-        // An observer advances to a later epoch only if that epoch has a known leader. Otherwise it could be stuck, unable to fetch, in
-        // an epoch that never elects one.
-        let is_later = told.epoch > self.election.epoch.0 && (leader.is_some() || self.may_be_candidate());
+        // An observer advances to a later epoch only if that epoch has a known leader. Otherwise it
+        // could be stuck, unable to fetch, in an epoch that never elects one.
+        let is_later =
+            told.epoch > self.election.epoch.0 && (leader.is_some() || self.may_be_candidate());
         if is_later {
             self.enter_epoch(LeaderEpoch(told.epoch));
         }
-        let Some(leader) = leader.filter(|_| told.epoch == self.election.epoch.0) else { return is_later };
+        let Some(leader) = leader.filter(|_| told.epoch == self.election.epoch.0) else {
+            return is_later;
+        };
         let is_new = self.election.leader_id.is_none();
-        let has_moved =
-            |(host, port)| self.leader_endpoints.iter().all(|it| it.host != host || it.port != port);
-        let is_followed = matches!(self.state, State::Follower(_)) && self.election.leader_id == Some(leader);
+        let has_moved = |(host, port)| {
+            self.leader_endpoints.iter().all(|it| it.host != host || it.port != port)
+        };
+        let is_followed =
+            matches!(self.state, State::Follower(_)) && self.election.leader_id == Some(leader);
         if is_new || (is_followed && told.address.is_some_and(has_moved)) {
             let name = self.config.listener.clone();
-            let endpoint = told.address.map(|(host, port)| Endpoint { name, host: host.to_owned(), port });
+            let endpoint =
+                told.address.map(|(host, port)| Endpoint { name, host: host.to_owned(), port });
             self.follow(leader, endpoint.into_iter().collect());
         }
         is_new
     }
 
-    /// Returns the leader id, epoch and address to include in a response on `listener`. The leader is omitted if its endpoints are
-    /// unknown, because an Apache Kafka replica could not connect to it.
+    /// Returns the leader id, epoch and address to include in a response on `listener`. The leader
+    /// is omitted if its endpoints are unknown, because an Apache Kafka replica could not connect
+    /// to it.
     pub(super) fn tell(&self, listener: &str) -> LeaderInfo<'_> {
         let leader = self.election.leader_id.filter(|_| !self.leader_endpoints.is_empty());
         let endpoint = self.leader_endpoints.iter().find(|endpoint| endpoint.name == listener);
@@ -182,12 +203,17 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// This node's endpoints. Addresses from `controller.quorum.voters` are preferred, as a listener may be bound to a wildcard.
+    /// This node's endpoints. Addresses from `controller.quorum.voters` are preferred, as a
+    /// listener may be bound to a wildcard.
     pub(super) fn own_endpoints(&self) -> Vec<Endpoint> {
         let is_static = self.membership().kraft_version == KRaftVersion::V0;
-        let listed =
-            self.voters().get(self.local_id()).filter(|_| is_static).map_or(&[][..], |it| &it.endpoints);
-        let better = |own: &Endpoint| listed.iter().find(|it| it.name == own.name).unwrap_or(own).clone();
+        let listed = self
+            .voters()
+            .get(self.local_id())
+            .filter(|_| is_static)
+            .map_or(&[][..], |it| &it.endpoints);
+        let better =
+            |own: &Endpoint| listed.iter().find(|it| it.name == own.name).unwrap_or(own).clone();
         self.config.local.endpoints.iter().map(better).collect()
     }
 
@@ -195,7 +221,9 @@ impl<L: RaftLog> Raft<L> {
     pub(super) fn other_voters(&self) -> Vec<(ReplicaKey, HostPort)> {
         let others = self.voters().iter().filter(|voter| voter.key.node_id != self.local_id());
         others
-            .filter_map(|it| Some((it.key, Endpoint::address_on(&it.endpoints, &self.config.listener)?)))
+            .filter_map(|it| {
+                Some((it.key, Endpoint::address_on(&it.endpoints, &self.config.listener)?))
+            })
             .collect()
     }
 
@@ -227,11 +255,11 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// Fails with INVALID_VOTER_KEY if a request is addressed to another replica, such as one that previously had this address or node
-    /// id.
+    /// Fails with INVALID_VOTER_KEY if a request is addressed to another replica, such as one that
+    /// previously had this address or node id.
     pub(super) fn check_receiver(&self, node_id: i32, directory_id: Uuid) -> Result<(), ErrorCode> {
-        let is_meant =
-            node_id < 0 || ReplicaKey::new(NodeId(node_id), directory_id).names(self.config.local.key);
+        let is_meant = node_id < 0
+            || ReplicaKey::new(NodeId(node_id), directory_id).names(self.config.local.key);
         if is_meant { Ok(()) } else { Err(ErrorCode::InvalidVoterKey) }
     }
 
@@ -246,7 +274,8 @@ impl<L: RaftLog> Raft<L> {
     }
 }
 
-/// Extracts the current leader from a response: `$said` has the leader id and epoch, and `$response` may have the leader's address.
+/// Extracts the current leader from a response: `$said` has the leader id and epoch, and
+/// `$response` may have the leader's address.
 macro_rules! told {
     ($response:expr, $said:expr) => {
         $crate::machine::roles::LeaderInfo {
@@ -264,7 +293,8 @@ macro_rules! told {
 }
 pub(super) use told;
 
-/// Builds a Vote, BeginQuorumEpoch or EndQuorumEpoch response. The three have the same structure but distinct Rust types.
+/// Builds a Vote, BeginQuorumEpoch or EndQuorumEpoch response. The three have the same structure
+/// but distinct Rust types.
 macro_rules! election_response {
     ($module:ident::$response:ident, $told:expr, $outcome:expr $(, $field:ident)?) => {{
         let told = $told;

@@ -16,8 +16,8 @@ use crate::voters::ReplicaKey;
 pub enum StartError {
     /// No voters and no bootstrap servers are known.
     #[error(
-        "nothing says who votes in the metadata quorum: format the directory with --standalone, or set \
-         controller.quorum.voters"
+        "nothing says who votes in the metadata quorum: format the directory with --standalone, or \
+         set controller.quorum.voters"
     )]
     NoVoters,
     /// This replica is not among the quorum's voters, and no other node is a voter either.
@@ -47,7 +47,8 @@ pub enum StartError {
 }
 
 impl<L: RaftLog> Raft<L> {
-    /// Creates a machine from the stored log, voter history and `quorum-state`. It writes nothing before its first step.
+    /// Creates a machine from the stored log, voter history and `quorum-state`. It writes nothing
+    /// before its first step.
     ///
     /// # Errors
     /// When this replica must not or cannot take part.
@@ -60,10 +61,12 @@ impl<L: RaftLog> Raft<L> {
     ) -> Result<Self, StartError> {
         let persisted = stored.unwrap_or(ElectionState::INITIAL);
         let last_epoch = log.end().epoch;
-        // Use the log's last epoch if it is later than the one in `quorum-state`, which happens if that file was lost or restored from an
-        // older copy.
-        let election = if last_epoch > persisted.epoch { ElectionState::of(last_epoch) } else { persisted };
-        let in_snapshot = log.snapshots().last().map_or(Offset::ZERO, |latest| latest.id.end_offset);
+        // Use the log's last epoch if it is later than the one in `quorum-state`, which happens if
+        // that file was lost or restored from an older copy.
+        let election =
+            if last_epoch > persisted.epoch { ElectionState::of(last_epoch) } else { persisted };
+        let in_snapshot =
+            log.snapshots().last().map_or(Offset::ZERO, |latest| latest.id.end_offset);
         let mut raft = Raft {
             config,
             history,
@@ -74,7 +77,8 @@ impl<L: RaftLog> Raft<L> {
             leader_endpoints: Vec::new(),
             lost_elections: 0,
             high_watermark: in_snapshot.min(log.end().offset),
-            // Treat the whole log as unsynced at startup, because the writes of a killed process may be only in the page cache.
+            // Treat the whole log as unsynced at startup, because the writes of a killed process
+            // may be only in the page cache.
             durable_end_offset: log.start_offset(),
             syncing: None,
             fetcher: Fetcher::default(),
@@ -112,8 +116,9 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// Enters the initial Raft role after a restart. A former leader moves to the next epoch instead of resuming its own: a power loss
-    /// may have dropped records, and an offset and epoch must identify a single record.
+    /// Enters the initial Raft role after a restart. A former leader moves to the next epoch
+    /// instead of resuming its own: a power loss may have dropped records, and an offset and epoch
+    /// must identify a single record.
     fn resume(&mut self) {
         planted!(
             self.config.planted,
@@ -132,8 +137,8 @@ impl<L: RaftLog> Raft<L> {
         self.schedule_election();
     }
 
-    /// Starts a graceful shutdown. A leader resigns and stays up to vote for its successor, because Kafka's followers reject each other's
-    /// pre-votes until they time out.
+    /// Starts a graceful shutdown. A leader resigns and stays up to vote for its successor, because
+    /// Kafka's followers reject each other's pre-votes until they time out.
     pub(super) fn on_shutdown(&mut self) {
         let hands_over = matches!(self.state, State::Leader(_)) && !self.is_only_voter();
         let stay_ms = if hands_over { self.config.timeouts.election_ms } else { 0 };
@@ -141,8 +146,8 @@ impl<L: RaftLog> Raft<L> {
         self.resign();
     }
 
-    /// Whether [`Event::Shutdown`](super::Event::Shutdown) is complete: this replica follows another leader, or the shutdown deadline
-    /// has passed.
+    /// Whether [`Event::Shutdown`](super::Event::Shutdown) is complete: this replica follows
+    /// another leader, or the shutdown deadline has passed.
     #[must_use]
     pub fn is_stopped(&self) -> bool {
         let has_successor = matches!(self.state, State::Follower(_));

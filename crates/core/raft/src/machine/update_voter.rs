@@ -1,4 +1,5 @@
-//! UpdateRaftVoter, and how a controller keeps its own entry in the voter set up to date (`UpdateVoterHandler`).
+//! UpdateRaftVoter, and how a controller keeps its own entry in the voter set up to date
+//! (`UpdateVoterHandler`).
 //!
 //! | This replica | asks the leader |
 //! |---|---|
@@ -7,12 +8,16 @@
 //! | observes with `controller.quorum.auto.join.enable` | to remove a voter that has its id and another directory, then to add it |
 
 use headwater_base::{ErrorCode, NodeId};
-use headwater_protocol::messages::add_raft_voter_request::{AddRaftVoterRequest, Listener as NewListener};
+use headwater_protocol::messages::add_raft_voter_request::{
+    AddRaftVoterRequest, Listener as NewListener,
+};
 use headwater_protocol::messages::remove_raft_voter_request::RemoveRaftVoterRequest;
 use headwater_protocol::messages::update_raft_voter_request::{
     KRaftVersionFeature, Listener, UpdateRaftVoterRequest,
 };
-use headwater_protocol::messages::update_raft_voter_response::{CurrentLeader, UpdateRaftVoterResponse};
+use headwater_protocol::messages::update_raft_voter_response::{
+    CurrentLeader, UpdateRaftVoterResponse,
+};
 
 use super::{NEVER, Purpose, Raft, State};
 use crate::log::RaftLog;
@@ -22,10 +27,14 @@ use crate::voters::{Endpoint, KRaftVersion, ReplicaKey, VoterNode};
 impl<L: RaftLog> Raft<L> {
     pub(super) fn is_own_entry_outdated(&self) -> bool {
         self.is_voter()
-            && self.voters().get(self.local_id()).is_some_and(|entry| !entry.is_same(&self.config.local))
+            && self
+                .voters()
+                .get(self.local_id())
+                .is_some_and(|entry| !entry.is_same(&self.config.local))
     }
 
-    /// Requests a change of this replica's voter entry if needed. It needs no timer, because it runs after every fetch response.
+    /// Requests a change of this replica's voter entry if needed. It needs no timer, because it
+    /// runs after every fetch response.
     pub(super) fn update_own_entry(&mut self) {
         let State::Follower(follower) = &self.state else { return };
         if !self.config.is_controller
@@ -35,7 +44,9 @@ impl<L: RaftLog> Raft<L> {
             return;
         }
         let request = match self.membership().kraft_version {
-            KRaftVersion::V0 if self.is_voter() && !follower.has_updated_leader => self.update_request(),
+            KRaftVersion::V0 if self.is_voter() && !follower.has_updated_leader => {
+                self.update_request()
+            }
             KRaftVersion::V1 if self.is_own_entry_outdated() => self.update_request(),
             KRaftVersion::V1 if self.config.auto_join && !self.is_voter() => self.join_request(),
             _ => return,
@@ -66,10 +77,12 @@ impl<L: RaftLog> Raft<L> {
     fn join_request(&self) -> Request {
         let (cluster_id, voter_id) = (Some(self.config.cluster_id.clone()), self.local_id().0);
         match self.voters().get(self.local_id()) {
-            Some(old) => {
-                RemoveRaftVoterRequest { cluster_id, voter_id, voter_directory_id: old.key.directory_id }
-                    .into()
+            Some(old) => RemoveRaftVoterRequest {
+                cluster_id,
+                voter_id,
+                voter_directory_id: old.key.directory_id,
             }
+            .into(),
             None => Request::from(AddRaftVoterRequest {
                 cluster_id,
                 timeout_ms: i32::try_from(self.config.timeouts.request_ms).unwrap_or(i32::MAX),
@@ -81,13 +94,15 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// Handles the response to a request that changes this replica's voter entry. The response matters only at `kraft.version` 0;
-    /// otherwise the change arrives through the metadata log.
+    /// Handles the response to a request that changes this replica's voter entry. The response
+    /// matters only at `kraft.version` 0; otherwise the change arrives through the metadata log.
     pub(super) fn on_own_entry_response(&mut self, update: Option<UpdateRaftVoterResponse>) {
         let State::Follower(follower) = &mut self.state else { return };
-        let is_settled =
-            |error| matches!(ErrorCode::from_code(error), ErrorCode::None | ErrorCode::UnsupportedVersion);
-        follower.has_updated_leader |= update.is_some_and(|response| is_settled(response.error_code));
+        let is_settled = |error| {
+            matches!(ErrorCode::from_code(error), ErrorCode::None | ErrorCode::UnsupportedVersion)
+        };
+        follower.has_updated_leader |=
+            update.is_some_and(|response| is_settled(response.error_code));
         follower.own_entry_at_ms = self.now.monotonic_ms + self.config.timeouts.fetch_ms / 8;
     }
 
@@ -127,16 +142,20 @@ impl<L: RaftLog> Raft<L> {
             return Err(ErrorCode::InvalidRequest);
         }
         self.check_no_change_pending().map_err(|refusal| refusal.0)?;
-        let entry =
-            self.voters().iter().find(|entry| entry.key.names(voter.key)).ok_or(ErrorCode::VoterNotFound)?;
+        let entry = self
+            .voters()
+            .iter()
+            .find(|entry| entry.key.names(voter.key))
+            .ok_or(ErrorCode::VoterNotFound)?;
         let is_news = !entry.is_same(&voter);
         match &mut self.state {
             State::Leader(leader) if version == KRaftVersion::V0 => {
                 leader.described = leader.described.with_updated(voter)
             }
-            _ if is_news => {
-                drop(self.append_voters(self.voters().with_updated(voter)).map_err(|refusal| refusal.0)?)
-            }
+            _ if is_news => drop(
+                self.append_voters(self.voters().with_updated(voter))
+                    .map_err(|refusal| refusal.0)?,
+            ),
             _ => {}
         }
         Ok(())

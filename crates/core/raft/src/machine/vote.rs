@@ -6,8 +6,9 @@
 //! | other roles in an epoch that has a leader | by the log | no |
 //! | any other | by the log | by the log, for one candidate in an epoch |
 //!
-//! "By the log" means that the vote is granted if the candidate's log ends in a later epoch, or in the same epoch and is not shorter. An
-//! observer responds like a voter, because a record that it has not fetched yet may make it one.
+//! "By the log" means that the vote is granted if the candidate's log ends in a later epoch, or in
+//! the same epoch and is not shorter. An observer responds like a voter, because a record that it
+//! has not fetched yet may make it one.
 
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, planted};
 use headwater_protocol::messages::vote_request::{PartitionData, VoteRequest};
@@ -25,15 +26,17 @@ impl<L: RaftLog> Raft<L> {
         let asked = the_partition!(request).ok_or(ErrorCode::InvalidRequest);
         let outcome = match self.check_cluster(request.cluster_id.as_deref()).and(asked) {
             Ok(asked) => self.vote(request.voter_id, asked),
-            Err(error) => return VoteResponse { error_code: error.code(), ..VoteResponse::default() },
+            Err(error) => {
+                return VoteResponse { error_code: error.code(), ..VoteResponse::default() };
+            }
         };
         let vote_granted = outcome == Ok(true);
         election_response!(vote_response::VoteResponse, self.tell(listener), outcome, vote_granted)
     }
 
     fn vote(&mut self, voter_id: i32, asked: &PartitionData) -> Result<bool, ErrorCode> {
-        // Except in a pre-vote, require the candidate's last log epoch to be below its election epoch, which is new and cannot have
-        // records yet.
+        // Except in a pre-vote, require the candidate's last log epoch to be below its election
+        // epoch, which is new and cannot have records yet.
         let latest_epoch = asked.replica_epoch.saturating_sub(i32::from(!asked.pre_vote));
         if asked.last_offset < 0 || !(0..=latest_epoch).contains(&asked.last_offset_epoch) {
             return Err(ErrorCode::InvalidRequest);
@@ -57,11 +60,12 @@ impl<L: RaftLog> Raft<L> {
             State::Leader(_) => return false,
             State::Follower(follower) if follower.is_leader_alive => return false,
             State::Unattached | State::Follower(_) if is_up_to_date => {
-                // After granting a pre-vote, delay this replica's own election, because the candidate will send its real Vote request
-                // next.
+                // After granting a pre-vote, delay this replica's own election, because the
+                // candidate will send its real Vote request next.
                 self.timeout_at_ms = self.timeout_at_ms.max(self.now.monotonic_ms + 2 * TURN_MS);
             }
-            // The replica that requested the pre-vote has no leader, and this replica's log is more recent, so start an election soon.
+            // The replica that requested the pre-vote has no leader, and this replica's log is more
+            // recent, so start an election soon.
             State::Unattached | State::Follower(_) => self.schedule_election_within(TURN_MS),
             _ => {}
         }

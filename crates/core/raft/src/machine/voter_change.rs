@@ -1,7 +1,8 @@
 //! Code shared by adding, removing and updating a voter (KIP-853).
 //!
-//! Any majorities of two voter sets that differ in one voter overlap. So a voter change starts only after the previous one is committed,
-//! and after the leader has committed a record in its own epoch, which rules out a change that an earlier leader started.
+//! Any majorities of two voter sets that differ in one voter overlap. So a voter change starts only
+//! after the previous one is committed, and after the leader has committed a record in its own
+//! epoch, which rules out a change that an earlier leader started.
 
 use headwater_base::{ErrorCode, Offset, planted};
 use headwater_protocol::messages::add_raft_voter_response::AddRaftVoterResponse;
@@ -70,7 +71,8 @@ impl<L: RaftLog> Raft<L> {
                 format!("The given id \"{given}\" doesn't match the cluster id \"{own}\""),
             )
         })?;
-        self.check_leader(self.election.epoch.0).map_err(|error| VoterChangeError(error, String::new()))?;
+        self.check_leader(self.election.epoch.0)
+            .map_err(|error| VoterChangeError(error, String::new()))?;
         if voter.node_id.0 < 0 || voter.directory_id.is_zero() {
             return Err(VoterChangeError(
                 ErrorCode::InvalidRequest,
@@ -104,10 +106,13 @@ impl<L: RaftLog> Raft<L> {
         ))
     }
 
-    /// Rejects voter changes at `kraft.version` 0. `doing` is "adding" or "removing", for the message.
+    /// Rejects voter changes at `kraft.version` 0. `doing` is "adding" or "removing", for the
+    /// message.
     pub(super) fn check_dynamic(&self, doing: &str) -> Result<(), VoterChangeError> {
         if self.membership().kraft_version == KRaftVersion::V0 {
-            let why = format!("Cluster doesn't support {doing} voter because the kraft.version feature is 0");
+            let why = format!(
+                "Cluster doesn't support {doing} voter because the kraft.version feature is 0"
+            );
             return Err(VoterChangeError(ErrorCode::UnsupportedVersion, why));
         }
         Ok(())
@@ -121,8 +126,13 @@ impl<L: RaftLog> Raft<L> {
         Ok(Stage::Appended(self.log.end().offset))
     }
 
-    /// Keeps a voter change request pending until `stage` completes. If `stage` is an error, responds with it immediately.
-    pub(super) fn await_stage(&mut self, asker: VoterChangeRequest, stage: Result<Stage, VoterChangeError>) {
+    /// Keeps a voter change request pending until `stage` completes. If `stage` is an error,
+    /// responds with it immediately.
+    pub(super) fn await_stage(
+        &mut self,
+        asker: VoterChangeRequest,
+        stage: Result<Stage, VoterChangeError>,
+    ) {
         let deadline_ms = self.now.monotonic_ms + self.config.timeouts.request_ms;
         match (stage, &mut self.state) {
             (Ok(stage), State::Leader(leader)) => {
@@ -133,15 +143,20 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// Responds to a voter change that is committed or has timed out. One that timed out may still be committed later.
+    /// Responds to a voter change that is committed or has timed out. One that timed out may still
+    /// be committed later.
     pub(super) fn finish_voter_change(&mut self) {
         let State::Leader(leader) = &mut self.state else { return };
-        let is_committed =
-            |change: &VoterChange| matches!(change.stage, Stage::Appended(end) if end <= self.high_watermark);
+        let is_committed = |change: &VoterChange| {
+            matches!(
+                change.stage, Stage::Appended(end) if end <= self.high_watermark
+            )
+        };
         if let Some(change) =
             leader.change.take_if(|it| is_committed(it) || it.deadline_ms <= self.now.monotonic_ms)
         {
-            let outcome = if is_committed(&change) { Ok(()) } else { Err(ErrorCode::RequestTimedOut.into()) };
+            let outcome =
+                if is_committed(&change) { Ok(()) } else { Err(ErrorCode::RequestTimedOut.into()) };
             self.answer_change(change.asker, outcome);
         }
     }
@@ -150,17 +165,24 @@ impl<L: RaftLog> Raft<L> {
         self.answer_change(change.asker, Err(ErrorCode::NotLeaderOrFollower.into()));
     }
 
-    pub(super) fn answer_change(&mut self, asker: VoterChangeRequest, outcome: Result<(), VoterChangeError>) {
+    pub(super) fn answer_change(
+        &mut self,
+        asker: VoterChangeRequest,
+        outcome: Result<(), VoterChangeError>,
+    ) {
         let (error_code, error_message) = match outcome {
             Ok(()) => (0, None),
             Err(VoterChangeError(error, message)) => (error.code(), Some(message)),
         };
         match asker {
-            VoterChangeRequest::Add(ticket) => {
-                self.answer(ticket, AddRaftVoterResponse { throttle_time_ms: 0, error_code, error_message })
-            }
-            VoterChangeRequest::Remove(ticket) => self
-                .answer(ticket, RemoveRaftVoterResponse { throttle_time_ms: 0, error_code, error_message }),
+            VoterChangeRequest::Add(ticket) => self.answer(
+                ticket,
+                AddRaftVoterResponse { throttle_time_ms: 0, error_code, error_message },
+            ),
+            VoterChangeRequest::Remove(ticket) => self.answer(
+                ticket,
+                RemoveRaftVoterResponse { throttle_time_ms: 0, error_code, error_message },
+            ),
         }
     }
 }

@@ -1,7 +1,9 @@
-//! Checkpoint files: the state at an offset, as record batches (KIP-630, `org.apache.kafka.snapshot`).
+//! Checkpoint files: the state at an offset, as record batches (KIP-630,
+//! `org.apache.kafka.snapshot`).
 //!
-//! A checkpoint has a control batch (the header, and for kraft.version 1 the version and the voters), then batches of application
-//! records at offsets from 0, then a control batch with the footer. A file without a footer is incomplete.
+//! A checkpoint has a control batch (the header, and for kraft.version 1 the version and the
+//! voters), then batches of application records at offsets from 0, then a control batch with the
+//! footer. A file without a footer is incomplete.
 
 mod reader;
 pub mod retention;
@@ -14,7 +16,8 @@ use headwater_base::{LeaderEpoch, Offset};
 pub use reader::{SnapshotError, SnapshotErrorKind, SnapshotHeader, SnapshotReader};
 pub use writer::{SnapshotOptions, SnapshotWriter};
 
-/// The file with the records that the first controller writes to an empty log. Every log directory has it.
+/// The file with the records that the first controller writes to an empty log. Every log directory
+/// has it.
 pub const BOOTSTRAP_FILE_NAME: &str = "bootstrap.checkpoint";
 
 const SUFFIX: &str = ".checkpoint";
@@ -23,8 +26,8 @@ const DELETED_SUFFIX: &str = ".checkpoint.deleted";
 const OFFSET_WIDTH: usize = 20;
 const EPOCH_WIDTH: usize = 10;
 
-/// The id of a snapshot, which covers all records below `end_offset`; the last of them was written in `epoch`. Ordered as in Kafka: by
-/// epoch, then by offset.
+/// The id of a snapshot, which covers all records below `end_offset`; the last of them was written
+/// in `epoch`. Ordered as in Kafka: by epoch, then by offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SnapshotId {
     /// The snapshot's end offset, exclusive.
@@ -34,8 +37,10 @@ pub struct SnapshotId {
 }
 
 impl SnapshotId {
-    /// The checkpoint that `storage format` writes for kraft.version 1; it holds the first voters and no records.
-    pub const BOOTSTRAP: SnapshotId = SnapshotId { end_offset: Offset::ZERO, epoch: LeaderEpoch(0) };
+    /// The checkpoint that `storage format` writes for kraft.version 1; it holds the first voters
+    /// and no records.
+    pub const BOOTSTRAP: SnapshotId =
+        SnapshotId { end_offset: Offset::ZERO, epoch: LeaderEpoch(0) };
 
     /// Name of the finished file.
     #[must_use]
@@ -86,16 +91,20 @@ impl SnapshotFile {
         }
         let (id, rest) = file_name.split_at_checked(OFFSET_WIDTH + 1 + EPOCH_WIDTH)?;
         let (offset, epoch) = id.split_once('-')?;
-        let digits = |text: &str, width| text.len() == width && text.bytes().all(|b| b.is_ascii_digit());
+        let digits =
+            |text: &str, width| text.len() == width && text.bytes().all(|b| b.is_ascii_digit());
         if !digits(offset, OFFSET_WIDTH) || !digits(epoch, EPOCH_WIDTH) {
             return None;
         }
-        let id =
-            SnapshotId { end_offset: Offset(offset.parse().ok()?), epoch: LeaderEpoch(epoch.parse().ok()?) };
+        let id = SnapshotId {
+            end_offset: Offset(offset.parse().ok()?),
+            epoch: LeaderEpoch(epoch.parse().ok()?),
+        };
         match rest {
             SUFFIX => Some(SnapshotFile::Complete(id)),
             DELETED_SUFFIX => Some(SnapshotFile::Leftover),
-            // Match a partial snapshot file by its suffix only, because Kafka inserts a random number after the snapshot id.
+            // Match a partial snapshot file by its suffix only, because Kafka inserts a random
+            // number after the snapshot id.
             rest if rest.ends_with(PARTIAL_SUFFIX) => Some(SnapshotFile::Leftover),
             _ => None,
         }
@@ -134,7 +143,8 @@ mod tests {
 
     #[test]
     fn a_later_epoch_is_later_whatever_the_offset() {
-        let id = |offset, epoch| SnapshotId { end_offset: Offset(offset), epoch: LeaderEpoch(epoch) };
+        let id =
+            |offset, epoch| SnapshotId { end_offset: Offset(offset), epoch: LeaderEpoch(epoch) };
         assert!(id(9, 1) < id(3, 2));
         assert!(id(3, 2) < id(4, 2));
     }

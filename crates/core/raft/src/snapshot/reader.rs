@@ -108,10 +108,12 @@ impl<'a> SnapshotReader<'a> {
         &self.header
     }
 
-    /// Reads the snapshot's next batch and returns its record values; `None` once the footer has been read and nothing follows it.
+    /// Reads the snapshot's next batch and returns its record values; `None` once the footer has
+    /// been read and nothing follows it.
     ///
     /// # Errors
-    /// If the file is corrupt or incomplete. The caller must then discard all records returned earlier.
+    /// If the file is corrupt or incomplete. The caller must then discard all records returned
+    /// earlier.
     pub fn next_batch(&mut self) -> Result<Option<Vec<Vec<u8>>>, SnapshotError> {
         let position = self.batches.position();
         self.read_batch().map_err(|kind| SnapshotError { position, kind })
@@ -160,7 +162,10 @@ impl<'a> SnapshotReader<'a> {
         let batch = batch?;
         batch.verify_crc()?;
         if batch.base_offset != self.next_offset {
-            return Err(SnapshotErrorKind::Offset { expected: self.next_offset, found: batch.base_offset });
+            return Err(SnapshotErrorKind::Offset {
+                expected: self.next_offset,
+                found: batch.base_offset,
+            });
         }
         self.next_offset = batch.next_offset();
         Ok(Some(batch))

@@ -23,8 +23,8 @@ pub struct Limits {
     pub max_ms: i64,
 }
 
-/// The new log start offset, below which snapshots can be deleted too; `None` if nothing has expired. The latest snapshot is always
-/// kept. `snapshots` must be in ascending order.
+/// The new log start offset, below which snapshots can be deleted too; `None` if nothing has
+/// expired. The latest snapshot is always kept. `snapshots` must be in ascending order.
 #[must_use]
 pub fn new_log_start(
     snapshots: &[SnapshotInfo],
@@ -83,7 +83,11 @@ mod tests {
     fn size_counts_log_and_snapshots_and_ends_when_enough_is_gone() {
         let three = snapshots(&[(10, 50, 0), (20, 50, 0), (30, 50, 0)]);
         let limits = |max_bytes| Limits { max_bytes, max_ms: -1 };
-        assert_eq!(new_log_start(&three, Offset(0), 100, 0, limits(250)), None, "exactly the limit");
+        assert_eq!(
+            new_log_start(&three, Offset(0), 100, 0, limits(250)),
+            None,
+            "exactly the limit"
+        );
         assert_eq!(new_log_start(&three, Offset(0), 100, 0, limits(249)), Some(Offset(20)));
         assert_eq!(new_log_start(&three, Offset(0), 100, 0, limits(199)), Some(Offset(30)));
     }

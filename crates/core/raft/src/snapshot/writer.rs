@@ -15,7 +15,8 @@ const BATCH_BYTES: usize = 1 << 20;
 pub struct SnapshotOptions<'a> {
     /// The snapshot id. Its epoch is written into every batch.
     pub id: SnapshotId,
-    /// The timestamp of the last log record that the snapshot covers, in milliseconds; 0 if there is none.
+    /// The timestamp of the last log record that the snapshot covers, in milliseconds; 0 if there
+    /// is none.
     pub last_contained_log_timestamp_ms: i64,
     /// The finalized `kraft.version`; level 0 is not written to the checkpoint.
     pub kraft_version: KRaftVersion,
@@ -46,8 +47,8 @@ impl SnapshotWriter {
             batch: None,
             out: Vec::new(),
         };
-        let quorum =
-            (options.kraft_version != KRaftVersion::V0).then_some((options.kraft_version, options.voters));
+        let quorum = (options.kraft_version != KRaftVersion::V0)
+            .then_some((options.kraft_version, options.voters));
         let mut batch = writer.builder(true);
         let count = control::append_snapshot_header(
             &mut batch,

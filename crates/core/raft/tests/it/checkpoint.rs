@@ -1,10 +1,13 @@
-//! Checkpoints and control batches: byte compatibility with Apache Kafka, round trips, and detection of corruption.
+//! Checkpoints and control batches: byte compatibility with Apache Kafka, round trips, and
+//! detection of corruption.
 
 use std::path::Path;
 
 use headwater_base::{LeaderEpoch, NodeId, Offset, Uuid};
 use headwater_raft::control::{self, ControlRecord};
-use headwater_raft::snapshot::{SnapshotErrorKind, SnapshotOptions, SnapshotReader, SnapshotWriter};
+use headwater_raft::snapshot::{
+    SnapshotErrorKind, SnapshotOptions, SnapshotReader, SnapshotWriter,
+};
 use headwater_raft::{
     Config, Endpoint, Event, KRaftVersion, Now, Raft, ReplicaKey, SnapshotId, VoterNode, VoterSet,
 };
@@ -15,8 +18,12 @@ use crate::memory_log::MemoryLog;
 fn kafka_batch(name: &str) -> Vec<u8> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata/kafka_batches.hex");
     let text = std::fs::read_to_string(path).expect("file");
-    let line = text.lines().find_map(|line| line.strip_prefix(name)).expect("a batch of that name").trim();
-    (0..line.len()).step_by(2).map(|at| u8::from_str_radix(&line[at..at + 2], 16).expect("hex")).collect()
+    let line =
+        text.lines().find_map(|line| line.strip_prefix(name)).expect("a batch of that name").trim();
+    (0..line.len())
+        .step_by(2)
+        .map(|at| u8::from_str_radix(&line[at..at + 2], 16).expect("hex"))
+        .collect()
 }
 
 fn local() -> VoterNode {
@@ -77,7 +84,9 @@ fn the_first_voters_checkpoint_is_byte_for_byte_kafkas() {
 
 #[test]
 fn the_first_batch_of_a_leader_is_byte_for_byte_kafkas() {
-    for (name, version) in [("first_epoch_v1", KRaftVersion::V1), ("first_epoch_v0", KRaftVersion::V0)] {
+    for (name, version) in
+        [("first_epoch_v1", KRaftVersion::V1), ("first_epoch_v0", KRaftVersion::V0)]
+    {
         let expected = kafka_batch(name);
         let view = BatchView::parse(&expected).expect("a batch");
         let mut voter = local();
@@ -90,17 +99,21 @@ fn the_first_batch_of_a_leader_is_byte_for_byte_kafkas() {
         } else {
             MemoryLog::formatted(voters.clone())
         };
-        let (history, now) = (log.history(&voters), Now { wall_ms: view.base_timestamp, ..Now::default() });
-        let mut raft =
-            Raft::start(Config::new(local(), String::new()), log, history, None, now).expect("starts");
+        let (history, now) =
+            (log.history(&voters), Now { wall_ms: view.base_timestamp, ..Now::default() });
+        let mut raft = Raft::start(Config::new(local(), String::new()), log, history, None, now)
+            .expect("starts");
         raft.step(now, Event::Time);
         assert!(raft.log().entries.is_empty(), "the epoch is on disk before its first record");
         raft.step(now, Event::ElectionStatePersisted);
         assert_eq!(*raft.log().entries[0].bytes, *expected, "{name}");
         let records = control::decode_batch(&view).expect("control records");
         let one = vec![NodeId(1)];
-        let expected =
-            ControlRecord::LeaderChange { leader_id: NodeId(1), voters: one.clone(), granting_voters: one };
+        let expected = ControlRecord::LeaderChange {
+            leader_id: NodeId(1),
+            voters: one.clone(),
+            granting_voters: one,
+        };
         assert_eq!(records[0], expected);
     }
 }
@@ -128,7 +141,8 @@ fn d17_every_cut_and_every_flipped_bit_is_seen() {
     for end in 0..file.len() {
         assert!(read(&file[..end]).is_err(), "cut to {end} of {}", file.len());
     }
-    // Find the batch positions to exclude the leader epoch field from the corruption test, because the CRC does not cover it.
+    // Find the batch positions to exclude the leader epoch field from the corruption test, because
+    // the CRC does not cover it.
     let starts: Vec<usize> = {
         let mut walk = batches(&file);
         std::iter::from_fn(|| {
@@ -149,7 +163,8 @@ fn d17_every_cut_and_every_flipped_bit_is_seen() {
 fn errors_identify_the_kind_of_corruption() {
     let id = SnapshotId { end_offset: Offset(3), epoch: LeaderEpoch(2) };
     let file = write(&[vec![1]], id, KRaftVersion::V0, 5);
-    let sizes: Vec<usize> = batches(&file).map(|batch| batch.expect("whole").bytes().len()).collect();
+    let sizes: Vec<usize> =
+        batches(&file).map(|batch| batch.expect("whole").bytes().len()).collect();
     let (header, data) = (sizes[0], sizes[1]);
     assert_eq!(read(&[]), Err(SnapshotErrorKind::NoHeader));
     let headless = SnapshotErrorKind::Offset { expected: Offset(0), found: Offset(1) };
@@ -160,5 +175,8 @@ fn errors_identify_the_kind_of_corruption() {
     assert!(read(&longer).is_err());
     let mut hole = file[..header].to_vec();
     hole.extend_from_slice(&file[header + data..]);
-    assert_eq!(read(&hole), Err(SnapshotErrorKind::Offset { expected: Offset(1), found: Offset(2) }));
+    assert_eq!(
+        read(&hole),
+        Err(SnapshotErrorKind::Offset { expected: Offset(1), found: Offset(2) })
+    );
 }

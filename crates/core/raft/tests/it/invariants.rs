@@ -1,4 +1,5 @@
-//! The invariants checked after every step. The first seven are those of Apache Kafka's `RaftEventSimulationTest`.
+//! The invariants checked after every step. The first seven are those of Apache Kafka's
+//! `RaftEventSimulationTest`.
 //!
 //! | Name | What holds |
 //! |---|---|
@@ -43,10 +44,11 @@ pub(crate) struct InvariantChecker {
 /// The voter set of the last voters record.
 fn last_voters<'a>(entries: impl DoubleEndedIterator<Item = &'a Entry>) -> Option<VoterSet> {
     let batches = entries.rev().map(Entry::view).filter(|batch| batch.is_control());
-    batches.flat_map(|batch| control::decode_batch(&batch).expect("readable")).find_map(|record| match record
-    {
-        ControlRecord::Voters(voters) => Some(voters),
-        _ => None,
+    batches.flat_map(|batch| control::decode_batch(&batch).expect("readable")).find_map(|record| {
+        match record {
+            ControlRecord::Voters(voters) => Some(voters),
+            _ => None,
+        }
     })
 }
 
@@ -68,19 +70,27 @@ impl InvariantChecker {
 
     pub(crate) fn snapshot_taken(&mut self, log: &MemoryLog) {
         let id = log.snapshot.expect("there is one").id;
-        let last = self.at(log.start_offset() + -1).map(|(entry, _)| (entry.end.offset, entry.end.epoch));
+        let last =
+            self.at(log.start_offset() + -1).map(|(entry, _)| (entry.end.offset, entry.end.epoch));
         self.require(last == Some((id.end_offset, id.epoch)), "SnapshotAtLogStart");
-        let before = self.committed.iter().map(|(entry, _)| entry).filter(|entry| entry.base < id.end_offset);
+        let before = self
+            .committed
+            .iter()
+            .map(|(entry, _)| entry)
+            .filter(|entry| entry.base < id.end_offset);
         self.require(log.header().voters == last_voters(before), "VotersOfSnapshot");
     }
 
     pub(crate) fn check_commits(&mut self, nodes: &[Node], id: usize) {
         let Some(raft) = &nodes[id].raft else { return };
         let high_watermark = raft.high_watermark();
-        let before =
-            self.high_watermarks.insert((id, nodes[id].life), high_watermark).unwrap_or(Offset::ZERO);
+        let before = self
+            .high_watermarks
+            .insert((id, nodes[id].life), high_watermark)
+            .unwrap_or(Offset::ZERO);
         self.require(before <= high_watermark, "MonotonicHighWatermark");
-        for entry in raft.log().from(before).iter().take_while(|entry| entry.base < high_watermark) {
+        for entry in raft.log().from(before).iter().take_while(|entry| entry.base < high_watermark)
+        {
             match self.at(entry.base) {
                 Some((known, _)) => self.require(known == entry, "ConsistentCommittedData"),
                 None => self.commit(nodes, raft, entry),
@@ -98,14 +108,21 @@ impl InvariantChecker {
         };
         let is_held = is_majority(&|log| log.has(entry) && log.durable >= entry.end.offset.0);
         let rank = |log: &MemoryLog| (log.end().epoch, log.end().offset);
-        let could_lose =
-            disks.clone().any(|(_, rival)| !rival.has(entry) && is_majority(&|log| rank(log) <= rank(rival)));
+        let could_lose = disks
+            .clone()
+            .any(|(_, rival)| !rival.has(entry) && is_majority(&|log| rank(log) <= rank(rival)));
         self.require(is_held, "MajorityReachedHighWatermark");
         self.require(!could_lose, "LeaderCompleteness");
         self.committed.push((entry.clone(), leader.election().epoch));
     }
 
-    pub(crate) fn check(&mut self, nodes: &mut [Node], id: usize, static_voters: &VoterSet, now_ms: i64) {
+    pub(crate) fn check(
+        &mut self,
+        nodes: &mut [Node],
+        id: usize,
+        static_voters: &VoterSet,
+        now_ms: i64,
+    ) {
         let truncated = std::mem::take(&mut nodes[id].log_mut().truncated);
         let Some(raft) = &nodes[id].raft else { return };
         let (log, epoch) = (raft.log(), raft.election().epoch);
@@ -113,8 +130,8 @@ impl InvariantChecker {
             let was_committed =
                 self.at(first.base).is_some_and(|(entry, then)| entry == first && *then <= epoch);
             self.require(!was_committed, "CommittedStays");
-            let said =
-                last_voters(log.entries.iter()).or_else(|| log.snapshot.and_then(|_| log.header().voters));
+            let said = last_voters(log.entries.iter())
+                .or_else(|| log.snapshot.and_then(|_| log.header().voters));
             self.require(
                 said.as_ref().unwrap_or(static_voters) == &raft.membership().voters,
                 "VotersFollowLog",
@@ -142,12 +159,20 @@ impl InvariantChecker {
         }
         if raft.is_established_leader() {
             let committed = &raft.membership_at(raft.high_watermark()).voters;
-            let lacks = |a: &VoterSet, b: &VoterSet| a.ids().filter(|id| b.get(*id).is_none()).count();
-            self.require(lacks(voters, committed) + lacks(committed, voters) <= 1, "OneVoterChange");
+            let lacks =
+                |a: &VoterSet, b: &VoterSet| a.ids().filter(|id| b.get(*id).is_none()).count();
+            self.require(
+                lacks(voters, committed) + lacks(committed, voters) <= 1,
+                "OneVoterChange",
+            );
         }
         if self.committed.last().is_some_and(|(_, then)| *then > epoch) {
-            let since_ms = (*self.deposed_at_ms.entry(epoch).or_insert(now_ms)).max(node.frozen_until_ms);
-            self.require(now_ms - since_ms < 2 * node.config.timeouts.fetch_ms, "DeposedLeaderResigns");
+            let since_ms =
+                (*self.deposed_at_ms.entry(epoch).or_insert(now_ms)).max(node.frozen_until_ms);
+            self.require(
+                now_ms - since_ms < 2 * node.config.timeouts.fetch_ms,
+                "DeposedLeaderResigns",
+            );
         }
     }
 }

@@ -39,25 +39,37 @@ pub(crate) struct MemoryLog {
 }
 
 impl MemoryLog {
-    /// Creates an in-memory Raft log whose bootstrap snapshot lists the initial voters, as `storage format` would.
+    /// Creates an in-memory Raft log whose bootstrap snapshot lists the initial voters, as
+    /// `storage format` would.
     pub(crate) fn formatted(voters: VoterSet) -> Self {
         let mut log = Self::default();
-        log.take_snapshot(SnapshotId::BOOTSTRAP, &Membership { kraft_version: KRaftVersion::V1, voters });
+        log.take_snapshot(
+            SnapshotId::BOOTSTRAP,
+            &Membership { kraft_version: KRaftVersion::V1, voters },
+        );
         log
     }
 
     pub(crate) fn take_snapshot(&mut self, id: SnapshotId, membership: &Membership) {
         let (kraft_version, voters) = (membership.kraft_version, Some(&membership.voters));
-        let options =
-            SnapshotOptions { id, last_contained_log_timestamp_ms: 0, kraft_version, voters, now_ms: 0 };
+        let options = SnapshotOptions {
+            id,
+            last_contained_log_timestamp_ms: 0,
+            kraft_version,
+            voters,
+            now_ms: 0,
+        };
         self.begin_at(id, SnapshotWriter::new(&options).finish());
     }
 
     pub(crate) fn begin_at(&mut self, id: SnapshotId, file: Vec<u8>) {
         self.entries.retain(|entry| entry.base >= id.end_offset);
         self.start = id.end_offset.0;
-        self.snapshot =
-            Some(SnapshotInfo { id, size_bytes: file.len() as u64, last_contained_log_timestamp_ms: 0 });
+        self.snapshot = Some(SnapshotInfo {
+            id,
+            size_bytes: file.len() as u64,
+            last_contained_log_timestamp_ms: 0,
+        });
         self.file = file;
         self.durable = self.durable.clamp(self.start, self.end().offset.0);
     }

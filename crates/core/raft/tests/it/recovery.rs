@@ -13,11 +13,14 @@ fn a_former_majority_never_enters_the_epoch_of_a_recovery() {
         world.nodes[0].election = Some(ElectionState { epoch, ..ElectionState::INITIAL });
         (0..3).for_each(|id| world.start(id));
         world.run(5_000);
-        let rafts: Vec<_> = world.nodes.iter().map(|node| node.raft.as_ref().expect("it runs")).collect();
+        let rafts: Vec<_> =
+            world.nodes.iter().map(|node| node.raft.as_ref().expect("it runs")).collect();
         assert_eq!(rafts[0].election().epoch, epoch);
         assert!(!rafts[0].is_superseded());
         for former in &rafts[1..] {
-            assert!(former.is_superseded() && recovery::lies_between(former.election().epoch, epoch));
+            assert!(
+                former.is_superseded() && recovery::lies_between(former.election().epoch, epoch)
+            );
         }
     }
 }

@@ -1,7 +1,8 @@
-//! Scripts in `testdata/*.txt`: commands, `----`, and the expected output, which `UPDATE=1` rewrites.
+//! Scripts in `testdata/*.txt`: commands, `----`, and the expected output, which `UPDATE=1`
+//! rewrites.
 //!
-//! Script commands on one line are separated by `;`. The simulated quorum uses Kafka's timeouts; delivering a message takes 1 ms and a
-//! disk sync 2 ms.
+//! Script commands on one line are separated by `;`. The simulated quorum uses Kafka's timeouts;
+//! delivering a message takes 1 ms and a disk sync 2 ms.
 
 use std::path::Path;
 
@@ -17,7 +18,12 @@ fn check(name: &str) {
     script::check(&path, Format::Dashes, |line| {
         line.split(';').for_each(|command| run(command, &mut world));
         assert_eq!(world.ledger.broken, None, "{name}: {line}");
-        world.trace.iter_mut().flat_map(std::mem::take).map(|said| said.trim_end().to_owned()).collect()
+        world
+            .trace
+            .iter_mut()
+            .flat_map(std::mem::take)
+            .map(|said| said.trim_end().to_owned())
+            .collect()
     });
 }
 
@@ -47,7 +53,9 @@ fn run(command: &str, world: &mut World) {
         ("upgrade", &[id]) => world.upgrade(id),
         ("snapshot", &[id]) => world.snapshot(id),
         ("add" | "remove", &[voter, at]) => world.change_voter(at, voter, name == "add"),
-        ("fill-disk" | "free-disk", &[id]) => world.nodes[id].log_mut().is_full = name == "fill-disk",
+        ("fill-disk" | "free-disk", &[id]) => {
+            world.nodes[id].log_mut().is_full = name == "fill-disk"
+        }
         ("replace-disk", &[id]) => world.replace_disk(id),
         ("auto-join", &[id]) => world.nodes[id].config.auto_join = true,
         ("move", &[id, port]) => world.nodes[id].config.local.endpoints[0].port = port as u16,
@@ -63,16 +71,20 @@ fn run(command: &str, world: &mut World) {
 /// One status line per running node. Each voter is shown with its node id, directory id and port.
 pub(crate) fn status(world: &World) -> Vec<String> {
     let mut lines = Vec::new();
-    for (id, raft) in world.nodes.iter().enumerate().filter_map(|(id, node)| Some((id, node.raft.as_ref()?)))
+    for (id, raft) in
+        world.nodes.iter().enumerate().filter_map(|(id, node)| Some((id, node.raft.as_ref()?)))
     {
         let voters = raft.membership().voters.iter();
         let voters: Vec<_> = voters
-            .map(|it| format!("{}/{}:{}", it.key.node_id, it.key.directory_id.0, it.endpoints[0].port))
+            .map(|it| {
+                format!("{}/{}:{}", it.key.node_id, it.key.directory_id.0, it.endpoints[0].port)
+            })
             .collect();
         let (role, epoch, committed) = (raft.role(), raft.election().epoch, raft.high_watermark());
         let (start, end, voters) = (raft.log().start, raft.log().end().offset, voters.join(" "));
         lines.push(format!(
-            "node {id}: {role:?} in epoch {epoch}, log {start}..{end}, committed {committed}, voters {voters}"
+            "node {id}: {role:?} in epoch {epoch}, log {start}..{end}, committed {committed}, \
+             voters {voters}"
         ));
     }
     lines

@@ -1,5 +1,6 @@
-//! Quorums under seeded random faults: the invariants must hold, and after the faults are repaired the replicas must converge.
-//! `HEADWATER_SEEDS` sets the number of seeds; a failing seed is rerun with a trace.
+//! Quorums under seeded random faults: the invariants must hold, and after the faults are repaired
+//! the replicas must converge. `HEADWATER_SEEDS` sets the number of seeds; a failing seed is rerun
+//! with a trace.
 
 use headwater_base::PlantedBug;
 use headwater_raft::{Event, KRaftVersion, RaftLog, Timeouts};
@@ -7,8 +8,8 @@ use headwater_raft::{Event, KRaftVersion, RaftLog, Timeouts};
 use crate::random::Random;
 use crate::world::{FaultProfile, World};
 
-/// A tenth of Kafka's Raft timeouts, except the retry back-off. Shorter timeouts allow less time between faults, so each simulation run
-/// finds more bugs.
+/// A tenth of Kafka's Raft timeouts, except the retry back-off. Shorter timeouts allow less time
+/// between faults, so each simulation run finds more bugs.
 const TIMEOUTS: Timeouts = Timeouts {
     fetch_ms: 200,
     election_ms: 100,
@@ -81,7 +82,8 @@ fn disturb(world: &mut World, replaces_disk: bool) {
         20 if world.random.one_in(4) => world.nodes[victim].log_mut().is_full ^= true,
         _ => {}
     }
-    // Propose a record on each of the two nodes that considers itself the leader, even if it has already been replaced.
+    // Propose a record on each of the two nodes that considers itself the leader, even if it has
+    // already been replaced.
     for id in [leader, other] {
         if world.nodes[id].raft.as_ref().is_some_and(|raft| raft.is_established_leader()) {
             world.propose(id);
@@ -101,11 +103,16 @@ fn converge(world: &mut World) {
         let leader = world.leader();
         leader.into_iter().for_each(|leader| world.propose(leader));
         world.run(100);
-        let end = world.ledger.committed.get(committed..).and_then(<[_]>::last).map(|(entry, _)| entry.end);
+        let end = world
+            .ledger
+            .committed
+            .get(committed..)
+            .and_then(<[_]>::last)
+            .map(|(entry, _)| entry.end);
         let agree = world.nodes.iter().all(|node| {
             node.raft.as_ref().is_some_and(|raft| {
-                let has_all =
-                    Some(raft.log().end()) == end && raft.high_watermark() == raft.log().end().offset;
+                let has_all = Some(raft.log().end()) == end
+                    && raft.high_watermark() == raft.log().end().offset;
                 has_all && (raft.is_voter() || !node.config.auto_join)
             })
         });
@@ -154,8 +161,9 @@ fn planted_bugs_are_found() {
         (PlantedBug::VotersSurviveTruncation, "VotersFollowLog"),
         (PlantedBug::SnapshotWithLatestVoters, "VotersOfSnapshot"),
     ];
-    let found = bugs
-        .map(|(bug, by)| (bug, (1..=2_000).find(|seed| play(*seed, bug, false).ledger.broken == Some(by))));
+    let found = bugs.map(|(bug, by)| {
+        (bug, (1..=2_000).find(|seed| play(*seed, bug, false).ledger.broken == Some(by)))
+    });
     eprintln!("first seeds: {found:?}");
     assert!(found.iter().all(|(_, seed)| seed.is_some()));
 }

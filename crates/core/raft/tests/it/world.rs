@@ -1,4 +1,5 @@
-//! A simulated cluster of Raft machines with disks and a network, in virtual time, for scripted and randomized tests.
+//! A simulated cluster of Raft machines with disks and a network, in virtual time, for scripted and
+//! randomized tests.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -10,8 +11,8 @@ use headwater_protocol::messages::add_raft_voter_request::{AddRaftVoterRequest, 
 use headwater_protocol::messages::remove_raft_voter_request::RemoveRaftVoterRequest;
 use headwater_raft::messages::{Request, Response};
 use headwater_raft::{
-    Action, Config, ElectionState, Endpoint, Event, KRaftVersion, NoResponse, Now, ProposalError, Raft,
-    RaftLog, ReplicaKey, RequestId, Role, SnapshotId, Ticket, VoterNode, VoterSet,
+    Action, Config, ElectionState, Endpoint, Event, KRaftVersion, NoResponse, Now, ProposalError,
+    Raft, RaftLog, ReplicaKey, RequestId, Role, SnapshotId, Ticket, VoterNode, VoterSet,
 };
 use headwater_records::{BatchBuilder, BatchOptions};
 
@@ -38,7 +39,8 @@ pub(crate) fn voter(id: usize, directory: u128) -> VoterNode {
 pub(crate) struct Node {
     pub config: Config,
     pub raft: Option<Raft<MemoryLog>>,
-    /// Holds the node's log while the node is stopped. A running node's Raft machine owns the log instead.
+    /// Holds the node's log while the node is stopped. A running node's Raft machine owns the log
+    /// instead.
     pub disk: MemoryLog,
     pub election: Option<ElectionState>,
     pub life: u32,
@@ -59,7 +61,8 @@ impl Node {
     }
 }
 
-/// Identifies the simulated node and incarnation that sent a pending Raft request, with the request's id.
+/// Identifies the simulated node and incarnation that sent a pending Raft request, with the
+/// request's id.
 #[derive(Clone, Copy)]
 struct Caller {
     node: usize,
@@ -110,7 +113,8 @@ impl World {
     ) -> Self {
         let is_static = version == KRaftVersion::V0;
         let first = VoterSet::new((0..voters).map(|id| voter(id, u128::from(!is_static))));
-        let servers = (0..nodes).map(|id| HostPort { host: "host".to_owned(), port: 9000 + id as u16 });
+        let servers =
+            (0..nodes).map(|id| HostPort { host: "host".to_owned(), port: 9000 + id as u16 });
         let node = |id| Node {
             config: Config {
                 bootstrap_servers: servers.clone().collect(),
@@ -157,9 +161,11 @@ impl World {
         }
     }
 
-    /// The index of the running node that is the Raft leader. If several consider themselves the leader, the one with the highest epoch.
+    /// The index of the running node that is the Raft leader. If several consider themselves the
+    /// leader, the one with the highest epoch.
     pub(crate) fn leader(&self) -> Option<usize> {
-        let running = self.nodes.iter().enumerate().filter_map(|(id, node)| Some((id, node.raft.as_ref()?)));
+        let running =
+            self.nodes.iter().enumerate().filter_map(|(id, node)| Some((id, node.raft.as_ref()?)));
         running
             .filter(|(_, raft)| raft.role() == Role::Leader)
             .max_by_key(|(_, raft)| raft.election().epoch)
@@ -170,9 +176,11 @@ impl World {
         let now = self.now();
         let node = &mut self.nodes[id];
         if node.raft.is_none() {
-            let (history, log) = (node.disk.history(&self.static_voters), std::mem::take(&mut node.disk));
-            node.raft =
-                Some(Raft::start(node.config.clone(), log, history, node.election, now).expect("starts"));
+            let (history, log) =
+                (node.disk.history(&self.static_voters), std::mem::take(&mut node.disk));
+            node.raft = Some(
+                Raft::start(node.config.clone(), log, history, node.election, now).expect("starts"),
+            );
             node.deadline_ms = self.now_ms;
             self.step(id, Event::Time);
         }
@@ -190,7 +198,9 @@ impl World {
             let kept = node.disk.durable + self.random.below(2) as i64;
             node.disk.entries.retain(|entry| entry.end.offset.0 <= kept);
         } else {
-            asked.into_values().for_each(|caller| self.respond(id, caller, Err(NoResponse::Refused)));
+            asked
+                .into_values()
+                .for_each(|caller| self.respond(id, caller, Err(NoResponse::Refused)));
         }
     }
 
@@ -214,7 +224,8 @@ impl World {
         self.call(id, |raft, now| raft.upgrade(now, KRaftVersion::V1));
     }
 
-    /// Sends node `id` an AddRaftVoter request for `voter` if `adds` is set, and otherwise a RemoveRaftVoter request.
+    /// Sends node `id` an AddRaftVoter request for `voter` if `adds` is set, and otherwise a
+    /// RemoveRaftVoter request.
     pub(crate) fn change_voter(&mut self, id: usize, voter: usize, adds: bool) {
         let local = &self.nodes[voter].config.local;
         let (voter_id, voter_directory_id) = (local.key.node_id.0, local.key.directory_id);
@@ -237,10 +248,12 @@ impl World {
     /// Replaces the committed part of a node's log with a snapshot.
     pub(crate) fn snapshot(&mut self, id: usize) {
         let Some(raft) = &mut self.nodes[id].raft else { return };
-        let last = raft.log().entries.iter().rfind(|entry| entry.end.offset <= raft.high_watermark());
+        let last =
+            raft.log().entries.iter().rfind(|entry| entry.end.offset <= raft.high_watermark());
         let Some(end) = last.map(|entry| entry.end) else { return };
         let membership = raft.membership_at(end.offset).clone();
-        raft.log_mut().take_snapshot(SnapshotId { end_offset: end.offset, epoch: end.epoch }, &membership);
+        raft.log_mut()
+            .take_snapshot(SnapshotId { end_offset: end.offset, epoch: end.epoch }, &membership);
         self.ledger.snapshot_taken(raft.log());
     }
 
@@ -250,7 +263,8 @@ impl World {
         while self.ledger.broken.is_none() {
             let timers = self.nodes.iter().map(|node| node.deadline_ms.max(node.frozen_until_ms));
             let (timer_ms, id) = timers.zip(0..).min().expect("nodes");
-            let arrival_ms = self.arrivals.first_key_value().map_or(i64::MAX, |((at_ms, _), _)| *at_ms);
+            let arrival_ms =
+                self.arrivals.first_key_value().map_or(i64::MAX, |((at_ms, _), _)| *at_ms);
             let next_ms = timer_ms.min(arrival_ms).max(self.now_ms);
             if next_ms > until_ms {
                 break;
@@ -324,14 +338,19 @@ impl World {
         });
     }
 
-    fn call(&mut self, id: usize, call: impl FnOnce(&mut Raft<MemoryLog>, Now) -> Result<(), ProposalError>) {
+    fn call(
+        &mut self,
+        id: usize,
+        call: impl FnOnce(&mut Raft<MemoryLog>, Now) -> Result<(), ProposalError>,
+    ) {
         let now = self.now();
         let Some(raft) = &mut self.nodes[id].raft else { return };
         let before = (raft.role(), raft.election());
         if let Err(error) = call(raft, now) {
             self.say(id, || format!("refuses: {error:?}"));
         }
-        // Record the node's newly committed records before its actions run: they count even if it crashes before sending anything.
+        // Record the node's newly committed records before its actions run: they count even if it
+        // crashes before sending anything.
         self.ledger.check_commits(&self.nodes, id);
         while let Some(action) = self.nodes[id].raft.as_mut().and_then(Raft::next_action) {
             if self.happens(self.weather.restarts_at_one_action_in) {
@@ -348,7 +367,8 @@ impl World {
         if (role, election) != before {
             let vote = election.voted.filter(|_| role == Role::Unattached);
             self.say(id, || {
-                let vote = vote.map(|key| format!(", votes for {}", key.node_id)).unwrap_or_default();
+                let vote =
+                    vote.map(|key| format!(", votes for {}", key.node_id)).unwrap_or_default();
                 format!("{role:?} in epoch {}{vote}", election.epoch)
             });
         }
@@ -365,8 +385,10 @@ impl World {
         match action {
             Action::PersistElectionState(state) => {
                 let before = node.election.replace(state);
-                self.ledger
-                    .require(before.is_none_or(|before| before.epoch <= state.epoch), "MonotonicEpoch");
+                self.ledger.require(
+                    before.is_none_or(|before| before.epoch <= state.epoch),
+                    "MonotonicEpoch",
+                );
                 raft.step(now, Event::ElectionStatePersisted);
             }
             Action::Sync => {
@@ -401,7 +423,9 @@ impl World {
                     raft.log_mut().begin_at(snapshot, std::mem::take(&mut node.download));
                     self.ledger.snapshot_taken(raft.log());
                     raft.step(now, Event::SnapshotInstalled(raft.log().header()));
-                    self.say(id, || format!("has fetched the snapshot at offset {}", snapshot.end_offset));
+                    self.say(id, || {
+                        format!("has fetched the snapshot at offset {}", snapshot.end_offset)
+                    });
                 }
             }
             Action::Warn(why) => self.say(id, || format!("warns: {why}")),
@@ -414,7 +438,8 @@ impl World {
     }
 
     fn send(&mut self, node: usize, id: RequestId, to: &HostPort, request: Request) {
-        let wants_vote = matches!(&request, Request::Vote(vote) if !vote.topics[0].partitions[0].pre_vote);
+        let wants_vote =
+            matches!(&request, Request::Vote(vote) if !vote.topics[0].partitions[0].pre_vote);
         let caller = Caller { node, life: self.nodes[node].life, id, wants_vote };
         self.nodes[node].unanswered.insert(id);
         self.later(
@@ -422,8 +447,9 @@ impl World {
             node,
             Arrival::Response(caller, Err(NoResponse::Lost)),
         );
-        let listens =
-            |other: &Node| other.config.is_controller && other.config.local.endpoints[0].port == to.port;
+        let listens = |other: &Node| {
+            other.config.is_controller && other.config.local.endpoints[0].port == to.port
+        };
         match self.nodes.iter().position(listens) {
             Some(to) => self.transmit(node, to, Arrival::Request(caller, request)),
             None => self.later(1, node, Arrival::Response(caller, Err(NoResponse::Refused))),
@@ -443,7 +469,11 @@ impl World {
                         on_disk.is_some_and(|key| key.node_id.0 == caller.node as i32),
                         "VoteOnDisk",
                     );
-                    self.ledger.voted(vote.leader_epoch, self.nodes[id].config.local.key, caller.node);
+                    self.ledger.voted(
+                        vote.leader_epoch,
+                        self.nodes[id].config.local.key,
+                        caller.node,
+                    );
                 }
                 return self.respond(id, caller, Ok(response));
             }
@@ -452,7 +482,11 @@ impl World {
             (None, other) => panic!("no caller waits for {other:?}"),
         };
         self.say(id, || {
-            format!("answers {} {}", ErrorCode::from_code(error).name(), message.unwrap_or_default())
+            format!(
+                "answers {} {}",
+                ErrorCode::from_code(error).name(),
+                message.unwrap_or_default()
+            )
         });
     }
 }

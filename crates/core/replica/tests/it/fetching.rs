@@ -1,5 +1,6 @@
-//! A follower of many partitions against a model of the leader's fetch sessions. Seeds choose the changes, lost responses and session
-//! evictions. Each response must cover exactly the partitions that the follower wants.
+//! A follower of many partitions against a model of the leader's fetch sessions. Seeds choose the
+//! changes, lost responses and session evictions. Each response must cover exactly the partitions
+//! that the follower wants.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +16,12 @@ fn id(partition: i32) -> TopicIdPartition {
 }
 
 fn position(epoch: LeaderEpoch, offset: i64) -> Position {
-    Position { leader_epoch: epoch, offset: Offset(offset), last_epoch: epoch, log_start_offset: Offset(0) }
+    Position {
+        leader_epoch: epoch,
+        offset: Offset(offset),
+        last_epoch: epoch,
+        log_start_offset: Offset(0),
+    }
 }
 
 /// A model of the leader's fetch session cache (KIP-227).
@@ -67,14 +73,18 @@ fn play(seed: u64) {
         let partition = id(random.below(5) as i32);
         match random.below(6) {
             0 => drop(followed.remove(&partition)),
-            1 => *followed.entry(partition).or_insert(LeaderEpoch(0)) = LeaderEpoch(random.below(3) as i32),
+            1 => {
+                *followed.entry(partition).or_insert(LeaderEpoch(0)) =
+                    LeaderEpoch(random.below(3) as i32)
+            }
             2 => *ends.entry(partition).or_insert(0) += 1,
             _ => {}
         }
         fetcher.assign(&followed);
         let ready = fetcher.ready(now_ms);
-        let wanted: BTreeMap<_, _> =
-            ready.map(|(id, epoch)| (id, position(epoch, ends.get(&id).copied().unwrap_or(0)))).collect();
+        let wanted: BTreeMap<_, _> = ready
+            .map(|(id, epoch)| (id, position(epoch, ends.get(&id).copied().unwrap_or(0))))
+            .collect();
         let Some(ask) = fetcher.ask(wanted.clone()) else {
             assert!(wanted.is_empty(), "seed {seed}: it does not ask for what it wants");
             continue;
@@ -89,7 +99,8 @@ fn play(seed: u64) {
         } else if fetcher.answered(error, session, now_ms) {
             assert_eq!(about, wanted, "seed {seed}");
             answers += 1;
-            let code = if random.below(4) == 0 { ErrorCode::NotLeaderOrFollower } else { ErrorCode::None };
+            let code =
+                if random.below(4) == 0 { ErrorCode::NotLeaderOrFollower } else { ErrorCode::None };
             if let Some(first) = about.keys().next() {
                 let expected = if code == ErrorCode::None { Step::Append } else { Step::Rest };
                 assert_eq!(fetcher.step(first, code, None, now_ms), expected);
@@ -110,7 +121,10 @@ fn a_partition_backs_off_according_to_its_error() {
     let followed = |epoch| BTreeMap::from([(id(0), LeaderEpoch(epoch))]);
     fetcher.assign(&followed(1));
     let diverging = LogEnd { offset: Offset(3), epoch: LeaderEpoch(0) };
-    assert_eq!(fetcher.step(&id(0), ErrorCode::None, Some(diverging), 0), Step::Truncate(diverging));
+    assert_eq!(
+        fetcher.step(&id(0), ErrorCode::None, Some(diverging), 0),
+        Step::Truncate(diverging)
+    );
     assert_eq!(fetcher.step(&id(0), ErrorCode::OffsetOutOfRange, None, 0), Step::FindOffsets);
     assert_eq!(fetcher.ready(0).count(), 1);
     for ms in [10, 20, 40, 80, BACKOFF_MS, BACKOFF_MS] {
@@ -123,14 +137,20 @@ fn a_partition_backs_off_according_to_its_error() {
     assert_eq!(fetcher.step(&id(0), ErrorCode::FencedLeaderEpoch, None, 0), Step::Rest);
     fetcher.pause(&id(0), 0);
     fetcher.assign(&followed(1));
-    assert_eq!((fetcher.ready(u64::MAX).count(), fetcher.pause_ends_ms()), (0, None), "the metadata are old");
+    assert_eq!(
+        (fetcher.ready(u64::MAX).count(), fetcher.pause_ends_ms()),
+        (0, None),
+        "the metadata are old"
+    );
     fetcher.assign(&followed(2));
     assert_eq!(fetcher.ready(0).collect::<Vec<_>>(), [(id(0), LeaderEpoch(2))]);
 }
 
 #[test]
 fn an_out_of_range_follower_resumes_within_the_leaders_log() {
-    let after = |end, leader_start, leader_end| reset(Offset(end), Offset(leader_start), Offset(leader_end));
+    let after = |end, leader_start, leader_end| {
+        reset(Offset(end), Offset(leader_start), Offset(leader_end))
+    };
     assert_eq!(after(10, 0, 7), Reset::TruncateTo(Offset(7)));
     assert_eq!(after(10, 12, 20), Reset::StartAt(Offset(12)));
     assert_eq!(after(10, 10, 20), Reset::Keep);

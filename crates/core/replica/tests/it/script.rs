@@ -1,7 +1,10 @@
-//! Scripts in `testdata/*.txt`: a command, `----`, and the expected leader state. `UPDATE=1` rewrites the expected output.
+//! Scripts in `testdata/*.txt`: a command, `----`, and the expected leader state. `UPDATE=1`
+//! rewrites the expected output.
 //!
-//! Node 1 leads in epoch 5. Commands: `lead isr=… replicas=… start=… watermark=… min=…`, `append END [HELD]`,
-//! `fetch NODE END MS [START]`, `starts START NODES`, `read OFFSET NODES`, `advance MS`, `propose MS`, `answer NUMBER CODE`, `done NUMBER LEADER_EPOCH PARTITION_EPOCH ISR`, `metadata PARTITION_EPOCH ISR`.
+//! Node 1 leads in epoch 5. Commands: `lead isr=… replicas=… start=… watermark=… min=…`,
+//! `append END [HELD]`, `fetch NODE END MS [START]`, `starts START NODES`, `read OFFSET NODES`,
+//! `advance MS`, `propose MS`, `answer NUMBER CODE`,
+//! `done NUMBER LEADER_EPOCH PARTITION_EPOCH ISR`, `metadata PARTITION_EPOCH ISR`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -21,7 +24,8 @@ fn nodes(text: &str) -> BTreeSet<NodeId> {
 }
 
 fn lead(arguments: &[&str]) -> Leader {
-    let given: BTreeMap<&str, &str> = arguments.iter().filter_map(|pair| pair.split_once('=')).collect();
+    let given: BTreeMap<&str, &str> =
+        arguments.iter().filter_map(|pair| pair.split_once('=')).collect();
     let registration = Registration {
         leader_epoch: EPOCH,
         partition_epoch: 0,
@@ -35,7 +39,8 @@ fn lead(arguments: &[&str]) -> Leader {
 }
 
 fn run(leader: &mut Leader, command: &str, arguments: &[&str]) -> String {
-    let brokers: BTreeMap<NodeId, i64> = (1..=4).map(|id| (NodeId(id), 100 + i64::from(id))).collect();
+    let brokers: BTreeMap<NodeId, i64> =
+        (1..=4).map(|id| (NodeId(id), 100 + i64::from(id))).collect();
     let registration = |epoch: &str, isr: &str, replicas| Registration {
         leader_epoch: EPOCH,
         partition_epoch: number(epoch),

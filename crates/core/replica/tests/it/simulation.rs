@@ -1,10 +1,12 @@
-//! Runs [`World`] with many seeds: the invariants hold, and each planted bug violates the expected invariant.
+//! Runs [`World`] with many seeds: the invariants hold, and each planted bug violates the expected
+//! invariant.
 
 use headwater_base::PlantedBug;
 
 use crate::world::World;
 
-/// The maximum number of random seeds that the simulation tries in order to detect each injected bug; far more than any bug needs.
+/// The maximum number of random seeds that the simulation tries in order to detect each injected
+/// bug; far more than any bug needs.
 const SEARCH: u64 = 20_000;
 
 #[test]

@@ -1,5 +1,6 @@
-//! A model of three replicas and a controller. A seed chooses the order of events, including stale leaders, lagging metadata, delayed
-//! or lost fetches and responses, and disks that are slow or come back empty.
+//! A model of three replicas and a controller. A seed chooses the order of events, including stale
+//! leaders, lagging metadata, delayed or lost fetches and responses, and disks that are slow or
+//! come back empty.
 //!
 //! | invariant | |
 //! |---|---|
@@ -12,7 +13,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, PlantedBug};
 use headwater_replica::{
-    AlterPartitionResult, Leader, LogEnd, Progress, Proposal, Registration, Verdict, truncation_offset,
+    AlterPartitionResult, Leader, LogEnd, Progress, Proposal, Registration, Verdict,
+    truncation_offset,
 };
 
 use crate::random::Random;
@@ -114,7 +116,8 @@ impl World {
         world.elect(&mut random);
         for _ in 0..6 {
             // Each phase uses its own random weights for the kinds of events.
-            let kinds: Vec<usize> = (0..10).flat_map(|kind| vec![kind; [1, 3, 9][random.below(3)]]).collect();
+            let kinds: Vec<usize> =
+                (0..10).flat_map(|kind| vec![kind; [1, 3, 9][random.below(3)]]).collect();
             for _ in 0..150 {
                 world.step(kinds[random.below(kinds.len())], random.of(&all), &mut random)?;
             }
@@ -150,9 +153,9 @@ impl World {
         }
         self.advance(id)?;
         let has_all = |node: &Node| {
-            self.committed
-                .last()
-                .is_none_or(|last| node.log[..node.synced].get(self.committed.len() - 1) == Some(last))
+            self.committed.last().is_none_or(|last| {
+                node.log[..node.synced].get(self.committed.len() - 1) == Some(last)
+            })
         };
         require(
             "in_sync_have_committed",
@@ -185,7 +188,8 @@ impl World {
         self.metadata.last().expect("the first version")
     }
 
-    /// Appends a copy of the latest controller metadata with the next partition epoch, and returns it for the caller to modify.
+    /// Appends a copy of the latest controller metadata with the next partition epoch, and returns
+    /// it for the caller to modify.
     fn change(&mut self) -> &mut Metadata {
         let mut next = self.newest().clone();
         next.registration.partition_epoch += 1;
@@ -206,7 +210,8 @@ impl World {
         next.registration.leader_epoch.0 += 1;
     }
 
-    /// A broker registers again with an empty disk. The partition epoch is unchanged if the broker was not in the ISR.
+    /// A broker registers again with an empty disk. The partition epoch is unchanged if the broker
+    /// was not in the ISR.
     fn lose_disk(&mut self, id: NodeId, random: &mut Random) {
         if self.newest().registration.isr.iter().all(|other| *other == id) {
             return;
@@ -222,7 +227,8 @@ impl World {
         self.nodes.insert(id, Node { heard: self.metadata.len() - 1, ..Node::default() });
     }
 
-    /// Makes the simulated node `id` catch up on at most `versions` partition metadata updates in one step.
+    /// Makes the simulated node `id` catch up on at most `versions` partition metadata updates in
+    /// one step.
     fn hear(&mut self, id: NodeId, versions: usize) {
         let node = self.nodes.get_mut(&id).expect("a node");
         let before = &self.metadata[node.heard].registration;
@@ -232,8 +238,13 @@ impl World {
             node.proposals.clear();
             node.answers.clear();
             node.leads = (*leader == id).then(|| {
-                let mut leader =
-                    Leader::new(id, registration.clone(), node.end(), node.high_watermark, self.now_ms);
+                let mut leader = Leader::new(
+                    id,
+                    registration.clone(),
+                    node.end(),
+                    node.high_watermark,
+                    self.now_ms,
+                );
                 leader.configure(100, self.min_insync);
                 leader.plant(self.planted);
                 leader
@@ -270,23 +281,29 @@ impl World {
             log_start_offset: Offset::ZERO,
             end_offset: follower.end(),
         };
-        let fetch = Fetch { from: id, to: known.leader, epoch: known.registration.leader_epoch, progress };
+        let fetch =
+            Fetch { from: id, to: known.leader, epoch: known.registration.leader_epoch, progress };
         let ours = follower.end_of_epoch(fetch.epoch);
-        let Some(high_watermark) = self.leader_for(fetch).map(|leader| leader.high_watermark()) else {
+        let Some(high_watermark) = self.leader_for(fetch).map(|leader| leader.high_watermark())
+        else {
             return;
         };
         self.sync(id);
         let theirs = self.nodes[&fetch.to].end_of_epoch(ours.epoch);
         if theirs.epoch != ours.epoch || theirs.offset < ours.offset {
             let (follower, _) = self.node(id);
-            follower.synced = truncation_offset(Some(follower.end_of_epoch(theirs.epoch)), theirs).0 as usize;
+            follower.synced =
+                truncation_offset(Some(follower.end_of_epoch(theirs.epoch)), theirs).0 as usize;
             follower.log.truncate(follower.synced);
         } else if is_late {
             self.late.push(fetch);
         } else {
             self.arrive(fetch);
-            let records: Vec<Record> =
-                self.nodes[&fetch.to].log[ours.offset.0 as usize..].iter().take(most).copied().collect();
+            let records: Vec<Record> = self.nodes[&fetch.to].log[ours.offset.0 as usize..]
+                .iter()
+                .take(most)
+                .copied()
+                .collect();
             let (follower, _) = self.node(id);
             follower.log.extend(records);
             follower.high_watermark = high_watermark.min(ours.offset);
@@ -296,7 +313,9 @@ impl World {
     /// The leader that serves a fetch.
     fn leader_for(&mut self, fetch: Fetch) -> Option<&mut Leader> {
         let node = self.nodes.get_mut(&fetch.to).filter(|_| fetch.to != fetch.from)?;
-        node.leads.as_mut().filter(|_| self.metadata[node.heard].registration.leader_epoch == fetch.epoch)
+        node.leads
+            .as_mut()
+            .filter(|_| self.metadata[node.heard].registration.leader_epoch == fetch.epoch)
     }
 
     fn arrive(&mut self, fetch: Fetch) {
@@ -326,11 +345,12 @@ impl World {
     fn propose(&mut self, id: NodeId) {
         let now_ms = self.now_ms;
         let (node, known) = self.node(id);
-        node.proposals.extend(node.leads.as_mut().and_then(|leader| leader.propose(&known.brokers, now_ms)));
+        node.proposals
+            .extend(node.leads.as_mut().and_then(|leader| leader.propose(&known.brokers, now_ms)));
     }
 
-    /// Simulates the controller handling this leader's next AlterPartition request. `is_fenced` treats a broker in the proposed ISR as
-    /// fenced.
+    /// Simulates the controller handling this leader's next AlterPartition request. `is_fenced`
+    /// treats a broker in the proposed ISR as fenced.
     fn decide(&mut self, id: NodeId, is_fenced: bool) {
         let (node, known) = self.node(id);
         let leader_epoch = known.registration.leader_epoch;
@@ -340,7 +360,9 @@ impl World {
             AlterPartitionResult::Refused(ErrorCode::FencedLeaderEpoch)
         } else if proposal.partition_epoch != registration.partition_epoch {
             AlterPartitionResult::Refused(ErrorCode::InvalidUpdateVersion)
-        } else if is_fenced || proposal.isr.iter().any(|(id, epoch)| ![-1, brokers[id]].contains(epoch)) {
+        } else if is_fenced
+            || proposal.isr.iter().any(|(id, epoch)| ![-1, brokers[id]].contains(epoch))
+        {
             AlterPartitionResult::Refused(ErrorCode::IneligibleReplica)
         } else {
             let next = &mut self.change().registration;
@@ -356,11 +378,15 @@ impl World {
 
     fn answer(&mut self, id: NodeId, is_lost: bool) {
         let (node, _) = self.node(id);
-        let (Some(leader), Some((proposal, answer))) = (&mut node.leads, node.answers.pop_front()) else {
+        let (Some(leader), Some((proposal, answer))) = (&mut node.leads, node.answers.pop_front())
+        else {
             return;
         };
-        let answer =
-            if is_lost { AlterPartitionResult::Refused(ErrorCode::NetworkException) } else { answer };
+        let answer = if is_lost {
+            AlterPartitionResult::Refused(ErrorCode::NetworkException)
+        } else {
+            answer
+        };
         if leader.answered(proposal.number, answer) == Verdict::Retry {
             node.proposals.push_back(proposal);
         }

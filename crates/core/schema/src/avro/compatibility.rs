@@ -1,8 +1,9 @@
-//! Avro's schema resolution as a check: can every value of the writer's schema be read with the reader's?
+//! Avro's schema resolution as a check: can every value of the writer's schema be read with the
+//! reader's?
 //!
-//! Kinds and paths are those of `SchemaCompatibility` in Apache Avro. A path is a JSON pointer into the reader's
-//! schema, except that the index of a union's branch is the writer's. A pair of named types is compared once, and
-//! its findings keep the path of that first comparison.
+//! Kinds and paths are those of `SchemaCompatibility` in Apache Avro. A path is a JSON pointer into
+//! the reader's schema, except that the index of a union's branch is the writer's. A pair of named
+//! types is compared once, and its findings keep the path of that first comparison.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -25,7 +26,8 @@ pub(crate) fn incompatibilities(
 
 type Findings = Vec<Rc<Incompatibility>>;
 
-/// The location in the reader's schema that the compatibility check is comparing: its path and innermost field.
+/// The location in the reader's schema that the compatibility check is comparing: its path and
+/// innermost field.
 #[derive(Clone, Copy)]
 struct Place<'a> {
     path: &'a str,
@@ -36,7 +38,9 @@ struct Place<'a> {
 impl Place<'_> {
     fn subject(&self) -> String {
         match self.field {
-            Some((field, record)) => format!("The field {} of {}", Quoted(&field.name), record.describe()),
+            Some((field, record)) => {
+                format!("The field {} of {}", Quoted(&field.name), record.describe())
+            }
             None => "The top-level type".to_owned(),
         }
     }
@@ -45,17 +49,22 @@ impl Place<'_> {
 struct Comparison<'a> {
     reader: &'a AvroSchema,
     writer: &'a AvroSchema,
-    /// The incompatibilities found for each pair of reader and writer types. A pair that is still being compared counts as compatible,
-    /// which prevents infinite recursion on recursive types.
+    /// The incompatibilities found for each pair of reader and writer types. A pair that is still
+    /// being compared counts as compatible, which prevents infinite recursion on recursive types.
     compared: BTreeMap<(NodeId, NodeId), Findings>,
     budget: Budget,
 }
 
 impl<'a> Comparison<'a> {
-    fn compare(&mut self, reader: NodeId, writer: NodeId, place: Place<'_>) -> Result<Findings, Exhausted> {
+    fn compare(
+        &mut self,
+        reader: NodeId,
+        writer: NodeId,
+        place: Place<'_>,
+    ) -> Result<Findings, Exhausted> {
         // Cache results only for named types, because no other type can be visited twice.
-        let is_shared =
-            self.reader.nodes[reader].naming.is_some() || self.writer.nodes[writer].naming.is_some();
+        let is_shared = self.reader.nodes[reader].naming.is_some()
+            || self.writer.nodes[writer].naming.is_some();
         if is_shared {
             if let Some(findings) = self.compared.get(&(reader, writer)) {
                 self.budget.spend(1 + findings.len())?;
@@ -99,7 +108,9 @@ impl<'a> Comparison<'a> {
                     findings.extend(self.find_branch(candidates, *branch, place)?);
                 }
             }
-            (Shape::Union(candidates), _) => findings.extend(self.find_branch(candidates, writer_id, place)?),
+            (Shape::Union(candidates), _) => {
+                findings.extend(self.find_branch(candidates, writer_id, place)?)
+            }
             (_, Shape::Union(branches)) => {
                 for (index, branch) in branches.iter().enumerate() {
                     findings.extend(self.compare_below(index, reader_id, *branch, place)?);
@@ -131,8 +142,8 @@ impl<'a> Comparison<'a> {
         Ok(findings)
     }
 
-    /// Prepares an incompatibility to be stored in the result. Its size counts toward the compatibility check's work limit, which bounds
-    /// memory use.
+    /// Prepares an incompatibility to be stored in the result. Its size counts toward the
+    /// compatibility check's work limit, which bounds memory use.
     fn keep(&mut self, mut finding: Incompatibility) -> Result<Rc<Incompatibility>, Exhausted> {
         self.budget.spend(finding.cost())?;
         if finding.path.is_empty() {
@@ -166,16 +177,19 @@ impl<'a> Comparison<'a> {
         self.keep(missing_branch(writer, closest.as_deref(), place)).map(Some)
     }
 
-    /// Whether the reader's and writer's type names match. Names are compared without namespaces, and aliases with them. Unnamed types
-    /// always match.
+    /// Whether the reader's and writer's type names match. Names are compared without namespaces,
+    /// and aliases with them. Unnamed types always match.
     fn names_match(&mut self, reader: &Node, writer: &Node) -> Result<bool, Exhausted> {
         let (Some(reader), Some(writer)) = (&reader.naming, &writer.naming) else {
             return self.budget.spend(1).map(|()| true);
         };
-        self.budget.spend_on_text(reader.name.0.len() + writer.name.0.len() * (1 + reader.aliases.len()))?;
-        // Do not match a null-namespace writer type against the aliases of a namespaced reader type, because the stored schema text
-        // cannot express such an alias.
-        let can_be_alias = reader.name.namespace().is_empty() || !writer.name.namespace().is_empty();
+        self.budget.spend_on_text(
+            reader.name.0.len() + writer.name.0.len() * (1 + reader.aliases.len()),
+        )?;
+        // Do not match a null-namespace writer type against the aliases of a namespaced reader
+        // type, because the stored schema text cannot express such an alias.
+        let can_be_alias =
+            reader.name.namespace().is_empty() || !writer.name.namespace().is_empty();
         Ok(reader.name.simple() == writer.name.simple()
             || can_be_alias && reader.aliases.contains(&writer.name))
     }
@@ -193,7 +207,9 @@ impl<'a> Comparison<'a> {
         let finding = Incompatibility::new(
             "NAME_MISMATCH",
             format!("{}/name", place.path),
-            format!("{subject} uses {ours} in the {READER} schema but {theirs} in the {WRITER} schema"),
+            format!(
+                "{subject} uses {ours} in the {READER} schema but {theirs} in the {WRITER} schema"
+            ),
             format!(
                 "Keep the name, or add {} to the aliases in the {READER} schema",
                 Quoted(writer.branch_name())
@@ -219,8 +235,9 @@ impl<'a> Comparison<'a> {
         let finding = match matches[..] {
             [written] => return self.compare_below("type", field.node, written.node, place),
             [] if field.default.is_some() => return Ok(Findings::new()),
-            // The writer schema lacks this field, and only the field's enum type has a default. Report TYPE_MISMATCH instead of a missing
-            // default, because in this case Apache Avro compares the enum with the writer's record.
+            // The writer schema lacks this field, and only the field's enum type has a default.
+            // Report TYPE_MISMATCH instead of a missing default, because in this case Apache Avro
+            // compares the enum with the writer's record.
             [] if is_enum_with_default => {
                 let mismatch = self.compare_below("type", field.node, writer_id, place)?;
                 let path = mismatch.first().map_or_else(String::new, |it| it.path.clone());
@@ -244,29 +261,39 @@ impl<'a> Comparison<'a> {
         place: Place<'_>,
     ) -> Result<Option<Rc<Incompatibility>>, Exhausted> {
         let finding = match (&reader.shape, &writer.shape) {
-            (Shape::Enum { symbols: known, default: None }, Shape::Enum { symbols: written, .. }) => {
-                known.iter().chain(written).try_for_each(|symbol| self.budget.spend_on_text(symbol.len()))?;
+            (
+                Shape::Enum { symbols: known, default: None },
+                Shape::Enum { symbols: written, .. },
+            ) => {
+                known
+                    .iter()
+                    .chain(written)
+                    .try_for_each(|symbol| self.budget.spend_on_text(symbol.len()))?;
                 let known: BTreeSet<_> = known.iter().collect();
                 let missing: Vec<&str> =
                     written.iter().filter(|it| !known.contains(it)).map(String::as_str).collect();
                 (!missing.is_empty()).then(|| missing_symbols(reader, &missing, place))
             }
-            (Shape::Fixed(ours), Shape::Fixed(theirs)) if ours != theirs => Some(Incompatibility::new(
-                "FIXED_SIZE_MISMATCH",
-                format!("{}/size", place.path),
-                format!(
-                    "The {} has {ours} bytes in the {READER} schema but {theirs} in the {WRITER} schema",
-                    reader.describe()
-                ),
-                "Keep the size, and add a new field with a default for values of another size",
-            )),
+            (Shape::Fixed(ours), Shape::Fixed(theirs)) if ours != theirs => {
+                Some(Incompatibility::new(
+                    "FIXED_SIZE_MISMATCH",
+                    format!("{}/size", place.path),
+                    format!(
+                        "The {} has {ours} bytes in the {READER} schema but {theirs} in the \
+                         {WRITER} schema",
+                        reader.describe()
+                    ),
+                    "Keep the size, and add a new field with a default for values of another size",
+                ))
+            }
             _ => None,
         };
         finding.map(|finding| self.keep(finding)).transpose()
     }
 }
 
-/// Whether Avro can read the primitive type `writer` as `reader`, because they are equal or type promotion allows it.
+/// Whether Avro can read the primitive type `writer` as `reader`, because they are equal or type
+/// promotion allows it.
 pub(super) fn reads(reader: Primitive, writer: Primitive) -> bool {
     use Primitive::{Bytes, Double, Float, Int, Long, String};
     reader == writer
@@ -286,30 +313,39 @@ fn type_mismatch(reader: &Node, writer: &Node, place: Place<'_>) -> Incompatibil
         "TYPE_MISMATCH",
         place.path,
         format!(
-            "{subject} has the type {ours} in the {READER} schema, which cannot read {theirs} of the {WRITER} schema"
+            "{subject} has the type {ours} in the {READER} schema, which cannot read {theirs} of \
+             the {WRITER} schema"
         ),
         format!(
-            "Keep the type, use a union that includes {theirs} in the {READER} schema, or add a field with a new name \
-             and a default"
+            "Keep the type, use a union that includes {theirs} in the {READER} schema, or add a \
+             field with a new name and a default"
         ),
     )
 }
 
-/// The incompatibility for a writer's type that no union branch can read. `cause` explains why the branch with the same type and name
-/// does not match, if there is one.
-fn missing_branch(writer: &Node, cause: Option<&Incompatibility>, place: Place<'_>) -> Incompatibility {
+/// The incompatibility for a writer's type that no union branch can read. `cause` explains why the
+/// branch with the same type and name does not match, if there is one.
+fn missing_branch(
+    writer: &Node,
+    cause: Option<&Incompatibility>,
+    place: Place<'_>,
+) -> Incompatibility {
     const KIND: &str = "MISSING_UNION_BRANCH";
     if let Some(cause) = cause.filter(|cause| cause.kind == KIND) {
         return Incompatibility { path: place.path.to_owned(), ..cause.clone() };
     }
     let (subject, theirs) = (place.subject(), writer.describe());
     let problem = format!(
-        "{subject} has a union in the {READER} schema with no branch that reads {theirs} of the {WRITER} schema"
+        "{subject} has a union in the {READER} schema with no branch that reads {theirs} of the \
+         {WRITER} schema"
     );
     match cause {
-        Some(cause) => {
-            Incompatibility::new(KIND, place.path, format!("{problem}. {}", cause.problem), &cause.remedy)
-        }
+        Some(cause) => Incompatibility::new(
+            KIND,
+            place.path,
+            format!("{problem}. {}", cause.problem),
+            &cause.remedy,
+        ),
         None => Incompatibility::new(
             KIND,
             place.path,
@@ -324,13 +360,14 @@ fn missing_default(writer: &Node, place: Place<'_>) -> Incompatibility {
         "READER_FIELD_MISSING_DEFAULT_VALUE",
         place.path,
         format!(
-            "{} has no default in the {READER} schema, and {} of the {WRITER} schema does not have this field",
+            "{} has no default in the {READER} schema, and {} of the {WRITER} schema does not have \
+             this field",
             place.subject(),
             writer.describe(),
         ),
         format!(
-            "A field can be added or removed only if it has a default: give it one in the {READER} schema, or an alias \
-             if it was renamed"
+            "A field can be added or removed only if it has a default: give it one in the {READER} \
+             schema, or an alias if it was renamed"
         ),
     )
 }
@@ -359,7 +396,8 @@ fn missing_symbols(reader: &Node, missing: &[&str], place: Place<'_>) -> Incompa
             Quoted(&missing.join(", ")),
         ),
         format!(
-            "Use the same symbols in both schemas, or give the enum a default symbol in the {READER} schema"
+            "Use the same symbols in both schemas, or give the enum a default symbol in the \
+             {READER} schema"
         ),
     )
 }

@@ -1,7 +1,7 @@
 //! Avro schemas, with the behaviour of Apache Avro 1.12 for Java, which Confluent's registry uses.
 //!
-//! A parsed Avro schema is a graph of type nodes, stored in one vector. A named type has a single node however often it is used; any
-//! other type has one node per occurrence.
+//! A parsed Avro schema is a graph of type nodes, stored in one vector. A named type has a single
+//! node however often it is used; any other type has one node per occurrence.
 
 mod compatibility;
 mod outline;
@@ -31,11 +31,11 @@ type NodeId = usize;
 pub(crate) struct AvroSchema {
     nodes: Vec<Node>,
     root: NodeId,
-    /// The top-level types of the referenced schemas. The schema text that the registry stores has only their names, not their
-    /// definitions.
+    /// The top-level types of the referenced schemas. The schema text that the registry stores has
+    /// only their names, not their definitions.
     referenced: BTreeSet<NodeId>,
-    /// A recursive record type that Avro 1.12 cannot resolve, although older versions could: it is in the null namespace, and a nested
-    /// type in another namespace refers to it.
+    /// A recursive record type that Avro 1.12 cannot resolve, although older versions could: it is
+    /// in the null namespace, and a nested type in another namespace refers to it.
     unresolvable: Option<NodeId>,
 }
 
@@ -133,7 +133,8 @@ impl Primitive {
 }
 
 impl Name {
-    /// Builds an Avro full name. `namespace` is used only if `name` has no dot; an empty one means the null namespace.
+    /// Builds an Avro full name. `namespace` is used only if `name` has no dot; an empty one means
+    /// the null namespace.
     fn new(name: &str, namespace: &str) -> Self {
         let (namespace, name) = name.rsplit_once('.').unwrap_or((namespace, name));
         Self(if namespace.is_empty() { name.to_owned() } else { format!("{namespace}.{name}") })

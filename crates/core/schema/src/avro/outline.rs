@@ -27,29 +27,34 @@ fn walk(schema: &AvroSchema, id: NodeId, outliner: &mut Outliner) -> Option<Valu
             Shape::Primitive(_) => zero(),
             Shape::Fixed(size) => Value::String("0".repeat(*size.min(&MAX_FIXED_BYTES))),
             Shape::Enum { symbols, .. } => symbols.first()?.as_str().into(),
-            Shape::Array(items) => Value::Array(walk(schema, *items, outliner).into_iter().collect()),
-            Shape::Map(values) => {
-                Value::Object(walk(schema, *values, outliner).map(|it| ("key", it)).into_iter().collect())
+            Shape::Array(items) => {
+                Value::Array(walk(schema, *items, outliner).into_iter().collect())
             }
+            Shape::Map(values) => Value::Object(
+                walk(schema, *values, outliner).map(|it| ("key", it)).into_iter().collect(),
+            ),
             Shape::Union(branches) => {
                 let shown = branches.iter().take(MAX_SHOWN).enumerate();
-                let examples: Vec<_> =
-                    shown.filter_map(|(index, id)| Some((index, walk(schema, *id, outliner)?))).collect();
+                let examples: Vec<_> = shown
+                    .filter_map(|(index, id)| Some((index, walk(schema, *id, outliner)?)))
+                    .collect();
                 let (index, example) =
                     examples.into_iter().min_by_key(|(_, example)| *example == Value::Null)?;
                 if schema.may_need_name(branches, index)
                     && needs_name(schema, branches, index, &example, &mut Budget::for_record(0, 0))
                 {
                     Value::Object(
-                        [(schema.nodes[branches[index]].branch_name(), example)].into_iter().collect(),
+                        [(schema.nodes[branches[index]].branch_name(), example)]
+                            .into_iter()
+                            .collect(),
                     )
                 } else {
                     example
                 }
             }
-            Shape::Record(record) => {
-                Value::Object(record.fields.iter().map_while(|it| field(schema, it, outliner)).collect())
-            }
+            Shape::Record(record) => Value::Object(
+                record.fields.iter().map_while(|it| field(schema, it, outliner)).collect(),
+            ),
         })
     })
 }

@@ -1,5 +1,5 @@
-//! Parses an Avro schema's JSON into a graph of types. Illegal names and defaults are accepted here, because old registries stored
-//! them.
+//! Parses an Avro schema's JSON into a graph of types. Illegal names and defaults are accepted
+//! here, because old registries stored them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,11 +11,24 @@ use crate::parameters::Dependency;
 use crate::value::number::{java_double, through_double};
 use crate::value::{self, Object, Value};
 
-const TYPE_ATTRIBUTES: &[&str] =
-    &["type", "name", "namespace", "doc", "aliases", "fields", "symbols", "items", "values", "size"];
+const TYPE_ATTRIBUTES: &[&str] = &[
+    "type",
+    "name",
+    "namespace",
+    "doc",
+    "aliases",
+    "fields",
+    "symbols",
+    "items",
+    "values",
+    "size",
+];
 const FIELD_ATTRIBUTES: &[&str] = &["name", "type", "doc", "default", "order", "aliases"];
 
-pub(crate) fn parse(text: &str, dependencies: &[Dependency<'_>]) -> Result<AvroSchema, SchemaError> {
+pub(crate) fn parse(
+    text: &str,
+    dependencies: &[Dependency<'_>],
+) -> Result<AvroSchema, SchemaError> {
     let mut parser = Parser {
         nodes: Vec::new(),
         by_name: BTreeMap::new(),
@@ -43,7 +56,8 @@ struct Parser {
     /// The stack of Avro record types whose first definition is still being parsed.
     open: Vec<NodeId>,
     unresolvable: Option<NodeId>,
-    /// Repeated definitions of named Avro types. Each is compared with the type's first definition after that has been fully parsed.
+    /// Repeated definitions of named Avro types. Each is compared with the type's first definition
+    /// after that has been fully parsed.
     redefinitions: Vec<(NodeId, Node)>,
     name_bytes: Budget,
 }
@@ -62,7 +76,9 @@ impl Parser {
         for (id, second) in std::mem::take(&mut self.redefinitions) {
             if !self.same_definition(&self.nodes[id], &second) {
                 let name = Quoted(second.branch_name());
-                return Err(SchemaError::invalid(format!("The type {name} has two different definitions")));
+                return Err(SchemaError::invalid(format!(
+                    "The type {name} has two different definitions"
+                )));
             }
         }
         Ok(root)
@@ -75,17 +91,22 @@ impl Parser {
             Value::Array(branches) => return self.union(branches, namespace),
             other => {
                 let found = other.to_string();
-                return Err(SchemaError::invalid(format!("Expected an Avro type, found {}", Quoted(&found))));
+                return Err(SchemaError::invalid(format!(
+                    "Expected an Avro type, found {}",
+                    Quoted(&found)
+                )));
             }
         };
         let shape = match required(object, "A type", "type", "a string", Value::as_str)? {
-            kind @ ("record" | "error" | "enum" | "fixed") => return self.named(kind, object, namespace),
-            "array" => {
-                Shape::Array(self.schema(required(object, "An array", "items", "a type", Some)?, namespace)?)
+            kind @ ("record" | "error" | "enum" | "fixed") => {
+                return self.named(kind, object, namespace);
             }
-            "map" => {
-                Shape::Map(self.schema(required(object, "A map", "values", "a type", Some)?, namespace)?)
-            }
+            "array" => Shape::Array(
+                self.schema(required(object, "An array", "items", "a type", Some)?, namespace)?,
+            ),
+            "map" => Shape::Map(
+                self.schema(required(object, "A map", "values", "a type", Some)?, namespace)?,
+            ),
             name => match Primitive::from_name(name) {
                 Some(primitive) => Shape::Primitive(primitive),
                 None => return self.type_by_name(name, namespace),
@@ -105,30 +126,35 @@ impl Parser {
         Ok(name)
     }
 
-    /// Returns the node of a named type, adding an unresolved node if the name has not been seen yet.
+    /// Returns the node of a named type, adding an unresolved node if the name has not been seen
+    /// yet.
     fn declare(&mut self, name: &Name) -> NodeId {
         if let Some(id) = self.by_name.get(name) {
             return *id;
         }
         let id = self.add(Shape::Record(Record::default()), Object::default());
-        self.nodes[id].naming = Some(Box::new(Naming { name: name.clone(), doc: None, aliases: Vec::new() }));
+        self.nodes[id].naming =
+            Some(Box::new(Naming { name: name.clone(), doc: None, aliases: Vec::new() }));
         self.by_name.insert(name.clone(), id);
         self.undefined.insert(id);
         id
     }
 
-    /// Resolves a type name. An unqualified name is looked up in the enclosing namespace, then in the null namespace.
+    /// Resolves a type name. An unqualified name is looked up in the enclosing namespace, then in
+    /// the null namespace.
     fn type_by_name(&mut self, name: &str, namespace: &str) -> Result<NodeId, SchemaError> {
         if let Some(primitive) = Primitive::from_name(name) {
             return Ok(self.add(Shape::Primitive(primitive), Object::default()));
         }
         let qualified = self.name(name, namespace)?;
-        let defined = |name: &Name| self.by_name.get(name).copied().filter(|id| !self.undefined.contains(id));
+        let defined =
+            |name: &Name| self.by_name.get(name).copied().filter(|id| !self.undefined.contains(id));
         if let Some(id) = defined(&qualified) {
             return Ok(id);
         }
         let in_null_namespace = defined(&Name::new(name, ""));
-        self.unresolvable = self.unresolvable.or(in_null_namespace.filter(|id| self.open.contains(id)));
+        self.unresolvable =
+            self.unresolvable.or(in_null_namespace.filter(|id| self.open.contains(id)));
         Ok(in_null_namespace.unwrap_or_else(|| self.declare(&qualified)))
     }
 
@@ -144,12 +170,20 @@ impl Parser {
         if let Some(name) =
             ids.iter().map(|id| self.nodes[*id].branch_name()).find(|name| !seen.insert(*name))
         {
-            return Err(SchemaError::invalid(format!("A union has the type {} twice", Quoted(name))));
+            return Err(SchemaError::invalid(format!(
+                "A union has the type {} twice",
+                Quoted(name)
+            )));
         }
         Ok(self.add(Shape::Union(ids), Object::default()))
     }
 
-    fn named(&mut self, kind: &str, object: &Object, namespace: &str) -> Result<NodeId, SchemaError> {
+    fn named(
+        &mut self,
+        kind: &str,
+        object: &Object,
+        namespace: &str,
+    ) -> Result<NodeId, SchemaError> {
         let (owner, naming) = self.naming(kind, object, namespace)?;
         let id = self.declare(&naming.name);
         let is_first = self.undefined.remove(&id);
@@ -162,8 +196,9 @@ impl Parser {
             }
             _ => self.record(object, &owner, naming.name.namespace(), kind == "error")?,
         };
-        let properties =
-            properties(object, |name| TYPE_ATTRIBUTES.contains(&name) || kind == "enum" && name == "default");
+        let properties = properties(object, |name| {
+            TYPE_ATTRIBUTES.contains(&name) || kind == "enum" && name == "default"
+        });
         let node = Node { shape, naming: Some(naming), properties };
         if is_first {
             self.open.pop();
@@ -174,7 +209,8 @@ impl Parser {
         Ok(id)
     }
 
-    /// Parses the name and aliases of a named type. Also returns a description of the type for error messages.
+    /// Parses the name and aliases of a named type. Also returns a description of the type for
+    /// error messages.
     fn naming(
         &mut self,
         kind: &str,
@@ -188,7 +224,10 @@ impl Parser {
             return Err(SchemaError::invalid(format!("{owner} has the name of a primitive type")));
         }
         let aliases = aliases(object, &owner, |alias| self.name(alias, name.namespace()))?;
-        Ok((owner, Box::new(Naming { name, doc: object.get_str("doc").map(str::to_owned), aliases })))
+        Ok((
+            owner,
+            Box::new(Naming { name, doc: object.get_str("doc").map(str::to_owned), aliases }),
+        ))
     }
 
     fn record(
@@ -201,21 +240,32 @@ impl Parser {
         let mut record = Record { is_error, ..Record::default() };
         for field in required(object, owner, "fields", "an array", Value::as_array)? {
             let named = field.as_object().and_then(|field| Some((field, field.get_str("name")?)));
-            let (field, name) =
-                named.ok_or_else(|| SchemaError::invalid(format!("{owner} has a field without a name")))?;
+            let (field, name) = named.ok_or_else(|| {
+                SchemaError::invalid(format!("{owner} has a field without a name"))
+            })?;
             if record.positions.insert(name.to_owned(), record.fields.len()).is_some() {
-                return Err(SchemaError::invalid(format!("{owner} has the field {} twice", Quoted(name))));
+                return Err(SchemaError::invalid(format!(
+                    "{owner} has the field {} twice",
+                    Quoted(name)
+                )));
             }
             record.fields.push(self.field(field, name, namespace)?);
         }
         Ok(Shape::Record(record))
     }
 
-    fn field(&mut self, object: &Object, name: &str, namespace: &str) -> Result<Field, SchemaError> {
+    fn field(
+        &mut self,
+        object: &Object,
+        name: &str,
+        namespace: &str,
+    ) -> Result<Field, SchemaError> {
         let owner = format!("The field {}", Quoted(name));
         let node = self.schema(required(object, &owner, "type", "a type", Some)?, namespace)?;
-        let is_floating =
-            matches!(self.nodes[node].shape, Shape::Primitive(Primitive::Float | Primitive::Double));
+        let is_floating = matches!(
+            self.nodes[node].shape,
+            Shape::Primitive(Primitive::Float | Primitive::Double)
+        );
         let default = object.get("default").map(|default| {
             let number = default.as_str().filter(|_| is_floating).and_then(parse_java_double);
             number.map_or_else(|| default.clone(), java_double)
@@ -231,24 +281,32 @@ impl Parser {
         })
     }
 
-    /// Whether two definitions of a named type agree. Docs, aliases and the default of an enum may differ.
+    /// Whether two definitions of a named type agree. Docs, aliases and the default of an enum may
+    /// differ.
     fn same_definition(&self, a: &Node, b: &Node) -> bool {
         let same_type = |a: &NodeId, b: &NodeId| {
             let (left, right) = (&self.nodes[*a], &self.nodes[*b]);
-            a == b || left.naming.is_none() && right.naming.is_none() && self.same_definition(left, right)
+            a == b
+                || left.naming.is_none()
+                    && right.naming.is_none()
+                    && self.same_definition(left, right)
         };
         let same_field = |(a, b): (&Field, &Field)| {
-            (&a.name, &a.default, a.order, &a.properties) == (&b.name, &b.default, b.order, &b.properties)
+            (&a.name, &a.default, a.order, &a.properties)
+                == (&b.name, &b.default, b.order, &b.properties)
                 && same_type(&a.node, &b.node)
         };
         a.properties == b.properties
             && match (&a.shape, &b.shape) {
-                (Shape::Array(a), Shape::Array(b)) | (Shape::Map(a), Shape::Map(b)) => same_type(a, b),
+                (Shape::Array(a), Shape::Array(b)) | (Shape::Map(a), Shape::Map(b)) => {
+                    same_type(a, b)
+                }
                 (Shape::Union(a), Shape::Union(b)) => {
                     a.len() == b.len() && a.iter().zip(b).all(|(a, b)| same_type(a, b))
                 }
                 (Shape::Record(a), Shape::Record(b)) => {
-                    a.fields.len() == b.fields.len() && a.fields.iter().zip(&b.fields).all(same_field)
+                    a.fields.len() == b.fields.len()
+                        && a.fields.iter().zip(&b.fields).all(same_field)
                 }
                 (Shape::Enum { symbols: a, .. }, Shape::Enum { symbols: b, .. }) => a == b,
                 (a, b) => a == b,
@@ -263,8 +321,9 @@ fn required<'a, T>(
     expected: &str,
     read: impl Fn(&'a Value) -> Option<T>,
 ) -> Result<T, SchemaError> {
-    let missing =
-        || SchemaError::invalid(format!("{owner} needs the attribute '{attribute}' with {expected}"));
+    let missing = || {
+        SchemaError::invalid(format!("{owner} needs the attribute '{attribute}' with {expected}"))
+    };
     object.get(attribute).and_then(read).ok_or_else(missing)
 }
 
@@ -273,7 +332,11 @@ fn strings(json: &Value) -> Option<Vec<&str>> {
 }
 
 fn properties(object: &Object, is_defined: impl Fn(&str) -> bool) -> Object {
-    object.iter().filter(|(name, _)| !is_defined(name)).map(|(name, value)| (name, value.clone())).collect()
+    object
+        .iter()
+        .filter(|(name, _)| !is_defined(name))
+        .map(|(name, value)| (name, value.clone()))
+        .collect()
 }
 
 /// The aliases in the order written, each once.
@@ -293,7 +356,11 @@ fn aliases<T: Clone + Ord>(
 }
 
 fn order(field: &Object, owner: &str) -> Result<Option<&'static str>, SchemaError> {
-    match field.get("order").map(|order| order.as_str().unwrap_or_default().to_ascii_lowercase()).as_deref() {
+    match field
+        .get("order")
+        .map(|order| order.as_str().unwrap_or_default().to_ascii_lowercase())
+        .as_deref()
+    {
         None | Some("ascending") => Ok(None),
         Some("descending") => Ok(Some("descending")),
         Some("ignore") => Ok(Some("ignore")),
@@ -307,7 +374,10 @@ fn enumeration(object: &Object, owner: &str) -> Result<Shape, SchemaError> {
     let symbols = required(object, owner, "symbols", "an array of strings", strings)?;
     let mut seen = BTreeSet::new();
     if let Some(symbol) = symbols.iter().find(|symbol| !seen.insert(**symbol)) {
-        return Err(SchemaError::invalid(format!("{owner} has the symbol {} twice", Quoted(symbol))));
+        return Err(SchemaError::invalid(format!(
+            "{owner} has the symbol {} twice",
+            Quoted(symbol)
+        )));
     }
     let default = object.get_str("default");
     if let Some(default) = default.filter(|default| !seen.contains(default)) {
@@ -322,8 +392,8 @@ fn enumeration(object: &Object, owner: &str) -> Result<Shape, SchemaError> {
     })
 }
 
-/// Parses a number in Java's syntax. The default of a `float` or `double` field may be such a string, so that it can be `NaN` or
-/// `Infinity`.
+/// Parses a number in Java's syntax. The default of a `float` or `double` field may be such a
+/// string, so that it can be `NaN` or `Infinity`.
 fn parse_java_double(text: &str) -> Option<f64> {
     let text = text.trim();
     match text.trim_start_matches(['+', '-']) {

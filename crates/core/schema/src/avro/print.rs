@@ -1,6 +1,7 @@
 //! Prints a parsed Avro schema as text. A named type is written out where it is first used.
 //!
-//! None of the output formats is Avro's Parsing Canonical Form: they all keep docs, defaults, aliases and unknown attributes.
+//! None of the output formats is Avro's Parsing Canonical Form: they all keep docs, defaults,
+//! aliases and unknown attributes.
 
 use std::collections::BTreeSet;
 
@@ -14,14 +15,15 @@ use crate::value::{Object, Value};
 pub(crate) enum Form {
     /// The schema text that the registry stores.
     Stored,
-    /// The schema text as the registry stores it, but with attributes and aliases sorted, and each default converted to its field's type.
+    /// The schema text as the registry stores it, but with attributes and aliases sorted, and each
+    /// default converted to its field's type.
     Normalized,
     /// The schema as the registry stores it, but with the definitions of referenced types inlined.
     Resolved,
 }
 
-/// Prints an Avro schema. Fails if the text would be nested too deeply, which a chain of named types can cause even in a shallow
-/// source.
+/// Prints an Avro schema. Fails if the text would be nested too deeply, which a chain of named
+/// types can cause even in a shallow source.
 pub(crate) fn print(schema: &AvroSchema, form: Form) -> Result<String, SchemaError> {
     let written = if form == Form::Resolved { BTreeSet::new() } else { schema.referenced.clone() };
     let mut printer = Printer { schema, normalize: form == Form::Normalized, written };
@@ -53,24 +55,34 @@ impl<'a> Printer<'a> {
             namespace = self.naming(naming, enclosing, &mut members);
         }
         match &node.shape {
-            Shape::Primitive(primitive) if node.properties.is_empty() => return Ok(primitive.name().into()),
+            Shape::Primitive(primitive) if node.properties.is_empty() => {
+                return Ok(primitive.name().into());
+            }
             Shape::Primitive(_) => {}
-            Shape::Array(items) => members.push(("items", self.node(*items, namespace, depth + 1)?)),
-            Shape::Map(values) => members.push(("values", self.node(*values, namespace, depth + 1)?)),
+            Shape::Array(items) => {
+                members.push(("items", self.node(*items, namespace, depth + 1)?))
+            }
+            Shape::Map(values) => {
+                members.push(("values", self.node(*values, namespace, depth + 1)?))
+            }
             Shape::Union(branches) => {
-                let branches = branches.iter().map(|branch| self.node(*branch, namespace, depth + 1));
+                let branches =
+                    branches.iter().map(|branch| self.node(*branch, namespace, depth + 1));
                 return branches.collect::<Result<_, _>>().map(Value::Array);
             }
             Shape::Record(record) => {
                 if record.is_error && !self.normalize {
                     members[0].1 = "error".into();
                 }
-                let fields = record.fields.iter().map(|field| self.field(field, namespace, depth + 2));
+                let fields =
+                    record.fields.iter().map(|field| self.field(field, namespace, depth + 2));
                 members.push(("fields", Value::Array(fields.collect::<Result<_, _>>()?)));
             }
             Shape::Enum { symbols, default } => {
-                members
-                    .push(("symbols", Value::Array(symbols.iter().map(|it| it.as_str().into()).collect())));
+                members.push((
+                    "symbols",
+                    Value::Array(symbols.iter().map(|it| it.as_str().into()).collect()),
+                ));
                 members.extend(default.as_deref().map(|default| ("default", default.into())));
             }
             Shape::Fixed(size) => members.push(("size", Value::Number(size.to_string()))),
@@ -84,8 +96,8 @@ impl<'a> Printer<'a> {
 
     /// Prints the name of a named type, and returns the namespace for its nested types.
     fn naming(&self, naming: &'a Naming, enclosing: &'a str, members: &mut Members<'a>) -> &'a str {
-        // When normalizing, a type in the null namespace inherits the enclosing one, because Confluent's normalized form cannot express a
-        // nested null namespace.
+        // When normalizing, a type in the null namespace inherits the enclosing one, because
+        // Confluent's normalized form cannot express a nested null namespace.
         let inherits = self.normalize && naming.name.namespace().is_empty();
         let namespace = if inherits { enclosing } else { naming.name.namespace() };
         members.push(("name", naming.name.simple().into()));
@@ -109,7 +121,12 @@ impl<'a> Printer<'a> {
         }
     }
 
-    fn field(&mut self, field: &'a Field, namespace: &'a str, depth: usize) -> Result<Value, SchemaError> {
+    fn field(
+        &mut self,
+        field: &'a Field,
+        namespace: &'a str,
+        depth: usize,
+    ) -> Result<Value, SchemaError> {
         let mut members = vec![
             ("name", field.name.as_str().into()),
             ("type", self.node(field.node, namespace, depth + 1)?),
@@ -132,8 +149,8 @@ impl<'a> Printer<'a> {
         Ok(Value::Object(members.into_iter().collect()))
     }
 
-    /// Adds an Avro type's extra attributes to its JSON `members`. In the normalized form they are sorted by name, with those listed in
-    /// `first` before the others.
+    /// Adds an Avro type's extra attributes to its JSON `members`. In the normalized form they are
+    /// sorted by name, with those listed in `first` before the others.
     fn properties(&self, properties: &'a Object, first: &[&str], members: &mut Members<'a>) {
         let start = members.len();
         members.extend(properties.iter().map(|(name, value)| (name, value.clone())));
@@ -143,12 +160,13 @@ impl<'a> Printer<'a> {
         }
     }
 
-    /// Converts a default value to its field's type; for a union, to the first branch. Like Confluent, this drops a number or a string
-    /// that does not match the type.
+    /// Converts a default value to its field's type; for a union, to the first branch. Like
+    /// Confluent, this drops a number or a string that does not match the type.
     fn normalized_default(&self, default: &Value, id: NodeId) -> Option<Value> {
         let or_unchanged = |value: &Value, id: Option<NodeId>| {
-            let mut value =
-                id.and_then(|id| self.normalized_default(value, id)).unwrap_or_else(|| value.clone());
+            let mut value = id
+                .and_then(|id| self.normalized_default(value, id))
+                .unwrap_or_else(|| value.clone());
             value.sort();
             value
         };
@@ -180,8 +198,9 @@ impl<'a> Printer<'a> {
                     Shape::Record(record) => record.field(name).map(|field| field.node),
                     _ => None,
                 };
-                let members =
-                    object.iter_sorted().map(|(name, value)| (name, or_unchanged(value, member_type(name))));
+                let members = object
+                    .iter_sorted()
+                    .map(|(name, value)| (name, or_unchanged(value, member_type(name))));
                 Some(Value::Object(members.collect()))
             }
         }
@@ -196,7 +215,8 @@ fn relative_name<'a>(name: &'a Name, namespace: &str) -> &'a str {
     if name.namespace() == namespace && !is_keyword { simple } else { &name.0 }
 }
 
-/// The attributes that define the logical type of a node. There are none if it is unknown or invalid.
+/// The attributes that define the logical type of a node. There are none if it is unknown or
+/// invalid.
 fn logical_attributes(node: &Node) -> &'static [&'static str] {
     let is_valid = match (node.properties.get_str("logicalType").unwrap_or_default(), &node.shape) {
         ("decimal", _) => return decimal_attributes(node).unwrap_or_default(),
@@ -222,7 +242,11 @@ fn decimal_attributes(node: &Node) -> Option<&'static [&'static str]> {
     };
     let precision: i32 = node.properties.get("precision")?.as_integer()?;
     let scale: i32 = node.properties.get("scale").map_or(Some(0), Value::as_integer)?;
-    let attributes: &[&str] =
-        if scale == 0 { &["logicalType", "precision"] } else { &["logicalType", "precision", "scale"] };
-    ((1..=max_precision).contains(&precision) && (0..=precision).contains(&scale)).then_some(attributes)
+    let attributes: &[&str] = if scale == 0 {
+        &["logicalType", "precision"]
+    } else {
+        &["logicalType", "precision", "scale"]
+    };
+    ((1..=max_precision).contains(&precision) && (0..=precision).contains(&scale))
+        .then_some(attributes)
 }

@@ -1,5 +1,5 @@
-//! Finds the records and fields of an Avro schema that can have tags. A path is the full name of a record, then the name of a field.
-//! The namespace may be left out.
+//! Finds the records and fields of an Avro schema that can have tags. A path is the full name of a
+//! record, then the name of a field. The namespace may be left out.
 
 use super::Name;
 use crate::limits::Exhausted;
@@ -36,7 +36,9 @@ pub(crate) fn walk_entities(
         let field_name = field.get_str("name").unwrap_or_default();
         let (full, short) = (walk.join(&path, field_name)?, walk.join(name.simple(), field_name)?);
         walk.visit_object(EntityType::Field, Some(&full), &[&short], field);
-        field.get_mut("type").map_or(Ok(()), |inner| walk_entities(walk, inner, name.namespace()))?;
+        field
+            .get_mut("type")
+            .map_or(Ok(()), |inner| walk_entities(walk, inner, name.namespace()))?;
     }
     Ok(())
 }

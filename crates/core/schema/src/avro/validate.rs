@@ -33,9 +33,11 @@ pub(crate) fn validate(schema: &AvroSchema) -> Result<(), SchemaError> {
     Ok(())
 }
 
-/// Rejects a field whose type is an empty union, because normalization takes a default's type from the union's first branch.
+/// Rejects a field whose type is an empty union, because normalization takes a default's type from
+/// the union's first branch.
 pub(crate) fn validate_normalized(schema: &AvroSchema) -> Result<(), SchemaError> {
-    let is_empty_union = |field: &&Field| schema.nodes[field.node].shape == Shape::Union(Vec::new());
+    let is_empty_union =
+        |field: &&Field| schema.nodes[field.node].shape == Shape::Union(Vec::new());
     match schema.nodes.iter().flat_map(fields).find(is_empty_union) {
         Some(field) => Err(SchemaError::invalid(format!(
             "The schema cannot be normalized: the field {} is a union without branches",
@@ -51,7 +53,8 @@ fn fields(node: &Node) -> &[Field] {
 
 fn check_names(node: &Node) -> Result<(), SchemaError> {
     let Some(naming) = &node.naming else { return Ok(()) };
-    let symbols = if let Shape::Enum { symbols, .. } = &node.shape { symbols.as_slice() } else { &[] };
+    let symbols =
+        if let Shape::Enum { symbols, .. } = &node.shape { symbols.as_slice() } else { &[] };
     let is_legal = |name: &str| {
         name.starts_with(|c: char| !c.is_ascii_digit())
             && name.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'_')
@@ -62,7 +65,8 @@ fn check_names(node: &Node) -> Result<(), SchemaError> {
         .chain(symbols.iter().map(String::as_str));
     match names.find(|name| !is_legal(name)) {
         Some(name) => Err(SchemaError::invalid(format!(
-            "The name {} in {} is illegal: use ASCII letters, digits and '_', and do not start with a digit",
+            "The name {} in {} is illegal: use ASCII letters, digits and '_', and do not start \
+             with a digit",
             Quoted(name),
             node.describe(),
         ))),
@@ -70,8 +74,9 @@ fn check_names(node: &Node) -> Result<(), SchemaError> {
     }
 }
 
-/// Validates field defaults within a work budget. A record's default can depend on its fields' defaults and every union branch is tried,
-/// so validation could otherwise be endless or exponential.
+/// Validates field defaults within a work budget. A record's default can depend on its fields'
+/// defaults and every union branch is tried, so validation could otherwise be endless or
+/// exponential.
 struct Defaults<'a> {
     schema: &'a AvroSchema,
     budget: Budget,
@@ -88,7 +93,8 @@ impl Defaults<'_> {
         }
     }
 
-    /// Whether a default value is valid for a type. As in Java, any string is valid for an enum or a fixed type.
+    /// Whether a default value is valid for a type. As in Java, any string is valid for an enum or
+    /// a fixed type.
     fn fits(&mut self, value: &Value, id: NodeId) -> Result<bool, Exhausted> {
         self.budget.descend()?;
         let fits = match (&self.schema.nodes[id].shape, value) {
@@ -103,7 +109,9 @@ impl Defaults<'_> {
             (Shape::Map(id), Value::Object(object)) => {
                 all(object.iter(), |(_, value)| self.fits(value, *id))?
             }
-            (Shape::Union(branches), _) => !all(branches, |branch| Ok(!self.fits(value, *branch)?))?,
+            (Shape::Union(branches), _) => {
+                !all(branches, |branch| Ok(!self.fits(value, *branch)?))?
+            }
             (Shape::Record(record), Value::Object(object)) => all(&record.fields, |field| {
                 self.budget.spend_on_text(field.name.len())?;
                 let value = object.get(&field.name).or(field.default.as_ref());

@@ -1,4 +1,5 @@
-//! The types of a schema with their names and references resolved, for programs that map them to their own data model.
+//! The types of a schema with their names and references resolved, for programs that map them to
+//! their own data model.
 
 use super::{AvroSchema, Node, NodeId, Primitive, Shape};
 use crate::value::Value;
@@ -87,12 +88,14 @@ impl<'a> AvroType<'a> {
         self.node().naming.as_ref().map(|naming| naming.name.0.as_str())
     }
 
-    /// The name that identifies the type in a union: its full name, or else a name such as `int` or `array`.
+    /// The name that identifies the type in a union: its full name, or else a name such as `int` or
+    /// `array`.
     pub fn branch_name(self) -> &'a str {
         self.node().branch_name()
     }
 
-    /// The attributes that Avro does not define for this type, including those of a logical type, as a JSON object.
+    /// The attributes that Avro does not define for this type, including those of a logical type,
+    /// as a JSON object.
     pub fn properties(self) -> String {
         Value::Object(self.node().properties.clone()).to_string()
     }

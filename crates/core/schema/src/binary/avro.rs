@@ -1,4 +1,5 @@
-//! Avro's binary encoding. The caller follows the schema, and reads or writes one value after the other.
+//! Avro's binary encoding. The caller follows the schema, and reads or writes one value after the
+//! other.
 
 use std::borrow::Cow;
 
@@ -6,12 +7,13 @@ use super::{DecodeError, Strictness, from_zigzag, read_varint, take, to_zigzag, 
 use crate::limits::{Budget, Exhausted, MAX_DEPTH, RECORD_BASE_VALUES, RECORD_VALUES_PER_BYTE};
 use crate::record::{above_limit, stop};
 
-/// The maximum number of decoded values per byte of a record in lenient mode. It is lower than in strict mode, because callers that use
-/// lenient mode keep the values in memory.
+/// The maximum number of decoded values per byte of a record in lenient mode. It is lower than in
+/// strict mode, because callers that use lenient mode keep the values in memory.
 const LENIENT_VALUES_PER_BYTE: usize = 4;
 const LENIENT_BASE_VALUES: usize = 1 << 20;
 
-/// Reads one record. Its depth and its number of values are bounded if the caller calls [`Reader::enter`] for each value.
+/// Reads one record. Its depth and its number of values are bounded if the caller calls
+/// [`Reader::enter`] for each value.
 pub struct Reader<'a> {
     rest: &'a [u8],
     strictness: Strictness,
@@ -22,7 +24,8 @@ pub struct Reader<'a> {
 #[derive(Default)]
 pub struct Blocks {
     items_left: u64,
-    /// The declared byte size of the current Avro array or map block, and the number of unread record bytes when the block began.
+    /// The declared byte size of the current Avro array or map block, and the number of unread
+    /// record bytes when the block began.
     size: Option<(usize, usize)>,
 }
 
@@ -48,12 +51,14 @@ impl<'a> Reader<'a> {
         self.strictness == Strictness::Strict
     }
 
-    /// Counts a value against the limits on nesting depth and value count. Call [`Reader::leave`] after reading the value.
+    /// Counts a value against the limits on nesting depth and value count. Call [`Reader::leave`]
+    /// after reading the value.
     #[inline]
     pub fn enter(&mut self) -> Result<(), DecodeError> {
         self.budget.descend().map_err(|Exhausted| {
             above_limit(format_args!(
-                "it is nested more than {MAX_DEPTH} levels deep, or has too many values for its size"
+                "it is nested more than {MAX_DEPTH} levels deep, or has too many values for its \
+                 size"
             ))
         })
     }
@@ -65,7 +70,9 @@ impl<'a> Reader<'a> {
 
     pub fn boolean(&mut self) -> Result<bool, DecodeError> {
         match self.array()? {
-            [byte @ 2..=255] if self.is_strict() => Err(stop(format_args!("{byte} is not a boolean"))),
+            [byte @ 2..=255] if self.is_strict() => {
+                Err(stop(format_args!("{byte} is not a boolean")))
+            }
             [byte] => Ok(byte != 0),
         }
     }
@@ -122,7 +129,8 @@ impl<'a> Reader<'a> {
                 return Err(stop("the size of a block differs from that of its items"));
             }
             let count = self.long()?;
-            // In an Avro array or map, a negative item count is followed by the block's size in bytes.
+            // In an Avro array or map, a negative item count is followed by the block's size in
+            // bytes.
             match count {
                 0 => return Ok(false),
                 ..0 if self.is_strict() => blocks.size = Some((self.length()?, self.rest.len())),
@@ -138,7 +146,9 @@ impl<'a> Reader<'a> {
     fn choice<'c, T>(&mut self, choices: &'c [T], what: &str) -> Result<&'c T, DecodeError> {
         let index = self.long()?;
         let choice = usize::try_from(index).ok().and_then(|index| choices.get(index));
-        choice.ok_or_else(|| stop(format_args!("the index {index} is outside the {} {what}", choices.len())))
+        choice.ok_or_else(|| {
+            stop(format_args!("the index {index} is outside the {} {what}", choices.len()))
+        })
     }
 
     fn length(&mut self) -> Result<usize, DecodeError> {

@@ -1,5 +1,5 @@
-//! The binary encodings of Avro and Protobuf, for programs that have their own data model. [`RecordCodec`](crate::RecordCodec) uses
-//! the same readers and writers.
+//! The binary encodings of Avro and Protobuf, for programs that have their own data model.
+//! [`RecordCodec`](crate::RecordCodec) uses the same readers and writers.
 
 pub mod avro;
 pub mod protobuf;
@@ -11,8 +11,9 @@ use crate::record::stop;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Strictness {
     Strict,
-    /// Accepts malformed input that can still be decoded: excess bits in a number, a boolean above 1, a string that is not UTF-8, a wrong
-    /// block size, and an invalid field number. It also raises the limit on how many zero-length values a short record may contain.
+    /// Accepts malformed input that can still be decoded: excess bits in a number, a boolean above
+    /// 1, a string that is not UTF-8, a wrong block size, and an invalid field number. It also
+    /// raises the limit on how many zero-length values a short record may contain.
     Lenient,
 }
 

@@ -1,4 +1,5 @@
-//! Protobuf's wire format: a message is a sequence of tags, each with a field number and a wire type, and their values.
+//! Protobuf's wire format: a message is a sequence of tags, each with a field number and a wire
+//! type, and their values.
 
 use super::{DecodeError, Strictness, read_varint, take, write_varint};
 use crate::limits::{MAX_FIELD_NUMBER, MAX_MESSAGE_DEPTH};
@@ -14,8 +15,8 @@ pub enum WireType {
     Fixed32 = 5,
 }
 
-/// An undecoded Protobuf field value: `bits` holds a number, and `bytes` any other value. `Raw::default()` decodes to the default value
-/// of every Protobuf type.
+/// An undecoded Protobuf field value: `bits` holds a number, and `bytes` any other value.
+/// `Raw::default()` decodes to the default value of every Protobuf type.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Raw<'a> {
     pub bits: u64,
@@ -86,14 +87,19 @@ impl<'a> Reader<'a> {
             other => return Err(stop(format_args!("a tag has the unknown wire type {other}"))),
         };
         let number = tag >> 3;
-        if self.strictness == Strictness::Strict && !(1..=MAX_FIELD_NUMBER as u64).contains(&number) {
+        if self.strictness == Strictness::Strict && !(1..=MAX_FIELD_NUMBER as u64).contains(&number)
+        {
             return Err(stop(format_args!("a tag has the invalid field number {number}")));
         }
         Ok((number, wire_type))
     }
 
     /// Reads the value after a field tag. A group's value is the bytes up to its end tag.
-    pub(crate) fn value(&mut self, number: u64, wire_type: WireType) -> Result<Raw<'a>, DecodeError> {
+    pub(crate) fn value(
+        &mut self,
+        number: u64,
+        wire_type: WireType,
+    ) -> Result<Raw<'a>, DecodeError> {
         let little_endian =
             |bytes: &[u8]| bytes.iter().rev().fold(0, |bits, byte| bits << 8 | u64::from(*byte));
         let (bits, bytes): (u64, &[u8]) = match wire_type {
@@ -173,7 +179,8 @@ pub fn write_bytes(out: &mut Vec<u8>, number: u64, bytes: &[u8]) {
     out.extend_from_slice(bytes);
 }
 
-/// Returns the nesting depth `depth + 1`, or an error if that exceeds the limit for nested Protobuf messages.
+/// Returns the nesting depth `depth + 1`, or an error if that exceeds the limit for nested Protobuf
+/// messages.
 pub(crate) fn deeper(depth: usize) -> Result<usize, DecodeError> {
     if depth >= MAX_MESSAGE_DEPTH {
         return Err(above_limit(format_args!(

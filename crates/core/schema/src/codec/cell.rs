@@ -1,4 +1,5 @@
-//! Converts the text of a CSV cell to a JSON value. Spreadsheets format numbers and dates by locale, so an ambiguous cell is rejected.
+//! Converts the text of a CSV cell to a JSON value. Spreadsheets format numbers and dates by
+//! locale, so an ambiguous cell is rejected.
 
 use super::parse;
 use crate::error::Quoted;
@@ -8,8 +9,8 @@ use crate::record::{Walked, ambiguous};
 use crate::value::Value;
 use crate::value::decimal::Decimal;
 
-/// The range of seconds from 1970 in which a number is accepted as a timestamp: about 3 to 300 years. A timestamp in the wrong unit is
-/// off by a factor of at least 1,000.
+/// The range of seconds from 1970 in which a number is accepted as a timestamp: about 3 to 300
+/// years. A timestamp in the wrong unit is off by a factor of at least 1,000.
 const PLAUSIBLE_SECONDS: std::ops::Range<u128> = 100_000_000..10_000_000_000;
 /// The serial day number that spreadsheets use for 1970-01-01.
 const SPREADSHEET_EPOCH_DAYS: i128 = 25_569;
@@ -18,11 +19,12 @@ const SPREADSHEET_EPOCH_DAYS: i128 = 25_569;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum DecimalSeparator {
-    /// The separator is unknown, so a decimal point is assumed, as in `1234.5`. `15.000` is rejected for an integer field, because it
-    /// could mean 15000.
+    /// The separator is unknown, so a decimal point is assumed, as in `1234.5`. `15.000` is
+    /// rejected for an integer field, because it could mean 15000.
     #[default]
     AssumedPoint,
-    /// Either decimal separator is accepted: `1234.5` or `1234,5`. `2.500` and `2,500` are rejected as ambiguous.
+    /// Either decimal separator is accepted: `1234.5` or `1234,5`. `2.500` and `2,500` are rejected
+    /// as ambiguous.
     Unknown,
     /// The decimal separator is a point: `1234.5` or `1,234.5`.
     Point,
@@ -30,25 +32,28 @@ pub enum DecimalSeparator {
     Comma,
 }
 
-/// Converts a CSV cell to a JSON value of the field's type. A cell that matches no allowed type stays a string, which the encoder parses
-/// as a date or rejects.
+/// Converts a CSV cell to a JSON value of the field's type. A cell that matches no allowed type
+/// stays a string, which the encoder parses as a date or rejects.
 pub(super) fn convert(cell: &str, field: FieldInfo, separator: DecimalSeparator) -> Walked<Value> {
     let text = cell.trim();
     let types = field.types;
     if types.intersects(Types::STRING) {
-        // If the field accepts strings, keep the cell as a string unless it is valid JSON of another type that the field accepts. For
-        // example, `007` is not a JSON number, and so keeps its leading zeros.
+        // If the field accepts strings, keep the cell as a string unless it is valid JSON of
+        // another type that the field accepts. For example, `007` is not a JSON number, and so
+        // keeps its leading zeros.
         let is_other = |value: &Value| {
             value.as_str().is_none() && *value != Value::Null && types.intersects(Types::of(value))
         };
-        let other =
-            Some(cell).filter(|_| types != Types::STRING && cell == text).and_then(|cell| parse(cell).ok());
+        let other = Some(cell)
+            .filter(|_| types != Types::STRING && cell == text)
+            .and_then(|cell| parse(cell).ok());
         match other.filter(is_other) {
             Some(Value::Number(_)) => {}
             other => return Ok(other.unwrap_or_else(|| cell.into())),
         }
     }
-    // Parse a JSON object even for a scalar field, because it may be a union value wrapped in its branch name.
+    // Parse a JSON object even for a scalar field, because it may be a union value wrapped in its
+    // branch name.
     if types.intersects(Types::ARRAY | Types::OBJECT) && text.starts_with(['[', '{'])
         || text.starts_with("{\"")
     {
@@ -67,7 +72,8 @@ pub(super) fn convert(cell: &str, field: FieldInfo, separator: DecimalSeparator)
     })
 }
 
-/// The number with a decimal point and without thousands separators; `None` if the text is no number.
+/// The number with a decimal point and without thousands separators; `None` if the text is no
+/// number.
 fn read_number(text: &str, types: Types, separator: DecimalSeparator) -> Walked<Option<String>> {
     let is_integer = !types.intersects(Types::FRACTION);
     let with_point = || normalize(text, '.', ',');
@@ -96,19 +102,21 @@ fn read_number(text: &str, types: Types, separator: DecimalSeparator) -> Walked<
     };
     let number = match readings {
         (Some(point), Some(comma)) => {
-            let [point, comma] = [&point, &comma]
-                .map(|it| if it.contains('.') { it.trim_end_matches('0').trim_end_matches('.') } else { it });
+            let [point, comma] = [&point, &comma].map(|it| {
+                if it.contains('.') { it.trim_end_matches('0').trim_end_matches('.') } else { it }
+            });
             return Err(ambiguous(format_args!(
-                "{} is {point} with a decimal point and {comma} with a decimal comma; set the decimal separator",
+                "{} is {point} with a decimal point and {comma} with a decimal comma; set the \
+                 decimal separator",
                 Quoted(text)
             )));
         }
         (point, comma) => point.or(comma),
     };
     if is_integer
-        && number
-            .as_ref()
-            .is_some_and(|it| it.contains("E+") && Decimal::parse(it).is_some_and(|it| it.exponent > 0))
+        && number.as_ref().is_some_and(|it| {
+            it.contains("E+") && Decimal::parse(it).is_some_and(|it| it.exponent > 0)
+        })
     {
         return Err(ambiguous(format_args!(
             "{} may be an integer that a spreadsheet has rounded; write all its digits",
@@ -118,7 +126,8 @@ fn read_number(text: &str, types: Types, separator: DecimalSeparator) -> Walked<
     Ok(number)
 }
 
-/// Normalizes a number written with these separators; `None` for other text. Thousands separators must precede groups of three digits.
+/// Normalizes a number written with these separators; `None` for other text. Thousands separators
+/// must precede groups of three digits.
 fn normalize(text: &str, decimal: char, thousands: char) -> Option<String> {
     let (whole, fraction) = text.split_once(decimal).unwrap_or((text, ""));
     let is_digits = |group: &str| group.bytes().all(|byte| byte.is_ascii_digit());
@@ -130,28 +139,37 @@ fn normalize(text: &str, decimal: char, thousands: char) -> Option<String> {
                 && rest.split(thousands).all(|group| group.len() == 3 && is_digits(group))
         });
     let number = text.replace(thousands, "").replace(decimal, ".");
-    (is_well_grouped && !fraction.contains(thousands) && Decimal::parse(&number).is_some()).then_some(number)
+    (is_well_grouped && !fraction.contains(thousands) && Decimal::parse(&number).is_some())
+        .then_some(number)
 }
 
 impl TimeField {
-    /// Rejects an integer given for a date or time field if its unit or epoch is ambiguous, such as a day count that could come from a
-    /// spreadsheet.
+    /// Rejects an integer given for a date or time field if its unit or epoch is ambiguous, such as
+    /// a day count that could come from a spreadsheet.
     fn check_number(self, text: &str) -> Walked {
-        // Skip the unit ambiguity check unless the cell is an integer; the encoder rejects fractional dates and times anyway.
-        let Some(number) = Decimal::parse_integer::<i64>(text).map(i128::from) else { return Ok(()) };
+        // Skip the unit ambiguity check unless the cell is an integer; the encoder rejects
+        // fractional dates and times anyway.
+        let Some(number) = Decimal::parse_integer::<i64>(text).map(i128::from) else {
+            return Ok(());
+        };
         let problem = match self {
             Self::Date => {
-                match time::print_date(number).zip(time::print_date(number - SPREADSHEET_EPOCH_DAYS)) {
+                match time::print_date(number)
+                    .zip(time::print_date(number - SPREADSHEET_EPOCH_DAYS))
+                {
                     Some((avro, spreadsheet)) => format!(
-                        "is {avro} in Avro and {spreadsheet} in a spreadsheet; write the date in that form"
+                        "is {avro} in Avro and {spreadsheet} in a spreadsheet; write the date in \
+                         that form"
                     ),
-                    None => "can be a count of days or the digits of a date; write a date such as 2024-01-31"
+                    None => "can be a count of days or the digits of a date; write a date such as \
+                             2024-01-31"
                         .to_owned(),
                 }
             }
             _ if number == 0 => return Ok(()),
             Self::Time => {
-                "can be the time since midnight or the digits of a time; write a time such as 23:59:59"
+                "can be the time since midnight or the digits of a time; write a time such as \
+                 23:59:59"
                     .to_owned()
             }
             Self::Timestamp { unit }
@@ -163,7 +181,8 @@ impl TimeField {
                 let own = time::print_date_time(number * unit)
                     .unwrap_or_else(|| "outside the years 1 to 9999".to_owned());
                 format!(
-                    "is {own} in the unit of the field, so it may be in another unit; write a timestamp such as 2024-01-31T23:59:59"
+                    "is {own} in the unit of the field, so it may be in another unit; write a \
+                     timestamp such as 2024-01-31T23:59:59"
                 )
             }
         };
@@ -171,7 +190,8 @@ impl TimeField {
     }
 }
 
-/// Converts a number in a form that JSON does not allow, such as `+007.` or `.5`, to a valid JSON number.
+/// Converts a number in a form that JSON does not allow, such as `+007.` or `.5`, to a valid JSON
+/// number.
 fn json_number(text: &str) -> Value {
     let sign = if text.starts_with('-') { "-" } else { "" };
     let digits = text.trim_start_matches(['+', '-', '0']);

@@ -7,11 +7,12 @@ use crate::record::{AvroStyle, JsonOptions, RecordError, Stop, stop};
 use crate::value::Value;
 
 impl RecordCodec {
-    /// Serializes `text`, an edited JSON version of the record `original`, and appends the result to `out`. On an error, `out` is
-    /// unchanged.
+    /// Serializes `text`, an edited JSON version of the record `original`, and appends the result
+    /// to `out`. On an error, `out` is unchanged.
     ///
-    /// Unlike [`Self::from_json`], this keeps what the JSON does not show, such as unknown Protobuf fields. It fails where that
-    /// is impossible, and where a record in an Avro union would change its type although `text` does not name the new one.
+    /// Unlike [`Self::from_json`], this keeps what the JSON does not show, such as unknown Protobuf
+    /// fields. It fails where that is impossible, and where a record in an Avro union would change
+    /// its type although `text` does not name the new one.
     pub fn edit(&self, original: &[u8], text: &str, out: &mut Vec<u8>) -> Result<(), RecordError> {
         let mut edited = Vec::new();
         self.from_json(text, &mut edited)?;
@@ -19,8 +20,9 @@ impl RecordCodec {
         match &self.model {
             Model::Json(_) => out.extend(edited),
             Model::Avro(schema) => {
-                // Reject the edit if converting the original record to JSON and back would change it. If that conversion fails, continue:
-                // the edited record was encoded, so the edit must have replaced the offending value.
+                // Reject the edit if converting the original record to JSON and back would change
+                // it. If that conversion fails, continue: the edited record was encoded, so the
+                // edit must have replaced the offending value.
                 if let Ok(unedited) = self.through_json(original)
                     && self.print(&unedited)? != self.print(original)?
                 {
@@ -38,8 +40,12 @@ impl RecordCodec {
             Model::Protobuf(messages, id) => {
                 let unedited = self.through_json(original)?;
                 out.extend(
-                    merge(messages, *id, Versions { original, unedited: &unedited, edited: &edited })
-                        .map_err(finish)?,
+                    merge(
+                        messages,
+                        *id,
+                        Versions { original, unedited: &unedited, edited: &edited },
+                    )
+                    .map_err(finish)?,
                 );
             }
         }
@@ -57,8 +63,9 @@ impl RecordCodec {
     }
 
     fn standard_json(&self, record: &[u8]) -> Result<Value, RecordError> {
-        let standard =
-            self.clone().with_options(JsonOptions { avro_style: AvroStyle::Standard, ..self.options });
+        let standard = self
+            .clone()
+            .with_options(JsonOptions { avro_style: AvroStyle::Standard, ..self.options });
         parse(&standard.print(record)?).map_err(|stop| stop.finish(self.kind()))
     }
 }

@@ -1,8 +1,9 @@
 //! Confluent's framing, which tells the reader of a key or value its schema.
 //!
-//! A prefix is the byte 0 and an id in four bytes, or the byte 1 and a GUID in sixteen. For Protobuf the message
-//! indexes follow: the position of the message in the file, then in that message, and so on, as zigzag varints after
-//! their count. The prefix is either in front of the record or in a header of its own.
+//! A prefix is the byte 0 and an id in four bytes, or the byte 1 and a GUID in sixteen. For
+//! Protobuf the message indexes follow: the position of the message in the file, then in that
+//! message, and so on, as zigzag varints after their count. The prefix is either in front of the
+//! record or in a header of its own.
 
 use std::fmt;
 use std::sync::Arc;
@@ -21,8 +22,8 @@ pub const VALUE_ID_HEADER: &str = "__value_schema_id";
 const MAGIC_ID: u8 = 0;
 const MAGIC_GUID: u8 = 1;
 
-/// Identifies a record's schema: either a numeric id, which serializers put before the payload, or a GUID, which they put in a record
-/// header.
+/// Identifies a record's schema: either a numeric id, which serializers put before the payload, or
+/// a GUID, which they put in a record header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum SchemaId {
     Id(i32),
@@ -36,13 +37,22 @@ impl fmt::Display for SchemaId {
             Self::Id(id) => id.fmt(f),
             Self::Guid(guid) => {
                 let hex = format!("{:032x}", u128::from_be_bytes(*guid));
-                write!(f, "{}-{}-{}-{}-{}", &hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..])
+                write!(
+                    f,
+                    "{}-{}-{}-{}-{}",
+                    &hex[..8],
+                    &hex[8..12],
+                    &hex[12..16],
+                    &hex[16..20],
+                    &hex[20..]
+                )
             }
         }
     }
 }
 
-/// A key or value whose schema id has been read. [`RecordCodec::open`] reads the rest, which depends on the schema.
+/// A key or value whose schema id has been read. [`RecordCodec::open`] reads the rest, which
+/// depends on the schema.
 #[derive(Clone, Copy, Debug)]
 pub struct Frame<'a> {
     pub id: SchemaId,
@@ -52,42 +62,48 @@ pub struct Frame<'a> {
 }
 
 impl<'a> Frame<'a> {
-    /// Reads the schema id of a key or value. `header` is the value of the last [`KEY_ID_HEADER`] or [`VALUE_ID_HEADER`]; if it is
-    /// present, `data` has no schema id prefix.
+    /// Reads the schema id of a key or value. `header` is the value of the last [`KEY_ID_HEADER`]
+    /// or [`VALUE_ID_HEADER`]; if it is present, `data` has no schema id prefix.
     pub fn read(header: Option<&'a [u8]>, data: &'a [u8]) -> Result<Self, RecordError> {
         let place = if header.is_some() { "the header with its schema id" } else { "it" };
-        let refuse = |problem: std::fmt::Arguments<'_>| stop(format_args!("{place} {problem}")).finish(None);
+        let refuse =
+            |problem: std::fmt::Arguments<'_>| stop(format_args!("{place} {problem}")).finish(None);
         let prefix = header.unwrap_or(data);
         let split = match prefix {
-            [MAGIC_ID, rest @ ..] => {
-                rest.split_first_chunk().map(|(id, rest)| (SchemaId::Id(i32::from_be_bytes(*id)), rest))
-            }
+            [MAGIC_ID, rest @ ..] => rest
+                .split_first_chunk()
+                .map(|(id, rest)| (SchemaId::Id(i32::from_be_bytes(*id)), rest)),
             [MAGIC_GUID, rest @ ..] => {
                 rest.split_first_chunk().map(|(guid, rest)| (SchemaId::Guid(*guid), rest))
             }
             [other, ..] => {
                 return Err(refuse(format_args!(
-                    "starts with the unknown magic byte {other:#04x}, so it was not written with a schema registry"
+                    "starts with the unknown magic byte {other:#04x}, so it was not written with a \
+                     schema registry"
                 )));
             }
             [] => None,
         };
-        let (id, after_id) = split
-            .ok_or_else(|| refuse(format_args!("has {} bytes, too few for a schema id", prefix.len())))?;
+        let (id, after_id) = split.ok_or_else(|| {
+            refuse(format_args!("has {} bytes, too few for a schema id", prefix.len()))
+        })?;
         Ok(Self { id, after_id, separate_record: header.map(|_| data) })
     }
 }
 
 impl RecordCodec {
-    /// The schema id prefix for this codec's records, which goes before the payload or into a record header.
+    /// The schema id prefix for this codec's records, which goes before the payload or into a
+    /// record header.
     pub fn prefix(&self, id: SchemaId) -> Vec<u8> {
         let mut prefix = match id {
             SchemaId::Id(id) => [&[MAGIC_ID][..], &id.to_be_bytes()].concat(),
             SchemaId::Guid(guid) => [&[MAGIC_GUID][..], &guid].concat(),
         };
         if let Model::Protobuf(messages, message) = &self.model {
-            // Confluent's wire format encodes the common message index `[0]`, the schema's first message, as an empty list.
-            let indexes = Some(messages.indexes(*message)).filter(|it| *it != [0]).unwrap_or_default();
+            // Confluent's wire format encodes the common message index `[0]`, the schema's first
+            // message, as an empty list.
+            let indexes =
+                Some(messages.indexes(*message)).filter(|it| *it != [0]).unwrap_or_default();
             for number in [indexes.len()].iter().chain(&indexes) {
                 write_varint(&mut prefix, to_zigzag(*number as i64));
             }
@@ -95,13 +111,14 @@ impl RecordCodec {
         prefix
     }
 
-    /// Returns the payload of a framed key or value, and the codec to decode it. For Protobuf, the frame's message indexes select the
-    /// codec.
+    /// Returns the payload of a framed key or value, and the codec to decode it. For Protobuf, the
+    /// frame's message indexes select the codec.
     pub fn open<'a>(&self, frame: &Frame<'a>) -> Result<(Self, &'a [u8]), RecordError> {
         let mut rest = frame.after_id;
         let model = match &self.model {
             Model::Protobuf(messages, _) => {
-                let message = read_indexes(messages, &mut rest).map_err(|stop| stop.finish(self.kind()))?;
+                let message =
+                    read_indexes(messages, &mut rest).map_err(|stop| stop.finish(self.kind()))?;
                 Model::Protobuf(Arc::clone(messages), message)
             }
             other => other.clone(),
@@ -112,8 +129,10 @@ impl RecordCodec {
 
 fn read_indexes(messages: &Messages, rest: &mut &[u8]) -> Walked<MessageId> {
     let mut next = || {
-        let number = read_varint(rest).ok().and_then(|bits| usize::try_from(from_zigzag(bits)).ok());
-        number.ok_or_else(|| stop("the message indexes after the schema id are missing or malformed"))
+        let number =
+            read_varint(rest).ok().and_then(|bits| usize::try_from(from_zigzag(bits)).ok());
+        number
+            .ok_or_else(|| stop("the message indexes after the schema id are missing or malformed"))
     };
     let count = next()?;
     if count > MAX_DEPTH {

@@ -1,5 +1,5 @@
-//! From a row of text cells, such as a line of CSV, to a record. The cells become a JSON value, each according to the
-//! type of its field, and that value is encoded like any other.
+//! From a row of text cells, such as a line of CSV, to a record. The cells become a JSON value,
+//! each according to the type of its field, and that value is encoded like any other.
 
 use super::cell::{DecimalSeparator, convert};
 use super::{Model, RecordCodec};
@@ -45,19 +45,21 @@ impl RecordCodec {
         fields.names(root)
     }
 
-    /// Encodes a single cell as a whole record, such as a key, and appends it; after an error `out` is unchanged. The cell is parsed as
-    /// in a row.
+    /// Encodes a single cell as a whole record, such as a key, and appends it; after an error `out`
+    /// is unchanged. The cell is parsed as in a row.
     pub fn encode_cell(
         &self,
         cell: &str,
         separator: DecimalSeparator,
         out: &mut Vec<u8>,
     ) -> Result<(), RecordError> {
-        let of_types = |types: Types| FieldInfo { types, is_required: true, owner: None, time: None };
+        let of_types =
+            |types: Types| FieldInfo { types, is_required: true, owner: None, time: None };
         let field = match &self.model {
             Model::Avro(schema) => schema.field_info(schema.root()),
             Model::Json(validator) => {
-                let any = Types::BOOLEAN | Types::NUMBER | Types::STRING | Types::ARRAY | Types::OBJECT;
+                let any =
+                    Types::BOOLEAN | Types::NUMBER | Types::STRING | Types::ARRAY | Types::OBJECT;
                 of_types(validator.declared_types(vec![validator.root()]).unwrap_or(any))
             }
             Model::Protobuf(..) => of_types(Types::OBJECT),
@@ -67,17 +69,18 @@ impl RecordCodec {
             .map_err(|stop| stop.finish(self.kind()))
     }
 
-    /// Creates an encoder for CSV rows by matching column names to schema fields. `address.city` names a nested field. If there is no
-    /// exact match, the comparison ignores case, spaces, `_` and `-`. Columns without a name must be empty.
+    /// Creates an encoder for CSV rows by matching column names to schema fields. `address.city`
+    /// names a nested field. If there is no exact match, the comparison ignores case, spaces, `_`
+    /// and `-`. Columns without a name must be empty.
     ///
-    /// An empty CSV cell becomes null if the field is nullable, an empty string for a required string field, and otherwise an absent
-    /// field. A cell for an array, map or record field must contain JSON.
+    /// An empty CSV cell becomes null if the field is nullable, an empty string for a required
+    /// string field, and otherwise an absent field. A cell for an array, map or record field must
+    /// contain JSON.
     pub fn rows(&self, columns: &[impl AsRef<str>]) -> Result<RowEncoder, RecordError> {
         let (fields, root) = self.root_fields();
         if columns.len() > MAX_COLUMNS {
-            return Err(
-                above_limit(format_args!("it has more than {MAX_COLUMNS} columns")).finish(self.kind())
-            );
+            return Err(above_limit(format_args!("it has more than {MAX_COLUMNS} columns"))
+                .finish(self.kind()));
         }
         let mut targets = Vec::new();
         for (column, name) in columns.iter().enumerate() {
@@ -90,10 +93,12 @@ impl RecordCodec {
                     .map_err(|stop| stop.finish(self.kind()))?;
             }
         }
-        // Require at least one column name to match a schema field. Otherwise a JSON Schema that allows additional properties would
-        // accept a data row as the header row.
+        // Require at least one column name to match a schema field. Otherwise a JSON Schema that
+        // allows additional properties would accept a data row as the header row.
         let declared = fields.names(root);
-        if !declared.is_empty() && !targets.iter().any(|target| declared.contains(&target.name.as_str())) {
+        if !declared.is_empty()
+            && !targets.iter().any(|target| declared.contains(&target.name.as_str()))
+        {
             let problem = format!(
                 "no column matches a field, so the header row may be missing; the schema has {}",
                 list(&declared)
@@ -131,10 +136,14 @@ fn add_column(
     targets: &mut Vec<Target>,
 ) -> Walked {
     let names = fields.names(owner);
-    let nested = path.split_once('.').and_then(|(first, rest)| Some((find_name(&names, first)?, Some(rest))));
-    let (name, rest) = find_name(&names, path).map(|name| (name, None)).or(nested).unwrap_or((path, None));
+    let nested = path
+        .split_once('.')
+        .and_then(|(first, rest)| Some((find_name(&names, first)?, Some(rest))));
+    let (name, rest) =
+        find_name(&names, path).map(|name| (name, None)).or(nested).unwrap_or((path, None));
     let field = fields.field(owner, name).ok_or_else(|| {
-        stop(format_args!("the column matches no field; the schema has {}", list(&names))).in_field(path)
+        stop(format_args!("the column matches no field; the schema has {}", list(&names)))
+            .in_field(path)
     })?;
     let position = targets.iter().position(|target| target.name == name).unwrap_or_else(|| {
         targets.push(Target { name: name.to_owned(), field, column: None, nested: Vec::new() });
@@ -161,8 +170,8 @@ impl RowEncoder {
         self.separator = separator;
     }
 
-    /// Encodes one row of text cells as a record and appends it to `out`, which is unchanged on error. Missing trailing cells are treated
-    /// as empty.
+    /// Encodes one row of text cells as a record and appends it to `out`, which is unchanged on
+    /// error. Missing trailing cells are treated as empty.
     pub fn encode(&self, cells: &[impl AsRef<str>], out: &mut Vec<u8>) -> Result<(), RecordError> {
         let mut cells: Vec<&str> = cells.iter().map(AsRef::as_ref).collect();
         cells.resize(cells.len().max(self.columns), "");
@@ -182,10 +191,15 @@ impl RowEncoder {
 }
 
 /// Builds a JSON object from a row, and clears the cells that it uses.
-fn take_object(targets: &[Target], cells: &mut [&str], separator: DecimalSeparator) -> Walked<Value> {
+fn take_object(
+    targets: &[Target],
+    cells: &mut [&str],
+    separator: DecimalSeparator,
+) -> Walked<Value> {
     let mut members = Vec::new();
     for target in targets {
-        let value = target.take_value(cells, separator).map_err(|stop| stop.in_field(&target.name))?;
+        let value =
+            target.take_value(cells, separator).map_err(|stop| stop.in_field(&target.name))?;
         members.extend(value.map(|value| (target.name.as_str(), value)));
     }
     Ok(Value::Object(members.into_iter().collect()))
@@ -211,7 +225,9 @@ impl Target {
             }
         }
         match self.column {
-            Some(column) => convert(std::mem::take(&mut cells[column]), self.field, separator).map(Some),
+            Some(column) => {
+                convert(std::mem::take(&mut cells[column]), self.field, separator).map(Some)
+            }
             None => take_object(&self.nested, cells, separator).map(Some),
         }
     }

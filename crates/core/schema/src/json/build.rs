@@ -1,15 +1,15 @@
-//! Builds the graph of a JSON Schema for compatibility checks. Subschemas go through a queue, so neither nesting nor `$ref` causes
-//! recursion.
+//! Builds the graph of a JSON Schema for compatibility checks. Subschemas go through a queue, so
+//! neither nesting nor `$ref` causes recursion.
 //!
-//! This is not validation against the meta-schema: as with Confluent, a keyword needs the right JSON type and no
-//! more, so `"maxLength": -1` passes.
+//! This is not validation against the meta-schema: as with Confluent, a keyword needs the right
+//! JSON type and no more, so `"maxLength": -1` passes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::references::{Location, Resolver};
 use super::{
-    Additional, ArrayRules, Bounds, Combinator, Draft, JsonSchema, Node, NodeId, NumberRules, ObjectRules,
-    Shape, StringRules, pattern,
+    Additional, ArrayRules, Bounds, Combinator, Draft, JsonSchema, Node, NodeId, NumberRules,
+    ObjectRules, Shape, StringRules, pattern,
 };
 use crate::SchemaError;
 use crate::error::Quoted;
@@ -37,8 +37,8 @@ pub fn build(root: &Value, documents: &[(&str, Value)]) -> Result<JsonSchema, Sc
 struct Graph<'a> {
     resolver: Resolver<'a>,
     nodes: Vec<Node>,
-    /// Maps the memory address of a JSON value to the schema node built from it. The map is only used for lookups, so the order of
-    /// addresses does not affect results.
+    /// Maps the memory address of a JSON value to the schema node built from it. The map is only
+    /// used for lookups, so the order of addresses does not affect results.
     by_address: BTreeMap<*const Value, NodeId>,
     queue: Vec<(NodeId, Location<'a>)>,
     defect: Option<SchemaError>,
@@ -51,7 +51,8 @@ impl<'a> Graph<'a> {
         self.nodes.len() - 1
     }
 
-    /// Returns the graph node id for a subschema. A subschema that was not seen before is queued to be built later.
+    /// Returns the graph node id for a subschema. A subschema that was not seen before is queued to
+    /// be built later.
     fn schedule(&mut self, location: Location<'a>) -> NodeId {
         let address = std::ptr::from_ref(location.value);
         if let Some(id) = self.by_address.get(&address) {
@@ -95,7 +96,8 @@ impl<'a> Subschema<'_, 'a> {
         keywords.iter().any(|keyword| self.get(keyword).is_some())
     }
 
-    /// Reads a JSON Schema keyword. If `read` rejects its value, the error is recorded and the keyword counts as absent.
+    /// Reads a JSON Schema keyword. If `read` rejects its value, the error is recorded and the
+    /// keyword counts as absent.
     fn read<T>(
         &mut self,
         keyword: &str,
@@ -106,7 +108,10 @@ impl<'a> Subschema<'_, 'a> {
         let result = read(value);
         if result.is_none() {
             self.refuse(|| {
-                format!("The keyword '{keyword}' must be {expected}, not {}", Quoted(&value.to_string()))
+                format!(
+                    "The keyword '{keyword}' must be {expected}, not {}",
+                    Quoted(&value.to_string())
+                )
             });
         }
         result
@@ -117,20 +122,24 @@ impl<'a> Subschema<'_, 'a> {
     }
 
     fn boolean(&mut self, keyword: &str) -> Option<bool> {
-        self.read(
-            keyword,
-            "true or false",
-            |value| if let Value::Bool(flag) = value { Some(*flag) } else { None },
-        )
+        self.read(keyword, "true or false", |value| {
+            if let Value::Bool(flag) = value { Some(*flag) } else { None }
+        })
     }
 
     fn bounds(&mut self, min: &str, max: &str) -> Bounds {
-        Bounds { min: self.read(min, "a number", as_number), max: self.read(max, "a number", as_number) }
+        Bounds {
+            min: self.read(min, "a number", as_number),
+            max: self.read(max, "a number", as_number),
+        }
     }
 
     fn counts(&mut self, min: &str, max: &str) -> Bounds {
         let integer = |value| as_number(value).filter(|number| number.fract() == 0.0);
-        Bounds { min: self.read(min, "an integer", integer), max: self.read(max, "an integer", integer) }
+        Bounds {
+            min: self.read(min, "an integer", integer),
+            max: self.read(max, "an integer", integer),
+        }
     }
 
     fn child(&mut self, value: &'a Value) -> NodeId {
@@ -154,7 +163,10 @@ impl<'a> Subschema<'_, 'a> {
     }
 
     fn schema_map(&mut self, keyword: &str) -> BTreeMap<String, NodeId> {
-        self.members(keyword).into_iter().map(|(name, value)| (name.to_owned(), self.child(value))).collect()
+        self.members(keyword)
+            .into_iter()
+            .map(|(name, value)| (name.to_owned(), self.child(value)))
+            .collect()
     }
 
     fn node(mut self) -> Result<Node, Exhausted> {
@@ -171,7 +183,10 @@ impl<'a> Subschema<'_, 'a> {
             Value::Bool(false) => Shape::Nothing,
             other => {
                 self.refuse(|| {
-                    format!("A schema must be an object or a boolean, not {}", Quoted(&other.to_string()))
+                    format!(
+                        "A schema must be an object or a boolean, not {}",
+                        Quoted(&other.to_string())
+                    )
                 });
                 Shape::Anything
             }
@@ -181,7 +196,8 @@ impl<'a> Subschema<'_, 'a> {
         }
         Ok(Node {
             shape,
-            // In the newer JSON Schema drafts, treat `"default": null` as no default, as Confluent does.
+            // In the newer JSON Schema drafts, treat `"default": null` as no default, as Confluent
+            // does.
             has_default: self
                 .get("default")
                 .is_some_and(|default| *default != Value::Null || !self.is_modern()),
@@ -204,9 +220,12 @@ impl<'a> Subschema<'_, 'a> {
             }
         }
         if self.is_modern() {
-            // In the newer JSON Schema drafts, validate `$defs` even if nothing refers to them, as Confluent does.
+            // In the newer JSON Schema drafts, validate `$defs` even if nothing refers to them, as
+            // Confluent does.
             self.schema_map("$defs");
-            if let Some(reference) = self.string("$dynamicRef").or_else(|| self.string("$recursiveRef")) {
+            if let Some(reference) =
+                self.string("$dynamicRef").or_else(|| self.string("$recursiveRef"))
+            {
                 parts.push(self.reference(reference)?);
             }
         }
@@ -239,8 +258,8 @@ impl<'a> Subschema<'_, 'a> {
         if !is_meta_schema {
             self.refuse(|| {
                 format!(
-                    "The $ref {} is neither in the schema nor in its references; it is never loaded from a network or \
-                     a file",
+                    "The $ref {} is neither in the schema nor in its references; it is never \
+                     loaded from a network or a file",
                     Quoted(reference)
                 )
             });
@@ -250,7 +269,8 @@ impl<'a> Subschema<'_, 'a> {
 
     /// Reads `allOf`, `anyOf` or `oneOf`. Equal subschemas count once.
     fn combination(&mut self, combinator: Combinator) -> Result<Option<Shape>, Exhausted> {
-        let Some(items) = self.read(combinator.keyword(), "an array of schemas", Value::as_array) else {
+        let Some(items) = self.read(combinator.keyword(), "an array of schemas", Value::as_array)
+        else {
             return Ok(None);
         };
         let (mut seen, mut ids) = (BTreeSet::new(), Vec::new());
@@ -262,20 +282,22 @@ impl<'a> Subschema<'_, 'a> {
         Ok(Some(Shape::Combined(combinator, ids)))
     }
 
-    /// Adds a subschema's type-specific constraints: first for the types that its `type` keyword lists, then for types that are only
-    /// implied by its other keywords.
+    /// Adds a subschema's type-specific constraints: first for the types that its `type` keyword
+    /// lists, then for types that are only implied by its other keywords.
     fn typed_parts(&mut self, parts: &mut Vec<Shape>) {
         let names = |value: &'a Value| {
             value.as_str().map(|name| BTreeSet::from([name])).or_else(|| as_strings(value))
         };
-        let declared = self.read("type", "a string or an array of strings", names).unwrap_or_default();
+        let declared =
+            self.read("type", "a string or an array of strings", names).unwrap_or_default();
         let shapes: Vec<Shape> = declared.iter().filter_map(|name| self.typed(name)).collect();
         match self.get("type") {
             Some(Value::Array(_)) => parts.push(self.combine(Combinator::Any, shapes)),
             _ => parts.extend(shapes),
         }
         for name in ["array", "object", "number", "string"] {
-            let is_declared = declared.contains(name) || name == "number" && declared.contains("integer");
+            let is_declared =
+                declared.contains(name) || name == "number" && declared.contains("integer");
             if !is_declared && self.implies(name) {
                 parts.extend(self.typed(name));
             }
@@ -302,9 +324,11 @@ impl<'a> Subschema<'_, 'a> {
                 &["dependencies"],
                 &["dependentRequired", "dependentSchemas"],
             ),
-            "number" => {
-                (&["minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum", "multipleOf"], &[], &[])
-            }
+            "number" => (
+                &["minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum", "multipleOf"],
+                &[],
+                &[],
+            ),
             _ => (&["minLength", "maxLength", "pattern"], &["format"], &[]),
         };
         self.has_any(always) || self.has_any(if self.is_modern() { later } else { up_to_draft_7 })
@@ -321,7 +345,8 @@ impl<'a> Subschema<'_, 'a> {
             _ => {
                 self.refuse(|| {
                     format!(
-                        "The type {} is not one of null, boolean, string, number, integer, object and array",
+                        "The type {} is not one of null, boolean, string, number, integer, object \
+                         and array",
                         Quoted(name)
                     )
                 });
@@ -332,28 +357,40 @@ impl<'a> Subschema<'_, 'a> {
 
     fn check_pattern(&mut self, pattern: &str) {
         if let Err(problem) = pattern::check(pattern) {
-            self.refuse(|| format!("The pattern {} is not a regular expression: {problem}", Quoted(pattern)));
+            self.refuse(|| {
+                format!("The pattern {} is not a regular expression: {problem}", Quoted(pattern))
+            });
         }
     }
 
     fn string_rules(&mut self) -> StringRules {
         self.string("format");
         let pattern = self.string("pattern").inspect(|pattern| self.check_pattern(pattern));
-        StringRules { length: self.counts("minLength", "maxLength"), pattern: pattern.map(str::to_owned) }
+        StringRules {
+            length: self.counts("minLength", "maxLength"),
+            pattern: pattern.map(str::to_owned),
+        }
     }
 
     fn number_rules(&mut self, is_integer: bool) -> NumberRules {
         let exclusive = if self.at.draft == Draft::V4 {
-            // In draft 4, `exclusiveMinimum` and `exclusiveMaximum` are booleans, which Confluent does not compare.
+            // In draft 4, `exclusiveMinimum` and `exclusiveMaximum` are booleans, which Confluent
+            // does not compare.
             self.boolean("exclusiveMinimum");
             self.boolean("exclusiveMaximum");
             Bounds::default()
         } else {
             self.bounds("exclusiveMinimum", "exclusiveMaximum")
         };
-        let multiple_of = self
-            .read("multipleOf", "a number other than 0", |value| as_number(value).filter(|it| *it != 0.0));
-        NumberRules { is_integer, inclusive: self.bounds("minimum", "maximum"), exclusive, multiple_of }
+        let multiple_of = self.read("multipleOf", "a number other than 0", |value| {
+            as_number(value).filter(|it| *it != 0.0)
+        });
+        NumberRules {
+            is_integer,
+            inclusive: self.bounds("minimum", "maximum"),
+            exclusive,
+            multiple_of,
+        }
     }
 
     fn additional(&mut self, keyword: &str) -> Additional {
@@ -377,8 +414,11 @@ impl<'a> Subschema<'_, 'a> {
             count: self.counts("minProperties", "maxProperties"),
         };
         rules.pattern_properties.keys().for_each(|pattern| self.check_pattern(pattern));
-        let keywords: &[&str] =
-            if self.is_modern() { &["dependentRequired", "dependentSchemas"] } else { &["dependencies"] };
+        let keywords: &[&str] = if self.is_modern() {
+            &["dependentRequired", "dependentSchemas"]
+        } else {
+            &["dependencies"]
+        };
         for keyword in keywords {
             for (name, value) in self.members(keyword) {
                 if let Some(names) = as_strings(value) {
@@ -394,7 +434,8 @@ impl<'a> Subschema<'_, 'a> {
     }
 
     fn array_rules(&mut self) -> ArrayRules {
-        let is_old_tuple = self.at.draft < Draft::V2020 && matches!(self.get("items"), Some(Value::Array(_)));
+        let is_old_tuple =
+            self.at.draft < Draft::V2020 && matches!(self.get("items"), Some(Value::Array(_)));
         let (items, tuple, additional) = if is_old_tuple {
             (None, self.schema_list("items"), self.additional("additionalItems"))
         } else if self.is_modern() {

@@ -1,8 +1,8 @@
 //! JSON Schema, drafts 4 to 2020-12.
 //!
-//! The stored text is the JSON without white space. For comparisons a schema becomes a graph in which every node has
-//! one kind of constraint: `{"type":"string","enum":["a"]}` is the `allOf` of a string and an enum. Confluent's rules
-//! are defined on that graph.
+//! The stored text is the JSON without white space. For comparisons a schema becomes a graph in
+//! which every node has one kind of constraint: `{"type":"string","enum":["a"]}` is the `allOf` of
+//! a string and an enum. Confluent's rules are defined on that graph.
 
 mod build;
 mod compatibility;
@@ -30,7 +30,8 @@ type NodeId = usize;
 pub(crate) struct JsonSchema {
     nodes: Vec<Node>,
     root: NodeId,
-    /// The error for the first invalid keyword or unresolved `$ref`, if any. The parsed schema omits the invalid part.
+    /// The error for the first invalid keyword or unresolved `$ref`, if any. The parsed schema
+    /// omits the invalid part.
     defect: Option<SchemaError>,
 }
 
@@ -38,8 +39,8 @@ pub(crate) struct JsonSchema {
 struct Node {
     shape: Shape,
     has_default: bool,
-    /// Whether the subschema has Kafka Connect's `"connect.type":"bytes"`. Such schemas exist with different JSON types, so two of them
-    /// are compatible even if their types differ.
+    /// Whether the subschema has Kafka Connect's `"connect.type":"bytes"`. Such schemas exist with
+    /// different JSON types, so two of them are compatible even if their types differ.
     is_connect_bytes: bool,
 }
 
@@ -111,7 +112,8 @@ struct ObjectRules {
 struct ArrayRules {
     /// The schema of all items.
     items: Option<NodeId>,
-    /// The positional (tuple) schemas of an array: the first schema applies to the first item, and so on.
+    /// The positional (tuple) schemas of an array: the first schema applies to the first item, and
+    /// so on.
     tuple: Vec<NodeId>,
     additional: Additional,
     count: Bounds,
@@ -138,7 +140,10 @@ enum Draft {
 
 impl JsonSchema {
     /// Parses a JSON Schema, and also returns the text that the registry stores.
-    pub fn parse(text: &str, dependencies: &[Dependency<'_>]) -> Result<(String, Self), SchemaError> {
+    pub fn parse(
+        text: &str,
+        dependencies: &[Dependency<'_>],
+    ) -> Result<(String, Self), SchemaError> {
         let root = parse_document(text)?;
         let schema = build::build(&root, &parse_dependencies(dependencies)?)?;
         Ok((root.to_string(), schema))
@@ -156,7 +161,9 @@ pub(crate) fn normalize(stored: &str) -> Result<String, SchemaError> {
     Ok(document.to_string())
 }
 
-fn parse_dependencies<'a>(dependencies: &[Dependency<'a>]) -> Result<Vec<(&'a str, Value)>, SchemaError> {
+fn parse_dependencies<'a>(
+    dependencies: &[Dependency<'a>],
+) -> Result<Vec<(&'a str, Value)>, SchemaError> {
     let parse = |dependency: &Dependency<'a>| {
         let document =
             parse_document(dependency.text).map_err(|error| error.in_reference(dependency.name))?;
@@ -201,8 +208,8 @@ impl Combinator {
 }
 
 impl Shape {
-    /// Describes the kind of value that the subschema accepts, such as "a string", for messages. Subschemas with different descriptions
-    /// count as different types.
+    /// Describes the kind of value that the subschema accepts, such as "a string", for messages.
+    /// Subschemas with different descriptions count as different types.
     fn name(&self) -> &'static str {
         match self {
             Self::Anything => "any value",

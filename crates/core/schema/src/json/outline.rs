@@ -1,10 +1,12 @@
-//! Lists the properties of a JSON Schema and generates an example record. Only `$ref`s within the same schema document are followed.
+//! Lists the properties of a JSON Schema and generates an example record. Only `$ref`s within the
+//! same schema document are followed.
 
 use crate::SchemaError;
 use crate::outline::{Outline, OutlineField, Outliner, is_short, zero};
 use crate::value::{self, Object, Value};
 
-/// The maximum number of entries of a JSON Schema list, such as the alternatives of `oneOf`, that the schema outline shows or expands.
+/// The maximum number of entries of a JSON Schema list, such as the alternatives of `oneOf`, that
+/// the schema outline shows or expands.
 const MAX_SHOWN: usize = 12;
 
 pub(crate) fn outline(text: &str) -> Result<Outline, SchemaError> {
@@ -30,29 +32,42 @@ fn walk(root: &Value, node: &Value, outliner: &mut Outliner) -> Option<Value> {
     outliner.expand(std::ptr::from_ref(node).addr(), |outliner| {
         let example = if let Some(pointer) = schema.get_str("$ref") {
             let mut segments = pointer.strip_prefix('#')?.split('/').skip(1);
-            walk(root, segments.try_fold(root, |value, segment| value.as_object()?.get(segment))?, outliner)
+            walk(
+                root,
+                segments.try_fold(root, |value, segment| value.as_object()?.get(segment))?,
+                outliner,
+            )
         } else if let Some(properties) = schema.get("properties").and_then(Value::as_object) {
-            let member =
-                |(name, it)| outliner.field(name, || describe(it), |outliner| walk(root, it, outliner));
+            let member = |(name, it)| {
+                outliner.field(name, || describe(it), |outliner| walk(root, it, outliner))
+            };
             Some(Value::Object(properties.iter().filter_map(member).collect()))
         } else if let Some(items) = schema.get("items") {
             Some(Value::Array(walk(root, items, outliner).into_iter().collect()))
         } else {
-            let examples: Vec<_> = alternatives(schema).filter_map(|it| walk(root, it, outliner)).collect();
+            let examples: Vec<_> =
+                alternatives(schema).filter_map(|it| walk(root, it, outliner)).collect();
             examples
                 .into_iter()
                 .chain(types(schema).map(|name| empty(name, schema)))
                 .min_by_key(|it| *it == Value::Null)
         };
         let given = ["const", "default"].into_iter().filter_map(|keyword| schema.get(keyword));
-        given.chain(list(schema, "examples")).chain(list(schema, "enum")).find(is_short).cloned().or(example)
+        given
+            .chain(list(schema, "examples"))
+            .chain(list(schema, "enum"))
+            .find(is_short)
+            .cloned()
+            .or(example)
     })
 }
 
 fn empty(type_name: &str, schema: &Object) -> Value {
     match type_name {
         "string" => "".into(),
-        "integer" | "number" => schema.get("minimum").filter(is_short).cloned().unwrap_or_else(zero),
+        "integer" | "number" => {
+            schema.get("minimum").filter(is_short).cloned().unwrap_or_else(zero)
+        }
         "boolean" => Value::Bool(false),
         "array" => Value::Array(Vec::new()),
         "object" => Value::Object(Object::default()),
@@ -65,7 +80,13 @@ fn describe(node: &Value) -> OutlineField {
     let text = |name| keyword(name)?.as_str().map(str::to_owned);
     let (logical_type, default, doc) =
         (text("format"), keyword("default").map(Value::to_string), text("description"));
-    OutlineField { type_name: type_name(node), logical_type, default, doc, ..OutlineField::default() }
+    OutlineField {
+        type_name: type_name(node),
+        logical_type,
+        default,
+        doc,
+        ..OutlineField::default()
+    }
 }
 
 fn type_name(node: &Value) -> String {

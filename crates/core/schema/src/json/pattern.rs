@@ -1,7 +1,8 @@
 //! The regular expressions of `pattern` and `patternProperties`.
 //!
-//! JSON Schema patterns may use lookaround and backreferences, which the linear-time `regex` crate lacks. Registration therefore checks
-//! only a pattern's structure, and [`compile`] fails for some valid patterns.
+//! JSON Schema patterns may use lookaround and backreferences, which the linear-time `regex` crate
+//! lacks. Registration therefore checks only a pattern's structure, and [`compile`] fails for some
+//! valid patterns.
 
 use headwater_java::regex::{Ascii, translate};
 use regex::{Regex, RegexBuilder};
@@ -23,7 +24,9 @@ pub fn check(pattern: &str) -> Result<(), &'static str> {
             ('[', _) => in_class = true,
             ('(', _) => open_groups += 1,
             (')', _) => open_groups = open_groups.checked_sub(1).ok_or("a ')' has no '('")?,
-            ('*' | '+', None | Some('(' | '|')) | ('?', None | Some('|')) | ('*', Some('*' | '+')) => {
+            ('*' | '+', None | Some('(' | '|'))
+            | ('?', None | Some('|'))
+            | ('*', Some('*' | '+')) => {
                 return Err("a quantifier has nothing to repeat");
             }
             _ => {}
@@ -40,7 +43,12 @@ pub fn check(pattern: &str) -> Result<(), &'static str> {
 /// Compiles a pattern with ASCII meanings of `\d`, `\w`, `\s` and `\b`, as in Java and ECMAScript.
 pub fn compile(pattern: &str) -> Option<Regex> {
     let mut builder = RegexBuilder::new(&translate(pattern, Ascii::ClassesAndBoundaries));
-    builder.size_limit(MAX_COMPILED_BYTES).dfa_size_limit(MAX_COMPILED_BYTES).nest_limit(32).build().ok()
+    builder
+        .size_limit(MAX_COMPILED_BYTES)
+        .dfa_size_limit(MAX_COMPILED_BYTES)
+        .nest_limit(32)
+        .build()
+        .ok()
 }
 
 #[cfg(test)]

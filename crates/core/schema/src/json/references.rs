@@ -14,7 +14,8 @@ const DEFAULT_BASE: &str = "schema:/";
 #[derive(Clone)]
 pub struct Location<'a> {
     pub value: &'a Value,
-    /// The base URI that this JSON value inherits from its enclosing schema. [`Resolver::enter`] applies the value's own `$id`.
+    /// The base URI that this JSON value inherits from its enclosing schema. [`Resolver::enter`]
+    /// applies the value's own `$id`.
     pub base: Rc<str>,
     pub draft: Draft,
     is_document: bool,
@@ -22,11 +23,18 @@ pub struct Location<'a> {
 
 impl<'a> Location<'a> {
     fn document(value: &'a Value, base: &str, default_draft: Draft) -> Self {
-        let declared = value.as_object().and_then(|object| Draft::from_uri(object.get_str("$schema")?));
-        Self { value, base: base.into(), draft: declared.unwrap_or(default_draft), is_document: true }
+        let declared =
+            value.as_object().and_then(|object| Draft::from_uri(object.get_str("$schema")?));
+        Self {
+            value,
+            base: base.into(),
+            draft: declared.unwrap_or(default_draft),
+            is_document: true,
+        }
     }
 
-    /// Returns the location of a JSON value nested in this one. `self` must be a result of [`Resolver::enter`].
+    /// Returns the location of a JSON value nested in this one. `self` must be a result of
+    /// [`Resolver::enter`].
     pub fn child(&self, value: &'a Value) -> Self {
         Self { value, is_document: false, ..self.clone() }
     }
@@ -39,8 +47,8 @@ impl<'a> Location<'a> {
 pub struct Resolver<'a> {
     /// Documents, subschemas with an `$id`, and anchors, by absolute URI.
     by_uri: BTreeMap<String, Location<'a>>,
-    /// The referenced schemas by reference name. Used to resolve a `$ref` that matches the name literally but appears under a different
-    /// base URI.
+    /// The referenced schemas by reference name. Used to resolve a `$ref` that matches the name
+    /// literally but appears under a different base URI.
     by_name: BTreeMap<&'a str, Location<'a>>,
     uri_bytes: Budget,
 }
@@ -78,9 +86,12 @@ impl<'a> Resolver<'a> {
 
     /// Applies a subschema's `$id`, and returns its location with the resulting base URI.
     pub fn enter(&mut self, location: &Location<'a>) -> Result<Location<'a>, Exhausted> {
-        // Up to draft 7, all keywords beside `$ref` are ignored. A document's root `$id` still applies, because schema generators write
-        // it beside a `$ref`.
-        if location.draft <= Draft::V7 && !location.is_document && location.keyword("$ref").is_some() {
+        // Up to draft 7, all keywords beside `$ref` are ignored. A document's root `$id` still
+        // applies, because schema generators write it beside a `$ref`.
+        if location.draft <= Draft::V7
+            && !location.is_document
+            && location.keyword("$ref").is_some()
+        {
             return Ok(location.clone());
         }
         self.apply_id(location)
@@ -89,13 +100,15 @@ impl<'a> Resolver<'a> {
     fn apply_id(&mut self, location: &Location<'a>) -> Result<Location<'a>, Exhausted> {
         let id = location.keyword(location.draft.id_keyword()).map(|id| split_fragment(id).0);
         Ok(match id.filter(|id| !id.is_empty()) {
-            Some(id) => Location { base: self.absolute(&location.base, id)?.into(), ..location.clone() },
+            Some(id) => {
+                Location { base: self.absolute(&location.base, id)?.into(), ..location.clone() }
+            }
             None => location.clone(),
         })
     }
 
-    /// Indexes the ids and anchors of a JSON Schema, so that references to them can be resolved. If one is declared twice, the first
-    /// declaration is used.
+    /// Indexes the ids and anchors of a JSON Schema, so that references to them can be resolved. If
+    /// one is declared twice, the first declaration is used.
     fn index(&mut self, location: &Location<'a>) -> Result<(), Exhausted> {
         let inner = self.apply_id(location)?;
         let id = location.keyword(location.draft.id_keyword()).map(split_fragment);
@@ -106,8 +119,11 @@ impl<'a> Resolver<'a> {
         ];
         for anchor in anchors.into_iter().flatten() {
             self.uri_bytes.spend(inner.base.len())?;
-            let uri =
-                if anchor.is_empty() { inner.base.to_string() } else { format!("{}#{anchor}", inner.base) };
+            let uri = if anchor.is_empty() {
+                inner.base.to_string()
+            } else {
+                format!("{}#{anchor}", inner.base)
+            };
             self.by_uri.entry(uri).or_insert_with(|| location.clone());
         }
         match location.value {
@@ -120,23 +136,30 @@ impl<'a> Resolver<'a> {
     }
 
     /// Resolves a `$ref` against the base URI `base`.
-    pub fn resolve(&mut self, base: &str, reference: &str) -> Result<Option<Location<'a>>, Exhausted> {
+    pub fn resolve(
+        &mut self,
+        base: &str,
+        reference: &str,
+    ) -> Result<Option<Location<'a>>, Exhausted> {
         let (name, fragment) = split_fragment(reference);
         let uri = self.absolute(base, name)?;
         if let Some(identified) = self.by_uri.get(&format!("{uri}#{fragment}")) {
             return Ok(Some(identified.clone()));
         }
-        let Some(document) = self.by_uri.get(&uri).or_else(|| self.by_name.get(name)).cloned() else {
+        let Some(document) = self.by_uri.get(&uri).or_else(|| self.by_name.get(name)).cloned()
+        else {
             return Ok(None);
         };
-        let pointer = percent_encoding::percent_decode_str(fragment).decode_utf8_lossy().into_owned();
+        let pointer =
+            percent_encoding::percent_decode_str(fragment).decode_utf8_lossy().into_owned();
         if !pointer.is_empty() && !pointer.starts_with('/') {
             let base = self.enter(&document)?.base;
             self.uri_bytes.spend(base.len())?;
             return Ok(self.by_uri.get(&format!("{base}#{fragment}")).cloned());
         }
         match (self.follow(document.clone(), &pointer)?, pointer.strip_prefix("/$defs/")) {
-            // If a `/$defs/` pointer does not resolve, try `/definitions/` instead, as Confluent does.
+            // If a `/$defs/` pointer does not resolve, try `/definitions/` instead, as Confluent
+            // does.
             (None, Some(rest)) => self.follow(document, &format!("/definitions/{rest}")),
             (found, _) => Ok(found),
         }
@@ -167,9 +190,11 @@ fn split_fragment(uri: &str) -> (&str, &str) {
 
 /// Splits a URI into its scheme, its authority with the two slashes, and its path.
 fn split_uri(uri: &str) -> (&str, &str, &str) {
-    let scheme_end = uri.find([':', '/']).filter(|at| uri[*at..].starts_with(':')).map_or(0, |at| at + 1);
+    let scheme_end =
+        uri.find([':', '/']).filter(|at| uri[*at..].starts_with(':')).map_or(0, |at| at + 1);
     let (scheme, rest) = uri.split_at(scheme_end);
-    let authority_end = rest.strip_prefix("//").map_or(0, |host| 2 + host.find('/').unwrap_or(host.len()));
+    let authority_end =
+        rest.strip_prefix("//").map_or(0, |host| 2 + host.find('/').unwrap_or(host.len()));
     (scheme, &rest[..authority_end], &rest[authority_end..])
 }
 

@@ -52,8 +52,8 @@ pub enum Label {
     Repeated = 3,
 }
 
-/// A Protobuf field's type: a single type or a map. Type names are unresolved, as written in the file: a scalar, or a relative or
-/// absolute name.
+/// A Protobuf field's type: a single type or a map. Type names are unresolved, as written in the
+/// file: a scalar, or a relative or absolute name.
 #[derive(Clone, Debug, PartialEq)]
 pub enum FieldType {
     Plain(String),
@@ -74,12 +74,14 @@ pub struct Group {
     pub number: i32,
     /// The options of the group's field.
     pub options: Vec<ProtoOption>,
-    /// The message type that a Protobuf group declares. The group's field is named after this type, in lower case.
+    /// The message type that a Protobuf group declares. The group's field is named after this type,
+    /// in lower case.
     pub message: Message,
 }
 
 impl Message {
-    /// Returns the nested message types declared by this message's proto2 `group` fields, except those in `extend` blocks.
+    /// Returns the nested message types declared by this message's proto2 `group` fields, except
+    /// those in `extend` blocks.
     pub fn group_types(&self) -> impl Iterator<Item = &Message> {
         self.groups
             .iter()
@@ -88,7 +90,8 @@ impl Message {
     }
 }
 
-/// A range of Protobuf field or enum numbers from `first` to `last` inclusive, or the single number `first` if `last` is `None`.
+/// A range of Protobuf field or enum numbers from `first` to `last` inclusive, or the single number
+/// `first` if `last` is `None`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Range {
     pub first: i32,
@@ -235,10 +238,11 @@ impl std::fmt::Display for FieldType {
 impl Message {
     /// The key and value types, if this is the entry type that a descriptor has for a map field.
     pub fn map_entry(&self) -> Option<(&str, &str)> {
-        let type_of = |name: &str| match &self.fields.iter().find(|field| field.name == name)?.field_type {
-            FieldType::Plain(type_name) => Some(type_name.as_str()),
-            FieldType::Map { .. } => None,
-        };
+        let type_of =
+            |name: &str| match &self.fields.iter().find(|field| field.name == name)?.field_type {
+                FieldType::Plain(type_name) => Some(type_name.as_str()),
+                FieldType::Map { .. } => None,
+            };
         standard_option(&self.options, "map_entry").filter(|value| *value == "true")?;
         Some((type_of("key")?, type_of("value")?))
     }
@@ -265,12 +269,14 @@ impl OptionValue {
         if let Self::String(text) | Self::Word(text) = self { Some(text) } else { None }
     }
 
-    /// Returns this Protobuf option value's elements if it is a list, and otherwise the value as a one-element slice.
+    /// Returns this Protobuf option value's elements if it is a list, and otherwise the value as a
+    /// one-element slice.
     pub fn items(&self) -> &[Self] {
         if let Self::List(items) = self { items } else { std::slice::from_ref(self) }
     }
 
-    /// Rewrites a Protobuf option's dotted member path as nested maps: `.b.c = 1` becomes `{ b: { c: 1 } }`.
+    /// Rewrites a Protobuf option's dotted member path as nested maps: `.b.c = 1` becomes
+    /// `{ b: { c: 1 } }`.
     pub fn members_to_maps(self) -> Self {
         match self {
             Self::Member(member) => Self::Map(vec![(member.name, member.value.members_to_maps())]),

@@ -1,5 +1,5 @@
-//! Confluent's rules for Protobuf. Messages are matched by name and fields by number; field names, enums, services
-//! and options do not matter. A path is `#/Message/Nested/oneof/number`.
+//! Confluent's rules for Protobuf. Messages are matched by name and fields by number; field names,
+//! enums, services and options do not matter. A path is `#/Message/Nested/oneof/number`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,7 +30,9 @@ pub(crate) fn incompatibilities(
         comparison.report(
             "PACKAGE_CHANGED",
             "#/",
-            format!("The package is {reader} in the {READER} schema but {writer} in the {WRITER} schema"),
+            format!(
+                "The package is {reader} in the {READER} schema but {writer} in the {WRITER} schema"
+            ),
             "Keep the package, because it is part of the name of every message",
         )?;
     }
@@ -41,8 +43,8 @@ pub(crate) fn incompatibilities(
 struct Comparison<'a> {
     symbols: Pair<&'a Symbols<'a>>,
     same_dependencies: bool,
-    /// Cached compatibility results for pairs of messages from referenced schemas. A pair counts as compatible while its comparison is in
-    /// progress, which ends recursion.
+    /// Cached compatibility results for pairs of messages from referenced schemas. A pair counts as
+    /// compatible while its comparison is in progress, which ends recursion.
     referenced: BTreeMap<Pair<&'a str>, bool>,
     findings: Findings,
     budget: Budget,
@@ -51,7 +53,8 @@ struct Comparison<'a> {
 /// The full names of the two messages that are being compared.
 type Scopes<'a> = Pair<&'a str>;
 
-/// The reader's and writer's definitions of the field being compared, with their enclosing messages and the path for error reports.
+/// The reader's and writer's definitions of the field being compared, with their enclosing messages
+/// and the path for error reports.
 #[derive(Clone, Copy)]
 struct Place<'a> {
     fields: Pair<&'a Field>,
@@ -62,7 +65,8 @@ struct Place<'a> {
 /// A field type, classified by its wire encoding.
 #[derive(Clone, Copy)]
 enum Kind<'a> {
-    /// A scalar or enum type, identified by a name that all types with the same wire encoding share.
+    /// A scalar or enum type, identified by a name that all types with the same wire encoding
+    /// share.
     Scalar(&'a str),
     Map {
         key: &'a str,
@@ -94,21 +98,29 @@ impl<'a> Comparison<'a> {
         scopes: Scopes<'_>,
         path: &str,
     ) -> Result<(), Exhausted> {
-        let by_name =
-            lists.map(|list| list.iter().map(|it| (it.name.as_str(), it)).collect::<BTreeMap<_, _>>());
+        let by_name = lists
+            .map(|list| list.iter().map(|it| (it.name.as_str(), it)).collect::<BTreeMap<_, _>>());
         self.budget.spend(lists.reader.len())?;
         for (name, writer) in by_name.writer {
             let path = self.path(path, name)?;
             let scopes = scopes.map(|scope| qualify(scope, name));
             self.budget.spend_on_text(scopes.reader.len() + scopes.writer.len())?;
             match by_name.reader.get(name) {
-                Some(reader) => self.message(Pair { reader, writer }, scopes.as_ref().map(String::as_str), &path)?,
+                Some(reader) => self.message(
+                    Pair { reader, writer },
+                    scopes.as_ref().map(String::as_str),
+                    &path,
+                )?,
                 None if writer.map_entry().is_some() => {}
                 None => self.report(
                     "MESSAGE_REMOVED",
                     &path,
-                    format!("The message {} of the {WRITER} schema is not in the {READER} schema", Quoted(&scopes.writer)),
-                    "Keep the message under its name in both schemas, because records may have been written with it",
+                    format!(
+                        "The message {} of the {WRITER} schema is not in the {READER} schema",
+                        Quoted(&scopes.writer)
+                    ),
+                    "Keep the message under its name in both schemas, because records may have \
+                     been written with it",
                 )?,
             }
         }
@@ -125,8 +137,10 @@ impl<'a> Comparison<'a> {
         self.budget.spend(field_count(messages.reader) + field_count(messages.writer))?;
         let mut fields = messages.map(|message| by_number(&message.fields));
         self.moves_into_oneofs(messages, &mut fields.writer, scopes, path)?;
-        let reader_oneofs: BTreeMap<_, _> = messages.reader.oneofs.iter().map(|it| (&it.name, it)).collect();
-        let writer_oneofs: BTreeMap<_, _> = messages.writer.oneofs.iter().map(|it| (&it.name, it)).collect();
+        let reader_oneofs: BTreeMap<_, _> =
+            messages.reader.oneofs.iter().map(|it| (&it.name, it)).collect();
+        let writer_oneofs: BTreeMap<_, _> =
+            messages.writer.oneofs.iter().map(|it| (&it.name, it)).collect();
         for (name, writer) in writer_oneofs {
             if let Some(reader) = reader_oneofs.get(name) {
                 self.oneof(Pair { reader, writer }, scopes, path)?;
@@ -135,7 +149,9 @@ impl<'a> Comparison<'a> {
         for number in fields.reader.keys().chain(fields.writer.keys()).collect::<BTreeSet<_>>() {
             let path = self.path(path, number)?;
             match (fields.reader.get(number), fields.writer.get(number)) {
-                (Some(reader), Some(writer)) => self.field(Pair { reader, writer }, scopes, &path)?,
+                (Some(reader), Some(writer)) => {
+                    self.field(Pair { reader, writer }, scopes, &path)?
+                }
                 (Some(field), None) if field.label == Some(Label::Required) => self.report(
                     "REQUIRED_FIELD_ADDED",
                     &path,
@@ -163,8 +179,9 @@ impl<'a> Comparison<'a> {
         Ok(())
     }
 
-    /// Checks fields that are outside any oneof in the writer schema but inside one in the reader schema, and removes them from
-    /// `independent`. Moving two into the same oneof loses data, because a record may set both.
+    /// Checks fields that are outside any oneof in the writer schema but inside one in the reader
+    /// schema, and removes them from `independent`. Moving two into the same oneof loses data,
+    /// because a record may set both.
     fn moves_into_oneofs(
         &mut self,
         messages: Pair<&Message>,
@@ -184,21 +201,26 @@ impl<'a> Comparison<'a> {
                     _ => continue,
                 };
             let problem = format!(
-                "The fields {} and {} of {} are in the oneof {} in the {READER} schema, but a record of the {WRITER} \
-                 schema can have both",
+                "The fields {} and {} of {} are in the oneof {} in the {READER} schema, but a \
+                 record of the {WRITER} schema can have both",
                 Quoted(&first.name),
                 Quoted(&second.name),
                 Quoted(scopes.reader),
                 Quoted(&oneof.name),
             );
-            let remedy =
-                "Move at most one existing field into a new oneof, and use new field numbers for the others";
+            let remedy = "Move at most one existing field into a new oneof, and use new field \
+                          numbers for the others";
             self.report(kind, &format!("{path}/{}", oneof.name), problem, remedy)?;
         }
         Ok(())
     }
 
-    fn oneof(&mut self, oneofs: Pair<&'a Oneof>, scopes: Scopes<'_>, path: &str) -> Result<(), Exhausted> {
+    fn oneof(
+        &mut self,
+        oneofs: Pair<&'a Oneof>,
+        scopes: Scopes<'_>,
+        path: &str,
+    ) -> Result<(), Exhausted> {
         let fields = oneofs.map(|oneof| by_number(&oneof.fields));
         let name = &oneofs.writer.name;
         for (number, writer) in fields.writer {
@@ -209,8 +231,8 @@ impl<'a> Comparison<'a> {
                     "ONEOF_FIELD_REMOVED",
                     &path,
                     format!(
-                        "{} is in the oneof {} of the {WRITER} schema but not of the {READER} schema, where the oneof \
-                         would appear unset",
+                        "{} is in the oneof {} of the {WRITER} schema but not of the {READER} \
+                         schema, where the oneof would appear unset",
                         subject(writer, scopes.writer),
                         Quoted(name),
                     ),
@@ -221,13 +243,19 @@ impl<'a> Comparison<'a> {
         Ok(())
     }
 
-    fn field(&mut self, fields: Pair<&'a Field>, scopes: Scopes<'_>, path: &str) -> Result<(), Exhausted> {
-        let kinds = self.symbols.zip(scopes).zip(fields).try_map(|((symbols, scope), field)| match &field
-            .field_type
-        {
-            FieldType::Plain(name) => kind_of(symbols, scope, name, &mut self.budget),
-            FieldType::Map { key, value } => Ok(Kind::Map { key, value }),
-        })?;
+    fn field(
+        &mut self,
+        fields: Pair<&'a Field>,
+        scopes: Scopes<'_>,
+        path: &str,
+    ) -> Result<(), Exhausted> {
+        let kinds =
+            self.symbols.zip(scopes).zip(fields).try_map(
+                |((symbols, scope), field)| match &field.field_type {
+                    FieldType::Plain(name) => kind_of(symbols, scope, name, &mut self.budget),
+                    FieldType::Map { key, value } => Ok(Kind::Map { key, value }),
+                },
+            )?;
         let place = Place { fields, scopes, path };
         if let (Kind::Scalar(reader), Kind::Scalar(writer)) = (kinds.reader, kinds.writer)
             && let (Some(ours), Some(theirs)) = (fields.reader.label, fields.writer.label)
@@ -235,9 +263,11 @@ impl<'a> Comparison<'a> {
             && reader != "bytes"
             && ours != theirs
         {
-            let (subject, ours, theirs) = (subject(fields.reader, scopes.reader), ours.name(), theirs.name());
-            let problem =
-                format!("{subject} is {ours} in the {READER} schema but {theirs} in the {WRITER} schema");
+            let (subject, ours, theirs) =
+                (subject(fields.reader, scopes.reader), ours.name(), theirs.name());
+            let problem = format!(
+                "{subject} is {ours} in the {READER} schema but {theirs} in the {WRITER} schema"
+            );
             return self.report(
                 "FIELD_NUMERIC_LABEL_CHANGED",
                 path,
@@ -256,9 +286,10 @@ impl<'a> Comparison<'a> {
             }
             (Kind::Map { key, value }, Kind::Map { key: writer_key, value: writer_value }) => {
                 self.budget.descend()?;
-                for names in
-                    [Pair { reader: key, writer: writer_key }, Pair { reader: value, writer: writer_value }]
-                {
+                for names in [
+                    Pair { reader: key, writer: writer_key },
+                    Pair { reader: value, writer: writer_value },
+                ] {
                     let sides = self.symbols.zip(place.scopes).zip(names);
                     let kinds = sides.try_map(|((symbols, scope), name)| {
                         kind_of(symbols, scope, name, &mut self.budget)
@@ -274,7 +305,9 @@ impl<'a> Comparison<'a> {
                 }
                 ("FIELD_NAMED_TYPE_CHANGED", "the message types differ in name or are incompatible")
             }
-            (Kind::Message(reader, _), Kind::Message(writer, _)) if reader == writer => return Ok(()),
+            (Kind::Message(reader, _), Kind::Message(writer, _)) if reader == writer => {
+                return Ok(());
+            }
             (Kind::Message(..), Kind::Message(..)) => {
                 ("FIELD_NAMED_TYPE_CHANGED", "the message types differ in name")
             }
@@ -296,8 +329,9 @@ impl<'a> Comparison<'a> {
         )
     }
 
-    /// Whether the reader's and the writer's message types have the same name, ignoring the package. If either comes from a referenced
-    /// schema, they must also be compatible. Messages declared in the schemas themselves are checked for compatibility separately.
+    /// Whether the reader's and the writer's message types have the same name, ignoring the
+    /// package. If either comes from a referenced schema, they must also be compatible. Messages
+    /// declared in the schemas themselves are checked for compatibility separately.
     fn same_message(&mut self, types: Pair<(&'a str, Symbol<'a>)>) -> Result<bool, Exhausted> {
         let (names, symbols) = (types.map(|(name, _)| name), types.map(|(_, symbol)| symbol));
         let local_names = types.map(|(name, symbol)| &name[symbol.package_bytes..]);
@@ -311,7 +345,9 @@ impl<'a> Comparison<'a> {
         };
         match (symbols.reader.is_own, symbols.writer.is_own) {
             (true, true) => return Ok(true),
-            (false, false) if self.same_dependencies && names.reader == names.writer => return Ok(true),
+            (false, false) if self.same_dependencies && names.reader == names.writer => {
+                return Ok(true);
+            }
             _ => {}
         }
         if let Some(is_compatible) = self.referenced.get(&names) {
@@ -319,9 +355,14 @@ impl<'a> Comparison<'a> {
         }
         self.referenced.insert(names, true);
         let before = self.findings.count();
-        // Count an extra recursion level, because following a field to its message type takes several stack frames.
+        // Count an extra recursion level, because following a field to its message type takes
+        // several stack frames.
         self.budget.descend()?;
-        self.message(Pair { reader, writer }, names, &format!("#/{}", local_names.reader.replace('.', "/")))?;
+        self.message(
+            Pair { reader, writer },
+            names,
+            &format!("#/{}", local_names.reader.replace('.', "/")),
+        )?;
         self.budget.ascend();
         let is_compatible = self.findings.count() == before;
         self.referenced.insert(names, is_compatible);

@@ -1,8 +1,8 @@
 //! Protobuf schemas, as `.proto` text or as a `FileDescriptorProto` in base64.
 //!
-//! The parser is our own because the registry is not a compiler. Confluent accepts what `protoc` refuses (a field
-//! number twice, a missing import, unknown options), and the stored text keeps what a descriptor loses (the grouping
-//! of `reserved`, the spelling of option values).
+//! The parser is our own because the registry is not a compiler. Confluent accepts what `protoc`
+//! refuses (a field number twice, a missing import, unknown options), and the stored text keeps
+//! what a descriptor loses (the grouping of `reserved`, the spelling of option values).
 
 mod ast;
 mod compatibility;
@@ -35,10 +35,14 @@ pub(crate) struct ProtobufSchema {
 impl ProtobufSchema {
     pub fn parse(text: &str, dependencies: &[Dependency<'_>]) -> Result<Self, SchemaError> {
         let dependencies = dependencies.iter().map(|dependency| {
-            let file = parse_file(dependency.text).map_err(|error| error.in_reference(dependency.name))?;
+            let file =
+                parse_file(dependency.text).map_err(|error| error.in_reference(dependency.name))?;
             Ok((dependency.name.to_owned(), file))
         });
-        Ok(Self { dependencies: dependencies.collect::<Result<_, SchemaError>>()?, file: parse_file(text)? })
+        Ok(Self {
+            dependencies: dependencies.collect::<Result<_, SchemaError>>()?,
+            file: parse_file(text)?,
+        })
     }
 
     pub fn stored(&self) -> Result<String, SchemaError> {
@@ -54,7 +58,8 @@ impl ProtobufSchema {
         print::print(&normalize::normalize(self.file.clone(), &Symbols::of(self)?, false)?)
     }
 
-    /// Checks that the normalized schema parses. This fails, for example, for a map entry type with a `float` key.
+    /// Checks that the normalized schema parses. This fails, for example, for a map entry type with
+    /// a `float` key.
     pub fn validate(&self) -> Result<(), SchemaError> {
         parse::parse(&self.normalized()?).map(drop)
     }
@@ -67,14 +72,20 @@ impl ProtobufSchema {
         crate::tags::list(|walk| tags::walk_entities(walk, &mut self.file.messages.clone(), ""))
     }
 
-    /// Adds the inline tags in `add`, removes those in `remove`, and returns the resulting schema text.
-    pub fn with_tags(&self, add: &[EntityTags], remove: &[EntityTags]) -> Result<String, SchemaError> {
+    /// Adds the inline tags in `add`, removes those in `remove`, and returns the resulting schema
+    /// text.
+    pub fn with_tags(
+        &self,
+        add: &[EntityTags],
+        remove: &[EntityTags],
+    ) -> Result<String, SchemaError> {
         let mut file = self.file.clone();
         crate::tags::edit(add, remove, |walk| tags::walk_entities(walk, &mut file.messages, ""))?;
         print::print(&file)
     }
 
-    /// Encodes the schema as a `FileDescriptorProto` in base64. Fails if the schema uses an undefined type.
+    /// Encodes the schema as a `FileDescriptorProto` in base64. Fails if the schema uses an
+    /// undefined type.
     pub fn serialized(&self) -> Result<String, SchemaError> {
         descriptor::encode(self)
     }
@@ -82,7 +93,8 @@ impl ProtobufSchema {
 
 fn parse_file(text: &str) -> Result<File, SchemaError> {
     parse::parse(text).or_else(|text_error| match descriptor::decode(text) {
-        // A binary descriptor is stored as `.proto` text, so print and reparse it to get exactly the schema that will be loaded later.
+        // A binary descriptor is stored as `.proto` text, so print and reparse it to get exactly
+        // the schema that will be loaded later.
         Some(file) => parse::parse(&print::print(&file?)?),
         None => Err(text_error),
     })

@@ -1,22 +1,27 @@
-//! Rewrites a `.proto` file into its normalized form, or into the schema registry's `ignore_extensions` output format.
+//! Rewrites a `.proto` file into its normalized form, or into the schema registry's
+//! `ignore_extensions` output format.
 //!
-//! The normal form sorts imports, fields, options and ranges, and uses absolute type names. Messages keep their
-//! order, because records identify their message by its index.
+//! The normal form sorts imports, fields, options and ranges, and uses absolute type names.
+//! Messages keep their order, because records identify their message by its index.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 
 use super::ast::{
-    Enum, Extend, Extensions, Field, FieldType, File, Group, Message, OptionValue, ProtoOption, Range,
-    Reserved, Syntax, scalar_number,
+    Enum, Extend, Extensions, Field, FieldType, File, Group, Message, OptionValue, ProtoOption,
+    Range, Reserved, Syntax, scalar_number,
 };
 use super::symbols::{Definition, Symbols, qualify};
 use crate::SchemaError;
 use crate::limits::{Budget, MAX_STEPS};
 
-/// Normalizes a `.proto` file. With `merges_paths`, the options `(a).b.c` and `(a).b.d` are merged into one message `b`; otherwise `b`
-/// becomes a list of two messages.
-pub fn normalize(mut file: File, symbols: &Symbols<'_>, merges_paths: bool) -> Result<File, SchemaError> {
+/// Normalizes a `.proto` file. With `merges_paths`, the options `(a).b.c` and `(a).b.d` are merged
+/// into one message `b`; otherwise `b` becomes a list of two messages.
+pub fn normalize(
+    mut file: File,
+    symbols: &Symbols<'_>,
+    merges_paths: bool,
+) -> Result<File, SchemaError> {
     let mut normalizer = Normalizer { symbols, budget: Budget::new(MAX_STEPS), merges_paths };
     let scope = file.package.as_deref().unwrap_or_default();
     file.syntax = file.syntax.filter(|syntax| *syntax == Syntax::Proto3);
@@ -46,7 +51,11 @@ struct Normalizer<'a> {
 }
 
 impl<'a> Normalizer<'a> {
-    fn absolute(&mut self, scope: &str, name: &str) -> Result<(String, Definition<'a>), SchemaError> {
+    fn absolute(
+        &mut self,
+        scope: &str,
+        name: &str,
+    ) -> Result<(String, Definition<'a>), SchemaError> {
         let (full_name, symbol) = self.symbols.require_type(scope, name, &mut self.budget)?;
         Ok((format!(".{full_name}"), symbol.definition))
     }
@@ -67,7 +76,10 @@ impl<'a> Normalizer<'a> {
             sort_reserved(&mut enumeration.reserved);
             self.options(scope, &mut enumeration.options)?;
             enumeration.values.sort_by(|a, b| (a.number, &a.name).cmp(&(b.number, &b.name)));
-            enumeration.values.iter_mut().try_for_each(|value| self.options(scope, &mut value.options))?;
+            enumeration
+                .values
+                .iter_mut()
+                .try_for_each(|value| self.options(scope, &mut value.options))?;
         }
         Ok(())
     }
@@ -89,10 +101,15 @@ impl<'a> Normalizer<'a> {
             // Every extension range gets a copy of the options, so charge the work budget for each.
             self.budget.spend(
                 ranges.len()
-                    * options.iter().map(|option| option.name.len() + size(&option.value)).sum::<usize>(),
+                    * options
+                        .iter()
+                        .map(|option| option.name.len() + size(&option.value))
+                        .sum::<usize>(),
             )?;
-            let single =
-                |range: Range| Extensions { ranges: vec![shortest(range)], options: options.clone() };
+            let single = |range: Range| Extensions {
+                ranges: vec![shortest(range)],
+                options: options.clone(),
+            };
             message.extensions.extend(ranges.into_iter().map(single));
         }
         message.extensions.sort_by_key(|extensions| extensions.ranges[0].first);
@@ -113,8 +130,9 @@ impl<'a> Normalizer<'a> {
     /// Merges the Protobuf `extend` blocks that extend the same message.
     fn extends(&mut self, scope: &str, extends: &mut Vec<Extend>) -> Result<(), SchemaError> {
         let mut positions = BTreeMap::new();
-        for mut extend in
-            take(extends).into_iter().filter(|extend| !extend.fields.is_empty() || !extend.groups.is_empty())
+        for mut extend in take(extends)
+            .into_iter()
+            .filter(|extend| !extend.fields.is_empty() || !extend.groups.is_empty())
         {
             extend.extendee = self.absolute(scope, &extend.extendee)?.0;
             let position = *positions.entry(extend.extendee.clone()).or_insert(extends.len());
@@ -148,8 +166,11 @@ impl<'a> Normalizer<'a> {
             }
             if let FieldType::Map { value, .. } = &mut field.field_type {
                 field.label = None;
-                // Leave a map's value type unchanged if it is undefined, because Confluent accepts such a schema.
-                if let Some((full_name, _)) = self.symbols.find_type(scope, value, &mut self.budget)? {
+                // Leave a map's value type unchanged if it is undefined, because Confluent accepts
+                // such a schema.
+                if let Some((full_name, _)) =
+                    self.symbols.find_type(scope, value, &mut self.budget)?
+                {
                     *value = format!(".{full_name}");
                 }
             }
@@ -176,7 +197,11 @@ impl<'a> Normalizer<'a> {
             by_name.entry(option.name.clone()).or_insert((is_singular, Vec::new())).1.push(option);
         }
         for (is_singular, occurrences) in by_name.into_values() {
-            if is_singular { options.extend(merge(occurrences)) } else { options.extend(occurrences) }
+            if is_singular {
+                options.extend(merge(occurrences))
+            } else {
+                options.extend(occurrences)
+            }
         }
         options.iter_mut().try_for_each(|option| self.value(scope, &mut option.value))
     }
@@ -207,7 +232,8 @@ impl<'a> Normalizer<'a> {
         Ok(())
     }
 
-    /// Normalizes an option value inside a map or list, and replaces a one-element list with its element.
+    /// Normalizes an option value inside a map or list, and replaces a one-element list with its
+    /// element.
     fn nested_value(&mut self, scope: &str, value: &mut OptionValue) -> Result<(), SchemaError> {
         self.value(scope, value)?;
         if let OptionValue::List(items) = value
@@ -219,7 +245,8 @@ impl<'a> Normalizer<'a> {
     }
 }
 
-/// Combines repeated declarations of one Protobuf option: message values are merged, and any other value replaces all earlier ones.
+/// Combines repeated declarations of one Protobuf option: message values are merged, and any other
+/// value replaces all earlier ones.
 fn merge(mut occurrences: Vec<ProtoOption>) -> Option<ProtoOption> {
     let messages = occurrences.iter().rev().take_while(|option| is_message(&option.value)).count();
     let merged = (messages > 1).then(|| {
@@ -238,8 +265,9 @@ fn is_message(value: &OptionValue) -> bool {
     matches!(value, OptionValue::Map(_) | OptionValue::Member(_))
 }
 
-/// Merges several message-typed values of the same Protobuf option. A field that occurs in more than one becomes a list of its distinct
-/// values. A field inside a dotted path, such as `b` in `(a).b.c`, cannot be repeated, so its values are merged recursively instead.
+/// Merges several message-typed values of the same Protobuf option. A field that occurs in more
+/// than one becomes a list of its distinct values. A field inside a dotted path, such as `b` in
+/// `(a).b.c`, cannot be repeated, so its values are merged recursively instead.
 fn merge_messages(messages: &[&OptionValue]) -> OptionValue {
     let mut by_key: BTreeMap<&String, Vec<&OptionValue>> = BTreeMap::new();
     for message in messages {
@@ -247,7 +275,9 @@ fn merge_messages(messages: &[&OptionValue]) -> OptionValue {
             OptionValue::Map(entries) => {
                 entries.iter().for_each(|(key, value)| by_key.entry(key).or_default().push(value))
             }
-            OptionValue::Member(member) => by_key.entry(&member.name).or_default().push(&member.value),
+            OptionValue::Member(member) => {
+                by_key.entry(&member.name).or_default().push(&member.value)
+            }
             _ => {}
         }
     }
@@ -255,7 +285,9 @@ fn merge_messages(messages: &[&OptionValue]) -> OptionValue {
         let is_on_path = values.iter().any(|value| matches!(value, OptionValue::Member(_)));
         let merged = match values[..] {
             [only] => only.clone().members_to_maps(),
-            _ if is_on_path && values.iter().all(|value| is_message(value)) => merge_messages(&values),
+            _ if is_on_path && values.iter().all(|value| is_message(value)) => {
+                merge_messages(&values)
+            }
             _ => {
                 let mut seen = BTreeSet::new();
                 let distinct =
@@ -273,7 +305,9 @@ fn size(value: &OptionValue) -> usize {
     2 + match value {
         OptionValue::String(text) | OptionValue::Word(text) => text.len(),
         OptionValue::Member(member) => member.name.len() + size(&member.value),
-        OptionValue::Map(entries) => entries.iter().map(|(key, value)| key.len() + size(value)).sum(),
+        OptionValue::Map(entries) => {
+            entries.iter().map(|(key, value)| key.len() + size(value)).sum()
+        }
         OptionValue::List(items) => items.iter().map(size).sum(),
     }
 }
@@ -290,8 +324,10 @@ fn decimal(word: &str) -> Option<String> {
     if let Some(integer) = integer {
         return Some(integer.checked_mul(sign)?.to_string());
     }
-    let number: f64 = word.trim_end_matches(['f', 'F']).parse().ok().filter(|it: &f64| it.is_finite())?;
-    let rounded = if number.fract() == 0.0 { number } else { format!("{number:.3}").parse().ok()? };
+    let number: f64 =
+        word.trim_end_matches(['f', 'F']).parse().ok().filter(|it: &f64| it.is_finite())?;
+    let rounded =
+        if number.fract() == 0.0 { number } else { format!("{number:.3}").parse().ok()? };
     Some((rounded + 0.0).to_string())
 }
 

@@ -25,8 +25,9 @@ pub fn bracketed(scanner: &mut Scanner<'_>) -> Parsed<Vec<ProtoOption>> {
     Ok(options)
 }
 
-/// Moves a field's `default` and `json_name` options to the end of its option list, as in the schema text that the registry stores. The
-/// default value is quoted if the field is a string, or if the value would not parse without quotes.
+/// Moves a field's `default` and `json_name` options to the end of its option list, as in the
+/// schema text that the registry stores. The default value is quoted if the field is a string, or
+/// if the value would not parse without quotes.
 pub fn in_field_order(mut options: Vec<ProtoOption>, field_type: &FieldType) -> Vec<ProtoOption> {
     let is_string = matches!(field_type, FieldType::Plain(name) if name == "string");
     for (name, is_quoted) in [("default", is_string), ("json_name", true)] {
@@ -34,7 +35,8 @@ pub fn in_field_order(mut options: Vec<ProtoOption>, field_type: &FieldType) -> 
         let Some(mut option) = options.extract_if(.., matches).last() else { continue };
         if let Some(text) = option.value.as_text().map(str::to_owned) {
             let is_word = !is_quoted && !text.is_empty() && text.bytes().all(is_word_byte);
-            option.value = if is_word { OptionValue::Word(text) } else { OptionValue::String(text) };
+            option.value =
+                if is_word { OptionValue::Word(text) } else { OptionValue::String(text) };
         }
         options.push(option);
     }
@@ -74,7 +76,8 @@ fn members_and_value(scanner: &mut Scanner<'_>) -> Parsed<OptionValue> {
     let mut value = value(scanner)?;
     for (name, is_custom) in members.into_iter().rev() {
         scanner.ascend();
-        value = OptionValue::Member(Box::new(ProtoOption { name: name.to_owned(), is_custom, value }));
+        value =
+            OptionValue::Member(Box::new(ProtoOption { name: name.to_owned(), is_custom, value }));
     }
     Ok(value)
 }
@@ -115,8 +118,11 @@ fn map(scanner: &mut Scanner<'_>) -> Parsed<OptionValue> {
     Ok(OptionValue::Map(merge_entries(entries)))
 }
 
-/// Merges option entries that have the same key into one list, at the position of the key's first occurrence.
-pub fn merge_entries(written: impl IntoIterator<Item = (String, OptionValue)>) -> Vec<(String, OptionValue)> {
+/// Merges option entries that have the same key into one list, at the position of the key's first
+/// occurrence.
+pub fn merge_entries(
+    written: impl IntoIterator<Item = (String, OptionValue)>,
+) -> Vec<(String, OptionValue)> {
     let mut entries: Vec<(String, OptionValue)> = Vec::new();
     let mut positions = BTreeMap::new();
     for (key, value) in written {
@@ -130,8 +136,8 @@ pub fn merge_entries(written: impl IntoIterator<Item = (String, OptionValue)>) -
     entries
 }
 
-/// Parses a key in an option's `{ … }` value and its colon, which is optional before a nested `{ … }`. An extension name keeps its square
-/// brackets.
+/// Parses a key in an option's `{ … }` value and its colon, which is optional before a nested
+/// `{ … }`. An extension name keeps its square brackets.
 fn map_key(scanner: &mut Scanner<'_>) -> Parsed<String> {
     let key = if scanner.eat(b'[')? {
         let name = scanner.word("the name of an extension")?;

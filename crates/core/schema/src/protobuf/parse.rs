@@ -1,10 +1,11 @@
-//! Parses the declarations of a `.proto` file. As in Confluent's registry, field numbers and names are not cross-checked.
+//! Parses the declarations of a `.proto` file. As in Confluent's registry, field numbers and names
+//! are not cross-checked.
 
 use std::collections::BTreeSet;
 
 use super::ast::{
-    Enum, EnumValue, Extend, Extensions, Field, FieldType, File, Group, Label, Message, Method, Oneof,
-    Payload, Range, Reserved, Service, Syntax, scalar_number,
+    Enum, EnumValue, Extend, Extensions, Field, FieldType, File, Group, Label, Message, Method,
+    Oneof, Payload, Range, Reserved, Service, Syntax, scalar_number,
 };
 use super::options;
 use super::scanner::{Parsed, Scanner};
@@ -21,7 +22,9 @@ pub fn parse(text: &str) -> Parsed<File> {
             parser.file_declaration(&mut file)?;
         }
     }
-    check_unique(file.messages.iter().map(|it| &it.name).chain(file.enums.iter().map(|it| &it.name)))?;
+    check_unique(
+        file.messages.iter().map(|it| &it.name).chain(file.enums.iter().map(|it| &it.name)),
+    )?;
     check_unique(file.services.iter().map(|it| &it.name))?;
     Ok(file)
 }
@@ -29,7 +32,9 @@ pub fn parse(text: &str) -> Parsed<File> {
 fn check_unique<'a>(mut names: impl Iterator<Item = &'a String>) -> Parsed<()> {
     let mut seen = BTreeSet::new();
     match names.find(|name| !seen.insert(*name)) {
-        Some(name) => Err(SchemaError::invalid(format!("The name {} is defined twice", Quoted(name)))),
+        Some(name) => {
+            Err(SchemaError::invalid(format!("The name {} is defined twice", Quoted(name))))
+        }
         None => Ok(()),
     }
 }
@@ -44,8 +49,9 @@ impl Parser<'_> {
         if self.scanner.eat_word("syntax")? {
             self.scanner.expect(b'=')?;
             let syntax = Syntax::from_name(&self.scanner.string()?);
-            self.syntax =
-                Some(syntax.ok_or_else(|| self.scanner.error("the syntax must be proto2 or proto3"))?);
+            self.syntax = Some(
+                syntax.ok_or_else(|| self.scanner.error("the syntax must be proto2 or proto3"))?,
+            );
             self.scanner.expect(b';')?;
         }
         Ok(())
@@ -64,9 +70,13 @@ impl Parser<'_> {
             "extend" => file.extends.push(self.extend()?),
             "service" => file.services.push(self.service()?),
             "syntax" => return Err(self.scanner.error("'syntax' must be the first declaration")),
-            "edition" => return Err(self.scanner.error("editions are not supported; use proto2 or proto3")),
+            "edition" => {
+                return Err(self.scanner.error("editions are not supported; use proto2 or proto3"));
+            }
             other => {
-                return Err(self.scanner.error(format!("expected a declaration, found {}", Quoted(other))));
+                return Err(self
+                    .scanner
+                    .error(format!("expected a declaration, found {}", Quoted(other))));
             }
         }
         Ok(())
@@ -143,7 +153,9 @@ impl Parser<'_> {
             message.reserved.push(self.reserved()?);
         } else if self.scanner.eat_word("extensions")? {
             let ranges = self.separated(Self::range)?;
-            message.extensions.push(Extensions { ranges, options: options::bracketed(&mut self.scanner)? });
+            message
+                .extensions
+                .push(Extensions { ranges, options: options::bracketed(&mut self.scanner)? });
             self.scanner.expect(b';')?;
         } else {
             self.field_or_group(&mut message.fields, &mut message.groups)?;
@@ -161,15 +173,17 @@ impl Parser<'_> {
             (Some(_), _) => self.scanner.eat_word(word).map(|_| label),
             (None, syntax) if syntax == Some(Syntax::Proto3) || word == "map" => Ok(None),
             (None, _) => Err(self.scanner.error(
-                "expected optional, required or repeated; for fields without a label, start the schema with \
-                 syntax = \"proto3\";",
+                "expected optional, required or repeated; for fields without a label, start the \
+                 schema with syntax = \"proto3\";",
             )),
         }
     }
 
     fn field(&mut self, label: Option<Label>) -> Parsed<Field> {
         let field_type = match self.scanner.word("a field type")? {
-            "map" if label.is_some() => return Err(self.scanner.error("a map field cannot have a label")),
+            "map" if label.is_some() => {
+                return Err(self.scanner.error("a map field cannot have a label"));
+            }
             "map" => self.map_type()?,
             name => FieldType::Plain(name.to_owned()),
         };
@@ -183,7 +197,9 @@ impl Parser<'_> {
         self.scanner.expect(b'<')?;
         let key = self.name("a key type")?;
         if scalar_number(&key).is_none() || matches!(key.as_str(), "float" | "double" | "bytes") {
-            return Err(self.scanner.error("the key of a map must be an integer type, bool or string"));
+            return Err(self
+                .scanner
+                .error("the key of a map must be an integer type, bool or string"));
         }
         self.scanner.expect(b',')?;
         let value = self.name("a value type")?;
@@ -203,7 +219,8 @@ impl Parser<'_> {
     fn group(&mut self, label: Option<Label>) -> Parsed<Group> {
         let (name, number) = self.name_and_number()?;
         let options = options::bracketed(&mut self.scanner)?;
-        // A group counts as two nesting levels, because it uses the stack frames of both a field and a message.
+        // A group counts as two nesting levels, because it uses the stack frames of both a field
+        // and a message.
         self.scanner.descend()?;
         let message = self.message_body(name)?;
         self.scanner.ascend();
@@ -211,8 +228,11 @@ impl Parser<'_> {
     }
 
     fn extend(&mut self) -> Parsed<Extend> {
-        let mut extend =
-            Extend { extendee: self.name("a message name")?, fields: Vec::new(), groups: Vec::new() };
+        let mut extend = Extend {
+            extendee: self.name("a message name")?,
+            fields: Vec::new(),
+            groups: Vec::new(),
+        };
         self.block(|parser| parser.field_or_group(&mut extend.fields, &mut extend.groups))?;
         Ok(extend)
     }
@@ -245,7 +265,11 @@ impl Parser<'_> {
         if !self.scanner.eat_word("to")? {
             return Ok(Range { first, last: None });
         }
-        let last = if self.scanner.eat_word("max")? { MAX_FIELD_NUMBER } else { self.scanner.integer()? };
+        let last = if self.scanner.eat_word("max")? {
+            MAX_FIELD_NUMBER
+        } else {
+            self.scanner.integer()?
+        };
         Ok(Range { first, last: Some(last.min(MAX_FIELD_NUMBER)) })
     }
 
@@ -319,8 +343,10 @@ impl Parser<'_> {
 
     fn payload(&mut self) -> Parsed<Payload> {
         self.scanner.expect(b'(')?;
-        let payload =
-            Payload { is_stream: self.scanner.eat_word("stream")?, type_name: self.name("a message name")? };
+        let payload = Payload {
+            is_stream: self.scanner.eat_word("stream")?,
+            type_name: self.name("a message name")?,
+        };
         self.scanner.expect(b')')?;
         Ok(payload)
     }

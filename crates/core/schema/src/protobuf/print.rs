@@ -1,11 +1,11 @@
-//! Prints a Protobuf schema as the `.proto` text that the registry stores. The schema's GUID is a hash of that text, so all whitespace
-//! matters, including the indentation of empty lines.
+//! Prints a Protobuf schema as the `.proto` text that the registry stores. The schema's GUID is a
+//! hash of that text, so all whitespace matters, including the indentation of empty lines.
 
 use std::fmt::Display;
 
 use super::ast::{
-    Enum, Extend, Extensions, Field, File, Group, Label, Message, Method, Oneof, OptionValue, Payload,
-    ProtoOption, Range, Reserved, Service,
+    Enum, Extend, Extensions, Field, File, Group, Label, Message, Method, Oneof, OptionValue,
+    Payload, ProtoOption, Range, Reserved, Service,
 };
 use crate::SchemaError;
 use crate::limits::{MAX_FIELD_NUMBER, MAX_SCHEMA_BYTES};
@@ -31,8 +31,8 @@ struct Printer {
 }
 
 impl Printer {
-    /// Whether the output exceeds the schema size limit, at which printing stops. Indentation can make the text hundreds of times longer
-    /// than its source.
+    /// Whether the output exceeds the schema size limit, at which printing stops. Indentation can
+    /// make the text hundreds of times longer than its source.
     fn is_full(&self) -> bool {
         self.text.len() > MAX_SCHEMA_BYTES
     }
@@ -166,7 +166,9 @@ impl Printer {
 
     fn enumeration(&mut self, enumeration: &Enum) {
         self.put(format_args!("enum {} {{", enumeration.name));
-        self.line_break_if(enumeration.reserved.len() + enumeration.options.len() + enumeration.values.len());
+        self.line_break_if(
+            enumeration.reserved.len() + enumeration.options.len() + enumeration.values.len(),
+        );
         self.indented(&enumeration.reserved, |printer, reserved| printer.reserved(reserved));
         self.indented(&enumeration.options, Self::option_statement);
         self.indented(&enumeration.values, |printer, value| {
@@ -184,8 +186,9 @@ impl Printer {
     }
 
     fn method(&mut self, method: &Method) {
-        let payload =
-            |it: &Payload| format!("({}{})", if it.is_stream { "stream " } else { "" }, it.type_name);
+        let payload = |it: &Payload| {
+            format!("({}{})", if it.is_stream { "stream " } else { "" }, it.type_name)
+        };
         self.put(format_args!(
             "rpc {} {} returns {}",
             method.name,
@@ -238,10 +241,12 @@ impl Printer {
                 self.option(member);
             }
             OptionValue::List(items) => self.one_per_line(['[', ']'], items, Self::value),
-            OptionValue::Map(entries) => self.one_per_line(['{', '}'], entries, |printer, (key, value)| {
-                printer.put(format_args!("{key}: "));
-                printer.value(value);
-            }),
+            OptionValue::Map(entries) => {
+                self.one_per_line(['{', '}'], entries, |printer, (key, value)| {
+                    printer.put(format_args!("{key}: "));
+                    printer.value(value);
+                })
+            }
         }
     }
 
@@ -256,7 +261,12 @@ impl Printer {
         }
     }
 
-    fn one_per_line<T>(&mut self, [open, close]: [char; 2], items: &[T], print: impl Fn(&mut Self, &T)) {
+    fn one_per_line<T>(
+        &mut self,
+        [open, close]: [char; 2],
+        items: &[T],
+        print: impl Fn(&mut Self, &T),
+    ) {
         self.put(format_args!("{open}\n"));
         self.level += 1;
         for (index, item) in items.iter().enumerate() {

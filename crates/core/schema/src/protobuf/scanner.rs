@@ -1,4 +1,5 @@
-//! The tokens of `.proto` text. A word is any run of letters, digits, `_`, `-` and `.`: a name or a number.
+//! The tokens of `.proto` text. A word is any run of letters, digits, `_`, `-` and `.`: a name or a
+//! number.
 
 use std::fmt::Display;
 
@@ -27,7 +28,8 @@ impl<'a> Scanner<'a> {
         SchemaError::syntax(self.text, self.position, problem)
     }
 
-    /// Enters one level of nesting, and fails if that exceeds the depth limit. [`Self::ascend`] leaves the level.
+    /// Enters one level of nesting, and fails if that exceeds the depth limit. [`Self::ascend`]
+    /// leaves the level.
     pub fn descend(&mut self) -> Parsed<()> {
         self.depth += 1;
         if self.depth > MAX_DEPTH { Err(too_deep()) } else { Ok(()) }
@@ -48,7 +50,10 @@ impl<'a> Scanner<'a> {
                 [b' ' | b'\t' | b'\n' | b'\r', ..] => 1,
                 [b'/', b'/', ..] => self.rest().find('\n').unwrap_or(self.rest().len()),
                 [b'/', b'*', ..] => {
-                    self.rest()[2..].find("*/").ok_or_else(|| self.error("the comment is not closed"))? + 4
+                    self.rest()[2..]
+                        .find("*/")
+                        .ok_or_else(|| self.error("the comment is not closed"))?
+                        + 4
                 }
                 rest => return Ok(rest.first().copied()),
             };
@@ -62,10 +67,15 @@ impl<'a> Scanner<'a> {
     }
 
     pub fn expect(&mut self, symbol: u8) -> Parsed<()> {
-        if self.eat(symbol)? { Ok(()) } else { Err(self.error(format!("expected '{}'", char::from(symbol)))) }
+        if self.eat(symbol)? {
+            Ok(())
+        } else {
+            Err(self.error(format!("expected '{}'", char::from(symbol))))
+        }
     }
 
-    /// Returns the next word without consuming it, or an empty string if the next token is not a word.
+    /// Returns the next word without consuming it, or an empty string if the next token is not a
+    /// word.
     pub fn peek_word(&mut self) -> Parsed<&'a str> {
         self.peek()?;
         Ok(&self.rest()[..self.rest().bytes().take_while(|byte| is_word_byte(*byte)).count()])
@@ -90,7 +100,9 @@ impl<'a> Scanner<'a> {
         let (sign, digits) = word.split_at(usize::from(word.starts_with('-')));
         let (digits, radix) = match digits.as_bytes() {
             [b'0', b'x' | b'X', ..] => (&digits[2..], 16),
-            [b'0', rest @ ..] if rest.iter().all(|digit| (b'0'..b'8').contains(digit)) => (digits, 8),
+            [b'0', rest @ ..] if rest.iter().all(|digit| (b'0'..b'8').contains(digit)) => {
+                (digits, 8)
+            }
             _ => (digits, 10),
         };
         let number = i32::from_str_radix(&[sign, digits].concat(), radix);
@@ -145,7 +157,8 @@ impl<'a> Scanner<'a> {
 
     fn numeric_escape(&mut self, radix: u32, max_digits: usize) -> Parsed<char> {
         let count = self.rest().chars().take(max_digits).take_while(|c| c.is_digit(radix)).count();
-        let escaped = u32::from_str_radix(&self.rest()[..count], radix).ok().and_then(char::from_u32);
+        let escaped =
+            u32::from_str_radix(&self.rest()[..count], radix).ok().and_then(char::from_u32);
         self.position += count;
         escaped.ok_or_else(|| self.error("expected a digit in the escape sequence"))
     }

@@ -1,5 +1,6 @@
-//! The symbol table of a Protobuf schema: the types and extensions that it can refer to. As in Confluent's registry, that includes
-//! everything in its references and in the well-known files, whether imported or not.
+//! The symbol table of a Protobuf schema: the types and extensions that it can refer to. As in
+//! Confluent's registry, that includes everything in its references and in the well-known files,
+//! whether imported or not.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +20,8 @@ pub struct Symbols<'a> {
 #[derive(Clone, Copy)]
 pub struct Symbol<'a> {
     pub definition: Definition<'a>,
-    /// The length in bytes of the package prefix of the symbol's full name, including the trailing dot.
+    /// The length in bytes of the package prefix of the symbol's full name, including the trailing
+    /// dot.
     pub package_bytes: usize,
     /// Whether the type is defined in the schema itself, not in a reference.
     pub is_own: bool,
@@ -44,19 +46,27 @@ pub fn qualify(scope: &str, name: &str) -> String {
 
 impl<'a> Symbols<'a> {
     pub fn of(schema: &'a ProtobufSchema) -> Result<Self, Exhausted> {
-        let extensions = well_known::META_OPTIONS.iter().map(|name| ((*name).to_owned(), false)).collect();
+        let extensions =
+            well_known::META_OPTIONS.iter().map(|name| ((*name).to_owned(), false)).collect();
         let mut symbols = Self { types: BTreeMap::new(), extensions };
         for file in &well_known::FILES {
-            let package = file.path.rsplit_once('/').map_or("", |(directory, _)| directory).replace('/', ".");
+            let package =
+                file.path.rsplit_once('/').map_or("", |(directory, _)| directory).replace('/', ".");
             for (names, definition) in
                 [(file.messages, Definition::WellKnownMessage), (file.enums, Definition::Enum)]
             {
                 let symbol = Symbol { definition, package_bytes: package.len() + 1, is_own: false };
-                symbols.types.extend(names.split_whitespace().map(|name| (qualify(&package, name), symbol)));
+                symbols
+                    .types
+                    .extend(names.split_whitespace().map(|name| (qualify(&package, name), symbol)));
             }
         }
-        let mut collector =
-            Collector { symbols, name_bytes: Budget::new(MAX_NAME_BYTES), package_bytes: 0, is_own: false };
+        let mut collector = Collector {
+            symbols,
+            name_bytes: Budget::new(MAX_NAME_BYTES),
+            package_bytes: 0,
+            is_own: false,
+        };
         schema.dependencies.iter().try_for_each(|(_, file)| collector.file(file))?;
         collector.is_own = true;
         collector.file(&schema.file)?;
@@ -81,9 +91,11 @@ impl<'a> Symbols<'a> {
         budget: &mut Budget,
     ) -> Result<(&str, Symbol<'a>), SchemaError> {
         self.find_type(scope, name, budget)?.ok_or_else(|| {
-            let place = if scope.is_empty() { String::new() } else { format!(" in {}", Quoted(scope)) };
+            let place =
+                if scope.is_empty() { String::new() } else { format!(" in {}", Quoted(scope)) };
             SchemaError::invalid(format!(
-                "The type {}{place} is not defined: define it in the schema or add a reference to its file",
+                "The type {}{place} is not defined: define it in the schema or add a reference to \
+                 its file",
                 Quoted(name)
             ))
         })
@@ -100,7 +112,8 @@ impl<'a> Symbols<'a> {
     }
 }
 
-/// Resolves a Protobuf name, searching from the innermost scope outward. A name with a leading dot is fully qualified.
+/// Resolves a Protobuf name, searching from the innermost scope outward. A name with a leading dot
+/// is fully qualified.
 pub fn find<'m, T: Copy>(
     map: &'m BTreeMap<String, T>,
     scope: &str,
@@ -145,7 +158,9 @@ impl<'a> Collector<'a> {
     ) -> Result<(), Exhausted> {
         for field in extends.iter().flat_map(|extend| &extend.fields) {
             self.name_bytes.spend(scope.len() + field.name.len())?;
-            self.symbols.extensions.insert(qualify(scope, &field.name), field.label == Some(Label::Repeated));
+            self.symbols
+                .extensions
+                .insert(qualify(scope, &field.name), field.label == Some(Label::Repeated));
         }
         for enumeration in enums {
             self.add(qualify(scope, &enumeration.name), Definition::Enum)?;
@@ -167,9 +182,10 @@ impl<'a> Collector<'a> {
 
     fn add(&mut self, full_name: String, definition: Definition<'a>) -> Result<(), Exhausted> {
         self.name_bytes.spend(full_name.len())?;
-        self.symbols
-            .types
-            .insert(full_name, Symbol { definition, package_bytes: self.package_bytes, is_own: self.is_own });
+        self.symbols.types.insert(
+            full_name,
+            Symbol { definition, package_bytes: self.package_bytes, is_own: self.is_own },
+        );
         Ok(())
     }
 }

@@ -1,5 +1,6 @@
-//! The well-known `.proto` files, which a schema may import without a schema reference. Only their names are needed: they are the same in
-//! every schema version, so compatibility checks never compare them.
+//! The well-known `.proto` files, which a schema may import without a schema reference. Only their
+//! names are needed: they are the same in every schema version, so compatibility checks never
+//! compare them.
 
 pub struct WellKnownFile {
     /// The import path without `.proto`. Its directory is also the package.
@@ -31,18 +32,20 @@ pub const FILES: [WellKnownFile; 30] = [
     file(
         "google/protobuf/descriptor",
         "FileDescriptorSet FileDescriptorProto DescriptorProto DescriptorProto.ExtensionRange \
-         DescriptorProto.ReservedRange ExtensionRangeOptions ExtensionRangeOptions.Declaration FieldDescriptorProto \
-         OneofDescriptorProto EnumDescriptorProto EnumDescriptorProto.EnumReservedRange EnumValueDescriptorProto \
-         ServiceDescriptorProto MethodDescriptorProto FileOptions MessageOptions FieldOptions \
-         FieldOptions.EditionDefault FieldOptions.FeatureSupport OneofOptions EnumOptions EnumValueOptions \
-         ServiceOptions MethodOptions UninterpretedOption UninterpretedOption.NamePart FeatureSet FeatureSetDefaults \
-         FeatureSetDefaults.FeatureSetEditionDefault SourceCodeInfo SourceCodeInfo.Location GeneratedCodeInfo \
-         GeneratedCodeInfo.Annotation",
-        "Edition ExtensionRangeOptions.VerificationState FieldDescriptorProto.Type FieldDescriptorProto.Label \
-         FileOptions.OptimizeMode FieldOptions.CType FieldOptions.JSType FieldOptions.OptionRetention \
-         FieldOptions.OptionTargetType MethodOptions.IdempotencyLevel FeatureSet.FieldPresence FeatureSet.EnumType \
-         FeatureSet.RepeatedFieldEncoding FeatureSet.Utf8Validation FeatureSet.MessageEncoding FeatureSet.JsonFormat \
-         GeneratedCodeInfo.Annotation.Semantic",
+         DescriptorProto.ReservedRange ExtensionRangeOptions ExtensionRangeOptions.Declaration \
+         FieldDescriptorProto OneofDescriptorProto EnumDescriptorProto \
+         EnumDescriptorProto.EnumReservedRange EnumValueDescriptorProto ServiceDescriptorProto \
+         MethodDescriptorProto FileOptions MessageOptions FieldOptions FieldOptions.EditionDefault \
+         FieldOptions.FeatureSupport OneofOptions EnumOptions EnumValueOptions ServiceOptions \
+         MethodOptions UninterpretedOption UninterpretedOption.NamePart FeatureSet \
+         FeatureSetDefaults FeatureSetDefaults.FeatureSetEditionDefault SourceCodeInfo \
+         SourceCodeInfo.Location GeneratedCodeInfo GeneratedCodeInfo.Annotation",
+        "Edition ExtensionRangeOptions.VerificationState FieldDescriptorProto.Type \
+         FieldDescriptorProto.Label FileOptions.OptimizeMode FieldOptions.CType \
+         FieldOptions.JSType FieldOptions.OptionRetention FieldOptions.OptionTargetType \
+         MethodOptions.IdempotencyLevel FeatureSet.FieldPresence FeatureSet.EnumType \
+         FeatureSet.RepeatedFieldEncoding FeatureSet.Utf8Validation FeatureSet.MessageEncoding \
+         FeatureSet.JsonFormat GeneratedCodeInfo.Annotation.Semantic",
     ),
     file("google/protobuf/duration", "Duration", ""),
     file("google/protobuf/empty", "Empty", ""),
@@ -50,10 +53,15 @@ pub const FILES: [WellKnownFile; 30] = [
     file("google/protobuf/source_context", "SourceContext", ""),
     file("google/protobuf/struct", "Struct Value ListValue", "NullValue"),
     file("google/protobuf/timestamp", "Timestamp", ""),
-    file("google/protobuf/type", "Type Field Enum EnumValue Option", "Syntax Field.Kind Field.Cardinality"),
+    file(
+        "google/protobuf/type",
+        "Type Field Enum EnumValue Option",
+        "Syntax Field.Kind Field.Cardinality",
+    ),
     file(
         "google/protobuf/wrappers",
-        "DoubleValue FloatValue Int64Value UInt64Value Int32Value UInt32Value BoolValue StringValue BytesValue",
+        "DoubleValue FloatValue Int64Value UInt64Value Int32Value UInt32Value BoolValue \
+         StringValue BytesValue",
         "",
     ),
     file("google/type/calendar_period", "", "CalendarPeriod"),

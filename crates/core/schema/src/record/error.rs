@@ -45,7 +45,8 @@ impl fmt::Display for RecordError {
     }
 }
 
-/// An error in decoding or encoding a record. It collects the path of the invalid value as it propagates.
+/// An error in decoding or encoding a record. It collects the path of the invalid value as it
+/// propagates.
 #[derive(Debug, thiserror::Error)]
 #[error("The record is invalid: {}.", .0.problem)]
 pub struct Stop(Box<Details>);
@@ -98,7 +99,8 @@ impl Stop {
         self.0.cause == Cause::Limit
     }
 
-    /// Whether the error is only a mismatch between value and type, so that another alternative, such as a union branch, may be tried.
+    /// Whether the error is only a mismatch between value and type, so that another alternative,
+    /// such as a union branch, may be tried.
     pub(crate) fn is_mismatch(&self) -> bool {
         self.0.cause == Cause::Mismatch
     }
@@ -144,7 +146,8 @@ pub(crate) fn ambiguous(problem: impl fmt::Display) -> Stop {
 #[cold]
 pub(crate) fn too_complex(_: Exhausted) -> Stop {
     above_limit(format_args!(
-        "checking it takes too many steps for its size, or leads more than {MAX_DEPTH} levels deep into the schema"
+        "checking it takes too many steps for its size, or leads more than {MAX_DEPTH} levels deep \
+         into the schema"
     ))
 }
 

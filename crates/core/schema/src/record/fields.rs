@@ -48,11 +48,12 @@ impl BitOr for Types {
     }
 }
 
-/// Looks up a schema's fields in order to map columns to them. `owner` is the index, within the schema, of an Avro record, Protobuf
-/// message or JSON object.
+/// Looks up a schema's fields in order to map columns to them. `owner` is the index, within the
+/// schema, of an Avro record, Protobuf message or JSON object.
 pub(crate) trait Fields {
     fn names(&self, owner: usize) -> Vec<&str>;
-    /// Looks up a field of a record, message or object; `None` if it cannot have a field of this name.
+    /// Looks up a field of a record, message or object; `None` if it cannot have a field of this
+    /// name.
     fn field(&self, owner: usize, name: &str) -> Option<FieldInfo>;
 }
 
@@ -60,7 +61,8 @@ pub(crate) trait Fields {
 pub(crate) struct FieldInfo {
     pub types: Types,
     pub is_required: bool,
-    /// If the field's type has nested fields: the index of that type in the schema, used to look them up.
+    /// If the field's type has nested fields: the index of that type in the schema, used to look
+    /// them up.
     pub owner: Option<usize>,
     /// Set if a number in this field is a date or a time.
     pub time: Option<TimeField>,
@@ -70,7 +72,8 @@ pub(crate) struct FieldInfo {
 pub(crate) enum TimeField {
     Date,
     Time,
-    /// A timestamp field. `unit` is the length of its time unit in nanoseconds, such as 1,000,000 for milliseconds.
+    /// A timestamp field. `unit` is the length of its time unit in nanoseconds, such as 1,000,000
+    /// for milliseconds.
     Timestamp {
         unit: i128,
     },

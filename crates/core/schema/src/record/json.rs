@@ -10,11 +10,14 @@ use crate::value::JsonString;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct JsonOptions {
     pub avro_style: AvroStyle,
-    /// Print the names of Protobuf fields as declared (`user_id`), not their JSON names (`userId`). Both are read.
+    /// Print the names of Protobuf fields as declared (`user_id`), not their JSON names (`userId`).
+    /// Both are read.
     pub protobuf_declared_names: bool,
-    /// Print the Protobuf fields that are absent because they have their default value, as Confluent's tools do.
+    /// Print the Protobuf fields that are absent because they have their default value, as
+    /// Confluent's tools do.
     pub protobuf_defaults: bool,
-    /// The longest JSON that [`RecordCodec::to_json`](crate::RecordCodec::to_json) writes for one record.
+    /// The longest JSON that [`RecordCodec::to_json`](crate::RecordCodec::to_json) writes for one
+    /// record.
     pub max_bytes: usize,
 }
 
@@ -29,14 +32,16 @@ impl Default for JsonOptions {
     }
 }
 
-/// The JSON form in which Avro records are printed. Both forms are accepted as input; the style decides how JSON that is valid in both is
-/// read.
+/// The JSON form in which Avro records are printed. Both forms are accepted as input; the style
+/// decides how JSON that is valid in both is read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AvroStyle {
-    /// Avro's JSON encoding: a union is `{"string":"a"}`, and logical types appear as their underlying types.
+    /// Avro's JSON encoding: a union is `{"string":"a"}`, and logical types appear as their
+    /// underlying types.
     Standard,
-    /// Plain JSON: a union value has no type wrapper unless it would be read as another branch, decimals are numbers, and dates and times
-    /// follow RFC 3339. On input, a string for a decimal is parsed as a number unless it contains a control character.
+    /// Plain JSON: a union value has no type wrapper unless it would be read as another branch,
+    /// decimals are numbers, and dates and times follow RFC 3339. On input, a string for a decimal
+    /// is parsed as a number unless it contains a control character.
     Plain,
 }
 
@@ -53,8 +58,9 @@ impl<'a> JsonWriter<'a> {
     }
 
     pub fn put(&mut self, piece: impl fmt::Display) -> Walked {
-        write!(self, "{piece}")
-            .map_err(|_| above_limit(format_args!("its JSON is longer than {} bytes", self.max_bytes)))
+        write!(self, "{piece}").map_err(|_| {
+            above_limit(format_args!("its JSON is longer than {} bytes", self.max_bytes))
+        })
     }
 
     /// Returns the JSON text that has been written so far for the current record.
@@ -62,7 +68,8 @@ impl<'a> JsonWriter<'a> {
         &self.text[self.start..]
     }
 
-    /// Wraps the JSON value that starts at `position` in [`Self::written`] in an object, as its only member `name`.
+    /// Wraps the JSON value that starts at `position` in [`Self::written`] in an object, as its
+    /// only member `name`.
     pub fn wrap(&mut self, position: usize, name: &str) -> Walked {
         self.text.insert_str(self.start + position, &format!("{{{}:", JsonString(name)));
         self.put('}')

@@ -8,7 +8,8 @@ pub(crate) mod time;
 use crate::limits::MAX_RECORD_BYTES;
 
 pub(crate) use error::{
-    Found, Walked, above_limit, ambiguous, mismatch, missing_field, stop, too_complex, unknown_field,
+    Found, Walked, above_limit, ambiguous, mismatch, missing_field, stop, too_complex,
+    unknown_field,
 };
 pub use error::{RecordError, Stop};
 pub(crate) use json::JsonWriter;

@@ -1,5 +1,5 @@
-//! Dates and times as text (RFC 3339), for Avro's logical types and Protobuf's `Timestamp` and `Duration`.
-//! Times are nanoseconds, since 1970 or since midnight.
+//! Dates and times as text (RFC 3339), for Avro's logical types and Protobuf's `Timestamp` and
+//! `Duration`. Times are nanoseconds, since 1970 or since midnight.
 
 use headwater_java::calendar::{civil, days_from_civil, days_in_month};
 
@@ -47,7 +47,9 @@ pub fn parse_date(text: &str) -> Option<i128> {
     let year = digits(year, 4, 10_000).filter(|year| *year > 0)? as i64;
     let month = digits(month, 2, 13).filter(|month| *month > 0)? as i64;
     let day = digits(day, 2, 32)? as i64;
-    (1..=days_in_month(year, month)).contains(&day).then(|| days_from_civil(year, month, day).into())
+    (1..=days_in_month(year, month))
+        .contains(&day)
+        .then(|| days_from_civil(year, month, day).into())
 }
 
 /// Splits seconds such as `12.5` into the whole part, `12`, and the fraction in nanoseconds.
@@ -63,12 +65,14 @@ pub fn parse_time(text: &str) -> Option<i128> {
     let (minutes, seconds) = rest.split_once(':').unwrap_or((rest, "00"));
     let (seconds, nanos) = split_fraction(seconds)?;
     Some(
-        (digits(hours, 2, 24)? * 3600 + digits(minutes, 2, 60)? * 60 + digits(seconds, 2, 60)?) * SECOND
+        (digits(hours, 2, 24)? * 3600 + digits(minutes, 2, 60)? * 60 + digits(seconds, 2, 60)?)
+            * SECOND
             + nanos,
     )
 }
 
-/// Parses an ISO 8601 date and time. Returns the local time, and its offset from UTC if the text has one. A space may replace the `T`.
+/// Parses an ISO 8601 date and time. Returns the local time, and its offset from UTC if the text
+/// has one. A space may replace the `T`.
 pub fn parse_date_time(text: &str) -> Option<(i128, Option<i128>)> {
     let (date, time) = text.split_once(['T', 't', ' '])?;
     let (time, zone) = time.split_at(time.find(['Z', 'z', '+', '-']).unwrap_or(time.len()));

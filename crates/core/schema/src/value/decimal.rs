@@ -1,4 +1,5 @@
-//! Exact arithmetic on JSON numbers. A `double` would round 64-bit integers, and find that 0.07 is no multiple of 0.01.
+//! Exact arithmetic on JSON numbers. A `double` would round 64-bit integers, and find that 0.07 is
+//! no multiple of 0.01.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -13,10 +14,12 @@ pub struct Decimal {
 }
 
 impl Decimal {
-    /// Parses a JSON number, or a form such as `+1`, `007`, `1.` and `.5`. An exponent beyond 32 bits is clamped.
+    /// Parses a JSON number, or a form such as `+1`, `007`, `1.` and `.5`. An exponent beyond 32
+    /// bits is clamped.
     pub fn parse(text: &str) -> Option<Self> {
         let unsigned = |text| str::strip_prefix(text, ['+', '-']).unwrap_or(text);
-        let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+        let is_digits =
+            |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
         let (mantissa, written_exponent) =
             unsigned(text).split_once(['e', 'E']).unwrap_or((unsigned(text), "0"));
         let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
@@ -30,7 +33,8 @@ impl Decimal {
             return Some(Self { is_negative: false, digits: String::new(), exponent: 0 });
         }
         let clamped = if written_exponent.starts_with('-') { i32::MIN } else { i32::MAX };
-        let exponent = i64::from(written_exponent.parse().unwrap_or(clamped)) - fraction.len() as i64
+        let exponent = i64::from(written_exponent.parse().unwrap_or(clamped))
+            - fraction.len() as i64
             + (significant.len() - digits.len()) as i64;
         Some(Self { is_negative: text.starts_with('-'), digits: digits.to_owned(), exponent })
     }
@@ -50,15 +54,17 @@ impl Decimal {
         text.parse().ok().or_else(in_other_notation)?.try_into().ok()
     }
 
-    /// Whether this number is a multiple of `divisor`; `None` if the divisor is zero or has more than 37 significant digits.
+    /// Whether this number is a multiple of `divisor`; `None` if the divisor is zero or has more
+    /// than 37 significant digits.
     pub fn is_multiple_of(&self, divisor: &Self) -> Option<bool> {
         let modulus: u128 = divisor.digits.parse().ok().filter(|_| divisor.digits.len() <= 37)?;
-        // `digits` has no trailing zeros, so a non-zero number with a smaller exponent than the divisor is not a multiple.
+        // `digits` has no trailing zeros, so a non-zero number with a smaller exponent than the
+        // divisor is not a multiple.
         let Ok(zeros) = usize::try_from(self.exponent - divisor.exponent) else {
             return Some(self.digits.is_empty());
         };
-        // Append at most 128 trailing zeros. More cannot affect divisibility: each adds only the prime factors 2 and 5, and the modulus
-        // has fewer than 128 of each.
+        // Append at most 128 trailing zeros. More cannot affect divisibility: each adds only the
+        // prime factors 2 and 5, and the modulus has fewer than 128 of each.
         let digits = self.digits.bytes().chain(std::iter::repeat_n(b'0', zeros.min(128)));
         Some(digits.fold(0, |rest, digit| (rest * 10 + u128::from(digit - b'0')) % modulus) == 0)
     }
@@ -114,7 +120,9 @@ mod tests {
         assert!(ascending.map(number).is_sorted_by(|a, b| a < b));
         assert_eq!(number("+01.500e2"), number("150"));
         assert!(
-            ["", "-", ".", "1e", "1.2.3", "0x1", "1 ", "--1"].iter().all(|it| Decimal::parse(it).is_none())
+            ["", "-", ".", "1e", "1.2.3", "0x1", "1 ", "--1"]
+                .iter()
+                .all(|it| Decimal::parse(it).is_none())
         );
     }
 
@@ -129,7 +137,11 @@ mod tests {
             ("1e308", "0.123", false),
             ("1e308", "1024", true),
         ] {
-            assert_eq!(number(value).is_multiple_of(&number(divisor)), Some(expected), "{value} {divisor}");
+            assert_eq!(
+                number(value).is_multiple_of(&number(divisor)),
+                Some(expected),
+                "{value} {divisor}"
+            );
         }
     }
 }

@@ -1,7 +1,8 @@
 //! A JSON value that keeps the order of members and the digits of numbers.
 //!
-//! A schema's stored text, and thus its id and GUID, depends on member order and on the exact digits of numbers. `serde_json` preserves
-//! those only with Cargo features that would affect every crate in the binary.
+//! A schema's stored text, and thus its id and GUID, depends on member order and on the exact
+//! digits of numbers. `serde_json` preserves those only with Cargo features that would affect every
+//! crate in the binary.
 
 pub mod decimal;
 pub mod number;
@@ -49,7 +50,9 @@ impl Value {
     pub fn depth(&self) -> usize {
         match self {
             Self::Array(items) => 1 + items.iter().map(Self::depth).max().unwrap_or(0),
-            Self::Object(object) => 1 + object.iter().map(|(_, value)| value.depth()).max().unwrap_or(0),
+            Self::Object(object) => {
+                1 + object.iter().map(|(_, value)| value.depth()).max().unwrap_or(0)
+            }
             _ => 0,
         }
     }
@@ -82,7 +85,8 @@ impl From<&str> for Value {
     }
 }
 
-/// A JSON object. It keeps its members in their original order, and looks them up by name in logarithmic time.
+/// A JSON object. It keeps its members in their original order, and looks them up by name in
+/// logarithmic time.
 #[derive(Clone, Debug, Default, Eq)]
 pub struct Object {
     members: Vec<(String, Value)>,
@@ -100,7 +104,8 @@ impl Object {
     }
 
     fn position(&self, name: &str) -> Option<usize> {
-        let found = self.by_name.binary_search_by(|at| self.members[*at].0.as_str().cmp(name)).ok()?;
+        let found =
+            self.by_name.binary_search_by(|at| self.members[*at].0.as_str().cmp(name)).ok()?;
         Some(self.by_name[found])
     }
 
@@ -152,10 +157,12 @@ impl PartialEq for Object {
     }
 }
 
-/// Builds a JSON object from name-value pairs. A repeated name keeps its first position and gets its last value, as in Jackson.
+/// Builds a JSON object from name-value pairs. A repeated name keeps its first position and gets
+/// its last value, as in Jackson.
 impl<Name: Into<String>> FromIterator<(Name, Value)> for Object {
     fn from_iter<I: IntoIterator<Item = (Name, Value)>>(members: I) -> Self {
-        let mut members: Vec<_> = members.into_iter().map(|(name, value)| (name.into(), value)).collect();
+        let mut members: Vec<_> =
+            members.into_iter().map(|(name, value)| (name.into(), value)).collect();
         let mut by_name: Vec<usize> = (0..members.len()).collect();
         by_name.sort_by(|a, b| members[*a].0.cmp(&members[*b].0));
         let mut repeated = Vec::new();
@@ -169,7 +176,8 @@ impl<Name: Into<String>> FromIterator<(Name, Value)> for Object {
             return Self { members, by_name };
         }
         repeated.sort_unstable();
-        let kept = members.into_iter().enumerate().filter(|(at, _)| repeated.binary_search(at).is_err());
+        let kept =
+            members.into_iter().enumerate().filter(|(at, _)| repeated.binary_search(at).is_err());
         kept.map(|(_, member)| member).collect::<Vec<(String, Value)>>().into_iter().collect()
     }
 }
@@ -209,7 +217,9 @@ impl fmt::Display for JsonString<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_char('"')?;
         let mut rest = self.0;
-        while let Some(at) = rest.bytes().position(|byte| byte < b' ' || byte == b'"' || byte == b'\\') {
+        while let Some(at) =
+            rest.bytes().position(|byte| byte < b' ' || byte == b'"' || byte == b'\\')
+        {
             f.write_str(&rest[..at])?;
             match rest.as_bytes()[at] {
                 b'"' => f.write_str("\\\"")?,

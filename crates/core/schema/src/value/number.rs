@@ -12,21 +12,28 @@ pub fn java_double(number: f64) -> Value {
     if number.is_finite() { Value::Number(text) } else { text.as_str().into() }
 }
 
-/// Converts a `float` to JSON using its shortest decimal form, so that 0.1 does not become 0.10000000149011612.
+/// Converts a `float` to JSON using its shortest decimal form, so that 0.1 does not become
+/// 0.10000000149011612.
 pub fn java_float(number: f32) -> Value {
     java_double(number.to_string().parse().unwrap_or(f64::NAN))
 }
 
-/// The inverse of [`java_double`] and [`java_float`]. `None` also for a number that is too large for `T`.
+/// The inverse of [`java_double`] and [`java_float`]. `None` also for a number that is too large
+/// for `T`.
 pub fn as_float<T: FromStr + Copy + Into<f64>>(value: &Value) -> Option<T> {
     match value {
-        Value::Number(digits) => digits.parse().ok().filter(|number: &T| (*number).into().is_finite()),
-        Value::String(text) if matches!(text.as_str(), "NaN" | "Infinity" | "-Infinity") => text.parse().ok(),
+        Value::Number(digits) => {
+            digits.parse().ok().filter(|number: &T| (*number).into().is_finite())
+        }
+        Value::String(text) if matches!(text.as_str(), "NaN" | "Infinity" | "-Infinity") => {
+            text.parse().ok()
+        }
         _ => None,
     }
 }
 
-/// Reformats a JSON number as Jackson would, by parsing it as an integer or a `double` and printing it again.
+/// Reformats a JSON number as Jackson would, by parsing it as an integer or a `double` and printing
+/// it again.
 pub fn through_double(digits: &str) -> Value {
     match digits.parse() {
         Ok(number) if digits.contains(['.', 'e', 'E']) => java_double(number),
@@ -35,8 +42,8 @@ pub fn through_double(digits: &str) -> Value {
     }
 }
 
-/// Reformats a JSON number as Java's `BigDecimal.toString` would print it. The digits are preserved, but it may switch between plain and
-/// scientific notation.
+/// Reformats a JSON number as Java's `BigDecimal.toString` would print it. The digits are
+/// preserved, but it may switch between plain and scientific notation.
 pub fn through_big_decimal(written: &str) -> Value {
     let (mantissa, exponent) = written.split_once(['e', 'E']).unwrap_or((written, "0"));
     let Ok(exponent) = exponent.parse::<i32>() else { return Value::Number(written.to_owned()) };

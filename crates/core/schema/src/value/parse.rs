@@ -19,9 +19,11 @@ pub fn parse_record(text: &str) -> Result<Value, SchemaError> {
     Parser { values_left: MAX_JSON_VALUES, ..Parser::new(text, false) }.document()
 }
 
-/// Parses JSON like [`parse_record`], but rejects an object that has the same member twice with different values.
+/// Parses JSON like [`parse_record`], but rejects an object that has the same member twice with
+/// different values.
 pub fn parse_input(text: &str) -> Result<Value, SchemaError> {
-    Parser { values_left: MAX_JSON_VALUES, allows_duplicates: false, ..Parser::new(text, false) }.document()
+    Parser { values_left: MAX_JSON_VALUES, allows_duplicates: false, ..Parser::new(text, false) }
+        .document()
 }
 
 struct Parser<'a> {
@@ -73,7 +75,10 @@ impl<'a> Parser<'a> {
                 [b'/', ..] if !self.allows_comments => return Ok(Some(b'/')),
                 [b'/', b'/', ..] => self.rest().find(['\n', '\r']).unwrap_or(self.rest().len()),
                 [b'/', b'*', ..] => {
-                    self.rest()[2..].find("*/").ok_or_else(|| self.error("the comment is not closed"))? + 4
+                    self.rest()[2..]
+                        .find("*/")
+                        .ok_or_else(|| self.error("the comment is not closed"))?
+                        + 4
                 }
                 rest => return Ok(rest.first().copied()),
             };
@@ -91,8 +96,9 @@ impl<'a> Parser<'a> {
         match self.peek_token()? {
             Some(b'{' | b'[') if depth == MAX_DEPTH => Err(too_deep()),
             Some(b'{') => {
-                let members =
-                    self.sequence("}", |parser| Ok((parser.member_name()?, parser.value(depth + 1)?)))?;
+                let members = self.sequence("}", |parser| {
+                    Ok((parser.member_name()?, parser.value(depth + 1)?))
+                })?;
                 if !self.allows_duplicates {
                     self.check_unique(&members)?;
                 }
@@ -121,7 +127,8 @@ impl<'a> Parser<'a> {
         Ok(())
     }
 
-    /// Parses the comma-separated items of an array or object, from the opening bracket to the closing bracket `close`.
+    /// Parses the comma-separated items of an array or object, from the opening bracket to the
+    /// closing bracket `close`.
     fn sequence<T>(
         &mut self,
         close: &str,
@@ -173,7 +180,8 @@ impl<'a> Parser<'a> {
         self.position += 1;
         let mut text = String::new();
         loop {
-            let plain = self.rest().bytes().position(|byte| byte < b' ' || byte == b'"' || byte == b'\\');
+            let plain =
+                self.rest().bytes().position(|byte| byte < b' ' || byte == b'"' || byte == b'\\');
             let plain = plain.ok_or_else(|| self.error("the string is not closed"))?;
             text.push_str(&self.rest()[..plain]);
             self.position += plain;
@@ -182,7 +190,9 @@ impl<'a> Parser<'a> {
             } else if self.eat("\\") {
                 text.push(self.escape()?);
             } else {
-                return Err(self.error("a line break or control character in a string must be escaped"));
+                return Err(
+                    self.error("a line break or control character in a string must be escaped")
+                );
             }
         }
     }
@@ -202,12 +212,15 @@ impl<'a> Parser<'a> {
         Ok(escaped)
     }
 
-    /// Parses `uXXXX` or a surrogate pair. Half a pair becomes `?`, as when Java encodes it in UTF-8.
+    /// Parses `uXXXX` or a surrogate pair. Half a pair becomes `?`, as when Java encodes it in
+    /// UTF-8.
     fn unicode_escape(&mut self) -> Result<char, SchemaError> {
-        let first = code_unit(self.rest()).ok_or_else(|| self.error("expected four hexadecimal digits"))?;
+        let first =
+            code_unit(self.rest()).ok_or_else(|| self.error("expected four hexadecimal digits"))?;
         self.position += 5;
         let second = self.rest().strip_prefix('\\').and_then(code_unit);
-        let decoded = char::decode_utf16([first].into_iter().chain(second)).next().and_then(Result::ok);
+        let decoded =
+            char::decode_utf16([first].into_iter().chain(second)).next().and_then(Result::ok);
         let decoded = decoded.unwrap_or('?');
         self.position += 6 * (decoded.len_utf16() - 1);
         Ok(decoded)
@@ -226,7 +239,10 @@ mod tests {
     #[test]
     fn order_digits_and_text_are_kept() {
         for (text, printed) in [
-            (r#" {"b": 1.50, "a": [-0, 1E+2, null, true]} // end"#, r#"{"b":1.50,"a":[-0,1E+2,null,true]}"#),
+            (
+                r#" {"b": 1.50, "a": [-0, 1E+2, null, true]} // end"#,
+                r#"{"b":1.50,"a":[-0,1E+2,null,true]}"#,
+            ),
             (r#"{"a":1,"b":2,"a":3,"b":4,"a":5}"#, r#"{"a":5,"b":4}"#),
             (r#""\ud83d\ude00\u00e9\u001f\/\n\ud83d\u0041""#, "\"😀é\\u001F/\\n?A\""),
             ("\u{feff}/* c */ []", "[]"),
@@ -239,9 +255,19 @@ mod tests {
     fn an_error_names_line_and_column() {
         let error = parse("{\n \"é\": [1,]\n}").expect_err("a trailing comma");
         assert_eq!(error.to_string(), "Syntax error at line 2, column 10: expected a JSON value");
-        for text in
-            ["", "01", "1.", "-", "[1 2]", "{\"a\" 1}", "{a:1}", "\"\n\"", "\"\\x\"", "\"\\u+123\"", "/*/"]
-        {
+        for text in [
+            "",
+            "01",
+            "1.",
+            "-",
+            "[1 2]",
+            "{\"a\" 1}",
+            "{a:1}",
+            "\"\n\"",
+            "\"\\x\"",
+            "\"\\u+123\"",
+            "/*/",
+        ] {
             assert!(parse(text).is_err(), "{text}");
         }
     }

@@ -16,15 +16,20 @@ fn record(name: &str, fields: &str) -> String {
 fn a_referenced_type_is_stored_by_name_and_compared_by_content() {
     let outer = record("O", r#"{"name":"i","type":"I"}"#);
     let inner = |kind: &str| record("I", &format!(r#"{{"name":"x","type":"{kind}"}}"#));
-    let with = |kind| register(SchemaType::Avro, &outer, &[("I", &inner(kind))]).expect("I is referenced");
+    let with =
+        |kind| register(SchemaType::Avro, &outer, &[("I", &inner(kind))]).expect("I is referenced");
     assert_eq!(with("int").canonical(), outer);
     assert_eq!(with("int").normalized(), outer);
     let resolved = record("O", &format!(r#"{{"name":"i","type":{}}}"#, inner("int")));
     assert_eq!(with("int").formatted("resolved"), Some(resolved));
     assert_eq!(with("int").formatted("serialized"), None);
     assert_eq!(reasons(&with("int"), &with("long")), "TYPE_MISMATCH /fields/0/type/fields/0/type");
-    let error = register(SchemaType::Avro, &outer, &[("I", "{")]).expect_err("the reference is broken");
-    assert!(error.to_string().starts_with("In the reference 'I': Syntax error at line 1"), "{error}");
+    let error =
+        register(SchemaType::Avro, &outer, &[("I", "{")]).expect_err("the reference is broken");
+    assert!(
+        error.to_string().starts_with("In the reference 'I': Syntax error at line 1"),
+        "{error}"
+    );
 }
 
 #[test]
@@ -46,7 +51,8 @@ fn illegal_names_and_defaults_are_readable_but_cannot_be_registered() {
 
 #[test]
 fn the_normal_form_starts_with_a_valid_logical_type() {
-    let sent = r#"{"type":"bytes","scale":2,"connect.version":1,"precision":9,"logicalType":"decimal"}"#;
+    let sent =
+        r#"{"type":"bytes","scale":2,"connect.version":1,"precision":9,"logicalType":"decimal"}"#;
     let normalized =
         r#"{"type":"bytes","logicalType":"decimal","precision":9,"scale":2,"connect.version":1}"#;
     assert_eq!(avro(sent).normalized(), normalized);
@@ -62,10 +68,11 @@ fn a_message_names_the_field_the_cause_and_the_remedy() {
     let found = optional(r#"{"name":"age","type":"int"}"#).incompatibilities(&optional(""));
     assert_eq!(
         found[0].message("new", "old"),
-        "{errorType:'MISSING_UNION_BRANCH', description:'The field 'p' of record 'R' has a union in the new schema with \
-         no branch that reads record 'P' of the old schema. The field 'age' of record 'P' has no default in the new \
-         schema, and record 'P' of the old schema does not have this field (at path '/fields/0/type/1')', \
-         additionalInfo:'A field can be added or removed only if it has a default: give it one in the new schema, or \
-         an alias if it was renamed'}"
+        "{errorType:'MISSING_UNION_BRANCH', description:'The field 'p' of record 'R' has a union \
+         in the new schema with no branch that reads record 'P' of the old schema. The field 'age' \
+         of record 'P' has no default in the new schema, and record 'P' of the old schema does not \
+         have this field (at path '/fields/0/type/1')', additionalInfo:'A field can be added or \
+         removed only if it has a default: give it one in the new schema, or an alias if it was \
+         renamed'}"
     );
 }

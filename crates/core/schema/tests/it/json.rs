@@ -1,4 +1,5 @@
-//! JSON Schema tests that the recorded Confluent responses do not cover: references, recursion, combinations and messages.
+//! JSON Schema tests that the recorded Confluent responses do not cover: references, recursion,
+//! combinations and messages.
 
 use headwater_schema::{Policy, Schema, SchemaType};
 use serde_json::{Value, json};
@@ -24,23 +25,33 @@ fn a_ref_resolves_through_names_ids_anchors_and_pointers() {
         (Some("https://example.com/s/root.json"), "t.json#named", "t.json"),
     ] {
         let with = |type_name: &str| {
-            let types = json!({"$id": "urn:example:types", "definitions": {"a/b c": {"$id": "#named", "type": type_name}}});
+            let types = json!({
+                "$id": "urn:example:types",
+                "definitions": {"a/b c": {"$id": "#named", "type": type_name}}
+            });
             let mut root = json!({"properties": {"p": {"$ref": reference}}});
             root_id.iter().for_each(|id| root["$id"] = json!(id));
-            register(SchemaType::Json, &root.to_string(), &[(name, &types.to_string())]).expect(reference)
+            register(SchemaType::Json, &root.to_string(), &[(name, &types.to_string())])
+                .expect(reference)
         };
         assert_eq!(reasons(&with("number"), &with("integer")), "", "{reference}");
-        assert_eq!(reasons(&with("integer"), &with("number")), "TYPE_NARROWED #/properties/p", "{reference}");
+        assert_eq!(
+            reasons(&with("integer"), &with("number")),
+            "TYPE_NARROWED #/properties/p",
+            "{reference}"
+        );
     }
 }
 
 #[test]
 fn an_unresolved_ref_is_readable_but_cannot_be_registered() {
-    let stored =
-        |uri: &str| Schema::parse(SchemaType::Json, &json!({"$ref": uri}).to_string(), &[]).expect("lenient");
+    let stored = |uri: &str| {
+        Schema::parse(SchemaType::Json, &json!({"$ref": uri}).to_string(), &[]).expect("lenient")
+    };
     assert_eq!(
         stored("other.json").validate().expect_err("it is not referenced").to_string(),
-        "The $ref 'other.json' is neither in the schema nor in its references; it is never loaded from a network or a file"
+        "The $ref 'other.json' is neither in the schema nor in its references; it is never loaded \
+         from a network or a file"
     );
     assert_eq!(reasons(&stored("a.json"), &stored("a.json")), "");
     assert_eq!(reasons(&stored("a.json"), &stored("b.json")), "TYPE_CHANGED #/");
@@ -61,13 +72,18 @@ fn a_shared_definition_is_reported_at_each_place() {
 
 #[test]
 fn a_failed_alternative_leaves_no_false_result_for_a_recursive_type() {
-    // While the recursive type `outer` is being compared as an alternative, `inner` is provisionally assumed compatible. That result must
-    // be discarded when the alternative fails.
+    // While the recursive type `outer` is being compared as an alternative, `inner` is
+    // provisionally assumed compatible. That result must be discarded when the alternative fails.
     let with = |type_name: &str, alternative: Value| {
         json!({
             "properties": {"a": alternative, "b": {"$ref": "#/definitions/inner"}},
             "definitions": {
-                "outer": {"properties": {"inner": {"$ref": "#/definitions/inner"}, "value": {"type": type_name}}},
+                "outer": {
+                    "properties": {
+                        "inner": {"$ref": "#/definitions/inner"},
+                        "value": {"type": type_name}
+                    }
+                },
                 "inner": {"properties": {"outer": {"$ref": "#/definitions/outer"}}},
             },
         })
@@ -75,15 +91,16 @@ fn a_failed_alternative_leaves_no_false_result_for_a_recursive_type() {
     let old = with("string", json!({"$ref": "#/definitions/outer"}));
     let new = with("null", json!({"anyOf": [{"$ref": "#/definitions/outer"}, {}]}));
     assert!(
-        backward(&old, &new).starts_with("TYPE_CHANGED #/properties/b/properties/outer/properties/value")
+        backward(&old, &new)
+            .starts_with("TYPE_CHANGED #/properties/b/properties/outer/properties/value")
     );
 }
 
 #[test]
 fn alternatives_are_matched_one_to_one_in_any_order() {
     let short = |length: u32| json!({"type": "string", "maxLength": length});
-    // Greedy matching of `oneOf` alternatives would fail here: the old `maxLength` 1 fits both 9 and 2, but must be paired with 2,
-    // because 5 fits only 9.
+    // Greedy matching of `oneOf` alternatives would fail here: the old `maxLength` 1 fits both 9
+    // and 2, but must be paired with 2, because 5 fits only 9.
     assert_eq!(
         backward(&json!({"oneOf": [short(1), short(5)]}), &json!({"oneOf": [short(9), short(2)]})),
         ""
@@ -96,7 +113,13 @@ fn alternatives_are_matched_one_to_one_in_any_order() {
 
 #[test]
 fn a_pattern_with_lookaround_may_or_may_not_match() {
-    let with = |properties: Value| json!({"properties": properties, "patternProperties": {"^(?!x)": {"type": "integer"}}, "additionalProperties": false});
+    let with = |properties: Value| {
+        json!({
+            "properties": properties,
+            "patternProperties": {"^(?!x)": {"type": "integer"}},
+            "additionalProperties": false
+        })
+    };
     assert_eq!(backward(&with(json!({})), &with(json!({"a": {"type": "number"}}))), "");
     assert_ne!(backward(&with(json!({})), &with(json!({"a": {"type": "string"}}))), "");
 }
@@ -112,18 +135,23 @@ fn fractional_multiples_are_compared_exactly_where_confluent_fails() {
 #[test]
 fn a_message_names_the_property_the_cause_and_the_remedy() {
     let optional = |properties: Value| {
-        schema(
-            &json!({"properties": {"address": {"oneOf": [{"type": "null"}, {"type": "object", "properties": properties}]}}}),
-        )
+        schema(&json!({
+            "properties": {
+                "address": {"oneOf": [{"type": "null"}, {"type": "object", "properties": properties}]}
+            }
+        }))
     };
-    let found = optional(json!({"zip": {"type": "string"}})).incompatibilities(&optional(json!({})));
+    let found =
+        optional(json!({"zip": {"type": "string"}})).incompatibilities(&optional(json!({})));
     assert_eq!(
         found[0].message("new", "old"),
-        "{errorType:'COMBINED_TYPE_SUBSCHEMAS_CHANGED', description:'The property 'address' has a subschema without a \
-         compatible counterpart between the old and the new schema. The property 'zip' is declared only in the new \
-         schema. The old schema has an open content model, so its records may have a value of any type there (at path \
-         '#/properties/address')', additionalInfo:'The old schema needs \"additionalProperties\": false. If it is \
-         already registered, register a version with that keyword once under the compatibility level NONE'}"
+        "{errorType:'COMBINED_TYPE_SUBSCHEMAS_CHANGED', description:'The property 'address' has a \
+         subschema without a compatible counterpart between the old and the new schema. The \
+         property 'zip' is declared only in the new schema. The old schema has an open content \
+         model, so its records may have a value of any type there (at path \
+         '#/properties/address')', additionalInfo:'The old schema needs \"additionalProperties\": \
+         false. If it is already registered, register a version with that keyword once under the \
+         compatibility level NONE'}"
     );
 }
 

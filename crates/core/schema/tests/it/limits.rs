@@ -1,13 +1,16 @@
-//! Tests schemas that are very large, deeply nested, recursive or exponentially expensive to process. Without the schema limits, these
-//! tests would overflow the stack or never finish.
+//! Tests schemas that are very large, deeply nested, recursive or exponentially expensive to
+//! process. Without the schema limits, these tests would overflow the stack or never finish.
 
 use headwater_schema::SchemaType::{Avro, Json, Protobuf};
-use headwater_schema::limits::{MAX_DEPTH, MAX_INCOMPATIBILITIES, MAX_SCHEMA_BYTES, MAX_TOTAL_BYTES};
+use headwater_schema::limits::{
+    MAX_DEPTH, MAX_INCOMPATIBILITIES, MAX_SCHEMA_BYTES, MAX_TOTAL_BYTES,
+};
 use headwater_schema::{Schema, SchemaType};
 
 use crate::{reasons, register};
 
-/// Runs a test on a 1.5 MiB stack. The crate promises to work on a 2 MiB stack, and this leaves a quarter of that for its callers.
+/// Runs a test on a 1.5 MiB stack. The crate promises to work on a 2 MiB stack, and this leaves a
+/// quarter of that for its callers.
 pub fn on_small_stack(test: impl FnOnce() + Send + 'static) {
     std::thread::Builder::new()
         .stack_size(1536 << 10)
@@ -40,15 +43,15 @@ fn a_long_text_is_refused() {
     for kind in [Avro, Json, Protobuf] {
         assert_above_limit(kind, &" ".repeat(MAX_SCHEMA_BYTES + 1));
     }
-    let error =
-        register(Json, "{}", &[("a", &" ".repeat(MAX_TOTAL_BYTES))]).expect_err("the reference is long");
+    let error = register(Json, "{}", &[("a", &" ".repeat(MAX_TOTAL_BYTES))])
+        .expect_err("the reference is long");
     assert!(error.is_limit());
 }
 
 #[test]
 fn the_deepest_nesting_works_and_deeper_nesting_is_refused() {
-    // Each case builds a nested schema from: the text that opens a nesting, two different innermost types, the text that closes it, and
-    // the depth that each nesting adds.
+    // Each case builds a nested schema from: the text that opens a nesting, two different innermost
+    // types, the text that closes it, and the depth that each nesting adds.
     let cases = [
         (Avro, r#"{"type":"array","items":"#, [r#""int""#, r#""null""#], "}", 1),
         (Avro, r#"[{"type":"map","values":"#, [r#""int""#, r#""null""#], "}]", 2),
@@ -61,7 +64,8 @@ fn the_deepest_nesting_works_and_deeper_nesting_is_refused() {
     on_small_stack(move || {
         for (kind, open, centers, close, levels) in cases {
             let text = |count: usize, center| open.repeat(count) + center + &close.repeat(count);
-            let [reader, writer] = centers.map(|center| accepted(kind, &text(MAX_DEPTH / levels, center)));
+            let [reader, writer] =
+                centers.map(|center| accepted(kind, &text(MAX_DEPTH / levels, center)));
             assert_eq!(accepted(kind, &reader.normalized()).incompatibilities(&reader), []);
             let found = reader.incompatibilities(&writer);
             assert!(found.len() == 1 && found[0].kind != "SCHEMA_TOO_COMPLEX", "{open}: {found:?}");
@@ -71,8 +75,10 @@ fn the_deepest_nesting_works_and_deeper_nesting_is_refused() {
             assert_above_limit(kind, &text(MAX_DEPTH / levels + 1, centers[0]));
             assert_above_limit(kind, &text(20_000, centers[0]));
         }
-        let maps = |count: usize| format!("option (a) = {}1{};", "{a:".repeat(count), "}".repeat(count));
-        let members = |count: usize| format!("option (confluent.file_meta){} = 1;", ".b".repeat(count));
+        let maps =
+            |count: usize| format!("option (a) = {}1{};", "{a:".repeat(count), "}".repeat(count));
+        let members =
+            |count: usize| format!("option (confluent.file_meta){} = 1;", ".b".repeat(count));
         for value in [maps, members] {
             accepted(Protobuf, &value(MAX_DEPTH));
             assert_above_limit(Protobuf, &value(MAX_DEPTH + 1));
@@ -83,25 +89,34 @@ fn the_deepest_nesting_works_and_deeper_nesting_is_refused() {
 #[test]
 fn a_long_chain_of_names_does_not_overflow_the_stack() {
     on_small_stack(|| {
-        let link =
-            |at| record(&format!("R{at}"), &format!(r#"{{"name":"f","type":"R{}"}}"#, (at + 1) % 1000));
+        let link = |at| {
+            record(&format!("R{at}"), &format!(r#"{{"name":"f","type":"R{}"}}"#, (at + 1) % 1000))
+        };
         assert_above_limit(Avro, &format!("[{}]", join(1000, link)));
 
-        for link in [r#"{"properties":{"f":NEXT}}"#, r#"{"oneOf":[NEXT,true]}"#, r#"{"items":[NEXT]}"#] {
+        for link in
+            [r#"{"properties":{"f":NEXT}}"#, r#"{"oneOf":[NEXT,true]}"#, r#"{"items":[NEXT]}"#]
+        {
             let link = |at| {
                 format!(
                     r##""d{at}":{}"##,
-                    link.replace("NEXT", &format!(r##"{{"$ref":"#/$defs/d{}"}}"##, (at + 1) % 2000))
+                    link.replace(
+                        "NEXT",
+                        &format!(r##"{{"$ref":"#/$defs/d{}"}}"##, (at + 1) % 2000)
+                    )
                 )
             };
-            let chain =
-                accepted(Json, &format!(r##"{{"$ref":"#/$defs/d0","$defs":{{{}}}}}"##, join(2000, link)));
+            let chain = accepted(
+                Json,
+                &format!(r##"{{"$ref":"#/$defs/d0","$defs":{{{}}}}}"##, join(2000, link)),
+            );
             assert_eq!(reasons(&chain, &chain), "SCHEMA_TOO_COMPLEX /");
         }
 
         let with = |extra: &str| {
-            let links: String =
-                (0..1000).map(|at| format!("message M{at} {{ map<int32, M{}> f = 1; }}", at + 1)).collect();
+            let links: String = (0..1000)
+                .map(|at| format!("message M{at} {{ map<int32, M{}> f = 1; }}", at + 1))
+                .collect();
             register(Protobuf, "message A { optional M0 f = 1; }", &[("m.proto", &(links + extra))])
                 .expect("valid")
         };
@@ -112,10 +127,13 @@ fn a_long_chain_of_names_does_not_overflow_the_stack() {
 
 #[test]
 fn cycles_without_content_end() {
-    for text in [r##"{"$ref":"#"}"##, r##"{"allOf":[{"$ref":"#"}]}"##, r##"{"not":{"$ref":"#"}}"##] {
+    for text in [r##"{"$ref":"#"}"##, r##"{"allOf":[{"$ref":"#"}]}"##, r##"{"not":{"$ref":"#"}}"##]
+    {
         assert_eq!(reasons(&accepted(Json, text), &accepted(Json, text)), "");
     }
-    on_small_stack(|| assert_above_limit(Avro, &record("R", r#"{"name":"r","type":"R","default":{}}"#)));
+    on_small_stack(|| {
+        assert_above_limit(Avro, &record("R", r#"{"name":"r","type":"R","default":{}}"#))
+    });
 }
 
 #[test]
@@ -127,11 +145,17 @@ fn types_that_double_at_each_level_are_compared_once() {
                 &format!(r#"{{"name":"a","type":{inner}}},{{"name":"b","type":"R{}"}}"#, at - 1),
             )
         };
-        accepted(Avro, &(1..60).fold(record("R0", &format!(r#"{{"name":"x","type":"{leaf}"}}"#)), nest))
+        accepted(
+            Avro,
+            &(1..60).fold(record("R0", &format!(r#"{{"name":"x","type":"{leaf}"}}"#)), nest),
+        )
     };
     let json = |leaf: &str| {
         let level = |at| {
-            format!(r##""d{at}":{{"items":[{{"$ref":"#/$defs/d{0}"}},{{"$ref":"#/$defs/d{0}"}}]}}"##, at + 1)
+            format!(
+                r##""d{at}":{{"items":[{{"$ref":"#/$defs/d{0}"}},{{"$ref":"#/$defs/d{0}"}}]}}"##,
+                at + 1
+            )
         };
         accepted(
             Json,
@@ -168,7 +192,10 @@ fn text_that_expands_is_refused() {
     assert_above_limit(Protobuf, &format!("package {long}; {messages}"));
     assert_above_limit(
         Json,
-        &format!(r#"{{"$id":"{long}/","items":[{}]}}"#, join(1000, |_| r#"{"$id":"a"}"#.to_owned())),
+        &format!(
+            r#"{{"$id":"{long}/","items":[{}]}}"#,
+            join(1000, |_| r#"{"$id":"a"}"#.to_owned())
+        ),
     );
     let indented =
         format!("{}{}{}", "message M {".repeat(250), "reserved 1;".repeat(10_000), "}".repeat(250));
@@ -182,11 +209,17 @@ fn wide_schemas_are_compared_within_the_limits() {
         [
             accepted(
                 Avro,
-                &record("R", &join(count, |at| format!(r#"{{"name":"f{at}","type":"int","default":0}}"#))),
+                &record(
+                    "R",
+                    &join(count, |at| format!(r#"{{"name":"f{at}","type":"int","default":0}}"#)),
+                ),
             ),
             accepted(
                 Json,
-                &format!(r#"{{"oneOf":[{}]}}"#, join(count, |at| format!(r#"{{"const":{}}}"#, count - at))),
+                &format!(
+                    r#"{{"oneOf":[{}]}}"#,
+                    join(count, |at| format!(r#"{{"const":{}}}"#, count - at))
+                ),
             ),
             accepted(Protobuf, &format!("message M {{ {fields} }}")),
         ]

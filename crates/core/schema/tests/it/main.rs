@@ -12,15 +12,22 @@ mod tags;
 
 use headwater_schema::{Dependency, Schema, SchemaError, SchemaType};
 
-/// Parses and validates a new schema as a registry does. `references` holds the name and text of each schema that it references.
-fn register(kind: SchemaType, text: &str, references: &[(&str, &str)]) -> Result<Schema, SchemaError> {
-    let dependencies: Vec<_> = references.iter().map(|(name, text)| Dependency { name, text }).collect();
+/// Parses and validates a new schema as a registry does. `references` holds the name and text of
+/// each schema that it references.
+fn register(
+    kind: SchemaType,
+    text: &str,
+    references: &[(&str, &str)],
+) -> Result<Schema, SchemaError> {
+    let dependencies: Vec<_> =
+        references.iter().map(|(name, text)| Dependency { name, text }).collect();
     let schema = Schema::parse(kind, text, &dependencies)?;
     schema.validate()?;
     Ok(schema)
 }
 
-/// The error types and paths of the incompatibilities, in the format of the recorded Confluent responses.
+/// The error types and paths of the incompatibilities, in the format of the recorded Confluent
+/// responses.
 fn reasons(reader: &Schema, writer: &Schema) -> String {
     let found = reader.incompatibilities(writer);
     found

@@ -1,4 +1,5 @@
-//! Checks this crate's results against every response recorded from Confluent Schema Registry; see `testdata/README.md`.
+//! Checks this crate's results against every response recorded from Confluent Schema Registry; see
+//! `testdata/README.md`.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +13,8 @@ pub fn recorded_schemas(kind: SchemaType) -> Vec<Value> {
     rows.lines().map(|row| serde_json::from_str(row).expect("a row is JSON")).collect()
 }
 
-/// Compares our schema texts with Confluent's recorded ones, and returns the accepted schemas by number.
+/// Compares our schema texts with Confluent's recorded ones, and returns the accepted schemas by
+/// number.
 fn check_schemas(kind: SchemaType, differences: &mut Vec<String>) -> BTreeMap<String, Schema> {
     let mut schemas = BTreeMap::new();
     for row in recorded_schemas(kind) {
@@ -21,7 +23,10 @@ fn check_schemas(kind: SchemaType, differences: &mut Vec<String>) -> BTreeMap<St
         let mut compare = |what: &str, ours: Option<&str>, recorded: Option<&str>| {
             if ours != recorded {
                 let error = result.as_ref().err();
-                differences.push(format!("{} {what}: {ours:?} {error:?}, recorded {recorded:?}", row["n"]));
+                differences.push(format!(
+                    "{} {what}: {ours:?} {error:?}, recorded {recorded:?}",
+                    row["n"]
+                ));
             }
         };
         compare("stored", result.as_ref().ok().map(Schema::canonical), row["stored"].as_str());
@@ -29,9 +34,17 @@ fn check_schemas(kind: SchemaType, differences: &mut Vec<String>) -> BTreeMap<St
         let normalized = schema.validate_normalized().ok().map(|()| schema.normalized());
         compare("normalized", normalized.as_deref(), row["normalized"].as_str());
         let ours = format!("{:032x}", u128::from_be_bytes(guid(schema.canonical(), &[], &[])));
-        compare("GUID", Some(&ours), row["guid"].as_str().map(|guid| guid.replace('-', "")).as_deref());
+        compare(
+            "GUID",
+            Some(&ours),
+            row["guid"].as_str().map(|guid| guid.replace('-', "")).as_deref(),
+        );
         let again = register(kind, schema.canonical(), &[]);
-        compare("stored again", again.as_ref().ok().map(Schema::canonical), Some(schema.canonical()));
+        compare(
+            "stored again",
+            again.as_ref().ok().map(Schema::canonical),
+            Some(schema.canonical()),
+        );
         schemas.insert(row["n"].to_string(), schema.clone());
     }
     schemas
@@ -43,7 +56,9 @@ fn check(kind: SchemaType, expected_pairs: usize) {
     let pairs = testdata(&format!("{}-pairs.tsv", kind.as_str().to_lowercase()));
     assert_eq!(pairs.lines().skip(1).count(), expected_pairs);
     for row in pairs.lines().skip(1) {
-        let [old, new, verdict, recorded] = row.split('\t').collect::<Vec<_>>()[..] else { panic!("{row}") };
+        let [old, new, verdict, recorded] = row.split('\t').collect::<Vec<_>>()[..] else {
+            panic!("{row}")
+        };
         let (Some(old), Some(new)) = (schemas.get(old), schemas.get(new)) else {
             differences.push(format!("{row}: a schema was refused"));
             continue;
@@ -53,7 +68,12 @@ fn check(kind: SchemaType, expected_pairs: usize) {
             differences.push(format!("{row}: ours is {ours:?}"));
         }
     }
-    assert!(differences.is_empty(), "{} differences:\n{}", differences.len(), differences.join("\n"));
+    assert!(
+        differences.is_empty(),
+        "{} differences:\n{}",
+        differences.len(),
+        differences.join("\n")
+    );
 }
 
 #[test]

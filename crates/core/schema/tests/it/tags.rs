@@ -1,4 +1,5 @@
-//! Tests of adding, listing and removing the tags that are embedded in a schema's records and fields.
+//! Tests of adding, listing and removing the tags that are embedded in a schema's records and
+//! fields.
 
 use headwater_schema::EntityType::{Field, Record};
 use headwater_schema::SchemaType::{Avro, Json, Protobuf};
@@ -15,8 +16,8 @@ fn entity(entity_type: EntityType, path: &str, tags: &[&str]) -> EntityTags {
     }
 }
 
-/// For each case, adds a tag at the first path, asserts that the schema lists it under the second path, and asserts that removing it
-/// restores the schema.
+/// For each case, adds a tag at the first path, asserts that the schema lists it under the second
+/// path, and asserts that removing it restores the schema.
 #[track_caller]
 fn assert_paths(schema: &Schema, cases: &[(EntityType, &str, EntityType, &str)]) {
     for (entity_type, path, listed_type, listed) in cases {
@@ -36,7 +37,8 @@ fn an_avro_field_is_tagged_as_confluent_does() {
         .expect("valid");
     assert_eq!(tagged.canonical(), recorded);
     let add = [entity(Field, "R.b", &["U", "T", "V"]), entity(Field, ".R.b", &["W"])];
-    let edited = tagged.with_tags(&add, &[entity(Field, "R.b", &["V", "X"])]).and_then(|it| it.tags());
+    let edited =
+        tagged.with_tags(&add, &[entity(Field, "R.b", &["V", "X"])]).and_then(|it| it.tags());
     assert_eq!(edited, Ok(vec![entity(Field, "R.b", &["T", "U", "W"])]));
     let error = tagged.with_tags(&[entity(Record, "R.b", &["T"])], &[]).expect_err("it is a field");
     assert_eq!(error.to_string(), "The schema defines no record with the path 'R.b'");
@@ -69,7 +71,8 @@ fn the_tags_of_avro_references_are_listed_but_not_edited() {
 
 #[test]
 fn protobuf_tags_join_the_other_metadata() {
-    let text = "syntax = 'proto3'; package p; message M { string a = 1 [json_name = 'b']; message N { oneof o { int32 c = 1; } } }";
+    let text = "syntax = 'proto3'; package p; message M { string a = 1 [json_name = 'b']; message \
+                N { oneof o { int32 c = 1; } } }";
     assert_paths(
         &register(Protobuf, text, &[]).expect("valid"),
         &[
@@ -105,7 +108,12 @@ fn json_schema_paths_follow_the_kinds_of_subschemas() {
             (Record, "object", Record, "object"),
             (Field, "object.a.b", Field, "object.a.b"),
             (Field, "object.a.b.array.object.c", Field, "object.a.b.array.anyof.1.object.c"),
-            (Record, "object.a.b.array.anyof.1.object.c.object", Field, "object.a.b.array.anyof.1.object.c"),
+            (
+                Record,
+                "object.a.b.array.anyof.1.object.c.object",
+                Field,
+                "object.a.b.array.anyof.1.object.c",
+            ),
             (Field, "object.d.oneof.1.object.y", Field, "object.d.oneof.1.object.y"),
             (Field, "object.e.object.f", Field, "object.e.allof.1.object.f"),
             (
@@ -137,7 +145,11 @@ fn deep_schemas_and_long_paths_are_bounded() {
         }
         let fields: String =
             (1..2000).map(|number| format!("optional int32 f{number} = {number};")).collect();
-        let wide = Schema::parse(Protobuf, &format!("message {} {{ {fields} }}", "M".repeat(100_000)), &[]);
+        let wide = Schema::parse(
+            Protobuf,
+            &format!("message {} {{ {fields} }}", "M".repeat(100_000)),
+            &[],
+        );
         assert!(wide.expect("it is within the limits").tags().is_err_and(|error| error.is_limit()));
     });
 }

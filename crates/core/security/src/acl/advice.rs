@@ -5,8 +5,8 @@ use headwater_base::{Principal, Resource};
 
 use super::Rule;
 
-/// Builds the `kafka-acls` command, without a server address, that resolves a denied operation: it removes the DENY ACL that matched, or
-/// else adds an ALLOW ACL.
+/// Builds the `kafka-acls` command, without a server address, that resolves a denied operation: it
+/// removes the DENY ACL that matched, or else adds an ALLOW ACL.
 #[must_use]
 pub fn command(
     rule: Rule<'_>,
@@ -20,7 +20,8 @@ pub fn command(
             let (who, host) = (quoted(&entry.principal), quoted(&entry.host));
             let operation = entry.operation.pascal_case_name();
             let mut line = format!(
-                "kafka-acls --remove --deny-principal {who} --deny-host {host} --operation {operation}{}",
+                "kafka-acls --remove --deny-principal {who} --deny-host {host} --operation \
+                 {operation}{}",
                 about(pattern.resource_type, &pattern.name)
             );
             if pattern.pattern_type == PatternType::Prefixed {
@@ -75,9 +76,14 @@ mod tests {
     #[test]
     fn the_command_adds_an_allow_acl_or_removes_the_deny_acl() {
         let alice = Principal::user("alice".to_owned());
-        let added = command(Rule::NoMatchingAcl, &alice, AclOperation::Read, Resource::Topic("orders"));
-        assert_eq!(added, "kafka-acls --add --allow-principal User:alice --operation Read --topic orders");
-        let writes = command(Rule::NoMatchingAcl, &alice, AclOperation::IdempotentWrite, Resource::Cluster);
+        let added =
+            command(Rule::NoMatchingAcl, &alice, AclOperation::Read, Resource::Topic("orders"));
+        assert_eq!(
+            added,
+            "kafka-acls --add --allow-principal User:alice --operation Read --topic orders"
+        );
+        let writes =
+            command(Rule::NoMatchingAcl, &alice, AclOperation::IdempotentWrite, Resource::Cluster);
         assert_eq!(
             writes,
             "kafka-acls --add --allow-principal User:alice --operation IdempotentWrite --cluster"
@@ -95,7 +101,8 @@ mod tests {
                 permission_type: AclPermissionType::Deny,
             },
         };
-        let removed = command(Rule::Acl(&denying), &alice, AclOperation::Read, Resource::Group("it's me"));
+        let removed =
+            command(Rule::Acl(&denying), &alice, AclOperation::Read, Resource::Group("it's me"));
         let expected = r"kafka-acls --remove --deny-principal 'User:*' --deny-host 10.0.0.1 --operation All --group 'it'\''s' --resource-pattern-type prefixed";
         assert_eq!(removed, expected);
     }

@@ -1,4 +1,5 @@
-//! Whether a client may perform an operation on at least one resource of a type (`Authorizer.authorizeByResourceType`).
+//! Whether a client may perform an operation on at least one resource of a type
+//! (`Authorizer.authorizeByResourceType`).
 
 use std::collections::BTreeSet;
 
@@ -10,13 +11,14 @@ use headwater_metadata::acls::AclsImage;
 
 use super::{Identity, StandardAuthorizer};
 
-/// An arbitrary topic name. To decide whether a client may access any topic, this name is authorized first, as in Kafka, so that super
-/// users and `allow.everyone.if.no.acl.found` apply.
+/// An arbitrary topic name. To decide whether a client may access any topic, this name is
+/// authorized first, as in Kafka, so that super users and `allow.everyone.if.no.acl.found` apply.
 const SOME_NAME: &str = "hardcode";
 
 impl StandardAuthorizer {
-    /// Whether the client may perform `operation` on at least one topic name, whether or not that topic exists. Unlike in the check for a
-    /// single resource, implied permissions, such as DESCRIBE from WRITE, do not count.
+    /// Whether the client may perform `operation` on at least one topic name, whether or not that
+    /// topic exists. Unlike in the check for a single resource, implied permissions, such as
+    /// DESCRIBE from WRITE, do not count.
     #[must_use]
     pub fn allows_with_some_topic(
         &self,
@@ -28,7 +30,8 @@ impl StandardAuthorizer {
             return true;
         }
         let concerns = |acl: &&AclBinding| {
-            client.is_matched_by(acl) && [operation, AclOperation::All].contains(&acl.entry.operation)
+            client.is_matched_by(acl)
+                && [operation, AclOperation::All].contains(&acl.entry.operation)
         };
         let names = |permission, pattern| {
             let acls = acls.of_type(AclResourceType::Topic).filter(concerns);
@@ -49,6 +52,8 @@ impl StandardAuthorizer {
         let allowed = names(AclPermissionType::Allow, PatternType::Literal);
         allowed.contains(WILDCARD)
             || allowed.difference(&denied).any(|name| !is_denied(name))
-            || names(AclPermissionType::Allow, PatternType::Prefixed).into_iter().any(|name| !is_denied(name))
+            || names(AclPermissionType::Allow, PatternType::Prefixed)
+                .into_iter()
+                .any(|name| !is_denied(name))
     }
 }

@@ -38,8 +38,8 @@ impl Identity for Client<'_> {
     }
 }
 
-/// A client together with the user groups that it belongs to. For ACLs, it also has the principal `Group:NAME` for each group. A DENY on
-/// any of its principals overrides every ALLOW.
+/// A client together with the user groups that it belongs to. For ACLs, it also has the principal
+/// `Group:NAME` for each group. A DENY on any of its principals overrides every ALLOW.
 #[derive(Clone, Copy, Debug)]
 pub struct Member<'a> {
     pub client: Client<'a>,

@@ -1,4 +1,5 @@
-//! Authorization by ACLs, with the rules of `org.apache.kafka.metadata.authorizer.StandardAuthorizer`.
+//! Authorization by ACLs, with the rules of
+//! `org.apache.kafka.metadata.authorizer.StandardAuthorizer`.
 //!
 //! | Condition | Outcome |
 //! | the principal is one of `super.users` | allowed |
@@ -7,8 +8,9 @@
 //! | the resource has ACLs, but none matches the request | denied |
 //! | there is no ACL for the resource | as `allow.everyone.if.no.acl.found` says |
 //!
-//! An ACL applies to a resource by exact name, by prefix (`PREFIXED`), or by wildcard (`*`). Kafka's search misses the wildcard ACL if
-//! the resource's own name begins with `*`; here it applies.
+//! An ACL applies to a resource by exact name, by prefix (`PREFIXED`), or by wildcard (`*`).
+//! Kafka's search misses the wildcard ACL if the resource's own name begins with `*`; here it
+//! applies.
 
 pub mod advice;
 mod by_resource_type;
@@ -52,7 +54,8 @@ pub enum Rule<'a> {
     NoMatchingAcl,
     /// There is no ACL for the resource.
     NoAcl {
-        /// Whether access to the resource without ACLs is allowed, as set by `allow.everyone.if.no.acl.found`.
+        /// Whether access to the resource without ACLs is allowed, as set by
+        /// `allow.everyone.if.no.acl.found`.
         allows: bool,
     },
 }
@@ -94,7 +97,8 @@ impl StandardAuthorizer {
         self.authorize_by(matching(acls, resource), client, operation)
     }
 
-    /// Authorizes an operation like [`Self::authorize`], using the given ACLs, whose patterns must match the resource.
+    /// Authorizes an operation like [`Self::authorize`], using the given ACLs, whose patterns must
+    /// match the resource.
     #[must_use]
     pub fn authorize_by<'a>(
         &self,
@@ -125,8 +129,12 @@ impl StandardAuthorizer {
     }
 }
 
-/// Iterates over the ACLs whose patterns match a resource. The iterator is lazy, so authorizing a super user needs no ACL lookup.
-fn matching<'a: 'n, 'n>(acls: &'a AclsImage, resource: Resource<'n>) -> impl Iterator<Item = &'a AclBinding> {
+/// Iterates over the ACLs whose patterns match a resource. The iterator is lazy, so authorizing a
+/// super user needs no ACL lookup.
+fn matching<'a: 'n, 'n>(
+    acls: &'a AclsImage,
+    resource: Resource<'n>,
+) -> impl Iterator<Item = &'a AclBinding> {
     let kind = resource.kind();
     let name = resource.name();
     let prefixed = std::iter::once_with(move || acls.prefixes_of(kind, name)).flatten();
@@ -140,7 +148,8 @@ fn literal<'a>(
     name: &str,
 ) -> impl Iterator<Item = &'a AclBinding> {
     let own = acls.literal_or_prefixed(kind, PatternType::Literal, name);
-    let for_all = (name != WILDCARD).then(|| acls.literal_or_prefixed(kind, PatternType::Literal, WILDCARD));
+    let for_all =
+        (name != WILDCARD).then(|| acls.literal_or_prefixed(kind, PatternType::Literal, WILDCARD));
     own.chain(for_all.into_iter().flatten())
 }
 
@@ -151,11 +160,12 @@ fn matches_client(acl: &AclBinding, client: Client<'_>) -> bool {
             || (kind == "User" && name == WILDCARD)
     });
     let host = &acl.entry.host;
-    is_named && (host == WILDCARD || host == client.host || crate::cidr::is_in_range(client.host, host))
+    is_named
+        && (host == WILDCARD || host == client.host || crate::cidr::is_in_range(client.host, host))
 }
 
-/// Whether an ACL covers an operation. An ALLOW ACL can imply Describe or DescribeConfigs; a DENY ACL covers only the operation that it
-/// names.
+/// Whether an ACL covers an operation. An ALLOW ACL can imply Describe or DescribeConfigs; a DENY
+/// ACL covers only the operation that it names.
 fn covers(acl: &AclBinding, operation: AclOperation) -> bool {
     use AclOperation::{All, Alter, AlterConfigs, Delete, Describe, DescribeConfigs, Read, Write};
     let named = acl.entry.operation;

@@ -1,7 +1,8 @@
-//! Protected resources: only a super user, or an ACL with their name or a prefix of it, gives access to them.
+//! Protected resources: only a super user, or an ACL with their name or a prefix of it, gives
+//! access to them.
 //!
-//! The services store passwords in their internal topics, and execute the contents of those topics as a super user. A wildcard ACL
-//! meant for user data must not grant access to them.
+//! The services store passwords in their internal topics, and execute the contents of those topics
+//! as a super user. A wildcard ACL meant for user data must not grant access to them.
 
 use headwater_base::Resource;
 use headwater_base::acl::{
@@ -20,13 +21,22 @@ impl NameList {
     /// Parses a comma-separated list of resource names and prefixes.
     #[must_use]
     pub fn parse(text: &str) -> Self {
-        Self(text.split(',').map(str::trim).filter(|entry| !entry.is_empty()).map(str::to_owned).collect())
+        Self(
+            text.split(',')
+                .map(str::trim)
+                .filter(|entry| !entry.is_empty())
+                .map(str::to_owned)
+                .collect(),
+        )
     }
 
-    /// Whether the list contains `name`, either exactly or through a prefix entry that ends with `*`.
+    /// Whether the list contains `name`, either exactly or through a prefix entry that ends with
+    /// `*`.
     #[must_use]
     pub fn contains(&self, name: &str) -> bool {
-        self.0.iter().any(|entry| entry.strip_suffix('*').map_or(entry == name, |it| name.starts_with(it)))
+        self.0
+            .iter()
+            .any(|entry| entry.strip_suffix('*').map_or(entry == name, |it| name.starts_with(it)))
     }
 }
 
@@ -64,7 +74,8 @@ impl ProtectedResources {
 }
 
 impl StandardAuthorizer {
-    /// Authorizes an operation like [`Self::authorize`], but a wildcard ACL does not grant access to a protected resource.
+    /// Authorizes an operation like [`Self::authorize`], but a wildcard ACL does not grant access
+    /// to a protected resource.
     #[must_use]
     pub fn authorize_protecting<'a>(
         &self,
@@ -81,7 +92,8 @@ impl StandardAuthorizer {
         }
     }
 
-    /// Authorizes an operation on a protected resource like [`Self::authorize_by`], except that a wildcard ACL does not grant access.
+    /// Authorizes an operation on a protected resource like [`Self::authorize_by`], except that a
+    /// wildcard ACL does not grant access.
     #[must_use]
     pub fn authorize_protected_by<'a>(
         &self,

@@ -1,4 +1,5 @@
-//! Compares the authorizer with a simple model and with Kafka's `StandardAuthorizer`, on random ACLs.
+//! Compares the authorizer with a simple model and with Kafka's `StandardAuthorizer`, on random
+//! ACLs.
 
 use headwater_base::acl::{
     AccessControlEntry, AclBinding, AclOperation, AclPermissionType, AclResourceType, PatternType,
@@ -27,7 +28,8 @@ impl Seeded {
     }
 }
 
-const NAMES: [&str; 12] = ["*", "a", "ab", "abc", "abd", "b", "*a", "!", "é", "éa", "è", "hardcode"];
+const NAMES: [&str; 12] =
+    ["*", "a", "ab", "abc", "abd", "b", "*a", "!", "é", "éa", "è", "hardcode"];
 const USERS: [&str; 3] = ["ann", "bob", "*"];
 const HOSTS: [&str; 3] = ["*", "10.0.0.1", "10.0.0.2"];
 
@@ -113,7 +115,9 @@ impl Case {
 
     /// The expected decision for the resource, from a scan of all ACLs.
     fn model(&self) -> bool {
-        use AclOperation::{All, Alter, AlterConfigs, Delete, Describe, DescribeConfigs, Read, Write};
+        use AclOperation::{
+            All, Alter, AlterConfigs, Delete, Describe, DescribeConfigs, Read, Write,
+        };
         let of_resource = |acl: &&AclBinding| {
             let name = &acl.pattern.name;
             acl.pattern.resource_type == self.kind
@@ -124,12 +128,15 @@ impl Case {
         };
         let about = |acl: &&AclBinding, operations: &[AclOperation]| {
             let entry = &acl.entry;
-            let user = entry.principal == format!("User:{}", self.user) || entry.principal == "User:*";
-            user && (entry.host == "*" || entry.host == self.host) && operations.contains(&entry.operation)
+            let user =
+                entry.principal == format!("User:{}", self.user) || entry.principal == "User:*";
+            user && (entry.host == "*" || entry.host == self.host)
+                && operations.contains(&entry.operation)
         };
         let of_resource: Vec<&AclBinding> = self.acls.iter().filter(of_resource).collect();
-        let (allow, deny): (Vec<&AclBinding>, Vec<&AclBinding>) =
-            of_resource.iter().partition(|acl| acl.entry.permission_type == AclPermissionType::Allow);
+        let (allow, deny): (Vec<&AclBinding>, Vec<&AclBinding>) = of_resource
+            .iter()
+            .partition(|acl| acl.entry.permission_type == AclPermissionType::Allow);
         let sufficient: &[AclOperation] = match self.operation {
             Describe => &[All, Describe, Read, Write, Delete, Alter],
             DescribeConfigs => &[All, DescribeConfigs, AlterConfigs],
@@ -152,10 +159,14 @@ fn s1_the_rules_are_those_of_the_model() {
         assert_eq!(outcome, case.model(), "seed {seed}: {:?}", case.acls);
         allowed += u64::from(outcome);
     }
-    assert!(allowed > rounds / 10 && allowed < rounds - rounds / 10, "{allowed} of {rounds} allowed");
+    assert!(
+        allowed > rounds / 10 && allowed < rounds - rounds / 10,
+        "{allowed} of {rounds} allowed"
+    );
 }
 
-/// `testdata/acls.txt` has the decisions of Kafka's authorizer for the same cases (`conformance/oracles/acls/Rules.java`).
+/// `testdata/acls.txt` has the decisions of Kafka's authorizer for the same cases
+/// (`conformance/oracles/acls/Rules.java`).
 #[test]
 fn s1_the_rules_are_those_of_the_reference() {
     const ANSWERS: &str = include_str!("../../testdata/acls.txt");
@@ -165,12 +176,14 @@ fn s1_the_rules_are_those_of_the_reference() {
         let (question, answer) = line.rsplit_once('\t').expect("question and answer");
         assert_eq!(question, case.text(), "seed {seed}: write the questions anew");
         let (one, some) = case.outcome();
-        // Allow a different decision if the resource name starts with `*`, where Kafka misses the wildcard ACL. The comparison with the
-        // model covers these cases.
-        let is_for_all =
-            |acl: &AclBinding| acl.pattern.name == "*" && acl.pattern.pattern_type == PatternType::Literal;
+        // Allow a different decision if the resource name starts with `*`, where Kafka misses the
+        // wildcard ACL. The comparison with the model covers these cases.
+        let is_for_all = |acl: &AclBinding| {
+            acl.pattern.name == "*" && acl.pattern.pattern_type == PatternType::Literal
+        };
         let differs = case.name == "*a" && case.acls.iter().any(is_for_all);
-        if answer != format!("{one} {some}") && !(differs && answer.ends_with(&format!(" {some}"))) {
+        if answer != format!("{one} {some}") && !(differs && answer.ends_with(&format!(" {some}")))
+        {
             wrong.push(format!("seed {seed}: {question}: {answer}, not {one} {some}"));
         }
     }
@@ -214,12 +227,19 @@ fn questions() {
 fn a_protected_resource_needs_an_acl_that_names_it() {
     use AclPermissionType::{Allow, Deny};
     use PatternType::{Literal, Prefixed};
-    let protected = ProtectedResources::read(|name| name.ends_with(".topics").then_some("_schemas, _sql-*"));
-    let rules =
-        StandardAuthorizer(AuthorizerConfig { allow_everyone_if_no_acl_found: true, ..Default::default() });
+    let protected =
+        ProtectedResources::read(|name| name.ends_with(".topics").then_some("_schemas, _sql-*"));
+    let rules = StandardAuthorizer(AuthorizerConfig {
+        allow_everyone_if_no_acl_found: true,
+        ..Default::default()
+    });
     let ann = Principal::user("ann".to_owned());
     let acl = |permission_type, pattern_type, name: &str| AclBinding {
-        pattern: ResourcePattern { resource_type: AclResourceType::Topic, name: name.into(), pattern_type },
+        pattern: ResourcePattern {
+            resource_type: AclResourceType::Topic,
+            name: name.into(),
+            pattern_type,
+        },
         entry: AccessControlEntry {
             principal: ann.to_string(),
             host: "*".to_owned(),
@@ -238,7 +258,9 @@ fn a_protected_resource_needs_an_acl_that_names_it() {
         let image = image(&acls);
         let client = Client { principal: &ann, host: "10.0.0.1" };
         let allows = |resource| {
-            rules.authorize_protecting(&protected, &image.acls, client, AclOperation::Read, resource).allows()
+            rules
+                .authorize_protecting(&protected, &image.acls, client, AclOperation::Read, resource)
+                .allows()
         };
         assert_eq!(resources.map(allows), expected, "{acls:?}");
         assert!(allows(Resource::Group("_schemas")));

@@ -1,4 +1,5 @@
-//! Validates a token's claims (`BrokerJwtValidator` with the rules of jose4j, `OAuthBearerValidationUtils`).
+//! Validates a token's claims (`BrokerJwtValidator` with the rules of jose4j,
+//! `OAuthBearerValidationUtils`).
 
 use std::collections::BTreeSet;
 
@@ -14,7 +15,11 @@ type Result<T> = std::result::Result<T, InvalidToken>;
 ///
 /// # Errors
 /// The reason why the token is rejected.
-pub fn check_signed(token: &Jwt<'_>, rules: &SignedClaims, wall_clock_ms: i64) -> Result<Authenticated> {
+pub fn check_signed(
+    token: &Jwt<'_>,
+    rules: &SignedClaims,
+    wall_clock_ms: i64,
+) -> Result<Authenticated> {
     let claims = token.claims().ok_or(InvalidToken::UnreadableClaims)?;
     let user = subject(&claims, &rules.subject_claim)?.trim();
     let expires_ms = expiry(&claims, user, wall_clock_ms, rules.clock_skew_ms)?;
@@ -40,7 +45,8 @@ pub fn check_signed(token: &Jwt<'_>, rules: &SignedClaims, wall_clock_ms: i64) -
     Ok(holder(user, expires_ms))
 }
 
-/// Checks the audience. A token with an audience is rejected if the listener has no expected audience.
+/// Checks the audience. A token with an audience is rejected if the listener has no expected
+/// audience.
 fn check_audience(named: Option<Vec<&str>>, expected: &[String]) -> Result<()> {
     if (named.is_none() && expected.is_empty()) || expected == [SignedClaims::ANY_AUDIENCE] {
         return Ok(());
@@ -68,7 +74,10 @@ pub fn check_unsecured(
     let user = subject(&claims, &rules.subject_claim)?;
     let expires_ms = expiry(&claims, user, wall_clock_ms, rules.clock_skew_ms)?;
     let latest_ms = wall_clock_ms.saturating_add(rules.clock_skew_ms);
-    if claims.time_ms("iat")?.is_some_and(|issued_ms| issued_ms > latest_ms || issued_ms >= expires_ms) {
+    if claims
+        .time_ms("iat")?
+        .is_some_and(|issued_ms| issued_ms > latest_ms || issued_ms >= expires_ms)
+    {
         return Err(InvalidToken::NotYetValid);
     }
     let scope = claims.texts(&rules.scope_claim)?.unwrap_or_default();
@@ -100,5 +109,9 @@ fn missing_claim(name: &str) -> InvalidToken {
 }
 
 fn holder(user: &str, expires_ms: i64) -> Authenticated {
-    Authenticated { user: user.to_owned(), expires_ms: Some(expires_ms), by_delegation_token: false }
+    Authenticated {
+        user: user.to_owned(),
+        expires_ms: Some(expires_ms),
+        by_delegation_token: false,
+    }
 }

@@ -1,5 +1,5 @@
-//! OAUTHBEARER (RFC 7628; `OAuthBearerSaslServer`): parses the client's message and validates the token's claims. The caller, which has
-//! the keys, verifies signatures.
+//! OAUTHBEARER (RFC 7628; `OAuthBearerSaslServer`): parses the client's message and validates the
+//! token's claims. The caller, which has the keys, verifies signatures.
 
 mod claims;
 #[cfg(test)]
@@ -68,8 +68,9 @@ impl From<InvalidToken> for Refusal {
     }
 }
 
-/// The client's initial OAUTHBEARER message: `n,[a=AUTHORIZED],^Aauth=Bearer TOKEN^A[KEY=VALUE^A…]^A`. Kafka's built-in handlers ignore
-/// the extensions.
+/// The client's initial OAUTHBEARER message:
+/// `n,[a=AUTHORIZED],^Aauth=Bearer TOKEN^A[KEY=VALUE^A…]^A`. Kafka's built-in handlers ignore the
+/// extensions.
 pub(crate) struct Message<'a> {
     authorized: &'a str,
     pub(crate) token: &'a str,
@@ -78,8 +79,9 @@ pub(crate) struct Message<'a> {
 impl<'a> Message<'a> {
     pub(crate) fn parse(message: &'a [u8]) -> Result<Self, Refusal> {
         let parsed = std::str::from_utf8(message).ok().and_then(Self::of_text);
-        parsed
-            .ok_or_else(|| Refusal::invalid(SaslMechanism::OAuthBearer, "the client's message is malformed"))
+        parsed.ok_or_else(|| {
+            Refusal::invalid(SaslMechanism::OAuthBearer, "the client's message is malformed")
+        })
     }
 
     fn of_text(text: &'a str) -> Option<Self> {
@@ -105,8 +107,8 @@ impl<'a> Message<'a> {
             return Ok(());
         }
         Err(Refusal::told(format!(
-            "Authentication failed: Client requested an authorization id ({:.256}) that is different from the token's \
-             principal name ({:.256})",
+            "Authentication failed: Client requested an authorization id ({:.256}) that is \
+             different from the token's principal name ({:.256})",
             self.authorized.replace(char::is_control, "?"),
             user.replace(char::is_control, "?")
         )))
@@ -115,5 +117,7 @@ impl<'a> Message<'a> {
 
 fn is_pair(key: &str, value: &str) -> bool {
     let is_key = !key.is_empty() && key.bytes().all(|it| it.is_ascii_alphabetic());
-    is_key && !value.is_empty() && value.bytes().all(|it| it.is_ascii_graphic() || b" \t\r\n".contains(&it))
+    is_key
+        && !value.is_empty()
+        && value.bytes().all(|it| it.is_ascii_graphic() || b" \t\r\n".contains(&it))
 }

@@ -1,4 +1,5 @@
-//! Edge cases of token validation. `conformance/scenarios/security` tests many more tokens against both Headwater and Kafka.
+//! Edge cases of token validation. `conformance/scenarios/security` tests many more tokens against
+//! both Headwater and Kafka.
 
 use headwater_base::config::oauth::{SignedClaims, UnsecuredClaims};
 use headwater_login::base64::encode_url;
@@ -8,9 +9,11 @@ use super::*;
 
 const NOW_MS: i64 = 1_000_000;
 
-/// Builds an unsigned JWT with default claims. The JSON members in `more` are appended, and override defaults of the same name.
+/// Builds an unsigned JWT with default claims. The JSON members in `more` are appended, and
+/// override defaults of the same name.
 fn token(more: &str) -> String {
-    let claims = format!(r#"{{"sub":"alice","iat":900,"exp":1100,"aud":"kafka","iss":"us",{more}}}"#);
+    let claims =
+        format!(r#"{{"sub":"alice","iat":900,"exp":1100,"aud":"kafka","iss":"us",{more}}}"#);
     format!("{}.{}.", encode_url(br#"{"alg":"none"}"#), encode_url(claims.as_bytes()))
 }
 
@@ -53,7 +56,8 @@ fn s4_times_audience_and_issuer_are_checked() {
 fn the_audience_check_can_be_disabled() {
     let accepts = |audiences| {
         let rules = SignedClaims { audiences, ..rules() };
-        check_signed(&Jwt::parse(&token(r#""aud":"other""#)).expect("a token"), &rules, NOW_MS).is_ok()
+        check_signed(&Jwt::parse(&token(r#""aud":"other""#)).expect("a token"), &rules, NOW_MS)
+            .is_ok()
     };
     assert!(!accepts(Vec::new()));
     assert!(accepts(vec![SignedClaims::ANY_AUDIENCE.to_owned()]));
@@ -61,13 +65,16 @@ fn the_audience_check_can_be_disabled() {
 
 #[test]
 fn corrupt_and_truncated_messages_do_not_panic() {
-    let good = format!("n,a=alice,\x01auth=Bearer {}\x01k=v\x01\x01", token(r#""scope":["a"]"#)).into_bytes();
-    let unsecured = UnsecuredClaims { subject_claim: "sub".to_owned(), ..UnsecuredClaims::default() };
+    let good = format!("n,a=alice,\x01auth=Bearer {}\x01k=v\x01\x01", token(r#""scope":["a"]"#))
+        .into_bytes();
+    let unsecured =
+        UnsecuredClaims { subject_claim: "sub".to_owned(), ..UnsecuredClaims::default() };
     let is_taken = |bytes: &[u8]| {
         let Some(token) = Message::parse(bytes).ok().and_then(|it| Jwt::parse(it.token)) else {
             return false;
         };
-        check_signed(&token, &rules(), NOW_MS).is_ok() & check_unsecured(&token, &unsecured, NOW_MS).is_ok()
+        check_signed(&token, &rules(), NOW_MS).is_ok()
+            & check_unsecured(&token, &unsecured, NOW_MS).is_ok()
     };
     assert!(is_taken(&good));
     for at in 0..good.len() {

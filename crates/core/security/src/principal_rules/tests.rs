@@ -1,4 +1,5 @@
-//! `testdata/principal_rules.txt` has Kafka's results for the rules and names that `testdata/PrincipalRules.java` generates.
+//! `testdata/principal_rules.txt` has Kafka's results for the rules and names that
+//! `testdata/PrincipalRules.java` generates.
 
 use super::*;
 
@@ -11,14 +12,18 @@ fn mapped_users_match_the_reference() {
         let parts: Vec<&str> = line.split('\t').collect();
         let [rules, name, expected] = parts[..] else { panic!("{line}") };
         let said = match notation.parse(rules) {
-            // Skip rules that refer to a missing capture group: Kafka detects that only when it applies the rule, which never happens in
-            // these test cases.
+            // Skip rules that refer to a missing capture group: Kafka detects that only when it
+            // applies the rule, which never happens in these test cases.
             Err(InvalidRule::Replacement {
-                cause: InvalidReplacement::UnknownGroup { .. } | InvalidReplacement::UnknownGroupName { .. },
+                cause:
+                    InvalidReplacement::UnknownGroup { .. }
+                    | InvalidReplacement::UnknownGroupName { .. },
                 ..
             }) => continue,
             Err(_) => "invalid".to_owned(),
-            Ok(rules) => rules.user(name).map_or_else(|| "no rule".to_owned(), |user| format!("={user}")),
+            Ok(rules) => {
+                rules.user(name).map_or_else(|| "no rule".to_owned(), |user| format!("={user}"))
+            }
         };
         assert_eq!(said, expected, "{rules} of {name}");
         checked += 1;
@@ -43,8 +48,10 @@ fn invalid_rules_are_rejected_with_a_reason() {
 /// Neither parsing arbitrary text nor applying the parsed rules panics.
 #[test]
 fn any_text_is_read_or_refused() {
-    const PARTS: [&str; 16] =
-        ["RULE:", "DEFAULT", "/", "\\", "$1", "$", "(", ")", ".*", ",", " ", "L", "U", "ü", "CN=", "{"];
+    const PARTS: [&str; 16] = [
+        "RULE:", "DEFAULT", "/", "\\", "$1", "$", "(", ")", ".*", ",", " ", "L", "U", "ü", "CN=",
+        "{",
+    ];
     let rounds: u64 = headwater_testkit::seed_count(2_000);
     let (notation, mut read) = (Notation::new().expect("valid"), 0);
     for seed in 0..rounds {

@@ -17,7 +17,11 @@ impl Credentials for Users {
         found.map(|(_, _, credential)| credential.clone())
     }
 
-    fn delegation_token(&self, _: SaslMechanism, _: &str) -> Option<(ScramCredential, Authenticated)> {
+    fn delegation_token(
+        &self,
+        _: SaslMechanism,
+        _: &str,
+    ) -> Option<(ScramCredential, Authenticated)> {
         None
     }
 
@@ -46,13 +50,16 @@ fn log_in(
 ) -> Result<Step, Refusal> {
     let mut exchange = Exchange::new(mechanism);
     let bare = format!("n={name},r=abc");
-    let Step::Continue(answer) = exchange.step(format!("n,,{bare}").as_bytes(), users, [3; 16])? else {
+    let Step::Continue(answer) = exchange.step(format!("n,,{bare}").as_bytes(), users, [3; 16])?
+    else {
         panic!("SCRAM takes two messages");
     };
     let answer = String::from_utf8(answer).expect("text");
-    let field = |key: &str| answer.split(',').find_map(|field| field.strip_prefix(key)).expect("a field");
+    let field =
+        |key: &str| answer.split(',').find_map(|field| field.strip_prefix(key)).expect("a field");
     let salt = base64::decode(field("s=")).expect("a salt");
-    let salted = salted_password(mechanism, password, &salt, field("i=").parse().expect("a number"));
+    let salted =
+        salted_password(mechanism, password, &salt, field("i=").parse().expect("a number"));
     let without_proof = format!("c=biws,r={}", field("r="));
     let said = format!("{bare},{answer},{without_proof}");
     let client_key = hmac(mechanism, &salted, b"Client Key");
@@ -69,7 +76,8 @@ fn log_in(
 
 #[test]
 fn the_rfc_example_is_accepted() {
-    // RFC 7677, section 3. `Exchange` cannot be given the example's server nonce, so build the challenge directly.
+    // RFC 7677, section 3. `Exchange` cannot be given the example's server nonce, so build the
+    // challenge directly.
     let users = user(SaslMechanism::ScramSha256, "user", "pencil");
     let (_, _, credential) = &users.0[0];
     let nonce = "rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0";
@@ -99,7 +107,8 @@ fn s3_only_a_valid_proof_for_this_exchange_is_accepted() {
         assert_eq!(
             wrong,
             format!(
-                "Authentication failed during authentication due to invalid credentials with SASL mechanism {}",
+                "Authentication failed during authentication due to invalid credentials with SASL \
+                 mechanism {}",
                 mechanism.name()
             )
         );
@@ -137,8 +146,10 @@ fn an_unknown_user_gets_a_stable_salt() {
 #[test]
 fn invalid_first_messages_are_rejected() {
     let users = user(SaslMechanism::ScramSha256, "alice", "secret");
-    let malformed = "Authentication failed during authentication due to invalid credentials with SASL mechanism SCRAM-SHA-256";
-    let other = "Authentication failed: Client requested an authorization id that is different from username";
+    let malformed = "Authentication failed during authentication due to invalid credentials with \
+                     SASL mechanism SCRAM-SHA-256";
+    let other = "Authentication failed: Client requested an authorization id that is different \
+                 from username";
     for (message, told) in [
         ("", malformed),
         ("y,,n=alice,r=x", malformed),
@@ -161,12 +172,15 @@ fn invalid_first_messages_are_rejected() {
 #[test]
 fn plain_compares_user_and_password() {
     let users = Users(Vec::new());
-    let answer =
-        |message: &str| match Exchange::new(SaslMechanism::Plain).step(message.as_bytes(), &users, [0; 16]) {
-            Ok(Step::Complete { client, .. }) => client.user,
-            Ok(Step::Continue(_)) => panic!("PLAIN is one message"),
-            Err(refusal) => refusal.told,
-        };
+    let answer = |message: &str| match Exchange::new(SaslMechanism::Plain).step(
+        message.as_bytes(),
+        &users,
+        [0; 16],
+    ) {
+        Ok(Step::Complete { client, .. }) => client.user,
+        Ok(Step::Continue(_)) => panic!("PLAIN is one message"),
+        Err(refusal) => refusal.told,
+    };
     let wrong = "Authentication failed: Invalid username or password";
     for (message, expected) in [
         ("\0alice\0alice-secret", "alice"),
@@ -180,7 +194,8 @@ fn plain_compares_user_and_password() {
         ("\0a\0b\0c", "Invalid SASL/PLAIN response: expected 3 tokens, got 4"),
         (
             "bob\0alice\0alice-secret",
-            "Authentication failed: Client requested an authorization id that is different from username",
+            "Authentication failed: Client requested an authorization id that is different from \
+             username",
         ),
     ] {
         assert_eq!(answer(message), expected, "{message:?}");

@@ -1,4 +1,5 @@
-//! Validates a share consumer's acknowledgements and updates the state of their records. `store.rs` then persists the changes.
+//! Validates a share consumer's acknowledgements and updates the state of their records. `store.rs`
+//! then persists the changes.
 
 use headwater_base::{ErrorCode, Offset};
 use headwater_protocol::messages::{share_acknowledge_request, share_fetch_request};
@@ -13,9 +14,11 @@ const NOT_FOUND: ShareError =
 const NOT_ACQUIRED: ShareError =
     invalid_state("The batch cannot be acknowledged. The batch is not in the acquired state.");
 const NOT_OWNER: ShareError = invalid_state("Member is not the owner of batch record");
-const BEING_STORED: ShareError =
-    invalid_state("The record state is invalid. The acknowledgement of delivery could not be completed.");
-const RENEW_DISABLED: ShareError = invalid_state("Renewing acquisition locks is not enabled for the group.");
+const BEING_STORED: ShareError = invalid_state(
+    "The record state is invalid. The acknowledgement of delivery could not be completed.",
+);
+const RENEW_DISABLED: ShareError =
+    invalid_state("Renewing acquisition locks is not enabled for the group.");
 const FIRST_PAST_END: ShareError = ShareError::new(
     ErrorCode::InvalidRequest,
     "Batch record not found. The first offset in request is past acquired records.",
@@ -73,19 +76,24 @@ macro_rules! convert {
 convert!(share_fetch_request, share_acknowledge_request);
 
 impl Acknowledgement {
-    /// Splits an acknowledgement into offset ranges with the same acknowledge type. The acknowledgement must be validated, and lie below
-    /// the share partition's end offset.
+    /// Splits an acknowledgement into offset ranges with the same acknowledge type. The
+    /// acknowledgement must be validated, and lie below the share partition's end offset.
     fn runs(&self) -> impl Iterator<Item = (Span, AcknowledgeType)> {
         let mut first = self.first_offset.0;
         self.types.chunk_by(|a, b| a == b).map(move |run| {
-            let end = if self.types.len() == 1 { self.last_offset.0 + 1 } else { first + run.len() as i64 };
+            let end = if self.types.len() == 1 {
+                self.last_offset.0 + 1
+            } else {
+                first + run.len() as i64
+            };
             let span = std::mem::replace(&mut first, end)..end;
             (span, AcknowledgeType::from_id(run[0]).expect("the types were validated"))
         })
     }
 }
 
-/// Checks that one partition's acknowledgements are well-formed. `supports_renew` is whether the request's version allows the RENEW type.
+/// Checks that one partition's acknowledgements are well-formed. `supports_renew` is whether the
+/// request's version allows the RENEW type.
 ///
 /// # Errors
 /// `InvalidRequest`, as a partition-level error.
@@ -94,13 +102,17 @@ pub fn validate_acknowledgements(
     supports_renew: bool,
     is_renew_ack: bool,
 ) -> Result<(), ErrorCode> {
-    let last_type =
-        if supports_renew && is_renew_ack { AcknowledgeType::Renew } else { AcknowledgeType::Reject };
+    let last_type = if supports_renew && is_renew_ack {
+        AcknowledgeType::Renew
+    } else {
+        AcknowledgeType::Reject
+    };
     let mut previous_last = Offset::NONE;
     for Acknowledgement { first_offset, last_offset, types } in acknowledgements {
         let is_valid = (previous_last..=*last_offset).contains(first_offset)
             && (types.len() == 1
-                || last_offset.0.abs_diff(first_offset.0).checked_add(1) == Some(types.len() as u64))
+                || last_offset.0.abs_diff(first_offset.0).checked_add(1)
+                    == Some(types.len() as u64))
             && types.iter().all(|id| (0..=last_type as i8).contains(id));
         if !is_valid {
             return Err(ErrorCode::InvalidRequest);
@@ -111,8 +123,9 @@ pub fn validate_acknowledgements(
 }
 
 impl SharePartition {
-    /// Applies a request's acknowledgements for this partition atomically. If share state must be written first, returns an id that
-    /// identifies the later [`Action::Respond`](super::Action::Respond) with the result; otherwise returns `None`.
+    /// Applies a request's acknowledgements for this partition atomically. If share state must be
+    /// written first, returns an id that identifies the later
+    /// [`Action::Respond`](super::Action::Respond) with the result; otherwise returns `None`.
     ///
     /// # Errors
     /// If the member does not hold one of the offsets at or above the start offset.
@@ -159,7 +172,9 @@ impl SharePartition {
                 _ => return Err(NOT_ACQUIRED),
             }
         }
-        if !self.config.renew_enabled && acknowledgement.types.contains(&(AcknowledgeType::Renew as i8)) {
+        if !self.config.renew_enabled
+            && acknowledgement.types.contains(&(AcknowledgeType::Renew as i8))
+        {
             return Err(RENEW_DISABLED);
         }
         Ok(())
@@ -168,7 +183,9 @@ impl SharePartition {
     fn mark(&mut self, now: Now, span: Span, kind: AcknowledgeType, transition: &mut Transition) {
         let config = &self.config;
         self.ranges.update(span, |span, range| {
-            let Phase::Acquired(lock) = &mut range.phase else { unreachable!("the offsets were checked") };
+            let Phase::Acquired(lock) = &mut range.phase else {
+                unreachable!("the offsets were checked")
+            };
             let (outcome, failure) = match kind {
                 AcknowledgeType::Renew => {
                     lock.deadline_ms = now.monotonic_ms.saturating_add(config.lock_duration_ms);

@@ -43,15 +43,17 @@ pub struct AcquireRequest {
 
 /// The records that one fetch acquires from one in-flight batch.
 struct Selection {
-    /// The offset ranges to acquire, each with the number of times that its records were delivered before.
+    /// The offset ranges to acquire, each with the number of times that its records were delivered
+    /// before.
     spans: Vec<(Span, i16)>,
-    /// Whether the selected records have high delivery counts, and so are delivered without other records.
+    /// Whether the selected records have high delivery counts, and so are delivered without other
+    /// records.
     throttled: bool,
 }
 
 impl SharePartition {
-    /// The offset from which a share fetch should read the log; `None` if no record could be acquired, for example because the record
-    /// lock limit is reached.
+    /// The offset from which a share fetch should read the log; `None` if no record could be
+    /// acquired, for example because the record lock limit is reached.
     #[must_use]
     pub fn fetch_position(&self) -> Option<FetchPosition> {
         if self.free_locks() <= 0 {
@@ -60,16 +62,17 @@ impl SharePartition {
         let inspect_from = self.inspect_from();
         let unread = inspect_from.unwrap_or(self.ranges.end());
         let deliverable = self.ranges.first_deliverable().filter(|offset| *offset < unread);
-        let offset =
-            deliverable.or((unread < self.ranges.end() || self.window_space() > 0).then_some(unread))?;
+        let offset = deliverable
+            .or((unread < self.ranges.end() || self.window_space() > 0).then_some(unread))?;
         Some(FetchPosition { offset: Offset(offset), inspect_from: inspect_from.map(Offset) })
     }
 
-    /// Acquires records for a member from `batches`, the consecutive batches read at `fetch_offset`. The iterator is consumed only as far
-    /// as needed. The share partition may have changed since [`Self::fetch_position`] returned that offset.
+    /// Acquires records for a member from `batches`, the consecutive batches read at
+    /// `fetch_offset`. The iterator is consumed only as far as needed. The share partition may have
+    /// changed since [`Self::fetch_position`] returned that offset.
     ///
-    /// The acquired ranges are in ascending order and may have gaps. If there are none and the fetch position has advanced, the broker
-    /// reads the log again.
+    /// The acquired ranges are in ascending order and may have gaps. If there are none and the
+    /// fetch position has advanced, the broker reads the log again.
     pub fn acquire(
         &mut self,
         now: Now,
@@ -92,8 +95,11 @@ impl SharePartition {
             self.skip_absent(Offset(read_end), Offset(span.start));
             read_end = self.read_batch(now, span.clone(), &batch).max(span.start);
             batch_bounds.push(span.start);
-            deliverable +=
-                self.ranges.deliverable(span.start..read_end).map(|(it, _)| length(&it)).sum::<i64>();
+            deliverable += self
+                .ranges
+                .deliverable(span.start..read_end)
+                .map(|(it, _)| length(&it))
+                .sum::<i64>();
             if deliverable >= max_records || read_end < span.end {
                 break;
             }
@@ -102,23 +108,25 @@ impl SharePartition {
         self.lock(now, request, fetch_offset.0..read_end, max_records)
     }
 
-    /// Archives the offsets from `from` up to `end`, whose batches compaction has removed. Otherwise the start offset could never
-    /// advance past them.
+    /// Archives the offsets from `from` up to `end`, whose batches compaction has removed.
+    /// Otherwise the start offset could never advance past them.
     pub fn skip_absent(&mut self, from: Offset, end: Offset) {
         if from >= end || from.0 > self.inspect_from().unwrap_or(self.ranges.end()) {
             return;
         }
-        // Count a missing offset as a removed record only if it is known to have held one. An offset in a gap between the stored state
-        // ranges may never have held a record.
+        // Count a missing offset as a removed record only if it is known to have held one. An
+        // offset in a gap between the stored state ranges may never have held a record.
         let known = self.ranges.overlapping(from.0..end.0).filter(|(span, range)| {
-            is_waiting(&range.phase) && (range.delivery_count > 0 || span.start < self.inspected_end)
+            is_waiting(&range.phase)
+                && (range.delivery_count > 0 || span.start < self.inspected_end)
         });
         self.removed_records += known.map(|(span, _)| length(&span).unsigned_abs()).sum::<u64>();
         self.archive_undelivered(from.0..end.0);
         self.mark_inspected(end.0);
     }
 
-    /// How many more offsets the share partition may read from the log before it reaches its limit of in-flight records.
+    /// How many more offsets the share partition may read from the log before it reaches its limit
+    /// of in-flight records.
     pub(super) fn window_space(&self) -> i64 {
         if self.config.records_can_wait() {
             i64::from(self.config.max_unfinished_records.min(MAX_UNFINISHED_RECORDS))
@@ -136,8 +144,9 @@ impl SharePartition {
         }
     }
 
-    /// Returns the offset from which record keys and scheduled delivery times must still be read from the log, skipping acknowledged and
-    /// archived records. `None` if the share group uses neither key ordering nor scheduled delivery.
+    /// Returns the offset from which record keys and scheduled delivery times must still be read
+    /// from the log, skipping acknowledged and archived records. `None` if the share group uses
+    /// neither key ordering nor scheduled delivery.
     fn inspect_from(&self) -> Option<i64> {
         self.config.inspects_records().then(|| {
             let mut rest = self.ranges.overlapping(self.inspected_end..self.ranges.end());
@@ -152,10 +161,11 @@ impl SharePartition {
         }
     }
 
-    /// Starts tracking the offsets `span` of a record batch, and returns the offset up to which they may be acquired.
+    /// Starts tracking the offsets `span` of a record batch, and returns the offset up to which
+    /// they may be acquired.
     fn read_batch(&mut self, now: Now, span: Span, batch: &LogBatch) -> i64 {
-        // As in Kafka, round the in-flight limit up to the end of the record batch. The limit on unfinished records is enforced exactly,
-        // because it bounds the stored state.
+        // As in Kafka, round the in-flight limit up to the end of the record batch. The limit on
+        // unfinished records is enforced exactly, because it bounds the stored state.
         let end = match self.window_space() {
             ..=0 => span.end.min(self.ranges.end()),
             space if self.config.records_can_wait() && !batch.aborted => {
@@ -174,15 +184,15 @@ impl SharePartition {
                 self.ranges.push(end, Phase::Available, 0);
                 self.inspect(now, from.max(span.start)..end, records);
             }
-            // Stop acquiring here: record keys or delivery times are needed but were not read, because the group's configuration changed
-            // after the log read.
+            // Stop acquiring here: record keys or delivery times are needed but were not read,
+            // because the group's configuration changed after the log read.
             (Some(from), None) => return from,
         }
         end
     }
 
-    /// Records the key hash and scheduled delivery time of each record in the offset range `span`, and archives the offsets in it that
-    /// have no record.
+    /// Records the key hash and scheduled delivery time of each record in the offset range `span`,
+    /// and archives the offsets in it that have no record.
     fn inspect(&mut self, now: Now, span: Span, records: &[RecordInfo]) {
         let config = self.config;
         let mut next_offset = span.start;
@@ -194,7 +204,8 @@ impl SharePartition {
             self.archive_undelivered(next_offset..offset);
             next_offset = offset + 1;
             let key_hash = record.key_hash.filter(|_| config.order_by_key);
-            let wall_ms = record.deliver_at_ms.filter(|wall_ms| config.deliver_at && *wall_ms > now.wall_ms);
+            let wall_ms =
+                record.deliver_at_ms.filter(|wall_ms| config.deliver_at && *wall_ms > now.wall_ms);
             if key_hash.is_some() || wall_ms.is_some() {
                 self.ranges.update(offset..offset + 1, |_, range| {
                     range.key_hash = key_hash;
@@ -208,8 +219,8 @@ impl SharePartition {
         self.mark_inspected(span.end);
     }
 
-    /// Archives offsets that have no record to deliver. This does not wait for the share state write, because a new leader would
-    /// archive the same offsets.
+    /// Archives offsets that have no record to deliver. This does not wait for the share state
+    /// write, because a new leader would archive the same offsets.
     fn archive_undelivered(&mut self, span: Span) {
         if span.is_empty() {
             return;
@@ -224,8 +235,14 @@ impl SharePartition {
         });
     }
 
-    /// Groups the offsets from `first_new` on into in-flight batches of about `batch_size`, which end where record batches end.
-    fn form_in_flight_batches(&mut self, request: &AcquireRequest, first_new: i64, batch_bounds: &[i64]) {
+    /// Groups the offsets from `first_new` on into in-flight batches of about `batch_size`, which
+    /// end where record batches end.
+    fn form_in_flight_batches(
+        &mut self,
+        request: &AcquireRequest,
+        first_new: i64,
+        batch_bounds: &[i64],
+    ) {
         let size = match request.mode {
             AcquireMode::BatchOptimized => i64::from(request.batch_size).max(1),
             AcquireMode::RecordLimit => i64::MAX,
@@ -250,12 +267,19 @@ impl SharePartition {
         let phase = Phase::Acquired(Lock { member: Arc::clone(&request.member), deadline_ms });
         let (mut acquired, mut count) = (Vec::<AcquiredRecords>::new(), 0);
         while count < max_records {
-            let Some(batch) =
-                self.ranges.deliverable(span.clone()).next().map(|(_, it)| it.in_flight_batch.clone())
+            let Some(batch) = self
+                .ranges
+                .deliverable(span.clone())
+                .next()
+                .map(|(_, it)| it.in_flight_batch.clone())
             else {
                 break;
             };
-            let limit = if request.mode == AcquireMode::RecordLimit { max_records - count } else { i64::MAX };
+            let limit = if request.mode == AcquireMode::RecordLimit {
+                max_records - count
+            } else {
+                i64::MAX
+            };
             let selection = self.select(&batch, span.start..span.end.min(batch.end), limit);
             if selection.throttled && count > 0 {
                 break;
@@ -266,7 +290,8 @@ impl SharePartition {
                 count += length(&offsets);
                 match acquired[first_entry..].last_mut() {
                     Some(last)
-                        if last.last_offset + 1 == offsets.start && last.delivery_count == delivery_count =>
+                        if last.last_offset + 1 == offsets.start
+                            && last.delivery_count == delivery_count =>
                     {
                         last.last_offset = offsets.end - 1;
                     }
@@ -289,19 +314,25 @@ impl SharePartition {
         acquired
     }
 
-    /// Selects up to `limit` deliverable offsets in `span`, a part of `batch`. At high delivery counts the selection is limited to half
-    /// of the batch, then a quarter, and to a single record for the last delivery attempt.
+    /// Selects up to `limit` deliverable offsets in `span`, a part of `batch`. At high delivery
+    /// counts the selection is limited to half of the batch, then a quarter, and to a single record
+    /// for the last delivery attempt.
     fn select(&self, batch: &Span, span: Span, mut limit: i64) -> Selection {
         let throttled_from = self.config.throttled_delivery_count();
-        let throttled =
-            self.ranges.deliverable(span.clone()).any(|(_, it)| it.delivery_count >= throttled_from);
+        let throttled = self
+            .ranges
+            .deliverable(span.clone())
+            .any(|(_, it)| it.delivery_count >= throttled_from);
         let (mut spans, mut count, mut halved) = (Vec::new(), 0, false);
         for (offsets, range) in self.ranges.deliverable(span) {
             let deliveries = range.delivery_count;
-            if self.config.delivery_count_limit > 2 && deliveries >= self.config.delivery_count_limit - 1 {
+            if self.config.delivery_count_limit > 2
+                && deliveries >= self.config.delivery_count_limit - 1
+            {
                 limit = limit.min(1);
             } else if deliveries >= throttled_from && !std::mem::replace(&mut halved, true) {
-                limit = limit.min((length(batch) >> (deliveries - throttled_from + 1).min(62)).max(1));
+                limit =
+                    limit.min((length(batch) >> (deliveries - throttled_from + 1).min(62)).max(1));
             }
             let taken = length(&offsets).min(limit - count);
             if taken <= 0 {

@@ -1,4 +1,5 @@
-//! The share partition, which tracks the records of one topic partition that are available, acquired or finished for a share group.
+//! The share partition, which tracks the records of one topic partition that are available,
+//! acquired or finished for a share group.
 //!
 //! ```text
 //! log → Scheduled → Available → Acquired → Storing → Finished
@@ -7,8 +8,9 @@
 //!                      └───── BackingOff ←────┘ release
 //! ```
 //!
-//! Record acquisitions are not persisted. After a leader change, offsets without persisted state are therefore available again, and
-//! delivery counts may decrease. Record keys and delivery times are not persisted either: the new leader reads them from the log.
+//! Record acquisitions are not persisted. After a leader change, offsets without persisted state
+//! are therefore available again, and delivery counts may decrease. Record keys and delivery times
+//! are not persisted either: the new leader reads them from the log.
 
 mod acknowledge;
 mod acquire;
@@ -22,13 +24,16 @@ use headwater_base::Offset;
 pub use self::acknowledge::{AcknowledgeType, Acknowledgement, validate_acknowledgements};
 pub use self::acquire::{AcquireMode, AcquireRequest};
 pub use self::config::{Backoff, MAX_UNFINISHED_RECORDS, PartitionConfig};
-pub use self::log::{DELIVER_AT_HEADER, FetchPosition, LogBatch, RecordInfo, key_hash, parse_deliver_at};
+pub use self::log::{
+    DELIVER_AT_HEADER, FetchPosition, LogBatch, RecordInfo, key_hash, parse_deliver_at,
+};
 use self::ranges::{Outcome, Phase, Ranges, Span};
 pub use self::store::{AckTicket, Action, DeadLetter, DeadLetterCause};
 use self::store::{Outbox, Transition};
 use crate::stored::{MergedBatches, StateBatch, delivery_state};
 
-/// While a record waits for its delivery time, the wall clock is checked at least this often: it may be set forward.
+/// While a record waits for its delivery time, the wall clock is checked at least this often: it
+/// may be set forward.
 const WALL_CLOCK_CHECK_MS: i64 = 1_000;
 
 /// The clock readings for one operation on a share partition.
@@ -48,13 +53,14 @@ pub struct PartitionStats {
     pub end_offset: Offset,
     /// The number of records that are acquired, or whose acknowledgement is being stored.
     pub locked_records: i64,
-    /// The number of records read from the log that are waiting for a consumer, for a redelivery back-off or scheduled delivery time, or
-    /// for an earlier record with the same key to finish.
+    /// The number of records read from the log that are waiting for a consumer, for a redelivery
+    /// back-off or scheduled delivery time, or for an earlier record with the same key to finish.
     pub waiting_records: i64,
     pub dead_letters_due: i64,
     /// The number of accepted or archived records above the start offset.
     pub finished_records: i64,
-    /// Whether the share partition is at its limit of unfinished records. It then reads no new records until one is finished.
+    /// Whether the share partition is at its limit of unfinished records. It then reads no new
+    /// records until one is finished.
     pub window_full: bool,
     /// Records whose locks expired.
     pub expired_locks: u64,
@@ -63,19 +69,20 @@ pub struct PartitionStats {
     pub dead_letters_written: u64,
 }
 
-/// The redelivery back-offs still running in a share partition, as exported by [`SharePartition::backoffs`]. They exist only in memory,
-/// not in the share state topic.
+/// The redelivery back-offs still running in a share partition, as exported by
+/// [`SharePartition::backoffs`]. They exist only in memory, not in the share state topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Backoffs(Vec<(Span, i64)>);
 
-/// The record delivery state of one share group for one topic partition, within one leader epoch. After every change the caller must
-/// perform all work returned by [`Self::next_action`], and check [`Self::next_deadline_ms`] and [`Self::fetch_position`].
+/// The record delivery state of one share group for one topic partition, within one leader epoch.
+/// After every change the caller must perform all work returned by [`Self::next_action`], and check
+/// [`Self::next_deadline_ms`] and [`Self::fetch_position`].
 #[derive(Debug)]
 pub struct SharePartition {
     config: PartitionConfig,
     ranges: Ranges,
-    /// The offset below which the share partition has read the records' keys and scheduled delivery times. Used only if the group's
-    /// configuration needs them.
+    /// The offset below which the share partition has read the records' keys and scheduled delivery
+    /// times. Used only if the group's configuration needs them.
     inspected_end: i64,
     outbox: Outbox,
     expired_locks: u64,
@@ -83,9 +90,15 @@ pub struct SharePartition {
 }
 
 impl SharePartition {
-    /// Starts from the stored state. The caller has resolved a stored start offset of −1 by `share.auto.offset.reset`.
+    /// Starts from the stored state. The caller has resolved a stored start offset of −1 by
+    /// `share.auto.offset.reset`.
     #[must_use]
-    pub fn load(now: Now, config: PartitionConfig, start_offset: Offset, batches: &[StateBatch]) -> Self {
+    pub fn load(
+        now: Now,
+        config: PartitionConfig,
+        start_offset: Offset,
+        batches: &[StateBatch],
+    ) -> Self {
         let mut partition = Self {
             config,
             ranges: Ranges::new(start_offset.0),
@@ -102,17 +115,18 @@ impl SharePartition {
             let phase = match batch.delivery_state {
                 delivery_state::ACKNOWLEDGED | delivery_state::ARCHIVED => Phase::Finished,
                 delivery_state::ARCHIVING => {
-                    partition
-                        .outbox
-                        .submit(Transition { dead_letters: vec![span.clone()], ..Transition::default() });
+                    partition.outbox.submit(Transition {
+                        dead_letters: vec![span.clone()],
+                        ..Transition::default()
+                    });
                     Phase::DeadLetterDue(if delivery_count >= config.delivery_count_limit {
                         DeadLetterCause::DeliveryLimit
                     } else {
                         DeadLetterCause::Rejected
                     })
                 }
-                // Restart the redelivery back-off after loading, because the release time is not stored. The record may be redelivered
-                // late, but never early.
+                // Restart the redelivery back-off after loading, because the release time is not
+                // stored. The record may be redelivered late, but never early.
                 _ => released_phase(&config, now, delivery_count),
             };
             partition.ranges.push(span.start, Phase::Available, 0);
@@ -121,17 +135,20 @@ impl SharePartition {
         partition
     }
 
-    /// Exports the running redelivery back-offs, so that the next [`Self::load`] on this broker need not restart them. `None` if back-off
-    /// is disabled or no unfinished record has been delivered.
+    /// Exports the running redelivery back-offs, so that the next [`Self::load`] on this broker
+    /// need not restart them. `None` if back-off is disabled or no unfinished record has been
+    /// delivered.
     #[must_use]
     pub fn backoffs(&self) -> Option<Backoffs> {
         let mut ranges = self.ranges.overlapping(self.ranges.start()..self.ranges.end());
-        let has_failed_record = ranges.any(|(_, it)| it.delivery_count > 0 && it.phase != Phase::Finished);
-        (self.config.backoff.is_some() && has_failed_record).then(|| Backoffs(self.running_backoffs()))
+        let has_failed_record =
+            ranges.any(|(_, it)| it.delivery_count > 0 && it.phase != Phase::Finished);
+        (self.config.backoff.is_some() && has_failed_record)
+            .then(|| Backoffs(self.running_backoffs()))
     }
 
-    /// Restores saved redelivery back-offs in place of those that [`Self::load`] restarted. The share state must not have been written
-    /// elsewhere since they were saved.
+    /// Restores saved redelivery back-offs in place of those that [`Self::load`] restarted. The
+    /// share state must not have been written elsewhere since they were saved.
     pub fn resume_backoffs(&mut self, Backoffs(running): Backoffs) {
         for (span, _) in self.running_backoffs() {
             self.ranges.set_phase(span, &Phase::Available);
@@ -146,12 +163,15 @@ impl SharePartition {
     }
 
     fn running_backoffs(&self) -> Vec<(Span, i64)> {
-        let running =
-            self.ranges.by_deadline().filter(|(.., it)| matches!(it.phase, Phase::BackingOff { .. }));
+        let running = self
+            .ranges
+            .by_deadline()
+            .filter(|(.., it)| matches!(it.phase, Phase::BackingOff { .. }));
         running.map(|(until_ms, span, _)| (span, until_ms)).collect()
     }
 
-    /// Applies the share group's current settings. Acquisition locks and back-offs that have already started keep their deadlines.
+    /// Applies the share group's current settings. Acquisition locks and back-offs that have
+    /// already started keep their deadlines.
     pub fn configure(&mut self, config: PartitionConfig) {
         let before = std::mem::replace(&mut self.config, config);
         if (before.order_by_key, before.deliver_at) == (config.order_by_key, config.deliver_at) {
@@ -166,14 +186,14 @@ impl SharePartition {
         });
     }
 
-    /// Persists the share partition's start offset even if no consumer has acknowledged a record yet. Otherwise the next leader would
-    /// apply the `latest` offset reset again.
+    /// Persists the share partition's start offset even if no consumer has acknowledged a record
+    /// yet. Otherwise the next leader would apply the `latest` offset reset again.
     pub fn store_start_offset(&mut self) {
         self.outbox.submit(Transition::default());
     }
 
-    /// Advances the start offset to the log start offset, because retention also deletes unacknowledged records. Later acknowledgements
-    /// below it succeed.
+    /// Advances the start offset to the log start offset, because retention also deletes
+    /// unacknowledged records. Later acknowledgements below it succeed.
     pub fn advance_log_start(&mut self, log_start_offset: Offset) {
         if log_start_offset.0 > self.ranges.start() {
             let unread = (log_start_offset.0 - self.ranges.end()).max(0);
@@ -184,8 +204,8 @@ impl SharePartition {
         }
     }
 
-    /// Releases all records acquired by a member whose share session has closed. They become available immediately, without a redelivery
-    /// back-off.
+    /// Releases all records acquired by a member whose share session has closed. They become
+    /// available immediately, without a redelivery back-off.
     pub fn release_member(&mut self, member: &str) {
         let held = self.ranges.by_deadline().filter_map(|(_, span, range)| {
             matches!(&range.phase, Phase::Acquired(lock) if *lock.member == *member).then_some(span)
@@ -205,11 +225,12 @@ impl SharePartition {
         [deadline, scheduled, self.outbox.next_retry_ms()].into_iter().flatten().min()
     }
 
-    /// Expires the acquisition locks that have timed out, makes records available whose delivery delay is over, and retries failed
-    /// writes.
+    /// Expires the acquisition locks that have timed out, makes records available whose delivery
+    /// delay is over, and retries failed writes.
     pub fn expire(&mut self, now: Now) {
         loop {
-            let first = self.ranges.by_deadline().next().filter(|(at_ms, ..)| *at_ms <= now.monotonic_ms);
+            let first =
+                self.ranges.by_deadline().next().filter(|(at_ms, ..)| *at_ms <= now.monotonic_ms);
             let Some((_, span, range)) = first else { break };
             if matches!(range.phase, Phase::Acquired(_)) {
                 self.expired_locks += (span.end - span.start).unsigned_abs();
@@ -226,8 +247,8 @@ impl SharePartition {
         self.outbox.expire(now);
     }
 
-    /// Releases an acquisition lock without an acknowledgement. A record below the delivery count limit becomes available without waiting
-    /// for the share state write.
+    /// Releases an acquisition lock without an acknowledgement. A record below the delivery count
+    /// limit becomes available without waiting for the share state write.
     fn unlock(&mut self, span: Span) {
         let (config, outbox) = (&self.config, &mut self.outbox);
         let mut transition = Transition::default();
@@ -264,13 +285,13 @@ impl SharePartition {
     }
 }
 
-/// Returns the state that a released record enters once the release is persisted: waiting for its redelivery back-off if one applies,
-/// otherwise available.
+/// Returns the state that a released record enters once the release is persisted: waiting for its
+/// redelivery back-off if one applies, otherwise available.
 fn released_phase(config: &PartitionConfig, now: Now, delivery_count: i16) -> Phase {
     match config.backoff.filter(|_| delivery_count > 0) {
-        Some(backoff) => {
-            Phase::BackingOff { until_ms: now.monotonic_ms.saturating_add(backoff.delay_ms(delivery_count)) }
-        }
+        Some(backoff) => Phase::BackingOff {
+            until_ms: now.monotonic_ms.saturating_add(backoff.delay_ms(delivery_count)),
+        },
         None => Phase::Available,
     }
 }

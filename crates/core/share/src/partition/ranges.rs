@@ -1,4 +1,5 @@
-//! Tracks the delivery state of every offset between a share partition's start and end offsets, stored as indexed offset ranges.
+//! Tracks the delivery state of every offset between a share partition's start and end offsets,
+//! stored as indexed offset ranges.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -25,7 +26,8 @@ pub(super) enum Outcome {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Phase {
-    /// The record can be acquired. With per-key ordering, it must first wait for earlier records with the same key.
+    /// The record can be acquired. With per-key ordering, it must first wait for earlier records
+    /// with the same key.
     Available,
     /// The record was released, and becomes available at this monotonic time.
     BackingOff {
@@ -36,8 +38,9 @@ pub(super) enum Phase {
         wall_ms: i64,
     },
     Acquired(Lock),
-    /// The record's new delivery state is being written to the share coordinator. If the write fails, the record becomes acquired again
-    /// under its previous `lock`; if it had no lock, the write is retried.
+    /// The record's new delivery state is being written to the share coordinator. If the write
+    /// fails, the record becomes acquired again under its previous `lock`; if it had no lock, the
+    /// write is retried.
     Storing {
         outcome: Outcome,
         lock: Option<Lock>,
@@ -52,10 +55,11 @@ pub(super) struct OffsetRange {
     pub end: i64,
     pub phase: Phase,
     pub delivery_count: i16,
-    /// The offsets that were first acquired in one batch with this range (Kafka's `InFlightBatch`). Redelivery throttling applies per
-    /// batch.
+    /// The offsets that were first acquired in one batch with this range (Kafka's `InFlightBatch`).
+    /// Redelivery throttling applies per batch.
     pub in_flight_batch: Span,
-    /// The hash of the record's key, set only if the share group delivers in order per key. The range then covers a single record.
+    /// The hash of the record's key, set only if the share group delivers in order per key. The
+    /// range then covers a single record.
     pub key_hash: Option<u64>,
 }
 
@@ -68,22 +72,24 @@ pub(super) struct Counts {
     pub finished: i64,
 }
 
-/// The delivery states of a share partition's offsets, as contiguous ranges that start at the first unfinished record. The secondary
-/// indexes identify a range by its first offset.
+/// The delivery states of a share partition's offsets, as contiguous ranges that start at the first
+/// unfinished record. The secondary indexes identify a range by its first offset.
 #[derive(Debug, Default)]
 pub(super) struct Ranges {
     start: i64,
     end: i64,
     ranges: BTreeMap<i64, OffsetRange>,
     counts: Counts,
-    /// The start offsets of the ranges that can be delivered now: they are available, and no earlier record with the same key is
-    /// unfinished.
+    /// The start offsets of the ranges that can be delivered now: they are available, and no
+    /// earlier record with the same key is unfinished.
     deliverable: BTreeSet<i64>,
-    /// The monotonic expiry time of each acquisition lock and redelivery back-off, with the first offset of its range.
+    /// The monotonic expiry time of each acquisition lock and redelivery back-off, with the first
+    /// offset of its range.
     deadlines: BTreeSet<(i64, i64)>,
     /// The records that are scheduled for later delivery, ordered by wall-clock delivery time.
     scheduled: BTreeSet<(i64, i64)>,
-    /// The key hash and offset of each record that is not yet acknowledged or archived, used to deliver each key's records in order.
+    /// The key hash and offset of each record that is not yet acknowledged or archived, used to
+    /// deliver each key's records in order.
     keys: BTreeSet<(u64, i64)>,
 }
 
@@ -109,9 +115,11 @@ impl Ranges {
         self.end - self.start - self.counts.finished
     }
 
-    /// Iterates over the offset ranges that overlap `span`, yielding each range with its intersection with `span`.
+    /// Iterates over the offset ranges that overlap `span`, yielding each range with its
+    /// intersection with `span`.
     pub(super) fn overlapping(&self, span: Span) -> impl Iterator<Item = (Span, &OffsetRange)> {
-        let from = self.ranges.range(..=span.start).next_back().map_or(span.start, |(first, _)| *first);
+        let from =
+            self.ranges.range(..=span.start).next_back().map_or(span.start, |(first, _)| *first);
         self.ranges
             .range(from..span.end.max(from))
             .map(move |(first, range)| (span.start.max(*first)..span.end.min(range.end), range))
@@ -144,25 +152,33 @@ impl Ranges {
         self.scheduled.first().map(|&(wall_ms, first)| (wall_ms, first..self.ranges[&first].end))
     }
 
-    /// Appends a range from the current end offset up to `end`, with the given delivery phase and count.
+    /// Appends a range from the current end offset up to `end`, with the given delivery phase and
+    /// count.
     pub(super) fn push(&mut self, end: i64, phase: Phase, delivery_count: i16) {
         let first = self.end;
         if end > first {
             self.end = end;
             self.insert(
                 first,
-                OffsetRange { end, phase, delivery_count, in_flight_batch: first..end, key_hash: None },
+                OffsetRange {
+                    end,
+                    phase,
+                    delivery_count,
+                    in_flight_batch: first..end,
+                    key_hash: None,
+                },
             );
             self.normalize(first);
         }
     }
 
-    /// Applies `change` to each offset range in `span`, after splitting the ranges that cross the bounds of `span`. Callers must assign
-    /// record key hashes to ranges in offset order.
+    /// Applies `change` to each offset range in `span`, after splitting the ranges that cross the
+    /// bounds of `span`. Callers must assign record key hashes to ranges in offset order.
     pub(super) fn update(&mut self, span: Span, mut change: impl FnMut(Span, &mut OffsetRange)) {
         let mut offset = span.start;
         loop {
-            // Finished offset ranges are merged and removed during the loop, so each iteration looks its range up again.
+            // Finished offset ranges are merged and removed during the loop, so each iteration
+            // looks its range up again.
             offset = offset.max(self.start);
             if offset >= span.end.min(self.end) {
                 return;
@@ -177,7 +193,8 @@ impl Ranges {
             if range.phase == Phase::Finished {
                 range.key_hash = None;
             }
-            if let Some(key_hash) = key_before.filter(|key_hash| range.key_hash != Some(*key_hash)) {
+            if let Some(key_hash) = key_before.filter(|key_hash| range.key_hash != Some(*key_hash))
+            {
                 self.release_key(key_hash, offset);
             }
             self.insert(offset, range);
@@ -190,10 +207,12 @@ impl Ranges {
         self.update(span, |_, range| range.phase = phase.clone());
     }
 
-    /// Groups the never-acquired offsets of `span` into one in-flight batch. Adjacent available ranges without key ordering are merged,
-    /// so that a fetch's cost does not depend on its number of record batches.
+    /// Groups the never-acquired offsets of `span` into one in-flight batch. Adjacent available
+    /// ranges without key ordering are merged, so that a fetch's cost does not depend on its number
+    /// of record batches.
     pub(super) fn form_in_flight_batch(&mut self, span: Span) {
-        let is_plain = |range: &OffsetRange| range.phase == Phase::Available && range.key_hash.is_none();
+        let is_plain =
+            |range: &OffsetRange| range.phase == Phase::Available && range.key_hash.is_none();
         let (mut joined, mut previous) = (Vec::new(), None::<&mut OffsetRange>);
         for (first, range) in self.ranges.range_mut(span.clone()) {
             range.in_flight_batch = span.clone();
@@ -227,8 +246,9 @@ impl Ranges {
         }
     }
 
-    /// If the records in the offset range at `first` need no further delivery, merges that range with adjacent finished ranges. If the
-    /// result begins at the share partition's start offset, advances the start offset past it.
+    /// If the records in the offset range at `first` need no further delivery, merges that range
+    /// with adjacent finished ranges. If the result begins at the share partition's start offset,
+    /// advances the start offset past it.
     fn normalize(&mut self, mut first: i64) {
         let is_finished = |range: &OffsetRange| range.phase == Phase::Finished;
         if !is_finished(&self.ranges[&first]) {
@@ -251,7 +271,8 @@ impl Ranges {
         }
     }
 
-    /// Removes a record from its key's delivery queue, and makes the next record with that key deliverable if it is available.
+    /// Removes a record from its key's delivery queue, and makes the next record with that key
+    /// deliverable if it is available.
     fn release_key(&mut self, key_hash: u64, offset: i64) {
         self.keys.remove(&(key_hash, offset));
         if let Some(next) = self.first_of_key(key_hash)
@@ -262,7 +283,10 @@ impl Ranges {
     }
 
     fn first_of_key(&self, key_hash: u64) -> Option<i64> {
-        self.keys.range((key_hash, i64::MIN)..=(key_hash, i64::MAX)).next().map(|(_, offset)| *offset)
+        self.keys
+            .range((key_hash, i64::MIN)..=(key_hash, i64::MAX))
+            .next()
+            .map(|(_, offset)| *offset)
     }
 
     fn insert(&mut self, first: i64, range: OffsetRange) {
@@ -281,8 +305,11 @@ impl Ranges {
         }
         let is_first_of_key = |key_hash| self.first_of_key(key_hash) == Some(first);
         match range.phase {
-            Phase::Available if range.key_hash.is_none_or(is_first_of_key) => self.deliverable.insert(first),
-            Phase::BackingOff { until_ms: at_ms } | Phase::Acquired(Lock { deadline_ms: at_ms, .. }) => {
+            Phase::Available if range.key_hash.is_none_or(is_first_of_key) => {
+                self.deliverable.insert(first)
+            }
+            Phase::BackingOff { until_ms: at_ms }
+            | Phase::Acquired(Lock { deadline_ms: at_ms, .. }) => {
                 self.deadlines.insert((at_ms, first))
             }
             Phase::Scheduled { wall_ms } => self.scheduled.insert((wall_ms, first)),
@@ -297,12 +324,14 @@ impl Ranges {
         self.ranges.insert(first, range);
     }
 
-    /// Removes and returns the offset range that starts at `first`. The range keeps its position in the delivery order of its record key.
+    /// Removes and returns the offset range that starts at `first`. The range keeps its position in
+    /// the delivery order of its record key.
     fn remove(&mut self, first: i64) -> OffsetRange {
         let range = self.ranges.remove(&first).expect("a range starts here");
         match range.phase {
             Phase::Available => self.deliverable.remove(&first),
-            Phase::BackingOff { until_ms: at_ms } | Phase::Acquired(Lock { deadline_ms: at_ms, .. }) => {
+            Phase::BackingOff { until_ms: at_ms }
+            | Phase::Acquired(Lock { deadline_ms: at_ms, .. }) => {
                 self.deadlines.remove(&(at_ms, first))
             }
             Phase::Scheduled { wall_ms } => self.scheduled.remove(&(wall_ms, first)),

@@ -1,8 +1,9 @@
-//! Persists a share partition's delivery state changes. Dead-letter records are produced first, and the new state is then written to the
-//! share coordinator.
+//! Persists a share partition's delivery state changes. Dead-letter records are produced first, and
+//! the new state is then written to the share coordinator.
 //!
-//! One state write is in flight at a time, and all changes that arrive meanwhile share the next one. So writes cannot overtake each
-//! other, the stored count of finished records is exact, and many consumers cost few records in `__share_group_state`.
+//! One state write is in flight at a time, and all changes that arrive meanwhile share the next
+//! one. So writes cannot overtake each other, the stored count of finished records is exact, and
+//! many consumers cost few records in `__share_group_state`.
 
 use std::collections::VecDeque;
 use std::mem::take;
@@ -16,16 +17,19 @@ use crate::stored::{MergedBatches, StateBatch, StateWrite, delivery_state};
 /// The delay before a failed write that no request waits for is repeated.
 const RETRY_DELAY_MS: i64 = 1_000;
 
-/// Identifies a share acknowledgement whose response must wait until the share state has been written.
+/// Identifies a share acknowledgement whose response must wait until the share state has been
+/// written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct AckTicket(u64);
 
-/// An I/O operation that a share partition asks the broker to perform: write share state, produce dead letters, or send a response.
+/// An I/O operation that a share partition asks the broker to perform: write share state, produce
+/// dead letters, or send a response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Send WriteShareGroupState, then call [`SharePartition::write_completed`].
     WriteState(StateWrite),
-    /// Produce a dead letter for each offset with `acks=all`, then call [`SharePartition::dead_letters_completed`].
+    /// Produce a dead letter for each offset with `acks=all`, then call
+    /// [`SharePartition::dead_letters_completed`].
     WriteDeadLetters(Vec<DeadLetter>),
     /// Send this result to the request that waits for its acknowledgements to complete.
     Respond(AckTicket, Result<(), ErrorCode>),
@@ -57,14 +61,16 @@ impl DeadLetterCause {
     }
 }
 
-/// Changes to the delivery state of records that are persisted in one share state write. Retention may delete those records at any time
-/// meanwhile.
+/// Changes to the delivery state of records that are persisted in one share state write. Retention
+/// may delete those records at any time meanwhile.
 #[derive(Debug, Default)]
 pub(super) struct Transition {
     pub ticket: Option<AckTicket>,
-    /// The offset ranges whose new state is being written to the share coordinator ([`Phase::Storing`]).
+    /// The offset ranges whose new state is being written to the share coordinator
+    /// ([`Phase::Storing`]).
     pub stored: Vec<Span>,
-    /// The offset ranges whose records must still be written to the dead-letter topic ([`Phase::DeadLetterDue`]).
+    /// The offset ranges whose records must still be written to the dead-letter topic
+    /// ([`Phase::DeadLetterDue`]).
     pub dead_letters: Vec<Span>,
 }
 
@@ -81,7 +87,8 @@ struct Queue {
 pub(super) struct Outbox {
     dead_letters: Queue,
     state: Queue,
-    /// Delivery state changes that already apply in memory and are persisted by the next share state write.
+    /// Delivery state changes that already apply in memory and are persisted by the next share
+    /// state write.
     noted: MergedBatches,
     noted_in_flight: MergedBatches,
     responses: VecDeque<Action>,
@@ -90,8 +97,9 @@ pub(super) struct Outbox {
 }
 
 impl Outbox {
-    /// Queues a share partition's record state changes to be persisted. If writes to the dead-letter topic are failing, the changes that
-    /// need no dead letter are queued separately, so that they and the client's response are not delayed.
+    /// Queues a share partition's record state changes to be persisted. If writes to the
+    /// dead-letter topic are failing, the changes that need no dead letter are queued separately,
+    /// so that they and the client's response are not delayed.
     pub(super) fn submit(&mut self, mut transition: Transition) {
         if transition.dead_letters.is_empty() {
             return self.submit_state(transition);
@@ -109,7 +117,10 @@ impl Outbox {
         if transition.ticket.is_some() {
             self.state.retry_at_ms = None;
         }
-        if transition.ticket.is_some() || !transition.stored.is_empty() || self.state.waiting.is_empty() {
+        if transition.ticket.is_some()
+            || !transition.stored.is_empty()
+            || self.state.waiting.is_empty()
+        {
             self.state.waiting.push(transition);
         }
     }
@@ -162,7 +173,11 @@ impl Queue {
 impl SharePartition {
     /// The next write or response for the broker to perform, if any.
     pub fn next_action(&mut self) -> Option<Action> {
-        self.outbox.responses.pop_front().or_else(|| self.start_dead_letters()).or_else(|| self.start_write())
+        self.outbox
+            .responses
+            .pop_front()
+            .or_else(|| self.start_dead_letters())
+            .or_else(|| self.start_write())
     }
 
     fn start_dead_letters(&mut self) -> Option<Action> {
@@ -192,15 +207,18 @@ impl SharePartition {
         Some(Action::WriteDeadLetters(letters))
     }
 
-    /// Handles the result of a write to the dead-letter topic ([`Action::WriteDeadLetters`]). On success the records are archived. On
-    /// failure they are neither available nor archived while the write is retried; their acknowledgements succeed meanwhile, but a new
-    /// leader would deliver them again.
+    /// Handles the result of a write to the dead-letter topic ([`Action::WriteDeadLetters`]). On
+    /// success the records are archived. On failure they are neither available nor archived while
+    /// the write is retried; their acknowledgements succeed meanwhile, but a new leader would
+    /// deliver them again.
     pub fn dead_letters_completed(&mut self, now: Now, written: bool) {
-        let mut transitions = self.outbox.dead_letters.in_flight.take().expect("dead letters are in flight");
+        let mut transitions =
+            self.outbox.dead_letters.in_flight.take().expect("dead letters are in flight");
         if written {
             let due = self.ranges.counts().dead_letters_due;
             self.archive_dead_letters(transitions);
-            self.outbox.dead_letters_written += (due - self.ranges.counts().dead_letters_due).unsigned_abs();
+            self.outbox.dead_letters_written +=
+                (due - self.ranges.counts().dead_letters_due).unsigned_abs();
         } else {
             self.outbox.dead_letters.retry_at_ms = Some(now.monotonic_ms + RETRY_DELAY_MS);
             transitions.append(&mut self.outbox.dead_letters.waiting);
@@ -211,8 +229,10 @@ impl SharePartition {
     fn archive_dead_letters(&mut self, transitions: Vec<Transition>) {
         for mut transition in transitions {
             for span in take(&mut transition.dead_letters) {
-                self.ranges
-                    .set_phase(span.clone(), &Phase::Storing { outcome: Outcome::Archived, lock: None });
+                self.ranges.set_phase(
+                    span.clone(),
+                    &Phase::Storing { outcome: Outcome::Archived, lock: None },
+                );
                 transition.stored.push(span);
             }
             self.outbox.submit(transition);
@@ -223,7 +243,8 @@ impl SharePartition {
         if !self.outbox.state.is_ready() {
             return None;
         }
-        let (transitions, mut noted) = (take(&mut self.outbox.state.waiting), take(&mut self.outbox.noted));
+        let (transitions, mut noted) =
+            (take(&mut self.outbox.state.waiting), take(&mut self.outbox.noted));
         let start_offset = Offset(self.ranges.start());
         noted.remove_below(start_offset);
         let (mut batches, mut finished) = (noted.clone(), self.ranges.counts().finished);
@@ -234,7 +255,11 @@ impl SharePartition {
             };
             let state = match outcome {
                 Outcome::Released => {
-                    batches.merge(state_batch(span, delivery_state::AVAILABLE, range.delivery_count));
+                    batches.merge(state_batch(
+                        span,
+                        delivery_state::AVAILABLE,
+                        range.delivery_count,
+                    ));
                     continue;
                 }
                 Outcome::Accepted => delivery_state::ACKNOWLEDGED,
@@ -253,8 +278,9 @@ impl SharePartition {
         }))
     }
 
-    /// Handles the result of [`Action::WriteState`]. On failure, the affected acknowledgements get the error unchanged and their records
-    /// return to the acquired state until their locks expire; the other state changes are written again.
+    /// Handles the result of [`Action::WriteState`]. On failure, the affected acknowledgements get
+    /// the error unchanged and their records return to the acquired state until their locks expire;
+    /// the other state changes are written again.
     pub fn write_completed(&mut self, now: Now, result: Result<(), ErrorCode>) {
         let transitions = self.outbox.state.in_flight.take().expect("a write is in flight");
         let noted = take(&mut self.outbox.noted_in_flight);
@@ -272,7 +298,9 @@ impl SharePartition {
                     (_, Err(_)) => repeated.stored.push(span),
                 });
             }
-            self.outbox.responses.extend(transition.ticket.map(|ticket| Action::Respond(ticket, result)));
+            self.outbox
+                .responses
+                .extend(transition.ticket.map(|ticket| Action::Respond(ticket, result)));
         }
         if result.is_err() {
             noted.batches().for_each(|batch| self.outbox.noted.merge(batch));
@@ -293,10 +321,16 @@ fn state_batch(span: Span, delivery_state: i8, delivery_count: i16) -> StateBatc
     }
 }
 
-/// Builds the state batch that persists a range of acknowledged or archived records. With redelivery back-off, key ordering or scheduled
-/// delivery, an unlimited number of such records can be above the start offset. They are then all stored as archived with the same
-/// delivery count, so that the share coordinator merges them and the stored state grows only with unfinished records.
-fn finished_batch(config: &PartitionConfig, span: Span, state: i8, delivery_count: i16) -> StateBatch {
+/// Builds the state batch that persists a range of acknowledged or archived records. With
+/// redelivery back-off, key ordering or scheduled delivery, an unlimited number of such records can
+/// be above the start offset. They are then all stored as archived with the same delivery count, so
+/// that the share coordinator merges them and the stored state grows only with unfinished records.
+fn finished_batch(
+    config: &PartitionConfig,
+    span: Span,
+    state: i8,
+    delivery_count: i16,
+) -> StateBatch {
     if config.records_can_wait() {
         state_batch(span, delivery_state::ARCHIVED, i16::MAX)
     } else {

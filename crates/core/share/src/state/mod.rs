@@ -1,7 +1,9 @@
-//! The share coordinator: a state machine that stores the state of share partitions in the topic `__share_group_state`.
+//! The share coordinator: a state machine that stores the state of share partitions in the topic
+//! `__share_group_state`.
 //!
-//! The topic is not compacted. Each share partition has a snapshot and the updates after it. The coordinator deletes the log up to the
-//! oldest snapshot that is still needed, and rewrites the snapshots of idle share partitions so that they do not pin the log.
+//! The topic is not compacted. Each share partition has a snapshot and the updates after it. The
+//! coordinator deletes the log up to the oldest snapshot that is still needed, and rewrites the
+//! snapshots of idle share partitions so that they do not pin the log.
 
 mod maintenance;
 mod operations;
@@ -16,7 +18,8 @@ use headwater_protocol::{EncodeError, FrameError};
 
 pub use self::maintenance::Timer;
 pub use self::operations::{
-    DeleteState, InitializeState, ReadState, ReadStateSummary, StateSummary, StoredState, WriteState,
+    DeleteState, InitializeState, ReadState, ReadStateSummary, StateSummary, StoredState,
+    WriteState,
 };
 pub use self::record::StateRecord;
 use self::record::{Change, Snapshot};
@@ -38,7 +41,11 @@ pub struct CoordinatorConfig {
 
 impl Default for CoordinatorConfig {
     fn default() -> Self {
-        Self { updates_per_snapshot: 500, prune_interval_ms: 300_000, cold_snapshot_interval_ms: 300_000 }
+        Self {
+            updates_per_snapshot: 500,
+            prune_interval_ms: 300_000,
+            cold_snapshot_interval_ms: 300_000,
+        }
     }
 }
 
@@ -62,11 +69,13 @@ struct Entry {
     state: Snapshot,
     snapshot_offset: Offset,
     updates: u32,
-    /// The highest stored leader epoch, used for fencing. It survives InitializeShareGroupState, which resets the epoch in `state`.
+    /// The highest stored leader epoch, used for fencing. It survives InitializeShareGroupState,
+    /// which resets the epoch in `state`.
     fencing_leader_epoch: LeaderEpoch,
 }
 
-/// The share coordinator's state for all share partitions stored in one partition of `__share_group_state` (`ShareCoordinatorShard`).
+/// The share coordinator's state for all share partitions stored in one partition of
+/// `__share_group_state` (`ShareCoordinatorShard`).
 #[derive(Debug, Default)]
 pub struct Shard {
     entries: BTreeMap<SharePartitionKey, Entry>,
@@ -97,7 +106,8 @@ impl Shard {
 impl Machine for Shard {
     type Config = CoordinatorConfig;
     type Record = StateRecord;
-    /// A state change that is not written to the log: sets a timer's deadline, or cancels the timer with `None`.
+    /// A state change that is not written to the log: sets a timer's deadline, or cancels the timer
+    /// with `None`.
     type Soft = (Timer, Option<i64>);
     type Event = Event;
     type Effect = Effect;
@@ -115,17 +125,24 @@ impl Machine for Shard {
         match &record.change {
             Change::Snapshot(state) => {
                 let before = self.entries.get(&record.key).map(|entry| entry.fencing_leader_epoch);
-                let fencing_leader_epoch = before.unwrap_or(LeaderEpoch::NONE).max(state.leader_epoch);
-                let entry =
-                    Entry { state: state.clone(), snapshot_offset: offset, updates: 0, fencing_leader_epoch };
+                let fencing_leader_epoch =
+                    before.unwrap_or(LeaderEpoch::NONE).max(state.leader_epoch);
+                let entry = Entry {
+                    state: state.clone(),
+                    snapshot_offset: offset,
+                    updates: 0,
+                    fencing_leader_epoch,
+                };
                 self.entries.insert(record.key.clone(), entry);
             }
-            // Ignore an update of an unknown share partition: its snapshot was pruned, so a later snapshot or a tombstone follows.
+            // Ignore an update of an unknown share partition: its snapshot was pruned, so a later
+            // snapshot or a tombstone follows.
             Change::Update(update) => {
                 if let Some(entry) = self.entries.get_mut(&record.key) {
                     entry.state.apply(update);
                     entry.updates = entry.updates.saturating_add(1);
-                    entry.fencing_leader_epoch = entry.fencing_leader_epoch.max(update.leader_epoch);
+                    entry.fencing_leader_epoch =
+                        entry.fencing_leader_epoch.max(update.leader_epoch);
                 }
             }
             Change::Tombstone => drop(self.entries.remove(&record.key)),
@@ -139,8 +156,8 @@ impl Machine for Shard {
         };
     }
 
-    /// Starts the periodic timers. The check for deleted topics is delayed, because this node's metadata may still lack a topic that
-    /// the previous coordinator knew.
+    /// Starts the periodic timers. The check for deleted topics is delayed, because this node's
+    /// metadata may still lack a topic that the previous coordinator knew.
     fn loaded(&mut self, context: &Context<'_>) {
         let after = |interval_ms| context.now_ms.saturating_add(interval_ms);
         self.timers.insert(Timer::DeletedTopics, after(context.config.prune_interval_ms));

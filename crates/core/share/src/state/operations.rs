@@ -1,8 +1,9 @@
-//! The share coordinator's operations to initialize, read, write, delete and summarize the state of one share partition (API keys 83 to
-//! 87).
+//! The share coordinator's operations to initialize, read, write, delete and summarize the state of
+//! one share partition (API keys 83 to 87).
 //!
-//! Two epochs fence writers. The leader epoch is that of the topic partition; a read with a newer one stores it. The state epoch is the
-//! group's epoch when the share partition was initialized or its offset was reset. A request with −1 skips that check.
+//! Two epochs fence writers. The leader epoch is that of the topic partition; a read with a newer
+//! one stores it. The state epoch is the group's epoch when the share partition was initialized or
+//! its offset was reset. A request with −1 skips that check.
 
 use headwater_base::{ErrorCode, LeaderEpoch, Offset};
 use headwater_coordinator::{Ticket, operations};
@@ -61,7 +62,8 @@ pub struct ReadStateSummary {
     pub key: SharePartitionKey,
 }
 
-/// A share partition's stored state epoch, start offset and record state batches, as returned by [`ReadState`].
+/// A share partition's stored state epoch, start offset and record state batches, as returned by
+/// [`ReadState`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredState {
     pub state_epoch: i32,
@@ -75,8 +77,8 @@ pub struct StateSummary {
     pub state_epoch: i32,
     pub leader_epoch: LeaderEpoch,
     pub start_offset: Offset,
-    /// The number of acknowledged or archived offsets at or above `start_offset`; −1 if unknown. The lag is the log end offset −
-    /// `start_offset` − this count.
+    /// The number of acknowledged or archived offsets at or above `start_offset`; −1 if unknown.
+    /// The lag is the log end offset − `start_offset` − this count.
     pub delivery_complete_count: i32,
 }
 
@@ -94,7 +96,8 @@ operations! {
         |shard, context, ticket, it| decision(ticket, &it.key, shard.summary(context, &it.key));
 }
 
-/// The outcome of a share coordinator operation: its result and the state record to write, if any, or an error.
+/// The outcome of a share coordinator operation: its result and the state record to write, if any,
+/// or an error.
 type Decided<A> = Result<(A, Option<Change>), ShareError>;
 
 fn decision<A: Send + 'static>(
@@ -104,7 +107,8 @@ fn decision<A: Send + 'static>(
 ) -> Decision {
     match decided {
         Ok((answer, change)) => {
-            let records = change.map(|change| StateRecord { key: key.clone(), change }).into_iter().collect();
+            let records =
+                change.map(|change| StateRecord { key: key.clone(), change }).into_iter().collect();
             Decision { records, ..Decision::answer(ticket, Ok(answer)) }
         }
         Err(error) => Decision::answer(ticket, Err(error)),
@@ -134,14 +138,18 @@ impl Shard {
         entry.check_leader_epoch(request.leader_epoch)?;
         check_exists(context, &request.key)?;
         let Snapshot { state_epoch, start_offset, delivery_complete_count, .. } = entry.state;
-        // Store the leader epoch again after an initialization has reset it. Otherwise pruning the log would lose the epoch that fences
-        // old leaders.
+        // Store the leader epoch again after an initialization has reset it. Otherwise pruning the
+        // log would lose the epoch that fences old leaders.
         let change = (request.leader_epoch > entry.state.leader_epoch).then(|| {
             let write = StateWrite { start_offset, delivery_complete_count, batches: Vec::new() };
             entry.change(context, request.leader_epoch, write)
         });
         Ok((
-            StoredState { state_epoch, start_offset, batches: entry.state.batches.batches().collect() },
+            StoredState {
+                state_epoch,
+                start_offset,
+                batches: entry.state.batches.batches().collect(),
+            },
             change,
         ))
     }
@@ -151,16 +159,21 @@ impl Shard {
         entry.check_leader_epoch(request.leader_epoch)?;
         entry.check_state_epoch(request.state_epoch)?;
         check_exists(context, &request.key)?;
-        let StateWrite { mut start_offset, mut delivery_complete_count, ref batches } = request.write;
-        // Do not let a delayed write lower the stored start offset. The delivery state below it has been deleted, so those records would
-        // be delivered again.
+        let StateWrite { mut start_offset, mut delivery_complete_count, ref batches } =
+            request.write;
+        // Do not let a delayed write lower the stored start offset. The delivery state below it has
+        // been deleted, so those records would be delivered again.
         if start_offset != Offset::NONE && start_offset < entry.state.start_offset {
             start_offset = entry.state.start_offset;
             delivery_complete_count = entry.state.delivery_complete_count;
         }
         let mut merged = MergedBatches::of(batches.iter().copied());
         merged.remove_below(start_offset);
-        let write = StateWrite { start_offset, delivery_complete_count, batches: merged.batches().collect() };
+        let write = StateWrite {
+            start_offset,
+            delivery_complete_count,
+            batches: merged.batches().collect(),
+        };
         Ok(((), Some(entry.change(context, entry.state.leader_epoch, write))))
     }
 
@@ -201,8 +214,14 @@ impl Entry {
         }
     }
 
-    /// The record for a state write: a ShareUpdate, or a ShareSnapshot once there are enough updates.
-    fn change(&self, context: &Context<'_>, leader_epoch: LeaderEpoch, write: StateWrite) -> Change {
+    /// The record for a state write: a ShareUpdate, or a ShareSnapshot once there are enough
+    /// updates.
+    fn change(
+        &self,
+        context: &Context<'_>,
+        leader_epoch: LeaderEpoch,
+        write: StateWrite,
+    ) -> Change {
         let update = Update { snapshot_epoch: self.state.snapshot_epoch, leader_epoch, write };
         if self.updates < context.config.updates_per_snapshot {
             return Change::Update(update);

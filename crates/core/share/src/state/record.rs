@@ -33,7 +33,8 @@ pub(super) struct Snapshot {
     pub start_offset: Offset,
     pub delivery_complete_count: i32,
     pub create_ms: i64,
-    /// The snapshot's write time. It differs from `create_ms` if the snapshot was rewritten because it was old.
+    /// The snapshot's write time. It differs from `create_ms` if the snapshot was rewritten because
+    /// it was old.
     pub write_ms: i64,
     pub batches: MergedBatches,
 }
@@ -124,8 +125,11 @@ impl StateRecord {
         };
         let (RecordKey::ShareSnapshot(ShareSnapshotKey { group_id, topic_id, partition })
         | RecordKey::ShareUpdate(ShareUpdateKey { group_id, topic_id, partition })) = key;
-        let key =
-            SharePartitionKey { group: group_id.into(), topic_id, partition: PartitionIndex(partition) };
+        let key = SharePartitionKey {
+            group: group_id.into(),
+            topic_id,
+            partition: PartitionIndex(partition),
+        };
         Ok(Some(Self { key, change }))
     }
 }

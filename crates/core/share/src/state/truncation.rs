@@ -1,29 +1,34 @@
-//! Handles stored share partition state that refers to offsets which were truncated from the log, as after an unclean leader election.
+//! Handles stored share partition state that refers to offsets which were truncated from the log,
+//! as after an unclean leader election.
 //!
-//! After a log truncation the leader reuses the lost offsets for new records, which the stored share state would mark as finished. State
-//! written in a leader epoch is therefore valid only up to that epoch's end offset in the current log (KIP-320).
+//! After a log truncation the leader reuses the lost offsets for new records, which the stored
+//! share state would mark as finished. State written in a leader epoch is therefore valid only up
+//! to that epoch's end offset in the current log (KIP-320).
 
 use headwater_base::{LeaderEpoch, Offset};
 
 use super::StoredState;
 use crate::stored::{StateBatch, StateWrite, delivery_state};
 
-/// The state epoch of a share partition that was initialized when the group's first member joined. An offset reset after any consumption
-/// has a higher epoch.
+/// The state epoch of a share partition that was initialized when the group's first member joined.
+/// An offset reset after any consumption has a higher epoch.
 const FIRST_STATE_EPOCH: i32 = 2;
 
 impl StoredState {
-    /// The offset after the last stored state batch, and at least the share partition's start offset.
+    /// The offset after the last stored state batch, and at least the share partition's start
+    /// offset.
     #[must_use]
     pub fn end_offset(&self) -> Offset {
         let ends = self.batches.iter().map(|batch| Offset(batch.last_offset.0.saturating_add(1)));
         ends.fold(self.start_offset, Offset::max)
     }
 
-    /// The latest leader epoch in which this share partition state may have been written; `None` if it may be from the `current` epoch.
+    /// The latest leader epoch in which this share partition state may have been written; `None` if
+    /// it may be from the `current` epoch.
     ///
-    /// A `stored` epoch of 0 is ambiguous. An offset reset stores it in any epoch, and Apache Kafka's coordinator can keep it for
-    /// the writes that follow. Taking it literally would deliver all records since epoch 0 again.
+    /// A `stored` epoch of 0 is ambiguous. An offset reset stores it in any epoch, and Apache
+    /// Kafka's coordinator can keep it for the writes that follow. Taking it literally would
+    /// deliver all records since epoch 0 again.
     #[must_use]
     pub fn written_in(
         &self,
@@ -41,8 +46,8 @@ impl StoredState {
         }
     }
 
-    /// Builds the share state write that removes all offsets from `end` on, for use after log truncation; `None` if the state has no such
-    /// offsets.
+    /// Builds the share state write that removes all offsets from `end` on, for use after log
+    /// truncation; `None` if the state has no such offsets.
     #[must_use]
     pub fn truncated_to(&self, end: Offset) -> Option<StateWrite> {
         if self.end_offset() <= end {
@@ -53,15 +58,23 @@ impl StoredState {
             last_offset: batch.last_offset.min(Offset(end.0 - 1)),
             ..*batch
         });
-        let batches: Vec<_> = kept.filter(|batch| batch.first_offset <= batch.last_offset).collect();
+        let batches: Vec<_> =
+            kept.filter(|batch| batch.first_offset <= batch.last_offset).collect();
         let finished = batches
             .iter()
             .filter(|batch| {
-                matches!(batch.delivery_state, delivery_state::ACKNOWLEDGED | delivery_state::ARCHIVED)
+                matches!(
+                    batch.delivery_state,
+                    delivery_state::ACKNOWLEDGED | delivery_state::ARCHIVED
+                )
             })
             .map(|batch| batch.last_offset.0 - batch.first_offset.0 + 1);
         let delivery_complete_count = i32::try_from(finished.sum::<i64>()).unwrap_or(i32::MAX);
-        Some(StateWrite { start_offset: self.start_offset.min(end), delivery_complete_count, batches })
+        Some(StateWrite {
+            start_offset: self.start_offset.min(end),
+            delivery_complete_count,
+            batches,
+        })
     }
 }
 

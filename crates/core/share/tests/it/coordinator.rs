@@ -8,8 +8,8 @@ use headwater_protocol::metadata::partition_record::PartitionRecord;
 use headwater_protocol::metadata::remove_topic_record::RemoveTopicRecord;
 use headwater_protocol::metadata::topic_record::TopicRecord;
 use headwater_share::state::{
-    Context, CoordinatorConfig, Decision, DeleteState, Effect, InitializeState, ReadState, ReadStateSummary,
-    Shard, StoredState, WriteState,
+    Context, CoordinatorConfig, Decision, DeleteState, Effect, InitializeState, ReadState,
+    ReadStateSummary, Shard, StoredState, WriteState,
 };
 use headwater_share::{SharePartitionKey, StateBatch, StateWrite};
 
@@ -31,7 +31,8 @@ pub struct Coordinator {
 impl Coordinator {
     pub fn new() -> Self {
         let (config, shard, image) = Default::default();
-        let mut coordinator = Self { config, shard, image, now_ms: 0, log: Vec::new(), log_start: 0 };
+        let mut coordinator =
+            Self { config, shard, image, now_ms: 0, log: Vec::new(), log_start: 0 };
         let (replicas, directories) = (vec![1], vec![Uuid(9)]);
         coordinator.replay(TopicRecord { name: "t".into(), topic_id: TOPIC_ID }.into());
         coordinator.replay(
@@ -55,10 +56,14 @@ impl Coordinator {
 
     fn with_context<T>(&mut self, step: impl FnOnce(&mut Shard, &Context<'_>) -> T) -> T {
         let (now_ms, config, image) = (self.now_ms, &self.config, &self.image);
-        step(&mut self.shard, &Context { now_ms, wall_ms: now_ms + 1_000_000, random: 0, config, image })
+        step(
+            &mut self.shard,
+            &Context { now_ms, wall_ms: now_ms + 1_000_000, random: 0, config, image },
+        )
     }
 
-    /// Simulates a coordinator failover by rebuilding the state from the records that remain in the log.
+    /// Simulates a coordinator failover by rebuilding the state from the records that remain in the
+    /// log.
     pub fn reload(&mut self) {
         self.shard = Shard::default();
         for (offset, (key, value)) in self.log.iter().enumerate().skip(self.log_start) {
@@ -96,19 +101,31 @@ impl Coordinator {
         self.now_ms = until_ms;
     }
 
-    pub fn initialize(&mut self, group: &str, state_epoch: i32, start: i64) -> Result<(), ErrorCode> {
+    pub fn initialize(
+        &mut self,
+        group: &str,
+        state_epoch: i32,
+        start: i64,
+    ) -> Result<(), ErrorCode> {
         self.run(InitializeState { key: key(group), state_epoch, start_offset: Offset(start) })
             .map_err(|it| it.code)
     }
 
     pub fn read(&mut self, group: &str, leader_epoch: i32) -> Result<StoredState, ErrorCode> {
-        self.run(ReadState { key: key(group), leader_epoch: LeaderEpoch(leader_epoch) }).map_err(|it| it.code)
+        self.run(ReadState { key: key(group), leader_epoch: LeaderEpoch(leader_epoch) })
+            .map_err(|it| it.code)
     }
 
     /// Writes a share partition's state. `epochs` holds the state epoch and the leader epoch.
-    pub fn write(&mut self, group: &str, epochs: (i32, i32), write: StateWrite) -> Result<(), ErrorCode> {
+    pub fn write(
+        &mut self,
+        group: &str,
+        epochs: (i32, i32),
+        write: StateWrite,
+    ) -> Result<(), ErrorCode> {
         let (state_epoch, leader_epoch) = (epochs.0, LeaderEpoch(epochs.1));
-        self.run(WriteState { key: key(group), state_epoch, leader_epoch, write }).map_err(|it| it.code)
+        self.run(WriteState { key: key(group), state_epoch, leader_epoch, write })
+            .map_err(|it| it.code)
     }
 
     /// The kinds of the records in the log: Snapshot, Update, Tombstone.
@@ -124,7 +141,8 @@ impl Coordinator {
 
 fn accepted(start: i64, offset: i64) -> StateWrite {
     let (first_offset, last_offset) = (Offset(offset), Offset(offset));
-    let batches = vec![StateBatch { first_offset, last_offset, delivery_state: 2, delivery_count: 1 }];
+    let batches =
+        vec![StateBatch { first_offset, last_offset, delivery_state: 2, delivery_count: 1 }];
     StateWrite { start_offset: Offset(start), delivery_complete_count: 1, batches }
 }
 
@@ -133,9 +151,14 @@ fn only_initialized_share_partitions_are_read_and_written() {
     let mut coordinator = Coordinator::new();
     assert_eq!(coordinator.read("g", 0), Err(ErrorCode::InvalidRequest));
     assert_eq!(coordinator.write("g", (1, 0), accepted(0, 1)), Err(ErrorCode::InvalidRequest));
-    assert_eq!(coordinator.run(ReadStateSummary { key: key("g") }).unwrap().start_offset, Offset::NONE);
+    assert_eq!(
+        coordinator.run(ReadStateSummary { key: key("g") }).unwrap().start_offset,
+        Offset::NONE
+    );
     assert_eq!(coordinator.run(DeleteState { key: key("g") }), Ok(()));
-    for (partition, code) in [(-1, ErrorCode::InvalidRequest), (1, ErrorCode::UnknownTopicOrPartition)] {
+    for (partition, code) in
+        [(-1, ErrorCode::InvalidRequest), (1, ErrorCode::UnknownTopicOrPartition)]
+    {
         let key = SharePartitionKey { partition: PartitionIndex(partition), ..key("g") };
         let request = InitializeState { key, state_epoch: 1, start_offset: Offset::NONE };
         assert_eq!(coordinator.run(request).unwrap_err().code, code);
@@ -143,7 +166,10 @@ fn only_initialized_share_partitions_are_read_and_written() {
     assert_eq!(coordinator.kinds(), "");
 
     coordinator.initialize("g", 1, -1).unwrap();
-    assert_eq!(coordinator.run(ReadStateSummary { key: key("g") }).unwrap().delivery_complete_count, -1);
+    assert_eq!(
+        coordinator.run(ReadStateSummary { key: key("g") }).unwrap().delivery_complete_count,
+        -1
+    );
     assert_eq!(coordinator.run(DeleteState { key: key("g") }), Ok(()));
     assert_eq!(coordinator.read("g", 0), Err(ErrorCode::InvalidRequest));
     assert_eq!(coordinator.kinds(), "ST");

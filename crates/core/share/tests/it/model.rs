@@ -1,12 +1,13 @@
-//! Randomized tests of a share partition: members fetch, acknowledge and leave, while state writes fail or arrive late, and leaders and
-//! coordinators change. The checks use only what clients and the coordinator see.
+//! Randomized tests of a share partition: members fetch, acknowledge and leave, while state writes
+//! fail or arrive late, and leaders and coordinators change. The checks use only what clients and
+//! the coordinator see.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_base::{ErrorCode, Offset};
 use headwater_share::{
-    AckTicket, AcknowledgeType, Acknowledgement, AcquireMode, AcquireRequest, Action, Backoff, DeadLetter,
-    FetchPosition, PartitionConfig, RecordInfo, StateWrite, delivery_state,
+    AckTicket, AcknowledgeType, Acknowledgement, AcquireMode, AcquireRequest, Action, Backoff,
+    DeadLetter, FetchPosition, PartitionConfig, RecordInfo, StateWrite, delivery_state,
 };
 use headwater_testkit::{Random, seeds};
 
@@ -32,7 +33,8 @@ struct Model {
     delivered: BTreeSet<i64>,
     write: Option<StateWrite>,
     letters: Option<Vec<DeadLetter>>,
-    /// A share state write that timed out but may still arrive, with the leader epoch in which it was sent.
+    /// A share state write that timed out but may still arrive, with the leader epoch in which it
+    /// was sent.
     late_write: Option<(i32, StateWrite)>,
     stale_position: Option<FetchPosition>,
 }
@@ -103,11 +105,13 @@ impl Model {
             }
             98 if !self.world.log.is_empty() => {
                 let batch = self.world.log.remove(self.random.below(self.world.log.len()));
-                self.records
-                    .retain(|offset, _| !(batch.base_offset.0..=batch.last_offset.0).contains(offset));
+                self.records.retain(|offset, _| {
+                    !(batch.base_offset.0..=batch.last_offset.0).contains(offset)
+                });
             }
             _ => {
-                self.log_start = (self.log_start + self.random.below(8) as i64).min(self.world.log_end);
+                self.log_start =
+                    (self.log_start + self.random.below(8) as i64).min(self.world.log_end);
                 self.world.partition.advance_log_start(Offset(self.log_start));
                 self.records = self.records.split_off(&self.log_start);
             }
@@ -136,17 +140,24 @@ impl Model {
 
     fn fetch(&mut self, member: &'static str) {
         let mode = *self.random.pick(&[AcquireMode::BatchOptimized, AcquireMode::RecordLimit]);
-        let (max_records, batch_size) = (1 + self.random.below(12) as i32, self.random.below(8) as i32);
+        let (max_records, batch_size) =
+            (1 + self.random.below(12) as i32, self.random.below(8) as i32);
         let request = AcquireRequest { member: member.into(), mode, max_records, batch_size };
-        let (position, max_batches) = (self.world.partition.fetch_position(), 1 + self.random.below(5));
+        let (position, max_batches) =
+            (self.world.partition.fetch_position(), 1 + self.random.below(5));
         let acquired = match std::mem::replace(&mut self.stale_position, position) {
-            Some(stale) if self.random.one_in(4) => self.world.acquire_at(stale, &request, max_batches),
+            Some(stale) if self.random.one_in(4) => {
+                self.world.acquire_at(stale, &request, max_batches)
+            }
             _ => self.world.fetch(&request, max_batches),
         };
-        let offsets: Vec<_> = acquired.iter().flat_map(|it| it.first_offset..=it.last_offset).collect();
+        let offsets: Vec<_> =
+            acquired.iter().flat_map(|it| it.first_offset..=it.last_offset).collect();
         assert!(offsets.is_sorted_by(|a, b| a < b));
         assert!(mode == AcquireMode::BatchOptimized || offsets.len() <= max_records as usize);
-        assert!(acquired.iter().all(|it| it.delivery_count <= self.world.config.delivery_count_limit));
+        assert!(
+            acquired.iter().all(|it| it.delivery_count <= self.world.config.delivery_count_limit)
+        );
         offsets.into_iter().for_each(|offset| self.check_delivery(member, offset));
     }
 
@@ -172,12 +183,18 @@ impl Model {
         );
         self.delivered.insert(offset);
         let Some(record) = self.records.get(&offset) else { return };
-        assert!(!config.deliver_at || record.deliver_at_ms <= Some(now.wall_ms), "{offset} is early");
+        assert!(
+            !config.deliver_at || record.deliver_at_ms <= Some(now.wall_ms),
+            "{offset} is early"
+        );
         if config.order_by_key && record.key_hash.is_some() {
             let stored = self.world.stored();
-            let finished = stored.batches.iter().filter(|it| it.delivery_state != delivery_state::AVAILABLE);
-            for earlier in
-                self.records.values().filter(|it| it.key_hash == record.key_hash && it.offset.0 < offset)
+            let finished =
+                stored.batches.iter().filter(|it| it.delivery_state != delivery_state::AVAILABLE);
+            for earlier in self
+                .records
+                .values()
+                .filter(|it| it.key_hash == record.key_hash && it.offset.0 < offset)
             {
                 let is_finished = earlier.offset < stored.start_offset
                     || finished
@@ -192,9 +209,11 @@ impl Model {
         use AcknowledgeType::{Accept, Gap, Reject, Release, Renew};
         let now = self.world.now;
         let mut chosen = Vec::new();
-        for (offset, _) in self.locks.iter().filter(|(_, lock)| lock.0 == member && lock.1 > now.monotonic_ms)
+        for (offset, _) in
+            self.locks.iter().filter(|(_, lock)| lock.0 == member && lock.1 > now.monotonic_ms)
         {
-            let kind = *self.random.pick(&[Accept, Accept, Accept, Release, Release, Reject, Renew]);
+            let kind =
+                *self.random.pick(&[Accept, Accept, Accept, Release, Release, Reject, Renew]);
             let kind = if !self.records.contains_key(offset) {
                 Gap
             } else if with_failures {
@@ -209,14 +228,15 @@ impl Model {
             last_offset: Offset(run[run.len() - 1].0),
             types: run.iter().map(|(_, kind)| *kind as i8).collect(),
         });
-        let ticket = self.world.partition.acknowledge(now, member, &batches.collect::<Vec<_>>()).unwrap();
+        let ticket =
+            self.world.partition.acknowledge(now, member, &batches.collect::<Vec<_>>()).unwrap();
         for &(offset, kind) in &chosen {
             self.locks.remove(&offset);
             match kind {
-                Renew => drop(
-                    self.locks
-                        .insert(offset, (member, now.monotonic_ms + self.world.config.lock_duration_ms)),
-                ),
+                Renew => drop(self.locks.insert(
+                    offset,
+                    (member, now.monotonic_ms + self.world.config.lock_duration_ms),
+                )),
                 Accept => drop(self.accept_sent.insert(offset)),
                 _ => {}
             }
@@ -249,15 +269,20 @@ impl Model {
         while let Some(action) = self.world.partition.next_action() {
             match action {
                 Action::WriteState(write) => assert_eq!(self.write.replace(write), None),
-                Action::WriteDeadLetters(letters) => assert_eq!(self.letters.replace(letters), None),
+                Action::WriteDeadLetters(letters) => {
+                    assert_eq!(self.letters.replace(letters), None)
+                }
                 Action::Respond(ticket, result) => {
                     for (offset, kind) in
                         self.waiting.remove(&ticket).unwrap().into_iter().filter(|_| result.is_ok())
                     {
                         if kind == AcknowledgeType::Accept {
                             self.accepted.insert(offset);
-                        } else if kind == AcknowledgeType::Release && self.world.config.backoff.is_some() {
-                            self.not_before_ms.insert(offset, self.world.now.monotonic_ms + BACKOFF_MS);
+                        } else if kind == AcknowledgeType::Release
+                            && self.world.config.backoff.is_some()
+                        {
+                            self.not_before_ms
+                                .insert(offset, self.world.now.monotonic_ms + BACKOFF_MS);
                         }
                     }
                 }
@@ -267,13 +292,16 @@ impl Model {
 
     /// Runs without further faults until every record is acknowledged or archived.
     fn drain(&mut self) {
-        // Append one more record. A delayed state write may have stored a stale count of finished records, which acknowledging this
-        // record corrects.
+        // Append one more record. A delayed state write may have stored a stale count of finished
+        // records, which acknowledging this record corrects.
         self.world.append(&[(None, None)], false);
-        self.records
-            .extend(self.world.log.last().unwrap().records.iter().flatten().map(|it| (it.offset.0, *it)));
+        self.records.extend(
+            self.world.log.last().unwrap().records.iter().flatten().map(|it| (it.offset.0, *it)),
+        );
         for _ in 0..5_000 {
-            if self.world.partition.stats().start_offset.0 == self.world.log_end && self.write.is_none() {
+            if self.world.partition.stats().start_offset.0 == self.world.log_end
+                && self.write.is_none()
+            {
                 break;
             }
             self.fetch("a");

@@ -14,8 +14,8 @@ use std::path::Path;
 
 use headwater_base::{ErrorCode, Offset};
 use headwater_share::{
-    AcknowledgeType, Acknowledgement, AcquireMode, AcquireRequest, Action, Backoff, PartitionConfig,
-    StateBatch, StateWrite, key_hash,
+    AcknowledgeType, Acknowledgement, AcquireMode, AcquireRequest, Action, Backoff,
+    PartitionConfig, StateBatch, StateWrite, key_hash,
 };
 use headwater_testkit::script::{self, Format};
 
@@ -37,7 +37,11 @@ fn span(first: i64, last: i64) -> String {
 fn batches(batches: &[StateBatch]) -> String {
     let text = |batch: &StateBatch| {
         let state = ["available", "", "accepted", "", "archived"][batch.delivery_state as usize];
-        format!("{} {state} x{}", span(batch.first_offset.0, batch.last_offset.0), batch.delivery_count)
+        format!(
+            "{} {state} x{}",
+            span(batch.first_offset.0, batch.last_offset.0),
+            batch.delivery_count
+        )
     };
     format!("[{}]", batches.iter().map(text).collect::<Vec<_>>().join(", "))
 }
@@ -45,7 +49,13 @@ fn batches(batches: &[StateBatch]) -> String {
 impl Player {
     fn new() -> Self {
         let world = World::new(PartitionConfig::default());
-        Self { world, writes: Some(true), letters: Some(true), held_write: None, held_letters: false }
+        Self {
+            world,
+            writes: Some(true),
+            letters: Some(true),
+            held_write: None,
+            held_letters: false,
+        }
     }
 
     fn run(&mut self, line: &str) -> Vec<String> {
@@ -59,7 +69,9 @@ impl Player {
             ["compact", offset] => {
                 world.log.retain(|batch| batch.base_offset.0 != offset.parse::<i64>().unwrap())
             }
-            ["retain", offset] => world.partition.advance_log_start(Offset(offset.parse().unwrap())),
+            ["retain", offset] => {
+                world.partition.advance_log_start(Offset(offset.parse().unwrap()))
+            }
             ["writes", how] => self.writes = outcome(how),
             ["letters", how] => self.letters = outcome(how),
             ["pass", ms] => world.pass(ms.parse().unwrap()),
@@ -80,7 +92,9 @@ impl Player {
                     .unwrap();
             }
             ["failover"] => world.fail_over(),
-            ["stats"] => output.push(format!("{:?}", world.partition.stats()).replace("PartitionStats ", "")),
+            ["stats"] => {
+                output.push(format!("{:?}", world.partition.stats()).replace("PartitionStats ", ""))
+            }
             ["stored"] => {
                 let state = world.stored();
                 output.push(format!(
@@ -92,15 +106,22 @@ impl Player {
             }
             [member, "leaves"] => world.partition.release_member(member),
             [member, "fetches", max, ref exactly @ ..] => {
-                let mode =
-                    if exactly.is_empty() { AcquireMode::BatchOptimized } else { AcquireMode::RecordLimit };
+                let mode = if exactly.is_empty() {
+                    AcquireMode::BatchOptimized
+                } else {
+                    AcquireMode::RecordLimit
+                };
                 let max_records = max.parse().unwrap();
-                let request =
-                    AcquireRequest { member: member.into(), mode, max_records, batch_size: max_records };
+                let request = AcquireRequest {
+                    member: member.into(),
+                    mode,
+                    max_records,
+                    batch_size: max_records,
+                };
                 let acquired = world.fetch(&request, usize::MAX);
-                let texts = acquired
-                    .iter()
-                    .map(|it| format!("{} x{}", span(it.first_offset, it.last_offset), it.delivery_count));
+                let texts = acquired.iter().map(|it| {
+                    format!("{} x{}", span(it.first_offset, it.last_offset), it.delivery_count)
+                });
                 output.push(format!("[{}]", texts.collect::<Vec<_>>().join(", ")));
             }
             [member, ref rest @ ..] => {
@@ -127,7 +148,8 @@ impl Player {
             "unfinished" => config.max_unfinished_records = value,
             "renew" => config.renew_enabled = value > 0,
             "backoff" => {
-                config.backoff = Some(Backoff { initial_ms: value.into(), max_ms: i64::from(value) * 3 })
+                config.backoff =
+                    Some(Backoff { initial_ms: value.into(), max_ms: i64::from(value) * 3 })
             }
             "ordered" => config.order_by_key = value > 0,
             "timed" => config.deliver_at = value > 0,
@@ -157,7 +179,8 @@ impl Player {
             if let Some(ok) = self.writes
                 && let Some(write) = self.held_write.take()
             {
-                let result = if ok { world.store(write) } else { Err(ErrorCode::CoordinatorNotAvailable) };
+                let result =
+                    if ok { world.store(write) } else { Err(ErrorCode::CoordinatorNotAvailable) };
                 world.partition.write_completed(world.now, result);
             }
             if let Some(ok) = self.letters.filter(|_| std::mem::take(&mut self.held_letters)) {
@@ -196,13 +219,15 @@ fn acknowledgement(verb: &str, offsets: &str) -> Acknowledgement {
         _ => panic!("{verb}"),
     };
     let (first, last) = offsets.split_once('-').unwrap_or((offsets, offsets));
-    let (first_offset, last_offset) = (Offset(first.parse().unwrap()), Offset(last.parse().unwrap()));
+    let (first_offset, last_offset) =
+        (Offset(first.parse().unwrap()), Offset(last.parse().unwrap()));
     Acknowledgement { first_offset, last_offset, types: vec![kind as i8] }
 }
 
 #[test]
 fn scripts() {
-    for entry in std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata")).unwrap() {
+    for entry in std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata")).unwrap()
+    {
         let mut player = Player::new();
         script::check(&entry.unwrap().path(), Format::Indented(4), |line| player.run(line));
     }

@@ -9,7 +9,8 @@ pub(crate) struct Argument {
     pub ty: Type,
     /// Whether the argument is a time unit such as `SECONDS`.
     pub is_unit: bool,
-    /// Whether the argument is a string literal, which is also accepted for a date or time parameter.
+    /// Whether the argument is a string literal, which is also accepted for a date or time
+    /// parameter.
     pub is_text: bool,
 }
 
@@ -40,7 +41,8 @@ type Bindings = [Option<Type>; 26];
 fn items(list: &'static str) -> impl Iterator<Item = &'static str> {
     let mut depth = 0;
     let parts = list.split(move |character| {
-        depth += i32::from(matches!(character, '<' | '(')) - i32::from(matches!(character, '>' | ')'));
+        depth +=
+            i32::from(matches!(character, '<' | '(')) - i32::from(matches!(character, '>' | ')'));
         character == ',' && depth == 0
     });
     parts.map(str::trim).filter(|item| !item.is_empty())
@@ -48,7 +50,8 @@ fn items(list: &'static str) -> impl Iterator<Item = &'static str> {
 
 impl Signature {
     /// # Panics
-    /// Parses a function signature. Panics if it is malformed; a test parses all built-in signatures.
+    /// Parses a function signature. Panics if it is malformed; a test parses all built-in
+    /// signatures.
     fn parse(text: &'static str) -> Signature {
         let (list, result) = text[1..].split_once(") ").expect("a signature has a result");
         let types = items(list).map(|item| item.split_once(' ').expect("a parameter has a name").1);
@@ -60,8 +63,8 @@ impl Signature {
         }
     }
 
-    /// The parameter type pattern for each of `count` arguments, repeating the variadic parameter as needed. `None` if the signature
-    /// cannot take that many.
+    /// The parameter type pattern for each of `count` arguments, repeating the variadic parameter
+    /// as needed. `None` if the signature cannot take that many.
     fn patterns(&self, count: usize) -> Option<Vec<&Pattern>> {
         let Some(variadic) = self.variadic else {
             return (count == self.parameters.len()).then(|| self.parameters.iter().collect());
@@ -77,12 +80,13 @@ impl Signature {
         )
     }
 
-    /// Matches a call's arguments against this function signature. Returns the types to convert the arguments to, and the result type;
-    /// `None` if they do not match.
+    /// Matches a call's arguments against this function signature. Returns the types to convert the
+    /// arguments to, and the result type; `None` if they do not match.
     fn apply(&self, arguments: &[Argument]) -> Option<(Vec<Type>, Type)> {
         let (patterns, mut bindings) = (self.patterns(arguments.len())?, Bindings::default());
         for (pattern, argument) in patterns.iter().zip(arguments) {
-            let is_time = argument.is_text && pattern.instantiate(&Type::Null, &bindings).is_temporal();
+            let is_time =
+                argument.is_text && pattern.instantiate(&Type::Null, &bindings).is_temporal();
             if argument.is_unit != matches!(pattern, Pattern::Unit)
                 || !is_time && !pattern.bind(&argument.ty, &mut bindings)
             {
@@ -131,14 +135,16 @@ impl Pattern {
                     Type::Timestamp,
                 ]);
                 Pattern::Exact(
-                    known.find(|ty| ty.base_name() == name).unwrap_or_else(|| panic!("{name} is not a type")),
+                    known
+                        .find(|ty| ty.base_name() == name)
+                        .unwrap_or_else(|| panic!("{name} is not a type")),
                 )
             }
         }
     }
 
-    /// Returns whether an argument of type `ty` can be passed to this parameter. Also widens the types bound to the parameter's type
-    /// variables so that they include `ty`.
+    /// Returns whether an argument of type `ty` can be passed to this parameter. Also widens the
+    /// types bound to the parameter's type variables so that they include `ty`.
     fn bind(&self, ty: &Type, bindings: &mut Bindings) -> bool {
         match (self, ty) {
             (_, Type::Null) | (Pattern::Any | Pattern::Unit, _) => true,
@@ -156,7 +162,8 @@ impl Pattern {
         }
     }
 
-    /// The concrete type of this parameter or result. The argument type `given` supplies the parts that the signature leaves open.
+    /// The concrete type of this parameter or result. The argument type `given` supplies the parts
+    /// that the signature leaves open.
     fn instantiate(&self, given: &Type, bindings: &Bindings) -> Type {
         let (key, item) = match given {
             Type::Array(item) => (given, &**item),
@@ -175,22 +182,30 @@ impl Pattern {
                 Type::map(keys.instantiate(key, bindings), values.instantiate(item, bindings))
             }
             Pattern::Struct(fields) => Type::Struct(
-                fields.iter().map(|(name, it)| Field::new(*name, it.instantiate(given, bindings))).collect(),
+                fields
+                    .iter()
+                    .map(|(name, it)| Field::new(*name, it.instantiate(given, bindings)))
+                    .collect(),
             ),
         }
     }
 }
 
-/// Whether any overload of the SQL function takes a time unit keyword (`UNIT` in its signature) as the argument at `index`.
+/// Whether any overload of the SQL function takes a time unit keyword (`UNIT` in its signature) as
+/// the argument at `index`.
 pub(crate) fn takes_unit(function: &Function, index: usize) -> bool {
     let mut with_unit = function.signatures.iter().filter(|text| text.contains("UNIT"));
-    with_unit.any(|text| matches!(Signature::parse(text).parameters.get(index), Some(Pattern::Unit)))
+    with_unit
+        .any(|text| matches!(Signature::parse(text).parameters.get(index), Some(Pattern::Unit)))
 }
 
 /// The types to which the arguments of a call convert, and the type of its result.
 pub(crate) fn resolve(function: &Function, arguments: &[Argument]) -> Result<(Vec<Type>, Type)> {
-    let mut matches: Vec<_> =
-        function.signatures.iter().filter_map(|text| Signature::parse(text).apply(arguments)).collect();
+    let mut matches: Vec<_> = function
+        .signatures
+        .iter()
+        .filter_map(|text| Signature::parse(text).apply(arguments))
+        .collect();
     if matches.is_empty() {
         let given: Vec<String> = arguments
             .iter()
@@ -198,14 +213,17 @@ pub(crate) fn resolve(function: &Function, arguments: &[Argument]) -> Result<(Ve
             .collect();
         return Err(usage_error(function, &format!("({})", given.join(", "))));
     }
-    let is_exact =
-        |types: &[Type]| types.iter().zip(arguments).all(|(ty, it)| it.ty == *ty || it.ty == Type::Null);
+    let is_exact = |types: &[Type]| {
+        types.iter().zip(arguments).all(|(ty, it)| it.ty == *ty || it.ty == Type::Null)
+    };
     Ok(matches.swap_remove(matches.iter().position(|(types, _)| is_exact(types)).unwrap_or(0)))
 }
 
 pub(crate) fn usage_error(function: &Function, given: &str) -> Error {
-    let parameters =
-        function.signatures.iter().map(|text| text.rsplit_once(") ").map_or(*text, |(list, _)| list));
+    let parameters = function
+        .signatures
+        .iter()
+        .map(|text| text.rsplit_once(") ").map_or(*text, |(list, _)| list));
     let forms: Vec<String> = parameters.map(|list| format!("{}{list})", function.name)).collect();
     Error::new(format!("{} does not take {given}. Use {}.", function.name, forms.join(" or ")))
 }

@@ -23,7 +23,8 @@ pub(super) const ROWS: &[Function] = &[
     Function::new(
         "EXPLODE",
         &["(array ARRAY<T>) T"],
-        "One row for each element. Several table functions in one SELECT advance together, and the shorter ones give NULL.",
+        "One row for each element. Several table functions in one SELECT advance together, and the \
+         shorter ones give NULL.",
         ("EXPLODE(ARRAY['a', 'b'])", "[a, b]"),
         Body::Table(|args| Ok(args[0].clone())),
     ),

@@ -17,7 +17,8 @@ pub(crate) use super::coerce::assign;
 pub(crate) struct Analyzer<'a> {
     pub scope: &'a Scope,
     pub host: &'a Arc<dyn Host>,
-    /// Whether SUM returns a wider type that does not overflow. In ksqlDB, SUM returns the type of its argument.
+    /// Whether SUM returns a wider type that does not overflow. In ksqlDB, SUM returns the type of
+    /// its argument.
     pub widens_sums: bool,
     /// The SELECT aliases, which resolve names in HAVING and ORDER BY that are not source columns.
     pub aliases: Vec<(String, Expr)>,
@@ -43,7 +44,9 @@ impl<'a> Analyzer<'a> {
         let typed = match &expr.kind {
             ExprKind::Column { source, name } => self.column(source.as_deref(), name),
             ExprKind::Call(name) => self.call(name, &expr.args),
-            ExprKind::Arithmetic(operator) if let Some(args) = interval_arguments(*operator, &expr.args) => {
+            ExprKind::Arithmetic(operator)
+                if let Some(args) = interval_arguments(*operator, &expr.args) =>
+            {
                 self.call("ADD_INTERVAL", &args)
             }
             kind => self.all(&expr.args).and_then(|args| {
@@ -71,8 +74,11 @@ impl<'a> Analyzer<'a> {
     }
 
     fn column(&mut self, source: Option<&str>, name: &str) -> Result<Expr> {
-        match self.variables.iter().rposition(|(variable, _)| source.is_none() && variable == name) {
-            Some(index) => Ok(Expr::new(Op::Variable(index), self.variables[index].1.clone(), Vec::new())),
+        match self.variables.iter().rposition(|(variable, _)| source.is_none() && variable == name)
+        {
+            Some(index) => {
+                Ok(Expr::new(Op::Variable(index), self.variables[index].1.clone(), Vec::new()))
+            }
             None if source.is_none()
                 && !self.scope.has_name(name)
                 && let Some((_, expr)) = self.aliases.iter().find(|it| it.0 == name) =>
@@ -116,10 +122,16 @@ fn interval_arguments(operator: Arithmetic, args: &[ast::Expr]) -> Option<Vec<as
     Some(vec![time.clone(), number(months), number(milliseconds)])
 }
 
-/// Type-checks an operator like [`operator`], with two extra rules for columns whose types were inferred. A struct field name may be
-/// spelled as it is in the records. A string that is compared with a date-time literal is compared as a time.
+/// Type-checks an operator like [`operator`], with two extra rules for columns whose types were
+/// inferred. A struct field name may be spelled as it is in the records. A string that is compared
+/// with a date-time literal is compared as a time.
 fn inferred_operator(kind: &ExprKind, mut args: Vec<Expr>) -> Result<Expr> {
-    let is_time = |arg: &Expr| matches!(&arg.op, Op::Literal(Literal::String(text)) if temporal::parse_date_with_time(text).is_some());
+    let is_time = |arg: &Expr| {
+        matches!(
+            &arg.op,
+            Op::Literal(Literal::String(text)) if temporal::parse_date_with_time(text).is_some()
+        )
+    };
     match kind {
         ExprKind::Field(name) => {
             return field(args[0].clone(), name)
@@ -128,8 +140,9 @@ fn inferred_operator(kind: &ExprKind, mut args: Vec<Expr>) -> Result<Expr> {
         ExprKind::Compare(_) | ExprKind::Between | ExprKind::In
             if args.iter().any(is_time) && args.iter().all(|arg| arg.ty == Type::String) =>
         {
-            let normalized =
-                |arg| Expr::new(Op::Call("NORMALIZE_TIMESTAMP".to_owned()), Type::String, vec![arg]);
+            let normalized = |arg| {
+                Expr::new(Op::Call("NORMALIZE_TIMESTAMP".to_owned()), Type::String, vec![arg])
+            };
             args = args.into_iter().map(normalized).collect();
         }
         _ => {}
@@ -139,20 +152,29 @@ fn inferred_operator(kind: &ExprKind, mut args: Vec<Expr>) -> Result<Expr> {
 
 fn operator(kind: &ExprKind, mut args: Vec<Expr>) -> Result<Expr> {
     let predicate = |op, args| Ok(Expr::new(op, Type::Boolean, args));
-    let booleans =
-        |args: Vec<Expr>, name| args.into_iter().map(|arg| boolean(arg, name)).collect::<Result<Vec<_>, _>>();
+    let booleans = |args: Vec<Expr>, name| {
+        args.into_iter().map(|arg| boolean(arg, name)).collect::<Result<Vec<_>, _>>()
+    };
     match kind {
         ExprKind::Literal(value) => literal(value),
         ExprKind::Field(name) => field(args.remove(0), name),
         ExprKind::Subscript => subscript(args),
-        ExprKind::Negate if args[0].ty.is_numeric() => Ok(Expr::new(Op::Negate, args[0].ty.clone(), args)),
-        ExprKind::Negate => Err(Error::new(format!("{} is {} and cannot be negated.", args[0], args[0].ty))),
+        ExprKind::Negate if args[0].ty.is_numeric() => {
+            Ok(Expr::new(Op::Negate, args[0].ty.clone(), args))
+        }
+        ExprKind::Negate => {
+            Err(Error::new(format!("{} is {} and cannot be negated.", args[0], args[0].ty)))
+        }
         ExprKind::Arithmetic(operator) => arithmetic(*operator, args),
         ExprKind::Compare(operator) => {
-            let is_ordered =
-                !matches!(operator, Comparison::Equal | Comparison::NotEqual | Comparison::Distinct);
+            let is_ordered = !matches!(
+                operator,
+                Comparison::Equal | Comparison::NotEqual | Comparison::Distinct
+            );
             if *operator != Comparison::Distinct && args.iter().any(|arg| arg.ty == Type::Null) {
-                return Err(Error::new("A comparison with NULL is never true. Use IS NULL or IS NOT NULL."));
+                return Err(Error::new(
+                    "A comparison with NULL is never true. Use IS NULL or IS NOT NULL.",
+                ));
             }
             predicate(Op::Compare(*operator), comparable(args, is_ordered)?)
         }
@@ -172,14 +194,16 @@ fn operator(kind: &ExprKind, mut args: Vec<Expr>) -> Result<Expr> {
             }
         }
         ExprKind::Case { has_operand } => case(*has_operand, args),
-        ExprKind::Cast(ty) if cast::is_castable(&args[0].ty, ty) => Ok(Expr::new(Op::Cast, ty.clone(), args)),
+        ExprKind::Cast(ty) if cast::is_castable(&args[0].ty, ty) => {
+            Ok(Expr::new(Op::Cast, ty.clone(), args))
+        }
         ExprKind::Cast(ty) => Err(Error::new(format!("{} cannot be cast to {ty}.", args[0].ty))),
         ExprKind::Array | ExprKind::Map | ExprKind::Struct(_) => {
             constructor(kind, args).and_then(|expr| expr.ty.check_size().map(|()| expr))
         }
-        ExprKind::Interval { .. } => {
-            Err(Error::new("An INTERVAL can only be added to a date or timestamp, or subtracted from one."))
-        }
+        ExprKind::Interval { .. } => Err(Error::new(
+            "An INTERVAL can only be added to a date or timestamp, or subtracted from one.",
+        )),
         ExprKind::Lambda(_) | ExprKind::Column { .. } | ExprKind::Call(_) => {
             Err(Error::new("Only FILTER, TRANSFORM and REDUCE take a lambda."))
         }
@@ -194,7 +218,8 @@ fn literal(literal: &Literal) -> Result<Expr> {
         Literal::BigInt(_) => Type::BigInt,
         Literal::Double(_) => Type::Double,
         Literal::Decimal(digits) => cast::decimal_type(
-            &cast::parse_decimal(digits).ok_or_else(|| Error::new(format!("{digits} is not a number.")))?,
+            &cast::parse_decimal(digits)
+                .ok_or_else(|| Error::new(format!("{digits} is not a number.")))?,
         ),
         Literal::String(_) => Type::String,
     };
@@ -226,7 +251,9 @@ fn subscript(mut args: Vec<Expr>) -> Result<Expr> {
         Type::Array(item) => (Type::BigInt, (**item).clone()),
         Type::Map(key, value) => ((**key).clone(), (**value).clone()),
         other => {
-            return Err(Error::new(format!("[…] needs an array or a map, but {collection} is {other}.")));
+            return Err(Error::new(format!(
+                "[…] needs an array or a map, but {collection} is {other}."
+            )));
         }
     };
     if index.ty.common(&index_type).as_ref() != Some(&index_type) {
@@ -240,13 +267,17 @@ fn subscript(mut args: Vec<Expr>) -> Result<Expr> {
 
 fn arithmetic(operator: Arithmetic, args: Vec<Expr>) -> Result<Expr> {
     let (left, right) = (&args[0].ty, &args[1].ty);
-    let common =
-        left.common(right).filter(|ty| ty.is_numeric() || *ty == Type::String && operator == Arithmetic::Add);
+    let common = left
+        .common(right)
+        .filter(|ty| ty.is_numeric() || *ty == Type::String && operator == Arithmetic::Add);
     let Some(common) = common else {
         let shown = Expr::new(Op::Arithmetic(operator), Type::Null, args.clone());
-        return Err(Error::new(format!("{shown} cannot be computed from {left} and {right}. Use CAST.")));
+        return Err(Error::new(format!(
+            "{shown} cannot be computed from {left} and {right}. Use CAST."
+        )));
     };
-    let (Type::Decimal { .. }, Some((p1, s1)), Some((p2, s2))) = (&common, left.digits(), right.digits())
+    let (Type::Decimal { .. }, Some((p1, s1)), Some((p2, s2))) =
+        (&common, left.digits(), right.digits())
     else {
         let args = args.into_iter().map(|arg| arg.cast(&common)).collect();
         return Ok(Expr::new(Op::Arithmetic(operator), common, args));
@@ -262,8 +293,8 @@ fn arithmetic(operator: Arithmetic, args: Vec<Expr>) -> Result<Expr> {
     Ok(Expr::new(Op::Arithmetic(operator), Type::decimal(whole + scale, scale), args))
 }
 
-/// Converts the operands of a comparison to a common type. A string may be compared with a date or time, and a string literal also with
-/// ROWTIME, WINDOWSTART or WINDOWEND.
+/// Converts the operands of a comparison to a common type. A string may be compared with a date or
+/// time, and a string literal also with ROWTIME, WINDOWSTART or WINDOWEND.
 fn comparable(mut args: Vec<Expr>, is_ordered: bool) -> Result<Vec<Expr>> {
     let is_time = |arg: &Expr| match &arg.op {
         Op::Column(_, name) => {
@@ -274,8 +305,8 @@ fn comparable(mut args: Vec<Expr>, is_ordered: bool) -> Result<Vec<Expr>> {
     if args.iter().any(is_time) {
         for arg in &mut args {
             if let Op::Literal(Literal::String(text)) = &arg.op {
-                let ms =
-                    temporal::parse_timestamp(text).ok_or_else(|| cast::invalid(text, &Type::Timestamp))?;
+                let ms = temporal::parse_timestamp(text)
+                    .ok_or_else(|| cast::invalid(text, &Type::Timestamp))?;
                 *arg = Expr::literal(Literal::BigInt(ms), Type::BigInt);
             } else if matches!(arg.ty, Type::Date | Type::Timestamp) {
                 *arg = Expr::new(
@@ -294,8 +325,11 @@ fn comparable(mut args: Vec<Expr>, is_ordered: bool) -> Result<Vec<Expr>> {
     for arg in &args {
         common = match (&common, &arg.ty) {
             (Type::Date, Type::Timestamp) | (Type::Timestamp, Type::Date) => Type::Timestamp,
-            // Compare a STRING with a DATE as timestamps if the string may have a time of day, which a cast to DATE would drop.
-            (Type::String, Type::Date) | (Type::Date, Type::String) if args.iter().any(may_have_time) => {
+            // Compare a STRING with a DATE as timestamps if the string may have a time of day,
+            // which a cast to DATE would drop.
+            (Type::String, Type::Date) | (Type::Date, Type::String)
+                if args.iter().any(may_have_time) =>
+            {
                 Type::Timestamp
             }
             (Type::String, time) | (time, Type::String) if time.is_temporal() => time.clone(),
@@ -308,7 +342,9 @@ fn comparable(mut args: Vec<Expr>, is_ordered: bool) -> Result<Vec<Expr>> {
         };
     }
     if is_ordered && common.is_nested() {
-        return Err(Error::new(format!("Values of {common} have no order. Only = and <> compare them.")));
+        return Err(Error::new(format!(
+            "Values of {common} have no order. Only = and <> compare them."
+        )));
     }
     for arg in &args {
         if let Op::Literal(Literal::String(text)) = &arg.op {
@@ -332,8 +368,12 @@ fn case(has_operand: bool, mut args: Vec<Expr>) -> Result<Expr> {
     results.push(otherwise);
     let mut ty = Type::Null;
     for result in &results {
-        let mismatch =
-            || Error::new(format!("The results of CASE are {ty}, but {result} is {}. Use CAST.", result.ty));
+        let mismatch = || {
+            Error::new(format!(
+                "The results of CASE are {ty}, but {result} is {}. Use CAST.",
+                result.ty
+            ))
+        };
         ty = ty.common(&result.ty).ok_or_else(mismatch)?;
     }
     if ty == Type::Null {
@@ -351,9 +391,9 @@ fn case(has_operand: bool, mut args: Vec<Expr>) -> Result<Expr> {
 
 fn constructor(kind: &ExprKind, args: Vec<Expr>) -> Result<Expr> {
     let typed = |exprs, what: &str| match unify(exprs)? {
-        (_, Type::Null) => {
-            Err(Error::new(format!("The type of {what} is unknown. Give one, or use CAST(NULL AS type).")))
-        }
+        (_, Type::Null) => Err(Error::new(format!(
+            "The type of {what} is unknown. Give one, or use CAST(NULL AS type)."
+        ))),
         unified => Ok(unified),
     };
     match kind {
@@ -363,12 +403,16 @@ fn constructor(kind: &ExprKind, args: Vec<Expr>) -> Result<Expr> {
             {
                 return Err(Error::new(format!("The struct has two fields named {name}.")));
             }
-            let fields =
-                names.iter().zip(&args).map(|(name, arg)| Field::new(name, arg.ty.clone())).collect();
+            let fields = names
+                .iter()
+                .zip(&args)
+                .map(|(name, arg)| Field::new(name, arg.ty.clone()))
+                .collect();
             Ok(Expr::new(Op::Struct, Type::Struct(fields), args))
         }
         ExprKind::Map => {
-            let (keys, key_type) = typed(args.iter().step_by(2).cloned().collect(), "the map's keys")?;
+            let (keys, key_type) =
+                typed(args.iter().step_by(2).cloned().collect(), "the map's keys")?;
             let (values, value_type) =
                 typed(args.into_iter().skip(1).step_by(2).collect(), "the map's values")?;
             let entries = keys.into_iter().zip(values).flat_map(|(key, value)| [key, value]);

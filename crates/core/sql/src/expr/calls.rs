@@ -20,18 +20,22 @@ const SYNONYMS: [(&str, &str); 7] = [
     ("UPPER", "UCASE"),
 ];
 
-/// Converts an argument of a calendar function to TIMESTAMP from a DATE, a STRING, or epoch milliseconds such as ROWTIME.
+/// Converts an argument of a calendar function to TIMESTAMP from a DATE, a STRING, or epoch
+/// milliseconds such as ROWTIME.
 fn as_timestamp(expr: Expr) -> Expr {
     match expr.ty {
         Type::Date | Type::String => expr.cast(&Type::Timestamp),
-        Type::BigInt => Expr::new(Op::Call("FROM_UNIXTIME".to_owned()), Type::Timestamp, vec![expr]),
+        Type::BigInt => {
+            Expr::new(Op::Call("FROM_UNIXTIME".to_owned()), Type::Timestamp, vec![expr])
+        }
         _ => expr,
     }
 }
 
 impl Analyzer<'_> {
     pub(super) fn call(&mut self, name: &str, args: &[ast::Expr]) -> Result<Expr> {
-        let name = SYNONYMS.iter().find(|(synonym, _)| *synonym == name).map_or(name, |(_, own)| own);
+        let name =
+            SYNONYMS.iter().find(|(synonym, _)| *synonym == name).map_or(name, |(_, own)| own);
         let Some(function) = builtins::find(name) else {
             let hint = suggestion(name, builtins::all().map(|function| function.name));
             return Err(Error::new(format!("There is no function {name}.{hint}")));
@@ -42,13 +46,17 @@ impl Analyzer<'_> {
         let (mut typed, mut arguments) = (Vec::new(), Vec::new());
         for (index, arg) in args.iter().enumerate() {
             let unit = match &arg.kind {
-                ExprKind::Column { source: None, name } if signature::takes_unit(function, index) => {
+                ExprKind::Column { source: None, name }
+                    if signature::takes_unit(function, index) =>
+                {
                     temporal::unit_ms(name)
                 }
                 _ => None,
             };
-            let expr = unit
-                .map_or_else(|| self.expr(arg), |ms| Ok(Expr::literal(Literal::BigInt(ms), Type::BigInt)))?;
+            let expr = unit.map_or_else(
+                || self.expr(arg),
+                |ms| Ok(Expr::literal(Literal::BigInt(ms), Type::BigInt)),
+            )?;
             let expr = match (name, self.widens_sums, &expr.ty) {
                 ("DATE_PART" | "DATE_TRUNC", ..) if index == 1 => as_timestamp(expr),
                 ("ADD_INTERVAL", ..) if index == 0 => as_timestamp(expr),
@@ -63,16 +71,23 @@ impl Analyzer<'_> {
             typed.push(expr);
         }
         let (types, mut result) = signature::resolve(function, &arguments)?;
-        let typed: Vec<Expr> = typed.into_iter().zip(&types).map(|(arg, ty)| arg.cast(ty)).collect();
+        let typed: Vec<Expr> =
+            typed.into_iter().zip(&types).map(|(arg, ty)| arg.cast(ty)).collect();
         let constants: Vec<_> = typed.iter().map(|arg| eval::constant(arg, self.host)).collect();
-        let in_call = |error: Error| Error { message: format!("{name}: {}", error.message), ..error };
+        let in_call =
+            |error: Error| Error { message: format!("{name}: {}", error.message), ..error };
         let failed = |error: ValueError| in_call(error.into());
         if let Some(result_type) = function.result_type {
-            result =
-                result_type(&Call { types: &types, constants: &constants, result: &result, host: self.host })
-                    .map_err(failed)?;
+            result = result_type(&Call {
+                types: &types,
+                constants: &constants,
+                result: &result,
+                host: self.host,
+            })
+            .map_err(failed)?;
         }
-        // Prepare the function now and discard the result, to report an invalid pattern or limit before the query starts.
+        // Prepare the function now and discard the result, to report an invalid pattern or limit
+        // before the query starts.
         let call = Call { types: &types, constants: &constants, result: &result, host: self.host };
         match function.body {
             Body::Prepared(prepare) => drop(prepare(&call).map_err(failed)?),
@@ -109,7 +124,8 @@ impl Analyzer<'_> {
                 if step.ty.common(&state.ty).as_ref() != Some(&state.ty) {
                     let (given, needed) = (&step.ty, &state.ty);
                     let message = format!(
-                        "The lambda of REDUCE returns {given}, but the state is {needed}. CAST one of them."
+                        "The lambda of REDUCE returns {given}, but the state is {needed}. CAST one \
+                         of them."
                     );
                     return Err(Error::new(message));
                 }
@@ -121,13 +137,17 @@ impl Analyzer<'_> {
         Ok(Expr::new(Op::Call(function.name.to_owned()), ty, [vec![collection], rest].concat()))
     }
 
-    /// Resolves and type-checks the body of a SQL lambda expression whose parameters have the given types.
+    /// Resolves and type-checks the body of a SQL lambda expression whose parameters have the given
+    /// types.
     fn lambda(&mut self, lambda: &ast::Expr, types: &[Type]) -> Result<Expr> {
         let names = match &lambda.kind {
             ExprKind::Lambda(names) if names.len() == types.len() => names,
             _ => {
                 let example = ["x", "(x, y)", "(s, x, y)"][types.len() - 1];
-                return Err(Error::at(lambda.position, format!("Expected a lambda such as {example} => ….")));
+                return Err(Error::at(
+                    lambda.position,
+                    format!("Expected a lambda such as {example} => …."),
+                ));
             }
         };
         let outer = self.variables.len();

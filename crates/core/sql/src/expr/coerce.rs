@@ -1,5 +1,5 @@
-//! Implicit SQL type conversions. A literal is converted to whichever type is required; other expressions are converted only to a wider
-//! type.
+//! Implicit SQL type conversions. A literal is converted to whichever type is required; other
+//! expressions are converted only to a wider type.
 
 use bigdecimal::ToPrimitive;
 
@@ -9,7 +9,8 @@ use crate::cast;
 use crate::error::{Error, Result};
 use crate::types::Type;
 
-/// The common type to which both `target` and the expression `expr` can be coerced, if there is one.
+/// The common type to which both `target` and the expression `expr` can be coerced, if there is
+/// one.
 fn merge(target: &Type, expr: &Expr) -> Option<Type> {
     let all = |first: &Type, args: &mut dyn Iterator<Item = &Expr>| {
         let mut ty = first.clone();
@@ -56,12 +57,14 @@ fn merge(target: &Type, expr: &Expr) -> Option<Type> {
     }
 }
 
-/// Converts expressions to a common type: that of the first non-NULL expression, widened as the others require.
+/// Converts expressions to a common type: that of the first non-NULL expression, widened as the
+/// others require.
 pub(super) fn unify(exprs: Vec<Expr>) -> Result<(Vec<Expr>, Type)> {
     let mut ty = Type::Null;
     for expr in &exprs {
-        ty = merge(&ty, expr)
-            .ok_or_else(|| Error::new(format!("{expr} ({}) does not convert to {ty}. Use CAST.", expr.ty)))?;
+        ty = merge(&ty, expr).ok_or_else(|| {
+            Error::new(format!("{expr} ({}) does not convert to {ty}. Use CAST.", expr.ty))
+        })?;
     }
     Ok((exprs.into_iter().map(|expr| expr.cast(&ty)).collect(), ty))
 }
@@ -74,15 +77,17 @@ pub(crate) fn assign(expr: Expr, target: &Type) -> Option<Expr> {
 fn is_assignable(expr: &Expr, target: &Type) -> bool {
     match (&expr.op, &expr.ty, target) {
         (Op::Array, _, Type::Array(item)) => expr.args.iter().all(|arg| is_assignable(arg, item)),
-        (Op::Map, _, Type::Map(key, value)) => {
-            expr.args.chunks(2).all(|entry| is_assignable(&entry[0], key) && is_assignable(&entry[1], value))
-        }
+        (Op::Map, _, Type::Map(key, value)) => expr
+            .args
+            .chunks(2)
+            .all(|entry| is_assignable(&entry[0], key) && is_assignable(&entry[1], value)),
         (Op::Struct, Type::Struct(given), Type::Struct(fields)) => {
             given.iter().zip(&expr.args).all(|(given, arg)| {
                 fields.iter().any(|field| field.name == given.name && is_assignable(arg, &field.ty))
             })
         }
-        // Accept any numeric type for a DECIMAL column; the conversion itself checks that the value fits.
+        // Accept any numeric type for a DECIMAL column; the conversion itself checks that the value
+        // fits.
         (_, from, Type::Decimal { .. }) if from.is_numeric() => true,
         (Op::Literal(_), from, Type::String) => matches!(from, Type::String | Type::Null),
         _ => merge(target, expr).as_ref() == Some(target),

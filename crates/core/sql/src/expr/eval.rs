@@ -1,7 +1,8 @@
 //! Evaluates expressions on rows.
 //!
-//! Compiling prepares the functions and folds constants, so a row costs no lookup by name. Columns and constants are borrowed.
-//! An operator that fails yields NULL, and the first failure of an expression goes to the processing log.
+//! Compiling prepares the functions and folds constants, so a row costs no lookup by name. Columns
+//! and constants are borrowed. An operator that fails yields NULL, and the first failure of an
+//! expression goes to the processing log.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -22,7 +23,8 @@ pub(crate) struct Program {
     root: Node,
     text: String,
     host: Arc<dyn Host>,
-    /// Whether to warn if NULL handling gives another result than standard SQL would. Cleared after the first warning.
+    /// Whether to warn if NULL handling gives another result than standard SQL would. Cleared after
+    /// the first warning.
     checks_null_rules: AtomicBool,
     /// Whether to warn if an integer overflows. Cleared after the first warning.
     checks_overflow: AtomicBool,
@@ -43,8 +45,8 @@ enum Kind {
     Arithmetic(Arithmetic, Type),
     Compare(Comparison),
     Not,
-    /// A logical operator: OR if the flag is `true`, AND if it is `false`. The flag is the operand value that short-circuits the
-    /// evaluation.
+    /// A logical operator: OR if the flag is `true`, AND if it is `false`. The flag is the operand
+    /// value that short-circuits the evaluation.
     Junction(bool),
     IsNull,
     Between,
@@ -62,7 +64,8 @@ enum Kind {
     Call {
         body: Bound,
         takes_nulls: bool,
-        /// Whether this is the `||` operator, which in standard SQL returns NULL if an operand is NULL.
+        /// Whether this is the `||` operator, which in standard SQL returns NULL if an operand is
+        /// NULL.
         is_concatenation: bool,
     },
     Filter,
@@ -78,7 +81,8 @@ struct Frame {
     /// The total size of the values that functions have produced.
     bytes: usize,
     failure: Option<ValueError>,
-    /// Whether the evaluation has applied an operator to an operand for which standard SQL would return NULL.
+    /// Whether the evaluation has applied an operator to an operand for which standard SQL would
+    /// return NULL.
     has_met_null: bool,
     /// Whether an operator or a cast has had a result outside the range of its integer type.
     has_overflowed: bool,
@@ -111,7 +115,8 @@ impl Program {
         frame.failure.map_or(Ok(value), Err)
     }
 
-    /// If the expression is a plain column reference, borrows that column's value from `row` without copying it.
+    /// If the expression is a plain column reference, borrows that column's value from `row`
+    /// without copying it.
     pub fn column<'a>(&self, row: &'a [Value]) -> Option<&'a Value> {
         if let Kind::Column(index) = self.root.kind { Some(&row[index]) } else { None }
     }
@@ -123,8 +128,8 @@ impl Program {
         self.eval_checked(row, Value::eq)
     }
 
-    /// Evaluates the expression, and warns once if standard SQL's NULL rules would give a different result than ksqlDB's. `is_same`
-    /// compares the two results.
+    /// Evaluates the expression, and warns once if standard SQL's NULL rules would give a different
+    /// result than ksqlDB's. `is_same` compares the two results.
     fn eval_checked(&self, row: &[Value], is_same: fn(&Value, &Value) -> bool) -> Value {
         let mut frame = Frame::default();
         let value = self.root.eval(row, &mut frame);
@@ -133,22 +138,31 @@ impl Program {
         }
         if frame.has_overflowed && self.checks_overflow.swap(false, Ordering::Relaxed) {
             let remedy = "CAST an operand to BIGINT or DECIMAL";
-            self.host
-                .warn(format!("An integer overflows in {}, so the result is wrong. {remedy}.", self.text));
+            self.host.warn(format!(
+                "An integer overflows in {}, so the result is wrong. {remedy}.",
+                self.text
+            ));
         }
         if frame.has_met_null
             && self.checks_null_rules.load(Ordering::Relaxed)
-            && !is_same(&value, &self.root.eval(row, &mut Frame { is_standard: true, ..Frame::default() }))
+            && !is_same(
+                &value,
+                &self.root.eval(row, &mut Frame { is_standard: true, ..Frame::default() }),
+            )
         {
             self.checks_null_rules.store(false, Ordering::Relaxed);
-            let rules = "As in ksqlDB, a comparison with NULL is false, and || ignores NULL. Add IS NOT NULL or use COALESCE";
-            self.host
-                .warn(format!("For a NULL, {} has another result than in standard SQL. {rules}.", self.text));
+            let rules = "As in ksqlDB, a comparison with NULL is false, and || ignores NULL. Add \
+                         IS NOT NULL or use COALESCE";
+            self.host.warn(format!(
+                "For a NULL, {} has another result than in standard SQL. {rules}.",
+                self.text
+            ));
         }
         value
     }
 
-    /// Evaluates a condition like [`Program::is_true`], but returns `None` instead of logging a failure or a warning.
+    /// Evaluates a condition like [`Program::is_true`], but returns `None` instead of logging a
+    /// failure or a warning.
     pub fn is_true_without_effects(&self, row: &[Value]) -> Option<bool> {
         let holds = |frame: &mut Frame| self.root.eval(row, frame).as_bool() == Some(true);
         let mut frame = Frame::default();
@@ -161,7 +175,8 @@ impl Program {
     }
 
     pub fn is_true(&self, row: &[Value]) -> bool {
-        let is_same = |a: &Value, b: &Value| (a.as_bool() == Some(true)) == (b.as_bool() == Some(true));
+        let is_same =
+            |a: &Value, b: &Value| (a.as_bool() == Some(true)) == (b.as_bool() == Some(true));
         matches!(self.eval_checked(row, is_same), Value::Boolean(true))
     }
 }
@@ -174,7 +189,8 @@ pub(crate) fn log(host: &dyn Host, message: String) {
     host.log(ProcessingError { kind: ProcessingErrorKind::Processing, message, topic: None });
 }
 
-/// Evaluates a constant expression. Returns `None` if it depends on a row, the clock or a random number, or if evaluation fails.
+/// Evaluates a constant expression. Returns `None` if it depends on a row, the clock or a random
+/// number, or if evaluation fails.
 pub(crate) fn constant(expr: &Expr, host: &Arc<dyn Host>) -> Option<Value> {
     let varies = |expr: &Expr| match &expr.op {
         Op::Call(name) => {
@@ -201,9 +217,11 @@ fn compile(expr: &Expr, host: &Arc<dyn Host>) -> Result<Node> {
     {
         let mut frame = Frame::default();
         let value = node.eval(&[], &mut frame);
-        // A large constant is not folded but computed for each row, where it counts against the expression size limit.
+        // A large constant is not folded but computed for each row, where it counts against the
+        // expression size limit.
         if frame.failure.is_none()
-            && !((frame.has_met_null || frame.has_overflowed) && host.warns_of_nonstandard_results())
+            && !((frame.has_met_null || frame.has_overflowed)
+                && host.warns_of_nonstandard_results())
             && value.byte_size() <= MAX_STATEMENT_BYTES
         {
             return Ok(Node { kind: Kind::Constant(value), args: Vec::new() });
@@ -212,7 +230,8 @@ fn compile(expr: &Expr, host: &Arc<dyn Host>) -> Result<Node> {
     Ok(node)
 }
 
-/// Compiles an expression's operator, and returns whether its result depends on the arguments alone.
+/// Compiles an expression's operator, and returns whether its result depends on the arguments
+/// alone.
 fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind, bool)> {
     let kind = match &expr.op {
         Op::Literal(literal) => Kind::Constant(match literal {
@@ -234,14 +253,16 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
         Op::And | Op::Or => Kind::Junction(expr.op == Op::Or),
         Op::IsNull => Kind::IsNull,
         Op::Between => Kind::Between,
-        Op::In => match args[1..].iter().map(|arg| arg.constant().cloned()).collect::<Option<Vec<_>>>() {
-            Some(mut set) => {
-                set.sort();
-                args.truncate(1);
-                Kind::InSet(set)
+        Op::In => {
+            match args[1..].iter().map(|arg| arg.constant().cloned()).collect::<Option<Vec<_>>>() {
+                Some(mut set) => {
+                    set.sort();
+                    args.truncate(1);
+                    Kind::InSet(set)
+                }
+                None => Kind::In,
             }
-            None => Kind::In,
-        },
+        }
         Op::Like { escape } => Kind::Like(*escape),
         Op::Case { has_operand } => Kind::Case { has_operand: *has_operand },
         Op::Cast => Kind::Cast(expr.args[0].ty.clone(), expr.ty.clone()),
@@ -249,8 +270,8 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
         Op::Map => Kind::Map,
         Op::Struct => Kind::Struct,
         Op::Call(name) => {
-            let function =
-                builtins::find(name).ok_or_else(|| Error::new(format!("There is no function {name}.")))?;
+            let function = builtins::find(name)
+                .ok_or_else(|| Error::new(format!("There is no function {name}.")))?;
             let takes_nulls = function.takes_nulls;
             let is_concatenation = name == "CONCAT";
             match (function.body, function.name) {
@@ -259,16 +280,23 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
                 }
                 (Body::Prepared(prepare), _) => {
                     let types: Vec<_> = expr.args.iter().map(|arg| arg.ty.clone()).collect();
-                    let constants: Vec<_> = args.iter().map(|arg| arg.constant().cloned()).collect();
-                    let body =
-                        prepare(&Call { types: &types, constants: &constants, result: &expr.ty, host })?;
+                    let constants: Vec<_> =
+                        args.iter().map(|arg| arg.constant().cloned()).collect();
+                    let body = prepare(&Call {
+                        types: &types,
+                        constants: &constants,
+                        result: &expr.ty,
+                        host,
+                    })?;
                     return Ok((Kind::Call { body, takes_nulls, is_concatenation }, false));
                 }
                 (Body::Lambda, "FILTER") => Kind::Filter,
                 (Body::Lambda, "TRANSFORM") => Kind::Transform,
                 (Body::Lambda, _) => Kind::Reduce,
                 (Body::Aggregate(_), _) => {
-                    return Err(Error::new(format!("The aggregate function {name} is not allowed here.")));
+                    return Err(Error::new(format!(
+                        "The aggregate function {name} is not allowed here."
+                    )));
                 }
             }
         }
@@ -277,7 +305,8 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
 }
 
 impl Frame {
-    /// Returns the result of a comparison with NULL: unknown (`None`) under standard SQL rules, and otherwise false.
+    /// Returns the result of a comparison with NULL: unknown (`None`) under standard SQL rules, and
+    /// otherwise false.
     fn unknown(&mut self) -> Option<bool> {
         self.has_met_null = true;
         (!self.is_standard).then_some(false)
@@ -297,23 +326,29 @@ impl Frame {
         })
     }
 
-    /// Whether evaluating this row has exceeded the limit on lambda calls or bytes. If so, records the error, and evaluation stops.
+    /// Whether evaluating this row has exceeded the limit on lambda calls or bytes. If so, records
+    /// the error, and evaluation stops.
     fn is_exhausted(&mut self) -> bool {
-        let is_exhausted = self.lambda_calls > MAX_LAMBDA_CALLS || self.bytes > MAX_EXPRESSION_BYTES;
+        let is_exhausted =
+            self.lambda_calls > MAX_LAMBDA_CALLS || self.bytes > MAX_EXPRESSION_BYTES;
         if is_exhausted {
-            self.failure.get_or_insert_with(|| ValueError::limit(format!("It needs more than {MAX_LAMBDA_CALLS} calls of lambdas or {MAX_EXPRESSION_BYTES} bytes for one row.")));
+            self.failure.get_or_insert_with(|| ValueError::limit(format!(
+                "It needs more than {MAX_LAMBDA_CALLS} calls of lambdas or {MAX_EXPRESSION_BYTES} \
+                 bytes for one row."
+            )));
         }
         is_exhausted
     }
 
-    /// Counts a computed value's size against the expression's size limit. Data that the value references several times is counted each
-    /// time, as it would be when serialized.
+    /// Counts a computed value's size against the expression's size limit. Data that the value
+    /// references several times is counted each time, as it would be when serialized.
     fn charge(&mut self, value: Value) -> Value {
         self.bytes += value.byte_size();
         if self.is_exhausted() { Value::Null } else { value }
     }
 
-    /// Evaluates a lambda body with [`Frame::apply`], and counts the result against the expression size limit.
+    /// Evaluates a lambda body with [`Frame::apply`], and counts the result against the expression
+    /// size limit.
     fn produce(&mut self, body: &Node, row: &[Value], parameters: &[&Value]) -> Value {
         let value = self.apply(body, row, parameters);
         self.charge(value)
@@ -369,10 +404,13 @@ impl Node {
             Kind::Field(index) => {
                 args[0].get(row, frame).as_slice().map_or(Value::Null, |it| it[*index].clone())
             }
-            Kind::Subscript => operators::subscript(&args[0].get(row, frame), &args[1].get(row, frame)),
+            Kind::Subscript => {
+                operators::subscript(&args[0].get(row, frame), &args[1].get(row, frame))
+            }
             Kind::Negate => {
                 let value = args[0].get(row, frame);
-                frame.has_overflowed |= matches!(*value, Value::Integer(i32::MIN) | Value::BigInt(i64::MIN));
+                frame.has_overflowed |=
+                    matches!(*value, Value::Integer(i32::MIN) | Value::BigInt(i64::MIN));
                 operators::negate(&value)
             }
             Kind::Arithmetic(operator, ty) => {
@@ -397,9 +435,9 @@ impl Node {
             Kind::Case { has_operand } => self.case(*has_operand, row, frame),
             Kind::Array => Value::array(args.iter().map(|arg| arg.eval(row, frame))),
             Kind::Struct => Value::structure(args.iter().map(|arg| arg.eval(row, frame))),
-            Kind::Map => {
-                Value::map(args.chunks(2).map(|entry| (entry[0].eval(row, frame), entry[1].eval(row, frame))))
-            }
+            Kind::Map => Value::map(
+                args.chunks(2).map(|entry| (entry[0].eval(row, frame), entry[1].eval(row, frame))),
+            ),
             Kind::Filter | Kind::Transform | Kind::Reduce => self.lambda(row, frame),
             _ => self.predicate(row, frame).into(),
         }
@@ -415,27 +453,34 @@ impl Node {
             Kind::Not => first.as_bool().map(|value| !value),
             Kind::IsNull => Some(first.is_null()),
             Kind::Between => {
-                let bounds = [Comparison::GreaterOrEqual, Comparison::LessOrEqual].into_iter().zip(rest);
+                let bounds =
+                    [Comparison::GreaterOrEqual, Comparison::LessOrEqual].into_iter().zip(rest);
                 junction(false, bounds.map(|(operator, bound)| holds(operator, bound)))
             }
             Kind::In => junction(true, rest.iter().map(|item| holds(Comparison::Equal, item))),
             Kind::InSet(set) if !first.is_null() && set.binary_search(&first).is_ok() => Some(true),
-            // Without a match, IN is unknown if the operand or a list element is NULL. NULL sorts first in the list.
-            Kind::InSet(set) if first.is_null() || set.first().is_some_and(Value::is_null) => frame.unknown(),
+            // Without a match, IN is unknown if the operand or a list element is NULL. NULL sorts
+            // first in the list.
+            Kind::InSet(set) if first.is_null() || set.first().is_some_and(Value::is_null) => {
+                frame.unknown()
+            }
             Kind::InSet(_) => Some(false),
             Kind::Like(escape) => {
                 Some(operators::like(first.as_str()?, rest[0].get(row, frame).as_str()?, *escape))
             }
             Kind::Junction(decisive) => junction(
                 *decisive,
-                [first.as_bool()].into_iter().chain(rest.iter().map(|arg| arg.get(row, frame).as_bool())),
+                [first.as_bool()]
+                    .into_iter()
+                    .chain(rest.iter().map(|arg| arg.get(row, frame).as_bool())),
             ),
             _ => unreachable!("eval handles the other kinds"),
         }
     }
 
     fn case(&self, has_operand: bool, row: &[Value], frame: &mut Frame) -> Value {
-        let operand = if has_operand { self.args[0].eval(row, frame) } else { Value::Boolean(true) };
+        let operand =
+            if has_operand { self.args[0].eval(row, frame) } else { Value::Boolean(true) };
         let mut branches = self.args[usize::from(has_operand)..].chunks(2);
         let chosen = branches.find(|it| {
             it.len() == 1 || operators::compare(Comparison::Equal, &operand, &it[0].get(row, frame))
@@ -479,15 +524,17 @@ impl Node {
                 items.iter().filter(|item| is_true(frame.apply(&args[1], row, &[item]))).cloned(),
             ),
             (Kind::Filter, Value::Map(entries)) => {
-                let kept =
-                    entries.iter().filter(|(key, value)| is_true(frame.apply(&args[1], row, &[key, value])));
+                let kept = entries
+                    .iter()
+                    .filter(|(key, value)| is_true(frame.apply(&args[1], row, &[key, value])));
                 Value::map(kept.map(|(key, value)| (key.clone(), value.clone())))
             }
             (Kind::Transform, Value::Array(items)) => {
                 Value::array(items.iter().map(|item| frame.produce(&args[1], row, &[item])))
             }
             (Kind::Transform, Value::Map(entries)) => {
-                let mut apply = |index: usize, key, value| frame.produce(&args[index], row, &[key, value]);
+                let mut apply =
+                    |index: usize, key, value| frame.produce(&args[index], row, &[key, value]);
                 let map = Value::map(
                     entries.iter().map(|(key, value)| (apply(1, key, value), apply(2, key, value))),
                 );
@@ -500,12 +547,14 @@ impl Node {
             }
             (Kind::Reduce, _) => match (args[1].eval(row, frame), &collection) {
                 (Value::Null, _) => Value::Null,
-                (state, Value::Array(items)) => {
-                    items.iter().fold(state, |state, item| frame.apply(&args[2], row, &[&state, item]))
-                }
-                (state, Value::Map(entries)) => entries
+                (state, Value::Array(items)) => items
                     .iter()
-                    .fold(state, |state, (key, value)| frame.apply(&args[2], row, &[&state, key, value])),
+                    .fold(state, |state, item| frame.apply(&args[2], row, &[&state, item])),
+                (state, Value::Map(entries)) => {
+                    entries.iter().fold(state, |state, (key, value)| {
+                        frame.apply(&args[2], row, &[&state, key, value])
+                    })
+                }
                 (state, _) => state,
             },
             _ => Value::Null,

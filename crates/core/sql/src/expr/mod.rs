@@ -1,4 +1,5 @@
-//! Typed expressions, as stored in query plans. `analyze` builds them from parsed expressions, and `eval` evaluates them.
+//! Typed expressions, as stored in query plans. `analyze` builds them from parsed expressions, and
+//! `eval` evaluates them.
 
 pub(crate) mod analyze;
 mod calls;
@@ -14,7 +15,8 @@ use serde::{Deserialize, Serialize};
 use crate::ast::{Arithmetic, Comparison, Literal};
 use crate::types::Type;
 
-/// A typed expression, with names resolved to column positions and all type conversions made explicit.
+/// A typed expression, with names resolved to column positions and all type conversions made
+/// explicit.
 ///
 /// An expression is serialized as a flat list in postfix order, because JSON parsers limit nesting.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -30,7 +32,8 @@ pub(crate) enum Op {
     Literal(Literal),
     /// A column: its position in the row, and its name for EXPLAIN.
     Column(usize, String),
-    /// A reference to a lambda parameter, by its index among the parameters of all enclosing lambdas, outermost first.
+    /// A reference to a lambda parameter, by its index among the parameters of all enclosing
+    /// lambdas, outermost first.
     Variable(usize),
     Field(usize),
     Subscript,
@@ -88,7 +91,8 @@ impl Expr {
     /// Whether two evaluations for the same row can differ.
     pub fn is_volatile(&self) -> bool {
         const VOLATILE: [&str; 5] = ["NOW", "RANDOM", "UUID", "UNIX_DATE", "UNIX_TIMESTAMP"];
-        self.find(&|it| matches!(&it.op, Op::Call(name) if VOLATILE.contains(&name.as_str()))).is_some()
+        self.find(&|it| matches!(&it.op, Op::Call(name) if VOLATILE.contains(&name.as_str())))
+            .is_some()
     }
 
     /// The positions of the columns that the expression reads.
@@ -96,9 +100,12 @@ impl Expr {
         self.as_column().into_iter().chain(self.args.iter().flat_map(Expr::columns)).collect()
     }
 
-    /// Copies the expression, calling `replace` on each subexpression from the root down. If `replace` returns a replacement, that is
-    /// used and is not searched further.
-    pub fn rewrite<E>(&self, replace: &mut impl FnMut(&Expr) -> Result<Option<Expr>, E>) -> Result<Expr, E> {
+    /// Copies the expression, calling `replace` on each subexpression from the root down. If
+    /// `replace` returns a replacement, that is used and is not searched further.
+    pub fn rewrite<E>(
+        &self,
+        replace: &mut impl FnMut(&Expr) -> Result<Option<Expr>, E>,
+    ) -> Result<Expr, E> {
         if let Some(replacement) = replace(self)? {
             return Ok(replacement);
         }
@@ -106,7 +113,8 @@ impl Expr {
         Ok(Expr::new(self.op.clone(), self.ty.clone(), args))
     }
 
-    /// A copy of the expression with its column indexes remapped by `position`; `None` if a column has no new index.
+    /// A copy of the expression with its column indexes remapped by `position`; `None` if a column
+    /// has no new index.
     pub fn moved(&self, position: impl Fn(usize) -> Option<usize>) -> Option<Expr> {
         let mut replace = |expr: &Expr| match &expr.op {
             Op::Column(index, name) => {
@@ -117,9 +125,14 @@ impl Expr {
         self.rewrite(&mut replace).ok()
     }
 
-    /// Splits the expression into the operands of its top-level ANDs. Any other expression is returned as the only item.
+    /// Splits the expression into the operands of its top-level ANDs. Any other expression is
+    /// returned as the only item.
     pub fn conjuncts(&self) -> Vec<&Expr> {
-        if self.op == Op::And { self.args.iter().flat_map(Expr::conjuncts).collect() } else { vec![self] }
+        if self.op == Op::And {
+            self.args.iter().flat_map(Expr::conjuncts).collect()
+        } else {
+            vec![self]
+        }
     }
 
     fn flatten(self, nodes: &mut Vec<(Op, Type, usize)>) {
@@ -152,7 +165,8 @@ impl TryFrom<Vec<(Op, Type, usize)>> for Expr {
     fn try_from(nodes: Vec<(Op, Type, usize)>) -> Result<Expr, NodeListError> {
         let mut stack = Vec::new();
         for (op, ty, count) in nodes {
-            let args = stack.split_off(stack.len().checked_sub(count).ok_or(NodeListError::MissingOperands)?);
+            let args = stack
+                .split_off(stack.len().checked_sub(count).ok_or(NodeListError::MissingOperands)?);
             stack.push(Expr::new(op, ty, args));
         }
         stack.pop().filter(|_| stack.is_empty()).ok_or(NodeListError::NotOneExpression)
@@ -180,7 +194,11 @@ impl fmt::Display for Expr {
             Op::Subscript => write!(f, "{}[{}]", args[0], args[1]),
             Op::Negate => write!(f, "-{}", args[0]),
             Op::Arithmetic(operator) => {
-                write!(f, "({})", joined(args, [" + ", " - ", " * ", " / ", " % "][*operator as usize]))
+                write!(
+                    f,
+                    "({})",
+                    joined(args, [" + ", " - ", " * ", " / ", " % "][*operator as usize])
+                )
             }
             Op::Compare(operator) => {
                 let symbols = [" = ", " <> ", " < ", " <= ", " > ", " >= ", " IS DISTINCT FROM "];

@@ -136,7 +136,8 @@ pub(super) fn subscript(collection: &Value, index: &Value) -> Value {
     found.cloned().unwrap_or_default()
 }
 
-/// Matches a LIKE pattern. It backtracks only to the last `%`, so the time is at most the product of the lengths.
+/// Matches a LIKE pattern. It backtracks only to the last `%`, so the time is at most the product
+/// of the lengths.
 pub(super) fn like(text: &str, pattern: &str, escape: Option<char>) -> bool {
     let (mut text, mut pattern) = (text.chars(), pattern.chars());
     let mut retry = None;

@@ -8,7 +8,8 @@ pub(crate) const ROWTIME: &str = "ROWTIME";
 pub(crate) const WINDOWSTART: &str = "WINDOWSTART";
 pub(crate) const WINDOWEND: &str = "WINDOWEND";
 
-/// The pseudocolumns that follow a source's declared columns in each row. Only windowed sources have WINDOWSTART and WINDOWEND.
+/// The pseudocolumns that follow a source's declared columns in each row. Only windowed sources
+/// have WINDOWSTART and WINDOWEND.
 pub(crate) const PSEUDO_COLUMNS: [(&str, Type); 5] = [
     (ROWTIME, Type::BigInt),
     ("ROWPARTITION", Type::Integer),
@@ -32,7 +33,8 @@ pub(crate) enum Origin {
     Window,
     /// A synthetic key column, for a join whose result key is not a column of either side.
     JoinKey,
-    /// The column is the start or end of the query's own window, which is available only after the aggregation.
+    /// The column is the start or end of the query's own window, which is available only after the
+    /// aggregation.
     QueryWindow,
 }
 
@@ -50,11 +52,12 @@ pub(crate) struct Scope {
     pub entries: Vec<Entry>,
     /// The aliases of the sources.
     pub sources: Vec<String>,
-    /// The join columns of JOIN … USING clauses, to which unqualified column names resolve. If several have the same name, the last one
-    /// is used.
+    /// The join columns of JOIN … USING clauses, to which unqualified column names resolve. If
+    /// several have the same name, the last one is used.
     pub merged: Vec<Entry>,
-    /// Whether the scope has columns that were inferred from records instead of declared. Such columns have upper-case names regardless
-    /// of the spelling in the records, and hold dates and times as strings.
+    /// Whether the scope has columns that were inferred from records instead of declared. Such
+    /// columns have upper-case names regardless of the spelling in the records, and hold dates and
+    /// times as strings.
     pub has_inferred_columns: bool,
 }
 
@@ -71,35 +74,43 @@ impl Scope {
         if let Some(merged) = self.merged.iter().rfind(|it| source.is_none() && it.name == name) {
             return Ok(merged);
         }
-        let visible =
-            || self.entries.iter().filter(|entry| source.is_none_or(|source| entry.source == source));
+        let visible = || {
+            self.entries.iter().filter(|entry| source.is_none_or(|source| entry.source == source))
+        };
         let found: Vec<&Entry> = visible().filter(|entry| entry.name == name).collect();
         match found[..] {
             [entry] => Ok(entry),
-            [] if self.has_inferred_columns && visible().any(|entry| entry.name == name.to_uppercase()) => {
+            [] if self.has_inferred_columns
+                && visible().any(|entry| entry.name == name.to_uppercase()) =>
+            {
                 self.resolve(source, &name.to_uppercase())
             }
-            [] if [WINDOWSTART, WINDOWEND].contains(&name) => {
-                Err(Error::new(format!("{name} exists only for a windowed source or with a WINDOW clause.")))
-            }
+            [] if [WINDOWSTART, WINDOWEND].contains(&name) => Err(Error::new(format!(
+                "{name} exists only for a windowed source or with a WINDOW clause."
+            ))),
             [] => {
                 let hint = suggestion(name, visible().map(|entry| entry.name.as_str()));
-                let declared = visible().filter(|entry| matches!(entry.origin, Origin::Key | Origin::Value));
+                let declared =
+                    visible().filter(|entry| matches!(entry.origin, Origin::Key | Origin::Value));
                 let names: Vec<&str> = declared.map(|entry| entry.name.as_str()).take(20).collect();
                 let hint = if hint.is_empty() && !names.is_empty() {
                     format!(" There are {}.", names.join(", "))
                 } else {
                     hint
                 };
-                // Suggest single quotes if the unknown column name has lower-case letters: it was a quoted identifier, which users easily
-                // confuse with a string literal.
-                let quotes = if name == name.to_uppercase() { "" } else { " A text needs single quotes." };
+                // Suggest single quotes if the unknown column name has lower-case letters: it was a
+                // quoted identifier, which users easily confuse with a string literal.
+                let quotes =
+                    if name == name.to_uppercase() { "" } else { " A text needs single quotes." };
                 Err(Error::new(format!("There is no column {name}.{hint}{quotes}")))
             }
             _ => {
                 let choices: Vec<String> =
                     found.iter().map(|entry| format!("{}.{name}", entry.source)).collect();
-                Err(Error::new(format!("The column {name} is ambiguous. Write {}.", choices.join(" or "))))
+                Err(Error::new(format!(
+                    "The column {name} is ambiguous. Write {}.",
+                    choices.join(" or ")
+                )))
             }
         }
     }
@@ -108,12 +119,17 @@ impl Scope {
         if self.sources.iter().any(|known| known == source) {
             return Ok(());
         }
-        let is_struct =
-            self.entries.iter().any(|it| it.name == source && matches!(it.expr.ty, Type::Struct(_)));
+        let is_struct = self
+            .entries
+            .iter()
+            .any(|it| it.name == source && matches!(it.expr.ty, Type::Struct(_)));
         Err(Error::new(if is_struct {
             format!("{source} is a struct. Use -> and not '.' for its fields.")
         } else {
-            format!("The query has no source or alias {source}. It reads {}.", self.sources.join(", "))
+            format!(
+                "The query has no source or alias {source}. It reads {}.",
+                self.sources.join(", ")
+            )
         }))
     }
 

@@ -1,6 +1,8 @@
-//! The format DELIMITED: one line of CSV. An empty field is NULL, bytes are base64, and dates and times are numbers.
+//! The format DELIMITED: one line of CSV. An empty field is NULL, bytes are base64, and dates and
+//! times are numbers.
 //!
-//! Fields are quoted exactly as ksqlDB quotes them, because a key's serialized bytes determine its partition.
+//! Fields are quoted exactly as ksqlDB quotes them, because a key's serialized bytes determine its
+//! partition.
 
 use std::borrow::Cow;
 
@@ -51,7 +53,9 @@ fn field_text(cell: CellParts<'_>) -> Result<Cow<'_, str>, ValueError> {
 fn parse(text: &str, ty: &Type) -> Outcome {
     match (ty, ty.is_temporal().then(|| text.parse().ok()).flatten()) {
         _ if text.is_empty() => Ok(Value::Null),
-        (Type::Bytes, _) => STANDARD.decode(text).map(Value::from).map_err(|_| cast::invalid(text, ty)),
+        (Type::Bytes, _) => {
+            STANDARD.decode(text).map(Value::from).map_err(|_| cast::invalid(text, ty))
+        }
         (_, Some(number)) => from_number(number, ty),
         _ => cast::parse(text, ty),
     }
@@ -77,7 +81,8 @@ pub(crate) fn write(row: &[Value], delimiter: char, out: &mut Vec<u8>) {
                     || text.ends_with(|last| last <= ' ')
             }
         };
-        let text = if needs_quotes { format!("\"{}\"", text.replace('"', "\"\"")).into() } else { text };
+        let text =
+            if needs_quotes { format!("\"{}\"", text.replace('"', "\"\"")).into() } else { text };
         out.extend_from_slice(text.as_bytes());
     }
 }

@@ -1,7 +1,8 @@
-//! The schemaless binary format of SQL rows in state stores, changelogs and repartition topics. Each value is written as a type tag
-//! followed by its bytes.
+//! The schemaless binary format of SQL rows in state stores, changelogs and repartition topics.
+//! Each value is written as a type tag followed by its bytes.
 //!
-//! Numbers and lengths are zigzag varints. Tags are never reused, because stored rows outlive upgrades.
+//! Numbers and lengths are zigzag varints. Tags are never reused, because stored rows outlive
+//! upgrades.
 
 use bigdecimal::BigDecimal;
 use bigdecimal::num_bigint::BigInt;
@@ -36,7 +37,9 @@ pub(crate) fn max_size(values: &[Value]) -> usize {
         Value::Null | Value::Boolean(_) => 1,
         Value::String(text) => TAG_AND_LENGTH + text.len(),
         Value::Bytes(bytes) => TAG_AND_LENGTH + bytes.len(),
-        Value::Decimal(number) => TAG_AND_LENGTH + 1 + number.as_bigint_and_scale().0.bits() as usize / 8,
+        Value::Decimal(number) => {
+            TAG_AND_LENGTH + 1 + number.as_bigint_and_scale().0.bits() as usize / 8
+        }
         Value::Array(items) | Value::Struct(items) => TAG_AND_LENGTH + max_size(items),
         Value::Map(entries) => {
             TAG_AND_LENGTH
@@ -86,7 +89,10 @@ pub(crate) fn write_value(value: &Value, out: &mut Vec<u8>) {
         Value::Array(values) | Value::Struct(values) => write_list(values, out),
         Value::Map(entries) => {
             write_long(out, 2 * entries.len() as i64);
-            entries.iter().flat_map(|(key, value)| [key, value]).for_each(|part| write_value(part, out));
+            entries
+                .iter()
+                .flat_map(|(key, value)| [key, value])
+                .for_each(|part| write_value(part, out));
         }
         _ => value.as_i64().into_iter().for_each(|number| write_long(out, number)),
     }
@@ -100,7 +106,9 @@ impl<'a> Input<'a> {
     pub const MAX_DEPTH: usize = 100;
 
     pub fn take(&mut self, length: usize) -> Result<&'a [u8], ValueError> {
-        self.0.split_off(..length).ok_or_else(|| ValueError::malformed("The record ends too early."))
+        self.0
+            .split_off(..length)
+            .ok_or_else(|| ValueError::malformed("The record ends too early."))
     }
 
     pub fn array<const N: usize>(&mut self) -> Result<[u8; N], ValueError> {
@@ -160,7 +168,8 @@ impl<'a> Input<'a> {
 
 /// Decodes bytes as a STRING value. As in Java, invalid UTF-8 becomes U+FFFD.
 pub(crate) fn text(bytes: &[u8]) -> Value {
-    std::str::from_utf8(bytes).map_or_else(|_| (*String::from_utf8_lossy(bytes)).into(), Value::from)
+    std::str::from_utf8(bytes)
+        .map_or_else(|_| (*String::from_utf8_lossy(bytes)).into(), Value::from)
 }
 
 /// Decodes a decimal from its unscaled value in two's complement.
@@ -180,17 +189,29 @@ mod tests {
     #[test]
     fn the_bytes_of_every_type_are_fixed() {
         let price: BigDecimal = "-1.50".parse().expect("a decimal");
-        let scalars =
-            [Value::Null, true.into(), (-1).into(), 64_i64.into(), 2.0.into(), price.into(), "é".into()];
+        let scalars = [
+            Value::Null,
+            true.into(),
+            (-1).into(),
+            64_i64.into(),
+            2.0.into(),
+            price.into(),
+            "é".into(),
+        ];
         let times = Value::structure([Value::Date(1), Value::Time(2), Value::Timestamp(3)]);
-        let row: Row =
-            scalars.into_iter().chain([Value::map([(vec![7_u8].into(), Value::array([times]))])]).collect();
+        let row: Row = scalars
+            .into_iter()
+            .chain([Value::map([(vec![7_u8].into(), Value::array([times]))])])
+            .collect();
         let bytes = [
-            16, 0, 2, 3, 1, 4, 128, 1, 5, 64, 0, 0, 0, 0, 0, 0, 0, 6, 4, 4, 255, 106, 7, 4, 195, 169, 13, 4,
-            8, 2, 7, 12, 2, 14, 6, 9, 2, 10, 4, 11, 6,
+            16, 0, 2, 3, 1, 4, 128, 1, 5, 64, 0, 0, 0, 0, 0, 0, 0, 6, 4, 4, 255, 106, 7, 4, 195,
+            169, 13, 4, 8, 2, 7, 12, 2, 14, 6, 9, 2, 10, 4, 11, 6,
         ];
         let mut written = Vec::new();
         write_list(&row, &mut written);
-        assert_eq!((written, read_row(&bytes).map_err(|error| error.to_string())), (bytes.to_vec(), Ok(row)));
+        assert_eq!(
+            (written, read_row(&bytes).map_err(|error| error.to_string())),
+            (bytes.to_vec(), Ok(row))
+        );
     }
 }

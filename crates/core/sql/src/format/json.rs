@@ -1,8 +1,9 @@
-//! The JSON format for keys and values. JSON is decoded directly into SQL rows. Scalars are converted from their original text, so that
-//! decimals lose no digits.
+//! The JSON format for keys and values. JSON is decoded directly into SQL rows. Scalars are
+//! converted from their original text, so that decimals lose no digits.
 //!
-//! Duplicate keys are handled as in ksqlDB: the last value is used, and the earlier ones need not have the right type. A key that has
-//! the same case as its field takes precedence over keys in any other case.
+//! Duplicate keys are handled as in ksqlDB: the last value is used, and the earlier ones need not
+//! have the right type. A key that has the same case as its field takes precedence over keys in any
+//! other case.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -31,8 +32,9 @@ pub enum JsonStyle {
     Result,
 }
 
-/// Parses JSON text as a value of the SQL type `ty`. A number may be given as a string, and a date or time as a number or a string. For
-/// STRING, any JSON value is accepted and converted to its text.
+/// Parses JSON text as a value of the SQL type `ty`. A number may be given as a string, and a date
+/// or time as a number or a string. For STRING, any JSON value is accepted and converted to its
+/// text.
 pub fn read_json(text: &str, ty: &Type) -> Outcome {
     Seed { ty, fit: Fit::Declared }.read(text)
 }
@@ -41,15 +43,21 @@ fn without_bom(text: &str) -> &str {
     text.strip_prefix('\u{feff}').unwrap_or(text)
 }
 
-/// The members of a JSON object, with the last value of each key; `None` if the text is not an object.
+/// The members of a JSON object, with the last value of each key; `None` if the text is not an
+/// object.
 fn members(text: &str) -> Option<BTreeMap<String, &RawValue>> {
     serde_json::from_str(without_bom(text)).ok()
 }
 
-/// Converts JSON while parsing it. Fails at the first value of a wrong type, even if a duplicate key would replace that value.
-fn read_streaming<'de, S: DeserializeSeed<'de>>(text: &'de str, seed: S) -> Result<S::Value, ValueError> {
+/// Converts JSON while parsing it. Fails at the first value of a wrong type, even if a duplicate
+/// key would replace that value.
+fn read_streaming<'de, S: DeserializeSeed<'de>>(
+    text: &'de str,
+    seed: S,
+) -> Result<S::Value, ValueError> {
     let mut deserializer = serde_json::Deserializer::from_str(without_bom(text));
-    let value = seed.deserialize(&mut deserializer).and_then(|value| deserializer.end().map(|()| value));
+    let value =
+        seed.deserialize(&mut deserializer).and_then(|value| deserializer.end().map(|()| value));
     value.map_err(|error| {
         let text = error.to_string();
         if error.is_data() {
@@ -61,18 +69,21 @@ fn read_streaming<'de, S: DeserializeSeed<'de>>(text: &'de str, seed: S) -> Resu
     })
 }
 
-/// How strictly JSON values are checked against the SQL column types, which are either declared or inferred from sample records.
+/// How strictly JSON values are checked against the SQL column types, which are either declared or
+/// inferred from sample records.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fit {
     Declared,
-    /// Column types were inferred from sample records: a fractional number in an integer column is an error, and unused fields are not
-    /// checked.
+    /// Column types were inferred from sample records: a fractional number in an integer column is
+    /// an error, and unused fields are not checked.
     Sampled,
-    /// Column types were inferred from sample records, and any JSON value or field that would have changed those types is an error.
+    /// Column types were inferred from sample records, and any JSON value or field that would have
+    /// changed those types is an error.
     Strict,
 }
 
-/// Whether the JSON scalar `raw` is consistent with the inferred type `ty`, so that type inference would not change it.
+/// Whether the JSON scalar `raw` is consistent with the inferred type `ty`, so that type inference
+/// would not change it.
 fn is_inferred_as(raw: &str, ty: &Type) -> bool {
     match (raw.as_bytes()[0], ty) {
         (b'n', _) | (b'"', Type::String) => true,
@@ -93,8 +104,8 @@ impl Seed<'_> {
         read_streaming(text, self).or_else(|error| self.read_deduplicated(text).ok_or(error))
     }
 
-    /// Resolves duplicate keys before converting their values. It parses each level of nesting again, so it is used only after
-    /// [`read_streaming`] has failed.
+    /// Resolves duplicate keys before converting their values. It parses each level of nesting
+    /// again, so it is used only after [`read_streaming`] has failed.
     fn read_deduplicated(self, text: &str) -> Option<Value> {
         match (self.ty, without_bom(text).trim_start().as_bytes().first()?) {
             (Type::Struct(fields), b'{') => {
@@ -110,7 +121,8 @@ impl Seed<'_> {
             }
             (Type::Array(ty), b'[') => {
                 let items: Vec<&RawValue> = serde_json::from_str(without_bom(text)).ok()?;
-                let values = items.iter().map(|item| Seed { ty, ..self }.read_deduplicated(item.get()));
+                let values =
+                    items.iter().map(|item| Seed { ty, ..self }.read_deduplicated(item.get()));
                 values.collect::<Option<Row>>().map(Value::from)
             }
             _ => read_streaming(text, self).ok(),
@@ -134,7 +146,8 @@ pub(crate) fn scalar(raw: &str, Seed { ty, fit }: Seed<'_>) -> Outcome {
         (b'n', _) => Ok(Value::Null),
         _ if fit == Fit::Strict && !is_inferred_as(raw, ty) => Err(cast::invalid(raw, ty)),
         (_, Type::Decimal { scale: 0, .. })
-            if fit != Fit::Declared && cast::parse_decimal(raw).is_some_and(|it| !it.is_integer()) =>
+            if fit != Fit::Declared
+                && cast::parse_decimal(raw).is_some_and(|it| !it.is_integer()) =>
         {
             Err(cast::invalid(raw, ty))
         }
@@ -148,11 +161,15 @@ pub(crate) fn scalar(raw: &str, Seed { ty, fit }: Seed<'_>) -> Outcome {
             };
             match ty {
                 Type::String => Ok((*text).into()),
-                Type::Bytes => STANDARD.decode(&*text).map(Value::from).map_err(|_| cast::invalid(&text, ty)),
-                Type::Boolean => {
-                    cast::parse_boolean(&text).map(Value::from).ok_or_else(|| cast::invalid(&text, ty))
+                Type::Bytes => {
+                    STANDARD.decode(&*text).map(Value::from).map_err(|_| cast::invalid(&text, ty))
                 }
-                _ if ty.is_temporal() && text.parse::<i64>().is_ok() => scalar(&text, Seed { ty, fit }),
+                Type::Boolean => cast::parse_boolean(&text)
+                    .map(Value::from)
+                    .ok_or_else(|| cast::invalid(&text, ty)),
+                _ if ty.is_temporal() && text.parse::<i64>().is_ok() => {
+                    scalar(&text, Seed { ty, fit })
+                }
                 _ => cast::parse(&text, ty),
             }
         }
@@ -165,9 +182,9 @@ pub(crate) fn scalar(raw: &str, Seed { ty, fit }: Seed<'_>) -> Outcome {
         (_, Type::Double | Type::Decimal { .. }) => cast::parse(raw, ty),
         _ => {
             let whole = || {
-                raw.parse()
-                    .ok()
-                    .filter(|it: &f64| it.abs() < 9e18 && !(fit != Fit::Declared && it.fract() != 0.0))
+                raw.parse().ok().filter(|it: &f64| {
+                    it.abs() < 9e18 && !(fit != Fit::Declared && it.fract() != 0.0)
+                })
             };
             from_number(
                 raw.parse()
@@ -198,7 +215,8 @@ impl<'de> Visitor<'de> for Seed<'_> {
         };
         match self.ty {
             Type::Array(item) => all(item).map(Value::from),
-            // Accept a JSON array of key-value entries as a map, because Kafka Connect writes maps with nullable keys that way.
+            // Accept a JSON array of key-value entries as a map, because Kafka Connect writes maps
+            // with nullable keys that way.
             Type::Map(key, value) => {
                 let entry = Type::Struct(vec![
                     Field::new("key", (**key).clone()),
@@ -206,7 +224,10 @@ impl<'de> Visitor<'de> for Seed<'_> {
                 ]);
                 let entries = all(&entry)?;
                 Ok(Value::map(
-                    entries.iter().filter_map(Value::as_slice).map(|it| (it[0].clone(), it[1].clone())),
+                    entries
+                        .iter()
+                        .filter_map(Value::as_slice)
+                        .map(|it| (it[0].clone(), it[1].clone())),
                 ))
             }
             _ => Err(A::Error::custom(mismatch("an array", self.ty))),
@@ -236,7 +257,8 @@ impl<'de> Visitor<'de> for Seed<'_> {
 #[derive(Clone, Copy)]
 pub(crate) struct Fields<'a> {
     pub fields: &'a [Field],
-    /// Whether the query uses each field; empty if it uses all. An unused STRING field is skipped, since any JSON is valid for it.
+    /// Whether the query uses each field; empty if it uses all. An unused STRING field is skipped,
+    /// since any JSON is valid for it.
     pub wanted: &'a [bool],
     pub capacity: usize,
     pub fit: Fit,
@@ -253,10 +275,13 @@ impl Fields<'_> {
         if self.fit == Fit::Strict {
             return None;
         }
-        // For each field, the member with the highest precedence: exact case first, then the latest position.
+        // For each field, the member with the highest precedence: exact case first, then the latest
+        // position.
         let mut chosen = vec![None; self.fields.len()];
         for (name, value) in members(text)? {
-            if let Some(index) = find_field(self.fields, &name, 0).filter(|index| !self.skips(*index)) {
+            if let Some(index) =
+                find_field(self.fields, &name, 0).filter(|index| !self.skips(*index))
+            {
                 let precedence = (self.fields[index].name == name, value.get().as_ptr().addr());
                 chosen[index] = Some((precedence, value.get())).max(chosen[index]);
             }
@@ -267,15 +292,15 @@ impl Fields<'_> {
         values.collect()
     }
 
-    /// Whether a field can be skipped because the query does not use it. A field with a declared type is still read if its value could
-    /// make the record invalid.
+    /// Whether a field can be skipped because the query does not use it. A field with a declared
+    /// type is still read if its value could make the record invalid.
     pub fn skips(&self, index: usize) -> bool {
         self.wanted.get(index) == Some(&false)
             && (self.fit != Fit::Declared || self.fields[index].ty == Type::String)
     }
 
-    /// Whether an unknown JSON member is an error. This is the case if inferred types are checked strictly and the query reads every
-    /// field, as `SELECT *` does.
+    /// Whether an unknown JSON member is an error. This is the case if inferred types are checked
+    /// strictly and the query reads every field, as `SELECT *` does.
     pub fn refuses_unknown(&self) -> bool {
         self.fit == Fit::Strict && self.wanted.iter().take(self.fields.len()).all(|it| *it)
     }
@@ -382,7 +407,8 @@ impl Visitor<'_> for Member<'_> {
     }
 
     fn visit_str<E>(self, name: &str) -> Result<Self::Value, E> {
-        Ok(find_field(self.fields, name, self.hint).map(|index| (index, self.fields[index].name == name)))
+        Ok(find_field(self.fields, name, self.hint)
+            .map(|index| (index, self.fields[index].name == name)))
     }
 }
 
@@ -398,7 +424,9 @@ fn write_text(text: fmt::Arguments<'_>, out: &mut Vec<u8>) {
 pub fn write_json(value: &Value, ty: &Type, style: JsonStyle, out: &mut Vec<u8>) {
     match (value, ty, value.as_i64()) {
         (Value::String(text), ..) => write_serde(&**text, out),
-        (_, _, Some(number)) if style == JsonStyle::Record || !ty.is_temporal() => write_serde(&number, out),
+        (_, _, Some(number)) if style == JsonStyle::Record || !ty.is_temporal() => {
+            write_serde(&number, out)
+        }
         (Value::Double(number), ..) if number.is_finite() => {
             write_text(format_args!("{}", JavaDouble(*number)), out)
         }
@@ -415,12 +443,19 @@ pub fn write_json(value: &Value, ty: &Type, style: JsonStyle, out: &mut Vec<u8>)
                 write_json(value, value_type, style, out);
             })
         }
-        (Value::Struct(values), Type::Struct(fields), _) => write_fields(values, fields, style, out),
+        (Value::Struct(values), Type::Struct(fields), _) => {
+            write_fields(values, fields, style, out)
+        }
         _ => write_text(format_args!("\"{}\"", value.display(ty)), out),
     }
 }
 
-pub(crate) fn write_fields(values: &[Value], fields: &[Field], style: JsonStyle, out: &mut Vec<u8>) {
+pub(crate) fn write_fields(
+    values: &[Value],
+    fields: &[Field],
+    style: JsonStyle,
+    out: &mut Vec<u8>,
+) {
     write_list(*b"{}", fields.iter().zip(values), out, |(field, value), out| {
         write_serde(&field.name, out);
         out.push(b':');

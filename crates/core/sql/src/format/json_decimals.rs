@@ -1,7 +1,8 @@
 //! Converts the base64 decimals in a JSON_SR record to JSON numbers.
 //!
-//! By default Kafka Connect writes a decimal as the base64 text of its unscaled value. Only the record's schema has the scale, and shows
-//! whether a string such as `"1234"` is base64 or a number.
+//! By default Kafka Connect writes a decimal as the base64 text of its unscaled value. Only the
+//! record's schema has the scale, and shows whether a string such as `"1234"` is base64 or a
+//! number.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -25,7 +26,8 @@ pub(crate) fn has_decimal(ty: &Type) -> bool {
     }
 }
 
-/// Replaces each base64 decimal that `ty` reads as a DECIMAL. Invalid input is left for the JSON reader to report.
+/// Replaces each base64 decimal that `ty` reads as a DECIMAL. Invalid input is left for the JSON
+/// reader to report.
 pub(crate) fn to_numbers<'a>(record: &'a [u8], schema: &JsonValue, ty: &Type) -> Cow<'a, [u8]> {
     let Ok(text) = std::str::from_utf8(record) else { return record.into() };
     let mut search = Search { root: schema, record: text, numbers: BTreeMap::new() };
@@ -45,7 +47,8 @@ pub(crate) fn to_numbers<'a>(record: &'a [u8], schema: &JsonValue, ty: &Type) ->
 struct Search<'a> {
     root: &'a JsonValue,
     record: &'a str,
-    /// The end position and numeric text of each base64 decimal, by its start position in the record.
+    /// The end position and numeric text of each base64 decimal, by its start position in the
+    /// record.
     numbers: BTreeMap<usize, (usize, String)>,
 }
 
@@ -73,14 +76,19 @@ impl<'a> Search<'a> {
                 for value in members(json).into_values() {
                     self.visit(value.get(), member(schema, "additionalProperties"), item);
                 }
-                // Kafka Connect writes a map as an array of entries unless its keys are required strings.
-                for value in elements(json).iter().filter_map(|entry| members(entry.get()).remove("value")) {
+                // Kafka Connect writes a map as an array of entries unless its keys are required
+                // strings.
+                for value in
+                    elements(json).iter().filter_map(|entry| members(entry.get()).remove("value"))
+                {
                     self.visit(value.get(), property(member(schema, "items"), "value"), item);
                 }
             }
             _ => {
                 let start = json.as_ptr().addr() - self.record.as_ptr().addr();
-                self.numbers.extend(decode(json, schema).map(|number| (start, (start + json.len(), number))));
+                self.numbers.extend(
+                    decode(json, schema).map(|number| (start, (start + json.len(), number))),
+                );
             }
         }
     }

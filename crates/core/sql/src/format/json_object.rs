@@ -1,7 +1,8 @@
-//! A fast JSON reader for the common case: the record is an object, and the query needs only its scalar fields.
+//! A fast JSON reader for the common case: the record is an object, and the query needs only its
+//! scalar fields.
 //!
-//! The fast reader scans plain strings and numbers itself, and lets `serde_json` skip other values. It returns `None` for an invalid or
-//! unusual record, which is then parsed with [`Fields`].
+//! The fast reader scans plain strings and numbers itself, and lets `serde_json` skip other values.
+//! It returns `None` for an invalid or unusual record, which is then parsed with [`Fields`].
 
 use serde::de::IgnoredAny;
 
@@ -21,7 +22,8 @@ pub(crate) struct ObjectReader {
 }
 
 struct Member {
-    /// The quoted member name as little-endian 64-bit words, each with the mask of the bits that must match.
+    /// The quoted member name as little-endian 64-bit words, each with the mask of the bits that
+    /// must match.
     pattern: Vec<(u64, u64)>,
     length: usize,
     is_skipped: bool,
@@ -36,11 +38,15 @@ impl Member {
                 (word << 8 | u64::from(byte & bits), mask << 8 | u64::from(bits))
             })
         };
-        Member { pattern: quoted.as_bytes().chunks(8).map(word).collect(), length: quoted.len(), is_skipped }
+        Member {
+            pattern: quoted.as_bytes().chunks(8).map(word).collect(),
+            length: quoted.len(),
+            is_skipped,
+        }
     }
 
-    /// Whether `bytes` begins with the name of this JSON object member, ignoring case. The comparison reads 8 bytes at a time, so it can
-    /// miss a match in the record's last 8 bytes.
+    /// Whether `bytes` begins with the name of this JSON object member, ignoring case. The
+    /// comparison reads 8 bytes at a time, so it can miss a match in the record's last 8 bytes.
     fn is_at(&self, bytes: &[u8]) -> bool {
         let (words, _) = bytes.as_chunks();
         words.len() >= self.pattern.len()
@@ -58,14 +64,16 @@ fn is_special(byte: u8) -> bool {
 }
 
 impl ObjectReader {
-    /// Creates the fast JSON reader; `None` if a nested field is needed, a name needs escapes, or two names differ only in case.
+    /// Creates the fast JSON reader; `None` if a nested field is needed, a name needs escapes, or
+    /// two names differ only in case.
     pub fn new(object: &Fields<'_>) -> Option<ObjectReader> {
         let mut names = std::collections::BTreeSet::new();
         let members = object.fields.iter().enumerate().map(|(index, field)| {
             let is_skipped = object.skips(index);
-            let is_plain =
-                !field.name.bytes().any(is_special) && names.insert(field.name.to_ascii_uppercase());
-            (is_plain && (is_skipped || !field.ty.is_nested())).then(|| Member::new(&field.name, is_skipped))
+            let is_plain = !field.name.bytes().any(is_special)
+                && names.insert(field.name.to_ascii_uppercase());
+            (is_plain && (is_skipped || !field.ty.is_nested()))
+                .then(|| Member::new(&field.name, is_skipped))
         });
         Some(ObjectReader {
             members: members.collect::<Option<_>>()?,
@@ -80,7 +88,8 @@ impl ObjectReader {
         self.read_into(object, text, &mut row).map(|()| row)
     }
 
-    /// Reads a JSON object into `row`, which must have a NULL for each field. If this returns `None`, the row may be partly filled.
+    /// Reads a JSON object into `row`, which must have a NULL for each field. If this returns
+    /// `None`, the row may be partly filled.
     pub fn read_into(&self, object: &Fields<'_>, text: &str, row: &mut [Value]) -> Option<()> {
         let mut scanner = Scanner { text, position: 0 };
         let mut expected = 0;
@@ -149,8 +158,8 @@ struct Scanner<'a> {
     position: usize,
 }
 
-// Force inlining of the scanner's methods: release builds optimize this crate for size, and would otherwise call them several times for
-// each JSON member.
+// Force inlining of the scanner's methods: release builds optimize this crate for size, and would
+// otherwise call them several times for each JSON member.
 impl<'a> Scanner<'a> {
     #[inline(always)]
     fn rest(&self) -> &'a [u8] {
@@ -179,8 +188,8 @@ impl<'a> Scanner<'a> {
     #[inline(always)]
     fn plain_string(&mut self) -> Option<&'a str> {
         const ONES: u64 = u64::MAX / 0xff;
-        // Returns a mask with the high bit set in the first byte of `word` that is less than `limit`. Later bytes may be false
-        // positives.
+        // Returns a mask with the high bit set in the first byte of `word` that is less than
+        // `limit`. Later bytes may be false positives.
         let below = |word: u64, limit: u64| word.wrapping_sub(ONES * limit) & !word & ONES << 7;
         let equal = |word: u64, byte: u8| below(word ^ (ONES * u64::from(byte)), 1);
         self.consume(b'"')?;
@@ -200,7 +209,8 @@ impl<'a> Scanner<'a> {
         content
     }
 
-    /// Consumes a sequence of digits, and returns their count and numeric value. The value is valid only for up to [`MAX_DIGITS`] digits.
+    /// Consumes a sequence of digits, and returns their count and numeric value. The value is valid
+    /// only for up to [`MAX_DIGITS`] digits.
     #[inline(always)]
     fn digits(&mut self) -> Option<(usize, i64)> {
         let start = self.position;
@@ -231,12 +241,18 @@ impl<'a> Scanner<'a> {
     fn value(&mut self) -> Option<Token<'a>> {
         let first = self.peek()?;
         let start = self.position;
-        let plain =
-            if first == b'"' { self.plain_string().map(|_| Kind::PlainString) } else { self.plain_number() };
+        let plain = if first == b'"' {
+            self.plain_string().map(|_| Kind::PlainString)
+        } else {
+            self.plain_number()
+        };
         if plain.is_none() {
             self.position = start + value_length(self.text.get(start..)?)?;
         }
-        Some(Token { raw: self.text.get(start..self.position)?, kind: plain.unwrap_or(Kind::Other) })
+        Some(Token {
+            raw: self.text.get(start..self.position)?,
+            kind: plain.unwrap_or(Kind::Other),
+        })
     }
 }
 
@@ -253,7 +269,8 @@ mod tests {
     use super::*;
     use crate::types::Field;
 
-    const NAMES: [&str; 9] = ["a", "A", "b", "a_long_name_1", "A_LONG_NAME_2", "é", "d", "\\u0061", ""];
+    const NAMES: [&str; 9] =
+        ["a", "A", "b", "a_long_name_1", "A_LONG_NAME_2", "é", "d", "\\u0061", ""];
     #[rustfmt::skip]
     const VALUES: [&str; 19] = [
         "0", "-0", "17", "-2147483649", "999999999999999999", "9223372036854775808", "1.0", "-2.50", "1e2", "1.5E-1", "null", "true",

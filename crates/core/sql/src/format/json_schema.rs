@@ -8,9 +8,13 @@ use crate::types::{Field, Type};
 
 const CONNECT_TYPES: &str = "org.apache.kafka.connect.data.";
 
-/// Converts a JSON Schema to a SQL type. A schema without a single type, such as a union or an external reference, becomes a STRING
-/// that holds the JSON.
-pub(super) fn to_type(root: &JsonValue, schema: &JsonValue, expansion: &mut Expansion) -> Option<Type> {
+/// Converts a JSON Schema to a SQL type. A schema without a single type, such as a union or an
+/// external reference, becomes a STRING that holds the JSON.
+pub(super) fn to_type(
+    root: &JsonValue,
+    schema: &JsonValue,
+    expansion: &mut Expansion,
+) -> Option<Type> {
     expansion.expand(std::ptr::from_ref(schema).addr(), |expansion| {
         if let Some(target) = alias_of(root, schema) {
             return to_type(root, target, expansion);
@@ -40,26 +44,33 @@ pub(super) fn to_type(root: &JsonValue, schema: &JsonValue, expansion: &mut Expa
             ("string", _, "bytes") => Type::Bytes,
             ("array", _, "map") => Type::map(
                 Type::String,
-                to_type(root, ["items", "properties", "value"].into_iter().fold(schema, member), expansion)?,
+                to_type(
+                    root,
+                    ["items", "properties", "value"].into_iter().fold(schema, member),
+                    expansion,
+                )?,
             ),
             ("array", ..) => Type::array(to_type(root, member(schema, "items"), expansion)?),
             ("object" | "", ..) if properties.is_some_and(|it| !it.is_empty()) => {
-                let mut properties: Vec<_> = properties.into_iter().flat_map(JsonObject::iter).collect();
+                let mut properties: Vec<_> =
+                    properties.into_iter().flat_map(JsonObject::iter).collect();
                 properties.sort_by_key(|(_, property)| number(property, "connect.index"));
                 let field = |(name, property): (&str, &JsonValue)| {
                     Some(Field::new(name, to_type(root, property, expansion)?))
                 };
                 Type::Struct(properties.into_iter().filter_map(field).collect())
             }
-            ("object", ..) => {
-                Type::map(Type::String, to_type(root, member(schema, "additionalProperties"), expansion)?)
-            }
+            ("object", ..) => Type::map(
+                Type::String,
+                to_type(root, member(schema, "additionalProperties"), expansion)?,
+            ),
             _ => Type::String,
         })
     })
 }
 
-/// The target of a local `$ref`, or the only non-null branch of a union. `None` for any other schema.
+/// The target of a local `$ref`, or the only non-null branch of a union. `None` for any other
+/// schema.
 fn alias_of<'a>(root: &'a JsonValue, schema: &'a JsonValue) -> Option<&'a JsonValue> {
     if let Some(path) = text(schema, "$ref").strip_prefix('#') {
         return Some(path.split('/').skip(1).fold(root, member));
@@ -69,7 +80,8 @@ fn alias_of<'a>(root: &'a JsonValue, schema: &'a JsonValue) -> Option<&'a JsonVa
     branches.next().filter(|_| branches.next().is_none())
 }
 
-/// Follows references and nullable unions. The number of steps is limited, because references can form a cycle.
+/// Follows references and nullable unions. The number of steps is limited, because references can
+/// form a cycle.
 pub(super) fn resolve<'a>(root: &'a JsonValue, schema: &'a JsonValue) -> &'a JsonValue {
     let aliases = std::iter::successors(Some(schema), |schema| alias_of(root, schema));
     aliases.take(3 * MAX_TYPE_DEPTH).last().unwrap_or(schema)
@@ -82,7 +94,8 @@ fn logical_type(schema: &JsonValue) -> &str {
 /// The scale of a schema of Kafka Connect's type Decimal. `None` for any other schema.
 pub(super) fn decimal_scale(schema: &JsonValue) -> Option<i64> {
     let parameters = member(schema, "connect.parameters");
-    let scale = member(parameters, "scale").as_integer().or_else(|| text(parameters, "scale").parse().ok());
+    let scale =
+        member(parameters, "scale").as_integer().or_else(|| text(parameters, "scale").parse().ok());
     scale.filter(|_| logical_type(schema) == "Decimal")
 }
 
@@ -113,9 +126,11 @@ fn nullable(ty: &Type) -> String {
 }
 
 fn keywords(ty: &Type) -> String {
-    let simple = |json: &str, connect: &str| format!(r#""type":"{json}","connect.type":"{connect}""#);
-    let logical =
-        |name: &str, base: String| format!(r#"{base},"title":"{CONNECT_TYPES}{name}","connect.version":1"#);
+    let simple =
+        |json: &str, connect: &str| format!(r#""type":"{json}","connect.type":"{connect}""#);
+    let logical = |name: &str, base: String| {
+        format!(r#"{base},"title":"{CONNECT_TYPES}{name}","connect.version":1"#)
+    };
     match ty {
         Type::Boolean => r#""type":"boolean""#.to_owned(),
         Type::String | Type::Null => r#""type":"string""#.to_owned(),
@@ -127,8 +142,12 @@ fn keywords(ty: &Type) -> String {
         Type::Time => logical("Time", simple("integer", "int32")),
         Type::Timestamp => logical("Timestamp", simple("integer", "int64")),
         Type::Decimal { precision, scale } => {
-            let parameters = format!(r#"{{"scale":"{scale}","connect.decimal.precision":"{precision}"}}"#);
-            format!(r#"{},"connect.parameters":{parameters}"#, logical("Decimal", simple("number", "bytes")))
+            let parameters =
+                format!(r#"{{"scale":"{scale}","connect.decimal.precision":"{precision}"}}"#);
+            format!(
+                r#"{},"connect.parameters":{parameters}"#,
+                logical("Decimal", simple("number", "bytes"))
+            )
         }
         Type::Array(item) => format!(r#""type":"array","items":{{{}}}"#, nullable(item)),
         Type::Map(_, value) => {

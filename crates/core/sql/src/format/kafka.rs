@@ -8,16 +8,24 @@ use crate::value::{Outcome, Value};
 
 pub(crate) fn read(bytes: &[u8], ty: &Type) -> Outcome {
     let wrong_length = |size: usize| {
-        ValueError::malformed(format!("{ty} has {size} bytes in the format KAFKA, not {}.", bytes.len()))
+        ValueError::malformed(format!(
+            "{ty} has {size} bytes in the format KAFKA, not {}.",
+            bytes.len()
+        ))
     };
     match ty {
         Type::String => Ok(text(bytes)),
         Type::Bytes => Ok(bytes.into()),
-        Type::Double => Ok(f64::from_be_bytes(bytes.try_into().map_err(|_| wrong_length(8))?).into()),
+        Type::Double => {
+            Ok(f64::from_be_bytes(bytes.try_into().map_err(|_| wrong_length(8))?).into())
+        }
         Type::BigInt | Type::Timestamp => {
             from_number(i64::from_be_bytes(bytes.try_into().map_err(|_| wrong_length(8))?), ty)
         }
-        _ => from_number(i32::from_be_bytes(bytes.try_into().map_err(|_| wrong_length(4))?).into(), ty),
+        _ => from_number(
+            i32::from_be_bytes(bytes.try_into().map_err(|_| wrong_length(4))?).into(),
+            ty,
+        ),
     }
 }
 

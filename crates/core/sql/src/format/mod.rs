@@ -1,7 +1,8 @@
 //! The formats of keys and values in topics.
 //!
-//! A reader matches the fields of a record with the columns by name, whatever their case, and converts where nothing is lost. A column
-//! that the record lacks is NULL. A writer writes the schema that the source names, or else one that it derives from the columns.
+//! A reader matches the fields of a record with the columns by name, whatever their case, and
+//! converts where nothing is lost. A column that the record lacks is NULL. A writer writes the
+//! schema that the source names, or else one that it derives from the columns.
 
 mod avro;
 pub(crate) mod delimited;
@@ -55,7 +56,8 @@ impl Format {
     ];
 
     pub fn name(self) -> &'static str {
-        ["NONE", "KAFKA", "DELIMITED", "JSON", "JSON_SR", "AVRO", "PROTOBUF", "PROTOBUF_NOSR"][self as usize]
+        ["NONE", "KAFKA", "DELIMITED", "JSON", "JSON_SR", "AVRO", "PROTOBUF", "PROTOBUF_NOSR"]
+            [self as usize]
     }
 
     /// Whether the format's records refer to a schema in the registry.
@@ -67,7 +69,8 @@ impl Format {
         matches!(self, Format::Protobuf | Format::ProtobufNoSr)
     }
 
-    /// Whether the format can serialize a single column either wrapped in a record or as a bare value.
+    /// Whether the format can serialize a single column either wrapped in a record or as a bare
+    /// value.
     pub(crate) fn has_optional_wrapping(self) -> bool {
         matches!(self, Format::Json | Format::JsonSr | Format::Avro)
     }
@@ -77,7 +80,8 @@ impl Format {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FormatSpec {
     pub format: Format,
-    /// Whether a key or value with a single column is serialized as a bare value, instead of as a record with one field.
+    /// Whether a key or value with a single column is serialized as a bare value, instead of as a
+    /// record with one field.
     pub unwrapped: bool,
     pub delimiter: char,
     /// The registry id of the schema with which records are written.
@@ -85,8 +89,8 @@ pub struct FormatSpec {
     /// The full name of the Avro record or of the Protobuf message.
     pub schema_name: Option<String>,
     pub protobuf_nulls: ProtobufNulls,
-    /// Whether the column types were inferred from sample records. If so, a fractional number in a BIGINT column is an error instead of
-    /// being truncated.
+    /// Whether the column types were inferred from sample records. If so, a fractional number in a
+    /// BIGINT column is an error instead of being truncated.
     pub sampled: bool,
 }
 
@@ -122,9 +126,12 @@ impl FormatSpec {
             _ => ty.contains(&|ty| matches!(ty, Type::Map(key, _) if **key != Type::String)),
         };
         match columns.iter().find(|column| is_unsupported(&column.ty)) {
-            Some(column) if column.ty.is_nested() && self.format as usize >= Format::Json as usize => {
+            Some(column)
+                if column.ty.is_nested() && self.format as usize >= Format::Json as usize =>
+            {
                 Err(Error::new(format!(
-                    "The keys of a map must be STRING in the format {name}, unlike those in {column}."
+                    "The keys of a map must be STRING in the format {name}, unlike those in \
+                     {column}."
                 )))
             }
             Some(column) => Err(Error::new(format!(
@@ -138,7 +145,8 @@ impl FormatSpec {
         }
     }
 
-    /// The SQL type of a record key or value with these columns: a struct, or the type of a single unwrapped column.
+    /// The SQL type of a record key or value with these columns: a struct, or the type of a single
+    /// unwrapped column.
     pub(crate) fn record_type(&self, columns: &[Field]) -> Type {
         match columns {
             [only] if self.unwrapped => only.ty.clone(),
@@ -147,22 +155,27 @@ impl FormatSpec {
     }
 }
 
-/// Finds a field's index by name. The search starts at `hint`, the expected index if the record's fields and the columns have the same
-/// order.
+/// Finds a field's index by name. The search starts at `hint`, the expected index if the record's
+/// fields and the columns have the same order.
 pub(crate) fn find_field(fields: &[Field], name: &str, hint: usize) -> Option<usize> {
     let (before, after) = fields.split_at(hint.min(fields.len()));
-    let similar = after.iter().chain(before).position(|field| field.name.eq_ignore_ascii_case(name));
+    let similar =
+        after.iter().chain(before).position(|field| field.name.eq_ignore_ascii_case(name));
     match similar.map(|index| (index + before.len()) % fields.len()) {
-        // If the field matched only when ignoring case, prefer another field with exactly this name.
+        // If the field matched only when ignoring case, prefer another field with exactly this
+        // name.
         Some(index) if fields[index].name != name => {
             fields.iter().position(|field| field.name == name).or(Some(index))
         }
-        None if !name.is_ascii() => fields.iter().position(|field| field.name == name.to_uppercase()),
+        None if !name.is_ascii() => {
+            fields.iter().position(|field| field.name == name.to_uppercase())
+        }
         found => found,
     }
 }
 
-/// Converts a scalar value, decoded according to the record's schema, to the SQL type `ty` of its column.
+/// Converts a scalar value, decoded according to the record's schema, to the SQL type `ty` of its
+/// column.
 fn adapt(value: Value, ty: &Type) -> Outcome {
     match (&value, ty, value.as_i64()) {
         (Value::Null, ..)
@@ -173,12 +186,13 @@ fn adapt(value: Value, ty: &Type) -> Outcome {
         (Value::Decimal(number), &Type::Decimal { precision, scale }, _) => {
             fit_decimal((**number).clone(), precision, scale)
         }
-        (Value::Date(_), Type::Timestamp, _) | (Value::Timestamp(_), Type::Date | Type::Time, _) => {
-            cast(&value, &Type::Null, ty)
-        }
-        (_, Type::Integer | Type::BigInt | Type::Date | Type::Time | Type::Timestamp, Some(number)) => {
-            from_number(number, ty)
-        }
+        (Value::Date(_), Type::Timestamp, _)
+        | (Value::Timestamp(_), Type::Date | Type::Time, _) => cast(&value, &Type::Null, ty),
+        (
+            _,
+            Type::Integer | Type::BigInt | Type::Date | Type::Time | Type::Timestamp,
+            Some(number),
+        ) => from_number(number, ty),
         (
             Value::Integer(_) | Value::BigInt(_) | Value::Double(_) | Value::Decimal(_),
             Type::Double | Type::Decimal { .. },
@@ -189,7 +203,8 @@ fn adapt(value: Value, ty: &Type) -> Outcome {
     }
 }
 
-/// Converts an integer to a SQL value of type `ty`: INTEGER, BIGINT, DATE, TIME or TIMESTAMP. Fails if it is out of range for that type.
+/// Converts an integer to a SQL value of type `ty`: INTEGER, BIGINT, DATE, TIME or TIMESTAMP. Fails
+/// if it is out of range for that type.
 fn from_number(number: i64, ty: &Type) -> Outcome {
     let value = match ty {
         Type::Integer => i32::try_from(number).ok().map(Value::Integer),

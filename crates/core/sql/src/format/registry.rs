@@ -1,4 +1,5 @@
-//! Compiles registry schemas for reading and writing SQL rows, converts them to SQL types, and derives schemas from SQL types.
+//! Compiles registry schemas for reading and writing SQL rows, converts them to SQL types, and
+//! derives schemas from SQL types.
 
 use headwater_schema::{JsonValue, RecordCodec, Schema, SchemaType};
 use headwater_topology::Part;
@@ -23,11 +24,13 @@ impl WriterSchema {
             SchemaType::Avro => {
                 Model::Avro(avro::Layout::new(schema.avro_type().expect("it is an Avro schema")))
             }
-            SchemaType::Json => {
-                Model::Json(schema.json_document().ok_or_else(|| Error::new("The schema is not JSON."))?)
-            }
+            SchemaType::Json => Model::Json(
+                schema.json_document().ok_or_else(|| Error::new("The schema is not JSON."))?,
+            ),
             SchemaType::Protobuf => {
-                let codec = schema.codec().map_err(|error| Error::from_cause(ErrorKind::Statement, error))?;
+                let codec = schema
+                    .codec()
+                    .map_err(|error| Error::from_cause(ErrorKind::Statement, error))?;
                 Model::Protobuf(protobuf::Layout::new(&codec), codec)
             }
         }))
@@ -41,7 +44,8 @@ impl WriterSchema {
         }
     }
 
-    /// The codec and layout index of the named Protobuf message, or of the first one if no name is given. `None` for other schema types.
+    /// The codec and layout index of the named Protobuf message, or of the first one if no name is
+    /// given. `None` for other schema types.
     pub(crate) fn message(&self, name: Option<&str>) -> Result<Option<(RecordCodec, usize)>> {
         let Model::Protobuf(layout, first) = &self.0 else { return Ok(None) };
         let codec = name
@@ -50,7 +54,8 @@ impl WriterSchema {
         Ok(codec.record_name().and_then(|name| layout.message(name)).map(|id| (codec, id)))
     }
 
-    /// The SQL type of the schema's records, with the schema's field names. A field whose type contains itself is left out.
+    /// The SQL type of the schema's records, with the schema's field names. A field whose type
+    /// contains itself is left out.
     pub(crate) fn to_type(&self, message: Option<&str>) -> Result<Type> {
         let expansion = &mut Expansion::default();
         let ty = match &self.0 {
@@ -62,13 +67,16 @@ impl WriterSchema {
         };
         let ty = ty.filter(|_| expansion.steps <= Expansion::MAX_STEPS);
         let ty = ty.ok_or_else(|| {
-            Error::new("The schema has no SQL type, or is too large. List the columns that you need.")
+            Error::new(
+                "The schema has no SQL type, or is too large. List the columns that you need.",
+            )
         })?;
         ty.check_size().map(|()| ty)
     }
 }
 
-/// Limits the work of converting a schema to a SQL type, because a named type is expanded at every use.
+/// Limits the work of converting a schema to a SQL type, because a named type is expanded at every
+/// use.
 #[derive(Default)]
 pub(super) struct Expansion {
     open: Vec<usize>,
@@ -78,7 +86,11 @@ pub(super) struct Expansion {
 impl Expansion {
     const MAX_STEPS: usize = 8 * MAX_COLUMNS;
 
-    pub fn expand(&mut self, id: usize, walk: impl FnOnce(&mut Expansion) -> Option<Type>) -> Option<Type> {
+    pub fn expand(
+        &mut self,
+        id: usize,
+        walk: impl FnOnce(&mut Expansion) -> Option<Type>,
+    ) -> Option<Type> {
         self.steps += 1;
         if self.open.contains(&id)
             || self.open.len() > 3 * MAX_TYPE_DEPTH
@@ -103,7 +115,8 @@ pub(super) fn check_field_name(name: &str, language: &str) -> Result<()> {
         return Ok(());
     }
     Err(Error::new(format!(
-        "`{name}` is not a name in {language}, which takes letters, digits after the first, and '_'. Use an alias."
+        "`{name}` is not a name in {language}, which takes letters, digits after the first, and \
+         '_'. Use an alias."
     )))
 }
 
@@ -121,6 +134,7 @@ pub(crate) fn derive_schema(spec: &FormatSpec, columns: &[Field]) -> Result<Opti
     };
     let schema = Schema::parse(kind, &text, &[]);
     schema.map(Some).map_err(|error| {
-        Error::new(format!("The columns have no {} schema: {error}.", spec.format.name())).with_cause(error)
+        Error::new(format!("The columns have no {} schema: {error}.", spec.format.name()))
+            .with_cause(error)
     })
 }

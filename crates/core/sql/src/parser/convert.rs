@@ -12,7 +12,8 @@ pub(super) fn expr(expr: sql::Expr) -> Result<Expr> {
     convert(&expr, 0)
 }
 
-/// An expression node's operation, its operands, whether it is negated, and its own position if it has one.
+/// An expression node's operation, its operands, whether it is negated, and its own position if it
+/// has one.
 struct Parts<'a> {
     kind: ExprKind,
     args: Vec<&'a sql::Expr>,
@@ -30,7 +31,9 @@ fn convert(mut expr: &sql::Expr, depth: usize) -> Result<Expr> {
             "An expression can be at most {MAX_EXPRESSION_DEPTH} operators deep."
         )));
     }
-    while let sql::Expr::Nested(inner) | sql::Expr::UnaryOp { op: UnaryOperator::Plus, expr: inner } = expr {
+    while let sql::Expr::Nested(inner)
+    | sql::Expr::UnaryOp { op: UnaryOperator::Plus, expr: inner } = expr
+    {
         expr = inner;
     }
     let Parts { kind, args: operands, negated, position } = decompose(expr)?;
@@ -43,7 +46,8 @@ fn convert(mut expr: &sql::Expr, depth: usize) -> Result<Expr> {
         args.push(Expr { kind: ExprKind::Literal(Literal::Null), args: Vec::new(), position });
     }
     if matches!(expr, sql::Expr::ILike { .. }) {
-        let lower = |arg| Expr { kind: ExprKind::Call("LCASE".to_owned()), args: vec![arg], position };
+        let lower =
+            |arg| Expr { kind: ExprKind::Call("LCASE".to_owned()), args: vec![arg], position };
         args = args.into_iter().map(lower).collect();
     }
     let mut converted = Expr { kind, args, position };
@@ -56,21 +60,28 @@ fn convert(mut expr: &sql::Expr, depth: usize) -> Result<Expr> {
     Ok(converted)
 }
 
-/// Corrects the precedence of IS DISTINCT FROM. `sqlparser` reads `a IS DISTINCT FROM b AND c` as `a IS DISTINCT FROM (b AND c)`; this
-/// rewrites it to `(a IS DISTINCT FROM b) AND c`.
+/// Corrects the precedence of IS DISTINCT FROM. `sqlparser` reads `a IS DISTINCT FROM b AND c` as
+/// `a IS DISTINCT FROM (b AND c)`; this rewrites it to `(a IS DISTINCT FROM b) AND c`.
 fn distinct(mut compared: Expr, original: &sql::Expr, negated: bool) -> Expr {
-    let (sql::Expr::IsDistinctFrom(_, original) | sql::Expr::IsNotDistinctFrom(_, original)) = original
+    let (sql::Expr::IsDistinctFrom(_, original) | sql::Expr::IsNotDistinctFrom(_, original)) =
+        original
     else {
         return compared;
     };
     let mut right = compared.args.pop().expect("two operands");
     let (mut first, mut original) = (&mut right, &**original);
-    while let sql::Expr::BinaryOp { op: op @ (BinaryOperator::And | BinaryOperator::Or), .. } = original {
+    while let sql::Expr::BinaryOp { op: op @ (BinaryOperator::And | BinaryOperator::Or), .. } =
+        original
+    {
         (first, original) = (&mut first.args[0], chain(original, op)[0]);
     }
     compared.args.push(first.clone());
     let position = compared.position;
-    *first = if negated { Expr { kind: ExprKind::Not, args: vec![compared], position } } else { compared };
+    *first = if negated {
+        Expr { kind: ExprKind::Not, args: vec![compared], position }
+    } else {
+        compared
+    };
     right
 }
 
@@ -90,7 +101,10 @@ fn chain<'a>(mut expr: &'a sql::Expr, operator: &BinaryOperator) -> Vec<&'a sql:
 
 fn decompose(expr: &sql::Expr) -> Result<Parts<'_>> {
     let column = |source: Option<&Ident>, name: &Ident| {
-        let kind = ExprKind::Column { source: source.map(|it| it.value.clone()), name: name.value.clone() };
+        let kind = ExprKind::Column {
+            source: source.map(|it| it.value.clone()),
+            name: name.value.clone(),
+        };
         Parts {
             position: Some(position(source.map_or(name.span, |it| it.span.union(&name.span)))),
             ..parts(kind, [])
@@ -100,7 +114,9 @@ fn decompose(expr: &sql::Expr) -> Result<Parts<'_>> {
     let distinct = ExprKind::Compare(Comparison::Distinct);
     Ok(match expr {
         sql::Expr::Identifier(name) => column(None, name),
-        sql::Expr::CompoundIdentifier(names) if names.len() == 2 => column(Some(&names[0]), &names[1]),
+        sql::Expr::CompoundIdentifier(names) if names.len() == 2 => {
+            column(Some(&names[0]), &names[1])
+        }
         sql::Expr::Value(value) => {
             let position = position(value.span);
             let literal = literal(&value.value).map_err(|error| error.or_at(position))?;
@@ -109,13 +125,19 @@ fn decompose(expr: &sql::Expr) -> Result<Parts<'_>> {
         sql::Expr::Prefixed { prefix, value } => extension(prefix, value)?,
         sql::Expr::UnaryOp { op: UnaryOperator::Not, expr } => parts(ExprKind::Not, [&**expr]),
         sql::Expr::UnaryOp { expr, .. } => parts(ExprKind::Negate, [&**expr]),
-        sql::Expr::BinaryOp { op: op @ BinaryOperator::And, .. } => parts(ExprKind::And, chain(expr, op)),
-        sql::Expr::BinaryOp { op: op @ BinaryOperator::Or, .. } => parts(ExprKind::Or, chain(expr, op)),
+        sql::Expr::BinaryOp { op: op @ BinaryOperator::And, .. } => {
+            parts(ExprKind::And, chain(expr, op))
+        }
+        sql::Expr::BinaryOp { op: op @ BinaryOperator::Or, .. } => {
+            parts(ExprKind::Or, chain(expr, op))
+        }
         sql::Expr::BinaryOp { left, op, right } => parts(operator(op)?, [&**left, right]),
         sql::Expr::IsNull(value) => parts(ExprKind::IsNull, [&**value]),
         sql::Expr::IsNotNull(value) => negated_if(true, parts(ExprKind::IsNull, [&**value])),
         sql::Expr::IsDistinctFrom(left, right) => parts(distinct, [&**left, right]),
-        sql::Expr::IsNotDistinctFrom(left, right) => negated_if(true, parts(distinct, [&**left, right])),
+        sql::Expr::IsNotDistinctFrom(left, right) => {
+            negated_if(true, parts(distinct, [&**left, right]))
+        }
         sql::Expr::Between { expr, negated, low, high } => {
             negated_if(*negated, parts(ExprKind::Between, [&**expr, low, high]))
         }
@@ -128,9 +150,13 @@ fn decompose(expr: &sql::Expr) -> Result<Parts<'_>> {
                 sql::Value::SingleQuotedString(text) => text.parse::<char>().ok(),
                 _ => None,
             });
-            let escape =
-                escape.map(|it| it.ok_or_else(|| Error::new("ESCAPE takes one character in single quotes.")));
-            negated_if(*negated, parts(ExprKind::Like { escape: escape.transpose()? }, [&**expr, pattern]))
+            let escape = escape.map(|it| {
+                it.ok_or_else(|| Error::new("ESCAPE takes one character in single quotes."))
+            });
+            negated_if(
+                *negated,
+                parts(ExprKind::Like { escape: escape.transpose()? }, [&**expr, pattern]),
+            )
         }
         sql::Expr::Case { case_token, operand, conditions, else_result, .. } => {
             let branches = conditions.iter().flat_map(|when| [&when.condition, &when.result]);
@@ -147,7 +173,9 @@ fn unsupported() -> Error {
 }
 
 fn extension<'a>(prefix: &Ident, value: &'a sql::Expr) -> Result<Parts<'a>> {
-    let (Some(form), sql::Expr::Tuple(args)) = (prefix.quote_style, value) else { return Err(unsupported()) };
+    let (Some(form), sql::Expr::Tuple(args)) = (prefix.quote_style, value) else {
+        return Err(unsupported());
+    };
     let name = |expr: &sql::Expr| {
         if let sql::Expr::Identifier(name) = expr { Some(name.value.clone()) } else { None }
     };
@@ -155,11 +183,13 @@ fn extension<'a>(prefix: &Ident, value: &'a sql::Expr) -> Result<Parts<'a>> {
         form::CALL => parts(ExprKind::Call(prefix.value.clone()), args),
         form::FIELD => parts(ExprKind::Field(prefix.value.clone()), args),
         form::SUBSCRIPT => parts(ExprKind::Subscript, args),
-        form::CAST => {
-            parts(ExprKind::Cast(serde_json::from_str(&prefix.value).map_err(|_| unsupported())?), args)
-        }
+        form::CAST => parts(
+            ExprKind::Cast(serde_json::from_str(&prefix.value).map_err(|_| unsupported())?),
+            args,
+        ),
         form::INTERVAL => {
-            let (months, milliseconds) = serde_json::from_str(&prefix.value).map_err(|_| unsupported())?;
+            let (months, milliseconds) =
+                serde_json::from_str(&prefix.value).map_err(|_| unsupported())?;
             parts(ExprKind::Interval { months, milliseconds }, args)
         }
         form::CASE => parts(ExprKind::Case { has_operand: false }, args),
@@ -196,8 +226,8 @@ fn operator(operator: &BinaryOperator) -> Result<ExprKind> {
     })
 }
 
-/// Converts a literal. A number with an exponent is a DOUBLE, one with a decimal point is a DECIMAL, and any other is an INT or, if it is
-/// too large, a BIGINT.
+/// Converts a literal. A number with an exponent is a DOUBLE, one with a decimal point is a
+/// DECIMAL, and any other is an INT or, if it is too large, a BIGINT.
 fn literal(value: &sql::Value) -> Result<Literal> {
     match value {
         sql::Value::Boolean(value) => Ok(Literal::Boolean(*value)),
@@ -211,7 +241,9 @@ fn literal(value: &sql::Value) -> Result<Literal> {
                 .map(Literal::Double)
                 .ok_or_else(|| Error::new(format!("{digits} is outside the range of DOUBLE.")))
         }
-        sql::Value::Number(digits, _) if digits.contains('.') => Ok(Literal::Decimal(digits.clone())),
+        sql::Value::Number(digits, _) if digits.contains('.') => {
+            Ok(Literal::Decimal(digits.clone()))
+        }
         sql::Value::Number(digits, _) => (digits.parse().map(Literal::Integer))
             .or_else(|_| digits.parse().map(Literal::BigInt))
             .map_err(|_| {

@@ -1,4 +1,5 @@
-//! Helpers that parse keywords, identifiers and literals from a `sqlparser` token stream, and build the syntax errors for them.
+//! Helpers that parse keywords, identifiers and literals from a `sqlparser` token stream, and build
+//! the syntax errors for them.
 
 use sqlparser::parser::{Parser, ParserError};
 use sqlparser::tokenizer::{Span, Token};
@@ -27,9 +28,16 @@ pub(super) struct Cursor<'p, 'd> {
 }
 
 pub(super) fn position(span: Span) -> Position {
-    let length =
-        if span.end.line == span.start.line { span.end.column.saturating_sub(span.start.column) } else { 1 };
-    Position { line: span.start.line as u32, column: span.start.column as u32, length: length as u32 }
+    let length = if span.end.line == span.start.line {
+        span.end.column.saturating_sub(span.start.column)
+    } else {
+        1
+    };
+    Position {
+        line: span.start.line as u32,
+        column: span.start.column as u32,
+        length: length as u32,
+    }
 }
 
 /// Converts an error to `sqlparser`'s error type, with the position appended to the message.
@@ -66,7 +74,9 @@ impl Cursor<'_, '_> {
     /// Whether the next tokens are these words, which are separated by spaces.
     pub fn is(&self, words: &str) -> bool {
         let mut words = words.split(' ').enumerate();
-        words.all(|(ahead, word)| self.word(ahead).is_some_and(|found| found.eq_ignore_ascii_case(word)))
+        words.all(|(ahead, word)| {
+            self.word(ahead).is_some_and(|found| found.eq_ignore_ascii_case(word))
+        })
     }
 
     pub fn take(&mut self, words: &str) -> bool {
@@ -79,14 +89,17 @@ impl Cursor<'_, '_> {
         words.split(' ').try_for_each(|word| self.choose(&[(word, ())]))
     }
 
-    /// Consumes the first keyword phrase of `choices` that matches the next tokens, and returns its value.
+    /// Consumes the first keyword phrase of `choices` that matches the next tokens, and returns its
+    /// value.
     pub fn choose<T: Copy>(&mut self, choices: &[(&str, T)]) -> Result<T> {
         if let Some((_, choice)) = choices.iter().find(|(words, _)| self.take(words)) {
             return Ok(*choice);
         }
         let words: Vec<&str> = choices.iter().map(|(words, _)| *words).collect();
         let what = match words.split_last() {
-            Some((last, others)) if !others.is_empty() => format!("{} or {last}", others.join(", ")),
+            Some((last, others)) if !others.is_empty() => {
+                format!("{} or {last}", others.join(", "))
+            }
             _ => words.concat(),
         };
         Err(self.expected_among(&what, &words))
@@ -104,19 +117,22 @@ impl Cursor<'_, '_> {
         self.expected_among(what, KEYWORDS)
     }
 
-    /// Builds a syntax error that suggests one of `words` for the next token or the previous one, because a misspelled keyword is often
-    /// parsed as an alias.
+    /// Builds a syntax error that suggests one of `words` for the next token or the previous one,
+    /// because a misspelled keyword is often parsed as an alias.
     pub fn expected_among(&self, what: &str, words: &[&str]) -> Error {
         let hint = |token: &Token| match token {
             Token::Word(word) if word.quote_style.is_none() && word.value.len() > 2 => {
-                let is_keyword = KEYWORDS.iter().any(|keyword| keyword.eq_ignore_ascii_case(&word.value));
+                let is_keyword =
+                    KEYWORDS.iter().any(|keyword| keyword.eq_ignore_ascii_case(&word.value));
                 Some(suggestion(&word.value, words.iter().copied()))
                     .filter(|it| !is_keyword && !it.is_empty())
             }
             _ => None,
         };
         let (next, previous) = (self.peek(0), self.parser.get_current_token());
-        if let (None, Some(hint), true) = (hint(next), hint(&previous.token), self.parser.index() > 0) {
+        if let (None, Some(hint), true) =
+            (hint(next), hint(&previous.token), self.parser.index() > 0)
+        {
             return Error::at(
                 position(previous.span),
                 format!("Expected {what} after {}.{hint}", previous.token),
@@ -136,13 +152,15 @@ impl Cursor<'_, '_> {
     }
 
     pub fn is_reserved(&self) -> bool {
-        self.word(0).is_some_and(|word| RESERVED.iter().any(|reserved| reserved.eq_ignore_ascii_case(word)))
+        self.word(0)
+            .is_some_and(|word| RESERVED.iter().any(|reserved| reserved.eq_ignore_ascii_case(word)))
     }
 
     pub fn name(&mut self) -> Result<Name> {
         if let Some(word) = self.word(0).filter(|_| self.is_reserved()).map(str::to_uppercase) {
             let message = format!(
-                "Expected a name, found the keyword {word}. As a name it needs backquotes: `{word}`."
+                "Expected a name, found the keyword {word}. As a name it needs backquotes: \
+                 `{word}`."
             );
             return Err(Error::at(self.position(), message));
         }
@@ -154,8 +172,8 @@ impl Cursor<'_, '_> {
         let text = match self.peek(0) {
             Token::Word(word) if word.quote_style.is_none() => word.value.to_uppercase(),
             Token::Word(word) if !word.value.is_empty() => word.value.clone(),
-            // Join a number and a directly adjacent word into one identifier, because the tokenizer splits a name that begins with
-            // digits.
+            // Join a number and a directly adjacent word into one identifier, because the tokenizer
+            // splits a name that begins with digits.
             Token::Number(..)
                 if self.word(1).is_some()
                     && self.parser.peek_nth_token_ref(1).span.start == self.span().end =>
@@ -178,7 +196,8 @@ impl Cursor<'_, '_> {
         Ok(text)
     }
 
-    /// Parses a name, such as a topic name, exactly as written: either quoted text, or the adjacent tokens up to the next space.
+    /// Parses a name, such as a topic name, exactly as written: either quoted text, or the adjacent
+    /// tokens up to the next space.
     pub fn spelling(&mut self, what: &str) -> Result<String> {
         let (mut text, mut end) = (String::new(), self.span().start);
         loop {
@@ -201,8 +220,10 @@ impl Cursor<'_, '_> {
     }
 
     pub fn number<T: std::str::FromStr>(&mut self) -> Result<T> {
-        let number = if let Token::Number(digits, _) = self.peek(0) { digits.parse().ok() } else { None };
-        let number = number.ok_or_else(|| self.expected_among("a whole number within range", &[]))?;
+        let number =
+            if let Token::Number(digits, _) = self.peek(0) { digits.parse().ok() } else { None };
+        let number =
+            number.ok_or_else(|| self.expected_among("a whole number within range", &[]))?;
         self.advance();
         Ok(number)
     }
@@ -212,8 +233,9 @@ impl Cursor<'_, '_> {
         const UNITS: [&str; 5] = ["MILLISECONDS", "SECONDS", "MINUTES", "HOURS", "DAYS"];
         let (position, count) = (self.position(), self.number::<i64>()?);
         let unit = self.word(0).and_then(temporal::unit_ms);
-        let unit =
-            unit.ok_or_else(|| self.expected_among("MILLISECONDS, SECONDS, MINUTES, HOURS or DAYS", &UNITS))?;
+        let unit = unit.ok_or_else(|| {
+            self.expected_among("MILLISECONDS, SECONDS, MINUTES, HOURS or DAYS", &UNITS)
+        })?;
         self.advance();
         let duration = count.checked_mul(unit).filter(|ms| *ms <= MAX_DURATION_MS);
         duration.ok_or_else(|| Error::at(position, "A duration can be at most 365000 DAYS."))
@@ -222,9 +244,10 @@ impl Cursor<'_, '_> {
     pub fn literal(&mut self) -> Result<Literal> {
         match self.expr()? {
             Expr { kind: ExprKind::Literal(literal), .. } => Ok(literal),
-            other => {
-                Err(Error::at(other.position, "Expected a number, TRUE, FALSE or a text in single quotes."))
-            }
+            other => Err(Error::at(
+                other.position,
+                "Expected a number, TRUE, FALSE or a text in single quotes.",
+            )),
         }
     }
 
@@ -238,9 +261,17 @@ impl Cursor<'_, '_> {
     }
 
     /// Parses a possibly empty comma-separated list, and then the closing token `end`.
-    pub fn list_until<T>(&mut self, end: &Token, item: impl FnMut(&mut Self) -> Result<T>) -> Result<Vec<T>> {
+    pub fn list_until<T>(
+        &mut self,
+        end: &Token,
+        item: impl FnMut(&mut Self) -> Result<T>,
+    ) -> Result<Vec<T>> {
         let items = if self.peek(0) == end { Vec::new() } else { self.list(item)? };
-        if self.take_token(end) { Ok(items) } else { Err(self.expected(&format!("',' or '{end}'"))) }
+        if self.take_token(end) {
+            Ok(items)
+        } else {
+            Err(self.expected(&format!("',' or '{end}'")))
+        }
     }
 
     pub fn parenthesized<T>(&mut self, item: impl FnMut(&mut Self) -> Result<T>) -> Result<Vec<T>> {
@@ -253,12 +284,14 @@ impl Cursor<'_, '_> {
         convert::expr(self.subexpr(0)?).map_err(|error| error.or_at(start))
     }
 
-    /// Parses an expression with `sqlparser`, consuming only operators that bind tighter than `precedence`.
+    /// Parses an expression with `sqlparser`, consuming only operators that bind tighter than
+    /// `precedence`.
     pub fn subexpr(&mut self, precedence: u8) -> Result<sqlparser::ast::Expr> {
         self.parser.parse_subexpr(precedence).map_err(|error| self.error(error))
     }
 
-    /// Converts an error of `sqlparser`. Its text is parsed, because it has neither a code nor a field for the position.
+    /// Converts an error of `sqlparser`. Its text is parsed, because it has neither a code nor a
+    /// field for the position.
     pub fn error(&self, error: ParserError) -> Error {
         let (ParserError::ParserError(text) | ParserError::TokenizerError(text)) = error else {
             let message = format!("Expressions can be nested at most {MAX_NESTING} levels deep.");
@@ -269,7 +302,8 @@ impl Cursor<'_, '_> {
             .split_once(", Column: ")
             .and_then(|(line, column)| line.parse().ok().zip(column.parse().ok()));
         let spans = (0..=self.parser.index()).rev().map(|index| self.parser.token_at(index).span);
-        let span = spans.into_iter().find(|span| Some((span.start.line, span.start.column)) == place);
+        let span =
+            spans.into_iter().find(|span| Some((span.start.line, span.start.column)) == place);
         let message = match message.strip_prefix("Expected: ") {
             Some(rest) => format!(
                 "Expected {}.",

@@ -1,7 +1,8 @@
-//! The SQL dialect for the parser. It defines the supported operators, and parses expressions that standard SQL lacks (`->`, lambdas,
-//! constructors, nested types).
+//! The SQL dialect for the parser. It defines the supported operators, and parses expressions that
+//! standard SQL lacks (`->`, lambdas, constructors, nested types).
 //!
-//! The dialect parses every expression operand itself, so that `sqlparser` never backtracks, which can take exponential time.
+//! The dialect parses every expression operand itself, so that `sqlparser` never backtracks, which
+//! can take exponential time.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,24 +27,25 @@ pub(super) struct StreamDialect {
     pub types: Arc<BTreeMap<String, Type>>,
 }
 
-/// Tags for the SQL constructs that [`Expr`] has no variant for. Each such construct is stored as a tuple expression with a text prefix,
-/// and the prefix's quote character holds the tag.
+/// Tags for the SQL constructs that [`Expr`] has no variant for. Each such construct is stored as a
+/// tuple expression with a text prefix, and the prefix's quote character holds the tag.
 pub(super) mod form {
-    /// The tag that identifies a function call in the syntax tree. The call is stored as a tuple expression with a text prefix, which
-    /// holds the function name.
+    /// The tag that identifies a function call in the syntax tree. The call is stored as a tuple
+    /// expression with a text prefix, which holds the function name.
     pub const CALL: char = '(';
-    /// The tag that identifies a struct field access in the syntax tree. The access is stored as a tuple expression with a text prefix,
-    /// which holds the field name.
+    /// The tag that identifies a struct field access in the syntax tree. The access is stored as a
+    /// tuple expression with a text prefix, which holds the field name.
     pub const FIELD: char = '>';
     pub const SUBSCRIPT: char = '[';
-    /// The tag that identifies a CAST in the syntax tree. The cast is stored as a tuple expression with a text prefix, which holds the
-    /// target type as JSON.
+    /// The tag that identifies a CAST in the syntax tree. The cast is stored as a tuple expression
+    /// with a text prefix, which holds the target type as JSON.
     pub const CAST: char = ':';
-    /// The tag that identifies an INTERVAL literal in the syntax tree. The literal is stored as a tuple expression with a text prefix,
-    /// which holds the interval's months and milliseconds as JSON.
+    /// The tag that identifies an INTERVAL literal in the syntax tree. The literal is stored as a
+    /// tuple expression with a text prefix, which holds the interval's months and milliseconds as
+    /// JSON.
     pub const INTERVAL: char = 'i';
-    /// The tag that identifies a CASE expression in the parser's intermediate tree. Its arguments are the WHEN, THEN and ELSE
-    /// expressions.
+    /// The tag that identifies a CASE expression in the parser's intermediate tree. Its arguments
+    /// are the WHEN, THEN and ELSE expressions.
     pub const CASE: char = '?';
     pub const ARRAY: char = 'a';
     /// Marks a MAP constructor, whose arguments alternate between keys and values.
@@ -64,7 +66,9 @@ pub(super) fn precedence(token: &Token) -> Option<Precedence> {
     Some(match token {
         Token::Mul | Token::Div | Token::Mod => Precedence::MulDivModOp,
         Token::Plus | Token::Minus | Token::StringConcat => Precedence::PlusMinus,
-        Token::Eq | Token::Neq | Token::Lt | Token::LtEq | Token::Gt | Token::GtEq => Precedence::Eq,
+        Token::Eq | Token::Neq | Token::Lt | Token::LtEq | Token::Gt | Token::GtEq => {
+            Precedence::Eq
+        }
         Token::Word(word) => match word.keyword {
             Keyword::BETWEEN | Keyword::IN => Precedence::Between,
             Keyword::LIKE | Keyword::ILIKE => Precedence::Like,
@@ -90,13 +94,19 @@ impl Dialect for StreamDialect {
         Some(Cursor { parser, dialect: self }.operand().map_err(to_parser_error))
     }
 
-    fn parse_infix(&self, parser: &mut Parser, _: &Expr, _: u8) -> Option<Result<Expr, ParserError>> {
+    fn parse_infix(
+        &self,
+        parser: &mut Parser,
+        _: &Expr,
+        _: u8,
+    ) -> Option<Result<Expr, ParserError>> {
         Cursor { parser, dialect: self }.check_predicate().map_err(to_parser_error).err().map(Err)
     }
 
     fn get_next_precedence(&self, parser: &Parser) -> Option<Result<u8, ParserError>> {
-        let is_not =
-            matches!(&parser.peek_token_ref().token, Token::Word(word) if word.keyword == Keyword::NOT);
+        let is_not = matches!(
+            &parser.peek_token_ref().token, Token::Word(word) if word.keyword == Keyword::NOT
+        );
         let found = precedence(&parser.peek_nth_token_ref(usize::from(is_not)).token)
             .filter(|found| !is_not || matches!(found, Precedence::Between | Precedence::Like));
         Some(Ok(found.map_or(0, |found| self.prec_value(found))))
@@ -104,23 +114,31 @@ impl Dialect for StreamDialect {
 }
 
 impl Cursor<'_, '_> {
-    /// Rejects IS and IN syntax that `sqlparser` accepts but this dialect does not. A subquery after IN is rejected here, before
-    /// `sqlparser` tries to parse it.
+    /// Rejects IS and IN syntax that `sqlparser` accepts but this dialect does not. A subquery
+    /// after IN is rejected here, before `sqlparser` tries to parse it.
     fn check_predicate(&mut self) -> Result<()> {
         let forms = ["IS NULL", "IS NOT NULL", "IS DISTINCT FROM", "IS NOT DISTINCT FROM"];
         if self.is("IS") && !forms.iter().any(|form| self.is(form)) {
             self.advance();
-            return Err(self.expected_among("[NOT] NULL or [NOT] DISTINCT FROM", &["NULL", "DISTINCT"]));
+            return Err(
+                self.expected_among("[NOT] NULL or [NOT] DISTINCT FROM", &["NULL", "DISTINCT"])
+            );
         }
         if self.is("IN") || self.is("NOT IN") {
             let list = 1 + usize::from(self.is("NOT"));
-            let first =
-                (list..list + MAX_NESTING).find(|ahead| *self.peek(*ahead) != Token::LParen).unwrap_or(list);
-            let starts =
-                ["SELECT", "WITH", "VALUES", "VALUE", "TABLE", "FROM", "INSERT", "UPDATE", "DELETE", "MERGE"];
-            let is_query =
-                self.word(first).is_some_and(|word| starts.iter().any(|it| it.eq_ignore_ascii_case(word)));
-            if first == list || is_query && !matches!(self.peek(first + 1), Token::Comma | Token::RParen) {
+            let first = (list..list + MAX_NESTING)
+                .find(|ahead| *self.peek(*ahead) != Token::LParen)
+                .unwrap_or(list);
+            let starts = [
+                "SELECT", "WITH", "VALUES", "VALUE", "TABLE", "FROM", "INSERT", "UPDATE", "DELETE",
+                "MERGE",
+            ];
+            let is_query = self
+                .word(first)
+                .is_some_and(|word| starts.iter().any(|it| it.eq_ignore_ascii_case(word)));
+            if first == list
+                || is_query && !matches!(self.peek(first + 1), Token::Comma | Token::RParen)
+            {
                 (0..first).for_each(|_| self.advance());
                 return Err(if is_query {
                     self.unsupported(SUBQUERY)
@@ -146,7 +164,10 @@ impl Cursor<'_, '_> {
             } else if self.take_token(&Token::DoubleColon) {
                 expr = cast_to(&self.data_type()?, span, expr);
             } else if *self.peek(0) == Token::Period {
-                return Err(Error::at(self.position(), "Use -> and not '.' for the field of a struct."));
+                return Err(Error::at(
+                    self.position(),
+                    "Use -> and not '.' for the field of a struct.",
+                ));
             } else if *self.peek(0) == Token::DoubleEq {
                 return Err(Error::at(self.position(), "Use = and not == to compare."));
             } else {
@@ -159,7 +180,9 @@ impl Cursor<'_, '_> {
         let span = self.span();
         let sign = usize::from(*self.peek(0) == Token::Minus);
         let value = match self.peek(sign) {
-            Token::Number(digits, _) => Value::Number(format!("{}{digits}", "-".repeat(sign)), false),
+            Token::Number(digits, _) => {
+                Value::Number(format!("{}{digits}", "-".repeat(sign)), false)
+            }
             Token::SingleQuotedString(text) if sign == 0 => Value::SingleQuotedString(text.clone()),
             _ if self.is("TRUE") || self.is("FALSE") => Value::Boolean(self.is("TRUE")),
             _ if self.is("NULL") => Value::Null,
@@ -192,11 +215,17 @@ impl Cursor<'_, '_> {
             Err(self.unsupported(SUBQUERY))
         } else if let Some(literal) = self.typed_literal()? {
             Ok(literal)
-        } else if !matches!(self.peek(0), Token::Word(_)) || self.is_reserved() && !self.is("CAST") {
+        } else if !matches!(self.peek(0), Token::Word(_)) || self.is_reserved() && !self.is("CAST")
+        {
             Err(self.expected_among("an expression", &[]))
         } else if self.is("ARRAY") && *self.peek(1) == Token::LBracket {
             (0..2).for_each(|_| self.advance());
-            Ok(node(form::ARRAY, "", span, self.list_until(&Token::RBracket, |cursor| cursor.subexpr(0))?))
+            Ok(node(
+                form::ARRAY,
+                "",
+                span,
+                self.list_until(&Token::RBracket, |cursor| cursor.subexpr(0))?,
+            ))
         } else if *self.peek(1) == Token::LParen {
             self.call()
         } else {
@@ -267,7 +296,8 @@ impl Cursor<'_, '_> {
     fn argument(&mut self) -> Result<Expr> {
         const MAX_PARAMETER_TOKENS: usize = 8;
         let span = self.span();
-        let is_parameter = |ahead: &usize| matches!(self.peek(*ahead), Token::Word(_) | Token::Comma);
+        let is_parameter =
+            |ahead: &usize| matches!(self.peek(*ahead), Token::Word(_) | Token::Comma);
         let closing = (1..MAX_PARAMETER_TOKENS).find(|ahead| !is_parameter(ahead)).unwrap_or(0);
         let parameters = if *self.peek(1) == Token::RArrow {
             vec![self.identifier()?]

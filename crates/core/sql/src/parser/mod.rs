@@ -1,7 +1,8 @@
 //! Parses SQL text into [`Statement`]s.
 //!
-//! The `sqlparser` crate tokenizes the text and parses expressions. The module `dialect` adapts its syntax, and `convert` maps its
-//! expressions to this crate's syntax tree. Statements, queries and types are parsed here, directly from the tokens.
+//! The `sqlparser` crate tokenizes the text and parses expressions. The module `dialect` adapts its
+//! syntax, and `convert` maps its expressions to this crate's syntax tree. Statements, queries and
+//! types are parsed here, directly from the tokens.
 
 mod convert;
 mod cursor;
@@ -41,7 +42,8 @@ pub const KEYWORDS: &[&str] = &[
     "WINDOWEND", "WINDOWSTART", "WITH", "WITHIN",
 ];
 
-/// Parses one statement, with or without its semicolon. `catalog` resolves the custom types defined by CREATE TYPE.
+/// Parses one statement, with or without its semicolon. `catalog` resolves the custom types defined
+/// by CREATE TYPE.
 pub fn parse(text: &str, catalog: &Catalog) -> Result<Statement> {
     parse_with(text, catalog, |cursor| cursor.statement())
 }
@@ -63,8 +65,9 @@ fn parse_with<T>(
     }
     let dialect = StreamDialect { types: catalog.shared_types() };
     let tokens = tokenize(&dialect, text)?;
-    let mut parser =
-        Parser::new(&dialect).with_recursion_limit(MAX_NESTING + 1).with_tokens_with_locations(tokens);
+    let mut parser = Parser::new(&dialect)
+        .with_recursion_limit(MAX_NESTING + 1)
+        .with_tokens_with_locations(tokens);
     let mut cursor = Cursor { parser: &mut parser, dialect: &dialect };
     let parsed = parse(&mut cursor)?;
     cursor.take_token(&Token::SemiColon);
@@ -74,22 +77,28 @@ fn parse_with<T>(
     Ok(parsed)
 }
 
-/// Splits SQL text into tokens, dropping whitespace and comments. Appends an EOF token with a position in the text.
+/// Splits SQL text into tokens, dropping whitespace and comments. Appends an EOF token with a
+/// position in the text.
 fn tokenize(dialect: &StreamDialect, text: &str) -> Result<Vec<TokenWithSpan>> {
     let found = Tokenizer::new(dialect, text).tokenize_with_location().map_err(|error| {
-        let position =
-            Position { line: error.location.line as u32, column: error.location.column as u32, length: 1 };
+        let position = Position {
+            line: error.location.line as u32,
+            column: error.location.column as u32,
+            length: 1,
+        };
         Error::at(position, format!("{}.", error.message.trim_end_matches('.')))
     })?;
     let (mut tokens, mut operators) = (Vec::new(), 0);
     for token in found.into_iter().filter(|token| !matches!(token.token, Token::Whitespace(_))) {
         operators += usize::from(is_operator(&token.token));
         if operators > MAX_OPERATORS {
-            let message =
-                format!("A statement can have at most {MAX_OPERATORS} operators. Use IN for a long list.");
+            let message = format!(
+                "A statement can have at most {MAX_OPERATORS} operators. Use IN for a long list."
+            );
             return Err(Error::at(cursor::position(token.span), message));
         }
-        // Split `>>` into two `>` tokens: it closes two nested types, and the language has no shift operator.
+        // Split `>>` into two `>` tokens: it closes two nested types, and the language has no shift
+        // operator.
         if token.token == Token::ShiftRight {
             tokens.extend([0, 1].map(|_| TokenWithSpan::new(Token::Gt, token.span)));
         } else {
@@ -102,8 +111,8 @@ fn tokenize(dialect: &StreamDialect, text: &str) -> Result<Vec<TokenWithSpan>> {
     Ok(tokens)
 }
 
-/// Whether a token counts against the operator limit. An operator can deepen the syntax tree without parser recursion, but dropping
-/// that tree does recurse.
+/// Whether a token counts against the operator limit. An operator can deepen the syntax tree
+/// without parser recursion, but dropping that tree does recurse.
 fn is_operator(token: &Token) -> bool {
     match token {
         Token::Word(word) => word.keyword == Keyword::NOT || dialect::precedence(token).is_some(),

@@ -5,8 +5,8 @@ use sqlparser::tokenizer::Token;
 use super::cursor::Cursor;
 use super::subquery::{self, Enclosing};
 use crate::ast::{
-    Direction, Emit, Expr, Join, JoinCondition, JoinKind, Name, Query, Relation, SelectItem, Window,
-    WindowShape, Within,
+    Direction, Emit, Expr, Join, JoinCondition, JoinKind, Name, Query, Relation, SelectItem,
+    Window, WindowShape, Within,
 };
 use crate::error::{Error, Result};
 use crate::limits::{MAX_SOURCES, MAX_WINDOWS_PER_RECORD};
@@ -69,8 +69,9 @@ impl Cursor<'_, '_> {
             group_by: self.clause("GROUP BY", Self::keys)?.unwrap_or_default(),
             partition_by: self.clause("PARTITION BY", Self::keys)?.unwrap_or_default(),
             having: self.clause("HAVING", Self::expr)?,
-            emit: self
-                .clause("EMIT", |it| it.choose(&[("CHANGES", Emit::Changes), ("FINAL", Emit::Final)]))?,
+            emit: self.clause("EMIT", |it| {
+                it.choose(&[("CHANGES", Emit::Changes), ("FINAL", Emit::Final)])
+            })?,
             order_by: Vec::new(),
             limit: None,
             offset: 0,
@@ -116,7 +117,8 @@ impl Cursor<'_, '_> {
     }
 
     fn alias(&mut self) -> Result<Option<Name>> {
-        // Words such as ORDER and UNION are not reserved, so the next word determines whether they are an alias or start a clause.
+        // Words such as ORDER and UNION are not reserved, so the next word determines whether they
+        // are an alias or start a clause.
         const PHRASES: [&str; 8] = [
             "PARTITION BY",
             "ORDER BY",
@@ -140,7 +142,8 @@ impl Cursor<'_, '_> {
 
     fn relation(&mut self, enclosing: &Enclosing) -> Result<Relation> {
         if *self.peek(0) == Token::LParen {
-            let relation = subquery::relation("SUBQUERY", self.position(), vec![self.subquery(enclosing)?]);
+            let relation =
+                subquery::relation("SUBQUERY", self.position(), vec![self.subquery(enclosing)?]);
             return Ok(Relation { alias: self.alias()?, ..relation });
         }
         if self.is_reserved() {
@@ -150,8 +153,11 @@ impl Cursor<'_, '_> {
         let spelling = self.spelling("the name of a stream, a table or a topic")?;
         position.length = position.length.max(spelling.chars().count() as u32);
         let text = if is_bare { spelling.to_uppercase() } else { spelling.clone() };
-        let subquery =
-            enclosing.named.iter().rfind(|it| it.name.text == text).and_then(|it| it.subquery.clone());
+        let subquery = enclosing
+            .named
+            .iter()
+            .rfind(|it| it.name.text == text)
+            .and_then(|it| it.subquery.clone());
         Ok(Relation { name: Name { text, position }, spelling, subquery, alias: self.alias()? })
     }
 
@@ -196,7 +202,8 @@ impl Cursor<'_, '_> {
             ));
         } else if size_ms / advance_ms > MAX_WINDOWS_PER_RECORD {
             let message = format!(
-                "Each record would be in more than {MAX_WINDOWS_PER_RECORD} windows. Advance by more."
+                "Each record would be in more than {MAX_WINDOWS_PER_RECORD} windows. Advance by \
+                 more."
             );
             return Err(Error::at(position, message));
         }
@@ -215,16 +222,17 @@ impl Cursor<'_, '_> {
             return Err(self.unsupported("GROUPING SETS"));
         }
         let (start, mut depth) = (self.parser.index(), 0);
-        let is_tuple = (start..).map(|index| &self.parser.token_at(index).token).find_map(|token| {
-            match token {
-                Token::LParen | Token::LBracket => depth += 1,
-                Token::RParen | Token::RBracket => depth -= 1,
-                _ => {}
-            }
-            (depth <= 0 || *token == Token::EOF)
-                .then_some(false)
-                .or((depth == 1 && *token == Token::Comma).then_some(true))
-        });
+        let is_tuple =
+            (start..).map(|index| &self.parser.token_at(index).token).find_map(|token| {
+                match token {
+                    Token::LParen | Token::LBracket => depth += 1,
+                    Token::RParen | Token::RBracket => depth -= 1,
+                    _ => {}
+                }
+                (depth <= 0 || *token == Token::EOF)
+                    .then_some(false)
+                    .or((depth == 1 && *token == Token::Comma).then_some(true))
+            });
         if is_tuple == Some(true) { self.parenthesized(Self::expr) } else { self.list(Self::expr) }
     }
 
@@ -232,7 +240,8 @@ impl Cursor<'_, '_> {
     fn sort_key(&mut self) -> Result<(Expr, Direction)> {
         let expr = self.expr()?;
         let descending = !self.take("ASC") && self.take("DESC");
-        let nulls_first = self.clause("NULLS", |it| it.choose(&[("FIRST", true), ("LAST", false)]))?;
+        let nulls_first =
+            self.clause("NULLS", |it| it.choose(&[("FIRST", true), ("LAST", false)]))?;
         Ok((expr, Direction { descending, nulls_first: nulls_first.unwrap_or(descending) }))
     }
 }

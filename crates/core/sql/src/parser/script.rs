@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use crate::error::{Error, Result, suggestion};
 use crate::limits::MAX_STATEMENT_BYTES;
 
-/// Splits SQL text into quoted strings, comments and single other characters. Yields each piece's offset, its text, and whether it is a
-/// comment or whitespace.
+/// Splits SQL text into quoted strings, comments and single other characters. Yields each piece's
+/// offset, its text, and whether it is a comment or whitespace.
 fn pieces(text: &str) -> impl Iterator<Item = (usize, &str, bool)> {
     let mut offset = 0;
     std::iter::from_fn(move || {
@@ -16,7 +16,8 @@ fn pieces(text: &str) -> impl Iterator<Item = (usize, &str, bool)> {
         let (length, is_blank) = match first {
             '\'' | '"' | '`' => (until(1, &rest[..1]), false),
             '-' if rest.starts_with("--") => (until(2, "\n"), true),
-            // Treat an unterminated `/*` comment as statement text, so that parsing reports the error.
+            // Treat an unterminated `/*` comment as statement text, so that parsing reports the
+            // error.
             '/' if rest.starts_with("/*") => (until(2, "*/"), until(2, "*/").is_some()),
             _ => (Some(first.len_utf8()), first.is_whitespace() || first == '\u{feff}'),
         };
@@ -25,7 +26,8 @@ fn pieces(text: &str) -> impl Iterator<Item = (usize, &str, bool)> {
     })
 }
 
-/// The statements of a script, each with its semicolon and without the comments before it. The last may lack the semicolon.
+/// The statements of a script, each with its semicolon and without the comments before it. The last
+/// may lack the semicolon.
 pub fn split(script: &str) -> Vec<&str> {
     let (mut statements, mut start, mut end) = (Vec::new(), None, 0);
     for (offset, piece, _) in pieces(script).filter(|(_, _, is_blank)| !is_blank) {
@@ -42,18 +44,25 @@ pub fn split(script: &str) -> Vec<&str> {
 
 /// Whether a text ends in a semicolon outside quotes and comments.
 pub fn is_complete(text: &str) -> bool {
-    pieces(text).filter(|(_, _, is_blank)| !is_blank).last().is_some_and(|(_, piece, _)| piece == ";")
+    pieces(text)
+        .filter(|(_, _, is_blank)| !is_blank)
+        .last()
+        .is_some_and(|(_, piece, _)| piece == ";")
 }
 
-/// Replaces each `${name}` outside comments, whatever the case of the name. `$${name}` is the text `${name}`. Inside quotes an
-/// undefined variable stays as it is, because the settings of connectors use the same notation.
+/// Replaces each `${name}` outside comments, whatever the case of the name. `$${name}` is the text
+/// `${name}`. Inside quotes an undefined variable stays as it is, because the settings of
+/// connectors use the same notation.
 pub fn substitute(text: &str, variables: &BTreeMap<String, String>) -> Result<String> {
     let (mut result, mut copied) = (String::new(), 0);
     for (offset, piece, _) in pieces(text).filter(|(_, _, is_blank)| !is_blank) {
         for at in piece.match_indices('$').map(|(at, _)| offset + at) {
             let Some(rest) = text[at..].strip_prefix("${") else { continue };
-            let length = rest.find(|it: char| !it.is_alphanumeric() && it != '_').unwrap_or(rest.len());
-            let Some(name) = rest[length..].starts_with('}').then(|| &rest[..length]) else { continue };
+            let length =
+                rest.find(|it: char| !it.is_alphanumeric() && it != '_').unwrap_or(rest.len());
+            let Some(name) = rest[length..].starts_with('}').then(|| &rest[..length]) else {
+                continue;
+            };
             if text[copied..at].ends_with('$') {
                 result.push_str(&text[copied..at]);
                 copied = at + 1;
@@ -69,8 +78,9 @@ pub fn substitute(text: &str, variables: &BTreeMap<String, String>) -> Result<St
                 )));
             }
             if result.len() > MAX_STATEMENT_BYTES {
-                let message =
-                    format!("With its variables the statement has more than {MAX_STATEMENT_BYTES} bytes.");
+                let message = format!(
+                    "With its variables the statement has more than {MAX_STATEMENT_BYTES} bytes."
+                );
                 return Err(Error::new(message));
             }
         }
@@ -87,7 +97,10 @@ mod tests {
         let script = "\u{feff}-- a;\nSELECT ';''' /* ; */ `;`;;\r\n  LIST \"; \" -- end";
         assert_eq!(split(script), ["SELECT ';''' /* ; */ `;`;", "LIST \"; \""]);
         assert!(
-            is_complete("a; -- b") && !is_complete("a ';") && !is_complete("a; /* b") && !is_complete("")
+            is_complete("a; -- b")
+                && !is_complete("a ';")
+                && !is_complete("a; /* b")
+                && !is_complete("")
         );
     }
 

@@ -1,4 +1,5 @@
-//! Parses standard SQL expressions that ksqlDB lacks, such as EXTRACT and INTERVAL. Most are rewritten as function calls and casts.
+//! Parses standard SQL expressions that ksqlDB lacks, such as EXTRACT and INTERVAL. Most are
+//! rewritten as function calls and casts.
 
 use sqlparser::ast::{Expr, Value};
 use sqlparser::tokenizer::{Span, Token};
@@ -9,7 +10,8 @@ use crate::error::{Error, Result};
 use crate::types::Type;
 use crate::{cast, temporal};
 
-/// The aggregate functions that support FILTER. They must ignore NULL, because FILTER replaces excluded values with NULL.
+/// The aggregate functions that support FILTER. They must ignore NULL, because FILTER replaces
+/// excluded values with NULL.
 const FILTERABLE: &[&str] = &[
     "AVG",
     "CORRELATION",
@@ -36,7 +38,8 @@ pub(super) fn cast_to(ty: &Type, span: Span, value: Expr) -> Expr {
     node(form::CAST, serde_json::to_string(ty).expect("a type is JSON"), span, vec![value])
 }
 
-/// Parses an interval such as `1 day 12 hours` into a number of months and a number of milliseconds.
+/// Parses an interval such as `1 day 12 hours` into a number of months and a number of
+/// milliseconds.
 fn parse_interval(text: &str) -> Option<(i64, i64)> {
     let words: Vec<&str> = text.split_whitespace().collect();
     words.first()?;
@@ -75,7 +78,10 @@ impl Cursor<'_, '_> {
             written = format!("{written} {}", self.any_name()?.text);
         }
         let invalid = || {
-            Error::at(position, "An INTERVAL has whole numbers and units, as in INTERVAL '1 day 12 hours'.")
+            Error::at(
+                position,
+                "An INTERVAL has whole numbers and units, as in INTERVAL '1 day 12 hours'.",
+            )
         };
         let (months, ms) = parse_interval(&written).ok_or_else(invalid)?;
         Ok(Some(node(form::INTERVAL, format!("[{months},{ms}]"), span, Vec::new())))
@@ -90,7 +96,12 @@ impl Cursor<'_, '_> {
     }
 
     /// Builds a function call, parsing any clauses after its argument list, such as WITHIN GROUP.
-    pub(super) fn finish_call(&mut self, name: &str, span: Span, mut args: Vec<Expr>) -> Result<Expr> {
+    pub(super) fn finish_call(
+        &mut self,
+        name: &str,
+        span: Span,
+        mut args: Vec<Expr>,
+    ) -> Result<Expr> {
         if self.take("WITHIN GROUP") {
             self.expect_token(&Token::LParen)?;
             self.expect("ORDER BY")?;

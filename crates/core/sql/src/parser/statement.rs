@@ -31,7 +31,8 @@ const STATEMENTS: [(&str, Rule); 18] = [
     ("ASSERT", |it| it.assertion()),
 ];
 
-const KINDS: [(&str, SourceKind); 2] = [("STREAM", SourceKind::Stream), ("TABLE", SourceKind::Table)];
+const KINDS: [(&str, SourceKind); 2] =
+    [("STREAM", SourceKind::Stream), ("TABLE", SourceKind::Table)];
 
 const LISTINGS: [(&str, Listing); 13] = [
     ("STREAMS", Listing::Streams),
@@ -57,7 +58,8 @@ impl Cursor<'_, '_> {
         match STATEMENTS.iter().find(|(word, _)| self.take(word)) {
             Some((_, rule)) => rule(self),
             None => {
-                let words: Vec<&str> = STATEMENTS.iter().map(|(word, _)| *word).chain(["SELECT"]).collect();
+                let words: Vec<&str> =
+                    STATEMENTS.iter().map(|(word, _)| *word).chain(["SELECT"]).collect();
                 Err(self.expected_among("a statement such as SELECT, CREATE or SHOW", &words))
             }
         }
@@ -95,7 +97,10 @@ impl Cursor<'_, '_> {
         };
         let properties = self.properties()?;
         if self.is("AS") && (read_only || !columns.is_empty()) {
-            return Err(Error::at(self.position(), "AS SELECT cannot follow SOURCE or a list of columns."));
+            return Err(Error::at(
+                self.position(),
+                "AS SELECT cannot follow SOURCE or a list of columns.",
+            ));
         }
         let query = self.clause("AS", Self::query)?;
         Ok(Statement::Create(Create {
@@ -110,13 +115,15 @@ impl Cursor<'_, '_> {
         }))
     }
 
-    /// Parses the name of a stream or table. Its characters are restricted, because it becomes part of topic names.
+    /// Parses the name of a stream or table. Its characters are restricted, because it becomes part
+    /// of topic names.
     fn source_name(&mut self) -> Result<Name> {
         let name = self.name()?;
-        let is_legal = |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
+        let is_legal =
+            |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
         if !name.text.chars().all(is_legal) || name.text.len() > 128 {
-            let rule =
-                "The name of a stream or table has at most 128 ASCII letters, digits, '.', '_' and '-'.";
+            let rule = "The name of a stream or table has at most 128 ASCII letters, digits, '.', \
+                        '_' and '-'.";
             return Err(Error::at(name.position, rule));
         }
         Ok(name)
@@ -163,18 +170,25 @@ impl Cursor<'_, '_> {
         if self.is("SELECT") || !properties.is_empty() {
             return Ok(Statement::InsertSelect { target, properties, query: self.query()? });
         }
-        let columns =
-            if *self.peek(0) == Token::LParen { self.parenthesized(Self::name)? } else { Vec::new() };
+        let columns = if *self.peek(0) == Token::LParen {
+            self.parenthesized(Self::name)?
+        } else {
+            Vec::new()
+        };
         self.expect("VALUES")?;
         let values = self.parenthesized(Self::expr)?;
         if *self.peek(0) == Token::Comma {
-            return Err(Error::at(self.position(), "INSERT takes one row. Write a statement for each."));
+            return Err(Error::at(
+                self.position(),
+                "INSERT takes one row. Write a statement for each.",
+            ));
         }
         Ok(Statement::InsertValues { target, columns, values })
     }
 
     fn drop_statement(&mut self) -> Result<Statement> {
-        let what = self.choose(&["STREAM", "TABLE", "TYPE", "CONNECTOR"].map(|word| (word, word)))?;
+        let what =
+            self.choose(&["STREAM", "TABLE", "TYPE", "CONNECTOR"].map(|word| (word, word)))?;
         let (if_exists, name) = (self.take("IF EXISTS"), self.name()?);
         Ok(match KINDS.iter().find(|(word, _)| *word == what) {
             Some(&(_, kind)) => {
@@ -223,13 +237,20 @@ impl Cursor<'_, '_> {
     }
 
     fn print_statement(&mut self) -> Result<Statement> {
-        let (topic, from_beginning) = (self.spelling("the name of a topic")?, self.take("FROM BEGINNING"));
+        let (topic, from_beginning) =
+            (self.spelling("the name of a topic")?, self.take("FROM BEGINNING"));
         let position = self.position();
-        let interval = if self.take("INTERVAL") || self.take("SAMPLE") { Some(self.number()?) } else { None };
+        let interval =
+            if self.take("INTERVAL") || self.take("SAMPLE") { Some(self.number()?) } else { None };
         if interval == Some(0) {
             return Err(Error::at(position, "The interval must be at least 1."));
         }
-        Ok(Statement::Print { topic, from_beginning, interval, limit: self.clause("LIMIT", Self::number)? })
+        Ok(Statement::Print {
+            topic,
+            from_beginning,
+            interval,
+            limit: self.clause("LIMIT", Self::number)?,
+        })
     }
 
     fn query_id(&mut self) -> Result<Option<String>> {
@@ -251,10 +272,12 @@ impl Cursor<'_, '_> {
                 timeout_ms: self.clause("TIMEOUT", Self::duration)?,
             });
         }
-        let (topic, mut partitions, mut replicas) = (self.spelling("the name of a topic")?, None, None);
+        let (topic, mut partitions, mut replicas) =
+            (self.spelling("the name of a topic")?, None, None);
         for (name, value) in self.properties()? {
-            let invalid =
-                || Error::at(name.position, "ASSERT TOPIC takes the numbers PARTITIONS and REPLICAS.");
+            let invalid = || {
+                Error::at(name.position, "ASSERT TOPIC takes the numbers PARTITIONS and REPLICAS.")
+            };
             match name.text.as_str() {
                 "PARTITIONS" => partitions = Some(value.text().parse().map_err(|_| invalid())?),
                 "REPLICAS" => replicas = Some(value.text().parse().map_err(|_| invalid())?),

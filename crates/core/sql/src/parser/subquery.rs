@@ -1,4 +1,5 @@
-//! Parses WITH, UNION and subqueries in FROM. Each becomes a relation that contains the nested queries.
+//! Parses WITH, UNION and subqueries in FROM. Each becomes a relation that contains the nested
+//! queries.
 
 use sqlparser::tokenizer::Token;
 
@@ -10,7 +11,8 @@ use crate::limits::{MAX_RELATIONS, MAX_SUBQUERY_DEPTH};
 /// The WITH definitions and nesting depth that a subquery inherits from the enclosing queries.
 #[derive(Clone, Default)]
 pub(super) struct Enclosing {
-    /// The common table expressions (WITH queries) in scope. A later one shadows an earlier one with the same name.
+    /// The common table expressions (WITH queries) in scope. A later one shadows an earlier one
+    /// with the same name.
     pub named: Vec<Relation>,
     depth: usize,
 }
@@ -26,7 +28,11 @@ pub(super) fn relation(text: &str, position: Position, queries: Vec<Query>) -> R
 
 fn depth(query: &Query) -> usize {
     let own = [&query.from].into_iter().chain(query.joins.iter().map(|join| &join.relation));
-    own.filter_map(|it| it.subquery.as_deref()).flatten().map(|inner| 1 + depth(inner)).max().unwrap_or(0)
+    own.filter_map(|it| it.subquery.as_deref())
+        .flatten()
+        .map(|inner| 1 + depth(inner))
+        .max()
+        .unwrap_or(0)
 }
 
 fn union(branches: Vec<Query>, distinct: bool, position: Position) -> Query {
@@ -64,7 +70,8 @@ impl Cursor<'_, '_> {
 
     fn too_large(&self) -> Error {
         let message = format!(
-            "A statement can have at most {MAX_RELATIONS} sources and subqueries, nested {MAX_SUBQUERY_DEPTH} levels deep."
+            "A statement can have at most {MAX_RELATIONS} sources and subqueries, nested \
+             {MAX_SUBQUERY_DEPTH} levels deep."
         );
         Error::at(self.position(), message)
     }
@@ -80,12 +87,17 @@ impl Cursor<'_, '_> {
             }
             let name = self.name()?;
             self.expect("AS")?;
-            enclosing.named.push(relation(&name.text, name.position, vec![self.subquery(&enclosing)?]));
+            enclosing.named.push(relation(
+                &name.text,
+                name.position,
+                vec![self.subquery(&enclosing)?],
+            ));
             has_next = self.take_token(&Token::Comma);
         }
         let position = self.position();
         let mut branches = vec![self.select(&enclosing)?];
-        // Count the leading branches to deduplicate: a UNION without ALL removes duplicates across all branches up to its right operand.
+        // Count the leading branches to deduplicate: a UNION without ALL removes duplicates across
+        // all branches up to its right operand.
         let mut distinct_count = 0;
         while self.take("UNION") {
             if !self.take("ALL") {
@@ -107,8 +119,8 @@ impl Cursor<'_, '_> {
         let mut query =
             if branches.len() == 1 { branches.remove(0) } else { union(branches, false, position) };
         self.order_and_limit(&mut query)?;
-        // Enforce the size limits after each query: every reference to a WITH query expands it again, so the statement could double in
-        // size with each definition.
+        // Enforce the size limits after each query: every reference to a WITH query expands it
+        // again, so the statement could double in size with each definition.
         if query.relations().len() > MAX_RELATIONS || depth(&query) > MAX_SUBQUERY_DEPTH {
             return Err(self.too_large());
         }

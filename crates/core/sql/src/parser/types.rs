@@ -41,13 +41,18 @@ impl Cursor<'_, '_> {
     fn type_at(&mut self, depth: usize) -> Result<Type> {
         let position = self.position();
         if depth > MAX_TYPE_DEPTH {
-            return Err(Error::at(position, format!("A type can have at most {MAX_TYPE_DEPTH} levels.")));
+            return Err(Error::at(
+                position,
+                format!("A type can have at most {MAX_TYPE_DEPTH} levels."),
+            ));
         }
         let ty = if let Some((name, ty)) = SIMPLE.iter().find(|(name, _)| self.take(name)) {
             // Accept the type `VARCHAR(STRING)`, because DESCRIBE prints it that way.
             if *name == "VARCHAR" && self.take_token(&Token::LParen) {
-                self.expect("STRING")
-                    .map_err(|error| Error { message: "VARCHAR has no length.".to_owned(), ..error })?;
+                self.expect("STRING").map_err(|error| Error {
+                    message: "VARCHAR has no length.".to_owned(),
+                    ..error
+                })?;
                 self.expect_token(&Token::RParen)?;
             }
             ty.clone()
@@ -57,8 +62,13 @@ impl Cursor<'_, '_> {
                     Type::Decimal { precision, scale }
                 }
                 _ => {
-                    let rule = format!("a precision from 1 to {MAX_PRECISION} and a scale of at most that");
-                    return Err(Error::at(position, format!("DECIMAL needs {rule}, as in DECIMAL(10, 2).")));
+                    let rule = format!(
+                        "a precision from 1 to {MAX_PRECISION} and a scale of at most that"
+                    );
+                    return Err(Error::at(
+                        position,
+                        format!("DECIMAL needs {rule}, as in DECIMAL(10, 2)."),
+                    ));
                 }
             }
         } else if self.take("ARRAY") {
@@ -95,7 +105,8 @@ impl Cursor<'_, '_> {
                 ));
             }
             fields.push(Field::new(name.text, cursor.type_at(depth + 1)?));
-            // A custom type can be large, so the struct's total size is checked while fields are added.
+            // A custom type can be large, so the struct's total size is checked while fields are
+            // added.
             if fields.len().is_power_of_two() {
                 let ty = Type::Struct(fields.clone());
                 ty.check_size().map_err(|error| error.or_at(position))?;
@@ -106,7 +117,8 @@ impl Cursor<'_, '_> {
     }
 
     fn named_type(&mut self) -> Result<Type> {
-        let known = SIMPLE.iter().map(|(name, _)| *name).chain(["DECIMAL", "ARRAY", "MAP", "STRUCT"]);
+        let known =
+            SIMPLE.iter().map(|(name, _)| *name).chain(["DECIMAL", "ARRAY", "MAP", "STRUCT"]);
         let dialect = self.dialect;
         let known: Vec<&str> = known.chain(dialect.types.keys().map(String::as_str)).collect();
         let name = match self.peek(0) {

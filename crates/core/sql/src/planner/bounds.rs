@@ -16,8 +16,8 @@ use crate::value::{Row, Value};
 const MAX_KEYS: usize = 10_000;
 const ALL: RangeInclusive<i64> = i64::MIN..=i64::MAX;
 
-/// The timestamps, offsets, partitions, windows and keys that a query's WHERE clause can match. Other records need not be read. The query
-/// still applies the whole WHERE clause.
+/// The timestamps, offsets, partitions, windows and keys that a query's WHERE clause can match.
+/// Other records need not be read. The query still applies the whole WHERE clause.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Bounds {
     /// The range of record timestamps to read.
@@ -33,13 +33,21 @@ pub struct Bounds {
 }
 
 impl Bounds {
-    /// Derives a source's read bounds from WHERE. `offset` is the position of the source's columns in the joined row.
-    pub(super) fn new(source: &Source, offset: usize, filter: Option<&Expr>, host: &Arc<dyn Host>) -> Bounds {
+    /// Derives a source's read bounds from WHERE. `offset` is the position of the source's columns
+    /// in the joined row.
+    pub(super) fn new(
+        source: &Source,
+        offset: usize,
+        filter: Option<&Expr>,
+        host: &Arc<dyn Host>,
+    ) -> Bounds {
         let (first_key, first_pseudo) =
             (offset + source.fields(Part::Value).len(), offset + source.columns.len());
-        let range = |index: usize| filter.map_or(ALL, |filter| range(filter, first_pseudo + index, host));
+        let range =
+            |index: usize| filter.map_or(ALL, |filter| range(filter, first_pseudo + index, host));
         let values = |column: usize| filter.and_then(|filter| values(filter, column, host));
-        // Offset and time bounds apply only to streams: in a table, a later record outside the bounds still replaces its key's row.
+        // Offset and time bounds apply only to streams: in a table, a later record outside the
+        // bounds still replaces its key's row.
         let is_stream = source.kind == SourceKind::Stream;
         let key_count = source.fields(Part::Key).len();
         let keys = (first_key..first_key + key_count).try_fold(vec![Row::new()], |keys, column| {
@@ -47,7 +55,9 @@ impl Bounds {
             Some(
                 keys.iter()
                     .flat_map(|key| {
-                        values.iter().map(move |value| [&key[..], std::slice::from_ref(value)].concat())
+                        values
+                            .iter()
+                            .map(move |value| [&key[..], std::slice::from_ref(value)].concat())
                     })
                     .collect(),
             )
@@ -65,14 +75,16 @@ impl Bounds {
     }
 }
 
-/// Derives from a condition the sorted list of values that a column can have in matching rows. Returns `None` if the condition does not
-/// restrict the column to a list.
+/// Derives from a condition the sorted list of values that a column can have in matching rows.
+/// Returns `None` if the condition does not restrict the column to a list.
 fn values(condition: &Expr, column: usize, host: &Arc<dyn Host>) -> Option<Vec<Value>> {
     let of = |part: &Expr| values(part, column, host);
     let mut found = match (&condition.op, &condition.args[..]) {
         (Op::And, parts) => parts.iter().filter_map(of).min_by_key(Vec::len)?,
         (Op::Or, parts) => parts.iter().map(of).collect::<Option<Vec<_>>>()?.concat(),
-        (Op::Compare(Comparison::Equal), [value, subject]) if subject.as_column() == Some(column) => {
+        (Op::Compare(Comparison::Equal), [value, subject])
+            if subject.as_column() == Some(column) =>
+        {
             vec![eval::constant(value, host)?]
         }
         (Op::Compare(Comparison::Equal) | Op::In, [subject, list @ ..])
@@ -111,8 +123,12 @@ fn range(condition: &Expr, column: usize, host: &Arc<dyn Host>) -> RangeInclusiv
             let is_first = is_column(left);
             number(if is_first { right } else { left }).map(|bound| match (operator, is_first) {
                 (Comparison::Equal, _) => bound..=bound,
-                (Comparison::Less, true) | (Comparison::Greater, false) => i64::MIN..=bound.saturating_sub(1),
-                (Comparison::LessOrEqual, true) | (Comparison::GreaterOrEqual, false) => i64::MIN..=bound,
+                (Comparison::Less, true) | (Comparison::Greater, false) => {
+                    i64::MIN..=bound.saturating_sub(1)
+                }
+                (Comparison::LessOrEqual, true) | (Comparison::GreaterOrEqual, false) => {
+                    i64::MIN..=bound
+                }
                 (Comparison::Less | Comparison::Greater, _) => bound.saturating_add(1)..=i64::MAX,
                 (Comparison::LessOrEqual | Comparison::GreaterOrEqual, _) => bound..=i64::MAX,
                 _ => ALL,

@@ -1,4 +1,5 @@
-//! Plans CREATE STREAM and CREATE TABLE over a topic, and ALTER. Also has the validation that applies to every stream and table.
+//! Plans CREATE STREAM and CREATE TABLE over a topic, and ALTER. Also has the validation that
+//! applies to every stream and table.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -27,7 +28,8 @@ pub(super) fn to_columns(fields: Vec<Field>, part: Part) -> impl Iterator<Item =
 }
 
 fn declared(definitions: &[ColumnDefinition]) -> Result<Vec<Column>> {
-    let entry = Type::Struct(vec![Field::new("KEY", Type::String), Field::new("VALUE", Type::Bytes)]);
+    let entry =
+        Type::Struct(vec![Field::new("KEY", Type::String), Field::new("VALUE", Type::Bytes)]);
     let headers = Type::array(entry);
     let column = |ColumnDefinition { name, ty, role }: &ColumnDefinition| match role {
         _ if is_pseudo_column(&name.text) => {
@@ -76,16 +78,23 @@ impl Planner<'_> {
         }
         self.check_source(&source)?;
         self.check_replacement(create, &source)?;
-        let is_kept = create.read_only && create.kind == SourceKind::Table && source.window.is_none();
+        let is_kept =
+            create.read_only && create.kind == SourceKind::Table && source.window.is_none();
         let query = is_kept.then(|| self.new_options(&source)).transpose()?.map(|options| {
             let plan = Plan {
                 pipeline: from::table_pipeline(&source, from::own_encoding(&source), None),
                 sink: None,
                 options,
             };
-            Box::new(self.persistent_query(format!("CST_{}", source.name), plan, Some(&source.name), text))
+            Box::new(self.persistent_query(
+                format!("CST_{}", source.name),
+                plan,
+                Some(&source.name),
+                text,
+            ))
         });
-        let message = if create.kind == SourceKind::Stream { "Stream created" } else { "Table created" };
+        let message =
+            if create.kind == SourceKind::Stream { "Stream created" } else { "Table created" };
         let prepared = self.prepare(
             Change::Create { source: Box::new(source), query, replace: create.or_replace },
             message,
@@ -112,8 +121,9 @@ impl Planner<'_> {
         }
     }
 
-    /// Completes the key or value definition of a new stream or table: infers the columns if none are declared, and decides whether a
-    /// single column is serialized unwrapped. Returns the schema to register if the subject has none.
+    /// Completes the key or value definition of a new stream or table: infers the columns if none
+    /// are declared, and decides whether a single column is serialized unwrapped. Returns the
+    /// schema to register if the subject has none.
     fn complete(
         &self,
         source: &mut Source,
@@ -125,8 +135,8 @@ impl Planner<'_> {
         let (subject, is_declared) = (format::subject(&source.topic, part), !fields.is_empty());
         let needs_latest = spec.format.uses_registry() && spec.schema_id.is_none();
         let latest = needs_latest.then(|| self.host.latest_schema(&subject)).transpose()?.flatten();
-        let unwrapped =
-            spec.format.has_optional_wrapping() && (part == Part::Key || self.unwraps_values(with)?);
+        let unwrapped = spec.format.has_optional_wrapping()
+            && (part == Part::Key || self.unwraps_values(with)?);
         let mut inferred = None;
         match (spec.schema_id, &latest) {
             (Some(_), _) if is_declared => {
@@ -137,13 +147,19 @@ impl Planner<'_> {
                 ));
             }
             _ if is_declared => {}
-            (Some(id), _) => inferred = Some(self.schema_type(&spec, &*self.schema_by_id(&subject, id)?)?),
+            (Some(id), _) => {
+                inferred = Some(self.schema_type(&spec, &*self.schema_by_id(&subject, id)?)?)
+            }
             (None, Some((id, schema))) => {
-                inferred = Some(infer::upper_case(&self.schema_type(&spec, &WriterSchema::new(schema)?)?));
+                inferred =
+                    Some(infer::upper_case(&self.schema_type(&spec, &WriterSchema::new(schema)?)?));
                 spec.schema_id = Some(*id);
             }
             (None, None)
-                if part == Part::Value && spec.format == Format::Json && topic_exists && !unwrapped =>
+                if part == Part::Value
+                    && spec.format == Format::Json
+                    && topic_exists
+                    && !unwrapped =>
             {
                 (spec, fields) = self.sample_json(&source.topic)?.unwrap_or((spec, fields));
             }
@@ -199,17 +215,21 @@ impl Planner<'_> {
         schema.to_type(spec.schema_name.as_deref())
     }
 
-    /// Validates a stream's or table's existing topic against the WITH properties, or returns the topic to create if it does not exist.
-    /// `like` is the topic that supplies the defaults.
+    /// Validates a stream's or table's existing topic against the WITH properties, or returns the
+    /// topic to create if it does not exist. `like` is the topic that supplies the defaults.
     pub(super) fn topic_to_create(
         &self,
         source: &Source,
         with: WithClause<'_>,
         like: Option<TopicInfo>,
     ) -> Result<Option<NewTopic>> {
-        let (name, partitions, replicas) =
-            (&source.topic, with.number::<i32>("PARTITIONS", 1)?, with.number::<i16>("REPLICAS", 1)?);
-        let is_legal = |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
+        let (name, partitions, replicas) = (
+            &source.topic,
+            with.number::<i32>("PARTITIONS", 1)?,
+            with.number::<i16>("REPLICAS", 1)?,
+        );
+        let is_legal =
+            |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
         if !(1..250).contains(&name.len()) || !name.chars().all(is_legal) {
             return Err(with.error(
                 "KAFKA_TOPIC",
@@ -222,17 +242,22 @@ impl Planner<'_> {
                 ("PARTITIONS", partitions, existing.partitions),
                 ("REPLICAS", replicas.map(i32::from), existing.replicas.into()),
             ];
-            return match sizes.iter().find(|(_, given, actual)| given.is_some_and(|given| given != *actual)) {
-                Some((property, _, actual)) => {
-                    Err(with.error(property, format!("The topic {name} exists with {property} = {actual}.")))
-                }
+            return match sizes
+                .iter()
+                .find(|(_, given, actual)| given.is_some_and(|given| given != *actual))
+            {
+                Some((property, _, actual)) => Err(with.error(
+                    property,
+                    format!("The topic {name} exists with {property} = {actual}."),
+                )),
                 None => Ok(None),
             };
         }
         let Some(partitions) = partitions.or(like.map(|like| like.partitions)) else {
             let names = self.topics.names()?;
             let similar = names.iter().find(|known| !suggestion(name, [known.as_str()]).is_empty());
-            let hint = similar.map_or(String::new(), |similar| format!(" Did you mean '{similar}'?"));
+            let hint =
+                similar.map_or(String::new(), |similar| format!(" Did you mean '{similar}'?"));
             return Err(with.error(
                 "KAFKA_TOPIC",
                 format!("The topic {name} does not exist. Set PARTITIONS to create it.{hint}"),
@@ -263,10 +288,15 @@ impl Planner<'_> {
     }
 
     pub(super) fn check_source(&self, source: &Source) -> Result<()> {
-        let (keys, mut names, mut headers) = (source.fields(Part::Key), BTreeSet::new(), BTreeSet::new());
-        let has_all_headers = source.columns.iter().any(|column| column.role == ColumnRole::Headers);
+        let (keys, mut names, mut headers) =
+            (source.fields(Part::Key), BTreeSet::new(), BTreeSet::new());
+        let has_all_headers =
+            source.columns.iter().any(|column| column.role == ColumnRole::Headers);
         if source.columns.len() > MAX_COLUMNS {
-            return Err(Error::new(format!("A {} can have at most {MAX_COLUMNS} columns.", source.kind)));
+            return Err(Error::new(format!(
+                "A {} can have at most {MAX_COLUMNS} columns.",
+                source.kind
+            )));
         }
         for Column { name, ty, role } in &source.columns {
             let header = if let ColumnRole::Header(header) = role { Some(header) } else { None };
@@ -277,7 +307,9 @@ impl Planner<'_> {
                     "has the name of a pseudo column. Use an alias"
                 }
                 _ if ty.contains(&|ty| *ty == Type::Null) => "has no type. Use CAST(NULL AS type)",
-                _ if is_header && (!headers.insert(header) || has_all_headers && header.is_some()) => {
+                _ if is_header
+                    && (!headers.insert(header) || has_all_headers && header.is_some()) =>
+                {
                     "repeats a header of another column"
                 }
                 ColumnRole::Key if ty.contains(&|ty| matches!(ty, Type::Map(..))) => {
@@ -288,14 +320,17 @@ impl Planner<'_> {
             return Err(Error::new(format!("The column {name} {problem}.")));
         }
         if keys.is_empty() && source.kind == SourceKind::Table {
-            return Err(Error::new("A table needs a PRIMARY KEY column, as in (id STRING PRIMARY KEY, …)."));
+            return Err(Error::new(
+                "A table needs a PRIMARY KEY column, as in (id STRING PRIMARY KEY, …).",
+            ));
         } else if keys.is_empty() && source.window.is_some() {
             return Err(Error::new("A windowed stream needs a KEY column."));
         }
         TimestampReader::new(source).map(drop)
     }
 
-    /// Validates CREATE OR REPLACE, which may only append value columns, because the topic keeps its existing records.
+    /// Validates CREATE OR REPLACE, which may only append value columns, because the topic keeps
+    /// its existing records.
     pub(super) fn check_replacement(&self, create: &Create, new: &Source) -> Result<()> {
         let old = self.catalog.source(&new.name).filter(|_| create.or_replace);
         if create.or_replace && (new.read_only || old.is_some_and(|old| old.read_only)) {
@@ -303,7 +338,8 @@ impl Planner<'_> {
         }
         let Some(old) = old else { return Ok(()) };
         let formats = |source: &Source| {
-            [&source.key_format, &source.value_format].map(|it| (it.format, it.unwrapped, it.delimiter))
+            [&source.key_format, &source.value_format]
+                .map(|it| (it.format, it.unwrapped, it.delimiter))
         };
         let changes = [
             ("kind", old.kind != new.kind),
@@ -312,8 +348,14 @@ impl Planner<'_> {
             ("window", old.window != new.window),
             ("TIMESTAMP", old.timestamp != new.timestamp),
             ("key columns", old.fields(Part::Key) != new.fields(Part::Key)),
-            ("existing value columns", !new.fields(Part::Value).starts_with(&old.fields(Part::Value))),
-            ("query into none", create.query.is_none() && self.catalog.materializer(&old.name).is_some()),
+            (
+                "existing value columns",
+                !new.fields(Part::Value).starts_with(&old.fields(Part::Value)),
+            ),
+            (
+                "query into none",
+                create.query.is_none() && self.catalog.materializer(&old.name).is_some(),
+            ),
         ];
         match changes.iter().find(|(_, is_changed)| *is_changed) {
             Some((what, _)) => Err(Error::new(format!(
@@ -347,6 +389,9 @@ impl Planner<'_> {
         source.value_format.check(&source.fields(Part::Value))?;
         self.check_source(&source)?;
         let message = format!("Altered the {kind} {}", source.name);
-        self.prepare(Change::Create { source: Box::new(source), query: None, replace: true }, message)
+        self.prepare(
+            Change::Create { source: Box::new(source), query: None, replace: true },
+            message,
+        )
     }
 }

@@ -1,4 +1,5 @@
-//! FROM and JOIN: the sources of a query, the columns that they bring into scope, and how their rows are keyed.
+//! FROM and JOIN: the sources of a query, the columns that they bring into scope, and how their
+//! rows are keyed.
 
 use std::collections::BTreeSet;
 
@@ -19,23 +20,28 @@ use crate::record::infer;
 use crate::source::{ColumnRole, KeyWindow, Source, SourceKind};
 use crate::types::Type;
 
-/// A partly planned query: its pipeline so far, and the columns, keys and partitioning of the rows that the pipeline produces.
+/// A partly planned query: its pipeline so far, and the columns, keys and partitioning of the rows
+/// that the pipeline produces.
 pub(super) struct Flow {
     pub pipeline: Pipeline,
     pub scope: Scope,
     pub width: usize,
     pub kind: SourceKind,
     pub keys: Vec<KeyColumn>,
-    /// The key serialization whose hash determines each row's partition; `None` if the rows are not known to be partitioned by key.
+    /// The key serialization whose hash determines each row's partition; `None` if the rows are not
+    /// known to be partitioned by key.
     pub partitioned_by: Option<KeyEncoding>,
     pub window: Option<KeyWindow>,
-    /// The topic that determines the partition count; `None` after a repartition, which can choose any count.
+    /// The topic that determines the partition count; `None` after a repartition, which can choose
+    /// any count.
     pub fixed_by: Option<String>,
-    /// One entry per source in the FROM clause, left to right: the SELECT branches of a subquery, or `None` for any other source.
+    /// One entry per source in the FROM clause, left to right: the SELECT branches of a subquery,
+    /// or `None` for any other source.
     pub subqueries: Vec<Option<Vec<Select>>>,
 }
 
-/// One key column of the stream or table being planned, described by the expressions that are equal to it.
+/// One key column of the stream or table being planned, described by the expressions that are equal
+/// to it.
 #[derive(Clone)]
 pub(super) struct KeyColumn {
     /// The expressions that equal this key column in every row.
@@ -50,16 +56,20 @@ impl KeyColumn {
     }
 }
 
-/// The key encoding of a source's topic. `None` for formats with a schema id prefix, because equal keys can have different schema ids.
+/// The key encoding of a source's topic. `None` for formats with a schema id prefix, because equal
+/// keys can have different schema ids.
 pub(super) fn own_encoding(source: &Source) -> Option<KeyEncoding> {
     let mut fields = source.fields(Part::Key);
-    // Normalize the key column names unless they are serialized into the key, so that encodings which produce the same bytes compare
-    // equal.
+    // Normalize the key column names unless they are serialized into the key, so that encodings
+    // which produce the same bytes compare equal.
     if source.key_format.unwrapped || source.key_format.format != Format::Json {
         fields.iter_mut().enumerate().for_each(|(index, field)| field.name = format!("K{index}"));
     }
     let is_plain = !source.key_format.format.uses_registry() && !fields.is_empty();
-    is_plain.then(|| KeyEncoding { format: Some((source.key_format.clone(), fields)), window: source.window })
+    is_plain.then(|| KeyEncoding {
+        format: Some((source.key_format.clone(), fields)),
+        window: source.window,
+    })
 }
 
 fn internal_encoding(window: Option<KeyWindow>) -> KeyEncoding {
@@ -74,8 +84,9 @@ fn bare_pipeline(source: &Source) -> Pipeline {
     }
 }
 
-/// Plans reading a table into a state store whose keys use `encoding`, by default the table's own key encoding. The store keeps all
-/// declared columns, so that a replacement query can select different ones.
+/// Plans reading a table into a state store whose keys use `encoding`, by default the table's own
+/// key encoding. The store keeps all declared columns, so that a replacement query can select
+/// different ones.
 pub(super) fn table_pipeline(
     source: &Source,
     own: Option<KeyEncoding>,
@@ -92,7 +103,8 @@ pub(super) fn table_pipeline(
 }
 
 impl Flow {
-    /// Starts planning the rows of one source. `offset` is the position of its columns in the joined row.
+    /// Starts planning the rows of one source. `offset` is the position of its columns in the
+    /// joined row.
     fn new(source: &Source, alias: &str, offset: usize, is_joined: bool) -> Flow {
         let declared = source.row_columns().into_iter().enumerate().map(|(index, column)| {
             (
@@ -103,17 +115,20 @@ impl Flow {
             )
         });
         let pseudo_columns = PSEUDO_COLUMNS;
-        let pseudo = pseudo_columns.iter().enumerate().take(if source.window.is_some() { 5 } else { 3 }).map(
-            |(index, (name, ty))| {
+        let pseudo = pseudo_columns
+            .iter()
+            .enumerate()
+            .take(if source.window.is_some() { 5 } else { 3 })
+            .map(|(index, (name, ty))| {
                 (
                     source.columns.len() + index,
                     *name,
                     ty,
                     if index < 3 { Origin::Record } else { Origin::Window },
                 )
-            },
-        );
-        let pseudo = pseudo.filter(|(_, name, ..)| source.columns.iter().all(|column| column.name != *name));
+            });
+        let pseudo =
+            pseudo.filter(|(_, name, ..)| source.columns.iter().all(|column| column.name != *name));
         let entries = declared.chain(pseudo).map(|(index, name, ty, origin)| {
             let label = if is_joined { format!("{alias}.{name}") } else { name.to_owned() };
             Entry {
@@ -152,7 +167,8 @@ impl Flow {
 
     /// Materializes a source topic's records as a table, repartitioning them first if necessary.
     fn materialize(&mut self, encoding: Option<KeyEncoding>) {
-        self.pipeline = table_pipeline(&self.pipeline.source, self.partitioned_by.clone(), encoding);
+        self.pipeline =
+            table_pipeline(&self.pipeline.source, self.partitioned_by.clone(), encoding);
         if let Some(Step::Repartition { encoding, .. }) = self.pipeline.steps.first() {
             (self.partitioned_by, self.fixed_by) = (Some(encoding.clone()), None);
         }
@@ -163,11 +179,13 @@ impl Flow {
             && self.keys.iter().zip(exprs).all(|(key, expr)| key.equal.contains(expr))
     }
 
-    /// Adds a repartition by `exprs`, unless the rows already have that key and encoding. `local` has the same expressions with column
-    /// positions relative to this join input.
+    /// Adds a repartition by `exprs`, unless the rows already have that key and encoding. `local`
+    /// has the same expressions with column positions relative to this join input.
     pub fn partition(&mut self, exprs: &[Expr], local: &[Expr], encoding: &KeyEncoding) {
-        let is_keyed = self.is_keyed_by(exprs) && self.window.is_some() == encoding.window.is_some();
-        if !is_keyed || self.partitioned_by.as_ref().is_none_or(|own| own.format != encoding.format) {
+        let is_keyed =
+            self.is_keyed_by(exprs) && self.window.is_some() == encoding.window.is_some();
+        if !is_keyed || self.partitioned_by.as_ref().is_none_or(|own| own.format != encoding.format)
+        {
             self.pipeline.steps.push(Step::Repartition {
                 keys: (!is_keyed).then(|| local.to_vec()),
                 encoding: encoding.clone(),
@@ -183,8 +201,8 @@ impl Flow {
 
 /// The condition of a join.
 struct JoinPredicates {
-    /// The join's equality conditions, as pairs of a left-side and a right-side expression. Their column positions refer to the joined
-    /// row.
+    /// The join's equality conditions, as pairs of a left-side and a right-side expression. Their
+    /// column positions refer to the joined row.
     pairs: Vec<(Expr, Expr)>,
     rest: Vec<Expr>,
 }
@@ -218,16 +236,18 @@ impl JoinPredicates {
 }
 
 impl Planner<'_> {
-    /// Plans the reading of one source or subquery in the FROM clause. Its columns start at index `offset` in the joined row.
+    /// Plans the reading of one source or subquery in the FROM clause. Its columns start at index
+    /// `offset` in the joined row.
     fn flow(&self, query: &Query, relation: &Relation, offset: usize, mode: Mode) -> Result<Flow> {
         let alias = &relation.alias.as_ref().unwrap_or(&relation.name).text;
         let Some(queries) = &relation.subquery else {
             let source = self.relation(relation, mode)?;
             let mut flow = Flow::new(&source, alias, offset, !query.joins.is_empty());
-            // `SELECT *` lists header columns in declaration order. A persistent query keeps them last, because replacing it must not
-            // reorder its sink's columns.
+            // `SELECT *` lists header columns in declaration order. A persistent query keeps them
+            // last, because replacing it must not reorder its sink's columns.
             if mode != Mode::Persistent {
-                let declared = |entry: &Entry| source.columns.iter().position(|it| it.name == entry.name);
+                let declared =
+                    |entry: &Entry| source.columns.iter().position(|it| it.name == entry.name);
                 flow.scope.entries[..source.columns.len()]
                     .sort_by_cached_key(|it| (it.origin == Origin::Key, declared(it)));
             }
@@ -235,7 +255,8 @@ impl Planner<'_> {
         };
         if mode != Mode::History {
             return Err(Error::new(
-                "A continuous query reads FROM streams and tables, without subqueries or UNION. Create one for the inner query.",
+                "A continuous query reads FROM streams and tables, without subqueries or UNION. \
+                 Create one for the inner query.",
             ));
         } else if query.window.is_some() || query.joins.iter().any(|join| join.within.is_some()) {
             return Err(Error::new(
@@ -249,7 +270,12 @@ impl Planner<'_> {
         Ok(flow)
     }
 
-    pub(super) fn from(&self, query: &Query, mode: Mode, unhashed_topics: &BTreeSet<String>) -> Result<Flow> {
+    pub(super) fn from(
+        &self,
+        query: &Query,
+        mode: Mode,
+        unhashed_topics: &BTreeSet<String>,
+    ) -> Result<Flow> {
         let relation = |relation: &Relation, offset| {
             let mut flow = self
                 .flow(query, relation, offset, mode)
@@ -258,7 +284,8 @@ impl Planner<'_> {
             Ok::<_, Error>(flow)
         };
         let mut flow = relation(&query.from, 0)?;
-        // A push query without a join, filter or aggregation does not need a table's old rows, so it needs no state store.
+        // A push query without a join, filter or aggregation does not need a table's old rows, so
+        // it needs no state store.
         let is_passed_on = mode == Mode::Push
             && query.joins.is_empty()
             && query.filter.is_none()
@@ -271,13 +298,16 @@ impl Planner<'_> {
             self.join(&mut flow, right, join, mode)
                 .map_err(|error| error.or_at(join.relation.name.position))?;
         }
-        if let Some(key) = flow.scope.entries.iter().position(|entry| entry.origin == Origin::JoinKey) {
+        if let Some(key) =
+            flow.scope.entries.iter().position(|entry| entry.origin == Origin::JoinKey)
+        {
             flow.scope.entries[key].name = join_key_name(&flow.scope);
         }
         Ok(flow)
     }
 
-    /// Resolves a name in FROM to a stream or table in the catalog, or else to a stream over the topic with that name.
+    /// Resolves a name in FROM to a stream or table in the catalog, or else to a stream over the
+    /// topic with that name.
     fn relation(&self, relation: &Relation, mode: Mode) -> Result<Source> {
         let missing = match self.catalog.require(&relation.name.text) {
             Ok(source)
@@ -304,7 +334,8 @@ impl Planner<'_> {
                 .sources()
                 .map(|source| source.name.as_str())
                 .chain(names.iter().map(String::as_str));
-            let (name, hint) = (&relation.spelling, suggestion_with(&relation.name.text, known, ""));
+            let (name, hint) =
+                (&relation.spelling, suggestion_with(&relation.name.text, known, ""));
             return Err(if mode == Mode::Persistent {
                 missing
             } else {
@@ -313,7 +344,8 @@ impl Planner<'_> {
         };
         if mode == Mode::Persistent {
             return Err(Error::new(format!(
-                "A persistent query cannot read the topic {topic} directly. CREATE a STREAM for it first."
+                "A persistent query cannot read the topic {topic} directly. CREATE a STREAM for it \
+                 first."
             )));
         }
         self.topic_source(topic)
@@ -326,42 +358,58 @@ impl Planner<'_> {
         let value = infer::from_value_subject(topic, &records, self.host)?;
         let (value_format, values) = value.ok_or_else(|| {
             Error::new(format!(
-                "The topic {topic} has no records and no schema to take columns from. CREATE a STREAM for it."
+                "The topic {topic} has no records and no schema to take columns from. CREATE a \
+                 STREAM for it."
             ))
         })?;
         if key_format.unwrapped && values.iter().any(|value| value.name == keys[0].name) {
             keys[0].name += "_1";
         }
         let columns = to_columns(keys, Part::Key).chain(to_columns(values, Part::Value)).collect();
-        Ok(Source { key_format, value_format, ..Source::undeclared(&topic.to_uppercase(), topic, columns) })
+        Ok(Source {
+            key_format,
+            value_format,
+            ..Source::undeclared(&topic.to_uppercase(), topic, columns)
+        })
     }
 
     fn join(&self, left: &mut Flow, mut right: Flow, join: &ast::Join, mode: Mode) -> Result<()> {
         let (alias, topic) = (&right.scope.sources[0], &right.pipeline.source.topic);
         if mode != Mode::History && left.pipeline.all().any(|other| other.source.topic == *topic) {
             return Err(Error::new(format!(
-                "A continuous query cannot read the topic {topic} twice. Copy it with CREATE STREAM … AS."
+                "A continuous query cannot read the topic {topic} twice. Copy it with CREATE \
+                 STREAM … AS."
             )));
         } else if left.scope.sources.contains(alias) {
-            return Err(Error::new(format!("Two sources have the name {alias}. Give one an alias.")));
+            return Err(Error::new(format!(
+                "Two sources have the name {alias}. Give one an alias."
+            )));
         }
         let (on, merged) = match &join.condition {
             ast::JoinCondition::On(on) => (on.clone(), Vec::new()),
-            ast::JoinCondition::Using(names) => using::expand(names, join.kind, &left.scope, &right.scope)?,
+            ast::JoinCondition::Using(names) => {
+                using::expand(names, join.kind, &left.scope, &right.scope)?
+            }
         };
         left.subqueries.append(&mut right.subqueries);
         left.scope.has_inferred_columns |= right.scope.has_inferred_columns;
         left.scope.sources.push(alias.clone());
         left.scope.entries.append(&mut right.scope.entries);
-        let (left_width, at_condition) = (left.width, |message: &str| Error::at(on.position, message));
-        let JoinPredicates { pairs, mut rest } =
-            JoinPredicates::new(&Analyzer::new(&left.scope, self.host).condition(&on, "ON")?, left_width);
+        let (left_width, at_condition) =
+            (left.width, |message: &str| Error::at(on.position, message));
+        let JoinPredicates { pairs, mut rest } = JoinPredicates::new(
+            &Analyzer::new(&left.scope, self.host).condition(&on, "ON")?,
+            left_width,
+        );
         let (left_keys, joined_keys): (Vec<Expr>, Vec<Expr>) = pairs.into_iter().unzip();
-        let right_keys: Vec<Expr> =
-            joined_keys.iter().filter_map(|key| key.moved(|index| Some(index - left_width))).collect();
+        let right_keys: Vec<Expr> = joined_keys
+            .iter()
+            .filter_map(|key| key.moved(|index| Some(index - left_width)))
+            .collect();
         let method = if left_keys.is_empty() {
             return Err(at_condition(
-                "ON needs an equality between the joined source and one before it, as in a.id = b.id.",
+                "ON needs an equality between the joined source and one before it, as in a.id = \
+                 b.id.",
             ));
         } else if mode == Mode::History {
             left.keys.clear();
@@ -375,21 +423,33 @@ impl Planner<'_> {
             ));
         } else {
             self.check_types(&left.scope, &on)?;
-            let method = self.align(left, &mut right, join, [&left_keys, &joined_keys, &right_keys], mode)?;
+            let method =
+                self.align(left, &mut right, join, [&left_keys, &joined_keys, &right_keys], mode)?;
             if method != JoinMethod::ForeignKey {
-                left.set_join_key(join.kind, [&left_keys[0], &joined_keys[0]], left_width + right.width);
+                left.set_join_key(
+                    join.kind,
+                    [&left_keys[0], &joined_keys[0]],
+                    left_width + right.width,
+                );
             }
             method
         };
         left.scope.merged.extend(merged);
         left.width += right.width + 1;
-        let join = Join { kind: join.kind, method, right: right.pipeline, left_width, left_keys, right_keys };
+        let join = Join {
+            kind: join.kind,
+            method,
+            right: right.pipeline,
+            left_width,
+            left_keys,
+            right_keys,
+        };
         left.pipeline.steps.push(Step::Join(Box::new(join)));
         Ok(())
     }
 
-    /// Checks that both join keys have the same type. Different types serialize differently, so equal keys would be in different
-    /// partitions.
+    /// Checks that both join keys have the same type. Different types serialize differently, so
+    /// equal keys would be in different partitions.
     fn check_types(&self, scope: &Scope, on: &ast::Expr) -> Result<()> {
         let mut analyzer = Analyzer::new(scope, self.host);
         let (a, b) = (analyzer.expr(&on.args[0])?, analyzer.expr(&on.args[1])?);
@@ -404,7 +464,8 @@ impl Planner<'_> {
         Ok(())
     }
 
-    /// Chooses the join method for a continuous query, and repartitions the inputs as needed to co-partition them.
+    /// Chooses the join method for a continuous query, and repartitions the inputs as needed to
+    /// co-partition them.
     fn align(
         &self,
         left: &mut Flow,
@@ -417,10 +478,19 @@ impl Planner<'_> {
         let own = |flow: &Flow, key| flow.partitioned_by.clone().filter(|_| flow.is_keyed_by(key));
         match method {
             JoinMethod::Streams(_) => {
-                let encoding =
-                    own(left, left_key).or(own(right, right_key)).unwrap_or(internal_encoding(left.window));
-                left.partition(left_key, left_key, &KeyEncoding { window: left.window, ..encoding.clone() });
-                right.partition(right_key, local_key, &KeyEncoding { window: right.window, ..encoding });
+                let encoding = own(left, left_key)
+                    .or(own(right, right_key))
+                    .unwrap_or(internal_encoding(left.window));
+                left.partition(
+                    left_key,
+                    left_key,
+                    &KeyEncoding { window: left.window, ..encoding.clone() },
+                );
+                right.partition(
+                    right_key,
+                    local_key,
+                    &KeyEncoding { window: right.window, ..encoding },
+                );
             }
             JoinMethod::StreamTable => {
                 right.materialize(None);
@@ -436,13 +506,15 @@ impl Planner<'_> {
                 return Ok(method);
             }
         }
-        let count = |topic: &str| Ok::<_, Error>(self.topics.describe(topic)?.map(|it| it.partitions));
+        let count =
+            |topic: &str| Ok::<_, Error>(self.topics.describe(topic)?.map(|it| it.partitions));
         if let (Some(a), Some(b), Mode::Persistent) = (&left.fixed_by, &right.fixed_by, mode)
             && let (Some(a_count), Some(b_count)) = (count(a)?, count(b)?)
             && a_count != b_count
         {
             let problem = format!(
-                "The topic {a} has {a_count} partitions and {b} has {b_count}, but a join needs the same number"
+                "The topic {a} has {a_count} partitions and {b} has {b_count}, but a join needs \
+                 the same number"
             );
             return Err(Error::new(format!(
                 "{problem}. Copy one with CREATE … WITH (PARTITIONS = {a_count}) AS SELECT."
@@ -460,17 +532,23 @@ fn choose_method(
     [left_key, right_key]: [&[Expr]; 2],
 ) -> Result<JoinMethod> {
     let name = &right.pipeline.source.name;
-    if left.window.map(|it| it == KeyWindow::Session) != right.window.map(|it| it == KeyWindow::Session) {
+    if left.window.map(|it| it == KeyWindow::Session)
+        != right.window.map(|it| it == KeyWindow::Session)
+    {
         return Err(Error::new(
-            "Both sides of a join must have no windows, both sessions, or both windows of a fixed size.",
+            "Both sides of a join must have no windows, both sessions, or both windows of a fixed \
+             size.",
         ));
-    } else if left.window.is_some() && !(left.is_keyed_by(left_key) && right.is_keyed_by(right_key)) {
+    } else if left.window.is_some() && !(left.is_keyed_by(left_key) && right.is_keyed_by(right_key))
+    {
         return Err(Error::new("Windowed sources can be joined only on their keys."));
     }
 
     let is_first = left.pipeline.all().count() == 1;
     let message = match (left.kind, right.kind, join.within, join.kind) {
-        (SourceKind::Stream, SourceKind::Stream, Some(within), _) => return Ok(JoinMethod::Streams(within)),
+        (SourceKind::Stream, SourceKind::Stream, Some(within), _) => {
+            return Ok(JoinMethod::Streams(within));
+        }
         (SourceKind::Stream, SourceKind::Stream, None, _) => {
             "A join of two streams needs a window, as in WITHIN 1 HOUR.".to_owned()
         }
@@ -479,22 +557,30 @@ fn choose_method(
         }
         (_, _, Some(_), _) => "WITHIN applies only to a join of two streams.".to_owned(),
         _ if !right.is_keyed_by(right_key) => {
-            format!("The table {name} can be joined only on its PRIMARY KEY, which must be one column.")
+            format!(
+                "The table {name} can be joined only on its PRIMARY KEY, which must be one column."
+            )
         }
-        (SourceKind::Stream, _, _, JoinKind::Inner | JoinKind::Left) => return Ok(JoinMethod::StreamTable),
+        (SourceKind::Stream, _, _, JoinKind::Inner | JoinKind::Left) => {
+            return Ok(JoinMethod::StreamTable);
+        }
         (SourceKind::Stream, ..) => {
             "A stream and a table can be joined only by INNER or LEFT JOIN.".to_owned()
         }
         _ if left.is_keyed_by(left_key) => return Ok(JoinMethod::Tables),
-        (_, _, _, JoinKind::Inner | JoinKind::Left) if is_first => return Ok(JoinMethod::ForeignKey),
-        _ => "Only the first join, if INNER or LEFT, can be on a column that is not the key or is NULL after an outer join."
+        (_, _, _, JoinKind::Inner | JoinKind::Left) if is_first => {
+            return Ok(JoinMethod::ForeignKey);
+        }
+        _ => "Only the first join, if INNER or LEFT, can be on a column that is not the key or is \
+              NULL after an outer join."
             .to_owned(),
     };
     Err(Error::new(message))
 }
 
 impl Flow {
-    /// Updates the key column after a join on the key. `index` is the position of the join key in the joined row.
+    /// Updates the key column after a join on the key. `index` is the position of the join key in
+    /// the joined row.
     fn set_join_key(&mut self, kind: JoinKind, [left, right]: [&Expr; 2], index: usize) {
         let KeyColumn { mut equal, mut names } = self.keys.remove(0);
         let copy = Expr::column(index, "ROWKEY", left.ty.clone());
@@ -523,7 +609,8 @@ impl Flow {
     }
 }
 
-/// The name of a synthetic join key: ROWKEY, with a higher number appended if source columns have such names.
+/// The name of a synthetic join key: ROWKEY, with a higher number appended if source columns have
+/// such names.
 fn join_key_name(scope: &Scope) -> String {
     let number = |name: &str| {
         if name == "ROWKEY" { Some(0) } else { name.strip_prefix("ROWKEY_")?.parse::<u32>().ok() }

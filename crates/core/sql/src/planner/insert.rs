@@ -28,15 +28,20 @@ impl Planner<'_> {
         let source = self.catalog.require(&target.text).map_err(at_target)?;
         source.check_insertable().map_err(at_target)?;
         if source.kind == SourceKind::Table
-            && self.catalog.materializer(&source.name).is_some_and(|query| query.plan.uses_watermarks())
+            && self
+                .catalog
+                .materializer(&source.name)
+                .is_some_and(|query| query.plan.uses_watermarks())
         {
             self.host.warn(format!(
-                "The row is written only to the topic {}. A SELECT that reads the state of the table's query does not return it.",
+                "The row is written only to the topic {}. A SELECT that reads the state of the \
+                 table's query does not return it.",
                 source.topic
             ));
         }
         let all = [Part::Key, Part::Value].into_iter().flat_map(|part| source.fields(part));
-        let all: Vec<Name> = all.map(|field| Name { text: field.name, position: target.position }).collect();
+        let all: Vec<Name> =
+            all.map(|field| Name { text: field.name, position: target.position }).collect();
         let names = if names.is_empty() { &all } else { names };
         if names.len() != values.len() {
             let list: Vec<&str> = names.iter().map(|name| name.text.as_str()).collect();
@@ -46,14 +51,19 @@ impl Planner<'_> {
                 list.join(", ")
             ))));
         }
-        let mut insert =
-            Insert { source: source.clone(), row: vec![Value::Null; source.columns.len()], timestamp: None };
+        let mut insert = Insert {
+            source: source.clone(),
+            row: vec![Value::Null; source.columns.len()],
+            timestamp: None,
+        };
         let mut seen = BTreeSet::new();
         for (Name { text: name, position }, value) in names.iter().zip(values) {
             let index = source.columns.iter().position(|column| column.name == *name);
             let problem = match index.map(|index| (index, &source.columns[index])) {
                 _ if !seen.insert(name) => format!("The column {name} is listed twice."),
-                Some((index, column)) if matches!(column.role, ColumnRole::Key | ColumnRole::Value) => {
+                Some((index, column))
+                    if matches!(column.role, ColumnRole::Key | ColumnRole::Value) =>
+                {
                     insert.row[index] = self.constant(value, name, &column.ty)?;
                     continue;
                 }
@@ -70,12 +80,16 @@ impl Planner<'_> {
             };
             return Err(Error::at(*position, problem));
         }
-        let mut keys =
-            source.columns.iter().zip(&insert.row).filter(|(column, _)| column.role == ColumnRole::Key);
+        let mut keys = source
+            .columns
+            .iter()
+            .zip(&insert.row)
+            .filter(|(column, _)| column.role == ColumnRole::Key);
         match keys.find(|(_, value)| value.is_null() && source.kind == SourceKind::Table) {
-            Some((key, _)) => {
-                Err(at_target(Error::new(format!("The PRIMARY KEY column {} needs a value.", key.name))))
-            }
+            Some((key, _)) => Err(at_target(Error::new(format!(
+                "The PRIMARY KEY column {} needs a value.",
+                key.name
+            )))),
             None if insert.timestamp.is_some_and(|ms| ms < 0) => {
                 Err(Error::new("ROWTIME cannot be negative."))
             }
@@ -83,9 +97,11 @@ impl Planner<'_> {
         }
     }
 
-    /// Removes the fields of a STRUCT literal that the target column lacks, because ksqlDB ignores them.
+    /// Removes the fields of a STRUCT literal that the target column lacks, because ksqlDB ignores
+    /// them.
     fn without_unknown_fields(&self, literal: Expr, target: &Type) -> Expr {
-        let (Op::Struct, Type::Struct(given), Type::Struct(known)) = (&literal.op, &literal.ty, target)
+        let (Op::Struct, Type::Struct(given), Type::Struct(known)) =
+            (&literal.op, &literal.ty, target)
         else {
             return literal;
         };
@@ -106,13 +122,14 @@ impl Planner<'_> {
 
     fn constant(&self, expr: &ast::Expr, column: &str, ty: &Type) -> Result<Value> {
         let value = || {
-            let typed =
-                Analyzer::new(&Scope::default(), self.host).expr(expr).map_err(|error| match expr.kind {
-                    ast::ExprKind::Column { .. } => {
-                        Error::new("A value cannot name a column. Text is written in single quotes.")
-                    }
+            let typed = Analyzer::new(&Scope::default(), self.host).expr(expr).map_err(
+                |error| match expr.kind {
+                    ast::ExprKind::Column { .. } => Error::new(
+                        "A value cannot name a column. Text is written in single quotes.",
+                    ),
                     _ => error,
-                })?;
+                },
+            )?;
             let mismatch = Error::new(format!("{column} is {ty}, but {typed} is {}.", typed.ty));
             let typed = self.without_unknown_fields(typed, ty);
             let converted = assign(query::check_scalar(typed, "VALUES")?, ty).ok_or(mismatch)?;
@@ -123,8 +140,8 @@ impl Planner<'_> {
 
     fn query_id(&self, property: &Name, value: &ast::Literal) -> Result<String> {
         let id = value.text().to_uppercase();
-        let is_legal =
-            (1..=100).contains(&id.len()) && id.chars().all(|it| it.is_ascii_alphanumeric() || it == '_');
+        let is_legal = (1..=100).contains(&id.len())
+            && id.chars().all(|it| it.is_ascii_alphanumeric() || it == '_');
         if property.text != "QUERY_ID" || !is_legal {
             return Err(Error::at(
                 property.position,
@@ -144,7 +161,8 @@ impl Planner<'_> {
         text: &str,
     ) -> Result<Prepared> {
         let refuse = |message: String| Err(Error::at(target.position, message));
-        let sink = self.catalog.require(&target.text).map_err(|error| error.or_at(target.position))?;
+        let sink =
+            self.catalog.require(&target.text).map_err(|error| error.or_at(target.position))?;
         let Source { name, kind, .. } = sink;
         if sink.read_only {
             sink.check_insertable()?;
@@ -159,15 +177,16 @@ impl Planner<'_> {
         }
         let (mut shaped, options) = self.shape_persistent(query)?;
         if shaped.flow.kind != SourceKind::Stream || shaped.flow.window != sink.window {
-            return refuse(format!("The query must give a stream with the same windows as {name}."));
+            return refuse(format!(
+                "The query must give a stream with the same windows as {name}."
+            ));
         }
         let keys: Vec<Field> =
             shaped.take_keys()?.into_iter().map(|key| Field::new(key.name, key.expr.ty)).collect();
         let (given, needed) = (shaped.items, sink.fields(Part::Value));
-        let converted = given
-            .iter()
-            .zip(&needed)
-            .map(|(item, field)| assign(item.expr.clone(), &field.ty).filter(|_| item.name == field.name));
+        let converted = given.iter().zip(&needed).map(|(item, field)| {
+            assign(item.expr.clone(), &field.ty).filter(|_| item.name == field.name)
+        });
         let converted = converted
             .collect::<Option<Vec<_>>>()
             .filter(|_| given.len() == needed.len() && keys == sink.fields(Part::Key));
@@ -179,8 +198,10 @@ impl Planner<'_> {
                     .collect::<Vec<_>>()
                     .join(", ")
             };
-            let given =
-                list(&keys, given.into_iter().map(|item| Field::new(item.name, item.expr.ty)).collect());
+            let given = list(
+                &keys,
+                given.into_iter().map(|item| Field::new(item.name, item.expr.ty)).collect(),
+            );
             return refuse(format!(
                 "The query gives {given}, but {name} has {}.",
                 list(&sink.fields(Part::Key), needed)

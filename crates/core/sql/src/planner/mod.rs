@@ -1,5 +1,5 @@
-//! Turns parsed SQL statements into catalog changes and query plans. Planning reads the catalog, the topics and the Schema Registry, and
-//! changes none of them.
+//! Turns parsed SQL statements into catalog changes and query plans. Planning reads the catalog,
+//! the topics and the Schema Registry, and changes none of them.
 
 mod bounds;
 mod create;
@@ -49,24 +49,29 @@ pub struct Planner<'a> {
 #[derive(Debug)]
 pub enum Planned {
     Command(Box<Prepared>),
-    /// The statement is a no-op because of its IF EXISTS or IF NOT EXISTS clause. Holds the message for the user.
+    /// The statement is a no-op because of its IF EXISTS or IF NOT EXISTS clause. Holds the message
+    /// for the user.
     Nothing(String),
     Insert(Box<Insert>),
     Select(Box<Select>),
 }
 
-/// A planned change to the SQL catalog, with the topic to create or delete, the schemas to register, and the topic permissions that it
-/// requires.
+/// A planned change to the SQL catalog, with the topic to create or delete, the schemas to
+/// register, and the topic permissions that it requires.
 #[derive(Debug)]
 pub struct Prepared {
     pub command: Command,
-    /// The success message that the user gets once the statement has been applied to the SQL catalog.
+    /// The success message that the user gets once the statement has been applied to the SQL
+    /// catalog.
     pub message: String,
-    /// The Kafka topic to create, if any, before the statement's change is applied to the SQL catalog.
+    /// The Kafka topic to create, if any, before the statement's change is applied to the SQL
+    /// catalog.
     pub create_topic: Option<NewTopic>,
-    /// The subjects and schemas to register in the schema registry before the statement is applied to the SQL catalog.
+    /// The subjects and schemas to register in the schema registry before the statement is applied
+    /// to the SQL catalog.
     pub schemas: Vec<(String, Schema)>,
-    /// The topic to delete once a `DROP … DELETE TOPIC` statement has been applied to the SQL catalog.
+    /// The topic to delete once a `DROP … DELETE TOPIC` statement has been applied to the SQL
+    /// catalog.
     pub delete_topic: Option<String>,
     /// The topics that the user must be allowed to read.
     pub reads: Vec<String>,
@@ -104,14 +109,16 @@ impl Planner<'_> {
             Statement::InsertValues { target, columns, values } => {
                 return Ok(Planned::Insert(Box::new(self.insert_values(target, columns, values)?)));
             }
-            Statement::Create(create) => match (self.catalog.source(&create.name.text), &create.query) {
-                (Some(Source { kind, name, .. }), _) if create.if_not_exists => {
-                    return Ok(Planned::Nothing(format!("The {kind} {name} exists already.")));
+            Statement::Create(create) => {
+                match (self.catalog.source(&create.name.text), &create.query) {
+                    (Some(Source { kind, name, .. }), _) if create.if_not_exists => {
+                        return Ok(Planned::Nothing(format!("The {kind} {name} exists already.")));
+                    }
+                    (_, Some(query)) => self.create_or_replace_as(create, query, text),
+                    (_, None) => self.create(create, text),
                 }
-                (_, Some(query)) => self.create_or_replace_as(create, query, text),
-                (_, None) => self.create(create, text),
+                .map_err(|error| error.or_at(create.name.position))
             }
-            .map_err(|error| error.or_at(create.name.position)),
             Statement::InsertSelect { target, properties, query } => {
                 self.insert_select(target, properties, query, text)
             }
@@ -120,7 +127,9 @@ impl Planner<'_> {
             {
                 return Ok(Planned::Nothing(format!("There is no {kind} {}.", name.text)));
             }
-            Statement::Drop { kind, name, delete_topic, .. } => self.drop_source(*kind, name, *delete_topic),
+            Statement::Drop { kind, name, delete_topic, .. } => {
+                self.drop_source(*kind, name, *delete_topic)
+            }
             Statement::Alter { kind, name, added } => self.alter(*kind, name, added),
             Statement::CreateType { name, if_not_exists: true, .. } if has_type(name) => {
                 return Ok(Planned::Nothing(format!("The type {} exists already.", name.text)));
@@ -134,9 +143,15 @@ impl Planner<'_> {
             Statement::DropType { name, .. } => {
                 self.prepare(Change::DropType(name.text.clone()), "Type dropped")
             }
-            Statement::Terminate(query) => self.prepare(Change::Terminate(id(query)), "Query terminated"),
-            Statement::Pause(query) => self.prepare(Change::SetPaused(id(query), true), "Query paused"),
-            Statement::Resume(query) => self.prepare(Change::SetPaused(id(query), false), "Query resumed"),
+            Statement::Terminate(query) => {
+                self.prepare(Change::Terminate(id(query)), "Query terminated")
+            }
+            Statement::Pause(query) => {
+                self.prepare(Change::SetPaused(id(query), true), "Query paused")
+            }
+            Statement::Resume(query) => {
+                self.prepare(Change::SetPaused(id(query), false), "Query resumed")
+            }
             _ => Err(Error::new("This statement has no plan.")),
         };
         prepared.map(|prepared| Planned::Command(Box::new(prepared)))
@@ -148,9 +163,14 @@ impl Planner<'_> {
         let plan = command.query().map(|query| &query.plan);
         let reads = match &command.change {
             Change::Create { source, query: None, .. } => vec![source.topic.clone()],
-            _ => plan.iter().flat_map(|plan| plan.sources()).map(|source| source.topic.clone()).collect(),
+            _ => plan
+                .iter()
+                .flat_map(|plan| plan.sources())
+                .map(|source| source.topic.clone())
+                .collect(),
         };
-        let writes = plan.iter().flat_map(|plan| &plan.sink).map(|sink| sink.topic.clone()).collect();
+        let writes =
+            plan.iter().flat_map(|plan| &plan.sink).map(|sink| sink.topic.clone()).collect();
         Ok(Prepared {
             command,
             message: message.into(),
@@ -164,7 +184,8 @@ impl Planner<'_> {
 
     /// Looks up a stream or table, and checks that it has the kind that the statement specifies.
     fn source_of_kind(&self, kind: SourceKind, name: &Name) -> Result<&Source> {
-        let source = self.catalog.require(&name.text).map_err(|error| error.or_at(name.position))?;
+        let source =
+            self.catalog.require(&name.text).map_err(|error| error.or_at(name.position))?;
         if source.kind != kind {
             return Err(Error::at(
                 name.position,
@@ -176,14 +197,17 @@ impl Planner<'_> {
 
     fn drop_source(&self, kind: SourceKind, name: &Name, delete_topic: bool) -> Result<Prepared> {
         let Source { name, topic, read_only, .. } = self.source_of_kind(kind, name)?;
-        let mut prepared = self.prepare(Change::Drop(name.clone()), format!("Dropped the {kind} {name}"))?;
+        let mut prepared =
+            self.prepare(Change::Drop(name.clone()), format!("Dropped the {kind} {name}"))?;
         if delete_topic && *read_only {
             return Err(Error::new(format!(
                 "The topic of the SOURCE {kind} {name} cannot be deleted. Leave out DELETE TOPIC."
             )));
         }
-        if let Some(other) =
-            self.catalog.sources().find(|other| delete_topic && other.topic == *topic && other.name != *name)
+        if let Some(other) = self
+            .catalog
+            .sources()
+            .find(|other| delete_topic && other.topic == *topic && other.name != *name)
         {
             return Err(Error::new(format!(
                 "The topic {topic} is also that of {}. Leave out DELETE TOPIC.",

@@ -1,4 +1,5 @@
-//! Planning shared by all persistent queries: choosing the sources to repartition, and the rules for replacing a query.
+//! Planning shared by all persistent queries: choosing the sources to repartition, and the rules
+//! for replacing a query.
 
 use std::collections::BTreeSet;
 
@@ -14,16 +15,21 @@ use crate::source::Source;
 impl Planner<'_> {
     pub(super) fn new_options(&self, first_source: &Source) -> Result<Options> {
         let topic = self.topics.describe(&first_source.topic)?;
-        Ok(Options { watermarks: true, partitions: topic.map(|it| it.partitions), ..Options::default() })
+        Ok(Options {
+            watermarks: true,
+            partitions: topic.map(|it| it.partitions),
+            ..Options::default()
+        })
     }
 
-    /// Plans a new persistent query. A source whose partitioning the query would rely on is repartitioned, unless its keys were
-    /// partitioned with Kafka's default murmur2 hash.
+    /// Plans a new persistent query. A source whose partitioning the query would rely on is
+    /// repartitioned, unless its keys were partitioned with Kafka's default murmur2 hash.
     pub(super) fn shape_persistent(&self, query: &Query) -> Result<(QueryBody, Options)> {
         let mut examined = BTreeSet::new();
         let mut unhashed_topics = BTreeSet::new();
-        // Plan again until no further source needs repartitioning: repartitioning one side of a join can make the query depend on the
-        // other side's partitioning, which must then be checked too.
+        // Plan again until no further source needs repartitioning: repartitioning one side of a
+        // join can make the query depend on the other side's partitioning, which must then be
+        // checked too.
         loop {
             let shaped = self.shape(query, Mode::Persistent, &unhashed_topics)?;
             let before = unhashed_topics.len();
@@ -33,14 +39,16 @@ impl Planner<'_> {
                 }
             }
             if unhashed_topics.len() == before {
-                let options = Options { unhashed_topics, ..self.new_options(&shaped.flow.pipeline.source)? };
+                let options =
+                    Options { unhashed_topics, ..self.new_options(&shaped.flow.pipeline.source)? };
                 return Ok((shaped, options));
             }
         }
     }
 
     fn is_hashed(&self, source: &Source) -> Result<bool> {
-        match self.properties.get("ksql.source.partitioner").map(|it| it.to_lowercase()).as_deref() {
+        match self.properties.get("ksql.source.partitioner").map(|it| it.to_lowercase()).as_deref()
+        {
             Some("murmur2") => return Ok(true),
             Some("any") => return Ok(false),
             _ => {}
@@ -48,14 +56,19 @@ impl Planner<'_> {
         Ok(match self.topics.key_placement(&source.topic)? {
             KeyPlacement::Murmur2 => true,
             KeyPlacement::Other => false,
-            KeyPlacement::Unknown => self.catalog.writers(&source.name).any(|query| query.owner.is_some()),
+            KeyPlacement::Unknown => {
+                self.catalog.writers(&source.name).any(|query| query.owner.is_some())
+            }
         })
     }
 }
 
-/// Builds the persistent query that replaces `old`. It has the statement and plan of `new`, but keeps the id of `old` and any properties
-/// that `new` does not set.
-pub(super) fn replacement(old: &PersistentQuery, mut new: PersistentQuery) -> Result<PersistentQuery> {
+/// Builds the persistent query that replaces `old`. It has the statement and plan of `new`, but
+/// keeps the id of `old` and any properties that `new` does not set.
+pub(super) fn replacement(
+    old: &PersistentQuery,
+    mut new: PersistentQuery,
+) -> Result<PersistentQuery> {
     check_upgrade(&old.plan.pipeline, &new.plan.pipeline)?;
     new.plan.options.has_replaced_filter |=
         filters(&old.plan.pipeline.steps) != filters(&new.plan.pipeline.steps);
@@ -68,15 +81,16 @@ fn filters(steps: &[Step]) -> Vec<&Step> {
     steps.iter().filter(|step| matches!(step, Step::Filter(_))).collect()
 }
 
-/// The filter steps that precede a table aggregation. They matter because a table update must subtract exactly the rows that were added
-/// to the aggregate.
+/// The filter steps that precede a table aggregation. They matter because a table update must
+/// subtract exactly the rows that were added to the aggregate.
 fn filters_of_added_rows(pipeline: &Pipeline) -> Vec<&Step> {
-    let aggregate = pipeline.steps.iter().position(|step| matches!(step, Step::Aggregate(it) if it.of_table));
+    let aggregate =
+        pipeline.steps.iter().position(|step| matches!(step, Step::Aggregate(it) if it.of_table));
     filters(&pipeline.steps[..aggregate.unwrap_or(0)])
 }
 
-/// Checks that a new plan can replace a running query. The query keeps its offsets and state, so the plan must read the same topics and
-/// store the same rows under the same keys.
+/// Checks that a new plan can replace a running query. The query keeps its offsets and state, so
+/// the plan must read the same topics and store the same rows under the same keys.
 fn check_upgrade(old: &Pipeline, new: &Pipeline) -> Result<()> {
     let stateful = |pipeline: &Pipeline| {
         let steps = pipeline
@@ -88,19 +102,26 @@ fn check_upgrade(old: &Pipeline, new: &Pipeline) -> Result<()> {
         (pipeline.source.topic.clone(), stores_rows.then(|| pipeline.source.columns.clone()), steps)
     };
     if stateful(old) != stateful(new) {
-        let mut sources = old.all().zip(new.all()).filter(|(old, new)| old.source.name == new.source.name);
-        if let Some(added) = sources.find_map(|(old, new)| new.source.columns.get(old.source.columns.len())) {
+        let mut sources =
+            old.all().zip(new.all()).filter(|(old, new)| old.source.name == new.source.name);
+        if let Some(added) =
+            sources.find_map(|(old, new)| new.source.columns.get(old.source.columns.len()))
+        {
             return Err(Error::new(format!(
-                "The state of the query has no place for the added column {}. OR REPLACE can change only its WHERE and SELECT, and cannot use that column. DROP it first.",
+                "The state of the query has no place for the added column {}. OR REPLACE can \
+                 change only its WHERE and SELECT, and cannot use that column. DROP it first.",
                 added.name
             )));
         }
-        let rule = "OR REPLACE cannot change the sources, joins, keys, windows or aggregates of a query, or a condition on one table of an inner join, because its state would not fit";
+        let rule = "OR REPLACE cannot change the sources, joins, keys, windows or aggregates of a \
+                    query, or a condition on one table of an inner join, because its state would \
+                    not fit";
         return Err(Error::new(format!("{rule}. DROP it first.")));
     }
     if filters_of_added_rows(old) != filters_of_added_rows(new) {
         return Err(Error::new(
-            "OR REPLACE cannot change the WHERE of an aggregated table, because its groups have the rows of the old one. DROP it first.",
+            "OR REPLACE cannot change the WHERE of an aggregated table, because its groups have \
+             the rows of the old one. DROP it first.",
         ));
     }
     Ok(())

@@ -28,18 +28,22 @@ struct Namer<'a> {
 }
 
 impl Namer<'_> {
-    /// The result name of a source column. In a join it is prefixed with the source's alias if another source has a column of that name,
-    /// or if `*` selects it.
+    /// The result name of a source column. In a join it is prefixed with the source's alias if
+    /// another source has a column of that name, or if `*` selects it.
     fn column(&self, entry: &Entry, by_star: bool) -> String {
         let is_shared = || {
-            self.scope.entries.iter().any(|other| other.name == entry.name && other.source != entry.source)
+            self.scope
+                .entries
+                .iter()
+                .any(|other| other.name == entry.name && other.source != entry.source)
         };
-        let has_prefix = self.scope.sources.len() > 1 && !entry.source.is_empty() && (by_star || is_shared());
+        let has_prefix =
+            self.scope.sources.len() > 1 && !entry.source.is_empty() && (by_star || is_shared());
         if has_prefix { format!("{}_{}", entry.source, entry.name) } else { entry.name.clone() }
     }
 
-    /// Derives the result column name for a SELECT item. A column listed in JOIN … USING keeps its plain name, without the stream or
-    /// table as a prefix.
+    /// Derives the result column name for a SELECT item. A column listed in JOIN … USING keeps its
+    /// plain name, without the stream or table as a prefix.
     fn selected(&mut self, written: &ast::Expr, typed: &Expr) -> String {
         match &written.kind {
             ast::ExprKind::Column { source: None, name }
@@ -51,8 +55,8 @@ impl Namer<'_> {
         }
     }
 
-    /// Generates the result column name for an expression without an alias. A field keeps its name, with a number appended if that is
-    /// taken; other expressions become `KSQL_COL_0` and so on.
+    /// Generates the result column name for an expression without an alias. A field keeps its name,
+    /// with a number appended if that is taken; other expressions become `KSQL_COL_0` and so on.
     fn expression(&mut self, expr: &Expr) -> String {
         if let Some(entry) = self.scope.entry(expr) {
             return self.column(entry, false);
@@ -77,7 +81,8 @@ impl Namer<'_> {
     }
 }
 
-/// Resolves the SELECT list to result columns. `new_keys` are the PARTITION BY expressions, which `*` includes.
+/// Resolves the SELECT list to result columns. `new_keys` are the PARTITION BY expressions, which
+/// `*` includes.
 pub(super) fn items(
     list: &[SelectItem],
     flow: &Flow,
@@ -91,10 +96,12 @@ pub(super) fn items(
         match item {
             SelectItem::Expr(expr, alias) => {
                 let (typed, position) = (analyzer.expr(expr)?, expr.position);
-                let name =
-                    alias.as_ref().map_or_else(|| namer.selected(expr, &typed), |alias| alias.text.clone());
+                let name = alias
+                    .as_ref()
+                    .map_or_else(|| namer.selected(expr, &typed), |alias| alias.text.clone());
                 if is_pseudo_column(&name)
-                    && (mode == Mode::Persistent || flow.scope.entry(&typed).is_none_or(|it| it.name != name))
+                    && (mode == Mode::Persistent
+                        || flow.scope.entry(&typed).is_none_or(|it| it.name != name))
                 {
                     let position = alias.as_ref().map_or(position, |alias| alias.position);
                     return Err(Error::at(
@@ -143,7 +150,8 @@ pub(super) fn items(
     Ok(items)
 }
 
-/// Expands `*` to the key, window and value columns of each source. If the query changes the key, the original key columns come last.
+/// Expands `*` to the key, window and value columns of each source. If the query changes the key,
+/// the original key columns come last.
 fn star<'a>(
     scope: &'a Scope,
     source: Option<&Name>,

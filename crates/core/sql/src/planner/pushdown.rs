@@ -1,4 +1,5 @@
-//! Predicate pushdown: an inner join of tables stores and joins only the rows that its WHERE can accept.
+//! Predicate pushdown: an inner join of tables stores and joins only the rows that its WHERE can
+//! accept.
 
 use std::ops::Range;
 
@@ -7,8 +8,9 @@ use crate::expr::{Expr, Op};
 use crate::plan::{JoinMethod, Pipeline, Step};
 use crate::types::Type;
 
-/// Pushes each AND term of `filter` that reads only one table's columns down to that table. The caller still applies all of `filter`
-/// after the joins, which also drops the tombstones of rows that were never in the result.
+/// Pushes each AND term of `filter` that reads only one table's columns down to that table. The
+/// caller still applies all of `filter` after the joins, which also drops the tombstones of rows
+/// that were never in the result.
 pub(super) fn push_down(pipeline: &mut Pipeline, filter: &Expr) {
     let mut joins = pipeline.steps.iter().filter_map(|step| match step {
         Step::Join(join) => Some(join),
@@ -16,7 +18,8 @@ pub(super) fn push_down(pipeline: &mut Pipeline, filter: &Expr) {
     });
     let has_joins = joins.clone().next().is_some();
     let are_inner_table_joins = joins.all(|join| {
-        join.kind == JoinKind::Inner && matches!(join.method, JoinMethod::Tables | JoinMethod::ForeignKey)
+        join.kind == JoinKind::Inner
+            && matches!(join.method, JoinMethod::Tables | JoinMethod::ForeignKey)
     });
     if !has_joins || !are_inner_table_joins {
         return;
@@ -30,8 +33,9 @@ pub(super) fn push_down(pipeline: &mut Pipeline, filter: &Expr) {
     }
 }
 
-/// Pushes down the WHERE conditions that refer only to one joined table, so that they filter its rows before they are stored. `columns`
-/// are the positions of that table's columns in the joined row.
+/// Pushes down the WHERE conditions that refer only to one joined table, so that they filter its
+/// rows before they are stored. `columns` are the positions of that table's columns in the joined
+/// row.
 fn restrict(steps: &mut [Step], columns: Range<usize>, filter: &Expr) {
     if let Some(condition) = own_conditions(columns, filter)
         && let Some(step) = steps.iter_mut().find(|step| **step == Step::ToTable)
@@ -40,11 +44,16 @@ fn restrict(steps: &mut [Step], columns: Range<usize>, filter: &Expr) {
     }
 }
 
-/// The conjuncts of `filter` that read only `columns` of the joined row, rewritten for a row of only those columns.
+/// The conjuncts of `filter` that read only `columns` of the joined row, rewritten for a row of
+/// only those columns.
 pub(crate) fn own_conditions(columns: Range<usize>, filter: &Expr) -> Option<Expr> {
     let own = |index: usize| columns.contains(&index).then(|| index - columns.start);
 
     let conjuncts = filter.conjuncts().into_iter().filter(|it| !it.is_volatile());
     let mut conjuncts: Vec<Expr> = conjuncts.filter_map(|it| it.moved(own)).collect();
-    if conjuncts.len() > 1 { Some(Expr::new(Op::And, Type::Boolean, conjuncts)) } else { conjuncts.pop() }
+    if conjuncts.len() > 1 {
+        Some(Expr::new(Op::And, Type::Boolean, conjuncts))
+    } else {
+        conjuncts.pop()
+    }
 }

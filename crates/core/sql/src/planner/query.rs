@@ -1,4 +1,5 @@
-//! Plans the parts of a SELECT that apply to the result of its FROM clause, for persistent, push and history (bounded) queries.
+//! Plans the parts of a SELECT that apply to the result of its FROM clause, for persistent, push
+//! and history (bounded) queries.
 
 use std::collections::BTreeSet;
 
@@ -25,7 +26,8 @@ pub(super) enum Mode {
     History,
 }
 
-/// A query planned up to its projection. The expressions are evaluated on the output row of the last step.
+/// A query planned up to its projection. The expressions are evaluated on the output row of the
+/// last step.
 pub(super) struct QueryBody {
     pub flow: Flow,
     pub items: Vec<Item>,
@@ -34,8 +36,8 @@ pub(super) struct QueryBody {
     pub filter: Option<Expr>,
 }
 
-/// A temporary column index for the window start and end of a windowed query. It is replaced with the real indexes when the aggregation
-/// is planned.
+/// A temporary column index for the window start and end of a windowed query. It is replaced with
+/// the real indexes when the aggregation is planned.
 const QUERY_WINDOW: usize = usize::MAX - 1;
 
 /// Defines the columns WINDOWSTART and WINDOWEND, at the row positions `index` and `index + 1`.
@@ -49,7 +51,11 @@ fn window_bounds(index: usize, origin: Origin) -> [Entry; 2] {
 }
 
 fn body(expr: &Expr) -> Option<Body> {
-    if let Op::Call(name) = &expr.op { builtins::find(name).map(|function| function.body) } else { None }
+    if let Op::Call(name) = &expr.op {
+        builtins::find(name).map(|function| function.body)
+    } else {
+        None
+    }
 }
 
 fn is_aggregate(expr: &Expr) -> bool {
@@ -75,30 +81,38 @@ pub(crate) fn check_scalar(expr: Expr, place: &str) -> Result<Expr> {
 /// Rejects aggregates, table functions and the query's window bounds in a call's arguments.
 fn check_arguments(call: &Expr) -> Result<()> {
     let Op::Call(name) = &call.op else { return Ok(()) };
-    call.args
-        .iter()
-        .try_for_each(|arg| check_scalar(arg.clone(), &format!("the arguments of {name}")).map(drop))
+    call.args.iter().try_for_each(|arg| {
+        check_scalar(arg.clone(), &format!("the arguments of {name}")).map(drop)
+    })
 }
 
 fn check_outside_lambdas(expr: &Expr) -> Result<()> {
-    let has_lifted = |lambda: &Expr| lambda.find(&|it| is_aggregate(it) || is_table_function(it)).is_some();
+    let has_lifted =
+        |lambda: &Expr| lambda.find(&|it| is_aggregate(it) || is_table_function(it)).is_some();
     let is_wrong = |it: &Expr| {
         let first_lambda = 1 + usize::from(matches!(&it.op, Op::Call(name) if name == "REDUCE"));
         matches!(body(it), Some(Body::Lambda)) && it.args[first_lambda..].iter().any(has_lifted)
     };
-    expr.find(&is_wrong)
-        .map_or(Ok(()), |_| Err(Error::new("A lambda cannot contain an aggregate or a table function.")))
+    expr.find(&is_wrong).map_or(Ok(()), |_| {
+        Err(Error::new("A lambda cannot contain an aggregate or a table function."))
+    })
 }
 
 fn check_clauses(query: &Query, mode: Mode) -> Result<()> {
     let rules = [
         (query.offset > 0 && mode != Mode::History, "A continuous query has no OFFSET."),
-        (query.distinct && mode != Mode::History, "A continuous query has no DISTINCT. Use GROUP BY."),
+        (
+            query.distinct && mode != Mode::History,
+            "A continuous query has no DISTINCT. Use GROUP BY.",
+        ),
         (
             !query.order_by.is_empty() && mode != Mode::History,
             "A continuous query has no end, so it cannot have ORDER BY.",
         ),
-        (query.limit.is_some() && mode == Mode::Persistent, "A persistent query cannot have a LIMIT."),
+        (
+            query.limit.is_some() && mode == Mode::Persistent,
+            "A persistent query cannot have a LIMIT.",
+        ),
         (
             !query.partition_by.is_empty() && !query.group_by.is_empty(),
             "GROUP BY sets the key, so PARTITION BY cannot follow it.",
@@ -112,7 +126,10 @@ fn check_clauses(query: &Query, mode: Mode) -> Result<()> {
             "WINDOW needs GROUP BY.",
         ),
     ];
-    rules.iter().find(|(is_broken, _)| *is_broken).map_or(Ok(()), |(_, message)| Err(Error::new(*message)))
+    rules
+        .iter()
+        .find(|(is_broken, _)| *is_broken)
+        .map_or(Ok(()), |(_, message)| Err(Error::new(*message)))
 }
 
 /// The result column to which a name or a number in GROUP BY or ORDER BY refers.
@@ -120,9 +137,11 @@ fn selected<'a>(expr: &ast::Expr, items: &'a [Item]) -> Result<Option<&'a Item>>
     match &expr.kind {
         ExprKind::Column { source: None, name } => Ok(items.iter().find(|item| item.name == *name)),
         ExprKind::Literal(Literal::Integer(number)) => {
-            let item = usize::try_from(*number).ok().and_then(|number| items.get(number.checked_sub(1)?));
-            item.map(Some)
-                .ok_or_else(|| Error::at(expr.position, format!("The result has no column number {number}.")))
+            let item =
+                usize::try_from(*number).ok().and_then(|number| items.get(number.checked_sub(1)?));
+            item.map(Some).ok_or_else(|| {
+                Error::at(expr.position, format!("The result has no column number {number}."))
+            })
         }
         _ => Ok(None),
     }
@@ -140,7 +159,11 @@ impl Planner<'_> {
         let input = flow.scope.clone();
         let scalar = |expr: &ast::Expr, place: &str| {
             let mut analyzer = Analyzer::new(&input, self.host);
-            let typed = if place == "WHERE" { analyzer.condition(expr, place) } else { analyzer.expr(expr) };
+            let typed = if place == "WHERE" {
+                analyzer.condition(expr, place)
+            } else {
+                analyzer.expr(expr)
+            };
             check_scalar(typed?, place).map_err(|error| error.or_at(expr.position))
         };
         let filter = query.filter.as_ref().map(|filter| scalar(filter, "WHERE")).transpose()?;
@@ -148,29 +171,43 @@ impl Planner<'_> {
             push_down(&mut flow.pipeline, filter);
         }
         flow.pipeline.steps.extend(filter.clone().map(Step::Filter));
-        let new_keys =
-            query.partition_by.iter().map(|key| scalar(key, "PARTITION BY")).collect::<Result<Vec<_>>>()?;
+        let new_keys = query
+            .partition_by
+            .iter()
+            .map(|key| scalar(key, "PARTITION BY"))
+            .collect::<Result<Vec<_>>>()?;
         if query.window.is_some() {
             flow.scope.entries.extend(window_bounds(QUERY_WINDOW, Origin::QueryWindow));
         }
         let (scope, has_new_keys) = (flow.scope.clone(), !new_keys.is_empty());
-        let new_keys =
-            if matches!(&new_keys[..], [only] if only.ty == Type::Null) { Vec::new() } else { new_keys };
+        let new_keys = if matches!(&new_keys[..], [only] if only.ty == Type::Null) {
+            Vec::new()
+        } else {
+            new_keys
+        };
         let analyzer = &mut Analyzer::new(&scope, self.host);
         analyzer.widens_sums = mode == Mode::History;
-        let items =
-            projection::items(&query.items, &flow, has_new_keys.then_some(&new_keys), mode, analyzer)?;
+        let items = projection::items(
+            &query.items,
+            &flow,
+            has_new_keys.then_some(&new_keys),
+            mode,
+            analyzer,
+        )?;
         let item = |expr, position| Item { name: String::new(), expr, position };
-        analyzer.aliases = items.iter().map(|item| (item.name.clone(), item.expr.clone())).collect();
+        analyzer.aliases =
+            items.iter().map(|item| (item.name.clone(), item.expr.clone())).collect();
         let (mut order, mut groups) = (Vec::new(), Vec::new());
         for (expr, direction) in &query.order_by {
-            let typed =
-                selected(expr, &items)?.map_or_else(|| analyzer.expr(expr), |item| Ok(item.expr.clone()))?;
+            let typed = selected(expr, &items)?
+                .map_or_else(|| analyzer.expr(expr), |item| Ok(item.expr.clone()))?;
             order.push((item(typed, expr.position), *direction));
         }
         for key in &query.group_by {
-            let is_column = matches!(&key.kind, ExprKind::Column { name, .. } if input.has_name(name));
-            let named = if mode == Mode::History && !is_column { selected(key, &items)? } else { None };
+            let is_column =
+                matches!(&key.kind, ExprKind::Column { name, .. } if input.has_name(name));
+            let named =
+                if mode == Mode::History && !is_column { selected(key, &items)? } else { None };
             groups.push(item(
                 named.map_or_else(
                     || scalar(key, "GROUP BY"),
@@ -214,8 +251,8 @@ impl Planner<'_> {
             calls: Vec::new(),
             mode,
         };
-        // Rewrite in two passes. The first only collects the aggregate calls, because the window bounds come after them in the row, so
-        // their column positions depend on the count.
+        // Rewrite in two passes. The first only collects the aggregate calls, because the window
+        // bounds come after them in the row, so their column positions depend on the count.
         for is_second_pass in [false, true] {
             for item in shaped.outputs().chain(&mut having) {
                 let lifted = item
@@ -237,7 +274,10 @@ impl Planner<'_> {
             of_table,
         };
         if mode != Mode::History {
-            check_continuous(&aggregate, &Aggregation::continuous(&aggregate, self.host, usize::MAX)?)?;
+            check_continuous(
+                &aggregate,
+                &Aggregation::continuous(&aggregate, self.host, usize::MAX)?,
+            )?;
         }
         if mode != Mode::History && !of_table {
             let own = flow
@@ -253,7 +293,8 @@ impl Planner<'_> {
         let column = |(index, key): (usize, &Expr)| {
             KeyColumn::of(&Expr::column(index, key.to_string(), key.ty.clone()))
         };
-        (flow.keys, flow.kind) = (aggregate.keys.iter().enumerate().map(column).collect(), SourceKind::Table);
+        (flow.keys, flow.kind) =
+            (aggregate.keys.iter().enumerate().map(column).collect(), SourceKind::Table);
         flow.window = query.window.map(|window| match window.shape {
             WindowShape::Tumbling { size_ms } => KeyWindow::Tumbling { size_ms },
             WindowShape::Hopping { size_ms, .. } => KeyWindow::Hopping { size_ms },
@@ -285,16 +326,30 @@ fn check_keys(keys: &[Item], clause: &str, mode: Mode) -> Result<()> {
 
 fn check_continuous(aggregate: &Aggregate, compiled: &Aggregation) -> Result<()> {
     let needed_ms = |window: ast::Window| window.shape.length_ms() + window.grace_ms.unwrap_or(0);
-    let message = match (aggregate.window, compiled.first_irreversible().filter(|_| aggregate.of_table)) {
-        _ if aggregate.keys.is_empty() => "An aggregate in a continuous query needs GROUP BY. For one total, select and group by a constant.".to_owned(),
-        _ if aggregate.calls.is_empty() => "GROUP BY needs an aggregate function, such as COUNT(*), in SELECT or HAVING.".to_owned(),
-        (Some(_), _) if aggregate.of_table => "A table cannot be aggregated in windows. Read its topic as a stream.".to_owned(),
-        (_, Some(index)) => format!("{} cannot aggregate a table, because it cannot take an updated row out again.", aggregate.calls[index]),
-        (Some(window), _) if window.retention_ms.is_some_and(|ms| ms < needed_ms(window)) => {
-            "RETENTION must be at least the size of the window plus its GRACE PERIOD.".to_owned()
-        }
-        _ => return Ok(()),
-    };
+    let message =
+        match (aggregate.window, compiled.first_irreversible().filter(|_| aggregate.of_table)) {
+            _ if aggregate.keys.is_empty() => {
+                "An aggregate in a continuous query needs GROUP BY. For one total, select and \
+                 group by a constant."
+                    .to_owned()
+            }
+            _ if aggregate.calls.is_empty() => {
+                "GROUP BY needs an aggregate function, such as COUNT(*), in SELECT or HAVING."
+                    .to_owned()
+            }
+            (Some(_), _) if aggregate.of_table => {
+                "A table cannot be aggregated in windows. Read its topic as a stream.".to_owned()
+            }
+            (_, Some(index)) => format!(
+                "{} cannot aggregate a table, because it cannot take an updated row out again.",
+                aggregate.calls[index]
+            ),
+            (Some(window), _) if window.retention_ms.is_some_and(|ms| ms < needed_ms(window)) => {
+                "RETENTION must be at least the size of the window plus its GRACE PERIOD."
+                    .to_owned()
+            }
+            _ => return Ok(()),
+        };
     Err(Error::new(message))
 }
 
@@ -316,9 +371,9 @@ impl AggregateRewriter {
                 name,
                 Type::BigInt,
             ))),
-            Op::Column(..) => {
-                Err(Error::new(format!("{expr} is neither in GROUP BY nor inside an aggregate function.")))
-            }
+            Op::Column(..) => Err(Error::new(format!(
+                "{expr} is neither in GROUP BY nor inside an aggregate function."
+            ))),
             Op::Call(name) if is_aggregate(expr) => {
                 check_arguments(expr)?;
                 Ok(Some(if self.mode == Mode::History {
@@ -343,8 +398,8 @@ impl AggregateRewriter {
         Expr::column(self.keys.len() + index, label, ty)
     }
 
-    /// Rewrites SUM, AVG and STDDEV_SAMP to return NULL if they have too few input values. Queries over stored data (history queries)
-    /// follow standard SQL here, unlike ksqlDB.
+    /// Rewrites SUM, AVG and STDDEV_SAMP to return NULL if they have too few input values. Queries
+    /// over stored data (history queries) follow standard SQL here, unlike ksqlDB.
     fn standard(&mut self, name: &str, call: &Expr) -> Expr {
         let (name, least) = match name {
             "SUM" | "AVG" => (name, 1),
@@ -352,9 +407,11 @@ impl AggregateRewriter {
             _ => return self.result(call.clone()),
         };
         let value = self.result(Expr { op: Op::Call(name.to_owned()), ..call.clone() });
-        let count = self.result(Expr::new(Op::Call("COUNT".to_owned()), Type::BigInt, call.args.clone()));
+        let count =
+            self.result(Expr::new(Op::Call("COUNT".to_owned()), Type::BigInt, call.args.clone()));
         let least = Expr::literal(Literal::BigInt(least), Type::BigInt);
-        let is_enough = Expr::new(Op::Compare(Comparison::GreaterOrEqual), Type::Boolean, vec![count, least]);
+        let is_enough =
+            Expr::new(Op::Compare(Comparison::GreaterOrEqual), Type::Boolean, vec![count, least]);
         Expr::new(
             Op::Case { has_operand: false },
             call.ty.clone(),
@@ -398,14 +455,16 @@ impl QueryBody {
                 "A table keeps its PRIMARY KEY. Use GROUP BY, or read its topic as a stream.",
             ));
         }
-        let items: Vec<Item> =
-            keys.iter().map(|key| Item { name: String::new(), expr: key.clone(), position }).collect();
+        let items: Vec<Item> = keys
+            .iter()
+            .map(|key| Item { name: String::new(), expr: key.clone(), position })
+            .collect();
         check_keys(&items, "PARTITION BY", Mode::Push)?;
         let in_key = |index| {
             let is_single = input.sources.len() == 1;
-            flow.keys
-                .iter()
-                .position(|key| is_single && key.equal.iter().any(|it| it.as_column() == Some(index)))
+            flow.keys.iter().position(|key| {
+                is_single && key.equal.iter().any(|it| it.as_column() == Some(index))
+            })
         };
         let from_key = keys.iter().map(|key| key.moved(in_key)).collect();
         flow.window = flow.window.filter(|_| !keys.is_empty());
@@ -426,12 +485,15 @@ pub(super) fn finish(mut pipeline: Pipeline, columns: Vec<Expr>) -> Pipeline {
                 exprs.iter().collect()
             }
             Step::Repartition { keys, .. } => keys.iter().flatten().collect(),
-            // These steps add no columns to those that the query must read: any condition that filters the table also appears in the
-            // later filter step.
+            // These steps add no columns to those that the query must read: any condition that
+            // filters the table also appears in the later filter step.
             Step::ToTable | Step::ToFilteredTable(_) => Vec::new(),
             Step::Join(join) => {
                 read.extend(
-                    join.right_keys.iter().flat_map(Expr::columns).map(|index| index + join.left_width),
+                    join.right_keys
+                        .iter()
+                        .flat_map(Expr::columns)
+                        .map(|index| index + join.left_width),
                 );
                 let condition = if let JoinMethod::InMemory { condition, .. } = &join.method {
                     condition.as_ref()
@@ -449,7 +511,9 @@ pub(super) fn finish(mut pipeline: Pipeline, columns: Vec<Expr>) -> Pipeline {
     }
     let mark = |used: &mut [bool], offset: usize| {
         let own = offset..offset + used.len();
-        read.iter().filter(|index| own.contains(index)).for_each(|index| used[index - offset] = true);
+        read.iter()
+            .filter(|index| own.contains(index))
+            .for_each(|index| used[index - offset] = true);
     };
     mark(&mut pipeline.used, 0);
     for step in &mut pipeline.steps {

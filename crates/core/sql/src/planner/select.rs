@@ -1,5 +1,5 @@
-//! Plans the SELECT queries whose rows are returned to a client: push queries, and history queries, which read the existing records and
-//! then finish. A pull query is the simplest history query.
+//! Plans the SELECT queries whose rows are returned to a client: push queries, and history queries,
+//! which read the existing records and then finish. A pull query is the simplest history query.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -25,11 +25,13 @@ pub struct Select {
     /// Whether the result rows are table updates, which include tombstones.
     pub is_table: bool,
     pub limit: Option<u64>,
-    /// The record cache of a push aggregation, which holds updates back until [`Run::flush`](crate::Run::flush).
+    /// The record cache of a push aggregation, which holds updates back until
+    /// [`Run::flush`](crate::Run::flush).
     pub cache_bytes: usize,
     /// The JOIN sources in order, then the FROM source. A subquery is replaced by its own inputs.
     pub inputs: Vec<Input>,
-    /// The query's source and steps. The last step produces the result columns, then the ORDER BY expressions.
+    /// The query's source and steps. The last step produces the result columns, then the ORDER BY
+    /// expressions.
     pub(crate) pipeline: Pipeline,
     pub(crate) order: Vec<Direction>,
     pub(crate) distinct: bool,
@@ -37,8 +39,8 @@ pub struct Select {
     /// For each source, in input order: its UNION branches if it is a subquery.
     pub(crate) subqueries: Vec<Option<Vec<Select>>>,
     pub(crate) is_provisional: bool,
-    /// For each result column that comes from the record key: which key column or window bound it is. Used to fill in the result row for
-    /// a tombstone.
+    /// For each result column that comes from the record key: which key column or window bound it
+    /// is. Used to fill in the result row for a tombstone.
     pub(crate) key_parts: Vec<Option<KeyPart>>,
     pub(crate) is_windowed: bool,
 }
@@ -55,20 +57,23 @@ pub(crate) enum KeyPart {
 pub struct Input {
     pub source: Source,
     pub bounds: Bounds,
-    /// Whether the query uses ROWPARTITION or ROWOFFSET, which are available only when reading the topic itself.
+    /// Whether the query uses ROWPARTITION or ROWOFFSET, which are available only when reading the
+    /// topic itself.
     pub reads_positions: bool,
 }
 
 impl Select {
-    /// Returns a copy of this query for use while its columns are only provisionally inferred. The copy fails with
-    /// [`ErrorKind::Misfit`](crate::ErrorKind::Misfit) at a record that could change those columns.
+    /// Returns a copy of this query for use while its columns are only provisionally inferred. The
+    /// copy fails with [`ErrorKind::Misfit`](crate::ErrorKind::Misfit) at a record that could
+    /// change those columns.
     #[must_use]
     pub fn provisional(&self) -> Select {
         Select { is_provisional: true, ..self.clone() }
     }
 
-    /// Whether the query has a windowed aggregation or a stream-stream join. Later records close such windows, so the result depends on
-    /// the order in which records from different partitions are processed.
+    /// Whether the query has a windowed aggregation or a stream-stream join. Later records close
+    /// such windows, so the result depends on the order in which records from different partitions
+    /// are processed.
     pub fn closes_windows(&self) -> bool {
         self.pipeline.steps.iter().any(|step| match step {
             Step::Aggregate(aggregate) => aggregate.window.is_some(),
@@ -80,13 +85,17 @@ impl Select {
 
 fn has_aggregate(expr: &ast::Expr) -> bool {
     let function = if let ExprKind::Call(name) = &expr.kind { builtins::find(name) } else { None };
-    function.is_some_and(|it| matches!(it.body, Body::Aggregate(_))) || expr.args.iter().any(has_aggregate)
+    function.is_some_and(|it| matches!(it.body, Body::Aggregate(_)))
+        || expr.args.iter().any(has_aggregate)
 }
 
-/// Rewrites a push aggregation without GROUP BY to group by a constant key; `None` for any other query.
+/// Rewrites a push aggregation without GROUP BY to group by a constant key; `None` for any other
+/// query.
 fn with_one_group(query: &Query) -> Option<Query> {
-    let aggregates =
-        query.items.iter().any(|item| matches!(item, SelectItem::Expr(expr, _) if has_aggregate(expr)));
+    let aggregates = query
+        .items
+        .iter()
+        .any(|item| matches!(item, SelectItem::Expr(expr, _) if has_aggregate(expr)));
     let kind = ExprKind::Literal(Literal::String("all rows".to_owned()));
     let key = ast::Expr { kind, args: Vec::new(), position: Default::default() };
     (aggregates && query.emit.is_some() && query.group_by.is_empty())
@@ -108,7 +117,9 @@ impl Planner<'_> {
             joined.chain([(pipeline, 0)]).zip(subqueries)
         {
             match subquery {
-                Some(branches) => inputs.extend(branches.iter().flat_map(|branch| branch.inputs.clone())),
+                Some(branches) => {
+                    inputs.extend(branches.iter().flat_map(|branch| branch.inputs.clone()))
+                }
                 None => inputs.push(Input {
                     source: source.clone(),
                     bounds: Bounds::new(source, offset, filter, self.host),
@@ -123,13 +134,15 @@ impl Planner<'_> {
         let mode = if query.emit.is_some() { Mode::Push } else { Mode::History };
         let query::QueryBody { mut flow, items, order, filter } =
             self.shape(with_one_group(query).as_ref().unwrap_or(query), mode, &BTreeSet::new())?;
-        if let Some(item) = items.iter().find(|item| item.expr.ty.contains(&|ty| *ty == Type::Null)) {
+        if let Some(item) = items.iter().find(|item| item.expr.ty.contains(&|ty| *ty == Type::Null))
+        {
             return Err(Error::at(
                 item.position,
                 format!("{} has no type. Use CAST(NULL AS type).", item.expr),
             ));
-        } else if let Some((key, _)) =
-            order.iter().find(|(key, _)| query.distinct && items.iter().all(|it| it.expr != key.expr))
+        } else if let Some((key, _)) = order
+            .iter()
+            .find(|(key, _)| query.distinct && items.iter().all(|it| it.expr != key.expr))
         {
             return Err(Error::at(
                 key.position,
@@ -138,17 +151,23 @@ impl Planner<'_> {
         }
         let key_parts = items.iter().map(|item| {
             let bound = flow.scope.entry(&item.expr).filter(|entry| entry.origin == Origin::Window);
-            let bound =
-                bound.map(
-                    |entry| if entry.name == WINDOWSTART { KeyPart::WindowStart } else { KeyPart::WindowEnd },
-                );
-            flow.keys.iter().position(|key| key.names.contains(&item.expr)).map(KeyPart::Column).or(bound)
+            let bound = bound.map(|entry| {
+                if entry.name == WINDOWSTART { KeyPart::WindowStart } else { KeyPart::WindowEnd }
+            });
+            flow.keys
+                .iter()
+                .position(|key| key.names.contains(&item.expr))
+                .map(KeyPart::Column)
+                .or(bound)
         });
         let key_parts: Vec<_> = key_parts.collect();
-        let columns = items.iter().map(|item| Field::new(&item.name, item.expr.ty.clone())).collect();
+        let columns =
+            items.iter().map(|item| Field::new(&item.name, item.expr.ty.clone())).collect();
         let (sort_keys, order): (Vec<_>, Vec<_>) = order.into_iter().unzip();
-        let pipeline =
-            query::finish(flow.pipeline, items.into_iter().chain(sort_keys).map(|item| item.expr).collect());
+        let pipeline = query::finish(
+            flow.pipeline,
+            items.into_iter().chain(sort_keys).map(|item| item.expr).collect(),
+        );
         flow.subqueries.rotate_left(1);
         Ok(Select {
             cache_bytes: 0,

@@ -1,4 +1,5 @@
-//! Plans CREATE STREAM … AS SELECT and CREATE TABLE … AS SELECT, whose queries write their results to a new stream or table.
+//! Plans CREATE STREAM … AS SELECT and CREATE TABLE … AS SELECT, whose queries write their results
+//! to a new stream or table.
 
 use headwater_schema::Schema;
 use headwater_topology::Part;
@@ -21,15 +22,18 @@ use crate::source::{Source, SourceKind};
 use crate::types::Field;
 
 impl QueryBody {
-    /// Removes the key columns from the SELECT items and returns them. A persistent query must select each key column once.
+    /// Removes the key columns from the SELECT items and returns them. A persistent query must
+    /// select each key column once.
     pub(super) fn take_keys(&mut self) -> Result<Vec<Item>> {
         let mut keys = Vec::new();
         for key in &self.flow.keys {
             let Some(chosen) =
                 key.names.iter().find(|name| self.items.iter().any(|item| item.expr == **name))
             else {
-                let entry = self.flow.scope.entry(&key.names[0]).filter(|entry| entry.source.is_empty());
-                let choices = entry.map_or_else(|| joined(&key.names, " or "), |entry| entry.name.clone());
+                let entry =
+                    self.flow.scope.entry(&key.names[0]).filter(|entry| entry.source.is_empty());
+                let choices =
+                    entry.map_or_else(|| joined(&key.names, " or "), |entry| entry.name.clone());
                 return Err(Error::new(format!(
                     "The key of the result is missing. Add {choices} to SELECT."
                 )));
@@ -39,7 +43,9 @@ impl QueryBody {
             if let Some(again) = found.next() {
                 return Err(Error::at(
                     again.position,
-                    format!("The key {chosen} is selected twice. Use AS_VALUE({chosen}) for a copy."),
+                    format!(
+                        "The key {chosen} is selected twice. Use AS_VALUE({chosen}) for a copy."
+                    ),
                 ));
             }
         }
@@ -57,8 +63,9 @@ fn fields(items: &[Item]) -> Vec<Field> {
 }
 
 impl Planner<'_> {
-    /// Plans a CREATE [OR REPLACE] … AS SELECT. If a replacement fails to plan, retries without the source columns added since the
-    /// original query was created, because its state cannot hold them.
+    /// Plans a CREATE [OR REPLACE] … AS SELECT. If a replacement fails to plan, retries without the
+    /// source columns added since the original query was created, because its state cannot hold
+    /// them.
     pub(super) fn create_or_replace_as(
         &self,
         create: &Create,
@@ -66,20 +73,25 @@ impl Planner<'_> {
         text: &str,
     ) -> Result<Prepared> {
         self.create_as(create, query, text).or_else(|error| {
-            let Some(old) = self.catalog.materializer(&create.name.text).filter(|_| create.or_replace) else {
+            let Some(old) =
+                self.catalog.materializer(&create.name.text).filter(|_| create.or_replace)
+            else {
                 return Err(error);
             };
             let catalog = &self.catalog.as_seen_by(&old.plan);
-            let prepared = Planner { catalog, ..*self }.create_as(create, query, text).map_err(|_| error)?;
+            let prepared =
+                Planner { catalog, ..*self }.create_as(create, query, text).map_err(|_| error)?;
             self.host.warn(
-                "The query does not read the columns that were added to its sources after it was created."
+                "The query does not read the columns that were added to its sources after it was \
+                 created."
                     .to_owned(),
             );
             Ok(prepared)
         })
     }
 
-    /// Plans the persistent query that writes a new stream or table. With CREATE OR REPLACE, the options of the old plan are kept.
+    /// Plans the persistent query that writes a new stream or table. With CREATE OR REPLACE, the
+    /// options of the old plan are kept.
     fn shape_sink(
         &self,
         query: &Query,
@@ -87,7 +99,10 @@ impl Planner<'_> {
         old: Option<&Options>,
     ) -> Result<(QueryBody, Options)> {
         if let Some(options) = old {
-            return Ok((self.shape(query, Mode::Persistent, &options.unhashed_topics)?, options.clone()));
+            return Ok((
+                self.shape(query, Mode::Persistent, &options.unhashed_topics)?,
+                options.clone(),
+            ));
         }
         let (shaped, options) = self.shape_persistent(query)?;
         let retention_ms = with
@@ -105,7 +120,8 @@ impl Planner<'_> {
             ));
         }
         let old = self.catalog.materializer(name).filter(|_| create.or_replace);
-        let (mut shaped, options) = self.shape_sink(query, with, old.map(|old| &old.plan.options))?;
+        let (mut shaped, options) =
+            self.shape_sink(query, with, old.map(|old| &old.plan.options))?;
         if shaped.flow.kind != create.kind {
             let kind = shaped.flow.kind;
             return Err(Error::new(format!(
@@ -114,14 +130,21 @@ impl Planner<'_> {
             )));
         }
         let (keys, values) = (fields(&shaped.take_keys()?), fields(&shaped.items));
-        let pipeline =
-            query::finish(shaped.flow.pipeline, shaped.items.into_iter().map(|item| item.expr).collect());
-        let prefix = self.properties.get("ksql.output.topic.name.prefix").map_or("", String::as_str);
-        let replaced = self.catalog.source(name).filter(|_| create.or_replace).map(|old| old.topic.clone());
+        let pipeline = query::finish(
+            shaped.flow.pipeline,
+            shaped.items.into_iter().map(|item| item.expr).collect(),
+        );
+        let prefix =
+            self.properties.get("ksql.output.topic.name.prefix").map_or("", String::as_str);
+        let replaced =
+            self.catalog.source(name).filter(|_| create.or_replace).map(|old| old.topic.clone());
         let sink = Source {
             name: name.clone(),
             kind: create.kind,
-            topic: with.text("KAFKA_TOPIC").or(replaced).unwrap_or_else(|| format!("{prefix}{name}")),
+            topic: with
+                .text("KAFKA_TOPIC")
+                .or(replaced)
+                .unwrap_or_else(|| format!("{prefix}{name}")),
             key_format: self.sink_format(with, Part::Key, &pipeline, &keys)?,
             value_format: self.sink_format(with, Part::Value, &pipeline, &values)?,
             columns: to_columns(keys, Part::Key).chain(to_columns(values, Part::Value)).collect(),
@@ -132,18 +155,22 @@ impl Planner<'_> {
         };
         self.check_source(&sink)?;
         self.check_replacement(create, &sink)?;
-        let schemas =
-            [self.sink_schema(&sink, Part::Key, with)?, self.sink_schema(&sink, Part::Value, with)?];
+        let schemas = [
+            self.sink_schema(&sink, Part::Key, with)?,
+            self.sink_schema(&sink, Part::Value, with)?,
+        ];
         let like = self.topics.describe(&pipeline.source.topic)?;
-        let like =
-            like.ok_or_else(|| Error::new(format!("The topic {} no longer exists.", pipeline.source.topic)))?;
+        let like = like.ok_or_else(|| {
+            Error::new(format!("The topic {} no longer exists.", pipeline.source.topic))
+        })?;
         let mut create_topic = self.topic_to_create(&sink, with, Some(like))?;
         if let (Some(topic), Some(window), None) =
             (&mut create_topic, query.window, with.text("RETENTION_MS"))
         {
             topic.configs.push(("retention.ms".to_owned(), retention_ms(&window).to_string()));
         }
-        let prefix = format!("C{}AS_{name}", if create.kind == SourceKind::Stream { 'S' } else { 'T' });
+        let prefix =
+            format!("C{}AS_{name}", if create.kind == SourceKind::Stream { 'S' } else { 'T' });
         let plan = check_loop(Plan { pipeline, sink: Some(sink.clone()), options })?;
         let mut query = self.persistent_query(prefix, plan, Some(name), text);
         if let Some(old) = old {
@@ -162,8 +189,8 @@ impl Planner<'_> {
         })
     }
 
-    /// Chooses the key or value format of a query's output. By default, the format, delimiter and NULL representation are inherited from
-    /// the first source that has a format.
+    /// Chooses the key or value format of a query's output. By default, the format, delimiter and
+    /// NULL representation are inherited from the first source that has a format.
     fn sink_format(
         &self,
         with: WithClause<'_>,
@@ -171,17 +198,20 @@ impl Planner<'_> {
         pipeline: &Pipeline,
         columns: &[Field],
     ) -> Result<FormatSpec> {
-        let inherited =
-            pipeline.all().map(|it| it.source.format(part)).find(|spec| spec.format != Format::None);
-        let has_lost_key =
-            columns.is_empty() && pipeline.steps.iter().any(|step| matches!(step, Step::PartitionBy { .. }));
+        let inherited = pipeline
+            .all()
+            .map(|it| it.source.format(part))
+            .find(|spec| spec.format != Format::None);
+        let has_lost_key = columns.is_empty()
+            && pipeline.steps.iter().any(|step| matches!(step, Step::PartitionBy { .. }));
         let format = match (with.format(part)?, inherited) {
             (Some(format), _)
                 if has_lost_key && format != Format::None && with.text("KEY_FORMAT").is_some() =>
             {
-                return Err(
-                    with.error("KEY_FORMAT", "PARTITION BY NULL leaves no key. Leave out KEY_FORMAT.")
-                );
+                return Err(with.error(
+                    "KEY_FORMAT",
+                    "PARTITION BY NULL leaves no key. Leave out KEY_FORMAT.",
+                ));
             }
             (None, None) if columns.is_empty() => Format::None,
             _ if has_lost_key => Format::None,
@@ -197,13 +227,14 @@ impl Planner<'_> {
         };
         let mut spec = with.options(part, base)?;
         self.wrap(with, part, &mut spec, columns)?;
-        spec.check(columns)
-            .map_err(|error| Error::new(format!("{error} Set {} in WITH.", of_part(part, "FORMAT"))))?;
+        spec.check(columns).map_err(|error| {
+            Error::new(format!("{error} Set {} in WITH.", of_part(part, "FORMAT")))
+        })?;
         Ok(spec)
     }
 
-    /// Derives the key or value schema to register for a query's output topic. If the statement names an existing schema instead, checks
-    /// that this schema can represent the output columns.
+    /// Derives the key or value schema to register for a query's output topic. If the statement
+    /// names an existing schema instead, checks that this schema can represent the output columns.
     fn sink_schema(
         &self,
         sink: &Source,
@@ -217,7 +248,8 @@ impl Planner<'_> {
                 .filter(|_| spec.format.uses_registry())
                 .map(|schema| (format::subject(&sink.topic, part), schema)));
         };
-        let known = self.schema_type(spec, &*self.schema_by_id(&format::subject(&sink.topic, part), id)?)?;
+        let known =
+            self.schema_type(spec, &*self.schema_by_id(&format::subject(&sink.topic, part), id)?)?;
         let needed = spec.record_type(&columns);
         if !holds(&known, &needed) {
             return Err(with.error(
@@ -230,10 +262,15 @@ impl Planner<'_> {
 }
 
 pub(super) fn check_loop(plan: Plan) -> Result<Plan> {
-    match plan.sink.as_ref().filter(|sink| plan.sources().iter().any(|source| source.topic == sink.topic)) {
-        Some(sink) => {
-            Err(Error::new(format!("The query would read its own results from the topic {}.", sink.topic)))
-        }
+    match plan
+        .sink
+        .as_ref()
+        .filter(|sink| plan.sources().iter().any(|source| source.topic == sink.topic))
+    {
+        Some(sink) => Err(Error::new(format!(
+            "The query would read its own results from the topic {}.",
+            sink.topic
+        ))),
         None => Ok(plan),
     }
 }

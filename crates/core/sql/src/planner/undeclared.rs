@@ -1,5 +1,5 @@
-//! Plans subqueries and the processing log as inputs of a SQL query. Unlike other inputs, they are neither declared in the catalog nor
-//! inferred from a topic.
+//! Plans subqueries and the processing log as inputs of a SQL query. Unlike other inputs, they are
+//! neither declared in the catalog nor inferred from a topic.
 
 use headwater_topology::Part;
 
@@ -11,13 +11,17 @@ use crate::plan::Step;
 use crate::source::Source;
 use crate::types::{Field, Type};
 
-/// The name of the built-in stream that reads the processing log topic. A user-defined stream with this name takes precedence.
+/// The name of the built-in stream that reads the processing log topic. A user-defined stream with
+/// this name takes precedence.
 pub const PROCESSING_LOG: &str = "KSQL_PROCESSING_LOG";
 
-/// Defines the built-in SQL stream [`PROCESSING_LOG`], which reads the queries' record processing errors from `topic`.
+/// Defines the built-in SQL stream [`PROCESSING_LOG`], which reads the queries' record processing
+/// errors from `topic`.
 pub fn processing_log_source(topic: &str) -> Source {
-    let details = Type::Struct(["ERRORMESSAGE", "TOPIC"].map(|name| Field::new(name, Type::String)).into());
-    let kinds = ["DESERIALIZATIONERROR", "RECORDPROCESSINGERROR", "PRODUCTIONERROR", "SERIALIZATIONERROR"];
+    let details =
+        Type::Struct(["ERRORMESSAGE", "TOPIC"].map(|name| Field::new(name, Type::String)).into());
+    let kinds =
+        ["DESERIALIZATIONERROR", "RECORDPROCESSINGERROR", "PRODUCTIONERROR", "SERIALIZATIONERROR"];
     let message = [Field::new("TYPE", Type::Integer)]
         .into_iter()
         .chain(kinds.map(|kind| Field::new(kind, details.clone())));
@@ -38,12 +42,14 @@ impl Planner<'_> {
             .then(|| processing_log_source(topic))
     }
 
-    /// Plans the UNION branches of a subquery. The result has the first branch's column names, and types common to all branches.
+    /// Plans the UNION branches of a subquery. The result has the first branch's column names, and
+    /// types common to all branches.
     pub(super) fn subquery(&self, name: &str, queries: &[Query]) -> Result<(Source, Vec<Select>)> {
         if queries.iter().any(|query| query.emit.is_some()) {
             return Err(Error::new("A subquery or a part of a UNION cannot have EMIT."));
         }
-        let mut branches = queries.iter().map(|query| self.select(query)).collect::<Result<Vec<_>>>()?;
+        let mut branches =
+            queries.iter().map(|query| self.select(query)).collect::<Result<Vec<_>>>()?;
         let mut columns = branches.first().map(|first| first.columns.clone()).unwrap_or_default();
         for branch in &branches {
             if branch.columns.len() != columns.len() {

@@ -5,7 +5,8 @@ use crate::error::{Error, Result};
 use crate::expr::scope::{Entry, Scope};
 use crate::expr::{Expr, Op};
 
-/// Converts USING to an ON condition, and returns the column to which each name refers after the join.
+/// Converts USING to an ON condition, and returns the column to which each name refers after the
+/// join.
 pub(super) fn expand(
     names: &[Name],
     kind: JoinKind,

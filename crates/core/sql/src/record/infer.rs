@@ -17,16 +17,20 @@ pub(crate) fn sole_name(part: Part) -> &'static str {
     if part == Part::Key { "ROWKEY" } else { "ROWVAL" }
 }
 
-/// The SQL columns for a record key or value of type `ty`: the struct's fields, or with `unwrapped` a single column named `sole_name`.
+/// The SQL columns for a record key or value of type `ty`: the struct's fields, or with `unwrapped`
+/// a single column named `sole_name`.
 pub(crate) fn columns(ty: Type, unwrapped: bool, sole_name: &str) -> Result<Vec<Field>> {
     match ty {
         _ if unwrapped => Ok(vec![Field::new(sole_name, ty)]),
         Type::Struct(fields) => Ok(fields),
-        _ => Err(Error::new(format!("The schema is {ty}, not a record. Set WRAP_SINGLE_VALUE = FALSE."))),
+        _ => Err(Error::new(format!(
+            "The schema is {ty}, not a record. Set WRAP_SINGLE_VALUE = FALSE."
+        ))),
     }
 }
 
-/// Converts a type's field names to upper case, so that they need no quotes. A name that would then collide keeps its case.
+/// Converts a type's field names to upper case, so that they need no quotes. A name that would then
+/// collide keeps its case.
 pub(crate) fn upper_case(ty: &Type) -> Type {
     match ty {
         Type::Array(item) => Type::array(upper_case(item)),
@@ -41,21 +45,26 @@ pub(crate) fn upper_case(ty: &Type) -> Type {
                 .zip(&upper)
                 .map(|(field, name)| if collides(name) { &field.name } else { name });
             Type::Struct(
-                names.zip(fields).map(|(name, field)| Field::new(name, upper_case(&field.ty))).collect(),
+                names
+                    .zip(fields)
+                    .map(|(name, field)| Field::new(name, upper_case(&field.ty)))
+                    .collect(),
             )
         }
         _ => ty.clone(),
     }
 }
 
-/// Returns the bytes as text if they are valid UTF-8 and contain no control characters other than whitespace.
+/// Returns the bytes as text if they are valid UTF-8 and contain no control characters other than
+/// whitespace.
 pub(super) fn as_text(bytes: &[u8]) -> Option<&str> {
     std::str::from_utf8(bytes)
         .ok()
         .filter(|text| !text.contains(|it: char| it.is_control() && !it.is_whitespace()))
 }
 
-/// Infers the format and columns of the key or value from the majority of the sampled records; `None` if all are null.
+/// Infers the format and columns of the key or value from the majority of the sampled records;
+/// `None` if all are null.
 pub(crate) fn from_sample(
     topic: &str,
     records: &[RawRecord],
@@ -72,11 +81,12 @@ pub(crate) fn from_sample(
     }
     let is_most = |count: usize| 2 * count > present.len();
     let sole = |ty| vec![Field::new(sole_name(part), ty)];
-    let frames = present
-        .iter()
-        .filter_map(|&(field, bytes)| Some((Frame::read(id_header(field), bytes).ok()?.id, field, bytes)));
+    let frames = present.iter().filter_map(|&(field, bytes)| {
+        Some((Frame::read(id_header(field), bytes).ok()?.id, field, bytes))
+    });
     let frames: Vec<_> = frames.collect();
-    // A serialized BIGINT can also start with the magic byte 0, so check that the schema exists and can decode the record.
+    // A serialized BIGINT can also start with the magic byte 0, so check that the schema exists and
+    // can decode the record.
     if let Some((id, field, bytes)) =
         frames.iter().max_by_key(|(id, ..)| *id).filter(|_| is_most(frames.len()))
         && *id != headwater_schema::SchemaId::Id(0)
@@ -110,7 +120,8 @@ pub(crate) fn from_sample(
     Ok(Some((FormatSpec::new(Format::Kafka), sole(ty))))
 }
 
-/// As [`from_sample`] for values. For a topic without records, falls back to the latest schema of its value subject.
+/// As [`from_sample`] for values. For a topic without records, falls back to the latest schema of
+/// its value subject.
 pub(crate) fn from_value_subject(
     topic: &str,
     records: &[RawRecord],
@@ -125,8 +136,8 @@ pub(crate) fn from_value_subject(
 
 fn from_schema(schema: &WriterSchema, part: Part) -> Result<(FormatSpec, Vec<Field>)> {
     let ty = upper_case(&schema.to_type(None)?);
-    let is_record =
-        matches!(ty, Type::Struct(_)) && (part == Part::Value || schema.format() == Format::Protobuf);
+    let is_record = matches!(ty, Type::Struct(_))
+        && (part == Part::Value || schema.format() == Format::Protobuf);
     Ok((
         FormatSpec { unwrapped: !is_record, ..FormatSpec::new(schema.format()) },
         columns(ty, !is_record, sole_name(part))?,

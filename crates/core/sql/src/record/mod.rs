@@ -1,4 +1,5 @@
-//! Reads and writes the records of a stream or table. This combines the formats with the schemas that the [`Host`] looks up.
+//! Reads and writes the records of a stream or table. This combines the formats with the schemas
+//! that the [`Host`] looks up.
 
 pub(crate) mod infer;
 mod rows;
@@ -31,9 +32,18 @@ impl RecordWriter {
     /// Creates a writer, and registers the key and value schemas that it needs.
     pub fn new(source: &Source, host: &Arc<dyn Host>) -> Result<RecordWriter> {
         let writer = |part| {
-            RowWriter::new(source.format(part), &source.fields(part), &subject(&source.topic, part), host)
+            RowWriter::new(
+                source.format(part),
+                &source.fields(part),
+                &subject(&source.topic, part),
+                host,
+            )
         };
-        Ok(RecordWriter { source: source.clone(), key: writer(Part::Key)?, value: writer(Part::Value)? })
+        Ok(RecordWriter {
+            source: source.clone(),
+            key: writer(Part::Key)?,
+            value: writer(Part::Value)?,
+        })
     }
 
     /// Serializes a record's key and value from a row that has all of the source's columns.
@@ -54,7 +64,8 @@ impl RecordWriter {
                 self.source.name
             )));
         }
-        let key = if matches!(key[..], [Value::Null]) { None } else { self.write_part(Part::Key, &key)? };
+        let key =
+            if matches!(key[..], [Value::Null]) { None } else { self.write_part(Part::Key, &key)? };
         Ok((key, self.write_part(Part::Value, &part(ColumnRole::Value))?))
     }
 
@@ -74,34 +85,49 @@ pub struct RecordReader {
 impl RecordReader {
     pub fn new(source: &Source, host: &Arc<dyn Host>) -> Result<RecordReader> {
         let reader = |part| RowReader::new(source.format(part), source.fields(part), host);
-        Ok(RecordReader { topic: source.topic.clone(), key: reader(Part::Key)?, value: reader(Part::Value)? })
+        Ok(RecordReader {
+            topic: source.topic.clone(),
+            key: reader(Part::Key)?,
+            value: reader(Part::Value)?,
+        })
     }
 
-    /// Deserializes a record's value, or its key without the window suffix, into column values. Returns an empty row if the bytes
-    /// represent null.
+    /// Deserializes a record's value, or its key without the window suffix, into column values.
+    /// Returns an empty row if the bytes represent null.
     pub fn read(&self, part: Part, bytes: &[u8]) -> Result<Row, FormatError> {
         let field = topology::Field { topic: &self.topic, part, headers: &[] };
         if part == Part::Key { &self.key } else { &self.value }.read(field, bytes)
     }
 }
 
-/// Guesses the serialization format of a key or value. Returns the format's name and the content as text.
-pub fn describe_bytes(topic: &str, part: Part, bytes: &[u8], host: &Arc<dyn Host>) -> (&'static str, String) {
+/// Guesses the serialization format of a key or value. Returns the format's name and the content as
+/// text.
+pub fn describe_bytes(
+    topic: &str,
+    part: Part,
+    bytes: &[u8],
+    host: &Arc<dyn Host>,
+) -> (&'static str, String) {
     let by_schema = || {
-        let schema = host.schema(&subject(topic, part), Frame::read(None, bytes).ok()?.id).ok()??;
-        let spec =
-            FormatSpec { unwrapped: schema.format() != Format::Protobuf, ..FormatSpec::new(schema.format()) };
+        let schema =
+            host.schema(&subject(topic, part), Frame::read(None, bytes).ok()?.id).ok()??;
+        let spec = FormatSpec {
+            unwrapped: schema.format() != Format::Protobuf,
+            ..FormatSpec::new(schema.format())
+        };
         let columns = infer::columns(schema.to_type(None).ok()?, spec.unwrapped, "").ok()?;
         let ty = spec.record_type(&columns);
         let mut row = RowReader::new(&spec, columns, host)
             .ok()?
             .read(topology::Field { topic, part, headers: &[] }, bytes)
             .ok()?;
-        let (value, mut json) = (if spec.unwrapped { row.pop()? } else { Value::structure(row) }, Vec::new());
+        let (value, mut json) =
+            (if spec.unwrapped { row.pop()? } else { Value::structure(row) }, Vec::new());
         write_json(&value, &ty, JsonStyle::Result, &mut json);
         Some((spec.format.name(), String::from_utf8(json).ok()?))
     };
-    let number = |name, ty| kafka::read(bytes, &ty).ok().map(|value| (name, value.display(&ty).to_string()));
+    let number =
+        |name, ty| kafka::read(bytes, &ty).ok().map(|value| (name, value.display(&ty).to_string()));
     match infer::as_text(bytes) {
         Some(text)
             if text.trim_start().starts_with(['{', '['])

@@ -12,8 +12,8 @@ use crate::format::json_decimals::{self, has_decimal};
 use crate::format::json_object::ObjectReader;
 use crate::format::registry::Model;
 use crate::format::{
-    Format, FormatSpec, JsonStyle, WriterSchema, delimited, derive_schema, find_field, kafka, subject,
-    write_json,
+    Format, FormatSpec, JsonStyle, WriterSchema, delimited, derive_schema, find_field, kafka,
+    subject, write_json,
 };
 use crate::host::Host;
 use crate::types::{Field, Type};
@@ -36,12 +36,16 @@ pub(crate) struct RowReader {
     needs_json_schema: bool,
 }
 
-/// For the format PROTOBUF_NOSR, derives a Protobuf schema from the columns and returns it with the index of its message type. `None` for
-/// other formats.
+/// For the format PROTOBUF_NOSR, derives a Protobuf schema from the columns and returns it with the
+/// index of its message type. `None` for other formats.
 fn own_schema(spec: &FormatSpec, columns: &[Field]) -> Result<Option<(Arc<WriterSchema>, usize)>> {
-    let derived =
-        (spec.format == Format::ProtobufNoSr).then(|| derive_schema(spec, columns)).transpose()?.flatten();
-    let Some(schema) = derived.as_ref().map(WriterSchema::new).transpose()? else { return Ok(None) };
+    let derived = (spec.format == Format::ProtobufNoSr)
+        .then(|| derive_schema(spec, columns))
+        .transpose()?
+        .flatten();
+    let Some(schema) = derived.as_ref().map(WriterSchema::new).transpose()? else {
+        return Ok(None);
+    };
     Ok(schema.message(None)?.map(|(_, id)| (Arc::new(schema), id)))
 }
 
@@ -54,7 +58,8 @@ impl RowReader {
             host: host.clone(),
             wanted: Vec::new(),
             object_reader: None,
-            needs_json_schema: spec.format == Format::JsonSr && columns.iter().any(|it| has_decimal(&it.ty)),
+            needs_json_schema: spec.format == Format::JsonSr
+                && columns.iter().any(|it| has_decimal(&it.ty)),
             capacity: columns.len(),
             fit: if spec.sampled { Fit::Sampled } else { Fit::Declared },
             columns,
@@ -63,7 +68,12 @@ impl RowReader {
     }
 
     fn fields(&self) -> Fields<'_> {
-        Fields { fields: &self.columns, wanted: &self.wanted, capacity: self.capacity, fit: self.fit }
+        Fields {
+            fields: &self.columns,
+            wanted: &self.wanted,
+            capacity: self.capacity,
+            fit: self.fit,
+        }
     }
 
     /// Rebuilds the fast JSON reader. Must be called after every change of [`Self::fields`].
@@ -74,8 +84,9 @@ impl RowReader {
         self
     }
 
-    /// Configures the reader for the record values of a stream or table. `used` marks the columns that the query needs. Rows are
-    /// allocated with room for columns that are appended later, such as ROWTIME.
+    /// Configures the reader for the record values of a stream or table. `used` marks the columns
+    /// that the query needs. Rows are allocated with room for columns that are appended later, such
+    /// as ROWTIME.
     pub fn for_source(self, used: &[bool]) -> RowReader {
         RowReader {
             wanted: used.to_vec(),
@@ -89,7 +100,8 @@ impl RowReader {
         RowReader { fit: Fit::Strict, ..self }.with_object_reader()
     }
 
-    /// Deserializes a key or value. The row is empty if there are no columns, or if the bytes represent null.
+    /// Deserializes a key or value. The row is empty if there are no columns, or if the bytes
+    /// represent null.
     pub fn read(&self, field: topology::Field<'_>, bytes: &[u8]) -> Result<Row, FormatError> {
         let row = match self.spec.format {
             _ if self.columns.is_empty() => Ok(Row::new()),
@@ -98,8 +110,11 @@ impl RowReader {
                 let mut row = Row::with_capacity(self.capacity);
                 delimited::read(bytes, &self.columns, self.spec.delimiter, &mut row).map(|()| row)
             }
-            Format::JsonSr if self.needs_json_schema => return self.read_json_with_schema(field, bytes),
-            // Strip the schema id prefix and parse plain JSON, because only decimals need the schema of a JSON_SR record.
+            Format::JsonSr if self.needs_json_schema => {
+                return self.read_json_with_schema(field, bytes);
+            }
+            // Strip the schema id prefix and parse plain JSON, because only decimals need the
+            // schema of a JSON_SR record.
             Format::Json | Format::JsonSr => self.read_json(without_prefix(bytes)),
             _ => match self.own_schema.as_ref().map(|(schema, id)| (&schema.0, *id)) {
                 Some((Model::Protobuf(layout, _), id)) => {
@@ -111,8 +126,8 @@ impl RowReader {
         row.map_err(FormatError::from)
     }
 
-    /// Deserializes like [`RowReader::read`], but reuses `row` for a flat JSON object. `row` must contain only NULLs, and may keep extra
-    /// NULLs after the columns.
+    /// Deserializes like [`RowReader::read`], but reuses `row` for a flat JSON object. `row` must
+    /// contain only NULLs, and may keep extra NULLs after the columns.
     pub fn read_into(
         &self,
         field: topology::Field<'_>,
@@ -153,7 +168,9 @@ impl RowReader {
         let text = std::str::from_utf8(bytes)
             .map_err(|_| ValueError::malformed("It is not JSON, nor any text in UTF-8."))?;
         if self.spec.unwrapped {
-            return Seed { ty: &self.record_type, fit: self.fit }.read(text).map(|value| self.row_of(value));
+            return Seed { ty: &self.record_type, fit: self.fit }
+                .read(text)
+                .map(|value| self.row_of(value));
         }
         let object = self.fields();
         self.object_reader
@@ -162,11 +179,18 @@ impl RowReader {
             .map_or_else(|| object.read(text), Ok)
     }
 
-    /// Reads a JSON_SR record that may have base64 decimals. A record without a known schema is read as plain JSON.
-    fn read_json_with_schema(&self, field: topology::Field<'_>, bytes: &[u8]) -> Result<Row, FormatError> {
+    /// Reads a JSON_SR record that may have base64 decimals. A record without a known schema is
+    /// read as plain JSON.
+    fn read_json_with_schema(
+        &self,
+        field: topology::Field<'_>,
+        bytes: &[u8],
+    ) -> Result<Row, FormatError> {
         let frame = Frame::read(id_header(field), bytes).ok();
-        let schema = frame.map(|frame| self.host.schema(&subject(field.topic, field.part), frame.id));
-        let schema = schema.transpose().map_err(|error| FormatError::Unavailable(error.message))?.flatten();
+        let schema =
+            frame.map(|frame| self.host.schema(&subject(field.topic, field.part), frame.id));
+        let schema =
+            schema.transpose().map_err(|error| FormatError::Unavailable(error.message))?.flatten();
         let json = match schema.as_ref().map(|schema| &schema.0) {
             Some(Model::Json(schema)) => {
                 json_decimals::to_numbers(without_prefix(bytes), schema, &self.record_type)
@@ -184,8 +208,8 @@ impl RowReader {
             .host
             .schema(&subject(field.topic, field.part), frame.id)
             .map_err(|error| FormatError::Unavailable(error.message))?;
-        let schema =
-            schema.ok_or_else(|| invalid(&format_args!("The registry has no schema {}.", frame.id)))?;
+        let schema = schema
+            .ok_or_else(|| invalid(&format_args!("The registry has no schema {}.", frame.id)))?;
         let row = match &schema.0 {
             Model::Avro(layout) => {
                 let payload = if header.is_some() { bytes } else { without_prefix(bytes) };
@@ -200,15 +224,18 @@ impl RowReader {
                     .expect("the layout has the codec's messages");
                 layout.read(id, payload, &self.columns, &self.wanted, 0)
             }
-            Model::Json(schema) => {
-                self.read_json(&json_decimals::to_numbers(without_prefix(bytes), schema, &self.record_type))
-            }
+            Model::Json(schema) => self.read_json(&json_decimals::to_numbers(
+                without_prefix(bytes),
+                schema,
+                &self.record_type,
+            )),
         };
         row.map_err(FormatError::from)
     }
 }
 
-/// The value of the record header that carries the schema id of the key or value, as an alternative to a payload prefix.
+/// The value of the record header that carries the schema id of the key or value, as an alternative
+/// to a payload prefix.
 pub(super) fn id_header(field: topology::Field<'_>) -> Option<&[u8]> {
     let name = if field.part == Part::Key { KEY_ID_HEADER } else { VALUE_ID_HEADER };
     field.headers.iter().rfind(|(known, _)| known == name)?.1.as_deref()
@@ -225,7 +252,8 @@ fn without_prefix(bytes: &[u8]) -> &[u8] {
 
 pub(crate) struct RowWriter {
     spec: FormatSpec,
-    /// The SQL type of the whole key or value. For JSON_SR, field names have the case of the schema.
+    /// The SQL type of the whole key or value. For JSON_SR, field names have the case of the
+    /// schema.
     record_type: Type,
     /// The schema to write with and, for Protobuf, the index of its message.
     schema: Option<(Arc<WriterSchema>, usize)>,
@@ -257,7 +285,8 @@ impl RowWriter {
         Ok(writer)
     }
 
-    /// Serializes a row; `None` (null) if it has no columns, or its only column is unwrapped and NULL.
+    /// Serializes a row; `None` (null) if it has no columns, or its only column is unwrapped and
+    /// NULL.
     pub fn to_bytes(&self, row: &[Value]) -> Result<Option<Vec<u8>>, ValueError> {
         const TYPICAL_BYTES: usize = 32;
         if row.is_empty() || self.spec.unwrapped && row[0].is_null() {
@@ -292,8 +321,8 @@ impl RowWriter {
     }
 }
 
-/// Chooses the schema for writing records: the one whose id `spec` gives, else the subject's latest if it can hold the columns, else one
-/// derived from the columns.
+/// Chooses the schema for writing records: the one whose id `spec` gives, else the subject's latest
+/// if it can hold the columns, else one derived from the columns.
 fn choose_schema(
     spec: &FormatSpec,
     columns: &[Field],
@@ -302,12 +331,17 @@ fn choose_schema(
 ) -> Result<(i32, Arc<WriterSchema>)> {
     if let Some(id) = spec.schema_id {
         let schema = host.schema(subject, SchemaId::Id(id))?;
-        return Ok((id, schema.ok_or_else(|| Error::new(format!("The registry has no schema {id}.")))?));
+        return Ok((
+            id,
+            schema.ok_or_else(|| Error::new(format!("The registry has no schema {id}.")))?,
+        ));
     }
     if let Some((id, latest)) = host.latest_schema(subject)?
         && let Ok(latest) = WriterSchema::new(&latest)
         && latest.format() == spec.format
-        && latest.to_type(spec.schema_name.as_deref()).is_ok_and(|ty| holds(&ty, &spec.record_type(columns)))
+        && latest
+            .to_type(spec.schema_name.as_deref())
+            .is_ok_and(|ty| holds(&ty, &spec.record_type(columns)))
     {
         return Ok((id, Arc::new(latest)));
     }
@@ -322,9 +356,12 @@ pub(crate) fn holds(schema: &Type, ty: &Type) -> bool {
         (Type::Array(schema), Type::Array(ty)) | (Type::Map(_, schema), Type::Map(_, ty)) => {
             holds(schema, ty)
         }
-        (Type::Struct(known), Type::Struct(fields)) => fields.iter().enumerate().all(|(index, field)| {
-            find_field(known, &field.name, index).is_some_and(|index| holds(&known[index].ty, &field.ty))
-        }),
+        (Type::Struct(known), Type::Struct(fields)) => {
+            fields.iter().enumerate().all(|(index, field)| {
+                find_field(known, &field.name, index)
+                    .is_some_and(|index| holds(&known[index].ty, &field.ty))
+            })
+        }
         (Type::BigInt, Type::Integer) => true,
         _ => schema == ty,
     }
@@ -333,7 +370,9 @@ pub(crate) fn holds(schema: &Type, ty: &Type) -> bool {
 fn renamed(ty: &Type, schema: &Type) -> Type {
     match (ty, schema) {
         (Type::Array(item), Type::Array(schema)) => Type::array(renamed(item, schema)),
-        (Type::Map(key, value), Type::Map(_, schema)) => Type::map((**key).clone(), renamed(value, schema)),
+        (Type::Map(key, value), Type::Map(_, schema)) => {
+            Type::map((**key).clone(), renamed(value, schema))
+        }
         (Type::Struct(fields), Type::Struct(known)) => {
             let rename = |field: &Field| match find_field(known, &field.name, 0) {
                 Some(index) => Field::new(&known[index].name, renamed(&field.ty, &known[index].ty)),

@@ -1,9 +1,11 @@
-//! Decodes a Kafka record into a row of its stream or table, for queries that run without a streams topology.
+//! Decodes a Kafka record into a row of its stream or table, for queries that run without a streams
+//! topology.
 
 use std::sync::Arc;
 
 use headwater_topology::{
-    Field, Format, FormatError, InputRecord, Part, SessionWindowed, TimeWindowed, Window, Windowed, millis,
+    Field, Format, FormatError, InputRecord, Part, SessionWindowed, TimeWindowed, Window, Windowed,
+    millis,
 };
 
 use super::source::{Envelope, RowBuilder, TopicFormat};
@@ -31,11 +33,13 @@ pub(super) struct Decoder {
 }
 
 impl Decoder {
-    /// Creates a record decoder for a pipeline's source. With `is_strict`, a record that could change the inferred columns is invalid.
+    /// Creates a record decoder for a pipeline's source. With `is_strict`, a record that could
+    /// change the inferred columns is invalid.
     pub fn new(pipeline: &Pipeline, is_strict: bool, host: &Arc<dyn Host>) -> Result<Decoder> {
         let source = &pipeline.source;
         let key = TopicFormat::key(&source.key_format, source.fields(Part::Key), host)?;
-        let uses_key = pipeline.used[source.fields(Part::Value).len()..source.columns.len()].contains(&true);
+        let uses_key =
+            pipeline.used[source.fields(Part::Value).len()..source.columns.len()].contains(&true);
         let value = TopicFormat::value(pipeline, host)?;
         Ok(Decoder {
             topic: source.topic.clone(),
@@ -64,8 +68,8 @@ impl Decoder {
         }
     }
 
-    /// Decodes a record into its row (`None` for a null value) and timestamp. `buffer` must contain only NULLs, and is not cleared
-    /// after a row or an error.
+    /// Decodes a record into its row (`None` for a null value) and timestamp. `buffer` must contain
+    /// only NULLs, and is not cleared after a row or an error.
     pub fn row<'a>(
         &self,
         (key, window): &Key,

@@ -1,5 +1,6 @@
-//! Executes query plans. A continuous query becomes a topology (`topology`), which is run by the Streams library, or by `push` for a push
-//! query. A history query has bounded input, so `history` runs the same steps on in-memory maps, without serializing any state.
+//! Executes query plans. A continuous query becomes a topology (`topology`), which is run by the
+//! Streams library, or by `push` for a push query. A history query has bounded input, so `history`
+//! runs the same steps on in-memory maps, without serializing any state.
 
 mod decoder;
 mod history;
@@ -32,18 +33,20 @@ pub struct ResultRow {
     pub tombstone: bool,
 }
 
-/// Tells the caller of a history query whether to feed it an input's records, continue, or stop. The caller then takes the result rows
-/// and, unless the query has ended, calls [`Run::advance`] again.
+/// Tells the caller of a history query whether to feed it an input's records, continue, or stop.
+/// The caller then takes the result rows and, unless the query has ended, calls [`Run::advance`]
+/// again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Next {
-    /// The caller must supply the records of the input with this index in [`Select::inputs`]. A query with a LIMIT can request a table's
-    /// records twice.
+    /// The caller must supply the records of the input with this index in [`Select::inputs`]. A
+    /// query with a LIMIT can request a table's records twice.
     Read(usize),
     Continue,
     End,
 }
 
-/// A running [`Select`] query. The caller reads and feeds the input records, and may stop at any time.
+/// A running [`Select`] query. The caller reads and feeds the input records, and may stop at any
+/// time.
 pub struct Run {
     engine: Engine,
     /// The number of rows that the query may still return before it reaches its LIMIT.
@@ -56,7 +59,8 @@ enum Engine {
 }
 
 impl Run {
-    /// Prepares a query for execution. The query fails if its state and its buffered result rows exceed about `max_bytes`.
+    /// Prepares a query for execution. The query fails if its state and its buffered result rows
+    /// exceed about `max_bytes`.
     pub fn new(select: &Select, host: &Arc<dyn Host>, max_bytes: usize) -> Result<Run> {
         let engine = if select.is_push {
             Engine::Push(Box::new(Push::new(select, host, max_bytes)?))
@@ -66,9 +70,11 @@ impl Run {
         Ok(Run { engine, remaining: select.limit.unwrap_or(u64::MAX) })
     }
 
-    /// Processes a record of one of [`Select::inputs`]. A record that cannot be read goes to [`Host::unusable`].
+    /// Processes a record of one of [`Select::inputs`]. A record that cannot be read goes to
+    /// [`Host::unusable`].
     ///
-    /// For a history query, the record must be from the input that [`Run::advance`] requested. The query cannot continue after an error.
+    /// For a history query, the record must be from the input that [`Run::advance`] requested. The
+    /// query cannot continue after an error.
     pub fn feed(&mut self, input: usize, partition: i32, record: InputRecord<'_>) -> Result<()> {
         if self.ready() as u64 >= self.remaining {
             return Ok(());
@@ -76,13 +82,16 @@ impl Run {
         match &mut self.engine {
             Engine::Push(push) => push.feed(input, partition, record),
             Engine::History(history) => match history.decoder() {
-                Some(decoder) => history.feed(&mut decoder.decode(&mut std::iter::once((partition, record)))),
+                Some(decoder) => {
+                    history.feed(&mut decoder.decode(&mut std::iter::once((partition, record))))
+                }
                 None => Ok(()),
             },
         }
     }
 
-    /// The decoder for the input that [`Run::advance`] requested. Other threads can use it to decode records for [`Run::feed_decoded`].
+    /// The decoder for the input that [`Run::advance`] requested. Other threads can use it to
+    /// decode records for [`Run::feed_decoded`].
     pub fn decoder(&self) -> Option<Arc<InputDecoder>> {
         match &self.engine {
             Engine::Push(_) => None,
@@ -90,8 +99,8 @@ impl Run {
         }
     }
 
-    /// Processes several decoded records, like [`Run::feed`]. Some remain in `records` if the caller must take the result rows first, or
-    /// if the query is done.
+    /// Processes several decoded records, like [`Run::feed`]. Some remain in `records` if the
+    /// caller must take the result rows first, or if the query is done.
     pub fn feed_decoded(&mut self, records: &mut Decoded) -> Result<()> {
         match &mut self.engine {
             Engine::Push(_) => unreachable!("a push query has no decoder"),
@@ -99,7 +108,8 @@ impl Run {
         }
     }
 
-    /// Starts a history (bounded) query, or continues it once its current input has ended, and returns what the caller must do next.
+    /// Starts a history (bounded) query, or continues it once its current input has ended, and
+    /// returns what the caller must do next.
     pub fn advance(&mut self) -> Result<Next> {
         match &mut self.engine {
             Engine::Push(_) => Ok(Next::End),
@@ -115,8 +125,8 @@ impl Run {
         }
     }
 
-    /// The timestamp by which the caller orders records across partitions. A push query with joins or windows takes it from the TIMESTAMP
-    /// column.
+    /// The timestamp by which the caller orders records across partitions. A push query with joins
+    /// or windows takes it from the TIMESTAMP column.
     pub fn merge_time(&self, input: usize, record: &InputRecord<'_>) -> i64 {
         match &self.engine {
             Engine::Push(push) => push.merge_time(input, record),
@@ -135,8 +145,8 @@ impl Run {
         rows
     }
 
-    /// Whether the query needs no more input, for example because it has reached its LIMIT. Result rows may still wait for
-    /// [`Run::take_rows`].
+    /// Whether the query needs no more input, for example because it has reached its LIMIT. Result
+    /// rows may still wait for [`Run::take_rows`].
     pub fn is_done(&self) -> bool {
         self.ready() as u64 >= self.remaining
             || matches!(&self.engine, Engine::History(history) if history.has_enough())
@@ -151,7 +161,8 @@ impl Run {
 }
 
 fn out_of_memory(max_bytes: usize) -> Error {
-    let advice = "Narrow it with WHERE or LIMIT, group by fewer keys, or make it a persistent query";
+    let advice =
+        "Narrow it with WHERE or LIMIT, group by fewer keys, or make it a persistent query";
     Error::new(format!("The query needs more than its {max_bytes} bytes of memory. {advice}."))
 }
 
@@ -160,14 +171,15 @@ fn report(host: &dyn Host, record: &UnusableRecord) -> Result<()> {
     if host.unusable(record).is_break() { Err(Error::new(record.to_string())) } else { Ok(()) }
 }
 
-/// Expands a row by table functions: each output row has the next element of every array, or NULL after its last.
+/// Expands a row by table functions: each output row has the next element of every array, or NULL
+/// after its last.
 fn explode<'a>(calls: &[Program], row: &'a [Value]) -> impl Iterator<Item = Row> + use<'a> {
     let arrays: Vec<Value> = calls.iter().map(|call| call.eval(row)).collect();
     let count = arrays.iter().filter_map(Value::as_slice).map(<[Value]>::len).max().unwrap_or(0);
     (0..count).map(move |index| {
-        let elements = arrays
-            .iter()
-            .map(|array| array.as_slice().and_then(|items| items.get(index)).cloned().unwrap_or_default());
+        let elements = arrays.iter().map(|array| {
+            array.as_slice().and_then(|items| items.get(index)).cloned().unwrap_or_default()
+        });
         row.iter().cloned().chain(elements).collect()
     })
 }

@@ -1,4 +1,5 @@
-//! Runs a push query as an in-memory stream topology, in which a task processes all input partitions instead of one.
+//! Runs a push query as an in-memory stream topology, in which a task processes all input
+//! partitions instead of one.
 
 use std::borrow::Cow;
 use std::collections::VecDeque;
@@ -7,8 +8,8 @@ use std::sync::atomic::{AtomicI32, AtomicUsize, Ordering};
 
 use headwater_topology::graph::{self, AnyFormat, AnyTopic, Formats};
 use headwater_topology::{
-    self as topology, Cause, Environment, InputRecord, MemoryStore, Order, RawRecord, ReadStore, Store,
-    StoreError, Task, TaskConfig, Topology, UnusableRecord,
+    self as topology, Cause, Environment, InputRecord, MemoryStore, Order, RawRecord, ReadStore,
+    Store, StoreError, Task, TaskConfig, Topology, UnusableRecord,
 };
 
 use super::decoder::Decoder;
@@ -22,15 +23,16 @@ use crate::plan::Step;
 use crate::planner::{KeyPart, Select};
 use crate::value::{Row, Value, row_bytes};
 
-/// The in-memory sink topic of a push query; no record reaches a broker. The first column of each result says whether it is a
-/// tombstone.
+/// The in-memory sink topic of a push query; no record reaches a broker. The first column of each
+/// result says whether it is a tombstone.
 const RESULTS: &str = "__push-query-results";
 /// Expired windows are removed each time this many records have been processed.
 const FLUSH_INTERVAL: u64 = 1_000;
 
 pub(super) struct Push {
     topology: Topology,
-    /// One task for each subtopology. There are several only if a table is regrouped or joined on a foreign key.
+    /// One task for each subtopology. There are several only if a table is regrouped or joined on a
+    /// foreign key.
     tasks: Vec<Task>,
     topics: Vec<String>,
     /// A decoder for each input whose TIMESTAMP column determines the order of its records.
@@ -45,10 +47,12 @@ pub(super) struct Push {
     row_bytes: usize,
 }
 
-/// The task environment with a fixed clock, because no step of a push query depends on the wall clock.
+/// The task environment with a fixed clock, because no step of a push query depends on the wall
+/// clock.
 const ENVIRONMENT: Environment<'static> = Environment { now_ms: 0, global_stores: &[] };
 
-/// An in-memory queue that replaces a push query's internal topics. Each record has the indexes of its destination task and input.
+/// An in-memory queue that replaces a push query's internal topics. Each record has the indexes of
+/// its destination task and input.
 type Internals = VecDeque<((usize, usize), RawRecord)>;
 
 fn time_decoders(select: &Select, host: &Arc<dyn Host>) -> Result<Vec<Option<Decoder>>> {
@@ -73,7 +77,8 @@ fn failed(error: topology::Error) -> Error {
 
 impl Push {
     pub fn new(select: &Select, host: &Arc<dyn Host>, max_bytes: usize) -> Result<Push> {
-        let (partition, stored_bytes) = (Arc::new(AtomicI32::new(0)), Arc::new(AtomicUsize::new(0)));
+        let (partition, stored_bytes) =
+            (Arc::new(AtomicI32::new(0)), Arc::new(AtomicUsize::new(0)));
         let mut builder = Builder::for_push(host, partition.clone());
         let rows = builder.pipeline(&select.pipeline)?;
         let (updates, key_parts, is_table, is_windowed) =
@@ -104,7 +109,8 @@ impl Push {
             ),
         );
         let topology = builder.graph.build()?;
-        let aggregates = select.pipeline.steps.iter().any(|step| matches!(step, Step::Aggregate(_)));
+        let aggregates =
+            select.pipeline.steps.iter().any(|step| matches!(step, Step::Aggregate(_)));
         let cache_bytes = if aggregates {
             select.cache_bytes.min(max_bytes / 4) / topology.subtopologies().len()
         } else {
@@ -112,7 +118,8 @@ impl Push {
         };
         let tasks = topology.subtopologies().iter().enumerate().map(|(index, part)| {
             let stores = part.stores.iter().map(|_| {
-                Box::new(CountedStore(MemoryStore::default(), stored_bytes.clone())) as Box<dyn Store>
+                Box::new(CountedStore(MemoryStore::default(), stored_bytes.clone()))
+                    as Box<dyn Store>
             });
             let config = TaskConfig { cache_bytes, max_idle_ms: -1, emit_interval_ms: 0 };
             let mut task = Task::new(&topology, index, 0, stores.collect(), config)?;
@@ -146,7 +153,8 @@ impl Push {
         self.drain(internal)
     }
 
-    /// The timestamp by which a record is ordered across partitions. An unreadable record comes first, so that it delays no others.
+    /// The timestamp by which a record is ordered across partitions. An unreadable record comes
+    /// first, so that it delays no others.
     pub fn merge_time(&self, input: usize, record: &InputRecord<'_>) -> i64 {
         let Some(decoder) = &self.time_decoders[input] else { return record.timestamp };
         decoder
@@ -169,15 +177,17 @@ impl Push {
         }
     }
 
-    /// Reports a record that the query cannot process. Its real partition is filled in first, because a push query passes all records to
-    /// its task as partition 0.
+    /// Reports a record that the query cannot process. Its real partition is filled in first,
+    /// because a push query passes all records to its task as partition 0.
     fn report(&self, mut unusable: UnusableRecord) -> Result<()> {
         unusable.record.partition = self.partition.load(Ordering::Relaxed);
         report(&*self.host, &unusable)
     }
 
     fn drain(&mut self, mut internal: Internals) -> Result<()> {
-        while let Some((reader, RawRecord { key, value, timestamp, headers })) = internal.pop_front() {
+        while let Some((reader, RawRecord { key, value, timestamp, headers })) =
+            internal.pop_front()
+        {
             let record = InputRecord {
                 offset: self.fed as i64,
                 timestamp,
@@ -193,11 +203,13 @@ impl Push {
         Ok(())
     }
 
-    /// Finds the task that reads `topic`. Returns the task's index, and the topic's index among that task's inputs.
+    /// Finds the task that reads `topic`. Returns the task's index, and the topic's index among
+    /// that task's inputs.
     fn reader(&self, topic: &str) -> (usize, usize) {
         let mut parts = self.topology.subtopologies().iter().enumerate();
-        let found =
-            parts.find_map(|(task, part)| Some((task, part.inputs.iter().position(|input| input == topic)?)));
+        let found = parts.find_map(|(task, part)| {
+            Some((task, part.inputs.iter().position(|input| input == topic)?))
+        });
         found.expect("the topology reads its sources and its internal topics")
     }
 
@@ -218,14 +230,21 @@ impl Push {
     }
 
     fn collect(&mut self, task: usize, internal: &mut Internals) -> Result<()> {
-        self.tasks[task].take_unusable().into_iter().try_for_each(|unusable| self.report(unusable))?;
+        self.tasks[task]
+            .take_unusable()
+            .into_iter()
+            .try_for_each(|unusable| self.report(unusable))?;
         for record in self.tasks[task].output() {
             if record.topic == RESULTS {
                 let mut values = read_row(record.value.unwrap_or_default())?;
                 self.row_bytes += row_bytes(&values);
-                self.rows.push(ResultRow { tombstone: values.remove(0) == Value::Boolean(true), values });
+                self.rows.push(ResultRow {
+                    tombstone: values.remove(0) == Value::Boolean(true),
+                    values,
+                });
             } else {
-                let (key, value) = (record.key.map(<[u8]>::to_vec), record.value.map(<[u8]>::to_vec));
+                let (key, value) =
+                    (record.key.map(<[u8]>::to_vec), record.value.map(<[u8]>::to_vec));
                 internal.push_back((
                     self.reader(record.topic),
                     RawRecord { key, value, timestamp: record.timestamp, headers: Vec::new() },
@@ -249,7 +268,8 @@ impl CountedStore {
     const ENTRY_BYTES: usize = 80;
 
     fn release(&self, key: &[u8]) -> Result<(), StoreError> {
-        let bytes = self.0.get(key)?.map_or(0, |value| CountedStore::ENTRY_BYTES + key.len() + value.len());
+        let bytes =
+            self.0.get(key)?.map_or(0, |value| CountedStore::ENTRY_BYTES + key.len() + value.len());
         self.1.fetch_sub(bytes, Ordering::Relaxed);
         Ok(())
     }

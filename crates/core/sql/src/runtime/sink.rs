@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use headwater_topology::graph::{AnyFormat, Formats};
-use headwater_topology::{Bytes, Field, Format, FormatError, Header, Part, RawRecord, StoreSpec, Window};
+use headwater_topology::{
+    Bytes, Field, Format, FormatError, Header, Part, RawRecord, StoreSpec, Window,
+};
 
 use super::source::is_null_key;
 use super::topology::TableStep;
@@ -16,8 +18,9 @@ use crate::source::{KeyWindow, Source};
 use crate::timestamp::TimestampReader;
 use crate::value::{Row, Value};
 
-/// The broker's limits on produced records. They are checked before producing, because a record that the broker rejects would fail its
-/// whole transaction, and would do so again after each restart.
+/// The broker's limits on produced records. They are checked before producing, because a record
+/// that the broker rejects would fail its whole transaction, and would do so again after each
+/// restart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WriteLimits {
     /// The maximum size of a record's key, value and headers in the sink topic.
@@ -38,11 +41,16 @@ impl WriteLimits {
         needs_key: false,
     };
 
-    pub(super) fn check_timestamp(&self, timestamp: i64, host: &dyn Host) -> Result<i64, ValueError> {
+    pub(super) fn check_timestamp(
+        &self,
+        timestamp: i64,
+        host: &dyn Host,
+    ) -> Result<i64, ValueError> {
         let limit = self.max_ahead_ms;
         if limit < i64::MAX && timestamp > host.now_ms().saturating_add(limit) {
             return Err(ValueError::limit(format!(
-                "The timestamp {timestamp} is more than {limit} ms ahead (message.timestamp.after.max.ms)."
+                "The timestamp {timestamp} is more than {limit} ms ahead \
+                 (message.timestamp.after.max.ms)."
             )));
         }
         Ok(timestamp)
@@ -58,11 +66,14 @@ impl WriteLimits {
             + header_bytes(headers);
         if bytes > self.sink_bytes {
             return Err(ValueError::limit(format!(
-                "Its result has {bytes} bytes, but max.message.bytes and max.request.size allow {}.",
+                "Its result has {bytes} bytes, but max.message.bytes and max.request.size allow \
+                 {}.",
                 self.sink_bytes
             )));
         } else if self.needs_key && result.key.is_none() {
-            return Err(ValueError::mismatch("Its result has no key, but the sink topic is compacted."));
+            return Err(ValueError::mismatch(
+                "Its result has no key, but the sink topic is compacted.",
+            ));
         }
         self.check_timestamp(result.timestamp, host).map(|_| result)
     }
@@ -87,11 +98,14 @@ impl WriteLimits {
 
 fn header_bytes(headers: &[Header]) -> usize {
     const LENGTHS: usize = 6;
-    headers.iter().map(|(name, value)| LENGTHS + name.len() + value.as_ref().map_or(0, Vec::len)).sum()
+    headers
+        .iter()
+        .map(|(name, value)| LENGTHS + name.len() + value.as_ref().map_or(0, Vec::len))
+        .sum()
 }
 
-/// Serializes result rows before they reach the topology's sink, so that a row that cannot be written is skipped instead of failing the
-/// task.
+/// Serializes result rows before they reach the topology's sink, so that a row that cannot be
+/// written is skipped instead of failing the task.
 pub(super) struct SinkWriter {
     writer: RecordWriter,
     timestamp: Option<TimestampReader>,
@@ -102,12 +116,21 @@ pub(super) struct SinkWriter {
 impl SinkWriter {
     pub fn new(sink: &Source, host: &Arc<dyn Host>) -> Result<SinkWriter> {
         let (writer, timestamp) = (RecordWriter::new(sink, host)?, TimestampReader::new(sink)?);
-        Ok(SinkWriter { writer, timestamp, window: sink.window, value_count: sink.fields(Part::Value).len() })
+        Ok(SinkWriter {
+            writer,
+            timestamp,
+            window: sink.window,
+            value_count: sink.fields(Part::Value).len(),
+        })
     }
 
     pub fn formats(&self) -> Formats {
-        let window_bytes = self.window.map_or(0, |window| if window == KeyWindow::Session { 16 } else { 8 });
-        Formats { key: AnyFormat::new(SerializedKey { window_bytes }), value: AnyFormat::new(Bytes) }
+        let window_bytes =
+            self.window.map_or(0, |window| if window == KeyWindow::Session { 16 } else { 8 });
+        Formats {
+            key: AnyFormat::new(SerializedKey { window_bytes }),
+            value: AnyFormat::new(Bytes),
+        }
     }
 
     pub fn record(
@@ -116,9 +139,12 @@ impl SinkWriter {
         row: Option<&[Value]>,
         timestamp: i64,
     ) -> Result<RawRecord, ValueError> {
-        let timestamp =
-            self.timestamp.as_ref().map_or(Ok(timestamp), |reader| reader.read(key, row, timestamp))?;
-        let mut key = if is_null_key(key) { None } else { self.writer.write_part(Part::Key, key)? };
+        let timestamp = self
+            .timestamp
+            .as_ref()
+            .map_or(Ok(timestamp), |reader| reader.read(key, row, timestamp))?;
+        let mut key =
+            if is_null_key(key) { None } else { self.writer.write_part(Part::Key, key)? };
         if let (Some(key), Some(window)) = (&mut key, window) {
             key.extend(
                 (self.window == Some(KeyWindow::Session))
@@ -136,13 +162,19 @@ impl SinkWriter {
     }
 }
 
-/// A pass-through format for keys that are already serialized. A windowed key's window suffix is ignored when its partition is chosen.
+/// A pass-through format for keys that are already serialized. A windowed key's window suffix is
+/// ignored when its partition is chosen.
 struct SerializedKey {
     window_bytes: usize,
 }
 
 impl Format<Vec<u8>> for SerializedKey {
-    fn encode(&self, field: Field<'_>, key: &Vec<u8>, out: &mut Vec<u8>) -> Result<(), FormatError> {
+    fn encode(
+        &self,
+        field: Field<'_>,
+        key: &Vec<u8>,
+        out: &mut Vec<u8>,
+    ) -> Result<(), FormatError> {
         Bytes.encode(field, key, out)
     }
 
@@ -158,8 +190,8 @@ impl Format<Vec<u8>> for SerializedKey {
 /// The store from which pull queries read the table of a persistent query.
 #[derive(Clone)]
 pub struct TableStore {
-    /// Whether a key's partition can be computed from its hash. Otherwise the key is in the partition that the source topic's producer
-    /// chose.
+    /// Whether a key's partition can be computed from its hash. Otherwise the key is in the
+    /// partition that the source topic's producer chose.
     pub is_hashed: bool,
     pub(super) spec: StoreSpec,
     /// The query steps that turn the store's rows into the table's rows.
@@ -176,13 +208,15 @@ impl TableStore {
         self.sink.window.is_some()
     }
 
-    /// Serializes the values of the table's key columns into a state store key. The hash of that key determines the partition.
+    /// Serializes the values of the table's key columns into a state store key. The hash of that
+    /// key determines the partition.
     pub fn key(&self, columns: &[Value]) -> Result<Vec<u8>, headwater_topology::Error> {
         self.spec.encode_key::<Row>(&columns.to_vec())
     }
 
-    /// Converts a store entry to the corresponding record of the table's topic; `None` if WHERE or HAVING filters it out, or if the query
-    /// skipped it because the topic's format cannot represent it.
+    /// Converts a store entry to the corresponding record of the table's topic; `None` if WHERE or
+    /// HAVING filters it out, or if the query skipped it because the topic's format cannot
+    /// represent it.
     pub fn record(
         &self,
         key: &[u8],

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use headwater_topology::graph::{self, AnyFormat};
 use headwater_topology::{
-    Field, Format, FormatError, Header, Part, SessionWindowed, TimeWindowed, Window, Windowed, millis,
+    Field, Format, FormatError, Header, Part, SessionWindowed, TimeWindowed, Window, Windowed,
+    millis,
 };
 
 use crate::error::Result;
@@ -16,16 +17,22 @@ use crate::source::{ColumnRole, KeyWindow};
 use crate::types;
 use crate::value::{Row, Value};
 
-/// The deserializer for the keys or values of a source topic, and a serializer for state store keys unless the format needs a schema id.
+/// The deserializer for the keys or values of a source topic, and a serializer for state store keys
+/// unless the format needs a schema id.
 pub(super) struct TopicFormat {
     pub reader: RowReader,
     writer: Option<RowWriter>,
 }
 
 impl TopicFormat {
-    pub fn key(spec: &FormatSpec, columns: Vec<types::Field>, host: &Arc<dyn Host>) -> Result<TopicFormat> {
-        let writer =
-            (!spec.format.uses_registry()).then(|| RowWriter::new(spec, &columns, "", host)).transpose()?;
+    pub fn key(
+        spec: &FormatSpec,
+        columns: Vec<types::Field>,
+        host: &Arc<dyn Host>,
+    ) -> Result<TopicFormat> {
+        let writer = (!spec.format.uses_registry())
+            .then(|| RowWriter::new(spec, &columns, "", host))
+            .transpose()?;
         Ok(TopicFormat { reader: RowReader::new(spec, columns, host)?, writer })
     }
 
@@ -33,11 +40,18 @@ impl TopicFormat {
         TopicFormat { reader: self.reader.strict(), ..self }
     }
 
-    pub fn value(Pipeline { source, used, .. }: &Pipeline, host: &Arc<dyn Host>) -> Result<TopicFormat> {
-        let is_time =
-            |name: &String| source.timestamp.as_ref().is_some_and(|timestamp| timestamp.column == *name);
+    pub fn value(
+        Pipeline { source, used, .. }: &Pipeline,
+        host: &Arc<dyn Host>,
+    ) -> Result<TopicFormat> {
+        let is_time = |name: &String| {
+            source.timestamp.as_ref().is_some_and(|timestamp| timestamp.column == *name)
+        };
         let (columns, mut wanted) = (source.fields(Part::Value), used.clone());
-        columns.iter().zip(&mut wanted).for_each(|(column, wanted)| *wanted |= is_time(&column.name));
+        columns
+            .iter()
+            .zip(&mut wanted)
+            .for_each(|(column, wanted)| *wanted |= is_time(&column.name));
         Ok(TopicFormat {
             reader: RowReader::new(&source.value_format, columns, host)?.for_source(&wanted),
             writer: None,
@@ -59,7 +73,8 @@ impl Format<Row> for TopicFormat {
     }
 }
 
-/// Builds the serialization format for a source's keys. A key is a [`Row`], or a `Windowed<Row>` if `window` is given.
+/// Builds the serialization format for a source's keys. A key is a [`Row`], or a `Windowed<Row>` if
+/// `window` is given.
 pub(super) fn key_format(format: impl Format<Row>, window: Option<KeyWindow>) -> AnyFormat {
     match window.map(KeyWindow::size_ms) {
         None => AnyFormat::new::<Row>(format),
@@ -71,7 +86,10 @@ pub(super) fn key_format(format: impl Format<Row>, window: Option<KeyWindow>) ->
 }
 
 /// Splits a record key into its column values and, for a windowed key, its window.
-pub(super) fn split_key(key: Option<&graph::Value>, is_windowed: bool) -> (&[Value], Option<Window>) {
+pub(super) fn split_key(
+    key: Option<&graph::Value>,
+    is_windowed: bool,
+) -> (&[Value], Option<Window>) {
     match key {
         None => (&[], None),
         Some(key) if is_windowed => {
@@ -115,14 +133,15 @@ pub(super) struct RowBuilder {
 impl RowBuilder {
     pub fn new(Pipeline { source, used, .. }: &Pipeline) -> RowBuilder {
         let (columns, value_count) = (source.row_columns(), source.fields(Part::Value).len());
-        let appended =
-            (value_count..used.len()).map(|index| match columns.get(index).map(|column| &column.role) {
+        let appended = (value_count..used.len()).map(|index| {
+            match columns.get(index).map(|column| &column.role) {
                 _ if !used[index] => Appended::Unused,
                 Some(ColumnRole::Headers) => Appended::Headers,
                 Some(ColumnRole::Header(name)) => Appended::Header(name.clone()),
                 Some(_) => Appended::Key(index - value_count),
                 None => Appended::Pseudo(index - columns.len()),
-            });
+            }
+        });
         RowBuilder {
             unused_values: (0..value_count).filter(|index| !used[*index]).collect(),
             appended: appended.collect(),
@@ -151,11 +170,9 @@ impl RowBuilder {
             match column {
                 Appended::Unused => Value::Null,
                 Appended::Key(index) => key.get(*index).cloned().unwrap_or_default(),
-                Appended::Headers => {
-                    Value::array(headers.iter().map(|(name, value)| {
-                        Value::structure([name.as_str().into(), value.as_deref().into()])
-                    }))
-                }
+                Appended::Headers => Value::array(headers.iter().map(|(name, value)| {
+                    Value::structure([name.as_str().into(), value.as_deref().into()])
+                })),
                 Appended::Header(name) => headers
                     .iter()
                     .rfind(|(known, _)| known == name)

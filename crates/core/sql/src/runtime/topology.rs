@@ -1,19 +1,20 @@
-//! Builds the topology of a continuous query. Its values are [`Row`]s, and its keys are rows or windowed rows.
+//! Builds the topology of a continuous query. Its values are [`Row`]s, and its keys are rows or
+//! windowed rows.
 //!
-//! State stores and internal topics are numbered in the order of the query plan's steps, so a topology rebuilt from the same plan finds
-//! its existing state.
+//! State stores and internal topics are numbered in the order of the query plan's steps, so a
+//! topology rebuilt from the same plan finds its existing state.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::Duration;
 
 use headwater_topology::graph::{
-    self, Accumulator, AnyFormat, AnyRecord, AnyTopic, Flow, Formats, Graph, Joiner, Refusal, WindowedKeys,
-    Windowing,
+    self, Accumulator, AnyFormat, AnyRecord, AnyTopic, Flow, Formats, Graph, Joiner, Refusal,
+    WindowedKeys, Windowing,
 };
 use headwater_topology::{
-    Cause, FormatError, Materialized, Part, SessionWindows, TimeWindows, Topology, Window, Windowed, Within,
-    millis,
+    Cause, FormatError, Materialized, Part, SessionWindows, TimeWindows, Topology, Window,
+    Windowed, Within, millis,
 };
 
 use super::explode;
@@ -37,14 +38,19 @@ use crate::value::{Row, Value};
 /// A persistent SQL query compiled to a topology that the Streams library can run.
 pub struct Built {
     pub topology: Topology,
-    /// The store for pull queries. `None` if they must read the topic instead: for a stream, and for a table whose store contains
-    /// results that have not been emitted.
+    /// The store for pull queries. `None` if they must read the topic instead: for a stream, and
+    /// for a table whose store contains results that have not been emitted.
     pub table: Option<TableStore>,
 }
 
 impl Plan {
     /// Builds the query's topology, and registers the sink's schemas if they are missing.
-    pub fn build(&self, application_id: &str, host: &Arc<dyn Host>, limits: WriteLimits) -> Result<Built> {
+    pub fn build(
+        &self,
+        application_id: &str,
+        host: &Arc<dyn Host>,
+        limits: WriteLimits,
+    ) -> Result<Built> {
         let mut builder = Builder::new(application_id, host, self.options.clone(), limits);
         builder.stores_timestamps = self.is_stateful();
         let rows = builder.pipeline(&self.pipeline)?;
@@ -60,7 +66,9 @@ impl Plan {
                     row(&record),
                     record.timestamp,
                 );
-                match raw.and_then(|raw| limits.check_result(raw, record.headers.as_slice(), &*host)) {
+                match raw
+                    .and_then(|raw| limits.check_result(raw, record.headers.as_slice(), &*host))
+                {
                     Ok(raw) => {
                         record.key = raw.key.map(graph::Value::new);
                         record.value = raw.value.map(graph::Value::new);
@@ -73,10 +81,13 @@ impl Plan {
             builder.graph.sink(&serialized, &AnyTopic::new(&target.topic, sink.formats()));
         }
         let topology = builder.graph.build()?;
-        let has_headers =
-            target.columns.iter().any(|column| !matches!(column.role, ColumnRole::Key | ColumnRole::Value));
-        // Let pull queries use the state store only if the filters and projections are deterministic, because they are reapplied to the
-        // stored rows and must give the same rows as the sink topic.
+        let has_headers = target
+            .columns
+            .iter()
+            .any(|column| !matches!(column.role, ColumnRole::Key | ColumnRole::Value));
+        // Let pull queries use the state store only if the filters and projections are
+        // deterministic, because they are reapplied to the stored rows and must give the same rows
+        // as the sink topic.
         let is_volatile = self.pipeline.steps.iter().any(|step| match step {
             Step::Filter(condition) => condition.is_volatile(),
             Step::Project(columns) => columns.iter().any(Expr::is_volatile),
@@ -87,12 +98,21 @@ impl Plan {
             .filter(|_| !has_headers && !is_volatile)
             .and_then(|name| topology.store(&name).cloned());
         let is_hashed = |spec: &headwater_topology::StoreSpec| {
-            let mut sources =
-                spec.subtopology.iter().flat_map(|index| &topology.subtopologies()[*index].source_topics);
-            sources.all(|topic| self.options.watermarks && self.hashed_topics().contains(&topic.as_str()))
+            let mut sources = spec
+                .subtopology
+                .iter()
+                .flat_map(|index| &topology.subtopologies()[*index].source_topics);
+            sources.all(|topic| {
+                self.options.watermarks && self.hashed_topics().contains(&topic.as_str())
+            })
         };
         Ok(Built {
-            table: spec.map(|spec| TableStore { is_hashed: is_hashed(&spec), spec, steps: rows.steps, sink }),
+            table: spec.map(|spec| TableStore {
+                is_hashed: is_hashed(&spec),
+                spec,
+                steps: rows.steps,
+                sink,
+            }),
             topology,
         })
     }
@@ -106,7 +126,8 @@ fn row(record: &AnyRecord) -> Option<&[Value]> {
     record.value.as_ref().map(|value| &value.get::<Row>()[..])
 }
 
-/// Evaluates a group or join key; `None` if any column is NULL, since such a row has no group and no join match.
+/// Evaluates a group or join key; `None` if any column is NULL, since such a row has no group and
+/// no join match.
 fn complete_key(keys: &[Program], row: &[Value]) -> Option<graph::Value> {
     Some(eval_all(keys, row)).filter(|key| !key.iter().any(Value::is_null)).map(graph::Value::new)
 }
@@ -127,7 +148,8 @@ fn accumulator(aggregation: &Arc<Aggregation>, change: Change) -> Accumulator {
     })
 }
 
-/// A query step that transforms a table's rows. A pull query reapplies it to the rows that it reads from the state store.
+/// A query step that transforms a table's rows. A pull query reapplies it to the rows that it reads
+/// from the state store.
 pub(super) enum TableStep {
     Filter(Program),
     Project(Vec<Program>),
@@ -149,7 +171,8 @@ pub(super) struct Rows {
     flow: Flow,
     is_table: bool,
     is_windowed: bool,
-    /// The name of the table's underlying state store, if any. Applying `steps` to the store's entries gives the table's rows.
+    /// The name of the table's underlying state store, if any. Applying `steps` to the store's
+    /// entries gives the table's rows.
     store: Option<String>,
     steps: Vec<Arc<TableStep>>,
 }
@@ -166,25 +189,32 @@ impl Rows {
 }
 
 fn with_formats(mut flow: Flow, key: Option<AnyFormat>) -> Flow {
-    (flow.key_format, flow.value_format) = (key.or(flow.key_format.take()), Some(AnyFormat::new(Internal)));
+    (flow.key_format, flow.value_format) =
+        (key.or(flow.key_format.take()), Some(AnyFormat::new(Internal)));
     flow
 }
 
 pub(super) struct Builder {
     pub graph: Graph,
     host: Arc<dyn Host>,
-    /// For a push query, which processes all partitions in one task: the partition of the current record.
+    /// For a push query, which processes all partitions in one task: the partition of the current
+    /// record.
     local: Option<Arc<AtomicI32>>,
     names: usize,
     plan: Options,
     limits: WriteLimits,
-    /// Whether the query writes source timestamps to a state store, in which case they are checked against `limits`. The check also keeps
-    /// a far-future timestamp from closing all windows.
+    /// Whether the query writes source timestamps to a state store, in which case they are checked
+    /// against `limits`. The check also keeps a far-future timestamp from closing all windows.
     stores_timestamps: bool,
 }
 
 impl Builder {
-    fn new(application_id: &str, host: &Arc<dyn Host>, plan: Options, limits: WriteLimits) -> Builder {
+    fn new(
+        application_id: &str,
+        host: &Arc<dyn Host>,
+        plan: Options,
+        limits: WriteLimits,
+    ) -> Builder {
         let mut graph = Graph::new(application_id);
         if plan.watermarks {
             graph.use_watermarks();
@@ -192,7 +222,15 @@ impl Builder {
         if let Some(count) = plan.partitions {
             graph.default_partitions(count);
         }
-        Builder { graph, host: host.clone(), local: None, names: 0, plan, limits, stores_timestamps: false }
+        Builder {
+            graph,
+            host: host.clone(),
+            local: None,
+            names: 0,
+            plan,
+            limits,
+            stores_timestamps: false,
+        }
     }
 
     pub fn for_push(host: &Arc<dyn Host>, partition: Arc<AtomicI32>) -> Builder {
@@ -200,12 +238,17 @@ impl Builder {
         Builder { local: Some(partition), ..Builder::new("push", host, plan, WriteLimits::NONE) }
     }
 
-    /// Adds an operator that drops and reports rows that are too large for a state store or an internal topic.
+    /// Adds an operator that drops and reports rows that are too large for a state store or an
+    /// internal topic.
     fn storable(&mut self, flow: &Flow, is_windowed: bool) -> Flow {
         let limits = self.limits;
         let flow = self.graph.transform(flow, false, move |record, out| {
             let (key, _) = split_key(record.key.as_ref(), is_windowed);
-            match limits.check_internal(key, row(&record).unwrap_or_default(), record.headers.as_slice()) {
+            match limits.check_internal(
+                key,
+                row(&record).unwrap_or_default(),
+                record.headers.as_slice(),
+            ) {
                 Ok(()) => out.emit(record),
                 Err(error) => out.refuse(&record, Cause::Unwritable, error.to_string()),
             }
@@ -237,8 +280,10 @@ impl Builder {
 
     fn source(&mut self, pipeline: &Pipeline) -> Result<Rows> {
         let (source, host) = (&pipeline.source, self.host.clone());
-        let key =
-            key_format(TopicFormat::key(&source.key_format, source.fields(Part::Key), &host)?, source.window);
+        let key = key_format(
+            TopicFormat::key(&source.key_format, source.fields(Part::Key), &host)?,
+            source.window,
+        );
         let topic = AnyTopic::new(
             &source.topic,
             Formats { key, value: AnyFormat::new(TopicFormat::value(pipeline, &host)?) },
@@ -250,8 +295,9 @@ impl Builder {
         let read_timestamp = move |record: &AnyRecord| {
             let (key, _) = split_key(record.key.as_ref(), is_windowed);
             let value = row(record).filter(|row| !row.is_empty());
-            let time =
-                reader.as_ref().map_or(Ok(record.timestamp), |it| it.read(key, value, record.timestamp));
+            let time = reader
+                .as_ref()
+                .map_or(Ok(record.timestamp), |it| it.read(key, value, record.timestamp));
             time.and_then(|time| limits.check_timestamp(time, &*host)).map_err(FormatError::from)
         };
         let stream = self.graph.stream_with_timestamps(&topic, Arc::new(read_timestamp));
@@ -259,11 +305,14 @@ impl Builder {
         let local = self.local.clone();
         let flow = self.graph.transform(&stream, false, move |mut record, out| {
             record.key.take_if(|key| is_null_key(split_key(Some(key), is_windowed).0));
-            let mut value = record.value.take().filter(|value| !builder.is_null(value.get::<Row>()));
+            let mut value =
+                record.value.take().filter(|value| !builder.is_null(value.get::<Row>()));
             if let Some(value) = &mut value {
-                let partition =
-                    local.as_ref().map_or(record.partition(), |partition| partition.load(Ordering::Relaxed));
-                let (key, headers) = (split_key(record.key.as_ref(), is_windowed), record.headers.as_slice());
+                let partition = local
+                    .as_ref()
+                    .map_or(record.partition(), |partition| partition.load(Ordering::Relaxed));
+                let (key, headers) =
+                    (split_key(record.key.as_ref(), is_windowed), record.headers.as_slice());
                 builder.complete(
                     value.get_mut(),
                     &Envelope {
@@ -312,13 +361,16 @@ impl Builder {
             Step::Explode(calls) => {
                 let calls = Program::all(calls, host)?;
                 self.graph.transform(&rows.flow, false, move |record, out| {
-                    let mut exploded = row(&record).into_iter().flat_map(|row| explode(&calls, row));
+                    let mut exploded =
+                        row(&record).into_iter().flat_map(|row| explode(&calls, row));
                     exploded.try_for_each(|row| {
                         out.emit(record.with(record.key.clone(), Some(graph::Value::new(row))))
                     })
                 })
             }
-            Step::PartitionBy { keys, from_key } => return self.partition_by(&rows, keys, from_key),
+            Step::PartitionBy { keys, from_key } => {
+                return self.partition_by(&rows, keys, from_key);
+            }
             Step::Repartition { keys, encoding } => {
                 return self.repartition(&rows, keys.as_deref(), encoding);
             }
@@ -336,7 +388,8 @@ impl Builder {
         let options = self.options(&name);
         let flow = match condition.map(|it| Program::new(it, &self.host)).transpose()? {
             Some(condition) => {
-                let keep = move |_: &graph::Value, row: &graph::Value| condition.is_true(row.get::<Row>());
+                let keep =
+                    move |_: &graph::Value, row: &graph::Value| condition.is_true(row.get::<Row>());
                 self.graph.to_filtered_table(&input, options, Arc::new(keep))
             }
             None => self.graph.to_table(&input, options),
@@ -350,35 +403,51 @@ impl Builder {
         let flow = if matches!(*step, TableStep::Filter(_)) && !self.plan.has_replaced_filter {
             self.graph.filter_table(
                 &rows.flow,
-                Arc::new(
-                    move |_, row| matches!(&*step, TableStep::Filter(it) if it.is_true(row.get::<Row>())),
-                ),
+                Arc::new(move |_, row| {
+                    matches!(
+                        &*step, TableStep::Filter(it) if it.is_true(row.get::<Row>())
+                    )
+                }),
             )
         } else {
             let map = move |key: &graph::Value, row: &graph::Value| {
                 step.apply(split_key(Some(key), is_windowed), row.get::<Row>())
             };
-            self.graph.map_table(&rows.flow, Arc::new(move |key, row| map(key, row).map(graph::Value::new)))
+            self.graph.map_table(
+                &rows.flow,
+                Arc::new(move |key, row| map(key, row).map(graph::Value::new)),
+            )
         };
         Rows { flow: with_formats(flow, None), ..rows }
     }
 
-    fn partition_by(&mut self, rows: &Rows, keys: &[Expr], from_key: &[Option<Expr>]) -> Result<Rows> {
-        let key_width = from_key.iter().flatten().flat_map(Expr::columns).max().map_or(0, |last| last + 1);
+    fn partition_by(
+        &mut self,
+        rows: &Rows,
+        keys: &[Expr],
+        from_key: &[Option<Expr>],
+    ) -> Result<Rows> {
+        let key_width =
+            from_key.iter().flatten().flat_map(Expr::columns).max().map_or(0, |last| last + 1);
         let null_key = vec![Value::Null; key_width];
-        let from_key =
-            from_key.iter().map(|key| key.as_ref().map(|key| Program::new(key, &self.host)).transpose());
-        let (from_key, keys, is_windowed) =
-            (from_key.collect::<Result<Vec<_>>>()?, Program::all(keys, &self.host)?, rows.is_windowed);
+        let from_key = from_key
+            .iter()
+            .map(|key| key.as_ref().map(|key| Program::new(key, &self.host)).transpose());
+        let (from_key, keys, is_windowed) = (
+            from_key.collect::<Result<Vec<_>>>()?,
+            Program::all(keys, &self.host)?,
+            rows.is_windowed,
+        );
         let keeps_window = is_windowed && !keys.is_empty();
         let flow = self.graph.transform(&rows.flow, true, move |mut record, out| {
             let (old, window) = split_key(record.key.as_ref(), is_windowed);
             let old = if old.is_empty() { &null_key } else { old };
             let key = match row(&record) {
                 Some(row) => eval_all(&keys, row),
-                None => {
-                    from_key.iter().map(|key| key.as_ref().map_or(Value::Null, |it| it.eval(old))).collect()
-                }
+                None => from_key
+                    .iter()
+                    .map(|key| key.as_ref().map_or(Value::Null, |it| it.eval(old)))
+                    .collect(),
             };
             record.key = match window {
                 _ if is_null_key(&key) => None,
@@ -412,25 +481,28 @@ impl Builder {
         }
         let flow = with_formats(self.storable(&flow, window.is_some()), Some(format));
         let name = self.name("key");
-        let flow = if self.local.is_some() { flow } else { self.graph.repartition(&flow, &name, None) };
+        let flow =
+            if self.local.is_some() { flow } else { self.graph.repartition(&flow, &name, None) };
         Ok(Rows::stream(flow, window.is_some()))
     }
 
-    /// Builds the two input streams of a join. If the join's result depends on arrival order, repartitioned inputs are put back into
-    /// timestamp order.
+    /// Builds the two input streams of a join. If the join's result depends on arrival order,
+    /// repartitioned inputs are put back into timestamp order.
     fn join_inputs(&mut self, left: &Rows, join: &Join) -> Result<[Flow; 2]> {
         let is_lookup = join.method == JoinMethod::StreamTable;
-        // In a stream-table join, defer the table's last step, which writes its state store, until after both inputs are ordered by
-        // timestamp.
-        let (before, after) = join.right.steps.split_at(join.right.steps.len() - usize::from(is_lookup));
+        // In a stream-table join, defer the table's last step, which writes its state store, until
+        // after both inputs are ordered by timestamp.
+        let (before, after) =
+            join.right.steps.split_at(join.right.steps.len() - usize::from(is_lookup));
         let source = self.source(&join.right)?;
         let right = before.iter().try_fold(source, |rows, step| self.step(rows, step))?;
         if left.is_table {
             return Ok([left.flow.clone(), right.flow]);
         }
         let mut flows = [&right, left].map(|side| self.storable(&side.flow, side.is_windowed));
-        let is_eager = matches!(join.method, JoinMethod::Streams(ast::Within { grace_ms: None, .. }))
-            && join.kind != JoinKind::Inner;
+        let is_eager =
+            matches!(join.method, JoinMethod::Streams(ast::Within { grace_ms: None, .. }))
+                && join.kind != JoinKind::Inner;
         if is_lookup || is_eager {
             flows = self.graph.align(
                 flows.each_ref(),
@@ -439,18 +511,25 @@ impl Builder {
             );
         }
         let [flow, left] = flows;
-        Ok([left, after.iter().try_fold(Rows { flow, ..right }, |rows, step| self.step(rows, step))?.flow])
+        Ok([
+            left,
+            after.iter().try_fold(Rows { flow, ..right }, |rows, step| self.step(rows, step))?.flow,
+        ])
     }
 
     fn join(&mut self, left: &Rows, join: &Join) -> Result<Rows> {
         let is_windowed = left.is_windowed;
         let [left, right] = self.join_inputs(left, join)?;
         let name = self.name("join");
-        let (widths, is_swapped, options) =
-            ([join.left_width, join.right.used.len()], join.kind == JoinKind::Right, self.options(&name));
+        let (widths, is_swapped, options) = (
+            [join.left_width, join.right.used.len()],
+            join.kind == JoinKind::Right,
+            self.options(&name),
+        );
         let joiner: Joiner = Arc::new(move |key, first, second| {
             let mut joined = Row::with_capacity(widths[0] + widths[1] + 1);
-            for (side, width) in if is_swapped { [second, first] } else { [first, second] }.iter().zip(widths)
+            for (side, width) in
+                if is_swapped { [second, first] } else { [first, second] }.iter().zip(widths)
             {
                 match side {
                     Some(row) => joined.extend_from_slice(row.get::<Row>()),
@@ -469,7 +548,8 @@ impl Builder {
         let table = match join.method {
             JoinMethod::Streams(ast::Within { before_ms, after_ms, grace_ms }) => {
                 let [before, after] =
-                    if is_swapped { [after_ms, before_ms] } else { [before_ms, after_ms] }.map(duration);
+                    if is_swapped { [after_ms, before_ms] } else { [before_ms, after_ms] }
+                        .map(duration);
                 let within = Within::new(before, after)
                     .grace(duration(grace_ms.unwrap_or((DAY_MS - before_ms - after_ms).max(0))));
                 let within = if grace_ms.is_none() { within.eager() } else { within };
@@ -499,8 +579,8 @@ impl Builder {
         Ok(Rows::table(table, is_windowed, name))
     }
 
-    /// Returns the function that computes a table row's new key. A row whose new key is too large is skipped both when it is added and
-    /// when it is removed.
+    /// Returns the function that computes a table row's new key. A row whose new key is too large
+    /// is skipped both when it is added and when it is removed.
     fn key_of_table_row(
         &self,
         keys: &[Expr],
@@ -512,7 +592,9 @@ impl Builder {
             let key = complete_key(&keys, row.get::<Row>())?;
             let checked = limits.check_internal(key.get::<Row>(), &[], &[]);
             checked
-                .map_err(|reason| eval::log(&*host, format!("A row of a table is left out. {reason}")))
+                .map_err(|reason| {
+                    eval::log(&*host, format!("A row of a table is left out. {reason}"))
+                })
                 .ok()
                 .map(|()| key)
         })
@@ -521,20 +603,30 @@ impl Builder {
     fn aggregate(&mut self, rows: &Rows, aggregate: &Aggregate) -> Result<Rows> {
         // Reserve a sixteenth of the record size limit for the key and the field names.
         let max_state_bytes = self.limits.sink_bytes.min(self.limits.internal_bytes) / 16 * 15;
-        let aggregation = Arc::new(Aggregation::continuous(aggregate, &self.host, max_state_bytes)?);
+        let aggregation =
+            Arc::new(Aggregation::continuous(aggregate, &self.host, max_state_bytes)?);
         let name = self.name("aggregate");
-        let add = accumulator(&aggregation, |it, states, row, offset| it.add(states, row, offset).map(drop));
+        let add = accumulator(&aggregation, |it, states, row, offset| {
+            it.add(states, row, offset).map(drop)
+        });
         let (initial, format, mut store) =
             (aggregation.initial(), Some(AnyFormat::new(Internal)), self.options(&name));
         let init = Arc::new(move || Some(graph::Value::new(initial.clone())));
         let flow = if aggregate.of_table {
             let key_of = self.key_of_table_row(&aggregate.keys)?;
-            let select =
-                Arc::new(move |_: &graph::Value, row: &graph::Value| Some((key_of(row)?, row.clone())));
-            let regrouped =
-                self.graph.regroup(&rows.flow, &name, AnyFormat::new(Internal), format.clone(), select);
-            let subtract =
-                accumulator(&aggregation, |aggregation, states, row, _| aggregation.subtract(states, row));
+            let select = Arc::new(move |_: &graph::Value, row: &graph::Value| {
+                Some((key_of(row)?, row.clone()))
+            });
+            let regrouped = self.graph.regroup(
+                &rows.flow,
+                &name,
+                AnyFormat::new(Internal),
+                format.clone(),
+                select,
+            );
+            let subtract = accumulator(&aggregation, |aggregation, states, row, _| {
+                aggregation.subtract(states, row)
+            });
             self.graph.aggregate_table(&regrouped, store, format, init, [add, subtract])
         } else {
             let input = self.storable(&rows.flow, false);
@@ -545,8 +637,10 @@ impl Builder {
             });
             let mut windows = None;
             if let Some(window) = &aggregate.window {
-                let (length, grace) =
-                    (duration(window.shape.length_ms()), duration(grace_ms(window, aggregate.emit_final)));
+                let (length, grace) = (
+                    duration(window.shape.length_ms()),
+                    duration(grace_ms(window, aggregate.emit_final)),
+                );
                 let windowing = match window.shape {
                     WindowShape::Tumbling { .. } => {
                         Windowing::Fixed(TimeWindows::tumbling(length).grace(grace).into())
@@ -561,7 +655,8 @@ impl Builder {
                         Windowing::Sessions(SessionWindows::with_gap(length).grace(grace), merge)
                     }
                 };
-                let serves_queries = self.plan.watermarks && self.local.is_none() && !aggregate.emit_final;
+                let serves_queries =
+                    self.plan.watermarks && self.local.is_none() && !aggregate.emit_final;
                 let default_ms =
                     serves_queries.then(|| self.plan.retention_ms.unwrap_or(retention_ms(window)));
                 let kept_ms = window.retention_ms.or(default_ms).unwrap_or(0);
@@ -569,7 +664,14 @@ impl Builder {
                 windows = Some((windowing, WindowedKeys::of::<Row>()));
             }
             let (inputs, emit_on_close) = (vec![(input, add)], aggregate.emit_final);
-            self.graph.aggregate(graph::Aggregation { inputs, init, format, store, windows, emit_on_close })
+            self.graph.aggregate(graph::Aggregation {
+                inputs,
+                init,
+                format,
+                store,
+                windows,
+                emit_on_close,
+            })
         };
         let mut table = Rows::table(flow, aggregate.window.is_some(), name);
         table.store.take_if(|_| aggregate.emit_final);

@@ -1,4 +1,5 @@
-//! Tests the binary formats by comparing them with the JSON mapping of `headwater_schema`, and by reading corrupt records.
+//! Tests the binary formats by comparing them with the JSON mapping of `headwater_schema`, and by
+//! reading corrupt records.
 
 use std::error::Error;
 
@@ -9,11 +10,14 @@ use headwater_topology::{Part, RawRecord};
 
 use crate::scripts::Session;
 
-const COLUMNS: &str = "o BOOLEAN, i INT, b BIGINT, d DOUBLE, m DECIMAL(6, 2), t STRING, y BYTES, dt DATE, tm TIME, ts TIMESTAMP";
-const VALUES: &str = "TRUE, -7, 5000000000, 0.25, -12.5, 'a,é', TO_BYTES('hi', 'utf8'), '1969-12-31', '01:02:03.004', '2024-02-29T10:00:00.5'";
+const COLUMNS: &str = "o BOOLEAN, i INT, b BIGINT, d DOUBLE, m DECIMAL(6, 2), t STRING, y BYTES, \
+                       dt DATE, tm TIME, ts TIMESTAMP";
+const VALUES: &str = "TRUE, -7, 5000000000, 0.25, -12.5, 'a,é', TO_BYTES('hi', 'utf8'), \
+                      '1969-12-31', '01:02:03.004', '2024-02-29T10:00:00.5'";
 const ROW: &str = r#"true | -7 | 5000000000 | 0.25 | -12.50 | "a,é" | "aGk=" | "1969-12-31" | "01:02:03.004" | "2024-02-29T10:00:00.500""#;
 
-/// Creates a session with the stream `s` and inserts one row, which has a column of every type that `format` supports.
+/// Creates a session with the stream `s` and inserts one row, which has a column of every type that
+/// `format` supports.
 fn filled(format: &str) -> Session {
     let (mut session, is_flat) = (Session::new(), format == "DELIMITED");
     let (columns, values, row) = match is_flat {
@@ -37,7 +41,8 @@ fn value(session: &Session) -> &[u8] {
 }
 
 fn codec(session: &Session, subject: &str) -> (SchemaId, RecordCodec) {
-    let (id, schema) = session.world.registry.latest_schema(subject).expect("available").expect("registered");
+    let (id, schema) =
+        session.world.registry.latest_schema(subject).expect("available").expect("registered");
     schema.validate().expect("a registry would accept it");
     (
         SchemaId::Id(id),
@@ -60,8 +65,14 @@ fn another_decoder_reads_what_is_written_and_the_columns_come_back_from_the_regi
         codec.validate(record).expect("valid");
         codec.to_json(record, &mut found).expect("readable");
         found.push('\n');
-        session.run(&format!("CREATE STREAM inferred WITH (KAFKA_TOPIC='s', VALUE_FORMAT='{format}');"));
-        assert_eq!(session.run("SELECT * FROM inferred;"), session.run("SELECT * FROM s;"), "{format}");
+        session.run(&format!(
+            "CREATE STREAM inferred WITH (KAFKA_TOPIC='s', VALUE_FORMAT='{format}');"
+        ));
+        assert_eq!(
+            session.run("SELECT * FROM inferred;"),
+            session.run("SELECT * FROM s;"),
+            "{format}"
+        );
     }
     headwater_testkit::script::compare(
         &std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata/decoded.jsonl"),
@@ -96,7 +107,8 @@ fn what_another_encoder_writes_is_read() {
         let (id, codec) = codec(&session, "t-value");
         let mut framed = codec.prefix(id);
         codec.from_json(json, &mut framed).expect("it fits");
-        // Produce the record twice: with its schema id in a header, and with the id as a prefix of the value.
+        // Produce the record twice: with its schema id in a header, and with the id as a prefix of
+        // the value.
         let (prefix, bare) = framed.split_at(codec.prefix(id).len());
         let headers = vec![("__value_schema_id".to_owned(), Some(prefix.to_vec()))];
         for (value, headers) in [(bare.to_vec(), headers), (framed, Vec::new())] {
@@ -113,9 +125,11 @@ fn what_another_encoder_writes_is_read() {
 fn damaged_records_are_read_or_refused() {
     for format in ["AVRO", "PROTOBUF", "PROTOBUF_NOSR", "JSON", "JSON_SR", "DELIMITED"] {
         let session = filled(format);
-        let reader =
-            RecordReader::new(session.world.catalog.source("S").expect("created"), &session.world.host)
-                .expect("a reader");
+        let reader = RecordReader::new(
+            session.world.catalog.source("S").expect("created"),
+            &session.world.host,
+        )
+        .expect("a reader");
         let mut refused = 0;
         for seed in seeds(1_000) {
             let (random, mut bytes) = (&mut Random::new(seed), value(&session).to_vec());
@@ -127,9 +141,11 @@ fn damaged_records_are_read_or_refused() {
                     _ => bytes.truncate(at + 1),
                 }
             }
-            let read =
-                std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| reader.read(Part::Value, &bytes)));
-            refused += usize::from(read.unwrap_or_else(|_| panic!("{format}, seed {seed}")).is_err());
+            let read = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
+                reader.read(Part::Value, &bytes)
+            }));
+            refused +=
+                usize::from(read.unwrap_or_else(|_| panic!("{format}, seed {seed}")).is_err());
         }
         assert!(refused > 0, "{format}");
     }
@@ -137,14 +153,16 @@ fn damaged_records_are_read_or_refused() {
 
 #[test]
 fn protobuf_groups_are_read_and_written() {
-    // Test a Protobuf group, and the nested message that a schema registry stores for that group's descriptor.
+    // Test a Protobuf group, and the nested message that a schema registry stores for that group's
+    // descriptor.
     for (declaration, written) in [
         ("repeated group Line = 1 { optional int32 n = 2; }", [0x0b, 0x10, 8, 0x0c]),
         ("repeated Line line = 1; message Line { optional int32 n = 2; }", [0x0a, 2, 0x10, 8]),
     ] {
         let mut session = Session::new();
         session.run(&format!("schema s-value PROTOBUF message R {{ {declaration} }}"));
-        session.run("CREATE STREAM s WITH (KAFKA_TOPIC='s', VALUE_FORMAT='PROTOBUF', PARTITIONS=1);");
+        session
+            .run("CREATE STREAM s WITH (KAFKA_TOPIC='s', VALUE_FORMAT='PROTOBUF', PARTITIONS=1);");
         session.run("INSERT INTO s VALUES (ARRAY[STRUCT(n := 8)]);");
         assert_eq!(value(&session)[6..], written);
         // A record with two `Line` groups and an unknown group between them.
@@ -153,7 +171,10 @@ fn protobuf_groups_are_read_and_written() {
             .world
             .produce("s", RawRecord { key: None, value, timestamp: 0, headers: Vec::new() })
             .expect("no query");
-        assert_eq!(session.run("SELECT * FROM s;")[1..], [r#"[{"N":8}]"#, r#"[{"N":7},{"N":null}]"#]);
+        assert_eq!(
+            session.run("SELECT * FROM s;")[1..],
+            [r#"[{"N":8}]"#, r#"[{"N":7},{"N":null}]"#]
+        );
     }
 }
 
@@ -166,8 +187,8 @@ fn value_errors_have_a_kind_and_keep_their_source() {
         read_json("true", &Type::Integer).expect_err("an invalid value").kind(),
         ValueErrorKind::Mismatch
     );
-    let overflow =
-        cast(&Value::Integer(100), &Type::Integer, &Type::decimal(2, 0)).expect_err("an invalid value");
+    let overflow = cast(&Value::Integer(100), &Type::Integer, &Type::decimal(2, 0))
+        .expect_err("an invalid value");
     assert_eq!(overflow.kind(), ValueErrorKind::OutOfRange);
     assert_eq!(overflow.to_string(), "100 does not fit into DECIMAL(2, 0).");
 }
@@ -212,14 +233,16 @@ fn base64_decimals_are_read_with_the_scale_of_their_schema() {
         [r#"0.143 | [-2658.824,1.500,2.500,null] | {"k":-0.001} | "1234""#]
     );
     session.run(
-        "CREATE STREAM s (a DECIMAL(9, 5), d DECIMAL(6, 1)) WITH (KAFKA_TOPIC='t', VALUE_FORMAT='JSON_SR');",
+        "CREATE STREAM s (a DECIMAL(9, 5), d DECIMAL(6, 1)) WITH (KAFKA_TOPIC='t', \
+         VALUE_FORMAT='JSON_SR');",
     );
     assert_eq!(session.run("SELECT * FROM s;")[1..], ["0.14300 | 1234.0"]);
 }
 
 #[test]
 fn the_last_value_of_a_duplicate_json_key_is_read() {
-    let wide = (0..70).map(|index| format!("c{index} INT")).collect::<Vec<_>>().join(", ") + ", i INT";
+    let wide =
+        (0..70).map(|index| format!("c{index} INT")).collect::<Vec<_>>().join(", ") + ", i INT";
     for (object, expected) in [
         (r#"{"i":1,"i":2}"#, "2"),
         (r#"{"I":1,"I":2}"#, "2"),
@@ -241,10 +264,15 @@ fn the_last_value_of_a_duplicate_json_key_is_read() {
         ] {
             let (mut session, record) = (Session::new(), record.replace('@', object));
             session.run(&format!(
-                "CREATE STREAM s ({columns}) WITH (KAFKA_TOPIC='s', VALUE_FORMAT='JSON', PARTITIONS=1);"
+                "CREATE STREAM s ({columns}) WITH (KAFKA_TOPIC='s', VALUE_FORMAT='JSON', \
+                 PARTITIONS=1);"
             ));
             session.run(&format!("send s - {record}"));
-            assert_eq!(session.run(&format!("SELECT {selected} FROM s;"))[1..], [expected], "{record}");
+            assert_eq!(
+                session.run(&format!("SELECT {selected} FROM s;"))[1..],
+                [expected],
+                "{record}"
+            );
         }
     }
     let ty = Type::Struct(vec![Field::new("I", Type::Integer)]);

@@ -1,4 +1,5 @@
-//! Tests of the built-in functions: their examples, their edge cases, and the generated function reference.
+//! Tests of the built-in functions: their examples, their edge cases, and the generated function
+//! reference.
 
 use std::sync::Arc;
 
@@ -13,7 +14,9 @@ fn host() -> Arc<dyn Host> {
 #[test]
 fn every_example_has_its_result() {
     let wrong: Vec<_> = functions::all()
-        .map(|function| (function.name, function.example, functions::run_example(function, &host())))
+        .map(|function| {
+            (function.name, function.example, functions::run_example(function, &host()))
+        })
         .filter(|(name, (expression, expected), result)| {
             !expression.contains(name) || result.as_deref().ok() != Some(*expected)
         })
@@ -21,7 +24,8 @@ fn every_example_has_its_result() {
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
-/// Expressions and their expected values. `error` means that the statement is rejected, or that a failure goes to the processing log.
+/// Expressions and their expected values. `error` means that the statement is rejected, or that a
+/// failure goes to the processing log.
 const EDGE_CASES: &[(&str, &str)] = &[
     ("ROUND(2.5E0)", "3"),
     ("ROUND(-2.5E0)", "-2"),
@@ -62,7 +66,10 @@ const EDGE_CASES: &[(&str, &str)] = &[
     ("GENERATE_SERIES(1, 5, -1)", "error"),
     ("SLICE(ARRAY[1, 2], 1, 3)", "null"),
     ("ARRAY_CONTAINS(CAST(NULL AS ARRAY<INT>), 1)", "false"),
-    ("EXTRACTJSONFIELD('{\"a b\": { \"c\": \"x \\\" y\" }}', '$[\"a b\"]')", "{\"c\":\"x \\\" y\"}"),
+    (
+        "EXTRACTJSONFIELD('{\"a b\": { \"c\": \"x \\\" y\" }}', '$[\"a b\"]')",
+        "{\"c\":\"x \\\" y\"}",
+    ),
     ("EXTRACTJSONFIELD('{', '$.a')", "error"),
     ("JSON_CONCAT('[1]', '{\"a\": 2}', '3')", "[1,{\"a\":2},3]"),
     ("TO_JSON_STRING(FROM_DAYS(0))", "\"1970-01-01\""),
@@ -77,10 +84,14 @@ const EDGE_CASES: &[(&str, &str)] = &[
 
 #[test]
 fn edge_cases_have_their_results() {
-    let text = |expression| evaluate(expression, &host()).map(|(value, ty)| value.display(&ty).to_string());
-    let results = EDGE_CASES.iter().map(|(expression, expected)| (expression, expected, text(expression)));
-    let wrong: Vec<_> =
-        results.filter(|(_, expected, result)| result.as_deref().unwrap_or("error") != **expected).collect();
+    let text = |expression| {
+        evaluate(expression, &host()).map(|(value, ty)| value.display(&ty).to_string())
+    };
+    let results =
+        EDGE_CASES.iter().map(|(expression, expected)| (expression, expected, text(expression)));
+    let wrong: Vec<_> = results
+        .filter(|(_, expected, result)| result.as_deref().unwrap_or("error") != **expected)
+        .collect();
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 

@@ -1,11 +1,15 @@
 //! Runs the SQL scripts in `testdata`, which contain statements and their expected output.
 //!
-//! After each command the new records of all sinks, the new rows of push queries and the new entries of the processing log are shown.
-//! Besides SQL there are commands in lower case, one a line:
+//! After each command the new records of all sinks, the new rows of push queries and the new
+//! entries of the processing log are shown. Besides SQL there are commands in lower case, one a
+//! line:
 //!
-//! - `send TOPIC KEY VALUE [@TIME] [#HEADER=TEXT]`, with `-` for null and `_` for a space; `topic NAME PARTITIONS`; `print TOPIC`
-//! - `schema SUBJECT TYPE TEXT`; `set PROPERTY VALUE`; `memory BYTES`; `close` for the push queries; `restart` for the others
-//! - `columns SOURCE`; `store TABLE` for the rows that pull queries get; `bounds SELECT …`; `parse STATEMENT`
+//! - `send TOPIC KEY VALUE [@TIME] [#HEADER=TEXT]`, with `-` for null and `_` for a space;
+//!   `topic NAME PARTITIONS`; `print TOPIC`
+//! - `schema SUBJECT TYPE TEXT`; `set PROPERTY VALUE`; `memory BYTES`; `close` for the push
+//!   queries; `restart` for the others
+//! - `columns SOURCE`; `store TABLE` for the rows that pull queries get; `bounds SELECT …`;
+//!   `parse STATEMENT`
 //! - `apply JSON` for a stored command, and `topics QUERY` for the topics that a query has written
 
 use std::collections::BTreeMap;
@@ -14,8 +18,8 @@ use std::path::Path;
 use headwater_schema::{Schema, SchemaType};
 use headwater_sql::ast::Statement;
 use headwater_sql::{
-    ColumnRole, Error, JsonStyle, KeyWindow, Next, Planned, RecordReader, Run, Select, Source, Value,
-    describe_bytes, parse, split, write_json,
+    ColumnRole, Error, JsonStyle, KeyWindow, Next, Planned, RecordReader, Run, Select, Source,
+    Value, describe_bytes, parse, split, write_json,
 };
 use headwater_testkit::script;
 use headwater_topology::{InputRecord, Part, RawRecord, Window};
@@ -38,18 +42,30 @@ fn json(value: &Value, ty: &headwater_sql::Type) -> String {
 
 fn rows(select: &Select, run: &mut Run) -> Vec<String> {
     let lines = run.take_rows().into_iter().map(|row| {
-        let cells: Vec<String> =
-            row.values.iter().zip(&select.columns).map(|(value, column)| json(value, &column.ty)).collect();
+        let cells: Vec<String> = row
+            .values
+            .iter()
+            .zip(&select.columns)
+            .map(|(value, column)| json(value, &column.ty))
+            .collect();
         format!("{}{}", cells.join(" | "), if row.tombstone { " (tombstone)" } else { "" })
     });
     lines.collect()
 }
 
 /// Feeds a topic's records from index `from` to a query, assigning them to partitions round-robin.
-fn feed(world: &World, select: &Select, run: &mut Run, input: usize, from: usize) -> Result<usize, Error> {
+fn feed(
+    world: &World,
+    select: &Select,
+    run: &mut Run,
+    input: usize,
+    from: usize,
+) -> Result<usize, Error> {
     let topic = &world.topics[&select.inputs[input].source.topic];
     let partitions = topic.partitions.max(1) as usize;
-    for (index, RawRecord { key, value, timestamp, headers }) in topic.records.iter().enumerate().skip(from) {
+    for (index, RawRecord { key, value, timestamp, headers }) in
+        topic.records.iter().enumerate().skip(from)
+    {
         let (offset, key, value) = ((index / partitions) as i64, key.as_deref(), value.as_deref());
         run.feed(
             input,
@@ -62,7 +78,12 @@ fn feed(world: &World, select: &Select, run: &mut Run, input: usize, from: usize
 
 impl Session {
     pub fn new() -> Session {
-        Session { world: World::new(), pushes: Vec::new(), shown: BTreeMap::new(), max_bytes: 1 << 20 }
+        Session {
+            world: World::new(),
+            pushes: Vec::new(),
+            shown: BTreeMap::new(),
+            max_bytes: 1 << 20,
+        }
     }
 
     pub fn run(&mut self, commands: &str) -> Vec<String> {
@@ -87,7 +108,11 @@ impl Session {
             let plan = match self.world.plan(&text["EXPLAIN".len()..])? {
                 Planned::Select(select) => select.to_string(),
                 Planned::Command(prepared) => {
-                    format!("{}{:?}", prepared.command.query().expect("a query").plan, prepared.create_topic)
+                    format!(
+                        "{}{:?}",
+                        prepared.command.query().expect("a query").plan,
+                        prepared.create_topic
+                    )
                 }
                 other => panic!("{other:?}"),
             };
@@ -95,13 +120,21 @@ impl Session {
         }
         let select = match self.world.execute(text)? {
             Outcome::Message(message) => {
-                return Ok(vec![message].into_iter().filter(|it| !it.ends_with(" created")).collect());
+                return Ok(vec![message]
+                    .into_iter()
+                    .filter(|it| !it.ends_with(" created"))
+                    .collect());
             }
             Outcome::Select(select) => select,
         };
         let mut run = Run::new(&select, &self.world.host, self.max_bytes)?;
         let mut lines = vec![
-            select.columns.iter().map(|it| format!("{} {}", it.name, it.ty)).collect::<Vec<_>>().join(" | "),
+            select
+                .columns
+                .iter()
+                .map(|it| format!("{} {}", it.name, it.ty))
+                .collect::<Vec<_>>()
+                .join(" | "),
         ];
         if select.is_push {
             let positions = vec![0; select.inputs.len()];
@@ -126,10 +159,14 @@ impl Session {
         match word {
             "send" => {
                 let bytes = |word: &str| (word != "-").then(|| word.replace('_', " ").into_bytes());
-                let timestamp =
-                    words[3..].iter().find_map(|word| word.strip_prefix('@')?.parse().ok()).unwrap_or(0);
-                let headers = words[3..].iter().filter_map(|word| word.strip_prefix('#')?.split_once('='));
-                let headers = headers.map(|(name, value)| (name.to_owned(), bytes(value))).collect();
+                let timestamp = words[3..]
+                    .iter()
+                    .find_map(|word| word.strip_prefix('@')?.parse().ok())
+                    .unwrap_or(0);
+                let headers =
+                    words[3..].iter().filter_map(|word| word.strip_prefix('#')?.split_once('='));
+                let headers =
+                    headers.map(|(name, value)| (name.to_owned(), bytes(value))).collect();
                 self.world.produce(
                     words[0],
                     RawRecord { key: bytes(words[1]), value: bytes(words[2]), timestamp, headers },
@@ -142,7 +179,10 @@ impl Session {
                     &[],
                 )
                 .expect("a schema");
-                return Ok(vec![format!("id {}", self.world.registry.add(words[0], None, &schema)?)]);
+                return Ok(vec![format!(
+                    "id {}",
+                    self.world.registry.add(words[0], None, &schema)?
+                )]);
             }
             "memory" => self.max_bytes = rest.parse().expect("a number"),
             "topics" => return Ok(self.world.queries[rest].driver.produced_topics()),
@@ -162,15 +202,20 @@ impl Session {
             }
             "set" => drop(self.world.properties.insert(words[0].to_owned(), words[1].to_owned())),
             "close" => self.pushes.clear(),
-            "restart" => {
-                self.world.queries.values_mut().for_each(|query| query.driver.restart().expect("it restores"))
-            }
+            "restart" => self
+                .world
+                .queries
+                .values_mut()
+                .for_each(|query| query.driver.restart().expect("it restores")),
             "print" => {
                 let show = |bytes: &Option<Vec<u8>>| {
-                    bytes.as_ref().map(|bytes| describe_bytes(words[0], Part::Value, bytes, &self.world.host))
+                    bytes
+                        .as_ref()
+                        .map(|bytes| describe_bytes(words[0], Part::Value, bytes, &self.world.host))
                 };
                 let text = |bytes| {
-                    show(bytes).map_or("null".to_owned(), |(format, text)| format!("{format} {text}"))
+                    show(bytes)
+                        .map_or("null".to_owned(), |(format, text)| format!("{format} {text}"))
                 };
                 return Ok(self.world.topics[rest]
                     .records
@@ -181,16 +226,27 @@ impl Session {
             "columns" => {
                 let columns = self.world.catalog.require(rest)?.columns.iter();
                 let column = |it: &headwater_sql::Column| {
-                    format!("{} {}{}", it.name, it.ty, if it.role == ColumnRole::Key { " KEY" } else { "" })
+                    format!(
+                        "{} {}{}",
+                        it.name,
+                        it.ty,
+                        if it.role == ColumnRole::Key { " KEY" } else { "" }
+                    )
                 };
                 return Ok(vec![columns.map(column).collect::<Vec<_>>().join(", ")]);
             }
             "bounds" => {
-                let Planned::Select(select) = self.world.plan(rest)? else { panic!("not a SELECT") };
+                let Planned::Select(select) = self.world.plan(rest)? else {
+                    panic!("not a SELECT")
+                };
                 let open = |text: String| {
                     text.replace(&i64::MIN.to_string(), "").replace(&format!("={}", i64::MAX), "")
                 };
-                return Ok(select.inputs.iter().map(|input| open(format!("{:?}", input.bounds))).collect());
+                return Ok(select
+                    .inputs
+                    .iter()
+                    .map(|input| open(format!("{:?}", input.bounds)))
+                    .collect());
             }
             "store" => return Ok(self.stored_rows(rest)),
             _ => panic!("there is no command {word}"),
@@ -198,7 +254,8 @@ impl Session {
         Ok(Vec::new())
     }
 
-    /// The rows that pull queries get from a table's store, which is read here through its changelog.
+    /// The rows that pull queries get from a table's store, which is read here through its
+    /// changelog.
     fn stored_rows(&self, name: &str) -> Vec<String> {
         let (source, query) = (
             self.world.catalog.require(name).expect("a table"),
@@ -207,14 +264,18 @@ impl Session {
         let running = &self.world.queries[&query.id];
         let Some(table) = &running.table else { return vec!["no store".to_owned()] };
         let changelog = &running.changelogs[&format!("app-{}-changelog", table.name())];
-        let last: BTreeMap<_, _> =
-            changelog.iter().map(|record| (record.key.as_deref().expect("a key"), record)).collect();
+        let last: BTreeMap<_, _> = changelog
+            .iter()
+            .map(|record| (record.key.as_deref().expect("a key"), record))
+            .collect();
         let records = last.into_iter().filter_map(|(key, record)| {
-            // Strip the 4-byte sequence number that follows the window start in the changelog keys of fixed-size windows.
+            // Strip the 4-byte sequence number that follows the window start in the changelog keys
+            // of fixed-size windows.
             let sequence_bytes = source.window.and_then(KeyWindow::size_ms).map_or(0, |_| 4);
             let (key, window) = split_window(source, &key[..key.len() - sequence_bytes]);
-            let stored =
-                table.record(key, window, record.value.as_ref()?, record.timestamp).expect("readable")?;
+            let stored = table
+                .record(key, window, record.value.as_ref()?, record.timestamp)
+                .expect("readable")?;
             let columns = RecordReader::new(source, &self.world.host)
                 .expect("a reader")
                 .read(Part::Key, split_window(source, stored.key.as_ref()?).0);
@@ -236,8 +297,9 @@ impl Session {
                 .join(" ")
         };
         let (key, window) = record.key.as_deref().map(|key| split_window(source, key)).unzip();
-        let window =
-            window.flatten().map_or(String::new(), |window| format!(" [{}, {}]", window.start, window.end));
+        let window = window
+            .flatten()
+            .map_or(String::new(), |window| format!(" [{}, {}]", window.start, window.end));
         format!(
             "{}: {}{window} => {} @{}",
             source.name,
@@ -257,11 +319,14 @@ impl Session {
         {
             let records = &self.world.topics[&source.topic].records;
             let from = self.shown.insert(source.topic.clone(), records.len()).unwrap_or(0);
-            lines.extend(records[from.min(records.len())..].iter().map(|record| self.record(source, record)));
+            lines.extend(
+                records[from.min(records.len())..].iter().map(|record| self.record(source, record)),
+            );
         }
         self.pushes.retain_mut(|(select, run, positions)| {
             let fed = (0..positions.len()).try_for_each(|input| {
-                feed(&self.world, select, run, input, positions[input]).map(|end| positions[input] = end)
+                feed(&self.world, select, run, input, positions[input])
+                    .map(|end| positions[input] = end)
             });
             lines.extend(rows(select, run).into_iter().map(|row| format!("push: {row}")));
             lines.extend(
@@ -287,7 +352,10 @@ impl Session {
 
 fn split_window<'a>(source: &Source, key: &'a [u8]) -> (&'a [u8], Option<Window>) {
     let last = |bytes: &'a [u8]| {
-        bytes.split_last_chunk().map(|(rest, time)| (rest, i64::from_be_bytes(*time))).expect("a window")
+        bytes
+            .split_last_chunk()
+            .map(|(rest, time)| (rest, i64::from_be_bytes(*time)))
+            .expect("a window")
     };
     match source.window.map(KeyWindow::size_ms) {
         None => (key, None),

@@ -1,4 +1,5 @@
-//! Tests with generated and extreme SQL statements. Each must either be planned and run or be rejected, without a panic.
+//! Tests with generated and extreme SQL statements. Each must either be planned and run or be
+//! rejected, without a panic.
 
 use headwater_sql::limits::{
     MAX_EXPRESSION_DEPTH, MAX_NESTING, MAX_OPERATORS, MAX_STATEMENT_BYTES, MAX_TYPE_DEPTH,
@@ -44,8 +45,10 @@ fn expression(random: &mut Random, depth: usize) -> String {
     let form = if random.one_in(2) {
         (*random.pick(FORMS)).to_owned()
     } else {
-        let function = functions::all().nth(random.below(functions::all().count())).expect("a function");
-        let parameters = random.pick(function.signatures).split(") ").next().expect("a list").split(", ");
+        let function =
+            functions::all().nth(random.below(functions::all().count())).expect("a function");
+        let parameters =
+            random.pick(function.signatures).split(") ").next().expect("a list").split(", ");
         let argument = |parameter: &str| match parameter.rsplit(' ').next().expect("a type") {
             "(" => "",
             "UNIT" => "DAYS",
@@ -66,7 +69,9 @@ fn expression(random: &mut Random, depth: usize) -> String {
         };
         format!("{}({})", function.name, parameters.map(argument).collect::<Vec<_>>().join(", "))
     };
-    form.chars().map(|it| if it == '#' { expression(random, depth - 1) } else { it.to_string() }).collect()
+    form.chars()
+        .map(|it| if it == '#' { expression(random, depth - 1) } else { it.to_string() })
+        .collect()
 }
 
 #[test]
@@ -77,10 +82,12 @@ fn generated_queries_run_or_are_refused() {
         let (first, second) = (expression(random, 3), expression(random, 1));
         let text = match random.below(6) {
             0 => format!(
-                "SELECT k, COUNT({first}), MAX({second}) FROM s WINDOW SESSION (1 SECOND) GROUP BY k EMIT CHANGES;"
+                "SELECT k, COUNT({first}), MAX({second}) FROM s WINDOW SESSION (1 SECOND) GROUP BY \
+                 k EMIT CHANGES;"
             ),
             1 => format!(
-                "SELECT {first} FROM s LEFT JOIN u ON k = id WHERE {second} IS NOT NULL EMIT CHANGES;"
+                "SELECT {first} FROM s LEFT JOIN u ON k = id WHERE {second} IS NOT NULL EMIT \
+                 CHANGES;"
             ),
             2 => format!("SELECT {first}, COUNT(*) FROM s GROUP BY 1 ORDER BY 1;"),
             _ => format!("SELECT {first} FROM s;"),
@@ -96,8 +103,8 @@ fn generated_queries_run_or_are_refused() {
 #[test]
 fn damaged_statements_are_planned_or_refused_at_a_place_in_them() {
     const SYMBOLS: &[&str] = &[
-        "(", ")", ",", "'", "`", "[", "]", "<", ">", "->", "=>", ":=", "*", ".", "-", "1", "1e", "é", "/*",
-        "\n", "${", "\0",
+        "(", ")", ",", "'", "`", "[", "]", "<", ">", "->", "=>", ":=", "*", ".", "-", "1", "1e",
+        "é", "/*", "\n", "${", "\0",
     ];
     let scripts = [
         include_str!("../../testdata/statements.txt"),
@@ -119,7 +126,8 @@ fn damaged_statements_are_planned_or_refused_at_a_place_in_them() {
             }
         }
         let text = words.concat();
-        let planned = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| session.world.plan(&text)));
+        let planned =
+            std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| session.world.plan(&text)));
         if let Err(error) = planned.unwrap_or_else(|_| panic!("seed {seed}: {text}")) {
             assert!(
                 error.position.is_none() || error.excerpt(&text).is_some() || text.ends_with('\n'),
@@ -133,7 +141,8 @@ fn nested(open: &str, inner: &str, close: &str, levels: usize) -> String {
     format!("{}{inner}{}", open.repeat(levels), close.repeat(levels))
 }
 
-/// Also checks stack usage: a test thread has 2 MiB of stack, which is the crate's documented maximum.
+/// Also checks stack usage: a test thread has 2 MiB of stack, which is the crate's documented
+/// maximum.
 #[test]
 fn statements_at_the_limits_run_and_those_above_are_refused() {
     let mut session = session();
@@ -155,18 +164,27 @@ fn statements_at_the_limits_run_and_those_above_are_refused() {
         [MAX_EXPRESSION_DEPTH, MAX_EXPRESSION_DEPTH + 1, MAX_OPERATORS - 1]
             .map(|count| nested("", "i", " + 1", count)),
     );
-    expressions
-        .push([MAX_OPERATORS - 1, MAX_OPERATORS + 1, 40_000].map(|count| nested("", "o", " OR o", count)));
     expressions.push(
-        [MAX_NESTING / 2 - 1, MAX_NESTING + 1, 1_000].map(|levels| nested("o IN ((", "o", "))", levels)),
+        [MAX_OPERATORS - 1, MAX_OPERATORS + 1, 40_000].map(|count| nested("", "o", " OR o", count)),
+    );
+    expressions.push(
+        [MAX_NESTING / 2 - 1, MAX_NESTING + 1, 1_000]
+            .map(|levels| nested("o IN ((", "o", "))", levels)),
     );
     for (index, [at_limit, above, far_above]) in expressions.iter().enumerate() {
-        let created = session.run(&format!("CREATE STREAM c{index} AS SELECT k, {at_limit} AS v FROM s;"));
+        let created =
+            session.run(&format!("CREATE STREAM c{index} AS SELECT k, {at_limit} AS v FROM s;"));
         assert!(created[0].starts_with("Created"), "{index}: {created:?}");
         for text in [above, far_above] {
-            let refusal =
-                session.world.plan(&format!("SELECT {text} FROM s")).expect_err("above a limit").message;
-            assert!(refusal.contains("at most") || refusal.contains("subqueries"), "{index}: {refusal}");
+            let refusal = session
+                .world
+                .plan(&format!("SELECT {text} FROM s"))
+                .expect_err("above a limit")
+                .message;
+            assert!(
+                refusal.contains("at most") || refusal.contains("subqueries"),
+                "{index}: {refusal}"
+            );
         }
     }
     assert_eq!(session.run(r#"send s x {"i":1,"o":true,"a":[1]}"#).len(), expressions.len());
@@ -181,20 +199,24 @@ fn statements_at_the_limits_run_and_those_above_are_refused() {
     assert_eq!(session.run(&with_type(MAX_TYPE_DEPTH)), [""; 0]);
     assert!(session.run("CREATE STREAM e AS SELECT * FROM d;")[0].starts_with("Created"));
     let too_long = format!("SELECT '{}' FROM s", "x".repeat(MAX_STATEMENT_BYTES));
-    assert!(parse(&too_long, &session.world.catalog).expect_err("too long").message.contains("limit"));
+    assert!(
+        parse(&too_long, &session.world.catalog).expect_err("too long").message.contains("limit")
+    );
 }
 
 #[test]
 fn a_type_cannot_double_without_bound() {
     let mut session = Session::new();
     session.run("CREATE TYPE t0 AS INT;");
-    let refused = (1..20)
-        .find(|n| !session.run(&format!("CREATE TYPE t{n} AS STRUCT<a t{0}, b t{0}>;", n - 1)).is_empty());
+    let refused = (1..20).find(|n| {
+        !session.run(&format!("CREATE TYPE t{n} AS STRUCT<a t{0}, b t{0}>;", n - 1)).is_empty()
+    });
     assert_eq!(refused, Some(13));
 }
 
-/// A one-time query over stored records (a history query) must return the same rows as the final state of the equivalent continuous
-/// query. They share the query plan, but implement grouping, windows and joins separately.
+/// A one-time query over stored records (a history query) must return the same rows as the final
+/// state of the equivalent continuous query. They share the query plan, but implement grouping,
+/// windows and joins separately.
 #[test]
 fn a_history_query_equals_the_final_state_of_the_continuous_one() {
     for seed in seeds(30) {
@@ -219,7 +241,8 @@ fn a_history_query_equals_the_final_state_of_the_continuous_one() {
             session.run(&format!("send s k{key} {{\"t\":\"g{group}\",\"b\":{number}}} @{time}000"));
         }
         let bounds = if query.contains("WINDOW") { ", WINDOWSTART, WINDOWEND" } else { "" };
-        let history = session.run(&format!("{};", query.replace(" FROM", &format!("{bounds} FROM"))));
+        let history =
+            session.run(&format!("{};", query.replace(" FROM", &format!("{bounds} FROM"))));
         assert_eq!(
             session.run(&format!("SELECT t, c, total, top{bounds} FROM result;")),
             history,

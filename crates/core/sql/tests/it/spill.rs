@@ -11,7 +11,12 @@ use crate::world::World;
 type Record = (Vec<u8>, Option<String>);
 
 /// Runs a query, and returns its result rows and the number of passes over the input records.
-fn rows(world: &World, query: &str, records: &[Record], max_bytes: usize) -> (Vec<ResultRow>, usize) {
+fn rows(
+    world: &World,
+    query: &str,
+    records: &[Record],
+    max_bytes: usize,
+) -> (Vec<ResultRow>, usize) {
     let Ok(Planned::Select(select)) = world.plan(query) else { panic!("{query}") };
     let mut run = Run::new(&select, &world.host, max_bytes).expect("it compiles");
     let mut rows = Vec::new();
@@ -23,8 +28,12 @@ fn rows(world: &World, query: &str, records: &[Record], max_bytes: usize) -> (Ve
             passes += 1;
             for ((key, value), timestamp) in records.iter().zip(0..) {
                 let value = value.as_deref().map(str::as_bytes);
-                run.feed(0, 0, InputRecord { key: Some(key), value, timestamp, ..InputRecord::default() })
-                    .expect("it fits");
+                run.feed(
+                    0,
+                    0,
+                    InputRecord { key: Some(key), value, timestamp, ..InputRecord::default() },
+                )
+                .expect("it fits");
             }
         }
         rows.extend(run.take_rows());
@@ -37,10 +46,12 @@ fn spilling_does_not_change_the_rows_of_a_table() {
     for seed in seeds(4) {
         let random = &mut Random::new(seed);
         let is_windowed = seed % 2 == 1;
-        let window = if is_windowed { ", WINDOW_TYPE='TUMBLING', WINDOW_SIZE='1 SECOND'" } else { "" };
+        let window =
+            if is_windowed { ", WINDOW_TYPE='TUMBLING', WINDOW_SIZE='1 SECOND'" } else { "" };
         let mut world = World::new();
         let create = format!(
-            "CREATE TABLE t (k INT PRIMARY KEY, v INT) WITH (KAFKA_TOPIC='t', VALUE_FORMAT='JSON', PARTITIONS=1{window});"
+            "CREATE TABLE t (k INT PRIMARY KEY, v INT) WITH (KAFKA_TOPIC='t', VALUE_FORMAT='JSON', \
+             PARTITIONS=1{window});"
         );
         world.execute(&create).expect("it is valid");
         let record = |_| {
@@ -74,7 +85,10 @@ fn spilling_does_not_change_the_rows_of_a_table() {
 fn a_limit_keeps_the_smallest_keys_and_reads_again_if_they_are_deleted() {
     let mut world = World::new();
     world
-        .execute("CREATE TABLE t (k INT PRIMARY KEY, v INT) WITH (KAFKA_TOPIC='t', VALUE_FORMAT='JSON', PARTITIONS=1);")
+        .execute(
+            "CREATE TABLE t (k INT PRIMARY KEY, v INT) WITH (KAFKA_TOPIC='t', VALUE_FORMAT='JSON', \
+             PARTITIONS=1);",
+        )
         .expect("it is valid");
     let key = |n: i32| n.to_be_bytes().to_vec();
     let query = "SELECT * FROM t LIMIT 5 OFFSET 1;";
@@ -82,12 +96,17 @@ fn a_limit_keeps_the_smallest_keys_and_reads_again_if_they_are_deleted() {
         (0..400).map(|n| (key(n * 7 % 200), Some(format!(r#"{{"v":{n}}}"#)))).collect();
     assert_eq!(rows(&world, query, &records, 20_000), rows(&world, query, &records, usize::MAX));
     assert_eq!(world.registry.spill_files.load(Ordering::Relaxed), 0);
-    // Delete the smallest keys one by one, so that the rows kept for LIMIT run out and the query must read the table a second time.
+    // Delete the smallest keys one by one, so that the rows kept for LIMIT run out and the query
+    // must read the table a second time.
     for deleted in 0..40 {
         records.push((key(deleted), None));
         let (expected, _) = rows(&world, query, &records, usize::MAX);
         assert_eq!(expected.len(), 5);
-        assert_eq!(rows(&world, query, &records, 20_000).0, expected, "after the deletion of {deleted}");
+        assert_eq!(
+            rows(&world, query, &records, 20_000).0,
+            expected,
+            "after the deletion of {deleted}"
+        );
     }
     assert_eq!(rows(&world, query, &records, 20_000).1, 2);
 }

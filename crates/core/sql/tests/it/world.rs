@@ -1,4 +1,5 @@
-//! An in-memory cluster for SQL tests: topics, a mock schema registry, and persistent queries that run in topology test drivers.
+//! An in-memory cluster for SQL tests: topics, a mock schema registry, and persistent queries that
+//! run in topology test drivers.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
@@ -7,12 +8,14 @@ use std::sync::{Arc, Mutex};
 
 use headwater_schema::{Schema, SchemaId};
 use headwater_sql::{
-    Catalog, Command, Error, Host, KeyPlacement, Planned, Planner, Prepared, ProcessingError, RecordWriter,
-    Select, SpillFile, TableStore, TopicInfo, Topics, WriteLimits, WriterSchema, parse,
+    Catalog, Command, Error, Host, KeyPlacement, Planned, Planner, Prepared, ProcessingError,
+    RecordWriter, Select, SpillFile, TableStore, TopicInfo, Topics, WriteLimits, WriterSchema,
+    parse,
 };
 use headwater_topology::{RawRecord, TestDriver};
 
-/// A mock schema registry and processing log. Its clock is fixed at one day plus 1 ms after 1970, plus `later_ms`.
+/// A mock schema registry and processing log. Its clock is fixed at one day plus 1 ms after 1970,
+/// plus `later_ms`.
 #[derive(Default)]
 pub struct Registry {
     pub schemas: Mutex<BTreeMap<i32, (Schema, Arc<WriterSchema>)>>,
@@ -25,8 +28,10 @@ pub struct Registry {
 impl Registry {
     pub fn add(&self, subject: &str, id: Option<i32>, schema: &Schema) -> Result<i32, Error> {
         let mut schemas = self.schemas.lock().expect("not poisoned");
-        let known =
-            schemas.iter().find(|(_, (known, _))| known.canonical() == schema.canonical()).map(|(id, _)| *id);
+        let known = schemas
+            .iter()
+            .find(|(_, (known, _))| known.canonical() == schema.canonical())
+            .map(|(id, _)| *id);
         let id = id.or(known).unwrap_or(schemas.keys().last().map_or(1, |last| last + 1));
         schemas.insert(id, (schema.clone(), Arc::new(WriterSchema::new(schema)?)));
         self.subjects.lock().expect("not poisoned").insert(subject.to_owned(), id);
@@ -54,7 +59,12 @@ impl Host for Registry {
 
     fn schema(&self, _: &str, id: SchemaId) -> Result<Option<Arc<WriterSchema>>, Error> {
         let SchemaId::Id(id) = id else { return Ok(None) };
-        Ok(self.schemas.lock().expect("not poisoned").get(&id).map(|(_, compiled)| compiled.clone()))
+        Ok(self
+            .schemas
+            .lock()
+            .expect("not poisoned")
+            .get(&id)
+            .map(|(_, compiled)| compiled.clone()))
     }
 
     fn latest_schema(&self, subject: &str) -> Result<Option<(i32, Schema)>, Error> {
@@ -116,7 +126,10 @@ impl Topics for World {
     }
 
     fn describe(&self, topic: &str) -> Result<Option<TopicInfo>, Error> {
-        Ok(self.topics.get(topic).map(|topic| TopicInfo { partitions: topic.partitions.max(1), replicas: 1 }))
+        Ok(self
+            .topics
+            .get(topic)
+            .map(|topic| TopicInfo { partitions: topic.partitions.max(1), replicas: 1 }))
     }
 
     fn names(&self) -> Result<Vec<String>, Error> {
@@ -132,12 +145,23 @@ impl World {
     pub fn new() -> World {
         let registry = Arc::new(Registry { later_ms: 1_700_000_000_000, ..Registry::default() });
         let (topics, properties, queries) = Default::default();
-        World { catalog: Catalog::default(), topics, host: registry.clone(), registry, properties, queries }
+        World {
+            catalog: Catalog::default(),
+            topics,
+            host: registry.clone(),
+            registry,
+            properties,
+            queries,
+        }
     }
 
     pub fn plan(&self, text: &str) -> Result<Planned, Error> {
-        let planner =
-            Planner { catalog: &self.catalog, topics: self, host: &self.host, properties: &self.properties };
+        let planner = Planner {
+            catalog: &self.catalog,
+            topics: self,
+            host: &self.host,
+            properties: &self.properties,
+        };
         planner.plan(&parse(text, &self.catalog)?, text)
     }
 
@@ -146,22 +170,27 @@ impl World {
             Planned::Nothing(message) => Ok(Outcome::Message(message)),
             Planned::Select(select) => Ok(Outcome::Select(select)),
             Planned::Insert(insert) => {
-                let (key, value) = RecordWriter::new(&insert.source, &self.host)?.write(&insert.row)?;
-                let record =
-                    RawRecord { key, value, timestamp: insert.timestamp.unwrap_or(0), headers: Vec::new() };
+                let (key, value) =
+                    RecordWriter::new(&insert.source, &self.host)?.write(&insert.row)?;
+                let record = RawRecord {
+                    key,
+                    value,
+                    timestamp: insert.timestamp.unwrap_or(0),
+                    headers: Vec::new(),
+                };
                 self.produce(&insert.source.topic, record).map(|()| Outcome::Message(String::new()))
             }
             Planned::Command(prepared) => {
-                let Prepared { command, message, create_topic, schemas, delete_topic, .. } = *prepared;
-                self.topics.extend(
-                    create_topic.map(|topic| {
-                        (topic.name, Topic { partitions: topic.partitions, records: Vec::new() })
-                    }),
-                );
+                let Prepared { command, message, create_topic, schemas, delete_topic, .. } =
+                    *prepared;
+                self.topics.extend(create_topic.map(|topic| {
+                    (topic.name, Topic { partitions: topic.partitions, records: Vec::new() })
+                }));
                 for (subject, schema) in &schemas {
                     self.registry.add(subject, None, schema)?;
                 }
-                // Round-trip the command through JSON, so that every test query runs from its persisted form.
+                // Round-trip the command through JSON, so that every test query runs from its
+                // persisted form.
                 self.apply(&serde_json::to_string(&command).expect("a command is JSON"))?;
                 self.topics.retain(|name, _| Some(name) != delete_topic.as_ref());
                 Ok(Outcome::Message(message))
@@ -169,7 +198,8 @@ impl World {
         }
     }
 
-    /// Applies a stored command. A query that it starts reads only the records produced from now on.
+    /// Applies a stored command. A query that it starts reads only the records produced from now
+    /// on.
     pub fn apply(&mut self, json: &str) -> Result<(), Error> {
         let command: Command = serde_json::from_str(json).expect("a stored command");
         self.catalog.apply(&command)?;
@@ -187,7 +217,8 @@ impl World {
         Ok(())
     }
 
-    /// Appends a record to a topic, runs the persistent queries on it, and appends their output in turn.
+    /// Appends a record to a topic, runs the persistent queries on it, and appends their output in
+    /// turn.
     pub fn produce(&mut self, topic: &str, record: RawRecord) -> Result<(), Error> {
         let mut waiting = VecDeque::from([(topic.to_owned(), record)]);
         while let Some((topic, record)) = waiting.pop_front() {
@@ -197,12 +228,15 @@ impl World {
                 .queries()
                 .filter(|query| query.plan.sources().iter().any(|source| source.topic == topic))
             {
-                let Running { driver, changelogs, .. } = self.queries.get_mut(&query.id).expect("it runs");
+                let Running { driver, changelogs, .. } =
+                    self.queries.get_mut(&query.id).expect("it runs");
                 match driver.send_raw(&topic, record.clone()) {
                     Err(error @ headwater_topology::Error::BadRecord(_)) => {
                         self.registry.log.lock().expect("not poisoned").push(error.to_string());
                     }
-                    outcome => outcome.map_err(|error| Error::new(format!("The query failed: {error}")))?,
+                    outcome => {
+                        outcome.map_err(|error| Error::new(format!("The query failed: {error}")))?
+                    }
                 }
                 if let Some(unusable) =
                     driver.take_unusable().iter().find(|it| self.host.unusable(it).is_break())
@@ -211,11 +245,16 @@ impl World {
                 }
                 if let Some(sink) = &query.plan.sink {
                     waiting.extend(
-                        driver.read_raw(&sink.topic).into_iter().map(|record| (sink.topic.clone(), record)),
+                        driver
+                            .read_raw(&sink.topic)
+                            .into_iter()
+                            .map(|record| (sink.topic.clone(), record)),
                     );
                 }
-                for topic in
-                    driver.produced_topics().into_iter().filter(|topic| topic.ends_with("-changelog"))
+                for topic in driver
+                    .produced_topics()
+                    .into_iter()
+                    .filter(|topic| topic.ends_with("-changelog"))
                 {
                     changelogs.entry(topic.clone()).or_default().extend(driver.read_raw(&topic));
                 }

@@ -1,4 +1,5 @@
-//! Generates the front end's types. `UPDATE=1 cargo test -p headwater-subjects typescript` rewrites the file.
+//! Generates the front end's types. `UPDATE=1 cargo test -p headwater-subjects typescript` rewrites
+//! the file.
 
 use ts_rs::TS;
 
@@ -17,8 +18,10 @@ fn the_typescript_types_are_current() {
     let declarations = declarations![&config;
         SchemaRequest, SchemaVersion, Reference, Metadata, RuleSet, CompatibilityResult, Config, CompatibilityLevel,
     ];
-    let generated =
-        format!("// Generated from crates/core/subjects. Do not edit.\n\n{}", declarations.join("\n"));
+    let generated = format!(
+        "// Generated from crates/core/subjects. Do not edit.\n\n{}",
+        declarations.join("\n")
+    );
     let generated: String = generated.lines().flat_map(|line| [line.trim_end(), "\n"]).collect();
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../web/src/lib/api/subjects.ts");
     if std::env::var_os("UPDATE").is_some() {

@@ -14,7 +14,11 @@ fn configure(registry: &mut Logged, scope: &str, update: &Value) -> Result<(), E
         .map_err(|error| error.code)
 }
 
-fn register(registry: &mut Logged, subject: &str, request: &SchemaRequest) -> Result<(i32, i32), ErrorCode> {
+fn register(
+    registry: &mut Logged,
+    subject: &str,
+    request: &SchemaRequest,
+) -> Result<(i32, i32), ErrorCode> {
     let entry = registry.write(|state| state.register(&Subject::new(subject), request, false));
     entry.map(|entry| (entry.id, entry.version)).map_err(|error| error.code)
 }
@@ -31,7 +35,9 @@ fn foreign(key: &str, value: &Value) -> Record {
 fn a_permanent_delete_removes_every_spelling_of_a_key() {
     let (mut registry, subject) = (Logged::default(), Subject::new("s"));
     let value = json!({"subject": "s", "version": 1, "id": 7, "schema": "{ \"type\" : \"int\" }"});
-    registry.append(foreign(r#"{"subject":"s","version":1,"magic":0,"keytype":"SCHEMA"}"#, &value)).unwrap();
+    registry
+        .append(foreign(r#"{"subject":"s","version":1,"magic":0,"keytype":"SCHEMA"}"#, &value))
+        .unwrap();
     assert_eq!(
         register(&mut registry, "s", &parsed(json!({"schema": "\"int\""}))),
         Ok((7, 1)),
@@ -78,7 +84,10 @@ fn only_versions_of_one_compatibility_group_are_compared() {
         parsed(json!({"schema": schema, "metadata": {"properties": {"major": major}}}))
     };
     register(&mut registry, "s", &version("\"int\"", "1")).unwrap();
-    assert_eq!(register(&mut registry, "s", &version("\"string\"", "1")), Err(ErrorCode::IncompatibleSchema));
+    assert_eq!(
+        register(&mut registry, "s", &version("\"string\"", "1")),
+        Err(ErrorCode::IncompatibleSchema)
+    );
     assert_eq!(register(&mut registry, "s", &version("\"string\"", "2")), Ok((2, 2)));
     assert_eq!(register(&mut registry, "s", &version("\"long\"", "1")), Ok((3, 3)));
 }
@@ -86,9 +95,13 @@ fn only_versions_of_one_compatibility_group_are_compared() {
 #[test]
 fn configured_metadata_lies_below_and_above_a_schemas_own() {
     let mut registry = Logged::default();
-    let layers = json!({"defaultMetadata": {"properties": {"a": "default", "b": "default"}}, "overrideMetadata": {"properties": {"c": "override"}}});
+    let layers = json!({
+        "defaultMetadata": {"properties": {"a": "default", "b": "default"}},
+        "overrideMetadata": {"properties": {"c": "override"}}
+    });
     configure(&mut registry, "", &layers).unwrap();
-    let own = parsed(json!({"schema": "\"int\"", "metadata": {"properties": {"b": "own", "c": "own"}}}));
+    let own =
+        parsed(json!({"schema": "\"int\"", "metadata": {"properties": {"b": "own", "c": "own"}}}));
     assert_eq!(
         (register(&mut registry, "s", &own), register(&mut registry, "s", &own)),
         (Ok((1, 1)), Ok((1, 1)))
@@ -103,11 +116,16 @@ fn configured_metadata_lies_below_and_above_a_schemas_own() {
 #[test]
 fn settings_that_would_not_be_enforced_are_refused() {
     let mut registry = Logged::default();
-    let rules =
-        json!({"defaultRuleSet": {"migrationRules": [{"name": "r", "type": "JSONATA", "mode": "WRITE"}]}});
+    let rules = json!({
+        "defaultRuleSet": {"migrationRules": [{"name": "r", "type": "JSONATA", "mode": "WRITE"}]}
+    });
     assert_eq!(configure(&mut registry, "s", &rules), Err(ErrorCode::InvalidRuleSet));
     for update in [json!({"compatibilityPolicy": "logical"}), json!({"normalize": "yes"})] {
-        assert_eq!(configure(&mut registry, "s", &update), Err(ErrorCode::InvalidCompatibility), "{update}");
+        assert_eq!(
+            configure(&mut registry, "s", &update),
+            Err(ErrorCode::InvalidCompatibility),
+            "{update}"
+        );
     }
 }
 
@@ -115,9 +133,10 @@ fn settings_that_would_not_be_enforced_are_refused() {
 fn the_lenient_policy_lets_an_open_json_schema_gain_a_property() {
     let mut registry = Logged::default();
     let with = |properties: Value| {
-        parsed(
-            json!({"schemaType": "JSON", "schema": json!({"type": "object", "properties": properties}).to_string()}),
-        )
+        parsed(json!({
+            "schemaType": "JSON",
+            "schema": json!({"type": "object", "properties": properties}).to_string()
+        }))
     };
     register(&mut registry, "s", &with(json!({}))).unwrap();
     let grown = with(json!({"a": {"type": "string"}}));
@@ -148,12 +167,19 @@ fn a_long_chain_of_references_is_refused() {
         let key = format!(r#"{{"keytype":"SCHEMA","subject":"s{number}","version":1,"magic":1}}"#);
         let references = if number > 1 { link(number - 1) } else { link(5000) };
         registry
-            .append(foreign(&key, &json!({"id": number, "schema": "\"int\"", "references": references})))
+            .append(foreign(
+                &key,
+                &json!({"id": number, "schema": "\"int\"", "references": references}),
+            ))
             .unwrap();
     }
     let error = registry
         .state
-        .register(&Subject::new("t"), &SchemaRequest { references: link(5000), ..request("f") }, false)
+        .register(
+            &Subject::new("t"),
+            &SchemaRequest { references: link(5000), ..request("f") },
+            false,
+        )
         .unwrap_err();
     assert!(error.message.contains("at most 1000"), "{error}");
 }
@@ -161,17 +187,23 @@ fn a_long_chain_of_references_is_refused() {
 #[test]
 fn reserved_fields_cannot_be_used_or_released() {
     let mut registry = Logged::default();
-    configure(&mut registry, "s", &json!({"validateFields": true, "compatibility": "NONE"})).unwrap();
+    configure(&mut registry, "s", &json!({"validateFields": true, "compatibility": "NONE"}))
+        .unwrap();
     let reserving = |names: &str| {
-        parsed(
-            json!({"schema": request("a").schema, "metadata": {"properties": {"confluent:reserved": names}}}),
-        )
+        parsed(json!({
+            "schema": request("a").schema,
+            "metadata": {"properties": {"confluent:reserved": names}}
+        }))
     };
     register(&mut registry, "s", &reserving("b, c")).unwrap();
-    for (refused, reason) in
-        [(request("c"), "conflicts with the reserved field c"), (reserving("c"), "reserved field b removed")]
-    {
-        assert!(registry.state.check(&Subject::new("s"), None, &refused, false).unwrap()[0].contains(reason));
+    for (refused, reason) in [
+        (request("c"), "conflicts with the reserved field c"),
+        (reserving("c"), "reserved field b removed"),
+    ] {
+        assert!(
+            registry.state.check(&Subject::new("s"), None, &refused, false).unwrap()[0]
+                .contains(reason)
+        );
         assert!(register(&mut registry, "s", &refused).is_err(), "{reason}");
     }
     register(&mut registry, "s", &request("d")).unwrap();
@@ -206,12 +238,16 @@ extend .google.protobuf.FieldOptions {
 }
 "#;
     let mut registry = Logged::default();
-    let value = json!({"subject": "s", "version": 1, "id": 7, "schemaType": "PROTOBUF", "schema": stored});
-    registry.append(foreign(r#"{"subject":"s","version":1,"magic":1,"keytype":"SCHEMA"}"#, &value)).unwrap();
+    let value =
+        json!({"subject": "s", "version": 1, "id": 7, "schemaType": "PROTOBUF", "schema": stored});
+    registry
+        .append(foreign(r#"{"subject":"s","version":1,"magic":1,"keytype":"SCHEMA"}"#, &value))
+        .unwrap();
     let request = parsed(json!({"schemaType": "PROTOBUF", "schema": source}));
     assert_eq!(registry.state.lookup(&Subject::new("s"), &request, true, false).unwrap().id, 7);
     for (subject, is_known) in [("s", true), ("other", false)] {
-        let entry = registry.write(|state| state.register(&Subject::new(subject), &request, true)).unwrap();
+        let entry =
+            registry.write(|state| state.register(&Subject::new(subject), &request, true)).unwrap();
         assert_eq!(entry.id == 7, is_known, "{subject}");
     }
 }

@@ -1,8 +1,11 @@
-//! Randomized tests of schema registry operations, in which the schemas topic may be compacted and the registry restarted at any point.
+//! Randomized tests of schema registry operations, in which the schemas topic may be compacted and
+//! the registry restarted at any point.
 
 use std::collections::BTreeMap;
 
-use headwater_subjects::{Context, Deleted, Entry, Mode, Registry, Subject, SubjectPrefix, VersionSelector};
+use headwater_subjects::{
+    Context, Deleted, Entry, Mode, Registry, Subject, SubjectPrefix, VersionSelector,
+};
 use headwater_testkit::{Random, seeds};
 
 use crate::{Logged, request};
@@ -28,12 +31,20 @@ fn ids_are_never_reused_and_compaction_changes_nothing() {
             match random.below(10) {
                 0..4 => {
                     let request = request(["f", "g", "h", "i"][random.below(4)]);
-                    let Ok(entry) = registry.write(|state| state.register(&subject, &request, false)) else {
+                    let Ok(entry) =
+                        registry.write(|state| state.register(&subject, &request, false))
+                    else {
                         continue;
                     };
-                    let first =
-                        assigned.entry((subject.context().to_owned(), entry.id)).or_insert(entry.guid());
-                    assert_eq!(*first, entry.guid(), "seed {seed}: id {} names two schemas", entry.id);
+                    let first = assigned
+                        .entry((subject.context().to_owned(), entry.id))
+                        .or_insert(entry.guid());
+                    assert_eq!(
+                        *first,
+                        entry.guid(),
+                        "seed {seed}: id {} names two schemas",
+                        entry.id
+                    );
                     assert_eq!(
                         registry.state.lookup(&subject, &request, false, false).unwrap().id,
                         entry.id,
@@ -41,7 +52,9 @@ fn ids_are_never_reused_and_compaction_changes_nothing() {
                     );
                     registered += 1;
                 }
-                4 | 5 => drop(registry.write(|state| state.delete_version(&subject, version, permanent))),
+                4 | 5 => {
+                    drop(registry.write(|state| state.delete_version(&subject, version, permanent)))
+                }
                 6 | 7 => drop(registry.write(|state| state.delete_subject(&subject, permanent))),
                 8 => {
                     let mode = *random.pick(&[Mode::Import, Mode::ReadWrite, Mode::ReadWrite]);
@@ -68,7 +81,8 @@ fn damaged_records_are_applied_or_skipped() {
     for seed in seeds(2000) {
         let (mut random, mut state) = (Random::new(seed), Registry::default());
         for mut record in written.log.iter().cloned() {
-            let bytes = record.value.as_mut().filter(|_| random.one_in(2)).unwrap_or(&mut record.key);
+            let bytes =
+                record.value.as_mut().filter(|_| random.one_in(2)).unwrap_or(&mut record.key);
             let position = random.below(bytes.len());
             bytes[position] = *random.pick(b"\"{}[],:.-09a\\\xff");
             let before = state.clone();

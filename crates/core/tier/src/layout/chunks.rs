@@ -1,5 +1,5 @@
-//! The chunk index of a compressed remote segment. The segment is split into chunks of equal uncompressed size, each stored as one zstd
-//! frame (`VariableSizeChunkIndex`).
+//! The chunk index of a compressed remote segment. The segment is split into chunks of equal
+//! uncompressed size, each stored as one zstd frame (`VariableSizeChunkIndex`).
 
 use std::ops::Range;
 
@@ -9,7 +9,8 @@ use headwater_records::{Codec, Scratch, decompress, decompress_into};
 
 use super::LayoutError;
 
-/// The maximum number of chunks in a remote segment: enough for the largest segment at 1 KiB per chunk.
+/// The maximum number of chunks in a remote segment: enough for the largest segment at 1 KiB per
+/// chunk.
 const MAX_CHUNKS: u64 = 1 << 21;
 
 #[derive(Clone, Debug)]
@@ -27,9 +28,9 @@ fn take_number(input: &mut &[u8], width: usize) -> Option<u32> {
 }
 
 impl Chunks {
-    /// Decodes the compressed sizes of a remote segment's chunks (`ChunkSizesBinaryCodec`). The encoding has the chunk count, a base
-    /// size, and the byte width of a delta. Then follows each size as a delta from the base, except for the last size, which is stored in
-    /// full.
+    /// Decodes the compressed sizes of a remote segment's chunks (`ChunkSizesBinaryCodec`). The
+    /// encoding has the chunk count, a base size, and the byte width of a delta. Then follows each
+    /// size as a delta from the base, except for the last size, which is stored in full.
     pub(super) fn parse(sizes: &str, chunk_bytes: u64, segment_bytes: u64) -> Option<Self> {
         let count = (chunk_bytes > 0).then(|| segment_bytes.div_ceil(chunk_bytes));
         let count = count.filter(|count| *count <= MAX_CHUNKS)? as usize;
@@ -62,7 +63,11 @@ impl Chunks {
         self.positions[chunks.start].into()..self.positions[chunks.end].into()
     }
 
-    pub(super) fn decode(&self, range: &Range<u64>, mut stored: &[u8]) -> Result<Vec<u8>, LayoutError> {
+    pub(super) fn decode(
+        &self,
+        range: &Range<u64>,
+        mut stored: &[u8],
+    ) -> Result<Vec<u8>, LayoutError> {
         let (mut scratch, mut chunk, mut bytes) = (Scratch::new(), Vec::new(), Vec::new());
         for number in self.overlapping(range) {
             let frame_bytes = (self.positions[number + 1] - self.positions[number]) as usize;
@@ -75,7 +80,8 @@ impl Chunks {
             {
                 return Err(LayoutError::Chunk(number));
             }
-            let wanted = range.start.saturating_sub(start) as usize..len.min((range.end - start) as usize);
+            let wanted =
+                range.start.saturating_sub(start) as usize..len.min((range.end - start) as usize);
             bytes.extend_from_slice(&chunk[wanted]);
         }
         bytes.shrink_to_fit();

@@ -11,37 +11,46 @@ use super::LayoutError;
 use super::chunks::Chunks;
 use crate::segment::RemoteSegment;
 
-/// The chunk size declared for segments that Headwater uploads. Aiven's tiered storage plugin downloads and caches them in chunks of this
-/// size, which is the one that Aiven recommends.
+/// The chunk size declared for segments that Headwater uploads. Aiven's tiered storage plugin
+/// downloads and caches them in chunks of this size, which is the one that Aiven recommends.
 const CHUNK_BYTES: u64 = 4 << 20;
-/// The names of a remote segment's indexes, in the order in which they are stored in its index object. Only the transaction index is
-/// optional.
-const INDEX_NAMES: [&str; 5] = ["offset", "timestamp", "producerSnapshot", "leaderEpoch", "transaction"];
+/// The names of a remote segment's indexes, in the order in which they are stored in its index
+/// object. Only the transaction index is optional.
+const INDEX_NAMES: [&str; 5] =
+    ["offset", "timestamp", "producerSnapshot", "leaderEpoch", "transaction"];
 
-/// The encoded indexes and manifest that are uploaded to the object store along with a segment's log data.
+/// The encoded indexes and manifest that are uploaded to the object store along with a segment's
+/// log data.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EncodedObjects {
     pub indexes: Vec<u8>,
     pub manifest: Vec<u8>,
 }
 
-/// Encodes the index object and the JSON manifest of an uncompressed remote segment, with the fields in the order that Aiven's tiered
-/// storage plugin uses.
+/// Encodes the index object and the JSON manifest of an uncompressed remote segment, with the
+/// fields in the order that Aiven's tiered storage plugin uses.
 #[must_use]
 pub fn encode_objects(segment: &RemoteSegment, indexes: &SegmentIndexes) -> EncodedObjects {
     let SegmentIndexes { offsets, times, producer_snapshot, leader_epochs, transactions } = indexes;
     let (mut indexes, mut places) = (Vec::new(), Vec::new());
-    for (name, index) in
-        INDEX_NAMES.into_iter().zip([offsets, times, producer_snapshot, leader_epochs, transactions])
-    {
+    for (name, index) in INDEX_NAMES.into_iter().zip([
+        offsets,
+        times,
+        producer_snapshot,
+        leader_epochs,
+        transactions,
+    ]) {
         places.push(match (name, index.len()) {
             ("transaction", 0) => format!(r#""{name}":null"#),
             (_, size) => format!(r#""{name}":{{"position":{},"size":{size}}}"#, indexes.len()),
         });
         indexes.extend_from_slice(index);
     }
-    let epochs: Vec<_> =
-        segment.epochs.iter().map(|it| format!(r#""{}":{}"#, it.epoch.0, it.start_offset.0)).collect();
+    let epochs: Vec<_> = segment
+        .epochs
+        .iter()
+        .map(|it| format!(r#""{}":{}"#, it.epoch.0, it.start_offset.0))
+        .collect();
     let manifest = format!(
         concat!(
             r#"{{"version":"1","chunkIndex":{{"type":"fixed","originalChunkSize":{chunk},"originalFileSize":{bytes},"#,
@@ -69,19 +78,23 @@ pub fn encode_objects(segment: &RemoteSegment, indexes: &SegmentIndexes) -> Enco
     EncodedObjects { indexes, manifest: manifest.into_bytes() }
 }
 
-/// A remote segment's manifest, which says where its batches and indexes are within its objects in the object store.
+/// A remote segment's manifest, which says where its batches and indexes are within its objects in
+/// the object store.
 #[derive(Clone, Debug)]
 pub struct Manifest {
     segment_bytes: u64,
-    /// The layout of the compressed chunks in the remote segment's log object; `None` if that object is not compressed. The segment's
-    /// indexes are never compressed.
+    /// The layout of the compressed chunks in the remote segment's log object; `None` if that
+    /// object is not compressed. The segment's indexes are never compressed.
     chunks: Option<Chunks>,
     indexes: [Range<u64>; 5],
 }
 
 /// Reads the manifest field `name` as a byte size or position, which must fit in a Java `int`.
 fn size(object: &Value, name: &'static str) -> Result<u64, LayoutError> {
-    object[name].as_u64().filter(|size| i32::try_from(*size).is_ok()).ok_or(LayoutError::Field(name))
+    object[name]
+        .as_u64()
+        .filter(|size| i32::try_from(*size).is_ok())
+        .ok_or(LayoutError::Field(name))
 }
 
 impl Manifest {
@@ -102,7 +115,8 @@ impl Manifest {
             (Some(false), Some("fixed" | "variable")) => None,
             (Some(true), Some("variable")) => {
                 let sizes = index["transformedChunks"].as_str();
-                let chunks = sizes.and_then(|sizes| Chunks::parse(sizes, chunk_bytes, segment_bytes));
+                let chunks =
+                    sizes.and_then(|sizes| Chunks::parse(sizes, chunk_bytes, segment_bytes));
                 Some(chunks.ok_or(LayoutError::Field("transformedChunks"))?)
             }
             (Some(_), _) => return Err(LayoutError::Field("type")),
@@ -113,7 +127,8 @@ impl Manifest {
             let place = json["segmentIndexes"].get(name).ok_or(LayoutError::Field(name))?;
             let start = end;
             if name != "transaction" || !place.is_null() {
-                // Require contiguous indexes: the manifest has no checksum, and a wrong position could hide aborted transactions.
+                // Require contiguous indexes: the manifest has no checksum, and a wrong position
+                // could hide aborted transactions.
                 if size(place, "position")? != start {
                     return Err(LayoutError::Field("position"));
                 }
@@ -130,8 +145,8 @@ impl Manifest {
         self.indexes[4].end
     }
 
-    /// Splits a remote segment's combined indexes object into its offset, time and transaction indexes, producer snapshot and leader
-    /// epochs.
+    /// Splits a remote segment's combined indexes object into its offset, time and transaction
+    /// indexes, producer snapshot and leader epochs.
     ///
     /// # Errors
     /// The object has the wrong size.
@@ -139,25 +154,30 @@ impl Manifest {
         if object.len() as u64 != self.indexes_bytes() {
             return Err(LayoutError::Size);
         }
-        let [offsets, times, producer_snapshot, leader_epochs, transactions] =
-            self.indexes.each_ref().map(|range| object[range.start as usize..range.end as usize].to_vec());
+        let [offsets, times, producer_snapshot, leader_epochs, transactions] = self
+            .indexes
+            .each_ref()
+            .map(|range| object[range.start as usize..range.end as usize].to_vec());
         Ok(SegmentIndexes { offsets, times, producer_snapshot, leader_epochs, transactions })
     }
 
-    /// The range of the log object that contains this range of the segment; empty for an empty range.
+    /// The range of the log object that contains this range of the segment; empty for an empty
+    /// range.
     ///
     /// # Errors
     /// The range is not within the segment.
     pub fn stored_range(&self, range: Range<u64>) -> Result<Range<u64>, LayoutError> {
         match &self.chunks {
-            _ if range.start > range.end || range.end > self.segment_bytes => Err(LayoutError::OutOfRange),
+            _ if range.start > range.end || range.end > self.segment_bytes => {
+                Err(LayoutError::OutOfRange)
+            }
             Some(chunks) if !range.is_empty() => Ok(chunks.stored_range(&range)),
             _ => Ok(range),
         }
     }
 
-    /// Extracts the segment's byte `range` from the object bytes downloaded for [`Manifest::stored_range`], decompressing them if
-    /// necessary.
+    /// Extracts the segment's byte `range` from the object bytes downloaded for
+    /// [`Manifest::stored_range`], decompressing them if necessary.
     ///
     /// # Errors
     /// The range is not within the segment, or the bytes are incomplete or cannot be decompressed.
@@ -183,8 +203,10 @@ pub fn described_segment(manifest: &[u8]) -> Option<RemoteSegment> {
     let partition = &metadata["remoteLogSegmentId"]["topicIdPartition"];
     let mut epochs: Vec<EpochEntry> = Vec::new();
     for (epoch, offset) in metadata["segmentLeaderEpochs"].as_object()? {
-        let entry =
-            EpochEntry { epoch: LeaderEpoch(epoch.parse().ok()?), start_offset: Offset(offset.as_i64()?) };
+        let entry = EpochEntry {
+            epoch: LeaderEpoch(epoch.parse().ok()?),
+            start_offset: Offset(offset.as_i64()?),
+        };
         epochs.insert(epochs.partition_point(|it| it.epoch < entry.epoch), entry);
     }
     Some(RemoteSegment {

@@ -1,4 +1,5 @@
-//! The names and formats of a remote segment's objects, which are those of Aiven's plugin for Apache Kafka.
+//! The names and formats of a remote segment's objects, which are those of Aiven's plugin for
+//! Apache Kafka.
 //!
 //! ```text
 //! TOPIC-TOPICID/PARTITION/STARTOFFSET-SEGMENTID.log            the record batches
@@ -6,7 +7,8 @@
 //!                                              .rsm-manifest   JSON: the positions in both, and the segment's metadata
 //! ```
 //!
-//! Headwater writes the batches unchanged. It also reads the plugin's zstd chunks, but no encrypted objects.
+//! Headwater writes the batches unchanged. It also reads the plugin's zstd chunks, but no encrypted
+//! objects.
 
 mod chunks;
 mod manifest;
@@ -45,7 +47,9 @@ pub enum LayoutError {
     NotJson,
     #[error("the manifest's field {0} is missing or invalid")]
     Field(&'static str),
-    #[error("the segment is encrypted (rsm.config.encryption.enabled), which Headwater does not support")]
+    #[error(
+        "the segment is encrypted (rsm.config.encryption.enabled), which Headwater does not support"
+    )]
     Encrypted,
     #[error("the segment is shorter than the requested range")]
     OutOfRange,
@@ -68,7 +72,10 @@ pub fn object_key(segment: &RemoteSegment, kind: ObjectKind) -> String {
 pub fn topic_of_key(key: &str) -> Option<&str> {
     const ID_CHARS: usize = 22;
     let (directory, rest) = key.split_once('/')?;
-    let is_segment =
-        rest.matches('/').count() == 1 && ObjectKind::ALL.iter().any(|kind| rest.ends_with(kind.suffix()));
-    directory.get(..directory.len().checked_sub(ID_CHARS)?)?.strip_suffix('-').filter(|_| is_segment)
+    let is_segment = rest.matches('/').count() == 1
+        && ObjectKind::ALL.iter().any(|kind| rest.ends_with(kind.suffix()));
+    directory
+        .get(..directory.len().checked_sub(ID_CHARS)?)?
+        .strip_suffix('-')
+        .filter(|_| is_segment)
 }

@@ -19,7 +19,8 @@ const MANIFEST: &str = concat!(
     r#""endOffset":1000,"maxTimestampMs":5,"brokerId":2,"eventTimestampMs":6,"segmentLeaderEpochs":{"9":7,"10":200}}}"#,
 );
 
-/// Compresses a test segment in zstd chunks, and returns its remote storage manifest and log object.
+/// Compresses a test segment in zstd chunks, and returns its remote storage manifest and log
+/// object.
 fn compressed(segment: &[u8], chunk_bytes: usize, width: usize) -> (Vec<u8>, Vec<u8>) {
     let zstd = Compression::of(Codec::Zstd);
     let frames: Vec<_> = segment.chunks(chunk_bytes).map(|chunk| zstd.compress(chunk)).collect();
@@ -28,7 +29,9 @@ fn compressed(segment: &[u8], chunk_bytes: usize, width: usize) -> (Vec<u8>, Vec
     let mut sizes = number(frames.len()).to_vec();
     if let Some(base) = others.iter().map(Vec::len).min() {
         sizes.extend(number(base).into_iter().chain([width as u8]));
-        sizes.extend(others.iter().flat_map(|frame| number(frame.len() - base).into_iter().skip(4 - width)));
+        sizes.extend(
+            others.iter().flat_map(|frame| number(frame.len() - base).into_iter().skip(4 - width)),
+        );
     }
     sizes.extend(number(last.len()));
     let mut manifest: Value = serde_json::from_str(MANIFEST).unwrap();
@@ -90,7 +93,11 @@ fn any_range_is_decoded_and_damage_causes_no_panic() {
         let mut random = Random::new(seed);
         let segment: Vec<_> = (0..=random.below(400)).map(|_| random.below(3) as u8).collect();
         let (manifest, object) = compressed(&segment, 20 + random.below(150), 1 + random.below(4));
-        assert_eq!(read(&manifest, &object, 0, segment.len()).as_ref(), Ok(&segment), "seed {seed}");
+        assert_eq!(
+            read(&manifest, &object, 0, segment.len()).as_ref(),
+            Ok(&segment),
+            "seed {seed}"
+        );
         assert_eq!(
             read(&manifest, &object, 0, segment.len() + 1),
             Err(LayoutError::OutOfRange),

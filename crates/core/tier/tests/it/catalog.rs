@@ -14,11 +14,15 @@ fn ids(catalog: &Catalog) -> Vec<u128> {
 
 #[test]
 fn segments_are_ordered_by_start_offset_and_found_at_every_position() {
-    let segments =
-        [(1, 20), (2, 0), (3, 10), (4, 10), (5, 5)].map(|(id, start)| segment(id, start..30, &[(0, start)]));
+    let segments = [(1, 20), (2, 0), (3, 10), (4, 10), (5, 5)]
+        .map(|(id, start)| segment(id, start..30, &[(0, start)]));
     let catalog = catalog_of(&segments);
     assert_eq!(ids(&catalog), [2, 5, 3, 4, 1]);
-    assert!(segments.iter().all(|it| catalog.partition(PARTITION).state_of(it.id) == Some(CopyFinished)));
+    assert!(
+        segments
+            .iter()
+            .all(|it| catalog.partition(PARTITION).state_of(it.id) == Some(CopyFinished))
+    );
 }
 
 #[test]

@@ -28,10 +28,19 @@ fn a_closed_and_stable_segment_is_copied_when_either_lag_is_reached() {
         later_bytes: 70,
         ..Uncopied::default()
     };
-    for (ms, bytes, is_due) in
-        [(0, -1, true), (-1, 0, true), (50, 71, true), (51, 70, true), (51, 71, false), (-1, -1, false)]
-    {
-        assert_eq!(is_copy_due(&closed, Offset(10), Limits { ms, bytes }), is_due, "{ms} ms, {bytes} bytes");
+    for (ms, bytes, is_due) in [
+        (0, -1, true),
+        (-1, 0, true),
+        (50, 71, true),
+        (51, 70, true),
+        (51, 71, false),
+        (-1, -1, false),
+    ] {
+        assert_eq!(
+            is_copy_due(&closed, Offset(10), Limits { ms, bytes }),
+            is_due,
+            "{ms} ms, {bytes} bytes"
+        );
     }
     let no_lag = Limits { ms: 0, bytes: -1 };
     assert!(is_copy_due(&Uncopied { first_age_ms: -5, ..closed }, Offset(10), no_lag));
@@ -45,8 +54,10 @@ fn retention_counts_both_tiers_without_duplicates_and_failed_copies() {
     let mut catalog = catalog_of(&[first, second, third, segment(4, 10..20, &[(0, 10)])]);
     catalog.apply(&copy_started(&segment(5, 30..40, &[(0, 30)])));
     let log = remote_log(&catalog);
-    // Setup: three 100-byte remote segments, aged 4, 3 and 2 s. The local log has the third, plus 50 bytes not yet uploaded.
-    let start = |ms, bytes| start_after_retention(&log, offsets(0..20), 50, Limits { ms, bytes }, 5000).0;
+    // Setup: three 100-byte remote segments, aged 4, 3 and 2 s. The local log has the third, plus
+    // 50 bytes not yet uploaded.
+    let start =
+        |ms, bytes| start_after_retention(&log, offsets(0..20), 50, Limits { ms, bytes }, 5000).0;
     assert_eq!([-1, 251, 250, 151, 150, 0].map(|bytes| start(-1, bytes)), [0, 0, 10, 10, 20, 20]);
     assert_eq!([4000, 3999, 2999, 0].map(|ms| start(ms, -1)), [0, 10, 20, 20]);
 }
@@ -63,7 +74,12 @@ fn an_old_segment_does_not_expire_before_an_earlier_recent_one() {
 fn the_log_start_offset_skips_only_a_prefix_whose_deletion_is_recorded() {
     let segments = three_segments();
     let start = |catalog: &Catalog, local_start| {
-        start_after_deletions(&catalog.partition(PARTITION), &remote_log(catalog), offsets(0..local_start)).0
+        start_after_deletions(
+            &catalog.partition(PARTITION),
+            &remote_log(catalog),
+            offsets(0..local_start),
+        )
+        .0
     };
     assert_eq!(start(&catalog_of(&segments[1..]), 30), 0);
     let mut catalog = catalog_of(&segments);

@@ -1,5 +1,5 @@
-//! The records of the metadata topic. Expected values are from `RemoteLogMetadataSerde` and `RemoteLogMetadataTopicPartitioner` of
-//! Apache Kafka 4.4.0.
+//! The records of the metadata topic. Expected values are from `RemoteLogMetadataSerde` and
+//! `RemoteLogMetadataTopicPartitioner` of Apache Kafka 4.4.0.
 
 use headwater_base::{NodeId, Offset, PartitionIndex, TopicIdPartition};
 use headwater_testkit::{Random, seeds};
@@ -13,7 +13,8 @@ const STARTED: &str = "0100000274f123456789abcdef8edcba9876543211000000070000000
     0300000002000000000000000a0000000004000000000000000f0000000064000001000101";
 const FINISHED: &str = "0101000274f123456789abcdef8edcba987654321100000007000000000000000000000000000000000900\
     000000020000000000000258000100";
-const DELETED: &str = "0102000274f123456789abcdef8edcba987654321100000007000000000300000000000002bc0000";
+const DELETED: &str =
+    "0102000274f123456789abcdef8edcba987654321100000007000000000300000000000002bc0000";
 
 fn bytes(hex: &str) -> Vec<u8> {
     (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap()).collect()
@@ -25,15 +26,19 @@ fn sample() -> RemoteSegment {
 
 #[test]
 fn the_partitioner_is_kafkas() {
-    let of =
-        |index| metadata_partition(TopicIdPartition { partition: PartitionIndex(index), ..PARTITION }, 50).0;
+    let of = |index| {
+        metadata_partition(TopicIdPartition { partition: PartitionIndex(index), ..PARTITION }, 50).0
+    };
     assert_eq!([0, 1, 2, 7, 1000].map(of), [48, 12, 1, 27, 27]);
 }
 
 #[test]
 fn records_are_written_and_read_as_in_kafka() {
     assert_eq!(copy_started(&sample()), bytes(STARTED));
-    assert_eq!(state_changed(&sample(), SegmentState::CopyFinished, NodeId(2), 600), bytes(FINISHED));
+    assert_eq!(
+        state_changed(&sample(), SegmentState::CopyFinished, NodeId(2), 600),
+        bytes(FINISHED)
+    );
     assert_eq!(partition_deleted("t", PARTITION, NodeId(3), 700), bytes(DELETED));
     let mut catalog = Catalog::default();
     for record in [STARTED, FINISHED, DELETED] {
@@ -66,7 +71,8 @@ fn invalid_records_are_counted_and_skipped() {
 fn a_mutated_record_never_serves_offsets_outside_its_segment_or_the_log() {
     let (valid, log, known) = (bytes(STARTED), offsets(0..30), epochs(&[(2, 5), (4, 15)]));
     for seed in seeds(2000) {
-        let (mut random, mut record, mut catalog) = (Random::new(seed), valid.clone(), Catalog::default());
+        let (mut random, mut record, mut catalog) =
+            (Random::new(seed), valid.clone(), Catalog::default());
         for _ in 0..=random.below(3) {
             record[random.below(valid.len())] = *random.pick(&[0, 1, 12, 0x7f, 0x80, 0xff]);
         }

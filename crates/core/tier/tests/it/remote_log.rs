@@ -35,12 +35,15 @@ fn only_the_common_prefix_of_a_diverged_segment_is_read() {
         segment(2, 10..20, &[(1, 10)]),
         segment(3, 6..15, &[(2, 6)]),
     ]);
-    let of = |history: &[(i32, i64)]| spans(&RemoteLog::new(&segments, &offsets(0..30), &epochs(history)));
+    let of = |history: &[(i32, i64)]| {
+        spans(&RemoteLog::new(&segments, &offsets(0..30), &epochs(history)))
+    };
     assert_eq!(of(&[(0, 0), (2, 6)]), [(1, 0..6), (3, 6..15)]);
     assert_eq!(of(&[(0, 0), (1, 8)]), [(1, 0..10), (2, 10..20)]);
 }
 
-/// Returns the (leader epoch, start offset) entries for an offset range. `log[offset]` is the leader epoch of the record at that offset.
+/// Returns the (leader epoch, start offset) entries for an offset range. `log[offset]` is the
+/// leader epoch of the record at that offset.
 fn entries(log: &[i32], range: Range<usize>) -> Vec<(i32, i64)> {
     let mut entries: Vec<_> = range.map(|offset| (log[offset], offset as i64)).collect();
     entries.dedup_by_key(|entry| entry.0);
@@ -51,7 +54,8 @@ fn entries(log: &[i32], range: Range<usize>) -> Vec<(i32, i64)> {
 fn after_unclean_elections_an_offset_is_readable_exactly_if_a_segment_has_its_record() {
     for seed in seeds(200) {
         let mut random = Random::new(seed);
-        // Each new leader extends a prefix of a random earlier leader's log and uploads one segment, whose id is that log's index.
+        // Each new leader extends a prefix of a random earlier leader's log and uploads one
+        // segment, whose id is that log's index.
         let (mut logs, mut uploads) = (vec![vec![0_i32; 10]], Vec::new());
         for epoch in 1..8 {
             let mut log = random.pick(&logs).clone();
@@ -59,19 +63,24 @@ fn after_unclean_elections_an_offset_is_readable_exactly_if_a_segment_has_its_re
             log.resize(log.len() + 1 + random.below(8), epoch);
             let start = random.below(log.len());
             let end = start + 1 + random.below(log.len() - start);
-            uploads.push(segment(logs.len() as u128, start as i64..end as i64, &entries(&log, start..end)));
+            uploads.push(segment(
+                logs.len() as u128,
+                start as i64..end as i64,
+                &entries(&log, start..end),
+            ));
             logs.push(log);
         }
         let segments = finished(&uploads);
         for log in &logs {
             let start = random.below(log.len());
             let known = epochs(&entries(log, start..log.len()));
-            let remote = RemoteLog::new(&segments, &offsets(start as i64..log.len() as i64), &known);
+            let remote =
+                RemoteLog::new(&segments, &offsets(start as i64..log.len() as i64), &known);
             for (at, epoch) in log.iter().enumerate().skip(start) {
                 let offset = Offset(at as i64);
-                let mut copies = uploads
-                    .iter()
-                    .filter(|it| it.offsets.contains(&offset) && logs[it.id.0 as usize][at] == *epoch);
+                let mut copies = uploads.iter().filter(|it| {
+                    it.offsets.contains(&offset) && logs[it.id.0 as usize][at] == *epoch
+                });
                 match remote.span_at(offset) {
                     Some(span) => assert!(copies.any(|it| it.id == span.segment.id), "seed {seed}"),
                     None => assert_eq!(copies.next(), None, "seed {seed}"),
@@ -83,7 +92,8 @@ fn after_unclean_elections_an_offset_is_readable_exactly_if_a_segment_has_its_re
 
 #[test]
 fn lost_leader_epochs_are_restored_down_to_the_log_start_offset() {
-    let segments = finished(&[segment(1, 0..10, &[(0, 0), (1, 2)]), segment(2, 10..20, &[(1, 10), (3, 14)])]);
+    let segments =
+        finished(&[segment(1, 0..10, &[(0, 0), (1, 2)]), segment(2, 10..20, &[(1, 10), (3, 14)])]);
     let earlier = |known: &[(i32, i64)]| earlier_epochs(&segments, &offsets(4..30), &epochs(known));
     assert_eq!(earlier(&[(3, 20)]), epochs(&[(3, 14), (1, 4)]));
     assert_eq!(earlier(&[]), epochs(&[(3, 14), (1, 4)]));
@@ -93,9 +103,11 @@ fn lost_leader_epochs_are_restored_down_to_the_log_start_offset() {
 #[test]
 fn the_epoch_of_a_diverged_segment_is_not_restored() {
     // The leader of epoch 2 was elected uncleanly, and never had the records of epoch 1.
-    let segments = finished(&[segment(1, 0..20, &[(0, 0), (1, 5)]), segment(2, 5..15, &[(0, 5), (2, 10)])]);
+    let segments =
+        finished(&[segment(1, 0..20, &[(0, 0), (1, 5)]), segment(2, 5..15, &[(0, 5), (2, 10)])]);
     let restored = earlier_epochs(&segments, &offsets(0..30), &epochs(&[(2, 15)]));
-    let epoch_at = |offset| restored.iter().find(|it| it.start_offset <= Offset(offset)).unwrap().epoch.0;
+    let epoch_at =
+        |offset| restored.iter().find(|it| it.start_offset <= Offset(offset)).unwrap().epoch.0;
     assert_eq!([0, 5, 9, 10].map(epoch_at), [0, 0, 0, 2]);
 }
 

@@ -21,7 +21,10 @@ pub fn offsets(range: Range<i64>) -> Range<Offset> {
 pub fn epochs(pairs: &[(i32, i64)]) -> Vec<EpochEntry> {
     pairs
         .iter()
-        .map(|&(epoch, start)| EpochEntry { epoch: LeaderEpoch(epoch), start_offset: Offset(start) })
+        .map(|&(epoch, start)| EpochEntry {
+            epoch: LeaderEpoch(epoch),
+            start_offset: Offset(start),
+        })
         .collect()
 }
 

@@ -47,7 +47,8 @@ impl Upload {
         Self { segment, indexes: exported.indexes, bytes }
     }
 
-    /// A segment with batches of three records, and the timestamp of each offset. The timestamps are out of order.
+    /// A segment with batches of three records, and the timestamp of each offset. The timestamps
+    /// are out of order.
     fn random(seed: u64) -> (Self, Vec<i64>) {
         let (mut random, mut log) = (Random::new(seed), new_log());
         let timestamps: Vec<i64> = (1..=60).map(|at| at + random.below(30) as i64).collect();
@@ -89,9 +90,14 @@ fn every_offset_and_timestamp_is_found() {
         assert_offsets_are_found(&index, &windows, seed);
         for timestamp in 0..100 {
             let mut candidates = windows[index.window_for_timestamp(timestamp)..].iter();
-            let found = candidates.find_map(|it| it.find_timestamp(timestamp, &offsets(4..60)).unwrap());
+            let found =
+                candidates.find_map(|it| it.find_timestamp(timestamp, &offsets(4..60)).unwrap());
             let expected = (4..60_i64).find(|at| timestamps[*at as usize] >= timestamp);
-            assert_eq!(found.map(|(it, _)| it.offset.0), expected, "seed {seed}, timestamp {timestamp}");
+            assert_eq!(
+                found.map(|(it, _)| it.offset.0),
+                expected,
+                "seed {seed}, timestamp {timestamp}"
+            );
         }
     }
 }
@@ -99,8 +105,10 @@ fn every_offset_and_timestamp_is_found() {
 #[test]
 fn a_selection_has_whole_batches_within_its_limits() {
     let (upload, _) = Upload::random(0);
-    let (windows, batch_bytes) = (upload.windows(&upload.index()).unwrap(), upload.segment.bytes / 20);
-    let select = |end, max_bytes| windows[0].select(offsets(1..end), max_bytes, false).map(|it| it.offsets);
+    let (windows, batch_bytes) =
+        (upload.windows(&upload.index()).unwrap(), upload.segment.bytes / 20);
+    let select =
+        |end, max_bytes| windows[0].select(offsets(1..end), max_bytes, false).map(|it| it.offsets);
     assert_eq!(select(60, batch_bytes - 1), None);
     assert_eq!(select(60, 2 * batch_bytes), Some(offsets(0..6)));
     assert_eq!(select(5, u64::MAX), Some(offsets(0..3)));
@@ -161,7 +169,8 @@ fn aborted_and_open_transactions_come_from_the_indexes() {
     // The markers are at offsets 3 and 4, and the transaction at offset 2 stays open.
     for id in [1, 0] {
         let abort = TransactionMarker { commit: false, coordinator_epoch: 0 };
-        let mut batch = abort.batch(Offset(0), LeaderEpoch(-1), (ProducerId(id), ProducerEpoch(0)), 1);
+        let mut batch =
+            abort.batch(Offset(0), LeaderEpoch(-1), (ProducerId(id), ProducerEpoch(0)), 1);
         let context = AppendContext {
             origin: Origin::Coordinator,
             transaction_version: 0,

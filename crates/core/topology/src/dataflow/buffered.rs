@@ -1,5 +1,6 @@
-//! Records buffered by a suppression or a stream-table join. Their changelog value contains the timestamp, offset, topic, partition and
-//! headers; the prior, old and new values; and the buffer time.
+//! Records buffered by a suppression or a stream-table join. Their changelog value contains the
+//! timestamp, offset, topic, partition and headers; the prior, old and new values; and the buffer
+//! time.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,8 +10,8 @@ use crate::reader::{Reader, put_nullable};
 use crate::record::{AnyRecord, Headers, Origin, Value};
 use crate::store::StoreSpec;
 
-/// A special length in a serialized buffered update. It means that the update's old value equals the key's value before buffering began
-/// (`prior`), so those bytes are stored only once.
+/// A special length in a serialized buffered update. It means that the update's old value equals
+/// the key's value before buffering began (`prior`), so those bytes are stored only once.
 const SAME_AS_PRIOR: [u8; 4] = (-2_i32).to_be_bytes();
 
 pub(crate) struct Buffered {
@@ -27,16 +28,33 @@ impl Buffered {
     pub fn new(spec: &StoreSpec, record: &AnyRecord) -> Result<Buffered> {
         let serialize = |value: &Option<Value>| {
             let mut bytes = Vec::new();
-            value.as_ref().map(|value| spec.write_value(value, &mut bytes).map(|()| bytes)).transpose()
+            value
+                .as_ref()
+                .map(|value| spec.write_value(value, &mut bytes).map(|()| bytes))
+                .transpose()
         };
         let (old, new) = (serialize(&record.old)?, serialize(&record.value)?);
         let AnyRecord { timestamp, origin, .. } = *record;
-        Ok(Buffered { prior: old.clone(), old, new, timestamp, origin, headers: record.headers.clone() })
+        Ok(Buffered {
+            prior: old.clone(),
+            old,
+            new,
+            timestamp,
+            origin,
+            headers: record.headers.clone(),
+        })
     }
 
     pub fn to_record(&self, spec: &StoreSpec, key: &[u8]) -> Result<AnyRecord> {
-        let read = |bytes: &Option<Vec<u8>>| bytes.as_ref().map(|bytes| spec.read_value(bytes)).transpose();
-        let record = AnyRecord::new(Some(spec.read_key(key)?), read(&self.new)?, self.timestamp, self.origin);
+        let read = |bytes: &Option<Vec<u8>>| {
+            bytes.as_ref().map(|bytes| spec.read_value(bytes)).transpose()
+        };
+        let record = AnyRecord::new(
+            Some(spec.read_key(key)?),
+            read(&self.new)?,
+            self.timestamp,
+            self.origin,
+        );
         Ok(AnyRecord { old: read(&self.old)?, headers: self.headers.clone(), ..record })
     }
 
@@ -44,7 +62,11 @@ impl Buffered {
     pub fn size(&self, plan: &Plan) -> usize {
         let length = |value: &Option<Vec<u8>>| value.as_ref().map_or(0, Vec::len);
         let old = if self.old == self.prior { 0 } else { length(&self.old) };
-        20 + self.topic(plan).len() + self.headers.byte_size() + length(&self.prior) + old + length(&self.new)
+        20 + self.topic(plan).len()
+            + self.headers.byte_size()
+            + length(&self.prior)
+            + old
+            + length(&self.new)
     }
 
     fn topic<'a>(&self, plan: &'a Plan) -> &'a str {
@@ -80,7 +102,10 @@ impl Buffered {
             let origin = Origin { topic, partition: reader.i32()?, offset };
             let mut headers = Vec::new();
             for _ in 0..reader.i32()? {
-                headers.push((String::from_utf8(reader.sized()?.to_vec()).ok()?, owned(reader.nullable()?)));
+                headers.push((
+                    String::from_utf8(reader.sized()?.to_vec()).ok()?,
+                    owned(reader.nullable()?),
+                ));
             }
             let prior = owned(reader.nullable()?);
             let old = match reader.0.starts_with(&SAME_AS_PRIOR) {
@@ -92,7 +117,10 @@ impl Buffered {
             Some((buffered, reader.i64()?)).filter(|_| reader.0.is_empty())
         };
         parse().ok_or_else(|| {
-            Error::Format(format!("A value of {} is not a buffered record of version 3.", spec.topic))
+            Error::Format(format!(
+                "A value of {} is not a buffered record of version 3.",
+                spec.topic
+            ))
         })
     }
 }
@@ -100,7 +128,8 @@ impl Buffered {
 /// The updates that a suppression holds back in one task.
 #[derive(Default)]
 pub(crate) struct SuppressBuffer {
-    /// The suppressed update of each serialized key, with the timestamp by which the buffer orders it.
+    /// The suppressed update of each serialized key, with the timestamp by which the buffer orders
+    /// it.
     pub entries: BTreeMap<Vec<u8>, (i64, Buffered)>,
     pub by_time: BTreeSet<(i64, Vec<u8>)>,
     pub changed: BTreeSet<Vec<u8>>,

@@ -1,4 +1,5 @@
-//! The context in which an operator handles a record: it can forward records, read and update tables, and write to topics.
+//! The context in which an operator handles a record: it can forward records, read and update
+//! tables, and write to topics.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +18,8 @@ use crate::window::Window;
 pub struct Environment<'a> {
     /// The wall clock, in milliseconds since 1970.
     pub now_ms: i64,
-    /// The global stores, in the order of [`Topology::global_stores`](crate::Topology::global_stores).
+    /// The global stores, in the order of
+    /// [`Topology::global_stores`](crate::Topology::global_stores).
     pub global_stores: &'a [&'a dyn ReadStore],
 }
 
@@ -26,15 +28,16 @@ pub struct Environment<'a> {
 pub(crate) struct AlignmentBuffer {
     pub earliest: i64,
     pub latest: i64,
-    /// The join side and sequence number of the first buffered record. Scans start there, so that an on-disk store need not step over the
-    /// tombstones of already removed records.
+    /// The join side and sequence number of the first buffered record. Scans start there, so that
+    /// an on-disk store need not step over the tombstones of already removed records.
     pub first: (u8, i64),
     pub last_sequence: i64,
 }
 
 /// The in-memory state of one operator in one task. None of it survives a restart.
 pub(crate) struct NodeState {
-    /// The topology node's stream time: the largest record timestamp that it has seen, or its watermark if watermarks are used.
+    /// The topology node's stream time: the largest record timestamp that it has seen, or its
+    /// watermark if watermarks are used.
     pub stream_time: i64,
     /// The earliest wall-clock time of the next scan for closed windows.
     pub next_emit_ms: i64,
@@ -42,7 +45,8 @@ pub(crate) struct NodeState {
     pub has_deferred_output: bool,
     /// The buffered records, if the operator aligns the inputs of a join by time.
     pub held: Option<AlignmentBuffer>,
-    /// For a join that buffers records in a state store: the timestamp that determines when, or from where, that store is next scanned.
+    /// For a join that buffers records in a state store: the timestamp that determines when, or
+    /// from where, that store is next scanned.
     pub scan_time: Option<i64>,
     pub buffer: SuppressBuffer,
     pub processor: Option<Box<dyn AnyProcessor>>,
@@ -63,7 +67,8 @@ impl Default for NodeState {
     }
 }
 
-/// A stream task's mutable state, excluding its inputs: stream time, operator state, state stores, output and punctuation schedules.
+/// A stream task's mutable state, excluding its inputs: stream time, operator state, state stores,
+/// output and punctuation schedules.
 #[derive(Default)]
 pub(crate) struct TaskState {
     pub partition: i32,
@@ -85,9 +90,11 @@ pub(crate) struct TaskState {
     pub unusable: Option<Vec<UnusableRecord>>,
     /// The source position of the input record that is being processed.
     pub current: Option<Provenance>,
-    /// The task's current watermark. `Some` only if windows are closed by watermarks instead of by record timestamps.
+    /// The task's current watermark. `Some` only if windows are closed by watermarks instead of by
+    /// record timestamps.
     pub watermark: Option<i64>,
-    /// Whether join inputs are buffered for time alignment. Set only if the runtime will release the buffered records.
+    /// Whether join inputs are buffered for time alignment. Set only if the runtime will release
+    /// the buffered records.
     pub aligns: bool,
     pub spare_keys: Vec<StoreKey>,
 }
@@ -113,8 +120,14 @@ impl Context<'_> {
         node.operator.process(self, node, record)
     }
 
-    /// Forwards a task's input record like [`Context::forward`], and tracks its source position while it is processed.
-    pub fn forward_from(&mut self, provenance: Provenance, node: &Node, record: AnyRecord) -> Result<()> {
+    /// Forwards a task's input record like [`Context::forward`], and tracks its source position
+    /// while it is processed.
+    pub fn forward_from(
+        &mut self,
+        provenance: Provenance,
+        node: &Node,
+        record: AnyRecord,
+    ) -> Result<()> {
         self.task.current = Some(provenance);
         let result = self.forward(node, record);
         self.task.current = None;
@@ -141,8 +154,8 @@ impl Context<'_> {
         UnusableRecord { cause, record }
     }
 
-    /// Reports that the input record from which `record` derives cannot be processed. It is reported only once, even if it falls into
-    /// several windows.
+    /// Reports that the input record from which `record` derives cannot be processed. It is
+    /// reported only once, even if it falls into several windows.
     pub fn report(&mut self, record: &AnyRecord, cause: Cause, reason: impl FnOnce() -> String) {
         let Some(reported) = &self.task.unusable else { return };
         let new = self.describe(record, cause, reason());
@@ -154,27 +167,36 @@ impl Context<'_> {
     /// Reports a late record. `time` is the stream time that made it late.
     pub fn report_late(&mut self, record: &AnyRecord, time: i64) {
         let delay_ms = time - record.timestamp;
-        self.report(record, Cause::Late, || format!("It is {delay_ms} ms late, and its window has closed."));
+        self.report(record, Cause::Late, || {
+            format!("It is {delay_ms} ms late, and its window has closed.")
+        });
     }
 
-    /// Returns an accumulator's new aggregate. If the accumulator rejected the record with a [`Refusal`], reports the record and returns
-    /// the unchanged aggregate.
+    /// Returns an accumulator's new aggregate. If the accumulator rejected the record with a
+    /// [`Refusal`], reports the record and returns the unchanged aggregate.
     pub fn skip_refusal(&mut self, record: &AnyRecord, result: Option<Value>) -> Option<Value> {
         let Some(refusal) = Refusal::of(&result) else { return result };
         self.report(record, refusal.cause, || refusal.reason.clone());
         refusal.aggregate.clone()
     }
 
-    /// Checks the result of adding a record to an aggregate. Returns the new aggregate, or an error that fails the task if the
-    /// aggregation function rejected the record with a [`Refusal`].
-    pub fn fail_on_refusal(&self, record: &AnyRecord, result: Option<Value>) -> Result<Option<Value>> {
+    /// Checks the result of adding a record to an aggregate. Returns the new aggregate, or an error
+    /// that fails the task if the aggregation function rejected the record with a [`Refusal`].
+    pub fn fail_on_refusal(
+        &self,
+        record: &AnyRecord,
+        result: Option<Value>,
+    ) -> Result<Option<Value>> {
         match Refusal::of(&result) {
-            Some(it) => Err(Error::Processor(self.describe(record, it.cause, it.reason.clone()).to_string())),
+            Some(it) => Err(Error::Processor(
+                self.describe(record, it.cause, it.reason.clone()).to_string(),
+            )),
             None => Ok(result),
         }
     }
 
-    /// Increments the task's dropped-records metric, for a record that is skipped because it is late or lacks a key or value.
+    /// Increments the task's dropped-records metric, for a record that is skipped because it is
+    /// late or lacks a key or value.
     pub fn drop_record(&mut self) -> Result<()> {
         self.task.dropped_records += 1;
         Ok(())
@@ -184,7 +206,8 @@ impl Context<'_> {
         &mut self.task.nodes[node.0]
     }
 
-    /// Returns an operator's stream time, after advancing it to `timestamp` unless the task uses watermarks.
+    /// Returns an operator's stream time, after advancing it to `timestamp` unless the task uses
+    /// watermarks.
     pub fn observe(&mut self, node: NodeId, timestamp: i64) -> i64 {
         let state = &mut self.task.nodes[node.0];
         if self.task.watermark.is_none() {
@@ -193,16 +216,16 @@ impl Context<'_> {
         state.stream_time
     }
 
-    /// Advances a node's stream time like [`Context::observe`], and returns the time that decides whether the record is late for a
-    /// window.
+    /// Advances a node's stream time like [`Context::observe`], and returns the time that decides
+    /// whether the record is late for a window.
     pub fn observe_windowed(&mut self, node: NodeId, record: &AnyRecord) -> i64 {
         let source = self.task.current.as_ref().filter(|_| self.plan.uses_watermarks);
         let time = source.map_or(record.timestamp, |it| it.time.max(record.timestamp));
         self.observe(node, time).max(time)
     }
 
-    /// Whether an operator may scan for closed windows now, which is allowed once per emit interval. A denied scan runs at the next
-    /// commit.
+    /// Whether an operator may scan for closed windows now, which is allowed once per emit
+    /// interval. A denied scan runs at the next commit.
     pub fn may_emit(&mut self, node: NodeId) -> bool {
         let (now_ms, interval_ms) = (self.env.now_ms, self.task.emit_interval_ms);
         let state = self.node(node);
@@ -222,8 +245,12 @@ impl Context<'_> {
         (&mut self.task.stores[self.task.store_indexes[store.0]], &mut self.task.output)
     }
 
-    /// Runs `work` with a reusable store key buffer. Operator calls nest, so a task keeps a pool of them.
-    pub fn with_buffer<T>(&mut self, work: impl FnOnce(&mut Self, &mut StoreKey) -> Result<T>) -> Result<T> {
+    /// Runs `work` with a reusable store key buffer. Operator calls nest, so a task keeps a pool of
+    /// them.
+    pub fn with_buffer<T>(
+        &mut self,
+        work: impl FnOnce(&mut Self, &mut StoreKey) -> Result<T>,
+    ) -> Result<T> {
         let mut buffer = self.task.spare_keys.pop().unwrap_or_default();
         let result = work(self, &mut buffer);
         self.task.spare_keys.push(buffer);
@@ -233,7 +260,9 @@ impl Context<'_> {
     /// Looks up a key in a table. Only a versioned table uses the timestamp `as_of`.
     pub fn lookup(&mut self, table: NodeId, key: &Value, as_of: i64) -> Result<Option<Row>> {
         let table = self.plan.node(table);
-        let Some(store) = table.store else { return table.operator.lookup(self, table, key, as_of) };
+        let Some(store) = table.store else {
+            return table.operator.lookup(self, table, key, as_of);
+        };
         self.with_buffer(|cx, buffer| {
             let state = cx.store(store);
             state.spec.fill_table_key(key, buffer)?;
@@ -257,15 +286,17 @@ impl Context<'_> {
         })
     }
 
-    /// Whether the caller must supply the old row when it updates a materialized table. A record cache tracks the old row itself.
+    /// Whether the caller must supply the old row when it updates a materialized table. A record
+    /// cache tracks the old row itself.
     pub fn needs_old(&mut self, table: &Node) -> bool {
         table.send_old && !self.store(table.table_store()).is_cached()
     }
 
-    /// Writes a table update to its store and forwards it, unless it will be emitted later by a cache flush or when its window closes.
+    /// Writes a table update to its store and forwards it, unless it will be emitted later by a
+    /// cache flush or when its window closes.
     ///
-    /// For a windowed table, pass the window in `window` and not in the record's key. It is added to the key when the update is
-    /// forwarded.
+    /// For a windowed table, pass the window in `window` and not in the record's key. It is added
+    /// to the key when the update is forwarded.
     pub fn update(
         &mut self,
         table: &Node,
@@ -291,8 +322,16 @@ impl Context<'_> {
         self.forward(table, record)
     }
 
-    /// Writes a serialized key and value to a topic, with the timestamp and headers of the record `like`.
-    pub fn send(&mut self, topic: TopicId, route: Route, key: Option<&[u8]>, value: &[u8], like: &AnyRecord) {
+    /// Writes a serialized key and value to a topic, with the timestamp and headers of the record
+    /// `like`.
+    pub fn send(
+        &mut self,
+        topic: TopicId,
+        route: Route,
+        key: Option<&[u8]>,
+        value: &[u8],
+        like: &AnyRecord,
+    ) {
         let output = &mut self.task.output;
         let (key, value) = (key.map(|key| output.copy(key)), Some(output.copy(value)));
         let (timestamp, headers) = (like.timestamp, like.headers.clone());
@@ -301,7 +340,9 @@ impl Context<'_> {
     }
 
     pub fn destination(&self, topic: TopicId) -> Destination {
-        Destination::Written(self.plan.topics[topic.0 as usize].written.expect("a topic that a node writes"))
+        Destination::Written(
+            self.plan.topics[topic.0 as usize].written.expect("a topic that a node writes"),
+        )
     }
 
     pub fn call_processor(&mut self, node: &Node, event: Event) -> Result<()> {
@@ -321,12 +362,14 @@ impl Context<'_> {
         Ok(punctuated)
     }
 
-    /// Writes the dirty entries of one state store's cache to the store and its changelog, and forwards them downstream.
+    /// Writes the dirty entries of one state store's cache to the store and its changelog, and
+    /// forwards them downstream.
     pub fn flush_cache(&mut self, index: usize) -> Result<()> {
         let table = self.task.stores[index].spec.emitter.map(|table| self.plan.node(table));
         let table = table.filter(|table| !table.children.is_empty());
         for slot in self.task.stores[index].take_dirty() {
-            let update = self.task.stores[index].write_back(&mut self.task.output, slot, table.is_some())?;
+            let update =
+                self.task.stores[index].write_back(&mut self.task.output, slot, table.is_some())?;
             if let Some((table, update)) = table.zip(update) {
                 self.forward(table, update)?;
             }
@@ -334,12 +377,13 @@ impl Context<'_> {
         self.task.stores[index].write_through()
     }
 
-    /// Evicts entries from the task's largest store caches until their total size is within `limit`. As in Kafka Streams, evicting a
-    /// dirty entry flushes its whole cache.
+    /// Evicts entries from the task's largest store caches until their total size is within
+    /// `limit`. As in Kafka Streams, evicting a dirty entry flushes its whole cache.
     pub fn evict(&mut self, limit: usize) -> Result<()> {
         while self.task.stores.iter().map(State::cache_bytes).sum::<usize>() > limit {
             let stores = self.task.stores.iter_mut().enumerate();
-            let (index, largest) = stores.max_by_key(|(_, state)| state.cache_bytes()).expect("a cache");
+            let (index, largest) =
+                stores.max_by_key(|(_, state)| state.cache_bytes()).expect("a cache");
             if largest.evict() == Eviction::NeedsFlush {
                 self.flush_cache(index)?;
             }

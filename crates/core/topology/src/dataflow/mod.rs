@@ -1,6 +1,8 @@
-//! The execution model: a [`Plan`] of nodes, whose operators pass records to each other through a task's [`Context`].
+//! The execution model: a [`Plan`] of nodes, whose operators pass records to each other through a
+//! task's [`Context`].
 //!
-//! The modules `operator` and `processor` implement [`Operator`], and `task` supplies the input records.
+//! The modules `operator` and `processor` implement [`Operator`], and `task` supplies the input
+//! records.
 
 mod buffered;
 mod context;
@@ -40,7 +42,8 @@ pub(crate) struct Node {
     pub writes: Option<TopicId>,
     /// Whether this table's updates carry the old row.
     pub send_old: bool,
-    /// Whether this table has a versioned store, or is an unmaterialized table derived from a versioned one.
+    /// Whether this table has a versioned store, or is an unmaterialized table derived from a
+    /// versioned one.
     pub versioned: bool,
 }
 
@@ -54,11 +57,18 @@ pub(crate) trait Operator: Send + Sync {
     fn process(&self, cx: &mut Context<'_>, node: &Node, record: AnyRecord) -> Result<()>;
 
     /// Computes the row of a table that has no store.
-    fn lookup(&self, _: &mut Context<'_>, node: &Node, _key: &Value, _as_of: i64) -> Result<Option<Row>> {
+    fn lookup(
+        &self,
+        _: &mut Context<'_>,
+        node: &Node,
+        _key: &Value,
+        _as_of: i64,
+    ) -> Result<Option<Row>> {
         unreachable!("build() rejects lookups in a {} without a store", node.label)
     }
 
-    /// Initializes the operator before its task processes the first record. Does nothing by default.
+    /// Initializes the operator before its task processes the first record. Does nothing by
+    /// default.
     fn start(&self, _: &mut Context<'_>, _: &Node) -> Result<()> {
         Ok(())
     }
@@ -68,18 +78,26 @@ pub(crate) trait Operator: Send + Sync {
         None
     }
 
-    /// Emits the results that are due at the operator's stream time, such as closed windows, without a new input record.
+    /// Emits the results that are due at the operator's stream time, such as closed windows,
+    /// without a new input record.
     fn emit_due(&self, _: &mut Context<'_>, _: &Node) -> Result<()> {
         Ok(())
     }
 
-    /// Emits at most `max_records` of the records that are buffered for timestamp alignment, up to the given time. Returns whether there
-    /// were any.
-    fn release(&self, _: &mut Context<'_>, _: &Node, _time: i64, _max_records: usize) -> Result<bool> {
+    /// Emits at most `max_records` of the records that are buffered for timestamp alignment, up to
+    /// the given time. Returns whether there were any.
+    fn release(
+        &self,
+        _: &mut Context<'_>,
+        _: &Node,
+        _time: i64,
+        _max_records: usize,
+    ) -> Result<bool> {
         Ok(false)
     }
 
-    /// Called on the operator before each commit, after the state store caches have been flushed. It must not forward records downstream.
+    /// Called on the operator before each commit, after the state store caches have been flushed.
+    /// It must not forward records downstream.
     fn flush(&self, _: &mut Context<'_>, _: &Node) -> Result<()> {
         Ok(())
     }

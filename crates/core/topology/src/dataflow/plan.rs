@@ -23,8 +23,8 @@ pub(crate) struct PlannedTopic {
     pub name: String,
     /// The topic's index in [`Plan::written_topics`], if the topology writes to it.
     pub written: Option<usize>,
-    /// The topic's key and value formats, for the topology test driver. Set only for topics that the user named and for streams'
-    /// repartition topics.
+    /// The topic's key and value formats, for the topology test driver. Set only for topics that
+    /// the user named and for streams' repartition topics.
     pub formats: Option<Formats>,
 }
 
@@ -45,7 +45,8 @@ impl Plan {
 /// A connected part of a topology. One task runs it for each partition of its inputs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Subtopology {
-    /// All topics that the subtopology reads. The `input` of a task's methods is an index into this.
+    /// All topics that the subtopology reads. The `input` of a task's methods is an index into
+    /// this.
     pub inputs: Vec<String>,
     /// The input topics that are not internal to the application.
     pub source_topics: Vec<String>,
@@ -78,7 +79,8 @@ pub struct InternalTopic {
 pub enum WatermarkKind {
     /// A watermark for closing windows and removing them from stores.
     Windows,
-    /// A watermark that releases the records that [`Graph::align`](crate::graph::Graph::align) has buffered to order them by timestamp.
+    /// A watermark that releases the records that [`Graph::align`](crate::graph::Graph::align) has
+    /// buffered to order them by timestamp.
     Alignment,
 }
 
@@ -88,11 +90,12 @@ pub enum WatermarkKind {
 pub struct WatermarkSpec {
     /// The index of the subtopology that needs the watermarks.
     pub subtopology: usize,
-    /// Whether the subtopology uses its watermarks to close windows or to release records that are buffered for reordering.
+    /// Whether the subtopology uses its watermarks to close windows or to release records that are
+    /// buffered for reordering.
     pub kind: WatermarkKind,
     /// The source topics whose timestamps determine the watermark.
     pub source_topics: Vec<String>,
-    /// The repartition topics on the path from the source topics to this subtopology that other subtopologies consume, in topological
-    /// order.
+    /// The repartition topics on the path from the source topics to this subtopology that other
+    /// subtopologies consume, in topological order.
     pub intermediate_topics: Vec<String>,
 }

@@ -1,8 +1,9 @@
-//! Identifies the source record from which a record derives. If watermarks are enabled, this information is prepended to each value in a
-//! repartition topic.
+//! Identifies the source record from which a record derives. If watermarks are enabled, this
+//! information is prepended to each value in a repartition topic.
 //!
-//! The bytes are the partition time (8), topic index (4), partition (4), offset (8) and a flag (1). If the flag is 1, the source
-//! record's timestamp (8), key and value follow, the last two with a length (4). Then comes 0 for a null value, or 1 and the value.
+//! The bytes are the partition time (8), topic index (4), partition (4), offset (8) and a flag (1).
+//! If the flag is 1, the source record's timestamp (8), key and value follow, the last two with a
+//! length (4). Then comes 0 for a null value, or 1 and the value.
 
 use std::sync::Arc;
 
@@ -26,13 +27,17 @@ pub(crate) struct Original {
 
 impl Original {
     pub fn new(timestamp: i64, key: Option<&[u8]>, value: Option<&[u8]>) -> Arc<Original> {
-        Arc::new(Original { timestamp, key: key.map(<[u8]>::to_vec), value: value.map(<[u8]>::to_vec) })
+        Arc::new(Original {
+            timestamp,
+            key: key.map(<[u8]>::to_vec),
+            value: value.map(<[u8]>::to_vec),
+        })
     }
 }
 
 impl Provenance {
-    /// Derives the event time and source position from the record itself. Used for records emitted by a cache flush, a timer or a
-    /// watermark instead of by an input record.
+    /// Derives the event time and source position from the record itself. Used for records emitted
+    /// by a cache flush, a timer or a watermark instead of by an input record.
     pub fn of(record: &AnyRecord) -> Provenance {
         Provenance { time: record.timestamp, origin: record.origin, original: None }
     }

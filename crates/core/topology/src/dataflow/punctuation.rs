@@ -5,8 +5,9 @@ use crate::id::NodeId;
 /// The clock that drives a punctuation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Clock {
-    /// Punctuates by stream time, the largest timestamp that the task has processed, which does not advance without input. The first
-    /// punctuation follows the first record; later ones are aligned to the interval.
+    /// Punctuates by stream time, the largest timestamp that the task has processed, which does not
+    /// advance without input. The first punctuation follows the first record; later ones are
+    /// aligned to the interval.
     StreamTime,
     /// The system's time. The first punctuation comes one interval after scheduling.
     WallClock,
@@ -23,8 +24,8 @@ struct Entry {
     due_ms: i64,
 }
 
-/// A binary heap by due time that moves its entries as Java's `PriorityQueue` does, so that punctuations which are due at the same time
-/// run in Kafka Streams' order.
+/// A binary heap by due time that moves its entries as Java's `PriorityQueue` does, so that
+/// punctuations which are due at the same time run in Kafka Streams' order.
 #[derive(Default)]
 struct Queue(Vec<Entry>);
 
@@ -46,7 +47,9 @@ impl Queue {
         loop {
             let children = (2 * at + 1..self.0.len()).take(2);
             let child = children.min_by_key(|it| self.0[*it].due_ms);
-            let Some(child) = child.filter(|it| self.0[*it].due_ms < self.0[at].due_ms) else { return first };
+            let Some(child) = child.filter(|it| self.0[*it].due_ms < self.0[at].due_ms) else {
+                return first;
+            };
             self.0.swap(at, child);
             at = child;
         }
@@ -75,8 +78,8 @@ impl Schedules {
         schedule
     }
 
-    /// Orders the scheduled punctuations as if parent processors had been initialized before their children, to match the order in Kafka
-    /// Streams.
+    /// Orders the scheduled punctuations as if parent processors had been initialized before their
+    /// children, to match the order in Kafka Streams.
     pub fn order_by_node(&mut self) {
         for queue in &mut self.queues {
             queue.rebuild(|entries| entries.sort_by_key(|entry| (entry.node, entry.schedule.0)));
@@ -93,13 +96,14 @@ impl Schedules {
         self.queues[clock as usize].0.first().map(|entry| entry.due_ms)
     }
 
-    /// Returns the most overdue punctuation schedule, if any, and advances it to its first punctuation after `time`. Missed punctuations
-    /// are skipped.
+    /// Returns the most overdue punctuation schedule, if any, and advances it to its first
+    /// punctuation after `time`. Missed punctuations are skipped.
     pub fn take_due(&mut self, clock: Clock, time: i64) -> Option<(NodeId, Schedule)> {
         self.next_due_ms(clock).filter(|due_ms| *due_ms <= time && *due_ms < i64::MAX)?;
         let queue = &mut self.queues[clock as usize];
         let entry = queue.pop();
-        let (last_ms, due) = (time - (time - entry.due_ms) % entry.interval_ms, (entry.node, entry.schedule));
+        let (last_ms, due) =
+            (time - (time - entry.due_ms) % entry.interval_ms, (entry.node, entry.schedule));
         queue.push(Entry { due_ms: last_ms.saturating_add(entry.interval_ms), ..entry });
         Some(due)
     }

@@ -8,8 +8,8 @@ use crate::id::NodeId;
 use crate::reader::Reader;
 use crate::record::{AnyRecord, TopicId};
 
-/// Computes a record's event time from the record, which carries its default timestamp, and its partition's stream time. A negative
-/// result drops the record.
+/// Computes a record's event time from the record, which carries its default timestamp, and its
+/// partition's stream time. A negative result drops the record.
 pub type TimestampExtractor = Arc<dyn Fn(&AnyRecord, i64) -> i64 + Send + Sync>;
 
 /// Returns the timestamp of a source record, or why it is a bad record.
@@ -21,10 +21,11 @@ pub(crate) struct Source {
     pub topic: TopicId,
     pub formats: Formats,
     pub extractor: Option<TimestampExtractor>,
-    /// Whether the topic's values are encoded table changes, each with the new row, the old row or both.
+    /// Whether the topic's values are encoded table changes, each with the new row, the old row or
+    /// both.
     pub changes: bool,
-    /// Whether each record value in the topic is prefixed with a [`Provenance`], which identifies the source record from before a
-    /// repartition.
+    /// Whether each record value in the topic is prefixed with a [`Provenance`], which identifies
+    /// the source record from before a repartition.
     pub has_provenance: bool,
     pub timestamp_reader: Option<TimestampReader>,
 }
@@ -40,8 +41,9 @@ impl Source {
         record: &mut AnyRecord,
     ) -> Result<Option<Provenance>, FormatError> {
         let (provenance, value) = if self.has_provenance {
-            let invalid =
-                || FormatError::Invalid("it was not written by a topology with watermarks".to_owned());
+            let invalid = || {
+                FormatError::Invalid("it was not written by a topology with watermarks".to_owned())
+            };
             let (provenance, value) = value.and_then(Provenance::split).ok_or_else(invalid)?;
             (Some(provenance), value)
         } else {
@@ -51,11 +53,13 @@ impl Source {
         let headers = record.headers.as_slice();
         let read = |format: &AnyFormat, part, bytes: Option<&[u8]>| {
             let Some(bytes) = bytes else { return Ok(None) };
-            format.try_read(Field { topic, part, headers }, bytes).map(Some).map_err(|error| match error {
-                FormatError::Invalid(reason) => {
-                    FormatError::Invalid(format!("its {part} is invalid: {reason}"))
+            format.try_read(Field { topic, part, headers }, bytes).map(Some).map_err(|error| {
+                match error {
+                    FormatError::Invalid(reason) => {
+                        FormatError::Invalid(format!("its {part} is invalid: {reason}"))
+                    }
+                    unavailable => unavailable,
                 }
-                unavailable => unavailable,
             })
         };
         record.key = read(&self.formats.key, Part::Key, key)?;
@@ -77,14 +81,16 @@ impl Source {
     }
 }
 
-// In a regrouped table's repartition topic, the last byte of a value says whether it holds the old row, the new row or both.
+// In a regrouped table's repartition topic, the last byte of a value says whether it holds the old
+// row, the new row or both.
 pub(crate) const OLD: u8 = 0;
 pub(crate) const NEW: u8 = 1;
 pub(crate) const BOTH: u8 = 2;
 
 type NewAndOld<'a> = (Option<&'a [u8]>, Option<&'a [u8]>);
 
-/// Splits a repartition topic value, as written by the `Regroup` operator, into the table row's new and old values.
+/// Splits a repartition topic value, as written by the `Regroup` operator, into the table row's new
+/// and old values.
 fn split_change(value: Option<&[u8]>) -> Result<NewAndOld<'_>, FormatError> {
     let parts = value.and_then(<[u8]>::split_last).and_then(|(flag, rest)| match *flag {
         OLD => Some((None, Some(rest))),
@@ -96,5 +102,7 @@ fn split_change(value: Option<&[u8]>) -> Result<NewAndOld<'_>, FormatError> {
         }
         _ => None,
     });
-    parts.ok_or_else(|| FormatError::Invalid("its value is not the change of a regrouped table".to_owned()))
+    parts.ok_or_else(|| {
+        FormatError::Invalid("its value is not the change of a regrouped table".to_owned())
+    })
 }

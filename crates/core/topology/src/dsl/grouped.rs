@@ -1,5 +1,5 @@
-//! The DSL's aggregations. Aggregator functions modify the aggregate in place, so a cached aggregate is neither copied nor serialized for
-//! each record.
+//! The DSL's aggregations. Aggregator functions modify the aggregate in place, so a cached
+//! aggregate is neither copied nor serialized for each record.
 
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -16,14 +16,17 @@ fn accumulator<K: Data, V: Data, A: Data>(
     add: impl Fn(&K, &V, &mut A) + Send + Sync + 'static,
 ) -> Accumulator {
     Arc::new(move |record, value, mut aggregate| {
-        if let (Some(key), Some(value), Some(aggregate)) = (record.typed_key(), value, &mut aggregate) {
+        if let (Some(key), Some(value), Some(aggregate)) =
+            (record.typed_key(), value, &mut aggregate)
+        {
             add(key, value.get(), aggregate.get_mut());
         }
         aggregate
     })
 }
 
-/// Adapts a reduce function to an aggregation, in which a key's first value is the initial aggregate.
+/// Adapts a reduce function to an aggregation, in which a key's first value is the initial
+/// aggregate.
 fn reducer<V: Data>(reduce: impl Fn(&mut V, &V) + Send + Sync + 'static) -> Accumulator {
     Arc::new(move |_, value, aggregate| match (aggregate, value) {
         (Some(mut aggregate), Some(value)) => {
@@ -57,7 +60,12 @@ struct Plan<'a> {
 impl<'a> Plan<'a> {
     fn count(input: Handle<'a>) -> Self {
         let format = Some(AnyFormat::new::<i64>(Number));
-        Plan { app: input.app, inputs: vec![(input.flow(), counter(1))], init: initializer(|| 0_i64), format }
+        Plan {
+            app: input.app,
+            inputs: vec![(input.flow(), counter(1))],
+            init: initializer(|| 0_i64),
+            format,
+        }
     }
 
     fn reduce(input: Handle<'a>, reduce: Accumulator) -> Self {
@@ -96,7 +104,8 @@ impl<'a> Plan<'a> {
     }
 }
 
-/// A stream that is grouped by its keys (Java's `KGroupedStream`). Aggregations drop records without a key or a value.
+/// A stream that is grouped by its keys (Java's `KGroupedStream`). Aggregations drop records
+/// without a key or a value.
 pub struct GroupedStream<'a, K, V>(pub(super) Stream<'a, K, V>);
 
 impl<'a, K: Data, V: Data> GroupedStream<'a, K, V> {
@@ -105,8 +114,8 @@ impl<'a, K: Data, V: Data> GroupedStream<'a, K, V> {
         Plan::count(self.0.handle).table(store.into())
     }
 
-    /// Aggregates the values of each key into a table. `reduce` merges each new value into the aggregate, which starts as the key's first
-    /// value.
+    /// Aggregates the values of each key into a table. `reduce` merges each new value into the
+    /// aggregate, which starts as the key's first value.
     pub fn reduce(
         self,
         store: impl Into<Materialized>,
@@ -115,7 +124,8 @@ impl<'a, K: Data, V: Data> GroupedStream<'a, K, V> {
         Plan::reduce(self.0.handle, reducer(reduce)).table(store.into())
     }
 
-    /// Aggregates the values of each key: `init` creates the aggregate, and `add` adds each value to it.
+    /// Aggregates the values of each key: `init` creates the aggregate, and `add` adds each value
+    /// to it.
     pub fn aggregate<A: Data>(
         self,
         store: impl Into<Materialized>,
@@ -127,9 +137,17 @@ impl<'a, K: Data, V: Data> GroupedStream<'a, K, V> {
     }
 
     /// Starts an aggregation of several streams into one table. `add` adds the values of this one.
-    pub fn cogroup<A: Data>(self, add: impl Fn(&K, &V, &mut A) + Send + Sync + 'static) -> Cogroup<'a, K, A> {
-        Cogroup { first: self.0.handle, inputs: Vec::new(), emit_on_close: false, types: PhantomData }
-            .with(self, add)
+    pub fn cogroup<A: Data>(
+        self,
+        add: impl Fn(&K, &V, &mut A) + Send + Sync + 'static,
+    ) -> Cogroup<'a, K, A> {
+        Cogroup {
+            first: self.0.handle,
+            inputs: Vec::new(),
+            emit_on_close: false,
+            types: PhantomData,
+        }
+        .with(self, add)
     }
 
     /// Aggregates in tumbling, hopping or sliding windows.
@@ -145,8 +163,8 @@ impl<'a, K: Data, V: Data> GroupedStream<'a, K, V> {
 
 /// A grouped stream in tumbling, hopping or sliding windows (Java's `TimeWindowedKStream`).
 ///
-/// As in Kafka Streams, sliding windows drop tombstones. With tumbling and hopping windows, `count` counts a tombstone, and `reduce` and
-/// `aggregate` emit the unchanged aggregate.
+/// As in Kafka Streams, sliding windows drop tombstones. With tumbling and hopping windows, `count`
+/// counts a tombstone, and `reduce` and `aggregate` emit the unchanged aggregate.
 pub struct WindowedStream<'a, K, V> {
     grouped: GroupedStream<'a, K, V>,
     windows: Windows,
@@ -190,19 +208,16 @@ impl<'a, K: Data, V: Data> WindowedStream<'a, K, V> {
         init: impl Fn() -> A + Send + Sync + 'static,
         add: impl Fn(&K, &V, &mut A) + Send + Sync + 'static,
     ) -> Table<'a, Windowed<K>, A> {
-        Cogroup { emit_on_close: self.emit_on_close, ..self.grouped.cogroup(add) }.aggregate_windows(
-            self.windows,
-            store,
-            format,
-            init,
-        )
+        Cogroup { emit_on_close: self.emit_on_close, ..self.grouped.cogroup(add) }
+            .aggregate_windows(self.windows, store, format, init)
     }
 }
 
-/// A grouped stream with session windows (Java's `SessionWindowedKStream`). When sessions merge, the result table deletes their rows and
-/// adds one for the merged session.
+/// A grouped stream with session windows (Java's `SessionWindowedKStream`). When sessions merge,
+/// the result table deletes their rows and adds one for the merged session.
 ///
-/// As in Kafka Streams, a record with a null value extends its session, but `count` is the only aggregation that includes it.
+/// As in Kafka Streams, a record with a null value extends its session, but `count` is the only
+/// aggregation that includes it.
 pub struct SessionStream<'a, K, V> {
     grouped: GroupedStream<'a, K, V>,
     windows: SessionWindows,
@@ -218,11 +233,13 @@ impl<'a, K: Data, V: Data> SessionStream<'a, K, V> {
 
     /// Counts the records of each key and session, like [`GroupedStream::count`].
     pub fn count(self, store: impl Into<Materialized>) -> Table<'a, Windowed<K>, i64> {
-        let windowing = Windowing::Sessions(self.windows, reducer(|sum: &mut i64, count| *sum += count));
+        let windowing =
+            Windowing::Sessions(self.windows, reducer(|sum: &mut i64, count| *sum += count));
         Plan::count(self.grouped.0.handle).windowed(store.into(), windowing, self.emit_on_close)
     }
 
-    /// Combines the values of each key and session, like [`GroupedStream::reduce`]. `reduce` also merges sessions.
+    /// Combines the values of each key and session, like [`GroupedStream::reduce`]. `reduce` also
+    /// merges sessions.
     pub fn reduce(
         self,
         store: impl Into<Materialized>,
@@ -230,11 +247,15 @@ impl<'a, K: Data, V: Data> SessionStream<'a, K, V> {
     ) -> Table<'a, Windowed<K>, V> {
         let reduce = reducer(reduce);
         let windowing = Windowing::Sessions(self.windows, reduce.clone());
-        Plan::reduce(self.grouped.0.handle, reduce).windowed(store.into(), windowing, self.emit_on_close)
+        Plan::reduce(self.grouped.0.handle, reduce).windowed(
+            store.into(),
+            windowing,
+            self.emit_on_close,
+        )
     }
 
-    /// Aggregates the values of each key and session, like [`GroupedStream::aggregate`]. `merge` adds the aggregate of one session to
-    /// another.
+    /// Aggregates the values of each key and session, like [`GroupedStream::aggregate`]. `merge`
+    /// adds the aggregate of one session to another.
     pub fn aggregate<A: Data>(
         self,
         store: impl Into<Materialized>,
@@ -258,7 +279,8 @@ pub struct Cogroup<'a, K, A> {
 }
 
 impl<'a, K: Data, A: Data> Cogroup<'a, K, A> {
-    /// Adds another stream to the cogroup. The function `add` updates the aggregate with each of its values.
+    /// Adds another stream to the cogroup. The function `add` updates the aggregate with each of
+    /// its values.
     pub fn with<V: Data>(
         mut self,
         stream: GroupedStream<'a, K, V>,
@@ -287,10 +309,15 @@ impl<'a, K: Data, A: Data> Cogroup<'a, K, A> {
         init: impl Fn() -> A + Send + Sync + 'static,
     ) -> Table<'a, Windowed<K>, A> {
         let emit_on_close = self.emit_on_close;
-        self.plan(format, init).windowed(store.into(), Windowing::Fixed(windows.into()), emit_on_close)
+        self.plan(format, init).windowed(
+            store.into(),
+            Windowing::Fixed(windows.into()),
+            emit_on_close,
+        )
     }
 
-    /// Aggregates the records of each key per session window. `merge` combines the aggregates of two sessions that merge.
+    /// Aggregates the records of each key per session window. `merge` combines the aggregates of
+    /// two sessions that merge.
     pub fn aggregate_sessions(
         self,
         windows: SessionWindows,
@@ -307,7 +334,11 @@ impl<'a, K: Data, A: Data> Cogroup<'a, K, A> {
         )
     }
 
-    fn plan(self, format: impl Format<A>, init: impl Fn() -> A + Send + Sync + 'static) -> Plan<'a> {
+    fn plan(
+        self,
+        format: impl Format<A>,
+        init: impl Fn() -> A + Send + Sync + 'static,
+    ) -> Plan<'a> {
         Plan {
             app: self.first.app,
             inputs: self.inputs,
@@ -317,7 +348,8 @@ impl<'a, K: Data, A: Data> Cogroup<'a, K, A> {
     }
 }
 
-/// A table whose rows are grouped by another key (Java's `KGroupedTable`). An update subtracts the old row and adds the new one.
+/// A table whose rows are grouped by another key (Java's `KGroupedTable`). An update subtracts the
+/// old row and adds the new one.
 pub struct GroupedTable<'a, K, V> {
     app: &'a Builder,
     regrouped: Regrouped,
@@ -326,7 +358,11 @@ pub struct GroupedTable<'a, K, V> {
 }
 
 impl<'a, K: Data, V: Data> GroupedTable<'a, K, V> {
-    pub(super) fn new(app: &'a Builder, regrouped: Regrouped, value_format: Option<AnyFormat>) -> Self {
+    pub(super) fn new(
+        app: &'a Builder,
+        regrouped: Regrouped,
+        value_format: Option<AnyFormat>,
+    ) -> Self {
         GroupedTable { app, regrouped, value_format, types: PhantomData }
     }
 
@@ -380,7 +416,9 @@ impl<'a, K: Data, V: Data> GroupedTable<'a, K, V> {
         functions: [Accumulator; 2],
     ) -> Table<'a, K, A> {
         Table::new(self.app.handle(
-            self.app.graph(|graph| graph.aggregate_table(&self.regrouped, store, format, init, functions)),
+            self.app.graph(|graph| {
+                graph.aggregate_table(&self.regrouped, store, format, init, functions)
+            }),
         ))
     }
 }

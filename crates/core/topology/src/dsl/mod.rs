@@ -1,5 +1,5 @@
-//! The typed streams DSL. Streams and tables are `Copy` handles into a [`Builder`], so chaining operators does not produce nested generic
-//! types.
+//! The typed streams DSL. Streams and tables are `Copy` handles into a [`Builder`], so chaining
+//! operators does not produce nested generic types.
 
 mod grouped;
 mod stream;
@@ -25,11 +25,12 @@ use crate::record::Data;
 use crate::store::Materialized;
 use crate::topology::Topology;
 
-/// Collects the operators of an application (Java's `StreamsBuilder`). Mistakes are reported by [`Builder::build`].
+/// Collects the operators of an application (Java's `StreamsBuilder`). Mistakes are reported by
+/// [`Builder::build`].
 ///
-/// A stream keeps its key and value serialization formats from one operator to the next. If an operator changes a type, the new type's
-/// default format applies: [`Text`] for `String`, [`Bytes`] for `Vec<u8>`, [`Number`] for numbers, or the one set with
-/// [`Builder::default_format`].
+/// A stream keeps its key and value serialization formats from one operator to the next. If an
+/// operator changes a type, the new type's default format applies: [`Text`] for `String`, [`Bytes`]
+/// for `Vec<u8>`, [`Number`] for numbers, or the one set with [`Builder::default_format`].
 pub struct Builder(RefCell<Draft>);
 
 struct Draft {
@@ -40,7 +41,8 @@ struct Draft {
 }
 
 impl Builder {
-    /// Creates an empty topology builder. The application id is used as the group id and as the prefix of internal topics.
+    /// Creates an empty topology builder. The application id is used as the group id and as the
+    /// prefix of internal topics.
     pub fn new(application_id: &str) -> Builder {
         let default_formats = vec![
             AnyFormat::new(Text),
@@ -51,11 +53,16 @@ impl Builder {
             AnyFormat::new::<f32>(Number),
             AnyFormat::new::<f64>(Number),
         ];
-        Builder(RefCell::new(Draft { graph: Graph::new(application_id), flows: Vec::new(), default_formats }))
+        Builder(RefCell::new(Draft {
+            graph: Graph::new(application_id),
+            flows: Vec::new(),
+            default_formats,
+        }))
     }
 
-    /// Enables event-time watermarks, so that windowed operations after a repartition give the same results when catching up on a backlog
-    /// as when processing live input; see [`Graph::use_watermarks`].
+    /// Enables event-time watermarks, so that windowed operations after a repartition give the same
+    /// results when catching up on a backlog as when processing live input; see
+    /// [`Graph::use_watermarks`].
     pub fn use_watermarks(&self) {
         self.graph(Graph::use_watermarks);
     }
@@ -121,10 +128,14 @@ impl Builder {
         key: impl Format<K>,
         value: impl Format<V>,
     ) -> SessionStore<K, V> {
-        SessionStore(self.graph(|graph| graph.window_store(store, formats(key, value), None)), PhantomData)
+        SessionStore(
+            self.graph(|graph| graph.window_store(store, formats(key, value), None)),
+            PhantomData,
+        )
     }
 
-    /// Gives a store or a repartition topic (without the application id) another name, such as one that Kafka Streams generated.
+    /// Gives a store or a repartition topic (without the application id) another name, such as one
+    /// that Kafka Streams generated.
     pub fn rename(&self, name: &str, new_name: &str) {
         self.graph(|graph| graph.rename(name, new_name));
     }
@@ -145,7 +156,8 @@ impl Builder {
         Handle { app: self, index: flows.len() - 1 }
     }
 
-    /// The serialization format for a type: `previous` if it is for that type, otherwise the type's default format.
+    /// The serialization format for a type: `previous` if it is for that type, otherwise the type's
+    /// default format.
     fn format_of(&self, type_id: TypeId, previous: Option<AnyFormat>) -> Option<AnyFormat> {
         let defaults = &self.0.borrow().default_formats;
         previous.iter().chain(defaults.iter().rev()).find(|format| format.is_for(type_id)).cloned()
@@ -168,8 +180,8 @@ impl<'a> Handle<'a> {
         self.app.0.borrow().flows[self.index].clone()
     }
 
-    /// Returns the dataflow of `other`, the second input of a join or merge. If it belongs to a different builder, which is a build
-    /// error, returns this handle's dataflow as a substitute.
+    /// Returns the dataflow of `other`, the second input of a join or merge. If it belongs to a
+    /// different builder, which is a build error, returns this handle's dataflow as a substitute.
     fn flow_of(self, other: Handle<'_>) -> Flow {
         if self.is_with(other.app) { other.flow() } else { self.flow() }
     }
@@ -177,8 +189,9 @@ impl<'a> Handle<'a> {
     fn is_with(self, app: &Builder) -> bool {
         let same = std::ptr::eq(self.app, app);
         if !same {
-            self.app
-                .graph(|graph| graph.mistake("Streams or tables of two builders are combined.".to_owned()));
+            self.app.graph(|graph| {
+                graph.mistake("Streams or tables of two builders are combined.".to_owned())
+            });
         }
         same
     }

@@ -13,8 +13,9 @@ use crate::store::Materialized;
 
 /// A stream of records with keys `K` and values `V` (Java's `KStream`).
 ///
-/// A record's key may be null, so user functions receive it as an `Option`. They are not called for tombstones (null values): operators
-/// that keep the key forward a tombstone, and those that compute a new key drop it. Use [`Stream::nullable`] to process tombstones.
+/// A record's key may be null, so user functions receive it as an `Option`. They are not called for
+/// tombstones (null values): operators that keep the key forward a tombstone, and those that
+/// compute a new key drop it. Use [`Stream::nullable`] to process tombstones.
 pub struct Stream<'a, K, V> {
     pub(super) handle: Handle<'a>,
     types: PhantomData<(K, V)>,
@@ -30,7 +31,10 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         changes_keys: bool,
         transform: impl Fn(AnyRecord, &mut Emitter<'_, '_>) -> Result<()> + Send + Sync + 'static,
     ) -> Stream<'a, K2, V2> {
-        Stream::new(self.handle.then::<K2, V2>(|graph, flow| graph.transform(flow, changes_keys, transform)))
+        Stream::new(
+            self.handle
+                .then::<K2, V2>(|graph, flow| graph.transform(flow, changes_keys, transform)),
+        )
     }
 
     /// Sets the format in which later operators store and repartition the keys.
@@ -60,7 +64,10 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
     /// Filters out tombstones, that is, records with a null value.
     #[must_use]
     pub fn drop_tombstones(self) -> Self {
-        self.transform(false, |record, out| if record.value.is_some() { out.emit(record) } else { Ok(()) })
+        self.transform(
+            false,
+            |record, out| if record.value.is_some() { out.emit(record) } else { Ok(()) },
+        )
     }
 
     /// Turns tombstones into the value `None`. [`Stream::flatten`] is the inverse.
@@ -72,7 +79,10 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
     }
 
     /// Maps each value.
-    pub fn map_values<V2: Data>(self, map: impl Fn(V) -> V2 + Send + Sync + 'static) -> Stream<'a, K, V2> {
+    pub fn map_values<V2: Data>(
+        self,
+        map: impl Fn(V) -> V2 + Send + Sync + 'static,
+    ) -> Stream<'a, K, V2> {
         self.map_values_with_key(move |_, value| map(value))
     }
 
@@ -82,7 +92,8 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         map: impl Fn(Option<&K>, V) -> V2 + Send + Sync + 'static,
     ) -> Stream<'a, K, V2> {
         self.transform(false, move |mut record, out| {
-            record.value = record.value.take().map(|value| Value::new(map(record.typed_key(), value.take())));
+            record.value =
+                record.value.take().map(|value| Value::new(map(record.typed_key(), value.take())));
             out.emit(record)
         })
     }
@@ -101,9 +112,9 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         map: impl Fn(V) -> I + Send + Sync + 'static,
     ) -> Stream<'a, K, I::Item> {
         self.transform(false, move |mut record, out| match record.value.take() {
-            Some(value) => map(value.take())
-                .into_iter()
-                .try_for_each(|value| out.emit(record.with(record.key.clone(), Some(Value::new(value))))),
+            Some(value) => map(value.take()).into_iter().try_for_each(|value| {
+                out.emit(record.with(record.key.clone(), Some(Value::new(value))))
+            }),
             None => out.emit(record),
         })
     }
@@ -142,7 +153,8 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         })
     }
 
-    /// Turns each record, also a tombstone, into any number of records, with access to timestamps, headers and nulls.
+    /// Turns each record, also a tombstone, into any number of records, with access to timestamps,
+    /// headers and nulls.
     pub fn flat_map_records<K2: Data, V2: Data, I: IntoIterator<Item = Record<K2, V2>>>(
         self,
         map: impl Fn(Record<K, V>) -> I + Send + Sync + 'static,
@@ -155,7 +167,8 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         })
     }
 
-    /// Calls a function for each record and passes the record on. After a failure it may be called again for a record.
+    /// Calls a function for each record and passes the record on. After a failure it may be called
+    /// again for a record.
     pub fn peek(self, look: impl Fn(Option<&K>, &V) + Send + Sync + 'static) -> Self {
         self.filter(move |key, value| {
             look(key, value);
@@ -175,32 +188,37 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         Stream::new(self.handle.then::<K, V>(|graph, flow| graph.merge(flow, &other)))
     }
 
-    /// Splits the stream into `N` branches. `choose` returns the branch index of each record, including tombstones; an out-of-range index
-    /// drops the record.
+    /// Splits the stream into `N` branches. `choose` returns the branch index of each record,
+    /// including tombstones; an out-of-range index drops the record.
     pub fn branch<const N: usize>(
         self,
         choose: impl Fn(Option<&K>, Option<&V>) -> usize + Send + Sync + 'static,
     ) -> [Self; N] {
         let (app, flow) = (self.handle.app, self.handle.flow());
-        let choose = Arc::new(move |record: &AnyRecord| choose(record.typed_key(), record.typed_value()));
+        let choose =
+            Arc::new(move |record: &AnyRecord| choose(record.typed_key(), record.typed_value()));
         let branches = app.graph(|graph| graph.branch(&flow, N, choose));
         std::array::from_fn(|index| Stream::new(app.handle(branches[index].clone())))
     }
 
-    /// Repartitions the stream through the topic `<application id>-<name>-repartition`, so that equal keys reach the same task.
+    /// Repartitions the stream through the topic `<application id>-<name>-repartition`, so that
+    /// equal keys reach the same task.
     #[must_use]
     pub fn repartition(self, name: &str) -> Self {
         Stream::new(self.handle.then::<K, V>(|graph, flow| graph.repartition(flow, name, None)))
     }
 
-    /// Repartitions the stream like [`Stream::repartition`], through a topic with exactly `partitions` partitions.
+    /// Repartitions the stream like [`Stream::repartition`], through a topic with exactly
+    /// `partitions` partitions.
     #[must_use]
     pub fn repartition_into(self, name: &str, partitions: i32) -> Self {
-        Stream::new(self.handle.then::<K, V>(|graph, flow| graph.repartition(flow, name, Some(partitions))))
+        Stream::new(
+            self.handle.then::<K, V>(|graph, flow| graph.repartition(flow, name, Some(partitions))),
+        )
     }
 
-    /// Groups the records by key. If an upstream operator changed the keys, the aggregation uses a repartition topic named after its
-    /// store.
+    /// Groups the records by key. If an upstream operator changed the keys, the aggregation uses a
+    /// repartition topic named after its store.
     pub fn group_by_key(self) -> GroupedStream<'a, K, V> {
         GroupedStream(self)
     }
@@ -215,8 +233,8 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         self.select_key(select).with_key_format(format).repartition(name).group_by_key()
     }
 
-    /// Converts the stream to a table of each key's last value. If an earlier operator changed the keys, the stream is first
-    /// repartitioned through a topic named after the store.
+    /// Converts the stream to a table of each key's last value. If an earlier operator changed the
+    /// keys, the stream is first repartitioned through a topic named after the store.
     pub fn to_table(self, store: impl Into<Materialized>) -> Table<'a, K, V> {
         let store = store.into();
         Table::new(self.handle.then::<K, V>(|graph, flow| graph.to_table(flow, store)))
@@ -228,15 +246,16 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         self.handle.app.graph(|graph| graph.sink(&flow, topic.erased()));
     }
 
-    /// Writes each record to the topic whose name `choose` returns, which must already exist. Uses the serialization formats and the
-    /// partitioner of the topic `like`.
+    /// Writes each record to the topic whose name `choose` returns, which must already exist. Uses
+    /// the serialization formats and the partitioner of the topic `like`.
     pub fn to_dynamic(
         self,
         like: &Topic<K, V>,
         choose: impl Fn(Option<&K>, Option<&V>) -> String + Send + Sync + 'static,
     ) {
         let flow = self.handle.flow();
-        let choose = Arc::new(move |record: &AnyRecord| choose(record.typed_key(), record.typed_value()));
+        let choose =
+            Arc::new(move |record: &AnyRecord| choose(record.typed_key(), record.typed_value()));
         self.handle.app.graph(|graph| graph.dynamic_sink(&flow, like.erased(), choose));
     }
 
@@ -249,8 +268,8 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         self.add_processor(true, stores, supplier)
     }
 
-    /// Runs a processor like [`Stream::process`], without causing a repartition. The processor must forward only keys of its own
-    /// partition.
+    /// Runs a processor like [`Stream::process`], without causing a repartition. The processor must
+    /// forward only keys of its own partition.
     pub fn process_values<P: Processor<K, V, Key = K>>(
         self,
         stores: &[&dyn StoreHandle],
@@ -266,10 +285,9 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         supplier: impl Fn() -> P + Send + Sync + 'static,
     ) -> Stream<'a, P::Key, P::Value> {
         let stores: Vec<_> = stores.iter().map(|store| store.id()).collect();
-        Stream::new(
-            self.handle
-                .then::<P::Key, P::Value>(|graph, flow| graph.process(flow, changes_keys, &stores, supplier)),
-        )
+        Stream::new(self.handle.then::<P::Key, P::Value>(|graph, flow| {
+            graph.process(flow, changes_keys, &stores, supplier)
+        }))
     }
 }
 

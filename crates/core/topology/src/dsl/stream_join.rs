@@ -10,7 +10,8 @@ use crate::store::Materialized;
 use crate::window::Within;
 
 impl<'a, K: Data, V: Data> Stream<'a, K, V> {
-    /// Pairs each record with every record of another stream that has the same key and a timestamp within the window.
+    /// Pairs each record with every record of another stream that has the same key and a timestamp
+    /// within the window.
     ///
     /// The names of the join's stores and repartition topics begin with `name`.
     pub fn join<V2: Data>(
@@ -22,24 +23,30 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         self.join_stream(name.into(), other, JoinKind::Inner, within, Option::zip)
     }
 
-    /// The left join form of [`Stream::join`]. An unmatched record of this stream is emitted when its window has closed.
+    /// The left join form of [`Stream::join`]. An unmatched record of this stream is emitted when
+    /// its window has closed.
     pub fn left_join<V2: Data>(
         self,
         name: impl Into<Materialized>,
         other: Stream<'a, K, V2>,
         within: Within,
     ) -> Stream<'a, K, (V, Option<V2>)> {
-        self.join_stream(name.into(), other, JoinKind::Left, within, |left, right| Some((left?, right)))
+        self.join_stream(name.into(), other, JoinKind::Left, within, |left, right| {
+            Some((left?, right))
+        })
     }
 
-    /// The outer join form of [`Stream::join`]. An unmatched record of either stream is emitted when its window has closed.
+    /// The outer join form of [`Stream::join`]. An unmatched record of either stream is emitted
+    /// when its window has closed.
     pub fn outer_join<V2: Data>(
         self,
         name: impl Into<Materialized>,
         other: Stream<'a, K, V2>,
         within: Within,
     ) -> Stream<'a, K, (Option<V>, Option<V2>)> {
-        self.join_stream(name.into(), other, JoinKind::Outer, within, |left, right| Some((left, right)))
+        self.join_stream(name.into(), other, JoinKind::Outer, within, |left, right| {
+            Some((left, right))
+        })
     }
 
     fn join_stream<V2: Data, R: Data>(
@@ -54,16 +61,16 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         let joiner: Joiner = Arc::new(move |_, left, right| {
             pair(left.map(Value::take), right.map(Value::take)).map(Value::new)
         });
-        Stream::new(
-            self.handle
-                .then::<K, R>(|graph, flow| graph.join_streams([flow, &other], name, kind, within, joiner)),
-        )
+        Stream::new(self.handle.then::<K, R>(|graph, flow| {
+            graph.join_streams([flow, &other], name, kind, within, joiner)
+        }))
     }
 
-    /// Joins each stream record with the table row that has the same key, if there is one. For a versioned table, uses the row's version
-    /// at the record's timestamp.
+    /// Joins each stream record with the table row that has the same key, if there is one. For a
+    /// versioned table, uses the row's version at the record's timestamp.
     ///
-    /// If an earlier operator has changed the stream's keys, call [`Stream::repartition`] before joining it with a table.
+    /// If an earlier operator has changed the stream's keys, call [`Stream::repartition`] before
+    /// joining it with a table.
     pub fn join_table<T: Data, R: Data>(
         self,
         table: Table<'a, K, T>,
@@ -72,7 +79,8 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         self.lookup(table, JoinKind::Inner, None, inner(join))
     }
 
-    /// The left join form of [`Stream::join_table`]: it also emits records that have no matching table row.
+    /// The left join form of [`Stream::join_table`]: it also emits records that have no matching
+    /// table row.
     pub fn left_join_table<T: Data, R: Data>(
         self,
         table: Table<'a, K, T>,
@@ -81,8 +89,8 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         self.lookup(table, JoinKind::Left, None, left(join))
     }
 
-    /// Joins the stream with a versioned table, like [`Stream::join_table`]. Each record is first buffered for `grace` of stream time, to
-    /// allow for late table updates.
+    /// Joins the stream with a versioned table, like [`Stream::join_table`]. Each record is first
+    /// buffered for `grace` of stream time, to allow for late table updates.
     pub fn join_table_with_grace<T: Data, R: Data>(
         self,
         name: impl Into<Materialized>,
@@ -93,7 +101,8 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         self.lookup(table, JoinKind::Inner, Some((name.into(), grace)), inner(join))
     }
 
-    /// The left join form of [`Stream::join_table_with_grace`]: it also emits records that have no matching table row.
+    /// The left join form of [`Stream::join_table_with_grace`]: it also emits records that have no
+    /// matching table row.
     pub fn left_join_table_with_grace<T: Data, R: Data>(
         self,
         name: impl Into<Materialized>,
@@ -113,12 +122,14 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
     ) -> Stream<'a, K, R> {
         let table = self.handle.flow_of(table.handle);
         Stream::new(
-            self.handle
-                .then::<K, R>(|graph, flow| graph.join_stream_table(flow, &table, kind, grace, joiner)),
+            self.handle.then::<K, R>(|graph, flow| {
+                graph.join_stream_table(flow, &table, kind, grace, joiner)
+            }),
         )
     }
 
-    /// Joins each record with the row of a global table whose key `select` returns, if there is one. It needs no repartitioning.
+    /// Joins each record with the row of a global table whose key `select` returns, if there is
+    /// one. It needs no repartitioning.
     pub fn join_global<G: Data, T: Data, R: Data>(
         self,
         table: GlobalTable<'a, G, T>,
@@ -128,7 +139,8 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         self.lookup_global(table, JoinKind::Inner, select, inner(join))
     }
 
-    /// The left join form of [`Stream::join_global`]: it also emits records that have no matching row in the global table.
+    /// The left join form of [`Stream::join_global`]: it also emits records that have no matching
+    /// row in the global table.
     pub fn left_join_global<G: Data, T: Data, R: Data>(
         self,
         table: GlobalTable<'a, G, T>,
@@ -150,7 +162,9 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
             select(record.typed_key(), record.typed_value()?).map(Value::new)
         });
         Stream::new(
-            self.handle.then::<K, R>(|graph, flow| graph.join_global(flow, table.id, kind, select, joiner)),
+            self.handle.then::<K, R>(|graph, flow| {
+                graph.join_global(flow, table.id, kind, select, joiner)
+            }),
         )
     }
 }
@@ -159,6 +173,10 @@ fn inner<V: Data, T: Data, R: Data>(join: impl Fn(V, &T) -> R + Send + Sync + 's
     Arc::new(move |_, value, row| Some(Value::new(join(value?.take(), row?.get()))))
 }
 
-fn left<V: Data, T: Data, R: Data>(join: impl Fn(V, Option<&T>) -> R + Send + Sync + 'static) -> Joiner {
-    Arc::new(move |_, value, row| Some(Value::new(join(value?.take(), row.as_ref().map(Value::get)))))
+fn left<V: Data, T: Data, R: Data>(
+    join: impl Fn(V, Option<&T>) -> R + Send + Sync + 'static,
+) -> Joiner {
+    Arc::new(move |_, value, row| {
+        Some(Value::new(join(value?.take(), row.as_ref().map(Value::get))))
+    })
 }

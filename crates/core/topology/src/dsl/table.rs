@@ -13,14 +13,16 @@ use crate::store::Materialized;
 
 /// A table with keys `K` and values `V`, and the stream of its updates (Java's `KTable`).
 ///
-/// Functions passed to table operators may run more than once per row, so they must be pure. A table read from a topic or built by an
-/// aggregation has a state store; other tables compute their rows on demand, unless [`Table::materialize`] stores them.
+/// Functions passed to table operators may run more than once per row, so they must be pure. A
+/// table read from a topic or built by an aggregation has a state store; other tables compute their
+/// rows on demand, unless [`Table::materialize`] stores them.
 pub struct Table<'a, K, V> {
     pub(super) handle: Handle<'a>,
     types: PhantomData<(K, V)>,
 }
 
-/// A table of which every instance has all rows (Java's `GlobalKTable`). It is updated independently of stream time.
+/// A table of which every instance has all rows (Java's `GlobalKTable`). It is updated
+/// independently of stream time.
 pub struct GlobalTable<'a, K, V> {
     pub(super) app: &'a Builder,
     pub(super) id: GlobalTableId,
@@ -50,7 +52,8 @@ impl<'a, K: Data, V: Data> Table<'a, K, V> {
         Table::new(self.handle.with(|flow| flow.value_format = Some(AnyFormat::new(format))))
     }
 
-    /// Materializes the result of a filter, mapping or join in a state store, so that it can be queried.
+    /// Materializes the result of a filter, mapping or join in a state store, so that it can be
+    /// queried.
     pub fn materialize(self, store: impl Into<Materialized>) -> Self {
         let (store, flow) = (store.into(), self.handle.flow());
         self.handle.app.graph(|graph| graph.materialize(&flow, store));
@@ -77,7 +80,8 @@ impl<'a, K: Data, V: Data> Table<'a, K, V> {
         self,
         map: impl Fn(&K, &V) -> Option<V2> + Send + Sync + 'static,
     ) -> Table<'a, K, V2> {
-        let map = Arc::new(move |key: &Value, value: &Value| map(key.get(), value.get()).map(Value::new));
+        let map =
+            Arc::new(move |key: &Value, value: &Value| map(key.get(), value.get()).map(Value::new));
         Table::new(self.handle.then::<K, V2>(|graph, flow| graph.map_table(flow, map)))
     }
 
@@ -99,7 +103,8 @@ impl<'a, K: Data, V: Data> Table<'a, K, V> {
         self.handle.app.graph(|graph| graph.sink(&flow, topic.erased()));
     }
 
-    /// Groups the rows by a new key, with a new value, through the topic `APPLICATION-NAME-repartition`.
+    /// Groups the rows by a new key, with a new value, through the topic
+    /// `APPLICATION-NAME-repartition`.
     pub fn group_by<K2: Data, V2: Data>(
         self,
         name: &str,
@@ -124,7 +129,11 @@ impl<'a, K: Data, V: Data> Table<'a, K, V> {
         other: Table<'a, K, V2>,
         join: impl Fn(&V, &V2) -> R + Send + Sync + 'static,
     ) -> Table<'a, K, R> {
-        self.join_by_key(other, JoinKind::Inner, joiner(move |left, right| Some(join(left?, right?))))
+        self.join_by_key(
+            other,
+            JoinKind::Inner,
+            joiner(move |left, right| Some(join(left?, right?))),
+        )
     }
 
     /// The left join form of [`Table::join`]: the result includes keys that only this table has.
@@ -136,7 +145,8 @@ impl<'a, K: Data, V: Data> Table<'a, K, V> {
         self.join_by_key(other, JoinKind::Left, joiner(move |left, right| Some(join(left?, right))))
     }
 
-    /// The outer join form of [`Table::join`]: the result includes keys that only one of the tables has.
+    /// The outer join form of [`Table::join`]: the result includes keys that only one of the tables
+    /// has.
     pub fn outer_join<V2: Data, R: Data>(
         self,
         other: Table<'a, K, V2>,
@@ -152,13 +162,16 @@ impl<'a, K: Data, V: Data> Table<'a, K, V> {
         joiner: Joiner,
     ) -> Table<'a, K, R> {
         let other = self.handle.flow_of(other.handle);
-        Table::new(self.handle.then::<K, R>(|graph, flow| graph.join_tables([flow, &other], kind, joiner)))
+        Table::new(
+            self.handle.then::<K, R>(|graph, flow| graph.join_tables([flow, &other], kind, joiner)),
+        )
     }
 
-    /// Joins each row with the row of another table whose key `select` returns. The tables need not be co-partitioned.
+    /// Joins each row with the row of another table whose key `select` returns. The tables need not
+    /// be co-partitioned.
     ///
-    /// The names of the join's store and topics begin with `name`. Before it is joined again, regrouped or suppressed, the result
-    /// must be materialized.
+    /// The names of the join's store and topics begin with `name`. Before it is joined again,
+    /// regrouped or suppressed, the result must be materialized.
     pub fn foreign_key_join<K2: Data, V2: Data, R: Data>(
         self,
         name: impl Into<Materialized>,
@@ -170,7 +183,8 @@ impl<'a, K: Data, V: Data> Table<'a, K, V> {
         self.join_by_foreign_key(name.into(), other, JoinKind::Inner, select, joiner)
     }
 
-    /// The left join form of [`Table::foreign_key_join`]: the result includes rows without a foreign key or without a match.
+    /// The left join form of [`Table::foreign_key_join`]: the result includes rows without a
+    /// foreign key or without a match.
     pub fn foreign_key_left_join<K2: Data, V2: Data, R: Data>(
         self,
         name: impl Into<Materialized>,
@@ -191,8 +205,9 @@ impl<'a, K: Data, V: Data> Table<'a, K, V> {
         joiner: Joiner,
     ) -> Table<'a, K, R> {
         let other = self.handle.flow_of(other.handle);
-        let select =
-            Arc::new(move |key: &Value, value: &Value| select(key.get(), value.get()).map(Value::new));
+        let select = Arc::new(move |key: &Value, value: &Value| {
+            select(key.get(), value.get()).map(Value::new)
+        });
         Table::new(self.handle.then::<K, R>(|graph, flow| {
             graph.join_on_foreign_key([flow, &other], name, kind, select, joiner)
         }))

@@ -22,21 +22,23 @@ impl<K: Data, V: Data> Topic<K, V> {
         &self.0.name
     }
 
-    /// Returns a copy of this topic definition with a different name, and the same formats and settings.
+    /// Returns a copy of this topic definition with a different name, and the same formats and
+    /// settings.
     #[must_use]
     pub fn named(&self, name: &str) -> Self {
         Topic(AnyTopic { name: name.to_owned(), ..self.0.clone() }, PhantomData)
     }
 
-    /// Sets a timestamp extractor that reads each consumed record's value. A tombstone keeps its record timestamp. A negative timestamp
-    /// drops the record.
+    /// Sets a timestamp extractor that reads each consumed record's value. A tombstone keeps its
+    /// record timestamp. A negative timestamp drops the record.
     #[must_use]
     pub fn timestamps(self, extract: impl Fn(&V) -> i64 + Send + Sync + 'static) -> Self {
         self.timestamp_extractor(move |_, value, own, _| value.map_or(own, &extract))
     }
 
-    /// For reading: computes each record's timestamp from its key, its value, its own timestamp, and the largest timestamp of its
-    /// partition so far (−1 at first). A negative result drops the record.
+    /// For reading: computes each record's timestamp from its key, its value, its own timestamp,
+    /// and the largest timestamp of its partition so far (−1 at first). A negative result drops the
+    /// record.
     #[must_use]
     pub fn timestamp_extractor(
         mut self,
@@ -48,13 +50,15 @@ impl<K: Data, V: Data> Topic<K, V> {
         self
     }
 
-    /// Sets a custom partitioner: a record's partition is the result of `choose` modulo the number of partitions.
+    /// Sets a custom partitioner: a record's partition is the result of `choose` modulo the number
+    /// of partitions.
     #[must_use]
     pub fn partitioner(
         mut self,
         choose: impl Fn(Option<&K>, Option<&V>) -> u32 + Send + Sync + 'static,
     ) -> Self {
-        self.0.partitioner = Some(Arc::new(move |record| choose(record.typed_key(), record.typed_value())));
+        self.0.partitioner =
+            Some(Arc::new(move |record| choose(record.typed_key(), record.typed_value())));
         self
     }
 

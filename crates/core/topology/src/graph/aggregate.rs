@@ -19,16 +19,18 @@ use crate::window::{SessionWindows, Windows};
 pub enum Windowing {
     /// Tumbling, hopping or sliding windows.
     Fixed(Windows),
-    /// Session windows, with the function that combines the aggregates of two sessions when they merge.
+    /// Session windows, with the function that combines the aggregates of two sessions when they
+    /// merge.
     Sessions(SessionWindows, Accumulator),
 }
 
 /// An aggregation of one stream, or of several (a cogroup).
 pub struct Aggregation {
-    /// The input streams, each with the function that adds its records to the aggregate. A stream whose keys have changed first goes
-    /// through a repartition topic named after the store.
+    /// The input streams, each with the function that adds its records to the aggregate. A stream
+    /// whose keys have changed first goes through a repartition topic named after the store.
     ///
-    /// Aggregations with tumbling, hopping or session windows pass tombstones to the accumulator function; all others drop them.
+    /// Aggregations with tumbling, hopping or session windows pass tombstones to the accumulator
+    /// function; all others drop them.
     pub inputs: Vec<(Flow, Accumulator)>,
     /// Creates the initial aggregate of a key.
     pub init: Initializer,
@@ -57,14 +59,18 @@ struct WindowTimes {
 impl Graph {
     /// Aggregates streams by key into a table.
     pub fn aggregate(&mut self, aggregation: Aggregation) -> Flow {
-        let Aggregation { inputs, init, format, store: options, windows, emit_on_close } = aggregation;
+        let Aggregation { inputs, init, format, store: options, windows, emit_on_close } =
+            aggregation;
         let user = format!("The store \"{}\"", options.name);
         let inputs: Vec<_> = inputs
             .into_iter()
             .map(|(flow, add)| (self.repartition_if_needed(&flow, &options.name), add))
             .collect();
-        let key =
-            self.require(&inputs.iter().find_map(|(flow, _)| flow.key_format.clone()), Part::Key, &user);
+        let key = self.require(
+            &inputs.iter().find_map(|(flow, _)| flow.key_format.clone()),
+            Part::Key,
+            &user,
+        );
         let formats = Formats { key, value: self.require(&format, Part::Value, &user) };
 
         let table = NodeId(self.next_node().0 + inputs.len());
@@ -75,7 +81,8 @@ impl Graph {
             nodes.push(self.add_boxed("aggregate", Role::Stream, &[flow.node], operator));
         }
         self.copartitioned.extend(nodes.iter().skip(1).map(|node| (nodes[0], *node)));
-        let mut result = Flow::new(self.add("table", Role::Root, &nodes, PassThrough), Some(formats.clone()));
+        let mut result =
+            Flow::new(self.add("table", Role::Root, &nodes, PassThrough), Some(formats.clone()));
 
         let mut layout = key_value_layout(&options);
         if let Some((windowing, keys)) = &windows {
@@ -103,11 +110,15 @@ impl Graph {
         let (size_ms, closes_after_ms, needed_ms, flaw) = match *windowing {
             Windowing::Fixed(Windows::Time(windows)) => {
                 let invalid = !(1..=windows.size_ms).contains(&windows.advance_ms);
-                let flaw = invalid.then_some("need a size and an advance of at least 1 ms, and must not advance by more than their size");
+                let flaw = invalid.then_some(
+                    "need a size and an advance of at least 1 ms, and must not advance by more \
+                     than their size",
+                );
                 (Some(windows.size_ms), windows.grace_ms, windows.size_ms + windows.grace_ms, flaw)
             }
             Windowing::Fixed(Windows::Sliding(windows)) => {
-                let flaw = (windows.difference_ms == 0).then_some("need a time difference of at least 1 ms");
+                let flaw = (windows.difference_ms == 0)
+                    .then_some("need a time difference of at least 1 ms");
                 (
                     Some(windows.difference_ms),
                     windows.grace_ms,
@@ -128,14 +139,15 @@ impl Graph {
         }
         if retention_ms < needed_ms {
             self.mistake(format!(
-                "The store \"{name}\" has a retention of {retention_ms} ms, but its windows and their grace need {needed_ms} ms."
+                "The store \"{name}\" has a retention of {retention_ms} ms, but its windows and \
+                 their grace need {needed_ms} ms."
             ));
         }
         WindowTimes { size_ms, closes_after_ms, retention_ms }
     }
 
-    /// Maps each row of a table to a new key and value, and repartitions the result through the topic `APPLICATION-NAME-repartition`.
-    /// Rows that are mapped to `None` are dropped.
+    /// Maps each row of a table to a new key and value, and repartitions the result through the
+    /// topic `APPLICATION-NAME-repartition`. Rows that are mapped to `None` are dropped.
     pub fn regroup(
         &mut self,
         table: &Flow,
@@ -144,9 +156,14 @@ impl Graph {
         value_format: Option<AnyFormat>,
         select: RowFn<Option<(Value, Value)>>,
     ) -> Regrouped {
-        let value = self.require(&value_format, Part::Value, &format!("The repartitioning \"{name}\""));
+        let value =
+            self.require(&value_format, Part::Value, &format!("The repartitioning \"{name}\""));
         let formats = Formats { key: key_format, value };
-        let topic = self.add_topic(repartition_name(name), TopicKind::Repartition { partitions: None }, None);
+        let topic = self.add_topic(
+            repartition_name(name),
+            TopicKind::Repartition { partitions: None },
+            None,
+        );
         let operator = Regroup { parent: table.node, select, topic, formats: formats.clone() };
         let node = self.add("regroup", Role::Stream, &[table.node], operator);
         self.nodes[node.0].writes = Some(topic);
@@ -154,8 +171,8 @@ impl Graph {
         Regrouped(Flow::new(self.add_source(topic, formats.clone(), true), Some(formats)))
     }
 
-    /// Aggregates a table that was grouped by a new key. For each update, `subtract` removes the old row from the aggregate, and then
-    /// `add` adds the new one.
+    /// Aggregates a table that was grouped by a new key. For each update, `subtract` removes the
+    /// old row from the aggregate, and then `add` adds the new one.
     pub fn aggregate_table(
         &mut self,
         Regrouped(input): &Regrouped,
@@ -165,11 +182,15 @@ impl Graph {
         [add, subtract]: [Accumulator; 2],
     ) -> Flow {
         let table = NodeId(self.next_node().0 + 1);
-        let operator =
-            TableAggregate { aggregator: Aggregator { table, init, add, emit_on_close: false }, subtract };
+        let operator = TableAggregate {
+            aggregator: Aggregator { table, init, add, emit_on_close: false },
+            subtract,
+        };
         let node = self.add("aggregate", Role::Stream, &[input.node], operator);
-        let result =
-            Flow { value_format: format, ..input.at(self.add("table", Role::Root, &[node], PassThrough)) };
+        let result = Flow {
+            value_format: format,
+            ..input.at(self.add("table", Role::Root, &[node], PassThrough))
+        };
         self.materialize(&result, store);
         result
     }
@@ -178,7 +199,9 @@ impl Graph {
 fn operator(aggregator: Aggregator, windowing: Option<&Windowing>) -> Box<dyn Operator> {
     match windowing.cloned() {
         None => Box::new(Aggregate(aggregator)),
-        Some(Windowing::Fixed(Windows::Time(windows))) => Box::new(WindowAggregate { aggregator, windows }),
+        Some(Windowing::Fixed(Windows::Time(windows))) => {
+            Box::new(WindowAggregate { aggregator, windows })
+        }
         Some(Windowing::Fixed(Windows::Sliding(windows))) => {
             Box::new(SlidingAggregate { aggregator, windows })
         }

@@ -1,5 +1,5 @@
-//! Validates an operator graph, and resolves the properties that depend on the whole graph: names, sending old values, and keeping null
-//! keys.
+//! Validates an operator graph, and resolves the properties that depend on the whole graph: names,
+//! sending old values, and keeping null keys.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -27,7 +27,10 @@ impl Graph {
         for index in 0..self.stores.len() {
             let spec = &self.stores[index].spec;
             if spec.subtopology.is_none() {
-                self.mistake(format!("The store \"{}\" is not used. Pass it to process().", spec.name));
+                self.mistake(format!(
+                    "The store \"{}\" is not used. Pass it to process().",
+                    spec.name
+                ));
             }
         }
         if !self.mistakes.is_empty() {
@@ -47,8 +50,9 @@ impl Graph {
         })))
     }
 
-    /// Determines the final names of the topology's state stores and internal topics: applies the user's renames, and prefixes the topics
-    /// with the application id. Returns all topics except changelogs, and the names of all topics that the topology writes to.
+    /// Determines the final names of the topology's state stores and internal topics: applies the
+    /// user's renames, and prefixes the topics with the application id. Returns all topics except
+    /// changelogs, and the names of all topics that the topology writes to.
     fn resolve_names(&mut self) -> (Vec<PlannedTopic>, Vec<String>) {
         let mut unused: BTreeSet<&String> = self.renames.keys().collect();
         let mut renamed = |name: &String| {
@@ -59,7 +63,9 @@ impl Graph {
         for (index, topic) in self.topics.iter().enumerate() {
             let name = match topic.kind {
                 TopicKind::User => topic.name.clone(),
-                TopicKind::Repartition { .. } => format!("{}-{}", self.application_id, renamed(&topic.name)),
+                TopicKind::Repartition { .. } => {
+                    format!("{}-{}", self.application_id, renamed(&topic.name))
+                }
                 TopicKind::Subject(of) => format!("{}{}", topics[of.0 as usize].name, topic.name),
             };
             let is_written =
@@ -76,13 +82,15 @@ impl Graph {
             spec.name = renamed(&spec.name);
             spec.topic = format!("{}-{}-changelog", self.application_id, spec.name);
             if store.options.logged {
-                (spec.changelog, spec.changelog_id) = (Some(spec.topic.clone()), Some(written.len()));
+                (spec.changelog, spec.changelog_id) =
+                    (Some(spec.topic.clone()), Some(written.len()));
                 written.push(spec.topic.clone());
             }
         }
         self.global_stores.iter_mut().for_each(|spec| spec.name = renamed(&spec.name));
-        let unused =
-            unused.iter().map(|name| format!("There is no store or repartition topic \"{name}\" to rename."));
+        let unused = unused
+            .iter()
+            .map(|name| format!("There is no store or repartition topic \"{name}\" to rename."));
         self.mistakes.extend(unused);
         (topics, written)
     }
@@ -99,21 +107,30 @@ impl Graph {
             }
         }
         if !is_legal(&self.application_id) {
-            mistakes.push(format!("\"{}\" is not a valid application id. {RULE}", self.application_id));
+            mistakes
+                .push(format!("\"{}\" is not a valid application id. {RULE}", self.application_id));
         }
-        // Validate topic names only if there are no errors yet. Otherwise an invalid name would be reported again for each topic name
-        // derived from it.
-        let real =
-            topics.iter().zip(&self.topics).filter(|(_, draft)| !matches!(draft.kind, TopicKind::Subject(_)));
+        // Validate topic names only if there are no errors yet. Otherwise an invalid name would be
+        // reported again for each topic name derived from it.
+        let real = topics
+            .iter()
+            .zip(&self.topics)
+            .filter(|(_, draft)| !matches!(draft.kind, TopicKind::Subject(_)));
         let changelogs = self.stores.iter().filter_map(|store| store.spec.changelog.as_ref());
-        let names: Vec<_> =
-            real.map(|(topic, _)| &topic.name).chain(changelogs).filter(|_| mistakes.is_empty()).collect();
+        let names: Vec<_> = real
+            .map(|(topic, _)| &topic.name)
+            .chain(changelogs)
+            .filter(|_| mistakes.is_empty())
+            .collect();
         let mut topic_names = BTreeSet::new();
         for name in names {
             if !is_legal(name) {
                 mistakes.push(format!("\"{name}\" is not a valid topic name. {RULE}"));
             } else if !topic_names.insert(name) {
-                mistakes.push(format!("The internal topic \"{name}\" is used twice. Give each repartitioning and join its own name."));
+                mistakes.push(format!(
+                    "The internal topic \"{name}\" is used twice. Give each repartitioning and \
+                     join its own name."
+                ));
             }
         }
         let mut read: BTreeSet<_> =
@@ -138,7 +155,8 @@ impl Graph {
             node.versioned = histories[node.id.0].is_some();
         }
         for (table, needed_ms, sentence) in std::mem::take(&mut self.versioning) {
-            if histories[table.0] < needed_ms || histories[table.0].is_some() && needed_ms.is_none() {
+            if histories[table.0] < needed_ms || histories[table.0].is_some() && needed_ms.is_none()
+            {
                 self.mistake(sentence);
             }
         }
@@ -182,27 +200,35 @@ impl Graph {
     fn lacks_store(&mut self, table: NodeId) {
         let sentence = match self.roles[table.0] {
             Role::Root => {
-                "A later operator needs the rows of a foreign-key join. Call materialize() on the join's result."
+                "A later operator needs the rows of a foreign-key join. Call materialize() on the \
+                 join's result."
             }
             _ => "A stream is used as a table. Call to_table() on it.",
         };
         self.mistake(sentence.to_owned());
     }
 
-    /// Configures each repartition sink to drop records with a null key, unless a left or outer join is downstream.
+    /// Configures each repartition sink to drop records with a null key, unless a left or outer
+    /// join is downstream.
     fn resolve_null_keys(&mut self) {
         let mut reaches = vec![false; self.nodes.len()];
         self.need_null_keys.iter().for_each(|join| reaches[join.0] = true);
         for node in self.nodes.iter().rev() {
-            let internal = node.writes.filter(|topic| self.topics[topic.0 as usize].kind != TopicKind::User);
-            let reader =
-                self.sources.iter().find(|source| Some(source.topic) == internal).map(|source| &source.node);
+            let internal =
+                node.writes.filter(|topic| self.topics[topic.0 as usize].kind != TopicKind::User);
+            let reader = self
+                .sources
+                .iter()
+                .find(|source| Some(source.topic) == internal)
+                .map(|source| &source.node);
             reaches[node.id.0] |= node.children.iter().chain(reader).any(|next| reaches[next.0]);
         }
         for (node, mut sink) in std::mem::take(&mut self.repartition_sinks) {
             sink.drop_null_keys = !reaches[node.0];
             sink.has_provenance = self.uses_watermarks;
-            for source in self.sources.iter_mut().filter(|it| Some(it.topic) == self.nodes[node.0].writes) {
+            for source in
+                self.sources.iter_mut().filter(|it| Some(it.topic) == self.nodes[node.0].writes)
+            {
                 source.has_provenance = self.uses_watermarks;
             }
             self.nodes[node.0].operator = Box::new(sink);
@@ -212,5 +238,8 @@ impl Graph {
 
 fn is_legal(name: &str) -> bool {
     let legal = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
-    (1..=MAX_TOPIC_LENGTH).contains(&name.len()) && name.bytes().all(legal) && name != "." && name != ".."
+    (1..=MAX_TOPIC_LENGTH).contains(&name.len())
+        && name.bytes().all(legal)
+        && name != "."
+        && name != ".."
 }

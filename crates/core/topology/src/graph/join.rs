@@ -30,10 +30,12 @@ impl Graph {
         let right = self.repartition_if_needed(right, &format!("{name}-right"));
         let left_formats = self.formats(&left, &format!("The left stream of the join \"{name}\""));
         let right = Flow { key_format: Some(left_formats.key.clone()), ..right };
-        let right_formats = self.formats(&right, &format!("The right stream of the join \"{name}\""));
+        let right_formats =
+            self.formats(&right, &format!("The right stream of the join \"{name}\""));
         if options.retention_ms.is_some() {
             self.mistake(format!(
-                "The stores of the join \"{name}\" cannot have a retention; it follows from the window."
+                "The stores of the join \"{name}\" cannot have a retention; it follows from the \
+                 window."
             ));
         }
 
@@ -42,7 +44,8 @@ impl Graph {
         let layout = Layout::Segmented(Segmented { shape, retention_ms, indexed: false });
         let mut window_store = |suffix: &str, formats| {
             let mut options = options.internal(suffix);
-            // Disable compaction for the changelogs of a join's window stores, because each of their keys is unique.
+            // Disable compaction for the changelogs of a join's window stores, because each of
+            // their keys is unique.
             options.changelog_configs.insert("cleanup.policy".to_owned(), "delete".to_owned());
             self.add_internal_store(options, layout, formats)
         };
@@ -51,22 +54,34 @@ impl Graph {
             JoinKind::Left => {
                 ("-this-join-store", "-outer-other-join-store", Some("-left-shared-join-store"))
             }
-            JoinKind::Outer => {
-                ("-outer-this-join-store", "-outer-other-join-store", Some("-outer-shared-join-store"))
-            }
+            JoinKind::Outer => (
+                "-outer-this-join-store",
+                "-outer-other-join-store",
+                Some("-outer-shared-join-store"),
+            ),
         };
         let stores = [window_store(this, left_formats), window_store(other, right_formats)];
         let shared = shared
             .filter(|_| !within.eager)
             .map(|suffix| Materialized { retention_ms: None, ..options.internal(suffix) });
-        let unmatched =
-            shared.map(|options| self.add_internal_store(options, Layout::KeyValue, Formats::raw()));
+        let unmatched = shared
+            .map(|options| self.add_internal_store(options, Layout::KeyValue, Formats::raw()));
 
         let result = NodeId(self.next_node().0 + 2);
         let join = Arc::new(StreamJoin { result, kind, within, joiner, stores, unmatched });
         let sides = [
-            self.add("left side", Role::Stream, &[left.node], StreamJoinSide(join.clone(), Side::Left)),
-            self.add("right side", Role::Stream, &[right.node], StreamJoinSide(join.clone(), Side::Right)),
+            self.add(
+                "left side",
+                Role::Stream,
+                &[left.node],
+                StreamJoinSide(join.clone(), Side::Left),
+            ),
+            self.add(
+                "right side",
+                Role::Stream,
+                &[right.node],
+                StreamJoinSide(join.clone(), Side::Right),
+            ),
         ];
         self.add("join streams", Role::Stream, &sides, StreamJoinResult(join));
         self.nodes[result.0].other_stores = stores.into_iter().chain(unmatched).collect();
@@ -75,11 +90,11 @@ impl Graph {
         left.keys_at(result)
     }
 
-    /// Joins each stream record with the table row that has the same key. A versioned table supplies the row as of the record's
-    /// timestamp.
+    /// Joins each stream record with the table row that has the same key. A versioned table
+    /// supplies the row as of the record's timestamp.
     ///
-    /// If the join has a grace period, which requires a versioned table, stream records are buffered for that long in the store
-    /// `NAME-Buffer` before they are joined.
+    /// If the join has a grace period, which requires a versioned table, stream records are
+    /// buffered for that long in the store `NAME-Buffer` before they are joined.
     pub fn join_stream_table(
         &mut self,
         stream: &Flow,
@@ -90,16 +105,21 @@ impl Graph {
     ) -> Flow {
         self.reject_outer(kind, "a stream and a table");
         if stream.key_changed {
-            let sentence = "A stream whose keys have changed is joined with a table. Call repartition() before the join.";
+            let sentence = "A stream whose keys have changed is joined with a table. Call \
+                            repartition() before the join.";
             self.mistake(sentence.to_owned());
         }
         let grace = grace.map(|(options, grace)| {
             let user = format!("The join \"{}\"", options.name);
-            let sentence =
-                format!("{user} needs a versioned table whose history is at least its grace period.");
+            let sentence = format!(
+                "{user} needs a versioned table whose history is at least its grace period."
+            );
             self.versioning.push((table.node, Some(to_ms(grace)), sentence));
             let formats = self.formats(stream, &user);
-            (self.add_internal_store(options.internal("-Buffer"), Layout::KeyValue, formats), to_ms(grace))
+            (
+                self.add_internal_store(options.internal("-Buffer"), Layout::KeyValue, formats),
+                to_ms(grace),
+            )
         });
         let operator = StreamTableJoin { table: table.node, kind, joiner, grace };
         let node = self.add("join table", Role::Stream, &[stream.node], operator);
@@ -131,16 +151,27 @@ impl Graph {
     }
 
     /// Joins the rows of two tables that have equal keys.
-    pub fn join_tables(&mut self, [left, right]: [&Flow; 2], kind: JoinKind, joiner: Joiner) -> Flow {
+    pub fn join_tables(
+        &mut self,
+        [left, right]: [&Flow; 2],
+        kind: JoinKind,
+        joiner: Joiner,
+    ) -> Flow {
         let join = TableJoin { left: left.node, right: right.node, kind, joiner };
-        let sides = [(left, right, Side::Left, "left side"), (right, left, Side::Right, "right side")].map(
-            |(this, other, side, label)| {
-                let node = self.add(label, Role::Stream, &[this.node], TableJoinSide(join.clone(), side));
-                self.lookups.push((node, other.node));
-                self.need_old.extend(side.is_outer(kind).then_some(this.node));
-                node
-            },
-        );
+        let sides =
+            [(left, right, Side::Left, "left side"), (right, left, Side::Right, "right side")].map(
+                |(this, other, side, label)| {
+                    let node = self.add(
+                        label,
+                        Role::Stream,
+                        &[this.node],
+                        TableJoinSide(join.clone(), side),
+                    );
+                    self.lookups.push((node, other.node));
+                    self.need_old.extend(side.is_outer(kind).then_some(this.node));
+                    node
+                },
+            );
         self.copartitioned.push((left.node, right.node));
         let node = self.add("join tables", Role::Joined(left.node, right.node), &sides, join);
         let windows = left
@@ -170,8 +201,9 @@ impl Graph {
                 None,
             )
         });
-        let subjects = ["-pk", "-fk", "-vh"]
-            .map(|suffix| self.add_topic(suffix.to_owned(), TopicKind::Subject(registrations), None));
+        let subjects = ["-pk", "-fk", "-vh"].map(|suffix| {
+            self.add_topic(suffix.to_owned(), TopicKind::Subject(registrations), None)
+        });
         let store = self.add_internal_store(
             options.internal("-subscription-store"),
             Layout::KeyValue,
@@ -194,15 +226,18 @@ impl Graph {
             subjects,
         });
         let step = |graph: &mut Graph, label, parent, step, writes| {
-            let node = graph.add(label, Role::Stream, &[parent], ForeignKeyStep(join.clone(), step));
+            let node =
+                graph.add(label, Role::Stream, &[parent], ForeignKeyStep(join.clone(), step));
             graph.nodes[node.0].writes = writes;
             node
         };
 
         step(self, "subscribe", left_node, Step::LeftUpdate, Some(registrations));
         let source = self.add_source(registrations, registration_formats, false);
-        let subscription = step(self, "respond to subscription", source, Step::Subscription, Some(responses));
-        let right_update = step(self, "respond to update", right_node, Step::RightUpdate, Some(responses));
+        let subscription =
+            step(self, "respond to subscription", source, Step::Subscription, Some(responses));
+        let right_update =
+            step(self, "respond to update", right_node, Step::RightUpdate, Some(responses));
         self.nodes[subscription.0].other_stores.push(store);
         self.nodes[right_update.0].other_stores.push(store);
         let source = self.add_source(responses, response_formats, false);

@@ -1,7 +1,8 @@
-//! The type-erased layer under the DSL, for programs that build a topology at run time, such as a query planner.
+//! The type-erased layer under the DSL, for programs that build a topology at run time, such as a
+//! query planner.
 //!
-//! Keys and values are [`Value`]s, functions see nulls and whole records, and the caller names each format. A mistake does not fail the
-//! call that makes it: [`Graph::build`] reports them all.
+//! Keys and values are [`Value`]s, functions see nulls and whole records, and the caller names each
+//! format. A mistake does not fail the call that makes it: [`Graph::build`] reports them all.
 //!
 //! ```
 //! use headwater_topology::graph::{AnyFormat, AnyTopic, Formats, Graph, Value};
@@ -55,7 +56,8 @@ pub struct AnyTopic {
     pub formats: Formats,
     /// The timestamp extractor for records read from the topic.
     pub extractor: Option<TimestampExtractor>,
-    /// The partitioner for records written to the topic. Its result is taken modulo the number of partitions.
+    /// The partitioner for records written to the topic. Its result is taken modulo the number of
+    /// partitions.
     pub partitioner: Option<RecordFn<u32>>,
 }
 
@@ -69,20 +71,24 @@ impl AnyTopic {
 /// A stream or a table in a [`Graph`].
 #[derive(Clone)]
 pub struct Flow {
-    /// The format for storing or repartitioning keys. An operator that may change the keys clears it.
+    /// The format for storing or repartitioning keys. An operator that may change the keys clears
+    /// it.
     pub key_format: Option<AnyFormat>,
-    /// The format for storing or repartitioning values. An operator that may change the values clears it.
+    /// The format for storing or repartitioning values. An operator that may change the values
+    /// clears it.
     pub value_format: Option<AnyFormat>,
     node: NodeId,
     /// Whether the keys may have changed, so that the records are no longer partitioned by key.
     key_changed: bool,
-    /// For a windowed table: the functions that convert its windowed keys, and how long a window stays open after its end.
+    /// For a windowed table: the functions that convert its windowed keys, and how long a window
+    /// stays open after its end.
     windows: Option<(WindowedKeys, i64)>,
 }
 
 impl Flow {
     fn new(node: NodeId, formats: Option<Formats>) -> Flow {
-        let (key_format, value_format) = formats.map(|formats| (formats.key, formats.value)).unzip();
+        let (key_format, value_format) =
+            formats.map(|formats| (formats.key, formats.value)).unzip();
         Flow { key_format, value_format, node, key_changed: false, windows: None }
     }
 
@@ -91,15 +97,15 @@ impl Flow {
         Flow { node, ..self.clone() }
     }
 
-    /// Returns the output stream or table of an operator `node` that changes only the values. The key format carries over, and the value
-    /// format becomes unknown.
+    /// Returns the output stream or table of an operator `node` that changes only the values. The
+    /// key format carries over, and the value format becomes unknown.
     fn keys_at(&self, node: NodeId) -> Flow {
         Flow { value_format: None, ..self.at(node) }
     }
 }
 
-/// Whether a graph node is a stream or a table, and the parent tables from which a table without a store computes its rows and old
-/// values.
+/// Whether a graph node is a stream or a table, and the parent tables from which a table without a
+/// store computes its rows and old values.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Role {
     Stream,
@@ -116,7 +122,8 @@ enum TopicKind {
     Repartition {
         partitions: Option<i32>,
     },
-    /// Not a real topic: only a name that is passed to serializers, formed from the given topic's name and a suffix.
+    /// Not a real topic: only a name that is passed to serializers, formed from the given topic's
+    /// name and a suffix.
     Subject(TopicId),
 }
 
@@ -143,19 +150,21 @@ pub struct Graph {
     topics: Vec<DraftTopic>,
     stores: Vec<DraftStore>,
     global_stores: Vec<StoreSpec>,
-    /// The sink operators that write to repartition topics. They are added to their graph nodes later, once it is known whether they may
-    /// drop records with null keys.
+    /// The sink operators that write to repartition topics. They are added to their graph nodes
+    /// later, once it is known whether they may drop records with null keys.
     repartition_sinks: Vec<(NodeId, Sink)>,
-    /// The left and outer stream join nodes. They need records with null keys, so upstream repartitioning must not drop those.
+    /// The left and outer stream join nodes. They need records with null keys, so upstream
+    /// repartitioning must not drop those.
     need_null_keys: Vec<NodeId>,
     /// The table nodes whose updates must include the key's previous value as well as the new one.
     need_old: Vec<NodeId>,
-    /// The tables whose updates should include the key's previous value, but only if that needs no additional state store.
+    /// The tables whose updates should include the key's previous value, but only if that needs no
+    /// additional state store.
     want_old: Vec<NodeId>,
     /// Pairs of an operator node and a table node in which that operator looks up rows.
     lookups: Vec<(NodeId, NodeId)>,
-    /// The versioning requirements to check when the topology is built: a table, its minimum history retention (`None` if it must not be
-    /// versioned), and the error message.
+    /// The versioning requirements to check when the topology is built: a table, its minimum
+    /// history retention (`None` if it must not be versioned), and the error message.
     versioning: Vec<(NodeId, Option<i64>, String)>,
     copartitioned: Vec<(NodeId, NodeId)>,
     renames: BTreeMap<String, String>,
@@ -165,18 +174,21 @@ pub struct Graph {
 }
 
 impl Graph {
-    /// Creates an empty graph. The application id is used as the group id and as the prefix of internal topics.
+    /// Creates an empty graph. The application id is used as the group id and as the prefix of
+    /// internal topics.
     pub fn new(application_id: &str) -> Graph {
         Graph { application_id: application_id.to_owned(), ..Graph::default() }
     }
 
-    /// Gives a store or a repartition topic (without the application id) another name, such as one that Kafka Streams generated.
+    /// Gives a store or a repartition topic (without the application id) another name, such as one
+    /// that Kafka Streams generated.
     pub fn rename(&mut self, name: &str, new_name: &str) {
         self.renames.insert(name.to_owned(), new_name.to_owned());
     }
 
-    /// Sets the partition count of repartition topics that have no explicit count and are not joined with a user's topic. By default the
-    /// count follows the source topics, and the application fails when they get more partitions.
+    /// Sets the partition count of repartition topics that have no explicit count and are not
+    /// joined with a user's topic. By default the count follows the source topics, and the
+    /// application fails when they get more partitions.
     pub fn default_partitions(&mut self, count: i32) {
         self.default_partitions = Some(count);
     }
@@ -231,9 +243,15 @@ impl Graph {
     }
 
     fn user_topic(&mut self, topic: &AnyTopic) -> TopicId {
-        match self.topics.iter().position(|known| known.kind == TopicKind::User && known.name == topic.name) {
+        match self
+            .topics
+            .iter()
+            .position(|known| known.kind == TopicKind::User && known.name == topic.name)
+        {
             Some(index) => TopicId(index as u32),
-            None => self.add_topic(topic.name.clone(), TopicKind::User, Some(topic.formats.clone())),
+            None => {
+                self.add_topic(topic.name.clone(), TopicKind::User, Some(topic.formats.clone()))
+            }
         }
     }
 
@@ -245,19 +263,27 @@ impl Graph {
             ));
         }
         if options.retention_ms.is_some() && !matches!(layout, Layout::Segmented(_)) {
-            self.mistake(format!("The store \"{name}\" has no windows, so it cannot have a retention."));
+            self.mistake(format!(
+                "The store \"{name}\" has no windows, so it cannot have a retention."
+            ));
         }
         self.stores.push(DraftStore { spec: new_spec(&options, layout, formats), options });
         StoreId(self.stores.len() - 1)
     }
 
-    fn add_internal_store(&mut self, options: Materialized, layout: Layout, formats: Formats) -> StoreId {
+    fn add_internal_store(
+        &mut self,
+        options: Materialized,
+        layout: Layout,
+        formats: Formats,
+    ) -> StoreId {
         let store = self.add_store(options, layout, formats);
         self.stores[store.0].spec.internal = true;
         store
     }
 
-    /// Returns a key or value format, or records a build error if it is unknown. `user` names what needs it, such as `The store "x"`.
+    /// Returns a key or value format, or records a build error if it is unknown. `user` names what
+    /// needs it, such as `The store "x"`.
     fn require(&mut self, format: &Option<AnyFormat>, part: crate::Part, user: &str) -> AnyFormat {
         format.clone().unwrap_or_else(|| {
             self.mistake(format!(

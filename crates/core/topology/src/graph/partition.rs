@@ -7,7 +7,8 @@ use crate::dataflow::{InternalTopic, PlannedTopic, Subtopology};
 use crate::id::NodeId;
 use crate::store::Layout;
 
-/// How much longer the changelog topic of a window or versioned store retains records than the store itself, as in Kafka Streams.
+/// How much longer the changelog topic of a window or versioned store retains records than the
+/// store itself, as in Kafka Streams.
 const ADDITIONAL_RETENTION_MS: i64 = 86_400_000;
 
 /// Disjoint sets of numbers. The smallest member represents a set.
@@ -31,16 +32,19 @@ impl Sets {
         self.0[a.max(b)] = a.min(b);
     }
 
-    /// Lists the members of each disjoint set of this union-find structure. Sets and members are in ascending order.
+    /// Lists the members of each disjoint set of this union-find structure. Sets and members are in
+    /// ascending order.
     fn groups(mut self) -> Vec<Vec<usize>> {
         let mut groups = BTreeMap::<usize, Vec<usize>>::new();
-        (0..self.0.len()).for_each(|member| groups.entry(self.find(member)).or_default().push(member));
+        (0..self.0.len())
+            .for_each(|member| groups.entry(self.find(member)).or_default().push(member));
         groups.into_values().collect()
     }
 }
 
 impl Graph {
-    /// Splits the graph into subtopologies. Nodes are in the same subtopology if records pass between them or they share a store.
+    /// Splits the graph into subtopologies. Nodes are in the same subtopology if records pass
+    /// between them or they share a store.
     pub(super) fn subtopologies(&mut self, topics: &[PlannedTopic]) -> Vec<Subtopology> {
         let mut connected = Sets::new(self.nodes.len());
         let mut users = BTreeMap::new();
@@ -56,8 +60,10 @@ impl Graph {
         let mut subtopologies = Vec::new();
         for (id, nodes) in connected.groups().into_iter().enumerate() {
             let has = |node: usize| nodes.binary_search(&node).is_ok();
-            let mut part =
-                Subtopology { nodes: nodes.iter().copied().map(NodeId).collect(), ..Subtopology::default() };
+            let mut part = Subtopology {
+                nodes: nodes.iter().copied().map(NodeId).collect(),
+                ..Subtopology::default()
+            };
             for source in self.sources.iter().filter(|source| has(source.node.0)) {
                 let name = topics[source.topic.0 as usize].name.clone();
                 part.inputs.push(name.clone());
@@ -68,8 +74,10 @@ impl Graph {
                     _ => part.source_topics.push(name),
                 }
             }
-            for topic in
-                nodes.iter().filter_map(|node| self.nodes[*node].writes).map(|topic| topic.0 as usize)
+            for topic in nodes
+                .iter()
+                .filter_map(|node| self.nodes[*node].writes)
+                .map(|topic| topic.0 as usize)
             {
                 if self.topics[topic].kind != TopicKind::User
                     && !part.repartition_sink_topics.contains(&topics[topic].name)
@@ -82,11 +90,17 @@ impl Graph {
                 self.stores[*store].spec.subtopology = Some(id);
                 part.changelog_topics.extend(self.changelog_topic(*store));
             }
-            part.copartition_groups =
-                copartitioned.iter().filter(|group| part.inputs.contains(&group[0])).cloned().collect();
+            part.copartition_groups = copartitioned
+                .iter()
+                .filter(|group| part.inputs.contains(&group[0]))
+                .cloned()
+                .collect();
             for topic in &mut part.repartition_source_topics {
-                let mut joined =
-                    part.copartition_groups.iter().filter(|group| group.contains(&topic.name)).flatten();
+                let mut joined = part
+                    .copartition_groups
+                    .iter()
+                    .filter(|group| group.contains(&topic.name))
+                    .flatten();
                 if !joined.any(|name| part.source_topics.contains(name)) {
                     topic.partitions = topic.partitions.or(self.default_partitions);
                 }
@@ -96,12 +110,16 @@ impl Graph {
         subtopologies
     }
 
-    /// Returns the groups of source topics that must be co-partitioned because they feed the two sides of a join. Groups that share a
-    /// topic are merged.
+    /// Returns the groups of source topics that must be co-partitioned because they feed the two
+    /// sides of a join. Groups that share a topic are merged.
     fn copartitioned_sources(&mut self, topics: &[PlannedTopic]) -> Vec<Vec<String>> {
-        // Collect each node's upstream sources in one pass, which works because parents precede their children.
+        // Collect each node's upstream sources in one pass, which works because parents precede
+        // their children.
         let mut upstream = vec![Vec::new(); self.nodes.len()];
-        self.sources.iter().enumerate().for_each(|(index, source)| upstream[source.node.0].push(index));
+        self.sources
+            .iter()
+            .enumerate()
+            .for_each(|(index, source)| upstream[source.node.0].push(index));
         for node in &self.nodes {
             upstream[node.id.0].sort_unstable();
             upstream[node.id.0].dedup();
@@ -110,7 +128,8 @@ impl Graph {
         }
         let mut sets = Sets::new(self.sources.len());
         for (a, b) in &self.copartitioned {
-            let sources: Vec<usize> = [a, b].iter().flat_map(|node| upstream[node.0].clone()).collect();
+            let sources: Vec<usize> =
+                [a, b].iter().flat_map(|node| upstream[node.0].clone()).collect();
             sources.iter().for_each(|source| sets.unite(sources[0], *source));
         }
         let mut groups = Vec::new();
@@ -122,9 +141,12 @@ impl Graph {
                 _ => None,
             });
             let fixed: Vec<_> = fixed.collect();
-            if let Some([(a, a_count), (b, b_count)]) = fixed.windows(2).find(|pair| pair[0].1 != pair[1].1) {
+            if let Some([(a, a_count), (b, b_count)]) =
+                fixed.windows(2).find(|pair| pair[0].1 != pair[1].1)
+            {
                 self.mistake(format!(
-                    "The topics \"{a}\" and \"{b}\" are joined, but have {a_count} and {b_count} partitions."
+                    "The topics \"{a}\" and \"{b}\" are joined, but have {a_count} and {b_count} \
+                     partitions."
                 ));
             }
             groups.push(group.iter().map(|topic| topics[*topic].name.clone()).collect());
@@ -138,21 +160,30 @@ impl Graph {
         let defaults = match store.spec.layout {
             Layout::KeyValue => vec![("cleanup.policy", "compact".to_owned())],
             Layout::Versioned { history_ms } => {
-                vec![("cleanup.policy", "compact".to_owned()), ("min.compaction.lag.ms", longer(history_ms))]
+                vec![
+                    ("cleanup.policy", "compact".to_owned()),
+                    ("min.compaction.lag.ms", longer(history_ms)),
+                ]
             }
             Layout::Segmented(layout) => vec![
                 ("cleanup.policy", "compact,delete".to_owned()),
                 ("retention.ms", longer(layout.retention_ms)),
             ],
         };
-        Some(internal_topic(store.spec.changelog.clone()?, None, defaults, &store.options.changelog_configs))
+        Some(internal_topic(
+            store.spec.changelog.clone()?,
+            None,
+            defaults,
+            &store.options.changelog_configs,
+        ))
     }
 }
 
-/// Builds the definition of a repartition topic. It has unlimited retention, because the application deletes the records itself once it
-/// has committed their offsets.
+/// Builds the definition of a repartition topic. It has unlimited retention, because the
+/// application deletes the records itself once it has committed their offsets.
 fn repartition_topic(name: String, partitions: Option<i32>) -> InternalTopic {
-    let defaults = [("cleanup.policy", "delete"), ("retention.ms", "-1"), ("segment.bytes", "52428800")];
+    let defaults =
+        [("cleanup.policy", "delete"), ("retention.ms", "-1"), ("segment.bytes", "52428800")];
     internal_topic(
         name,
         partitions,
@@ -167,7 +198,8 @@ fn internal_topic(
     defaults: Vec<(&str, String)>,
     overrides: &BTreeMap<String, String>,
 ) -> InternalTopic {
-    let mut configs = BTreeMap::from([("message.timestamp.type".to_owned(), "CreateTime".to_owned())]);
+    let mut configs =
+        BTreeMap::from([("message.timestamp.type".to_owned(), "CreateTime".to_owned())]);
     configs.extend(defaults.into_iter().map(|(name, value)| (name.to_owned(), value)));
     configs.extend(overrides.clone());
     InternalTopic { name, partitions, configs: configs.into_iter().collect() }

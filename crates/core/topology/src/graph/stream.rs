@@ -21,7 +21,8 @@ impl Graph {
         if self.sources.iter().any(|source| source.topic == id) {
             let name = &topic.name;
             self.mistake(format!(
-                "The topic \"{name}\" is read twice. Read it once and use that stream in both places."
+                "The topic \"{name}\" is read twice. Read it once and use that stream in both \
+                 places."
             ));
         }
         let node = self.add_source(id, topic.formats.clone(), false);
@@ -29,8 +30,13 @@ impl Graph {
         Flow::new(node, Some(topic.formats.clone()))
     }
 
-    /// Reads a topic whose timestamps come from `reader`. Unlike a timestamp extractor, it can reject a record with an error.
-    pub fn stream_with_timestamps(&mut self, topic: &AnyTopic, reader: super::TimestampReader) -> Flow {
+    /// Reads a topic whose timestamps come from `reader`. Unlike a timestamp extractor, it can
+    /// reject a record with an error.
+    pub fn stream_with_timestamps(
+        &mut self,
+        topic: &AnyTopic,
+        reader: super::TimestampReader,
+    ) -> Flow {
         let flow = self.stream(topic);
         self.sources.last_mut().expect("just added").timestamp_reader = Some(reader);
         flow
@@ -53,12 +59,13 @@ impl Graph {
     /// Writes a stream, or the updates of a table, to a topic.
     pub fn sink(&mut self, flow: &Flow, topic: &AnyTopic) {
         let id = self.user_topic(topic);
-        let node = self.add("sink", Role::Stream, &[flow.node], user_sink(SinkTopic::Fixed(id), topic));
+        let node =
+            self.add("sink", Role::Stream, &[flow.node], user_sink(SinkTopic::Fixed(id), topic));
         self.nodes[node.0].writes = Some(id);
     }
 
-    /// Writes each record to the topic that `choose` returns for it, with the serialization formats and partitioner of the template topic
-    /// `like`.
+    /// Writes each record to the topic that `choose` returns for it, with the serialization formats
+    /// and partitioner of the template topic `like`.
     pub fn dynamic_sink(&mut self, flow: &Flow, like: &AnyTopic, choose: RecordFn<String>) {
         self.add("sink", Role::Stream, &[flow.node], user_sink(SinkTopic::Dynamic(choose), like));
     }
@@ -80,14 +87,17 @@ impl Graph {
         Flow { key_changed: first.key_changed || second.key_changed, ..first.at(node) }
     }
 
-    /// Splits a stream into `count` branches. `choose` returns the index of the branch for each record; a record whose index is out of
-    /// range is dropped.
+    /// Splits a stream into `count` branches. `choose` returns the index of the branch for each
+    /// record; a record whose index is out of range is dropped.
     pub fn branch(&mut self, stream: &Flow, count: usize, choose: RecordFn<usize>) -> Vec<Flow> {
         let node = self.add("split", Role::Stream, &[stream.node], Branch(choose));
-        (0..count).map(|_| stream.at(self.add("branch", Role::Stream, &[node], PassThrough))).collect()
+        (0..count)
+            .map(|_| stream.at(self.add("branch", Role::Stream, &[node], PassThrough)))
+            .collect()
     }
 
-    /// Repartitions a stream through the topic `<application id>-<name>-repartition`, so that equal keys reach the same task.
+    /// Repartitions a stream through the topic `<application id>-<name>-repartition`, so that equal
+    /// keys reach the same task.
     pub fn repartition(&mut self, stream: &Flow, name: &str, partitions: Option<i32>) -> Flow {
         if partitions.is_some_and(|count| count < 1) {
             self.mistake(format!("The repartitioning \"{name}\" needs at least one partition."));
@@ -123,7 +133,8 @@ impl Graph {
         self.add_store(options, layout, formats)
     }
 
-    /// Adds a window store for processors, or without `size` a session store. The options must have a retention.
+    /// Adds a window store for processors, or without `size` a session store. The options must have
+    /// a retention.
     pub fn window_store(
         &mut self,
         options: Materialized,
@@ -134,14 +145,20 @@ impl Graph {
         if retention_ms < size.map_or(0, to_ms).max(1) {
             let name = &options.name;
             self.mistake(format!(
-                "The store \"{name}\" needs a positive retention of at least the size of its windows."
+                "The store \"{name}\" needs a positive retention of at least the size of its \
+                 windows."
             ));
         }
         let shape = size.map_or(Shape::Session, |size| Shape::Window { size_ms: to_ms(size) });
-        self.add_store(options, Layout::Segmented(Segmented { shape, retention_ms, indexed: false }), formats)
+        self.add_store(
+            options,
+            Layout::Segmented(Segmented { shape, retention_ms, indexed: false }),
+            formats,
+        )
     }
 
-    /// Runs a processor, which can use the given stores. `supplier` makes one instance for each task.
+    /// Runs a processor, which can use the given stores. `supplier` makes one instance for each
+    /// task.
     pub fn process<K: Data, V: Data, P: Processor<K, V>>(
         &mut self,
         stream: &Flow,
@@ -149,8 +166,9 @@ impl Graph {
         stores: &[StoreId],
         supplier: impl Fn() -> P + Send + Sync + 'static,
     ) -> Flow {
-        let supplier =
-            ProcessorSupplier(Box::new(move || Box::new(Typed::<K, V, P>(supplier(), PhantomData))));
+        let supplier = ProcessorSupplier(Box::new(move || {
+            Box::new(Typed::<K, V, P>(supplier(), PhantomData))
+        }));
         let node = self.add("processor", Role::Stream, &[stream.node], supplier);
         if stores.iter().all(|store| store.0 < self.stores.len()) {
             self.nodes[node.0].other_stores = stores.to_vec();
@@ -162,7 +180,11 @@ impl Graph {
 }
 
 fn result_of(stream: &Flow, node: NodeId, changes_keys: bool) -> Flow {
-    if changes_keys { Flow { key_changed: true, ..Flow::new(node, None) } } else { stream.keys_at(node) }
+    if changes_keys {
+        Flow { key_changed: true, ..Flow::new(node, None) }
+    } else {
+        stream.keys_at(node)
+    }
 }
 
 fn user_sink(topic: SinkTopic, like: &AnyTopic) -> Sink {

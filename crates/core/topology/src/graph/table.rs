@@ -1,7 +1,9 @@
 //! Tables and the operators on one table.
 
 use super::{AnyTopic, Flow, Graph, Role, key_value_layout, new_spec};
-use crate::operator::{FilteredTableSource, RowFn, Suppress, Suppressed, TableMap, TableSource, ToStream};
+use crate::operator::{
+    FilteredTableSource, RowFn, Suppress, Suppressed, TableMap, TableSource, ToStream,
+};
 use crate::record::Value;
 use crate::store::{Layout, Materialized};
 
@@ -10,8 +12,8 @@ use crate::store::{Layout, Materialized};
 pub struct GlobalTableId(pub(super) usize);
 
 impl Graph {
-    /// Converts a stream to a table of each key's last value. If an upstream operator changed the keys, the stream is repartitioned
-    /// first, through a topic named after `options`.
+    /// Converts a stream to a table of each key's last value. If an upstream operator changed the
+    /// keys, the stream is repartitioned first, through a topic named after `options`.
     pub fn to_table(&mut self, stream: &Flow, options: Materialized) -> Flow {
         let stream = self.repartition_if_needed(stream, &options.name);
         let table = stream.at(self.add("table", Role::Root, &[stream.node], TableSource));
@@ -19,19 +21,29 @@ impl Graph {
         table
     }
 
-    /// Equivalent to [`Graph::to_table`] followed by [`Graph::filter_table`], but never stores the rows that are filtered out.
-    pub fn to_filtered_table(&mut self, stream: &Flow, options: Materialized, keep: RowFn<bool>) -> Flow {
+    /// Equivalent to [`Graph::to_table`] followed by [`Graph::filter_table`], but never stores the
+    /// rows that are filtered out.
+    pub fn to_filtered_table(
+        &mut self,
+        stream: &Flow,
+        options: Materialized,
+        keep: RowFn<bool>,
+    ) -> Flow {
         let stream = self.repartition_if_needed(stream, &options.name);
-        let table = stream.at(self.add("table", Role::Root, &[stream.node], FilteredTableSource(keep)));
+        let table =
+            stream.at(self.add("table", Role::Root, &[stream.node], FilteredTableSource(keep)));
         self.materialize(&table, options);
         table
     }
 
-    /// Adds a global table to the topology. Every application instance keeps a full copy of it, built from all partitions of the topic.
+    /// Adds a global table to the topology. Every application instance keeps a full copy of it,
+    /// built from all partitions of the topic.
     pub fn global_table(&mut self, topic: &AnyTopic, options: Materialized) -> GlobalTableId {
         if options.history_ms.is_some() || options.retention_ms.is_some() {
             let name = &options.name;
-            self.mistake(format!("The global table \"{name}\" can have neither versions nor a retention."));
+            self.mistake(format!(
+                "The global table \"{name}\" can have neither versions nor a retention."
+            ));
         }
         self.user_topic(topic);
         let mut spec = new_spec(&options, Layout::KeyValue, topic.formats.clone());
@@ -40,17 +52,20 @@ impl Graph {
         GlobalTableId(self.global_stores.len() - 1)
     }
 
-    /// Gives a table a store, so that it can be queried and its rows are not computed again for each lookup.
+    /// Gives a table a store, so that it can be queried and its rows are not computed again for
+    /// each lookup.
     pub fn materialize(&mut self, table: &Flow, options: Materialized) {
         let name = options.name.clone();
         if let Some(store) = self.nodes[table.node.0].store {
             let first = self.stores[store.0].spec.name.clone();
-            return self
-                .mistake(format!("The table for the store \"{name}\" already has the store \"{first}\"."));
+            return self.mistake(format!(
+                "The table for the store \"{name}\" already has the store \"{first}\"."
+            ));
         }
         if matches!(self.roles[table.node.0], Role::Stream | Role::Suppressed(_)) {
             return self.mistake(format!(
-                "The store \"{name}\" cannot materialize a stream or a suppressed table. Call to_table() on a stream."
+                "The store \"{name}\" cannot materialize a stream or a suppressed table. Call \
+                 to_table() on a stream."
             ));
         }
         let (formats, layout) =
@@ -73,8 +88,9 @@ impl Graph {
 
     /// Adds an operator that keeps only the table rows for which `keep` returns true.
     pub fn filter_table(&mut self, table: &Flow, keep: RowFn<bool>) -> Flow {
-        let map =
-            std::sync::Arc::new(move |key: &Value, value: &Value| keep(key, value).then(|| value.clone()));
+        let map = std::sync::Arc::new(move |key: &Value, value: &Value| {
+            keep(key, value).then(|| value.clone())
+        });
         let operator = TableMap { parent: table.node, map, is_filter: true };
         let node = self.add("filter table", Role::Mapped(table.node), &[table.node], operator);
         self.want_old.extend([table.node, node]);
@@ -88,7 +104,9 @@ impl Graph {
             (Some(limit_ms), _) => (limit_ms, None),
             (None, Some((keys, grace_ms))) => (grace_ms, Some(keys)),
             (None, None) => {
-                self.mistake(format!("{user} waits until windows close, but its table has no windows."));
+                self.mistake(format!(
+                    "{user} waits until windows close, but its table has no windows."
+                ));
                 (0, None)
             }
         };
@@ -98,7 +116,11 @@ impl Graph {
         let node = self.add("suppress", Role::Suppressed(table.node), &[table.node], operator);
         self.nodes[node.0].other_stores.push(store);
         self.need_old.push(table.node);
-        self.versioning.push((table.node, None, format!("{user} cannot follow a versioned table.")));
+        self.versioning.push((
+            table.node,
+            None,
+            format!("{user} cannot follow a versioned table."),
+        ));
         table.at(node)
     }
 }

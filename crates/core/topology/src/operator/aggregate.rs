@@ -1,6 +1,7 @@
 //! Aggregations without windows, with tumbling and hopping windows, and with sessions.
 //!
-//! An aggregation has one node for each input (several for a cogroup). They all update the store of one table node.
+//! An aggregation has one node for each input (several for a cogroup). They all update the store of
+//! one table node.
 
 use super::{Accumulator, Initializer};
 use crate::dataflow::{Context, Node, Operator, WatermarkKind};
@@ -19,7 +20,8 @@ pub(crate) struct Aggregator {
 }
 
 impl Aggregator {
-    /// Serializes the record's key, and calls `work` with it and the aggregation's result table node. Drops a record without a key.
+    /// Serializes the record's key, and calls `work` with it and the aggregation's result table
+    /// node. Drops a record without a key.
     pub fn with_key(
         &self,
         cx: &mut Context<'_>,
@@ -34,7 +36,8 @@ impl Aggregator {
         })
     }
 
-    /// Adds a record to its key's current aggregate in `row`, or to the initial value if there is none, and updates the result table.
+    /// Adds a record to its key's current aggregate in `row`, or to the initial value if there is
+    /// none, and updates the result table.
     pub fn add_to(
         &self,
         cx: &mut Context<'_>,
@@ -44,15 +47,22 @@ impl Aggregator {
         row: Option<Row>,
     ) -> Result<()> {
         let table = cx.plan.node(self.table);
-        let timestamp = row.as_ref().map_or(record.timestamp, |row| row.timestamp.max(record.timestamp));
+        let timestamp =
+            row.as_ref().map_or(record.timestamp, |row| row.timestamp.max(record.timestamp));
         let aggregate = row.map(|row| row.value).or_else(|| (self.init)());
         let old = if cx.needs_old(table) { aggregate.clone() } else { None };
         let value = cx.skip_refusal(record, (self.add)(record, record.value.as_ref(), aggregate));
-        cx.update(table, key, window, AnyRecord { timestamp, old, ..record.with(record.key.clone(), value) })
+        cx.update(
+            table,
+            key,
+            window,
+            AnyRecord { timestamp, old, ..record.with(record.key.clone(), value) },
+        )
     }
 
-    /// Called after each record to emit the final results of closed windows ([`Aggregator::emit_closed`]), unless emitting them is
-    /// deferred to the next commit or watermark.
+    /// Called after each record to emit the final results of closed windows
+    /// ([`Aggregator::emit_closed`]), unless emitting them is deferred to the next commit or
+    /// watermark.
     pub fn after_record(
         &self,
         cx: &mut Context<'_>,
@@ -67,10 +77,12 @@ impl Aggregator {
         Ok(())
     }
 
-    /// Emits the results of closed windows, if the aggregation emits on window close. A window counts as closed if its start time (for a
-    /// session, its end time) is at most `close_time - lag_ms`.
+    /// Emits the results of closed windows, if the aggregation emits on window close. A window
+    /// counts as closed if its start time (for a session, its end time) is at most
+    /// `close_time - lag_ms`.
     ///
-    /// The time up to which closed windows were emitted is stored in the committed offset metadata, keyed by the store's name.
+    /// The time up to which closed windows were emitted is stored in the committed offset metadata,
+    /// keyed by the store's name.
     pub fn emit_closed(
         &self,
         cx: &mut Context<'_>,
@@ -83,18 +95,22 @@ impl Aggregator {
         }
         let table = cx.plan.node(self.table);
         let spec = &cx.plan.stores[table.table_store().0];
-        let from = cx.task.metadata.get(&spec.name).map_or(0, |emitted| (emitted - lag_ms + 1).max(0));
+        let from =
+            cx.task.metadata.get(&spec.name).map_or(0, |emitted| (emitted - lag_ms + 1).max(0));
         let to = close_time - lag_ms;
         if to < from {
             return Ok(());
         }
         for key in cx.store(table.table_store()).indexed_keys(from..=to)? {
             let Some(row) = cx.store(table.table_store()).get_indexed(&key)? else { continue };
-            let timestamp =
-                if spec.has_sessions() { spec.segmented().time(key.stored()) } else { row.timestamp };
+            let timestamp = if spec.has_sessions() {
+                spec.segmented().time(key.stored())
+            } else {
+                row.timestamp
+            };
             let result = record.with(Some(spec.table_key(key.stored())?), Some(row.value));
-            // Clear the current input record while forwarding, so that a window's final result is not attributed to the record that
-            // closed the window.
+            // Clear the current input record while forwarding, so that a window's final result is
+            // not attributed to the record that closed the window.
             let current = cx.task.current.take();
             cx.forward(table, AnyRecord { timestamp, ..result })?;
             cx.task.current = current;
@@ -120,7 +136,8 @@ impl Operator for Aggregate {
     }
 }
 
-/// The operator that aggregates a grouped table. For each update, it subtracts the old row from the aggregate and then adds the new row.
+/// The operator that aggregates a grouped table. For each update, it subtracts the old row from the
+/// aggregate and then adds the new row.
 pub(crate) struct TableAggregate {
     pub aggregator: Aggregator,
     pub subtract: Accumulator,
@@ -131,11 +148,15 @@ impl Operator for TableAggregate {
         let Aggregator { init, add, .. } = &self.aggregator;
         self.aggregator.with_key(cx, &record, |cx, table, key| {
             let row = cx.store(table.table_store()).take(key)?;
-            let timestamp = row.as_ref().map_or(record.timestamp, |row| row.timestamp.max(record.timestamp));
+            let timestamp =
+                row.as_ref().map_or(record.timestamp, |row| row.timestamp.max(record.timestamp));
             let mut value = row.map(|row| row.value);
             let old = if cx.needs_old(table) { value.clone() } else { None };
             if record.old.is_some() && value.is_some() {
-                value = cx.fail_on_refusal(&record, (self.subtract)(&record, record.old.as_ref(), value))?;
+                value = cx.fail_on_refusal(
+                    &record,
+                    (self.subtract)(&record, record.old.as_ref(), value),
+                )?;
             }
             if record.value.is_some() {
                 value = cx.fail_on_refusal(
@@ -210,8 +231,8 @@ impl Operator for SessionAggregate {
             let layout = state.spec.segmented();
             let mut sessions = state.fetch(key, time - gap_ms..=i64::MAX)?;
             sessions.retain(|(session, _)| session.start - gap_ms <= time);
-            // Ignore closed sessions. Otherwise the result would depend on whether they are still stored, which varies with retention
-            // and watermark lag.
+            // Ignore closed sessions. Otherwise the result would depend on whether they are still
+            // stored, which varies with retention and watermark lag.
             if cx.plan.uses_watermarks {
                 sessions.retain(|(session, _)| session.end >= close_time);
             }
@@ -225,25 +246,28 @@ impl Operator for SessionAggregate {
                 cx.drop_record()?;
                 return self.aggregator.after_record(cx, node, &record, close_time, 1);
             }
-            let mut update = |cx: &mut Context<'_>, window, value: Option<Value>, old: Option<Value>| {
-                key.set_window(layout, window);
-                cx.update(
-                    table,
-                    key,
-                    Some(window),
-                    AnyRecord { old, ..record.with(record.key.clone(), value) },
-                )
-            };
+            let mut update =
+                |cx: &mut Context<'_>, window, value: Option<Value>, old: Option<Value>| {
+                    key.set_window(layout, window);
+                    cx.update(
+                        table,
+                        key,
+                        Some(window),
+                        AnyRecord { old, ..record.with(record.key.clone(), value) },
+                    )
+                };
             let mut aggregate = (self.aggregator.init)();
             for (session, row) in sessions {
-                aggregate =
-                    cx.fail_on_refusal(&record, (self.merge)(&record, Some(&row.value), aggregate))?;
+                aggregate = cx
+                    .fail_on_refusal(&record, (self.merge)(&record, Some(&row.value), aggregate))?;
                 if merged != alone {
                     update(cx, session, None, Some(row.value))?;
                 }
             }
-            let aggregate =
-                cx.skip_refusal(&record, (self.aggregator.add)(&record, record.value.as_ref(), aggregate));
+            let aggregate = cx.skip_refusal(
+                &record,
+                (self.aggregator.add)(&record, record.value.as_ref(), aggregate),
+            );
             update(cx, merged, aggregate, None)?;
             self.aggregator.after_record(cx, node, &record, close_time, 1)
         })

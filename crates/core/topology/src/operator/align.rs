@@ -1,10 +1,11 @@
-//! Reorders the records of two repartitioned streams into the order in which a single task would have read them from their source
-//! partitions.
+//! Reorders the records of two repartitioned streams into the order in which a single task would
+//! have read them from their source partitions.
 //!
-//! Records are buffered in a state store until a watermark releases them. The store key is the source partition's time (8 bytes), the
-//! join side (1) and a sequence number (8). Partition time never decreases, so each partition's records keep their order. The store value
-//! is the timestamp (8 bytes), the record key, the header count (4), the header names and values, and then the value as encoded for a
-//! repartition topic.
+//! Records are buffered in a state store until a watermark releases them. The store key is the
+//! source partition's time (8 bytes), the join side (1) and a sequence number (8). Partition time
+//! never decreases, so each partition's records keep their order. The store value is the timestamp
+//! (8 bytes), the record key, the header count (4), the header names and values, and then the value
+//! as encoded for a repartition topic.
 
 use std::sync::Arc;
 
@@ -31,16 +32,19 @@ impl AlignmentBuffer {
     }
 }
 
-/// A buffered record's sort key: its source partition's time, its join side and its sequence number.
+/// A buffered record's sort key: its source partition's time, its join side and its sequence
+/// number.
 type Position = (i64, u8, i64);
 
 pub(crate) struct Align {
     pub store: StoreId,
-    /// The operator nodes of the two join sides. The first keeps the [`AlignmentBuffer`] state of both.
+    /// The operator nodes of the two join sides. The first keeps the [`AlignmentBuffer`] state of
+    /// both.
     pub nodes: [NodeId; 2],
     pub formats: [Formats; 2],
-    /// Whether the first input of the join is a table that was not repartitioned. If so, the task reads the table's updates before any
-    /// later stream record, so a stream record has to be buffered only while earlier table updates are still buffered.
+    /// Whether the first input of the join is a table that was not repartitioned. If so, the task
+    /// reads the table's updates before any later stream record, so a stream record has to be
+    /// buffered only while earlier table updates are still buffered.
     pub first_is_direct_table: bool,
 }
 
@@ -51,8 +55,9 @@ impl Operator for AlignSide {
         let AlignSide(align, side) = self;
         let provenance = cx.provenance(&record);
         let held = cx.node(align.nodes[0]).held;
-        let is_next =
-            *side == 1 && align.first_is_direct_table && held.is_none_or(|it| it.earliest > provenance.time);
+        let is_next = *side == 1
+            && align.first_is_direct_table
+            && held.is_none_or(|it| it.earliest > provenance.time);
         if is_next || !cx.task.aligns {
             return cx.forward(node, record);
         }
@@ -78,9 +83,17 @@ impl Operator for AlignSide {
         Some(WatermarkKind::Alignment)
     }
 
-    fn release(&self, cx: &mut Context<'_>, node: &Node, time: i64, max_records: usize) -> Result<bool> {
+    fn release(
+        &self,
+        cx: &mut Context<'_>,
+        node: &Node,
+        time: i64,
+        max_records: usize,
+    ) -> Result<bool> {
         let AlignSide(align, _) = self;
-        let Some(held) = cx.node(node.id).held.filter(|held| held.earliest <= time) else { return Ok(false) };
+        let Some(held) = cx.node(node.id).held.filter(|held| held.earliest <= time) else {
+            return Ok(false);
+        };
         let mut due = Vec::new();
         let mut remaining = None;
         let from = store_key((held.earliest, held.first.0, held.first.1));
@@ -123,10 +136,18 @@ fn position_of(stored: &[u8]) -> Result<Position> {
     read().ok_or_else(corrupt)
 }
 
-fn encode(formats: &Formats, topic: &str, record: &AnyRecord, provenance: &Provenance) -> Result<Vec<u8>> {
+fn encode(
+    formats: &Formats,
+    topic: &str,
+    record: &AnyRecord,
+    provenance: &Provenance,
+) -> Result<Vec<u8>> {
     let mut out = record.timestamp.to_be_bytes().to_vec();
-    let key =
-        record.key.as_ref().map(|key| formats.key.to_vec(Field::key(topic), key.as_any())).transpose()?;
+    let key = record
+        .key
+        .as_ref()
+        .map(|key| formats.key.to_vec(Field::key(topic), key.as_any()))
+        .transpose()?;
     put_nullable(&mut out, key.as_deref());
     out.extend((record.headers.as_slice().len() as i32).to_be_bytes());
     for (name, value) in record.headers.as_slice() {
@@ -144,14 +165,20 @@ fn decode(formats: &Formats, topic: &str, bytes: &[u8]) -> Result<(AnyRecord, Pr
     let mut reader = Reader(bytes);
     let (timestamp, key) = reader.i64().zip(reader.nullable()).ok_or_else(corrupt)?;
     let headers = (0..reader.i32().ok_or_else(corrupt)?).map(|_| {
-        Some((String::from_utf8(reader.sized()?.to_vec()).ok()?, reader.nullable()?.map(<[u8]>::to_vec)))
+        Some((
+            String::from_utf8(reader.sized()?.to_vec()).ok()?,
+            reader.nullable()?.map(<[u8]>::to_vec),
+        ))
     });
     let headers: Vec<Header> = headers.collect::<Option<_>>().ok_or_else(corrupt)?;
     let (provenance, value) = Provenance::split(reader.0).ok_or_else(corrupt)?;
     let key = key.map(|key| formats.key.read(Field::key(topic), key)).transpose()?;
     let value = value.map(|value| formats.value.read(Field::value(topic), value)).transpose()?;
     Ok((
-        AnyRecord { headers: headers.into(), ..AnyRecord::new(key, value, timestamp, provenance.origin) },
+        AnyRecord {
+            headers: headers.into(),
+            ..AnyRecord::new(key, value, timestamp, provenance.origin)
+        },
         provenance,
     ))
 }

@@ -1,8 +1,9 @@
 //! The join of two tables by a foreign key in the left one's rows (KIP-213).
 //!
-//! A left row subscribes to its foreign key through the registration topic. The task of that key stores the subscription, and sends
-//! the right row through the response topic, at once and after each change. Both messages carry a hash of the left row, so that a
-//! response for a row that has changed since is dropped.
+//! A left row subscribes to its foreign key through the registration topic. The task of that key
+//! stores the subscription, and sends the right row through the response topic, at once and after
+//! each change. Both messages carry a hash of the left row, so that a response for a row that has
+//! changed since is dropped.
 //!
 //! | Bytes | Fields |
 //! | --- | --- |
@@ -43,8 +44,8 @@ pub(crate) struct ForeignKeyJoin {
     pub store: StoreId,
     pub registrations: TopicId,
     pub responses: TopicId,
-    /// The topic names passed to the serializers of the primary key, the foreign key and the left row (serialized for its hash). They
-    /// determine the schema registry subjects.
+    /// The topic names passed to the serializers of the primary key, the foreign key and the left
+    /// row (serialized for its hash). They determine the schema registry subjects.
     pub subjects: [TopicId; 3],
 }
 
@@ -64,8 +65,12 @@ impl Operator for ForeignKeyStep {
         let superseded = |table| !record.latest && cx.plan.node(table).versioned;
         match (step, &record.key) {
             (Step::Subscription, _) => join.subscription(cx, record),
-            (Step::LeftUpdate, Some(key)) if !superseded(join.left) => join.left_update(cx, key, &record),
-            (Step::RightUpdate, Some(key)) if !superseded(join.right) => join.right_update(cx, key, &record),
+            (Step::LeftUpdate, Some(key)) if !superseded(join.left) => {
+                join.left_update(cx, key, &record)
+            }
+            (Step::RightUpdate, Some(key)) if !superseded(join.right) => {
+                join.right_update(cx, key, &record)
+            }
             (Step::Response, Some(key)) => join.response(cx, node, key, &record),
             _ => cx.drop_record(),
         }
@@ -121,7 +126,9 @@ impl ForeignKeyJoin {
         let topic = cx.plan.topic(self.registrations);
         let foreign_key = |row: &Option<Value>| {
             let foreign_key = row.as_ref().and_then(|row| (self.select)(key, row));
-            foreign_key.map(|key| self.right_formats.key.to_vec(Field::key(topic), key.as_any())).transpose()
+            foreign_key
+                .map(|key| self.right_formats.key.to_vec(Field::key(topic), key.as_any()))
+                .transpose()
         };
         let (old, new) = (foreign_key(&record.old)?, foreign_key(&record.value)?);
         let moved = old.is_some() && old != new;
@@ -137,11 +144,21 @@ impl ForeignKeyJoin {
         let hash = self.hash(cx, record.value.as_ref())?;
         let mut bytes = vec![version_byte(1, hash), 0];
         bytes.extend(hash.iter().flatten());
-        self.left_formats.key.write(Field::key(cx.plan.topic(self.subjects[0])), key.as_any(), &mut bytes)?;
+        self.left_formats.key.write(
+            Field::key(cx.plan.topic(self.subjects[0])),
+            key.as_any(),
+            &mut bytes,
+        )?;
         bytes.extend_from_slice(&cx.task.partition.to_be_bytes());
         for (foreign_key, instruction) in messages.into_iter().flatten() {
             bytes[1] = instruction;
-            cx.send(self.registrations, Route::Key { suffix: 0 }, foreign_key.as_deref(), &bytes, record);
+            cx.send(
+                self.registrations,
+                Route::Key { suffix: 0 },
+                foreign_key.as_deref(),
+                &bytes,
+                record,
+            );
         }
         Ok(())
     }
@@ -159,22 +176,32 @@ impl ForeignKeyJoin {
         let (state, output) = cx.store_and_output(self.store);
         state.put_bytes(output, key.stored(), stored, record.timestamp, record.headers.clone())?;
         let row = cx.lookup(self.right, foreign_key, LATEST)?;
-        let timestamp = row.as_ref().map_or(record.timestamp, |row| row.timestamp.max(record.timestamp));
+        let timestamp =
+            row.as_ref().map_or(record.timestamp, |row| row.timestamp.max(record.timestamp));
         let value = match (subscription.instruction, row) {
             (DELETE_SILENTLY, _) | (RESPOND_IF_PRESENT, None) => return Ok(()),
             (DELETE_AND_RESPOND, _) => None,
             (_, row) => row.map(|row| row.value),
         };
-        self.respond(cx, &subscription, value.as_ref(), &AnyRecord { timestamp, ..record.with(None, None) })
+        self.respond(
+            cx,
+            &subscription,
+            value.as_ref(),
+            &AnyRecord { timestamp, ..record.with(None, None) },
+        )
     }
 
     fn right_update(&self, cx: &mut Context<'_>, key: &Value, record: &AnyRecord) -> Result<()> {
         let prefix = self.store_key(cx, key, &[])?;
         let mut subscriptions = Vec::new();
-        cx.store(self.store).scan(prefix.stored(), &prefix_end(prefix.stored()), |_, subscription| {
-            subscriptions.push(subscription.to_vec());
-            Ok(true)
-        })?;
+        cx.store(self.store).scan(
+            prefix.stored(),
+            &prefix_end(prefix.stored()),
+            |_, subscription| {
+                subscriptions.push(subscription.to_vec());
+                Ok(true)
+            },
+        )?;
         for subscription in subscriptions {
             self.respond(cx, &Subscription::decode(&subscription)?, record.value.as_ref(), record)?;
         }
@@ -202,7 +229,13 @@ impl ForeignKeyJoin {
         Ok(())
     }
 
-    fn response(&self, cx: &mut Context<'_>, node: &Node, key: &Value, record: &AnyRecord) -> Result<()> {
+    fn response(
+        &self,
+        cx: &mut Context<'_>,
+        node: &Node,
+        key: &Value,
+        record: &AnyRecord,
+    ) -> Result<()> {
         let mut reader = Reader(raw_value(record));
         let version = reader.u8().filter(|version| version & !NO_HASH == 0);
         let hash = version
@@ -213,14 +246,20 @@ impl ForeignKeyJoin {
             return cx.drop_record();
         }
         let field = Field::value(cx.plan.topic(self.responses));
-        let right =
-            (!reader.0.is_empty()).then(|| self.right_formats.value.read(field, reader.0)).transpose()?;
+        let right = (!reader.0.is_empty())
+            .then(|| self.right_formats.value.read(field, reader.0))
+            .transpose()?;
         let has_result = left.is_some() && (right.is_some() || self.kind == JoinKind::Left);
         let value = has_result.then(|| (self.joiner)(Some(key), left, right)).flatten();
         cx.forward(node, record.with(Some(key.clone()), value))
     }
 
-    fn store_key(&self, cx: &Context<'_>, foreign_key: &Value, primary_key: &[u8]) -> Result<StoreKey> {
+    fn store_key(
+        &self,
+        cx: &Context<'_>,
+        foreign_key: &Value,
+        primary_key: &[u8],
+    ) -> Result<StoreKey> {
         let field = Field::key(cx.plan.topic(self.subjects[1]));
         let foreign_key = self.right_formats.key.to_vec(field, foreign_key.as_any())?;
         Ok(StoreKey::of(
@@ -229,11 +268,14 @@ impl ForeignKeyJoin {
         ))
     }
 
-    /// Hashes the serialized value of the join's left table with Murmur3 (x64, 128 bits), encoded as two big-endian numbers.
+    /// Hashes the serialized value of the join's left table with Murmur3 (x64, 128 bits), encoded
+    /// as two big-endian numbers.
     fn hash(&self, cx: &Context<'_>, row: Option<&Value>) -> Result<Hash> {
         let Some(row) = row else { return Ok(None) };
-        let bytes =
-            self.left_formats.value.to_vec(Field::value(cx.plan.topic(self.subjects[2])), row.as_any())?;
+        let bytes = self
+            .left_formats
+            .value
+            .to_vec(Field::value(cx.plan.topic(self.subjects[2])), row.as_any())?;
         let mut hash = [0; 16];
         murmur3::murmur3_x64_128(&mut bytes.as_slice(), HASH_SEED, &mut hash);
         hash.chunks_mut(8).for_each(<[u8]>::reverse);

@@ -28,8 +28,8 @@ pub(crate) struct StreamTableJoin {
     pub table: NodeId,
     pub kind: JoinKind,
     pub joiner: Joiner,
-    /// For a join with a grace period: the state store that buffers stream records while late updates of the versioned table may arrive,
-    /// and the length of that period in stream time.
+    /// For a join with a grace period: the state store that buffers stream records while late
+    /// updates of the versioned table may arrive, and the length of that period in stream time.
     pub grace: Option<(StoreId, i64)>,
 }
 
@@ -39,7 +39,9 @@ impl Operator for StreamTableJoin {
             return cx.drop_record();
         }
         match self.grace.filter(|_| record.key.is_some()) {
-            Some((store, grace_ms)) if record.timestamp >= cx.node(node.id).stream_time - grace_ms => {
+            Some((store, grace_ms))
+                if record.timestamp >= cx.node(node.id).stream_time - grace_ms =>
+            {
                 let due = cx.observe(node.id, record.timestamp) - grace_ms;
                 buffer(cx, store, &record)?;
                 self.join_buffered(cx, node, store, due)
@@ -61,23 +63,36 @@ impl Operator for StreamTableJoin {
 
 impl StreamTableJoin {
     fn join(&self, cx: &mut Context<'_>, node: &Node, record: AnyRecord) -> Result<()> {
-        let as_of = if cx.plan.node(self.table).versioned { record.timestamp } else { super::LATEST };
-        let row = record.key.as_ref().map(|key| cx.lookup(self.table, key, as_of)).transpose()?.flatten();
+        let as_of =
+            if cx.plan.node(self.table).versioned { record.timestamp } else { super::LATEST };
+        let row =
+            record.key.as_ref().map(|key| cx.lookup(self.table, key, as_of)).transpose()?.flatten();
         emit(cx, node, self.kind, &self.joiner, record, row.map(|row| row.value))
     }
 
     /// Performs the join for the buffered stream records with timestamps up to `due`.
-    fn join_buffered(&self, cx: &mut Context<'_>, node: &Node, store: StoreId, due: i64) -> Result<()> {
-        let key_at =
-            |timestamp: i64| StoreKey::of(Layout::KeyValue, &[&[0], &timestamp.max(0).to_be_bytes()]);
-        // Start the scan after the records that were already removed, so that it does not iterate over their tombstones in an on-disk
-        // store.
+    fn join_buffered(
+        &self,
+        cx: &mut Context<'_>,
+        node: &Node,
+        store: StoreId,
+        due: i64,
+    ) -> Result<()> {
+        let key_at = |timestamp: i64| {
+            StoreKey::of(Layout::KeyValue, &[&[0], &timestamp.max(0).to_be_bytes()])
+        };
+        // Start the scan after the records that were already removed, so that it does not iterate
+        // over their tombstones in an on-disk store.
         let from = key_at(cx.node(node.id).scan_time.replace(due).unwrap_or(0));
         let mut ready = Vec::new();
-        cx.store(store).scan(from.stored(), key_at(due.saturating_add(1)).stored(), |key, value| {
-            ready.push((key.to_vec(), value.to_vec()));
-            Ok(true)
-        })?;
+        cx.store(store).scan(
+            from.stored(),
+            key_at(due.saturating_add(1)).stored(),
+            |key, value| {
+                ready.push((key.to_vec(), value.to_vec()));
+                Ok(true)
+            },
+        )?;
         let spec = &cx.plan.stores[store.0];
         for (stored_key, stored) in ready {
             let (buffered, _) = Buffered::decode(cx.plan, spec, &stored)?;
@@ -91,15 +106,16 @@ impl StreamTableJoin {
     }
 }
 
-/// Buffers a stream record for the join's grace period. Its store key is a zero byte, the timestamp, the record key and a sequence
-/// number.
+/// Buffers a stream record for the join's grace period. Its store key is a zero byte, the
+/// timestamp, the record key and a sequence number.
 fn buffer(cx: &mut Context<'_>, store: StoreId, record: &AnyRecord) -> Result<()> {
     let (plan, now_ms) = (cx.plan, cx.env.now_ms);
     let (state, output) = cx.store_and_output(store);
     let key = record.key.as_ref().expect("only records with a key are buffered");
     let key = state.spec.formats.key.to_vec(Field::key(&state.spec.topic), key.as_any())?;
     let sequence = state.next_sequence();
-    let key = StoreKey::of(Layout::KeyValue, &[&[0], &record.timestamp.to_be_bytes(), &key, &sequence]);
+    let key =
+        StoreKey::of(Layout::KeyValue, &[&[0], &record.timestamp.to_be_bytes(), &key, &sequence]);
     let value = Buffered::new(&state.spec, record)?.encode(plan, 0);
     state.put_bytes(output, key.stored(), Some(&value), now_ms, Headers::default())
 }
@@ -119,7 +135,8 @@ impl Operator for GlobalJoin {
             return cx.drop_record();
         }
         let spec = &cx.plan.global_stores[self.table];
-        let missing = || Error::Usage(format!("The environment lacks the global store \"{}\".", spec.name));
+        let missing =
+            || Error::Usage(format!("The environment lacks the global store \"{}\".", spec.name));
         let store = *cx.env.global_stores.get(self.table).ok_or_else(missing)?;
         let row = cx.with_buffer(|_, buffer| {
             let Some(key) = key else { return Ok(None) };

@@ -1,5 +1,5 @@
-//! The stream processing operators. An operator is immutable and keeps its state in the task. Each emits the same records as its Kafka
-//! Streams counterpart.
+//! The stream processing operators. An operator is immutable and keeps its state in the task. Each
+//! emits the same records as its Kafka Streams counterpart.
 
 mod aggregate;
 mod align;
@@ -14,7 +14,9 @@ mod table_join;
 
 use std::sync::Arc;
 
-pub(crate) use aggregate::{Aggregate, Aggregator, SessionAggregate, TableAggregate, WindowAggregate};
+pub(crate) use aggregate::{
+    Aggregate, Aggregator, SessionAggregate, TableAggregate, WindowAggregate,
+};
 pub(crate) use align::{Align, AlignSide};
 pub(crate) use foreign_key::{ForeignKeyJoin, ForeignKeyStep, Step};
 pub(crate) use lookup_join::{GlobalJoin, StreamTableJoin};
@@ -36,10 +38,12 @@ pub type RowFn<T> = Arc<dyn Fn(&Value, &Value) -> T + Send + Sync>;
 pub type Initializer = Arc<dyn Fn() -> Option<Value> + Send + Sync>;
 
 /// Takes a record, the value to add or subtract, and the aggregate; returns the new aggregate.
-pub type Accumulator = Arc<dyn Fn(&AnyRecord, Option<&Value>, Option<Value>) -> Option<Value> + Send + Sync>;
+pub type Accumulator =
+    Arc<dyn Fn(&AnyRecord, Option<&Value>, Option<Value>) -> Option<Value> + Send + Sync>;
 
 /// Takes the key, the left value and the right value of a join; returns the result's value.
-pub type Joiner = Arc<dyn Fn(Option<&Value>, Option<Value>, Option<Value>) -> Option<Value> + Send + Sync>;
+pub type Joiner =
+    Arc<dyn Fn(Option<&Value>, Option<Value>, Option<Value>) -> Option<Value> + Send + Sync>;
 
 /// Which records a join emits without a match.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,7 +72,8 @@ impl Side {
         kind == JoinKind::Outer || kind == JoinKind::Left && self == Side::Left
     }
 
-    /// Calls the join function with `this` side's value and the `other` side's, ordered as left and right.
+    /// Calls the join function with `this` side's value and the `other` side's, ordered as left and
+    /// right.
     pub fn join(
         self,
         joiner: &Joiner,

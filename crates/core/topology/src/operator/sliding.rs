@@ -1,7 +1,8 @@
 //! Aggregation in sliding windows.
 //!
-//! A record at time t is added to the windows that contain it, and defines two more: its *left* window ends at t, and its *right*
-//! window starts at t + 1. A right window is stored only once a record falls into it. A row's timestamp is that of its last record.
+//! A record at time t is added to the windows that contain it, and defines two more: its *left*
+//! window ends at t, and its *right* window starts at t + 1. A right window is stored only once a
+//! record falls into it. A row's timestamp is that of its last record.
 
 use super::aggregate::Aggregator;
 use crate::dataflow::{Context, Node, Operator, WatermarkKind};
@@ -29,8 +30,14 @@ impl Operator for SlidingAggregate {
                 return cx.drop_record();
             }
             let stored = cx.store(table.table_store()).fetch(key, time - 2 * size_ms..=time + 1)?;
-            let mut step =
-                Step { aggregator: &self.aggregator, table, key, record: &record, size_ms, close_time };
+            let mut step = Step {
+                aggregator: &self.aggregator,
+                table,
+                key,
+                record: &record,
+                size_ms,
+                close_time,
+            };
             if time < size_ms {
                 return step.early(cx, &stored);
             }
@@ -65,11 +72,12 @@ struct Step<'a> {
 }
 
 impl Step<'_> {
-    /// Adds the record to its sliding windows, visiting the stored windows from the latest back to the first one that ends before the
-    /// record.
+    /// Adds the record to its sliding windows, visiting the stored windows from the latest back to
+    /// the first one that ends before the record.
     fn regular(&mut self, cx: &mut Context<'_>, stored: &[(Window, Row)]) -> Result<()> {
         let time = self.record.timestamp;
-        let (mut latest_containing, mut before, mut has_left, mut previous_time) = (None, None, false, None);
+        let (mut latest_containing, mut before, mut has_left, mut previous_time) =
+            (None, None, false, None);
         let mut starts = Vec::new();
         for (window, row) in stored.iter().rev() {
             starts.push(window.start);
@@ -86,8 +94,8 @@ impl Step<'_> {
             } else if row.timestamp < time {
                 (has_left, previous_time) = (true, Some(row.timestamp));
             } else {
-                // Create no windows: an earlier record with the same timestamp has already created the sliding windows that this one
-                // needs.
+                // Create no windows: an earlier record with the same timestamp has already created
+                // the sliding windows that this one needs.
                 return Ok(());
             }
         }
@@ -107,21 +115,25 @@ impl Step<'_> {
         }
     }
 
-    /// Handles a record whose timestamp is below `size_ms`. A window cannot start before 1970, so all such records share the window that
-    /// starts at 0.
+    /// Handles a record whose timestamp is below `size_ms`. A window cannot start before 1970, so
+    /// all such records share the window that starts at 0.
     fn early(&mut self, cx: &mut Context<'_>, stored: &[(Window, Row)]) -> Result<()> {
         let time = self.record.timestamp;
-        let row_at = |start| stored.iter().find(|(window, _)| window.start == start).map(|(_, row)| row);
+        let row_at =
+            |start| stored.iter().find(|(window, _)| window.start == start).map(|(_, row)| row);
         let shared = row_at(0);
         let mut latest_containing = shared;
-        for (window, row) in stored.iter().filter(|(window, _)| (1..=time).contains(&window.start)) {
+        for (window, row) in stored.iter().filter(|(window, _)| (1..=time).contains(&window.start))
+        {
             self.add(cx, window.start, Some(row.clone()))?;
             latest_containing = Some(row);
         }
         if let Some(row) = latest_containing.filter(|_| row_at(time + 1).is_none()) {
             self.create_right(cx, row)?;
         }
-        if let Some(row) = shared.filter(|row| row.timestamp < time && row_at(row.timestamp + 1).is_none()) {
+        if let Some(row) =
+            shared.filter(|row| row.timestamp < time && row_at(row.timestamp + 1).is_none())
+        {
             self.add(cx, row.timestamp + 1, None)?;
         }
         self.add(cx, 0, shared.cloned())
@@ -135,15 +147,21 @@ impl Step<'_> {
         self.aggregator.add_to(cx, self.key, Some(window), self.record, row)
     }
 
-    /// Creates the sliding window that starts 1 ms after the current record, initialized with the existing aggregate `row`. Does nothing
-    /// unless that aggregate includes a record later than the current one.
+    /// Creates the sliding window that starts 1 ms after the current record, initialized with the
+    /// existing aggregate `row`. Does nothing unless that aggregate includes a record later than
+    /// the current one.
     fn create_right(&mut self, cx: &mut Context<'_>, row: &Row) -> Result<()> {
         if row.timestamp <= self.record.timestamp {
             return Ok(());
         }
         let window = self.select(cx, self.record.timestamp + 1);
         let update = self.record.with(self.record.key.clone(), Some(row.value.clone()));
-        cx.update(self.table, self.key, Some(window), AnyRecord { timestamp: row.timestamp, ..update })
+        cx.update(
+            self.table,
+            self.key,
+            Some(window),
+            AnyRecord { timestamp: row.timestamp, ..update },
+        )
     }
 
     fn select(&mut self, cx: &mut Context<'_>, start: i64) -> Window {

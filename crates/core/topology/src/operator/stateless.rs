@@ -18,7 +18,8 @@ pub(crate) struct Sink {
     pub partitioner: Option<RecordFn<u32>>,
     /// The number of trailing key bytes that are ignored when choosing the partition.
     pub key_suffix: usize,
-    /// Whether to drop records with a null key. Set for a repartition topic unless a join downstream needs them.
+    /// Whether to drop records with a null key. Set for a repartition topic unless a join
+    /// downstream needs them.
     pub drop_null_keys: bool,
     pub has_provenance: bool,
 }
@@ -39,17 +40,18 @@ impl Operator for Sink {
         let provenance = self.has_provenance.then(|| cx.provenance(&record));
         let output = &mut cx.task.output;
         let mut write = |format: &AnyFormat, field, part: &Option<Value>| {
-            part.as_ref().map(|part| output.write(|out| format.write(field, part.as_any(), out))).transpose()
+            part.as_ref()
+                .map(|part| output.write(|out| format.write(field, part.as_any(), out)))
+                .transpose()
         };
         let key = write(&self.formats.key, Field::key(topic), &record.key)?;
         let value = match provenance {
             None => write(&self.formats.value, Field::value(topic), &record.value)?,
             Some(provenance) => Some(output.write(|out| {
                 provenance.write(record.value.is_some(), out);
-                record
-                    .value
-                    .iter()
-                    .try_for_each(|it| self.formats.value.write(Field::value(topic), it.as_any(), out))
+                record.value.iter().try_for_each(|it| {
+                    self.formats.value.write(Field::value(topic), it.as_any(), out)
+                })
             })?),
         };
         let route = match &self.partitioner {
@@ -68,7 +70,8 @@ impl Operator for Sink {
     }
 }
 
-/// An operator that forwards records unchanged: a source, a merge, a branch, or the table of an aggregation.
+/// An operator that forwards records unchanged: a source, a merge, a branch, or the table of an
+/// aggregation.
 pub(crate) struct PassThrough;
 
 impl Operator for PassThrough {
@@ -84,7 +87,8 @@ pub struct Emitter<'a, 'b> {
 }
 
 impl Emitter<'_, '_> {
-    /// Forwards a record to the downstream operators. The caller must propagate any error to the stream task.
+    /// Forwards a record to the downstream operators. The caller must propagate any error to the
+    /// stream task.
     pub fn emit(&mut self, record: AnyRecord) -> Result<()> {
         if record.timestamp < 0 {
             let timestamp = record.timestamp;
@@ -117,7 +121,8 @@ impl<F: Fn(AnyRecord, &mut Emitter<'_, '_>) -> Result<()> + Send + Sync> Operato
     }
 }
 
-/// Routes each record to the downstream node whose index the branch function returns. The record is dropped if there is no such node.
+/// Routes each record to the downstream node whose index the branch function returns. The record is
+/// dropped if there is no such node.
 pub(crate) struct Branch(pub RecordFn<usize>);
 
 impl Operator for Branch {

@@ -1,8 +1,9 @@
 //! The windowed join of two streams.
 //!
-//! Each side looks for matches in the other side's window store, then adds its record to its own. A record of an outer side without
-//! a match waits in a third store until its window has closed. There the key is the timestamp, a side byte and the record's key, and
-//! the value is a list in the format of Java's `ListSerde`, each item a side byte and a value.
+//! Each side looks for matches in the other side's window store, then adds its record to its own. A
+//! record of an outer side without a match waits in a third store until its window has closed.
+//! There the key is the timestamp, a side byte and the record's key, and the value is a list in the
+//! format of Java's `ListSerde`, each item a side byte and a value.
 
 use std::sync::Arc;
 
@@ -20,7 +21,8 @@ use crate::window::Within;
 const VARIABLE_SIZE: u8 = 1;
 
 pub(crate) struct StreamJoin {
-    /// The topology node that emits the join's results and tracks the stream time across both inputs.
+    /// The topology node that emits the join's results and tracks the stream time across both
+    /// inputs.
     pub result: NodeId,
     pub kind: JoinKind,
     pub within: Within,
@@ -79,8 +81,8 @@ impl Operator for StreamJoinResult {
 }
 
 impl StreamJoin {
-    /// Whether a record's join window, including the grace period, is still open at `stream_time`, so that the record can still be
-    /// matched.
+    /// Whether a record's join window, including the grace period, is still open at `stream_time`,
+    /// so that the record can still be matched.
     fn is_open(&self, timestamp: i64, side: Side, stream_time: i64) -> bool {
         timestamp >= stream_time - self.reach(side).1 - self.within.grace_ms
     }
@@ -89,7 +91,8 @@ impl StreamJoin {
         self.stores[usize::from(side == Side::Right)]
     }
 
-    /// The join window for a record from `side`: how many milliseconds earlier and later a matching record of the other stream may be.
+    /// The join window for a record from `side`: how many milliseconds earlier and later a matching
+    /// record of the other stream may be.
     fn reach(&self, side: Side) -> (i64, i64) {
         let Within { before_ms, after_ms, .. } = self.within;
         if side == Side::Left { (before_ms, after_ms) } else { (after_ms, before_ms) }
@@ -131,7 +134,8 @@ impl StreamJoin {
     ) -> Result<()> {
         let (earlier_ms, later_ms) = self.reach(side);
         let last = record.timestamp.saturating_add(later_ms);
-        let matches = cx.store(self.store(side.other())).fetch(key, record.timestamp - earlier_ms..=last)?;
+        let matches =
+            cx.store(self.store(side.other())).fetch(key, record.timestamp - earlier_ms..=last)?;
         if matches.is_empty() && side.is_outer(self.kind) {
             return match self.unmatched.filter(|_| last >= stream_time) {
                 Some(store) => self.add_unmatched(cx, store, side, key.serialized(), record),
@@ -143,10 +147,17 @@ impl StreamJoin {
                 let waiting = unmatched_key(window.start, side.other(), key.serialized());
                 let (state, output) = cx.store_and_output(store);
                 if state.get_bytes(waiting.stored())?.is_some() {
-                    state.put_bytes(output, waiting.stored(), None, record.timestamp, Headers::default())?;
+                    state.put_bytes(
+                        output,
+                        waiting.stored(),
+                        None,
+                        record.timestamp,
+                        Headers::default(),
+                    )?;
                 }
             }
-            let value = side.join(&self.joiner, record.key.as_ref(), record.value.clone(), Some(row.value));
+            let value =
+                side.join(&self.joiner, record.key.as_ref(), record.value.clone(), Some(row.value));
             let timestamp = record.timestamp.max(window.start);
             cx.forward(
                 cx.plan.node(self.result),
@@ -179,14 +190,16 @@ impl StreamJoin {
         }
         let key = unmatched_key(record.timestamp, side, key);
         let (state, output) = cx.store_and_output(store);
-        let mut list = state.get_bytes(key.stored())?.unwrap_or_else(|| vec![VARIABLE_SIZE, 0, 0, 0, 0]);
+        let mut list =
+            state.get_bytes(key.stored())?.unwrap_or_else(|| vec![VARIABLE_SIZE, 0, 0, 0, 0]);
         let count = items(&list)?.len() as i32 + 1;
         list[1..5].copy_from_slice(&count.to_be_bytes());
         put_nullable(&mut list, Some(&item));
         state.put_bytes(output, key.stored(), Some(&list), record.timestamp, Headers::default())
     }
 
-    /// For a left or outer join, emits the records that found no match before their join window closed.
+    /// For a left or outer join, emits the records that found no match before their join window
+    /// closed.
     fn emit_unmatched(
         &self,
         cx: &mut Context<'_>,
@@ -196,10 +209,12 @@ impl StreamJoin {
     ) -> Result<()> {
         let Some(store) = self.unmatched else { return Ok(()) };
         let is_open = |timestamp: i64, side| self.is_open(timestamp, side, stream_time);
-        cx.node(self.result).has_deferred_output |= cx.plan.uses_watermarks && cx.task.emit_interval_ms > 0;
-        // As in Kafka Streams, the next scan for unmatched records waits until the window of the last entry scanned has closed, not
-        // that of the first open one.
-        if cx.node(self.result).scan_time.is_some_and(|time| is_open(time, side)) || !cx.may_emit(self.result)
+        cx.node(self.result).has_deferred_output |=
+            cx.plan.uses_watermarks && cx.task.emit_interval_ms > 0;
+        // As in Kafka Streams, the next scan for unmatched records waits until the window of the
+        // last entry scanned has closed, not that of the first open one.
+        if cx.node(self.result).scan_time.is_some_and(|time| is_open(time, side))
+            || !cx.may_emit(self.result)
         {
             return Ok(());
         }
@@ -221,7 +236,8 @@ impl StreamJoin {
         self.emit_closed(cx, store, closed, record)
     }
 
-    /// Emits join results for the records whose join window closed without a match, and removes them from the store of unmatched records.
+    /// Emits join results for the records whose join window closed without a match, and removes
+    /// them from the store of unmatched records.
     fn emit_closed(
         &self,
         cx: &mut Context<'_>,
@@ -229,8 +245,8 @@ impl StreamJoin {
         closed: Vec<(Vec<u8>, Vec<u8>)>,
         record: &AnyRecord,
     ) -> Result<()> {
-        // Clear the task's current input record while emitting unmatched join results, so that they are not attributed to the record that
-        // merely closed their window.
+        // Clear the task's current input record while emitting unmatched join results, so that they
+        // are not attributed to the record that merely closed their window.
         let current = cx.task.current.take();
         for (stored_key, list) in closed {
             let (timestamp, side, key) = split_unmatched_key(&stored_key)?;
@@ -239,7 +255,11 @@ impl StreamJoin {
             for item in items(&list)? {
                 let key = formats.key.read(Field::key(topic), key)?;
                 let value = formats.value.read(Field::value(topic), item)?;
-                self.emit_alone(cx, side, AnyRecord { timestamp, ..record.with(Some(key), Some(value)) })?;
+                self.emit_alone(
+                    cx,
+                    side,
+                    AnyRecord { timestamp, ..record.with(Some(key), Some(value)) },
+                )?;
             }
             let (state, output) = cx.store_and_output(store);
             state.put_bytes(output, &stored_key, None, record.timestamp, Headers::default())?;
@@ -263,14 +283,20 @@ fn split_unmatched_key(stored: &[u8]) -> Result<(i64, Side, &[u8])> {
     Ok((timestamp, if side == 1 { Side::Left } else { Side::Right }, reader.0))
 }
 
-/// Decodes a stored list of unmatched records into their values, without the bytes that mark the join side.
+/// Decodes a stored list of unmatched records into their values, without the bytes that mark the
+/// join side.
 fn items(list: &[u8]) -> Result<Vec<&[u8]>> {
     let mut reader = Reader(list);
-    let count =
-        reader.u8().filter(|kind| *kind == VARIABLE_SIZE).and_then(|_| reader.i32()).ok_or_else(corrupt)?;
+    let count = reader
+        .u8()
+        .filter(|kind| *kind == VARIABLE_SIZE)
+        .and_then(|_| reader.i32())
+        .ok_or_else(corrupt)?;
     (0..count).map(|_| reader.sized().and_then(|item| item.get(1..)).ok_or_else(corrupt)).collect()
 }
 
 fn corrupt() -> Error {
-    Error::Format("The store of a join's unmatched records has an entry in an unknown format.".to_owned())
+    Error::Format(
+        "The store of a join's unmatched records has an entry in an unknown format.".to_owned(),
+    )
 }

@@ -1,7 +1,7 @@
 //! Holds back the updates of a table and emits only the last one of each key.
 //!
-//! The suppression buffer is held in memory. At each commit its changes are written to the state store and the changelog, from which a
-//! new task restores it.
+//! The suppression buffer is held in memory. At each commit its changes are written to the state
+//! store and the changelog, from which a new task restores it.
 
 use std::time::Duration;
 
@@ -13,7 +13,8 @@ use crate::record::{AnyRecord, Headers, Row, Value};
 use crate::store::{Layout, StoreKey};
 use crate::window::to_ms;
 
-/// How long [`Table::suppress`](crate::Table::suppress) holds updates back, and how many. By default the buffer has no limit.
+/// How long [`Table::suppress`](crate::Table::suppress) holds updates back, and how many. By
+/// default the buffer has no limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Suppressed {
     /// How long updates are suppressed; `None` means until the window closes.
@@ -26,13 +27,22 @@ pub struct Suppressed {
 impl Suppressed {
     /// Emits only the final result of each window. A full buffer fails the task.
     pub fn until_window_closes() -> Self {
-        Suppressed { time_limit_ms: None, max_records: usize::MAX, max_bytes: usize::MAX, emit_early: false }
+        Suppressed {
+            time_limit_ms: None,
+            max_records: usize::MAX,
+            max_bytes: usize::MAX,
+            emit_early: false,
+        }
     }
 
-    /// Buffers each key's updates, and emits the latest once `limit` of stream time has passed since the first. If the buffer is full,
-    /// the oldest entries are emitted early.
+    /// Buffers each key's updates, and emits the latest once `limit` of stream time has passed
+    /// since the first. If the buffer is full, the oldest entries are emitted early.
     pub fn until_time_limit(limit: Duration) -> Self {
-        Suppressed { time_limit_ms: Some(to_ms(limit)), emit_early: true, ..Self::until_window_closes() }
+        Suppressed {
+            time_limit_ms: Some(to_ms(limit)),
+            emit_early: true,
+            ..Self::until_window_closes()
+        }
     }
 
     /// Limits the number of keys in the buffer of each task.
@@ -59,8 +69,8 @@ pub(crate) struct Suppress {
     pub store: StoreId,
     pub options: Suppressed,
     pub wait_ms: i64,
-    /// Reads the window from a record's key. Set only if updates are suppressed based on the end of their window instead of their
-    /// timestamp.
+    /// Reads the window from a record's key. Set only if updates are suppressed based on the end of
+    /// their window instead of their timestamp.
     pub window_end: Option<WindowedKeys>,
 }
 
@@ -104,25 +114,33 @@ impl Operator for Suppress {
                 } else if !self.options.emit_early {
                     let name = &spec.name;
                     return Err(Error::Processor(format!(
-                        "The suppression buffer \"{name}\" is over its limit with {records} records and {bytes} bytes."
+                        "The suppression buffer \"{name}\" is over its limit with {records} \
+                         records and {bytes} bytes."
                     )));
                 }
             }
-            let (_, key) = buffer.by_time.first().expect("a buffer that is due or full has entries");
+            let (_, key) =
+                buffer.by_time.first().expect("a buffer that is due or full has entries");
             let (_, update) = &buffer.entries[key];
-            // Skip the tombstone of a window that was suppressed until it closed: no result was emitted for it, so there is nothing to
-            // delete.
+            // Skip the tombstone of a window that was suppressed until it closed: no result was
+            // emitted for it, so there is nothing to delete.
             if update.new.is_some() || self.window_end.is_none() {
                 let record = update.to_record(spec, key)?;
                 cx.forward(node, record)?;
             }
-            // Remove the buffered update only after forwarding it, as in Kafka Streams: a downstream join that looks up the key still
-            // finds the prior row.
+            // Remove the buffered update only after forwarding it, as in Kafka Streams: a
+            // downstream join that looks up the key still finds the prior row.
             cx.node(node.id).buffer.remove_first(plan);
         }
     }
 
-    fn lookup(&self, cx: &mut Context<'_>, node: &Node, key: &Value, _: i64) -> Result<Option<Row>> {
+    fn lookup(
+        &self,
+        cx: &mut Context<'_>,
+        node: &Node,
+        key: &Value,
+        _: i64,
+    ) -> Result<Option<Row>> {
         let (serialized, spec) = (self.serialize_key(cx.plan, key)?, &cx.plan.stores[self.store.0]);
         let Some((_, update)) = cx.node(node.id).buffer.entries.get(&serialized) else {
             return cx.lookup(self.parent, key, super::LATEST);
@@ -149,8 +167,12 @@ impl Operator for Suppress {
         let (plan, now_ms) = (cx.plan, cx.env.now_ms);
         let version = Headers::from(vec![("v".to_owned(), Some(vec![3]))]);
         for key in std::mem::take(&mut cx.node(node.id).buffer.changed) {
-            let value =
-                cx.node(node.id).buffer.entries.get(&key).map(|(time, update)| update.encode(plan, *time));
+            let value = cx
+                .node(node.id)
+                .buffer
+                .entries
+                .get(&key)
+                .map(|(time, update)| update.encode(plan, *time));
             let headers = if value.is_some() { version.clone() } else { Headers::default() };
             let (state, output) = cx.store_and_output(self.store);
             state.put_bytes(

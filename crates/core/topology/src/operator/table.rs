@@ -22,8 +22,8 @@ impl Operator for TableSource {
     }
 }
 
-/// Converts a stream to a table of the rows that satisfy a condition. A row that fails the condition deletes its key's existing row, if
-/// any.
+/// Converts a stream to a table of the rows that satisfy a condition. A row that fails the
+/// condition deletes its key's existing row, if any.
 pub(crate) struct FilteredTableSource(pub RowFn<bool>);
 
 impl Operator for FilteredTableSource {
@@ -49,7 +49,8 @@ impl Operator for ToStream {
 pub(crate) struct TableMap {
     pub parent: NodeId,
     pub map: RowFn<Option<Value>>,
-    /// Whether the operator is a filter, which emits no tombstone for a row that it had already filtered out.
+    /// Whether the operator is a filter, which emits no tombstone for a row that it had already
+    /// filtered out.
     pub is_filter: bool,
 }
 
@@ -62,8 +63,8 @@ impl Operator for TableMap {
             Some(_) => cx.lookup(node.id, key, LATEST)?.map(|row| row.value),
             None => record.old.and_then(|old| (self.map)(key, &old)),
         };
-        // A filter drops the tombstone of a row that did not exist, except in a versioned table, where the tombstone's timestamp still
-        // matters.
+        // A filter drops the tombstone of a row that did not exist, except in a versioned table,
+        // where the tombstone's timestamp still matters.
         let redundant = node.send_old && record.value.is_none() && record.old.is_none();
         if self.is_filter && redundant && !cx.plan.node(self.parent).versioned {
             return Ok(());
@@ -71,13 +72,22 @@ impl Operator for TableMap {
         cx.publish(node, record)
     }
 
-    fn lookup(&self, cx: &mut Context<'_>, _: &Node, key: &Value, as_of: i64) -> Result<Option<Row>> {
+    fn lookup(
+        &self,
+        cx: &mut Context<'_>,
+        _: &Node,
+        key: &Value,
+        as_of: i64,
+    ) -> Result<Option<Row>> {
         let row = cx.lookup(self.parent, key, as_of)?;
-        Ok(row.and_then(|row| Some(Row { value: (self.map)(key, &row.value)?, timestamp: row.timestamp })))
+        Ok(row.and_then(|row| {
+            Some(Row { value: (self.map)(key, &row.value)?, timestamp: row.timestamp })
+        }))
     }
 }
 
-/// The operator that re-keys the old and new row of each table update by their grouping keys, and writes them to a repartition topic.
+/// The operator that re-keys the old and new row of each table update by their grouping keys, and
+/// writes them to a repartition topic.
 pub(crate) struct Regroup {
     pub parent: NodeId,
     pub select: RowFn<Option<(Value, Value)>>,

@@ -17,7 +17,13 @@ pub(crate) struct TableJoin {
 
 impl TableJoin {
     /// Computes the join result from this side's row and the other side's.
-    fn join(&self, side: Side, key: &Value, this: Option<Value>, other: Option<Value>) -> Option<Value> {
+    fn join(
+        &self,
+        side: Side,
+        key: &Value,
+        this: Option<Value>,
+        other: Option<Value>,
+    ) -> Option<Value> {
         let has_result = match (&this, &other) {
             (Some(_), Some(_)) => true,
             (Some(_), None) => side.is_outer(self.kind),
@@ -34,9 +40,11 @@ impl Operator for TableJoin {
     }
 
     fn lookup(&self, cx: &mut Context<'_>, _: &Node, key: &Value, _: i64) -> Result<Option<Row>> {
-        let (left, right) = (cx.lookup(self.left, key, LATEST)?, cx.lookup(self.right, key, LATEST)?);
+        let (left, right) =
+            (cx.lookup(self.left, key, LATEST)?, cx.lookup(self.right, key, LATEST)?);
         let timestamp = left.iter().chain(&right).map(|row| row.timestamp).max().unwrap_or(-1);
-        let value = self.join(Side::Left, key, left.map(|row| row.value), right.map(|row| row.value));
+        let value =
+            self.join(Side::Left, key, left.map(|row| row.value), right.map(|row| row.value));
         Ok(value.map(|value| Row { value, timestamp }))
     }
 }
@@ -49,14 +57,19 @@ impl Operator for TableJoinSide {
         let TableJoinSide(join, side) = self;
         let (this, other) =
             if *side == Side::Left { (join.left, join.right) } else { (join.right, join.left) };
-        let Some(key) = record.key.as_ref().filter(|_| record.latest || !cx.plan.node(this).versioned) else {
+        let Some(key) =
+            record.key.as_ref().filter(|_| record.latest || !cx.plan.node(this).versioned)
+        else {
             return cx.drop_record();
         };
         let other = cx.lookup(other, key, LATEST)?;
-        if other.is_none() && (!side.is_outer(join.kind) || record.value.is_none() && record.old.is_none()) {
+        if other.is_none()
+            && (!side.is_outer(join.kind) || record.value.is_none() && record.old.is_none())
+        {
             return Ok(());
         }
-        record.timestamp = other.as_ref().map_or(record.timestamp, |row| row.timestamp.max(record.timestamp));
+        record.timestamp =
+            other.as_ref().map_or(record.timestamp, |row| row.timestamp.max(record.timestamp));
         let other = other.map(|row| row.value);
         let send_old = cx.plan.node(node.children[0]).send_old;
         record.old = if send_old { join.join(*side, key, record.old, other.clone()) } else { None };

@@ -1,4 +1,5 @@
-//! The write-back cache of one store: deserialized values by stored key, evicted by the CLOCK algorithm.
+//! The write-back cache of one store: deserialized values by stored key, evicted by the CLOCK
+//! algorithm.
 
 use std::collections::BTreeSet;
 use std::hash::Hasher;
@@ -10,7 +11,8 @@ use rustc_hash::FxHasher;
 use super::layout::Segmented;
 use crate::record::{Headers, Origin, Value};
 
-/// The heap memory of an entry beside its key and value: the entry itself, its index slot, and allocation headers.
+/// The heap memory of an entry beside its key and value: the entry itself, its index slot, and
+/// allocation headers.
 const ENTRY_OVERHEAD: usize = size_of::<Entry>() + 80;
 
 pub(super) struct Entry {
@@ -21,9 +23,11 @@ pub(super) struct Entry {
     pub timestamp: i64,
     pub origin: Origin,
     pub headers: Headers,
-    /// The key's last value that was forwarded downstream. Kept while the entry is dirty, if the table's updates include old values.
+    /// The key's last value that was forwarded downstream. Kept while the entry is dirty, if the
+    /// table's updates include old values.
     pub old: Option<Value>,
-    /// Whether the changelog may already have a value for this key. Meaningful only while the cache entry is dirty.
+    /// Whether the changelog may already have a value for this key. Meaningful only while the cache
+    /// entry is dirty.
     pub existed: bool,
     /// Whether the entry has changed since it was last written to the changelog and emitted.
     pub dirty: bool,
@@ -40,12 +44,14 @@ pub(super) struct Entry {
 #[derive(Default)]
 pub(super) struct Cache {
     index: HashTable<u32>,
-    /// The index of cached windows. It is built by the first call of [`Cache::windows`], which most stores never need.
+    /// The index of cached windows. It is built by the first call of [`Cache::windows`], which most
+    /// stores never need.
     window_index: Option<WindowIndex>,
     entries: Vec<Entry>,
     free: Vec<usize>,
     dirty: Vec<usize>,
-    /// The slots whose changes are not in the underlying store yet. It may also list entries that have been written since.
+    /// The slots whose changes are not in the underlying store yet. It may also list entries that
+    /// have been written since.
     unwritten: Vec<usize>,
     /// The slot of the last access. A read is usually followed by a write of the same key.
     last: usize,
@@ -54,8 +60,8 @@ pub(super) struct Cache {
     bytes: usize,
 }
 
-/// An index of the cached entries of a window or session store, ordered by the hash of their serialized key, then by time and position in
-/// the cache.
+/// An index of the cached entries of a window or session store, ordered by the hash of their
+/// serialized key, then by time and position in the cache.
 struct WindowIndex {
     layout: Segmented,
     entries: BTreeSet<(u64, i64, usize)>,
@@ -87,28 +93,44 @@ impl Cache {
     pub fn find(&mut self, key: &[u8]) -> Option<usize> {
         if self.entries.get(self.last).is_none_or(|entry| *entry.key != *key) {
             let entries = &self.entries;
-            self.last = *self.index.find(hash(key), |slot| *entries[*slot as usize].key == *key)? as usize;
+            self.last =
+                *self.index.find(hash(key), |slot| *entries[*slot as usize].key == *key)? as usize;
             self.entries[self.last].referenced = true;
         }
         Some(self.last)
     }
 
-    /// The cached windows of a serialized key in a range of time, in the order of their stored keys.
-    pub fn windows(&mut self, layout: Segmented, key: &[u8], times: RangeInclusive<i64>) -> Vec<&Entry> {
+    /// The cached windows of a serialized key in a range of time, in the order of their stored
+    /// keys.
+    pub fn windows(
+        &mut self,
+        layout: Segmented,
+        key: &[u8],
+        times: RangeInclusive<i64>,
+    ) -> Vec<&Entry> {
         let index = self.window_index.get_or_insert_with(|| {
             let used = self.entries.iter().enumerate().filter(|(_, entry)| !entry.key.is_empty());
-            let entries = used.map(|(slot, entry)| window_index_entry(layout, &entry.key, slot)).collect();
+            let entries =
+                used.map(|(slot, entry)| window_index_entry(layout, &entry.key, slot)).collect();
             WindowIndex { layout, entries }
         });
         let range = (hash(key), *times.start(), 0)..=(hash(key), *times.end(), usize::MAX);
         let candidates = index.entries.range(range).map(|(_, _, slot)| &self.entries[*slot]);
-        let mut found: Vec<_> = candidates.filter(|entry| layout.split(&entry.key).0 == key).collect();
+        let mut found: Vec<_> =
+            candidates.filter(|entry| layout.split(&entry.key).0 == key).collect();
         found.sort_unstable_by_key(|entry| &entry.key);
         found
     }
 
-    /// Caches a value for a key that is not cached yet, without marking it dirty. Returns the entry's slot.
-    pub fn insert(&mut self, key: &[u8], value: Option<Value>, timestamp: i64, value_size: usize) -> usize {
+    /// Caches a value for a key that is not cached yet, without marking it dirty. Returns the
+    /// entry's slot.
+    pub fn insert(
+        &mut self,
+        key: &[u8],
+        value: Option<Value>,
+        timestamp: i64,
+        value_size: usize,
+    ) -> usize {
         let entry = Entry {
             key: key.into(),
             stored: value.is_some(),
@@ -140,7 +162,8 @@ impl Cache {
         slot
     }
 
-    /// Updates the cache size for an entry, using its value's serialized size as an estimate of its memory.
+    /// Updates the cache size for an entry, using its value's serialized size as an estimate of its
+    /// memory.
     pub fn resize(&mut self, slot: usize, value_size: usize) {
         let entry = &mut self.entries[slot];
         let values = value_size * (1 + usize::from(entry.old.is_some()));
@@ -167,7 +190,8 @@ impl Cache {
         entry
     }
 
-    /// Takes the indexes of the dirty cache entries, least recently updated first. The caller must flush them all.
+    /// Takes the indexes of the dirty cache entries, least recently updated first. The caller must
+    /// flush them all.
     pub fn take_dirty(&mut self) -> Vec<usize> {
         let mut dirty = std::mem::take(&mut self.dirty);
         dirty.sort_unstable_by_key(|slot| self.entries[*slot].last_update);
@@ -178,7 +202,8 @@ impl Cache {
         std::iter::from_fn(|| self.unwritten.pop()).find(|slot| self.entries[*slot].unwritten)
     }
 
-    /// Evicts an entry chosen by the CLOCK algorithm. If that entry is dirty, keeps it and returns false. The cache must not be empty.
+    /// Evicts an entry chosen by the CLOCK algorithm. If that entry is dirty, keeps it and returns
+    /// false. The cache must not be empty.
     pub fn evict(&mut self) -> bool {
         loop {
             self.hand %= self.entries.len();

@@ -7,28 +7,32 @@ use super::layout::{DATA, Layout, bound};
 use super::{ReadStore, StoreSpec, query};
 use crate::error::Result;
 
-/// The number of keys per 64-bit word of a Bloom filter. Sixteen bits per key give about 0.5 % false positives per layer.
+/// The number of keys per 64-bit word of a Bloom filter. Sixteen bits per key give about 0.5 %
+/// false positives per layer.
 const KEYS_PER_WORD: usize = 4;
 const FIRST_LAYER_WORDS: usize = 128;
 /// The size limit of the Bloom filters: 1 MiB, or about half a million keys.
 const MAX_WORDS: usize = 1 << 17;
 
-/// Per-segment Bloom filters that let a window or session store skip reads of keys that it does not contain.
+/// Per-segment Bloom filters that let a window or session store skip reads of keys that it does not
+/// contain.
 ///
-/// Joins and session aggregations scan one key's windows, and for a new key there are none. This filter avoids such scans. An LSM tree's
-/// own Bloom filters do not apply to ranges, so it would seek in every sorted run.
+/// Joins and session aggregations scan one key's windows, and for a new key there are none. This
+/// filter avoids such scans. An LSM tree's own Bloom filters do not apply to ranges, so it would
+/// seek in every sorted run.
 ///
-/// The filter tracks only keys of store segments that begin after it was opened. If it grows beyond 1 MiB, it stops tracking the oldest
-/// segments.
+/// The filter tracks only keys of store segments that begin after it was opened. If it grows beyond
+/// 1 MiB, it stops tracking the oldest segments.
 pub struct WindowFilter {
-    /// The first segment that the Bloom filters cover. They contain every store key of this and all later segments.
+    /// The first segment that the Bloom filters cover. They contain every store key of this and all
+    /// later segments.
     first_covered: i64,
     segments: BTreeMap<i64, Bloom>,
 }
 
 impl WindowFilter {
-    /// Creates a store's Bloom filter; `None` if the store has no windows. Each key that is put into `store` afterwards must be
-    /// [inserted](Self::insert).
+    /// Creates a store's Bloom filter; `None` if the store has no windows. Each key that is put
+    /// into `store` afterwards must be [inserted](Self::insert).
     pub fn open(spec: &StoreSpec, store: &dyn ReadStore) -> Result<Option<WindowFilter>> {
         let Layout::Segmented(_) = spec.layout else { return Ok(None) };
         let first_covered = query::segments(store, 0..=i64::MAX)?.last().map_or(0, |last| last + 1);
@@ -47,10 +51,12 @@ impl WindowFilter {
         }
     }
 
-    /// Drops the Bloom filters of the window store segments that lie entirely within a deleted key range.
+    /// Drops the Bloom filters of the window store segments that lie entirely within a deleted key
+    /// range.
     pub fn delete_range(&mut self, from: &[u8], to: &[u8]) {
-        self.segments
-            .retain(|segment, _| bound(DATA, *segment)[..] < *from || *to < bound(DATA, segment + 1)[..]);
+        self.segments.retain(|segment, _| {
+            bound(DATA, *segment)[..] < *from || *to < bound(DATA, segment + 1)[..]
+        });
     }
 
     /// True only if the store has no key with `from <= key <= to`.
@@ -61,7 +67,8 @@ impl WindowFilter {
         })
     }
 
-    /// Returns a store key's time segment and its bytes before the window suffix; `None` if the filter does not cover that segment.
+    /// Returns a store key's time segment and its bytes before the window suffix; `None` if the
+    /// filter does not cover that segment.
     fn covered_prefix<'a>(&self, key: &'a [u8]) -> Option<(i64, &'a [u8])> {
         let (segment, rest) = key.strip_prefix(&[DATA])?.split_first_chunk()?;
         let (length, rest) = rest.split_first_chunk()?;
@@ -77,8 +84,8 @@ fn hash(bytes: &[u8]) -> u64 {
     hasher.finish()
 }
 
-/// A scalable Bloom filter: when the current bit array is full, another one of twice the size is added. Each key sets four bits within a
-/// single 64-bit word.
+/// A scalable Bloom filter: when the current bit array is full, another one of twice the size is
+/// added. Each key sets four bits within a single 64-bit word.
 #[derive(Default)]
 struct Bloom {
     layers: Vec<Box<[u64]>>,
@@ -97,7 +104,10 @@ impl Bloom {
 
     fn contains(&self, hash: u64) -> bool {
         let bits = Self::bits(hash);
-        self.layers.iter().rev().any(|layer| layer[hash as usize & (layer.len() - 1)] & bits == bits)
+        self.layers
+            .iter()
+            .rev()
+            .any(|layer| layer[hash as usize & (layer.len() - 1)] & bits == bits)
     }
 
     /// Adds a key's hash, and returns whether the Bloom filter grew by a layer.
@@ -143,7 +153,8 @@ mod tests {
     }
 
     fn excluded(filter: &WindowFilter, segment: i64, keys: std::ops::Range<u32>) -> usize {
-        keys.filter(|key| filter.excludes(&stored(segment, *key, 0), &stored(segment, *key, 9))).count()
+        keys.filter(|key| filter.excludes(&stored(segment, *key, 0), &stored(segment, *key, 9)))
+            .count()
     }
 
     #[test]

@@ -1,5 +1,5 @@
-//! The binary layout of the keys and values in a [`Store`](super::Store). It is an on-disk format, and `testdata/stores.txt` guards it
-//! against changes.
+//! The binary layout of the keys and values in a [`Store`](super::Store). It is an on-disk format,
+//! and `testdata/stores.txt` guards it against changes.
 //!
 //! | Layout | Key |
 //! | --- | --- |
@@ -9,11 +9,12 @@
 //! | session | `00`, segment (8), key length (4), key, end (8), start (8) |
 //! | time index | `01`, what follows the key in the rows above, key |
 //!
-//! A stored value is an 8-byte timestamp followed by the serialized value. Index entries and the tombstones of versioned stores have an
-//! empty stored value.
+//! A stored value is an 8-byte timestamp followed by the serialized value. Index entries and the
+//! tombstones of versioned stores have an empty stored value.
 //!
-//! A store segment covers a span of time. Within a segment, the windows of a key are adjacent, and an expired segment can be deleted as
-//! one key range. The bytes after the key length field equal the window's or session's changelog key.
+//! A store segment covers a span of time. Within a segment, the windows of a key are adjacent, and
+//! an expired segment can be deleted as one key range. The bytes after the key length field equal
+//! the window's or session's changelog key.
 
 use crate::error::{Error, Result, StoreError};
 use crate::reader::Reader;
@@ -63,7 +64,8 @@ impl Segmented {
         (self.retention_ms / 2).max(MIN_SEGMENT_MS)
     }
 
-    /// The length of the suffix that follows the serialized record key in a window or session store key, in bytes.
+    /// The length of the suffix that follows the serialized record key in a window or session store
+    /// key, in bytes.
     pub fn tail_len(self) -> usize {
         if self.shape == Shape::Session { 16 } else { 12 }
     }
@@ -73,7 +75,8 @@ impl Segmented {
         stored[13..].split_at(stored.len() - 13 - self.tail_len())
     }
 
-    /// Reads the timestamp by which a store key is ordered and expired: the start of its window, or the end of its session.
+    /// Reads the timestamp by which a store key is ordered and expired: the start of its window, or
+    /// the end of its session.
     pub fn time(self, stored: &[u8]) -> i64 {
         time_at(stored, stored.len() - self.tail_len())
     }
@@ -81,7 +84,9 @@ impl Segmented {
     pub fn window(self, stored: &[u8]) -> Window {
         match self.shape {
             Shape::Window { size_ms } => Window::sized(self.time(stored), size_ms),
-            Shape::Session => Window { start: time_at(stored, stored.len() - 8), end: self.time(stored) },
+            Shape::Session => {
+                Window { start: time_at(stored, stored.len() - 8), end: self.time(stored) }
+            }
         }
     }
 }
@@ -97,14 +102,16 @@ pub(super) fn split_value(stored: &[u8]) -> Result<(i64, &[u8])> {
     Ok((i64::from_be_bytes(*timestamp), value))
 }
 
-/// The lowest store key of a time segment (`space` is `DATA`), or of a timestamp in the time index (`INDEX`).
+/// The lowest store key of a time segment (`space` is `DATA`), or of a timestamp in the time index
+/// (`INDEX`).
 pub(super) fn bound(space: u8, time: i64) -> [u8; 9] {
     let mut bytes = [space; 9];
     bytes[1..].copy_from_slice(&time.to_be_bytes());
     bytes
 }
 
-/// The exclusive upper bound of all store keys with this prefix. It always exists, because store keys start with the byte 0 or 1.
+/// The exclusive upper bound of all store keys with this prefix. It always exists, because store
+/// keys start with the byte 0 or 1.
 pub(crate) fn prefix_end(prefix: &[u8]) -> Vec<u8> {
     let last = prefix.iter().rposition(|byte| *byte < 0xff).expect("a key starts with 0 or 1");
     let mut end = prefix[..=last].to_vec();
@@ -112,7 +119,8 @@ pub(crate) fn prefix_end(prefix: &[u8]) -> Vec<u8> {
     end
 }
 
-/// A reusable buffer for a store key. For a versioned store, it holds the key without its timestamp suffix.
+/// A reusable buffer for a store key. For a versioned store, it holds the key without its timestamp
+/// suffix.
 #[derive(Default)]
 pub(crate) struct StoreKey {
     bytes: Vec<u8>,
@@ -121,9 +129,13 @@ pub(crate) struct StoreKey {
 }
 
 impl StoreKey {
-    /// Rebuilds this store key from the serialized record key that `write` appends. If the store is divided into time segments, call
-    /// [`StoreKey::set_window`] afterwards.
-    pub fn fill(&mut self, layout: Layout, write: impl FnOnce(&mut Vec<u8>) -> Result<()>) -> Result<()> {
+    /// Rebuilds this store key from the serialized record key that `write` appends. If the store is
+    /// divided into time segments, call [`StoreKey::set_window`] afterwards.
+    pub fn fill(
+        &mut self,
+        layout: Layout,
+        write: impl FnOnce(&mut Vec<u8>) -> Result<()>,
+    ) -> Result<()> {
         self.key_start = layout.prefix_len();
         self.bytes.clear();
         self.bytes.resize(self.key_start, DATA);
@@ -170,8 +182,8 @@ impl StoreKey {
         &self.bytes
     }
 
-    /// Returns the serialized record key with its length prefix, so the result is never empty. Must not be called for stores with the
-    /// plain key-value layout.
+    /// Returns the serialized record key with its length prefix, so the result is never empty. Must
+    /// not be called for stores with the plain key-value layout.
     pub fn with_length(&self) -> &[u8] {
         &self.bytes[self.key_start - 4..self.key_end]
     }

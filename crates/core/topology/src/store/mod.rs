@@ -1,4 +1,5 @@
-//! State stores. The streams runtime supplies ordered byte key-value maps ([`Store`]), and this module builds these layers on them:
+//! State stores. The streams runtime supplies ordered byte key-value maps ([`Store`]), and this
+//! module builds these layers on them:
 //!
 //! | File | Job |
 //! | --- | --- |
@@ -46,7 +47,8 @@ pub trait ReadStore {
     /// The value of a key.
     fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StoreError>;
 
-    /// Visits the entries with `from <= key < to` until `visit` returns false. `to` is never less than `from`.
+    /// Visits the entries with `from <= key < to` until `visit` returns false. `to` is never less
+    /// than `from`.
     fn scan(
         &self,
         from: &[u8],
@@ -56,7 +58,8 @@ pub trait ReadStore {
     ) -> Result<(), StoreError>;
 }
 
-/// A sorted key-value store of byte strings, whose reads see its own earlier writes. Keys are never empty, but values may be.
+/// A sorted key-value store of byte strings, whose reads see its own earlier writes. Keys are never
+/// empty, but values may be.
 pub trait Store: ReadStore + Any + Send {
     /// Inserts or replaces an entry.
     fn put(&mut self, key: &[u8], value: &[u8]) -> Result<(), StoreError>;

@@ -1,5 +1,5 @@
-//! Reads a state store from outside its stream task, for interactive queries. Keys and values stay serialized, so that results can be
-//! sent to another instance.
+//! Reads a state store from outside its stream task, for interactive queries. Keys and values stay
+//! serialized, so that results can be sent to another instance.
 
 use std::ops::RangeInclusive;
 
@@ -39,27 +39,32 @@ pub struct Page {
 }
 
 impl StoreSpec {
-    /// Reads about `max_bytes` of entries from a key-value, window or session store, starting at `cursor`. An empty cursor selects the
-    /// first page.
+    /// Reads about `max_bytes` of entries from a key-value, window or session store, starting at
+    /// `cursor`. An empty cursor selects the first page.
     pub fn page(&self, store: &dyn ReadStore, cursor: &[u8], max_bytes: usize) -> Result<Page> {
         self.require("scans", &[StoreKind::KeyValue, StoreKind::Window, StoreKind::Session])?;
         let mut entries = Vec::new();
         let mut next = None;
         let mut bytes = 0;
-        store.scan(&[&[DATA], cursor].concat(), Some(&[INDEX]), Order::Ascending, &mut |key, stored| {
-            if bytes >= max_bytes {
-                next = Some(key[1..].to_vec());
-                return false;
-            }
-            bytes += size_of::<Entry>() + key.len() + stored.len();
-            entries.push(match self.layout {
-                super::Layout::Segmented(layout) => {
-                    Entry::new(layout.split(key).0, Some(layout.window(key)), stored)
+        store.scan(
+            &[&[DATA], cursor].concat(),
+            Some(&[INDEX]),
+            Order::Ascending,
+            &mut |key, stored| {
+                if bytes >= max_bytes {
+                    next = Some(key[1..].to_vec());
+                    return false;
                 }
-                _ => Entry::new(&key[1..], None, stored),
-            });
-            true
-        })?;
+                bytes += size_of::<Entry>() + key.len() + stored.len();
+                entries.push(match self.layout {
+                    super::Layout::Segmented(layout) => {
+                        Entry::new(layout.split(key).0, Some(layout.window(key)), stored)
+                    }
+                    _ => Entry::new(&key[1..], None, stored),
+                });
+                true
+            },
+        )?;
         Ok(Page { entries: entries.into_iter().collect::<Result<_>>()?, next })
     }
 
@@ -74,14 +79,21 @@ impl StoreSpec {
     }
 
     /// The value that a key of a versioned store had at a time within its history.
-    pub fn get_as_of(&self, store: &dyn ReadStore, key: &[u8], timestamp: i64) -> Result<Option<Entry>> {
+    pub fn get_as_of(
+        &self,
+        store: &dyn ReadStore,
+        key: &[u8],
+        timestamp: i64,
+    ) -> Result<Option<Entry>> {
         self.require("lookups by time", &[StoreKind::Versioned])?;
-        let version = versioned::version_at(store, StoreKey::of(self.layout, &[key]).stored(), timestamp)?;
+        let version =
+            versioned::version_at(store, StoreKey::of(self.layout, &[key]).stored(), timestamp)?;
         let version = version.filter(|(at, stored)| *at <= timestamp && !stored.is_empty());
         version.map(|(_, stored)| Entry::new(key, None, &stored)).transpose()
     }
 
-    /// The first `limit` entries of a key-value store between two keys, both inclusive, in the order of their bytes.
+    /// The first `limit` entries of a key-value store between two keys, both inclusive, in the
+    /// order of their bytes.
     pub fn range(
         &self,
         store: &dyn ReadStore,
@@ -102,9 +114,11 @@ impl StoreSpec {
         entries.into_iter().collect()
     }
 
-    /// The windows that start in `from_ms..=to_ms`, or the sessions that overlap it, of one key or of all; ordered by key and time.
+    /// The windows that start in `from_ms..=to_ms`, or the sessions that overlap it, of one key or
+    /// of all; ordered by key and time.
     ///
-    /// The result can include windows older than the store's retention period, until the store segment that holds them is removed.
+    /// The result can include windows older than the store's retention period, until the store
+    /// segment that holds them is removed.
     pub fn windows(
         &self,
         store: &dyn ReadStore,
@@ -123,9 +137,10 @@ impl StoreSpec {
             }
             true
         };
-        for segment in
-            segments(store, times.start() / layout.segment_ms()..=times.end() / layout.segment_ms())?
-        {
+        for segment in segments(
+            store,
+            times.start() / layout.segment_ms()..=times.end() / layout.segment_ms(),
+        )? {
             match key {
                 Some(key) => {
                     let key = &mut StoreKey::of(self.layout, &[key]);
@@ -156,7 +171,10 @@ impl StoreSpec {
             StoreKind::Session => "a session",
             StoreKind::Internal => "an internal",
         };
-        Err(Error::Usage(format!("\"{}\" is {what} store, which does not support {query}.", self.name)))
+        Err(Error::Usage(format!(
+            "\"{}\" is {what} store, which does not support {query}.",
+            self.name
+        )))
     }
 }
 
@@ -177,8 +195,8 @@ pub(super) fn segments(store: &dyn ReadStore, range: RangeInclusive<i64>) -> Res
     }
 }
 
-/// Calls `visit` for the entries of `key` in one time segment of the store whose timestamps are within `times`. `from` is a scratch
-/// buffer.
+/// Calls `visit` for the entries of `key` in one time segment of the store whose timestamps are
+/// within `times`. `from` is a scratch buffer.
 pub(super) fn scan_segment(
     store: &dyn ReadStore,
     layout: Segmented,
@@ -197,8 +215,9 @@ pub(super) fn scan_segment(
     key.set_tail(layout, first, &[]);
     from.clear();
     from.extend_from_slice(key.stored());
-    // Append 0x80 to the upper bound to include all store keys with the last timestamp. In those keys the timestamp is followed by a
-    // non-negative sequence number or session start, whose first byte is below 0x80.
+    // Append 0x80 to the upper bound to include all store keys with the last timestamp. In those
+    // keys the timestamp is followed by a non-negative sequence number or session start, whose
+    // first byte is below 0x80.
     key.set_tail(layout, last, &[0x80]);
     Ok(store.scan(from, Some(key.stored()), Order::Ascending, visit)?)
 }

@@ -11,7 +11,8 @@ use crate::id::NodeId;
 use crate::record::{Data, Value};
 use crate::window::{Window, to_ms};
 
-/// The name and the options of a store. A `&str` converts into one with the defaults: on disk, cached, with a changelog.
+/// The name and the options of a store. A `&str` converts into one with the defaults: on disk,
+/// cached, with a changelog.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Materialized {
     pub(crate) name: String,
@@ -24,7 +25,8 @@ pub struct Materialized {
 }
 
 impl Materialized {
-    /// The default options for a store. Its name is used in queries, and is part of its changelog topic's name.
+    /// The default options for a store. Its name is used in queries, and is part of its changelog
+    /// topic's name.
     pub fn new(name: impl Into<String>) -> Self {
         Materialized {
             name: name.into(),
@@ -43,7 +45,8 @@ impl Materialized {
         Materialized { in_memory: true, ..self }
     }
 
-    /// Disables the record cache, so that every update is emitted and written to the changelog immediately.
+    /// Disables the record cache, so that every update is emitted and written to the changelog
+    /// immediately.
     #[must_use]
     pub fn without_cache(self) -> Self {
         Materialized { cached: false, ..self }
@@ -55,14 +58,15 @@ impl Materialized {
         Materialized { logged: false, ..self }
     }
 
-    /// Sets how long, in stream time, the store retains windows, so that closed windows can still be queried.
+    /// Sets how long, in stream time, the store retains windows, so that closed windows can still
+    /// be queried.
     #[must_use]
     pub fn retention(self, retention: Duration) -> Self {
         Materialized { retention_ms: Some(to_ms(retention)), ..self }
     }
 
-    /// Makes the store versioned: it keeps each row's past versions for `history`, so that joins see the row as of a record's timestamp.
-    /// Updates older than that are dropped.
+    /// Makes the store versioned: it keeps each row's past versions for `history`, so that joins
+    /// see the row as of a record's timestamp. Updates older than that are dropped.
     #[must_use]
     pub fn versioned(self, history: Duration) -> Self {
         Materialized { history_ms: Some(to_ms(history)), ..self }
@@ -75,7 +79,8 @@ impl Materialized {
         self
     }
 
-    /// Copies these store options for an operator's internal store, with `suffix` appended to the name and caching disabled.
+    /// Copies these store options for an operator's internal store, with `suffix` appended to the
+    /// name and caching disabled.
     pub(crate) fn internal(&self, suffix: &str) -> Materialized {
         Materialized { name: format!("{}{suffix}", self.name), cached: false, ..self.clone() }
     }
@@ -108,7 +113,8 @@ pub enum StoreKind {
     Internal,
 }
 
-/// The definition of a state store in a topology, including its name, changelog topic and serialization formats.
+/// The definition of a state store in a topology, including its name, changelog topic and
+/// serialization formats.
 #[derive(Clone)]
 pub struct StoreSpec {
     /// The store's name, unique in the topology.
@@ -123,14 +129,16 @@ pub struct StoreSpec {
     pub(crate) formats: Formats,
     pub(crate) internal: bool,
     pub(crate) cached: bool,
-    /// The topic name passed to the store's serializers: that of the changelog, even if logging is disabled.
+    /// The topic name passed to the store's serializers: that of the changelog, even if logging is
+    /// disabled.
     pub(crate) topic: String,
-    /// The index of the store's changelog among the topics that the topology writes, if the store has one.
+    /// The index of the store's changelog among the topics that the topology writes, if the store
+    /// has one.
     pub(crate) changelog_id: Option<usize>,
     /// The table node from which the store's record cache emits updates.
     pub(crate) emitter: Option<NodeId>,
-    /// The functions that convert between `Windowed` keys and their key and window parts; `None` unless the store belongs to a windowed
-    /// table.
+    /// The functions that convert between `Windowed` keys and their key and window parts; `None`
+    /// unless the store belongs to a windowed table.
     pub(crate) windowed_keys: Option<WindowedKeys>,
     /// Whether the store's retention is measured from the task's watermark.
     pub(crate) follows_watermarks: bool,
@@ -198,7 +206,8 @@ impl StoreSpec {
         Ok(())
     }
 
-    /// Deserializes a store key into the table's key, including its window. The inverse of [`StoreSpec::fill_table_key`].
+    /// Deserializes a store key into the table's key, including its window. The inverse of
+    /// [`StoreSpec::fill_table_key`].
     pub(crate) fn table_key(&self, stored: &[u8]) -> Result<Value> {
         let Layout::Segmented(layout) = self.layout else {
             return self.read_key(&stored[self.layout.prefix_len()..]);
@@ -215,12 +224,15 @@ impl StoreSpec {
         layout
     }
 
-    /// How long after their retention has ended a table with caching can still read its windows. This mimics Kafka Streams, which applies
-    /// retention to the underlying store but not to the cache. It affects results: without a grace period, a session expires 1 ms before
-    /// the last time at which a record can extend it.
+    /// How long after their retention has ended a table with caching can still read its windows.
+    /// This mimics Kafka Streams, which applies retention to the underlying store but not to the
+    /// cache. It affects results: without a grace period, a session expires 1 ms before the last
+    /// time at which a record can extend it.
     pub(crate) fn cache_margin_ms(&self) -> i64 {
         match self.layout {
-            Layout::Segmented(layout) if self.cached && self.emitter.is_some() => 2 * layout.segment_ms(),
+            Layout::Segmented(layout) if self.cached && self.emitter.is_some() => {
+                2 * layout.segment_ms()
+            }
             _ => 0,
         }
     }

@@ -1,10 +1,12 @@
 //! A store inside a task: its cache, its byte store and its changelog.
 //!
-//! With a cache, an update changes only the cached value. It is serialized, stored, logged and emitted when the cache is flushed.
-//! A scan first writes changed values to the byte store, without logging or emitting them, so it need not merge two sources.
+//! With a cache, an update changes only the cached value. It is serialized, stored, logged and
+//! emitted when the cache is flushed. A scan first writes changed values to the byte store, without
+//! logging or emitting them, so it need not merge two sources.
 //!
-//! As in Kafka Streams, a windowed table's retention does not apply to its cache. That shows in a cogroup: each input has its own
-//! stream time, so a lagging input can update a window that another input has pushed past the retention.
+//! As in Kafka Streams, a windowed table's retention does not apply to its cache. That shows in a
+//! cogroup: each input has its own stream time, so a lagging input can update a window that another
+//! input has pushed past the retention.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -24,7 +26,8 @@ use crate::window::Window;
 pub(crate) enum Put {
     /// The update is in the record cache, which will emit it later.
     Cached,
-    /// The update was written to the store. `latest` is false if a versioned store has a newer version.
+    /// The update was written to the store. `latest` is false if a versioned store has a newer
+    /// version.
     Stored { latest: bool },
     /// The update is older than the history retention of a versioned store.
     Expired,
@@ -53,7 +56,8 @@ pub(crate) struct State {
     segments: BTreeSet<i64>,
     /// Windows from this time on have not been emitted and must not expire.
     pub keep_from: i64,
-    /// A sequence number that makes the store keys of records with the same key and timestamp unique.
+    /// A sequence number that makes the store keys of records with the same key and timestamp
+    /// unique.
     pub sequence: i32,
     pub hits: u64,
     pub misses: u64,
@@ -76,7 +80,8 @@ impl State {
             store,
             index,
             cache: (cached && spec.cached).then(Cache::default),
-            recent: (cached && matches!(spec.layout, Layout::Segmented(_))).then(RecentWindows::default),
+            recent: (cached && matches!(spec.layout, Layout::Segmented(_)))
+                .then(RecentWindows::default),
             keep_old,
             writer: Writer::new(spec.layout),
             flushed_time: -1,
@@ -93,10 +98,11 @@ impl State {
 
     pub fn set_watermark(&mut self, time: i64) {
         if self.spec.follows_watermarks {
-            // Expire by a time 1 ms before the watermark, because a record at the watermark can still join a record, or extend a session,
-            // that is exactly one retention period older.
+            // Expire by a time 1 ms before the watermark, because a record at the watermark can
+            // still join a record, or extend a session, that is exactly one retention period older.
             self.writer.watermark = time - 1;
-            let header = (WATERMARK_HEADER.to_owned(), Some(self.writer.watermark.to_be_bytes().to_vec()));
+            let header =
+                (WATERMARK_HEADER.to_owned(), Some(self.writer.watermark.to_be_bytes().to_vec()));
             self.watermark_headers = Some(vec![header].into());
         }
     }
@@ -106,7 +112,8 @@ impl State {
     }
 
     pub fn cache_bytes(&self) -> usize {
-        self.cache.as_ref().map_or(0, Cache::bytes) + self.recent.as_ref().map_or(0, RecentWindows::bytes)
+        self.cache.as_ref().map_or(0, Cache::bytes)
+            + self.recent.as_ref().map_or(0, RecentWindows::bytes)
     }
 
     pub fn is_dirty(&self) -> bool {
@@ -125,10 +132,12 @@ impl State {
     /// Reads a key's row as of a timestamp. Only a versioned store uses the timestamp.
     pub fn get_as_of(&mut self, key: &StoreKey, as_of: i64) -> Result<Option<Row>> {
         if let Layout::Versioned { .. } = self.spec.layout {
-            // For a time before the history retention, only the latest version is considered, because older ones may have been removed.
+            // For a time before the history retention, only the latest version is considered,
+            // because older ones may have been removed.
             let bound = if as_of < self.writer.retained_from() { i64::MAX } else { as_of };
             let version = versioned::version_at(&*self.store, key.stored(), bound)?;
-            let version = version.filter(|(timestamp, stored)| *timestamp <= as_of && !stored.is_empty());
+            let version =
+                version.filter(|(timestamp, stored)| *timestamp <= as_of && !stored.is_empty());
             return version.map(|(_, stored)| self.decode(&stored)).transpose();
         }
         if self.is_expired(key) {
@@ -142,8 +151,8 @@ impl State {
         Ok(entry.value.clone().map(|value| Row { value, timestamp: entry.timestamp }))
     }
 
-    /// Reads a row like [`State::get`], but moves the value out of the cache so that it can be modified in place. The caller must then
-    /// call `put`.
+    /// Reads a row like [`State::get`], but moves the value out of the cache so that it can be
+    /// modified in place. The caller must then call `put`.
     pub fn take(&mut self, key: &StoreKey) -> Result<Option<Row>> {
         if !self.is_cached() || self.is_expired(key) {
             return self.get(key);
@@ -153,15 +162,22 @@ impl State {
         Ok(entry.value.take().map(|value| Row { value, timestamp: entry.timestamp }))
     }
 
-    /// Stores the record's value. If the result is [`Put::Cached`], its value and headers have moved into the cache.
-    pub fn put(&mut self, output: &mut Output, key: &StoreKey, record: &mut AnyRecord) -> Result<Put> {
+    /// Stores the record's value. If the result is [`Put::Cached`], its value and headers have
+    /// moved into the cache.
+    pub fn put(
+        &mut self,
+        output: &mut Output,
+        key: &StoreKey,
+        record: &mut AnyRecord,
+    ) -> Result<Put> {
         self.observe(key.stored());
         if self.is_cached() {
             return self.put_in_cache(key, record).map(|()| Put::Cached);
         }
         let (timestamp, present) = (record.timestamp, record.value.is_some());
         self.encode(record.value.as_ref(), timestamp)?;
-        // Write record headers to the changelog only for internal stores, because Kafka Streams does so only for join stores.
+        // Write record headers to the changelog only for internal stores, because Kafka Streams
+        // does so only for join stores.
         let headers = if self.spec.internal { record.headers.clone() } else { Headers::default() };
         self.log(output, key.stored(), present, timestamp, headers);
         let stored = present.then_some(self.scratch.as_slice());
@@ -195,7 +211,8 @@ impl State {
         self.writer.write(&mut *self.store, key, value.map(|_| self.scratch.as_slice()))
     }
 
-    /// Writes a tombstone for `key` to the changelog, without changing the state store or its stream time.
+    /// Writes a tombstone for `key` to the changelog, without changing the state store or its
+    /// stream time.
     pub fn log_tombstone(&mut self, output: &mut Output, key: &[u8], record: &AnyRecord) {
         self.log(output, key, false, record.timestamp, record.headers.clone());
     }
@@ -205,7 +222,8 @@ impl State {
         self.store.get(key)?.map(|stored| Ok(split_value(&stored)?.1.to_vec())).transpose()
     }
 
-    /// Visits the stored keys and serialized values with `from <= key < to` until `visit` returns false.
+    /// Visits the stored keys and serialized values with `from <= key < to` until `visit` returns
+    /// false.
     pub fn scan(
         &mut self,
         from: &[u8],
@@ -221,18 +239,26 @@ impl State {
         result.map(drop)
     }
 
-    /// Returns a key's windows that start in a time range, or its sessions that end in it, ordered by that time. Overwrites the window
-    /// suffix of `key`.
-    pub fn fetch(&mut self, key: &mut StoreKey, times: RangeInclusive<i64>) -> Result<Vec<(Window, Row)>> {
+    /// Returns a key's windows that start in a time range, or its sessions that end in it, ordered
+    /// by that time. Overwrites the window suffix of `key`.
+    pub fn fetch(
+        &mut self,
+        key: &mut StoreKey,
+        times: RangeInclusive<i64>,
+    ) -> Result<Vec<(Window, Row)>> {
         let (from, to, readable_from) = (0.max(*times.start()), *times.end(), self.readable_from());
         let retained = self.fetch_retained(key, from.max(readable_from)..=to)?;
         if from >= readable_from || from > to || !self.is_cached_table() {
             return Ok(retained);
         }
         let layout = self.spec.segmented();
-        let expired = self.cache().windows(layout, key.serialized(), from..=to.min(readable_from - 1));
+        let expired =
+            self.cache().windows(layout, key.serialized(), from..=to.min(readable_from - 1));
         let expired = expired.into_iter().filter_map(|entry| {
-            Some((layout.window(&entry.key), Row { value: entry.value.clone()?, timestamp: entry.timestamp }))
+            Some((
+                layout.window(&entry.key),
+                Row { value: entry.value.clone()?, timestamp: entry.timestamp },
+            ))
         });
         Ok(expired.chain(retained).collect())
     }
@@ -250,20 +276,23 @@ impl State {
             return Ok(found);
         }
         self.misses += u64::from(self.recent.is_some());
-        // Read past the requested time range, because a cache entry must also hold all of the key's later windows. Do not cache the
-        // result if there are too many of them, as happens when one side of a join lags.
+        // Read past the requested time range, because a cache entry must also hold all of the key's
+        // later windows. Do not cache the result if there are too many of them, as happens when one
+        // side of a join lags.
         let end = if self.recent.is_some() { i64::MAX } else { *times.end() };
         let mut later = 0;
         let mut items = self.scan_windows(key, &(*times.start()..=end), |item| {
             later += usize::from(item.time() > *times.end());
             later <= RecentWindows::MAX_READ_AHEAD
         })?;
-        let Some(recent) = self.recent.as_mut().filter(|_| later <= RecentWindows::MAX_READ_AHEAD) else {
+        let Some(recent) = self.recent.as_mut().filter(|_| later <= RecentWindows::MAX_READ_AHEAD)
+        else {
             items.truncate(items.len() - later);
             return Ok(items.into_iter().map(|item| (item.window, item.row)).collect());
         };
-        // Cache a key without windows only after its second miss. One side of a one-to-many join looks up each key only once, so caching
-        // at the first miss would fill the cache with the other side's records, which are never read.
+        // Cache a key without windows only after its second miss. One side of a one-to-many join
+        // looks up each key only once, so caching at the first miss would fill the cache with the
+        // other side's records, which are never read.
         if items.is_empty() && self.cache.is_none() && !recent.record_miss(key) {
             return Ok(Vec::new());
         }
@@ -271,7 +300,8 @@ impl State {
         Ok(recent.fetch(key, &times).expect("just filled"))
     }
 
-    /// Reads a key's windows in a time range, and stops after the first one for which `continues` returns false.
+    /// Reads a key's windows in a time range, and stops after the first one for which `continues`
+    /// returns false.
     fn scan_windows(
         &mut self,
         key: &mut StoreKey,
@@ -282,8 +312,9 @@ impl State {
         let layout = self.spec.segmented();
         let mut from = std::mem::take(&mut self.scratch);
         let (mut found, mut outcome) = (Vec::new(), Ok(true));
-        for segment in
-            self.segments.range(times.start() / layout.segment_ms()..=times.end() / layout.segment_ms())
+        for segment in self
+            .segments
+            .range(times.start() / layout.segment_ms()..=times.end() / layout.segment_ms())
         {
             let mut visit = |key: &[u8], stored: &[u8]| {
                 outcome = self.decode(stored).map(|row| {
@@ -301,7 +332,8 @@ impl State {
         outcome.map(|_| found)
     }
 
-    /// Looks up the time range `times` in the store's time index, and returns the store keys of the windows found.
+    /// Looks up the time range `times` in the store's time index, and returns the store keys of the
+    /// windows found.
     pub fn indexed_keys(&mut self, times: RangeInclusive<i64>) -> Result<Vec<StoreKey>> {
         self.write_through()?;
         let layout = self.spec.segmented();
@@ -317,28 +349,38 @@ impl State {
         Ok(keys)
     }
 
-    /// Reads the row of a key returned by [`State::indexed_keys`], even if its window is past the retention.
+    /// Reads the row of a key returned by [`State::indexed_keys`], even if its window is past the
+    /// retention.
     pub fn get_indexed(&self, key: &StoreKey) -> Result<Option<Row>> {
         self.store.get(key.stored())?.map(|stored| self.decode(&stored)).transpose()
     }
 
-    /// Returns and clears the list of dirty cache entries, as slot indexes. The caller must pass each to [`State::write_back`].
+    /// Returns and clears the list of dirty cache entries, as slot indexes. The caller must pass
+    /// each to [`State::write_back`].
     pub fn take_dirty(&mut self) -> Vec<usize> {
         self.cache.as_mut().map(Cache::take_dirty).unwrap_or_default()
     }
 
-    /// Writes a dirty cache entry to the store and its changelog. Returns the table update to forward downstream, if any.
-    pub fn write_back(&mut self, output: &mut Output, slot: usize, emit: bool) -> Result<Option<AnyRecord>> {
+    /// Writes a dirty cache entry to the store and its changelog. Returns the table update to
+    /// forward downstream, if any.
+    pub fn write_back(
+        &mut self,
+        output: &mut Output,
+        slot: usize,
+        emit: bool,
+    ) -> Result<Option<AnyRecord>> {
         self.write_entry(slot)?;
         let entry = self.cache.as_mut().expect("a store with a cache").entry(slot);
         entry.dirty = false;
         if let Layout::Segmented(layout) = self.spec.layout
             && !self.spec.has_sessions()
         {
-            // Omit the old value of a window that is past the retention, as Kafka Streams does: it reads old values from the underlying
-            // store, not from its cache.
+            // Omit the old value of a window that is past the retention, as Kafka Streams does: it
+            // reads old values from the underlying store, not from its cache.
             let time = layout.time(&entry.key);
-            entry.old.take_if(|_| time <= self.flushed_time.min(self.writer.watermark) - layout.retention_ms);
+            entry.old.take_if(|_| {
+                time <= self.flushed_time.min(self.writer.watermark) - layout.retention_ms
+            });
             self.flushed_time = self.flushed_time.max(time);
         }
         let mut record = AnyRecord::new(None, entry.value.clone(), entry.timestamp, entry.origin);
@@ -395,7 +437,8 @@ impl State {
         Ok(())
     }
 
-    /// Serializes a cache entry's value into `scratch`, and writes it to the underlying store unless that is up to date.
+    /// Serializes a cache entry's value into `scratch`, and writes it to the underlying store
+    /// unless that is up to date.
     fn write_entry(&mut self, slot: usize) -> Result<()> {
         let cache = self.cache.as_mut().expect("a store with a cache");
         let entry = cache.entry(slot);
@@ -410,14 +453,17 @@ impl State {
     }
 
     fn put_in_cache(&mut self, key: &StoreKey, record: &mut AnyRecord) -> Result<()> {
-        // On a cache miss, read the underlying store only if the previous value is needed. A deletion needs it: if the key was never
-        // flushed from the cache, as is true of most session windows, no tombstone is logged or emitted.
+        // On a cache miss, read the underlying store only if the previous value is needed. A
+        // deletion needs it: if the key was never flushed from the cache, as is true of most
+        // session windows, no tombstone is logged or emitted.
         let needs_previous = self.keep_old || record.value.is_none() || self.spec.has_sessions();
         let (slot, unread) = match self.cache().find(key.stored()) {
             Some(slot) => (slot, false),
             None => {
-                let absent =
-                    self.recent.as_mut().is_some_and(|recent| recent.lacks(self.spec.segmented(), key));
+                let absent = self
+                    .recent
+                    .as_mut()
+                    .is_some_and(|recent| recent.lacks(self.spec.segmented(), key));
                 match needs_previous && !absent {
                     true => (self.load(key.stored())?, false),
                     false => (self.cache().insert(key.stored(), None, -1, 0), !absent),
@@ -428,11 +474,13 @@ impl State {
         let entry = cache.begin_update(slot, self.keep_old);
         entry.existed |= unread;
         entry.stored |= unread;
-        (entry.value, entry.timestamp, entry.origin) = (record.value.take(), record.timestamp, record.origin);
+        (entry.value, entry.timestamp, entry.origin) =
+            (record.value.take(), record.timestamp, record.origin);
         entry.headers = std::mem::take(&mut record.headers);
         entry.updates = entry.updates.wrapping_add(1);
-        // Recompute the cache entry's serialized size only when its update count is a power of two. This tracks a growing aggregate
-        // within a factor of two, at a constant amortized cost per update.
+        // Recompute the cache entry's serialized size only when its update count is a power of two.
+        // This tracks a growing aggregate within a factor of two, at a constant amortized cost per
+        // update.
         if entry.updates.is_power_of_two() {
             encode(&self.spec, &mut self.scratch, entry.value.as_ref(), entry.timestamp)?;
             cache.resize(slot, self.scratch.len());
@@ -445,7 +493,8 @@ impl State {
         Ok(())
     }
 
-    /// Returns the index of a key's cache entry, loading the entry from the underlying store on a miss.
+    /// Returns the index of a key's cache entry, loading the entry from the underlying store on a
+    /// miss.
     fn load(&mut self, key: &[u8]) -> Result<usize> {
         if let Some(slot) = self.cache().find(key) {
             self.hits += 1;
@@ -453,7 +502,9 @@ impl State {
         }
         self.misses += 1;
         let (value, timestamp, size) = match self.store.get(key)? {
-            Some(stored) => self.decode(&stored).map(|row| (Some(row.value), row.timestamp, stored.len()))?,
+            Some(stored) => {
+                self.decode(&stored).map(|row| (Some(row.value), row.timestamp, stored.len()))?
+            }
             None => (None, -1, 0),
         };
         Ok(self.cache().insert(key, value, timestamp, size))
@@ -463,7 +514,8 @@ impl State {
         self.cache.as_mut().expect("a store with a cache")
     }
 
-    /// The timestamp of the earliest window that reads may still return from the underlying byte store.
+    /// The timestamp of the earliest window that reads may still return from the underlying byte
+    /// store.
     fn readable_from(&self) -> i64 {
         let margin_ms = if self.is_cached() { self.spec.cache_margin_ms() } else { 0 };
         self.writer.retained_from().saturating_sub(margin_ms)
@@ -474,8 +526,10 @@ impl State {
     }
 
     fn is_expired(&mut self, key: &StoreKey) -> bool {
-        matches!(self.spec.layout, Layout::Segmented(layout) if layout.time(key.stored()) < self.readable_from())
-            && !(self.is_cached_table() && self.cache().find(key.stored()).is_some())
+        matches!(
+            self.spec.layout,
+            Layout::Segmented(layout) if layout.time(key.stored()) < self.readable_from()
+        ) && !(self.is_cached_table() && self.cache().find(key.stored()).is_some())
     }
 
     fn observe(&mut self, key: &[u8]) {
@@ -498,13 +552,33 @@ impl State {
     }
 
     /// Writes the serialized value in `scratch`, or a tombstone, to the changelog.
-    fn log(&mut self, output: &mut Output, key: &[u8], present: bool, timestamp: i64, headers: Headers) {
+    fn log(
+        &mut self,
+        output: &mut Output,
+        key: &[u8],
+        present: bool,
+        timestamp: i64,
+        headers: Headers,
+    ) {
         let headers = self.watermark_headers.take().unwrap_or(headers);
-        log(output, &self.spec, self.index, key, present.then(|| &self.scratch[8..]), timestamp, headers);
+        log(
+            output,
+            &self.spec,
+            self.index,
+            key,
+            present.then(|| &self.scratch[8..]),
+            timestamp,
+            headers,
+        );
     }
 }
 
-fn encode(spec: &StoreSpec, out: &mut Vec<u8>, value: Option<&Value>, timestamp: i64) -> Result<()> {
+fn encode(
+    spec: &StoreSpec,
+    out: &mut Vec<u8>,
+    value: Option<&Value>,
+    timestamp: i64,
+) -> Result<()> {
     out.clear();
     out.extend_from_slice(&timestamp.to_be_bytes());
     value.map_or(Ok(()), |value| spec.write_value(value, out))

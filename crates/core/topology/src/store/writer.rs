@@ -1,15 +1,17 @@
-//! Writes to a state store while maintaining its time index and enforcing its retention. Used both by running tasks and by changelog
-//! restoration.
+//! Writes to a state store while maintaining its time index and enforcing its retention. Used both
+//! by running tasks and by changelog restoration.
 
 use super::layout::{DATA, INDEX, Layout, MIN_SEGMENT_MS, StoreKey, bound, time_at};
 use super::{Store, StoreSpec, versioned};
 use crate::error::{Error, Result};
 use crate::record::Header;
 
-/// The header that carries a new watermark on the next changelog record, so that restoration does not expire windows that are still open.
+/// The header that carries a new watermark on the next changelog record, so that restoration does
+/// not expire windows that are still open.
 pub(super) const WATERMARK_HEADER: &str = "__headwater.watermark";
 
-/// Writes to a state store and tracks the store's stream time: the largest time written since the writer was created.
+/// Writes to a state store and tracks the store's stream time: the largest time written since the
+/// writer was created.
 pub(super) struct Writer {
     layout: Layout,
     pub observed: i64,
@@ -25,7 +27,8 @@ impl Writer {
         Writer { layout, observed: -1, watermark: i64::MAX, expired_before: 0, scratch: Vec::new() }
     }
 
-    /// Returns the earliest timestamp within the store's retention period. Reads must not return older entries.
+    /// Returns the earliest timestamp within the store's retention period. Reads must not return
+    /// older entries.
     pub fn retained_from(&self) -> i64 {
         let time = self.observed.min(self.watermark);
         match self.layout {
@@ -52,7 +55,8 @@ impl Writer {
         put_or_delete(store, key, value)
     }
 
-    /// Adds a version to a versioned store. Returns false if it is older than the history retention.
+    /// Adds a version to a versioned store. Returns false if it is older than the history
+    /// retention.
     pub fn write_version(
         &mut self,
         store: &mut dyn Store,
@@ -64,9 +68,12 @@ impl Writer {
             return Ok(false);
         }
         self.observed = self.observed.max(timestamp);
-        if value.is_none() && versioned::is_only_value_since_deletion(&*store, key.stored(), timestamp)? {
-            // The tombstone has the same timestamp as the key's only value since any earlier deletion, so delete that version and store
-            // no tombstone, as Kafka Streams does. An older record that arrives later can then become the latest version.
+        if value.is_none()
+            && versioned::is_only_value_since_deletion(&*store, key.stored(), timestamp)?
+        {
+            // The tombstone has the same timestamp as the key's only value since any earlier
+            // deletion, so delete that version and store no tombstone, as Kafka Streams does. An
+            // older record that arrives later can then become the latest version.
             store.delete(&versioned::version_key(key.stored(), timestamp))?;
             return Ok(true);
         }
@@ -76,8 +83,8 @@ impl Writer {
         Ok(true)
     }
 
-    /// Removes the store's time segments that are entirely past the retention period and before the time `keep_from`. Returns the
-    /// timestamp before which no data remains.
+    /// Removes the store's time segments that are entirely past the retention period and before the
+    /// time `keep_from`. Returns the timestamp before which no data remains.
     pub fn expire(&mut self, store: &mut dyn Store, keep_from: i64) -> Result<i64> {
         let segment_ms = match self.layout {
             Layout::KeyValue => return Ok(0),
@@ -118,7 +125,8 @@ fn put_or_delete(store: &mut dyn Store, key: &[u8], value: Option<&[u8]>) -> Res
     }
 }
 
-/// Applies the records of a changelog partition to a store: for restoration, standby tasks and global tables.
+/// Applies the records of a changelog partition to a store: for restoration, standby tasks and
+/// global tables.
 pub struct Restorer {
     layout: Layout,
     topic: String,
@@ -130,8 +138,8 @@ pub struct Restorer {
 }
 
 impl Restorer {
-    /// The extra retention for the closed windows of an emit-on-close aggregation. It is needed because the changelog does not record
-    /// which windows have been emitted.
+    /// The extra retention for the closed windows of an emit-on-close aggregation. It is needed
+    /// because the changelog does not record which windows have been emitted.
     const UNEMITTED_MS: i64 = 86_400_000;
 
     /// Creates a restorer for one partition of a store.
@@ -183,7 +191,8 @@ impl Restorer {
                 self.writer.write_version(store, &self.key, timestamp.max(0), value)?;
             }
             Layout::Segmented(layout) => {
-                let parts = key.len().checked_sub(layout.tail_len()).map(|length| key.split_at(length));
+                let parts =
+                    key.len().checked_sub(layout.tail_len()).map(|length| key.split_at(length));
                 let Some((key, tail)) = parts.filter(|(_, tail)| time_at(tail, 0) >= 0) else {
                     return Err(Error::Format(format!(
                         "A key of {} does not end with a window.",

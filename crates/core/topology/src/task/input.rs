@@ -30,14 +30,16 @@ struct Queued {
     headers: Headers,
 }
 
-/// The queue of fetched records of one input partition, with its offsets. Only the record at the head is deserialized.
+/// The queue of fetched records of one input partition, with its offsets. Only the record at the
+/// head is deserialized.
 pub(super) struct Queue {
     /// The index of this input's source in the topology plan.
     pub source: usize,
     head: Option<(AnyRecord, Provenance)>,
     pub keeps_originals: bool,
     records: VecDeque<Queued>,
-    /// The serialized keys and values of the queued records. The unread ones start at the index `read`.
+    /// The serialized keys and values of the queued records. The unread ones start at the index
+    /// `read`.
     bytes: Vec<u8>,
     read: usize,
     /// The offset after the last record or transaction marker that was fetched.
@@ -46,7 +48,8 @@ pub(super) struct Queue {
     idle_until_ms: Option<i64>,
     /// The offset that was last committed, or else the first one seen.
     pub committed: Option<i64>,
-    /// The partition time: the largest record timestamp processed from this input partition, or −1 if there is none.
+    /// The partition time: the largest record timestamp processed from this input partition, or −1
+    /// if there is none.
     pub time: i64,
 }
 
@@ -104,12 +107,19 @@ impl Queue {
         };
         let (key_len, value_len) = (record.key.map(&mut copy), record.value.map(&mut copy));
         let InputRecord { offset, timestamp, headers, .. } = record;
-        self.records.push_back(Queued { offset, timestamp, key_len, value_len, headers: headers.into() });
+        self.records.push_back(Queued {
+            offset,
+            timestamp,
+            key_len,
+            value_len,
+            headers: headers.into(),
+        });
         self.committed.get_or_insert(offset);
         self.position = Some(offset + 1);
     }
 
-    /// Deserializes the first queued record into `head`. Returns false if the timestamp extractor rejects it.
+    /// Deserializes the first queued record into `head`. Returns false if the timestamp extractor
+    /// rejects it.
     fn advance(&mut self, source: &Source, topic: &str, partition: i32) -> Result<bool> {
         let queued = self.records.front().expect("a queued record");
         let mut read = self.read;
@@ -137,7 +147,9 @@ impl Queue {
                 let provenance = carried.unwrap_or_else(|| Provenance {
                     time: self.time.max(record.timestamp),
                     origin,
-                    original: self.keeps_originals.then(|| Original::new(queued.timestamp, key, value)),
+                    original: self
+                        .keeps_originals
+                        .then(|| Original::new(queued.timestamp, key, value)),
                 });
                 self.head = (record.timestamp >= 0).then_some((record, provenance));
                 Ok(self.head.is_some())
@@ -148,7 +160,8 @@ impl Queue {
         result
     }
 
-    /// Whether this empty partition has caught up and `max.task.idle.ms` has elapsed, so that the task may process its other inputs.
+    /// Whether this empty partition has caught up and `max.task.idle.ms` has elapsed, so that the
+    /// task may process its other inputs.
     fn has_idled(&mut self, now_ms: i64, max_idle_ms: i64) -> bool {
         if self.end_offset.is_none_or(|end| self.position < Some(end)) {
             self.idle_until_ms = None;
@@ -160,10 +173,11 @@ impl Queue {
 
 pub(super) struct Inputs {
     pub queues: Vec<Queue>,
-    /// The input queues whose first record still has to be deserialized, in the order in which they reached that state.
+    /// The input queues whose first record still has to be deserialized, in the order in which they
+    /// reached that state.
     headless: VecDeque<usize>,
-    /// A binary min-heap of the input queues by their first record's timestamp. It sifts like Java's `PriorityQueue`, so that ties are
-    /// broken the same way.
+    /// A binary min-heap of the input queues by their first record's timestamp. It sifts like
+    /// Java's `PriorityQueue`, so that ties are broken the same way.
     heap: Vec<(i64, usize)>,
     pub dropped: u64,
 }
@@ -187,7 +201,8 @@ impl Inputs {
         queue.push(record);
     }
 
-    /// Takes the next record in timestamp order across the inputs, with its source, unless the task has to wait for a partition.
+    /// Takes the next record in timestamp order across the inputs, with its source, unless the task
+    /// has to wait for a partition.
     pub fn next(
         &mut self,
         plan: &Plan,
@@ -207,7 +222,8 @@ impl Inputs {
             }
             self.dropped += u64::from(!advanced?);
         }
-        if self.heap.is_empty() || self.heap.len() < self.queues.len() && self.must_wait(now_ms, max_idle_ms)
+        if self.heap.is_empty()
+            || self.heap.len() < self.queues.len() && self.must_wait(now_ms, max_idle_ms)
         {
             return Ok(None);
         }
@@ -223,8 +239,10 @@ impl Inputs {
 
     fn must_wait(&mut self, now_ms: i64, max_idle_ms: i64) -> bool {
         let empty = self.queues.iter_mut().filter(|queue| queue.head.is_none());
-        // Check every empty partition without short-circuiting, so that their `max.task.idle.ms` periods run concurrently.
-        max_idle_ms >= 0 && empty.fold(false, |wait, queue| wait | !queue.has_idled(now_ms, max_idle_ms))
+        // Check every empty partition without short-circuiting, so that their `max.task.idle.ms`
+        // periods run concurrently.
+        max_idle_ms >= 0
+            && empty.fold(false, |wait, queue| wait | !queue.has_idled(now_ms, max_idle_ms))
     }
 
     fn offer(&mut self, entry: (i64, usize)) {

@@ -1,7 +1,8 @@
-//! The metadata string committed with a task's offset: the Base64 of a format version, the partition's stream time, and named integers
-//! that operators persist.
+//! The metadata string committed with a task's offset: the Base64 of a format version, the
+//! partition's stream time, and named integers that operators persist.
 //!
-//! The offset metadata format is that of Kafka Streams, which ignores the extra bytes that a Headwater runtime appends.
+//! The offset metadata format is that of Kafka Streams, which ignores the extra bytes that a
+//! Headwater runtime appends.
 
 use std::collections::BTreeMap;
 
@@ -15,20 +16,27 @@ const VERSION: u8 = 2;
 
 /// The name of the offset metadata entry that holds the task's watermark for closing windows.
 pub(super) const WATERMARK: &str = "headwater:watermark";
-/// The offset metadata key for the timestamp of the earliest record that the task buffers to align join inputs by time.
+/// The offset metadata key for the timestamp of the earliest record that the task buffers to align
+/// join inputs by time.
 pub(super) const EARLIEST_HELD: &str = "headwater:held";
 
 /// The decoded metadata of a committed offset.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OffsetMetadata {
-    /// The largest record timestamp in the partition before the committed offset, or −1 if there is none.
+    /// The largest record timestamp in the partition before the committed offset, or −1 if there is
+    /// none.
     pub partition_time: i64,
-    /// The extra bytes that the runtime passed to [`Task::offset_metadata`](super::Task::offset_metadata).
+    /// The extra bytes that the runtime passed to
+    /// [`Task::offset_metadata`](super::Task::offset_metadata).
     pub extension: Vec<u8>,
     pub(super) operators: BTreeMap<String, i64>,
 }
 
-pub(super) fn encode(partition_time: i64, operators: &BTreeMap<String, i64>, extension: &[u8]) -> String {
+pub(super) fn encode(
+    partition_time: i64,
+    operators: &BTreeMap<String, i64>,
+    extension: &[u8],
+) -> String {
     let mut bytes = vec![VERSION];
     bytes.extend_from_slice(&partition_time.to_be_bytes());
     if !operators.is_empty() || !extension.is_empty() {
@@ -43,7 +51,8 @@ pub(super) fn encode(partition_time: i64, operators: &BTreeMap<String, i64>, ext
 }
 
 impl OffsetMetadata {
-    /// Decodes a committed offset's metadata; `None` for another format, such as the empty string after an offset reset.
+    /// Decodes a committed offset's metadata; `None` for another format, such as the empty string
+    /// after an offset reset.
     pub fn decode(metadata: &str) -> Option<OffsetMetadata> {
         let bytes = STANDARD.decode(metadata).ok()?;
         let mut reader = Reader(&bytes);
@@ -56,8 +65,8 @@ impl OffsetMetadata {
         Some(OffsetMetadata { partition_time, extension: reader.0.to_vec(), operators })
     }
 
-    /// Returns the upper limit for the event-time watermark of downstream tasks, which must not pass records that this task has read but
-    /// not yet emitted.
+    /// Returns the upper limit for the event-time watermark of downstream tasks, which must not
+    /// pass records that this task has read but not yet emitted.
     pub fn watermark_limit(&self, kind: WatermarkKind) -> i64 {
         let held = self.operators.get(EARLIEST_HELD).map(|time| time.saturating_sub(1));
         let own = self.operators.get(WATERMARK).copied().filter(|_| kind == WatermarkKind::Windows);

@@ -1,7 +1,8 @@
 //! A task: one subtopology on one partition of each of its inputs.
 //!
-//! A runtime repeats: [`Task::add`] and [`Task::set_position`] after a fetch, [`Task::process`], [`Task::punctuate`], and producing
-//! [`Task::output`]. To commit it calls [`Task::flush`], produces the output, and commits [`Task::offsets`] and the stores.
+//! A runtime repeats: [`Task::add`] and [`Task::set_position`] after a fetch, [`Task::process`],
+//! [`Task::punctuate`], and producing [`Task::output`]. To commit it calls [`Task::flush`],
+//! produces the output, and commits [`Task::offsets`] and the stores.
 
 mod input;
 mod metadata;
@@ -25,10 +26,12 @@ use crate::unusable::UnusableRecord;
 /// The settings of a task.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TaskConfig {
-    /// The memory for the record caches of all the task's stores. With zero, every update is logged and emitted at once.
+    /// The memory for the record caches of all the task's stores. With zero, every update is logged
+    /// and emitted at once.
     pub cache_bytes: usize,
-    /// How long the task waits for new records on an empty input partition while another input has records (`max.task.idle.ms`). With −1
-    /// it never waits, even if the broker has unfetched records for the empty input.
+    /// How long the task waits for new records on an empty input partition while another input has
+    /// records (`max.task.idle.ms`). With −1 it never waits, even if the broker has unfetched
+    /// records for the empty input.
     pub max_idle_ms: i64,
     /// How often, at most, outer joins and emit-on-close aggregations look for closed windows.
     pub emit_interval_ms: i64,
@@ -56,8 +59,8 @@ pub struct CommitOffset {
 pub struct TaskMetrics {
     /// The number of input records processed.
     pub processed_records: u64,
-    /// The number of records dropped because they were late or lacked a key or value. A late record is counted once for each closed
-    /// window that it belongs to.
+    /// The number of records dropped because they were late or lacked a key or value. A late record
+    /// is counted once for each closed window that it belongs to.
     pub dropped_records: u64,
     /// Reads that a cache served.
     pub cache_hits: u64,
@@ -99,7 +102,9 @@ impl Task {
             }
             Some(part) => {
                 let (needed, given) = (part.stores.len(), stores.len());
-                Err(Error::Usage(format!("Subtopology {subtopology} has {needed} stores, not {given}.")))
+                Err(Error::Usage(format!(
+                    "Subtopology {subtopology} has {needed} stores, not {given}."
+                )))
             }
             None => Err(Error::Usage(format!("The topology has no subtopology {subtopology}."))),
         }
@@ -128,8 +133,9 @@ impl Task {
             state.store_indexes[*id] = index;
         }
         let mut flush_order: Vec<usize> = (0..state.stores.len()).collect();
-        flush_order
-            .sort_by_key(|index| state.stores[*index].spec.emitter.map_or(usize::MAX, |table| table.0));
+        flush_order.sort_by_key(|index| {
+            state.stores[*index].spec.emitter.map_or(usize::MAX, |table| table.0)
+        });
         let sources = part.inputs.iter().map(|name| {
             plan.sources
                 .iter()
@@ -150,16 +156,19 @@ impl Task {
         })
     }
 
-    /// Continues from a committed offset and its metadata. To be called before the task gets records.
+    /// Continues from a committed offset and its metadata. To be called before the task gets
+    /// records.
     pub fn resume(&mut self, input: usize, offset: i64, metadata: &str) {
         let queue = &mut self.inputs.queues[input];
         queue.committed = Some(offset);
-        // Advance the sequence numbers that distinguish duplicates in a window store by each input's committed offset. Kafka Streams
-        // restarts them at zero, and can then overwrite a stored record with the same key and timestamp.
+        // Advance the sequence numbers that distinguish duplicates in a window store by each
+        // input's committed offset. Kafka Streams restarts them at zero, and can then overwrite a
+        // stored record with the same key and timestamp.
         for store in &mut self.state.stores {
             store.sequence = store.sequence.wrapping_add(offset as i32);
         }
-        let Some(OffsetMetadata { partition_time: time, operators, .. }) = OffsetMetadata::decode(metadata)
+        let Some(OffsetMetadata { partition_time: time, operators, .. }) =
+            OffsetMetadata::decode(metadata)
         else {
             return;
         };
@@ -171,21 +180,22 @@ impl Task {
         }
     }
 
-    /// Clears the position of an input partition, so that the task accepts records from lower offsets again. The input must have no
-    /// queued records.
+    /// Clears the position of an input partition, so that the task accepts records from lower
+    /// offsets again. The input must have no queued records.
     pub fn reset_position(&mut self, input: usize) {
         self.inputs.queues[input].reset_position();
     }
 
-    /// Makes the task collect the records that its operators reject, for [`Task::take_unusable`]. With `with_bytes`, the original keys
-    /// and values are included. That costs a copy of each source record, which a topology with watermarks also writes to its repartition
-    /// topics.
+    /// Makes the task collect the records that its operators reject, for [`Task::take_unusable`].
+    /// With `with_bytes`, the original keys and values are included. That costs a copy of each
+    /// source record, which a topology with watermarks also writes to its repartition topics.
     pub fn report_unusable(&mut self, with_bytes: bool) {
         self.state.unusable.get_or_insert_default();
         self.inputs.queues.iter_mut().for_each(|queue| queue.keeps_originals = with_bytes);
     }
 
-    /// Removes and returns the records that the topology's operators could not process since the last call.
+    /// Removes and returns the records that the topology's operators could not process since the
+    /// last call.
     pub fn take_unusable(&mut self) -> Vec<UnusableRecord> {
         self.state.unusable.as_mut().map(std::mem::take).unwrap_or_default()
     }
@@ -195,10 +205,12 @@ impl Task {
         self.inputs.add(input, record);
     }
 
-    /// Updates an input partition's fetch position and, if known, its end offset. Call it after passing the fetched records to the task.
+    /// Updates an input partition's fetch position and, if known, its end offset. Call it after
+    /// passing the fetched records to the task.
     ///
-    /// The position and end offset determine the input partition's lag. While an input has no buffered records and its lag is unknown or
-    /// positive, the task does not process its other inputs.
+    /// The position and end offset determine the input partition's lag. While an input has no
+    /// buffered records and its lag is unknown or positive, the task does not process its other
+    /// inputs.
     pub fn set_position(&mut self, input: usize, position: i64, end_offset: Option<i64>) {
         self.inputs.queues[input].set_position(position, end_offset);
     }
@@ -213,10 +225,11 @@ impl Task {
         self.inputs.queues[input].byte_size()
     }
 
-    /// Processes up to `max_records` records in the order of their timestamps, each with its stream-time punctuations.
+    /// Processes up to `max_records` records in the order of their timestamps, each with its
+    /// stream-time punctuations.
     ///
-    /// Returns the number of records processed, which is below `max_records` if the input queues are empty or the task must wait for an
-    /// input. Applying a watermark counts as one record.
+    /// Returns the number of records processed, which is below `max_records` if the input queues
+    /// are empty or the task must wait for an input. Applying a watermark counts as one record.
     pub fn process(&mut self, env: Environment<'_>, max_records: usize) -> Result<usize> {
         self.start(env)?;
         if self.has_due_watermark() {
@@ -224,7 +237,12 @@ impl Task {
         }
         let cx = &mut Context { plan: &self.topology.0, task: &mut self.state, env };
         for count in 0..max_records {
-            let next = self.inputs.next(cx.plan, cx.task.partition, env.now_ms, self.config.max_idle_ms)?;
+            let next = self.inputs.next(
+                cx.plan,
+                cx.task.partition,
+                env.now_ms,
+                self.config.max_idle_ms,
+            )?;
             let Some((source, record, provenance)) = next else { return Ok(count) };
             self.processed_records += 1;
             cx.task.stream_time = cx.task.stream_time.max(record.timestamp);
@@ -248,8 +266,8 @@ impl Task {
         self.state.schedules.next_due_ms(Clock::WallClock)
     }
 
-    /// Flushes the task's cached and buffered updates to its state stores, changelogs and downstream operators, and removes expired
-    /// windows. Must precede each commit.
+    /// Flushes the task's cached and buffered updates to its state stores, changelogs and
+    /// downstream operators, and removes expired windows. Must precede each commit.
     pub fn flush(&mut self, env: Environment<'_>) -> Result<()> {
         self.start(env)?;
         let cx = &mut Context { plan: &self.topology.0, task: &mut self.state, env };
@@ -258,7 +276,8 @@ impl Task {
                 node.operator.emit_due(cx, node)?;
             }
         }
-        // Repeat until no cache is dirty, because a processor can update a store that was already flushed.
+        // Repeat until no cache is dirty, because a processor can update a store that was already
+        // flushed.
         while cx.task.stores.iter().any(State::is_dirty) {
             self.flush_order.iter().try_for_each(|index| cx.flush_cache(*index))?;
         }
@@ -277,12 +296,14 @@ impl Task {
     fn start(&mut self, env: Environment<'_>) -> Result<()> {
         if !std::mem::replace(&mut self.started, true) {
             let cx = &mut Context { plan: &self.topology.0, task: &mut self.state, env };
-            // Start child operators first, so that a processor can forward records while it initializes.
+            // Start child operators first, so that a processor can forward records while it
+            // initializes.
             for node in self.nodes.iter().rev().map(|node| cx.plan.node(*node)) {
                 node.operator.start(cx, node)?;
             }
             cx.task.schedules.order_by_node();
-            self.worked = cx.task.output.byte_size() > 0 || cx.task.stores.iter().any(State::is_dirty);
+            self.worked =
+                cx.task.output.byte_size() > 0 || cx.task.stores.iter().any(State::is_dirty);
         }
         Ok(())
     }
@@ -302,7 +323,8 @@ impl Task {
         self.state.output.clear();
     }
 
-    /// Whether the task has done work, advanced an input offset or been asked to commit since [`Task::mark_committed`].
+    /// Whether the task has done work, advanced an input offset or been asked to commit since
+    /// [`Task::mark_committed`].
     pub fn commit_needed(&self) -> bool {
         let advanced = |queue: &input::Queue| queue.next_offset() > queue.committed;
         self.worked || self.state.commit_requested || self.inputs.queues.iter().any(advanced)
@@ -313,7 +335,8 @@ impl Task {
         self.state.commit_requested
     }
 
-    /// Returns the input offsets to commit: those whose position or metadata has changed since [`Task::mark_committed`].
+    /// Returns the input offsets to commit: those whose position or metadata has changed since
+    /// [`Task::mark_committed`].
     pub fn offsets(&self) -> Vec<CommitOffset> {
         let queues = self.inputs.queues.iter().enumerate();
         let changed = queues.filter(|(_, queue)| {
@@ -326,7 +349,8 @@ impl Task {
         offsets.collect()
     }
 
-    /// Encodes the metadata string to commit with an input partition's offset, with the runtime's `extension` bytes appended.
+    /// Encodes the metadata string to commit with an input partition's offset, with the runtime's
+    /// `extension` bytes appended.
     pub fn offset_metadata(&self, input: usize, extension: &[u8]) -> String {
         metadata::encode(self.inputs.queues[input].time, &self.state.metadata, extension)
     }
@@ -336,7 +360,8 @@ impl Task {
         for queue in &mut self.inputs.queues {
             queue.committed = queue.committed.max(queue.next_offset());
         }
-        (self.worked, self.state.metadata_changed, self.state.commit_requested) = (false, false, false);
+        (self.worked, self.state.metadata_changed, self.state.commit_requested) =
+            (false, false, false);
     }
 
     /// Resizes the caches. A task that was created without caches gets none.
@@ -344,13 +369,14 @@ impl Task {
         self.config.cache_bytes = bytes;
     }
 
-    /// Returns the state store at this index in [`Subtopology::stores`]. Updates that are still in the record cache are not visible in it
-    /// until the next [`Task::flush`].
+    /// Returns the state store at this index in [`Subtopology::stores`]. Updates that are still in
+    /// the record cache are not visible in it until the next [`Task::flush`].
     pub fn store(&self, index: usize) -> &dyn Store {
         &*self.state.stores[index].store
     }
 
-    /// Mutable access to a store (see [`Task::store`]), so that the runtime can commit it. Its entries must not be changed.
+    /// Mutable access to a store (see [`Task::store`]), so that the runtime can commit it. Its
+    /// entries must not be changed.
     pub fn store_mut(&mut self, index: usize) -> &mut dyn Store {
         &mut *self.state.stores[index].store
     }
@@ -373,7 +399,8 @@ impl Task {
         }
     }
 
-    /// Writes the updates in the record caches to the task's state stores, so that queries in tests see them.
+    /// Writes the updates in the record caches to the task's state stores, so that queries in tests
+    /// see them.
     pub(crate) fn write_through(&mut self) -> Result<()> {
         self.state.stores.iter_mut().try_for_each(State::write_through)
     }

@@ -1,12 +1,14 @@
-//! Event-time watermarks after a repartition. Upstream tasks write to a repartition topic at different speeds, so its timestamps do not
-//! show whether older records will still arrive. The runtime derives watermarks from the upstream tasks' commits instead.
+//! Event-time watermarks after a repartition. Upstream tasks write to a repartition topic at
+//! different speeds, so its timestamps do not show whether older records will still arrive. The
+//! runtime derives watermarks from the upstream tasks' commits instead.
 
 use super::Task;
 use super::metadata::WATERMARK;
 use crate::dataflow::{Context, Environment, WatermarkKind};
 use crate::error::Result;
 
-/// The maximum number of watermarks queued for a lagging task. If the queue is full, a new watermark replaces the last one.
+/// The maximum number of watermarks queued for a lagging task. If the queue is full, a new
+/// watermark replaces the last one.
 const MAX_PENDING: usize = 16;
 
 /// An event-time watermark: all records with timestamps up to `time` are before `end_offsets`.
@@ -16,13 +18,15 @@ pub struct Watermark {
     pub kind: WatermarkKind,
     /// The event time that the source partitions have reached.
     pub time: i64,
-    /// (input index, offset) pairs. The watermark applies only once the task has reached the offset in each listed input.
+    /// (input index, offset) pairs. The watermark applies only once the task has reached the offset
+    /// in each listed input.
     pub end_offsets: Vec<(usize, i64)>,
 }
 
 impl Task {
-    /// Makes the task wait for watermarks of this kind, which are supplied through [`Task::add_watermark`]. The streams runtime calls
-    /// this for each [`WatermarkSpec`](crate::WatermarkSpec), after [`Task::resume`].
+    /// Makes the task wait for watermarks of this kind, which are supplied through
+    /// [`Task::add_watermark`]. The streams runtime calls this for each
+    /// [`WatermarkSpec`](crate::WatermarkSpec), after [`Task::resume`].
     pub fn expect_watermarks(&mut self, kind: WatermarkKind) {
         match kind {
             WatermarkKind::Alignment => self.state.aligns = true,
@@ -35,36 +39,48 @@ impl Task {
         }
     }
 
-    /// The timestamp of the task's latest window watermark, whether applied or still queued; −1 if there is none.
+    /// The timestamp of the task's latest window watermark, whether applied or still queued; −1 if
+    /// there is none.
     pub fn last_watermark(&self) -> i64 {
         let pending = self.watermarks.iter().filter(|it| it.kind == WatermarkKind::Windows);
         pending.map(|it| it.time).chain(self.state.watermark).max().unwrap_or(-1)
     }
 
-    /// Returns the watermark needed to release all records that are buffered to put a join's inputs in time order. Returns `None` if
-    /// there are no such records, or if a queued watermark will release them.
+    /// Returns the watermark needed to release all records that are buffered to put a join's inputs
+    /// in time order. Returns `None` if there are no such records, or if a queued watermark will
+    /// release them.
     pub fn awaited_alignment(&self) -> Option<i64> {
-        let latest =
-            self.nodes.iter().filter_map(|node| Some(self.state.nodes[node.0].held?.latest)).max()?;
+        let latest = self
+            .nodes
+            .iter()
+            .filter_map(|node| Some(self.state.nodes[node.0].held?.latest))
+            .max()?;
         let releases = |it: &Watermark| it.kind == WatermarkKind::Alignment && it.time >= latest;
         (!self.watermarks.iter().any(releases)).then_some(latest)
     }
 
-    /// Queues a watermark. [`Task::process`] applies it once the task has reached the watermark's end offsets.
+    /// Queues a watermark. [`Task::process`] applies it once the task has reached the watermark's
+    /// end offsets.
     pub fn add_watermark(&mut self, watermark: Watermark) {
         self.watermarks.truncate(MAX_PENDING - 1);
         self.watermarks.push_back(watermark);
     }
 
-    /// Whether all inputs have reached the offsets of the oldest pending watermark, so that [`Task::process`] can apply it.
+    /// Whether all inputs have reached the offsets of the oldest pending watermark, so that
+    /// [`Task::process`] can apply it.
     pub fn has_due_watermark(&self) -> bool {
-        let is_reached = |(input, end): &(usize, i64)| self.inputs.queues[*input].next_offset() >= Some(*end);
+        let is_reached =
+            |(input, end): &(usize, i64)| self.inputs.queues[*input].next_offset() >= Some(*end);
         self.watermarks.front().is_some_and(|it| it.end_offsets.iter().all(is_reached))
     }
 
-    /// Applies the oldest pending watermark by closing windows or releasing buffered records. After releasing about `max_records`, it
-    /// stops and leaves the watermark pending.
-    pub(super) fn apply_watermark(&mut self, env: Environment<'_>, max_records: usize) -> Result<()> {
+    /// Applies the oldest pending watermark by closing windows or releasing buffered records. After
+    /// releasing about `max_records`, it stops and leaves the watermark pending.
+    pub(super) fn apply_watermark(
+        &mut self,
+        env: Environment<'_>,
+        max_records: usize,
+    ) -> Result<()> {
         let Watermark { kind, time, .. } = self.watermarks[0];
         self.worked = true;
         if kind == WatermarkKind::Windows {
@@ -81,7 +97,8 @@ impl Task {
         Ok(())
     }
 
-    /// The earliest timestamp among the records that are buffered to put a join's inputs in time order; `i64::MAX` if there are none.
+    /// The earliest timestamp among the records that are buffered to put a join's inputs in time
+    /// order; `i64::MAX` if there are none.
     pub(super) fn earliest_held(&self) -> i64 {
         let held = self.nodes.iter().filter_map(|node| self.state.nodes[node.0].held);
         held.map(|it| it.earliest).min().unwrap_or(i64::MAX)
@@ -92,7 +109,8 @@ impl Task {
             return Ok(());
         }
         let cx = &mut Context { plan: &self.topology.0, task: &mut self.state, env };
-        // Apply the watermark to parent nodes first, so that their children do not treat the emitted records as late.
+        // Apply the watermark to parent nodes first, so that their children do not treat the
+        // emitted records as late.
         for node in self.nodes.iter().map(|node| cx.plan.node(*node)) {
             cx.node(node.id).stream_time = time;
             node.operator.emit_due(cx, node)?;

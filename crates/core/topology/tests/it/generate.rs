@@ -1,4 +1,5 @@
-//! Random scripts: a few sources, up to six operators, and input with late records, equal timestamps and nulls.
+//! Random scripts: a few sources, up to six operators, and input with late records, equal
+//! timestamps and nulls.
 
 use headwater_testkit::Random;
 
@@ -16,11 +17,12 @@ struct Defined {
     kind: Kind,
     /// The history retention, if this is a versioned table.
     history: Option<usize>,
-    /// Whether records may originate from a punctuation. Kafka Streams fails if an operator needs such a record's topic or partition.
+    /// Whether records may originate from a punctuation. Kafka Streams fails if an operator needs
+    /// such a record's topic or partition.
     punctuated: bool,
     maybe_rekeyed: bool,
-    /// Whether this node of the generated topology is a table that is only written to a topic, and never used as another operator's
-    /// input.
+    /// Whether this node of the generated topology is a table that is only written to a topic, and
+    /// never used as another operator's input.
     terminal: bool,
 }
 
@@ -32,13 +34,19 @@ pub struct Case {
 
 impl Case {
     pub fn lines(&self) -> impl Iterator<Item = &str> {
-        self.definitions.iter().chain([&self.start]).chain(&self.input).map(String::as_str).chain(["end"])
+        self.definitions
+            .iter()
+            .chain([&self.start])
+            .chain(&self.input)
+            .map(String::as_str)
+            .chain(["end"])
     }
 }
 
 struct Generator {
     random: Random,
-    /// The number of milliseconds per time unit in the generated test. A value of 10,000 makes window store segments expire.
+    /// The number of milliseconds per time unit in the generated test. A value of 10,000 makes
+    /// window store segments expire.
     scale: usize,
     defined: Vec<Defined>,
     lines: Vec<String>,
@@ -57,15 +65,19 @@ pub fn case(seed: u64) -> Case {
     let input = generator.input(sources);
     let mut start = generator.choose(&["start", "start", "start +cache"]).to_owned();
     if start.contains("+cache") {
-        // Give session stores a long retention, because Kafka Streams omits the tombstone of a cached session that is past the retention.
-        let sessions =
-            generator.lines.iter_mut().filter(|line| line.contains("gap=") && !line.contains("retention="));
+        // Give session stores a long retention, because Kafka Streams omits the tombstone of a
+        // cached session that is past the retention.
+        let sessions = generator
+            .lines
+            .iter_mut()
+            .filter(|line| line.contains("gap=") && !line.contains("retention="));
         sessions.for_each(|line| *line += " retention=1000000000");
     }
-    // Do not compare co-partitioning if a join follows a suppression or a cogroup: Kafka Streams then loses track of the table's source
-    // topics, and co-partitions too few.
+    // Do not compare co-partitioning if a join follows a suppression or a cogroup: Kafka Streams
+    // then loses track of the table's source topics, and co-partitions too few.
     let forgets = |line: &&String| {
-        line.starts_with("suppress") || line.starts_with("aggregate") && line.matches(" n").count() == 3
+        line.starts_with("suppress")
+            || line.starts_with("aggregate") && line.matches(" n").count() == 3
     };
     if !generator.lines.iter().skip_while(|line| !forgets(line)).any(|line| line.contains("join")) {
         start += " +copartitioning";
@@ -95,8 +107,11 @@ impl Generator {
     }
 
     fn pick(&mut self, kinds: &[Kind]) -> Option<Defined> {
-        let fitting: Vec<_> =
-            self.defined.iter().filter(|node| kinds.contains(&node.kind) && !node.terminal).collect();
+        let fitting: Vec<_> = self
+            .defined
+            .iter()
+            .filter(|node| kinds.contains(&node.kind) && !node.terminal)
+            .collect();
         // Prefer the newest stream or table as the input, which produces chains of operators.
         if self.random.one_in(2) || fitting.is_empty() {
             fitting.last().copied().cloned()
@@ -105,7 +120,13 @@ impl Generator {
         }
     }
 
-    fn define(&mut self, operator: &str, inputs: &[&Defined], options: &str, kind: Kind) -> &mut Defined {
+    fn define(
+        &mut self,
+        operator: &str,
+        inputs: &[&Defined],
+        options: &str,
+        kind: Kind,
+    ) -> &mut Defined {
         let name = format!("n{}", self.defined.len());
         let names: String = inputs.iter().map(|input| format!(" {}", input.name)).collect();
         self.lines.push(format!("{operator} {name}{names}{options}"));
@@ -113,12 +134,20 @@ impl Generator {
             self.lines.push(format!("sink {name}"));
         }
         let inherits = matches!(operator, "filter" | "map-values") && !options.contains("+store");
-        let own_history = options.split_once("history=").map(|(_, ms)| ms.parse().expect("the last option"));
+        let own_history =
+            options.split_once("history=").map(|(_, ms)| ms.parse().expect("the last option"));
         let history = if inherits { inputs[0].history } else { own_history };
         let punctuated = operator == "process" || inputs.iter().any(|input| input.punctuated);
         let maybe_rekeyed = matches!(operator, "select-key" | "flat-map" | "process" | "to-stream")
             || inputs.iter().any(|input| input.maybe_rekeyed);
-        self.defined.push(Defined { name, kind, history, punctuated, maybe_rekeyed, terminal: false });
+        self.defined.push(Defined {
+            name,
+            kind,
+            history,
+            punctuated,
+            maybe_rekeyed,
+            terminal: false,
+        });
         self.defined.last_mut().expect("just added")
     }
 
@@ -156,19 +185,28 @@ impl Generator {
                 ]);
                 self.define(operator, &[input], "", Kind::Stream);
             }
-            4 if other.name != input.name => _ = self.define("merge", &[input, &other], "", Kind::Stream),
+            4 if other.name != input.name => {
+                _ = self.define("merge", &[input, &other], "", Kind::Stream)
+            }
             4 | 5 => {
                 let options = self.history();
                 self.define("to-table", &[input], &options, Kind::Table);
             }
             6 => {
-                let options = format!(" every={}{}", self.time(1, 15), self.choose(&["", " +wall"]));
+                let options =
+                    format!(" every={}{}", self.time(1, 15), self.choose(&["", " +wall"]));
                 self.define("process", &[input], &options, Kind::Stream);
             }
             7 | 8 => {
                 let (before, after, grace) = (self.time(0, 6), self.time(0, 6), self.time(0, 8));
-                let kind =
-                    self.choose(&["", " +left", " +outer", " +outer", " +left +eager", " +outer +eager"]);
+                let kind = self.choose(&[
+                    "",
+                    " +left",
+                    " +outer",
+                    " +outer",
+                    " +left +eager",
+                    " +outer +eager",
+                ]);
                 self.define(
                     "join",
                     &[input, &other],
@@ -179,7 +217,8 @@ impl Generator {
             9..12 => {
                 let Some(table) = self.pick(&[Kind::Table, Kind::Global]) else { return };
                 let mut options = self.choose(&["", " +left"]).to_owned();
-                // Generate a grace period only for inner joins, because with one, Kafka Streams' left join fails on a null key.
+                // Generate a grace period only for inner joins, because with one, Kafka Streams'
+                // left join fails on a null key.
                 if let Some(history) = table.history
                     && options.is_empty()
                     && !input.punctuated
@@ -195,7 +234,8 @@ impl Generator {
 
     fn aggregate(&mut self, input: &Defined, other: &Defined) {
         let cogroup = other.name != input.name && self.random.one_in(2);
-        let mut options = if cogroup { "" } else { self.choose(&["", " +count", " +reduce"]) }.to_owned();
+        let mut options =
+            if cogroup { "" } else { self.choose(&["", " +count", " +reduce"]) }.to_owned();
         let (size, grace) = (self.time(1, 12), self.time(0, 8));
         let windows = match self.random.below(5) {
             0 => String::new(),
@@ -211,14 +251,14 @@ impl Generator {
         if windows.is_empty() {
             options += &self.history();
         } else if !cogroup && self.random.one_in(3) {
-            // Use a long retention with emit-on-close. With the default, Kafka Streams loses a window if the same record closes and
-            // expires it.
+            // Use a long retention with emit-on-close. With the default, Kafka Streams loses a
+            // window if the same record closes and expires it.
             options += " +on-close +uncached retention=1000000000";
         }
         let kind = if windows.is_empty() { Kind::Table } else { Kind::Windowed };
         if cogroup {
-            // Repartition a cogroup's inputs explicitly. With an implicit repartition, Kafka Streams co-partitions the upstream topics
-            // instead of the repartition topics.
+            // Repartition a cogroup's inputs explicitly. With an implicit repartition, Kafka
+            // Streams co-partitions the upstream topics instead of the repartition topics.
             let [input, other] = [input, other].map(|stream| match stream.maybe_rekeyed {
                 true => self.define("repartition", &[stream], "", Kind::Stream).clone(),
                 false => stream.clone(),
@@ -247,8 +287,13 @@ impl Generator {
             }
             8 | 9 if !input.punctuated => {
                 let kind = self.choose(&["", " +left"]);
-                self.define("foreign-key-join", &[input, &other], &format!("{kind}{store}"), Kind::Table)
-                    .terminal = store.is_empty();
+                self.define(
+                    "foreign-key-join",
+                    &[input, &other],
+                    &format!("{kind}{store}"),
+                    Kind::Table,
+                )
+                .terminal = store.is_empty();
             }
             _ => {}
         }
@@ -284,12 +329,21 @@ impl Generator {
             }
             now += if self.random.one_in(20) { self.time(10, 40) } else { self.time(0, 3) };
             let late = if self.random.one_in(4) { self.time(1, 20) } else { 0 };
-            let key =
-                if self.random.one_in(15) { "null" } else { self.choose(&["k0", "k1", "k1", "k2", "k10"]) };
-            let value =
-                if self.random.one_in(8) { "null".to_owned() } else { format!("v{}", self.random.below(40)) };
-            let header =
-                if self.random.one_in(6) { format!(" header={}", lines.len()) } else { String::new() };
+            let key = if self.random.one_in(15) {
+                "null"
+            } else {
+                self.choose(&["k0", "k1", "k1", "k2", "k10"])
+            };
+            let value = if self.random.one_in(8) {
+                "null".to_owned()
+            } else {
+                format!("v{}", self.random.below(40))
+            };
+            let header = if self.random.one_in(6) {
+                format!(" header={}", lines.len())
+            } else {
+                String::new()
+            };
             lines.push(format!(
                 "send n{} {key} {value} at={}{header}",
                 self.random.below(sources),

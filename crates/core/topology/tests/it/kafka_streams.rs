@@ -1,4 +1,5 @@
-//! Comparisons with Kafka Streams: recorded scripts, and random ones that `conformance/oracles/topology/run` plays to a JVM.
+//! Comparisons with Kafka Streams: recorded scripts, and random ones that
+//! `conformance/oracles/topology/run` plays to a JVM.
 
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
@@ -33,15 +34,24 @@ impl Oracle {
         let command = std::env::var("HEADWATER_TOPOLOGY_ORACLE")
             .expect("conformance/oracles/topology/run sets the command");
         let mut shell = Command::new("bash");
-        let mut process =
-            shell.args(["-c", &command]).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("bash");
+        let mut process = shell
+            .args(["-c", &command])
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .expect("bash");
         Oracle { output: BufReader::new(process.stdout.take().expect("a pipe")), process }
     }
 
     /// Runs a case on Kafka Streams and on this crate, and returns both outputs if they differ.
     fn difference(&mut self, case: &Case) -> Option<[Vec<String>; 2]> {
         let script: String = case.lines().flat_map(|line| [line, "\n"]).collect();
-        self.process.stdin.as_mut().expect("a pipe").write_all(script.as_bytes()).expect("the oracle runs");
+        self.process
+            .stdin
+            .as_mut()
+            .expect("a pipe")
+            .write_all(script.as_bytes())
+            .expect("the oracle runs");
         let mut interpreter = Interpreter::default();
         let mut ours = Vec::new();
         for line in case.lines() {
@@ -49,11 +59,13 @@ impl Oracle {
             ours.extend(interpreter.run(line).iter().map(|output| format!("  {output}")));
         }
         let lines = (&mut self.output).lines().map(|line| line.expect("the oracle runs"));
-        let theirs: Vec<String> = lines.take_while(|line| line != "end").chain(["end".to_owned()]).collect();
+        let theirs: Vec<String> =
+            lines.take_while(|line| line != "end").chain(["end".to_owned()]).collect();
         (theirs != ours).then_some([theirs, ours])
     }
 
-    /// Minimizes a failing case by removing the operators and input that are not needed to reproduce the difference.
+    /// Minimizes a failing case by removing the operators and input that are not needed to
+    /// reproduce the difference.
     fn shrink(&mut self, case: &mut Case, [theirs, ours]: &[Vec<String>; 2]) {
         let common = theirs.iter().zip(ours).take_while(|(theirs, ours)| theirs == ours);
         case.input.truncate(
@@ -62,15 +74,16 @@ impl Oracle {
         for index in (0..case.definitions.len()).rev() {
             let line = case.definitions.remove(index);
             let words = Line::new(&line).words;
-            let named =
-                words[0] != "sink" && case.lines().any(|other| Line::new(other).words.contains(&words[1]));
+            let named = words[0] != "sink"
+                && case.lines().any(|other| Line::new(other).words.contains(&words[1]));
             if named || self.difference(case).is_none() {
                 case.definitions.insert(index, line);
             }
         }
         for size in [8, 1] {
             for index in (0..case.input.len()).step_by(size).rev() {
-                let removed: Vec<_> = case.input.drain(index..case.input.len().min(index + size)).collect();
+                let removed: Vec<_> =
+                    case.input.drain(index..case.input.len().min(index + size)).collect();
                 if self.difference(case).is_none() {
                     case.input.splice(index..index, removed);
                 }
@@ -90,7 +103,8 @@ impl Drop for Oracle {
 #[ignore = "needs Java; conformance/oracles/topology/run runs it"]
 fn random_topologies_equal_those_of_kafka_streams() {
     const MAX_REPORTS: usize = 5;
-    let first: u64 = std::env::var("HEADWATER_FIRST_SEED").map_or(0, |seed| seed.parse().expect("a number"));
+    let first: u64 =
+        std::env::var("HEADWATER_FIRST_SEED").map_or(0, |seed| seed.parse().expect("a number"));
     let seeds = first..first + headwater_testkit::seed_count(200);
     let mut oracle = Oracle::start();
     let mut differing = Vec::new();
@@ -104,12 +118,14 @@ fn random_topologies_equal_those_of_kafka_streams() {
         if differing.len() <= MAX_REPORTS {
             oracle.shrink(&mut case, &transcripts);
             let [theirs, ours] = oracle.difference(&case).expect("shrinking keeps the difference");
-            let common = theirs.iter().zip(&ours).take_while(|(theirs, ours)| theirs == ours).count();
+            let common =
+                theirs.iter().zip(&ours).take_while(|(theirs, ours)| theirs == ours).count();
             let script: Vec<_> = case.lines().collect();
             let [theirs, ours] =
                 [theirs, ours].map(|lines| lines[common..lines.len().min(common + 8)].join("\n"));
             eprintln!(
-                "# seed {seed}\n{}\n# from the first difference on, Kafka Streams:\n{theirs}\n# ours:\n{ours}\n",
+                "# seed {seed}\n{}\n# from the first difference on, Kafka Streams:\n{theirs}\n# \
+                 ours:\n{ours}\n",
                 script.join("\n")
             );
         }

@@ -1,4 +1,5 @@
-//! Tests of processor and suppression behavior that the comparison with Kafka Streams does not cover.
+//! Tests of processor and suppression behavior that the comparison with Kafka Streams does not
+//! cover.
 
 use headwater_topology::Error;
 use headwater_topology::prelude::*;
@@ -10,13 +11,17 @@ type Context<'a, 'b> = ProcessorContext<'a, 'b, String, String>;
 /// A test processor that calls a function on each record and forwards the result.
 struct Report<F>(F);
 
-impl<F: Fn(&mut Context<'_, '_>, &String) -> Result<String, Error> + Send + 'static> Processor<String, String>
-    for Report<F>
+impl<F: Fn(&mut Context<'_, '_>, &String) -> Result<String, Error> + Send + 'static>
+    Processor<String, String> for Report<F>
 {
     type Key = String;
     type Value = String;
 
-    fn process(&mut self, cx: &mut Context<'_, '_>, record: Record<String, String>) -> Result<(), Error> {
+    fn process(
+        &mut self,
+        cx: &mut Context<'_, '_>,
+        record: Record<String, String>,
+    ) -> Result<(), Error> {
         let value = self.0(cx, record.key.as_ref().expect("a key"))?;
         cx.forward(Record { value: Some(value), ..record })
     }
@@ -34,15 +39,18 @@ fn window_and_session_stores_read_cached_writes_and_expire() -> Result<(), Error
         windows.put(cx, key, start, count + 1)?;
         sessions.put(cx, key, Window { start, end: time }, time)?;
         sessions.delete(cx, key, Window { start, end: time - 1 })?;
-        let values =
-            |found: Vec<(Window, i64)>| found.into_iter().map(|(_, value)| value).collect::<Vec<_>>();
+        let values = |found: Vec<(Window, i64)>| {
+            found.into_iter().map(|(_, value)| value).collect::<Vec<_>>()
+        };
         Ok(format!(
             "{:?} {:?}",
             values(windows.fetch(cx, key, 0, time)?),
             values(sessions.find(cx, key, 0, time)?)
         ))
     };
-    app.stream(&topic("in")).process_values(&[&windows, &sessions], move || Report(report)).to(&topic("out"));
+    app.stream(&topic("in"))
+        .process_values(&[&windows, &sessions], move || Report(report))
+        .to(&topic("out"));
     let mut test = TestDriver::with_cache(app.build().expect("valid"), 1 << 20);
     [1, 2, 11, 25].into_iter().try_for_each(|time| test.send_at("in", "k", "", time))?;
     assert_eq!(
@@ -62,9 +70,13 @@ fn window_and_session_stores_read_cached_writes_and_expire() -> Result<(), Error
 fn a_processor_sees_its_source_and_only_the_stores_that_it_was_given() {
     let app = Builder::new("app");
     let store = app.key_value_store::<String, String>("mine", Text, Text);
-    let source = |cx: &mut Context<'_, '_>, _: &String| Ok(format!("{:?} {}", cx.source(), cx.stream_time()));
+    let source = |cx: &mut Context<'_, '_>, _: &String| {
+        Ok(format!("{:?} {}", cx.source(), cx.stream_time()))
+    };
     app.stream(&topic("a")).process(&[&store], move || Report(source)).to(&topic("out"));
-    let get = move |cx: &mut Context<'_, '_>, key: &String| store.get(cx, key).map(Option::unwrap_or_default);
+    let get = move |cx: &mut Context<'_, '_>, key: &String| {
+        store.get(cx, key).map(Option::unwrap_or_default)
+    };
     app.stream(&topic("b")).process(&[], move || Report(get));
     let mut test = TestDriver::new(app.build().expect("valid"));
     [9, 4].into_iter().try_for_each(|time| test.send_at("a", "k", "", time)).expect("sent");
@@ -119,5 +131,8 @@ fn a_strict_suppression_fails_when_it_is_full() {
     let mut test = TestDriver::new(app.build().expect("valid"));
     test.send("in", "a", "1").expect("there is room");
     let error = test.send("in", "b", "2").expect_err("full").to_string();
-    assert_eq!(error, "The suppression buffer \"s-store\" is over its limit with 2 records and 64 bytes.");
+    assert_eq!(
+        error,
+        "The suppression buffer \"s-store\" is over its limit with 2 records and 64 bytes."
+    );
 }

@@ -1,8 +1,10 @@
-//! A language for topologies and their input. `conformance/oracles/topology/TopologyOracle.java` interprets it with Kafka Streams.
+//! A language for topologies and their input. `conformance/oracles/topology/TopologyOracle.java`
+//! interprets it with Kafka Streams.
 //!
-//! `OPERATOR NAME [INPUT [OTHER]] [+flag] [option=number]` defines a stream or a table of strings, with functions from a fixed menu.
-//! `sink NAME` writes one to `out-NAME`. `start` prints the internal topics. `send TOPIC KEY VALUE at=TIME` and `wait ms=N` print
-//! every record that is produced. `end` forgets everything.
+//! `OPERATOR NAME [INPUT [OTHER]] [+flag] [option=number]` defines a stream or a table of strings,
+//! with functions from a fixed menu. `sink NAME` writes one to `out-NAME`. `start` prints the
+//! internal topics. `send TOPIC KEY VALUE at=TIME` and `wait ms=N` print every record that is
+//! produced. `end` forgets everything.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,7 +19,8 @@ pub struct Line<'a> {
 
 impl<'a> Line<'a> {
     pub fn new(text: &'a str) -> Line<'a> {
-        let option = |word: &'a str| word.strip_prefix('+').map(|flag| (flag, "")).or(word.split_once('='));
+        let option =
+            |word: &'a str| word.strip_prefix('+').map(|flag| (flag, "")).or(word.split_once('='));
         Line {
             words: text.split(' ').filter(|word| option(word).is_none()).collect(),
             options: text.split(' ').filter_map(option).collect(),
@@ -54,8 +57,8 @@ impl<'a> Line<'a> {
 
 /// Java's `String.hashCode`, without the sign.
 fn hash(text: &str) -> usize {
-    (text.bytes().fold(0_u32, |hash, byte| hash.wrapping_mul(31).wrapping_add(u32::from(byte))) & 0x7fff_ffff)
-        as usize
+    (text.bytes().fold(0_u32, |hash, byte| hash.wrapping_mul(31).wrapping_add(u32::from(byte)))
+        & 0x7fff_ffff) as usize
 }
 
 fn text(value: Option<&String>) -> &str {
@@ -112,8 +115,8 @@ enum Defined<'a> {
 pub fn build(definitions: &[String]) -> Topology {
     let app = Builder::new("app");
     let mut defined = BTreeMap::new();
-    // Track which streams have changed keys, to reproduce the automatic repartition that Kafka Streams inserts before a join with a
-    // table.
+    // Track which streams have changed keys, to reproduce the automatic repartition that Kafka
+    // Streams inserts before a join with a table.
     let mut rekeyed = BTreeMap::new();
     for line in definitions.iter().map(|text| Line::new(text)) {
         let (operator, name) = (line.words[0], line.words[1]);
@@ -133,10 +136,15 @@ pub fn build(definitions: &[String]) -> Topology {
             ("table", _) => Defined::Table(app.table(line.store(), &topic(name))),
             ("global", _) => Defined::Global(app.global_table(name, &topic(name))),
             ("aggregate", Some(Defined::Stream(stream))) => aggregate(stream, other, &line),
-            ("to-table", Some(Defined::Stream(stream))) => Defined::Table(stream.to_table(line.store())),
-            ("join", Some(Defined::Stream(stream))) => {
-                Defined::Stream(join_stream(stream, inputs_rekeyed, other.expect("a right side"), &line))
+            ("to-table", Some(Defined::Stream(stream))) => {
+                Defined::Table(stream.to_table(line.store()))
             }
+            ("join", Some(Defined::Stream(stream))) => Defined::Stream(join_stream(
+                stream,
+                inputs_rekeyed,
+                other.expect("a right side"),
+                &line,
+            )),
             (_, Some(Defined::Stream(stream))) => {
                 Defined::Stream(stream_operator(&app, stream, other, &line))
             }
@@ -145,10 +153,11 @@ pub fn build(definitions: &[String]) -> Topology {
             _ => panic!("unknown operator {operator}"),
         };
         let is_rekeyed = match (operator, input, other) {
-            ("select-key" | "flat-map" | "process", ..) | ("to-stream", Some(Defined::Windowed(..)), _) => {
-                true
+            ("select-key" | "flat-map" | "process", ..)
+            | ("to-stream", Some(Defined::Windowed(..)), _) => true,
+            ("repartition", ..) | ("join", _, Some(Defined::Stream(_) | Defined::Table(_))) => {
+                false
             }
-            ("repartition", ..) | ("join", _, Some(Defined::Stream(_) | Defined::Table(_))) => false,
             _ => inputs_rekeyed && matches!(result, Defined::Stream(_)),
         };
         rekeyed.insert(name, is_rekeyed);
@@ -177,22 +186,30 @@ fn stream_operator<'a>(
 ) -> Strings<'a> {
     match (line.words[0], other) {
         ("filter", _) => stream.filter(|key, value| keep(text(key), value)),
-        ("map-values", _) => stream.nullable().map_values(|value| mapped(text(value.as_ref()))).flatten(),
-        ("flat-map-values", _) => stream
-            .flat_map_values(|value| [value.clone(), format!("{value}b")].into_iter().take(hash(&value) % 3)),
-        ("select-key", _) => {
-            stream.flat_map_records(|record| [Record { key: key_of(text(record.value.as_ref())), ..record }])
+        ("map-values", _) => {
+            stream.nullable().map_values(|value| mapped(text(value.as_ref()))).flatten()
         }
+        ("flat-map-values", _) => stream.flat_map_values(|value| {
+            [value.clone(), format!("{value}b")].into_iter().take(hash(&value) % 3)
+        }),
+        ("select-key", _) => stream.flat_map_records(|record| {
+            [Record { key: key_of(text(record.value.as_ref())), ..record }]
+        }),
         ("flat-map", _) => stream.flat_map(|key, value| {
-            [(format!("k{}", hash(&value) % 4), value.clone()), ("k0".to_owned(), value + text(key.as_ref()))]
+            [
+                (format!("k{}", hash(&value) % 4), value.clone()),
+                ("k0".to_owned(), value + text(key.as_ref())),
+            ]
         }),
         ("branch", _) => stream.branch::<2>(|_, value| (hash(text(value)) % 3).min(1))[1],
         ("merge", Some(Defined::Stream(other))) => stream.merge(other),
         ("repartition", _) => stream.repartition(line.name()),
         ("process", _) => {
             let store = app.key_value_store(line.store().without_cache(), Text, Text);
-            let (every, clock) =
-                (line.ms("every"), if line.has("wall") { Clock::WallClock } else { Clock::StreamTime });
+            let (every, clock) = (
+                line.ms("every"),
+                if line.has("wall") { Clock::WallClock } else { Clock::StreamTime },
+            );
             stream.process(&[&store], move || Batch { store, every, clock })
         }
         (operator, _) => panic!("unknown operator {operator}"),
@@ -238,7 +255,12 @@ impl Processor<String, String> for Batch {
     }
 }
 
-fn join_stream<'a>(stream: Strings<'a>, rekeyed: bool, other: Defined<'a>, line: &Line<'_>) -> Strings<'a> {
+fn join_stream<'a>(
+    stream: Strings<'a>,
+    rekeyed: bool,
+    other: Defined<'a>,
+    line: &Line<'_>,
+) -> Strings<'a> {
     let name = line.name();
     let (inner, left) =
         (|a: String, b: &String| mix(&a, b), |a: String, b: Option<&String>| mix(&a, text(b)));
@@ -250,16 +272,18 @@ fn join_stream<'a>(stream: Strings<'a>, rekeyed: bool, other: Defined<'a>, line:
                 (true, _) => stream
                     .outer_join(name, other, within)
                     .map_values(|(a, b)| mix(text(a.as_ref()), text(b.as_ref()))),
-                (_, true) => {
-                    stream.left_join(name, other, within).map_values(move |(a, b)| left(a, b.as_ref()))
-                }
+                (_, true) => stream
+                    .left_join(name, other, within)
+                    .map_values(move |(a, b)| left(a, b.as_ref())),
                 _ => stream.join(name, other, within).map_values(move |(a, b)| inner(a, &b)),
             }
         }
         Defined::Table(table) => {
             let stream = if rekeyed { stream.repartition(name) } else { stream };
             match (line.has("grace"), line.has("left")) {
-                (true, true) => stream.left_join_table_with_grace(name, table, line.ms("grace"), left),
+                (true, true) => {
+                    stream.left_join_table_with_grace(name, table, line.ms("grace"), left)
+                }
                 (true, false) => stream.join_table_with_grace(name, table, line.ms("grace"), inner),
                 (false, true) => stream.left_join_table(table, left),
                 (false, false) => stream.join_table(table, inner),
@@ -299,7 +323,11 @@ fn table_operator<'a>(table: Rows<'a>, other: Option<Defined<'a>>, line: &Line<'
     Defined::Table(if line.has("store") { result.materialize(line.store()) } else { result })
 }
 
-fn windowed_operator<'a>(table: WindowedRows<'a>, size: Option<Duration>, line: &Line<'_>) -> Defined<'a> {
+fn windowed_operator<'a>(
+    table: WindowedRows<'a>,
+    size: Option<Duration>,
+    line: &Line<'_>,
+) -> Defined<'a> {
     match line.words[0] {
         "to-stream" => Defined::Stream(table.to_stream().flat_map_records(
             |Record { key, value, timestamp, headers }| {
@@ -328,9 +356,14 @@ fn suppressed(line: &Line<'_>) -> Suppressed {
     until.max_records(limit("records")).max_bytes(limit("bytes"))
 }
 
-fn regroup<'a, K: headwater_topology::Data>(table: Table<'a, K, String>, line: &Line<'_>) -> Defined<'a> {
+fn regroup<'a, K: headwater_topology::Data>(
+    table: Table<'a, K, String>,
+    line: &Line<'_>,
+) -> Defined<'a> {
     let grouped: GroupedTable<'a, String, String> =
-        table.group_by(line.name(), Text, |_, value| (format!("k{}", hash(value) % 3), value.clone()));
+        table.group_by(line.name(), Text, |_, value| {
+            (format!("k{}", hash(value) % 3), value.clone())
+        });
     Defined::Table(match (line.has("count"), line.has("reduce")) {
         (true, _) => grouped.count(line.store()).map_values(|_, count| count.to_string()),
         (_, true) => grouped.reduce(
@@ -352,8 +385,11 @@ fn aggregate<'a>(stream: Strings<'a>, other: Option<Defined<'a>>, line: &Line<'_
     let (count, on_close) = (line.has("count"), line.has("on-close"));
     if line.has("gap") {
         let windows = SessionWindows::with_gap(line.ms("gap")).grace(line.ms("grace"));
-        let sessions =
-            if on_close { grouped.sessions(windows).emit_on_close() } else { grouped.sessions(windows) };
+        let sessions = if on_close {
+            grouped.sessions(windows).emit_on_close()
+        } else {
+            grouped.sessions(windows)
+        };
         let table = match both {
             Some(both) => both.aggregate_sessions(windows, store, Text, zero, add),
             None if count => sessions.count(store).map_values(|_, count| count.to_string()),
@@ -396,8 +432,10 @@ pub fn feed(driver: &mut TestDriver, line: &Line<'_>) {
     } else {
         let [key, value] =
             [2, 3].map(|index| Some(line.words[index].to_owned()).filter(|word| word != "null"));
-        let headers =
-            line.options.get("header").map(|value| ("h".to_owned(), Some(value.as_bytes().to_vec())));
+        let headers = line
+            .options
+            .get("header")
+            .map(|value| ("h".to_owned(), Some(value.as_bytes().to_vec())));
         let timestamp = line.ms("at").as_millis() as i64;
         driver.send_record(
             line.name(),
@@ -476,8 +514,8 @@ fn describe(topology: &Topology, copartitioning: bool) -> Vec<String> {
 }
 
 fn print(topic: &str, mut records: Vec<RawRecord>) -> Vec<String> {
-    // Normalize changelog records for comparison: Kafka Streams writes those of a suppression in hash set order, and those of buffers
-    // without a timestamp.
+    // Normalize changelog records for comparison: Kafka Streams writes those of a suppression in
+    // hash set order, and those of buffers without a timestamp.
     let suppression = topic
         .strip_suffix("-store-changelog")
         .is_some_and(|rest| rest.ends_with(|last: char| last.is_ascii_digit()));
@@ -489,7 +527,9 @@ fn print(topic: &str, mut records: Vec<RawRecord>) -> Vec<String> {
         if !suppression && !topic.ends_with("-Buffer-changelog") {
             line += &format!(" at={timestamp}");
         }
-        line.extend(headers.iter().map(|(name, value)| format!(" {name}={}", escape(value.as_deref()))));
+        line.extend(
+            headers.iter().map(|(name, value)| format!(" {name}={}", escape(value.as_deref()))),
+        );
         line
     });
     lines.collect()
@@ -502,5 +542,7 @@ pub fn escape(bytes: Option<&[u8]>) -> String {
         0 => ".".to_owned(),
         _ => format!("%{byte:02x}"),
     };
-    bytes.map_or("null".to_owned(), |bytes| format!("'{}'", bytes.iter().map(byte).collect::<String>()))
+    bytes.map_or("null".to_owned(), |bytes| {
+        format!("'{}'", bytes.iter().map(byte).collect::<String>())
+    })
 }

@@ -1,4 +1,5 @@
-//! Tests of state stores: record caches, restoration from changelogs, retention, and the stored byte format.
+//! Tests of state stores: record caches, restoration from changelogs, retention, and the stored
+//! byte format.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -7,7 +8,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use headwater_testkit::{Random, seeds};
 use headwater_topology::prelude::*;
 use headwater_topology::{
-    Error, Field, FormatError, InputRecord, MemoryStore, Order, ReadStore, Restorer, Task, TaskConfig,
+    Error, Field, FormatError, InputRecord, MemoryStore, Order, ReadStore, Restorer, Task,
+    TaskConfig,
 };
 
 use crate::generate;
@@ -33,14 +35,15 @@ fn final_tables(driver: &mut TestDriver) -> Tables {
 
 #[test]
 fn final_tables_do_not_depend_on_the_cache() {
-    // Exclude operators that observe a table's intermediate states or update timestamps, because their results depend on the cache.
+    // Exclude operators that observe a table's intermediate states or update timestamps, because
+    // their results depend on the cache.
     let sees_updates = |definitions: &[String], line: &String| {
         let words = Line::new(line).words;
         let table_lookup = words[0] == "join"
             && !line.contains("before=")
             && !definitions.iter().any(|it| it.starts_with(&format!("table {}", words[2])));
-        // Exclude inner foreign-key joins: as in Kafka Streams, they keep a stale row if a left row moves to a missing key and changes
-        // again before the subscription response.
+        // Exclude inner foreign-key joins: as in Kafka Streams, they keep a stale row if a left row
+        // moves to a missing key and changes again before the subscription response.
         let inner_foreign_key_join = words[0] == "foreign-key-join" && !line.contains("+left");
         let operator = ["to-stream", "suppress", "regroup", "process"].contains(&words[0]);
         operator || table_lookup || inner_foreign_key_join || line.contains("history")
@@ -48,7 +51,8 @@ fn final_tables_do_not_depend_on_the_cache() {
     let mut compared = 0;
     for seed in seeds(1000) {
         let mut case = generate::case(seed);
-        // Use a long retention, because a cached store, unlike an uncached one, can read windows slightly past their retention.
+        // Use a long retention, because a cached store, unlike an uncached one, can read windows
+        // slightly past their retention.
         let windowed = case
             .definitions
             .iter_mut()
@@ -62,10 +66,14 @@ fn final_tables_do_not_depend_on_the_cache() {
             case.input.iter().for_each(|line| script::feed(&mut driver, &Line::new(line)));
             final_tables(&mut driver)
         });
-        // Tolerate differences in table joins where one side can be flushed without the other: as in Kafka Streams, the join can then see
-        // a cached row that is deleted before it is ever emitted.
+        // Tolerate differences in table joins where one side can be flushed without the other: as
+        // in Kafka Streams, the join can then see a cached row that is deleted before it is ever
+        // emitted.
         let has = |word: &str| case.definitions.iter().any(|line| line.contains(word));
-        let joins = case.definitions.iter().any(|line| line.starts_with("join") && !line.contains("before="));
+        let joins = case
+            .definitions
+            .iter()
+            .any(|line| line.starts_with("join") && !line.contains("before="));
         assert!(
             (uncached == tiny || joins) && (uncached == large || joins && has("+uncached")),
             "seed {seed}: {:?}",
@@ -80,8 +88,8 @@ fn final_tables_do_not_depend_on_the_cache() {
 fn a_restart_from_the_changelogs_changes_no_output() {
     for seed in seeds(300) {
         let case = generate::case(seed);
-        // Skip topologies that depend on stream time or schedules. A restart resets those, which changes late records, punctuations and
-        // when an outer join emits unmatched records.
+        // Skip topologies that depend on stream time or schedules. A restart resets those, which
+        // changes late records, punctuations and when an outer join emits unmatched records.
         let restarts_matter = ["process", "+extractor", "to-stream", "join", "regroup"];
         let has = |word: &str| case.definitions.iter().any(|line| line.contains(word));
         if restarts_matter.into_iter().any(has)
@@ -102,7 +110,8 @@ fn a_restart_from_the_changelogs_changes_no_output() {
                     driver.restart().expect("restored");
                 }
             }
-            let sinks = driver.produced_topics().into_iter().filter(|topic| topic.starts_with("out-"));
+            let sinks =
+                driver.produced_topics().into_iter().filter(|topic| topic.starts_with("out-"));
             sinks.map(|topic| driver.read_raw(&topic)).collect::<Vec<_>>()
         });
         assert!(steady == restarted, "seed {seed}: {:?}", case.definitions);
@@ -123,8 +132,8 @@ fn records_that_wait_in_joins_survive_a_restart() -> Result<(), Error> {
     test.send_at("left", "alone", "b", 5)?;
     test.send_at("table", "k", "2", 6)?;
     test.restart()?;
-    // After the restart, send another record with the same key and timestamp. The join store must keep both, whereas Kafka Streams would
-    // overwrite the earlier one.
+    // After the restart, send another record with the same key and timestamp. The join store must
+    // keep both, whereas Kafka Streams would overwrite the earlier one.
     test.send_at("left", "k", "c", 5)?;
     test.restart()?;
     test.send_at("right", "k", "x", 7)?;
@@ -180,7 +189,8 @@ fn a_cached_aggregate_is_neither_serialized_nor_copied_for_each_record() {
     task.flush(at(0)).expect("flushed");
     let logged: Vec<_> = task.output().map(|record| (record.value, record.timestamp)).collect();
     assert_eq!(logged, [(Some(&1000_i64.to_be_bytes()[..]), 999)]);
-    // Expect 11 serializations of the aggregate: 10 to measure its size after 1, 2, 4 … 512 updates, and one to write it.
+    // Expect 11 serializations of the aggregate: 10 to measure its size after 1, 2, 4 … 512
+    // updates, and one to write it.
     assert_eq!((FORMAT_CALLS.load(Ordering::Relaxed), CLONES.load(Ordering::Relaxed)), (11, 0));
 }
 
@@ -204,7 +214,12 @@ fn the_cache_stays_within_its_limit_and_keeps_a_hot_key() {
         let key = if offset % 2 == 0 { "hot".to_owned() } else { offset.to_string() };
         task.add(
             0,
-            InputRecord { offset, key: Some(key.as_bytes()), value: Some(b""), ..InputRecord::default() },
+            InputRecord {
+                offset,
+                key: Some(key.as_bytes()),
+                value: Some(b""),
+                ..InputRecord::default()
+            },
         );
         task.process(at(0), 1).expect("processed");
         assert!(task.metrics().cache_bytes <= 5000);
@@ -217,17 +232,25 @@ fn joins_and_sessions_of_a_hot_key_are_read_from_the_cache_and_give_the_uncached
     let [(_, uncached), (cached, output)] = [0, 1 << 20].map(|cache_bytes| {
         let mut task = task_of(TaskConfig { cache_bytes, ..TaskConfig::default() }, |app| {
             let stream = app.stream(&topic("in"));
-            stream.join("join", stream, Within::of(millis(3))).map_values(|(a, b)| a + &b).to(&topic("out"));
+            stream
+                .join("join", stream, Within::of(millis(3)))
+                .map_values(|(a, b)| a + &b)
+                .to(&topic("out"));
             stream.group_by_key().sessions(SessionWindows::with_gap(millis(3))).count("sessions");
         });
-        (0..500).for_each(|offset| add(&mut task, 0, offset, offset, offset.to_string().as_bytes()));
+        (0..500)
+            .for_each(|offset| add(&mut task, 0, offset, offset, offset.to_string().as_bytes()));
         task.process(at(0), usize::MAX).expect("processed");
         task.flush(at(0)).expect("flushed");
-        let joined = task.output().filter(|record| record.topic == "out").map(|record| escape(record.value));
+        let joined =
+            task.output().filter(|record| record.topic == "out").map(|record| escape(record.value));
         (task.metrics(), (joined.collect::<Vec<_>>(), entries(task.store(2))))
     });
     assert_eq!(output, uncached);
-    assert_eq!(cached.cache_misses, 4, "one scan of each store, and the join's first, which is empty");
+    assert_eq!(
+        cached.cache_misses, 4,
+        "one scan of each store, and the join's first, which is empty"
+    );
 }
 
 #[test]
@@ -248,21 +271,24 @@ fn a_join_caches_a_key_without_matches_from_its_second_read_on() {
 #[test]
 fn the_lagging_side_of_a_join_is_cached_unless_many_windows_follow() {
     for (later, hits) in [(8, 1), (9, 0), (20, 0)] {
-        let mut task = task_of(TaskConfig { cache_bytes: 1 << 20, ..TaskConfig::default() }, |app| {
-            let stream = app.stream(&topic("in"));
-            let [left, right] =
-                [false, true].map(|lags| stream.filter(move |_, value| (value == "-") == lags));
-            let joined = left.join("join", right, Within::of(millis(3)).grace(minutes(4)));
-            joined.map_values(|(a, b)| a + &b).to(&topic("out"));
-        });
+        let mut task =
+            task_of(TaskConfig { cache_bytes: 1 << 20, ..TaskConfig::default() }, |app| {
+                let stream = app.stream(&topic("in"));
+                let [left, right] =
+                    [false, true].map(|lags| stream.filter(move |_, value| (value == "-") == lags));
+                let joined = left.join("join", right, Within::of(millis(3)).grace(minutes(4)));
+                joined.map_values(|(a, b)| a + &b).to(&topic("out"));
+            });
         // Space the records 10 s apart, so that twenty of them span two store segments.
-        (0..=later)
-            .for_each(|offset| add(&mut task, 0, offset, offset * 10_000, offset.to_string().as_bytes()));
+        (0..=later).for_each(|offset| {
+            add(&mut task, 0, offset, offset * 10_000, offset.to_string().as_bytes())
+        });
         task.process(at(0), usize::MAX).expect("processed");
         let hits_before = task.metrics().cache_hits;
         (1..=2).for_each(|time| add(&mut task, 0, later + time, time, b"-"));
         task.process(at(0), usize::MAX).expect("processed");
-        let joined = task.output().filter(|record| record.topic == "out").filter_map(|record| record.value);
+        let joined =
+            task.output().filter(|record| record.topic == "out").filter_map(|record| record.value);
         assert_eq!(joined.collect::<Vec<_>>(), [b"0-"; 2]);
         assert_eq!(task.metrics().cache_hits - hits_before, hits, "{later} later windows");
     }
@@ -271,7 +297,10 @@ fn the_lagging_side_of_a_join_is_cached_unless_many_windows_follow() {
 #[test]
 fn a_cached_session_is_extended_at_the_end_of_its_gap() -> Result<(), Error> {
     let app = Builder::new("app");
-    app.stream(&topic("in")).group_by_key().sessions(SessionWindows::with_gap(millis(1))).count("sessions");
+    app.stream(&topic("in"))
+        .group_by_key()
+        .sessions(SessionWindows::with_gap(millis(1)))
+        .count("sessions");
     let mut test = TestDriver::new(app.build().expect("valid"));
     [("k", 59_999), ("other", 60_000), ("k", 60_000)]
         .into_iter()
@@ -318,10 +347,17 @@ fn entries(store: &dyn ReadStore) -> Vec<String> {
 }
 
 fn restored(task: &Task, topology: &Topology, index: usize) -> MemoryStore {
-    let (mut store, mut restorer) = (MemoryStore::default(), Restorer::new(&topology.stores()[index]));
+    let (mut store, mut restorer) =
+        (MemoryStore::default(), Restorer::new(&topology.stores()[index]));
     for record in task.output().filter(|record| record.changelog_of == Some(index)) {
         restorer
-            .apply(&mut store, record.key.expect("a key"), record.value, record.timestamp, record.headers)
+            .apply(
+                &mut store,
+                record.key.expect("a key"),
+                record.value,
+                record.timestamp,
+                record.headers,
+            )
             .expect("applied");
     }
     store
@@ -331,9 +367,15 @@ fn restored(task: &Task, topology: &Topology, index: usize) -> MemoryStore {
 fn the_stored_bytes_are_those_of_the_fixture_and_a_restore_gives_the_same() {
     let (task, topology) = task_with_all_layouts([59_000, 59_500, 61_000]);
     let mut found =
-        "# The on-disk format of stores, which must stay readable. A dot is a zero byte.\n".to_owned();
+        "# The on-disk format of stores, which must stay readable. A dot is a zero byte.\n"
+            .to_owned();
     for (index, spec) in topology.stores().iter().enumerate() {
-        assert_eq!(entries(&restored(&task, &topology, index)), entries(task.store(index)), "{}", spec.name);
+        assert_eq!(
+            entries(&restored(&task, &topology, index)),
+            entries(task.store(index)),
+            "{}",
+            spec.name
+        );
         found += &format!("{}\n{}", spec.name, entries(task.store(index)).concat());
     }
     headwater_testkit::script::compare(
@@ -379,9 +421,16 @@ fn queries_find_windows_sessions_versions_and_ranges() -> Result<(), Error> {
     };
     let windows = |name, key: Option<&[u8]>, from, to| -> Result<Vec<_>, Error> {
         let entries = store(name).0.windows(store(name).1, key, from, to)?;
-        Ok(entries.iter().filter_map(|entry| entry.window).map(|window| (window.start, window.end)).collect())
+        Ok(entries
+            .iter()
+            .filter_map(|entry| entry.window)
+            .map(|window| (window.start, window.end))
+            .collect())
     };
-    assert_eq!(windows("window", Some(b"k"), 50_000, 60_000)?, [(50_000, 60_000), (60_000, 70_000)]);
+    assert_eq!(
+        windows("window", Some(b"k"), 50_000, 60_000)?,
+        [(50_000, 60_000), (60_000, 70_000)]
+    );
     assert_eq!(windows("indexed", None, i64::MIN, 49_999)?, [(40_000, 50_000)]);
     assert_eq!(windows("window", Some(b"other"), 0, i64::MAX)?, []);
     assert_eq!(windows("window", Some(b"k"), 60_000, -1)?, []);
@@ -394,7 +443,8 @@ fn queries_find_windows_sessions_versions_and_ranges() -> Result<(), Error> {
         [None, Some(59_000), Some(61_000)]
     );
     let (spec, rows) = store("key-value");
-    let count = |from: &[u8], to: &[u8]| Ok::<_, Error>(spec.range(rows, Some(from), Some(to), 10)?.len());
+    let count =
+        |from: &[u8], to: &[u8]| Ok::<_, Error>(spec.range(rows, Some(from), Some(to), 10)?.len());
     assert_eq!([count(b"k", b"k")?, count(b"a", b"j")?, count(b"z", b"a")?], [1, 0, 0]);
     Ok(())
 }
@@ -431,16 +481,24 @@ fn damaged_internal_records_are_errors_and_never_panics() {
                 }
                 stores.push(Box::new(store));
             }
-            let mut task =
-                Task::new(&topology, id, 0, stores, TaskConfig { max_idle_ms: -1, ..TaskConfig::default() })
-                    .expect("a task");
+            let mut task = Task::new(
+                &topology,
+                id,
+                0,
+                stores,
+                TaskConfig { max_idle_ms: -1, ..TaskConfig::default() },
+            )
+            .expect("a task");
             for (input, name) in part.inputs.iter().enumerate() {
                 add(&mut task, input, 0, 5_000_000, b"v1");
                 for (mut record, offset) in driver.read_raw(name).into_iter().zip(1..) {
                     damage(&mut record.value);
                     let (key, value, timestamp) =
                         (record.key.as_deref(), record.value.as_deref(), record.timestamp);
-                    task.add(input, InputRecord { offset, timestamp, key, value, headers: Vec::new() });
+                    task.add(
+                        input,
+                        InputRecord { offset, timestamp, key, value, headers: Vec::new() },
+                    );
                 }
             }
             while let Err(Error::BadRecord(_)) = task.process(at(0), usize::MAX) {}

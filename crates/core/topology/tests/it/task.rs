@@ -1,12 +1,13 @@
-//! Tests a stream task through the API that the streams runtime uses: record order, waiting for idle inputs, offsets, bad records and
-//! partitioning.
+//! Tests a stream task through the API that the streams runtime uses: record order, waiting for
+//! idle inputs, offsets, bad records and partitioning.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use headwater_topology::prelude::*;
 use headwater_topology::{
-    Environment, Error, Field, FormatError, InputRecord, MemoryStore, Partitioning, Store, Task, TaskConfig,
+    Environment, Error, Field, FormatError, InputRecord, MemoryStore, Partitioning, Store, Task,
+    TaskConfig,
 };
 
 pub fn topic(name: &str) -> Topic<String, String> {
@@ -21,8 +22,10 @@ pub fn task_of(config: TaskConfig, define: impl FnOnce(&Builder)) -> Task {
     let app = Builder::new("app");
     define(&app);
     let topology = app.build().expect("valid");
-    let stores =
-        topology.subtopologies()[0].stores.iter().map(|_| Box::new(MemoryStore::default()) as Box<dyn Store>);
+    let stores = topology.subtopologies()[0]
+        .stores
+        .iter()
+        .map(|_| Box::new(MemoryStore::default()) as Box<dyn Store>);
     Task::new(&topology, 0, 7, stores.collect(), config).expect("a task")
 }
 
@@ -36,7 +39,8 @@ pub fn add(task: &mut Task, input: usize, offset: i64, timestamp: i64, value: &[
 /// Lets the task process all records that it can, and returns the output values.
 fn run(task: &mut Task, now_ms: i64) -> String {
     task.process(at(now_ms), usize::MAX).expect("processed");
-    let values = task.output().flat_map(|record| record.value.unwrap_or_default().to_vec()).collect();
+    let values =
+        task.output().flat_map(|record| record.value.unwrap_or_default().to_vec()).collect();
     task.clear_output();
     String::from_utf8(values).expect("text")
 }
@@ -95,7 +99,8 @@ fn offsets_are_those_of_the_first_unprocessed_records_with_the_metadata_of_kafka
     task.set_position(0, 16, Some(16));
     assert!(!task.commit_needed());
     task.process(at(0), 1).expect("processed");
-    // The expected commit metadata is the Base64 encoding of format version 2 and partition time 258.
+    // The expected commit metadata is the Base64 encoding of format version 2 and partition
+    // time 258.
     assert_eq!(offsets(&task), [(0, 14, "AgAAAAAAAAEC".to_owned())]);
     task.mark_committed();
     assert!(!task.commit_needed() && offsets(&task).is_empty());
@@ -111,17 +116,22 @@ fn offsets_are_those_of_the_first_unprocessed_records_with_the_metadata_of_kafka
 #[test]
 fn a_bad_record_is_returned_with_its_bytes_and_then_skipped() {
     let mut task = merging(-1);
-    for (offset, timestamp, value) in [(0, 1, &b"a"[..]), (1, 2, b"\xff"), (2, -1, b"b"), (3, 3, b"c")] {
+    for (offset, timestamp, value) in
+        [(0, 1, &b"a"[..]), (1, 2, b"\xff"), (2, -1, b"b"), (3, 3, b"c")]
+    {
         add(&mut task, 0, offset, timestamp, value);
     }
-    let Err(Error::BadRecord(bad)) = task.process(at(0), 10) else { panic!("the value is not text") };
+    let Err(Error::BadRecord(bad)) = task.process(at(0), 10) else {
+        panic!("the value is not text")
+    };
     assert_eq!(
         (bad.topic.as_str(), bad.partition, bad.offset, bad.value.as_deref()),
         ("a", 7, 1, Some(&b"\xff"[..]))
     );
     assert_eq!(
         task.process(at(0), 10).expect_err("no timestamp").to_string(),
-        "The record at offset 2 of a-7 cannot be read: it has no timestamp; give its topic a timestamp extractor"
+        "The record at offset 2 of a-7 cannot be read: it has no timestamp; give its topic a \
+         timestamp extractor"
     );
     assert_eq!(run(&mut task, 0), "ac");
 }
@@ -129,7 +139,12 @@ fn a_bad_record_is_returned_with_its_bytes_and_then_skipped() {
 struct Registry(Arc<AtomicBool>);
 
 impl Format<String> for Registry {
-    fn encode(&self, field: Field<'_>, value: &String, out: &mut Vec<u8>) -> Result<(), FormatError> {
+    fn encode(
+        &self,
+        field: Field<'_>,
+        value: &String,
+        out: &mut Vec<u8>,
+    ) -> Result<(), FormatError> {
         Text.encode(field, value, out)
     }
 
@@ -161,7 +176,8 @@ fn each_output_says_how_it_is_partitioned() {
         stream.to(&topic("chosen").partitioner(|_, _| 11));
         stream.to_dynamic(&topic("like"), |_, value| format!("for-{}", value.expect("a value")));
         stream.flat_map_records(|record| [Record { key: None, ..record }]).to(&topic("keyless"));
-        let counts = stream.group_by_key().windowed_by(TimeWindows::tumbling(seconds(1))).count("c");
+        let counts =
+            stream.group_by_key().windowed_by(TimeWindows::tumbling(seconds(1))).count("c");
         counts.to(&Topic::new("windowed", TimeWindowed::new(Text, seconds(1)), Number));
     });
     add(&mut task, 0, 0, 1, b"a");
@@ -181,9 +197,11 @@ fn each_output_says_how_it_is_partitioned() {
 #[test]
 fn closed_windows_are_looked_for_once_in_an_emit_interval_and_at_a_commit() {
     let mut task = task_of(TaskConfig::default(), |app| {
-        let windowed = app.stream(&topic("in")).group_by_key().windowed_by(TimeWindows::tumbling(millis(10)));
-        let first =
-            windowed.emit_on_close().reduce(Materialized::new("first").without_changelog(), |_, _| {});
+        let windowed =
+            app.stream(&topic("in")).group_by_key().windowed_by(TimeWindows::tumbling(millis(10)));
+        let first = windowed
+            .emit_on_close()
+            .reduce(Materialized::new("first").without_changelog(), |_, _| {});
         first.to(&Topic::new("out", TimeWindowed::new(Text, millis(10)), Text));
     });
     let steps = [(0, b"a", 0), (10, b"b", 999), (1_000_000, b"c", 999), (1_000_001, b"d", 1000)]
@@ -196,7 +214,8 @@ fn closed_windows_are_looked_for_once_in_an_emit_interval_and_at_a_commit() {
     assert_eq!(emitted.collect::<Vec<_>>(), ["", "", "", "ab"]);
     add(&mut task, 0, 4, 2_000_000, b"e");
     assert_eq!(run(&mut task, 1001), "");
-    // The flush must emit the closed window before removing it, although it is already past its retention.
+    // The flush must emit the closed window before removing it, although it is already past its
+    // retention.
     task.flush(at(1001)).expect("flushed");
     assert_eq!(run(&mut task, 1001), "c");
 }

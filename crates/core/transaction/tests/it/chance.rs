@@ -13,7 +13,8 @@ struct Random(u64);
 
 impl Random {
     fn below(&mut self, end: u64) -> u64 {
-        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        self.0 =
+            self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.0 >> 33) % end
     }
 }
@@ -22,7 +23,8 @@ fn newer(one: ProducerIdAndEpoch, other: ProducerIdAndEpoch) -> bool {
     (one.id, one.epoch) > (other.id, other.epoch)
 }
 
-/// Runs the randomized test for one seed: two clients share a transactional id, with restarts, failed appends and delayed markers.
+/// Runs the randomized test for one seed: two clients share a transactional id, with restarts,
+/// failed appends and delayed markers.
 fn play(seed: u64, version: i16) -> usize {
     let (mut random, mut world) = (Random(seed), World::new(version));
     let mut clients: [Option<ProducerIdAndEpoch>; 2] = [None, None];
@@ -44,15 +46,22 @@ fn play(seed: u64, version: i16) -> usize {
                     new_producer_id,
                 };
                 if let Some(Ok(producer)) = world.ask_with_id(make) {
-                    assert!(!newer(newest, producer), "seed {seed}: {producer:?} behind {newest:?}");
+                    assert!(
+                        !newer(newest, producer),
+                        "seed {seed}: {producer:?} behind {newest:?}"
+                    );
                     newest = producer;
                     clients[client] = Some(producer);
                 }
             }
             (1..=4, Some(producer)) => {
                 let partitions = [partition(&format!("t-{}", random.below(4)))].into();
-                let request =
-                    AddPartitions { transactional_id: id(), producer, partitions, client_version: version };
+                let request = AddPartitions {
+                    transactional_id: id(),
+                    producer,
+                    partitions,
+                    client_version: version,
+                };
                 if world.ask(request) == Some(headwater_base::ErrorCode::None) {
                     assert_eq!(producer, newest, "seed {seed}: a fenced producer writes");
                 }
@@ -78,9 +87,16 @@ fn play(seed: u64, version: i16) -> usize {
             }
             (7, _) if !markers.is_empty() => {
                 let it = markers.swap_remove(random.below(markers.len() as u64) as usize);
-                let said = outcomes.entry((it.producer.id.0, it.producer.epoch.0)).or_insert(it.committed);
-                assert!(version < 2 || *said == it.committed, "seed {seed}: two outcomes of {it:?}");
-                if world.ask(MarkersWritten { transactional_id: id(), producer: it.producer }).is_none() {
+                let said =
+                    outcomes.entry((it.producer.id.0, it.producer.epoch.0)).or_insert(it.committed);
+                assert!(
+                    version < 2 || *said == it.committed,
+                    "seed {seed}: two outcomes of {it:?}"
+                );
+                if world
+                    .ask(MarkersWritten { transactional_id: id(), producer: it.producer })
+                    .is_none()
+                {
                     markers.push(it);
                 }
             }
@@ -103,10 +119,12 @@ fn play(seed: u64, version: i16) -> usize {
         }
         let known = world.shard.get("A");
         let is_prepared = known.is_some_and(|it| it.state.is_prepared());
-        let on_its_way = known.is_some_and(|known| markers.iter().any(|it| it.producer == known.producer));
+        let on_its_way =
+            known.is_some_and(|known| markers.iter().any(|it| it.producer == known.producer));
         assert!(!is_prepared || on_its_way, "seed {seed}: prepared, and no markers on their way");
-        newest =
-            known.map_or(newest, |known| if newer(known.producer, newest) { known.producer } else { newest });
+        newest = known.map_or(newest, |known| {
+            if newer(known.producer, newest) { known.producer } else { newest }
+        });
     }
     committed
 }

@@ -1,10 +1,12 @@
-//! Script-driven tests of the transaction coordinator. In a script, each command is followed by its expected output.
+//! Script-driven tests of the transaction coordinator. In a script, each command is followed by its
+//! expected output.
 //!
 //! - `A init`, or `A init 1000/3` with an existing producer id and epoch. Option: `timeout=`.
-//! - `A add t-0 t-1`, `A verify t-0`, `A commit` and `A abort` use the id and epoch that A last received, or `as=1000/3`. `v=2` selects
-//!   transaction protocol V2.
+//! - `A add t-0 t-1`, `A verify t-0`, `A commit` and `A abort` use the id and epoch that A last
+//!   received, or `as=1000/3`. `v=2` selects transaction protocol V2.
 //! - `A written` reports that the markers are written. `epoch A 32766` advances A to that epoch.
-//! - `wait 3000`, `version 2`, `restart`, `disk broken`, `disk whole`, `describe A`, `list`, `list states=Ongoing`.
+//! - `wait 3000`, `version 2`, `restart`, `disk broken`, `disk whole`, `describe A`, `list`,
+//!   `list states=Ongoing`.
 
 use std::collections::BTreeMap;
 
@@ -39,9 +41,14 @@ impl Player {
             ["restart"] => world.restart(),
             ["disk", state] => world.broken = *state == "broken",
             ["describe", id] => {
-                let it = world.ask(DescribeTransaction { transactional_id: (*id).to_owned() }).expect("read");
-                let topics: Vec<String> =
-                    it.topics.iter().map(|topic| format!("{} {:?}", topic.topic, topic.partitions)).collect();
+                let it = world
+                    .ask(DescribeTransaction { transactional_id: (*id).to_owned() })
+                    .expect("read");
+                let topics: Vec<String> = it
+                    .topics
+                    .iter()
+                    .map(|topic| format!("{} {:?}", topic.topic, topic.partitions))
+                    .collect();
                 return vec![format!(
                     "error {} {} producer {}/{} timeout {} since {} {}",
                     it.error_code,
@@ -65,7 +72,8 @@ impl Player {
     }
 
     fn client(&mut self, id: &str, verb: &str, words: &[&str]) -> String {
-        let named = |name: &str| words.iter().find_map(|word| word.strip_prefix(name)?.strip_prefix('='));
+        let named =
+            |name: &str| words.iter().find_map(|word| word.strip_prefix(name)?.strip_prefix('='));
         let plain = words.iter().filter(|word| !word.contains('='));
         let version: i16 = named("v").map_or(0, |text| text.parse().expect("a version"));
         let told = self.told.get(id).copied().unwrap_or(ProducerIdAndEpoch::NONE);
@@ -74,7 +82,8 @@ impl Player {
         match verb {
             "init" => {
                 let expected = plain.clone().next().map(|text| parse(text));
-                let timeout_ms = named("timeout").map_or(60_000, |text| text.parse().expect("milliseconds"));
+                let timeout_ms =
+                    named("timeout").map_or(60_000, |text| text.parse().expect("milliseconds"));
                 let make = |new_producer_id| InitProducerId {
                     transactional_id: transactional_id.clone(),
                     timeout_ms,
@@ -89,14 +98,21 @@ impl Player {
             }
             "add" => {
                 let partitions = plain.map(|text| partition(text)).collect();
-                let request =
-                    AddPartitions { transactional_id, producer: asking, partitions, client_version: version };
+                let request = AddPartitions {
+                    transactional_id,
+                    producer: asking,
+                    partitions,
+                    client_version: version,
+                };
                 show_code(self.world.ask(request))
             }
             "verify" => {
                 let partitions = plain.map(|text| partition(text)).collect();
-                let verdicts =
-                    self.world.ask(VerifyPartitions { transactional_id, producer: asking, partitions });
+                let verdicts = self.world.ask(VerifyPartitions {
+                    transactional_id,
+                    producer: asking,
+                    partitions,
+                });
                 let verdicts = verdicts.expect("nothing is written");
                 let show = |(partition, code): &(_, headwater_base::ErrorCode)| {
                     format!("{partition} {}", code.name())
@@ -133,10 +149,9 @@ impl Player {
     }
 
     fn with_state(&mut self, id: &str, said: String) -> Vec<String> {
-        let state =
-            self.world.shard.get(id).map_or("unknown".to_owned(), |it| {
-                format!("{} {}", it.state.name(), show_producer(it.producer))
-            });
+        let state = self.world.shard.get(id).map_or("unknown".to_owned(), |it| {
+            format!("{} {}", it.state.name(), show_producer(it.producer))
+        });
         let mut lines = vec![format!("{said} → {state}")];
         lines.extend(self.news());
         lines
@@ -149,7 +164,11 @@ impl Player {
             if let Effect::AbortWithNewProducerId(id, producer) = effect {
                 self.world.next_producer_id += 1;
                 let new_producer_id = ProducerId(self.world.next_producer_id - 1);
-                self.world.ask(AbortTimedOut { transactional_id: id.to_string(), producer, new_producer_id });
+                self.world.ask(AbortTimedOut {
+                    transactional_id: id.to_string(),
+                    producer,
+                    new_producer_id,
+                });
                 lines.extend(self.news());
             }
         }
@@ -162,9 +181,12 @@ impl Player {
             match filter.split_once('=').expect("filter=value") {
                 ("states", names) => {
                     request.filters_states = true;
-                    request.states = names.split(',').filter_map(TransactionState::from_name).collect();
+                    request.states =
+                        names.split(',').filter_map(TransactionState::from_name).collect();
                 }
-                ("producer", id) => drop(request.producer_ids.insert(ProducerId(id.parse().expect("an id")))),
+                ("producer", id) => {
+                    drop(request.producer_ids.insert(ProducerId(id.parse().expect("an id"))))
+                }
                 ("longer", ms) => request.duration_ms = ms.parse().expect("milliseconds"),
                 ("id", pattern) => match ListTransactions::pattern(pattern) {
                     Ok(pattern) => request.pattern = pattern,
@@ -174,7 +196,10 @@ impl Player {
             }
         }
         let listed = self.world.ask(request).expect("nothing is written");
-        listed.iter().map(|it| format!("{} {} {}", it.id, it.producer_id, it.state.name())).collect()
+        listed
+            .iter()
+            .map(|it| format!("{} {} {}", it.id, it.producer_id, it.state.name()))
+            .collect()
     }
 
     /// Repeats InitProducerId until the producer reaches `epoch`.

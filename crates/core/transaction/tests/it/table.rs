@@ -1,12 +1,12 @@
-//! Tests the transaction coordinator's response to every request in every transaction state, with the current, previous and next producer
-//! epoch, and with an unrelated producer id.
+//! Tests the transaction coordinator's response to every request in every transaction state, with
+//! the current, previous and next producer epoch, and with an unrelated producer id.
 
 use std::fmt::Write as _;
 
 use headwater_testkit::script;
 use headwater_transaction::{
-    AddPartitions, EndTransaction, InitProducerId, MarkersWritten, ProducerIdAndEpoch, TransactionState,
-    VerifyPartitions,
+    AddPartitions, EndTransaction, InitProducerId, MarkersWritten, ProducerIdAndEpoch,
+    TransactionState, VerifyPartitions,
 };
 
 use crate::world::{World, partition, producer, show_code, show_outcome, show_producer, testdata};
@@ -46,7 +46,9 @@ fn add(world: &mut World, asking: ProducerIdAndEpoch, version: i16) -> String {
 
 /// A coordinator whose transactional id is in `state`, or unknown for `None`.
 fn reach(state: Option<TransactionState>, version: i16) -> World {
-    use TransactionState::{CompleteAbort, CompleteCommit, Empty, Ongoing, PrepareAbort, PrepareCommit};
+    use TransactionState::{
+        CompleteAbort, CompleteCommit, Empty, Ongoing, PrepareAbort, PrepareCommit,
+    };
     let mut world = World::new(version);
     let Some(state) = state else { return world };
     // Send InitProducerId twice, so that the tests also have an outdated producer epoch to use.
@@ -76,7 +78,8 @@ fn table(version: i16) -> String {
         ("add", add),
         ("verify", |world, producer, _| {
             let partitions = [partition("t-0")].into();
-            let request = VerifyPartitions { transactional_id: ID.to_owned(), producer, partitions };
+            let request =
+                VerifyPartitions { transactional_id: ID.to_owned(), producer, partitions };
             world.ask(request).expect("nothing is written")[0].1.name().to_owned()
         }),
         ("commit", |world, asking, version| end(world, asking, true, version)),
@@ -87,8 +90,12 @@ fn table(version: i16) -> String {
     for state in states.map(|id| id.and_then(TransactionState::from_id)) {
         let world = reach(state, version);
         let known = world.shard.get(ID).map_or(producer(1_000, 1), |it| it.producer);
-        let _ =
-            writeln!(table, "{} {}", state.map_or("unknown", TransactionState::name), show_producer(known));
+        let _ = writeln!(
+            table,
+            "{} {}",
+            state.map_or("unknown", TransactionState::name),
+            show_producer(known)
+        );
         let askers = [
             ("current", known),
             ("before", producer(known.id.0, known.epoch.0 - 1)),

@@ -8,8 +8,8 @@ use headwater_coordinator::{Machine, Operation, Ticket};
 use headwater_metadata::{Delta, Image, Provenance};
 use headwater_protocol::metadata::feature_level_record::FeatureLevelRecord;
 use headwater_transaction::{
-    Context, Decision, Effect, Event, Outcome, ProducerIdAndEpoch, Refusal, Shard, TransactionConfig,
-    TransactionRecord,
+    Context, Decision, Effect, Event, Outcome, ProducerIdAndEpoch, Refusal, Shard,
+    TransactionConfig, TransactionRecord,
 };
 
 /// The wall-clock time at the start of a test.
@@ -52,14 +52,21 @@ impl World {
 
     pub fn finalize(&mut self, version: i16) {
         let mut delta = Delta::new(&self.image);
-        let record = FeatureLevelRecord { name: "transaction.version".to_owned(), feature_level: version };
+        let record =
+            FeatureLevelRecord { name: "transaction.version".to_owned(), feature_level: version };
         delta.replay(&record.into()).expect("a record that fits");
         self.image = delta.apply(Provenance::default()).0;
     }
 
     fn context(&self) -> Context<'_> {
         let wall_ms = self.now_ms + WALL_BASE_MS;
-        Context { now_ms: self.now_ms, wall_ms, random: 0, config: &self.config, image: &self.image }
+        Context {
+            now_ms: self.now_ms,
+            wall_ms,
+            random: 0,
+            config: &self.config,
+            image: &self.image,
+        }
     }
 
     /// Runs an operation, then appends and applies its records; `None` if the append failed.
@@ -71,7 +78,8 @@ impl World {
         Some(answer)
     }
 
-    /// Runs an operation like [`World::ask`], and retries it with a new producer id if it needs one.
+    /// Runs an operation like [`World::ask`], and retries it with a new producer id if it needs
+    /// one.
     pub fn ask_with_id<O: Operation<Shard, Answer = Outcome<ProducerIdAndEpoch>>>(
         &mut self,
         operation: impl Fn(Option<ProducerId>) -> O,
@@ -91,8 +99,9 @@ impl World {
         }
         for record in decision.records {
             let (key, value) = Shard::encode(&record).expect("short strings");
-            let read =
-                Shard::decode(&key, value.as_deref()).expect("what was written").expect("a kind of ours");
+            let read = Shard::decode(&key, value.as_deref())
+                .expect("what was written")
+                .expect("a kind of ours");
             assert_eq!(read, record);
             self.shard.apply(Offset(self.log.len() as i64), None, &record);
             self.log.push(record);
@@ -134,7 +143,10 @@ pub fn producer(id: i64, epoch: i16) -> ProducerIdAndEpoch {
 
 pub fn partition(text: &str) -> TopicPartition {
     let (topic, index) = text.rsplit_once('-').expect("topic-partition");
-    TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index.parse().expect("a number")) }
+    TopicPartition {
+        topic: topic.to_owned(),
+        partition: PartitionIndex(index.parse().expect("a number")),
+    }
 }
 
 pub fn show_producer(producer: ProducerIdAndEpoch) -> String {

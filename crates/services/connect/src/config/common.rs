@@ -8,8 +8,8 @@
 use std::time::Duration;
 
 use headwater_connect_data::{
-    ConfigDef, ConnectError, Declaration, ErrorTolerance, Properties, Result, Setting, Validator, choices,
-    settings,
+    ConfigDef, ConnectError, Declaration, ErrorTolerance, Properties, Result, Setting, Validator,
+    choices, settings,
 };
 use headwater_connector_api::Plugin;
 
@@ -26,8 +26,8 @@ pub(crate) fn definition(plugin: Plugin, properties: &Properties) -> ConfigDef {
 }
 
 settings! {
-    /// The settings common to all connectors. Some are defined here without a struct field, because they are read before validation or by
-    /// converters and transforms.
+    /// The settings common to all connectors. Some are defined here without a struct field, because
+    /// they are read before validation or by converters and transforms.
     pub(crate) struct CommonConfig {
         .group("Common");
         /// The connector's unique name.
@@ -42,10 +42,15 @@ settings! {
             .doc("The format of values in Kafka. By default the worker's."));
         .define(class("header.converter").low().display_name("Header converter class")
             .doc("The format of header values in Kafka. By default the worker's."));
-        .define(string("config.action.reload").default("restart").validator(Validator::OneOf(&["none", "restart"])).ignored());
+        .define(
+            string("config.action.reload").default("restart").validator(Validator::OneOf(&["none", "restart"])).ignored()
+        );
         .define(string("headwater.worker").default("auto").one_of(&["auto", "native", "java"]).low()
             .display_name("Worker")
-            .doc("Which worker runs a new connector. With auto, the Java worker runs it if a class is not built in."));
+            .doc(
+                "Which worker runs a new connector. With auto, the Java worker runs it if a class \
+                 is not built in."
+            ));
         .ignore(&["tasks.max.enforce", "*.plugin.version"]);
         .refuse(&["plugin.path"], "it can be set only in the worker's own settings.");
         .group("Transforms");
@@ -55,7 +60,8 @@ settings! {
         .define(list("predicates").default("").low().display_name("Predicates")
             .doc("Aliases of the predicates that transforms use."));
         .group("Error Handling");
-        /// The task fails after an outage of this many milliseconds. With 0 or -1 it retries without a limit.
+        /// The task fails after an outage of this many milliseconds. With 0 or -1 it retries
+        /// without a limit.
         retry_timeout_ms: i64 = long("errors.retry.timeout").default(0).display_name("Retry Timeout for Errors");
         /// The longest pause between two retries.
         max_retry_delay: Duration = long("errors.retry.delay.max.ms").default(5000).at_least(0)
@@ -65,7 +71,8 @@ settings! {
             .display_name("Error Tolerance");
         /// Whether each bad record is logged.
         logs_errors: bool = boolean("errors.log.enable").default(false).display_name("Log Errors");
-        /// Whether the error logged for a failed record includes the record's topic, partition and offset.
+        /// Whether the error logged for a failed record includes the record's topic, partition and
+        /// offset.
         logs_record_locations: bool = boolean("errors.log.include.messages").default(false)
             .display_name("Log Error Details");
     }
@@ -87,11 +94,16 @@ settings! {
         .group("Exactly Once Support");
         .define(string("exactly.once.support").default("requested").one_of(&["requested", "required"])
             .display_name("Exactly once support")
-            .doc("With required, the connector is refused unless it and the worker support exactly once."));
-        /// Where Kafka transactions end: after batches, after an interval, or where the source's transactions do.
+            .doc(
+                "With required, the connector is refused unless it and the worker support exactly \
+                 once."
+            ));
+        /// Where Kafka transactions end: after batches, after an interval, or where the source's
+        /// transactions do.
         transaction_boundary: TransactionBoundary = string("transaction.boundary").default("poll")
             .display_name("Transaction Boundary");
-        /// How long each transaction lasts if transaction.boundary is interval. The default is offset.flush.interval.ms.
+        /// How long each transaction lasts if transaction.boundary is interval. The default is
+        /// offset.flush.interval.ms.
         transaction_interval: Option<Duration> = long("transaction.boundary.interval.ms").at_least(0).low()
             .display_name("Transaction boundary interval");
         .group("offsets.topic");
@@ -101,7 +113,8 @@ settings! {
         .group("Topic Creation");
         .define(list("topic.creation.groups").default("").low().display_name("Topic Creation Groups")
             .doc("Aliases of groups of topics that are created with settings of their own."));
-        /// The topic creation groups, with the default group last. Empty if the connector leaves topic creation to the brokers.
+        /// The topic creation groups, with the default group last. Empty if the connector leaves
+        /// topic creation to the brokers.
         topic_groups: Vec<TopicGroup> = declare_topic_groups(properties);
     }
 }
@@ -110,7 +123,8 @@ settings! {
     #[derive(Clone)]
     pub(crate) struct TopicGroup(alias: &str) {
         .group(format!("Topic Creation: {alias}"));
-        /// Regular expressions for the names of the topics that belong to this topic creation group.
+        /// Regular expressions for the names of the topics that belong to this topic creation
+        /// group.
         include: Vec<String> = list("include").validator(Validator::Regex).low();
         /// Regular expressions for the topics to exclude from this topic creation group.
         exclude: Vec<String> = list("exclude").validator(Validator::Regex).low();
@@ -135,11 +149,14 @@ settings! {
         /// The topic to which bad records are written.
         dead_letter_topic: Option<String> = string(DEAD_LETTER_TOPIC).default("")
             .display_name("Dead Letter Queue Topic Name");
-        /// The replication factor with which the dead-letter topic is created. By default 3, or the number of brokers if there are fewer.
+        /// The replication factor with which the dead-letter topic is created. By default 3, or the
+        /// number of brokers if there are fewer.
         dead_letter_replicas: Option<i16> = short("errors.deadletterqueue.topic.replication.factor")
             .display_name("Dead Letter Queue Topic Replication Factor");
         /// Whether dead letters get __connect.errors headers with their origin and cause.
-        adds_context_headers: bool = boolean("errors.deadletterqueue.context.headers.enable").default(false)
+        adds_context_headers: bool = boolean(
+            "errors.deadletterqueue.context.headers.enable"
+        ).default(false)
             .display_name("Enable Error Context Headers");
     }
 }
@@ -148,26 +165,34 @@ fn declare_topic_groups(properties: &Properties) -> Declaration<Vec<TopicGroup>>
     let mut aliases = Vec::new();
     if properties.keys().any(|key| key.starts_with("topic.creation.")) {
         let listed = properties.get("topic.creation.groups").map_or("", String::as_str);
-        aliases.extend(listed.split(',').map(str::trim).filter(|it| !it.is_empty()).chain(["default"]));
+        aliases.extend(
+            listed.split(',').map(str::trim).filter(|it| !it.is_empty()).chain(["default"]),
+        );
     }
-    let declare = |alias: &&str| TopicGroup::declaration(alias).prefixed(format!("topic.creation.{alias}."));
-    let definition = aliases.iter().fold(ConfigDef::new(), |all, it| all.embed("", declare(it).config_def()));
+    let declare =
+        |alias: &&str| TopicGroup::declaration(alias).prefixed(format!("topic.creation.{alias}."));
+    let definition =
+        aliases.iter().fold(ConfigDef::new(), |all, it| all.embed("", declare(it).config_def()));
     let groups = Vec::from_iter(aliases.iter().map(declare));
-    Declaration::new(definition, move |config, _| groups.iter().map(|group| group.read(config)).collect())
+    Declaration::new(definition, move |config, _| {
+        groups.iter().map(|group| group.read(config)).collect()
+    })
 }
 
-/// Declares the topic configuration of a topic creation group: every setting with the group's prefix except `include`, `exclude`,
-/// `replication.factor` and `partitions`.
+/// Declares the topic configuration of a topic creation group: every setting with the group's
+/// prefix except `include`, `exclude`, `replication.factor` and `partitions`.
 fn declare_topic_settings() -> Declaration<Properties> {
     Declaration::new(ConfigDef::new(), |config, prefix| {
         let mut settings = config.with_prefix(prefix);
-        settings
-            .retain(|name, _| !["include", "exclude", "replication.factor", "partitions"].contains(&&**name));
+        settings.retain(|name, _| {
+            !["include", "exclude", "replication.factor", "partitions"].contains(&&**name)
+        });
         Ok(settings)
     })
 }
 
-/// Defines a topic creation group's partition count or replication factor setting, which is required only for the group `default`.
+/// Defines a topic creation group's partition count or replication factor setting, which is
+/// required only for the group `default`.
 fn count(setting: Setting, alias: &str) -> Setting {
     let setting = setting.checked_by(check_count);
     if alias == "default" { setting.required() } else { setting.low() }

@@ -14,10 +14,12 @@ use crate::settings::WorkerConfig;
 use common::{CommonConfig, SinkConfig, SourceConfig};
 use secrets::Secrets;
 
-/// The Kafka client types that prefix a connector's overrides, such as `producer` in `producer.override.acks`.
+/// The Kafka client types that prefix a connector's overrides, such as `producer` in
+/// `producer.override.acks`.
 pub(crate) const ROLES: [&str; 3] = ["producer", "consumer", "admin"];
 
-/// A connector's plugin and resolved settings, after they have passed the validation steps that need no I/O.
+/// A connector's plugin and resolved settings, after they have passed the validation steps that
+/// need no I/O.
 pub(crate) struct ConnectorConfig {
     pub plugin: Plugin,
     pub common: CommonConfig,
@@ -30,7 +32,8 @@ pub(crate) struct ConnectorConfig {
 }
 
 impl ConnectorConfig {
-    /// Resolves config variables and validates the connector's settings. The error lists every problem, with secrets redacted.
+    /// Resolves config variables and validates the connector's settings. The error lists every
+    /// problem, with secrets redacted.
     pub(crate) fn read(worker: &WorkerConfig, raw: &Properties) -> Result<Self> {
         validation::Validation::without_io(worker, raw)?.into_config()
     }
@@ -53,7 +56,11 @@ impl ConnectorConfig {
     }
 
     /// The connector's settings overlaid with a stored task configuration.
-    pub(crate) fn task_properties(&self, worker: &WorkerConfig, task: &Properties) -> Result<Properties> {
+    pub(crate) fn task_properties(
+        &self,
+        worker: &WorkerConfig,
+        task: &Properties,
+    ) -> Result<Properties> {
         let (resolved, problems) = variables::resolve(worker, task);
         if let Some(problem) = problems.first() {
             return Err(ConnectError::config(problem.message.clone()));
@@ -67,8 +74,9 @@ impl ConnectorConfig {
 /// The common settings, the connector's own, and those of its transforms.
 pub(crate) fn full_definition(plugin: Plugin, properties: &Properties) -> ConfigDef {
     let transforms = headwater_connect_data::transforms::TransformChain::config_def(properties);
-    // Merge these setting definitions into an empty `ConfigDef`. If they were appended to the common one, settings without a group would
-    // end up in its last group.
-    let parts = [common::definition(plugin, properties), transforms, plugin.connector().config_def()];
+    // Merge these setting definitions into an empty `ConfigDef`. If they were appended to the
+    // common one, settings without a group would end up in its last group.
+    let parts =
+        [common::definition(plugin, properties), transforms, plugin.connector().config_def()];
     parts.into_iter().fold(ConfigDef::new(), |all, part| all.embed("", part))
 }

@@ -27,19 +27,25 @@ pub(crate) struct Validation {
 }
 
 impl Validation {
-    /// Validates without network access; it reads only config provider files and key stores. Fails if `connector.class` is missing or
-    /// unknown.
-    pub(crate) fn without_io(worker: &WorkerConfig, raw: &Properties) -> Result<Self, ConnectError> {
+    /// Validates without network access; it reads only config provider files and key stores. Fails
+    /// if `connector.class` is missing or unknown.
+    pub(crate) fn without_io(
+        worker: &WorkerConfig,
+        raw: &Properties,
+    ) -> Result<Self, ConnectError> {
         let (mut resolved, problems) = variables::resolve(worker, raw);
         let class = resolved.get("connector.class").ok_or_else(|| {
-            // List only the setting names in this error. Kafka's message includes the values, which can expose passwords.
+            // List only the setting names in this error. Kafka's message includes the values, which
+            // can expose passwords.
             ConnectError::config(format!(
                 "Connector config {{{}}} contains no connector type",
                 Vec::from_iter(raw.keys().cloned()).join(", ")
             ))
         })?;
         let hide = |error: ConnectError| {
-            ConnectError::config(Secrets::of(&ConfigDef::new(), raw, &resolved).scrub(error.message()))
+            ConnectError::config(
+                Secrets::of(&ConfigDef::new(), raw, &resolved).scrub(error.message()),
+            )
         };
         let plugin = worker.plugin(class).map_err(hide)?;
         if let Some(converter) = plugin.connector().default_converter() {
@@ -54,12 +60,18 @@ impl Validation {
         let mut found = Vec::new();
         for part in Part::ALL {
             match converters::definition(worker, &resolved, part) {
-                Ok(settings) => definition = definition.embed(&format!("{}.", part.setting()), settings),
+                Ok(settings) => {
+                    definition = definition.embed(&format!("{}.", part.setting()), settings)
+                }
                 Err(problem) => found.push(problem),
             }
         }
-        found
-            .extend(definition.validate(&resolved).into_iter().map(|it| Problem::error(it.name, it.message)));
+        found.extend(
+            definition
+                .validate(&resolved)
+                .into_iter()
+                .map(|it| Problem::error(it.name, it.message)),
+        );
         match plugin {
             Plugin::Source(source) => check_exactly_once(worker, source, &resolved, &mut found),
             Plugin::Sink(_) => check_topics(&resolved, &mut found),
@@ -85,10 +97,13 @@ impl Validation {
             return;
         }
         let context = self.context(worker);
-        let checked = timeout(CHECK_TIMEOUT, self.plugin.connector().check(&self.resolved, &context)).await;
+        let checked =
+            timeout(CHECK_TIMEOUT, self.plugin.connector().check(&self.resolved, &context)).await;
         self.add(checked.unwrap_or_else(|_| {
-            let message =
-                format!("The external system did not respond within {} s.", CHECK_TIMEOUT.as_secs());
+            let message = format!(
+                "The external system did not respond within {} s.",
+                CHECK_TIMEOUT.as_secs()
+            );
             vec![Problem::error("connector.class", message)]
         }));
     }
@@ -109,10 +124,18 @@ impl Validation {
             }
             Plugin::Sink(_) => (SourceConfig::default(), SinkConfig::declaration().read(&all)?),
         };
-        Ok(ConnectorConfig { plugin: self.plugin, common, source, sink, all, secrets: self.secrets })
+        Ok(ConnectorConfig {
+            plugin: self.plugin,
+            common,
+            source,
+            sink,
+            all,
+            secrets: self.secrets,
+        })
     }
 
-    /// Validates the connector, its transforms and its converters. The settings must already have passed the type checks.
+    /// Validates the connector, its transforms and its converters. The settings must already have
+    /// passed the type checks.
     fn instantiate(&mut self, worker: &WorkerConfig) {
         let mut found = self.plugin.connector().validate(&self.resolved, &self.context(worker));
         found.extend(
@@ -127,8 +150,9 @@ impl Validation {
                     .err()
                     .map(|it| Problem::error(name, it.message())),
             );
-            let is_orphan =
-                |key: &&String| key.starts_with(&format!("{name}.")) && !self.resolved.contains_key(name);
+            let is_orphan = |key: &&String| {
+                key.starts_with(&format!("{name}.")) && !self.resolved.contains_key(name)
+            };
             let ignored = |key: &String| {
                 Problem::warning(key, format!("{key} has no effect unless {name} is set too."))
             };
@@ -162,17 +186,24 @@ fn check_exactly_once(
     };
     if is("exactly.once.support", "required") {
         let lacks = [
-            (!worker.is_exactly_once(), "This worker does not have exactly-once source support enabled."),
+            (
+                !worker.is_exactly_once(),
+                "This worker does not have exactly-once source support enabled.",
+            ),
             (
                 !source.supports_exactly_once(properties),
-                "The connector does not support exactly-once semantics with the provided configuration.",
+                "The connector does not support exactly-once semantics with the provided \
+                 configuration.",
             ),
         ];
-        found.extend(lacks.iter().filter(|it| it.0).map(|it| Problem::error("exactly.once.support", it.1)));
+        found.extend(
+            lacks.iter().filter(|it| it.0).map(|it| Problem::error("exactly.once.support", it.1)),
+        );
     }
     if is("transaction.boundary", "connector") && !source.defines_transactions(properties) {
-        let message = "The connector does not support connector-defined transaction boundaries with the given configuration. \
-                       Please reconfigure it to use a different transaction boundary definition.";
+        let message = "The connector does not support connector-defined transaction boundaries \
+                       with the given configuration. Please reconfigure it to use a different \
+                       transaction boundary definition.";
         found.push(Problem::error("transaction.boundary", message));
     }
 }
@@ -181,7 +212,8 @@ fn check_exactly_once(
 fn signal_cluster_warning(properties: &Properties) -> Option<Problem> {
     const SERVERS: &str = "signal.kafka.bootstrap.servers";
     let message = format!(
-        "{SERVERS} and signal.consumer.* are ignored: signals are read from the worker's cluster, with consumer.override.*."
+        "{SERVERS} and signal.consumer.* are ignored: signals are read from the worker's cluster, \
+         with consumer.override.*."
     );
     properties.contains_key(SERVERS).then(|| Problem::warning(SERVERS, message))
 }
@@ -208,13 +240,15 @@ fn check_topics(properties: &Properties, found: &mut Vec<Problem>) {
         if list.contains(&output.as_str()) {
             let list = list.join(", ");
             let message = format!(
-                "The {kind} topic '{output}' may not be included in the list of topics ('topics=[{list}]') consumed by the connector"
+                "The {kind} topic '{output}' may not be included in the list of topics \
+                 ('topics=[{list}]') consumed by the connector"
             );
             found.push(Problem::error("topics", message));
         }
         if java::full_match_regex(pattern).is_ok_and(|regex| regex.is_match(&output)) {
             let message = format!(
-                "The {kind} topic '{output}' may not be matched by the regex for the topics ('topics.regex={pattern}') consumed by the connector"
+                "The {kind} topic '{output}' may not be matched by the regex for the topics \
+                 ('topics.regex={pattern}') consumed by the connector"
             );
             found.push(Problem::error("topics.regex", message));
         }
@@ -222,27 +256,36 @@ fn check_topics(properties: &Properties, found: &mut Vec<Problem>) {
 }
 
 fn check_overrides(worker: &WorkerConfig, properties: &Properties, found: &mut Vec<Problem>) {
-    let policy =
-        worker.text("connector.client.config.override.policy").rsplit('.').next().unwrap_or_default();
+    let policy = worker
+        .text("connector.client.config.override.policy")
+        .rsplit('.')
+        .next()
+        .unwrap_or_default();
     let policy = policy.trim_end_matches("ConnectorClientConfigOverridePolicy");
     let allows = |key: &str| match policy {
         "All" => true,
         "Principal" => ["security.protocol", "sasl.mechanism", "sasl.jaas.config"].contains(&key),
-        "Allowlist" => {
-            worker.settings.list("connector.client.config.override.allowlist").iter().any(|it| it == key)
-        }
+        "Allowlist" => worker
+            .settings
+            .list("connector.client.config.override.allowlist")
+            .iter()
+            .any(|it| it == key),
         _ => false,
     };
     for (prefix, role) in ROLES.iter().zip([Role::Producer, Role::Consumer, Role::Admin]) {
         let prefix = format!("{prefix}.override.");
-        for (name, key, value) in
-            properties.iter().filter_map(|(name, value)| Some((name, name.strip_prefix(&prefix)?, value)))
+        for (name, key, value) in properties
+            .iter()
+            .filter_map(|(name, value)| Some((name, name.strip_prefix(&prefix)?, value)))
         {
-            let given =
-                headwater_client::config::properties([("bootstrap.servers", "localhost:9092"), (key, value)]);
+            let given = headwater_client::config::properties([
+                ("bootstrap.servers", "localhost:9092"),
+                (key, value),
+            ]);
             if !allows(key) {
                 let message = format!(
-                    "The '{policy}' policy does not allow '{key}' to be overridden in the connector configuration."
+                    "The '{policy}' policy does not allow '{key}' to be overridden in the \
+                     connector configuration."
                 );
                 found.push(Problem::error(name, message));
             } else if let Some(error) =

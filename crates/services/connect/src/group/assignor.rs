@@ -1,5 +1,6 @@
-//! Shares tasks among workers, incrementally: a task stays where it runs unless the balance requires a move, and a task that moves
-//! is revoked in one rebalance and assigned in the next, so it never has two owners.
+//! Shares tasks among workers, incrementally: a task stays where it runs unless the balance
+//! requires a move, and a task that moves is revoked in one rebalance and assigned in the next, so
+//! it never has two owners.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::store::TaskId;
 
-/// The metadata that a Connect worker sends when it joins the group: its identity, its REST URL and its tasks.
+/// The metadata that a Connect worker sends when it joins the group: its identity, its REST URL and
+/// its tasks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Member {
@@ -19,14 +21,15 @@ pub(super) struct Member {
     pub tasks: BTreeSet<TaskId>,
 }
 
-/// The result of a rebalance. Every member gets all of it, so that any of them can lead the next one.
+/// The result of a rebalance. Every member gets all of it, so that any of them can lead the next
+/// one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Plan {
     /// The workers and their tasks, by member id.
     pub members: BTreeMap<String, Member>,
-    /// Workers that have left the group and whose tasks stay unassigned in case they return. Each has a deadline in milliseconds
-    /// since 1970.
+    /// Workers that have left the group and whose tasks stay unassigned in case they return. Each
+    /// has a deadline in milliseconds since 1970.
     pub absent: Vec<(Member, u64)>,
     /// The revoked tasks. Their owners stop them and rejoin the group.
     pub moving: BTreeSet<TaskId>,
@@ -62,13 +65,15 @@ pub(super) fn assign(
         lost.tasks.retain(|task| is_awaited && free.remove(task));
         !lost.tasks.is_empty()
     });
-    // Tasks are assigned in connector order, so that the tasks of one connector go to different workers.
+    // Tasks are assigned in connector order, so that the tasks of one connector go to different
+    // workers.
     for task in free {
         if let Some(member) = members.values_mut().min_by_key(|member| member.tasks.len()) {
             member.tasks.insert(task);
         }
     }
-    // Do not rebalance tasks while a lost worker may still return, which could make the moves unnecessary.
+    // Do not rebalance tasks while a lost worker may still return, which could make the moves
+    // unnecessary.
     let moving = if absent.is_empty() { revoke_excess(&mut members) } else { BTreeSet::new() };
     Plan { members, absent, moving }
 }
@@ -80,7 +85,8 @@ fn revoke_excess(members: &mut BTreeMap<String, Member>) -> BTreeSet<TaskId> {
     let (count, mut moving) = (fullest_first.len(), BTreeSet::new());
     for (rank, member) in fullest_first.into_iter().enumerate() {
         let share = total / count + usize::from(rank < total % count);
-        // Revoke the tasks with the highest task numbers, which spreads each connector's tasks across workers.
+        // Revoke the tasks with the highest task numbers, which spreads each connector's tasks
+        // across workers.
         let mut tasks: Vec<_> = std::mem::take(&mut member.tasks).into_iter().collect();
         tasks.sort_by_key(|id| id.task);
         moving.extend(tasks.drain(share.min(tasks.len())..));
@@ -96,13 +102,19 @@ mod tests {
     use super::*;
 
     fn tasks(count: usize) -> BTreeSet<TaskId> {
-        (0..count as u32).map(|number| TaskId::new(["a", "b"][number as usize % 2], number / 2)).collect()
+        (0..count as u32)
+            .map(|number| TaskId::new(["a", "b"][number as usize % 2], number / 2))
+            .collect()
     }
 
-    /// Builds the test group's members for the workers in `names`. Each owns the tasks that the previous assignment, `plan`, gave it.
+    /// Builds the test group's members for the workers in `names`. Each owns the tasks that the
+    /// previous assignment, `plan`, gave it.
     fn members(plan: &Plan, names: impl IntoIterator<Item = usize>) -> BTreeMap<String, Member> {
         let member = |name: String| {
-            plan.members.get(&name).cloned().unwrap_or(Member { identity: name, ..Member::default() })
+            plan.members
+                .get(&name)
+                .cloned()
+                .unwrap_or(Member { identity: name, ..Member::default() })
         };
         names.into_iter().map(|name| (name.to_string(), member(name.to_string()))).collect()
     }
@@ -129,7 +141,8 @@ mod tests {
                 }
                 let fair = all.len() / names.len()..=all.len().div_ceil(names.len());
                 assert!(
-                    plan.moving.is_empty() && plan.members.values().all(|it| fair.contains(&it.tasks.len())),
+                    plan.moving.is_empty()
+                        && plan.members.values().all(|it| fair.contains(&it.tasks.len())),
                     "seed {seed}"
                 );
                 assert_eq!(assign(&plan, members(&plan, names), all, 0, 0), plan, "seed {seed}");
@@ -144,6 +157,9 @@ mod tests {
         assert_eq!(waiting.absent, [(both.members["1"].clone(), 110)]);
         assert_eq!(assign(&waiting, members(&waiting, [0]), tasks(4), 109, 100), waiting);
         assert_eq!(assign(&waiting, members(&waiting, 0..2), tasks(4), 50, 100), both);
-        assert_eq!(assign(&waiting, members(&waiting, [0]), tasks(4), 110, 100).members["0"].tasks, tasks(4));
+        assert_eq!(
+            assign(&waiting, members(&waiting, [0]), tasks(4), 110, 100).members["0"].tasks,
+            tasks(4)
+        );
     }
 }

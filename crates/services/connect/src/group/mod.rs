@@ -1,4 +1,5 @@
-//! This worker's membership in its group. The protocol type differs from Kafka's `connect`, so the broker refuses a mixed group.
+//! This worker's membership in its group. The protocol type differs from Kafka's `connect`, so the
+//! broker refuses a mixed group.
 
 mod assignor;
 
@@ -28,7 +29,8 @@ pub(crate) struct Membership<'a> {
     own: Member,
     /// The task assignment of the last rebalance.
     plan: Plan,
-    /// Whether this member is the group leader of the current generation, and has not requested another rebalance yet.
+    /// Whether this member is the group leader of the current generation, and has not requested
+    /// another rebalance yet.
     watches_plan: bool,
 }
 
@@ -75,7 +77,8 @@ impl<'a> Membership<'a> {
                 Ok(GroupEvent::Rebalancing) => {}
                 Ok(GroupEvent::Lost) => {
                     tracing::warn!(
-                        "the worker has lost its group membership, and stops its tasks until it has joined again"
+                        "the worker has lost its group membership, and stops its tasks until it \
+                         has joined again"
                     );
                     self.publish(Assignment::default()).await;
                 }
@@ -92,9 +95,11 @@ impl<'a> Membership<'a> {
     }
 
     fn lead(&self, generation: &Generation, members: Vec<MemberMetadata>) {
-        let decode =
-            |it: MemberMetadata| (it.member_id, serde_json::from_slice(&it.metadata).unwrap_or_default());
-        let delay_ms = self.worker.config.settings.integer("scheduled.rebalance.max.delay.ms").unsigned_abs();
+        let decode = |it: MemberMetadata| {
+            (it.member_id, serde_json::from_slice(&it.metadata).unwrap_or_default())
+        };
+        let delay_ms =
+            self.worker.config.settings.integer("scheduled.rebalance.max.delay.ms").unsigned_abs();
         let tasks = self.worker.configs.table.read(Configs::task_ids);
         let plan = assignor::assign(
             &self.plan,
@@ -109,8 +114,12 @@ impl<'a> Membership<'a> {
 
     async fn accept(&mut self, generation: &Generation, plan: &[u8]) {
         self.plan = serde_json::from_slice(plan).unwrap_or_default();
-        let tasks =
-            self.plan.members.get(&generation.member_id).map(|it| it.tasks.clone()).unwrap_or_default();
+        let tasks = self
+            .plan
+            .members
+            .get(&generation.member_id)
+            .map(|it| it.tasks.clone())
+            .unwrap_or_default();
         let hands_over = !self.own.tasks.is_disjoint(&self.plan.moving);
         let is_leader = generation.leader_id == generation.member_id;
         tracing::info!(
@@ -142,7 +151,8 @@ impl<'a> Membership<'a> {
         }
     }
 
-    /// Publishes the assignment and waits until revoked tasks have stopped. Only then does the next join report them as free.
+    /// Publishes the assignment and waits until revoked tasks have stopped. Only then does the next
+    /// join report them as free.
     async fn publish(&mut self, assignment: Assignment) {
         let epoch = self.worker.assignment.borrow().epoch + 1;
         self.own.tasks.clone_from(&assignment.tasks);
@@ -166,18 +176,22 @@ impl<'a> Membership<'a> {
         sleep(RETRY_INTERVAL).await;
     }
 
-    /// Removes this worker's previous process from the group. After a kill it is still a member, and a rebalance would wait for its
-    /// session to expire.
+    /// Removes this worker's previous process from the group. After a kill it is still a member,
+    /// and a rebalance would wait for its session to expire.
     async fn remove_predecessor(&self) {
         let group_id = self.worker.config.text("group.id").to_owned();
-        let members =
-            describe(&self.worker.admin, &group_id).await.map(|group| group.members).unwrap_or_default();
+        let members = describe(&self.worker.admin, &group_id)
+            .await
+            .map(|group| group.members)
+            .unwrap_or_default();
         for member in members {
             if serde_json::from_slice::<Member>(&member.member_metadata)
                 .is_ok_and(|it| it.identity == self.own.identity)
             {
-                let members = vec![MemberIdentity { member_id: member.member_id, ..Default::default() }];
-                let request = LeaveGroupRequest { group_id: group_id.clone(), members, ..Default::default() };
+                let members =
+                    vec![MemberIdentity { member_id: member.member_id, ..Default::default() }];
+                let request =
+                    LeaveGroupRequest { group_id: group_id.clone(), members, ..Default::default() };
                 let leave = self.worker.admin.run(async move |admin| {
                     admin.call(&Target::Group(request.group_id.clone()), &request).await
                 });
@@ -189,8 +203,8 @@ impl<'a> Membership<'a> {
     }
 }
 
-/// Completes when the task assignment needs a rebalance: the set of tasks has changed, or a departed worker has not returned by its
-/// deadline.
+/// Completes when the task assignment needs a rebalance: the set of tasks has changed, or a
+/// departed worker has not returned by its deadline.
 async fn outdated(worker: &Worker, plan: &Plan) {
     let (planned, mut configs) = (plan.all_tasks(), worker.configs.table.state.subscribe());
     let first_deadline_ms = plan.absent.iter().map(|(_, until_ms)| *until_ms).min();
@@ -211,18 +225,28 @@ async fn describe(admin: &SharedAdmin, group: &str) -> Option<DescribedGroup> {
         Target::Group(group.to_owned()),
         DescribeGroupsRequest { groups: vec![group.to_owned()], ..Default::default() },
     );
-    admin.run(async move |admin| admin.call(&target, &request).await).await.flatten().ok()?.groups.pop()
+    admin
+        .run(async move |admin| admin.call(&target, &request).await)
+        .await
+        .flatten()
+        .ok()?
+        .groups
+        .pop()
 }
 
 /// The ids of the group's workers; none during a rebalance, or if the coordinator does not respond.
 pub(crate) async fn worker_ids(worker: &Worker) -> Vec<String> {
+    let members = describe(&worker.admin, worker.config.text("group.id"))
+        .await
+        .into_iter()
+        .flat_map(|it| it.members);
     let members =
-        describe(&worker.admin, worker.config.text("group.id")).await.into_iter().flat_map(|it| it.members);
-    let members = members.filter_map(|it| serde_json::from_slice::<Member>(&it.member_metadata).ok());
+        members.filter_map(|it| serde_json::from_slice::<Member>(&it.member_metadata).ok());
     members.filter_map(|it| Some(it.identity.split_once('/')?.1.to_owned())).collect()
 }
 
-/// Checks whether Java Connect workers are members of the worker group, and if so returns a message for the operator.
+/// Checks whether Java Connect workers are members of the worker group, and if so returns a message
+/// for the operator.
 pub(crate) async fn find_java_workers(admin: &SharedAdmin, group: &str) -> Option<String> {
     let described = describe(admin, group).await?;
     (described.protocol_type == JAVA_PROTOCOL_TYPE && !described.members.is_empty())
@@ -231,8 +255,9 @@ pub(crate) async fn find_java_workers(admin: &SharedAdmin, group: &str) -> Optio
 
 fn mixed_group_message(group: &str) -> String {
     format!(
-        "The group {group} has members of another kind, such as Java Connect workers, and Headwater's workers cannot join them. \
-         To take over their connectors, stop all of them first. To run beside them, use another group.id and other storage topics."
+        "The group {group} has members of another kind, such as Java Connect workers, and \
+         Headwater's workers cannot join them. To take over their connectors, stop all of them \
+         first. To run beside them, use another group.id and other storage topics."
     )
 }
 

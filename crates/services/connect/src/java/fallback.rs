@@ -1,5 +1,5 @@
-//! Decides when a connector falls back to the Java worker because the native connector lacks a feature, and which native validation
-//! errors still apply there.
+//! Decides when a connector falls back to the Java worker because the native connector lacks a
+//! feature, and which native validation errors still apply there.
 
 use headwater_connect_data::{Properties, Setting, Support};
 
@@ -12,8 +12,9 @@ use crate::settings::WorkerConfig;
 
 const STRING_CONVERTER: &str = "org.apache.kafka.connect.storage.StringConverter";
 
-/// Settings that the native connectors do not support, and that make a connector run in the Java worker instead. List only settings that
-/// enable a feature, never ones rejected because of paths, credentials, access or data loss. Unlisted settings cause no fallback.
+/// Settings that the native connectors do not support, and that make a connector run in the Java
+/// worker instead. List only settings that enable a feature, never ones rejected because of paths,
+/// credentials, access or data loss. Unlisted settings cause no fallback.
 const FEATURES: &[&str] = &[
     "batch.key.pattern",
     "binlog.buffer.size",
@@ -65,8 +66,8 @@ const FEATURES: &[&str] = &[
     "xmin.fetch.interval.ms",
 ];
 
-/// Settings for which the Java connector may accept more values than the native one. None affects paths, credentials, access or data
-/// loss.
+/// Settings for which the Java connector may accept more values than the native one. None affects
+/// paths, credentials, access or data loss.
 const CHOICES: &[&str] = &[
     "avro.codec",
     "capture.mode",
@@ -90,8 +91,8 @@ const CHOICES: &[&str] = &[
 ];
 const KEY_MODE: &str = "primary.key.mode";
 
-/// JDBC subprotocols of database servers that have no native driver and need the Java connector. Embedded databases such as H2 must not
-/// be listed, because their URLs name local files.
+/// JDBC subprotocols of database servers that have no native driver and need the Java connector.
+/// Embedded databases such as H2 must not be listed, because their URLs name local files.
 const DATABASES: &[&str] = &[
     "as400",
     "clickhouse",
@@ -110,12 +111,12 @@ const DATABASES: &[&str] = &[
     "vertica",
 ];
 const URL: &str = "connection.url";
-/// A substitute for the JDBC URL of a database without a native driver, so that the other settings can be validated. It is never
-/// connected to.
+/// A substitute for the JDBC URL of a database without a native driver, so that the other settings
+/// can be validated. It is never connected to.
 const SUBSTITUTE_URL: &str = "jdbc:postgresql://database.invalid/unused";
 
-/// Whether a setting has a value that the native connector does not support: a JDBC URL for one of the [`DATABASES`], or an unsupported
-/// value of one of the [`CHOICES`] settings.
+/// Whether a setting has a value that the native connector does not support: a JDBC URL for one of
+/// the [`DATABASES`], or an unsupported value of one of the [`CHOICES`] settings.
 fn is_lacking_value(setting: &Setting, value: &str) -> bool {
     if setting.name == URL {
         let url = value.trim().to_ascii_lowercase();
@@ -124,10 +125,11 @@ fn is_lacking_value(setting: &Setting, value: &str) -> bool {
     CHOICES.contains(&setting.name.as_str()) && setting.check(&setting.name, Some(value)).is_err()
 }
 
-/// Returns the names of the settings that request something the native connector does not support: one of the [`FEATURES`], or an
-/// unsupported database or value.
+/// Returns the names of the settings that request something the native connector does not support:
+/// one of the [`FEATURES`], or an unsupported database or value.
 pub(super) fn lacking_features<'a>(worker: &WorkerConfig, config: &'a Properties) -> Vec<&'a str> {
-    let Some(plugin) = config.get("connector.class").and_then(|class| worker.plugin(class.trim()).ok())
+    let Some(plugin) =
+        config.get("connector.class").and_then(|class| worker.plugin(class.trim()).ok())
     else {
         return Vec::new();
     };
@@ -145,7 +147,8 @@ pub(super) fn lacking_features<'a>(worker: &WorkerConfig, config: &'a Properties
     config.iter().filter(is_lacking).map(|(name, _)| name.as_str()).collect()
 }
 
-/// Whether the configuration's only validation errors are features that the native connector does not support.
+/// Whether the configuration's only validation errors are features that the native connector does
+/// not support.
 pub(crate) fn lacks_only_features(worker: &WorkerConfig, config: &Properties) -> bool {
     !lacking_features(worker, config).is_empty()
         && !selects(config, "native")
@@ -153,36 +156,42 @@ pub(crate) fn lacks_only_features(worker: &WorkerConfig, config: &Properties) ->
             .is_ok_and(|validation| validation.errors().is_empty())
 }
 
-/// Validates the configuration of a connector that falls back to the Java worker, using the native connector of the same class, including
-/// its check of the external system. Returns the errors, except those about unsupported classes and features. Returns none if there is no
-/// native connector, or if the user explicitly selected the Java worker.
+/// Validates the configuration of a connector that falls back to the Java worker, using the native
+/// connector of the same class, including its check of the external system. Returns the errors,
+/// except those about unsupported classes and features. Returns none if there is no native
+/// connector, or if the user explicitly selected the Java worker.
 pub(crate) async fn refusals(worker: &WorkerConfig, config: &Properties) -> Vec<String> {
     let plugin = config.get("connector.class").and_then(|class| worker.plugin(class).ok());
     let Some(plugin) = plugin.filter(|_| !selects(config, "java")) else { return Vec::new() };
     let mut rest = without_features(worker, config);
     let classes: Vec<_> = foreign_settings(plugin, &rest).map(|(name, _)| name.clone()).collect();
-    // If a setting `PREFIX.class` names an unsupported class, also skip validating the other `PREFIX.*` settings, which configure that
-    // class.
+    // If a setting `PREFIX.class` names an unsupported class, also skip validating the other
+    // `PREFIX.*` settings, which configure that class.
     let is_of_class =
         |name: &str| classes.iter().any(|class| name.starts_with(class.trim_end_matches("class")));
     rest.retain(|name, _| !is_of_class(name) && !is_validated_by_java(name));
-    // Validate with StringConverter, because the worker's default converters may be Java-only classes too.
+    // Validate with StringConverter, because the worker's default converters may be Java-only
+    // classes too.
     rest.extend(Part::ALL.map(|part| (part.setting().to_owned(), STRING_CONVERTER.to_owned())));
     let mut validation = match Validation::without_io(worker, &rest) {
         Ok(validation) => validation,
         Err(error) => return vec![error.to_string()],
     };
-    // Skip the connection check if a class that exists only in Java was omitted from the settings being validated. It could be a
-    // credentials provider, without which the check would connect as another user.
+    // Skip the connection check if a class that exists only in Java was omitted from the settings
+    // being validated. It could be a credentials provider, without which the check would connect as
+    // another user.
     if classes.is_empty() && rest.get(URL).is_none_or(|url| url != SUBSTITUTE_URL) {
         validation.check_system(worker).await;
     }
-    let errors =
-        validation.problems.into_iter().filter(|it| !it.is_warning && !classes.contains(&it.setting));
+    let errors = validation
+        .problems
+        .into_iter()
+        .filter(|it| !it.is_warning && !classes.contains(&it.setting));
     errors.map(|it| it.message).collect()
 }
 
-/// Whether a setting belongs to a transform, a predicate or a converter, or names a class for a Kafka client.
+/// Whether a setting belongs to a transform, a predicate or a converter, or names a class for a
+/// Kafka client.
 fn is_validated_by_java(name: &str) -> bool {
     let mut prefixes = ["transforms", "predicates"].into_iter().chain(Part::ALL.map(Part::setting));
     prefixes.any(|prefix| name.starts_with(prefix))
@@ -193,14 +202,15 @@ fn without_features(worker: &WorkerConfig, config: &Properties) -> Properties {
     let lacking = lacking_features(worker, config);
     let mut rest = config.clone();
     rest.retain(|name, _| !lacking.contains(&name.as_str()));
-    // Replace an unsupported connection URL or primary key mode with a supported value, because simply removing it would cause other
-    // validation errors.
+    // Replace an unsupported connection URL or primary key mode with a supported value, because
+    // simply removing it would cause other validation errors.
     for (name, substitute) in [(URL, SUBSTITUTE_URL), (KEY_MODE, "record_key")] {
         if lacking.contains(&name) {
             rest.insert(name.to_owned(), substitute.to_owned());
         }
     }
-    // Add a substitute `name` for validation, because a request may give the connector name only in its URL path.
+    // Add a substitute `name` for validation, because a request may give the connector name only in
+    // its URL path.
     rest.entry("name".to_owned()).or_insert_with(|| "unnamed".to_owned());
     rest
 }

@@ -1,4 +1,5 @@
-//! Java plugins: Kafka's own worker as a child process, for connectors with a class or feature that this worker lacks.
+//! Java plugins: Kafka's own worker as a child process, for connectors with a class or feature that
+//! this worker lacks.
 //!
 //! | File | Job |
 //! | --- | --- |
@@ -8,8 +9,9 @@
 //! | `settings.rs` | its worker file and class path |
 //! | `../rest/java.rs` | which requests go to it, and merged lists |
 //!
-//! The Java worker has its own group, config topic and status topic, and shares the offsets topic. Only the leader of the native workers
-//! starts one, because Java workers must forward requests to each other, which fails between loopback addresses on different machines.
+//! The Java worker has its own group, config topic and status topic, and shares the offsets topic.
+//! Only the leader of the native workers starts one, because Java workers must forward requests to
+//! each other, which fails between loopback addresses on different machines.
 
 mod error;
 pub(crate) mod fallback;
@@ -39,12 +41,13 @@ use error::{RunError, Unavailable};
 use process::{Endpoint, Process};
 pub(crate) use settings::{class_path, is_enabled};
 
-/// How long a request waits for the Java worker to start. It is shorter than the HTTP request timeout, so that the error response can
-/// name the cause.
+/// How long a request waits for the Java worker to start. It is shorter than the HTTP request
+/// timeout, so that the error response can name the cause.
 const START_TIMEOUT: Duration = Duration::from_secs(20);
 /// The request timeout of Kafka Connect's REST server.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(90);
-/// How long a read waits for the Java worker's latest configuration writes before it uses the cached state.
+/// How long a read waits for the Java worker's latest configuration writes before it uses the
+/// cached state.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(2);
 const HEALTH_CHECK_INTERVAL: Duration = Duration::from_millis(250);
 const MIN_RESTART_DELAY: Duration = Duration::from_secs(1);
@@ -53,8 +56,12 @@ const MAX_RESTART_DELAY: Duration = Duration::from_secs(60);
 /// Marks a request that another worker has forwarded, so that it is not forwarded again.
 const FORWARDED: &str = "x-headwater-forwarded";
 
-/// The connector settings that name a class that the native connector does not implement, such as a custom partitioner.
-fn foreign_settings(plugin: Plugin, config: &Properties) -> impl Iterator<Item = (&String, &String)> {
+/// The connector settings that name a class that the native connector does not implement, such as a
+/// custom partitioner.
+fn foreign_settings(
+    plugin: Plugin,
+    config: &Properties,
+) -> impl Iterator<Item = (&String, &String)> {
     let definition = plugin.connector().config_def();
     config.iter().filter(move |(name, value)| {
         let setting = definition
@@ -64,8 +71,9 @@ fn foreign_settings(plugin: Plugin, config: &Properties) -> impl Iterator<Item =
     })
 }
 
-/// Checks a configuration's file paths with the built-in connector of the same class, and returns an error message if one is not allowed.
-/// This keeps users from bypassing the path restrictions through the Java worker.
+/// Checks a configuration's file paths with the built-in connector of the same class, and returns
+/// an error message if one is not allowed. This keeps users from bypassing the path restrictions
+/// through the Java worker.
 pub(crate) fn refused_path(worker: &WorkerConfig, config: &Properties) -> Option<String> {
     let connector = worker.plugin(config.get("connector.class")?).ok()?.connector();
     let mut supported = config.clone();
@@ -73,8 +81,8 @@ pub(crate) fn refused_path(worker: &WorkerConfig, config: &Properties) -> Option
         supported.remove(&problem.name);
     }
     let context = headwater_connector_api::Context::new("", 0, worker.files.clone());
-    // Repeat the validation, each time without the settings that failed, because it may stop at the first error before it checks a file
-    // path.
+    // Repeat the validation, each time without the settings that failed, because it may stop at the
+    // first error before it checks a file path.
     loop {
         let problems = connector.validate(&supported, &context);
         let count = supported.len();
@@ -85,8 +93,12 @@ pub(crate) fn refused_path(worker: &WorkerConfig, config: &Properties) -> Option
     }
 }
 
-/// Returns the first plugin class in a connector's configuration that requires running the connector on the Java worker.
-pub(crate) fn foreign_class<'a>(worker: &'a WorkerConfig, config: &'a Properties) -> Option<&'a str> {
+/// Returns the first plugin class in a connector's configuration that requires running the
+/// connector on the Java worker.
+pub(crate) fn foreign_class<'a>(
+    worker: &'a WorkerConfig,
+    config: &'a Properties,
+) -> Option<&'a str> {
     let value = |name: &str| config.get(name).map(|it| it.trim());
     let class = value("connector.class").filter(|_| !selects(config, "native"))?;
     let Some(plugin) = worker.plugin(class).ok().filter(|_| !selects(config, "java")) else {
@@ -96,8 +108,9 @@ pub(crate) fn foreign_class<'a>(worker: &'a WorkerConfig, config: &'a Properties
         let class = value(part.setting())
             .or(plugin.connector().default_converter())
             .unwrap_or(worker.text(part.setting()));
-        let lacks_feature =
-            |found: Class| found.name() == CLOUD_EVENTS && converters::create(worker, config, part).is_err();
+        let lacks_feature = |found: Class| {
+            found.name() == CLOUD_EVENTS && converters::create(worker, config, part).is_err()
+        };
         Class::find(class, part).is_none_or(lacks_feature).then_some(class)
     });
     let classes = |list: &'static str| {
@@ -119,8 +132,9 @@ impl State for JavaConfigs {
         if let Some(name) = key.strip_prefix("connector-") {
             match value {
                 Some(bytes) => {
-                    let config =
-                        serde_json::from_slice(bytes).ok().and_then(|json| store::configs::properties(&json));
+                    let config = serde_json::from_slice(bytes)
+                        .ok()
+                        .and_then(|json| store::configs::properties(&json));
                     self.0.insert(name.to_owned(), config.unwrap_or_default())
                 }
                 None => self.0.remove(name),
@@ -135,7 +149,8 @@ pub(crate) struct Call<'a> {
     pub method: Method,
     /// The request path, including the query string.
     pub path: &'a str,
-    /// The HTTP headers of the caller's request. Credentials in them are forwarded to the leader worker, but never to the Java worker.
+    /// The HTTP headers of the caller's request. Credentials in them are forwarded to the leader
+    /// worker, but never to the Java worker.
     pub headers: &'a HeaderMap,
     pub body: Bytes,
 }
@@ -146,7 +161,11 @@ impl Call<'_> {
     }
 
     /// Forwards the request to another worker of the group, with the caller's credentials.
-    pub(crate) async fn forward(&self, peers: &Peers, url: &str) -> Result<Response<Bytes>, HttpError> {
+    pub(crate) async fn forward(
+        &self,
+        peers: &Peers,
+        url: &str,
+    ) -> Result<Response<Bytes>, HttpError> {
         let mut request = request(url, self, self.headers.get(header::AUTHORIZATION))?;
         request.headers_mut().insert(FORWARDED, HeaderValue::from_static("1"));
         peers.send(request).await
@@ -155,7 +174,8 @@ impl Call<'_> {
 
 pub(crate) struct JavaWorker {
     context: Context,
-    /// A separate HTTP client for the Java worker, because the host's client refuses plain HTTP if the host uses TLS.
+    /// A separate HTTP client for the Java worker, because the host's client refuses plain HTTP if
+    /// the host uses TLS.
     loopback: Peers,
     names: OnceCell<Table<JavaConfigs>>,
     /// The Java worker's REST endpoint, or the reason why it is unavailable.
@@ -164,8 +184,8 @@ pub(crate) struct JavaWorker {
 
 impl JavaWorker {
     pub(crate) fn new(context: Context) -> Self {
-        let loopback =
-            Peers::trusting(Properties::new(), REQUEST_TIMEOUT).expect("no properties are valid properties");
+        let loopback = Peers::trusting(Properties::new(), REQUEST_TIMEOUT)
+            .expect("no properties are valid properties");
         Self {
             context,
             loopback,
@@ -174,7 +194,8 @@ impl JavaWorker {
         }
     }
 
-    /// The names of the Java worker's connectors. A distributed worker knows them even while the Java worker is down.
+    /// The names of the Java worker's connectors. A distributed worker knows them even while the
+    /// Java worker is down.
     pub(crate) async fn names(&self, worker: &Worker) -> Result<BTreeSet<String>, HttpError> {
         if !worker.config.is_distributed() {
             let call = Call {
@@ -184,24 +205,29 @@ impl JavaWorker {
                 body: Bytes::new(),
             };
             let response = self.send(worker, call, true).await.ok();
-            return Ok(response.and_then(|it| serde_json::from_slice(it.body()).ok()).unwrap_or_default());
+            return Ok(response
+                .and_then(|it| serde_json::from_slice(it.body()).ok())
+                .unwrap_or_default());
         }
         let topic = settings::own_name(&worker.config, "config.storage.topic");
         let table = self
             .names
-            .get_or_try_init(|| Table::open(store::topic(&worker.base, &worker.config, "config", &topic)))
+            .get_or_try_init(|| {
+                Table::open(store::topic(&worker.base, &worker.config, "config", &topic))
+            })
             .await?;
         let _ = timeout(REFRESH_TIMEOUT, table.refresh()).await;
         Ok(table.read(|names| names.0.keys().cloned().collect()))
     }
 
-    /// Returns a connector's settings as read from the config topic by the last call of [`Self::names`]. Returns `None` if there is no
-    /// config topic.
+    /// Returns a connector's settings as read from the config topic by the last call of
+    /// [`Self::names`]. Returns `None` if there is no config topic.
     pub(crate) fn config(&self, name: &str) -> Option<Properties> {
         self.names.get()?.read(|names| names.0.get(name).cloned())
     }
 
-    /// The class or setting that makes a connector run in the Java worker. `None` if there is no config topic to read its settings from.
+    /// The class or setting that makes a connector run in the Java worker. `None` if there is no
+    /// config topic to read its settings from.
     pub(crate) fn reason(&self, worker: &WorkerConfig, name: &str) -> Option<String> {
         let config = self.config(name)?;
         let selection = selects(&config, "java").then_some(WORKER);
@@ -211,8 +237,8 @@ impl JavaWorker {
             .map(str::to_owned)
     }
 
-    /// Sends a REST request to the local Java worker, or forwards it if another worker leads the Connect group. If `waits` is set, waits
-    /// for the Java worker to start.
+    /// Sends a REST request to the local Java worker, or forwards it if another worker leads the
+    /// Connect group. If `waits` is set, waits for the Java worker to start.
     pub(crate) async fn send(
         &self,
         worker: &Worker,
@@ -225,12 +251,15 @@ impl JavaWorker {
                 format!("The Java worker is not available. {cause}"),
             )
         };
-        let (mut endpoint, mut assignment) = (self.endpoint.subscribe(), worker.assignment.subscribe());
+        let (mut endpoint, mut assignment) =
+            (self.endpoint.subscribe(), worker.assignment.subscribe());
         let deadline = sleep(if waits { START_TIMEOUT } else { Duration::ZERO });
         tokio::pin!(deadline);
         loop {
-            let (state, leader) =
-                (endpoint.borrow_and_update().clone(), other_leader(worker, &assignment.borrow_and_update()));
+            let (state, leader) = (
+                endpoint.borrow_and_update().clone(),
+                other_leader(worker, &assignment.borrow_and_update()),
+            );
             let cause = match (leader, state) {
                 (Some(_), _) if call.is_forwarded() => Unavailable::LeaderChanging,
                 (Some(url), _) => return call.forward(self.context.peers(), &url).await,
@@ -245,11 +274,16 @@ impl JavaWorker {
         }
     }
 
-    async fn send_to(&self, child: &Endpoint, call: &Call<'_>) -> Result<Response<Bytes>, HttpError> {
+    async fn send_to(
+        &self,
+        child: &Endpoint,
+        call: &Call<'_>,
+    ) -> Result<Response<Bytes>, HttpError> {
         self.loopback.send(request(&child.url, call, Some(&child.authorization))?).await
     }
 
-    /// Keeps a Java worker running while this worker leads. Returns after `stop`, when the process has ended.
+    /// Keeps a Java worker running while this worker leads. Returns after `stop`, when the process
+    /// has ended.
     pub(crate) async fn supervise(
         &self,
         worker: &Worker,
@@ -260,7 +294,10 @@ impl JavaWorker {
         let mut delays = Delays::new(MIN_RESTART_DELAY, MAX_RESTART_DELAY);
         loop {
             let leads = async {
-                assignment.wait_for(|it| it.is_leader || !worker.config.is_distributed()).await.is_ok()
+                assignment
+                    .wait_for(|it| it.is_leader || !worker.config.is_distributed())
+                    .await
+                    .is_ok()
             };
             if stop.run_until_cancelled(leads).await.is_none() || stop.is_cancelled() {
                 return;
@@ -293,9 +330,17 @@ impl JavaWorker {
         let mut process = Process::spawn(&worker.config, file, initial).map_err(RunError::Spawn)?;
         let (child, mut assignment) = (process.endpoint.clone(), worker.assignment.subscribe());
         let serve = async {
-            let health =
-                Call { method: Method::GET, path: "/health", headers: &HeaderMap::new(), body: Bytes::new() };
-            while !self.send_to(&child, &health).await.is_ok_and(|response| response.status().is_success()) {
+            let health = Call {
+                method: Method::GET,
+                path: "/health",
+                headers: &HeaderMap::new(),
+                body: Bytes::new(),
+            };
+            while !self
+                .send_to(&child, &health)
+                .await
+                .is_ok_and(|response| response.status().is_success())
+            {
                 sleep(HEALTH_CHECK_INTERVAL).await;
             }
             tracing::info!(url = child.url, "the Java worker is ready");
@@ -304,9 +349,11 @@ impl JavaWorker {
         };
         tokio::select! {
             cause = process.ended() => return Err(cause),
-            // Stop the Java worker only when another worker becomes the leader. Keep it running while there is no leader, such as during
-            // a broker outage.
-            _ = async { assignment.wait_for(|it| other_leader(worker, it).is_some()).await.is_ok() } => {}
+            // Stop the Java worker only when another worker becomes the leader. Keep it running
+            // while there is no leader, such as during a broker outage.
+            _ = async {
+                assignment.wait_for(|it| other_leader(worker, it).is_some()).await.is_ok()
+            } => {}
             () = stop.cancelled() => {}
             () = serve => {}
         }
@@ -364,7 +411,9 @@ mod tests {
             ("predicates", " p"),
         ]);
         assert_eq!(foreign_class(&worker, &native), None);
-        for setting in ["connector.class", "header.converter", "transforms.t.type", "predicates.p.type"] {
+        for setting in
+            ["connector.class", "header.converter", "transforms.t.type", "predicates.p.type"]
+        {
             let mut config = native.clone();
             config.insert(setting.to_owned(), "x.Foreign".to_owned());
             assert_eq!(foreign_class(&worker, &config), Some("x.Foreign"), "{setting}");
@@ -386,7 +435,8 @@ mod tests {
             ConfigDef::new()
                 .define(Setting::class("partitioner").one_of(&["x.Native"]))
                 .define(
-                    Setting::string("connection.url").one_of(&["jdbc:postgresql://database.invalid/unused"]),
+                    Setting::string("connection.url")
+                        .one_of(&["jdbc:postgresql://database.invalid/unused"]),
                 )
                 .define(Setting::string("parquet.codec").one_of(&["gzip"]))
                 .define(Setting::string("auth.type").one_of(&["basic"]))
@@ -409,8 +459,12 @@ mod tests {
     #[test]
     fn a_lacking_feature_sends_a_connector_to_java_unless_anything_else_is_refused() {
         let settings = Settings::parse(ROWS, "", &Properties::new()).expect("defaults");
-        let worker =
-            WorkerConfig::new(Mode::Service, settings, const { &[Plugin::Sink(&Partitioned)] }, None);
+        let worker = WorkerConfig::new(
+            Mode::Service,
+            settings,
+            const { &[Plugin::Sink(&Partitioned)] },
+            None,
+        );
         let feature = "timestamp.fields.list";
         for (setting, expected) in [
             ((WORKER, "auto"), true),
@@ -441,27 +495,44 @@ mod tests {
     #[tokio::test]
     async fn a_lacking_database_or_choice_is_a_feature_and_hides_no_refusal() {
         let settings = Settings::parse(ROWS, "", &Properties::new()).expect("defaults");
-        let worker =
-            WorkerConfig::new(Mode::Service, settings, const { &[Plugin::Sink(&Partitioned)] }, None);
+        let worker = WorkerConfig::new(
+            Mode::Service,
+            settings,
+            const { &[Plugin::Sink(&Partitioned)] },
+            None,
+        );
         for (setting, expected) in [
             (("connection.url", "jdbc:oracle:thin:@db:1521:orcl"), 0),
             (("connection.url", "jdbc:h2:/data/file"), 1),
             (("parquet.codec", "brotli"), 0),
             (("auth.type", "kerberos"), 1),
         ] {
-            let mut config = properties([("connector.class", "Partitioned"), ("topics", "t"), setting]);
-            assert_eq!(fallback::lacks_only_features(&worker, &config), expected == 0, "{setting:?}");
+            let mut config =
+                properties([("connector.class", "Partitioned"), ("topics", "t"), setting]);
+            assert_eq!(
+                fallback::lacks_only_features(&worker, &config),
+                expected == 0,
+                "{setting:?}"
+            );
             assert_eq!(fallback::refusals(&worker, &config).await.len(), expected, "{setting:?}");
             config.insert("acl".to_owned(), "on".to_owned());
-            assert_eq!(fallback::refusals(&worker, &config).await.len(), expected + 1, "{setting:?}");
+            assert_eq!(
+                fallback::refusals(&worker, &config).await.len(),
+                expected + 1,
+                "{setting:?}"
+            );
         }
     }
 
     #[tokio::test]
     async fn a_java_class_does_not_hide_a_refusal() {
         let settings = Settings::parse(ROWS, "", &Properties::new()).expect("defaults");
-        let worker =
-            WorkerConfig::new(Mode::Service, settings, const { &[Plugin::Sink(&Partitioned)] }, None);
+        let worker = WorkerConfig::new(
+            Mode::Service,
+            settings,
+            const { &[Plugin::Sink(&Partitioned)] },
+            None,
+        );
         for class in ["value.converter", "transforms.t.type", "partitioner"] {
             for (setting, selection, expected) in [
                 ("timestamp.fields.list", "auto", 0),
@@ -486,8 +557,9 @@ mod tests {
     #[test]
     fn a_class_setting_or_a_selection_sends_a_connector_to_java_and_a_refusal_does_not() {
         let settings = Settings::parse(ROWS, "", &Properties::new()).expect("defaults");
-        let plugins =
-            const { &[Plugin::Sink(&Partitioned), Plugin::Sink(&headwater_connector_files::FileStreamSink)] };
+        let plugins = const {
+            &[Plugin::Sink(&Partitioned), Plugin::Sink(&headwater_connector_files::FileStreamSink)]
+        };
         let worker = WorkerConfig::new(Mode::Service, settings, plugins, None);
         for (partitioner, selection, expected) in [
             ("x.Native", "auto", None),
@@ -503,8 +575,11 @@ mod tests {
             ]);
             assert_eq!(foreign_class(&worker, &config), expected);
         }
-        let outside =
-            properties([("connector.class", "FileStreamSink"), ("file", "/outside"), (WORKER, "java")]);
+        let outside = properties([
+            ("connector.class", "FileStreamSink"),
+            ("file", "/outside"),
+            (WORKER, "java"),
+        ]);
         assert!(refused_path(&worker, &outside).is_some());
     }
 }

@@ -26,16 +26,20 @@ const MAX_LOG_LINE_BYTES: u64 = 8192;
 const USER: &str = "headwater";
 const AUTHENTICATION_PACKAGE: &str = "org.apache.kafka.connect.rest.basic.auth.extension";
 
-/// A shell script that execs the JVM and leaves a watchdog reading a pipe from this process. On a line of input, the watchdog sends
-/// SIGTERM. On EOF, also after SIGKILL of this process, it deletes the directory (`$0`) and kills the process group. The kernel's
-/// parent-death signal would need `unsafe`, and is tied to the spawning thread.
+/// A shell script that execs the JVM and leaves a watchdog reading a pipe from this process. On a
+/// line of input, the watchdog sends SIGTERM. On EOF, also after SIGKILL of this process, it
+/// deletes the directory (`$0`) and kills the process group. The kernel's parent-death signal would
+/// need `unsafe`, and is tied to the spawning thread.
 const LAUNCHER: &str = r#"exec 3<&0 </dev/null
 { read -r _ && kill -TERM $$ && read -r _; rm -rf -- "$0"; kill -KILL 0; } <&3 >/dev/null 2>&1 &
 exec "$@" 3<&- 2>&1"#;
 
-/// The Java worker's Log4j configuration. The level is WARN, because at INFO Kafka logs connectors' settings.
-const LOG_SETTINGS: &str = "appender.out.type=Console\nappender.out.name=out\nappender.out.layout.type=PatternLayout\n\
-    appender.out.layout.pattern=%p %X{connector.context}%m (%c{1})%n\nrootLogger.level=WARN\nrootLogger.appenderRef.out.ref=out\n";
+/// The Java worker's Log4j configuration. The level is WARN, because at INFO Kafka logs connectors'
+/// settings.
+const LOG_SETTINGS: &str = "appender.out.type=Console\nappender.out.name=out\n\
+    appender.out.layout.type=PatternLayout\n\
+    appender.out.layout.pattern=%p %X{connector.context}%m (%c{1})%n\nrootLogger.level=WARN\n\
+    rootLogger.appenderRef.out.ref=out\n";
 
 /// The URL and credentials of the Java worker's REST server.
 #[derive(Clone)]
@@ -52,18 +56,22 @@ pub(super) struct Process {
 }
 
 impl Process {
-    /// Starts the Java Connect worker's JVM. In standalone mode, `initial` lists the connectors that it starts with.
+    /// Starts the Java Connect worker's JVM. In standalone mode, `initial` lists the connectors
+    /// that it starts with.
     pub(super) fn spawn(
         config: &WorkerConfig,
         mut file: Properties,
         initial: &[NewConnector],
     ) -> io::Result<Self> {
         let mut command = java_command(config)?;
-        // Pick a free loopback port. If another process binds it before the JVM does, this start fails and the next one picks another
-        // port.
+        // Pick a free loopback port. If another process binds it before the JVM does, this start
+        // fails and the next one picks another port.
         let url = format!("http://{}", TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?);
         let extensions = format!("{AUTHENTICATION_PACKAGE}.BasicAuthSecurityRestExtension");
-        file.extend(properties([("listeners", url.as_str()), ("rest.extension.classes", &extensions)]));
+        file.extend(properties([
+            ("listeners", url.as_str()),
+            ("rest.extension.classes", &extensions),
+        ]));
         file.remove("admin.listeners");
         if config.mode == Mode::Standalone {
             inherit_offsets(
@@ -73,24 +81,32 @@ impl Process {
         }
         let (password, directory) = (
             random_text()?,
-            std::path::absolute(std::env::temp_dir())?.join(format!("headwater-java-{}", random_text()?)),
+            std::path::absolute(std::env::temp_dir())?
+                .join(format!("headwater-java-{}", random_text()?)),
         );
         DirBuilder::new().mode(0o700).create(&directory)?;
         let mut spawn = || {
             command.extend(write_files(&directory, config.mode, &file, &password, initial)?);
             let mut shell = Command::new("sh");
             shell.arg("-c").arg(LAUNCHER).arg(&directory).args(&command);
-            // Run the JVM in the first allowed directory, so that both workers resolve relative paths in config variables the same way.
+            // Run the JVM in the first allowed directory, so that both workers resolve relative
+            // paths in config variables the same way.
             if let FileAccess::Restricted { allowed, .. } = &config.files {
                 shell.current_dir(allowed.first().filter(|it| it.is_dir()).unwrap_or(&directory));
             }
-            shell.process_group(0).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()
+            shell
+                .process_group(0)
+                .stdin(Stdio::piped())
+                .stdout(Stdio::piped())
+                .stderr(Stdio::null())
+                .spawn()
         };
         let mut child = spawn().inspect_err(|_| drop(fs::remove_dir_all(&directory)))?;
         tracing::info!(pid = child.id(), "starting the Java worker");
         tokio::spawn(log_output(child.stdout.take().expect("it is piped")));
         let login = format!(
-            "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"{USER}\" password=\"{password}\";"
+            "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"{USER}\" \
+             password=\"{password}\";"
         );
         let client = properties([
             ("security.protocol", "SASL_PLAINTEXT"),
@@ -131,7 +147,8 @@ fn java_command(config: &WorkerConfig) -> io::Result<Vec<String>> {
     let mut command = vec![config.text("java.command").to_owned()];
     command.extend(config.text("java.options").split_whitespace().map(str::to_owned));
     if config.is_restricted() {
-        // Disable automatic config providers, because a connector's own settings could define one that reads any file.
+        // Disable automatic config providers, because a connector's own settings could define one
+        // that reads any file.
         command.push("-Dorg.apache.kafka.automatic.config.providers=none".to_owned());
     }
     command.extend([
@@ -141,8 +158,8 @@ fn java_command(config: &WorkerConfig) -> io::Result<Vec<String>> {
     Ok(command)
 }
 
-/// Writes the configuration files for a Java Connect worker, and returns the JVM arguments that start the worker with them. The arguments
-/// contain no secrets.
+/// Writes the configuration files for a Java Connect worker, and returns the JVM arguments that
+/// start the worker with them. The arguments contain no secrets.
 fn write_files(
     directory: &Path,
     mode: Mode,
@@ -156,7 +173,8 @@ fn write_files(
     };
     let users = write("users.properties", &format!("{USER}={password}\n"))?;
     let jaas = format!(
-        "KafkaConnect {{ {AUTHENTICATION_PACKAGE}.PropertyFileLoginModule required file={users:?}; }};\n"
+        "KafkaConnect {{ {AUTHENTICATION_PACKAGE}.PropertyFileLoginModule required file={users:?}; \
+         }};\n"
     );
     let entries = file.iter().map(|(name, value)| (name.as_str(), value.as_str()));
     let mut arguments = vec![
@@ -174,8 +192,9 @@ fn write_files(
     Ok(arguments)
 }
 
-/// Gives the Java worker a copy of the native worker's offsets file, unless it already has its own. Two processes cannot share the file.
-/// The copy includes any offsets that an earlier Java worker stored in it.
+/// Gives the Java worker a copy of the native worker's offsets file, unless it already has its own.
+/// Two processes cannot share the file. The copy includes any offsets that an earlier Java worker
+/// stored in it.
 fn inherit_offsets(ours: &Path, its: &Path) -> io::Result<()> {
     if ours.exists() && !its.exists() {
         let partial = its.with_added_extension("tmp");

@@ -30,20 +30,25 @@ pub(super) async fn root(instance: State) -> Result<Json<WorkerInfo>> {
 
 pub(super) async fn health(instance: State) -> impl IntoResponse {
     let starting = |cause: &str| {
-        (StatusCode::SERVICE_UNAVAILABLE, "starting", format!("Worker is still starting up. {cause}"))
+        (
+            StatusCode::SERVICE_UNAVAILABLE,
+            "starting",
+            format!("Worker is still starting up. {cause}"),
+        )
     };
-    let (code, status, message) = match instance.current().map(|worker| worker.assignment.borrow().clone()) {
-        Err(cause) if instance.is_started() => starting(&cause.to_string()),
-        Ok(assignment) if !assignment.is_member => match assignment.refusal {
-            Some(refusal) => (StatusCode::INTERNAL_SERVER_ERROR, "unhealthy", refusal),
-            None => starting("It is joining its group."),
-        },
-        _ => (
-            StatusCode::OK,
-            "healthy",
-            "Worker has completed startup and is ready to handle requests.".to_owned(),
-        ),
-    };
+    let (code, status, message) =
+        match instance.current().map(|worker| worker.assignment.borrow().clone()) {
+            Err(cause) if instance.is_started() => starting(&cause.to_string()),
+            Ok(assignment) if !assignment.is_member => match assignment.refusal {
+                Some(refusal) => (StatusCode::INTERNAL_SERVER_ERROR, "unhealthy", refusal),
+                None => starting("It is joining its group."),
+            },
+            _ => (
+                StatusCode::OK,
+                "healthy",
+                "Worker has completed startup and is ready to handle requests.".to_owned(),
+            ),
+        };
     (code, Json(WorkerHealth { message, status }))
 }
 
@@ -52,8 +57,9 @@ pub(super) async fn loggers() -> Json<BTreeMap<String, LoggerLevel>> {
 }
 
 pub(super) async fn logger(Path(logger): Path<String>) -> Result<Json<LoggerLevel>> {
-    let level =
-        loggers::levels().remove(&logger).ok_or_else(|| not_found(format!("Logger {logger} not found.")))?;
+    let level = loggers::levels()
+        .remove(&logger)
+        .ok_or_else(|| not_found(format!("Logger {logger} not found.")))?;
     Ok(Json(level))
 }
 

@@ -19,8 +19,8 @@ use serde_json::Value;
 use tokio::time::timeout;
 
 use super::{
-    Parameters, Result, State, bad_request, connector_not_found, find, json_body, not_found, offsets,
-    plugins, status,
+    Parameters, Result, State, bad_request, connector_not_found, find, json_body, not_found,
+    offsets, plugins, status,
 };
 use crate::config::secrets;
 use crate::connector_file::{NewConnector, texts};
@@ -91,15 +91,23 @@ pub(super) async fn tasks(
     Ok(Json((0..).zip(stored.tasks.iter()).map(info).collect()))
 }
 
-pub(super) async fn create(instance: State, parameters: Parameters, body: Bytes) -> Result<Response> {
+pub(super) async fn create(
+    instance: State,
+    parameters: Parameters,
+    body: Bytes,
+) -> Result<Response> {
     let request: CreateConnector = from_object(&json_body(&body)?).unwrap_or_default();
     let (config, nulls) = texts(&request.config).map_err(bad_request)?;
-    let connector = NewConnector::new(&request.name.unwrap_or_default(), config, &request.initial_state);
+    let connector =
+        NewConnector::new(&request.name.unwrap_or_default(), config, &request.initial_state);
     let connector = connector.map_err(bad_request)?;
-    let exists =
-        || HttpError::new(StatusCode::CONFLICT, format!("Connector {} already exists", connector.name));
-    store(&instance, &connector, &nulls, &parameters, |existing| existing.map_or(Ok(()), |_| Err(exists())))
-        .await
+    let exists = || {
+        HttpError::new(StatusCode::CONFLICT, format!("Connector {} already exists", connector.name))
+    };
+    store(&instance, &connector, &nulls, &parameters, |existing| {
+        existing.map_or(Ok(()), |_| Err(exists()))
+    })
+    .await
 }
 
 pub(super) async fn put(
@@ -126,12 +134,14 @@ pub(super) async fn patch(
     config.retain(|key, _| !nulls.contains(key));
     config.extend(changes);
     let connector = NewConnector::new(&name, config, &Value::Null).map_err(bad_request)?;
-    let stale = "Cannot complete request momentarily due to stale configuration (typically caused by a concurrent config change)";
-    let is_unchanged =
-        |existing: Option<&StoredConnector>| match existing.ok_or_else(|| connector_not_found(&name))? {
-            existing if existing.config == stored.config => Ok(()),
-            _ => Err(HttpError::new(StatusCode::CONFLICT, stale)),
-        };
+    let stale = "Cannot complete request momentarily due to stale configuration (typically caused \
+                 by a concurrent config change)";
+    let is_unchanged = |existing: Option<&StoredConnector>| match existing
+        .ok_or_else(|| connector_not_found(&name))?
+    {
+        existing if existing.config == stored.config => Ok(()),
+        _ => Err(HttpError::new(StatusCode::CONFLICT, stale)),
+    };
     store(&instance, &connector, &[], &parameters, is_unchanged).await
 }
 
@@ -148,7 +158,8 @@ async fn store(
     if let errors @ [_, ..] = &validation.errors()[..] {
         return Err(bad_request(format!(
             "Connector configuration is invalid and contains the following {} error(s):\n{}\n\
-             You can also find the above list of errors at the endpoint `/connector-plugins/{{connectorType}}/config/validate`",
+             You can also find the above list of errors at the endpoint \
+             `/connector-plugins/{{connectorType}}/config/validate`",
             errors.len(),
             errors.join("\n")
         )));
@@ -159,36 +170,48 @@ async fn store(
     let worker = instance.for_writing().await?;
     worker.configs.table.refresh().await?;
     let previous = worker.configs.table.read(|configs| configs.connectors.get(name).cloned());
-    let decide = |configs: &Configs| precondition(configs.connectors.get(name)).map(|()| connector.entries());
+    let decide = |configs: &Configs| {
+        precondition(configs.connectors.get(name)).map(|()| connector.entries())
+    };
     worker.configs.update(decide).await?;
-    // As in Kafka, respond with the new configuration's tasks only in standalone mode, and otherwise with the previous tasks.
+    // As in Kafka, respond with the new configuration's tasks only in standalone mode, and
+    // otherwise with the previous tasks.
     let with_tasks = match instance.config.mode {
         Mode::Standalone => configured(&worker, name).await,
         _ => previous.clone(),
     };
-    let stored =
-        StoredConnector { config: Arc::new(connector.config.clone()), ..with_tasks.unwrap_or_default() };
+    let stored = StoredConnector {
+        config: Arc::new(connector.config.clone()),
+        ..with_tasks.unwrap_or_default()
+    };
     let body = Json(info(&instance.config, name, &stored, parameters));
     Ok(match previous {
-        None => (StatusCode::CREATED, [(header::LOCATION, location(instance, name))], body).into_response(),
+        None => (StatusCode::CREATED, [(header::LOCATION, location(instance, name))], body)
+            .into_response(),
         Some(_) => body.into_response(),
     })
 }
 
-/// Waits briefly for the connector's task configurations, then returns the stored connector with or without them.
+/// Waits briefly for the connector's task configurations, then returns the stored connector with or
+/// without them.
 async fn configured(worker: &Worker, name: &str) -> Option<StoredConnector> {
     let mut configs = worker.configs.table.state.subscribe();
     let is_pending = |it: &StoredConnector| {
         it.target == TargetState::Started && (it.applied_config != it.config || it.tasks.is_empty())
     };
-    let has_tasks =
-        async { configs.wait_for(|it| !it.connectors.get(name).is_some_and(is_pending)).await.is_ok() };
+    let has_tasks = async {
+        configs.wait_for(|it| !it.connectors.get(name).is_some_and(is_pending)).await.is_ok()
+    };
     let _ = timeout(TASKS_TIMEOUT, has_tasks).await;
     configs.borrow().connectors.get(name).cloned()
 }
 
 pub(super) fn location(instance: &Instance, name: &str) -> String {
-    format!("{}/connectors/{}", instance.context.advertised_url(), headwater_http::percent_encode(name))
+    format!(
+        "{}/connectors/{}",
+        instance.context.advertised_url(),
+        headwater_http::percent_encode(name)
+    )
 }
 
 pub(super) async fn delete(instance: State, Path(name): Path<String>) -> Result<StatusCode> {
@@ -256,13 +279,16 @@ pub(super) fn plugin(worker: &WorkerConfig, config: &Properties) -> Option<Plugi
     worker.plugin(config.get("connector.class")?).ok()
 }
 
-/// A connector's configuration for a REST response. As in Kafka, passwords are in clear text, so that a client can write the
-/// configuration back. `?redact=true` hides them.
+/// A connector's configuration for a REST response. As in Kafka, passwords are in clear text, so
+/// that a client can write the configuration back. `?redact=true` hides them.
 fn shown(worker: &WorkerConfig, config: &Properties, parameters: &Parameters) -> Properties {
     if parameters.flag("redact") != Some(true) {
         return config.clone();
     }
-    let definition =
-        plugin(worker, config).map_or_else(ConfigDef::new, |plugin| plugin.connector().config_def());
-    config.iter().map(|(name, value)| (name.clone(), secrets::redact(&definition, name, value))).collect()
+    let definition = plugin(worker, config)
+        .map_or_else(ConfigDef::new, |plugin| plugin.connector().config_def());
+    config
+        .iter()
+        .map(|(name, value)| (name.clone(), secrets::redact(&definition, name, value)))
+        .collect()
 }

@@ -1,4 +1,5 @@
-//! Kafka Connect's REST API. Any worker serves any request: all of them can write to the config topic.
+//! Kafka Connect's REST API. Any worker serves any request: all of them can write to the config
+//! topic.
 
 mod admin;
 mod connectors;
@@ -40,7 +41,10 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
         ("/connector-plugins/{plugin}/config/validate", put(plugins::validate)),
         ("/connectors", get(connectors::list).post(connectors::create)),
         ("/connectors/{name}", get(connectors::get).delete(connectors::delete)),
-        ("/connectors/{name}/config", get(connectors::config).put(connectors::put).patch(connectors::patch)),
+        (
+            "/connectors/{name}/config",
+            get(connectors::config).put(connectors::put).patch(connectors::patch),
+        ),
         ("/connectors/{name}/pause", put(connectors::pause)),
         ("/connectors/{name}/resume", put(connectors::resume)),
         ("/connectors/{name}/stop", put(connectors::stop)),
@@ -48,7 +52,10 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
         ("/connectors/{name}/status", get(status::connector)),
         ("/connectors/{name}/topics", get(status::topics)),
         ("/connectors/{name}/topics/reset", put(status::reset_topics)),
-        ("/connectors/{name}/offsets", get(offsets::get).patch(offsets::alter).delete(offsets::reset)),
+        (
+            "/connectors/{name}/offsets",
+            get(offsets::get).patch(offsets::alter).delete(offsets::reset),
+        ),
         ("/connectors/{name}/tasks", get(connectors::tasks).post(internal)),
         (
             "/connectors/{name}/verification",
@@ -70,8 +77,8 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
         .with_state(instance)
 }
 
-/// Authorizes a REST request. Reading statuses requires DESCRIBE on the cluster. Making changes or reading configurations requires ALTER,
-/// because connectors run with the service's own principal.
+/// Authorizes a REST request. Reading statuses requires DESCRIBE on the cluster. Making changes or
+/// reading configurations requires ALTER, because connectors run with the service's own principal.
 async fn authorize(
     caller: Caller,
     path: MatchedPath,
@@ -85,14 +92,15 @@ async fn authorize(
     let is_list = path == "/connectors" && !parameters.all("expand").any(|it| it == "info");
     let is_status = is_list || path.ends_with("/status") || path.ends_with("/topics");
     if !(is_read && is_public) {
-        let operation = if is_read && is_status { AclOperation::Describe } else { AclOperation::Alter };
+        let operation =
+            if is_read && is_status { AclOperation::Describe } else { AclOperation::Alter };
         caller.require(operation, Resource::Cluster).await?;
     }
     Ok(next.run(request).await)
 }
 
-/// Rejects the signed internal REST requests that Java Connect workers send to their leader. Native workers never send these requests, so
-/// no signature can be valid.
+/// Rejects the signed internal REST requests that Java Connect workers send to their leader. Native
+/// workers never send these requests, so no signature can be valid.
 async fn internal() -> HttpError {
     bad_request("Internal request missing required signature")
 }
@@ -125,8 +133,8 @@ fn json_body(body: &Bytes) -> Result<Value> {
         .map_err(|error| bad_request(format!("The request body is not valid JSON: {error}.")))
 }
 
-/// Looks up a stored connector, and returns it with the worker. `missing` builds the 404 error, whose message differs among Kafka's
-/// endpoints.
+/// Looks up a stored connector, and returns it with the worker. `missing` builds the 404 error,
+/// whose message differs among Kafka's endpoints.
 async fn find(
     instance: &Arc<Instance>,
     name: &str,

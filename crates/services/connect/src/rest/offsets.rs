@@ -30,7 +30,8 @@ use crate::store::configs::{StoredConnector, TargetState};
 use crate::worker::Worker;
 
 const LAG_TIMEOUT: Duration = Duration::from_secs(3);
-/// How long a request to alter or reset offsets waits for the tasks of a just-stopped connector to finish stopping.
+/// How long a request to alter or reset offsets waits for the tasks of a just-stopped connector to
+/// finish stopping.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 const STOP_CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -40,7 +41,8 @@ pub(super) async fn get(instance: State, Path(name): Path<String>) -> Result<Jso
     let read = async {
         Ok::<Vec<_>, _>(match connector.plugin {
             Plugin::Source(source) => {
-                let shown = |offset: &Fields| offset.without(source.hidden_offset_fields()).to_json();
+                let shown =
+                    |offset: &Fields| offset.without(source.hidden_offset_fields()).to_json();
                 let offsets = worker.connector_offsets(&connector)?.read().await?;
                 offsets
                     .iter()
@@ -71,16 +73,22 @@ pub(super) async fn alter(
     Path(name): Path<String>,
     body: Bytes,
 ) -> Result<Json<OffsetsChanged>> {
-    let request = from_object::<OffsetList<Value>>(&json_body(&body)?).filter(|it| !it.offsets.is_empty());
+    let request =
+        from_object::<OffsetList<Value>>(&json_body(&body)?).filter(|it| !it.offsets.is_empty());
     let request = request.ok_or_else(|| {
         bad_request("Partitions / offsets need to be provided for an alter offsets request")
     })?;
-    // Treat an offset entry that is not a JSON object as empty. It is rejected later, with a source- or sink-specific message.
-    let changes: Vec<_> = request.offsets.iter().map(|it| from_object(it).unwrap_or_default()).collect();
+    // Treat an offset entry that is not a JSON object as empty. It is rejected later, with a
+    // source- or sink-specific message.
+    let changes: Vec<_> =
+        request.offsets.iter().map(|it| from_object(it).unwrap_or_default()).collect();
     modify(&instance, &name, Some(&changes)).await
 }
 
-pub(super) async fn reset(instance: State, Path(name): Path<String>) -> Result<Json<OffsetsChanged>> {
+pub(super) async fn reset(
+    instance: State,
+    Path(name): Path<String>,
+) -> Result<Json<OffsetsChanged>> {
     modify(&instance, &name, None).await
 }
 
@@ -93,35 +101,39 @@ async fn modify(
     let (_, stored) = find(instance, name, connector_not_found).await?;
     if stored.target != TargetState::Stopped || !stored.tasks.is_empty() {
         return Err(bad_request(format!(
-            "Connectors must be in the STOPPED state before their offsets can be modified. This can be done \
-             for the specified connector by issuing a 'PUT' request to the '/connectors/{name}/stop' endpoint"
+            "Connectors must be in the STOPPED state before their offsets can be modified. This \
+             can be done for the specified connector by issuing a 'PUT' request to the \
+             '/connectors/{name}/stop' endpoint"
         )));
     }
     let worker = instance.for_writing().await?;
     let connector = ConnectorConfig::read(&worker.config, &stored.config).map_err(server_error)?;
     await_stopped_tasks(&worker, name).await;
-    // For a sink, report the change as complete once the consumer group's offsets are updated. Only source connectors can also store
-    // offsets in an external system.
+    // For a sink, report the change as complete once the consumer group's offsets are updated. Only
+    // source connectors can also store offsets in an external system.
     let outcome = match connector.plugin {
         Plugin::Source(source) => {
-            modify_source(&worker, &connector, source, changes.map(source_changes).transpose()?).await
+            modify_source(&worker, &connector, source, changes.map(source_changes).transpose()?)
+                .await
         }
-        Plugin::Sink(_) => {
-            modify_sink(&worker, &connector, changes.map(sink_changes).transpose()?).await.map(|()| true)
-        }
+        Plugin::Sink(_) => modify_sink(&worker, &connector, changes.map(sink_changes).transpose()?)
+            .await
+            .map(|()| true),
     };
     let verb = if changes.is_some() { "altered" } else { "reset" };
     let message = match outcome.map_err(|error| scrubbed(&connector, &error))? {
         true => format!("The offsets for this connector have been {verb} successfully"),
         false => format!(
-            "The Connect framework-managed offsets for this connector have been {verb} successfully. However, if this connector \
-             manages offsets externally, they will need to be manually {verb} in the system that the connector uses."
+            "The Connect framework-managed offsets for this connector have been {verb} \
+             successfully. However, if this connector manages offsets externally, they will need \
+             to be manually {verb} in the system that the connector uses."
         ),
     };
     Ok(Json(OffsetsChanged { message }))
 }
 
-/// Waits for the connector's tasks to stop, because their last commit would overwrite the altered offsets.
+/// Waits for the connector's tasks to stop, because their last commit would overwrite the altered
+/// offsets.
 async fn await_stopped_tasks(worker: &Worker, name: &str) {
     let deadline = Instant::now() + STOP_TIMEOUT;
     while Instant::now() < deadline && worker.has_active_tasks(name) {
@@ -129,7 +141,8 @@ async fn await_stopped_tasks(worker: &Worker, name: &str) {
     }
 }
 
-/// Alters or resets a source's offsets. Returns whether the connector itself also handled the change.
+/// Alters or resets a source's offsets. Returns whether the connector itself also handled the
+/// change.
 async fn modify_source(
     worker: &Worker,
     connector: &ConnectorConfig,
@@ -144,8 +157,9 @@ async fn modify_source(
         stored.iter().for_each(|(partition, _)| deletions.set(partition.clone(), None));
         deletions
     });
-    let has_checked =
-        source.alter_offsets(connector.properties(), &changes, &connector.context(&worker.config)).await?;
+    let has_checked = source
+        .alter_offsets(connector.properties(), &changes, &connector.context(&worker.config))
+        .await?;
     store.write(&changes).await.map(|()| has_checked)
 }
 
@@ -154,7 +168,9 @@ fn source_changes(changes: &[PartitionOffset]) -> Result<SourceOffsets> {
         let fields = Fields::from_json(value)
             .filter(|it| it.iter().all(|(_, value)| !value.is_array() && !value.is_object()));
         fields.ok_or_else(|| {
-            bad_request("A source partition or offset must be an object with only primitive values.")
+            bad_request(
+                "A source partition or offset must be an object with only primitive values.",
+            )
         })
     };
     let mut offsets = SourceOffsets::new();
@@ -175,21 +191,35 @@ async fn modify_sink(
         let Some(changes) = changes else {
             return admin.delete_groups(&[group]).await.into_iter().try_for_each(|(_, it)| it);
         };
-        let altered: Vec<_> =
-            changes.iter().filter_map(|(key, offset)| Some((key.clone(), (*offset)?.into()))).collect();
-        let deleted: Vec<_> =
-            changes.into_iter().filter(|(_, offset)| offset.is_none()).map(|(key, _)| key).collect();
+        let altered: Vec<_> = changes
+            .iter()
+            .filter_map(|(key, offset)| Some((key.clone(), (*offset)?.into())))
+            .collect();
+        let deleted: Vec<_> = changes
+            .into_iter()
+            .filter(|(_, offset)| offset.is_none())
+            .map(|(key, _)| key)
+            .collect();
         if !altered.is_empty() {
-            admin.alter_group_offsets(&group, altered).await?.into_iter().try_for_each(|(_, it)| it)?;
+            admin
+                .alter_group_offsets(&group, altered)
+                .await?
+                .into_iter()
+                .try_for_each(|(_, it)| it)?;
         }
         if !deleted.is_empty() {
-            admin.delete_group_offsets(&group, &deleted).await?.into_iter().try_for_each(|(_, it)| it)?;
+            admin
+                .delete_group_offsets(&group, &deleted)
+                .await?
+                .into_iter()
+                .try_for_each(|(_, it)| it)?;
         }
         Ok(())
     });
     match modify.await.flatten() {
         Err(error) if !error.is(ErrorCode::GroupIdNotFound) => Err(connect_error(error).context(format!(
-            "Failed to modify the consumer group offsets of connector {}; its tasks may still be stopping",
+            "Failed to modify the consumer group offsets of connector {}; its tasks may still be \
+             stopping",
             connector.name()
         ))),
         _ => Ok(()),
@@ -199,25 +229,31 @@ async fn modify_sink(
 fn sink_changes(changes: &[PartitionOffset]) -> Result<BTreeMap<TopicPartition, Option<i64>>> {
     let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
     let parse = |PartitionOffset { offset, partition }: &PartitionOffset| {
-        let Some(SinkPartition { kafka_partition, kafka_topic: topic }) = from_object(partition) else {
+        let Some(SinkPartition { kafka_partition, kafka_topic: topic }) = from_object(partition)
+        else {
             return Err(bad_request(
-                "The partition for a sink connector offset must contain the keys 'kafka_topic' and 'kafka_partition'",
+                "The partition for a sink connector offset must contain the keys 'kafka_topic' and \
+                 'kafka_partition'",
             ));
         };
         let malformed = |what: &str, title: &str, value: &str| {
             bad_request(format!(
-                "Failed to parse the following Kafka {what} value in the provided offsets: '{value}'. {title} values for sink connectors need to be integers."
+                "Failed to parse the following Kafka {what} value in the provided offsets: \
+                 '{value}'. {title} values for sink connectors need to be integers."
             ))
         };
         let index = text(&kafka_partition);
         let partition =
             PartitionIndex(index.parse().map_err(|_| malformed("partition", "Partition", &index))?);
         let offset = match from_object(offset).map(|it: SinkOffset| text(&it.kafka_offset)) {
-            Some(number) => Some(number.parse().map_err(|_| malformed("offset", "Offset", &number))?),
+            Some(number) => {
+                Some(number.parse().map_err(|_| malformed("offset", "Offset", &number))?)
+            }
             None if offset.is_null() => None,
             None => {
                 return Err(bad_request(
-                    "The offset for a sink connector should either be null or contain the key 'kafka_offset'",
+                    "The offset for a sink connector should either be null or contain the key \
+                     'kafka_offset'",
                 ));
             }
         };
@@ -226,29 +262,31 @@ fn sink_changes(changes: &[PartitionOffset]) -> Result<BTreeMap<TopicPartition, 
     changes.iter().map(parse).collect()
 }
 
-/// Measures a sink connector's consumer lag, in records; `None` for a source connector, or if the brokers do not respond.
+/// Measures a sink connector's consumer lag, in records; `None` for a source connector, or if the
+/// brokers do not respond.
 pub(super) async fn lag(worker: &Worker, stored: &StoredConnector) -> Option<i64> {
     let connector = ConnectorConfig::read(&worker.config, &stored.config)
         .ok()
         .filter(|it| matches!(it.plugin, Plugin::Sink(_)))?;
     let (admin, group) = sink_group(worker, &connector).ok()?;
-    let pattern = java::full_match_regex(connector.sink.topics_regex.as_deref().unwrap_or_default()).ok()?;
+    let pattern =
+        java::full_match_regex(connector.sink.topics_regex.as_deref().unwrap_or_default()).ok()?;
     let measure = async {
         let mut partitions = Vec::new();
         for topic in admin.list_topics().await.ok()?.into_iter().map(|topic| topic.name) {
             if pattern.is_match(&topic) || connector.sink.topics.contains(&topic) {
                 let count = admin.describe_topic(&topic).await.ok()?.partitions.len() as i32;
-                partitions.extend(
-                    (0..count).map(|index| TopicPartition {
-                        topic: topic.clone(),
-                        partition: PartitionIndex(index),
-                    }),
-                );
+                partitions.extend((0..count).map(|index| TopicPartition {
+                    topic: topic.clone(),
+                    partition: PartitionIndex(index),
+                }));
             }
         }
         let list = async |spec: OffsetSpec| {
-            let listed =
-                admin.list_offsets(partitions.iter().map(|key| (key.clone(), spec)).collect()).await.ok()?;
+            let listed = admin
+                .list_offsets(partitions.iter().map(|key| (key.clone(), spec)).collect())
+                .await
+                .ok()?;
             listed
                 .into_iter()
                 .map(|(key, it)| Some((key, it.ok()?.offset)))
@@ -268,14 +306,20 @@ pub(super) async fn lag(worker: &Worker, stored: &StoredConnector) -> Option<i64
     timeout(LAG_TIMEOUT, measure).await.ok()?
 }
 
-fn sink_group(worker: &Worker, connector: &ConnectorConfig) -> Result<(SharedAdmin, String), ConnectError> {
+fn sink_group(
+    worker: &Worker,
+    connector: &ConnectorConfig,
+) -> Result<(SharedAdmin, String), ConnectError> {
     let group = ClientSettings::new(&worker.base, &worker.config, connector, "consumer")?
         .overrides
         .remove("group.id");
     Ok((worker.connector_admin(connector)?, group.unwrap_or_default()))
 }
 
-async fn committed(admin: &SharedAdmin, group: &str) -> Result<BTreeMap<TopicPartition, i64>, ConnectError> {
+async fn committed(
+    admin: &SharedAdmin,
+    group: &str,
+) -> Result<BTreeMap<TopicPartition, i64>, ConnectError> {
     let offsets = admin.last_committed_offsets(group).await.map_err(connect_error)?;
     Ok(offsets.into_iter().map(|(key, committed)| (key, committed.offset)).collect())
 }

@@ -1,9 +1,12 @@
-//! The Connect REST handlers that list this worker's plugin classes, describe their settings, and validate connector configurations.
+//! The Connect REST handlers that list this worker's plugin classes, describe their settings, and
+//! validate connector configurations.
 
 use axum::Json;
 use axum::body::Bytes;
 use axum::extract::Path;
-use headwater_connect_data::{ConfigDef, Properties, Setting, SettingType, Support, predicates, transforms};
+use headwater_connect_data::{
+    ConfigDef, Properties, Setting, SettingType, Support, predicates, transforms,
+};
 use headwater_connector_api::{Plugin, Problem};
 use headwater_host::platform::connect::{
     PluginInfo, SettingDefinition, SettingValue, ValidatedSetting, ValidationResult,
@@ -18,14 +21,21 @@ use crate::instance::Instance;
 use crate::settings::VERSION;
 
 pub(super) async fn list(instance: State, parameters: Parameters) -> Json<Vec<PluginInfo>> {
-    let mut classes: Vec<_> =
-        instance.config.plugins.iter().map(|plugin| (kind(*plugin), plugin.connector().class())).collect();
+    let mut classes: Vec<_> = instance
+        .config
+        .plugins
+        .iter()
+        .map(|plugin| (kind(*plugin), plugin.connector().class()))
+        .collect();
     classes.sort_unstable();
     if parameters.flag("connectorsOnly") == Some(false) {
         classes.extend(transforms::ALL.iter().map(|plugin| ("transformation", plugin.class)));
         classes.extend(predicates::ALL.iter().map(|plugin| ("predicate", plugin.class)));
-        classes.extend(Class::all(Part::Value).into_iter().map(|class| ("converter", class.name())));
-        classes.extend(Class::all(Part::Header).into_iter().map(|class| ("header_converter", class.name())));
+        classes
+            .extend(Class::all(Part::Value).into_iter().map(|class| ("converter", class.name())));
+        classes.extend(
+            Class::all(Part::Header).into_iter().map(|class| ("header_converter", class.name())),
+        );
     }
     Json(
         classes
@@ -53,7 +63,9 @@ pub(super) async fn definition(
     let definition = (instance.config.plugin(&name).ok())
         .map(|plugin| crate::config::full_definition(plugin, &Properties::new()))
         .or_else(|| {
-            Class::find(&name, Part::Value).or(Class::find(&name, Part::Header)).map(Class::definition)
+            Class::find(&name, Part::Value)
+                .or(Class::find(&name, Part::Header))
+                .map(Class::definition)
         })
         .or_else(|| transforms::find(&name).map(|plugin| (plugin.config_def)()))
         .or_else(|| predicates::find(&name).map(|plugin| (plugin.config_def)()))
@@ -103,8 +115,8 @@ pub(super) async fn validate(
     }))
 }
 
-/// Validates a connector's configuration, including checks against the external system. Each setting named in `nulls` was null in the
-/// request, and is reported as an error.
+/// Validates a connector's configuration, including checks against the external system. Each
+/// setting named in `nulls` was null in the request, and is reported as an error.
 pub(super) async fn validation(
     instance: &Instance,
     config: &Properties,
@@ -112,23 +124,25 @@ pub(super) async fn validation(
 ) -> Result<Validation> {
     instance.prepare_files_directory();
     let mut validation = Validation::without_io(&instance.config, config).map_err(bad_request)?;
-    validation.problems.extend(
-        nulls
-            .iter()
-            .map(|name| Problem::error(name, "Null value can not be supplied as the configuration value.")),
-    );
+    validation.problems.extend(nulls.iter().map(|name| {
+        Problem::error(name, "Null value can not be supplied as the configuration value.")
+    }));
     validation.check_system(&instance.config).await;
     Ok(validation)
 }
 
 /// The supported settings of a plugin, excluding name patterns, as listed for configuration forms.
 fn listed(definition: &ConfigDef) -> impl Iterator<Item = &Setting> {
-    definition.settings().iter().filter(|setting| setting.support == Support::Obeyed && !setting.is_pattern())
+    definition
+        .settings()
+        .iter()
+        .filter(|setting| setting.support == Support::Obeyed && !setting.is_pattern())
 }
 
 fn describe(definition: &ConfigDef, setting: &Setting) -> SettingDefinition {
-    let position =
-        listed(definition).filter(|it| it.group == setting.group).position(|it| it.name == setting.name);
+    let position = listed(definition)
+        .filter(|it| it.group == setting.group)
+        .position(|it| it.name == setting.name);
     let order = setting.group.as_ref().and(position).map_or(-1, |position| position as i64 + 1);
     SettingDefinition {
         name: setting.name.clone(),
@@ -145,15 +159,16 @@ fn describe(definition: &ConfigDef, setting: &Setting) -> SettingDefinition {
     }
 }
 
-/// A setting's validation result, with its variables unresolved. Kafka returns the resolved value, which would let a caller read
-/// secrets.
+/// A setting's validation result, with its variables unresolved. Kafka returns the resolved value,
+/// which would let a caller read secrets.
 fn value(
     validation: &Validation,
     config: &Properties,
     name: &str,
     setting: Option<&Setting>,
 ) -> SettingValue {
-    let given = config.get(name).map(|value| secrets::redact(&validation.definition, name, value.trim()));
+    let given =
+        config.get(name).map(|value| secrets::redact(&validation.definition, name, value.trim()));
     let messages = |is_warning| {
         Vec::from_iter(
             validation

@@ -1,5 +1,5 @@
-//! Builds the Kafka Connect section of the `/platform` status report. It lists the connectors of all workers, with the same statuses as
-//! the REST API.
+//! Builds the Kafka Connect section of the `/platform` status report. It lists the connectors of
+//! all workers, with the same statuses as the REST API.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,7 +18,8 @@ use crate::java::{Call, JavaWorker};
 use crate::worker::Worker;
 
 const SERVICE: &str = "connect";
-const TOPIC_SETTINGS: [&str; 3] = ["config.storage.topic", "status.storage.topic", "offset.storage.topic"];
+const TOPIC_SETTINGS: [&str; 3] =
+    ["config.storage.topic", "status.storage.topic", "offset.storage.topic"];
 
 pub(super) async fn collect(instance: Arc<Instance>) -> ServiceReport {
     let mut report = ServiceReport {
@@ -84,11 +85,17 @@ async fn add_java_connectors(
     if java.names(worker).await?.is_empty() {
         return Ok(());
     }
-    let headers =
-        HeaderMap::from_iter(instance.context.own_authorization().map(|it| (header::AUTHORIZATION, it)));
-    let mut listing: Listing = get(java, worker, &headers, "/connectors?expand=status&expand=info").await?;
-    // Keep only the Java worker's connectors. The listing also has the native ones if this worker forwarded the request to the leader.
-    worker.configs.table.read(|configs| listing.retain(|name, _| !configs.connectors.contains_key(name)));
+    let headers = HeaderMap::from_iter(
+        instance.context.own_authorization().map(|it| (header::AUTHORIZATION, it)),
+    );
+    let mut listing: Listing =
+        get(java, worker, &headers, "/connectors?expand=status&expand=info").await?;
+    // Keep only the Java worker's connectors. The listing also has the native ones if this worker
+    // forwarded the request to the leader.
+    worker
+        .configs
+        .table
+        .read(|configs| listing.retain(|name, _| !configs.connectors.contains_key(name)));
     for (name, connector) in listing {
         let path = format!("/connectors/{}/topics", headwater_http::percent_encode(&name));
         // Treat an error as an empty topic list, because topic tracking may be disabled.
@@ -105,11 +112,14 @@ async fn get<T: DeserializeOwned>(
     headers: &HeaderMap,
     path: &str,
 ) -> Result<T> {
-    let response =
-        java.send(worker, Call { method: Method::GET, path, headers, body: Bytes::new() }, false).await?;
+    let response = java
+        .send(worker, Call { method: Method::GET, path, headers, body: Bytes::new() }, false)
+        .await?;
     serde_json::from_slice(response.body()).map_err(|_| {
-        let message =
-            format!("The response to {path} has the status {} and an unexpected body.", response.status());
+        let message = format!(
+            "The response to {path} has the status {} and an unexpected body.",
+            response.status()
+        );
         HttpError::new(StatusCode::BAD_GATEWAY, message)
     })
 }

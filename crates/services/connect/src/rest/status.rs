@@ -1,4 +1,5 @@
-//! Connect's REST endpoints for connector and task status, for restarts, and for the topics that a connector has used.
+//! Connect's REST endpoints for connector and task status, for restarts, and for the topics that a
+//! connector has used.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,14 +22,19 @@ use crate::worker::Worker;
 
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Reads the status topic to its end. Keeps the cached statuses if the brokers do not respond in time.
+/// Reads the status topic to its end. Keeps the cached statuses if the brokers do not respond in
+/// time.
 pub(super) async fn refresh(worker: &Worker) {
     let _ = timeout(REFRESH_TIMEOUT, worker.statuses.refresh()).await;
 }
 
-pub(super) async fn connector(instance: State, Path(name): Path<String>) -> Result<Json<ConnectorStatus>> {
+pub(super) async fn connector(
+    instance: State,
+    Path(name): Path<String>,
+) -> Result<Json<ConnectorStatus>> {
     let (worker, stored) =
-        find(&instance, &name, |name| not_found(format!("No status found for connector {name}"))).await?;
+        find(&instance, &name, |name| not_found(format!("No status found for connector {name}")))
+            .await?;
     refresh(&worker).await;
     Ok(Json(of_connector(&worker, &name, &stored, None)))
 }
@@ -44,15 +50,17 @@ pub(super) async fn task(
     Ok(Json(of_subject(&worker, &name, Some(number), None)))
 }
 
-/// The status of a connector and its tasks. Those that `restart` applies to are shown as RESTARTING.
+/// The status of a connector and its tasks. Those that `restart` applies to are shown as
+/// RESTARTING.
 pub(super) fn of_connector(
     worker: &Worker,
     name: &str,
     stored: &StoredConnector,
     restart: Option<Restart>,
 ) -> ConnectorStatus {
-    let tasks: Vec<_> =
-        (0..stored.tasks.len() as u32).map(|task| of_subject(worker, name, Some(task), restart)).collect();
+    let tasks: Vec<_> = (0..stored.tasks.len() as u32)
+        .map(|task| of_subject(worker, name, Some(task), restart))
+        .collect();
     let kind = connectors::kind(&worker.config, &stored.config);
     ConnectorStatus {
         name: name.to_owned(),
@@ -62,12 +70,16 @@ pub(super) fn of_connector(
     }
 }
 
-fn of_subject(worker: &Worker, name: &str, task: Option<u32>, restart: Option<Restart>) -> RunStatus {
-    let status =
-        worker.status(&task.map_or_else(
-            || Subject::Connector(name.to_owned()),
-            |task| Subject::Task(TaskId::new(name, task)),
-        ));
+fn of_subject(
+    worker: &Worker,
+    name: &str,
+    task: Option<u32>,
+    restart: Option<Restart>,
+) -> RunStatus {
+    let status = worker.status(&task.map_or_else(
+        || Subject::Connector(name.to_owned()),
+        |task| Subject::Task(TaskId::new(name, task)),
+    ));
     let is_restarting =
         restart.is_some_and(|restart| restart.applies(task, status.state == RunState::Failed));
     RunStatus {
@@ -86,8 +98,11 @@ pub(super) async fn restart(
     parameters: Parameters,
 ) -> Result<Response> {
     let flag = |name| parameters.flag(name).unwrap_or(false);
-    let restart =
-        Restart { include_tasks: flag("includeTasks"), only_failed: flag("onlyFailed"), task: None };
+    let restart = Restart {
+        include_tasks: flag("includeTasks"),
+        only_failed: flag("onlyFailed"),
+        task: None,
+    };
     let (worker, stored) = find(&instance, &name, unknown_connector).await?;
     refresh(&worker).await;
     let plan = of_connector(&worker, &name, &stored, Some(restart));
@@ -104,10 +119,14 @@ pub(super) async fn restart_task(
     Path((name, task)): Path<(String, String)>,
 ) -> Result<StatusCode> {
     let (_, stored) = find(&instance, &name, unknown_connector).await?;
-    let number =
-        task_number(&stored, &task).ok_or_else(|| not_found(format!("Unknown task: {name}-{task}")))?;
-    request(&instance, &name, Restart { include_tasks: true, only_failed: false, task: Some(number) })
-        .await?;
+    let number = task_number(&stored, &task)
+        .ok_or_else(|| not_found(format!("Unknown task: {name}-{task}")))?;
+    request(
+        &instance,
+        &name,
+        Restart { include_tasks: true, only_failed: false, task: Some(number) },
+    )
+    .await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -1,4 +1,5 @@
-//! Starts (POST), shows (GET) and cancels (DELETE) a connector's verification, on the worker that has its first task.
+//! Starts (POST), shows (GET) and cancels (DELETE) a connector's verification, on the worker that
+//! has its first task.
 
 use axum::Json;
 use axum::body::{Body, Bytes};
@@ -33,8 +34,12 @@ pub(super) async fn serve(
         status::refresh(&worker).await;
         let owner = worker.status(&subject);
         let path = request.uri.path_and_query().map_or("/", |it| it.as_str());
-        let call = Call { method: request.method, path, headers: &request.headers, body: Bytes::new() };
-        if owner.state == RunState::Unassigned || owner.worker_id == worker.id || call.is_forwarded() {
+        let call =
+            Call { method: request.method, path, headers: &request.headers, body: Bytes::new() };
+        if owner.state == RunState::Unassigned
+            || owner.worker_id == worker.id
+            || call.is_forwarded()
+        {
             return Err(not_running());
         }
         let url = worker.url.replacen(&worker.id, &owner.worker_id, 1);
@@ -45,8 +50,11 @@ pub(super) async fn serve(
         return Ok(StatusCode::NO_CONTENT.into_response());
     }
     if request.method != Method::POST {
-        let missing =
-            || not_found(format!("Connector {name} has no verification. A restart of its task cancels one."));
+        let missing = || {
+            not_found(format!(
+                "Connector {name} has no verification. A restart of its task cancels one."
+            ))
+        };
         return Ok(Json(task.verification.report().ok_or_else(missing)?).into_response());
     }
     if task.state() != RunState::Running || stored.config != stored.applied_config {
@@ -56,17 +64,29 @@ pub(super) async fn serve(
     let repair = parameters.flag("repair") == Some(true);
     if repair && matches!(connector.plugin, Plugin::Sink(_)) {
         return Err(bad_request(
-            "Only a source can be repaired. To have a sink write its records again, stop it and reset its offsets.",
+            "Only a source can be repaired. To have a sink write its records again, stop it and \
+             reset its offsets.",
         ));
     }
-    if repair && let Some(other) = same_prefix(&worker, instance.java.as_ref(), &name, &stored.config).await?
+    if repair
+        && let Some(other) =
+            same_prefix(&worker, instance.java.as_ref(), &name, &stored.config).await?
     {
         return Err(bad_request(format!(
-            "Connector {other} has the same topic.prefix, so a repair could delete or overwrite its keys. Take an incremental snapshot instead."
+            "Connector {other} has the same topic.prefix, so a repair could delete or overwrite \
+             its keys. Take an incremental snapshot instead."
         )));
     }
-    match verification::start(worker, connector, &task, repair, parameters.flag("force") == Some(true)) {
-        report if report.repair == repair => Ok((StatusCode::ACCEPTED, Json(report)).into_response()),
+    match verification::start(
+        worker,
+        connector,
+        &task,
+        repair,
+        parameters.flag("force") == Some(true),
+    ) {
+        report if report.repair == repair => {
+            Ok((StatusCode::ACCEPTED, Json(report)).into_response())
+        }
         report => Err(conflict(format!(
             "A verification of {name} with repair={} is running. Wait for it, or cancel it.",
             report.repair
@@ -74,7 +94,8 @@ pub(super) async fn serve(
     }
 }
 
-/// Finds another connector, native or on the Java worker, that has the same `topic.prefix` as this one.
+/// Finds another connector, native or on the Java worker, that has the same `topic.prefix` as this
+/// one.
 async fn same_prefix(
     worker: &Worker,
     java: Option<&JavaWorker>,

@@ -1,5 +1,5 @@
-//! Pauses a source task so that its tables can be compared with its topics. The task pauses when it has caught up with its database and
-//! all its records are in Kafka.
+//! Pauses a source task so that its tables can be compared with its topics. The task pauses when it
+//! has caught up with its database and all its records are in Kafka.
 
 use std::sync::Weak;
 use std::time::Duration;
@@ -13,15 +13,16 @@ use super::LiveStatus;
 use crate::pipeline::EncodedRecords;
 use crate::store::statuses::RunState;
 
-/// The longest time that a verification may pause a source task. After that the task resumes and rejects the verification's repair
-/// records.
+/// The longest time that a verification may pause a source task. After that the task resumes and
+/// rejects the verification's repair records.
 const MAX_STOP: Duration = Duration::from_secs(30);
 const STATE_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Repair records for a paused source task to produce, and the channel for the result.
 type Write = (EncodedRecords, oneshot::Sender<Result<()>>);
 
-/// A request that a source task pause, so that its tables can be verified against their topics. The task replies with a [`Barrier`].
+/// A request that a source task pause, so that its tables can be verified against their topics. The
+/// task replies with a [`Barrier`].
 pub(crate) struct BarrierRequest(oneshot::Sender<Barrier>);
 
 impl BarrierRequest {
@@ -29,8 +30,9 @@ impl BarrierRequest {
         self.0.is_closed()
     }
 
-    /// Reports that the source task has paused at `position`, so that its tables can be compared with its topics. Returns when the task
-    /// may resume, with any repair records that it must produce first.
+    /// Reports that the source task has paused at `position`, so that its tables can be compared
+    /// with its topics. Returns when the task may resume, with any repair records that it must
+    /// produce first.
     pub(crate) async fn grant(self, position: Fields) -> Option<Write> {
         let (sender, receiver) = oneshot::channel();
         self.0.send(Barrier { position, writes: sender }).ok()?;
@@ -38,9 +40,11 @@ impl BarrierRequest {
     }
 }
 
-/// Keeps a source task paused for a verification, which compares the task's topics with its source system. Dropping it resumes the task.
+/// Keeps a source task paused for a verification, which compares the task's topics with its source
+/// system. Dropping it resumes the task.
 pub(crate) struct Barrier {
-    /// The position in the source system that the task had caught up to when it paused at this barrier.
+    /// The position in the source system that the task had caught up to when it paused at this
+    /// barrier.
     pub position: Fields,
     writes: oneshot::Sender<Write>,
 }
@@ -48,8 +52,9 @@ pub(crate) struct Barrier {
 impl Barrier {
     pub(crate) async fn reach(task: &Weak<LiveStatus>) -> Result<Self> {
         let (sender, mut receiver) = oneshot::channel();
-        let running_task =
-            || task.upgrade().filter(|task| task.state() == RunState::Running).ok_or_else(interrupted);
+        let running_task = || {
+            task.upgrade().filter(|task| task.state() == RunState::Running).ok_or_else(interrupted)
+        };
         running_task()?.verification.request_barrier(BarrierRequest(sender));
         loop {
             if let Ok(granted) = timeout(STATE_CHECK_INTERVAL, &mut receiver).await {
@@ -59,7 +64,8 @@ impl Barrier {
         }
     }
 
-    /// Makes the paused source task commit `records` to Kafka and then resume. Fails if the task has already resumed.
+    /// Makes the paused source task commit `records` to Kafka and then resume. Fails if the task
+    /// has already resumed.
     pub(crate) async fn release(self, records: EncodedRecords) -> Result<()> {
         let (sender, receiver) = oneshot::channel();
         self.writes.send((records, sender)).map_err(|_| interrupted())?;
@@ -69,6 +75,7 @@ impl Barrier {
 
 fn interrupted() -> ConnectError {
     ConnectError::retriable(
-        "The task was paused, had an outage, reached another database server, or could not wait for the verification. See its status, and try again.",
+        "The task was paused, had an outage, reached another database server, or could not wait \
+         for the verification. See its status, and try again.",
     )
 }

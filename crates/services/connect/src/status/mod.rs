@@ -18,8 +18,8 @@ use crate::settings::VERSION;
 use crate::store::statuses::{RunState, Status, Subject};
 use verification::VerificationSlot;
 
-const AWAITS_CONFIG: &str = "The task is paused until the connector has produced task configurations from its changed settings. \
-    If this lasts, the connector's status has the cause.";
+const AWAITS_CONFIG: &str = "The task is paused until the connector has produced task \
+    configurations from its changed settings. If this lasts, the connector's status has the cause.";
 
 #[derive(Default)]
 struct LiveState {
@@ -64,7 +64,9 @@ impl LiveStatus {
         let cause = cause.map(|cause| live.secrets.scrub(cause));
         match &cause {
             _ if cause == live.retrying => return,
-            Some(cause) => tracing::warn!(subject = %self.subject, cause, "retrying after an outage"),
+            Some(cause) => {
+                tracing::warn!(subject = %self.subject, cause, "retrying after an outage")
+            }
             None => tracing::info!(subject = %self.subject, "the outage is over"),
         }
         live.retrying = cause;
@@ -107,7 +109,9 @@ impl LiveStatus {
         let mut live = self.lock();
         let cause = live.secrets.scrub(&cause);
         let _span = self.subject.span().entered();
-        tracing::error!(subject = %self.subject, cause, "failed; it stays so until it is restarted");
+        tracing::error!(
+            subject = %self.subject, cause, "failed; it stays so until it is restarted"
+        );
         (live.state, live.trace, live.retrying) = (RunState::Failed, Some(cause), None);
         self.changed.notify_one();
     }
@@ -134,7 +138,11 @@ impl LiveStatus {
                 done: it.done,
                 total: it.total,
             }),
-            gauges: report.gauges.into_iter().map(|(name, value)| (name.to_owned(), value)).collect(),
+            gauges: report
+                .gauges
+                .into_iter()
+                .map(|(name, value)| (name.to_owned(), value))
+                .collect(),
             warnings,
             failed_record: live.failed_record.clone().filter(|_| live.state == RunState::Failed),
             skipped_record: live.skipped_record.clone(),
@@ -164,7 +172,12 @@ pub(crate) struct LocalStatuses {
 
 impl LocalStatuses {
     /// Adds or replaces the status of a connector or task.
-    pub(crate) fn insert(&self, subject: Subject, context: Context, state: RunState) -> Arc<LiveStatus> {
+    pub(crate) fn insert(
+        &self,
+        subject: Subject,
+        context: Context,
+        state: RunState,
+    ) -> Arc<LiveStatus> {
         let live = Mutex::new(LiveState { state, ..LiveState::default() });
         let status = Arc::new(LiveStatus {
             context,
@@ -204,7 +217,9 @@ impl LocalStatuses {
     }
 
     pub(crate) fn has_tasks_of(&self, connector: &str) -> bool {
-        self.lock().keys().any(|subject| matches!(subject, Subject::Task(id) if id.connector == connector))
+        self.lock()
+            .keys()
+            .any(|subject| matches!(subject, Subject::Task(id) if id.connector == connector))
     }
 
     /// The cause, if a connector or task has failed.

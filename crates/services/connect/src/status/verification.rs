@@ -1,4 +1,5 @@
-//! The state that a table verification shares with the connector task and the REST API: its report, and its request to pause the task.
+//! The state that a table verification shares with the connector task and the REST API: its report,
+//! and its request to pause the task.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -7,8 +8,8 @@ use tokio::sync::watch;
 
 use super::barrier::BarrierRequest;
 
-/// Holds a task's most recent verification, which compares its topics with the external system's data. Dropping it cancels a verification
-/// that is still running.
+/// Holds a task's most recent verification, which compares its topics with the external system's
+/// data. Dropping it cancels a verification that is still running.
 #[derive(Default)]
 pub(crate) struct VerificationSlot {
     report: Mutex<Option<watch::Receiver<Report>>>,

@@ -1,4 +1,5 @@
-//! The config topic: connectors, their task configurations and target states, and requests to all workers.
+//! The config topic: connectors, their task configurations and target states, and requests to all
+//! workers.
 //!
 //! | key | value |
 //! | --- | --- |
@@ -22,10 +23,12 @@ use tokio::sync::Mutex;
 
 use super::{State, Table, TaskId, json_entry};
 
-/// The retry limit for a write to the config topic whose producer was fenced, as happens when another worker writes first.
+/// The retry limit for a write to the config topic whose producer was fenced, as happens when
+/// another worker writes first.
 const MAX_ATTEMPTS: u32 = 20;
-/// The initial backoff for retrying a config topic write. Each attempt fences any other worker that is writing, so the backoff must grow,
-/// or two workers could keep fencing each other when the brokers are slow.
+/// The initial backoff for retrying a config topic write. Each attempt fences any other worker that
+/// is writing, so the backoff must grow, or two workers could keep fencing each other when the
+/// brokers are slow.
 const FIRST_RETRY_DELAY: Duration = Duration::from_millis(250);
 const MAX_RETRY_DELAY: Duration = Duration::from_secs(4);
 
@@ -38,8 +41,8 @@ pub(crate) enum TargetState {
     Stopped,
 }
 
-/// A connector's state as read from the config topic. Its version numbers are based on how many records this worker has read, so they
-/// cannot be compared across workers.
+/// A connector's state as read from the config topic. Its version numbers are based on how many
+/// records this worker has read, so they cannot be compared across workers.
 #[derive(Clone, Default)]
 pub(crate) struct StoredConnector {
     pub config: Arc<Properties>,
@@ -50,11 +53,13 @@ pub(crate) struct StoredConnector {
     /// The connector configuration from which the current task configurations were generated.
     pub applied_config: Arc<Properties>,
     pub tasks_version: u64,
-    /// Whether the latest commit of task configurations has no `tasks-fencing` record yet, so old producers may still need fencing.
+    /// Whether the latest commit of task configurations has no `tasks-fencing` record yet, so old
+    /// producers may still need fencing.
     pub awaits_fencing: bool,
 }
 
-/// A connector restart request, as stored in a `restart-connector-<name>` record of the config topic.
+/// A connector restart request, as stored in a `restart-connector-<name>` record of the config
+/// topic.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", default)]
 pub(crate) struct Restart {
@@ -66,10 +71,14 @@ pub(crate) struct Restart {
 }
 
 impl Restart {
-    /// Whether this restart request applies to the given task or, if `task` is `None`, to the connector itself.
+    /// Whether this restart request applies to the given task or, if `task` is `None`, to the
+    /// connector itself.
     pub(crate) fn applies(self, task: Option<u32>, has_failed: bool) -> bool {
-        let is_named =
-            if self.task.is_some() { task == self.task } else { task.is_none() || self.include_tasks };
+        let is_named = if self.task.is_some() {
+            task == self.task
+        } else {
+            task.is_none() || self.include_tasks
+        };
         is_named && (has_failed || !self.only_failed)
     }
 }
@@ -83,13 +92,13 @@ pub(crate) enum Request {
 #[derive(Default)]
 pub(crate) struct Configs {
     pub connectors: BTreeMap<String, StoredConnector>,
-    /// For each connector, the number of tasks that may have transactional producers to fence. An entry remains after its connector is
-    /// deleted.
+    /// For each connector, the number of tasks that may have transactional producers to fence. An
+    /// entry remains after its connector is deleted.
     pub task_counts: BTreeMap<String, u32>,
     /// Restart and log level requests that the herder has not handled yet.
     pub requests: Vec<Request>,
-    /// Target states by connector name. They are kept separately, because a target state record may precede its connector's
-    /// configuration.
+    /// Target states by connector name. They are kept separately, because a target state record may
+    /// precede its connector's configuration.
     targets: BTreeMap<String, TargetState>,
     uncommitted: BTreeMap<String, BTreeMap<u32, Properties>>,
     version: u64,
@@ -98,12 +107,17 @@ pub(crate) struct Configs {
 impl Configs {
     /// The ids of the tasks of all connectors that are not stopped.
     pub(crate) fn task_ids(&self) -> BTreeSet<TaskId> {
-        let active = self.connectors.iter().filter(|(_, connector)| connector.target != TargetState::Stopped);
+        let active = self
+            .connectors
+            .iter()
+            .filter(|(_, connector)| connector.target != TargetState::Stopped);
         active.flat_map(|(name, connector)| connector.task_ids(name)).collect()
     }
 
     pub(crate) fn has_task(&self, id: &TaskId) -> bool {
-        self.connectors.get(&id.connector).is_some_and(|connector| (id.task as usize) < connector.tasks.len())
+        self.connectors
+            .get(&id.connector)
+            .is_some_and(|connector| (id.task as usize) < connector.tasks.len())
     }
 
     fn apply_connector(&mut self, name: &str, value: &Value) -> Option<()> {
@@ -126,7 +140,8 @@ impl Configs {
             _ => self.targets.insert(name.to_owned(), state("state.v2").or(state("state"))?),
         };
         let target = self.targets.get(name).copied().unwrap_or_default();
-        if let Some(connector) = self.connectors.get_mut(name).filter(|connector| connector.target != target)
+        if let Some(connector) =
+            self.connectors.get_mut(name).filter(|connector| connector.target != target)
         {
             (connector.target, connector.version) = (target, self.version);
         }
@@ -137,8 +152,8 @@ impl Configs {
         let count = u32::try_from(value["tasks"].as_u64()?).ok()?;
         let mut uncommitted = self.uncommitted.remove(name).unwrap_or_default();
         if let Some(connector) = self.connectors.get_mut(name) {
-            // If compaction has removed some of the connector's task configurations, run none of its tasks until the leader has rewritten
-            // them all.
+            // If compaction has removed some of the connector's task configurations, run none of
+            // its tasks until the leader has rewritten them all.
             let tasks: Option<Vec<_>> = (0..count).map(|task| uncommitted.remove(&task)).collect();
             connector.tasks = Arc::new(tasks.unwrap_or_default());
             connector.applied_config = Arc::clone(&connector.config);
@@ -157,7 +172,8 @@ impl StoredConnector {
 impl State for Configs {
     fn apply(&mut self, key: &str, value: Option<&[u8]>) -> Option<()> {
         self.version += 1;
-        let value: Value = value.map_or(Some(Value::Null), |bytes| serde_json::from_slice(bytes).ok())?;
+        let value: Value =
+            value.map_or(Some(Value::Null), |bytes| serde_json::from_slice(bytes).ok())?;
         if let Some(name) = key.strip_prefix("connector-") {
             self.apply_connector(name, &value)?;
         } else if let Some(name) = key.strip_prefix("target-state-") {
@@ -168,20 +184,26 @@ impl State for Configs {
         } else if let Some(name) = key.strip_prefix("commit-") {
             self.apply_commit(name, &value)?;
         } else if let Some(name) = key.strip_prefix("tasks-fencing-") {
-            self.task_counts.insert(name.to_owned(), u32::try_from(value["task-count"].as_u64()?).ok()?);
-            self.connectors.entry(name.to_owned()).and_modify(|connector| connector.awaits_fencing = false);
+            self.task_counts
+                .insert(name.to_owned(), u32::try_from(value["task-count"].as_u64()?).ok()?);
+            self.connectors
+                .entry(name.to_owned())
+                .and_modify(|connector| connector.awaits_fencing = false);
         } else if let Some(name) = key.strip_prefix("restart-connector-") {
-            self.requests.push(Request::Restart(name.to_owned(), Restart::deserialize(&value).ok()?));
+            self.requests
+                .push(Request::Restart(name.to_owned(), Restart::deserialize(&value).ok()?));
         } else if let Some(logger) = key.strip_prefix("logger-cluster-") {
             let level = value["level"].as_str()?.to_owned();
             self.requests.push(Request::LogLevel { logger: logger.to_owned(), level });
         }
-        // Ignore other keys, such as `session-key`, with which Java workers sign requests to each other.
+        // Ignore other keys, such as `session-key`, with which Java workers sign requests to each
+        // other.
         Some(())
     }
 }
 
-/// Parses the `properties` of a config topic record, skipping the null values that Java workers store in task configurations.
+/// Parses the `properties` of a config topic record, skipping the null values that Java workers
+/// store in task configurations.
 pub(crate) fn properties(value: &Value) -> Option<Properties> {
     let texts = value["properties"].as_object()?.iter();
     Some(texts.filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned()))).collect())
@@ -192,16 +214,24 @@ pub(crate) fn connector_entry(name: &str, config: &Properties) -> LogEntry {
 }
 
 pub(crate) fn deletion_entries(name: &str) -> Vec<LogEntry> {
-    vec![LogEntry::delete(format!("connector-{name}")), LogEntry::delete(format!("target-state-{name}"))]
+    vec![
+        LogEntry::delete(format!("connector-{name}")),
+        LogEntry::delete(format!("target-state-{name}")),
+    ]
 }
 
 pub(crate) fn target_entry(name: &str, target: TargetState) -> LogEntry {
-    let before_kafka_3_5 = if target == TargetState::Stopped { TargetState::Paused } else { target };
-    json_entry(format!("target-state-{name}"), &json!({"state": before_kafka_3_5, "state.v2": target}))
+    let before_kafka_3_5 =
+        if target == TargetState::Stopped { TargetState::Paused } else { target };
+    json_entry(
+        format!("target-state-{name}"),
+        &json!({"state": before_kafka_3_5, "state.v2": target}),
+    )
 }
 
 pub(crate) fn task_entries(name: &str, tasks: &[Properties]) -> Vec<LogEntry> {
-    let entry = |(task, config)| json_entry(format!("task-{name}-{task}"), &json!({"properties": config}));
+    let entry =
+        |(task, config)| json_entry(format!("task-{name}-{task}"), &json!({"properties": config}));
     let commit = json_entry(format!("commit-{name}"), &json!({"tasks": tasks.len()}));
     tasks.iter().enumerate().map(entry).chain([commit]).collect()
 }
@@ -218,7 +248,8 @@ pub(crate) fn logger_entry(logger: &str, level: &str) -> LogEntry {
     json_entry(format!("logger-cluster-{logger}"), &json!({"level": level}))
 }
 
-/// The in-memory view of Connect's config topic, with a writer for that topic. Any worker may write to it.
+/// The in-memory view of Connect's config topic, with a writer for that topic. Any worker may write
+/// to it.
 pub(crate) struct ConfigStore {
     pub table: Table<Configs>,
     transactional_id: Option<String>,
@@ -230,8 +261,9 @@ impl ConfigStore {
         Self { table, transactional_id, writer: Mutex::new(None) }
     }
 
-    /// Writes the records that `decide` computes from the latest state. With a transactional id this is atomic: another worker's
-    /// concurrent write fences this writer, and `decide` is then called again.
+    /// Writes the records that `decide` computes from the latest state. With a transactional id
+    /// this is atomic: another worker's concurrent write fences this writer, and `decide` is then
+    /// called again.
     pub(crate) async fn update<E: From<headwater_client::Error>>(
         &self,
         decide: impl Fn(&Configs) -> Result<Vec<LogEntry>, E>,
@@ -239,16 +271,16 @@ impl ConfigStore {
         let mut slot = self.writer.lock().await;
         self.table.refresh().await?;
         let mut attempts = 0;
-        let mut delays =
-            Delays::new(FIRST_RETRY_DELAY, MAX_RETRY_DELAY).with_jitter(RandomState::new().hash_one(()));
+        let mut delays = Delays::new(FIRST_RETRY_DELAY, MAX_RETRY_DELAY)
+            .with_jitter(RandomState::new().hash_one(()));
         loop {
             let entries = self.table.read(&decide)?;
             let fencing = self.table.log.as_ref().zip(self.transactional_id.as_deref());
             let Some((log, id)) = fencing.filter(|_| !entries.is_empty()) else {
                 return Ok(self.table.write(entries).await?);
             };
-            // The writer is cached again only after a successful write. After a failure, initializing a new writer resolves the
-            // previous transaction.
+            // The writer is cached again only after a successful write. After a failure,
+            // initializing a new writer resolves the previous transaction.
             let Some(mut writer) = slot.take() else {
                 *slot = Some(log.transactional_writer(id).await?);
                 continue;
@@ -258,12 +290,15 @@ impl ConfigStore {
                     *slot = Some(writer);
                     return Ok(());
                 }
-                Err(error) if crate::clients::is_producer_obsolete(&error) && attempts < MAX_ATTEMPTS => {
+                Err(error)
+                    if crate::clients::is_producer_obsolete(&error) && attempts < MAX_ATTEMPTS =>
+                {
                     attempts += 1
                 }
                 Err(error) => return Err(error.into()),
             }
-            // Retry the first failure without a delay: it usually means that the cached writer was fenced long ago.
+            // Retry the first failure without a delay: it usually means that the cached writer was
+            // fenced long ago.
             if attempts > 1 {
                 tokio::time::sleep(delays.next_delay()).await;
             }

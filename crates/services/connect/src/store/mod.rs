@@ -1,4 +1,5 @@
-//! The Connect worker's stores for configurations, statuses and source offsets. They use Kafka Connect's record formats.
+//! The Connect worker's stores for configurations, statuses and source offsets. They use Kafka
+//! Connect's record formats.
 
 pub(crate) mod configs;
 mod offset_file;
@@ -42,12 +43,13 @@ impl fmt::Display for TaskId {
 
 /// The in-memory state that results from replaying a storage topic's records.
 pub(crate) trait State: Default + Send + Sync + 'static {
-    /// Applies a record of a Connect storage topic to the in-memory state. Returns `None` if the record is malformed and was skipped.
+    /// Applies a record of a Connect storage topic to the in-memory state. Returns `None` if the
+    /// record is malformed and was skipped.
     fn apply(&mut self, key: &str, value: Option<&[u8]>) -> Option<()>;
 }
 
-/// Worker state that is built by applying key-value records. The records are either persisted in a compacted topic or applied only in
-/// memory.
+/// Worker state that is built by applying key-value records. The records are either persisted in a
+/// compacted topic or applied only in memory.
 pub(crate) struct Table<S> {
     pub state: watch::Sender<S>,
     log: Option<TopicLog>,
@@ -62,8 +64,9 @@ impl<S: State> Table<S> {
     pub(crate) async fn open(topic: TopicLogBuilder) -> Result<Self> {
         let state = watch::Sender::default();
         let follower = state.clone();
-        let log = topic
-            .open(move |record| apply(&follower, &record.key.unwrap_or_default(), record.value.as_deref()));
+        let log = topic.open(move |record| {
+            apply(&follower, &record.key.unwrap_or_default(), record.value.as_deref())
+        });
         Ok(Self { state, log: Some(log.await?) })
     }
 
@@ -71,7 +74,8 @@ impl<S: State> Table<S> {
         read(&self.state.borrow())
     }
 
-    /// Reads the backing topic to its end, so that the in-memory state includes every write that any worker has completed.
+    /// Reads the backing topic to its end, so that the in-memory state includes every write that
+    /// any worker has completed.
     pub(crate) async fn refresh(&self) -> Result<()> {
         match &self.log {
             Some(log) => log.read_to_end().await,
@@ -79,11 +83,14 @@ impl<S: State> Table<S> {
         }
     }
 
-    /// Writes entries to the storage topic, if there is one, and waits until they are durable and applied to the in-memory state.
+    /// Writes entries to the storage topic, if there is one, and waits until they are durable and
+    /// applied to the in-memory state.
     pub(crate) async fn write(&self, entries: Vec<LogEntry>) -> Result<()> {
         match &self.log {
             Some(log) if !entries.is_empty() => drop(log.write_all(entries).await?),
-            _ => entries.iter().for_each(|entry| apply(&self.state, &entry.key, entry.value.as_deref())),
+            _ => entries
+                .iter()
+                .for_each(|entry| apply(&self.state, &entry.key, entry.value.as_deref())),
         }
         Ok(())
     }
@@ -98,13 +105,20 @@ fn apply<S: State>(state: &watch::Sender<S>, key: &[u8], value: Option<&[u8]>) {
     });
 }
 
-/// Configures one of Connect's internal topics from the worker's `<kind>.storage.*` settings; `kind` is `config`, `offset` or `status`.
-pub(crate) fn topic(base: &BaseConfig, config: &WorkerConfig, kind: &str, name: &str) -> TopicLogBuilder {
+/// Configures one of Connect's internal topics from the worker's `<kind>.storage.*` settings;
+/// `kind` is `config`, `offset` or `status`.
+pub(crate) fn topic(
+    base: &BaseConfig,
+    config: &WorkerConfig,
+    kind: &str,
+    name: &str,
+) -> TopicLogBuilder {
     const NOT_OF_TOPIC: [&str; 5] =
         ["topic", "partitions", "replication.factor", "file.filename", "cleanup.policy"];
     let mut builder = base.topic_log(name).client_id(&format!("headwater-connect-{kind}"));
     if kind != "config" {
-        builder = builder.partitions(config.settings.integer(&format!("{kind}.storage.partitions")) as i32);
+        builder = builder
+            .partitions(config.settings.integer(&format!("{kind}.storage.partitions")) as i32);
     }
     for (key, value) in config.settings.with_prefix(&format!("{kind}.storage.")) {
         match (key.as_str(), value.trim().parse()) {

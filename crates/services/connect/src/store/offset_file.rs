@@ -1,4 +1,5 @@
-//! The offsets file of a standalone worker, in Kafka's format: a `HashMap<byte[], byte[]>` in Java's object serialization.
+//! The offsets file of a standalone worker, in Kafka's format: a `HashMap<byte[], byte[]>` in
+//! Java's object serialization.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -7,12 +8,15 @@ use std::path::Path;
 
 pub(super) type Entries = BTreeMap<Vec<u8>, Vec<u8>>;
 
-/// The first bytes of a Connect offset file: the Java serialization stream header and the class descriptor of `java.util.HashMap`.
+/// The first bytes of a Connect offset file: the Java serialization stream header and the class
+/// descriptor of `java.util.HashMap`.
 const MAP: &[u8] =
     b"\xac\xed\0\x05sr\0\x11java.util.HashMap\x05\x07\xda\xc1\xc3\x16\x60\xd1\x03\0\x02F\0\x0aloadFactorI\0\x09thresholdxp";
-/// The serialized fields of a Java `HashMap`: a load factor of 0.75, a threshold of 12, and 16 buckets. The number of entries follows.
+/// The serialized fields of a Java `HashMap`: a load factor of 0.75, a threshold of 12, and 16
+/// buckets. The number of entries follows.
 const FIELDS: &[u8] = b"\x3f\x40\0\0\0\0\0\x0cw\x08\0\0\0\x10";
-/// The header of the first serialized `byte[]`. It contains the class description, to which later arrays refer.
+/// The header of the first serialized `byte[]`. It contains the class description, to which later
+/// arrays refer.
 const FIRST_ARRAY: &[u8] = b"ur\0\x02[B\xac\xf3\x17\xf8\x06\x08\x54\xe0\x02\0\0xp";
 const LATER_ARRAY: &[u8] = b"uq\0\x7e\0\x02";
 const NULL: &[u8] = b"p";
@@ -23,7 +27,9 @@ pub(super) fn load(path: &Path) -> io::Result<Entries> {
     match fs::read(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Entries::new()),
         Ok(bytes) if bytes.is_empty() => Ok(Entries::new()),
-        bytes => decode(&bytes?).ok_or_else(|| io::Error::other("it is damaged, or not an offsets file")),
+        bytes => {
+            decode(&bytes?).ok_or_else(|| io::Error::other("it is damaged, or not an offsets file"))
+        }
     }
 }
 
@@ -61,7 +67,8 @@ fn decode(bytes: &[u8]) -> Option<Entries> {
     (rest == END).then_some(entries)
 }
 
-/// Parses and consumes a Java-serialized byte array or null at the start of `rest`. Returns `None` if it is malformed.
+/// Parses and consumes a Java-serialized byte array or null at the start of `rest`. Returns `None`
+/// if it is malformed.
 fn array<'a>(rest: &mut &'a [u8]) -> Option<Option<&'a [u8]>> {
     if let Some(after) = rest.strip_prefix(NULL) {
         *rest = after;
@@ -80,10 +87,12 @@ mod tests {
 
     use super::*;
 
-    /// The fixture is what `ObjectOutputStream` of Java 17 writes for two offsets and one that was reset.
+    /// The fixture is what `ObjectOutputStream` of Java 17 writes for two offsets and one that was
+    /// reset.
     #[test]
     fn a_file_of_java_is_read() {
-        let entries = decode(include_bytes!("../../testdata/offsets.java-serialized")).expect("a map");
+        let entries =
+            decode(include_bytes!("../../testdata/offsets.java-serialized")).expect("a map");
         let entry = |file: &str, position: u32| {
             (
                 format!(r#"["c",{{"filename":"{file}"}}]"#).into(),
@@ -97,7 +106,8 @@ mod tests {
     fn entries_survive_a_round_trip_and_a_truncated_file_is_refused() {
         let mut random = Random::new(1);
         for count in 0..20 {
-            let mut bytes = || (0..random.below(40)).map(|_| random.below(256) as u8).collect::<Vec<_>>();
+            let mut bytes =
+                || (0..random.below(40)).map(|_| random.below(256) as u8).collect::<Vec<_>>();
             let entries: Entries = (0..count).map(|_| (bytes(), bytes())).collect();
             let encoded = encode(&entries);
             assert_eq!(decode(&encoded), Some(entries));

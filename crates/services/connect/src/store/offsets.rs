@@ -1,5 +1,5 @@
-//! Stores the offsets of source connectors. Each key is the JSON array `["CONNECTOR",PARTITION]`, and its value is that source
-//! partition's offset.
+//! Stores the offsets of source connectors. Each key is the JSON array `["CONNECTOR",PARTITION]`,
+//! and its value is that source partition's offset.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -15,7 +15,8 @@ use super::{State, Table, offset_file};
 use crate::clients::connect_error;
 
 struct StoredOffset {
-    /// The record key as it was written. Java workers and compaction compare keys as bytes, so later offsets must reuse it.
+    /// The record key as it was written. Java workers and compaction compare keys as bytes, so
+    /// later offsets must reuse it.
     key: String,
     partition: Fields,
     offset: Fields,
@@ -33,7 +34,10 @@ impl State for Offsets {
         match value {
             Some(bytes) => {
                 let offset = Fields::from_json(&serde_json::from_slice(bytes).ok()?)?;
-                stored.insert(partition.canonical(), StoredOffset { key: key.to_owned(), partition, offset })
+                stored.insert(
+                    partition.canonical(),
+                    StoredOffset { key: key.to_owned(), partition, offset },
+                )
             }
             None => stored.remove(&partition.canonical()),
         };
@@ -43,11 +47,12 @@ impl State for Offsets {
 
 /// An offsets topic, or the offsets file of a standalone worker.
 pub(crate) struct OffsetStore {
-    /// The stored offsets, read from the topic at first use. The read waits for open transactions, so a task must first fence its killed
-    /// predecessor.
+    /// The stored offsets, read from the topic at first use. The read waits for open transactions,
+    /// so a task must first fence its killed predecessor.
     table: OnceCell<Table<Offsets>>,
     topic: Option<(String, TopicLogBuilder)>,
-    /// The path and all entries of the source offsets file, including entries that cannot be parsed.
+    /// The path and all entries of the source offsets file, including entries that cannot be
+    /// parsed.
     file: Option<Arc<Mutex<(PathBuf, offset_file::Entries)>>>,
 }
 
@@ -60,7 +65,11 @@ impl OffsetStore {
         let entries = offset_file::load(&path).map_err(|error| file_error(&path, error))?;
         let table = Table::in_memory();
         entries.iter().for_each(|(key, value)| super::apply(&table.state, key, Some(value)));
-        Ok(Self { table: table.into(), topic: None, file: Some(Arc::new(Mutex::new((path, entries)))) })
+        Ok(Self {
+            table: table.into(),
+            topic: None,
+            file: Some(Arc::new(Mutex::new((path, entries)))),
+        })
     }
 
     /// Returns the name of the offsets topic; empty if offsets are stored in a file.
@@ -87,11 +96,13 @@ impl OffsetStore {
         Ok(offsets)
     }
 
-    /// Builds the offsets topic records that store a connector's source `offsets`. A removed offset becomes a tombstone.
+    /// Builds the offsets topic records that store a connector's source `offsets`. A removed offset
+    /// becomes a tombstone.
     pub(crate) fn entries(&self, connector: &str, offsets: &SourceOffsets) -> Vec<LogEntry> {
         let entry = |(partition, offset): (&Fields, Option<&Fields>)| {
-            let find =
-                |state: &Offsets| Some(state.0.get(connector)?.get(&partition.canonical())?.key.clone());
+            let find = |state: &Offsets| {
+                Some(state.0.get(connector)?.get(&partition.canonical())?.key.clone())
+            };
             let known = self.table.get().and_then(|table| table.read(find));
             let key = known.unwrap_or_else(|| format!("[{},{partition}]", Value::from(connector)));
             match offset {
@@ -128,7 +139,8 @@ fn file_error(path: &std::path::Path, error: std::io::Error) -> ConnectError {
         .with_source(error)
 }
 
-/// The offsets of one connector: in the worker's store, and possibly in a topic of its own, which takes precedence.
+/// The offsets of one connector: in the worker's store, and possibly in a topic of its own, which
+/// takes precedence.
 pub(crate) struct ConnectorOffsets {
     pub connector: String,
     pub of_worker: Arc<OffsetStore>,
@@ -136,7 +148,8 @@ pub(crate) struct ConnectorOffsets {
 }
 
 impl ConnectorOffsets {
-    /// The offset store that transactions write to: the connector's own topic if it has one, otherwise the worker's store.
+    /// The offset store that transactions write to: the connector's own topic if it has one,
+    /// otherwise the worker's store.
     pub(crate) fn primary(&self) -> &OffsetStore {
         self.own.as_ref().unwrap_or(&self.of_worker)
     }
@@ -154,7 +167,8 @@ impl ConnectorOffsets {
         self.mirror(offsets).await
     }
 
-    /// If the connector has its own offsets topic, also writes these source offsets to the worker's global offsets topic.
+    /// If the connector has its own offsets topic, also writes these source offsets to the worker's
+    /// global offsets topic.
     pub(crate) async fn mirror(&self, offsets: &SourceOffsets) -> Result<()> {
         match self.own {
             Some(_) => self.of_worker.write(&self.connector, offsets).await,

@@ -22,7 +22,9 @@ impl Subject {
     pub(crate) fn span(&self) -> tracing::Span {
         match self {
             Self::Connector(name) => tracing::error_span!("connector", connector = %name),
-            Self::Task(id) => tracing::error_span!("task", connector = %id.connector, task = id.task),
+            Self::Task(id) => {
+                tracing::error_span!("task", connector = %id.connector, task = id.task)
+            }
         }
     }
 
@@ -67,7 +69,11 @@ impl State for Statuses {
         if let Some(rest) = key.strip_prefix("status-topic-") {
             let (topic, connector) = rest.split_once(":connector-")?;
             let topics = self.topics.entry(connector.to_owned()).or_default();
-            let _ = if value.is_some() { topics.insert(topic.to_owned()) } else { topics.remove(topic) };
+            let _ = if value.is_some() {
+                topics.insert(topic.to_owned())
+            } else {
+                topics.remove(topic)
+            };
             if topics.is_empty() {
                 self.topics.remove(connector);
             }
@@ -90,8 +96,12 @@ pub(crate) fn status_entry(subject: &Subject, status: &Status) -> LogEntry {
 }
 
 pub(crate) fn topic_entry(id: &TaskId, topic: &str, now_ms: u64) -> LogEntry {
-    let value =
-        json!({"name": topic, "connector": id.connector, "task": id.task, "discoverTimestamp": now_ms});
+    let value = json!({
+        "name": topic,
+        "connector": id.connector,
+        "task": id.task,
+        "discoverTimestamp": now_ms
+    });
     json_entry(topic_key(&id.connector, topic), &json!({"topic": value}))
 }
 

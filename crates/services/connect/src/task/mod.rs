@@ -1,4 +1,5 @@
-//! Runs one Connect task from start to stop: retries it with back-off after an outage, handles its failure, and reports its status.
+//! Runs one Connect task from start to stop: retries it with back-off after an outage, handles its
+//! failure, and reports its status.
 //!
 //! | File | Job |
 //! | --- | --- |
@@ -34,8 +35,9 @@ use crate::worker::Worker;
 
 /// How long a connector's `stop` may take.
 const STOP_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long a restarted task that receives no records must poll without errors before it counts as recovered. One successful poll is not
-/// enough, because the first polls may not yet reach the step that failed.
+/// How long a restarted task that receives no records must poll without errors before it counts as
+/// recovered. One successful poll is not enough, because the first polls may not yet reach the step
+/// that failed.
 const IDLE_RECOVERY: Duration = Duration::from_secs(3);
 
 /// The herder's command to a task.
@@ -49,7 +51,8 @@ pub(crate) enum Command {
 pub(crate) struct Task {
     pub worker: Arc<Worker>,
     pub id: TaskId,
-    /// The version (`tasks_version`) of the connector's task configurations that this task runs with.
+    /// The version (`tasks_version`) of the connector's task configurations that this task runs
+    /// with.
     pub version: u64,
     pub connector_config: Arc<Properties>,
     pub task_config: Properties,
@@ -58,12 +61,14 @@ pub(crate) struct Task {
 }
 
 impl Task {
-    /// Runs a connector task until it has stopped or failed. A panic counts as a failure. A task that does not stop within
-    /// `task.shutdown.graceful.timeout.ms` is cancelled.
+    /// Runs a connector task until it has stopped or failed. A panic counts as a failure. A task
+    /// that does not stop within `task.shutdown.graceful.timeout.ms` is cancelled.
     pub(crate) async fn supervise(self) {
-        let (id, status, mut command) = (self.id.clone(), Arc::clone(&self.status), self.command.clone());
+        let (id, status, mut command) =
+            (self.id.clone(), Arc::clone(&self.status), self.command.clone());
         let grace = self.worker.config.settings.millis("task.shutdown.graceful.timeout.ms");
-        // Give the tracing span the ERROR level, so that the task's log lines name the connector and task at any log level.
+        // Give the tracing span the ERROR level, so that the task's log lines name the connector
+        // and task at any log level.
         let span = tracing::error_span!("task", connector = %id.connector, task = id.task);
         let mut running = tokio::spawn(self.run().instrument(span));
         let overdue = async {
@@ -73,7 +78,10 @@ impl Task {
         tokio::select! {
             outcome = &mut running => status.finish(outcome),
             () = overdue => {
-                tracing::warn!(task = %id, "the task did not stop within task.shutdown.graceful.timeout.ms; dropping it");
+                tracing::warn!(
+                    task = %id,
+                    "the task did not stop within task.shutdown.graceful.timeout.ms; dropping it"
+                );
                 running.abort();
             }
         }
@@ -83,7 +91,8 @@ impl Task {
         let mut backoff = Backoff::default();
         let mut throttle = sink::PutThrottle::new();
         while self.command() != Command::Stop {
-            // Resolve the configuration's variables again for each attempt to run the task, so that a changed password takes effect.
+            // Resolve the configuration's variables again for each attempt to run the task, so that
+            // a changed password takes effect.
             let connector = ConnectorConfig::read(&self.worker.config, &self.connector_config)?;
             self.status.set_secrets(connector.secrets.clone());
             self.status.context.set_progress(None);
@@ -136,8 +145,8 @@ async fn stop_requested(command: &mut watch::Receiver<Command>) {
     let _ = command.wait_for(|command| *command == Command::Stop).await;
 }
 
-/// One run of a task, from connecting to its external system until it stops or fails. Ending with `Ok` means a stop or an immediate
-/// restart.
+/// One run of a task, from connecting to its external system until it stops or fails. Ending with
+/// `Ok` means a stop or an immediate restart.
 struct Attempt<'a> {
     task: &'a Task,
     connector: &'a ConnectorConfig,
@@ -150,8 +159,9 @@ struct Attempt<'a> {
 }
 
 impl Attempt<'_> {
-    /// Records that the connector task has started, and resets its retry backoff. The backoff is kept if, in the current series of
-    /// failures, the task has already started once and then failed again.
+    /// Records that the connector task has started, and resets its retry backoff. The backoff is
+    /// kept if, in the current series of failures, the task has already started once and then
+    /// failed again.
     fn note_start(&mut self) {
         tracing::info!("the task has started");
         self.has_started = true;
@@ -165,7 +175,8 @@ impl Attempt<'_> {
         self.backoff.reset(&self.task.status);
     }
 
-    /// Records a successful poll without records. An outage counts as over after such polls have continued for `IDLE_RECOVERY`.
+    /// Records a successful poll without records. An outage counts as over after such polls have
+    /// continued for `IDLE_RECOVERY`.
     fn note_idle(&mut self) {
         if self.idle_since.get_or_insert_with(Instant::now).elapsed() >= IDLE_RECOVERY
             && !self.is_connector_retrying
@@ -174,23 +185,27 @@ impl Attempt<'_> {
         }
     }
 
-    /// Reports in the task's status an outage that the connector is retrying internally. Fails once the outage exceeds
-    /// `errors.retry.timeout`.
+    /// Reports in the task's status an outage that the connector is retrying internally. Fails once
+    /// the outage exceeds `errors.retry.timeout`.
     fn observe_connector(&mut self) -> Result<()> {
         let cause = self.task.status.context.retrying();
         let was_retrying = std::mem::replace(&mut self.is_connector_retrying, cause.is_some());
         match cause {
             // Count the outage only while the task runs, because a paused task does not retry.
-            Some(cause) if self.task.command() == Command::Run => {
-                self.backoff.note_outage(self.connector, &cause, &self.task.status, Instant::now())?
-            }
+            Some(cause) if self.task.command() == Command::Run => self.backoff.note_outage(
+                self.connector,
+                &cause,
+                &self.task.status,
+                Instant::now(),
+            )?,
             _ if was_retrying => self.note_progress(),
             _ => {}
         }
         Ok(())
     }
 
-    /// Sets the task's status to RUNNING or PAUSED as the worker currently requests, and returns that request: run, pause or stop.
+    /// Sets the task's status to RUNNING or PAUSED as the worker currently requests, and returns
+    /// that request: run, pause or stop.
     fn apply_command(&self) -> Command {
         let command = self.task.command();
         match (self.task.status.state() == RunState::Paused, command) {
@@ -210,27 +225,32 @@ impl Attempt<'_> {
         self.connector.common.tolerance == ErrorTolerance::All
     }
 
-    /// Applies the connector's error handling to a failed record. Logs it if error logging is enabled, then skips it if errors are
-    /// tolerated, and otherwise returns an error that fails the task.
+    /// Applies the connector's error handling to a failed record. Logs it if error logging is
+    /// enabled, then skips it if errors are tolerated, and otherwise returns an error that fails
+    /// the task.
     fn tolerate(&self, failure: &StageError, record: &str) -> Result<()> {
         let StageError { stage, class, error } = failure;
         if self.connector.common.logs_errors {
             let record = self.connector.common.logs_record_locations.then_some(record);
             let error = self.connector.secrets.scrub(error.message());
-            tracing::error!(task = %self.task.id, stage, class, record, error, "a record was not accepted");
+            tracing::error!(
+                task = %self.task.id, stage, class, record, error, "a record was not accepted"
+            );
         }
         if self.is_tolerant() {
             self.task.status.count_skipped_record();
             return Ok(());
         }
         Err(ConnectError::fatal(format!(
-            "Tolerance exceeded in error handler: {record} failed in stage {stage} ({class}): {error}"
+            "Tolerance exceeded in error handler: {record} failed in stage {stage} ({class}): \
+             {error}"
         ))
         .with_source(error.clone()))
     }
 }
 
 async fn stop_in_time(stop: impl Future<Output = ()>) {
-    // Ignore a timeout of `stop`: the connector's task is dropped next, which closes its connections.
+    // Ignore a timeout of `stop`: the connector's task is dropped next, which closes its
+    // connections.
     let _ = timeout(STOP_TIMEOUT, stop).await;
 }

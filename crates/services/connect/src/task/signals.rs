@@ -1,5 +1,5 @@
-//! Consumes a source connector's signal topic independently of its task, so that the task keeps producing records if the topic is missing
-//! or access is denied.
+//! Consumes a source connector's signal topic independently of its task, so that the task keeps
+//! producing records if the topic is missing or access is denied.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -21,8 +21,8 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// How often the topic is checked for more partitions.
 const METADATA_INTERVAL: Duration = Duration::from_secs(30);
 
-/// The read position in a signal topic: its topic id and each partition's next offset. Tasks get it as [`Signal::position`] and store it
-/// in source offsets.
+/// The read position in a signal topic: its topic id and each partition's next offset. Tasks get it
+/// as [`Signal::position`] and store it in source offsets.
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Position {
     topic_id: String,
@@ -87,11 +87,15 @@ impl Reader {
             let Err(error) = self.read().await else { continue };
             let name = &self.topic.name;
             if error.is(ErrorCode::UnknownTopicOrPartition) {
-                self.context.warn(format!("The signal topic {name} was not found in the worker's cluster. It is read once it exists."));
+                self.context.warn(format!(
+                    "The signal topic {name} was not found in the worker's cluster. It is read \
+                     once it exists."
+                ));
             } else if error.is(ErrorCode::GroupAuthorizationFailed) {
                 self.context.warn(format!(
-                    "The signal topic {name} is not read until the connector has DESCRIBE on the group {}, whose offsets show which \
-                     signals Debezium has applied. To apply all signals in the topic, set signal.kafka.groupId to an empty value.",
+                    "The signal topic {name} is not read until the connector has DESCRIBE on the \
+                     group {}, whose offsets show which signals Debezium has applied. To apply all \
+                     signals in the topic, set signal.kafka.groupId to an empty value.",
                     self.topic.group
                 ));
             } else if !error.retriable() {
@@ -101,15 +105,18 @@ impl Reader {
         }
     }
 
-    /// Reads signals and passes them to the task. Returns when the consumer's partition assignment must be refreshed.
+    /// Reads signals and passes them to the task. Returns when the consumer's partition assignment
+    /// must be refreshed.
     async fn read(&mut self) -> headwater_client::Result<()> {
         self.assign().await?;
         let started = Instant::now();
         while started.elapsed() < METADATA_INTERVAL {
             let batch = self.consumer.poll_batch(POLL_TIMEOUT).await?;
-            // Discard the batch if the signal topic was recreated, so that its offsets are not stored with the old topic id.
+            // Discard the batch if the signal topic was recreated, so that its offsets are not
+            // stored with the old topic id.
             if !batch.is_empty()
-                && self.admin.describe_topic(&self.topic.name).await?.id.to_string() != self.position.topic_id
+                && self.admin.describe_topic(&self.topic.name).await?.id.to_string()
+                    != self.position.topic_id
             {
                 break;
             }
@@ -142,16 +149,21 @@ impl Reader {
         if self.position.topic_id != topic_id {
             let committed = match self.topic.group.is_empty() {
                 true => Vec::new(),
-                false => Vec::from_iter(self.admin.last_committed_offsets(&self.topic.group).await?),
+                false => {
+                    Vec::from_iter(self.admin.last_committed_offsets(&self.topic.group).await?)
+                }
             };
-            let committed = committed.into_iter().filter(|(partition, _)| partition.topic == described.name);
+            let committed =
+                committed.into_iter().filter(|(partition, _)| partition.topic == described.name);
             self.position = Position {
                 topic_id,
                 offsets: committed.map(|(key, it)| (key.partition.0, it.offset)).collect(),
             };
         }
-        let partition =
-            |index| TopicPartition { topic: described.name.clone(), partition: PartitionIndex(index) };
+        let partition = |index| TopicPartition {
+            topic: described.name.clone(),
+            partition: PartitionIndex(index),
+        };
         let partitions: Vec<_> = (0..described.partitions.len() as i32).map(partition).collect();
         self.consumer.assign(partitions.clone()).await?;
         for partition in partitions {
@@ -171,6 +183,9 @@ mod tests {
     #[test]
     fn the_stored_format_is_read() {
         let position = serde_json::from_str(r#"{"offsets":{"0":5,"2":1},"topic_id":"id"}"#).ok();
-        assert_eq!(position, Some(Position { topic_id: "id".to_owned(), offsets: [(0, 5), (2, 1)].into() }));
+        assert_eq!(
+            position,
+            Some(Position { topic_id: "id".to_owned(), offsets: [(0, 5), (2, 1)].into() })
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! A source task: polls, converts, hands batches to the writer, and stores the offsets of what Kafka has acknowledged.
+//! A source task: polls, converts, hands batches to the writer, and stores the offsets of what
+//! Kafka has acknowledged.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -33,18 +34,21 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
         let offsets = Arc::new(worker.connector_offsets(attempt.connector)?);
         let writer = Writer::start(attempt, Arc::clone(&offsets)).await?;
         if worker.config.is_exactly_once() {
-            // Check that this task configuration is still current, because the leader may have fenced its generation before this producer
-            // got its epoch.
+            // Check that this task configuration is still current, because the leader may have
+            // fenced its generation before this producer got its epoch.
             worker.configs.table.refresh().await.map_err(connect_error)?;
-            let version =
-                worker.configs.table.read(|it| Some(it.connectors.get(&task.id.connector)?.tasks_version));
+            let version = worker
+                .configs
+                .table
+                .read(|it| Some(it.connectors.get(&task.id.connector)?.tasks_version));
             if version != Some(task.version) {
                 std::future::pending::<()>().await;
             }
         }
         // Offsets are read after fencing, so that no earlier task can still commit any.
         let stored = offsets.read().await?;
-        let source = connector.start(&attempt.properties, &stored, task.status.context.clone()).await?;
+        let source =
+            connector.start(&attempt.properties, &stored, task.status.context.clone()).await?;
         Ok::<_, ConnectError>((offsets, writer, source))
     };
     let Some(started) = task.unless_stopped(start).await else { return Ok(()) };
@@ -81,7 +85,8 @@ impl GuardedTask {
         outcome
     }
 
-    /// Awaits the Kafka operation `work`, periodically sending keep-alives on the source's connection to its external system.
+    /// Awaits the Kafka operation `work`, periodically sending keep-alives on the source's
+    /// connection to its external system.
     async fn wait<T>(&mut self, work: impl Future<Output = T>) -> Result<T> {
         let mut work = pin!(work);
         loop {
@@ -118,7 +123,8 @@ struct Running<'a, 'b> {
     /// Whether the source task has polled any record since it was last started or retried.
     has_records: bool,
     signals: Option<Signals>,
-    /// A pending request to pause the task for table verification, with the source position that the task must reach first.
+    /// A pending request to pause the task for table verification, with the source position that
+    /// the task must reach first.
     barrier: Option<(BarrierRequest, Fields)>,
 }
 
@@ -176,15 +182,17 @@ impl Running<'_, '_> {
         self.source.note(outcome)
     }
 
-    /// Pauses the task for a verification, which compares the source with its topics. Once the task has caught up with its source, this
-    /// commits its records, waits for the verification, and writes any records that the verification supplies to repair differences.
+    /// Pauses the task for a verification, which compares the source with its topics. Once the task
+    /// has caught up with its source, this commits its records, waits for the verification, and
+    /// writes any records that the verification supplies to repair differences.
     async fn serve_barrier(&mut self) -> Result<()> {
         let task = self.attempt.task;
         if let Some(request) = task.status.verification.take_barrier_request() {
             let position = self.source.task.end_position().await;
             self.barrier = self.source.note(position)?.map(|position| (request, position));
         }
-        let Some((request, position)) = self.barrier.take().filter(|(request, _)| !request.is_cancelled())
+        let Some((request, position)) =
+            self.barrier.take().filter(|(request, _)| !request.is_cancelled())
         else {
             return Ok(());
         };
@@ -201,10 +209,9 @@ impl Running<'_, '_> {
         {
             let failure = self.write(confirmed(repairs)).await?.pop();
             // Ignore a send error, which means that the verification was cancelled.
-            let _ =
-                outcome.send(failure.map_or(Ok(()), |it| {
-                    Err(ConnectError::data(it.message).context("Cannot write a repair"))
-                }));
+            let _ = outcome.send(failure.map_or(Ok(()), |it| {
+                Err(ConnectError::data(it.message).context("Cannot write a repair"))
+            }));
         }
         Ok(())
     }
@@ -222,17 +229,22 @@ impl Running<'_, '_> {
                 Err(failure) if confirm => {
                     failures.push(RecordFailure { index, message: failure.error.to_string() })
                 }
-                Err(failure) => self.attempt.tolerate(&failure, &format!("a record for topic {topic}"))?,
+                Err(failure) => {
+                    self.attempt.tolerate(&failure, &format!("a record for topic {topic}"))?
+                }
             }
         }
         if failures.is_empty() {
             let is_boundary = (!is_idle).then_some(boundary == Boundary::Commit);
-            failures = self.write(Batch { encoded, offsets, is_boundary, confirm, is_flush: false }).await?;
+            failures = self
+                .write(Batch { encoded, offsets, is_boundary, confirm, is_flush: false })
+                .await?;
         }
         if failures.is_empty() { Ok(()) } else { self.source.rejected(&failures).await }
     }
 
-    /// Passes a batch to the producer. If `confirm` is set, waits for the outcome and returns the records that Kafka rejected.
+    /// Passes a batch to the producer. If `confirm` is set, waits for the outcome and returns the
+    /// records that Kafka rejected.
     async fn write(&mut self, batch: Batch) -> Result<Vec<RecordFailure>> {
         for run in batch.encoded.records.chunk_by(|left, right| left.topic == right.topic) {
             self.attempt.task.status.note_topic(&run[0].topic);
@@ -243,7 +255,8 @@ impl Running<'_, '_> {
         let mut is_settled = !batch.confirm;
         self.send(batch).await?;
         while !is_settled {
-            let event = self.source.wait(self.writer.events.recv()).await?.ok_or_else(writer_ended)?;
+            let event =
+                self.source.wait(self.writer.events.recv()).await?.ok_or_else(writer_ended)?;
             if let Event::Rejected(failures) = event {
                 return Ok(failures);
             }
@@ -260,7 +273,8 @@ impl Running<'_, '_> {
         self.drain().await.and(Err(writer_ended()))
     }
 
-    /// Closes the task's Kafka writer, lets it commit the completed batches, and handles its remaining events.
+    /// Closes the task's Kafka writer, lets it commit the completed batches, and handles its
+    /// remaining events.
     async fn drain(&mut self) -> Result<()> {
         self.writer.close();
         while let Some(event) = self.source.wait(self.writer.events.recv()).await? {
@@ -286,9 +300,12 @@ impl Running<'_, '_> {
             }
             Event::Rejected(failures) => self.source.rejected(&failures).await,
             Event::Skipped(message) => {
-                let (stage, class) = ("KAFKA_PRODUCE", "org.apache.kafka.clients.producer.KafkaProducer");
-                self.attempt
-                    .tolerate(&StageError { stage, class, error: ConnectError::data(message) }, "a record")
+                let (stage, class) =
+                    ("KAFKA_PRODUCE", "org.apache.kafka.clients.producer.KafkaProducer");
+                self.attempt.tolerate(
+                    &StageError { stage, class, error: ConnectError::data(message) },
+                    "a record",
+                )
             }
             Event::Failed(error) => Err(connect_error(error).context("Cannot write to Kafka")),
         }

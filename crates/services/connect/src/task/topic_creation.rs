@@ -41,17 +41,25 @@ impl TopicCreation {
     }
 }
 
-/// Builds a new topic's settings from the first matching topic creation group. Only the partition count and replication factor are
-/// inherited from the default group.
+/// Builds a new topic's settings from the first matching topic creation group. Only the partition
+/// count and replication factor are inherited from the default group.
 fn new_topic(groups: &[TopicGroup], default: &TopicGroup, topic: &str) -> NewTopic {
     let matches = |patterns: &[String]| {
-        patterns.iter().any(|it| java::full_match_regex(it).is_ok_and(|regex| regex.is_match(topic)))
+        patterns
+            .iter()
+            .any(|it| java::full_match_regex(it).is_ok_and(|regex| regex.is_match(topic)))
     };
-    let group = groups.iter().find(|it| matches(&it.include) && !matches(&it.exclude)).unwrap_or(default);
+    let group =
+        groups.iter().find(|it| matches(&it.include) && !matches(&it.exclude)).unwrap_or(default);
     NewTopic {
         partitions: group.partitions.or(default.partitions),
         replication_factor: group.replication_factor.or(default.replication_factor),
-        configs: group.topic_settings.clone().into_iter().map(|(key, value)| (key, Some(value))).collect(),
+        configs: group
+            .topic_settings
+            .clone()
+            .into_iter()
+            .map(|(key, value)| (key, Some(value)))
+            .collect(),
         ..NewTopic::new(topic)
     }
 }
@@ -81,8 +89,16 @@ mod tests {
             [("aa", 7, "cleanup.policy"), ("ab", 2, "retention.ms"), ("b", 2, "retention.ms")]
         {
             let topic = new_topic(groups, default, name);
-            assert_eq!((topic.partitions, topic.replication_factor), (Some(partitions), Some(-1)), "{name}");
-            assert_eq!(Vec::from_iter(topic.configs.iter().map(|it| it.0.as_str())), [setting], "{name}");
+            assert_eq!(
+                (topic.partitions, topic.replication_factor),
+                (Some(partitions), Some(-1)),
+                "{name}"
+            );
+            assert_eq!(
+                Vec::from_iter(topic.configs.iter().map(|it| it.0.as_str())),
+                [setting],
+                "{name}"
+            );
         }
     }
 }

@@ -1,7 +1,9 @@
-//! The Kafka producer of a source task. It runs on a client thread and receives whole batches, which avoids a thread handoff per record.
+//! The Kafka producer of a source task. It runs on a client thread and receives whole batches,
+//! which avoids a thread handoff per record.
 //!
-//! Batches are grouped into *commits*. With exactly-once support a commit is a transaction that also has the offsets. Without, it
-//! is a flush, after which the task stores the offsets. Requests are pipelined within a commit.
+//! Batches are grouped into *commits*. With exactly-once support a commit is a transaction that
+//! also has the offsets. Without, it is a flush, after which the task stores the offsets. Requests
+//! are pipelined within a commit.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -12,7 +14,9 @@ use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
 
 use headwater_client::producer::{Header, RecordRef, Transaction, TransactionalProducer};
-use headwater_client::{Delivery, Error, ErrorCode, ErrorKind, Producer, RecordMetadata, Result, Runtime};
+use headwater_client::{
+    Delivery, Error, ErrorCode, ErrorKind, Producer, RecordMetadata, Result, Runtime,
+};
 use headwater_connect_data::ConnectError;
 use headwater_connector_api::{RecordFailure, SourceOffsets, WriteObserver, WrittenRun};
 use tokio::sync::{mpsc, oneshot};
@@ -23,16 +27,17 @@ use crate::config::common::TransactionBoundary;
 use crate::pipeline::{EncodedRecord, EncodedRecords};
 use crate::store::offsets::ConnectorOffsets;
 
-/// The maximum number of record batches queued for the producer. The source task is not polled while the queue is full.
+/// The maximum number of record batches queued for the producer. The source task is not polled
+/// while the queue is full.
 const MAX_QUEUED_BATCHES: usize = 2;
-/// If a source batch has at least this many records, another batch is likely to follow. The commit then waits briefly for that batch,
-/// because each commit costs several fsyncs.
+/// If a source batch has at least this many records, another batch is likely to follow. The commit
+/// then waits briefly for that batch, because each commit costs several fsyncs.
 const BUSY_BATCH_RECORDS: usize = 256;
 const BUSY_LINGER: Duration = Duration::from_millis(50);
 /// How long a source task's Kafka transaction may stay open while records keep arriving.
 const BUSY_INTERVAL: Duration = Duration::from_millis(250);
-/// The number of buffered ranges of written offsets at which they are reported to the source's write observer without waiting for the
-/// commit.
+/// The number of buffered ranges of written offsets at which they are reported to the source's
+/// write observer without waiting for the commit.
 const MAX_UNREPORTED_RUNS: usize = 16_384;
 const MIN_TRANSACTION_TIMEOUT: Duration = Duration::from_secs(60);
 /// The brokers' default of `transaction.max.timeout.ms`.
@@ -42,33 +47,38 @@ const MAX_TRANSACTION_TIMEOUT: Duration = Duration::from_secs(900);
 pub(super) struct Batch {
     pub encoded: EncodedRecords,
     pub offsets: SourceOffsets,
-    /// Whether this batch ends a transaction of the source system. `None` for an empty poll, whose batch serves only to trigger
-    /// time-based commits.
+    /// Whether this batch ends a transaction of the source system. `None` for an empty poll, whose
+    /// batch serves only to trigger time-based commits.
     pub is_boundary: Option<bool>,
     /// Whether the batch is committed alone and its outcome is reported to the task.
     pub confirm: bool,
-    /// Whether to commit right after this batch instead of at the commit interval, because no further batch is expected soon.
+    /// Whether to commit right after this batch instead of at the commit interval, because no
+    /// further batch is expected soon.
     pub is_flush: bool,
 }
 
 pub(super) enum Event {
     /// Kafka has acknowledged all records up to these source offsets.
     Committed { offsets: SourceOffsets, is_confirmation: bool },
-    /// The records that Kafka rejected from a source batch. Reported only if the source task asked for confirmation of that batch.
+    /// The records that Kafka rejected from a source batch. Reported only if the source task asked
+    /// for confirmation of that batch.
     Rejected(Vec<RecordFailure>),
-    /// Kafka rejected a source record with this error message, and the record was skipped because the connector tolerates errors.
+    /// Kafka rejected a source record with this error message, and the record was skipped because
+    /// the connector tolerates errors.
     Skipped(String),
     /// The producer has failed. No event follows.
     Failed(Error),
 }
 
-/// The task's handle to its producer. Dropping it drops the producer, which aborts an open transaction.
+/// The task's handle to its producer. Dropping it drops the producer, which aborts an open
+/// transaction.
 pub(super) struct Writer {
     batches: Option<mpsc::Sender<Batch>>,
-    /// A channel that passes the connector task's `WriteObserver` callback to the producer. It is needed because the producer starts
-    /// before that task.
+    /// A channel that passes the connector task's `WriteObserver` callback to the producer. It is
+    /// needed because the producer starts before that task.
     observer: Option<oneshot::Sender<Box<dyn WriteObserver>>>,
-    /// Commit results and failures reported by the producer. The channel needs no bound, because the task drains it before each poll.
+    /// Commit results and failures reported by the producer. The channel needs no bound, because
+    /// the task drains it before each poll.
     pub events: mpsc::UnboundedReceiver<Event>,
 }
 
@@ -85,13 +95,15 @@ struct Policy {
 }
 
 impl Writer {
-    /// Starts the producer. With exactly-once support, waits until earlier producers of this task are fenced.
+    /// Starts the producer. With exactly-once support, waits until earlier producers of this task
+    /// are fenced.
     pub(super) async fn start(
         attempt: &Attempt<'_>,
         offsets: Arc<ConnectorOffsets>,
     ) -> std::result::Result<Self, ConnectError> {
         let (worker, id) = (&attempt.task.worker, &attempt.task.id);
-        let mut settings = ClientSettings::new(&worker.base, &worker.config, attempt.connector, "producer")?;
+        let mut settings =
+            ClientSettings::new(&worker.base, &worker.config, attempt.connector, "producer")?;
         settings.set_default("client.id", format!("connector-producer-{id}"));
         let (policy, is_transactional) = (policy(attempt), worker.config.is_exactly_once());
         if is_transactional {
@@ -104,14 +116,17 @@ impl Writer {
                 "transaction.timeout.ms",
                 timeout.clamp(MIN_TRANSACTION_TIMEOUT, MAX_TRANSACTION_TIMEOUT).as_millis(),
             );
-            settings
-                .set_default("transactional.id", worker.config.task_transactional_id(&id.connector, id.task));
+            settings.set_default(
+                "transactional.id",
+                worker.config.task_transactional_id(&id.connector, id.task),
+            );
         }
         let (batch_sender, batches) = mpsc::channel(MAX_QUEUED_BATCHES);
         let (events, event_receiver) = mpsc::unbounded_channel();
         let (ready, is_ready) = oneshot::channel();
         let (observer_sender, observer) = oneshot::channel();
-        let actor = ProducerLoop { batches, events: events.clone(), policy, offsets, observer: None };
+        let actor =
+            ProducerLoop { batches, events: events.clone(), policy, offsets, observer: None };
         let spawn = move |runtime: Runtime| async move {
             runtime.clone().spawn_detached("connect-writer", async move {
                 tokio::select! {
@@ -123,8 +138,11 @@ impl Writer {
                 }
             });
         };
-        let mut writer =
-            Self { batches: Some(batch_sender), observer: Some(observer_sender), events: event_receiver };
+        let mut writer = Self {
+            batches: Some(batch_sender),
+            observer: Some(observer_sender),
+            events: event_receiver,
+        };
         worker.task_thread.run(spawn).await.map_err(connect_error)?;
         if is_ready.await.is_err()
             && let Some(Event::Failed(error)) = writer.events.recv().await
@@ -134,14 +152,16 @@ impl Writer {
         Ok(writer)
     }
 
-    /// Passes the source's write observer, if any, to the producer, which processes no batch before this call.
+    /// Passes the source's write observer, if any, to the producer, which processes no batch before
+    /// this call.
     pub(super) fn set_observer(&mut self, observer: Option<Box<dyn WriteObserver>>) {
         if let Some((sender, observer)) = self.observer.take().zip(observer) {
             let _ = sender.send(observer);
         }
     }
 
-    /// Queues a batch for the producer. Returns false if the producer has failed; its last event has the error.
+    /// Queues a batch for the producer. Returns false if the producer has failed; its last event
+    /// has the error.
     pub(super) async fn send(&self, batch: Batch) -> bool {
         match &self.batches {
             Some(batches) => batches.send(batch).await.is_ok(),
@@ -168,7 +188,10 @@ fn policy(attempt: &Attempt<'_>) -> Policy {
         _ if !worker.is_exactly_once() => Policy { skips_records: attempt.is_tolerant(), ..plain },
         TransactionBoundary::Interval => {
             let own = config.transaction_interval;
-            Policy { interval: own.unwrap_or(worker.settings.millis("offset.flush.interval.ms")), ..plain }
+            Policy {
+                interval: own.unwrap_or(worker.settings.millis("offset.flush.interval.ms")),
+                ..plain
+            }
         }
         boundary => Policy {
             interval: plain.interval.min(BUSY_INTERVAL),
@@ -212,7 +235,8 @@ struct Session<'a> {
 struct RejectedRecord {
     index: usize,
     error: Error,
-    /// Whether the producer itself rejected the record. A broker's error also affects other records of the request and transaction.
+    /// Whether the producer itself rejected the record. A broker's error also affects other records
+    /// of the request and transaction.
     is_local: bool,
 }
 
@@ -233,7 +257,8 @@ impl Session<'_> {
                     .iter()
                     .map(|(name, value)| Header { key: name.as_bytes(), value: part(value) }),
             );
-            let (topic, partition, timestamp) = (&*record.topic, record.partition, record.timestamp_ms);
+            let (topic, partition, timestamp) =
+                (&*record.topic, record.partition, record.timestamp_ms);
             let borrowed = RecordRef {
                 topic,
                 partition,
@@ -247,7 +272,9 @@ impl Session<'_> {
                 Channel::Transaction(transaction) => transaction.enqueue_ref(borrowed).await,
             };
             match enqueued {
-                Ok(delivery) => self.deliveries.push_back((record.index, record.source_offset, delivery)),
+                Ok(delivery) => {
+                    self.deliveries.push_back((record.index, record.source_offset, delivery))
+                }
                 Err(error) => {
                     return Some(RejectedRecord {
                         index: record.index,
@@ -260,18 +287,19 @@ impl Session<'_> {
         None
     }
 
-    /// Collects send results up to the first rejected record. With `waits` it waits for all pending sends; otherwise it takes only the
-    /// completed ones.
+    /// Collects send results up to the first rejected record. With `waits` it waits for all pending
+    /// sends; otherwise it takes only the completed ones.
     async fn settle(&mut self, waits: bool) -> Option<RejectedRecord> {
         if let (true, Channel::Plain(producer)) = (waits, &self.channel) {
             producer.flush().await;
         }
         while let Some((index, source_offset, delivery)) = self.deliveries.front_mut() {
-            let outcome = match Pin::new(&mut *delivery).poll(&mut Context::from_waker(Waker::noop())) {
-                Poll::Ready(outcome) => outcome,
-                Poll::Pending if waits => delivery.await,
-                Poll::Pending => break,
-            };
+            let outcome =
+                match Pin::new(&mut *delivery).poll(&mut Context::from_waker(Waker::noop())) {
+                    Poll::Ready(outcome) => outcome,
+                    Poll::Pending if waits => delivery.await,
+                    Poll::Pending => break,
+                };
             let (index, source_offset) = (*index, *source_offset);
             self.deliveries.pop_front();
             match (outcome, source_offset) {
@@ -287,11 +315,14 @@ impl Session<'_> {
 
     fn note_written(&mut self, place: &RecordMetadata, source_offset: i64) {
         let (partition, offset) = (place.partition, place.offset);
-        let same_partition =
-            self.written.last_mut().filter(|run| run.partition == partition && *run.topic == place.topic);
+        let same_partition = self
+            .written
+            .last_mut()
+            .filter(|run| run.partition == partition && *run.topic == place.topic);
         let topic = match same_partition {
             Some(run)
-                if (run.source_offset + run.count, run.offset + run.count) == (source_offset, offset) =>
+                if (run.source_offset + run.count, run.offset + run.count)
+                    == (source_offset, offset) =>
             {
                 run.count += 1;
                 return;
@@ -302,8 +333,8 @@ impl Session<'_> {
         self.written.push(WrittenRun { topic, partition, source_offset, offset, count: 1 });
     }
 
-    /// Sends records, waits for their acknowledgements, and returns the first rejection. `Err` is for failures that no record has
-    /// caused.
+    /// Sends records, waits for their acknowledgements, and returns the first rejection. `Err` is
+    /// for failures that no record has caused.
     async fn try_records(
         &mut self,
         bytes: &[u8],
@@ -315,7 +346,8 @@ impl Session<'_> {
         };
         match refusal {
             Some(RejectedRecord { error, .. })
-                if !is_fault_of_record(&error) && !error.is(ErrorCode::TopicAuthorizationFailed) =>
+                if !is_fault_of_record(&error)
+                    && !error.is(ErrorCode::TopicAuthorizationFailed) =>
             {
                 Err(error)
             }
@@ -350,7 +382,9 @@ impl ProducerLoop {
     ) -> Result<()> {
         let ClientSettings { base, overrides } = settings;
         let mut producer = match is_transactional {
-            true => AnyProducer::Transactional(base.local_transactional_producer(runtime, &overrides).await?),
+            true => AnyProducer::Transactional(
+                base.local_transactional_producer(runtime, &overrides).await?,
+            ),
             false => AnyProducer::Plain(base.local_producer(runtime, &overrides)?),
         };
         let _ = ready.send(());
@@ -371,8 +405,8 @@ impl ProducerLoop {
         }
     }
 
-    /// Produces batches of source records until a commit is due, then commits. If it has already received a batch that belongs to the
-    /// next commit, it returns that batch.
+    /// Produces batches of source records until a commit is due, then commits. If it has already
+    /// received a batch that belongs to the next commit, it returns that batch.
     async fn write_batches(
         &mut self,
         runtime: &Runtime,
@@ -385,8 +419,8 @@ impl ProducerLoop {
             while let Some(refusal) = session.enqueue(&batch.encoded.bytes, &mut records).await {
                 self.skip(refusal)?;
             }
-            // Collect the producer's acknowledgements after each batch, so that memory does not grow with the number of records in a
-            // commit.
+            // Collect the producer's acknowledgements after each batch, so that memory does not
+            // grow with the number of records in a commit.
             while let Some(refusal) = session.settle(false).await {
                 self.skip(refusal)?;
             }
@@ -397,7 +431,9 @@ impl ProducerLoop {
             may_end = !self.policy.follows_source || batch.is_boundary.unwrap_or(may_end);
             let is_drained = self.policy.is_eager && self.batches.is_empty();
             let is_due = batch.is_flush || started.elapsed() >= self.policy.interval;
-            if may_end && (is_due || (is_drained && batch.encoded.records.len() < BUSY_BATCH_RECORDS)) {
+            if may_end
+                && (is_due || (is_drained && batch.encoded.records.len() < BUSY_BATCH_RECORDS))
+            {
                 break None;
             }
             let next = tokio::select! {
@@ -414,8 +450,8 @@ impl ProducerLoop {
         self.commit(session, offsets, false).await.map(|()| carried)
     }
 
-    /// Writes a source batch and commits it separately from other batches. If Kafka rejects any of its records, reports the first such
-    /// record instead.
+    /// Writes a source batch and commits it separately from other batches. If Kafka rejects any of
+    /// its records, reports the first such record instead.
     async fn write_confirmed(&mut self, producer: &mut AnyProducer, batch: Batch) -> Result<()> {
         let EncodedRecords { bytes, records } = &batch.encoded;
         let mut session = producer.begin().await?;
@@ -424,7 +460,8 @@ impl ProducerLoop {
         };
         session.abort().await?;
         if !refusal.is_local && matches!(producer, AnyProducer::Transactional(_)) {
-            // Find the rejected record by binary search over prefixes of the batch, each sent in a transaction that is then aborted.
+            // Find the rejected record by binary search over prefixes of the batch, each sent in a
+            // transaction that is then aborted.
             let (mut accepted, mut refused) = (0, records.len());
             while refused - accepted > 1 {
                 let (middle, mut session) = (accepted.midpoint(refused), producer.begin().await?);
@@ -481,14 +518,21 @@ impl ProducerLoop {
 
     async fn report_written(&mut self, session: &mut Session<'_>) -> Result<()> {
         let runs = std::mem::take(&mut session.written);
-        let Some(observer) = self.observer.as_mut().filter(|_| !runs.is_empty()) else { return Ok(()) };
+        let Some(observer) = self.observer.as_mut().filter(|_| !runs.is_empty()) else {
+            return Ok(());
+        };
         observer.written(&runs).await.map_err(|error| {
-            let kind = if error.is_retriable() { ErrorKind::Disconnected } else { ErrorKind::IllegalState };
+            let kind = if error.is_retriable() {
+                ErrorKind::Disconnected
+            } else {
+                ErrorKind::IllegalState
+            };
             Error::new(kind, error.message())
         })
     }
 
-    /// Skips a rejected record if the record itself caused the error and the error policy allows skipping. Otherwise returns the error.
+    /// Skips a rejected record if the record itself caused the error and the error policy allows
+    /// skipping. Otherwise returns the error.
     fn skip(&self, RejectedRecord { error, .. }: RejectedRecord) -> Result<()> {
         if !self.policy.skips_records || !is_fault_of_record(&error) {
             return Err(error);

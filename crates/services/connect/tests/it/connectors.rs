@@ -1,5 +1,5 @@
-//! Test connectors: a source that produces numbers, and a sink that stores records in memory. Tests control them by connector name
-//! through [`system`].
+//! Test connectors: a source that produces numbers, and a sink that stores records in memory. Tests
+//! control them by connector name through [`system`].
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use headwater_connect_data::{ConfigDef, Record, SchemaAndValue, Setting};
 use headwater_connector_api::{
-    BadRecords, Boundary, ConnectError, Connector, Context, Durable, Fields, Flush, Plugin, Problem,
-    Progress, Properties, RecordFailure, Result, SinkConnector, SinkRecord, SinkTask, SourceBatch,
-    SourceConnector, SourceOffsets, SourceTask, async_trait,
+    BadRecords, Boundary, ConnectError, Connector, Context, Durable, Fields, Flush, Plugin,
+    Problem, Progress, Properties, RecordFailure, Result, SinkConnector, SinkRecord, SinkTask,
+    SourceBatch, SourceConnector, SourceOffsets, SourceTask, async_trait,
 };
 
 pub static PLUGINS: &[Plugin] = &[Plugin::Source(&Numbers), Plugin::Sink(&Memory)];
@@ -29,7 +29,8 @@ pub struct System {
     pub starts_idle: bool,
     /// Makes the test connector withhold its task configurations from the leader worker.
     pub withholds_tasks: bool,
-    /// The number of stored records at which the test sink fails with a retriable error. Applies only if its `request.ms` is set.
+    /// The number of stored records at which the test sink fails with a retriable error. Applies
+    /// only if its `request.ms` is set.
     pub capacity: Option<usize>,
     /// Makes the test sink keep records in its buffer instead of flushing them.
     pub withholds: bool,
@@ -53,7 +54,11 @@ fn reach(properties: &Properties) -> Result<()> {
     let (is_down, panics) = with(&properties["name"], |system| (system.is_down, system.panics));
     assert!(!panics, "a planted bug");
     let password = properties.get("pin").map_or("", String::as_str);
-    if is_down { Err(ConnectError::retriable(format!("No connection with pin {password}"))) } else { Ok(()) }
+    if is_down {
+        Err(ConnectError::retriable(format!("No connection with pin {password}")))
+    } else {
+        Ok(())
+    }
 }
 
 struct Numbers;
@@ -137,8 +142,9 @@ impl SourceTask for NumbersTask {
             return Ok(SourceBatch::default());
         }
         reach(&self.properties)?;
-        let (available, is_open, oversized) =
-            with(self.context.connector_name(), |it| (it.available, it.is_in_transaction, it.oversized));
+        let (available, is_open, oversized) = with(self.context.connector_name(), |it| {
+            (it.available, it.is_in_transaction, it.oversized)
+        });
         if self.next >= available {
             tokio::time::sleep(Duration::from_millis(20)).await;
             return Ok(SourceBatch::default());
@@ -149,11 +155,17 @@ impl SourceTask for NumbersTask {
             } else {
                 format!("{}:{number}", self.context.task_id())
             };
-            Record::new(self.properties["topic"].as_str(), SchemaAndValue::NULL, SchemaAndValue::string(text))
+            Record::new(
+                self.properties["topic"].as_str(),
+                SchemaAndValue::NULL,
+                SchemaAndValue::string(text),
+            )
         };
         let end = available.min(self.next + 10);
-        let mut batch =
-            SourceBatch { records: (self.next..end).map(record).collect(), ..SourceBatch::default() };
+        let mut batch = SourceBatch {
+            records: (self.next..end).map(record).collect(),
+            ..SourceBatch::default()
+        };
         batch.boundary = if is_open { Boundary::Continue } else { Boundary::Commit };
         batch.confirm = self.properties.contains_key("confirm");
         batch.offsets.set(self.partition.clone(), Fields::new().with("next", end));
@@ -226,7 +238,9 @@ impl MemoryTask {
             assert!(put.end_offset(&record.partition).await? > Some(record.offset));
             tokio::time::sleep(delay).await;
             with(&self.properties["name"], |system| match record.record.value.value.to_string() {
-                _ if system.capacity == Some(system.stored.len()) => Err(ConnectError::retriable("Full")),
+                _ if system.capacity == Some(system.stored.len()) => {
+                    Err(ConnectError::retriable("Full"))
+                }
                 text if text == "refused" => put.report(index, "The system refuses it."),
                 text => {
                     system.stored.push(text);

@@ -4,7 +4,9 @@ use headwater_client::admin::IsolationLevel;
 use serde_json::json;
 
 use crate::connectors::with;
-use crate::support::{Worker, broker, committed_values, eventually, numbers, options, produce, read};
+use crate::support::{
+    Worker, broker, committed_values, eventually, numbers, options, produce, read,
+};
 
 #[test]
 fn bad_records_go_to_the_dead_letter_queue_and_an_outage_is_retried() {
@@ -30,7 +32,8 @@ fn bad_records_go_to_the_dead_letter_queue_and_an_outage_is_retried() {
 
     let summary = |letter: &headwater_client::shared::ConsumerRecord| {
         let header = |name: &str| {
-            String::from_utf8_lossy(letter.header(&format!("__connect.errors.{name}")).unwrap()).into_owned()
+            String::from_utf8_lossy(letter.header(&format!("__connect.errors.{name}")).unwrap())
+                .into_owned()
         };
         assert_eq!(letter.header("own"), Some(&b"kept"[..]));
         format!(
@@ -41,7 +44,8 @@ fn bad_records_go_to_the_dead_letter_queue_and_an_outage_is_retried() {
                 .join(" ")
         )
     };
-    let letters: Vec<_> = read(&broker, "dead", IsolationLevel::ReadCommitted).iter().map(summary).collect();
+    let letters: Vec<_> =
+        read(&broker, "dead", IsolationLevel::ReadCommitted).iter().map(summary).collect();
     assert_eq!(
         letters,
         [
@@ -67,7 +71,8 @@ fn a_task_fails_alone_with_a_sentence_and_restarts() {
         ("unreachable", "longer than errors.retry.timeout: No connection with pin [hidden]"),
         (
             "strict",
-            "the record at offset 0 of t-0 failed in stage TASK_PUT (test.MemoryTask): The system refuses it.",
+            "the record at offset 0 of t-0 failed in stage TASK_PUT (test.MemoryTask): The system \
+             refuses it.",
         ),
     ] {
         worker.await_states(name, &["FAILED"]);
@@ -89,10 +94,14 @@ fn a_task_fails_alone_with_a_sentence_and_restarts() {
 fn a_record_that_kafka_refuses_is_reported_to_a_source_that_confirms() {
     let broker = broker();
     let worker = Worker::open(&options(&broker));
-    // With the small `max.request.size` the producer rejects the oversized record; with the large one the broker does.
+    // With the small `max.request.size` the producer rejects the oversized record; with the large
+    // one the broker does.
     for (name, limit) in [("confirming", 1 << 20), ("confirming-more", 1 << 23)] {
         with(name, |system| (system.available, system.oversized) = (25, Some(13)));
-        worker.put_source(name, json!({"confirm": true, "producer.override.max.request.size": limit}));
+        worker.put_source(
+            name,
+            json!({"confirm": true, "producer.override.max.request.size": limit}),
+        );
         eventually(|| committed_values(&broker, name), numbers(0..25));
         assert_eq!(with(name, |system| (system.rejected.clone(), system.starts)), (vec![3], 1));
     }
@@ -101,8 +110,9 @@ fn a_record_that_kafka_refuses_is_reported_to_a_source_that_confirms() {
 #[test]
 fn a_record_that_kafka_refuses_is_skipped_only_if_that_is_tolerated() {
     let broker = broker();
-    let worker =
-        Worker::open(&options(&broker).set("headwater.connect.exactly.once.source.support", "disabled"));
+    let worker = Worker::open(
+        &options(&broker).set("headwater.connect.exactly.once.source.support", "disabled"),
+    );
     for tolerance in ["all", "none"] {
         with(tolerance, |system| (system.available, system.oversized) = (5, Some(3)));
         worker.put_source(tolerance, json!({"errors.tolerance": tolerance}));

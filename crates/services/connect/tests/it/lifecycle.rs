@@ -14,7 +14,10 @@ fn nothing_exists_before_the_first_connector() {
     let worker = Worker::open(&options(&broker));
     assert_eq!(worker.ask("GET /connectors/"), json!([]));
     assert_eq!(worker.raw("PUT /connectors/a/pause", "", "").0, 404);
-    assert_eq!(worker.raw("PUT /connectors/a/config", "", r#"{"connector.class":"Numbers"}"#).0, 400);
+    assert_eq!(
+        worker.raw("PUT /connectors/a/config", "", r#"{"connector.class":"Numbers"}"#).0,
+        400
+    );
     assert_eq!(worker.ask("GET /health")["status"], "healthy");
     assert!(block_on(admin(&broker).list_topics()).unwrap().is_empty());
     assert!(block_on(admin(&broker).list_groups()).unwrap().is_empty());
@@ -24,7 +27,8 @@ fn nothing_exists_before_the_first_connector() {
 fn a_source_and_a_sink_continue_after_pause_restart_and_a_new_worker() {
     for exactly_once in ["enabled", "disabled"] {
         let broker = broker();
-        let options = options(&broker).set("headwater.connect.exactly.once.source.support", exactly_once);
+        let options =
+            options(&broker).set("headwater.connect.exactly.once.source.support", exactly_once);
         let (source, sink) = (&format!("in-{exactly_once}"), &format!("out-{exactly_once}"));
         let advance = |available| {
             with(source, |system| system.available = available);
@@ -46,7 +50,10 @@ fn a_source_and_a_sink_continue_after_pause_restart_and_a_new_worker() {
         worker.ask(&format!("PUT /connectors/{sink}/pause"));
         worker.await_states(sink, &["PAUSED"]);
         with(source, |system| system.available = 30);
-        eventually(|| worker.ask("GET /connectors?expand=lag")[sink]["lag"].as_i64() >= Some(5), true);
+        eventually(
+            || worker.ask("GET /connectors?expand=lag")[sink]["lag"].as_i64() >= Some(5),
+            true,
+        );
         assert_eq!(with(sink, |system| system.stored.len()), 25);
         worker.ask(&format!("PUT /connectors/{sink}/resume"));
         worker.ask(&format!("POST /connectors/{source}/tasks/0/restart"));
@@ -54,14 +61,17 @@ fn a_source_and_a_sink_continue_after_pause_restart_and_a_new_worker() {
         advance(40);
 
         drop(worker);
-        // After a restart, the worker must resume its connectors by itself, without first receiving a REST request.
+        // After a restart, the worker must resume its connectors by itself, without first receiving
+        // a REST request.
         let worker = Worker::open(&options);
         advance(50);
         worker.ask(&format!("DELETE /connectors/{source}"));
         let last_status = || {
             read(&broker, "_headwater-connect-status", IsolationLevel::ReadCommitted)
                 .into_iter()
-                .rfind(|record| record.key.as_deref() == Some(format!("status-task-{source}-0").as_bytes()))
+                .rfind(|record| {
+                    record.key.as_deref() == Some(format!("status-task-{source}-0").as_bytes())
+                })
         };
         eventually(|| last_status().unwrap().value, None);
     }
@@ -72,11 +82,20 @@ fn a_stopped_source_continues_at_altered_offsets_in_its_own_topic() {
     let broker = broker();
     let worker = Worker::open(&options(&broker));
     with("altered", |system| system.available = 5);
-    let creation = json!({"offsets.storage.topic": "own", "topic.creation.default.partitions": 1, "topic.creation.default.replication.factor": 1, "topic.creation.default.retention.ms": 123_456});
+    let creation = json!({
+        "offsets.storage.topic": "own",
+        "topic.creation.default.partitions": 1,
+        "topic.creation.default.replication.factor": 1,
+        "topic.creation.default.retention.ms": 123_456
+    });
     worker.put_source("altered", creation);
     eventually(|| worker.first_offset("altered"), json!({"next": 5}));
     let settings = block_on(admin(&broker).topic_config("altered")).unwrap();
-    assert!(settings.iter().any(|it| it.name == "retention.ms" && it.value.as_deref() == Some("123456")));
+    assert!(
+        settings
+            .iter()
+            .any(|it| it.name == "retention.ms" && it.value.as_deref() == Some("123456"))
+    );
     worker.ask("PUT /connectors/altered/stop");
     worker.call(
         "PATCH /connectors/altered/offsets",

@@ -1,4 +1,5 @@
-//! Integration tests that run a Connect worker against a broker, with test connectors into which failures can be injected.
+//! Integration tests that run a Connect worker against a broker, with test connectors into which
+//! failures can be injected.
 
 #![allow(clippy::unwrap_used)]
 

@@ -1,4 +1,5 @@
-//! Tests of task recovery: retry back-off, restarting after a killed worker, and reconfiguration while paused.
+//! Tests of task recovery: retry back-off, restarting after a killed worker, and reconfiguration
+//! while paused.
 
 use headwater_client::Record;
 use headwater_client::shared::SharedProducer;
@@ -40,11 +41,16 @@ fn a_worker_aborts_the_transactions_of_its_killed_predecessor() {
     ];
     let _producers = abandoned.map(|(id, topic, key, value)| {
         block_on(async {
-            let builder =
-                SharedProducer::builder(broker.bootstrap_servers()).set("transaction.timeout.ms", 900_000);
+            let builder = SharedProducer::builder(broker.bootstrap_servers())
+                .set("transaction.timeout.ms", 900_000);
             let mut producer = builder.build_transactional(id).await.unwrap();
             let transaction = producer.begin().await.unwrap();
-            transaction.enqueue(Record::new(topic, value).with_key(key)).await.unwrap().await.unwrap();
+            transaction
+                .enqueue(Record::new(topic, value).with_key(key))
+                .await
+                .unwrap()
+                .await
+                .unwrap();
             // Leak the transaction to leave it open, because dropping it would abort it.
             std::mem::forget(transaction);
             producer

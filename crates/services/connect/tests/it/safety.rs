@@ -1,5 +1,5 @@
-//! Tests the Connect REST API's restrictions on callers, such as which files and config variables they may use and which values they may
-//! see.
+//! Tests the Connect REST API's restrictions on callers, such as which files and config variables
+//! they may use and which values they may see.
 
 use std::fs;
 
@@ -25,10 +25,13 @@ fn files_and_variables_must_be_allowed_and_are_not_shown() {
     std::os::unix::fs::symlink(root.join("outside"), files.join("link")).unwrap();
     let broker = broker();
     let options = options(&broker).set("headwater.services.dir", root.to_str().unwrap());
-    let worker =
-        Worker::open(&options.set("headwater.connect.denied.paths", files.join("log").to_str().unwrap()));
-    let (outside, directory) = (root.join("outside").display().to_string(), files.display().to_string());
-    let source = |more| merged(json!({"name": "v", "connector.class": "Numbers", "topic": "t"}), more);
+    let worker = Worker::open(
+        &options.set("headwater.connect.denied.paths", files.join("log").to_str().unwrap()),
+    );
+    let (outside, directory) =
+        (root.join("outside").display().to_string(), files.display().to_string());
+    let source =
+        |more| merged(json!({"name": "v", "connector.class": "Numbers", "topic": "t"}), more);
     for (name, value, refusal) in [
         ("file", outside.as_str(), directory.as_str()),
         ("file", "log/segment", &directory),
@@ -67,13 +70,14 @@ fn files_and_variables_must_be_allowed_and_are_not_shown() {
             "{shown}"
         );
     }
-    assert!(!committed_values(&broker, "_headwater-connect-configs").concat().contains("from-the-file"));
+    assert!(
+        !committed_values(&broker, "_headwater-connect-configs").concat().contains("from-the-file")
+    );
 }
 
 #[test]
 fn managing_connectors_and_reading_their_settings_needs_alter_on_the_cluster() {
-    const PLAIN: &str =
-        r#"org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="a""#;
+    const PLAIN: &str = r#"org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="a""#;
     let broker = TestBroker::builder()
         .set("listeners", "SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
         .set("listener.security.protocol.map", "SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT")
@@ -94,8 +98,8 @@ fn managing_connectors_and_reading_their_settings_needs_alter_on_the_cluster() {
         ("sasl.mechanism", "PLAIN"),
         ("sasl.jaas.config", &jaas),
     ]));
-    let creations = [("User:writer", AclOperation::Alter), ("User:reader", AclOperation::Describe)].map(
-        |(principal, operation)| AclCreation {
+    let creations = [("User:writer", AclOperation::Alter), ("User:reader", AclOperation::Describe)]
+        .map(|(principal, operation)| AclCreation {
             resource_type: 4,
             resource_name: "kafka-cluster".to_owned(),
             resource_pattern_type: 3,
@@ -103,8 +107,7 @@ fn managing_connectors_and_reading_their_settings_needs_alter_on_the_cluster() {
             host: "*".to_owned(),
             operation: operation.code(),
             permission_type: 3,
-        },
-    );
+        });
     let request = CreateAclsRequest { creations: creations.to_vec() };
     headwater_client::run(async |runtime| {
         Admin::from_properties(&runtime, &options.client)?.call(&Target::Any, &request).await
@@ -113,13 +116,17 @@ fn managing_connectors_and_reading_their_settings_needs_alter_on_the_cluster() {
     let worker = Worker::open(&options);
     let [writer, reader] =
         ["d3JpdGVyOnc=", "cmVhZGVyOnI="].map(|token| format!("Authorization: Basic {token}\r\n"));
-    let status =
-        |line: &str, user: &str| worker.raw(line, user, r#"{"connector.class":"Numbers","topic":"t"}"#).0;
+    let status = |line: &str, user: &str| {
+        worker.raw(line, user, r#"{"connector.class":"Numbers","topic":"t"}"#).0
+    };
     with("status", |system| system.available = 1);
-    // Name the connector `status`, to check that authorization does not mistake the name for the status endpoint.
+    // Name the connector `status`, to check that authorization does not mistake the name for the
+    // status endpoint.
     assert_eq!(status("PUT /connectors/status/config", &writer), 201);
     eventually(|| with("status", |system| system.committed), 1);
-    for line in ["GET /connectors?expand=status", "GET /connectors/status/status", "GET /connector-plugins"] {
+    for line in
+        ["GET /connectors?expand=status", "GET /connectors/status/status", "GET /connector-plugins"]
+    {
         assert_eq!((status(line, &reader), status(line, "")), (200, 401), "{line}");
     }
     for line in [
@@ -149,7 +156,8 @@ fn an_unknown_setting_is_a_warning_unless_it_asks_for_protection() {
         ("producer.override.linger.ms", "1", 0, 0),
         ("headwater.worker", "java", 0, 1),
     ] {
-        let settings = json!({"name": "n", "connector.class": "Numbers", "topic": "t", name: value});
+        let settings =
+            json!({"name": "n", "connector.class": "Numbers", "topic": "t", name: value});
         let result = worker.call("PUT /connector-plugins/Numbers/config/validate", &settings);
         let found = result.to_string().matches("is unknown and has no effect").count();
         assert_eq!((found, &result["error_count"]), (warnings, &json!(errors)), "{name}={value}");

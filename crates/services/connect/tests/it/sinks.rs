@@ -1,4 +1,5 @@
-//! Tests of sink tasks that write only part of a batch, or whose consumer positions have become invalid.
+//! Tests of sink tasks that write only part of a batch, or whose consumer positions have become
+//! invalid.
 
 use headwater_client::admin::NewTopic;
 use headwater_client::shared::SharedConsumer;
@@ -51,8 +52,11 @@ fn an_outage_or_a_bad_record_in_a_put_repeats_no_record_and_no_dead_letter() {
     let worker = Worker::open(&options(&broker));
     produce(&broker, "t", &["1", "{", r#""refused""#, "2", "3", "[", "4"]);
     with("midway", |system| system.capacity = Some(2));
-    let mut settings =
-        json!({"request.ms": 0, "value.converter": "JsonConverter", "value.converter.schemas.enable": false});
+    let mut settings = json!({
+        "request.ms": 0,
+        "value.converter": "JsonConverter",
+        "value.converter.schemas.enable": false
+    });
     worker.put_sink("intolerant", "t", settings.clone());
     settings["errors.tolerance"] = "all".into();
     settings["errors.deadletterqueue.topic.name"] = "dead".into();
@@ -96,7 +100,9 @@ fn a_recreated_topic_is_read_from_its_start_and_deleted_records_are_counted() {
     worker.ask("PUT /connectors/gaps/resume");
     eventually(|| stored("gaps").concat(), "abcdeh".to_owned());
     assert_eq!(worker.tasks("gaps", "gauges"), json!([{"missed_offsets": 2}]));
-    assert!(worker.tasks("gaps", "warnings").to_string().contains("Offsets 3 to 4 of t-0 were deleted"));
+    assert!(
+        worker.tasks("gaps", "warnings").to_string().contains("Offsets 3 to 4 of t-0 were deleted")
+    );
 }
 
 #[test]

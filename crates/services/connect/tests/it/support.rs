@@ -1,4 +1,5 @@
-//! Helpers for Connect tests: starting brokers and workers, calling the REST API, and accessing topics.
+//! Helpers for Connect tests: starting brokers and workers, calling the REST API, and accessing
+//! topics.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -16,8 +17,10 @@ use crate::connectors::PLUGINS;
 
 const STRINGS: &str = "org.apache.kafka.connect.storage.StringConverter";
 
-static SERVICE: Service =
-    Service { start: |context| headwater_connect::start(context, PLUGINS), ..headwater_connect::CONNECT };
+static SERVICE: Service = Service {
+    start: |context| headwater_connect::start(context, PLUGINS),
+    ..headwater_connect::CONNECT
+};
 
 pub fn broker() -> TestBroker {
     TestBroker::builder()
@@ -34,10 +37,11 @@ pub fn options(broker: &TestBroker) -> Options {
         ("key.converter", STRINGS),
         ("value.converter", STRINGS),
     ];
-    let options = Options::new(broker.bootstrap_servers()).set("headwater.services.listener", "127.0.0.1:0");
-    settings
-        .iter()
-        .fold(options, |options, (name, value)| options.set(&format!("headwater.connect.{name}"), value))
+    let options =
+        Options::new(broker.bootstrap_servers()).set("headwater.services.listener", "127.0.0.1:0");
+    settings.iter().fold(options, |options, (name, value)| {
+        options.set(&format!("headwater.connect.{name}"), value)
+    })
 }
 
 pub struct Worker(pub Host);
@@ -51,12 +55,14 @@ impl Worker {
         self.0.url().split_once("://").unwrap().1
     }
 
-    /// Sends a request (`line` is its method and path), and returns the status and JSON body. A non-JSON body is returned as null.
+    /// Sends a request (`line` is its method and path), and returns the status and JSON body. A
+    /// non-JSON body is returned as null.
     pub fn raw(&self, line: &str, headers: &str, body: &str) -> (u16, Value) {
         let (method, path) = line.split_once(' ').unwrap();
         let mut stream = TcpStream::connect(self.id()).unwrap();
         let head = format!(
-            "{method} /connect{path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: {}\r\n",
+            "{method} /connect{path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\
+             Content-Length: {}\r\n",
             body.len()
         );
         stream.write_all(format!("{head}{headers}\r\n{body}").as_bytes()).unwrap();
@@ -68,7 +74,8 @@ impl Worker {
         )
     }
 
-    /// Sends a REST request to the Connect worker, asserts that it succeeds, and returns the response body.
+    /// Sends a REST request to the Connect worker, asserts that it succeeds, and returns the
+    /// response body.
     #[track_caller]
     pub fn call(&self, line: &str, body: &Value) -> Value {
         let (status, body) = self.raw(line, "", &body.to_string());
@@ -81,7 +88,8 @@ impl Worker {
         self.call(line, &Value::Null)
     }
 
-    /// Creates or updates a test source connector that writes to the topic with the connector's name.
+    /// Creates or updates a test source connector that writes to the topic with the connector's
+    /// name.
     #[track_caller]
     pub fn put_source(&self, name: &str, more: Value) {
         self.call(
@@ -98,7 +106,8 @@ impl Worker {
         );
     }
 
-    /// Fetches a connector's status, and returns the value of `field` for each of its tasks as a JSON array.
+    /// Fetches a connector's status, and returns the value of `field` for each of its tasks as a
+    /// JSON array.
     pub fn tasks(&self, name: &str, field: &str) -> Value {
         let status = self.ask(&format!("GET /connectors/{name}/status"));
         status["tasks"].as_array().unwrap().iter().map(|task| task[field].clone()).collect()
@@ -130,8 +139,10 @@ pub fn admin(broker: &TestBroker) -> SharedAdmin {
 pub fn produce(broker: &TestBroker, topic: &str, values: &[&str]) {
     let producer = SharedProducer::builder(broker.bootstrap_servers()).build().unwrap();
     for value in values {
-        block_on(producer.send(Record::new(topic, *value).with_partition(0).with_header("own", "kept")))
-            .unwrap();
+        block_on(
+            producer.send(Record::new(topic, *value).with_partition(0).with_header("own", "kept")),
+        )
+        .unwrap();
     }
 }
 
@@ -144,7 +155,8 @@ pub fn read(broker: &TestBroker, topic: &str, isolation: IsolationLevel) -> Vec<
             let builder = SharedConsumer::builder(broker.bootstrap_servers()).isolation(isolation);
             let mut consumer = builder.set("auto.offset.reset", "earliest").build().unwrap();
             consumer.assign(vec![partition.clone()]).await.unwrap();
-            let ends = consumer.list_offsets(vec![(partition.clone(), OffsetSpec::Latest)]).await.unwrap();
+            let ends =
+                consumer.list_offsets(vec![(partition.clone(), OffsetSpec::Latest)]).await.unwrap();
             let end = ends.into_iter().next().unwrap().1.unwrap().offset;
             while consumer.position(&partition).await.unwrap() < end {
                 records.extend(consumer.poll(Duration::from_millis(50)).await.unwrap());

@@ -1,4 +1,5 @@
-//! Tests of a Connect cluster with several workers, including incremental task rebalancing and failover.
+//! Tests of a Connect cluster with several workers, including incremental task rebalancing and
+//! failover.
 
 use headwater_client::shared::{GroupEvent, GroupMember};
 use serde_json::json;
@@ -11,7 +12,13 @@ fn workers_share_tasks_incrementally_and_take_over() {
     let broker = broker();
     let first = Worker::open(&options(&broker));
     let share = |worker: &Worker| {
-        worker.tasks("shared", "worker_id").as_array().unwrap().iter().filter(|id| *id == worker.id()).count()
+        worker
+            .tasks("shared", "worker_id")
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter(|id| *id == worker.id())
+            .count()
     };
     let advance = |available, tasks| {
         with("shared", |system| system.available = available);
@@ -29,9 +36,13 @@ fn workers_share_tasks_incrementally_and_take_over() {
     first.put_source("shared", json!({"tasks.max": 4}));
     advance(15, 4);
     let second = Worker::open(&options(&broker));
-    eventually(|| (share(&first), share(&second), with("shared", |system| system.starts)), (2, 2, 6));
+    eventually(
+        || (share(&first), share(&second), with("shared", |system| system.starts)),
+        (2, 2, 6),
+    );
     advance(30, 4);
-    // Any worker can change a connector's configuration, and the other worker must see the change immediately.
+    // Any worker can change a connector's configuration, and the other worker must see the change
+    // immediately.
     second.put_source("shared", json!({"tasks.max": 5}));
     assert_eq!(first.ask("GET /connectors/shared/config")["tasks.max"], "5");
     advance(45, 5);
@@ -46,11 +57,17 @@ fn of_concurrent_creations_at_two_workers_one_succeeds() {
     let broker = broker();
     let workers = [(); 2].map(|()| Worker::open(&options(&broker)));
     for round in 0..5 {
-        let body = json!({"name": format!("raced-{round}"), "initial_state": "STOPPED", "config": {"connector.class": "Numbers", "topic": "t"}});
+        let body = json!({
+            "name": format!("raced-{round}"),
+            "initial_state": "STOPPED",
+            "config": {"connector.class": "Numbers", "topic": "t"}
+        });
         let mut codes = std::thread::scope(|scope| {
             workers
                 .each_ref()
-                .map(|worker| scope.spawn(|| worker.raw("POST /connectors", "", &body.to_string()).0))
+                .map(|worker| {
+                    scope.spawn(|| worker.raw("POST /connectors", "", &body.to_string()).0)
+                })
                 .map(|it| it.join().unwrap())
         });
         codes.sort_unstable();

@@ -1,4 +1,5 @@
-//! Conformance checks for a sink connector whose destination is slow, rate-limits requests, or fails in the middle of a `put`.
+//! Conformance checks for a sink connector whose destination is slow, rate-limits requests, or
+//! fails in the middle of a `put`.
 
 use std::ops::Range;
 use std::time::{Duration, Instant};
@@ -24,15 +25,19 @@ impl Faults {
     }
 }
 
-/// A sink test fixture whose mock destination can inject faults. Its connector settings must limit a request to at most 30 records.
+/// A sink test fixture whose mock destination can inject faults. Its connector settings must limit
+/// a request to at most 30 records.
 pub trait FaultySinkFixture: SinkFixture {
     /// Sets the faults that the mock destination system injects into the sink's writes.
     fn set_faults(&mut self, faults: Faults);
 }
 
-/// Injects faults into a sink's destination. Checks that the sink returns within its time limit, reports exactly the records that it has
-/// stored, and writes none of them again.
-pub async fn check_sink_under_faults(connector: &dyn SinkConnector, fixture: &mut impl FaultySinkFixture) {
+/// Injects faults into a sink's destination. Checks that the sink returns within its time limit,
+/// reports exactly the records that it has stored, and writes none of them again.
+pub async fn check_sink_under_faults(
+    connector: &dyn SinkConnector,
+    fixture: &mut impl FaultySinkFixture,
+) {
     let properties = check_settings(connector, fixture.properties()).await;
     let rate_limit = Faults { is_rate_limited: true, ..Faults::default() };
     let outage = Faults { outage: 3..20, ..Faults::default() };
@@ -43,8 +48,8 @@ pub async fn check_sink_under_faults(connector: &dyn SinkConnector, fixture: &mu
     }
 }
 
-/// Writes test records to a sink task as the worker does, including one invalid record, and compares the destination with `expected`
-/// after each `put`.
+/// Writes test records to a sink task as the worker does, including one invalid record, and
+/// compares the destination with `expected` after each `put`.
 async fn deliver(
     connector: &dyn SinkConnector,
     properties: &Properties,
@@ -53,8 +58,9 @@ async fn deliver(
     expected: &mut Vec<u64>,
 ) {
     let bad_id = fixture.bad_record().map(|_| ids.start + 70);
-    let record =
-        |id| fixture.bad_record().filter(|_| Some(id) == bad_id).unwrap_or_else(|| fixture.record(id));
+    let record = |id| {
+        fixture.bad_record().filter(|_| Some(id) == bad_id).unwrap_or_else(|| fixture.record(id))
+    };
     let records = Vec::from_iter(ids.map(|id| sink_record(record(id), id)));
     let start = async || connector.start(properties, context()).await.expect("a task starts");
     let mut task = start().await;
@@ -62,7 +68,11 @@ async fn deliver(
     let mut reported = Vec::new();
     let deadline = Instant::now() + PATIENCE;
     while !rest.is_empty() {
-        assert!(Instant::now() < deadline, "the sink makes progress; {} records are left", rest.len());
+        assert!(
+            Instant::now() < deadline,
+            "the sink makes progress; {} records are left",
+            rest.len()
+        );
         // A time budget of zero simulates a slow destination.
         let mut put = PutContext::new(true).with_budget(Duration::ZERO);
         let count = match task.put(rest, &mut put).await {
@@ -78,7 +88,11 @@ async fn deliver(
         let ids = Vec::from_iter(rest[..count].iter().map(|record| record.offset.cast_unsigned()));
         reported.extend(put.iter().filter_map(|(index, _)| ids.get(index).copied()));
         expected.extend(ids.into_iter().filter(|id| Some(*id) != bad_id));
-        assert_eq!(stored(fixture).await, *expected, "exactly the acknowledged items are stored, each once");
+        assert_eq!(
+            stored(fixture).await,
+            *expected,
+            "exactly the acknowledged items are stored, each once"
+        );
         rest = &rest[count..];
     }
     assert_eq!(reported, Vec::from_iter(bad_id), "an outage makes no record bad");

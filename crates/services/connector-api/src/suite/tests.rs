@@ -1,4 +1,5 @@
-//! Tests that the shared connector test suite accepts a correct connector and detects deliberate bugs.
+//! Tests that the shared connector test suite accepts a correct connector and detects deliberate
+//! bugs.
 
 use std::sync::{Arc, Mutex};
 
@@ -7,13 +8,14 @@ use headwater_connect_data::{ConfigDef, SchemaAndValue};
 use super::*;
 use crate::{Fields, Result, async_trait};
 
-/// A fake connector backed by an in-memory list. The same type serves as the connector, its task and the test fixture.
+/// A fake connector backed by an in-memory list. The same type serves as the connector, its task
+/// and the test fixture.
 #[derive(Clone, Default)]
 struct List {
     items: Arc<Mutex<Vec<u64>>>,
     next: usize,
-    /// Enables deliberate bugs that the test suite must detect: as a source the connector skips an item after a restart, and as a sink it
-    /// loses the items after an invalid one.
+    /// Enables deliberate bugs that the test suite must detect: as a source the connector skips an
+    /// item after a restart, and as a sink it loses the items after an invalid one.
     has_bug: bool,
 }
 
@@ -95,7 +97,9 @@ impl SinkTask for List {
         for (index, record) in records.iter().enumerate() {
             match self.id_of(&record.record) {
                 Some(id) => self.items().push(id),
-                None if self.has_bug => return bad.report(index, "no number").map(|()| Durable::All),
+                None if self.has_bug => {
+                    return bad.report(index, "no number").map(|()| Durable::All);
+                }
                 None => bad.report(index, "no number")?,
             }
         }

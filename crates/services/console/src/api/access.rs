@@ -16,14 +16,16 @@ use serde::{Deserialize, Serialize};
 
 use super::ApiError;
 
-/// The cluster's users, ACLs and quotas. Each list has its own error field, because it can fail to load independently of the others.
+/// The cluster's users, ACLs and quotas. Each list has its own error field, because it can fail to
+/// load independently of the others.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Access {
     pub users: Vec<User>,
     pub users_error: Option<ApiError>,
     pub acls: Vec<Acl>,
-    /// Why the ACLs could not be listed. The error's kind is `unsupported` if the cluster has no authorizer.
+    /// Why the ACLs could not be listed. The error's kind is `unsupported` if the cluster has no
+    /// authorizer.
     pub acls_error: Option<ApiError>,
     pub quotas: Vec<Quota>,
     pub quotas_error: Option<ApiError>,
@@ -63,9 +65,11 @@ pub struct Acl {
     pub host: String,
     /// `ALLOW` or `DENY`.
     pub permission: String,
-    /// `ALL`, `READ`, `WRITE`, `CREATE`, `DELETE`, `ALTER`, `DESCRIBE`, `CLUSTER_ACTION`, `DESCRIBE_CONFIGS`, `ALTER_CONFIGS`, …
+    /// `ALL`, `READ`, `WRITE`, `CREATE`, `DELETE`, `ALTER`, `DESCRIBE`, `CLUSTER_ACTION`,
+    /// `DESCRIBE_CONFIGS`, `ALTER_CONFIGS`, …
     pub operation: String,
-    /// `TOPIC`, `GROUP`, `CLUSTER` (named `kafka-cluster`), `TRANSACTIONAL_ID`, `DELEGATION_TOKEN` or `USER`.
+    /// `TOPIC`, `GROUP`, `CLUSTER` (named `kafka-cluster`), `TRANSACTIONAL_ID`, `DELEGATION_TOKEN`
+    /// or `USER`.
     pub resource_type: String,
     pub resource_name: String,
     /// `LITERAL` or `PREFIXED`.
@@ -75,11 +79,11 @@ pub struct Acl {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Quota {
-    /// The quota's entity, as a map from entity type (`user`, `client-id` or `ip`) to name. A `null` name means the default entity of
-    /// that type.
+    /// The quota's entity, as a map from entity type (`user`, `client-id` or `ip`) to name. A
+    /// `null` name means the default entity of that type.
     pub entity: BTreeMap<String, Option<String>>,
-    /// The quota values, keyed by quota name: `producer_byte_rate`, `consumer_byte_rate`, `request_percentage`,
-    /// `controller_mutation_rate` or `connection_creation_rate`.
+    /// The quota values, keyed by quota name: `producer_byte_rate`, `consumer_byte_rate`,
+    /// `request_percentage`, `controller_mutation_rate` or `connection_creation_rate`.
     pub values: BTreeMap<String, f64>,
 }
 
@@ -87,12 +91,14 @@ pub struct Quota {
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct AccessQuery {
-    /// The principal whose access is checked. A name without a principal type gets the prefix `User:`.
+    /// The principal whose access is checked. A name without a principal type gets the prefix
+    /// `User:`.
     pub principal: String,
     pub operation: String,
     pub resource_type: String,
     pub resource_name: String,
-    /// The client address for which to check access. If absent, only ACLs that apply to all hosts are considered.
+    /// The client address for which to check access. If absent, only ACLs that apply to all hosts
+    /// are considered.
     pub host: Option<String>,
 }
 
@@ -103,6 +109,7 @@ pub struct AccessDecision {
     pub reason: String,
     /// The ACL that allows or denies the access.
     pub acl: Option<Acl>,
-    /// What the console could not take into account, such as super users that the broker does not report.
+    /// What the console could not take into account, such as super users that the broker does not
+    /// report.
     pub caveat: Option<String>,
 }

@@ -21,7 +21,8 @@ impl<'de> Deserialize<'de> for Int64 {
     }
 }
 
-/// The JSON body of an API error response. It also reports the failure of one item within an otherwise successful response.
+/// The JSON body of an API error response. It also reports the failure of one item within an
+/// otherwise successful response.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ApiError {
@@ -46,8 +47,8 @@ pub enum ErrorKind {
     ReadOnly,
     NotFound,
     Conflict,
-    /// The console has reached a concurrency limit, such as that for topic scans, or a broker quota has throttled its fetch. The client
-    /// should retry shortly.
+    /// The console has reached a concurrency limit, such as that for topic scans, or a broker quota
+    /// has throttled its fetch. The client should retry shortly.
     Busy,
     /// No broker, or no registry, responds.
     Unavailable,
@@ -77,7 +78,8 @@ pub struct Span {
     pub end: usize,
 }
 
-/// The data for a chart: time series that share one list of timestamps, oldest first. A missing sample is `null`.
+/// The data for a chart: time series that share one list of timestamps, oldest first. A missing
+/// sample is `null`.
 #[derive(Clone, Debug, Default, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Chart {

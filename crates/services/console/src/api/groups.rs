@@ -1,4 +1,5 @@
-//! The routes and types of the console's HTTP API for listing, describing and deleting groups, and for resetting their offsets.
+//! The routes and types of the console's HTTP API for listing, describing and deleting groups, and
+//! for resetting their offsets.
 //!
 //! | Route | Request | Response |
 //! | --- | --- | --- |
@@ -23,13 +24,15 @@ pub struct GroupQuery {
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct GroupSummary {
     pub id: String,
-    /// `classic`, `consumer`, `share` or `streams`; for a classic group of another protocol its name, such as `connect`.
+    /// `classic`, `consumer`, `share` or `streams`; for a classic group of another protocol its
+    /// name, such as `connect`.
     pub kind: String,
     /// Such as `Stable` or `Empty`.
     pub state: String,
     pub members: usize,
     pub topics: Vec<String>,
-    /// Offsets left to read; 0 where only transaction markers remain. `null` without committed offsets.
+    /// Offsets left to read; 0 where only transaction markers remain. `null` without committed
+    /// offsets.
     pub lag: Option<i64>,
     /// The age of the oldest unread record.
     pub lag_ms: Option<i64>,
@@ -44,15 +47,16 @@ pub struct GroupSummary {
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Pace {
     CaughtUp,
-    /// The group is catching up. `eta_ms` is the estimated time until its slowest partition has no lag.
+    /// The group is catching up. `eta_ms` is the estimated time until its slowest partition has no
+    /// lag.
     CatchingUp {
         eta_ms: i64,
     },
     /// The group consumes about as fast as records arrive.
     Steady,
     FallingBehind,
-    /// The group has members, but its committed offset in this partition has not advanced although there is lag. `offset` is the next
-    /// record to read.
+    /// The group has members, but its committed offset in this partition has not advanced although
+    /// there is lag. `offset` is the next record to read.
     Stuck {
         since: i64,
         topic: String,
@@ -72,7 +76,8 @@ pub struct Group {
     pub assignor: String,
     pub members: Vec<Member>,
     pub partitions: Vec<GroupPartition>,
-    /// The group's rebalances, newest first. `null` if the cluster does not report them, which is the case for Apache Kafka.
+    /// The group's rebalances, newest first. `null` if the cluster does not report them, which is
+    /// the case for Apache Kafka.
     pub rebalances: Option<Vec<Rebalance>>,
     /// Which of the permissions `READ` and `DELETE` the caller lacks on the group.
     pub denied: Vec<MissingAcl>,
@@ -113,7 +118,8 @@ pub struct Rebalance {
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct ResetRequest {
     pub target: ResetTarget,
-    /// The topic whose offsets are reset. By default, all topics for which the group has committed offsets.
+    /// The topic whose offsets are reset. By default, all topics for which the group has committed
+    /// offsets.
     pub topic: Option<String>,
     /// The partitions of `topic` whose offsets are reset; all of them by default.
     pub partitions: Option<Vec<i32>>,
@@ -136,7 +142,8 @@ pub struct ResetPlan {
     /// The number of members in the group. Its offsets can be reset only while this is 0.
     pub members: usize,
     pub changes: Vec<OffsetChange>,
-    /// The number of offsets that the group would consume again after the reset, summed over all partitions.
+    /// The number of offsets that the group would consume again after the reset, summed over all
+    /// partitions.
     pub reads_again: i64,
     pub skips: i64,
 }
@@ -151,8 +158,8 @@ pub struct OffsetChange {
     pub new: Option<Int64>,
 }
 
-/// A request to apply the `changes` of an offset reset plan. It fails with HTTP 409 if the group has members, or if a committed offset no
-/// longer equals the plan's `old` value.
+/// A request to apply the `changes` of an offset reset plan. It fails with HTTP 409 if the group
+/// has members, or if a committed offset no longer equals the plan's `old` value.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SetOffsets {

@@ -1,4 +1,5 @@
-//! The routes and types of the console's HTTP API for the cluster overview: service reports, rates, findings and history charts.
+//! The routes and types of the console's HTTP API for the cluster overview: service reports, rates,
+//! findings and history charts.
 //!
 //! | Route | Request | Response |
 //! | --- | --- | --- |
@@ -43,8 +44,8 @@ pub struct Overview {
     pub disk_bytes: Option<i64>,
     /// The usable bytes of the fullest log directory.
     pub disk_free_bytes: Option<i64>,
-    /// The estimated days until the disk is full, at the last day's growth rate; `null` if the logs are not growing or there is too
-    /// little history.
+    /// The estimated days until the disk is full, at the last day's growth rate; `null` if the logs
+    /// are not growing or there is too little history.
     pub disk_days_left: Option<f64>,
     pub busiest_topics: Vec<BusyTopic>,
     pub groups_behind: Vec<GroupSummary>,
@@ -74,7 +75,8 @@ pub struct Rates {
 #[derive(Clone, Debug, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct FindingsQuery {
-    /// Whether to observe the traffic for ten seconds first, which is needed to detect growing lag and tiny batches.
+    /// Whether to observe the traffic for ten seconds first, which is needed to detect growing lag
+    /// and tiny batches.
     #[serde(default)]
     pub watch: bool,
 }

@@ -1,4 +1,5 @@
-//! The routes and types of the console's HTTP API for producing, validating, copying and importing records.
+//! The routes and types of the console's HTTP API for producing, validating, copying and importing
+//! records.
 //!
 //! | Route | Request | Response |
 //! | --- | --- | --- |
@@ -14,7 +15,8 @@ use super::{ApiError, Int64};
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct NewRecord {
-    /// The partition to produce to. If absent, it is chosen from the key's murmur2 hash, or arbitrarily for a null key.
+    /// The partition to produce to. If absent, it is chosen from the key's murmur2 hash, or
+    /// arbitrarily for a null key.
     pub partition: Option<i32>,
     pub key: Input,
     pub value: Input,
@@ -28,8 +30,8 @@ pub struct NewHeader {
     pub value: Input,
 }
 
-/// The content of a key, value or header to produce. The UI should send content that the user did not edit as `base64`, which preserves
-/// its bytes.
+/// The content of a key, value or header to produce. The UI should send content that the user did
+/// not edit as `base64`, which preserves its bytes.
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(tag = "type", rename_all = "snake_case")]
@@ -57,7 +59,8 @@ pub enum Input {
     /// JSON text, which is converted to MessagePack before it is produced.
     Msgpack {
         text: String,
-        /// When an existing record is edited: its original bytes, in Base64. They are used to preserve data that the JSON does not show.
+        /// When an existing record is edited: its original bytes, in Base64. They are used to
+        /// preserve data that the JSON does not show.
         #[cfg_attr(test, ts(optional))]
         original: Option<String>,
     },
@@ -65,10 +68,12 @@ pub enum Input {
     Schema {
         id: i32,
         text: String,
-        /// The subject in whose schema registry context the schema id is looked up. Defaults to the topic's subject.
+        /// The subject in whose schema registry context the schema id is looked up. Defaults to the
+        /// topic's subject.
         #[cfg_attr(test, ts(optional))]
         subject: Option<String>,
-        /// When editing a record: its original bytes, in Base64. Any content that the JSON does not show is preserved from them.
+        /// When editing a record: its original bytes, in Base64. Any content that the JSON does not
+        /// show is preserved from them.
         #[cfg_attr(test, ts(optional))]
         original: Option<String>,
     },
@@ -98,8 +103,8 @@ pub struct CopyRecords {
     pub source_topic: String,
     /// The records to copy; at most 1,000.
     pub records: Vec<RecordId>,
-    /// Whether each copied record keeps its original partition number instead of being partitioned by key. True by default when copying
-    /// within one topic.
+    /// Whether each copied record keeps its original partition number instead of being partitioned
+    /// by key. True by default when copying within one topic.
     pub keep_partition: Option<bool>,
 }
 
@@ -125,11 +130,11 @@ pub struct ImportQuery {
     pub skip_columns: Option<String>,
     /// The decimal separator used by numbers in the imported CSV file.
     pub decimal_separator: Option<DecimalSign>,
-    /// When importing records that were downloaded from the console: whether they are partitioned by key instead of keeping their
-    /// original partitions.
+    /// When importing records that were downloaded from the console: whether they are partitioned
+    /// by key instead of keeping their original partitions.
     pub repartition: Option<bool>,
-    /// When importing records that were downloaded from the console: whether they get the current time instead of their original
-    /// timestamps.
+    /// When importing records that were downloaded from the console: whether they get the current
+    /// time instead of their original timestamps.
     pub new_timestamps: Option<bool>,
     /// Only reads the file, and reports the format and the count.
     pub validate_only: Option<bool>,
@@ -147,18 +152,20 @@ pub enum DecimalSign {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum ImportFormat {
-    /// A JSON Lines file downloaded from the console, or the output of `consume --format json`. Importing it preserves the records'
-    /// bytes, order, partitions and timestamps.
+    /// A JSON Lines file downloaded from the console, or the output of `consume --format json`.
+    /// Importing it preserves the records' bytes, order, partitions and timestamps.
     Download,
     /// JSON Lines, or one JSON array: each element is a value.
     Json,
-    /// CSV with a header row. Without a schema, each row becomes a JSON object whose values are strings.
+    /// CSV with a header row. Without a schema, each row becomes a JSON object whose values are
+    /// strings.
     Csv,
     /// Each line is a value.
     Lines,
 }
 
-/// The result of producing several records in one console request. No record is written unless the whole input is valid.
+/// The result of producing several records in one console request. No record is written unless the
+/// whole input is valid.
 #[derive(Clone, Debug, Default, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ProducedMany {
@@ -169,6 +176,7 @@ pub struct ProducedMany {
     pub last: Option<Produced>,
     /// The first failure, if `written` is less than `records`.
     pub error: Option<ApiError>,
-    /// Warnings about parts of the imported file that may be interpreted differently than the user intended.
+    /// Warnings about parts of the imported file that may be interpreted differently than the user
+    /// intended.
     pub warnings: Vec<String>,
 }

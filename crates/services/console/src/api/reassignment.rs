@@ -16,7 +16,8 @@ pub struct ReassignmentTarget {
     pub replication_factor: usize,
 }
 
-/// A partition's replica lists before and after a reassignment. The first replica of a list is the preferred leader.
+/// A partition's replica lists before and after a reassignment. The first replica of a list is the
+/// preferred leader.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ReplicaChange {

@@ -1,4 +1,5 @@
-//! The console API's request and response types for browsing, tailing and downloading a topic's records.
+//! The console API's request and response types for browsing, tailing and downloading a topic's
+//! records.
 //!
 //! | Route | Request | Response |
 //! | --- | --- | --- |
@@ -10,9 +11,10 @@
 //! | `GET /topics/{topic}/records/{partition}/{offset}` | query [`FormatQuery`] | [`RecordDetail`] |
 //! | `GET /topics/{topic}/records/{partition}/{offset}/history` | query [`FormatQuery`] | [`KeyHistory`] |
 //!
-//! A **cursor** is a pagination position with one offset per partition, such as `0:120,1:87`. A backward scan reads the offsets below it,
-//! and a forward scan those from it on. A client that discards rows can build a cursor from the rows that it keeps. A partition that the
-//! cursor omits starts at its end.
+//! A **cursor** is a pagination position with one offset per partition, such as `0:120,1:87`. A
+//! backward scan reads the offsets below it, and a forward scan those from it on. A client that
+//! discards rows can build a cursor from the rows that it keeps. A partition that the cursor omits
+//! starts at its end.
 
 use serde::{Deserialize, Serialize};
 
@@ -56,16 +58,17 @@ pub enum Direction {
 #[derive(Debug, Default, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct ScanQuery {
-    /// Where the scan starts: `newest` (default), `oldest`, `time:MS`, `offset:N` (in each selected partition), `group:ID` or
-    /// `cursor:CURSOR`.
+    /// Where the scan starts: `newest` (default), `oldest`, `time:MS`, `offset:N` (in each selected
+    /// partition), `group:ID` or `cursor:CURSOR`.
     pub start: Option<String>,
-    /// The direction in which the topic is scanned. The default is backward if the scan starts at `newest`, and forward otherwise.
+    /// The direction in which the topic is scanned. The default is backward if the scan starts at
+    /// `newest`, and forward otherwise.
     pub direction: Option<Direction>,
     /// The partitions to scan, as a comma-separated list such as `0,3`. By default, all partitions.
     pub partitions: Option<String>,
     pub filter: Option<String>,
-    /// The maximum number of records to return: 200 by default, at most 1,000. For a download, it is 10,000 by default and at most
-    /// 1,000,000.
+    /// The maximum number of records to return: 200 by default, at most 1,000. For a download, it
+    /// is 10,000 by default and at most 1,000,000.
     pub limit: Option<usize>,
     /// Limits the scan to records with a timestamp at or after this time.
     pub from: Option<i64>,
@@ -73,12 +76,14 @@ pub struct ScanQuery {
     pub to: Option<i64>,
     /// Whether the scan also returns the records of aborted and open transactions.
     pub uncommitted: Option<bool>,
-    /// Whether a search by `key:` reads all partitions. With `false`, it reads only those to which the key's text hashes, and so can miss
-    /// keys that were serialized with a schema.
+    /// Whether a search by `key:` reads all partitions. With `false`, it reads only those to which
+    /// the key's text hashes, and so can miss keys that were serialized with a schema.
     pub all_partitions: Option<bool>,
-    /// Whether to return only the latest record of each key, omitting deleted keys. Requires a backward scan.
+    /// Whether to return only the latest record of each key, omitting deleted keys. Requires a
+    /// backward scan.
     pub latest: Option<bool>,
-    /// The fields to keep in preference to others when a record is shortened for display, as a comma-separated list of dotted paths.
+    /// The fields to keep in preference to others when a record is shortened for display, as a
+    /// comma-separated list of dotted paths.
     pub columns: Option<String>,
     /// The format in which to decode record keys. If absent, it is detected for each record.
     pub key_format: Option<Format>,
@@ -106,8 +111,8 @@ pub enum DownloadFormat {
     Csv,
 }
 
-/// The format of a record's key or value. In a request, `avro`, `protobuf` and `json_schema` are equivalent: each means that the Schema
-/// Registry is used.
+/// The format of a record's key or value. In a request, `avro`, `protobuf` and `json_schema` are
+/// equivalent: each means that the Schema Registry is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
@@ -128,31 +133,35 @@ pub enum Format {
     GroupRecord,
 }
 
-/// An event in the streamed response of a topic scan. The first event is `start`, and the last is `end` or `error`.
+/// An event in the streamed response of a topic scan. The first event is `start`, and the last is
+/// `end` or `error`.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum ScanEvent {
     Start {
-        /// The cursor for the position at which this scan starts. It can also be used to scan from there in the opposite direction.
+        /// The cursor for the position at which this scan starts. It can also be used to scan from
+        /// there in the opposite direction.
         cursor: String,
         direction: Direction,
         filter: FilterInfo,
-        /// The number of offsets in the selected partitions and time range, which approximates the number of records to scan.
+        /// The number of offsets in the selected partitions and time range, which approximates the
+        /// number of records to scan.
         total: i64,
-        /// The partitions to which a `key:` filter narrowed the scan, if it did. The UI should then offer to repeat the scan with
-        /// `all_partitions`.
+        /// The partitions to which a `key:` filter narrowed the scan, if it did. The UI should then
+        /// offer to repeat the scan with `all_partitions`.
         key_partitions: Option<Vec<i32>>,
     },
     Row(Box<Row>),
-    /// A range of offsets that compaction removed, reported in order between the scanned records. It is sent only for scans without a
-    /// filter.
+    /// A range of offsets that compaction removed, reported in order between the scanned records.
+    /// It is sent only for scans without a filter.
     Gap {
         partition: i32,
         first_offset: Int64,
         count: i64,
     },
-    /// The scan's progress, sent about four times a second. It contains a cursor from which the scan can resume if the user stops it.
+    /// The scan's progress, sent about four times a second. It contains a cursor from which the
+    /// scan can resume if the user stops it.
     Progress(Progress),
     /// Reading a partition failed. The scan continues with the other partitions.
     PartitionError {
@@ -176,7 +185,8 @@ pub struct Progress {
     pub scanned: u64,
     pub scanned_bytes: u64,
     pub matched: u64,
-    /// The number of records that could not be decoded, or for which the filter expression exceeded its evaluation cost limit.
+    /// The number of records that could not be decoded, or for which the filter expression exceeded
+    /// its evaluation cost limit.
     pub undecodable: u64,
     /// The timestamp of the last record that was scanned.
     pub reached: Option<i64>,
@@ -199,12 +209,13 @@ pub enum EndReason {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum TailEvent {
-    /// New records of the topic being tailed, sent at most four times a second. An event without records is sent at the start and every
-    /// five seconds.
+    /// New records of the topic being tailed, sent at most four times a second. An event without
+    /// records is sent at the start and every five seconds.
     Rows {
         /// The new records, oldest first; at most 100.
         rows: Vec<Row>,
-        /// The number of records that the live tail has skipped since its previous event in order to keep up with the topic.
+        /// The number of records that the live tail has skipped since its previous event in order
+        /// to keep up with the topic.
         skipped: i64,
         cursor: String,
     },
@@ -245,14 +256,16 @@ pub enum TransactionOutcome {
 pub struct Preview {
     pub format: Format,
     pub size: usize,
-    /// The previewed content as text, JSON or hex digits. Empty if the content is listed field by field in `fields`.
+    /// The previewed content as text, JSON or hex digits. Empty if the content is listed field by
+    /// field in `fields`.
     pub text: String,
-    /// If the value is an object, its fields with nested objects flattened, in their original order. An array counts as a single field.
+    /// If the value is an object, its fields with nested objects flattened, in their original
+    /// order. An array counts as a single field.
     pub fields: Vec<Field>,
     pub truncated: bool,
     pub schema: Option<SchemaRef>,
-    /// Why the data cannot be decoded in the format that the user selected or the record indicates. The bytes are then shown as text or
-    /// hex.
+    /// Why the data cannot be decoded in the format that the user selected or the record indicates.
+    /// The bytes are then shown as text or hex.
     pub error: Option<String>,
 }
 
@@ -302,12 +315,14 @@ pub struct SchemaRef {
 pub struct Content {
     pub format: Format,
     pub size: usize,
-    /// The decoded content. For the formats `json`, `avro`, `protobuf`, `json_schema`, `msgpack` and `integer` it is JSON, whose numbers
-    /// the client must parse without losing precision. For other formats it is plain text or hex.
+    /// The decoded content. For the formats `json`, `avro`, `protobuf`, `json_schema`, `msgpack`
+    /// and `integer` it is JSON, whose numbers the client must parse without losing precision. For
+    /// other formats it is plain text or hex.
     pub text: String,
     /// The exact bytes of the key, value or header value, in Base64; `null` if it is null.
     pub base64: Option<String>,
-    /// The length of the registry's prefix: a magic byte, four bytes of id, then Protobuf's message indexes.
+    /// The length of the registry's prefix: a magic byte, four bytes of id, then Protobuf's message
+    /// indexes.
     pub prefix_bytes: usize,
     pub schema: Option<SchemaRef>,
     pub error: Option<String>,
@@ -348,7 +363,8 @@ pub struct Batch {
     pub producer_epoch: Option<i16>,
 }
 
-/// The history of one key: the records in a partition that have the same key as the record that the user selected.
+/// The history of one key: the records in a partition that have the same key as the record that the
+/// user selected.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct KeyHistory {
@@ -379,8 +395,8 @@ pub struct TimelineQuery {
     pub buckets: Option<usize>,
 }
 
-/// A histogram of a topic's record counts over time, estimated from offsets. Bucket `i` begins at `from + i * bucket_ms`. For an empty
-/// topic, the list of counts is empty.
+/// A histogram of a topic's record counts over time, estimated from offsets. Bucket `i` begins at
+/// `from + i * bucket_ms`. For an empty topic, the list of counts is empty.
 #[derive(Clone, Debug, Default, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Timeline {

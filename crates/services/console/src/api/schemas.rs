@@ -6,15 +6,17 @@
 //! | `GET /schemas/{id}` | query [`SchemaQuery`] | [`SchemaOutline`] |
 //! | `GET /topics/{topic}/schemas` | | [`TopicSchemas`] |
 //!
-//! The console forwards `/registry/…` to the registry beside it or to `schema.registry.url`, so that a page needs no second
-//! origin. Without a registry the response is 501. Read-only mode allows `GET` and `POST /registry/compatibility/…`.
+//! The console forwards `/registry/…` to the registry beside it or to `schema.registry.url`, so
+//! that a page needs no second origin. Without a registry the response is 501. Read-only mode
+//! allows `GET` and `POST /registry/compatibility/…`.
 
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct SchemaQuery {
-    /// A subject that selects the schema context in which the schema id is looked up. Without it, the default context is used.
+    /// A subject that selects the schema context in which the schema id is looked up. Without it,
+    /// the default context is used.
     pub subject: Option<String>,
 }
 
@@ -28,7 +30,8 @@ pub struct SchemaOutline {
     pub name: Option<String>,
     /// The schema's fields as a flat list, in which nested fields follow their parent.
     pub fields: Vec<SchemaField>,
-    /// An example value for the schema, as JSON, which prefills the console's form for producing a record.
+    /// An example value for the schema, as JSON, which prefills the console's form for producing a
+    /// record.
     pub example: String,
 }
 

@@ -71,7 +71,8 @@ pub struct Cluster {
     pub groups: usize,
     pub brokers: usize,
     pub has_registry: bool,
-    /// Whether the nodes have Headwater's metrics endpoint. Without it there are no byte rates, latencies or rebalance causes.
+    /// Whether the nodes have Headwater's metrics endpoint. Without it there are no byte rates,
+    /// latencies or rebalance causes.
     pub has_metrics: bool,
     /// The cluster operations for which the caller is not authorized.
     pub denied: Vec<MissingAcl>,

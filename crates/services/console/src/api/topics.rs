@@ -40,13 +40,14 @@ pub struct TopicStatsRequest {
     pub names: Vec<String>,
 }
 
-/// A topic's statistics. A value is `null` if it is unknown or the caller is not authorized to see it.
+/// A topic's statistics. A value is `null` if it is unknown or the caller is not authorized to see
+/// it.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct TopicStats {
     pub name: String,
-    /// The record count, estimated as end offsets minus start offsets. It therefore includes transaction markers and records that
-    /// compaction has removed.
+    /// The record count, estimated as end offsets minus start offsets. It therefore includes
+    /// transaction markers and records that compaction has removed.
     pub records: Option<i64>,
     /// The topic's size in bytes, counting one replica of each partition.
     pub size_bytes: Option<i64>,
@@ -59,7 +60,8 @@ pub struct TopicStats {
     /// The topic's retention time in milliseconds; -1 means unlimited.
     pub retention_ms: Option<i64>,
     pub compacted: bool,
-    /// Whether the topic's records can be deleted on request. False if `cleanup.policy` is only `compact`.
+    /// Whether the topic's records can be deleted on request. False if `cleanup.policy` is only
+    /// `compact`.
     pub can_be_emptied: bool,
     /// The groups that have committed offsets for this topic, largest lag first.
     pub readers: Vec<Reader>,
@@ -80,7 +82,8 @@ pub struct Topic {
     pub internal: bool,
     pub stats: TopicStats,
     pub partitions: Vec<Partition>,
-    /// The operations on the topic that the caller lacks, of `READ`, `WRITE`, `DELETE`, `ALTER`, `DESCRIBE_CONFIGS` and `ALTER_CONFIGS`.
+    /// The operations on the topic that the caller lacks, of `READ`, `WRITE`, `DELETE`, `ALTER`,
+    /// `DESCRIBE_CONFIGS` and `ALTER_CONFIGS`.
     pub denied: Vec<MissingAcl>,
     /// Present if the topic is tiered and the caller may describe the cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -144,7 +147,8 @@ pub struct EmptyTopic {
     pub partitions: Option<Vec<i32>>,
 }
 
-/// A consumer group that reads the topic. The figures in its summary cover only this topic's partitions.
+/// A consumer group that reads the topic. The figures in its summary cover only this topic's
+/// partitions.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct TopicGroup {

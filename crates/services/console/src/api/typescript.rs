@@ -1,4 +1,5 @@
-//! Generates the front end's types. `UPDATE=1 cargo test -p headwater-console typescript` rewrites the file.
+//! Generates the front end's types. `UPDATE=1 cargo test -p headwater-console typescript` rewrites
+//! the file.
 
 use ts_rs::{Config, TS};
 
@@ -30,8 +31,8 @@ fn the_typescript_types_are_current() {
         PartitionTiers, Partition,
         CreateTopic, AddPartitions, EmptyTopic, TopicGroup, Producer, OpenTransaction,
     ];
-    let header =
-        "// Generated from crates/services/console/src/api, whose headers list the routes. Do not edit.\n";
+    let header = "// Generated from crates/services/console/src/api, whose headers list the \
+                  routes. Do not edit.\n";
     let generated = format!("{header}\n{}", declarations.join("\n"));
     let generated: String = generated.lines().flat_map(|line| [line.trim_end(), "\n"]).collect();
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../web/src/lib/api/types.ts");
@@ -39,5 +40,8 @@ fn the_typescript_types_are_current() {
         std::fs::write(path, &generated).expect("a writable file");
     }
     let stored = std::fs::read_to_string(path).unwrap_or_default();
-    assert!(stored == generated, "types.ts is stale: UPDATE=1 cargo test -p headwater-console typescript");
+    assert!(
+        stored == generated,
+        "types.ts is stale: UPDATE=1 cargo test -p headwater-console typescript"
+    );
 }

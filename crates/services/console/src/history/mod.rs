@@ -1,5 +1,5 @@
-//! The history of rates, sizes and lag that the console shows. A background task, started when the console is first used, samples the
-//! cluster with the services' credentials.
+//! The history of rates, sizes and lag that the console shows. A background task, started when the
+//! console is first used, samples the cluster with the services' credentials.
 
 mod pace;
 mod sampler;
@@ -46,7 +46,8 @@ struct Recent {
     groups: Arc<GroupSample>,
 }
 
-/// The latest periodic sample of all groups: their summaries, consumption rates and fully consumed topics.
+/// The latest periodic sample of all groups: their summaries, consumption rates and fully consumed
+/// topics.
 #[derive(Default)]
 pub(crate) struct GroupSample {
     taken: Option<Instant>,
@@ -58,7 +59,11 @@ pub(crate) struct GroupSample {
 }
 
 impl History {
-    pub(crate) fn new(context: Context, metrics: Arc<Metrics>, next_records: Arc<NextRecords>) -> Self {
+    pub(crate) fn new(
+        context: Context,
+        metrics: Arc<Metrics>,
+        next_records: Arc<NextRecords>,
+    ) -> Self {
         let settings = context.settings();
         Self {
             interval: settings.millis("history.interval.ms"),
@@ -79,8 +84,18 @@ impl History {
         }
     }
 
-    pub(crate) fn chart(&self, resource: (Scope, &str), figures: &[&str], query: &HistoryQuery) -> Chart {
-        lock(&self.store).chart(resource, figures, now_ms(), query.range_ms.unwrap_or(DEFAULT_RANGE_MS))
+    pub(crate) fn chart(
+        &self,
+        resource: (Scope, &str),
+        figures: &[&str],
+        query: &HistoryQuery,
+    ) -> Chart {
+        lock(&self.store).chart(
+            resource,
+            figures,
+            now_ms(),
+            query.range_ms.unwrap_or(DEFAULT_RANGE_MS),
+        )
     }
 
     pub(crate) fn sparkline(&self, resource: (Scope, &str), figure: &str) -> Vec<Option<f64>> {
@@ -96,7 +111,8 @@ impl History {
         Arc::clone(&lock(&self.recent).groups)
     }
 
-    /// Samples the consumer groups if a sample is due and the background sampler is not running, so that reports work without it.
+    /// Samples the consumer groups if a sample is due and the background sampler is not running, so
+    /// that reports work without it.
     pub(crate) async fn sample_on_demand(&self, kafka: &Kafka) -> Result<()> {
         let is_due = self.groups().taken.is_none_or(|taken| taken.elapsed() >= self.interval);
         if is_due && !self.interval.is_zero() && !self.is_started.load(Ordering::Relaxed) {
@@ -111,10 +127,16 @@ impl History {
         let (now, sparkline) = (now_ms(), self.sparkline((Scope::Group, &group.id), "lag"));
         let recent = lock(&self.recent);
         let tracks = recent.tracks.get(&group.id);
-        let tracked: Vec<_> =
-            group.partitions.iter().map(|(key, it)| (key, it, tracks.and_then(|all| all.get(key)))).collect();
-        let owners: HashMap<_, _> =
-            group.members.iter().flat_map(|it| it.assignment.iter().map(|key| (key, &it.id))).collect();
+        let tracked: Vec<_> = group
+            .partitions
+            .iter()
+            .map(|(key, it)| (key, it, tracks.and_then(|all| all.get(key))))
+            .collect();
+        let owners: HashMap<_, _> = group
+            .members
+            .iter()
+            .flat_map(|it| it.assignment.iter().map(|key| (key, &it.id)))
+            .collect();
         let has_members = !group.members.is_empty();
         let partitions = tracked.iter().map(|(key, position, track)| GroupPartition {
             topic: key.topic.clone(),

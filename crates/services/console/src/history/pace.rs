@@ -1,4 +1,5 @@
-//! Determines whether a consumer group's lag is shrinking, steady or growing, from the last minute of offset samples.
+//! Determines whether a consumer group's lag is shrinking, steady or growing, from the last minute
+//! of offset samples.
 
 use std::collections::VecDeque;
 
@@ -9,8 +10,8 @@ use crate::lag::Position;
 
 const WINDOW_MS: i64 = 60_000;
 const MAX_SAMPLES: usize = 8;
-/// Lag counts as steady if it changes by less than this fraction of the produced records. The margin is needed because offsets are
-/// committed only every few seconds.
+/// Lag counts as steady if it changes by less than this fraction of the produced records. The
+/// margin is needed because offsets are committed only every few seconds.
 const STEADY_SHARE: f64 = 0.2;
 
 #[derive(Clone, Copy)]
@@ -24,13 +25,20 @@ struct Sample {
 #[derive(Default)]
 pub(crate) struct Track {
     samples: VecDeque<Sample>,
-    /// The time since which the committed offset has not advanced although the group has members and lag. Used to detect stuck consumers.
+    /// The time since which the committed offset has not advanced although the group has members
+    /// and lag. Used to detect stuck consumers.
     waiting_since: Option<i64>,
 }
 
 impl Track {
-    /// Adds a sample of a group's position, and returns how far the committed offset has advanced since the previous one.
-    pub(crate) fn record(&mut self, time: i64, position: &Position, has_members: bool) -> Option<i64> {
+    /// Adds a sample of a group's position, and returns how far the committed offset has advanced
+    /// since the previous one.
+    pub(crate) fn record(
+        &mut self,
+        time: i64,
+        position: &Position,
+        has_members: bool,
+    ) -> Option<i64> {
         let (committed, end) = position.committed.zip(position.end)?;
         let read = self.samples.back().map(|last| committed - last.committed);
         if read.is_some_and(|read| read < 0) {
@@ -48,8 +56,8 @@ impl Track {
         read.map(|read| read.max(0))
     }
 
-    /// Returns the time since which the group has had lag in this partition without its committed offset advancing; `None` unless the
-    /// samples show this for at least `stuck_ms`.
+    /// Returns the time since which the group has had lag in this partition without its committed
+    /// offset advancing; `None` unless the samples show this for at least `stuck_ms`.
     pub(crate) fn stuck_since(&self, position: &Position, stuck_ms: i64) -> Option<i64> {
         let last = self
             .samples
@@ -58,11 +66,14 @@ impl Track {
         self.waiting_since.filter(|since| last.time - since >= stuck_ms)
     }
 
-    /// Returns how fast the committed offset and the log end offset advanced between the first and last samples, in offsets per
-    /// millisecond.
+    /// Returns how fast the committed offset and the log end offset advanced between the first and
+    /// last samples, in offsets per millisecond.
     fn rates(&self) -> Option<(f64, f64)> {
-        let (first, last) =
-            self.samples.front().zip(self.samples.back()).filter(|(first, last)| first.time < last.time)?;
+        let (first, last) = self
+            .samples
+            .front()
+            .zip(self.samples.back())
+            .filter(|(first, last)| first.time < last.time)?;
         let rate = |offsets: i64| offsets as f64 / (last.time - first.time) as f64;
         Some((rate(last.committed - first.committed), rate(last.end - first.end)))
     }
@@ -92,9 +103,11 @@ pub(crate) fn pace(
             offset: Int64(offset),
         };
     }
-    let rates = behind.iter().map(|(_, position, track)| Some((position.lag? as f64, (*track)?.rates()?)));
+    let rates =
+        behind.iter().map(|(_, position, track)| Some((position.lag? as f64, (*track)?.rates()?)));
     let Some(rates) = rates.collect::<Option<Vec<_>>>() else { return Pace::Unknown };
-    let (read, written) = rates.iter().fold((0.0, 0.0), |sum, (_, rates)| (sum.0 + rates.0, sum.1 + rates.1));
+    let (read, written) =
+        rates.iter().fold((0.0, 0.0), |sum, (_, rates)| (sum.0 + rates.0, sum.1 + rates.1));
     let eta = |(lag, (read, written)): &(f64, (f64, f64))| {
         (read > written).then(|| (lag / (read - written)) as i64)
     };
@@ -112,7 +125,8 @@ mod tests {
     use super::*;
     use crate::kafka::partition;
 
-    /// Computes a group's lag trend from each partition's (committed offset, end offset) samples, taken 30 s apart.
+    /// Computes a group's lag trend from each partition's (committed offset, end offset) samples,
+    /// taken 30 s apart.
     fn judge(partitions: &[&[(i64, i64)]]) -> String {
         let follow = |(index, samples): (i32, &&[(i64, i64)])| {
             let (mut track, mut position) = (Track::default(), Position::default());
@@ -130,7 +144,11 @@ mod tests {
         let followed: Vec<_> = (0..).zip(partitions).map(follow).collect();
         format!(
             "{:?}",
-            pace(&followed.iter().map(|it| (&it.0, &it.1, Some(&it.2))).collect::<Vec<_>>(), true, 60_000)
+            pace(
+                &followed.iter().map(|it| (&it.0, &it.1, Some(&it.2))).collect::<Vec<_>>(),
+                true,
+                60_000
+            )
         )
     }
 
@@ -149,7 +167,10 @@ mod tests {
     #[test]
     fn a_partition_is_stuck_only_while_records_wait() {
         let stuck = r#"Stuck { since: 30000, topic: "t", partition: 1, offset: Int64(5) }"#;
-        assert_eq!(judge(&[&[(0, 1), (7, 9), (8, 9), (9, 9)], &[(4, 9), (5, 9), (5, 9), (5, 9)]]), stuck);
+        assert_eq!(
+            judge(&[&[(0, 1), (7, 9), (8, 9), (9, 9)], &[(4, 9), (5, 9), (5, 9), (5, 9)]]),
+            stuck
+        );
         assert_eq!(judge(&[&[(5, 5), (5, 5), (5, 5), (5, 6)]]), "FallingBehind");
         assert_eq!(judge(&[&[(5, 9), (5, 9), (5, 9), (0, 9)]]), "Unknown");
     }

@@ -1,4 +1,5 @@
-//! The background task that periodically samples end offsets and group lag for the console's history, and saves that history to disk.
+//! The background task that periodically samples end offsets and group lag for the console's
+//! history, and saves that history to disk.
 
 use std::collections::{HashMap, HashSet};
 use std::ops::RangeInclusive;
@@ -22,7 +23,8 @@ use crate::lag;
 
 const FILE: &str = "history.json.gz";
 const SAVE_INTERVAL: Duration = Duration::from_secs(300);
-/// Limits the load of sampling: the pause after a sample is at least the sample's duration times this factor, capped at `MAX_REST`.
+/// Limits the load of sampling: the pause after a sample is at least the sample's duration times
+/// this factor, capped at `MAX_REST`.
 const REST_FACTOR: u32 = 5;
 const MAX_REST: Duration = Duration::from_secs(60);
 /// The maximum number of partitions, across all groups, whose lag trend is tracked.
@@ -51,7 +53,10 @@ pub(super) async fn run(history: Arc<History>, stop: CancellationToken) -> TaskR
                 sampler.save().await;
                 saved = Instant::now();
             }
-            tokio::time::sleep(interval.saturating_sub(took).max((took * REST_FACTOR).min(MAX_REST))).await;
+            tokio::time::sleep(
+                interval.saturating_sub(took).max((took * REST_FACTOR).min(MAX_REST)),
+            )
+            .await;
         }
     };
     stop.run_until_cancelled(work).await;
@@ -60,7 +65,8 @@ pub(super) async fn run(history: Arc<History>, stop: CancellationToken) -> TaskR
 }
 
 impl Sampler {
-    /// Loads the history file from the state directory. Without a state directory, the history is kept only in memory.
+    /// Loads the history file from the state directory. Without a state directory, the history is
+    /// kept only in memory.
     async fn load(&mut self) {
         let Ok(directory) = self.history.context.state_directory().await else { return };
         let (path, history) = (directory.join(FILE), Arc::clone(&self.history));
@@ -68,7 +74,10 @@ impl Sampler {
             match std::fs::read(&path).ok().map(|file| Store::decode(&file, now_ms())) {
                 Some(Some(store)) => *lock(&history.store) = store,
                 Some(None) => {
-                    tracing::warn!(file = %path.display(), "the console's history is unreadable and starts anew")
+                    tracing::warn!(
+                        file = %path.display(),
+                        "the console's history is unreadable and starts anew"
+                    )
                 }
                 None => {}
             }
@@ -110,9 +119,12 @@ impl Sampler {
         times: RangeInclusive<i64>,
         old_ends: &HashMap<TopicPartition, i64>,
     ) -> HashMap<TopicPartition, i64> {
-        let ends = kafka.offsets(&metadata.topics, OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await;
-        let directories =
-            kafka.log_directories(metadata.brokers.iter().map(|it| it.node_id).collect(), None).await;
+        let ends = kafka
+            .offsets(&metadata.topics, OffsetSpec::Latest, IsolationLevel::ReadUncommitted)
+            .await;
+        let directories = kafka
+            .log_directories(metadata.brokers.iter().map(|it| it.node_id).collect(), None)
+            .await;
         let (sizes, seconds) =
             (partition_sizes(&directories), (times.end() - times.start()) as f64 / 1_000.0);
         let (history, mut rates) = (&self.history, HashMap::new());
@@ -127,18 +139,25 @@ impl Sampler {
                 store.record(resource, "records_in", times.clone(), growth as f64 / seconds);
                 rates.insert(name_of(topic).to_owned(), growth as f64 / seconds);
             }
-            if let Some(size) = partitions_of(topic).map(|key| sizes.get(&key)).sum::<Option<i64>>() {
+            if let Some(size) = partitions_of(topic).map(|key| sizes.get(&key)).sum::<Option<i64>>()
+            {
                 store.record(resource, "size_bytes", times.clone(), size as f64);
             }
         }
-        // Record no cluster-wide rate if topics exist but none has a rate yet: the cluster's rate is then unknown, not zero.
+        // Record no cluster-wide rate if topics exist but none has a rate yet: the cluster's rate
+        // is then unknown, not zero.
         if seconds > 0.0 && (!rates.is_empty() || metadata.topics.is_empty()) {
             let external = metadata
                 .topics
                 .iter()
                 .filter(|topic| !is_internal(topic))
                 .filter_map(|topic| rates.get(name_of(topic)));
-            store.record(CLUSTER, "records_in", times.clone(), external.fold(0.0, |sum, rate| sum + rate));
+            store.record(
+                CLUSTER,
+                "records_in",
+                times.clone(),
+                external.fold(0.0, |sum, rate| sum + rate),
+            );
         }
         if directories.values().all(Result::is_ok) {
             let bytes = directories
@@ -153,10 +172,11 @@ impl Sampler {
         ends.keys().filter_map(|key| Some((key.clone(), offset_in(&ends, key)?))).collect()
     }
 
-    /// Records cluster throughput and latency, but only if all brokers report metrics. The cluster's latency is that of the slowest
-    /// broker.
+    /// Records cluster throughput and latency, but only if all brokers report metrics. The
+    /// cluster's latency is that of the slowest broker.
     async fn sample_nodes(&self, metadata: &MetadataResponse, times: RangeInclusive<i64>) {
-        let nodes = self.history.metrics.scrape(metadata.cluster_id.as_deref().unwrap_or_default()).await;
+        let nodes =
+            self.history.metrics.scrape(metadata.cluster_id.as_deref().unwrap_or_default()).await;
         let Some(brokers) =
             metadata.brokers.iter().map(|it| nodes.get(&it.node_id)).collect::<Option<Vec<_>>>()
         else {
@@ -164,12 +184,16 @@ impl Sampler {
         };
         let mut store = lock(&self.history.store);
         for (index, (traffic, latency)) in
-            [("bytes_in", "produce_p50_ms"), ("bytes_out", "produce_p99_ms")].into_iter().enumerate()
+            [("bytes_in", "produce_p50_ms"), ("bytes_out", "produce_p99_ms")]
+                .into_iter()
+                .enumerate()
         {
             if let Some(rate) = brokers.iter().map(|it| it.rates.map(|rates| rates[index])).sum() {
                 store.record(CLUSTER, traffic, times.clone(), rate);
             }
-            if let Some(slowest) = brokers.iter().filter_map(|it| it.produce_ms[index]).reduce(f64::max) {
+            if let Some(slowest) =
+                brokers.iter().filter_map(|it| it.produce_ms[index]).reduce(f64::max)
+            {
                 store.record(CLUSTER, latency, times.clone(), slowest);
             }
         }
@@ -204,12 +228,16 @@ pub(super) async fn sample_groups(
             ("lag_ms", summary.lag_ms.map(|it| it as f64)),
             ("records_read", rate),
         ];
-        for (figure, value) in figures.into_iter().filter_map(|(figure, value)| Some((figure, value?))) {
+        for (figure, value) in
+            figures.into_iter().filter_map(|(figure, value)| Some((figure, value?)))
+        {
             lock(&history.store).record((Scope::Group, &group.id), figure, times.clone(), value);
         }
         let behind = group.partitions.iter().filter(|(_, position)| position.lag != Some(0));
         let behind: HashSet<_> = behind.map(|(partition, _)| &partition.topic).collect();
-        sample.consumed_topics.extend(summary.topics.iter().filter(|topic| !behind.contains(topic)).cloned());
+        sample
+            .consumed_topics
+            .extend(summary.topics.iter().filter(|topic| !behind.contains(topic)).cloned());
         sample.rates.extend(rate.map(|rate| (group.id.clone(), rate)));
         sample.summaries.push(summary);
     }
@@ -218,8 +246,8 @@ pub(super) async fn sample_groups(
     recent.tracks.retain(|id, _| ids.contains(&**id));
     recent.groups = Arc::new(sample);
     drop(recent);
-    // Drop the history of groups missing from the latest listing only if the history store is full. Such a group may still exist, with
-    // its coordinator temporarily down.
+    // Drop the history of groups missing from the latest listing only if the history store is full.
+    // Such a group may still exist, with its coordinator temporarily down.
     lock(&history.store).make_room(Scope::Group, |id| ids.contains(id));
     Ok(())
 }

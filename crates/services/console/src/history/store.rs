@@ -1,5 +1,5 @@
-//! Stores the console's time series in bounded space. Each series keeps one hour at 10 s resolution, one day at 5 min, and one week at 1
-//! h.
+//! Stores the console's time series in bounded space. Each series keeps one hour at 10 s
+//! resolution, one day at 5 min, and one week at 1 h.
 //!
 //! The time series are stored in `history.json.gz`, as gzip-compressed JSON of this module's types.
 
@@ -9,10 +9,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::api::{Chart, Series};
 
-/// The resolutions at which metric history is kept: for each, the length of a time slot in milliseconds and the number of slots.
+/// The resolutions at which metric history is kept: for each, the length of a time slot in
+/// milliseconds and the number of slots.
 const TIERS: [(i64, usize); 3] = [(10_000, 360), (300_000, 288), (3_600_000, 168)];
 const MAX_SERIES: usize = 3_000;
-/// The maximum number of time series per resource type, so that many topics cannot crowd out the groups.
+/// The maximum number of time series per resource type, so that many topics cannot crowd out the
+/// groups.
 const MAX_SERIES_PER_SCOPE: usize = MAX_SERIES / 2 - 10;
 const MAX_NAME_BYTES: usize = 256;
 const WEEK_MS: i64 = TIERS[2].0 * TIERS[2].1 as i64;
@@ -30,7 +32,8 @@ pub(crate) enum Scope {
 /// A time series at one resolution: the mean of each consecutive time slot.
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Tier {
-    /// The time of the newest stored value, as a number of this tier's time slots since the Unix epoch.
+    /// The time of the newest stored value, as a number of this tier's time slots since the Unix
+    /// epoch.
     last: i64,
     /// The number of samples averaged into the newest time slot.
     samples: u32,
@@ -40,13 +43,18 @@ struct Tier {
 impl Tier {
     fn record(&mut self, slot: i64, value: f32, capacity: usize) {
         if slot > self.last || self.values.is_empty() {
-            let new =
-                if self.values.is_empty() { 1 } else { (slot - self.last).min(capacity as i64) as usize };
-            self.values.drain(..(self.values.len() + new).saturating_sub(capacity).min(self.values.len()));
+            let new = if self.values.is_empty() {
+                1
+            } else {
+                (slot - self.last).min(capacity as i64) as usize
+            };
+            self.values
+                .drain(..(self.values.len() + new).saturating_sub(capacity).min(self.values.len()));
             self.values.extend(std::iter::repeat_n(None, new));
             (self.last, self.samples) = (slot, 0);
         }
-        // Add the sample to the last time slot's mean. If the clock was set back, samples go to that slot until the clock has caught up.
+        // Add the sample to the last time slot's mean. If the clock was set back, samples go to
+        // that slot until the clock has caught up.
         self.samples = self.samples.saturating_add(1);
         if let Some(last) = self.values.back_mut() {
             *last = Some(last.map_or(value, |mean| mean + (value - mean) / self.samples as f32));
@@ -79,8 +87,9 @@ impl Default for Store {
 impl Store {
     pub(crate) fn decode(file: &[u8], now: i64) -> Option<Self> {
         let json = std::io::BufReader::new(flate2::read::GzDecoder::new(file));
-        let mut store =
-            serde_json::from_reader::<_, Self>(json).ok().filter(|store| store.version == VERSION)?;
+        let mut store = serde_json::from_reader::<_, Self>(json)
+            .ok()
+            .filter(|store| store.version == VERSION)?;
         store.expire(now);
         Some(store)
     }
@@ -89,8 +98,8 @@ impl Store {
         crate::files::gzip(&serde_json::to_vec(self).expect("the keys are strings"))
     }
 
-    /// Records a metric's value for the period from `times.start()` to `times.end()`. A topic's time series is created only at its first
-    /// nonzero value, so that idle topics use no space.
+    /// Records a metric's value for the period from `times.start()` to `times.end()`. A topic's
+    /// time series is created only at its first nonzero value, so that idle topics use no space.
     pub(crate) fn record(
         &mut self,
         (scope, name): (Scope, &str),
@@ -109,7 +118,8 @@ impl Store {
             *count += 1;
         }
         let figures = self.scopes.entry(scope).or_default().entry(name.to_owned()).or_default();
-        for (tier, (slot_ms, capacity)) in figures.entry(figure.to_owned()).or_default().iter_mut().zip(TIERS)
+        for (tier, (slot_ms, capacity)) in
+            figures.entry(figure.to_owned()).or_default().iter_mut().zip(TIERS)
         {
             let last = times.end() / slot_ms;
             (last.min(times.start() / slot_ms + 1)..=last)
@@ -124,8 +134,8 @@ impl Store {
         self.series.insert(scope, resources.values().map(BTreeMap::len).sum());
     }
 
-    /// Drops the time series of resources that no longer exist (see [`Self::retain`]), but only if the scope has reached its series
-    /// limit.
+    /// Drops the time series of resources that no longer exist (see [`Self::retain`]), but only if
+    /// the scope has reached its series limit.
     pub(crate) fn make_room(&mut self, scope: Scope, exists: impl Fn(&str) -> bool) {
         if self.series.get(&scope).is_some_and(|count| *count >= MAX_SERIES_PER_SCOPE) {
             self.retain(scope, exists);
@@ -134,8 +144,9 @@ impl Store {
 
     fn expire(&mut self, now: i64) {
         for (scope, resources) in &mut self.scopes {
-            let is_recent =
-                |tiers: &[Tier; 3]| now.saturating_sub(tiers[0].last.saturating_mul(TIERS[0].0)) < WEEK_MS;
+            let is_recent = |tiers: &[Tier; 3]| {
+                now.saturating_sub(tiers[0].last.saturating_mul(TIERS[0].0)) < WEEK_MS
+            };
             resources.retain(|_, figures| figures.values().any(is_recent));
             self.series.insert(*scope, resources.values().map(BTreeMap::len).sum());
         }
@@ -146,10 +157,18 @@ impl Store {
     }
 
     /// Builds a chart from the finest resolution that covers the time range.
-    pub(crate) fn chart(&self, resource: (Scope, &str), figures: &[&str], now: i64, range_ms: i64) -> Chart {
+    pub(crate) fn chart(
+        &self,
+        resource: (Scope, &str),
+        figures: &[&str],
+        now: i64,
+        range_ms: i64,
+    ) -> Chart {
         let range_ms = range_ms.clamp(1, WEEK_MS);
-        let index =
-            TIERS.iter().position(|(slot_ms, slots)| slot_ms * *slots as i64 >= range_ms).unwrap_or(2);
+        let index = TIERS
+            .iter()
+            .position(|(slot_ms, slots)| slot_ms * *slots as i64 >= range_ms)
+            .unwrap_or(2);
         let slot_ms = TIERS[index].0;
         let slots = (now - range_ms) / slot_ms + 1..=now / slot_ms;
         let series = |figure: &&str| {
@@ -166,19 +185,29 @@ impl Store {
     }
 
     /// Downsamples a time series' last hour to a few points; empty if the series does not exist.
-    pub(crate) fn sparkline(&self, resource: (Scope, &str), figure: &str, now: i64) -> Vec<Option<f64>> {
+    pub(crate) fn sparkline(
+        &self,
+        resource: (Scope, &str),
+        figure: &str,
+        now: i64,
+    ) -> Vec<Option<f64>> {
         let Some([tier, ..]) = self.tiers(resource, figure) else { return Vec::new() };
         let ((slot_ms, slots), last) = (TIERS[0], now / TIERS[0].0);
-        let values: Vec<_> =
-            ((now - slot_ms * slots as i64) / slot_ms + 1..=last).map(|slot| tier.at(slot)).collect();
+        let values: Vec<_> = ((now - slot_ms * slots as i64) / slot_ms + 1..=last)
+            .map(|slot| tier.at(slot))
+            .collect();
         let mean = |values: &[Option<f64>]| {
             let count = values.iter().flatten().count();
             (count > 0).then(|| values.iter().flatten().sum::<f64>() / count as f64)
         };
-        // If the series has less than an hour of data, stretch that data over the sparkline's full width.
+        // If the series has less than an hour of data, stretch that data over the sparkline's full
+        // width.
         let age = slots - values.iter().take_while(|value| value.is_none()).count();
         let slots_per_point = age.div_ceil(SPARKLINE_POINTS).max(1);
-        values[slots - slots_per_point * SPARKLINE_POINTS..].chunks(slots_per_point).map(mean).collect()
+        values[slots - slots_per_point * SPARKLINE_POINTS..]
+            .chunks(slots_per_point)
+            .map(mean)
+            .collect()
     }
 }
 
@@ -208,7 +237,8 @@ mod tests {
     #[test]
     fn samples_are_averaged_and_gaps_stay_gaps() {
         let mut store = Store::default();
-        for (from, to, value) in [(0, 0, 1.0), (0, 5_000, 3.0), (30_000, 30_000, 5.0), (30_000, 50_000, 7.0)]
+        for (from, to, value) in
+            [(0, 0, 1.0), (0, 5_000, 3.0), (30_000, 30_000, 5.0), (30_000, 50_000, 7.0)]
         {
             store.record(GROUP, "lag", NOW + from..=NOW + to, value);
         }
@@ -223,7 +253,9 @@ mod tests {
     #[test]
     fn the_file_is_bounded() {
         let (mut store, mut random) = (Store::default(), Random::new(1));
-        let week = (0..200).map(|hour| hour * 3_600_000).chain((0..300).map(|it| 720_000_000 + it * 300_000));
+        let week = (0..200)
+            .map(|hour| hour * 3_600_000)
+            .chain((0..300).map(|it| 720_000_000 + it * 300_000));
         for time in week.chain((0..400).map(|it| 810_000_000 + it * 10_000)) {
             store.record(GROUP, "lag", NOW + time..=NOW + time, random.next_u64() as f64 / 1e6);
         }
@@ -235,8 +267,9 @@ mod tests {
             (store.encode().len() + MAX_NAME_BYTES) * MAX_SERIES < 16_000_000,
             "the manual states this limit"
         );
-        (0..MAX_SERIES)
-            .for_each(|index| store.record((Scope::Group, &index.to_string()), "lag", NOW..=NOW, 1.0));
+        (0..MAX_SERIES).for_each(|index| {
+            store.record((Scope::Group, &index.to_string()), "lag", NOW..=NOW, 1.0)
+        });
         assert_eq!(store.scopes[&Scope::Group].len(), MAX_SERIES_PER_SCOPE);
     }
 

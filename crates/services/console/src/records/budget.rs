@@ -22,8 +22,8 @@ pub(crate) struct Limits {
     pub(crate) time: Duration,
 }
 
-/// The concurrency limits for record scans, searches and live tails. Searches have a separate limit, so that long ones cannot delay
-/// loading a topic's first page.
+/// The concurrency limits for record scans, searches and live tails. Searches have a separate
+/// limit, so that long ones cannot delay loading a topic's first page.
 pub(crate) struct Budget {
     scans: Arc<Semaphore>,
     searches: Arc<Semaphore>,
@@ -62,16 +62,20 @@ impl Budget {
         acquire(&self.tails, "tails").await
     }
 
-    /// Waits for a permit for one read of a live topic tail, which limits how many tails read at once.
+    /// Waits for a permit for one read of a live topic tail, which limits how many tails read at
+    /// once.
     pub(crate) async fn tail_step(&self) -> OwnedSemaphorePermit {
         Arc::clone(&self.active_tails).acquire_owned().await.expect("the semaphore is never closed")
     }
 }
 
 async fn acquire(permits: &Arc<Semaphore>, what: &str) -> Result<OwnedSemaphorePermit> {
-    let permit =
-        tokio::time::timeout(MAX_WAIT, Arc::clone(permits).acquire_owned()).await.ok().and_then(|it| it.ok());
-    let message =
-        || format!("Too many {what} are running (headwater.console.max.{what}). Try again shortly.");
+    let permit = tokio::time::timeout(MAX_WAIT, Arc::clone(permits).acquire_owned())
+        .await
+        .ok()
+        .and_then(|it| it.ok());
+    let message = || {
+        format!("Too many {what} are running (headwater.console.max.{what}). Try again shortly.")
+    };
     permit.ok_or_else(|| ApiError::new(ErrorKind::Busy, message()))
 }

@@ -43,16 +43,20 @@ pub(crate) struct Source {
     pub(crate) last_stable_offset: i64,
     /// The first offset on the leader's disk, or 0 if it was not looked up.
     pub(crate) local_start_offset: i64,
-    /// How long [`Source::fetch`] keeps retrying when records exist but the broker returns none, as happens while it downloads them from
-    /// remote storage.
+    /// How long [`Source::fetch`] keeps retrying when records exist but the broker returns none, as
+    /// happens while it downloads them from remote storage.
     pub(crate) download_timeout: Duration,
 }
 
 impl Source {
     pub(crate) fn new(kafka: &Kafka, topic: &TopicMetadata, partition: i32) -> Result<Self> {
         let found = topic.partitions.binary_search_by_key(&partition, |it| it.partition_index);
-        let absent =
-            |_| ApiError::not_found(format!("The topic {} has no partition {partition}.", name_of(topic)));
+        let absent = |_| {
+            ApiError::not_found(format!(
+                "The topic {} has no partition {partition}.",
+                name_of(topic)
+            ))
+        };
         let leader = topic.partitions[found.map_err(absent)?].leader_id;
         let (name, topic_id) = (name_of(topic).into(), topic.topic_id);
         Ok(Self {
@@ -79,8 +83,8 @@ impl Source {
         if self.leader < 0 {
             ApiError::check(headwater_client::ErrorCode::LeaderNotAvailable.code())?;
         }
-        // Fetch with `read_committed` only below the last stable offset. That isolation level is needed to list aborted transactions, but
-        // reads no further.
+        // Fetch with `read_committed` only below the last stable offset. That isolation level is
+        // needed to list aborted transactions, but reads no further.
         let is_stable = offset < self.last_stable_offset;
         let started = Instant::now();
         loop {
@@ -91,7 +95,8 @@ impl Source {
             }
             if started.elapsed() >= self.download_timeout {
                 let message = format!(
-                    "The broker returned no records at offset {offset}. Remote storage may be unavailable."
+                    "The broker returned no records at offset {offset}. Remote storage may be \
+                     unavailable."
                 );
                 return Err(ApiError::new(crate::api::ErrorKind::Unavailable, message));
             }
@@ -99,7 +104,12 @@ impl Source {
         }
     }
 
-    async fn request(&self, offset: i64, max_bytes: usize, is_stable: bool) -> Result<PartitionData> {
+    async fn request(
+        &self,
+        offset: i64,
+        max_bytes: usize,
+        is_stable: bool,
+    ) -> Result<PartitionData> {
         let max_bytes = i32::try_from(max_bytes).unwrap_or(i32::MAX);
         let partition = FetchPartition {
             partition: self.partition,
@@ -122,20 +132,25 @@ impl Source {
         let mut response =
             self.kafka.run(async move |admin: &Admin| admin.call(&target, &request).await).await?;
         ApiError::check(response.error_code)?;
-        let Some(data) = response.responses.pop().and_then(|mut topic| topic.partitions.pop()) else {
-            // Report a Fetch response without partitions as throttling, because a broker returns one when the client exceeds its quota.
-            let message = format!("The fetch was throttled for {} ms by a quota.", response.throttle_time_ms);
+        let Some(data) = response.responses.pop().and_then(|mut topic| topic.partitions.pop())
+        else {
+            // Report a Fetch response without partitions as throttling, because a broker returns
+            // one when the client exceeds its quota.
+            let message =
+                format!("The fetch was throttled for {} ms by a quota.", response.throttle_time_ms);
             return Err(ApiError::new(crate::api::ErrorKind::Busy, message));
         };
-        ApiError::check(data.error_code)
-            .map_err(|error| self.kafka.explain(error, AclOperation::Read, Resource::Topic(&self.topic)))?;
+        ApiError::check(data.error_code).map_err(|error| {
+            self.kafka.explain(error, AclOperation::Read, Resource::Topic(&self.topic))
+        })?;
         Ok(data)
     }
 
     /// The record at exactly this offset, committed or not.
     pub(crate) async fn record(&self, offset: i64) -> Result<Chunk> {
         let absent = || {
-            let cause = "It was deleted or compacted, is a transaction marker, or has not been written yet.";
+            let cause = "It was deleted or compacted, is a transaction marker, or has not been \
+                         written yet.";
             ApiError::not_found(format!(
                 "Partition {} has no record at offset {offset}. {cause}",
                 self.partition
@@ -143,7 +158,9 @@ impl Source {
         };
         let mut chunk = Chunk::default();
         match self.fetch(offset, 1, offset..offset.saturating_add(1), &mut chunk).await {
-            Err(error) if error.kafka_code.as_deref() == Some("OFFSET_OUT_OF_RANGE") => Err(absent()),
+            Err(error) if error.kafka_code.as_deref() == Some("OFFSET_OUT_OF_RANGE") => {
+                Err(absent())
+            }
             Err(error) => Err(error),
             Ok(_) if chunk.entries.front().is_some_and(|entry| !entry.is_marker) => Ok(chunk),
             Ok(_) => Err(absent()),
@@ -158,14 +175,15 @@ pub(crate) struct Span {
     pub(crate) bytes: usize,
 }
 
-/// The metadata of a fetched record or transaction marker. Its key, value and headers are stored in the shared buffer of the enclosing
-/// chunk.
+/// The metadata of a fetched record or transaction marker. Its key, value and headers are stored in
+/// the shared buffer of the enclosing chunk.
 pub(crate) struct Entry {
     pub(crate) offset: i64,
     pub(crate) timestamp: i64,
     pub(crate) is_marker: bool,
     pub(crate) transaction: Option<TransactionOutcome>,
-    /// Where the record's key, value and headers begin, counted from the first byte ever stored in the chunk.
+    /// Where the record's key, value and headers begin, counted from the first byte ever stored in
+    /// the chunk.
     start: usize,
     key: Option<u32>,
     value: Option<u32>,
@@ -179,7 +197,9 @@ impl Entry {
     }
 
     pub(crate) fn bytes(&self) -> usize {
-        self.key.unwrap_or(0) as usize + self.value.unwrap_or(0) as usize + self.header_bytes as usize
+        self.key.unwrap_or(0) as usize
+            + self.value.unwrap_or(0) as usize
+            + self.header_bytes as usize
     }
 }
 
@@ -188,7 +208,8 @@ impl Entry {
 pub(crate) struct Stored<'a> {
     pub(crate) key: Option<&'a [u8]>,
     pub(crate) value: Option<&'a [u8]>,
-    /// The record's encoded headers: alternating names and values, each with a four-byte length prefix, where -1 means null.
+    /// The record's encoded headers: alternating names and values, each with a four-byte length
+    /// prefix, where -1 means null.
     headers: &'a [u8],
 }
 
@@ -199,7 +220,9 @@ impl<'a> Stored<'a> {
             let (length, after) = rest.split_first_chunk()?;
             rest = after;
             Some(
-                usize::try_from(i32::from_ne_bytes(*length)).ok().and_then(|length| rest.split_off(..length)),
+                usize::try_from(i32::from_ne_bytes(*length))
+                    .ok()
+                    .and_then(|length| rest.split_off(..length)),
             )
         };
         std::iter::from_fn(move || Some((next()??, next()?)))
@@ -218,13 +241,14 @@ pub(crate) struct Chunk {
 }
 
 impl Chunk {
-    /// The limit on the decompressed bytes taken from one Fetch response. Once it is reached, the remaining batches are left for the next
-    /// fetch.
+    /// The limit on the decompressed bytes taken from one Fetch response. Once it is reached, the
+    /// remaining batches are left for the next fetch.
     const MAX_APPENDED: usize = 8 << 20;
 
     pub(crate) fn stored(&self, entry: &Entry) -> Stored<'_> {
         let mut rest = &self.bytes[entry.start - self.dropped..];
-        let mut take = |length: u32| rest.split_off(..length as usize).expect("the entry is of this chunk");
+        let mut take =
+            |length: u32| rest.split_off(..length as usize).expect("the entry is of this chunk");
         let (key, value) = (entry.key.map(&mut take), entry.value.map(&mut take));
         Stored { key, value, headers: take(entry.header_bytes) }
     }
@@ -233,24 +257,31 @@ impl Chunk {
         self.bytes.len() + self.entries.len() * size_of::<Entry>()
     }
 
-    /// Drops decoded records from the front or back of the chunk until it uses about `max_bytes`, keeping at least one. Returns whether
-    /// any were dropped.
+    /// Drops decoded records from the front or back of the chunk until it uses about `max_bytes`,
+    /// keeping at least one. Returns whether any were dropped.
     pub(crate) fn trim(&mut self, max_bytes: usize, is_front: bool) -> bool {
         let (mut memory, count) = (self.memory(), self.entries.len());
         while memory > max_bytes && self.entries.len() > 1 {
             let entry = if is_front { self.entries.pop_front() } else { self.entries.pop_back() };
             memory -= entry.map_or(0, |entry| entry.bytes() + size_of::<Entry>());
         }
-        let kept = self.entries.front().zip(self.entries.back()).filter(|_| self.entries.len() < count);
+        let kept =
+            self.entries.front().zip(self.entries.back()).filter(|_| self.entries.len() < count);
         let Some((first, last)) = kept else { return false };
-        self.bytes =
-            self.bytes[first.start - self.dropped..last.start + last.bytes() - self.dropped].to_vec();
+        self.bytes = self.bytes
+            [first.start - self.dropped..last.start + last.bytes() - self.dropped]
+            .to_vec();
         self.dropped = first.start;
         self.entries.shrink_to_fit();
         true
     }
 
-    fn append(&mut self, data: &PartitionData, is_stable: bool, keep: &Range<i64>) -> Result<Option<Span>> {
+    fn append(
+        &mut self,
+        data: &PartitionData,
+        is_stable: bool,
+        keep: &Range<i64>,
+    ) -> Result<Option<Span>> {
         let region = data.records.bytes().unwrap_or_default();
         let mut aborted: Vec<_> = data.aborted_transactions.iter().flatten().collect();
         aborted.sort_by_key(|it| std::cmp::Reverse(it.first_offset));
@@ -261,7 +292,9 @@ impl Chunk {
             let batch = match batch {
                 Ok(batch) => batch,
                 Err(BatchError::Truncated { .. }) => break,
-                Err(error) => return Err(ApiError::internal(format!("A batch is damaged: {error}"))),
+                Err(error) => {
+                    return Err(ApiError::internal(format!("A batch is damaged: {error}")));
+                }
             };
             while let Some(next) = aborted.pop_if(|it| it.first_offset <= batch.last_offset().0) {
                 aborting.insert(next.producer_id);
@@ -272,14 +305,21 @@ impl Chunk {
                 true => TransactionOutcome::Committed,
             });
             let damaged = |error| {
-                ApiError::internal(format!("The batch at offset {} is damaged: {error}", batch.base_offset.0))
+                ApiError::internal(format!(
+                    "The batch at offset {} is damaged: {error}",
+                    batch.base_offset.0
+                ))
             };
-            if self.append_batch(&batch, transaction, keep, (&mut scratch, &mut space)).map_err(damaged)? {
+            if self
+                .append_batch(&batch, transaction, keep, (&mut scratch, &mut space))
+                .map_err(damaged)?
+            {
                 aborting.remove(&batch.producer_id.0);
             }
             let (start, bytes) =
                 span.map_or((batch.base_offset.0, 0), |span| (span.offsets.start, span.bytes));
-            span = Some(Span { offsets: start..batch.next_offset().0, bytes: bytes + batch.size() });
+            span =
+                Some(Span { offsets: start..batch.next_offset().0, bytes: bytes + batch.size() });
             if batch.next_offset().0 >= keep.end || self.memory() - before > Self::MAX_APPENDED {
                 break;
             }
@@ -287,7 +327,8 @@ impl Chunk {
         Ok(span)
     }
 
-    /// Verifies a batch and appends its records within `keep` to the chunk. Returns whether the batch is an abort marker.
+    /// Verifies a batch and appends its records within `keep` to the chunk. Returns whether the
+    /// batch is an abort marker.
     fn append_batch(
         &mut self,
         batch: &BatchView<'_>,
@@ -300,7 +341,8 @@ impl Chunk {
         let (is_marker, mut is_abort) = (batch.is_control(), false);
         for record in batch.records(scratch, space, MAX_BATCH_BYTES)? {
             let record = record?;
-            is_abort |= is_marker && record.key.and_then(ControlType::from_key) == Some(ControlType::Abort);
+            is_abort |=
+                is_marker && record.key.and_then(ControlType::from_key) == Some(ControlType::Abort);
             if !keep.contains(&record.offset.0) {
                 continue;
             }

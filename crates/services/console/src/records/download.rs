@@ -1,4 +1,5 @@
-//! The file formats in which the console exports records. The JSON Lines format can be read back by `headwater-import`.
+//! The file formats in which the console exports records. The JSON Lines format can be read back by
+//! `headwater-import`.
 
 use std::borrow::Cow;
 
@@ -12,14 +13,16 @@ use super::format::{Decoded, Decoder, hex};
 use crate::api::{Format, TransactionOutcome};
 use crate::stream::push_line;
 
-/// The header row of a CSV download. It starts with a byte order mark, without which Excel does not read UTF-8.
+/// The header row of a CSV download. It starts with a byte order mark, without which Excel does not
+/// read UTF-8.
 pub(crate) const CSV_HEADER: &str = "\u{feff}partition,offset,timestamp,key,value,headers\r\n";
 
 /// A function that formats one record and appends it to a download's output buffer.
 pub(crate) type Push = fn(&mut Vec<u8>, &mut Decoder, i32, &Entry, Stored<'_>);
 
-/// One record in a JSON Lines download. A field such as `value` is accompanied by its raw bytes in `value_base64`, unless those bytes
-/// equal the UTF-8 of its JSON string or the exact text of its JSON object or array.
+/// One record in a JSON Lines download. A field such as `value` is accompanied by its raw bytes in
+/// `value_base64`, unless those bytes equal the UTF-8 of its JSON string or the exact text of its
+/// JSON object or array.
 #[derive(Serialize)]
 struct Line {
     partition: i32,
@@ -52,8 +55,8 @@ struct LineHeader {
 
 /// Decodes a JSON field of a downloaded line back to the record's bytes.
 fn bytes_of(json: &RawValue) -> Option<Vec<u8>> {
-    let text =
-        serde_json::from_str::<Option<String>>(json.get()).unwrap_or_else(|_| Some(json.get().to_owned()));
+    let text = serde_json::from_str::<Option<String>>(json.get())
+        .unwrap_or_else(|_| Some(json.get().to_owned()));
     text.map(String::into_bytes)
 }
 
@@ -65,25 +68,37 @@ fn text_of<'a>(decoded: &'a Decoded<'_>, bytes: Option<&[u8]>) -> Cow<'a, str> {
     }
 }
 
-/// Converts a key or value to JSON. Also returns its Base64 and a checksum if the bytes cannot be recovered from the JSON.
-fn member(decoded: &Decoded<'_>, bytes: Option<&[u8]>) -> (Box<RawValue>, Option<String>, Option<String>) {
+/// Converts a key or value to JSON. Also returns its Base64 and a checksum if the bytes cannot be
+/// recovered from the JSON.
+fn member(
+    decoded: &Decoded<'_>,
+    bytes: Option<&[u8]>,
+) -> (Box<RawValue>, Option<String>, Option<String>) {
     let json = decoded
         .is_json()
         .then(|| RawValue::from_string(decoded.text.replace(['\n', '\r'], " ")).ok())
         .flatten();
-    let json = json
-        .unwrap_or_else(|| to_raw_value(&bytes.map(|_| text_of(decoded, bytes))).expect("a string is JSON"));
-    let base64 =
-        bytes.filter(|_| bytes_of(&json).as_deref() != bytes).map(|bytes| BASE64_STANDARD.encode(bytes));
-    let checksum =
-        bytes.filter(|_| base64.is_some()).map(|bytes| headwater_import::checksum(json.get(), bytes));
+    let json = json.unwrap_or_else(|| {
+        to_raw_value(&bytes.map(|_| text_of(decoded, bytes))).expect("a string is JSON")
+    });
+    let base64 = bytes
+        .filter(|_| bytes_of(&json).as_deref() != bytes)
+        .map(|bytes| BASE64_STANDARD.encode(bytes));
+    let checksum = bytes
+        .filter(|_| base64.is_some())
+        .map(|bytes| headwater_import::checksum(json.get(), bytes));
     (json, base64, checksum)
 }
 
 fn headers(stored: Stored<'_>) -> Vec<LineHeader> {
     let header = |(name, bytes)| {
         let (value, value_base64, value_checksum) = member(&Decoded::detect(bytes, false), bytes);
-        LineHeader { name: String::from_utf8_lossy(name).into_owned(), value, value_base64, value_checksum }
+        LineHeader {
+            name: String::from_utf8_lossy(name).into_owned(),
+            value,
+            value_base64,
+            value_checksum,
+        }
     };
     stored.headers().map(header).collect()
 }
@@ -96,7 +111,8 @@ pub(crate) fn push_json(
     stored: Stored<'_>,
 ) {
     let (key, key_base64, key_checksum) = member(&decoder.decode(Part::Key, stored), stored.key);
-    let (value, value_base64, value_checksum) = member(&decoder.decode(Part::Value, stored), stored.value);
+    let (value, value_base64, value_checksum) =
+        member(&decoder.decode(Part::Value, stored), stored.value);
     let Entry { offset, timestamp, transaction, .. } = *entry;
     let headers = headers(stored);
     push_line(
@@ -126,19 +142,25 @@ pub(crate) fn push_csv(
 ) {
     let (key, value) = (decoder.decode(Part::Key, stored), decoder.decode(Part::Value, stored));
     let headers = headers(stored);
-    let headers =
-        if headers.is_empty() { String::new() } else { serde_json::to_string(&headers).unwrap_or_default() };
-    let texts =
-        [text_of(&key, stored.key), text_of(&value, stored.value), headers.into()].map(|text| cell(&text));
+    let headers = if headers.is_empty() {
+        String::new()
+    } else {
+        serde_json::to_string(&headers).unwrap_or_default()
+    };
+    let texts = [text_of(&key, stored.key), text_of(&value, stored.value), headers.into()]
+        .map(|text| cell(&text));
     out.extend_from_slice(
-        format!("{partition},{},{},{}\r\n", entry.offset, entry.timestamp, texts.join(",")).as_bytes(),
+        format!("{partition},{},{},{}\r\n", entry.offset, entry.timestamp, texts.join(","))
+            .as_bytes(),
     );
 }
 
-/// Quotes a CSV cell. Text that looks like a formula gets a leading apostrophe, so that a spreadsheet does not execute it.
+/// Quotes a CSV cell. Text that looks like a formula gets a leading apostrophe, so that a
+/// spreadsheet does not execute it.
 fn cell(text: &str) -> String {
-    let is_number =
-        text.strip_prefix('-').is_some_and(|rest| rest.bytes().all(|it| it.is_ascii_digit() || it == b'.'));
+    let is_number = text
+        .strip_prefix('-')
+        .is_some_and(|rest| rest.bytes().all(|it| it.is_ascii_digit() || it == b'.'));
     let is_formula = text.starts_with(['\t', '\r', '\n'])
         || text.trim_start().starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']);
     format!("\"{}{}\"", if is_formula && !is_number { "'" } else { "" }, text.replace('"', "\"\""))

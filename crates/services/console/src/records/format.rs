@@ -1,7 +1,8 @@
 //! Finds the format of a key or value, and converts it to text.
 //!
-//! Formats are tried in this order: a registered schema identified by a header or the wire-format prefix, if the data matches it; a JSON
-//! object or array; text; MessagePack, if it consumes all bytes; an integer, for a key of 4 or 8 bytes; hex.
+//! Formats are tried in this order: a registered schema identified by a header or the wire-format
+//! prefix, if the data matches it; a JSON object or array; text; MessagePack, if it consumes all
+//! bytes; an integer, for a key of 4 or 8 bytes; hex.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -22,17 +23,18 @@ use crate::api::{ApiError, Content, ErrorKind, Format, SchemaRef};
 use crate::error::Result;
 use crate::registry::Registry;
 
-/// The maximum number of schemas that one scan looks up. Without a limit, binary data that begins with a zero byte could cause a lookup
-/// of a different schema id for every record.
+/// The maximum number of schemas that one scan looks up. Without a limit, binary data that begins
+/// with a zero byte could cause a lookup of a different schema id for every record.
 const MAX_SCHEMAS: usize = 200;
-/// The maximum size of a MessagePack value that is decoded. The decoded value needs up to 40 times as much memory.
+/// The maximum size of a MessagePack value that is decoded. The decoded value needs up to 40 times
+/// as much memory.
 const MAX_MSGPACK_BYTES: usize = 2 << 20;
 const MAX_MSGPACK_DEPTH: usize = 100;
 
 pub(crate) struct Decoded<'a> {
     pub(crate) format: Format,
-    /// The decoded key or value as text. Empty for the hex format, because a row of the record list needs only the beginning of the hex
-    /// dump.
+    /// The decoded key or value as text. Empty for the hex format, because a row of the record list
+    /// needs only the beginning of the hex dump.
     pub(crate) text: Cow<'a, str>,
     pub(crate) prefix_bytes: usize,
     pub(crate) schema: Option<SchemaRef>,
@@ -44,7 +46,8 @@ impl<'a> Decoded<'a> {
         Self { format, text: text.into(), prefix_bytes: 0, schema: None, error: None }
     }
 
-    /// Detects the format of a key or value from its bytes alone, without using the schema registry.
+    /// Detects the format of a key or value from its bytes alone, without using the schema
+    /// registry.
     pub(crate) fn detect(bytes: Option<&'a [u8]>, is_key: bool) -> Self {
         let Some(bytes) = bytes else { return Self::new(Format::Null, "") };
         match as_text(bytes) {
@@ -66,8 +69,10 @@ impl<'a> Decoded<'a> {
 
     pub(crate) fn into_content(self, bytes: Option<&[u8]>) -> Content {
         let Self { format, text, prefix_bytes, schema, error } = self;
-        let text = if format == Format::Hex { hex(bytes.unwrap_or_default()) } else { text.into_owned() };
-        let (size, base64) = (bytes.map_or(0, <[u8]>::len), bytes.map(|bytes| BASE64_STANDARD.encode(bytes)));
+        let text =
+            if format == Format::Hex { hex(bytes.unwrap_or_default()) } else { text.into_owned() };
+        let (size, base64) =
+            (bytes.map_or(0, <[u8]>::len), bytes.map(|bytes| BASE64_STANDARD.encode(bytes)));
         Content { format, size, text, base64, prefix_bytes, schema, error }
     }
 }
@@ -95,10 +100,17 @@ impl Decoder {
         key_format: Option<Format>,
         value_format: Option<Format>,
     ) -> Self {
-        Self { topic: topic.to_owned(), registry, key_format, value_format, schemas: HashMap::new() }
+        Self {
+            topic: topic.to_owned(),
+            registry,
+            key_format,
+            value_format,
+            schemas: HashMap::new(),
+        }
     }
 
-    /// Removes failed schema lookups from the cache, so that a live tail retries them after a schema registry outage.
+    /// Removes failed schema lookups from the cache, so that a live tail retries them after a
+    /// schema registry outage.
     pub(crate) fn forget_failures(&mut self) {
         self.schemas.retain(|_, schema| schema.is_ok());
     }
@@ -114,13 +126,17 @@ impl Decoder {
         };
         (
             bytes,
-            stored.headers().filter(|header| header.0 == name.as_bytes()).last().and_then(|header| header.1),
+            stored
+                .headers()
+                .filter(|header| header.0 == name.as_bytes())
+                .last()
+                .and_then(|header| header.1),
             format,
         )
     }
 
-    /// Decodes a binary key or value to JSON, so that a search filter can match it. Returns `Some(Err(()))` if decoding fails, and `None`
-    /// if the raw bytes should be searched instead.
+    /// Decodes a binary key or value to JSON, so that a search filter can match it. Returns
+    /// `Some(Err(()))` if decoding fails, and `None` if the raw bytes should be searched instead.
     pub(crate) fn convert(
         &mut self,
         part: Part,
@@ -165,13 +181,17 @@ impl Decoder {
                     .map_err(FormatError::GroupRecord)
             }
             _ if header.is_some() => self.by_schema(self.subject(part, stored), header, data),
-            // Fall back to format detection unless the data has a valid schema id prefix. Exclude id 0: ids begin at 1, and a serialized
-            // integer can look like that prefix.
-            _ if data[0] > 1 || !Frame::read(None, data).is_ok_and(|it| it.id != SchemaId::Id(0)) => {
+            // Fall back to format detection unless the data has a valid schema id prefix. Exclude
+            // id 0: ids begin at 1, and a serialized integer can look like that prefix.
+            _ if data[0] > 1
+                || !Frame::read(None, data).is_ok_and(|it| it.id != SchemaId::Id(0)) =>
+            {
                 return detected();
             }
             _ => match self.by_schema(self.subject(part, stored), None, data) {
-                Err(_) if data[0] == 1 || part == Part::Key && data.len() == 8 => return detected(),
+                Err(_) if data[0] == 1 || part == Part::Key && data.len() == 8 => {
+                    return detected();
+                }
                 outcome => outcome,
             },
         };
@@ -179,19 +199,27 @@ impl Decoder {
     }
 
     fn subject(&self, part: Part, stored: Stored<'_>) -> String {
-        topic_subject(headwater_redrive::source_topic(stored.headers()).unwrap_or(&self.topic), part)
+        topic_subject(
+            headwater_redrive::source_topic(stored.headers()).unwrap_or(&self.topic),
+            part,
+        )
     }
 
-    fn by_schema(&mut self, subject: String, header: Option<&[u8]>, data: &[u8]) -> Conversion<'static> {
+    fn by_schema(
+        &mut self,
+        subject: String,
+        header: Option<&[u8]>,
+        data: &[u8],
+    ) -> Conversion<'static> {
         let frame = Frame::read(header, data).map_err(FormatError::Frame)?;
         let id = if let SchemaId::Id(id) = frame.id { Some(id) } else { None };
         let mismatch = |cause| FormatError::SchemaMismatch { id: frame.id, cause: Box::new(cause) };
         let key = (subject, frame.id);
         self.look_up(&key);
         let schema = self.schemas.get(&key).ok_or(FormatError::TooManySchemas { id: frame.id })?;
-        let KnownSchema { codec, usage } = schema
-            .as_ref()
-            .map_err(|error| FormatError::SchemaLookup { id: frame.id, cause: Box::new(error.clone()) })?;
+        let KnownSchema { codec, usage } = schema.as_ref().map_err(|error| {
+            FormatError::SchemaLookup { id: frame.id, cause: Box::new(error.clone()) }
+        })?;
         let (codec, record) = codec.open(&frame).map_err(mismatch)?;
         let mut text = String::new();
         codec.to_json(record, &mut text).map_err(mismatch)?;
@@ -201,15 +229,21 @@ impl Decoder {
             SchemaType::Json => Format::JsonSchema,
             SchemaType::Protobuf => Format::Protobuf,
         };
-        let schema = Some(SchemaRef { id, name: codec.record_name().map(str::to_owned), subject, version });
-        Ok(Decoded { prefix_bytes: data.len() - record.len(), schema, ..Decoded::new(format, text) })
+        let schema =
+            Some(SchemaRef { id, name: codec.record_name().map(str::to_owned), subject, version });
+        Ok(Decoded {
+            prefix_bytes: data.len() - record.len(),
+            schema,
+            ..Decoded::new(format, text)
+        })
     }
 
     fn look_up(&mut self, key @ (subject, id): &(String, SchemaId)) {
         if self.schemas.contains_key(key) || self.schemas.len() >= MAX_SCHEMAS {
             return;
         }
-        // Reuse an earlier outage error, so that an unavailable registry costs one timeout instead of one per schema id.
+        // Reuse an earlier outage error, so that an unavailable registry costs one timeout instead
+        // of one per schema id.
         let outage = self
             .schemas
             .values()
@@ -221,8 +255,9 @@ impl Decoder {
                 SchemaId::Id(id) => registry.client.usages(subject, *id).await.unwrap_or_default(),
                 SchemaId::Guid(_) => Vec::new(),
             };
-            let usage =
-                usages.into_iter().min_by_key(|(name, _)| name.rsplit(':').next() != Some(subject.as_str()));
+            let usage = usages
+                .into_iter()
+                .min_by_key(|(name, _)| name.rsplit(':').next() != Some(subject.as_str()));
             Ok(KnownSchema { codec, usage })
         });
         self.schemas.insert(key.clone(), schema);
@@ -267,15 +302,20 @@ fn id_text(id: &SchemaId) -> String {
 
 type Conversion<'a> = std::result::Result<Decoded<'a>, FormatError>;
 
-/// Returns the bytes as text if they are valid UTF-8 with few control characters. UTF-8 validity alone is not enough, because many small
-/// binary integers are valid UTF-8 too.
+/// Returns the bytes as text if they are valid UTF-8 with few control characters. UTF-8 validity
+/// alone is not enough, because many small binary integers are valid UTF-8 too.
 pub(super) fn as_text(bytes: &[u8]) -> Option<&str> {
-    let controls = bytes.iter().filter(|byte| byte.is_ascii_control() && !byte.is_ascii_whitespace()).count();
-    str::from_utf8(bytes).ok().filter(|text| !text.starts_with('\0') && controls * 8 < bytes.len().max(1))
+    let controls =
+        bytes.iter().filter(|byte| byte.is_ascii_control() && !byte.is_ascii_whitespace()).count();
+    str::from_utf8(bytes)
+        .ok()
+        .filter(|text| !text.starts_with('\0') && controls * 8 < bytes.len().max(1))
 }
 
 pub(super) fn check_json(text: &str) -> std::result::Result<(), FormatError> {
-    serde_json::from_str::<IgnoredAny>(text).map(drop).map_err(|cause| FormatError::NotJson { cause })
+    serde_json::from_str::<IgnoredAny>(text)
+        .map(drop)
+        .map_err(|cause| FormatError::NotJson { cause })
 }
 
 fn json(bytes: &[u8]) -> Conversion<'_> {
@@ -292,7 +332,8 @@ fn integer(bytes: &[u8]) -> Conversion<'static> {
     Ok(Decoded::new(Format::Integer, number.to_string()))
 }
 
-/// Whether the first byte begins a map or an array. Almost any other byte is a whole MessagePack value.
+/// Whether the first byte begins a map or an array. Almost any other byte is a whole MessagePack
+/// value.
 fn is_msgpack_container(bytes: &[u8]) -> bool {
     matches!(bytes, [0x80..=0x9f | 0xdc..=0xdf, _, ..])
 }
@@ -317,7 +358,8 @@ fn msgpack(bytes: &[u8]) -> Conversion<'static> {
     ))
 }
 
-/// Serializes a MessagePack value as JSON. Binary and extension values become hexadecimal strings, and map keys are converted to strings.
+/// Serializes a MessagePack value as JSON. Binary and extension values become hexadecimal strings,
+/// and map keys are converted to strings.
 pub(super) struct AsJson<'a>(pub &'a rmpv::Value);
 
 pub(super) fn msgpack_key(key: &rmpv::Value) -> String {
@@ -330,17 +372,16 @@ impl Serialize for AsJson<'_> {
         match self.0 {
             Value::Nil => out.serialize_unit(),
             Value::Boolean(value) => out.serialize_bool(*value),
-            Value::Integer(it) => {
-                out.serialize_i128(it.as_i64().map_or_else(|| it.as_u64().unwrap_or(0).into(), i128::from))
-            }
+            Value::Integer(it) => out.serialize_i128(
+                it.as_i64().map_or_else(|| it.as_u64().unwrap_or(0).into(), i128::from),
+            ),
             Value::F32(value) => out.serialize_f32(*value),
             Value::F64(value) => out.serialize_f64(*value),
             Value::String(text) => out.serialize_str(&String::from_utf8_lossy(text.as_bytes())),
             Value::Binary(bytes) | Value::Ext(_, bytes) => out.serialize_str(&hex(bytes)),
             Value::Array(items) => out.collect_seq(items.iter().map(AsJson)),
-            Value::Map(entries) => {
-                out.collect_map(entries.iter().map(|(key, value)| (msgpack_key(key), AsJson(value))))
-            }
+            Value::Map(entries) => out
+                .collect_map(entries.iter().map(|(key, value)| (msgpack_key(key), AsJson(value)))),
         }
     }
 }

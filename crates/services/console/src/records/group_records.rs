@@ -1,5 +1,5 @@
-//! Decodes `__consumer_offsets` records as JSON. Offset commits become separate fields that a filter can use; other record types become a
-//! single string.
+//! Decodes `__consumer_offsets` records as JSON. Offset commits become separate fields that a
+//! filter can use; other record types become a single string.
 
 use headwater_protocol::FrameError;
 use headwater_protocol::group::{RecordKey, RecordValue};
@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 
 pub(super) const TOPIC: &str = "__consumer_offsets";
 
-/// Decodes the key or value of a `__consumer_offsets` record as JSON. A value needs its key, which contains the record type.
+/// Decodes the key or value of a `__consumer_offsets` record as JSON. A value needs its key, which
+/// contains the record type.
 pub(super) fn to_json(part: Part, key: &[u8], data: &[u8]) -> Result<Value, FrameError> {
     Ok(match (part, RecordKey::decode(key)?) {
         (Part::Key, RecordKey::OffsetCommit(key)) => {
@@ -25,10 +26,11 @@ pub(super) fn to_json(part: Part, key: &[u8], data: &[u8]) -> Result<Value, Fram
     })
 }
 
-/// Converts a decoded group coordinator record to JSON by way of its `Debug` text: `Type(Message { fields })` becomes `{"Type":
-/// "fields"}`.
+/// Converts a decoded group coordinator record to JSON by way of its `Debug` text:
+/// `Type(Message { fields })` becomes `{"Type": "fields"}`.
 ///
-/// The names of the generated types and their fields are therefore part of the API. A test pins the JSON of every record type.
+/// The names of the generated types and their fields are therefore part of the API. A test pins the
+/// JSON of every record type.
 fn describe(record: &impl std::fmt::Debug) -> Value {
     let text = format!("{record:?}");
     let (kind, message) = text.split_once('(').unwrap_or_default();
@@ -41,7 +43,8 @@ mod tests {
 
     use super::*;
 
-    /// One record of each type, with all nested structures: its key and value in Base64, and then both as JSON.
+    /// One record of each type, with all nested structures: its key and value in Base64, and then
+    /// both as JSON.
     const RECORDS: &str = include_str!("../../testdata/group_records.tsv");
 
     #[test]
@@ -50,15 +53,19 @@ mod tests {
         for line in RECORDS.lines() {
             let columns: Vec<&str> = line.split('\t').collect();
             let [key, value, key_json, value_json] = columns[..] else { panic!("{line}") };
-            let [key, value] = [key, value].map(|text| BASE64_STANDARD.decode(text).expect("Base64"));
-            for (part, data, json) in [(Part::Key, &key, key_json), (Part::Value, &value, value_json)] {
+            let [key, value] =
+                [key, value].map(|text| BASE64_STANDARD.decode(text).expect("Base64"));
+            for (part, data, json) in
+                [(Part::Key, &key, key_json), (Part::Value, &value, value_json)]
+            {
                 let expected: Value = serde_json::from_str(json).expect("JSON");
                 assert_eq!(to_json(part, &key, data).expect("a valid record"), expected);
             }
             pinned.push(i16::from_be_bytes([key[0], key[1]]));
         }
-        let is_known =
-            |id: &i16| !matches!(RecordKey::decode(&id.to_be_bytes()), Err(FrameError::UnknownKey(_)));
+        let is_known = |id: &i16| {
+            !matches!(RecordKey::decode(&id.to_be_bytes()), Err(FrameError::UnknownKey(_)))
+        };
         let known: Vec<i16> = (0..=i16::MAX).filter(is_known).collect();
         assert_eq!(pinned, known, "every record type needs a line");
     }

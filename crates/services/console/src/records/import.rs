@@ -7,7 +7,8 @@ use crate::api::{ApiError, DecimalSign, ImportFormat, ImportQuery};
 use crate::error::Result;
 
 const MAX_RECORDS: usize = 100_000;
-/// The total size limit of imported records. They can be much larger than a CSV file, because each record repeats the column names.
+/// The total size limit of imported records. They can be much larger than a CSV file, because each
+/// record repeats the column names.
 const MAX_BYTES: usize = 64 << 20;
 const FORMATS: [(ImportFormat, Format); 4] = [
     (ImportFormat::Download, Format::Export),
@@ -41,7 +42,8 @@ impl Import {
             .next_record()
             .map_err(|error| ApiError::invalid(format!("Line {}: {}.", error.line, error.kind)))?
         {
-            bytes += [&record.key, &record.value].into_iter().flatten().map(Vec::len).sum::<usize>();
+            bytes +=
+                [&record.key, &record.value].into_iter().flatten().map(Vec::len).sum::<usize>();
             if records.len() == MAX_RECORDS || bytes > MAX_BYTES {
                 return Err(ApiError::invalid(format!(
                     "A file may have {MAX_RECORDS} records of {} MiB in all. Split it.",
@@ -57,16 +59,21 @@ impl Import {
                 headers: record.headers,
             });
         }
-        let mut warnings: Vec<_> =
-            importer.take_warnings().iter().map(|(line, warning)| format!("Line {line} {warning}")).collect();
+        let mut warnings: Vec<_> = importer
+            .take_warnings()
+            .iter()
+            .map(|(line, warning)| format!("Line {line} {warning}"))
+            .collect();
         if records.is_empty() {
             return Err(ApiError::invalid(
                 format!("The file has no records. {}", warnings.join(" ")).trim_end(),
             ));
         }
         warnings.extend(self.fit_partitions(&mut records));
-        let format =
-            FORMATS.into_iter().find(|(_, format)| Some(*format) == importer.format()).map(|(name, _)| name);
+        let format = FORMATS
+            .into_iter()
+            .find(|(_, format)| Some(*format) == importer.format())
+            .map(|(name, _)| name);
         Ok(Imported { format, records, warnings })
     }
 
@@ -94,8 +101,8 @@ impl Import {
         }
     }
 
-    /// Clears the imported records' partition numbers if the topic lacks one of them. Returns a warning if the file seems to come from a
-    /// topic with a different partition count.
+    /// Clears the imported records' partition numbers if the topic lacks one of them. Returns a
+    /// warning if the file seems to come from a topic with a different partition count.
     fn fit_partitions(&self, records: &mut [Record]) -> Option<String> {
         let highest = records.iter().filter_map(|record| record.partition).max()?;
         if highest >= self.partitions {
@@ -105,7 +112,11 @@ impl Import {
             ));
         }
         (highest + 1 < self.partitions && records.iter().any(|record| record.key.is_some())).then(|| {
-            format!("The records keep their partitions. If they are from a topic with fewer than {}, let the keys choose instead.", self.partitions)
+            format!(
+                "The records keep their partitions. If they are from a topic with fewer than {}, \
+                 let the keys choose instead.",
+                self.partitions
+            )
         })
     }
 }
@@ -118,7 +129,9 @@ mod tests {
     fn a_file_has_a_limited_number_of_records() {
         for (file, cause) in [(" \n", "no records"), (&"a\n".repeat(MAX_RECORDS + 1), "Split it")] {
             assert!(
-                Import::default().read(file.as_bytes()).is_err_and(|error| error.message.contains(cause)),
+                Import::default()
+                    .read(file.as_bytes())
+                    .is_err_and(|error| error.message.contains(cause)),
                 "{cause}"
             );
         }

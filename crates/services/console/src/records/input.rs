@@ -14,7 +14,8 @@ use crate::api::{ApiError, Input};
 use crate::error::Result;
 use crate::registry::Registry;
 
-/// Serializes a field of the produce form. A schema id is resolved in the context of `topic_subject`, unless the input names a subject.
+/// Serializes a field of the produce form. A schema id is resolved in the context of
+/// `topic_subject`, unless the input names a subject.
 pub(crate) async fn encode(
     registry: impl FnOnce() -> Result<Arc<Registry>>,
     topic_subject: &str,
@@ -112,15 +113,16 @@ fn integer<T: std::str::FromStr<Err = ParseIntError>>(
 fn to_msgpack(text: &str, original: Option<&str>) -> Encoded {
     let json = serde_json::from_str(text).map_err(|cause| FormatError::NotJson { cause })?;
     check_unique_members(text)?;
-    let original = original.map(from_base64).transpose()?.as_deref().map(read_msgpack).transpose()?;
+    let original =
+        original.map(from_base64).transpose()?.as_deref().map(read_msgpack).transpose()?;
     let mut bytes = Vec::new();
     rmpv::encode::write_value(&mut bytes, &msgpack_value(json, original.as_ref()))
         .map(|()| bytes)
         .map_err(InputError::Msgpack)
 }
 
-/// Rejects JSON objects that repeat a member with different values. The text must have been parsed before, which bounds the recursion
-/// depth.
+/// Rejects JSON objects that repeat a member with different values. The text must have been parsed
+/// before, which bounds the recursion depth.
 fn check_unique_members(json: &str) -> std::result::Result<(), InputError> {
     let mut members = HashMap::new();
     for (name, value) in headwater_import::members(json) {
@@ -138,14 +140,17 @@ fn check_unique_members(json: &str) -> std::result::Result<(), InputError> {
     items.iter().try_for_each(|item| check_unique_members(item.get()))
 }
 
-/// Converts edited JSON to MessagePack. JSON shows binary values, extensions and map keys as strings; those that are unchanged from
-/// `original` keep their type.
+/// Converts edited JSON to MessagePack. JSON shows binary values, extensions and map keys as
+/// strings; those that are unchanged from `original` keep their type.
 fn msgpack_value(json: Json, original: Option<&rmpv::Value>) -> rmpv::Value {
-    let shown = |value| serde_json::from_str::<Json>(&serde_json::to_string(&AsJson(value)).ok()?).ok();
+    let shown =
+        |value| serde_json::from_str::<Json>(&serde_json::to_string(&AsJson(value)).ok()?).ok();
     match (json, original) {
         (Json::Array(items), _) => {
             let mut originals = original.and_then(rmpv::Value::as_array).into_iter().flatten();
-            rmpv::Value::Array(items.into_iter().map(|item| msgpack_value(item, originals.next())).collect())
+            rmpv::Value::Array(
+                items.into_iter().map(|item| msgpack_value(item, originals.next())).collect(),
+            )
         }
         (Json::Object(mut members), _) => {
             let originals = original.and_then(rmpv::Value::as_map).into_iter().flatten();
@@ -153,8 +158,9 @@ fn msgpack_value(json: Json, original: Option<&rmpv::Value>) -> rmpv::Value {
                 Some((key.clone(), msgpack_value(members.remove(&msgpack_key(key))?, Some(old))))
             });
             let mut entries: Vec<_> = kept.collect();
-            entries
-                .extend(members.into_iter().map(|(name, value)| (name.into(), msgpack_value(value, None))));
+            entries.extend(
+                members.into_iter().map(|(name, value)| (name.into(), msgpack_value(value, None))),
+            );
             rmpv::Value::Map(entries)
         }
         (json, Some(original)) if shown(original).as_ref() == Some(&json) => original.clone(),

@@ -1,7 +1,8 @@
 //! Reads one partition's range of offsets as chunks, forward or backward.
 //!
-//! Kafka fetches only forward. To go backward, the loader reads a window of offsets below its position. The window doubles where
-//! compaction left it empty, and halves where it has far more than a chunk.
+//! Kafka fetches only forward. To go backward, the loader reads a window of offsets below its
+//! position. The window doubles where compaction left it empty, and halves where it has far more
+//! than a chunk.
 
 use std::ops::Range;
 
@@ -9,7 +10,8 @@ use super::chunk::{Chunk, Source};
 use crate::api::Direction;
 use crate::error::Result;
 
-/// The size of a scan's first fetch. It is small, so that the first records appear quickly however large the log is.
+/// The size of a scan's first fetch. It is small, so that the first records appear quickly however
+/// large the log is.
 const FIRST_FETCH_BYTES: usize = 64 << 10;
 const FIRST_WINDOW: i64 = 64;
 const GROWTH: usize = 4;
@@ -27,7 +29,12 @@ pub(super) struct Loader {
 }
 
 impl Loader {
-    pub(super) fn new(source: Source, direction: Direction, unread: Range<i64>, max_bytes: usize) -> Self {
+    pub(super) fn new(
+        source: Source,
+        direction: Direction,
+        unread: Range<i64>,
+        max_bytes: usize,
+    ) -> Self {
         Self {
             source,
             direction,
@@ -42,7 +49,8 @@ impl Loader {
         self.unread.is_empty()
     }
 
-    /// Fetches the partition's next chunk of records in the scan direction. The chunk is empty only when nothing is left to read.
+    /// Fetches the partition's next chunk of records in the scan direction. The chunk is empty only
+    /// when nothing is left to read.
     pub(super) async fn load(mut self) -> (Self, Result<Chunk>) {
         let mut chunk = Ok(Chunk::default());
         while !self.is_done() && chunk.as_ref().is_ok_and(|chunk| chunk.entries.is_empty()) {
@@ -54,19 +62,23 @@ impl Loader {
         (self, chunk)
     }
 
-    /// Adjusts the next fetch size from the last fetch's compression ratio, so that the decompressed records use at most half of the
-    /// loader's memory limit.
+    /// Adjusts the next fetch size from the last fetch's compression ratio, so that the
+    /// decompressed records use at most half of the loader's memory limit.
     fn adapt(&mut self, fetched_bytes: usize, memory: usize) {
-        let fitting = fetched_bytes.saturating_mul(self.max_bytes / 2) / memory.max(fetched_bytes).max(1);
+        let fitting =
+            fetched_bytes.saturating_mul(self.max_bytes / 2) / memory.max(fetched_bytes).max(1);
         self.fetch_bytes = (self.fetch_bytes * GROWTH).min(fitting).max(1);
     }
 
     async fn load_forward(&mut self) -> Result<Chunk> {
         let mut chunk = Chunk::default();
-        let span =
-            self.source.fetch(self.unread.start, self.fetch_bytes, self.unread.clone(), &mut chunk).await?;
-        self.unread.start =
-            span.as_ref().map_or(self.unread.end, |span| span.offsets.end.max(self.unread.start + 1));
+        let span = self
+            .source
+            .fetch(self.unread.start, self.fetch_bytes, self.unread.clone(), &mut chunk)
+            .await?;
+        self.unread.start = span
+            .as_ref()
+            .map_or(self.unread.end, |span| span.offsets.end.max(self.unread.start + 1));
         self.adapt(span.map_or(0, |span| span.bytes), chunk.memory());
         if chunk.trim(self.max_bytes, false)
             && let Some(last) = chunk.entries.back()
@@ -88,11 +100,13 @@ impl Loader {
                 self.window = (end - next) / 2;
                 return Ok(Chunk::default());
             }
-            // Keep the first batch's records even if they precede the requested offset range, so that the next backward step does not
-            // fetch that batch again.
+            // Keep the first batch's records even if they precede the requested offset range, so
+            // that the next backward step does not fetch that batch again.
             let keep = if fetched_bytes == 0 { floor..end } else { next..end };
             let request_bytes = self.fetch_bytes + self.fetch_bytes / 8 + fetched_bytes / 2;
-            let Some(span) = self.source.fetch(next, request_bytes, keep, &mut chunk).await? else { break };
+            let Some(span) = self.source.fetch(next, request_bytes, keep, &mut chunk).await? else {
+                break;
+            };
             if fetched_bytes == 0 {
                 start = start.min(span.offsets.start).max(floor);
             }
@@ -110,7 +124,8 @@ impl Loader {
         } else {
             self.adapt(fetched_bytes, chunk.memory());
             let fitting = (end - start) as f64 * self.fetch_bytes as f64 / fetched_bytes as f64;
-            self.window = (fitting as i64).clamp(1, (end - start).saturating_mul(2 * GROWTH as i64));
+            self.window =
+                (fitting as i64).clamp(1, (end - start).saturating_mul(2 * GROWTH as i64));
         }
         Ok(chunk)
     }

@@ -1,8 +1,10 @@
-//! The console's record browser: scans and downloads a topic's records, and encodes entered or uploaded records for producing.
+//! The console's record browser: scans and downloads a topic's records, and encodes entered or
+//! uploaded records for producing.
 //!
-//! A request becomes a [`Plan`] of offset ranges. One `Loader` per partition fetches chunks of records in the scan's direction, and a
-//! [`Scan`] merges them by timestamp, on a blocking thread. The console sends its own Fetch requests, because a consumer neither
-//! reads backward nor shows batches, markers and aborted records.
+//! A request becomes a [`Plan`] of offset ranges. One `Loader` per partition fetches chunks of
+//! records in the scan's direction, and a [`Scan`] merges them by timestamp, on a blocking thread.
+//! The console sends its own Fetch requests, because a consumer neither reads backward nor shows
+//! batches, markers and aborted records.
 
 mod budget;
 mod chunk;

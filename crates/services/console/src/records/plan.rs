@@ -1,4 +1,5 @@
-//! Translates the parameters of a console record search into the offset range to read from each partition.
+//! Translates the parameters of a console record search into the offset range to read from each
+//! partition.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -36,8 +37,11 @@ pub(crate) fn filter_info(filter: &Filter) -> FilterInfo {
 pub(crate) fn select_partitions(topic: &mut TopicMetadata, list: Option<&str>) -> Result<()> {
     let Some(list) = list.filter(|list| !list.trim().is_empty()) else { return Ok(()) };
     let parse = |text: &str| {
-        let index =
-            text.trim().parse().ok().filter(|index| (0..topic.partitions.len() as i32).contains(index));
+        let index = text
+            .trim()
+            .parse()
+            .ok()
+            .filter(|index| (0..topic.partitions.len() as i32).contains(index));
         index.ok_or_else(|| {
             ApiError::invalid(format!("The topic {} has no partition {text}.", name_of(topic)))
         })
@@ -47,8 +51,8 @@ pub(crate) fn select_partitions(topic: &mut TopicMetadata, list: Option<&str>) -
     Ok(())
 }
 
-/// The partitions to which the default partitioners of the Java client and librdkafka would send `key`, encoded as text or, if it is a
-/// number, as a big-endian integer.
+/// The partitions to which the default partitioners of the Java client and librdkafka would send
+/// `key`, encoded as text or, if it is a number, as a big-endian integer.
 fn partitions_of_key(key: &str, count: usize) -> BTreeSet<i32> {
     let integers = [
         key.parse::<i32>().map(|it| it.to_be_bytes().to_vec()),
@@ -92,15 +96,19 @@ impl Start {
 }
 
 pub(crate) fn format_cursor(positions: impl Iterator<Item = (i32, i64)>) -> String {
-    positions.map(|(partition, offset)| format!("{partition}:{offset}")).collect::<Vec<_>>().join(",")
+    positions
+        .map(|(partition, offset)| format!("{partition}:{offset}"))
+        .collect::<Vec<_>>()
+        .join(",")
 }
 
 pub(crate) struct PartitionPlan {
     pub(crate) source: Source,
-    /// The offsets from the first record in the time range to the log end. Timestamps can be out of order, so any later record may be
-    /// in the range too.
+    /// The offsets from the first record in the time range to the log end. Timestamps can be out of
+    /// order, so any later record may be in the range too.
     pub(crate) bounds: Range<i64>,
-    /// The estimated number of offsets to scan in this partition, up to the first record after the requested time range.
+    /// The estimated number of offsets to scan in this partition, up to the first record after the
+    /// requested time range.
     estimate: i64,
     /// The offset at which the scan of this partition starts, within `bounds`.
     pub(crate) position: i64,
@@ -116,11 +124,17 @@ pub(crate) struct Plan {
 }
 
 impl Plan {
-    pub(crate) async fn new(kafka: &Kafka, topic: &str, query: &ScanQuery, filter: &Filter) -> Result<Self> {
+    pub(crate) async fn new(
+        kafka: &Kafka,
+        topic: &str,
+        query: &ScanQuery,
+        filter: &Filter,
+    ) -> Result<Self> {
         let text = query.start.as_deref().unwrap_or("newest");
         let start = Start::parse(text).ok_or_else(|| {
             ApiError::invalid(format!(
-                "The start {text} is none of newest, oldest, time:MS, offset:N, group:ID and cursor:P:N,…"
+                "The start {text} is none of newest, oldest, time:MS, offset:N, group:ID and \
+                 cursor:P:N,…"
             ))
         })?;
         let mut topic = kafka.topic(topic).await?;
@@ -137,9 +151,11 @@ impl Plan {
             topic.partitions.retain(|it| candidates.contains(&it.partition_index));
             key_partitions = (candidates.len() < count).then(|| candidates.into_iter().collect());
         }
-        let default = if matches!(start, Start::Newest) { Direction::Backward } else { Direction::Forward };
+        let default =
+            if matches!(start, Start::Newest) { Direction::Backward } else { Direction::Forward };
         let direction = query.direction.unwrap_or(default);
-        let mut plan = Self { direction, partitions: Vec::new(), failures: Vec::new(), key_partitions };
+        let mut plan =
+            Self { direction, partitions: Vec::new(), failures: Vec::new(), key_partitions };
         plan.add_partitions(kafka, &topic, query).await?;
         plan.seek(kafka, &topic, start).await?;
         Ok(plan)
@@ -182,7 +198,12 @@ impl Plan {
             let start = offset_in(if query.from.is_some() { &from } else { &earliest }, &key)
                 .map_or(end, |it| it.min(end));
             let estimate = offset_in(&to, &key).map_or(end, |to| to.clamp(start, end)) - start;
-            self.partitions.push(PartitionPlan { source, bounds: start..end, estimate, position: end });
+            self.partitions.push(PartitionPlan {
+                source,
+                bounds: start..end,
+                estimate,
+                position: end,
+            });
         }
         Ok(())
     }
@@ -195,26 +216,40 @@ impl Plan {
             Start::Cursor(positions) => (positions, i64::MAX),
             Start::Time(time) => {
                 let spec = OffsetSpec::Timestamp(time.max(0));
-                let found =
-                    kafka.offsets(std::slice::from_ref(topic), spec, IsolationLevel::ReadUncommitted).await;
-                // Report and skip partitions whose timestamp lookup failed, rather than treat them as having no record after that time.
+                let found = kafka
+                    .offsets(std::slice::from_ref(topic), spec, IsolationLevel::ReadUncommitted)
+                    .await;
+                // Report and skip partitions whose timestamp lookup failed, rather than treat them
+                // as having no record after that time.
                 self.partitions.retain(|it| {
                     let index = it.source.partition;
-                    let error = found.get(&partition(name_of(topic), index)).and_then(|it| it.as_ref().err());
+                    let error = found
+                        .get(&partition(name_of(topic), index))
+                        .and_then(|it| it.as_ref().err());
                     self.failures.extend(error.map(|error| (index, error.clone())));
                     error.is_none()
                 });
                 (
-                    found.keys().filter_map(|key| Some((key.partition.0, offset_in(&found, key)?))).collect(),
+                    found
+                        .keys()
+                        .filter_map(|key| Some((key.partition.0, offset_in(&found, key)?)))
+                        .collect(),
                     i64::MAX,
                 )
             }
             Start::Group(group) => {
                 let id = group.clone();
-                let work = async move |admin: &Admin| admin.list_group_offsets(&id, None, false).await;
-                let committed = kafka.run_as((AclOperation::Describe, Resource::Group(&group)), work).await?;
+                let work =
+                    async move |admin: &Admin| admin.list_group_offsets(&id, None, false).await;
+                let committed =
+                    kafka.run_as((AclOperation::Describe, Resource::Group(&group)), work).await?;
                 let of_topic = committed.into_iter().filter(|(key, _)| key.topic == name_of(topic));
-                (of_topic.filter_map(|(key, it)| Some((key.partition.0, it.ok()??.offset))).collect(), 0)
+                (
+                    of_topic
+                        .filter_map(|(key, it)| Some((key.partition.0, it.ok()??.offset)))
+                        .collect(),
+                    0,
+                )
             }
         };
         for it in &mut self.partitions {

@@ -15,14 +15,23 @@ const MAX_HEADERS: usize = 8;
 const HEADER_BYTES: usize = 48;
 /// The depth to which a record preview flattens JSON. A deeper object is shown as one field.
 const MAX_DEPTH: usize = 4;
-/// The maximum number of JSON leaf fields per record that are searched for the preview's selected columns.
+/// The maximum number of JSON leaf fields per record that are searched for the preview's selected
+/// columns.
 const MAX_LEAVES: usize = 2_000;
 
 impl Decoder {
-    /// Builds a record's preview row. `columns` is a comma-separated list of the fields that have priority.
-    pub(crate) fn row(&mut self, partition: i32, entry: &Entry, stored: Stored<'_>, columns: &str) -> Row {
+    /// Builds a record's preview row. `columns` is a comma-separated list of the fields that have
+    /// priority.
+    pub(crate) fn row(
+        &mut self,
+        partition: i32,
+        entry: &Entry,
+        stored: Stored<'_>,
+        columns: &str,
+    ) -> Row {
         let key = preview(self.decode(Part::Key, stored), stored.key, KEY_BYTES, None);
-        let value = preview(self.decode(Part::Value, stored), stored.value, VALUE_BYTES, Some(columns));
+        let value =
+            preview(self.decode(Part::Value, stored), stored.value, VALUE_BYTES, Some(columns));
         let header = |(name, value): (&[u8], Option<&[u8]>)| HeaderPreview {
             name: shorten(&String::from_utf8_lossy(name), HEADER_BYTES).to_owned(),
             value: value.map(|bytes| match as_text(bytes) {
@@ -40,10 +49,17 @@ fn shorten(text: &str, max_bytes: usize) -> &str {
     &text[..text.floor_char_boundary(max_bytes)]
 }
 
-fn preview(decoded: Decoded<'_>, bytes: Option<&[u8]>, max_bytes: usize, columns: Option<&str>) -> Preview {
+fn preview(
+    decoded: Decoded<'_>,
+    bytes: Option<&[u8]>,
+    max_bytes: usize,
+    columns: Option<&str>,
+) -> Preview {
     let bytes = bytes.unwrap_or_default();
-    let (fields, lacks_fields) =
-        columns.filter(|_| decoded.is_json()).map(|it| fields(&decoded.text, it)).unwrap_or_default();
+    let (fields, lacks_fields) = columns
+        .filter(|_| decoded.is_json())
+        .map(|it| fields(&decoded.text, it))
+        .unwrap_or_default();
     let (text, truncated) = match decoded.format {
         _ if !fields.is_empty() => (String::new(), lacks_fields),
         Format::Hex => (hex(&bytes[..bytes.len().min(max_bytes / 2)]), bytes.len() > max_bytes / 2),
@@ -63,17 +79,21 @@ fn preview(decoded: Decoded<'_>, bytes: Option<&[u8]>, max_bytes: usize, columns
     }
 }
 
-/// Extracts the `payload` from an envelope of Connect's JSON converter, whose `schema` would otherwise fill the preview.
+/// Extracts the `payload` from an envelope of Connect's JSON converter, whose `schema` would
+/// otherwise fill the preview.
 fn connect_payload(json: &str) -> Option<&str> {
     match &json.starts_with(r#"{"schema":"#).then(|| members(json))?[..] {
-        [(_, schema), (name, payload)] if name == "payload" && schema.get().contains(r#""optional""#) => {
+        [(_, schema), (name, payload)]
+            if name == "payload" && schema.get().contains(r#""optional""#) =>
+        {
             Some(payload.get())
         }
         _ => None,
     }
 }
 
-/// The fields of a JSON object that fit into a record's preview in the console's table, and whether any was truncated or omitted.
+/// The fields of a JSON object that fit into a record's preview in the console's table, and whether
+/// any was truncated or omitted.
 fn fields(json: &str, columns: &str) -> (Vec<Field>, bool) {
     let mut leaves = Vec::new();
     match connect_payload(json) {
@@ -94,7 +114,8 @@ fn fields(json: &str, columns: &str) -> (Vec<Field>, bool) {
     order.retain(|index| room.checked_sub(size(&leaves[*index])).map(|left| room = left).is_some());
     order.truncate(MAX_FIELDS);
     order.sort_unstable();
-    let truncated = order.len() < leaves.len() || leaves.iter().any(|(_, json)| json.len() > FIELD_BYTES);
+    let truncated =
+        order.len() < leaves.len() || leaves.iter().any(|(_, json)| json.len() > FIELD_BYTES);
     let field = |index: usize| {
         let (path, json) = std::mem::take(&mut leaves[index]);
         let kind = match json.as_bytes().first() {
@@ -104,13 +125,23 @@ fn fields(json: &str, columns: &str) -> (Vec<Field>, bool) {
             Some(b'[' | b'{') => FieldKind::Json,
             _ => FieldKind::Number,
         };
-        let string = (kind == FieldKind::String).then(|| serde_json::from_str::<String>(json).ok()).flatten();
-        Field { path, kind, text: shorten(string.as_deref().unwrap_or(json), FIELD_BYTES).to_owned() }
+        let string = (kind == FieldKind::String)
+            .then(|| serde_json::from_str::<String>(json).ok())
+            .flatten();
+        Field {
+            path,
+            kind,
+            text: shorten(string.as_deref().unwrap_or(json), FIELD_BYTES).to_owned(),
+        }
     };
     (order.into_iter().map(field).collect(), truncated)
 }
 
-fn collect_leaves<'a>(json: &'a str, path: &mut Vec<String>, leaves: &mut Vec<(Vec<String>, &'a str)>) {
+fn collect_leaves<'a>(
+    json: &'a str,
+    path: &mut Vec<String>,
+    leaves: &mut Vec<(Vec<String>, &'a str)>,
+) {
     let members = if path.len() < MAX_DEPTH { members(json) } else { Vec::new() };
     if members.is_empty() && !path.is_empty() {
         leaves.push((path.clone(), json));

@@ -1,5 +1,5 @@
-//! Runs a console record search: merges the selected partitions' records by timestamp, keeping each partition's order, and applies the
-//! filter.
+//! Runs a console record search: merges the selected partitions' records by timestamp, keeping each
+//! partition's order, and applies the filter.
 
 use std::collections::{BinaryHeap, HashSet};
 use std::hash::{BuildHasher as _, RandomState};
@@ -21,12 +21,12 @@ use crate::api::{ApiError, Direction, EndReason, Progress, ScanQuery};
 use crate::error::Result;
 use crate::kafka::concurrently;
 
-/// The memory budget for a scan's current record chunks, divided among its partitions. Prefetching the next chunks uses the same amount
-/// again.
+/// The memory budget for a scan's current record chunks, divided among its partitions. Prefetching
+/// the next chunks uses the same amount again.
 const CHUNKS_BYTES: usize = 16 << 20;
 const CHUNK_BYTES: std::ops::RangeInclusive<usize> = 4 << 10..=4 << 20;
-/// The hard memory limit of a record scan. `CHUNKS_BYTES` alone is not enough: each partition buffers at least one record, so many
-/// partitions with large records exceed it.
+/// The hard memory limit of a record scan. `CHUNKS_BYTES` alone is not enough: each partition
+/// buffers at least one record, so many partitions with large records exceed it.
 const MAX_MEMORY: usize = 128 << 20;
 /// The number of partitions whose first records are fetched concurrently when a scan starts.
 const FIRST_LOADS: usize = 32;
@@ -47,7 +47,8 @@ pub(crate) struct Selection {
 
 impl Selection {
     pub(crate) fn new(filter: Arc<Filter>, query: &ScanQuery) -> Self {
-        let times = query.from.unwrap_or(i64::MIN)..=query.to.map_or(i64::MAX, |to| to.saturating_sub(1));
+        let times =
+            query.from.unwrap_or(i64::MIN)..=query.to.map_or(i64::MAX, |to| to.saturating_sub(1));
         Self {
             filter,
             key: None,
@@ -74,12 +75,13 @@ pub(crate) enum Event<'a> {
 
 struct Reader {
     partition: i32,
-    /// The offset that separates the scanned part of the partition from the unscanned part, in either scan direction.
+    /// The offset that separates the scanned part of the partition from the unscanned part, in
+    /// either scan direction.
     position: i64,
     /// The offset at which the scan of this partition stops.
     bound: i64,
-    /// The partition offset in the request's pagination cursor. A scan for the latest value per key starts earlier in scan order, to find
-    /// the keys that have newer records.
+    /// The partition offset in the request's pagination cursor. A scan for the latest value per key
+    /// starts earlier in scan order, to find the keys that have newer records.
     cursor: i64,
     chunk: Chunk,
     /// The partition's loader; `None` while it runs in `loading`, and after a failure.
@@ -92,7 +94,8 @@ pub(crate) struct Scan<'a> {
     selection: Selection,
     decoder: &'a mut Decoder,
     readers: Vec<Reader>,
-    /// The merge heap: the partition readers that have a next record, ordered by that record's rank.
+    /// The merge heap: the partition readers that have a next record, ordered by that record's
+    /// rank.
     heads: BinaryHeap<(i64, usize)>,
     keys: HashSet<u64>,
     hasher: RandomState,
@@ -100,14 +103,15 @@ pub(crate) struct Scan<'a> {
     started: Instant,
 }
 
-/// Receives a scan's events. `Break` ends the scan, because the client has disconnected or has enough records.
+/// Receives a scan's events. `Break` ends the scan, because the client has disconnected or has
+/// enough records.
 type Sink<'s> = &'s mut dyn FnMut(Event<'_>) -> ControlFlow<()>;
 
 impl<'a> Scan<'a> {
     pub(crate) fn new(plan: Plan, selection: Selection, decoder: &'a mut Decoder) -> Self {
         let direction = plan.direction;
-        let chunk_bytes =
-            (CHUNKS_BYTES / plan.partitions.len().max(1)).clamp(*CHUNK_BYTES.start(), *CHUNK_BYTES.end());
+        let chunk_bytes = (CHUNKS_BYTES / plan.partitions.len().max(1))
+            .clamp(*CHUNK_BYTES.start(), *CHUNK_BYTES.end());
         let readers = plan.partitions.into_iter().map(|it| {
             let position = if selection.latest { it.bounds.end } else { it.position };
             let (bound, unread) = match direction {
@@ -146,9 +150,10 @@ impl<'a> Scan<'a> {
         if self.load_first_chunks(sink)?.is_break() {
             return Ok(EndReason::Limit);
         }
-        // Read the clock only every 64 records, because that costs as much as searching a small record. An expression filter can be
-        // slow, so it is checked after each record.
-        let clock_stride = if matches!(*self.selection.filter, Filter::Expression(_)) { 1 } else { 64 };
+        // Read the clock only every 64 records, because that costs as much as searching a small
+        // record. An expression filter can be slow, so it is checked after each record.
+        let clock_stride =
+            if matches!(*self.selection.filter, Filter::Expression(_)) { 1 } else { 64 };
         let (mut reported, mut steps) = (Instant::now(), 0_u64);
         while let Some((_, index)) = self.heads.pop() {
             if self.progress.matched >= limits.rows as u64 {
@@ -180,10 +185,17 @@ impl<'a> Scan<'a> {
 
     pub(crate) fn progress(&self) -> Progress {
         let position = |it: &Reader| {
-            (it.partition, if self.selection.latest { it.position.min(it.cursor) } else { it.position })
+            (
+                it.partition,
+                if self.selection.latest { it.position.min(it.cursor) } else { it.position },
+            )
         };
         let cursor = format_cursor(self.readers.iter().map(position));
-        Progress { cursor, elapsed_ms: self.started.elapsed().as_millis() as u64, ..self.progress.clone() }
+        Progress {
+            cursor,
+            elapsed_ms: self.started.elapsed().as_millis() as u64,
+            ..self.progress.clone()
+        }
     }
 
     /// The number of offsets that were not scanned.
@@ -193,8 +205,10 @@ impl<'a> Scan<'a> {
 
     fn load_first_chunks(&mut self, sink: Sink<'_>) -> Result<ControlFlow<()>> {
         for first in (0..self.readers.len()).step_by(FIRST_LOADS) {
-            let loaders =
-                self.readers[first..].iter_mut().take(FIRST_LOADS).filter_map(|it| it.loader.take());
+            let loaders = self.readers[first..]
+                .iter_mut()
+                .take(FIRST_LOADS)
+                .filter_map(|it| it.loader.take());
             let loaded = Handle::current().block_on(concurrently(loaders, Loader::load));
             for (index, loaded) in (first..).zip(loaded) {
                 if self.accept(index, loaded, sink).is_break() {
@@ -224,14 +238,15 @@ impl<'a> Scan<'a> {
         reader.chunk = Chunk::default();
         let loaded = match reader.loader.take() {
             Some(loader) => Handle::current().block_on(loader.load()),
-            None => {
-                Handle::current().block_on(reader.loading.join_next()).expect("the loader is in a task")?
-            }
+            None => Handle::current()
+                .block_on(reader.loading.join_next())
+                .expect("the loader is in a task")?,
         };
         let flow = self.accept(index, loaded, sink);
         let reader = &mut self.readers[index];
         // Prefetch the partition's next chunk for a search, which will probably need it.
-        if let Some(loader) = reader.loader.take_if(|loader| self.selection.is_search() && !loader.is_done())
+        if let Some(loader) =
+            reader.loader.take_if(|loader| self.selection.is_search() && !loader.is_done())
         {
             reader.loading.spawn(loader.load());
         }
@@ -255,23 +270,32 @@ impl<'a> Scan<'a> {
     fn enqueue(&mut self, index: usize, sink: Sink<'_>) -> ControlFlow<()> {
         let reader = &self.readers[index];
         let rank = match self.direction {
-            Direction::Backward => reader.chunk.entries.back().map(|head| (head.is_marker, head.timestamp)),
-            Direction::Forward => reader.chunk.entries.front().map(|head| (head.is_marker, !head.timestamp)),
+            Direction::Backward => {
+                reader.chunk.entries.back().map(|head| (head.is_marker, head.timestamp))
+            }
+            Direction::Forward => {
+                reader.chunk.entries.front().map(|head| (head.is_marker, !head.timestamp))
+            }
         };
         let Some((is_marker, rank)) = rank else { return self.skip_to(index, reader.bound, sink) };
-        // Merge transaction markers immediately: they have the broker's timestamp, which is unrelated to those of adjacent records.
+        // Merge transaction markers immediately: they have the broker's timestamp, which is
+        // unrelated to those of adjacent records.
         self.heads.push((if is_marker { i64::MAX } else { rank }, index));
         ControlFlow::Continue(())
     }
 
-    /// Moves a partition reader past offsets that have no record to show, and emits them as a gap unless the scan is a search.
+    /// Moves a partition reader past offsets that have no record to show, and emits them as a gap
+    /// unless the scan is a search.
     fn skip_to(&mut self, index: usize, position: i64, sink: Sink<'_>) -> ControlFlow<()> {
         let reader = &mut self.readers[index];
         let old = std::mem::replace(&mut reader.position, position);
         if old == position || self.selection.is_search() {
             return ControlFlow::Continue(());
         }
-        sink(Event::Gap { partition: reader.partition, offsets: old.min(position)..old.max(position) })
+        sink(Event::Gap {
+            partition: reader.partition,
+            offsets: old.min(position)..old.max(position),
+        })
     }
 
     /// Scans a reader's next entry.
@@ -290,10 +314,12 @@ impl<'a> Scan<'a> {
             return ControlFlow::Continue(());
         }
         let stored = reader.chunk.stored(&entry);
-        // When finding each key's latest value, ignore records after the time range, so that the result is the value as of that time.
+        // When finding each key's latest value, ignore records after the time range, so that the
+        // result is the value as of that time.
         if selection.latest && entry.timestamp <= *selection.times.end() {
-            let is_newest =
-                stored.key.is_none_or(|key| self.keys.insert(self.hasher.hash_one((partition, key))));
+            let is_newest = stored
+                .key
+                .is_none_or(|key| self.keys.insert(self.hasher.hash_one((partition, key))));
             if entry.offset >= reader.cursor {
                 return ControlFlow::Continue(());
             }
@@ -308,7 +334,8 @@ impl<'a> Scan<'a> {
         {
             return ControlFlow::Continue(());
         }
-        let (is_match, is_undecodable) = apply(&selection.filter, decoder, partition, &entry, stored);
+        let (is_match, is_undecodable) =
+            apply(&selection.filter, decoder, partition, &entry, stored);
         progress.undecodable += u64::from(is_undecodable);
         if !is_match {
             return ControlFlow::Continue(());
@@ -324,7 +351,8 @@ fn count(progress: &mut Progress, entry: &Entry) {
     progress.reached = Some(entry.timestamp);
 }
 
-/// Applies a filter to a record. Returns two flags: whether the record matches, and whether decoding or filter evaluation failed.
+/// Applies a filter to a record. Returns two flags: whether the record matches, and whether
+/// decoding or filter evaluation failed.
 fn apply(
     filter: &Filter,
     decoder: &mut Decoder,
@@ -337,7 +365,10 @@ fn apply(
     }
     let key = filter.reads_key().then(|| decoder.convert(Part::Key, stored)).flatten();
     let value = filter.reads_value().then(|| decoder.convert(Part::Value, stored)).flatten();
-    fn data<'a>(json: &'a Option<std::result::Result<String, ()>>, raw: Option<&'a [u8]>) -> Data<'a> {
+    fn data<'a>(
+        json: &'a Option<std::result::Result<String, ()>>,
+        raw: Option<&'a [u8]>,
+    ) -> Data<'a> {
         match json {
             Some(Ok(json)) => Data::Json(json),
             _ => raw.map_or(Data::Null, Data::Raw),

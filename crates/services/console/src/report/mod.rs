@@ -1,4 +1,5 @@
-//! The console's section of the `/platform` report: lagging consumer groups and pending dead letters.
+//! The console's section of the `/platform` report: lagging consumer groups and pending dead
+//! letters.
 
 mod groups;
 
@@ -23,7 +24,8 @@ const OTHER_OWNERS: [(&str, &str); 6] = [
 ];
 
 pub(crate) async fn collect(console: Arc<Console>) -> ServiceReport {
-    let topics = OTHER_OWNERS.map(|(topic, owner)| Owned::exact(topic, &SubjectKind::Service.named(owner)));
+    let topics =
+        OTHER_OWNERS.map(|(topic, owner)| Owned::exact(topic, &SubjectKind::Service.named(owner)));
     let mut report = ServiceReport { topics: topics.into(), ..ServiceReport::default() };
     report.error = add_problems(&console, &mut report).await.err().map(|error| error.message);
     report
@@ -42,7 +44,8 @@ async fn add_problems(console: &Console, report: &mut ServiceReport) -> Result<(
         .filter(|group| !shares.get(&group.id).is_some_and(|it| it.has_delivery_times));
     report.problems.extend(judged.filter_map(|group| groups::problem(group, &others)));
 
-    let of_jobs = others.jobs().filter_map(|job| Some((job.dead_letter_topic.clone()?, job.subject.clone())));
+    let of_jobs =
+        others.jobs().filter_map(|job| Some((job.dead_letter_topic.clone()?, job.subject.clone())));
     let of_groups = shares
         .into_iter()
         .filter_map(|(id, it)| Some((it.dead_letter_topic?, SubjectKind::Group.named(&id))));
@@ -51,8 +54,10 @@ async fn add_problems(console: &Console, report: &mut ServiceReport) -> Result<(
         writers.entry(topic).or_default().push(writer);
     }
     report.dead_letters =
-        dead_letters::list(&console.letter_counts, console.context.clients(), &kafka, writers).await?;
-    let unhandled = report.dead_letters.iter().filter(|it| !sample.consumed_topics.contains(&it.topic));
+        dead_letters::list(&console.letter_counts, console.context.clients(), &kafka, writers)
+            .await?;
+    let unhandled =
+        report.dead_letters.iter().filter(|it| !sample.consumed_topics.contains(&it.topic));
     report.problems.extend(unhandled.filter_map(dead_letters::problem));
     Ok(())
 }

@@ -6,15 +6,19 @@ use axum::Json;
 use axum::extract::Query;
 use axum::http::StatusCode;
 use headwater_base::acl::{
-    AccessControlEntry, AclBinding, AclBindingFilter, AclPermissionType, AclResourceType, CLUSTER_NAME,
-    PatternType, ResourcePattern, WILDCARD,
+    AccessControlEntry, AclBinding, AclBindingFilter, AclPermissionType, AclResourceType,
+    CLUSTER_NAME, PatternType, ResourcePattern, WILDCARD,
 };
 use headwater_base::config::node::AuthorizerConfig;
 use headwater_base::{AclOperation, Principal, Resource};
 use headwater_client::Admin;
-use headwater_client::admin::{ConfigResource, QuotaEntity, QuotaEntityType, ResourceType, ScramAlteration};
+use headwater_client::admin::{
+    ConfigResource, QuotaEntity, QuotaEntityType, ResourceType, ScramAlteration,
+};
 use headwater_client::shared::SaslMechanism;
-use headwater_security::acl::{Client, Member, ProtectedResources, Rule, StandardAuthorizer, group};
+use headwater_security::acl::{
+    Client, Member, ProtectedResources, Rule, StandardAuthorizer, group,
+};
 
 use super::DONE;
 use crate::api::*;
@@ -26,16 +30,25 @@ const DESCRIBE: (AclOperation, Resource<'_>) = (AclOperation::Describe, Resource
 const ALTER: (AclOperation, Resource<'_>) = (AclOperation::Alter, Resource::Cluster);
 const SCRAM: [(&str, SaslMechanism); 2] =
     [("SCRAM-SHA-256", SaslMechanism::ScramSha256), ("SCRAM-SHA-512", SaslMechanism::ScramSha512)];
-const ENTITY_TYPES: [(&str, QuotaEntityType); 3] =
-    [("user", QuotaEntityType::User), ("client-id", QuotaEntityType::ClientId), ("ip", QuotaEntityType::Ip)];
+const ENTITY_TYPES: [(&str, QuotaEntityType); 3] = [
+    ("user", QuotaEntityType::User),
+    ("client-id", QuotaEntityType::ClientId),
+    ("ip", QuotaEntityType::Ip),
+];
 
 fn name_in<T: PartialEq>(table: &[(&str, T)], value: &T) -> Option<String> {
     table.iter().find(|it| it.1 == *value).map(|it| it.0.to_owned())
 }
 
-/// Parses an ACL enum value by name, ignoring case. Rejects UNKNOWN and the filter-only values ANY and MATCH.
-fn named<T: Copy>(what: &str, text: &str, table: impl IntoIterator<Item = (&'static str, T)>) -> Result<T> {
-    let table: Vec<_> = table.into_iter().filter(|it| !matches!(it.0, "UNKNOWN" | "ANY" | "MATCH")).collect();
+/// Parses an ACL enum value by name, ignoring case. Rejects UNKNOWN and the filter-only values ANY
+/// and MATCH.
+fn named<T: Copy>(
+    what: &str,
+    text: &str,
+    table: impl IntoIterator<Item = (&'static str, T)>,
+) -> Result<T> {
+    let table: Vec<_> =
+        table.into_iter().filter(|it| !matches!(it.0, "UNKNOWN" | "ANY" | "MATCH")).collect();
     table.iter().find(|it| it.0.eq_ignore_ascii_case(text.trim())).map(|it| it.1).ok_or_else(|| {
         let names: Vec<_> = table.iter().map(|it| it.0).collect();
         ApiError::invalid(format!("The {what} {text} is none of {}.", names.join(", ")))
@@ -90,8 +103,10 @@ async fn acls(call: &Call, resource: Option<(AclResourceType, String)>) -> Resul
         operation: AclOperation::Any,
         permission_type: AclPermissionType::Any,
     };
-    let mut acls =
-        call.kafka.run_as(DESCRIBE, async move |admin: &Admin| admin.describe_acls(&filter).await).await?;
+    let mut acls = call
+        .kafka
+        .run_as(DESCRIBE, async move |admin: &Admin| admin.describe_acls(&filter).await)
+        .await?;
     acls.sort_by(|a, b| (&a.entry.principal, a).cmp(&(&b.entry.principal, b)));
     Ok(acls)
 }
@@ -113,7 +128,10 @@ async fn quotas(call: &Call) -> Result<BTreeMap<QuotaEntity, BTreeMap<String, f6
     let work = async |admin: &Admin| {
         let of_addresses = [(QuotaEntityType::Ip, headwater_client::admin::QuotaMatch::Any)];
         let all = admin.describe_client_quotas(&[], false).await?;
-        Ok(all.into_iter().chain(admin.describe_client_quotas(&of_addresses, false).await?).collect())
+        Ok(all
+            .into_iter()
+            .chain(admin.describe_client_quotas(&of_addresses, false).await?)
+            .collect())
     };
     call.kafka.run_as((AclOperation::DescribeConfigs, Resource::Cluster), work).await
 }
@@ -141,25 +159,33 @@ pub(super) async fn list(call: Call) -> Json<Access> {
     })
 }
 
-/// Alters SCRAM credentials with one request per change, because a request can change each user only once.
+/// Alters SCRAM credentials with one request per change, because a request can change each user
+/// only once.
 async fn alter_users(call: &Call, alterations: Vec<ScramAlteration>) -> Result<StatusCode> {
     for alteration in alterations {
-        let work =
-            async move |admin: &Admin| all(admin.alter_user_scram_credentials(vec![alteration]).await?);
+        let work = async move |admin: &Admin| {
+            all(admin.alter_user_scram_credentials(vec![alteration]).await?)
+        };
         call.kafka.run_as(ALTER, work).await?;
     }
     Ok(DONE)
 }
 
-pub(super) async fn set_password(call: Call, Json(request): Json<SetPassword>) -> Result<StatusCode> {
+pub(super) async fn set_password(
+    call: Call,
+    Json(request): Json<SetPassword>,
+) -> Result<StatusCode> {
     if request.password.is_empty() {
         return Err(ApiError::invalid("The password is empty."));
     }
     let chosen = request.mechanism.map(|text| named("mechanism", &text, SCRAM)).transpose()?;
-    let mechanisms = SCRAM.into_iter().map(|it| it.1).filter(|it| chosen.is_none_or(|chosen| chosen == *it));
+    let mechanisms =
+        SCRAM.into_iter().map(|it| it.1).filter(|it| chosen.is_none_or(|chosen| chosen == *it));
     alter_users(
         &call,
-        mechanisms.map(|it| ScramAlteration::upsert(&request.name, it, &request.password)).collect(),
+        mechanisms
+            .map(|it| ScramAlteration::upsert(&request.name, it, &request.password))
+            .collect(),
     )
     .await
 }
@@ -172,7 +198,11 @@ pub(super) async fn delete_user(
         .await?
         .remove(&name)
         .ok_or_else(|| ApiError::not_found(format!("There is no SCRAM user {name}.")))?;
-    alter_users(&call, mechanisms.into_iter().map(|it| ScramAlteration::delete(&name, it)).collect()).await
+    alter_users(
+        &call,
+        mechanisms.into_iter().map(|it| ScramAlteration::delete(&name, it)).collect(),
+    )
+    .await
 }
 
 pub(super) async fn create_acls(call: Call, Json(acls): Json<Vec<Acl>>) -> Result<StatusCode> {
@@ -199,30 +229,42 @@ pub(super) async fn delete_acl(call: Call, Query(acl): Query<Acl>) -> Result<Sta
 }
 
 pub(super) async fn set_quota(call: Call, Json(quota): Json<Quota>) -> Result<StatusCode> {
-    let entity =
-        quota.entity.into_iter().map(|(kind, name)| Ok((named("entity type", &kind, ENTITY_TYPES)?, name)));
+    let entity = quota
+        .entity
+        .into_iter()
+        .map(|(kind, name)| Ok((named("entity type", &kind, ENTITY_TYPES)?, name)));
     let entity = entity.collect::<Result<QuotaEntity>>()?;
     let old = quotas(&call).await?.remove(&entity).unwrap_or_default();
-    let mut changes: Vec<_> =
-        old.into_keys().filter(|key| !quota.values.contains_key(key)).map(|key| (key, None)).collect();
+    let mut changes: Vec<_> = old
+        .into_keys()
+        .filter(|key| !quota.values.contains_key(key))
+        .map(|key| (key, None))
+        .collect();
     changes.extend(quota.values.into_iter().map(|(key, value)| (key, Some(value))));
-    let work =
-        async move |admin: &Admin| only(admin.alter_client_quotas(vec![(entity, changes)], false).await);
+    let work = async move |admin: &Admin| {
+        only(admin.alter_client_quotas(vec![(entity, changes)], false).await)
+    };
     call.kafka.run_as((AclOperation::AlterConfigs, Resource::Cluster), work).await.map(|()| DONE)
 }
 
-/// Reads the authorizer's configuration from a broker. Also returns a note about any settings that the broker did not report.
+/// Reads the authorizer's configuration from a broker. Also returns a note about any settings that
+/// the broker did not report.
 async fn authorizer(call: &Call) -> (AuthorizerConfig, ProtectedResources, Option<String>) {
     let settings = async {
         let broker = call.kafka.metadata(Some(Vec::new())).await.ok()?.brokers.first()?.node_id;
-        super::settings::describe(call, ConfigResource::new(ResourceType::Broker, &broker.to_string()))
-            .await
-            .ok()
+        super::settings::describe(
+            call,
+            ConfigResource::new(ResourceType::Broker, &broker.to_string()),
+        )
+        .await
+        .ok()
     };
     let settings = settings.await.unwrap_or_default();
     let find = |name: &str| settings.iter().find(|it| it.name == name);
-    let (super_users, allow_everyone) = (find("super.users"), find("allow.everyone.if.no.acl.found"));
-    let super_user_names = super_users.and_then(|it| it.value.as_deref()).unwrap_or_default().split(';');
+    let (super_users, allow_everyone) =
+        (find("super.users"), find("allow.everyone.if.no.acl.found"));
+    let super_user_names =
+        super_users.and_then(|it| it.value.as_deref()).unwrap_or_default().split(';');
     let config = AuthorizerConfig {
         super_users: super_user_names.filter_map(|it| Principal::parse(it.trim())).collect(),
         allow_everyone_if_no_acl_found: allow_everyone
@@ -243,16 +285,27 @@ async fn authorizer(call: &Call) -> (AuthorizerConfig, ProtectedResources, Optio
         config,
         ProtectedResources::read(|name| find(name)?.value.as_deref()),
         (!hidden.is_empty()).then(|| {
-            format!("The broker does not report {}, which can allow it anyway.", hidden.join(" or "))
+            format!(
+                "The broker does not report {}, which can allow it anyway.",
+                hidden.join(" or ")
+            )
         }),
     )
 }
 
-/// Checks whether a principal may perform an operation, by applying the broker's authorizer logic to the ACLs that the broker lists.
-pub(super) async fn check(call: Call, Query(query): Query<AccessQuery>) -> Result<Json<AccessDecision>> {
+/// Checks whether a principal may perform an operation, by applying the broker's authorizer logic
+/// to the ACLs that the broker lists.
+pub(super) async fn check(
+    call: Call,
+    Query(query): Query<AccessQuery>,
+) -> Result<Json<AccessDecision>> {
     let operation = acl_word!("operation", &query.operation, AclOperation)?;
     let kind = acl_word!("resource type", &query.resource_type, AclResourceType)?;
-    let name = if kind == AclResourceType::Cluster { CLUSTER_NAME.to_owned() } else { query.resource_name };
+    let name = if kind == AclResourceType::Cluster {
+        CLUSTER_NAME.to_owned()
+    } else {
+        query.resource_name
+    };
     let principal = Principal::parse(&principal(&query.principal))
         .ok_or_else(|| ApiError::invalid("A principal is TYPE:NAME."))?;
     let acls = match acls(&call, Some((kind, name.clone()))).await {
@@ -267,27 +320,31 @@ pub(super) async fn check(call: Call, Query(query): Query<AccessQuery>) -> Resul
         principal: &principal,
         host: query.host.as_deref().filter(|it| !it.is_empty()).unwrap_or(WILDCARD),
     };
-    let is_caller =
-        call.caller.is_authenticated() && principal == Principal::user(call.caller.name().to_owned());
-    // Consider group memberships only for the caller, because those of other users are known only to the identity provider.
-    let groups = call.caller.groups().iter().filter(|_| is_caller).map(|name| group(name)).collect();
+    let is_caller = call.caller.is_authenticated()
+        && principal == Principal::user(call.caller.name().to_owned());
+    // Consider group memberships only for the caller, because those of other users are known only
+    // to the identity provider.
+    let groups =
+        call.caller.groups().iter().filter(|_| is_caller).map(|name| group(name)).collect();
     let member = Member { client, groups: &groups };
     let is_protected = protected.contains(kind, &name);
     let rule = match is_protected {
         true => StandardAuthorizer(config).authorize_protected_by(acls.iter(), member, operation),
         false => StandardAuthorizer(config).authorize_by(acls.iter(), member, operation),
     };
-    // If the checked principal is the caller and the ACLs deny it, also ask the broker, which knows the super users. The broker reports
-    // only the caller's own permissions.
+    // If the checked principal is the caller and the ACLs deny it, also ask the broker, which knows
+    // the super users. The broker reports only the caller's own permissions.
     let resource = match kind {
         AclResourceType::Topic => Some(headwater_host::Resource::Topic(&name)),
         AclResourceType::Cluster => Some(headwater_host::Resource::Cluster),
         _ => None,
     };
-    if let Some(resource) = resource.filter(|_| is_caller && !rule.allows() && client.host == WILDCARD)
+    if let Some(resource) =
+        resource.filter(|_| is_caller && !rule.allows() && client.host == WILDCARD)
         && call.caller.may(operation, resource).await?
     {
-        let reason = "The broker allows it to you, as a super user or by its own settings.".to_owned();
+        let reason =
+            "The broker allows it to you, as a super user or by its own settings.".to_owned();
         return Ok(Json(AccessDecision { allowed: true, reason, acl: None, caveat: None }));
     }
     let reason = match rule {
@@ -295,9 +352,12 @@ pub(super) async fn check(call: Call, Query(query): Query<AccessQuery>) -> Resul
         Rule::Acl(_) if rule.allows() => "An ACL allows it, and none denies it.".to_owned(),
         Rule::Acl(_) => "An ACL denies it, and a denial wins.".to_owned(),
         Rule::NoMatchingAcl if is_protected => {
-            "The resource is protected: it needs an ACL with its name or a prefix, not one for *.".to_owned()
+            "The resource is protected: it needs an ACL with its name or a prefix, not one for *."
+                .to_owned()
         }
-        Rule::NoMatchingAcl => format!("The resource has ACLs, and none allows {principal} to {operation}."),
+        Rule::NoMatchingAcl => {
+            format!("The resource has ACLs, and none allows {principal} to {operation}.")
+        }
         Rule::NoAcl { allows } => {
             format!("The resource has no ACL, and allow.everyone.if.no.acl.found is {allows}.")
         }

@@ -19,7 +19,8 @@ const MAX_OUT_OF_SYNC: usize = 1_000;
 /// The timeout for DescribeQuorum, which blocks instead of failing while the quorum has no leader.
 const QUORUM_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// A snapshot of the cluster's metadata, quorum state and log directories, fetched with the console user's permissions.
+/// A snapshot of the cluster's metadata, quorum state and log directories, fetched with the console
+/// user's permissions.
 pub(super) struct Snapshot {
     pub(super) metadata: MetadataResponse,
     pub(super) view: View,
@@ -28,15 +29,17 @@ pub(super) struct Snapshot {
 }
 
 impl Snapshot {
-    /// Describes the brokers. Without `with_sizes`, log directories report only their volumes' capacity, which makes the response much
-    /// smaller.
+    /// Describes the brokers. Without `with_sizes`, log directories report only their volumes'
+    /// capacity, which makes the response much smaller.
     pub(super) async fn take(call: &Call, with_sizes: bool) -> Result<Self> {
         let metadata = call.kafka.metadata(None).await?;
-        let work = async move |admin: &Admin| Ok((View::of_brokers(admin, &metadata).await?, metadata));
+        let work =
+            async move |admin: &Admin| Ok((View::of_brokers(admin, &metadata).await?, metadata));
         let (mut view, metadata) = call.kafka.run(work).await?;
-        let directories = call.kafka.log_directories(view.brokers(), (!with_sizes).then(Vec::new)).await;
-        // A blocked DescribeQuorum would delay all other requests on its connection, so a multi-node cluster gets a separate client for
-        // it.
+        let directories =
+            call.kafka.log_directories(view.brokers(), (!with_sizes).then(Vec::new)).await;
+        // A blocked DescribeQuorum would delay all other requests on its connection, so a
+        // multi-node cluster gets a separate client for it.
         let kafka = match view.members.len() {
             1 => call.kafka.clone(),
             _ => Kafka::new(
@@ -44,9 +47,10 @@ impl Snapshot {
                 call.caller.name(),
             ),
         };
-        let describe = kafka.run_as((AclOperation::Describe, Resource::Cluster), async |admin: &Admin| {
-            admin.describe_quorum().await
-        });
+        let describe = kafka
+            .run_as((AclOperation::Describe, Resource::Cluster), async |admin: &Admin| {
+                admin.describe_quorum().await
+            });
         let late = |_| Err(ApiError::new(ErrorKind::Unavailable, "No controller responded."));
         let quorum = tokio::time::timeout(QUORUM_TIMEOUT, describe).await.unwrap_or_else(late).map(
             |(quorum, response)| {
@@ -68,7 +72,8 @@ pub(super) async fn list(call: Call) -> Result<Json<Brokers>> {
             continue;
         }
         let directories = directories.remove(id).unwrap_or(Ok(Vec::new()));
-        let is_refused = directories.as_ref().is_err_and(|error| error.kind == ErrorKind::Forbidden);
+        let is_refused =
+            directories.as_ref().is_err_and(|error| error.kind == ErrorKind::Forbidden);
         let rates = nodes.get(id).and_then(|node| node.rates).filter(|_| !is_refused);
         brokers.push(Broker {
             id: *id,
@@ -84,7 +89,8 @@ pub(super) async fn list(call: Call) -> Result<Json<Brokers>> {
             error: directories.err(),
         });
     }
-    let lagging = view.partitions.into_iter().filter(|it| it.leader < 0 || it.isr.len() < it.replicas.len());
+    let lagging =
+        view.partitions.into_iter().filter(|it| it.leader < 0 || it.isr.len() < it.replicas.len());
     let out_of_sync = lagging.take(MAX_OUT_OF_SYNC).map(|it| OutOfSync {
         topic: it.name.topic,
         partition: it.name.partition.0,
@@ -117,7 +123,8 @@ fn describe_quorum(quorum: &PartitionData) -> Quorum {
         last_fetch: (it.last_fetch_timestamp >= 0).then_some(it.last_fetch_timestamp),
     };
     let voters = quorum.current_voters.iter().map(|it| replica(it, true));
-    let mut replicas: Vec<_> = voters.chain(quorum.observers.iter().map(|it| replica(it, false))).collect();
+    let mut replicas: Vec<_> =
+        voters.chain(quorum.observers.iter().map(|it| replica(it, false))).collect();
     replicas.sort_by_key(|it| (!it.voter, it.id));
     Quorum {
         leader: quorum.leader_id,

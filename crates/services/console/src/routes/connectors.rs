@@ -1,4 +1,5 @@
-//! Kafka Connect's REST API on the console's origin, with the caller's credentials and without passwords.
+//! Kafka Connect's REST API on the console's origin, with the caller's credentials and without
+//! passwords.
 
 use axum::body::Bytes;
 use axum::extract::OriginalUri;
@@ -19,34 +20,43 @@ pub(super) async fn forward(
 ) -> Result<Response> {
     let path = uri.path().strip_prefix("/api/connect").unwrap_or_default();
     refuse_dot_segments(path, "Connect")?;
-    // In read-only mode, forward only GET requests to Connect. Config validation is rejected too, because it connects to external
-    // systems.
+    // In read-only mode, forward only GET requests to Connect. Config validation is rejected too,
+    // because it connects to external systems.
     if method != Method::GET {
         call.console.require_writable()?;
     }
     if let Some(connect) = &call.console.external_connect {
-        return connect.forward(&call.caller, method, path, uri.query().unwrap_or_default(), body).await;
+        return connect
+            .forward(&call.caller, method, path, uri.query().unwrap_or_default(), body)
+            .await;
     }
     let context = &call.console.context;
     let absent = || {
         ApiError::new(
             ErrorKind::Unsupported,
-            "The service connect does not run beside this console. Set headwater.console.connect.url.",
+            "The service connect does not run beside this console. Set \
+             headwater.console.connect.url.",
         )
     };
     let url = context.url_of("connect").ok_or_else(absent)?;
-    // Put `redact=true` first so that the caller cannot override it: the worker uses the first of repeated parameters.
+    // Put `redact=true` first so that the caller cannot override it: the worker uses the first of
+    // repeated parameters.
     let url = format!("{url}{path}?redact=true&{}", uri.query().unwrap_or_default());
     let mut request =
         Request::builder().method(method).uri(url).header(header::CONTENT_TYPE, "application/json");
-    if let Some(authorization) = headers.get(header::AUTHORIZATION).filter(|_| call.caller.is_authenticated())
+    if let Some(authorization) =
+        headers.get(header::AUTHORIZATION).filter(|_| call.caller.is_authenticated())
     {
         request = request.header(header::AUTHORIZATION, authorization);
     }
-    let request = request.body(body).map_err(|error| ApiError::invalid(format!("Invalid path: {error}")))?;
+    let request =
+        request.body(body).map_err(|error| ApiError::invalid(format!("Invalid path: {error}")))?;
     let response = context.peers().send(request).await?;
     // Map 401 to 403, because the front end treats a 401 as the expiry of its console session.
-    let status =
-        if response.status() == StatusCode::UNAUTHORIZED { StatusCode::FORBIDDEN } else { response.status() };
+    let status = if response.status() == StatusCode::UNAUTHORIZED {
+        StatusCode::FORBIDDEN
+    } else {
+        response.status()
+    };
     Ok((status, [(header::CONTENT_TYPE, "application/json")], response.into_body()).into_response())
 }

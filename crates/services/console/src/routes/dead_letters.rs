@@ -37,13 +37,19 @@ pub(super) async fn redrive(
     start(call, topic, request, true).await
 }
 
-async fn start(call: Call, topic: String, request: RedriveRequest, sends: bool) -> Result<Response> {
+async fn start(
+    call: Call,
+    topic: String,
+    request: RedriveRequest,
+    sends: bool,
+) -> Result<Response> {
     call.kafka.require(&call.kafka.topic(&topic).await?, AclOperation::Read)?;
     let mut options = spawn_blocking(move || options(request)).await??;
     options.registry = call.registry().ok().map(|registry| registry.client.clone());
     let permit = call.console.budget.search().await?;
     let (sender, response) = stream::response(stream::JSON_LINES);
-    // Run the redrive on a blocking thread, because slow filters and edits would stall a tokio worker.
+    // Run the redrive on a blocking thread, because slow filters and edits would stall a tokio
+    // worker.
     spawn_blocking(move || {
         let event = match Handle::current().block_on(run(&call, &topic, &options, sends, &sender)) {
             Ok(report) => RedriveEvent::End { report: describe(report) },
@@ -61,14 +67,25 @@ fn line(event: &RedriveEvent) -> Vec<u8> {
     line
 }
 
-async fn run(call: &Call, topic: &str, options: &Options, sends: bool, sender: &Sender) -> Result<Report> {
+async fn run(
+    call: &Call,
+    topic: &str,
+    options: &Options,
+    sends: bool,
+    sender: &Sender,
+) -> Result<Report> {
     let (clients, started, mut next_event) =
         (call.caller.clients().config()?, Instant::now(), Instant::now());
     let on_progress = |headwater_redrive::Progress { read_offsets, total_offsets, sent }| {
-        // Drop progress events if the browser does not keep up, so that it cannot delay the redrive.
+        // Drop progress events if the browser does not keep up, so that it cannot delay the
+        // redrive.
         if Instant::now() >= next_event {
             next_event = Instant::now() + PROGRESS_INTERVAL;
-            let _ = sender.try_send(Ok(line(&RedriveEvent::Progress { read_offsets, total_offsets, sent })));
+            let _ = sender.try_send(Ok(line(&RedriveEvent::Progress {
+                read_offsets,
+                total_offsets,
+                sent,
+            })));
         }
         let is_overdue = !sends && started.elapsed() > call.console.budget.limits.time;
         match is_overdue || sender.is_closed() || call.console.context.is_stopping() {
@@ -92,7 +109,9 @@ fn options(request: RedriveRequest) -> Result<Options> {
         return Err(ApiError::invalid(format!("There can be at most {MAX_EDITS} edits.")));
     }
     let replacement = request.replace.map(|(old, new)| Edit::replace(&old, &new));
-    let edits = texts.iter().map(|text| if text.contains('=') { Edit::set(text) } else { Edit::unset(text) });
+    let edits = texts
+        .iter()
+        .map(|text| if text.contains('=') { Edit::set(text) } else { Edit::unset(text) });
     let edits: std::result::Result<_, _> = replacement.into_iter().chain(edits).collect();
     Ok(Options {
         cause: request.cause,
@@ -117,7 +136,14 @@ fn options(request: RedriveRequest) -> Result<Options> {
 }
 
 fn describe(report: Report) -> DeadLetters {
-    let cause = |headwater_redrive::Cause { cause, source, message, letters, oldest_ms, newest_ms }| {
+    let cause = |headwater_redrive::Cause {
+                     cause,
+                     source,
+                     message,
+                     letters,
+                     oldest_ms,
+                     newest_ms,
+                 }| {
         DeadLetterCause { cause, source, message, letters, oldest: oldest_ms, newest: newest_ms }
     };
     let skipped = |headwater_redrive::Skipped { reason, letters, partition, offset, message }| {
@@ -139,6 +165,10 @@ fn describe(report: Report) -> DeadLetters {
         targets: report.targets.into_iter().map(target).collect(),
         edit_example: report.edit_example.map(|example| (example.before, example.after)),
         is_complete: report.is_complete,
-        end_offsets: report.end_offsets.into_iter().map(|(partition, end)| (partition, Int64(end))).collect(),
+        end_offsets: report
+            .end_offsets
+            .into_iter()
+            .map(|(partition, end)| (partition, Int64(end)))
+            .collect(),
     }
 }

@@ -1,4 +1,5 @@
-//! The console route that runs the `headwater doctor` checks with the caller's permissions and returns the findings.
+//! The console route that runs the `headwater doctor` checks with the caller's permissions and
+//! returns the findings.
 
 use std::time::Duration;
 
@@ -14,7 +15,8 @@ use crate::clock::now_ms;
 use crate::console::Call;
 use crate::error::Result;
 
-/// How long the console's diagnostic checks observe the cluster: the shortest time in which they can detect growing consumer lag.
+/// How long the console's diagnostic checks observe the cluster: the shortest time in which they
+/// can detect growing consumer lag.
 const WATCH: Duration = Duration::from_secs(10);
 const NEEDED: (AclOperation, Resource<'_>) = (AclOperation::Describe, Resource::Cluster);
 
@@ -34,17 +36,23 @@ async fn step<T: Send + 'static>(
     outcome.await?.map_err(unavailable)
 }
 
-pub(super) async fn list(call: Call, Query(query): Query<FindingsQuery>) -> Result<Json<Vec<Finding>>> {
-    let examination = step(&call, async |admin: &Admin| Examination::begin(admin, now_ms).await).await?;
+pub(super) async fn list(
+    call: Call,
+    Query(query): Query<FindingsQuery>,
+) -> Result<Json<Vec<Finding>>> {
+    let examination =
+        step(&call, async |admin: &Admin| Examination::begin(admin, now_ms).await).await?;
     if query.watch {
         tokio::time::sleep(WATCH).await;
     }
     let _sampling = call.console.examinations.acquire().await;
     let mut facts =
-        step(&call, async move |admin: &Admin| examination.finish(admin, None, now_ms).await).await?;
+        step(&call, async move |admin: &Admin| examination.finish(admin, None, now_ms).await)
+            .await?;
     let config = call.caller.clients().config()?.admin().config()?;
     let examine = move || facts.add_certificates(&config).map(|()| doctor::examine(&facts));
-    let findings = tokio::task::spawn_blocking(examine).await.map_err(unavailable)?.map_err(unavailable)?;
+    let findings =
+        tokio::task::spawn_blocking(examine).await.map_err(unavailable)?.map_err(unavailable)?;
     let shown = |doctor::Finding { check, title, evidence, advice, command }| Finding {
         check: check.to_owned(),
         title,

@@ -38,7 +38,10 @@ pub(super) async fn list(call: Call) -> Result<Json<Vec<GroupSummary>>> {
     Ok(Json(summaries(&call, groups).await?.into_iter().map(|it| it.summary).collect()))
 }
 
-pub(super) async fn of_topic(call: Call, Path(name): Path<String>) -> Result<Json<Vec<TopicGroup>>> {
+pub(super) async fn of_topic(
+    call: Call,
+    Path(name): Path<String>,
+) -> Result<Json<Vec<TopicGroup>>> {
     call.kafka.topic(&name).await?;
     let mut groups = lag::describe(&call.kafka, lag::list(&call.kafka).await?).await;
     groups.iter_mut().for_each(|group| group.partitions.retain(|key, _| key.topic == name));
@@ -46,9 +49,11 @@ pub(super) async fn of_topic(call: Call, Path(name): Path<String>) -> Result<Jso
     summaries(&call, groups).await.map(Json)
 }
 
-/// Looks up the broker id of a group's coordinator. Requires `DESCRIBE` on the group, which need not exist.
+/// Looks up the broker id of a group's coordinator. Requires `DESCRIBE` on the group, which need
+/// not exist.
 async fn coordinator(call: &Call, id: &str) -> Result<i32> {
-    let request = FindCoordinatorRequest { coordinator_keys: vec![id.to_owned()], ..Default::default() };
+    let request =
+        FindCoordinatorRequest { coordinator_keys: vec![id.to_owned()], ..Default::default() };
     let response =
         call.kafka.run(async move |admin: &Admin| admin.call(&Target::Any, &request).await).await?;
     let found = response
@@ -81,18 +86,24 @@ async fn authorized_operations(call: &Call, group: &GroupState) -> Result<i32> {
         (Target::Group(group.id.clone()), vec![group.id.clone()], group.kind == "consumer");
     let work = async move |admin: &Admin| {
         Ok(if is_consumer {
-            let request =
-                ConsumerGroupDescribeRequest { group_ids: ids, include_authorized_operations: true };
+            let request = ConsumerGroupDescribeRequest {
+                group_ids: ids,
+                include_authorized_operations: true,
+            };
             admin.call(&target, &request).await?.groups.first().map(|it| it.authorized_operations)
         } else {
-            let request = DescribeGroupsRequest { groups: ids, include_authorized_operations: true };
+            let request =
+                DescribeGroupsRequest { groups: ids, include_authorized_operations: true };
             admin.call(&target, &request).await?.groups.first().map(|it| it.authorized_operations)
         })
     };
     Ok(call.kafka.run(work).await?.unwrap_or(i32::MIN))
 }
 
-pub(super) async fn one(call: Call, Query(GroupQuery { id }): Query<GroupQuery>) -> Result<Json<Group>> {
+pub(super) async fn one(
+    call: Call,
+    Query(GroupQuery { id }): Query<GroupQuery>,
+) -> Result<Json<Group>> {
     let mut groups = [find(&call, &id).await?];
     call.console.next_records.measure(&call.kafka, &mut groups).await?;
     let [group] = groups;
@@ -103,7 +114,9 @@ pub(super) async fn one(call: Call, Query(GroupQuery { id }): Query<GroupQuery>)
         call.kafka.metadata(Some(Vec::new()))
     );
     let rebalances = match (&coordinator, metadata?.cluster_id) {
-        (Ok(node), Some(cluster_id)) => call.console.metrics.rebalances(&cluster_id, *node, &id).await,
+        (Ok(node), Some(cluster_id)) => {
+            call.console.metrics.rebalances(&cluster_id, *node, &id).await
+        }
         _ => None,
     };
     let denied = call.kafka.denied(
@@ -143,7 +156,10 @@ pub(super) async fn history(
     )))
 }
 
-pub(super) async fn delete(call: Call, Query(GroupQuery { id }): Query<GroupQuery>) -> Result<StatusCode> {
+pub(super) async fn delete(
+    call: Call,
+    Query(GroupQuery { id }): Query<GroupQuery>,
+) -> Result<StatusCode> {
     let ids = [id.clone()];
     let work = async move |admin: &Admin| all(admin.delete_groups(&ids).await);
     call.kafka.run_as((AclOperation::Delete, Resource::Group(&id)), work).await.map(|()| DONE)
@@ -159,12 +175,18 @@ pub(super) async fn preview_reset(
         Some(topic) => partitions_of(&call.kafka.topic(topic).await?).collect(),
         None => group.partitions.keys().cloned().collect(),
     };
-    partitions.retain(|it| request.partitions.as_ref().is_none_or(|chosen| chosen.contains(&it.partition.0)));
+    partitions.retain(|it| {
+        request.partitions.as_ref().is_none_or(|chosen| chosen.contains(&it.partition.0))
+    });
     let committed = |key: &_| group.partitions.get(key).and_then(|position| position.committed);
     let shifted = |by: i64| {
-        partitions.iter().filter_map(|key| Some((key.clone(), committed(key)?.saturating_add(by)))).collect()
+        partitions
+            .iter()
+            .filter_map(|key| Some((key.clone(), committed(key)?.saturating_add(by))))
+            .collect()
     };
-    // Shifted offsets are computed here, because the admin client's shift supports only consumer groups.
+    // Shifted offsets are computed here, because the admin client's shift supports only consumer
+    // groups.
     let (reset, shifted) = match request.target {
         ResetTarget::Start => (Some(OffsetReset::Earliest), BTreeMap::new()),
         ResetTarget::End => (Some(OffsetReset::Latest), BTreeMap::new()),
@@ -177,7 +199,8 @@ pub(super) async fn preview_reset(
         None => admin.clamp_offsets(shifted).await,
     };
     let offsets = call.kafka.run(work).await?;
-    let mut plan = ResetPlan { members: group.members.len(), changes: Vec::new(), reads_again: 0, skips: 0 };
+    let mut plan =
+        ResetPlan { members: group.members.len(), changes: Vec::new(), reads_again: 0, skips: 0 };
     for (key, new) in offsets {
         let old = committed(&key);
         plan.reads_again += old.map_or(0, |old| (old - new).max(0));
@@ -200,12 +223,16 @@ pub(super) async fn set_offsets(
     let group = find(&call, &id).await?;
     let conflict = |message| Err(ApiError::new(ErrorKind::Conflict, message));
     if !group.members.is_empty() {
-        return conflict(format!("The group {id} has members. Stop them before you change its offsets."));
+        return conflict(format!(
+            "The group {id} has members. Stop them before you change its offsets."
+        ));
     }
     let mut offsets = BTreeMap::new();
     for OffsetChange { topic, partition: index, old, new } in &changes {
         let key = partition(topic, *index);
-        if group.partitions.get(&key).and_then(|position| position.committed) != old.map(|old| old.0) {
+        if group.partitions.get(&key).and_then(|position| position.committed)
+            != old.map(|old| old.0)
+        {
             return conflict(format!(
                 "The offset in {topic}-{index} has changed meanwhile. Preview the reset again."
             ));
@@ -215,21 +242,29 @@ pub(super) async fn set_offsets(
         }
         offsets.insert(key, new.map(|new| new.0));
     }
-    // The console audits the offset reset, because a broker cannot distinguish it from a consumer's commit.
-    let targets =
-        offsets.iter().map(|(key, new)| format!("{}-{}={}", key.topic, key.partition.0, new.unwrap_or(-1)));
+    // The console audits the offset reset, because a broker cannot distinguish it from a consumer's
+    // commit.
+    let targets = offsets
+        .iter()
+        .map(|(key, new)| format!("{}-{}={}", key.topic, key.partition.0, new.unwrap_or(-1)));
     let detail = Vec::from_iter(targets).join(", ");
     let outcome = write_offsets(&call, &group, offsets).await;
-    let event =
-        audit::change("ResetOffsets", outcome.as_ref().map_or_else(ApiError::status, |()| StatusCode::OK));
+    let event = audit::change(
+        "ResetOffsets",
+        outcome.as_ref().map_or_else(ApiError::status, |()| StatusCode::OK),
+    );
     call.caller.audit(event.resource(format!("GROUP {id}")).detail(detail));
     outcome?;
     Ok(Json(SetOffsets {
-        changes: changes.into_iter().map(|it| OffsetChange { old: it.new, new: it.old, ..it }).collect(),
+        changes: changes
+            .into_iter()
+            .map(|it| OffsetChange { old: it.new, new: it.old, ..it })
+            .collect(),
     }))
 }
 
-/// Writes a group's offsets. `None` deletes the committed offset, which undoes a reset of a partition that had none.
+/// Writes a group's offsets. `None` deletes the committed offset, which undoes a reset of a
+/// partition that had none.
 async fn write_offsets(
     call: &Call,
     group: &GroupState,
@@ -239,8 +274,12 @@ async fn write_offsets(
         offsets.iter().filter(|(_, new)| new.is_none()).map(|(key, _)| key.clone()).collect();
     let topics: BTreeSet<_> = deleted.iter().map(|key| key.topic.clone()).collect();
     let (id, is_share, resource) = (group.id.clone(), group.is_share(), Resource::Group(&group.id));
-    if is_share && group.partitions.keys().any(|key| topics.contains(&key.topic) && !deleted.contains(key)) {
-        return Err(ApiError::invalid("A share group's offsets can be deleted only for a whole topic."));
+    if is_share
+        && group.partitions.keys().any(|key| topics.contains(&key.topic) && !deleted.contains(key))
+    {
+        return Err(ApiError::invalid(
+            "A share group's offsets can be deleted only for a whole topic.",
+        ));
     }
     let set: Vec<_> = offsets.into_iter().filter_map(|(key, new)| Some((key, new?))).collect();
     if !set.is_empty() {

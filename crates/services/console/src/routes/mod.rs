@@ -1,4 +1,5 @@
-//! Maps the console's HTTP routes to their handlers. The module comments in `api/` document each route.
+//! Maps the console's HTTP routes to their handlers. The module comments in `api/` document each
+//! route.
 
 mod access;
 mod brokers;
@@ -37,7 +38,10 @@ use crate::error::Result;
 const DONE: StatusCode = StatusCode::NO_CONTENT;
 
 pub(crate) fn is_import(path: &str) -> bool {
-    matches!(path.strip_prefix("/api/topics/").and_then(|rest| rest.split_once('/')), Some((_, "import")))
+    matches!(
+        path.strip_prefix("/api/topics/").and_then(|rest| rest.split_once('/')),
+        Some((_, "import"))
+    )
 }
 
 pub(crate) fn router(console: Arc<Console>) -> Router {
@@ -48,7 +52,8 @@ pub(crate) fn router(console: Arc<Console>) -> Router {
     let api = reads().merge(changes).layer(map_response(async |mut response: Response| {
         let headers = response.headers_mut();
         headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-        headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(assets::DATA_POLICY));
+        headers
+            .insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(assets::DATA_POLICY));
         response
     }));
     Router::new().nest("/api", api).fallback(assets::serve).with_state(console)
@@ -59,8 +64,9 @@ pub(crate) fn is_session(path: &str) -> bool {
     matches!(path, "/api/session" | "/api/session/oidc" | "/api/session/oidc/callback")
 }
 
-/// Whether a console request skips the generic audit event: true for reads, produce requests, and requests that their handler or the SQL
-/// service audits. Registry and Connect changes are not exempt, because those may be external servers.
+/// Whether a console request skips the generic audit event: true for reads, produce requests, and
+/// requests that their handler or the SQL service audits. Registry and Connect changes are not
+/// exempt, because those may be external servers.
 pub(crate) fn is_exempt_from_audit(_: &axum::http::Method, path: &str) -> bool {
     matches!(
         Vec::from_iter(path.split('/').skip(2)).as_slice(),
@@ -73,18 +79,25 @@ pub(crate) fn is_exempt_from_audit(_: &axum::http::Method, path: &str) -> bool {
     )
 }
 
-/// Rejects dot segments in a forwarded path. The other server could resolve them to a path that was not checked here.
+/// Rejects dot segments in a forwarded path. The other server could resolve them to a path that was
+/// not checked here.
 fn refuse_dot_segments(path: &str, service: &str) -> crate::error::Result<()> {
     let is_dots = |segment: &str| {
-        matches!(segment.to_ascii_lowercase().replace("%2e", ".").split(';').next(), Some("." | ".."))
+        matches!(
+            segment.to_ascii_lowercase().replace("%2e", ".").split(';').next(),
+            Some("." | "..")
+        )
     };
     if path.split('/').any(is_dots) {
-        return Err(crate::api::ApiError::invalid(format!("A path of {service} has no segment . or ..")));
+        return Err(crate::api::ApiError::invalid(format!(
+            "A path of {service} has no segment . or .."
+        )));
     }
     Ok(())
 }
 
-/// The routes that read-only mode allows. Handlers that proxy to other services enforce it themselves, by method and path.
+/// The routes that read-only mode allows. Handlers that proxy to other services enforce it
+/// themselves, by method and path.
 fn reads() -> Router<Arc<Console>> {
     Router::new()
         .route("/session", get(session::current).post(session::sign_in).delete(session::sign_out))
@@ -138,7 +151,10 @@ fn changes() -> Router<Arc<Console>> {
         .route("/topics", post(topics::create))
         .route("/topics/{topic}", delete(topics::delete))
         .route("/topics/{topic}/partitions", post(topics::add_partitions))
-        .route("/topics/{topic}/reassignment", put(reassignment::start).delete(reassignment::cancel))
+        .route(
+            "/topics/{topic}/reassignment",
+            put(reassignment::start).delete(reassignment::cancel),
+        )
         .route("/topics/{topic}/empty", post(topics::empty))
         .route("/topics/{topic}/settings", patch(settings::change_topic))
         .route("/topics/{topic}/records", post(produce::produce))

@@ -1,4 +1,5 @@
-//! The handler for the console's overview page: the cluster's problems with their causes, and its key statistics.
+//! The handler for the console's overview page: the cluster's problems with their causes, and its
+//! key statistics.
 
 use std::collections::BTreeMap;
 
@@ -24,8 +25,8 @@ use crate::lag;
 
 const TOP: usize = 5;
 const MAX_PROBLEMS: usize = 50;
-/// The age at which the console reports an open transaction, because it has blocked its partitions' `read_committed` consumers for that
-/// long.
+/// The age at which the console reports an open transaction, because it has blocked its partitions'
+/// `read_committed` consumers for that long.
 const LONG_TRANSACTION_MS: i64 = 300_000;
 const DAY_MS: i64 = 86_400_000;
 /// The minimum length of metric history, in milliseconds, that is needed to forecast disk usage.
@@ -34,8 +35,13 @@ const CLUSTER: (Scope, &str) = (Scope::Cluster, "");
 
 fn problem(severity: Health, title: String, cause: impl AsRef<str>, link: Link) -> Problem {
     let mut characters = cause.as_ref().chars();
-    let cause =
-        characters.next().into_iter().flat_map(char::to_uppercase).chain(characters).chain(['.']).collect();
+    let cause = characters
+        .next()
+        .into_iter()
+        .flat_map(char::to_uppercase)
+        .chain(characters)
+        .chain(['.'])
+        .collect();
     Problem { severity, title, cause, link, record: None }
 }
 
@@ -61,7 +67,12 @@ fn reported_problems(report: &Report) -> impl Iterator<Item = Problem> {
     });
     let unknown = report.services.iter().filter_map(|service| {
         let title = format!("The report of service {} is incomplete", service.name);
-        Some(problem(Health::Warning, title, service.error.as_ref()?.trim_end_matches('.'), Link::Pipeline))
+        Some(problem(
+            Health::Warning,
+            title,
+            service.error.as_ref()?.trim_end_matches('.'),
+            Link::Pipeline,
+        ))
     });
     reported.chain(unknown)
 }
@@ -69,7 +80,8 @@ fn reported_problems(report: &Report) -> impl Iterator<Item = Problem> {
 fn node_problems(snapshot: &Snapshot) -> Vec<Problem> {
     let (view, mut problems) = (&snapshot.view, Vec::new());
     if snapshot.quorum.as_ref().is_err_and(|error| error.kind == ErrorKind::Unavailable) {
-        let cause = "most voters of the quorum are down or cannot reach each other; no leader can be elected and no topic created";
+        let cause = "most voters of the quorum are down or cannot reach each other; no leader can \
+                     be elected and no topic created";
         problems.push(problem(
             Health::Critical,
             "There is no active controller".to_owned(),
@@ -82,15 +94,23 @@ fn node_problems(snapshot: &Snapshot) -> Vec<Problem> {
         let (role, cause) = match member.broker {
             None if member.is_voter => ("Controller", "it does not fetch from the quorum's leader"),
             None => ("Broker", "it has replicas and is not registered"),
-            Some(_) => {
-                ("Broker", "the controller has fenced it: it was stopped, or its heartbeats do not arrive")
-            }
+            Some(_) => (
+                "Broker",
+                "the controller has fenced it: it was stopped, or its heartbeats do not arrive",
+            ),
         };
-        problems.push(problem(Health::Critical, format!("{role} {id} is down"), cause, Link::Broker { id }));
+        problems.push(problem(
+            Health::Critical,
+            format!("{role} {id} is down"),
+            cause,
+            Link::Broker { id },
+        ));
     }
     for (id, directories) in &snapshot.directories {
         let link = || Link::Broker { id: *id };
-        if let Some(error) = directories.as_ref().err().filter(|error| error.kind == ErrorKind::Unavailable) {
+        if let Some(error) =
+            directories.as_ref().err().filter(|error| error.kind == ErrorKind::Unavailable)
+        {
             problems.push(problem(
                 Health::Critical,
                 format!("Broker {id} does not respond"),
@@ -108,15 +128,20 @@ fn node_problems(snapshot: &Snapshot) -> Vec<Problem> {
                     cause,
                     link(),
                 ),
-                Severity::Warning => {
-                    problem(Health::Warning, format!("Broker {id} is low on disk space"), cause, link())
-                }
+                Severity::Warning => problem(
+                    Health::Warning,
+                    format!("Broker {id} is low on disk space"),
+                    cause,
+                    link(),
+                ),
             });
         }
     }
     let mut lagging = BTreeMap::<Vec<i32>, u64>::new();
-    for it in view.partitions.iter().filter(|it| it.leader >= 0 && it.isr.len() < it.replicas.len()) {
-        let mut missing: Vec<_> = it.replicas.iter().copied().filter(|id| !it.isr.contains(id)).collect();
+    for it in view.partitions.iter().filter(|it| it.leader >= 0 && it.isr.len() < it.replicas.len())
+    {
+        let mut missing: Vec<_> =
+            it.replicas.iter().copied().filter(|id| !it.isr.contains(id)).collect();
         missing.sort_unstable();
         *lagging.entry(missing).or_default() += 1;
     }
@@ -137,11 +162,16 @@ fn node_problems(snapshot: &Snapshot) -> Vec<Problem> {
     problems
 }
 
-/// Reports leaderless partitions by cause. It describes their topics, because Metadata responses lack the eligible leader replicas that
-/// determine the cause.
+/// Reports leaderless partitions by cause. It describes their topics, because Metadata responses
+/// lack the eligible leader replicas that determine the cause.
 async fn leaderless_problems(call: &Call, snapshot: &Snapshot) -> Result<Vec<Problem>> {
-    let mut topics: Vec<_> =
-        snapshot.view.partitions.iter().filter(|it| it.leader < 0).map(|it| it.name.topic.clone()).collect();
+    let mut topics: Vec<_> = snapshot
+        .view
+        .partitions
+        .iter()
+        .filter(|it| it.leader < 0)
+        .map(|it| it.name.topic.clone())
+        .collect();
     topics.dedup();
     if topics.is_empty() {
         return Ok(Vec::new());
@@ -151,7 +181,10 @@ async fn leaderless_problems(call: &Call, snapshot: &Snapshot) -> Result<Vec<Pro
         call.kafka.run(async move |admin: &Admin| admin.describe_topics(&topics).await).await?
     {
         for it in described.iter().flat_map(|it| &it.partitions).filter(|it| it.leader.is_none()) {
-            by_cause.entry(LeaderlessCause::of(it, &snapshot.view)).or_default().push(topic.clone());
+            by_cause
+                .entry(LeaderlessCause::of(it, &snapshot.view))
+                .or_default()
+                .push(topic.clone());
         }
     }
     let problems = by_cause.into_iter().map(|((cause, brokers), topics)| {
@@ -169,16 +202,27 @@ async fn leaderless_problems(call: &Call, snapshot: &Snapshot) -> Result<Vec<Pro
 async fn tier_problems(call: &Call, snapshot: &Snapshot) -> Vec<Problem> {
     let brokers: Vec<i32> =
         snapshot.directories.iter().filter(|(_, it)| it.is_ok()).map(|(id, _)| *id).collect();
-    let report = call.kafka.run(async move |admin: &Admin| TierReport::of(admin, &brokers).await).await;
+    let report =
+        call.kafka.run(async move |admin: &Admin| TierReport::of(admin, &brokers).await).await;
     let unknown = |cause: &str| {
-        problem(Health::Warning, "The state of tiered storage is unknown".to_owned(), cause, Link::Brokers)
+        problem(
+            Health::Warning,
+            "The state of tiered storage is unknown".to_owned(),
+            cause,
+            Link::Brokers,
+        )
     };
     let report = match report {
         Ok(report) => report,
         Err(error) => return vec![unknown(error.message.trim_end_matches('.'))],
     };
     let failures = report.problems.iter().map(|it| {
-        problem(Health::Critical, "Tiered storage is failing".to_owned(), it.summary(), Link::Brokers)
+        problem(
+            Health::Critical,
+            "Tiered storage is failing".to_owned(),
+            it.summary(),
+            Link::Brokers,
+        )
     });
     failures.chain(report.unknown().map(|it| unknown(&it.to_string()))).collect()
 }
@@ -191,12 +235,16 @@ async fn problems(call: &Call, snapshot: &Snapshot, report: &Report) -> Result<V
     }
     problems.extend(reported_problems(report));
     let (states, longer_than_ms) = (vec![TransactionState::Ongoing], Some(LONG_TRANSACTION_MS));
-    for it in transactions::describe(call, TransactionFilter { states, longer_than_ms, ..Default::default() })
-        .await
-        .unwrap_or_default()
+    for it in transactions::describe(
+        call,
+        TransactionFilter { states, longer_than_ms, ..Default::default() },
+    )
+    .await
+    .unwrap_or_default()
     {
         let minutes = (now_ms() - it.started.unwrap_or(0)) / 60_000;
-        let title = format!("A transaction of {} has been open for {minutes} min", it.transactional_id);
+        let title =
+            format!("A transaction of {} has been open for {minutes} min", it.transactional_id);
         let cause = format!(
             "consumers of committed records wait for it in {}",
             things(it.partitions.len() as u64, "partition")
@@ -249,8 +297,10 @@ pub(super) async fn cluster(call: Call) -> Result<Json<Cluster>> {
     let (snapshot, groups, report) =
         tokio::try_join!(Snapshot::take(&call, false), lag::list(&call.kafka), call.report())?;
     let problems = problems(&call, &snapshot, &report).await?;
-    let request =
-        DescribeClusterRequest { include_cluster_authorized_operations: true, ..Default::default() };
+    let request = DescribeClusterRequest {
+        include_cluster_authorized_operations: true,
+        ..Default::default()
+    };
     let described = call
         .kafka
         .run(async move |admin: &Admin| admin.call(&headwater_client::Target::Any, &request).await)
@@ -268,7 +318,11 @@ pub(super) async fn cluster(call: Call) -> Result<Json<Cluster>> {
         brokers: addresses.len(),
         has_registry: call.console.registries.exists(),
         has_metrics: !call.console.metrics.nodes(&view.cluster_id).await.is_empty(),
-        denied: call.kafka.denied(described.cluster_authorized_operations, &wanted, Resource::Cluster),
+        denied: call.kafka.denied(
+            described.cluster_authorized_operations,
+            &wanted,
+            Resource::Cluster,
+        ),
     }))
 }
 
@@ -280,8 +334,10 @@ pub(super) async fn overview(call: Call) -> Result<Json<Overview>> {
     let problems = problems(&call, &snapshot, &report).await?;
     let history = &call.console.history;
     let topics = user_topics(&snapshot, &report);
-    let mut rates: Vec<_> =
-        topics.iter().filter_map(|topic| Some((name_of(topic), history.rate(name_of(topic))?))).collect();
+    let mut rates: Vec<_> = topics
+        .iter()
+        .filter_map(|topic| Some((name_of(topic), history.rate(name_of(topic))?)))
+        .collect();
     rates.sort_by(|a, b| b.1.total_cmp(&a.1));
     let busiest = rates.iter().take(TOP).filter(|it| it.1 > 0.0).map(|(name, rate)| BusyTopic {
         name: (*name).to_owned(),
@@ -290,15 +346,24 @@ pub(super) async fn overview(call: Call) -> Result<Json<Overview>> {
     });
     let directories: Vec<_> =
         snapshot.directories.values().flatten().flatten().map(Directory::from).collect();
-    let free = || directories.iter().filter(|it| it.total_bytes > 0).map(|it| it.available_bytes as i64);
+    let free =
+        || directories.iter().filter(|it| it.total_bytes > 0).map(|it| it.available_bytes as i64);
     let disk_bytes = directories.iter().map(|it| it.log_bytes as i64).reduce(|a, b| a + b);
     // Show cluster-wide metrics only if the caller is authorized to describe the log directories.
     let nodes = call.console.metrics.nodes(&snapshot.view.cluster_id).await;
-    let nodes: Option<Vec<_>> =
-        snapshot.view.brokers().iter().map(|id| nodes.get(id).filter(|_| disk_bytes.is_some())).collect();
-    let traffic = |index: usize| nodes.as_ref()?.iter().map(|it| it.rates.map(|rates| rates[index])).sum();
-    let growth =
-        growth_per_day(&history.chart(CLUSTER, &["disk_bytes"], &HistoryQuery { range_ms: Some(DAY_MS) }));
+    let nodes: Option<Vec<_>> = snapshot
+        .view
+        .brokers()
+        .iter()
+        .map(|id| nodes.get(id).filter(|_| disk_bytes.is_some()))
+        .collect();
+    let traffic =
+        |index: usize| nodes.as_ref()?.iter().map(|it| it.rates.map(|rates| rates[index])).sum();
+    let growth = growth_per_day(&history.chart(
+        CLUSTER,
+        &["disk_bytes"],
+        &HistoryQuery { range_ms: Some(DAY_MS) },
+    ));
     Ok(Json(Overview {
         health: health(&problems),
         problems,
@@ -311,7 +376,8 @@ pub(super) async fn overview(call: Call) -> Result<Json<Overview>> {
         produce_p99_ms: nodes.iter().flatten().filter_map(|it| it.produce_ms[1]).reduce(f64::max),
         disk_bytes,
         disk_free_bytes: free().min(),
-        // Estimate the days until the first log directory is full, assuming that all log directories grow at the same rate.
+        // Estimate the days until the first log directory is full, assuming that all log
+        // directories grow at the same rate.
         disk_days_left: free()
             .min()
             .zip(growth)
@@ -321,7 +387,8 @@ pub(super) async fn overview(call: Call) -> Result<Json<Overview>> {
     }))
 }
 
-/// The daily growth of the chart's first series; `None` unless it has grown over a long enough time.
+/// The daily growth of the chart's first series; `None` unless it has grown over a long enough
+/// time.
 fn growth_per_day(chart: &Chart) -> Option<f64> {
     let mut points = chart
         .times
@@ -334,11 +401,16 @@ fn growth_per_day(chart: &Chart) -> Option<f64> {
 }
 
 pub(super) async fn history(call: Call, Query(query): Query<HistoryQuery>) -> Result<Json<Chart>> {
-    let allowed = call.caller.require(AclOperation::Describe, headwater_host::Resource::Cluster).await;
-    allowed.map_err(|error| call.kafka.explain(error.into(), AclOperation::Describe, Resource::Cluster))?;
-    let figures = ["records_in", "disk_bytes", "bytes_in", "bytes_out", "produce_p50_ms", "produce_p99_ms"];
+    let allowed =
+        call.caller.require(AclOperation::Describe, headwater_host::Resource::Cluster).await;
+    allowed.map_err(|error| {
+        call.kafka.explain(error.into(), AclOperation::Describe, Resource::Cluster)
+    })?;
+    let figures =
+        ["records_in", "disk_bytes", "bytes_in", "bytes_out", "produce_p50_ms", "produce_p99_ms"];
     let cluster_id = call.kafka.metadata(Some(Vec::new())).await?.cluster_id.unwrap_or_default();
-    let count = if call.console.metrics.nodes(&cluster_id).await.is_empty() { 2 } else { figures.len() };
+    let count =
+        if call.console.metrics.nodes(&cluster_id).await.is_empty() { 2 } else { figures.len() };
     Ok(Json(call.console.history.chart(CLUSTER, &figures[..count], &query)))
 }
 
@@ -357,9 +429,14 @@ mod tests {
             quorum: Ok(Default::default()),
             directories: BTreeMap::new(),
         };
-        let found: Vec<_> =
-            node_problems(&snapshot).into_iter().map(|it| (it.severity, it.title, it.cause)).collect();
-        assert_eq!((found.len(), found[0].0, &*found[0].1), (2, Health::Critical, "Broker 3 is down"));
+        let found: Vec<_> = node_problems(&snapshot)
+            .into_iter()
+            .map(|it| (it.severity, it.title, it.cause))
+            .collect();
+        assert_eq!(
+            (found.len(), found[0].0, &*found[0].1),
+            (2, Health::Critical, "Broker 3 is down")
+        );
         assert_eq!(
             (&*found[1].1, &*found[1].2),
             ("2 partitions under-replicated", "The replicas on broker 3 are down.")

@@ -1,4 +1,5 @@
-//! The console's routes for producing records: entered in a form, imported from a file, or copied from existing records.
+//! The console's routes for producing records: entered in a form, imported from a file, or copied
+//! from existing records.
 
 use std::time::Duration;
 
@@ -23,17 +24,23 @@ use crate::records::import::{Import, Imported};
 use crate::records::input::encode;
 
 const DELIVERY_TIMEOUT: Duration = Duration::from_secs(20);
-/// The producer's request size limit, raised from the default of 1 MiB so that the topic's `max.message.bytes` is the effective limit.
+/// The producer's request size limit, raised from the default of 1 MiB so that the topic's
+/// `max.message.bytes` is the effective limit.
 const MAX_REQUEST_BYTES: usize = 16 << 20;
 const MAX_COPIES: usize = 1_000;
 const MAX_COPIED_BYTES: usize = 64 << 20;
 
-fn partition_of(topic: &TopicMetadata, chosen: Option<i32>, key: Option<&[u8]>) -> Result<Option<i32>> {
+fn partition_of(
+    topic: &TopicMetadata,
+    chosen: Option<i32>,
+    key: Option<&[u8]>,
+) -> Result<Option<i32>> {
     let count = topic.partitions.len() as i32;
     match chosen {
-        Some(index) if !(0..count).contains(&index) => {
-            Err(ApiError::invalid(format!("The topic {} has no partition {index}.", name_of(topic))))
-        }
+        Some(index) if !(0..count).contains(&index) => Err(ApiError::invalid(format!(
+            "The topic {} has no partition {index}.",
+            name_of(topic)
+        ))),
         _ => Ok(chosen.or(key.map(|key| partition_for_key(key, count.max(1))))),
     }
 }
@@ -61,7 +68,11 @@ pub(super) async fn check(
     let topic = call.kafka.topic(&name).await?;
     let key = encode(|| call.registry(), &topic_subject(&name, Part::Key), &record.key).await;
     Ok(Json(RecordCheck {
-        partition: partition_of(&topic, record.partition, key.as_ref().ok().and_then(Option::as_deref))?,
+        partition: partition_of(
+            &topic,
+            record.partition,
+            key.as_ref().ok().and_then(Option::as_deref),
+        )?,
         key_error: key.err().map(|error| error.message),
         value_error: encode(|| call.registry(), &topic_subject(&name, Part::Value), &record.value)
             .await
@@ -116,7 +127,10 @@ pub(super) async fn copy(
             (String::from_utf8_lossy(name).into_owned(), value.map(Vec::from))
         };
         records.push(Record {
-            partition: request.keep_partition.unwrap_or(request.source_topic == name).then_some(id.partition),
+            partition: request
+                .keep_partition
+                .unwrap_or(request.source_topic == name)
+                .then_some(id.partition),
             key: stored.key.map(Vec::from),
             value: stored.value.map(Vec::from),
             headers: stored.headers().map(header).collect(),
@@ -173,7 +187,10 @@ async fn registered(
     id: Option<i32>,
 ) -> Result<Option<RegisteredSchema>> {
     let Some(id) = id.map(SchemaId::Id) else { return Ok(None) };
-    Ok(Some(RegisteredSchema { id, codec: call.registry()?.codec(&topic_subject(topic, part), id).await? }))
+    Ok(Some(RegisteredSchema {
+        id,
+        codec: call.registry()?.codec(&topic_subject(topic, part), id).await?,
+    }))
 }
 
 /// Produces the records. Fails if none was written.
@@ -187,7 +204,8 @@ async fn send(call: &Call, name: &str, mut records: Vec<Record>) -> Result<Produ
     }
     let builder = call.caller.clients().config()?.producer().client_id("headwater-console");
     let builder = builder.request_timeout(DELIVERY_TIMEOUT / 2).delivery_timeout(DELIVERY_TIMEOUT);
-    let producer = builder.set("max.request.size", MAX_REQUEST_BYTES).set("max.block.ms", 5_000).build()?;
+    let producer =
+        builder.set("max.request.size", MAX_REQUEST_BYTES).set("max.block.ms", 5_000).build()?;
     let mut outcome = ProducedMany { records: records.len(), ..ProducedMany::default() };
     let (mut deliveries, mut failure) = (Vec::new(), None);
     for record in records {
@@ -203,13 +221,16 @@ async fn send(call: &Call, name: &str, mut records: Vec<Record>) -> Result<Produ
         match delivery.await {
             Ok(written) => {
                 outcome.written += 1;
-                outcome.last = Some(Produced { partition: written.partition, offset: Int64(written.offset) });
+                outcome.last =
+                    Some(Produced { partition: written.partition, offset: Int64(written.offset) });
             }
             Err(error) => failure = failure.or(Some(error)),
         }
     }
     let _ = producer.close().await;
-    match failure.map(|error| call.kafka.explain(error.into(), AclOperation::Write, Resource::Topic(name))) {
+    match failure
+        .map(|error| call.kafka.explain(error.into(), AclOperation::Write, Resource::Topic(name)))
+    {
         Some(error) if outcome.written == 0 => Err(error),
         error => Ok(ProducedMany { error, ..outcome }),
     }

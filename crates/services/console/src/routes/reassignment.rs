@@ -16,20 +16,26 @@ use crate::console::Call;
 use crate::error::Result;
 use crate::kafka::{TopicMetadata, all, partition, partitions_of};
 
-/// The number of partitions per reassignment request. The controller rejects a request that needs more than 10,000 metadata records.
+/// The number of partitions per reassignment request. The controller rejects a request that needs
+/// more than 10,000 metadata records.
 const MAX_PARTITIONS_PER_REQUEST: usize = 1_000;
 
 fn replicas_by_partition(topic: TopicMetadata) -> HashMap<i32, Vec<i32>> {
     topic.partitions.into_iter().map(|it| (it.partition_index, it.replica_nodes)).collect()
 }
 
-pub(super) async fn ongoing(call: Call, Path(name): Path<String>) -> Result<Json<Vec<ReplicaChange>>> {
+pub(super) async fn ongoing(
+    call: Call,
+    Path(name): Path<String>,
+) -> Result<Json<Vec<ReplicaChange>>> {
     let partitions = Vec::from_iter(partitions_of(&call.kafka.topic(&name).await?));
-    let list = async move |admin: &Admin| admin.list_partition_reassignments(Some(&partitions)).await;
+    let list =
+        async move |admin: &Admin| admin.list_partition_reassignments(Some(&partitions)).await;
     let listed = call.kafka.run_as((AclOperation::Describe, Resource::Cluster), list).await?;
     let changes = listed.into_iter().map(|(name, it)| {
-        let without =
-            |excluded: &[i32]| it.replicas.iter().copied().filter(|id| !excluded.contains(id)).collect();
+        let without = |excluded: &[i32]| {
+            it.replicas.iter().copied().filter(|id| !excluded.contains(id)).collect()
+        };
         ReplicaChange {
             partition: name.partition.0,
             old: without(&it.adding_replicas),
@@ -46,7 +52,8 @@ pub(super) async fn preview(
 ) -> Result<Json<Vec<ReplicaChange>>> {
     let mut current = replicas_by_partition(call.kafka.topic(&name).await?);
     let metadata = call.kafka.metadata(Some(vec![name.clone()])).await?;
-    let view = call.kafka.run(async move |admin: &Admin| View::of_brokers(admin, &metadata).await).await?;
+    let view =
+        call.kafka.run(async move |admin: &Admin| View::of_brokers(admin, &metadata).await).await?;
     let mut brokers = view.brokers();
     if let Some(absent) = target.brokers.iter().find(|id| !brokers.contains(id)) {
         return Err(ApiError::invalid(format!("Broker {absent} is down or does not exist.")));
@@ -58,11 +65,15 @@ pub(super) async fn preview(
             brokers.len()
         )));
     }
-    let changes = plan_topic(&view, &name, &brokers, target.replication_factor).into_iter().filter_map(
-        |(name, new)| {
-            Some(ReplicaChange { partition: name.partition.0, old: current.remove(&name.partition.0)?, new })
-        },
-    );
+    let changes = plan_topic(&view, &name, &brokers, target.replication_factor)
+        .into_iter()
+        .filter_map(|(name, new)| {
+            Some(ReplicaChange {
+                partition: name.partition.0,
+                old: current.remove(&name.partition.0)?,
+                new,
+            })
+        });
     Ok(Json(changes.collect()))
 }
 
@@ -72,12 +83,20 @@ pub(super) async fn start(
     Json(changes): Json<Vec<ReplicaChange>>,
 ) -> Result<StatusCode> {
     let current = replicas_by_partition(call.kafka.topic(&name).await?);
-    if let Some(stale) = changes.iter().find(|change| current.get(&change.partition) != Some(&change.old)) {
-        let message =
-            format!("The replicas of partition {} have changed since the preview.", stale.partition);
+    if let Some(stale) =
+        changes.iter().find(|change| current.get(&change.partition) != Some(&change.old))
+    {
+        let message = format!(
+            "The replicas of partition {} have changed since the preview.",
+            stale.partition
+        );
         return Err(ApiError::new(ErrorKind::Conflict, message));
     }
-    alter(&call, changes.into_iter().map(|it| (partition(&name, it.partition), Some(it.new))).collect()).await
+    alter(
+        &call,
+        changes.into_iter().map(|it| (partition(&name, it.partition), Some(it.new))).collect(),
+    )
+    .await
 }
 
 pub(super) async fn cancel(call: Call, Path(name): Path<String>) -> Result<StatusCode> {

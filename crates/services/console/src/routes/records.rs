@@ -33,7 +33,8 @@ const MAX_DOWNLOAD_TIME: Duration = Duration::from_secs(600);
 const MAX_KEY_VERSIONS: usize = 100;
 const MAX_KEY_HISTORY_BYTES: usize = 4 << 20;
 const MAX_KEY_HISTORY_TIME: Duration = Duration::from_secs(3);
-/// The number of buffered response bytes at which a chunk is sent. The buffer is also sent with each progress report.
+/// The number of buffered response bytes at which a chunk is sent. The buffer is also sent with
+/// each progress report.
 const PIECE_BYTES: usize = 32 << 10;
 
 /// Parses a filter expression on a blocking thread, because parsing can take milliseconds.
@@ -42,11 +43,15 @@ pub(super) async fn filter_of(text: Option<&String>) -> Result<Arc<Filter>> {
     spawn_blocking(move || parse_filter(&text).map(Arc::new)).await?
 }
 
-pub(super) async fn check_filter(_: Call, Query(query): Query<FilterQuery>) -> Result<Json<FilterInfo>> {
+pub(super) async fn check_filter(
+    _: Call,
+    Query(query): Query<FilterQuery>,
+) -> Result<Json<FilterInfo>> {
     Ok(Json(filter_info(&*filter_of(Some(&query.text)).await?)))
 }
 
-/// Streams the results of a topic scan into the HTTP response. It is used from the scan's blocking thread.
+/// Streams the results of a topic scan into the HTTP response. It is used from the scan's blocking
+/// thread.
 struct Output {
     call: Call,
     sender: Sender,
@@ -56,7 +61,8 @@ struct Output {
 impl Output {
     fn send(&mut self, is_urgent: bool) -> ControlFlow<()> {
         let is_due = self.buffer.len() >= if is_urgent { 1 } else { PIECE_BYTES };
-        let has_failed = is_due && self.sender.blocking_send(Ok(std::mem::take(&mut self.buffer))).is_err();
+        let has_failed =
+            is_due && self.sender.blocking_send(Ok(std::mem::take(&mut self.buffer))).is_err();
         match has_failed || self.sender.is_closed() || self.call.console.context.is_stopping() {
             true => ControlFlow::Break(()),
             false => ControlFlow::Continue(()),
@@ -64,7 +70,11 @@ impl Output {
     }
 }
 
-async fn prepare(call: &Call, topic: &str, query: &ScanQuery) -> Result<(Plan, Selection, Decoder)> {
+async fn prepare(
+    call: &Call,
+    topic: &str,
+    query: &ScanQuery,
+) -> Result<(Plan, Selection, Decoder)> {
     let filter = filter_of(query.filter.as_ref()).await?;
     let plan = Plan::new(&call.kafka, topic, query, &filter).await?;
     if query.latest == Some(true) && plan.direction == Direction::Forward {
@@ -85,12 +95,16 @@ pub(super) async fn scan(
     let (mut plan, selection, mut decoder) = prepare(&call, &topic, &query).await?;
     let budget = &call.console.budget;
     let permit = if selection.is_search() { budget.search().await? } else { budget.scan().await? };
-    let limits = Limits { rows: query.limit.unwrap_or(DEFAULT_ROWS).clamp(1, MAX_ROWS), ..budget.limits };
+    let limits =
+        Limits { rows: query.limit.unwrap_or(DEFAULT_ROWS).clamp(1, MAX_ROWS), ..budget.limits };
     let (sender, response) = stream::response(stream::JSON_LINES);
     let mut out = Output { call, sender, buffer: Vec::new() };
     let (cursor, direction, total) = (plan.cursor(), plan.direction, plan.total());
     let (filter, key_partitions) = (filter_info(&selection.filter), plan.key_partitions.take());
-    push_line(&mut out.buffer, &ScanEvent::Start { cursor, direction, filter, total, key_partitions });
+    push_line(
+        &mut out.buffer,
+        &ScanEvent::Start { cursor, direction, filter, total, key_partitions },
+    );
     for (partition, error) in plan.failures.drain(..) {
         push_line(&mut out.buffer, &ScanEvent::PartitionError { partition, error });
     }
@@ -107,7 +121,9 @@ pub(super) async fn scan(
                     first_offset: Int64(offsets.start),
                     count: offsets.end - offsets.start,
                 },
-                Event::PartitionError(partition, error) => ScanEvent::PartitionError { partition, error },
+                Event::PartitionError(partition, error) => {
+                    ScanEvent::PartitionError { partition, error }
+                }
                 Event::Progress(progress) => ScanEvent::Progress(progress),
             };
             push_line(&mut out.buffer, &event);
@@ -121,8 +137,8 @@ pub(super) async fn scan(
     Ok(response)
 }
 
-/// Streams a topic's records as a file download. If it cannot be completed, the connection is aborted, so that the browser reports a
-/// failure.
+/// Streams a topic's records as a file download. If it cannot be completed, the connection is
+/// aborted, so that the browser reports a failure.
 pub(super) async fn download(
     call: Call,
     Path(topic): Path<String>,
@@ -135,14 +151,22 @@ pub(super) async fn download(
     }
     let (mut plan, selection, mut decoder) = prepare(&call, &topic, &query).await?;
     if let Some((partition, error)) = plan.failures.pop() {
-        return Err(ApiError { message: format!("Partition {partition}: {}", error.message), ..error });
+        return Err(ApiError {
+            message: format!("Partition {partition}: {}", error.message),
+            ..error
+        });
     }
     let permit = call.console.budget.search().await?;
     let (content_type, extension, first_line, push) = match format {
-        DownloadFormat::Jsonl => (stream::JSON_LINES, "jsonl", "", download::push_json as download::Push),
-        DownloadFormat::Csv => {
-            ("text/csv; charset=utf-8", "csv", download::CSV_HEADER, download::push_csv as download::Push)
+        DownloadFormat::Jsonl => {
+            (stream::JSON_LINES, "jsonl", "", download::push_json as download::Push)
         }
+        DownloadFormat::Csv => (
+            "text/csv; charset=utf-8",
+            "csv",
+            download::CSV_HEADER,
+            download::push_csv as download::Push,
+        ),
     };
     let (sender, response) = stream::response(content_type);
     let mut out = Output { call, sender, buffer: first_line.into() };
@@ -167,8 +191,12 @@ pub(super) async fn download(
             let _ = out.sender.blocking_send(Err(io::Error::other("the download is incomplete")));
         }
     });
-    // The file name needs no escaping: the topic exists, so its name has only letters, digits, `.`, `_` and `-`.
-    Ok(([(header::CONTENT_DISPOSITION, format!("attachment; filename=\"{topic}.{extension}\""))], response)
+    // The file name needs no escaping: the topic exists, so its name has only letters, digits, `.`,
+    // `_` and `-`.
+    Ok((
+        [(header::CONTENT_DISPOSITION, format!("attachment; filename=\"{topic}.{extension}\""))],
+        response,
+    )
         .into_response())
 }
 
@@ -183,8 +211,8 @@ pub(super) async fn timeline(
     Ok(Json(call.console.timelines.get(&call.kafka, topic, &query).await))
 }
 
-/// Looks up a topic's metadata and last stable offsets. Returns a function that, given a partition index, creates the `Source` from which
-/// that partition's records are fetched.
+/// Looks up a topic's metadata and last stable offsets. Returns a function that, given a partition
+/// index, creates the `Source` from which that partition's records are fetched.
 pub(super) async fn sources(
     call: &Call,
     name: &str,
@@ -200,7 +228,8 @@ pub(super) async fn sources(
     Ok(move |partition| {
         let mut source = Source::new(&kafka, &topic, partition)?;
         source.last_stable_offset =
-            offset_in(&stable, &kafka::partition(kafka::name_of(&topic), partition)).unwrap_or(i64::MAX);
+            offset_in(&stable, &kafka::partition(kafka::name_of(&topic), partition))
+                .unwrap_or(i64::MAX);
         Ok(source)
     })
 }
@@ -266,7 +295,8 @@ pub(super) async fn key_history(
         ..ScanQuery::default()
     };
     let (mut plan, selection, mut decoder) = prepare(&call, &topic, &query).await?;
-    let limits = Limits { rows: MAX_KEY_VERSIONS, time: MAX_KEY_HISTORY_TIME, ..call.console.budget.limits };
+    let limits =
+        Limits { rows: MAX_KEY_VERSIONS, time: MAX_KEY_HISTORY_TIME, ..call.console.budget.limits };
     let search = move || {
         let (_permit, mut versions, mut bytes, mut failure) =
             (permit, Vec::new(), 0, plan.failures.pop().map(|it| it.1));
@@ -285,7 +315,11 @@ pub(super) async fn key_history(
                 Event::PartitionError(_, error) => failure = Some(error),
                 Event::Gap { .. } | Event::Progress(_) => {}
             }
-            if bytes < MAX_KEY_HISTORY_BYTES { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+            if bytes < MAX_KEY_HISTORY_BYTES {
+                ControlFlow::Continue(())
+            } else {
+                ControlFlow::Break(())
+            }
         })?;
         let history = KeyHistory {
             versions,

@@ -1,5 +1,5 @@
-//! Saved searches, in `saved-searches.json` of the state directory: a JSON array of [`SavedSearch`]. Reading one needs `READ` on its
-//! topic, because a filter can quote records.
+//! Saved searches, in `saved-searches.json` of the state directory: a JSON array of
+//! [`SavedSearch`]. Reading one needs `READ` on its topic, because a filter can quote records.
 
 use std::io;
 use std::path::Path;
@@ -31,7 +31,9 @@ fn read(path: &Path) -> Result<Vec<SavedSearch>> {
 }
 
 pub(super) async fn list(call: Call) -> Result<Json<Vec<SavedSearch>>> {
-    let Ok(directory) = call.console.context.state_directory().await else { return Ok(Json(Vec::new())) };
+    let Ok(directory) = call.console.context.state_directory().await else {
+        return Ok(Json(Vec::new()));
+    };
     let searches = spawn_blocking(move || read(&directory.join(FILE))).await??;
     let topics: Vec<_> = searches.iter().map(|search| search.topic.as_str()).collect();
     let readable = call.caller.may_on_topics(AclOperation::Read, &topics).await?;
@@ -50,20 +52,29 @@ pub(super) async fn put(call: Call, Json(search): Json<SavedSearch>) -> Result<S
         || search.query.len() > MAX_QUERY_BYTES
     {
         let message = format!(
-            "A saved search has a name of 1 to {MAX_NAME_BYTES} bytes and a query of at most {MAX_QUERY_BYTES}."
+            "A saved search has a name of 1 to {MAX_NAME_BYTES} bytes and a query of at most \
+             {MAX_QUERY_BYTES}."
         );
         return Err(ApiError::invalid(message));
     }
     call.kafka.topic(&search.topic).await?;
-    replace(&call, SavedSearchId { name: search.name.clone(), topic: search.topic.clone() }, Some(search))
-        .await
+    replace(
+        &call,
+        SavedSearchId { name: search.name.clone(), topic: search.topic.clone() },
+        Some(search),
+    )
+    .await
 }
 
 pub(super) async fn delete(call: Call, Query(id): Query<SavedSearchId>) -> Result<StatusCode> {
     replace(&call, id, None).await
 }
 
-async fn replace(call: &Call, id: SavedSearchId, search: Option<SavedSearch>) -> Result<StatusCode> {
+async fn replace(
+    call: &Call,
+    id: SavedSearchId,
+    search: Option<SavedSearch>,
+) -> Result<StatusCode> {
     call.caller.require(AclOperation::Read, headwater_host::Resource::Topic(&id.topic)).await?;
     let path = call.console.context.state_directory().await.map_err(ApiError::internal)?.join(FILE);
     let _exclusive = call.console.saved_searches.lock().await;

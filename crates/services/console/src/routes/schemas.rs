@@ -1,5 +1,5 @@
-//! Console routes that expose the schema registry's REST API under the console's own URL, and that describe a schema as a table of
-//! fields.
+//! Console routes that expose the schema registry's REST API under the console's own URL, and that
+//! describe a schema as a table of fields.
 
 use axum::Json;
 use axum::body::Bytes;
@@ -25,7 +25,9 @@ pub(super) async fn forward(
     let whole = uri.path_and_query().map_or("", |it| it.as_str());
     let path_and_query = whole.strip_prefix("/api/registry").unwrap_or(whole);
     super::refuse_dot_segments(uri.path(), "the registry")?;
-    if !(method == Method::GET || method == Method::POST && path_and_query.starts_with("/compatibility/")) {
+    if !(method == Method::GET
+        || method == Method::POST && path_and_query.starts_with("/compatibility/"))
+    {
         call.console.require_writable()?;
         if call.console.registries.shares_credentials() {
             call.caller.require(AclOperation::Alter, headwater_host::Resource::Cluster).await?;
@@ -33,8 +35,11 @@ pub(super) async fn forward(
     }
     let response = call.registry()?.send(method, path_and_query, body).await?;
     // Map 401 to 403, because the front end treats a 401 as the expiry of its console session.
-    let status =
-        if response.status() == StatusCode::UNAUTHORIZED { StatusCode::FORBIDDEN } else { response.status() };
+    let status = if response.status() == StatusCode::UNAUTHORIZED {
+        StatusCode::FORBIDDEN
+    } else {
+        response.status()
+    };
     Ok((status, [(header::CONTENT_TYPE, "application/json")], response.into_body()).into_response())
 }
 
@@ -69,21 +74,26 @@ pub(super) async fn outline(
 }
 
 async fn latest(call: &Call, subject: String) -> Result<Option<SubjectVersion>> {
-    let found =
-        async { Ok::<_, ApiError>(call.registry()?.client.version(&subject, Version::Latest).await?) };
+    let found = async {
+        Ok::<_, ApiError>(call.registry()?.client.version(&subject, Version::Latest).await?)
+    };
     match found.await {
         Ok(it) => Ok(Some(SubjectVersion {
             outline: outline_of(call, &it.subject, it.registration.id).await?,
             subject: it.subject,
             version: it.version,
         })),
-        Err(error) if matches!(error.kind, ErrorKind::NotFound | ErrorKind::Unsupported) => Ok(None),
+        Err(error) if matches!(error.kind, ErrorKind::NotFound | ErrorKind::Unsupported) => {
+            Ok(None)
+        }
         Err(error) => Err(error),
     }
 }
 
 pub(super) async fn of_topic(call: Call, Path(topic): Path<String>) -> Result<Json<TopicSchemas>> {
-    let (key, value) =
-        tokio::try_join!(latest(&call, format!("{topic}-key")), latest(&call, format!("{topic}-value")))?;
+    let (key, value) = tokio::try_join!(
+        latest(&call, format!("{topic}-key")),
+        latest(&call, format!("{topic}-value"))
+    )?;
     Ok(Json(TopicSchemas { key, value }))
 }

@@ -1,4 +1,5 @@
-//! The console's routes for signing in, and for listing the resource names that its command palette searches.
+//! The console's routes for signing in, and for listing the resource names that its command palette
+//! searches.
 
 use std::sync::Arc;
 
@@ -23,7 +24,9 @@ fn describe(
 ) -> Json<SessionDetails> {
     let session = Session {
         sign_in_required: console.context.authenticates(),
-        user: caller.filter(|caller| caller.is_authenticated()).map(|caller| caller.name().to_owned()),
+        user: caller
+            .filter(|caller| caller.is_authenticated())
+            .map(|caller| caller.name().to_owned()),
         read_only: console.is_read_only(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
     };
@@ -40,13 +43,19 @@ pub(super) async fn current(
     caller: Option<Extension<Caller>>,
     headers: HeaderMap,
 ) -> impl IntoResponse {
-    let (failure, cookie) = console.context.sign_on().and_then(|it| it.take_failure(&headers)).unzip();
-    (cookie.map(|cookie| [(header::SET_COOKIE, cookie)]), describe(&console, caller.as_deref(), failure))
+    let (failure, cookie) =
+        console.context.sign_on().and_then(|it| it.take_failure(&headers)).unzip();
+    (
+        cookie.map(|cookie| [(header::SET_COOKIE, cookie)]),
+        describe(&console, caller.as_deref(), failure),
+    )
 }
 
 fn sign_on(console: &Console) -> Result<SignOn<'_>> {
     console.context.sign_on().ok_or_else(|| {
-        ApiError::not_found("Single sign-on is not configured (headwater.services.oidc.issuer.url).")
+        ApiError::not_found(
+            "Single sign-on is not configured (headwater.services.oidc.issuer.url).",
+        )
     })
 }
 
@@ -73,14 +82,16 @@ pub(super) async fn sign_in(
     Json(request): Json<SignIn>,
 ) -> Result<impl IntoResponse> {
     let authorization = match &request {
-        SignIn { token: Some(token), .. } if !token.trim().is_empty() => format!("Bearer {}", token.trim()),
+        SignIn { token: Some(token), .. } if !token.trim().is_empty() => {
+            format!("Bearer {}", token.trim())
+        }
         SignIn { user: Some(user), password: Some(password), .. } => {
             format!("Basic {}", BASE64_STANDARD.encode(format!("{user}:{password}")))
         }
         _ => return Err(ApiError::invalid("Enter a user name and a password, or a token.")),
     };
-    let authorization =
-        HeaderValue::try_from(authorization).map_err(|_| ApiError::invalid("A token has no line breaks."))?;
+    let authorization = HeaderValue::try_from(authorization)
+        .map_err(|_| ApiError::invalid("A token has no line breaks."))?;
     let event = |outcome| Event::new(Category::Authentication, outcome, "SignIn");
     let (caller, cookie) = console.context.sign_in(authorization).await.inspect_err(|error| {
         auditor.record(request.user.as_deref(), event(Outcome::Failure).detail(&error.message));

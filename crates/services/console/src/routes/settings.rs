@@ -53,31 +53,43 @@ pub(super) async fn change_broker(
     change(&call, broker(&call, id).await?, changes).await
 }
 
-/// The config resource of a broker, which must be running because the admin client would otherwise wait for it.
+/// The config resource of a broker, which must be running because the admin client would otherwise
+/// wait for it.
 async fn broker(call: &Call, id: i32) -> Result<ConfigResource> {
-    let is_running = call.kafka.metadata(Some(Vec::new())).await?.brokers.iter().any(|it| it.node_id == id);
+    let is_running =
+        call.kafka.metadata(Some(Vec::new())).await?.brokers.iter().any(|it| it.node_id == id);
     let absent = || ApiError::not_found(format!("No broker {id} is running."));
-    is_running.then(|| ConfigResource::new(ResourceType::Broker, &id.to_string())).ok_or_else(absent)
+    is_running
+        .then(|| ConfigResource::new(ResourceType::Broker, &id.to_string()))
+        .ok_or_else(absent)
 }
 
 fn acl_resource(resource: &ConfigResource) -> Resource<'_> {
-    if resource.kind == ResourceType::Topic { Resource::Topic(&resource.name) } else { Resource::Cluster }
+    if resource.kind == ResourceType::Topic {
+        Resource::Topic(&resource.name)
+    } else {
+        Resource::Cluster
+    }
 }
 
 pub(super) async fn describe(call: &Call, resource: ConfigResource) -> Result<Vec<Setting>> {
     let asked = vec![(resource.clone(), None)];
     let work = async move |admin: &Admin| only(admin.describe_configs(asked, true, true).await);
-    let entries = call.kafka.run_as((AclOperation::DescribeConfigs, acl_resource(&resource)), work).await?;
+    let entries =
+        call.kafka.run_as((AclOperation::DescribeConfigs, acl_resource(&resource)), work).await?;
     let own_source = if resource.kind == ResourceType::Topic { 1 } else { 2 };
-    let mut settings: Vec<_> = entries.into_iter().map(|entry| setting(entry, own_source)).collect();
+    let mut settings: Vec<_> =
+        entries.into_iter().map(|entry| setting(entry, own_source)).collect();
     settings.sort_by(|a, b| a.name.cmp(&b.name));
     Ok(settings)
 }
 
 fn setting(entry: DescribeConfigsResourceResult, own_source: i8) -> Setting {
-    let name = |names: &[&str], code: i8| (*names.get(code as usize).unwrap_or(&names[0])).to_owned();
+    let name =
+        |names: &[&str], code: i8| (*names.get(code as usize).unwrap_or(&names[0])).to_owned();
     let overridden = entry.config_source == own_source;
-    // Do not take the fallback value from a synonym with another unit, such as `log.retention.hours`.
+    // Do not take the fallback value from a synonym with another unit, such as
+    // `log.retention.hours`.
     let unit = |name: &str| name.rsplit('.').next().map(str::to_owned);
     let fallback = entry
         .synonyms
@@ -85,7 +97,11 @@ fn setting(entry: DescribeConfigsResourceResult, own_source: i8) -> Setting {
         .find(|it| it.source != own_source)
         .filter(|it| unit(&it.name) == unit(&entry.name));
     Setting {
-        default: if overridden { fallback.and_then(|it| it.value.clone()) } else { entry.value.clone() },
+        default: if overridden {
+            fallback.and_then(|it| it.value.clone())
+        } else {
+            entry.value.clone()
+        },
         source: name(&SOURCES, entry.config_source),
         value_type: name(&TYPES, entry.config_type),
         doc: entry.documentation.as_deref().map(without_tags).filter(|doc| !doc.is_empty()),
@@ -105,15 +121,19 @@ fn without_tags(html: &str) -> String {
         let tag = after
             .split_once('>')
             .filter(|_| after.starts_with(|c: char| c == '/' || c.is_ascii_alphabetic()));
-        text.push_str(
-            tag.map_or("<", |(name, _)| if matches!(name, "p" | "br" | "br/" | "li") { " " } else { "" }),
-        );
+        text.push_str(tag.map_or("<", |(name, _)| {
+            if matches!(name, "p" | "br" | "br/" | "li") { " " } else { "" }
+        }));
         rest = tag.map_or(after, |(_, after)| after);
     }
     (text + rest).replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&").trim().to_owned()
 }
 
-async fn change(call: &Call, resource: ConfigResource, request: SettingChanges) -> Result<StatusCode> {
+async fn change(
+    call: &Call,
+    resource: ConfigResource,
+    request: SettingChanges,
+) -> Result<StatusCode> {
     let alteration = |(name, value): (String, Option<String>)| {
         let operation = if value.is_some() { AlterOperation::Set } else { AlterOperation::Delete };
         AlterConfig { name, operation, value }
@@ -122,7 +142,10 @@ async fn change(call: &Call, resource: ConfigResource, request: SettingChanges) 
     let work = async move |admin: &Admin| {
         only(admin.incremental_alter_configs(changes, request.validate_only).await)
     };
-    call.kafka.run_as((AclOperation::AlterConfigs, acl_resource(&resource)), work).await.map(|()| DONE)
+    call.kafka
+        .run_as((AclOperation::AlterConfigs, acl_resource(&resource)), work)
+        .await
+        .map(|()| DONE)
 }
 
 #[cfg(test)]

@@ -1,4 +1,5 @@
-//! Proxies the SQL service's API under the console's own origin, forwarding the caller's credentials.
+//! Proxies the SQL service's API under the console's own origin, forwarding the caller's
+//! credentials.
 
 use axum::body::Bytes;
 use axum::extract::Path;
@@ -25,14 +26,21 @@ pub(super) async fn forward(
     }
     let context = &call.console.context;
     let configured = context.settings().text("sql.url").filter(|url| !url.is_empty());
-    let url = configured.map(|url| url.trim_end_matches('/').to_owned()).or_else(|| context.url_of("sql"));
-    let absent =
-        || ApiError::new(ErrorKind::Unsupported, "There is no SQL service. Set headwater.console.sql.url.");
+    let url = configured
+        .map(|url| url.trim_end_matches('/').to_owned())
+        .or_else(|| context.url_of("sql"));
+    let absent = || {
+        ApiError::new(
+            ErrorKind::Unsupported,
+            "There is no SQL service. Set headwater.console.sql.url.",
+        )
+    };
     let mut request = Request::builder()
         .method(method)
         .uri(format!("{}/{resource}", url.ok_or_else(absent)?))
         .header(header::CONTENT_TYPE, "application/json");
-    if let Some(authorization) = headers.get(header::AUTHORIZATION).filter(|_| call.caller.is_authenticated())
+    if let Some(authorization) =
+        headers.get(header::AUTHORIZATION).filter(|_| call.caller.is_authenticated())
     {
         request = request.header(header::AUTHORIZATION, authorization);
     }
@@ -42,8 +50,11 @@ pub(super) async fn forward(
     let invalid = |error| ApiError::invalid(format!("The SQL service's URL is invalid: {error}"));
     let response = context.peers().stream(request.body(body).map_err(invalid)?).await?;
     // Map 401 to 403, because the front end treats a 401 as the expiry of its console session.
-    let status =
-        if response.status() == StatusCode::UNAUTHORIZED { StatusCode::FORBIDDEN } else { response.status() };
+    let status = if response.status() == StatusCode::UNAUTHORIZED {
+        StatusCode::FORBIDDEN
+    } else {
+        response.status()
+    };
     let headers = [("content-type", "application/json"), ("x-accel-buffering", "no")];
     Ok((status, headers, response.into_body()).into_response())
 }

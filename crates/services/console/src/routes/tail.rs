@@ -1,5 +1,6 @@
-//! Streams a topic's new records to the console. Each refresh scans backward from the end offsets to those of the previous refresh. If
-//! too many records have arrived, it shows the newest and only counts the rest. No records are buffered between refreshes.
+//! Streams a topic's new records to the console. Each refresh scans backward from the end offsets
+//! to those of the previous refresh. If too many records have arrived, it shows the newest and only
+//! counts the rest. No records are buffered between refreshes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -17,7 +18,8 @@ use crate::records::{Decoder, Event, Limits, Plan, Scan, Selection, format_curso
 use crate::stream::{self, Sender, push_line};
 
 const INTERVAL: Duration = Duration::from_millis(250);
-/// The interval between keep-alive events while a tailed topic has no new records. Sending them also detects closed connections.
+/// The interval between keep-alive events while a tailed topic has no new records. Sending them
+/// also detects closed connections.
 const HEARTBEAT: Duration = Duration::from_secs(5);
 const STEP_LIMITS: Limits = Limits { rows: 100, bytes: 8 << 20, time: Duration::from_secs(1) };
 
@@ -29,7 +31,8 @@ struct Tail {
     decoder: Decoder,
     /// The next offset of each partition.
     positions: BTreeMap<i32, i64>,
-    /// The partitions whose offset lookup failed in the previous step, kept so that each failure is reported only once.
+    /// The partitions whose offset lookup failed in the previous step, kept so that each failure is
+    /// reported only once.
     failing: BTreeSet<i32>,
     last_sent: Option<Instant>,
 }
@@ -42,7 +45,8 @@ pub(super) async fn tail(
     let filter = filter_of(query.filter.as_ref()).await?;
     let permit = call.console.budget.tail().await?;
     let plan = Plan::new(&call.kafka, &topic, &query, &filter).await?;
-    let query = ScanQuery { start: None, direction: Some(Direction::Backward), latest: None, ..query };
+    let query =
+        ScanQuery { start: None, direction: Some(Direction::Backward), latest: None, ..query };
     let tail = Tail {
         decoder: Decoder::new(&topic, call.registry(), query.key_format, query.value_format),
         selection: Selection::new(filter, &query),
@@ -53,7 +57,8 @@ pub(super) async fn tail(
         topic,
         query,
     };
-    // Tail a currently unavailable partition from its end once it recovers. A partition that is added later is read from its start.
+    // Tail a currently unavailable partition from its end once it recovers. A partition that is
+    // added later is read from its start.
     let unknown = plan.failures.iter().map(|(partition, _)| (*partition, i64::MAX));
     let tail = Tail { positions: unknown.chain(tail.positions).collect(), ..tail };
     let (sender, response) = stream::response(stream::JSON_LINES);
@@ -78,13 +83,15 @@ impl Tail {
         while !console.context.is_stopping() {
             let permit = console.budget.tail_step().await;
             let lines;
-            (lines, self) = tokio::task::spawn_blocking(move || (self.step(plan, permit), self)).await?;
+            (lines, self) =
+                tokio::task::spawn_blocking(move || (self.step(plan, permit), self)).await?;
             let lines = lines?;
             if !lines.is_empty() && sender.send(Ok(lines)).await.is_err() {
                 break;
             }
             tokio::time::sleep(INTERVAL).await;
-            plan = Plan::new(&self.call.kafka, &self.topic, &self.query, &self.selection.filter).await?;
+            plan = Plan::new(&self.call.kafka, &self.topic, &self.query, &self.selection.filter)
+                .await?;
         }
         Ok(())
     }
@@ -92,14 +99,16 @@ impl Tail {
     fn step(&mut self, mut plan: Plan, _permit: impl Sized) -> Result<Vec<u8>> {
         let mut lines = Vec::new();
         let failing = plan.failures.iter().map(|(partition, _)| *partition).collect();
-        for (partition, error) in plan.failures.drain(..).filter(|it| !self.failing.contains(&it.0)) {
+        for (partition, error) in plan.failures.drain(..).filter(|it| !self.failing.contains(&it.0))
+        {
             push_line(&mut lines, &TailEvent::PartitionError { partition, error });
         }
         self.failing = failing;
         plan.direction = Direction::Backward;
         for it in &mut plan.partitions {
             let next = self.positions.insert(it.source.partition, it.bounds.end).unwrap_or(0);
-            (it.bounds.start, it.position) = (next.clamp(it.bounds.start, it.bounds.end), it.bounds.end);
+            (it.bounds.start, it.position) =
+                (next.clamp(it.bounds.start, it.bounds.end), it.bounds.end);
         }
         let (mut rows, mut refusal) = (Vec::new(), None);
         let columns = self.query.columns.as_deref().unwrap_or_default();
@@ -126,8 +135,9 @@ impl Tail {
             self.decoder.forget_failures();
         }
         if is_due || skipped > 0 || !rows.is_empty() {
-            let cursor =
-                format_cursor(self.positions.iter().map(|(partition, offset)| (*partition, *offset)));
+            let cursor = format_cursor(
+                self.positions.iter().map(|(partition, offset)| (*partition, *offset)),
+            );
             push_line(&mut lines, &TailEvent::Rows { rows, skipped, cursor });
             self.last_sent = Some(Instant::now());
         }

@@ -1,4 +1,5 @@
-//! The console's topic statistics: offsets, sizes, rates, retention, and the lag of the consuming groups.
+//! The console's topic statistics: offsets, sizes, rates, retention, and the lag of the consuming
+//! groups.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -13,7 +14,9 @@ use crate::api::*;
 use crate::console::Call;
 use crate::error::Result;
 use crate::history::Scope;
-use crate::kafka::{Offsets, TopicMetadata, is_internal, name_of, offset_in, partition_sizes, partitions_of};
+use crate::kafka::{
+    Offsets, TopicMetadata, is_internal, name_of, offset_in, partition_sizes, partitions_of,
+};
 use crate::lag;
 use crate::log_bounds::LogBounds;
 
@@ -36,32 +39,41 @@ impl BrokerTopicStats {
         let offsets = async {
             let bounds = LogBounds::of(kafka, topics).await;
             let local: Vec<_> = topics.iter().map(|topic| bounds.local_partitions(topic)).collect();
-            let newest =
-                kafka.offsets(&local, OffsetSpec::MaxTimestamp, IsolationLevel::ReadUncommitted).await;
+            let newest = kafka
+                .offsets(&local, OffsetSpec::MaxTimestamp, IsolationLevel::ReadUncommitted)
+                .await;
             (bounds.starts, bounds.ends, newest)
         };
         let ((starts, ends, newest), directories, settings, readers) = tokio::join!(
             offsets,
-            kafka.log_directories(leaders(topics), Some(topics.iter().flat_map(partitions_of).collect())),
+            kafka.log_directories(
+                leaders(topics),
+                Some(topics.iter().flat_map(partitions_of).collect())
+            ),
             settings(call, topics),
             readers(call, topics),
         );
-        let (sizes, settings, readers) =
-            (partition_sizes(&directories), settings.unwrap_or_default(), readers.unwrap_or_default());
+        let (sizes, settings, readers) = (
+            partition_sizes(&directories),
+            settings.unwrap_or_default(),
+            readers.unwrap_or_default(),
+        );
         Self { starts, ends, newest, sizes, settings, readers }
     }
 
     fn stats(&self, call: &Call, topic: &TopicMetadata) -> TopicStats {
         let (name, history) = (name_of(topic), &call.console.history);
         let setting = |key: &str| self.settings.get(name)?.get(key);
-        let records = |key| Some((offset_in(&self.ends, &key)? - offset_in(&self.starts, &key)?).max(0));
+        let records =
+            |key| Some((offset_in(&self.ends, &key)? - offset_in(&self.starts, &key)?).max(0));
         let readers = self.readers.get(name).into_iter().flatten();
         let mut readers: Vec<_> =
             readers.map(|(group, lag)| Reader { group: group.clone(), lag: *lag }).collect();
         readers.sort_by_key(|reader| -reader.lag);
-        let newest =
-            partitions_of(topic).filter_map(|key| Some(self.newest.get(&key)?.as_ref().ok()?.timestamp));
-        let is_compacted = setting("cleanup.policy").is_some_and(|policy| policy.contains("compact"));
+        let newest = partitions_of(topic)
+            .filter_map(|key| Some(self.newest.get(&key)?.as_ref().ok()?.timestamp));
+        let is_compacted =
+            setting("cleanup.policy").is_some_and(|policy| policy.contains("compact"));
         let expires = setting("cleanup.policy").is_none_or(|policy| policy.contains("delete"));
         TopicStats {
             name: name.to_owned(),
@@ -84,14 +96,19 @@ impl BrokerTopicStats {
 }
 
 fn leaders(topics: &[TopicMetadata]) -> Vec<i32> {
-    let mut leaders: Vec<_> =
-        topics.iter().flat_map(|it| &it.partitions).map(|it| it.leader_id).filter(|id| *id >= 0).collect();
+    let mut leaders: Vec<_> = topics
+        .iter()
+        .flat_map(|it| &it.partitions)
+        .map(|it| it.leader_id)
+        .filter(|id| *id >= 0)
+        .collect();
     leaders.sort_unstable();
     leaders.dedup();
     leaders
 }
 
-/// Requests a topic's tiered storage status from its partition leaders: local start offsets, remote sizes, copy lag and problems.
+/// Requests a topic's tiered storage status from its partition leaders: local start offsets, remote
+/// sizes, copy lag and problems.
 async fn tiers(call: &Call, topic: &TopicMetadata) -> Option<TopicTiers> {
     let requested = partitions_of(topic).chain([TierReport::request_marker()]).collect();
     let mut report = TierReport::default();
@@ -114,7 +131,10 @@ async fn tiers(call: &Call, topic: &TopicMetadata) -> Option<TopicTiers> {
         .then(|| TopicTiers { partitions: partitions.collect(), problems: problems.collect() })
 }
 
-async fn settings(call: &Call, topics: &[TopicMetadata]) -> Result<HashMap<String, HashMap<String, String>>> {
+async fn settings(
+    call: &Call,
+    topics: &[TopicMetadata],
+) -> Result<HashMap<String, HashMap<String, String>>> {
     let keys = || Some(vec!["retention.ms".to_owned(), "cleanup.policy".to_owned()]);
     let asked = topics
         .iter()
@@ -127,17 +147,26 @@ async fn settings(call: &Call, topics: &[TopicMetadata]) -> Result<HashMap<Strin
     let of_topic = described.into_iter().map(|(topic, entries)| {
         (
             topic.name,
-            entries.into_iter().flatten().filter_map(|entry| Some((entry.name, entry.value?))).collect(),
+            entries
+                .into_iter()
+                .flatten()
+                .filter_map(|entry| Some((entry.name, entry.value?)))
+                .collect(),
         )
     });
     Ok(of_topic.collect())
 }
 
-async fn readers(call: &Call, topics: &[TopicMetadata]) -> Result<HashMap<String, BTreeMap<String, i64>>> {
+async fn readers(
+    call: &Call,
+    topics: &[TopicMetadata],
+) -> Result<HashMap<String, BTreeMap<String, i64>>> {
     let mut readers: HashMap<_, _> =
         topics.iter().map(|topic| (name_of(topic).to_owned(), BTreeMap::new())).collect();
     let mut groups = lag::describe(&call.kafka, lag::list(&call.kafka).await?).await;
-    groups.iter_mut().for_each(|group| group.partitions.retain(|key, _| readers.contains_key(&key.topic)));
+    groups
+        .iter_mut()
+        .for_each(|group| group.partitions.retain(|key, _| readers.contains_key(&key.topic)));
     call.console.next_records.measure(&call.kafka, &mut groups).await?;
     for group in &groups {
         for (key, position) in &group.partitions {
@@ -166,25 +195,32 @@ pub(super) async fn many(
 pub(super) async fn one(call: Call, Path(name): Path<String>) -> Result<Json<Topic>> {
     use AclOperation::{Alter, AlterConfigs, Delete, DescribeConfigs, Read, Write};
     let topic = call.kafka.topic(&name).await?;
-    let (figures, tiers) =
-        tokio::join!(BrokerTopicStats::of(&call, std::slice::from_ref(&topic)), tiers(&call, &topic));
-    let partitions = topic.partitions.iter().zip(partitions_of(&topic)).map(|(it, key)| Partition {
-        partition: it.partition_index,
-        leader: (it.leader_id >= 0).then_some(it.leader_id),
-        replicas: it.replica_nodes.clone(),
-        isr: it.isr_nodes.clone(),
-        start_offset: offset_in(&figures.starts, &key).map(Int64),
-        end_offset: offset_in(&figures.ends, &key).map(Int64),
-        size_bytes: figures.sizes.get(&key).copied(),
-        error: figures.ends.get(&key).and_then(|end| end.clone().err()),
-    });
+    let (figures, tiers) = tokio::join!(
+        BrokerTopicStats::of(&call, std::slice::from_ref(&topic)),
+        tiers(&call, &topic)
+    );
+    let partitions =
+        topic.partitions.iter().zip(partitions_of(&topic)).map(|(it, key)| Partition {
+            partition: it.partition_index,
+            leader: (it.leader_id >= 0).then_some(it.leader_id),
+            replicas: it.replica_nodes.clone(),
+            isr: it.isr_nodes.clone(),
+            start_offset: offset_in(&figures.starts, &key).map(Int64),
+            end_offset: offset_in(&figures.ends, &key).map(Int64),
+            size_bytes: figures.sizes.get(&key).copied(),
+            error: figures.ends.get(&key).and_then(|end| end.clone().err()),
+        });
     let wanted = [Read, Write, Delete, Alter, DescribeConfigs, AlterConfigs];
     Ok(Json(Topic {
         id: topic.topic_id.to_string(),
         internal: is_internal(&topic),
         stats: figures.stats(&call, &topic),
         partitions: partitions.collect(),
-        denied: call.kafka.denied(topic.topic_authorized_operations, &wanted, Resource::Topic(&name)),
+        denied: call.kafka.denied(
+            topic.topic_authorized_operations,
+            &wanted,
+            Resource::Topic(&name),
+        ),
         tiers,
         name,
     }))

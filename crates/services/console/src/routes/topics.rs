@@ -35,8 +35,9 @@ pub(super) async fn create(call: Call, Json(request): Json<CreateTopic>) -> Resu
     let CreateTopic { name, partitions, replication_factor, settings, validate_only } = request;
     let configs = settings.into_iter().flatten().map(|(name, value)| (name, Some(value))).collect();
     let topic = NewTopic { partitions, replication_factor, configs, ..NewTopic::new(&name) };
-    let work =
-        async move |admin: &Admin| all(admin.create_topics(vec![topic], validate_only == Some(true)).await?);
+    let work = async move |admin: &Admin| {
+        all(admin.create_topics(vec![topic], validate_only == Some(true)).await?)
+    };
     call.kafka.run_as((AclOperation::Create, Resource::Topic(&name)), work).await?;
     if validate_only != Some(true) {
         wait_for(&call, &name, |topic| {
@@ -47,8 +48,8 @@ pub(super) async fn create(call: Call, Json(request): Json<CreateTopic>) -> Resu
     Ok(DONE)
 }
 
-/// Waits briefly until a topic change is visible in the metadata, so that the next page shows it. Brokers apply a change after the
-/// controller has confirmed it.
+/// Waits briefly until a topic change is visible in the metadata, so that the next page shows it.
+/// Brokers apply a change after the controller has confirmed it.
 async fn wait_for(call: &Call, name: &str, is_visible: impl Fn(Option<TopicMetadata>) -> bool) {
     let wait = async {
         while !is_visible(call.kafka.topic(name).await.ok()) {
@@ -72,10 +73,13 @@ pub(super) async fn add_partitions(
     Json(request): Json<AddPartitions>,
 ) -> Result<StatusCode> {
     let partitions = NewPartitions { topic: name.clone(), total: request.total, assignments: None };
-    let work = async move |admin: &Admin| all(admin.create_partitions(vec![partitions], false).await?);
+    let work =
+        async move |admin: &Admin| all(admin.create_partitions(vec![partitions], false).await?);
     call.kafka.run_as((AclOperation::Alter, Resource::Topic(&name)), work).await?;
-    wait_for(&call, &name, |topic| topic.is_some_and(|topic| topic.partitions.len() as i32 >= request.total))
-        .await;
+    wait_for(&call, &name, |topic| {
+        topic.is_some_and(|topic| topic.partitions.len() as i32 >= request.total)
+    })
+    .await;
     Ok(DONE)
 }
 
@@ -87,7 +91,9 @@ pub(super) async fn empty(
     let topic = call.kafka.topic(&name).await?;
     let mut partitions: Vec<_> = partitions_of(&topic).collect();
     if let Some(chosen) = request.partitions {
-        if let Some(absent) = chosen.iter().find(|index| !partitions.contains(&partition(&name, **index))) {
+        if let Some(absent) =
+            chosen.iter().find(|index| !partitions.contains(&partition(&name, **index)))
+        {
             return Err(ApiError::invalid(format!("The topic {name} has no partition {absent}.")));
         }
         partitions.retain(|it| chosen.contains(&it.partition.0));
@@ -96,15 +102,18 @@ pub(super) async fn empty(
     let work = async move |admin: &Admin| {
         all(admin.delete_records(partitions.into_iter().map(|it| (it, -1)).collect()).await)
     };
-    call.kafka.run_as((AclOperation::Delete, Resource::Topic(&name)), work).await.map(|()| DONE).map_err(
-        |error| match error.kafka_code.as_deref() {
+    call.kafka
+        .run_as((AclOperation::Delete, Resource::Topic(&name)), work)
+        .await
+        .map(|()| DONE)
+        .map_err(|error| match error.kafka_code.as_deref() {
             Some("POLICY_VIOLATION") => ApiError {
-                message: "Records can be deleted only if cleanup.policy includes delete.".to_owned(),
+                message: "Records can be deleted only if cleanup.policy includes delete."
+                    .to_owned(),
                 ..error
             },
             _ => error,
-        },
-    )
+        })
 }
 
 pub(super) async fn history(
@@ -113,8 +122,10 @@ pub(super) async fn history(
     Query(query): Query<HistoryQuery>,
 ) -> Result<Json<Chart>> {
     call.kafka.topic(&name).await?;
-    let mut chart = call.console.history.chart((Scope::Topic, &name), &["records_in", "size_bytes"], &query);
-    // Hide the topic's size history from a user who lacks DESCRIBE on the cluster, because the sizes come from DescribeLogDirs.
+    let mut chart =
+        call.console.history.chart((Scope::Topic, &name), &["records_in", "size_bytes"], &query);
+    // Hide the topic's size history from a user who lacks DESCRIBE on the cluster, because the
+    // sizes come from DescribeLogDirs.
     if !call.caller.may(AclOperation::Describe, headwater_host::Resource::Cluster).await? {
         chart.series[1].values.fill(None);
     }

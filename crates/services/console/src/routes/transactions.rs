@@ -1,4 +1,5 @@
-//! Console routes that list and abort transactions, and list the active producers of a topic's partitions.
+//! Console routes that list and abort transactions, and list the active producers of a topic's
+//! partitions.
 
 use std::collections::BTreeMap;
 
@@ -17,16 +18,20 @@ use crate::kafka::{all, only, partition};
 
 const MAX_TRANSACTIONS: usize = 1_000;
 
-/// Lists and describes the transactions that match `filter`. Open transactions are sorted first, starting with the oldest.
+/// Lists and describes the transactions that match `filter`. Open transactions are sorted first,
+/// starting with the oldest.
 pub(super) async fn describe(call: &Call, filter: TransactionFilter) -> Result<Vec<Transaction>> {
     let work = async move |admin: &Admin| {
         let mut listed = admin.list_transactions(&filter).await?;
         listed.sort_by_key(|it| it.state != TransactionState::Ongoing);
-        let ids: Vec<_> = listed.into_iter().take(MAX_TRANSACTIONS).map(|it| it.transactional_id).collect();
+        let ids: Vec<_> =
+            listed.into_iter().take(MAX_TRANSACTIONS).map(|it| it.transactional_id).collect();
         Ok(admin.describe_transactions(&ids).await)
     };
-    // Skip transactional ids that cannot be described, because one can expire between ListTransactions and DescribeTransactions.
-    let described = call.kafka.run(work).await?.into_iter().filter_map(|(id, it)| Some((id, it.ok()?)));
+    // Skip transactional ids that cannot be described, because one can expire between
+    // ListTransactions and DescribeTransactions.
+    let described =
+        call.kafka.run(work).await?.into_iter().filter_map(|(id, it)| Some((id, it.ok()?)));
     let transactions = described.map(|(transactional_id, it)| {
         use TransactionState::{Ongoing, PrepareAbort, PrepareCommit};
         let partitions = it
@@ -40,12 +45,15 @@ pub(super) async fn describe(call: &Call, filter: TransactionFilter) -> Result<V
             producer_epoch: it.producer_epoch.into(),
             coordinator: it.coordinator_id,
             timeout_ms: it.timeout_ms.into(),
-            started: it.start_time_ms.filter(|_| matches!(it.state, Ongoing | PrepareCommit | PrepareAbort)),
+            started: it
+                .start_time_ms
+                .filter(|_| matches!(it.state, Ongoing | PrepareCommit | PrepareAbort)),
             partitions: partitions.collect(),
         }
     });
     let mut transactions: Vec<_> = transactions.collect();
-    transactions.sort_by_cached_key(|it| (it.started.unwrap_or(i64::MAX), it.transactional_id.clone()));
+    transactions
+        .sort_by_cached_key(|it| (it.started.unwrap_or(i64::MAX), it.transactional_id.clone()));
     Ok(transactions)
 }
 
@@ -89,8 +97,10 @@ pub(super) async fn producers(call: Call, Path(name): Path<String>) -> Result<Js
                 partitions: Vec::new(),
                 open_transactions: Vec::new(),
             });
-            (producer.epoch, producer.last_write) =
-                (producer.epoch.max(state.producer_epoch), producer.last_write.max(state.last_timestamp));
+            (producer.epoch, producer.last_write) = (
+                producer.epoch.max(state.producer_epoch),
+                producer.last_write.max(state.last_timestamp),
+            );
             producer.partitions.push(key.partition.0);
             let open = OpenTransaction {
                 partition: key.partition.0,

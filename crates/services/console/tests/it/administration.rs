@@ -1,5 +1,5 @@
-//! Tests the console's management of topics, settings, brokers, users, quotas and saved searches, and its serving of the web page's
-//! files.
+//! Tests the console's management of topics, settings, brokers, users, quotas and saved searches,
+//! and its serving of the web page's files.
 
 use std::io::Read as _;
 
@@ -24,14 +24,23 @@ fn a_topic_is_created_configured_grown_emptied_and_deleted() {
         .ok();
     world.send("POST /topics", json!({"name": "t"})).error(409, "TOPIC_ALREADY_EXISTS");
     let setting = |path: &str, name: &str| {
-        world.get(path).ok().as_array().unwrap().iter().find(|it| it["name"] == name).unwrap().clone()
+        world
+            .get(path)
+            .ok()
+            .as_array()
+            .unwrap()
+            .iter()
+            .find(|it| it["name"] == name)
+            .unwrap()
+            .clone()
     };
     let size = setting("/topics/t/settings", "max.message.bytes");
     assert_eq!(
         (&size["value"], &size["default"], &size["overridden"]),
         (&json!("5000"), &json!("1048588"), &json!(true))
     );
-    let large = json!({"key": {"type": "null"}, "value": {"type": "text", "text": "x".repeat(6_000)}});
+    let large =
+        json!({"key": {"type": "null"}, "value": {"type": "text", "text": "x".repeat(6_000)}});
     world.send("POST /topics/t/records", large).error(400, "MESSAGE_TOO_LARGE");
     world
         .send("PATCH /topics/t/settings", json!({"changes": {"retention.ms": "soon"}}))
@@ -54,7 +63,10 @@ fn a_topic_is_created_configured_grown_emptied_and_deleted() {
 
     let brokers = world.get("/brokers").ok();
     assert_eq!(
-        (&brokers["brokers"][0]["leaders"], &brokers["brokers"][0]["log_directories"][0]["replicas"]),
+        (
+            &brokers["brokers"][0]["leaders"],
+            &brokers["brokers"][0]["log_directories"][0]["replicas"]
+        ),
         (&json!(3), &json!(3))
     );
     assert_eq!(
@@ -63,10 +75,14 @@ fn a_topic_is_created_configured_grown_emptied_and_deleted() {
     );
     let path = format!("/brokers/{}/settings", brokers["brokers"][0]["id"]);
     world.send(&format!("PATCH {path}"), json!({"changes": {"max.connections": "999"}})).ok();
-    wait_for("the change is visible", || (setting(&path, "max.connections")["value"] == "999").then_some(()));
+    wait_for("the change is visible", || {
+        (setting(&path, "max.connections")["value"] == "999").then_some(())
+    });
     world.get("/brokers/99/settings").error(404, "No broker 99");
     world.send("DELETE /topics/t", Value::Null).ok();
-    wait_for("the topic is gone", || (world.get("/names").ok()["topics"] == json!([])).then_some(()));
+    wait_for("the topic is gone", || {
+        (world.get("/names").ok()["topics"] == json!([])).then_some(())
+    });
 }
 
 #[test]
@@ -79,18 +95,22 @@ fn users_and_quotas_are_set_and_removed() {
     shows("users", json!([{"name": "a/b", "mechanisms": ["SCRAM-SHA-256", "SCRAM-SHA-512"]}]));
     world.send("DELETE /access/users?name=a%2Fb", Value::Null).ok();
     shows("users", json!([]));
-    let quota = |values: Value| json!({"entity": {"user": "a", "client-id": null}, "values": values});
+    let quota =
+        |values: Value| json!({"entity": {"user": "a", "client-id": null}, "values": values});
     for values in [json!({"producer_byte_rate": 1000.0}), json!({"consumer_byte_rate": 5.0})] {
         world.send("PUT /access/quotas", quota(values.clone())).ok();
         shows("quotas", json!([quota(values)]));
     }
     world.send("PUT /access/quotas", quota(json!({}))).ok();
-    let of_address = json!({"entity": {"ip": "192.0.2.1"}, "values": {"connection_creation_rate": 9.0}});
+    let of_address =
+        json!({"entity": {"ip": "192.0.2.1"}, "values": {"connection_creation_rate": 9.0}});
     world.send("PUT /access/quotas", of_address.clone()).ok();
     shows("quotas", json!([of_address]));
     assert_eq!(world.get("/access").ok()["acls_error"]["kind"], "unsupported");
     assert_eq!(
-        world.get("/access/check?principal=a&operation=read&resource_type=topic&resource_name=t").ok()["allowed"],
+        world
+            .get("/access/check?principal=a&operation=read&resource_type=topic&resource_name=t")
+            .ok()["allowed"],
         true
     );
 }
@@ -105,8 +125,12 @@ fn saved_searches_outlast_a_restart_and_a_file_of_version_1_opens() {
     assert_eq!(world.get("/saved").ok(), json!([search("filter=b")]));
     world.send("DELETE /saved?name=Late&topic=t", Value::Null).ok();
     assert_eq!(world.get("/saved").ok(), json!([]));
-    let cluster =
-        std::fs::read_dir(world.directory.join("headwater-state")).unwrap().next().unwrap().unwrap().path();
+    let cluster = std::fs::read_dir(world.directory.join("headwater-state"))
+        .unwrap()
+        .next()
+        .unwrap()
+        .unwrap()
+        .path();
     std::fs::write(
         cluster.join("console/saved-searches.json"),
         include_str!("../../testdata/saved-searches-1.json"),
@@ -131,12 +155,18 @@ fn every_address_has_the_page_under_a_strict_policy() {
         .split('"')
         .next()
         .unwrap();
-    let scripts = policy.split(';').find(|directive| directive.trim().starts_with("script-src")).unwrap();
-    assert!(!scripts.contains("unsafe") && !policy.contains("http") && !policy.contains('*'), "{policy}");
+    let scripts =
+        policy.split(';').find(|directive| directive.trim().starts_with("script-src")).unwrap();
+    assert!(
+        !scripts.contains("unsafe") && !policy.contains("http") && !policy.contains('*'),
+        "{policy}"
+    );
     assert_eq!(world.raw("GET /", &format!("If-None-Match: {tag}\r\n"), b"").status, 304);
 
-    let path =
-        html.split('"').find(|text| text.starts_with("/_app/immutable/") && text.ends_with(".js")).unwrap();
+    let path = html
+        .split('"')
+        .find(|text| text.starts_with("/_app/immutable/") && text.ends_with(".js"))
+        .unwrap();
     let (compressed, mut script) =
         (world.raw(&format!("GET {path}"), "Accept-Encoding: br, gzip\r\n", b""), Vec::new());
     flate2::read::GzDecoder::new(&*compressed.body).read_to_end(&mut script).unwrap();
@@ -147,5 +177,7 @@ fn every_address_has_the_page_under_a_strict_policy() {
     for path in ["/_app/absent.js", "/api/absent", "/_app/../../Cargo.toml"] {
         world.raw(&format!("GET {path}"), "", b"").error(404, "not_found");
     }
-    assert!(world.get("/topics").header("content-security-policy").starts_with("default-src 'none'"));
+    assert!(
+        world.get("/topics").header("content-security-policy").starts_with("default-src 'none'")
+    );
 }

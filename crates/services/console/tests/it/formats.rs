@@ -1,4 +1,5 @@
-//! Tests of the console's record format detection, and of producing, downloading and importing records.
+//! Tests of the console's record format detection, and of producing, downloading and importing
+//! records.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_client::Record;
@@ -52,11 +53,15 @@ fn formats_are_detected_for_each_record() {
             && forced["key"]["format"] == "hex"
     );
     let check = world
-        .send("POST /topics/t/check", json!({"key": input("int32", "x"), "value": input("json", "{}")}))
+        .send(
+            "POST /topics/t/check",
+            json!({"key": input("int32", "x"), "value": input("json", "{}")}),
+        )
         .ok();
     assert!(check["key_error"].is_string() && check["value_error"].is_null());
 
-    let envelope = input("json", r#"{"schema":{"type":"struct","optional":false},"payload":{"id":7}}"#);
+    let envelope =
+        input("json", r#"{"schema":{"type":"struct","optional":false},"payload":{"id":7}}"#);
     round_trip(&world, envelope.clone(), envelope);
     let row = world.scan("t", "limit=1").of_type("row")[0].clone();
     assert_eq!(
@@ -66,7 +71,8 @@ fn formats_are_detected_for_each_record() {
 
     let wide: serde_json::Map<_, _> =
         (100..999).map(|n| (format!("f{n}"), json!("x".repeat(1_000)))).collect();
-    let large = round_trip(&world, input("null", ""), input("json", &Value::Object(wide).to_string()));
+    let large =
+        round_trip(&world, input("null", ""), input("json", &Value::Object(wide).to_string()));
     assert_eq!(large["value"]["text"].as_str().unwrap().len(), large["value"]["size"]);
     let page = world.scan("t", "limit=1&columns=f998");
     let value = &page.of_type("row")[0]["value"];
@@ -78,7 +84,8 @@ fn formats_are_detected_for_each_record() {
 fn records_with_schemas_go_through_the_registry() {
     let mut world = World::new(TestBroker::builder().topic("t", 1), &[]);
     let avro = r#"{"type":"record","name":"Flight","fields":[{"name":"delay_min","type":"int"}]}"#;
-    let json_schema = r#"{"title":"Flight","type":"object","properties":{"delay_min":{"type":"integer"}}}"#;
+    let json_schema =
+        r#"{"title":"Flight","type":"object","properties":{"delay_min":{"type":"integer"}}}"#;
     let protobuf = r#"syntax = "proto3"; message Flight { int32 delay_min = 1; }"#;
     for (id, kind, schema, format, prefix) in [
         (1, "AVRO", avro, "avro", 5),
@@ -93,36 +100,47 @@ fn records_with_schemas_go_through_the_registry() {
         assert_eq!(registered.ok()["id"], id);
         assert_eq!(world.get(&format!("/schemas/{id}")).ok()["example"], r#"{"delay_min":0}"#);
         let typed = |text: &str| json!({"type": "schema", "id": id, "text": text});
-        let value = round_trip(&world, input("null", ""), typed(r#"{"delay_min": 41}"#))["value"].take();
+        let value =
+            round_trip(&world, input("null", ""), typed(r#"{"delay_min": 41}"#))["value"].take();
         assert_eq!(
             (&value["format"], &value["text"], &value["prefix_bytes"]),
             (&json!(format), &json!(r#"{"delay_min":41}"#), &json!(prefix))
         );
-        assert_eq!(value["schema"], json!({"id": id, "name": "Flight", "subject": subject, "version": 1}));
+        assert_eq!(
+            value["schema"],
+            json!({"id": id, "name": "Flight", "subject": subject, "version": 1})
+        );
         let wrong = json!({"key": input("null", ""), "value": typed(r#"{"delay_min": "late"}"#)});
         world.send("POST /topics/t/records", wrong).error(400, "delay_min");
     }
-    assert_eq!(world.get("/topics/t/schemas").ok()["value"]["outline"]["fields"][0]["field_type"], "int");
+    assert_eq!(
+        world.get("/topics/t/schemas").ok()["value"]["outline"]["fields"][0]["field_type"],
+        "int"
+    );
     world.produce([Record::new("t", [0, 0, 0, 0, 1, 2, 3]), Record::new("t", [0, 0, 0, 0, 99, 2])]);
-    let search = |world: &World| world.scan("t", &format!("filter={}", encoded("value.delay_min > 40")));
+    let search =
+        |world: &World| world.scan("t", &format!("filter={}", encoded("value.delay_min > 40")));
     assert_eq!(
         (search(&world).offsets(), &search(&world).end()["progress"]["undecodable"]),
         (vec![2, 1, 0], &json!(2))
     );
     let unfit = world.get("/topics/t/records/0/3").ok()["value"].take();
     assert!(
-        unfit["text"] == "00000000010203" && unfit["error"].as_str().unwrap().starts_with("Schema 1: "),
+        unfit["text"] == "00000000010203"
+            && unfit["error"].as_str().unwrap().starts_with("Schema 1: "),
         "{unfit}"
     );
     world.get("/registry/subjects/%2E%2e/config").error(400, "segment");
 
-    // Start a second console for the same brokers, which uses the first one's schema registry as an external registry.
+    // Start a second console for the same brokers, which uses the first one's schema registry as an
+    // external registry.
     let registry = format!("{}/registry", world.url());
     let bootstrap = world.broker.bootstrap_servers().to_owned();
-    let outside = World::with(TestBroker::builder(), &[("schema.registry.url", &registry)], |options| {
-        options.names = vec!["console".to_owned()];
-        options.client.insert("bootstrap.servers".to_owned(), bootstrap);
-    });
+    let outside =
+        World::with(TestBroker::builder(), &[("schema.registry.url", &registry)], |options| {
+            options.names = vec!["console".to_owned()];
+            options.client.insert("bootstrap.servers".to_owned(), bootstrap);
+        });
     assert_eq!(
         (search(&outside).offsets(), &outside.get("/registry/subjects/t-value/versions").ok()),
         (vec![2, 1, 0], &json!([1]))
@@ -135,9 +153,20 @@ fn records_with_schemas_go_through_the_registry() {
 
 #[test]
 fn a_download_and_a_copy_restore_every_byte() {
-    let world = World::new(TestBroker::builder().topic("t", 1).topic("imported", 1).topic("copied", 1), &[]);
-    let values: [&[u8]; 8] =
-        [b"{\"a\": 1.10}", b"{\n \"a\": 1\n}", b" [1] ", b"null", b"\"quoted\"", b"", &[0xff, 0], &[0x91, 1]];
+    let world = World::new(
+        TestBroker::builder().topic("t", 1).topic("imported", 1).topic("copied", 1),
+        &[],
+    );
+    let values: [&[u8]; 8] = [
+        b"{\"a\": 1.10}",
+        b"{\n \"a\": 1\n}",
+        b" [1] ",
+        b"null",
+        b"\"quoted\"",
+        b"",
+        &[0xff, 0],
+        &[0x91, 1],
+    ];
     let record = |bytes: &[u8]| {
         Record::new("t", bytes).with_key(bytes).with_header("h", bytes).with_header("h", "again")
     };
@@ -154,10 +183,15 @@ fn a_download_and_a_copy_restore_every_byte() {
         download.text()
     );
     let imported = world
-        .raw("POST /api/topics/imported/import", "Content-Type: application/octet-stream\r\n", &download.body)
+        .raw(
+            "POST /api/topics/imported/import",
+            "Content-Type: application/octet-stream\r\n",
+            &download.body,
+        )
         .ok();
     assert_eq!((&imported["format"], &imported["written"]), (&json!("download"), &json!(9)));
-    let ids: Vec<_> = (0..9).map(|offset| json!({"partition": 0, "offset": offset.to_string()})).collect();
+    let ids: Vec<_> =
+        (0..9).map(|offset| json!({"partition": 0, "offset": offset.to_string()})).collect();
     world.send("POST /topics/copied/copy", json!({"source_topic": "t", "records": ids})).ok();
     for offset in 0..9 {
         let parts = |topic: &str| {
@@ -181,7 +215,8 @@ fn no_cell_of_a_csv_download_is_a_formula() {
     let texts = ["=1+1", "+1", "-1+1", "@SUM(A1)", " =1", "\t=1", "-1.5", "a\",=1\n=2"];
     world.produce(texts.map(|text| Record::new("t", text).with_key(text)));
     let file = world.get("/topics/t/download?format=csv&start=oldest").body;
-    let rows: Vec<_> = csv::Reader::from_reader(&*file).into_records().map(Result::unwrap).collect();
+    let rows: Vec<_> =
+        csv::Reader::from_reader(&*file).into_records().map(Result::unwrap).collect();
     let expected = ["'=1+1", "'+1", "'-1+1", "'@SUM(A1)", "' =1", "'\t=1", "-1.5", "a\",=1\n=2"];
     assert_eq!(
         rows.iter().map(|row| (&row[3], &row[4])).collect::<Vec<_>>(),

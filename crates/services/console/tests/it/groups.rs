@@ -1,4 +1,5 @@
-//! Tests of the console's consumer group API: lag, stuck groups, rebalances, offset resets and history.
+//! Tests of the console's consumer group API: lag, stuck groups, rebalances, offset resets and
+//! history.
 
 use std::time::Duration;
 
@@ -19,8 +20,9 @@ pub const ID: &str = "../bill ing/ä";
 pub fn commit(world: &World, offset: i64) {
     let admin = SharedAdmin::builder(world.broker.bootstrap_servers()).build().unwrap();
     let partition = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) };
-    let work =
-        async move |admin: &Admin| admin.alter_group_offsets(ID, vec![(partition, offset.into())]).await;
+    let work = async move |admin: &Admin| {
+        admin.alter_group_offsets(ID, vec![(partition, offset.into())]).await
+    };
     block_on(admin.run(work)).unwrap().unwrap().remove(0).1.unwrap();
 }
 
@@ -31,7 +33,9 @@ fn group(world: &World) -> Value {
 #[test]
 fn lag_is_in_records_and_in_time_and_markers_are_no_lag() {
     let world = World::new(TestBroker::builder().topic("t", 1), &[]);
-    world.produce([600_000, 300_000, 0].map(|age| Record::new("t", "a").with_timestamp(now_ms() - age)));
+    world.produce(
+        [600_000, 300_000, 0].map(|age| Record::new("t", "a").with_timestamp(now_ms() - age)),
+    );
     block_on(async {
         let mut producer = SharedProducer::builder(world.broker.bootstrap_servers())
             .build_transactional("tx")
@@ -88,12 +92,17 @@ fn a_group_has_its_lag_while_a_transaction_commits_its_offsets() {
 fn a_reset_has_a_preview_and_an_undo() {
     let world = World::new(TestBroker::builder().topic("t", 2), &[]);
     let base = now_ms();
-    world.produce((0..10).map(|n| Record::new("t", "a").with_partition(0).with_timestamp(base + n)));
+    world
+        .produce((0..10).map(|n| Record::new("t", "a").with_partition(0).with_timestamp(base + n)));
     commit(&world, 6);
-    let preview =
-        |request: Value| world.send(&format!("POST /group/reset-preview?id={}", encoded(ID)), request).ok();
+    let preview = |request: Value| {
+        world.send(&format!("POST /group/reset-preview?id={}", encoded(ID)), request).ok()
+    };
     let apply = |changes: &Value| {
-        world.send(&format!("PUT /group/offsets?id={}", encoded(ID)), json!({"changes": changes["changes"]}))
+        world.send(
+            &format!("PUT /group/offsets?id={}", encoded(ID)),
+            json!({"changes": changes["changes"]}),
+        )
     };
     let committed = || {
         group(&world)["partitions"]
@@ -112,7 +121,11 @@ fn a_reset_has_a_preview_and_an_undo() {
         (json!({"type": "offset", "offset": "7"}), 0, 1),
     ] {
         let plan = preview(json!({"target": target}));
-        assert_eq!((&plan["reads_again"], &plan["skips"]), (&json!(reads_again), &json!(skips)), "{target}");
+        assert_eq!(
+            (&plan["reads_again"], &plan["skips"]),
+            (&json!(reads_again), &json!(skips)),
+            "{target}"
+        );
     }
     assert_eq!(committed(), ["6"]);
     let plan = preview(json!({"target": {"type": "start"}, "topic": "t"}));
@@ -123,7 +136,8 @@ fn a_reset_has_a_preview_and_an_undo() {
     assert_eq!(committed(), ["6"]);
 }
 
-/// Requests the console's group list, and returns the first group's type, member count, lag and error as a JSON array.
+/// Requests the console's group list, and returns the first group's type, member count, lag and
+/// error as a JSON array.
 fn listed(world: &World) -> Value {
     let summary = world.get("/groups").ok()[0].take();
     json!([summary["kind"], summary["members"], summary["lag"], summary["error"]])
@@ -135,11 +149,13 @@ fn reset_undo_and_delete(world: &World, kind: &str, records: i64, lag: i64) {
     let wait_for_lag =
         |lag| wait_for("the lag", || (listed(world) == json!([kind, 0, lag, null])).then_some(()));
     wait_for_lag(lag);
-    let plan = world.send(&at("POST /group/reset-preview"), json!({"target": {"type": "start"}})).ok();
+    let plan =
+        world.send(&at("POST /group/reset-preview"), json!({"target": {"type": "start"}})).ok();
     let undo = world.send(&at("PUT /group/offsets"), json!({"changes": plan["changes"]})).ok();
     wait_for_lag(records);
     world.send(&at("PUT /group/offsets"), undo).ok();
-    // Undoing the reset restores a share group's start offset, but not its later acknowledgements, so those records count as lag again.
+    // Undoing the reset restores a share group's start offset, but not its later acknowledgements,
+    // so those records count as lag again.
     wait_for_lag(records - number(&plan["changes"][0]["old"]));
     world.send(&at("DELETE /group"), Value::Null).ok();
     assert_eq!(world.get("/groups").ok(), json!([]));
@@ -148,13 +164,15 @@ fn reset_undo_and_delete(world: &World, kind: &str, records: i64, lag: i64) {
 #[test]
 fn a_share_group_has_members_and_lag_and_can_be_reset() {
     let world = World::new(TestBroker::builder().topic("t", 1), &[]);
-    let mut consumer = SharedShareConsumer::builder(world.broker.bootstrap_servers(), ID).build().unwrap();
+    let mut consumer =
+        SharedShareConsumer::builder(world.broker.bootstrap_servers(), ID).build().unwrap();
     block_on(consumer.subscribe(["t"])).unwrap();
-    // The share group starts at the log end offset as of its first fetch, so produce until a record arrives.
+    // The share group starts at the log end offset as of its first fetch, so produce until a record
+    // arrives.
     let mut records = 0;
     while block_on(consumer.poll(Duration::from_millis(200))).unwrap().is_empty() {
-        // Give this record an old timestamp, because the group's time lag may be measured from it: as in Kafka, the stored share start
-        // offset does not yet reflect the last acknowledgement.
+        // Give this record an old timestamp, because the group's time lag may be measured from it:
+        // as in Kafka, the stored share start offset does not yet reflect the last acknowledgement.
         world.produce([Record::new("t", "a").with_timestamp(now_ms() - 60_000)]);
         records += 1;
     }
@@ -194,22 +212,29 @@ fn a_streams_group_has_members_and_lag_and_can_be_reset() {
             member_id: "m".to_owned(),
             member_epoch,
             rebalance_timeout_ms: 60_000,
-            topology: (member_epoch == 0).then(|| Topology { epoch: 0, subtopologies: vec![source] }),
+            topology: (member_epoch == 0)
+                .then(|| Topology { epoch: 0, subtopologies: vec![source] }),
             process_id: Some("p".to_owned()),
             active_tasks: no_tasks.clone(),
             standby_tasks: no_tasks.clone(),
             warmup_tasks: no_tasks,
             ..Default::default()
         };
-        let work = async move |admin: &Admin| admin.call(&Target::Group(ID.to_owned()), &request).await;
+        let work =
+            async move |admin: &Admin| admin.call(&Target::Group(ID.to_owned()), &request).await;
         block_on(admin.run(work)).unwrap().unwrap()
     };
     let epoch = wait_for("the member has its task", || {
         let response = heartbeat(0);
-        response.active_tasks.is_some_and(|tasks| !tasks.is_empty()).then_some(response.member_epoch)
+        response
+            .active_tasks
+            .is_some_and(|tasks| !tasks.is_empty())
+            .then_some(response.member_epoch)
     });
-    let offsets = vec![(TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) }, 3.into())];
-    let work = async move |admin: &Admin| admin.commit_member_offsets(ID, "m", epoch, offsets).await;
+    let offsets =
+        vec![(TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) }, 3.into())];
+    let work =
+        async move |admin: &Admin| admin.commit_member_offsets(ID, "m", epoch, offsets).await;
     block_on(admin.run(work)).unwrap().unwrap().remove(0).1.unwrap();
     assert_eq!(listed(&world), json!(["streams", 1, 2, null]));
     assert_eq!(group(&world)["partitions"][0]["member"], "m");
@@ -266,7 +291,8 @@ fn a_stuck_group_is_a_problem_with_its_record_its_history_and_its_rebalance() {
     world.send(&format!("PUT /group/offsets?id={}", encoded(ID)), change).error(409, "has members");
     block_on(consumer.close()).unwrap();
 
-    // Look for the earlier lag in the chart. After a restart it can only come from the history file.
+    // Look for the earlier lag in the chart. After a restart it can only come from the history
+    // file.
     let has_old_lag = |world: &World| {
         let chart = world.get(&format!("/group/history?id={}", encoded(ID))).ok();
         chart["series"][0]["values"]

@@ -13,7 +13,8 @@ use crate::support::{World, encoded};
 fn a_search_pauses_at_its_budget_and_continues_from_its_cursor() {
     let world = World::new(TestBroker::builder().topic("t", 1), &[("scan.max.bytes", "1000")]);
     world.produce(
-        (0..100).map(|n| Record::new("t", format!("{:>100}", if n == 5 { "needle" } else { "hay" }))),
+        (0..100)
+            .map(|n| Record::new("t", format!("{:>100}", if n == 5 { "needle" } else { "hay" }))),
     );
     let first = world.scan("t", "filter=needle");
     assert_eq!(
@@ -21,18 +22,23 @@ fn a_search_pauses_at_its_budget_and_continues_from_its_cursor() {
         (&json!("budget"), &json!("0:90"))
     );
     assert_eq!(world.scan_all("t", "newest", "filter=needle&direction=backward").offsets(), [5]);
-    assert_eq!(world.scan_all("t", "newest", "latest=true&filter=needle&direction=backward").offsets(), [5]);
+    assert_eq!(
+        world.scan_all("t", "newest", "latest=true&filter=needle&direction=backward").offsets(),
+        [5]
+    );
 }
 
 #[test]
 fn permits_are_shared_and_return_when_a_connection_ends() {
-    let mut world =
-        World::new(TestBroker::builder().topic("t", 1), &[("max.tails", "1"), ("max.searches", "1")]);
+    let mut world = World::new(
+        TestBroker::builder().topic("t", 1),
+        &[("max.tails", "1"), ("max.searches", "1")],
+    );
     world.produce((0..40).map(|_| Record::new("t", vec![0xff; 500_000])));
-    // Open a tail and a download without reading them, to use up both concurrency limits. The download stays active because it is far
-    // larger than the socket buffers.
-    let held =
-        ["tail", "download?format=csv"].map(|path| world.open(&format!("GET /api/topics/t/{path}"), "", b""));
+    // Open a tail and a download without reading them, to use up both concurrency limits. The
+    // download stays active because it is far larger than the socket buffers.
+    let held = ["tail", "download?format=csv"]
+        .map(|path| world.open(&format!("GET /api/topics/t/{path}"), "", b""));
     world.get("/topics/t/tail").error(429, "max.tails");
     world.get("/topics/t/records?filter=a").error(429, "max.searches");
     assert_eq!(world.scan("t", "limit=1").offsets(), [39]);
@@ -84,7 +90,8 @@ fn invalid_requests_name_their_cause() {
 fn the_manual_has_every_setting() {
     for row in headwater_console::CONSOLE.settings {
         assert!(
-            include_str!("../../../../../docs/operate/console.md").contains(&format!("`{}`", row.name)),
+            include_str!("../../../../../docs/operate/console.md")
+                .contains(&format!("`{}`", row.name)),
             "{}",
             row.name
         );

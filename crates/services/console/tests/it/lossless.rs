@@ -1,5 +1,5 @@
-//! Tests that the console loses no data: searches find every matching record, editing a record changes only the edited fields, and
-//! importing a download restores its records.
+//! Tests that the console loses no data: searches find every matching record, editing a record
+//! changes only the edited fields, and importing a download restores its records.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_client::Record;
@@ -19,7 +19,8 @@ fn register(world: &World, subject: &str, kind: &str, schema: &str) -> Value {
         .take()
 }
 
-/// Generates random records with Avro string keys, random partitions, out-of-order timestamps and some tombstones.
+/// Generates random records with Avro string keys, random partitions, out-of-order timestamps and
+/// some tombstones.
 fn random_records(random: &mut Random, base: i64) -> Vec<Record> {
     let record = |number: usize| Record {
         topic: "t".to_owned(),
@@ -53,8 +54,9 @@ fn each_search_equals_a_full_scan() {
         for partition in 0..4 {
             let log: Vec<_> = records.iter().filter(|it| it.partition == Some(partition)).collect();
             for (offset, record) in log.iter().enumerate() {
-                let is_replaced =
-                    log[offset + 1..].iter().any(|it| it.key == record.key && it.timestamp < Some(to));
+                let is_replaced = log[offset + 1..]
+                    .iter()
+                    .any(|it| it.key == record.key && it.timestamp < Some(to));
                 let is_match = (from..to).contains(&record.timestamp.unwrap())
                     && key.is_none_or(|key| record.key.as_ref().unwrap().ends_with(&[key]))
                     && !(latest && (is_replaced || record.value.is_none()));
@@ -62,8 +64,9 @@ fn each_search_equals_a_full_scan() {
             }
         }
         let filter = key.map(|key| format!("key:{}", char::from(key))).unwrap_or_default();
-        let query =
-            format!("direction={direction}&latest={latest}&from={from}&to={to}&filter={filter}&limit=7");
+        let query = format!(
+            "direction={direction}&latest={latest}&from={from}&to={to}&filter={filter}&limit=7"
+        );
         let mut found = world.scan_all("t", start, &query).positions();
         found.sort_unstable();
         assert_eq!(found, expected, "seed {seed}: {query}");
@@ -72,10 +75,12 @@ fn each_search_equals_a_full_scan() {
 
 #[test]
 fn an_imported_download_is_the_same_topic_and_a_copy_keeps_its_partition() {
-    let world = World::new(TestBroker::builder().topic("t", 4).topic("same", 4).topic("small", 1), &[]);
+    let world =
+        World::new(TestBroker::builder().topic("t", 4).topic("same", 4).topic("small", 1), &[]);
     register(&world, "t-key", "AVRO", r#""string""#);
     world.produce(random_records(&mut Random::new(1), now_ms() - 1_000));
-    let download = |topic: &str| world.get(&format!("/topics/{topic}/download?format=jsonl")).text();
+    let download =
+        |topic: &str| world.get(&format!("/topics/{topic}/download?format=jsonl")).text();
     let import = |topic: &str| {
         world.raw(&format!("POST /api/topics/{topic}/import"), "", download("t").as_bytes()).ok()
     };
@@ -86,7 +91,8 @@ fn an_imported_download_is_the_same_topic_and_a_copy_keeps_its_partition() {
         json!(["This topic has no partition 3, so the keys choose the partitions."])
     );
     for partition in 0..4 {
-        let request = json!({"source_topic": "t", "records": [{"partition": partition, "offset": "0"}]});
+        let request =
+            json!({"source_topic": "t", "records": [{"partition": partition, "offset": "0"}]});
         assert_eq!(world.send("POST /topics/t/copy", request).ok()["last"]["partition"], partition);
     }
 }
@@ -102,20 +108,37 @@ fn csv_is_imported_and_shown_with_the_schema_of_the_topics_context() {
         register(&world, ":.eu:t-value", "AVRO", &schema("cents"))
     );
     assert_eq!(world.get("/schemas/1").ok()["example"], r#"{"count":0}"#);
-    assert_eq!(world.get("/topics/t/schemas").ok()["value"]["outline"]["example"], r#"{"cents":0}"#);
+    assert_eq!(
+        world.get("/topics/t/schemas").ok()["value"]["outline"]["example"],
+        r#"{"cents":0}"#
+    );
     world.raw("POST /api/topics/t/import?schema_id=1", "", b"cents\n1\n").ok();
-    world.produce([Record::new("dlq", [0, 0, 0, 0, 1, 2]).with_header("__connect.errors.topic", "t")]);
+    world.produce([
+        Record::new("dlq", [0, 0, 0, 0, 1, 2]).with_header("__connect.errors.topic", "t")
+    ]);
     for topic in ["t", "dlq"] {
         let value = world.get(&format!("/topics/{topic}/records/0/0")).ok()["value"].take();
-        assert_eq!([&value["text"], &value["schema"]["subject"]], [r#"{"cents":1}"#, ":.eu:t-value"]);
+        assert_eq!(
+            [&value["text"], &value["schema"]["subject"]],
+            [r#"{"cents":1}"#, ":.eu:t-value"]
+        );
     }
 }
 
 #[test]
 fn an_edit_in_the_form_or_in_a_redrive_changes_only_its_field() {
     let world = World::new(TestBroker::builder().topic("t", 1).topic("dlq", 1), &[]);
-    let event = |name| json!({"type": "record", "name": name, "fields": [{"name": "cents", "type": "int"}]});
-    let fields = json!([{"name": "memo", "type": "string"}, {"name": "event", "type": [event("Credit"), event("Debit")]}]);
+    let event = |name| {
+        json!({
+            "type": "record",
+            "name": name,
+            "fields": [{"name": "cents", "type": "int"}]
+        })
+    };
+    let fields = json!([
+        {"name": "memo", "type": "string"},
+        {"name": "event", "type": [event("Credit"), event("Debit")]}
+    ]);
     register(
         &world,
         "entry",
@@ -126,10 +149,11 @@ fn an_edit_in_the_form_or_in_a_redrive_changes_only_its_field() {
         &world,
         "order",
         "PROTOBUF",
-        "syntax = 'proto3'; message Placed { string memo = 1; } message Refunded { string memo = 1; }",
+        "syntax = 'proto3'; message Placed { string memo = 1; } message Refunded { string memo = \
+         1; }",
     );
-    // Test values: a `Debit` record, a Protobuf `Refunded` with an unknown field, and a MessagePack map with an integer key and a binary
-    // value.
+    // Test values: a `Debit` record, a Protobuf `Refunded` with an unknown field, and a MessagePack
+    // map with an integer key and a binary value.
     let values = |memo: u8| {
         [
             vec![0, 0, 0, 0, 1, 2, memo, 2, 14],
@@ -138,7 +162,8 @@ fn an_edit_in_the_form_or_in_a_redrive_changes_only_its_field() {
         ]
     };
     world.produce(
-        values(b'X').map(|value| Record::new("dlq", value).with_header("__connect.errors.topic", "t")),
+        values(b'X')
+            .map(|value| Record::new("dlq", value).with_header("__connect.errors.topic", "t")),
     );
     let value_at = |topic: &str, offset: usize| {
         world.get(&format!("/topics/{topic}/records/0/{offset}")).ok()["value"].take()
@@ -146,13 +171,21 @@ fn an_edit_in_the_form_or_in_a_redrive_changes_only_its_field() {
     for (offset, kind) in ["schema", "schema", "msgpack"].into_iter().enumerate() {
         let shown = value_at("dlq", offset);
         let text = shown["text"].as_str().unwrap().replace('X', "Y");
-        let input =
-            json!({"type": kind, "id": shown["schema"]["id"], "text": text, "original": shown["base64"]});
+        let input = json!({
+            "type": kind,
+            "id": shown["schema"]["id"],
+            "text": text,
+            "original": shown["base64"]
+        });
         world.send("POST /topics/t/records", json!({"key": {"type": "null"}, "value": input})).ok();
     }
     world.send("POST /topics/dlq/redrive", json!({"edits": ["value.memo=Y"]})).ok();
     for (offset, expected) in values(b'Y').iter().cycle().take(5).enumerate() {
-        assert_eq!(value_at("t", offset)["base64"], BASE64_STANDARD.encode(expected), "offset {offset}");
+        assert_eq!(
+            value_at("t", offset)["base64"],
+            BASE64_STANDARD.encode(expected),
+            "offset {offset}"
+        );
     }
 }
 
@@ -170,7 +203,10 @@ fn an_imported_file_may_have_any_number_of_open_brackets() {
     register(&world, "t-value", "JSON", "{}");
     assert!(import("?schema_id=1", &deep).text().contains("its JSON has more than"));
     assert!(
-        world.raw("POST /api/topics/t/records", "", deep.as_bytes()).text().contains("nested more than 100")
+        world
+            .raw("POST /api/topics/t/records", "", deep.as_bytes())
+            .text()
+            .contains("nested more than 100")
     );
 }
 
@@ -178,6 +214,7 @@ fn an_imported_file_may_have_any_number_of_open_brackets() {
 fn msgpack_input_with_a_duplicate_member_is_refused() {
     let world = World::new(TestBroker::builder().topic("t", 1), &[]);
     let value = json!({"type": "msgpack", "text": r#"{"a": [{"n": 1, "n": 2}]}"#});
-    let response = world.send("POST /topics/t/records", json!({"key": {"type": "null"}, "value": value}));
+    let response =
+        world.send("POST /topics/t/records", json!({"key": {"type": "null"}, "value": value}));
     assert!(response.text().contains("'n' occurs twice, as 1 and as 2"));
 }

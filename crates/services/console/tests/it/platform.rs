@@ -1,4 +1,5 @@
-//! Tests of the console's report, its URL base path, partition reassignments, and its use of an existing Connect cluster.
+//! Tests of the console's report, its URL base path, partition reassignments, and its use of an
+//! existing Connect cluster.
 
 use std::time::Duration;
 
@@ -30,7 +31,10 @@ fn expect_problems(world: &World, titles: &str) {
 
 #[test]
 fn dead_letters_are_a_problem_until_they_are_sent_back() {
-    let world = World::new(TestBroker::builder().topic("t", 1).topic("t.DLT", 1).topic("deadlines", 1), &[]);
+    let world = World::new(
+        TestBroker::builder().topic("t", 1).topic("t.DLT", 1).topic("deadlines", 1),
+        &[],
+    );
     world.produce([
         letter("t.DLT", "t", "1"),
         letter("t.DLT", "t", "2"),
@@ -38,9 +42,10 @@ fn dead_letters_are_a_problem_until_they_are_sent_back() {
         Record::new("t.DLT", "4"),
     ]);
     expect_problems(&world, "Topic t.DLT has 2 waiting dead letters");
-    let sample =
-        r#"headwater_services_problems{kind="dead-letters",severity="warning",subject="topic t.DLT"} 1"#;
-    wait_until("the metrics have it", || world.raw("GET /metrics", "", b"").text().contains(sample));
+    let sample = r#"headwater_services_problems{kind="dead-letters",severity="warning",subject="topic t.DLT"} 1"#;
+    wait_until("the metrics have it", || {
+        world.raw("GET /metrics", "", b"").text().contains(sample)
+    });
     assert_eq!(outcome(&world, "POST /topics/t.DLT/redrive", json!({}))["report"]["sent"], 2);
     expect_problems(&world, "");
 }
@@ -63,7 +68,9 @@ fn a_stuck_group_is_reported_without_a_use_of_the_console() {
         while consumer.poll(Duration::from_millis(200)).await.unwrap().is_empty() {}
         consumer
     });
-    wait_until("the group is stuck", || problems(&world).is_some_and(|it| it.ends_with("is stuck")));
+    wait_until("the group is stuck", || {
+        problems(&world).is_some_and(|it| it.ends_with("is stuck"))
+    });
     assert!(!world.directory.exists());
 
     let filter = encoded("key.topic == 't' && value.offset == 3");
@@ -77,12 +84,16 @@ fn requests_are_served_with_and_without_the_base_path() {
         drop(it.settings.insert(SETTING.into(), "tools/kafka/".into()))
     });
     for base in ["", "/tools/kafka"] {
-        assert_eq!(world.raw(&format!("GET {base}/api/registry/subjects?a=b"), "", b"").ok(), json!([]));
+        assert_eq!(
+            world.raw(&format!("GET {base}/api/registry/subjects?a=b"), "", b"").ok(),
+            json!([])
+        );
         let page = world.raw(&format!("GET {base}/topics"), "", b"").text();
         assert!(page.contains("base: \"/tools/kafka\"") && !page.contains("\"/_app"), "{page}");
     }
     for invalid in ["/a\"b", "https://a.test/kafka", "/a/..", "/api/v1"] {
-        let error = Host::open(&[&CONSOLE], &world.options.clone().set(SETTING, invalid)).err().unwrap();
+        let error =
+            Host::open(&[&CONSOLE], &world.options.clone().set(SETTING, invalid)).err().unwrap();
         assert!(error.to_string().contains(SETTING), "{invalid}");
     }
 }
@@ -106,12 +117,23 @@ fn impossible_and_stale_reassignments_are_refused() {
     world.send("DELETE /topics/t/reassignment", Value::Null).ok();
 }
 
-/// An HTTP handler that mocks a Java Connect worker with one failed sink connector. It requires the user `a` and the password `b`.
+/// An HTTP handler that mocks a Java Connect worker with one failed sink connector. It requires the
+/// user `a` and the password `b`.
 async fn java_worker(uri: Uri, headers: HeaderMap) -> Result<Json<Value>, StatusCode> {
-    headers.get("authorization").filter(|it| *it == "Basic YTpi").ok_or(StatusCode::UNAUTHORIZED)?;
-    let config = json!({"connector.class": "a.Sink", "topics": "t", "pin": "s3cret", "db.password": "s3cret", "url": "db://u:s3cret@h"});
+    headers
+        .get("authorization")
+        .filter(|it| *it == "Basic YTpi")
+        .ok_or(StatusCode::UNAUTHORIZED)?;
+    let config = json!({
+        "connector.class": "a.Sink",
+        "topics": "t",
+        "pin": "s3cret",
+        "db.password": "s3cret",
+        "url": "db://u:s3cret@h"
+    });
     let run = json!({"state": "FAILED", "worker_id": "w:1", "trace": "Refused"});
-    let mut expanded = json!({"status": {"name": "s", "type": "sink", "connector": run, "tasks": []}});
+    let mut expanded =
+        json!({"status": {"name": "s", "type": "sink", "connector": run, "tasks": []}});
     if uri.query().is_some_and(|query| query.contains("info")) {
         expanded["info"] = json!({"name": "s", "type": "sink", "config": config, "tasks": []});
     }
@@ -139,7 +161,10 @@ fn an_existing_connect_cluster_is_shown_without_its_secrets() {
     assert_eq!(world.get("/connect/connectors/s/config").ok()["topics"], "t");
     for line in ["GET /s/config", "PATCH /s/config", "GET /s", "GET /s/tasks", "GET ?expand=info"] {
         assert!(
-            !world.send(&line.replace(' ', " /connect/connectors"), Value::Null).text().contains("s3cret"),
+            !world
+                .send(&line.replace(' ', " /connect/connectors"), Value::Null)
+                .text()
+                .contains("s3cret"),
             "{line}"
         );
     }

@@ -1,4 +1,5 @@
-//! Tests of the console's record browser: paging in both directions, searches, offset gaps, transactions and live tailing.
+//! Tests of the console's record browser: paging in both directions, searches, offset gaps,
+//! transactions and live tailing.
 
 use std::io::BufRead as _;
 
@@ -11,17 +12,20 @@ use serde_json::{Value, json};
 
 use crate::support::{World, block_on, encoded, now_ms, number};
 
-/// The topic has 64 partitions, which limits each read to 256 KiB. The test records therefore take many reads, and some are larger than
-/// one read.
+/// The topic has 64 partitions, which limits each read to 256 KiB. The test records therefore take
+/// many reads, and some are larger than one read.
 #[test]
 fn pages_in_either_direction_have_every_record_once_in_the_order_of_time() {
     for seed in seeds(2) {
-        let (world, mut random) = (World::new(TestBroker::builder().topic("t", 64), &[]), Random::new(seed));
+        let (world, mut random) =
+            (World::new(TestBroker::builder().topic("t", 64), &[]), Random::new(seed));
         let (mut expected, mut next, base) = (Vec::new(), [0; 3], now_ms() - 10_000);
         for codec in [Codec::None, Codec::Zstd, Codec::Lz4] {
             let record = |_| {
-                let (partition, size) =
-                    (random.below(3), if random.one_in(60) { 300_000 } else { random.below(1_500) });
+                let (partition, size) = (
+                    random.below(3),
+                    if random.one_in(60) { 300_000 } else { random.below(1_500) },
+                );
                 expected.push((partition as i64, next[partition]));
                 next[partition] += 1;
                 Record::new("t", vec![b'x'; size])
@@ -38,12 +42,20 @@ fn pages_in_either_direction_have_every_record_once_in_the_order_of_time() {
         );
         let from_time = world.scan("t", &format!("start=time:{}&limit=3", base + 401));
         assert_eq!(from_time.positions(), expected[400..403]);
-        let before =
-            format!("start=cursor:{}&direction=backward&limit=2", from_time.0[0]["cursor"].as_str().unwrap());
+        let before = format!(
+            "start=cursor:{}&direction=backward&limit=2",
+            from_time.0[0]["cursor"].as_str().unwrap()
+        );
         assert_eq!(world.scan("t", &before).positions(), [expected[399], expected[398]]);
         let range = world.scan("t", &format!("start=oldest&from={}&to={}", base + 11, base + 21));
-        assert_eq!((range.positions(), &range.0[0]["total"]), (expected[10..20].to_vec(), &json!(10)));
-        assert_eq!(world.scan("t", "start=offset:7&partitions=2&limit=2").positions(), [(2, 7), (2, 8)]);
+        assert_eq!(
+            (range.positions(), &range.0[0]["total"]),
+            (expected[10..20].to_vec(), &json!(10))
+        );
+        assert_eq!(
+            world.scan("t", "start=offset:7&partitions=2&limit=2").positions(),
+            [(2, 7), (2, 8)]
+        );
         let timeline = world.get("/topics/t/timeline?buckets=9").ok();
         assert_eq!(timeline, json!({"from": base + 1, "bucket_ms": 100, "counts": vec![100; 9]}));
         expected.reverse();
@@ -60,10 +72,13 @@ fn pages_in_either_direction_have_every_record_once_in_the_order_of_time() {
 fn filters_find_words_keys_and_expressions() {
     let world = World::new(TestBroker::builder().topic("t", 12), &[]);
     let flight = |n: i64| {
-        json!({"id": 9_007_199_254_740_990 + n, "to": if n == 7 { "Köln" } else { "Rome" }}).to_string()
+        json!({"id": 9_007_199_254_740_990 + n, "to": if n == 7 { "Köln" } else { "Rome" }})
+            .to_string()
     };
     world.produce((0..40).map(|n| {
-        Record::new("t", flight(n)).with_key(format!("k{}", n % 10)).with_header("n", format!("h{n}."))
+        Record::new("t", flight(n))
+            .with_key(format!("k{}", n % 10))
+            .with_header("n", format!("h{n}."))
     }));
     // The partition that librdkafka's CRC-32 partitioner chooses for the key "123456789".
     let by_crc = (0xCBF4_3926_u32 % 12) as i32;
@@ -97,31 +112,41 @@ fn filters_find_words_keys_and_expressions() {
 
     let (partition, offset) = exact.positions()[0];
     let history = world.get(&format!("/topics/t/records/{partition}/{offset}/history")).ok();
-    let versions: Vec<_> =
-        history["versions"].as_array().unwrap().iter().map(|it| it["value"]["text"].clone()).collect();
+    let versions: Vec<_> = history["versions"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|it| it["value"]["text"].clone())
+        .collect();
     assert_eq!(
         (versions, &history["complete"]),
         ([33, 23, 13, 3].map(|n| json!(flight(n))).to_vec(), &json!(true))
     );
-    let refusal =
-        world.get(&format!("/filter?text={}", encoded("key == '😀' || delay > 1"))).error(400, "value.delay");
+    let refusal = world
+        .get(&format!("/filter?text={}", encoded("key == '😀' || delay > 1")))
+        .error(400, "value.delay");
     assert_eq!(refusal["span"], json!({"start": 15, "end": 20}));
 }
 
 #[test]
 fn a_compacted_topic_shows_its_gaps_and_its_latest_values() {
     let world = World::new(TestBroker::builder().set("log.cleaner.backoff.ms", "100"), &[]);
-    let settings =
-        json!({"cleanup.policy": "compact", "segment.ms": "1000", "min.cleanable.dirty.ratio": "0.001"});
+    let settings = json!({
+        "cleanup.policy": "compact",
+        "segment.ms": "1000",
+        "min.cleanable.dirty.ratio": "0.001"
+    });
     world.send("POST /topics", json!({"name": "t", "partitions": 64, "settings": settings})).ok();
     let old = now_ms() - 3_600_000;
     let record = |key: &str, size: usize| {
         Record::new("t", vec![b'v'; size]).with_key(key).with_partition(0).with_timestamp(old)
     };
-    // Write more than two chunks of records just before the compaction gap, so that a backward scan must shrink its fetch window after
-    // crossing the gap.
+    // Write more than two chunks of records just before the compaction gap, so that a backward scan
+    // must shrink its fetch window after crossing the gap.
     world.produce(
-        (0..800).map(|n| record(&format!("k{n}"), 2_000)).chain((0..5_000).map(|_| record("busy", 1))),
+        (0..800)
+            .map(|n| record(&format!("k{n}"), 2_000))
+            .chain((0..5_000).map(|_| record("busy", 1))),
     );
     let now = |record: Record| record.with_timestamp(now_ms());
     world.produce([now(record("k0", 3))]);
@@ -140,7 +165,8 @@ fn a_compacted_topic_shows_its_gaps_and_its_latest_values() {
             [&json!({"type": "gap", "partition": 0, "first_offset": "800", "count": 4_999})]
         );
     }
-    let latest = world.scan_all("t", "newest", "direction=backward&latest=true&limit=300").offsets();
+    let latest =
+        world.scan_all("t", "newest", "direction=backward&latest=true&limit=300").offsets();
     assert_eq!(latest, [5_801, 5_800, 5_799].into_iter().chain((3..800).rev()).collect::<Vec<_>>());
     world.get("/topics/t/records/0/900").error(404, "compacted");
     world.send("POST /topics/t/empty", json!({})).error(400, "cleanup.policy");
@@ -165,16 +191,23 @@ fn aborted_and_open_transactions_are_shown_only_on_request() {
         let committed = world.scan("t", "");
         assert_eq!((committed.offsets(), committed.of_type("gap").len()), (vec![4, 0], 0));
         let all = world.scan("t", "start=oldest&uncommitted=true");
-        let outcomes: Vec<_> = all.of_type("row").iter().map(|row| row["transaction"].clone()).collect();
+        let outcomes: Vec<_> =
+            all.of_type("row").iter().map(|row| row["transaction"].clone()).collect();
         assert_eq!(outcomes, ["committed", "aborted", "committed", "open"]);
         assert_eq!(world.get("/topics/t/records/0/2").ok()["transaction"], "aborted");
         world.get("/topics/t/records/0/1").error(404, "marker");
         let producers = world.get("/topics/t/producers").ok();
         assert_eq!(
-            (&producers[0]["transactional_id"], &producers[0]["open_transactions"][0]["start_offset"]),
+            (
+                &producers[0]["transactional_id"],
+                &producers[0]["open_transactions"][0]["start_offset"]
+            ),
             (&json!("tx/1"), &json!("6"))
         );
-        assert_eq!(world.get("/transactions").ok()[0]["partitions"], json!([{"topic": "t", "partition": 0}]));
+        assert_eq!(
+            world.get("/transactions").ok()[0]["partitions"],
+            json!([{"topic": "t", "partition": 0}])
+        );
 
         world
             .send("POST /transactions/abort", json!({"transactional_id": "other"}))
@@ -196,7 +229,10 @@ fn a_live_tail_accounts_for_every_record() {
         lines.map(|line| serde_json::from_str::<Value>(&line.unwrap()).unwrap())
     };
     let (mut live, mut filtered) = (tail(""), tail("filter=wanted"));
-    assert_eq!(live.next().unwrap(), json!({"type": "rows", "rows": [], "skipped": 0, "cursor": "0:1000"}));
+    assert_eq!(
+        live.next().unwrap(),
+        json!({"type": "rows", "rows": [], "skipped": 0, "cursor": "0:1000"})
+    );
     world.produce(["other", "wanted"].map(|text| Record::new("t", text)));
     assert_eq!(filtered.find_map(|event| event["rows"].get(0).cloned()).unwrap()["offset"], "1001");
     let rows = live.flat_map(|event| event["rows"].as_array().unwrap().clone());

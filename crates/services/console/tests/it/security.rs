@@ -1,4 +1,5 @@
-//! Tests of the console's sign-in, its enforcement of the signed-in user's permissions, and its read-only mode.
+//! Tests of the console's sign-in, its enforcement of the signed-in user's permissions, and its
+//! read-only mode.
 
 use headwater_client::Record;
 use headwater_client::config::properties;
@@ -9,8 +10,7 @@ use serde_json::{Value, json};
 use crate::dead_letters::{letter, outcome};
 use crate::support::World;
 
-const PLAIN: &str =
-    r#"org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="a""#;
+const PLAIN: &str = r#"org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="a""#;
 
 /// Starts a broker with SASL, and services that authenticate as the super user `admin`.
 fn secured() -> World {
@@ -60,14 +60,21 @@ fn only_the_page_and_the_sign_in_are_open() {
     for path in ["/topics", "/registry/subjects", "/saved", "/session/../topics"] {
         let refusal = world.get(path);
         refusal.error(401, "unauthenticated");
-        assert!(!refusal.header("www-authenticate").contains("Basic"), "a browser would open its own dialog");
+        assert!(
+            !refusal.header("www-authenticate").contains("Basic"),
+            "a browser would open its own dialog"
+        );
     }
     world
         .send("POST /session", json!({"user": "eve", "password": "a"}))
         .error(401, "invalid user name or password");
     sign_in(&mut world, "admin", "a");
     world.get("/topics").ok();
-    assert_eq!(world.raw("GET /registry/subjects", "", b"").status, 401, "the cookie is the console's alone");
+    assert_eq!(
+        world.raw("GET /registry/subjects", "", b"").status,
+        401,
+        "the cookie is the console's alone"
+    );
     world
         .raw("POST /api/topics", "Origin: http://localhost:3000\r\n", br#"{"name":"t"}"#)
         .error(403, "origin");
@@ -86,18 +93,30 @@ fn a_user_acts_with_their_own_rights() {
     }
     world.send("POST /registry/subjects/secret-value/versions", json!({"schema": "\"int\""})).ok();
     world.get("/schemas/1").ok();
-    let acls = [acl("ALLOW", "READ", "orders", "PREFIXED"), acl("DENY", "READ", "orders-private", "LITERAL")];
+    let acls = [
+        acl("ALLOW", "READ", "orders", "PREFIXED"),
+        acl("DENY", "READ", "orders-private", "LITERAL"),
+    ];
     world.send("POST /access/acls", json!(acls)).ok();
     wait_for("the ACLs apply", || (world.get("/access").ok()["acls"] == json!(acls)).then_some(()));
     let may = |world: &World, user: &str, operation: &str, topic: &str| {
-        let mut it = world.get(&format!("/access/check?principal={user}&operation={operation}&resource_type=TOPIC&resource_name={topic}")).ok();
+        let mut it = world.get(&format!(
+            "/access/check?principal={user}&operation={operation}&resource_type=TOPIC&resource_name={topic}"
+        )).ok();
         (it["allowed"].as_bool().unwrap(), it["acl"].take(), it["caveat"].is_string())
     };
-    assert!(matches!(may(&world, "eve", "DESCRIBE", "orders-private"), (true, acl, false) if acl == acls[0]));
-    assert!(matches!(may(&world, "eve", "READ", "orders-private"), (false, acl, _) if acl == acls[1]));
+    assert!(matches!(
+        may(&world, "eve", "DESCRIBE", "orders-private"), (true, acl, false) if acl == acls[0]
+    ));
+    assert!(
+        matches!(may(&world, "eve", "READ", "orders-private"), (false, acl, _) if acl == acls[1])
+    );
     assert!(matches!(may(&world, "eve", "WRITE", "orders"), (false, Value::Null, _)));
     assert!(may(&world, "admin", "WRITE", "orders").0, "the caller is a super user");
-    assert!(may(&world, "ANONYMOUS", "WRITE", "orders").2, "another super user's denial has a caveat");
+    assert!(
+        may(&world, "ANONYMOUS", "WRITE", "orders").2,
+        "another super user's denial has a caveat"
+    );
     let admin = std::mem::take(&mut world.headers);
 
     sign_in(&mut world, "eve", "e");
@@ -112,7 +131,8 @@ fn a_user_acts_with_their_own_rights() {
     assert_eq!(world.get("/overview").ok()["disk_bytes"], Value::Null);
     assert_eq!(world.get("/access").ok()["acls_error"]["missing_acl"]["resource_type"], "CLUSTER");
     let record = json!({"key": {"type": "null"}, "value": {"type": "null"}});
-    let copy = json!({"source_topic": "orders-private", "records": [{"partition": 0, "offset": "0"}]});
+    let copy =
+        json!({"source_topic": "orders-private", "records": [{"partition": 0, "offset": "0"}]});
     for (line, body, operation, name) in [
         ("GET /topics/orders-private/records", Value::Null, "READ", "orders-private"),
         ("GET /topics/orders-private/tail", Value::Null, "READ", "orders-private"),
@@ -124,7 +144,12 @@ fn a_user_acts_with_their_own_rights() {
         ("DELETE /topics/orders", Value::Null, "DELETE", "orders"),
         ("GET /group/history?id=g", Value::Null, "DESCRIBE", "g"),
         ("GET /history", Value::Null, "DESCRIBE", "kafka-cluster"),
-        ("POST /access/acls", json!([acl("ALLOW", "ALL", "*", "LITERAL")]), "ALTER", "kafka-cluster"),
+        (
+            "POST /access/acls",
+            json!([acl("ALLOW", "ALL", "*", "LITERAL")]),
+            "ALTER",
+            "kafka-cluster",
+        ),
     ] {
         let missing = world.send(line, body).error(403, "forbidden")["missing_acl"].take();
         assert_eq!(
@@ -133,7 +158,10 @@ fn a_user_acts_with_their_own_rights() {
             "{line}"
         );
     }
-    assert!(matches!(world.get("/schemas/1").status, 403 | 404), "the schema that admin read is not shared");
+    assert!(
+        matches!(world.get("/schemas/1").status, 403 | 404),
+        "the schema that admin read is not shared"
+    );
     assert_eq!(world.get("/registry/subjects").ok(), json!([]));
 
     world.headers = admin;
@@ -163,13 +191,19 @@ fn findings_are_about_what_the_user_may_read() {
     assert_eq!(titles(&world).unwrap(), ["orders", "secret"]);
     let admin = std::mem::take(&mut world.headers);
     sign_in(&mut world, "eve", "e");
-    assert_eq!(world.get("/findings").error(403, "forbidden")["missing_acl"]["resource_type"], "CLUSTER");
+    assert_eq!(
+        world.get("/findings").error(403, "forbidden")["missing_acl"]["resource_type"],
+        "CLUSTER"
+    );
 
     let eve = std::mem::replace(&mut world.headers, admin);
     let mut cluster = acl("ALLOW", "DESCRIBE", "kafka-cluster", "LITERAL");
     cluster["resource_type"] = json!("CLUSTER");
-    let acls =
-        [acl("ALLOW", "READ", "orders", "LITERAL"), acl("ALLOW", "DESCRIBE", "secret", "LITERAL"), cluster];
+    let acls = [
+        acl("ALLOW", "READ", "orders", "LITERAL"),
+        acl("ALLOW", "DESCRIBE", "secret", "LITERAL"),
+        cluster,
+    ];
     world.send("POST /access/acls", json!(acls)).ok();
     world.headers = eve;
     assert_eq!(wait_for("the ACLs apply", || titles(&world)), ["orders"]);
@@ -193,15 +227,21 @@ fn a_redrive_has_the_rights_of_its_caller() {
         world.headers = caller;
     };
     let allow = |operation, name| acl("ALLOW", operation, name, "LITERAL");
-    grant(&mut world, json!([allow("READ", "dlq"), allow("WRITE", "orders"), allow("DESCRIBE", "secret")]));
+    grant(
+        &mut world,
+        json!([allow("READ", "dlq"), allow("WRITE", "orders"), allow("DESCRIBE", "secret")]),
+    );
 
     sign_in(&mut world, "eve", "e");
     assert_eq!(
         world.send("POST /topics/secret/dead-letters", json!({})).error(403, "")["missing_acl"]["operation"],
         "READ"
     );
-    for (route, resource) in [("dead-letters", "_headwater_redrives"), ("redrive", "headwater-redrive-")] {
-        let error = outcome(&world, &format!("POST /topics/dlq/{route}"), json!({}))["error"].take();
+    for (route, resource) in
+        [("dead-letters", "_headwater_redrives"), ("redrive", "headwater-redrive-")]
+    {
+        let error =
+            outcome(&world, &format!("POST /topics/dlq/{route}"), json!({}))["error"].take();
         assert!(
             error["kind"] == "forbidden" && error["message"].as_str().unwrap().contains(resource),
             "{error}"
@@ -222,7 +262,8 @@ fn a_redrive_has_the_rights_of_its_caller() {
     );
 }
 
-/// The test takes the routes from the tables in the module docs of `src/api`, so it also covers newly added routes.
+/// The test takes the routes from the tables in the module docs of `src/api`, so it also covers
+/// newly added routes.
 #[test]
 fn read_only_mode_refuses_every_change() {
     let world = World::new(TestBroker::builder().topic("t", 1), &[("read.only", "true")]);
@@ -230,11 +271,17 @@ fn read_only_mode_refuses_every_change() {
     for file in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/src/api")).unwrap() {
         let text = std::fs::read_to_string(file.unwrap().path()).unwrap();
         for row in text.lines().filter_map(|line| line.strip_prefix("//! | `")) {
-            let line = row.split('`').next().unwrap().replace("{topic}", "t").replace(['{', '}'], "");
-            let is_read = line.starts_with("GET") || line.ends_with("/session") || row.contains(" nothing |");
+            let line =
+                row.split('`').next().unwrap().replace("{topic}", "t").replace(['{', '}'], "");
+            let is_read =
+                line.starts_with("GET") || line.ends_with("/session") || row.contains(" nothing |");
             changes += usize::from(!is_read);
             if !line.ends_with("/tail") {
-                assert_eq!(world.send(&line, json!({})).json()["kind"] == "read_only", !is_read, "{line}");
+                assert_eq!(
+                    world.send(&line, json!({})).json()["kind"] == "read_only",
+                    !is_read,
+                    "{line}"
+                );
             }
         }
     }

@@ -50,12 +50,20 @@ impl Reply {
 
     #[track_caller]
     pub fn error(&self, status: u16, part: &str) -> Value {
-        assert!(self.status == status && self.text().contains(part), "{} {}", self.status, self.text());
+        assert!(
+            self.status == status && self.text().contains(part),
+            "{} {}",
+            self.status,
+            self.text()
+        );
         self.json()
     }
 
     pub fn header(&self, name: &str) -> &str {
-        self.head.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(": ")).unwrap_or_default()
+        self.head
+            .lines()
+            .find_map(|line| line.strip_prefix(name)?.strip_prefix(": "))
+            .unwrap_or_default()
     }
 }
 
@@ -89,22 +97,35 @@ impl World {
     }
 
     /// Starts a test broker and its services. `settings` are console settings without their prefix.
-    pub fn with(broker: Builder, settings: &[(&str, &str)], adjust: impl FnOnce(&mut Options)) -> Self {
+    pub fn with(
+        broker: Builder,
+        settings: &[(&str, &str)],
+        adjust: impl FnOnce(&mut Options),
+    ) -> Self {
         let parent = TempDir::new("console");
         let directory = parent.join("data.services");
-        let broker =
-            broker.set("offsets.topic.num.partitions", "1").set("transaction.state.log.num.partitions", "1");
+        let broker = broker
+            .set("offsets.topic.num.partitions", "1")
+            .set("transaction.state.log.num.partitions", "1");
         let broker = broker.start().unwrap();
         let mut options = Options::new(broker.bootstrap_servers())
             .set("headwater.services.listener", "127.0.0.1:0")
             .set("headwater.services.dir", directory.to_str().unwrap())
             .set("headwater.console.scan.max.ms", "120000");
         options.settings.extend(
-            settings.iter().map(|(name, value)| (format!("headwater.console.{name}"), (*value).to_owned())),
+            settings
+                .iter()
+                .map(|(name, value)| (format!("headwater.console.{name}"), (*value).to_owned())),
         );
         adjust(&mut options);
-        let mut world =
-            Self { host: None, options, broker, directory, _parent: parent, headers: String::new() };
+        let mut world = Self {
+            host: None,
+            options,
+            broker,
+            directory,
+            _parent: parent,
+            headers: String::new(),
+        };
         world.restart();
         world
     }
@@ -118,8 +139,8 @@ impl World {
         self.host.as_ref().unwrap().url()
     }
 
-    /// Sends a request, and returns the response's status line and headers, and a reader for its body. It uses HTTP/1.0, so that the body
-    /// is not chunked.
+    /// Sends a request, and returns the response's status line and headers, and a reader for its
+    /// body. It uses HTTP/1.0, so that the body is not chunked.
     pub fn open(&self, line: &str, headers: &str, body: &[u8]) -> (String, BufReader<TcpStream>) {
         let mut stream = TcpStream::connect(self.url().split_once("://").unwrap().1).unwrap();
         stream.set_read_timeout(Some(PATIENCE)).unwrap();
@@ -145,7 +166,11 @@ impl World {
     /// Sends a JSON request. `line` is the method and a path relative to `/api`.
     pub fn send(&self, line: &str, body: Value) -> Reply {
         let body = if body.is_null() { String::new() } else { body.to_string() };
-        self.raw(&line.replacen(' ', " /api", 1), "Content-Type: application/json\r\n", body.as_bytes())
+        self.raw(
+            &line.replacen(' ', " /api", 1),
+            "Content-Type: application/json\r\n",
+            body.as_bytes(),
+        )
     }
 
     pub fn get(&self, path: &str) -> Reply {
@@ -156,7 +181,8 @@ impl World {
     pub fn scan(&self, topic: &str, query: &str) -> Page {
         let reply = self.get(&format!("/topics/{topic}/records?{query}"));
         reply.ok();
-        let page = Page(reply.text().lines().map(|line| serde_json::from_str(line).unwrap()).collect());
+        let page =
+            Page(reply.text().lines().map(|line| serde_json::from_str(line).unwrap()).collect());
         assert!(
             page.end()["type"] == "end" && page.of_type("partition_error").is_empty(),
             "{}",
@@ -181,9 +207,10 @@ impl World {
 
     pub fn produce_with(&self, codec: Codec, records: impl IntoIterator<Item = Record>) {
         block_on(async {
-            let builder =
-                SharedProducer::builder(self.broker.bootstrap_servers()).set_all(&self.options.client);
-            let (producer, mut deliveries) = (builder.compression(codec).build().unwrap(), Vec::new());
+            let builder = SharedProducer::builder(self.broker.bootstrap_servers())
+                .set_all(&self.options.client);
+            let (producer, mut deliveries) =
+                (builder.compression(codec).build().unwrap(), Vec::new());
             for record in records {
                 deliveries.push(producer.enqueue(record).await.unwrap());
             }

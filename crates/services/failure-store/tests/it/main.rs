@@ -1,5 +1,5 @@
-//! Tests of the durable producer against an in-process broker. Process kills of the example producer and the broker are tested in
-//! `conformance/scenarios/errors`.
+//! Tests of the durable producer against an in-process broker. Process kills of the example
+//! producer and the broker are tested in `conformance/scenarios/errors`.
 #![allow(clippy::unwrap_used)]
 
 #[rustfmt::skip]
@@ -18,7 +18,8 @@ use headwater_testkit::TempDir;
 const PATIENCE: Duration = Duration::from_secs(120);
 const SHORT: Duration = Duration::from_millis(50);
 
-/// The test fixture: a broker with the topic `t` and topic auto-creation disabled, and a temporary directory for the failure store.
+/// The test fixture: a broker with the topic `t` and topic auto-creation disabled, and a temporary
+/// directory for the failure store.
 struct World {
     broker: TestBroker,
     directory: TempDir,
@@ -36,7 +37,8 @@ impl World {
     }
 
     fn producer(&self, send_timeout: Duration) -> Builder {
-        DurableProducer::builder(self.broker.bootstrap_servers(), self.path()).send_timeout(send_timeout)
+        DurableProducer::builder(self.broker.bootstrap_servers(), self.path())
+            .send_timeout(send_timeout)
     }
 
     async fn create(&self, topic: &str, cleanup_policy: &str) {
@@ -46,7 +48,8 @@ impl World {
     }
 
     async fn read(&self, topic: &str, count: usize) -> Vec<ConsumerRecord> {
-        let mut consumer = SharedConsumer::builder(self.broker.bootstrap_servers()).build().unwrap();
+        let mut consumer =
+            SharedConsumer::builder(self.broker.bootstrap_servers()).build().unwrap();
         consumer
             .assign(vec![TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(0) }])
             .await
@@ -87,7 +90,10 @@ async fn stored_records_survive_a_restart_stay_in_order_and_delay_no_other_topic
     }
     flush(&second).await;
     assert!(matches!(second.send(Record::new("later", "40")).await, Ok(Outcome::Sent(_))));
-    assert_eq!(world.values("later", 41).await, (0..41).map(|it| it.to_string()).collect::<Vec<_>>());
+    assert_eq!(
+        world.values("later", 41).await,
+        (0..41).map(|it| it.to_string()).collect::<Vec<_>>()
+    );
     assert_eq!((second.status().bytes, second.status().last_error), (0, None));
 }
 
@@ -101,7 +107,10 @@ async fn a_full_store_returns_the_record_and_has_room_again_after_sending() {
     let [refused] = &outcomes.into_iter().filter_map(Result::err).collect::<Vec<_>>()[..] else {
         panic!("not one was refused")
     };
-    assert_eq!((&*refused.record, &refused.error), (&record("later"), &Error::Full { max_bytes: 3_500 }));
+    assert_eq!(
+        (&*refused.record, &refused.error),
+        (&record("later"), &Error::Full { max_bytes: 3_500 })
+    );
 
     world.create("later", "delete").await;
     flush(&producer).await;
@@ -116,7 +125,8 @@ async fn a_rejected_record_is_kept_and_blocks_no_other() {
     let large = keyed(&[0; 2 << 20]);
     assert!(matches!(producer.send(large.clone()).await.unwrap_err().error, Error::Client(_)));
     // Include a record without a key, which makes the compacted topic reject its whole batch.
-    for record in [keyed(b"a"), keyed(b"b"), Record::new("table", "no key"), keyed(b"c"), large, keyed(b"d")]
+    for record in
+        [keyed(b"a"), keyed(b"b"), Record::new("table", "no key"), keyed(b"c"), large, keyed(b"d")]
     {
         assert_eq!(producer.send(record).await, Ok(Outcome::Stored));
     }
@@ -161,7 +171,10 @@ async fn a_file_of_version_1_is_sent_whole() {
     let producer = world.producer(PATIENCE).open().await.unwrap();
     flush(&producer).await;
     let [first, second] = &world.read("t", 2).await[..] else { unreachable!() };
-    assert_eq!((first.key.as_deref(), &*first.text(), first.timestamp), (Some(&b"k"[..]), "first", 1_000));
+    assert_eq!(
+        (first.key.as_deref(), &*first.text(), first.timestamp),
+        (Some(&b"k"[..]), "first", 1_000)
+    );
     assert_eq!(first.headers, [("h".to_owned(), Some(b"1".to_vec())), ("h".to_owned(), None)]);
     assert_eq!((second.key.as_deref(), &second.value), (Some(&[][..]), &None));
     assert_eq!(producer.rejected().await.unwrap()[0].reason, "too large");
@@ -176,7 +189,8 @@ async fn a_file_that_is_in_use_or_of_another_program_is_refused() {
     producer.close().await;
     assert_eq!(producer.send(Record::new("t", "late")).await.unwrap_err().error, Error::Closed);
 
-    let change = |sql| rusqlite::Connection::open(world.path()).unwrap().execute_batch(sql).unwrap();
+    let change =
+        |sql| rusqlite::Connection::open(world.path()).unwrap().execute_batch(sql).unwrap();
     change("PRAGMA user_version = 2");
     assert!(refusal().await.ends_with("unknown version 2"));
     change("PRAGMA user_version = 0; PRAGMA application_id = 0");

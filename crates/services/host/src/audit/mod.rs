@@ -1,7 +1,8 @@
 //! Records audit events for the HTTP services, such as Connect and the Schema Registry.
 //!
-//! The host records authentications, every 403, and every request whose method can change something, unless its service has
-//! [exempted](crate::Context::exempt_from_audit) it. It records no body, query or error message, because these can have secrets.
+//! The host records authentications, every 403, and every request whose method can change
+//! something, unless its service has [exempted](crate::Context::exempt_from_audit) it. It records
+//! no body, query or error message, because these can have secrets.
 
 mod writer;
 
@@ -21,8 +22,8 @@ use tokio::sync::Notify;
 
 use crate::settings::Settings;
 
-/// A predicate that exempts a request from auditing because it is not an administrative change. It takes the HTTP method and the path
-/// without the service's prefix.
+/// A predicate that exempts a request from auditing because it is not an administrative change. It
+/// takes the HTTP method and the path without the service's prefix.
 pub type Exemption = fn(&Method, &str) -> bool;
 
 const MAX_KNOWN_USERS: usize = 10_000;
@@ -58,8 +59,8 @@ impl AuditLog {
         lock(&self.exemptions).insert(service, exemption);
     }
 
-    /// Remembers the user of a successful authentication, and returns whether `user` has ever authenticated. An unknown name must not be
-    /// logged, because it may be a mistyped password.
+    /// Remembers the user of a successful authentication, and returns whether `user` has ever
+    /// authenticated. An unknown name must not be logged, because it may be a mistyped password.
     fn note_authentication(&self, user: &str, outcome: Outcome) -> bool {
         let mut known = lock(&self.known_users);
         if outcome != Outcome::Success {
@@ -78,13 +79,19 @@ impl AuditLog {
     fn write_metrics(&self, text: &mut Text) {
         let totals = lock(&self.buffer).totals();
         let help = "Audit events that exceeded a limit and were only counted.";
-        text.single("headwater_services_audit_omitted_events_total", Kind::Counter, help, totals.omitted);
+        text.single(
+            "headwater_services_audit_omitted_events_total",
+            Kind::Counter,
+            help,
+            totals.omitted,
+        );
         let help = "Audit events that are not written yet.";
         text.single("headwater_services_audit_queued_events", Kind::Gauge, help, totals.queued);
     }
 }
 
-/// An HTTP request extension that records audit events with the request's service name and client address. Recording never blocks.
+/// An HTTP request extension that records audit events with the request's service name and client
+/// address. Recording never blocks.
 #[derive(Clone, Default)]
 pub struct Auditor(Option<(Arc<AuditLog>, &'static str, IpAddr)>);
 
@@ -97,11 +104,13 @@ impl Auditor {
     pub fn record(&self, user: Option<&str>, event: Event) {
         let Some((log, service, client)) = &self.0 else { return };
         let user = user.filter(|user| {
-            event.category != Category::Authentication || log.note_authentication(user, event.outcome)
+            event.category != Category::Authentication
+                || log.note_authentication(user, event.outcome)
         });
         let principal = user.map(|user| format!("User:{user}")).unwrap_or_default();
         let mut event = event.principal(principal).client(client.to_string());
-        event.time = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as i64;
+        event.time =
+            SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as i64;
         event.source = (*service).to_owned();
         event.instance.clone_from(&log.instance);
         lock(&log.buffer).push(log.now_ms(), event);
@@ -121,7 +130,8 @@ pub fn change(action: &str, status: StatusCode) -> Event {
     event.error(status.to_string())
 }
 
-/// A guard for an authenticated HTTP request in progress. The audit event is recorded on drop, so timeouts and panics are audited too.
+/// A guard for an authenticated HTTP request in progress. The audit event is recorded on drop, so
+/// timeouts and panics are audited too.
 pub(crate) struct AuditedRequest {
     auditor: Auditor,
     user: String,
@@ -170,7 +180,9 @@ impl Drop for AuditedRequest {
     fn drop(&mut self) {
         let event = match self.status {
             status if self.is_change => change(self.method.as_str(), status),
-            StatusCode::FORBIDDEN => Event::new(Category::Denial, Outcome::Denied, self.method.as_str()),
+            StatusCode::FORBIDDEN => {
+                Event::new(Category::Denial, Outcome::Denied, self.method.as_str())
+            }
             _ => return,
         };
         self.auditor.record(Some(&self.user), event.resource(&self.path).detail(&self.created));

@@ -1,4 +1,5 @@
-//! Writes the audit events of the hosted HTTP services to the audit topic, which the brokers create.
+//! Writes the audit events of the hosted HTTP services to the audit topic, which the brokers
+//! create.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -14,7 +15,8 @@ use crate::tasks::Tasks;
 
 /// The interval at which buffered audit events are produced.
 const INTERVAL: Duration = Duration::from_millis(250);
-/// How long audit log writes must keep failing before a warning is logged, and the interval at which it is repeated.
+/// How long audit log writes must keep failing before a warning is logged, and the interval at
+/// which it is repeated.
 const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 /// How long a shutdown waits for the last writes.
 const STOP_TIMEOUT: Duration = Duration::from_secs(1);
@@ -27,10 +29,14 @@ impl AuditLog {
         tasks.spawn("host/audit".to_owned(), async move {
             token.run_until_cancelled(self.run(&clients)).await;
             lock(&self.buffer).advance(u64::MAX);
-            // Try a final write. Audit events that remain buffered after a failure or a timeout are logged instead.
+            // Try a final write. Audit events that remain buffered after a failure or a timeout are
+            // logged instead.
             let _ = tokio::time::timeout(STOP_TIMEOUT, self.write_queued(&clients)).await;
             for event in lock(&self.buffer).drain() {
-                tracing::info!(event = event.to_json(), "an audit event was not written before the shutdown");
+                tracing::info!(
+                    event = event.to_json(),
+                    "an audit event was not written before the shutdown"
+                );
             }
             Ok(())
         });
@@ -47,7 +53,10 @@ impl AuditLog {
             match self.write_queued(clients).await {
                 Ok(()) => failing_since = None,
                 Err(error) if failing_since.get_or_insert(start).elapsed() >= WARNING_INTERVAL => {
-                    tracing::warn!(error = format!("{error:#}"), "cannot write to {TOPIC}; retrying");
+                    tracing::warn!(
+                        error = format!("{error:#}"),
+                        "cannot write to {TOPIC}; retrying"
+                    );
                     failing_since = None;
                 }
                 Err(_) => {}
@@ -69,7 +78,12 @@ impl AuditLog {
         outcome
     }
 
-    async fn write_batch(&self, clients: &Clients, partition: usize, partition_count: usize) -> Result<()> {
+    async fn write_batch(
+        &self,
+        clients: &Clients,
+        partition: usize,
+        partition_count: usize,
+    ) -> Result<()> {
         let producer =
             clients.cached(|| clients.config()?.producer().client_id("headwater-audit").build())?;
         let events = lock(&self.buffer).batch(partition);
@@ -88,7 +102,8 @@ impl AuditLog {
     }
 }
 
-/// The audit topic's partition count. Fails if the topic does not exist, because a producer would auto-create it with the wrong settings.
+/// The audit topic's partition count. Fails if the topic does not exist, because a producer would
+/// auto-create it with the wrong settings.
 async fn partition_count(clients: &Clients) -> Result<usize> {
     let request = metadata_request([TOPIC].into_iter());
     let response =

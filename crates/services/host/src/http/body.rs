@@ -11,7 +11,8 @@ use crate::error::HttpError;
 
 /// The deepest nesting of arrays and objects in a JSON body.
 const MAX_JSON_DEPTH: usize = 100;
-/// The limit on the total size of all HTTP request bodies in memory, as a multiple of `max.request.bytes`.
+/// The limit on the total size of all HTTP request bodies in memory, as a multiple of
+/// `max.request.bytes`.
 const MAX_FULL_BODIES: usize = 16;
 
 pub(super) struct BodyReader {
@@ -19,7 +20,8 @@ pub(super) struct BodyReader {
     memory: Arc<Semaphore>,
 }
 
-/// The memory reserved for one HTTP request body from the shared limit. It is held until the request has a response.
+/// The memory reserved for one HTTP request body from the shared limit. It is held until the
+/// request has a response.
 pub(super) type Reservation = Option<OwnedSemaphorePermit>;
 
 impl BodyReader {
@@ -27,7 +29,8 @@ impl BodyReader {
         Self { max_bytes, memory: Arc::new(Semaphore::new(max_bytes * MAX_FULL_BODIES)) }
     }
 
-    /// Reads a request body within the size limit. Memory is reserved as bytes arrive, never based on `Content-Length`.
+    /// Reads a request body within the size limit. Memory is reserved as bytes arrive, never based
+    /// on `Content-Length`.
     pub(super) async fn read(&self, mut body: Body) -> Result<(Bytes, Reservation), HttpError> {
         let too_large = || {
             let message = format!(
@@ -42,11 +45,15 @@ impl BodyReader {
         let (mut bytes, mut reservation) = (Vec::new(), Reservation::None);
         while let Some(frame) = body.frame().await {
             let incomplete = |error| {
-                HttpError::new(StatusCode::BAD_REQUEST, format!("Cannot read the request body: {error}"))
+                HttpError::new(
+                    StatusCode::BAD_REQUEST,
+                    format!("Cannot read the request body: {error}"),
+                )
             };
             let Ok(data) = frame.map_err(incomplete)?.into_data() else { continue };
-            let length =
-                u32::try_from(data.len()).ok().filter(|_| bytes.len() + data.len() <= self.max_bytes);
+            let length = u32::try_from(data.len())
+                .ok()
+                .filter(|_| bytes.len() + data.len() <= self.max_bytes);
             let permit = Arc::clone(&self.memory)
                 .try_acquire_many_owned(length.ok_or_else(too_large)?)
                 .map_err(|_| {
@@ -65,7 +72,8 @@ impl BodyReader {
     }
 }
 
-/// Refuses JSON that would drive a recursive parser deep. It does not validate: that is the service's job.
+/// Refuses JSON that would drive a recursive parser deep. It does not validate: that is the
+/// service's job.
 pub(super) fn check_nesting(json: &[u8]) -> Result<(), HttpError> {
     if depth(json) <= MAX_JSON_DEPTH {
         return Ok(());
@@ -96,18 +104,23 @@ mod tests {
 
     use super::*;
 
-    /// Generates a random JSON value and returns it with its nesting depth. Its strings contain quotes, backslashes and brackets.
+    /// Generates a random JSON value and returns it with its nesting depth. Its strings contain
+    /// quotes, backslashes and brackets.
     fn value(next: &mut impl FnMut(usize) -> usize, levels: usize) -> (Value, usize) {
-        let text: String = (0..next(6)).map(|_| ['"', '\\', '[', ']', '{', '}', 'é'][next(7)]).collect();
+        let text: String =
+            (0..next(6)).map(|_| ['"', '\\', '[', ']', '{', '}', 'é'][next(7)]).collect();
         if levels == 0 || next(4) == 0 {
             return (text.into(), 0);
         }
-        let (items, depths): (Vec<_>, Vec<_>) = (0..next(4)).map(|_| value(next, levels - 1)).unzip();
+        let (items, depths): (Vec<_>, Vec<_>) =
+            (0..next(4)).map(|_| value(next, levels - 1)).unzip();
         let container = match next(2) {
             0 => Value::Array(items),
-            _ => {
-                items.into_iter().enumerate().map(|(index, item)| (format!("{index}{text}"), item)).collect()
-            }
+            _ => items
+                .into_iter()
+                .enumerate()
+                .map(|(index, item)| (format!("{index}{text}"), item))
+                .collect(),
         };
         (container, 1 + depths.into_iter().max().unwrap_or(0))
     }
@@ -117,7 +130,9 @@ mod tests {
         for seed in 0..500_u64 {
             let mut state = seed;
             let mut next = |bound: usize| {
-                state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+                state = state
+                    .wrapping_mul(6_364_136_223_846_793_005)
+                    .wrapping_add(1_442_695_040_888_963_407);
                 (state >> 33) as usize % bound
             };
             let (value, expected) = value(&mut next, 8);

@@ -19,11 +19,12 @@ use crate::context::{Common, Context};
 use crate::reports;
 use crate::service::Service;
 
-/// How long a metrics scrape waits for a broker to authorize it. Metrics that need no authorization are served even if no broker
-/// responds.
+/// How long a metrics scrape waits for a broker to authorize it. Metrics that need no authorization
+/// are served even if no broker responds.
 const AUTHORIZATION_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The host's built-in HTTP routes, defined as a service so that they get the same request checks and limits as all others.
+/// The host's built-in HTTP routes, defined as a service so that they get the same request checks
+/// and limits as all others.
 pub(crate) static HOST: Service = Service::new("host", "", start);
 
 #[derive(Clone, Serialize)]
@@ -57,8 +58,10 @@ fn start(context: Context) -> Router {
 }
 
 pub(crate) fn mount(config: &Config, context: Context) -> Arc<Mount> {
-    let entry =
-        |service: &Service| IndexEntry { name: service.name, path: config.prefix(service).to_owned() };
+    let entry = |service: &Service| IndexEntry {
+        name: service.name,
+        path: config.prefix(service).to_owned(),
+    };
     let services: Vec<_> = config.services.iter().map(|(service, _)| entry(service)).collect();
     let index = Json(Index { services, version: env!("CARGO_PKG_VERSION") });
     let clients = context.clients.clone();
@@ -66,8 +69,8 @@ pub(crate) fn mount(config: &Config, context: Context) -> Arc<Mount> {
     Mount::new(&HOST, (HOST.start)(context).route("/", index.clone()).route(INDEX, index), clients)
 }
 
-/// Handles the health check: responds with 200, or with 503 and the number of failed background tasks. The endpoint needs no credentials,
-/// so only the log and the metrics name those tasks.
+/// Handles the health check: responds with 200, or with 503 and the number of failed background
+/// tasks. The endpoint needs no credentials, so only the log and the metrics name those tasks.
 async fn health(State(common): State<Arc<Common>>) -> impl IntoResponse {
     match common.tasks.failed().len() {
         0 => (StatusCode::OK, Json(Health { failed_tasks: None, status: "healthy" })),
@@ -78,7 +81,11 @@ async fn health(State(common): State<Arc<Common>>) -> impl IntoResponse {
     }
 }
 
-async fn metrics(State(common): State<Arc<Common>>, caller: Caller, headers: HeaderMap) -> impl IntoResponse {
+async fn metrics(
+    State(common): State<Arc<Common>>,
+    caller: Caller,
+    headers: HeaderMap,
+) -> impl IntoResponse {
     const FAILED: &str = "headwater_services_task_failed";
     let authorization = caller.may(AclOperation::Describe, Resource::Cluster);
     let (authorized, report) =
@@ -93,7 +100,11 @@ async fn metrics(State(common): State<Arc<Common>>, caller: Caller, headers: Hea
         "Named tasks that run.",
         common.tasks.running().len(),
     );
-    text.family(FAILED, Kind::Gauge, "1 for each named task that failed and was not started again.");
+    text.family(
+        FAILED,
+        Kind::Gauge,
+        "1 for each named task that failed and was not started again.",
+    );
     for task in common.tasks.failed() {
         text.sample(FAILED, &[("task", &task)], true);
     }

@@ -1,4 +1,5 @@
-//! Accepts connections within their limits, and serves HTTP/1.1 on them, or HTTP/2 for a client that speaks nothing else.
+//! Accepts connections within their limits, and serves HTTP/1.1 on them, or HTTP/2 for a client
+//! that speaks nothing else.
 
 use std::convert::Infallible;
 use std::io;
@@ -31,9 +32,11 @@ use crate::tls::ServerTls;
 const MAX_HEAD_BYTES: usize = 64 << 10;
 /// The most connections above the limit that get a 503. Further ones are closed at once.
 const MAX_EXCESS: usize = 64;
-/// The timeout for a TLS handshake. It also limits how long a connection that exceeds the connection limit may take to send its request.
+/// The timeout for a TLS handshake. It also limits how long a connection that exceeds the
+/// connection limit may take to send its request.
 const SETUP_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long unread input is discarded before a close. Closing earlier resets the connection, and the client loses the response.
+/// How long unread input is discarded before a close. Closing earlier resets the connection, and
+/// the client loses the response.
 const LINGER: Duration = Duration::from_secs(2);
 /// The pause after a failed accept, such as for lack of file descriptors.
 const ACCEPT_BACKOFF: Duration = Duration::from_millis(500);
@@ -67,12 +70,18 @@ impl Server {
         })
     }
 
-    /// Returns a metrics collector that reports the number of open HTTP connections. Call it before the first connection is accepted.
+    /// Returns a metrics collector that reports the number of open HTTP connections. Call it before
+    /// the first connection is accepted.
     pub(crate) fn collector(&self) -> impl Fn(&mut Text) + Send + Sync + use<> {
         let (slots, all) = (Arc::clone(&self.slots), self.slots.available_permits());
         move |text| {
             let open = all - slots.available_permits();
-            text.single("headwater_services_connections", Kind::Gauge, "Open HTTP connections.", open);
+            text.single(
+                "headwater_services_connections",
+                Kind::Gauge,
+                "Open HTTP connections.",
+                open,
+            );
         }
     }
 
@@ -86,7 +95,8 @@ impl Server {
         let (server, listener, routes) =
             (Arc::clone(self), TcpListener::from_std(listener)?, Arc::new(routes));
         self.handler.tracker.spawn(async move {
-            while let Some(accepted) = server.stopping.run_until_cancelled(listener.accept()).await {
+            while let Some(accepted) = server.stopping.run_until_cancelled(listener.accept()).await
+            {
                 match accepted {
                     Ok((stream, _)) => server.admit(stream, &routes),
                     Err(error) => {
@@ -109,7 +119,9 @@ impl Server {
     fn admit(self: &Arc<Self>, mut stream: TcpStream, routes: &Arc<Routes>) {
         let slot = Arc::clone(&self.slots).try_acquire_owned();
         let is_excess = slot.is_err();
-        let Ok(slot) = slot.or_else(|_| Arc::clone(&self.excess_slots).try_acquire_owned()) else { return };
+        let Ok(slot) = slot.or_else(|_| Arc::clone(&self.excess_slots).try_acquire_owned()) else {
+            return;
+        };
         let (server, routes) = (Arc::clone(self), Arc::clone(routes));
         self.handler.tracker.spawn(async move {
             let _slot = slot;
@@ -169,20 +181,24 @@ impl Server {
         if connection.is_excess { SETUP_TIMEOUT } else { self.idle_timeout }
     }
 
-    /// Serves an HTTP/2 connection, and closes it after a full idle timeout without an open response.
+    /// Serves an HTTP/2 connection, and closes it after a full idle timeout without an open
+    /// response.
     async fn serve_http2(
         self: &Arc<Self>,
         stream: impl AsyncRead + AsyncWrite + Unpin,
         routes: &Arc<Routes>,
         connection: Connection,
     ) -> io::Result<()> {
-        // Each open response holds a clone of this flag, so its reference count shows whether the connection is idle.
+        // Each open response holds a clone of this flag, so its reference count shows whether the
+        // connection is idle.
         let was_used = Arc::new(AtomicBool::new(false));
         let service = service_fn(|request: Request<Incoming>| {
-            let (server, routes, open) = (Arc::clone(self), Arc::clone(routes), Arc::clone(&was_used));
+            let (server, routes, open) =
+                (Arc::clone(self), Arc::clone(routes), Arc::clone(&was_used));
             open.store(true, Ordering::Relaxed);
             async move {
-                let response = server.handler.handle(&routes, connection, with_host_header(request)).await;
+                let response =
+                    server.handler.handle(&routes, connection, with_host_header(request)).await;
                 let note_use = move |frame| {
                     open.store(true, Ordering::Relaxed);
                     frame
@@ -199,11 +215,14 @@ impl Server {
                 .serve_connection(TokioIo::new(stream), service)
         );
         let period = self.head_timeout(connection);
-        while let Some(outcome) = self.stopping.run_until_cancelled(timeout(period, served.as_mut())).await {
+        while let Some(outcome) =
+            self.stopping.run_until_cancelled(timeout(period, served.as_mut())).await
+        {
             if let Ok(outcome) = outcome {
                 return outcome.map_err(io::Error::other);
             }
-            let is_busy = was_used.swap(false, Ordering::Relaxed) || Arc::strong_count(&was_used) > 1;
+            let is_busy =
+                was_used.swap(false, Ordering::Relaxed) || Arc::strong_count(&was_used) > 1;
             if !is_busy || connection.is_excess {
                 break;
             }
@@ -219,7 +238,9 @@ impl Server {
         connection: Connection,
     ) -> io::Result<()> {
         let service = service_fn(|request: Request<Incoming>| async move {
-            Ok::<_, Infallible>(self.handler.handle(routes, connection, request.map(Body::new)).await)
+            Ok::<_, Infallible>(
+                self.handler.handle(routes, connection, request.map(Body::new)).await,
+            )
         });
         let mut served = pin!(
             http1::Builder::new()
@@ -237,10 +258,12 @@ impl Server {
     }
 }
 
-/// Moves an HTTP/2 request's host and port from its URI to the `Host` header, so that the same security checks apply as for HTTP/1.1.
+/// Moves an HTTP/2 request's host and port from its URI to the `Host` header, so that the same
+/// security checks apply as for HTTP/1.1.
 fn with_host_header(request: Request<Incoming>) -> Request<Body> {
     let (mut parts, body) = request.into_parts();
-    if let Some(host) = parts.uri.authority().and_then(|it| HeaderValue::from_str(it.as_str()).ok()) {
+    if let Some(host) = parts.uri.authority().and_then(|it| HeaderValue::from_str(it.as_str()).ok())
+    {
         parts.headers.append(header::HOST, host);
     }
     parts.uri = parts.uri.path_and_query().cloned().map(Uri::from).unwrap_or_default();

@@ -1,4 +1,5 @@
-//! The HTTP server: accepts connections, then routes each request, checks it, and passes it with its body to a service's router.
+//! The HTTP server: accepts connections, then routes each request, checks it, and passes it with
+//! its body to a service's router.
 
 mod body;
 pub(crate) mod builtin;

@@ -1,4 +1,5 @@
-//! The handling of one HTTP request: preliminary checks, authentication, reading the body, routing to the service, and formatting errors.
+//! The handling of one HTTP request: preliminary checks, authentication, reading the body, routing
+//! to the service, and formatting errors.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -26,10 +27,11 @@ use crate::config::Config;
 use crate::context::Common;
 use crate::error::HttpError;
 
-/// The size limit of a plain-text error body whose message is kept when it is converted to the service's error format.
+/// The size limit of a plain-text error body whose message is kept when it is converted to the
+/// service's error format.
 const MAX_ERROR_BYTES: usize = 1 << 20;
-/// If authentication is enabled, the maximum request body size that is accepted without valid credentials on a public path, such as the
-/// sign-in route.
+/// If authentication is enabled, the maximum request body size that is accepted without valid
+/// credentials on a public path, such as the sign-in route.
 const MAX_OPEN_BODY_BYTES: u64 = 32 << 10;
 
 /// The properties of the connection on which a request arrived.
@@ -38,7 +40,8 @@ pub(super) struct Connection {
     pub(super) client: IpAddr,
     /// Whether the connection's local address is a loopback address.
     pub(super) is_loopback: bool,
-    /// Whether the connection exceeds `max.connections`. Such a connection is kept open only to send an error response.
+    /// Whether the connection exceeds `max.connections`. Such a connection is kept open only to
+    /// send an error response.
     pub(super) is_excess: bool,
 }
 
@@ -47,17 +50,20 @@ pub(crate) struct Handler {
     common: Arc<Common>,
     allowed_hosts: Vec<String>,
     bodies: BodyReader,
-    /// Limits concurrent request handlers. The connection limit does not, because a handler keeps running after its client disconnects.
+    /// Limits concurrent request handlers. The connection limit does not, because a handler keeps
+    /// running after its client disconnects.
     handlers: Arc<Semaphore>,
     timeout: Duration,
-    /// Tracks the tasks of open connections and running requests, so that shutdown can wait for them.
+    /// Tracks the tasks of open connections and running requests, so that shutdown can wait for
+    /// them.
     pub(super) tracker: TaskTracker,
 }
 
 impl Handler {
     pub(crate) fn new(config: &Config, common: Arc<Common>) -> Self {
         let mut allowed_hosts = config.host.list("allowed.hosts").to_vec();
-        // Allow the advertised host name in the `Host` header, because other instances on this machine connect through it.
+        // Allow the advertised host name in the `Host` header, because other instances on this
+        // machine connect through it.
         allowed_hosts.push(common.advertised.host.clone());
         allowed_hosts.extend(common.relying_party.as_ref().map(|party| party.console_host()));
         Self {
@@ -74,7 +80,12 @@ impl Handler {
         self.common.stopping.clone()
     }
 
-    pub(super) async fn handle(&self, routes: &Routes, connection: Connection, request: Request) -> Response {
+    pub(super) async fn handle(
+        &self,
+        routes: &Routes,
+        connection: Connection,
+        request: Request,
+    ) -> Response {
         let start = Instant::now();
         let request = crate::base_path::strip(&self.common.base_path, request);
         let (method, uri) = (request.method().clone(), request.uri().clone());
@@ -86,7 +97,8 @@ impl Handler {
             let (mut request, reservation) =
                 self.admit(mount, connection, is_health, request, deadline).await?;
             let credentials = request.extensions_mut().remove::<Credentials>();
-            let response = self.call(mount, without_prefix(request, prefix)?, reservation, deadline).await?;
+            let response =
+                self.call(mount, without_prefix(request, prefix)?, reservation, deadline).await?;
             Ok(match credentials {
                 Some(credentials) => response.map(|body| credentials.guard(&self.common, body)),
                 None => response,
@@ -109,8 +121,8 @@ impl Handler {
         response
     }
 
-    /// Checks an HTTP request's limits, headers and credentials, and returns it with its authenticated caller and buffered body. The body
-    /// of a rejected request is not read.
+    /// Checks an HTTP request's limits, headers and credentials, and returns it with its
+    /// authenticated caller and buffered body. The body of a rejected request is not read.
     async fn admit(
         &self,
         mount: &Mount,
@@ -133,7 +145,8 @@ impl Handler {
         }
         let is_open = mount.service.open_paths.is_some_and(|is_open| is_open(parts.uri.path()));
         let is_small = body.size_hint().upper().is_some_and(|bytes| bytes <= MAX_OPEN_BODY_BYTES);
-        let auditor = Auditor::new(self.common.audit.as_ref(), mount.service.name, connection.client);
+        let auditor =
+            Auditor::new(self.common.audit.as_ref(), mount.service.name, connection.client);
         parts.extensions.insert(auditor.clone());
         match self.caller(mount, &mut parts, &auditor, deadline).await {
             Ok(caller) => drop(parts.extensions.insert(caller.with_auditor(auditor))),
@@ -147,18 +160,20 @@ impl Handler {
             !body.is_end_stream(),
             mount.service.media_types,
         )?;
-        let late = |_| self.timed_out(StatusCode::REQUEST_TIMEOUT, "The request body did not arrive");
-        let (bytes, reservation) = timeout_at(deadline, self.bodies.read(body)).await.map_err(late)??;
-        // Check JSON nesting for all bodies except text and uploads, because services also parse JSON sent as `application/octet-stream`
-        // or without a type.
+        let late =
+            |_| self.timed_out(StatusCode::REQUEST_TIMEOUT, "The request body did not arrive");
+        let (bytes, reservation) =
+            timeout_at(deadline, self.bodies.read(body)).await.map_err(late)??;
+        // Check JSON nesting for all bodies except text and uploads, because services also parse
+        // JSON sent as `application/octet-stream` or without a type.
         if !media_type.starts_with("text/") && !(mount.service.is_upload)(parts.uri.path()) {
             check_nesting(&bytes)?;
         }
         Ok((Request::from_parts(parts, bytes.into()), reservation))
     }
 
-    /// Authenticates a request. A session's credentials are copied into the headers, so that a service can call another on the caller's
-    /// behalf.
+    /// Authenticates a request. A session's credentials are copied into the headers, so that a
+    /// service can call another on the caller's behalf.
     async fn caller(
         &self,
         mount: &Mount,
@@ -182,11 +197,15 @@ impl Handler {
         else {
             return authenticator.authenticate(None).await;
         };
-        let late = |_| self.timed_out(StatusCode::SERVICE_UNAVAILABLE, "No broker checked the credentials");
-        let outcome = timeout_at(deadline, credentials.authenticate(&self.common)).await.map_err(late)?;
+        let late = |_| {
+            self.timed_out(StatusCode::SERVICE_UNAVAILABLE, "No broker checked the credentials")
+        };
+        let outcome =
+            timeout_at(deadline, credentials.authenticate(&self.common)).await.map_err(late)?;
         let event = |outcome| Event::new(Category::Authentication, outcome, "Authenticate");
         match &outcome {
-            // Audit a successful authentication only without a session, because a session was already audited at sign-in.
+            // Audit a successful authentication only without a session, because a session was
+            // already audited at sign-in.
             Ok((caller, _)) if session.is_none() => {
                 auditor.record(Some(caller.name()), event(Outcome::Success))
             }
@@ -204,7 +223,8 @@ impl Handler {
         Ok(caller)
     }
 
-    /// Runs the router in a task of its own: a panic ends only that task, and a client that disconnects does not cancel it.
+    /// Runs the router in a task of its own: a panic ends only that task, and a client that
+    /// disconnects does not cancel it.
     async fn call(
         &self,
         mount: &Mount,
@@ -227,7 +247,8 @@ impl Handler {
             }
             outcome
         });
-        // Apply the deadline outside the handler's task too, so that it holds even if the handler never yields.
+        // Apply the deadline outside the handler's task too, so that it holds even if the handler
+        // never yields.
         match timeout_at(deadline, task).await {
             Ok(Ok(Ok(Ok(response)))) => Ok(response),
             Ok(Err(_)) => Err(HttpError::new(
@@ -249,8 +270,8 @@ impl Handler {
     }
 }
 
-/// Strips the service's path prefix from a request before it goes to the service's router. The `OriginalUri` extension keeps the full
-/// URI.
+/// Strips the service's path prefix from a request before it goes to the service's router. The
+/// `OriginalUri` extension keeps the full URI.
 fn without_prefix(mut request: Request, prefix: &str) -> Result<Request, HttpError> {
     let original = request.uri().clone();
     if !prefix.is_empty() {
@@ -267,7 +288,8 @@ fn without_prefix(mut request: Request, prefix: &str) -> Result<Request, HttpErr
     Ok(request)
 }
 
-/// Rewrites an error in plain text or without a body into the service's format. Other headers, such as `Allow`, stay.
+/// Rewrites an error in plain text or without a body into the service's format. Other headers, such
+/// as `Allow`, stay.
 async fn render_error(mount: &Mount, response: Response) -> Response {
     let status = response.status();
     let is_error = status.is_client_error() || status.is_server_error();
@@ -280,7 +302,8 @@ async fn render_error(mount: &Mount, response: Response) -> Response {
         true => format!("HTTP {status}"),
         false => String::from_utf8_lossy(&text).into_owned(),
     };
-    let (rendered, body) = (mount.service.error_response)(&HttpError::new(status, message)).into_parts();
+    let (rendered, body) =
+        (mount.service.error_response)(&HttpError::new(status, message)).into_parts();
     parts.status = rendered.status;
     parts.headers.remove(header::CONTENT_LENGTH);
     parts.headers.extend(rendered.headers);

@@ -8,7 +8,8 @@ use axum::extract::DefaultBodyLimit;
 use crate::clients::Clients;
 use crate::service::Service;
 
-/// The HTTP paths, such as the health check, that the host serves itself instead of routing them to a service.
+/// The HTTP paths, such as the health check, that the host serves itself instead of routing them to
+/// a service.
 pub(super) const HEALTH: &str = "/health";
 pub(super) const METRICS: &str = "/metrics";
 pub(super) const PLATFORM: &str = "/platform";
@@ -24,7 +25,11 @@ pub(crate) struct Mount {
 impl Mount {
     pub(crate) fn new(service: &Service, router: Router, clients: Clients) -> Arc<Self> {
         // Disable axum's body size limit, because the host has already applied its own.
-        Arc::new(Self { service: *service, router: router.layer(DefaultBodyLimit::disable()), clients })
+        Arc::new(Self {
+            service: *service,
+            router: router.layer(DefaultBodyLimit::disable()),
+            clients,
+        })
     }
 }
 
@@ -36,25 +41,30 @@ pub(crate) struct Routes {
 }
 
 impl Routes {
-    /// Finds the service that handles a URL path, and the prefix to strip from the path. If a console page has the same path, the
-    /// `Accept` header decides: `/schemas` is a page for a browser, and an API call for a schema registry client.
+    /// Finds the service that handles a URL path, and the prefix to strip from the path. If a
+    /// console page has the same path, the `Accept` header decides: `/schemas` is a page for a
+    /// browser, and an API call for a schema registry client.
     pub(super) fn find(&self, path: &str, accept: &str) -> (&Arc<Mount>, &'static str) {
-        let is_below =
-            |prefix: &str| path.strip_prefix(prefix).is_some_and(|it| it.is_empty() || it.starts_with('/'));
+        let is_below = |prefix: &str| {
+            path.strip_prefix(prefix).is_some_and(|it| it.is_empty() || it.starts_with('/'))
+        };
         let mut services = self.services.iter();
         if let Some((prefix, mount)) =
             services.clone().find(|(prefix, _)| !prefix.is_empty() && is_below(prefix))
         {
             return (mount, prefix);
         }
-        let by_root_path =
-            services.clone().find(|(_, mount)| mount.service.root_paths.iter().any(|it| is_below(it)));
-        let at_root = services
+        let by_root_path = services
             .clone()
-            .find(|(prefix, _)| prefix.is_empty() && ![HEALTH, METRICS, PLATFORM, INDEX].contains(&path));
-        let is_page =
-            at_root.and_then(|(_, mount)| mount.service.open_paths).is_some_and(|is_open| is_open(path));
-        let is_accepted = |name: &&str| name.starts_with("application/vnd.") && accept.contains(name);
+            .find(|(_, mount)| mount.service.root_paths.iter().any(|it| is_below(it)));
+        let at_root = services.clone().find(|(prefix, _)| {
+            prefix.is_empty() && ![HEALTH, METRICS, PLATFORM, INDEX].contains(&path)
+        });
+        let is_page = at_root
+            .and_then(|(_, mount)| mount.service.open_paths)
+            .is_some_and(|is_open| is_open(path));
+        let is_accepted =
+            |name: &&str| name.starts_with("application/vnd.") && accept.contains(name);
         let by_media_type = services.find(|(prefix, mount)| {
             is_page && !prefix.is_empty() && mount.service.media_types.iter().any(is_accepted)
         });

@@ -13,8 +13,8 @@ use tokio::time::{Sleep, sleep};
 /// A stream whose writes fail after they have made no progress for a time.
 pub(super) struct WriteTimeout<'a> {
     stream: &'a mut TcpStream,
-    /// The write timeout; `None` if the kernel enforces it instead. The kernel's timeout detects a lost peer even before the send buffer
-    /// is full.
+    /// The write timeout; `None` if the kernel enforces it instead. The kernel's timeout detects a
+    /// lost peer even before the send buffer is full.
     timeout: Option<Duration>,
     stalled: Option<Pin<Box<Sleep>>>,
 }
@@ -41,7 +41,11 @@ impl AsyncRead for WriteTimeout<'_> {
 }
 
 impl AsyncWrite for WriteTimeout<'_> {
-    fn poll_write(self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+    fn poll_write(
+        self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
         self.poll_write_vectored(context, &[IoSlice::new(bytes)])
     }
 
@@ -83,10 +87,13 @@ mod tests {
         tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
             let listener = TcpListener::bind("127.0.0.1:0").await?;
             let stream = &mut TcpStream::connect(listener.local_addr()?).await?;
-            let mut stream = WriteTimeout { stream, timeout: Some(Duration::from_millis(50)), stalled: None };
+            let mut stream =
+                WriteTimeout { stream, timeout: Some(Duration::from_millis(50)), stalled: None };
             let mut endless = tokio::io::repeat(0);
-            let copy =
-                tokio::time::timeout(Duration::from_secs(60), tokio::io::copy(&mut endless, &mut stream));
+            let copy = tokio::time::timeout(
+                Duration::from_secs(60),
+                tokio::io::copy(&mut endless, &mut stream),
+            );
             assert_eq!(copy.await?.map_err(|error| error.kind()), Err(io::ErrorKind::TimedOut));
             Ok(())
         })

@@ -22,13 +22,15 @@ const RETRY_BACKOFF: Duration = Duration::from_secs(2);
 /// The maximum lifetime of a session.
 const MAX_LIFETIME: Duration = Duration::from_secs(86_400);
 
-/// The OAuth token with which a signed-in user's session authenticates to the brokers, with its refresh and expiry times.
+/// The OAuth token with which a signed-in user's session authenticates to the brokers, with its
+/// refresh and expiry times.
 struct BrokerToken {
     text: String,
     authorization: HeaderValue,
     digest: Digest,
     refusal_hint: String,
-    /// The token is refreshed at half of its lifetime, well before open connections re-authenticate.
+    /// The token is refreshed at half of its lifetime, well before open connections
+    /// re-authenticate.
     refresh_due: Instant,
     expiry: Instant,
 }
@@ -43,7 +45,8 @@ impl BrokerToken {
             ),
         };
         let text = token.clone().unwrap_or_default();
-        let claims = Jwt::parse(&text).and_then(|jwt| jwt.claims()).ok_or_else(|| unauthorized(unusable))?;
+        let claims =
+            Jwt::parse(&text).and_then(|jwt| jwt.claims()).ok_or_else(|| unauthorized(unusable))?;
         let mut authorization =
             HeaderValue::try_from(format!("Bearer {text}")).map_err(|_| unauthorized(unusable))?;
         authorization.set_sensitive(true);
@@ -73,14 +76,15 @@ pub(crate) struct Grant {
     provider: Arc<Provider>,
     user: String,
     state: Mutex<State>,
-    /// The OAuth refresh token. It is locked during a refresh, because a provider may end a session whose refresh token is used twice.
+    /// The OAuth refresh token. It is locked during a refresh, because a provider may end a session
+    /// whose refresh token is used twice.
     refresh_token: Arc<tokio::sync::Mutex<Option<String>>>,
     shared_token: RenewableToken,
 }
 
 impl Grant {
-    /// Creates a sign-in session's token state from the tokens that the OIDC provider issued. Fails if authenticating to a broker with
-    /// them fails.
+    /// Creates a sign-in session's token state from the tokens that the OIDC provider issued. Fails
+    /// if authenticating to a broker with them fails.
     pub(crate) async fn new(
         provider: Arc<Provider>,
         tokens: Tokens,
@@ -90,7 +94,9 @@ impl Grant {
         let caller =
             authenticator.authenticate(Some(&token.authorization)).await.map_err(|error| {
                 match error.status {
-                    StatusCode::UNAUTHORIZED => unauthorized(format!("{error} {}", token.refusal_hint)),
+                    StatusCode::UNAUTHORIZED => {
+                        unauthorized(format!("{error} {}", token.refusal_hint))
+                    }
                     _ => error,
                 }
             })?;
@@ -104,15 +110,16 @@ impl Grant {
         Ok((Arc::new(grant), caller))
     }
 
-    /// Whether `authorization` is the digest of this session's current `Authorization` header, and the token in that header has not
-    /// expired.
+    /// Whether `authorization` is the digest of this session's current `Authorization` header, and
+    /// the token in that header has not expired.
     pub(crate) fn has_valid_token(&self, authorization: &Digest) -> bool {
         let token = &lock(&self.state).token;
         token.digest == *authorization && Instant::now() < token.expiry
     }
 
-    /// Authenticates the session's token (the access token or, if configured, the ID token), refreshing it first if that is due. Returns
-    /// the caller and the `Authorization` header. A 401 error means that the session has ended.
+    /// Authenticates the session's token (the access token or, if configured, the ID token),
+    /// refreshing it first if that is due. Returns the caller and the `Authorization` header. A 401
+    /// error means that the session has ended.
     pub(crate) async fn authenticate(
         self: Arc<Self>,
         authenticator: &Authenticator,
@@ -124,8 +131,11 @@ impl Grant {
             return Err(unauthorized("The refreshed token names another user."));
         }
         let checked = caller.clients();
-        let renewing =
-            || RenewingClients(checked.with_credentials(Credentials::renewable_bearer(&self.shared_token)));
+        let renewing = || {
+            RenewingClients(
+                checked.with_credentials(Credentials::renewable_bearer(&self.shared_token)),
+            )
+        };
         let RenewingClients(clients) = checked.cached(|| Ok::<_, HttpError>(renewing()))?;
         Ok((caller.with_clients(clients), authorization))
     }
@@ -134,10 +144,12 @@ impl Grant {
         let state = lock(&self.state);
         let is_valid = Instant::now() < state.token.expiry;
         match &state.failure {
-            Some(error) if error.status == StatusCode::UNAUTHORIZED || !is_valid => Err(error.clone()),
-            None if !is_valid => {
-                Err(unauthorized("The token has expired, and the provider has sent no refresh token."))
+            Some(error) if error.status == StatusCode::UNAUTHORIZED || !is_valid => {
+                Err(error.clone())
             }
+            None if !is_valid => Err(unauthorized(
+                "The token has expired, and the provider has sent no refresh token.",
+            )),
             _ => Ok(state.token.authorization.clone()),
         }
     }
@@ -151,7 +163,8 @@ impl Grant {
         if !is_due() {
             return;
         }
-        // The refresh runs in its own task, so that a cancelled request does not lose the new refresh token.
+        // The refresh runs in its own task, so that a cancelled request does not lose the new
+        // refresh token.
         let grant = Arc::clone(self);
         let task = tokio::spawn(async move {
             let Some(refresh_token) = refresh_token.as_mut() else { return };
@@ -160,7 +173,9 @@ impl Grant {
             match refreshed {
                 Ok(token) => *state = State { token, failure: None },
                 Err(error) => {
-                    tracing::info!(user = ?grant.user, %error, "cannot refresh the token of a session");
+                    tracing::info!(
+                        user = ?grant.user, %error, "cannot refresh the token of a session"
+                    );
                     let is_final = error.status == StatusCode::UNAUTHORIZED;
                     state.token.refresh_due =
                         Instant::now() + if is_final { MAX_LIFETIME } else { RETRY_BACKOFF };

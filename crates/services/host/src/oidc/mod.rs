@@ -1,4 +1,5 @@
-//! The client of an OpenID Connect provider: its settings, its endpoints, and the tokens that it issues.
+//! The client of an OpenID Connect provider: its settings, its endpoints, and the tokens that it
+//! issues.
 
 mod grant;
 mod provider;

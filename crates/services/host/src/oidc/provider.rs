@@ -1,4 +1,5 @@
-//! Requests to the OpenID provider: discovery, tokens and keys. Redirects are not followed, and no error has a token or a secret.
+//! Requests to the OpenID provider: discovery, tokens and keys. Redirects are not followed, and no
+//! error has a token or a secret.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,10 +25,12 @@ use crate::peers::Peers;
 const TIMEOUT: Duration = Duration::from_secs(10);
 const MAX_RESPONSE_BYTES: usize = 1 << 20;
 const METADATA_LIFETIME: Duration = Duration::from_secs(600);
-/// How long a failed OIDC discovery is cached. Failures are cached because unauthenticated requests can trigger a discovery.
+/// How long a failed OIDC discovery is cached. Failures are cached because unauthenticated requests
+/// can trigger a discovery.
 const FAILURE_LIFETIME: Duration = Duration::from_secs(1);
 
-/// The OpenID Connect provider's discovery document: its issuer, endpoints and supported client authentication methods.
+/// The OpenID Connect provider's discovery document: its issuer, endpoints and supported client
+/// authentication methods.
 #[derive(Deserialize)]
 pub(crate) struct Metadata {
     issuer: String,
@@ -55,7 +58,9 @@ pub(crate) struct Provider {
 
 impl Provider {
     pub fn new(registration: Registration) -> Result<Self, StartError> {
-        let read = |path: &String| std::fs::read_to_string(path).map_err(|error| StartError::io(path, error));
+        let read = |path: &String| {
+            std::fs::read_to_string(path).map_err(|error| StartError::io(path, error))
+        };
         let certificates = registration.ca_location.as_ref().map(read).transpose()?;
         let trust = certificates
             .iter()
@@ -69,7 +74,8 @@ impl Provider {
 
     pub async fn metadata(&self) -> Discovery {
         let mut cached = self.discovery.lock().await;
-        if let Some((discovery, _)) = cached.as_ref().filter(|(_, expiry)| Instant::now() < *expiry) {
+        if let Some((discovery, _)) = cached.as_ref().filter(|(_, expiry)| Instant::now() < *expiry)
+        {
             return discovery.clone();
         }
         let discovery = self.discover().await;
@@ -87,21 +93,24 @@ impl Provider {
                 format!("its issuer is {:.200}, and oidc.issuer.url is {issuer}", metadata.issuer),
             ));
         }
-        let endpoints = [&metadata.authorization_endpoint, &metadata.token_endpoint, &metadata.jwks_uri];
+        let endpoints =
+            [&metadata.authorization_endpoint, &metadata.token_endpoint, &metadata.jwks_uri];
         if let Some(url) = endpoints.into_iter().find(|url| secure_host(url).is_none()) {
             return Err(failed("discovery", format!("{url:.200} is not an https URL")));
         }
         Ok(Arc::new(metadata))
     }
 
-    /// Fetches the provider's signing keys (JWKS). They are fetched for each sign-in, so key rotation needs no handling.
+    /// Fetches the provider's signing keys (JWKS). They are fetched for each sign-in, so key
+    /// rotation needs no handling.
     pub async fn keys(&self) -> Result<KeySet, HttpError> {
         let url = self.metadata().await?.jwks_uri.clone();
         let document = self.send("key", Request::get(url), String::new()).await?;
         KeySet::of(&document).ok_or_else(|| failed("key", "the response is not a JWKS"))
     }
 
-    /// Requests tokens from the token endpoint. Fails with 401 if the provider rejects the authorization code or refresh token.
+    /// Requests tokens from the token endpoint. Fails with 401 if the provider rejects the
+    /// authorization code or refresh token.
     pub async fn tokens(&self, grant: &[(&str, &str)]) -> Result<Tokens, HttpError> {
         let Registration { client_id, client_secret, .. } = &self.registration;
         let metadata = self.metadata().await?;
@@ -117,8 +126,10 @@ impl Provider {
             }
             Some(secret) => {
                 let pair = [client_id, secret].map(|it| percent_encode(it).to_string()).join(":");
-                request = request
-                    .header(header::AUTHORIZATION, format!("Basic {}", base64::encode(pair.as_bytes())));
+                request = request.header(
+                    header::AUTHORIZATION,
+                    format!("Basic {}", base64::encode(pair.as_bytes())),
+                );
             }
         }
         self.send("token", request, form(&fields)).await
@@ -130,13 +141,17 @@ impl Provider {
         request: Builder,
         body: String,
     ) -> Result<T, HttpError> {
-        let request =
-            request.header(header::ACCEPT, "application/json").header(header::USER_AGENT, "headwater");
+        let request = request
+            .header(header::ACCEPT, "application/json")
+            .header(header::USER_AGENT, "headwater");
         let request = request.body(Bytes::from(body)).map_err(|error| failed(purpose, error))?;
         let response = self.http.stream(request).await.map_err(|error| failed(purpose, error))?;
         let status = response.status();
-        let body = tokio::time::timeout(TIMEOUT, to_bytes(response.into_body(), MAX_RESPONSE_BYTES)).await;
-        let body = body.map_err(|error| failed(purpose, error))?.map_err(|error| failed(purpose, error))?;
+        let body =
+            tokio::time::timeout(TIMEOUT, to_bytes(response.into_body(), MAX_RESPONSE_BYTES)).await;
+        let body = body
+            .map_err(|error| failed(purpose, error))?
+            .map_err(|error| failed(purpose, error))?;
         if status.is_success() {
             return serde_json::from_slice(&body)
                 .map_err(|_| failed(purpose, "the response is not the expected JSON"));

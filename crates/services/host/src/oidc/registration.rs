@@ -11,7 +11,8 @@ const PREFIX: &str = "headwater.services.oidc.";
 /// The OIDC client registration. It contains a secret, so it has no `Debug`.
 pub(crate) struct Registration {
     pub(crate) issuer: String,
-    /// The console's URL, without a trailing slash. Redirects are built from it, never from a request's `Host`.
+    /// The console's URL, without a trailing slash. Redirects are built from it, never from a
+    /// request's `Host`.
     pub(crate) console_url: String,
     pub(crate) console_host: String,
     pub(crate) client_id: String,
@@ -23,7 +24,10 @@ pub(crate) struct Registration {
 
 impl Registration {
     /// Reads and validates the OIDC settings; `None` if single sign-on is not configured.
-    pub(crate) fn read(settings: &Settings, authenticates: bool) -> Result<Option<Self>, StartError> {
+    pub(crate) fn read(
+        settings: &Settings,
+        authenticates: bool,
+    ) -> Result<Option<Self>, StartError> {
         let optional = |name: &str| {
             settings.text(&format!("oidc.{name}")).filter(|it| !it.is_empty()).map(str::to_owned)
         };
@@ -32,18 +36,21 @@ impl Registration {
         }
         if !authenticates {
             return Err(StartError::config(format!(
-                "{PREFIX}*: single sign-on needs a cluster with SASL, such as one of `start --secure`."
+                "{PREFIX}*: single sign-on needs a cluster with SASL, such as one of `start \
+                 --secure`."
             )));
         }
         let required = |name: &str| {
-            optional(name).ok_or_else(|| StartError::config(format!("Single sign-on needs {PREFIX}{name}.")))
+            optional(name)
+                .ok_or_else(|| StartError::config(format!("Single sign-on needs {PREFIX}{name}.")))
         };
         let url = |name: &str| {
             let text = required(name)?;
             match secure_host(&text).filter(|_| !text.contains('?')) {
                 Some(host) => Ok((text, host)),
                 None => Err(StartError::config(format!(
-                    "{PREFIX}{name}: expected an https URL without a query, or an http URL of localhost."
+                    "{PREFIX}{name}: expected an https URL without a query, or an http URL of \
+                     localhost."
                 ))),
             }
         };
@@ -55,8 +62,10 @@ impl Registration {
             console_host,
             client_id: required("client.id")?,
             client_secret: optional("client.secret"),
-            scope: Vec::from_iter(["openid"].into_iter().chain(scopes.filter(|it| *it != "openid")))
-                .join(" "),
+            scope: Vec::from_iter(
+                ["openid"].into_iter().chain(scopes.filter(|it| *it != "openid")),
+            )
+            .join(" "),
             uses_id_token: optional("token").is_some_and(|it| it == "id"),
             ca_location: optional("ca.location"),
         }))
@@ -67,7 +76,8 @@ impl Registration {
     }
 }
 
-/// The URL's host if authorization codes and tokens may be sent there: it must use HTTPS or be a loopback address.
+/// The URL's host if authorization codes and tokens may be sent there: it must use HTTPS or be a
+/// loopback address.
 pub(super) fn secure_host(text: &str) -> Option<String> {
     let url = Uri::try_from(text).ok().filter(|_| !text.contains('#'))?;
     let host = url.authority().filter(|it| !it.as_str().contains('@'))?.host();

@@ -1,4 +1,5 @@
-//! Reads and checks the OIDC provider's tokens for the console's sign-in. Only the brokers decide whether a token grants access.
+//! Reads and checks the OIDC provider's tokens for the console's sign-in. Only the brokers decide
+//! whether a token grants access.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -9,14 +10,16 @@ use super::registration::Registration;
 use crate::authentication::unauthorized;
 use crate::error::HttpError;
 
-/// Checks that the provider has issued an ID token to this client, for the sign-in with this nonce (OpenID Connect Core, 3.1.3.7).
+/// Checks that the provider has issued an ID token to this client, for the sign-in with this nonce
+/// (OpenID Connect Core, 3.1.3.7).
 pub(crate) fn check_id_token(
     token: &str,
     keys: &KeySet,
     registration: &Registration,
     nonce: &str,
 ) -> Result<(), HttpError> {
-    let invalid = |reason: &str| unauthorized(format!("The provider's ID token is invalid: {reason}."));
+    let invalid =
+        |reason: &str| unauthorized(format!("The provider's ID token is invalid: {reason}."));
     let token = Jwt::parse(token).ok_or_else(|| invalid("it is missing, or not a signed JWT"))?;
     keys.verify(&token).map_err(|_| invalid("no key of the provider verifies its signature"))?;
     let claims = token.claims().ok_or_else(|| invalid("its claims cannot be read"))?;
@@ -31,7 +34,9 @@ pub(crate) fn check_id_token(
         (claims.text("nonce") == Ok(Some(nonce)), "its nonce is that of another sign-in"),
         (!remaining_lifetime(&claims).is_zero(), "it has expired; compare the clocks"),
     ];
-    checks.into_iter().try_for_each(|(holds, reason)| if holds { Ok(()) } else { Err(invalid(reason)) })
+    checks
+        .into_iter()
+        .try_for_each(|(holds, reason)| if holds { Ok(()) } else { Err(invalid(reason)) })
 }
 
 fn audiences(claims: &Claims) -> Vec<&str> {
@@ -45,12 +50,13 @@ pub(super) fn remaining_lifetime(claims: &Claims) -> Duration {
     Duration::from_millis(expiry_ms.unwrap_or(0)).saturating_sub(now)
 }
 
-/// Builds a hint for a rejected token that shows its issuer and audience, the most common causes, because the broker does not tell
-/// clients the reason.
+/// Builds a hint for a rejected token that shows its issuer and audience, the most common causes,
+/// because the broker does not tell clients the reason.
 pub(super) fn refusal_hint(claims: &Claims) -> String {
     format!(
-        "The token has the issuer \"{:.200}\" and the audience \"{:.200}\". Compare them with the brokers' \
-         sasl.oauthbearer.expected.issuer and .audience. The audit log and the broker's log have the exact reason.",
+        "The token has the issuer \"{:.200}\" and the audience \"{:.200}\". Compare them with the \
+         brokers' sasl.oauthbearer.expected.issuer and .audience. The audit log and the broker's \
+         log have the exact reason.",
         claims.text("iss").ok().flatten().unwrap_or_default(),
         audiences(claims).join(", ")
     )

@@ -20,7 +20,8 @@ use crate::host::Host;
 use crate::listener::Listeners;
 use crate::service::Service;
 
-/// Runs the services until SIGINT, SIGTERM or, unless under `nohup`, SIGHUP. `ready` is called with their URL.
+/// Runs the services until SIGINT, SIGTERM or, unless under `nohup`, SIGHUP. `ready` is called with
+/// their URL.
 ///
 /// # Errors
 /// Those of [`Host::start`].
@@ -60,21 +61,25 @@ pub fn run_child(table: &[&'static Service]) -> Result<(), StartError> {
         headwater_runtime::os::become_dependent_child()?;
         let (message, listeners) =
             handoff::receive(&UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?))?;
-        // Check that the parent process is alive, because it may have exited before the parent-death signal was set.
+        // Check that the parent process is alive, because it may have exited before the
+        // parent-death signal was set.
         if getppid().map(|pid| pid.as_raw_pid().unsigned_abs()) != Some(message.parent) {
             return Err(io::Error::other("the node has ended"));
         }
         if message.version != handoff::VERSION {
-            return Err(io::Error::other("the executable was replaced by another version; restart the node"));
+            return Err(io::Error::other(
+                "the executable was replaced by another version; restart the node",
+            ));
         }
         Ok((message.options, listeners))
     };
-    let (options, listeners) = receive().map_err(|error| StartError::io("the services' node", error))?;
+    let (options, listeners) =
+        receive().map_err(|error| StartError::io("the services' node", error))?;
     run_until_signal(&Config::read(table, &options)?, listeners, |_| {})
 }
 
-/// Installs a hook that logs each panic as a single event. A panic on a Kafka client thread also aborts the process, because the clients
-/// on that thread could never recover.
+/// Installs a hook that logs each panic as a single event. A panic on a Kafka client thread also
+/// aborts the process, because the clients on that thread could never recover.
 fn install_panic_hook() {
     std::panic::set_hook(Box::new(|panic| {
         let thread = std::thread::current();

@@ -1,7 +1,8 @@
-//! Runs in the node and supervises the child process that hosts the services: starts it, restarts it with back-off, and stops it.
+//! Runs in the node and supervises the child process that hosts the services: starts it, restarts
+//! it with back-off, and stops it.
 //!
-//! The supervisor is a single thread that blocks while the child process runs. The child is killed whenever the node exits, even in a
-//! crash.
+//! The supervisor is a single thread that blocks while the child process runs. The child is killed
+//! whenever the node exits, even in a crash.
 
 use std::io;
 use std::os::fd::OwnedFd;
@@ -22,14 +23,16 @@ use crate::error::StartError;
 use crate::listener::Listeners;
 
 const MIN_BACKOFF: Duration = Duration::from_millis(100);
-/// The maximum delay before a child process is restarted. The back-off is reset once a child has run for this long.
+/// The maximum delay before a child process is restarted. The back-off is reset once a child has
+/// run for this long.
 const MAX_BACKOFF: Duration = Duration::from_secs(30);
 /// The time that the child process gets beyond its own shutdown timeout before it is killed.
 const EXIT_GRACE: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
 struct State {
-    /// The child's process id. It is set only until the child is reaped, so it cannot refer to another process.
+    /// The child's process id. It is set only until the child is reaped, so it cannot refer to
+    /// another process.
     child: Option<Pid>,
     is_stopping: bool,
 }
@@ -57,7 +60,8 @@ impl Shared {
     }
 }
 
-/// Keeps the services' process running. Dropping the value stops the process, and blocks until it has ended.
+/// Keeps the services' process running. Dropping the value stops the process, and blocks until it
+/// has ended.
 pub struct Supervisor {
     shared: Arc<Shared>,
     thread: Option<JoinHandle<()>>,
@@ -65,7 +69,8 @@ pub struct Supervisor {
 }
 
 impl Supervisor {
-    /// Runs `command`, which must call [`crate::run_child`]. `on_change` gets the id of each new process, and `None` when it ends.
+    /// Runs `command`, which must call [`crate::run_child`]. `on_change` gets the id of each new
+    /// process, and `None` when it ends.
     ///
     /// # Errors
     /// The system refuses a thread.
@@ -95,15 +100,19 @@ impl Supervisor {
 
 impl Drop for Supervisor {
     fn drop(&mut self) {
-        // Ignore the result of `kill`: signaling our own child process cannot fail before it is reaped.
+        // Ignore the result of `kill`: signaling our own child process cannot fail before it is
+        // reaped.
         let signal = |state: &State, signal| state.child.map(|child| kill_process(child, signal));
         let mut state = self.shared.state();
         state.is_stopping = true;
         signal(&state, Signal::TERM);
         drop(state);
         self.shared.changed.notify_all();
-        if signal(&self.shared.wait_while(self.stop_timeout, |state| state.child.is_some()), Signal::KILL)
-            .is_some()
+        if signal(
+            &self.shared.wait_while(self.stop_timeout, |state| state.child.is_some()),
+            Signal::KILL,
+        )
+        .is_some()
         {
             tracing::warn!("the services did not stop in time and were killed");
         }
@@ -141,12 +150,16 @@ impl Worker {
         }
     }
 
-    fn run_once(&self, command: Command, on_change: &impl Fn(Option<u32>)) -> io::Result<ExitStatus> {
+    fn run_once(
+        &self,
+        command: Command,
+        on_change: &impl Fn(Option<u32>),
+    ) -> io::Result<ExitStatus> {
         let (socket, child_socket) = UnixStream::pair()?;
         let mut child = self.spawn(command, child_socket)?;
         on_change(Some(child.id()));
-        // Only log a failure to send the options and listening sockets to the child process. If it does not receive them all, it exits
-        // and is restarted.
+        // Only log a failure to send the options and listening sockets to the child process. If it
+        // does not receive them all, it exits and is restarted.
         if let Err(error) = handoff::send(socket, &self.message, &self.listeners) {
             tracing::debug!(%error, "cannot pass the options to the services' process");
         }
@@ -164,8 +177,10 @@ impl Worker {
         if state.is_stopping {
             return Err(io::ErrorKind::Interrupted.into());
         }
-        // Start the child in its own process group, so that Ctrl-C reaches only the node, which then stops the child gracefully.
-        let child = command.stdin(OwnedFd::from(socket)).stdout(Stdio::null()).process_group(0).spawn()?;
+        // Start the child in its own process group, so that Ctrl-C reaches only the node, which
+        // then stops the child gracefully.
+        let child =
+            command.stdin(OwnedFd::from(socket)).stdout(Stdio::null()).process_group(0).spawn()?;
         state.child = Some(Pid::from_child(&child));
         Ok(child)
     }

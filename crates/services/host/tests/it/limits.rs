@@ -1,4 +1,5 @@
-//! Tests that the services' HTTP server rejects cross-site browser requests and enforces its request limits.
+//! Tests that the services' HTTP server rejects cross-site browser requests and enforces its
+//! request limits.
 
 use std::io::{Read as _, Write as _};
 
@@ -36,7 +37,8 @@ fn bodies_and_headers_past_their_limits_are_refused() {
 fn slow_handlers_bodies_and_headers_time_out() {
     let host = echo(&[("request.timeout.ms", "200")]);
     get_from(&host, "/echo/never").assert(503, "within 200 ms");
-    send(host.url(), "POST /echo/length", &["Content-Length: 2"], "a").assert(408, "did not arrive");
+    send(host.url(), "POST /echo/length", &["Content-Length: 2"], "a")
+        .assert(408, "did not arrive");
     let host = echo(&[("connections.max.idle.ms", "200")]);
     assert_eq!(connect(host.url()).read(&mut [0]).unwrap(), 0);
 }
@@ -47,17 +49,23 @@ fn a_connection_above_the_limit_is_told_so() {
     let open = [connect(host.url()), connect(host.url())];
     get_from(&host, "/health").assert(503, "max.connections");
     drop(open);
-    wait_until("the closed connections no longer count", || get_from(&host, "/health").status == 200);
+    wait_until("the closed connections no longer count", || {
+        get_from(&host, "/health").status == 200
+    });
 }
 
 #[test]
 fn abandoned_requests_count_against_the_limit() {
-    let host =
-        echo(&[("max.connections", "2"), ("request.timeout.ms", "600000"), ("shutdown.timeout.ms", "0")]);
+    let host = echo(&[
+        ("max.connections", "2"),
+        ("request.timeout.ms", "600000"),
+        ("shutdown.timeout.ms", "0"),
+    ]);
     wait_until("handlers without a client have filled the limit", || {
         let mut stream = connect(host.url());
         stream.write_all(b"GET /echo/never HTTP/1.1\r\nHost: localhost\r\n\r\n").unwrap();
-        // Use a short read timeout, so that the client disconnects while the server is still handling its request.
+        // Use a short read timeout, so that the client disconnects while the server is still
+        // handling its request.
         stream.set_read_timeout(Some(std::time::Duration::from_millis(100))).unwrap();
         let mut response = [0; 1_024];
         let length = stream.read(&mut response).unwrap_or(0);

@@ -10,13 +10,13 @@ use headwater_test_broker::TestBroker;
 
 use crate::support::{ECHO, echo, get_from, options, send};
 
-const PLAIN: &str =
-    "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"admin\" password=\"root\"";
+const PLAIN: &str = "org.apache.kafka.common.security.plain.PlainLoginModule required \
+                     username=\"admin\" password=\"root\"";
 const UNSECURED_TOKENS: &str = "org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler";
 const CERTIFICATES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../shell/broker/testdata/tls");
 
-/// Starts a SASL broker on which the user alice may write to topics that begin with `orders`. Also returns the options for a service host
-/// that connects to it.
+/// Starts a SASL broker on which the user alice may write to topics that begin with `orders`. Also
+/// returns the options for a service host that connects to it.
 fn secured() -> (TestBroker, Options) {
     let bearer = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;";
     let broker = TestBroker::builder()
@@ -30,7 +30,10 @@ fn secured() -> (TestBroker, Options) {
             &format!("{PLAIN} user_admin=\"root\" user_alice=\"a:b\";"),
         )
         .set("listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config", bearer)
-        .set("listener.name.sasl_plaintext.oauthbearer.sasl.server.callback.handler.class", UNSECURED_TOKENS)
+        .set(
+            "listener.name.sasl_plaintext.oauthbearer.sasl.server.callback.handler.class",
+            UNSECURED_TOKENS,
+        )
         .set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
         .set("super.users", "User:admin;User:ANONYMOUS")
         .start()
@@ -53,7 +56,8 @@ fn secured() -> (TestBroker, Options) {
     };
     headwater_client::run(async |runtime| {
         let admin = Admin::from_properties(&runtime, &options.client)?;
-        let response = admin.call(&Target::Any, &CreateAclsRequest { creations: vec![acl] }).await?;
+        let response =
+            admin.call(&Target::Any, &CreateAclsRequest { creations: vec![acl] }).await?;
         assert_eq!(response.results[0].error_code, 0);
         Ok::<_, Error>(())
     })
@@ -109,10 +113,13 @@ fn the_broker_checks_credentials_and_its_acls_decide() {
 #[test]
 fn without_a_broker_only_cached_credentials_pass() {
     let (broker, options) = secured();
-    let cached =
-        Host::open(&[&ECHO], &options.clone().set("headwater.services.authentication.cache.ms", "600000"))
-            .unwrap();
-    let hasty = Host::open(&[&ECHO], &options.set("headwater.services.request.timeout.ms", "300")).unwrap();
+    let cached = Host::open(
+        &[&ECHO],
+        &options.clone().set("headwater.services.authentication.cache.ms", "600000"),
+    )
+    .unwrap();
+    let hasty =
+        Host::open(&[&ECHO], &options.set("headwater.services.request.timeout.ms", "300")).unwrap();
     let me = |host: &Host| send(host.url(), "GET /echo/me", &[&basic("admin:root")], "");
     me(&cached).assert(200, "admin");
     drop(broker);
@@ -130,11 +137,13 @@ fn instances_reach_each_other_by_https_and_a_new_certificate_needs_no_restart() 
         std::fs::File::open(&store).unwrap().set_modified(modified).unwrap();
     };
     install("expired.pem", 1);
-    let server = echo(&[("ssl.keystore.type", "PEM"), ("ssl.keystore.location", store.to_str().unwrap())]);
+    let server =
+        echo(&[("ssl.keystore.type", "PEM"), ("ssl.keystore.location", store.to_str().unwrap())]);
     let ca = format!("{CERTIFICATES}/authority.pem");
     let trusting = echo(&[("ssl.truststore.type", "PEM"), ("ssl.truststore.location", &ca)]);
     let url = server.url().replace("127.0.0.1", "localhost");
-    let forward = |from: &Host| send(from.url(), "GET /echo/forward", &[&format!("To: {url}/echo/url")], "");
+    let forward =
+        |from: &Host| send(from.url(), "GET /echo/forward", &[&format!("To: {url}/echo/url")], "");
     forward(&trusting).assert(502, "certificate");
     install("node.pem", 2);
     forward(&trusting).assert(200, "https://127.0.0.1:");

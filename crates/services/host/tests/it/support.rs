@@ -1,4 +1,5 @@
-//! Test helpers: a minimal hosted service, and an HTTP client that sends raw request bytes unchanged.
+//! Test helpers: a minimal hosted service, and an HTTP client that sends raw request bytes
+//! unchanged.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -17,7 +18,9 @@ pub const PATIENCE: Duration = Duration::from_secs(60);
 
 pub static ECHO: Service = Service {
     root_paths: &["/subjects"],
-    error_response: |error| (error.status, Json(serde_json::json!({"echo": error.message}))).into_response(),
+    error_response: |error| {
+        (error.status, Json(serde_json::json!({"echo": error.message}))).into_response()
+    },
     ..Service::new("echo", "/echo", start)
 };
 
@@ -34,7 +37,9 @@ fn start(context: Context) -> Router {
         .route("/write/{topic}", get(write))
         .route(
             "/alter",
-            get(async |caller: Caller| caller.require(AclOperation::Alter, Resource::Cluster).await),
+            get(async |caller: Caller| {
+                caller.require(AclOperation::Alter, Resource::Cluster).await
+            }),
         )
         .route("/forward", any(forward))
         .with_state(context)
@@ -57,8 +62,8 @@ async fn forward(
     Ok(context.peers().send(request).await?.map(Into::into))
 }
 
-/// Host options that listen on a free loopback port. Tests that need no broker pass a substitute address, to which no connection is
-/// made.
+/// Host options that listen on a free loopback port. Tests that need no broker pass a substitute
+/// address, to which no connection is made.
 pub fn options(bootstrap_servers: &str) -> Options {
     Options::new(bootstrap_servers).set("headwater.services.listener", "127.0.0.1:0")
 }
@@ -80,7 +85,10 @@ pub struct Reply {
 impl Reply {
     #[track_caller]
     pub fn assert(&self, status: u16, part: &str) {
-        assert!(self.status == status && self.body.contains(part), "expected {status} with {part}: {self:?}");
+        assert!(
+            self.status == status && self.body.contains(part),
+            "expected {status} with {part}: {self:?}"
+        );
     }
 }
 
@@ -90,9 +98,12 @@ pub fn connect(url: &str) -> TcpStream {
     stream
 }
 
-/// Sends `line`, such as `GET /`. `Host` and `Content-Length` are added unless `headers` replace them.
+/// Sends `line`, such as `GET /`. `Host` and `Content-Length` are added unless `headers` replace
+/// them.
 pub fn send(url: &str, line: &str, headers: &[&str], body: &str) -> Reply {
-    let has = |names: &[&str]| headers.iter().any(|header| names.iter().any(|name| header.starts_with(name)));
+    let has = |names: &[&str]| {
+        headers.iter().any(|header| names.iter().any(|name| header.starts_with(name)))
+    };
     let mut text = format!("{line} HTTP/1.1\r\nConnection: close\r\n");
     if !has(&["Host"]) {
         text += "Host: localhost\r\n";
@@ -105,7 +116,8 @@ pub fn send(url: &str, line: &str, headers: &[&str], body: &str) -> Reply {
     stream.write_all(format!("{text}\r\n{body}").as_bytes()).unwrap();
     let mut reply = String::new();
     stream.read_to_string(&mut reply).unwrap();
-    let (head, body) = reply.split_once("\r\n\r\n").unwrap_or_else(|| panic!("no response: {reply}"));
+    let (head, body) =
+        reply.split_once("\r\n\r\n").unwrap_or_else(|| panic!("no response: {reply}"));
     Reply { status: head[9..12].parse().unwrap(), head: head.to_owned(), body: body.to_owned() }
 }
 

@@ -1,4 +1,5 @@
-//! Tests of the service host's named background tasks, its detection of stored work, its state directory and its shutdown order.
+//! Tests of the service host's named background tasks, its detection of stored work, its state
+//! directory and its shutdown order.
 
 use std::net::TcpListener;
 use std::sync::Mutex;
@@ -16,12 +17,14 @@ use crate::support::{ECHO, get_from, options, send};
 fn a_failed_task_shows_in_health_until_it_runs_again() {
     static FAILING: Service = Service::new("failing", "/failing", |context| {
         context.spawn("reader", async |_| panic!("a bug in a task"));
-        let again = async |State(context): State<Context>| context.spawn("reader", async |_| Ok(()));
+        let again =
+            async |State(context): State<Context>| context.spawn("reader", async |_| Ok(()));
         Router::new().route("/again", get(again)).with_state(context)
     });
     let host = Host::open(&[&FAILING], &options("127.0.0.1:1")).unwrap();
     wait_until("the failure is seen", || get_from(&host, "/health").status == 503);
-    get_from(&host, "/metrics").assert(200, r#"headwater_services_task_failed{task="failing/reader"} 1"#);
+    get_from(&host, "/metrics")
+        .assert(200, r#"headwater_services_task_failed{task="failing/reader"} 1"#);
     get_from(&host, "/failing/again").assert(200, "");
     get_from(&host, "/health").assert(200, "healthy");
 }
@@ -97,14 +100,19 @@ fn stored_work_resumes_only_if_its_topic_exists() {
     let broker = TestBroker::builder().topic("present", 1).start().unwrap();
     let parent = headwater_testkit::TempDir::new("host");
     let directory = parent.join("data.services");
-    let options =
-        options(broker.bootstrap_servers()).set("headwater.services.dir", directory.to_str().unwrap());
+    let options = options(broker.bootstrap_servers())
+        .set("headwater.services.dir", directory.to_str().unwrap());
     let host = Host::open(&[&STORED], &options).unwrap();
-    wait_until("all tasks ended", || get_from(&host, "/metrics").body.contains("headwater_services_tasks 0"));
+    wait_until("all tasks ended", || {
+        get_from(&host, "/metrics").body.contains("headwater_services_tasks 0")
+    });
     get_from(&host, "/health").assert(200, "healthy");
     assert_eq!(get_from(&host, "/stored/topics").body, "1");
     let resumed = RESUMED.lock().unwrap();
-    assert!(resumed.len() == 1 && resumed[0].is_dir() && resumed[0].ends_with("stored"), "{resumed:?}");
+    assert!(
+        resumed.len() == 1 && resumed[0].is_dir() && resumed[0].ends_with("stored"),
+        "{resumed:?}"
+    );
     headwater_host::delete_state(&directory).unwrap();
     assert!(!directory.exists());
 }

@@ -6,8 +6,11 @@ use headwater_listener::{Backoff, Failure, Guarantee, Message};
 
 use crate::support::{Calls, Cluster, HOUR, TEXT, text, until};
 
-/// A test handler whose failure mode is selected by the record's value. It logs each call as `value attempt delivery`.
-fn handler(calls: &Calls) -> impl Fn(Message<String>) -> std::future::Ready<Result<(), Failure>> + use<> {
+/// A test handler whose failure mode is selected by the record's value. It logs each call as
+/// `value attempt delivery`.
+fn handler(
+    calls: &Calls,
+) -> impl Fn(Message<String>) -> std::future::Ready<Result<(), Failure>> + use<> {
     let calls = calls.clone();
     move |message| {
         let value = message.value.as_deref().unwrap_or("tombstone");
@@ -25,14 +28,20 @@ fn handler(calls: &Calls) -> impl Fn(Message<String>) -> std::future::Ready<Resu
 #[tokio::test]
 async fn retries_in_place_keep_the_order_and_end_in_a_dead_letter() {
     let (cluster, calls) = (Cluster::new(2), Calls::default());
-    let record =
-        |value: &[u8]| Record::new("t", value).with_partition(1).with_key("k").with_header("own", "kept");
+    let record = |value: &[u8]| {
+        Record::new("t", value).with_partition(1).with_key("k").with_header("own", "kept")
+    };
     let values: [&[u8]; 6] = [b"fail", b"never", b"panic", b"number", b"\xff", b"fine"];
     cluster.produce(values.map(record)).await;
-    let listener =
-        cluster.listener().retry(Backoff::fixed(Duration::from_millis(1), 1)).dead_letter_suffix(".DLT");
-    let running =
-        listener.retry_on::<ParseIntError>(Backoff::NONE).start(TEXT, handler(&calls)).await.unwrap();
+    let listener = cluster
+        .listener()
+        .retry(Backoff::fixed(Duration::from_millis(1), 1))
+        .dead_letter_suffix(".DLT");
+    let running = listener
+        .retry_on::<ParseIntError>(Backoff::NONE)
+        .start(TEXT, handler(&calls))
+        .await
+        .unwrap();
     until(async || cluster.committed().await == 6).await;
     running.shutdown().await.unwrap();
 
@@ -58,7 +67,8 @@ async fn retry_topics_delay_a_record_and_block_no_other() {
     let (cluster, calls) = (Cluster::new(1), Calls::default());
     cluster.produce_values(&["fail", "never", "ok"]).await;
     let backoff = Backoff::exponential(Duration::from_millis(200), 2.0, 2);
-    let running = cluster.listener().retry_topics(backoff).start(TEXT, handler(&calls)).await.unwrap();
+    let running =
+        cluster.listener().retry_topics(backoff).start(TEXT, handler(&calls)).await.unwrap();
     let letters = cluster.read("t-dlt", 2).await;
     running.shutdown().await.unwrap();
 
@@ -77,17 +87,23 @@ async fn retry_topics_delay_a_record_and_block_no_other() {
         (all("kafka_original-topic"), all("kafka_exception-message")),
         (vec![b"t".to_vec()], vec![b"no luck".to_vec()])
     );
-    let millis = |bytes: &Vec<u8>| bytes.iter().fold(0, |value, byte| value << 8 | i64::from(*byte));
+    let millis =
+        |bytes: &Vec<u8>| bytes.iter().fold(0, |value, byte| value << 8 | i64::from(*byte));
     let due: Vec<i64> = all("retry_topic-backoff-timestamp").iter().map(millis).collect();
-    assert!(due[1] - 400 >= due[0] && due[2] >= due[1], "an attempt came before its due time: {due:?}");
+    assert!(
+        due[1] - 400 >= due[0] && due[2] >= due[1],
+        "an attempt came before its due time: {due:?}"
+    );
 }
 
 #[tokio::test]
 async fn an_error_of_a_type_that_is_never_retried_skips_the_retry_topics() {
     let (cluster, calls) = (Cluster::new(1), Calls::default());
     cluster.produce_values(&["number"]).await;
-    let listener = cluster.listener().retry(Backoff::fixed(HOUR, 1)).retry_topics(Backoff::fixed(HOUR, 1));
-    let _running = listener.never_retry::<ParseIntError>().start(TEXT, handler(&calls)).await.unwrap();
+    let listener =
+        cluster.listener().retry(Backoff::fixed(HOUR, 1)).retry_topics(Backoff::fixed(HOUR, 1));
+    let _running =
+        listener.never_retry::<ParseIntError>().start(TEXT, handler(&calls)).await.unwrap();
     assert_eq!(cluster.read("t-dlt", 1).await[0].text(), "number");
     assert_eq!(calls.all(), ["number 1 1"]);
 }
@@ -95,7 +111,8 @@ async fn an_error_of_a_type_that_is_never_retried_skips_the_retry_topics() {
 #[tokio::test]
 async fn a_failed_record_of_any_size_becomes_a_dead_letter() {
     let cluster = Cluster::new(1);
-    // Produce a record at the topic's default size limit, and a larger one that fits only because it is compressed.
+    // Produce a record at the topic's default size limit, and a larger one that fits only because
+    // it is compressed.
     cluster.produce([1_048_500, 3 << 20].map(|size| Record::new("t", vec![b'x'; size]))).await;
     let handler = async |_: Message<String>| Err::<(), _>(Failure::new("no").permanent());
     let running = cluster.listener().start(TEXT, handler).await.unwrap();
@@ -143,7 +160,10 @@ async fn output_that_cannot_be_written_ends_the_listener_and_is_not_committed() 
     cluster.produce_values(&["a"]).await;
     let handler = async |_: Message<String>| Ok(Record::new("out", vec![0; 2 << 20]));
     let running = cluster.listener().start(TEXT, handler).await.unwrap();
-    assert_eq!(running.until(std::future::pending()).await.unwrap_err().kind(), ErrorKind::RecordTooLarge);
+    assert_eq!(
+        running.until(std::future::pending()).await.unwrap_err().kind(),
+        ErrorKind::RecordTooLarge
+    );
     assert_eq!(cluster.committed().await, 0);
 }
 
@@ -153,7 +173,11 @@ async fn settings_that_contradict_each_other_are_refused() {
     for listener in [
         cluster.listener().guarantee(Guarantee::AtMostOnce).retry(Backoff::fixed(HOUR, 1)),
         cluster.listener().dead_letter_suffix(""),
-        cluster.listener().retry_topics(Backoff::exponential(Duration::from_secs(1), 1.01, u32::MAX)),
+        cluster.listener().retry_topics(Backoff::exponential(
+            Duration::from_secs(1),
+            1.01,
+            u32::MAX,
+        )),
     ] {
         let refused = listener.start(TEXT, handler(&Calls::default())).await.err().unwrap();
         assert_eq!(refused.kind(), ErrorKind::Config);

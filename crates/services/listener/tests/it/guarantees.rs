@@ -6,8 +6,8 @@ use headwater_listener::{Backoff, Failure, Guarantee, Message, Running};
 
 use crate::support::{Calls, Cluster, HOUR, TEXT, until};
 
-/// Starts an exactly-once listener that copies each value to the topic `out`. The value `stuck` fails, and is not retried before the test
-/// ends.
+/// Starts an exactly-once listener that copies each value to the topic `out`. The value `stuck`
+/// fails, and is not retried before the test ends.
 async fn copier(cluster: &Cluster, calls: &Calls, stuck: &'static str) -> Running {
     let calls = calls.clone();
     let handler = move |message: Message<String>| {
@@ -22,7 +22,8 @@ async fn copier(cluster: &Cluster, calls: &Calls, stuck: &'static str) -> Runnin
     listener.retry(Backoff::fixed(HOUR, 1)).start(TEXT, handler).await.unwrap()
 }
 
-/// Reads `count` values from the topic `out`, and uses an end marker record to check that there are no duplicates.
+/// Reads `count` values from the topic `out`, and uses an end marker record to check that there are
+/// no duplicates.
 async fn copied(cluster: &Cluster, count: usize) -> Vec<String> {
     cluster.produce([Record::new("out", "end")]).await;
     let mut values: Vec<String> =
@@ -54,7 +55,9 @@ async fn members_join_and_leave_and_each_key_is_copied_once_and_in_order() {
     let (cluster, calls) = (Cluster::new(3), Calls::default());
     cluster
         .produce(
-            (0..COUNT).map(|number| Record::new("t", number.to_string()).with_key((number % 20).to_string())),
+            (0..COUNT).map(|number| {
+                Record::new("t", number.to_string()).with_key((number % 20).to_string())
+            }),
         )
         .await;
     let first = copier(&cluster, &calls, "").await;
@@ -66,7 +69,8 @@ async fn members_join_and_leave_and_each_key_is_copied_once_and_in_order() {
     second.shutdown().await.unwrap();
 
     let mut by_key: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
-    for number in copied(&cluster, COUNT).await.iter().map(|value| value.parse::<usize>().unwrap()) {
+    for number in copied(&cluster, COUNT).await.iter().map(|value| value.parse::<usize>().unwrap())
+    {
         by_key.entry(number % 20).or_default().push(number);
     }
     for (key, numbers) in by_key {
@@ -83,7 +87,8 @@ async fn at_most_once_commits_before_the_handler_ends() {
         seen.push("called");
         std::future::pending::<Result<(), Failure>>()
     };
-    let _running = cluster.listener().guarantee(Guarantee::AtMostOnce).start(TEXT, handler).await.unwrap();
+    let _running =
+        cluster.listener().guarantee(Guarantee::AtMostOnce).start(TEXT, handler).await.unwrap();
     calls.wait_for(1).await;
     assert_eq!(cluster.committed().await, 1);
 }
@@ -101,7 +106,8 @@ async fn at_most_once_skips_nothing_at_a_shutdown() {
             Ok(())
         }
     };
-    let running = cluster.listener().guarantee(Guarantee::AtMostOnce).start(TEXT, handler).await.unwrap();
+    let running =
+        cluster.listener().guarantee(Guarantee::AtMostOnce).start(TEXT, handler).await.unwrap();
     running.until(calls.wait_for(2)).await.unwrap();
     assert_eq!(cluster.committed().await, calls.all().len() as i64);
 }
@@ -135,7 +141,8 @@ async fn exactly_once_continues_at_the_start_of_a_recreated_topic() {
     let cluster = Cluster::new(1);
     let running = copier(&cluster, &Calls::default(), "").await;
     let mut expected = Vec::new();
-    // Recreate the topic twice: first with fewer records than the consumer's position, then with more.
+    // Recreate the topic twice: first with fewer records than the consumer's position, then with
+    // more.
     for values in [&["a1", "a2", "a3"][..], &["a4"], &["a5", "a6"]] {
         if !expected.is_empty() {
             cluster.recreate_topic().await;

@@ -3,7 +3,9 @@ use std::time::Duration;
 
 use headwater_client::admin::{IsolationLevel, NewTopic};
 use headwater_client::consumer::ResetPolicy;
-use headwater_client::shared::{Codec, ConsumerRecord, SharedAdmin, SharedConsumer, SharedProducer};
+use headwater_client::shared::{
+    Codec, ConsumerRecord, SharedAdmin, SharedConsumer, SharedProducer,
+};
 use headwater_client::typed::Immediate;
 use headwater_client::typed::format::Text;
 use headwater_client::{ErrorCode, Record};
@@ -46,13 +48,14 @@ impl Cluster {
 
     /// Produces the values to the topic `t`, each with its first letter as the key.
     pub async fn produce_values(&self, values: &[&str]) {
-        self.produce(values.iter().map(|value| Record::new("t", *value).with_key(&value[..1]))).await;
+        self.produce(values.iter().map(|value| Record::new("t", *value).with_key(&value[..1])))
+            .await;
     }
 
     /// The first `count` committed records of a topic.
     pub async fn read(&self, topic: &str, count: usize) -> Vec<ConsumerRecord> {
-        let builder =
-            SharedConsumer::builder(self.0.bootstrap_servers()).group(&format!("reader of {topic} {count}"));
+        let builder = SharedConsumer::builder(self.0.bootstrap_servers())
+            .group(&format!("reader of {topic} {count}"));
         let builder = builder.start_at(ResetPolicy::Earliest).commit_by_hand();
         let mut consumer = builder.isolation(IsolationLevel::ReadCommitted).build().unwrap();
         consumer.subscribe([topic]).await.unwrap();
@@ -73,7 +76,9 @@ impl Cluster {
                 Err(error) if error.is(ErrorCode::UnstableOffsetCommit) => {
                     tokio::time::sleep(Duration::from_millis(10)).await
                 }
-                offsets => return offsets.unwrap().iter().map(|(_, committed)| committed.offset).sum(),
+                offsets => {
+                    return offsets.unwrap().iter().map(|(_, committed)| committed.offset).sum();
+                }
             }
         }
     }

@@ -13,16 +13,21 @@ use super::manifest::{Acl, Manifest, Quota, Settings};
 use super::settings::set;
 use crate::error::{Error, Result};
 
-/// The maximum number of entries per admin request. The controller rejects a request that needs more than 10,000 metadata records.
+/// The maximum number of entries per admin request. The controller rejects a request that needs
+/// more than 10,000 metadata records.
 const ENTRIES_PER_REQUEST: usize = 1_000;
 /// The `config_source` of a setting that is set on the group itself.
 const GROUP_SOURCE: i8 = 8;
-const ENTITY_TYPES: [(QuotaEntityType, &str); 3] =
-    [(QuotaEntityType::User, "user"), (QuotaEntityType::ClientId, "client-id"), (QuotaEntityType::Ip, "ip")];
-const HIDDEN_GROUPS: &str = "Groups may be missing: without DESCRIBE on the cluster, only those that the user may describe are listed.";
+const ENTITY_TYPES: [(QuotaEntityType, &str); 3] = [
+    (QuotaEntityType::User, "user"),
+    (QuotaEntityType::ClientId, "client-id"),
+    (QuotaEntityType::Ip, "ip"),
+];
+const HIDDEN_GROUPS: &str = "Groups may be missing: without DESCRIBE on the cluster, only those \
+    that the user may describe are listed.";
 
-/// Saves ACLs, quotas and group settings in the manifest. For each kind that cannot be read, keeps the previous backup's data and returns
-/// a message.
+/// Saves ACLs, quotas and group settings in the manifest. For each kind that cannot be read, keeps
+/// the previous backup's data and returns a message.
 pub(crate) async fn save(admin: &Admin, manifest: &mut Manifest) -> Vec<String> {
     let outcomes = [
         ("ACLs", acls(admin).await.map(|acls| manifest.acls = acls)),
@@ -32,12 +37,16 @@ pub(crate) async fn save(admin: &Admin, manifest: &mut Manifest) -> Vec<String> 
             all_group_settings(admin).await.map(|settings| manifest.group_settings = settings),
         ),
     ];
-    // If DescribeAcls was denied, the user lacks DESCRIBE on the cluster, so ListGroups may also have omitted groups without an error.
-    let hides_groups =
-        matches!(&outcomes[0].1, Err(Error::Client(it)) if it.is(ErrorCode::ClusterAuthorizationFailed));
+    // If DescribeAcls was denied, the user lacks DESCRIBE on the cluster, so ListGroups may also
+    // have omitted groups without an error.
+    let hides_groups = matches!(
+        &outcomes[0].1, Err(Error::Client(it)) if it.is(ErrorCode::ClusterAuthorizationFailed)
+    );
     outcomes
         .into_iter()
-        .filter_map(|(part, outcome)| Some(format!("The {part} were not copied: {}", outcome.err()?)))
+        .filter_map(|(part, outcome)| {
+            Some(format!("The {part} were not copied: {}", outcome.err()?))
+        })
         .chain(hides_groups.then(|| HIDDEN_GROUPS.to_owned()))
         .collect()
 }
@@ -59,21 +68,29 @@ async fn acls(admin: &Admin) -> Result<Vec<Acl>> {
 }
 
 async fn quotas(admin: &Admin) -> Result<Vec<Quota>> {
-    let quotas = admin.describe_client_quota_entries(&[], false).await?.into_iter().map(|entry| Quota {
-        entity: entry.entity.into_iter().map(|part| (part.entity_type, part.entity_name)).collect(),
-        values: entry.values.into_iter().map(|it| (it.key, it.value)).collect(),
-    });
+    let quotas =
+        admin.describe_client_quota_entries(&[], false).await?.into_iter().map(|entry| Quota {
+            entity: entry
+                .entity
+                .into_iter()
+                .map(|part| (part.entity_type, part.entity_name))
+                .collect(),
+            values: entry.values.into_iter().map(|it| (it.key, it.value)).collect(),
+        });
     Ok(quotas.collect())
 }
 
 async fn all_group_settings(admin: &Admin) -> Result<BTreeMap<String, Settings>> {
     let groups = match admin.list_config_resources(&[ResourceType::Group]).await {
         Ok(listed) => Vec::from_iter(listed.into_iter().map(|(_, name)| name)),
-        // Before Kafka 4.1, group config resources cannot be listed, so list the consumer groups instead. Classic groups have no
-        // settings.
+        // Before Kafka 4.1, group config resources cannot be listed, so list the consumer groups
+        // instead. Classic groups have no settings.
         Err(error) if error.kind() == ErrorKind::UnsupportedVersion => {
             let listed = admin.list_groups(&[], &[]).await?.into_iter();
-            listed.filter(|it| it.group_type.eq_ignore_ascii_case("consumer")).map(|it| it.group_id).collect()
+            listed
+                .filter(|it| it.group_type.eq_ignore_ascii_case("consumer"))
+                .map(|it| it.group_id)
+                .collect()
         }
         Err(error) => return Err(error.into()),
     };
@@ -88,15 +105,18 @@ async fn group_settings(admin: &Admin, groups: &[String]) -> Result<BTreeMap<Str
         for (group, described) in admin.describe_configs(resources, false, false).await {
             let entries = described.map_err(|error| Error::about(&group.name, &error))?;
             let own = entries.into_iter().filter(|it| it.config_source == GROUP_SOURCE);
-            found.insert(group.name, Settings::from_iter(own.filter_map(|it| Some((it.name, it.value?)))));
+            found.insert(
+                group.name,
+                Settings::from_iter(own.filter_map(|it| Some((it.name, it.value?)))),
+            );
         }
     }
     found.retain(|_, settings| !settings.is_empty());
     Ok(found)
 }
 
-/// Restores the settings of the groups in `only`, or of all groups. Values already set in the cluster are kept. Returns messages about
-/// settings that were not restored.
+/// Restores the settings of the groups in `only`, or of all groups. Values already set in the
+/// cluster are kept. Returns messages about settings that were not restored.
 pub(crate) async fn restore_group_settings(
     admin: &Admin,
     manifest: &Manifest,
@@ -106,8 +126,10 @@ pub(crate) async fn restore_group_settings(
     for (group, saved) in
         manifest.group_settings.iter().filter(|(id, _)| only.is_none_or(|only| only.contains(*id)))
     {
-        let present =
-            group_settings(admin, std::slice::from_ref(group)).await?.remove(group).unwrap_or_default();
+        let present = group_settings(admin, std::slice::from_ref(group))
+            .await?
+            .remove(group)
+            .unwrap_or_default();
         let alter = async |changes| {
             let resource = ConfigResource::new(ResourceType::Group, group);
             admin
@@ -120,9 +142,8 @@ pub(crate) async fn restore_group_settings(
         for (name, value) in saved {
             match present.get(name) {
                 None => missing.push(set(name, value)),
-                Some(own) if own != value => {
-                    omissions.push(format!("Group {group} keeps {name}={own}; the backup has {value}."))
-                }
+                Some(own) if own != value => omissions
+                    .push(format!("Group {group} keeps {name}={own}; the backup has {value}.")),
                 Some(_) => {}
             }
         }
@@ -131,9 +152,8 @@ pub(crate) async fn restore_group_settings(
         }
         for change in missing {
             match alter(vec![change.clone()]).await {
-                Err(error) if !error.retriable() => {
-                    omissions.push(format!("Group {group}: {} was not restored: {error}", change.name))
-                }
+                Err(error) if !error.retriable() => omissions
+                    .push(format!("Group {group}: {} was not restored: {error}", change.name)),
                 outcome => outcome?,
             }
         }
@@ -144,8 +164,9 @@ pub(crate) async fn restore_group_settings(
 /// Restores the client quotas, and returns messages about those that were not restored.
 pub(crate) async fn restore_quotas(admin: &Admin, quotas: &[Quota]) -> Result<Vec<String>> {
     let change = |quota: &Quota| {
-        let parts =
-            ENTITY_TYPES.iter().filter_map(|(kind, name)| Some((*kind, quota.entity.get(*name)?.clone())));
+        let parts = ENTITY_TYPES
+            .iter()
+            .filter_map(|(kind, name)| Some((*kind, quota.entity.get(*name)?.clone())));
         (
             QuotaEntity::from_iter(parts),
             quota.values.iter().map(|(name, value)| (name.clone(), Some(*value))).collect(),
@@ -153,12 +174,18 @@ pub(crate) async fn restore_quotas(admin: &Admin, quotas: &[Quota]) -> Result<Ve
     };
     let mut omissions = Vec::new();
     for quotas in quotas.chunks(ENTRIES_PER_REQUEST) {
-        for (entity, outcome) in admin.alter_client_quotas(quotas.iter().map(change).collect(), false).await {
+        for (entity, outcome) in
+            admin.alter_client_quotas(quotas.iter().map(change).collect(), false).await
+        {
             match outcome {
                 Err(error) if !error.retriable() => {
-                    let names =
-                        Vec::from_iter(entity.values().map(|name| name.as_deref().unwrap_or("<default>")));
-                    omissions.push(format!("The quotas of {} were not restored: {error}", names.join("/")));
+                    let names = Vec::from_iter(
+                        entity.values().map(|name| name.as_deref().unwrap_or("<default>")),
+                    );
+                    omissions.push(format!(
+                        "The quotas of {} were not restored: {error}",
+                        names.join("/")
+                    ));
                 }
                 outcome => outcome?,
             }
@@ -167,10 +194,14 @@ pub(crate) async fn restore_quotas(admin: &Admin, quotas: &[Quota]) -> Result<Ve
     Ok(omissions)
 }
 
-/// Restores the ACLs. If the cluster has no authorizer, returns a message that they were not restored.
-pub(crate) async fn restore_acls(admin: &Admin, mut acls: Vec<AclBinding>) -> Result<Option<String>> {
-    // Send the ACLs on the cluster resource in the last request, because they can revoke this user's permission to create more ACLs.
-    // Apart from that, create DENY ACLs before ALLOW ACLs.
+/// Restores the ACLs. If the cluster has no authorizer, returns a message that they were not
+/// restored.
+pub(crate) async fn restore_acls(
+    admin: &Admin,
+    mut acls: Vec<AclBinding>,
+) -> Result<Option<String>> {
+    // Send the ACLs on the cluster resource in the last request, because they can revoke this
+    // user's permission to create more ACLs. Apart from that, create DENY ACLs before ALLOW ACLs.
     acls.sort_by_key(|it| {
         (
             it.pattern.resource_type == AclResourceType::Cluster,
@@ -182,7 +213,9 @@ pub(crate) async fn restore_acls(admin: &Admin, mut acls: Vec<AclBinding>) -> Re
         match outcomes.and_then(|each| each.into_iter().try_for_each(|(_, outcome)| outcome)) {
             Err(error) if error.is(ErrorCode::SecurityDisabled) => {
                 let count = things(acls.len() as u64, "ACL");
-                return Ok(Some(format!("The cluster has no authorizer, so {count} could not be restored.")));
+                return Ok(Some(format!(
+                    "The cluster has no authorizer, so {count} could not be restored."
+                )));
             }
             outcome => outcome.map_err(|error| Error::about("the ACLs", &error))?,
         }

@@ -9,7 +9,8 @@ use headwater_client::consumer::LogPosition;
 const STREAMS_VERSION: u8 = 2;
 const EXTENSION_VERSION: u8 = 1;
 
-/// Removes the old topic id from a committed offset's metadata. Otherwise a consumer would treat the restored topic as recreated.
+/// Removes the old topic id from a committed offset's metadata. Otherwise a consumer would treat
+/// the restored topic as recreated.
 pub(crate) fn portable(offset: i64, metadata: &str, topic_id: Uuid) -> CommittedOffset {
     let committed = CommittedOffset { metadata: metadata.to_owned(), ..offset.into() };
     match LogPosition::from(&committed).topic_id {
@@ -18,13 +19,15 @@ pub(crate) fn portable(offset: i64, metadata: &str, topic_id: Uuid) -> Committed
             ..committed
         },
         id if id == topic_id => offset.into(),
-        // Reset the committed offset to 0, because it belongs to an earlier topic with the same name.
+        // Reset the committed offset to 0, because it belongs to an earlier topic with the same
+        // name.
         _ => 0.into(),
     }
 }
 
-/// Strips the topic ids that Headwater's Streams library appends to a committed offset's metadata, leaving the standard Kafka Streams
-/// part: a version, a time and a list of named numbers. Returns `None` if nothing was appended.
+/// Strips the topic ids that Headwater's Streams library appends to a committed offset's metadata,
+/// leaving the standard Kafka Streams part: a version, a time and a list of named numbers. Returns
+/// `None` if nothing was appended.
 fn without_streams_extension(metadata: &str) -> Option<String> {
     let bytes = STANDARD.decode(metadata).ok()?;
     let (count, mut rest) =
@@ -33,7 +36,8 @@ fn without_streams_extension(metadata: &str) -> Option<String> {
         let (length, entry) = rest.split_first_chunk()?;
         rest = entry.get(u32::from_be_bytes(*length) as usize..)?.get(size_of::<i64>()..)?;
     }
-    rest.starts_with(&[EXTENSION_VERSION]).then(|| STANDARD.encode(&bytes[..bytes.len() - rest.len()]))
+    rest.starts_with(&[EXTENSION_VERSION])
+        .then(|| STANDARD.encode(&bytes[..bytes.len() - rest.len()]))
 }
 
 #[cfg(test)]
@@ -54,10 +58,18 @@ mod tests {
                 bytes.extend(vec![1; length as usize + 8]);
             }
             for end in 0..=bytes.len() {
-                assert_eq!(without_streams_extension(&STANDARD.encode(&bytes[..end])), None, "seed {seed}");
+                assert_eq!(
+                    without_streams_extension(&STANDARD.encode(&bytes[..end])),
+                    None,
+                    "seed {seed}"
+                );
             }
             let extended = STANDARD.encode([&bytes[..], &[EXTENSION_VERSION; 29]].concat());
-            assert_eq!(without_streams_extension(&extended), Some(STANDARD.encode(bytes)), "seed {seed}");
+            assert_eq!(
+                without_streams_extension(&extended),
+                Some(STANDARD.encode(bytes)),
+                "seed {seed}"
+            );
         }
     }
 }

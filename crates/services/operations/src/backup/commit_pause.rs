@@ -1,5 +1,5 @@
-//! Asks Headwater's brokers to pause transaction commits, when a backup finds no commit-free interval in which to read consistent
-//! offsets.
+//! Asks Headwater's brokers to pause transaction commits, when a backup finds no commit-free
+//! interval in which to read consistent offsets.
 
 use std::time::Duration;
 
@@ -8,7 +8,8 @@ use headwater_base::extensions::PAUSE_COMMITS_FILTER;
 use headwater_client::messages::list_transactions_request::ListTransactionsRequest;
 use headwater_client::{Admin, Runtime, Target};
 
-/// How long brokers are asked to delay transaction commits during a backup. They resume automatically after this time.
+/// How long brokers are asked to delay transaction commits during a backup. They resume
+/// automatically after this time.
 const PAUSE_MS: u64 = 2_000;
 /// The minimum time that producers run undisturbed before each pause of transaction commits.
 const INTERVAL_MS: u64 = 1_000;
@@ -16,7 +17,8 @@ const INTERVAL_MS: u64 = 1_000;
 pub(super) struct CommitPause<'a> {
     runtime: &'a Runtime,
     admin: &'a Admin,
-    /// When the brokers stop, or last stopped, delaying transaction commits for this backup, in milliseconds on the runtime's clock.
+    /// When the brokers stop, or last stopped, delaying transaction commits for this backup, in
+    /// milliseconds on the runtime's clock.
     end_ms: u64,
 }
 
@@ -37,21 +39,20 @@ impl<'a> CommitPause<'a> {
         }
     }
 
-    /// Asks all brokers to pause transaction commits. Failures are ignored, because the backup verifies the consistency of its offsets
-    /// independently.
+    /// Asks all brokers to pause transaction commits. Failures are ignored, because the backup
+    /// verifies the consistency of its offsets independently.
     async fn send(&mut self, duration_ms: u64) {
         let request = ListTransactionsRequest {
             state_filters: vec![PAUSE_COMMITS_FILTER.to_owned()],
             duration_filter: duration_ms.cast_signed(),
             ..ListTransactionsRequest::default()
         };
-        let brokers = self.admin.describe_cluster(false).await.map(|it| it.brokers).unwrap_or_default();
+        let brokers =
+            self.admin.describe_cluster(false).await.map(|it| it.brokers).unwrap_or_default();
         let timeout = Duration::from_millis(PAUSE_MS);
-        join_all(
-            brokers
-                .iter()
-                .map(async |it| self.admin.call_once(&Target::Node(it.broker_id), &request, timeout).await),
-        )
+        join_all(brokers.iter().map(async |it| {
+            self.admin.call_once(&Target::Node(it.broker_id), &request, timeout).await
+        }))
         .await;
         self.end_ms = self.runtime.now().as_millis() + duration_ms;
     }

@@ -24,10 +24,11 @@ const SAVE_INTERVAL_MS: u64 = 5_000;
 struct Job {
     name: TopicPartition,
     offsets: Range<i64>,
-    /// The uncommitted transactions whose records the backup must skip. Set only when it copies past the first open transaction, where a
-    /// `read_committed` fetch would stop.
+    /// The uncommitted transactions whose records the backup must skip. Set only when it copies
+    /// past the first open transaction, where a `read_committed` fetch would stop.
     uncommitted: Option<Uncommitted>,
-    /// The offset after the last record that this job has written to the backup file, and that record's leader epoch.
+    /// The offset after the last record that this job has written to the backup file, and that
+    /// record's leader epoch.
     last_record: Option<(i64, i32)>,
     /// The leader epoch of the batch that precedes the offsets still to be copied, or -1.
     last_epoch: i32,
@@ -48,7 +49,8 @@ impl Run<'_> {
         for (name, start) in self.list_offsets(OffsetSpec::Earliest).await {
             let end = cut.end_offsets[&name];
             let uncommitted =
-                match self.scan(&name).uncommitted(cut.stable_offsets[&name].max(start)..end).await {
+                match self.scan(&name).uncommitted(cut.stable_offsets[&name].max(start)..end).await
+                {
                     Ok(uncommitted) => uncommitted,
                     Err(error) => {
                         self.fail(&name, &error);
@@ -67,7 +69,8 @@ impl Run<'_> {
         self.run_jobs(tails, IsolationLevel::ReadUncommitted, observer).await
     }
 
-    /// Prepares a partition's backup for a log with this offset range, and returns the first offset to copy.
+    /// Prepares a partition's backup for a log with this offset range, and returns the first offset
+    /// to copy.
     fn continue_partition(&mut self, name: &TopicPartition, log: Range<i64>) -> Result<i64> {
         let stored = self.stored(name);
         let replaced: u64 = stored.tail.iter().map(|file| file.records).sum();
@@ -77,8 +80,8 @@ impl Run<'_> {
         stored.start_offset = log.start;
         stored.end_offset = log.end;
         let next = stored.next_offset.unwrap_or(if is_repartition(name) { 0 } else { log.start });
-        // Resume directly after the last copied record. Later offsets have no known leader epoch, so a truncation may have reassigned
-        // them to new records.
+        // Resume directly after the last copied record. Later offsets have no known leader epoch,
+        // so a truncation may have reassigned them to new records.
         let first = stored.last_record.map_or(next, |(end, _)| end.min(next)).max(log.start);
         stored.next_offset = Some(first);
         self.note_gap(name, next..log.start);
@@ -94,10 +97,17 @@ impl Run<'_> {
         let directory = self.directory_of(name)?;
         let stored = self.stored(name);
         let writer = RecordWriter::new(directory, stored.generation);
-        // When copying past an open transaction, give later backup files a new generation number. The same records are copied again
-        // later, and that copy must not overwrite these files.
+        // When copying past an open transaction, give later backup files a new generation number.
+        // The same records are copied again later, and that copy must not overwrite these files.
         stored.generation += u32::from(uncommitted.is_some());
-        Ok(Job { name: name.clone(), offsets, uncommitted, last_record: None, last_epoch: -1, writer })
+        Ok(Job {
+            name: name.clone(),
+            offsets,
+            uncommitted,
+            last_record: None,
+            last_epoch: -1,
+            writer,
+        })
     }
 
     async fn run_jobs(
@@ -153,10 +163,13 @@ impl Run<'_> {
         }
     }
 
-    /// Resumes a partition's backup at the log start offset after its next records were deleted, and records the gap.
+    /// Resumes a partition's backup at the log start offset after its next records were deleted,
+    /// and records the gap.
     async fn skip_deleted(&mut self, job: &mut Job) -> Result<()> {
-        let start =
-            self.scan(&job.name).list_offset(OffsetSpec::Earliest, IsolationLevel::ReadUncommitted).await?;
+        let start = self
+            .scan(&job.name)
+            .list_offset(OffsetSpec::Earliest, IsolationLevel::ReadUncommitted)
+            .await?;
         if start <= job.offsets.start {
             return Err(truncated(job.offsets.end));
         }
@@ -169,7 +182,8 @@ impl Run<'_> {
 
     fn write(&mut self, fetched: &Fetched, job: &mut Job) -> Result<()> {
         for FetchedBatch { batch, is_visible } in fetched.batches()? {
-            let skipped_end = if batch.record_count == 0 { batch.next_offset() } else { batch.base_offset };
+            let skipped_end =
+                if batch.record_count == 0 { batch.next_offset() } else { batch.base_offset };
             if job.offsets.start < skipped_end.0 {
                 self.note_skipped(&job.name, job.offsets.start..skipped_end.0.min(job.offsets.end));
             }
@@ -208,7 +222,8 @@ impl Run<'_> {
         }
     }
 
-    /// Finishes the current backup file of a partition, and records the file and the copy position in the manifest.
+    /// Finishes the current backup file of a partition, and records the file and the copy position
+    /// in the manifest.
     fn end_file(&mut self, job: &mut Job) -> Result<()> {
         let file = job.writer.end_file(self.directory)?;
         let stored = self.stored(&job.name);
@@ -227,7 +242,8 @@ fn is_repartition(name: &TopicPartition) -> bool {
     name.topic.ends_with("-repartition")
 }
 
-/// Creates a `read_committed` consumer without a group and with `auto.offset.reset=none`, so that it never silently skips records.
+/// Creates a `read_committed` consumer without a group and with `auto.offset.reset=none`, so that
+/// it never silently skips records.
 pub(super) fn consumer(runtime: &Runtime, client: &Properties) -> Result<Consumer> {
     let mut properties = client.clone();
     properties.remove("group.id");

@@ -1,13 +1,16 @@
-//! Finds the backup's consistency point, called a *cut*: committed group offsets and partition end offsets, all read while no transaction
-//! is committing.
+//! Finds the backup's consistency point, called a *cut*: committed group offsets and partition end
+//! offsets, all read while no transaction is committing.
 //!
-//! A commit writes its markers to the partitions one by one. If every producer's coordinator reports the same transaction in the same
-//! state before and after the offsets are read, and none is preparing a commit, then no commit marker was written in between. Each
-//! committed transaction is then either before all end offsets, with its group offsets and its input, or after all of them.
+//! A commit writes its markers to the partitions one by one. If every producer's coordinator
+//! reports the same transaction in the same state before and after the offsets are read, and none
+//! is preparing a commit, then no commit marker was written in between. Each committed transaction
+//! is then either before all end offsets, with its group offsets and its input, or after all of
+//! them.
 //!
-//! The commit-free interval in which offsets are read must be short, so only groups and producers that were seen to change are read
-//! within it. The others are read before and after the whole search for such an interval. If busy producers leave none, Headwater's
-//! brokers briefly pause transaction commits.
+//! The commit-free interval in which offsets are read must be short, so only groups and producers
+//! that were seen to change are read within it. The others are read before and after the whole
+//! search for such an interval. If busy producers leave none, Headwater's brokers briefly pause
+//! transaction commits.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -22,17 +25,18 @@ use super::{Losses, SCHEMAS_TOPIC};
 
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(30);
 const RETRY_INTERVAL: Duration = Duration::from_millis(1);
-/// When choosing its consistency point, a backup ignores a transactional producer that has not written for this long and that no visible
-/// transaction coordinator knows.
+/// When choosing its consistency point, a backup ignores a transactional producer that has not
+/// written for this long and that no visible transaction coordinator knows.
 const IDLE_PRODUCER_MS: i64 = 60_000;
 const CONCURRENT_REQUESTS: usize = 64;
 
 #[derive(Default)]
 pub(super) struct Cut {
-    /// Each partition's last stable offset, read before the backup's end offsets were taken. All transactions below it are therefore
-    /// complete within the backup.
+    /// Each partition's last stable offset, read before the backup's end offsets were taken. All
+    /// transactions below it are therefore complete within the backup.
     pub stable_offsets: BTreeMap<TopicPartition, i64>,
-    /// Each partition's high watermark at the backup's consistency point. Partitions whose offsets could not be read are omitted.
+    /// Each partition's high watermark at the backup's consistency point. Partitions whose offsets
+    /// could not be read are omitted.
     pub end_offsets: BTreeMap<TopicPartition, i64>,
     /// Each group's committed offsets; `None` for a group that cannot be read.
     pub groups: BTreeMap<Group, Option<GroupOffsets>>,
@@ -40,7 +44,8 @@ pub(super) struct Cut {
     pub has_all_groups: bool,
 }
 
-/// Identifies a transaction and its state. The start time distinguishes transactions with the same epoch.
+/// Identifies a transaction and its state. The start time distinguishes transactions with the same
+/// epoch.
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Transaction {
     producer: (i64, i16),
@@ -55,19 +60,22 @@ fn is_committing(transactions: &Transactions) -> bool {
     transactions.values().any(|it| it.state == TransactionState::PrepareCommit)
 }
 
-/// Adds the keys that differ between `before` and `after` to `active`. Returns true if `active` gained no key.
+/// Adds the keys that differ between `before` and `after` to `active`. Returns true if `active`
+/// gained no key.
 fn note_changes<K: Ord + Clone, V: PartialEq>(
     before: &BTreeMap<K, V>,
     after: &BTreeMap<K, V>,
     active: &mut BTreeSet<K>,
 ) -> bool {
     let known = active.len();
-    active.extend(before.keys().chain(after.keys()).filter(|key| before.get(key) != after.get(key)).cloned());
+    active.extend(
+        before.keys().chain(after.keys()).filter(|key| before.get(key) != after.get(key)).cloned(),
+    );
     active.len() == known
 }
 
-/// Reads a mutually consistent set of partition end offsets and consumer group offsets, up to which the backup will copy. If their
-/// consistency cannot be verified, adds the reason to `losses`.
+/// Reads a mutually consistent set of partition end offsets and consumer group offsets, up to which
+/// the backup will copy. If their consistency cannot be verified, adds the reason to `losses`.
 pub(super) async fn take(
     runtime: &Runtime,
     admin: &Admin,
@@ -106,7 +114,8 @@ struct Search<'a> {
 
 impl Search<'_> {
     async fn run(&mut self) -> Cut {
-        self.stable_offsets = self.list_offsets(self.partitions.clone(), IsolationLevel::ReadCommitted).await;
+        self.stable_offsets =
+            self.list_offsets(self.partitions.clone(), IsolationLevel::ReadCommitted).await;
         let mut transactions = self.all_transactions().await;
         let mut groups = self.all_groups().await;
         let deadline = self.runtime.now() + SEARCH_TIMEOUT;
@@ -119,21 +128,26 @@ impl Search<'_> {
             active_ids.extend(committing.map(|(id, _)| id.clone()));
             if self.runtime.now() > deadline {
                 let seconds = SEARCH_TIMEOUT.as_secs();
-                self.doubt.get_or_insert(format!("for {seconds} s there was no moment without a commit. Headwater pauses commits for a user with ALTER on the cluster."));
+                self.doubt.get_or_insert(format!(
+                    "for {seconds} s there was no moment without a commit. Headwater pauses \
+                     commits for a user with ALTER on the cluster."
+                ));
             }
             let Some(mut cut) = self.attempt(&active_ids, &active_groups).await else {
                 pause.begin_if_due().await;
                 self.runtime.sleep(RETRY_INTERVAL).await;
                 continue;
             };
-            // Re-read all transactions to find producers that were not known to be active. If the backup has paused transaction commits,
-            // the pause is still in effect, so those producers cannot commit before this read.
+            // Re-read all transactions to find producers that were not known to be active. If the
+            // backup has paused transaction commits, the pause is still in effect, so those
+            // producers cannot commit before this read.
             let later_transactions = self.all_transactions().await;
             let knew_all_ids = note_changes(&transactions, &later_transactions, &mut active_ids);
             if !active_ids.is_empty() && self.doubt.is_none() {
                 let mut later_groups = self.all_groups().await;
-                // For share groups, keep the offsets from the earlier read. Share groups never commit offsets in a transaction, so
-                // concurrent transactions cannot make those offsets inconsistent with the backup.
+                // For share groups, keep the offsets from the earlier read. Share groups never
+                // commit offsets in a transaction, so concurrent transactions cannot make those
+                // offsets inconsistent with the backup.
                 later_groups.retain(|group, _| !group.is_share);
                 later_groups.extend(groups.clone().into_iter().filter(|(group, _)| group.is_share));
                 let knew_all_groups = note_changes(&groups, &later_groups, &mut active_groups);
@@ -151,19 +165,27 @@ impl Search<'_> {
         }
     }
 
-    /// Tries once to read a consistent set of offsets; `None` if one of the transactional producers may have committed meanwhile.
+    /// Tries once to read a consistent set of offsets; `None` if one of the transactional producers
+    /// may have committed meanwhile.
     async fn attempt(&mut self, ids: &BTreeSet<String>, groups: &BTreeSet<Group>) -> Option<Cut> {
         let ids = Vec::from_iter(ids.iter().cloned());
         let before = self.transactions(&ids).await;
         if is_committing(&before) && self.doubt.is_none() {
             return None;
         }
-        let mut cut =
-            Cut { groups: self.groups(Vec::from_iter(groups.iter().cloned())).await, ..Cut::default() };
+        let mut cut = Cut {
+            groups: self.groups(Vec::from_iter(groups.iter().cloned())).await,
+            ..Cut::default()
+        };
         for stage in [Stage::Positions, Stage::Records, Stage::Schemas] {
-            let partitions =
-                self.partitions.iter().filter(|it| Stage::of(&it.topic) == stage).cloned().collect();
-            cut.end_offsets.append(&mut self.list_offsets(partitions, IsolationLevel::ReadUncommitted).await);
+            let partitions = self
+                .partitions
+                .iter()
+                .filter(|it| Stage::of(&it.topic) == stage)
+                .cloned()
+                .collect();
+            cut.end_offsets
+                .append(&mut self.list_offsets(partitions, IsolationLevel::ReadUncommitted).await);
         }
         (self.transactions(&ids).await == before || self.doubt.is_some()).then_some(cut)
     }
@@ -176,7 +198,9 @@ impl Search<'_> {
         let mut offsets = BTreeMap::new();
         let mut failed = BTreeSet::new();
         let requests = partitions.into_iter().map(|it| (it, OffsetSpec::Latest)).collect();
-        for (partition, listed) in self.admin.list_offsets_of_existing_topics(requests, isolation).await {
+        for (partition, listed) in
+            self.admin.list_offsets_of_existing_topics(requests, isolation).await
+        {
             match listed {
                 Ok(listed) => offsets.extend([(partition, listed.offset)]),
                 Err(error) => {
@@ -193,7 +217,9 @@ impl Search<'_> {
         if self.has_all_groups {
             match groups::list(self.admin).await {
                 Ok(listed) => return self.groups(listed.into_keys().collect()).await,
-                Err(error) => self.losses.insert(format!("The offsets of groups were not copied: {error}")),
+                Err(error) => {
+                    self.losses.insert(format!("The offsets of groups were not copied: {error}"))
+                }
             };
         }
         self.has_all_groups = false;
@@ -202,13 +228,19 @@ impl Search<'_> {
 
     async fn groups(&mut self, mut groups: Vec<Group>) -> BTreeMap<Group, Option<GroupOffsets>> {
         groups.retain(|group| !self.unreadable_groups.contains(group));
-        let mut found = BTreeMap::from_iter(self.unreadable_groups.iter().map(|group| (group.clone(), None)));
+        let mut found =
+            BTreeMap::from_iter(self.unreadable_groups.iter().map(|group| (group.clone(), None)));
         for groups in groups.chunks(CONCURRENT_REQUESTS) {
-            let results =
-                join_all(groups.iter().map(|group| group.offsets(self.admin, &self.stable_offsets))).await;
+            let results = join_all(
+                groups.iter().map(|group| group.offsets(self.admin, &self.stable_offsets)),
+            )
+            .await;
             for (group, offsets) in groups.iter().zip(results) {
                 if let Err(error) = &offsets {
-                    self.losses.insert(format!("The offsets of group {} were not copied: {error}", group.id));
+                    self.losses.insert(format!(
+                        "The offsets of group {} were not copied: {error}",
+                        group.id
+                    ));
                     self.unreadable_groups.insert(group.clone());
                 }
                 found.insert(group.clone(), offsets.ok());
@@ -227,28 +259,35 @@ impl Search<'_> {
                         .iter()
                         .filter(|it| it.coordinator_epoch >= 0 || it.current_txn_start_offset >= 0)
                     {
-                        let last_ms = last_writes.entry(it.producer_id).or_insert(it.last_timestamp);
+                        let last_ms =
+                            last_writes.entry(it.producer_id).or_insert(it.last_timestamp);
                         *last_ms = it.last_timestamp.max(*last_ms);
                     }
                 }
-                // Ignore a topic authorization error here, because copying the partition reports the same error.
+                // Ignore a topic authorization error here, because copying the partition reports
+                // the same error.
                 Err(error) if error.is(ErrorCode::TopicAuthorizationFailed) => {}
-                Err(error) => self.doubt = Some(format!("the producers of {partition} are unknown: {error}")),
+                Err(error) => {
+                    self.doubt = Some(format!("the producers of {partition} are unknown: {error}"))
+                }
             }
         }
         if last_writes.is_empty() || self.doubt.is_some() {
             return Transactions::new();
         }
         let mut listed =
-            self.admin.list_transactions(&TransactionFilter::default()).await.unwrap_or_else(|error| {
-                self.doubt = Some(format!("transactions cannot be listed: {error}"));
-                Vec::new()
-            });
+            self.admin.list_transactions(&TransactionFilter::default()).await.unwrap_or_else(
+                |error| {
+                    self.doubt = Some(format!("transactions cannot be listed: {error}"));
+                    Vec::new()
+                },
+            );
         listed.retain(|it| last_writes.remove(&it.producer_id).is_some());
         let idle_before_ms = self.runtime.wall_clock_ms() - IDLE_PRODUCER_MS;
         if let Some((id, _)) = last_writes.iter().find(|(_, last_ms)| **last_ms > idle_before_ms) {
             self.doubt.get_or_insert(format!(
-                "no coordinator lists producer {id}. The user needs DESCRIBE on all transactional ids."
+                "no coordinator lists producer {id}. The user needs DESCRIBE on all transactional \
+                 ids."
             ));
         }
         self.transactions(&Vec::from_iter(listed.into_iter().map(|it| it.transactional_id))).await
@@ -263,11 +302,17 @@ impl Search<'_> {
                         let producer = (it.producer_id, it.producer_epoch);
                         found.insert(
                             id,
-                            Transaction { producer, start_time_ms: it.start_time_ms, state: it.state },
+                            Transaction {
+                                producer,
+                                start_time_ms: it.start_time_ms,
+                                state: it.state,
+                            },
                         );
                     }
                     Err(error) if error.is(ErrorCode::TransactionalIdNotFound) => {}
-                    Err(error) => self.doubt = Some(format!("the state of {id} is unknown: {error}")),
+                    Err(error) => {
+                        self.doubt = Some(format!("the state of {id} is unknown: {error}"))
+                    }
                 }
             }
         }
@@ -275,8 +320,9 @@ impl Search<'_> {
     }
 }
 
-/// The order in which a backup reads end offsets: connector source offsets, then data topics, then schemas. This is the reverse of their
-/// write order, so the backup is consistent even without transactions.
+/// The order in which a backup reads end offsets: connector source offsets, then data topics, then
+/// schemas. This is the reverse of their write order, so the backup is consistent even without
+/// transactions.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Stage {
     Positions,
@@ -285,7 +331,8 @@ enum Stage {
 }
 
 impl Stage {
-    /// Classifies a topic by its name, which is the only way to recognize the offsets topic of a Connect cluster.
+    /// Classifies a topic by its name, which is the only way to recognize the offsets topic of a
+    /// Connect cluster.
     fn of(topic: &str) -> Self {
         match topic {
             SCHEMAS_TOPIC => Self::Schemas,

@@ -1,4 +1,5 @@
-//! Reports the records that a partition's only replica has lost. A fetch skips them without an error, as it skips compacted records.
+//! Reports the records that a partition's only replica has lost. A fetch skips them without an
+//! error, as it skips compacted records.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -11,8 +12,8 @@ use super::save::Run;
 use crate::inventory::partition;
 
 impl Run<'_> {
-    /// Finds the offset ranges that no in-sync replica has intact, stores them in `unreadable`, and adds a note about each to the backup
-    /// report.
+    /// Finds the offset ranges that no in-sync replica has intact, stores them in `unreadable`, and
+    /// adds a note about each to the backup report.
     pub(super) async fn find_unreadable(&mut self) {
         match self.damage_of_sole_replicas().await {
             Ok(ranges) => self.unreadable = ranges,
@@ -34,7 +35,9 @@ impl Run<'_> {
         }
         let mut leaders = BTreeMap::new();
         for (topic, described) in self.admin.describe_topics(&topics).await? {
-            for it in described.into_iter().flat_map(|it| it.partitions).filter(|it| it.isr.len() == 1) {
+            for it in
+                described.into_iter().flat_map(|it| it.partitions).filter(|it| it.isr.len() == 1)
+            {
                 let name = partition(&topic, it.index);
                 if let Some(leader) = it.leader.filter(|_| self.partitions.contains_key(&name)) {
                     leaders.insert(name, leader);
@@ -46,7 +49,8 @@ impl Run<'_> {
         let mut ranges = Vec::new();
         for (name, leader) in &leaders {
             let damage = report.damage_of(name, *leader).into_iter();
-            ranges.extend(damage.map(|offsets| PartitionRange { partition: name.clone(), offsets }));
+            ranges
+                .extend(damage.map(|offsets| PartitionRange { partition: name.clone(), offsets }));
         }
         Ok(ranges)
     }
@@ -54,10 +58,12 @@ impl Run<'_> {
     /// Records a gap for each unreadable range among offsets for which a fetch returned no records.
     pub(super) fn note_skipped(&mut self, name: &TopicPartition, skipped: Range<i64>) {
         let ranges = self.unreadable.iter().filter(|it| it.partition == *name);
-        let gaps = ranges.map(|it| (it.offsets.start.max(skipped.start), it.offsets.end.min(skipped.end)));
+        let gaps =
+            ranges.map(|it| (it.offsets.start.max(skipped.start), it.offsets.end.min(skipped.end)));
         for (start, end) in Vec::from_iter(gaps.filter(|(start, end)| start < end)) {
             let known = &mut self.stored(name).gaps;
-            // Skip gaps already recorded: each backup run rereads the offsets after the last record or after an open transaction.
+            // Skip gaps already recorded: each backup run rereads the offsets after the last record
+            // or after an open transaction.
             if !known.iter().any(|gap| gap.0 <= start && end <= gap.1) {
                 known.push((start, end));
                 self.manifest.unreported.insert(format!(

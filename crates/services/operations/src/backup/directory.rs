@@ -1,4 +1,5 @@
-//! Reads and writes the files in a backup directory, including its manifest, progress file and lock file.
+//! Reads and writes the files in a backup directory, including its manifest, progress file and lock
+//! file.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
@@ -21,7 +22,8 @@ const MANIFEST: &str = "manifest.json";
 const PROGRESS: &str = "progress.json";
 /// The lock file, which also identifies a backup directory before the first manifest exists.
 const LOCK: &str = "backup.lock";
-/// The permissions of a backup directory. Only its owner may read it, because Kafka's ACLs do not protect the records in it.
+/// The permissions of a backup directory. Only its owner may read it, because Kafka's ACLs do not
+/// protect the records in it.
 const PRIVATE: u32 = 0o700;
 const SYNCS_AT_ONCE: usize = 8;
 /// A file is verified in blocks of this size.
@@ -69,7 +71,8 @@ impl BackupDirectory {
         }
     }
 
-    /// Reads the manifest of the last complete backup. Fails if the directory has no complete backup.
+    /// Reads the manifest of the last complete backup. Fails if the directory has no complete
+    /// backup.
     pub(super) fn manifest(&self) -> Result<Manifest> {
         self.read(MANIFEST)?.ok_or_else(|| {
             let why = if self.root.join(LOCK).exists() {
@@ -86,7 +89,8 @@ impl BackupDirectory {
         self.read(PROGRESS)?.map_or_else(|| self.read(MANIFEST), |progress| Ok(Some(progress)))
     }
 
-    /// Syncs a complete file and its directory on another thread, so that copying continues meanwhile.
+    /// Syncs a complete file and its directory on another thread, so that copying continues
+    /// meanwhile.
     pub(super) fn start_sync(&self, path: PathBuf, file: File) -> Result<()> {
         self.wait_for_syncs(SYNCS_AT_ONCE - 1)?;
         let sync = thread::Builder::new().spawn(move || {
@@ -105,7 +109,8 @@ impl BackupDirectory {
 
     pub(super) fn save_progress(&self, manifest: &Manifest) -> Result<()> {
         self.wait_for_syncs(0)?;
-        let backup = serde_json::value::to_raw_value(manifest).expect("a manifest has only strings as keys");
+        let backup =
+            serde_json::value::to_raw_value(manifest).expect("a manifest has only strings as keys");
         let envelope = Envelope { format: FORMAT, sha256: hex(hash_of(backup.get())), backup };
         let temporary = self.root.join("progress.tmp");
         let mut file = File::create(&temporary).map_err(Error::of_file(&temporary))?;
@@ -131,7 +136,8 @@ impl BackupDirectory {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
             read => read.map_err(Error::of_file(&path))?,
         };
-        let envelope: Envelope = serde_json::from_slice(&text).map_err(|error| damaged(&path, error))?;
+        let envelope: Envelope =
+            serde_json::from_slice(&text).map_err(|error| damaged(&path, error))?;
         if !(1..=FORMAT).contains(&envelope.format) {
             let (path, format) = (path.display(), envelope.format);
             return Err(Error::Refused(format!(
@@ -149,7 +155,8 @@ impl BackupDirectory {
         Ok(Some(manifest))
     }
 
-    /// Lists the backup's record files for `topics`. Maps each file's path to its partition directory and its manifest entry.
+    /// Lists the backup's record files for `topics`. Maps each file's path to its partition
+    /// directory and its manifest entry.
     pub(super) fn files<'a>(
         &self,
         topics: &'a [Topic],
@@ -159,18 +166,21 @@ impl BackupDirectory {
             for (index, stored) in topic.partitions.iter().enumerate() {
                 let partition = self.of_partition(&topic.id, index)?;
                 files.extend(
-                    stored.all_files().map(|file| (file_path(&partition, file), (partition.clone(), file))),
+                    stored
+                        .all_files()
+                        .map(|file| (file_path(&partition, file), (partition.clone(), file))),
                 );
             }
         }
         Ok(files)
     }
 
-    /// Returns the directory of a partition's backup files. The topic id must parse as a UUID, so that a manifest cannot refer to a path
-    /// outside the backup.
+    /// Returns the directory of a partition's backup files. The topic id must parse as a UUID, so
+    /// that a manifest cannot refer to a path outside the backup.
     pub(super) fn of_partition(&self, topic_id: &str, index: usize) -> Result<PathBuf> {
-        let id: Uuid =
-            topic_id.parse().map_err(|_| damaged(&self.root.join(MANIFEST), "a topic id is invalid"))?;
+        let id: Uuid = topic_id
+            .parse()
+            .map_err(|_| damaged(&self.root.join(MANIFEST), "a topic id is invalid"))?;
         Ok(self.root.join("topics").join(id.to_string()).join(index.to_string()))
     }
 }
@@ -193,20 +203,23 @@ pub(super) fn check_length(partition: &Path, file: &RecordFile) -> Result<()> {
 
 /// Reads a backup file, and fails unless its length and checksum match the manifest.
 ///
-/// If [`check_file`] has already verified the file, its bytes are rechecked only by CRC-32C, which takes far less CPU time than SHA-256.
+/// If [`check_file`] has already verified the file, its bytes are rechecked only by CRC-32C, which
+/// takes far less CPU time than SHA-256.
 pub(super) fn read_checked(partition: &Path, file: &RecordFile) -> Result<Vec<u8>> {
     check_length(partition, file)?;
     let path = file_path(partition, file);
     let bytes = fs::read(&path).map_err(Error::of_file(&path))?;
     let crcs = bytes.chunks(BLOCK_BYTES).map(crc32c);
-    let is_unchanged = file.verified_crcs.get().is_some_and(|verified| crcs.eq(verified.iter().copied()));
+    let is_unchanged =
+        file.verified_crcs.get().is_some_and(|verified| crcs.eq(verified.iter().copied()));
     if !is_unchanged {
         check_hash(&path, file, hash_of(&bytes))?;
     }
     Ok(bytes)
 }
 
-/// Verifies a backup file's SHA-256 block by block, without keeping the file in memory, and stores each block's CRC in `verified_crcs`.
+/// Verifies a backup file's SHA-256 block by block, without keeping the file in memory, and stores
+/// each block's CRC in `verified_crcs`.
 pub(super) fn check_file(partition: &Path, file: &RecordFile) -> Result<()> {
     check_length(partition, file)?;
     let path = file_path(partition, file);
@@ -214,7 +227,12 @@ pub(super) fn check_file(partition: &Path, file: &RecordFile) -> Result<()> {
     let mut block = Vec::with_capacity(BLOCK_BYTES);
     let mut hash = Context::new(&SHA256);
     let mut crcs = Vec::new();
-    while (&mut reader).take(BLOCK_BYTES as u64).read_to_end(&mut block).map_err(Error::of_file(&path))? > 0 {
+    while (&mut reader)
+        .take(BLOCK_BYTES as u64)
+        .read_to_end(&mut block)
+        .map_err(Error::of_file(&path))?
+        > 0
+    {
         hash.update(block.as_slice());
         crcs.push(crc32c(&block));
         block.clear();
@@ -269,7 +287,10 @@ mod tests {
         let path = file_path(&partition, &file);
         fs::write(&path, &bytes).expect("the directory is writable");
         check_file(&partition, &file).expect("the file is intact");
-        assert_eq!(file.verified_crcs.get(), Some(&Vec::from_iter(bytes.chunks(BLOCK_BYTES).map(crc32c))));
+        assert_eq!(
+            file.verified_crcs.get(),
+            Some(&Vec::from_iter(bytes.chunks(BLOCK_BYTES).map(crc32c)))
+        );
         assert!(read_checked(&partition, &file).is_ok_and(|read| read == bytes));
 
         for position in [0, BLOCK_BYTES, 2 * BLOCK_BYTES] {

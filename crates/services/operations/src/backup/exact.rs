@@ -36,7 +36,11 @@ pub(super) struct ExactRestore<'a> {
 
 impl ExactRestore<'_> {
     /// Marks the topics as offset-preserving copies, and restores their records.
-    pub(super) async fn run(&self, topics: &[&Topic], observer: &mut dyn Observer) -> Result<Replayed> {
+    pub(super) async fn run(
+        &self,
+        topics: &[&Topic],
+        observer: &mut dyn Observer,
+    ) -> Result<Replayed> {
         let marks = Vec::from_iter(topics.iter().map(|topic| (topic.name.clone(), topic.uuid())));
         exact::mark(self.runtime, self.admin, &marks).await?;
         let total = topics.iter().map(|topic| topic.records()).sum();
@@ -46,25 +50,30 @@ impl ExactRestore<'_> {
             records.set(records.get() + count);
             observer.borrow_mut().progress("records", records.get(), total);
         };
-        // Read and hash backup files on a thread pool, so that appends to other partitions continue meanwhile.
+        // Read and hash backup files on a thread pool, so that appends to other partitions continue
+        // meanwhile.
         let readers = self.runtime.io_pool("restore", PARTITIONS_AT_ONCE, PARTITIONS_AT_ONCE);
-        let readers = readers.map_err(|error| Error::Refused(format!("Cannot start a thread: {error}")))?;
+        let readers =
+            readers.map_err(|error| Error::Refused(format!("Cannot start a thread: {error}")))?;
         let open = async |directory: PathBuf, file: RecordFile| {
             readers.run(move || RecordReader::open(&directory, &file)).await
         };
-        let partitions =
-            topics.iter().flat_map(|topic| (0..topic.partitions.len()).map(move |index| (*topic, index)));
+        let partitions = topics
+            .iter()
+            .flat_map(|topic| (0..topic.partitions.len()).map(move |index| (*topic, index)));
         let fills = stream::iter(partitions).map(async |(topic, index)| {
             let name = partition(&topic.name, index as i32);
             let topic_id = self.new_ids[topic.id.as_str()];
-            let log = PartitionLog { runtime: self.runtime, admin: self.admin, name: &name, topic_id };
+            let log =
+                PartitionLog { runtime: self.runtime, admin: self.admin, name: &name, topic_id };
             let directory = self.directory.of_partition(&topic.id, index)?;
             match self.fill(log, &directory, &topic.partitions[index], &open, &advance).await {
                 Err(Error::Client(error)) => Err(Error::about(&name, &error)),
                 offsets => Ok((name, offsets?)),
             }
         });
-        let extents: BTreeMap<_, _> = fills.buffer_unordered(PARTITIONS_AT_ONCE).try_collect().await?;
+        let extents: BTreeMap<_, _> =
+            fills.buffer_unordered(PARTITIONS_AT_ONCE).try_collect().await?;
         let mut replayed = Replayed { records: records.get(), ..Replayed::default() };
         for topic in topics {
             let mut ends = Vec::new();
@@ -78,14 +87,16 @@ impl ExactRestore<'_> {
                     replayed.commits.entry(group).or_default().insert(name.clone(), commit);
                 }
             }
-            replayed
-                .copies
-                .push((topic.name.clone(), exact::origins(&topic.settings).of_copy(topic.uuid(), &ends)));
+            replayed.copies.push((
+                topic.name.clone(),
+                exact::origins(&topic.settings).of_copy(topic.uuid(), &ends),
+            ));
         }
         Ok(replayed)
     }
 
-    /// Appends the backed-up records that the restored partition lacks, and returns its log start and end offsets.
+    /// Appends the backed-up records that the restored partition lacks, and returns its log start
+    /// and end offsets.
     async fn fill(
         &self,
         log: PartitionLog<'_>,
@@ -98,9 +109,10 @@ impl ExactRestore<'_> {
         if present > 0 {
             check_present(log, directory, stored, present).await?;
         }
-        // Start at the oldest backed-up record. It may precede the saved log start offset, because a backup keeps records that retention
-        // has since deleted.
-        let start = stored.all_files().map(|file| file.first_offset).fold(stored.start_offset, i64::min);
+        // Start at the oldest backed-up record. It may precede the saved log start offset, because
+        // a backup keeps records that retention has since deleted.
+        let start =
+            stored.all_files().map(|file| file.first_offset).fold(stored.start_offset, i64::min);
         let mut end = stored.next_offset.unwrap_or(start).max(start);
         let mut buffer = CopyBuffer::starting_at(present);
         buffer.skip_to(start);
@@ -130,10 +142,17 @@ impl ExactRestore<'_> {
     }
 }
 
-/// Checks that the records which an interrupted restore wrote below the offset `end` match the backup. All of them are compared, because
-/// a later backup run may have added a transaction's records below `end`.
-async fn check_present(log: PartitionLog<'_>, directory: &Path, stored: &Partition, end: i64) -> Result<()> {
-    let offsets = log.list_offset(OffsetSpec::Earliest, IsolationLevel::ReadUncommitted).await?..end;
+/// Checks that the records which an interrupted restore wrote below the offset `end` match the
+/// backup. All of them are compared, because a later backup run may have added a transaction's
+/// records below `end`.
+async fn check_present(
+    log: PartitionLog<'_>,
+    directory: &Path,
+    stored: &Partition,
+    end: i64,
+) -> Result<()> {
+    let offsets =
+        log.list_offset(OffsetSpec::Earliest, IsolationLevel::ReadUncommitted).await?..end;
     let mut expected = Digest::default();
     for file in stored.all_files().filter(|file| file.first_offset < end) {
         for_each_record(directory, file, |record| {

@@ -19,18 +19,23 @@ pub(crate) struct Group {
 
 /// The groups, and whether each has members.
 pub(crate) async fn list(admin: &Admin) -> Result<BTreeMap<Group, bool>> {
-    let listed = admin.list_groups(&[], &[]).await?.into_iter().filter(|it| it.group_id != MARKER_GROUP);
+    let listed =
+        admin.list_groups(&[], &[]).await?.into_iter().filter(|it| it.group_id != MARKER_GROUP);
     let groups = listed.map(|it| {
         // Treat a group without a state as empty, because brokers before Kafka 2.6 report none.
         let has_members = !["Empty", "Dead", ""].contains(&it.group_state.as_str());
-        (Group { is_share: it.group_type.eq_ignore_ascii_case("share"), id: it.group_id }, has_members)
+        (
+            Group { is_share: it.group_type.eq_ignore_ascii_case("share"), id: it.group_id },
+            has_members,
+        )
     });
     Ok(groups.collect())
 }
 
 impl Group {
-    /// Fetches the group's committed offsets, excluding those in open transactions, or a share group's start offsets. A share partition
-    /// without lag is advanced to its entry in `earlier_ends`, the log end offsets read before this call.
+    /// Fetches the group's committed offsets, excluding those in open transactions, or a share
+    /// group's start offsets. A share partition without lag is advanced to its entry in
+    /// `earlier_ends`, the log end offsets read before this call.
     pub(crate) async fn offsets(
         &self,
         admin: &Admin,
@@ -40,12 +45,14 @@ impl Group {
         if self.is_share {
             for (partition, listed) in admin.list_share_group_offsets(&self.id, None).await? {
                 let Some(listed) = listed? else { continue };
-                // Use the end offset for a share group without lag, because its reported start offset can precede the most recently
-                // acknowledged records.
+                // Use the end offset for a share group without lag, because its reported start
+                // offset can precede the most recently acknowledged records.
                 let finished = earlier_ends.get(&partition).filter(|_| listed.lag == Some(0));
                 offsets.insert(
                     partition,
-                    finished.map_or(listed.start_offset, |end| listed.start_offset.max(*end)).into(),
+                    finished
+                        .map_or(listed.start_offset, |end| listed.start_offset.max(*end))
+                        .into(),
                 );
             }
         } else {
@@ -69,9 +76,12 @@ impl Group {
             admin.alter_group_offsets(id, offsets.into_iter().collect()).await
         };
         match outcomes.and_then(|each| each.into_iter().try_for_each(|(_, outcome)| outcome)) {
-            Err(error) if error.is(ErrorCode::UnknownMemberId) || error.is(ErrorCode::NonEmptyGroup) => {
+            Err(error)
+                if error.is(ErrorCode::UnknownMemberId) || error.is(ErrorCode::NonEmptyGroup) =>
+            {
                 Err(Error::Refused(format!(
-                    "The group {id} has members, so its offsets cannot be set. Stop them, and repeat this command."
+                    "The group {id} has members, so its offsets cannot be set. Stop them, and \
+                     repeat this command."
                 )))
             }
             outcome => Ok(outcome?),

@@ -1,4 +1,5 @@
-//! Computes the SHA-256 of a new file on another thread, so that a backup hashes its partitions in parallel.
+//! Computes the SHA-256 of a new file on another thread, so that a backup hashes its partitions in
+//! parallel.
 
 use std::fs::File;
 use std::io::{self, Write};
@@ -12,10 +13,12 @@ use super::directory::hex;
 
 /// The maximum size of one write.
 pub(super) const WRITE_BYTES: usize = 256 * 1024;
-/// The number of written buffers that may wait to be hashed before a write blocks. Together they hold about one Fetch response.
+/// The number of written buffers that may wait to be hashed before a write blocks. Together they
+/// hold about one Fetch response.
 const QUEUED_WRITES: usize = 4;
 
-/// A file whose writes are hashed on a background thread. If it is dropped, the thread ends after hashing the queued writes.
+/// A file whose writes are hashed on a background thread. If it is dropped, the thread ends after
+/// hashing the queued writes.
 pub(super) struct HashedFile {
     file: File,
     written: SyncSender<Vec<u8>>,
@@ -47,7 +50,9 @@ impl HashedFile {
 impl Write for HashedFile {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let length = self.file.write(&bytes[..bytes.len().min(WRITE_BYTES)])?;
-        self.written.send(bytes[..length].to_vec()).expect("the thread runs until the sender is dropped");
+        self.written
+            .send(bytes[..length].to_vec())
+            .expect("the thread runs until the sender is dropped");
         Ok(length)
     }
 
@@ -67,7 +72,9 @@ mod tests {
     fn the_hash_covers_a_write_that_is_larger_than_the_queue() {
         let directory = TempDir::new("hashed-file");
         let path = directory.join("0.log");
-        let bytes = Vec::from_iter((0..2 * QUEUED_WRITES * WRITE_BYTES + 1).map(|index| (index % 251) as u8));
+        let bytes = Vec::from_iter(
+            (0..2 * QUEUED_WRITES * WRITE_BYTES + 1).map(|index| (index % 251) as u8),
+        );
         let mut file = HashedFile::create(&path).expect("the directory is writable");
         file.write_all(&bytes).expect("the file is writable");
         assert_eq!(file.finish().1, hex(hash_of(&bytes)));

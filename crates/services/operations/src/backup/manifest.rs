@@ -1,4 +1,5 @@
-//! The manifest, which lists a backup's contents. These types define backup format 2; format 1 lacks the fields that have default values.
+//! The manifest, which lists a backup's contents. These types define backup format 2; format 1
+//! lacks the fields that have default values.
 
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
@@ -21,8 +22,8 @@ pub(crate) struct Manifest {
     pub cluster_id: String,
     /// When the backup run began, in milliseconds since 1970.
     pub time_ms: i64,
-    /// The backed-up topics, oldest first. A name can occur more than once if the topic was deleted and recreated, or the backup has
-    /// several versions of it.
+    /// The backed-up topics, oldest first. A name can occur more than once if the topic was deleted
+    /// and recreated, or the backup has several versions of it.
     pub topics: Vec<Topic>,
     pub acls: Vec<Acl>,
     #[serde(default)]
@@ -33,7 +34,8 @@ pub(crate) struct Manifest {
     /// The data that the last backup run could not copy or verify.
     #[serde(default)]
     pub failures: Losses,
-    /// Data loss messages that a later backup run could not detect again. The manifest keeps them until a run completes and reports them.
+    /// Data loss messages that a later backup run could not detect again. The manifest keeps them
+    /// until a run completes and reports them.
     #[serde(default)]
     pub unreported: Losses,
 }
@@ -43,10 +45,15 @@ impl Manifest {
     pub(crate) fn upgrade(&mut self) {
         for stored in self.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
             stored.end_offset = stored.next_offset.unwrap_or(0);
-            // Schedule a check for missed tombstones: backups of format 1 did not detect tombstones that expired before they were copied.
-            let offset = stored.files.get(1).map_or(stored.end_offset, |_| stored.files[0].first_offset + 1);
-            stored.verified =
-                stored.next_offset.map(|_| Verified { offset, time_ms: 0, tombstone_lifetime_ms: None });
+            // Schedule a check for missed tombstones: backups of format 1 did not detect tombstones
+            // that expired before they were copied.
+            let offset =
+                stored.files.get(1).map_or(stored.end_offset, |_| stored.files[0].first_offset + 1);
+            stored.verified = stored.next_offset.map(|_| Verified {
+                offset,
+                time_ms: 0,
+                tombstone_lifetime_ms: None,
+            });
         }
     }
 }
@@ -62,32 +69,35 @@ pub(crate) struct Quota {
 pub(crate) struct Topic {
     pub name: String,
     pub id: String,
-    /// The version of this topic's data in the backup. It increases when backed-up records are replaced, for example after a log
-    /// truncation.
+    /// The version of this topic's data in the backup. It increases when backed-up records are
+    /// replaced, for example after a log truncation.
     #[serde(default)]
     pub version: u32,
     pub replication_factor: usize,
     /// The settings that are set on the topic itself.
     pub settings: Settings,
-    /// The broker defaults that the topic inherited, for the settings that determine which records it accepts and retains.
+    /// The broker defaults that the topic inherited, for the settings that determine which records
+    /// it accepts and retains.
     #[serde(default)]
     pub inherited_settings: Settings,
     /// The time of the last backup run that found the topic.
     #[serde(default)]
     pub last_seen_ms: i64,
-    /// The time of the first backup run that did not find the topic, or that began its next version.
+    /// The time of the first backup run that did not find the topic, or that began its next
+    /// version.
     pub missing_since_ms: Option<i64>,
     pub partitions: Vec<Partition>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Partition {
-    /// The offset from which the next backup run copies this partition; `None` before the first run.
+    /// The offset from which the next backup run copies this partition; `None` before the first
+    /// run.
     pub next_offset: Option<i64>,
     /// The backup files that hold this partition's committed records below `next_offset`.
     pub files: Vec<RecordFile>,
-    /// Provisional backup files with the committed records from `next_offset`, where a transaction is still open, to `end_offset`. The
-    /// next backup run replaces these files.
+    /// Provisional backup files with the committed records from `next_offset`, where a transaction
+    /// is still open, to `end_offset`. The next backup run replaces these files.
     #[serde(default)]
     pub tail: Vec<RecordFile>,
     /// The partition's log start offset at the last backup run.
@@ -98,15 +108,16 @@ pub(crate) struct Partition {
     pub end_offset: i64,
     /// The end offset and the leader epoch of the last record.
     pub last_record: Option<(i64, i32)>,
-    /// A counter that distinguishes the partition's new backup files from older ones. It is incremented before any offset is copied
-    /// again, so that no file is overwritten.
+    /// A counter that distinguishes the partition's new backup files from older ones. It is
+    /// incremented before any offset is copied again, so that no file is overwritten.
     #[serde(default)]
     pub generation: u32,
     pub verified: Option<Verified>,
     /// Whether the backup may have missed tombstones, so that the partition must be copied again.
     #[serde(default)]
     pub may_lack_tombstones: bool,
-    /// For a repartition topic, the end offset of the last range of records that was purged before the backup could copy it.
+    /// For a repartition topic, the end offset of the last range of records that was purged before
+    /// the backup could copy it.
     #[serde(default)]
     pub purged_before: i64,
     /// The offset ranges (end exclusive) that were deleted or lost before they were copied.
@@ -124,11 +135,13 @@ impl Partition {
     }
 }
 
-/// The offset and time up to which a partition's backup has been checked for the effects of compaction.
+/// The offset and time up to which a partition's backup has been checked for the effects of
+/// compaction.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Verified {
     pub offset: i64,
-    /// The earliest time at which the cluster can have compacted away a record at or after `offset`.
+    /// The earliest time at which the cluster can have compacted away a record at or after
+    /// `offset`.
     pub time_ms: i64,
     /// The topic's tombstone retention at the time of the verification.
     pub tombstone_lifetime_ms: Option<i64>,
@@ -140,17 +153,19 @@ pub(crate) struct RecordFile {
     pub first_offset: i64,
     #[serde(default)]
     pub generation: u32,
-    /// If set, the backup file's records at or after this offset are ignored: they are not part of the backed-up partition.
+    /// If set, the backup file's records at or after this offset are ignored: they are not part of
+    /// the backed-up partition.
     pub end_offset: Option<i64>,
-    /// Whether this backup file keeps compressed batches in their original codec and merges only uncompressed ones into zstd batches.
-    /// False for older files, which merged all batches.
+    /// Whether this backup file keeps compressed batches in their original codec and merges only
+    /// uncompressed ones into zstd batches. False for older files, which merged all batches.
     #[serde(default)]
     pub keeps_codecs: bool,
     pub first_timestamp: i64,
     pub records: u64,
     pub bytes: u64,
     pub sha256: String,
-    /// The CRC-32C of each block of the file, set when this process has read bytes that match `sha256`.
+    /// The CRC-32C of each block of the file, set when this process has read bytes that match
+    /// `sha256`.
     #[serde(skip)]
     pub verified_crcs: OnceLock<Vec<u32>>,
 }
@@ -162,7 +177,8 @@ pub(crate) struct Commit {
 }
 
 impl Topic {
-    /// The topic id, or zero if it is invalid. An invalid id is rejected when the topic's directory is resolved.
+    /// The topic id, or zero if it is invalid. An invalid id is rejected when the topic's directory
+    /// is resolved.
     pub(crate) fn uuid(&self) -> Uuid {
         self.id.parse().unwrap_or(Uuid::ZERO)
     }
@@ -175,7 +191,8 @@ impl Topic {
         self.files().map(|file| file.records).sum()
     }
 
-    /// Returns the `--topic` value that selects exactly this backed-up topic: `NAME@ID` or `NAME@ID.VERSION`.
+    /// Returns the `--topic` value that selects exactly this backed-up topic: `NAME@ID` or
+    /// `NAME@ID.VERSION`.
     pub(crate) fn selector(&self) -> String {
         match self.version {
             0 => format!("{}@{}", self.name, self.id),
@@ -195,10 +212,9 @@ impl Topic {
 
     pub(crate) fn gaps(&self) -> impl Iterator<Item = String> {
         self.partitions.iter().enumerate().flat_map(move |(index, stored)| {
-            stored
-                .gaps
-                .iter()
-                .map(move |(from, end)| format!("{}-{index} lacks offsets {from} to {}.", self.name, end - 1))
+            stored.gaps.iter().map(move |(from, end)| {
+                format!("{}-{index} lacks offsets {from} to {}.", self.name, end - 1)
+            })
         })
     }
 }

@@ -6,7 +6,8 @@
 //! topics/ID/PARTITION/OFFSET.log     committed records with their original offsets, as Kafka's record batches
 //! ```
 //!
-//! A backup's data files never change once a manifest lists them, so an interrupted run leaves the previous backup intact.
+//! A backup's data files never change once a manifest lists them, so an interrupted run leaves the
+//! previous backup intact.
 
 pub(crate) mod cluster_state;
 pub(crate) mod commit_metadata;
@@ -43,7 +44,8 @@ pub(crate) const SCHEMAS_TOPIC: &str = "_schemas";
 /// The default names of the topics that store the state of Connect and the SQL service.
 const SERVICE_TOPICS: [&str; 3] =
     ["_headwater-connect-configs", "_headwater-connect-offsets", "_headwater-sql-default_-catalog"];
-/// The consumer group in which a restore commits offsets, to record which partitions it is writing to.
+/// The consumer group in which a restore commits offsets, to record which partitions it is writing
+/// to.
 const MARKER_GROUP: &str = "headwater-restore";
 
 /// User-facing messages that describe the data missing from a backup.

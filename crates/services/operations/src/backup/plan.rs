@@ -1,4 +1,5 @@
-//! Plans a restore: selects the topics to restore from the backup, and lists everything that will be omitted.
+//! Plans a restore: selects the topics to restore from the backup, and lists everything that will
+//! be omitted.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -12,17 +13,20 @@ use super::directory::{BackupDirectory, file_path};
 use super::manifest::{Manifest, Partition, Topic};
 use crate::error::{Error, Result};
 
-const OMITTED_BY_FORMAT_1: &str = "The backup has format 1, so it may have parts of transactions, and it has no share groups, group settings \
-     or quotas. A share group skips the restored records, unless you set its offsets or share.auto.offset.reset before its consumers start.";
+const OMITTED_BY_FORMAT_1: &str = "The backup has format 1, so it may have parts of transactions, \
+    and it has no share groups, group settings or quotas. A share group skips the restored \
+    records, unless you set its offsets or share.auto.offset.reset before its consumers start.";
 
 #[derive(Clone, Debug, Default)]
 pub struct RestoreOptions {
-    /// The topics to restore; empty for all. `NAME@ID` selects one of several backed-up topics with the same name.
+    /// The topics to restore; empty for all. `NAME@ID` selects one of several backed-up topics with
+    /// the same name.
     pub topics: Vec<String>,
-    /// The timestamp for a point-in-time restore: each partition is restored up to, but excluding, its first record with a later
-    /// timestamp.
+    /// The timestamp for a point-in-time restore: each partition is restored up to, but excluding,
+    /// its first record with a later timestamp.
     pub until_ms: Option<i64>,
-    /// Whether to perform the restore. If false, the files are verified and the cluster is not changed.
+    /// Whether to perform the restore. If false, the files are verified and the cluster is not
+    /// changed.
     pub execute: bool,
 }
 
@@ -34,7 +38,8 @@ pub struct RestorePlan {
     pub acls: u64,
     /// Notes on how the restored data will differ from the original.
     pub notes: Vec<String>,
-    /// Messages about parts of the backup that the cluster rejected, and about steps that the user must still perform.
+    /// Messages about parts of the backup that the cluster rejected, and about steps that the user
+    /// must still perform.
     pub omissions: Vec<String>,
     /// The records in the restored topics; `None` unless the plan was carried out.
     pub restored_records: Option<u64>,
@@ -53,12 +58,13 @@ pub struct TopicRestore {
 pub(super) struct Selection {
     /// The topics to restore, sorted by name.
     pub topics: Vec<Topic>,
-    /// Whether only some of the backup's topics are restored. If so, only their ACLs and group settings are restored, and no quotas.
+    /// Whether only some of the backup's topics are restored. If so, only their ACLs and group
+    /// settings are restored, and no quotas.
     pub is_partial: bool,
     /// Why the records cannot keep their offsets.
     pub renumbering_cause: Option<String>,
-    /// The topics that an earlier, interrupted restore has completed. Applications may already use them, so these topics and their groups
-    /// are left unchanged.
+    /// The topics that an earlier, interrupted restore has completed. Applications may already use
+    /// them, so these topics and their groups are left unchanged.
     pub promoted: BTreeSet<String>,
     notes: Vec<String>,
 }
@@ -67,7 +73,8 @@ impl Selection {
     pub(super) fn new(manifest: &Manifest, options: &RestoreOptions) -> Result<Self> {
         let topics = select(manifest, options)?;
         let is_partial = !options.topics.is_empty();
-        let selected = BTreeMap::from_iter(topics.iter().map(|topic| (&topic.name, topic.selector())));
+        let selected =
+            BTreeMap::from_iter(topics.iter().map(|topic| (&topic.name, topic.selector())));
         let mut notes = Vec::new();
         for topic in &manifest.topics {
             let kind = match selected.get(&topic.name) {
@@ -83,10 +90,15 @@ impl Selection {
             ));
         }
         if topics.is_empty() && !notes.is_empty() {
-            return Err(Error::Refused(format!("The backup has only deleted topics.\n{}", notes.join("\n"))));
+            return Err(Error::Refused(format!(
+                "The backup has only deleted topics.\n{}",
+                notes.join("\n")
+            )));
         }
         if let Some(until_ms) = options.until_ms {
-            notes.extend(topics.iter().filter_map(|topic| point_in_time_note(manifest, topic, until_ms)));
+            notes.extend(
+                topics.iter().filter_map(|topic| point_in_time_note(manifest, topic, until_ms)),
+            );
         }
         Ok(Self {
             topics: topics.into_iter().cloned().collect(),
@@ -102,8 +114,13 @@ impl Selection {
     }
 
     pub(super) fn remove_originals(&mut self, exists: impl Fn(&Topic) -> bool) {
-        let names = Vec::from_iter(self.topics.extract_if(.., |topic| exists(topic)).map(|topic| topic.name));
-        self.notes.push(format!("Not restored, because the cluster still has them: {}.", names.join(", ")));
+        let names = Vec::from_iter(
+            self.topics.extract_if(.., |topic| exists(topic)).map(|topic| topic.name),
+        );
+        self.notes.push(format!(
+            "Not restored, because the cluster still has them: {}.",
+            names.join(", ")
+        ));
         self.is_partial = true;
     }
 
@@ -117,7 +134,9 @@ impl Selection {
                 let partition = directory.of_partition(id, index)?;
                 stored.files.append(&mut stored.tail);
                 stored.files.retain(|file| {
-                    let Some(error) = damaged.get(&file_path(&partition, file)) else { return true };
+                    let Some(error) = damaged.get(&file_path(&partition, file)) else {
+                        return true;
+                    };
                     self.notes.push(format!(
                         "{name}-{index} lacks {} from offset {} on: {error}",
                         things(file.records, "record"),
@@ -130,10 +149,12 @@ impl Selection {
         Ok(())
     }
 
-    /// Returns the ACLs to restore: all of them for a full restore, or otherwise only the LITERAL ACLs of the selected topics.
+    /// Returns the ACLs to restore: all of them for a full restore, or otherwise only the LITERAL
+    /// ACLs of the selected topics.
     pub(super) fn acls(&self, manifest: &Manifest) -> Vec<AclBinding> {
         let is_of_topic = |AclBinding { pattern, .. }: &AclBinding| {
-            (pattern.resource_type, pattern.pattern_type) == (AclResourceType::Topic, PatternType::Literal)
+            (pattern.resource_type, pattern.pattern_type)
+                == (AclResourceType::Topic, PatternType::Literal)
                 && self.topics.binary_search_by(|topic| topic.name.cmp(&pattern.name)).is_ok()
         };
         manifest
@@ -147,7 +168,8 @@ impl Selection {
 
     pub(super) fn plan(&self, manifest: &Manifest, brokers: usize) -> RestorePlan {
         let mut notes = self.notes.clone();
-        let thinner = self.topics.iter().filter(|topic| topic.replication_factor > brokers).count() as u64;
+        let thinner =
+            self.topics.iter().filter(|topic| topic.replication_factor > brokers).count() as u64;
         if thinner > 0 {
             notes.push(format!(
                 "The cluster has fewer brokers than the original: {} will have {}.",
@@ -160,30 +182,38 @@ impl Selection {
                 .iter()
                 .map(|name| format!("An earlier run has completed {name}, so it is not changed.")),
         );
-        // A backup in format version 1 has no `last_seen_ms`. Tell the user which data that format does not include.
+        // A backup in format version 1 has no `last_seen_ms`. Tell the user which data that format
+        // does not include.
         if manifest.topics.iter().all(|it| it.last_seen_ms == 0) {
             notes.push(OMITTED_BY_FORMAT_1.to_owned());
         }
-        let older = self
-            .topics
-            .iter()
-            .filter(|it| it.missing_since_ms.is_none() && (1..manifest.time_ms).contains(&it.last_seen_ms));
+        let older = self.topics.iter().filter(|it| {
+            it.missing_since_ms.is_none() && (1..manifest.time_ms).contains(&it.last_seen_ms)
+        });
         let older = Vec::from_iter(older.map(|it| it.name.as_str()));
         if !older.is_empty() {
             notes.push(format!(
-                "The last run did not copy these topics, so they are older and not consistent with the others: {}.",
+                "The last run did not copy these topics, so they are older and not consistent with \
+                 the others: {}.",
                 older.join(", ")
             ));
         }
         notes.extend(self.topics.iter().flat_map(Topic::gaps));
         notes.extend(
-            self.renumbering_cause.iter().map(|cause| format!("Offsets are translated, because {cause}.")),
+            self.renumbering_cause
+                .iter()
+                .map(|cause| format!("Offsets are translated, because {cause}.")),
         );
         notes.extend(
-            self.topics.iter().filter_map(|topic| retention_note(topic, self.renumbering_cause.is_none())),
+            self.topics
+                .iter()
+                .filter_map(|topic| retention_note(topic, self.renumbering_cause.is_none())),
         );
         notes.extend(
-            manifest.failures.iter().map(|failure| format!("The last run of the backup reported: {failure}")),
+            manifest
+                .failures
+                .iter()
+                .map(|failure| format!("The last run of the backup reported: {failure}")),
         );
         let row = |topic: &Topic| TopicRestore {
             name: topic.name.clone(),
@@ -206,18 +236,23 @@ impl Selection {
     }
 }
 
-/// For a point-in-time restore, returns a warning if the restored topic may lack records that the original had at `until_ms`.
+/// For a point-in-time restore, returns a warning if the restored topic may lack records that the
+/// original had at `until_ms`.
 fn point_in_time_note(manifest: &Manifest, topic: &Topic, until_ms: i64) -> Option<String> {
     let name = &topic.name;
-    if let Some(next) = manifest.topics.iter().find(|it| it.id == topic.id && it.version > topic.version) {
+    if let Some(next) =
+        manifest.topics.iter().find(|it| it.id == topic.id && it.version > topic.version)
+    {
         return Some(format!(
-            "{name} may lack its last records before that time, because the run after them began a new version. That version is {}",
+            "{name} may lack its last records before that time, because the run after them began a \
+             new version. That version is {}",
             next.selector()
         ));
     }
     (topic.tombstone_lifetime_ms().is_some() && until_ms < topic.last_seen_ms).then(|| {
         format!(
-            "{name} is compacted. A key that was written again after that time may be missing or have an older value."
+            "{name} is compacted. A key that was written again after that time may be missing or \
+             have an older value."
         )
     })
 }
@@ -229,7 +264,8 @@ fn retention_note(topic: &Topic, is_exact: bool) -> Option<String> {
     }
     if topic.setting("retention.ms").is_none() {
         return Some(format!(
-            "The backup does not have the retention time of {name}, so this cluster's default applies."
+            "The backup does not have the retention time of {name}, so this cluster's default \
+             applies."
         ));
     }
     if is_exact && topic.files().all(|file| file.keeps_codecs) {
@@ -237,16 +273,18 @@ fn retention_note(topic: &Topic, is_exact: bool) -> Option<String> {
     }
     let bytes = topic.setting("retention.bytes").filter(|bytes| !bytes.starts_with('-'))?;
     Some(format!(
-        "{name} has retention.bytes={bytes}. Its records are compressed anew, so fewer of them may fit."
+        "{name} has retention.bytes={bytes}. Its records are compressed anew, so fewer of them may \
+         fit."
     ))
 }
 
-/// For each topic name, selects the topic that existed at the restore time. Topics deleted by then are restored only if explicitly
-/// named.
+/// For each topic name, selects the topic that existed at the restore time. Topics deleted by then
+/// are restored only if explicitly named.
 fn select<'a>(manifest: &'a Manifest, options: &RestoreOptions) -> Result<Vec<&'a Topic>> {
     let until_ms = options.until_ms.unwrap_or(i64::MAX);
     let mut chosen = BTreeMap::<&str, &Topic>::new();
-    // Skip Apache Kafka's remote log metadata topic, which earlier releases backed up: it is valid only in its own cluster.
+    // Skip Apache Kafka's remote log metadata topic, which earlier releases backed up: it is valid
+    // only in its own cluster.
     let restorable = || manifest.topics.iter().filter(|topic| topic.name != METADATA_TOPIC);
     for topic in restorable() {
         if chosen.get(topic.name.as_str()).is_none_or(|old| was_replaced(old, topic, until_ms)) {
@@ -261,11 +299,20 @@ fn select<'a>(manifest: &'a Manifest, options: &RestoreOptions) -> Result<Vec<&'
     }
     let mut named = BTreeMap::new();
     for name in &options.topics {
+        let topic = chosen
+            .get(name.as_str())
+            .copied()
+            .or_else(|| restorable().find(|it| it.selector() == *name));
         let topic =
-            chosen.get(name.as_str()).copied().or_else(|| restorable().find(|it| it.selector() == *name));
-        let topic = topic.ok_or_else(|| Error::Refused(format!("The backup has no topic {name}.")))?;
-        if named.insert(&topic.name, topic).is_some_and(|other| other.selector() != topic.selector()) {
-            return Err(Error::Refused(format!("Only one version of {} can be restored.", topic.name)));
+            topic.ok_or_else(|| Error::Refused(format!("The backup has no topic {name}.")))?;
+        if named
+            .insert(&topic.name, topic)
+            .is_some_and(|other| other.selector() != topic.selector())
+        {
+            return Err(Error::Refused(format!(
+                "Only one version of {} can be restored.",
+                topic.name
+            )));
         }
     }
     Ok(named.into_values().collect())
@@ -273,9 +320,11 @@ fn select<'a>(manifest: &'a Manifest, options: &RestoreOptions) -> Result<Vec<&'
 
 fn was_replaced(old: &Topic, new: &Topic, until_ms: i64) -> bool {
     let first_ms = |topic: &Topic| topic.files().map(|file| file.first_timestamp).min();
-    // Estimate when the topic was recreated from the new topic's first record timestamp, but only if that is after the old topic was last
-    // seen. A topic restored from a backup has records from before its creation.
-    let created_ms = first_ms(new).filter(|ms| *ms >= old.last_seen_ms && Some(*ms) > first_ms(old));
+    // Estimate when the topic was recreated from the new topic's first record timestamp, but only
+    // if that is after the old topic was last seen. A topic restored from a backup has records from
+    // before its creation.
+    let created_ms =
+        first_ms(new).filter(|ms| *ms >= old.last_seen_ms && Some(*ms) > first_ms(old));
     old.missing_since_ms.into_iter().chain(created_ms).any(|ms| ms <= until_ms)
 }
 
@@ -286,7 +335,8 @@ mod tests {
 
     #[test]
     fn remote_log_metadata_is_not_restored() {
-        let topics = [METADATA_TOPIC, "t"].map(|name| Topic { name: name.to_owned(), ..Topic::default() });
+        let topics =
+            [METADATA_TOPIC, "t"].map(|name| Topic { name: name.to_owned(), ..Topic::default() });
         let manifest = Manifest { topics: topics.into(), ..Manifest::default() };
         let selected = select(&manifest, &RestoreOptions::default()).expect("no topic is named");
         assert_eq!(Vec::from_iter(selected.iter().map(|it| it.name.as_str())), ["t"]);
@@ -331,16 +381,21 @@ mod tests {
 
     fn notes(manifest: &Manifest, until_ms: Option<i64>) -> String {
         let options = RestoreOptions { until_ms, ..RestoreOptions::default() };
-        Selection::new(manifest, &options).expect("a topic is selected").plan(manifest, 1).notes.join("\n")
+        Selection::new(manifest, &options)
+            .expect("a topic is selected")
+            .plan(manifest, 1)
+            .notes
+            .join("\n")
     }
 
     #[test]
     fn the_plan_names_the_topics_that_the_last_run_did_not_copy() {
-        let topics = [("format-1", 0), ("input", 100), ("output", 200)].map(|(name, last_seen_ms)| Topic {
-            name: name.to_owned(),
-            last_seen_ms,
-            ..Topic::default()
-        });
+        let topics =
+            [("format-1", 0), ("input", 100), ("output", 200)].map(|(name, last_seen_ms)| Topic {
+                name: name.to_owned(),
+                last_seen_ms,
+                ..Topic::default()
+            });
         let manifest = Manifest { time_ms: 200, topics: topics.into(), ..Manifest::default() };
         assert!(notes(&manifest, None).contains("not consistent with the others: input."));
     }
@@ -356,8 +411,10 @@ mod tests {
             missing_since_ms: Some(200),
             ..Topic::default()
         };
-        let second = Topic { version: 1, last_seen_ms: 300, missing_since_ms: None, ..first.clone() };
-        let manifest = Manifest { time_ms: 300, topics: vec![first, second], ..Manifest::default() };
+        let second =
+            Topic { version: 1, last_seen_ms: 300, missing_since_ms: None, ..first.clone() };
+        let manifest =
+            Manifest { time_ms: 300, topics: vec![first, second], ..Manifest::default() };
         assert!(notes(&manifest, Some(150)).contains("That version is users@id.1"));
         assert!(notes(&manifest, Some(250)).contains("users is compacted."));
         for until_ms in [Some(350), None] {

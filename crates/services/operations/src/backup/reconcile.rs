@@ -1,4 +1,5 @@
-//! Finds where a backup no longer matches its topics: missing files, truncated logs, and records that compaction or retention removed.
+//! Finds where a backup no longer matches its topics: missing files, truncated logs, and records
+//! that compaction or retention removed.
 
 use std::collections::BTreeMap;
 
@@ -14,14 +15,14 @@ use super::save::Run;
 use crate::error::Result;
 
 impl Run<'_> {
-    /// Removes invalid data from the backup of the current topics, such as truncated records and missing files, so that it is copied
-    /// again.
+    /// Removes invalid data from the backup of the current topics, such as truncated records and
+    /// missing files, so that it is copied again.
     pub(super) async fn reconcile(&mut self) -> Result<()> {
         for (name, start) in self.list_offsets(OffsetSpec::Earliest).await {
             self.stored(&name).start_offset = start;
         }
-        // Check whether the cluster's logs were truncated before repairing damaged backup files. The check needs the leader epoch of the
-        // last backed-up record, which a repair discards.
+        // Check whether the cluster's logs were truncated before repairing damaged backup files.
+        // The check needs the leader epoch of the last backed-up record, which a repair discards.
         self.follow_truncations().await?;
         for name in Vec::from_iter(self.partitions.keys().cloned()) {
             let directory = self.directory_of(&name)?;
@@ -34,7 +35,8 @@ impl Run<'_> {
             if let Some(offset) = damaged.map(|file| file.first_offset) {
                 self.truncate(&name, offset)?;
                 self.notes.insert(format!(
-                    "{name} was copied again from offset {offset}, because a file was missing or incomplete."
+                    "{name} was copied again from offset {offset}, because a file was missing or \
+                     incomplete."
                 ));
             }
             if self.stored(&name).may_lack_tombstones {
@@ -51,7 +53,8 @@ impl Run<'_> {
                 };
                 self.truncate(&name, start)?;
                 self.notes.insert(format!(
-                    "{name} was copied again, because tombstones may have expired since the previous run."
+                    "{name} was copied again, because tombstones may have expired since the \
+                     previous run."
                 ));
             }
         }
@@ -62,12 +65,13 @@ impl Run<'_> {
         let mut positions = Vec::new();
         for (name, topic_id) in self.partitions.clone() {
             let stored = self.stored(&name);
-            // Check for log truncation at the last backed-up record, if it is known. It can be beyond the backup's `next_offset`, because
-            // records may have been copied past an open transaction.
+            // Check for log truncation at the last backed-up record, if it is known. It can be
+            // beyond the backup's `next_offset`, because records may have been copied past an open
+            // transaction.
             let last = stored.last_record.or(stored.next_offset.map(|offset| (offset, -1)));
-            positions.extend(
-                last.map(|(offset, leader_epoch)| (name, LogPosition { topic_id, offset, leader_epoch })),
-            );
+            positions.extend(last.map(|(offset, leader_epoch)| {
+                (name, LogPosition { topic_id, offset, leader_epoch })
+            }));
         }
         if positions.is_empty() {
             return Ok(());
@@ -76,12 +80,16 @@ impl Run<'_> {
         for (name, check) in consumer.check_positions(positions).await {
             match check {
                 Ok(PositionCheck::Invalid(it))
-                    if matches!(it.kind, DiscontinuityKind::Truncated | DiscontinuityKind::BeyondEnd) =>
+                    if matches!(
+                        it.kind,
+                        DiscontinuityKind::Truncated | DiscontinuityKind::BeyondEnd
+                    ) =>
                 {
                     let earlier = self.keep_version(&name.topic);
                     self.truncate(&name, it.resume_at.offset)?;
                     self.manifest.unreported.insert(format!(
-                        "{it}: the cluster has lost records. The backup follows the cluster, and keeps them in {earlier}."
+                        "{it}: the cluster has lost records. The backup follows the cluster, and \
+                         keeps them in {earlier}."
                     ));
                 }
                 Ok(_) => {}
@@ -91,8 +99,8 @@ impl Run<'_> {
         Ok(consumer.close().await?)
     }
 
-    /// Preserves a topic's backup as an earlier version and starts a new one, at most once per run. The versions share files. Returns the
-    /// earlier version's `--topic` selector.
+    /// Preserves a topic's backup as an earlier version and starts a new one, at most once per run.
+    /// The versions share files. Returns the earlier version's `--topic` selector.
     fn keep_version(&mut self, name: &str) -> String {
         let topics = &mut self.manifest.topics;
         let replace = || {
@@ -107,7 +115,8 @@ impl Run<'_> {
         self.replaced.entry(name.to_owned()).or_insert_with(replace).clone()
     }
 
-    /// Removes a partition's backed-up records from `offset` on, and those copied provisionally past an open transaction.
+    /// Removes a partition's backed-up records from `offset` on, and those copied provisionally
+    /// past an open transaction.
     fn truncate(&mut self, name: &TopicPartition, offset: i64) -> Result<()> {
         self.keep_deleted_tail(
             name,
@@ -118,16 +127,16 @@ impl Run<'_> {
         stored.gaps.retain(|(from, _)| *from < offset);
         stored.next_offset = stored.next_offset.map(|next| next.min(offset));
         stored.last_record = None;
-        // Repeat the check for missed tombstones from the truncation offset: the records from there on are read again, and the age of
-        // their tombstones is unknown.
+        // Repeat the check for missed tombstones from the truncation offset: the records from there
+        // on are read again, and the age of their tombstones is unknown.
         stored.verified = stored
             .verified
             .map(|it| if offset < it.offset { Verified { offset, time_ms: 0, ..it } } else { it });
         Ok(())
     }
 
-    /// Discards a partition's provisional backup files (`tail`). Their records before `offset` become part of the permanent backup,
-    /// because the cluster has already deleted them.
+    /// Discards a partition's provisional backup files (`tail`). Their records before `offset`
+    /// become part of the permanent backup, because the cluster has already deleted them.
     pub(super) fn keep_deleted_tail(&mut self, name: &TopicPartition, offset: i64) -> Result<()> {
         let stored = self.stored(name);
         let tail = std::mem::take(&mut stored.tail);
@@ -154,8 +163,8 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Checks that compaction has removed no record needed for the backup's consistency point at `time_ms`. Returns a message for each
-    /// partition where it may have.
+    /// Checks that compaction has removed no record needed for the backup's consistency point at
+    /// `time_ms`. Returns a message for each partition where it may have.
     pub(super) async fn check_compaction(&mut self, time_ms: i64) -> Vec<String> {
         let mut doubts = Vec::new();
         for (name, end_now) in self.list_offsets(OffsetSpec::Latest).await {
@@ -167,14 +176,16 @@ impl Run<'_> {
                 time_ms,
                 tombstone_lifetime_ms,
             };
-            let previous = stored.verified.unwrap_or(Verified { offset: stored.start_offset, ..verified });
+            let previous =
+                stored.verified.unwrap_or(Verified { offset: stored.start_offset, ..verified });
             let has_earlier_records =
                 stored.files.first().is_some_and(|file| file.first_offset < previous.offset);
-            let lifetime_ms = previous.tombstone_lifetime_ms.into_iter().chain(tombstone_lifetime_ms).min();
-            let may_have_expired =
-                has_earlier_records && lifetime_ms.is_some_and(|ms| now_ms - previous.time_ms >= ms);
-            // Compaction can have removed a record that the backup needs only if newer records were written after the backup's end
-            // offset.
+            let lifetime_ms =
+                previous.tombstone_lifetime_ms.into_iter().chain(tombstone_lifetime_ms).min();
+            let may_have_expired = has_earlier_records
+                && lifetime_ms.is_some_and(|ms| now_ms - previous.time_ms >= ms);
+            // Compaction can have removed a record that the backup needs only if newer records were
+            // written after the backup's end offset.
             let may_be_replaced = lifetime_ms.is_some() && end_now > stored.end_offset;
             let copied = previous.offset.max(stored.start_offset)..stored.end_offset;
             if may_have_expired || may_be_replaced {
@@ -182,10 +193,15 @@ impl Run<'_> {
                     Ok(true) => {}
                     Ok(false) => {
                         self.stored(&name).may_lack_tombstones = may_have_expired;
-                        doubts.push(format!("{name} was compacted while it was copied, so some keys may have older values or be missing."));
+                        doubts.push(format!(
+                            "{name} was compacted while it was copied, so some keys may have older \
+                             values or be missing."
+                        ));
                     }
                     Err(error) => {
-                        doubts.push(format!("{name} may have been compacted while it was copied: {error}"));
+                        doubts.push(format!(
+                            "{name} may have been compacted while it was copied: {error}"
+                        ));
                         continue;
                     }
                 }
@@ -195,12 +211,14 @@ impl Run<'_> {
         doubts
     }
 
-    /// Reports the repartition topics from which Kafka Streams purged records before the backup copied them. Purged records below the
-    /// group's backed-up offset are ignored, because they were already processed.
+    /// Reports the repartition topics from which Kafka Streams purged records before the backup
+    /// copied them. Purged records below the group's backed-up offset are ignored, because they
+    /// were already processed.
     pub(super) fn check_purges(&self) -> Vec<String> {
         let is_needed = |name: &&TopicPartition| {
             let stored = &self.topic(name).partitions[name.partition.0 as usize];
-            let mut readers = stored.commits.iter().filter(|(group, _)| name.topic.starts_with(*group));
+            let mut readers =
+                stored.commits.iter().filter(|(group, _)| name.topic.starts_with(*group));
             readers.any(|(_, commit)| commit.offset < stored.purged_before)
         };
         self.partitions
@@ -210,12 +228,15 @@ impl Run<'_> {
             .collect()
     }
 
-    /// Lists an offset for each partition being backed up. Failed partitions are reported and excluded from this backup round.
+    /// Lists an offset for each partition being backed up. Failed partitions are reported and
+    /// excluded from this backup round.
     pub(super) async fn list_offsets(&mut self, spec: OffsetSpec) -> BTreeMap<TopicPartition, i64> {
         let requests = self.partitions.keys().map(|name| (name.clone(), spec)).collect();
         let mut offsets = BTreeMap::new();
-        for (name, listed) in
-            self.admin.list_offsets_of_existing_topics(requests, IsolationLevel::ReadUncommitted).await
+        for (name, listed) in self
+            .admin
+            .list_offsets_of_existing_topics(requests, IsolationLevel::ReadUncommitted)
+            .await
         {
             match listed {
                 Ok(listed) => offsets.extend([(name, listed.offset)]),

@@ -1,7 +1,8 @@
 //! Writes the batches of one partition to files, and reads them.
 //!
-//! A backup stores compressed and `LogAppendTime` batches unchanged, apart from removing their producer information. All other batches
-//! are *packed*: merged into large zstd batches without a leader epoch.
+//! A backup stores compressed and `LogAppendTime` batches unchanged, apart from removing their
+//! producer information. All other batches are *packed*: merged into large zstd batches without a
+//! leader epoch.
 
 use std::io::{BufWriter, Write as _};
 use std::ops::Range;
@@ -10,8 +11,8 @@ use std::path::{Path, PathBuf};
 use headwater_base::LeaderEpoch;
 use headwater_records::copy::{CopyBuffer, MAX_DECOMPRESSED_BYTES, write_without_producer};
 use headwater_records::{
-    BatchBuilder, BatchHeader, BatchOptions, BatchView, Codec, Compression, Record, RecordsError, Scratch,
-    TimestampType, batches,
+    BatchBuilder, BatchHeader, BatchOptions, BatchView, Codec, Compression, Record, RecordsError,
+    Scratch, TimestampType, batches,
 };
 
 use super::directory::{BackupDirectory, create_directories, damaged, file_path, read_checked};
@@ -23,9 +24,11 @@ use crate::partition_log::invalid_batch;
 /// The uncompressed size limit of the zstd batches into which a backup merges records.
 const PACKED_BYTES: usize = 512 * 1024;
 const PACKING: Compression = Compression { codec: Codec::Zstd, level: Some(1) };
-/// The batch size for restoring records that the backup merged into large batches. It is a producer's default batch size.
+/// The batch size for restoring records that the backup merged into large batches. It is a
+/// producer's default batch size.
 const UNPACKED_BYTES: usize = 16 * 1024;
-/// The size limit of a backup file. A restore reads each file whole, and an interrupted backup repeats at most one file per partition.
+/// The size limit of a backup file. A restore reads each file whole, and an interrupted backup
+/// repeats at most one file per partition.
 const FILE_BYTES: u64 = 32 * 1024 * 1024;
 
 /// Packs records into batches, preserving their original offsets.
@@ -37,10 +40,12 @@ struct Batcher {
 }
 
 impl Batcher {
-    /// Adds a record. If it starts a new batch, returns the bytes of the completed batch, and otherwise none.
+    /// Adds a record. If it starts a new batch, returns the bytes of the completed batch, and
+    /// otherwise none.
     fn push(&mut self, record: &Record<'_>) -> Vec<u8> {
         let offset = record.offset.0;
-        // Start a new batch if the current one is full, or if a compaction gap would overflow the 32-bit offset delta.
+        // Start a new batch if the current one is full, or if a compaction gap would overflow the
+        // 32-bit offset delta.
         let fits = self.open.as_ref().is_some_and(|(offsets, batch)| {
             batch.size() < self.max_bytes
                 && (offsets.end..offsets.start + i64::from(i32::MAX)).contains(&offset)
@@ -114,8 +119,8 @@ impl RecordWriter {
         let mut bytes = Vec::new();
         write_without_producer(batch, offsets, &mut bytes).map_err(invalid)?;
         let Ok(batch) = BatchView::parse(&bytes) else { return Ok(None) };
-        let is_packed =
-            batch.codec() == Some(Codec::None) && batch.timestamp_type() == TimestampType::CreateTime;
+        let is_packed = batch.codec() == Some(Codec::None)
+            && batch.timestamp_type() == TimestampType::CreateTime;
         let mut decoder = Decoder::default();
         let records = if is_packed || self.file.is_none() {
             decoder.records(&batch).map_err(invalid)?
@@ -149,12 +154,14 @@ impl RecordWriter {
         self.file.as_ref().is_some_and(|file| file.entry.bytes >= FILE_BYTES)
     }
 
-    /// Finishes the open backup record file, if any, and starts syncing it to disk. Returns the file's metadata, including its SHA-256.
+    /// Finishes the open backup record file, if any, and starts syncing it to disk. Returns the
+    /// file's metadata, including its SHA-256.
     pub(super) fn end_file(&mut self, backup: &BackupDirectory) -> Result<Option<RecordFile>> {
         let Some(mut open) = self.file.take() else { return Ok(None) };
         open.write(&self.packer.end())?;
         let OpenFile { path, file, entry } = open;
-        let file = file.into_inner().map_err(|error| Error::File(path.clone(), error.into_error()))?;
+        let file =
+            file.into_inner().map_err(|error| Error::File(path.clone(), error.into_error()))?;
         let (file, sha256) = file.finish();
         backup.start_sync(path, file)?;
         Ok(Some(RecordFile { sha256, ..entry }))
@@ -187,11 +194,13 @@ pub(super) struct RecordReader {
     decoder: Decoder,
 }
 
-/// The result of copying one backed-up batch into a restored partition: how many records were copied, and up to which offset.
+/// The result of copying one backed-up batch into a restored partition: how many records were
+/// copied, and up to which offset.
 pub(super) struct CopiedBatch {
     pub records: u64,
     pub end_offset: i64,
-    /// Whether the partition's restore ends with this batch, because the record at `end_offset` is after the requested point in time.
+    /// Whether the partition's restore ends with this batch, because the record at `end_offset` is
+    /// after the requested point in time.
     pub is_last: bool,
 }
 
@@ -208,21 +217,28 @@ impl RecordReader {
     }
 
     pub(super) fn next_batch(&mut self) -> Result<Option<Vec<Record<'_>>>> {
-        let Some(batch) = advance(&self.path, &self.bytes, &mut self.position)? else { return Ok(None) };
-        let mut records = self.decoder.records(&batch).map_err(|error| damaged(&self.path, error))?;
+        let Some(batch) = advance(&self.path, &self.bytes, &mut self.position)? else {
+            return Ok(None);
+        };
+        let mut records =
+            self.decoder.records(&batch).map_err(|error| damaged(&self.path, error))?;
         records.retain(|record| record.offset.0 < self.end_offset);
         Ok(Some(records))
     }
 
-    /// Copies the backup file's next batch to `buffer`, stopping before the first record with a timestamp after `until_ms`.
+    /// Copies the backup file's next batch to `buffer`, stopping before the first record with a
+    /// timestamp after `until_ms`.
     pub(super) fn copy_batch(
         &mut self,
         buffer: &mut CopyBuffer,
         until_ms: i64,
     ) -> Result<Option<CopiedBatch>> {
-        let Some(batch) = advance(&self.path, &self.bytes, &mut self.position)? else { return Ok(None) };
+        let Some(batch) = advance(&self.path, &self.bytes, &mut self.position)? else {
+            return Ok(None);
+        };
         let invalid = |error| damaged(&self.path, error);
-        let is_packed = batch.codec() == Some(PACKING.codec) && batch.leader_epoch == LeaderEpoch::NONE;
+        let is_packed =
+            batch.codec() == Some(PACKING.codec) && batch.leader_epoch == LeaderEpoch::NONE;
         let end_offset = batch.next_offset().0;
         if !is_packed && batch.max_timestamp <= until_ms && end_offset <= self.end_offset {
             buffer.push(&batch, end_offset).map_err(invalid)?;
@@ -255,12 +271,21 @@ impl RecordReader {
         } else {
             buffer.push(&batch, end_offset).map_err(invalid)?;
         }
-        Ok(Some(CopiedBatch { records: records.len() as u64, end_offset, is_last: later.is_some() }))
+        Ok(Some(CopiedBatch {
+            records: records.len() as u64,
+            end_offset,
+            is_last: later.is_some(),
+        }))
     }
 }
 
-fn advance<'a>(path: &Path, bytes: &'a [u8], position: &mut usize) -> Result<Option<BatchView<'a>>> {
-    let batch = batches(&bytes[*position..]).next().transpose().map_err(|error| damaged(path, error))?;
+fn advance<'a>(
+    path: &Path,
+    bytes: &'a [u8],
+    position: &mut usize,
+) -> Result<Option<BatchView<'a>>> {
+    let batch =
+        batches(&bytes[*position..]).next().transpose().map_err(|error| damaged(path, error))?;
     *position += batch.map_or(0, |batch| batch.size());
     Ok(batch)
 }

@@ -1,5 +1,6 @@
-//! Updates offsets that are stored inside records when a restore gives a topic new offsets. These are the source offset in a share
-//! group's dead-letter headers, and the stored offsets of already redriven dead letters.
+//! Updates offsets that are stored inside records when a restore gives a topic new offsets. These
+//! are the source offset in a share group's dead-letter headers, and the stored offsets of already
+//! redriven dead letters.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -21,7 +22,8 @@ const ORIGIN_OFFSET: &[u8] = b"__dlq.errors.offset";
 const ORIGIN_TOPIC: &[u8] = b"__dlq.errors.topic";
 const ORIGIN_PARTITION: &[u8] = b"__dlq.errors.partition";
 
-/// Maps offsets in a backup to offsets in the restored partition: each range of consecutive original offsets, with its first new offset.
+/// Maps offsets in a backup to offsets in the restored partition: each range of consecutive
+/// original offsets, with its first new offset.
 type OffsetMap = Vec<(Range<i64>, i64)>;
 
 /// The topic id and offset that a dead letter's original record has after the restore.
@@ -67,16 +69,19 @@ impl<'a> References<'a> {
         Self { directory, topics, targets, new_ids, until_ms, keeps_offsets, maps: BTreeMap::new() }
     }
 
-    /// The restored position of a dead letter's original record; `None` unless the record is a dead letter from a restored partition.
+    /// The restored position of a dead letter's original record; `None` unless the record is a dead
+    /// letter from a restored partition.
     pub(super) fn origin(&mut self, record: &Record<'_>) -> Result<Option<Origin>> {
-        let text = |name| str::from_utf8(record.headers().filter(|it| it.key == name).last()?.value?).ok();
+        let text =
+            |name| str::from_utf8(record.headers().filter(|it| it.key == name).last()?.value?).ok();
         let origin = || {
             Some((
                 partition(text(ORIGIN_TOPIC)?, text(ORIGIN_PARTITION)?.parse().ok()?),
                 text(ORIGIN_OFFSET)?.parse().ok()?,
             ))
         };
-        let Some((name, offset)) = origin().filter(|(name, _)| self.targets.contains_key(name)) else {
+        let Some((name, offset)) = origin().filter(|(name, _)| self.targets.contains_key(name))
+        else {
             return Ok(None);
         };
         let is_same = |topic: &&Topic| text(ORIGIN_TOPIC_ID).is_none_or(|id| id == topic.id);
@@ -85,8 +90,8 @@ impl<'a> References<'a> {
         Ok(Some(Origin { topic_id: self.new_ids[topic.id.as_str()].to_string(), offset }))
     }
 
-    /// Whether this backed-up record of redrive progress refers to a restored topic. If so, the restore writes the output of
-    /// [`Self::ledger_records`] instead of it.
+    /// Whether this backed-up record of redrive progress refers to a restored topic. If so, the
+    /// restore writes the output of [`Self::ledger_records`] instead of it.
     pub(super) fn replaces(&self, entry: &Record<'_>) -> bool {
         entry.key.and_then(LedgerCopy::topic_id).is_some_and(|id| self.new_ids.contains_key(id))
     }
@@ -95,21 +100,29 @@ impl<'a> References<'a> {
         self.topics.get(self.topics.binary_search_by(|topic| topic.name.as_str().cmp(name)).ok()?)
     }
 
-    /// Builds the redrive ledger's records for a restore, so that dead letters that were already redriven stay marked as such under their
-    /// new topic ids and offsets.
-    pub(super) fn ledger_records(&mut self, manifest: &Manifest) -> Result<Vec<headwater_client::Record>> {
-        let Some(ledger) = manifest.topics.iter().chain(self.topics).rfind(|it| it.name == LEDGER_TOPIC)
+    /// Builds the redrive ledger's records for a restore, so that dead letters that were already
+    /// redriven stay marked as such under their new topic ids and offsets.
+    pub(super) fn ledger_records(
+        &mut self,
+        manifest: &Manifest,
+    ) -> Result<Vec<headwater_client::Record>> {
+        let Some(ledger) =
+            manifest.topics.iter().chain(self.topics).rfind(|it| it.name == LEDGER_TOPIC)
         else {
             return Ok(Vec::new());
         };
         let mut copy = LedgerCopy::default();
         for (index, stored) in ledger.partitions.iter().enumerate() {
             for file in stored.all_files() {
-                for_each_record(&self.directory.of_partition(&ledger.id, index)?, file, |record| {
-                    if record.timestamp <= self.until_ms {
-                        copy.add(record.key.unwrap_or_default(), record.value);
-                    }
-                })?;
+                for_each_record(
+                    &self.directory.of_partition(&ledger.id, index)?,
+                    file,
+                    |record| {
+                        if record.timestamp <= self.until_ms {
+                            copy.add(record.key.unwrap_or_default(), record.value);
+                        }
+                    },
+                )?;
             }
         }
         let mut records = Vec::new();
@@ -117,10 +130,15 @@ impl<'a> References<'a> {
             let mut letters = Vec::new();
             for (index, offset) in copy.sent(&topic.id)? {
                 letters.extend(
-                    self.translate(&partition(&topic.name, index), offset)?.map(|offset| (index, offset)),
+                    self.translate(&partition(&topic.name, index), offset)?
+                        .map(|offset| (index, offset)),
                 );
             }
-            records.extend(LedgerCopy::records(&topic.name, self.new_ids[topic.id.as_str()], &letters));
+            records.extend(LedgerCopy::records(
+                &topic.name,
+                self.new_ids[topic.id.as_str()],
+                &letters,
+            ));
         }
         Ok(records)
     }
@@ -132,7 +150,9 @@ impl<'a> References<'a> {
         }
         let map = &self.maps[name];
         let range = map.get(map.partition_point(|(old, _)| old.end <= offset));
-        Ok(range.filter(|(old, _)| old.contains(&offset)).map(|(old, new)| new + offset - old.start))
+        Ok(range
+            .filter(|(old, _)| old.contains(&offset))
+            .map(|(old, new)| new + offset - old.start))
     }
 
     fn read_map(&self, name: &TopicPartition) -> Result<OffsetMap> {
@@ -150,7 +170,8 @@ impl<'a> References<'a> {
                 match map.last_mut() {
                     _ if has_ended => {}
                     Some((old, _)) if old.end == offset => old.end += 1,
-                    _ => map.push((offset..offset + 1, if self.keeps_offsets { offset } else { next })),
+                    _ => map
+                        .push((offset..offset + 1, if self.keeps_offsets { offset } else { next })),
                 }
                 next += 1;
             })?;

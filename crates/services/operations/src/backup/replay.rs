@@ -1,7 +1,9 @@
-//! Sends the records of a backup to their partitions, and translates group offsets, where an exact copy is not possible.
+//! Sends the records of a backup to their partitions, and translates group offsets, where an exact
+//! copy is not possible.
 //!
-//! A restored partition has no offset gaps, so the backup's nth record is at `base + n`, where `base` is the first restored offset. An
-//! interrupted restore uses this to resume. A group's new offset is `base` plus the number of backed-up records before its old offset.
+//! A restored partition has no offset gaps, so the backup's nth record is at `base + n`, where
+//! `base` is the first restored offset. An interrupted restore uses this to resume. A group's new
+//! offset is `base` plus the number of backed-up records before its old offset.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::ControlFlow;
@@ -42,10 +44,11 @@ pub(super) struct Target {
 pub(super) struct Replayed {
     pub records: u64,
     pub commits: BTreeMap<Group, GroupOffsets>,
-    /// The topics in which at least one restored record has a different offset than it originally had.
+    /// The topics in which at least one restored record has a different offset than it originally
+    /// had.
     pub renumbered: BTreeSet<String>,
-    /// The topics that were restored as offset-preserving copies and must still be converted to ordinary topics. Each is listed with the
-    /// source topics that its records came from.
+    /// The topics that were restored as offset-preserving copies and must still be converted to
+    /// ordinary topics. Each is listed with the source topics that its records came from.
     pub copies: Vec<(String, TopicOrigins)>,
 }
 
@@ -55,7 +58,8 @@ pub(super) struct Replayer<'a> {
     directory: &'a BackupDirectory,
     pub references: References<'a>,
     until_ms: i64,
-    /// The batches that were sent but not yet acknowledged, each with the offset expected for its last record.
+    /// The batches that were sent but not yet acknowledged, each with the offset expected for its
+    /// last record.
     in_flight: VecDeque<(TopicPartition, i64, Delivery)>,
 }
 
@@ -66,7 +70,8 @@ struct Cursor {
     /// The offset that the next restored record gets in the target partition.
     next: i64,
     is_renumbered: bool,
-    /// The groups whose committed offsets still have to be translated to restored offsets, sorted by original offset, descending.
+    /// The groups whose committed offsets still have to be translated to restored offsets, sorted
+    /// by original offset, descending.
     groups: Vec<(Group, CommittedOffset)>,
     translated: Vec<(Group, CommittedOffset)>,
 }
@@ -110,10 +115,9 @@ impl<'a> Replayer<'a> {
         for topic in topics {
             for (index, stored) in topic.partitions.iter().enumerate() {
                 let name = partition(&topic.name, index as i32);
-                let mut groups =
-                    Vec::from_iter(stored.groups().map(|(group, commit)| {
-                        (group, portable(commit.offset, &commit.metadata, topic.uuid()))
-                    }));
+                let mut groups = Vec::from_iter(stored.groups().map(|(group, commit)| {
+                    (group, portable(commit.offset, &commit.metadata, topic.uuid()))
+                }));
                 groups.sort_by_key(|(_, commit)| std::cmp::Reverse(commit.offset));
                 let target = targets[&name];
                 let mut cursor = Cursor {
@@ -133,8 +137,9 @@ impl<'a> Replayer<'a> {
                     &mut progress,
                 )
                 .await?;
-                // Fail if the target has more records than the backup. The topic that tracks resent dead letters is exempt, because an
-                // interrupted restore may have appended translated entries to it.
+                // Fail if the target has more records than the backup. The topic that tracks resent
+                // dead letters is exempt, because an interrupted restore may have appended
+                // translated entries to it.
                 if cursor.next < target.end && topic.name != LEDGER_TOPIC {
                     return Err(foreign_records(&cursor.name));
                 }
@@ -149,7 +154,8 @@ impl<'a> Replayer<'a> {
         self.await_deliveries(0).await
     }
 
-    /// Produces the additional `records`, which do not come from the backup, and closes the producer.
+    /// Produces the additional `records`, which do not come from the backup, and closes the
+    /// producer.
     pub(super) async fn finish(self, records: Vec<headwater_client::Record>) -> Result<()> {
         for record in records {
             self.producer.send(record).await?;
@@ -181,9 +187,13 @@ impl<'a> Replayer<'a> {
         Ok(())
     }
 
-    /// Produces the backed-up records that the target partition does not have yet. Returns `Break` at the first record that is newer than
-    /// the time being restored to.
-    async fn send(&mut self, records: &[Record<'_>], cursor: &mut Cursor) -> Result<ControlFlow<()>> {
+    /// Produces the backed-up records that the target partition does not have yet. Returns `Break`
+    /// at the first record that is newer than the time being restored to.
+    async fn send(
+        &mut self,
+        records: &[Record<'_>],
+        cursor: &mut Cursor,
+    ) -> Result<ControlFlow<()>> {
         let count = records.iter().take_while(|record| record.timestamp <= self.until_ms).count();
         let mut missing = Vec::new();
         for record in &records[..count] {
@@ -199,11 +209,19 @@ impl<'a> Replayer<'a> {
         if !missing.is_empty() {
             let topic = cursor.name.topic.as_str();
             let partition = Some(cursor.name.partition.0);
-            let headers =
-                Vec::from_iter(missing.iter().map(|(record, origin)| headers(record, origin.as_ref())));
+            let headers = Vec::from_iter(
+                missing.iter().map(|(record, origin)| headers(record, origin.as_ref())),
+            );
             let sent = missing.iter().zip(&headers).map(|((record, _), headers)| {
                 let timestamp = Some(record.timestamp);
-                RecordRef { topic, partition, key: record.key, value: record.value, headers, timestamp }
+                RecordRef {
+                    topic,
+                    partition,
+                    key: record.key,
+                    value: record.value,
+                    headers,
+                    timestamp,
+                }
             });
             let delivery = self.producer.enqueue_all(&sent.collect::<Vec<_>>()).await?;
             self.in_flight.push_back((cursor.name.clone(), cursor.next - 1, delivery));
@@ -212,7 +230,8 @@ impl<'a> Replayer<'a> {
         Ok(if count < records.len() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
     }
 
-    /// Before resuming an interrupted restore, checks that the partition's last record is the expected one from the backup.
+    /// Before resuming an interrupted restore, checks that the partition's last record is the
+    /// expected one from the backup.
     async fn check_last_record(&self, cursor: &Cursor, expected: &Record<'_>) -> Result<()> {
         self.consumer.assign(vec![cursor.name.clone()]);
         self.consumer.seek(&cursor.name, cursor.target.end - 1)?;
@@ -228,8 +247,9 @@ impl<'a> Replayer<'a> {
             && let Some((name, offset, delivery)) = self.in_flight.pop_front()
         {
             let written = delivery.await.map_err(|error| Error::about(&name, &error))?;
-            // Fail if the offset is higher than expected, because another producer has then written to the partition. Allow a lower
-            // value, because a broker returns no offset for a batch that it recognizes as an old duplicate.
+            // Fail if the offset is higher than expected, because another producer has then written
+            // to the partition. Allow a lower value, because a broker returns no offset for a batch
+            // that it recognizes as an old duplicate.
             if written.offset > offset {
                 return Err(foreign_records(&name));
             }
@@ -239,10 +259,12 @@ impl<'a> Replayer<'a> {
 }
 
 impl Cursor {
-    /// Translates consumer group offsets during a restore: each untranslated offset up to `old_offset`, the next record's original
-    /// offset, maps to that record's new offset.
+    /// Translates consumer group offsets during a restore: each untranslated offset up to
+    /// `old_offset`, the next record's original offset, maps to that record's new offset.
     fn pass(&mut self, old_offset: i64) {
-        while let Some((group, commit)) = self.groups.pop_if(|(_, commit)| commit.offset <= old_offset) {
+        while let Some((group, commit)) =
+            self.groups.pop_if(|(_, commit)| commit.offset <= old_offset)
+        {
             self.translated.push((group, CommittedOffset { offset: self.next, ..commit }));
         }
     }
@@ -258,6 +280,7 @@ fn headers<'a>(record: &Record<'a>, origin: Option<&'a Origin>) -> Vec<Header<'a
 
 pub(super) fn foreign_records(name: &TopicPartition) -> Error {
     Error::Refused(format!(
-        "{name} has records that are not from this restore. Stop its producers, delete the topic, and repeat this command."
+        "{name} has records that are not from this restore. Stop its producers, delete the topic, \
+         and repeat this command."
     ))
 }

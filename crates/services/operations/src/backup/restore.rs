@@ -1,17 +1,20 @@
-//! Restores topics, groups, quotas and ACLs from a backup. Records keep their original offsets (`exact.rs`) if that is possible for all
-//! topics; otherwise they are produced again with new offsets (`replay.rs`).
+//! Restores topics, groups, quotas and ACLs from a backup. Records keep their original offsets
+//! (`exact.rs`) if that is possible for all topics; otherwise they are produced again with new
+//! offsets (`replay.rs`).
 //!
-//! During the restore, each topic has temporary settings under which the broker neither changes nor rejects records; its saved settings
-//! are applied at the end. A temporary consumer group stores each partition's starting offset, so that a repeated run knows which topics
-//! it was restoring and how many records it wrote. That group is deleted last. Topics restored with their original offsets reject
-//! producers until their groups and settings are restored.
+//! During the restore, each topic has temporary settings under which the broker neither changes nor
+//! rejects records; its saved settings are applied at the end. A temporary consumer group stores
+//! each partition's starting offset, so that a repeated run knows which topics it was restoring and
+//! how many records it wrote. That group is deleted last. Topics restored with their original
+//! offsets reject producers until their groups and settings are restored.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Duration;
 
 use headwater_client::admin::{
-    CommittedOffset, IsolationLevel, NewPartitions, NewTopic, OffsetSpec, TopicDescription, TopicOrigins,
+    CommittedOffset, IsolationLevel, NewPartitions, NewTopic, OffsetSpec, TopicDescription,
+    TopicOrigins,
 };
 use headwater_client::config::Properties;
 use headwater_client::{Admin, ErrorCode, ErrorKind, Runtime, TopicPartition, Uuid};
@@ -33,9 +36,10 @@ use crate::{Observer, exact};
 
 const METADATA_TIMEOUT: Duration = Duration::from_secs(30);
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
-const REUSED_OFFSETS: &str = "Records keep their offsets, and later offsets will be used again. Lower those that are stored outside \
-     the cluster, before their consumers start, to the end offsets in the topic setting headwater.copy.origin. \
-     `claim_offset` needs the end offset minus 1, and its rows with the topic NAME@id must be deleted.";
+const REUSED_OFFSETS: &str = "Records keep their offsets, and later offsets will be used again. \
+    Lower those that are stored outside the cluster, before their consumers start, to the end \
+    offsets in the topic setting headwater.copy.origin. `claim_offset` needs the end offset minus \
+    1, and its rows with the topic NAME@id must be deleted.";
 
 /// Restores a backup. `show` receives the plan before anything is changed.
 pub async fn restore(
@@ -49,7 +53,8 @@ pub async fn restore(
     Restore::open(runtime, client, root, options)?.run(observer, show).await
 }
 
-/// Restores a backup like [`restore`], but skips missing and damaged files, and lists them in the plan.
+/// Restores a backup like [`restore`], but skips missing and damaged files, and lists them in the
+/// plan.
 pub async fn restore_undamaged(
     runtime: &Runtime,
     client: &Properties,
@@ -69,7 +74,8 @@ fn partitions_of(topic: &str, count: usize) -> impl Iterator<Item = TopicPartiti
 
 fn not_empty(topic: &str) -> Error {
     Error::Refused(format!(
-        "The topic {topic} is not empty. Nothing was changed. Name the topics to restore with --topic; they must be missing or empty."
+        "The topic {topic} is not empty. Nothing was changed. Name the topics to restore with \
+         --topic; they must be missing or empty."
     ))
 }
 
@@ -137,65 +143,84 @@ impl<'a> Restore<'a> {
         let topics = &selection.topics;
         let omissions = &mut plan.omissions;
         let replayed = self.fill(selection, targets, omissions, observer).await?;
-        let groups =
-            selection.is_partial.then(|| replayed.commits.keys().map(|group| group.id.clone()).collect());
-        // Commit group offsets before restoring topic settings, which may enable compaction. If the commit fails because a group has
-        // members, a rerun compares the restored records with the backup, so they must not have been compacted.
+        let groups = selection
+            .is_partial
+            .then(|| replayed.commits.keys().map(|group| group.id.clone()).collect());
+        // Commit group offsets before restoring topic settings, which may enable compaction. If the
+        // commit fails because a group has members, a rerun compares the restored records with the
+        // backup, so they must not have been compacted.
         omissions.extend(self.commit_offsets(replayed.commits).await?);
-        omissions.extend(settings::restore(admin, &Vec::from_iter(selection.unfinished().cloned())).await?);
-        // Restore group settings after topic settings, because a group's dead-letter topic must already accept dead letters.
-        omissions.extend(cluster_state::restore_group_settings(admin, manifest, groups.as_ref()).await?);
+        omissions.extend(
+            settings::restore(admin, &Vec::from_iter(selection.unfinished().cloned())).await?,
+        );
+        // Restore group settings after topic settings, because a group's dead-letter topic must
+        // already accept dead letters.
+        omissions
+            .extend(cluster_state::restore_group_settings(admin, manifest, groups.as_ref()).await?);
         exact::promote(self.runtime, admin, &replayed.copies).await?;
         if !selection.is_partial {
             omissions.extend(cluster_state::restore_quotas(admin, &manifest.quotas).await?);
         }
-        // Restore the ACLs, and only then delete the group offsets that mark the restore as unfinished, so that a failed restore can be
-        // resumed. The restored ACLs may deny this user that deletion.
+        // Restore the ACLs, and only then delete the group offsets that mark the restore as
+        // unfinished, so that a failed restore can be resumed. The restored ACLs may deny this user
+        // that deletion.
         omissions.extend(cluster_state::restore_acls(admin, selection.acls(manifest)).await?);
         if let Err(error) = self.remove_marks(targets).await {
-            omissions.push(format!("Delete the group {MARKER_GROUP}, or backups will skip the restored topics. It was not deleted: {error}"));
+            omissions.push(format!(
+                "Delete the group {MARKER_GROUP}, or backups will skip the restored topics. It was \
+                 not deleted: {error}"
+            ));
         }
         omissions.extend(selection.renumbering_cause.is_none().then(|| REUSED_OFFSETS.to_owned()));
         omissions.extend(renumbering_note(&replayed.renumbered));
         if topics.iter().any(|topic| SERVICE_TOPICS.contains(&topic.name.as_str())) {
-            omissions.push("Restart the nodes that run Connect and SQL, so that the restored connectors and queries start.".to_owned());
+            omissions.push(
+                "Restart the nodes that run Connect and SQL, so that the restored connectors and \
+                 queries start."
+                    .to_owned(),
+            );
         }
         plan.restored_records = Some(replayed.records);
         Ok(())
     }
 
-    /// The reason why the restore cannot preserve offsets, if any. Also records in `selection` the topics that an earlier restore run has
-    /// completed.
+    /// The reason why the restore cannot preserve offsets, if any. Also records in `selection` the
+    /// topics that an earlier restore run has completed.
     async fn renumbering_cause(
         &self,
         selection: &mut Selection,
         existing: &BTreeMap<String, TopicDescription>,
     ) -> Result<Option<String>> {
         let topics = &selection.topics;
-        let names =
-            Vec::from_iter(topics.iter().map(|it| it.name.clone()).filter(|name| name != LEDGER_TOPIC));
+        let names = Vec::from_iter(
+            topics.iter().map(|it| it.name.clone()).filter(|name| name != LEDGER_TOPIC),
+        );
         if let Some(obstacle) = exact::obstacle(&self.admin, &names).await? {
             return Ok(Some(obstacle));
         }
         let settings =
             TopicSettings::of_readable(&self.admin, &names, Some(&[TopicOrigins::SETTING])).await?;
         let is_copy = |it: &&Topic| {
-            settings.get(&it.name).is_some_and(|own| exact::origins(&own.values).nearest() == Some(it.uuid()))
+            settings
+                .get(&it.name)
+                .is_some_and(|own| exact::origins(&own.values).nearest() == Some(it.uuid()))
         };
         let copies = BTreeSet::from_iter(topics.iter().filter(is_copy).map(|it| &it.name));
-        // Skip the check that all brokers are running if an earlier run of this restore already marked topics as offset-preserving
-        // copies. That run checked all brokers, and the resumed restore must preserve offsets too.
+        // Skip the check that all brokers are running if an earlier run of this restore already
+        // marked topics as offset-preserving copies. That run checked all brokers, and the resumed
+        // restore must preserve offsets too.
         if copies.is_empty()
             && !names.is_empty()
             && let Some(cause) = exact::stopped_broker(&self.admin).await?
         {
             return Ok(Some(cause));
         }
-        let partitions = names
-            .iter()
-            .flat_map(|name| partitions_of(name, existing.get(name).map_or(0, |it| it.partitions.len())));
+        let partitions = names.iter().flat_map(|name| {
+            partitions_of(name, existing.get(name).map_or(0, |it| it.partitions.len()))
+        });
         let targets = self.targets(topics, &Vec::from_iter(partitions)).await?;
-        // A partition was filled by an earlier run of this restore if it was empty when the restore began and has records now.
+        // A partition was filled by an earlier run of this restore if it was empty when the restore
+        // began and has records now.
         let is_filled =
             |name: TopicPartition| targets.get(&name).is_some_and(|it| it.base == 0 && it.end > 0);
         for topic in topics.iter().filter(|it| copies.contains(&it.name)) {
@@ -205,14 +230,16 @@ impl<'a> Restore<'a> {
                 selection.promoted.insert(topic.name.clone());
             }
         }
-        let used =
-            targets.iter().find(|(name, it)| it.base > 0 || (it.end > 0 && !copies.contains(&name.topic)));
+        let used = targets
+            .iter()
+            .find(|(name, it)| it.base > 0 || (it.end > 0 && !copies.contains(&name.topic)));
         Ok(used.map(|(name, _)| {
             format!("the topic {} has had records. Delete it first to keep the offsets", name.topic)
         }))
     }
 
-    /// Writes the backed-up records to the target topics, and returns the consumer group offsets to restore.
+    /// Writes the backed-up records to the target topics, and returns the consumer group offsets to
+    /// restore.
     async fn fill(
         &self,
         selection: &Selection,
@@ -225,8 +252,8 @@ impl<'a> Restore<'a> {
         let until_ms = self.options.until_ms.unwrap_or(i64::MAX);
         let new_ids = self.new_ids(topics).await?;
         let is_exact = selection.renumbering_cause.is_none();
-        // Never restore the topic that tracks redriven dead letters as an exact copy, because its record keys contain topic ids that must
-        // be replaced with the new ones.
+        // Never restore the topic that tracks redriven dead letters as an exact copy, because its
+        // record keys contain topic ids that must be replaced with the new ones.
         let (copies, renumbered): (Vec<_>, _) =
             selection.unfinished().partition(|it| is_exact && it.name != LEDGER_TOPIC);
         let mut replayed = ExactRestore { runtime, admin, directory, new_ids: &new_ids, until_ms }
@@ -236,7 +263,9 @@ impl<'a> Restore<'a> {
         let mut replayer = Replayer::new(runtime, self.client, directory, references, until_ms)?;
         replayer.replay(&renumbered, targets, &mut replayed, observer).await?;
         let ledger = self.ledger_records(&mut replayer.references).await.unwrap_or_else(|error| {
-            omissions.push(format!("`redrive` may send dead letters again that it has sent before: {error}"));
+            omissions.push(format!(
+                "`redrive` may send dead letters again that it has sent before: {error}"
+            ));
             Vec::new()
         });
         replayer.finish(ledger).await?;
@@ -257,23 +286,27 @@ impl<'a> Restore<'a> {
         Ok(topics.iter().map(|topic| (topic.id.as_str(), described[&topic.name].id)).collect())
     }
 
-    async fn ledger_records(&self, references: &mut References<'_>) -> Result<Vec<headwater_client::Record>> {
+    async fn ledger_records(
+        &self,
+        references: &mut References<'_>,
+    ) -> Result<Vec<headwater_client::Record>> {
         let records = references.ledger_records(&self.manifest)?;
         if !records.is_empty() {
-            // Check that the redrive ledger topic exists, because a producer would auto-create it without compaction.
+            // Check that the redrive ledger topic exists, because a producer would auto-create it
+            // without compaction.
             all(self.admin.describe_topics(&[LEDGER_TOPIC.to_owned()]).await?)?;
         }
         Ok(records)
     }
 
-    /// Restores the groups' offsets. Returns a message for each share group that the cluster does not support.
+    /// Restores the groups' offsets. Returns a message for each share group that the cluster does
+    /// not support.
     async fn commit_offsets(&self, commits: BTreeMap<Group, GroupOffsets>) -> Result<Vec<String>> {
         let mut omissions = Vec::new();
         for (group, offsets) in commits.into_iter().filter(|(group, _)| group.id != MARKER_GROUP) {
             match group.set_offsets(&self.admin, offsets).await {
-                Err(Error::Client(error)) if group.is_share && is_unsupported(&error) => {
-                    omissions.push(format!("The share group {} was not restored: {error}", group.id))
-                }
+                Err(Error::Client(error)) if group.is_share && is_unsupported(&error) => omissions
+                    .push(format!("The share group {} was not restored: {error}", group.id)),
                 Err(Error::Client(error)) => {
                     return Err(Error::about(format!("the offsets of {}", group.id), &error));
                 }
@@ -283,17 +316,24 @@ impl<'a> Restore<'a> {
         Ok(omissions)
     }
 
-    /// Removes from the restore the backed-up topics that still exist in the cluster, and fails if any other target topic has records.
-    /// Returns the target topics that exist.
-    async fn check_targets(&self, selection: &mut Selection) -> Result<BTreeMap<String, TopicDescription>> {
-        let mut names = Vec::from_iter(self.admin.list_topics(true).await?.into_iter().map(|it| it.name));
-        names.retain(|name| selection.topics.binary_search_by(|topic| topic.name.cmp(name)).is_ok());
+    /// Removes from the restore the backed-up topics that still exist in the cluster, and fails if
+    /// any other target topic has records. Returns the target topics that exist.
+    async fn check_targets(
+        &self,
+        selection: &mut Selection,
+    ) -> Result<BTreeMap<String, TopicDescription>> {
+        let mut names =
+            Vec::from_iter(self.admin.list_topics(true).await?.into_iter().map(|it| it.name));
+        names
+            .retain(|name| selection.topics.binary_search_by(|topic| topic.name.cmp(name)).is_ok());
         let existing = BTreeMap::from_iter(all(self.admin.describe_topics(&names).await?)?);
-        let partitions =
-            Vec::from_iter(existing.iter().flat_map(|(name, it)| partitions_of(name, it.partitions.len())));
+        let partitions = Vec::from_iter(
+            existing.iter().flat_map(|(name, it)| partitions_of(name, it.partitions.len())),
+        );
         let targets = self.targets(&selection.topics, &partitions).await?;
-        let occupied =
-            BTreeSet::from_iter(partitions.iter().filter(|it| !targets.contains_key(it)).map(|it| &it.topic));
+        let occupied = BTreeSet::from_iter(
+            partitions.iter().filter(|it| !targets.contains_key(it)).map(|it| &it.topic),
+        );
         let Some(first) = occupied.first() else { return Ok(existing) };
         if !selection.is_partial {
             selection.remove_originals(|topic| {
@@ -307,40 +347,48 @@ impl<'a> Restore<'a> {
         }
     }
 
-    /// Builds the committed offset metadata that marks a partition as being filled by this restore. It consists of the backed-up
-    /// cluster's id, the topic and the requested point in time, none of which a later backup run changes.
+    /// Builds the committed offset metadata that marks a partition as being filled by this restore.
+    /// It consists of the backed-up cluster's id, the topic and the requested point in time, none
+    /// of which a later backup run changes.
     fn mark(&self, topic: &str) -> String {
         format!("{} {topic} {}", self.manifest.cluster_id, self.options.until_ms.unwrap_or(-1))
     }
 
-    /// Each target partition's offset at the start of the restore, and its current end offset. Partitions with records that are not from
-    /// this restore are omitted.
+    /// Each target partition's offset at the start of the restore, and its current end offset.
+    /// Partitions with records that are not from this restore are omitted.
     async fn targets(&self, topics: &[Topic], partitions: &[TopicPartition]) -> Result<Targets> {
         let mut targets = Targets::new();
         if partitions.is_empty() {
             return Ok(targets);
         }
         let starts =
-            offsets(&self.admin, partitions, OffsetSpec::Earliest, IsolationLevel::ReadUncommitted).await?;
+            offsets(&self.admin, partitions, OffsetSpec::Earliest, IsolationLevel::ReadUncommitted)
+                .await?;
         let ends =
-            offsets(&self.admin, partitions, OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
-        let own = BTreeMap::from_iter(topics.iter().map(|topic| (&topic.name, self.mark(&topic.selector()))));
+            offsets(&self.admin, partitions, OffsetSpec::Latest, IsolationLevel::ReadUncommitted)
+                .await?;
+        let own = BTreeMap::from_iter(
+            topics.iter().map(|topic| (&topic.name, self.mark(&topic.selector()))),
+        );
         let of_format_1 = self.mark(&self.manifest.time_ms.to_string());
-        for (name, mark) in all(self.admin.list_group_offsets(MARKER_GROUP, Some(partitions), false).await?)?
+        for (name, mark) in
+            all(self.admin.list_group_offsets(MARKER_GROUP, Some(partitions), false).await?)?
         {
             let end = ends[&name].offset;
-            let base =
-                match mark.filter(|mark| mark.metadata == own[&name.topic] || mark.metadata == of_format_1) {
-                    Some(mark) => mark.offset,
-                    None if starts[&name].offset == end => end,
-                    None => continue,
-                };
+            let base = match mark
+                .filter(|mark| mark.metadata == own[&name.topic] || mark.metadata == of_format_1)
+            {
+                Some(mark) => mark.offset,
+                None if starts[&name].offset == end => end,
+                None => continue,
+            };
             targets.insert(name, Target { base, end });
         }
         Ok(targets)
     }
 
-    /// Creates the target topics, and marks their partitions as being restored, so that an interrupted restore can resume.
+    /// Creates the target topics, and marks their partitions as being restored, so that an
+    /// interrupted restore can resume.
     async fn prepare(
         &self,
         selection: &Selection,
@@ -351,8 +399,9 @@ impl<'a> Restore<'a> {
         for row in plan.topics.iter().filter(|row| !selection.promoted.contains(&row.name)) {
             let count = row.partitions as i32;
             let Some(present) = existing.get(&row.name) else {
-                let configs =
-                    WHILE_FILLED.map(|(name, value)| (name.to_owned(), Some(value.to_owned()))).into();
+                let configs = WHILE_FILLED
+                    .map(|(name, value)| (name.to_owned(), Some(value.to_owned())))
+                    .into();
                 let replication_factor = Some(row.replication_factor as i16);
                 let topic = NewTopic {
                     partitions: Some(count),
@@ -364,7 +413,8 @@ impl<'a> Restore<'a> {
                 continue;
             };
             if present.partitions.len() < row.partitions {
-                let more = NewPartitions { topic: row.name.clone(), total: count, assignments: None };
+                let more =
+                    NewPartitions { topic: row.name.clone(), total: count, assignments: None };
                 all(self.admin.create_partitions(vec![more], false).await?)?;
             }
             settings::replace(&self.admin, &row.name, WHILE_FILLED).await?;
@@ -379,7 +429,10 @@ impl<'a> Restore<'a> {
         for topic in topics {
             for name in partitions_of(&topic.name, topic.partitions.len()) {
                 let base = targets.get(&name).ok_or_else(|| foreign_records(&name))?.base;
-                marks.push((name, CommittedOffset { metadata: self.mark(&topic.selector()), ..base.into() }));
+                marks.push((
+                    name,
+                    CommittedOffset { metadata: self.mark(&topic.selector()), ..base.into() },
+                ));
             }
         }
         for marks in marks.chunks(1_000) {
@@ -388,7 +441,8 @@ impl<'a> Restore<'a> {
         Ok(targets)
     }
 
-    /// Deletes this restore's offsets from the marker group. The group itself is deleted only if no other restore has offsets in it.
+    /// Deletes this restore's offsets from the marker group. The group itself is deleted only if no
+    /// other restore has offsets in it.
     async fn remove_marks(&self, targets: &Targets) -> Result<()> {
         if targets.is_empty() {
             return Ok(());
@@ -397,8 +451,11 @@ impl<'a> Restore<'a> {
         if marked.iter().all(|(name, _)| targets.contains_key(name)) {
             return all(self.admin.delete_groups(&[MARKER_GROUP.to_owned()]).await).map(drop);
         }
-        all(self.admin.delete_group_offsets(MARKER_GROUP, &Vec::from_iter(targets.keys().cloned())).await?)
-            .map(drop)
+        all(self
+            .admin
+            .delete_group_offsets(MARKER_GROUP, &Vec::from_iter(targets.keys().cloned()))
+            .await?)
+        .map(drop)
     }
 }
 
@@ -407,9 +464,10 @@ fn is_unsupported(error: &headwater_client::Error) -> bool {
 }
 
 fn renumbering_note(topics: &BTreeSet<String>) -> Option<String> {
-    let names =
-        Vec::from_iter(topics.iter().map(String::as_str).filter(|name| !name.starts_with("_headwater")));
+    let names = Vec::from_iter(
+        topics.iter().map(String::as_str).filter(|name| !name.starts_with("_headwater")),
+    );
     (!names.is_empty()).then(|| format!(
-        "Records have new offsets in {}. Offsets that are stored elsewhere no longer match them: those of S3 sinks, of `claim_offset`, \
-         and in dead letters that were not restored.", names.join(", ")))
+        "Records have new offsets in {}. Offsets that are stored elsewhere no longer match them: \
+         those of S3 sinks, of `claim_offset`, and in dead letters that were not restored.", names.join(", ")))
 }

@@ -1,8 +1,8 @@
-//! One run of a backup. Each round reads a consistent set of offsets and copies the records up to them; the manifest is written after the
-//! last round.
+//! One run of a backup. Each round reads a consistent set of offsets and copies the records up to
+//! them; the manifest is written after the last round.
 //!
-//! Compaction and purges can remove needed records before they are copied. The backup then chooses a later consistency point, for which
-//! little is left to copy.
+//! Compaction and purges can remove needed records before they are copied. The backup then chooses
+//! a later consistency point, for which little is left to copy.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -37,13 +37,15 @@ pub struct BackupReport {
     /// The number of records in the whole backup.
     pub records: u64,
     pub bytes: u64,
-    /// Messages for the user about deleted, re-created or re-copied topics, open transactions, and unreadable offset ranges.
+    /// Messages for the user about deleted, re-created or re-copied topics, open transactions, and
+    /// unreadable offset ranges.
     pub notes: Vec<String>,
     /// Messages about data that is, or may be, missing from the backup.
     pub losses: Vec<String>,
 }
 
-/// Incrementally backs up the topics in `only`, or all topics if it is empty, to the directory `root`.
+/// Incrementally backs up the topics in `only`, or all topics if it is empty, to the directory
+/// `root`.
 pub async fn backup(
     runtime: &Runtime,
     client: &Properties,
@@ -59,7 +61,8 @@ pub async fn backup(
         .unwrap_or_else(|| Manifest { cluster_id: cluster_id.clone(), ..Manifest::default() });
     if manifest.cluster_id != cluster_id {
         return Err(Error::Refused(format!(
-            "{} holds a backup of cluster {}, and this is cluster {cluster_id}. Use another directory.",
+            "{} holds a backup of cluster {}, and this is cluster {cluster_id}. Use another \
+             directory.",
             root.display(),
             manifest.cluster_id
         )));
@@ -101,7 +104,8 @@ pub async fn backup(
         run.failures.extend(doubts);
     }
     let unread = cluster_state::save(&admin, &mut run.manifest).await;
-    // Unreadable cluster state fails only a full backup. A user who backs up selected topics may lack cluster permissions.
+    // Unreadable cluster state fails only a full backup. A user who backs up selected topics may
+    // lack cluster permissions.
     if only.is_empty() {
         run.failures.extend(unread)
     } else {
@@ -123,14 +127,16 @@ pub(super) struct Run<'a> {
     pub current: BTreeMap<String, usize>,
     /// The partitions whose backup has not failed in this round, with their topic ids.
     pub partitions: BTreeMap<TopicPartition, Uuid>,
-    /// For each topic of which this run has started a new backup version, the name by which a user can select the old version.
+    /// For each topic of which this run has started a new backup version, the name by which a user
+    /// can select the old version.
     pub replaced: BTreeMap<String, String>,
     /// The damaged ranges of partitions with one in-sync replica, at the start of this round.
     pub unreadable: Vec<PartitionRange>,
     /// The failures of this backup round.
     pub failures: Losses,
     pub notes: BTreeSet<String>,
-    /// The net number of records that this run added to the backup: those written, minus the earlier copies that they replace.
+    /// The net number of records that this run added to the backup: those written, minus the
+    /// earlier copies that they replace.
     pub added_records: i64,
     /// When the progress was last saved, on the runtime's clock.
     pub saved_at_ms: u64,
@@ -150,17 +156,23 @@ impl Run<'_> {
     }
 
     pub(super) fn scan<'a>(&'a self, name: &'a TopicPartition) -> PartitionLog<'a> {
-        PartitionLog { runtime: self.runtime, admin: self.admin, name, topic_id: self.partitions[name] }
+        PartitionLog {
+            runtime: self.runtime,
+            admin: self.admin,
+            name,
+            topic_id: self.partitions[name],
+        }
     }
 
-    /// Records that a partition could not be copied, and skips it for the rest of this backup round.
+    /// Records that a partition could not be copied, and skips it for the rest of this backup
+    /// round.
     pub(super) fn fail(&mut self, name: &TopicPartition, cause: &dyn Display) {
         self.partitions.remove(name);
         self.failures.insert(format!("{name} was not copied: {cause}"));
     }
 
-    /// Runs one backup pass: reads a consistent set of offsets, and copies the records up to them. Returns the reasons, if any, why
-    /// another pass is needed.
+    /// Runs one backup pass: reads a consistent set of offsets, and copies the records up to them.
+    /// Returns the reasons, if any, why another pass is needed.
     async fn round(
         &mut self,
         listing: &Listing,
@@ -187,7 +199,9 @@ impl Run<'_> {
         let mut doubts = self.check_compaction(time_ms).await;
         doubts.extend(self.check_purges());
         if !has_all_partitions {
-            doubts.push("Topics or partitions that were created during the run were not copied.".to_owned());
+            doubts.push(
+                "Topics or partitions that were created during the run were not copied.".to_owned(),
+            );
         }
         Ok(doubts)
     }
@@ -201,10 +215,12 @@ impl Run<'_> {
             .collect()
     }
 
-    /// Reverts a failed partition to its previous backup if this run stopped before that backup's end offset. This can happen because
-    /// records that were copied past an open transaction are discarded and copied again.
+    /// Reverts a failed partition to its previous backup if this run stopped before that backup's
+    /// end offset. This can happen because records that were copied past an open transaction are
+    /// discarded and copied again.
     fn roll_back_failed(&mut self, with_tails: Vec<(TopicPartition, Partition)>) {
-        let records = |it: &Partition| it.all_files().map(|file| file.records).sum::<u64>().cast_signed();
+        let records =
+            |it: &Partition| it.all_files().map(|file| file.records).sum::<u64>().cast_signed();
         for (name, earlier) in with_tails {
             let has_failed = !self.partitions.contains_key(&name);
             let stored = self.stored(&name);
@@ -216,7 +232,8 @@ impl Run<'_> {
         }
     }
 
-    /// Stores the groups' offsets in the manifest. Groups and partitions that could not be read keep those of the previous backup.
+    /// Stores the groups' offsets in the manifest. Groups and partitions that could not be read
+    /// keep those of the previous backup.
     fn store_group_offsets(&mut self, cut: &Cut) {
         let unread = BTreeSet::from_iter(
             cut.groups.iter().filter(|(_, offsets)| offsets.is_none()).map(|(group, _)| &group.id),
@@ -233,10 +250,13 @@ impl Run<'_> {
         }
     }
 
-    /// Completes a backup run: writes the manifest, and deletes the files in `earlier_files` that the new manifest does not reference.
+    /// Completes a backup run: writes the manifest, and deletes the files in `earlier_files` that
+    /// the new manifest does not reference.
     fn commit(mut self, mut earlier_files: BTreeSet<PathBuf>) -> Result<BackupReport> {
-        let partitions = self.current.values().flat_map(|index| &self.manifest.topics[*index].partitions);
-        let groups = BTreeSet::from_iter(partitions.flat_map(Partition::groups).map(|(group, _)| group));
+        let partitions =
+            self.current.values().flat_map(|index| &self.manifest.topics[*index].partitions);
+        let groups =
+            BTreeSet::from_iter(partitions.flat_map(Partition::groups).map(|(group, _)| group));
         let mut report = BackupReport {
             topics: self.current.len() as u64,
             groups: groups.len() as u64,
@@ -247,7 +267,8 @@ impl Run<'_> {
         for (path, (partition, file)) in self.directory.files(&self.manifest.topics)? {
             earlier_files.remove(&path);
             if let Err(error) = check_length(&partition, file) {
-                self.failures.insert(format!("A file cannot be copied again from the cluster: {error}"));
+                self.failures
+                    .insert(format!("A file cannot be copied again from the cluster: {error}"));
                 continue;
             }
             report.records += file.records;
@@ -256,7 +277,10 @@ impl Run<'_> {
         for name in std::mem::take(&mut self.partitions).keys() {
             let stored = self.stored(name);
             if let Some(offset) = stored.next_offset.filter(|_| !stored.tail.is_empty()) {
-                self.notes.insert(format!("{name} has an open transaction at offset {offset}. The committed records after it were copied."));
+                self.notes.insert(format!(
+                    "{name} has an open transaction at offset {offset}. The committed records \
+                     after it were copied."
+                ));
             }
         }
         report.notes = self.notes.into_iter().collect();

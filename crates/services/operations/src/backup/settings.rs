@@ -1,14 +1,17 @@
 //! Saves and restores the settings of topics.
 
 use headwater_client::Admin;
-use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, NewTopic, ResourceType};
+use headwater_client::admin::{
+    AlterConfig, AlterOperation, ConfigResource, NewTopic, ResourceType,
+};
 
 use super::manifest::{Settings, Topic};
 use crate::error::{Error, Result};
 use crate::exact::{MARK, is_copy_setting};
 use crate::inventory::{REMOTE_STORAGE, TopicSettings};
 
-/// The temporary topic settings during a restore, under which a broker does not modify, reject or delete records.
+/// The temporary topic settings during a restore, under which a broker does not modify, reject or
+/// delete records.
 pub(crate) const WHILE_FILLED: [(&str, &str); 7] = [
     ("cleanup.policy", "delete"),
     ("retention.ms", "-1"),
@@ -19,27 +22,32 @@ pub(crate) const WHILE_FILLED: [(&str, &str); 7] = [
     ("message.timestamp.after.max.ms", "9223372036854775807"),
 ];
 
-/// The topic settings that a backup saves even if the topic inherits them from the brokers, in addition to those in [`WHILE_FILLED`].
+/// The topic settings that a backup saves even if the topic inherits them from the brokers, in
+/// addition to those in [`WHILE_FILLED`].
 const INHERITED: [&str; 4] =
     ["delete.retention.ms", "min.compaction.lag.ms", "max.compaction.lag.ms", "compression.type"];
 
 pub(crate) fn save(TopicSettings { values, overridden }: &TopicSettings, topic: &mut Topic) {
     (topic.settings, topic.inherited_settings) =
         values.clone().into_iter().partition(|(name, _)| overridden.contains(name));
-    topic.settings.retain(|name, _| name != MARK && !name.ends_with(".replication.throttled.replicas"));
+    topic
+        .settings
+        .retain(|name, _| name != MARK && !name.ends_with(".replication.throttled.replicas"));
     topic.inherited_settings.retain(|name, _| {
         INHERITED.contains(&name.as_str()) || WHILE_FILLED.iter().any(|(it, _)| it == name)
     });
 }
 
-/// Restores each topic's saved overrides, and also sets inherited values for which this cluster has different defaults. Returns messages
-/// about settings that were not restored.
+/// Restores each topic's saved overrides, and also sets inherited values for which this cluster has
+/// different defaults. Returns messages about settings that were not restored.
 pub(crate) async fn restore(admin: &Admin, topics: &[Topic]) -> Result<Vec<String>> {
     let defaults = defaults(admin).await?;
     let mut omissions = Vec::new();
     for topic in topics {
-        let inherited =
-            topic.inherited_settings.iter().filter(|(name, value)| defaults.get(*name) != Some(value));
+        let inherited = topic
+            .inherited_settings
+            .iter()
+            .filter(|(name, value)| defaults.get(*name) != Some(value));
         let saved = topic
             .settings
             .iter()
@@ -49,14 +57,22 @@ pub(crate) async fn restore(admin: &Admin, topics: &[Topic]) -> Result<Vec<Strin
         if replace(admin, &topic.name, saved.clone()).await.is_ok() {
             continue;
         }
-        // Validate each setting separately to find the rejected ones. For example, Apache Kafka rejects Headwater-specific settings.
+        // Validate each setting separately to find the rejected ones. For example, Apache Kafka
+        // rejects Headwater-specific settings.
         let mut accepted = Vec::new();
         for (name, value) in saved {
-            let trial = vec![(ConfigResource::new(ResourceType::Topic, &topic.name), vec![set(name, value)])];
-            match admin.incremental_alter_configs(trial, true).await.pop().map(|(_, outcome)| outcome) {
-                Some(Err(error)) if !error.retriable() => {
-                    omissions.push(format!("{}: {name}={value} was not restored: {error}", topic.name))
-                }
+            let trial = vec![(
+                ConfigResource::new(ResourceType::Topic, &topic.name),
+                vec![set(name, value)],
+            )];
+            match admin
+                .incremental_alter_configs(trial, true)
+                .await
+                .pop()
+                .map(|(_, outcome)| outcome)
+            {
+                Some(Err(error)) if !error.retriable() => omissions
+                    .push(format!("{}: {name}={value} was not restored: {error}", topic.name)),
                 _ => accepted.push((name, value)),
             }
         }
@@ -65,8 +81,8 @@ pub(crate) async fn restore(admin: &Admin, topics: &[Topic]) -> Result<Vec<Strin
     Ok(omissions)
 }
 
-/// Finds the default topic settings with a validate-only CreateTopics request. The result is empty if the user may not create the topic
-/// that the request names.
+/// Finds the default topic settings with a validate-only CreateTopics request. The result is empty
+/// if the user may not create the topic that the request names.
 async fn defaults(admin: &Admin) -> Result<Settings> {
     let topic = NewTopic {
         partitions: Some(1),
@@ -81,8 +97,9 @@ async fn defaults(admin: &Admin) -> Result<Settings> {
     Ok(validated.flatten().filter_map(|it| Some((it.name, it.value?))).collect())
 }
 
-/// Enables tiered storage, if the backed-up topic had it, before the topic's records are restored, because they may not fit on the local
-/// disks. If the cluster rejects the setting, [`restore`] reports that later.
+/// Enables tiered storage, if the backed-up topic had it, before the topic's records are restored,
+/// because they may not fit on the local disks. If the cluster rejects the setting, [`restore`]
+/// reports that later.
 pub(super) async fn enable_tiering(admin: &Admin, topic: &Topic) -> Result<()> {
     if !topic.settings.get(REMOTE_STORAGE).is_some_and(|it| it.eq_ignore_ascii_case("true")) {
         return Ok(());
@@ -101,28 +118,35 @@ pub(super) async fn enable_tiering(admin: &Admin, topic: &Topic) -> Result<()> {
     }
 }
 
-/// Replaces the topic's configuration overrides with `settings`, but keeps those that mark the topic as a copy. Tiered storage stays
-/// enabled, because disabling it deletes the remote records.
+/// Replaces the topic's configuration overrides with `settings`, but keeps those that mark the
+/// topic as a copy. Tiered storage stays enabled, because disabling it deletes the remote records.
 pub(crate) async fn replace<'s>(
     admin: &Admin,
     topic: &str,
     settings: impl IntoIterator<Item = (&'s str, &'s str)>,
 ) -> Result<()> {
     let mut changes: Vec<_> = settings.into_iter().map(|(name, value)| set(name, value)).collect();
-    let present =
-        TopicSettings::of(admin, &[topic.to_owned()], None).await?.remove(topic).unwrap_or_default();
+    let present = TopicSettings::of(admin, &[topic.to_owned()], None)
+        .await?
+        .remove(topic)
+        .unwrap_or_default();
     let enables_tiering = |it: &AlterConfig| {
-        it.name == REMOTE_STORAGE && it.value.as_ref().is_some_and(|it| it.eq_ignore_ascii_case("true"))
+        it.name == REMOTE_STORAGE
+            && it.value.as_ref().is_some_and(|it| it.eq_ignore_ascii_case("true"))
     };
     let keeps_tiering = present.is_tiered() && !changes.iter().any(enables_tiering);
-    // Also delete the temporary restore settings that the broker did not report, because its metadata may be stale.
-    for name in present.overridden.into_iter().chain(WHILE_FILLED.map(|(name, _)| name.to_owned())) {
+    // Also delete the temporary restore settings that the broker did not report, because its
+    // metadata may be stale.
+    for name in present.overridden.into_iter().chain(WHILE_FILLED.map(|(name, _)| name.to_owned()))
+    {
         if !is_copy_setting(&name) && changes.iter().all(|change| change.name != name) {
             changes.push(AlterConfig { name, operation: AlterOperation::Delete, value: None });
         }
     }
     if keeps_tiering {
-        changes.retain(|it| !it.name.starts_with("remote.") && !it.name.starts_with("local.retention."));
+        changes.retain(|it| {
+            !it.name.starts_with("remote.") && !it.name.starts_with("local.retention.")
+        });
     }
     let resource = ConfigResource::new(ResourceType::Topic, topic);
     match admin.incremental_alter_configs(vec![(resource, changes)], false).await.pop() {
@@ -132,5 +156,9 @@ pub(crate) async fn replace<'s>(
 }
 
 pub(crate) fn set(name: &str, value: &str) -> AlterConfig {
-    AlterConfig { name: name.to_owned(), operation: AlterOperation::Set, value: Some(value.to_owned()) }
+    AlterConfig {
+        name: name.to_owned(),
+        operation: AlterOperation::Set,
+        value: Some(value.to_owned()),
+    }
 }

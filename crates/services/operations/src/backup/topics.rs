@@ -20,9 +20,11 @@ const PROTECTED_TOPICS: &str = "headwater.acl.protected.topics";
 #[derive(Default)]
 pub(super) struct Listing {
     topics: BTreeMap<String, TopicDescription>,
-    /// The topics that the backup skips although they may still exist, each with the reason why it cannot be copied.
+    /// The topics that the backup skips although they may still exist, each with the reason why it
+    /// cannot be copied.
     skipped: BTreeMap<String, String>,
-    /// Messages that the topic listing may be incomplete. They are reported as failures of the backup.
+    /// Messages that the topic listing may be incomplete. They are reported as failures of the
+    /// backup.
     unlisted: Vec<String>,
 }
 
@@ -33,12 +35,19 @@ impl Listing {
     }
 }
 
-/// Lists the topics whose restore is unfinished. They have only some of their records, and temporary settings instead of their original
-/// ones.
+/// Lists the topics whose restore is unfinished. They have only some of their records, and
+/// temporary settings instead of their original ones.
 async fn being_restored(admin: &Admin) -> Result<BTreeSet<String>> {
-    // A restore marks its unfinished topics with offsets in a special group. Check that this group exists first, because requesting its
-    // offsets could create the offsets topic. A ListGroups failure is reported when the backup reads group offsets.
-    if admin.list_groups(&[], &[]).await.unwrap_or_default().iter().all(|it| it.group_id != MARKER_GROUP) {
+    // A restore marks its unfinished topics with offsets in a special group. Check that this group
+    // exists first, because requesting its offsets could create the offsets topic. A ListGroups
+    // failure is reported when the backup reads group offsets.
+    if admin
+        .list_groups(&[], &[])
+        .await
+        .unwrap_or_default()
+        .iter()
+        .all(|it| it.group_id != MARKER_GROUP)
+    {
         return Ok(BTreeSet::new());
     }
     Ok(admin
@@ -49,9 +58,11 @@ async fn being_restored(admin: &Admin) -> Result<BTreeSet<String>> {
         .collect())
 }
 
-/// Reads the topic list in the broker setting [`PROTECTED_TOPICS`] from the first broker that responds. It includes services' state
-/// topics that have non-default names.
-async fn protected_topics(admin: &Admin) -> std::result::Result<Vec<String>, headwater_client::Error> {
+/// Reads the topic list in the broker setting [`PROTECTED_TOPICS`] from the first broker that
+/// responds. It includes services' state topics that have non-default names.
+async fn protected_topics(
+    admin: &Admin,
+) -> std::result::Result<Vec<String>, headwater_client::Error> {
     let brokers = admin.describe_cluster(false).await?.brokers;
     if brokers.is_empty() {
         return Err(headwater_client::Error::api(ErrorCode::BrokerNotAvailable, None));
@@ -67,15 +78,20 @@ async fn protected_topics(admin: &Admin) -> std::result::Result<Vec<String>, hea
     let (described, _, _) = select_all(requests).await;
     let mut entries = Vec::new();
     for (_, settings) in described {
-        for list in settings?.into_iter().filter(|it| it.name == PROTECTED_TOPICS).filter_map(|it| it.value) {
-            entries.extend(list.split(',').map(str::trim).filter(|it| !it.is_empty()).map(str::to_owned));
+        for list in
+            settings?.into_iter().filter(|it| it.name == PROTECTED_TOPICS).filter_map(|it| it.value)
+        {
+            entries.extend(
+                list.split(',').map(str::trim).filter(|it| !it.is_empty()).map(str::to_owned),
+            );
         }
     }
     Ok(entries)
 }
 
-/// Adds the topics that the cluster's configuration lists as protected to `names`. Returns a warning for each protected name prefix that
-/// the user may not describe, because the backup may then miss topics.
+/// Adds the topics that the cluster's configuration lists as protected to `names`. Returns a
+/// warning for each protected name prefix that the user may not describe, because the backup may
+/// then miss topics.
 async fn add_protected(admin: &Admin, names: &mut BTreeSet<String>) -> Result<Vec<String>> {
     let entries = match protected_topics(admin).await {
         Ok(entries) => entries,
@@ -91,15 +107,16 @@ async fn add_protected(admin: &Admin, names: &mut BTreeSet<String>) -> Result<Ve
             names.insert(entry);
             continue;
         };
-        // Test for DESCRIBE permission on the protected prefix by describing it as a topic name: a prefixed ACL that matches it also
-        // matches every topic with that prefix.
+        // Test for DESCRIBE permission on the protected prefix by describing it as a topic name: a
+        // prefixed ACL that matches it also matches every topic with that prefix.
         let described = admin.describe_topics(&[prefix.to_owned()]).await?;
         if described
             .iter()
             .any(|(_, it)| it.as_ref().is_err_and(|it| it.is(ErrorCode::TopicAuthorizationFailed)))
         {
             messages.push(format!(
-                "Topics may be missing, because the user lacks DESCRIBE on the protected prefix {prefix}."
+                "Topics may be missing, because the user lacks DESCRIBE on the protected prefix \
+                 {prefix}."
             ));
         }
     }
@@ -108,41 +125,62 @@ async fn add_protected(admin: &Admin, names: &mut BTreeSet<String>) -> Result<Ve
 
 impl Run<'_> {
     fn is_wanted(&self, name: &String) -> bool {
-        // Do not back up coordinator or tiered storage topics: their producer ids, topic ids and offsets are cluster-specific.
+        // Do not back up coordinator or tiered storage topics: their producer ids, topic ids and
+        // offsets are cluster-specific.
         (self.only.is_empty() || self.only.contains(name))
             && !name.starts_with("__headwater")
             && name != METADATA_TOPIC
     }
 
     pub(super) async fn list_topics(&self) -> Result<Listing> {
-        let mut names =
-            BTreeSet::from_iter(self.admin.list_topics(false).await?.into_iter().map(|topic| topic.name));
-        let is_known =
-            |name: &String| names.contains(name) || self.manifest.topics.iter().any(|it| it.name == *name);
-        if let Some(name) = self.only.iter().find(|name| !(is_known(name) && self.is_wanted(name))) {
+        let mut names = BTreeSet::from_iter(
+            self.admin.list_topics(false).await?.into_iter().map(|topic| topic.name),
+        );
+        let is_known = |name: &String| {
+            names.contains(name) || self.manifest.topics.iter().any(|it| it.name == *name)
+        };
+        if let Some(name) = self.only.iter().find(|name| !(is_known(name) && self.is_wanted(name)))
+        {
             return Err(Error::Refused(format!(
                 "There is no topic {name} that can be backed up. `headwater topics` lists them."
             )));
         }
         let listed = names.clone();
-        // Also describe previously backed-up topics by name. A listing omits unauthorized topics, which would then appear to be deleted.
+        // Also describe previously backed-up topics by name. A listing omits unauthorized topics,
+        // which would then appear to be deleted.
         names.extend(
-            self.manifest.topics.iter().filter(|it| it.missing_since_ms.is_none()).map(|it| it.name.clone()),
+            self.manifest
+                .topics
+                .iter()
+                .filter(|it| it.missing_since_ms.is_none())
+                .map(|it| it.name.clone()),
         );
-        names.extend(SERVICE_TOPICS.into_iter().chain([SCHEMAS_TOPIC, LEDGER_TOPIC]).map(str::to_owned));
-        let unlisted =
-            if self.only.is_empty() { add_protected(self.admin, &mut names).await? } else { Vec::new() };
+        names.extend(
+            SERVICE_TOPICS.into_iter().chain([SCHEMAS_TOPIC, LEDGER_TOPIC]).map(str::to_owned),
+        );
+        let unlisted = if self.only.is_empty() {
+            add_protected(self.admin, &mut names).await?
+        } else {
+            Vec::new()
+        };
         let mut listing = Listing { unlisted, ..Listing::default() };
         names.retain(|name| self.is_wanted(name));
         let restoring = being_restored(self.admin).await?;
         for (name, described) in self.admin.describe_topics(&Vec::from_iter(names)).await? {
             match described {
-                Ok(_) if restoring.contains(&name) => {
-                    listing.skipped.extend([(name, format!("its restore has not ended. Repeat the restore. If it is complete or abandoned, check the topic's retention and cleanup.policy, and run `headwater groups delete {MARKER_GROUP}`."))])
-                }
-                // Skip a protected topic as unauthorized if the user may see only its replicas and settings.
+                Ok(_) if restoring.contains(&name) => listing.skipped.extend([(
+                    name,
+                    format!(
+                        "its restore has not ended. Repeat the restore. If it is complete or \
+                         abandoned, check the topic's retention and cleanup.policy, and run \
+                         `headwater groups delete {MARKER_GROUP}`."
+                    ),
+                )]),
+                // Skip a protected topic as unauthorized if the user may see only its replicas and
+                // settings.
                 Ok(topic) if topic.authorized_operations == 0 && !listed.contains(&name) => {
-                    let error = headwater_client::Error::api(ErrorCode::TopicAuthorizationFailed, None);
+                    let error =
+                        headwater_client::Error::api(ErrorCode::TopicAuthorizationFailed, None);
                     listing.skipped.extend([(name, error.to_string())]);
                 }
                 Ok(topic) => listing.topics.extend([(name, topic)]),
@@ -156,7 +194,10 @@ impl Run<'_> {
     /// Updates the topics and partitions to back up from a new topic listing.
     pub(super) async fn update_topics(&mut self, listing: &Listing) -> Result<()> {
         self.failures.extend(
-            listing.skipped.iter().map(|(name, cause)| format!("Topic {name} was not copied: {cause}")),
+            listing
+                .skipped
+                .iter()
+                .map(|(name, cause)| format!("Topic {name} was not copied: {cause}")),
         );
         self.failures.extend(listing.unlisted.iter().cloned());
         self.find_current(listing);
@@ -166,17 +207,23 @@ impl Run<'_> {
         for (name, description) in &listing.topics {
             let topics = &mut self.manifest.topics;
             let index = *self.current.entry(name.clone()).or_insert_with(|| {
-                topics.push(Topic { name: name.clone(), id: description.id.to_string(), ..Topic::default() });
+                topics.push(Topic {
+                    name: name.clone(),
+                    id: description.id.to_string(),
+                    ..Topic::default()
+                });
                 topics.len() - 1
             });
             let topic = &mut topics[index];
             topic.last_seen_ms = self.manifest.time_ms;
-            // Use the smallest replica count, because a partition under reassignment has both its old and its new replicas.
+            // Use the smallest replica count, because a partition under reassignment has both its
+            // old and its new replicas.
             topic.replication_factor =
                 description.partitions.iter().map(|it| it.replicas.len()).min().unwrap_or(1);
-            topic
-                .partitions
-                .resize_with(description.partitions.len().max(topic.partitions.len()), Partition::default);
+            topic.partitions.resize_with(
+                description.partitions.len().max(topic.partitions.len()),
+                Partition::default,
+            );
             match settings.get(name) {
                 Some(settings) => settings::save(settings, topic),
                 None => self.failures.extend([format!(
@@ -187,18 +234,21 @@ impl Run<'_> {
                 let name = partition(name, it.index);
                 match it.leader {
                     Some(_) => self.partitions.extend([(name, description.id)]),
-                    None => self.failures.extend([format!("{name} was not copied: it is offline.")]),
+                    None => {
+                        self.failures.extend([format!("{name} was not copied: it is offline.")])
+                    }
                 }
             }
         }
         Ok(())
     }
 
-    /// Matches the cluster's current topics to their entries in the backup manifest. Entries whose topic no longer exists are marked as
-    /// deleted.
+    /// Matches the cluster's current topics to their entries in the backup manifest. Entries whose
+    /// topic no longer exists are marked as deleted.
     fn find_current(&mut self, listing: &Listing) {
         self.current.clear();
-        // Search the manifest backward, because the last entry with a topic id is that topic's current version.
+        // Search the manifest backward, because the last entry with a topic id is that topic's
+        // current version.
         for index in (0..self.manifest.topics.len()).rev() {
             let name = self.manifest.topics[index].name.clone();
             if !self.is_wanted(&name) || listing.skipped.contains_key(&name) {
@@ -213,7 +263,11 @@ impl Run<'_> {
                 self.current.insert(name, index);
             } else if topic.missing_since_ms.is_none() {
                 topic.missing_since_ms = Some(self.manifest.time_ms);
-                let fate = if found.is_some() { "was deleted and created again" } else { "no longer exists" };
+                let fate = if found.is_some() {
+                    "was deleted and created again"
+                } else {
+                    "no longer exists"
+                };
                 self.notes.insert(format!("{name} {fate}. The backup keeps its earlier records."));
             }
         }

@@ -23,16 +23,18 @@ pub struct Verification {
     pub bytes: u64,
     /// A sentence for each file that is missing or has a wrong checksum.
     pub damaged: Vec<String>,
-    /// Messages about the data that the last backup run could not copy, and about offset gaps from all runs.
+    /// Messages about the data that the last backup run could not copy, and about offset gaps from
+    /// all runs.
     pub losses: Vec<String>,
 }
 
-/// Verifies a backup by reading every file of the topics in `only`, or of all topics if it is empty. The files of deleted topics are
-/// included.
+/// Verifies a backup by reading every file of the topics in `only`, or of all topics if it is
+/// empty. The files of deleted topics are included.
 pub fn verify(root: &Path, only: &[String], observer: &mut dyn Observer) -> Result<Verification> {
     let directory = BackupDirectory::for_reading(root);
     let mut manifest = directory.manifest()?;
-    if let Some(name) = only.iter().find(|name| manifest.topics.iter().all(|it| it.name != **name)) {
+    if let Some(name) = only.iter().find(|name| manifest.topics.iter().all(|it| it.name != **name))
+    {
         return Err(Error::Refused(format!("The backup has no topic {name}.")));
     }
     manifest.topics.retain(|topic| only.is_empty() || only.contains(&topic.name));
@@ -61,8 +63,12 @@ pub(super) fn damaged_files(
         let (sender, outcomes) = mpsc::sync_channel(FILES_AT_ONCE);
         for sender in std::iter::repeat_n(sender, FILES_AT_ONCE) {
             scope.spawn(move || {
-                while let Some((path, (partition, file))) = files.get(next.fetch_add(1, Ordering::Relaxed)) {
-                    drop(sender.send(check_file(partition, file).err().map(|error| (path.clone(), error))));
+                while let Some((path, (partition, file))) =
+                    files.get(next.fetch_add(1, Ordering::Relaxed))
+                {
+                    drop(sender.send(
+                        check_file(partition, file).err().map(|error| (path.clone(), error)),
+                    ));
                 }
             });
         }

@@ -1,4 +1,5 @@
-//! The working replica assignment that the balancer modifies while it computes a plan, with the resulting load of each broker.
+//! The working replica assignment that the balancer modifies while it computes a plan, with the
+//! resulting load of each broker.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +18,8 @@ pub(super) struct Partition<'a> {
 #[derive(Default)]
 pub(super) struct Broker<'a> {
     pub rack: Option<&'a str>,
-    /// Whether the broker takes part in balancing: it has a log directory that is online and not cordoned.
+    /// Whether the broker takes part in balancing: it has a log directory that is online and not
+    /// cordoned.
     pub is_open: bool,
     pub load: Load,
     /// The broker's replicas, by topic.
@@ -35,14 +37,20 @@ impl<'a> Layout<'a> {
         let (view, sizes) = (&inventory.view, inventory.sizes());
         let mut layout = Self { partitions: Vec::new(), brokers: BTreeMap::new() };
         for id in view.brokers() {
-            let is_open = inventory.directories.get(&id).into_iter().flatten().any(|it| it.takes_replicas);
-            layout
-                .brokers
-                .insert(id, Broker { rack: view.members[&id].rack.as_deref(), is_open, ..Broker::default() });
+            let is_open =
+                inventory.directories.get(&id).into_iter().flatten().any(|it| it.takes_replicas);
+            layout.brokers.insert(
+                id,
+                Broker { rack: view.members[&id].rack.as_deref(), is_open, ..Broker::default() },
+            );
         }
         for (index, it) in view.partitions.iter().enumerate() {
             let bytes = sizes.get(&it.name).copied().unwrap_or(0);
-            layout.partitions.push(Partition { topic: &it.name.topic, replicas: Vec::new(), bytes });
+            layout.partitions.push(Partition {
+                topic: &it.name.topic,
+                replicas: Vec::new(),
+                bytes,
+            });
             layout.assign(index, it.replicas.clone());
         }
         layout
@@ -57,9 +65,14 @@ impl<'a> Layout<'a> {
         self.brokers.iter().filter(|(_, broker)| broker.is_open).map(|(id, _)| *id).collect()
     }
 
-    /// How many replicas of a partition are in the rack of a broker. A broker without a rack is a rack of its own.
+    /// How many replicas of a partition are in the rack of a broker. A broker without a rack is a
+    /// rack of its own.
     pub(super) fn replicas_in_rack(&self, index: usize, id: i32) -> usize {
-        self.partitions[index].replicas.iter().filter(|replica| self.share_rack(**replica, id)).count()
+        self.partitions[index]
+            .replicas
+            .iter()
+            .filter(|replica| self.share_rack(**replica, id))
+            .count()
     }
 
     pub(super) fn share_rack(&self, one: i32, other: i32) -> bool {
@@ -67,8 +80,8 @@ impl<'a> Layout<'a> {
         one == other || (rack.is_some() && rack == self.brokers[&other].rack)
     }
 
-    /// Whether a replica can move to broker `to`: it has no replica of the partition yet, and the move does not worsen the partition's
-    /// rack distribution.
+    /// Whether a replica can move to broker `to`: it has no replica of the partition yet, and the
+    /// move does not worsen the partition's rack distribution.
     pub(super) fn may_move(&self, index: usize, from: i32, to: i32) -> bool {
         !self.partitions[index].replicas.contains(&to)
             && (self.share_rack(from, to)
@@ -80,9 +93,11 @@ impl<'a> Layout<'a> {
         self.brokers[&id].held.get(topic).map_or(0, BTreeSet::len)
     }
 
-    /// Moves a replica to another broker, keeping its position in the replica list and thus any preferred leadership.
+    /// Moves a replica to another broker, keeping its position in the replica list and thus any
+    /// preferred leadership.
     pub(super) fn move_replica(&mut self, index: usize, from: i32, to: i32) {
-        let replicas = self.partitions[index].replicas.iter().map(|id| if *id == from { to } else { *id });
+        let replicas =
+            self.partitions[index].replicas.iter().map(|id| if *id == from { to } else { *id });
         self.assign(index, replicas.collect());
     }
 

@@ -37,8 +37,8 @@ use crate::inventory::Inventory;
 
 /// A broker or log directory counts as balanced if its load is within this fraction of its target.
 const TOLERANCE: f64 = 0.05;
-/// The minimum size in bytes relative to which an imbalance in disk usage is measured. It makes sizes negligible in a nearly empty
-/// cluster, which is then balanced by partition counts alone.
+/// The minimum size in bytes relative to which an imbalance in disk usage is measured. It makes
+/// sizes negligible in a nearly empty cluster, which is then balanced by partition counts alone.
 const MIN_BYTE_SCALE: f64 = 4.0 * 1024.0 * 1024.0;
 
 /// A broker's replica count, bytes and leader count.
@@ -78,25 +78,27 @@ pub struct DirectoryMove {
 #[derive(Clone, Debug, Default)]
 pub struct Plan {
     pub reassignments: Vec<Reassignment>,
-    /// The partitions that need only a preferred leader election: their replicas do not change, but the preferred replica is not the
-    /// leader.
+    /// The partitions that need only a preferred leader election: their replicas do not change, but
+    /// the preferred replica is not the leader.
     pub elections: Vec<TopicPartition>,
-    /// The planned replica moves between log directories. Only brokers that no reassignment affects get any, because a new replica's
-    /// directory is not known in advance.
+    /// The planned replica moves between log directories. Only brokers that no reassignment affects
+    /// get any, because a new replica's directory is not known in advance.
     pub directory_moves: Vec<DirectoryMove>,
     /// Each broker's load before and after the reassignment.
     pub loads: BTreeMap<i32, (Load, Load)>,
 }
 
 impl Plan {
-    /// Computes a deterministic balancing plan. Brokers whose log directories are all cordoned keep their replicas.
+    /// Computes a deterministic balancing plan. Brokers whose log directories are all cordoned keep
+    /// their replicas.
     pub fn of(inventory: &Inventory) -> Result<Self> {
         let plan = Self::without_space_check(inventory)?;
         plan.check_space(inventory)?;
         Ok(plan)
     }
 
-    /// Computes a balancing plan like [`Self::of`], without checking that the brokers have enough disk space.
+    /// Computes a balancing plan like [`Self::of`], without checking that the brokers have enough
+    /// disk space.
     pub fn without_space_check(inventory: &Inventory) -> Result<Self> {
         let view = &inventory.view;
         let mut down: Vec<i32> = view
@@ -109,7 +111,8 @@ impl Plan {
         down.dedup();
         if !down.is_empty() {
             return Err(Error::Refused(format!(
-                "The replicas on {} are down. Start each such node, or remove it with `headwater cluster remove`.",
+                "The replicas on {} are down. Start each such node, or remove it with `headwater \
+                 cluster remove`.",
                 nodes(&down)
             )));
         }
@@ -122,7 +125,8 @@ impl Plan {
         racks::spread(&mut layout);
         topics::spread(&mut layout);
         brokers::even_out(&mut layout);
-        // Repeat until nothing changes, because spreading a topic can allow a move that rack constraints prevented before.
+        // Repeat until nothing changes, because spreading a topic can allow a move that rack
+        // constraints prevented before.
         while topics::spread(&mut layout) {
             brokers::even_out(&mut layout);
         }
@@ -151,10 +155,13 @@ impl Plan {
     }
 
     pub fn is_empty(&self) -> bool {
-        self.reassignments.is_empty() && self.elections.is_empty() && self.directory_moves.is_empty()
+        self.reassignments.is_empty()
+            && self.elections.is_empty()
+            && self.directory_moves.is_empty()
     }
 
-    /// Returns the number of new replicas that the balancing plan creates, and the total bytes to copy for them.
+    /// Returns the number of new replicas that the balancing plan creates, and the total bytes to
+    /// copy for them.
     pub fn copies(&self) -> (u64, u64) {
         let sizes = self.reassignments.iter().flat_map(|it| it.added().map(|_| it.bytes));
         sizes.fold((0, 0), |(count, sum), bytes| (count + 1, sum + bytes))
@@ -166,8 +173,10 @@ impl Plan {
             let growth = after.bytes.saturating_sub(before.bytes);
             if let Some(usable) = usable.filter(|usable| growth > *usable) {
                 return Err(Error::Refused(format!(
-                    "Broker {id} would get {} and has {} free. Give it more disk space, or cordon its log directories.\n\
-                     Directories with equal size and free space count as one file system. If they are separate disks, add --skip-space-check.",
+                    "Broker {id} would get {} and has {} free. Give it more disk space, or cordon \
+                     its log directories.\n\
+                     Directories with equal size and free space count as one file system. If they \
+                     are separate disks, add --skip-space-check.",
                     size(growth as f64),
                     size(usable as f64)
                 )));

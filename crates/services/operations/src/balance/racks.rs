@@ -1,5 +1,5 @@
-//! Spreads each partition over the racks, by moving replicas out of any rack that holds at least two more of the partition's replicas
-//! than another rack.
+//! Spreads each partition over the racks, by moving replicas out of any rack that holds at least
+//! two more of the partition's replicas than another rack.
 
 use super::layout::Layout;
 

@@ -2,20 +2,22 @@
 
 use crate::inventory::LogDirectory;
 
-/// The default of `headwater.log.dir.reserve.bytes`, the disk space that a broker keeps free. The actual reserve is this or 5% of the
-/// file system, whichever is smaller.
+/// The default of `headwater.log.dir.reserve.bytes`, the disk space that a broker keeps free. The
+/// actual reserve is this or 5% of the file system, whichever is smaller.
 const MAX_RESERVE_BYTES: u64 = 64 << 20;
-/// Two log directories may be on the same file system if their free space differs by at most the total size divided by this number.
+/// Two log directories may be on the same file system if their free space differs by at most the
+/// total size divided by this number.
 const READING_DIVISOR: u64 = 1_000;
 
-/// The free bytes of a directory's file system above the reserve; `None` if the broker does not report them.
+/// The free bytes of a directory's file system above the reserve; `None` if the broker does not
+/// report them.
 pub(super) fn free_in(directory: &LogDirectory) -> Option<u64> {
     let reserve = MAX_RESERVE_BYTES.min(directory.total_bytes.unwrap_or(0) / 20);
     Some(directory.usable_bytes?.saturating_sub(reserve))
 }
 
-/// Sums the free bytes, minus reserved space, of a broker's log directories that accept new replicas. Directories that share a file
-/// system are counted once.
+/// Sums the free bytes, minus reserved space, of a broker's log directories that accept new
+/// replicas. Directories that share a file system are counted once.
 pub(super) fn free_on(directories: &[LogDirectory]) -> Option<u64> {
     let mut file_systems: Vec<&LogDirectory> = Vec::new();
     for directory in directories.iter().filter(|it| it.takes_replicas) {
@@ -26,10 +28,12 @@ pub(super) fn free_on(directories: &[LogDirectory]) -> Option<u64> {
     file_systems.into_iter().map(free_in).sum()
 }
 
-/// Guesses whether two log directories are on the same file system, which DescribeLogDirs does not report. They must have the same total
-/// size and about the same free space, and the used space must be enough for the logs of both.
+/// Guesses whether two log directories are on the same file system, which DescribeLogDirs does not
+/// report. They must have the same total size and about the same free space, and the used space
+/// must be enough for the logs of both.
 fn may_share_file_system(one: &LogDirectory, other: &LogDirectory) -> bool {
-    let (Some(total), Some(free), Some(other_free)) = (one.total_bytes, one.usable_bytes, other.usable_bytes)
+    let (Some(total), Some(free), Some(other_free)) =
+        (one.total_bytes, one.usable_bytes, other.usable_bytes)
     else {
         return false;
     };

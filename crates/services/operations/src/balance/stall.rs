@@ -6,11 +6,12 @@ use headwater_client::messages::list_partition_reassignments_response::OngoingPa
 use super::space;
 use crate::inventory::Inventory;
 
-/// The minimum free space of a log directory: with less, a record batch of the default maximum size does not fit.
+/// The minimum free space of a log directory: with less, a record batch of the default maximum size
+/// does not fit.
 const MIN_FREE_BYTES: u64 = 1 << 20;
 
-/// Explains why the first blocked reassignment cannot finish, such as "orders-0 has no leader". Unresponsive brokers have no log
-/// directories in `inventory`.
+/// Explains why the first blocked reassignment cannot finish, such as "orders-0 has no leader".
+/// Unresponsive brokers have no log directories in `inventory`.
 pub(super) fn cause(
     inventory: &Inventory,
     moves: &[(TopicPartition, OngoingPartitionReassignment)],
@@ -21,10 +22,11 @@ pub(super) fn cause(
         if partition.leader < 0 {
             return Some(format!("{name} has no leader"));
         }
-        let is_awaited = |id: &&i32| !partition.isr.contains(id) && !ongoing.removing_replicas.contains(id);
+        let is_awaited =
+            |id: &&i32| !partition.isr.contains(id) && !ongoing.removing_replicas.contains(id);
         let is_copying = ongoing.adding_replicas.iter().any(|id| is_awaited(&id));
-        // Once the new replicas are in sync, check the retained ones: the controller also waits for those, so that the ISR does not
-        // shrink.
+        // Once the new replicas are in sync, check the retained ones: the controller also waits for
+        // those, so that the ISR does not shrink.
         let awaited = if is_copying { &ongoing.adding_replicas } else { &ongoing.replicas };
         awaited.iter().filter(is_awaited).find_map(|id| {
             if !inventory.view.is_up(*id) {

@@ -8,23 +8,28 @@ use crate::inventory::LogDirectory;
 
 const MIB: u64 = 1024 * 1024;
 
-/// Builds a test cluster with one broker per character of `racks`, numbered from 1. The character is the rack (`-` for none). Each
-/// partition is given as (bytes, replicas).
+/// Builds a test cluster with one broker per character of `racks`, numbered from 1. The character
+/// is the rack (`-` for none). Each partition is given as (bytes, replicas).
 fn inventory(racks: &str, partitions: &[(u64, Vec<i32>)]) -> Inventory {
-    let replicas: Vec<&[i32]> = partitions.iter().map(|(_, replicas)| replicas.as_slice()).collect();
+    let replicas: Vec<&[i32]> =
+        partitions.iter().map(|(_, replicas)| replicas.as_slice()).collect();
     let mut view = headwater_health::View::sample(&"v".repeat(racks.len()), &replicas);
     let mut directories = BTreeMap::new();
     for ((id, member), rack) in view.members.iter_mut().zip(racks.chars()) {
         member.rack = (rack != '-').then(|| rack.to_string());
-        let held = view.partitions.iter().zip(partitions).filter(|(it, _)| it.replicas.contains(id));
+        let held =
+            view.partitions.iter().zip(partitions).filter(|(it, _)| it.replicas.contains(id));
         let replicas = held.map(|(it, (bytes, _))| (it.name.clone(), *bytes)).collect();
-        directories
-            .insert(*id, vec![LogDirectory { takes_replicas: true, replicas, ..LogDirectory::default() }]);
+        directories.insert(
+            *id,
+            vec![LogDirectory { takes_replicas: true, replicas, ..LogDirectory::default() }],
+        );
     }
     Inventory { view, directories }
 }
 
-/// Builds test partitions of the given sizes, each with three replicas assigned round-robin to the first `brokers` brokers.
+/// Builds test partitions of the given sizes, each with three replicas assigned round-robin to the
+/// first `brokers` brokers.
 fn dealt(brokers: i32, sizes: impl IntoIterator<Item = u64>) -> Vec<(u64, Vec<i32>)> {
     (0..)
         .zip(sizes)
@@ -49,8 +54,11 @@ fn spread(plan: &Plan, part: fn(&Load) -> u64) -> f64 {
 
 #[track_caller]
 fn assert_even(plan: &Plan) {
-    let spreads =
-        [spread(plan, |it| it.replicas), spread(plan, |it| it.bytes), spread(plan, |it| it.leaders)];
+    let spreads = [
+        spread(plan, |it| it.replicas),
+        spread(plan, |it| it.bytes),
+        spread(plan, |it| it.leaders),
+    ];
     assert!(spreads.iter().all(|it| *it <= 0.1), "{spreads:?} of {:?}", plan.loads);
 }
 
@@ -67,8 +75,9 @@ fn a_fourth_broker_gets_a_quarter_and_nothing_else_is_copied() {
 
 #[test]
 fn equal_counts_with_unequal_bytes_are_evened_out_by_exchanges() {
-    let partitions: Vec<_> =
-        (0..40).map(|index| if index < 20 { (50 * MIB, vec![1]) } else { (MIB, vec![2]) }).collect();
+    let partitions: Vec<_> = (0..40)
+        .map(|index| if index < 20 { (50 * MIB, vec![1]) } else { (MIB, vec![2]) })
+        .collect();
     assert_even(&Plan::of(&inventory("--", &partitions)).expect("a plan"));
 }
 
@@ -78,7 +87,11 @@ fn replicas_in_one_rack_are_spread_and_stay_so() {
     let plan = Plan::of(&inventory("aabbcc", &partitions)).expect("a plan");
     assert_even(&plan);
     for (_, replicas) in after(&plan, &partitions) {
-        assert_eq!(replicas.iter().map(|id| (id - 1) / 2).collect::<BTreeSet<_>>().len(), 3, "{replicas:?}");
+        assert_eq!(
+            replicas.iter().map(|id| (id - 1) / 2).collect::<BTreeSet<_>>().len(),
+            3,
+            "{replicas:?}"
+        );
     }
 }
 
@@ -103,7 +116,8 @@ fn a_cordoned_broker_gets_nothing_and_a_full_or_stopped_one_is_named() {
     let refusal = |cluster: &Inventory| Plan::of(cluster).expect_err("a refusal").to_string();
     cluster.directories.insert(4, vec![LogDirectory::default()]);
     assert!(Plan::of(&cluster).expect("a plan").is_empty());
-    let small = LogDirectory { takes_replicas: true, usable_bytes: Some(MIB), ..LogDirectory::default() };
+    let small =
+        LogDirectory { takes_replicas: true, usable_bytes: Some(MIB), ..LogDirectory::default() };
     cluster.directories.insert(4, vec![small]);
     assert!(refusal(&cluster).starts_with("Broker 4 would get 90.0 MiB and has 1.0 MiB free."));
     cluster.view.mark_down(2);
@@ -116,7 +130,12 @@ fn directories_get_bytes_in_proportion_to_their_file_systems() {
     let directories = cluster.directories.get_mut(&1).expect("a broker");
     directories[0].total_bytes = Some(1_000 * MIB);
     let (path, total_bytes) = ("/large".to_owned(), Some(3_000 * MIB));
-    directories.push(LogDirectory { path, total_bytes, takes_replicas: true, ..LogDirectory::default() });
+    directories.push(LogDirectory {
+        path,
+        total_bytes,
+        takes_replicas: true,
+        ..LogDirectory::default()
+    });
     let moves = Plan::of(&cluster).expect("a plan").directory_moves;
     assert_eq!(moves.iter().filter(|it| it.to == "/large").count(), 9);
     assert_eq!(moves.len(), 9);
@@ -127,21 +146,36 @@ fn random_clusters_become_even_with_little_more_than_the_least_copying() {
     for seed in 0..headwater_testkit::seed_count(40) {
         let mut random = Random::new(seed);
         let (old, new) = (random.between(3, 8) as usize, random.between(1, 4) as usize);
-        let sizes: Vec<_> =
-            (0..random.between(300, 600)).map(|_| random.below(4).pow(3) * random.below(MIB)).collect();
+        let sizes: Vec<_> = (0..random.between(300, 600))
+            .map(|_| random.below(4).pow(3) * random.below(MIB))
+            .collect();
         let (partitions, racks) = (dealt(old as i32, sizes), "-".repeat(old + new));
         let plan = Plan::of(&inventory(&racks, &partitions)).expect("a plan");
         assert_even(&plan);
-        let least: u64 =
-            plan.loads.values().map(|(before, after)| after.bytes.saturating_sub(before.bytes)).sum();
-        assert!(plan.copies().1 <= least + least / 5, "seed {seed}: {:?} for {least}", plan.copies());
+        let least: u64 = plan
+            .loads
+            .values()
+            .map(|(before, after)| after.bytes.saturating_sub(before.bytes))
+            .sum();
+        assert!(
+            plan.copies().1 <= least + least / 5,
+            "seed {seed}: {:?} for {least}",
+            plan.copies()
+        );
         let moved = after(&plan, &partitions);
-        assert!(moved.iter().all(|(_, replicas)| replicas.iter().collect::<BTreeSet<_>>().len() == 3));
-        assert_eq!(Plan::of(&inventory(&racks, &moved)).expect("a plan").reassignments, [], "seed {seed}");
+        assert!(
+            moved.iter().all(|(_, replicas)| replicas.iter().collect::<BTreeSet<_>>().len() == 3)
+        );
+        assert_eq!(
+            Plan::of(&inventory(&racks, &moved)).expect("a plan").reassignments,
+            [],
+            "seed {seed}"
+        );
     }
 }
 
-/// Builds a test cluster like [`inventory`], but puts every `count` consecutive partitions into a separate topic.
+/// Builds a test cluster like [`inventory`], but puts every `count` consecutive partitions into a
+/// separate topic.
 fn with_topics(racks: &str, partitions: &[(u64, Vec<i32>)], count: usize) -> Inventory {
     let mut cluster = inventory(racks, partitions);
     let renamed = |name: &TopicPartition| TopicPartition {
@@ -150,7 +184,8 @@ fn with_topics(racks: &str, partitions: &[(u64, Vec<i32>)], count: usize) -> Inv
     };
     cluster.view.partitions.iter_mut().for_each(|it| it.name = renamed(&it.name));
     for directory in cluster.directories.values_mut().flatten() {
-        directory.replicas = directory.replicas.iter().map(|(name, bytes)| (renamed(name), *bytes)).collect();
+        directory.replicas =
+            directory.replicas.iter().map(|(name, bytes)| (renamed(name), *bytes)).collect();
     }
     cluster
 }
@@ -161,15 +196,19 @@ fn every_topic_is_spread_over_all_brokers() {
         let mut random = Random::new(seed);
         let racks = random.pick(&["----", "-----", "------", "abcabc"]);
         let (topics, count) = random.pick(&[(4, 12), (10, 7), (40, 2), (90, 1)]);
-        let sizes: Vec<_> =
-            (0..topics).flat_map(|_| vec![(10 + random.below(1 + seed % 3 * 20)) * MIB; count]).collect();
+        let sizes: Vec<_> = (0..topics)
+            .flat_map(|_| vec![(10 + random.below(1 + seed % 3 * 20)) * MIB; count])
+            .collect();
         let partitions = dealt(3, sizes);
         let plan = Plan::of(&with_topics(racks, &partitions, count)).expect("a plan");
         assert_even(&plan);
         let moved = after(&plan, &partitions);
         for topic in moved.chunks(count) {
-            let counts: Vec<_> =
-                plan.loads.keys().map(|id| topic.iter().filter(|it| it.1.contains(id)).count()).collect();
+            let counts: Vec<_> = plan
+                .loads
+                .keys()
+                .map(|id| topic.iter().filter(|it| it.1.contains(id)).count())
+                .collect();
             assert!(
                 counts.iter().all(|one| counts.iter().all(|other| *one <= other + 1)),
                 "seed {seed}: {counts:?}"

@@ -1,4 +1,5 @@
-//! The `headwater doctor` checks of who can access the services' internal state, in a cluster with an authorizer.
+//! The `headwater doctor` checks of who can access the services' internal state, in a cluster with
+//! an authorizer.
 
 use std::collections::BTreeSet;
 
@@ -10,14 +11,17 @@ use super::{Facts, Finding, some_of, word};
 pub(super) const PROTECTED_TOPICS: &str = "headwater.acl.protected.topics";
 pub(super) const STRICT_SUBJECTS: &str = "headwater.acl.strict.subjects";
 const SCHEMAS_TOPIC: &str = "_schemas";
-/// The default names of the registry's, Connect's and the SQL service's state topics, in the syntax of [`PROTECTED_TOPICS`].
+/// The default names of the registry's, Connect's and the SQL service's state topics, in the syntax
+/// of [`PROTECTED_TOPICS`].
 const STATE_TOPICS: &str = "_schemas,_headwater-connect-*,_headwater-sql-*";
 const ALL_USERS: &str = "User:*";
 
 /// Whether a list of names, and of prefixes that end with `*`, matches a topic.
 fn is_listed(list: &str, topic: &str) -> bool {
     let mut entries = list.split(',').map(str::trim);
-    entries.any(|entry| entry.strip_suffix('*').map_or(entry == topic, |prefix| topic.starts_with(prefix)))
+    entries.any(|entry| {
+        entry.strip_suffix('*').map_or(entry == topic, |prefix| topic.starts_with(prefix))
+    })
 }
 
 fn is_wildcard(acl: &AclBinding) -> bool {
@@ -32,30 +36,40 @@ fn applies(acl: &AclBinding, topic: &str, operation: AclOperation) -> bool {
     matches && [operation, AclOperation::All].contains(&acl.entry.operation)
 }
 
-/// Returns the principals that may perform `operation` on `topic` only because of an ALLOW ACL on the wildcard topic `*`.
-fn wildcard_principals<'a>(access: &'a Access, topic: &str, operation: AclOperation) -> Vec<&'a str> {
-    let (wildcards, others): (Vec<_>, Vec<_>) = access
-        .topic_acls
-        .iter()
-        .filter(|acl| applies(acl, topic, operation))
-        .partition(|acl| is_wildcard(acl) && acl.entry.permission_type == AclPermissionType::Allow);
-    // Do not report a wildcard ALLOW if another ACL applies to the same principal and host. A DENY removes the access, and an ALLOW by
-    // topic name or prefix shows that the access is intended.
+/// Returns the principals that may perform `operation` on `topic` only because of an ALLOW ACL on
+/// the wildcard topic `*`.
+fn wildcard_principals<'a>(
+    access: &'a Access,
+    topic: &str,
+    operation: AclOperation,
+) -> Vec<&'a str> {
+    let (wildcards, others): (Vec<_>, Vec<_>) =
+        access.topic_acls.iter().filter(|acl| applies(acl, topic, operation)).partition(|acl| {
+            is_wildcard(acl) && acl.entry.permission_type == AclPermissionType::Allow
+        });
+    // Do not report a wildcard ALLOW if another ACL applies to the same principal and host. A DENY
+    // removes the access, and an ALLOW by topic name or prefix shows that the access is intended.
     let is_decided = |wildcard: &AclBinding| {
         others.iter().any(|AclBinding { entry, .. }| {
             (entry.principal == wildcard.entry.principal || entry.principal == ALL_USERS)
                 && (entry.host == wildcard.entry.host || entry.host == "*")
         })
     };
-    wildcards.into_iter().filter(|acl| !is_decided(acl)).map(|acl| acl.entry.principal.as_str()).collect()
+    wildcards
+        .into_iter()
+        .filter(|acl| !is_decided(acl))
+        .map(|acl| acl.entry.principal.as_str())
+        .collect()
 }
 
 pub(super) fn exposed_state(facts: &Facts) -> Vec<Finding> {
     let Some(access) = &facts.access else { return Vec::new() };
-    let is_protected = |topic: &str| access.protected_topics.iter().all(|list| is_listed(list, topic));
+    let is_protected =
+        |topic: &str| access.protected_topics.iter().all(|list| is_listed(list, topic));
     let mut topics = Vec::new();
     let mut principals = BTreeSet::new();
-    for (topic, _) in facts.topics().filter(|(name, _)| is_listed(STATE_TOPICS, name) && !is_protected(name))
+    for (topic, _) in
+        facts.topics().filter(|(name, _)| is_listed(STATE_TOPICS, name) && !is_protected(name))
     {
         let found = [AclOperation::Read, AclOperation::Write]
             .map(|it| wildcard_principals(access, topic, it))
@@ -76,12 +90,14 @@ pub(super) fn exposed_state(facts: &Facts) -> Vec<Finding> {
         check: "exposed-service-state",
         title: "An ACL on all topics exposes the state of the services".to_owned(),
         evidence: format!(
-            "{} can read or write {}. Such topics hold connector passwords, and a record in them can change a schema or start a connector or query.",
+            "{} can read or write {}. Such topics hold connector passwords, and a record in them \
+             can change a schema or start a connector or query.",
             some_of(&principals),
             some_of(&topics)
         ),
         advice: format!(
-            "Set {PROTECTED_TOPICS} on every node (docs/secure/service-access.md), or deny the access to each principal other than that of the services."
+            "Set {PROTECTED_TOPICS} on every node (docs/secure/service-access.md), or deny the \
+             access to each principal other than that of the services."
         ),
         // Suggest no DENY command for `User:*`, because it would also deny the services.
         command: facts.command("kafka-acls", &deny).filter(|_| !principals.contains(&ALL_USERS)),
@@ -91,12 +107,21 @@ pub(super) fn exposed_state(facts: &Facts) -> Vec<Finding> {
 
 pub(super) fn lenient_subject_rights(facts: &Facts) -> Vec<Finding> {
     let is_lenient = facts.access.as_ref().is_some_and(|it| it.has_lenient_subjects);
-    let finding = (is_lenient && facts.topics().any(|(name, _)| name == SCHEMAS_TOPIC)).then(|| Finding {
+    let finding =
+        (is_lenient && facts.topics().any(|(name, _)| name == SCHEMAS_TOPIC)).then(|| {
+            Finding {
         check: "lenient-subject-rights",
         title: "Producers can reconfigure and delete subjects in the Schema Registry".to_owned(),
-        evidence: format!("With {STRICT_SUBJECTS}=false, WRITE on a topic allows changing the compatibility level of its subjects and deleting them."),
-        advice: "Give the users who manage subjects the ACLs in docs/secure/service-access.md, then require them:".to_owned(),
-        command: facts.command("kafka-configs", &format!("--alter --entity-type brokers --entity-default --add-config {STRICT_SUBJECTS}=true")),
-    });
+        evidence: format!(
+            "With {STRICT_SUBJECTS}=false, WRITE on a topic allows changing the compatibility \
+             level of its subjects and deleting them."
+        ),
+        advice: "Give the users who manage subjects the ACLs in docs/secure/service-access.md, \
+                 then require them:".to_owned(),
+        command: facts.command("kafka-configs", &format!(
+            "--alter --entity-type brokers --entity-default --add-config {STRICT_SUBJECTS}=true"
+        )),
+    }
+        });
     Vec::from_iter(finding)
 }

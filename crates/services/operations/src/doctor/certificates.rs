@@ -1,4 +1,5 @@
-//! Collects the brokers' TLS certificates with one handshake per broker, because no Kafka API returns them.
+//! Collects the brokers' TLS certificates with one handshake per broker, because no Kafka API
+//! returns them.
 
 use std::io;
 use std::net::{TcpStream, ToSocketAddrs as _};
@@ -13,16 +14,23 @@ use crate::error::{Error, Result};
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Facts {
-    /// Collects the TLS certificates that the brokers present to a client with `config`. This call blocks.
+    /// Collects the TLS certificates that the brokers present to a client with `config`. This call
+    /// blocks.
     pub fn add_certificates(&mut self, config: &ClientConfig) -> Result<()> {
         let Some(terms) = config.tls() else { return Ok(()) };
-        for (broker, member) in
-            self.inventory.view.members.iter().filter(|(id, _)| self.inventory.directories.contains_key(*id))
+        for (broker, member) in self
+            .inventory
+            .view
+            .members
+            .iter()
+            .filter(|(id, _)| self.inventory.directories.contains_key(*id))
         {
             let Some(address) = &member.broker else { continue };
             let validity = connect(&address.host, address.port)
                 .and_then(|socket| Connector::server_validity(terms, &address.host, socket))
-                .map_err(|error| Error::Refused(format!("the certificate of {address}: {error}")))?;
+                .map_err(|error| {
+                    Error::Refused(format!("the certificate of {address}: {error}"))
+                })?;
             let certificate = validity.map(|it| Certificate {
                 broker: *broker,
                 subject: it.subject,

@@ -13,8 +13,10 @@ pub(super) fn unknown(facts: &Facts) -> Vec<Finding> {
     let findings = facts.unknown.iter().map(|unknown| {
         let (evidence, advice) = if matches!(unknown, Unknown::SilentNodes(_)) {
             (
-                "The partitions led there, the balance, and all groups and transactions were not checked.",
-                "Check whether the process is frozen or its advertised address is unreachable from here.",
+                "The partitions led there, the balance, and all groups and transactions were not \
+                 checked.",
+                "Check whether the process is frozen or its advertised address is unreachable from \
+                 here.",
             )
         } else if matches!(unknown, Unknown::UncheckedTiers(_)) {
             (
@@ -47,7 +49,9 @@ pub(super) fn leaderless_partitions(facts: &Facts) -> Vec<Finding> {
     let finding = (!names.is_empty() && view.members.values().all(|member| member.is_up)).then(|| Finding {
         check: "leaderless-partitions",
         title: format!("{} without a leader", things(names.len() as u64, "partition")),
-        evidence: format!("{} cannot be read or written, although all nodes are up.", some_of(&names)),
+        evidence: format!(
+            "{} cannot be read or written, although all nodes are up.", some_of(&names)
+        ),
         advice: "A log directory may be offline, or no replica may be complete. This shows the cause:"
             .to_owned(),
         command: facts.command("headwater status", ""),
@@ -69,7 +73,8 @@ pub(super) fn nodes_down(facts: &Facts) -> Vec<Finding> {
             count(|it| it.isr.len() < it.replicas.len()),
             count(|it| it.leader < 0)
         ),
-        advice: "Start each such node, or remove it with `headwater cluster remove`. This shows the cause:"
+        advice: "Start each such node, or remove it with `headwater cluster remove`. This shows \
+                 the cause:"
             .to_owned(),
         command: facts.command("headwater status", ""),
     });
@@ -77,7 +82,8 @@ pub(super) fn nodes_down(facts: &Facts) -> Vec<Finding> {
 }
 
 pub(super) fn expiring_certificates(facts: &Facts) -> Vec<Finding> {
-    let expiring = facts.certificates.iter().filter(|it| it.until_ms - facts.now_ms < CERTIFICATE_WARNING_MS);
+    let expiring =
+        facts.certificates.iter().filter(|it| it.until_ms - facts.now_ms < CERTIFICATE_WARNING_MS);
     let findings = expiring.map(|it| Finding {
         check: "certificate-expiry",
         title: format!("A certificate of broker {} expires soon", it.broker),
@@ -86,7 +92,8 @@ pub(super) fn expiring_certificates(facts: &Facts) -> Vec<Finding> {
             it.subject,
             duration((it.until_ms - facts.now_ms).max(0) as f64 / 1_000.0)
         ),
-        advice: "Renew the certificate in the broker's key store. Apache Kafka reads it when its location is set again."
+        advice: "Renew the certificate in the broker's key store. Apache Kafka reads it when its \
+                 location is set again."
             .to_owned(),
         command: None,
     });
@@ -97,17 +104,21 @@ pub(super) fn replicas(partitions: &[Placed]) -> usize {
     partitions.iter().map(|it| it.replicas.len()).min().unwrap_or(0)
 }
 
-/// Reports topics with fewer than three replicas. A cluster with fewer than three brokers is assumed to be for development, and is
-/// exempt.
+/// Reports topics with fewer than three replicas. A cluster with fewer than three brokers is
+/// assumed to be for development, and is exempt.
 pub(super) fn replication_factor(facts: &Facts) -> Vec<Finding> {
     let brokers = facts.inventory.view.those(|member| member.broker.is_some()).len();
     let thin: Vec<_> =
         facts.topics().filter(|(_, all)| replicas(all) < REPLICAS).map(|(name, _)| name).collect();
     let finding = (brokers >= REPLICAS && !thin.is_empty()).then(|| Finding {
         check: "replication-factor",
-        title: format!("{} with fewer than {REPLICAS} replicas", things(thin.len() as u64, "topic")),
+        title: format!(
+            "{} with fewer than {REPLICAS} replicas",
+            things(thin.len() as u64, "topic")
+        ),
         evidence: format!(
-            "{}. With one replica a failed disk loses the records; with two, either that risk or refused writes follow each restart.",
+            "{}. With one replica a failed disk loses the records; with two, either that risk or \
+             refused writes follow each restart.",
             some_of(&thin)
         ),
         advice: format!("Give all topics {REPLICAS} replicas:"),
@@ -139,7 +150,11 @@ pub(super) fn min_in_sync(facts: &Facts) -> Vec<Finding> {
             advice: "Require one replica less than there are:".to_owned(),
             command: facts.command(
                 "kafka-configs",
-                &format!("--alter --topic {} --add-config min.insync.replicas={}", word(topic), replicas - 1),
+                &format!(
+                    "--alter --topic {} --add-config min.insync.replicas={}",
+                    word(topic),
+                    replicas - 1
+                ),
             ),
         });
     }

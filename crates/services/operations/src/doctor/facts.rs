@@ -36,9 +36,11 @@ pub struct Facts {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Access {
     pub topic_acls: Vec<AclBinding>,
-    /// `headwater.acl.protected.topics` of each broker whose settings the user may read. It is empty where a broker lacks the setting.
+    /// `headwater.acl.protected.topics` of each broker whose settings the user may read. It is
+    /// empty where a broker lacks the setting.
     pub protected_topics: Vec<String>,
-    /// Whether any broker has strict ACLs for registry subjects turned off (`headwater.acl.strict.subjects=false`).
+    /// Whether any broker has strict ACLs for registry subjects turned off
+    /// (`headwater.acl.strict.subjects=false`).
     pub has_lenient_subjects: bool,
 }
 
@@ -49,8 +51,8 @@ pub(super) struct Log {
     pub records: u64,
     /// The number of records written between the two measurements.
     pub new_records: u64,
-    /// The records written per day, averaged over the last day. It is 0 for a tiered log whose local size is already limited by local
-    /// retention.
+    /// The records written per day, averaged over the last day. It is 0 for a tiered log whose
+    /// local size is already limited by local retention.
     pub records_per_day: f64,
 }
 
@@ -60,7 +62,8 @@ pub(super) struct Sample {
     pub batches: u64,
     pub records: u64,
     pub bytes: u64,
-    /// The stored size per record, in bytes, of the sampled batch with the largest records on average.
+    /// The stored size per record, in bytes, of the sampled batch with the largest records on
+    /// average.
     pub largest_record: u64,
 }
 
@@ -74,8 +77,8 @@ pub(super) struct Group {
     pub topics: Vec<String>,
     /// The group's lag in the later of the two offset samples that `headwater doctor` takes.
     pub lag: u64,
-    /// The number of records produced between the doctor's two samples of offsets, in the partitions for which the group has committed
-    /// offsets.
+    /// The number of records produced between the doctor's two samples of offsets, in the
+    /// partitions for which the group has committed offsets.
     pub produced: u64,
     pub consumed: u64,
 }
@@ -103,9 +106,11 @@ pub(super) struct OpenTransaction {
     pub partition: TopicPartition,
     pub first_offset: i64,
     pub producer_id: i64,
-    /// The transaction's start time if its coordinator knows it, otherwise the timestamp of its last record.
+    /// The transaction's start time if its coordinator knows it, otherwise the timestamp of its
+    /// last record.
     pub since_ms: i64,
-    /// The open transaction's transactional id. `None` if no coordinator knows the transaction, in which case no timeout will end it.
+    /// The open transaction's transactional id. `None` if no coordinator knows the transaction, in
+    /// which case no timeout will end it.
     pub transactional_id: Option<String>,
 }
 

@@ -1,12 +1,12 @@
-//! Collects the cluster data that `headwater doctor` checks. It changes nothing, fetches record batches only to count them, and never
-//! reads from remote storage.
+//! Collects the cluster data that `headwater doctor` checks. It changes nothing, fetches record
+//! batches only to count them, and never reads from remote storage.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_client::admin::{
-    AclBindingFilter, AclOperation, AclPermissionType, AclResourceType, ConfigResource, IsolationLevel,
-    OffsetSpec, PatternType, ResourceType, TransactionFilter, TransactionState,
+    AclBindingFilter, AclOperation, AclPermissionType, AclResourceType, ConfigResource,
+    IsolationLevel, OffsetSpec, PatternType, ResourceType, TransactionFilter, TransactionState,
 };
 use headwater_client::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
 use headwater_client::shared::ConsumerGroupDescription;
@@ -33,7 +33,8 @@ const SETTINGS: [&str; 9] = [
     "unclean.leader.election.enable",
 ];
 const DAY_MS: i64 = 86_400_000;
-/// A rate is averaged over at least this long, so that the first load of a new topic is not taken for its steady rate.
+/// A rate is averaged over at least this long, so that the first load of a new topic is not taken
+/// for its steady rate.
 const MIN_RATE_MS: i64 = 3_600_000;
 /// The number of topics whose record batches are sampled, largest first.
 const SAMPLED_TOPICS: usize = 100;
@@ -49,10 +50,11 @@ struct OffsetSnapshot {
     shares: BTreeMap<String, BTreeMap<TopicPartition, ShareProgress>>,
 }
 
-/// The first of the two cluster measurements that `headwater doctor` takes. Comparing them detects growing consumer lag and very small
-/// producer batches.
+/// The first of the two cluster measurements that `headwater doctor` takes. Comparing them detects
+/// growing consumer lag and very small producer batches.
 ///
-/// The `doctor` checks skip partitions and groups that cannot be read. Their timestamps are in milliseconds since 1970.
+/// The `doctor` checks skip partitions and groups that cannot be read. Their timestamps are in
+/// milliseconds since 1970.
 pub struct Examination {
     inventory: Inventory,
     unknown: Vec<Unknown>,
@@ -65,13 +67,14 @@ impl Examination {
     pub async fn begin(admin: &Admin, clock: impl Fn() -> i64) -> Result<Self> {
         let (inventory, unknown) = Inventory::survey(admin).await?;
         let settings =
-            TopicSettings::of_readable(admin, &topic_names(&inventory.view), Some(&SETTINGS)).await?;
+            TopicSettings::of_readable(admin, &topic_names(&inventory.view), Some(&SETTINGS))
+                .await?;
         let (began_ms, first) = (clock(), Reader::new(admin, &inventory).snapshot().await?);
         Ok(Self { inventory, unknown, settings, began_ms, first })
     }
 
-    /// Takes the second sample of the cluster's offsets, and returns all facts for the doctor's checks. Suggested commands use
-    /// `bootstrap_servers`, or else a running broker.
+    /// Takes the second sample of the cluster's offsets, and returns all facts for the doctor's
+    /// checks. Suggested commands use `bootstrap_servers`, or else a running broker.
     pub async fn finish(
         self,
         admin: &Admin,
@@ -79,12 +82,14 @@ impl Examination {
         clock: impl Fn() -> i64,
     ) -> Result<Facts> {
         let Self { mut inventory, mut unknown, settings, began_ms, first } = self;
-        let silent = silent_brokers(admin, &Vec::from_iter(inventory.directories.keys().copied())).await;
+        let silent =
+            silent_brokers(admin, &Vec::from_iter(inventory.directories.keys().copied())).await;
         inventory.directories.retain(|id, _| !silent.contains(id));
         unknown.extend(Unknown::list(silent, Vec::new()));
         let reader = Reader::new(admin, &inventory);
         let (now_ms, second) = (clock(), reader.snapshot().await?);
-        let local_starts = reader.offsets(OffsetSpec::EarliestLocal, IsolationLevel::ReadUncommitted).await;
+        let local_starts =
+            reader.offsets(OffsetSpec::EarliestLocal, IsolationLevel::ReadUncommitted).await;
         let logs = reader.logs(&inventory, &first, &second, &local_starts, now_ms).await;
         let brokers = Vec::from_iter(inventory.directories.keys().copied());
         let tiers = TierReport::of(admin, &brokers).await?;
@@ -92,7 +97,10 @@ impl Examination {
         let mut up = inventory.directories.keys().filter_map(|id| inventory.view.members.get(id));
         let any_broker = up.find_map(|member| Some(member.broker.as_ref()?.to_string()));
         Ok(Facts {
-            bootstrap_servers: bootstrap_servers.map(str::to_owned).or(any_broker).unwrap_or_default(),
+            bootstrap_servers: bootstrap_servers
+                .map(str::to_owned)
+                .or(any_broker)
+                .unwrap_or_default(),
             now_ms,
             interval_ms: now_ms - began_ms,
             samples: reader.samples(&logs, &second.ends, &local_starts).await?,
@@ -115,15 +123,20 @@ struct Reader<'a> {
     admin: &'a Admin,
     /// The partitions whose leaders respond.
     partitions: Vec<TopicPartition>,
-    /// Whether every broker responds. If not, groups and transactions are not listed, because that needs a response from all brokers.
+    /// Whether every broker responds. If not, groups and transactions are not listed, because that
+    /// needs a response from all brokers.
     all_brokers_respond: bool,
 }
 
 impl<'a> Reader<'a> {
     fn new(admin: &'a Admin, inventory: &Inventory) -> Self {
         let responds = |id: &i32| inventory.directories.contains_key(id);
-        let online =
-            inventory.view.partitions.iter().filter(|it| responds(&it.leader)).map(|it| it.name.clone());
+        let online = inventory
+            .view
+            .partitions
+            .iter()
+            .filter(|it| responds(&it.leader))
+            .map(|it| it.name.clone());
         Self {
             admin,
             partitions: online.collect(),
@@ -138,7 +151,8 @@ impl<'a> Reader<'a> {
         isolation: IsolationLevel,
     ) -> impl Iterator<Item = (TopicPartition, i64, i64)> {
         let wanted = self.partitions.iter().map(|name| (name.clone(), spec)).collect();
-        let listed = self.admin.list_offsets_of_existing_topics(wanted, isolation).await.into_iter();
+        let listed =
+            self.admin.list_offsets_of_existing_topics(wanted, isolation).await.into_iter();
         listed.filter_map(|(name, it)| {
             it.ok().filter(|it| it.offset >= 0).map(|it| (name, it.offset, it.timestamp))
         })
@@ -151,18 +165,30 @@ impl<'a> Reader<'a> {
     async fn snapshot(&self) -> Result<OffsetSnapshot> {
         let mut commits = BTreeMap::new();
         let mut shares = BTreeMap::new();
-        let groups =
-            if self.all_brokers_respond { self.admin.list_groups(&[], &[]).await? } else { Vec::new() };
+        let groups = if self.all_brokers_respond {
+            self.admin.list_groups(&[], &[]).await?
+        } else {
+            Vec::new()
+        };
         for group in groups {
             if group.group_type.eq_ignore_ascii_case("share") {
                 let listed = self.admin.list_share_group_offsets(&group.group_id, None).await;
                 let progress = listed.into_iter().flatten().filter_map(|(name, it)| {
                     let it = it.ok()??;
-                    Some((name, ShareProgress { start_offset: it.start_offset, lag: it.lag?.unsigned_abs() }))
+                    Some((
+                        name,
+                        ShareProgress {
+                            start_offset: it.start_offset,
+                            lag: it.lag?.unsigned_abs(),
+                        },
+                    ))
                 });
                 shares.insert(group.group_id, progress.collect());
-            } else if let Ok(listed) = self.admin.list_group_offsets(&group.group_id, None, false).await {
-                let offsets = listed.into_iter().filter_map(|(name, it)| Some((name, it.ok()??.offset)));
+            } else if let Ok(listed) =
+                self.admin.list_group_offsets(&group.group_id, None, false).await
+            {
+                let offsets =
+                    listed.into_iter().filter_map(|(name, it)| Some((name, it.ok()??.offset)));
                 commits.insert(group.group_id, offsets.collect());
             }
         }
@@ -183,7 +209,9 @@ impl<'a> Reader<'a> {
     ) -> BTreeMap<TopicPartition, Log> {
         let (sizes, mut logs) = (inventory.sizes(), BTreeMap::new());
         let mut fully_local = Reader { partitions: Vec::new(), ..*self };
-        for (name, start) in self.offsets(OffsetSpec::Earliest, IsolationLevel::ReadUncommitted).await {
+        for (name, start) in
+            self.offsets(OffsetSpec::Earliest, IsolationLevel::ReadUncommitted).await
+        {
             let Some(&end) = second.ends.get(&name) else { continue };
             let new_records = first.ends.get(&name).map_or(0, |before| distance(*before, end));
             let bytes = sizes.get(&name).copied().unwrap_or(0);
@@ -195,13 +223,13 @@ impl<'a> Reader<'a> {
                 Log { bytes, records: distance(start, end), new_records, records_per_day: 0.0 },
             );
         }
-        let since_yesterday =
-            fully_local.listed(OffsetSpec::Timestamp(now_ms - DAY_MS), IsolationLevel::ReadUncommitted);
+        let since_yesterday = fully_local
+            .listed(OffsetSpec::Timestamp(now_ms - DAY_MS), IsolationLevel::ReadUncommitted);
         for (name, offset, timestamp) in since_yesterday.await {
             if let Some(log) = logs.get_mut(&name) {
                 let records = distance(offset, second.ends[&name]);
-                // Average the write rate over a full day if the log has older records, and otherwise over the time since its first
-                // record.
+                // Average the write rate over a full day if the log has older records, and
+                // otherwise over the time since its first record.
                 let span_ms = if records < log.records {
                     DAY_MS
                 } else {
@@ -221,8 +249,10 @@ impl<'a> Reader<'a> {
     ) -> Result<BTreeMap<String, Sample>> {
         let ids: BTreeMap<_, _> =
             self.admin.list_topics(false).await?.into_iter().map(|it| (it.name, it.id)).collect();
-        let mut largest: Vec<_> =
-            logs.iter().filter(|(name, log)| log.records > 0 && ids.contains_key(&name.topic)).collect();
+        let mut largest: Vec<_> = logs
+            .iter()
+            .filter(|(name, log)| log.records > 0 && ids.contains_key(&name.topic))
+            .collect();
         largest.sort_by_key(|(_, log)| Reverse(log.bytes));
         let mut samples = BTreeMap::new();
         for (name, log) in largest {
@@ -242,10 +272,15 @@ impl<'a> Reader<'a> {
                 topic_id: ids[&name.topic],
                 partitions: vec![partition],
             };
-            let request =
-                FetchRequest { max_bytes: SAMPLED_BYTES, topics: vec![topic], ..FetchRequest::default() };
-            let response =
-                self.admin.call(&Target::Leader(name.topic.clone(), name.partition.0), &request).await?;
+            let request = FetchRequest {
+                max_bytes: SAMPLED_BYTES,
+                topics: vec![topic],
+                ..FetchRequest::default()
+            };
+            let response = self
+                .admin
+                .call(&Target::Leader(name.topic.clone(), name.partition.0), &request)
+                .await?;
             let data = response.responses.into_iter().flat_map(|topic| topic.partitions).next();
             let sample = match data.map(|data| data.records) {
                 Some(Records::Bytes(bytes)) => sample(&bytes),
@@ -259,15 +294,20 @@ impl<'a> Reader<'a> {
     async fn groups(&self, first: &OffsetSnapshot, second: &OffsetSnapshot) -> Vec<Group> {
         let ids: Vec<_> = second.commits.keys().cloned().collect();
         let described = self.admin.describe_consumer_groups(&ids).await.into_iter();
-        let mut described: BTreeMap<_, _> =
-            described.filter_map(|(id, it)| Some((id, ConsumerGroupDescription::from(it.ok()?)))).collect();
+        let mut described: BTreeMap<_, _> = described
+            .filter_map(|(id, it)| Some((id, ConsumerGroupDescription::from(it.ok()?))))
+            .collect();
         let mut groups = Vec::new();
         for (id, commits) in &second.commits {
             let mut group = Group { id: id.clone(), ..Group::default() };
             if let Some(ConsumerGroupDescription { state, members, .. }) = described.remove(id) {
-                let topics: BTreeSet<_> =
-                    members.iter().flat_map(|it| &it.assignment).map(|it| it.topic.clone()).collect();
-                let idle = members.iter().filter(|it| state == "Stable" && it.assignment.is_empty());
+                let topics: BTreeSet<_> = members
+                    .iter()
+                    .flat_map(|it| &it.assignment)
+                    .map(|it| it.topic.clone())
+                    .collect();
+                let idle =
+                    members.iter().filter(|it| state == "Stable" && it.assignment.is_empty());
                 (group.members, group.idle_members, group.topics) =
                     (members.len(), idle.count(), Vec::from_iter(topics));
             }
@@ -287,7 +327,11 @@ impl<'a> Reader<'a> {
         groups
     }
 
-    async fn share_groups(&self, first: &OffsetSnapshot, second: &OffsetSnapshot) -> Vec<ShareGroup> {
+    async fn share_groups(
+        &self,
+        first: &OffsetSnapshot,
+        second: &OffsetSnapshot,
+    ) -> Vec<ShareGroup> {
         let ids: Vec<_> = second.shares.keys().cloned().collect();
         let mut groups = Vec::new();
         for (id, described) in self.admin.describe_share_groups(&ids).await {
@@ -319,8 +363,11 @@ impl<'a> Reader<'a> {
         if stable.is_empty() || !self.all_brokers_respond {
             return Ok(Vec::new());
         }
-        let states =
-            vec![TransactionState::Ongoing, TransactionState::PrepareCommit, TransactionState::PrepareAbort];
+        let states = vec![
+            TransactionState::Ongoing,
+            TransactionState::PrepareCommit,
+            TransactionState::PrepareAbort,
+        ];
         let listed = self
             .admin
             .list_transactions(&TransactionFilter { states, ..TransactionFilter::default() })
@@ -330,16 +377,22 @@ impl<'a> Reader<'a> {
         let known: BTreeMap<_, _> =
             known.filter_map(|(id, it)| it.ok().map(|it| (it.producer_id, (id, it)))).collect();
         let mut open = Vec::new();
-        for (partition, producers) in self.admin.describe_producers(&Vec::from_iter(stable.into_keys())).await
+        for (partition, producers) in
+            self.admin.describe_producers(&Vec::from_iter(stable.into_keys())).await
         {
-            for producer in producers.into_iter().flatten().filter(|it| it.current_txn_start_offset >= 0) {
-                let known =
-                    known.get(&producer.producer_id).filter(|(_, it)| it.partitions.contains(&partition));
+            for producer in
+                producers.into_iter().flatten().filter(|it| it.current_txn_start_offset >= 0)
+            {
+                let known = known
+                    .get(&producer.producer_id)
+                    .filter(|(_, it)| it.partitions.contains(&partition));
                 open.push(OpenTransaction {
                     partition: partition.clone(),
                     first_offset: producer.current_txn_start_offset,
                     producer_id: producer.producer_id,
-                    since_ms: known.and_then(|(_, it)| it.start_time_ms).unwrap_or(producer.last_timestamp),
+                    since_ms: known
+                        .and_then(|(_, it)| it.start_time_ms)
+                        .unwrap_or(producer.last_timestamp),
                     transactional_id: known.map(|(id, _)| id.clone()),
                 });
             }
@@ -363,12 +416,14 @@ async fn access(admin: &Admin, inventory: &Inventory) -> Result<Option<Access>> 
         described => Access { topic_acls: described?, ..Access::default() },
     };
     let names = vec![PROTECTED_TOPICS.to_owned(), STRICT_SUBJECTS.to_owned()];
-    let wanted = inventory
-        .directories
-        .keys()
-        .map(|id| (ConfigResource::new(ResourceType::Broker, &id.to_string()), Some(names.clone())));
-    for settings in
-        admin.describe_configs(wanted.collect(), false, false).await.into_iter().filter_map(|(_, it)| it.ok())
+    let wanted = inventory.directories.keys().map(|id| {
+        (ConfigResource::new(ResourceType::Broker, &id.to_string()), Some(names.clone()))
+    });
+    for settings in admin
+        .describe_configs(wanted.collect(), false, false)
+        .await
+        .into_iter()
+        .filter_map(|(_, it)| it.ok())
     {
         let value = |name: &str| settings.iter().find(|it| it.name == name)?.value.clone();
         access.protected_topics.push(value(PROTECTED_TOPICS).unwrap_or_default());

@@ -1,5 +1,5 @@
-//! Checks a cluster for settings and usage patterns that will cause problems. The cluster's state is first collected into [`Facts`], and
-//! each rule is then evaluated on that data.
+//! Checks a cluster for settings and usage patterns that will cause problems. The cluster's state
+//! is first collected into [`Facts`], and each rule is then evaluated on that data.
 
 mod access;
 mod capacity;
@@ -69,7 +69,8 @@ pub fn examine(facts: &Facts) -> Vec<Finding> {
     RULES.iter().flat_map(|rule| rule(facts)).collect()
 }
 
-/// Quotes a name, if necessary, as one shell argument. Group ids and transactional ids can contain any character.
+/// Quotes a name, if necessary, as one shell argument. Group ids and transactional ids can contain
+/// any character.
 pub fn word(name: &str) -> String {
     let is_plain = |it: char| it.is_ascii_alphanumeric() || "._-:,/".contains(it);
     if !name.is_empty() && name.chars().all(is_plain) {

@@ -1,4 +1,5 @@
-//! The doctor's checks for share groups, such as stalled partitions and unusable dead-letter topics.
+//! The doctor's checks for share groups, such as stalled partitions and unusable dead-letter
+//! topics.
 
 use headwater_health::words::{duration, number, things};
 
@@ -17,12 +18,16 @@ pub(super) fn refused_dead_letters(facts: &Facts) -> Vec<Finding> {
             check: "dead-letter-topic",
             title: format!("{topic} does not accept the dead letters of share group {}", group.id),
             evidence:
-                "A rejected record stays unfinished until its letter is written, and delivery soon stops."
+                "A rejected record stays unfinished until its letter is written, and delivery soon \
+                 stops."
                     .to_owned(),
             advice: "Allow dead letters in the topic:".to_owned(),
             command: facts.command(
                 "kafka-configs",
-                &format!("--alter --topic {} --add-config {ACCEPTS_DEAD_LETTERS}=true", word(topic)),
+                &format!(
+                    "--alter --topic {} --add-config {ACCEPTS_DEAD_LETTERS}=true",
+                    word(topic)
+                ),
             ),
         })
     });
@@ -35,20 +40,24 @@ pub(super) fn stalled_share_groups(facts: &Facts) -> Vec<Finding> {
         .iter()
         .filter(|it| facts.interval_ms >= MIN_LAG_INTERVAL_MS && !it.has_delivery_times);
     let findings = groups.filter_map(|group| {
-        // A share partition counts as stalled only if its lag also grows, because one record in retry back-off holds the start offset
-        // while later records are consumed. Require growth by only half of the new records, because lags and end offsets are read at
-        // different times.
+        // A share partition counts as stalled only if its lag also grows, because one record in
+        // retry back-off holds the start offset while later records are consumed. Require growth by
+        // only half of the new records, because lags and end offsets are read at different times.
         let stalled = group.progress.iter().filter(|(name, [before, after])| {
             before.lag >= MIN_STALLED_LAG
                 && after.start_offset == before.start_offset
                 && after.lag >= before.lag + facts.log(name).new_records / 2
         });
         let (partition, [_, worst]) = stalled.max_by_key(|(_, [_, after])| after.lag)?;
-        let members = group.members.map(|count| format!(" It has {}.", things(count as u64, "member")));
+        let members =
+            group.members.map(|count| format!(" It has {}.", things(count as u64, "member")));
         let advice = match (group.members, &group.dead_letter_topic) {
-            (Some(0), _) => "Start its consumers, or delete the group if it is no longer used.".to_owned(),
+            (Some(0), _) => {
+                "Start its consumers, or delete the group if it is no longer used.".to_owned()
+            }
             (_, Some(topic)) => format!(
-                "Check that its consumers acknowledge records, and that {topic} exists and can be written."
+                "Check that its consumers acknowledge records, and that {topic} exists and can be \
+                 written."
             ),
             (_, None) => "Check that its consumers acknowledge records.".to_owned(),
         };
@@ -63,7 +72,8 @@ pub(super) fn stalled_share_groups(facts: &Facts) -> Vec<Finding> {
                 members.unwrap_or_default()
             ),
             advice: format!("{advice} This shows its partitions:"),
-            command: facts.command("kafka-share-groups", &format!("--describe --group {}", word(&group.id))),
+            command: facts
+                .command("kafka-share-groups", &format!("--describe --group {}", word(&group.id))),
         })
     });
     findings.collect()

@@ -4,18 +4,26 @@ use headwater_client::admin::{
 };
 use headwater_health::{TierProblem, View};
 
-use super::facts::{Access, Certificate, Group, Log, OpenTransaction, Sample, ShareGroup, ShareProgress};
+use super::facts::{
+    Access, Certificate, Group, Log, OpenTransaction, Sample, ShareGroup, ShareProgress,
+};
 use super::*;
 use crate::inventory::{Inventory, LogDirectory, TopicSettings, partition};
 
 const GIB: u64 = 1 << 30;
 const DAY_MS: i64 = 86_400_000;
 
-/// Builds the diagnostic input for a healthy test cluster: three brokers, and a busy topic that has reached its retention limit.
+/// Builds the diagnostic input for a healthy test cluster: three brokers, and a busy topic that has
+/// reached its retention limit.
 fn healthy() -> Facts {
     let replicas: [&[i32]; 3] = [&[1, 2, 3], &[2, 3, 1], &[3, 1, 2]];
     let view = View::sample("vvv", &replicas.repeat(4));
-    let log = Log { bytes: 7 * GIB, records: 7_000_000, new_records: 1_000, records_per_day: 1_000_000.0 };
+    let log = Log {
+        bytes: 7 * GIB,
+        records: 7_000_000,
+        new_records: 1_000,
+        records_per_day: 1_000_000.0,
+    };
     let directory = LogDirectory {
         path: "/data".to_owned(),
         usable_bytes: Some(24 * GIB),
@@ -29,13 +37,17 @@ fn healthy() -> Facts {
         now_ms: 1_000 * DAY_MS,
         interval_ms: 15_000,
         logs: view.partitions.iter().map(|it| (it.name.clone(), log)).collect(),
-        inventory: Inventory { view, directories: (1..=3).map(|id| (id, vec![directory.clone()])).collect() },
+        inventory: Inventory {
+            view,
+            directories: (1..=3).map(|id| (id, vec![directory.clone()])).collect(),
+        },
         samples: [(
             "t".to_owned(),
             Sample { batches: 10, records: 500, bytes: 500_000, largest_record: 1_200 },
         )]
         .into(),
-        // A group that counts as healthy: it has committed two thirds of the records produced during the sampling interval.
+        // A group that counts as healthy: it has committed two thirds of the records produced
+        // during the sampling interval.
         groups: vec![Group {
             id: "g".to_owned(),
             members: 3,
@@ -46,7 +58,11 @@ fn healthy() -> Facts {
             ..Group::default()
         }],
         transactions: vec![transaction(Some("app"), 60_000)],
-        certificates: vec![Certificate { broker: 1, subject: "CN=one".to_owned(), until_ms: 1_100 * DAY_MS }],
+        certificates: vec![Certificate {
+            broker: 1,
+            subject: "CN=one".to_owned(),
+            until_ms: 1_100 * DAY_MS,
+        }],
         ..Facts::default()
     };
     set(&mut facts, "min.insync.replicas", 2);
@@ -71,8 +87,8 @@ fn transaction(id: Option<&str>, age_ms: i64) -> OpenTransaction {
     }
 }
 
-/// Applies `change` to a healthy cluster, asserts that `check` reports the only finding, and returns that finding's title and suggested
-/// command.
+/// Applies `change` to a healthy cluster, asserts that `check` reports the only finding, and
+/// returns that finding's title and suggested command.
 #[track_caller]
 fn found(check: &str, change: impl FnOnce(&mut Facts)) -> (String, String) {
     let mut facts = healthy();
@@ -94,14 +110,16 @@ fn durability() {
         facts.integrity.damaged = [(partition("t", 0), vec![(1, 5..9), (2, 5..9)])].into();
     });
     found("unreadable-records", |facts| {
-        facts.integrity.damaged = [(partition("t", 0), vec![(1, 5..9), (2, 5..9), (3, 0..7)])].into();
+        facts.integrity.damaged =
+            [(partition("t", 0), vec![(1, 5..9), (2, 5..9), (3, 0..7)])].into();
     });
     found("truncated-records", |facts| facts.integrity.truncated.push((partition("t", 0), 2, 512)));
     found("leaderless-partitions", |facts| facts.inventory.view.partitions[0].leader = -1);
     found("certificate-expiry", |facts| facts.certificates[0].until_ms = 1_010 * DAY_MS);
     found("replication-factor", |facts| facts.inventory.view.partitions[0].replicas = vec![1, 2]);
     for wrong in [1, 3] {
-        let (_, command) = found("min-insync-replicas", |facts| set(facts, "min.insync.replicas", wrong));
+        let (_, command) =
+            found("min-insync-replicas", |facts| set(facts, "min.insync.replicas", wrong));
         assert!(
             command.ends_with("host:9092 --alter --topic t --add-config min.insync.replicas=2"),
             "{command}"
@@ -133,7 +151,9 @@ fn a_disk_fills_only_if_retention_allows_it() {
 
 #[test]
 fn distribution() {
-    found("imbalance", |facts| facts.inventory.view.partitions.iter_mut().for_each(|it| it.leader = 1));
+    found("imbalance", |facts| {
+        facts.inventory.view.partitions.iter_mut().for_each(|it| it.leader = 1)
+    });
     let grow = |facts: &mut Facts, new_records| {
         facts
             .logs
@@ -146,24 +166,28 @@ fn distribution() {
     assert_eq!(examine(&formerly_hot), []);
     found("too-many-partitions", |facts| {
         let replicas: [&[i32]; 3] = [&[1, 2, 3], &[2, 3, 1], &[3, 1, 2]];
-        facts.inventory =
-            Inventory { view: View::sample("vvv", &replicas.repeat(1_400)), ..Inventory::default() };
+        facts.inventory = Inventory {
+            view: View::sample("vvv", &replicas.repeat(1_400)),
+            ..Inventory::default()
+        };
         facts.logs.clear();
     });
 }
 
 #[test]
 fn clients() {
-    let (_, command) =
-        found("hanging-transaction", |facts| facts.transactions = vec![transaction(None, 1_000_000)]);
+    let (_, command) = found("hanging-transaction", |facts| {
+        facts.transactions = vec![transaction(None, 1_000_000)]
+    });
     assert!(command.ends_with("abort --topic t --partition 2 --start-offset 42"), "{command}");
     let (_, command) = found("hanging-transaction", |facts| {
         facts.transactions = vec![transaction(Some("it's; rm"), 400_000)]
     });
     assert!(command.ends_with(r"--transactionalId 'it'\''s; rm'"), "{command}");
     found("growing-lag", |facts| facts.groups[0].consumed = 3_000);
-    let (_, command) =
-        found("idle-consumers", |facts| (facts.groups[0].members, facts.groups[0].idle_members) = (14, 2));
+    let (_, command) = found("idle-consumers", |facts| {
+        (facts.groups[0].members, facts.groups[0].idle_members) = (14, 2)
+    });
     assert!(command.ends_with("--topic t --partitions 14"), "{command}");
     let sample = |facts: &mut Facts, sample| facts.samples = [("t".to_owned(), sample)].into();
     found("oversized-records", |facts| {
@@ -178,7 +202,8 @@ fn clients() {
 fn share_groups() {
     // The partition receives 1,000 records between the two measurements.
     let group = |start_offset, lag| {
-        let looks = [ShareProgress { start_offset: 7, lag: 9_001 }, ShareProgress { start_offset, lag }];
+        let looks =
+            [ShareProgress { start_offset: 7, lag: 9_001 }, ShareProgress { start_offset, lag }];
         ShareGroup {
             id: "jobs".to_owned(),
             progress: [(partition("t", 0), looks)].into(),
@@ -188,7 +213,10 @@ fn share_groups() {
     found("stalled-share-group", |facts| facts.share_groups = vec![group(7, 10_001)]);
     let timers = ShareGroup { has_delivery_times: true, ..group(7, 10_001) };
     assert_eq!(
-        examine(&Facts { share_groups: vec![group(8, 10_000), group(7, 9_001), timers], ..healthy() }),
+        examine(&Facts {
+            share_groups: vec![group(8, 10_000), group(7, 9_001), timers],
+            ..healthy()
+        }),
         []
     );
     let refused = ShareGroup { dead_letter_topic: Some("t".to_owned()), ..group(9_000, 0) };
@@ -203,29 +231,34 @@ fn share_groups() {
 fn access_to_the_state_of_the_services() {
     use AclOperation::{All, Describe, Read};
     use AclPermissionType::{Allow, Deny};
-    let checks =
-        |acls: &[(AclPermissionType, AclOperation, &str)], protected: &[&str], has_lenient_subjects| {
-            let topic_acls = acls.iter().map(|&(permission_type, operation, name)| AclBinding {
-                pattern: ResourcePattern {
-                    resource_type: AclResourceType::Topic,
-                    name: name.to_owned(),
-                    pattern_type: PatternType::Literal,
-                },
-                entry: AccessControlEntry {
-                    principal: "User:ann".to_owned(),
-                    host: "*".to_owned(),
-                    operation,
-                    permission_type,
-                },
-            });
-            let protected_topics = protected.iter().map(ToString::to_string).collect();
-            let access = Access { topic_acls: topic_acls.collect(), protected_topics, has_lenient_subjects };
-            let mut facts = Facts { access: Some(access), ..healthy() };
-            facts.inventory.view.partitions[0].name = partition("_schemas", 0);
-            Vec::from_iter(examine(&facts).iter().map(|it| it.check)).join(" ")
-        };
+    let checks = |acls: &[(AclPermissionType, AclOperation, &str)],
+                  protected: &[&str],
+                  has_lenient_subjects| {
+        let topic_acls = acls.iter().map(|&(permission_type, operation, name)| AclBinding {
+            pattern: ResourcePattern {
+                resource_type: AclResourceType::Topic,
+                name: name.to_owned(),
+                pattern_type: PatternType::Literal,
+            },
+            entry: AccessControlEntry {
+                principal: "User:ann".to_owned(),
+                host: "*".to_owned(),
+                operation,
+                permission_type,
+            },
+        });
+        let protected_topics = protected.iter().map(ToString::to_string).collect();
+        let access =
+            Access { topic_acls: topic_acls.collect(), protected_topics, has_lenient_subjects };
+        let mut facts = Facts { access: Some(access), ..healthy() };
+        facts.inventory.view.partitions[0].name = partition("_schemas", 0);
+        Vec::from_iter(examine(&facts).iter().map(|it| it.check)).join(" ")
+    };
     assert_eq!(checks(&[(Allow, Read, "*")], &["_schemas", ""], false), "exposed-service-state");
-    assert_eq!(checks(&[(Allow, All, "*"), (Deny, Read, "_schemas")], &[""], false), "exposed-service-state");
+    assert_eq!(
+        checks(&[(Allow, All, "*"), (Deny, Read, "_schemas")], &[""], false),
+        "exposed-service-state"
+    );
     assert_eq!(checks(&[(Allow, Read, "*"), (Deny, All, "_schemas")], &[""], false), "");
     assert_eq!(checks(&[(Allow, All, "*")], &["_schemas", "other, _s*"], false), "");
     assert_eq!(checks(&[(Allow, Describe, "*")], &[""], true), "lenient-subject-rights");
@@ -246,7 +279,11 @@ fn only_local_retention_counts_for_the_disk_of_a_tiered_topic() {
     let mut facts = healthy();
     keep_forever(&mut facts, -2);
     let findings = examine(&facts);
-    assert_eq!(Vec::from_iter(findings.iter().map(|it| it.check)), ["disk-full"; 3], "one for each broker");
+    assert_eq!(
+        Vec::from_iter(findings.iter().map(|it| it.check)),
+        ["disk-full"; 3],
+        "one for each broker"
+    );
     for command in findings.iter().map(|it| it.command.as_deref().unwrap_or_default()) {
         assert!(command.ends_with("--add-config local.retention.bytes=8589934592"), "{command}");
     }
@@ -259,7 +296,8 @@ fn a_tiered_topic_that_inherits_compaction_is_reported() {
     let mut facts = healthy();
     let settings = facts.settings.entry("t".to_owned()).or_default();
     settings.values.insert("cleanup.policy".to_owned(), "compact,delete".to_owned());
-    let is_reported = |facts: &Facts| examine(facts).iter().any(|it| it.check == "tiered-compaction");
+    let is_reported =
+        |facts: &Facts| examine(facts).iter().any(|it| it.check == "tiered-compaction");
     assert!(!is_reported(&facts));
     tier(&mut facts);
     assert!(is_reported(&facts));

@@ -1,7 +1,9 @@
 //! Appends batches exactly once to an offset-preserving copy of a topic.
 
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
-use headwater_client::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use headwater_client::messages::produce_request::{
+    PartitionProduceData, ProduceRequest, TopicProduceData,
+};
 use headwater_client::messages::produce_response::ProduceResponse;
 use headwater_client::{Error as ClientError, ErrorCode, TopicPartition, Uuid};
 use headwater_protocol::Records;
@@ -25,14 +27,19 @@ pub(crate) fn request(name: &TopicPartition, topic_id: Uuid, bytes: Vec<u8>) -> 
 }
 
 pub(crate) fn outcome(response: ProduceResponse) -> headwater_client::Result<()> {
-    let partition =
-        response.responses.into_iter().flat_map(|it| it.partition_responses).next().ok_or_else(no_data)?;
+    let partition = response
+        .responses
+        .into_iter()
+        .flat_map(|it| it.partition_responses)
+        .next()
+        .ok_or_else(no_data)?;
     check_code(partition.error_code, partition.error_message)
 }
 
 impl PartitionLog<'_> {
-    /// Appends the buffered batches to the target partition at their original offsets, and waits until they are committed. Fails with
-    /// OFFSET_OUT_OF_RANGE if the target's log end offset is not the expected one.
+    /// Appends the buffered batches to the target partition at their original offsets, and waits
+    /// until they are committed. Fails with OFFSET_OUT_OF_RANGE if the target's log end offset is
+    /// not the expected one.
     pub async fn append_copied(&self, buffer: &mut CopyBuffer) -> Result<()> {
         for chunk in buffer.take() {
             self.append_chunk(chunk).await?;
@@ -44,15 +51,20 @@ impl PartitionLog<'_> {
         let mut request = request(self.name, self.topic_id, bytes);
         let deadline = self.runtime.now() + RETRY_TIMEOUT;
         loop {
-            match self.admin.call_once(&self.leader(), &request, REQUEST_TIMEOUT).await.and_then(outcome) {
+            match self
+                .admin
+                .call_once(&self.leader(), &request, REQUEST_TIMEOUT)
+                .await
+                .and_then(outcome)
+            {
                 Err(error)
                     if (error.retriable() || error.is(ErrorCode::OffsetOutOfRange))
                         && self.runtime.now() < deadline => {}
                 outcome => return Ok(outcome?),
             }
             self.runtime.sleep(RETRY_INTERVAL).await;
-            // Read the end offset before retrying, because an earlier append may have been committed in full, or in part after a
-            // failover.
+            // Read the end offset before retrying, because an earlier append may have been
+            // committed in full, or in part after a failover.
             let end = self.list_offset(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
             if end == offsets.end {
                 return Ok(());
@@ -77,7 +89,12 @@ impl PartitionLog<'_> {
 
     /// Advances the log start offset, at most to the high watermark.
     pub async fn start_at(&self, offset: i64) -> Result<()> {
-        self.admin.delete_records(vec![(self.name.clone(), offset)]).await.pop().ok_or_else(no_data)?.1?;
+        self.admin
+            .delete_records(vec![(self.name.clone(), offset)])
+            .await
+            .pop()
+            .ok_or_else(no_data)?
+            .1?;
         Ok(())
     }
 }

@@ -1,4 +1,5 @@
-//! Checksums of records with their offsets. They do not depend on batches or codecs, and are comparable only within one process.
+//! Checksums of records with their offsets. They do not depend on batches or codecs, and are
+//! comparable only within one process.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::ops::{ControlFlow, Range};
@@ -48,8 +49,10 @@ impl PartitionLog<'_> {
         self.for_each(offsets.clone(), IsolationLevel::ReadCommitted, |it| {
             let invalid = |error| invalid_batch(it.batch.base_offset.0, error);
             if it.is_visible {
-                for record in
-                    it.batch.records(&mut scratch, &mut space, MAX_DECOMPRESSED_BYTES).map_err(invalid)?
+                for record in it
+                    .batch
+                    .records(&mut scratch, &mut space, MAX_DECOMPRESSED_BYTES)
+                    .map_err(invalid)?
                 {
                     let record = record.map_err(invalid)?;
                     if offsets.contains(&record.offset.0) {

@@ -1,7 +1,9 @@
-//! Exact copies: Headwater topics that preserve the record offsets of a source topic. Restores and mirrors write them.
+//! Exact copies: Headwater topics that preserve the record offsets of a source topic. Restores and
+//! mirrors write them.
 //!
-//! The target topic is [marked](mark) as a copy, filled with [`PartitionLog::append_copied`], and then [promoted](promote) to a normal
-//! topic. Progress is read from its log end offsets, so a killed writer resumes without duplicates.
+//! The target topic is [marked](mark) as a copy, filled with [`PartitionLog::append_copied`], and
+//! then [promoted](promote) to a normal topic. Progress is read from its log end offsets, so a
+//! killed writer resumes without duplicates.
 
 pub(crate) mod append;
 pub(crate) mod digest;
@@ -11,7 +13,9 @@ use std::collections::BTreeMap;
 use headwater_client::admin::{
     AlterConfig, AlterOperation, ConfigResource, NewPartitions, ResourceType, TopicOrigins,
 };
-use headwater_client::messages::describe_configs_request::{DescribeConfigsRequest, DescribeConfigsResource};
+use headwater_client::messages::describe_configs_request::{
+    DescribeConfigsRequest, DescribeConfigsResource,
+};
 use headwater_client::{Admin, ErrorCode, Runtime, Target, Uuid};
 
 use crate::error::{Error, Result};
@@ -19,7 +23,8 @@ use crate::inventory::{TOPICS_PER_REQUEST, TopicSettings, partition};
 pub use crate::partition_log::PartitionLog;
 use crate::partition_log::{RETRY_INTERVAL, RETRY_TIMEOUT};
 
-/// The topic setting that marks a topic as an offset-preserving copy that a restore or mirror is still writing.
+/// The topic setting that marks a topic as an offset-preserving copy that a restore or mirror is
+/// still writing.
 pub(crate) const MARK: &str = "headwater.copy";
 
 pub(crate) fn is_copy_setting(name: &str) -> bool {
@@ -41,18 +46,23 @@ fn change(name: &str, value: Option<String>) -> AlterConfig {
     AlterConfig { name: name.to_owned(), operation, value }
 }
 
-/// Checks whether the user can create offset-preserving copies under these topic names in the cluster. Returns the reason if not. The
-/// topics need not exist.
+/// Checks whether the user can create offset-preserving copies under these topic names in the
+/// cluster. Returns the reason if not. The topics need not exist.
 pub(crate) async fn obstacle(admin: &Admin, topics: &[String]) -> Result<Option<String>> {
     let Some(first) = topics.first() else { return Ok(None) };
-    let trial = (ConfigResource::new(ResourceType::Topic, first), vec![change(MARK, Some(true.to_string()))]);
+    let trial = (
+        ConfigResource::new(ResourceType::Topic, first),
+        vec![change(MARK, Some(true.to_string()))],
+    );
     match admin.incremental_alter_configs(vec![trial], true).await.pop() {
         Some((_, Err(error))) if error.is(ErrorCode::UnknownTopicOrPartition) => {}
         Some((_, Err(error))) if error.retriable() => return Err(error.into()),
         Some((_, Err(error))) if error.is(ErrorCode::TopicAuthorizationFailed) => {
             return Ok(Some(format!("the user lacks ALTER_CONFIGS on {first}")));
         }
-        Some((_, Err(_))) => return Ok(Some("the cluster does not support exact copies".to_owned())),
+        Some((_, Err(_))) => {
+            return Ok(Some("the cluster does not support exact copies".to_owned()));
+        }
         _ => {}
     }
     let probe = append::request(&partition(first, -1), Uuid::ZERO, Vec::new());
@@ -62,37 +72,51 @@ pub(crate) async fn obstacle(admin: &Admin, topics: &[String]) -> Result<Option<
             return Ok(Some(format!("broker {} does not support exact copies", broker.broker_id)));
         }
     }
-    // Test the ALTER permission with a validate-only CreatePartitions request, which the broker authorizes before any other check.
-    let trials =
-        topics.iter().map(|topic| NewPartitions { topic: topic.clone(), total: 1, assignments: None });
+    // Test the ALTER permission with a validate-only CreatePartitions request, which the broker
+    // authorizes before any other check.
+    let trials = topics.iter().map(|topic| NewPartitions {
+        topic: topic.clone(),
+        total: 1,
+        assignments: None,
+    });
     let mut outcomes = admin.create_partitions(trials.collect(), true).await?.into_iter();
-    let denied = outcomes
-        .find(|(_, it)| it.as_ref().is_err_and(|error| error.is(ErrorCode::TopicAuthorizationFailed)));
+    let denied = outcomes.find(|(_, it)| {
+        it.as_ref().is_err_and(|error| error.is(ErrorCode::TopicAuthorizationFailed))
+    });
     Ok(denied.map(|(topic, _)| format!("the user lacks ALTER on {topic}")))
 }
 
-/// Returns an error message if a broker is stopped, which prevents starting an offset-preserving copy even if the cluster has no other
-/// [`obstacle`].
+/// Returns an error message if a broker is stopped, which prevents starting an offset-preserving
+/// copy even if the cluster has no other [`obstacle`].
 ///
-/// A stopped broker may run an older version that does not support exact topic copies. As leader, it would let producers write at offsets
-/// that the source topic's records need.
+/// A stopped broker may run an older version that does not support exact topic copies. As leader,
+/// it would let producers write at offsets that the source topic's records need.
 pub(crate) async fn stopped_broker(admin: &Admin) -> Result<Option<String>> {
     let brokers = admin.describe_cluster(true).await?.brokers;
     Ok(brokers.iter().find(|it| it.is_fenced).map(|broker| {
         let id = broker.broker_id;
-        format!("broker {id} is stopped and may not support exact copies. Start it, or run `headwater cluster remove {id}`")
+        format!(
+            "broker {id} is stopped and may not support exact copies. Start it, or run `headwater \
+             cluster remove {id}`"
+        )
     }))
 }
 
-/// Marks each topic as an exact copy of the source topic with the given id. Brokers then reject writes to it from ordinary producers.
+/// Marks each topic as an exact copy of the source topic with the given id. Brokers then reject
+/// writes to it from ordinary producers.
 pub async fn mark(runtime: &Runtime, admin: &Admin, topics: &[(String, Uuid)]) -> Result<()> {
-    let topics = topics.iter().map(|(name, id)| (name.clone(), TopicOrigins::default().of_copy(*id, &[])));
+    let topics =
+        topics.iter().map(|(name, id)| (name.clone(), TopicOrigins::default().of_copy(*id, &[])));
     set_marks(runtime, admin, &Vec::from_iter(topics), true).await
 }
 
-/// Removes the copy-in-progress mark from fully copied topics, and records the topics that they were copied from. Afterwards all brokers
-/// accept ordinary produce requests for them.
-pub async fn promote(runtime: &Runtime, admin: &Admin, topics: &[(String, TopicOrigins)]) -> Result<()> {
+/// Removes the copy-in-progress mark from fully copied topics, and records the topics that they
+/// were copied from. Afterwards all brokers accept ordinary produce requests for them.
+pub async fn promote(
+    runtime: &Runtime,
+    admin: &Admin,
+    topics: &[(String, TopicOrigins)],
+) -> Result<()> {
     set_marks(runtime, admin, topics, false).await
 }
 
@@ -118,8 +142,10 @@ async fn set_marks(
             resource_name: name.clone(),
             configuration_keys: Some(vec![MARK.to_owned()]),
         });
-        let request =
-            DescribeConfigsRequest { resources: resources.collect(), ..DescribeConfigsRequest::default() };
+        let request = DescribeConfigsRequest {
+            resources: resources.collect(),
+            ..DescribeConfigsRequest::default()
+        };
         let deadline = runtime.now() + RETRY_TIMEOUT;
         while let Some(broker) = lagging_broker(admin, &request, is_marked).await? {
             if runtime.now() > deadline {
@@ -133,19 +159,21 @@ async fn set_marks(
     Ok(())
 }
 
-/// Finds a broker whose DescribeConfigs response does not yet reflect the change to the topics' `headwater.copy` setting. `is_marked` is
-/// the expected value.
+/// Finds a broker whose DescribeConfigs response does not yet reflect the change to the topics'
+/// `headwater.copy` setting. `is_marked` is the expected value.
 async fn lagging_broker(
     admin: &Admin,
     request: &DescribeConfigsRequest,
     is_marked: bool,
 ) -> Result<Option<i32>> {
     for broker in admin.describe_cluster(false).await?.brokers {
-        let response = admin.call_once(&Target::Node(broker.broker_id), request, RETRY_TIMEOUT / 10).await;
+        let response =
+            admin.call_once(&Target::Node(broker.broker_id), request, RETRY_TIMEOUT / 10).await;
         let is_current = response.is_ok_and(|response| {
             response.results.iter().all(|topic| {
                 topic.error_code == 0
-                    && topic.configs.iter().any(|it| it.value.as_deref() == Some("true")) == is_marked
+                    && topic.configs.iter().any(|it| it.value.as_deref() == Some("true"))
+                        == is_marked
             })
         });
         if !is_current {

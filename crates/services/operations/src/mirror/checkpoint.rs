@@ -1,5 +1,5 @@
-//! Mirror checkpoints: the source partition state that the copied log does not contain. They are stored in the target cluster, as a
-//! consumer group's offset metadata.
+//! Mirror checkpoints: the source partition state that the copied log does not contain. They are
+//! stored in the target cluster, as a consumer group's offset metadata.
 
 use headwater_client::admin::CommittedOffset;
 use headwater_client::{Admin, TopicPartition};
@@ -12,17 +12,20 @@ use crate::exact::PartitionLog;
 pub(super) const CHECKPOINT_GROUP: &str = "headwater-mirror";
 const PARTITIONS_PER_REQUEST: usize = 1_000;
 
-/// A mirrored partition's source leader epoch, and the time at which it was last caught up. This checkpoint is stored before the first
-/// batch of each leader epoch is copied, so that the epoch of the last mirrored record is known after a crash.
+/// A mirrored partition's source leader epoch, and the time at which it was last caught up. This
+/// checkpoint is stored before the first batch of each leader epoch is copied, so that the epoch of
+/// the last mirrored record is known after a crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Checkpoint {
     /// The source partition's leader epoch for offsets from `epoch_start` on; -1 if unknown.
     pub epoch: i32,
     epoch_start: i64,
     previous_epoch: i32,
-    /// The last time at which the mirrored partition was empty or had all committed records of its source.
+    /// The last time at which the mirrored partition was empty or had all committed records of its
+    /// source.
     pub caught_up_ms: i64,
-    /// Whether the mirror partition may differ from the source partition, so that their records must be compared at switch-over.
+    /// Whether the mirror partition may differ from the source partition, so that their records
+    /// must be compared at switch-over.
     pub needs_verification: bool,
 }
 
@@ -53,7 +56,8 @@ impl Checkpoint {
         })
     }
 
-    /// The updated checkpoint for appending a batch of leader epoch `epoch` to the mirror partition at `end_offset`.
+    /// The updated checkpoint for appending a batch of leader epoch `epoch` to the mirror partition
+    /// at `end_offset`.
     pub(super) fn in_epoch(self, epoch: i32, end_offset: i64) -> Self {
         if epoch == self.epoch {
             self
@@ -70,7 +74,10 @@ impl Checkpoint {
     }
 }
 
-pub(super) async fn store(target: &Admin, checkpoints: &[(TopicPartition, CommittedOffset)]) -> Result<()> {
+pub(super) async fn store(
+    target: &Admin,
+    checkpoints: &[(TopicPartition, CommittedOffset)],
+) -> Result<()> {
     for checkpoints in checkpoints.chunks(PARTITIONS_PER_REQUEST) {
         let outcomes = target.alter_group_offsets(CHECKPOINT_GROUP, checkpoints.to_vec()).await?;
         outcomes.into_iter().try_for_each(|(_, outcome)| outcome)?;
@@ -79,21 +86,27 @@ pub(super) async fn store(target: &Admin, checkpoints: &[(TopicPartition, Commit
 }
 
 impl Mirror<'_> {
-    /// Commits each mirrored partition's checkpoint, with its latest timestamp, to the checkpoint group in the target cluster. This also
-    /// keeps that group's offsets from expiring.
+    /// Commits each mirrored partition's checkpoint, with its latest timestamp, to the checkpoint
+    /// group in the target cluster. This also keeps that group's offsets from expiring.
     pub(super) async fn store_checkpoints(&self) -> Result<()> {
-        let copying = self.partitions.iter().filter(|(name, _)| self.topics[&name.topic].is_copying());
+        let copying =
+            self.partitions.iter().filter(|(name, _)| self.topics[&name.topic].is_copying());
         let checkpoints =
             copying.filter_map(|(name, it)| Some((name.clone(), it.checkpoint?.at(it.copy.end))));
         store(&self.clusters.target, &Vec::from_iter(checkpoints)).await
     }
 
-    /// Deletes this mirror's checkpoints. Their consumer group is deleted only if no other mirror has checkpoints in it.
+    /// Deletes this mirror's checkpoints. Their consumer group is deleted only if no other mirror
+    /// has checkpoints in it.
     pub(super) async fn delete_checkpoints(&self) -> Result<()> {
         let target = &self.clusters.target;
-        let stored =
-            target.list_group_offsets(CHECKPOINT_GROUP, None, false).await?.into_iter().map(|(name, _)| name);
-        let (own, others): (Vec<_>, Vec<_>) = stored.partition(|name| self.partitions.contains_key(name));
+        let stored = target
+            .list_group_offsets(CHECKPOINT_GROUP, None, false)
+            .await?
+            .into_iter()
+            .map(|(name, _)| name);
+        let (own, others): (Vec<_>, Vec<_>) =
+            stored.partition(|name| self.partitions.contains_key(name));
         if own.is_empty() {
             Ok(())
         } else if others.is_empty() {

@@ -14,8 +14,8 @@ use crate::error::{Error, Result, all};
 #[derive(Default)]
 pub(super) struct GroupState {
     pub has_members: bool,
-    /// The group's offsets in the topics that are still being mirrored. Topics already promoted to normal topics in the target cluster
-    /// are excluded.
+    /// The group's offsets in the topics that are still being mirrored. Topics already promoted to
+    /// normal topics in the target cluster are excluded.
     pub offsets: GroupOffsets,
 }
 
@@ -26,20 +26,23 @@ pub(super) struct MirroredGroup {
 }
 
 impl MirroredGroup {
-    /// The partitions in which the group's offset in the target cluster is ahead of the source's, so that consumers would skip records.
-    /// This can follow a failover test.
+    /// The partitions in which the group's offset in the target cluster is ahead of the source's,
+    /// so that consumers would skip records. This can follow a failover test.
     pub(super) fn ahead(&self) -> impl Iterator<Item = &TopicPartition> {
         let offsets = self.target.offsets.iter();
         offsets
-            .filter(|(name, own)| self.source.offsets.get(name).is_none_or(|it| it.offset < own.offset))
+            .filter(|(name, own)| {
+                self.source.offsets.get(name).is_none_or(|it| it.offset < own.offset)
+            })
             .map(|(name, _)| name)
     }
 
     /// Replaces the group's offsets in the target cluster with those of the source cluster.
     pub(super) async fn overwrite(&self, target: &Admin) -> Result<()> {
         let id = &self.group.id;
-        let extra =
-            Vec::from_iter(self.ahead().filter(|name| !self.source.offsets.contains_key(name)).cloned());
+        let extra = Vec::from_iter(
+            self.ahead().filter(|name| !self.source.offsets.contains_key(name)).cloned(),
+        );
         if !extra.is_empty() && self.group.is_share {
             let topics = BTreeSet::from_iter(extra.into_iter().map(|name| name.topic));
             all(target.delete_share_group_offsets(id, &Vec::from_iter(topics)).await?)?;
@@ -53,10 +56,12 @@ impl MirroredGroup {
 impl Mirror<'_> {
     /// The selected groups that have offsets in the source.
     pub(super) async fn read_groups(&mut self) -> Result<Vec<MirroredGroup>> {
-        let ends =
-            BTreeMap::from_iter(self.partitions.iter().map(|(name, it)| (name.clone(), it.stable_offset)));
+        let ends = BTreeMap::from_iter(
+            self.partitions.iter().map(|(name, it)| (name.clone(), it.stable_offset)),
+        );
         let (sources, omitted) = self.groups_of(&self.clusters.source, "source", &ends).await?;
-        let (mut targets, _) = self.groups_of(&self.clusters.target, "target", &BTreeMap::new()).await?;
+        let (mut targets, _) =
+            self.groups_of(&self.clusters.target, "target", &BTreeMap::new()).await?;
         let mut mirrored = Vec::new();
         for (group, mut source) in sources.into_iter().filter(|(_, it)| !it.offsets.is_empty()) {
             for (name, it) in &mut source.offsets {
@@ -69,7 +74,10 @@ impl Mirror<'_> {
             });
         }
         for (group, _) in targets.iter().filter(|(_, it)| !it.offsets.is_empty()) {
-            self.notes.insert(format!("Group {} has offsets only in the target, and keeps them.", group.id));
+            self.notes.insert(format!(
+                "Group {} has offsets only in the target, and keeps them.",
+                group.id
+            ));
         }
         if !omitted.is_empty() {
             self.notes.insert(format!("These groups are not mirrored: {}.", omitted.join(", ")));
@@ -77,7 +85,8 @@ impl Mirror<'_> {
         Ok(mirrored)
     }
 
-    /// Returns the state of the cluster's groups that are selected for mirroring, and the ids of those that are not.
+    /// Returns the state of the cluster's groups that are selected for mirroring, and the ids of
+    /// those that are not.
     async fn groups_of(
         &self,
         admin: &Admin,
@@ -110,8 +119,8 @@ impl Mirror<'_> {
         Ok((selected, omitted))
     }
 
-    /// Advances the committed offsets of the target cluster's groups to those of the source, for failover tests and in case the source is
-    /// lost. Only a switch-over moves offsets backwards.
+    /// Advances the committed offsets of the target cluster's groups to those of the source, for
+    /// failover tests and in case the source is lost. Only a switch-over moves offsets backwards.
     pub(super) async fn advance_groups(&mut self) -> Result<()> {
         for MirroredGroup { group, source, target } in self.read_groups().await? {
             let mut offsets = source.offsets;
@@ -124,7 +133,8 @@ impl Mirror<'_> {
                 && !target.has_members
                 && let Err(error) = group.set_offsets(&self.clusters.target, offsets).await
             {
-                self.notes.insert(format!("The offsets of group {} were not set: {error}", group.id));
+                self.notes
+                    .insert(format!("The offsets of group {} were not set: {error}", group.id));
             }
         }
         Ok(())

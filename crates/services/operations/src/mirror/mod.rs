@@ -1,4 +1,5 @@
-//! `headwater mirror --exact`: keeps [exact copies](crate::exact) of another cluster's topics up to date, and switches over to them.
+//! `headwater mirror --exact`: keeps [exact copies](crate::exact) of another cluster's topics up to
+//! date, and switches over to them.
 //!
 //! | File | Job |
 //! | --- | --- |
@@ -41,15 +42,16 @@ use crate::exact::PartitionLog;
 /// How often the mirror refreshes its view of the topics, their settings and the consumer groups.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(5);
 const IDLE_INTERVAL: Duration = Duration::from_millis(200);
-/// The number of partitions mirrored concurrently. It bounds memory: each holds one Fetch response and its copy.
+/// The number of partitions mirrored concurrently. It bounds memory: each holds one Fetch response
+/// and its copy.
 const PARTITIONS_AT_ONCE: usize = 16;
 const COPY_AGAIN: &str = "To copy the topic again, delete it in the target.";
 
 pub struct MirrorOptions<'a> {
     pub has_topic: &'a dyn Fn(&str) -> bool,
     pub has_group: &'a dyn Fn(&str) -> bool,
-    /// Whether the user selected specific topics to mirror. If so, only the ACLs of those topics and their groups are copied, and no
-    /// quotas.
+    /// Whether the user selected specific topics to mirror. If so, only the ACLs of those topics
+    /// and their groups are copied, and no quotas.
     pub is_partial: bool,
     /// The replication factor of new mirror topics; `None` is the target cluster's default.
     pub replication_factor: Option<i16>,
@@ -63,13 +65,16 @@ pub struct MirrorStatus {
     pub partitions: usize,
     /// The number of offsets in the source partitions.
     pub total: i64,
-    /// The number of source offsets that have not yet been mirrored and committed on the target cluster.
+    /// The number of source offsets that have not yet been mirrored and committed on the target
+    /// cluster.
     pub lag: i64,
-    /// Whether the target cluster has all records that were committed on the source cluster when this mirroring pass started.
+    /// Whether the target cluster has all records that were committed on the source cluster when
+    /// this mirroring pass started.
     pub caught_up: bool,
     /// Whether all mirrored topics have been switched over to the target cluster.
     pub promoted: bool,
-    /// Messages for the failures that stop a topic, or the schemas, from being mirrored until the user intervenes.
+    /// Messages for the failures that stop a topic, or the schemas, from being mirrored until the
+    /// user intervenes.
     pub failures: BTreeSet<String>,
     /// The messages of transient errors, which the mirror retries without user action.
     pub outages: BTreeSet<String>,
@@ -88,8 +93,13 @@ struct Clusters {
 }
 
 impl Clusters {
-    /// Readers for a partition's log in the source cluster and in the target cluster, in that order.
-    fn logs<'a>(&'a self, name: &'a TopicPartition, topic: &MirroredTopic) -> [PartitionLog<'a>; 2] {
+    /// Readers for a partition's log in the source cluster and in the target cluster, in that
+    /// order.
+    fn logs<'a>(
+        &'a self,
+        name: &'a TopicPartition,
+        topic: &MirroredTopic,
+    ) -> [PartitionLog<'a>; 2] {
         [(&self.source, topic.source_id), (&self.target, topic.copy_id)]
             .map(|(admin, topic_id)| PartitionLog { runtime: &self.runtime, admin, name, topic_id })
     }
@@ -100,8 +110,8 @@ pub struct Mirror<'a> {
     options: MirrorOptions<'a>,
     topics: BTreeMap<String, MirroredTopic>,
     partitions: BTreeMap<TopicPartition, Mirrored>,
-    /// Merges the source's schemas into the target's registry, if the target already has its own `_schemas` topic. That topic is then not
-    /// mirrored as one of `topics`.
+    /// Merges the source's schemas into the target's registry, if the target already has its own
+    /// `_schemas` topic. That topic is then not mirrored as one of `topics`.
     schemas: Option<SchemaMerge>,
     /// The notes for the user that were collected since the last refresh of the topics.
     notes: BTreeSet<String>,
@@ -131,8 +141,8 @@ impl<'a> Mirror<'a> {
         })
     }
 
-    /// Mirrors continuously, passing each status to `report`, until that callback returns `Break`. Returns the last status. Outages are
-    /// reported and retried.
+    /// Mirrors continuously, passing each status to `report`, until that callback returns `Break`.
+    /// Returns the last status. Outages are reported and retried.
     pub async fn run(
         &mut self,
         mut report: impl FnMut(&MirrorStatus) -> ControlFlow<()>,
@@ -140,8 +150,8 @@ impl<'a> Mirror<'a> {
         let runtime = self.clusters.runtime.clone();
         let mut refresh_at = runtime.now();
         let mut has_settled = false;
-        // Stop the mirror only on a repeated error, because an outage or a topic deletion during a mirroring pass can cause any error
-        // once.
+        // Stop the mirror only on a repeated error, because an outage or a topic deletion during a
+        // mirroring pass can cause any error once.
         let mut tolerates_error = false;
         loop {
             let pass = async {
@@ -160,7 +170,9 @@ impl<'a> Mirror<'a> {
                 Ok(())
             };
             match pass.await {
-                Err(Error::Client(error)) if error.retriable() => self.outages.extend([error.to_string()]),
+                Err(Error::Client(error)) if error.retriable() => {
+                    self.outages.extend([error.to_string()])
+                }
                 Err(error) if std::mem::take(&mut tolerates_error) => {
                     self.outages.extend([error.to_string()])
                 }
@@ -181,7 +193,8 @@ impl<'a> Mirror<'a> {
         let mut status = MirrorStatus {
             topics: self.topics.len() + usize::from(self.schemas.is_some()),
             partitions: self.partitions.len(),
-            promoted: !self.topics.is_empty() && self.topics.values().all(|topic| topic.is_promoted),
+            promoted: !self.topics.is_empty()
+                && self.topics.values().all(|topic| topic.is_promoted),
             failures: self.topics.values().filter_map(|topic| topic.failure.clone()).collect(),
             outages: self.outages.clone(),
             notes: self.notes.clone(),
@@ -189,19 +202,22 @@ impl<'a> Mirror<'a> {
             ..MirrorStatus::default()
         };
         status.failures.extend(self.schemas.as_ref().and_then(|it| it.failure.clone()));
-        status.notes.extend(self.topics.values().flat_map(|topic| &topic.refused_settings).cloned());
-        let unchecked = self.topics.iter().filter(|(_, it)| it.is_promoted && !it.has_promotion_offsets());
+        status
+            .notes
+            .extend(self.topics.values().flat_map(|topic| &topic.refused_settings).cloned());
+        let unchecked =
+            self.topics.iter().filter(|(_, it)| it.is_promoted && !it.has_promotion_offsets());
         status.notes.extend(unchecked.map(|(name, _)| {
             format!(
-                "Topic {name} was promoted without a switch-over, so it may lack records of the source, and its groups are not set. \
-                 --verify compares the records."
+                "Topic {name} was promoted without a switch-over, so it may lack records of the \
+                 source, and its groups are not set. --verify compares the records."
             )
         }));
         for (name, mirrored) in &self.partitions {
             status.total += mirrored.source.end - mirrored.source.start;
             status.lag += mirrored.lag();
-            status.is_settled &=
-                self.topics[&name.topic].failure.is_some() || mirrored.copy.end >= mirrored.stable_offset;
+            status.is_settled &= self.topics[&name.topic].failure.is_some()
+                || mirrored.copy.end >= mirrored.stable_offset;
         }
         status.caught_up = status.is_settled && status.failures.is_empty() && status.topics > 0;
         status

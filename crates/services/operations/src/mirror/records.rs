@@ -1,4 +1,5 @@
-//! One pass of the mirror: lists the offsets of both clusters, and copies the committed batches that the target lacks.
+//! One pass of the mirror: lists the offsets of both clusters, and copies the committed batches
+//! that the target lacks.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -14,21 +15,23 @@ use super::{COPY_AGAIN, Mirror, PARTITIONS_AT_ONCE};
 use crate::error::{Error, Result};
 use crate::partition_log::{FetchedBatch, PartitionLog, invalid_batch, truncated};
 
-/// The maximum number of fetches for one partition in a mirroring pass, so that a partition with a backlog does not delay the others.
+/// The maximum number of fetches for one partition in a mirroring pass, so that a partition with a
+/// backlog does not delay the others.
 const FETCHES_PER_PASS: usize = 32;
 
-/// The mirroring state of one partition: its offset ranges in the source and target clusters, and its checkpoint.
+/// The mirroring state of one partition: its offset ranges in the source and target clusters, and
+/// its checkpoint.
 #[derive(Default)]
 pub(super) struct Mirrored {
     /// The source partition's offsets, from the log start offset to the high watermark.
     pub source: Range<i64>,
     /// The source's last stable offset.
     pub stable_offset: i64,
-    /// The target partition's offset range. If the topic has been switched over to the target cluster, the range ends at the switchover
-    /// offset.
+    /// The target partition's offset range. If the topic has been switched over to the target
+    /// cluster, the range ends at the switchover offset.
     pub copy: Range<i64>,
-    /// The partition's mirror checkpoint; `None` until it has been loaded for the target's log end offset and checked against the source
-    /// cluster.
+    /// The partition's mirror checkpoint; `None` until it has been loaded for the target's log end
+    /// offset and checked against the source cluster.
     pub checkpoint: Option<Checkpoint>,
     /// Whether the partition's offsets were listed in the current mirroring pass.
     is_listed: bool,
@@ -37,10 +40,12 @@ pub(super) struct Mirrored {
 impl Mirror<'_> {
     pub(super) async fn list_offsets(&mut self) {
         self.outages.clear();
-        let running = self.partitions.keys().filter(|name| self.topics[&name.topic].failure.is_none());
+        let running =
+            self.partitions.keys().filter(|name| self.topics[&name.topic].failure.is_none());
         let mut listed = BTreeMap::from_iter(running.map(|name| (name.clone(), [0; 5])));
-        // List the target's offsets before the source's, and lower offsets before higher ones. Even while the logs grow, the results are
-        // then consistent: start <= last stable <= end, and the target's end offset never exceeds the source's.
+        // List the target's offsets before the source's, and lower offsets before higher ones. Even
+        // while the logs grow, the results are then consistent: start <= last stable <= end, and
+        // the target's end offset never exceeds the source's.
         let lookups = [
             (true, Earliest, ReadUncommitted),
             (true, Latest, ReadUncommitted),
@@ -51,7 +56,8 @@ impl Mirror<'_> {
         for (index, (is_target, spec, isolation)) in lookups.into_iter().enumerate() {
             let admin = if is_target { &self.clusters.target } else { &self.clusters.source };
             let exists = |name: &&TopicPartition| {
-                !is_target || (name.partition.0 as usize) < self.topics[&name.topic].target_partition_count
+                !is_target
+                    || (name.partition.0 as usize) < self.topics[&name.topic].target_partition_count
             };
             let requests = listed.keys().filter(exists).map(|name| (name.clone(), spec)).collect();
             for (name, found) in admin.list_offsets_of_existing_topics(requests, isolation).await {
@@ -72,11 +78,14 @@ impl Mirror<'_> {
                 continue;
             };
             if topic.is_promoted {
-                copy_end =
-                    topic.origins.end_offset(topic.source_id, name.partition.0).unwrap_or(copy_end.min(end));
+                copy_end = topic
+                    .origins
+                    .end_offset(topic.source_id, name.partition.0)
+                    .unwrap_or(copy_end.min(end));
                 if copy_end != end {
                     topic.failure = Some(format!(
-                        "{name} was promoted at offset {copy_end}, but the source now ends at {end}. The target lacks that change."
+                        "{name} was promoted at offset {copy_end}, but the source now ends at \
+                         {end}. The target lacks that change."
                     ));
                 }
             }
@@ -95,12 +104,17 @@ impl Mirror<'_> {
         let listed_ms = self.clusters.runtime.wall_clock_ms();
         self.list_offsets().await;
         let Self { clusters, topics, partitions, .. } = self;
-        let copying =
-            partitions.iter_mut().filter(|(name, it)| it.is_listed && topics[&name.topic].is_copying());
+        let copying = partitions
+            .iter_mut()
+            .filter(|(name, it)| it.is_listed && topics[&name.topic].is_copying());
         let copies = stream::iter(copying).map(async |(name, mirrored)| {
             let topic = &topics[&name.topic];
             let outcome = mirrored
-                .catch_up(clusters.logs(name, topic), topic.saved.tombstone_lifetime_ms(), listed_ms)
+                .catch_up(
+                    clusters.logs(name, topic),
+                    topic.saved.tombstone_lifetime_ms(),
+                    listed_ms,
+                )
                 .await;
             outcome.err().map(|error| (name.clone(), error))
         });
@@ -112,8 +126,8 @@ impl Mirror<'_> {
 
     fn note_error(&mut self, name: &TopicPartition, error: &Error) {
         let remedy = match error {
-            // Treat these errors as temporary. A later mirroring pass reads the new offsets, or detects that another process has switched
-            // the topic over to the target cluster.
+            // Treat these errors as temporary. A later mirroring pass reads the new offsets, or
+            // detects that another process has switched the topic over to the target cluster.
             Error::Client(it)
                 if it.retriable()
                     || it.is(ErrorCode::OffsetOutOfRange)
@@ -136,7 +150,8 @@ impl Mirrored {
         (self.source.end - self.copy.end.max(self.source.start)).max(0)
     }
 
-    /// Copies a partition's missing batches to the target. An error clears the cached checkpoint, so the next pass loads the stored one.
+    /// Copies a partition's missing batches to the target. An error clears the cached checkpoint,
+    /// so the next pass loads the stored one.
     async fn catch_up(
         &mut self,
         [source, copy]: [PartitionLog<'_>; 2],
@@ -157,12 +172,14 @@ impl Mirrored {
         if self.copy.start > self.source.start {
             let start = self.copy.start;
             return Err(Error::Refused(format!(
-                "the target has deleted the records before offset {start}, which the source still has."
+                "the target has deleted the records before offset {start}, which the source still \
+                 has."
             )));
         }
         if self.copy.end < self.source.start {
             checkpoint = checkpoint.in_epoch(-1, self.copy.end);
-            checkpoint::store(copy.admin, &[(copy.name.clone(), checkpoint.at(self.copy.end))]).await?;
+            checkpoint::store(copy.admin, &[(copy.name.clone(), checkpoint.at(self.copy.end))])
+                .await?;
             self.append(copy, &[], self.source.start).await?;
         }
         if self.copy.start < self.source.start {
@@ -174,17 +191,21 @@ impl Mirrored {
                 break;
             }
             let fetched = source.fetch(self.copy.end, checkpoint.epoch, ReadCommitted).await?;
-            // Mark the copy for verification if the mirror has lagged for longer than the tombstone retention: the source may have
-            // removed a tombstone for a key that the target still has.
+            // Mark the copy for verification if the mirror has lagged for longer than the tombstone
+            // retention: the source may have removed a tombstone for a key that the target still
+            // has.
             let behind_ms = source.runtime.wall_clock_ms() - checkpoint.caught_up_ms;
             let may_lack_tombstones =
                 !self.copy.is_empty() && tombstone_lifetime_ms.is_some_and(|ms| behind_ms >= ms);
-            for batches in fetched.batches()?.chunk_by(|a, b| a.batch.leader_epoch == b.batch.leader_epoch) {
+            for batches in
+                fetched.batches()?.chunk_by(|a, b| a.batch.leader_epoch == b.batch.leader_epoch)
+            {
                 let last = batches[batches.len() - 1].batch;
                 let mut next = checkpoint.in_epoch(last.leader_epoch.0, self.copy.end);
                 next.needs_verification |= may_lack_tombstones;
                 if next != checkpoint {
-                    checkpoint::store(copy.admin, &[(copy.name.clone(), next.at(self.copy.end))]).await?;
+                    checkpoint::store(copy.admin, &[(copy.name.clone(), next.at(self.copy.end))])
+                        .await?;
                     checkpoint = next;
                 }
                 self.append(copy, batches, last.next_offset().0).await?;
@@ -205,7 +226,9 @@ impl Mirrored {
     ) -> Result<()> {
         let mut buffer = CopyBuffer::starting_at(self.copy.end);
         for FetchedBatch { batch, .. } in batches.iter().filter(|it| it.is_visible) {
-            buffer.push(batch, end_offset).map_err(|error| invalid_batch(batch.base_offset.0, error))?;
+            buffer
+                .push(batch, end_offset)
+                .map_err(|error| invalid_batch(batch.base_offset.0, error))?;
         }
         buffer.skip_to(end_offset);
         copy.append_copied(&mut buffer).await?;

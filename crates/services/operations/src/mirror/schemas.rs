@@ -1,7 +1,9 @@
-//! Merges the source's Schema Registry into a target whose `_schemas` has its own records, and so cannot be an exact copy.
+//! Merges the source's Schema Registry into a target whose `_schemas` has its own records, and so
+//! cannot be an exact copy.
 //!
-//! When a migration switches to the target cluster, it appends the `_schemas` records that the target lacks. The source's schemas keep
-//! their ids and versions, and the target's existing schemas do not change.
+//! When a migration switches to the target cluster, it appends the `_schemas` records that the
+//! target lacks. The source's schemas keep their ids and versions, and the target's existing
+//! schemas do not change.
 
 use std::collections::BTreeMap;
 
@@ -16,12 +18,13 @@ use crate::error::Result;
 use crate::exact::PartitionLog;
 use crate::inventory::partition;
 
-/// The special subject whose configuration stores the highest schema id that a Headwater registry has assigned in the subject's context.
+/// The special subject whose configuration stores the highest schema id that a Headwater registry
+/// has assigned in the subject's context.
 const MAX_ID_SUBJECT: &str = "__headwater.max.id";
 const NAMED_CONFLICTS: usize = 10;
 
-/// The parsed JSON key of a record in the schemas topic. Keys cannot be compared as bytes, because registries order the JSON members
-/// differently.
+/// The parsed JSON key of a record in the schemas topic. Keys cannot be compared as bytes, because
+/// registries order the JSON members differently.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 struct Key {
     keytype: String,
@@ -30,8 +33,8 @@ struct Key {
 }
 
 impl Key {
-    /// Splits the subject of a `_schemas` key into its registry context and unqualified name. The name is empty for a context-wide
-    /// setting.
+    /// Splits the subject of a `_schemas` key into its registry context and unqualified name. The
+    /// name is empty for a context-wide setting.
     fn scope(&self) -> (&str, &str) {
         let subject = self.subject.as_deref().unwrap_or_default();
         subject.strip_prefix(":.").and_then(|rest| rest.split_once(':')).unwrap_or(("", subject))
@@ -59,7 +62,8 @@ impl Key {
 }
 
 struct Entry {
-    /// The offset of the key's first record. It orders the writes, so that a schema is written after those that it references.
+    /// The offset of the key's first record. It orders the writes, so that a schema is written
+    /// after those that it references.
     offset: i64,
     key_bytes: Vec<u8>,
     value: Value,
@@ -78,8 +82,8 @@ impl Entry {
         self.value["deleted"] == true
     }
 
-    /// Returns the fields that define a schema, for comparing schemas between registries. A field with its default value counts as
-    /// absent, because only some registries write defaults.
+    /// Returns the fields that define a schema, for comparing schemas between registries. A field
+    /// with its default value counts as absent, because only some registries write defaults.
     fn definition(&self) -> [Option<&Value>; 5] {
         let is_default = |it: &Value| {
             it.is_null() || it.as_str() == Some("AVRO") || it.as_array().is_some_and(Vec::is_empty)
@@ -88,8 +92,8 @@ impl Entry {
             .map(|name| self.value.get(name).filter(|it| !is_default(it)))
     }
 
-    /// Returns the non-null JSON fields of a schemas topic record that stores registry settings. `subject` is excluded, because only some
-    /// registries include it in the value.
+    /// Returns the non-null JSON fields of a schemas topic record that stores registry settings.
+    /// `subject` is excluded, because only some registries include it in the value.
     fn settings(&self) -> BTreeMap<&String, &Value> {
         self.value
             .as_object()
@@ -126,17 +130,27 @@ impl Registry {
         Ok(())
     }
 
-    fn apply(&mut self, offset: i64, key_bytes: &[u8], value: Option<&[u8]>) -> serde_json::Result<()> {
+    fn apply(
+        &mut self,
+        offset: i64,
+        key_bytes: &[u8],
+        value: Option<&[u8]>,
+    ) -> serde_json::Result<()> {
         let mut key: Key = serde_json::from_slice(key_bytes)?;
         key.subject.take_if(|subject| subject.is_empty());
         let value = value.map(serde_json::from_slice).transpose()?.map(Value::Object);
         match (key.keytype.as_str(), value) {
-            // Apply a subject deletion to the in-memory entries. Copying the deletion record to the target registry would also delete
-            // schema versions that are registered only there.
+            // Apply a subject deletion to the in-memory entries. Copying the deletion record to the
+            // target registry would also delete schema versions that are registered only there.
             ("DELETE_SUBJECT", Some(value)) => {
-                let schema =
-                    |version| Key { keytype: "SCHEMA".to_owned(), subject: key.subject.clone(), version };
-                for (_, entry) in self.entries.range_mut(schema(None)..=schema(value["version"].as_i64())) {
+                let schema = |version| Key {
+                    keytype: "SCHEMA".to_owned(),
+                    subject: key.subject.clone(),
+                    version,
+                };
+                for (_, entry) in
+                    self.entries.range_mut(schema(None)..=schema(value["version"].as_i64()))
+                {
                     entry.value["deleted"] = true.into();
                 }
             }
@@ -145,12 +159,15 @@ impl Registry {
             }
             (_, value) => {
                 if !key.is_schema() && !key.is_setting() {
-                    // Identify other record types by their raw key bytes, because their keys have fields that are not parsed.
+                    // Identify other record types by their raw key bytes, because their keys have
+                    // fields that are not parsed.
                     key.subject = Some(String::from_utf8_lossy(key_bytes).into_owned());
                 }
                 let offset = self.entries.remove(&key).map_or(offset, |old| old.offset);
                 self.entries
-                    .extend(value.map(|value| (key, Entry { offset, key_bytes: key_bytes.to_vec(), value })));
+                    .extend(value.map(|value| {
+                        (key, Entry { offset, key_bytes: key_bytes.to_vec(), value })
+                    }));
             }
         }
         Ok(())
@@ -166,7 +183,8 @@ pub(super) struct SchemaMerge {
 }
 
 impl SchemaMerge {
-    /// Reads the new records of the schemas topic in the source and the target cluster, given their topic ids, and checks for conflicts.
+    /// Reads the new records of the schemas topic in the source and the target cluster, given their
+    /// topic ids, and checks for conflicts.
     pub(super) async fn refresh(
         &mut self,
         clusters: &Clusters,
@@ -174,8 +192,12 @@ impl SchemaMerge {
     ) -> Result<()> {
         let Clusters { runtime, source, target, .. } = clusters;
         let name = &partition(SCHEMAS_TOPIC, 0);
-        self.source.catch_up(PartitionLog { runtime, admin: source, name, topic_id: source_id }).await?;
-        self.target.catch_up(PartitionLog { runtime, admin: target, name, topic_id: target_id }).await?;
+        self.source
+            .catch_up(PartitionLog { runtime, admin: source, name, topic_id: source_id })
+            .await?;
+        self.target
+            .catch_up(PartitionLog { runtime, admin: target, name, topic_id: target_id })
+            .await?;
         let mut conflicts = self.conflicts();
         if conflicts.len() > NAMED_CONFLICTS {
             let others = conflicts.split_off(NAMED_CONFLICTS).len();
@@ -183,8 +205,9 @@ impl SchemaMerge {
         }
         self.failure = (!conflicts.is_empty()).then(|| {
             format!(
-                "Topic {SCHEMAS_TOPIC} is not mirrored: the target has its own schemas, which conflict with the source's: {}. \
-                 Correct that in the target's registry, delete the topic there, or leave it out with --set topics.exclude={SCHEMAS_TOPIC}.",
+                "Topic {SCHEMAS_TOPIC} is not mirrored: the target has its own schemas, which \
+                 conflict with the source's: {}. Correct that in the target's registry, delete the \
+                 topic there, or leave it out with --set topics.exclude={SCHEMAS_TOPIC}.",
                 conflicts.join("; ")
             )
         });
@@ -194,27 +217,34 @@ impl SchemaMerge {
     fn conflicts(&self) -> Vec<String> {
         let Self { source, target, .. } = self;
         let schemas = target.entries.iter().filter(|(key, _)| key.is_schema());
-        let by_id = BTreeMap::from_iter(schemas.map(|(key, entry)| ((key.scope().0, entry.id()), entry)));
+        let by_id =
+            BTreeMap::from_iter(schemas.map(|(key, entry)| ((key.scope().0, entry.id()), entry)));
         let invalid = target
             .invalid_offset
             .map(|offset| format!("offset {offset} of the target is not a registry's record"));
         let mut conflicts = Vec::from_iter(invalid);
-        for (key, entry) in source.entries.iter().filter(|(key, _)| key.scope().1 != MAX_ID_SUBJECT) {
+        for (key, entry) in source.entries.iter().filter(|(key, _)| key.scope().1 != MAX_ID_SUBJECT)
+        {
             let (context, subject) = key.scope();
             let differs = match target.entries.get(key) {
                 Some(own) if key.is_schema() => {
                     own.id() != entry.id() || own.is_deleted() != entry.is_deleted()
                 }
                 Some(own) => own.settings() != entry.settings(),
-                // Treat a new context-wide setting as a conflict if it would also apply to the target's own subjects.
+                // Treat a new context-wide setting as a conflict if it would also apply to the
+                // target's own subjects.
                 None => {
-                    key.is_setting() && subject.is_empty() && target.entries.keys().any(|it| key.covers(it))
+                    key.is_setting()
+                        && subject.is_empty()
+                        && target.entries.keys().any(|it| key.covers(it))
                 }
             };
             if differs {
                 conflicts.push(format!("{} differs", key.describe()));
             } else if key.is_schema()
-                && by_id.get(&(context, entry.id())).is_some_and(|own| own.definition() != entry.definition())
+                && by_id
+                    .get(&(context, entry.id()))
+                    .is_some_and(|own| own.definition() != entry.definition())
             {
                 conflicts.push(format!(
                     "id {} of {} is another schema in the target",
@@ -241,12 +271,16 @@ impl SchemaMerge {
     pub(super) fn note(&self) -> Option<String> {
         let count = self.missing().len();
         (count > 0 && self.failure.is_none()).then(|| {
-            format!("The target has its own {SCHEMAS_TOPIC}, which lacks {count} of the source's schemas and settings. The switch-over adds them.")
+            format!(
+                "The target has its own {SCHEMAS_TOPIC}, which lacks {count} of the source's \
+                 schemas and settings. The switch-over adds them."
+            )
         })
     }
 
-    /// Appends the source registry's records that the target's schemas topic lacks, unless the registries conflict. A concurrent schema
-    /// registration can also cause a conflict, reported in `failure`.
+    /// Appends the source registry's records that the target's schemas topic lacks, unless the
+    /// registries conflict. A concurrent schema registration can also cause a conflict, reported in
+    /// `failure`.
     pub(super) async fn merge(&mut self, clusters: &Clusters) -> Result<()> {
         let ids = [self.source.topic_id, self.target.topic_id];
         self.refresh(clusters, ids).await?;
@@ -254,13 +288,14 @@ impl SchemaMerge {
             return Ok(());
         }
         let mut properties = clusters.target_properties.clone();
-        let fixed = [("acks", "all"), ("enable.idempotence", "true"), ("max.request.size", "33554432")];
+        let fixed =
+            [("acks", "all"), ("enable.idempotence", "true"), ("max.request.size", "33554432")];
         properties.extend(fixed.map(|(name, value)| (name.to_owned(), value.to_owned())));
         let producer = Producer::from_properties(&clusters.runtime, &properties)?;
         let mut deliveries = Vec::new();
         for entry in self.missing() {
-            let record =
-                Record::new(SCHEMAS_TOPIC, entry.value.to_string()).with_key(entry.key_bytes.clone());
+            let record = Record::new(SCHEMAS_TOPIC, entry.value.to_string())
+                .with_key(entry.key_bytes.clone());
             deliveries.push(producer.enqueue(record.with_partition(0)).await?);
         }
         for delivery in deliveries {
@@ -277,7 +312,10 @@ mod tests {
     use super::*;
 
     fn schema(subject: &str, id: i64, text: &str) -> [Value; 2] {
-        [json!({"keytype": "SCHEMA", "subject": subject, "version": 1}), json!({"id": id, "schema": text})]
+        [
+            json!({"keytype": "SCHEMA", "subject": subject, "version": 1}),
+            json!({"id": id, "schema": text}),
+        ]
     }
 
     fn merge(source: &[[Value; 2]], target: &[[Value; 2]]) -> SchemaMerge {
@@ -285,7 +323,9 @@ mod tests {
             let mut registry = Registry::default();
             for (offset, [key, value]) in (0..).zip(records) {
                 let value = (!value.is_null()).then(|| value.to_string().into_bytes());
-                registry.apply(offset, key.to_string().as_bytes(), value.as_deref()).expect("a valid record");
+                registry
+                    .apply(offset, key.to_string().as_bytes(), value.as_deref())
+                    .expect("a valid record");
             }
             registry
         });
@@ -297,10 +337,16 @@ mod tests {
         let mut equal = schema("a", 1, "int");
         equal[1]["schemaType"] = "AVRO".into();
         let [key, _] = schema("removed", 3, "");
-        let deletion = [json!({"keytype": "DELETE_SUBJECT", "subject": "c"}), json!({"version": 1})];
+        let deletion =
+            [json!({"keytype": "DELETE_SUBJECT", "subject": "c"}), json!({"version": 1})];
         let merge = merge(
             &[schema("a", 1, "int"), schema("c", 2, "long"), schema("b", 3, "float"), deletion],
-            &[equal, schema(":.other:c", 2, "bytes"), schema("removed", 3, "bytes"), [key, Value::Null]],
+            &[
+                equal,
+                schema(":.other:c", 2, "bytes"),
+                schema("removed", 3, "bytes"),
+                [key, Value::Null],
+            ],
         );
         assert_eq!(merge.conflicts().join("; "), "");
         assert_eq!(
@@ -311,7 +357,8 @@ mod tests {
 
     #[test]
     fn an_id_a_version_or_a_global_setting_with_two_meanings_conflicts() {
-        let config = [json!({"keytype": "CONFIG", "subject": null}), json!({"compatibilityLevel": "NONE"})];
+        let config =
+            [json!({"keytype": "CONFIG", "subject": null}), json!({"compatibilityLevel": "NONE"})];
         for (record, conflict) in [
             (schema("b", 1, "long"), "id 1 of version 1 of b is another schema in the target"),
             (schema("a", 2, "int"), "version 1 of a differs"),

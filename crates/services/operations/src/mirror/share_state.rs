@@ -1,7 +1,8 @@
-//! Copies a share group's in-flight state to the target cluster: the delivery state and delivery count of each record after the group's
-//! start offsets.
+//! Copies a share group's in-flight state to the target cluster: the delivery state and delivery
+//! count of each record after the group's start offsets.
 //!
-//! Per-record delivery states are accessible only through ReadShareGroupState and WriteShareGroupState, which require CLUSTER_ACTION.
+//! Per-record delivery states are accessible only through ReadShareGroupState and
+//! WriteShareGroupState, which require CLUSTER_ACTION.
 
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_client::messages::find_coordinator_request::FindCoordinatorRequest;
@@ -19,14 +20,19 @@ use crate::partition_log::{
 
 /// The FindCoordinator key type that selects a share coordinator.
 const SHARE_COORDINATOR: i8 = 2;
-/// The epoch −1 in a share state request, which skips epoch validation and does not fence the share partition's leader.
+/// The epoch −1 in a share state request, which skips epoch validation and does not fence the share
+/// partition's leader.
 const ANY_EPOCH: i32 = -1;
 /// The delivery states "acknowledged" and "archived".
 const FINISHED: [i8; 2] = [2, 4];
 
-/// Copies a share group's state for one partition from the source cluster to the target. The group must have no members, and must have
-/// been reset to `start_offset` in the target.
-pub(super) async fn copy(group: &str, logs: [PartitionLog<'_>; 2], start_offset: i64) -> Result<()> {
+/// Copies a share group's state for one partition from the source cluster to the target. The group
+/// must have no members, and must have been reset to `start_offset` in the target.
+pub(super) async fn copy(
+    group: &str,
+    logs: [PartitionLog<'_>; 2],
+    start_offset: i64,
+) -> Result<()> {
     let runtime = logs[0].runtime;
     let [source, target] = logs.map(|log| SharePartition { group, log });
     let deadline = runtime.now() + RETRY_TIMEOUT;
@@ -41,22 +47,25 @@ pub(super) async fn copy(group: &str, logs: [PartitionLog<'_>; 2], start_offset:
     }
 }
 
-/// Whether the user may read and write share group state in the cluster of `log`. The probe can go to any broker, because authorization
-/// is checked first.
+/// Whether the user may read and write share group state in the cluster of `log`. The probe can go
+/// to any broker, because authorization is checked first.
 pub(super) async fn is_allowed(group: &str, log: PartitionLog<'_>) -> Result<bool> {
     let request = SharePartition { group, log }.read_request(ANY_EPOCH);
     match log.admin.call(&Target::Any, &request).await {
         Ok(response) => {
-            Ok(!state_of(response).is_err_and(|error| error.is(ErrorCode::ClusterAuthorizationFailed)))
+            Ok(!state_of(response)
+                .is_err_and(|error| error.is(ErrorCode::ClusterAuthorizationFailed)))
         }
         Err(error) if error.retriable() => Err(error),
-        // Treat any other permanent error as no access, because a hosted Kafka service may not offer the share state API.
+        // Treat any other permanent error as no access, because a hosted Kafka service may not
+        // offer the share state API.
         Err(_) => Ok(false),
     }
 }
 
 fn state_of(response: ReadShareGroupStateResponse) -> Result<PartitionResult> {
-    let mut state = response.results.into_iter().flat_map(|it| it.partitions).next().ok_or_else(no_data)?;
+    let mut state =
+        response.results.into_iter().flat_map(|it| it.partitions).next().ok_or_else(no_data)?;
     check_code(state.error_code, state.error_message.take())?;
     Ok(state)
 }
@@ -68,7 +77,8 @@ struct SharePartition<'a> {
 
 impl SharePartition<'_> {
     fn read_request(&self, leader_epoch: i32) -> read::ReadShareGroupStateRequest {
-        let partitions = vec![read::PartitionData { partition: self.log.name.partition.0, leader_epoch }];
+        let partitions =
+            vec![read::PartitionData { partition: self.log.name.partition.0, leader_epoch }];
         let topics = vec![read::ReadStateData { topic_id: self.log.topic_id, partitions }];
         read::ReadShareGroupStateRequest { group_id: self.group.to_owned(), topics }
     }
@@ -80,8 +90,12 @@ impl SharePartition<'_> {
     async fn write(&self, start_offset: i64, source: PartitionResult) -> Result<()> {
         let PartitionLog { admin, name, topic_id, .. } = self.log;
         let latest = vec![(name.clone(), OffsetSpec::Latest)];
-        let end =
-            admin.list_offsets(latest, IsolationLevel::ReadUncommitted).await.pop().ok_or_else(no_data)?.1?;
+        let end = admin
+            .list_offsets(latest, IsolationLevel::ReadUncommitted)
+            .await
+            .pop()
+            .ok_or_else(no_data)?
+            .1?;
         let batches = source.state_batches.iter().map(|it| write::StateBatch {
             first_offset: it.first_offset.max(start_offset),
             last_offset: it.last_offset.min(end.offset - 1),
@@ -94,8 +108,9 @@ impl SharePartition<'_> {
         }
         let finished = state_batches.iter().filter(|it| FINISHED.contains(&it.delivery_state));
         let finished: i64 = finished.map(|it| it.last_offset - it.first_offset + 1).sum();
-        // Read the share state first, because a read makes the share coordinator store the current leader epoch. A partition leader
-        // discards share state beyond the end offset of the stored epoch.
+        // Read the share state first, because a read makes the share coordinator store the current
+        // leader epoch. A partition leader discards share state beyond the end offset of the stored
+        // epoch.
         let state_epoch = self.read(end.leader_epoch).await?.state_epoch;
         let partitions = vec![write::PartitionData {
             partition: name.partition.0,
@@ -109,7 +124,8 @@ impl SharePartition<'_> {
         let response = self
             .call(&write::WriteShareGroupStateRequest { group_id: self.group.to_owned(), topics })
             .await?;
-        let result = response.results.into_iter().flat_map(|it| it.partitions).next().ok_or_else(no_data)?;
+        let result =
+            response.results.into_iter().flat_map(|it| it.partitions).next().ok_or_else(no_data)?;
         check_code(result.error_code, result.error_message)
     }
 
@@ -120,7 +136,8 @@ impl SharePartition<'_> {
             coordinator_keys: vec![format!("{}:{topic_id}:{}", self.group, name.partition.0)],
             ..FindCoordinatorRequest::default()
         };
-        let coordinator = admin.call(&Target::Any, &find).await?.coordinators.pop().ok_or_else(no_data)?;
+        let coordinator =
+            admin.call(&Target::Any, &find).await?.coordinators.pop().ok_or_else(no_data)?;
         check_code(coordinator.error_code, coordinator.error_message)?;
         admin.call_once(&Target::Node(coordinator.node_id), request, REQUEST_TIMEOUT).await
     }

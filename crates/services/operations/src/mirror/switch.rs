@@ -1,5 +1,5 @@
-//! The switch-over to the target cluster. Group offsets are set before the mirror topics are promoted, so a repeated run never changes a
-//! group's offsets in a promoted topic.
+//! The switch-over to the target cluster. Group offsets are set before the mirror topics are
+//! promoted, so a repeated run never changes a group's offsets in a promoted topic.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -29,7 +29,8 @@ pub struct SwitchPlan {
     pub topics: Vec<String>,
     /// The mirror's lag: the number of offsets that are still to be copied to the target cluster.
     pub lag: i64,
-    /// The groups whose committed offsets are copied from the source cluster during the switch-over.
+    /// The groups whose committed offsets are copied from the source cluster during the
+    /// switch-over.
     pub groups: Vec<String>,
     /// The ACLs to create.
     pub acls: Vec<String>,
@@ -38,7 +39,8 @@ pub struct SwitchPlan {
     pub notes: BTreeSet<String>,
     /// The problems that the user must fix before switching to the target cluster.
     pub blockers: BTreeSet<String>,
-    /// The source cluster's ACLs, quotas and group settings, which the switchover copies to the target cluster.
+    /// The source cluster's ACLs, quotas and group settings, which the switchover copies to the
+    /// target cluster.
     #[serde(skip)]
     state: Manifest,
     #[serde(skip)]
@@ -49,13 +51,18 @@ pub struct SwitchPlan {
 
 fn refuse_if_any(heading: &str, causes: impl IntoIterator<Item = String>) -> Result<()> {
     let causes = Vec::from_iter(causes);
-    if causes.is_empty() { Ok(()) } else { Err(Error::Refused(format!("{heading}\n{}", causes.join("\n")))) }
+    if causes.is_empty() {
+        Ok(())
+    } else {
+        Err(Error::Refused(format!("{heading}\n{}", causes.join("\n"))))
+    }
 }
 
 const NOT_SWITCHED: &str = "The switch-over is not possible yet. No topic was promoted.";
 
 impl SwitchPlan {
-    /// Fails if anything blocks the switch-over to the target cluster, and lists the reasons in the error.
+    /// Fails if anything blocks the switch-over to the target cluster, and lists the reasons in the
+    /// error.
     pub fn check(&self) -> Result<()> {
         refuse_if_any(NOT_SWITCHED, self.blockers.clone())
     }
@@ -66,14 +73,19 @@ impl Mirror<'_> {
     pub async fn plan_switch(&mut self) -> Result<SwitchPlan> {
         self.read_topics().await?;
         self.list_offsets().await;
-        let end_offsets = self.partitions.iter().map(|(name, it)| (name.clone(), it.source.end)).collect();
+        let end_offsets =
+            self.partitions.iter().map(|(name, it)| (name.clone(), it.source.end)).collect();
         let mut plan = SwitchPlan { end_offsets, ..SwitchPlan::default() };
         self.clusters.runtime.sleep(QUIET_TIME).await;
         self.list_offsets().await;
         let groups = self.read_groups().await?;
         plan.blockers = self.blockers(&plan, &groups);
-        plan.topics =
-            self.topics.iter().filter(|(_, it)| !it.is_promoted).map(|(name, _)| name.clone()).collect();
+        plan.topics = self
+            .topics
+            .iter()
+            .filter(|(_, it)| !it.is_promoted)
+            .map(|(name, _)| name.clone())
+            .collect();
         plan.groups = groups.iter().map(|it| it.group.id.clone()).collect();
         let status = self.status();
         plan.lag = status.lag;
@@ -86,16 +98,19 @@ impl Mirror<'_> {
                     if !share_state::is_allowed(id, log).await? {
                         plan.omits_share_state = true;
                         plan.notes.insert(format!(
-                            "Share group {id} has a backlog, so it may repeat records that it has acknowledged. \
-                             To avoid that, let it reach lag 0, or give the user CLUSTER_ACTION in the {cluster}."
+                            "Share group {id} has a backlog, so it may repeat records that it has \
+                             acknowledged. To avoid that, let it reach lag 0, or give the user \
+                             CLUSTER_ACTION in the {cluster}."
                         ));
                     }
                 }
             }
-            let topics = Vec::from_iter(BTreeSet::from_iter(group.ahead().map(|name| name.topic.as_str())));
+            let topics =
+                Vec::from_iter(BTreeSet::from_iter(group.ahead().map(|name| name.topic.as_str())));
             if !topics.is_empty() {
                 plan.notes.insert(format!(
-                    "Group {} is ahead in the target in {}, and is moved back. To keep its offsets, add it to --set groups.exclude.",
+                    "Group {} is ahead in the target in {}, and is moved back. To keep its \
+                     offsets, add it to --set groups.exclude.",
                     group.group.id,
                     topics.join(", ")
                 ));
@@ -105,11 +120,14 @@ impl Mirror<'_> {
         Ok(plan)
     }
 
-    /// The partitions in which a share group has unconsumed records in the source cluster, each with the group's start offset.
+    /// The partitions in which a share group has unconsumed records in the source cluster, each
+    /// with the group's start offset.
     fn share_backlog<'g>(&self, group: &'g MirroredGroup) -> Vec<(&'g TopicPartition, i64)> {
         let starts = group.source.offsets.iter().map(|(name, it)| (name, it.offset));
         starts
-            .filter(|(name, start)| group.group.is_share && *start < self.partitions[*name].source.end)
+            .filter(|(name, start)| {
+                group.group.is_share && *start < self.partitions[*name].source.end
+            })
             .collect()
     }
 
@@ -136,16 +154,23 @@ impl Mirror<'_> {
             state.acls.retain(|acl| {
                 let pattern = AclBinding::from(acl.clone()).pattern;
                 match (pattern.pattern_type, pattern.resource_type) {
-                    (PatternType::Literal, AclResourceType::Topic) => self.topics.contains_key(&pattern.name),
-                    (PatternType::Literal, AclResourceType::Group) => groups.contains(&pattern.name),
+                    (PatternType::Literal, AclResourceType::Topic) => {
+                        self.topics.contains_key(&pattern.name)
+                    }
+                    (PatternType::Literal, AclResourceType::Group) => {
+                        groups.contains(&pattern.name)
+                    }
                     _ => false,
                 }
             });
             let acls = things((count - state.acls.len()) as u64, "other ACL");
             let quotas = things(std::mem::take(&mut state.quotas).len() as u64, "quota");
-            notes.insert(format!("Not copied, because only some topics are selected: {acls} and {quotas}."));
+            notes.insert(format!(
+                "Not copied, because only some topics are selected: {acls} and {quotas}."
+            ));
         }
-        plan.acls = state.acls.iter().map(|acl| AclBinding::from(acl.clone()).to_string()).collect();
+        plan.acls =
+            state.acls.iter().map(|acl| AclBinding::from(acl.clone()).to_string()).collect();
         plan.quotas = state.quotas.len();
     }
 
@@ -159,8 +184,10 @@ impl Mirror<'_> {
             self.partitions.iter().filter(|(name, _)| self.topics[&name.topic].failure.is_none())
         {
             if plan.end_offsets.get(name) != Some(&mirrored.source.end) {
-                blockers
-                    .insert(format!("Topic {} still changes in the source. Stop its producers.", name.topic));
+                blockers.insert(format!(
+                    "Topic {} still changes in the source. Stop its producers.",
+                    name.topic
+                ));
             } else if mirrored.stable_offset < mirrored.source.end {
                 blockers.insert(format!(
                     "{name} has an open transaction at offset {} in the source.",
@@ -172,14 +199,15 @@ impl Mirror<'_> {
             for (cluster, _) in
                 [("source", source), ("target", target)].iter().filter(|(_, it)| it.has_members)
             {
-                blockers.insert(format!("Group {} has members in the {cluster}. Stop them.", group.id));
+                blockers
+                    .insert(format!("Group {} has members in the {cluster}. Stop them.", group.id));
             }
         }
         blockers
     }
 
-    /// Executes a planned cutover from the source cluster to the mirror. Returns messages about the changes that the target cluster
-    /// rejected.
+    /// Executes a planned cutover from the source cluster to the mirror. Returns messages about the
+    /// changes that the target cluster rejected.
     pub async fn switch(
         &mut self,
         plan: &SwitchPlan,
@@ -192,10 +220,14 @@ impl Mirror<'_> {
         for (name, mirrored) in &self.partitions {
             let topic = &self.topics[&name.topic];
             let was_promoted = topic.has_promotion_offsets();
-            let is_doubtful = was_promoted || mirrored.checkpoint.is_none_or(|it| it.needs_verification);
-            // Always compare the records of a mirror topic that was manually made writable, because records produced to it since may
-            // occupy the offsets of source records that were never mirrored.
-            if (topic.is_promoted && !was_promoted) || (topic.is_copying() && (verifies_all || is_doubtful)) {
+            let is_doubtful =
+                was_promoted || mirrored.checkpoint.is_none_or(|it| it.needs_verification);
+            // Always compare the records of a mirror topic that was manually made writable, because
+            // records produced to it since may occupy the offsets of source records that were never
+            // mirrored.
+            if (topic.is_promoted && !was_promoted)
+                || (topic.is_copying() && (verifies_all || is_doubtful))
+            {
                 self.compare_records(name, &mut comparison).await;
             }
         }
@@ -206,27 +238,36 @@ impl Mirror<'_> {
         let groups = self.read_groups().await?;
         let short = self.partitions.iter().filter(|(_, it)| it.copy.end != it.source.end);
         let short = short.map(|(name, it)| {
-            format!("{name} ends at {} in the source and at {} in the target.", it.source.end, it.copy.end)
+            format!(
+                "{name} ends at {} in the source and at {} in the target.",
+                it.source.end, it.copy.end
+            )
         });
         refuse_if_any(NOT_SWITCHED, self.blockers(plan, &groups).into_iter().chain(short))?;
         if let Some(schemas) = &mut self.schemas {
             schemas.merge(&self.clusters).await?;
             refuse_if_any(NOT_SWITCHED, schemas.failure.clone())?;
         }
-        let mut omissions = Vec::from_iter(self.topics.values().flat_map(|it| &it.refused_settings).cloned());
-        // Also report the notes that arose after the switch-over was planned. They concern target topics that this run has created.
+        let mut omissions =
+            Vec::from_iter(self.topics.values().flat_map(|it| &it.refused_settings).cloned());
+        // Also report the notes that arose after the switch-over was planned. They concern target
+        // topics that this run has created.
         omissions.extend(self.notes.difference(&plan.notes).cloned());
         let target = self.clusters.target.clone();
         omissions.extend(cluster_state::restore_group_settings(&target, &plan.state, None).await?);
         for group in &groups {
             let failure = self.switch_group(plan, group).await.err();
-            refuse_if_any(NOT_SWITCHED, failure.map(|error| format!("Group {}: {error}", group.group.id)))?;
+            refuse_if_any(
+                NOT_SWITCHED,
+                failure.map(|error| format!("Group {}: {error}", group.group.id)),
+            )?;
         }
         self.promote().await?;
 
         self.read_topics().await?;
         self.list_offsets().await;
-        // Restore the quotas and then, last of all, the ACLs, because the restored ACLs may deny this user the other steps.
+        // Restore the quotas and then, last of all, the ACLs, because the restored ACLs may deny
+        // this user the other steps.
         omissions.extend(cluster_state::restore_quotas(&target, &plan.state.quotas).await?);
         let acls = plan.state.acls.iter().cloned().map(AclBinding::from).collect();
         omissions.extend(cluster_state::restore_acls(&target, acls).await?);
@@ -240,11 +281,16 @@ impl Mirror<'_> {
     async fn drain(&mut self, lag: i64, observer: &mut dyn Observer) -> Result<()> {
         let runtime = self.clusters.runtime.clone();
         let mut deadline = runtime.now() + RETRY_TIMEOUT;
-        // Clear the cached mirror checkpoints, because reloading them also checks the source partitions for truncation.
+        // Clear the cached mirror checkpoints, because reloading them also checks the source
+        // partitions for truncation.
         self.partitions.values_mut().for_each(|it| it.checkpoint = None);
         let status = self
             .run(|status| {
-                observer.progress("offsets", (lag - status.lag).max(0).cast_unsigned(), lag.cast_unsigned());
+                observer.progress(
+                    "offsets",
+                    (lag - status.lag).max(0).cast_unsigned(),
+                    lag.cast_unsigned(),
+                );
                 if status.outages.is_empty() {
                     deadline = runtime.now() + RETRY_TIMEOUT;
                 }
@@ -265,7 +311,8 @@ impl Mirror<'_> {
                 .map(|index| self.partitions[&partition(name, index)].copy.end);
             (
                 name.clone(),
-                exact::origins(&topic.saved.settings).of_copy(topic.source_id, &Vec::from_iter(ends)),
+                exact::origins(&topic.saved.settings)
+                    .of_copy(topic.source_id, &Vec::from_iter(ends)),
             )
         });
         exact::promote(runtime, target, &Vec::from_iter(topics)).await?;

@@ -20,18 +20,22 @@ pub(super) struct MirroredTopic {
     /// The topic id in the target cluster; zero until the copy exists.
     pub copy_id: Uuid,
     pub partition_count: usize,
-    /// The partition count of the target cluster's topic with this name, whether or not it is a mirror.
+    /// The partition count of the target cluster's topic with this name, whether or not it is a
+    /// mirror.
     pub target_partition_count: usize,
     /// The topic's name and settings in the source cluster.
     pub saved: manifest::Topic,
-    /// The ids of the topics from which the mirror topic was copied, as stored in its configuration.
+    /// The ids of the topics from which the mirror topic was copied, as stored in its
+    /// configuration.
     pub origins: TopicOrigins,
     pub is_promoted: bool,
-    /// Why mirroring of this topic has stopped. The failure persists until the source or target topic is recreated.
+    /// Why mirroring of this topic has stopped. The failure persists until the source or target
+    /// topic is recreated.
     pub failure: Option<String>,
     pub refused_settings: Vec<String>,
     has_current_settings: bool,
-    /// The id of a conflicting topic in the target cluster: one with the same name that holds records that were not mirrored.
+    /// The id of a conflicting topic in the target cluster: one with the same name that holds
+    /// records that were not mirrored.
     occupied_id: Option<Uuid>,
 }
 
@@ -40,7 +44,8 @@ impl MirroredTopic {
         self.failure.is_none() && !self.is_promoted && !self.copy_id.is_zero()
     }
 
-    /// Whether a switchover has ever promoted this mirror topic to a normal topic, which records its end offsets at that time.
+    /// Whether a switchover has ever promoted this mirror topic to a normal topic, which records
+    /// its end offsets at that time.
     pub(super) fn has_promotion_offsets(&self) -> bool {
         self.origins.end_offset(self.source_id, 0).is_some()
     }
@@ -71,18 +76,21 @@ async fn describe(
     Ok((topics, others))
 }
 
-/// Warns of mirrored topics that are less durable than their source topics, because they use the target cluster's default replication
-/// factor or `min.insync.replicas`.
+/// Warns of mirrored topics that are less durable than their source topics, because they use the
+/// target cluster's default replication factor or `min.insync.replicas`.
 fn durability_notes(
     sources: &BTreeMap<String, Described>,
     targets: &BTreeMap<String, Described>,
 ) -> Vec<String> {
-    let replicas = |topic: &TopicDescription| topic.partitions.iter().map(|it| it.replicas.len()).min();
+    let replicas =
+        |topic: &TopicDescription| topic.partitions.iter().map(|it| it.replicas.len()).min();
     let mut differences = BTreeMap::<String, Vec<&str>>::new();
     for (name, (source, settings)) in sources {
         let Some((target, target_settings)) = targets.get(name) else { continue };
-        // Compare `min.insync.replicas` only if it is inherited from the brokers, because a topic-level value is copied.
-        let inherited = settings.as_ref().filter(|it| !it.overridden.contains("min.insync.replicas"));
+        // Compare `min.insync.replicas` only if it is inherited from the brokers, because a
+        // topic-level value is copied.
+        let inherited =
+            settings.as_ref().filter(|it| !it.overridden.contains("min.insync.replicas"));
         let min_in_sync = inherited
             .map(TopicSettings::min_in_sync)
             .zip(target_settings.as_ref().map(TopicSettings::min_in_sync));
@@ -92,7 +100,8 @@ fn durability_notes(
         ];
         for (subject, values) in compared {
             if let Some((original, copy)) = values.filter(|(original, copy)| original > copy) {
-                let difference = format!("{subject} is {original} in the source and {copy} in the target");
+                let difference =
+                    format!("{subject} is {original} in the source and {copy} in the target");
                 differences.entry(difference).or_default().push(name.as_str());
             }
         }
@@ -103,18 +112,23 @@ fn durability_notes(
         .collect()
 }
 
-/// Checks why `_schemas` is missing from a cluster's topic list. Fails if the topic exists but is protected from this user. Returns a
-/// warning if the user lacks DESCRIBE permission on it.
+/// Checks why `_schemas` is missing from a cluster's topic list. Fails if the topic exists but is
+/// protected from this user. Returns a warning if the user lacks DESCRIBE permission on it.
 async fn check_unlisted_schemas(admin: &Admin, cluster: &str) -> Result<Option<String>> {
     match admin.describe_topics(&[SCHEMAS_TOPIC.to_owned()]).await?.pop() {
-        // No authorized operations means that `_schemas` is protected: the user may see only its replicas and settings.
+        // No authorized operations means that `_schemas` is protected: the user may see only its
+        // replicas and settings.
         Some((_, Ok(topic))) if topic.authorized_operations == 0 => Err(Error::Refused(format!(
-            "{SCHEMAS_TOPIC} is protected in the {cluster}, so an ACL on * does not cover it. \
-             Give the user an ACL that names it, or leave it out with --set topics.exclude={SCHEMAS_TOPIC}."
+            "{SCHEMAS_TOPIC} is protected in the {cluster}, so an ACL on * does not cover it. Give \
+             the user an ACL that names it, or leave it out with --set \
+             topics.exclude={SCHEMAS_TOPIC}."
         ))),
-        Some((_, Err(error))) if error.is(ErrorCode::TopicAuthorizationFailed) => Ok(Some(format!(
-            "No schemas are mirrored, because the user lacks DESCRIBE on {SCHEMAS_TOPIC} in the {cluster}."
-        ))),
+        Some((_, Err(error))) if error.is(ErrorCode::TopicAuthorizationFailed) => {
+            Ok(Some(format!(
+                "No schemas are mirrored, because the user lacks DESCRIBE on {SCHEMAS_TOPIC} in \
+                 the {cluster}."
+            )))
+        }
         _ => Ok(None),
     }
 }
@@ -122,18 +136,21 @@ async fn check_unlisted_schemas(admin: &Admin, cluster: &str) -> Result<Option<S
 impl Mirror<'_> {
     /// Reads the topics of both clusters, and changes neither.
     pub(super) async fn read_topics(&mut self) -> Result<()> {
-        let (sources, mut omitted) = describe(&self.clusters.source, self.options.has_topic).await?;
+        let (sources, mut omitted) =
+            describe(&self.clusters.source, self.options.has_topic).await?;
         let (mut targets, _) = describe(&self.clusters.target, self.options.has_topic).await?;
-        let schemas_note = match [&sources, &targets].map(|topics| topics.contains_key(SCHEMAS_TOPIC)) {
-            [false, _] if (self.options.has_topic)(SCHEMAS_TOPIC) => {
-                check_unlisted_schemas(&self.clusters.source, "source").await?
-            }
-            [true, false] => check_unlisted_schemas(&self.clusters.target, "target").await?,
-            _ => None,
-        };
+        let schemas_note =
+            match [&sources, &targets].map(|topics| topics.contains_key(SCHEMAS_TOPIC)) {
+                [false, _] if (self.options.has_topic)(SCHEMAS_TOPIC) => {
+                    check_unlisted_schemas(&self.clusters.source, "source").await?
+                }
+                [true, false] => check_unlisted_schemas(&self.clusters.target, "target").await?,
+                _ => None,
+            };
         let durability = durability_notes(&sources, &targets);
         self.topics.retain(|name, _| sources.contains_key(name));
-        // Drop the partitions of vanished source topics now, so that none is left without an entry in `topics` if a request below fails.
+        // Drop the partitions of vanished source topics now, so that none is left without an entry
+        // in `topics` if a request below fails.
         self.partitions.retain(|name, _| sources.contains_key(&name.topic));
         let mut schema_topic_ids = None;
         for (name, source) in sources {
@@ -165,7 +182,9 @@ impl Mirror<'_> {
             self.topics.insert(name, topic);
         }
         self.partitions.retain(|name, _| {
-            self.topics.get(&name.topic).is_some_and(|it| (name.partition.0 as usize) < it.partition_count)
+            self.topics
+                .get(&name.topic)
+                .is_some_and(|it| (name.partition.0 as usize) < it.partition_count)
         });
         targets.retain(|_, (_, settings)| settings.as_ref().is_some_and(TopicSettings::is_marked));
         self.notes = targets
@@ -203,10 +222,12 @@ impl Mirror<'_> {
             None => topic.stop("the user lacks DESCRIBE_CONFIGS in the source."),
         }
         let Some((target, settings)) = target else { return Ok(topic) };
-        // Detect the same cluster by topic id, not by cluster id: many clusters are formatted with the id from an example.
+        // Detect the same cluster by topic id, not by cluster id: many clusters are formatted with
+        // the id from an example.
         if target.id == source.id {
             return Err(Error::Refused(format!(
-                "The source and the target are the same cluster: {name} has the same topic id in both."
+                "The source and the target are the same cluster: {name} has the same topic id in \
+                 both."
             )));
         }
         let Some(settings) = settings else {
@@ -219,9 +240,13 @@ impl Mirror<'_> {
             topic.copy_id = target.id;
             topic.is_promoted = !settings.is_marked();
         } else if let Some(id) = topic.origins.nearest().filter(|_| settings.is_marked()) {
-            topic.stop(&format!("it was recreated in the source, or the copy has another source: its origin is {id}. {COPY_AGAIN}"));
+            topic.stop(&format!(
+                "it was recreated in the source, or the copy has another source: its origin is \
+                 {id}. {COPY_AGAIN}"
+            ));
         } else {
-            let partitions = Vec::from_iter(target.partitions.iter().map(|it| partition(name, it.index)));
+            let partitions =
+                Vec::from_iter(target.partitions.iter().map(|it| partition(name, it.index)));
             let ends = offsets(
                 &self.clusters.target,
                 &partitions,
@@ -231,25 +256,34 @@ impl Mirror<'_> {
             .await?;
             if ends.values().any(|end| end.offset > 0) {
                 topic.occupied_id = Some(target.id);
-                topic.stop(&format!("the target has its own records. Delete the topic there, or leave it out with --set topics.exclude={name}."));
+                topic.stop(&format!(
+                    "the target has its own records. Delete the topic there, or leave it out with \
+                     --set topics.exclude={name}."
+                ));
             }
         }
         if topic.failure.is_none()
             && !topic.is_promoted
             && topic.target_partition_count > topic.partition_count
         {
-            topic.stop(&format!("it has more partitions in the target, so keys would move. {COPY_AGAIN}"));
+            topic.stop(&format!(
+                "it has more partitions in the target, so keys would move. {COPY_AGAIN}"
+            ));
         }
         Ok(topic)
     }
 
-    /// Ensures that each mirrored topic exists in the target cluster, with the source topic's partitions and settings.
+    /// Ensures that each mirrored topic exists in the target cluster, with the source topic's
+    /// partitions and settings.
     pub(super) async fn update_topics(&mut self) -> Result<()> {
         self.read_topics().await?;
         self.create_copies().await?;
-        for topic in self.topics.values_mut().filter(|it| it.is_copying() && !it.has_current_settings) {
+        for topic in
+            self.topics.values_mut().filter(|it| it.is_copying() && !it.has_current_settings)
+        {
             topic.refused_settings =
-                settings::restore(&self.clusters.target, std::slice::from_ref(&topic.saved)).await?;
+                settings::restore(&self.clusters.target, std::slice::from_ref(&topic.saved))
+                    .await?;
             topic.has_current_settings = true;
         }
         Ok(())
@@ -267,19 +301,25 @@ impl Mirror<'_> {
             return Ok(());
         }
         if let Some(obstacle) = exact::obstacle(target, &names).await? {
-            return Err(Error::Refused(format!("The target cannot keep the source's offsets: {obstacle}.")));
+            return Err(Error::Refused(format!(
+                "The target cannot keep the source's offsets: {obstacle}."
+            )));
         }
         let mut created = Vec::new();
         let mut refused = BTreeMap::new();
         let stopped_broker = exact::stopped_broker(target).await?;
         for name in names {
-            if let Some(cause) = stopped_broker.as_ref().filter(|_| self.topics[&name].copy_id.is_zero()) {
+            if let Some(cause) =
+                stopped_broker.as_ref().filter(|_| self.topics[&name].copy_id.is_zero())
+            {
                 refused.insert(name, format!("a copy, because {cause}."));
                 continue;
             }
             match self.create_copy(&name).await {
                 Err(Error::Refused(cause)) => refused.extend([(name, cause)]),
-                outcome => created.push(outcome.map(|()| (name.clone(), self.topics[&name].source_id))?),
+                outcome => {
+                    created.push(outcome.map(|()| (name.clone(), self.topics[&name].source_id))?)
+                }
             }
         }
         exact::mark(runtime, target, &created).await?;
@@ -307,9 +347,11 @@ impl Mirror<'_> {
         } else if topic.target_partition_count < topic.partition_count {
             let more = NewPartitions { topic: name.to_owned(), total, assignments: None };
             let mut outcomes = target.create_partitions(vec![more], false).await?;
-            // Ignore INVALID_PARTITIONS: the partitions may already exist, if the topic was described by a broker with stale metadata.
-            outcomes
-                .retain(|(_, it)| !it.as_ref().is_err_and(|error| error.is(ErrorCode::InvalidPartitions)));
+            // Ignore INVALID_PARTITIONS: the partitions may already exist, if the topic was
+            // described by a broker with stale metadata.
+            outcomes.retain(|(_, it)| {
+                !it.as_ref().is_err_and(|error| error.is(ErrorCode::InvalidPartitions))
+            });
             all(outcomes)?;
         }
         Ok(())

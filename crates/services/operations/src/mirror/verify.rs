@@ -24,8 +24,8 @@ pub struct Comparison {
 }
 
 impl Mirror<'_> {
-    /// Compares all mirrored records with the source cluster. Unless `allows_lag`, each target partition must also have the source's end
-    /// offset.
+    /// Compares all mirrored records with the source cluster. Unless `allows_lag`, each target
+    /// partition must also have the source's end offset.
     pub async fn verify(&mut self, allows_lag: bool) -> Result<Comparison> {
         self.read_topics().await?;
         self.list_offsets().await;
@@ -42,7 +42,8 @@ impl Mirror<'_> {
             if topic.failure.is_some() {
                 continue;
             }
-            if topic.copy_id.is_zero() || topic.target_partition_count <= name.partition.0 as usize {
+            if topic.copy_id.is_zero() || topic.target_partition_count <= name.partition.0 as usize
+            {
                 comparison.failures.push(format!("{name} has no copy in the target."));
             } else if mirrored.copy.end > mirrored.source.end
                 || (mirrored.lag() > 0 && !allows_lag)
@@ -64,16 +65,20 @@ impl Mirror<'_> {
         let is_compacted = topic.saved.tombstone_lifetime_ms().is_some();
         let unit = if is_compacted { "keys" } else { "records" };
         let remedy = if topic.is_promoted {
-            "The topic is promoted and may have its own records, so send the missing ones to the target yourself."
+            "The topic is promoted and may have its own records, so send the missing ones to the \
+             target yourself."
         } else {
             COPY_AGAIN
         };
-        match digests(self.clusters.logs(name, topic), self.partitions[name].copy.end, is_compacted).await {
+        match digests(self.clusters.logs(name, topic), self.partitions[name].copy.end, is_compacted)
+            .await
+        {
             Ok([source, copy]) if source == copy => {
                 comparison.results.push(format!("{name}: {} {unit} are equal.", source.records))
             }
             Ok([source, copy]) => comparison.failures.push(format!(
-                "{name}: the checksums differ. The source has {} {unit}, and the target {}. {remedy}",
+                "{name}: the checksums differ. The source has {} {unit}, and the target {}. \
+                 {remedy}",
                 source.records, copy.records
             )),
             Err(error) => comparison.failures.push(format!("{name} was not compared: {error}")),
@@ -84,7 +89,10 @@ impl Mirror<'_> {
 async fn digests(logs: [PartitionLog<'_>; 2], end: i64, is_compacted: bool) -> Result<[Digest; 2]> {
     let mut start = 0;
     for log in logs {
-        start = log.list_offset(OffsetSpec::Earliest, IsolationLevel::ReadUncommitted).await?.max(start);
+        start = log
+            .list_offset(OffsetSpec::Earliest, IsolationLevel::ReadUncommitted)
+            .await?
+            .max(start);
     }
     if is_compacted {
         return latest_values(logs, start..end).await;
@@ -92,8 +100,9 @@ async fn digests(logs: [PartitionLog<'_>; 2], end: i64, is_compacted: bool) -> R
     Ok(try_join(logs[0].digest(start..end), logs[1].digest(start..end)).await?.into())
 }
 
-/// Checksums the last record of each key within `offsets` in both clusters, skipping keys that have newer records after that range. Only
-/// a key's latest record can be compared, because the clusters compact at different times.
+/// Checksums the last record of each key within `offsets` in both clusters, skipping keys that have
+/// newer records after that range. Only a key's latest record can be compared, because the clusters
+/// compact at different times.
 async fn latest_values(logs: [PartitionLog<'_>; 2], offsets: Range<i64>) -> Result<[Digest; 2]> {
     let hasher = RandomState::new();
     let mut by_key = HashMap::<u64, [Option<u64>; 2]>::new();
@@ -114,7 +123,10 @@ async fn latest_values(logs: [PartitionLog<'_>; 2], offsets: Range<i64>) -> Resu
     }
     Ok([0, 1].map(|side| {
         let mut digest = Digest::default();
-        by_key.values().filter_map(|checksums| checksums[side]).for_each(|checksum| digest.add(checksum));
+        by_key
+            .values()
+            .filter_map(|checksums| checksums[side])
+            .for_each(|checksum| digest.add(checksum));
         digest
     }))
 }

@@ -1,5 +1,5 @@
-//! The JSON descriptions of types, streams, tables and queries in ksqlDB REST responses. `typeText`, `lag`, `skippedRecords`, `guarantee`
-//! and `createdBy` are Headwater additions.
+//! The JSON descriptions of types, streams, tables and queries in ksqlDB REST responses.
+//! `typeText`, `lag`, `skippedRecords`, `guarantee` and `createdBy` are Headwater additions.
 
 use std::collections::BTreeMap;
 
@@ -32,7 +32,9 @@ impl From<&Type> for SchemaInfo {
             Type::Array(member) | Type::Map(_, member) => {
                 info.member_schema = Some(Box::new(member.as_ref().into()))
             }
-            Type::Struct(fields) => info.fields = Some(fields.iter().map(FieldInfo::from).collect()),
+            Type::Struct(fields) => {
+                info.fields = Some(fields.iter().map(FieldInfo::from).collect())
+            }
             &Type::Decimal { precision, scale } => {
                 info.parameters = Some(DecimalParameters { precision, scale })
             }
@@ -139,7 +141,8 @@ pub(crate) struct QuerySummary {
     pub sinks: Vec<String>,
     pub sink_kafka_topics: Vec<String>,
     pub skipped_records: Option<u64>,
-    /// The query's consumer lag. The JSON field is omitted for a transient query, and is null if the lag is unknown.
+    /// The query's consumer lag. The JSON field is omitted for a transient query, and is null if
+    /// the lag is unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lag: Option<Option<i64>>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -153,7 +156,8 @@ pub(crate) struct QueryDescription {
     pub statement_text: String,
     pub query_type: &'static str,
     pub execution_plan: String,
-    /// The query's window type. The JSON field is omitted for a transient query, and is null for a persistent query without a window.
+    /// The query's window type. The JSON field is omitted for a transient query, and is null for a
+    /// persistent query without a window.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub window_type: Option<Option<&'static str>>,
     pub fields: Vec<FieldInfo>,

@@ -6,7 +6,9 @@ use headwater_host::platform::connect::{BasicRunStatus, ConnectorStatus};
 use serde::Serialize;
 use serde_json::Value;
 
-use super::description::{CustomType, QueryDescription, QuerySummary, SourceDescription, SourceSummary};
+use super::description::{
+    CustomType, QueryDescription, QuerySummary, SourceDescription, SourceSummary,
+};
 use super::{CommandStatus, EmptyList};
 
 /// The result of one statement in a ksqlDB REST response: its entity, statement text and warnings.

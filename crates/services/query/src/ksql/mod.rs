@@ -1,5 +1,6 @@
-//! The request and response bodies of ksqlDB's REST API. JSON keys are written in sorted order: the structs here declare their fields in
-//! that order, and statement results are sorted by `to_sorted`.
+//! The request and response bodies of ksqlDB's REST API. JSON keys are written in sorted order: the
+//! structs here declare their fields in that order, and statement results are sorted by
+//! `to_sorted`.
 
 pub(crate) mod description;
 pub(crate) mod entity;
@@ -100,7 +101,8 @@ pub(crate) struct HealthCheck {
     pub is_healthy: bool,
 }
 
-/// The response body of ksqlDB's `GET /status`: the status of each submitted statement, by command id.
+/// The response body of ksqlDB's `GET /status`: the status of each submitted statement, by command
+/// id.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct CommandStatuses {
@@ -112,7 +114,8 @@ pub(crate) struct CommandStatuses {
 #[serde(rename_all = "camelCase")]
 pub(crate) struct CommandStatus {
     pub message: String,
-    /// The id of the command's query. The field appears only in a statement's response, and is null there if the command has no query.
+    /// The id of the command's query. The field appears only in a statement's response, and is null
+    /// there if the command has no query.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub query_id: Option<Option<String>>,
     pub status: &'static str,
@@ -125,7 +128,8 @@ pub(crate) struct CloseQuery {
     pub query_id: String,
 }
 
-/// The first JSON object in an `/inserts-stream` request body, which names the target of the inserts.
+/// The first JSON object in an `/inserts-stream` request body, which names the target of the
+/// inserts.
 #[derive(Deserialize)]
 pub(crate) struct InsertArguments {
     pub target: String,

@@ -1,5 +1,5 @@
-//! Inspects the cluster when a persistent query is created, to determine the values that are stored with the query, such as its
-//! processing guarantee.
+//! Inspects the cluster when a persistent query is created, to determine the values that are stored
+//! with the query, such as its processing guarantee.
 
 use std::time::Duration;
 
@@ -14,11 +14,12 @@ use crate::server::Server;
 
 const GUARANTEE: &str = "ksql.streams.processing.guarantee";
 const EXACTLY_ONCE: &str = "exactly_once_v2";
-/// The timeout for checking that transactions are available. A cluster with fewer brokers than `transaction.state.log.replication.factor`
-/// never gets a transaction coordinator.
+/// The timeout for checking that transactions are available. A cluster with fewer brokers than
+/// `transaction.state.log.replication.factor` never gets a transaction coordinator.
 const TRANSACTION_CHECK_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// A query's processing guarantee: from its own property, else from the server's setting, else the one chosen at its creation.
+/// A query's processing guarantee: from its own property, else from the server's setting, else the
+/// one chosen at its creation.
 pub(crate) fn guarantee(server: &Server, query: &PersistentQuery) -> &'static str {
     if explicit_exactly_once(server, query).unwrap_or(query.exactly_once) {
         EXACTLY_ONCE
@@ -33,8 +34,8 @@ fn explicit_exactly_once(server: &Server, query: &PersistentQuery) -> Option<boo
         .map(|it| it == EXACTLY_ONCE)
 }
 
-/// Completes a new persistent query with cluster information that the planner lacks, such as topic ids and end offsets. The query's
-/// topics must exist.
+/// Completes a new persistent query with cluster information that the planner lacks, such as topic
+/// ids and end offsets. The query's topics must exist.
 pub(crate) async fn complete(
     server: &Server,
     application: &str,
@@ -45,9 +46,13 @@ pub(crate) async fn complete(
     for source in query.plan.sources().into_iter().chain(&query.plan.sink) {
         let topic = &source.topic;
         let ranges = ranges(&admin, topic).await?;
-        let is_sink_table = source.kind == SourceKind::Table && query.plan.sink.as_ref() == Some(source);
+        let is_sink_table =
+            source.kind == SourceKind::Table && query.plan.sink.as_ref() == Some(source);
         if is_sink_table && ranges.iter().any(|range| range.start < range.end) {
-            host.warn(format!("The topic {topic} already has records. SELECT ignores them, but consumers and persistent queries read them. DROP … DELETE TOPIC removes them."));
+            host.warn(format!(
+                "The topic {topic} already has records. SELECT ignores them, but consumers and \
+                 persistent queries read them. DROP … DELETE TOPIC removes them."
+            ));
         }
         let id = admin.describe_topic(topic).await?.id.to_string();
         query.topics.insert(
@@ -65,13 +70,14 @@ pub(crate) async fn complete(
     Ok(())
 }
 
-/// The retention of a windowed table's sink topic, if it exceeds the window retention of the query's state store. `None` if the statement
-/// set the window retention explicitly.
+/// The retention of a windowed table's sink topic, if it exceeds the window retention of the
+/// query's state store. `None` if the statement set the window retention explicitly.
 pub(crate) async fn longer_topic_retention_ms(
     server: &Server,
     query: &PersistentQuery,
 ) -> Result<Option<i64>> {
-    let Some((sink, store_ms)) = query.plan.sink.as_ref().zip(query.plan.implicit_window_retention_ms())
+    let Some((sink, store_ms)) =
+        query.plan.sink.as_ref().zip(query.plan.implicit_window_retention_ms())
     else {
         return Ok(None);
     };
@@ -85,7 +91,11 @@ pub(crate) async fn longer_topic_retention_ms(
         configs => configs?,
     };
     let config = |name| {
-        configs.iter().find(|it| it.name == name).and_then(|it| it.value.as_deref()).unwrap_or_default()
+        configs
+            .iter()
+            .find(|it| it.name == name)
+            .and_then(|it| it.value.as_deref())
+            .unwrap_or_default()
     };
     let limit = config("retention.ms")
         .parse()
@@ -112,6 +122,9 @@ async fn may_use_transactions(server: &Server, application: &str, host: &dyn Hos
         Ok(Err(error)) => format!("{error:#}"),
         Err(_) => "no transaction coordinator has responded".to_owned(),
     };
-    host.warn(format!("The query runs at least once, so a failure can count records twice. Transactions are not available: {reason}"));
+    host.warn(format!(
+        "The query runs at least once, so a failure can count records twice. Transactions are not \
+         available: {reason}"
+    ));
     Ok(false)
 }

@@ -17,17 +17,20 @@ use crate::unusable::{Policy, dead_letter_topic};
 
 /// The time to close a query, which must fit within the host's shutdown timeout.
 const CLOSE_TIMEOUT_MS: u64 = 8_000;
-/// The `max.message.bytes` of a query's internal topics. It is large because one record can hold both a joined row and a copy of the
-/// source record, kept in case it must be dead-lettered.
+/// The `max.message.bytes` of a query's internal topics. It is large because one record can hold
+/// both a joined row and a copy of the source record, kept in case it must be dead-lettered.
 const INTERNAL_TOPIC_BYTES: usize = 8 << 20;
-/// The bytes subtracted from a size limit to allow for the batch header and the framing of a single record.
+/// The bytes subtracted from a size limit to allow for the batch header and the framing of a single
+/// record.
 const RECORD_OVERHEAD_BYTES: usize = 128;
 const BATCH_BYTES: usize = 128 << 10;
-/// Kafka's default `max.message.bytes`, assumed if the principal may not describe a topic's configuration.
+/// Kafka's default `max.message.bytes`, assumed if the principal may not describe a topic's
+/// configuration.
 const DEFAULT_MESSAGE_BYTES: usize = 1_048_588;
 const DEFAULT_AHEAD_MS: i64 = 3_600_000;
-/// The default time after which an idle partition stops holding back the watermark, for queries that use watermarks only to expire state.
-/// It can be long, because it does not delay their results.
+/// The default time after which an idle partition stops holding back the watermark, for queries
+/// that use watermarks only to expire state. It can be long, because it does not delay their
+/// results.
 const RETENTION_IDLE_TIMEOUT_MS: u64 = 60_000;
 const TRANSACTION_MARGIN_MS: usize = 10_000;
 
@@ -61,9 +64,12 @@ impl From<headwater_streams::Error> for QueryError {
         let (is_permanent, remedy) = match error.kind() {
             ErrorKind::BadRecord => (
                 true,
-                "DROP the query and create it again, or SET 'ksql.errors.policy' = 'skip' and run CREATE OR REPLACE.",
+                "DROP the query and create it again, or SET 'ksql.errors.policy' = 'skip' and run \
+                 CREATE OR REPLACE.",
             ),
-            ErrorKind::Inconsistent | ErrorKind::Processing => (true, "DROP the query and create it again."),
+            ErrorKind::Inconsistent | ErrorKind::Processing => {
+                (true, "DROP the query and create it again.")
+            }
             ErrorKind::Topology => {
                 (false, "If a source has got more partitions, DROP the query and create it again.")
             }
@@ -72,7 +78,10 @@ impl From<headwater_streams::Error> for QueryError {
             }
             _ => return QueryError::temporary(error),
         };
-        QueryError { message: format!("{}. {remedy}", error.to_string().trim_end_matches('.')), is_permanent }
+        QueryError {
+            message: format!("{}. {remedy}", error.to_string().trim_end_matches('.')),
+            is_permanent,
+        }
     }
 }
 
@@ -96,18 +105,28 @@ async fn write_limits(
         configs => configs?,
     };
     let config = |name| {
-        configs.iter().find(|it| it.name == name).and_then(|it| it.value.as_deref()).unwrap_or_default()
+        configs
+            .iter()
+            .find(|it| it.name == name)
+            .and_then(|it| it.value.as_deref())
+            .unwrap_or_default()
     };
-    let request_bytes = number(properties, "producer.max.request.size").unwrap_or(INTERNAL_TOPIC_BYTES);
-    let usable = |topic_bytes: usize| topic_bytes.min(request_bytes).saturating_sub(RECORD_OVERHEAD_BYTES);
-    // Older queries (plan format 1, recognized by their lack of watermarks) do not override the record size and timestamp limits of their
-    // internal topics, so the broker's defaults apply.
+    let request_bytes =
+        number(properties, "producer.max.request.size").unwrap_or(INTERNAL_TOPIC_BYTES);
+    let usable =
+        |topic_bytes: usize| topic_bytes.min(request_bytes).saturating_sub(RECORD_OVERHEAD_BYTES);
+    // Older queries (plan format 1, recognized by their lack of watermarks) do not override the
+    // record size and timestamp limits of their internal topics, so the broker's defaults apply.
     let has_own_limits = query.plan.uses_watermarks();
-    let takes_any_time =
-        has_own_limits && (query.plan.sink.is_none() || config("message.timestamp.type") == "LogAppendTime");
+    let takes_any_time = has_own_limits
+        && (query.plan.sink.is_none() || config("message.timestamp.type") == "LogAppendTime");
     Ok(WriteLimits {
         sink_bytes: usable(config("max.message.bytes").parse().unwrap_or(DEFAULT_MESSAGE_BYTES)),
-        internal_bytes: usable(if has_own_limits { INTERNAL_TOPIC_BYTES / 2 } else { DEFAULT_MESSAGE_BYTES }),
+        internal_bytes: usable(if has_own_limits {
+            INTERNAL_TOPIC_BYTES / 2
+        } else {
+            DEFAULT_MESSAGE_BYTES
+        }),
         max_ahead_ms: if takes_any_time {
             i64::MAX
         } else {
@@ -120,7 +139,8 @@ async fn write_limits(
 /// The streams library's settings for this query.
 fn settings(query: &PersistentQuery, properties: &Properties, limits: WriteLimits) -> Properties {
     let mut settings = Properties::new();
-    let mut set = |name: &str, value: &dyn ToString| _ = settings.insert(name.to_owned(), value.to_string());
+    let mut set =
+        |name: &str, value: &dyn ToString| _ = settings.insert(name.to_owned(), value.to_string());
     if query.plan.uses_watermarks() {
         set("topic.max.message.bytes", &INTERNAL_TOPIC_BYTES);
         set("topic.message.timestamp.after.max.ms", &i64::MAX);
@@ -137,7 +157,8 @@ fn settings(query: &PersistentQuery, properties: &Properties, limits: WriteLimit
     set("consumer.isolation.level", &"read_committed");
     set("close.timeout.ms", &CLOSE_TIMEOUT_MS);
     for (name, value) in properties {
-        // Do not pass `auto.offset.reset` on, because the start offsets were committed when the query was created.
+        // Do not pass `auto.offset.reset` on, because the start offsets were committed when the
+        // query was created.
         if let Some(name) = name.strip_prefix(STREAMS).filter(|_| name != OFFSET_RESET) {
             set(name, value);
         }
@@ -154,8 +175,9 @@ pub(super) async fn start(
     let group = server.name(application);
     if let Some(partition) = offsets::find_lost(server, application, query).await? {
         return Err(QueryError::temporary(format!(
-            "The group {group} has no committed offset for {partition}, so the query would process records twice. The offsets have expired \
-             or were deleted. Set them with kafka-consumer-groups --reset-offsets, or DROP the query and create it again."
+            "The group {group} has no committed offset for {partition}, so the query would process \
+             records twice. The offsets have expired or were deleted. Set them with \
+             kafka-consumer-groups --reset-offsets, or DROP the query and create it again."
         )));
     }
     let properties = properties::effective(context.settings(), &query.properties);
@@ -164,7 +186,8 @@ pub(super) async fn start(
     let built = tokio::task::block_in_place(|| query.plan.build(&group, &host.as_host(), limits))
         .map_err(QueryError::temporary)?;
     host.look_up_schemas_in_background();
-    host.followed_topics.get_or_init(|| query.plan.sources().iter().map(|it| it.topic.clone()).collect());
+    host.followed_topics
+        .get_or_init(|| query.plan.sources().iter().map(|it| it.topic.clone()).collect());
     let instance = built
         .topology
         .connect_with(&context.clients().config().map_err(Failure::from)?)
@@ -172,14 +195,16 @@ pub(super) async fn start(
         .set("processing.guarantee", guarantee(server, query))
         .set("application.server", context.advertised_address())
         .state_dir(context.state_directory().await.map_err(QueryError::temporary)?)
-        // Use the dead-letter topic from the query's stored properties, the only one for which its creator was authorized.
+        // Use the dead-letter topic from the query's stored properties, the only one for which its
+        // creator was authorized.
         .bad_records(
             dead_letter_topic(&query.properties)
                 .map_or(BadRecords::Skip, |topic| BadRecords::DeadLetter(topic.to_owned())),
         );
     let policy = Policy::of(&properties);
-    // Fail the query on a key in the wrong partition unless its error policy is to skip, because all later results for that key would be
-    // wrong. For compatibility, queries stored in the older plan format 1 only report such keys.
+    // Fail the query on a key in the wrong partition unless its error policy is to skip, because
+    // all later results for that key would be wrong. For compatibility, queries stored in the older
+    // plan format 1 only report such keys.
     let fails_if_misplaced = query.plan.uses_watermarks() && !matches!(policy, Policy::Skip);
     let pool = server.pool().await?.clone();
     let server = Arc::clone(server);

@@ -1,5 +1,5 @@
-//! Commits the initial offsets of persistent queries, checks that their committed offsets still exist, and renews them before they
-//! expire.
+//! Commits the initial offsets of persistent queries, checks that their committed offsets still
+//! exist, and renews them before they expire.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,11 +17,15 @@ use crate::offsets::{partitions, ranges};
 use crate::properties::{self, OFFSET_RESET};
 use crate::server::Server;
 
-/// How often the offsets of inactive queries are committed again, so that they do not expire. This interval plus the commit interval of
-/// idle tasks must not exceed the lowest possible `offsets.retention.minutes`.
+/// How often the offsets of inactive queries are committed again, so that they do not expire. This
+/// interval plus the commit interval of idle tasks must not exceed the lowest possible
+/// `offsets.retention.minutes`.
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(15);
 
-async fn committed(server: &Server, application: &str) -> Result<BTreeMap<TopicPartition, CommittedOffset>> {
+async fn committed(
+    server: &Server,
+    application: &str,
+) -> Result<BTreeMap<TopicPartition, CommittedOffset>> {
     Ok(server
         .context
         .clients()
@@ -32,8 +36,9 @@ async fn committed(server: &Server, application: &str) -> Result<BTreeMap<TopicP
         .collect())
 }
 
-/// Commits a new query's start offsets, so that they do not depend on how long its group takes to start. Unless `auto.offset.reset` is
-/// `earliest`, it processes exactly the stream records written after its statement. Tables are always read from the beginning.
+/// Commits a new query's start offsets, so that they do not depend on how long its group takes to
+/// start. Unless `auto.offset.reset` is `earliest`, it processes exactly the stream records written
+/// after its statement. Tables are always read from the beginning.
 pub(crate) async fn commit_start_offsets(
     server: &Server,
     application: &str,
@@ -45,16 +50,20 @@ pub(crate) async fn commit_start_offsets(
     let mut offsets = Vec::new();
     for source in query.plan.sources() {
         for range in ranges(&admin, &source.topic).await? {
-            let offset =
-                if is_earliest || source.kind == SourceKind::Table { range.start } else { range.end };
+            let offset = if is_earliest || source.kind == SourceKind::Table {
+                range.start
+            } else {
+                range.end
+            };
             offsets.push((range.partition, offset.into()));
         }
     }
     Ok(admin.alter_group_offsets(&server.name(application), offsets).await?)
 }
 
-/// Finds an input partition for which the query's consumer group has lost its committed offset. A recreated topic also has no committed
-/// offsets, but is not reported: the query reads it from offset 0.
+/// Finds an input partition for which the query's consumer group has lost its committed offset. A
+/// recreated topic also has no committed offsets, but is not reported: the query reads it from
+/// offset 0.
 pub(super) async fn find_lost(
     server: &Server,
     application: &str,
@@ -64,8 +73,9 @@ pub(super) async fn find_lost(
     let committed = committed(server, application).await?;
     for source in query.plan.sources() {
         let Some(original) = query.topics.get(&source.topic) else {
-            // For a query stored in plan format 1, report missing offsets without failing: it has no topic ids to distinguish lost
-            // offsets from a recreated topic. Skip stateful queries, which the Streams library checks itself.
+            // For a query stored in plan format 1, report missing offsets without failing: it has
+            // no topic ids to distinguish lost offsets from a recreated topic. Skip stateful
+            // queries, which the Streams library checks itself.
             if !query.plan.is_stateful()
                 && committed.is_empty()
                 && ranges(&admin, &source.topic).await?.iter().any(|it| it.start < it.end)
@@ -83,8 +93,9 @@ pub(super) async fn find_lost(
         if admin.describe_topic(&source.topic).await?.id.to_string() == original.id {
             return Ok(missing.pop());
         }
-        // The source topic was recreated, which explains why the query has no committed offsets. Warn anyway: only the original topic id
-        // is known, so the offsets may instead have been lost after an earlier recreation.
+        // The source topic was recreated, which explains why the query has no committed offsets.
+        // Warn anyway: only the original topic id is known, so the offsets may instead have been
+        // lost after an earlier recreation.
         report_missing_offsets(server, query, &source.topic);
         admin
             .alter_group_offsets(
@@ -98,16 +109,22 @@ pub(super) async fn find_lost(
 
 fn report_missing_offsets(server: &Server, query: &PersistentQuery, topic: &str) {
     let message = format!(
-        "The query has no committed offsets and reads {topic} from the beginning. If its offsets were lost, it repeats its output."
+        "The query has no committed offsets and reads {topic} from the beginning. If its offsets \
+         were lost, it repeats its output."
     );
     tracing::warn!(query = query.id, "{message}");
     server.processing_log.write(
         &query.id,
-        &ProcessingError { kind: ProcessingErrorKind::Processing, message, topic: Some(topic.to_owned()) },
+        &ProcessingError {
+            kind: ProcessingErrorKind::Processing,
+            message,
+            topic: Some(topic.to_owned()),
+        },
     );
 }
 
-/// A persistent query's lag and count of skipped records across all servers, derived from its committed offsets.
+/// A persistent query's lag and count of skipped records across all servers, derived from its
+/// committed offsets.
 pub(crate) struct Progress {
     /// The query's consumer lag, summed over its source and repartition topics.
     pub lag: i64,
@@ -121,22 +138,25 @@ pub(crate) async fn progress(
 ) -> Result<Progress> {
     let admin = server.context.clients().admin()?;
     let committed = committed(server, application).await?;
-    // Find the repartition topics, which the plan does not name, from the committed offsets. Each task commits its offsets when it
-    // starts.
+    // Find the repartition topics, which the plan does not name, from the committed offsets. Each
+    // task commits its offsets when it starts.
     let mut topics: BTreeSet<&str> = committed.keys().map(|it| it.topic.as_str()).collect();
     topics.extend(query.plan.sources().into_iter().map(|it| it.topic.as_str()));
     let mut lag = 0;
     for topic in topics {
         for range in ranges(&admin, topic).await? {
             lag += (range.end
-                - committed.get(&range.partition).map_or(range.start, |it| range.start.max(it.offset)))
+                - committed
+                    .get(&range.partition)
+                    .map_or(range.start, |it| range.start.max(it.offset)))
             .max(0);
         }
     }
     Ok(Progress { lag, skipped_records: headwater_streams::unusable_records(committed.values()) })
 }
 
-/// Commits the offsets of paused and failed queries again, because those of a group without members expire.
+/// Commits the offsets of paused and failed queries again, because those of a group without members
+/// expire.
 pub(crate) async fn keep(
     server: Arc<Server>,
     states: watch::Receiver<Arc<State>>,
@@ -167,8 +187,9 @@ pub(crate) async fn keep(
     Ok(())
 }
 
-/// Recommits an empty group's offsets so that they do not expire. The group must already be empty when the offsets are read, or a leaving
-/// member's last commit could be overwritten. The broker rejects the commit if a member has joined since.
+/// Recommits an empty group's offsets so that they do not expire. The group must already be empty
+/// when the offsets are read, or a leaving member's last commit could be overwritten. The broker
+/// rejects the commit if a member has joined since.
 async fn renew(server: &Server, application: &str) -> Result<()> {
     let admin = server.context.clients().admin()?;
     let group = server.name(application);

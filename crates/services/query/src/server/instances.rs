@@ -13,20 +13,23 @@ use headwater_streams::topology::{Cause, UnusableRecord};
 
 use crate::mutex::lock;
 
-/// How long a query's skipped records are reported as a problem after their committed count last grew. The count never decreases, so the
-/// warning would otherwise never clear.
+/// How long a query's skipped records are reported as a problem after their committed count last
+/// grew. The count never decreases, so the warning would otherwise never clear.
 const SKIP_WARNING_TIME: Duration = Duration::from_secs(3_600);
 
-/// The last bad record that a query failed on and the last one that it skipped, and whether it is still skipping records.
+/// The last bad record that a query failed on and the last one that it skipped, and whether it is
+/// still skipping records.
 #[derive(Clone, Default)]
 pub(crate) struct BadRecordHistory {
     pub failed: Option<RecordLocation>,
     pub skipped: Option<RecordLocation>,
-    /// The committed total of bad records that the query has skipped on all servers, and when this server first observed that total.
+    /// The committed total of bad records that the query has skipped on all servers, and when this
+    /// server first observed that total.
     committed: Option<(u64, Instant)>,
 }
 
-/// The runtime state of one persistent query on this server: its streams application, table store, last error and bad record counts.
+/// The runtime state of one persistent query on this server: its streams application, table store,
+/// last error and bad record counts.
 #[derive(Clone, Default)]
 pub(crate) struct Instance {
     pub running: Option<Arc<Running>>,
@@ -37,8 +40,8 @@ pub(crate) struct Instance {
     pub bad_records: BadRecordHistory,
 }
 
-/// The Streams instances of this server's persistent queries, by application id. An entry exists from before the instance starts until it
-/// has stopped.
+/// The Streams instances of this server's persistent queries, by application id. An entry exists
+/// from before the instance starts until it has stopped.
 #[derive(Default)]
 pub(crate) struct Instances(Mutex<BTreeMap<String, Instance>>);
 
@@ -71,11 +74,16 @@ impl Instances {
             Kind::Counter,
             "Records that a persistent query has read on this server since its start.",
         );
-        for (query, running) in instances.iter().filter_map(|(query, it)| Some((query, it.running.as_ref()?)))
+        for (query, running) in
+            instances.iter().filter_map(|(query, it)| Some((query, it.running.as_ref()?)))
         {
             text.sample(PROCESSED, &[("query", query)], running.metrics().processed_records);
         }
-        text.family(SKIPPED, Kind::Counter, "Records that a persistent query could not use on this server.");
+        text.family(
+            SKIPPED,
+            Kind::Counter,
+            "Records that a persistent query could not use on this server.",
+        );
         for (query, instance) in &instances {
             for (cause, count) in &instance.unusable_records {
                 text.sample(SKIPPED, &[("query", query), ("cause", cause.name())], *count);
@@ -109,7 +117,8 @@ impl Instances {
         }
     }
 
-    /// Stores a query's committed total of skipped bad records, and returns whether that total has grown recently.
+    /// Stores a query's committed total of skipped bad records, and returns whether that total has
+    /// grown recently.
     pub(crate) fn observe_skipped(&self, application: &str, count: u64) -> bool {
         let mut instances = lock(&self.0);
         let Some(instance) = instances.get_mut(application) else { return false };

@@ -24,7 +24,8 @@ use crate::processing_log::ProcessingLog;
 use instances::Instances;
 use transient_queries::TransientQueries;
 
-/// The HTTP request header that makes the server reject statements that change anything. A read-only console sends it.
+/// The HTTP request header that makes the server reject statements that change anything. A
+/// read-only console sends it.
 const READ_ONLY: &str = "x-headwater-read-only";
 const OPEN_BACKOFF: Duration = Duration::from_secs(2);
 const MAX_DEFAULT_THREADS: usize = 12;
@@ -33,7 +34,8 @@ pub(crate) struct Server {
     pub context: Context,
     pub service_id: String,
     pub catalog: OnceCell<CatalogLog>,
-    /// A callback that runs when the SQL catalog is opened, and starts the background tasks that react to its changes.
+    /// A callback that runs when the SQL catalog is opened, and starts the background tasks that
+    /// react to its changes.
     on_catalog_open: fn(&Arc<Server>, &CatalogLog),
     pool: OnceCell<Pool>,
     pub persistent: Instances,
@@ -42,7 +44,8 @@ pub(crate) struct Server {
     pub lookups: Lookups,
 }
 
-/// Counts key lookups by how they were served: locally, by forwarding to another instance, or by a scan.
+/// Counts key lookups by how they were served: locally, by forwarding to another instance, or by a
+/// scan.
 #[derive(Default)]
 pub(crate) struct Lookups {
     pub local: AtomicU64,
@@ -51,7 +54,10 @@ pub(crate) struct Lookups {
 }
 
 impl Server {
-    pub(crate) fn start(context: Context, on_catalog_open: fn(&Arc<Server>, &CatalogLog)) -> Arc<Server> {
+    pub(crate) fn start(
+        context: Context,
+        on_catalog_open: fn(&Arc<Server>, &CatalogLog),
+    ) -> Arc<Server> {
         let service_id = context.settings().text("service.id").unwrap_or_default().to_owned();
         let server = Arc::new(Server {
             catalog: OnceCell::new(),
@@ -72,15 +78,15 @@ impl Server {
             }
             Ok(())
         };
-        // A dedicated SQL server follows the catalog even before its topic exists, so that it shares the work of queries created later
-        // on other servers.
+        // A dedicated SQL server follows the catalog even before its topic exists, so that it
+        // shares the work of queries created later on other servers.
         match server.context.advertised_url().ends_with(crate::SQL.prefix) {
             true => server.context.resume_if_topic_exists(&server.name("catalog"), resume),
             false => server.context.spawn("resume", resume),
         }
-        server
-            .context
-            .add_metrics(move |text| measured.upgrade().iter().for_each(|server| server.write_metrics(text)));
+        server.context.add_metrics(move |text| {
+            measured.upgrade().iter().for_each(|server| server.write_metrics(text))
+        });
         let measured = Arc::downgrade(&server);
         server.context.add_restricted_metrics(move |text| {
             measured.upgrade().iter().for_each(|server| server.persistent.write_metrics(text));
@@ -88,12 +94,14 @@ impl Server {
         server
     }
 
-    /// The name of one of the SQL service's internal topics or groups: `_headwater-sql-SERVICE_ID-SUFFIX`.
+    /// The name of one of the SQL service's internal topics or groups:
+    /// `_headwater-sql-SERVICE_ID-SUFFIX`.
     pub(crate) fn name(&self, suffix: &str) -> String {
         format!("_headwater-sql-{}-{suffix}", self.service_id)
     }
 
-    /// Returns the catalog log. The first call reads the catalog topic and starts the persistent queries.
+    /// Returns the catalog log. The first call reads the catalog topic and starts the persistent
+    /// queries.
     pub(crate) async fn catalog(self: &Arc<Self>) -> Result<&CatalogLog> {
         let open = async {
             let log = CatalogLog::open(&self.context, &self.name("catalog")).await?;
@@ -103,7 +111,8 @@ impl Server {
         self.catalog.get_or_try_init(|| open).await
     }
 
-    /// The threads and the state database of the persistent queries. The first call starts the threads.
+    /// The threads and the state database of the persistent queries. The first call starts the
+    /// threads.
     pub(crate) async fn pool(&self) -> Result<&Pool> {
         let start = async || {
             let threads = self
@@ -172,7 +181,8 @@ impl FromRequestParts<Arc<Server>> for Call {
 }
 
 impl Call {
-    /// The SQL catalog. If the brokers are reachable, it is first refreshed to include every command that any server has acknowledged.
+    /// The SQL catalog. If the brokers are reachable, it is first refreshed to include every
+    /// command that any server has acknowledged.
     pub(crate) async fn state(&self) -> Result<Arc<State>> {
         Ok(self.server.catalog().await?.refreshed().await)
     }
@@ -180,9 +190,15 @@ impl Call {
     /// A producer with the caller's credentials.
     pub(crate) async fn producer(&self) -> Result<&SharedProducer> {
         let timeout = Duration::from_secs(20);
+        let builder = self
+            .caller
+            .clients()
+            .config()?
+            .producer()
+            .client_id("headwater-sql")
+            .linger(Duration::ZERO);
         let builder =
-            self.caller.clients().config()?.producer().client_id("headwater-sql").linger(Duration::ZERO);
-        let builder = builder.request_timeout(timeout).delivery_timeout(timeout).set("max.block.ms", 5_000);
+            builder.request_timeout(timeout).delivery_timeout(timeout).set("max.block.ms", 5_000);
         Ok(self.producer.get_or_try_init(|| std::future::ready(builder.build())).await?)
     }
 
@@ -200,9 +216,11 @@ impl Call {
         Ok(self.caller.require(operation, Resource::Topic(topic)).await?)
     }
 
-    /// The catalog's topics that the caller may describe. Listings omit the objects that use any other topic.
+    /// The catalog's topics that the caller may describe. Listings omit the objects that use any
+    /// other topic.
     pub(crate) async fn visible_topics(&self, state: &State) -> Result<BTreeSet<String>> {
-        let mut topics: Vec<&str> = state.catalog.sources().map(|source| source.topic.as_str()).collect();
+        let mut topics: Vec<&str> =
+            state.catalog.sources().map(|source| source.topic.as_str()).collect();
         topics.push(&self.server.processing_log.topic);
         let allowed = self.caller.may_on_topics(AclOperation::Describe, &topics).await?;
         Ok(topics
@@ -230,14 +248,16 @@ impl Call {
         url: &str,
         body: Option<Value>,
     ) -> Result<(StatusCode, Value)> {
-        let mut request =
-            Request::builder().method(method).uri(url).header(header::CONTENT_TYPE, "application/json");
+        let mut request = Request::builder()
+            .method(method)
+            .uri(url)
+            .header(header::CONTENT_TYPE, "application/json");
         if let Some(authorization) = authorization {
             request = request.header(header::AUTHORIZATION, authorization);
         }
         let request = request.body(body.map(|body| body.to_string().into()).unwrap_or_default());
-        let request =
-            request.map_err(|error| Failure::unavailable(format!("The URL {url} is invalid: {error}")))?;
+        let request = request
+            .map_err(|error| Failure::unavailable(format!("The URL {url} is invalid: {error}")))?;
         let response = self.server.context.peers().send(request).await?;
         Ok((response.status(), serde_json::from_slice(response.body()).unwrap_or_default()))
     }

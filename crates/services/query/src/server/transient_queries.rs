@@ -12,7 +12,8 @@ use super::Call;
 use crate::failure::{Failure, Result, TOO_MANY_PUSH_QUERIES, TOO_MANY_REQUESTS};
 use crate::mutex::lock;
 
-/// How long a one-time query over stored records waits for another to finish, when the limit on concurrent queries is reached.
+/// How long a one-time query over stored records waits for another to finish, when the limit on
+/// concurrent queries is reached.
 const QUEUE_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Clone)]
@@ -80,7 +81,8 @@ impl TransientQueries {
             Failure::new(
                 code,
                 format!(
-                    "This server already runs {limit} {what} (headwater.sql.{setting}). End one, or try again later."
+                    "This server already runs {limit} {what} (headwater.sql.{setting}). End one, \
+                     or try again later."
                 ),
             )
         };
@@ -88,16 +90,19 @@ impl TransientQueries {
             QueryKind::Lookup => None,
             QueryKind::Push => {
                 let slot = Arc::clone(&self.push_slots).try_acquire_owned();
-                Some(slot.map_err(|_| refusal(TOO_MANY_PUSH_QUERIES, "push queries", "max.push.queries"))?)
+                Some(slot.map_err(|_| {
+                    refusal(TOO_MANY_PUSH_QUERIES, "push queries", "max.push.queries")
+                })?)
             }
             QueryKind::Scan => {
-                let slot =
-                    tokio::time::timeout(QUEUE_TIMEOUT, Arc::clone(&self.scan_slots).acquire_owned()).await;
-                Some(
-                    slot.ok().and_then(|it| it.ok()).ok_or_else(|| {
-                        refusal(TOO_MANY_REQUESTS, "history queries", "max.history.queries")
-                    })?,
+                let slot = tokio::time::timeout(
+                    QUEUE_TIMEOUT,
+                    Arc::clone(&self.scan_slots).acquire_owned(),
                 )
+                .await;
+                Some(slot.ok().and_then(|it| it.ok()).ok_or_else(|| {
+                    refusal(TOO_MANY_REQUESTS, "history queries", "max.history.queries")
+                })?)
             }
         };
         let (user, cancel) = (call.caller.name().to_owned(), CancellationToken::new());
@@ -109,14 +114,21 @@ impl TransientQueries {
             cancel: cancel.clone(),
         };
         lock(&self.queries).insert(id.to_owned(), description);
-        Ok(Registration { id: id.to_owned(), cancel, queries: Arc::clone(&self.queries), _slot: slot })
+        Ok(Registration {
+            id: id.to_owned(),
+            cancel,
+            queries: Arc::clone(&self.queries),
+            _slot: slot,
+        })
     }
 
     /// The caller's own queries; for a caller with ALTER on the cluster, those of all users.
     pub(crate) async fn visible(&self, call: &Call) -> Result<BTreeMap<String, Description>> {
         let mut queries = lock(&self.queries).clone();
         let is_own = |query: &Description| query.user == call.caller.name();
-        if !queries.values().all(is_own) && !call.caller.may(AclOperation::Alter, Resource::Cluster).await? {
+        if !queries.values().all(is_own)
+            && !call.caller.may(AclOperation::Alter, Resource::Cluster).await?
+        {
             queries.retain(|_, query| is_own(query));
         }
         Ok(queries)

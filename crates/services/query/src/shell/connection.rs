@@ -61,9 +61,10 @@ impl Connection {
                 ScriptExit(Outcome::Failed, message)
             }
             Some(message) => unreachable(url, message),
-            None => {
-                unreachable(url, "another server responds there; the URL of a node's service ends with /sql")
-            }
+            None => unreachable(
+                url,
+                "another server responds there; the URL of a node's service ends with /sql",
+            ),
         })
     }
 
@@ -96,7 +97,9 @@ impl Lines {
     pub(super) async fn next(&mut self) -> Result<Vec<u8>, ScriptExit> {
         loop {
             let end = self.piece.iter().position(|byte| *byte == b'\n');
-            self.line.extend_from_slice(&self.piece.split_to(end.map_or(self.piece.len(), |end| end + 1)));
+            self.line.extend_from_slice(
+                &self.piece.split_to(end.map_or(self.piece.len(), |end| end + 1)),
+            );
             if end.is_none() {
                 let lost = || {
                     ScriptExit(

@@ -20,8 +20,10 @@ pub(super) struct SqlHelper {
 }
 
 pub(super) fn open(names: Names, history: Option<&Path>) -> rustyline::Result<Editor> {
-    let config =
-        Config::builder().completion_type(CompletionType::List).max_history_size(HISTORY_ENTRIES)?.build();
+    let config = Config::builder()
+        .completion_type(CompletionType::List)
+        .max_history_size(HISTORY_ENTRIES)?
+        .build();
     let mut editor = Editor::with_history(config.clone(), FileHistory::with_config(&config))?;
     editor.set_helper(Some(SqlHelper { names }));
     if let Some(file) = history {
@@ -31,7 +33,8 @@ pub(super) fn open(names: Names, history: Option<&Path>) -> rustyline::Result<Ed
     Ok(editor)
 }
 
-/// Adds a statement to the shell's history, except CREATE CONNECTOR, which can contain passwords. Errors of the history file are ignored.
+/// Adds a statement to the shell's history, except CREATE CONNECTOR, which can contain passwords.
+/// Errors of the history file are ignored.
 pub(super) fn remember(editor: &mut Editor, text: &str, history: Option<&Path>) {
     let upper = text.to_uppercase();
     if !(upper.contains("CONNECTOR") && upper.contains("CREATE")) {
@@ -80,29 +83,32 @@ fn is_complete(mut text: &str) -> bool {
     is_terminated
 }
 
-/// Finds tab completions for the word before the cursor `position`. Returns the word's start position and the matching names.
+/// Finds tab completions for the word before the cursor `position`. Returns the word's start
+/// position and the matching names.
 fn candidates(names: &Names, text: &str, position: usize) -> (usize, Vec<String>) {
-    let before = text[..position].trim_end_matches(|it: char| it.is_alphanumeric() || it == '_' || it == '`');
+    let before = text[..position]
+        .trim_end_matches(|it: char| it.is_alphanumeric() || it == '_' || it == '`');
     let (word, upper) = (&text[before.len()..position], text.to_uppercase());
     let sources = names.sources.iter().map(|source| &source.name);
     let named = names.sources.iter().filter(|source| upper.contains(&source.name.to_uppercase()));
-    let all: Vec<&String> = match before.split_whitespace().last().unwrap_or_default().to_uppercase().as_str()
-    {
-        "PRINT" => names.topics.iter().collect(),
-        "FROM" | "JOIN" | "INTO" | "DESCRIBE" => {
-            // Do not suggest a topic that is shadowed by a stream or table of the same name.
-            let is_hidden =
-                |topic: &&String| names.sources.iter().any(|it| it.name.eq_ignore_ascii_case(topic));
-            sources.chain(names.topics.iter().filter(|topic| !is_hidden(topic))).collect()
-        }
-        "TERMINATE" | "PAUSE" | "RESUME" | "EXPLAIN" => names.queries.iter().collect(),
-        _ => named
-            .flat_map(|source| &source.columns)
-            .chain(sources)
-            .chain(&names.keywords)
-            .chain(&names.functions)
-            .collect(),
-    };
+    let all: Vec<&String> =
+        match before.split_whitespace().last().unwrap_or_default().to_uppercase().as_str() {
+            "PRINT" => names.topics.iter().collect(),
+            "FROM" | "JOIN" | "INTO" | "DESCRIBE" => {
+                // Do not suggest a topic that is shadowed by a stream or table of the same name.
+                let is_hidden = |topic: &&String| {
+                    names.sources.iter().any(|it| it.name.eq_ignore_ascii_case(topic))
+                };
+                sources.chain(names.topics.iter().filter(|topic| !is_hidden(topic))).collect()
+            }
+            "TERMINATE" | "PAUSE" | "RESUME" | "EXPLAIN" => names.queries.iter().collect(),
+            _ => named
+                .flat_map(|source| &source.columns)
+                .chain(sources)
+                .chain(&names.keywords)
+                .chain(&names.functions)
+                .collect(),
+        };
     let start = word.trim_start_matches('`').to_uppercase();
     let is_lower = word.chars().any(char::is_lowercase);
     let mut found: Vec<String> = all
@@ -111,7 +117,8 @@ fn candidates(names: &Names, text: &str, position: usize) -> (usize, Vec<String>
             name.trim_start_matches('`').to_uppercase().starts_with(&start)
                 && !name.contains(char::is_control)
         })
-        // Complete in lower case to match the user's input if the name is unquoted and all upper case, and so is case-insensitive.
+        // Complete in lower case to match the user's input if the name is unquoted and all upper
+        // case, and so is case-insensitive.
         .map(|name| {
             if is_lower && !name.contains(|it: char| it == '`' || it.is_lowercase()) {
                 name.to_lowercase()
@@ -166,7 +173,10 @@ mod tests {
         for text in ["a", "a ';", "a -- ;", "a /* ; */", "a; b", "a; /*", "a; 'b'", "`;`"] {
             assert!(!is_complete(text), "{text}");
         }
-        assert_eq!(local_command(" Run  SCRIPT 'a b.sql';"), Some(LocalCommand::RunScript("a b.sql")));
+        assert_eq!(
+            local_command(" Run  SCRIPT 'a b.sql';"),
+            Some(LocalCommand::RunScript("a b.sql"))
+        );
     }
 
     #[test]
@@ -184,6 +194,9 @@ mod tests {
         };
         assert_eq!(candidates(&names, "FROM ORD", 8), (5, list(&["ORDERS"])));
         assert_eq!(candidates(&names, "select * from or", 16), (14, list(&["`or-log`", "orders"])));
-        assert_eq!(candidates(&names, "SELECT OR FROM orders", 9), (7, list(&["ORDER", "ORDERS", "ORIGIN"])));
+        assert_eq!(
+            candidates(&names, "SELECT OR FROM orders", 9),
+            (7, list(&["ORDER", "ORDERS", "ORIGIN"]))
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! The `headwater sql` shell, which sends statements to the query service's `/script` endpoint, either interactively or from a script.
+//! The `headwater sql` shell, which sends statements to the query service's `/script` endpoint,
+//! either interactively or from a script.
 
 mod connection;
 mod editor;
@@ -19,9 +20,11 @@ use connection::Connection;
 pub use output::Format;
 use output::Output;
 
-/// How long the SQL shell collects the rows of a streaming result before it formats and prints them together.
+/// How long the SQL shell collects the rows of a streaming result before it formats and prints them
+/// together.
 const LIVE_DELAY: Duration = Duration::from_millis(100);
-const GREETING: &str = "End a statement with ; and press Tab to complete a name. `help` shows examples.";
+const GREETING: &str =
+    "End a statement with ; and press Tab to complete a name. `help` shows examples.";
 const HELP: &str = "\
 SHOW TOPICS;  SHOW STREAMS;  SHOW TABLES;  SHOW QUERIES;  SHOW FUNCTIONS;
 DESCRIBE name;  DESCRIBE FUNCTION name;  PRINT topic FROM BEGINNING LIMIT 5;
@@ -30,7 +33,8 @@ SELECT * FROM orders EMIT CHANGES;                        new records, until Ctr
 CREATE TABLE sales AS SELECT item, COUNT(*) FROM orders GROUP BY item;
 RUN SCRIPT 'file';  exit";
 
-/// The SQL shell's settings: the service URL and credentials, the initial variables, and the output format.
+/// The SQL shell's settings: the service URL and credentials, the initial variables, and the output
+/// format.
 pub struct Shell {
     /// The service's URL.
     pub url: String,
@@ -75,7 +79,8 @@ impl From<io::Error> for ScriptExit {
 struct Session<'a> {
     shell: &'a Shell,
     connection: Connection,
-    /// The request that the shell reuses for each SQL statement. It carries the session's properties and variables.
+    /// The request that the shell reuses for each SQL statement. It carries the session's
+    /// properties and variables.
     request: Statements,
 }
 
@@ -112,7 +117,8 @@ fn report(ScriptExit(outcome, message): ScriptExit) -> Outcome {
 impl Session<'_> {
     fn interact(&mut self, runtime: &tokio::runtime::Runtime) -> Result<Outcome, ScriptExit> {
         let names = runtime.block_on(self.connection.names())?;
-        let no_terminal = |error| ScriptExit(Outcome::Failed, format!("Cannot use the terminal: {error}"));
+        let no_terminal =
+            |error| ScriptExit(Outcome::Failed, format!("Cannot use the terminal: {error}"));
         let history = self.shell.history_file.as_deref();
         let mut editor = editor::open(names, history).map_err(no_terminal)?;
         writeln!(io::stdout(), "Connected to {}\n{GREETING}", self.shell.url)?;
@@ -147,12 +153,15 @@ impl Session<'_> {
         }
     }
 
-    /// Runs a SQL script and prints its results. Ctrl-C closes the connection, which cancels the running statement on the server.
+    /// Runs a SQL script and prints its results. Ctrl-C closes the connection, which cancels the
+    /// running statement on the server.
     async fn execute(&mut self, script: &str) -> Outcome {
         let mut output = Output::new(self.shell.format, (self.shell.columns)());
         let outcome = tokio::select! {
             outcome = self.follow(script, &mut output) => outcome,
-            Ok(()) = tokio::signal::ctrl_c() => Err(ScriptExit(Outcome::Interrupted, "\nThe query was stopped.".to_owned())),
+            Ok(()) = tokio::signal::ctrl_c() => Err(
+                ScriptExit(Outcome::Interrupted, "\nThe query was stopped.".to_owned())
+            ),
         };
         let flushed = output.flush().map_err(ScriptExit::from);
         outcome.and(flushed).map_or_else(report, |()| Outcome::Succeeded)
@@ -191,7 +200,9 @@ impl Session<'_> {
                     self.request.properties = Some(to_object(state.properties));
                     self.request.session_variables = Some(to_object(state.session_variables));
                 }
-                ScriptEvent::Error { message, .. } => return Err(ScriptExit(Outcome::Failed, message)),
+                ScriptEvent::Error { message, .. } => {
+                    return Err(ScriptExit(Outcome::Failed, message));
+                }
                 ScriptEvent::Done(_) => return Ok(()),
             }
         }

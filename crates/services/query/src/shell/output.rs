@@ -9,7 +9,8 @@ use crate::api::ColumnInfo;
 
 /// The number of result rows from which a table's column widths are computed.
 const LAYOUT_ROWS: usize = 1_000;
-/// The minimum column width for a streaming query result. It leaves room for later rows, whose widths are unknown.
+/// The minimum column width for a streaming query result. It leaves room for later rows, whose
+/// widths are unknown.
 const LIVE_WIDTH: usize = 13;
 
 /// How results are printed.
@@ -27,7 +28,8 @@ pub(super) struct Output {
     out: BufWriter<Stdout>,
     columns: Vec<ColumnInfo>,
     is_live: bool,
-    /// The header and first rows of a result table, buffered until there are enough to choose the column widths.
+    /// The header and first rows of a result table, buffered until there are enough to choose the
+    /// column widths.
     waiting: Vec<Vec<String>>,
     layout: Option<Layout>,
     rows: u64,
@@ -35,9 +37,11 @@ pub(super) struct Output {
     shows_progress: bool,
 }
 
-/// Converts a JSON result cell to display text: a string loses its quotes, and other values stay JSON. Returns `None` for NULL.
+/// Converts a JSON result cell to display text: a string loses its quotes, and other values stay
+/// JSON. Returns `None` for NULL.
 fn text_of(cell: &RawValue) -> Option<String> {
-    (cell.get() != "null").then(|| serde_json::from_str(cell.get()).unwrap_or_else(|_| cell.get().to_owned()))
+    (cell.get() != "null")
+        .then(|| serde_json::from_str(cell.get()).unwrap_or_else(|_| cell.get().to_owned()))
 }
 
 /// Formats a CSV row. As in PostgreSQL, NULL is an empty field and an empty string is `""`.
@@ -98,8 +102,10 @@ impl Output {
         match self.format {
             Format::Csv => writeln!(self.out, "{}", csv_line(texts)),
             Format::Json => {
-                let names = self.columns.iter().map(|column| serde_json::Value::from(&*column.name));
-                let fields: Vec<_> = names.zip(&cells).map(|(name, cell)| format!("{name}:{cell}")).collect();
+                let names =
+                    self.columns.iter().map(|column| serde_json::Value::from(&*column.name));
+                let fields: Vec<_> =
+                    names.zip(&cells).map(|(name, cell)| format!("{name}:{cell}")).collect();
                 writeln!(
                     self.out,
                     "{{{}{}}}",
@@ -109,16 +115,19 @@ impl Output {
             }
             Format::Table => {
                 let null = if is_deleted { "<deleted>" } else { "null" };
-                let cells: Vec<_> = texts.map(|text| printable(text.as_deref().unwrap_or(null))).collect();
+                let cells: Vec<_> =
+                    texts.map(|text| printable(text.as_deref().unwrap_or(null))).collect();
                 let Some(layout) = &self.layout else {
                     self.waiting.push(cells);
-                    let is_enough = self.waiting.len() > if self.is_live { 20 } else { LAYOUT_ROWS };
+                    let is_enough =
+                        self.waiting.len() > if self.is_live { 20 } else { LAYOUT_ROWS };
                     return if is_enough { self.flush() } else { Ok(()) };
                 };
                 self.out.write_all(layout.lines(&cells).as_bytes())
             }
         }?;
-        // Flush each row of a live result: the caller flushes only after a pause, which a steady stream of rows never has.
+        // Flush each row of a live result: the caller flushes only after a pause, which a steady
+        // stream of rows never has.
         if self.is_live { self.out.flush() } else { Ok(()) }
     }
 
@@ -159,7 +168,9 @@ impl Output {
         let rows = std::mem::take(&mut self.waiting);
         if let [header, rest @ ..] = &rows[..] {
             let is_number = |it: &ColumnInfo| {
-                ["INT", "BIGINT", "DOUBLE", "DECIMAL"].iter().any(|name| it.sql_type.starts_with(name))
+                ["INT", "BIGINT", "DOUBLE", "DECIMAL"]
+                    .iter()
+                    .any(|name| it.sql_type.starts_with(name))
             };
             let least = if self.is_live { LIVE_WIDTH } else { 0 };
             let layout = self.layout.insert(Layout::new(
@@ -184,6 +195,9 @@ mod tests {
     fn csv_tells_null_from_an_empty_string_and_keeps_digits() {
         let cells: Vec<Box<RawValue>> =
             serde_json::from_str(r#"[null,"","a,\"b\"",1.10,[1,2],"null"]"#).expect("JSON");
-        assert_eq!(csv_line(cells.iter().map(|cell| text_of(cell))), r#","","a,""b""",1.10,"[1,2]",null"#);
+        assert_eq!(
+            csv_line(cells.iter().map(|cell| text_of(cell))),
+            r#","","a,""b""",1.10,"[1,2]",null"#
+        );
     }
 }

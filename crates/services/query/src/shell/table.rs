@@ -1,4 +1,5 @@
-//! A table whose rows arrive over time. The first rows decide the widths, and a longer cell continues on the next line.
+//! A table whose rows arrive over time. The first rows decide the widths, and a longer cell
+//! continues on the next line.
 
 use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
@@ -8,8 +9,9 @@ const MIN_WIDTH: usize = 6;
 
 /// Escapes control characters, so that untrusted record data cannot manipulate the terminal.
 pub(super) fn printable(text: &str) -> String {
-    let is_hidden =
-        |it: char| it.is_control() || matches!(it, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    let is_hidden = |it: char| {
+        it.is_control() || matches!(it, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+    };
     text.chars()
         .map(|it| if is_hidden(it) { it.escape_default().to_string() } else { it.to_string() })
         .collect()
@@ -26,21 +28,23 @@ pub(super) struct Layout {
 }
 
 impl Layout {
-    /// Lays out a table. Each column starts as wide as its widest cell, with a minimum width of `least`. The widest columns are then
-    /// narrowed until the table fits the screen.
+    /// Lays out a table. Each column starts as wide as its widest cell, with a minimum width of
+    /// `least`. The widest columns are then narrowed until the table fits the screen.
     pub(super) fn new(
         rows: &[Vec<String>],
         is_right_aligned: Vec<bool>,
         least: usize,
         screen: Option<usize>,
     ) -> Layout {
-        let natural =
-            |column: usize| rows.iter().filter_map(|row| row.get(column)).map(|cell| cell.width()).max();
+        let natural = |column: usize| {
+            rows.iter().filter_map(|row| row.get(column)).map(|cell| cell.width()).max()
+        };
         let mut widths: Vec<usize> =
             (0..is_right_aligned.len()).map(|it| natural(it).unwrap_or(0).max(least)).collect();
         if let Some(screen) = screen {
             let room = screen.saturating_sub(GAP.len() * widths.len().saturating_sub(1));
-            let fits = |limit: &usize| widths.iter().map(|width| *width.min(limit)).sum::<usize>() <= room;
+            let fits =
+                |limit: &usize| widths.iter().map(|width| *width.min(limit)).sum::<usize>() <= room;
             let limit = (MIN_WIDTH..=screen).rev().find(fits).unwrap_or(MIN_WIDTH);
             widths.iter_mut().for_each(|width| *width = limit.min(*width));
         }
@@ -56,11 +60,17 @@ impl Layout {
         let mut text = String::new();
         loop {
             let mut line = String::new();
-            for ((rest, width), is_right) in rests.iter_mut().zip(&self.widths).zip(&self.is_right_aligned) {
+            for ((rest, width), is_right) in
+                rests.iter_mut().zip(&self.widths).zip(&self.is_right_aligned)
+            {
                 let (piece, after) =
                     rest.split_at(if self.wraps { line_end(rest, *width) } else { rest.len() });
                 let padding = " ".repeat(width.saturating_sub(piece.width()));
-                line.extend(if *is_right { [&padding, piece, GAP] } else { [piece, &padding, GAP] });
+                line.extend(if *is_right {
+                    [&padding, piece, GAP]
+                } else {
+                    [piece, &padding, GAP]
+                });
                 *rest = after;
             }
             text.extend([line.trim_end(), "\n"]);
@@ -71,14 +81,16 @@ impl Layout {
     }
 }
 
-/// Returns the byte index at which to wrap `text` to `width` columns: after a whole word if possible, and after at least one character.
+/// Returns the byte index at which to wrap `text` to `width` columns: after a whole word if
+/// possible, and after at least one character.
 fn line_end(text: &str, width: usize) -> usize {
     let mut used = 0;
     let overflow = text.char_indices().find(|(index, next)| {
         used += next.width().unwrap_or(0);
         used > width && *index > 0
     });
-    overflow.map_or(text.len(), |(index, _)| text[..index].rfind(' ').map_or(index, |space| space + 1))
+    overflow
+        .map_or(text.len(), |(index, _)| text[..index].rfind(' ').map_or(index, |space| space + 1))
 }
 
 #[cfg(test)]
@@ -87,7 +99,8 @@ mod tests {
 
     #[test]
     fn the_widest_column_wraps_and_numbers_are_on_the_right() {
-        let rows = [["N", "TEXT"], ["10", "one two 三四五六七"]].map(|row| row.map(str::to_owned).to_vec());
+        let rows = [["N", "TEXT"], ["10", "one two 三四五六七"]]
+            .map(|row| row.map(str::to_owned).to_vec());
         let layout = Layout::new(&rows, vec![true, false], 0, Some(12));
         let text = layout.lines(&rows[0]) + &layout.rule() + &layout.lines(&rows[1]);
         assert_eq!(text, " N  TEXT\n──  ────────\n10  one two\n    三四五六\n    七\n");

@@ -1,4 +1,5 @@
-//! Executes ASSERT TOPIC and ASSERT SCHEMA, which let a SQL script wait for a topic or schema that another program creates.
+//! Executes ASSERT TOPIC and ASSERT SCHEMA, which let a SQL script wait for a topic or schema that
+//! another program creates.
 
 use std::time::Duration;
 
@@ -18,7 +19,9 @@ const INTERVAL: Duration = Duration::from_millis(100);
 
 fn deadline(timeout_ms: Option<i64>) -> Instant {
     Instant::now()
-        + Duration::from_millis(timeout_ms.unwrap_or(DEFAULT_TIMEOUT_MS).clamp(0, MAX_TIMEOUT_MS) as u64)
+        + Duration::from_millis(
+            timeout_ms.unwrap_or(DEFAULT_TIMEOUT_MS).clamp(0, MAX_TIMEOUT_MS) as u64
+        )
 }
 
 /// Pauses before the next attempt, or fails with the `message` after the deadline.
@@ -39,11 +42,12 @@ pub(super) async fn topic(
 ) -> Result<Entity> {
     let deadline = deadline(timeout_ms);
     loop {
-        let described =
-            tokio::task::block_in_place(|| call.describe(topic)).map_err(|error| match error.kind {
+        let described = tokio::task::block_in_place(|| call.describe(topic)).map_err(|error| {
+            match error.kind {
                 ErrorKind::Forbidden => Failure::from(error),
                 _ => Failure::statement(error.message),
-            })?;
+            }
+        })?;
         let message = match described {
             None if !exists => break,
             None => format!("The topic {topic} does not exist."),
@@ -71,7 +75,9 @@ pub(super) async fn schema(
     exists: bool,
     timeout_ms: Option<i64>,
 ) -> Result<Entity> {
-    let absent = || Failure::statement("There is no Schema Registry. Set headwater.sql.schema.registry.url.");
+    let absent = || {
+        Failure::statement("There is no Schema Registry. Set headwater.sql.schema.registry.url.")
+    };
     let (urls, authorization) =
         registry_access(&call.server, call.authorization.clone()).ok_or_else(absent)?;
     let base = urls.split(',').next().unwrap_or_default().trim().trim_end_matches('/');
@@ -82,9 +88,9 @@ pub(super) async fn schema(
     let deadline = deadline(timeout_ms);
     loop {
         let is_found = match call.send_as(authorization.as_ref(), Method::GET, &url, None).await? {
-            (StatusCode::OK, list) => id
-                .and(subject)
-                .is_none_or(|subject| list.as_array().is_some_and(|it| it.contains(&subject.into()))),
+            (StatusCode::OK, list) => id.and(subject).is_none_or(|subject| {
+                list.as_array().is_some_and(|it| it.contains(&subject.into()))
+            }),
             (StatusCode::NOT_FOUND, _) => false,
             (status, body) => {
                 return Err(Failure::http(

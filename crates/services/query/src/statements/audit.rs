@@ -1,4 +1,5 @@
-//! Records changes of the catalog, and denied statements, in the audit log. A statement's text is left out: it can have secrets.
+//! Records changes of the catalog, and denied statements, in the audit log. A statement's text is
+//! left out: it can have secrets.
 
 use axum::http::StatusCode;
 use headwater_host::Caller;
@@ -12,15 +13,19 @@ pub(super) fn record<T>(caller: &Caller, statement: &Statement, outcome: &Result
     let status = outcome.as_ref().map_or_else(|failure| failure.status(), |_| StatusCode::OK);
     let event = match change(statement) {
         Some((action, resource)) => audit::change(action, status).resource(resource),
-        None if status == StatusCode::FORBIDDEN => Event::new(Category::Denial, Outcome::Denied, "Statement"),
+        None if status == StatusCode::FORBIDDEN => {
+            Event::new(Category::Denial, Outcome::Denied, "Statement")
+        }
         None => return,
     };
-    // Audit the error message only for an authorization failure. Other messages may quote more than resource names.
+    // Audit the error message only for an authorization failure. Other messages may quote more than
+    // resource names.
     let denial = outcome.as_ref().err().filter(|_| status == StatusCode::FORBIDDEN);
     caller.audit(event.detail(denial.map_or("", |failure| &failure.message)));
 }
 
-/// The audit action and resource of a statement that changes the catalog. Connector changes are audited by Connect.
+/// The audit action and resource of a statement that changes the catalog. Connector changes are
+/// audited by Connect.
 fn change(statement: &Statement) -> Option<(&'static str, String)> {
     let source = |kind: &SourceKind, name: &Name| {
         format!("{} {}", if *kind == SourceKind::Table { "TABLE" } else { "STREAM" }, name.text)
@@ -29,8 +34,12 @@ fn change(statement: &Statement) -> Option<(&'static str, String)> {
     Some(match statement {
         Statement::Create(it) if it.or_replace => ("CREATE OR REPLACE", source(&it.kind, &it.name)),
         Statement::Create(it) => ("CREATE", source(&it.kind, &it.name)),
-        Statement::InsertSelect { target, .. } => ("INSERT INTO", source(&SourceKind::Stream, target)),
-        Statement::Drop { kind, name, delete_topic: true, .. } => ("DROP, DELETE TOPIC", source(kind, name)),
+        Statement::InsertSelect { target, .. } => {
+            ("INSERT INTO", source(&SourceKind::Stream, target))
+        }
+        Statement::Drop { kind, name, delete_topic: true, .. } => {
+            ("DROP, DELETE TOPIC", source(kind, name))
+        }
         Statement::Drop { kind, name, .. } => ("DROP", source(kind, name)),
         Statement::Alter { kind, name, .. } => ("ALTER", source(kind, name)),
         Statement::CreateType { name, .. } => ("CREATE", format!("TYPE {}", name.text)),

@@ -23,9 +23,11 @@ use crate::server::{Call, path_segment};
 use crate::unusable::dead_letter_topic;
 use crate::{cleanup, offsets, persistent, processing_log};
 
-/// The maximum number of attempts to plan a statement when other servers keep writing to the catalog topic first.
+/// The maximum number of attempts to plan a statement when other servers keep writing to the
+/// catalog topic first.
 const MAX_ATTEMPTS: usize = 20;
-/// How long a statement waits for the other servers to stop a query, or for the brokers to know a new topic.
+/// How long a statement waits for the other servers to stop a query, or for the brokers to know a
+/// new topic.
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(10);
 const SETTLE_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -59,10 +61,12 @@ async fn await_topic(admin: &SharedAdmin, topic: &str) {
     }
 }
 
-/// Validates a query's dead-letter topic. It must already exist, so that a user cannot create topics through the services' principal.
+/// Validates a query's dead-letter topic. It must already exist, so that a user cannot create
+/// topics through the services' principal.
 async fn check_dead_letter_topic(call: &Call, query: &PersistentQuery) -> Result<()> {
     let Some(topic) = dead_letter_topic(&query.properties) else { return Ok(()) };
-    if query.plan.sources().into_iter().chain(&query.plan.sink).any(|source| source.topic == topic) {
+    if query.plan.sources().into_iter().chain(&query.plan.sink).any(|source| source.topic == topic)
+    {
         return Err(Failure::statement(format!(
             "The dead-letter topic {topic} cannot be a source or the sink of the query."
         )));
@@ -83,7 +87,9 @@ impl Execution<'_> {
                 Planned::Nothing(message) => {
                     return self.require_same_definition(&state).map(|()| warning(message));
                 }
-                Planned::Insert(_) | Planned::Select(_) => unreachable!("`run` takes these statements"),
+                Planned::Insert(_) | Planned::Select(_) => {
+                    unreachable!("`run` takes these statements")
+                }
             };
             let mut after = state.catalog.clone();
             after.apply(&prepared.command)?;
@@ -93,8 +99,13 @@ impl Execution<'_> {
             if let Some(query) =
                 prepared.command.query_mut().filter(|it| state.catalog.query(&it.id).is_none())
             {
-                persistent::complete(&self.call.server, &state.application(&query.id), query, &*self.host)
-                    .await?;
+                persistent::complete(
+                    &self.call.server,
+                    &state.application(&query.id),
+                    query,
+                    &*self.host,
+                )
+                .await?;
             }
             let entry = Entry {
                 sequence: state.sequence(),
@@ -107,15 +118,22 @@ impl Execution<'_> {
                 command: serde_json::value::to_raw_value(&prepared.command)
                     .map_err(|error| Failure::statement(error.to_string()))?,
             };
-            // Check that the command can be deserialized before storing it, because every server has to replay it.
-            serde_json::from_str::<headwater_sql::Command>(entry.command.get()).map_err(|error| {
-                Failure::statement(format!("The statement's plan cannot be stored: {error}"))
-            })?;
+            // Check that the command can be deserialized before storing it, because every server
+            // has to replay it.
+            serde_json::from_str::<headwater_sql::Command>(entry.command.get()).map_err(
+                |error| {
+                    Failure::statement(format!("The statement's plan cannot be stored: {error}"))
+                },
+            )?;
             if !log.append(&entry).await? {
                 continue;
             }
             drop(turn);
-            tracing::info!(user = entry.user, command = entry.command_id, "changed the SQL catalog");
+            tracing::info!(
+                user = entry.user,
+                command = entry.command_id,
+                "changed the SQL catalog"
+            );
             if let Some(topic) = &prepared.delete_topic {
                 self.delete_topic(topic, &state, &after).await?;
             }
@@ -129,9 +147,12 @@ impl Execution<'_> {
         Err(Failure::unavailable("Other servers keep changing the catalog. Try again."))
     }
 
-    /// Creates the processing log topic if a new persistent query reads it. Otherwise the topic would not exist until its first entry.
+    /// Creates the processing log topic if a new persistent query reads it. Otherwise the topic
+    /// would not exist until its first entry.
     async fn create_processing_log_if_read(&self, state: &State) -> Result<()> {
-        let (Statement::Create(_) | Statement::InsertSelect { .. }) = self.statement else { return Ok(()) };
+        let (Statement::Create(_) | Statement::InsertSelect { .. }) = self.statement else {
+            return Ok(());
+        };
         if state.catalog.source(PROCESSING_LOG).is_some()
             || self.statement.relations().iter().all(|it| it.text != PROCESSING_LOG)
         {
@@ -147,13 +168,14 @@ impl Execution<'_> {
         Ok(())
     }
 
-    /// Checks that the caller has the ACLs to run each query that the statement starts, changes or stops. The check is needed because
-    /// queries run as the services' principal, not as the caller.
+    /// Checks that the caller has the ACLs to run each query that the statement starts, changes or
+    /// stops. The check is needed because queries run as the services' principal, not as the
+    /// caller.
     async fn authorize(&self, state: &State, after: &Catalog, prepared: &Prepared) -> Result<()> {
         let mut needed: Vec<(AclOperation, &str)> = Vec::new();
         needed.extend(prepared.delete_topic.as_deref().map(|topic| (AclOperation::Delete, topic)));
-        // Also check the caller's permissions for the queries that RESUME or OR REPLACE would restart after a failure, even if the
-        // statement does not change the catalog.
+        // Also check the caller's permissions for the queries that RESUME or OR REPLACE would
+        // restart after a failure, even if the statement does not change the catalog.
         let restarted = after.queries().filter(|query| match &prepared.command.change {
             Change::SetPaused(Some(id), false) => *id == query.id,
             Change::SetPaused(None, false) => {
@@ -166,11 +188,19 @@ impl Execution<'_> {
         affected.extend(differing(&state.catalog, after));
         affected.extend(differing(after, &state.catalog));
         for query in affected {
-            needed.extend(dead_letter_topic(&query.properties).map(|topic| (AclOperation::Write, topic)));
             needed.extend(
-                query.plan.sources().into_iter().map(|source| (AclOperation::Read, source.topic.as_str())),
+                dead_letter_topic(&query.properties).map(|topic| (AclOperation::Write, topic)),
             );
-            needed.extend(query.plan.sink.as_ref().map(|sink| (AclOperation::Write, sink.topic.as_str())));
+            needed.extend(
+                query
+                    .plan
+                    .sources()
+                    .into_iter()
+                    .map(|source| (AclOperation::Read, source.topic.as_str())),
+            );
+            needed.extend(
+                query.plan.sink.as_ref().map(|sink| (AclOperation::Write, sink.topic.as_str())),
+            );
         }
         needed.extend(
             after
@@ -194,8 +224,8 @@ impl Execution<'_> {
         Ok(())
     }
 
-    /// Registers the schemas and creates the topics that a catalog change needs before it is applied. They are not removed if the change
-    /// then fails.
+    /// Registers the schemas and creates the topics that a catalog change needs before it is
+    /// applied. They are not removed if the change then fails.
     async fn prepare(&self, state: &State, after: &Catalog, prepared: &Prepared) -> Result<()> {
         if let Some(query) = prepared.command.query() {
             check_dead_letter_topic(self.call, query).await?;
@@ -205,8 +235,11 @@ impl Execution<'_> {
                 .map_err(|error| Failure::statement(error.message))?;
         }
         if let Some(topic) = &prepared.create_topic {
-            let configs =
-                topic.configs.iter().map(|(name, value)| (name.clone(), Some(value.clone()))).collect();
+            let configs = topic
+                .configs
+                .iter()
+                .map(|(name, value)| (name.clone(), Some(value.clone())))
+                .collect();
             let (partitions, replication_factor) = (Some(topic.partitions), topic.replicas);
             let admin = self.call.caller.clients().admin()?;
             match admin
@@ -231,16 +264,22 @@ impl Execution<'_> {
         }
         for query in differing(after, &state.catalog) {
             if state.catalog.query(&query.id).is_none() {
-                persistent::commit_start_offsets(&self.call.server, &state.application(&query.id), query)
-                    .await?;
+                persistent::commit_start_offsets(
+                    &self.call.server,
+                    &state.application(&query.id),
+                    query,
+                )
+                .await?;
             }
         }
         Ok(())
     }
 
-    /// Deletes a dropped stream's or table's topic and its registry subjects, so that a new stream of this name can have other columns.
+    /// Deletes a dropped stream's or table's topic and its registry subjects, so that a new stream
+    /// of this name can have other columns.
     async fn delete_topic(&self, topic: &str, state: &State, after: &Catalog) -> Result<()> {
-        // Wait for the terminated queries to stop, because a running one could auto-create the deleted topic again.
+        // Wait for the terminated queries to stop, because a running one could auto-create the
+        // deleted topic again.
         let deadline = Instant::now() + SETTLE_TIMEOUT;
         for query in differing(&state.catalog, after) {
             while !cleanup::delete_group(&self.call.server, &state.application(&query.id)).await?
@@ -257,12 +296,15 @@ impl Execution<'_> {
             }
             _ => {}
         }
-        let Some((urls, authorization)) = registry_access(&self.call.server, self.call.authorization.clone())
+        let Some((urls, authorization)) =
+            registry_access(&self.call.server, self.call.authorization.clone())
         else {
             return Ok(());
         };
         let url = urls.split(',').next().unwrap_or_default().trim().trim_end_matches('/');
-        let Some(source) = state.catalog.sources().find(|source| after.source(&source.name).is_none()) else {
+        let Some(source) =
+            state.catalog.sources().find(|source| after.source(&source.name).is_none())
+        else {
             return Ok(());
         };
         for (part, format) in [("key", &source.key_format), ("value", &source.value_format)] {

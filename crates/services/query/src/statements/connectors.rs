@@ -1,4 +1,5 @@
-//! Statements about connectors. Each is a request to Kafka Connect with the caller's credentials, so Connect authorizes it.
+//! Statements about connectors. Each is a request to Kafka Connect with the caller's credentials,
+//! so Connect authorizes it.
 
 use axum::http::{Method, StatusCode};
 use headwater_host::platform::connect::{
@@ -19,25 +20,32 @@ type Connectors = connect::Listing<BasicRunStatus>;
 async fn request(call: &Call, method: Method, path: &str, body: Option<Value>) -> Result<Value> {
     let context = &call.server.context;
     let configured = context.settings().text("connect.url").filter(|url| !url.is_empty());
-    let url =
-        configured.map(|url| url.trim_end_matches('/').to_owned()).or_else(|| context.url_of("connect"));
-    let url =
-        url.ok_or_else(|| Failure::statement("There is no Kafka Connect. Set headwater.sql.connect.url."))?;
+    let url = configured
+        .map(|url| url.trim_end_matches('/').to_owned())
+        .or_else(|| context.url_of("connect"));
+    let url = url.ok_or_else(|| {
+        Failure::statement("There is no Kafka Connect. Set headwater.sql.connect.url.")
+    })?;
     match call.send(method, &format!("{url}{path}"), body).await? {
         (status, body) if status.is_success() => Ok(body),
         (status, body) => {
-            // Map Connect's 401 to 403, because the client would treat a 401 as an authentication failure at the SQL service.
-            let status = if status == StatusCode::UNAUTHORIZED { StatusCode::FORBIDDEN } else { status };
+            // Map Connect's 401 to 403, because the client would treat a 401 as an authentication
+            // failure at the SQL service.
+            let status =
+                if status == StatusCode::UNAUTHORIZED { StatusCode::FORBIDDEN } else { status };
             Err(Failure::http(
                 status,
-                format!("Kafka Connect: {}", error_message(&body).as_deref().unwrap_or(status.as_str())),
+                format!(
+                    "Kafka Connect: {}",
+                    error_message(&body).as_deref().unwrap_or(status.as_str())
+                ),
             ))
         }
     }
 }
 
-/// Gets a Connect REST resource that contains connector settings. Returns null on HTTP 403, because settings need more permissions than
-/// statuses.
+/// Gets a Connect REST resource that contains connector settings. Returns null on HTTP 403, because
+/// settings need more permissions than statuses.
 async fn settings(call: &Call, path: &str) -> Result<Value> {
     match request(call, Method::GET, path, None).await {
         Err(failure) if failure.status() == StatusCode::FORBIDDEN => Ok(Value::Null),
@@ -51,7 +59,10 @@ fn path(name: &str, resource: &str) -> String {
 
 fn parse<T: DeserializeOwned>(body: &Value) -> Result<T> {
     T::deserialize(body).map_err(|error| {
-        Failure::http(StatusCode::BAD_GATEWAY, format!("Kafka Connect sent an unexpected response: {error}"))
+        Failure::http(
+            StatusCode::BAD_GATEWAY,
+            format!("Kafka Connect sent an unexpected response: {error}"),
+        )
     })
 }
 
@@ -79,7 +90,8 @@ pub(super) async fn create(
     // Trim the connector name for lookups, because Connect stores it trimmed.
     let stored_name = name.trim();
     match request(call, Method::POST, "/connectors", Some(to_sorted(&connector))).await {
-        // For IF NOT EXISTS, confirm that the connector exists, because a worker also responds with 409 during a rebalance.
+        // For IF NOT EXISTS, confirm that the connector exists, because a worker also responds with
+        // 409 during a rebalance.
         Err(failure)
             if if_not_exists
                 && failure.status() == StatusCode::CONFLICT
@@ -102,7 +114,8 @@ pub(super) async fn delete(call: &Call, name: &str, if_exists: bool) -> Result<E
 }
 
 pub(super) async fn list(call: &Call, what: Listing) -> Result<Entity> {
-    let all: Connectors = parse(&request(call, Method::GET, "/connectors?expand=status", None).await?)?;
+    let all: Connectors =
+        parse(&request(call, Method::GET, "/connectors?expand=status", None).await?)?;
     let mut settings: Connectors =
         from_object(&settings(call, "/connectors?expand=info").await?).unwrap_or_default();
     let wanted = [(Listing::SourceConnectors, "source"), (Listing::SinkConnectors, "sink")]
@@ -112,7 +125,8 @@ pub(super) async fn list(call: &Call, what: Listing) -> Result<Entity> {
     for (name, connector) in all {
         let Some(status) = connector.status else { continue };
         let running = status.tasks.iter().filter(|task| task.state == "RUNNING").count();
-        let state = format!("{} ({running}/{} tasks RUNNING)", status.connector.state, status.tasks.len());
+        let state =
+            format!("{} ({running}/{} tasks RUNNING)", status.connector.state, status.tasks.len());
         if wanted.is_none_or(|(_, kind)| status.kind == kind) {
             let class_name = class(settings.remove(&name).and_then(|it| it.info));
             connectors.push(ConnectorSummary { name, kind: status.kind, class_name, state });
@@ -122,17 +136,21 @@ pub(super) async fn list(call: &Call, what: Listing) -> Result<Entity> {
 }
 
 pub(super) async fn plugins(call: &Call) -> Result<Entity> {
-    let all: Vec<PluginInfo> = parse(&request(call, Method::GET, "/connector-plugins", None).await?)?;
-    let summary = |it: PluginInfo| PluginSummary { class_name: it.class, kind: it.kind, version: it.version };
+    let all: Vec<PluginInfo> =
+        parse(&request(call, Method::GET, "/connector-plugins", None).await?)?;
+    let summary =
+        |it: PluginInfo| PluginSummary { class_name: it.class, kind: it.kind, version: it.version };
     Ok(Entity::ConnectorPluginsList { connectors_plugins: all.into_iter().map(summary).collect() })
 }
 
 pub(super) async fn describe(call: &Call, name: &str) -> Result<Entity> {
     let status = request(call, Method::GET, &path(name, "/status"), None).await?;
     let info = settings(call, &path(name, "")).await?;
-    // Treat an error as an empty topic list, because the Connect worker may have topic tracking disabled.
+    // Treat an error as an empty topic list, because the Connect worker may have topic tracking
+    // disabled.
     let topics = request(call, Method::GET, &path(name, "/topics"), None).await.unwrap_or_default();
-    let active: ActiveTopics<Vec<String>> = topics.get(name).and_then(from_object).unwrap_or_default();
+    let active: ActiveTopics<Vec<String>> =
+        topics.get(name).and_then(from_object).unwrap_or_default();
     Ok(Entity::ConnectorDescription(Box::new(ConnectorDescription {
         connector_class: class(from_object(&info)),
         parsed_status: parse(&status)?,

@@ -18,7 +18,11 @@ fn function_type(function: &Function) -> &'static str {
 
 pub(super) fn list() -> Entity {
     let all = functions::families().flat_map(|(category, rows)| {
-        rows.iter().map(move |it| FunctionSummary { name: it.name, kind: function_type(it), category })
+        rows.iter().map(move |it| FunctionSummary {
+            name: it.name,
+            kind: function_type(it),
+            category,
+        })
     });
     Entity::FunctionNames { functions: all.collect() }
 }
@@ -28,7 +32,8 @@ pub(super) fn describe(name: &Name) -> Result<Entity> {
     let function = functions::find(&name.text)
         .ok_or_else(|| unknown(name, format!("There is no function {}.{}", name.text, hint())))?;
     let overload = |signature: &&'static str| {
-        let (parameters, result) = signature.trim_start_matches('(').rsplit_once(") ").unwrap_or_default();
+        let (parameters, result) =
+            signature.trim_start_matches('(').rsplit_once(") ").unwrap_or_default();
         let mut depth = 0;
         let is_separator = |letter: char| {
             depth += i32::from(letter == '<') - i32::from(letter == '>');
@@ -40,9 +45,16 @@ pub(super) fn describe(name: &Name) -> Result<Entity> {
             description: "",
             is_variadic: ty.ends_with("..."),
         };
-        let arguments: Vec<_> =
-            parameters.split(is_separator).filter_map(|it| it.trim().split_once(' ')).map(argument).collect();
-        Overload { arguments, return_type: result, description: format!("{}{signature}", function.name) }
+        let arguments: Vec<_> = parameters
+            .split(is_separator)
+            .filter_map(|it| it.trim().split_once(' '))
+            .map(argument)
+            .collect();
+        Overload {
+            arguments,
+            return_type: result,
+            description: format!("{}{signature}", function.name),
+        }
     };
     let (expression, result) = function.example;
     Ok(Entity::DescribeFunction(FunctionDescription {

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use headwater_client::Record;
 use headwater_host::AclOperation;
-use headwater_sql::{ColumnRole, Field, Insert, RecordWriter, Source, SourceKind, Type, Value, read_json};
+use headwater_sql::{
+    ColumnRole, Field, Insert, RecordWriter, Source, SourceKind, Type, Value, read_json,
+};
 use serde_json::value::RawValue;
 use tokio::task::block_in_place;
 
@@ -20,10 +22,18 @@ async fn writer(call: &Call, host: &Arc<QueryHost>, source: &Source) -> Result<R
     Ok(block_in_place(|| RecordWriter::new(source, &host.as_host()))?)
 }
 
-fn record(writer: &RecordWriter, source: &Source, row: &[Value], timestamp: Option<i64>) -> Result<Record> {
+fn record(
+    writer: &RecordWriter,
+    source: &Source,
+    row: &[Value],
+    timestamp: Option<i64>,
+) -> Result<Record> {
     let (key, value) = writer.write(row).map_err(headwater_sql::Error::from)?;
     if key.is_none() && source.kind == SourceKind::Table {
-        return Err(Failure::statement(format!("A row of the table {} needs its primary key.", source.name)));
+        return Err(Failure::statement(format!(
+            "A row of the table {} needs its primary key.",
+            source.name
+        )));
     }
     Ok(Record { topic: source.topic.clone(), key, value, timestamp, ..Record::default() })
 }
@@ -34,18 +44,25 @@ pub(super) async fn values(call: &Call, host: &Arc<QueryHost>, insert: Insert) -
     Ok(call.producer().await?.send(record).await.map(drop)?)
 }
 
-/// Inserts JSON objects as rows into the stream or table `target`, in order, and stops at the first object that is not a valid row.
-/// Returns a success or error acknowledgement for each object up to and including that one.
-pub(crate) async fn objects(call: &Call, target: &str, objects: Vec<&RawValue>) -> Result<Vec<InsertAck>> {
+/// Inserts JSON objects as rows into the stream or table `target`, in order, and stops at the first
+/// object that is not a valid row. Returns a success or error acknowledgement for each object up to
+/// and including that one.
+pub(crate) async fn objects(
+    call: &Call,
+    target: &str,
+    objects: Vec<&RawValue>,
+) -> Result<Vec<InsertAck>> {
     let state = call.state().await?;
-    let quoted = ['`', '"'].into_iter().find_map(|quote| target.strip_prefix(quote)?.strip_suffix(quote));
+    let quoted =
+        ['`', '"'].into_iter().find_map(|quote| target.strip_prefix(quote)?.strip_suffix(quote));
     let name = quoted.map_or_else(|| target.to_uppercase(), str::to_owned);
     let source = state
         .catalog
         .source(&name)
         .ok_or_else(|| Failure::statement(format!("There is no stream {name}.")))?;
     let writer =
-        writer(call, &QueryHost::new(&call.server, "inserts", call.authorization.clone()), source).await?;
+        writer(call, &QueryHost::new(&call.server, "inserts", call.authorization.clone()), source)
+            .await?;
     let ty = Type::Struct(
         source.columns.iter().map(|column| Field::new(&column.name, column.ty.clone())).collect(),
     );
@@ -56,9 +73,10 @@ pub(crate) async fn objects(call: &Call, target: &str, objects: Vec<&RawValue>) 
         match source.columns.iter().zip(row).find(|(column, value)| {
             matches!(column.role, ColumnRole::Headers | ColumnRole::Header(_)) && !value.is_null()
         }) {
-            Some((column, _)) => {
-                Err(Failure::statement(format!("The header column {} cannot be inserted.", column.name)))
-            }
+            Some((column, _)) => Err(Failure::statement(format!(
+                "The header column {} cannot be inserted.",
+                column.name
+            ))),
             None => record(&writer, source, row, None),
         }
     };

@@ -1,5 +1,5 @@
-//! Executes SHOW, DESCRIBE and EXPLAIN. Their results omit streams, tables and queries that use a topic which the caller is not
-//! authorized to describe.
+//! Executes SHOW, DESCRIBE and EXPLAIN. Their results omit streams, tables and queries that use a
+//! topic which the caller is not authorized to describe.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -7,8 +7,8 @@ use std::time::Duration;
 use headwater_host::AclOperation;
 use headwater_sql::ast::{Listing, Name};
 use headwater_sql::{
-    KEYWORDS, PROCESSING_LOG, PersistentQuery, Planned, Source, SourceKind, Type, processing_log_source,
-    suggestion,
+    KEYWORDS, PROCESSING_LOG, PersistentQuery, Planned, Source, SourceKind, Type,
+    processing_log_source, suggestion,
 };
 
 use super::names::visible_statement;
@@ -17,8 +17,8 @@ use crate::api::{Names, RunningQuery, SourceNames};
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
 use crate::ksql::description::{
-    CustomType, FieldInfo, QueryDescription, QueryError, QueryStatus, QuerySummary, SourceDescription,
-    SourceSummary,
+    CustomType, FieldInfo, QueryDescription, QueryError, QueryStatus, QuerySummary,
+    SourceDescription, SourceSummary,
 };
 use crate::ksql::entity::{Entity, Property, TopicSummary, Variable};
 use crate::server::Call;
@@ -32,16 +32,30 @@ fn kind_name(kind: SourceKind) -> &'static str {
 }
 
 fn topics_of(query: &PersistentQuery) -> Vec<&str> {
-    query.plan.sources().into_iter().chain(&query.plan.sink).map(|source| source.topic.as_str()).collect()
+    query
+        .plan
+        .sources()
+        .into_iter()
+        .chain(&query.plan.sink)
+        .map(|source| source.topic.as_str())
+        .collect()
 }
 
-/// Lists the streams or tables whose topics the caller may see. The built-in processing log stream comes last, unless a declared stream
-/// or table has the same name.
-fn visible_sources(call: &Call, state: &State, kind: SourceKind, visible: &BTreeSet<String>) -> Vec<Source> {
+/// Lists the streams or tables whose topics the caller may see. The built-in processing log stream
+/// comes last, unless a declared stream or table has the same name.
+fn visible_sources(
+    call: &Call,
+    state: &State,
+    kind: SourceKind,
+    visible: &BTreeSet<String>,
+) -> Vec<Source> {
     let is_declared = state.catalog.source(PROCESSING_LOG).is_some();
     let log = (!is_declared).then(|| processing_log_source(&call.server.processing_log.topic));
     let sources = state.catalog.sources().chain(&log);
-    sources.filter(|source| source.kind == kind && visible.contains(&source.topic)).cloned().collect()
+    sources
+        .filter(|source| source.kind == kind && visible.contains(&source.topic))
+        .cloned()
+        .collect()
 }
 
 fn visible_queries<'a>(state: &'a State, visible: &BTreeSet<String>) -> Vec<&'a PersistentQuery> {
@@ -65,7 +79,11 @@ fn running(call: &Call, state: &State, query: &PersistentQuery) -> RunningQuery 
         statement: query.statement.clone(),
         state: if query.paused { "PAUSED" } else { error.as_ref().map_or("RUNNING", |_| "ERROR") },
         error,
-        created_by: state.origins.get(&query.id).map(|origin| origin.user.clone()).unwrap_or_default(),
+        created_by: state
+            .origins
+            .get(&query.id)
+            .map(|origin| origin.user.clone())
+            .unwrap_or_default(),
         group: call.server.name(&application),
         source_topics: query
             .plan
@@ -134,7 +152,11 @@ fn plan_description(query: &PersistentQuery) -> QueryDescription {
     }
 }
 
-fn query_description(call: &Call, query: &PersistentQuery, running: &RunningQuery) -> QueryDescription {
+fn query_description(
+    call: &Call,
+    query: &PersistentQuery,
+    running: &RunningQuery,
+) -> QueryDescription {
     let timestamp = jiff::Timestamp::now().as_millisecond();
     let error = |error_message| QueryError { kind: "UNKNOWN", timestamp, error_message };
     let address = call.server.context.advertised_address().to_string();
@@ -157,12 +179,18 @@ async fn queries(call: &Call, state: &State, extended: bool) -> Result<Entity> {
     let queries = visible_queries(state, &call.visible_topics(state).await?);
     let running = with_lag(call, state, &queries).await;
     if extended {
-        let descriptions: Vec<_> =
-            queries.iter().zip(&running).map(|(query, it)| query_description(call, query, it)).collect();
+        let descriptions: Vec<_> = queries
+            .iter()
+            .zip(&running)
+            .map(|(query, it)| query_description(call, query, it))
+            .collect();
         return Ok(Entity::QueryDescriptions { query_descriptions: descriptions });
     }
-    let mut all: Vec<_> =
-        queries.iter().zip(&running).map(|(query, running)| query_summary(query, running)).collect();
+    let mut all: Vec<_> = queries
+        .iter()
+        .zip(&running)
+        .map(|(query, running)| query_summary(query, running))
+        .collect();
     for (id, query) in call.server.transient.visible(call).await? {
         all.push(QuerySummary {
             id,
@@ -177,7 +205,8 @@ async fn queries(call: &Call, state: &State, extended: bool) -> Result<Entity> {
     Ok(Entity::Queries { queries: all })
 }
 
-/// Lists topics with each partition's replica count. Names that start with an underscore are included only with `all`.
+/// Lists topics with each partition's replica count. Names that start with an underscore are
+/// included only with `all`.
 async fn topics(call: &Call, all: bool) -> Result<Vec<(String, Vec<usize>)>> {
     let admin = call.caller.clients().admin()?;
     let described = admin.run(async move |admin| {
@@ -186,8 +215,9 @@ async fn topics(call: &Call, all: bool) -> Result<Vec<(String, Vec<usize>)>> {
         if names.is_empty() { Ok(Vec::new()) } else { admin.describe_topics(&names).await }
     });
     let described = described.await??.into_iter().filter_map(|(_, topic)| topic.ok());
-    let mut topics: Vec<_> =
-        described.map(|it| (it.name, it.partitions.iter().map(|it| it.replicas.len()).collect())).collect();
+    let mut topics: Vec<_> = described
+        .map(|it| (it.name, it.partitions.iter().map(|it| it.replicas.len()).collect()))
+        .collect();
     topics.sort();
     Ok(topics)
 }
@@ -215,18 +245,29 @@ pub(super) async fn show(
     Ok(match what {
         Listing::Streams if extended => describe_all(call, state, SourceKind::Stream, true).await?,
         Listing::Tables if extended => describe_all(call, state, SourceKind::Table, true).await?,
-        Listing::Streams => Entity::Streams { streams: sources(call, state, SourceKind::Stream).await? },
-        Listing::Tables => Entity::Tables { tables: sources(call, state, SourceKind::Table).await? },
+        Listing::Streams => {
+            Entity::Streams { streams: sources(call, state, SourceKind::Stream).await? }
+        }
+        Listing::Tables => {
+            Entity::Tables { tables: sources(call, state, SourceKind::Table).await? }
+        }
         Listing::Topics | Listing::AllTopics => {
             let topics = topics(call, what == Listing::AllTopics).await?.into_iter();
             Entity::KafkaTopics {
-                topics: topics.map(|(name, replica_info)| TopicSummary { name, replica_info }).collect(),
+                topics: topics
+                    .map(|(name, replica_info)| TopicSummary { name, replica_info })
+                    .collect(),
             }
         }
         Listing::Queries => queries(call, state, extended).await?,
         Listing::Properties => {
-            let property =
-                |(name, value)| Property { name, value, scope: "KSQL", level: "QUERY", editable: true };
+            let property = |(name, value)| Property {
+                name,
+                value,
+                scope: "KSQL",
+                level: "QUERY",
+                editable: true,
+            };
             let all = properties::all(call.server.context.settings(), &session.properties);
             Entity::Properties {
                 properties: all.map(property).collect(),
@@ -238,12 +279,18 @@ pub(super) async fn show(
         Listing::Types => {
             let described = |ty: &Type| CustomType { schema: ty.into(), type_text: ty.to_string() };
             Entity::TypeList {
-                types: state.catalog.types().map(|(name, ty)| (name.to_owned(), described(ty))).collect(),
+                types: state
+                    .catalog
+                    .types()
+                    .map(|(name, ty)| (name.to_owned(), described(ty)))
+                    .collect(),
             }
         }
         Listing::Variables => {
             let variables = session.variables.clone().into_iter();
-            Entity::Variables { variables: variables.map(|(name, value)| Variable { name, value }).collect() }
+            Entity::Variables {
+                variables: variables.map(|(name, value)| Variable { name, value }).collect(),
+            }
         }
         Listing::Connectors
         | Listing::SourceConnectors
@@ -299,9 +346,15 @@ async fn source_description(
     })
 }
 
-pub(super) async fn describe(call: &Call, state: &State, name: &Name, extended: bool) -> Result<Entity> {
+pub(super) async fn describe(
+    call: &Call,
+    state: &State,
+    name: &Name,
+    extended: bool,
+) -> Result<Entity> {
     let visible = call.visible_topics(state).await?;
-    let log = (name.text == PROCESSING_LOG).then(|| processing_log_source(&call.server.processing_log.topic));
+    let log = (name.text == PROCESSING_LOG)
+        .then(|| processing_log_source(&call.server.processing_log.topic));
     let Some(source) = state.catalog.source(&name.text).or(log.as_ref()) else {
         let known = state
             .catalog
@@ -309,13 +362,16 @@ pub(super) async fn describe(call: &Call, state: &State, name: &Name, extended: 
             .filter(|source| visible.contains(&source.topic))
             .map(|source| source.name.as_str());
         let hint = Some(suggestion(&name.text, known)).filter(|hint| !hint.is_empty());
-        let hint = hint
-            .unwrap_or_else(|| " For the columns of a topic, use EXPLAIN SELECT * FROM topic.".to_owned());
+        let hint = hint.unwrap_or_else(|| {
+            " For the columns of a topic, use EXPLAIN SELECT * FROM topic.".to_owned()
+        });
         return Err(unknown(name, format!("There is no stream or table {}.{hint}", name.text)));
     };
     call.require(AclOperation::Describe, &source.topic).await?;
     Ok(Entity::SourceDescription {
-        source_description: Box::new(source_description(call, state, source, &visible, extended).await?),
+        source_description: Box::new(
+            source_description(call, state, source, &visible, extended).await?,
+        ),
     })
 }
 
@@ -334,11 +390,15 @@ pub(super) async fn describe_all(
 
 pub(super) async fn explain_query(call: &Call, state: &State, id: &str) -> Result<Entity> {
     let queries = visible_queries(state, &call.visible_topics(state).await?);
-    let absent =
-        || Failure::statement(format!("There is no persistent query {id}. SHOW QUERIES lists them."));
-    let query = queries.into_iter().find(|query| query.id.eq_ignore_ascii_case(id)).ok_or_else(absent)?;
+    let absent = || {
+        Failure::statement(format!("There is no persistent query {id}. SHOW QUERIES lists them."))
+    };
+    let query =
+        queries.into_iter().find(|query| query.id.eq_ignore_ascii_case(id)).ok_or_else(absent)?;
     let running = with_lag(call, state, &[query]).await;
-    Ok(Entity::QueryDescription { query_description: Box::new(query_description(call, query, &running[0])) })
+    Ok(Entity::QueryDescription {
+        query_description: Box::new(query_description(call, query, &running[0])),
+    })
 }
 
 pub(super) async fn explain(call: &Call, planned: Planned, text: &str) -> Result<Entity> {
@@ -369,10 +429,13 @@ pub(super) async fn explain(call: &Call, planned: Planned, text: &str) -> Result
     Ok(Entity::QueryDescription { query_description: Box::new(description) })
 }
 
-/// Formats a name for use in SQL, adding backticks if needed. Unquoted names are converted to upper case, except topic names.
+/// Formats a name for use in SQL, adding backticks if needed. Unquoted names are converted to upper
+/// case, except topic names.
 fn spelled(name: &str, is_topic: bool) -> String {
-    let is_letter = |it: char| it == '_' || it.is_ascii_uppercase() || is_topic && it.is_ascii_lowercase();
-    let is_plain = name.starts_with(is_letter) && name.chars().all(|it| is_letter(it) || it.is_ascii_digit());
+    let is_letter =
+        |it: char| it == '_' || it.is_ascii_uppercase() || is_topic && it.is_ascii_lowercase();
+    let is_plain =
+        name.starts_with(is_letter) && name.chars().all(|it| is_letter(it) || it.is_ascii_digit());
     if is_plain { name.to_owned() } else { format!("`{}`", name.replace('`', "``")) }
 }
 
@@ -398,8 +461,13 @@ pub(crate) async fn names(call: &Call) -> Result<Names> {
             .filter(|topic| !topic.name.starts_with('_'))
             .map(|topic| spelled(&topic.name, true))
             .collect(),
-        queries: visible_queries(&state, &visible).iter().map(|query| spelled(&query.id, false)).collect(),
-        functions: headwater_sql::functions::all().map(|function| function.name.to_owned()).collect(),
+        queries: visible_queries(&state, &visible)
+            .iter()
+            .map(|query| spelled(&query.id, false))
+            .collect(),
+        functions: headwater_sql::functions::all()
+            .map(|function| function.name.to_owned())
+            .collect(),
         keywords: KEYWORDS.iter().map(|keyword| (*keyword).to_owned()).collect(),
     })
 }

@@ -1,4 +1,5 @@
-//! Executes one SQL statement. The result is either a query or the JSON object that ksqlDB's `/ksql` endpoint returns for the statement.
+//! Executes one SQL statement. The result is either a query or the JSON object that ksqlDB's
+//! `/ksql` endpoint returns for the statement.
 
 mod assert;
 mod audit;
@@ -41,7 +42,10 @@ pub(crate) struct Session {
 }
 
 impl Session {
-    pub(crate) fn new(properties: Map<String, Value>, variables: Map<String, Value>) -> Result<Session> {
+    pub(crate) fn new(
+        properties: Map<String, Value>,
+        variables: Map<String, Value>,
+    ) -> Result<Session> {
         let text = |value: Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         let mut session = Session::default();
         for (name, value) in properties.into_iter().filter(|(_, value)| !value.is_null()) {
@@ -52,13 +56,16 @@ impl Session {
     }
 
     fn set(&mut self, name: &str, value: &str) -> Result<()> {
-        self.warnings
-            .extend(properties::is_ignored(name).then(|| format!("The property '{name}' is ignored.")));
+        self.warnings.extend(
+            properties::is_ignored(name).then(|| format!("The property '{name}' is ignored.")),
+        );
         properties::set(&mut self.properties, name, value)
     }
 
     fn define(&mut self, name: &str, value: String) -> Result<()> {
-        if self.variables.len() >= MAX_VARIABLES || value.len() > headwater_sql::limits::MAX_STATEMENT_BYTES {
+        if self.variables.len() >= MAX_VARIABLES
+            || value.len() > headwater_sql::limits::MAX_STATEMENT_BYTES
+        {
             return Err(Failure::statement(format!(
                 "A session has at most {MAX_VARIABLES} variables, none longer than a statement."
             )));
@@ -107,7 +114,10 @@ pub(crate) async fn execute(
         .map_err(|error| located(error.into()))?;
     match (matches!(statement, Statement::Select(_) | Statement::Print { .. }), accepted) {
         (true, Accepted::AllButQueries) => {
-            return Err(Failure::new(QUERY_ENDPOINT, "Send SELECT and PRINT to /query or /query-stream."));
+            return Err(Failure::new(
+                QUERY_ENDPOINT,
+                "Send SELECT and PRINT to /query or /query-stream.",
+            ));
         }
         (false, Accepted::Queries) => {
             return Err(Failure::statement(
@@ -116,10 +126,18 @@ pub(crate) async fn execute(
         }
         _ => {}
     }
-    let host =
-        QueryHost::new(&call.server, &format!("transient_{:016x}", random()), call.authorization.clone());
-    let execution =
-        Execution { call, text: &text, statement: &statement, properties: session.properties.clone(), host };
+    let host = QueryHost::new(
+        &call.server,
+        &format!("transient_{:016x}", random()),
+        call.authorization.clone(),
+    );
+    let execution = Execution {
+        call,
+        text: &text,
+        statement: &statement,
+        properties: session.properties.clone(),
+        host,
+    };
     let outcome = execution.run(&state, session).await;
     audit::record(&call.caller, &statement, &outcome);
     let executed = outcome.map_err(located)?;
@@ -143,16 +161,23 @@ pub(crate) async fn execute(
     }))
 }
 
-/// A statement's text for the response, without the settings of CREATE CONNECTOR, because they contain passwords and clients log the
-/// text.
+/// A statement's text for the response, without the settings of CREATE CONNECTOR, because they
+/// contain passwords and clients log the text.
 fn redacted_text(statement: &Statement, text: &str) -> String {
-    let Statement::CreateConnector { name, is_source, .. } = statement else { return text.to_owned() };
-    format!("CREATE {} CONNECTOR `{}` WITH (…);", if *is_source { "SOURCE" } else { "SINK" }, name.text)
+    let Statement::CreateConnector { name, is_source, .. } = statement else {
+        return text.to_owned();
+    };
+    format!(
+        "CREATE {} CONNECTOR `{}` WITH (…);",
+        if *is_source { "SOURCE" } else { "SINK" },
+        name.text
+    )
 }
 
 /// The error for a name that does not exist, with its position in the statement.
 fn unknown(name: &Name, message: String) -> Failure {
-    headwater_sql::Error { position: Some(name.position), ..headwater_sql::Error::new(message) }.into()
+    headwater_sql::Error { position: Some(name.position), ..headwater_sql::Error::new(message) }
+        .into()
 }
 
 fn warning(message: impl Into<String>) -> Entity {
@@ -166,8 +191,11 @@ fn quoted_message(body: &Value) -> Value {
 
 impl Execution<'_> {
     async fn plan(&self, state: &State, statement: &Statement) -> Result<Planned> {
-        // Authorization comes before planning, because the planner's errors reveal columns and types.
-        for source in statement.relations().iter().filter_map(|name| state.catalog.source(&name.text)) {
+        // Authorization comes before planning, because the planner's errors reveal columns and
+        // types.
+        for source in
+            statement.relations().iter().filter_map(|name| state.catalog.source(&name.text))
+        {
             self.call.require(AclOperation::Describe, &source.topic).await?;
             self.require_unambiguous(state, source).await?;
         }
@@ -195,11 +223,13 @@ impl Execution<'_> {
                 return session.set(name, value).map(|()| Executed::Nothing);
             }
             Statement::Unset(name) => {
-                return properties::unset(&mut session.properties, name).map(|()| Executed::Nothing);
+                return properties::unset(&mut session.properties, name)
+                    .map(|()| Executed::Nothing);
             }
             Statement::RunScript(_) => {
                 return Err(Failure::statement(
-                    "The server reads no files. Use `headwater sql --file`, or RUN SCRIPT alone at its prompt.",
+                    "The server reads no files. Use `headwater sql --file`, or RUN SCRIPT alone at \
+                     its prompt.",
                 ));
             }
             Statement::Print { topic, from_beginning, interval, limit } => {
@@ -211,14 +241,19 @@ impl Execution<'_> {
                 return self.select_or_insert(state).await;
             }
             Statement::Show {
-                what: what @ (Listing::Connectors | Listing::SourceConnectors | Listing::SinkConnectors),
+                what:
+                    what @ (Listing::Connectors | Listing::SourceConnectors | Listing::SinkConnectors),
                 ..
             } => connectors::list(call, *what).await?,
-            Statement::Show { what: Listing::ConnectorPlugins, .. } => connectors::plugins(call).await?,
+            Statement::Show { what: Listing::ConnectorPlugins, .. } => {
+                connectors::plugins(call).await?
+            }
             Statement::Show { what, extended } => {
                 inspect::show(call, state, session, *what, *extended).await?
             }
-            Statement::Describe { name, extended } => inspect::describe(call, state, name, *extended).await?,
+            Statement::Describe { name, extended } => {
+                inspect::describe(call, state, name, *extended).await?
+            }
             Statement::DescribeAll { kind, extended } => {
                 inspect::describe_all(call, state, *kind, *extended).await?
             }
@@ -248,11 +283,21 @@ impl Execution<'_> {
         Ok(Executed::Entity(entity))
     }
 
-    async fn print(&self, topic: &str, from_beginning: bool, interval: u64, limit: u64) -> Result<Executed> {
-        let properties = properties::effective(self.call.server.context.settings(), &self.properties);
-        crate::mutex::lock(&self.host.diagnostics).policy = crate::unusable::Policy::of(&properties);
+    async fn print(
+        &self,
+        topic: &str,
+        from_beginning: bool,
+        interval: u64,
+        limit: u64,
+    ) -> Result<Executed> {
+        let properties =
+            properties::effective(self.call.server.context.settings(), &self.properties);
+        crate::mutex::lock(&self.host.diagnostics).policy =
+            crate::unusable::Policy::of(&properties);
         let host = Arc::clone(&self.host);
-        let query = Query::print(self.call, host, self.text, topic, from_beginning, interval, limit).await?;
+        let query =
+            Query::print(self.call, host, self.text, topic, from_beginning, interval, limit)
+                .await?;
         Ok(Executed::Query(Box::new(query)))
     }
 
@@ -266,7 +311,8 @@ impl Execution<'_> {
         };
         match planned {
             Planned::Select(select) => {
-                let properties = properties::effective(self.call.server.context.settings(), &self.properties);
+                let properties =
+                    properties::effective(self.call.server.context.settings(), &self.properties);
                 let query = Query::select(
                     self.call,
                     state,

@@ -1,10 +1,12 @@
-//! Renders a statement's result (a ksqlDB entity) as messages and tables, so that the SQL shell and the console need to display only
-//! those.
+//! Renders a statement's result (a ksqlDB entity) as messages and tables, so that the SQL shell and
+//! the console need to display only those.
 
 use serde_json::Value;
 
 use crate::api::{ColumnInfo, ScriptEvent};
-use crate::ksql::description::{FieldInfo, QueryDescription, QuerySummary, SourceDescription, SourceSummary};
+use crate::ksql::description::{
+    FieldInfo, QueryDescription, QuerySummary, SourceDescription, SourceSummary,
+};
 use crate::ksql::entity::{ConnectorDescription, Entity, StatementResult};
 use crate::transient::Output;
 
@@ -39,14 +41,21 @@ fn cell(value: &(impl Clone + Into<Value>)) -> Value {
     }
 }
 
-fn list<T, const N: usize>(output: &mut Output, items: &[T], titles: [&str; N], row: fn(&T) -> [Value; N]) {
+fn list<T, const N: usize>(
+    output: &mut Output,
+    items: &[T],
+    titles: [&str; N],
+    row: fn(&T) -> [Value; N],
+) {
     table(output, &titles, items.iter().map(|item| row(item).into()).collect());
 }
 
 /// Outputs one `label: value` line for each entry, skipping entries with an empty value.
 fn facts(output: &mut Output, facts: &[(&str, String)]) {
-    let lines =
-        facts.iter().filter(|(_, value)| !value.is_empty()).map(|(label, value)| format!("{label}: {value}"));
+    let lines = facts
+        .iter()
+        .filter(|(_, value)| !value.is_empty())
+        .map(|(label, value)| format!("{label}: {value}"));
     message(output, lines.collect::<Vec<_>>().join("\n"));
 }
 
@@ -62,7 +71,13 @@ fn fields(output: &mut Output, fields: &[FieldInfo]) {
 
 fn sources(output: &mut Output, sources: &[SourceSummary]) {
     list(output, sources, ["NAME", "TOPIC", "KEY_FORMAT", "VALUE_FORMAT", "WINDOWED"], |it| {
-        [cell(&it.name), cell(&it.topic), cell(&it.key_format), cell(&it.value_format), cell(&it.is_windowed)]
+        [
+            cell(&it.name),
+            cell(&it.topic),
+            cell(&it.key_format),
+            cell(&it.value_format),
+            cell(&it.is_windowed),
+        ]
     });
 }
 
@@ -70,11 +85,14 @@ fn source(output: &mut Output, source: &SourceDescription) {
     let SourceDescription { kind, name, topic, key_format, value_format, .. } = source;
     message(
         output,
-        format!("{kind} {name} in the topic {topic}, with {key_format} keys and {value_format} values"),
+        format!(
+            "{kind} {name} in the topic {topic}, with {key_format} keys and {value_format} values"
+        ),
     );
     fields(output, &source.fields);
     if source.extended {
-        let ids = |queries: &[QuerySummary]| Vec::from_iter(queries.iter().map(|it| &*it.id)).join(", ");
+        let ids =
+            |queries: &[QuerySummary]| Vec::from_iter(queries.iter().map(|it| &*it.id)).join(", ");
         let all = [
             ("Partitions", source.partitions.to_string()),
             ("Replicas", source.replication.to_string()),
@@ -107,7 +125,10 @@ fn query(output: &mut Output, query: &QueryDescription) {
         let all = [
             ("Query", query.id.clone()),
             ("State", status.state.to_owned()),
-            ("Error", Vec::from_iter(query.query_errors.iter().map(|it| &*it.error_message)).join(", ")),
+            (
+                "Error",
+                Vec::from_iter(query.query_errors.iter().map(|it| &*it.error_message)).join(", "),
+            ),
             ("Lag", or_empty(status.lag)),
             ("Skipped records", or_empty(status.skipped_records)),
             ("Guarantee", status.guarantee.to_owned()),
@@ -145,10 +166,18 @@ pub(crate) fn present(result: &StatementResult, output: &mut Output) {
         }
         Entity::Queries { queries: all } => queries(output, all),
         Entity::QueryDescription { query_description } => query(output, query_description),
-        Entity::QueryDescriptions { query_descriptions: all } => all.iter().for_each(|it| query(output, it)),
-        Entity::KafkaTopics { topics } => list(output, topics, ["NAME", "PARTITIONS", "REPLICAS"], |it| {
-            [cell(&it.name), it.replica_info.len().into(), it.replica_info.first().copied().into()]
-        }),
+        Entity::QueryDescriptions { query_descriptions: all } => {
+            all.iter().for_each(|it| query(output, it))
+        }
+        Entity::KafkaTopics { topics } => {
+            list(output, topics, ["NAME", "PARTITIONS", "REPLICAS"], |it| {
+                [
+                    cell(&it.name),
+                    it.replica_info.len().into(),
+                    it.replica_info.first().copied().into(),
+                ]
+            })
+        }
         Entity::Properties { properties, .. } => {
             list(output, properties, ["NAME", "VALUE"], |it| [cell(&it.name), cell(&it.value)])
         }
@@ -156,8 +185,9 @@ pub(crate) fn present(result: &StatementResult, output: &mut Output) {
             list(output, variables, ["NAME", "VALUE"], |it| [cell(&it.name), cell(&it.value)])
         }
         Entity::TypeList { types } => {
-            let rows =
-                types.iter().map(|(name, it)| vec![name.as_str().into(), it.type_text.as_str().into()]);
+            let rows = types
+                .iter()
+                .map(|(name, it)| vec![name.as_str().into(), it.type_text.as_str().into()]);
             table(output, &["NAME", "TYPE"], rows.collect());
         }
         Entity::FunctionNames { functions } => {
@@ -179,12 +209,18 @@ pub(crate) fn present(result: &StatementResult, output: &mut Output) {
             })
         }
         Entity::ConnectorDescription(description) => connector(output, description),
-        Entity::ConnectorInfo { name, .. } => message(output, format!("Created the connector {name}.")),
+        Entity::ConnectorInfo { name, .. } => {
+            message(output, format!("Created the connector {name}."))
+        }
         Entity::DropConnector { connector_name } => {
             message(output, format!("Dropped the connector {connector_name}."))
         }
-        Entity::CurrentStatus { command_status, .. } => message(output, command_status.message.clone()),
-        Entity::TerminateQuery { query_id, .. } => message(output, format!("Terminated {query_id}.")),
+        Entity::CurrentStatus { command_status, .. } => {
+            message(output, command_status.message.clone())
+        }
+        Entity::TerminateQuery { query_id, .. } => {
+            message(output, format!("Terminated {query_id}."))
+        }
         Entity::AssertTopic { .. } | Entity::AssertSchema { .. } => {
             message(output, "The assertion holds.".to_owned())
         }

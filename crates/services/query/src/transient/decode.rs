@@ -1,4 +1,5 @@
-//! Decodes and filters the records of a scan on several threads, and returns them in the scan's order.
+//! Decodes and filters the records of a scan on several threads, and returns them in the scan's
+//! order.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -11,11 +12,12 @@ use super::input_record;
 use crate::failure::{Failure, Result};
 use crate::server::cores;
 
-/// The maximum number of record decoding threads per query. More would only wait for the single thread that merges the partitions and
-/// runs the query's other stages.
+/// The maximum number of record decoding threads per query. More would only wait for the single
+/// thread that merges the partitions and runs the query's other stages.
 const MAX_THREADS: usize = 8;
 
-/// A decoding task. It returns the rows decoded from a chunk, and the records left over once the memory limit was reached.
+/// A decoding task. It returns the rows decoded from a chunk, and the records left over once the
+/// memory limit was reached.
 type Job = JoinHandle<(Decoded, Vec<SharedRecord>)>;
 
 pub(super) struct ParallelDecoder {
@@ -29,8 +31,8 @@ impl ParallelDecoder {
         ParallelDecoder { decoder, jobs: VecDeque::new(), threads: cores().min(MAX_THREADS) }
     }
 
-    /// Whether to call [`ParallelDecoder::pop`] before adding more records: all decoder threads are in use, or the oldest job has
-    /// finished.
+    /// Whether to call [`ParallelDecoder::pop`] before adding more records: all decoder threads are
+    /// in use, or the oldest job has finished.
     pub(super) fn is_due(&self) -> bool {
         self.jobs.len() >= self.threads || self.jobs.front().is_some_and(Job::is_finished)
     }
@@ -42,8 +44,9 @@ impl ParallelDecoder {
     /// Waits for the oldest decoding job and returns its decoded records; `None` if no job remains.
     pub(super) async fn pop(&mut self) -> Result<Option<Decoded>> {
         let Some(job) = self.jobs.pop_front() else { return Ok(None) };
-        let (decoded, rest) =
-            job.await.map_err(|error| Failure::unavailable(format!("Decoding has failed: {error}")))?;
+        let (decoded, rest) = job
+            .await
+            .map_err(|error| Failure::unavailable(format!("Decoding has failed: {error}")))?;
         if let Some(job) = self.spawn(rest) {
             self.jobs.push_front(job);
         }

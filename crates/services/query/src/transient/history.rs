@@ -1,7 +1,8 @@
-//! Runs a query that reads existing data and then ends: a pull query, or a history query over the records in topics.
+//! Runs a query that reads existing data and then ends: a pull query, or a history query over the
+//! records in topics.
 //!
-//! The start of the HTTP response is buffered. Until it is sent, the query can restart with wider inferred column types, and warnings can
-//! still be added to the response header.
+//! The start of the HTTP response is buffered. Until it is sent, the query can restart with wider
+//! inferred column types, and warnings can still be added to the response header.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -24,31 +25,40 @@ use crate::offsets::{self, Range};
 use crate::persistent::longer_topic_retention_ms;
 use crate::server::Call;
 
-/// The maximum time for which a query may delay its response header once its column types are known. The client needs the header to learn
-/// the query id.
+/// The maximum time for which a query may delay its response header once its column types are
+/// known. The client needs the header to learn the query id.
 const MAX_HOLD_TIME: Duration = Duration::from_secs(1);
 
 /// Where the records of one input come from.
 pub(super) enum Read {
     Topic(Vec<Range>),
-    /// The input consists of table rows that were already looked up by key, each with its partition.
+    /// The input consists of table rows that were already looked up by key, each with its
+    /// partition.
     Found(Vec<(i32, RawRecord)>),
     Store(Box<StoreScan>),
 }
 
 impl Read {
-    pub(super) async fn choose(call: &Call, state: &State, input: &Input, host: &QueryHost) -> Result<Read> {
+    pub(super) async fn choose(
+        call: &Call,
+        state: &State,
+        input: &Input,
+        host: &QueryHost,
+    ) -> Result<Read> {
         let source = &input.source;
-        let query = state.catalog.materializer(&source.name).filter(|_| source.kind == SourceKind::Table);
-        if let Some(table) =
-            Table::of(call, state, &source.name).filter(|_| query.is_some() && !input.reads_positions)
+        let query =
+            state.catalog.materializer(&source.name).filter(|_| source.kind == SourceKind::Table);
+        if let Some(table) = Table::of(call, state, &source.name)
+            .filter(|_| query.is_some() && !input.reads_positions)
         {
             if let Some(records) = table.find(call, input).await {
                 return Ok(Read::Found(records));
             }
-            // Scan the table's state store only if it has all rows. A SOURCE table's store lags its topic, and a table created with
-            // version 1 of the query plan format can have rows that are only in its topic.
-            let store_has_all = query.is_some_and(|it| it.plan.sink.is_some() && it.plan.uses_watermarks());
+            // Scan the table's state store only if it has all rows. A SOURCE table's store lags its
+            // topic, and a table created with version 1 of the query plan format can have rows that
+            // are only in its topic.
+            let store_has_all =
+                query.is_some_and(|it| it.plan.sink.is_some() && it.plan.uses_watermarks());
             if store_has_all
                 && input.bounds.keys.is_none()
                 && let Some(scan) = table.scan(call).await
@@ -56,28 +66,46 @@ impl Read {
                 if let Some(query) = query
                     && longer_topic_retention_ms(&call.server, query).await?.is_some()
                 {
-                    host.warn(format!("The topic {} keeps windows longer than the state of {}, from which these rows come. Select ROWOFFSET to read the topic.", source.topic, source.name));
+                    host.warn(format!(
+                        "The topic {} keeps windows longer than the state of {}, from which these \
+                         rows come. Select ROWOFFSET to read the topic.",
+                        source.topic, source.name
+                    ));
                 }
                 return Ok(Read::Store(Box::new(scan)));
             }
         }
         let is_stopped = query.is_some_and(|it| {
             it.paused
-                || call.server.persistent.get(&state.application(&it.id)).is_some_and(|it| it.error.is_some())
+                || call
+                    .server
+                    .persistent
+                    .get(&state.application(&it.id))
+                    .is_some_and(|it| it.error.is_some())
         });
         if is_stopped && source.window.is_some() {
-            host.warn(format!("The query of {} is not running. The rows come from its topic, whose retention may have removed windows.", source.name));
+            host.warn(format!(
+                "The query of {} is not running. The rows come from its topic, whose retention may \
+                 have removed windows.",
+                source.name
+            ));
         } else if is_stopped && query.is_some_and(|it| it.plan.sink.is_some()) {
             host.warn(format!(
                 "The query of {} is not running, so the rows may be out of date. See SHOW QUERIES.",
                 source.name
             ));
         }
-        let keys =
-            input.bounds.keys.as_ref().filter(|_| source.kind == SourceKind::Table).map_or(0, Vec::len);
+        let keys = input
+            .bounds
+            .keys
+            .as_ref()
+            .filter(|_| source.kind == SourceKind::Table)
+            .map_or(0, Vec::len);
         call.server.lookups.scanned.fetch_add(keys as u64, Ordering::Relaxed);
         let ranges = offsets::of_source(call, state, source).await?;
-        Ok(Read::Topic(offsets::narrowed(&call.caller.clients().admin()?, ranges, &input.bounds).await?))
+        Ok(Read::Topic(
+            offsets::narrowed(&call.caller.clients().admin()?, ranges, &input.bounds).await?,
+        ))
     }
 
     fn ranges(&self) -> &[Range] {
@@ -92,8 +120,8 @@ pub(super) struct History {
 }
 
 impl History {
-    /// Runs the query, and retries it if a record does not fit the inferred column types. The retry replaces `host`, so that no error is
-    /// counted twice.
+    /// Runs the query, and retries it if a record does not fit the inferred column types. The retry
+    /// replaces `host`, so that no error is counted twice.
     pub(super) async fn run(
         mut self,
         call: &Call,
@@ -112,7 +140,9 @@ impl History {
             *lock(&host.diagnostics) = std::mem::take(&mut lock(&first.diagnostics));
             for (input, read) in self.select.inputs.iter().zip(&self.reads) {
                 if input.source.is_inferred() {
-                    self.survey.read(call, &input.source.topic, read.ranges().to_vec(), Some(output)).await?;
+                    self.survey
+                        .read(call, &input.source.topic, read.ranges().to_vec(), Some(output))
+                        .await?;
                 }
             }
             self.select = self.survey.plan(call, host).0?;
@@ -130,9 +160,10 @@ impl History {
         let select = if is_provisional { &self.select.provisional() } else { &*self.select };
         let max_bytes = call.server.context.settings().size("query.max.bytes");
         let mut run = block_in_place(|| Run::new(select, &host.as_host(), max_bytes))?;
-        // If the column types were inferred from only part of the topic and the query has a LIMIT, buffer more rows, so that it can
-        // finish without scanning the whole topic to infer them.
-        let room = if is_provisional && select.limit.is_some() { max_bytes / 4 } else { MAX_ROW_BYTES };
+        // If the column types were inferred from only part of the topic and the query has a LIMIT,
+        // buffer more rows, so that it can finish without scanning the whole topic to infer them.
+        let room =
+            if is_provisional && select.limit.is_some() { max_bytes / 4 } else { MAX_ROW_BYTES };
         let mut response = Response {
             select,
             host,
@@ -168,7 +199,8 @@ impl History {
         run: &mut Run,
         response: &mut Response<'_>,
     ) -> Result<()> {
-        // Feed table rows without draining results, because the query emits no rows while it reads a table.
+        // Feed table rows without draining results, because the query emits no rows while it reads
+        // a table.
         let mut feed_row = |partition, RawRecord { key, value, timestamp, .. }: &RawRecord| {
             let record = InputRecord {
                 timestamp: *timestamp,
@@ -179,13 +211,15 @@ impl History {
             run.feed(input, partition, record)
         };
         match &self.reads[input] {
-            Read::Found(records) => {
-                block_in_place(|| records.iter().try_for_each(|(partition, it)| feed_row(*partition, it)))?
-            }
+            Read::Found(records) => block_in_place(|| {
+                records.iter().try_for_each(|(partition, it)| feed_row(*partition, it))
+            })?,
             Read::Store(scan) => {
                 let mut scan = scan.clone();
                 while let Some((partition, records)) = scan.next(call).await? {
-                    block_in_place(|| records.iter().try_for_each(|record| feed_row(partition, record)))?;
+                    block_in_place(|| {
+                        records.iter().try_for_each(|record| feed_row(partition, record))
+                    })?;
                     response.rows(Vec::new()).await?;
                     // Reading a local store never suspends, so yield to let the query be cancelled.
                     tokio::task::yield_now().await;
@@ -233,7 +267,8 @@ struct Response<'a> {
     is_provisional: bool,
     /// The rows that are held back until the response header is sent; `None` afterwards.
     held: Option<Vec<ResultRow>>,
-    /// The remaining capacity, in bytes, for result rows that are buffered until the response header is sent.
+    /// The remaining capacity, in bytes, for result rows that are buffered until the response
+    /// header is sent.
     room: usize,
     began: Instant,
 }
@@ -249,7 +284,9 @@ impl Response<'_> {
                     ..headwater_sql::Error::new("Later records may need other types.")
                 }
                 .into());
-            } else if !self.is_provisional && (self.room == 0 || self.began.elapsed() > MAX_HOLD_TIME) {
+            } else if !self.is_provisional
+                && (self.room == 0 || self.began.elapsed() > MAX_HOLD_TIME)
+            {
                 self.release(false).await;
             }
         }
@@ -259,13 +296,16 @@ impl Response<'_> {
 
     async fn release(&mut self, is_complete: bool) {
         let Some(rows) = self.held.take() else { return };
-        // Include the error count in the warnings only if the query is complete, because it is not final before that.
+        // Include the error count in the warnings only if the query is complete, because it is not
+        // final before that.
         self.output.warn(if is_complete {
             self.host.take_warnings()
         } else {
             std::mem::take(&mut lock(&self.host.diagnostics).warnings)
         });
-        self.output.header(&self.host.query_id, &self.select.columns, &self.select.key_columns, false).await;
+        self.output
+            .header(&self.host.query_id, &self.select.columns, &self.select.key_columns, false)
+            .await;
         self.output.rows(rows).await;
     }
 }

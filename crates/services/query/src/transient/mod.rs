@@ -1,8 +1,8 @@
-//! Transient queries, which return their rows to the client instead of writing them to a topic. They run in memory, without a consumer
-//! group or internal topics.
+//! Transient queries, which return their rows to the client instead of writing them to a topic.
+//! They run in memory, without a consumer group or internal topics.
 //!
-//! [`Query::select`] and [`Query::print`] validate a query and determine the offsets to read before the response starts, so that a
-//! rejected query gets an HTTP error status.
+//! [`Query::select`] and [`Query::print`] validate a query and determine the offsets to read before
+//! the response starts, so that a rejected query gets an HTTP error status.
 
 mod decode;
 mod history;
@@ -36,7 +36,8 @@ use push::Push;
 use scan::Scan;
 pub(crate) use survey::Survey;
 
-/// The memory limit for a query's buffered result rows. When it is reached, the query pauses and sends them.
+/// The memory limit for a query's buffered result rows. When it is reached, the query pauses and
+/// sends them.
 const MAX_ROW_BYTES: usize = 1 << 20;
 
 /// A transient query that the server has accepted and registered, ready to run.
@@ -75,7 +76,10 @@ impl Query {
         }
         lock(&host.diagnostics).policy = Policy::of(properties);
         let (work, kind) = if select.is_push {
-            (Work::Push(Box::new(Push::new(call, state, select, &host, properties).await?)), QueryKind::Push)
+            (
+                Work::Push(Box::new(Push::new(call, state, select, &host, properties).await?)),
+                QueryKind::Push,
+            )
         } else {
             lock(&host.diagnostics).warns_of_nonstandard_results = true;
             let mut reads = Vec::new();
@@ -89,8 +93,11 @@ impl Query {
             };
             (Work::History(Box::new(History { select, reads, survey })), kind)
         };
-        let registration =
-            call.server.transient.admit(call, &host.query_id, &host.skipped_records, text, kind).await?;
+        let registration = call
+            .server
+            .transient
+            .admit(call, &host.query_id, &host.skipped_records, text, kind)
+            .await?;
         Ok(Query { registration, host, work })
     }
 
@@ -117,15 +124,19 @@ impl Query {
             .transient
             .admit(call, &host.query_id, &host.skipped_records, text, QueryKind::Push)
             .await?;
-        Ok(Query { registration, host, work: Work::Print { ranges, interval: interval.max(1), limit } })
+        Ok(Query {
+            registration,
+            host,
+            work: Work::Print { ranges, interval: interval.max(1), limit },
+        })
     }
 
     pub(crate) fn is_print(&self) -> bool {
         matches!(self.work, Work::Print { .. })
     }
 
-    /// Runs the query and writes its header and rows to `output`. Returns ksqlDB's final message, such as "Limit Reached" or "Query
-    /// Completed".
+    /// Runs the query and writes its header and rows to `output`. Returns ksqlDB's final message,
+    /// such as "Limit Reached" or "Query Completed".
     pub(crate) async fn run(self, call: &Call, output: &mut Output) -> Result<&'static str> {
         let Query { registration, mut host, work } = self;
         let closed = output.until_closed();
@@ -143,10 +154,13 @@ impl Query {
         let ending = tokio::select! {
             ending = rows => ending?,
             () = closed => return Err(Failure::unavailable("The client has left.")),
-            () = call.server.context.until_stopping() => return Err(Failure::unavailable("The server is stopping.")),
+            () = call.server.context.until_stopping() => return Err(
+                Failure::unavailable("The server is stopping.")
+            ),
             () = registration.cancel.cancelled() => match output.is_live() {
                 true => "Query Terminated",
-                // Return an error if a finite query is terminated, so that its partial result is not mistaken for a complete one.
+                // Return an error if a finite query is terminated, so that its partial result is
+                // not mistaken for a complete one.
                 false => return Err(Failure::statement("The query was terminated.")),
             },
         };
@@ -199,9 +213,11 @@ async fn print(
         block_in_place(|| {
             for record in records {
                 if seen.is_multiple_of(interval) && limit > 0 {
-                    let [key, value] =
-                        [(Part::Key, record.key()), (Part::Value, record.value())].map(|(part, bytes)| {
-                            bytes.map(|it| describe_bytes(record.topic(), part, it, &schemas).1).into()
+                    let [key, value] = [(Part::Key, record.key()), (Part::Value, record.value())]
+                        .map(|(part, bytes)| {
+                            bytes
+                                .map(|it| describe_bytes(record.topic(), part, it, &schemas).1)
+                                .into()
                         });
                     rows.push(ResultRow {
                         values: vec![

@@ -1,4 +1,5 @@
-//! Streams a query's HTTP response in the format of the requested endpoint, such as `/query` or `/query-stream`.
+//! Streams a query's HTTP response in the format of the requested endpoint, such as `/query` or
+//! `/query-stream`.
 
 use std::convert::Infallible;
 use std::io::Write as _;
@@ -17,20 +18,24 @@ use crate::api::{ColumnInfo, ScriptEvent};
 use crate::failure::Failure;
 use crate::ksql::{DELIMITED, FinalMessage, QueryItem, StreamHeader, V1_JSON};
 
-/// The maximum number of response chunks queued for a client. The query pauses while the queue is full.
+/// The maximum number of response chunks queued for a client. The query pauses while the queue is
+/// full.
 const MAX_QUEUED: usize = 16;
 const PIECE_BYTES: usize = 32 << 10;
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
-/// The interval at which an idle streaming response sends an empty line, so that proxies do not close it.
+/// The interval at which an idle streaming response sends an empty line, so that proxies do not
+/// close it.
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Layout {
-    /// The response format of ksqlDB's `/query` endpoint: JSON objects with `header`, `row` or `finalMessage`.
+    /// The response format of ksqlDB's `/query` endpoint: JSON objects with `header`, `row` or
+    /// `finalMessage`.
     Objects {
         is_delimited: bool,
     },
-    /// The `/query-stream` response format: a header, then one JSON array per row. It does not include tombstones.
+    /// The `/query-stream` response format: a header, then one JSON array per row. It does not
+    /// include tombstones.
     Arrays {
         is_delimited: bool,
     },
@@ -49,7 +54,8 @@ impl futures_core::Stream for BodyChunks {
     }
 }
 
-/// Writes a query's streaming response. After the client disconnects, writes are discarded; [`Output::until_closed`] detects that.
+/// Writes a query's streaming response. After the client disconnects, writes are discarded;
+/// [`Output::until_closed`] detects that.
 pub(crate) struct Output {
     layout: Layout,
     sender: mpsc::Sender<Vec<u8>>,
@@ -107,8 +113,8 @@ impl Output {
         )
     }
 
-    /// Whether each response item is immediately followed by a newline. Clients need that for push queries on `/query`, which they read
-    /// line by line.
+    /// Whether each response item is immediately followed by a newline. Clients need that for push
+    /// queries on `/query`, which they read line by line.
     fn ends_lines_early(&self) -> bool {
         self.is_live && self.layout == Layout::Objects { is_delimited: false }
     }
@@ -141,21 +147,22 @@ impl Output {
         }
     }
 
-    /// Writes an event of a SQL script, such as a message, progress or an error, as JSON. Does nothing unless the response has the format
-    /// of the `/script` endpoint.
+    /// Writes an event of a SQL script, such as a message, progress or an error, as JSON. Does
+    /// nothing unless the response has the format of the `/script` endpoint.
     pub(crate) fn event(&mut self, event: &ScriptEvent) {
         if self.layout == Layout::Script {
             self.json(event);
         }
     }
 
-    /// Queues warnings for the query's response. They are sent in the `/query-stream` header if it has not been written yet, and
-    /// otherwise at the end of the result.
+    /// Queues warnings for the query's response. They are sent in the `/query-stream` header if it
+    /// has not been written yet, and otherwise at the end of the result.
     pub(super) fn warn(&mut self, warnings: Vec<String>) {
         self.warnings.extend(warnings);
     }
 
-    /// Writes pending warnings between rows, which only script responses and PRINT support. Returns whether any were written.
+    /// Writes pending warnings between rows, which only script responses and PRINT support. Returns
+    /// whether any were written.
     pub(super) fn warn_while_live(&mut self, take: impl FnOnce() -> Vec<String>) -> bool {
         match self.layout {
             Layout::Script => self.warn(take()),
@@ -202,14 +209,22 @@ impl Output {
         match self.layout {
             Layout::Objects { .. } => {
                 let column = |(index, it): (usize, &Field)| {
-                    format!("{it}{}", if !is_live && key_columns.contains(&index) { " KEY" } else { "" })
+                    format!(
+                        "{it}{}",
+                        if !is_live && key_columns.contains(&index) { " KEY" } else { "" }
+                    )
                 };
                 let schema = columns.iter().enumerate().map(column).collect::<Vec<_>>().join(", ");
                 self.json(&QueryItem::Header { query_id, schema });
             }
             Layout::Arrays { .. } => {
                 let warnings = std::mem::take(&mut self.warnings);
-                self.json(&StreamHeader { column_names: names, column_types: types, query_id, warnings })
+                self.json(&StreamHeader {
+                    column_names: names,
+                    column_types: types,
+                    query_id,
+                    warnings,
+                })
             }
             Layout::Text => {}
             Layout::Script => {
@@ -228,7 +243,9 @@ impl Output {
         for row in rows {
             let (before, after) = match (self.layout, row.tombstone) {
                 (Layout::Objects { .. }, false) => (r#"{"row":{"columns":["#, "]}}"),
-                (Layout::Objects { .. }, true) => (r#"{"row":{"columns":["#, r#"],"tombstone":true}}"#),
+                (Layout::Objects { .. }, true) => {
+                    (r#"{"row":{"columns":["#, r#"],"tombstone":true}}"#)
+                }
                 (Layout::Script, true) => (r#"{"tombstone":["#, "]}"),
                 (_, true) => continue,
                 (_, false) => ("[", "]"),
@@ -237,8 +254,9 @@ impl Output {
             self.item(|out, columns| {
                 let cells = row.values.iter().zip(columns);
                 if is_text {
-                    let cells = cells
-                        .map(|(value, it)| format!("{}: {}", it.name.to_lowercase(), value.display(&it.ty)));
+                    let cells = cells.map(|(value, it)| {
+                        format!("{}: {}", it.name.to_lowercase(), value.display(&it.ty))
+                    });
                     return out.extend(cells.collect::<Vec<_>>().join(", ").bytes());
                 }
                 out.extend(before.bytes());
@@ -248,7 +266,8 @@ impl Output {
                 }
                 out.extend(after.bytes());
             });
-            // Flush each row of a `/query-stream` push query separately, because some clients treat each chunk as one row.
+            // Flush each row of a `/query-stream` push query separately, because some clients treat
+            // each chunk as one row.
             if self.buffer.len() >= PIECE_BYTES
                 || self.is_live && matches!(self.layout, Layout::Arrays { .. })
             {
@@ -273,16 +292,20 @@ impl Output {
     /// Ends the response of `/query` or `/query-stream`.
     pub(crate) async fn finish(mut self, outcome: Result<&str, Failure>) {
         let warnings = std::mem::take(&mut self.warnings);
-        // Clients of `/query-stream` treat any object after the header as an error, so trailing warnings are sent only for an
-        // incomplete result.
+        // Clients of `/query-stream` treat any object after the header as an error, so trailing
+        // warnings are sent only for an incomplete result.
         let has_ending = match self.layout {
             Layout::Objects { .. } => self.is_live || !warnings.is_empty(),
             Layout::Arrays { .. } => !self.is_live && self.is_incomplete && !warnings.is_empty(),
             _ => false,
         };
         match (self.layout, outcome) {
-            (_, Ok(final_message)) if has_ending => self.json(&FinalMessage { final_message, warnings }),
-            (Layout::Objects { .. }, Err(failure)) => self.json(&QueryItem::ErrorMessage(failure.body())),
+            (_, Ok(final_message)) if has_ending => {
+                self.json(&FinalMessage { final_message, warnings })
+            }
+            (Layout::Objects { .. }, Err(failure)) => {
+                self.json(&QueryItem::ErrorMessage(failure.body()))
+            }
             (Layout::Text, Err(failure)) => _ = writeln!(self.buffer, "{}", failure.message),
             (_, Err(failure)) => self.json(&failure.body()),
             (_, Ok(_)) => {}

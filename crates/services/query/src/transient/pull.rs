@@ -1,5 +1,5 @@
-//! Executes pull queries. A table is read from the state store of the persistent query that maintains it, either locally or on the SQL
-//! server that hosts the partition.
+//! Executes pull queries. A table is read from the state store of the persistent query that
+//! maintains it, either locally or on the SQL server that hosts the partition.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -24,8 +24,8 @@ pub(crate) const STORE_PATH: &str = "/ksql/store";
 pub(crate) const PAGE_PATH: &str = "/ksql/store/page";
 const FORWARD_TIMEOUT: Duration = Duration::from_secs(5);
 const PAGE_BYTES: usize = 256 << 10;
-/// The maximum number of key lookups in one pull query. A key counts once for each partition that may hold it. Above this limit, a table
-/// scan is cheaper.
+/// The maximum number of key lookups in one pull query. A key counts once for each partition that
+/// may hold it. Above this limit, a table scan is cheaper.
 const MAX_SEARCHES: usize = 10_000;
 
 #[derive(Serialize, Deserialize)]
@@ -64,7 +64,8 @@ fn to_wire(records: Vec<RawRecord>) -> Vec<WireRecord> {
 }
 
 fn from_wire(records: Vec<WireRecord>) -> Option<Vec<RawRecord>> {
-    let decode = |text: Option<String>| text.map(|text| BASE64_STANDARD.decode(text)).transpose().ok();
+    let decode =
+        |text: Option<String>| text.map(|text| BASE64_STANDARD.decode(text)).transpose().ok();
     let record = |(key, value, timestamp)| {
         Some(RawRecord { key: decode(key)?, value: decode(value)?, timestamp, headers: Vec::new() })
     };
@@ -78,17 +79,19 @@ async fn forward<T: DeserializeOwned>(
     request: serde_json::Value,
 ) -> Option<T> {
     let owner = to.active.as_ref()?;
-    let host = if owner.host.contains(':') { format!("[{}]", owner.host) } else { owner.host.clone() };
+    let host =
+        if owner.host.contains(':') { format!("[{}]", owner.host) } else { owner.host.clone() };
     let url = format!("{}://{host}:{}{path}", call.server.context.scheme(), owner.port);
-    let (_, body) = tokio::time::timeout(FORWARD_TIMEOUT, call.send(Method::POST, &url, Some(request)))
-        .await
-        .ok()?
-        .ok()?;
+    let (_, body) =
+        tokio::time::timeout(FORWARD_TIMEOUT, call.send(Method::POST, &url, Some(request)))
+            .await
+            .ok()?
+            .ok()?;
     serde_json::from_value(body).ok()
 }
 
-/// Serves pull queries from the state store of a table whose persistent query runs on this server. Its methods return `None` if a
-/// partition is being restored or moved.
+/// Serves pull queries from the state store of a table whose persistent query runs on this server.
+/// Its methods return `None` if a partition is being restored or moved.
 #[derive(Clone)]
 pub(super) struct Table {
     name: String,
@@ -98,8 +101,10 @@ pub(super) struct Table {
 
 impl Table {
     pub(super) fn of(call: &Call, state: &State, name: &str) -> Option<Table> {
-        let instance =
-            call.server.persistent.get(&state.application(&state.catalog.materializer(name)?.id))?;
+        let instance = call
+            .server
+            .persistent
+            .get(&state.application(&state.catalog.materializer(name)?.id))?;
         let store = instance.table?;
         Some(Table {
             name: name.to_owned(),
@@ -109,26 +114,29 @@ impl Table {
     }
 
     fn records(&self, entries: &[Entry]) -> Option<Vec<RawRecord>> {
-        let records = entries
-            .iter()
-            .filter_map(|it| self.store.record(&it.key, it.window, &it.value, it.timestamp).transpose());
+        let records = entries.iter().filter_map(|it| {
+            self.store.record(&it.key, it.window, &it.value, it.timestamp).transpose()
+        });
         tokio::task::block_in_place(|| records.collect::<std::result::Result<_, _>>().ok())
     }
 
     async fn find_here(&self, lookup: &Lookup) -> Option<Vec<RawRecord>> {
         let key = BASE64_STANDARD.decode(&lookup.key).ok()?;
         let query = match self.store.is_windowed() {
-            true => {
-                Query::Windows { key: Some(key), from_ms: lookup.from_ms.max(0), to_ms: lookup.to_ms.max(0) }
-            }
+            true => Query::Windows {
+                key: Some(key),
+                from_ms: lookup.from_ms.max(0),
+                to_ms: lookup.to_ms.max(0),
+            },
             false => Query::Get { key },
         };
         let reader = lookup.partition.into_iter().fold(self.reader.clone(), StoreReader::partition);
         self.records(&reader.query(query).await.ok()?)
     }
 
-    /// Looks up the query's keys in the table's state stores, and returns their records with their partitions. `None` if the stores
-    /// cannot answer, including when a key is in several partitions, because only the topic shows which row is newest.
+    /// Looks up the query's keys in the table's state stores, and returns their records with their
+    /// partitions. `None` if the stores cannot answer, including when a key is in several
+    /// partitions, because only the topic shows which row is newest.
     pub(super) async fn find(&self, call: &Call, input: &Input) -> Option<Vec<(i32, RawRecord)>> {
         let mut keys = input.bounds.keys.clone()?;
         keys.sort();
@@ -139,7 +147,11 @@ impl Table {
             let key = tokio::task::block_in_place(|| self.store.key(key)).ok()?;
             let locations = match self.store.is_hashed {
                 true => vec![self.reader.locate(&key).ok()?],
-                false => self.reader.locations().ok().filter(|all| all.len() * keys.len() <= MAX_SEARCHES)?,
+                false => self
+                    .reader
+                    .locations()
+                    .ok()
+                    .filter(|all| all.len() * keys.len() <= MAX_SEARCHES)?,
             };
             let before = found.len();
             let mut counter = &call.server.lookups.local;
@@ -183,12 +195,17 @@ impl Table {
         cursor: Vec<u8>,
         max_bytes: usize,
     ) -> Option<Page<RawRecord>> {
-        let request =
-            PageRequest { table: self.name.clone(), partition: location.partition, cursor, max_bytes };
+        let request = PageRequest {
+            table: self.name.clone(),
+            partition: location.partition,
+            cursor,
+            max_bytes,
+        };
         if let Some(page) = self.page_here(&request) {
             return Some(page);
         }
-        let Page { records, next } = forward(call, location, PAGE_PATH, to_sorted(&request)).await?;
+        let Page { records, next } =
+            forward(call, location, PAGE_PATH, to_sorted(&request)).await?;
         Some(Page { records: from_wire(records)?, next })
     }
 
@@ -206,7 +223,8 @@ impl Table {
 pub(super) struct StoreScan {
     table: Table,
     remaining: Vec<Location>,
-    /// The paging cursor within the store partition being scanned, which is the last one in `remaining`.
+    /// The paging cursor within the store partition being scanned, which is the last one in
+    /// `remaining`.
     cursor: Vec<u8>,
 }
 
@@ -215,7 +233,8 @@ impl StoreScan {
     pub(super) async fn next(&mut self, call: &Call) -> Result<Option<(i32, Vec<RawRecord>)>> {
         let Some(location) = self.remaining.last() else { return Ok(None) };
         let partition = location.partition;
-        let page = self.table.page(call, location, std::mem::take(&mut self.cursor), PAGE_BYTES).await;
+        let page =
+            self.table.page(call, location, std::mem::take(&mut self.cursor), PAGE_BYTES).await;
         let moved = || {
             Failure::unavailable(format!(
                 "Partition {partition} of the table {} has moved during the query. Try again.",
@@ -235,7 +254,8 @@ fn absent() -> Failure {
     Failure::unavailable("The partition is not active on this server.")
 }
 
-/// Looks up a table for another server's request, and requires READ on its topic. That server forwards the original caller's credentials.
+/// Looks up a table for another server's request, and requires READ on its topic. That server
+/// forwards the original caller's credentials.
 async fn authorized_table(call: &Call, name: &str) -> Result<Table> {
     let state = call.server.catalog().await?.current();
     call.require(AclOperation::Read, &state.catalog.source(name).ok_or_else(absent)?.topic).await?;

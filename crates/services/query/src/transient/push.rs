@@ -17,18 +17,19 @@ use crate::offsets::{self, Range};
 use crate::properties::{OFFSET_RESET, Properties};
 use crate::server::Call;
 
-/// How often a push query flushes its cached table updates to the client while it is still catching up. It equals ksqlDB's commit
-/// interval.
+/// How often a push query flushes its cached table updates to the client while it is still catching
+/// up. It equals ksqlDB's commit interval.
 const FLUSH_INTERVAL: Duration = Duration::from_secs(2);
 const WARNING_INTERVAL: Duration = Duration::from_secs(10);
-/// The default `watermark.idle.timeout.ms` for push queries. It is shorter than for persistent queries, because waiting for idle
-/// partitions delays every result row.
+/// The default `watermark.idle.timeout.ms` for push queries. It is shorter than for persistent
+/// queries, because waiting for idle partitions delays every result row.
 const IDLE_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub(super) struct Push {
     select: Box<Select>,
     run: Run,
-    /// The offset ranges of joined tables' existing rows, which are loaded first if the query reads its streams from the latest offset.
+    /// The offset ranges of joined tables' existing rows, which are loaded first if the query reads
+    /// its streams from the latest offset.
     preloaded: Vec<Range>,
     followed: Vec<Range>,
     idle_timeout: Option<Duration>,
@@ -42,21 +43,25 @@ impl Push {
         host: &Arc<QueryHost>,
         properties: &Properties,
     ) -> Result<Push> {
-        host.followed_topics.get_or_init(|| select.inputs.iter().map(|it| it.source.topic.clone()).collect());
+        host.followed_topics
+            .get_or_init(|| select.inputs.iter().map(|it| it.source.topic.clone()).collect());
         let reset = properties.get(OFFSET_RESET).map(String::as_str);
         let mut preloaded = Vec::new();
         let mut followed = Vec::new();
         for input in &select.inputs {
             let mut ranges = offsets::of_source(call, state, &input.source).await?;
             match (input.source.kind, reset) {
-                // Skip records outside the query's bounds only if it has no join and closes no windows, because those need every record
-                // to advance stream time.
+                // Skip records outside the query's bounds only if it has no join and closes no
+                // windows, because those need every record to advance stream time.
                 (SourceKind::Stream, Some("earliest"))
                     if select.inputs.len() == 1 && !select.closes_windows() =>
                 {
-                    let needed =
-                        offsets::narrowed(&call.caller.clients().admin()?, ranges.clone(), &input.bounds)
-                            .await?;
+                    let needed = offsets::narrowed(
+                        &call.caller.clients().admin()?,
+                        ranges.clone(),
+                        &input.bounds,
+                    )
+                    .await?;
                     for range in &mut ranges {
                         range.start = needed
                             .iter()
@@ -87,7 +92,12 @@ impl Push {
         Ok(Push { select, run, preloaded, followed, idle_timeout })
     }
 
-    pub(super) async fn run(mut self, call: &Call, host: &QueryHost, output: &mut Output) -> Result<()> {
+    pub(super) async fn run(
+        mut self,
+        call: &Call,
+        host: &QueryHost,
+        output: &mut Output,
+    ) -> Result<()> {
         output.warn(host.take_warnings());
         output.header(&host.query_id, &self.select.columns, &self.select.key_columns, true).await;
         if !self.preloaded.is_empty() {
@@ -113,8 +123,9 @@ impl Push {
         let mut warn_at = Instant::now();
         while !run.is_done() && scan.fill().await? {
             scan.report_gap(host)?;
-            // Merge the records by time, then by input index. The inputs on the right of a join have lower indexes, so at equal times a
-            // table update is processed before the stream record that looks it up.
+            // Merge the records by time, then by input index. The inputs on the right of a join
+            // have lower indexes, so at equal times a table update is processed before the stream
+            // record that looks it up.
             let records = block_in_place(|| {
                 scan.merge(|it| (run.merge_time(input_of(it), &input_record(it)), input_of(it)))
             });
@@ -129,7 +140,9 @@ impl Push {
                 flush_at = Instant::now() + FLUSH_INTERVAL;
             }
             output.rows(run.take_rows()).await;
-            if !run.is_done() && Instant::now() >= warn_at && output.warn_while_live(|| host.take_warnings())
+            if !run.is_done()
+                && Instant::now() >= warn_at
+                && output.warn_while_live(|| host.take_warnings())
             {
                 warn_at = Instant::now() + WARNING_INTERVAL;
             }
@@ -138,8 +151,8 @@ impl Push {
     }
 }
 
-/// Feeds records to a push query and returns the result rows, stopping once they reach `MAX_ROW_BYTES`. `None` if no records remain or
-/// the query has finished.
+/// Feeds records to a push query and returns the result rows, stopping once they reach
+/// `MAX_ROW_BYTES`. `None` if no records remain or the query has finished.
 fn feed_some(
     run: &mut Run,
     records: &mut std::slice::Iter<'_, SharedRecord>,

@@ -20,13 +20,15 @@ use crate::offsets::{self, Range};
 use crate::server::Call;
 
 const POLL_RECORDS: usize = 4_000;
-/// The timeout of each consumer poll. A range that ends in a transaction marker is detected as complete only after this time.
+/// The timeout of each consumer poll. A range that ends in a transaction marker is detected as
+/// complete only after this time.
 const POLL_TIMEOUT: Duration = Duration::from_millis(50);
 const FOLLOW_TIMEOUT: Duration = Duration::from_secs(1);
-/// The maximum number of bytes that a scan buffers to merge its partitions in order. Above it, records are returned without waiting for
-/// lagging partitions.
+/// The maximum number of bytes that a scan buffers to merge its partitions in order. Above it,
+/// records are returned without waiting for lagging partitions.
 const MAX_BUFFERED_BYTES: usize = 16 << 20;
-/// The maximum number of record bytes that one call of [`Scan::merge`] returns. The last record may exceed the limit.
+/// The maximum number of record bytes that one call of [`Scan::merge`] returns. The last record may
+/// exceed the limit.
 const MAX_MERGED_BYTES: usize = 1 << 20;
 const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 const SAMPLED_PARTITIONS: usize = 16;
@@ -34,8 +36,8 @@ const SAMPLED_PARTITIONS: usize = 16;
 const DISCOVERY_INTERVAL: Duration = Duration::from_secs(3);
 /// The number of offsets sampled at each end of a partition to check how its keys were partitioned.
 const PLACEMENT_OFFSETS: i64 = 100;
-/// The minimum number of distinct keys needed to conclude that a topic is partitioned by murmur2. Fewer keys could be in the expected
-/// partitions by chance.
+/// The minimum number of distinct keys needed to conclude that a topic is partitioned by murmur2.
+/// Fewer keys could be in the expected partitions by chance.
 const MIN_PLACEMENT_KEYS: usize = 20;
 
 struct Part {
@@ -47,8 +49,9 @@ struct Part {
     is_paused: bool,
     /// Records before this offset can be merged without waiting for idle partitions.
     released_end: i64,
-    /// This partition's end offset when the scan began waiting for idle partitions. If that wait times out, the records below this offset
-    /// are returned without further waiting (`released_end`).
+    /// This partition's end offset when the scan began waiting for idle partitions. If that wait
+    /// times out, the records below this offset are returned without further waiting
+    /// (`released_end`).
     waiting_end: i64,
 }
 
@@ -68,12 +71,14 @@ impl Part {
         self.position < self.range.end
     }
 
-    /// Whether the scan must wait for this partition, whose next record is not fetched yet and may be the earliest of all.
+    /// Whether the scan must wait for this partition, whose next record is not fetched yet and may
+    /// be the earliest of all.
     fn blocks(&self) -> bool {
         self.lags() && self.queue.is_empty()
     }
 
-    /// Whether the next record must still wait for idle partitions, which may receive an earlier record.
+    /// Whether the next record must still wait for idle partitions, which may receive an earlier
+    /// record.
     fn is_unreleased(&self) -> bool {
         self.queue.front().is_some_and(|(record, _)| record.offset() >= self.released_end)
     }
@@ -93,11 +98,13 @@ pub(super) struct Scan {
     stalled: Duration,
     /// Set if the last fetch found that records were deleted before the scan could read them.
     gap: Option<Discontinuity>,
-    /// When merging live records by timestamp, how long a record waits for idle partitions, which could still receive an earlier one.
+    /// When merging live records by timestamp, how long a record waits for idle partitions, which
+    /// could still receive an earlier one.
     pub idle_timeout: Option<Duration>,
     /// Whether the last merge stopped at a record that must wait for idle partitions.
     is_waiting: bool,
-    /// The time at which the scan stops waiting for idle partitions and releases the buffered records; `None` if it is not waiting.
+    /// The time at which the scan stops waiting for idle partitions and releases the buffered
+    /// records; `None` if it is not waiting.
     release_at: Option<Instant>,
 }
 
@@ -113,11 +120,14 @@ fn size(record: &SharedRecord) -> usize {
 impl Scan {
     pub(super) async fn open(call: &Call, ranges: Vec<Range>, follows: bool) -> Result<Scan> {
         let ranges = ranges.into_iter().filter(|range| follows || range.start < range.end);
-        let parts: BTreeMap<_, _> = ranges.map(|range| (range.partition.clone(), Part::new(range))).collect();
+        let parts: BTreeMap<_, _> =
+            ranges.map(|range| (range.partition.clone(), Part::new(range))).collect();
         let builder = call.caller.clients().config()?.consumer().client_id("headwater-sql");
-        let builder = builder.isolation(IsolationLevel::ReadCommitted).start_at(ResetPolicy::Earliest);
+        let builder =
+            builder.isolation(IsolationLevel::ReadCommitted).start_at(ResetPolicy::Earliest);
         let builder = builder.max_poll_records(POLL_RECORDS).set("allow.auto.create.topics", false);
-        // Keep `fetch.max.wait.ms` short, because a fetch that waits for idle partitions delays those that have just been resumed.
+        // Keep `fetch.max.wait.ms` short, because a fetch that waits for idle partitions delays
+        // those that have just been resumed.
         let mut consumer = builder
             .set("fetch.max.bytes", 4 << 20)
             .set("fetch.max.wait.ms", if follows { 250 } else { 20 })
@@ -145,15 +155,20 @@ impl Scan {
 
     /// The number of offsets fetched within the scan's offset ranges, summed over its partitions.
     pub(super) fn offsets_read(&self) -> u64 {
-        self.parts.values().map(|part| (part.position.min(part.range.end) - part.range.start) as u64).sum()
+        self.parts
+            .values()
+            .map(|part| (part.position.min(part.range.end) - part.range.start) as u64)
+            .sum()
     }
 
-    /// Returns the scan's next records, merged by timestamp. The list may be empty; `None` means that the scan has ended.
+    /// Returns the scan's next records, merged by timestamp. The list may be empty; `None` means
+    /// that the scan has ended.
     pub(super) async fn next(&mut self) -> Result<Option<Vec<SharedRecord>>> {
         Ok(self.fill().await?.then(|| self.merge(|it| it.record().timestamp())))
     }
 
-    /// Whether the scan has consumed all records that existed when it started, and has no fetched records buffered.
+    /// Whether the scan has consumed all records that existed when it started, and has no fetched
+    /// records buffered.
     pub(super) fn has_caught_up(&self) -> bool {
         self.buffered_bytes == 0 && !self.parts.values().any(Part::lags)
     }
@@ -162,7 +177,8 @@ impl Scan {
         self.discover_at = Instant::now() + DISCOVERY_INTERVAL;
         let before = self.parts.len();
         for topic in &self.topics {
-            // Ignore a failed partition lookup, for example while the topic does not exist. The next attempt finds any new partitions.
+            // Ignore a failed partition lookup, for example while the topic does not exist. The
+            // next attempt finds any new partitions.
             for partition in offsets::partitions(&self.admin, topic).await.unwrap_or_default() {
                 self.parts
                     .entry(partition.clone())
@@ -175,8 +191,9 @@ impl Scan {
         Ok(())
     }
 
-    /// Limits how long records are held back for idle partitions during the merge by timestamp. The first call starts a timeout for the
-    /// records known so far. After it expires, a call releases them, to be merged with all records written until then.
+    /// Limits how long records are held back for idle partitions during the merge by timestamp. The
+    /// first call starts a timeout for the records known so far. After it expires, a call releases
+    /// them, to be merged with all records written until then.
     async fn advance_wait(&mut self, timeout: Duration) {
         let Some(release_at) = self.release_at else {
             self.release_at = Some(Instant::now() + timeout);
@@ -190,7 +207,8 @@ impl Scan {
         }
         self.release_at = None;
         for topic in &self.topics {
-            // Skip a topic whose offsets cannot be listed, for example because it was deleted, so that it does not delay the others.
+            // Skip a topic whose offsets cannot be listed, for example because it was deleted, so
+            // that it does not delay the others.
             for range in offsets::ranges(&self.admin, topic).await.unwrap_or_default() {
                 if let Some(part) = self.parts.get_mut(&range.partition) {
                     part.range.end = range.end;
@@ -202,8 +220,8 @@ impl Scan {
         }
     }
 
-    /// Resumes after a log discontinuity. A bounded scan fails if the topic was truncated or recreated, so that its result does not mix
-    /// two logs.
+    /// Resumes after a log discontinuity. A bounded scan fails if the topic was truncated or
+    /// recreated, so that its result does not mix two logs.
     async fn resume_after(&mut self, discontinuity: &Discontinuity) -> Result<()> {
         if discontinuity.kind != DiscontinuityKind::RecordsDeleted {
             if !self.follows {
@@ -218,7 +236,8 @@ impl Scan {
         Ok(self.consumer.resume_after(discontinuity).await?)
     }
 
-    /// Applies the query's error policy to records that were deleted before the last fetch could read them.
+    /// Applies the query's error policy to records that were deleted before the last fetch could
+    /// read them.
     pub(super) fn report_gap(&mut self, host: &QueryHost) -> Result<()> {
         let Some(gap) = self.gap.take() else { return Ok(()) };
         if lock(&host.diagnostics).policy.decide(Cause::Deleted).is_break() {
@@ -228,7 +247,8 @@ impl Scan {
         Ok(())
     }
 
-    /// Fetches more records into the partition buffers that [`Scan::merge`] reads. Returns false when the scan has no records left.
+    /// Fetches more records into the partition buffers that [`Scan::merge`] reads. Returns false
+    /// when the scan has no records left.
     pub(super) async fn fill(&mut self) -> Result<bool> {
         if self.follows && Instant::now() >= self.discover_at {
             self.discover().await?;
@@ -243,8 +263,12 @@ impl Scan {
                 (false, false) if self.buffered_bytes == 0 => return Ok(false),
                 (false, true) if self.parts.is_empty() => tokio::time::sleep(FOLLOW_TIMEOUT).await,
                 (false, true) if self.buffered_bytes == 0 => self.fetch(FOLLOW_TIMEOUT).await?,
-                (true, _) if self.parts.values().any(Part::blocks) => self.fetch(POLL_TIMEOUT).await?,
-                _ if self.is_waiting && self.release_at.is_some() => self.fetch(POLL_TIMEOUT).await?,
+                (true, _) if self.parts.values().any(Part::blocks) => {
+                    self.fetch(POLL_TIMEOUT).await?
+                }
+                _ if self.is_waiting && self.release_at.is_some() => {
+                    self.fetch(POLL_TIMEOUT).await?
+                }
                 _ => {}
             }
         }
@@ -254,7 +278,8 @@ impl Scan {
     async fn fetch(&mut self, timeout: Duration) -> Result<()> {
         let (mut paused, mut resumed) = (Vec::new(), Vec::new());
         for (partition, part) in &mut self.parts {
-            let wanted = if self.buffered_bytes > MAX_BUFFERED_BYTES / 2 { 1 } else { POLL_RECORDS };
+            let wanted =
+                if self.buffered_bytes > MAX_BUFFERED_BYTES / 2 { 1 } else { POLL_RECORDS };
             let has_enough = part.queue.len() >= wanted || !part.lags() && !self.follows;
             if std::mem::replace(&mut part.is_paused, has_enough) != has_enough {
                 if has_enough { &mut paused } else { &mut resumed }.push(partition.clone());
@@ -285,7 +310,9 @@ impl Scan {
             }
         }
         for (partition, position) in self.consumer.positions().await? {
-            self.parts.entry(partition).and_modify(|part| part.position = part.position.max(position.offset));
+            self.parts
+                .entry(partition)
+                .and_modify(|part| part.position = part.position.max(position.offset));
         }
         self.stalled = if self.follows || self.offsets_read() > read_before {
             Duration::ZERO
@@ -294,18 +321,23 @@ impl Scan {
         };
         match self.stalled < STALL_TIMEOUT {
             true => Ok(()),
-            false => {
-                Err(Failure::unavailable("No broker has sent the query's remaining records for a minute."))
-            }
+            false => Err(Failure::unavailable(
+                "No broker has sent the query's remaining records for a minute.",
+            )),
         }
     }
 
-    /// Merges the partitions' buffered records in the given `order` and returns the next ones. Unless the memory limit is reached, the
-    /// merge stops as soon as a record that is not fetched yet could be next in that order.
-    pub(super) fn merge<T: Ord>(&mut self, order: impl Fn(&SharedRecord) -> T) -> Vec<SharedRecord> {
+    /// Merges the partitions' buffered records in the given `order` and returns the next ones.
+    /// Unless the memory limit is reached, the merge stops as soon as a record that is not fetched
+    /// yet could be next in that order.
+    pub(super) fn merge<T: Ord>(
+        &mut self,
+        order: impl Fn(&SharedRecord) -> T,
+    ) -> Vec<SharedRecord> {
         let mut parts: Vec<&mut Part> = self.parts.values_mut().collect();
-        let head =
-            |index: usize, part: &Part| part.queue.front().map(|(record, _)| Reverse((order(record), index)));
+        let head = |index: usize, part: &Part| {
+            part.queue.front().map(|(record, _)| Reverse((order(record), index)))
+        };
         let mut heads: BinaryHeap<_> =
             parts.iter().enumerate().filter_map(|(index, part)| head(index, part)).collect();
         let mut is_blocked = parts.iter().any(|part| part.blocks());
@@ -334,8 +366,8 @@ impl Scan {
             is_blocked |= parts[index].blocks();
             has_empty_part |= parts[index].queue.is_empty();
             first = head(index, parts[index]);
-            // Update the merge heap only when another partition has the earliest record, which saves heap operations for consecutive
-            // records of one partition.
+            // Update the merge heap only when another partition has the earliest record, which
+            // saves heap operations for consecutive records of one partition.
             if first.as_ref() < heads.peek() {
                 heads.extend(first);
                 first = heads.pop();
@@ -345,8 +377,9 @@ impl Scan {
     }
 }
 
-/// Reads a sample of up to `count` of a topic's newest records. Falls back to the oldest records if the last offsets hold only tombstones
-/// and transaction markers. Remote storage is read only if the local logs yield no record.
+/// Reads a sample of up to `count` of a topic's newest records. Falls back to the oldest records if
+/// the last offsets hold only tombstones and transaction markers. Remote storage is read only if
+/// the local logs yield no record.
 pub(crate) async fn sample(call: &Call, topic: &str, count: usize) -> Result<Vec<RawRecord>> {
     call.require(AclOperation::Read, topic).await?;
     let mut whole = offsets::ranges(&call.caller.clients().admin()?, topic).await?;
@@ -385,9 +418,11 @@ pub(crate) async fn sample(call: &Call, topic: &str, count: usize) -> Result<Vec
     Ok(sampled)
 }
 
-/// Determines whether a topic's keys are partitioned by murmur2, by sampling its oldest and newest records.
+/// Determines whether a topic's keys are partitioned by murmur2, by sampling its oldest and newest
+/// records.
 pub(crate) async fn key_placement(call: &Call, topic: &str) -> Result<KeyPlacement> {
-    // Without READ permission, skip the sampling instead of failing: EXPLAIN does not need it, and CREATE is rejected later.
+    // Without READ permission, skip the sampling instead of failing: EXPLAIN does not need it, and
+    // CREATE is rejected later.
     if !call.caller.may(AclOperation::Read, headwater_host::Resource::Topic(topic)).await? {
         return Ok(KeyPlacement::Unknown);
     }
@@ -410,7 +445,9 @@ pub(crate) async fn key_placement(call: &Call, topic: &str) -> Result<KeyPlaceme
     for ranges in [oldest, newest] {
         let mut scan = Scan::open(call, ranges, false).await?;
         while let Some(records) = scan.next().await? {
-            for (key, partition) in records.iter().filter_map(|it| Some((it.key()?, it.partition()))) {
+            for (key, partition) in
+                records.iter().filter_map(|it| Some((it.key()?, it.partition())))
+            {
                 if headwater_streams::is_misplaced(key, partition, count) {
                     return Ok(KeyPlacement::Other);
                 }

@@ -1,5 +1,5 @@
-//! Infers the columns of schemaless JSON topics from all the records that a query will read, when inference from a sample was
-//! insufficient.
+//! Infers the columns of schemaless JSON topics from all the records that a query will read, when
+//! inference from a sample was insufficient.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use headwater_sql::ast::Statement;
 use headwater_sql::{
-    Catalog, Error, ErrorKind, KeyPlacement, Planned, Planner, Select, TopicInfo, Topics, TypeSurvey,
+    Catalog, Error, ErrorKind, KeyPlacement, Planned, Planner, Select, TopicInfo, Topics,
+    TypeSurvey,
 };
 use headwater_streams::topology::RawRecord;
 use tokio::task::block_in_place;
@@ -22,20 +23,25 @@ use crate::offsets::{self, Range};
 use crate::server::Call;
 use crate::server::transient_queries::QueryKind;
 
-/// If a query fails to plan with column types inferred from a sample, its topics are scanned for more columns and types. After this time
-/// the scan stops and the error is reported.
+/// If a query fails to plan with column types inferred from a sample, its topics are scanned for
+/// more columns and types. After this time the scan stops and the error is reported.
 const REFUSAL_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(crate) struct Survey {
     catalog: Catalog,
     statement: Statement,
-    /// By topic, the records that required wider column types than first inferred. They are added to the sample for schema inference.
+    /// By topic, the records that required wider column types than first inferred. They are added
+    /// to the sample for schema inference.
     examples: BTreeMap<String, Vec<RawRecord>>,
 }
 
 impl Survey {
     pub(crate) fn new(state: &State, statement: &Statement) -> Survey {
-        Survey { catalog: state.catalog.clone(), statement: statement.clone(), examples: BTreeMap::new() }
+        Survey {
+            catalog: state.catalog.clone(),
+            statement: statement.clone(),
+            examples: BTreeMap::new(),
+        }
     }
 
     pub(super) async fn read(
@@ -66,7 +72,12 @@ impl Survey {
                     ))
                 };
                 room = room.checked_sub(value.len()).ok_or_else(too_many)?;
-                examples.push(RawRecord { key: None, value: Some(value), timestamp: 0, headers: Vec::new() });
+                examples.push(RawRecord {
+                    key: None,
+                    value: Some(value),
+                    timestamp: 0,
+                    headers: Vec::new(),
+                });
             }
             if let Some(output) = &mut output {
                 output.progress(scan.offsets_read(), total);
@@ -76,8 +87,13 @@ impl Survey {
         Ok(())
     }
 
-    /// Plans the SQL statement. Also returns the JSON topics whose records were sampled to infer their columns.
-    pub(super) fn plan(&self, call: &Call, host: &Arc<QueryHost>) -> (Result<Box<Select>>, BTreeSet<String>) {
+    /// Plans the SQL statement. Also returns the JSON topics whose records were sampled to infer
+    /// their columns.
+    pub(super) fn plan(
+        &self,
+        call: &Call,
+        host: &Arc<QueryHost>,
+    ) -> (Result<Box<Select>>, BTreeSet<String>) {
         let topics = SurveyedTopics { call, examples: &self.examples, sampled: Mutex::default() };
         let planner = Planner {
             catalog: &self.catalog,
@@ -93,8 +109,8 @@ impl Survey {
         (select, std::mem::take(&mut lock(&topics.sampled)))
     }
 
-    /// After a history query fails to plan, samples more records and plans it again, because it may use a field that only older records
-    /// have.
+    /// After a history query fails to plan, samples more records and plans it again, because it may
+    /// use a field that only older records have.
     pub(crate) async fn plan_after(
         &mut self,
         failure: Failure,
@@ -102,14 +118,18 @@ impl Survey {
         host: &Arc<QueryHost>,
         text: &str,
     ) -> Result<Box<Select>> {
-        let is_history = matches!(&self.statement, Statement::Select(query) if query.emit.is_none());
-        if !is_history || failure.cause.as_ref().is_none_or(|cause| cause.kind != ErrorKind::Statement) {
+        let is_history =
+            matches!(&self.statement, Statement::Select(query) if query.emit.is_none());
+        if !is_history
+            || failure.cause.as_ref().is_none_or(|cause| cause.kind != ErrorKind::Statement)
+        {
             return Err(failure);
         }
         let deadline = tokio::time::Instant::now() + REFUSAL_TIMEOUT;
         loop {
             let (planned, sampled) = self.plan(call, host);
-            let Some(topic) = sampled.iter().find(|it| planned.is_err() && !self.examples.contains_key(*it))
+            let Some(topic) =
+                sampled.iter().find(|it| planned.is_err() && !self.examples.contains_key(*it))
             else {
                 return planned;
             };

@@ -1,4 +1,5 @@
-//! The planner's topic lookups, with the caller's credentials. The planner runs in `block_in_place`, so they may block.
+//! The planner's topic lookups, with the caller's credentials. The planner runs in
+//! `block_in_place`, so they may block.
 
 use axum::http::StatusCode;
 use headwater_client::ErrorCode;
@@ -11,11 +12,15 @@ use crate::server::Call;
 
 impl Topics for Call {
     fn describe(&self, topic: &str) -> Result<Option<TopicInfo>, Error> {
-        match Handle::current().block_on(async { self.caller.clients().admin()?.describe_topic(topic).await })
+        match Handle::current()
+            .block_on(async { self.caller.clients().admin()?.describe_topic(topic).await })
         {
             Ok(described) => Ok(Some(TopicInfo {
                 partitions: described.partitions.len() as i32,
-                replicas: described.partitions.first().map_or(1, |first| first.replicas.len() as i16),
+                replicas: described
+                    .partitions
+                    .first()
+                    .map_or(1, |first| first.replicas.len() as i16),
             })),
             Err(error)
                 if error.is(ErrorCode::UnknownTopicOrPartition)
@@ -23,11 +28,13 @@ impl Topics for Call {
             {
                 Ok(None)
             }
-            Err(error) if error.is(ErrorCode::TopicAuthorizationFailed) => Err(Error::forbidden(format!(
-                "User:{} is not authorized for DESCRIBE on topic {topic}.",
-                self.caller.name()
-            ))
-            .with_cause(error)),
+            Err(error) if error.is(ErrorCode::TopicAuthorizationFailed) => {
+                Err(Error::forbidden(format!(
+                    "User:{} is not authorized for DESCRIBE on topic {topic}.",
+                    self.caller.name()
+                ))
+                .with_cause(error))
+            }
             Err(error) => {
                 Err(Error::unavailable(format!("Cannot describe the topic {topic}: {error:#}"))
                     .with_cause(error))
@@ -36,8 +43,10 @@ impl Topics for Call {
     }
 
     fn names(&self) -> Result<Vec<String>, Error> {
-        let topics = Handle::current().block_on(async { self.caller.clients().admin()?.list_topics().await });
-        let topics = topics.map_err(|error| Error::unavailable(format!("{error:#}")).with_cause(error))?;
+        let topics = Handle::current()
+            .block_on(async { self.caller.clients().admin()?.list_topics().await });
+        let topics =
+            topics.map_err(|error| Error::unavailable(format!("{error:#}")).with_cause(error))?;
         Ok(topics.into_iter().map(|topic| topic.name).collect())
     }
 

@@ -1,4 +1,5 @@
-//! Tests SQL queries with keys from a non-default partitioner, added partitions, recreated topics and lost offsets.
+//! Tests SQL queries with keys from a non-default partitioner, added partitions, recreated topics
+//! and lost offsets.
 
 use headwater_client::Record;
 use headwater_client::admin::NewTopic;
@@ -7,7 +8,8 @@ use serde_json::json;
 
 use crate::support::*;
 
-const STREAM: &str = "CREATE STREAM s (k STRING KEY, v INT) WITH (kafka_topic='s', value_format='JSON');";
+const STREAM: &str =
+    "CREATE STREAM s (k STRING KEY, v INT) WITH (kafka_topic='s', value_format='JSON');";
 const COUNT: &str = "CREATE TABLE t AS SELECT k, COUNT(*) n FROM s GROUP BY k;";
 
 fn ones(count: usize) -> impl Iterator<Item = Record> {
@@ -17,7 +19,8 @@ fn ones(count: usize) -> impl Iterator<Item = Record> {
 #[test]
 fn keys_of_another_partitioner_are_found_and_joined() {
     let it = Fixture::start(&[("u", 3), ("c", 3)]);
-    let join = |name| format!("CREATE STREAM {name} AS SELECT uid, v FROM c JOIN u ON c.uid = u.id;");
+    let join =
+        |name| format!("CREATE STREAM {name} AS SELECT uid, v FROM c JOIN u ON c.uid = u.id;");
     it.run(
         "CREATE SOURCE TABLE u (id STRING PRIMARY KEY, v INT) WITH (kafka_topic='u', value_format='JSON');
          CREATE STREAM c (uid STRING) WITH (kafka_topic='c', value_format='JSON');",
@@ -58,7 +61,8 @@ fn a_change_of_the_partitioner_stops_a_query_that_relies_on_it() {
 fn added_partitions_are_read() {
     let it = Fixture::start(&[("s", 2)]);
     it.run(&format!("{STREAM} CREATE TABLE t AS SELECT v, COUNT(*) n FROM s GROUP BY v;"));
-    let mut push = it.server.client().post("/query-stream", "SELECT v FROM s EMIT CHANGES LIMIT 5;");
+    let mut push =
+        it.server.client().post("/query-stream", "SELECT v FROM s EMIT CHANGES LIMIT 5;");
     push.line();
     it.produce(ones(1));
     it.await_rows("SELECT n FROM t;", "[1]");
@@ -78,7 +82,8 @@ fn a_recreated_source_is_read_from_its_beginning() {
         it.await_rows("SELECT COUNT(*) FROM o;", total);
         it.await_rows("SELECT n FROM t;", total);
         block_on(admin.delete_topic("s")).unwrap();
-        block_on(admin.create_topic(NewTopic { partitions: Some(1), ..NewTopic::new("s") })).unwrap();
+        block_on(admin.create_topic(NewTopic { partitions: Some(1), ..NewTopic::new("s") }))
+            .unwrap();
     }
 }
 
@@ -97,7 +102,11 @@ fn a_start_without_the_offsets_of_a_recreated_source_is_reported() {
     it.produce(ones(5));
     it.run("RESUME ALL;");
     it.await_rows("SELECT n FROM t;", "[15]");
-    it.await_rows("SELECT COUNT(*) > 0 FROM KSQL_PROCESSING_LOG WHERE message->recordProcessingError->errorMessage LIKE '%reads s from the beginning%';", "[true]");
+    it.await_rows(
+        "SELECT COUNT(*) > 0 FROM KSQL_PROCESSING_LOG WHERE \
+         message->recordProcessingError->errorMessage LIKE '%reads s from the beginning%';",
+        "[true]",
+    );
 }
 
 #[test]
@@ -107,7 +116,8 @@ fn a_deleted_changelog_is_an_error() {
     it.produce(ones(10));
     it.await_rows("SELECT n FROM t;", "[10]");
     it.pause();
-    let changelog = topics(&it.broker).into_iter().find(|name| name.ends_with("-changelog")).unwrap();
+    let changelog =
+        topics(&it.broker).into_iter().find(|name| name.ends_with("-changelog")).unwrap();
     block_on(admin(&it.broker).delete_topic(&changelog)).unwrap();
     it.run("RESUME ALL;");
     it.await_error("T", "-changelog was deleted");
@@ -122,13 +132,19 @@ fn lost_offsets_are_an_error() {
     it.pause();
     for sink in ["T", "O"] {
         let group = it.query(sink)["consumerGroupId"].clone();
-        eventually(|| block_on(admin(&it.broker).delete_group(group.as_str().unwrap())).is_ok(), true);
+        eventually(
+            || block_on(admin(&it.broker).delete_group(group.as_str().unwrap())).is_ok(),
+            true,
+        );
     }
     it.run("RESUME ALL;");
     it.await_error("T", "no committed offset");
     it.await_error("O", "no committed offset");
     assert_eq!(it.rows("SELECT n FROM t;"), "[10]");
     for query in ["SELECT n FROM t;", "SELECT n FROM t WHERE k = 'a';"] {
-        eventually(|| it.server.client().post("/query", query).text().contains("T is not running"), true);
+        eventually(
+            || it.server.client().post("/query", query).text().contains("T is not running"),
+            true,
+        );
     }
 }

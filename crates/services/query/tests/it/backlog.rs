@@ -1,13 +1,14 @@
-//! Tests that SQL queries give the same results for a backlog of old records as for records that arrive live.
+//! Tests that SQL queries give the same results for a backlog of old records as for records that
+//! arrive live.
 
 use serde_json::json;
 
 use crate::support::*;
 
-const VIEWS: &str =
-    "CREATE STREAM s (page STRING, t BIGINT) WITH (kafka_topic='s', value_format='JSON', timestamp='t');";
-const FIRST_WINDOW: &str =
-    "SELECT page, COUNT(*) FROM s WINDOW TUMBLING (SIZE 1 MINUTE) GROUP BY page EMIT FINAL LIMIT 1;";
+const VIEWS: &str = "CREATE STREAM s (page STRING, t BIGINT) WITH (kafka_topic='s', \
+                     value_format='JSON', timestamp='t');";
+const FIRST_WINDOW: &str = "SELECT page, COUNT(*) FROM s WINDOW TUMBLING (SIZE 1 MINUTE) GROUP BY \
+    page EMIT FINAL LIMIT 1;";
 const MINUTE: i64 = 60_000;
 
 #[test]
@@ -19,11 +20,16 @@ fn only_a_record_that_is_late_in_its_source_partition_is_dropped() {
     };
     it.produce((0..300).map(|n| view(n % 3, n)).chain([view(1, 0)]));
     it.run(&format!(
-        "{VIEWS} CREATE TABLE t AS SELECT page, COUNT(*) n FROM s WINDOW TUMBLING (SIZE 1 MINUTE, GRACE PERIOD 1 MINUTE) GROUP BY page;"
+        "{VIEWS} CREATE TABLE t AS SELECT page, COUNT(*) n FROM s WINDOW TUMBLING (SIZE 1 MINUTE, \
+         GRACE PERIOD 1 MINUTE) GROUP BY page;"
     ));
     it.await_rows("SELECT SUM(n) FROM t;", "[300]");
     eventually(|| it.query("T")["skippedRecords"].clone(), 1);
-    it.await_rows("SELECT COUNT(*) > 0 FROM KSQL_PROCESSING_LOG WHERE message->recordProcessingError->errorMessage LIKE '%offset 100 of s-1%';", "[true]");
+    it.await_rows(
+        "SELECT COUNT(*) > 0 FROM KSQL_PROCESSING_LOG WHERE \
+         message->recordProcessingError->errorMessage LIKE '%offset 100 of s-1%';",
+        "[true]",
+    );
 
     it.pause();
     it.produce((300..600).map(|n| view(n % 3, n)));
@@ -39,14 +45,23 @@ fn closed_windows_are_emitted_without_another_record_although_a_partition_is_emp
     let it = Fixture::start(&[("s", 3), ("keyed", 1)]);
     let start = recent_ms();
     it.produce(
-        (0..30).map(|n| record("s", n % 2, json!({"page": format!("p{n}"), "t": start + n * MINUTE}))),
+        (0..30)
+            .map(|n| record("s", n % 2, json!({"page": format!("p{n}"), "t": start + n * MINUTE}))),
     );
     it.produce(
-        (0..30).map(|n| record("keyed", 0, json!({})).with_key("p").with_timestamp(start + n * MINUTE)),
+        (0..30).map(|n| {
+            record("keyed", 0, json!({})).with_key("p").with_timestamp(start + n * MINUTE)
+        }),
     );
-    it.run(&format!("{VIEWS} CREATE STREAM keyed (page STRING KEY, v INT) WITH (kafka_topic='keyed', value_format='JSON');"));
+    it.run(&format!(
+        "{VIEWS} CREATE STREAM keyed (page STRING KEY, v INT) WITH (kafka_topic='keyed', \
+         value_format='JSON');"
+    ));
     for source in ["keyed", "s"] {
-        it.run(&format!("CREATE TABLE of_{source} AS SELECT page, COUNT(*) n FROM {source} WINDOW TUMBLING (SIZE 1 MINUTE) GROUP BY page EMIT FINAL;"));
+        it.run(&format!(
+            "CREATE TABLE of_{source} AS SELECT page, COUNT(*) n FROM {source} WINDOW TUMBLING \
+             (SIZE 1 MINUTE) GROUP BY page EMIT FINAL;"
+        ));
         it.await_rows(&format!("SELECT SUM(n) FROM of_{source};"), "[29]");
     }
 }
@@ -56,7 +71,8 @@ fn a_stream_joins_the_row_that_the_table_had_at_its_time() {
     let it = Fixture::start(&[("orders", 3), ("prices", 3)]);
     let start = recent_ms();
     for n in 0..20 {
-        let price = headwater_client::Record::new("prices", json!({"price": n}).to_string()).with_key("tea");
+        let price = headwater_client::Record::new("prices", json!({"price": n}).to_string())
+            .with_key("tea");
         let order = record("orders", n % 3, json!({"item": "tea", "n": n}));
         it.produce([price, order].map(|record| record.with_timestamp(start + n)));
     }
@@ -74,7 +90,9 @@ fn a_stream_joins_the_row_that_the_table_had_at_its_time() {
 fn an_outer_join_of_streams_feeds_windows_after_a_second_repartition() {
     let it = Fixture::start(&[("a", 2), ("b", 2)]);
     let start = recent_ms() - 200 * MINUTE;
-    let event = |topic, n: i64| record(topic, n / 2 % 2, json!({"id": n})).with_timestamp(start + n * MINUTE);
+    let event = |topic, n: i64| {
+        record(topic, n / 2 % 2, json!({"id": n})).with_timestamp(start + n * MINUTE)
+    };
     it.produce((0..100).map(|n| event("a", n)).chain((0..60).map(|n| event("b", 2 * n))));
     it.run(
         "CREATE STREAM a (id INT) WITH (kafka_topic='a', value_format='JSON');
@@ -105,7 +123,9 @@ fn a_live_push_query_waits_for_a_partition_that_is_behind() {
     let mut push = it.server.client().post("/query-stream", FIRST_WINDOW);
     push.line();
     for partition in 0..2 {
-        it.produce([0, 5].map(|n| record("s", partition, json!({"page": "a", "t": start + n * MINUTE}))));
+        it.produce(
+            [0, 5].map(|n| record("s", partition, json!({"page": "a", "t": start + n * MINUTE}))),
+        );
     }
     assert_eq!(push.text(), r#"["a",2]"#);
 }
@@ -125,13 +145,15 @@ fn a_live_push_query_continues_although_a_partition_is_empty() {
 fn a_delayed_record_does_not_reopen_a_closed_session() {
     let it = Fixture::start(&[("s", 1)]);
     let start = recent_ms();
-    // Once stream time reaches minute 4, the session of `a` from minute 0 has closed. The delayed record from minute 2 is still accepted,
-    // but must not reopen that session.
+    // Once stream time reaches minute 4, the session of `a` from minute 0 has closed. The delayed
+    // record from minute 2 is still accepted, but must not reopen that session.
     let views = [("a", 0), ("b", 4), ("a", 2), ("b", 20)];
-    it.produce(views.map(|(page, n)| record("s", 0, json!({"page": page, "t": start + n * MINUTE}))));
+    it.produce(
+        views.map(|(page, n)| record("s", 0, json!({"page": page, "t": start + n * MINUTE}))),
+    );
     it.run(VIEWS);
-    let query =
-        "SELECT page, COUNT(*) n FROM s WINDOW SESSION (3 MINUTES, GRACE PERIOD 0 SECONDS) GROUP BY page";
+    let query = "SELECT page, COUNT(*) n FROM s WINDOW SESSION (3 MINUTES, GRACE PERIOD 0 SECONDS) \
+                 GROUP BY page";
     for emit in ["CHANGES", "FINAL"] {
         it.run(&format!("CREATE TABLE t_{emit} AS {query} EMIT {emit};"));
         it.await_rows(&format!("SELECT n FROM t_{emit} WHERE page = 'a';"), "[1] [1]");

@@ -1,4 +1,5 @@
-//! Tests of the SQL statements that manage connectors, against a mock server that responds like a Java Connect worker.
+//! Tests of the SQL statements that manage connectors, against a mock server that responds like a
+//! Java Connect worker.
 
 use axum::Router;
 use axum::http::{Method, StatusCode, Uri};
@@ -6,16 +7,19 @@ use tokio::net::TcpListener;
 
 use crate::support::{Server, broker, options};
 
-/// A connector status from a Java worker, with a state and a field that the native worker never sends, and no `version`.
-const STATUS: &str =
-    r#"{"connector":{"state":"DESTROYED","worker_id":"a:1"},"name":"old","new":1,"tasks":[],"type":"sink"}"#;
+/// A connector status from a Java worker, with a state and a field that the native worker never
+/// sends, and no `version`.
+const STATUS: &str = r#"{"connector":{"state":"DESTROYED","worker_id":"a:1"},"name":"old","new":1,"tasks":[],"type":"sink"}"#;
 const INFO: &str =
     r#"{"name":"old","config":{"connector.class":"x.Sink","unset":null},"tasks":[],"type":"sink"}"#;
 
 async fn respond(method: Method, uri: Uri) -> (StatusCode, String) {
     let body = match (method.as_str(), uri.to_string().as_str()) {
         ("POST", _) => {
-            return (StatusCode::CONFLICT, r#"{"error_code":409,"message":"Rebalancing"}"#.to_owned());
+            return (
+                StatusCode::CONFLICT,
+                r#"{"error_code":409,"message":"Rebalancing"}"#.to_owned(),
+            );
         }
         (_, "/connectors?expand=status") => format!(r#"{{"old":{{"status":{STATUS}}}}}"#),
         (_, "/connectors?expand=info") => format!(r#"{{"old":{{"info":{INFO}}}}}"#),
@@ -29,7 +33,8 @@ async fn respond(method: Method, uri: Uri) -> (StatusCode, String) {
 
 #[test]
 fn the_responses_of_a_java_worker_are_read_and_passed_on() {
-    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
     let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0")).unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     runtime.spawn(axum::serve(listener, Router::new().fallback(respond)).into_future());
@@ -49,7 +54,8 @@ fn the_responses_of_a_java_worker_are_read_and_passed_on() {
     ];
     assert_eq!(client.post("/ksql", "DESCRIBE CONNECTOR `old`;").text(), expected.concat());
 
-    let create = |name| format!("CREATE SINK CONNECTOR IF NOT EXISTS `{name}` WITH ('password'='secret');");
+    let create =
+        |name| format!("CREATE SINK CONNECTOR IF NOT EXISTS `{name}` WITH ('password'='secret');");
     let existing = &client.run(&create("old"))[0];
     assert_eq!(existing["message"], "The connector old already exists.");
     assert_eq!(existing["statementText"], "CREATE SINK CONNECTOR `old` WITH (…);");

@@ -3,9 +3,12 @@
 use headwater_client::Record;
 use headwater_serdes::block_on;
 
-use crate::support::{ORDERS, Server, admin, broker, eventually, options, order, produce, recent_ms, topics};
+use crate::support::{
+    ORDERS, Server, admin, broker, eventually, options, order, produce, recent_ms, topics,
+};
 
-const SALES: &str = "CREATE TABLE sales AS SELECT item, SUM(count) AS total FROM orders GROUP BY item;";
+const SALES: &str =
+    "CREATE TABLE sales AS SELECT item, SUM(count) AS total FROM orders GROUP BY item;";
 const TEA: &str = "SELECT total FROM sales WHERE item = 'tea';";
 
 fn lookups(server: &Server, route: &str) -> u64 {
@@ -13,23 +16,31 @@ fn lookups(server: &Server, route: &str) -> u64 {
 }
 
 #[test]
-fn a_query_starts_at_its_statement_survives_bad_records_and_restarts_and_leaves_nothing_when_dropped() {
+fn a_query_starts_at_its_statement_survives_bad_records_and_restarts_and_leaves_nothing_when_dropped()
+ {
     let broker = broker().start().unwrap();
     let server = Server::open(&options(&broker));
     server.client().run(&format!(
-        "{ORDERS} INSERT INTO orders VALUES ('tea', 1000); {SALES} INSERT INTO orders VALUES ('tea', 1);"
+        "{ORDERS} INSERT INTO orders VALUES ('tea', 1000); {SALES} INSERT INTO orders VALUES \
+         ('tea', 1);"
     ));
     produce(&broker, [Record::new("orders", "{broken").with_key("tea"), order("tea", 2)]);
     eventually(|| server.client().rows(TEA), "[3]");
     eventually(|| topics(&broker).contains(&"default_ksql_processing_log".to_owned()), true);
     let log = "SELECT logger FROM default_ksql_processing_log LIMIT 1;";
-    eventually(|| server.client().post("/query-stream", log).text().contains("processing.CTAS_SALES_"), true);
+    eventually(
+        || server.client().post("/query-stream", log).text().contains("processing.CTAS_SALES_"),
+        true,
+    );
     drop(server);
 
     produce(&broker, [order("tea", 4)]);
     let server = Server::open(&options(&broker));
     // The restarted server must resume the query without having received a SQL request.
-    eventually(|| server.client().send("GET", "/metrics", String::new()).text().contains("SALES"), true);
+    eventually(
+        || server.client().send("GET", "/metrics", String::new()).text().contains("SALES"),
+        true,
+    );
     let client = server.client();
     eventually(|| client.rows(TEA), "[7]");
     let lag = || client.run("SHOW QUERIES;")[0]["queries"][0]["lag"].clone();
@@ -54,13 +65,16 @@ fn a_query_starts_at_its_statement_survives_bad_records_and_restarts_and_leaves_
 #[test]
 fn two_servers_share_the_catalog_and_the_keys_and_one_takes_over() {
     let broker = broker().start().unwrap();
-    let options = options(&broker).set("headwater.sql.streams.processing.guarantee", "exactly_once_v2");
+    let options =
+        options(&broker).set("headwater.sql.streams.processing.guarantee", "exactly_once_v2");
     let (first, second) = (Server::open(&options), Server::open(&options));
     let statuses = std::thread::scope(|scope| {
         let threads = [&first, &second].map(|server| {
             scope.spawn(move || {
                 (0..5)
-                    .map(|it| server.client().post("/ksql", &format!("CREATE TYPE t{it} AS INT;")).status)
+                    .map(|it| {
+                        server.client().post("/ksql", &format!("CREATE TYPE t{it} AS INT;")).status
+                    })
                     .collect::<Vec<_>>()
             })
         });
@@ -78,9 +92,14 @@ fn two_servers_share_the_catalog_and_the_keys_and_one_takes_over() {
     let all = format!("SELECT total FROM sales WHERE item IN ('{}');", items.join("', '"));
     eventually(
         || {
-            let before = (lookups(&first, "local"), lookups(&first, "forwarded"), lookups(&first, "scanned"));
+            let before = (
+                lookups(&first, "local"),
+                lookups(&first, "forwarded"),
+                lookups(&first, "scanned"),
+            );
             let rows = first.client().rows(&all);
-            let is_routed = lookups(&first, "forwarded") > before.1 && lookups(&first, "scanned") == before.2;
+            let is_routed =
+                lookups(&first, "forwarded") > before.1 && lookups(&first, "scanned") == before.2;
             (rows, lookups(&first, "local") > before.0, is_routed)
         },
         (["[1]"; 8].join(" "), true, true),
@@ -118,8 +137,9 @@ fn windows_avro_and_a_replaced_query() {
     eventually(
         || {
             produce(&broker, [order("tea", -1).with_timestamp(second)]);
-            client.rows(&format!("SELECT n > 1 FROM minutes WHERE item = 'tea' AND WINDOWSTART = {second};"))
-                == "[true]"
+            client.rows(&format!(
+                "SELECT n > 1 FROM minutes WHERE item = 'tea' AND WINDOWSTART = {second};"
+            )) == "[true]"
         },
         true,
     );
@@ -128,5 +148,8 @@ fn windows_avro_and_a_replaced_query() {
         "[2]",
         "the state was kept"
     );
-    client.run("ASSERT SCHEMA SUBJECT 'MINUTES-value'; DROP TABLE minutes DELETE TOPIC; ASSERT NOT EXISTS SCHEMA SUBJECT 'MINUTES-value';");
+    client.run(
+        "ASSERT SCHEMA SUBJECT 'MINUTES-value'; DROP TABLE minutes DELETE TOPIC; ASSERT NOT EXISTS \
+         SCHEMA SUBJECT 'MINUTES-value';",
+    );
 }

@@ -1,4 +1,5 @@
-//! Tests the order in which SQL queries read a topic's records, and how they report records that are deleted before they are read.
+//! Tests the order in which SQL queries read a topic's records, and how they report records that
+//! are deleted before they are read.
 
 use headwater_client::shared::SharedProducer;
 use headwater_client::{PartitionIndex, Record, TopicPartition};
@@ -13,26 +14,45 @@ fn records_that_several_threads_decode_keep_the_order_of_their_timestamps() {
     let it = Fixture::start(&[("s", 3)]);
     let start = recent_ms();
     it.produce(
-        (0..COUNT).map(|n| Record { timestamp: Some(start + n), ..record("s", n / 7 % 3, json!({"v": n})) }),
+        (0..COUNT).map(|n| Record {
+            timestamp: Some(start + n),
+            ..record("s", n / 7 % 3, json!({"v": n}))
+        }),
     );
-    // Add 40 columns, so that the decoded rows are large and each chunk of records must be decoded in several steps.
+    // Add 40 columns, so that the decoded rows are large and each chunk of records must be decoded
+    // in several steps.
     let columns: String = (0..40).map(|n| format!(", c{n} INT")).collect();
-    it.run(&format!("CREATE STREAM s (v INT{columns}) WITH (kafka_topic='s', value_format='JSON');"));
+    it.run(&format!(
+        "CREATE STREAM s (v INT{columns}) WITH (kafka_topic='s', value_format='JSON');"
+    ));
     let expected: Vec<_> = (0..COUNT).filter(|n| n % 10 > 0).map(|n| format!("[{n}]")).collect();
-    let query = format!("SELECT COALESCE(v{}) FROM s WHERE v % 10 > 0;", columns.replace(" INT", ""));
+    let query =
+        format!("SELECT COALESCE(v{}) FROM s WHERE v % 10 > 0;", columns.replace(" INT", ""));
     assert!(it.rows(&query) == expected.join(" "));
 }
 
 #[test]
 fn a_row_has_no_values_of_earlier_records() {
     let it = Fixture::start(&[("s", 1)]);
-    // Test records, in order: accepted, filtered out, without a timestamp, invalid after its first fields, and null.
-    let earlier =
-        [r#"{"t":1,"a":1}"#, r#"{"t":1,"a":2,"b":0}"#, r#"{"a":3}"#, r#"{"t":1,"a":4,"b":[]}"#, "null"];
+    // Test records, in order: accepted, filtered out, without a timestamp, invalid after its first
+    // fields, and null.
+    let earlier = [
+        r#"{"t":1,"a":1}"#,
+        r#"{"t":1,"a":2,"b":0}"#,
+        r#"{"a":3}"#,
+        r#"{"t":1,"a":4,"b":[]}"#,
+        "null",
+    ];
     it.produce(
-        earlier.into_iter().flat_map(|value| [value, r#"{"t":2}"#]).map(|value| Record::new("s", value)),
+        earlier
+            .into_iter()
+            .flat_map(|value| [value, r#"{"t":2}"#])
+            .map(|value| Record::new("s", value)),
     );
-    it.run("CREATE STREAM s (t BIGINT, a INT, b INT) WITH (kafka_topic='s', value_format='JSON', timestamp='t');");
+    it.run(
+        "CREATE STREAM s (t BIGINT, a INT, b INT) WITH (kafka_topic='s', value_format='JSON', \
+         timestamp='t');",
+    );
     assert_eq!(
         it.rows("SELECT a, ROWOFFSET FROM s WHERE b IS NULL;"),
         "[1,0] [null,1] [null,3] [null,5] [null,7] [null,9]"
@@ -54,12 +74,15 @@ fn print_and_push_queries_report_deleted_records() {
     it.run("CREATE STREAM s (v INT) WITH (kafka_topic='s', value_format='JSON');");
     let client = it.server.client();
     let print = client.post("/query", "PRINT 's' LIMIT 1;");
-    let strict = json!({"ksql": "PRINT 's' LIMIT 1;", "streamsProperties": {"ksql.errors.policy": "fail"}});
+    let strict =
+        json!({"ksql": "PRINT 's' LIMIT 1;", "streamsProperties": {"ksql.errors.policy": "fail"}});
     let strict = client.send("POST", "/query", strict.to_string());
     let _push = client.post("/query-stream", "SELECT v FROM s EMIT CHANGES;");
-    // Produce in an open transaction, so that the record can be deleted before the queries are able to read it.
+    // Produce in an open transaction, so that the record can be deleted before the queries are able
+    // to read it.
     let mut producer =
-        block_on(SharedProducer::builder(it.broker.bootstrap_servers()).build_transactional("t")).unwrap();
+        block_on(SharedProducer::builder(it.broker.bootstrap_servers()).build_transactional("t"))
+            .unwrap();
     let transaction = block_on(producer.begin()).unwrap();
     block_on(transaction.send(record("s", 0, json!({"v": 1})))).unwrap();
     let before = vec![(TopicPartition { topic: "s".to_owned(), partition: PartitionIndex(0) }, 1)];
@@ -84,7 +107,10 @@ fn print_and_push_queries_report_deleted_records() {
 fn the_processing_log_is_listed_as_a_stream() {
     let it = Fixture::start(&[("orders", 4)]);
     assert_eq!(it.run("SHOW STREAMS;")[0]["streams"][0]["name"], "KSQL_PROCESSING_LOG");
-    assert_eq!(it.run("DESCRIBE STREAMS;")[0]["sourceDescriptions"][0]["name"], "KSQL_PROCESSING_LOG");
+    assert_eq!(
+        it.run("DESCRIBE STREAMS;")[0]["sourceDescriptions"][0]["name"],
+        "KSQL_PROCESSING_LOG"
+    );
     assert_eq!(it.run("SHOW TABLES;")[0]["tables"], json!([]));
 }
 
@@ -95,7 +121,10 @@ fn a_persistent_query_reads_the_processing_log() {
         it.run("DESCRIBE KSQL_PROCESSING_LOG;")[0]["sourceDescription"]["topic"],
         "default_ksql_processing_log"
     );
-    it.run(&format!("{ORDERS} CREATE STREAM errors AS SELECT message->deserializationError->topic FROM KSQL_PROCESSING_LOG;"));
+    it.run(&format!(
+        "{ORDERS} CREATE STREAM errors AS SELECT message->deserializationError->topic FROM \
+         KSQL_PROCESSING_LOG;"
+    ));
     it.produce([Record::new("orders", "not JSON")]);
     it.rows("SELECT * FROM orders;");
     it.await_rows("SELECT * FROM errors;", r#"["orders"]"#);
@@ -114,7 +143,8 @@ fn queries_downstream_of_the_processing_log_do_not_write_to_it() {
     it.rows("SELECT * FROM orders;");
     it.await_rows("SELECT COUNT(*) > 0 FROM numbers;", "[true]");
     it.rows("SELECT CAST(level AS INT) FROM KSQL_PROCESSING_LOG EMIT CHANGES LIMIT 1;");
-    // Log one more error as a sentinel. The processing log is ordered, so any entry for the failed CAST would precede it.
+    // Log one more error as a sentinel. The processing log is ordered, so any entry for the failed
+    // CAST would precede it.
     it.rows("SELECT * FROM orders;");
     it.await_rows("SELECT message->type FROM KSQL_PROCESSING_LOG;", "[0] [0]");
 }

@@ -10,11 +10,10 @@ use serde_json::json;
 
 use crate::support::{ORDERS, Server, broker, eventually, options};
 
-const PLAIN: &str =
-    r#"org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="admin""#;
+const PLAIN: &str = r#"org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="admin""#;
 
-/// Starts a broker with SASL and ACLs: `ann` and `bob` may read `orders`, and `ann` has further permissions on topics that begin with
-/// `ANN`.
+/// Starts a broker with SASL and ACLs: `ann` and `bob` may read `orders`, and `ann` has further
+/// permissions on topics that begin with `ANN`.
 fn secured() -> (TestBroker, Options) {
     let users = format!(r#"{PLAIN} user_admin="admin" user_ann="ann" user_bob="bob";"#);
     let broker = broker()
@@ -53,7 +52,10 @@ fn secured() -> (TestBroker, Options) {
     });
     headwater_client::run(async |runtime| {
         let admin = Admin::from_properties(&runtime, &options.client)?;
-        admin.call(&Target::Any, &CreateAclsRequest { creations: creations.to_vec() }).await.map(drop)?;
+        admin
+            .call(&Target::Any, &CreateAclsRequest { creations: creations.to_vec() })
+            .await
+            .map(drop)?;
         Ok::<_, Error>(())
     })
     .unwrap();
@@ -66,13 +68,17 @@ fn a_statement_needs_its_users_rights_on_all_its_topics() {
     let server = Server::open(&options);
     let [admin, ann, bob] = ["admin", "ann", "bob"].map(|name| server.user(name));
     assert_eq!(server.client().post("/ksql", "SHOW STREAMS;").status, 401);
-    admin.run(&format!("{ORDERS} CREATE STREAM salaries (sum INT) WITH (kafka_topic='salaries', value_format='JSON', partitions=1);"));
+    admin.run(&format!(
+        "{ORDERS} CREATE STREAM salaries (sum INT) WITH (kafka_topic='salaries', \
+         value_format='JSON', partitions=1);"
+    ));
 
-    // User ann can create persistent queries without ACLs on groups or internal topics, because the queries access Kafka and the schema
-    // registry as the services' principal.
+    // User ann can create persistent queries without ACLs on groups or internal topics, because the
+    // queries access Kafka and the schema registry as the services' principal.
     let totals = |name: &str| {
         format!(
-            "CREATE TABLE {name} WITH (value_format='AVRO') AS SELECT item, SUM(count) AS total FROM orders GROUP BY item;"
+            "CREATE TABLE {name} WITH (value_format='AVRO') AS SELECT item, SUM(count) AS total \
+             FROM orders GROUP BY item;"
         )
     };
     ann.run(&(totals("ann_own") + &totals("ann_other")));
@@ -87,10 +93,15 @@ fn a_statement_needs_its_users_rights_on_all_its_topics() {
         (&ann, "SELECT sun FROM salaries;", "DESCRIBE on topic salaries"),
         (&ann, "INSERT INTO salaries VALUES ('text');", "DESCRIBE on topic salaries"),
         (&ann, "SELECT * FROM (SELECT sun FROM salaries);", "DESCRIBE on topic salaries"),
-        (&ann, "SELECT total FROM ann_own UNION ALL SELECT total FROM ann_other;", "READ on topic ANN_OTHER"),
         (
             &ann,
-            "SET 'ksql.errors.dead.letter.topic' = 'salaries'; CREATE STREAM ann_d AS SELECT * FROM orders;",
+            "SELECT total FROM ann_own UNION ALL SELECT total FROM ann_other;",
+            "READ on topic ANN_OTHER",
+        ),
+        (
+            &ann,
+            "SET 'ksql.errors.dead.letter.topic' = 'salaries'; CREATE STREAM ann_d AS SELECT * \
+             FROM orders;",
             "WRITE on topic salaries",
         ),
         (&ann, "PRINT salaries;", "READ on topic salaries"),
@@ -99,7 +110,11 @@ fn a_statement_needs_its_users_rights_on_all_its_topics() {
         (&ann, "INSERT INTO orders VALUES ('tea', 1);", "WRITE on topic orders"),
         (&ann, "DROP TABLE ann_own DELETE TOPIC;", "DELETE on topic ANN_OWN"),
         (&bob, "CREATE STREAM copy AS SELECT * FROM orders;", "on topic COPY"),
-        (&bob, "ASSERT TOPIC salaries;", "User:bob is not authorized for DESCRIBE on topic salaries."),
+        (
+            &bob,
+            "ASSERT TOPIC salaries;",
+            "User:bob is not authorized for DESCRIBE on topic salaries.",
+        ),
         (&bob, "TERMINATE ALL;", "WRITE on topic ANN_"),
         (&bob, "PAUSE ALL;", "WRITE on topic ANN_"),
         (&bob, "DROP STREAM salaries;", "SALARIES belongs to User:admin"),

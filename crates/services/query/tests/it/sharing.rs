@@ -1,4 +1,5 @@
-//! Tests that a persistent query keeps running when another query on the same thread fails, ends or waits.
+//! Tests that a persistent query keeps running when another query on the same thread fails, ends or
+//! waits.
 
 use std::io::{ErrorKind, Read as _};
 use std::net::TcpListener;
@@ -34,11 +35,13 @@ fn a_query_continues_while_another_on_its_thread_waits_for_the_registry() {
         "{ORDERS} {COUNT} CREATE SOURCE STREAM a (v INT) WITH (kafka_topic='avro', value_format='AVRO');
          CREATE STREAM waits WITH (value_format='JSON') AS SELECT * FROM a;"
     ));
-    // Switch to the unresponsive registry only now, because the CREATE statements needed a working one.
+    // Switch to the unresponsive registry only now, because the CREATE statements needed a working
+    // one.
     let Fixture { server, broker } = it;
     drop(server);
-    let options =
-        options(&broker).set(ONE_THREAD.0, ONE_THREAD.1).set("headwater.sql.schema.registry.url", &url);
+    let options = options(&broker)
+        .set(ONE_THREAD.0, ONE_THREAD.1)
+        .set("headwater.sql.schema.registry.url", &url);
     let it = Fixture { server: Server::open(&options), broker };
     it.produce([order("a", 1)]);
     it.await_rows("SELECT n FROM counts WHERE item = 'a';", "[1]");

@@ -29,7 +29,8 @@ pub fn broker() -> Builder {
 }
 
 pub fn options(broker: &TestBroker) -> Options {
-    let options = Options::new(broker.bootstrap_servers()).set("headwater.services.listener", "127.0.0.1:0");
+    let options =
+        Options::new(broker.bootstrap_servers()).set("headwater.services.listener", "127.0.0.1:0");
     options.set("headwater.sql.streams.commit.interval.ms", "20")
 }
 
@@ -76,9 +77,16 @@ impl Server {
     pub fn open(options: &Options) -> Server {
         let directory = TempDir::new("sql");
         let options = options.clone().set("headwater.services.dir", directory.to_str().unwrap());
-        let runtime =
-            tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
-        Server { runtime, host: Host::open(&[&SQL, &REGISTRY], &options).unwrap(), _directory: directory }
+        let runtime = tokio::runtime::Builder::new_multi_thread()
+            .worker_threads(1)
+            .enable_all()
+            .build()
+            .unwrap();
+        Server {
+            runtime,
+            host: Host::open(&[&SQL, &REGISTRY], &options).unwrap(),
+            _directory: directory,
+        }
     }
 
     pub fn client(&self) -> Client<'_> {
@@ -87,8 +95,10 @@ impl Server {
 
     /// A client that authenticates as this user, whose password equals the user name.
     pub fn user(&self, name: &str) -> Client<'_> {
-        self.client()
-            .with("authorization", &format!("Basic {}", BASE64_STANDARD.encode(format!("{name}:{name}"))))
+        self.client().with(
+            "authorization",
+            &format!("Basic {}", BASE64_STANDARD.encode(format!("{name}:{name}"))),
+        )
     }
 
     pub fn metric(&self, series: &str) -> u64 {
@@ -106,12 +116,18 @@ impl<'a> Client<'a> {
     }
 
     pub fn send(&self, method: &str, path: &str, body: String) -> Reply<'a> {
-        let request = Request::builder().method(method).uri(format!("{}{path}", self.server.host.url()));
         let request =
-            self.headers.iter().fold(request, |request, (name, value)| request.header(*name, value));
+            Request::builder().method(method).uri(format!("{}{path}", self.server.host.url()));
+        let request = self
+            .headers
+            .iter()
+            .fold(request, |request, (name, value)| request.header(*name, value));
         let http = Peers::trusting(Default::default(), TIMEOUT).unwrap();
-        let response =
-            self.server.runtime.block_on(http.stream(request.body(Bytes::from(body)).unwrap())).unwrap();
+        let response = self
+            .server
+            .runtime
+            .block_on(http.stream(request.body(Bytes::from(body)).unwrap()))
+            .unwrap();
         Reply {
             status: response.status().as_u16(),
             runtime: &self.server.runtime,
@@ -157,15 +173,20 @@ impl Reply<'_> {
     /// Reads the next line of the HTTP response body; `None` at the end of the body.
     pub fn line(&mut self) -> Option<String> {
         while !self.unread.contains(&b'\n') {
-            let frame = self
-                .runtime
-                .block_on(async { tokio::time::timeout(TIMEOUT, self.body.frame()).await.unwrap() });
+            let frame = self.runtime.block_on(async {
+                tokio::time::timeout(TIMEOUT, self.body.frame()).await.unwrap()
+            });
             let Some(frame) = frame else { break };
             self.unread.extend(frame.unwrap().into_data().unwrap());
         }
-        let end = self.unread.iter().position(|byte| *byte == b'\n').map_or(self.unread.len(), |end| end + 1);
-        (end > 0)
-            .then(|| String::from_utf8(self.unread.drain(..end).collect()).unwrap().trim_end().to_owned())
+        let end = self
+            .unread
+            .iter()
+            .position(|byte| *byte == b'\n')
+            .map_or(self.unread.len(), |end| end + 1);
+        (end > 0).then(|| {
+            String::from_utf8(self.unread.drain(..end).collect()).unwrap().trim_end().to_owned()
+        })
     }
 
     pub fn text(mut self) -> String {
@@ -179,12 +200,14 @@ impl Reply<'_> {
     }
 }
 
-/// Returns the start of the previous hour, a timestamp recent enough that retention does not delete the test's records.
+/// Returns the start of the previous hour, a timestamp recent enough that retention does not delete
+/// the test's records.
 pub fn recent_ms() -> i64 {
     (std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() as i64 / 3600 - 1) * 3_600_000
 }
 
-pub const ORDERS: &str = "CREATE STREAM orders (item STRING KEY, count INT) WITH (kafka_topic='orders', value_format='JSON', partitions=4);";
+pub const ORDERS: &str = "CREATE STREAM orders (item STRING KEY, count INT) WITH \
+    (kafka_topic='orders', value_format='JSON', partitions=4);";
 
 pub fn order(item: &str, count: i32) -> Record {
     Record::new("orders", json!({"count": count}).to_string()).with_key(item)
@@ -202,8 +225,11 @@ impl Fixture {
     }
 
     pub fn with_settings(topics: &[(&str, i32)], settings: &[(&str, &str)]) -> Fixture {
-        let broker =
-            topics.iter().fold(broker(), |it, (name, count)| it.topic(name, *count)).start().unwrap();
+        let broker = topics
+            .iter()
+            .fold(broker(), |it, (name, count)| it.topic(name, *count))
+            .start()
+            .unwrap();
         let options = options(&broker).set("headwater.sql.streams.auto.offset.reset", "earliest");
         let options = settings.iter().fold(options, |it, (name, value)| it.set(name, value));
         Fixture { server: Server::open(&options), broker }

@@ -1,4 +1,5 @@
-//! Tests that all ways of querying a table return the same rows, including after the query that writes the table is replaced.
+//! Tests that all ways of querying a table return the same rows, including after the query that
+//! writes the table is replaced.
 
 use headwater_client::Record;
 use headwater_serdes::block_on;
@@ -15,8 +16,8 @@ fn a_recreated_table_does_not_have_the_rows_of_the_dropped_one() {
     it.produce(["real", "test"].map(|key| record("a", 0, json!({"v": 1})).with_key(key)));
     it.run(&format!("{TABLE} CREATE TABLE t AS SELECT * FROM a;"));
     it.await_rows("SELECT COUNT(*) FROM t;", "[2]");
-    // Also wait until the rows are visible in the table's topic, which a query with ROWOFFSET reads. The state store can have the rows
-    // before the topic has their commit marker.
+    // Also wait until the rows are visible in the table's topic, which a query with ROWOFFSET
+    // reads. The state store can have the rows before the topic has their commit marker.
     it.await_rows("SELECT COUNT(ROWOFFSET) FROM t;", "[2]");
     let created = it.run("DROP TABLE t; CREATE TABLE t AS SELECT * FROM a WHERE k <> 'test';");
     it.await_rows("SELECT k FROM t;", r#"["real"]"#);
@@ -57,7 +58,10 @@ fn a_replacement_keeps_the_properties_and_deletes_rows_that_no_longer_match() {
 #[test]
 fn a_table_above_the_memory_limit_is_counted_filtered_and_sampled() {
     let it = Fixture::with_settings(&[("a", 2)], &[("headwater.sql.query.max.bytes", "200000")]);
-    it.produce((0..4_000).map(|n| record("a", n % 2, json!({"v": n})).with_key(format!("{:04}", n % 3_000))));
+    it.produce(
+        (0..4_000)
+            .map(|n| record("a", n % 2, json!({"v": n})).with_key(format!("{:04}", n % 3_000))),
+    );
     it.run(TABLE);
     assert_eq!(it.rows("SELECT COUNT(*), MIN(v) FROM a;"), "[3000,1000]");
     assert_eq!(it.rows("SELECT k FROM a WHERE v IN (5, 2999);"), r#"["2999"]"#);
@@ -67,8 +71,10 @@ fn a_table_above_the_memory_limit_is_counted_filtered_and_sampled() {
 
 #[test]
 fn a_table_above_the_spill_limit_is_refused() {
-    let limits =
-        [("headwater.sql.query.max.bytes", "20000"), ("headwater.sql.query.max.spill.bytes", "1000")];
+    let limits = [
+        ("headwater.sql.query.max.bytes", "20000"),
+        ("headwater.sql.query.max.spill.bytes", "1000"),
+    ];
     let it = Fixture::with_settings(&[("a", 1)], &limits);
     it.produce((0..500).map(|n| record("a", 0, json!({"v": n})).with_key(n.to_string())));
     it.run(TABLE);
@@ -100,7 +106,11 @@ fn a_scan_has_the_windows_that_an_existing_topic_keeps_and_warns_if_its_retentio
     );
     it.await_rows("SELECT v FROM t;", "[30] [0]");
     let warns = || {
-        it.server.client().post("/query-stream", "SELECT v FROM t;").text().contains("keeps windows longer")
+        it.server
+            .client()
+            .post("/query-stream", "SELECT v FROM t;")
+            .text()
+            .contains("keeps windows longer")
     };
     assert!(!warns());
     keep_days("T", 90);

@@ -1,9 +1,12 @@
-//! Tests of transient SQL queries and their limits: one-time queries over stored records (history queries) and push queries.
+//! Tests of transient SQL queries and their limits: one-time queries over stored records (history
+//! queries) and push queries.
 
 use headwater_client::Record;
 use serde_json::{Value, json};
 
-use crate::support::{ORDERS, Server, broker, eventually, options, order, produce, recent_ms, topics};
+use crate::support::{
+    ORDERS, Server, broker, eventually, options, order, produce, recent_ms, topics,
+};
 
 const RUNNING: &str = "headwater_sql_transient_queries";
 
@@ -15,7 +18,8 @@ fn a_schema_id_is_read_in_the_context_of_its_topic() {
     for (subject, topic, field) in
         [("stock-value", "stock", "items"), (":.eu:refunds-value", "refunds", "cents")]
     {
-        let schema = json!({"type": "record", "name": "R", "fields": [{"name": field, "type": "int"}]});
+        let schema =
+            json!({"type": "record", "name": "R", "fields": [{"name": field, "type": "int"}]});
         let body = json!({"schema": schema.to_string()}).to_string();
         assert_eq!(
             client.send("POST", &format!("/registry/subjects/{subject}/versions"), body).json()["id"],
@@ -38,7 +42,10 @@ fn a_topic_is_queried_without_a_stream_and_conditions_narrow_the_scan() {
         partition: Some(partition),
         ..Record::new("sales", value.to_string()).with_timestamp(at)
     };
-    produce(&broker, (0..6).map(|n| sale(n % 2, start + i64::from(n), json!({"shop": n % 3, "sum": n}))));
+    produce(
+        &broker,
+        (0..6).map(|n| sale(n % 2, start + i64::from(n), json!({"shop": n % 3, "sum": n}))),
+    );
     let server = Server::open(&options(&broker));
     let client = server.client();
     assert_eq!(
@@ -47,20 +54,33 @@ fn a_topic_is_queried_without_a_stream_and_conditions_narrow_the_scan() {
         "partitions are merged by time"
     );
     assert_eq!(
-        client.rows("SELECT shop, SUM(sum) AS total FROM sales GROUP BY shop ORDER BY total DESC LIMIT 2;"),
+        client.rows(
+            "SELECT shop, SUM(sum) AS total FROM sales GROUP BY shop ORDER BY total DESC LIMIT 2;"
+        ),
         "[2,7] [1,5]"
     );
     assert_eq!(topics(&broker), ["sales"], "queries create no topic");
 
-    // Declare the column as BOOLEAN so that every record fails to deserialize. The error count then equals the number of scanned records.
-    client.run("CREATE STREAM unreadable (sum BOOLEAN) WITH (kafka_topic='sales', value_format='JSON');");
+    // Declare the column as BOOLEAN so that every record fails to deserialize. The error count then
+    // equals the number of scanned records.
+    client.run(
+        "CREATE STREAM unreadable (sum BOOLEAN) WITH (kafka_topic='sales', value_format='JSON');",
+    );
     let [late, future] = [4, 6].map(|ms| format!("ROWTIME >= {}", start + ms));
-    for (condition, scanned) in
-        [("true", 6), ("ROWPARTITION = 1", 3), ("ROWOFFSET = 1", 2), (late.as_str(), 2), (future.as_str(), 0)]
-    {
+    for (condition, scanned) in [
+        ("true", 6),
+        ("ROWPARTITION = 1", 3),
+        ("ROWOFFSET = 1", 2),
+        (late.as_str(), 2),
+        (future.as_str(), 0),
+    ] {
         let before = server.metric("headwater_sql_processing_errors_total");
         assert_eq!(client.rows(&format!("SELECT * FROM unreadable WHERE {condition};")), "");
-        assert_eq!(server.metric("headwater_sql_processing_errors_total") - before, scanned, "{condition}");
+        assert_eq!(
+            server.metric("headwater_sql_processing_errors_total") - before,
+            scanned,
+            "{condition}"
+        );
     }
 }
 
@@ -73,7 +93,8 @@ fn a_push_query_follows_new_records_until_it_is_closed_or_its_client_leaves() {
         "{ORDERS} CREATE TABLE prices (item STRING PRIMARY KEY, price INT) WITH (kafka_topic='prices', value_format='JSON', partitions=4);
          INSERT INTO prices VALUES ('tea', 3); INSERT INTO orders VALUES ('tea', 100);"
     ));
-    let query = "SELECT o.item, count * price FROM orders o JOIN prices p ON o.item = p.item EMIT CHANGES;";
+    let query =
+        "SELECT o.item, count * price FROM orders o JOIN prices p ON o.item = p.item EMIT CHANGES;";
     let mut reply = client.post("/query-stream", query);
     let header: Value = serde_json::from_str(&reply.line().unwrap()).unwrap();
     produce(&broker, [order("tea", 2)]);
@@ -81,7 +102,9 @@ fn a_push_query_follows_new_records_until_it_is_closed_or_its_client_leaves() {
     client.refused(query, 40003, "max.push.queries");
     assert_eq!(client.run("SHOW QUERIES;")[0]["queries"][0]["id"], header["queryId"]);
     assert_eq!(
-        client.send("POST", "/close-query", json!({"queryId": header["queryId"]}).to_string()).status,
+        client
+            .send("POST", "/close-query", json!({"queryId": header["queryId"]}).to_string())
+            .status,
         200
     );
     assert_eq!(reply.line(), None);
@@ -99,8 +122,8 @@ fn memory_is_limited_and_a_reader_that_does_not_read_holds_its_query_back() {
     let client = server.client();
     client.run(ORDERS);
     produce(&broker, (0..3_000).map(|count| order("tea", count)));
-    // The query returns 60 MB in total. It divides by zero in each row on purpose, so that the error metric shows how many records it has
-    // processed.
+    // The query returns 60 MB in total. It divides by zero in each row on purpose, so that the
+    // error metric shows how many records it has processed.
     let wide = format!("SELECT '{}', count / 0 FROM orders", "x".repeat(20_000));
     let mut reply = client.post("/query-stream", &format!("{wide};"));
     let header: Value = serde_json::from_str(&reply.line().unwrap()).unwrap();

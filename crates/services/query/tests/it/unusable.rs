@@ -1,11 +1,13 @@
-//! Tests how SQL queries handle records that are unreadable, late or too large, or that overflow a sum.
+//! Tests how SQL queries handle records that are unreadable, late or too large, or that overflow a
+//! sum.
 
 use headwater_client::Record;
 use serde_json::json;
 
 use crate::support::*;
 
-const STREAM: &str = "CREATE STREAM s (k STRING, v STRING, t BIGINT) WITH (kafka_topic='s', value_format='JSON', timestamp='t');";
+const STREAM: &str = "CREATE STREAM s (k STRING, v STRING, t BIGINT) WITH (kafka_topic='s', \
+                      value_format='JSON', timestamp='t');";
 
 fn row(k: &str, v: &str, t: i64) -> Record {
     record("s", 0, json!({"k": k, "v": v, "t": t}))
@@ -29,7 +31,10 @@ fn records_that_the_broker_would_refuse_are_skipped_and_counted() {
     it.await_rows("SELECT v FROM o;", r#"[""] ["z"]"#);
     it.await_rows("SELECT n, ARRAY_LENGTH(vs) FROM lists;", "[2,2]");
     it.await_rows("SELECT n FROM counts;", "[3]");
-    eventually(|| ["O", "LISTS", "COUNTS"].map(|sink| it.query(sink)["skippedRecords"].clone()), [3, 3, 2]);
+    eventually(
+        || ["O", "LISTS", "COUNTS"].map(|sink| it.query(sink)["skippedRecords"].clone()),
+        [3, 3, 2],
+    );
 }
 
 #[test]
@@ -37,7 +42,10 @@ fn an_overflow_fails_until_the_query_is_told_to_skip() {
     let it = Fixture::start(&[("s", 1)]);
     it.produce([60, 60, 1].map(|p| record("s", 0, json!({"k": 1, "p": p, "big": i64::MAX}))));
     let sum = "CREATE OR REPLACE TABLE t AS SELECT k, COUNT(*) n, SUM(p) total FROM s GROUP BY k;";
-    it.run(&format!("CREATE STREAM s (k INT, p DECIMAL(4, 2), big BIGINT) WITH (kafka_topic='s', value_format='JSON'); {sum}"));
+    it.run(&format!(
+        "CREATE STREAM s (k INT, p DECIMAL(4, 2), big BIGINT) WITH (kafka_topic='s', \
+         value_format='JSON'); {sum}"
+    ));
     it.await_error("T", "offset 1 of s-0");
     // The failed query's lag must include the unprocessed records in its repartition topic.
     eventually(|| it.query("T")["lag"].as_i64().is_some_and(|lag| lag > 0), true);
@@ -67,7 +75,9 @@ fn a_dead_letter_is_the_source_record_also_after_a_repartition() {
 #[test]
 fn a_history_query_widens_its_inferred_types() {
     let it = Fixture::start(&[("x", 1)]);
-    it.produce((0..120).map(|n| record("x", 0, json!({"a": 1.5, "b": n, "old": 1, "id": u64::MAX - n}))));
+    it.produce(
+        (0..120).map(|n| record("x", 0, json!({"a": 1.5, "b": n, "old": 1, "id": u64::MAX - n}))),
+    );
     it.produce((0..300).map(|_| record("x", 0, json!({"a": 1, "b": null, "id": 1}))));
     for (selected, expected) in [
         ("COUNT(*)", "[420]"),
@@ -78,7 +88,14 @@ fn a_history_query_widens_its_inferred_types() {
     ] {
         assert_eq!(it.rows(&format!("SELECT {selected} FROM x;")), expected);
     }
-    assert!(it.server.client().post("/query-stream", "SELECT * FROM x;").line().unwrap().contains("OLD"));
+    assert!(
+        it.server
+            .client()
+            .post("/query-stream", "SELECT * FROM x;")
+            .line()
+            .unwrap()
+            .contains("OLD")
+    );
     assert_eq!(it.server.metric("headwater_sql_processing_errors_total"), 0);
 }
 

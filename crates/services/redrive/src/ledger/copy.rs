@@ -1,5 +1,5 @@
-//! Translates the record of already redriven dead letters (the ledger) to topics restored from a backup, which have new topic ids and
-//! offsets.
+//! Translates the record of already redriven dead letters (the ledger) to topics restored from a
+//! backup, which have new topic ids and offsets.
 
 use std::collections::BTreeMap;
 
@@ -12,13 +12,15 @@ use super::{LEDGER_TOPIC, Ledger};
 pub struct LedgerCopy(BTreeMap<String, Ledger>);
 
 impl LedgerCopy {
-    /// Extracts the topic id from the key of a redrive progress record: the text before the first `/`.
+    /// Extracts the topic id from the key of a redrive progress record: the text before the first
+    /// `/`.
     #[must_use]
     pub fn topic_id(key: &[u8]) -> Option<&str> {
         Some(str::from_utf8(key).ok()?.split_once('/')?.0)
     }
 
-    /// Applies the next record of the redrive ledger topic to the ledger of the dead-letter topic that its key identifies.
+    /// Applies the next record of the redrive ledger topic to the ledger of the dead-letter topic
+    /// that its key identifies.
     pub fn add(&mut self, key: &[u8], value: Option<&[u8]>) {
         if let Some(text) = Self::topic_id(key)
             && let Ok(id) = text.parse()
@@ -30,7 +32,8 @@ impl LedgerCopy {
         }
     }
 
-    /// The partitions and offsets of the dead letters already redriven from the dead-letter topic with this id.
+    /// The partitions and offsets of the dead letters already redriven from the dead-letter topic
+    /// with this id.
     ///
     /// # Errors
     /// An entry of the topic is damaged or from a newer version.
@@ -44,12 +47,14 @@ impl LedgerCopy {
         }
         let blocks = ledger.blocks.iter();
         Ok(blocks
-            .flat_map(|(&(partition, first), block)| block.offsets(first).map(move |it| (partition, it)))
+            .flat_map(|(&(partition, first), block)| {
+                block.offsets(first).map(move |it| (partition, it))
+            })
             .collect())
     }
 
-    /// Builds the redrive ledger records that mark the dead letters at these partitions and offsets as redriven. The topic must have no
-    /// ledger entries yet.
+    /// Builds the redrive ledger records that mark the dead letters at these partitions and offsets
+    /// as redriven. The topic must have no ledger entries yet.
     #[must_use]
     pub fn records(topic: &str, id: Uuid, letters: &[(i32, i64)]) -> Vec<Record> {
         let ledger = Ledger::new(topic, id);

@@ -1,13 +1,16 @@
-//! Avro binary encoding without a schema registry, for Avro container files. A top-level `bytes` value has a length prefix here, which it
-//! lacks in a Kafka record.
+//! Avro binary encoding without a schema registry, for Avro container files. A top-level `bytes`
+//! value has a length prefix here, which it lacks in a Kafka record.
 
-use headwater_connect_data::{ConnectError, ErrorKind, Result, Schema, SchemaAndValue, Value, json};
+use headwater_connect_data::{
+    ConnectError, ErrorKind, Result, Schema, SchemaAndValue, Value, json,
+};
 use headwater_schema::SchemaType;
 
 use super::{Reader, write};
 use crate::settings::Options;
 
-/// The Avro conversion options: names that are invalid in Avro are sanitized, and a null is not replaced by its field's default.
+/// The Avro conversion options: names that are invalid in Avro are sanitized, and a null is not
+/// replaced by its field's default.
 fn options(has_connect_metadata: bool) -> Options {
     Options {
         has_connect_metadata,
@@ -25,11 +28,15 @@ pub struct AvroDatumWriter {
 }
 
 impl AvroDatumWriter {
-    /// Creates a writer of Avro data for a Connect schema. `has_connect_metadata` corresponds to the converter setting
-    /// `connect.meta.data`.
+    /// Creates a writer of Avro data for a Connect schema. `has_connect_metadata` corresponds to
+    /// the converter setting `connect.meta.data`.
     pub fn new(schema: Option<&Schema>, has_connect_metadata: bool) -> Result<Self> {
         let options = options(has_connect_metadata);
-        Ok(Self { schema: schema.cloned(), schema_text: write::schema_text(schema, &options)?, options })
+        Ok(Self {
+            schema: schema.cloned(),
+            schema_text: write::schema_text(schema, &options)?,
+            options,
+        })
     }
 
     /// The Avro schema in JSON.

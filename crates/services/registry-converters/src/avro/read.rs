@@ -1,7 +1,8 @@
 //! Deserializes Avro records into Connect values.
 
 use headwater_connect_data::{
-    ConnectError, Logical, Result, Schema, SchemaAndValue, SchemaType, Struct, Value, decimal_from_bytes,
+    ConnectError, Logical, Result, Schema, SchemaAndValue, SchemaType, Struct, Value,
+    decimal_from_bytes,
 };
 use headwater_schema::binary::{Strictness, avro};
 
@@ -22,13 +23,20 @@ impl Reader {
     pub fn new(schema: &headwater_schema::Schema, options: &Options) -> Result<Self> {
         let root = schema.avro_type().expect("the caller has checked the format");
         let has_schema = root.full_name() != Some(ANYTHING);
-        Ok(Self { root: has_schema.then(|| Mapper::new(options).node(root, Place::default())).transpose()? })
+        Ok(Self {
+            root: has_schema
+                .then(|| Mapper::new(options).node(root, Place::default()))
+                .transpose()?,
+        })
     }
 
     pub fn read(&self, mut record: &[u8]) -> Result<SchemaAndValue> {
         match &self.root {
-            // Read a top-level Avro `bytes` value without a length prefix, as Confluent's serializer writes it.
-            Some(Node { schema, layout: Layout::Scalar }) if schema.schema_type() == SchemaType::Bytes => {
+            // Read a top-level Avro `bytes` value without a length prefix, as Confluent's
+            // serializer writes it.
+            Some(Node { schema, layout: Layout::Scalar })
+                if schema.schema_type() == SchemaType::Bytes =>
+            {
                 Ok(SchemaAndValue::new(schema.clone(), from_bytes(record, schema)))
             }
             _ => self.read_datum(&mut record),
@@ -88,9 +96,9 @@ impl Input<'_> {
             Layout::Fixed(size) => from_bytes(self.0.fixed(*size).map_err(undecodable)?, schema),
             Layout::Enum(symbols) => self.0.symbol(symbols).map_err(undecodable)?.clone().into(),
             Layout::Array(item) => Value::Array(self.blocks(|input| input.value(item))?),
-            Layout::Map(entry) => {
-                Value::map(self.blocks(|input| Ok((input.value(&entry[0])?, input.value(&entry[1])?)))?)
-            }
+            Layout::Map(entry) => Value::map(
+                self.blocks(|input| Ok((input.value(&entry[0])?, input.value(&entry[1])?)))?,
+            ),
             Layout::Record(fields) => {
                 let mut value = Struct::new(schema.clone());
                 for (slot, field) in value.values_mut().iter_mut().zip(fields) {
@@ -129,19 +137,24 @@ impl Input<'_> {
 
     fn anything(&mut self, depth: usize) -> Result<Value> {
         use SchemaType::{Boolean, Bytes, Float32, Float64, Int32, Int64};
-        const SCALARS: [SchemaType; 7] = [Boolean, Bytes, Float64, Float32, Int32, Int64, SchemaType::String];
+        const SCALARS: [SchemaType; 7] =
+            [Boolean, Bytes, Float64, Float32, Int32, Int64, SchemaType::String];
         if depth > MAX_ANYTHING_DEPTH {
-            return Err(ConnectError::data(format!("The record has more than {MAX_ANYTHING_DEPTH} levels")));
+            return Err(ConnectError::data(format!(
+                "The record has more than {MAX_ANYTHING_DEPTH} levels"
+            )));
         }
         let mut value = Value::Null;
         for field in 0..ANYTHING_FIELDS {
             value = match (self.0.long().map_err(undecodable)?, SCALARS.get(field)) {
                 (0, _) => value,
                 (_, Some(scalar)) => self.scalar(&Schema::required(*scalar))?,
-                _ if field == SCALARS.len() => Value::Array(self.blocks(|input| input.anything(depth + 1))?),
-                _ => Value::map(
-                    self.blocks(|input| Ok((input.anything(depth + 1)?, input.anything(depth + 1)?)))?,
-                ),
+                _ if field == SCALARS.len() => {
+                    Value::Array(self.blocks(|input| input.anything(depth + 1))?)
+                }
+                _ => Value::map(self.blocks(|input| {
+                    Ok((input.anything(depth + 1)?, input.anything(depth + 1)?))
+                })?),
             };
         }
         Ok(value)

@@ -1,8 +1,11 @@
-//! Converts an Avro schema to a Connect schema, together with the binary layout needed to decode its records.
+//! Converts an Avro schema to a Connect schema, together with the binary layout needed to decode
+//! its records.
 
 use std::sync::Arc;
 
-use headwater_connect_data::{ConnectError, Field, Result, Schema, SchemaBuilder, SchemaType, Struct, Value};
+use headwater_connect_data::{
+    ConnectError, Field, Result, Schema, SchemaBuilder, SchemaType, Struct, Value,
+};
 use headwater_schema::{AvroShape, AvroType};
 
 use super::read::{from_bytes, from_long};
@@ -31,7 +34,8 @@ pub(super) enum Layout {
     Record(Vec<Node>),
     /// An Avro union with exactly one non-null branch, and optionally a null branch.
     Nullable(Vec<Node>),
-    /// An Avro union of several non-null types, which maps to a Connect struct with one field for each non-null branch.
+    /// An Avro union of several non-null types, which maps to a Connect struct with one field for
+    /// each non-null branch.
     Union(Vec<(Option<usize>, Node)>),
 }
 
@@ -40,7 +44,8 @@ pub(super) struct Mapper<'a> {
     expansion: Expansion,
 }
 
-/// The context in which an Avro type is used, such as a field: whether the value is optional, and its default.
+/// The context in which an Avro type is used, such as a field: whether the value is optional, and
+/// its default.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Place<'a> {
     is_optional: bool,
@@ -67,15 +72,20 @@ impl<'a> Mapper<'a> {
         let name = text(json, "connect.name")
             .or(name.filter(|_| !is_logical))
             .filter(|name| !name.starts_with(DEFAULT_NAME));
-        let builder =
-            name.into_iter().fold(document::read_connect_metadata(builder, json), SchemaBuilder::name);
+        let builder = name
+            .into_iter()
+            .fold(document::read_connect_metadata(builder, json), SchemaBuilder::name);
         let builder = text(json, "connect.doc").into_iter().fold(builder, SchemaBuilder::doc);
-        let schema = builder.optional_if(place.is_optional || matches!(layout, Layout::Null)).try_build()?;
-        let default =
-            place.default.or(json.get("connect.default")).and_then(|default| default_value(default, &schema));
+        let schema =
+            builder.optional_if(place.is_optional || matches!(layout, Layout::Null)).try_build()?;
+        let default = place
+            .default
+            .or(json.get("connect.default"))
+            .and_then(|default| default_value(default, &schema));
         Ok(Node {
-            schema: default
-                .map_or(schema.clone(), |default| schema.to_builder().default_value(default).build()),
+            schema: default.map_or(schema.clone(), |default| {
+                schema.to_builder().default_value(default).build()
+            }),
             layout,
         })
     }
@@ -96,7 +106,9 @@ impl<'a> Mapper<'a> {
             (AvroShape::Int, Some("int8")) => scalar(SchemaType::Int8),
             (AvroShape::Int, Some("int16")) => scalar(SchemaType::Int16),
             (AvroShape::Int, _) => scalar(SchemaType::Int32),
-            (AvroShape::Long, Some("timestamp-millis")) => (SchemaBuilder::timestamp(), Layout::Scalar),
+            (AvroShape::Long, Some("timestamp-millis")) => {
+                (SchemaBuilder::timestamp(), Layout::Scalar)
+            }
             (AvroShape::Long, _) => scalar(SchemaType::Int64),
             (AvroShape::Float, _) => scalar(SchemaType::Float32),
             (AvroShape::Double, _) => scalar(SchemaType::Float64),
@@ -114,7 +126,8 @@ impl<'a> Mapper<'a> {
             (AvroShape::Enum(symbols), _) => {
                 let symbols = symbols.iter().map(|it| it.as_str().into()).collect();
                 (
-                    SchemaBuilder::new(SchemaType::String).parameter(ENUM, name.unwrap_or_default()),
+                    SchemaBuilder::new(SchemaType::String)
+                        .parameter(ENUM, name.unwrap_or_default()),
                     Layout::Enum(symbols),
                 )
             }
@@ -128,8 +141,10 @@ impl<'a> Mapper<'a> {
                 let mut nodes = Vec::new();
                 for field in fields {
                     let default = field.default.as_deref().map(document::parse).transpose()?;
-                    let node =
-                        self.node(field.field_type, Place { default: default.as_ref(), is_optional: false })?;
+                    let node = self.node(
+                        field.field_type,
+                        Place { default: default.as_ref(), is_optional: false },
+                    )?;
                     builder = builder.field(field.name, node.schema.clone());
                     nodes.push(node);
                 }
@@ -145,9 +160,9 @@ impl<'a> Mapper<'a> {
             || item.text_property("connect.internal.type") == Some("MapEntry");
         Ok(match node.layout {
             Layout::Record(fields) if is_entry => {
-                let [keys, values] = fields
-                    .try_into()
-                    .map_err(|_| ConnectError::data("A map entry does not have a key and a value"))?;
+                let [keys, values] = fields.try_into().map_err(|_| {
+                    ConnectError::data("A map entry does not have a key and a value")
+                })?;
                 map(keys, values)
             }
             _ => (SchemaBuilder::array(node.schema.clone()), Layout::Array(Box::new(node))),
@@ -157,9 +172,13 @@ impl<'a> Mapper<'a> {
     fn union(&mut self, branches: &[AvroType<'_>], place: Place<'_>) -> Result<Node> {
         let has_null = branches.iter().any(|branch| branch.branch_name() == "null");
         let is_simple = branches.len() == 1 + usize::from(has_null);
-        let inside = Place { is_optional: place.is_optional || has_null || !is_simple, default: None };
-        let nodes = branches.iter().map(|branch| self.node(*branch, inside)).collect::<Result<Vec<_>>>()?;
-        if let Some(only) = nodes.iter().find(|node| is_simple && !matches!(node.layout, Layout::Null)) {
+        let inside =
+            Place { is_optional: place.is_optional || has_null || !is_simple, default: None };
+        let nodes =
+            branches.iter().map(|branch| self.node(*branch, inside)).collect::<Result<Vec<_>>>()?;
+        if let Some(only) =
+            nodes.iter().find(|node| is_simple && !matches!(node.layout, Layout::Null))
+        {
             return Ok(Node { schema: only.schema.clone(), layout: Layout::Nullable(nodes) });
         }
         let (mut fields, mut indexed) = (Vec::new(), Vec::new());
@@ -180,7 +199,10 @@ impl<'a> Mapper<'a> {
 }
 
 fn map(keys: Node, values: Node) -> (SchemaBuilder, Layout) {
-    (SchemaBuilder::map(keys.schema.clone(), values.schema.clone()), Layout::Map(Box::new([keys, values])))
+    (
+        SchemaBuilder::map(keys.schema.clone(), values.schema.clone()),
+        Layout::Map(Box::new([keys, values])),
+    )
 }
 
 fn decimal(json: &Value) -> SchemaBuilder {
@@ -193,7 +215,8 @@ fn decimal(json: &Value) -> SchemaBuilder {
     }
 }
 
-/// Converts an Avro default value. If it does not fit, the schema has no default, as in Confluent's converter.
+/// Converts an Avro default value. If it does not fit, the schema has no default, as in Confluent's
+/// converter.
 fn default_value(json: &Value, schema: &Schema) -> Option<Value> {
     let float = || {
         json.as_i64().map(|number| number as f64).or(if let Value::Float64(number) = json {
@@ -211,18 +234,21 @@ fn default_value(json: &Value, schema: &Schema) -> Option<Value> {
             from_bytes(&text.chars().map(|byte| byte as u8).collect::<Vec<_>>(), schema)
         }
         (SchemaType::Array, Value::Array(items)) => Value::Array(
-            items.iter().map(|item| default_value(item, schema.value_schema()?)).collect::<Option<_>>()?,
+            items
+                .iter()
+                .map(|item| default_value(item, schema.value_schema()?))
+                .collect::<Option<_>>()?,
         ),
         (SchemaType::Map, Value::Map(_)) => {
-            let entries = members(Some(json))
-                .map(|(key, value)| Some((key.into(), default_value(value, schema.value_schema()?)?)));
+            let entries = members(Some(json)).map(|(key, value)| {
+                Some((key.into(), default_value(value, schema.value_schema()?)?))
+            });
             Value::Map(entries.collect::<Option<_>>()?)
         }
         (SchemaType::Struct, Value::Map(_)) => {
-            let values = schema
-                .fields()
-                .iter()
-                .map(|field| default_value(json.get(&field.name).unwrap_or(&Value::Null), &field.schema));
+            let values = schema.fields().iter().map(|field| {
+                default_value(json.get(&field.name).unwrap_or(&Value::Null), &field.schema)
+            });
             Struct::from_values(schema.clone(), values.collect::<Option<_>>()?).into()
         }
         _ => json.clone(),

@@ -15,29 +15,36 @@ pub(crate) fn schema_text(schema: Option<&Schema>, options: &Options) -> Result<
 }
 
 fn anything_schema() -> Value {
-    let field = |name: &str, field_type: Value| Object::default().with("name", name).with("type", field_type);
-    let record =
-        |name: &str, fields: Vec<Value>| Object::of_type("record").with("name", name).with("fields", fields);
+    let field = |name: &str, field_type: Value| {
+        Object::default().with("name", name).with("type", field_type)
+    };
+    let record = |name: &str, fields: Vec<Value>| {
+        Object::of_type("record").with("name", name).with("fields", fields)
+    };
     let array = |items: Value| Value::from(Object::of_type("array").with("items", items));
-    let entry = record("MapEntry", ["key", "value"].map(|name| field(name, ANYTHING.into()).into()).into());
+    let entry =
+        record("MapEntry", ["key", "value"].map(|name| field(name, ANYTHING.into()).into()).into());
     let primitives = ["boolean", "bytes", "double", "float", "int", "long", "string"]
         .map(|name| (name, Value::from(name)));
-    let kinds =
-        primitives.into_iter().chain([("array", array(ANYTHING.into())), ("map", array(entry.into()))]);
+    let kinds = primitives
+        .into_iter()
+        .chain([("array", array(ANYTHING.into())), ("map", array(entry.into()))]);
     let fields = kinds.map(|(name, kind)| {
         field(name, vec!["null".into(), kind].into()).with_nullable("default", Value::Null).into()
     });
     record(ANYTHING, fields.collect()).into()
 }
 
-/// Whether `null` is the first branch of an optional schema's union. Avro requires a default value to match the first branch.
+/// Whether `null` is the first branch of an optional schema's union. Avro requires a default value
+/// to match the first branch.
 fn is_null_first(schema: &Schema) -> bool {
     schema.default_value().is_none() || schema.schema_type() == SchemaType::Struct
 }
 
 struct Types<'a> {
     options: &'a Options,
-    /// The Avro record types already defined in the generated schema. Later uses refer to them by name.
+    /// The Avro record types already defined in the generated schema. Later uses refer to them by
+    /// name.
     records: Vec<(String, Schema)>,
 }
 
@@ -59,7 +66,8 @@ impl Types<'_> {
         };
         let object = match (schema.schema_type(), schema.logical()) {
             (_, Some(Logical::Decimal { scale })) => {
-                let precision = schema.parameter(PRECISION).and_then(|precision| precision.parse().ok());
+                let precision =
+                    schema.parameter(PRECISION).and_then(|precision| precision.parse().ok());
                 Object::of_type("bytes")
                     .with("scale", scale)
                     .with("precision", precision.unwrap_or(DEFAULT_PRECISION))
@@ -71,14 +79,20 @@ impl Types<'_> {
             (SchemaType::Boolean, _) => Object::of_type("boolean"),
             (SchemaType::String, _) => Object::of_type("string"),
             (SchemaType::Bytes, _) => Object::of_type("bytes"),
-            (SchemaType::Array, _) => Object::of_type("array").with("items", self.nullable(nested()?)?),
+            (SchemaType::Array, _) => {
+                Object::of_type("array").with("items", self.nullable(nested()?)?)
+            }
             (SchemaType::Map, _)
-                if schema.key_schema().is_some_and(|keys| keys.schema_type() == SchemaType::String) =>
+                if schema
+                    .key_schema()
+                    .is_some_and(|keys| keys.schema_type() == SchemaType::String) =>
             {
                 Object::of_type("map").with("values", self.nullable(nested()?)?)
             }
             (SchemaType::Map, _) => {
-                return Err(ConnectError::data("Only maps with string keys can be written as Avro"));
+                return Err(ConnectError::data(
+                    "Only maps with string keys can be written as Avro",
+                ));
             }
             (SchemaType::Struct, _) => match self.record_name(schema)? {
                 (name, true) => self.record(name, schema)?,
@@ -91,24 +105,32 @@ impl Types<'_> {
             Logical::Time => "time-millis",
             Logical::Timestamp => "timestamp-millis",
         });
-        let object =
-            if self.options.has_connect_metadata { self.with_metadata(object, schema)? } else { object };
+        let object = if self.options.has_connect_metadata {
+            self.with_metadata(object, schema)?
+        } else {
+            object
+        };
         Ok(object.with("logicalType", logical_type).into())
     }
 
-    /// Adds the `connect.*` properties to an Avro schema, in Confluent's order, so that the same Connect schema gets the same schema id.
+    /// Adds the `connect.*` properties to an Avro schema, in Confluent's order, so that the same
+    /// Connect schema gets the same schema id.
     fn with_metadata(&self, object: Object, schema: &Schema) -> Result<Object> {
         let narrow_type = matches!(schema.schema_type(), SchemaType::Int8 | SchemaType::Int16)
             .then(|| schema.schema_type().name().to_lowercase());
         Ok(object
             .with("connect.doc", schema.doc())
             .with_connect_metadata(schema)
-            .with("connect.default", schema.default_value().map(|default| self.default(default)).transpose()?)
+            .with(
+                "connect.default",
+                schema.default_value().map(|default| self.default(default)).transpose()?,
+            )
             .with("connect.name", schema.name())
             .with("connect.type", narrow_type))
     }
 
-    /// The Avro record name for a Connect struct schema, and whether this is the record type's first occurrence in the generated schema.
+    /// The Avro record name for a Connect struct schema, and whether this is the record type's
+    /// first occurrence in the generated schema.
     fn record_name(&mut self, schema: &Schema) -> Result<(String, bool)> {
         let same = self
             .records
@@ -117,12 +139,14 @@ impl Types<'_> {
         if let Some((name, _)) = same {
             return Ok((name.clone(), false));
         }
-        let name =
-            match (schema.name(), self.records.iter().filter(|(_, known)| known.name().is_none()).count()) {
-                (Some(name), _) => names::full_name(name, self.options.scrubs_names)?,
-                (None, 0) => DEFAULT_NAME.to_owned(),
-                (None, earlier) => format!("{DEFAULT_NAME}{}", earlier + 1),
-            };
+        let name = match (
+            schema.name(),
+            self.records.iter().filter(|(_, known)| known.name().is_none()).count(),
+        ) {
+            (Some(name), _) => names::full_name(name, self.options.scrubs_names)?,
+            (None, 0) => DEFAULT_NAME.to_owned(),
+            (None, earlier) => format!("{DEFAULT_NAME}{}", earlier + 1),
+        };
         if self.records.iter().any(|(known, _)| *known == name) {
             return Err(ConnectError::data(format!(
                 "Two different structs have the name {name}, which Avro does not allow"
@@ -147,12 +171,17 @@ impl Types<'_> {
             }));
         }
         let (namespace, name) = name.rsplit_once('.').unwrap_or(("", &name));
-        Ok(Object::of_type("record").with("name", name).with("namespace", namespace).with("fields", fields))
+        Ok(Object::of_type("record")
+            .with("name", name)
+            .with("namespace", namespace)
+            .with("fields", fields))
     }
 
-    /// Converts a Connect default value to Avro's JSON encoding, which represents bytes as a string with one character per byte.
+    /// Converts a Connect default value to Avro's JSON encoding, which represents bytes as a string
+    /// with one character per byte.
     fn default(&self, value: &Value) -> Result<Value> {
-        let latin1 = |bytes: &[u8]| bytes.iter().copied().map(char::from).collect::<String>().into();
+        let latin1 =
+            |bytes: &[u8]| bytes.iter().copied().map(char::from).collect::<String>().into();
         Ok(match value {
             Value::Bytes(bytes) => latin1(bytes),
             Value::Decimal(decimal) => latin1(&headwater_connect_data::decimal_to_bytes(decimal)),
@@ -181,7 +210,8 @@ impl Types<'_> {
     }
 }
 
-/// Appends a Connect value to `out` in Avro's binary encoding, following the Avro schema that [`schema_text`] generates.
+/// Appends a Connect value to `out` in Avro's binary encoding, following the Avro schema that
+/// [`schema_text`] generates.
 pub(crate) fn write(
     out: &mut Vec<u8>,
     schema: Option<&Schema>,

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use headwater_connect_data::json::{self, Members};
-use headwater_connect_data::{ConnectError, Result, Schema, SchemaAndValue, SchemaType, Struct, Value};
+use headwater_connect_data::{
+    ConnectError, Result, Schema, SchemaAndValue, SchemaType, Struct, Value,
+};
 use serde_json::value::RawValue;
 
 use super::read_schema::{Located, Mapper};
@@ -20,7 +22,11 @@ pub(crate) struct Reader {
 }
 
 impl Reader {
-    pub fn new(text: &str, references: &BTreeMap<String, String>, options: &Options) -> Result<Self> {
+    pub fn new(
+        text: &str,
+        references: &BTreeMap<String, String>,
+        options: &Options,
+    ) -> Result<Self> {
         let texts = references
             .iter()
             .map(|(name, text)| (name.trim_start_matches("./"), text.as_str()))
@@ -39,8 +45,9 @@ impl Reader {
     }
 
     pub fn read(&self, record: &[u8]) -> Result<SchemaAndValue> {
-        let text = str::from_utf8(record)
-            .map_err(|error| ConnectError::data(format!("Invalid JSON: {error}")).with_source(error))?;
+        let text = str::from_utf8(record).map_err(|error| {
+            ConnectError::data(format!("Invalid JSON: {error}")).with_source(error)
+        })?;
         let value = if self.is_slow {
             read_slowly(text.trim(), &self.schema, self.options)
         } else {
@@ -50,17 +57,19 @@ impl Reader {
     }
 }
 
-/// The slow JSON reader, which also supports `oneOf`, embedded JSON text, and maps encoded as arrays of entries. It reparses the text at
-/// each nesting level.
+/// The slow JSON reader, which also supports `oneOf`, embedded JSON text, and maps encoded as
+/// arrays of entries. It reparses the text at each nesting level.
 pub(super) fn read_slowly(text: &str, schema: &Schema, options: json::Options) -> Result<Value> {
-    let invalid =
-        |error: serde_json::Error| ConnectError::data(format!("Invalid JSON: {error}")).with_source(error);
+    let invalid = |error: serde_json::Error| {
+        ConnectError::data(format!("Invalid JSON: {error}")).with_source(error)
+    };
     let member = |members: &Members<'_>, name: &str, schema| {
         read_slowly(members.get(name).unwrap_or("null"), schema, options).map_err(in_field(name))
     };
     let object = |text| {
-        Members::parse(text)?
-            .ok_or_else(|| ConnectError::data("The JSON does not fit its schema: expected an object"))
+        Members::parse(text)?.ok_or_else(|| {
+            ConnectError::data("The JSON does not fit its schema: expected an object")
+        })
     };
     let items = || serde_json::from_str::<Vec<&RawValue>>(text).map_err(invalid);
     match (schema.schema_type(), schema.key_schema(), schema.value_schema(), text.bytes().next()) {
@@ -71,7 +80,8 @@ pub(super) fn read_slowly(text: &str, schema: &Schema, options: json::Options) -
         _ if schema.name() == Some(ONE_OF) => one_of(text, schema, options),
         (SchemaType::Struct, ..) => {
             let members = object(text)?;
-            let values = schema.fields().iter().map(|field| member(&members, &field.name, &field.schema));
+            let values =
+                schema.fields().iter().map(|field| member(&members, &field.name, &field.schema));
             Ok(Struct::from_values(schema.clone(), values.collect::<Result<_>>()?).into())
         }
         (SchemaType::Array, _, Some(item), Some(b'[')) => items()?
@@ -81,8 +91,9 @@ pub(super) fn read_slowly(text: &str, schema: &Schema, options: json::Options) -
             .map(Value::Array),
         (_, Some(keys), Some(values), Some(b'[')) => {
             let entries = items()?.into_iter().map(|json| {
-                object(json.get())
-                    .and_then(|entry| Ok((member(&entry, "key", keys)?, member(&entry, "value", values)?)))
+                object(json.get()).and_then(|entry| {
+                    Ok((member(&entry, "key", keys)?, member(&entry, "value", values)?))
+                })
             });
             entries.collect::<Result<_>>().map(Value::map)
         }
@@ -97,15 +108,21 @@ pub(super) fn read_slowly(text: &str, schema: &Schema, options: json::Options) -
     }
 }
 
-/// Reads a `oneOf` value with the first alternative that accepts it. For an object, alternatives that declare more of its members are
-/// tried first.
+/// Reads a `oneOf` value with the first alternative that accepts it. For an object, alternatives
+/// that declare more of its members are tried first.
 fn one_of(text: &str, schema: &Schema, options: json::Options) -> Result<Value> {
     let members = Members::parse(text)?;
     let known = |branch: &Schema| {
-        members.iter().flat_map(Members::iter).filter(|(name, _)| branch.field(name).is_some()).count()
+        members
+            .iter()
+            .flat_map(Members::iter)
+            .filter(|(name, _)| branch.field(name).is_some())
+            .count()
     };
-    let mut branches: Vec<_> = schema.fields().iter().map(|field| &field.schema).enumerate().collect();
-    // Try string branches first for a quoted value, because the JSON reader would also accept it as a number.
+    let mut branches: Vec<_> =
+        schema.fields().iter().map(|field| &field.schema).enumerate().collect();
+    // Try string branches first for a quoted value, because the JSON reader would also accept it as
+    // a number.
     branches.sort_by_cached_key(|(_, branch)| {
         (
             std::cmp::Reverse(known(branch)),
@@ -115,7 +132,8 @@ fn one_of(text: &str, schema: &Schema, options: json::Options) -> Result<Value> 
     let found = branches
         .into_iter()
         .find_map(|(index, branch)| Some((index, read_slowly(text, branch, options).ok()?)));
-    let (index, value) = found.ok_or_else(|| ConnectError::data("The JSON fits no branch of its oneOf"))?;
+    let (index, value) =
+        found.ok_or_else(|| ConnectError::data("The JSON fits no branch of its oneOf"))?;
     let mut result = Struct::new(schema.clone());
     result.values_mut()[index] = value;
     Ok(result.into())

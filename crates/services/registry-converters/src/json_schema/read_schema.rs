@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use headwater_connect_data::{ConnectError, Field, Result, Schema, SchemaBuilder, SchemaType, Value};
+use headwater_connect_data::{
+    ConnectError, Field, Result, Schema, SchemaBuilder, SchemaType, Value,
+};
 
 use super::read::read_slowly;
 use super::{JSON_TEXT, ONE_OF};
@@ -14,7 +16,8 @@ pub(super) struct Mapper<'a> {
     pub documents: &'a BTreeMap<String, Value>,
     pub options: &'a Options,
     pub expansion: Expansion,
-    /// Whether records of this schema need the slower fallback reader, because `json::read` cannot decode them.
+    /// Whether records of this schema need the slower fallback reader, because `json::read` cannot
+    /// decode them.
     pub needs_slow_reader: bool,
 }
 
@@ -41,7 +44,10 @@ impl<'a> Mapper<'a> {
                 json.get(&step.replace("~1", "/").replace("~0", "~"))
                     .or_else(|| items(Some(json)).get(step.parse::<usize>().ok()?))
             });
-            Some(Located { json: json.filter(|_| pointer.is_empty() || pointer.starts_with('/'))?, document })
+            Some(Located {
+                json: json.filter(|_| pointer.is_empty() || pointer.starts_with('/'))?,
+                document,
+            })
         });
         Ok((
             found.ok_or_else(|| {
@@ -90,33 +96,36 @@ impl<'a> Mapper<'a> {
         let types: Vec<&str> =
             types.iter().filter_map(|name| name.as_str()).filter(|name| *name != "null").collect();
         let has_properties = json.get("properties").is_some();
-        let builder =
-            match (&types[..], &branches[..], &items(json.get("allOf")).iter().collect::<Vec<_>>()[..]) {
-                ([] | ["object"], [only], _) | ([], [], [only]) if !has_properties => {
-                    return self.schema(located.at(only), is_optional);
-                }
-                ([] | ["object"], [_, _, ..], _) if !has_properties => {
-                    let schemas = branches
-                        .iter()
-                        .map(|branch| self.schema(located.at(branch), true))
-                        .collect::<Result<_>>()?;
-                    self.one_of(schemas)
-                }
-                ([_, _, ..], ..) => {
-                    let schemas = types
-                        .iter()
-                        .map(|name| self.typed(name, located)?.optional().try_build())
-                        .collect::<Result<_>>()?;
-                    self.one_of(schemas)
-                }
-                ([name], ..) => self.typed(name, located)?,
-                _ if !symbols.is_empty()
-                    && symbols.iter().all(|symbol| symbol.is_null() || symbol.as_str().is_some()) =>
-                {
-                    SchemaBuilder::new(SchemaType::String)
-                }
-                _ => self.typed("object", located)?,
-            };
+        let builder = match (
+            &types[..],
+            &branches[..],
+            &items(json.get("allOf")).iter().collect::<Vec<_>>()[..],
+        ) {
+            ([] | ["object"], [only], _) | ([], [], [only]) if !has_properties => {
+                return self.schema(located.at(only), is_optional);
+            }
+            ([] | ["object"], [_, _, ..], _) if !has_properties => {
+                let schemas = branches
+                    .iter()
+                    .map(|branch| self.schema(located.at(branch), true))
+                    .collect::<Result<_>>()?;
+                self.one_of(schemas)
+            }
+            ([_, _, ..], ..) => {
+                let schemas = types
+                    .iter()
+                    .map(|name| self.typed(name, located)?.optional().try_build())
+                    .collect::<Result<_>>()?;
+                self.one_of(schemas)
+            }
+            ([name], ..) => self.typed(name, located)?,
+            _ if !symbols.is_empty()
+                && symbols.iter().all(|symbol| symbol.is_null() || symbol.as_str().is_some()) =>
+            {
+                SchemaBuilder::new(SchemaType::String)
+            }
+            _ => self.typed("object", located)?,
+        };
         let shape = builder.clone().build();
         let builder = builder
             .name_if(shape.name().or(text(json, "title")))
@@ -126,15 +135,16 @@ impl<'a> Mapper<'a> {
         let default = json.get("default").and_then(|default| {
             read_slowly(&document::print(default).ok()?, &schema, self.options.json).ok()
         });
-        Ok(default.map_or(schema.clone(), |default| schema.to_builder().default_value(default).build()))
+        Ok(default
+            .map_or(schema.clone(), |default| schema.to_builder().default_value(default).build()))
     }
 
     fn one_of(&mut self, branches: Vec<Schema>) -> SchemaBuilder {
         self.needs_slow_reader = true;
-        let fields = branches
-            .into_iter()
-            .enumerate()
-            .map(|(index, schema)| Field { name: format!("{ONE_OF}.field.{index}").into(), schema });
+        let fields = branches.into_iter().enumerate().map(|(index, schema)| Field {
+            name: format!("{ONE_OF}.field.{index}").into(),
+            schema,
+        });
         SchemaBuilder::structure().name(ONE_OF).fields(fields)
     }
 
@@ -161,7 +171,11 @@ impl<'a> Mapper<'a> {
             ("boolean", ..) => SchemaBuilder::new(SchemaType::Boolean),
             ("array", Some(item), _) => {
                 let item = self.schema(item, false)?;
-                match item.field("key").zip(item.field("value")).filter(|_| connect_type == Some("map")) {
+                match item
+                    .field("key")
+                    .zip(item.field("value"))
+                    .filter(|_| connect_type == Some("map"))
+                {
                     Some((key, value)) => {
                         self.needs_slow_reader = true;
                         SchemaBuilder::map(key.schema.clone(), value.schema.clone())
@@ -182,23 +196,30 @@ impl<'a> Mapper<'a> {
         })
     }
 
-    /// Converts the properties of a JSON Schema object, including those under `allOf`, to Connect fields. Appends each to `fields` with
-    /// its `connect.index`.
-    fn properties(&mut self, located: Located<'a>, fields: &mut Vec<(Option<i32>, Field)>) -> Result<()> {
+    /// Converts the properties of a JSON Schema object, including those under `allOf`, to Connect
+    /// fields. Appends each to `fields` with its `connect.index`.
+    fn properties(
+        &mut self,
+        located: Located<'a>,
+        fields: &mut Vec<(Option<i32>, Field)>,
+    ) -> Result<()> {
         for part in items(located.json.get("allOf")) {
             self.enter(located.at(part), |mapper, part| mapper.properties(part, fields))?;
         }
         let required = items(located.json.get("required"));
         for (name, property) in members(located.json.get("properties")) {
             let index = integer(property, "connect.index");
-            // By default, a property with `connect.index` is not optional just because `required` omits it: a converter writes every
-            // field, but lists none as required.
+            // By default, a property with `connect.index` is not optional just because `required`
+            // omits it: a converter writes every field, but lists none as required.
             let is_optional = (index.is_none() || self.options.nonrequired_is_optional)
                 && !required.iter().any(|listed| listed.as_str() == Some(name));
             fields.retain(|(_, field)| &*field.name != name);
             fields.push((
                 index,
-                Field { name: name.into(), schema: self.schema(located.at(property), is_optional)? },
+                Field {
+                    name: name.into(),
+                    schema: self.schema(located.at(property), is_optional)?,
+                },
             ));
         }
         Ok(())

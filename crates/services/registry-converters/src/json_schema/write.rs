@@ -13,14 +13,17 @@ pub(crate) fn schema_text(schema: &Schema, options: &Options) -> Result<String> 
 fn nullable(schema: &Schema, options: &Options) -> Result<Object> {
     let required = required(schema, options)?;
     Ok(if schema.is_optional() {
-        Object::default().with("oneOf", Value::Array(vec![Object::of_type("null").into(), required.into()]))
+        Object::default()
+            .with("oneOf", Value::Array(vec![Object::of_type("null").into(), required.into()]))
     } else {
         required
     })
 }
 
 fn required(schema: &Schema, options: &Options) -> Result<Object> {
-    let typed = |name| Object::of_type(name).with("connect.type", schema.schema_type().name().to_lowercase());
+    let typed = |name| {
+        Object::of_type(name).with("connect.type", schema.schema_type().name().to_lowercase())
+    };
     let nested = || {
         nullable(
             schema.value_schema().ok_or_else(|| {
@@ -32,7 +35,9 @@ fn required(schema: &Schema, options: &Options) -> Result<Object> {
     let is_numeric =
         options.json.numeric_decimals && matches!(schema.logical(), Some(Logical::Decimal { .. }));
     let object = match schema.schema_type() {
-        SchemaType::Int8 | SchemaType::Int16 | SchemaType::Int32 | SchemaType::Int64 => typed("integer"),
+        SchemaType::Int8 | SchemaType::Int16 | SchemaType::Int32 | SchemaType::Int64 => {
+            typed("integer")
+        }
         SchemaType::Float32 | SchemaType::Float64 => typed("number"),
         SchemaType::Boolean => Object::of_type("boolean"),
         SchemaType::String => Object::of_type("string"),
@@ -44,7 +49,9 @@ fn required(schema: &Schema, options: &Options) -> Result<Object> {
             typed("object").with("additionalProperties", nested()?)
         }
         SchemaType::Map => {
-            return Err(ConnectError::data("Only maps with string keys can be written with a JSON Schema"));
+            return Err(ConnectError::data(
+                "Only maps with string keys can be written with a JSON Schema",
+            ));
         }
         SchemaType::Struct => {
             let properties = (0..).zip(schema.fields()).try_fold(
@@ -65,7 +72,8 @@ fn required(schema: &Schema, options: &Options) -> Result<Object> {
                 .with("additionalProperties", (!options.allows_other_properties).then_some(false))
         }
     };
-    let default = schema.default_value().map(|default| as_json(default, schema, options)).transpose()?;
+    let default =
+        schema.default_value().map(|default| as_json(default, schema, options)).transpose()?;
     Ok(object
         .with("title", schema.name())
         .with("description", schema.doc())

@@ -13,7 +13,8 @@ use crate::document::Expansion;
 use crate::settings::Options;
 use crate::wire::{malformed, out_of_range, undecodable};
 
-/// The largest absolute scale accepted for a Protobuf decimal. It bounds the number of digits that the decimal can expand to.
+/// The largest absolute scale accepted for a Protobuf decimal. It bounds the number of digits that
+/// the decimal can expand to.
 const MAX_SCALE: u32 = 20_000;
 
 /// Reads the records of one Protobuf message type.
@@ -26,7 +27,9 @@ impl Reader {
             .iter()
             .find(|message| Some(&*message.full_name) == codec.record_name())
             .ok_or_else(malformed)?;
-        Mapper { messages: &messages, options, expansion: Expansion::default() }.root(root).map(Self)
+        Mapper { messages: &messages, options, expansion: Expansion::default() }
+            .root(root)
+            .map(Self)
     }
 
     pub fn read(&self, record: &[u8]) -> Result<SchemaAndValue> {
@@ -37,13 +40,14 @@ impl Reader {
     }
 }
 
-/// Wraps a Protobuf value that has no field tag: a whole record, an item of a packed field, or the content of a wrapper message.
+/// Wraps a Protobuf value that has no field tag: a whole record, an item of a packed field, or the
+/// content of a wrapper message.
 fn untagged(value: Raw<'_>) -> Occurrence<'_> {
     Occurrence { number: 0, wire_type: WireType::Delimited, value }
 }
 
-/// Reads a Protobuf message's fields in wire order. If the message occurs several times, the fields of all occurrences are concatenated,
-/// which merges them.
+/// Reads a Protobuf message's fields in wire order. If the message occurs several times, the fields
+/// of all occurrences are concatenated, which merges them.
 fn fields<'a>(occurrences: &[Occurrence<'a>]) -> Result<Vec<Occurrence<'a>>> {
     let mut fields = Vec::new();
     for occurrence in occurrences {
@@ -61,26 +65,32 @@ fn last<'a>(fields: &[Occurrence<'a>], number: u64) -> Raw<'a> {
 
 fn value(node: &Node, occurrences: &[Occurrence<'_>]) -> Result<Value> {
     match &node.layout {
-        Layout::Scalar(field_type) => {
-            scalar(field_type, &node.schema, occurrences.last().map(|it| it.value).unwrap_or_default())
-        }
+        Layout::Scalar(field_type) => scalar(
+            field_type,
+            &node.schema,
+            occurrences.last().map(|it| it.value).unwrap_or_default(),
+        ),
         Layout::Wrapper(inner) => value(inner, &[untagged(last(&fields(occurrences)?, 1))]),
         Layout::Logical => {
             logical(&node.schema, &fields(occurrences)?).ok_or_else(|| out_of_range(&node.schema))
         }
-        Layout::Message(slots) => message(&node.schema, slots, fields(occurrences)?).map(Value::from),
+        Layout::Message(slots) => {
+            message(&node.schema, slots, fields(occurrences)?).map(Value::from)
+        }
     }
 }
 
 fn message(schema: &Schema, slots: &[Slot], mut fields: Vec<Occurrence<'_>>) -> Result<Struct> {
     // Of the members of a oneof, the last on the wire counts.
-    let oneof_of = |number| slots[slots.binary_search_by_key(&number, |slot| slot.number).ok()?].oneof;
+    let oneof_of =
+        |number| slots[slots.binary_search_by_key(&number, |slot| slot.number).ok()?].oneof;
     let chosen: std::collections::BTreeMap<usize, u64> =
         fields.iter().filter_map(|raw| Some((oneof_of(raw.number)?, raw.number))).collect();
     fields.sort_by_key(|raw| raw.number);
     let mut result = Struct::new(schema.clone());
-    for slot in
-        slots.iter().filter(|slot| slot.oneof.is_none_or(|oneof| chosen.get(&oneof) == Some(&slot.number)))
+    for slot in slots
+        .iter()
+        .filter(|slot| slot.oneof.is_none_or(|oneof| chosen.get(&oneof) == Some(&slot.number)))
     {
         let from = fields.partition_point(|raw| raw.number < slot.number);
         let to = fields.partition_point(|raw| raw.number <= slot.number);
@@ -101,9 +111,9 @@ fn field(slot: &Slot, occurrences: &[Occurrence<'_>]) -> Result<Value> {
         ProtobufLabel::Optional | ProtobufLabel::Implicit => value(&slot.node, occurrences),
         ProtobufLabel::Map => {
             let entry = |raw: &Occurrence<'_>| match value(&slot.node, &[*raw])? {
-                Value::Struct(entry) => {
-                    <[Value; 2]>::try_from(entry.into_values()).map(Into::into).map_err(|_| malformed())
-                }
+                Value::Struct(entry) => <[Value; 2]>::try_from(entry.into_values())
+                    .map(Into::into)
+                    .map_err(|_| malformed()),
                 _ => Err(malformed()),
             };
             occurrences.iter().map(entry).collect::<Result<_>>().map(Value::map)
@@ -139,19 +149,26 @@ fn scalar(field_type: &ProtobufType, schema: &Schema, raw: Raw<'_>) -> Result<Va
         _ => raw.bits as i64,
     };
     Ok(match (schema.schema_type(), field_type) {
-        (SchemaType::Int8, _) => Value::Int8((number as i32).try_into().map_err(|_| out_of_range(schema))?),
-        (SchemaType::Int16, _) => Value::Int16((number as i32).try_into().map_err(|_| out_of_range(schema))?),
+        (SchemaType::Int8, _) => {
+            Value::Int8((number as i32).try_into().map_err(|_| out_of_range(schema))?)
+        }
+        (SchemaType::Int16, _) => {
+            Value::Int16((number as i32).try_into().map_err(|_| out_of_range(schema))?)
+        }
         (SchemaType::Int32, _) => Value::Int32(number as i32),
         (SchemaType::Int64, _) => Value::Int64(number),
         (SchemaType::Float32, _) => f32::from_bits(raw.bits as u32).into(),
         (SchemaType::Float64, _) => f64::from_bits(raw.bits).into(),
         (SchemaType::Boolean, _) => (raw.bits != 0).into(),
         (SchemaType::Bytes, _) => raw.bytes.into(),
-        // Return an unknown enum value, which a later schema version may have added, as its number in a string.
-        (_, ProtobufType::Enum(names)) => match names.iter().find(|(known, _)| *known == number as i32) {
-            Some((_, name)) => name.as_str().into(),
-            None => (number as i32).to_string().into(),
-        },
+        // Return an unknown enum value, which a later schema version may have added, as its number
+        // in a string.
+        (_, ProtobufType::Enum(names)) => {
+            match names.iter().find(|(known, _)| *known == number as i32) {
+                Some((_, name)) => name.as_str().into(),
+                None => (number as i32).to_string().into(),
+            }
+        }
         _ => Value::String(String::from_utf8_lossy(raw.bytes).into()),
     })
 }
@@ -161,13 +178,16 @@ fn logical(schema: &Schema, fields: &[Occurrence<'_>]) -> Option<Value> {
     Some(match schema.logical()? {
         Logical::Date => Value::Date(days_of(int32(1), int32(2), int32(3)).try_into().ok()?),
         Logical::Time => Value::Time(
-            (((int32(1) * 60 + int32(2)) * 60 + int32(3)) * 1000 + int32(4) / 1_000_000).try_into().ok()?,
+            (((int32(1) * 60 + int32(2)) * 60 + int32(3)) * 1000 + int32(4) / 1_000_000)
+                .try_into()
+                .ok()?,
         ),
         Logical::Timestamp => Value::Timestamp(
             (last(fields, 1).bits as i64).checked_mul(1000)?.checked_add(int32(2) / 1_000_000)?,
         ),
         Logical::Decimal { scale } => {
-            let own_scale = Some(int32(3) as i32).filter(|scale| scale.unsigned_abs() <= MAX_SCALE)?;
+            let own_scale =
+                Some(int32(3) as i32).filter(|scale| scale.unsigned_abs() <= MAX_SCALE)?;
             let decimal = decimal_from_bytes(last(fields, 1).bytes, own_scale);
             Some(decimal.with_scale(scale.into()))
                 .filter(|scaled| *scaled == decimal)

@@ -1,4 +1,5 @@
-//! Converts a Protobuf message type to a Connect schema, and to the field layout used to decode its records.
+//! Converts a Protobuf message type to a Connect schema, and to the field layout used to decode its
+//! records.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +23,8 @@ pub(super) enum Layout {
     Scalar(ProtobufType),
     /// A Protobuf wrapper message, which is converted to the value of its only field.
     Wrapper(Box<Node>),
-    /// The Protobuf message that encodes the Connect schema's logical type, such as a timestamp or decimal.
+    /// The Protobuf message that encodes the Connect schema's logical type, such as a timestamp or
+    /// decimal.
     Logical,
     /// A message's fields, sorted by field number.
     Message(Vec<Slot>),
@@ -34,7 +36,8 @@ pub(super) struct Slot {
     pub label: ProtobufLabel,
     pub node: Node,
     pub index: usize,
-    /// If the Protobuf field belongs to a oneof that maps to a nested Connect struct, the field's index in that struct.
+    /// If the Protobuf field belongs to a oneof that maps to a nested Connect struct, the field's
+    /// index in that struct.
     pub index_in_oneof: Option<usize>,
     pub oneof: Option<usize>,
 }
@@ -46,8 +49,12 @@ pub(super) struct Mapper<'a> {
 }
 
 fn is_wrapper(message: &ProtobufMessage) -> bool {
-    let kind = message.full_name.strip_prefix("google.protobuf.").and_then(|name| name.strip_suffix("Value"));
-    kind.is_some_and(|kind| !kind.is_empty()) && matches!(&message.fields[..], [only] if only.name == "value")
+    let kind = message
+        .full_name
+        .strip_prefix("google.protobuf.")
+        .and_then(|name| name.strip_suffix("Value"));
+    kind.is_some_and(|kind| !kind.is_empty())
+        && matches!(&message.fields[..], [only] if only.name == "value")
 }
 
 impl Mapper<'_> {
@@ -59,19 +66,22 @@ impl Mapper<'_> {
         }
     }
 
-    /// Maps a Protobuf wrapper message to the Connect schema of its only field, with the parameters of the enclosing field `outer`.
+    /// Maps a Protobuf wrapper message to the Connect schema of its only field, with the parameters
+    /// of the enclosing field `outer`.
     fn wrapper(
         &mut self,
         message: &ProtobufMessage,
         outer: &ProtobufField,
         is_optional: bool,
     ) -> Result<Node> {
-        let inner = ProtobufField { parameters: outer.parameters.clone(), ..message.fields[0].clone() };
+        let inner =
+            ProtobufField { parameters: outer.parameters.clone(), ..message.fields[0].clone() };
         let node = self.single(&inner, is_optional)?;
         Ok(Node { schema: node.schema.clone(), layout: Layout::Wrapper(Box::new(node)) })
     }
 
-    /// Maps a Protobuf message to a Connect struct. As in Confluent's converter, oneofs precede the other fields.
+    /// Maps a Protobuf message to a Connect struct. As in Confluent's converter, oneofs precede the
+    /// other fields.
     fn message(&mut self, message: &ProtobufMessage, is_optional: bool) -> Result<Node> {
         let is_entry = message.full_name == "map entry";
         self.expansion.enter(if is_entry { "" } else { &message.full_name })?;
@@ -119,15 +129,26 @@ impl Mapper<'_> {
         }
         self.expansion.leave();
         slots.sort_by_key(|slot| slot.number);
-        let name =
-            if self.options.uses_full_names { &message.full_name } else { last_part(&message.full_name) };
-        let schema =
-            SchemaBuilder::structure().name(name).optional_if(is_optional).fields(fields).try_build()?;
+        let name = if self.options.uses_full_names {
+            &message.full_name
+        } else {
+            last_part(&message.full_name)
+        };
+        let schema = SchemaBuilder::structure()
+            .name(name)
+            .optional_if(is_optional)
+            .fields(fields)
+            .try_build()?;
         Ok(Node { schema, layout: Layout::Message(slots) })
     }
 
-    /// Maps a Protobuf field to its Connect schema, its label, and the `Node` that describes how to decode each of its values.
-    fn field(&mut self, field: &ProtobufField, is_in_entry: bool) -> Result<(Schema, ProtobufLabel, Node)> {
+    /// Maps a Protobuf field to its Connect schema, its label, and the `Node` that describes how to
+    /// decode each of its values.
+    fn field(
+        &mut self,
+        field: &ProtobufField,
+        is_in_entry: bool,
+    ) -> Result<(Schema, ProtobufLabel, Node)> {
         let message = if let ProtobufType::Message(index) = field.field_type {
             Some(&self.messages[index])
         } else {
@@ -140,7 +161,9 @@ impl Mapper<'_> {
                 .filter(|field| field.label != ProtobufLabel::Repeated)
                 .map(|field| &*field.name)
                 .collect();
-            message.full_name.ends_with("Entry") && message.fields.len() == 2 && names == ["key", "value"]
+            message.full_name.ends_with("Entry")
+                && message.fields.len() == 2
+                && names == ["key", "value"]
         };
         let label = match field.label {
             ProtobufLabel::Repeated if message.is_some_and(is_entry) => ProtobufLabel::Map,
@@ -153,7 +176,9 @@ impl Mapper<'_> {
             (ProtobufLabel::Map, [key, value]) => {
                 SchemaBuilder::map(key.schema.clone(), value.schema.clone()).optional().build()
             }
-            (ProtobufLabel::Repeated, _) => SchemaBuilder::array(node.schema.clone()).optional().build(),
+            (ProtobufLabel::Repeated, _) => {
+                SchemaBuilder::array(node.schema.clone()).optional().build()
+            }
             _ => node.schema.clone(),
         };
         Ok((schema, label, node))
@@ -172,9 +197,9 @@ impl Mapper<'_> {
                 Some("int16") => SchemaType::Int16,
                 _ => SchemaType::Int32,
             },
-            ProtobufType::Varint { .. } | ProtobufType::Fixed { .. } | ProtobufType::Zigzag { .. } => {
-                SchemaType::Int64
-            }
+            ProtobufType::Varint { .. }
+            | ProtobufType::Fixed { .. }
+            | ProtobufType::Zigzag { .. } => SchemaType::Int64,
             ProtobufType::Float => SchemaType::Float32,
             ProtobufType::Double => SchemaType::Float64,
             ProtobufType::Bool => SchemaType::Boolean,
@@ -182,7 +207,10 @@ impl Mapper<'_> {
             ProtobufType::String | ProtobufType::Enum(_) => SchemaType::String,
             ProtobufType::Bytes => SchemaType::Bytes,
             ProtobufType::Other => {
-                return Err(ConnectError::data(format!("The field {} has an undefined type", field.name)));
+                return Err(ConnectError::data(format!(
+                    "The field {} has an undefined type",
+                    field.name
+                )));
             }
             ProtobufType::Message(index) => {
                 let message = &self.messages[index];
@@ -191,9 +219,9 @@ impl Mapper<'_> {
                         let builder = SchemaBuilder::decimal(
                             parameter("scale").and_then(|scale| scale.parse().ok()).unwrap_or(0),
                         );
-                        parameter("precision")
-                            .into_iter()
-                            .fold(builder, |builder, precision| builder.parameter(PRECISION, precision))
+                        parameter("precision").into_iter().fold(builder, |builder, precision| {
+                            builder.parameter(PRECISION, precision)
+                        })
                     }
                     DATE => SchemaBuilder::date(),
                     TIME => SchemaBuilder::time(),
@@ -203,7 +231,10 @@ impl Mapper<'_> {
                     }
                     _ => return self.message(message, true),
                 };
-                return Ok(Node { schema: builder.optional().try_build()?, layout: Layout::Logical });
+                return Ok(Node {
+                    schema: builder.optional().try_build()?,
+                    layout: Layout::Logical,
+                });
             }
         };
         Ok(Node {

@@ -11,7 +11,8 @@ use crate::names::{self, last_part};
 use crate::settings::Options;
 use crate::wire::{checked, in_field, unscaled};
 
-/// The names of the Protobuf scalar type and its `google.protobuf` wrapper for a Connect type; `None` for arrays, maps and structs.
+/// The names of the Protobuf scalar type and its `google.protobuf` wrapper for a Connect type;
+/// `None` for arrays, maps and structs.
 fn scalar_names(schema_type: SchemaType) -> Option<(&'static str, &'static str)> {
     Some(match schema_type {
         SchemaType::Int8 | SchemaType::Int16 | SchemaType::Int32 => ("int32", "Int32Value"),
@@ -28,19 +29,22 @@ fn scalar_names(schema_type: SchemaType) -> Option<(&'static str, &'static str)>
 pub(crate) fn schema_text(schema: &Schema, options: &Options) -> Result<String> {
     match (schema.schema_type(), scalar_names(schema.schema_type())) {
         (_, Some((scalar, wrapper))) if schema.logical().is_none() => Ok(format!(
-            "syntax = \"proto3\";\npackage google.protobuf;\nmessage {wrapper} {{ {scalar} value = 1; }}\n"
+            "syntax = \"proto3\";\npackage google.protobuf;\nmessage {wrapper} {{ {scalar} value = \
+             1; }}\n"
         )),
         (SchemaType::Struct, _) => {
             let mut file = File { options, imports: Vec::new(), unnamed: 0 };
             let full_name = file.name_of(schema)?;
             let message = file.message(last_part(&full_name), schema.fields())?;
-            let package = full_name.rsplit_once('.').map(|(package, _)| format!("package {package};\n"));
+            let package =
+                full_name.rsplit_once('.').map(|(package, _)| format!("package {package};\n"));
             let imports: String =
                 file.imports.iter().map(|path| format!("import \"{path}.proto\";\n")).collect();
             Ok(format!("syntax = \"proto3\";\n{}{imports}{message}", package.unwrap_or_default()))
         }
         _ => Err(ConnectError::data(format!(
-            "A key or value of {schema} must be in a struct to be written as Protobuf; HoistField does that"
+            "A key or value of {schema} must be in a struct to be written as Protobuf; HoistField \
+             does that"
         ))),
     }
 }
@@ -74,7 +78,9 @@ impl File<'_> {
                 return Err(ConnectError::data(format!("Two fields have the name {name}")));
             }
             let (label, item) = match field.schema.schema_type() {
-                SchemaType::Array => ("repeated ", field.schema.value_schema().unwrap_or(&field.schema)),
+                SchemaType::Array => {
+                    ("repeated ", field.schema.value_schema().unwrap_or(&field.schema))
+                }
                 SchemaType::Map => ("repeated ", &field.schema),
                 _ if self.options.labels_optional && field.schema.is_optional() => {
                     ("optional ", &field.schema)
@@ -84,7 +90,9 @@ impl File<'_> {
             if field.schema.schema_type() == SchemaType::Array
                 && matches!(item.schema_type(), SchemaType::Array | SchemaType::Map)
             {
-                return Err(in_field(&name)(ConnectError::data("Protobuf has no arrays of arrays or maps")));
+                return Err(in_field(&name)(ConnectError::data(
+                    "Protobuf has no arrays of arrays or maps",
+                )));
             }
             text += &format!(
                 "{label}{} {name} = {number}{};\n",
@@ -105,23 +113,38 @@ impl File<'_> {
         type_name.to_owned()
     }
 
-    fn type_name(&mut self, schema: &Schema, field_name: &str, nested: &mut Nested) -> Result<String> {
+    fn type_name(
+        &mut self,
+        schema: &Schema,
+        field_name: &str,
+        nested: &mut Nested,
+    ) -> Result<String> {
         let (name, fields) = match (schema.logical(), scalar_names(schema.schema_type())) {
-            (Some(Logical::Decimal { .. }), _) => return Ok(self.import("confluent/type/decimal", DECIMAL)),
+            (Some(Logical::Decimal { .. }), _) => {
+                return Ok(self.import("confluent/type/decimal", DECIMAL));
+            }
             (Some(Logical::Date), _) => return Ok(self.import("google/type/date", DATE)),
             (Some(Logical::Time), _) => return Ok(self.import("google/type/timeofday", TIME)),
-            (Some(Logical::Timestamp), _) => return Ok(self.import("google/protobuf/timestamp", TIMESTAMP)),
+            (Some(Logical::Timestamp), _) => {
+                return Ok(self.import("google/protobuf/timestamp", TIMESTAMP));
+            }
             (_, Some((_, wrapper))) if is_wrapped(schema, self.options) => {
-                return Ok(self.import("google/protobuf/wrappers", &format!("google.protobuf.{wrapper}")));
+                return Ok(
+                    self.import("google/protobuf/wrappers", &format!("google.protobuf.{wrapper}"))
+                );
             }
             (_, Some((scalar, _))) => return Ok(scalar.to_owned()),
-            _ => {
-                (last_part(&self.name_of(schema)?).to_owned(), schema.key_schema().zip(schema.value_schema()))
-            }
+            _ => (
+                last_part(&self.name_of(schema)?).to_owned(),
+                schema.key_schema().zip(schema.value_schema()),
+            ),
         };
         let declared = match fields {
             Some((keys, values)) => {
-                let field = |name: &str, schema: &Schema| Field { name: name.into(), schema: schema.clone() };
+                let field = |name: &str, schema: &Schema| Field {
+                    name: name.into(),
+                    schema: schema.clone(),
+                };
                 (format!("{name}Entry"), vec![field("key", keys), field("value", values)])
             }
             None if name == field_name => (format!("{name}Message"), schema.fields().to_vec()),
@@ -129,7 +152,9 @@ impl File<'_> {
         };
         match nested.iter().find(|(name, _)| *name == declared.0) {
             Some((name, fields)) if *fields != declared.1 => {
-                return Err(ConnectError::data(format!("Two different structs have the name {name}")));
+                return Err(ConnectError::data(format!(
+                    "Two different structs have the name {name}"
+                )));
             }
             Some(_) => {}
             None => nested.push(declared.clone()),
@@ -140,11 +165,13 @@ impl File<'_> {
 
 /// Confluent's field option for the schema details that the Protobuf type cannot express.
 fn field_meta(schema: &Schema) -> String {
-    let parameter =
-        |key: &str, value: &dyn std::fmt::Display| format!("{{ key: \"{key}\", value: \"{value}\" }}");
+    let parameter = |key: &str, value: &dyn std::fmt::Display| {
+        format!("{{ key: \"{key}\", value: \"{value}\" }}")
+    };
     let parameters = match (schema.logical(), schema.schema_type()) {
         (Some(Logical::Decimal { scale }), _) => {
-            let precision = schema.parameter(PRECISION).and_then(|precision| precision.parse::<u32>().ok());
+            let precision =
+                schema.parameter(PRECISION).and_then(|precision| precision.parse::<u32>().ok());
             precision.map(|precision| parameter("precision", &precision) + ", ").unwrap_or_default()
                 + &parameter("scale", &scale)
         }
@@ -162,12 +189,21 @@ fn is_wrapped(schema: &Schema, options: &Options) -> bool {
         && schema.schema_type().is_primitive()
 }
 
-/// Serializes a Connect value to `out` as Protobuf, using the first message type of the schema that [`schema_text`] generates.
-pub(crate) fn write(out: &mut Vec<u8>, schema: &Schema, value: &Value, options: &Options) -> Result<()> {
+/// Serializes a Connect value to `out` as Protobuf, using the first message type of the schema that
+/// [`schema_text`] generates.
+pub(crate) fn write(
+    out: &mut Vec<u8>,
+    schema: &Schema,
+    value: &Value,
+    options: &Options,
+) -> Result<()> {
     match checked(value, schema, options)? {
-        Value::Struct(fields) => (1..).zip(fields.iter()).try_for_each(|(number, (field, value))| {
-            write_field(out, number, &field.schema, value, options).map_err(in_field(&field.name))
-        }),
+        Value::Struct(fields) => {
+            (1..).zip(fields.iter()).try_for_each(|(number, (field, value))| {
+                write_field(out, number, &field.schema, value, options)
+                    .map_err(in_field(&field.name))
+            })
+        }
         scalar => {
             write_scalar(out, 1, scalar, false);
             Ok(())
@@ -182,14 +218,16 @@ fn write_field(
     value: &Value,
     options: &Options,
 ) -> Result<()> {
-    let missing = || ConnectError::data("The schema of an array or map has no schema for its items");
+    let missing =
+        || ConnectError::data("The schema of an array or map has no schema for its items");
     match checked(value, schema, options)? {
         Value::Null => Ok(()),
         Value::Array(values) => {
             write_repeated(out, number, schema.value_schema().ok_or_else(missing)?, values, options)
         }
         Value::Map(entries) => {
-            let (keys, items) = schema.key_schema().zip(schema.value_schema()).ok_or_else(missing)?;
+            let (keys, items) =
+                schema.key_schema().zip(schema.value_schema()).ok_or_else(missing)?;
             entries.iter().try_for_each(|(key, value)| {
                 write_delimited(out, number, |out| {
                     write_field(out, 1, keys, key, options)
@@ -254,13 +292,17 @@ fn write_single(
             write_scalar(out, 1, &unscaled(decimal, schema)?.into(), false);
             integers(out, 2, &[decimal.digits() as i64, decimal.fractional_digit_count()])
         }),
-        Value::Date(days) => {
-            write_delimited(out, number, |out| integers(out, 1, &<[i64; 3]>::from(date_of((*days).into()))))
-        }
+        Value::Date(days) => write_delimited(out, number, |out| {
+            integers(out, 1, &<[i64; 3]>::from(date_of((*days).into())))
+        }),
         Value::Time(ms) => {
             let ms = i64::from(*ms);
             write_delimited(out, number, |out| {
-                integers(out, 1, &[ms / 3_600_000, ms / 60_000 % 60, ms / 1000 % 60, ms % 1000 * 1_000_000])
+                integers(
+                    out,
+                    1,
+                    &[ms / 3_600_000, ms / 60_000 % 60, ms / 1000 % 60, ms % 1000 * 1_000_000],
+                )
             })
         }
         Value::Timestamp(ms) => write_delimited(out, number, |out| {
@@ -276,7 +318,8 @@ fn write_single(
     }
 }
 
-/// Returns the Protobuf wire type of a number or boolean, and its value as the raw 64 bits to encode.
+/// Returns the Protobuf wire type of a number or boolean, and its value as the raw 64 bits to
+/// encode.
 fn bits(value: &Value) -> (WireType, u64) {
     match value {
         Value::Float32(number) => (WireType::Fixed32, number.to_bits().into()),

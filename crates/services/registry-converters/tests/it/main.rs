@@ -1,5 +1,6 @@
-//! Tests the Connect converters against a running schema registry. Test records are encoded and verified with `headwater-schema`'s
-//! codecs, which other tests compare with Confluent's serializers.
+//! Tests the Connect converters against a running schema registry. Test records are encoded and
+//! verified with `headwater-schema`'s codecs, which other tests compare with Confluent's
+//! serializers.
 
 #![allow(clippy::unwrap_used)]
 
@@ -38,7 +39,8 @@ impl Registry {
 
 fn converter(url: &str, class: &str, settings: &[(&str, &str)]) -> RegistryConverter {
     let settings = settings.iter().copied().chain([("schema.registry.url", url)]);
-    let settings: Properties = settings.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+    let settings: Properties =
+        settings.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
     headwater_registry_converters::find(class).unwrap().create(&settings, false).unwrap()
 }
 
@@ -51,7 +53,8 @@ fn read(converter: &mut RegistryConverter, bytes: &[u8]) -> Result<SchemaAndValu
     block_on(converter.deserialize("t", Some(bytes), None))
 }
 
-const EXACT: json::Options = json::Options { replace_null_with_default: false, numeric_decimals: true };
+const EXACT: json::Options =
+    json::Options { replace_null_with_default: false, numeric_decimals: true };
 
 /// Serializes a Connect value as JSON, which also validates it against its schema.
 fn as_json(data: &SchemaAndValue) -> String {

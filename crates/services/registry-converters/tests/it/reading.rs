@@ -22,7 +22,8 @@ impl Registry {
         let id = block_on(self.client.register(subject, &schema, false)).unwrap().id;
         let codec = block_on(self.client.resolve(schema)).unwrap().codec().unwrap().clone();
         let codec = codec.with_message("Order").unwrap_or(codec);
-        let (mut bytes, converter) = (codec.prefix(SchemaId::Id(id)), &mut self.converter(class, settings));
+        let (mut bytes, converter) =
+            (codec.prefix(SchemaId::Id(id)), &mut self.converter(class, settings));
         let prefix_length = bytes.len();
         codec.from_json(json, &mut bytes).unwrap();
         let data = read(converter, &bytes)?;
@@ -35,9 +36,17 @@ impl Registry {
         Ok(as_json(&data))
     }
 
-    fn with_reference(&self, format: SchemaType, name: &str, referenced: &str, text: &str) -> SchemaText {
-        block_on(self.client.register("referenced", &SchemaText::new(format, referenced), false)).unwrap();
-        let reference = Reference { name: name.to_owned(), subject: "referenced".to_owned(), version: 1 };
+    fn with_reference(
+        &self,
+        format: SchemaType,
+        name: &str,
+        referenced: &str,
+        text: &str,
+    ) -> SchemaText {
+        block_on(self.client.register("referenced", &SchemaText::new(format, referenced), false))
+            .unwrap();
+        let reference =
+            Reference { name: name.to_owned(), subject: "referenced".to_owned(), version: 1 };
         SchemaText { references: vec![reference], ..SchemaText::new(format, text) }
     }
 }
@@ -88,14 +97,20 @@ fn protobuf() {
         }"#;
     let record = r#"{"delta":-3,"big":4000000000,"codes":[-1,2],"state":"PAID","places":{"1":{"city":"A"}},"card":"","at":"1970-01-01T00:00:01.5Z","count":0}"#;
     let convert = |settings| {
-        registry.convert("order", SchemaText::new(SchemaType::Protobuf, text), record, settings).unwrap()
+        registry
+            .convert("order", SchemaText::new(SchemaType::Protobuf, text), record, settings)
+            .unwrap()
     };
     assert_eq!(
         convert(&[]),
         r#"{"payment_0":{"card":"","shop":null},"delta":-3,"big":4000000000,"codes":[-1,2],"state":"PAID","places":[[1,{"city":"A"}]],"at":1500,"absent":null,"count":{"value":0},"empty":""}"#
     );
     assert_eq!(
-        convert(&[("flatten.unions", "true"), ("int.for.enums", "true"), ("wrapper.for.nullables", "true")]),
+        convert(&[
+            ("flatten.unions", "true"),
+            ("int.for.enums", "true"),
+            ("wrapper.for.nullables", "true")
+        ]),
         r#"{"card":"","shop":null,"delta":-3,"big":4000000000,"codes":[-1,2],"state":1,"places":[[1,{"city":"A"}]],"at":1500,"absent":null,"count":0,"empty":""}"#
     );
 }
@@ -103,13 +118,15 @@ fn protobuf() {
 #[test]
 fn protobuf_groups() {
     let registry = Registry::start();
-    // Test a Protobuf group, and the nested message that a schema registry stores for that group's descriptor.
+    // Test a Protobuf group, and the nested message that a schema registry stores for that group's
+    // descriptor.
     let declarations = [
         "repeated group Line = 1 { optional int32 count = 2; }",
         "repeated Line line = 1; message Line { optional int32 count = 2; }",
     ];
     for (subject, declaration) in ["text", "descriptor"].into_iter().zip(declarations) {
-        let text = SchemaText::new(SchemaType::Protobuf, format!("message Order {{ {declaration} }}"));
+        let text =
+            SchemaText::new(SchemaType::Protobuf, format!("message Order {{ {declaration} }}"));
         let id = block_on(registry.client.register(subject, &text, false)).unwrap().id;
         // A Protobuf record with two `Line` groups and an unknown group between them.
         let bytes = [0, 0, 0, 0, id as u8, 0, 0x0b, 0x10, 7, 0x0c, 0x4b, 0x4c, 0x0b, 0x0c];
@@ -139,9 +156,17 @@ fn json_schema() {
             .replace("io.confluent.connect.json.OneOf.", ""),
         r#"{"id":1,"price":2.0,"to":{"city":"A"},"note":null,"state":"NEW","free":"{\"x\":[1]}","either":{"field.0":null,"field.1":"5"},"counts":{"a":1}}"#
     );
-    let tree =
-        SchemaText::new(SchemaType::Json, r##"{"type":"object","properties":{"child":{"$ref":"#"}}}"##);
-    assert!(registry.convert("tree", tree, "{}", &[]).unwrap_err().message().contains("contains itself"));
+    let tree = SchemaText::new(
+        SchemaType::Json,
+        r##"{"type":"object","properties":{"child":{"$ref":"#"}}}"##,
+    );
+    assert!(
+        registry
+            .convert("tree", tree, "{}", &[])
+            .unwrap_err()
+            .message()
+            .contains("contains itself")
+    );
 }
 
 #[test]
@@ -149,8 +174,15 @@ fn an_id_is_read_in_the_context_of_its_topic() {
     let registry = Registry::start();
     let mut converter = registry.converter("Avro", &[]);
     for (subject, topic) in [("stock-value", "stock"), (":.eu:refunds-value", "refunds")] {
-        let text = format!(r#"{{"type":"record","name":"R","fields":[{{"name":"{topic}","type":"int"}}]}}"#);
-        block_on(registry.client.register(subject, &SchemaText::new(SchemaType::Avro, text), false)).unwrap();
+        let text = format!(
+            r#"{{"type":"record","name":"R","fields":[{{"name":"{topic}","type":"int"}}]}}"#
+        );
+        block_on(registry.client.register(
+            subject,
+            &SchemaText::new(SchemaType::Avro, text),
+            false,
+        ))
+        .unwrap();
         let data = block_on(converter.deserialize(topic, Some(&[0, 0, 0, 0, 1, 2]), None)).unwrap();
         assert_eq!(as_json(&data), format!(r#"{{"{topic}":1}}"#));
     }

@@ -15,9 +15,15 @@ fn row_schema() -> SchemaBuilder {
         .field("id", Schema::required(SchemaType::Int64))
         .field("ratio", Schema::required(SchemaType::Float32))
         .field("ok", Schema::required(SchemaType::Boolean))
-        .field("name", SchemaBuilder::new(SchemaType::String).optional().default_value("none").build())
+        .field(
+            "name",
+            SchemaBuilder::new(SchemaType::String).optional().default_value("none").build(),
+        )
         .field("blob", Schema::optional(SchemaType::Bytes))
-        .field("price", SchemaBuilder::decimal(2).parameter("connect.decimal.precision", "10").build())
+        .field(
+            "price",
+            SchemaBuilder::decimal(2).parameter("connect.decimal.precision", "10").build(),
+        )
         .field("day", SchemaBuilder::date().build())
         .field("time", SchemaBuilder::time().build())
         .field("at", SchemaBuilder::timestamp().optional().build())
@@ -37,8 +43,10 @@ fn data(schema: Schema, payload: &str) -> SchemaAndValue {
 /// Builds a test change event in which two fields have the same struct schema.
 fn event() -> SchemaAndValue {
     let row = row_schema().optional().build();
-    let envelope =
-        SchemaBuilder::structure().name("db.shop.Envelope").field("before", row.clone()).field("after", row);
+    let envelope = SchemaBuilder::structure()
+        .name("db.shop.Envelope")
+        .field("before", row.clone())
+        .field("after", row);
     data(envelope.build(), &format!(r#"{{"before":null,"after":{ROW}}}"#))
 }
 
@@ -90,8 +98,8 @@ fn each_format_writes_a_change_event_and_reads_it_back() {
         for seed in seeds(100) {
             let (random, mut damaged) = (&mut Random::new(seed), bytes.clone());
             damaged[5 + random.below(bytes.len() - 5)] = random.next_u64() as u8;
-            let checked =
-                read(converter, &damaged).map(|data| data.value.validate(&data.schema.unwrap()).unwrap());
+            let checked = read(converter, &damaged)
+                .map(|data| data.value.validate(&data.schema.unwrap()).unwrap());
             assert!(
                 checked.is_ok() || checked.is_err_and(|error| error.kind() == ErrorKind::Data),
                 "{topic}, seed {seed}"
@@ -101,7 +109,8 @@ fn each_format_writes_a_change_event_and_reads_it_back() {
             SchemaAndValue::string("k"),
             SchemaAndValue::new(Schema::required(SchemaType::Bytes), vec![1_u8, 2]),
         ] {
-            let bytes = write(converter, &format!("{topic}-{}", key.value.type_name()), &key).unwrap();
+            let bytes =
+                write(converter, &format!("{topic}-{}", key.value.type_name()), &key).unwrap();
             registry.decode(&bytes);
             assert_eq!(read(converter, &bytes).unwrap().value, key.value, "{topic}");
         }
@@ -145,14 +154,23 @@ fn settings_select_the_subject_and_the_schema() {
 
     let spaced = one_field("1st näme", SchemaType::Int32, "1");
     assert!(write(avro, "u", &spaced).unwrap_err().message().contains("scrub.invalid.names"));
-    let strategy =
-        ("value.subject.name.strategy", "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy");
-    write(&mut registry.converter("Avro", &[("scrub.invalid.names", "true"), strategy]), "u", &spaced)
-        .unwrap();
-    assert!(registry.latest("u-io.confluent.connect.avro.ConnectDefault").contains("x1st_n_C3_A4me"));
+    let strategy = (
+        "value.subject.name.strategy",
+        "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy",
+    );
+    write(
+        &mut registry.converter("Avro", &[("scrub.invalid.names", "true"), strategy]),
+        "u",
+        &spaced,
+    )
+    .unwrap();
+    assert!(
+        registry.latest("u-io.confluent.connect.avro.ConnectDefault").contains("x1st_n_C3_A4me")
+    );
 
-    let schemaless =
-        SchemaAndValue::schemaless(json::read(r#"{"a":[1,2.5,null,true,"x"]}"#, None, EXACT).unwrap());
+    let schemaless = SchemaAndValue::schemaless(
+        json::read(r#"{"a":[1,2.5,null,true,"x"]}"#, None, EXACT).unwrap(),
+    );
     let bytes = write(avro, "any", &schemaless).unwrap();
     assert_eq!(read(avro, &bytes), Ok(schemaless));
 }

@@ -1,4 +1,5 @@
-//! Confluent's election protocol: a classic group of type `sr`, in which the eligible member with the smallest URL is the leader.
+//! Confluent's election protocol: a classic group of type `sr`, in which the eligible member with
+//! the smallest URL is the leader.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,7 +8,8 @@ pub(crate) const PROTOCOL: &str = "v0";
 const VERSION: u8 = 1;
 const DUPLICATE_URLS: u8 = 1;
 
-/// A registry instance's address and leader eligibility, sent as its member metadata in the leader election group.
+/// A registry instance's address and leader eligibility, sent as its member metadata in the leader
+/// election group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Identity {
     host: String,
@@ -18,7 +20,8 @@ pub(crate) struct Identity {
     scheme: String,
     #[serde(default)]
     version: u8,
-    /// A leader flag in the member's metadata, which only Confluent's optional sticky leader election reads.
+    /// A leader flag in the member's metadata, which only Confluent's optional sticky leader
+    /// election reads.
     #[serde(default)]
     leader: bool,
 }
@@ -50,7 +53,11 @@ impl Identity {
     pub(crate) fn url(&self) -> String {
         let Self { scheme, host, port, .. } = self;
         let is_ipv6 = host.contains(':') && !host.starts_with('[');
-        if is_ipv6 { format!("{scheme}://[{host}]:{port}") } else { format!("{scheme}://{host}:{port}") }
+        if is_ipv6 {
+            format!("{scheme}://[{host}]:{port}")
+        } else {
+            format!("{scheme}://{host}:{port}")
+        }
     }
 }
 
@@ -76,7 +83,8 @@ pub(crate) enum Leader {
     Unknown(String),
 }
 
-/// Elects the registry leader from the group's member ids and metadata, and encodes the result as the group assignment.
+/// Elects the registry leader from the group's member ids and metadata, and encodes the result as
+/// the group assignment.
 pub(crate) fn assign<'a>(members: impl Iterator<Item = (&'a str, &'a [u8])>) -> Vec<u8> {
     let mut members: Vec<_> =
         members.filter_map(|(id, metadata)| Some((id, Identity::decode(metadata)?))).collect();
@@ -96,7 +104,9 @@ pub(crate) fn assign<'a>(members: impl Iterator<Item = (&'a str, &'a [u8])>) -> 
 /// Determines the leader from the group assignment that this member received.
 pub(crate) fn leader(assignment: &[u8], member_id: &str) -> Leader {
     let reason = match serde_json::from_slice(assignment) {
-        Ok(Assignment { error: 0, master: Some(id), .. }) if id == member_id => return Leader::This,
+        Ok(Assignment { error: 0, master: Some(id), .. }) if id == member_id => {
+            return Leader::This;
+        }
         Ok(Assignment { error: 0, master_identity: Some(identity), .. }) => {
             return Leader::Other(identity.url());
         }
@@ -118,24 +128,34 @@ mod tests {
             (format!("m{index}"), Identity::new("http", "h", port, is_eligible).encode())
         };
         let members: Vec<_> = members.iter().enumerate().map(encode).collect();
-        leader(&assign(members.iter().map(|(id, metadata)| (id.as_str(), &metadata[..]))), &format!("m{own}"))
+        leader(
+            &assign(members.iter().map(|(id, metadata)| (id.as_str(), &metadata[..]))),
+            &format!("m{own}"),
+        )
     }
 
     #[test]
     fn the_eligible_member_with_the_smallest_url_as_a_string_leads() {
         assert_eq!(elected(&[(9021, true), (10021, true)], 1), Leader::This);
-        assert_eq!(elected(&[(9021, true), (10021, false)], 1), Leader::Other("http://h:9021".to_owned()));
-        assert!(matches!(elected(&[(1, false)], 0), Leader::Unknown(reason) if reason.contains("eligible")));
-        assert!(
-            matches!(elected(&[(1, true), (1, true)], 0), Leader::Unknown(reason) if reason.contains("same address"))
+        assert_eq!(
+            elected(&[(9021, true), (10021, false)], 1),
+            Leader::Other("http://h:9021".to_owned())
         );
+        assert!(matches!(
+            elected(&[(1, false)], 0), Leader::Unknown(reason) if reason.contains("eligible")
+        ));
+        assert!(matches!(
+            elected(&[(1, true), (1, true)], 0),
+            Leader::Unknown(reason) if reason.contains("same address")
+        ));
     }
 
     #[test]
     fn metadata_and_assignments_are_confluents() {
         let identity = r#"{"host":"h","port":8081,"master_eligibility":true,"scheme":"http","version":1,"leader":false}"#;
         assert_eq!(Identity::new("http", "h", 8081, true).encode(), identity.as_bytes());
-        let assignment = format!(r#"{{"error":0,"master":"m","master_identity":{identity},"version":1}}"#);
+        let assignment =
+            format!(r#"{{"error":0,"master":"m","master_identity":{identity},"version":1}}"#);
         assert_eq!(assign([("m", identity.as_bytes())].into_iter()), assignment.as_bytes());
     }
 }

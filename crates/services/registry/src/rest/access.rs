@@ -1,7 +1,8 @@
-//! Authorizes schema registry requests with Kafka ACLs. `docs/secure/service-access.md` lists the ACLs that each operation needs.
+//! Authorizes schema registry requests with Kafka ACLs. `docs/secure/service-access.md` lists the
+//! ACLs that each operation needs.
 //!
-//! A subject has the ACLs of its topic. A version is also readable if a readable schema references it, because that schema cannot
-//! be used without it.
+//! A subject has the ACLs of its topic. A version is also readable if a readable schema references
+//! it, because that schema cannot be used without it.
 
 use std::collections::BTreeSet;
 
@@ -14,12 +15,12 @@ use headwater_subjects::{Entry, Error, Reference, Registry, Subject, VersionSele
 use super::call::Call;
 use crate::failure::Failure;
 
-/// The setting that enables strict ACLs for subjects. It is a broker setting, so that all registry instances agree on it, and new and
-/// upgraded clusters can differ.
+/// The setting that enables strict ACLs for subjects. It is a broker setting, so that all registry
+/// instances agree on it, and new and upgraded clusters can differ.
 const STRICT_SETTING: &str = "headwater.acl.strict.subjects";
 
-/// The kind of change that a request makes to a subject (register, configure or delete), which determines the ACL operation that it
-/// needs.
+/// The kind of change that a request makes to a subject (register, configure or delete), which
+/// determines the ACL operation that it needs.
 #[derive(Clone, Copy)]
 pub(super) enum Change {
     Register,
@@ -32,8 +33,8 @@ fn topic_of(subject: &Subject) -> Option<&str> {
     subject.topic().or_else(|| subject.topic_before_record_name())
 }
 
-/// Returns the topic names whose ACLs control access to a subject. There is always at least one name, and permission on any of them is
-/// enough.
+/// Returns the topic names whose ACLs control access to a subject. There is always at least one
+/// name, and permission on any of them is enough.
 fn acl_names(subject: &Subject) -> impl Iterator<Item = &str> {
     topic_of(subject).into_iter().chain(subject.topic().is_none().then(|| subject.unqualified()))
 }
@@ -47,8 +48,9 @@ impl Call {
         self.require(AclOperation::Describe, subject).await
     }
 
-    /// Authorizes the result of a version lookup in `subject`. A caller that may not read the subject gets the version only if a
-    /// readable schema references it; otherwise it gets the authorization error, even if the lookup failed.
+    /// Authorizes the result of a version lookup in `subject`. A caller that may not read the
+    /// subject gets the version only if a readable schema references it; otherwise it gets the
+    /// authorization error, even if the lookup failed.
     pub(super) async fn readable_version(
         &self,
         state: &Registry,
@@ -62,7 +64,8 @@ impl Call {
         }
     }
 
-    /// Requires read access to all referenced schemas, because a schema's resolved form and its error messages reveal them.
+    /// Requires read access to all referenced schemas, because a schema's resolved form and its
+    /// error messages reveal them.
     pub(super) async fn require_references(
         &self,
         state: &Registry,
@@ -74,14 +77,16 @@ impl Call {
         let readable = self.readable(targets.iter().collect(), |target| &target.0).await?;
         for target @ (subject, version) in &targets {
             if readable.binary_search(&target).is_err() {
-                let found = state.version(subject, VersionSelector::Number(*version), true).cloned();
+                let found =
+                    state.version(subject, VersionSelector::Number(*version), true).cloned();
                 self.readable_version(state, subject, found).await?;
             }
         }
         Ok(())
     }
 
-    /// The subject in the request path, with any alias resolved. Fails unless the caller may read the resolved subject.
+    /// The subject in the request path, with any alias resolved. Fails unless the caller may read
+    /// the resolved subject.
     pub(super) async fn readable_subject(&self, state: &Registry) -> Result<Subject, Failure> {
         let subject = state.resolve_alias(self.scope());
         self.require_read(&subject).await.map(|()| subject)
@@ -103,11 +108,14 @@ impl Call {
         let names: Vec<&str> = names.iter().map(String::as_str).collect();
         let allowed = self.caller.may_on_topics(AclOperation::Describe, &names).await?;
         let is_allowed = |name: &str| names.binary_search(&name).is_ok_and(|index| allowed[index]);
-        items.retain(|item| topic_of(subject(item)).is_none() || acl_names(subject(item)).any(is_allowed));
+        items.retain(|item| {
+            topic_of(subject(item)).is_none() || acl_names(subject(item)).any(is_allowed)
+        });
         Ok(items)
     }
 
-    /// Filters the versions of one schema id or GUID to those that the caller may read. Fails if there are none.
+    /// Filters the versions of one schema id or GUID to those that the caller may read. Fails if
+    /// there are none.
     pub(super) async fn readable_versions(
         &self,
         state: &Registry,
@@ -134,7 +142,11 @@ impl Call {
 
 /// Authorization checks for REST requests that modify the Schema Registry.
 impl Call {
-    pub(super) async fn require_change(&self, change: Change, scope: &Subject) -> Result<(), Failure> {
+    pub(super) async fn require_change(
+        &self,
+        change: Change,
+        scope: &Subject,
+    ) -> Result<(), Failure> {
         if scope.is_context() {
             return self.require_cluster_alter().await;
         }
@@ -146,7 +158,8 @@ impl Call {
         self.require(operation, scope).await
     }
 
-    /// Resolves the request's subject or alias like [`Call::readable_subject`], and authorizes a change to it.
+    /// Resolves the request's subject or alias like [`Call::readable_subject`], and authorizes a
+    /// change to it.
     pub(super) async fn changeable_subject(
         &self,
         change: Change,
@@ -156,9 +169,14 @@ impl Call {
         self.require_change(change, &subject).await.map(|()| subject)
     }
 
-    /// Requires ALTER on the cluster if a new version or alias would create a schema context or take precedence over another subject. A
-    /// producer could otherwise use another context to bypass its subject's mode and compatibility level.
-    pub(super) async fn require_context(&self, state: &Registry, subject: &Subject) -> Result<(), Failure> {
+    /// Requires ALTER on the cluster if a new version or alias would create a schema context or
+    /// take precedence over another subject. A producer could otherwise use another context to
+    /// bypass its subject's mode and compatibility level.
+    pub(super) async fn require_context(
+        &self,
+        state: &Registry,
+        subject: &Subject,
+    ) -> Result<(), Failure> {
         let purpose = if state.contexts().all(|context| context != subject.context()) {
             format!("create the context '{}'", subject.context())
         } else if let Some(displaced) = state.displaced_by(subject) {
@@ -176,7 +194,8 @@ impl Call {
         Ok(self.caller.require(AclOperation::Alter, Resource::Cluster).await?)
     }
 
-    /// Whether strict ACL checks apply, under which configuring or deleting a subject requires a specific ACL for that operation.
+    /// Whether strict ACL checks apply, under which configuring or deleting a subject requires a
+    /// specific ACL for that operation.
     async fn is_strict(&self) -> Result<bool, Failure> {
         let context = &self.instance.context;
         if !self.caller.is_authenticated() || context.settings().boolean("strict.acls") {
@@ -186,13 +205,15 @@ impl Call {
         let described = admin.run(async |admin| {
             let brokers = admin.describe_cluster(false).await?.brokers;
             let id = brokers.first().map(|broker| broker.broker_id.to_string()).unwrap_or_default();
-            let wanted =
-                (ConfigResource::new(ResourceType::Broker, &id), Some(vec![STRICT_SETTING.to_owned()]));
+            let wanted = (
+                ConfigResource::new(ResourceType::Broker, &id),
+                Some(vec![STRICT_SETTING.to_owned()]),
+            );
             admin.describe_configs(vec![wanted], false, false).await.swap_remove(0).1
         });
         match described.await? {
-            // Assume that strict authorization is off if its broker setting cannot be read: on an external cluster, the services'
-            // principal may lack DESCRIBE_CONFIGS.
+            // Assume that strict authorization is off if its broker setting cannot be read: on an
+            // external cluster, the services' principal may lack DESCRIBE_CONFIGS.
             Err(error) if error.is(ErrorCode::ClusterAuthorizationFailed) => Ok(false),
             settings => Ok(settings?.iter().any(|it| {
                 it.name == STRICT_SETTING

@@ -1,4 +1,5 @@
-//! The Schema Registry's `GET /associations/…` endpoints, which list the associations between subjects and resources.
+//! The Schema Registry's `GET /associations/…` endpoints, which list the associations between
+//! subjects and resources.
 
 use headwater_subjects::AssociationFilter;
 
@@ -18,7 +19,12 @@ pub(super) async fn list(call: Call) -> Reply {
         association_types: call.query_all("associationType").collect(),
         lifecycle: call.query("lifecycle"),
     };
-    call.json(&call.page(
-        call.readable(state.associations(&filter).collect(), |association| &association.subject).await?,
-    ))
+    call.json(
+        &call.page(
+            call.readable(state.associations(&filter).collect(), |association| {
+                &association.subject
+            })
+            .await?,
+        ),
+    )
 }

@@ -1,5 +1,5 @@
-//! The request context of the Schema Registry's REST handlers: parameters, body and authenticated user, with helpers to read and write
-//! the registry and to respond.
+//! The request context of the Schema Registry's REST handlers: parameters, body and authenticated
+//! user, with helpers to read and write the registry and to respond.
 
 use std::sync::Arc;
 
@@ -32,11 +32,17 @@ pub(super) struct Call {
 impl FromRequest<Arc<Instance>> for Call {
     type Rejection = Failure;
 
-    async fn from_request(request: Request<Body>, instance: &Arc<Instance>) -> Result<Self, Failure> {
+    async fn from_request(
+        request: Request<Body>,
+        instance: &Arc<Instance>,
+    ) -> Result<Self, Failure> {
         let invalid = |message: String| Failure::http(StatusCode::BAD_REQUEST, message);
         let (mut parts, body) = request.into_parts();
-        let accept =
-            parts.headers.get(header::ACCEPT).and_then(|value| value.to_str().ok()).unwrap_or_default();
+        let accept = parts
+            .headers
+            .get(header::ACCEPT)
+            .and_then(|value| value.to_str().ok())
+            .unwrap_or_default();
         let media_type = negotiate(accept).ok_or_else(|| {
             Failure::http(
                 StatusCode::NOT_ACCEPTABLE,
@@ -49,7 +55,8 @@ impl FromRequest<Arc<Instance>> for Call {
             .map_err(|error| invalid(error.body_text()))?;
         let Query(query) =
             Query::<Pairs>::try_from_uri(&parts.uri).map_err(|error| invalid(error.body_text()))?;
-        // No size limit is needed here, because the service host has already read the body within its own limits.
+        // No size limit is needed here, because the service host has already read the body within
+        // its own limits.
         let body = to_bytes(body, usize::MAX).await.map_err(|error| invalid(error.to_string()))?;
         let context = find(&path, "context").map_or_else(Context::default, Context::new);
         Ok(Self {
@@ -68,19 +75,23 @@ fn find<'a>(pairs: &'a Pairs, name: &str) -> Option<&'a str> {
     pairs.iter().find(|pair| pair.0 == name).map(|pair| pair.1.as_str())
 }
 
-/// Chooses the response media type from the `Accept` header. Ties in quality are broken by the registry's order of preference.
+/// Chooses the response media type from the `Accept` header. Ties in quality are broken by the
+/// registry's order of preference.
 fn negotiate(accept: &str) -> Option<&'static str> {
     let quality = |media_type: &str| {
         let ranges = accept.split(',').filter_map(|range| {
             let mut parts = range.split(';').map(str::trim);
             let name = parts.next()?;
-            let matches =
-                matches!(name, "" | "*" | "*/*" | "application/*") || name.eq_ignore_ascii_case(media_type);
-            matches.then(|| parts.find_map(|part| part.strip_prefix("q=")?.parse().ok()).unwrap_or(1.0))
+            let matches = matches!(name, "" | "*" | "*/*" | "application/*")
+                || name.eq_ignore_ascii_case(media_type);
+            matches.then(|| {
+                parts.find_map(|part| part.strip_prefix("q=")?.parse().ok()).unwrap_or(1.0)
+            })
         });
         ranges.fold(0.0, f32::max)
     };
-    let rated = RESPONSE_TYPES.into_iter().rev().map(|media_type| (media_type, quality(media_type)));
+    let rated =
+        RESPONSE_TYPES.into_iter().rev().map(|media_type| (media_type, quality(media_type)));
     rated
         .filter(|(_, quality)| *quality > 0.0)
         .max_by(|one, other| one.1.total_cmp(&other.1))
@@ -101,7 +112,8 @@ impl Call {
         self.query.iter().filter(move |pair| pair.0 == name).map(|pair| pair.1.as_str())
     }
 
-    /// Reads a boolean query parameter, ignoring case because Python clients send `True` and `False`.
+    /// Reads a boolean query parameter, ignoring case because Python clients send `True` and
+    /// `False`.
     pub(super) fn flag(&self, name: &str) -> bool {
         self.query(name).is_some_and(|value| value.eq_ignore_ascii_case("true"))
     }
@@ -125,8 +137,11 @@ impl Call {
 
     /// The part of a listing that `offset` and `limit` select.
     pub(super) fn page<T>(&self, items: impl IntoIterator<Item = T>) -> Vec<T> {
-        let number =
-            |name| self.query(name).and_then(|text| text.parse::<usize>().ok()).filter(|number| *number > 0);
+        let number = |name| {
+            self.query(name)
+                .and_then(|text| text.parse::<usize>().ok())
+                .filter(|number| *number > 0)
+        };
         items
             .into_iter()
             .skip(number("offset").unwrap_or(0))
@@ -139,23 +154,28 @@ impl Call {
         let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes).trim_ascii();
         let invalid = |error| {
             let message = format!(
-                "The request body is invalid: {error}. A schema is sent as a string: {{\"schema\": \"…\"}}."
+                "The request body is invalid: {error}. A schema is sent as a string: {{\"schema\": \
+                 \"…\"}}."
             );
             Failure::http(StatusCode::BAD_REQUEST, message)
         };
-        let body = if bytes.is_empty() { None } else { serde_json::from_slice(bytes).map_err(invalid)? };
-        body.ok_or_else(|| Failure::http(StatusCode::UNPROCESSABLE_ENTITY, "The request needs a JSON body."))
+        let body =
+            if bytes.is_empty() { None } else { serde_json::from_slice(bytes).map_err(invalid)? };
+        body.ok_or_else(|| {
+            Failure::http(StatusCode::UNPROCESSABLE_ENTITY, "The request needs a JSON body.")
+        })
     }
 }
 
 impl Call {
-    /// The registry's state, refreshed to include every write that any instance acknowledged before this request.
+    /// The registry's state, refreshed to include every write that any instance acknowledged before
+    /// this request.
     pub(super) async fn latest(&self) -> Result<Arc<Registry>, Failure> {
         Ok(self.instance.store().await?.refreshed().await)
     }
 
-    /// Looks up immutable registry data, such as a schema id, in the local state. Only if `query` finds nothing is the state refreshed
-    /// from the broker and queried again.
+    /// Looks up immutable registry data, such as a schema id, in the local state. Only if `query`
+    /// finds nothing is the state refreshed from the broker and queried again.
     pub(super) async fn find<T>(
         &self,
         query: impl Fn(&Registry) -> Result<T, Error>,
@@ -171,8 +191,8 @@ impl Call {
         }
     }
 
-    /// Executes a registry write on this instance, or forwards it to the leader. `respond` builds the response only for a local write;
-    /// the leader's response is returned unchanged.
+    /// Executes a registry write on this instance, or forwards it to the leader. `respond` builds
+    /// the response only for a local write; the leader's response is returned unchanged.
     pub(super) async fn write<T: Send + 'static>(
         &self,
         state: Arc<Registry>,
@@ -186,7 +206,8 @@ impl Call {
     }
 
     pub(super) fn json(&self, value: &impl Serialize) -> Reply {
-        Ok(self.text(serde_json::to_string(value).expect("responses have only strings as map keys")))
+        Ok(self
+            .text(serde_json::to_string(value).expect("responses have only strings as map keys")))
     }
 
     pub(super) fn text(&self, text: String) -> Response {
@@ -205,7 +226,11 @@ mod tests {
             ("", v1),
             ("application/json", json),
             ("application/json, application/vnd.schemaregistry.v1+json", v1),
-            ("application/vnd.schemaregistry.v1+json; q=0.5, application/vnd.schemaregistry+json", plain),
+            (
+                "application/vnd.schemaregistry.v1+json; q=0.5, \
+                 application/vnd.schemaregistry+json",
+                plain,
+            ),
             ("text/html, image/gif, *; q=.2, */*; q=.2", v1),
             ("text/html", None),
             ("application/json;q=0", None),

@@ -1,5 +1,5 @@
-//! The `/config` and `/mode` endpoints. They do not resolve subject aliases, because an alias is itself part of the subject's
-//! configuration.
+//! The `/config` and `/mode` endpoints. They do not resolve subject aliases, because an alias is
+//! itself part of the subject's configuration.
 
 use headwater_subjects::response::ModeResponse;
 use headwater_subjects::{ErrorCode, Mode, Subject};
@@ -26,9 +26,11 @@ pub(super) async fn put_config(call: Call) -> Reply {
     let update: Map<String, Value> = call.body()?;
     call.require_change(Change::Configure, &scope).await?;
     let state = call.latest().await?;
-    if let Some(alias) = update.get("alias").and_then(Value::as_str).filter(|alias| !alias.is_empty()) {
-        // Require read access to the alias target, because broker-side schema validation follows the alias and its errors reveal the
-        // target's field names.
+    if let Some(alias) =
+        update.get("alias").and_then(Value::as_str).filter(|alias| !alias.is_empty())
+    {
+        // Require read access to the alias target, because broker-side schema validation follows
+        // the alias and its errors reveal the target's field names.
         call.require_read(&scope.sibling(alias)).await?;
         call.require_context(&state, &scope).await?;
     }
@@ -54,8 +56,11 @@ pub(super) async fn delete_config(call: Call) -> Reply {
 pub(super) async fn get_mode(call: Call) -> Reply {
     let (scope, state) = (call.scope(), call.latest().await?);
     call.require_read(&scope).await?;
-    let mode =
-        if call.flag("defaultToGlobal") { state.effective_mode(&scope) } else { state.mode(&scope)? };
+    let mode = if call.flag("defaultToGlobal") {
+        state.effective_mode(&scope)
+    } else {
+        state.mode(&scope)?
+    };
     call.json(&ModeResponse { mode })
 }
 
@@ -84,8 +89,8 @@ pub(super) async fn delete_mode(call: Call) -> Reply {
     .await
 }
 
-/// Authorizes a mode change and returns its scope. It always requires ALTER on the cluster, because a subject's mode can override the
-/// registry's.
+/// Authorizes a mode change and returns its scope. It always requires ALTER on the cluster, because
+/// a subject's mode can override the registry's.
 async fn mode_scope(call: &Call) -> Result<Subject, Failure> {
     if !call.instance.context.settings().boolean("mode.mutability") {
         return Err(Failure {

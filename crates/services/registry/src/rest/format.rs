@@ -8,20 +8,29 @@ use super::call::Call;
 use crate::failure::Failure;
 
 impl Call {
-    /// Reformats a schema and its references as the query parameters `format` and `referenceFormat` request. The schema keeps the GUID of
-    /// its stored form.
-    pub(super) async fn formatted(&self, state: &Arc<Registry>, mut entry: Entry) -> Result<Entry, Failure> {
+    /// Reformats a schema and its references as the query parameters `format` and `referenceFormat`
+    /// request. The schema keeps the GUID of its stored form.
+    pub(super) async fn formatted(
+        &self,
+        state: &Arc<Registry>,
+        mut entry: Entry,
+    ) -> Result<Entry, Failure> {
         entry.guid();
         if let Some(format) = self.query("format").filter(|format| !format.trim().is_empty()) {
             let (state, stored, format) = (Arc::clone(state), entry.clone(), format.to_owned());
             let print = move || {
-                state.parse(&stored.subject, &stored.definition).map(|schema| schema.formatted(&format))
+                state
+                    .parse(&stored.subject, &stored.definition)
+                    .map(|schema| schema.formatted(&format))
             };
             if let Some(text) = self.instance.compute(print).await?? {
                 Arc::make_mut(&mut entry.definition).schema = text.into();
             }
         }
-        if self.query("referenceFormat").is_some_and(|format| format.eq_ignore_ascii_case("qualified")) {
+        if self
+            .query("referenceFormat")
+            .is_some_and(|format| format.eq_ignore_ascii_case("qualified"))
+        {
             for reference in &mut Arc::make_mut(&mut entry.definition).references {
                 reference.subject = entry.subject.sibling(&reference.subject).to_string();
             }

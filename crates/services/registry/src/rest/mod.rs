@@ -21,7 +21,8 @@ use crate::instance::Instance;
 
 pub(crate) const V1_JSON: &str = "application/vnd.schemaregistry.v1+json";
 /// The media types of responses, the preferred one first.
-const RESPONSE_TYPES: [&str; 3] = [V1_JSON, "application/vnd.schemaregistry+json", "application/json"];
+const RESPONSE_TYPES: [&str; 3] =
+    [V1_JSON, "application/vnd.schemaregistry+json", "application/json"];
 pub(crate) const REQUEST_TYPES: &[&str] =
     &[RESPONSE_TYPES[0], RESPONSE_TYPES[1], RESPONSE_TYPES[2], "application/octet-stream"];
 
@@ -35,7 +36,10 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
         ("/subjects/{subject}", post(subjects::lookup).delete(subjects::delete)),
         ("/subjects/{subject}/metadata", get(subjects::latest_with_metadata)),
         ("/subjects/{subject}/versions", get(subjects::versions).post(subjects::register)),
-        ("/subjects/{subject}/versions/{version}", get(subjects::version).delete(subjects::delete_version)),
+        (
+            "/subjects/{subject}/versions/{version}",
+            get(subjects::version).delete(subjects::delete_version),
+        ),
         ("/subjects/{subject}/versions/{version}/schema", get(subjects::text)),
         ("/subjects/{subject}/versions/{version}/referencedby", get(subjects::referenced_by)),
         ("/subjects/{subject}/versions/{version}/tags", post(subjects::edit_tags)),
@@ -73,7 +77,8 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
     router.with_state(instance)
 }
 
-/// Whether this is a POST request that changes nothing, such as a schema lookup or a compatibility check.
+/// Whether this is a POST request that changes nothing, such as a schema lookup or a compatibility
+/// check.
 pub(crate) fn is_lookup(method: &axum::http::Method, path: &str) -> bool {
     let segments: Vec<_> = path.split_terminator('/').skip(1).collect();
     let (["contexts", _, route @ ..] | route) = segments.as_slice();

@@ -1,4 +1,5 @@
-//! The Schema Registry's `/schemas` endpoints, which list schemas and schema types, and look up schemas by id.
+//! The Schema Registry's `/schemas` endpoints, which list schemas and schema types, and look up
+//! schemas by id.
 
 use std::sync::Arc;
 
@@ -20,7 +21,11 @@ pub(super) async fn list(call: Call) -> Reply {
     let mut entries = state.schemas(&prefix, call.deleted(), call.flag("latestOnly"));
     if let Some(rule_type) = call.query("ruleType").filter(|name| !name.is_empty()) {
         entries.retain(|entry| {
-            entry.definition.rule_set.as_ref().is_some_and(|rules| rules.has_rule_of_type(rule_type))
+            entry
+                .definition
+                .rule_set
+                .as_ref()
+                .is_some_and(|rules| rules.has_rule_of_type(rule_type))
         });
     }
     let entries = call.readable(entries, |entry| &entry.subject).await?;
@@ -29,22 +34,24 @@ pub(super) async fn list(call: Call) -> Reply {
 
 fn id(call: &Call) -> Result<i32, Failure> {
     let text = call.path("id").unwrap_or_default();
-    text.parse().map_err(|_| Failure::http(StatusCode::NOT_FOUND, format!("'{text}' is not a schema id.")))
+    text.parse()
+        .map_err(|_| Failure::http(StatusCode::NOT_FOUND, format!("'{text}' is not a schema id.")))
 }
 
 fn hint(call: &Call, state: &Registry) -> Subject {
     state.resolve_alias(call.context.subject(call.query("subject").unwrap_or_default()))
 }
 
-/// Finds a subject version with the schema id in the request path, preferring the subject in the `subject` parameter, and then a version
-/// that is not deleted.
+/// Finds a subject version with the schema id in the request path, preferring the subject in the
+/// `subject` parameter, and then a version that is not deleted.
 async fn find_id(call: &Call) -> Result<(Arc<Registry>, Entry), Failure> {
     let id = id(call)?;
     let (state, entries) = call
         .find(|state| {
             let hint = hint(call, state);
             let mut entries = state.by_id(id, &hint)?;
-            let rank = |entry: &&Entry| (entry.subject.unqualified() != hint.unqualified(), entry.deleted);
+            let rank =
+                |entry: &&Entry| (entry.subject.unqualified() != hint.unqualified(), entry.deleted);
             if !call.caller.is_authenticated() {
                 return Ok(entries.into_iter().min_by_key(rank).into_iter().cloned().collect());
             }
@@ -67,18 +74,23 @@ pub(super) async fn text(call: Call) -> Reply {
     Ok(call.text(find_id(&call).await?.1.definition.schema.to_string()))
 }
 
-/// The subject versions that use the schema id in the request path, limited to those that the caller may read.
+/// The subject versions that use the schema id in the request path, limited to those that the
+/// caller may read.
 async fn users(call: &Call) -> Result<Vec<Entry>, Failure> {
     let (id, state) = (id(call)?, call.latest().await?);
     let mut entries = call
-        .readable_versions(&state, state.by_id(id, &hint(call, &state))?.into_iter().cloned().collect())
+        .readable_versions(
+            &state,
+            state.by_id(id, &hint(call, &state))?.into_iter().cloned().collect(),
+        )
         .await?;
     entries.retain(|entry| !entry.deleted || call.flag("deleted"));
     Ok(entries)
 }
 
 pub(super) async fn subjects(call: Call) -> Reply {
-    let mut subjects: Vec<Subject> = users(&call).await?.into_iter().map(|entry| entry.subject).collect();
+    let mut subjects: Vec<Subject> =
+        users(&call).await?.into_iter().map(|entry| entry.subject).collect();
     subjects.dedup();
     call.json(&call.page(subjects))
 }
@@ -87,7 +99,9 @@ pub(super) async fn versions(call: Call) -> Reply {
     let entries = users(&call).await?;
     call.json(
         &call.page(
-            entries.iter().map(|entry| SubjectVersion { subject: &entry.subject, version: entry.version }),
+            entries
+                .iter()
+                .map(|entry| SubjectVersion { subject: &entry.subject, version: entry.version }),
         ),
     )
 }
@@ -100,16 +114,25 @@ fn with_guid(state: &Registry, guid: Guid) -> Result<Vec<Entry>, Error> {
 pub(super) async fn by_guid(call: Call) -> Reply {
     let guid = call.path("guid").unwrap_or_default().parse()?;
     let (state, entries) = call.find(|state| with_guid(state, guid)).await?;
-    let entry = call.formatted(&state, call.readable_versions(&state, entries).await?.swap_remove(0)).await?;
-    call.json(&SchemaVersion { subject: None, version: None, id: None, ..SchemaVersion::from(&entry) })
+    let entry = call
+        .formatted(&state, call.readable_versions(&state, entries).await?.swap_remove(0))
+        .await?;
+    call.json(&SchemaVersion {
+        subject: None,
+        version: None,
+        id: None,
+        ..SchemaVersion::from(&entry)
+    })
 }
 
 pub(super) async fn ids(call: Call) -> Reply {
     let guid = call.path("guid").unwrap_or_default().parse()?;
     let state = call.latest().await?;
     let entries = call.readable_versions(&state, with_guid(&state, guid)?).await?;
-    let mut ids: Vec<_> =
-        entries.iter().map(|entry| ContextId { context: entry.subject.context(), id: entry.id }).collect();
+    let mut ids: Vec<_> = entries
+        .iter()
+        .map(|entry| ContextId { context: entry.subject.context(), id: entry.id })
+        .collect();
     ids.dedup();
     call.json(&ids)
 }

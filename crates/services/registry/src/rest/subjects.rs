@@ -14,8 +14,8 @@ use crate::failure::Failure;
 
 pub(super) async fn list(call: Call) -> Reply {
     let state = call.latest().await?;
-    let subjects =
-        state.subjects(&SubjectPrefix::new(&call.context, call.query("subjectPrefix")), call.deleted());
+    let subjects = state
+        .subjects(&SubjectPrefix::new(&call.context, call.query("subjectPrefix")), call.deleted());
     call.json(&call.page(call.readable(subjects, |subject| subject).await?))
 }
 
@@ -23,10 +23,13 @@ pub(super) async fn versions(call: Call) -> Reply {
     let state = call.latest().await?;
     let subject = call.readable_subject(&state).await?;
     let as_negative = call.flag("deletedAsNegative");
-    let entries = state.versions(&subject, if as_negative { Deleted::Include } else { call.deleted() })?;
-    call.json(&call.page(
-        entries.iter().map(|entry| if as_negative && entry.deleted { -entry.version } else { entry.version }),
-    ))
+    let entries =
+        state.versions(&subject, if as_negative { Deleted::Include } else { call.deleted() })?;
+    call.json(
+        &call.page(entries.iter().map(|entry| {
+            if as_negative && entry.deleted { -entry.version } else { entry.version }
+        })),
+    )
 }
 
 /// The version that the path names.
@@ -65,10 +68,13 @@ pub(super) async fn lookup(call: Call) -> Reply {
     let (request, state): (SchemaRequest, _) = (call.body()?, call.latest().await?);
     let subject = state.resolve_alias(call.scope());
     call.require_references(&state, &subject, &request.references).await?;
-    let (snapshot, normalize, deleted) = (Arc::clone(&state), call.flag("normalize"), call.flag("deleted"));
+    let (snapshot, normalize, deleted) =
+        (Arc::clone(&state), call.flag("normalize"), call.flag("deleted"));
     let searched = subject.clone();
-    let found =
-        call.instance.compute(move || snapshot.lookup(&searched, &request, normalize, deleted)).await?;
+    let found = call
+        .instance
+        .compute(move || snapshot.lookup(&searched, &request, normalize, deleted))
+        .await?;
     let entry = call.readable_version(&state, &subject, found).await?;
     call.json(&SchemaVersion::from(&call.formatted(&state, entry).await?))
 }
@@ -77,7 +83,8 @@ pub(super) async fn register(call: Call) -> Reply {
     let (request, state): (SchemaRequest, _) = (call.body()?, call.latest().await?);
     let subject = state.resolve_alias(call.scope());
     call.require_references(&state, &subject, &request.references).await?;
-    // Require ALTER on the cluster to import with an explicit schema id, because all subjects of a context share the ids.
+    // Require ALTER on the cluster to import with an explicit schema id, because all subjects of a
+    // context share the ids.
     if request.id.is_some_and(|id| id >= 0) {
         call.require_cluster_alter().await?;
     }
@@ -92,14 +99,15 @@ pub(super) async fn register(call: Call) -> Reply {
         call.require_context(&state, &subject).await?;
         return call.write(state, decide, respond).await;
     };
-    // Require only read permission if the registration changes nothing, because serializers re-register their schemas and imports at each
-    // start.
+    // Require only read permission if the registration changes nothing, because serializers
+    // re-register their schemas and imports at each start.
     let snapshot = Arc::clone(&state);
     match call.instance.compute(move || decide(&snapshot)).await? {
         Ok(decision) if decision.records.is_empty() => {
             let entry = call.readable_version(&state, &subject, Ok(decision.response)).await;
-            // The caller lacks write access, but the schema is already registered. If the caller may not read it either, return the same
-            // authorization error as for a new schema, so that the response does not confirm a guessed schema.
+            // The caller lacks write access, but the schema is already registered. If the caller
+            // may not read it either, return the same authorization error as for a new schema, so
+            // that the response does not confirm a guessed schema.
             respond(entry.map_err(|_| denial)?).await
         }
         _ => Err(denial),
@@ -107,9 +115,11 @@ pub(super) async fn register(call: Call) -> Reply {
 }
 
 pub(super) async fn edit_tags(call: Call) -> Reply {
-    let (request, version, state): (TagRequest, _, _) = (call.body()?, call.version()?, call.latest().await?);
+    let (request, version, state): (TagRequest, _, _) =
+        (call.body()?, call.version()?, call.latest().await?);
     let subject = call.changeable_subject(Change::Register, &state).await?;
-    let respond = async |entry| call.json(&SchemaVersion { subject: None, ..SchemaVersion::from(&entry) });
+    let respond =
+        async |entry| call.json(&SchemaVersion { subject: None, ..SchemaVersion::from(&entry) });
     call.write(state, move |state| state.edit_tags(&subject, version, &request), respond).await
 }
 

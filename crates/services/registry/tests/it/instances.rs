@@ -15,8 +15,12 @@ fn register_concurrently(instances: &[Instance]) -> Vec<i64> {
         let register = |(index, instance): (usize, _)| {
             scope.spawn(move || {
                 let id = |number| {
-                    Instance::register(instance, &format!("s{index}-{number}"), &format!("f{index}_{number}"))
-                        .ok()["id"]
+                    Instance::register(
+                        instance,
+                        &format!("s{index}-{number}"),
+                        &format!("f{index}_{number}"),
+                    )
+                    .ok()["id"]
                         .as_i64()
                 };
                 (0..15).map(|number| id(number).unwrap()).collect::<Vec<_>>()
@@ -32,7 +36,10 @@ fn reads_create_nothing() {
     let broker = TestBroker::start().unwrap();
     let registry = Instance::open(&options(broker.bootstrap_servers()));
     assert_eq!(registry.get("/subjects").ok(), json!([]));
-    assert_eq!(registry.send(&[], "POST /subjects/s/versions", &json!({"schema": "{"})).status, 422);
+    assert_eq!(
+        registry.send(&[], "POST /subjects/s/versions", &json!({"schema": "{"})).status,
+        422
+    );
     let admin = SharedAdmin::builder(broker.bootstrap_servers()).build().unwrap();
     assert!(block_on(admin.list_topics()).unwrap().is_empty());
 }
@@ -60,14 +67,15 @@ fn one_instance_writes_and_another_takes_over() {
     assert_eq!(instances[1].get("/schemas/ids/47").ok()["subject"], "after");
 }
 
-/// Two registry instances in different election groups both become leader, which simulates a deposed leader that has not noticed. They
-/// must still assign unique schema ids.
+/// Two registry instances in different election groups both become leader, which simulates a
+/// deposed leader that has not noticed. They must still assign unique schema ids.
 #[test]
 fn two_leaders_never_assign_an_id_twice() {
     let broker = TestBroker::start().unwrap();
     let open = |group| {
         Instance::open(
-            &options(broker.bootstrap_servers()).set("headwater.registry.schema.registry.group.id", group),
+            &options(broker.bootstrap_servers())
+                .set("headwater.registry.schema.registry.group.id", group),
         )
     };
     let instances = [open("a"), open("b")];
@@ -82,10 +90,15 @@ fn two_leaders_never_assign_an_id_twice() {
 fn an_exclusive_writer_is_fenced_by_the_next_and_leaves_no_markers() {
     let broker = TestBroker::start().unwrap();
     block_on(async {
-        let log =
-            TopicLog::builder(broker.bootstrap_servers(), "_schemas").open_lazily(|_| ()).await.unwrap();
+        let log = TopicLog::builder(broker.bootstrap_servers(), "_schemas")
+            .open_lazily(|_| ())
+            .await
+            .unwrap();
         let mut old = log.exclusive_writer("id", LogEntry::delete("old")).await.unwrap();
-        assert_eq!(old.write_all([LogEntry::put("a", "1"), LogEntry::put("b", "2")]).await.unwrap(), 1);
+        assert_eq!(
+            old.write_all([LogEntry::put("a", "1"), LogEntry::put("b", "2")]).await.unwrap(),
+            1
+        );
         let mut new = log.exclusive_writer("id", LogEntry::delete("new")).await.unwrap();
         let error = old.write_all([LogEntry::put("late", "3")]).await.unwrap_err();
         assert!(error.is_fenced() && !error.may_have_been_written(), "{error:?}");
@@ -93,8 +106,9 @@ fn an_exclusive_writer_is_fenced_by_the_next_and_leaves_no_markers() {
     });
 }
 
-/// Simulates a Confluent Schema Registry instance with a group member that sends Confluent's metadata. That member's URL sorts last, so
-/// it can win the election only through leader eligibility.
+/// Simulates a Confluent Schema Registry instance with a group member that sends Confluent's
+/// metadata. That member's URL sorts last, so it can win the election only through leader
+/// eligibility.
 #[test]
 fn an_instance_yields_to_another_implementation() {
     let broker = TestBroker::start().unwrap();

@@ -1,5 +1,5 @@
-//! Compares this registry with the REST responses and `_schemas` records in `testdata/`, which were recorded from Confluent Schema
-//! Registry.
+//! Compares this registry with the REST responses and `_schemas` records in `testdata/`, which were
+//! recorded from Confluent Schema Registry.
 
 use headwater_client::shared::LogEntry;
 use headwater_test_broker::TestBroker;
@@ -16,23 +16,25 @@ fn exchanges() -> Vec<Value> {
 }
 
 fn recorded_topic() -> Vec<(String, Option<String>)> {
-    let pair =
-        |line: &Value| (line["key"].as_str().unwrap().to_owned(), line["value"].as_str().map(str::to_owned));
+    let pair = |line: &Value| {
+        (line["key"].as_str().unwrap().to_owned(), line["value"].as_str().map(str::to_owned))
+    };
     lines(include_str!("../../testdata/schemas-topic.jsonl")).iter().map(pair).collect()
 }
 
-/// Normalizes a JSON response for comparison with a recorded one, by removing message texts and timestamp values.
+/// Normalizes a JSON response for comparison with a recorded one, by removing message texts and
+/// timestamp values.
 fn comparable(value: &Value) -> Value {
     match value {
         Value::Array(items) => items.iter().map(comparable).collect(),
         Value::Object(members) => {
-            let kept = members.iter().filter(|(name, _)| *name != "message").map(|(name, value)| match name
-                .as_str()
-            {
-                "ts" => (name.clone(), json!(value.is_i64())),
-                "messages" => (name.clone(), json!(value != &json!([]))),
-                _ => (name.clone(), comparable(value)),
-            });
+            let kept = members.iter().filter(|(name, _)| *name != "message").map(
+                |(name, value)| match name.as_str() {
+                    "ts" => (name.clone(), json!(value.is_i64())),
+                    "messages" => (name.clone(), json!(value != &json!([]))),
+                    _ => (name.clone(), comparable(value)),
+                },
+            );
             Value::Object(kept.collect())
         }
         other => other.clone(),
@@ -41,13 +43,17 @@ fn comparable(value: &Value) -> Value {
 
 fn replay(registry: &Instance, exchange: &Value) -> crate::support::Reply {
     let mut headers = json!({"Content-Type": "application/vnd.schemaregistry.v1+json"});
-    headers.as_object_mut().unwrap().extend(exchange["headers"].as_object().cloned().unwrap_or_default());
+    headers
+        .as_object_mut()
+        .unwrap()
+        .extend(exchange["headers"].as_object().cloned().unwrap_or_default());
     let headers = headers.as_object().unwrap().iter().filter(|(_, value)| *value != "");
     let headers: Vec<String> =
         headers.map(|(name, value)| format!("{name}: {}", value.as_str().unwrap())).collect();
-    let body = exchange
-        .get("body")
-        .map_or_else(|| exchange["raw_body"].as_str().unwrap_or_default().to_owned(), Value::to_string);
+    let body = exchange.get("body").map_or_else(
+        || exchange["raw_body"].as_str().unwrap_or_default().to_owned(),
+        Value::to_string,
+    );
     registry.raw(
         exchange["method"].as_str().unwrap(),
         &format!("/registry{}", exchange["path"].as_str().unwrap()),
@@ -56,11 +62,12 @@ fn replay(registry: &Instance, exchange: &Value) -> crate::support::Reply {
     )
 }
 
-/// Whether the recorded request with this path is excluded from the comparison, because Headwater's response differs from Confluent's on
-/// purpose.
+/// Whether the recorded request with this path is excluded from the comparison, because Headwater's
+/// response differs from Confluent's on purpose.
 fn is_excepted(path: &str) -> bool {
-    // Exclude two subjects, which have their own tests. One has a control character, for which Confluent returns Jetty's HTML error page.
-    // The other, `rs`, has rule sets, which Confluent's community edition silently drops.
+    // Exclude two subjects, which have their own tests. One has a control character, for which
+    // Confluent returns Jetty's HTML error page. The other, `rs`, has rule sets, which Confluent's
+    // community edition silently drops.
     path.starts_with("/subjects/a%01b/") || path.starts_with("/subjects/rs/")
 }
 
@@ -77,13 +84,18 @@ fn responses_and_records_equal_the_recordings() {
         let context = format!("line {}: {exchange}\n{reply:?}", line + 1);
         let (mut found, mut expected) = (comparable(&reply.body), comparable(&exchange["answer"]));
         if path == "/schemas/ids/1" && reply.status == 200 {
-            // Do not compare `subject`: for a schema id with several subjects, Confluent's choice depends on hash map order.
+            // Do not compare `subject`: for a schema id with several subjects, Confluent's choice
+            // depends on hash map order.
             (found["subject"], expected["subject"]) = (Value::Null, Value::Null);
         }
         if let Some(text) = expected.as_str() {
             expected = serde_json::from_str(text).unwrap_or(expected);
         }
-        assert_eq!((json!(reply.status), found), (exchange["status"].clone(), expected), "{context}");
+        assert_eq!(
+            (json!(reply.status), found),
+            (exchange["status"].clone(), expected),
+            "{context}"
+        );
         assert!(
             exchange["content_type"].as_str().is_none_or(|recorded| recorded == reply.content_type),
             "{context}"
@@ -92,13 +104,14 @@ fn responses_and_records_equal_the_recordings() {
             let (kind, path) = reason.as_str().unwrap().split_once(' ').unwrap();
             let text = reply.body.to_string();
             assert!(
-                text.contains(&format!("errorType:'{kind}'")) && text.contains(&format!("path '{path}'")),
+                text.contains(&format!("errorType:'{kind}'"))
+                    && text.contains(&format!("path '{path}'")),
                 "{context}"
             );
         }
     }
-    // Exclude `_schemas` records that differ from Confluent's on purpose: our leader writes one NOOP instead of two, and preserves the
-    // highest schema id when its last version is deleted.
+    // Exclude `_schemas` records that differ from Confluent's on purpose: our leader writes one
+    // NOOP instead of two, and preserves the highest schema id when its last version is deleted.
     let is_compared = |(key, _): &(String, _)| {
         !["NOOP", "__headwater.max.id", "\"rs\""].iter().any(|word| key.contains(word))
     };
@@ -137,10 +150,15 @@ fn confluents_topic_is_taken_over() {
         assert_eq!(comparable(&registry.get(path).ok()), comparable(&exchange["answer"]), "{path}");
     }
     assert_eq!(
-        registry.get("/associations/resources/-/orders?resourceType=topic&associationType=value").ok()[0]["subject"],
+        registry
+            .get("/associations/resources/-/orders?resourceType=topic&associationType=value")
+            .ok()[0]["subject"],
         "s"
     );
-    assert_eq!(registry.get("/associations/resources/-/orders?associationType=key").ok(), json!([]));
+    assert_eq!(
+        registry.get("/associations/resources/-/orders?associationType=key").ok(),
+        json!([])
+    );
     assert_eq!(registry.register("new", "unseen").ok()["id"], 505);
 }
 
@@ -152,8 +170,18 @@ fn rule_sets_are_stored_and_bad_input_is_refused() {
         exchanges().into_iter().find(|it| it["path"].as_str().unwrap().starts_with(prefix)).unwrap()
     };
     replay(&registry, &recorded("/subjects/rs/")).ok();
-    let rule = json!({"name": "r", "kind": "CONDITION", "mode": "WRITE", "type": "CEL", "expr": "message.a > 0", "disabled": false});
-    assert_eq!(registry.get("/schemas?ruleType=CEL").ok()[0]["ruleSet"], json!({"domainRules": [rule]}));
+    let rule = json!({
+        "name": "r",
+        "kind": "CONDITION",
+        "mode": "WRITE",
+        "type": "CEL",
+        "expr": "message.a > 0",
+        "disabled": false
+    });
+    assert_eq!(
+        registry.get("/schemas?ruleType=CEL").ok()[0]["ruleSet"],
+        json!({"domainRules": [rule]})
+    );
     assert_eq!(replay(&registry, &recorded("/subjects/a%01b/")).body["error_code"], 42208);
 
     let register = |schema: String| {
@@ -161,11 +189,18 @@ fn rule_sets_are_stored_and_bad_input_is_refused() {
             .clone()
     };
     assert_eq!(
-        register(format!("{}\"int\"{}", r#"{"type":"array","items":"#.repeat(5000), "}".repeat(5000))),
+        register(format!(
+            "{}\"int\"{}",
+            r#"{"type":"array","items":"#.repeat(5000),
+            "}".repeat(5000)
+        )),
         42201
     );
     assert_eq!(
-        register(format!(r#"{{"type":"fixed","name":"F","size":1,"doc":"{}"}}"#, "\\\"".repeat(300_000))),
+        register(format!(
+            r#"{{"type":"fixed","name":"F","size":1,"doc":"{}"}}"#,
+            "\\\"".repeat(300_000)
+        )),
         42209
     );
     assert_eq!(registry.get("/subjects").ok(), json!(["rs"]));

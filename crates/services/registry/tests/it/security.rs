@@ -1,4 +1,5 @@
-//! Tests that Kafka ACLs control who may read and change schemas, including writes that are forwarded to the registry's leader.
+//! Tests that Kafka ACLs control who may read and change schemas, including writes that are
+//! forwarded to the registry's leader.
 
 use headwater_client::config::properties;
 use headwater_client::messages::create_acls_request::{AclCreation, CreateAclsRequest};
@@ -9,15 +10,14 @@ use serde_json::{Value, json};
 
 use crate::support::{Instance, options, record};
 
-const PLAIN: &str =
-    r#"org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="a""#;
+const PLAIN: &str = r#"org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="a""#;
 /// Base64-encoded Basic credentials of the test users: `admin:a`, `writer:w` and `reader:r`.
 const ADMIN: &str = "YWRtaW46YQ==";
 const WRITER: &str = "d3JpdGVyOnc=";
 const READER: &str = "cmVhZGVyOnI=";
 
-/// Starts a test broker with SASL and ACLs. The user `writer` may write the topics with the prefix `orders`, and the user `reader` may
-/// read them.
+/// Starts a test broker with SASL and ACLs. The user `writer` may write the topics with the prefix
+/// `orders`, and the user `reader` may read them.
 fn secured() -> (TestBroker, Options) {
     let broker = TestBroker::builder()
         .set("listeners", "SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
@@ -40,8 +40,8 @@ fn secured() -> (TestBroker, Options) {
         ("sasl.mechanism", "PLAIN"),
         ("sasl.jaas.config", &jaas),
     ]));
-    let creations = [("User:writer", AclOperation::Write), ("User:reader", AclOperation::Read)].map(
-        |(principal, operation)| AclCreation {
+    let creations = [("User:writer", AclOperation::Write), ("User:reader", AclOperation::Read)]
+        .map(|(principal, operation)| AclCreation {
             resource_type: 2,
             resource_name: "orders".to_owned(),
             resource_pattern_type: 4,
@@ -49,11 +49,13 @@ fn secured() -> (TestBroker, Options) {
             host: "*".to_owned(),
             operation: operation.code(),
             permission_type: 3,
-        },
-    );
+        });
     headwater_client::run(async |runtime| {
         let admin = Admin::from_properties(&runtime, &options.client)?;
-        admin.call(&Target::Any, &CreateAclsRequest { creations: creations.to_vec() }).await.map(drop)?;
+        admin
+            .call(&Target::Any, &CreateAclsRequest { creations: creations.to_vec() })
+            .await
+            .map(drop)?;
         Ok::<_, Error>(())
     })
     .unwrap();
@@ -75,7 +77,10 @@ fn the_acls_of_a_subjects_topic_decide() {
     send(&leader, ADMIN, "POST /subjects/common/versions", &record("common")).ok();
 
     let none = Value::Null;
-    let referencing = json!({"schema": "[\"R\"]", "references": [{"name": "R", "subject": "salaries-value", "version": 1}]});
+    let referencing = json!({
+        "schema": "[\"R\"]",
+        "references": [{"name": "R", "subject": "salaries-value", "version": 1}]
+    });
     let cases = [
         (WRITER, "POST /subjects/orders-value/versions", record("order"), 200),
         (WRITER, "POST /subjects/:.c:orders-key/versions", record("order"), 403),
@@ -93,7 +98,12 @@ fn the_acls_of_a_subjects_topic_decide() {
         (WRITER, "GET /subjects/salaries-value/versions", none.clone(), 403),
         (WRITER, "GET /schemas/ids/1", none.clone(), 403),
         (WRITER, "GET /schemas/ids/1/schema?subject=orders-value", none.clone(), 403),
-        (WRITER, "POST /compatibility/subjects/salaries-value/versions?verbose=true", record("x"), 403),
+        (
+            WRITER,
+            "POST /compatibility/subjects/salaries-value/versions?verbose=true",
+            record("x"),
+            403,
+        ),
         (WRITER, "POST /subjects/orders-union/versions", referencing, 403),
         (WRITER, "PUT /config", json!({"compatibility": "NONE"}), 403),
         (WRITER, "PUT /config/:.c:", json!({"compatibility": "NONE"}), 403),
@@ -103,7 +113,8 @@ fn the_acls_of_a_subjects_topic_decide() {
         (ADMIN, "PUT /config/orders-nick", json!({"alias": "salaries-value"}), 200),
         (WRITER, "GET /subjects/orders-nick/versions/1", none.clone(), 403),
         (WRITER, "DELETE /subjects/orders-nick", none.clone(), 403),
-        // A user may read a schema by id once it is registered under any subject that the user may read.
+        // A user may read a schema by id once it is registered under any subject that the user may
+        // read.
         (ADMIN, "POST /subjects/orders-pay-value/versions", record("salary"), 200),
         (READER, "GET /schemas/ids/1", none.clone(), 200),
     ];

@@ -43,15 +43,19 @@ impl Instance {
         stream.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
         let headers: String = headers.iter().map(|header| format!("{header}\r\n")).collect();
         let head = format!(
-            "{method} {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: {}\r\n",
+            "{method} {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: \
+             {}\r\n",
             body.len()
         );
         stream.write_all(format!("{head}{headers}\r\n{body}").as_bytes()).unwrap();
         let mut reply = String::new();
         stream.read_to_string(&mut reply).unwrap();
         let (head, body) = reply.split_once("\r\n\r\n").unwrap();
-        let content_type =
-            head.lines().find_map(|line| line.strip_prefix("content-type: ")).unwrap_or_default().to_owned();
+        let content_type = head
+            .lines()
+            .find_map(|line| line.strip_prefix("content-type: "))
+            .unwrap_or_default()
+            .to_owned();
         Reply {
             status: head[9..12].parse().unwrap(),
             content_type,
@@ -78,14 +82,22 @@ impl Instance {
     }
 
     pub fn is_leader(&self) -> bool {
-        self.raw("GET", "/metrics", &[], "").body.as_str().unwrap().contains("headwater_registry_leader 1")
+        self.raw("GET", "/metrics", &[], "")
+            .body
+            .as_str()
+            .unwrap()
+            .contains("headwater_registry_leader 1")
     }
 }
 
-/// A schema registration body for an Avro record whose only field is `field`. The field has a default, so any two such schemas are
-/// compatible.
+/// A schema registration body for an Avro record whose only field is `field`. The field has a
+/// default, so any two such schemas are compatible.
 pub fn record(field: &str) -> Value {
-    json!({"schema": format!(r#"{{"type":"record","name":"R","fields":[{{"name":"{field}","type":"int","default":0}}]}}"#)})
+    json!({
+        "schema": format!(
+            r#"{{"type":"record","name":"R","fields":[{{"name":"{field}","type":"int","default":0}}]}}"#
+        )
+    })
 }
 
 pub fn block_on<T>(future: impl Future<Output = T>) -> T {

@@ -17,7 +17,8 @@ use crate::error::{ErrorKind, Result};
 use crate::format::Format;
 use crate::instances::{Instance, InstanceId, LockedInstance, Subscription};
 
-/// The fetch size limit of a REST Proxy consumer instance, which bounds the memory of its prefetched records.
+/// The fetch size limit of a REST Proxy consumer instance, which bounds the memory of its
+/// prefetched records.
 const FETCH_MAX_BYTES: usize = 4 << 20;
 
 /// The URL path parameters that identify a consumer instance: the group id and the instance name.
@@ -71,15 +72,20 @@ pub(super) struct Topics {
     topic_pattern: Option<String>,
 }
 
-/// Creates a consumer instance. Only allowlisted settings are applied, because others could send the services' credentials to another
-/// server.
-pub(super) async fn create(call: Call, Path(group): Path<String>, body: Bytes) -> Result<Json<Created>> {
+/// Creates a consumer instance. Only allowlisted settings are applied, because others could send
+/// the services' credentials to another server.
+pub(super) async fn create(
+    call: Call,
+    Path(group): Path<String>,
+    body: Bytes,
+) -> Result<Json<Created>> {
     let settings: BTreeMap<String, Value> =
         if body.is_empty() { BTreeMap::new() } else { serde_json::from_slice(&body)? };
     let mut name = format!("rest-consumer-{:016x}", RandomState::new().hash_one(&group));
     let mut format = Format::Binary;
     let mut timeout = call.proxy.context.settings().millis("consumer.request.timeout.ms");
-    let builder = call.caller.clients().config()?.consumer().client_id("headwater-rest").group(&group);
+    let builder =
+        call.caller.clients().config()?.consumer().client_id("headwater-rest").group(&group);
     // Default to `read_committed`, because Connect and SQL write in transactions by default.
     let mut builder =
         builder.set("isolation.level", "read_committed").set("fetch.max.bytes", FETCH_MAX_BYTES);
@@ -105,12 +111,14 @@ pub(super) async fn create(call: Call, Path(group): Path<String>, body: Bytes) -
             _ => return Err(invalid()),
         }
     }
-    let mut consumer = builder.build().map_err(|error| ErrorKind::InvalidConsumerConfig.with(error))?;
+    let mut consumer =
+        builder.build().map_err(|error| ErrorKind::InvalidConsumerConfig.with(error))?;
     consumer.report_discontinuities().await?;
     let base_uri = call.url(&["consumers", &group, "instances", &name]);
-    call.proxy
-        .instances
-        .insert(instance_id(&call, (group, name.clone())), Instance::new(consumer, format, timeout))?;
+    call.proxy.instances.insert(
+        instance_id(&call, (group, name.clone())),
+        Instance::new(consumer, format, timeout),
+    )?;
     Ok(Json(Created { instance_id: name, base_uri }))
 }
 
@@ -131,7 +139,10 @@ pub(super) async fn subscribe(call: Call, path: InstancePath, body: Bytes) -> Re
             instance.consumer.subscribe_pattern(&pattern).await?;
             Subscription::Pattern
         }
-        _ => return Err(ErrorKind::IllegalState.with("A subscription has either topics or a topic_pattern.")),
+        _ => {
+            return Err(ErrorKind::IllegalState
+                .with("A subscription has either topics or a topic_pattern."));
+        }
     };
     let previous = std::mem::replace(&mut instance.subscription, subscription);
     instance.is_joining |= matches!(previous, Subscription::None | Subscription::Manual);
@@ -162,7 +173,9 @@ pub(super) async fn unsubscribe(call: Call, path: InstancePath) -> Result<Status
 pub(super) async fn assign(call: Call, path: InstancePath, body: Bytes) -> Result<StatusCode> {
     let mut instance = lock(&call, path).await?;
     if matches!(instance.subscription, Subscription::Topics(_) | Subscription::Pattern) {
-        return Err(ErrorKind::IllegalState.with("Delete the subscription before assigning partitions."));
+        return Err(
+            ErrorKind::IllegalState.with("Delete the subscription before assigning partitions.")
+        );
     }
     instance.consumer.assign(partitions_in(&body)?).await?;
     instance.subscription = Subscription::Manual;

@@ -64,7 +64,10 @@ async fn describe_partitions(call: &Call, topic: &str) -> Result<Vec<Partition>>
 
 pub(super) async fn describe_partition(call: &Call, topic: &str, index: i32) -> Result<Partition> {
     let partitions = describe_partitions(call, topic).await?;
-    partitions.into_iter().find(|it| it.partition == index).ok_or_else(|| no_partition(topic, index))
+    partitions
+        .into_iter()
+        .find(|it| it.partition == index)
+        .ok_or_else(|| no_partition(topic, index))
 }
 
 pub(super) async fn brokers(call: Call) -> Result<Json<Brokers>> {
@@ -78,12 +81,20 @@ pub(super) async fn topics(call: Call) -> Result<Json<Vec<String>>> {
 
 pub(super) async fn topic(call: Call, Path(name): Path<String>) -> Result<Json<Topic>> {
     let partitions = describe_partitions(&call, &name).await?;
-    let configs =
-        call.admin()?.topic_config(&name).await?.into_iter().map(|it| (it.name, it.value)).collect();
+    let configs = call
+        .admin()?
+        .topic_config(&name)
+        .await?
+        .into_iter()
+        .map(|it| (it.name, it.value))
+        .collect();
     Ok(Json(Topic { name, configs, partitions }))
 }
 
-pub(super) async fn partitions(call: Call, Path(topic): Path<String>) -> Result<Json<Vec<Partition>>> {
+pub(super) async fn partitions(
+    call: Call,
+    Path(topic): Path<String>,
+) -> Result<Json<Vec<Partition>>> {
     describe_partitions(&call, &topic).await.map(Json)
 }
 
@@ -109,6 +120,7 @@ pub(super) async fn offsets(
 
 async fn list_offset(call: &Call, partition: &TopicPartition, spec: OffsetSpec) -> Result<i64> {
     let listed = call.admin()?.list_offsets(vec![(partition.clone(), spec)]).await?.pop();
-    let (_, listed) = listed.ok_or_else(|| no_partition(&partition.topic, partition.partition.0))?;
+    let (_, listed) =
+        listed.ok_or_else(|| no_partition(&partition.topic, partition.partition.0))?;
     Ok(listed?.offset)
 }

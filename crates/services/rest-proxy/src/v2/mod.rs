@@ -22,7 +22,10 @@ pub(crate) fn routes() -> Router<Proxy> {
         .route("/topics/", get(metadata::topics))
         .route("/topics/{topic}", get(metadata::topic).post(produce::to_topic))
         .route("/topics/{topic}/partitions", get(metadata::partitions))
-        .route("/topics/{topic}/partitions/{index}", get(metadata::partition).post(produce::to_partition))
+        .route(
+            "/topics/{topic}/partitions/{index}",
+            get(metadata::partition).post(produce::to_partition),
+        )
         .route("/topics/{topic}/partitions/{index}/offsets", get(metadata::offsets))
         .route("/consumers/{group}", post(consumers::create))
         .route("/consumers/{group}/", post(consumers::create))

@@ -19,17 +19,19 @@ struct PartitionOffset {
     metadata: Option<String>,
 }
 
-/// A JSON body with partition offsets. Unknown fields are rejected, because a commit request with a misspelled `offsets` would commit
-/// everything.
+/// A JSON body with partition offsets. Unknown fields are rejected, because a commit request with a
+/// misspelled `offsets` would commit everything.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct OffsetList {
     offsets: Option<Vec<PartitionOffset>>,
 }
 
-/// Commits offsets. The request names the last processed record of each partition, so the committed offset is one higher.
+/// Commits offsets. The request names the last processed record of each partition, so the committed
+/// offset is one higher.
 pub(super) async fn commit(call: Call, path: InstancePath, body: Bytes) -> Result<StatusCode> {
-    let request = if body.is_empty() { OffsetList::default() } else { serde_json::from_slice(&body)? };
+    let request =
+        if body.is_empty() { OffsetList::default() } else { serde_json::from_slice(&body)? };
     let instance = lock(&call, path).await?;
     let Some(processed) = request.offsets else {
         instance.consumer.commit().await?;
@@ -38,8 +40,9 @@ pub(super) async fn commit(call: Call, path: InstancePath, body: Bytes) -> Resul
     let mut offsets = Offsets::new();
     for it in processed {
         let next = it.offset.checked_add(1).filter(|next| *next >= 0);
-        let offset =
-            next.ok_or_else(|| ErrorKind::InvalidBody.with(format!("{} is not an offset.", it.offset)))?;
+        let offset = next.ok_or_else(|| {
+            ErrorKind::InvalidBody.with(format!("{} is not an offset.", it.offset))
+        })?;
         offsets.insert(
             it.name.into(),
             CommittedOffset { metadata: it.metadata.unwrap_or_default(), ..offset.into() },
@@ -49,9 +52,13 @@ pub(super) async fn commit(call: Call, path: InstancePath, body: Bytes) -> Resul
     Ok(StatusCode::OK)
 }
 
-/// Returns the committed offsets of the partitions in the request body. Without a body, which many HTTP clients cannot send with GET, it
-/// uses the assigned partitions.
-pub(super) async fn committed(call: Call, path: InstancePath, body: Bytes) -> Result<Json<OffsetList>> {
+/// Returns the committed offsets of the partitions in the request body. Without a body, which many
+/// HTTP clients cannot send with GET, it uses the assigned partitions.
+pub(super) async fn committed(
+    call: Call,
+    path: InstancePath,
+    body: Bytes,
+) -> Result<Json<OffsetList>> {
     let instance = lock(&call, path).await?;
     let partitions =
         if body.is_empty() { instance.consumer.assignment().await? } else { partitions_in(&body)? };
@@ -75,7 +82,11 @@ pub(super) async fn seek(call: Call, path: InstancePath, body: Bytes) -> Result<
     Ok(StatusCode::NO_CONTENT)
 }
 
-pub(super) async fn seek_to_beginning(call: Call, path: InstancePath, body: Bytes) -> Result<StatusCode> {
+pub(super) async fn seek_to_beginning(
+    call: Call,
+    path: InstancePath,
+    body: Bytes,
+) -> Result<StatusCode> {
     lock(&call, path).await?.consumer.seek_to_beginning(&partitions_in(&body)?).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -84,7 +95,8 @@ pub(super) async fn seek_to_end(call: Call, path: InstancePath, body: Bytes) -> 
     let partitions = partitions_in(&body)?;
     let mut instance = lock(&call, path).await?;
     instance.consumer.seek_to_end(&partitions).await?;
-    // Resolve the end offsets now, not at the next poll, so that records written after the response are not skipped.
+    // Resolve the end offsets now, not at the next poll, so that records written after the response
+    // are not skipped.
     for partition in &partitions {
         instance.consumer.position(partition).await?;
     }

@@ -1,4 +1,5 @@
-//! `POST /topics/T` and `POST /topics/T/partitions/N`. If one record cannot be converted, none is written.
+//! `POST /topics/T` and `POST /topics/T/partitions/N`. If one record cannot be converted, none is
+//! written.
 
 use axum::Json;
 use axum::body::Bytes;
@@ -14,7 +15,8 @@ use crate::call::{Call, check_record_count};
 use crate::error::{ErrorKind, Result};
 use crate::format::{Format, SchemaChoice, Serializer};
 
-/// A record in a produce request. Unknown fields are rejected, because a misspelled `value` would otherwise produce a tombstone.
+/// A record in a produce request. Unknown fields are rejected, because a misspelled `value` would
+/// otherwise produce a tombstone.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct NewRecord<'a> {
@@ -62,7 +64,9 @@ impl From<Result<RecordMetadata>> for RecordResult {
             },
             Err(error) => {
                 let kind = match error.kind {
-                    ErrorKind::Authentication | ErrorKind::Authorization | ErrorKind::Retriable => error.kind,
+                    ErrorKind::Authentication | ErrorKind::Authorization | ErrorKind::Retriable => {
+                        error.kind
+                    }
                     _ => ErrorKind::Kafka,
                 };
                 RecordResult {
@@ -95,39 +99,50 @@ async fn produce(call: &Call, topic: &str, partition: Option<i32>, body: &[u8]) 
     let format = format_of(call)?;
     let request: ProduceRequest = serde_json::from_slice(body)?;
     check_record_count(request.records.len())?;
-    let keys = serializer(call, topic, format, Part::Key, request.key_schema_id, request.key_schema).await?;
+    let keys =
+        serializer(call, topic, format, Part::Key, request.key_schema_id, request.key_schema)
+            .await?;
     let values =
-        serializer(call, topic, format, Part::Value, request.value_schema_id, request.value_schema).await?;
+        serializer(call, topic, format, Part::Value, request.value_schema_id, request.value_schema)
+            .await?;
     let mut records = Vec::with_capacity(request.records.len());
     for (index, new) in request.records.iter().enumerate() {
-        let mut record =
-            Record { topic: topic.to_owned(), partition: partition.or(new.partition), ..Record::default() };
+        let mut record = Record {
+            topic: topic.to_owned(),
+            partition: partition.or(new.partition),
+            ..Record::default()
+        };
         keys.write(new.key, &mut record)
             .and_then(|_| values.write(new.value, &mut record))
             .map_err(|error| error.kind.with(format!("records[{index}]: {}", error.message)))?;
         records.push(Ok(record));
     }
-    let offsets = Vec::from_iter(call.produce(topic, records).await?.into_iter().map(RecordResult::from));
-    // As in Confluent's REST Proxy, a record's error changes the HTTP status only if it is an authentication or authorization error.
+    let offsets =
+        Vec::from_iter(call.produce(topic, records).await?.into_iter().map(RecordResult::from));
+    // As in Confluent's REST Proxy, a record's error changes the HTTP status only if it is an
+    // authentication or authorization error.
     let denial = offsets
         .iter()
         .filter_map(|it| it.error_code)
         .find(|kind| matches!(kind, ErrorKind::Authentication | ErrorKind::Authorization));
-    let [key_schema_id, value_schema_id] = [keys, values].map(|it| it.schema.map(|schema| schema.schema_id));
+    let [key_schema_id, value_schema_id] =
+        [keys, values].map(|it| it.schema.map(|schema| schema.schema_id));
     Ok((
         denial.map_or(StatusCode::OK, ErrorKind::status),
         Json(ProduceResponse { offsets, key_schema_id, value_schema_id }),
     ))
 }
 
-/// The record format named by `Content-Type`. `application/json` is rejected as ambiguous: a string such as `"abcd"` is valid in both the
-/// JSON and the binary format.
+/// The record format named by `Content-Type`. `application/json` is rejected as ambiguous: a string
+/// such as `"abcd"` is valid in both the JSON and the binary format.
 fn format_of(call: &Call) -> Result<Format> {
     let content_type = call.header(header::CONTENT_TYPE).unwrap_or_default();
-    let unnamed = content_type.starts_with("application/vnd.kafka.v2+json").then_some(Format::Binary);
+    let unnamed =
+        content_type.starts_with("application/vnd.kafka.v2+json").then_some(Format::Binary);
     Format::in_header(content_type).pop().or(unnamed).ok_or_else(|| {
         ErrorKind::UnsupportedMediaType.with(
-            "The Content-Type must name the records' format, such as application/vnd.kafka.json.v2+json.",
+            "The Content-Type must name the records' format, such as \
+             application/vnd.kafka.json.v2+json.",
         )
     })
 }
@@ -143,16 +158,23 @@ async fn serializer(
     let choice = match (format.schema_type(), id, text) {
         (_, None, None) => return Ok(Serializer::without_schema(format, part)),
         (None, ..) => {
-            return Err(ErrorKind::InvalidBody.with(format!("{} takes no schema.", format.media_type())));
+            return Err(
+                ErrorKind::InvalidBody.with(format!("{} takes no schema.", format.media_type()))
+            );
         }
         (Some(_), Some(id), _) => SchemaChoice::Id(id),
-        (Some(schema_type), None, Some(text)) => SchemaChoice::Text(SchemaText::new(schema_type, text)),
+        (Some(schema_type), None, Some(text)) => {
+            SchemaChoice::Text(SchemaText::new(schema_type, text))
+        }
     };
     let serializer =
-        Serializer::with_schema(&call.registry()?, part, topic_subject(topic, part), choice).await?;
+        Serializer::with_schema(&call.registry()?, part, topic_subject(topic, part), choice)
+            .await?;
     if serializer.format != format {
-        return Err(ErrorKind::InvalidSchema
-            .with(format!("This schema needs the Content-Type {}.", serializer.format.media_type())));
+        return Err(ErrorKind::InvalidSchema.with(format!(
+            "This schema needs the Content-Type {}.",
+            serializer.format.media_type()
+        )));
     }
     Ok(serializer)
 }

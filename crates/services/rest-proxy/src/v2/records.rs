@@ -1,4 +1,5 @@
-//! The REST Proxy v2 endpoint `GET …/records`, which returns the next records of a consumer instance.
+//! The REST Proxy v2 endpoint `GET …/records`, which returns the next records of a consumer
+//! instance.
 
 use std::time::Duration;
 
@@ -18,8 +19,8 @@ use crate::error::{ErrorKind, Result};
 use crate::format::{Deserializer, Format};
 use crate::instances::Subscription;
 
-/// The maximum timeout of a request for records. Together with the wait for an assignment, it is below the host's default request
-/// timeout.
+/// The maximum timeout of a request for records. Together with the wait for an assignment, it is
+/// below the host's default request timeout.
 const MAX_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The query parameters of a fetch. A negative value means the default.
@@ -27,7 +28,8 @@ const MAX_TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) struct Parameters {
     timeout: Option<i64>,
     max_bytes: Option<i64>,
-    /// Whether to return record headers. Confluent's API has none, and its clients may reject unknown fields.
+    /// Whether to return record headers. Confluent's API has none, and its clients may reject
+    /// unknown fields.
     #[serde(default)]
     headers: bool,
 }
@@ -56,13 +58,17 @@ pub(super) async fn fetch(
     Query(parameters): Query<Parameters>,
 ) -> Result<Response> {
     if method == Method::HEAD {
-        return Err(ErrorKind::BadRequest.with("HEAD would consume records without returning them."));
+        return Err(
+            ErrorKind::BadRequest.with("HEAD would consume records without returning them.")
+        );
     }
     let mut instance = lock(&call, path).await?;
     let media_type = instance.format.media_type();
     let accepted = Format::in_header(call.header(header::ACCEPT).unwrap_or_default());
     if !accepted.is_empty() && !accepted.contains(&instance.format) {
-        return Err(ErrorKind::FormatMismatch.with(format!("This consumer instance returns {media_type}.")));
+        return Err(
+            ErrorKind::FormatMismatch.with(format!("This consumer instance returns {media_type}."))
+        );
     }
     if matches!(instance.subscription, Subscription::None) {
         return Err(ErrorKind::IllegalState
@@ -88,9 +94,14 @@ pub(super) async fn fetch(
     for record in &records {
         match convert(&deserializer, record, parameters.headers).await {
             Ok(converted) => {
-                bytes +=
-                    converted.key.iter().chain(&converted.value).map(|json| json.get().len()).sum::<usize>();
-                // Stop at `max_bytes`, but always return the first record, or the consumer instance could never get past a large one.
+                bytes += converted
+                    .key
+                    .iter()
+                    .chain(&converted.value)
+                    .map(|json| json.get().len())
+                    .sum::<usize>();
+                // Stop at `max_bytes`, but always return the first record, or the consumer instance
+                // could never get past a large one.
                 if bytes > max_bytes && !fetched.is_empty() {
                     break;
                 }
@@ -103,7 +114,8 @@ pub(super) async fn fetch(
                     record.offset, error.message
                 )));
             }
-            // Stop at the record that cannot be deserialized, and return those before it. A later request reports the error.
+            // Stop at the record that cannot be deserialized, and return those before it. A later
+            // request reports the error.
             Err(_) => break,
         }
     }
@@ -118,10 +130,10 @@ async fn convert<'a>(
 ) -> Result<Fetched<'a>> {
     let key = deserializer.read(record, Part::Key).await?;
     let value = deserializer.read(record, Part::Value).await?;
-    let headers = record
-        .headers
-        .iter()
-        .map(|(name, value)| Header { name, value: value.as_ref().map(|it| BASE64_STANDARD.encode(it)) });
+    let headers = record.headers.iter().map(|(name, value)| Header {
+        name,
+        value: value.as_ref().map(|it| BASE64_STANDARD.encode(it)),
+    });
     let headers = with_headers.then(|| headers.collect());
     Ok(Fetched {
         topic: &record.topic,

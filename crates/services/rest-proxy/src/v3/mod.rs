@@ -16,7 +16,10 @@ pub(crate) fn routes() -> Router<Proxy> {
         .route("/v3/clusters/", get(resources::clusters))
         .route("/v3/clusters/{cluster}", get(resources::cluster))
         .route("/v3/clusters/{cluster}/topics", get(topics::list).post(topics::create))
-        .route(&topic(""), get(topics::describe).patch(topics::add_partitions).delete(topics::delete))
+        .route(
+            &topic(""),
+            get(topics::describe).patch(topics::add_partitions).delete(topics::delete),
+        )
         .route(&topic("/records"), post(produce::stream))
         .route(&topic("/records:batch"), post(produce::batch))
 }

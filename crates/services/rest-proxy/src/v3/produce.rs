@@ -22,7 +22,8 @@ use crate::format::{Format, SchemaChoice, Serializer, from_base64};
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct NewRecord {
-    /// A client-chosen id that identifies this record's result in the response to a batch produce request.
+    /// A client-chosen id that identifies this record's result in the response to a batch produce
+    /// request.
     id: Option<String>,
     partition_id: Option<i32>,
     headers: Option<Vec<Header>>,
@@ -38,8 +39,8 @@ struct Header {
     value: Option<String>,
 }
 
-/// The key or value of a REST v3 produce request, with its format and schema options. With `T = ()`, it holds the options without the
-/// data.
+/// The key or value of a REST v3 produce request, with its format and schema options. With
+/// `T = ()`, it holds the options without the data.
 #[derive(Deserialize, PartialEq, Eq, Hash)]
 #[serde(deny_unknown_fields)]
 struct Data<T = Box<RawValue>> {
@@ -109,8 +110,13 @@ struct WithId<T> {
     result: T,
 }
 
-/// Produces the records in a body of concatenated JSON objects, and responds with one result line for each.
-pub(super) async fn stream(call: Call, Path((cluster, topic)): TopicPath, body: Bytes) -> Result<Response> {
+/// Produces the records in a body of concatenated JSON objects, and responds with one result line
+/// for each.
+pub(super) async fn stream(
+    call: Call,
+    Path((cluster, topic)): TopicPath,
+    body: Bytes,
+) -> Result<Response> {
     let objects = serde_json::Deserializer::from_slice(&body).into_iter::<&RawValue>();
     let objects = objects.take(MAX_RECORDS + 1).collect::<serde_json::Result<Vec<_>>>()?;
     check_record_count(objects.len())?;
@@ -126,7 +132,11 @@ pub(super) async fn stream(call: Call, Path((cluster, topic)): TopicPath, body: 
     Ok(([(header::CONTENT_TYPE, "application/json")], lines).into_response())
 }
 
-pub(super) async fn batch(call: Call, Path((cluster, topic)): TopicPath, body: Bytes) -> Result<Response> {
+pub(super) async fn batch(
+    call: Call,
+    Path((cluster, topic)): TopicPath,
+    body: Bytes,
+) -> Result<Response> {
     let BatchRequest { entries } = serde_json::from_slice(&body)?;
     check_record_count(entries.len())?;
     let records = entries
@@ -164,17 +174,20 @@ async fn produce<'a>(
         records.push(async { converter.record(request?, &mut parts).await }.await);
         all_parts.push(parts);
     }
-    let results = call.produce(topic, records).await?.into_iter().zip(all_parts).map(|(result, parts)| {
-        result.map(|it| Written {
-            error_code: StatusCode::OK.as_u16(),
-            cluster_id,
-            topic_name: it.topic,
-            partition_id: it.partition,
-            offset: it.offset,
-            timestamp: Timestamp::from_millisecond(it.timestamp).ok().map(|time| format!("{time:.3}")),
-            parts,
-        })
-    });
+    let results =
+        call.produce(topic, records).await?.into_iter().zip(all_parts).map(|(result, parts)| {
+            result.map(|it| Written {
+                error_code: StatusCode::OK.as_u16(),
+                cluster_id,
+                topic_name: it.topic,
+                partition_id: it.partition,
+                offset: it.offset,
+                timestamp: Timestamp::from_millisecond(it.timestamp)
+                    .ok()
+                    .map(|time| format!("{time:.3}")),
+                parts,
+            })
+        });
     Ok(results.collect())
 }
 
@@ -200,7 +213,9 @@ impl Converter<'_> {
             ..Record::default()
         };
         for Header { name, value } in new.headers.unwrap_or_default() {
-            record.headers.push((name, value.map(|text| from_base64("header value", &text)).transpose()?));
+            record
+                .headers
+                .push((name, value.map(|text| from_base64("header value", &text)).transpose()?));
         }
         parts.key = self.write(Part::Key, new.key, &mut record).await?;
         parts.value = self.write(Part::Value, new.value, &mut record).await?;
@@ -227,7 +242,15 @@ impl Converter<'_> {
         };
         let key = (
             part == Part::Key,
-            Data { format, subject, subject_name_strategy, schema_id, schema_version, schema, data: None },
+            Data {
+                format,
+                subject,
+                subject_name_strategy,
+                schema_id,
+                schema_version,
+                schema,
+                data: None,
+            },
         );
         let serializer = match self.serializers.get(&key) {
             Some(known) => known.clone()?,
@@ -254,7 +277,8 @@ impl Converter<'_> {
             }
             _ => {
                 return Err(ErrorKind::BadRequest.with(
-                    "Give at most one of schema_id, schema_version and schema. A schema needs its type.",
+                    "Give at most one of schema_id, schema_version and schema. A schema needs its \
+                     type.",
                 ));
             }
         };
@@ -266,7 +290,8 @@ impl Converter<'_> {
                 format!("{}-{}", self.topic, self.record_name(part, &choice).await?)
             }
         };
-        let serializer = Serializer::with_schema(&self.call.registry()?, part, subject, choice).await?;
+        let serializer =
+            Serializer::with_schema(&self.call.registry()?, part, subject, choice).await?;
         if data.format.is_some_and(|format| format != serializer.format) {
             return Err(ErrorKind::InvalidSchema.with("The schema does not have the given type."));
         }

@@ -1,4 +1,5 @@
-//! The fields that all REST Proxy v3 resources share (`kind`, `metadata`, `cluster_id` and links), and the top-level cluster resource.
+//! The fields that all REST Proxy v3 resources share (`kind`, `metadata`, `cluster_id` and links),
+//! and the top-level cluster resource.
 
 use std::collections::BTreeMap;
 
@@ -31,8 +32,8 @@ struct Link {
 }
 
 impl Resource {
-    /// Creates a v3 resource. `name` is appended to the cluster's CRN, and `links` pairs each JSON field name with a path relative to
-    /// `url`.
+    /// Creates a v3 resource. `name` is appended to the cluster's CRN, and `links` pairs each JSON
+    /// field name with a path relative to `url`.
     pub(super) fn new(
         kind: &'static str,
         cluster_id: &str,
@@ -40,9 +41,12 @@ impl Resource {
         url: String,
         links: &[(&'static str, &str)],
     ) -> Resource {
-        let links =
-            links.iter().map(|(member, path)| (*member, Link { related: format!("{url}/{path}") })).collect();
-        let metadata = ResourceMetadata { url, resource_name: format!("crn:///kafka={cluster_id}{name}") };
+        let links = links
+            .iter()
+            .map(|(member, path)| (*member, Link { related: format!("{url}/{path}") }))
+            .collect();
+        let metadata =
+            ResourceMetadata { url, resource_name: format!("crn:///kafka={cluster_id}{name}") };
         Resource { kind, metadata, cluster_id: cluster_id.to_owned(), links }
     }
 }
@@ -68,18 +72,19 @@ impl<T> List<T> {
     }
 }
 
-/// Returns 404 unless `id` is this cluster's id, so that a request meant for another cluster cannot change this one.
+/// Returns 404 unless `id` is this cluster's id, so that a request meant for another cluster cannot
+/// change this one.
 pub(super) async fn check_cluster(call: &Call, id: &str) -> Result<()> {
     let own = call.admin()?.describe_cluster().await?.id;
     if own != id {
-        return Err(
-            ErrorKind::NotFound.with(format!("Cluster {id} not found. This server's cluster is {own}."))
-        );
+        return Err(ErrorKind::NotFound
+            .with(format!("Cluster {id} not found. This server's cluster is {own}.")));
     }
     Ok(())
 }
 
-/// Builds the cluster resource. It includes links to unimplemented routes, because generated clients require all links.
+/// Builds the cluster resource. It includes links to unimplemented routes, because generated
+/// clients require all links.
 async fn describe_cluster(call: &Call) -> Result<Resource> {
     let cluster = call.admin()?.describe_cluster().await?;
     let controller = cluster.controller.map(|id| format!("brokers/{id}"));
@@ -92,7 +97,13 @@ async fn describe_cluster(call: &Call) -> Result<Resource> {
         ("partition_reassignments", "topics/-/partitions/-/reassignment"),
     ];
     links.extend(controller.as_deref().map(|path| ("controller", path)));
-    Ok(Resource::new("KafkaCluster", &cluster.id, "", call.url(&["v3", "clusters", &cluster.id]), &links))
+    Ok(Resource::new(
+        "KafkaCluster",
+        &cluster.id,
+        "",
+        call.url(&["v3", "clusters", &cluster.id]),
+        &links,
+    ))
 }
 
 pub(super) async fn clusters(call: Call) -> Result<Json<List<Resource>>> {

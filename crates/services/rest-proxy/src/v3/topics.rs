@@ -41,7 +41,10 @@ impl Topic {
             resource: resource(call, cluster, &topic.name),
             topic_name: topic.name,
             is_internal: topic.internal,
-            replication_factor: topic.partitions.first().map_or(0, |partition| partition.replicas.len()),
+            replication_factor: topic
+                .partitions
+                .first()
+                .map_or(0, |partition| partition.replicas.len()),
             partitions_count: topic.partitions.len(),
         }
     }
@@ -78,7 +81,9 @@ pub(super) async fn list(call: Call, Path(cluster): Path<String>) -> Result<Json
     let admin = call.admin()?;
     let names = Vec::from_iter(admin.list_topics().await?.into_iter().map(|topic| topic.name));
     let mut topics = Vec::new();
-    for (_, description) in admin.run(async move |admin| admin.describe_topics(&names).await).await?? {
+    for (_, description) in
+        admin.run(async move |admin| admin.describe_topics(&names).await).await??
+    {
         match description {
             // Skip a topic that was deleted after it was listed.
             Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => {}
@@ -108,12 +113,16 @@ pub(super) async fn create(
         configs: request.configs.into_iter().map(|it| (it.name, it.value)).collect(),
     };
     let validate_only = request.validate_only;
-    let mut results =
-        call.admin()?.run(async move |admin| admin.create_topics(vec![new], validate_only).await).await??;
-    let (topic_name, created) =
-        results.pop().ok_or_else(|| ErrorKind::Kafka.with("The broker's response has no topic."))?;
+    let mut results = call
+        .admin()?
+        .run(async move |admin| admin.create_topics(vec![new], validate_only).await)
+        .await??;
+    let (topic_name, created) = results
+        .pop()
+        .ok_or_else(|| ErrorKind::Kafka.with("The broker's response has no topic."))?;
     let created = created?;
-    // CreateTopics omits the partition count and replication factor for a caller without DESCRIBE_CONFIGS, so they may be unknown here.
+    // CreateTopics omits the partition count and replication factor for a caller without
+    // DESCRIBE_CONFIGS, so they may be unknown here.
     let topic = Topic {
         resource: resource(&call, &cluster, &topic_name),
         topic_name,

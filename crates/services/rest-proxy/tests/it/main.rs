@@ -18,42 +18,54 @@ struct Proxy {
 }
 
 impl Proxy {
-    /// Starts a broker and a REST proxy with `settings`. The broker has the topics `t` (one partition) and `wide` (three).
+    /// Starts a broker and a REST proxy with `settings`. The broker has the topics `t` (one
+    /// partition) and `wide` (three).
     fn start(settings: &[(&str, &str)]) -> Proxy {
-        let broker =
-            TestBroker::builder().topic("t", 1).topic("wide", 3).set("auto.create.topics.enable", "false");
+        let broker = TestBroker::builder()
+            .topic("t", 1)
+            .topic("wide", 3)
+            .set("auto.create.topics.enable", "false");
         // Disable retention, because some test records have a fixed timestamp in the past.
         let broker = broker.set("log.retention.ms", "-1").start().unwrap();
         let options = Options::new(broker.bootstrap_servers());
         Proxy::open(
             broker,
-            settings
-                .iter()
-                .fold(options, |all, (name, value)| all.set(&format!("headwater.rest.{name}"), value)),
+            settings.iter().fold(options, |all, (name, value)| {
+                all.set(&format!("headwater.rest.{name}"), value)
+            }),
         )
     }
 
     fn open(broker: TestBroker, options: Options) -> Proxy {
         let options = options.set("headwater.services.listener", "127.0.0.1:0");
-        let host = Host::open(&[&headwater_rest_proxy::REST_PROXY, &headwater_registry::REGISTRY], &options)
-            .unwrap();
+        let host = Host::open(
+            &[&headwater_rest_proxy::REST_PROXY, &headwater_registry::REGISTRY],
+            &options,
+        )
+        .unwrap();
         Proxy { host, _broker: broker, headers: Vec::new() }
     }
 
-    /// Sends a request to the proxy. `line` is the method and path; `format` selects the v2 media type, or `application/json` if it is
-    /// empty.
+    /// Sends a request to the proxy. `line` is the method and path; `format` selects the v2 media
+    /// type, or `application/json` if it is empty.
     fn raw(&self, line: &str, format: &str, body: &str) -> Response {
         let (method, path) = line.split_once(' ').unwrap();
-        let media_type =
-            if format.is_empty() { "json".to_owned() } else { format!("vnd.kafka.{format}.v2+json") };
+        let media_type = if format.is_empty() {
+            "json".to_owned()
+        } else {
+            format!("vnd.kafka.{format}.v2+json")
+        };
         let mut headers = self.headers.clone();
-        headers.extend(["Content-Type", "Accept"].map(|name| format!("{name}: application/{media_type}")));
+        headers.extend(
+            ["Content-Type", "Accept"].map(|name| format!("{name}: application/{media_type}")),
+        );
         request(method, &format!("{}/rest{path}", self.host.url()), &headers, body)
     }
 
     #[track_caller]
     fn send(&self, line: &str, format: &str, body: Value, status: u16) -> Value {
-        let response = self.raw(line, format, &if body.is_null() { String::new() } else { body.to_string() });
+        let response =
+            self.raw(line, format, &if body.is_null() { String::new() } else { body.to_string() });
         assert_eq!(response.status, status, "{line}: {}", response.body);
         serde_json::from_str(&response.body).unwrap_or_default()
     }
@@ -70,14 +82,21 @@ impl Proxy {
         error["message"].as_str().unwrap().to_owned()
     }
 
-    /// Creates a REST consumer instance that reads the topic `t` from the beginning, and returns its URL path.
+    /// Creates a REST consumer instance that reads the topic `t` from the beginning, and returns
+    /// its URL path.
     #[track_caller]
     fn subscribe(&self, group: &str, format: &str) -> String {
-        let settings =
-            json!({"format": format, "auto.offset.reset": "earliest", "consumer.request.timeout.ms": 10_000});
+        let settings = json!({
+            "format": format,
+            "auto.offset.reset": "earliest",
+            "consumer.request.timeout.ms": 10_000
+        });
         let created = self.send(&format!("POST /consumers/{group}"), "", settings, 200);
-        let path =
-            created["base_uri"].as_str().unwrap().strip_prefix(&format!("{}/rest", self.host.url())).unwrap();
+        let path = created["base_uri"]
+            .as_str()
+            .unwrap()
+            .strip_prefix(&format!("{}/rest", self.host.url()))
+            .unwrap();
         self.send(&format!("POST {path}/subscription"), "", json!({"topics": ["t"]}), 204);
         path.to_owned()
     }

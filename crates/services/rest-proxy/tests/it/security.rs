@@ -7,8 +7,7 @@ use serde_json::json;
 
 use crate::Proxy;
 
-const PLAIN: &str =
-    r#"org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="a""#;
+const PLAIN: &str = r#"org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="a""#;
 
 #[test]
 fn a_caller_has_only_its_own_rights_and_instances() {
@@ -34,7 +33,8 @@ fn a_caller_has_only_its_own_rights_and_instances() {
         ("sasl.jaas.config", &jaas),
     ]));
     let mut proxy = Proxy::open(broker, options);
-    let credentials = |user_info| vec![format!("Authorization: Basic {}", BASE64_STANDARD.encode(user_info))];
+    let credentials =
+        |user_info| vec![format!("Authorization: Basic {}", BASE64_STANDARD.encode(user_info))];
     let avro = || json!({"value_schema": r#""int""#, "records": [{"value": 1}]});
     proxy.fails("GET /topics", "", Null, 401);
 

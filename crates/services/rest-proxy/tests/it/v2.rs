@@ -6,8 +6,7 @@ use crate::Proxy;
 #[test]
 fn json_keeps_its_digits_and_order_and_arrives_with_the_first_request() {
     let proxy = Proxy::start(&[]);
-    let body =
-        r#"{"records": [{"key": "k", "value": {"z": 18446744073709551616, "a": 1.10}}, {"key": "k"}]}"#;
+    let body = r#"{"records": [{"key": "k", "value": {"z": 18446744073709551616, "a": 1.10}}, {"key": "k"}]}"#;
     let response = proxy.raw("POST /topics/t", "json", body);
     assert_eq!(response.content_type, "application/vnd.kafka.v2+json");
     assert!(
@@ -35,7 +34,11 @@ fn records_with_a_schema_round_trip() {
             r#"{"type":"record","name":"R","fields":[{"name":"a","type":["null","int"]}]}"#,
             json!({"a": {"int": 1}}),
         ),
-        ("jsonschema", r#"{"type":"object","properties":{"a":{"type":"integer"}}}"#, json!({"a": 1})),
+        (
+            "jsonschema",
+            r#"{"type":"object","properties":{"a":{"type":"integer"}}}"#,
+            json!({"a": 1}),
+        ),
         ("protobuf", r#"syntax = "proto3"; message R { int32 a = 1; }"#, json!({"a": 1})),
     ] {
         let proxy = Proxy::start(&[]);
@@ -47,7 +50,12 @@ fn records_with_a_schema_round_trip() {
             json!({"value_schema": schema, "records": [good]}),
             200,
         )["value_schema_id"];
-        proxy.send("POST /topics/t", format, json!({"value_schema_id": id, "records": [good]}), 200);
+        proxy.send(
+            "POST /topics/t",
+            format,
+            json!({"value_schema_id": id, "records": [good]}),
+            200,
+        );
         let bad = json!({"value_schema_id": id, "records": [good, {"value": {"a": "x"}}]});
         assert!(proxy.fails("POST /topics/t", format, bad, 42203).starts_with("records[1]"));
         assert_eq!(
@@ -70,10 +78,13 @@ fn records_that_were_in_no_response_are_neither_skipped_nor_committed() {
     proxy.fails(&format!("GET {first}/records"), "", Null, 40403);
 
     let second = proxy.subscribe("g", "json");
-    let post = |path: &str, body, status| proxy.send(&format!("POST {second}/{path}"), "", body, status);
+    let post =
+        |path: &str, body, status| proxy.send(&format!("POST {second}/{path}"), "", body, status);
     let committed = || proxy.get(&format!("{second}/offsets"))["offsets"][0]["offset"].clone();
     assert_eq!(proxy.fetch(&second, "", "value"), json!([1]));
-    assert!(proxy.fails(&format!("GET {second}/records"), "", Null, 42203).contains("offset 2 of t-0"));
+    assert!(
+        proxy.fails(&format!("GET {second}/records"), "", Null, 42203).contains("offset 2 of t-0")
+    );
     post("offsets", Null, 200);
     assert_eq!(committed(), 2);
     let last = json!({"offsets": [{"topic": "t", "partition": 0, "offset": 3}]});
@@ -102,8 +113,9 @@ fn an_invalid_position_is_reported_once_and_no_record_is_skipped() {
     post("assignments", json!({"partitions": [{"topic": "t", "partition": 0}]}));
     let next_has = |expected: &str| {
         let fetch = || proxy.raw(&format!("GET {instance}/records"), "", "").body;
-        let body =
-            headwater_testkit::wait_for("records or an error", || Some(fetch()).filter(|body| body != "[]"));
+        let body = headwater_testkit::wait_for("records or an error", || {
+            Some(fetch()).filter(|body| body != "[]")
+        });
         assert!(body.contains(expected), "{body}");
     };
     next_has(r#""value":2"#);
@@ -113,7 +125,12 @@ fn an_invalid_position_is_reported_once_and_no_record_is_skipped() {
         proxy.get("/v3/clusters")["data"][0]["cluster_id"].as_str().unwrap()
     );
     proxy.send(&format!("DELETE {topics}/t"), "", Null, 204);
-    proxy.send(&format!("POST {topics}"), "", json!({"topic_name": "t", "partitions_count": 1}), 201);
+    proxy.send(
+        &format!("POST {topics}"),
+        "",
+        json!({"topic_name": "t", "partitions_count": 1}),
+        201,
+    );
     produce(&[7, 8, 9]);
     next_has(r#"40950,"message":"The topic of t-0 was recreated"#);
     next_has(r#""value":7"#);
@@ -127,14 +144,20 @@ fn an_invalid_position_is_reported_once_and_no_record_is_skipped() {
 fn assigned_partitions_are_read_from_either_end() {
     let proxy = Proxy::start(&[]);
     let produce = |value: i32| {
-        proxy.send("POST /topics/wide/partitions/2", "json", json!({"records": [{"value": value}]}), 200)
+        proxy.send(
+            "POST /topics/wide/partitions/2",
+            "json",
+            json!({"records": [{"value": value}]}),
+            200,
+        )
     };
     produce(1);
     proxy.send("POST /consumers/g", "", json!({"name": "i", "format": "json"}), 200);
     let instance = "/consumers/g/instances/i";
     proxy.fails(&format!("GET {instance}/records"), "", Null, 40903);
     let partitions = json!({"partitions": [{"topic": "wide", "partition": 2}]});
-    let post = |path: &str| proxy.send(&format!("POST {instance}/{path}"), "", partitions.clone(), 204);
+    let post =
+        |path: &str| proxy.send(&format!("POST {instance}/{path}"), "", partitions.clone(), 204);
     post("assignments");
     assert_eq!(proxy.get(&format!("{instance}/assignments")), partitions);
     post("positions/end");
@@ -150,7 +173,8 @@ fn assigned_partitions_are_read_from_either_end() {
 
 #[test]
 fn instances_are_limited_and_expire() {
-    let proxy = Proxy::start(&[("max.consumer.instances", "1"), ("consumer.instance.timeout.ms", "5000")]);
+    let proxy =
+        Proxy::start(&[("max.consumer.instances", "1"), ("consumer.instance.timeout.ms", "5000")]);
     proxy.fails("POST /consumers/g", "", json!({"bootstrap.servers": "other:1"}), 42204);
     proxy.send("POST /consumers/g", "", json!({"name": "i"}), 200);
     proxy.fails("POST /consumers/g", "", json!({"name": "i"}), 40902);
@@ -164,10 +188,19 @@ fn metadata_is_listed_and_invalid_requests_write_nothing() {
     let proxy = Proxy::start(&[]);
     assert_eq!(proxy.get("/topics"), json!(["t", "wide"]));
     let id = &proxy.get("/brokers")["brokers"][0];
-    let partitions = json!([{"partition": 0, "leader": id, "replicas": [{"broker": id, "leader": true, "in_sync": true}]}]);
+    let partitions = json!([{
+        "partition": 0,
+        "leader": id,
+        "replicas": [{"broker": id, "leader": true, "in_sync": true}]
+    }]);
     assert_eq!(proxy.get("/topics/t")["partitions"], partitions);
     let one = || json!({"records": [{"value": "abcd"}]});
-    proxy.fails("POST /topics/missing", "json", json!({"records": vec![json!({"value": 1}); 20]}), 40401);
+    proxy.fails(
+        "POST /topics/missing",
+        "json",
+        json!({"records": vec![json!({"value": 1}); 20]}),
+        40401,
+    );
     proxy.fails("POST /topics/t/partitions/1", "json", one(), 40402);
     proxy.fails("POST /topics/t", "", one(), 415);
     proxy.fails("POST /topics/t", "json", json!({"records": [{"key": 1, "valeu": 1}]}), 422);

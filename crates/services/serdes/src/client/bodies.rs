@@ -6,7 +6,8 @@ use serde::{Deserialize, Serialize};
 use super::{Registration, SubjectVersion};
 use crate::{Error, Reference, Result, SchemaText};
 
-/// A registry response that describes a schema. Which fields are present depends on the request and on the registry's version.
+/// A registry response that describes a schema. Which fields are present depends on the request and
+/// on the registry's version.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct SchemaBody {
@@ -43,8 +44,14 @@ fn missing(member: &str) -> Error {
 
 impl SchemaBody {
     pub fn registration(&self) -> Result<Registration> {
-        let guid = self.guid.as_ref().and_then(|guid| u128::from_str_radix(&guid.replace('-', ""), 16).ok());
-        Ok(Registration { id: self.id.ok_or_else(|| missing("id"))?, guid: guid.map(u128::to_be_bytes) })
+        let guid = self
+            .guid
+            .as_ref()
+            .and_then(|guid| u128::from_str_radix(&guid.replace('-', ""), 16).ok());
+        Ok(Registration {
+            id: self.id.ok_or_else(|| missing("id"))?,
+            guid: guid.map(u128::to_be_bytes),
+        })
     }
 
     pub fn text(self) -> Result<SchemaText> {
@@ -67,7 +74,8 @@ impl SchemaBody {
     }
 }
 
-/// Serializes a schema as a request body. Fields with default values are omitted, because old registries reject unknown fields.
+/// Serializes a schema as a request body. Fields with default values are omitted, because old
+/// registries reject unknown fields.
 pub(super) fn request(schema: &SchemaText) -> String {
     #[derive(Serialize)]
     #[serde(rename_all = "camelCase")]

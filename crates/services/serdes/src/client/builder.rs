@@ -32,8 +32,8 @@ use crate::{Error, Result};
 /// | `missing.id.cache.ttl.sec` | 0 | how long an unknown id is not requested again |
 /// | `latest.cache.ttl.sec` | -1 | how long a serializer keeps the latest version of a subject; -1 is forever |
 ///
-/// Each setting name may have the prefix `schema.registry.`. Unknown settings are ignored, so a producer's whole configuration can be
-/// passed.
+/// Each setting name may have the prefix `schema.registry.`. Unknown settings are ignored, so a
+/// producer's whole configuration can be passed.
 #[derive(Clone)]
 #[must_use]
 pub struct Builder {
@@ -60,7 +60,8 @@ impl Builder {
         self
     }
 
-    /// Adds all of `properties` to the registry client's settings, replacing earlier values with the same names.
+    /// Adds all of `properties` to the registry client's settings, replacing earlier values with
+    /// the same names.
     pub fn properties(mut self, properties: &Properties) -> Self {
         self.properties.extend(properties.clone());
         self
@@ -71,7 +72,8 @@ impl Builder {
         self.authorization(basic(format!("{user}:{password}").as_bytes()))
     }
 
-    /// Authenticates with a bearer token. `token` is called for each request, on a thread that may block.
+    /// Authenticates with a bearer token. `token` is called for each request, on a thread that may
+    /// block.
     pub fn bearer_auth(self, token: impl Fn() -> String + Send + Sync + 'static) -> Self {
         Self { authorization: Some(Arc::new(move || format!("Bearer {}", token()))), ..self }
     }
@@ -93,10 +95,11 @@ impl Builder {
         Ok(RegistryClient::with(http, cache))
     }
 
-    /// Builds a client for a JSON API other than the schema registry, using this builder's settings. `name` identifies that service in
-    /// messages.
+    /// Builds a client for a JSON API other than the schema registry, using this builder's
+    /// settings. `name` identifies that service in messages.
     pub fn build_json(self, name: &'static str) -> Result<super::JsonClient> {
-        self.http(super::http::Api { name, media_type: "application/json" }).map(super::JsonClient::new)
+        self.http(super::http::Api { name, media_type: "application/json" })
+            .map(super::JsonClient::new)
     }
 
     fn http(&self, api: super::http::Api) -> Result<Http> {
@@ -125,7 +128,8 @@ impl Builder {
     }
 
     fn text(&self, name: &str) -> Option<&str> {
-        let text = self.properties.get(&format!("schema.registry.{name}")).or(self.properties.get(name));
+        let text =
+            self.properties.get(&format!("schema.registry.{name}")).or(self.properties.get(name));
         text.map(|text| text.trim()).filter(|text| !text.is_empty())
     }
 
@@ -144,7 +148,9 @@ impl Builder {
         ] {
             if let Some(source) = self.text(name).filter(|source| !supported.contains(source)) {
                 let supported = supported.join(" or ");
-                return Err(Error::Config(format!("{name}={source} is not supported; use {supported}.")));
+                return Err(Error::Config(format!(
+                    "{name}={source} is not supported; use {supported}."
+                )));
             }
         }
         if self.text("basic.auth.credentials.source") == Some("SASL_INHERIT") {
@@ -153,27 +159,31 @@ impl Builder {
                 Some(format!("{}:{}", it.options.get("username")?, it.options.get("password")?))
             });
             let missing = || {
-                Error::Config("SASL_INHERIT needs a username and a password in sasl.jaas.config.".to_owned())
+                Error::Config(
+                    "SASL_INHERIT needs a username and a password in sasl.jaas.config.".to_owned(),
+                )
             };
             return Ok(Some(constant(basic(user_info.ok_or_else(missing)?.as_bytes()))));
         }
         match (self.text("basic.auth.user.info"), self.text("bearer.auth.token")) {
-            (Some(_), Some(_)) => {
-                Err(Error::Config("Set only one of basic.auth.user.info and bearer.auth.token.".to_owned()))
-            }
+            (Some(_), Some(_)) => Err(Error::Config(
+                "Set only one of basic.auth.user.info and bearer.auth.token.".to_owned(),
+            )),
             (Some(user), None) => Ok(Some(constant(basic(user.as_bytes())))),
             (None, token) => Ok(token.map(|token| constant(format!("Bearer {token}")))),
         }
     }
 
-    /// Builds the TLS connector from `schema.registry.ssl.*`. Unprefixed `ssl.*` settings belong to the Kafka client and are ignored.
+    /// Builds the TLS connector from `schema.registry.ssl.*`. Unprefixed `ssl.*` settings belong to
+    /// the Kafka client and are ignored.
     fn tls(&self) -> Result<TlsConnector> {
         let text = |name: &str| {
             self.properties.get(&format!("schema.registry.{name}")).map(|it| it.trim().to_owned())
         };
         let read = |path: &Path| headwater_runtime::read_file(path, MAX_STORE_BYTES);
-        let invalid =
-            |problem: String| Error::Config(format!("Invalid schema.registry.ssl settings: {problem}"));
+        let invalid = |problem: String| {
+            Error::Config(format!("Invalid schema.registry.ssl settings: {problem}"))
+        };
         let trusted = trust_store(&text).map_err(|error| invalid(error.0))?;
         let own = key_store(&text).map_err(|error| invalid(error.0))?;
         let identity = own.map(|store| Identity::load(&store, &read)).transpose();
@@ -182,7 +192,8 @@ impl Builder {
                 .map_err(|error| invalid(error.to_string()))?,
             identity: identity.map_err(|error| invalid(error.to_string()))?,
             protocols: Protocols::new(&[], &[]).map_err(|error| invalid(error.to_string()))?,
-            checks_names: text("ssl.endpoint.identification.algorithm").is_none_or(|it| !it.is_empty()),
+            checks_names: text("ssl.endpoint.identification.algorithm")
+                .is_none_or(|it| !it.is_empty()),
         };
         Ok(Connector::rustls_config(&terms).into())
     }
@@ -198,9 +209,11 @@ fn basic(user_info: &[u8]) -> String {
 
 fn endpoint(url: &str) -> Result<Endpoint> {
     let (scheme, rest) = url.split_once("://").unwrap_or(("http", url));
-    let (user_info, rest) = rest.rsplit_once('@').map_or((None, rest), |(user, rest)| (Some(user), rest));
+    let (user_info, rest) =
+        rest.rsplit_once('@').map_or((None, rest), |(user, rest)| (Some(user), rest));
     let url = format!("{}://{}", scheme.to_ascii_lowercase(), rest.trim_end_matches('/'));
-    let invalid = || Error::Config(format!("'{url}' is not a registry URL, such as http://localhost:8081."));
+    let invalid =
+        || Error::Config(format!("'{url}' is not a registry URL, such as http://localhost:8081."));
     let uri: Uri = url.parse().map_err(|_| invalid())?;
     let (is_encrypted, default_port) = match uri.scheme_str() {
         Some("http") => (false, 80),
@@ -239,19 +252,30 @@ mod tests {
     #[test]
     fn credentials_are_taken_out_of_a_url() {
         let it = endpoint("HTTPS://ann:p%40s/s%@[::1]/registry/").unwrap();
-        assert_eq!((it.url.as_str(), it.host.as_str(), it.port), ("https://[::1]/registry", "::1", 443));
+        assert_eq!(
+            (it.url.as_str(), it.host.as_str(), it.port),
+            ("https://[::1]/registry", "::1", 443)
+        );
         assert_eq!((it.path.as_str(), it.authorization), ("/registry", Some(basic(b"ann:p@s/s%"))));
         assert_eq!(endpoint("localhost:8081").unwrap().url, "http://localhost:8081");
-        for url in ["ftp://a:secret@b", "http://a:secret@b:99999", "http://a:secret@b c", "http://"] {
+        for url in ["ftp://a:secret@b", "http://a:secret@b:99999", "http://a:secret@b c", "http://"]
+        {
             let error = endpoint(url).err().unwrap().to_string();
-            assert!(error.contains("is not a registry URL") && !error.contains("secret"), "{error}");
+            assert!(
+                error.contains("is not a registry URL") && !error.contains("secret"),
+                "{error}"
+            );
         }
     }
 
     #[test]
     fn an_unsupported_credentials_source_is_refused_by_name() {
-        let builder = Builder::new("localhost").set("bearer.auth.credentials.source", "OAUTHBEARER");
+        let builder =
+            Builder::new("localhost").set("bearer.auth.credentials.source", "OAUTHBEARER");
         let error = builder.build().unwrap_err().to_string();
-        assert!(error.starts_with("bearer.auth.credentials.source=OAUTHBEARER is not supported"), "{error}");
+        assert!(
+            error.starts_with("bearer.auth.credentials.source=OAUTHBEARER is not supported"),
+            "{error}"
+        );
     }
 }

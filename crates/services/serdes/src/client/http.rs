@@ -1,5 +1,5 @@
-//! Sends HTTP requests with failover and retries. Requests are rare, so each uses its own thread and connection; this works with any
-//! async executor and avoids stale connections.
+//! Sends HTTP requests with failover and retries. Requests are rare, so each uses its own thread
+//! and connection; this works with any async executor and avoids stale connections.
 
 use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;
@@ -19,7 +19,8 @@ use crate::{Error, Result};
 
 const MAX_RETRY_WAIT: Duration = Duration::from_secs(20);
 
-/// Identifies the HTTP service being called: its name for error messages, and its media type for request headers.
+/// Identifies the HTTP service being called: its name for error messages, and its media type for
+/// request headers.
 #[derive(Clone, Copy)]
 pub(super) struct Api {
     pub name: &'static str,
@@ -67,8 +68,8 @@ struct ErrorBody {
 }
 
 impl Http {
-    /// Sends a request to the schema registry, with retries, and returns the body of a successful response. Dropping the future cancels
-    /// the request.
+    /// Sends a request to the schema registry, with retries, and returns the body of a successful
+    /// response. Dropping the future cancels the request.
     pub async fn send(
         self: &Arc<Self>,
         threads: &Arc<Semaphore>,
@@ -76,12 +77,14 @@ impl Http {
         path: String,
         body: String,
     ) -> Result<Bytes> {
-        let permit = Arc::clone(threads).acquire_owned().await.expect("the semaphore is never closed");
+        let permit =
+            Arc::clone(threads).acquire_owned().await.expect("the semaphore is never closed");
         let (mut sender, receiver) = oneshot::channel();
         let http = Arc::clone(self);
         let work = move || {
             let _permit = permit;
-            let runtime = tokio::runtime::Builder::new_current_thread().enable_io().enable_time().build();
+            let runtime =
+                tokio::runtime::Builder::new_current_thread().enable_io().enable_time().build();
             let Ok(runtime) = runtime else { return };
             runtime.block_on(async {
                 tokio::select! {
@@ -89,11 +92,13 @@ impl Http {
                     () = sender.closed() => {}
                 }
             });
-            // Shut the runtime down without waiting, because a pending DNS lookup cannot be cancelled.
+            // Shut the runtime down without waiting, because a pending DNS lookup cannot be
+            // cancelled.
             runtime.shutdown_background();
         };
         let _detached = std::thread::Builder::new().name("registry-client".to_owned()).spawn(work);
-        let no_thread = |_| Error::Unavailable("The thread for a schema registry request failed.".to_owned());
+        let no_thread =
+            |_| Error::Unavailable("The thread for a schema registry request failed.".to_owned());
         receiver.await.map_err(no_thread)?
     }
 
@@ -114,7 +119,9 @@ impl Http {
                     .map_err(|error| Error::Unavailable(error.to_string()))
                     .and_then(|it| outcome(endpoint, it))
                 {
-                    Err(Error::Unavailable(problem)) => problems.push(format!("{}: {problem}", endpoint.url)),
+                    Err(Error::Unavailable(problem)) => {
+                        problems.push(format!("{}: {problem}", endpoint.url))
+                    }
                     outcome => {
                         self.preferred.store(index, Ordering::Relaxed);
                         return outcome;
@@ -122,10 +129,20 @@ impl Http {
                 }
             }
         }
-        Err(Error::Unavailable(format!("The {} is not available at {}", self.api.name, problems.join("; "))))
+        Err(Error::Unavailable(format!(
+            "The {} is not available at {}",
+            self.api.name,
+            problems.join("; ")
+        )))
     }
 
-    async fn attempt(&self, endpoint: &Endpoint, method: &Method, path: &str, body: Bytes) -> Exchange {
+    async fn attempt(
+        &self,
+        endpoint: &Endpoint,
+        method: &Method,
+        path: &str,
+        body: Bytes,
+    ) -> Exchange {
         let mut request = Request::builder()
             .method(method)
             .uri(format!("{}{path}", endpoint.path))
@@ -133,14 +150,17 @@ impl Http {
             .header(header::ACCEPT, self.api.media_type)
             .header(header::CONTENT_TYPE, self.api.media_type)
             .header(header::USER_AGENT, concat!("headwater/", env!("CARGO_PKG_VERSION")));
-        if let Some(value) = self.authorization.as_ref().map(|it| it()).or(endpoint.authorization.clone()) {
+        if let Some(value) =
+            self.authorization.as_ref().map(|it| it()).or(endpoint.authorization.clone())
+        {
             request = request.header(header::AUTHORIZATION, value);
         }
         for (name, value) in &self.headers {
             request = request.header(*name, value);
         }
         let request = request.body(body)?;
-        let connection = Connection::open(&endpoint.host, endpoint.port, self.connect_timeout).await?;
+        let connection =
+            Connection::open(&endpoint.host, endpoint.port, self.connect_timeout).await?;
         let tls = self.tls.as_ref().filter(|_| endpoint.is_encrypted);
         let exchange = async { read_body(connection.send(tls, request).await?).await };
         Ok(timeout(self.read_timeout, exchange).await.map_err(|_| "the request timed out")??)
@@ -154,7 +174,9 @@ fn outcome(endpoint: &Endpoint, response: Response<Bytes>) -> Result<Bytes> {
     }
     let body = serde_json::from_slice::<ErrorBody>(response.body());
     if status.is_server_error() || matches!(status.as_u16(), 408 | 429) {
-        return Err(Error::Unavailable(body.map_or_else(|_| status.to_string(), |body| body.message)));
+        return Err(Error::Unavailable(
+            body.map_or_else(|_| status.to_string(), |body| body.message),
+        ));
     }
     let ErrorBody { error_code: code, message } = body.unwrap_or_else(|_| ErrorBody {
         error_code: status.as_u16().into(),

@@ -26,10 +26,12 @@ pub use json::JsonClient;
 pub use resolve::topic_subject;
 
 const MAX_CONCURRENT_REQUESTS: usize = 8;
-/// The capacity of the cache that maps a subject and schema id to a registry context, as a multiple of the schema cache's capacity.
+/// The capacity of the cache that maps a subject and schema id to a registry context, as a multiple
+/// of the schema cache's capacity.
 const SUBJECTS_PER_SCHEMA: usize = 16;
 
-/// A client of Headwater's schema registry, or of any other with Confluent's API. Clones share one cache.
+/// A client of Headwater's schema registry, or of any other with Confluent's API. Clones share one
+/// cache.
 #[derive(Clone)]
 pub struct RegistryClient(Arc<Shared>);
 
@@ -37,7 +39,8 @@ struct Shared {
     http: Arc<Http>,
     threads: Arc<Semaphore>,
     settings: CacheSettings,
-    /// The schema context for each subject and schema id. Subjects in the same context share the parsed schema.
+    /// The schema context for each subject and schema id. Subjects in the same context share the
+    /// parsed schema.
     contexts: Cache<(String, SchemaId), Arc<str>>,
     /// Cached schemas, by context and id. A parse failure is permanent, so it is cached too.
     schemas: Cache<(Arc<str>, SchemaId), Result<Arc<ResolvedSchema>>>,
@@ -93,7 +96,8 @@ impl fmt::Debug for RegistryClient {
 }
 
 impl RegistryClient {
-    /// A client with default settings. `urls` are separated by commas; if one fails, the next is used.
+    /// A client with default settings. `urls` are separated by commas; if one fails, the next is
+    /// used.
     pub fn new(urls: &str) -> Result<Self> {
         Self::builder(urls).build()
     }
@@ -121,12 +125,18 @@ impl RegistryClient {
         }))
     }
 
-    /// How long a serializer uses the latest version of a subject before it asks again (`latest.cache.ttl.sec`).
+    /// How long a serializer uses the latest version of a subject before it asks again
+    /// (`latest.cache.ttl.sec`).
     pub fn latest_ttl(&self) -> Duration {
         self.0.settings.latest_ttl
     }
 
-    async fn call<T: DeserializeOwned>(&self, method: Method, path: String, body: String) -> Result<T> {
+    async fn call<T: DeserializeOwned>(
+        &self,
+        method: Method,
+        path: String,
+        body: String,
+    ) -> Result<T> {
         let response = self.0.http.send(&self.0.threads, method, path, body).await?;
         serde_json::from_slice(&response).map_err(|error| {
             Error::Unavailable(format!(
@@ -149,13 +159,16 @@ impl RegistryClient {
         self.get(format!("/subjects/{}/versions", path_segment(subject))).await
     }
 
-    /// Lists the subjects and versions that use the schema `id`. The id is looked up in the schema context of `subject`.
+    /// Lists the subjects and versions that use the schema `id`. The id is looked up in the schema
+    /// context of `subject`.
     pub async fn usages(&self, subject: &str, id: i32) -> Result<Vec<(String, i32)>> {
-        let usages: Vec<Usage> = self.get_by_id(&format!("/schemas/ids/{id}/versions"), subject).await?;
+        let usages: Vec<Usage> =
+            self.get_by_id(&format!("/schemas/ids/{id}/versions"), subject).await?;
         Ok(usages.into_iter().map(|it| (it.subject, it.version)).collect())
     }
 
-    /// Deletes a subject and returns its versions. Its ids still resolve until it is deleted again with `permanent`.
+    /// Deletes a subject and returns its versions. Its ids still resolve until it is deleted again
+    /// with `permanent`.
     pub async fn delete_subject(&self, subject: &str, permanent: bool) -> Result<Vec<i32>> {
         let path = format!("/subjects/{}?permanent={permanent}", path_segment(subject));
         self.call(Method::DELETE, path, String::new()).await
@@ -178,10 +191,16 @@ impl RegistryClient {
         };
         let mut all: Vec<SubjectVersion> = Vec::new();
         loop {
-            let path = format!("/schemas?latestOnly=true&offset={}&limit={PAGE}{filter}", all.len());
-            let page = self.get::<Vec<SchemaBody>>(path).await?.into_iter().map(SchemaBody::subject_version);
+            let path =
+                format!("/schemas?latestOnly=true&offset={}&limit={PAGE}{filter}", all.len());
+            let page = self
+                .get::<Vec<SchemaBody>>(path)
+                .await?
+                .into_iter()
+                .map(SchemaBody::subject_version);
             let page = page.collect::<Result<Vec<_>>>()?;
-            // Stop if the first page is returned again, which means that the registry does not support paging.
+            // Stop if the first page is returned again, which means that the registry does not
+            // support paging.
             if page.first() == all.first() {
                 return Ok(all);
             }
@@ -212,17 +231,25 @@ impl RegistryClient {
         normalize: bool,
     ) -> Result<SubjectVersion> {
         let path = format!("/subjects/{}?normalize={normalize}", path_segment(subject));
-        self.call::<SchemaBody>(Method::POST, path, bodies::request(schema)).await?.subject_version()
+        self.call::<SchemaBody>(Method::POST, path, bodies::request(schema))
+            .await?
+            .subject_version()
     }
 
-    /// Checks a schema's compatibility with a subject without registering it. Returns the registry's incompatibility messages, or an
-    /// empty list if it is compatible.
-    pub async fn check(&self, subject: &str, schema: &SchemaText, normalize: bool) -> Result<Vec<String>> {
+    /// Checks a schema's compatibility with a subject without registering it. Returns the
+    /// registry's incompatibility messages, or an empty list if it is compatible.
+    pub async fn check(
+        &self,
+        subject: &str,
+        schema: &SchemaText,
+        normalize: bool,
+    ) -> Result<Vec<String>> {
         let path = format!(
             "/compatibility/subjects/{}/versions?verbose=true&normalize={normalize}",
             path_segment(subject)
         );
-        let verdict: CompatibilityBody = self.call(Method::POST, path, bodies::request(schema)).await?;
+        let verdict: CompatibilityBody =
+            self.call(Method::POST, path, bodies::request(schema)).await?;
         let reasons = verdict.messages.filter(|messages| !messages.is_empty());
         Ok(if verdict.is_compatible {
             Vec::new()

@@ -1,7 +1,8 @@
-//! Resolves a schema id or schema text to a parsed schema, fetching the schemas that it references and caching the result.
+//! Resolves a schema id or schema text to a parsed schema, fetching the schemas that it references
+//! and caching the result.
 //!
-//! Schema ids are unique only within a registry context, and a record does not include its context. Lookups by id therefore pass the
-//! subject, from which the registry determines the context.
+//! Schema ids are unique only within a registry context, and a record does not include its context.
+//! Lookups by id therefore pass the subject, from which the registry determines the context.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -25,30 +26,35 @@ fn context_of(subject: &str) -> &str {
     end.map_or("", |end| &subject[..end + ":.:".len()])
 }
 
-/// Qualifies a reference that has no schema context with the context of the referencing subject, `owner`.
+/// Qualifies a reference that has no schema context with the context of the referencing subject,
+/// `owner`.
 fn qualified(owner: &str, reference: &Reference) -> Reference {
     let context = if context_of(&reference.subject).is_empty() { context_of(owner) } else { "" };
     Reference { subject: format!("{context}{}", reference.subject), ..reference.clone() }
 }
 
-/// `TOPIC-key` or `TOPIC-value`: the subject from which a reader learns the context of a record's schema id.
+/// `TOPIC-key` or `TOPIC-value`: the subject from which a reader learns the context of a record's
+/// schema id.
 pub fn topic_subject(topic: &str, part: Part) -> String {
     [topic, if part == Part::Key { "-key" } else { "-value" }].concat()
 }
 
 impl RegistryClient {
-    /// The schema with this GUID, or with this id in the default context. For the id of a record, use [`Self::schema_in`].
+    /// The schema with this GUID, or with this id in the default context. For the id of a record,
+    /// use [`Self::schema_in`].
     pub async fn schema(&self, id: SchemaId) -> Result<Arc<ResolvedSchema>> {
         self.schema_in("", id).await
     }
 
-    /// Looks up a schema by `id` in the schema context in which `subject` uses that id, falling back to the context in the subject's
-    /// name. For a record, the subject is usually its [`topic_subject`]. A cached schema needs no request.
+    /// Looks up a schema by `id` in the schema context in which `subject` uses that id, falling
+    /// back to the context in the subject's name. For a record, the subject is usually its
+    /// [`topic_subject`]. A cached schema needs no request.
     pub async fn schema_in(&self, subject: &str, id: SchemaId) -> Result<Arc<ResolvedSchema>> {
         let key = (subject.to_owned(), id);
         match self.0.contexts.get(&key).and_then(|context| self.0.schemas.get(&(context, id))) {
             Some(cached) => cached,
-            // Box the future of a cache miss, so that it does not enlarge the future of a cache hit.
+            // Box the future of a cache miss, so that it does not enlarge the future of a cache
+            // hit.
             None => Box::pin(self.fetch_unless_missing(key)).await,
         }
     }
@@ -73,7 +79,8 @@ impl RegistryClient {
             SchemaId::Id(id) => self.get_by_id(&format!("/schemas/ids/{id}"), subject).await?,
             SchemaId::Guid(_) => self.get(format!("/schemas/guids/{id}")).await?,
         };
-        // If the response names no subject, the schema's context is unknown, so cache the schema for the requested subject only.
+        // If the response names no subject, the schema's context is unknown, so cache the schema
+        // for the requested subject only.
         let context: Arc<str> = body.subject.as_deref().map_or(subject, context_of).into();
         self.0.contexts.insert((subject.to_owned(), id), Arc::clone(&context), 0);
         let key = (context, id);
@@ -89,9 +96,14 @@ impl RegistryClient {
         outcome
     }
 
-    /// Sends a registry lookup by schema id, passing `subject` to select the schema context. In the default context, a 404 is retried
-    /// without `subject`, because a record's schema need not be registered under its topic's subject.
-    pub(super) async fn get_by_id<T: DeserializeOwned>(&self, path: &str, subject: &str) -> Result<T> {
+    /// Sends a registry lookup by schema id, passing `subject` to select the schema context. In the
+    /// default context, a 404 is retried without `subject`, because a record's schema need not be
+    /// registered under its topic's subject.
+    pub(super) async fn get_by_id<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        subject: &str,
+    ) -> Result<T> {
         if !subject.is_empty() {
             match self.get(format!("{path}?subject={}", path_segment(subject))).await {
                 Err(error) if error.is_not_found() && context_of(subject).is_empty() => {}
@@ -106,14 +118,24 @@ impl RegistryClient {
         self.resolve_in("", schema).await
     }
 
-    /// Parses a schema like [`Self::resolve`], and looks up its references in the context of `subject`.
-    pub async fn resolve_in(&self, subject: &str, schema: SchemaText) -> Result<Arc<ResolvedSchema>> {
+    /// Parses a schema like [`Self::resolve`], and looks up its references in the context of
+    /// `subject`.
+    pub async fn resolve_in(
+        &self,
+        subject: &str,
+        schema: SchemaText,
+    ) -> Result<Arc<ResolvedSchema>> {
         let dependencies = self.dependencies(subject, &schema.references).await?;
         Ok(Arc::new(ResolvedSchema::new(schema, &dependencies)?))
     }
 
-    /// Fetches the names and texts of all directly or indirectly referenced schemas. Each is listed before the schemas that use it.
-    async fn dependencies(&self, owner: &str, references: &[Reference]) -> Result<Vec<(String, String)>> {
+    /// Fetches the names and texts of all directly or indirectly referenced schemas. Each is listed
+    /// before the schemas that use it.
+    async fn dependencies(
+        &self,
+        owner: &str,
+        references: &[Reference],
+    ) -> Result<Vec<(String, String)>> {
         enum Step {
             Fetch(Reference),
             Add(String, String),
@@ -126,8 +148,10 @@ impl RegistryClient {
                 Step::Add(name, text) => dependencies.push((name, text)),
                 Step::Fetch(reference) if seen.insert(reference.name.clone()) => {
                     let Reference { name, subject, version } = reference;
-                    let path =
-                        format!("/subjects/{}/versions/{version}?deleted=true", path_segment(&subject));
+                    let path = format!(
+                        "/subjects/{}/versions/{version}?deleted=true",
+                        path_segment(&subject)
+                    );
                     let mut body: SchemaBody = self.get(path).await?;
                     let owner = body.subject.take().unwrap_or(subject);
                     let schema = body.text()?;
@@ -137,11 +161,14 @@ impl RegistryClient {
                         || bytes > MAX_TOTAL_BYTES
                     {
                         return Err(Error::Schema(format!(
-                            "The schema has more than {MAX_REFERENCES} references, or more than {MAX_TOTAL_BYTES} bytes in them."
+                            "The schema has more than {MAX_REFERENCES} references, or more than \
+                             {MAX_TOTAL_BYTES} bytes in them."
                         )));
                     }
                     steps.push(Step::Add(name, schema.text));
-                    steps.extend(schema.references.iter().rev().map(|it| Step::Fetch(qualified(&owner, it))));
+                    steps.extend(
+                        schema.references.iter().rev().map(|it| Step::Fetch(qualified(&owner, it))),
+                    );
                 }
                 Step::Fetch(_) => {}
             }

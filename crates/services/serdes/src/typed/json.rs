@@ -11,7 +11,8 @@ use serde::de::DeserializeOwned;
 use super::{Mapping, OwnSchema, Serde, unfit};
 use crate::{RegistryClient, ResolvedSchema, Result, SchemaText};
 
-/// Writes values as JSON that is validated against its schema, and reads JSON of any schema that fits the type.
+/// Writes values as JSON that is validated against its schema, and reads JSON of any schema that
+/// fits the type.
 pub type JsonSerde<T> = Serde<Json<T>>;
 
 pub struct Json<T>(PhantomData<fn(T) -> T>);
@@ -28,7 +29,11 @@ impl<T: Serialize + DeserializeOwned> JsonSerde<T> {
 
     /// Creates a JSON serde with the given JSON Schema.
     pub fn with_schema(client: &RegistryClient, schema: &str) -> Result<Self> {
-        Ok(Self::with(client, Json(PhantomData), OwnSchema::new(SchemaText::new(SchemaType::Json, schema))?))
+        Ok(Self::with(
+            client,
+            Json(PhantomData),
+            OwnSchema::new(SchemaText::new(SchemaType::Json, schema))?,
+        ))
     }
 }
 

@@ -14,14 +14,15 @@ use std::time::Instant;
 
 use headwater_base::config::SubjectNameStrategy;
 use headwater_client::typed::{
-    AsyncDeserializer, AsyncSerializer, Deserializer, Field, FormatError, Headers, Part, Serializer, Unfit,
+    AsyncDeserializer, AsyncSerializer, Deserializer, Field, FormatError, Headers, Part,
+    Serializer, Unfit,
 };
 use headwater_schema::{Frame, RecordCodec, SchemaId};
 
 use crate::cache::Cache;
 use crate::{
-    Encoder, Error, IdPlacement, Reference, RegistryClient, ResolvedSchema, Result, SchemaText, Version,
-    block_on, id_header, topic_subject,
+    Encoder, Error, IdPlacement, Reference, RegistryClient, ResolvedSchema, Result, SchemaText,
+    Version, block_on, id_header, topic_subject,
 };
 
 /// The most topics for which a serializer remembers its schema id.
@@ -34,9 +35,11 @@ pub enum SchemaSelection {
     /// The Rust type's schema, which is registered if it is new (`auto.register.schemas=true`).
     #[default]
     Register,
-    /// Uses the schema derived from the Rust type, which must already be registered under the subject (`auto.register.schemas=false`).
+    /// Uses the schema derived from the Rust type, which must already be registered under the
+    /// subject (`auto.register.schemas=false`).
     Lookup,
-    /// The subject's latest version (`use.latest.version=true`). Values are converted to it, or checked against it.
+    /// The subject's latest version (`use.latest.version=true`). Values are converted to it, or
+    /// checked against it.
     Latest,
 }
 
@@ -50,7 +53,8 @@ mod sealed {
         /// Serializes `value` to `out` with the Rust type's own schema, whose codec is `own`.
         fn write(&self, own: &RecordCodec, value: &Self::Value, out: &mut Vec<u8>) -> Result<()>;
 
-        /// Deserializes a record into the Rust type. `schema` is the record's writer schema, and `writer` is its codec.
+        /// Deserializes a record into the Rust type. `schema` is the record's writer schema, and
+        /// `writer` is its codec.
         fn read(
             &self,
             own: &super::OwnSchema,
@@ -59,8 +63,8 @@ mod sealed {
             record: &[u8],
         ) -> Result<Self::Value>;
 
-        /// A fast path for decoding a record that was written with the Rust type's own schema. Return `None` to fall back to
-        /// [`Mapping::read`].
+        /// A fast path for decoding a record that was written with the Rust type's own schema.
+        /// Return `None` to fall back to [`Mapping::read`].
         fn read_own(&self, _record: &[u8]) -> Option<Self::Value> {
             None
         }
@@ -92,11 +96,14 @@ impl OwnSchema {
     }
 }
 
-/// The serializer and deserializer of one Rust type. Use it under the names `AvroSerde`, `JsonSerde` and `ProtobufSerde`.
+/// The serializer and deserializer of one Rust type. Use it under the names `AvroSerde`,
+/// `JsonSerde` and `ProtobufSerde`.
 ///
-/// A serde can be the key or value format of an [`AsyncTopic`](headwater_client::typed::AsyncTopic). It also works with a
-/// [`TypedTopic`](headwater_client::typed::TypedTopic), with three limits: registry requests block the thread, record headers are
-/// unavailable, and a registry failure is reported as an invalid record.
+/// A serde can be the key or value format of an
+/// [`AsyncTopic`](headwater_client::typed::AsyncTopic). It also works with a
+/// [`TypedTopic`](headwater_client::typed::TypedTopic), with three limits: registry requests block
+/// the thread, record headers are unavailable, and a registry failure is reported as an invalid
+/// record.
 pub struct Serde<M> {
     client: RegistryClient,
     mapping: Arc<M>,
@@ -104,13 +111,14 @@ pub struct Serde<M> {
     settings: Settings,
     /// The cached writers, one set for values and one for keys.
     writers: Arc<[Writers; 2]>,
-    /// A lock-free cache of the schema ids that are known to identify the Rust type's own schema. It holds the first few that are seen,
-    /// each as a topic and a wire-format prefix.
+    /// A lock-free cache of the schema ids that are known to identify the Rust type's own schema.
+    /// It holds the first few that are seen, each as a topic and a wire-format prefix.
     own_prefixes: Arc<[OnceLock<OwnPrefix>; MAX_OWN_PREFIXES]>,
 }
 
-/// The cached wire-format prefix (magic byte and schema id) of the Rust type's own schema. It applies to one topic only, because in
-/// another topic the same id may belong to a different schema context.
+/// The cached wire-format prefix (magic byte and schema id) of the Rust type's own schema. It
+/// applies to one topic only, because in another topic the same id may belong to a different schema
+/// context.
 struct OwnPrefix {
     topic: String,
     part: Part,
@@ -118,8 +126,8 @@ struct OwnPrefix {
 }
 
 struct Writers {
-    /// The first topic that was serialized with a non-expiring schema id, and its writer. Most serializers use only one topic, and can
-    /// then skip the locked cache.
+    /// The first topic that was serialized with a non-expiring schema id, and its writer. Most
+    /// serializers use only one topic, and can then skip the locked cache.
     first: OnceLock<(String, Arc<Writer>)>,
     by_topic: Cache<String, Arc<Writer>>,
 }
@@ -130,14 +138,15 @@ struct Settings {
     placement: IdPlacement,
     selection: SchemaSelection,
     normalize: bool,
-    /// Whether this serde is for record keys rather than values. The synchronous serializer and deserializer traits have no parameter for
-    /// that.
+    /// Whether this serde is for record keys rather than values. The synchronous serializer and
+    /// deserializer traits have no parameter for that.
     is_for_keys: bool,
 }
 
 struct Writer {
     encoder: Encoder,
-    /// Whether the registered schema differs from the Rust type's own, so that values must be converted to it or checked against it.
+    /// Whether the registered schema differs from the Rust type's own, so that values must be
+    /// converted to it or checked against it.
     converts: bool,
     expires: Option<Instant>,
     /// The size of the last record, as a guess for the next.
@@ -193,14 +202,15 @@ impl<M: Mapping> Serde<M> {
         self.changed(|settings| settings.strategy = strategy)
     }
 
-    /// Sets where serialized records carry their schema id: in a header or, by default, in a prefix of the payload.
+    /// Sets where serialized records carry their schema id: in a header or, by default, in a prefix
+    /// of the payload.
     #[must_use]
     pub fn id_placement(self, placement: IdPlacement) -> Self {
         self.changed(|settings| settings.placement = placement)
     }
 
-    /// Selects the schema that records are serialized with. By default it is the Rust type's own schema, which is registered
-    /// automatically.
+    /// Selects the schema that records are serialized with. By default it is the Rust type's own
+    /// schema, which is registered automatically.
     #[must_use]
     pub fn schema_selection(self, selection: SchemaSelection) -> Self {
         self.changed(|settings| settings.selection = selection)
@@ -212,7 +222,8 @@ impl<M: Mapping> Serde<M> {
         self.changed(|settings| settings.normalize = true)
     }
 
-    /// Configures this serde for record keys instead of values. This is needed for a `TypedTopic`, but not for an `AsyncTopic`.
+    /// Configures this serde for record keys instead of values. This is needed for a `TypedTopic`,
+    /// but not for an `AsyncTopic`.
     #[must_use]
     pub fn for_keys(self) -> Self {
         self.changed(|settings| settings.is_for_keys = true)
@@ -228,28 +239,41 @@ impl<M: Mapping> Serde<M> {
         (topic == field.topic).then_some(writer)
     }
 
-    async fn write(&self, field: Field<'_>, value: &M::Value, headers: &mut Headers) -> Result<Vec<u8>> {
+    async fn write(
+        &self,
+        field: Field<'_>,
+        value: &M::Value,
+        headers: &mut Headers,
+    ) -> Result<Vec<u8>> {
         if let Some(writer) = self.first_writer(field) {
             return self.write_with(writer, value, headers);
         }
-        let Writers { first, by_topic: writers } = &self.writers[usize::from(field.part == Part::Key)];
-        let writer =
-            match writers.get(field.topic).filter(|it| it.expires.is_none_or(|at| Instant::now() < at)) {
-                Some(writer) => writer,
-                None => {
-                    let writer = Arc::new(Box::pin(self.writer(field)).await?);
-                    writers.insert(field.topic.to_owned(), Arc::clone(&writer), 0);
-                    if writer.expires.is_none() {
-                        first.get_or_init(|| (field.topic.to_owned(), Arc::clone(&writer)));
-                    }
-                    writer
+        let Writers { first, by_topic: writers } =
+            &self.writers[usize::from(field.part == Part::Key)];
+        let writer = match writers
+            .get(field.topic)
+            .filter(|it| it.expires.is_none_or(|at| Instant::now() < at))
+        {
+            Some(writer) => writer,
+            None => {
+                let writer = Arc::new(Box::pin(self.writer(field)).await?);
+                writers.insert(field.topic.to_owned(), Arc::clone(&writer), 0);
+                if writer.expires.is_none() {
+                    first.get_or_init(|| (field.topic.to_owned(), Arc::clone(&writer)));
                 }
-            };
+                writer
+            }
+        };
         self.write_with(&writer, value, headers)
     }
 
     #[inline]
-    fn write_with(&self, writer: &Writer, value: &M::Value, headers: &mut Headers) -> Result<Vec<u8>> {
+    fn write_with(
+        &self,
+        writer: &Writer,
+        value: &M::Value,
+        headers: &mut Headers,
+    ) -> Result<Vec<u8>> {
         let size = writer.last_size.load(Ordering::Relaxed);
         let bytes = writer.encoder.frame(size.min(4096) + 16, headers, |out| {
             if !writer.converts {
@@ -269,12 +293,14 @@ impl<M: Mapping> Serde<M> {
     async fn writer(&self, field: Field<'_>) -> Result<Writer> {
         let Settings { strategy, placement, selection, .. } = self.settings;
         let name = self.own.codec.record_name();
-        let subject = strategy.subject(field.topic, field.part == Part::Key, name).ok_or_else(|| {
-            Error::Schema(
-                "The subject name strategy needs a schema with a name; for JSON Schema that is its title."
+        let subject =
+            strategy.subject(field.topic, field.part == Part::Key, name).ok_or_else(|| {
+                Error::Schema(
+                "The subject name strategy needs a schema with a name; for JSON Schema that is its \
+                 title."
                     .to_owned(),
             )
-        })?;
+            })?;
         let (mut codec, mut converts, mut expires) = (self.own.codec.clone(), false, None);
         let registration = match selection {
             SchemaSelection::Latest => {
@@ -309,8 +335,8 @@ impl<M: Mapping> Serde<M> {
         })
     }
 
-    /// Returns the Rust type's schema with a registry reference for each imported file. An import is looked up, or registered, under its
-    /// path as the subject name.
+    /// Returns the Rust type's schema with a registry reference for each imported file. An import
+    /// is looked up, or registered, under its path as the subject name.
     async fn with_references(&self) -> Result<SchemaText> {
         let mut known: Vec<Reference> = Vec::new();
         let text = |text: &str, imports: &[String], known: &[Reference]| SchemaText {
@@ -325,14 +351,15 @@ impl<M: Mapping> Serde<M> {
             if self.settings.selection == SchemaSelection::Register {
                 self.client.register(&file.name, &schema, self.settings.normalize).await?;
             }
-            let version = self.client.lookup(&file.name, &schema, self.settings.normalize).await?.version;
+            let version =
+                self.client.lookup(&file.name, &schema, self.settings.normalize).await?.version;
             known.push(Reference { name: file.name.clone(), subject: file.name.clone(), version });
         }
         Ok(text(self.own.schema.parsed().canonical(), &self.own.imports, &known))
     }
 
-    /// The fast path for a record that was written with the Rust type's own schema, which needs no registry lookup. `None` for any other
-    /// record.
+    /// The fast path for a record that was written with the Rust type's own schema, which needs no
+    /// registry lookup. `None` for any other record.
     #[inline]
     fn read_own(&self, field: Field<'_>, bytes: &[u8]) -> Option<M::Value> {
         self.mapping.read_own(bytes.strip_prefix(self.own_prefix(field)?)?)
@@ -344,13 +371,18 @@ impl<M: Mapping> Serde<M> {
         known.find(|it| it.part == field.part && it.topic == field.topic).map(|it| &it.bytes)
     }
 
-    /// Builds the serialization context for the synchronous serializer and deserializer traits: the topic, and whether this serde handles
-    /// keys or values.
+    /// Builds the serialization context for the synchronous serializer and deserializer traits: the
+    /// topic, and whether this serde handles keys or values.
     fn field<'a>(&self, topic: &'a str) -> Field<'a> {
         Field::new(topic, if self.settings.is_for_keys { Part::Key } else { Part::Value })
     }
 
-    async fn read(&self, field: Field<'_>, header: Option<&[u8]>, bytes: &[u8]) -> Result<M::Value> {
+    async fn read(
+        &self,
+        field: Field<'_>,
+        header: Option<&[u8]>,
+        bytes: &[u8],
+    ) -> Result<M::Value> {
         let frame = Frame::read(header, bytes)?;
         let subject = self.settings.strategy.subject(
             field.topic,
@@ -380,7 +412,11 @@ impl<M: Mapping> Serde<M> {
         if found == expected {
             return Ok(());
         }
-        Err(Error::Schema(format!("The registered schema is {}, not {}.", found.as_str(), expected.as_str())))
+        Err(Error::Schema(format!(
+            "The registered schema is {}, not {}.",
+            found.as_str(),
+            expected.as_str()
+        )))
     }
 }
 
@@ -430,11 +466,16 @@ impl<M: Mapping> Deserializer<M::Value> for Serde<M> {
         let field = self.field(topic);
         match self.read_own(field, bytes) {
             Some(value) => Ok(value),
-            None => block_on(self.read(field, None, bytes)).map_err(|error| Unfit(error.to_string())),
+            None => {
+                block_on(self.read(field, None, bytes)).map_err(|error| Unfit(error.to_string()))
+            }
         }
     }
 }
 
 fn unfit<T>(error: impl fmt::Display) -> Error {
-    Error::Record(format!("Cannot convert between the record and {}: {error}", std::any::type_name::<T>()))
+    Error::Record(format!(
+        "Cannot convert between the record and {}: {error}",
+        std::any::type_name::<T>()
+    ))
 }

@@ -3,14 +3,14 @@ use std::net::TcpListener;
 use std::thread::JoinHandle;
 
 use headwater_serdes::{
-    Encoder, Error, IdPlacement, Part, Reference, RegistryClient, SchemaId, SchemaText, SchemaType, Version,
-    block_on,
+    Encoder, Error, IdPlacement, Part, Reference, RegistryClient, SchemaId, SchemaText, SchemaType,
+    Version, block_on,
 };
 
 use crate::Cluster;
 
-/// Starts a mock HTTP server that sends these responses, one per connection. Returns its URL and a thread that yields each request's
-/// request line and headers.
+/// Starts a mock HTTP server that sends these responses, one per connection. Returns its URL and a
+/// thread that yields each request's request line and headers.
 fn server(responses: &'static [(u16, &str)]) -> (String, JoinHandle<Vec<String>>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
@@ -18,7 +18,8 @@ fn server(responses: &'static [(u16, &str)]) -> (String, JoinHandle<Vec<String>>
         let (mut stream, _) = listener.accept().unwrap();
         let lines = BufReader::new(&stream).lines().map(Result::unwrap);
         let head = lines.take_while(|line| !line.is_empty()).collect::<Vec<_>>().join("\n");
-        write!(stream, "HTTP/1.1 {status} X\r\nContent-Length: {}\r\n\r\n{body}", body.len()).unwrap();
+        write!(stream, "HTTP/1.1 {status} X\r\nContent-Length: {}\r\n\r\n{body}", body.len())
+            .unwrap();
         head
     };
     (url, std::thread::spawn(move || responses.iter().map(respond).collect()))
@@ -30,7 +31,10 @@ fn json_is_encoded_and_decoded_in_all_formats_with_references() {
     let cases = [
         (
             SchemaType::Avro,
-            ("a.Item", r#"{"type":"record","name":"a.Item","fields":[{"name":"count","type":"int"}]}"#),
+            (
+                "a.Item",
+                r#"{"type":"record","name":"a.Item","fields":[{"name":"count","type":"int"}]}"#,
+            ),
             r#"{"type":"record","name":"Order","fields":[{"name":"item","type":"a.Item"}]}"#,
         ),
         (
@@ -48,7 +52,8 @@ fn json_is_encoded_and_decoded_in_all_formats_with_references() {
         let (writer, reader) = (cluster.client(), cluster.client());
         for (format, (name, item), order) in cases {
             writer.register(name, &SchemaText::new(format, item), false).await.unwrap();
-            let references = vec![Reference { name: name.to_owned(), subject: name.to_owned(), version: 1 }];
+            let references =
+                vec![Reference { name: name.to_owned(), subject: name.to_owned(), version: 1 }];
             let order = SchemaText { references, ..SchemaText::new(format, order) };
             let registration = writer.register(format.as_str(), &order, false).await.unwrap();
             assert_eq!(
@@ -56,12 +61,17 @@ fn json_is_encoded_and_decoded_in_all_formats_with_references() {
                 registration
             );
             let schema = writer.resolve(order).await.unwrap();
-            // Reuse the headers, to check that the prefix encoder removes the schema id header that the header encoder added.
+            // Reuse the headers, to check that the prefix encoder removes the schema id header that
+            // the header encoder added.
             let mut headers = Vec::new();
             for (placement, header_count) in [(IdPlacement::Header, 1), (IdPlacement::Prefix, 0)] {
-                let encoder =
-                    Encoder::new(schema.codec().unwrap().clone(), registration, Part::Key, placement)
-                        .unwrap();
+                let encoder = Encoder::new(
+                    schema.codec().unwrap().clone(),
+                    registration,
+                    Part::Key,
+                    placement,
+                )
+                .unwrap();
                 let error = encoder.encode(r#"{"item":{"count":"x"}}"#, &mut headers).unwrap_err();
                 assert!(error.to_string().contains("item.count"), "{error}");
                 let key = encoder.encode(r#"{"item": {"count": 3}}"#, &mut headers).unwrap();
@@ -85,27 +95,43 @@ fn json_is_encoded_and_decoded_in_all_formats_with_references() {
 #[test]
 fn a_failing_url_is_left_for_the_next_and_schemas_are_cached() {
     let (failing, first) = server(&[(503, "")]);
-    let (working, second) =
-        server(&[(200, r#"{"schema":"\"int\""}"#), (404, r#"{"error_code":40403,"message":"No"}"#)]);
-    let builder = RegistryClient::builder(&format!("{failing}, {working}/base/")).set("max.retries", "0");
-    let client =
-        builder.set("missing.id.cache.ttl.sec", "600").bearer_auth(|| "abc".to_owned()).build().unwrap();
+    let (working, second) = server(&[
+        (200, r#"{"schema":"\"int\""}"#),
+        (404, r#"{"error_code":40403,"message":"No"}"#),
+    ]);
+    let builder =
+        RegistryClient::builder(&format!("{failing}, {working}/base/")).set("max.retries", "0");
+    let client = builder
+        .set("missing.id.cache.ttl.sec", "600")
+        .bearer_auth(|| "abc".to_owned())
+        .build()
+        .unwrap();
     for _ in 0..2 {
-        assert_eq!(block_on(client.decode(Part::Value, &[0, 0, 0, 0, 7, 4], &[])).unwrap().json, "2");
+        assert_eq!(
+            block_on(client.decode(Part::Value, &[0, 0, 0, 0, 7, 4], &[])).unwrap().json,
+            "2"
+        );
         assert!(block_on(client.schema(SchemaId::Id(8))).unwrap_err().is_not_found());
     }
     assert_eq!(first.join().unwrap().len(), 1);
     let request = &second.join().unwrap()[0];
-    assert!(request.starts_with("GET /base/schemas/ids/7 ") && request.contains("authorization: Bearer abc"));
+    assert!(
+        request.starts_with("GET /base/schemas/ids/7 ")
+            && request.contains("authorization: Bearer abc")
+    );
 }
 
 #[test]
 fn failures_of_the_registry_do_not_blame_the_record() {
-    let (url, requests) = server(&[(500, ""), (500, ""), (401, "<html>"), (404, "<html>"), (200, "<html>")]);
+    let (url, requests) =
+        server(&[(500, ""), (500, ""), (401, "<html>"), (404, "<html>"), (200, "<html>")]);
     let builder = RegistryClient::builder(&url).set("max.retries", "1").set("retries.wait.ms", "1");
     let client = builder.set("basic.auth.user.info", "ann:pw").build().unwrap();
     let errors = [(); 4].map(|()| block_on(client.schema(SchemaId::Id(1))).unwrap_err());
-    assert!(matches!(errors[..2], [Error::Unavailable(_), Error::Refused { status: 401, .. }]), "{errors:?}");
+    assert!(
+        matches!(errors[..2], [Error::Unavailable(_), Error::Refused { status: 401, .. }]),
+        "{errors:?}"
+    );
     assert!(!errors.iter().any(Error::is_bad_data), "{errors:?}");
     assert!(requests.join().unwrap()[0].contains("authorization: Basic YW5uOnB3"));
 }
@@ -124,7 +150,11 @@ fn https_needs_a_trusted_certificate() {
         let builder = RegistryClient::builder(&cluster.url()).set("max.retries", "0");
         let builder = builder.set("schema.registry.ssl.truststore.type", "PEM");
         block_on(
-            builder.set("schema.registry.ssl.truststore.certificates", trusted).build().unwrap().subjects(),
+            builder
+                .set("schema.registry.ssl.truststore.certificates", trusted)
+                .build()
+                .unwrap()
+                .subjects(),
         )
     };
     assert_eq!(subjects(issued.cert.pem()), Ok(Vec::new()));

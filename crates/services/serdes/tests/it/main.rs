@@ -1,4 +1,5 @@
-//! Integration tests of the serializers and deserializers against an in-process Schema Registry and broker.
+//! Integration tests of the serializers and deserializers against an in-process Schema Registry and
+//! broker.
 
 #![allow(clippy::unwrap_used)]
 

@@ -4,8 +4,8 @@ use headwater_client::typed::{
 };
 use headwater_schema::{Dependency, Schema};
 use headwater_serdes::{
-    AvroSerde, Frame, IdPlacement, JsonOptions, JsonSerde, Part, ProtobufSerde, Reference, SchemaSelection,
-    SchemaText, SchemaType, SubjectNameStrategy, Version, block_on,
+    AvroSerde, Frame, IdPlacement, JsonOptions, JsonSerde, Part, ProtobufSerde, Reference,
+    SchemaSelection, SchemaText, SchemaType, SubjectNameStrategy, Version, block_on,
 };
 use prost_reflect::{DescriptorPool, MessageDescriptor, ReflectMessage};
 use serde::{Deserialize, Serialize};
@@ -43,8 +43,8 @@ fn avro_records_are_resolved_through_an_evolution_and_a_refusal() {
     let first = old.serialize("orders", &tea()).unwrap();
     assert_eq!(first, b"\0\0\0\0\x01\x06tea\x04");
     assert_eq!(lookup.serialize("orders", &tea()).unwrap(), first);
-    // Deserialize twice, so that the second call takes the fast path for the type's own schema. Later records with another schema id must
-    // not take it.
+    // Deserialize twice, so that the second call takes the fast path for the type's own schema.
+    // Later records with another schema id must not take it.
     assert_eq!([(); 2].map(|()| old.deserialize("orders", &first)), [Ok(tea()), Ok(tea())]);
     assert!(old.deserialize("orders", &[b"\0\0\0\0\x63", &first[5..]].concat()).is_err());
     assert_eq!(old.serialize("returns", &tea()).unwrap(), first);
@@ -58,8 +58,12 @@ fn avro_records_are_resolved_through_an_evolution_and_a_refusal() {
             .0
             .contains("'count': the writer's long cannot be read as int")
     );
-    assert_eq!(old.schema_selection(SchemaSelection::Latest).serialize("orders", &tea()).unwrap(), second);
-    let refused = AvroSerde::<String>::new(&client).unwrap().serialize("orders", &String::new()).unwrap_err();
+    assert_eq!(
+        old.schema_selection(SchemaSelection::Latest).serialize("orders", &tea()).unwrap(),
+        second
+    );
+    let refused =
+        AvroSerde::<String>::new(&client).unwrap().serialize("orders", &String::new()).unwrap_err();
     assert!(refused.0.contains("TYPE_MISMATCH"), "{refused}");
     assert!(new.deserialize("orders", &second[..7]).unwrap_err().0.contains("Invalid Avro record"));
 }
@@ -91,9 +95,11 @@ fn json_with_each_strategy_and_the_guid_in_a_header() {
     let field = Field::new("orders", Part::Key);
     let serde = JsonSerde::<Order>::new(&client).unwrap().id_placement(IdPlacement::Header);
     block_on(async {
-        for strategy in
-            [SubjectNameStrategy::Topic, SubjectNameStrategy::Record, SubjectNameStrategy::TopicRecord]
-        {
+        for strategy in [
+            SubjectNameStrategy::Topic,
+            SubjectNameStrategy::Record,
+            SubjectNameStrategy::TopicRecord,
+        ] {
             let (serde, mut headers) = (serde.clone().subject_name_strategy(strategy), Vec::new());
             let key = serde.encode(field, &tea(), &mut headers).await.unwrap();
             assert_eq!(
@@ -101,8 +107,11 @@ fn json_with_each_strategy_and_the_guid_in_a_header() {
                 (&br#"{"item":"tea","count":2}"#[..], "__key_schema_id")
             );
             assert_eq!(serde.decode(field, &key, &headers).await, Ok(tea()));
-            let avro = AvroSerde::<Order>::new(&client).unwrap().decode(field, &key, &headers).await;
-            assert!(matches!(avro, Err(FormatError::Unfit(why)) if why.0.contains("is JSON, not AVRO")));
+            let avro =
+                AvroSerde::<Order>::new(&client).unwrap().decode(field, &key, &headers).await;
+            assert!(
+                matches!(avro, Err(FormatError::Unfit(why)) if why.0.contains("is JSON, not AVRO"))
+            );
         }
         assert_eq!(client.subjects().await.unwrap(), ["Order", "orders-Order", "orders-key"]);
         let invalid = serde.encode(field, &Order { count: 0, ..tea() }, &mut Vec::new()).await;
@@ -131,11 +140,16 @@ impl ReflectMessage for Invoice {
         use prost::Message as _;
         let mut pool = DescriptorPool::new();
         let money = [Dependency { name: "money.proto", text: MONEY }];
-        for (name, text, imports) in [("money.proto", MONEY, &[][..]), ("invoice.proto", INVOICE, &money)] {
-            let encoded =
-                Schema::parse(SchemaType::Protobuf, text, imports).unwrap().formatted("serialized").unwrap();
+        for (name, text, imports) in
+            [("money.proto", MONEY, &[][..]), ("invoice.proto", INVOICE, &money)]
+        {
+            let encoded = Schema::parse(SchemaType::Protobuf, text, imports)
+                .unwrap()
+                .formatted("serialized")
+                .unwrap();
             let bytes = base64::engine::general_purpose::STANDARD.decode(encoded).unwrap();
-            let mut file = prost_reflect::prost_types::FileDescriptorProto::decode(&bytes[..]).unwrap();
+            let mut file =
+                prost_reflect::prost_types::FileDescriptorProto::decode(&bytes[..]).unwrap();
             file.name = Some(name.to_owned());
             pool.add_file_descriptor_proto(file).unwrap();
         }
@@ -147,16 +161,27 @@ impl ReflectMessage for Invoice {
 fn protobuf_registers_its_imports_and_names_its_message() {
     let cluster = Cluster::start();
     let client = cluster.client();
-    let (invoices, invoice) =
-        (ProtobufSerde::<Invoice>::new(&client).unwrap(), Invoice { sum: Some(Money { cents: 5 }) });
+    let (invoices, invoice) = (
+        ProtobufSerde::<Invoice>::new(&client).unwrap(),
+        Invoice { sum: Some(Money { cents: 5 }) },
+    );
     let value = invoices.serialize("invoices", &invoice).unwrap();
     assert_eq!(value, [0, 0, 0, 0, 2, 2, 2, 10, 2, 8, 5]);
     assert_eq!(invoices.deserialize("invoices", &value), Ok(invoice));
-    assert_eq!(block_on(client.decode(Part::Value, &value, &[])).unwrap().json, r#"{"sum":{"cents":"5"}}"#);
+    assert_eq!(
+        block_on(client.decode(Part::Value, &value, &[])).unwrap().json,
+        r#"{"sum":{"cents":"5"}}"#
+    );
     let registered = block_on(client.version("invoices-value", Version::Latest)).unwrap();
     assert_eq!(registered.schema.references[0].subject, "money.proto");
     let money = ProtobufSerde::<Money>::with_schema(&client, MONEY, "Money").unwrap();
-    assert!(money.deserialize("invoices", &value).unwrap_err().0.contains("shop.Invoice, not shop.Money"));
+    assert!(
+        money
+            .deserialize("invoices", &value)
+            .unwrap_err()
+            .0
+            .contains("shop.Invoice, not shop.Money")
+    );
 }
 
 #[test]

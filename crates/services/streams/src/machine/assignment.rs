@@ -31,8 +31,8 @@ pub(crate) enum Role {
 
 pub(crate) type Assignment = BTreeSet<(TaskId, Role)>;
 
-/// Adds one subtopology's tasks from a heartbeat response to `assignment`. Ignores ids outside `0..subtopologies`, because they belong to
-/// a different topology.
+/// Adds one subtopology's tasks from a heartbeat response to `assignment`. Ignores ids outside
+/// `0..subtopologies`, because they belong to a different topology.
 pub(crate) fn add_tasks(
     assignment: &mut Assignment,
     subtopologies: usize,
@@ -40,11 +40,13 @@ pub(crate) fn add_tasks(
     (id, partitions): (&str, &[i32]),
 ) {
     if let Some(subtopology) = id.parse().ok().filter(|index| *index < subtopologies) {
-        assignment.extend(partitions.iter().map(|&partition| (TaskId { subtopology, partition }, role)));
+        assignment
+            .extend(partitions.iter().map(|&partition| (TaskId { subtopology, partition }, role)));
     }
 }
 
-/// Lists the assigned tasks that have `role`, such as active or standby, grouped by subtopology for a StreamsGroupHeartbeat request.
+/// Lists the assigned tasks that have `role`, such as active or standby, grouped by subtopology for
+/// a StreamsGroupHeartbeat request.
 pub(crate) fn task_ids(assignment: &Assignment, role: Role) -> Vec<TaskIds> {
     let mut partitions: BTreeMap<usize, Vec<i32>> = BTreeMap::new();
     for (task, _) in assignment.iter().filter(|(_, its_role)| *its_role == role) {
@@ -96,8 +98,11 @@ pub(crate) type HostMap = BTreeMap<(String, i32), Hosts>;
 pub(crate) fn host_map(members: &[EndpointToPartitions]) -> HostMap {
     let mut map = HostMap::new();
     for member in members {
-        let endpoint = Endpoint { host: member.user_endpoint.host.clone(), port: member.user_endpoint.port };
-        for (topics, is_active) in [(&member.active_partitions, true), (&member.standby_partitions, false)] {
+        let endpoint =
+            Endpoint { host: member.user_endpoint.host.clone(), port: member.user_endpoint.port };
+        for (topics, is_active) in
+            [(&member.active_partitions, true), (&member.standby_partitions, false)]
+        {
             for topic in topics {
                 for &partition in &topic.partitions {
                     let hosts = map.entry((topic.topic.clone(), partition)).or_default();

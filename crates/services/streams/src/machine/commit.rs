@@ -1,8 +1,9 @@
-//! The data that the Streams library appends to a committed offset's metadata, to identify the cluster, input topic and changelogs that
-//! the offset belongs to.
+//! The data that the Streams library appends to a committed offset's metadata, to identify the
+//! cluster, input topic and changelogs that the offset belongs to.
 //!
-//! The layout of the appended offset metadata, with sizes in bytes: version (1), cluster id hash (4), input topic id (16), the task's
-//! count of unusable records (8), and for each changelog its name hash (4) and topic id (16).
+//! The layout of the appended offset metadata, with sizes in bytes: version (1), cluster id hash
+//! (4), input topic id (16), the task's count of unusable records (8), and for each changelog its
+//! name hash (4) and topic id (16).
 
 use headwater_client::Uuid;
 use headwater_client::admin::CommittedOffset;
@@ -10,17 +11,18 @@ use headwater_records::partitioner::partition_for_key;
 use headwater_topology::OffsetMetadata;
 
 const VERSION: u8 = 1;
-/// The maximum number of changelog topic ids in a committed offset's metadata, which keeps it within the default
-/// `offset.metadata.max.bytes`.
+/// The maximum number of changelog topic ids in a committed offset's metadata, which keeps it
+/// within the default `offset.metadata.max.bytes`.
 const MAX_CHANGELOGS: usize = 48;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct CommitInfo {
-    /// The hash of the cluster id. It detects offsets that were copied from another cluster, where the topics have other ids.
+    /// The hash of the cluster id. It detects offsets that were copied from another cluster, where
+    /// the topics have other ids.
     pub(crate) cluster: i32,
     pub(crate) topic_id: Uuid,
-    /// The number of records that could not be processed. Only the task's first input has it, so the sum over a group's offsets is the
-    /// application's total.
+    /// The number of records that could not be processed. Only the task's first input has it, so
+    /// the sum over a group's offsets is the application's total.
     pub(crate) unusable_records: u64,
     pub(crate) changelogs: Vec<(i32, Uuid)>,
 }
@@ -30,9 +32,10 @@ pub(crate) fn hash(name: &str) -> i32 {
     partition_for_key(name.as_bytes(), i32::MAX)
 }
 
-/// Returns the number of records that an application with [`on_unusable_record`](crate::Application::on_unusable_record) could not
-/// process, as stored with its group's committed offsets. The count covers all instances and restarts, and excludes work that was rolled
-/// back.
+/// Returns the number of records that an application with
+/// [`on_unusable_record`](crate::Application::on_unusable_record) could not process, as stored with
+/// its group's committed offsets. The count covers all instances and restarts, and excludes work
+/// that was rolled back.
 pub fn unusable_records<'a>(offsets: impl IntoIterator<Item = &'a CommittedOffset>) -> u64 {
     offsets
         .into_iter()
@@ -54,7 +57,8 @@ impl CommitInfo {
         out
     }
 
-    /// Decodes a committed offset's metadata; `None` if a tool, Kafka Streams or an earlier release committed it.
+    /// Decodes a committed offset's metadata; `None` if a tool, Kafka Streams or an earlier release
+    /// committed it.
     pub(crate) fn of(committed: &CommittedOffset) -> Option<CommitInfo> {
         CommitInfo::decode(&OffsetMetadata::decode(&committed.metadata)?.extension)
     }
@@ -68,7 +72,12 @@ impl CommitInfo {
         let (cluster, topic_id) = hash_and_id(head)?;
         let (count, rest) = rest.split_first_chunk()?;
         let changelogs = rest.chunks(20).map(hash_and_id).collect::<Option<_>>()?;
-        Some(CommitInfo { cluster, topic_id, unusable_records: u64::from_be_bytes(*count), changelogs })
+        Some(CommitInfo {
+            cluster,
+            topic_id,
+            unusable_records: u64::from_be_bytes(*count),
+            changelogs,
+        })
     }
 }
 

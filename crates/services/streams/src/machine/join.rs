@@ -1,5 +1,5 @@
-//! Builds the topology description that a member sends when it joins a streams group. Its lists are sorted as in Kafka Streams, because
-//! the coordinator compares the members' topologies.
+//! Builds the topology description that a member sends when it joins a streams group. Its lists are
+//! sorted as in Kafka Streams, because the coordinator compares the members' topologies.
 
 use std::collections::BTreeMap;
 
@@ -15,23 +15,34 @@ pub(crate) struct TopicDefaults {
     pub(crate) configs: BTreeMap<String, String>,
 }
 
-pub(crate) fn wire_topology(topology: &Topology, epoch: i32, defaults: &TopicDefaults) -> wire::Topology {
+pub(crate) fn wire_topology(
+    topology: &Topology,
+    epoch: i32,
+    defaults: &TopicDefaults,
+) -> wire::Topology {
     let described = topology.subtopologies().iter().enumerate();
-    let mut subtopologies: Vec<_> = described.map(|(id, it)| wire_subtopology(id, it, defaults)).collect();
+    let mut subtopologies: Vec<_> =
+        described.map(|(id, it)| wire_subtopology(id, it, defaults)).collect();
     subtopologies.sort_by(|a, b| a.subtopology_id.cmp(&b.subtopology_id));
     wire::Topology { epoch, subtopologies }
 }
 
-fn wire_subtopology(id: usize, subtopology: &Subtopology, defaults: &TopicDefaults) -> wire::Subtopology {
+fn wire_subtopology(
+    id: usize,
+    subtopology: &Subtopology,
+    defaults: &TopicDefaults,
+) -> wire::Subtopology {
     let source_topics = sorted(&subtopology.source_topics);
     let repartition_source_topics = topic_infos(&subtopology.repartition_source_topics, defaults);
-    let repartition_names: Vec<String> = repartition_source_topics.iter().map(|it| it.name.clone()).collect();
+    let repartition_names: Vec<String> =
+        repartition_source_topics.iter().map(|it| it.name.clone()).collect();
     let copartition_group = |group: &Vec<String>| wire::CopartitionGroup {
         source_topics: indexes(&source_topics, group),
         source_topic_regex: Vec::new(),
         repartition_source_topics: indexes(&repartition_names, group),
     };
-    // Send no partition counts for changelog topics: the coordinator derives them, and rejects explicit ones.
+    // Send no partition counts for changelog topics: the coordinator derives them, and rejects
+    // explicit ones.
     let mut state_changelog_topics = topic_infos(&subtopology.changelog_topics, defaults);
     state_changelog_topics.iter_mut().for_each(|topic| topic.partitions = 0);
     wire::Subtopology {
@@ -63,7 +74,10 @@ fn topic_infos(topics: &[InternalTopic], defaults: &TopicDefaults) -> Vec<wire::
             name: topic.name.clone(),
             partitions: topic.partitions.unwrap_or(0),
             replication_factor: defaults.replication_factor,
-            topic_configs: configs.into_iter().map(|(key, value)| wire::KeyValue { key, value }).collect(),
+            topic_configs: configs
+                .into_iter()
+                .map(|(key, value)| wire::KeyValue { key, value })
+                .collect(),
         }
     };
     let mut infos: Vec<_> = topics.iter().map(info).collect();

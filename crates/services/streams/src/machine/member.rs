@@ -1,4 +1,5 @@
-//! The member of a streams group (KIP-1071). Each stream thread has one. One request is in flight at a time.
+//! The member of a streams group (KIP-1071). Each stream thread has one. One request is in flight
+//! at a time.
 //!
 //! | phase | event | next |
 //! | --- | --- | --- |
@@ -10,19 +11,27 @@
 //! | any | an error that a retry cannot fix | ended, with the error |
 //!
 //! Two rules keep a task from having two owners that can both commit:
-//! - A heartbeat reports every task that the member was told of and that the thread has not released, whether it has started or not.
-//! - A lost member has no epoch and does not rejoin until the thread has dropped its uncommitted work.
+//! - A heartbeat reports every task that the member was told of and that the thread has not
+//!   released, whether it has started or not.
+//! - A lost member has no epoch and does not rejoin until the thread has dropped its uncommitted
+//!   work.
 //!
-//! Without transactions the broker does not fence writes, and an outdated changelog record replaces a newer one. So the thread writes
-//! only while the member has a *lease*: for two thirds of the session timeout after it has sent a heartbeat that succeeded.
+//! Without transactions the broker does not fence writes, and an outdated changelog record replaces
+//! a newer one. So the thread writes only while the member has a *lease*: for two thirds of the
+//! session timeout after it has sent a heartbeat that succeeded.
 //!
-//! The coordinator sends an assignment only once. After a lost response the member reads its assignment with StreamsGroupDescribe.
+//! The coordinator sends an assignment only once. After a lost response the member reads its
+//! assignment with StreamsGroupDescribe.
 
 use std::collections::BTreeMap;
 
 use headwater_client::messages::streams_group_describe_response::DescribedGroup;
-use headwater_client::messages::streams_group_heartbeat_request::{StreamsGroupHeartbeatRequest, TaskOffset};
-use headwater_client::messages::streams_group_heartbeat_response::{Status, StreamsGroupHeartbeatResponse};
+use headwater_client::messages::streams_group_heartbeat_request::{
+    StreamsGroupHeartbeatRequest, TaskOffset,
+};
+use headwater_client::messages::streams_group_heartbeat_response::{
+    Status, StreamsGroupHeartbeatResponse,
+};
 use headwater_client::{ErrorCode, ErrorKind as ClientErrorKind};
 
 use super::assignment::{Assignment, Role, TaskId, add_tasks, task_ids};
@@ -31,8 +40,8 @@ use crate::error::{Error, ErrorKind};
 const LEAVE_EPOCH: i32 = -1;
 const MIN_BACKOFF_MS: u64 = 50;
 const MAX_BACKOFF_MS: u64 = 1_000;
-/// How long a member tolerates the coordinator reporting a source topic as missing. The coordinator's metadata may not have a newly
-/// created topic yet.
+/// How long a member tolerates the coordinator reporting a source topic as missing. The
+/// coordinator's metadata may not have a newly created topic yet.
 const MISSING_SOURCE_GRACE_MS: u64 = 15_000;
 
 const STALE_TOPOLOGY: i8 = 0;
@@ -53,7 +62,8 @@ enum Phase {
     Ended(Option<Error>),
 }
 
-/// What the streams group member must do next: send a heartbeat, leave or describe the group, wait, or stop.
+/// What the streams group member must do next: send a heartbeat, leave or describe the group, wait,
+/// or stop.
 #[derive(Debug, PartialEq)]
 pub(crate) enum Step {
     Heartbeat(Box<StreamsGroupHeartbeatRequest>),
@@ -66,7 +76,8 @@ pub(crate) enum Step {
 
 #[derive(Debug)]
 pub(crate) struct Member {
-    /// The StreamsGroupHeartbeat request that the member sends to join the group. It lists no tasks.
+    /// The StreamsGroupHeartbeat request that the member sends to join the group. It lists no
+    /// tasks.
     join: StreamsGroupHeartbeatRequest,
     phase: Phase,
     /// The coordinator's last assignment.
@@ -91,21 +102,25 @@ pub(crate) struct Member {
     source_missing_since_ms: Option<u64>,
 }
 
-/// Tracks when the member next reports its task offsets in a heartbeat, and whether the coordinator rejects such reports, as Apache Kafka
-/// 4.3 does.
+/// Tracks when the member next reports its task offsets in a heartbeat, and whether the coordinator
+/// rejects such reports, as Apache Kafka 4.3 does.
 #[derive(Debug, Default)]
 struct OffsetReports {
     refused: bool,
     in_flight: bool,
-    /// The interval at which this member reports its task offsets in heartbeats. It is 0 while the coordinator has no task offsets for
-    /// this member, as after a coordinator failover.
+    /// The interval at which this member reports its task offsets in heartbeats. It is 0 while the
+    /// coordinator has no task offsets for this member, as after a coordinator failover.
     interval_ms: u64,
     sent_ms: u64,
     sent: Option<TaskOffsets>,
 }
 
 impl Member {
-    pub(crate) fn new(join: StreamsGroupHeartbeatRequest, session_timeout_ms: u64, now_ms: u64) -> Member {
+    pub(crate) fn new(
+        join: StreamsGroupHeartbeatRequest,
+        session_timeout_ms: u64,
+        now_ms: u64,
+    ) -> Member {
         Member {
             join,
             phase: Phase::Joining,
@@ -141,7 +156,8 @@ impl Member {
         }
     }
 
-    /// Whether the member's lease is valid, so that the coordinator cannot have reassigned its tasks yet.
+    /// Whether the member's lease is valid, so that the coordinator cannot have reassigned its
+    /// tasks yet.
     pub(crate) fn has_lease(&self, now_ms: u64) -> bool {
         self.epoch().is_some() && now_ms < self.lease_end_ms
     }
@@ -161,8 +177,8 @@ impl Member {
         self.status.as_deref()
     }
 
-    /// Whether the member is in the group, the coordinator is not withholding tasks, and the stream thread has picked up the latest
-    /// assignment.
+    /// Whether the member is in the group, the coordinator is not withholding tasks, and the stream
+    /// thread has picked up the latest assignment.
     pub(crate) fn is_settled(&self) -> bool {
         self.epoch().is_some() && self.status.is_none() && !self.target_is_new
     }
@@ -175,8 +191,8 @@ impl Member {
         self.target_is_new
     }
 
-    /// Returns the target assignment for the stream thread to adopt. The thread closes the tasks that are not in it, and then calls
-    /// [`Member::reconciled`].
+    /// Returns the target assignment for the stream thread to adopt. The thread closes the tasks
+    /// that are not in it, and then calls [`Member::reconciled`].
     pub(crate) fn take_assignment(&mut self) -> Assignment {
         self.target_is_new = false;
         self.held.extend(&self.target);
@@ -190,8 +206,8 @@ impl Member {
         }
     }
 
-    /// Reports that the thread has dropped all tasks and their uncommitted work. A lost or stalled member rejoins; otherwise an
-    /// immediate heartbeat checks the membership.
+    /// Reports that the thread has dropped all tasks and their uncommitted work. A lost or stalled
+    /// member rejoins; otherwise an immediate heartbeat checks the membership.
     pub(crate) fn tasks_dropped(&mut self) {
         self.held.clear();
         self.due_ms = 0;
@@ -221,9 +237,13 @@ impl Member {
             Phase::Stalled => self.leave_step(Phase::Lost),
             Phase::Leaving => self.leave_step(Phase::Ended(None)),
             Phase::Joined { .. } if self.describe_is_due => Step::Describe,
-            Phase::Joined { .. } if now_ms < self.due_ms => Step::WaitUntil(self.due_ms.min(stall_ms)),
+            Phase::Joined { .. } if now_ms < self.due_ms => {
+                Step::WaitUntil(self.due_ms.min(stall_ms))
+            }
             Phase::Joining if now_ms < self.due_ms => Step::WaitUntil(self.due_ms),
-            Phase::Joining | Phase::Joined { .. } => Step::Heartbeat(self.heartbeat(now_ms, task_offsets)),
+            Phase::Joining | Phase::Joined { .. } => {
+                Step::Heartbeat(self.heartbeat(now_ms, task_offsets))
+            }
         }
     }
 
@@ -253,8 +273,10 @@ impl Member {
         request.standby_tasks = Some(task_ids(&owned, Role::Standby));
         request.warmup_tasks = Some(task_ids(&owned, Role::Warmup));
         request.endpoint_information_epoch = self.endpoint_epoch;
-        request.task_offsets = self.offsets.report(now_ms, self.phase == Phase::Joining, task_offsets);
-        // Leave the next heartbeat unscheduled until the response arrives or the stream thread requests one.
+        request.task_offsets =
+            self.offsets.report(now_ms, self.phase == Phase::Joining, task_offsets);
+        // Leave the next heartbeat unscheduled until the response arrives or the stream thread
+        // requests one.
         self.due_ms = u64::MAX;
         self.heartbeat_sent_ms = now_ms;
         request
@@ -266,8 +288,10 @@ impl Member {
         }
         let code = ErrorCode::from_code(response.error_code);
         if code.is_error() {
-            return self
-                .on_error(now_ms, &headwater_client::Error::api(code, response.error_message.clone()));
+            return self.on_error(
+                now_ms,
+                &headwater_client::Error::api(code, response.error_message.clone()),
+            );
         }
         if self.phase == Phase::Joining {
             self.polled_ms = now_ms;
@@ -275,14 +299,15 @@ impl Member {
         self.phase = Phase::Joined { epoch: response.member_epoch };
         self.failures = 0;
         self.lease_end_ms = self.heartbeat_sent_ms + self.lease_ms;
-        let interval_ms = u64::try_from(response.heartbeat_interval_ms).unwrap_or(0).min(self.lease_ms / 2);
+        let interval_ms =
+            u64::try_from(response.heartbeat_interval_ms).unwrap_or(0).min(self.lease_ms / 2);
         self.due_ms = self.due_ms.min(now_ms + interval_ms.max(1));
         self.endpoint_epoch = response.endpoint_information_epoch;
         self.offsets.interval_ms = u64::try_from(response.task_offset_interval_ms).unwrap_or(0);
         let lists = [&response.active_tasks, &response.standby_tasks, &response.warmup_tasks];
         if lists.iter().any(|list| list.is_some()) {
-            let pairs =
-                lists.map(|list| list.iter().flatten().map(|it| (&*it.subtopology_id, &*it.partitions)));
+            let pairs = lists
+                .map(|list| list.iter().flatten().map(|it| (&*it.subtopology_id, &*it.partitions)));
             self.assign(pairs);
         }
         self.describe_is_due = self.missed_response;
@@ -291,8 +316,9 @@ impl Member {
         }
     }
 
-    /// Moves the next heartbeat earlier, by at most a quarter of its delay, to align it with the other heartbeats of the Streams
-    /// applications in the same thread pool. Their shared heartbeat thread then wakes up less often.
+    /// Moves the next heartbeat earlier, by at most a quarter of its delay, to align it with the
+    /// other heartbeats of the Streams applications in the same thread pool. Their shared heartbeat
+    /// thread then wakes up less often.
     pub(crate) fn align_heartbeat(&mut self, now_ms: u64) {
         const ALIGNMENT_MS: u64 = 500;
         if self.due_ms >= now_ms + 4 * ALIGNMENT_MS {
@@ -300,9 +326,11 @@ impl Member {
         }
     }
 
-    /// Stores the active, standby and warm-up tasks from the coordinator as this member's target assignment.
+    /// Stores the active, standby and warm-up tasks from the coordinator as this member's target
+    /// assignment.
     fn assign<'a>(&mut self, lists: [impl Iterator<Item = (&'a str, &'a [i32])>; 3]) {
-        let subtopologies = self.join.topology.as_ref().map_or(0, |topology| topology.subtopologies.len());
+        let subtopologies =
+            self.join.topology.as_ref().map_or(0, |topology| topology.subtopologies.len());
         let mut target = Assignment::new();
         for (list, role) in lists.into_iter().zip([Role::Active, Role::Standby, Role::Warmup]) {
             list.for_each(|tasks| add_tasks(&mut target, subtopologies, role, tasks));
@@ -313,12 +341,15 @@ impl Member {
     }
 
     fn on_statuses(&mut self, now_ms: u64, statuses: &[Status]) {
-        let details: Vec<&str> = statuses.iter().map(|status| status.status_detail.as_str()).collect();
+        let details: Vec<&str> =
+            statuses.iter().map(|status| status.status_detail.as_str()).collect();
         self.status = (!details.is_empty()).then(|| details.join(" "));
         let is_missing = statuses.iter().any(|status| status.status_code == MISSING_SOURCE_TOPICS);
-        self.source_missing_since_ms = is_missing.then(|| self.source_missing_since_ms.unwrap_or(now_ms));
-        let grace_is_over =
-            self.source_missing_since_ms.is_some_and(|since| now_ms >= since + MISSING_SOURCE_GRACE_MS);
+        self.source_missing_since_ms =
+            is_missing.then(|| self.source_missing_since_ms.unwrap_or(now_ms));
+        let grace_is_over = self
+            .source_missing_since_ms
+            .is_some_and(|since| now_ms >= since + MISSING_SOURCE_GRACE_MS);
         for status in statuses {
             let kind = match status.status_code {
                 STALE_TOPOLOGY | INCORRECTLY_PARTITIONED_TOPICS => ErrorKind::Topology,
@@ -346,9 +377,11 @@ impl Member {
                 self.offsets.refused = true;
                 self.due_ms = now_ms;
             }
-            Some(ErrorCode::FencedMemberEpoch | ErrorCode::UnknownMemberId | ErrorCode::GroupIdNotFound)
-                if is_joined =>
-            {
+            Some(
+                ErrorCode::FencedMemberEpoch
+                | ErrorCode::UnknownMemberId
+                | ErrorCode::GroupIdNotFound,
+            ) if is_joined => {
                 self.lose(Phase::Lost);
             }
             Some(ErrorCode::FencedMemberEpoch | ErrorCode::UnknownMemberId) => {}
@@ -360,10 +393,11 @@ impl Member {
 
     fn refusal(&self, error: &headwater_client::Error) -> Error {
         let (kind, reason) = match error.kind() {
-            ClientErrorKind::UnsupportedVersion | ClientErrorKind::Api(ErrorCode::UnsupportedVersion) => (
+            ClientErrorKind::UnsupportedVersion
+            | ClientErrorKind::Api(ErrorCode::UnsupportedVersion) => (
                 ErrorKind::Broker,
-                "the cluster has no streams groups; on Headwater, or Apache Kafka 4.2 or later, enable them with \
-                 `kafka-features upgrade --feature streams.version=1`"
+                "the cluster has no streams groups; on Headwater, or Apache Kafka 4.2 or later, \
+                 enable them with `kafka-features upgrade --feature streams.version=1`"
                     .to_owned(),
             ),
             ClientErrorKind::Api(
@@ -383,8 +417,9 @@ impl Member {
         (self.target_is_new, self.missed_response, self.describe_is_due) = (false, false, false);
     }
 
-    /// Takes this member's task assignment from the group description requested by [`Step::Describe`]. If the member is not listed with
-    /// its current epoch, the request is repeated after the next heartbeat.
+    /// Takes this member's task assignment from the group description requested by
+    /// [`Step::Describe`]. If the member is not listed with its current epoch, the request is
+    /// repeated after the next heartbeat.
     pub(crate) fn on_description(&mut self, group: Option<&DescribedGroup>) {
         self.describe_is_due = false;
         let mut members = group.into_iter().flat_map(|group| &group.members);

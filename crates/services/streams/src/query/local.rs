@@ -28,7 +28,10 @@ pub(super) fn open(
     allows_standby: bool,
 ) -> Result<Arc<CommittedStore>> {
     let unavailable = |reason| {
-        Error::new(ErrorKind::Unavailable, format!("partition {partition} of store {name} {reason}"))
+        Error::new(
+            ErrorKind::Unavailable,
+            format!("partition {partition} of store {name} {reason}"),
+        )
     };
     match instance.state.read(&StoreId { name: name.to_owned(), partition }) {
         Some((store, StoreStatus::Active)) => Ok(store),
@@ -46,7 +49,11 @@ pub(super) fn execute(instance: &Instance, request: &Request) -> Result<Vec<Entr
     let store = open(instance, name, *partition, *allows_standby)?;
     Ok(match query {
         Query::Get { key } => spec.get(&*store, key)?.into_iter().collect(),
-        Query::Range { from, to, limit } => spec.range(&*store, from.as_deref(), to.as_deref(), *limit)?,
-        Query::Windows { key, from_ms, to_ms } => spec.windows(&*store, key.as_deref(), *from_ms, *to_ms)?,
+        Query::Range { from, to, limit } => {
+            spec.range(&*store, from.as_deref(), to.as_deref(), *limit)?
+        }
+        Query::Windows { key, from_ms, to_ms } => {
+            spec.windows(&*store, key.as_deref(), *from_ms, *to_ms)?
+        }
     })
 }

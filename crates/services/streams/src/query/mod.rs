@@ -1,5 +1,5 @@
-//! Interactive queries. They read committed state: from a local store on the caller's thread, or from the instance that has the
-//! partition, over that instance's query listener.
+//! Interactive queries. They read committed state: from a local store on the caller's thread, or
+//! from the instance that has the partition, over that instance's query listener.
 
 mod local;
 mod remote;
@@ -26,7 +26,8 @@ use crate::state::GLOBAL;
 
 const RETRY_BACKOFF: Duration = Duration::from_millis(50);
 
-/// The state store partition that holds a key, and the application instances that host that partition.
+/// The state store partition that holds a key, and the application instances that host that
+/// partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Location {
@@ -34,11 +35,13 @@ pub struct Location {
     pub partition: i32,
     /// The instance with the active task, if it advertises an endpoint.
     pub active: Option<Endpoint>,
-    /// The endpoints of the application instances that have a standby replica of the store partition.
+    /// The endpoints of the application instances that have a standby replica of the store
+    /// partition.
     pub standbys: Vec<Endpoint>,
 }
 
-/// A handle for interactive queries on one state store, using serialized keys and values. Cheap to clone.
+/// A handle for interactive queries on one state store, using serialized keys and values. Cheap to
+/// clone.
 #[derive(Clone)]
 pub struct StoreReader {
     instance: Arc<Instance>,
@@ -70,8 +73,9 @@ impl StoreReader {
         &self.spec
     }
 
-    /// Restricts queries to this instance's local stores, without waiting for unavailable partitions. A key lookup fails if another
-    /// instance has the key; other queries cover only the local partitions.
+    /// Restricts queries to this instance's local stores, without waiting for unavailable
+    /// partitions. A key lookup fails if another instance has the key; other queries cover only the
+    /// local partitions.
     #[must_use]
     pub fn local(self) -> StoreReader {
         StoreReader { is_local: true, ..self }
@@ -83,18 +87,19 @@ impl StoreReader {
         StoreReader { allows_standby: true, ..self }
     }
 
-    /// Restricts all queries, including key lookups, to one partition. This is required if the store's input topic is written with a
-    /// custom partitioner.
+    /// Restricts all queries, including key lookups, to one partition. This is required if the
+    /// store's input topic is written with a custom partitioner.
     #[must_use]
     pub fn partition(self, partition: i32) -> StoreReader {
         StoreReader { partition: Some(partition), ..self }
     }
 
-    /// Finds a key's partition and the instances that host its active and standby tasks, for an application that routes interactive
-    /// queries itself.
+    /// Finds a key's partition and the instances that host its active and standby tasks, for an
+    /// application that routes interactive queries itself.
     ///
     /// # Errors
-    /// [`ErrorKind::Unavailable`] until the input topics exist, and [`ErrorKind::Config`] for a global table, which is everywhere.
+    /// [`ErrorKind::Unavailable`] until the input topics exist, and [`ErrorKind::Config`] for a
+    /// global table, which is everywhere.
     pub fn locate(&self, key: &[u8]) -> Result<Location> {
         let partition = self.partitions(Some(key))?[0];
         if partition == GLOBAL {
@@ -119,8 +124,8 @@ impl StoreReader {
         Ok(self.partitions(None)?.into_iter().map(location).collect())
     }
 
-    /// Reads about `max_bytes` of entries from a local partition of the store. Pass an empty `cursor` for the first page. Each page
-    /// reflects the commits made before it is read.
+    /// Reads about `max_bytes` of entries from a local partition of the store. Pass an empty
+    /// `cursor` for the first page. Each page reflects the commits made before it is read.
     ///
     /// # Errors
     /// [`ErrorKind::Unavailable`] if the partition is elsewhere or is being restored.
@@ -136,13 +141,15 @@ impl StoreReader {
         let Some(subtopology) = self.spec.subtopology else { return Ok(vec![GLOBAL]) };
         let name = &self.spec.name;
         let count = self.instance.task_count(subtopology);
-        let count =
-            count.ok_or_else(|| unavailable(format!("the partitions of store {name} are not known yet")))?;
+        let count = count.ok_or_else(|| {
+            unavailable(format!("the partitions of store {name} are not known yet"))
+        })?;
         match (self.partition, key) {
             (Some(partition), _) if (0..count).contains(&partition) => Ok(vec![partition]),
-            (Some(partition), _) => {
-                Err(Error::new(ErrorKind::Config, format!("store {name} has no partition {partition}")))
-            }
+            (Some(partition), _) => Err(Error::new(
+                ErrorKind::Config,
+                format!("store {name} has no partition {partition}"),
+            )),
             (None, Some(key)) => Ok(vec![partition_for_key(key, count)]),
             (None, None) => Ok((0..count).collect()),
         }
@@ -150,10 +157,17 @@ impl StoreReader {
 
     fn hosts(&self, partition: i32) -> Hosts {
         let topology = &self.instance.topology;
-        let inputs =
-            self.spec.subtopology.into_iter().flat_map(|index| &topology.subtopologies()[index].inputs);
+        let inputs = self
+            .spec
+            .subtopology
+            .into_iter()
+            .flat_map(|index| &topology.subtopologies()[index].inputs);
         let hosts = lock(&self.instance.hosts);
-        inputs.filter_map(|topic| hosts.get(&(topic.clone(), partition))).next().cloned().unwrap_or_default()
+        inputs
+            .filter_map(|topic| hosts.get(&(topic.clone(), partition)))
+            .next()
+            .cloned()
+            .unwrap_or_default()
     }
 
     fn request(&self, partition: i32, query: &Query) -> Request {
@@ -165,11 +179,12 @@ impl StoreReader {
         }
     }
 
-    /// Runs a query. The entries are ordered by key bytes and then by window. While a partition is being moved or restored, the
-    /// query waits for up to `query.timeout.ms`.
+    /// Runs a query. The entries are ordered by key bytes and then by window. While a partition is
+    /// being moved or restored, the query waits for up to `query.timeout.ms`.
     ///
     /// # Errors
-    /// [`ErrorKind::Unavailable`] after that time, and [`ErrorKind::Config`] for a query that does not fit the kind of store.
+    /// [`ErrorKind::Unavailable`] after that time, and [`ErrorKind::Config`] for a query that does
+    /// not fit the kind of store.
     pub async fn query(&self, query: Query) -> Result<Vec<Entry>> {
         if self.instance.is_stopping() {
             return Err(Error::stopped());
@@ -181,9 +196,13 @@ impl StoreReader {
             }
         }
         let (reader, (sender, receiver)) = (self.clone(), oneshot::channel());
-        self.instance.runtime.spawn_on(self.instance.background_core(), "streams-query", |_| async move {
-            let _ = sender.send(reader.query_until_timeout(&query).await);
-        });
+        self.instance.runtime.spawn_on(
+            self.instance.background_core(),
+            "streams-query",
+            |_| async move {
+                let _ = sender.send(reader.query_until_timeout(&query).await);
+            },
+        );
         match select2(receiver, self.instance.wait_for(Status::has_ended)).await {
             Either::First(Ok(outcome)) => outcome,
             _ => Err(Error::stopped()),
@@ -192,7 +211,8 @@ impl StoreReader {
 
     fn query_local(&self, query: &Query) -> Result<Vec<Entry>> {
         let (partitions, mut entries) = (self.partitions(query.key())?, Vec::new());
-        let may_skip = query.key().is_none() && self.partition.is_none() && self.spec.subtopology.is_some();
+        let may_skip =
+            query.key().is_none() && self.partition.is_none() && self.spec.subtopology.is_some();
         for partition in partitions {
             match local::execute(&self.instance, &self.request(partition, query)) {
                 Err(error) if error.is_temporary() && may_skip => {}
@@ -230,13 +250,16 @@ impl StoreReader {
         }
     }
 
-    /// Queries one store partition locally. After a temporary error, tries the instance with the active task, and then, if allowed, those
-    /// with standby tasks.
+    /// Queries one store partition locally. After a temporary error, tries the instance with the
+    /// active task, and then, if allowed, those with standby tasks.
     async fn query_partition(&self, request: &Request) -> Result<Vec<Entry>> {
         let mut outcome = local::execute(&self.instance, request);
         let Hosts { active, standbys } = self.hosts(request.partition);
-        let endpoints = active.into_iter().chain(standbys.into_iter().filter(|_| self.allows_standby));
-        for endpoint in endpoints.filter(|endpoint| Some(endpoint) != self.instance.endpoint.as_ref()) {
+        let endpoints =
+            active.into_iter().chain(standbys.into_iter().filter(|_| self.allows_standby));
+        for endpoint in
+            endpoints.filter(|endpoint| Some(endpoint) != self.instance.endpoint.as_ref())
+        {
             if outcome.as_ref().is_err_and(Error::is_temporary) {
                 outcome = remote::execute(&self.instance, &endpoint, request).await;
             }

@@ -13,7 +13,8 @@ use crate::instance::Instance;
 use crate::machine::assignment::Endpoint;
 
 pub(super) const MAX_RESPONSE_BYTES: usize = 64 << 20;
-/// The step by which a frame's read buffer grows, so that a false length prefix cannot cause a large allocation.
+/// The step by which a frame's read buffer grows, so that a false length prefix cannot cause a
+/// large allocation.
 const READ_CHUNK_BYTES: usize = 64 << 10;
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
 const IDLE_CONNECTIONS_PER_ENDPOINT: usize = 8;
@@ -43,18 +44,25 @@ pub(super) async fn execute(
     endpoint: &Endpoint,
     request: &Request,
 ) -> Result<Vec<Entry>> {
-    let (secret, application_id) = (&instance.config.queries.secret, instance.topology.application_id());
+    let (secret, application_id) =
+        (&instance.config.queries.secret, instance.topology.application_id());
     let caller = Caller { secret: secret.as_bytes(), application_id: application_id.as_bytes() };
     let body = wire::encode_request(&caller, request);
-    let exchanged = instance.runtime.timeout(ATTEMPT_TIMEOUT, exchange(instance, endpoint, &body)).await;
-    let outcome = exchanged.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())).unwrap_or_else(|error| {
-        lock(&instance.connections).remove(endpoint);
-        Err(Error::new(ErrorKind::Unavailable, error.to_string()))
-    });
+    let exchanged =
+        instance.runtime.timeout(ATTEMPT_TIMEOUT, exchange(instance, endpoint, &body)).await;
+    let outcome =
+        exchanged.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())).unwrap_or_else(|error| {
+            lock(&instance.connections).remove(endpoint);
+            Err(Error::new(ErrorKind::Unavailable, error.to_string()))
+        });
     outcome.map_err(|error| error.context(format_args!("instance {endpoint}")))
 }
 
-async fn exchange(instance: &Instance, endpoint: &Endpoint, body: &[u8]) -> io::Result<Result<Vec<Entry>>> {
+async fn exchange(
+    instance: &Instance,
+    endpoint: &Endpoint,
+    body: &[u8],
+) -> io::Result<Result<Vec<Entry>>> {
     let idle = lock(&instance.connections).get_mut(endpoint).and_then(Vec::pop);
     let stream = match idle {
         Some(connection) => connection.open(&instance.runtime)?,

@@ -29,18 +29,26 @@ pub(crate) async fn listen(
 ) -> Result<(Option<Listener>, Option<Endpoint>)> {
     let Some(endpoint) = &config.listener else { return Ok((None, config.advertised.clone())) };
     let refused = |reason: &str| {
-        Error::new(ErrorKind::Config, format!("cannot listen on {endpoint} (query.listener): {reason}"))
+        Error::new(
+            ErrorKind::Config,
+            format!("cannot listen on {endpoint} (query.listener): {reason}"),
+        )
     };
-    let addresses =
-        runtime.resolve(&endpoint.host, endpoint.port).await.map_err(|error| refused(&error.to_string()))?;
+    let addresses = runtime
+        .resolve(&endpoint.host, endpoint.port)
+        .await
+        .map_err(|error| refused(&error.to_string()))?;
     let address = *addresses.first().ok_or_else(|| refused("the host has no address"))?;
     if !address.ip().is_loopback() && config.secret.is_empty() {
         return Err(refused(
-            "other machines could read all stores; set query.secret to the same value on all instances",
+            "other machines could read all stores; set query.secret to the same value on all \
+             instances",
         ));
     }
     if address.ip().is_unspecified() && config.advertised.is_none() {
-        return Err(refused("set application.server to an address that the other instances can reach"));
+        return Err(refused(
+            "set application.server to an address that the other instances can reach",
+        ));
     }
     let listener = runtime
         .listen(address, ListenOptions::default())
@@ -64,14 +72,19 @@ pub(crate) async fn accept(instance: &Arc<Instance>, listener: Listener) {
             }
         };
         let served = Arc::clone(instance);
-        instance.runtime.spawn_on(instance.background_core(), "streams-query-connection", |_| async move {
-            select2(served.stopping(), serve(&served, connection)).await;
-            drop(permit);
-        });
+        instance.runtime.spawn_on(
+            instance.background_core(),
+            "streams-query-connection",
+            |_| async move {
+                select2(served.stopping(), serve(&served, connection)).await;
+                drop(permit);
+            },
+        );
     }
 }
 
-/// Serves interactive queries on one connection, until it closes, sends an invalid request or becomes idle.
+/// Serves interactive queries on one connection, until it closes, sends an invalid request or
+/// becomes idle.
 async fn serve(instance: &Instance, connection: Incoming) -> io::Result<()> {
     let (runtime, timed_out) = (&instance.runtime, |_| io::ErrorKind::TimedOut);
     let stream = connection.open(runtime)?;
@@ -89,7 +102,10 @@ async fn serve(instance: &Instance, connection: Incoming) -> io::Result<()> {
             );
             response = wire::encode_response(&Err(Error::new(ErrorKind::Config, message)));
         }
-        runtime.timeout(IDLE_TIMEOUT, write_frame(&stream, &response)).await.map_err(timed_out)??;
+        runtime
+            .timeout(IDLE_TIMEOUT, write_frame(&stream, &response))
+            .await
+            .map_err(timed_out)??;
     }
 }
 

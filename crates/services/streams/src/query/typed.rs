@@ -19,8 +19,8 @@ pub struct WindowedValue<K, V> {
     pub value: V,
 }
 
-/// A typed handle for interactive queries on one state store. Cheap to clone. Its methods return the errors of [`StoreReader::query`],
-/// and also fail if `K` or `V` is not the store's type.
+/// A typed handle for interactive queries on one state store. Cheap to clone. Its methods return
+/// the errors of [`StoreReader::query`], and also fail if `K` or `V` is not the store's type.
 pub struct TableReader<K, V> {
     store: StoreReader,
     types: PhantomData<fn() -> (K, V)>,
@@ -60,7 +60,10 @@ impl<K: Data, V: Data> TableReader<K, V> {
     }
 
     fn decode(&self, entry: &Entry) -> Result<(K, V)> {
-        Ok((self.store.spec().decode_key(&entry.key)?, self.store.spec().decode_value(&entry.value)?))
+        Ok((
+            self.store.spec().decode_key(&entry.key)?,
+            self.store.spec().decode_value(&entry.value)?,
+        ))
     }
 
     /// The partition of a key and the instances that host it; see [`StoreReader::locate`].
@@ -74,9 +77,20 @@ impl<K: Data, V: Data> TableReader<K, V> {
         Ok(entries.first().map(|entry| self.store.spec().decode_value(&entry.value)).transpose()?)
     }
 
-    /// The first `limit` entries whose serialized keys are between those of `from` and `to`, both inclusive.
-    pub async fn range(&self, from: impl Into<K>, to: impl Into<K>, limit: usize) -> Result<Vec<(K, V)>> {
-        self.entries(Query::Range { from: Some(self.encode(from)?), to: Some(self.encode(to)?), limit }).await
+    /// The first `limit` entries whose serialized keys are between those of `from` and `to`, both
+    /// inclusive.
+    pub async fn range(
+        &self,
+        from: impl Into<K>,
+        to: impl Into<K>,
+        limit: usize,
+    ) -> Result<Vec<(K, V)>> {
+        self.entries(Query::Range {
+            from: Some(self.encode(from)?),
+            to: Some(self.encode(to)?),
+            limit,
+        })
+        .await
     }
 
     /// All entries, ordered by their serialized keys.
@@ -88,7 +102,8 @@ impl<K: Data, V: Data> TableReader<K, V> {
         self.store.query(query).await?.iter().map(|entry| self.decode(entry)).collect()
     }
 
-    /// The windows of a key that start between two times, both inclusive. For sessions, those that overlap this span.
+    /// The windows of a key that start between two times, both inclusive. For sessions, those that
+    /// overlap this span.
     pub async fn windows(
         &self,
         key: impl Into<K>,
@@ -105,8 +120,9 @@ impl<K: Data, V: Data> TableReader<K, V> {
 
     async fn windowed(&self, query: Query) -> Result<Vec<WindowedValue<K, V>>> {
         let entries = self.store.query(query).await?;
-        let decode =
-            |(entry, window)| self.decode(entry).map(|(key, value)| WindowedValue { key, window, value });
+        let decode = |(entry, window)| {
+            self.decode(entry).map(|(key, value)| WindowedValue { key, window, value })
+        };
         entries.iter().filter_map(|entry| Some((entry, entry.window?))).map(decode).collect()
     }
 }

@@ -1,5 +1,6 @@
-//! The messages between instances. A frame is a 4-byte length and a body. Integers are 8 bytes and big-endian, byte strings have
-//! their length in front, and an optional field has a flag byte in front.
+//! The messages between instances. A frame is a 4-byte length and a body. Integers are 8 bytes and
+//! big-endian, byte strings have their length in front, and an optional field has a flag byte in
+//! front.
 //!
 //! | body | fields |
 //! | --- | --- |
@@ -11,7 +12,8 @@ use headwater_topology::{Entry, Window};
 use crate::error::{Error, ErrorKind, Result};
 
 const VERSION: u8 = 1;
-/// An error kind is encoded as its index in this list plus 1. Unlisted kinds are encoded as the last entry.
+/// An error kind is encoded as its index in this list plus 1. Unlisted kinds are encoded as the
+/// last entry.
 const ERROR_KINDS: [ErrorKind; 3] = [ErrorKind::Unavailable, ErrorKind::Config, ErrorKind::State];
 
 /// A query of a store, with serialized keys.
@@ -43,7 +45,8 @@ pub enum Query {
 }
 
 impl Query {
-    /// The record key of a single-key query, which determines the partition to read; `None` if the query spans all partitions.
+    /// The record key of a single-key query, which determines the partition to read; `None` if the
+    /// query spans all partitions.
     pub(super) fn key(&self) -> Option<&[u8]> {
         match self {
             Query::Get { key } => Some(key),
@@ -156,10 +159,16 @@ pub(super) fn decode_request(body: &[u8]) -> Option<(Caller<'_>, Request)> {
     let (partition, allows_standby) = (reader.integer()?.try_into().ok()?, reader.byte()? != 0);
     let query = match reader.byte()? {
         0 => Query::Get { key: reader.bytes()?.to_vec() },
-        1 => {
-            Query::Range { from: reader.key()?, to: reader.key()?, limit: reader.integer()?.try_into().ok()? }
-        }
-        2 => Query::Windows { key: reader.key()?, from_ms: reader.integer()?, to_ms: reader.integer()? },
+        1 => Query::Range {
+            from: reader.key()?,
+            to: reader.key()?,
+            limit: reader.integer()?.try_into().ok()?,
+        },
+        2 => Query::Windows {
+            key: reader.key()?,
+            from_ms: reader.integer()?,
+            to_ms: reader.integer()?,
+        },
         _ => return None,
     };
     reader.0.is_empty().then_some((caller, Request { store, partition, allows_standby, query }))
@@ -169,8 +178,10 @@ pub(super) fn encode_response(outcome: &Result<Vec<Entry>>) -> Vec<u8> {
     let entries = match outcome {
         Ok(entries) => entries,
         Err(error) => {
-            let tag =
-                (1..).zip(ERROR_KINDS).find(|(_, kind)| *kind == error.kind()).map_or(3, |(tag, _)| tag);
+            let tag = (1..)
+                .zip(ERROR_KINDS)
+                .find(|(_, kind)| *kind == error.kind())
+                .map_or(3, |(tag, _)| tag);
             return [&[tag], error.to_string().as_bytes()].concat();
         }
     };
@@ -195,9 +206,10 @@ pub(super) fn decode_response(body: &[u8]) -> Option<Result<Vec<Entry>>> {
     }
     let mut entries = Vec::new();
     while !reader.0.is_empty() {
-        let (key, value, timestamp) = (reader.bytes()?.to_vec(), reader.bytes()?.to_vec(), reader.integer()?);
-        let window =
-            reader.optional(|reader| Some(Window { start: reader.integer()?, end: reader.integer()? }))?;
+        let (key, value, timestamp) =
+            (reader.bytes()?.to_vec(), reader.bytes()?.to_vec(), reader.integer()?);
+        let window = reader
+            .optional(|reader| Some(Window { start: reader.integer()?, end: reader.integer()? }))?;
         entries.push(Entry { key, window, value, timestamp });
     }
     Some(Ok(entries))

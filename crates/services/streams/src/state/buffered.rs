@@ -1,5 +1,5 @@
-//! The state store that a stream task writes to. It buffers uncommitted changes in memory, and reads merge them with the committed
-//! contents.
+//! The state store that a stream task writes to. It buffers uncommitted changes in memory, and
+//! reads merge them with the committed contents.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -11,11 +11,12 @@ use super::checkpoint::Checkpoint;
 use super::committed::key_range;
 use super::{Lease, StoreStatus};
 
-/// The memory of a buffered write beyond its key and value: two allocations and its share of a tree node.
+/// The memory of a buffered write beyond its key and value: two allocations and its share of a tree
+/// node.
 const ENTRY_OVERHEAD_BYTES: usize = 72;
 
-/// A store's uncommitted writes by key; `None` is a deletion. Values are `Slice`s, so that a commit moves them into the database without
-/// copying.
+/// A store's uncommitted writes by key; `None` is a deletion. Values are `Slice`s, so that a commit
+/// moves them into the database without copying.
 type Writes = BTreeMap<Box<[u8]>, Option<Slice>>;
 /// A range of store keys, whose end is exclusive.
 type KeyRange = (Box<[u8]>, Box<[u8]>);
@@ -38,20 +39,32 @@ pub(crate) struct BufferedStore {
     lease: Lease,
     changes: Changes,
     uncommitted_bytes: usize,
-    /// A filter over the store's committed contents, used to skip disk reads that cannot find anything.
+    /// A filter over the store's committed contents, used to skip disk reads that cannot find
+    /// anything.
     filter: Option<WindowFilter>,
-    /// The store's changelog position, including the uncommitted changes. The next commit persists it.
+    /// The store's changelog position, including the uncommitted changes. The next commit persists
+    /// it.
     pub(crate) checkpoint: Checkpoint,
 }
 
 impl BufferedStore {
     pub(super) fn new(lease: Lease) -> BufferedStore {
         let checkpoint = lease.store.checkpoint();
-        BufferedStore { lease, changes: Changes::default(), uncommitted_bytes: 0, filter: None, checkpoint }
+        BufferedStore {
+            lease,
+            changes: Changes::default(),
+            uncommitted_bytes: 0,
+            filter: None,
+            checkpoint,
+        }
     }
 
-    /// Enables the [`WindowFilter`] of an on-disk window store, which avoids disk reads for windows that cannot exist.
-    pub(crate) fn enable_filter(&mut self, spec: &StoreSpec) -> Result<(), headwater_topology::Error> {
+    /// Enables the [`WindowFilter`] of an on-disk window store, which avoids disk reads for windows
+    /// that cannot exist.
+    pub(crate) fn enable_filter(
+        &mut self,
+        spec: &StoreSpec,
+    ) -> Result<(), headwater_topology::Error> {
         if self.lease.store.is_on_disk() {
             self.filter = WindowFilter::open(spec, &*self.lease.store)?;
         }
@@ -70,7 +83,8 @@ impl BufferedStore {
         self.lease.set_status(status);
     }
 
-    /// Writes the buffered changes and the checkpoint to the underlying state store, which makes the changes visible to queries.
+    /// Writes the buffered changes and the checkpoint to the underlying state store, which makes
+    /// the changes visible to queries.
     pub(crate) fn commit(&mut self) -> Result<(), StoreError> {
         if self.uncommitted_bytes == 0 && self.checkpoint == self.lease.store.checkpoint() {
             return Ok(());
@@ -94,7 +108,8 @@ impl BufferedStore {
         if key.len() > limit {
             let (name, length) = (&self.lease.store.id.name, key.len());
             return Err(StoreError(format!(
-                "a key of the store {name} has {length} bytes, but a store on disk allows at most {limit}"
+                "a key of the store {name} has {length} bytes, but a store on disk allows at most \
+                 {limit}"
             )));
         }
         self.uncommitted_bytes += value.map_or(0, <[u8]>::len);
@@ -105,7 +120,8 @@ impl BufferedStore {
         Ok(())
     }
 
-    /// Visits the committed entries of a range that no deleted range covers. A deleted range is skipped, not read.
+    /// Visits the committed entries of a range that no deleted range covers. A deleted range is
+    /// skipped, not read.
     fn scan_committed(
         &self,
         (mut from, mut to): (&[u8], Option<&[u8]>),
@@ -127,8 +143,8 @@ impl BufferedStore {
         Ok(())
     }
 
-    /// Scans a key range by merging the store's committed entries with the uncommitted `writes`, which must cover the same range in the
-    /// same order.
+    /// Scans a key range by merging the store's committed entries with the uncommitted `writes`,
+    /// which must cover the same range in the same order.
     fn merge<'a>(
         &self,
         range: (&[u8], Option<&[u8]>),
@@ -162,7 +178,9 @@ impl ReadStore for BufferedStore {
     fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StoreError> {
         match self.changes.writes.get(key) {
             Some(written) => Ok(written.as_deref().map(Cow::Borrowed)),
-            None if self.changes.deleted_range_of(key).is_some() || self.filter_excludes(key, key) => {
+            None if self.changes.deleted_range_of(key).is_some()
+                || self.filter_excludes(key, key) =>
+            {
                 Ok(None)
             }
             None => self.lease.store.get(key),
@@ -199,13 +217,16 @@ impl Store for BufferedStore {
             return Ok(());
         }
         for (key, value) in self.changes.writes.extract_if(from.clone()..to.clone(), |_, _| true) {
-            self.uncommitted_bytes -= key.len() + value.map_or(0, |value| value.len()) + ENTRY_OVERHEAD_BYTES;
+            self.uncommitted_bytes -=
+                key.len() + value.map_or(0, |value| value.len()) + ENTRY_OVERHEAD_BYTES;
         }
-        // Merge the deleted key range with those that overlap or adjoin it. This keeps the list short, because expiry repeatedly deletes
-        // a growing prefix.
+        // Merge the deleted key range with those that overlap or adjoin it. This keeps the list
+        // short, because expiry repeatedly deletes a growing prefix.
         let (first, last) = (from.clone(), to.clone());
-        for (start, end) in
-            self.changes.deleted_ranges.extract_if(.., |(start, end)| *start <= last && first <= *end)
+        for (start, end) in self
+            .changes
+            .deleted_ranges
+            .extract_if(.., |(start, end)| *start <= last && first <= *end)
         {
             (from, to) = (from.min(start), to.max(end));
         }

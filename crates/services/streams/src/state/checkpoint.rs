@@ -1,4 +1,5 @@
-//! State store checkpoints, which record the changelog offsets from which a store's restoration must resume.
+//! State store checkpoints, which record the changelog offsets from which a store's restoration
+//! must resume.
 
 use std::collections::BTreeMap;
 
@@ -7,14 +8,16 @@ use headwater_client::Uuid;
 /// The position of a store in its changelog, or of a global table in its topic.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Checkpoint {
-    /// The id of the topic to which the offsets belong. They are invalid if the topic was recreated.
+    /// The id of the topic to which the offsets belong. They are invalid if the topic was
+    /// recreated.
     pub(crate) topic_id: Uuid,
     /// The next offset to restore, by partition.
     pub(crate) offsets: BTreeMap<i32, i64>,
 }
 
 impl Checkpoint {
-    /// Appends the encoded checkpoint to `out`: the topic id, then each partition's index and offset, all big-endian.
+    /// Appends the encoded checkpoint to `out`: the topic id, then each partition's index and
+    /// offset, all big-endian.
     pub(super) fn encode(&self, out: &mut Vec<u8>) {
         out.extend(self.topic_id.to_bytes());
         for (partition, offset) in &self.offsets {

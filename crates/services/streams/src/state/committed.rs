@@ -26,13 +26,20 @@ pub(crate) struct CommittedStore {
     checkpoint: Mutex<Checkpoint>,
 }
 
-pub(super) fn key_range<'a>(from: &'a [u8], to: Option<&'a [u8]>) -> (Bound<&'a [u8]>, Bound<&'a [u8]>) {
+pub(super) fn key_range<'a>(
+    from: &'a [u8],
+    to: Option<&'a [u8]>,
+) -> (Bound<&'a [u8]>, Bound<&'a [u8]>) {
     (Bound::Included(from), to.map_or(Bound::Unbounded, Bound::Excluded))
 }
 
 impl CommittedStore {
     pub(super) fn in_memory(id: StoreId) -> CommittedStore {
-        CommittedStore { id, backend: Backend::Memory(RwLock::default()), checkpoint: Mutex::default() }
+        CommittedStore {
+            id,
+            backend: Backend::Memory(RwLock::default()),
+            checkpoint: Mutex::default(),
+        }
     }
 
     pub(super) fn on_disk(
@@ -57,7 +64,11 @@ impl CommittedStore {
         lock(&self.checkpoint).clone()
     }
 
-    pub(super) fn commit(&self, changes: Changes, checkpoint: &Checkpoint) -> Result<(), StoreError> {
+    pub(super) fn commit(
+        &self,
+        changes: Changes,
+        checkpoint: &Checkpoint,
+    ) -> Result<(), StoreError> {
         match &self.backend {
             Backend::Disk { disk, number } => {
                 disk.commit(&self.id, number.load(Ordering::Acquire), changes, checkpoint)?;
@@ -85,7 +96,9 @@ impl CommittedStore {
             Backend::Disk { disk, number } => {
                 disk.remove(&self.id, number.swap(disk.allocate(), Ordering::AcqRel))?
             }
-            Backend::Memory(entries) => entries.write().unwrap_or_else(PoisonError::into_inner).clear(),
+            Backend::Memory(entries) => {
+                entries.write().unwrap_or_else(PoisonError::into_inner).clear()
+            }
         }
         *lock(&self.checkpoint) = Checkpoint::default();
         Ok(())
@@ -96,9 +109,11 @@ impl ReadStore for CommittedStore {
     fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StoreError> {
         let value = match &self.backend {
             Backend::Disk { disk, number } => disk.get(number.load(Ordering::Acquire), key)?,
-            Backend::Memory(entries) => {
-                entries.read().unwrap_or_else(PoisonError::into_inner).get(key).map(|value| value.to_vec())
-            }
+            Backend::Memory(entries) => entries
+                .read()
+                .unwrap_or_else(PoisonError::into_inner)
+                .get(key)
+                .map(|value| value.to_vec()),
         };
         Ok(value.map(Cow::Owned))
     }

@@ -1,4 +1,5 @@
-//! The directory of one instance: `STATE_DIR/APPLICATION_ID/instance-N`, with `.lock`, `process-id` and `stores/`.
+//! The directory of one instance: `STATE_DIR/APPLICATION_ID/instance-N`, with `.lock`, `process-id`
+//! and `stores/`.
 
 use std::fs::{self, DirBuilder, File, TryLockError};
 use std::io::{self, Write};
@@ -21,28 +22,38 @@ pub(super) struct Directory {
 }
 
 impl Directory {
-    /// Locks the first instance directory that no other process has locked. A new one gets `new_process_id`.
-    pub(super) fn lock(state_dir: &Path, application_id: &str, new_process_id: Uuid) -> Result<Directory> {
+    /// Locks the first instance directory that no other process has locked. A new one gets
+    /// `new_process_id`.
+    pub(super) fn lock(
+        state_dir: &Path,
+        application_id: &str,
+        new_process_id: Uuid,
+    ) -> Result<Directory> {
         let parent = state_dir.join(application_id);
         for index in 0..MAX_INSTANCES {
             let path = parent.join(format!("instance-{index}"));
             let locked = Directory::try_lock(&path, new_process_id).map_err(|error| {
-                let message =
-                    format!("cannot use the state directory {} (state.dir): {error}", path.display());
+                let message = format!(
+                    "cannot use the state directory {} (state.dir): {error}",
+                    path.display()
+                );
                 Error::new(ErrorKind::State, message)
             })?;
             if let Some(directory) = locked {
                 return Ok(directory);
             }
         }
-        let message =
-            format!("{MAX_INSTANCES} instances already use {}; set another state.dir", parent.display());
+        let message = format!(
+            "{MAX_INSTANCES} instances already use {}; set another state.dir",
+            parent.display()
+        );
         Err(Error::new(ErrorKind::State, message))
     }
 
     fn try_lock(path: &Path, new_process_id: Uuid) -> io::Result<Option<Directory>> {
         DirBuilder::new().recursive(true).mode(0o700).create(path)?;
-        let lock = File::options().create(true).truncate(false).write(true).open(path.join(".lock"))?;
+        let lock =
+            File::options().create(true).truncate(false).write(true).open(path.join(".lock"))?;
         match lock.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => return Ok(None),
@@ -53,8 +64,9 @@ impl Directory {
     }
 }
 
-/// Reads the Streams process id from its file, or writes a new id if the file is missing or invalid. With a new id, the instance joins
-/// the group as a new process, which only delays its first assignment.
+/// Reads the Streams process id from its file, or writes a new id if the file is missing or
+/// invalid. With a new id, the instance joins the group as a new process, which only delays its
+/// first assignment.
 fn read_or_write_process_id(path: &Path, new_process_id: Uuid) -> io::Result<Uuid> {
     match fs::read(path) {
         Ok(bytes) => match String::from_utf8_lossy(&bytes).trim().parse() {

@@ -1,5 +1,5 @@
-//! Keeps all persistent state stores of an instance in one keyspace of fjall, an embedded LSM-tree database, so that they share one
-//! memtable, one journal and one block cache.
+//! Keeps all persistent state stores of an instance in one keyspace of fjall, an embedded LSM-tree
+//! database, so that they share one memtable, one journal and one block cache.
 //!
 //! | key | value |
 //! | --- | --- |
@@ -7,8 +7,9 @@
 //! | `00000000`, `s`, partition (4 bytes), store name | version 1, store number, [`Checkpoint`] |
 //! | `00000000`, `g`, store number | empty: the entries of this number are still to be deleted |
 //!
-//! A commit is one atomic batch with the entries and the checkpoint. It is written to the journal but not synced: a power loss can
-//! take the last batches, and the store then restores from an older checkpoint.
+//! A commit is one atomic batch with the entries and the checkpoint. It is written to the journal
+//! but not synced: a power loss can take the last batches, and the store then restores from an
+//! older checkpoint.
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -32,15 +33,18 @@ pub(super) const MAX_KEY_BYTES: usize = u16::MAX as usize - 4;
 const FORMAT_VERSION: u8 = 1;
 const STORES: &[u8] = b"\0\0\0\0s";
 const GARBAGE: &[u8] = b"\0\0\0\0g";
-/// The memtable size limit. It is small to save memory. To make up for the more frequent flushes, each compaction merges more tables.
+/// The memtable size limit. It is small to save memory. To make up for the more frequent flushes,
+/// each compaction merges more tables.
 const MEMTABLE_BYTES: u64 = 10 << 20;
 /// The number of level 0 tables that triggers a compaction. fjall throttles writes at 20 or more.
 const LEVEL_0_TABLES: u8 = 16;
 const TABLE_BYTES: u64 = 32 << 20;
-/// The number of background threads of fjall, the state stores' storage engine. One thread dispatches compactions and busy-waits while
-/// all others are busy. With only two threads, that wasted a fifth of the CPU time.
+/// The number of background threads of fjall, the state stores' storage engine. One thread
+/// dispatches compactions and busy-waits while all others are busy. With only two threads, that
+/// wasted a fifth of the CPU time.
 const WORKER_THREADS: usize = 4;
-/// The journal size limit. It is the smallest that fjall accepts, because the journal is replayed at startup.
+/// The journal size limit. It is the smallest that fjall accepts, because the journal is replayed
+/// at startup.
 const JOURNAL_BYTES: u64 = 64 << 20;
 const DELETES_PER_BATCH: usize = 4_096;
 
@@ -60,7 +64,8 @@ pub(super) struct Disk {
 struct Numbers {
     highest: u32,
     garbage: BTreeSet<u32>,
-    /// The key after which garbage collection resumes deleting the data of the first state store in the list of removed stores.
+    /// The key after which garbage collection resumes deleting the data of the first state store in
+    /// the list of removed stores.
     cursor: Option<Vec<u8>>,
 }
 
@@ -117,8 +122,10 @@ fn store_value(number: u32, checkpoint: &Checkpoint) -> Vec<u8> {
 fn decode_store(key: &[u8], value: &[u8]) -> Option<ExistingStore> {
     let (partition, name) = key.strip_prefix(STORES)?.split_first_chunk()?;
     let (number, checkpoint) = value.strip_prefix(&[FORMAT_VERSION])?.split_first_chunk()?;
-    let id =
-        StoreId { name: String::from_utf8(name.to_vec()).ok()?, partition: i32::from_be_bytes(*partition) };
+    let id = StoreId {
+        name: String::from_utf8(name.to_vec()).ok()?,
+        partition: i32::from_be_bytes(*partition),
+    };
     Some(ExistingStore {
         id,
         number: u32::from_be_bytes(*number),
@@ -126,8 +133,8 @@ fn decode_store(key: &[u8], value: &[u8]) -> Option<ExistingStore> {
     })
 }
 
-/// Converts a store's key range to database bounds. fjall rejects a bound above the maximum key size, so it is truncated to the largest
-/// valid key before it.
+/// Converts a store's key range to database bounds. fjall rejects a bound above the maximum key
+/// size, so it is truncated to the largest valid key before it.
 fn bounds(number: u32, from: &[u8], to: Option<&[u8]>) -> (Bound<Vec<u8>>, Bound<Vec<u8>>) {
     let cut = |key: &[u8]| {
         key.get(..MAX_KEY_BYTES).filter(|it| it.len() < key.len()).map(|it| prefixed(number, it))
@@ -141,10 +148,15 @@ fn bounds(number: u32, from: &[u8], to: Option<&[u8]>) -> (Bound<Vec<u8>>, Bound
 }
 
 /// Calls `open`, and if the database at `path` is unreadable, deletes it and calls `open` again.
-pub(super) fn open_or_replace<T>(path: &Path, open: impl Fn() -> Result<T, OpenError>) -> Result<T, Error> {
+pub(super) fn open_or_replace<T>(
+    path: &Path,
+    open: impl Fn() -> Result<T, OpenError>,
+) -> Result<T, Error> {
     let opened = match open() {
         Err(OpenError::Unreadable(reason)) => {
-            tracing::warn!(path = %path.display(), %reason, "deleting unreadable state; it will be restored");
+            tracing::warn!(
+                path = %path.display(), %reason, "deleting unreadable state; it will be restored"
+            );
             std::fs::remove_dir_all(path)
                 .map_err(|error| OpenError::Io(error.to_string()))
                 .and_then(|()| open())
@@ -157,14 +169,18 @@ pub(super) fn open_or_replace<T>(path: &Path, open: impl Fn() -> Result<T, OpenE
 impl OpenError {
     pub(super) fn at(self, path: &Path) -> Error {
         let (OpenError::Io(reason) | OpenError::Unreadable(reason)) = self;
-        Error::new(ErrorKind::State, format!("cannot open the state database {}: {reason}", path.display()))
+        Error::new(
+            ErrorKind::State,
+            format!("cannot open the state database {}: {reason}", path.display()),
+        )
     }
 }
 
 impl Database {
     pub(super) fn open(path: &Path, cache_bytes: u64) -> Result<Arc<Database>, OpenError> {
-        let builder =
-            fjall::Database::builder(path).cache_size(cache_bytes).max_journaling_size(JOURNAL_BYTES);
+        let builder = fjall::Database::builder(path)
+            .cache_size(cache_bytes)
+            .max_journaling_size(JOURNAL_BYTES);
         Ok(Arc::new(Database {
             fjall: builder.worker_threads(WORKER_THREADS).open()?,
             has_failed: AtomicBool::new(false),
@@ -181,10 +197,12 @@ impl Disk {
         database: &Arc<Database>,
         keyspace: &str,
     ) -> Result<(Arc<Disk>, Vec<ExistingStore>), OpenError> {
-        // Partitioned filters and indexes are read in blocks, so that large state works with a small cache.
+        // Partitioned filters and indexes are read in blocks, so that large state works with a
+        // small cache.
         let partitioned = || PartitioningPolicy::new([false, true]);
-        let compaction =
-            Leveled::default().with_l0_threshold(LEVEL_0_TABLES).with_table_target_size(TABLE_BYTES);
+        let compaction = Leveled::default()
+            .with_l0_threshold(LEVEL_0_TABLES)
+            .with_table_target_size(TABLE_BYTES);
         let keyspace = database.fjall.keyspace(keyspace, || {
             KeyspaceCreateOptions::default()
                 .max_memtable_size(MEMTABLE_BYTES)
@@ -204,7 +222,14 @@ impl Disk {
         }
         let used = found.iter().map(|store| store.number).chain(numbers.garbage.iter().copied());
         numbers.highest = used.max().unwrap_or(0);
-        Ok((Arc::new(Disk { database: Arc::clone(database), keyspace, numbers: Mutex::new(numbers) }), found))
+        Ok((
+            Arc::new(Disk {
+                database: Arc::clone(database),
+                keyspace,
+                numbers: Mutex::new(numbers),
+            }),
+            found,
+        ))
     }
 
     /// Allocates an unused number that identifies a new state store on disk.
@@ -242,9 +267,10 @@ impl Disk {
         }
     }
 
-    /// Writes a store's changes and checkpoint to disk. Range deletions are written first, in separate batches, because an expired window
-    /// segment can be of any size. After a crash in between, the store has its old checkpoint and lacks only entries whose deletion was
-    /// already committed.
+    /// Writes a store's changes and checkpoint to disk. Range deletions are written first, in
+    /// separate batches, because an expired window segment can be of any size. After a crash in
+    /// between, the store has its old checkpoint and lacks only entries whose deletion was already
+    /// committed.
     pub(super) fn commit(
         &self,
         id: &StoreId,
@@ -272,8 +298,12 @@ impl Disk {
         self.database.check_write(batch.commit())
     }
 
-    /// Deletes up to `DELETES_PER_BATCH` keys from the start of a range. Returns the last deleted key if more may remain.
-    fn delete_some(&self, range: (Bound<Vec<u8>>, Bound<Vec<u8>>)) -> Result<Option<Vec<u8>>, StoreError> {
+    /// Deletes up to `DELETES_PER_BATCH` keys from the start of a range. Returns the last deleted
+    /// key if more may remain.
+    fn delete_some(
+        &self,
+        range: (Bound<Vec<u8>>, Bound<Vec<u8>>),
+    ) -> Result<Option<Vec<u8>>, StoreError> {
         let (mut batch, mut last) = (self.database.fjall.batch(), None);
         for entry in self.keyspace.range(range).take(DELETES_PER_BATCH) {
             let key = entry.key().map_err(failed)?;
@@ -299,7 +329,8 @@ impl Disk {
 
     /// Deletes one batch of the entries of removed stores. Returns whether there was any work.
     pub(super) fn collect_garbage(&self) -> Result<bool, StoreError> {
-        // Report an earlier write failure here, so that even an idle instance stops and a shared database can be reopened.
+        // Report an earlier write failure here, so that even an idle instance stops and a shared
+        // database can be reopened.
         if self.database.has_failed.load(Ordering::Relaxed) {
             return Err(failed("a write was refused"));
         }
@@ -309,7 +340,8 @@ impl Disk {
         let start = numbers.cursor.take().map_or(start, Bound::Excluded);
         numbers.cursor = self.delete_some((start, end))?;
         if numbers.cursor.is_none() {
-            self.database.check_write(self.keyspace.remove([GARBAGE, &number.to_be_bytes()].concat()))?;
+            self.database
+                .check_write(self.keyspace.remove([GARBAGE, &number.to_be_bytes()].concat()))?;
             numbers.garbage.remove(&number);
         }
         Ok(true)

@@ -1,9 +1,11 @@
 //! The state stores of one process, in memory or on disk.
 //!
 //! Invariants:
-//! - The committed contents of a store equal its changelog up to its [`Checkpoint`]. Changes reach them only after the commit in
-//!   Kafka, so neither a crash nor an aborted transaction requires a restore from the start.
-//! - A store partition has at most one [`BufferedStore`], even while a fenced thread still runs its task.
+//! - The committed contents of a store equal its changelog up to its [`Checkpoint`]. Changes reach
+//!   them only after the commit in Kafka, so neither a crash nor an aborted transaction requires a
+//!   restore from the start.
+//! - A store partition has at most one [`BufferedStore`], even while a fenced thread still runs its
+//!   task.
 
 mod buffered;
 mod checkpoint;
@@ -35,7 +37,8 @@ use crate::error::Result;
 /// The reserved partition number in the [`StoreId`] of a global table.
 pub(crate) const GLOBAL: i32 = -1;
 
-/// Identifies one partition of a state store. It omits the subtopology, so that local state survives a topology change.
+/// Identifies one partition of a state store. It omits the subtopology, so that local state
+/// survives a topology change.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct StoreId {
     pub(crate) name: String,
@@ -53,8 +56,8 @@ pub(crate) enum StoreStatus {
 /// The database for the stores of an instance with a state directory.
 pub(crate) enum Storage<'a> {
     Own,
-    /// Keep the state stores in the database that several streams applications share, unless this instance's state directory already has
-    /// its own database.
+    /// Keep the state stores in the database that several streams applications share, unless this
+    /// instance's state directory already has its own database.
     Shared(&'a SharedDatabase),
     /// The topology has no stores.
     None,
@@ -74,8 +77,8 @@ impl Slot {
     }
 }
 
-/// The process's state stores, database and state directory. The field order ensures that the database closes before the directory is
-/// unlocked.
+/// The process's state stores, database and state directory. The field order ensures that the
+/// database closes before the directory is unlocked.
 #[derive(Default)]
 struct Registry {
     slots: BTreeMap<StoreId, Slot>,
@@ -137,23 +140,37 @@ impl State {
                 return Ok(state);
             }
             Storage::Shared(database) if !path.exists() => database.open(application_id)?,
-            _ => open_or_replace(&path, || Disk::open(&Database::open(&path, cache_bytes)?, "state"))?,
+            _ => open_or_replace(&path, || {
+                Disk::open(&Database::open(&path, cache_bytes)?, "state")
+            })?,
         };
-        tracing::info!(path = %directory.path.display(), stores = found.len(), "opened the state directory");
+        tracing::info!(
+            path = %directory.path.display(), stores = found.len(), "opened the state directory"
+        );
         let slot = |it: disk::ExistingStore| {
-            (it.id.clone(), Slot::new(CommittedStore::on_disk(it.id, &disk, it.number, it.checkpoint)))
+            (
+                it.id.clone(),
+                Slot::new(CommittedStore::on_disk(it.id, &disk, it.number, it.checkpoint)),
+            )
         };
         let (slots, process_id) = (found.into_iter().map(slot).collect(), directory.process_id);
         let registry = Registry { slots, disk: Some(disk), directory: Some(directory) };
         Ok(State { process_id, registry: Arc::new(Mutex::new(registry)) })
     }
 
-    /// Opens a store partition for writing, and creates it if needed. `None` while another thread holds it.
-    pub(crate) fn acquire(&self, id: &StoreId, in_memory: bool) -> Result<Option<BufferedStore>, StoreError> {
+    /// Opens a store partition for writing, and creates it if needed. `None` while another thread
+    /// holds it.
+    pub(crate) fn acquire(
+        &self,
+        id: &StoreId,
+        in_memory: bool,
+    ) -> Result<Option<BufferedStore>, StoreError> {
         let registry = &mut *lock(&self.registry);
         let disk = registry.disk.as_ref().filter(|_| !in_memory);
         let create = || match disk {
-            Some(disk) => CommittedStore::on_disk(id.clone(), disk, disk.allocate(), Checkpoint::default()),
+            Some(disk) => {
+                CommittedStore::on_disk(id.clone(), disk, disk.allocate(), Checkpoint::default())
+            }
             None => CommittedStore::in_memory(id.clone()),
         };
         let slot = registry.slots.entry(id.clone()).or_insert_with(|| Slot::new(create()));
@@ -169,25 +186,33 @@ impl State {
         Ok(Some(BufferedStore::new(lease)))
     }
 
-    /// Returns a state store's committed contents and status; `None` unless a stream thread has the store open.
+    /// Returns a state store's committed contents and status; `None` unless a stream thread has the
+    /// store open.
     pub(crate) fn read(&self, id: &StoreId) -> Option<(Arc<CommittedStore>, StoreStatus)> {
         let registry = lock(&self.registry);
         let slot = registry.slots.get(id)?;
         Some((Arc::clone(&slot.store), slot.status?))
     }
 
-    /// Returns the changelog checkpoint of every local state store, whether or not a stream thread is using it.
+    /// Returns the changelog checkpoint of every local state store, whether or not a stream thread
+    /// is using it.
     pub(crate) fn checkpoints(&self) -> Vec<(StoreId, Checkpoint)> {
-        lock(&self.registry).slots.iter().map(|(id, slot)| (id.clone(), slot.store.checkpoint())).collect()
+        lock(&self.registry)
+            .slots
+            .iter()
+            .map(|(id, slot)| (id.clone(), slot.store.checkpoint()))
+            .collect()
     }
 
-    /// Removes the stores that have been unused for `delay_ms`, counted from the first call that found them unused.
+    /// Removes the stores that have been unused for `delay_ms`, counted from the first call that
+    /// found them unused.
     pub(crate) fn remove_unused(&self, now_ms: u64, delay_ms: u64) -> Result<(), StoreError> {
         let is_expired = |_: &StoreId, slot: &mut Slot| {
             slot.status.is_none()
                 && now_ms.saturating_sub(*slot.unused_since_ms.get_or_insert(now_ms)) >= delay_ms
         };
-        // Hold the registry lock while clearing the unused stores, so that no thread recreates a store before its removal is complete.
+        // Hold the registry lock while clearing the unused stores, so that no thread recreates a
+        // store before its removal is complete.
         for (id, slot) in lock(&self.registry).slots.extract_if(.., is_expired) {
             tracing::info!(store = %id.name, partition = id.partition, "removing an unused store");
             slot.store.clear()?;

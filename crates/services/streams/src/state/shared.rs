@@ -1,5 +1,5 @@
-//! The state database that the Streams applications in a thread pool share, in `STATE_DIR/@pool/instance-N/stores`. Each application has
-//! a keyspace that is named after its id.
+//! The state database that the Streams applications in a thread pool share, in
+//! `STATE_DIR/@pool/instance-N/stores`. Each application has a keyspace that is named after its id.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -14,8 +14,8 @@ use super::directory::Directory;
 use super::disk::{Database, Disk, ExistingStore, OpenError, open_or_replace};
 use crate::error::{Error, ErrorKind, Result};
 
-/// The name of the state directory shared by a pool of streams applications. It cannot collide with an application id, which is part of
-/// topic names and so cannot contain `@`.
+/// The name of the state directory shared by a pool of streams applications. It cannot collide with
+/// an application id, which is part of topic names and so cannot contain `@`.
 const DIRECTORY: &str = "@pool";
 const BLOCK_CACHE_BYTES: u64 = 64 << 20;
 
@@ -24,7 +24,8 @@ pub(crate) struct SharedDatabase {
     opened: Mutex<Option<OpenDatabase>>,
 }
 
-/// A pool's open state database. The field order ensures that it closes before its directory is unlocked.
+/// A pool's open state database. The field order ensures that it closes before its directory is
+/// unlocked.
 struct OpenDatabase {
     database: Arc<Database>,
     keyspaces: BTreeMap<String, Weak<Disk>>,
@@ -33,7 +34,8 @@ struct OpenDatabase {
 
 impl OpenDatabase {
     fn new(state_dir: &Path) -> Result<OpenDatabase> {
-        // The shared state directory needs no Streams process id, because each application has its own, so pass a zero id.
+        // The shared state directory needs no Streams process id, because each application has its
+        // own, so pass a zero id.
         let directory = Directory::lock(state_dir, DIRECTORY, Uuid::ZERO)?;
         let path = directory.path.join("stores");
         let database = open_or_replace(&path, || Database::open(&path, BLOCK_CACHE_BYTES))?;
@@ -47,7 +49,11 @@ impl OpenDatabase {
             self.database.check_write(keyspace.and_then(|it| {
                 fjall.delete_keyspace(it.clone())?;
                 if let Err(error) = release_tables(&it) {
-                    tracing::warn!(application_id = name, %error, "deleted state may take disk space until a restart");
+                    tracing::warn!(
+                        application_id = name,
+                        %error,
+                        "deleted state may take disk space until a restart"
+                    );
                 }
                 Ok(())
             }))?;
@@ -56,14 +62,16 @@ impl OpenDatabase {
     }
 }
 
-/// Frees the disk space of a deleted keyspace. fjall only unlinks its tables, and keeps them open in its descriptor cache.
+/// Frees the disk space of a deleted keyspace. fjall only unlinks its tables, and keeps them open
+/// in its descriptor cache.
 fn release_tables(keyspace: &Keyspace) -> std::result::Result<(), LsmError> {
     let tree = &keyspace.tree;
     let _no_flush = tree.get_flush_lock();
     tree.drop_range::<&[u8], _>(..)?;
     // Clear the memtables, because a queued flush would otherwise write a new table file from them.
     tree.clear()?;
-    // Drop the old LSM tree versions, which keep their table files open. No reader needs them any more.
+    // Drop the old LSM tree versions, which keep their table files open. No reader needs them any
+    // more.
     tree.get_version_history_lock().maintenance(keyspace.path(), SeqNo::MAX)
 }
 
@@ -72,13 +80,15 @@ impl SharedDatabase {
         SharedDatabase { state_dir: state_dir.to_owned(), opened: Mutex::default() }
     }
 
-    /// Opens a streams application's keyspace in the shared state database. An unreadable keyspace is deleted and recreated empty, so
-    /// that its state is restored.
+    /// Opens a streams application's keyspace in the shared state database. An unreadable keyspace
+    /// is deleted and recreated empty, so that its state is restored.
     pub(super) fn open(&self, application_id: &str) -> Result<(Arc<Disk>, Vec<ExistingStore>)> {
         self.with_unused(application_id, |opened| {
             let mut outcome = Disk::open(&opened.database, application_id);
             if let Err(OpenError::Unreadable(reason)) = &outcome {
-                tracing::warn!(application_id, %reason, "deleting unreadable state; it will be restored");
+                tracing::warn!(
+                    application_id, %reason, "deleting unreadable state; it will be restored"
+                );
                 opened.delete(application_id)?;
                 outcome = Disk::open(&opened.database, application_id);
             }
@@ -95,8 +105,8 @@ impl SharedDatabase {
         self.with_unused(application_id, |opened| opened.delete(application_id))
     }
 
-    /// Runs `work` on the shared state database, provided that it is writable and that no running instance uses the keyspace of
-    /// `application_id`.
+    /// Runs `work` on the shared state database, provided that it is writable and that no running
+    /// instance uses the keyspace of `application_id`.
     fn with_unused<T>(
         &self,
         application_id: &str,

@@ -66,17 +66,16 @@ fn compare_with_model(state: &State, seed: u64) {
     let mut store = acquire(state, &name);
     let (mut model, mut committed) = (MemoryStore::default(), MemoryStore::default());
     for step in 0..400_u32 {
-        let mut key = || (0..=random.below(2)).map(|_| random.pick(&[0, 1, 2, 3, 255])).collect::<Vec<u8>>();
+        let mut key =
+            || (0..=random.below(2)).map(|_| random.pick(&[0, 1, 2, 3, 255])).collect::<Vec<u8>>();
         let (a, b) = (key(), key());
         let (from, to) = (a.clone().min(b.clone()), a.clone().max(b));
         match random.below(20) {
-            0..10 => {
-                [&mut store as &mut dyn Store, &mut model].map(|it| it.put(&a, &step.to_be_bytes()).unwrap())
-            }
+            0..10 => [&mut store as &mut dyn Store, &mut model]
+                .map(|it| it.put(&a, &step.to_be_bytes()).unwrap()),
             10..14 => [&mut store as &mut dyn Store, &mut model].map(|it| it.delete(&a).unwrap()),
-            14..16 => {
-                [&mut store as &mut dyn Store, &mut model].map(|it| it.delete_range(&from, &to).unwrap())
-            }
+            14..16 => [&mut store as &mut dyn Store, &mut model]
+                .map(|it| it.delete_range(&from, &to).unwrap()),
             16..19 => [store.commit().unwrap(), committed.clone_from(&model)],
             _ => {
                 drop(store);
@@ -114,7 +113,11 @@ fn a_restart_finds_the_committed_entries_their_checkpoint_and_the_process_id() {
     let store = acquire(&state, "counts");
     assert_eq!((state.process_id, &store.checkpoint), (Uuid(1), &checkpoint(7)));
     assert_eq!(all(&store), [[b"a".to_vec(), b"1".to_vec()]]);
-    assert_eq!(directory.open(3).process_id, Uuid(3), "a second instance gets a directory of its own");
+    assert_eq!(
+        directory.open(3).process_id,
+        Uuid(3),
+        "a second instance gets a directory of its own"
+    );
 }
 
 #[test]
@@ -149,7 +152,10 @@ fn a_store_has_one_holder_and_is_deleted_after_it_was_unused_for_the_delay() {
     state.close();
 
     let state = directory.open(1);
-    assert!(all(&acquire(&state, "counts")).is_empty(), "the entries that are left belong to no store");
+    assert!(
+        all(&acquire(&state, "counts")).is_empty(),
+        "the entries that are left belong to no store"
+    );
     while state.collect_garbage().unwrap() {}
     assert_eq!(dump(&state), "");
 }
@@ -191,7 +197,8 @@ fn applications_in_a_shared_database_have_their_own_stores() {
         store.put(b"k", value).unwrap();
         store.commit().unwrap();
     };
-    let read = |state: State| acquire(&state, "s").get(b"k").unwrap().unwrap_or_default().into_owned();
+    let read =
+        |state: State| acquire(&state, "s").get(b"k").unwrap().unwrap_or_default().into_owned();
     write(directory.open(1), b"from its own database");
     let database = SharedDatabase::new(&directory.0);
     for application in ["kept", "deleted"] {
@@ -202,7 +209,8 @@ fn applications_in_a_shared_database_have_their_own_stores() {
     drop(running);
     database.delete("deleted").unwrap();
     drop(database);
-    // Reopen the database twice: the second open replays its journal into keyspaces that the first open has created.
+    // Reopen the database twice: the second open replays its journal into keyspaces that the first
+    // open has created.
     for _ in 0..2 {
         let database = SharedDatabase::new(&directory.0);
         let found = ["new", "deleted", "kept", "app"].map(|it| read(open(&database, it).unwrap()));
@@ -226,9 +234,10 @@ fn deleting_an_application_releases_its_tables() {
     let directory = StateDir::new("released");
     let database = SharedDatabase::new(&directory.0);
     let (disk, _) = database.open("app").unwrap();
-    // Keep a handle to the fjall keyspace open, as fjall's sealed journal files do. That prevents the deletion of the keyspace's
-    // directory.
-    let keyspace = disk.database.fjall.keyspace("app", fjall::KeyspaceCreateOptions::default).unwrap();
+    // Keep a handle to the fjall keyspace open, as fjall's sealed journal files do. That prevents
+    // the deletion of the keyspace's directory.
+    let keyspace =
+        disk.database.fjall.keyspace("app", fjall::KeyspaceCreateOptions::default).unwrap();
     drop(disk);
     keyspace.insert("key", "value").unwrap();
     keyspace.rotate_memtable_and_wait().unwrap();
@@ -238,13 +247,16 @@ fn deleting_an_application_releases_its_tables() {
     headwater_testkit::eventually(tables, 0_usize);
 }
 
-/// Opens a hex-encoded fixture of the state database that a SQL server wrote for a COUNT and a SUM aggregation.
+/// Opens a hex-encoded fixture of the state database that a SQL server wrote for a COUNT and a SUM
+/// aggregation.
 #[test]
 fn a_stored_shared_database_opens() {
     let directory = StateDir::new("stored-pool");
     for line in include_str!("../../testdata/pool-df80aa7.txt").lines() {
         if let Some((path, hex)) = line.split_once('=') {
-            let bytes = (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap());
+            let bytes = (0..hex.len())
+                .step_by(2)
+                .map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap());
             std::fs::write(directory.0.join(path), bytes.collect::<Vec<_>>()).unwrap();
         } else {
             std::fs::create_dir_all(directory.0.join(line)).unwrap();
@@ -253,10 +265,18 @@ fn a_stored_shared_database_opens() {
     let database = SharedDatabase::new(&directory.0);
     for (query, row) in [("1-CTAS_A_0", [2_u8, 4, 2]), ("2-CTAS_B_1", [2, 3, 14])] {
         let application = format!("_headwater-sql-x-{query}");
-        let state =
-            State::on_disk(&directory.0, &application, Storage::Shared(&database), 1 << 20, Uuid(1)).unwrap();
-        let store =
-            state.acquire(&StoreId { name: "aggregate-1".to_owned(), partition: 0 }, false).unwrap().unwrap();
+        let state = State::on_disk(
+            &directory.0,
+            &application,
+            Storage::Shared(&database),
+            1 << 20,
+            Uuid(1),
+        )
+        .unwrap();
+        let store = state
+            .acquire(&StoreId { name: "aggregate-1".to_owned(), partition: 0 }, false)
+            .unwrap()
+            .unwrap();
         let value = [&0x01a2_bd33_8c73_i64.to_be_bytes()[..], &row].concat();
         assert_eq!(all(&store), [[b"\0tea".to_vec(), value]]);
         assert_eq!(store.checkpoint.offsets[&0], 2);

@@ -9,8 +9,8 @@ use headwater_client::{Consumer, TopicPartition, Uuid};
 use headwater_runtime::exempt;
 use headwater_runtime::sync::lock;
 use headwater_topology::{
-    BadRecord, Cause, Environment, Error as TaskError, InputRecord, OutputRecord, Store, Task, TaskConfig,
-    TaskMetrics, UnusableRecord, Watermark, WatermarkKind,
+    BadRecord, Cause, Environment, Error as TaskError, InputRecord, OutputRecord, Store, Task,
+    TaskConfig, TaskMetrics, UnusableRecord, Watermark, WatermarkKind,
 };
 
 use super::opening::TaskInput;
@@ -30,25 +30,29 @@ pub(super) const TURN_TIME: Duration = Duration::from_millis(10);
 const TURN_OUTPUT_BYTES: usize = 1 << 20;
 /// The maximum number of records between two checks of a task's time and output limits.
 const MAX_STEP_RECORDS: usize = 256;
-/// The maximum bytes buffered for one input partition. At this size the partition is no longer polled, even if it has buffered only a few
-/// records.
+/// The maximum bytes buffered for one input partition. At this size the partition is no longer
+/// polled, even if it has buffered only a few records.
 const BUFFERED_BYTES: usize = 1 << 20;
 
 struct Input {
     partition: TopicPartition,
-    /// Whether the input partition exists. It does not if the topic has fewer partitions than the subtopology has tasks.
+    /// Whether the input partition exists. It does not if the topic has fewer partitions than the
+    /// subtopology has tasks.
     exists: bool,
     is_repartition: bool,
     is_paused: bool,
-    /// The offset of the last commit, or before the first one the offset at which the task started to read.
+    /// The offset of the last commit, or before the first one the offset at which the task started
+    /// to read.
     committed: Option<CommittedOffset>,
-    /// The number of offsets in the input partition that the consumer has not yet passed to the task; `None` if unknown.
+    /// The number of offsets in the input partition that the consumer has not yet passed to the
+    /// task; `None` if unknown.
     lag: Option<i64>,
     info: CommitInfo,
-    /// The input topic's partition count, set if the task verifies that each record's key hashes to its partition.
+    /// The input topic's partition count, set if the task verifies that each record's key hashes to
+    /// its partition.
     hashed_partitions: Option<i32>,
-    /// Set after the input log was truncated or recreated: the topic id to use once the already buffered records are processed. Reading
-    /// may then resume at a lower offset.
+    /// Set after the input log was truncated or recreated: the topic id to use once the already
+    /// buffered records are processed. Reading may then resume at a lower offset.
     continues_in: Option<Uuid>,
 }
 
@@ -61,23 +65,27 @@ pub(super) struct ActiveTask {
     has_uncommitted_output: bool,
     /// Whether the offsets have to be committed even if they have not changed.
     pub(super) must_recommit: bool,
-    /// Whether a stateful task still awaits its first offset commit. It processes nothing until then, so that it never has state without
-    /// committed offsets.
+    /// Whether a stateful task still awaits its first offset commit. It processes nothing until
+    /// then, so that it never has state without committed offsets.
     awaits_first_commit: bool,
     has_run: bool,
-    /// Input records that were rejected by checks outside the topology's operators, and that still await error handling.
+    /// Input records that were rejected by checks outside the topology's operators, and that still
+    /// await error handling.
     unusable: Vec<UnusableRecord>,
     schema_wait: SchemaWait,
-    /// The bad input record that makes the application fail. Offsets are committed only up to this record, so it is read again after a
-    /// restart.
+    /// The bad input record that makes the application fail. Offsets are committed only up to this
+    /// record, so it is read again after a restart.
     pub(super) failed_at: Option<Box<BadRecord>>,
     reported: TaskMetrics,
 }
 
-/// Runs code that calls the user's functions, and converts a panic into an error. After an error the stream task must be discarded.
+/// Runs code that calls the user's functions, and converts a panic into an error. After an error
+/// the stream task must be discarded.
 fn guarded<T>(id: TaskId, work: impl FnOnce() -> Result<T, TaskError>) -> Result<T> {
     match exempt(work) {
-        Ok(outcome) => outcome.map_err(|error| Error::from(error).context(format_args!("task {id}"))),
+        Ok(outcome) => {
+            outcome.map_err(|error| Error::from(error).context(format_args!("task {id}")))
+        }
         Err(panic) => Err(Error::new(ErrorKind::Processing, format!("task {id} {panic}"))),
     }
 }
@@ -102,10 +110,12 @@ impl ActiveTask {
             store.set_status(StoreStatus::Active);
         }
         let stores = stores.into_iter().map(|store| Box::new(store) as Box<dyn Store>).collect();
-        let mut task =
-            guarded(id, || Task::new(&instance.topology, id.subtopology, id.partition, stores, task_config))?;
+        let mut task = guarded(id, || {
+            Task::new(&instance.topology, id.subtopology, id.partition, stores, task_config)
+        })?;
         let repartition_topics = &subtopology.repartition_source_topics;
-        let awaits_first_commit = store_count > 0 && inputs.iter().all(|input| input.committed.is_none());
+        let awaits_first_commit =
+            store_count > 0 && inputs.iter().all(|input| input.committed.is_none());
         let input = |(index, TaskInput { partition, exists, committed, info, partition_count })| {
             if let Some(CommittedOffset { offset, metadata, .. }) = &committed {
                 task.resume(index, *offset, metadata);
@@ -113,7 +123,8 @@ impl ActiveTask {
             if !exists {
                 task.set_position(index, 0, Some(0));
             }
-            let is_repartition = repartition_topics.iter().any(|topic| topic.name == partition.topic);
+            let is_repartition =
+                repartition_topics.iter().any(|topic| topic.name == partition.topic);
             let hashed_partitions =
                 config.hashed_topics.contains(&partition.topic).then_some(partition_count);
             Input {
@@ -129,7 +140,9 @@ impl ActiveTask {
             }
         };
         let inputs = inputs.into_iter().enumerate().map(input).collect();
-        for spec in instance.topology.watermarks().iter().filter(|spec| spec.subtopology == id.subtopology) {
+        for spec in
+            instance.topology.watermarks().iter().filter(|spec| spec.subtopology == id.subtopology)
+        {
             task.expect_watermarks(spec.kind);
         }
         if config.listeners.unusable.is_some() {
@@ -156,8 +169,8 @@ impl ActiveTask {
         self.inputs.iter().filter(|input| input.exists).map(|input| input.partition.clone())
     }
 
-    /// Seeks the consumer to the task's committed offsets; `auto.offset.reset` applies to partitions that have none. The consumer must
-    /// already be assigned [`ActiveTask::partitions`].
+    /// Seeks the consumer to the task's committed offsets; `auto.offset.reset` applies to
+    /// partitions that have none. The consumer must already be assigned [`ActiveTask::partitions`].
     pub(super) fn seek(&self, consumer: &Consumer) -> Result<()> {
         for input in &self.inputs {
             if let Some(CommittedOffset { offset, .. }) = input.committed {
@@ -170,10 +183,11 @@ impl ActiveTask {
         Ok(())
     }
 
-    /// Repositions the consumer after a log discontinuity, such as a truncation or a recreated topic. Does nothing unless the partition
-    /// is an input of this task.
+    /// Repositions the consumer after a log discontinuity, such as a truncation or a recreated
+    /// topic. Does nothing unless the partition is an input of this task.
     pub(super) fn resume_after(&mut self, consumer: &Consumer, discontinuity: &Discontinuity) {
-        let Some(input) = self.inputs.iter_mut().find(|it| it.partition == discontinuity.partition) else {
+        let Some(input) = self.inputs.iter_mut().find(|it| it.partition == discontinuity.partition)
+        else {
             return;
         };
         tracing::warn!(task = %self.id, "{discontinuity}");
@@ -224,12 +238,18 @@ impl ActiveTask {
 
     pub(super) fn lag(&self) -> Option<i64> {
         let inputs = self.inputs.iter().enumerate().filter(|(_, input)| input.exists);
-        inputs.map(|(index, input)| Some(input.lag? + self.task.buffered_records(index) as i64)).sum()
+        inputs
+            .map(|(index, input)| Some(input.lag? + self.task.buffered_records(index) as i64))
+            .sum()
     }
 
-    /// Moves fetched records into the task's buffers. Returns any discontinuity that the consumer reports, such as a truncated log or a
-    /// recreated topic. It may concern another task's input.
-    pub(super) fn fill(&mut self, consumer: &Consumer, limit: usize) -> Result<Option<Discontinuity>> {
+    /// Moves fetched records into the task's buffers. Returns any discontinuity that the consumer
+    /// reports, such as a truncated log or a recreated topic. It may concern another task's input.
+    pub(super) fn fill(
+        &mut self,
+        consumer: &Consumer,
+        limit: usize,
+    ) -> Result<Option<Discontinuity>> {
         for (index, input) in self.inputs.iter_mut().enumerate().filter(|(_, input)| input.exists) {
             let buffered = self.task.buffered_records(index);
             if let Some(topic_id) = input.continues_in.take_if(|_| buffered == 0) {
@@ -250,19 +270,27 @@ impl ActiveTask {
                 0
             };
             let batch = match consumer.poll_partition(&input.partition, room) {
-                Err(error) if error.discontinuity().is_some() => return Ok(error.discontinuity().cloned()),
+                Err(error) if error.discontinuity().is_some() => {
+                    return Ok(error.discontinuity().cloned());
+                }
                 batch => batch?,
             };
             let Some(position) = batch.position else { continue };
-            let first_offset = || batch.records.records().next().map_or(position, |record| record.offset());
+            let first_offset =
+                || batch.records.records().next().map_or(position, |record| record.offset());
             input.committed.get_or_insert_with(|| first_offset().into());
             input.lag = batch.end_offset.map(|end| (end - position).max(0));
             guarded(self.id, || {
                 for record in batch.records.records() {
                     if let Some(count) = input.hashed_partitions {
-                        self.unusable.extend(unusable::check_partition(&record, &input.partition, count));
+                        self.unusable.extend(unusable::check_partition(
+                            &record,
+                            &input.partition,
+                            count,
+                        ));
                     }
-                    let (key, value, headers) = (record.key(), record.value(), record.owned_headers());
+                    let (key, value, headers) =
+                        (record.key(), record.value(), record.owned_headers());
                     let (offset, timestamp) = (record.offset(), record.timestamp());
                     self.task.add(index, InputRecord { offset, timestamp, key, value, headers });
                 }
@@ -273,8 +301,9 @@ impl ActiveTask {
         Ok(None)
     }
 
-    /// Pauses the inputs that have buffered records, until those are processed, while the task waits for another input. Otherwise one
-    /// full partition buffer would stop all fetches from its broker.
+    /// Pauses the inputs that have buffered records, until those are processed, while the task
+    /// waits for another input. Otherwise one full partition buffer would stop all fetches from its
+    /// broker.
     fn pause_buffered_inputs(&mut self, consumer: &Consumer) -> Result<()> {
         for (index, input) in self.inputs.iter_mut().enumerate() {
             if !input.is_paused && self.task.buffered_records(index) > 0 {
@@ -285,7 +314,8 @@ impl ActiveTask {
         Ok(())
     }
 
-    /// Processes the task's buffered records for one scheduling turn. Returns whether any were consumed.
+    /// Processes the task's buffered records for one scheduling turn. Returns whether any were
+    /// consumed.
     pub(super) async fn run_turn(
         &mut self,
         instance: &Instance,
@@ -293,15 +323,16 @@ impl ActiveTask {
         environment: Environment<'_>,
         output: &mut Output<'_>,
     ) -> Result<bool> {
-        // Produce no output until the task has an input offset to commit, because only the offset commit can fence a zombie member.
+        // Produce no output until the task has an input offset to commit, because only the offset
+        // commit can fence a zombie member.
         if !self.has_offsets() || self.awaits_first_commit {
             return Ok(false);
         }
         self.handle_unusable(instance, output).await?;
         self.has_run = true;
         let (mut has_consumed, began) = (false, instance.runtime.now());
-        // Check the clock after 1 record, then 2, 4 and so on, so that slow user code is noticed early and fast code rarely reads the
-        // clock.
+        // Check the clock after 1 record, then 2, 4 and so on, so that slow user code is noticed
+        // early and fast code rarely reads the clock.
         let mut step = 1;
         while began >= self.schema_wait.retry_at
             && (self.has_buffered_records() || self.task.has_due_watermark())
@@ -313,19 +344,26 @@ impl ActiveTask {
                 Err(TaskError::BadRecord(record)) => {
                     self.schema_wait.note_progress();
                     instance.metrics().bad_records += 1;
-                    self.unusable.push(UnusableRecord { cause: Cause::Unreadable, record: *record });
+                    self.unusable
+                        .push(UnusableRecord { cause: Cause::Unreadable, record: *record });
                     self.handle_unusable(instance, output).await?;
                 }
                 Err(TaskError::Unavailable(reason)) => {
                     if self.schema_wait.note_failure(began, instance.runtime.now()) {
-                        tracing::warn!(task = %self.id, reason, "cannot deserialize a record yet; retrying");
+                        tracing::warn!(
+                            task = %self.id, reason, "cannot deserialize a record yet; retrying"
+                        );
                     }
                 }
-                Err(error) => return Err(Error::from(error).context(format_args!("task {}", self.id))),
+                Err(error) => {
+                    return Err(Error::from(error).context(format_args!("task {}", self.id)));
+                }
             }
             has_consumed = true;
             step = MAX_STEP_RECORDS.min(step * 2);
-            if self.task.output_bytes() >= TURN_OUTPUT_BYTES || instance.runtime.now() >= began + TURN_TIME {
+            if self.task.output_bytes() >= TURN_OUTPUT_BYTES
+                || instance.runtime.now() >= began + TURN_TIME
+            {
                 break;
             }
         }
@@ -341,11 +379,17 @@ impl ActiveTask {
         self.inputs.iter().any(|input| input.committed.is_some())
     }
 
-    async fn handle_unusable(&mut self, instance: &Instance, output: &mut Output<'_>) -> Result<()> {
-        for found in self.task.take_unusable().into_iter().chain(std::mem::take(&mut self.unusable)) {
+    async fn handle_unusable(
+        &mut self,
+        instance: &Instance,
+        output: &mut Output<'_>,
+    ) -> Result<()> {
+        for found in self.task.take_unusable().into_iter().chain(std::mem::take(&mut self.unusable))
+        {
             if unusable::decide(&instance.config, &found).is_break() {
-                // Fail without committing earlier work, because the bad record may already have changed a state store. The exception is a
-                // record that could not be deserialized, which has changed nothing.
+                // Fail without committing earlier work, because the bad record may already have
+                // changed a state store. The exception is a record that could not be deserialized,
+                // which has changed nothing.
                 if found.cause != Cause::Unreadable {
                     return Err(Error::new(ErrorKind::BadRecord, found.to_string()));
                 }
@@ -386,15 +430,19 @@ impl ActiveTask {
         self.check_deliveries()
     }
 
-    /// Fails if a write has failed, and advances the checkpoints past the changelog records that were acknowledged.
+    /// Fails if a write has failed, and advances the checkpoints past the changelog records that
+    /// were acknowledged.
     pub(super) fn check_deliveries(&mut self) -> Result<()> {
         while let Some((outcome, store)) = self.deliveries.pop_completed() {
-            let written = outcome
-                .map_err(|error| Error::from(error).context(format_args!("task {} cannot write", self.id)))?;
+            let written = outcome.map_err(|error| {
+                Error::from(error).context(format_args!("task {} cannot write", self.id))
+            })?;
             if let Some(index) = store {
-                // If the changelog write returned an unknown offset (-1), keep the store's checkpoint instead of moving it back. The
-                // checkpoint then lags, so a restore reapplies some changelog records.
-                let next = self.store_mut(index).checkpoint.offsets.entry(written.partition).or_default();
+                // If the changelog write returned an unknown offset (-1), keep the store's
+                // checkpoint instead of moving it back. The checkpoint then lags, so a restore
+                // reapplies some changelog records.
+                let next =
+                    self.store_mut(index).checkpoint.offsets.entry(written.partition).or_default();
                 *next = (written.offset + 1).max(*next);
             }
         }
@@ -412,7 +460,9 @@ impl ActiveTask {
     }
 
     pub(super) fn needs_commit(&self) -> bool {
-        self.has_uncommitted_output || self.task.commit_needed() || self.must_recommit && self.has_offsets()
+        self.has_uncommitted_output
+            || self.task.commit_needed()
+            || self.must_recommit && self.has_offsets()
     }
 
     pub(super) fn requests_commit(&self) -> bool {
@@ -421,21 +471,24 @@ impl ActiveTask {
             || self.awaits_first_commit && self.has_offsets()
     }
 
-    /// Flushes the caches and sends their output. Returns the offsets to commit, of which there is at least one.
+    /// Flushes the caches and sends their output. Returns the offsets to commit, of which there is
+    /// at least one.
     pub(super) async fn prepare_commit(
         &mut self,
         instance: &Instance,
         environment: Environment<'_>,
         output: &mut Output<'_>,
     ) -> Result<Offsets> {
-        // Do not flush a task that has not run yet: flushing starts its processors, which may write state or need a global table.
+        // Do not flush a task that has not run yet: flushing starts its processors, which may write
+        // state or need a global table.
         if self.has_run {
             guarded(self.id, || self.task.flush(environment))?;
             self.send_output(instance, output).await?;
         }
         for it in self.task.offsets() {
             let input = &mut self.inputs[it.input];
-            let bad = self.failed_at.as_ref().filter(|record| record.topic == input.partition.topic);
+            let bad =
+                self.failed_at.as_ref().filter(|record| record.topic == input.partition.topic);
             let offset = bad.map_or(it.offset, |record| record.offset);
             input.committed = Some(offset.into());
         }
@@ -445,7 +498,9 @@ impl ActiveTask {
             }
         }
         let existing = self.inputs.iter().filter(|input| input.exists);
-        Ok(existing.filter_map(|input| Some((input.partition.clone(), input.committed.clone()?))).collect())
+        Ok(existing
+            .filter_map(|input| Some((input.partition.clone(), input.committed.clone()?)))
+            .collect())
     }
 
     /// Makes the stores' changes durable, after the commit in Kafka.

@@ -1,9 +1,10 @@
-//! A stream thread: it processes its running tasks in turn, restores the state of its other tasks in between, and commits all tasks
-//! together.
+//! A stream thread: it processes its running tasks in turn, restores the state of its other tasks
+//! in between, and commits all tasks together.
 //!
-//! There is one way to recover. Whenever the thread is fenced, or the outcome of a write or commit is an error, it aborts, drops
-//! its clients and tasks with their uncommitted changes, and opens the tasks again from the committed offsets and the changelogs.
-//! That is correct whether or not the commit took effect, and cheap because the committed state is still there.
+//! There is one way to recover. Whenever the thread is fenced, or the outcome of a write or commit
+//! is an error, it aborts, drops its clients and tasks with their uncommitted changes, and opens
+//! the tasks again from the committed offsets and the changelogs. That is correct whether or not
+//! the commit took effect, and cheap because the committed state is still there.
 
 mod active;
 mod opening;
@@ -65,14 +66,17 @@ pub(crate) async fn run(instance: &Arc<Instance>, index: usize) -> Result<()> {
 /// Processes with one producer until the instance stops or an error occurs.
 async fn run_session(instance: &Arc<Instance>, index: usize) -> Result<()> {
     instance.threads[index].member().polled(instance.runtime.now().as_millis());
-    let mut producer = match select2(instance.stopping(), ThreadProducer::connect(instance, index)).await {
-        Either::First(()) => return Ok(()),
-        Either::Second(producer) => producer?,
-    };
+    let mut producer =
+        match select2(instance.stopping(), ThreadProducer::connect(instance, index)).await {
+            Either::First(()) => return Ok(()),
+            Either::Second(producer) => producer?,
+        };
     let mut worker = Worker::new(instance, index)?;
     while !instance.is_stopping() {
         worker.reconcile();
-        worker.run_until_commit(producer.begin(instance.runtime.random_u64() as u32).await?).await?;
+        worker
+            .run_until_commit(producer.begin(instance.runtime.random_u64() as u32).await?)
+            .await?;
     }
     Ok(())
 }

@@ -1,7 +1,8 @@
 //! Opens an assigned task: acquires its stores, looks up its offsets and restores its state.
 //!
-//! The order of the lookups matters. The committed offsets are read first and only once no transaction that changes them is open.
-//! The changelogs' end offsets are read after that, so they include all state that belongs to those offsets.
+//! The order of the lookups matters. The committed offsets are read first and only once no
+//! transaction that changes them is open. The changelogs' end offsets are read after that, so they
+//! include all state that belongs to those offsets.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -26,8 +27,8 @@ pub(super) struct TaskInput {
     pub(super) partition: TopicPartition,
     pub(super) exists: bool,
     pub(super) committed: Option<CommittedOffset>,
-    /// The metadata to store with this input partition's next offset commit. It includes the id of the topic that the `committed` offset
-    /// refers to.
+    /// The metadata to store with this input partition's next offset commit. It includes the id of
+    /// the topic that the `committed` offset refers to.
     pub(super) info: CommitInfo,
     pub(super) partition_count: i32,
 }
@@ -54,14 +55,16 @@ struct Offsets {
     changelogs: LogRanges,
 }
 
-/// A background lookup of the offsets for stream tasks that are being opened. It runs concurrently with the stream thread's loop.
+/// A background lookup of the offsets for stream tasks that are being opened. It runs concurrently
+/// with the stream thread's loop.
 struct Lookup {
     tasks: Vec<(TaskId, Role, Vec<BufferedStore>)>,
     result: oneshot::Receiver<Result<Offsets>>,
     _running: AbortOnDrop,
 }
 
-/// The tasks of a thread that do not process records: standbys, and active tasks that are not ready.
+/// The tasks of a thread that do not process records: standbys, and active tasks that are not
+/// ready.
 pub(super) struct Opening {
     instance: Arc<Instance>,
     thread: usize,
@@ -84,7 +87,9 @@ fn changelog(spec: &StoreSpec, task: TaskId) -> Option<TopicPartition> {
 /// The input partitions of an active task, whether they exist or not.
 fn inputs(instance: &Instance, task: TaskId, role: Role) -> impl Iterator<Item = TopicPartition> {
     let topics = instance.topology.subtopologies()[task.subtopology].inputs.iter();
-    topics.filter(move |_| role == Role::Active).map(move |topic| lookup::partition(topic, task.partition))
+    topics
+        .filter(move |_| role == Role::Active)
+        .map(move |topic| lookup::partition(topic, task.partition))
 }
 
 fn exists(topics: &Topics, partition: &TopicPartition) -> bool {
@@ -92,11 +97,14 @@ fn exists(topics: &Topics, partition: &TopicPartition) -> bool {
 }
 
 async fn look_up(instance: &Instance, admin: &Admin, tasks: &[(TaskId, Role)]) -> Result<Offsets> {
-    let mut partitions: Vec<_> = tasks.iter().flat_map(|&(id, role)| inputs(instance, id, role)).collect();
-    let changelogs_of =
-        |&(id, _): &(TaskId, Role)| store_specs(instance, id).filter_map(move |it| changelog(it, id));
+    let mut partitions: Vec<_> =
+        tasks.iter().flat_map(|&(id, role)| inputs(instance, id, role)).collect();
+    let changelogs_of = |&(id, _): &(TaskId, Role)| {
+        store_specs(instance, id).filter_map(move |it| changelog(it, id))
+    };
     let changelogs: Vec<_> = tasks.iter().flat_map(changelogs_of).collect();
-    let names = partitions.iter().chain(&changelogs).map(|partition| partition.topic.clone()).collect();
+    let names =
+        partitions.iter().chain(&changelogs).map(|partition| partition.topic.clone()).collect();
     let topics = lookup::topics(admin, names).await?;
     for &(id, role) in tasks.iter().filter(|(_, role)| *role == Role::Active) {
         if !inputs(instance, id, role).any(|partition| exists(&topics, &partition)) {
@@ -108,9 +116,15 @@ async fn look_up(instance: &Instance, admin: &Admin, tasks: &[(TaskId, Role)]) -
     }
     partitions.retain(|partition| exists(&topics, partition));
     let committed =
-        lookup::committed_offsets(admin, instance.topology.application_id(), &partitions, true).await?;
+        lookup::committed_offsets(admin, instance.topology.application_id(), &partitions, true)
+            .await?;
     let cluster = hash(&admin.describe_cluster(false).await?.cluster_id);
-    Ok(Offsets { cluster, topics, committed, changelogs: lookup::log_ranges(admin, &changelogs).await? })
+    Ok(Offsets {
+        cluster,
+        topics,
+        committed,
+        changelogs: lookup::log_ranges(admin, &changelogs).await?,
+    })
 }
 
 fn inconsistent(id: TaskId, problem: &str) -> Error {
@@ -118,12 +132,19 @@ fn inconsistent(id: TaskId, problem: &str) -> Error {
 }
 
 impl Offsets {
-    /// Builds a task's input partition with its committed offset. If state checks are enabled, fails when a changelog topic was recreated
-    /// since that commit, because the task's state is lost.
-    fn input(&self, instance: &Instance, id: TaskId, partition: TopicPartition) -> Result<TaskInput> {
+    /// Builds a task's input partition with its committed offset. If state checks are enabled,
+    /// fails when a changelog topic was recreated since that commit, because the task's state is
+    /// lost.
+    fn input(
+        &self,
+        instance: &Instance,
+        id: TaskId,
+        partition: TopicPartition,
+    ) -> Result<TaskInput> {
         let topic = self.topics[&partition.topic];
         let mut committed = self.committed.get(&partition).cloned();
-        let stored = committed.as_ref().and_then(CommitInfo::of).filter(|it| it.cluster == self.cluster);
+        let stored =
+            committed.as_ref().and_then(CommitInfo::of).filter(|it| it.cluster == self.cluster);
         let stored = stored.unwrap_or(CommitInfo {
             cluster: self.cluster,
             topic_id: topic.id,
@@ -142,11 +163,14 @@ impl Offsets {
             }
             changelogs.push(current);
         }
-        // Deleting a topic deletes its committed offsets, so read a recreated source topic from offset 0.
-        let is_source =
-            instance.topology.subtopologies()[id.subtopology].source_topics.contains(&partition.topic);
-        let is_recreated =
-            lock(&instance.committed_topic_ids).get(&partition).is_some_and(|known| *known != topic.id);
+        // Deleting a topic deletes its committed offsets, so read a recreated source topic from
+        // offset 0.
+        let is_source = instance.topology.subtopologies()[id.subtopology]
+            .source_topics
+            .contains(&partition.topic);
+        let is_recreated = lock(&instance.committed_topic_ids)
+            .get(&partition)
+            .is_some_and(|known| *known != topic.id);
         let exists = exists(&self.topics, &partition);
         if exists && is_source && is_recreated {
             committed.get_or_insert(0.into());
@@ -162,15 +186,18 @@ impl Offsets {
 }
 
 impl RestoredTask {
-    /// Fails if the task has state in a store with a changelog but no committed offsets. A task commits offsets before its first record,
-    /// so they must have been lost.
+    /// Fails if the task has state in a store with a changelog but no committed offsets. A task
+    /// commits offsets before its first record, so they must have been lost.
     pub(super) fn check_offsets(&self, instance: &Instance) -> Result<()> {
-        if !instance.config.checks_state || self.inputs.iter().any(|input| input.committed.is_some()) {
+        if !instance.config.checks_state
+            || self.inputs.iter().any(|input| input.committed.is_some())
+        {
             return Ok(());
         }
         let mut has_state = false;
-        for (_, store) in
-            store_specs(instance, self.id).zip(&self.stores).filter(|(spec, _)| spec.changelog.is_some())
+        for (_, store) in store_specs(instance, self.id)
+            .zip(&self.stores)
+            .filter(|(spec, _)| spec.changelog.is_some())
         {
             store.scan(&[], None, Order::Ascending, &mut |_, _| {
                 has_state = true;
@@ -182,19 +209,26 @@ impl RestoredTask {
         }
         let input = &self.inputs[0].partition;
         let problem = format!(
-            "it has state but no committed offset for {input}, and would process records twice; the offsets have expired or were deleted"
+            "it has state but no committed offset for {input}, and would process records twice; \
+             the offsets have expired or were deleted"
         );
         Err(inconsistent(self.id, &problem))
     }
 }
 
 impl Opening {
-    pub(super) fn new(instance: Arc<Instance>, thread: usize, admin: Admin, consumer: Consumer) -> Opening {
+    pub(super) fn new(
+        instance: Arc<Instance>,
+        thread: usize,
+        admin: Admin,
+        consumer: Consumer,
+    ) -> Opening {
         let (consumer, waiting) = (Rc::new(consumer), Assignment::new());
         Opening { instance, thread, admin, consumer, waiting, lookup: None, restoring: Vec::new() }
     }
 
-    /// Applies a new assignment: tasks that are still assigned keep restoring, new ones are queued for opening, and the rest are closed.
+    /// Applies a new assignment: tasks that are still assigned keep restoring, new ones are queued
+    /// for opening, and the rest are closed.
     pub(super) fn assign(&mut self, mut tasks: Assignment) {
         self.restoring.retain(|task| tasks.remove(&(task.id, task.role)));
         (self.waiting, self.lookup) = (tasks, None);
@@ -206,18 +240,22 @@ impl Opening {
         self.consumer.assign(stores.flat_map(RestoringStore::partitions).collect());
     }
 
-    /// The tasks that this thread is opening or restoring, each with its state and, if known, its changelog lag.
+    /// The tasks that this thread is opening or restoring, each with its state and, if known, its
+    /// changelog lag.
     pub(super) fn tasks(&self) -> impl Iterator<Item = (TaskId, TaskState, Option<i64>)> {
-        let looked_up = self.lookup.iter().flat_map(|lookup| &lookup.tasks).map(|(id, role, _)| (*id, *role));
-        let unknown = self.waiting.iter().copied().chain(looked_up).map(|(id, role)| (id, role, None));
+        let looked_up =
+            self.lookup.iter().flat_map(|lookup| &lookup.tasks).map(|(id, role, _)| (*id, *role));
+        let unknown =
+            self.waiting.iter().copied().chain(looked_up).map(|(id, role)| (id, role, None));
         let lag = |task: &RestoringTask| task.stores.iter().map(RestoringStore::lag).sum();
         let known = self.restoring.iter().map(move |task| (task.id, task.role, Some(lag(task))));
-        let state = |role| if role == Role::Active { TaskState::Restoring } else { TaskState::Standby };
+        let state =
+            |role| if role == Role::Active { TaskState::Restoring } else { TaskState::Standby };
         unknown.chain(known).map(move |(id, role, lag)| (id, state(role), lag))
     }
 
-    /// Advances offset lookups and state restoration without blocking. Returns the number of restored records, and the active tasks that
-    /// are fully restored.
+    /// Advances offset lookups and state restoration without blocking. Returns the number of
+    /// restored records, and the active tasks that are fully restored.
     pub(super) fn advance(&mut self) -> Result<(usize, Vec<RestoredTask>)> {
         self.finish_lookup()?;
         if self.lookup.is_none() && !self.waiting.is_empty() {
@@ -240,17 +278,20 @@ impl Opening {
         Ok((count, ready))
     }
 
-    /// Acquires the stores of waiting tasks and starts their offset lookup. A task keeps waiting while a fenced thread of this process
-    /// still holds its stores.
+    /// Acquires the stores of waiting tasks and starts their offset lookup. A task keeps waiting
+    /// while a fenced thread of this process still holds its stores.
     fn start_lookup(&mut self) -> Result<()> {
         let mut tasks = Vec::new();
         for (id, role) in self.waiting.clone() {
             let acquire = |spec: &StoreSpec| {
-                self.instance
-                    .state
-                    .acquire(&StoreId { name: spec.name.clone(), partition: id.partition }, spec.in_memory)
+                self.instance.state.acquire(
+                    &StoreId { name: spec.name.clone(), partition: id.partition },
+                    spec.in_memory,
+                )
             };
-            if let Some(stores) = store_specs(&self.instance, id).map(acquire).collect::<Result<_, _>>()? {
+            if let Some(stores) =
+                store_specs(&self.instance, id).map(acquire).collect::<Result<_, _>>()?
+            {
                 self.waiting.remove(&(id, role));
                 tasks.push((id, role, stores));
             }
@@ -259,12 +300,14 @@ impl Opening {
             return Ok(());
         }
         let ids: Vec<_> = tasks.iter().map(|(id, role, _)| (*id, *role)).collect();
-        let (instance, admin, thread) = (Arc::clone(&self.instance), self.admin.clone(), self.thread);
+        let (instance, admin, thread) =
+            (Arc::clone(&self.instance), self.admin.clone(), self.thread);
         let (sender, result) = oneshot::channel();
         let running = self.instance.runtime.spawn_local("streams-lookup", async move {
             let attempt = async || look_up(&instance, &admin, &ids).await;
-            let _ = sender
-                .send(lookup::retry(&instance.runtime, "look up the offsets of new tasks", attempt).await);
+            let _ = sender.send(
+                lookup::retry(&instance.runtime, "look up the offsets of new tasks", attempt).await,
+            );
             instance.threads[thread].wake_thread.notify_one();
         });
         self.lookup = Some(Lookup { tasks, result, _running: AbortOnDrop(running) });
@@ -278,8 +321,8 @@ impl Opening {
         let offsets = result.map_err(|_| Error::stopped())??;
         let first_new = self.restoring.len();
         for (id, role, stores) in self.lookup.take().into_iter().flat_map(|lookup| lookup.tasks) {
-            // Validate the task's input offsets before restoring its stores. If the changelog has been lost, restoring would erase the
-            // only remaining copy of the state.
+            // Validate the task's input offsets before restoring its stores. If the changelog has
+            // been lost, restoring would erase the only remaining copy of the state.
             let inputs = inputs(&self.instance, id, role)
                 .map(|partition| offsets.input(&self.instance, id, partition));
             let inputs = inputs.collect::<Result<_>>()?;
@@ -296,8 +339,10 @@ impl Opening {
                 }
                 Ok(store)
             };
-            let stores: Vec<_> =
-                store_specs(&self.instance, id).zip(stores).map(restoring).collect::<Result<_>>()?;
+            let stores: Vec<_> = store_specs(&self.instance, id)
+                .zip(stores)
+                .map(restoring)
+                .collect::<Result<_>>()?;
             let lag: i64 = stores.iter().map(RestoringStore::lag).sum();
             tracing::info!(task = %id, ?role, offsets_to_restore = lag, "opening a task");
             self.restoring.push(RestoringTask { id, role, stores, inputs });

@@ -1,4 +1,5 @@
-//! Produces the output records of a stream thread's tasks, and commits them together with the tasks' input offsets.
+//! Produces the output records of a stream thread's tasks, and commits them together with the
+//! tasks' input offsets.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::future::Future;
@@ -23,12 +24,14 @@ pub(super) enum ThreadProducer {
 }
 
 impl ThreadProducer {
-    /// Creates a stream thread's producer. With exactly-once processing, this also completes or aborts any transaction that the thread's
-    /// previous producer left open.
+    /// Creates a stream thread's producer. With exactly-once processing, this also completes or
+    /// aborts any transaction that the thread's previous producer left open.
     pub(super) async fn connect(instance: &Arc<Instance>, index: usize) -> Result<ThreadProducer> {
         let (clients, number) = (&instance.config.clients, index + 1);
-        let mut overrides =
-            with_client_id(&clients.producer, instance.client_id(&format!("StreamThread-{number}-producer")));
+        let mut overrides = with_client_id(
+            &clients.producer,
+            instance.client_id(&format!("StreamThread-{number}-producer")),
+        );
         if !instance.config.exactly_once {
             let producer = clients.base.local_producer(&instance.runtime, &overrides)?;
             let instance = Arc::clone(instance);
@@ -45,9 +48,14 @@ impl ThreadProducer {
             });
             return Ok(ThreadProducer::AtLeastOnce(producer));
         }
-        let id = format!("{}-{}-{number}", instance.topology.application_id(), instance.state.process_id);
+        let id = format!(
+            "{}-{}-{number}",
+            instance.topology.application_id(),
+            instance.state.process_id
+        );
         overrides.insert("transactional.id".to_owned(), id);
-        let producer = clients.base.local_transactional_producer(&instance.runtime, &overrides).await?;
+        let producer =
+            clients.base.local_transactional_producer(&instance.runtime, &overrides).await?;
         Ok(ThreadProducer::ExactlyOnce(producer))
     }
 
@@ -69,7 +77,8 @@ enum Sender<'p> {
 pub(super) struct Output<'p> {
     sender: Sender<'p>,
     partition_counts: BTreeMap<String, i32>,
-    /// A counter that selects the partition for records without a key. It changes with each call of `send`.
+    /// A counter that selects the partition for records without a key. It changes with each call of
+    /// `send`.
     turn: u32,
 }
 
@@ -98,8 +107,8 @@ impl Output<'_> {
         Ok(count)
     }
 
-    /// Passes output records to the producer, in one call per partition. Waits while the producer's buffer is full, which applies
-    /// back-pressure to processing.
+    /// Passes output records to the producer, in one call per partition. Waits while the producer's
+    /// buffer is full, which applies back-pressure to processing.
     pub(super) async fn send(
         &mut self,
         records: &[OutputRecord<'_>],
@@ -107,18 +116,26 @@ impl Output<'_> {
     ) -> Result<()> {
         self.turn = self.turn.wrapping_add(1);
         let headers = records.iter().flat_map(|record| record.headers);
-        let headers: Vec<Header<'_>> =
-            headers.map(|(name, value)| Header { key: name.as_bytes(), value: value.as_deref() }).collect();
+        let headers: Vec<Header<'_>> = headers
+            .map(|(name, value)| Header { key: name.as_bytes(), value: value.as_deref() })
+            .collect();
         let (mut topics, mut later_headers) = (Vec::<TopicRecords<'_>>::new(), &headers[..]);
         for record in records {
-            let index =
-                topics.iter().position(|topic| is_same_topic(topic.first, record)).unwrap_or(topics.len());
+            let index = topics
+                .iter()
+                .position(|topic| is_same_topic(topic.first, record))
+                .unwrap_or(topics.len());
             if index == topics.len() {
                 let partition_count = self.partition_count(record.topic).await?;
-                topics.push(TopicRecords { first: record, partition_count, partitions: BTreeMap::new() });
+                topics.push(TopicRecords {
+                    first: record,
+                    partition_count,
+                    partitions: BTreeMap::new(),
+                });
             }
             let topic = &mut topics[index];
-            let modulo = |number: u32| (number % topic.partition_count.unsigned_abs()).cast_signed();
+            let modulo =
+                |number: u32| (number % topic.partition_count.unsigned_abs()).cast_signed();
             let partition = match record.partitioning {
                 Partitioning::Fixed(partition) => partition,
                 Partitioning::Hash(key) => partition_for_key(key, topic.partition_count),
@@ -142,33 +159,42 @@ impl Output<'_> {
                     Sender::AtLeastOnce(producer) => producer.enqueue_all(records).await,
                     Sender::ExactlyOnce(transaction) => transaction.enqueue_all(records).await,
                 };
-                let failed =
-                    |error| Error::from(error).context(format_args!("cannot write to {}", topic.first.topic));
+                let failed = |error| {
+                    Error::from(error)
+                        .context(format_args!("cannot write to {}", topic.first.topic))
+                };
                 deliveries.pending.push_back((delivery.map_err(failed)?, topic.first.changelog_of));
             }
         }
         Ok(())
     }
 
-    /// With at-least-once processing, flushes the producer and waits for the acknowledgements, which the caller must check before the
-    /// commit. Does nothing in a transaction.
+    /// With at-least-once processing, flushes the producer and waits for the acknowledgements,
+    /// which the caller must check before the commit. Does nothing in a transaction.
     pub(super) async fn flush(&self) {
         if let Sender::AtLeastOnce(producer) = &self.sender {
             producer.flush().await;
         }
     }
 
-    pub(super) async fn commit(self, admin: &Admin, member: &GroupMetadata, offsets: Offsets) -> Result<()> {
+    pub(super) async fn commit(
+        self,
+        admin: &Admin,
+        member: &GroupMetadata,
+        offsets: Offsets,
+    ) -> Result<()> {
         match self.sender {
             Sender::AtLeastOnce(_) if offsets.is_empty() => Ok(()),
             Sender::AtLeastOnce(_) => {
                 let GroupMetadata { group, member_id, generation, .. } = member;
                 let offsets = offsets.into_iter().collect();
-                let results = admin.commit_member_offsets(group, member_id, *generation, offsets).await?;
+                let results =
+                    admin.commit_member_offsets(group, member_id, *generation, offsets).await?;
                 results.into_iter().try_for_each(|(_, result)| Ok(result?))
             }
             Sender::ExactlyOnce(transaction) => {
-                // Call `commit` even if `send_offsets` fails: the transaction has then failed, and `commit` aborts it.
+                // Call `commit` even if `send_offsets` fails: the transaction has then failed, and
+                // `commit` aborts it.
                 let sent = transaction.send_offsets(member, offsets).await;
                 let committed = transaction.commit().await;
                 Ok(sent.and(committed)?)
@@ -185,19 +211,22 @@ impl Output<'_> {
     }
 }
 
-/// The writes of one task that have not been acknowledged, each with the index of the store whose changelog it goes to.
+/// The writes of one task that have not been acknowledged, each with the index of the store whose
+/// changelog it goes to.
 #[derive(Default)]
 pub(super) struct Deliveries {
     pending: VecDeque<(Delivery, Option<usize>)>,
 }
 
 impl Deliveries {
-    /// If the oldest pending producer send has completed, removes it and returns its result. Never waits.
+    /// If the oldest pending producer send has completed, removes it and returns its result. Never
+    /// waits.
     pub(super) fn pop_completed(
         &mut self,
     ) -> Option<(headwater_client::Result<RecordMetadata>, Option<usize>)> {
         let (delivery, _) = self.pending.front_mut()?;
-        let Poll::Ready(outcome) = Pin::new(delivery).poll(&mut Context::from_waker(Waker::noop())) else {
+        let Poll::Ready(outcome) = Pin::new(delivery).poll(&mut Context::from_waker(Waker::noop()))
+        else {
             return None;
         };
         self.pending.pop_front().map(|(_, store)| (outcome, store))

@@ -5,8 +5,8 @@ use std::time::Duration;
 use headwater_runtime::Tick;
 
 const RETRY_BACKOFF: Duration = Duration::from_secs(1);
-/// How long a record waits for its schema before a warning is logged. A shorter wait is normal for a format that looks up schemas in the
-/// background.
+/// How long a record waits for its schema before a warning is logged. A shorter wait is normal for
+/// a format that looks up schemas in the background.
 const WARNING_DELAY: Duration = Duration::from_secs(3);
 
 #[derive(Default)]
@@ -17,7 +17,8 @@ pub(super) struct SchemaWait {
 }
 
 impl SchemaWait {
-    /// Schedules a retry after a failed attempt to get a schema. Returns whether attempts have failed for long enough to log a warning.
+    /// Schedules a retry after a failed attempt to get a schema. Returns whether attempts have
+    /// failed for long enough to log a warning.
     pub(super) fn note_failure(&mut self, began: Tick, ended: Tick) -> bool {
         self.retry_at = began + RETRY_BACKOFF;
         ended >= *self.first_attempt.get_or_insert(began) + WARNING_DELAY

@@ -12,7 +12,8 @@ use super::output::{Deliveries, Output};
 use crate::config::{BadRecords, Config};
 use crate::error::Result;
 
-/// Whether Kafka's default partitioner (murmur2) would assign `key` to a partition other than `partition`.
+/// Whether Kafka's default partitioner (murmur2) would assign `key` to a partition other than
+/// `partition`.
 #[must_use]
 pub fn is_misplaced(key: &[u8], partition: i32, partition_count: i32) -> bool {
     partition_count > 1 && partition_for_key(key, partition_count) != partition
@@ -38,8 +39,9 @@ pub(super) fn check_partition(
     partition: &TopicPartition,
     count: i32,
 ) -> Option<UnusableRecord> {
-    const REASON: &str = "Its key is not in the partition that murmur2 gives, so it misses the other records of that key. \
-        Clients based on librdkafka need partitioner=murmur2_random.";
+    const REASON: &str = "Its key is not in the partition that murmur2 gives, so it misses the \
+                          other records of that key. Clients based on librdkafka need \
+                          partitioner=murmur2_random.";
     is_misplaced(record.key()?, partition.partition.0, count)
         .then(|| at(partition, record.offset(), Cause::Misplaced, REASON.to_owned()))
 }
@@ -55,7 +57,9 @@ pub(super) fn decide(config: &Config, unusable: &UnusableRecord) -> ControlFlow<
     }
     let BadRecord { topic, partition, offset, reason, .. } = &unusable.record;
     match (unusable.cause, &config.bad_records, &config.listeners.skipped) {
-        (Cause::Misplaced, ..) | (Cause::Unreadable, BadRecords::Fail, _) => return ControlFlow::Break(()),
+        (Cause::Misplaced, ..) | (Cause::Unreadable, BadRecords::Fail, _) => {
+            return ControlFlow::Break(());
+        }
         (Cause::Unreadable, BadRecords::Skip, Some(listener)) => listener(&unusable.record),
         (Cause::Unreadable, BadRecords::Skip, None) => {
             tracing::warn!(topic, partition, offset, reason, "skipping a bad record")
@@ -65,7 +69,8 @@ pub(super) fn decide(config: &Config, unusable: &UnusableRecord) -> ControlFlow<
     ControlFlow::Continue(())
 }
 
-/// Writes an unprocessable record to the dead letter topic, with the error headers that Kafka Streams uses.
+/// Writes an unprocessable record to the dead letter topic, with the error headers that Kafka
+/// Streams uses.
 pub(super) async fn send_dead_letter(
     topic: &str,
     unusable: UnusableRecord,
@@ -85,9 +90,9 @@ pub(super) async fn send_dead_letter(
         ("partition", record.partition.to_string()),
         ("offset", record.offset.to_string()),
     ];
-    record
-        .headers
-        .extend(details.map(|(name, text)| (format!("__streams.errors.{name}"), Some(text.into_bytes()))));
+    record.headers.extend(
+        details.map(|(name, text)| (format!("__streams.errors.{name}"), Some(text.into_bytes()))),
+    );
     let dead_letter = OutputRecord {
         topic,
         topic_id: None,

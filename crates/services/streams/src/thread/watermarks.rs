@@ -1,9 +1,10 @@
-//! Derives event-time watermarks from the group's committed offsets. Each commit's metadata holds the event time that its source
-//! partition has reached.
+//! Derives event-time watermarks from the group's committed offsets. Each commit's metadata holds
+//! the event time that its source partition has reached.
 //!
-//! A task commits its input offsets only after its output is written. So a repartition topic's end offsets, if listed after the committed
-//! offsets were read, cover all records up to the committed partition times. A source partition whose task is lagging, restoring or
-//! unassigned has records after its committed offset, and holds the watermark back.
+//! A task commits its input offsets only after its output is written. So a repartition topic's end
+//! offsets, if listed after the committed offsets were read, cover all records up to the committed
+//! partition times. A source partition whose task is lagging, restoring or unassigned has records
+//! after its committed offset, and holds the watermark back.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -23,12 +24,14 @@ use crate::lookup::{self, LogRanges};
 
 /// How often a watermark lookup polls the group's committed offsets.
 const COMMIT_POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// How long to wait for lagging source partitions to commit before records buffered for timestamp alignment are released. After this
-/// timeout, the watermark advances only to just before those partitions' committed event times.
+/// How long to wait for lagging source partitions to commit before records buffered for timestamp
+/// alignment are released. After this timeout, the watermark advances only to just before those
+/// partitions' committed event times.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(1);
 const POLLS_PER_IDLE_TIMEOUT: u32 = 5;
 
-/// A watermark timestamp, and the offset ranges of the repartition topics that contain all records up to that timestamp.
+/// A watermark timestamp, and the offset ranges of the repartition topics that contain all records
+/// up to that timestamp.
 type TimeAndRanges = (i64, LogRanges);
 
 struct Round {
@@ -36,7 +39,8 @@ struct Round {
     _running: AbortOnDrop,
 }
 
-/// The background tasks that look up the next watermark of each [`WatermarkSpec`] for one stream thread.
+/// The background tasks that look up the next watermark of each [`WatermarkSpec`] for one stream
+/// thread.
 pub(super) struct Watermarks {
     probe: Probe,
     thread: usize,
@@ -49,21 +53,25 @@ impl Watermarks {
         Watermarks { probe: Probe { instance: Arc::clone(instance), admin }, thread, rounds }
     }
 
-    /// Cancels the watermark computations in progress. Each continues from the previous watermark, which a newly assigned task may not
-    /// have received.
+    /// Cancels the watermark computations in progress. Each continues from the previous watermark,
+    /// which a newly assigned task may not have received.
     pub(super) fn restart(&mut self) {
         self.rounds.fill_with(|| None);
     }
 
-    /// Passes the results of completed watermark lookups to the tasks, and starts the next lookups. Returns whether any lookup completed.
+    /// Passes the results of completed watermark lookups to the tasks, and starts the next lookups.
+    /// Returns whether any lookup completed.
     pub(super) fn advance(&mut self, tasks: &mut VecDeque<ActiveTask>) -> Result<bool> {
         let mut has_found = false;
-        for (spec, round) in self.probe.instance.topology.watermarks().iter().zip(&mut self.rounds) {
+        for (spec, round) in self.probe.instance.topology.watermarks().iter().zip(&mut self.rounds)
+        {
             let tasks = tasks.iter_mut().filter(|task| task.id.subtopology == spec.subtopology);
             let Some(running) = round else {
                 let time = match spec.kind {
                     WatermarkKind::Windows => tasks.map(|it| it.task.last_watermark()).min(),
-                    WatermarkKind::Alignment => tasks.filter_map(|it| it.task.awaited_alignment()).max(),
+                    WatermarkKind::Alignment => {
+                        tasks.filter_map(|it| it.task.awaited_alignment()).max()
+                    }
                 };
                 *round = time.map(|time| self.probe.clone().spawn(spec.clone(), time, self.thread));
                 continue;
@@ -102,13 +110,15 @@ struct Probe {
 }
 
 impl Probe {
-    /// Starts a background task that computes the next event-time watermark. For `WatermarkKind::Windows`, `time` is the previous
-    /// watermark. For `WatermarkKind::Alignment`, it is the timestamp that the stream tasks are waiting for.
+    /// Starts a background task that computes the next event-time watermark. For
+    /// `WatermarkKind::Windows`, `time` is the previous watermark. For `WatermarkKind::Alignment`,
+    /// it is the timestamp that the stream tasks are waiting for.
     fn spawn(self, spec: WatermarkSpec, time: i64, thread: usize) -> Round {
         let (sender, result) = oneshot::channel();
         let running = self.instance.runtime.clone().spawn_local("streams-watermark", async move {
             let attempt = async || self.find(&spec, time).await;
-            let _ = sender.send(lookup::retry(&self.instance.runtime, "find a watermark", attempt).await);
+            let _ = sender
+                .send(lookup::retry(&self.instance.runtime, "find a watermark", attempt).await);
             self.instance.threads[thread].wake_thread.notify_one();
         });
         Round { result, _running: AbortOnDrop(running) }
@@ -122,20 +132,24 @@ impl Probe {
         for topic in &spec.intermediate_topics {
             let ranges = self.ranges(std::slice::from_ref(topic)).await?;
             let commits = self.await_commits(&ranges, Duration::MAX).await?;
-            let limits =
-                ranges.keys().filter_map(|it| Some(commits.metadata(it)?.watermark_limit(spec.kind)));
+            let limits = ranges
+                .keys()
+                .filter_map(|it| Some(commits.metadata(it)?.watermark_limit(spec.kind)));
             time = limits.fold(time, i64::min);
         }
-        let inputs = &self.instance.topology.subtopologies()[spec.subtopology].repartition_source_topics;
+        let inputs =
+            &self.instance.topology.subtopologies()[spec.subtopology].repartition_source_topics;
         let inputs: Vec<String> = inputs.iter().map(|topic| topic.name.clone()).collect();
         Ok((time, self.ranges(&inputs).await?))
     }
 
-    /// Returns the next watermark for closing windows: the lowest event time committed for any source partition that is not idle. Waits
-    /// until that time is later than the previous watermark, `known`.
+    /// Returns the next watermark for closing windows: the lowest event time committed for any
+    /// source partition that is not idle. Waits until that time is later than the previous
+    /// watermark, `known`.
     ///
-    /// A partition's idle timeout starts when another partition's event time gets ahead of it, not at its own last record. Otherwise the
-    /// first batch after a quiet period would make the other partitions' batches late.
+    /// A partition's idle timeout starts when another partition's event time gets ahead of it, not
+    /// at its own last record. Otherwise the first batch after a quiet period would make the other
+    /// partitions' batches late.
     async fn window_time(&self, topics: &[String], known: i64) -> Result<i64> {
         let runtime = &self.instance.runtime;
         let timeout = self.instance.config.watermark_idle_timeout;
@@ -166,9 +180,10 @@ impl Probe {
         }
     }
 
-    /// Computes the timestamp up to which records that are buffered for ordering by timestamp may be released. This is `wanted`, or
-    /// earlier if a lagging partition may still have older records. Records produced after this call are ignored, because live processing
-    /// would also handle them later.
+    /// Computes the timestamp up to which records that are buffered for ordering by timestamp may
+    /// be released. This is `wanted`, or earlier if a lagging partition may still have older
+    /// records. Records produced after this call are ignored, because live processing would also
+    /// handle them later.
     async fn alignment_time(&self, topics: &[String], wanted: i64) -> Result<i64> {
         let ranges = self.ranges(topics).await?;
         let commits = self.await_commits(&ranges, CATCH_UP_TIMEOUT).await?;
@@ -204,8 +219,13 @@ impl Probe {
     }
 
     async fn commits(&self, partitions: &[TopicPartition]) -> Result<Commits> {
-        lookup::committed_offsets(&self.admin, self.instance.topology.application_id(), partitions, false)
-            .await
-            .map(Commits)
+        lookup::committed_offsets(
+            &self.admin,
+            self.instance.topology.application_id(),
+            partitions,
+            false,
+        )
+        .await
+        .map(Commits)
     }
 }

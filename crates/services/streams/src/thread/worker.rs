@@ -1,4 +1,5 @@
-//! The processing loop of a stream thread, which runs until the instance stops or an error forces a rollback to the last commit.
+//! The processing loop of a stream thread, which runs until the instance stops or an error forces a
+//! rollback to the last commit.
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -25,15 +26,17 @@ use crate::state::{CommittedStore, StoreStatus};
 
 /// The longest wait of an idle thread, and the interval at which it publishes its tasks' lag.
 const TICK: Duration = Duration::from_millis(250);
-/// The thread's wake-up interval while a task holds buffered records and waits for `max.task.idle.ms` to expire.
+/// The thread's wake-up interval while a task holds buffered records and waits for
+/// `max.task.idle.ms` to expire.
 const IDLING_TICK: Duration = Duration::from_millis(10);
-/// How long the thread tries to abort its transaction. After that, the next producer or the transaction timeout aborts it.
+/// How long the thread tries to abort its transaction. After that, the next producer or the
+/// transaction timeout aborts it.
 const ABORT_TIMEOUT: Duration = Duration::from_secs(5);
-/// How often idle tasks commit their offsets again to keep them from expiring. Once the group is empty, offset retention counts from the
-/// last commit, and it can be as short as one minute.
+/// How often idle tasks commit their offsets again to keep them from expiring. Once the group is
+/// empty, offset retention counts from the last commit, and it can be as short as one minute.
 const RECOMMIT_INTERVAL: Duration = Duration::from_secs(20);
-/// The idle time after which a pooled stream thread becomes dormant: its fetches use this as their maximum wait, and it no longer wakes
-/// every [`TICK`].
+/// The idle time after which a pooled stream thread becomes dormant: its fetches use this as their
+/// maximum wait, and it no longer wakes every [`TICK`].
 const DORMANT_AFTER: Duration = Duration::from_secs(3);
 
 pub(super) struct Worker {
@@ -73,7 +76,8 @@ impl Worker {
     pub(super) fn new(instance: &Arc<Instance>, index: usize) -> Result<Worker> {
         let (clients, name) = (&instance.config.clients, format!("StreamThread-{}", index + 1));
         let consumer = |overrides, role: &str| {
-            let overrides = with_client_id(overrides, instance.client_id(&format!("{name}-{role}")));
+            let overrides =
+                with_client_id(overrides, instance.client_id(&format!("{name}-{role}")));
             clients.base.local_consumer(&instance.runtime, &overrides)
         };
         let admin = instance.shared_admin(&format!("{name}-admin"))?;
@@ -86,7 +90,12 @@ impl Worker {
             consumer: Rc::new(consumer),
             watermarks: Watermarks::new(instance, index, Admin::clone(&admin)),
             recommit_at: instance.runtime.now() + RECOMMIT_INTERVAL,
-            opening: Opening::new(Arc::clone(instance), index, Admin::clone(&admin), restore_consumer),
+            opening: Opening::new(
+                Arc::clone(instance),
+                index,
+                Admin::clone(&admin),
+                restore_consumer,
+            ),
             admin,
             active: VecDeque::new(),
             last_work_at: instance.runtime.now(),
@@ -129,7 +138,8 @@ impl Worker {
         }
     }
 
-    /// Processes input records until a commit is due, then commits their output and offsets. Aborts if processing fails.
+    /// Processes input records until a commit is due, then commits their output and offsets. Aborts
+    /// if processing fails.
     pub(super) async fn run_until_commit(&mut self, mut output: Output<'_>) -> Result<()> {
         let prepared = match self.process(&mut output).await {
             Ok(()) => self.prepare_commit(&mut output).await,
@@ -153,7 +163,8 @@ impl Worker {
     async fn process(&mut self, output: &mut Output<'_>) -> Result<()> {
         let instance = Arc::clone(&self.instance);
         let (runtime, link) = (&instance.runtime, &instance.threads[self.index]);
-        let (consumer, restore_consumer) = (Rc::clone(&self.consumer), Rc::clone(&self.opening.consumer));
+        let (consumer, restore_consumer) =
+            (Rc::clone(&self.consumer), Rc::clone(&self.opening.consumer));
         let commit_at = runtime.now() + instance.config.commit_interval;
         while !self.must_pause()? {
             let (fetched, restore_fetched) = (consumer.next_fetch(), restore_consumer.next_fetch());
@@ -173,13 +184,20 @@ impl Worker {
             if has_progressed && let Some(placement) = &instance.config.placement {
                 placement.yield_turn(self.index).await;
             } else if has_progressed {
-                // Use Tokio's `yield_now`: unlike the Headwater runtime's yield, it also lets the sockets be polled.
+                // Use Tokio's `yield_now`: unlike the Headwater runtime's yield, it also lets the
+                // sockets be polled.
                 tokio::task::yield_now().await;
             } else {
-                let until =
-                    self.next_timer(is_dormant).min(if needs_commit { commit_at } else { Tick::NEVER });
+                let until = self.next_timer(is_dormant).min(if needs_commit {
+                    commit_at
+                } else {
+                    Tick::NEVER
+                });
                 let _ = runtime
-                    .timeout_at(until, select3(fetched, restore_fetched, link.wake_thread.notified()))
+                    .timeout_at(
+                        until,
+                        select3(fetched, restore_fetched, link.wake_thread.notified()),
+                    )
                     .await;
             }
         }
@@ -202,14 +220,18 @@ impl Worker {
             || self.active.iter().any(ActiveTask::requests_commit)
     }
 
-    /// Lengthens the consumers' fetch wait once the stream thread has had no work for `DORMANT_AFTER`, and restores it otherwise. Returns
-    /// whether the thread is idle in this sense.
+    /// Lengthens the consumers' fetch wait once the stream thread has had no work for
+    /// `DORMANT_AFTER`, and restores it otherwise. Returns whether the thread is idle in this
+    /// sense.
     fn update_dormancy(&mut self, has_progressed: bool) -> bool {
         if self.instance.config.placement.is_none() {
             return false;
         }
         let now = self.instance.runtime.now();
-        if has_progressed || !self.is_running || self.active.iter().any(ActiveTask::has_buffered_records) {
+        if has_progressed
+            || !self.is_running
+            || self.active.iter().any(ActiveTask::has_buffered_records)
+        {
             self.last_work_at = now;
         }
         let wait = (now - self.last_work_at >= DORMANT_AFTER).then_some(DORMANT_AFTER);
@@ -220,15 +242,20 @@ impl Worker {
 
     fn next_timer(&self, is_dormant: bool) -> Tick {
         let runtime = &self.instance.runtime;
-        let is_idling =
-            self.instance.config.max_idle_ms > 0 && self.active.iter().any(ActiveTask::has_buffered_records);
+        let is_idling = self.instance.config.max_idle_ms > 0
+            && self.active.iter().any(ActiveTask::has_buffered_records);
         let punctuation = self.active.iter().filter_map(ActiveTask::next_punctuation_ms).min();
         let until_punctuation = punctuation.map(|at_ms| {
-            Duration::from_millis(at_ms.saturating_sub(runtime.wall_clock_ms()).max(1).unsigned_abs())
+            Duration::from_millis(
+                at_ms.saturating_sub(runtime.wall_clock_ms()).max(1).unsigned_abs(),
+            )
         });
-        // A dormant thread's timer can be long, because fetch responses and group membership changes wake the thread earlier.
-        let dormant_tick = RECOMMIT_INTERVAL
-            .min(Duration::from_millis(self.instance.config.max_poll_interval_ms.unsigned_abs().into()) / 4);
+        // A dormant thread's timer can be long, because fetch responses and group membership
+        // changes wake the thread earlier.
+        let dormant_tick = RECOMMIT_INTERVAL.min(
+            Duration::from_millis(self.instance.config.max_poll_interval_ms.unsigned_abs().into())
+                / 4,
+        );
         let tick = match (is_idling, is_dormant) {
             (true, _) => IDLING_TICK,
             (_, true) => dormant_tick,
@@ -237,8 +264,8 @@ impl Worker {
         runtime.now() + until_punctuation.unwrap_or(tick).min(tick)
     }
 
-    /// Advances state restoration and starts the tasks that are fully restored. Returns whether any record was restored or any task
-    /// started.
+    /// Advances state restoration and starts the tasks that are fully restored. Returns whether any
+    /// record was restored or any task started.
     fn restore(&mut self) -> Result<bool> {
         let (count, ready) = self.opening.advance()?;
         if count > 0 {
@@ -261,15 +288,21 @@ impl Worker {
 
     fn global_tables_are_loaded(&mut self) -> bool {
         let specs = self.instance.topology.global_stores();
-        let loaded =
-            |spec| self.instance.state.read(&global::store_id(spec)).filter(|it| it.1 == StoreStatus::Active);
-        let Some(stores) = specs.iter().map(|spec| Some(loaded(spec)?.0)).collect() else { return false };
+        let loaded = |spec| {
+            self.instance
+                .state
+                .read(&global::store_id(spec))
+                .filter(|it| it.1 == StoreStatus::Active)
+        };
+        let Some(stores) = specs.iter().map(|spec| Some(loaded(spec)?.0)).collect() else {
+            return false;
+        };
         self.globals = stores;
         true
     }
 
-    /// Lets each active task process records once, round-robin, stopping early if a commit becomes due. Returns whether there may be more
-    /// work.
+    /// Lets each active task process records once, round-robin, stopping early if a commit becomes
+    /// due. Returns whether there may be more work.
     async fn run_turns(&mut self, output: &mut Output<'_>, commit_at: Tick) -> Result<bool> {
         if !self.global_tables_are_loaded() {
             return Ok(false);
@@ -287,12 +320,15 @@ impl Worker {
             if let Some(discontinuity) =
                 self.active[0].fill(&self.consumer, self.instance.config.buffered_records)?
             {
-                self.active.iter_mut().for_each(|task| task.resume_after(&self.consumer, &discontinuity));
+                self.active
+                    .iter_mut()
+                    .for_each(|task| task.resume_after(&self.consumer, &discontinuity));
                 return Ok(true);
             }
             let environment = Environment { now_ms: runtime.wall_clock_ms(), global_stores };
-            has_consumed |=
-                self.active[0].run_turn(&self.instance, &self.consumer, environment, output).await?;
+            has_consumed |= self.active[0]
+                .run_turn(&self.instance, &self.consumer, environment, output)
+                .await?;
             self.active.rotate_left(1);
             if has_consumed && runtime.now() >= commit_at {
                 break;
@@ -318,15 +354,20 @@ impl Worker {
             active.chain(self.opening.tasks()).map(status).collect(),
         );
         match self.active.iter().find(|task| task.has_new_input(&self.instance)) {
-            Some(task) => {
-                Err(Error::new(ErrorKind::Unavailable, format!("task {} has a new input partition", task.id)))
-            }
+            Some(task) => Err(Error::new(
+                ErrorKind::Unavailable,
+                format!("task {} has a new input partition", task.id),
+            )),
             None => Ok(()),
         }
     }
 
-    /// Flushes the stream tasks. Returns this member's group metadata and the offsets to commit, or `None` if there is nothing to commit.
-    async fn prepare_commit(&mut self, output: &mut Output<'_>) -> Result<Option<(GroupMetadata, Offsets)>> {
+    /// Flushes the stream tasks. Returns this member's group metadata and the offsets to commit, or
+    /// `None` if there is nothing to commit.
+    async fn prepare_commit(
+        &mut self,
+        output: &mut Output<'_>,
+    ) -> Result<Option<(GroupMetadata, Offsets)>> {
         let is_dirty = |task: &mut ActiveTask| {
             task.needs_commit() || task.requests_commit() || task.uncommitted_bytes() > 0
         };
@@ -345,7 +386,10 @@ impl Worker {
         self.active.iter_mut().try_for_each(ActiveTask::check_deliveries)?;
         let member = self.link().member();
         let epoch = member.epoch().ok_or_else(fenced)?;
-        Ok(Some((GroupMetadata::new(self.instance.topology.application_id(), member.id(), epoch), offsets)))
+        Ok(Some((
+            GroupMetadata::new(self.instance.topology.application_id(), member.id(), epoch),
+            offsets,
+        )))
     }
 
     fn complete_commit(&mut self) -> Result<()> {

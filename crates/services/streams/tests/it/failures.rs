@@ -18,10 +18,16 @@ fn copy() -> Topology {
 
 async fn with_a_bad_record() -> Cluster {
     let cluster = Cluster::start(&[("lines", 1), ("copies", 1), ("dead", 1)]);
-    let bad =
-        Record::new("lines", b"\xff".to_vec()).with_key("k").with_header("origin", "test").with_timestamp(77);
+    let bad = Record::new("lines", b"\xff".to_vec())
+        .with_key("k")
+        .with_header("origin", "test")
+        .with_timestamp(77);
     cluster
-        .write([Record::new("lines", "before").with_header("trace", "1"), bad, Record::new("lines", "after")])
+        .write([
+            Record::new("lines", "before").with_header("trace", "1"),
+            bad,
+            Record::new("lines", "after"),
+        ])
         .await;
     cluster
 }
@@ -43,8 +49,13 @@ async fn a_bad_record_fails_the_application_until_it_is_told_to_skip() {
             (vec!["before".to_owned()], 1)
         );
     }
-    let running =
-        cluster.application(copy()).exactly_once().bad_records(BadRecords::Skip).start().await.unwrap();
+    let running = cluster
+        .application(copy())
+        .exactly_once()
+        .bad_records(BadRecords::Skip)
+        .start()
+        .await
+        .unwrap();
     assert_eq!(copies(&cluster, 2).await, ["before", "after"]);
     assert_eq!(running.metrics().bad_records, 1);
 }
@@ -53,14 +64,24 @@ async fn a_bad_record_fails_the_application_until_it_is_told_to_skip() {
 async fn a_bad_record_goes_to_the_dead_letter_topic_with_kafka_streams_headers() {
     let cluster = with_a_bad_record().await;
     let application = cluster.application(copy()).exactly_once();
-    let _running = application.bad_records(BadRecords::DeadLetter("dead".to_owned())).start().await.unwrap();
+    let _running =
+        application.bad_records(BadRecords::DeadLetter("dead".to_owned())).start().await.unwrap();
     assert_eq!(copies(&cluster, 2).await, ["before", "after"]);
-    assert_eq!(cluster.read("copies", 1).await[0].headers, [("trace".to_owned(), Some(b"1".to_vec()))]);
+    assert_eq!(
+        cluster.read("copies", 1).await[0].headers,
+        [("trace".to_owned(), Some(b"1".to_vec()))]
+    );
     let dead = cluster.read("dead", 1).await.remove(0);
-    assert_eq!((text(&dead.key), dead.value, dead.timestamp), ("k".to_owned(), Some(vec![0xff]), 77));
+    assert_eq!(
+        (text(&dead.key), dead.value, dead.timestamp),
+        ("k".to_owned(), Some(vec![0xff]), 77)
+    );
     let names: Vec<&str> =
         dead.headers.iter().map(|(name, _)| name.trim_start_matches("__streams.errors.")).collect();
-    assert_eq!(names, ["origin", "exception", "message", "stacktrace", "topic", "partition", "offset"]);
+    assert_eq!(
+        names,
+        ["origin", "exception", "message", "stacktrace", "topic", "partition", "offset"]
+    );
     assert_eq!(
         dead.headers[4..].iter().map(|(_, value)| text(value)).collect::<Vec<_>>(),
         ["lines", "0", "1"]
@@ -87,10 +108,18 @@ async fn a_record_that_is_too_large_fails_the_application() {
     let limit = [("max.message.bytes", Some("1000"))];
     cluster.admin().set_topic_config("copies", &limit).await.unwrap();
     for guarantee in ["at_least_once", "exactly_once_v2"] {
-        let running =
-            cluster.application(copy()).set("processing.guarantee", guarantee).start().await.unwrap();
+        let running = cluster
+            .application(copy())
+            .set("processing.guarantee", guarantee)
+            .start()
+            .await
+            .unwrap();
         let error = within_limit(running.until_stopped()).await.unwrap_err();
-        assert_eq!((error.kind(), cluster.committed("lines").await), (ErrorKind::Broker, 0), "{error}");
+        assert_eq!(
+            (error.kind(), cluster.committed("lines").await),
+            (ErrorKind::Broker, 0),
+            "{error}"
+        );
     }
 }
 
@@ -101,8 +130,9 @@ async fn mistakes_in_the_topics_are_named() {
     assert_eq!(error.to_string(), "the input topic lines does not exist");
 
     let app = Builder::new("app");
-    let joined =
-        app.stream(&text_topic("left")).join_table(app.table("right", &text_topic("right")), |left, _| left);
+    let joined = app
+        .stream(&text_topic("left"))
+        .join_table(app.table("right", &text_topic("right")), |left, _| left);
     joined.to(&text_topic("copies"));
     let running = cluster.application(app.build().unwrap()).start().await.unwrap();
     let error = within_limit(running.until_running()).await.unwrap_err();

@@ -1,4 +1,5 @@
-//! Integration tests that run stream processing applications against an in-process broker and against a simulated cluster.
+//! Integration tests that run stream processing applications against an in-process broker and
+//! against a simulated cluster.
 
 #![allow(clippy::unwrap_used)]
 

@@ -54,8 +54,12 @@ async fn closing_commits_what_the_cache_holds() {
     let cluster = Cluster::start(&[("lines", 1), ("counts", 1)]);
     cluster.write((0..5).map(|_| Record::new("lines", "x").with_key("tea"))).await;
     let app = Builder::new("app");
-    app.stream(&text_topic("lines")).group_by_key().count("words").to(&Topic::new("counts", Text, Number));
-    let application = cluster.application(app.build().unwrap()).commit_interval(Duration::from_secs(3_600));
+    app.stream(&text_topic("lines"))
+        .group_by_key()
+        .count("words")
+        .to(&Topic::new("counts", Text, Number));
+    let application =
+        cluster.application(app.build().unwrap()).commit_interval(Duration::from_secs(3_600));
     let running = application.start().await.unwrap();
     eventually(5, async || running.metrics().processed_records).await;
     assert_eq!(count_of(&running, "tea").await, None, "queries see committed state only");
@@ -69,29 +73,35 @@ async fn uncommitted_state_beyond_its_limit_is_committed_early() {
     let cluster = Cluster::start(&[("lines", 1), ("counts", 1)]);
     cluster.write((0..3_000).map(|key| Record::new("lines", format!("w{key}")))).await;
     let application = cluster.application(word_count()).commit_interval(Duration::from_secs(3_600));
-    let application = application.cache_bytes(4_096).set("statestore.uncommitted.max.bytes", 16_384);
+    let application =
+        application.cache_bytes(4_096).set("statestore.uncommitted.max.bytes", 16_384);
     let running = application.start().await.unwrap();
     eventually(Some(1), async || count_of(&running, "w0").await).await;
 }
 
-/// A stream-table join must process its inputs in timestamp order. Here almost all table records precede the stream records, so with
-/// small fetches the join must repeatedly wait for the table.
+/// A stream-table join must process its inputs in timestamp order. Here almost all table records
+/// precede the stream records, so with small fetches the join must repeatedly wait for the table.
 #[tokio::test]
 async fn a_join_reads_its_inputs_in_timestamp_order() {
     const COUNT: i64 = 2_000;
     let cluster = Cluster::start(&[("prices", 1), ("orders", 1), ("priced", 1)]);
     for chunk in 0..COUNT / 50 {
         let times = chunk * 50..(chunk + 1) * 50;
-        let price =
-            |time: i64| Record::new("prices", time.to_string()).with_key("tea").with_timestamp(2 * time);
+        let price = |time: i64| {
+            Record::new("prices", time.to_string()).with_key("tea").with_timestamp(2 * time)
+        };
         let order = |time: i64| {
-            Record::new("orders", time.to_string()).with_key("tea").with_timestamp(COUNT * 2 - 3 + 2 * time)
+            Record::new("orders", time.to_string())
+                .with_key("tea")
+                .with_timestamp(COUNT * 2 - 3 + 2 * time)
         };
         cluster.write(times.clone().map(price).chain(times.map(order))).await;
     }
     let app = Builder::new("app");
     let prices = app.table("prices", &text_topic("prices"));
-    app.stream(&text_topic("orders")).join_table(prices, |_, price| price.clone()).to(&text_topic("priced"));
+    app.stream(&text_topic("orders"))
+        .join_table(prices, |_, price| price.clone())
+        .to(&text_topic("priced"));
     let application = cluster.application(app.build().unwrap()).set("max.partition.fetch.bytes", 1);
     let _running = application.set("buffered.records.per.partition", 10).start().await.unwrap();
     let prices: Vec<String> =
@@ -104,10 +114,15 @@ async fn a_join_reads_its_inputs_in_timestamp_order() {
 async fn a_global_table_is_loaded_before_the_first_record_and_then_followed() {
     let cluster = Cluster::start(&[("names", 3), ("orders", 2), ("named", 1)]);
     cluster
-        .write((0..500).map(|id| Record::new("names", format!("name-{id}")).with_key(id.to_string())))
+        .write(
+            (0..500).map(|id| Record::new("names", format!("name-{id}")).with_key(id.to_string())),
+        )
         .await;
     cluster
-        .write((0..500).map(|id| Record::new("orders", id.to_string()).with_key(format!("order-{id}"))))
+        .write(
+            (0..500)
+                .map(|id| Record::new("orders", id.to_string()).with_key(format!("order-{id}"))),
+        )
         .await;
     let app = Builder::new("app");
     let names = app.global_table("names", &text_topic("names"));
@@ -130,20 +145,26 @@ async fn a_global_table_is_loaded_before_the_first_record_and_then_followed() {
 async fn repartition_topics_are_purged_after_the_commit() {
     let cluster = Cluster::start(&[("lines", 1), ("counts", 1)]);
     cluster.write_lines(&["a b c d"]).await;
-    let running =
-        cluster.application(word_count()).set("repartition.purge.interval.ms", 100).start().await.unwrap();
+    let running = cluster
+        .application(word_count())
+        .set("repartition.purge.interval.ms", 100)
+        .start()
+        .await
+        .unwrap();
     within_limit(running.until_running()).await.unwrap();
     let admin = cluster.admin();
     let log_start = async || {
         let requested = vec![(partition("app-by-word-repartition", 0), OffsetSpec::Earliest)];
-        let listed =
-            admin.run(async |admin| admin.list_offsets(requested, IsolationLevel::ReadUncommitted).await);
+        let listed = admin.run(async |admin| {
+            admin.list_offsets(requested, IsolationLevel::ReadUncommitted).await
+        });
         listed.await.unwrap().remove(0).1.unwrap().offset
     };
     eventually(4, log_start).await;
 }
 
-/// A topology that copies `lines` to `copies`, and blocks its thread on the first record until `release` is set.
+/// A topology that copies `lines` to `copies`, and blocks its thread on the first record until
+/// `release` is set.
 fn blocking_copy(is_blocked: &Arc<AtomicBool>, release: &Arc<AtomicBool>) -> Topology {
     let (is_blocked, release) = (Arc::clone(is_blocked), Arc::clone(release));
     let app = Builder::new("app");
@@ -161,8 +182,10 @@ fn blocking_copy(is_blocked: &Arc<AtomicBool>, release: &Arc<AtomicBool>) -> Top
 
 #[tokio::test]
 async fn heartbeats_go_on_while_user_code_blocks_the_thread() {
-    let session =
-        [("group.streams.min.session.timeout.ms", "5000"), ("group.streams.session.timeout.ms", "5000")];
+    let session = [
+        ("group.streams.min.session.timeout.ms", "5000"),
+        ("group.streams.session.timeout.ms", "5000"),
+    ];
     let cluster = Cluster::with_settings(&[("lines", 1), ("copies", 1)], &session);
     cluster.write_lines(&["slow"]).await;
     let (is_blocked, release) = Default::default();
@@ -188,6 +211,7 @@ async fn a_stalled_thread_is_replaced_and_cannot_commit_afterwards() {
     release.store(true, Ordering::SeqCst);
     eventually(true, async || stalled.metrics().rollbacks > 0).await;
     cluster.write_lines(&["second"]).await;
-    let copies: Vec<String> = cluster.read("copies", 2).await.iter().map(|it| text(&it.value)).collect();
+    let copies: Vec<String> =
+        cluster.read("copies", 2).await.iter().map(|it| text(&it.value)).collect();
     assert_eq!(copies, ["first", "second"]);
 }

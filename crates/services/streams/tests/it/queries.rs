@@ -9,7 +9,8 @@ use crate::support::*;
 /// Starts two instances, and waits until each has one of the two tasks with the store.
 async fn start_two(first: Application, second: Application) -> [Running; 2] {
     let instances = [first.start().await.unwrap(), second.start().await.unwrap()];
-    let stateful = |it: &Running| it.metrics().tasks.iter().filter(|task| task.id.subtopology == 1).count();
+    let stateful =
+        |it: &Running| it.metrics().tasks.iter().filter(|task| task.id.subtopology == 1).count();
     eventually([1, 1], async || instances.each_ref().map(stateful)).await;
     instances
 }
@@ -20,8 +21,11 @@ async fn each_instance_can_query_all_partitions() {
     let application = cluster.application(word_count()).serve_queries("127.0.0.1:0");
     let instances = start_two(application.clone(), application).await;
     cluster.write_lines(&["a b c d e f", "a b c", "a"]).await;
-    let expected: Vec<_> =
-        ["a", "b", "c", "d", "e", "f"].map(str::to_owned).into_iter().zip([3, 2, 2, 1, 1, 1]).collect();
+    let expected: Vec<_> = ["a", "b", "c", "d", "e", "f"]
+        .map(str::to_owned)
+        .into_iter()
+        .zip([3, 2, 2, 1, 1, 1])
+        .collect();
     for running in &instances {
         let words = running.table::<String, i64>("words").unwrap();
         eventually(expected.clone(), async || words.all().await.unwrap()).await;
@@ -31,8 +35,10 @@ async fn each_instance_can_query_all_partitions() {
         for (word, count) in &expected {
             assert_eq!(words.get(word).await.unwrap(), Some(*count));
             let is_local = words.clone().local().get(word).await.is_ok();
-            eventually(is_local, async || words.locate(word).unwrap().active.as_ref() == running.endpoint())
-                .await;
+            eventually(is_local, async || {
+                words.locate(word).unwrap().active.as_ref() == running.endpoint()
+            })
+            .await;
             local += usize::from(is_local);
         }
         assert!((1..expected.len()).contains(&local));
@@ -53,17 +59,25 @@ async fn a_listener_needs_the_same_secret() {
     assert!(open.err().unwrap().to_string().contains("set query.secret"));
 
     let application = cluster.application(word_count()).serve_queries("127.0.0.1:0");
-    let [first, _second] =
-        start_two(application.clone().set("query.secret", "a"), application.set("query.secret", "b")).await;
+    let [first, _second] = start_two(
+        application.clone().set("query.secret", "a"),
+        application.set("query.secret", "b"),
+    )
+    .await;
     let error = first.table::<String, i64>("words").unwrap().all().await.unwrap_err();
-    assert!(error.kind() == ErrorKind::Config && error.to_string().contains("query.secret"), "{error}");
+    assert!(
+        error.kind() == ErrorKind::Config && error.to_string().contains("query.secret"),
+        "{error}"
+    );
 }
 
 #[tokio::test]
 async fn windows_are_queried_by_key_and_time_and_mistakes_are_named() {
     let cluster = Cluster::start(&[("clicks", 2)]);
     let click = |(key, time)| Record::new("clicks", "").with_key(key).with_timestamp(time);
-    cluster.write([("ann", 1_000), ("ann", 2_000), ("bob", 3_000), ("ann", 61_000)].map(click)).await;
+    cluster
+        .write([("ann", 1_000), ("ann", 2_000), ("bob", 3_000), ("ann", 61_000)].map(click))
+        .await;
     let app = Builder::new("app");
     let windows = TimeWindows::tumbling(minutes(1)).grace(hours(1));
     app.stream(&text_topic("clicks")).group_by_key().windowed_by(windows).count("per-minute");

@@ -1,4 +1,5 @@
-//! Tests of Avro, JSON Schema and Protobuf in topics and state stores, against a real schema registry.
+//! Tests of Avro, JSON Schema and Protobuf in topics and state stores, against a real schema
+//! registry.
 
 use headwater_client::Record;
 use headwater_client::typed::{AsyncDeserializer, AsyncSerializer, Deserializer, Serializer};
@@ -10,7 +11,9 @@ use headwater_streams::serdes::{AvroSerde, JsonSerde, ProtobufSerde, RegistryCli
 
 use crate::support::*;
 
-#[derive(Clone, PartialEq, serde::Serialize, serde::Deserialize, apache_avro::AvroSchema, prost::Message)]
+#[derive(
+    Clone, PartialEq, serde::Serialize, serde::Deserialize, apache_avro::AvroSchema, prost::Message,
+)]
 struct Order {
     #[prost(int32, tag = "1")]
     count: i32,
@@ -39,8 +42,8 @@ where
     S: Send + Sync + 'static,
 {
     let cluster = Cluster::start(&[("orders", 1), ("totals", 1)]);
-    let options =
-        Options::new(cluster.broker.bootstrap_servers()).set("headwater.services.listener", "127.0.0.1:0");
+    let options = Options::new(cluster.broker.bootstrap_servers())
+        .set("headwater.services.listener", "127.0.0.1:0");
     let host = Host::open(&[&REGISTRY], &options).unwrap();
     let new_client = || RegistryClient::new(&format!("{}/registry", host.url())).unwrap();
     let serde = new_serde(&new_client());
@@ -49,11 +52,14 @@ where
         .map(|value| Record::new("orders", value).with_key("tea"));
 
     // Use a new registry client, whose schema cache is empty.
-    let orders = Topic::<String, Order>::new("orders", Text, RegistryFormat(new_serde(&new_client())));
+    let orders =
+        Topic::<String, Order>::new("orders", Text, RegistryFormat(new_serde(&new_client())));
     let app = Builder::new("app");
-    let totals = app.stream(&orders).group_by_key().reduce("totals", |sum, order| sum.count += order.count);
+    let totals =
+        app.stream(&orders).group_by_key().reduce("totals", |sum, order| sum.count += order.count);
     totals.to(&orders.named("totals"));
-    let application = cluster.application(app.build().unwrap()).cache_bytes(0).bad_records(BadRecords::Skip);
+    let application =
+        cluster.application(app.build().unwrap()).cache_bytes(0).bad_records(BadRecords::Skip);
 
     let output = tokio::runtime::Runtime::new().unwrap().block_on(async {
         cluster.write(records).await;
@@ -64,5 +70,8 @@ where
         new_client().version("app-totals-changelog-value", Version::Latest).await.unwrap();
         cluster.read("totals", 2).await
     });
-    assert_eq!(serde.deserialize("totals", output[1].value.as_deref().unwrap()), Ok(Order { count: 5 }));
+    assert_eq!(
+        serde.deserialize("totals", output[1].value.as_deref().unwrap()),
+        Ok(Order { count: 5 })
+    );
 }

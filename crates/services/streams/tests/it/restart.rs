@@ -1,4 +1,5 @@
-//! Tests which changelog records a Streams instance restores into its state stores after a restart or a failover.
+//! Tests which changelog records a Streams instance restores into its state stores after a restart
+//! or a failover.
 
 use headwater_client::Record;
 use headwater_streams::TaskState;
@@ -41,7 +42,8 @@ async fn local_state_is_discarded_after_the_application_was_reset() {
     admin.delete_topic("app-words-changelog").await.unwrap();
     admin.delete_topic("app-by-word-repartition").await.unwrap();
 
-    // Another instance fills the new changelog beyond the old checkpoint, so only the topic id shows that it is stale.
+    // Another instance fills the new changelog beyond the old checkpoint, so only the topic id
+    // shows that it is stale.
     cluster.write((0..100).map(|index| Record::new("lines", format!("w{index}")))).await;
     let other = cluster.application(word_count()).in_memory().start().await.unwrap();
     eventually(100, async || stored_words(&other).await).await;
@@ -55,7 +57,8 @@ async fn local_state_is_discarded_after_the_application_was_reset() {
 async fn a_standby_takes_over_without_restoring_again() {
     let cluster = with_words(0).await;
     let application = cluster.application(word_count()).exactly_once().standby_replicas(1);
-    let (first, second) = (application.clone().start().await.unwrap(), application.start().await.unwrap());
+    let (first, second) =
+        (application.clone().start().await.unwrap(), application.start().await.unwrap());
     let states = || {
         second
             .metrics()
@@ -82,9 +85,12 @@ async fn a_join_finds_the_records_on_disk_from_before_and_after_a_restart() {
     let cluster = Cluster::start(&[("left", 1), ("right", 1), ("out", 1)]);
     let app = Builder::new("app");
     let [left, right] = ["left", "right"].map(|name| app.stream(&text_topic(name)));
-    left.join("join", right, Within::of(seconds(100))).map_values(|(a, b)| a + &b).to(&text_topic("out"));
+    left.join("join", right, Within::of(seconds(100)))
+        .map_values(|(a, b)| a + &b)
+        .to(&text_topic("out"));
     let application = cluster.application(app.build().unwrap()).exactly_once().cache_bytes(0);
-    // A window store segment spans 100 s. After the restart, key `c` goes into the existing segment and key `d` into a new one.
+    // A window store segment spans 100 s. After the restart, key `c` goes into the existing segment
+    // and key `d` into a new one.
     let runs: [&[_]; 2] = [
         &[("left", "ab", 1), ("right", "ax", 2)],
         &[("left", "c", 3), ("left", "d", 100), ("right", "bcyd", 101)],
@@ -93,13 +99,15 @@ async fn a_join_finds_the_records_on_disk_from_before_and_after_a_restart() {
         let running = application.clone().start().await.unwrap();
         for (topic, keys, time_s) in steps {
             let end = cluster.committed(topic).await + keys.len() as i64;
-            let record =
-                |key: String| Record::new(topic, key.clone()).with_key(key).with_timestamp(time_s * 1000);
+            let record = |key: String| {
+                Record::new(topic, key.clone()).with_key(key).with_timestamp(time_s * 1000)
+            };
             cluster.write(keys.chars().map(String::from).map(record)).await;
             eventually(end, async || cluster.committed(topic).await).await;
         }
         running.close().await.unwrap();
     }
-    let joined: Vec<_> = cluster.read("out", 4).await.iter().map(|record| text(&record.value)).collect();
+    let joined: Vec<_> =
+        cluster.read("out", 4).await.iter().map(|record| text(&record.value)).collect();
     assert_eq!(joined, ["aa", "bb", "cc", "dd"]);
 }

@@ -1,5 +1,6 @@
-//! Simulation tests in virtual time, in which streams instances are killed, paused, disconnected, added and removed while brokers fail.
-//! `HEADWATER_SEEDS` sets the number of runs. State stores are in memory, but survive their instance as a state directory would.
+//! Simulation tests in virtual time, in which streams instances are killed, paused, disconnected,
+//! added and removed while brokers fail. `HEADWATER_SEEDS` sets the number of runs. State stores
+//! are in memory, but survive their instance as a state directory would.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -31,20 +32,22 @@ const BROKER_SETTINGS: &[(&str, &str)] = &[
     ("transaction.abort.timed.out.transaction.cleanup.interval.ms", "1000"),
     ("group.streams.min.heartbeat.interval.ms", "500"),
     ("group.streams.heartbeat.interval.ms", "500"),
-    // Use a session timeout shorter than many faults, so that zombie instances keep running after their tasks are reassigned.
+    // Use a session timeout shorter than many faults, so that zombie instances keep running after
+    // their tasks are reassigned.
     ("group.streams.min.session.timeout.ms", "3000"),
     ("group.streams.session.timeout.ms", "3000"),
 ];
 
-/// The test topology: counts the words in topic `left`, and joins `left` with `right`. Test event `n` has the key `n` in both topics, and
-/// a word as its value in `left`.
+/// The test topology: counts the words in topic `left`, and joins `left` with `right`. Test event
+/// `n` has the key `n` in both topics, and a word as its value in `left`.
 fn topology() -> Topology {
     let app = Builder::new("app");
     let left = app.stream(&text_topic("left"));
     left.group_by("by-word", Text, |_, word| word.clone())
         .count("words")
         .to(&Topic::new("counts", Text, Number));
-    let joined = left.join("pairs", app.stream(&text_topic("right")), Within::of(hours(1)).grace(hours(1)));
+    let joined =
+        left.join("pairs", app.stream(&text_topic("right")), Within::of(hours(1)).grace(hours(1)));
     joined.map_values(|(word, _)| word).to(&text_topic("joined"));
     app.build().unwrap()
 }
@@ -76,11 +79,19 @@ impl World {
     fn new(seed: u64, guarantee: &str) -> World {
         let (sim, mut random) = (Sim::new(seed), Random::new(seed));
         let features = BTreeMap::from([("streams.version".to_owned(), 1)]);
-        let roles = Roles { voters: vec![1, 2, 3], brokers: vec![1, 2, 3], static_voters: false, features };
+        let roles =
+            Roles { voters: vec![1, 2, 3], brokers: vec![1, 2, 3], static_voters: false, features };
         let overrides = properties(BROKER_SETTINGS.iter().copied());
-        let shape = Shape { cores: 1, directories: 1, overrides, transaction_version: random.pick(&[0, 2]) };
-        let brokers: Vec<Server> = (1..=3).map(|id| Server::member(&sim, &shape, &roles, id)).collect();
-        let addresses = brokers.iter().map(|it| it.address().to_string()).collect::<Vec<_>>().join(",");
+        let shape = Shape {
+            cores: 1,
+            directories: 1,
+            overrides,
+            transaction_version: random.pick(&[0, 2]),
+        };
+        let brokers: Vec<Server> =
+            (1..=3).map(|id| Server::member(&sim, &shape, &roles, id)).collect();
+        let addresses =
+            brokers.iter().map(|it| it.address().to_string()).collect::<Vec<_>>().join(",");
         let application = (topology().connect(&addresses))
             .set("processing.guarantee", guarantee)
             .set("transaction.timeout.ms", 4_000)
@@ -117,7 +128,12 @@ impl World {
     fn until(&self, what: &str, holds: impl Fn() -> bool) {
         let deadline = self.sim.elapsed() + TIME_LIMIT;
         while !holds() {
-            assert!(self.sim.elapsed() < deadline, "seed {}: {what}: {:#?}", self.seed, self.describe());
+            assert!(
+                self.sim.elapsed() < deadline,
+                "seed {}: {what}: {:#?}",
+                self.seed,
+                self.describe()
+            );
             self.run_for(STEP);
         }
     }
@@ -133,14 +149,21 @@ impl World {
     fn run_for(&self, duration: Duration) {
         self.sim.run_for(duration);
         for running in self.instances() {
-            // Tolerate an instance that exceeded `close.timeout.ms`, which can happen while the brokers are down.
-            let has_failed = matches!(running.status(), Status::Failed(error) if !error.to_string().contains("close.timeout.ms"));
+            // Tolerate an instance that exceeded `close.timeout.ms`, which can happen while the
+            // brokers are down.
+            let has_failed = matches!(
+                running.status(),
+                Status::Failed(error) if !error.to_string().contains("close.timeout.ms")
+            );
             assert!(!has_failed, "seed {}: {:?}", self.seed, running.status());
         }
     }
 
     /// Runs a future on the machine of the test's clients.
-    fn on_clients<T: 'static>(&self, work: impl AsyncFnOnce(Runtime, Properties) -> T + 'static) -> T {
+    fn on_clients<T: 'static>(
+        &self,
+        work: impl AsyncFnOnce(Runtime, Properties) -> T + 'static,
+    ) -> T {
         let (runtime, settings) = (self.clients.1.clone(), self.client_settings.clone());
         self.sim.run_until(async move {
             runtime.spawn_local("test", work(runtime.clone(), settings)).await.unwrap()
@@ -148,12 +171,15 @@ impl World {
     }
 
     fn start_brokers(&self) {
-        for broker in self.brokers.iter().filter(|it| !matches!(it.phase(), Phase::Starting | Phase::Serving))
+        for broker in
+            self.brokers.iter().filter(|it| !matches!(it.phase(), Phase::Starting | Phase::Serving))
         {
             broker.kill();
             broker.start(|_, _| async {});
         }
-        self.until("the brokers start", || self.brokers.iter().all(|it| it.phase() == Phase::Serving));
+        self.until("the brokers start", || {
+            self.brokers.iter().all(|it| it.phase() == Phase::Serving)
+        });
     }
 
     fn create_topics(&self) {
@@ -161,12 +187,15 @@ impl World {
             let topic = |name| NewTopic { partitions: Some(PARTITIONS), ..NewTopic::new(name) };
             let topics = ["left", "right", "counts", "joined"].map(topic).to_vec();
             let admin = Admin::from_properties(&runtime, &settings).unwrap();
-            assert!(admin.create_topics(topics, false).await.unwrap().iter().all(|(_, it)| it.is_ok()));
+            assert!(
+                admin.create_topics(topics, false).await.unwrap().iter().all(|(_, it)| it.is_ok())
+            );
             runtime.sleep(Duration::from_secs(1)).await;
         });
     }
 
-    /// Kills a node from within a simulation task, because its clients spawn tasks when dropped, which is allowed only there.
+    /// Kills a node from within a simulation task, because its clients spawn tasks when dropped,
+    /// which is allowed only there.
     fn kill(&self, node: Node) {
         let sim = self.sim.clone();
         self.sim.run_until(async move { sim.kill(node) });
@@ -180,18 +209,21 @@ impl World {
     fn start_instance(&self, index: usize) {
         self.kill_instance(index);
         let Machine { node, state, running } = &self.machines[index];
-        let application = self.application.clone().serve_queries(&self.sim.address(*node, 7070).to_string());
+        let application =
+            self.application.clone().serve_queries(&self.sim.address(*node, 7070).to_string());
         let (state, running) = (state.clone(), Rc::clone(running));
         self.sim.start(*node, |runtime| async move {
             while running.borrow().is_none() {
-                running
-                    .replace(application.clone().start_simulated(&runtime, &state).await.ok().map(Rc::new));
+                running.replace(
+                    application.clone().start_simulated(&runtime, &state).await.ok().map(Rc::new),
+                );
                 runtime.sleep(STEP).await;
             }
         });
     }
 
-    /// Starts a task that produces events until the caller sets the returned flag. The task clears the flag when it stops.
+    /// Starts a task that produces events until the caller sets the returned flag. The task clears
+    /// the flag when it stops.
     fn start_writing(&self) -> Rc<Cell<bool>> {
         let (stop, written) = (Rc::new(Cell::new(false)), Rc::clone(&self.written));
         let stops = Rc::clone(&stop);
@@ -215,7 +247,8 @@ impl World {
     }
 
     fn inject_fault(&mut self) {
-        let (index, broker) = (self.random.below(4) as usize, &self.brokers[self.random.below(3) as usize]);
+        let (index, broker) =
+            (self.random.below(4) as usize, &self.brokers[self.random.below(3) as usize]);
         let (node, duration) =
             (self.machines[index].node, Duration::from_millis(self.random.between(200, 6_000)));
         match self.random.below(4) {
@@ -228,7 +261,8 @@ impl World {
             1 | 2 => self.start_instance(index),
             3 => {
                 self.kill_instance(index);
-                self.machines[index].state = SimulatedState::new(Uuid(self.random.next_u64().into()));
+                self.machines[index].state =
+                    SimulatedState::new(Uuid(self.random.next_u64().into()));
                 self.start_instance(index);
             }
             // Shut down the streams instance by dropping its handle.
@@ -260,8 +294,9 @@ impl World {
                 let key = |record: &headwater_client::ConsumedRecord<'_>| {
                     String::from_utf8(record.key().unwrap().to_vec()).unwrap()
                 };
-                records
-                    .extend(batch.records().map(|record| (key(&record), record.value().unwrap().to_vec())));
+                records.extend(
+                    batch.records().map(|record| (key(&record), record.value().unwrap().to_vec())),
+                );
             }
         })
     }
@@ -270,12 +305,14 @@ impl World {
     fn finished_tasks(&self) -> usize {
         let tasks = self.instances().flat_map(|running| running.metrics().tasks);
         tasks
-            .filter(|task| task.state == headwater_streams::TaskState::Running && task.lag == Some(0))
+            .filter(|task| {
+                task.state == headwater_streams::TaskState::Running && task.lag == Some(0)
+            })
             .count()
     }
 
-    /// Runs the simulation: injects faults while events are produced, then lets the three application instances process the remaining
-    /// events.
+    /// Runs the simulation: injects faults while events are produced, then lets the three
+    /// application instances process the remaining events.
     fn run(&mut self) {
         self.start_brokers();
         self.create_topics();
@@ -283,7 +320,8 @@ impl World {
         let stop_writing = self.start_writing();
         self.run_for(Duration::from_secs(6));
         (0..FAULTS).for_each(|_| self.inject_fault());
-        // Inject more faults until enough events are written: the writer stalls while brokers are down, so some seeds take longer.
+        // Inject more faults until enough events are written: the writer stalls while brokers are
+        // down, so some seeds take longer.
         for _ in 0..4 * FAULTS {
             if self.written.get() <= MIN_EVENTS {
                 self.inject_fault();
@@ -291,17 +329,26 @@ impl World {
         }
         stop_writing.set(true);
         self.until("the writer stops", || !stop_writing.get());
-        assert!(self.written.get() > MIN_EVENTS, "seed {}: only {} events", self.seed, self.written.get());
+        assert!(
+            self.written.get() > MIN_EVENTS,
+            "seed {}: only {} events",
+            self.seed,
+            self.written.get()
+        );
         self.kill_instance(3);
         (0..3)
             .filter(|index| self.machines[*index].running.borrow().is_none())
             .for_each(|it| self.start_instance(it));
-        // Wait for the tasks twice, with a pause in which the open transactions of dead instances time out and stop hiding input.
+        // Wait for the tasks twice, with a pause in which the open transactions of dead instances
+        // time out and stop hiding input.
         for _ in 0..2 {
             self.until("all tasks finish", || self.finished_tasks() == 2 * PARTITIONS as usize);
             self.run_for(Duration::from_secs(8));
-            // Also wait for the total count, because a lag of 0 ignores records that are not visible to the task yet.
-            self.until("all events are counted", || self.total_count() >= self.written.get() as i64);
+            // Also wait for the total count, because a lag of 0 ignores records that are not
+            // visible to the task yet.
+            self.until("all events are counted", || {
+                self.total_count() >= self.written.get() as i64
+            });
         }
     }
 
@@ -311,20 +358,31 @@ impl World {
         counts.iter().map(|(_, count)| count).sum()
     }
 
-    /// Queries the word counts through one instance, and asserts that they equal the latest counts in the output topic.
+    /// Queries the word counts through one instance, and asserts that they equal the latest counts
+    /// in the output topic.
     fn counts(&self) -> BTreeMap<String, i64> {
         let table = self.instances().next().unwrap().table::<String, i64>("words").unwrap();
         let queried: BTreeMap<_, _> =
             self.sim.run_until(async move { table.all().await }).unwrap().into_iter().collect();
-        let number = |(word, bytes): (String, Vec<u8>)| (word, i64::from_be_bytes(bytes.try_into().unwrap()));
-        assert_eq!(queried, self.read("counts").into_iter().map(number).collect(), "seed {}", self.seed);
+        let number = |(word, bytes): (String, Vec<u8>)| {
+            (word, i64::from_be_bytes(bytes.try_into().unwrap()))
+        };
+        assert_eq!(
+            queried,
+            self.read("counts").into_iter().map(number).collect(),
+            "seed {}",
+            self.seed
+        );
         queried
     }
 
     /// Words and their counts, in the order in which they were written.
     fn changelog(&self) -> Vec<(String, i64)> {
         let count = |value: Vec<u8>| i64::from_be_bytes(value.try_into().unwrap());
-        self.read("app-words-changelog").into_iter().map(|(word, value)| (word, count(value))).collect()
+        self.read("app-words-changelog")
+            .into_iter()
+            .map(|(word, value)| (word, count(value)))
+            .collect()
     }
 
     fn expected_counts(&self) -> BTreeMap<String, i64> {
@@ -334,7 +392,8 @@ impl World {
     }
 
     fn joined_events(&self) -> Vec<u64> {
-        let mut events: Vec<u64> = self.read("joined").iter().map(|(key, _)| key.parse().unwrap()).collect();
+        let mut events: Vec<u64> =
+            self.read("joined").iter().map(|(key, _)| key.parse().unwrap()).collect();
         events.sort_unstable();
         events
     }
@@ -353,12 +412,16 @@ fn exactly_once_gives_exact_results_under_faults() {
         let mut world = World::new(seed, "exactly_once_v2");
         world.run();
         assert_eq!(world.counts(), world.expected_counts(), "seed {seed}");
-        assert_eq!(world.joined_events(), (0..world.written.get()).collect::<Vec<_>>(), "seed {seed}");
+        assert_eq!(
+            world.joined_events(),
+            (0..world.written.get()).collect::<Vec<_>>(),
+            "seed {seed}"
+        );
     }
 }
 
-/// Without transactions, a zombie instance is not fenced after its tasks are reassigned. Only the expiry of its lease keeps it from
-/// overwriting newer counts.
+/// Without transactions, a zombie instance is not fenced after its tasks are reassigned. Only the
+/// expiry of its lease keeps it from overwriting newer counts.
 #[test]
 fn at_least_once_loses_nothing_under_faults() {
     for seed in headwater_testkit::seeds(1) {
@@ -372,7 +435,12 @@ fn at_least_once_loses_nothing_under_faults() {
             assert!(
                 counts[word] >= *count,
                 "seed {seed}: {word} occurs {count} times, and its changelog is {:?}",
-                world.changelog().into_iter().filter(|it| it.0 == *word).map(|it| it.1).collect::<Vec<_>>()
+                world
+                    .changelog()
+                    .into_iter()
+                    .filter(|it| it.0 == *word)
+                    .map(|it| it.1)
+                    .collect::<Vec<_>>()
             );
         }
     }
@@ -381,7 +449,8 @@ fn at_least_once_loses_nothing_under_faults() {
 #[test]
 fn an_instance_that_resumes_after_its_session_writes_no_outdated_counts() {
     let mut world = World::new(0, "at_least_once");
-    world.application = world.application.clone().cache_bytes(1 << 20).commit_interval(seconds(2)).threads(1);
+    world.application =
+        world.application.clone().cache_bytes(1 << 20).commit_interval(seconds(2)).threads(1);
     world.start_brokers();
     world.create_topics();
     (0..2).for_each(|index| world.start_instance(index));

@@ -1,4 +1,5 @@
-//! Helpers for the streams tests: a test broker with a state directory, and functions to produce, consume and wait for results.
+//! Helpers for the streams tests: a test broker with a state directory, and functions to produce,
+//! consume and wait for results.
 
 use std::time::{Duration, Instant};
 
@@ -13,8 +14,8 @@ use headwater_testkit::TempDir;
 
 const TIME_LIMIT: Duration = Duration::from_secs(120);
 
-/// Broker settings for these tests: streams groups assign tasks without delay, and retention is off so that records with 1970 timestamps
-/// are kept.
+/// Broker settings for these tests: streams groups assign tasks without delay, and retention is off
+/// so that records with 1970 timestamps are kept.
 const BROKER_SETTINGS: &[(&str, &str)] = &[
     ("log.retention.ms", "-1"),
     ("group.streams.initial.rebalance.delay.ms", "0"),
@@ -48,7 +49,10 @@ pub fn word_count() -> Topology {
 }
 
 /// Waits until `actual` returns `expected`.
-pub async fn eventually<T: PartialEq + std::fmt::Debug>(expected: T, mut actual: impl AsyncFnMut() -> T) {
+pub async fn eventually<T: PartialEq + std::fmt::Debug>(
+    expected: T,
+    mut actual: impl AsyncFnMut() -> T,
+) {
     let began = Instant::now();
     loop {
         let actual = actual().await;
@@ -73,9 +77,12 @@ impl Cluster {
     }
 
     pub fn with_settings(topics: &[(&str, i32)], settings: &[(&str, &str)]) -> Cluster {
-        let builder = topics.iter().fold(TestBroker::builder(), |it, (name, count)| it.topic(name, *count));
         let builder =
-            BROKER_SETTINGS.iter().chain(settings).fold(builder, |it, (key, value)| it.set(key, value));
+            topics.iter().fold(TestBroker::builder(), |it, (name, count)| it.topic(name, *count));
+        let builder = BROKER_SETTINGS
+            .iter()
+            .chain(settings)
+            .fold(builder, |it, (key, value)| it.set(key, value));
         Cluster { broker: builder.start().unwrap(), state_dir: TempDir::new("streams") }
     }
 
@@ -103,16 +110,27 @@ impl Cluster {
         self.write(lines.iter().map(|line| Record::new("lines", *line).with_key(*line))).await;
     }
 
-    /// Consumes a topic from the beginning with `read_committed` until at least `count` records have arrived, and returns them.
+    /// Consumes a topic from the beginning with `read_committed` until at least `count` records
+    /// have arrived, and returns them.
     pub async fn read(&self, topic: &str, count: usize) -> Vec<OwnedRecord> {
         let builder = SharedConsumer::builder(self.broker.bootstrap_servers());
-        let mut consumer =
-            builder.start_at(ResetPolicy::Earliest).isolation(IsolationLevel::ReadCommitted).build().unwrap();
+        let mut consumer = builder
+            .start_at(ResetPolicy::Earliest)
+            .isolation(IsolationLevel::ReadCommitted)
+            .build()
+            .unwrap();
         let partitions = consumer.partitions_for(topic).await.unwrap().partitions.len() as i32;
-        consumer.assign((0..partitions).map(|index| partition(topic, index)).collect()).await.unwrap();
+        consumer
+            .assign((0..partitions).map(|index| partition(topic, index)).collect())
+            .await
+            .unwrap();
         let (mut records, began) = (Vec::new(), Instant::now());
         while records.len() < count {
-            assert!(began.elapsed() < TIME_LIMIT, "{topic} has only {} of {count} records", records.len());
+            assert!(
+                began.elapsed() < TIME_LIMIT,
+                "{topic} has only {} of {count} records",
+                records.len()
+            );
             let batch = consumer.poll_batch(Duration::from_millis(100)).await.unwrap();
             records.extend(batch.records().map(|record| record.to_owned()));
         }
@@ -124,13 +142,20 @@ impl Cluster {
         let (admin, began) = (self.admin(), Instant::now());
         let offsets = loop {
             match admin.list_group_offsets("app").await {
-                Err(error) if error.is(ErrorCode::UnstableOffsetCommit) && began.elapsed() < TIME_LIMIT => {
+                Err(error)
+                    if error.is(ErrorCode::UnstableOffsetCommit)
+                        && began.elapsed() < TIME_LIMIT =>
+                {
                     tokio::time::sleep(Duration::from_millis(10)).await;
                 }
                 offsets => break offsets.unwrap(),
             }
         };
-        offsets.iter().filter(|(partition, _)| partition.topic == topic).map(|(_, it)| it.offset).sum()
+        offsets
+            .iter()
+            .filter(|(partition, _)| partition.topic == topic)
+            .map(|(_, it)| it.offset)
+            .sum()
     }
 }
 

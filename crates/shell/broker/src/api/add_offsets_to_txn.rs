@@ -1,12 +1,14 @@
 //! AddOffsetsToTxn (key 25), versions 0–4: the offsets of a group become part of a transaction.
 //!
-//! Version 2 adds the PRODUCER_FENCED error. The handler adds the group's partition of `__consumer_offsets`, which stores the offsets, to
-//! the transaction.
+//! Version 2 adds the PRODUCER_FENCED error. The handler adds the group's partition of
+//! `__consumer_offsets`, which stores the offsets, to the transaction.
 
 use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
-use headwater_base::{AclOperation, PartitionIndex, ProducerEpoch, ProducerId, Resource, TopicPartition};
+use headwater_base::{
+    AclOperation, PartitionIndex, ProducerEpoch, ProducerId, Resource, TopicPartition,
+};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::add_offsets_to_txn_request::AddOffsetsToTxnRequest;
 use headwater_protocol::messages::add_offsets_to_txn_response::AddOffsetsToTxnResponse;
@@ -48,12 +50,14 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
 }
 
 async fn add(broker: &Broker, message: AddOffsetsToTxnRequest) -> Result<ErrorCode, ErrorCode> {
-    // Create `__consumer_offsets` if it is missing: clients of transaction protocol v1 look up the group coordinator only after this
-    // request.
+    // Create `__consumer_offsets` if it is missing: clients of transaction protocol v1 look up the
+    // group coordinator only after this request.
     let topic = broker.groups.service.topic();
     topic.ensure(&broker.partitions, &broker.quorum, &broker.runtime).await?;
-    let index = broker.groups.partition_for(&message.group_id).ok_or(ErrorCode::CoordinatorNotAvailable)?;
-    let partition = TopicPartition { topic: OFFSETS_TOPIC.to_owned(), partition: PartitionIndex(index) };
+    let index =
+        broker.groups.partition_for(&message.group_id).ok_or(ErrorCode::CoordinatorNotAvailable)?;
+    let partition =
+        TopicPartition { topic: OFFSETS_TOPIC.to_owned(), partition: PartitionIndex(index) };
     let operation = AddPartitions {
         transactional_id: message.transactional_id,
         producer: ProducerIdAndEpoch {
@@ -61,7 +65,8 @@ async fn add(broker: &Broker, message: AddOffsetsToTxnRequest) -> Result<ErrorCo
             epoch: ProducerEpoch(message.producer_epoch),
         },
         partitions: [partition].into(),
-        // Only clients of the older transaction protocol send AddOffsetsToTxn; in protocol v2, TxnOffsetCommit adds the partition.
+        // Only clients of the older transaction protocol send AddOffsetsToTxn; in protocol v2,
+        // TxnOffsetCommit adds the partition.
         client_version: 0,
     };
     broker.transactions.ask_confirmed(operation).await

@@ -1,15 +1,19 @@
-//! AddPartitionsToTxn (key 24), versions 0–5: partitions become part of a transaction before anything is written to them.
+//! AddPartitionsToTxn (key 24), versions 0–5: partitions become part of a transaction before
+//! anything is written to them.
 //!
-//! Version 2 adds the PRODUCER_FENCED error. From version 4 only brokers send the request, which batches transactions and has a
-//! verify-only mode. Version 5 adds TRANSACTION_ABORTABLE.
+//! Version 2 adds the PRODUCER_FENCED error. From version 4 only brokers send the request, which
+//! batches transactions and has a verify-only mode. Version 5 adds TRANSACTION_ABORTABLE.
 //!
-//! If one partition cannot be added, the other partitions of its transaction fail with OPERATION_NOT_ATTEMPTED.
+//! If one partition cannot be added, the other partitions of its transaction fail with
+//! OPERATION_NOT_ATTEMPTED.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
-use headwater_base::{AclOperation, PartitionIndex, ProducerEpoch, ProducerId, Resource, TopicPartition};
+use headwater_base::{
+    AclOperation, PartitionIndex, ProducerEpoch, ProducerId, Resource, TopicPartition,
+};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::add_partitions_to_txn_request::{
     AddPartitionsToTxnRequest, AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction,
@@ -27,11 +31,13 @@ use crate::concurrent::join_all;
 
 pub const ROW: Row = Row { key: ApiKey::AddPartitionsToTxn, decides: ApiHandler::Broker(handle) };
 
-/// The first AddPartitionsToTxn version that is sent by brokers rather than clients. It can batch several transactions.
+/// The first AddPartitionsToTxn version that is sent by brokers rather than clients. It can batch
+/// several transactions.
 const FROM_BROKERS: i16 = 4;
 /// The first version whose clients know PRODUCER_FENCED.
 const FENCED_FROM: i16 = 2;
-/// The `transaction.version` level that is assumed for AddPartitionsToTxn requests that a broker sends on behalf of a producer.
+/// The `transaction.version` level that is assumed for AddPartitionsToTxn requests that a broker
+/// sends on behalf of a producer.
 const BROKERS_VERSION: i16 = 2;
 
 type Verdicts = BTreeMap<TopicPartition, ErrorCode>;
@@ -56,36 +62,44 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let refused: Vec<Option<Verdicts>> =
         message.transactions.iter().map(|transaction| refuse(request, transaction)).collect();
     let (broker, last_heard) = (Arc::clone(request.broker), request.peer.last_heard.clone());
-    Ok(request.answerer.later(async move {
-        let broker = &broker;
-        let result = |(transaction, refused): (AddPartitionsToTxnTransaction, Option<Verdicts>)| async move {
-            let transactional_id = transaction.transactional_id.clone();
-            let verdicts = match refused {
-                Some(verdicts) => verdicts,
-                None => ask(broker, transaction, version).await,
+    Ok(
+        request.answerer.later(async move {
+            let broker = &broker;
+            let result = |(transaction, refused): (
+                AddPartitionsToTxnTransaction,
+                Option<Verdicts>,
+            )| async move {
+                let transactional_id = transaction.transactional_id.clone();
+                let verdicts = match refused {
+                    Some(verdicts) => verdicts,
+                    None => ask(broker, transaction, version).await,
+                };
+                AddPartitionsToTxnResult { transactional_id, topic_results: by_topic(verdicts) }
             };
-            AddPartitionsToTxnResult { transactional_id, topic_results: by_topic(verdicts) }
-        };
-        let mut results = join_all(message.transactions.into_iter().zip(refused).map(result)).await;
-        if version >= FROM_BROKERS {
-            return AddPartitionsToTxnResponse {
-                results_by_transaction: results,
+            let mut results =
+                join_all(message.transactions.into_iter().zip(refused).map(result)).await;
+            if version >= FROM_BROKERS {
+                return AddPartitionsToTxnResponse {
+                    results_by_transaction: results,
+                    ..AddPartitionsToTxnResponse::default()
+                };
+            }
+            last_heard.set(broker.runtime.wall_clock_ms());
+            let only = results.pop().map(|result| result.topic_results).unwrap_or_default();
+            AddPartitionsToTxnResponse {
+                results_by_topic_v3_and_below: only,
                 ..AddPartitionsToTxnResponse::default()
-            };
-        }
-        last_heard.set(broker.runtime.wall_clock_ms());
-        let only = results.pop().map(|result| result.topic_results).unwrap_or_default();
-        AddPartitionsToTxnResponse {
-            results_by_topic_v3_and_below: only,
-            ..AddPartitionsToTxnResponse::default()
-        }
-    }))
+            }
+        }),
+    )
 }
 
 fn partitions(topics: &[AddPartitionsToTxnTopic]) -> BTreeSet<TopicPartition> {
     let of = |topic: &AddPartitionsToTxnTopic| -> Vec<TopicPartition> {
-        let partition =
-            |index: &i32| TopicPartition { topic: topic.name.clone(), partition: PartitionIndex(*index) };
+        let partition = |index: &i32| TopicPartition {
+            topic: topic.name.clone(),
+            partition: PartitionIndex(*index),
+        };
         topic.partitions.iter().map(partition).collect()
     };
     topics.iter().flat_map(of).collect()
@@ -103,9 +117,12 @@ fn refuse(request: &Request<'_>, transaction: &AddPartitionsToTxnTransaction) ->
     let verdict = |partition: &TopicPartition| {
         let name = partition.topic.as_str();
         let exists = image.topics.by_name(name).is_some_and(|topic| {
-            usize::try_from(partition.partition.0).is_ok_and(|index| index < topic.partition_count())
+            usize::try_from(partition.partition.0)
+                .is_ok_and(|index| index < topic.partition_count())
         });
-        if from_client && (is_internal(name) || !request.allows(AclOperation::Write, Resource::Topic(name))) {
+        if from_client
+            && (is_internal(name) || !request.allows(AclOperation::Write, Resource::Topic(name)))
+        {
             ErrorCode::TopicAuthorizationFailed
         } else if exists {
             ErrorCode::OperationNotAttempted
@@ -117,7 +134,11 @@ fn refuse(request: &Request<'_>, transaction: &AddPartitionsToTxnTransaction) ->
     verdicts.values().any(|error| *error != ErrorCode::OperationNotAttempted).then_some(verdicts)
 }
 
-async fn ask(broker: &Broker, transaction: AddPartitionsToTxnTransaction, version: i16) -> Verdicts {
+async fn ask(
+    broker: &Broker,
+    transaction: AddPartitionsToTxnTransaction,
+    version: i16,
+) -> Verdicts {
     let partitions = partitions(&transaction.topics);
     let transactional_id = transaction.transactional_id;
     let producer = ProducerIdAndEpoch {
@@ -129,15 +150,20 @@ async fn ask(broker: &Broker, transaction: AddPartitionsToTxnTransaction, versio
         return all(ErrorCode::InvalidRequest);
     }
     if transaction.verify_only {
-        let operation = VerifyPartitions { transactional_id, producer, partitions: partitions.clone() };
+        let operation =
+            VerifyPartitions { transactional_id, producer, partitions: partitions.clone() };
         return match broker.transactions.ask_confirmed(operation).await {
             Ok(verdicts) => verdicts.into_iter().collect(),
             Err(error) => all(error),
         };
     }
     let client_version = if version >= FROM_BROKERS { BROKERS_VERSION } else { 0 };
-    let operation =
-        AddPartitions { transactional_id, producer, partitions: partitions.clone(), client_version };
+    let operation = AddPartitions {
+        transactional_id,
+        producer,
+        partitions: partitions.clone(),
+        client_version,
+    };
     let error = broker.transactions.ask_confirmed(operation).await.unwrap_or_else(|error| error);
     all(fenced_in(version, FENCED_FROM, error))
 }

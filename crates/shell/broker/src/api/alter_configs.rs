@@ -1,14 +1,18 @@
 //! AlterConfigs (key 33), versions 0–2.
 //!
-//! From version 1 the response is sent before the client is throttled. Version 2 uses the flexible encoding.
+//! From version 1 the response is sent before the client is throttled. Version 2 uses the flexible
+//! encoding.
 //!
-//! The request replaces all settings of a resource. This broker validates it first (`config_changes.rs`), and the controller decides
-//! the rest (`headwater_controller`, `alter_configs.rs`).
+//! The request replaces all settings of a resource. This broker validates it first
+//! (`config_changes.rs`), and the controller decides the rest (`headwater_controller`,
+//! `alter_configs.rs`).
 
 use headwater_controller::{AlterConfigOp, AlterConfigs, AlterMode, ApiError, ConfigReplacement};
 use headwater_metadata::{ConfigResource, ResourceType};
 use headwater_protocol::api::ApiKey;
-use headwater_protocol::messages::alter_configs_request::{AlterConfigsRequest, AlterConfigsResource};
+use headwater_protocol::messages::alter_configs_request::{
+    AlterConfigsRequest, AlterConfigsResource,
+};
 use headwater_protocol::messages::alter_configs_response::{
     AlterConfigsResourceResponse, AlterConfigsResponse,
 };
@@ -62,7 +66,11 @@ async fn decide(
     }
     let replacement = |asked: &&ResourceChange| ConfigReplacement {
         resource: ConfigResource { kind: asked.kind, name: asked.name.as_str().into() },
-        configs: asked.keys.iter().filter_map(|key| Some((key.name.clone(), key.value.clone()?))).collect(),
+        configs: asked
+            .keys
+            .iter()
+            .filter_map(|key| Some((key.name.clone(), key.value.clone()?)))
+            .collect(),
     };
     let replacements = asked.iter().map(replacement).collect();
     match controller.ask(AlterConfigs { replacements, mode }, None).await {

@@ -2,7 +2,8 @@
 //!
 //! Version 1 adds a flag that allows or forbids a change of the replication factor (KIP-860).
 //!
-//! The active controller processes this request; the logic is in `alter_partition_reassignments.rs` of `headwater_controller`.
+//! The active controller processes this request; the logic is in `alter_partition_reassignments.rs`
+//! of `headwater_controller`.
 
 use headwater_base::AclOperation;
 use headwater_controller::ApiError;

@@ -1,7 +1,8 @@
-//! AlterReplicaLogDirs (key 34), versions 1–2: moves partitions between the node's log directories (KIP-113).
+//! AlterReplicaLogDirs (key 34), versions 1–2: moves partitions between the node's log directories
+//! (KIP-113).
 //!
-//! Version 2 uses the flexible encoding. A successful response only means that the replica moves have started; DescribeLogDirs shows
-//! their progress.
+//! Version 2 uses the flexible encoding. A successful response only means that the replica moves
+//! have started; DescribeLogDirs shows their progress.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -48,7 +49,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         let outcomes = join_all(outcomes).await;
         let mut results: Vec<AlterReplicaLogDirTopicResult> = Vec::new();
         for (((topic_name, index), path), outcome) in wanted.into_iter().zip(outcomes) {
-            // Log a failed move only for an authorized client; the authorizer has already logged a denial.
+            // Log a failed move only for an authorized client; the authorizer has already logged a
+            // denial.
             if let (true, Err(code)) = (allowed, outcome) {
                 tracing::warn!(topic = %topic_name, partition = index, %path, code = code.name(),
                     "Unable to alter log dirs");
@@ -59,7 +61,10 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             };
             match results.last_mut() {
                 Some(last) if last.topic_name == topic_name => last.partitions.push(partition),
-                _ => results.push(AlterReplicaLogDirTopicResult { topic_name, partitions: vec![partition] }),
+                _ => results.push(AlterReplicaLogDirTopicResult {
+                    topic_name,
+                    partitions: vec![partition],
+                }),
             }
         }
         AlterReplicaLogDirsResponse { results, ..AlterReplicaLogDirsResponse::default() }
@@ -77,12 +82,14 @@ async fn alter(broker: &Arc<Broker>, topic: &str, index: i32, path: &str) -> Res
     }
     match broker.replica(topic, index) {
         Ok(partition) => moves::alter(&broker.storage, &partition, &target).await,
-        // The partition does not exist yet. Remember the target directory, so that the partition is created there.
+        // The partition does not exist yet. Remember the target directory, so that the partition is
+        // created there.
         Err(ErrorCode::UnknownTopicOrPartition) => {
             broker.data.prefer(name, &target);
             Err(ErrorCode::UnknownTopicOrPartition)
         }
-        // This broker has no replica yet. Remember the target directory, because a reassignment may be about to add one.
+        // This broker has no replica yet. Remember the target directory, because a reassignment may
+        // be about to add one.
         Err(ErrorCode::NotLeaderOrFollower) => {
             broker.data.prefer(name, &target);
             Err(ErrorCode::ReplicaNotAvailable)

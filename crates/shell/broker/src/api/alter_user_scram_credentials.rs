@@ -1,7 +1,7 @@
 //! AlterUserScramCredentials (key 51), version 0 (KIP-554): sets and deletes SCRAM credentials.
 //!
-//! The controller validates and applies the credential changes (`alter_user_scram_credentials.rs` in `headwater_controller`). The request
-//! contains only salted passwords.
+//! The controller validates and applies the credential changes (`alter_user_scram_credentials.rs`
+//! in `headwater_controller`). The request contains only salted passwords.
 
 use headwater_base::{AclOperation, ErrorCode};
 use headwater_controller::ApiError;
@@ -13,12 +13,16 @@ use headwater_protocol::messages::alter_user_scram_credentials_response::{
 
 use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::AlterUserScramCredentials, decides: ApiHandler::Controller(handle) };
+pub const ROW: Row =
+    Row { key: ApiKey::AlterUserScramCredentials, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: AlterUserScramCredentialsRequest = request.decode(body)?;
-    let named =
-        message.deletions.iter().map(|it| &it.name).chain(message.upsertions.iter().map(|it| &it.name));
+    let named = message
+        .deletions
+        .iter()
+        .map(|it| &it.name)
+        .chain(message.upsertions.iter().map(|it| &it.name));
     let mut users: Vec<String> = named.cloned().collect();
     users.sort_unstable();
     users.dedup();
@@ -40,7 +44,9 @@ fn failed(users: Vec<String>, error: &ApiError) -> AlterUserScramCredentialsResp
     let result = |user| AlterUserScramCredentialsResult {
         user,
         error_code: code.code(),
-        error_message: Some(error.message.clone().unwrap_or_else(|| ErrorCode::message(code).to_owned())),
+        error_message: Some(
+            error.message.clone().unwrap_or_else(|| ErrorCode::message(code).to_owned()),
+        ),
     };
     AlterUserScramCredentialsResponse {
         throttle_time_ms: 0,

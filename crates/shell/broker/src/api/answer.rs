@@ -20,7 +20,8 @@ pub struct Encoded {
     pub gaps: Vec<Gap>,
     /// Counts of the error codes in the response.
     pub errors: ErrorTally,
-    /// The byte position of the `throttle_time_ms` field in the encoded response, if it has that field.
+    /// The byte position of the `throttle_time_ms` field in the encoded response, if it has that
+    /// field.
     pub throttle_time_at: Option<usize>,
 }
 
@@ -42,8 +43,9 @@ impl ResponseEncoder {
     pub fn encode(&self, message: &impl Message) -> Encoded {
         let mut writer = Writer::with_capacity(256);
         let frame = writer.begin_frame();
-        let written = write_response_header(&mut writer, self.key, self.version, self.correlation_id)
-            .and_then(|()| message.encode_message(&mut writer, self.version));
+        let written =
+            write_response_header(&mut writer, self.key, self.version, self.correlation_id)
+                .and_then(|()| message.encode_message(&mut writer, self.version));
         writer.end_frame(frame);
         if let Err(error) = written {
             panic!("{} v{}: {error}", self.key.row().name, self.version);

@@ -1,10 +1,11 @@
 //! ApiVersions (key 18), versions 0–5: the supported API versions and the finalized features.
 //!
-//! Version 3 adds the client software name and version, the features, and the flexible encoding (except for the response header). Version
-//! 4 allows feature ranges that begin at 0. Version 5 adds the cluster id and node id that the client expects (KIP-1242).
+//! Version 3 adds the client software name and version, the features, and the flexible encoding
+//! (except for the response header). Version 4 allows feature ranges that begin at 0. Version 5
+//! adds the cluster id and node id that the client expects (KIP-1242).
 //!
-//! An unsupported version gets a version 0 response with UNSUPPORTED_VERSION and the version range of ApiVersions, so that the client
-//! can retry.
+//! An unsupported version gets a version 0 response with UNSUPPORTED_VERSION and the version range
+//! of ApiVersions, so that the client can retry.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_controller::features;
@@ -28,15 +29,18 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
             .now(&ApiVersionsResponse { error_code, ..ApiVersionsResponse::default() }));
     }
     let (image, quorum) = (request.server.image(), &request.server.quorum);
-    let mut answer = answer(request.peer.scope, request.version, &image, quorum.status().kraft_version);
+    let mut answer =
+        answer(request.peer.scope, request.version, &image, quorum.status().kraft_version);
     if let Some(controller) = quorum.controller().filter(|_| request.peer.scope == Scope::Broker) {
         let forwarded = ROWS.iter().filter(|row| matches!(row.decides, ApiHandler::Controller(_)));
         for key in forwarded.map(|row| row.key) {
             if let Some(offered) = controller.offered(key) {
                 limit(&mut answer.api_keys, key, offered);
-            } else if key == ApiKey::UnregisterController && controller.offered(ApiKey::ApiVersions).is_some()
+            } else if key == ApiKey::UnregisterController
+                && controller.offered(ApiKey::ApiVersions).is_some()
             {
-                // Do not advertise UnregisterController if the active controller is too old to support it.
+                // Do not advertise UnregisterController if the active controller is too old to
+                // support it.
                 answer.api_keys.retain(|api| api.api_key != key.code());
             }
         }
@@ -55,7 +59,8 @@ fn check(request: &ControllerRequest<'_>, message: &ApiVersionsRequest) -> Resul
     let is_misrouted = message.cluster_id.as_ref().is_some_and(|cluster_id| {
         *cluster_id != request.server.cluster_id || message.node_id != request.server.node_id.0
     });
-    // Reject an unexpected cluster id or node id only on broker listeners, because Kafka's controllers do not check them.
+    // Reject an unexpected cluster id or node id only on broker listeners, because Kafka's
+    // controllers do not check them.
     if is_misrouted && request.peer.scope == Scope::Broker {
         Err(ErrorCode::RebootstrapRequired)
     } else {
@@ -63,7 +68,8 @@ fn check(request: &ControllerRequest<'_>, message: &ApiVersionsRequest) -> Resul
     }
 }
 
-/// Limits a forwarded API to the versions that the controller also supports (`DefaultApiVersionManager`).
+/// Limits a forwarded API to the versions that the controller also supports
+/// (`DefaultApiVersionManager`).
 fn limit(served: &mut Vec<ApiVersion>, key: ApiKey, (min, max): (i16, i16)) {
     served.retain_mut(|api| {
         if api.api_key == key.code() {
@@ -86,22 +92,28 @@ pub(super) fn unsupported_version(answerer: ResponseEncoder) -> Reply {
 
 fn advertised(row: &Row) -> ApiVersion {
     let (_, max_version) = row.versions();
-    ApiVersion { api_key: row.key.code(), min_version: row.key.advertised_min_version(), max_version }
+    ApiVersion {
+        api_key: row.key.code(),
+        min_version: row.key.advertised_min_version(),
+        max_version,
+    }
 }
 
 fn answer(scope: Scope, version: i16, image: &Image, kraft_version: i16) -> ApiVersionsResponse {
     let supported = features::stated().map(|(name, range)| SupportedFeatureKey {
         name: name.to_owned(),
-        // Report a minimum feature level of at least 1 before version 4, because those clients reject a range that begins at 0.
+        // Report a minimum feature level of at least 1 before version 4, because those clients
+        // reject a range that begins at 0.
         min_version: if version < 4 { range.min.max(1) } else { range.min },
         max_version: range.max,
     });
     let levels = image.features.iter().chain([(features::KRAFT_VERSION, kraft_version)]);
-    let finalized = levels.filter(|(_, level)| *level > 0).map(|(name, level)| FinalizedFeatureKey {
-        name: name.to_owned(),
-        max_version_level: level,
-        min_version_level: level,
-    });
+    let finalized =
+        levels.filter(|(_, level)| *level > 0).map(|(name, level)| FinalizedFeatureKey {
+            name: name.to_owned(),
+            max_version_level: level,
+            min_version_level: level,
+        });
     ApiVersionsResponse {
         api_keys: ROWS.iter().filter(|row| row.serves(scope)).map(advertised).collect(),
         supported_features: supported.collect(),
@@ -111,8 +123,9 @@ fn answer(scope: Scope, version: i16, image: &Image, kraft_version: i16) -> ApiV
     }
 }
 
-/// Checks a client software name or version against Kafka's rule (`ApiVersionsRequest.SOFTWARE_NAME_VERSION_PATTERN`): only letters,
-/// digits, dots and dashes, starting and ending with a letter or digit.
+/// Checks a client software name or version against Kafka's rule
+/// (`ApiVersionsRequest.SOFTWARE_NAME_VERSION_PATTERN`): only letters, digits, dots and dashes,
+/// starting and ending with a letter or digit.
 fn is_software_name(text: &str) -> bool {
     let bytes = text.as_bytes();
     let inner = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'-');
@@ -136,7 +149,8 @@ mod tests {
         assert_eq!((produce.min_version, produce.max_version), (0, 13));
         let init = answer.api_keys.iter().find(|api| api.api_key == 22).expect("InitProducerId");
         assert_eq!(init.max_version, 5, "6 is unstable");
-        let finalized = answer.finalized_features.iter().map(|it| (it.name.as_str(), it.max_version_level));
+        let finalized =
+            answer.finalized_features.iter().map(|it| (it.name.as_str(), it.max_version_level));
         assert_eq!(finalized.collect::<Vec<_>>(), [("kraft.version", 1)]);
     }
 
@@ -144,7 +158,10 @@ mod tests {
     fn forwarded_apis_are_limited_to_what_the_controller_serves() {
         let mut served = answer(Scope::Broker, 4, &Image::default(), 1).api_keys;
         let range = |served: &[ApiVersion], key: ApiKey| {
-            served.iter().find(|api| api.api_key == key.code()).map(|api| (api.min_version, api.max_version))
+            served
+                .iter()
+                .find(|api| api.api_key == key.code())
+                .map(|api| (api.min_version, api.max_version))
         };
         let all = served.len();
         limit(&mut served, ApiKey::CreateTopics, (3, 6));

@@ -10,11 +10,13 @@ use crate::audit::AuditLog;
 use crate::request::{Peer, Piece, Response};
 use crate::shared_server::SharedServer;
 
-/// An administrative request in progress. If it is dropped with its connection, its outcome is recorded as unknown.
+/// An administrative request in progress. If it is dropped with its connection, its outcome is
+/// recorded as unknown.
 pub(super) struct AuditedRequest {
     log: Arc<AuditLog>,
     peer: Rc<Peer>,
-    /// The changes that the audited request asks for; `None` once they have been written to the audit log.
+    /// The changes that the audited request asks for; `None` once they have been written to the
+    /// audit log.
     changes: Option<Changes>,
 }
 
@@ -28,16 +30,24 @@ impl AuditedRequest {
     ) -> Option<Self> {
         let log = server.audit.as_ref().filter(|_| !peer.is_forwarded)?;
         let changes = Changes::of_request(request.key, request.version, body).or_else(|| {
-            Changes::of_tool_request(request.key, request.version, client_id.unwrap_or_default(), body)
+            Changes::of_tool_request(
+                request.key,
+                request.version,
+                client_id.unwrap_or_default(),
+                body,
+            )
         })?;
         Some(Self { log: Arc::clone(log), peer: Rc::clone(peer), changes: Some(changes) })
     }
 
-    /// Wraps a request's reply so that its outcome is written to the audit log once the response is ready.
+    /// Wraps a request's reply so that its outcome is written to the audit log once the response is
+    /// ready.
     pub(super) fn observe(mut self, reply: Reply) -> Reply {
         match reply {
             Reply::Now(response) => Reply::Now(self.complete(response)),
-            Reply::Later(response) => Reply::Later(Box::pin(async move { self.complete(response.await) })),
+            Reply::Later(response) => {
+                Reply::Later(Box::pin(async move { self.complete(response.await) }))
+            }
             Reply::Silent => Reply::Silent,
         }
     }
@@ -50,7 +60,9 @@ impl AuditedRequest {
     }
 
     fn record(&mut self, response: Option<&[u8]>) {
-        for event in self.changes.take().into_iter().flat_map(|changes| changes.into_events(response)) {
+        for event in
+            self.changes.take().into_iter().flat_map(|changes| changes.into_events(response))
+        {
             self.log.record(self.peer.attribute(event));
         }
     }
@@ -67,8 +79,8 @@ pub(super) fn record_auto_creation(server: &SharedServer, peer: &Peer, topics: &
     let Some(log) = &server.audit else { return };
     let image = server.image();
     for name in topics.iter().filter(|name| image.topics.by_name(name).is_some()) {
-        let event =
-            Event::new(Category::Change, Outcome::Success, "CreateTopics").resource(format!("TOPIC {name}"));
+        let event = Event::new(Category::Change, Outcome::Success, "CreateTopics")
+            .resource(format!("TOPIC {name}"));
         log.record(peer.attribute(event.detail("by auto.create.topics.enable")));
     }
 }

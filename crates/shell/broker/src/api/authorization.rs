@@ -1,4 +1,5 @@
-//! Authorization checks for request handlers, with the operations and resources of `KafkaApis` and `ControllerApis`.
+//! Authorization checks for request handlers, with the operations and resources of `KafkaApis` and
+//! `ControllerApis`.
 
 use headwater_base::{AclOperation, ErrorCode, Resource, Uuid};
 use headwater_controller::ApiError;
@@ -23,12 +24,19 @@ impl<B> Request<'_, B> {
         self.peer.allows_silently(operation, resource)
     }
 
-    /// Authorizes an operation on a topic that the request names by id or, where the id is zero, by name.
+    /// Authorizes an operation on a topic that the request names by id or, where the id is zero, by
+    /// name.
     ///
     /// # Errors
-    /// TOPIC_AUTHORIZATION_FAILED, or UNKNOWN_TOPIC_ID if the published image lacks the id. Such an id must not go further:
-    /// the partitions of a new topic are served before the image that holds its name is published.
-    pub fn check_topic(&self, operation: AclOperation, name: &str, id: Uuid) -> Result<(), ErrorCode> {
+    /// TOPIC_AUTHORIZATION_FAILED, or UNKNOWN_TOPIC_ID if the published image lacks the id. Such an
+    /// id must not go further: the partitions of a new topic are served before the image that holds
+    /// its name is published.
+    pub fn check_topic(
+        &self,
+        operation: AclOperation,
+        name: &str,
+        id: Uuid,
+    ) -> Result<(), ErrorCode> {
         let allowed = if self.peer.allows_everything() {
             true
         } else if id == Uuid::ZERO {
@@ -55,7 +63,8 @@ impl<B> Request<'_, B> {
     }
 }
 
-/// Authorizes access to a configuration: by the topic or group for those resource types, otherwise by the cluster.
+/// Authorizes access to a configuration: by the topic or group for those resource types, otherwise
+/// by the cluster.
 ///
 /// # Errors
 /// The authorization error for the resource.
@@ -67,7 +76,8 @@ pub fn check_config(
 ) -> Result<(), ApiError> {
     let resource = match kind {
         ResourceType::TOPIC
-            if operation == AclOperation::DescribeConfigs && peer.allows_inspection(operation, name) =>
+            if operation == AclOperation::DescribeConfigs
+                && peer.allows_inspection(operation, name) =>
         {
             return Ok(());
         }

@@ -1,8 +1,10 @@
-//! BrokerHeartbeat (key 63), versions 0–2: a broker renews its session with the controller, or requests a controlled shutdown.
+//! BrokerHeartbeat (key 63), versions 0–2: a broker renews its session with the controller, or
+//! requests a controlled shutdown.
 //!
 //! Version 1 adds the offline log directories, and version 2 the cordoned ones (KIP-1066).
 //!
-//! The active controller processes this request; the logic is in `broker_heartbeat.rs` of `headwater_controller`.
+//! The active controller processes this request; the logic is in `broker_heartbeat.rs` of
+//! `headwater_controller`.
 
 use std::sync::Arc;
 
@@ -28,7 +30,8 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     let (server, heard) = (Arc::clone(request.server), request.peer.heard_brokers.clone());
     let pending = server.heartbeat_ages.heartbeat(incarnation.0);
     Ok(request.answerer.later(async move {
-        let answer = server.quorum.submit(message).await.unwrap_or_else(|error| failed(error.error_code()));
+        let answer =
+            server.quorum.submit(message).await.unwrap_or_else(|error| failed(error.error_code()));
         drop(pending);
         if answer.error_code == 0 {
             server.broker_connections.count(&heard, incarnation);

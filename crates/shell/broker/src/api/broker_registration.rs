@@ -1,9 +1,12 @@
-//! BrokerRegistration (key 62), versions 0–4: a broker registers with the controller at startup and receives its broker epoch.
+//! BrokerRegistration (key 62), versions 0–4: a broker registers with the controller at startup and
+//! receives its broker epoch.
 //!
-//! Version 1 adds migration from ZooKeeper, which is rejected. Version 2 adds the log directories, and version 3 the previous broker
-//! epoch. From version 4, supported feature ranges may begin at level 0.
+//! Version 1 adds migration from ZooKeeper, which is rejected. Version 2 adds the log directories,
+//! and version 3 the previous broker epoch. From version 4, supported feature ranges may begin at
+//! level 0.
 //!
-//! The active controller processes this request; the logic is in `register_broker.rs` of `headwater_controller`.
+//! The active controller processes this request; the logic is in `register_broker.rs` of
+//! `headwater_controller`.
 
 use headwater_base::{AclOperation, ErrorCode, NodeId};
 use headwater_controller::RegisterRemoteBroker;
@@ -14,7 +17,8 @@ use headwater_runtime::LineLimit;
 
 use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::BrokerRegistration, decides: ApiHandler::Controller(handle) };
+pub const ROW: Row =
+    Row { key: ApiKey::BrokerRegistration, decides: ApiHandler::Controller(handle) };
 
 fn failed(error: ErrorCode) -> BrokerRegistrationResponse {
     BrokerRegistrationResponse { error_code: error.code(), ..BrokerRegistrationResponse::default() }

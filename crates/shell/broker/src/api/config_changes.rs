@@ -1,7 +1,9 @@
-//! Broker-side preprocessing of configuration changes, before they go to the controller (`kafka.server.ConfigAdminManager`).
+//! Broker-side preprocessing of configuration changes, before they go to the controller
+//! (`kafka.server.ConfigAdminManager`).
 //!
-//! The broker rejects malformed requests (duplicate resources or settings, missing values), sets its own log levels, and validates
-//! broker settings. The controller does not repeat that validation.
+//! The broker rejects malformed requests (duplicate resources or settings, missing values), sets
+//! its own log levels, and validates broker settings. The controller does not repeat that
+//! validation.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,7 +29,8 @@ pub(super) struct Key {
     pub value: Option<String>,
 }
 
-/// One resource in an AlterConfigs or IncrementalAlterConfigs request, with the setting changes requested for it.
+/// One resource in an AlterConfigs or IncrementalAlterConfigs request, with the setting changes
+/// requested for it.
 #[derive(Clone, Debug)]
 pub(super) struct ResourceChange {
     pub kind: ResourceType,
@@ -52,7 +55,8 @@ fn invalid_config(message: impl Into<String>) -> ApiError {
     ApiError::new(ErrorCode::InvalidConfig, message)
 }
 
-/// Validates and authorizes configuration changes. Returns each resource's result, or `None` if its change must go to the controller.
+/// Validates and authorizes configuration changes. Returns each resource's result, or `None` if its
+/// change must go to the controller.
 pub(super) fn prepare(
     request: &ControllerRequest<'_>,
     style: AlterKind,
@@ -66,13 +70,14 @@ pub(super) fn prepare(
         if twice(it) {
             return Some(Err(invalid_request("Each resource must appear at most once.")));
         }
-        // Skip validation of a forwarded request: the forwarding broker has validated the change, which may concern that broker's own
-        // settings.
-        let examined = if request.peer.is_forwarded { Ok(true) } else { examine(request, style, mode, it) };
+        // Skip validation of a forwarded request: the forwarding broker has validated the change,
+        // which may concern that broker's own settings.
+        let examined =
+            if request.peer.is_forwarded { Ok(true) } else { examine(request, style, mode, it) };
         match examined {
-            Ok(true) => {
-                check_config(request.peer, AclOperation::AlterConfigs, it.kind, &it.name).err().map(Err)
-            }
+            Ok(true) => check_config(request.peer, AclOperation::AlterConfigs, it.kind, &it.name)
+                .err()
+                .map(Err),
             Ok(false) => Some(Ok(())),
             Err(error) => Some(Err(error)),
         }
@@ -88,17 +93,22 @@ pub(super) struct Outcome {
     pub resource_name: String,
 }
 
-/// Returns the requested configuration changes that [`prepare`] did not already complete or reject on this node, and that must therefore
-/// go to the controller.
+/// Returns the requested configuration changes that [`prepare`] did not already complete or reject
+/// on this node, and that must therefore go to the controller.
 pub(super) fn left<'a>(
     asked: &'a [ResourceChange],
     prepared: &[Option<Result<(), ApiError>>],
 ) -> Vec<&'a ResourceChange> {
-    asked.iter().zip(prepared).filter(|(_, result)| result.is_none()).map(|(asked, _)| asked).collect()
+    asked
+        .iter()
+        .zip(prepared)
+        .filter(|(_, result)| result.is_none())
+        .map(|(asked, _)| asked)
+        .collect()
 }
 
-/// Builds the result of each resource's configuration change: from this node's result in `prepared` if there is one, and otherwise from
-/// the controller's in `decided`.
+/// Builds the result of each resource's configuration change: from this node's result in `prepared`
+/// if there is one, and otherwise from the controller's in `decided`.
 pub(super) fn outcomes(
     asked: Vec<ResourceChange>,
     prepared: Vec<Option<Result<(), ApiError>>>,
@@ -108,7 +118,12 @@ pub(super) fn outcomes(
     asked.into_iter().zip(prepared).map(move |(asked, result)| {
         let error = result.or_else(|| decided.next()).unwrap_or(Ok(())).err();
         if let Some(error) = &error {
-            tracing::info!(resource_type = asked.kind.0, resource = %asked.name, %error, "configuration change rejected");
+            tracing::info!(
+                resource_type = asked.kind.0,
+                resource = %asked.name,
+                %error,
+                "configuration change rejected"
+            );
         }
         Outcome {
             error_code: error.as_ref().map_or(0, |error| error.code.code()),
@@ -119,7 +134,8 @@ pub(super) fn outcomes(
     })
 }
 
-/// Validates the configuration changes for one resource. Returns true if they must be forwarded to the controller.
+/// Validates the configuration changes for one resource. Returns true if they must be forwarded to
+/// the controller.
 fn examine(
     request: &ControllerRequest<'_>,
     style: AlterKind,
@@ -132,11 +148,15 @@ fn examine(
         return Err(invalid_request("Error due to duplicate config keys"));
     }
     let is_null = |key: &&Key| {
-        key.value.is_none() && AlterConfigOp::from_code(key.operation) != Some(AlterConfigOp::Delete)
+        key.value.is_none()
+            && AlterConfigOp::from_code(key.operation) != Some(AlterConfigOp::Delete)
     };
     let nulls: Vec<&str> = asked.keys.iter().filter(is_null).map(|key| key.name.as_str()).collect();
     if !nulls.is_empty() {
-        return Err(invalid_request(format!("Null value not supported for : {}", nulls.join(", "))));
+        return Err(invalid_request(format!(
+            "Null value not supported for : {}",
+            nulls.join(", ")
+        )));
     }
     match asked.kind {
         ResourceType::BROKER => {
@@ -152,8 +172,8 @@ fn examine(
             check_broker(request, style, mode, asked).map(|()| true)
         }
         ResourceType::BROKER_LOGGER if style == AlterKind::Incremental => {
-            // Authorize a logger change here, because it is not forwarded to the controller. On a controller listener Kafka requires
-            // CLUSTER_ACTION.
+            // Authorize a logger change here, because it is not forwarded to the controller. On a
+            // controller listener Kafka requires CLUSTER_ACTION.
             let operation =
                 if mode.direct { AclOperation::ClusterAction } else { AclOperation::AlterConfigs };
             check_config(request.peer, operation, asked.kind, &asked.name)?;
@@ -165,7 +185,8 @@ fn examine(
 }
 
 fn node_id(name: &str) -> Result<i32, ApiError> {
-    name.parse().map_err(|_| invalid_request(format!("Node id must be an integer, but it is: {name}")))
+    name.parse()
+        .map_err(|_| invalid_request(format!("Node id must be an integer, but it is: {name}")))
 }
 
 /// Validates a change to this broker's settings or to the cluster-wide defaults.
@@ -179,12 +200,13 @@ fn check_broker(
     let image = broker.image();
     let of_one = !asked.name.is_empty();
     let (all, own) = (ConfigResource::cluster(), ConfigResource::broker(broker.node_id));
-    let is_read_only = |name: &str| node::definition(name).is_some_and(|row| row.scope == Scope::ReadOnly);
+    let is_read_only =
+        |name: &str| node::definition(name).is_some_and(|row| row.scope == Scope::ReadOnly);
     let held = |resource: &ConfigResource, of_one| {
         let mut entries =
             image.configs.of(resource).map_or_else(Configs::new, |it| dynamic_entries(it, of_one));
-        // Do not validate stored read-only settings. Kafka does not allow them as dynamic settings, but Headwater stores some as cluster
-        // defaults at the first start.
+        // Do not validate stored read-only settings. Kafka does not allow them as dynamic settings,
+        // but Headwater stores some as cluster defaults at the first start.
         entries.retain(|name, _| !is_read_only(name));
         entries
     };
@@ -194,14 +216,19 @@ fn check_broker(
         AlterKind::Incremental if of_one => held_own.clone(),
         AlterKind::Incremental => held_all.clone(),
     };
-    if let Some(unknown) = asked.keys.iter().find(|key| AlterConfigOp::from_code(key.operation).is_none()) {
+    if let Some(unknown) =
+        asked.keys.iter().find(|key| AlterConfigOp::from_code(key.operation).is_none())
+    {
         return Err(invalid_request(format!("Unknown operations type {}", unknown.operation)));
     }
-    // A request sent directly to the controller may only shorten `cordoned.log.dirs`; the controller checks that.
-    let mut keys = asked.keys.iter().filter(|key| !(mode.direct && key.name == "cordoned.log.dirs"));
+    // A request sent directly to the controller may only shorten `cordoned.log.dirs`; the
+    // controller checks that.
+    let mut keys =
+        asked.keys.iter().filter(|key| !(mode.direct && key.name == "cordoned.log.dirs"));
     keys.try_for_each(|key| operate(&mut entries, key))?;
-    // Exempt the cluster-wide defaults that are stored at the first start from the read-only check, if their values are valid. Unlike in
-    // Kafka, these settings can be changed as the cluster grows.
+    // Exempt the cluster-wide defaults that are stored at the first start from the read-only check,
+    // if their values are valid. Unlike in Kafka, these settings can be changed as the cluster
+    // grows.
     if !of_one {
         let valid = dynamic_entries(&entries, false);
         entries.retain(|name, _| !(is_read_only(name) && valid.contains_key(name)));
@@ -214,8 +241,8 @@ fn check_broker(
         other: if of_one { &held_all } else { &held_own },
     };
     check_broker_change(&change).map_err(|error| invalid_request(error.to_string()))?;
-    // Skip the remaining checks for an unauthorized client, because their errors would reveal this node's files. The controller rejects
-    // the request.
+    // Skip the remaining checks for an unauthorized client, because their errors would reveal this
+    // node's files. The controller rejects the request.
     if check_config(request.peer, AclOperation::AlterConfigs, asked.kind, &asked.name).is_err() {
         return Ok(());
     }
@@ -230,15 +257,19 @@ fn has_duplicates(list: &str) -> bool {
     !list.split(',').all(|entry| seen.insert(entry.trim()))
 }
 
-/// Applies one SET, DELETE, APPEND or SUBTRACT operation to a broker's dynamic settings (`ConfigAdminManager.prepareIncrementalConfigs`).
+/// Applies one SET, DELETE, APPEND or SUBTRACT operation to a broker's dynamic settings
+/// (`ConfigAdminManager.prepareIncrementalConfigs`).
 fn operate(entries: &mut Configs, key: &Key) -> Result<(), ApiError> {
     let (name, value) = (&key.name, key.value.as_deref().unwrap_or_default());
     let operation = AlterConfigOp::from_code(key.operation);
     match operation {
         Some(AlterConfigOp::Append | AlterConfigOp::Subtract) => {}
-        // Reject duplicates in `cordoned.log.dirs` only on SET, because values stored by earlier releases may contain duplicates.
+        // Reject duplicates in `cordoned.log.dirs` only on SET, because values stored by earlier
+        // releases may contain duplicates.
         Some(AlterConfigOp::Set) if name == "cordoned.log.dirs" && has_duplicates(value) => {
-            return Err(invalid_request(format!("Configuration '{name}' values must not be duplicated.")));
+            return Err(invalid_request(format!(
+                "Configuration '{name}' values must not be duplicated."
+            )));
         }
         Some(AlterConfigOp::Set) => {
             entries.insert(name.clone(), value.to_owned());
@@ -250,14 +281,17 @@ fn operate(entries: &mut Configs, key: &Key) -> Result<(), ApiError> {
         }
     }
     let appends = operation == Some(AlterConfigOp::Append);
-    let row: &Definition =
-        node::definition(name).ok_or_else(|| invalid_config(format!("Unknown config name: {name}")))?;
+    let row: &Definition = node::definition(name)
+        .ok_or_else(|| invalid_config(format!("Unknown config name: {name}")))?;
     if row.kind != Kind::List {
         let what = if appends { "append" } else { "subtract" };
-        return Err(invalid_config(format!("Config value {what} is not allowed for config key: {name}")));
+        return Err(invalid_config(format!(
+            "Config value {what} is not allowed for config key: {name}"
+        )));
     }
     let before = entries.get(name).cloned().unwrap_or_else(|| row.default_value().to_string());
-    let mut list: Vec<&str> = before.split(',').filter(|entry| !appends || !entry.is_empty()).collect();
+    let mut list: Vec<&str> =
+        before.split(',').filter(|entry| !appends || !entry.is_empty()).collect();
     for entry in value.split(',') {
         match list.iter().position(|known| *known == entry) {
             None if appends => list.push(entry),
@@ -273,11 +307,17 @@ fn operate(entries: &mut Configs, key: &Key) -> Result<(), ApiError> {
 }
 
 /// Sets this node's log levels (`kafka.server.logger.RuntimeLoggerManager`).
-fn alter_loggers(broker: &SharedServer, validate_only: bool, asked: &ResourceChange) -> Result<(), ApiError> {
+fn alter_loggers(
+    broker: &SharedServer,
+    validate_only: bool,
+    asked: &ResourceChange,
+) -> Result<(), ApiError> {
     let id = node_id(&asked.name)?;
     if id != broker.node_id.0 {
         let ours = broker.node_id;
-        return Err(invalid_request(format!("Unexpected node id. Expected {ours}, but received {id}")));
+        return Err(invalid_request(format!(
+            "Unexpected node id. Expected {ours}, but received {id}"
+        )));
     }
     let mut levels = BTreeMap::new();
     for key in &asked.keys {
@@ -285,7 +325,9 @@ fn alter_loggers(broker: &SharedServer, validate_only: bool, asked: &ResourceCha
     }
     if !validate_only {
         for (logger, level) in levels {
-            tracing::info!(%logger, level = level.map_or("inherited", LogLevel::name), "log level changed");
+            tracing::info!(
+                %logger, level = level.map_or("inherited", LogLevel::name), "log level changed"
+            );
             broker.loggers.set(logger, level);
         }
     }
@@ -300,7 +342,9 @@ fn level(broker: &SharedServer, key: &Key) -> Result<Option<LogLevel>, ApiError>
         false => Err(invalid_config(format!("Logger {logger} does not exist!"))),
     };
     let not_allowed = |name: &str| {
-        Err(invalid_request(format!("{name} operation is not allowed for the BROKER_LOGGER resource")))
+        Err(invalid_request(format!(
+            "{name} operation is not allowed for the BROKER_LOGGER resource"
+        )))
     };
     match AlterConfigOp::from_code(key.operation) {
         Some(AlterConfigOp::Set) => {
@@ -309,8 +353,8 @@ fn level(broker: &SharedServer, key: &Key) -> Result<Option<LogLevel>, ApiError>
             LogLevel::of(name).map(Some).ok_or_else(|| {
                 let valid: Vec<&str> = LogLevel::names().collect();
                 invalid_config(format!(
-                    "Cannot set the log level of {logger} to {name} as it is not a supported log level. Valid log levels \
-                     are {}",
+                    "Cannot set the log level of {logger} to {name} as it is not a supported log \
+                     level. Valid log levels are {}",
                     valid.join(", ")
                 ))
             })
@@ -318,7 +362,9 @@ fn level(broker: &SharedServer, key: &Key) -> Result<Option<LogLevel>, ApiError>
         Some(AlterConfigOp::Delete) => {
             must_exist()?;
             if logger == ROOT {
-                return Err(invalid_request("Removing the log level of the root logger is not allowed"));
+                return Err(invalid_request(
+                    "Removing the log level of the root logger is not allowed",
+                ));
             }
             Ok(None)
         }

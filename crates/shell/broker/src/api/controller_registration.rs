@@ -1,6 +1,8 @@
-//! ControllerRegistration (key 70), version 0 (KIP-919): where a controller listens, and which features it has.
+//! ControllerRegistration (key 70), version 0 (KIP-919): where a controller listens, and which
+//! features it has.
 //!
-//! The active controller processes this request; the logic is in `register_controller.rs` of `headwater_controller`.
+//! The active controller processes this request; the logic is in `register_controller.rs` of
+//! `headwater_controller`.
 
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::controller_registration_request::ControllerRegistrationRequest;
@@ -8,7 +10,8 @@ use headwater_protocol::messages::controller_registration_response::ControllerRe
 
 use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::ControllerRegistration, decides: ApiHandler::Controller(handle) };
+pub const ROW: Row =
+    Row { key: ApiKey::ControllerRegistration, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     request.of_node::<ControllerRegistrationRequest>(body, |error| ControllerRegistrationResponse {

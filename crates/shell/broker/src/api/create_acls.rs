@@ -1,7 +1,7 @@
 //! CreateAcls (key 30), versions 1 to 3 (`AclApis.handleCreateAcls`).
 //!
-//! This handler validates the ACLs and passes the valid ones to the controller, which creates them (`headwater_controller`,
-//! `create_acls.rs`).
+//! This handler validates the ACLs and passes the valid ones to the controller, which creates them
+//! (`headwater_controller`, `create_acls.rs`).
 
 use headwater_base::ErrorCode;
 use headwater_base::acl::{
@@ -19,8 +19,9 @@ pub const ROW: Row = Row { key: ApiKey::CreateAcls, decides: ApiHandler::Control
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: CreateAclsRequest = request.decode(body)?;
-    let codes =
-        |it: &AclCreation| [it.resource_type, it.resource_pattern_type, it.operation, it.permission_type];
+    let codes = |it: &AclCreation| {
+        [it.resource_type, it.resource_pattern_type, it.operation, it.permission_type]
+    };
     if message.creations.iter().any(|creation| codes(creation).contains(&0)) {
         return Err(request.malformed("an ACL has an unknown element"));
     }
@@ -30,15 +31,17 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     }
     let acls: Vec<AclBinding> = message.creations.into_iter().map(binding).collect();
     let checked: Vec<Result<(), ApiError>> = acls.iter().map(check_name).collect();
-    let valid = acls.into_iter().zip(&checked).filter(|(_, result)| result.is_ok()).map(|(acl, _)| acl);
+    let valid =
+        acls.into_iter().zip(&checked).filter(|(_, result)| result.is_ok()).map(|(acl, _)| acl);
     let operation = CreateAcls(valid.collect());
     let controller = request.controller();
     Ok(request.answerer.later(async move {
         match controller.ask(operation, None).await {
             Ok(created) => {
                 let mut created = created.into_iter();
-                let result =
-                    |checked: Result<(), ApiError>| checked.and_then(|()| created.next().unwrap_or(Ok(())));
+                let result = |checked: Result<(), ApiError>| {
+                    checked.and_then(|()| created.next().unwrap_or(Ok(())))
+                };
                 response(checked.into_iter().map(result).collect())
             }
             Err(error) => response(vec![Err(error); count]),
@@ -55,7 +58,8 @@ fn check(request: &ControllerRequest<'_>, message: &CreateAclsRequest) -> Result
     // ANY and MATCH are valid only in filters; Kafka fails to construct an ACL from them.
     let is_filter = |it: &AclCreation| {
         it.resource_type == AclResourceType::Any.code()
-            || [PatternType::Any.code(), PatternType::Match.code()].contains(&it.resource_pattern_type)
+            || [PatternType::Any.code(), PatternType::Match.code()]
+                .contains(&it.resource_pattern_type)
             || it.operation == AclOperation::Any.code()
             || it.permission_type == AclPermissionType::Any.code()
     };
@@ -96,7 +100,9 @@ fn check_name(acl: &AclBinding) -> Result<(), ApiError> {
 fn response(results: Vec<Result<(), ApiError>>) -> CreateAclsResponse {
     let result = |result: Result<(), ApiError>| match result {
         Ok(()) => AclCreationResult::default(),
-        Err(error) => AclCreationResult { error_code: error.code.code(), error_message: error.message },
+        Err(error) => {
+            AclCreationResult { error_code: error.code.code(), error_message: error.message }
+        }
     };
     CreateAclsResponse { throttle_time_ms: 0, results: results.into_iter().map(result).collect() }
 }

@@ -1,7 +1,8 @@
-//! CreateDelegationToken (key 38), versions 1 to 3 (KIP-48): creates a temporary secret that authenticates as its owner.
+//! CreateDelegationToken (key 38), versions 1 to 3 (KIP-48): creates a temporary secret that
+//! authenticates as its owner.
 //!
-//! In version 3 the owner may differ from the requester (KIP-373). The controller decides (`headwater_controller`,
-//! `delegation_tokens.rs`).
+//! In version 3 the owner may differ from the requester (KIP-373). The controller decides
+//! (`headwater_controller`, `delegation_tokens.rs`).
 
 use headwater_base::{AclOperation, ErrorCode, Principal, Resource};
 use headwater_controller::{CreateDelegationToken, CreatedToken};
@@ -11,7 +12,8 @@ use headwater_protocol::messages::create_delegation_token_response::CreateDelega
 
 use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::CreateDelegationToken, decides: ApiHandler::Controller(handle) };
+pub const ROW: Row =
+    Row { key: ApiKey::CreateDelegationToken, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let wanted = operation(request, request.decode(body)?);
@@ -72,17 +74,19 @@ fn operation(
 }
 
 fn check(request: &ControllerRequest<'_>, wanted: &CreateDelegationToken) -> Result<(), ErrorCode> {
-    // Also reject a client that has `Group:` principals: a delegation token does not carry them, so it would bypass a DENY ACL on one of
-    // those groups.
+    // Also reject a client that has `Group:` principals: a delegation token does not carry them, so
+    // it would bypass a DENY ACL on one of those groups.
     if !request.peer.may_ask_for_tokens() || !request.peer.authorizer.groups().is_empty() {
         return Err(ErrorCode::DelegationTokenRequestNotAllowed);
     }
     let is_own = wanted.owner == wanted.requester;
-    if !is_own && !request.allows(AclOperation::CreateTokens, Resource::User(&wanted.owner.to_string())) {
+    if !is_own
+        && !request.allows(AclOperation::CreateTokens, Resource::User(&wanted.owner.to_string()))
+    {
         return Err(ErrorCode::DelegationTokenAuthorizationFailed);
     }
-    // Require the principal type `User`. Kafka accepts an owner of any type and authenticates it as the user of that name, which bypasses
-    // an ACL that denies tokens for that user.
+    // Require the principal type `User`. Kafka accepts an owner of any type and authenticates it as
+    // the user of that name, which bypasses an ACL that denies tokens for that user.
     if wanted.renewers.iter().chain([&wanted.owner]).any(|principal| principal.kind != "User") {
         return Err(ErrorCode::InvalidPrincipalType);
     }

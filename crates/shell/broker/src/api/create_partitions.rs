@@ -1,10 +1,10 @@
 //! CreatePartitions (key 37), versions 0–3.
 //!
-//! Version 1 has the same format as version 0. Version 2 uses the flexible encoding. From version 3 the controller mutation quota can
-//! reject the request (KIP-599).
+//! Version 1 has the same format as version 0. Version 2 uses the flexible encoding. From version 3
+//! the controller mutation quota can reject the request (KIP-599).
 //!
-//! The controller decides (`headwater_controller`, `create_partitions.rs`). The response is sent once the partitions are committed and
-//! this node leads them.
+//! The controller decides (`headwater_controller`, `create_partitions.rs`). The response is sent
+//! once the partitions are committed and this node leads them.
 
 use headwater_base::{AclOperation, ErrorCode};
 use headwater_controller::OfClient;
@@ -30,9 +30,13 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     Ok(request.answerer.later(async move {
         let names: Vec<String> = message.topics.iter().map(|topic| topic.name.clone()).collect();
         let timeout_ms = message.timeout_ms;
-        // If no authorized topic remains, respond without calling the controller, so that the request cannot time out.
+        // If no authorized topic remains, respond without calling the controller, so that the
+        // request cannot time out.
         if names.is_empty() {
-            return CreatePartitionsResponse { results: denied, ..CreatePartitionsResponse::default() };
+            return CreatePartitionsResponse {
+                results: denied,
+                ..CreatePartitionsResponse::default()
+            };
         }
         let operation = OfClient { operation: message, client };
         let mut answer = match controller.ask(operation, Some(timeout_ms)).await {
@@ -54,7 +58,8 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     }))
 }
 
-/// Removes every topic that the client is not authorized to alter, and returns the results for them.
+/// Removes every topic that the client is not authorized to alter, and returns the results for
+/// them.
 fn take_denied(
     request: &ControllerRequest<'_>,
     message: &mut CreatePartitionsRequest,

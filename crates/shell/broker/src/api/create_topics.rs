@@ -1,17 +1,20 @@
 //! CreateTopics (key 19), versions 2–7.
 //!
-//! Version 4 accepts −1 for the default partition count and replication factor. Version 5 returns the topic configuration. From version 6
-//! the controller mutation quota can reject the request (KIP-599). Version 7 returns topic ids.
+//! Version 4 accepts −1 for the default partition count and replication factor. Version 5 returns
+//! the topic configuration. From version 6 the controller mutation quota can reject the request
+//! (KIP-599). Version 7 returns topic ids.
 //!
-//! The controller validates and creates the topics (`headwater_controller`, `create_topics.rs`). The response is sent once the topics are
-//! committed and this node serves them.
+//! The controller validates and creates the topics (`headwater_controller`, `create_topics.rs`).
+//! The response is sent once the topics are committed and this node serves them.
 
 use headwater_base::{AclOperation, ErrorCode};
 use headwater_controller::OfClient;
 use headwater_controller::topic_name::CLUSTER_METADATA;
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::create_topics_request::CreateTopicsRequest;
-use headwater_protocol::messages::create_topics_response::{CreatableTopicResult, CreateTopicsResponse};
+use headwater_protocol::messages::create_topics_response::{
+    CreatableTopicResult, CreateTopicsResponse,
+};
 
 use super::topic_names::{DUPLICATE_NAME, occurrences};
 use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
@@ -54,8 +57,9 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     }))
 }
 
-/// Removes the topics that the client is not authorized to create from the request, and returns their error results. `__cluster_metadata`
-/// is left in, because the controller rejects it for all clients.
+/// Removes the topics that the client is not authorized to create from the request, and returns
+/// their error results. `__cluster_metadata` is left in, because the controller rejects it for all
+/// clients.
 fn take_denied(
     request: &ControllerRequest<'_>,
     message: &mut CreateTopicsRequest,
@@ -80,7 +84,8 @@ fn take_denied(
     results
 }
 
-/// Removes the configuration of a created topic from the response, for a client without DESCRIBE_CONFIGS.
+/// Removes the configuration of a created topic from the response, for a client without
+/// DESCRIBE_CONFIGS.
 fn hide_config(topic: &mut CreatableTopicResult) {
     *topic = CreatableTopicResult {
         name: std::mem::take(&mut topic.name),

@@ -1,6 +1,7 @@
 //! DeleteAcls (key 31), versions 1 to 3 (`AclApis.handleDeleteAcls`).
 //!
-//! The active controller processes this request; the logic is in `delete_acls.rs` of `headwater_controller`.
+//! The active controller processes this request; the logic is in `delete_acls.rs` of
+//! `headwater_controller`.
 
 use headwater_base::ErrorCode;
 use headwater_base::acl::{
@@ -65,7 +66,10 @@ fn response(results: Vec<Result<Vec<AclBinding>, ApiError>>) -> DeleteAclsRespon
             matching_acls: Vec::new(),
         },
     };
-    DeleteAclsResponse { throttle_time_ms: 0, filter_results: results.into_iter().map(result).collect() }
+    DeleteAclsResponse {
+        throttle_time_ms: 0,
+        filter_results: results.into_iter().map(result).collect(),
+    }
 }
 
 fn matching(acl: AclBinding) -> DeleteAclsMatchingAcl {

@@ -1,4 +1,5 @@
-//! DeleteGroups (key 42), versions 0–3: deletes empty groups, including their committed offsets or share state.
+//! DeleteGroups (key 42), versions 0–3: deletes empty groups, including their committed offsets or
+//! share state.
 //!
 //! Version 3 adds an error message, which Kafka sets when its topology description plugin fails.
 
@@ -9,7 +10,9 @@ use headwater_group::DeleteGroup;
 use headwater_group::share::BeginStateDeletion;
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages_4_4::delete_groups_request::DeleteGroupsRequest;
-use headwater_protocol::messages_4_4::delete_groups_response::{DeletableGroupResult, DeleteGroupsResponse};
+use headwater_protocol::messages_4_4::delete_groups_response::{
+    DeletableGroupResult, DeleteGroupsResponse,
+};
 
 use super::share::group_state::delete_state;
 use super::{ApiHandler, Close, Reply, Request, Row};
@@ -41,18 +44,25 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// Queues the group's deletion immediately. The coordinator rejects it for a share group that has share state; the state is then
-/// deleted and the deletion retried.
-fn delete(broker: &Arc<Broker>, group: String) -> impl Future<Output = DeletableGroupResult> + use<> {
+/// Queues the group's deletion immediately. The coordinator rejects it for a share group that has
+/// share state; the state is then deleted and the deletion retried.
+fn delete(
+    broker: &Arc<Broker>,
+    group: String,
+) -> impl Future<Output = DeletableGroupResult> + use<> {
     let share_state = broker.groups.ask(BeginStateDeletion { group: group.clone(), topics: None });
-    let (deleted, broker) = (broker.groups.ask(DeleteGroup { group: group.clone() }), Arc::clone(broker));
+    let (deleted, broker) =
+        (broker.groups.ask(DeleteGroup { group: group.clone() }), Arc::clone(broker));
     async move {
         let outcome = async {
             let Ok(partitions) = share_state.await? else { return deleted.await };
             if partitions.is_empty() {
                 return deleted.await;
             }
-            delete_state(&broker, &group, &partitions).await.into_values().collect::<Result<(), _>>()?;
+            delete_state(&broker, &group, &partitions)
+                .await
+                .into_values()
+                .collect::<Result<(), _>>()?;
             broker.groups.ask(DeleteGroup { group: group.clone() }).await
         };
         let outcome = outcome.await;

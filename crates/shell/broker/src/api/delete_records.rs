@@ -2,14 +2,15 @@
 //!
 //! Version 2 uses the flexible encoding. An offset of −1 deletes up to the high watermark.
 //!
-//! Difference from Kafka: the new offsets are written to `log-start-offset-checkpoint` before the response, so that a crash does not
-//! bring the records back. Kafka writes that file once a minute.
+//! Difference from Kafka: the new offsets are written to `log-start-offset-checkpoint` before the
+//! response, so that a crash does not bring the records back. Kafka writes that file once a minute.
 //!
-//! Followers learn the new log start offset in their next fetch and confirm it in the one after. The response waits for all followers
-//! on live brokers, up to the request timeout.
+//! Followers learn the new log start offset in their next fetch and confirm it in the one after.
+//! The response waits for all followers on live brokers, up to the request timeout.
 //!
-//! Extension: an offset from `accept_loss_offset` deletes only a damaged range, also in a compacted or internal topic. The response does
-//! not wait for the followers. It also needs ALTER on the cluster, because only the client checks that no other replica has the range.
+//! Extension: an offset from `accept_loss_offset` deletes only a damaged range, also in a compacted
+//! or internal topic. The response does not wait for the followers. It also needs ALTER on the
+//! cluster, because only the client checks that no other replica has the range.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -72,7 +73,10 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         let mut wanted: BTreeMap<(String, i32), Offset> = BTreeMap::new();
         for topic in &message.topics {
             for partition in &topic.partitions {
-                wanted.insert((topic.name.clone(), partition.partition_index), Offset(partition.offset));
+                wanted.insert(
+                    (topic.name.clone(), partition.partition_index),
+                    Offset(partition.offset),
+                );
             }
         }
         let mut outcomes = Outcomes::new();
@@ -117,7 +121,12 @@ fn delete(broker: &Broker, topic: &str, index: i32, offset: Offset) -> Result<De
     Ok(Deletion { partition, start })
 }
 
-async fn accept_loss(broker: &Broker, topic: &str, index: i32, end: Offset) -> Result<Outcome, ErrorCode> {
+async fn accept_loss(
+    broker: &Broker,
+    topic: &str,
+    index: i32,
+    end: Offset,
+) -> Result<Outcome, ErrorCode> {
     let partition = broker.partition(topic, index)?;
     let (low_watermark, _) = partition.extent();
     partition.directory().background.run(move || partition.accept_loss(end)).await?;
@@ -130,16 +139,20 @@ impl Deletion {
         let look = || self.partition.wait_for_deletion(self.start, &eligible(broker));
         let waited = match look() {
             Ok((low_watermark, None)) => return Outcome { low_watermark, error: ErrorCode::None },
-            Ok((low_watermark, Some(ticket))) => match broker.runtime.timeout_at(deadline, ticket).await {
-                Ok(deleted) => deleted.unwrap_or(Err(ErrorCode::NotLeaderOrFollower)),
-                Err(_) => return Outcome { low_watermark, error: ErrorCode::RequestTimedOut },
-            },
+            Ok((low_watermark, Some(ticket))) => {
+                match broker.runtime.timeout_at(deadline, ticket).await {
+                    Ok(deleted) => deleted.unwrap_or(Err(ErrorCode::NotLeaderOrFollower)),
+                    Err(_) => return Outcome { low_watermark, error: ErrorCode::RequestTimedOut },
+                }
+            }
             Err(error) => Err(error),
         };
         match waited.and_then(|()| look()) {
-            // Return at least the new log start offset as the low watermark: a replica that has just come online has not reported its own
-            // yet.
-            Ok((lowest, _)) => Outcome { low_watermark: lowest.max(self.start), error: ErrorCode::None },
+            // Return at least the new log start offset as the low watermark: a replica that has
+            // just come online has not reported its own yet.
+            Ok((lowest, _)) => {
+                Outcome { low_watermark: lowest.max(self.start), error: ErrorCode::None }
+            }
             Err(error) => error.into(),
         }
     }
@@ -153,10 +166,11 @@ async fn keep_starts(deletions: Vec<Deletion>, outcomes: &mut Outcomes) {
         let (here, elsewhere): (Vec<_>, Vec<_>) =
             moved.into_iter().partition(|it| Arc::ptr_eq(&it.directory(), &directory));
         moved = elsewhere;
-        let (disk, of_job, partitions) = (Arc::clone(&directory.disk), Arc::clone(&directory), here.clone());
+        let (disk, of_job, partitions) =
+            (Arc::clone(&directory.disk), Arc::clone(&directory), here.clone());
         let write = move || {
-            // First wait for any abandoned switch to a future replica to roll back. A crash during that switch would promote the future
-            // replica, which has the old log start offset.
+            // First wait for any abandoned switch to a future replica to roll back. A crash during
+            // that switch would promote the future replica, which has the old log start offset.
             partitions.iter().for_each(|it| drop(it.reshaping()));
             of_job.checkpoints.write_starts(&*disk, partitions)
         };
@@ -166,14 +180,17 @@ async fn keep_starts(deletions: Vec<Deletion>, outcomes: &mut Outcomes) {
         });
         for partition in here {
             if written.is_ok() && !Arc::ptr_eq(&partition.directory(), &directory) {
-                // The partition has moved to another log directory meanwhile, so checkpoint its log start offset again there.
+                // The partition has moved to another log directory meanwhile, so checkpoint its log
+                // start offset again there.
                 moved.push(partition);
                 continue;
             }
-            // Return an error for a partition that was closed meanwhile: the checkpoint omits it, so its deleted records may reappear.
+            // Return an error for a partition that was closed meanwhile: the checkpoint omits it,
+            // so its deleted records may reappear.
             let kept = written.and_then(|()| partition.offsets(LeaderEpoch::NONE).map(drop));
             if let Err(why) = kept {
-                outcomes.insert((partition.name.topic.clone(), partition.name.partition.0), why.into());
+                outcomes
+                    .insert((partition.name.topic.clone(), partition.name.partition.0), why.into());
             }
         }
     }

@@ -1,13 +1,15 @@
-//! DescribeAcls (key 29), versions 1 to 3: the ACLs that match a filter, by resource (`AclApis.handleDescribeAcls`).
+//! DescribeAcls (key 29), versions 1 to 3: the ACLs that match a filter, by resource
+//! (`AclApis.handleDescribeAcls`).
 //!
-//! The ACLs are sorted by resource. Kafka returns them in hash map order, which differs between processes.
+//! The ACLs are sorted by resource. Kafka returns them in hash map order, which differs between
+//! processes.
 
 use std::collections::BTreeMap;
 
 use headwater_base::ErrorCode;
 use headwater_base::acl::{
-    AccessControlEntry, AclBindingFilter, AclOperation, AclPermissionType, AclResourceType, PatternType,
-    ResourcePattern,
+    AccessControlEntry, AclBindingFilter, AclOperation, AclPermissionType, AclResourceType,
+    PatternType, ResourcePattern,
 };
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::describe_acls_request::DescribeAclsRequest;
@@ -56,11 +58,15 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     for (_, acl) in image.acls.iter().filter(|(_, acl)| filter.matches(acl)) {
         by_pattern.entry(&acl.pattern).or_default().push(&acl.entry);
     }
-    let resources = by_pattern.into_iter().map(|(pattern, entries)| resource(pattern, entries)).collect();
+    let resources =
+        by_pattern.into_iter().map(|(pattern, entries)| resource(pattern, entries)).collect();
     Ok(request.answerer.now(&DescribeAclsResponse { resources, ..DescribeAclsResponse::default() }))
 }
 
-fn resource(pattern: &ResourcePattern, mut entries: Vec<&AccessControlEntry>) -> DescribeAclsResource {
+fn resource(
+    pattern: &ResourcePattern,
+    mut entries: Vec<&AccessControlEntry>,
+) -> DescribeAclsResource {
     entries.sort_unstable();
     let description = |entry: &AccessControlEntry| AclDescription {
         principal: entry.principal.clone(),

@@ -61,7 +61,9 @@ fn filter(components: &[ComponentData]) -> Result<BTreeMap<&str, Match<'_>>, Api
             return Err(invalid("Invalid empty entity type.".to_owned()));
         }
         if filter.contains_key(kind) {
-            return Err(invalid(format!("Entity type {kind} cannot appear more than once in the filter.")));
+            return Err(invalid(format!(
+                "Entity type {kind} cannot appear more than once in the filter."
+            )));
         }
         if !["user", "client-id", "ip"].contains(&kind) {
             return Err(ApiError::new(
@@ -70,7 +72,9 @@ fn filter(components: &[ComponentData]) -> Result<BTreeMap<&str, Match<'_>>, Api
             ));
         }
         let with_name = |what: &str| {
-            invalid(format!("Request specified MATCH_TYPE_{what}, but also specified a match string."))
+            invalid(format!(
+                "Request specified MATCH_TYPE_{what}, but also specified a match string."
+            ))
         };
         let matches = match (component.match_type, name) {
             (0, Some(name)) => Match::Exact(Some(name)),
@@ -87,14 +91,18 @@ fn filter(components: &[ComponentData]) -> Result<BTreeMap<&str, Match<'_>>, Api
         filter.insert(kind, matches);
     }
     if filter.contains_key("ip") && filter.len() > 1 {
-        let message = "Invalid entity filter component combination. IP filter component should not be used with user or \
-                       clientId filter component.";
+        let message = "Invalid entity filter component combination. IP filter component should not \
+                       be used with user or clientId filter component.";
         return Err(invalid(message.to_owned()));
     }
     Ok(filter)
 }
 
-fn entries(quotas: &QuotasImage, filter: &BTreeMap<&str, Match<'_>>, strict: bool) -> Vec<EntryData> {
+fn entries(
+    quotas: &QuotasImage,
+    filter: &BTreeMap<&str, Match<'_>>,
+    strict: bool,
+) -> Vec<EntryData> {
     let matches = |entity: &QuotaEntity| {
         (!strict || entity.len() == filter.len())
             && filter.iter().all(|(kind, matches)| match (entity.get(*kind), matches) {
@@ -103,7 +111,8 @@ fn entries(quotas: &QuotasImage, filter: &BTreeMap<&str, Match<'_>>, strict: boo
                 (Some(_), Match::Specified) => true,
             })
     };
-    // Sort all entities in Java's hash map order before filtering, so that the response has the same order as Kafka's.
+    // Sort all entities in Java's hash map order before filtering, so that the response has the
+    // same order as Kafka's.
     let all = order_by_hash(quotas.iter().collect(), 1, |(entity, _)| quota_entity::hash(entity));
     let found = all.into_iter().filter(|(entity, _)| matches(entity));
     found.map(|(entity, values)| entry(entity, values)).collect()
@@ -115,7 +124,8 @@ fn entry(entity: &QuotaEntity, values: &BTreeMap<String, QuotaValue>) -> EntryDa
         entity_name: name.map(str::to_owned),
     };
     let values = order_by_hash(values.iter().collect(), 1, |(key, _)| text_hash(key));
-    let value = |(key, value): (&String, &QuotaValue)| ValueData { key: key.clone(), value: value.0 };
+    let value =
+        |(key, value): (&String, &QuotaValue)| ValueData { key: key.clone(), value: value.0 };
     EntryData {
         entity: quota_entity::parts(entity).into_iter().map(part).collect(),
         values: values.into_iter().map(value).collect(),

@@ -1,6 +1,7 @@
 //! DescribeCluster (key 60), versions 0–2 (KIP-700).
 //!
-//! Version 1 adds the endpoint type, which selects brokers or controllers (KIP-919). Version 2 can include fenced brokers.
+//! Version 1 adds the endpoint type, which selects brokers or controllers (KIP-919). Version 2 can
+//! include fenced brokers.
 //!
 //! A broker listener returns brokers, a controller listener returns controllers.
 
@@ -42,7 +43,8 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
         BROKERS | CONTROLLERS => {
             let wanted = if message.endpoint_type == BROKERS { "BROKER" } else { "CONTROLLER" };
             let why = format!(
-                "The request was sent to an endpoint of type {this}, but we wanted an endpoint of type {wanted}"
+                "The request was sent to an endpoint of type {this}, but we wanted an endpoint of \
+                 type {wanted}"
             );
             refuse(request.version, ErrorCode::MismatchedEndpointType, why)
         }
@@ -64,23 +66,34 @@ fn refuse(version: i16, error: ErrorCode, why: String) -> DescribeClusterRespons
     }
 }
 
-fn describe(request: &ControllerRequest<'_>, message: &DescribeClusterRequest) -> DescribeClusterResponse {
+fn describe(
+    request: &ControllerRequest<'_>,
+    message: &DescribeClusterRequest,
+) -> DescribeClusterResponse {
     let image = request.server.image();
     let listener = &*request.peer.listener;
     let nodes = match request.peer.scope {
         Scope::Broker => brokers(&image, listener, message.include_fenced_brokers),
         Scope::Controller => controllers(&image, listener),
     };
-    // Choose the controller id to report. A broker reports any live broker, because all of them forward requests; a controller reports
-    // the quorum leader. An id outside the returned node list would confuse the client.
+    // Choose the controller id to report. A broker reports any live broker, because all of them
+    // forward requests; a controller reports the quorum leader. An id outside the returned node
+    // list would confuse the client.
     let own = request.server.node_id.0;
     let alive = |wanted: i32| nodes.iter().any(|node| node.broker_id == wanted && !node.is_fenced);
     let controller_id = match request.peer.scope {
         Scope::Broker if alive(own) => own,
-        Scope::Broker => nodes.iter().find(|node| !node.is_fenced).map_or(-1, |node| node.broker_id),
-        Scope::Controller => {
-            request.server.quorum.status().leader_id.map(|id| id.0).filter(|id| alive(*id)).unwrap_or(-1)
+        Scope::Broker => {
+            nodes.iter().find(|node| !node.is_fenced).map_or(-1, |node| node.broker_id)
         }
+        Scope::Controller => request
+            .server
+            .quorum
+            .status()
+            .leader_id
+            .map(|id| id.0)
+            .filter(|id| alive(*id))
+            .unwrap_or(-1),
     };
     DescribeClusterResponse {
         cluster_id: request.server.cluster_id.clone(),
@@ -110,8 +123,10 @@ fn brokers(image: &Image, listener: &str, include_fenced: bool) -> Vec<DescribeC
 }
 
 fn controllers(image: &Image, listener: &str) -> Vec<DescribeClusterBroker> {
-    let endpoints =
-        image.cluster.controllers().filter_map(|node| Some((node.id, node.listeners.get(listener)?)));
+    let endpoints = image
+        .cluster
+        .controllers()
+        .filter_map(|node| Some((node.id, node.listeners.get(listener)?)));
     let controllers = endpoints.map(|(id, endpoint)| DescribeClusterBroker {
         broker_id: id.0,
         host: endpoint.host.clone(),

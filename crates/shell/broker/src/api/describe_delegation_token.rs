@@ -1,7 +1,8 @@
-//! DescribeDelegationToken (key 41), versions 1 to 3 (KIP-48): tokens with their secrets (`DelegationTokenManager.filterToken`).
+//! DescribeDelegationToken (key 41), versions 1 to 3 (KIP-48): tokens with their secrets
+//! (`DelegationTokenManager.filterToken`).
 //!
-//! Version 3 adds the requester (KIP-373). Tokens are sorted by id; Kafka uses hash map order. Kafka's controllers advertise this API
-//! but do not handle it; ours do.
+//! Version 3 adds the requester (KIP-373). Tokens are sorted by id; Kafka uses hash map order.
+//! Kafka's controllers advertise this API but do not handle it; ours do.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +16,8 @@ use headwater_protocol::messages::describe_delegation_token_response::{
 
 use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::DescribeDelegationToken, decides: ApiHandler::Both(handle) };
+pub const ROW: Row =
+    Row { key: ApiKey::DescribeDelegationToken, decides: ApiHandler::Both(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let (error, tokens) = match tokens(request, request.decode(body)?) {
@@ -46,12 +48,16 @@ fn tokens(
         |token| wanted.as_ref().is_none_or(|wanted| concerned(token).any(|it| wanted.contains(it)));
     let is_shown = |token: &DelegationTokenRecord| {
         concerned(token).any(|it| *it == client)
-            || request.allows_silently(AclOperation::Describe, Resource::DelegationToken(&token.token_id))
+            || request
+                .allows_silently(AclOperation::Describe, Resource::DelegationToken(&token.token_id))
             || request.allows_silently(AclOperation::DescribeTokens, Resource::User(&token.owner))
     };
     let image = request.server.image();
-    let tokens =
-        image.tokens.iter().map(|token| &**token).filter(|&token| is_wanted(token) && is_shown(token));
+    let tokens = image
+        .tokens
+        .iter()
+        .map(|token| &**token)
+        .filter(|&token| is_wanted(token) && is_shown(token));
     Ok(tokens.map(|token| described(token, key.hmac(&token.token_id), request.version)).collect())
 }
 
@@ -60,14 +66,22 @@ fn concerned(token: &DelegationTokenRecord) -> impl Iterator<Item = &String> {
     [&token.owner, &token.requester].into_iter().chain(&token.renewers)
 }
 
-fn described(token: &DelegationTokenRecord, hmac: Vec<u8>, version: i16) -> DescribedDelegationToken {
+fn described(
+    token: &DelegationTokenRecord,
+    hmac: Vec<u8>,
+    version: i16,
+) -> DescribedDelegationToken {
     let parts = |text: &str| {
-        Principal::parse(text).map(|it| (it.kind.into_owned(), it.name.into_owned())).unwrap_or_default()
+        Principal::parse(text)
+            .map(|it| (it.kind.into_owned(), it.name.into_owned()))
+            .unwrap_or_default()
     };
     let (principal_type, principal_name) = parts(&token.owner);
     let requester = parts(if version >= 3 { &token.requester } else { "" });
-    let renewer =
-        |(principal_type, principal_name)| DescribedDelegationTokenRenewer { principal_type, principal_name };
+    let renewer = |(principal_type, principal_name)| DescribedDelegationTokenRenewer {
+        principal_type,
+        principal_name,
+    };
     DescribedDelegationToken {
         principal_type,
         principal_name,

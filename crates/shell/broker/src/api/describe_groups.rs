@@ -1,7 +1,7 @@
 //! DescribeGroups (key 15), versions 0–6: classic groups with their members.
 //!
-//! DescribeGroups version 3 adds authorized operations, and 4 static members. From version 6, an unknown group gets an error with a
-//! message (KIP-1043).
+//! DescribeGroups version 3 adds authorized operations, and 4 static members. From version 6, an
+//! unknown group gets an error with a message (KIP-1043).
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -11,7 +11,9 @@ use headwater_base::{AclOperation, Resource};
 use headwater_group::DescribeGroup;
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::describe_groups_request::DescribeGroupsRequest;
-use headwater_protocol::messages::describe_groups_response::{DescribeGroupsResponse, DescribedGroup};
+use headwater_protocol::messages::describe_groups_response::{
+    DescribeGroupsResponse, DescribedGroup,
+};
 
 use super::{ApiHandler, Close, Reply, Request, Row};
 

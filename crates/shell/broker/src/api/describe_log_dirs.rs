@@ -1,11 +1,13 @@
 //! DescribeLogDirs (key 35), versions 1–5: the replicas in the node's log directories (KIP-113).
 //!
-//! Version 2 is the first flexible version. Version 3 adds a top-level error code, version 4 the total and usable bytes (KIP-827), and
-//! version 5 whether a directory is cordoned (KIP-1066).
+//! Version 2 is the first flexible version. Version 3 adds a top-level error code, version 4 the
+//! total and usable bytes (KIP-827), and version 5 whether a directory is cordoned (KIP-1066).
 //!
-//! The sizes of idle logs are read from disk, so the work runs on the directories' background threads.
+//! The sizes of idle logs are read from disk, so the work runs on the directories' background
+//! threads.
 //!
-//! Extension: reserved topic names request a report instead (`integrity_report.rs`, `tier_report.rs`).
+//! Extension: reserved topic names request a report instead (`integrity_report.rs`,
+//! `tier_report.rs`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -40,8 +42,11 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         return Ok(request.answerer.now(&answer));
     }
     if message.topics.iter().flatten().any(|it| it.topic == REPORT_TOPIC) {
-        let results = integrity_report::sections(request.broker, &partitions(request.broker, message.topics));
-        return Ok(request.answerer.now(&DescribeLogDirsResponse { results, ..Default::default() }));
+        let results =
+            integrity_report::sections(request.broker, &partitions(request.broker, message.topics));
+        return Ok(request
+            .answerer
+            .now(&DescribeLogDirsResponse { results, ..Default::default() }));
     }
     let broker = Arc::clone(request.broker);
     if message.topics.iter().flatten().any(|it| it.topic == TIER_TOPIC) {
@@ -62,13 +67,15 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             directory.background.run(move || describe(&broker_of_job, &of_job, &wanted))
         });
         let mut results = join_all(described).await;
-        results.extend(broker.data.unreadable().iter().map(|path| offline(absolute(&broker, path))));
+        results
+            .extend(broker.data.unreadable().iter().map(|path| offline(absolute(&broker, path))));
         DescribeLogDirsResponse { results, ..DescribeLogDirsResponse::default() }
     }))
 }
 
-/// A replica's current directory and its move, if any. Looked up once before any directory is described; otherwise a move that
-/// completes meanwhile would appear neither in progress nor complete.
+/// A replica's current directory and its move, if any. Looked up once before any directory is
+/// described; otherwise a move that completes meanwhile would appear neither in progress nor
+/// complete.
 struct ReplicaLocation {
     partition: Arc<Partition>,
     holder: Arc<LogDirectory>,
@@ -77,8 +84,8 @@ struct ReplicaLocation {
 
 impl ReplicaLocation {
     fn find(broker: &Broker, partition: Arc<Partition>) -> Self {
-        // Read the pending move before the current directory: a move stays listed until the partition is in its target directory, so this
-        // order cannot miss it.
+        // Read the pending move before the current directory: a move stays listed until the
+        // partition is in its target directory, so this order cannot miss it.
         let moving = broker.storage.moves.of(&partition);
         let holder = partition.directory();
         let moving = moving.filter(|moving| !Arc::ptr_eq(&moving.target, &holder));
@@ -93,7 +100,8 @@ fn partitions(broker: &Broker, topics: Option<Vec<DescribableLogDirTopic>>) -> V
     for topic in topics {
         wanted.entry(topic.topic).or_default().extend(topic.partitions);
     }
-    let known = wanted.iter().filter_map(|(name, indexes)| Some((broker.partitions.topic(name)?, indexes)));
+    let known =
+        wanted.iter().filter_map(|(name, indexes)| Some((broker.partitions.topic(name)?, indexes)));
     let found = known.flat_map(|(topic, indexes)| {
         let index = |index: &i32| usize::try_from(*index).ok();
         let of_topic = indexes.iter().filter_map(index);
@@ -124,7 +132,12 @@ fn describe(
         Ok(space) => space,
         Err(error) => {
             if let Some(unlogged) = directory.admit_line() {
-                tracing::warn!(dir = %directory.path, %error, unlogged, "cannot read the free space of the log directory");
+                tracing::warn!(
+                    dir = %directory.path,
+                    %error,
+                    unlogged,
+                    "cannot read the free space of the log directory"
+                );
             }
             return offline(path);
         }
@@ -135,7 +148,8 @@ fn describe(
         let current = here.map(|size| described(partition, size, 0, false));
         let future = moving.as_ref().filter(|moving| Arc::ptr_eq(&moving.target, directory));
         let future = future.and_then(|moving| {
-            // If the move between log directories has just completed, report the future replica with the full log size and no lag.
+            // If the move between log directories has just completed, report the future replica
+            // with the full log size and no lag.
             let Some((end, bytes)) = moving.standing() else {
                 return size(partition).map(|size| described(partition, size, 0, true));
             };
@@ -162,8 +176,8 @@ fn describe(
     }
 }
 
-/// Builds the DescribeLogDirs entry for one replica. Only a future replica can have offset lag, because the current one has all committed
-/// records.
+/// Builds the DescribeLogDirs entry for one replica. Only a future replica can have offset lag,
+/// because the current one has all committed records.
 fn described(
     partition: &Partition,
     partition_size: i64,

@@ -1,4 +1,5 @@
-//! DescribeProducers (key 61), version 0: a partition's producers and open transactions (KIP-664). Followers also respond.
+//! DescribeProducers (key 61), version 0: a partition's producers and open transactions (KIP-664).
+//! Followers also respond.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{AclOperation, Resource};
@@ -31,7 +32,9 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         TopicResponse { partitions: partitions.collect(), name: topic.name }
     });
     let topics = topics.collect();
-    Ok(request.answerer.now(&DescribeProducersResponse { topics, ..DescribeProducersResponse::default() }))
+    Ok(request
+        .answerer
+        .now(&DescribeProducersResponse { topics, ..DescribeProducersResponse::default() }))
 }
 
 fn wrong_topic(request: &Request<'_>, name: &str) -> Option<(ErrorCode, String)> {
@@ -58,7 +61,9 @@ fn describe(broker: &Broker, topic: &str, index: i32) -> PartitionResponse {
                 last_sequence: entry.last_sequence(),
                 last_timestamp: entry.last_timestamp,
                 coordinator_epoch: entry.coordinator_epoch,
-                current_txn_start_offset: entry.transaction_first_offset.map_or(-1, |offset| offset.0),
+                current_txn_start_offset: entry
+                    .transaction_first_offset
+                    .map_or(-1, |offset| offset.0),
             });
             state.collect()
         })

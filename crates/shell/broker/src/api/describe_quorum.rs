@@ -1,7 +1,7 @@
 //! DescribeQuorum (key 55), versions 0–2 (KIP-595).
 //!
-//! Version 1 adds each replica's last fetch and last caught-up timestamps (KIP-836). Version 2 adds directory ids, error messages and the
-//! voters' listeners (KIP-853).
+//! Version 1 adds each replica's last fetch and last caught-up timestamps (KIP-836). Version 2 adds
+//! directory ids, error messages and the voters' listeners (KIP-853).
 //!
 //! Only the single partition of the metadata log can be requested.
 
@@ -33,11 +33,13 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     if !is_metadata_partition(&message) {
         return Ok(request.answerer.now(&unknown(&message)));
     }
-    let (server, scope, version) = (Arc::clone(request.server), request.peer.scope, request.version);
+    let (server, scope, version) =
+        (Arc::clone(request.server), request.peer.scope, request.version);
     Ok(request.answerer.later(async move {
         match server.quorum.describe().await {
             Some(description) => describe(server.node_id, &description, version),
-            // On a broker listener, this is reached only if no controller responded to the forwarded request, so report a timeout.
+            // On a broker listener, this is reached only if no controller responded to the
+            // forwarded request, so report a timeout.
             None if scope == Scope::Broker => refused(ErrorCode::RequestTimedOut),
             None => response(failed(PARTITION, ErrorCode::NotLeaderOrFollower), Vec::new()),
         }
@@ -55,7 +57,9 @@ fn refused(code: ErrorCode) -> DescribeQuorumResponse {
 fn is_metadata_partition(message: &DescribeQuorumRequest) -> bool {
     match message.topics.as_slice() {
         [topic] if topic.topic_name == METADATA_TOPIC => {
-            matches!(topic.partitions.as_slice(), [partition] if partition.partition_index == PARTITION)
+            matches!(
+                topic.partitions.as_slice(), [partition] if partition.partition_index == PARTITION
+            )
         }
         _ => false,
     }
@@ -104,7 +108,8 @@ fn describe(leader_id: NodeId, quorum: &QuorumDescription, version: i16) -> Desc
 }
 
 fn response(partition: PartitionData, nodes: Vec<Node>) -> DescribeQuorumResponse {
-    let topics = vec![TopicData { topic_name: METADATA_TOPIC.to_owned(), partitions: vec![partition] }];
+    let topics =
+        vec![TopicData { topic_name: METADATA_TOPIC.to_owned(), partitions: vec![partition] }];
     DescribeQuorumResponse { topics, nodes, ..DescribeQuorumResponse::default() }
 }
 

@@ -1,7 +1,8 @@
 //! DescribeTopicPartitions (key 75), version 0 (KIP-966): topics in pages.
 //!
-//! Topics are sorted by name and partitions by index, up to the limit; the response's cursor marks the start of the next page. Unknown
-//! and unauthorized topics do not count toward the limit, and unauthorized ones come last on the page.
+//! Topics are sorted by name and partitions by index, up to the limit; the response's cursor marks
+//! the start of the next page. Unknown and unauthorized topics do not count toward the limit, and
+//! unauthorized ones come last on the page.
 
 use std::collections::BTreeSet;
 
@@ -21,13 +22,15 @@ use super::topic_names::is_listed_as_internal;
 use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::request::Peer;
 
-pub const ROW: Row = Row { key: ApiKey::DescribeTopicPartitions, decides: ApiHandler::Broker(handle) };
+pub const ROW: Row =
+    Row { key: ApiKey::DescribeTopicPartitions, decides: ApiHandler::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DescribeTopicPartitionsRequest = request.decode(body)?;
     if let Some(cursor) = &message.cursor {
         let listed = |name: &str| message.topics.iter().any(|topic| topic.name == name);
-        if cursor.partition_index < 0 || !(message.topics.is_empty() || listed(&cursor.topic_name)) {
+        if cursor.partition_index < 0 || !(message.topics.is_empty() || listed(&cursor.topic_name))
+        {
             return Ok(request.answerer.now(&refuse(&message)));
         }
     }
@@ -56,8 +59,10 @@ fn describe(
     request: &DescribeTopicPartitionsRequest,
     limit: usize,
 ) -> DescribeTopicPartitionsResponse {
-    let (from_topic, from_partition) =
-        request.cursor.as_ref().map_or(("", 0), |cursor| (&*cursor.topic_name, cursor.partition_index));
+    let (from_topic, from_partition) = request
+        .cursor
+        .as_ref()
+        .map_or(("", 0), |cursor| (&*cursor.topic_name, cursor.partition_index));
     let mut names: BTreeSet<&str> = request.topics.iter().map(|topic| &*topic.name).collect();
     let all = names.is_empty();
     if all {
@@ -75,7 +80,8 @@ fn describe(
             }
         };
         if !may_see {
-            // Deny an unauthorized topic whether or not it exists, so that the response does not reveal its existence.
+            // Deny an unauthorized topic whether or not it exists, so that the response does not
+            // reveal its existence.
             denied.push(name);
             continue;
         }
@@ -131,7 +137,9 @@ impl Page<'_> {
             topic_id: topic.id,
             is_internal: is_listed_as_internal(&topic.name),
             partitions,
-            topic_authorized_operations: self.peer.authorized_operations(Resource::Topic(&topic.name)),
+            topic_authorized_operations: self
+                .peer
+                .authorized_operations(Resource::Topic(&topic.name)),
             ..DescribeTopicPartitionsResponseTopic::default()
         });
     }

@@ -23,9 +23,13 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DescribeTransactionsRequest = request.decode(body)?;
     let (broker, peer) = (Arc::clone(request.broker), Rc::clone(request.peer));
     Ok(request.answerer.later(async move {
-        let described = message.transactional_ids.into_iter().map(|id| describe(&broker, &peer, id));
+        let described =
+            message.transactional_ids.into_iter().map(|id| describe(&broker, &peer, id));
         let transaction_states = join_all(described).await;
-        DescribeTransactionsResponse { transaction_states, ..DescribeTransactionsResponse::default() }
+        DescribeTransactionsResponse {
+            transaction_states,
+            ..DescribeTransactionsResponse::default()
+        }
     }))
 }
 
@@ -45,9 +49,9 @@ async fn describe(broker: &Broker, peer: &Peer, transactional_id: String) -> Tra
     let operation = DescribeTransaction { transactional_id: transactional_id.clone() };
     match broker.transactions.ask(operation).await {
         Ok(mut described) => {
-            described
-                .topics
-                .retain(|it| peer.allows_silently(AclOperation::Describe, Resource::Topic(&it.topic)));
+            described.topics.retain(|it| {
+                peer.allows_silently(AclOperation::Describe, Resource::Topic(&it.topic))
+            });
             described
         }
         Err(error) => refused(error),

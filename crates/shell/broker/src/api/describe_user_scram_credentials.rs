@@ -1,4 +1,5 @@
-//! DescribeUserScramCredentials (key 50), version 0 (KIP-554): the users that have SCRAM credentials (`ScramImage.describe`).
+//! DescribeUserScramCredentials (key 50), version 0 (KIP-554): the users that have SCRAM
+//! credentials (`ScramImage.describe`).
 
 use std::collections::BTreeMap;
 
@@ -13,7 +14,8 @@ use headwater_protocol::messages::describe_user_scram_credentials_response::{
 
 use super::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::DescribeUserScramCredentials, decides: ApiHandler::Broker(handle) };
+pub const ROW: Row =
+    Row { key: ApiKey::DescribeUserScramCredentials, decides: ApiHandler::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DescribeUserScramCredentialsRequest = request.decode(body)?;
@@ -36,9 +38,11 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// Builds the response for an unauthorized client. As in Kafka, it repeats the authorization error for each requested user, without the
-/// user name.
-fn unauthorized(message: &DescribeUserScramCredentialsRequest) -> DescribeUserScramCredentialsResponse {
+/// Builds the response for an unauthorized client. As in Kafka, it repeats the authorization error
+/// for each requested user, without the user name.
+fn unauthorized(
+    message: &DescribeUserScramCredentialsRequest,
+) -> DescribeUserScramCredentialsResponse {
     let error_code = Resource::Cluster.authorization_error().code();
     let result = DescribeUserScramCredentialsResult { error_code, ..Default::default() };
     let results = vec![result; message.users.as_ref().map_or(0, Vec::len)];
@@ -53,13 +57,16 @@ fn describe(image: &Image, user: &str, is_repeated: bool) -> DescribeUserScramCr
         credential_infos: Vec::new(),
     };
     if is_repeated {
-        let message = "Cannot describe SCRAM credentials for the same user twice in a single request: ";
+        let message =
+            "Cannot describe SCRAM credentials for the same user twice in a single request: ";
         return failed(ErrorCode::DuplicateResource, message);
     }
-    let stored =
-        [1, 2].into_iter().filter_map(|mechanism| Some((mechanism, image.scram.of(mechanism, user)?)));
-    let credential_infos: Vec<CredentialInfo> =
-        stored.map(|(mechanism, it)| CredentialInfo { mechanism, iterations: it.iterations }).collect();
+    let stored = [1, 2]
+        .into_iter()
+        .filter_map(|mechanism| Some((mechanism, image.scram.of(mechanism, user)?)));
+    let credential_infos: Vec<CredentialInfo> = stored
+        .map(|(mechanism, it)| CredentialInfo { mechanism, iterations: it.iterations })
+        .collect();
     if credential_infos.is_empty() {
         let message = "Attempt to describe a user credential that does not exist: ";
         return failed(ErrorCode::ResourceNotFound, message);

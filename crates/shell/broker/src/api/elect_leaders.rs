@@ -1,9 +1,10 @@
 //! ElectLeaders (key 43), versions 0–2.
 //!
-//! Version 1 adds unclean elections and a top-level error code; version 2 is the first flexible version.
+//! Version 1 adds unclean elections and a top-level error code; version 2 is the first flexible
+//! version.
 //!
-//! The controller performs the elections (`headwater_controller`, `elect_leaders.rs`). This node responds only after its own metadata
-//! shows the new leaders.
+//! The controller performs the elections (`headwater_controller`, `elect_leaders.rs`). This node
+//! responds only after its own metadata shows the new leaders.
 
 use headwater_base::AclOperation;
 use headwater_controller::elect_leaders;
@@ -23,7 +24,8 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
         return Ok(request.answerer.now(&for_version(version, answer)));
     }
     Ok(request.answerer.later(async move {
-        // Respond to an empty partition list without calling the controller, so that the request cannot time out.
+        // Respond to an empty partition list without calling the controller, so that the request
+        // cannot time out.
         if message.topic_partitions.as_ref().is_some_and(Vec::is_empty) {
             return ElectLeadersResponse::default();
         }

@@ -1,12 +1,14 @@
 //! EndTxn (key 26), versions 0–5: a transaction commits or aborts.
 //!
-//! Version 2 adds the PRODUCER_FENCED error. Version 5 uses transaction protocol v2 (KIP-890): the response has the producer's next
-//! epoch.
+//! Version 2 adds the PRODUCER_FENCED error. Version 5 uses transaction protocol v2 (KIP-890): the
+//! response has the producer's next epoch.
 //!
-//! The response is sent once the decision is committed. The markers follow, and requests of the next transaction wait for them.
+//! The response is sent once the decision is committed. The markers follow, and requests of the
+//! next transaction wait for them.
 //!
-//! Unlike in Kafka, a deposed coordinator returns NOT_COORDINATOR instead of a fatal error (`coordinator/fatal_errors.rs`). In protocol
-//! v2, partition leaders can begin a transaction at the new coordinator while the client still uses the old one.
+//! Unlike in Kafka, a deposed coordinator returns NOT_COORDINATOR instead of a fatal error
+//! (`coordinator/fatal_errors.rs`). In protocol v2, partition leaders can begin a transaction at
+//! the new coordinator while the client still uses the old one.
 
 use std::sync::Arc;
 
@@ -24,8 +26,8 @@ pub const ROW: Row = Row { key: ApiKey::EndTxn, decides: ApiHandler::Broker(hand
 
 /// The first version whose clients know PRODUCER_FENCED.
 const FENCED_FROM: i16 = 2;
-/// The first EndTxn request version that uses transaction protocol v2, and the `transaction.version` level that is assumed for such
-/// requests.
+/// The first EndTxn request version that uses transaction protocol v2, and the
+/// `transaction.version` level that is assumed for such requests.
 const EPOCH_PER_TRANSACTION: (i16, i16) = (5, 2);
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
@@ -38,7 +40,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if message.transactional_id.is_empty() {
         return Ok(request.answerer.now(&response(Err(ErrorCode::InvalidRequest))));
     }
-    // While transaction commits are paused on this broker, return CONCURRENT_TRANSACTIONS, which clients retry.
+    // While transaction commits are paused on this broker, return CONCURRENT_TRANSACTIONS, which
+    // clients retry.
     if message.committed && request.broker.commit_pause.is_active(request.broker.runtime.now()) {
         return Ok(request.answerer.now(&response(Err(ErrorCode::ConcurrentTransactions))));
     }
@@ -51,7 +54,11 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         transactional_id: message.transactional_id,
         producer,
         committed: message.committed,
-        client_version: if version >= EPOCH_PER_TRANSACTION.0 { EPOCH_PER_TRANSACTION.1 } else { 0 },
+        client_version: if version >= EPOCH_PER_TRANSACTION.0 {
+            EPOCH_PER_TRANSACTION.1
+        } else {
+            0
+        },
         new_producer_id: None,
         sent_after_ms: last_heard.get(),
     };

@@ -1,7 +1,9 @@
-//! Envelope (key 58), version 0 (KIP-590): a broker forwards a client's request together with the client's identity.
+//! Envelope (key 58), version 0 (KIP-590): a broker forwards a client's request together with the
+//! client's identity.
 //!
-//! The embedded request is handled as if the client had sent it directly, and the response is returned unchanged. NOT_CONTROLLER
-//! becomes an error of the envelope, so that the broker retries at the active controller and the client does not see it.
+//! The embedded request is handled as if the client had sent it directly, and the response is
+//! returned unchanged. NOT_CONTROLLER becomes an error of the envelope, so that the broker retries
+//! at the active controller and the client does not see it.
 
 use std::net::{IpAddr, SocketAddr};
 use std::rc::Rc;
@@ -12,7 +14,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::envelope_request::EnvelopeRequest;
 use headwater_protocol::messages::envelope_response::EnvelopeResponse;
 
-use super::{ApiHandler, Close, ControllerRequest, ROWS, Reply, RequestHeader, Row, Scope, Server, dispatch};
+use super::{
+    ApiHandler, Close, ControllerRequest, ROWS, Reply, RequestHeader, Row, Scope, Server, dispatch,
+};
 use crate::authorizer::java_host;
 use crate::request::{Peer, Piece, Response};
 
@@ -38,7 +42,10 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
 }
 
 /// Decodes and dispatches the embedded request.
-fn open(request: &ControllerRequest<'_>, message: EnvelopeRequest) -> Result<(ApiKey, Reply), ErrorCode> {
+fn open(
+    request: &ControllerRequest<'_>,
+    message: EnvelopeRequest,
+) -> Result<(ApiKey, Reply), ErrorCode> {
     let EnvelopeRequest { mut request_data, request_principal, client_host_address } = message;
     let (principal, groups) =
         super::forwarded_principal::decode(request_principal.as_deref().unwrap_or_default())
@@ -53,14 +60,16 @@ fn open(request: &ControllerRequest<'_>, message: EnvelopeRequest) -> Result<(Ap
         authorizer: request.peer.authorizer.for_forwarded(groups),
         ..Peer::clone(request.peer)
     };
-    let (header, body) = RequestHeader::read(&mut request_data).map_err(|_| ErrorCode::UnsupportedVersion)?;
+    let (header, body) =
+        RequestHeader::read(&mut request_data).map_err(|_| ErrorCode::UnsupportedVersion)?;
     let key = header.answerer.key;
     if !is_forwardable(key) {
         return Err(ErrorCode::InvalidRequest);
     }
     let server = Server::Controller(Arc::clone(request.server));
     // A malformed request is the client's fault, so keep the forwarding broker's connection open.
-    let reply = dispatch(&server, &Rc::new(peer), header, body).map_err(|_| ErrorCode::UnsupportedVersion)?;
+    let reply = dispatch(&server, &Rc::new(peer), header, body)
+        .map_err(|_| ErrorCode::UnsupportedVersion)?;
     Ok((key, reply))
 }
 
@@ -75,8 +84,8 @@ fn address(bytes: &[u8]) -> Option<IpAddr> {
     v4.or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from)).ok()
 }
 
-/// Wraps the response to a forwarded request in an EnvelopeResponse. Returns NOT_CONTROLLER instead if this node is not the active
-/// controller.
+/// Wraps the response to a forwarded request in an EnvelopeResponse. Returns NOT_CONTROLLER instead
+/// if this node is not the active controller.
 fn refused_or_sealed(key: Option<ApiKey>, response: Response) -> EnvelopeResponse {
     let elsewhere = match key {
         Some(ApiKey::DescribeQuorum | ApiKey::AddRaftVoter | ApiKey::RemoveRaftVoter) => {
@@ -91,9 +100,14 @@ fn refused_or_sealed(key: Option<ApiKey>, response: Response) -> EnvelopeRespons
     for piece in response.pieces {
         match piece {
             Piece::Bytes(bytes) => data.extend(bytes),
-            Piece::File { .. } => unreachable!("a controller answers without records of partitions"),
+            Piece::File { .. } => {
+                unreachable!("a controller answers without records of partitions")
+            }
         }
     }
     // Strip the length prefix of the embedded response.
-    EnvelopeResponse { response_data: Some(data.split_off(size_of::<i32>())), ..EnvelopeResponse::default() }
+    EnvelopeResponse {
+        response_data: Some(data.split_off(size_of::<i32>())),
+        ..EnvelopeResponse::default()
+    }
 }

@@ -1,5 +1,5 @@
-//! Fault injection (`headwater.faults`): error responses like those of Kafka's `getErrorResponse`, delayed responses and dropped
-//! responses.
+//! Fault injection (`headwater.faults`): error responses like those of Kafka's `getErrorResponse`,
+//! delayed responses and dropped responses.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -8,9 +8,13 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse;
 use headwater_protocol::messages::end_txn_response::EndTxnResponse;
 use headwater_protocol::messages::fetch_request::FetchRequest;
-use headwater_protocol::messages::fetch_response::{FetchResponse, FetchableTopicResponse, PartitionData};
+use headwater_protocol::messages::fetch_response::{
+    FetchResponse, FetchableTopicResponse, PartitionData,
+};
 use headwater_protocol::messages::find_coordinator_request::FindCoordinatorRequest;
-use headwater_protocol::messages::find_coordinator_response::{Coordinator, FindCoordinatorResponse};
+use headwater_protocol::messages::find_coordinator_response::{
+    Coordinator, FindCoordinatorResponse,
+};
 use headwater_protocol::messages::heartbeat_response::HeartbeatResponse;
 use headwater_protocol::messages::init_producer_id_response::InitProducerIdResponse;
 use headwater_protocol::messages::join_group_response::JoinGroupResponse;
@@ -30,7 +34,8 @@ use super::{Close, Reply, RequestHeader, ResponseEncoder, Scope, Server};
 use crate::faults::FaultAction;
 use crate::request::Peer;
 
-/// Dispatches a request like [`super::dispatch`], unless a fault is injected. Controller listeners are exempt.
+/// Dispatches a request like [`super::dispatch`], unless a fault is injected. Controller listeners
+/// are exempt.
 ///
 /// # Errors
 /// Why the connection must be closed.
@@ -55,7 +60,9 @@ pub fn dispatch(
     let reply = super::dispatch(server, peer, header, body)?;
     match what {
         Some(FaultAction::Late(by)) => Ok(late(reply, by)),
-        Some(FaultAction::Dropped) => Err(Close("dropped, as headwater.faults asks for".to_owned())),
+        Some(FaultAction::Dropped) => {
+            Err(Close("dropped, as headwater.faults asks for".to_owned()))
+        }
         _ => Ok(reply),
     }
 }
@@ -126,7 +133,8 @@ fn produce(answerer: &ResponseEncoder, error_code: i16, body: &[u8]) -> Result<R
     Ok(answerer.now(&ProduceResponse { responses: topics.collect(), ..ProduceResponse::default() }))
 }
 
-/// Builds a Fetch response with an injected error. From version 7 the error is top-level, and the client starts a new fetch session.
+/// Builds a Fetch response with an injected error. From version 7 the error is top-level, and the
+/// client starts a new fetch session.
 fn fetch(answerer: &ResponseEncoder, error_code: i16, body: &[u8]) -> Result<Reply, DecodeError> {
     const FIRST_WITH_SESSIONS: i16 = 7;
     if answerer.version >= FIRST_WITH_SESSIONS {
@@ -147,24 +155,43 @@ fn fetch(answerer: &ResponseEncoder, error_code: i16, body: &[u8]) -> Result<Rep
     Ok(answerer.now(&FetchResponse { responses: topics.collect(), ..FetchResponse::default() }))
 }
 
-/// Builds a FindCoordinator response with an injected error, which from version 4 is set on each requested key.
-fn find_coordinator(answerer: &ResponseEncoder, error_code: i16, body: &[u8]) -> Result<Reply, DecodeError> {
+/// Builds a FindCoordinator response with an injected error, which from version 4 is set on each
+/// requested key.
+fn find_coordinator(
+    answerer: &ResponseEncoder,
+    error_code: i16,
+    body: &[u8],
+) -> Result<Reply, DecodeError> {
     const FIRST_WITH_KEYS: i16 = 4;
     let (node_id, port) = (-1, -1);
     if answerer.version < FIRST_WITH_KEYS {
-        let response =
-            FindCoordinatorResponse { error_code, node_id, port, ..FindCoordinatorResponse::default() };
+        let response = FindCoordinatorResponse {
+            error_code,
+            node_id,
+            port,
+            ..FindCoordinatorResponse::default()
+        };
         return Ok(answerer.now(&response));
     }
     let request: FindCoordinatorRequest = read(answerer, body)?;
     let coordinators = request.coordinator_keys.into_iter();
-    let coordinators =
-        coordinators.map(|key| Coordinator { key, node_id, port, error_code, ..Coordinator::default() });
+    let coordinators = coordinators.map(|key| Coordinator {
+        key,
+        node_id,
+        port,
+        error_code,
+        ..Coordinator::default()
+    });
     let coordinators = coordinators.collect();
-    Ok(answerer.now(&FindCoordinatorResponse { coordinators, ..FindCoordinatorResponse::default() }))
+    Ok(answerer
+        .now(&FindCoordinatorResponse { coordinators, ..FindCoordinatorResponse::default() }))
 }
 
-fn offset_commit(answerer: &ResponseEncoder, error_code: i16, body: &[u8]) -> Result<Reply, DecodeError> {
+fn offset_commit(
+    answerer: &ResponseEncoder,
+    error_code: i16,
+    body: &[u8],
+) -> Result<Reply, DecodeError> {
     let request: OffsetCommitRequest = read(answerer, body)?;
     let partition = |partition_index| OffsetCommitResponsePartition { partition_index, error_code };
     let topics = request.topics.into_iter().map(|topic| OffsetCommitResponseTopic {
@@ -172,10 +199,15 @@ fn offset_commit(answerer: &ResponseEncoder, error_code: i16, body: &[u8]) -> Re
         topic_id: topic.topic_id,
         partitions: topic.partitions.iter().map(|it| partition(it.partition_index)).collect(),
     });
-    Ok(answerer.now(&OffsetCommitResponse { topics: topics.collect(), ..OffsetCommitResponse::default() }))
+    Ok(answerer
+        .now(&OffsetCommitResponse { topics: topics.collect(), ..OffsetCommitResponse::default() }))
 }
 
-fn init_producer_id(answerer: &ResponseEncoder, error_code: i16, _: &[u8]) -> Result<Reply, DecodeError> {
+fn init_producer_id(
+    answerer: &ResponseEncoder,
+    error_code: i16,
+    _: &[u8],
+) -> Result<Reply, DecodeError> {
     let (producer_id, producer_epoch) = (-1, -1);
     let response = InitProducerIdResponse {
         error_code,

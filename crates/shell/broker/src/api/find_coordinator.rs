@@ -2,10 +2,11 @@
 //!
 //! Version 1 adds the key type. Version 4 looks up several keys in one request.
 //!
-//! A group's coordinator is the leader of its `__consumer_offsets` partition; transactional ids use `__transaction_state`. Each topic
-//! is created on the first lookup. As in Kafka, the client gets an error until the topic exists. With
-//! `group.initial.rebalance.delay.ms=0` (`headwater start`) the request waits for the topic instead, which is faster than a retry.
-//! Share partitions use `__share_group_state`; only brokers look up their coordinators.
+//! A group's coordinator is the leader of its `__consumer_offsets` partition; transactional ids use
+//! `__transaction_state`. Each topic is created on the first lookup. As in Kafka, the client gets
+//! an error until the topic exists. With `group.initial.rebalance.delay.ms=0` (`headwater start`)
+//! the request waits for the topic instead, which is faster than a retry. Share partitions use
+//! `__share_group_state`; only brokers look up their coordinators.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -15,7 +16,9 @@ use headwater_base::error_code::ErrorCode;
 use headwater_base::{AclOperation, PartitionIndex, Resource};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::find_coordinator_request::FindCoordinatorRequest;
-use headwater_protocol::messages::find_coordinator_response::{Coordinator, FindCoordinatorResponse};
+use headwater_protocol::messages::find_coordinator_response::{
+    Coordinator, FindCoordinatorResponse,
+};
 use headwater_share::SharePartitionKey;
 
 use super::{ApiHandler, Close, Reply, Request, Row};
@@ -35,7 +38,8 @@ const SHARE: i8 = 2;
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: FindCoordinatorRequest = request.decode(body)?;
-    let (version, broker, peer) = (request.version, Arc::clone(request.broker), Rc::clone(request.peer));
+    let (version, broker, peer) =
+        (request.version, Arc::clone(request.broker), Rc::clone(request.peer));
     Ok(request.answerer.later(async move {
         let key_type = message.key_type;
         let keys = if version < 4 { vec![message.key] } else { message.coordinator_keys };
@@ -66,7 +70,8 @@ async fn find_all(
     key_type: i8,
     keys: &[String],
 ) -> Vec<Coordinator> {
-    let denials: Vec<_> = keys.iter().map(|key| unauthorized(peer, version, key_type, key)).collect();
+    let denials: Vec<_> =
+        keys.iter().map(|key| unauthorized(peer, version, key_type, key)).collect();
     let shares = &broker.shares.context.coordinators;
     let exists = match key_type {
         _ if denials.iter().all(Option::is_some) => false,
@@ -78,7 +83,8 @@ async fn find_all(
         _ => false,
     };
     let found = keys.iter().zip(denials).map(|(key, denial)| async move {
-        let unavailable = (ErrorCode::CoordinatorNotAvailable, ErrorCode::CoordinatorNotAvailable.message());
+        let unavailable =
+            (ErrorCode::CoordinatorNotAvailable, ErrorCode::CoordinatorNotAvailable.message());
         let found = match (denial, key_type) {
             (Some(denial), _) => Err(denial),
             (None, GROUP) if exists => {
@@ -102,13 +108,25 @@ async fn find_all(
             Ok(found) => (found, ErrorCode::None, None),
             Err((error, why)) => ((-1, String::new(), -1), error, Some(why.to_owned())),
         };
-        Coordinator { key: key.clone(), node_id, host, port, error_code: error.code(), error_message }
+        Coordinator {
+            key: key.clone(),
+            node_id,
+            host,
+            port,
+            error_code: error.code(),
+            error_message,
+        }
     });
     join_all(found).await
 }
 
 /// The error code and message if the client is not authorized to look up a key's coordinator.
-fn unauthorized(peer: &Peer, version: i16, key_type: i8, key: &str) -> Option<(ErrorCode, &'static str)> {
+fn unauthorized(
+    peer: &Peer,
+    version: i16,
+    key_type: i8,
+    key: &str,
+) -> Option<(ErrorCode, &'static str)> {
     let (operation, resource) = match key_type {
         GROUP => (AclOperation::Describe, Resource::Group(key)),
         TRANSACTION => (AclOperation::Describe, Resource::TransactionalId(key)),
@@ -118,12 +136,15 @@ fn unauthorized(peer: &Peer, version: i16, key_type: i8, key: &str) -> Option<(E
     let error = resource.authorization_error();
     // From version 4 on, Kafka sets a message only for errors that fail the whole request.
     let has_words = version < 4 || key_type == SHARE;
-    (!peer.allows(operation, resource)).then_some((error, if has_words { error.message() } else { "" }))
+    (!peer.allows(operation, resource))
+        .then_some((error, if has_words { error.message() } else { "" }))
 }
 
 /// Whether a coordinator's internal topic exists. If not, starts to create it.
 async fn has_topic(broker: &Arc<Broker>, topic: InternalTopic) -> bool {
-    if broker.partitions.topic(topic.name).is_some() || broker.image().topics.by_name(topic.name).is_some() {
+    if broker.partitions.topic(topic.name).is_some()
+        || broker.image().topics.by_name(topic.name).is_some()
+    {
         return true;
     }
     if broker.config.groups().machine.initial_rebalance_delay_ms == 0 {
@@ -131,26 +152,35 @@ async fn has_topic(broker: &Arc<Broker>, topic: InternalTopic) -> bool {
     }
     let creator = Arc::clone(broker);
     broker.runtime.spawn_detached("internal topic", async move {
-        // Ignore a failure to create the internal topic: `ensure` logs it, and the next FindCoordinator request retries.
+        // Ignore a failure to create the internal topic: `ensure` logs it, and the next
+        // FindCoordinator request retries.
         let _ = topic.ensure(&creator.partitions, &creator.quorum, &creator.runtime).await;
     });
     false
 }
 
 /// The node id of a partition's leader, and its host and port on the given listener.
-fn leader(broker: &Broker, listener: &str, topic: &str, index: Option<i32>) -> Option<(i32, String, i32)> {
+fn leader(
+    broker: &Broker,
+    listener: &str,
+    topic: &str,
+    index: Option<i32>,
+) -> Option<(i32, String, i32)> {
     let image = broker.image();
     let topic = image.topics.by_name(topic)?;
     let partition = image.topics.partition(topic.id, PartitionIndex(index?))?;
-    let leader = image.cluster.brokers().find(|known| known.id == partition.leader && !known.fenced)?;
+    let leader =
+        image.cluster.brokers().find(|known| known.id == partition.leader && !known.fenced)?;
     let endpoint = leader.listeners.get(listener)?;
     Some((leader.id.0, endpoint.host.clone(), i32::from(endpoint.port)))
 }
 
-/// The error code and message for an invalid key. Kafka has three key types: group, transaction and, from version 6, share partition.
+/// The error code and message for an invalid key. Kafka has three key types: group, transaction
+/// and, from version 6, share partition.
 fn refusal(version: i16, key_type: i8) -> (ErrorCode, &'static str) {
     match key_type {
-        // From FindCoordinator version 4 on, return no error message for an invalid share partition key, as Kafka does.
+        // From FindCoordinator version 4 on, return no error message for an invalid share partition
+        // key, as Kafka does.
         SHARE if version >= 4 => (ErrorCode::InvalidRequest, ""),
         _ => (ErrorCode::InvalidRequest, ErrorCode::InvalidRequest.message()),
     }

@@ -2,11 +2,14 @@
 //!
 //! Version 1 uses the flexible encoding (compact types and tagged fields).
 //!
-//! This broker validates the request first (`config_changes.rs`), and the controller decides the rest (`headwater_controller`,
-//! `incremental_alter_configs.rs`). The response is sent once the change is committed and applied on this node.
+//! This broker validates the request first (`config_changes.rs`), and the controller decides the
+//! rest (`headwater_controller`, `incremental_alter_configs.rs`). The response is sent once the
+//! change is committed and applied on this node.
 
 use headwater_base::ErrorCode;
-use headwater_controller::{AlterConfigOp, AlterMode, ApiError, ConfigChange, IncrementalAlterConfigs};
+use headwater_controller::{
+    AlterConfigOp, AlterMode, ApiError, ConfigChange, IncrementalAlterConfigs,
+};
 use headwater_metadata::{ConfigResource, ResourceType};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::incremental_alter_configs_request::{
@@ -20,7 +23,8 @@ use super::config_changes::{AlterKind, Key, Outcome, ResourceChange, left, outco
 use super::controller::ControllerChannel;
 use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::IncrementalAlterConfigs, decides: ApiHandler::Controller(handle) };
+pub const ROW: Row =
+    Row { key: ApiKey::IncrementalAlterConfigs, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: IncrementalAlterConfigsRequest = request.decode(body)?;

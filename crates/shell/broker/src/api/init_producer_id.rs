@@ -1,9 +1,11 @@
 //! InitProducerId (key 22), versions 0–5: assigns a producer id and epoch.
 //!
-//! Version 3 adds the current producer id and epoch to the request. Version 4 adds the PRODUCER_FENCED error.
+//! Version 3 adds the current producer id and epoch to the request. Version 4 adds the
+//! PRODUCER_FENCED error.
 //!
-//! A producer without a transactional id always gets a new producer id with epoch 0. A transactional producer gets the next epoch,
-//! which fences the previous instance (`headwater_transaction`, `init_producer_id.rs`).
+//! A producer without a transactional id always gets a new producer id with epoch 0. A
+//! transactional producer gets the next epoch, which fences the previous instance
+//! (`headwater_transaction`, `init_producer_id.rs`).
 
 use std::sync::Arc;
 
@@ -27,7 +29,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if let Some(transactional_id) = message.transactional_id.clone() {
         return Ok(transactional(request, transactional_id, &message));
     }
-    // Require IDEMPOTENT_WRITE on the cluster or WRITE on any topic. The cluster check is repeated at the end only to log the denial.
+    // Require IDEMPOTENT_WRITE on the cluster or WRITE on any topic. The cluster check is repeated
+    // at the end only to log the denial.
     if !request.allows_silently(AclOperation::IdempotentWrite, Resource::Cluster)
         && !request.peer.allows_with_some_topic(AclOperation::Write)
         && !request.allows(AclOperation::IdempotentWrite, Resource::Cluster)
@@ -37,18 +40,26 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let broker = Arc::clone(request.broker);
     Ok(request.answerer.later(async move {
         match broker.new_producer_id().await {
-            Ok(id) => InitProducerIdResponse { producer_id: id.0, ..InitProducerIdResponse::default() },
+            Ok(id) => {
+                InitProducerIdResponse { producer_id: id.0, ..InitProducerIdResponse::default() }
+            }
             Err(error) => refusal(error),
         }
     }))
 }
 
-fn transactional(request: &Request<'_>, transactional_id: String, message: &InitProducerIdRequest) -> Reply {
+fn transactional(
+    request: &Request<'_>,
+    transactional_id: String,
+    message: &InitProducerIdRequest,
+) -> Reply {
     let id = Resource::TransactionalId(&transactional_id);
     let expected = match (message.producer_id, message.producer_epoch) {
         (-1, -1) => Ok(None),
         (-1, _) | (_, -1) => Err(ErrorCode::InvalidRequest),
-        (id, epoch) => Ok(Some(ProducerIdAndEpoch { id: ProducerId(id), epoch: ProducerEpoch(epoch) })),
+        (id, epoch) => {
+            Ok(Some(ProducerIdAndEpoch { id: ProducerId(id), epoch: ProducerEpoch(epoch) }))
+        }
     };
     let expected = match expected {
         _ if !request.allows(AclOperation::Write, id) => Err(id.authorization_error()),

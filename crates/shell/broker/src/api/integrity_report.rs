@@ -1,4 +1,5 @@
-//! The damaged ranges and truncated records of this broker's replicas, for a DescribeLogDirs request that asks for them.
+//! The damaged ranges and truncated records of this broker's replicas, for a DescribeLogDirs
+//! request that asks for them.
 
 use std::sync::Arc;
 
@@ -10,8 +11,8 @@ use headwater_storage::partition::Partition;
 
 use crate::broker::Broker;
 
-/// Builds the broker's report of damaged and truncated logs, with one DescribeLogDirs result for each section. `named` are the partitions
-/// whose log end offsets were requested.
+/// Builds the broker's report of damaged and truncated logs, with one DescribeLogDirs result for
+/// each section. `named` are the partitions whose log end offsets were requested.
 pub(super) fn sections(broker: &Broker, named: &[Arc<Partition>]) -> Vec<DescribeLogDirsResult> {
     let mut damaged = Vec::new();
     let mut truncated = Vec::new();
@@ -26,7 +27,8 @@ pub(super) fn sections(broker: &Broker, named: &[Arc<Partition>]) -> Vec<Describ
             truncated.push(entry(&partition, bytes.cast_signed(), 0));
         }
     }
-    let log_ends = named.iter().map(|partition| entry(partition, partition.extent().1.0, 0)).collect();
+    let log_ends =
+        named.iter().map(|partition| entry(partition, partition.extent().1.0, 0)).collect();
     vec![section(DAMAGED, damaged), section(TRUNCATED, truncated), section(LOG_ENDS, log_ends)]
 }
 
@@ -34,9 +36,17 @@ pub(super) fn section(name: &str, topics: Vec<DescribeLogDirsTopic>) -> Describe
     DescribeLogDirsResult { log_dir: name.to_owned(), topics, ..DescribeLogDirsResult::default() }
 }
 
-pub(super) fn entry(partition: &Partition, partition_size: i64, offset_lag: i64) -> DescribeLogDirsTopic {
+pub(super) fn entry(
+    partition: &Partition,
+    partition_size: i64,
+    offset_lag: i64,
+) -> DescribeLogDirsTopic {
     let partition_index = partition.name.partition.0;
-    let values =
-        DescribeLogDirsPartition { partition_index, partition_size, offset_lag, is_future_key: false };
+    let values = DescribeLogDirsPartition {
+        partition_index,
+        partition_size,
+        offset_lag,
+        is_future_key: false,
+    };
     DescribeLogDirsTopic { name: partition.name.topic.clone(), partitions: vec![values] }
 }

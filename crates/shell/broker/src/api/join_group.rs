@@ -1,10 +1,11 @@
 //! JoinGroup (key 11), versions 0–9: a member joins the next generation of a classic group.
 //!
-//! JoinGroup version 1 adds the rebalance timeout, 4 requires new members to rejoin with an assigned id (KIP-394), 5 adds static members,
-//! 7 the protocol type in the response, 8 the reason for joining (KIP-800), and 9 lets a static leader skip the assignment (KIP-814).
+//! JoinGroup version 1 adds the rebalance timeout, 4 requires new members to rejoin with an
+//! assigned id (KIP-394), 5 adds static members, 7 the protocol type in the response, 8 the reason
+//! for joining (KIP-800), and 9 lets a static leader skip the assignment (KIP-814).
 //!
-//! The JoinGroup response is delayed until the new generation begins (`classic/join.rs` in `headwater_group`). As in Kafka, later
-//! responses on the connection wait for it.
+//! The JoinGroup response is delayed until the new generation begins (`classic/join.rs` in
+//! `headwater_group`). As in Kafka, later responses on the connection wait for it.
 
 use std::sync::Arc;
 

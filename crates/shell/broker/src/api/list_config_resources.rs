@@ -1,7 +1,8 @@
 //! ListConfigResources (key 74), versions 0–1 (KIP-714, KIP-1142).
 //!
-//! Version 0, formerly ListClientMetricsResources, lists client metrics subscriptions. Version 1 lists resources of the requested types:
-//! all topics and brokers, and the groups and subscriptions that have a configuration.
+//! Version 0, formerly ListClientMetricsResources, lists client metrics subscriptions. Version 1
+//! lists resources of the requested types: all topics and brokers, and the groups and subscriptions
+//! that have a configuration.
 
 use headwater_base::{AclOperation, ErrorCode, Resource};
 use headwater_metadata::{Image, ResourceType};
@@ -37,10 +38,12 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     } else if asked.iter().all(|kind| TYPES.contains(kind)) {
         let image = request.broker.image();
         for kind in TYPES.into_iter().filter(|kind| asked.contains(kind)) {
-            response.config_resources.extend(names(&image, kind).into_iter().map(|resource_name| {
-                // Version 0 has no type field and can only encode the default, client metrics.
-                ConfigResource { resource_name, resource_type: kind.0 }
-            }));
+            response.config_resources.extend(names(&image, kind).into_iter().map(
+                |resource_name| {
+                    // Version 0 has no type field and can only encode the default, client metrics.
+                    ConfigResource { resource_name, resource_type: kind.0 }
+                },
+            ));
         }
     } else {
         response.error_code = ErrorCode::UnsupportedVersion.code();

@@ -1,4 +1,5 @@
-//! ListGroups (key 16), versions 0–5: the groups that this broker coordinates, as far as the client may describe them.
+//! ListGroups (key 16), versions 0–5: the groups that this broker coordinates, as far as the client
+//! may describe them.
 //!
 //! ListGroups version 4 adds a filter by group state, and version 5 a filter by group type.
 
@@ -24,11 +25,16 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 let groups = answers.into_iter().flatten();
                 let groups = groups.filter(|group| {
                     allows_all
-                        || peer.allows_silently(AclOperation::Describe, Resource::Group(&group.group_id))
+                        || peer.allows_silently(
+                            AclOperation::Describe,
+                            Resource::Group(&group.group_id),
+                        )
                 });
                 ListGroupsResponse { groups: groups.collect(), ..ListGroupsResponse::default() }
             }
-            Err(error) => ListGroupsResponse { error_code: error.code(), ..ListGroupsResponse::default() },
+            Err(error) => {
+                ListGroupsResponse { error_code: error.code(), ..ListGroupsResponse::default() }
+            }
         }
     }))
 }

@@ -1,10 +1,12 @@
 //! ListOffsets (key 2), versions 1–11.
 //!
-//! Version 2 adds the isolation level, and version 4 leader epochs. Later versions add special timestamps: −3 for the maximum timestamp
-//! (v7), −4 for the earliest local offset (v8), −5 for the last tiered offset (v9) and −6 for the earliest offset pending upload (v11).
+//! Version 2 adds the isolation level, and version 4 leader epochs. Later versions add special
+//! timestamps: −3 for the maximum timestamp (v7), −4 for the earliest local offset (v8), −5 for the
+//! last tiered offset (v9) and −6 for the earliest offset pending upload (v11).
 //!
-//! Difference from Kafka: a request for the latest offset (−1) waits up to [`SYNC_WAIT`] for a pending sync, so that the result covers
-//! records acknowledged with acks=1. The largest timestamp (−3) includes remote segments.
+//! Difference from Kafka: a request for the latest offset (−1) waits up to [`SYNC_WAIT`] for a
+//! pending sync, so that the result covers records acknowledged with acks=1. The largest timestamp
+//! (−3) includes remote segments.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,7 +16,9 @@ use std::time::Duration;
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{AclOperation, LeaderEpoch, Offset, TopicIdPartition};
 use headwater_protocol::api::ApiKey;
-use headwater_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsRequest};
+use headwater_protocol::messages::list_offsets_request::{
+    ListOffsetsPartition, ListOffsetsRequest,
+};
 use headwater_protocol::messages::list_offsets_response::{
     ListOffsetsPartitionResponse, ListOffsetsResponse, ListOffsetsTopicResponse,
 };
@@ -51,7 +55,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let denied = request.peer.denied_topics(AclOperation::Describe, names);
     Ok(request.answerer.later(async move {
         let bound = match message.isolation_level {
-            // Give a follower the log end offset, including uncommitted records, because it truncates its log to the result (KIP-101).
+            // Give a follower the log end offset, including uncommitted records, because it
+            // truncates its log to the result (KIP-101).
             _ if message.replica_id >= 0 => FetchBound::LogEnd,
             1 => FetchBound::LastStable,
             _ => FetchBound::HighWatermark,
@@ -91,11 +96,14 @@ async fn look_up_tiered(
 ) -> BTreeMap<TopicIdPartition, Tiered> {
     let (mut results, mut searches) = (BTreeMap::new(), Vec::new());
     let Some(remote) = &broker.remote else { return results };
-    let timeout = u64::try_from(request.timeout_ms).ok().filter(|ms| *ms > 0).map(Duration::from_millis);
+    let timeout =
+        u64::try_from(request.timeout_ms).ok().filter(|ms| *ms > 0).map(Duration::from_millis);
     for topic in request.topics.iter().filter(|topic| !denied.contains(&topic.name)) {
         for wanted in &topic.partitions {
             let partition = broker.partition(&topic.name, wanted.partition_index).ok();
-            let Some(partition) = partition.filter(|it| it.settings().tier.is_enabled) else { continue };
+            let Some(partition) = partition.filter(|it| it.settings().tier.is_enabled) else {
+                continue;
+            };
             let query = match wanted.timestamp {
                 0.. => TimeQuery::From(wanted.timestamp),
                 MAX_TIMESTAMP => TimeQuery::Largest,
@@ -108,10 +116,14 @@ async fn look_up_tiered(
                     continue;
                 }
             };
-            // Search each partition only once. A partition that the request lists twice gets an error anyway.
+            // Search each partition only once. A partition that the request lists twice gets an
+            // error anyway.
             if results.insert(partition.id, Tiered::Searched(Ok(None))).is_none() {
                 searches.push(async move {
-                    (partition.id, Tiered::Searched(remote.search(&partition, query, timeout).await))
+                    (
+                        partition.id,
+                        Tiered::Searched(remote.search(&partition, query, timeout).await),
+                    )
                 });
             }
         }
@@ -120,13 +132,15 @@ async fn look_up_tiered(
     results
 }
 
-/// Whether the request searches by timestamp. That can read from disk and decompress a batch, which must not block other connections.
+/// Whether the request searches by timestamp. That can read from disk and decompress a batch, which
+/// must not block other connections.
 fn searches_times(request: &ListOffsetsRequest) -> bool {
     let mut wanted = request.topics.iter().flat_map(|topic| &topic.partitions);
     wanted.any(|wanted| wanted.timestamp >= 0 || wanted.timestamp == MAX_TIMESTAMP)
 }
 
-/// Builds the response from the results of `find`. Each topic and partition appears once; a duplicate partition gets an error.
+/// Builds the response from the results of `find`. Each topic and partition appears once; a
+/// duplicate partition gets an error.
 fn answers(
     version: i16,
     request: &ListOffsetsRequest,
@@ -136,7 +150,10 @@ fn answers(
     let mut topics: Vec<ListOffsetsTopicResponse> = Vec::new();
     for topic in &request.topics {
         let (place, partitions) = places.entry(&topic.name).or_insert_with(|| {
-            topics.push(ListOffsetsTopicResponse { name: topic.name.clone(), partitions: Vec::new() });
+            topics.push(ListOffsetsTopicResponse {
+                name: topic.name.clone(),
+                partitions: Vec::new(),
+            });
             (topics.len() - 1, BTreeMap::new())
         });
         let answered = &mut topics[*place].partitions;
@@ -147,7 +164,8 @@ fn answers(
                     answered.push(answer(version, wanted, find(&topic.name, wanted)));
                 }
                 Entry::Occupied(taken) => {
-                    answered[*taken.get()] = answer(version, wanted, Err(ErrorCode::InvalidRequest));
+                    answered[*taken.get()] =
+                        answer(version, wanted, Err(ErrorCode::InvalidRequest));
                 }
             }
         }
@@ -178,7 +196,8 @@ async fn wait_for_syncs(
     }
     let all = async {
         for ticket in tickets {
-            // Ignore a failed sync wait: if the partition has closed, the offset lookup reports the error.
+            // Ignore a failed sync wait: if the partition has closed, the offset lookup reports the
+            // error.
             let _ = ticket.await;
         }
     };
@@ -229,15 +248,16 @@ fn find(
         FetchBound::LastStable => offsets.last_stable,
         FetchBound::LogEnd => offsets.log_end,
     };
-    let at = |offset: Offset, leader_epoch| Ok(ListedOffset { offset, timestamp: -1, leader_epoch });
-    // Use a retriable error until the high watermark reaches the start of the leader epoch. The offset could otherwise be lower than one
-    // returned before a restart, which would rewind a consumer.
-    let not_yet = (bound != FetchBound::LogEnd && offsets.epoch_start > offsets.high_watermark).then_some(
-        match version {
+    let at =
+        |offset: Offset, leader_epoch| Ok(ListedOffset { offset, timestamp: -1, leader_epoch });
+    // Use a retriable error until the high watermark reaches the start of the leader epoch. The
+    // offset could otherwise be lower than one returned before a restart, which would rewind a
+    // consumer.
+    let not_yet = (bound != FetchBound::LogEnd && offsets.epoch_start > offsets.high_watermark)
+        .then_some(match version {
             5.. => ErrorCode::OffsetNotAvailable,
             _ => ErrorCode::LeaderNotAvailable,
-        },
-    );
+        });
     let visible_one = |found: TimestampMatch| match found {
         Some((found, leader_epoch)) if found.offset < visible => {
             Ok(ListedOffset { offset: found.offset, timestamp: found.timestamp, leader_epoch })
@@ -249,14 +269,17 @@ fn find(
         (LATEST, ..) => not_yet.map_or_else(|| at(visible, partition.leader_epoch()), Err),
         (EARLIEST, ..) => with_epoch(offsets.log_start),
         (EARLIEST_LOCAL, 8.., _) => with_epoch(offsets.local_start),
-        (LATEST_TIERED, 9.., Some(Tiered::End(end))) if end > offsets.log_start => with_epoch(end + -1),
-        (EARLIEST_PENDING_UPLOAD, 11.., Some(Tiered::End(end))) => with_epoch(end.max(offsets.log_start)),
-        (LATEST_TIERED, 9.., _) | (EARLIEST_PENDING_UPLOAD, 11.., _) => Ok(ListedOffset::NOTHING),
-        (MAX_TIMESTAMP, 7.., Some(Tiered::Searched(found))) | (0.., _, Some(Tiered::Searched(found))) => {
-            visible_one(found?)
+        (LATEST_TIERED, 9.., Some(Tiered::End(end))) if end > offsets.log_start => {
+            with_epoch(end + -1)
         }
-        // Fail a timestamp lookup if older records are in remote storage and were not searched. A result from the local log alone could
-        // make a consumer skip records.
+        (EARLIEST_PENDING_UPLOAD, 11.., Some(Tiered::End(end))) => {
+            with_epoch(end.max(offsets.log_start))
+        }
+        (LATEST_TIERED, 9.., _) | (EARLIEST_PENDING_UPLOAD, 11.., _) => Ok(ListedOffset::NOTHING),
+        (MAX_TIMESTAMP, 7.., Some(Tiered::Searched(found)))
+        | (0.., _, Some(Tiered::Searched(found))) => visible_one(found?),
+        // Fail a timestamp lookup if older records are in remote storage and were not searched. A
+        // result from the local log alone could make a consumer skip records.
         (MAX_TIMESTAMP, 7.., _) | (0.., ..) if offsets.local_start > offsets.log_start => {
             Err(ErrorCode::KafkaStorageError)
         }
@@ -275,7 +298,8 @@ mod tests {
     use super::*;
     use headwater_storage::partition::sample;
 
-    /// Records written before a crash become readable once synced. Until then the latest offset is unavailable.
+    /// Records written before a crash become readable once synced. Until then the latest offset is
+    /// unavailable.
     #[test]
     fn no_end_is_given_before_the_high_watermark_has_reached_the_leaders_epoch() {
         let sim = Sim::new(1);
@@ -285,7 +309,8 @@ mod tests {
         drop(sample::log(&directory, &settings));
         let killed = OpenContext::unclean(Offset::ZERO, false, 1);
         let (log, _) =
-            Log::open(Arc::clone(&directory.disk), "t-0", settings.log_config(), &killed).expect("a log");
+            Log::open(Arc::clone(&directory.disk), "t-0", settings.log_config(), &killed)
+                .expect("a log");
         let name = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) };
         let id = TopicIdPartition { topic_id: Uuid(1), partition: PartitionIndex(0) };
         let partition = Partition::new(name, id, directory, log, settings);
@@ -300,7 +325,8 @@ mod tests {
             assert_eq!(ask(4, timestamp), Err(ErrorCode::LeaderNotAvailable));
         }
         assert_eq!(ask(5, EARLIEST), Ok((0, 0)));
-        // A follower's ListOffsets request must return the log end offset, because the follower truncates its log to the returned offset.
+        // A follower's ListOffsets request must return the log end offset, because the follower
+        // truncates its log to the returned offset.
         let wanted = ListOffsetsPartition { timestamp: LATEST, ..ListOffsetsPartition::default() };
         let end = find(11, &partition, &wanted, FetchBound::LogEnd, None).map(|found| found.offset);
         assert_eq!(end, Ok(Offset(3)));

@@ -1,6 +1,7 @@
 //! ListPartitionReassignments (key 46), version 0 (KIP-455).
 //!
-//! The controller responds from committed state (`headwater_controller`, `list_partition_reassignments.rs`).
+//! The controller responds from committed state (`headwater_controller`,
+//! `list_partition_reassignments.rs`).
 
 use headwater_base::AclOperation;
 use headwater_controller::ApiError;
@@ -14,7 +15,8 @@ use headwater_protocol::messages::list_partition_reassignments_response::{
 
 use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::ListPartitionReassignments, decides: ApiHandler::Controller(handle) };
+pub const ROW: Row =
+    Row { key: ApiKey::ListPartitionReassignments, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: ListPartitionReassignmentsRequest = request.decode(body)?;
@@ -24,7 +26,8 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     let controller = request.controller();
     Ok(request.answerer.later(async move {
         let asked = message.topics.clone().unwrap_or_default();
-        // Wait for the controller without a timeout, because Kafka ignores this request's `timeout_ms`.
+        // Wait for the controller without a timeout, because Kafka ignores this request's
+        // `timeout_ms`.
         match controller.ask(message, None).await {
             Ok(answer) => answer,
             Err(error) => failed(asked, error),

@@ -1,9 +1,10 @@
 //! ListTransactions (key 66), versions 0–2: the transactions that this broker coordinates.
 //!
-//! Version 1 adds a filter by transaction duration, and version 2 a regular expression filter on transactional ids.
+//! Version 1 adds a filter by transaction duration, and version 2 a regular expression filter on
+//! transactional ids.
 //!
-//! As a Headwater extension, a special state filter in ListTransactions pauses transaction commits during a backup (`commit_pause.rs`).
-//! It requires ALTER on the cluster.
+//! As a Headwater extension, a special state filter in ListTransactions pauses transaction commits
+//! during a backup (`commit_pause.rs`). It requires ALTER on the cluster.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -24,8 +25,10 @@ pub const ROW: Row = Row { key: ApiKey::ListTransactions, decides: ApiHandler::B
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: ListTransactionsRequest = request.decode(body)?;
-    let refused =
-        |error: ErrorCode| ListTransactionsResponse { error_code: error.code(), ..Default::default() };
+    let refused = |error: ErrorCode| ListTransactionsResponse {
+        error_code: error.code(),
+        ..Default::default()
+    };
     if message.state_filters == [PAUSE_COMMITS_FILTER] {
         if !request.allows(AclOperation::Alter, Resource::Cluster) {
             return Ok(request.answerer.now(&refused(ErrorCode::ClusterAuthorizationFailed)));
@@ -33,13 +36,17 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         request.broker.commit_pause.set(request.broker.runtime.now(), message.duration_filter);
         return Ok(request.answerer.now(&ListTransactionsResponse::default()));
     }
-    let pattern =
-        match ListTransactions::pattern(message.transactional_id_pattern.as_deref().unwrap_or_default()) {
-            Ok(pattern) => pattern,
-            Err(error) => return Ok(request.answerer.now(&refused(error))),
-        };
-    let (known, unknown): (Vec<String>, Vec<String>) =
-        message.state_filters.iter().cloned().partition(|name| TransactionState::from_name(name).is_some());
+    let pattern = match ListTransactions::pattern(
+        message.transactional_id_pattern.as_deref().unwrap_or_default(),
+    ) {
+        Ok(pattern) => pattern,
+        Err(error) => return Ok(request.answerer.now(&refused(error))),
+    };
+    let (known, unknown): (Vec<String>, Vec<String>) = message
+        .state_filters
+        .iter()
+        .cloned()
+        .partition(|name| TransactionState::from_name(name).is_some());
     let operation = ListTransactions {
         producer_ids: message.producer_id_filters.iter().copied().map(ProducerId).collect(),
         states: known.iter().filter_map(|name| TransactionState::from_name(name)).collect(),

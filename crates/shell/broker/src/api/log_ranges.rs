@@ -1,4 +1,5 @@
-//! How ranges of segment files get into a response: copied if they are small, else left for `sendfile`.
+//! How ranges of segment files get into a response: copied if they are small, else left for
+//! `sendfile`.
 
 use std::io;
 use std::sync::Arc;
@@ -9,10 +10,11 @@ use headwater_runtime::Runtime;
 
 use crate::request::{Piece, Response};
 
-/// Log file ranges up to this size are copied into the response buffer instead of being sent from the file, which saves a system call and
-/// lets partitions share a packet.
+/// Log file ranges up to this size are copied into the response buffer instead of being sent from
+/// the file, which saves a system call and lets partitions share a packet.
 const COPY_BYTES: u64 = 32 * 1024;
-/// The most bytes copied per response. Otherwise thousands of small ranges would hold all of `fetch.max.bytes` in memory.
+/// The most bytes copied per response. Otherwise thousands of small ranges would hold all of
+/// `fetch.max.bytes` in memory.
 pub(super) const COPY_ALL_BYTES: u64 = 4 * 1024 * 1024;
 /// How many bytes of an uncached log range an I/O thread reads at a time.
 const WARM_BYTES: usize = 256 * 1024;
@@ -27,13 +29,15 @@ pub(super) enum RecordPayload {
 }
 
 impl RecordPayload {
-    /// Converts the payload to a response's `records` field. A file range is added to `slices`, for [`splice`].
+    /// Converts the payload to a response's `records` field. A file range is added to `slices`, for
+    /// [`splice`].
     pub(super) fn into_records(self, slices: &mut Vec<LogSlice>) -> Records {
         match self {
             RecordPayload::Nothing => Records::Bytes(Vec::new()),
             RecordPayload::Copied(bytes) => Records::Bytes(bytes),
             RecordPayload::Range(slice) => {
-                let (len, token) = (u32::try_from(slice.len).unwrap_or(u32::MAX), slices.len() as u64);
+                let (len, token) =
+                    (u32::try_from(slice.len).unwrap_or(u32::MAX), slices.len() as u64);
                 slices.push(slice);
                 Records::External { len, token }
             }
@@ -49,15 +53,17 @@ impl RecordPayload {
     }
 }
 
-/// Prepares a slice of the log for a response. A small slice is copied into memory if it fits the remaining byte budget `left`; any other
-/// is sent from the file. If `cached` is set, returns `None` unless the slice is in the page cache.
+/// Prepares a slice of the log for a response. A small slice is copied into memory if it fits the
+/// remaining byte budget `left`; any other is sent from the file. If `cached` is set, returns
+/// `None` unless the slice is in the page cache.
 pub(super) fn carry(
     slice: &LogSlice,
     left: &mut u64,
     cached: Option<&Runtime>,
 ) -> io::Result<Option<RecordPayload>> {
     if slice.len > COPY_BYTES.min(*left) {
-        let is_ready = |runtime: &Runtime| runtime.is_cached(&*slice.file, slice.position, slice.len);
+        let is_ready =
+            |runtime: &Runtime| runtime.is_cached(&*slice.file, slice.position, slice.len);
         return Ok(cached.is_none_or(is_ready).then(|| RecordPayload::Range(slice.clone())));
     }
     let mut bytes = vec![0; slice.len as usize];
@@ -73,7 +79,8 @@ pub(super) fn carry(
     Ok(Some(RecordPayload::Copied(bytes)))
 }
 
-/// Loads a range into the page cache, plus the following page, where the next fetch looks for its first batch.
+/// Loads a range into the page cache, plus the following page, where the next fetch looks for its
+/// first batch.
 pub(super) fn warm(slice: &LogSlice) -> io::Result<()> {
     let mut buffer = vec![0; WARM_BYTES];
     let end = slice.position + slice.len;
@@ -98,7 +105,11 @@ pub(super) fn splice(bytes: Vec<u8>, gaps: &[Gap], slices: &[LogSlice]) -> Respo
     for gap in gaps {
         let slice = &slices[gap.token as usize];
         pieces.push(Piece::Bytes(bytes[at..gap.at].to_vec()));
-        pieces.push(Piece::File { file: Arc::clone(&slice.file), position: slice.position, len: slice.len });
+        pieces.push(Piece::File {
+            file: Arc::clone(&slice.file),
+            position: slice.position,
+            len: slice.len,
+        });
         at = gap.at;
     }
     pieces.push(Piece::Bytes(bytes[at..].to_vec()));

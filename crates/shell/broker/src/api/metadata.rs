@@ -1,11 +1,13 @@
 //! Metadata (key 3), versions 0–13: brokers, topics and partition leaders.
 //!
-//! In version 0 an empty topic list means all topics (later, null does), and unreachable replicas are omitted with REPLICA_NOT_AVAILABLE.
-//! Later versions add: opting out of auto-creation (v4), offline replicas (v5), LISTENER_NOT_FOUND instead of LEADER_NOT_AVAILABLE (v6),
-//! leader epochs (v7), authorized operations (v8), topic ids (v10), lookup by topic id (v12) and a top-level error code (v13).
+//! In version 0 an empty topic list means all topics (later, null does), and unreachable replicas
+//! are omitted with REPLICA_NOT_AVAILABLE. Later versions add: opting out of auto-creation (v4),
+//! offline replicas (v5), LISTENER_NOT_FOUND instead of LEADER_NOT_AVAILABLE (v6), leader epochs
+//! (v7), authorized operations (v8), topic ids (v10), lookup by topic id (v12) and a top-level
+//! error code (v13).
 //!
-//! Difference from Kafka: the response waits until an auto-created topic exists. Kafka returns UNKNOWN_TOPIC_OR_PARTITION immediately
-//! and lets the client retry.
+//! Difference from Kafka: the response waits until an auto-created topic exists. Kafka returns
+//! UNKNOWN_TOPIC_OR_PARTITION immediately and lets the client retry.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -68,7 +70,8 @@ fn may_describe(peer: &Peer, name: &str) -> bool {
     peer.allows(AclOperation::Describe, Resource::Topic(name))
 }
 
-/// The requested topics to auto-create: missing, validly named, not internal, and authorized for the client.
+/// The requested topics to auto-create: missing, validly named, not internal, and authorized for
+/// the client.
 fn missing_topics(request: &Request<'_>, message: &MetadataRequest, image: &Image) -> Vec<String> {
     if !creates_topics(request.broker, request.version, message) {
         return Vec::new();
@@ -111,7 +114,8 @@ fn answer(
         RequestedTopics::Names(names) => names
             .into_iter()
             .map(|name| match image.topics.by_name(name) {
-                // Check authorization first, so that the response does not reveal whether an unauthorized topic exists.
+                // Check authorization first, so that the response does not reveal whether an
+                // unauthorized topic exists.
                 _ if !may_describe(peer, name) => unauthorized(Some(name), Uuid::ZERO),
                 Some(topic) => found(topic),
                 None if creates && !may_create(peer, name) => MetadataResponseTopic {
@@ -153,13 +157,14 @@ enum RequestedTopics<'a> {
     All,
     Names(BTreeSet<&'a str>),
     Ids(BTreeSet<Uuid>),
-    /// The Metadata request has topic ids or a null topic name, but the response of its version cannot encode them.
+    /// The Metadata request has topic ids or a null topic name, but the response of its version
+    /// cannot encode them.
     Invalid,
 }
 
 impl<'a> RequestedTopics<'a> {
-    /// Determines the requested topics. If any topic has an id, all are looked up by id and names are ignored: the Java client sends an
-    /// empty name with each id.
+    /// Determines the requested topics. If any topic has an id, all are looked up by id and names
+    /// are ignored: the Java client sends an empty name with each id.
     fn of(message: &'a MetadataRequest, version: i16) -> Self {
         let Some(topics) = &message.topics else { return RequestedTopics::All };
         if version == 0 && topics.is_empty() {
@@ -167,11 +172,15 @@ impl<'a> RequestedTopics<'a> {
         }
         let ids: BTreeSet<Uuid> =
             topics.iter().map(|topic| topic.topic_id).filter(|id| *id != Uuid::ZERO).collect();
-        if version < TOPIC_IDS_FROM && (!ids.is_empty() || topics.iter().any(|topic| topic.name.is_none())) {
+        if version < TOPIC_IDS_FROM
+            && (!ids.is_empty() || topics.iter().any(|topic| topic.name.is_none()))
+        {
             return RequestedTopics::Invalid;
         }
         if ids.is_empty() {
-            RequestedTopics::Names(topics.iter().filter_map(|topic| topic.name.as_deref()).collect())
+            RequestedTopics::Names(
+                topics.iter().filter_map(|topic| topic.name.as_deref()).collect(),
+            )
         } else {
             RequestedTopics::Ids(ids)
         }
@@ -226,8 +235,8 @@ fn missing_id(topic_id: Uuid) -> MetadataResponseTopic {
     }
 }
 
-/// The unfenced brokers. While a whole cluster stops, all are fenced and all are listed: librdkafka forgets every address after an
-/// empty list, and may not reconnect.
+/// The unfenced brokers. While a whole cluster stops, all are fenced and all are listed: librdkafka
+/// forgets every address after an empty list, and may not reconnect.
 fn brokers(image: &Image, listener: &str) -> Vec<MetadataResponseBroker> {
     let are_all_fenced = image.cluster.brokers().all(|broker| broker.fenced);
     let active = image.cluster.brokers().filter(|broker| are_all_fenced || !broker.fenced);
@@ -256,7 +265,9 @@ fn topic_answer(
         is_internal: is_listed_as_internal(&topic.name),
         partitions: topic
             .partitions()
-            .map(|(index, partition)| partition_answer(index.0, partition, image, listener, version))
+            .map(|(index, partition)| {
+                partition_answer(index.0, partition, image, listener, version)
+            })
             .collect(),
         topic_authorized_operations,
     }
@@ -296,11 +307,15 @@ fn partition_answer(
 }
 
 fn is_reachable(id: NodeId, image: &Image, listener: &str) -> bool {
-    image.cluster.broker(id).is_some_and(|broker| !broker.fenced && broker.listeners.contains_key(listener))
+    image
+        .cluster
+        .broker(id)
+        .is_some_and(|broker| !broker.fenced && broker.listeners.contains_key(listener))
 }
 
-/// Returns the partition's error code for a Metadata response: LEADER_NOT_AVAILABLE if it has no unfenced leader, LISTENER_NOT_FOUND if
-/// the leader lacks the client's listener, and otherwise NONE.
+/// Returns the partition's error code for a Metadata response: LEADER_NOT_AVAILABLE if it has no
+/// unfenced leader, LISTENER_NOT_FOUND if the leader lacks the client's listener, and otherwise
+/// NONE.
 pub(super) fn leader_error(partition: &Partition, image: &Image, listener: &str) -> ErrorCode {
     let leader = image.cluster.broker(partition.leader).filter(|broker| !broker.fenced);
     match leader {
@@ -314,8 +329,9 @@ pub(super) fn leader_error(partition: &Partition, image: &Image, listener: &str)
 pub(super) fn offline(partition: &Partition, image: &Image, listener: &str) -> Vec<i32> {
     let online = |id: &NodeId| {
         image.cluster.broker(*id).is_some_and(|broker| {
-            let in_online_directory =
-                partition.directory(*id).is_none_or(|directory| broker.has_online_directory(directory));
+            let in_online_directory = partition
+                .directory(*id)
+                .is_none_or(|directory| broker.has_online_directory(directory));
             !broker.fenced && broker.listeners.contains_key(listener) && in_online_directory
         })
     };
@@ -332,13 +348,15 @@ mod tests {
     use headwater_metadata::{Delta, Provenance};
     use headwater_protocol::metadata::MetadataRecord;
     use headwater_protocol::metadata::partition_record::PartitionRecord;
-    use headwater_protocol::metadata::register_broker_record::{BrokerEndpoint, RegisterBrokerRecord};
+    use headwater_protocol::metadata::register_broker_record::{
+        BrokerEndpoint, RegisterBrokerRecord,
+    };
     use headwater_protocol::metadata::topic_record::TopicRecord;
 
     use super::*;
 
-    /// Builds a metadata image with a topic whose partition 0 is only on broker 1, and whose partition 1 is also on the unregistered
-    /// broker 2.
+    /// Builds a metadata image with a topic whose partition 0 is only on broker 1, and whose
+    /// partition 1 is also on the unregistered broker 2.
     fn image() -> Image {
         let end_point = BrokerEndpoint { name: "OPEN".to_owned(), ..BrokerEndpoint::default() };
         let partition = |partition_id, replicas: &[i32]| PartitionRecord {
@@ -370,7 +388,8 @@ mod tests {
     #[test]
     fn a_fenced_broker_is_listed_only_if_all_are_fenced() {
         for (before, expected) in [(image(), 1), (Image::default(), 2)] {
-            let end_points = vec![BrokerEndpoint { name: "OPEN".to_owned(), ..BrokerEndpoint::default() }];
+            let end_points =
+                vec![BrokerEndpoint { name: "OPEN".to_owned(), ..BrokerEndpoint::default() }];
             let fenced = RegisterBrokerRecord {
                 broker_id: 2,
                 end_points,
@@ -384,7 +403,8 @@ mod tests {
         }
     }
 
-    /// Returns each partition's error code, leader and replicas from the test topic's Metadata response for this listener and version.
+    /// Returns each partition's error code, leader and replicas from the test topic's Metadata
+    /// response for this listener and version.
     fn seen(listener: &str, version: i16) -> Vec<(ErrorCode, i32, Vec<i32>)> {
         let image = image();
         let topic = image.topics.by_name("t").expect("the topic");
@@ -400,10 +420,17 @@ mod tests {
         use ErrorCode::{LeaderNotAvailable, ListenerNotFound, None, ReplicaNotAvailable};
         assert_eq!(seen("OPEN", 0), [(None, 1, vec![1]), (ReplicaNotAvailable, 1, vec![1])]);
         assert_eq!(seen("OPEN", 1), [(None, 1, vec![1]), (None, 1, vec![1, 2])]);
-        assert_eq!(seen("OTHER", 0), [(LeaderNotAvailable, -1, vec![]), (LeaderNotAvailable, -1, vec![])]);
+        assert_eq!(
+            seen("OTHER", 0),
+            [(LeaderNotAvailable, -1, vec![]), (LeaderNotAvailable, -1, vec![])]
+        );
         for version in 1..=13 {
             let error = if version < 6 { LeaderNotAvailable } else { ListenerNotFound };
-            assert_eq!(seen("OTHER", version), [(error, -1, vec![1]), (error, -1, vec![1, 2])], "v{version}");
+            assert_eq!(
+                seen("OTHER", version),
+                [(error, -1, vec![1]), (error, -1, vec![1, 2])],
+                "v{version}"
+            );
         }
     }
 }

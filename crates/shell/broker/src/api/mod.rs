@@ -1,10 +1,12 @@
 //! Request handlers. Each API key has one file, which defines its [`Row`] in the dispatch table.
 //!
-//! The dispatch table [`ROWS`] determines which API keys are advertised, in which versions, on which listeners, and with which handlers.
-//! An API key that is not in the table is not advertised, and a request for it closes the connection.
+//! The dispatch table [`ROWS`] determines which API keys are advertised, in which versions, on
+//! which listeners, and with which handlers. An API key that is not in the table is not advertised,
+//! and a request for it closes the connection.
 //!
-//! A handler borrows the request frame and must not block. It returns the response or a future of it. Work that it starts before
-//! returning (an append, a queued operation) happens in request order.
+//! A handler borrows the request frame and must not block. It returns the response or a future of
+//! it. Work that it starts before returning (an append, a queued operation) happens in request
+//! order.
 
 mod add_offsets_to_txn;
 mod add_partitions_to_txn;
@@ -115,8 +117,8 @@ pub use answer::{Answer, ResponseEncoder};
 pub enum Server {
     /// The node's broker role serves the listener.
     Broker(Arc<Broker>),
-    /// The listener's requests are handled by the node's controller role. The node may lack the broker role, or its broker may not have
-    /// started yet.
+    /// The listener's requests are handled by the node's controller role. The node may lack the
+    /// broker role, or its broker may not have started yet.
     Controller(Arc<SharedServer>),
 }
 
@@ -146,9 +148,11 @@ type Handle<B> = fn(&Request<'_, B>, &mut [u8]) -> Result<Reply, Close>;
 /// An API's handler function, tagged with the process role (broker or controller) that runs it.
 #[derive(Clone, Copy)]
 pub enum ApiHandler {
-    /// The broker handles the API with its partitions, groups and sessions. A controller listener does not serve it.
+    /// The broker handles the API with its partitions, groups and sessions. A controller listener
+    /// does not serve it.
     Broker(for<'a> fn(&Request<'a>, &mut [u8]) -> Result<Reply, Close>),
-    /// The active controller handles the API. A broker forwards the request to it and relays the response.
+    /// The active controller handles the API. A broker forwards the request to it and relays the
+    /// response.
     Controller(Handle<NoBroker>),
     /// Brokers and controllers both handle the request locally, with the same handler.
     Both(Handle<NoBroker>),
@@ -280,7 +284,10 @@ impl Row {
     #[must_use]
     pub fn versions(&self) -> (i16, i16) {
         let spec = self.key.row();
-        (spec.min_version, if spec.latest_version_unstable { spec.max_version - 1 } else { spec.max_version })
+        (
+            spec.min_version,
+            if spec.latest_version_unstable { spec.max_version - 1 } else { spec.max_version },
+        )
     }
 
     /// Whether the API is served on listeners of a scope.
@@ -290,16 +297,19 @@ impl Row {
         match scope {
             Scope::Broker => listeners.contains(&Listener::Broker),
             Scope::Controller => {
-                !matches!(self.decides, ApiHandler::Broker(_)) && listeners.contains(&Listener::Controller)
+                !matches!(self.decides, ApiHandler::Broker(_))
+                    && listeners.contains(&Listener::Controller)
             }
         }
     }
 }
 
-/// A request header. It is decoded once, when the frame is complete, and passed along with the request.
+/// A request header. It is decoded once, when the frame is complete, and passed along with the
+/// request.
 #[derive(Clone, Debug)]
 pub struct RequestHeader {
-    /// The header fields that are needed to encode the response: API key, API version and correlation id.
+    /// The header fields that are needed to encode the response: API key, API version and
+    /// correlation id.
     pub answerer: ResponseEncoder,
     pub client_id: Option<String>,
 }
@@ -311,11 +321,13 @@ impl RequestHeader {
     /// Why the connection must be closed: an unknown key, or a header that cannot be read.
     pub fn read(frame: &mut [u8]) -> Result<(Self, &mut [u8]), Close> {
         let mut reader = Reader::new(frame);
-        let header =
-            read_request_header(&mut reader).map_err(|error| Close(format!("request header: {error}")))?;
+        let header = read_request_header(&mut reader)
+            .map_err(|error| Close(format!("request header: {error}")))?;
         let (key, header) = match header {
             ParsedHeader::Known { key, header } => (key, header),
-            ParsedHeader::UnknownKey(key) => return Err(Close(format!("api key {key} is not known"))),
+            ParsedHeader::UnknownKey(key) => {
+                return Err(Close(format!("api key {key} is not known")));
+            }
         };
         let (version, correlation_id) = (header.request_api_version, header.correlation_id);
         let answerer = ResponseEncoder { key, version, correlation_id };
@@ -324,7 +336,8 @@ impl RequestHeader {
     }
 }
 
-/// The context that an API handler gets once the request header is parsed. `B` is the broker, or [`NoBroker`] in a [`ControllerRequest`].
+/// The context that an API handler gets once the request header is parsed. `B` is the broker, or
+/// [`NoBroker`] in a [`ControllerRequest`].
 pub struct Request<'a, B = &'a Arc<Broker>> {
     /// The state shared by the broker and controller roles, including the metadata.
     pub server: &'a Arc<SharedServer>,
@@ -335,16 +348,18 @@ pub struct Request<'a, B = &'a Arc<Broker>> {
     /// The API version of the request and the response.
     pub version: i16,
     pub client_id: Option<String>,
-    /// The encoder for this request's response, which holds the API key, version and correlation id.
+    /// The encoder for this request's response, which holds the API key, version and correlation
+    /// id.
     pub answerer: ResponseEncoder,
 }
 
-/// A marker type for a request whose handler has no access to broker state, so that it can also run on a controller listener.
+/// A marker type for a request whose handler has no access to broker state, so that it can also run
+/// on a controller listener.
 #[derive(Clone, Copy, Debug)]
 pub struct NoBroker;
 
-/// A request that can be served on a controller listener, because its handler needs no broker state such as partitions, groups or
-/// sessions.
+/// A request that can be served on a controller listener, because its handler needs no broker state
+/// such as partitions, groups or sessions.
 pub type ControllerRequest<'a> = Request<'a, NoBroker>;
 
 impl<B> Request<'_, B> {
@@ -353,10 +368,12 @@ impl<B> Request<'_, B> {
     /// # Errors
     /// A malformed body closes the connection, as in Kafka.
     pub fn decode<M: Message>(&self, body: &[u8]) -> Result<M, Close> {
-        M::decode_message(&mut Reader::new(body), self.version).map_err(|error| self.malformed(error))
+        M::decode_message(&mut Reader::new(body), self.version)
+            .map_err(|error| self.malformed(error))
     }
 
-    /// Returns the quotas that apply to this request's user and client id; `None` if no client quotas are configured at all.
+    /// Returns the quotas that apply to this request's user and client id; `None` if no client
+    /// quotas are configured at all.
     #[must_use]
     pub fn limits(&self) -> Option<Arc<ClientLimits>> {
         let user = &self.peer.principal.name;
@@ -372,7 +389,8 @@ impl<B> Request<'_, B> {
 /// Finds the handler of a request and calls it.
 ///
 /// # Errors
-/// Why the connection must be closed: a key or a version that is not served here, or a body that cannot be read.
+/// Why the connection must be closed: a key or a version that is not served here, or a body that
+/// cannot be read.
 pub fn dispatch(
     server: &Server,
     peer: &Rc<Peer>,
@@ -395,9 +413,10 @@ pub fn dispatch(
     let shared = server.shared();
     let audited = audit::AuditedRequest::begin(shared, peer, answerer, client_id.as_deref(), body);
     let reply = match (row.decides, server) {
-        (ApiHandler::Broker(handle) | ApiHandler::Each { broker: handle, .. }, Server::Broker(broker)) => {
-            handle(&Request { server: shared, broker, peer, version, client_id, answerer }, body)
-        }
+        (
+            ApiHandler::Broker(handle) | ApiHandler::Each { broker: handle, .. },
+            Server::Broker(broker),
+        ) => handle(&Request { server: shared, broker, peer, version, client_id, answerer }, body),
         (ApiHandler::Broker(_), Server::Controller(_)) => {
             Err(Close(format!("{name} is not served by a controller")))
         }

@@ -1,10 +1,10 @@
 //! OffsetCommit (key 8), versions 2–10.
 //!
-//! Versions 2–4 carry a retention time. Later versions add leader epochs (v6), static members (v7), member epochs (v9, KIP-848) and topic
-//! ids (v10).
+//! Versions 2–4 carry a retention time. Later versions add leader epochs (v6), static members (v7),
+//! member epochs (v9, KIP-848) and topic ids (v10).
 //!
-//! Unknown topics and partitions are rejected here individually. The rest goes to the group coordinator, which responds after the
-//! commit.
+//! Unknown topics and partitions are rejected here individually. The rest goes to the group
+//! coordinator, which responds after the commit.
 
 use std::sync::Arc;
 
@@ -12,7 +12,9 @@ use headwater_base::error_code::ErrorCode;
 use headwater_base::{AclOperation, Resource};
 use headwater_group::CommitOffsets;
 use headwater_protocol::api::ApiKey;
-use headwater_protocol::messages::offset_commit_request::{OffsetCommitRequest, OffsetCommitRequestTopic};
+use headwater_protocol::messages::offset_commit_request::{
+    OffsetCommitRequest, OffsetCommitRequestTopic,
+};
 use headwater_protocol::messages::offset_commit_response::{
     OffsetCommitResponse, OffsetCommitResponsePartition, OffsetCommitResponseTopic,
 };
@@ -30,7 +32,9 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if !request.allows(AclOperation::Read, Resource::Group(&message.group_id)) {
         let refuse = |topic| refuse(topic, ErrorCode::GroupAuthorizationFailed);
         let topics = message.topics.iter().map(refuse).collect();
-        return Ok(request.answerer.now(&OffsetCommitResponse { topics, ..OffsetCommitResponse::default() }));
+        return Ok(request
+            .answerer
+            .now(&OffsetCommitResponse { topics, ..OffsetCommitResponse::default() }));
     }
     let refused = take_refused(request, &mut message);
     if message.topics.is_empty() {
@@ -50,9 +54,12 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// Removes unauthorized topics and unknown topics and partitions, and returns their errors. The remaining topics have both a name and
-/// an id.
-fn take_refused(request: &Request<'_>, message: &mut OffsetCommitRequest) -> Vec<OffsetCommitResponseTopic> {
+/// Removes unauthorized topics and unknown topics and partitions, and returns their errors. The
+/// remaining topics have both a name and an id.
+fn take_refused(
+    request: &Request<'_>,
+    message: &mut OffsetCommitRequest,
+) -> Vec<OffsetCommitResponseTopic> {
     let image = request.broker.image();
     let mut refused = Vec::new();
     message.topics.retain_mut(|topic| {
@@ -61,17 +68,22 @@ fn take_refused(request: &Request<'_>, message: &mut OffsetCommitRequest) -> Vec
             refused.push(refuse(topic, error));
             return false;
         }
-        let known =
-            if by_id { image.topics.by_id(topic.topic_id) } else { image.topics.by_name(&topic.name) };
+        let known = if by_id {
+            image.topics.by_id(topic.topic_id)
+        } else {
+            image.topics.by_name(&topic.name)
+        };
         let Some(known) = known else {
-            let error = if by_id { ErrorCode::UnknownTopicId } else { ErrorCode::UnknownTopicOrPartition };
+            let error =
+                if by_id { ErrorCode::UnknownTopicId } else { ErrorCode::UnknownTopicOrPartition };
             refused.push(refuse(topic, error));
             return false;
         };
         topic.name = known.name.to_string();
         // Store the current topic id in the offset record, even if the client sent only the name.
         topic.topic_id = known.id;
-        let exists = |index: i32| usize::try_from(index).is_ok_and(|index| index < known.partition_count());
+        let exists =
+            |index: i32| usize::try_from(index).is_ok_and(|index| index < known.partition_count());
         let mut strange = topic.clone();
         strange.partitions.retain(|partition| !exists(partition.partition_index));
         topic.partitions.retain(|partition| exists(partition.partition_index));

@@ -1,9 +1,12 @@
-//! OffsetDelete (key 47), version 0: deletes committed offsets of topics that the group does not subscribe to.
+//! OffsetDelete (key 47), version 0: deletes committed offsets of topics that the group does not
+//! subscribe to.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{AclOperation, Resource};
 use headwater_protocol::api::ApiKey;
-use headwater_protocol::messages::offset_delete_request::{OffsetDeleteRequest, OffsetDeleteRequestTopic};
+use headwater_protocol::messages::offset_delete_request::{
+    OffsetDeleteRequest, OffsetDeleteRequestTopic,
+};
 use headwater_protocol::messages::offset_delete_response::{
     OffsetDeleteResponse, OffsetDeleteResponsePartition, OffsetDeleteResponseTopic,
 };

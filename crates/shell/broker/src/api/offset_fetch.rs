@@ -1,7 +1,8 @@
 //! OffsetFetch (key 9), versions 1–10: the committed offsets of groups.
 //!
-//! Version 2 can fetch all topics and has a group-level error. Later versions add leader epochs (v5), `require_stable` (v7), several
-//! groups per request (v8), member epochs (v9, KIP-848) and topic ids (v10).
+//! Version 2 can fetch all topics and has a group-level error. Later versions add leader epochs
+//! (v5), `require_stable` (v7), several groups per request (v8), member epochs (v9, KIP-848) and
+//! topic ids (v10).
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -48,22 +49,29 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// Converts an OffsetFetch request before version 8, which names a single group, to the per-group entry of later versions.
+/// Converts an OffsetFetch request before version 8, which names a single group, to the per-group
+/// entry of later versions.
 fn only_group(message: OffsetFetchRequest) -> OffsetFetchRequestGroup {
     let topics = message.topics.map(|topics| {
-        let topic = |topic: headwater_protocol::messages::offset_fetch_request::OffsetFetchRequestTopic| {
-            OffsetFetchRequestTopics {
-                name: topic.name,
-                partition_indexes: topic.partition_indexes,
-                ..OffsetFetchRequestTopics::default()
-            }
-        };
+        let topic =
+            |topic: headwater_protocol::messages::offset_fetch_request::OffsetFetchRequestTopic| {
+                OffsetFetchRequestTopics {
+                    name: topic.name,
+                    partition_indexes: topic.partition_indexes,
+                    ..OffsetFetchRequestTopics::default()
+                }
+            };
         topics.into_iter().map(topic).collect()
     });
-    OffsetFetchRequestGroup { group_id: message.group_id, topics, ..OffsetFetchRequestGroup::default() }
+    OffsetFetchRequestGroup {
+        group_id: message.group_id,
+        topics,
+        ..OffsetFetchRequestGroup::default()
+    }
 }
 
-/// Fetches one group's committed offsets from its coordinator, for the topics that the client may describe.
+/// Fetches one group's committed offsets from its coordinator, for the topics that the client may
+/// describe.
 fn ask(
     request: &Request<'_>,
     mut group: OffsetFetchRequestGroup,
@@ -86,7 +94,12 @@ fn ask(
     let asked = allows_group.then(|| broker.groups.ask(FetchOffsets { request: group, stable }));
     async move {
         let Some(asked) = asked else {
-            return refused(version, group_id, wanted.as_deref(), ErrorCode::GroupAuthorizationFailed);
+            return refused(
+                version,
+                group_id,
+                wanted.as_deref(),
+                ErrorCode::GroupAuthorizationFailed,
+            );
         };
         let mut answer = match asked.await {
             Ok(answer) => answer,
@@ -94,9 +107,9 @@ fn ask(
         };
         if wanted.is_none() {
             // A request for all topics omits those that the client may not describe.
-            answer
-                .topics
-                .retain(|topic| peer.allows_silently(AclOperation::Describe, Resource::Topic(&topic.name)));
+            answer.topics.retain(|topic| {
+                peer.allows_silently(AclOperation::Describe, Resource::Topic(&topic.name))
+            });
         }
         if by_id && answer.error_code == 0 {
             name_by_id(&broker.image(), &mut answer);
@@ -150,7 +163,10 @@ fn refused(
     OffsetFetchResponseGroup { group_id, topics, error_code: error.code() }
 }
 
-fn without_offsets(topic: &OffsetFetchRequestTopics, error: ErrorCode) -> OffsetFetchResponseTopics {
+fn without_offsets(
+    topic: &OffsetFetchRequestTopics,
+    error: ErrorCode,
+) -> OffsetFetchResponseTopics {
     let partitions = topic.partition_indexes.iter().map(|index| OffsetFetchResponsePartitions {
         partition_index: *index,
         committed_offset: -1,

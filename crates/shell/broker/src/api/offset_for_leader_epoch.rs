@@ -1,5 +1,5 @@
-//! OffsetForLeaderEpoch (key 23), versions 2–4: the end offset of a leader epoch, which lets a fetcher detect log truncation after a
-//! leader change (KIP-101, KIP-279, KIP-320).
+//! OffsetForLeaderEpoch (key 23), versions 2–4: the end offset of a leader epoch, which lets a
+//! fetcher detect log truncation after a leader change (KIP-101, KIP-279, KIP-320).
 //!
 //! Version 3 adds the replica id. Version 4 uses the flexible encoding.
 
@@ -19,10 +19,12 @@ pub const ROW: Row = Row { key: ApiKey::OffsetForLeaderEpoch, decides: ApiHandle
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: OffsetForLeaderEpochRequest = request.decode(body)?;
-    // Authorize followers by CLUSTER_ACTION on the cluster, and consumers (KIP-320) by DESCRIBE on each topic.
+    // Authorize followers by CLUSTER_ACTION on the cluster, and consumers (KIP-320) by DESCRIBE on
+    // each topic.
     let is_replica = request.allows_silently(AclOperation::ClusterAction, Resource::Cluster);
     let topics = message.topics.into_iter().map(|topic| {
-        let allowed = is_replica || request.allows(AclOperation::Describe, Resource::Topic(&topic.topic));
+        let allowed =
+            is_replica || request.allows(AclOperation::Describe, Resource::Topic(&topic.topic));
         let find = |wanted: &OffsetForLeaderPartition| match allowed {
             true => find(request.broker, &topic.topic, wanted),
             false => EpochEndOffset {
@@ -42,7 +44,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
 
 fn find(broker: &Broker, topic: &str, wanted: &OffsetForLeaderPartition) -> EpochEndOffset {
     let found = broker.partition(topic, wanted.partition).and_then(|partition| {
-        let (client, epoch) = (LeaderEpoch(wanted.current_leader_epoch), LeaderEpoch(wanted.leader_epoch));
+        let (client, epoch) =
+            (LeaderEpoch(wanted.current_leader_epoch), LeaderEpoch(wanted.leader_epoch));
         partition.end_offset_for_epoch(client, epoch)
     });
     let answer = EpochEndOffset { partition: wanted.partition, ..EpochEndOffset::default() };

@@ -1,7 +1,9 @@
-//! Preserves the order of appends that must first wait for schema validation or for the transaction coordinator.
+//! Preserves the order of appends that must first wait for schema validation or for the transaction
+//! coordinator.
 //!
-//! A request handler must not block, and a producer's batches must be appended in arrival order. So a delayed append runs as a separate
-//! task, and later appends from the same connection to the same partition wait for it.
+//! A request handler must not block, and a producer's batches must be appended in arrival order. So
+//! a delayed append runs as a separate task, and later appends from the same connection to the same
+//! partition wait for it.
 
 use std::sync::Arc;
 
@@ -23,8 +25,8 @@ pub(super) struct Append {
 }
 
 impl OrderedAppends {
-    /// Appends a batch immediately, or queues it if it must wait for schema validation, transaction verification or an earlier append to
-    /// the partition.
+    /// Appends a batch immediately, or queues it if it must wait for schema validation, transaction
+    /// verification or an earlier append to the partition.
     pub(super) fn append(
         &self,
         broker: &Arc<Broker>,
@@ -35,10 +37,14 @@ impl OrderedAppends {
     ) -> PendingAppend {
         let validation = match broker.schema_validation.admit(&partition, batch.len()) {
             Ok(validation) => validation,
-            Err(refused) => return PendingAppend::Made(Err(partition.refuse(refused, batch.len()))),
+            Err(refused) => {
+                return PendingAppend::Made(Err(partition.refuse(refused, batch.len())));
+            }
         };
-        let transaction = transactional_id.and_then(|id| Some((id, TransactionalBatch::of(batch)?)));
-        let verified = transaction.and_then(|(id, it)| VerifiedAppend::start(&partition, id, it, version));
+        let transaction =
+            transactional_id.and_then(|id| Some((id, TransactionalBatch::of(batch)?)));
+        let verified =
+            transaction.and_then(|(id, it)| VerifiedAppend::start(&partition, id, it, version));
         if validation.is_none() && verified.is_none() && !self.is_waiting(&partition.id) {
             let terms = ProduceOptions {
                 deferred: deferred.filter(|_| transaction.is_none()),
@@ -57,7 +63,8 @@ impl OrderedAppends {
             let append = async {
                 if let Some(validation) = validation {
                     let bytes = batch.len();
-                    let validated = validation.validate(&broker.runtime, &partition, version, batch).await;
+                    let validated =
+                        validation.validate(&broker.runtime, &partition, version, batch).await;
                     batch = validated.map_err(|refused| partition.refuse(refused, bytes))?;
                 }
                 let verification = match verified {
@@ -68,8 +75,8 @@ impl OrderedAppends {
                 Ok(partition.append(&broker.runtime, &mut batch, acks, version, terms))
             };
             let pending = append.await.unwrap_or_else(|refused| PendingAppend::Made(Err(refused)));
-            // Let the next append proceed, because this one's order is now fixed. Ignore send errors: the receivers are gone if the
-            // connection has closed.
+            // Let the next append proceed, because this one's order is now fixed. Ignore send
+            // errors: the receivers are gone if the connection has closed.
             let _ = made.send(());
             let _ = sender.send(pending.made().await);
         });

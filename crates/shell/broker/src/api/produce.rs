@@ -1,17 +1,21 @@
-//! Produce (key 0), versions 3–13; advertised from 0, or librdkafka would not compress (KAFKA-18659).
+//! Produce (key 0), versions 3–13; advertised from 0, or librdkafka would not compress
+//! (KAFKA-18659).
 //!
-//! Produce version 5 adds the log start offset, 8 per-record errors, 9 flexible encoding and 10 the current leader; 13 replaces topic
-//! names with ids.
+//! Produce version 5 adds the log start offset, 8 per-record errors, 9 flexible encoding and 10 the
+//! current leader; 13 replaces topic names with ids.
 //!
-//! With acks=1 the response is sent once the leader's log has the batch; with acks=all once it is durable (or, in memory mode, as in
-//! Kafka). With acks=0 there is no response, and a failure closes the connection.
+//! With acks=1 the response is sent once the leader's log has the batch; with acks=all once it is
+//! durable (or, in memory mode, as in Kafka). With acks=0 there is no response, and a failure
+//! closes the connection.
 //!
-//! The first batch of a transaction waits until the transaction's coordinator has said that the partition belongs to it
-//! (`transactional_appends.rs`). From v12 on that adds the partition (KIP-890). In a topic with
-//! `headwater.schema.validation` every batch waits for its validation (`ordered_appends.rs`).
+//! The first batch of a transaction waits until the transaction's coordinator has said that the
+//! partition belongs to it (`transactional_appends.rs`). From v12 on that adds the partition
+//! (KIP-890). In a topic with `headwater.schema.validation` every batch waits for its validation
+//! (`ordered_appends.rs`).
 //!
-//! Unlike in Kafka, [`COPY_ACKS`] appends batches with their own offsets to a topic with `headwater.copy`. It also needs ALTER on
-//! the topic. Without records it returns INVALID_RECORD for any topic, which tells a client that the broker supports it.
+//! Unlike in Kafka, [`COPY_ACKS`] appends batches with their own offsets to a topic with
+//! `headwater.copy`. It also needs ALTER on the topic. Without records it returns INVALID_RECORD
+//! for any topic, which tells a client that the broker supports it.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -21,8 +25,8 @@ use headwater_base::error_code::ErrorCode;
 use headwater_base::{AclOperation, PartitionIndex, Resource};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::produce_response::{
-    BatchIndexAndErrorMessage, LeaderIdAndEpoch, NodeEndpoint, PartitionProduceResponse, ProduceResponse,
-    TopicProduceResponse,
+    BatchIndexAndErrorMessage, LeaderIdAndEpoch, NodeEndpoint, PartitionProduceResponse,
+    ProduceResponse, TopicProduceResponse,
 };
 use headwater_protocol::view::{PartitionProduceView, ProduceRequestView, TopicProduceView};
 use headwater_records::BatchHeader;
@@ -40,8 +44,9 @@ use crate::request::Peer;
 
 pub const ROW: Row = Row { key: ApiKey::Produce, decides: ApiHandler::Broker(handle) };
 
-/// A Produce request with more partitions than this is a bulk request. So that it does not delay smaller requests, its appends are queued
-/// if they must open files first, and its queued appends share one I/O thread.
+/// A Produce request with more partitions than this is a bulk request. So that it does not delay
+/// smaller requests, its appends are queued if they must open files first, and its queued appends
+/// share one I/O thread.
 const MANY: usize = 16;
 
 /// The client id whose requests may write to internal topics.
@@ -61,7 +66,8 @@ struct ProduceParameters<'a> {
     /// Whether the request's batches are for topics that are exact copies of other topics.
     is_copied: bool,
     transactional_id: Option<&'a str>,
-    /// The request has transactional batches but no transactional id that the client is authorized to use.
+    /// The request has transactional batches but no transactional id that the client is authorized
+    /// to use.
     has_foreign_records: bool,
 }
 
@@ -71,7 +77,8 @@ struct Topic {
 }
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
-    let view = ProduceRequestView::parse(body, request.version).map_err(|error| request.malformed(error))?;
+    let view = ProduceRequestView::parse(body, request.version)
+        .map_err(|error| request.malformed(error))?;
     let acks = match view.acks {
         0 => Some(Acks::None),
         1 => Some(Acks::Leader),
@@ -100,10 +107,16 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }
     if topics.iter().flat_map(|topic| &topic.appends).all(|(_, append)| append.is_over()) {
         let responses = topics.into_iter().map(Topic::into_answer).collect();
-        return Ok(request.answerer.now(&response(request.broker, request.peer, request.version, responses)));
+        return Ok(request.answerer.now(&response(
+            request.broker,
+            request.peer,
+            request.version,
+            responses,
+        )));
     }
     let timeout = Duration::from_millis(u64::try_from(view.timeout_ms).unwrap_or(0));
-    let (broker, peer, version) = (Arc::clone(request.broker), Rc::clone(request.peer), request.version);
+    let (broker, peer, version) =
+        (Arc::clone(request.broker), Rc::clone(request.peer), request.version);
     let deadline = broker.runtime.now() + timeout;
     Ok(request.answerer.later(async move {
         let mut responses = Vec::with_capacity(topics.len());
@@ -114,7 +127,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// Builds the response. NOT_LEADER_OR_FOLLOWER includes the current leader, so clients retry without back-off (KIP-951).
+/// Builds the response. NOT_LEADER_OR_FOLLOWER includes the current leader, so clients retry
+/// without back-off (KIP-951).
 fn response(
     broker: &Broker,
     peer: &Peer,
@@ -124,17 +138,22 @@ fn response(
     let mut node_endpoints: Vec<NodeEndpoint> = Vec::new();
     for topic in responses.iter_mut().filter(|_| version >= LEADERS_FROM) {
         let answers = topic.partition_responses.iter_mut();
-        for answer in answers.filter(|answer| answer.error_code == ErrorCode::NotLeaderOrFollower.code()) {
+        for answer in
+            answers.filter(|answer| answer.error_code == ErrorCode::NotLeaderOrFollower.code())
+        {
             let image = broker.image();
             let topic_id = image.topics.id_of(&topic.name).unwrap_or(topic.topic_id);
-            let Some(partition) = image.topics.partition(topic_id, PartitionIndex(answer.index)) else {
+            let Some(partition) = image.topics.partition(topic_id, PartitionIndex(answer.index))
+            else {
                 continue;
             };
-            // Prefer the leader that the local replica follows, because the replica is updated before the metadata image is published.
-            let (leader, epoch) = match broker.replica_by_id(topic_id, answer.index).map(|it| it.role()) {
-                Ok(Role::Follower { epoch, leader }) => (leader, epoch),
-                _ => (partition.leader, partition.leader_epoch),
-            };
+            // Prefer the leader that the local replica follows, because the replica is updated
+            // before the metadata image is published.
+            let (leader, epoch) =
+                match broker.replica_by_id(topic_id, answer.index).map(|it| it.role()) {
+                    Ok(Role::Follower { epoch, leader }) => (leader, epoch),
+                    _ => (partition.leader, partition.leader_epoch),
+                };
             let node_id = leader.0;
             answer.current_leader = LeaderIdAndEpoch { leader_id: node_id, leader_epoch: epoch.0 };
             if let Some(leader) = image.cluster.broker(leader)
@@ -142,7 +161,12 @@ fn response(
                 && node_endpoints.iter().all(|named| named.node_id != node_id)
             {
                 let (host, port) = (endpoint.host.clone(), endpoint.port.into());
-                node_endpoints.push(NodeEndpoint { node_id, host, port, rack: leader.rack.clone() });
+                node_endpoints.push(NodeEndpoint {
+                    node_id,
+                    host,
+                    port,
+                    rack: leader.rack.clone(),
+                });
             }
         }
     }
@@ -153,7 +177,9 @@ fn response(
 fn has_transactional_records(view: &ProduceRequestView, body: &[u8]) -> bool {
     let partitions = view.topics.iter().flat_map(|topic| &topic.partitions);
     let batches = partitions.filter_map(|partition| body.get(partition.records.clone()?));
-    batches.filter_map(|bytes| BatchHeader::parse(bytes).ok()).any(|header| header.is_transactional())
+    batches
+        .filter_map(|bytes| BatchHeader::parse(bytes).ok())
+        .any(|header| header.is_transactional())
 }
 
 fn start_topic(
@@ -171,7 +197,9 @@ fn start_topic(
     let appends = topic
         .partitions
         .iter()
-        .map(|wanted| (wanted.index, start_partition(request, body, topic, wanted, terms, deferred)))
+        .map(|wanted| {
+            (wanted.index, start_partition(request, body, topic, wanted, terms, deferred))
+        })
         .collect();
     Topic { answer, appends }
 }
@@ -220,7 +248,9 @@ fn admit<'b>(
             request.check_topic(operation, &topic.name, topic.topic_id).map_err(Refused::code)?;
         }
     } else if !request.is_dead_letter_write(&topic.name, topic.topic_id) {
-        request.check_topic(AclOperation::Write, &topic.name, topic.topic_id).map_err(Refused::code)?;
+        request
+            .check_topic(AclOperation::Write, &topic.name, topic.topic_id)
+            .map_err(Refused::code)?;
     }
     let found = if request.version >= TOPIC_IDS_FROM {
         request.broker.partition_by_id(topic.topic_id, wanted.index)
@@ -237,15 +267,17 @@ fn admit<'b>(
     Ok((partition, batch, acks))
 }
 
-/// Completes an acks=0 Produce request without a response. If an append failed, closes the connection: that is the only way to report the
-/// error, and makes the client refresh its metadata.
+/// Completes an acks=0 Produce request without a response. If an append failed, closes the
+/// connection: that is the only way to report the error, and makes the client refresh its metadata.
 fn silent(topics: &[Topic]) -> Result<Reply, Close> {
     for topic in topics {
         for (index, append) in &topic.appends {
             if let PendingAppend::Made(Err(refused)) = append {
                 let (name, id) = (&topic.answer.name, topic.answer.topic_id);
                 let code = refused.code.name();
-                return Err(Close(format!("Produce with acks=0 failed: {name}({id})-{index}: {code}")));
+                return Err(Close(format!(
+                    "Produce with acks=0 failed: {name}({id})-{index}: {code}"
+                )));
             }
         }
     }

@@ -1,7 +1,7 @@
 //! RenewDelegationToken (key 39), versions 1 and 2 (KIP-48): extends a token's expiry time.
 //!
-//! Only a token's owner and renewers may renew it, regardless of ACLs. The controller checks this (`headwater_controller`,
-//! `delegation_tokens.rs`).
+//! Only a token's owner and renewers may renew it, regardless of ACLs. The controller checks this
+//! (`headwater_controller`, `delegation_tokens.rs`).
 
 use headwater_base::ErrorCode;
 use headwater_controller::{RenewDelegationToken, TokenChange};
@@ -11,14 +11,16 @@ use headwater_protocol::messages::renew_delegation_token_response::RenewDelegati
 
 use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::RenewDelegationToken, decides: ApiHandler::Controller(handle) };
+pub const ROW: Row =
+    Row { key: ApiKey::RenewDelegationToken, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let RenewDelegationTokenRequest { hmac, renew_period_ms: period_ms } = request.decode(body)?;
     if !request.peer.may_ask_for_tokens() {
         return Ok(request.answerer.now(&answer(ErrorCode::DelegationTokenRequestNotAllowed, -1)));
     }
-    let (principal, wall_clock_ms) = (request.peer.principal.clone(), request.server.runtime.wall_clock_ms());
+    let (principal, wall_clock_ms) =
+        (request.peer.principal.clone(), request.server.runtime.wall_clock_ms());
     let operation = RenewDelegationToken(TokenChange { hmac, principal, period_ms, wall_clock_ms });
     let controller = request.controller();
     Ok(request.answerer.later(async move {
@@ -30,5 +32,9 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
 }
 
 fn answer(error: ErrorCode, expiry_timestamp_ms: i64) -> RenewDelegationTokenResponse {
-    RenewDelegationTokenResponse { error_code: error.code(), expiry_timestamp_ms, throttle_time_ms: 0 }
+    RenewDelegationTokenResponse {
+        error_code: error.code(),
+        expiry_timestamp_ms,
+        throttle_time_ms: 0,
+    }
 }

@@ -2,7 +2,8 @@
 //!
 //! Version 1 adds the session lifetime (KIP-368). Version 2 uses the flexible encoding.
 //!
-//! `connection/authentication.rs` handles this request during authentication. At any other time it gets ILLEGAL_SASL_STATE here.
+//! `connection/authentication.rs` handles this request during authentication. At any other time it
+//! gets ILLEGAL_SASL_STATE here.
 
 use headwater_base::ErrorCode;
 use headwater_protocol::api::ApiKey;
@@ -15,7 +16,9 @@ pub const ROW: Row = Row { key: ApiKey::SaslAuthenticate, decides: ApiHandler::B
 fn handle(request: &ControllerRequest<'_>, _: &mut [u8]) -> Result<Reply, Close> {
     Ok(request.answerer.now(&SaslAuthenticateResponse {
         error_code: ErrorCode::IllegalSaslState.code(),
-        error_message: Some("SaslAuthenticate request received after successful authentication".to_owned()),
+        error_message: Some(
+            "SaslAuthenticate request received after successful authentication".to_owned(),
+        ),
         ..SaslAuthenticateResponse::default()
     }))
 }

@@ -1,8 +1,10 @@
 //! SaslHandshake (key 17), versions 0–1: a client selects a SASL mechanism.
 //!
-//! After a version 0 handshake the client sends raw SASL messages; after version 1 it sends SaslAuthenticate requests.
+//! After a version 0 handshake the client sends raw SASL messages; after version 1 it sends
+//! SaslAuthenticate requests.
 //!
-//! `connection/authentication.rs` handles this request during authentication. At any other time it gets ILLEGAL_SASL_STATE here.
+//! `connection/authentication.rs` handles this request during authentication. At any other time it
+//! gets ILLEGAL_SASL_STATE here.
 
 use headwater_base::ErrorCode;
 use headwater_protocol::api::ApiKey;

@@ -1,11 +1,14 @@
-//! StreamsGroupHeartbeat (key 88), versions 0–1: a member of a streams group joins, reconciles its tasks or leaves (KIP-1071).
+//! StreamsGroupHeartbeat (key 88), versions 0–1: a member of a streams group joins, reconciles its
+//! tasks or leaves (KIP-1071).
 //!
 //! Version 1 adds the acceptable recovery lag and the status MISSING_CLIENT_TAGS.
 //!
-//! UNSUPPORTED_VERSION while `streams.version` is 0 or `group.coordinator.rebalance.protocols` omits `streams`.
+//! UNSUPPORTED_VERSION while `streams.version` is 0 or `group.coordinator.rebalance.protocols`
+//! omits `streams`.
 //!
-//! Missing internal topics are created by a CreateTopics request in the client's name, so its ACLs and its mutation quota apply.
-//! Unlike Kafka, the response waits for that request, and its status has the reason of a failure at once.
+//! Missing internal topics are created by a CreateTopics request in the client's name, so its ACLs
+//! and its mutation quota apply. Unlike Kafka, the response waits for that request, and its status
+//! has the reason of a failure at once.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -16,22 +19,29 @@ use headwater_base::error_code::ErrorCode;
 use headwater_base::{AclOperation, Resource};
 use headwater_controller::topic_name;
 use headwater_group::Caller;
-use headwater_group::streams::{HeartbeatResult, StatusCode, StreamsGroupHeartbeat, check_heartbeat};
+use headwater_group::streams::{
+    HeartbeatResult, StatusCode, StreamsGroupHeartbeat, check_heartbeat,
+};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::header::read_response_header;
 use headwater_protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
-use headwater_protocol::messages::create_topics_response::{CreatableTopicResult, CreateTopicsResponse};
+use headwater_protocol::messages::create_topics_response::{
+    CreatableTopicResult, CreateTopicsResponse,
+};
 use headwater_protocol::messages_4_4::streams_group_heartbeat_request::{
     StreamsGroupHeartbeatRequest, Topology,
 };
 use headwater_protocol::{Message, Reader, Writer};
 use headwater_runtime::LineLimit;
 
-use super::{ApiHandler, Close, Reply, Request, RequestHeader, ResponseEncoder, Row, Server, dispatch};
+use super::{
+    ApiHandler, Close, Reply, Request, RequestHeader, ResponseEncoder, Row, Server, dispatch,
+};
 use crate::broker::Broker;
 use crate::request::{Peer, Piece};
 
-pub const ROW: Row = Row { key: ApiKey::StreamsGroupHeartbeat, decides: ApiHandler::Broker(handle) };
+pub const ROW: Row =
+    Row { key: ApiKey::StreamsGroupHeartbeat, decides: ApiHandler::Broker(handle) };
 
 const STREAMS_VERSION: &str = "streams.version";
 const CREATE_TOPICS_VERSION: i16 = 7;
@@ -40,8 +50,8 @@ const CREATE_TIMEOUT_MS: u16 = 5_000;
 /// The maximum number of failed internal topic creations that a heartbeat's status message lists.
 const FAILURES_IN_STATUS: usize = 3;
 
-/// Whether streams groups are enabled (`KafkaApis.isStreamsGroupProtocolEnabled`). If not, logs how to enable them, because Kafka's error
-/// response has no message and clients show their own text.
+/// Whether streams groups are enabled (`KafkaApis.isStreamsGroupProtocolEnabled`). If not, logs how
+/// to enable them, because Kafka's error response has no message and clients show their own text.
 pub(super) fn is_enabled(broker: &Broker) -> bool {
     static LINES: LineLimit = LineLimit::new();
     let remedy = if !broker.config.groups().serves_streams_protocol {
@@ -78,8 +88,10 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         let HeartbeatResult { mut response, missing_topics } =
             decided.await.unwrap_or_else(|error| HeartbeatResult::error(error, None));
         let mut statuses = response.status.iter_mut().flatten();
-        if let Some(status) = statuses.find(|it| it.status_code == StatusCode::MissingInternalTopics as i8)
-            && let Err(why) = create_internal_topics(&broker, &peer, client_id, missing_topics).await
+        if let Some(status) =
+            statuses.find(|it| it.status_code == StatusCode::MissingInternalTopics as i8)
+            && let Err(why) =
+                create_internal_topics(&broker, &peer, client_id, missing_topics).await
         {
             status.status_detail = format!("{}; {why}.", status.status_detail);
         }
@@ -120,7 +132,10 @@ fn check(
 fn topics_of(topology: &Topology) -> Vec<&str> {
     let all = topology.subtopologies.iter().flat_map(|it| {
         let internal = it.repartition_source_topics.iter().chain(&it.state_changelog_topics);
-        it.source_topics.iter().chain(&it.repartition_sink_topics).chain(internal.map(|topic| &topic.name))
+        it.source_topics
+            .iter()
+            .chain(&it.repartition_sink_topics)
+            .chain(internal.map(|topic| &topic.name))
     });
     let mut seen = BTreeSet::new();
     all.map(String::as_str).filter(|topic| seen.insert(*topic)).collect()
@@ -149,7 +164,8 @@ fn list_failures(failed: &[CreatableTopicResult]) -> String {
     }
 }
 
-/// Creates a streams group's internal topics, or none unless the client may create all. An error is reported in the heartbeat's status.
+/// Creates a streams group's internal topics, or none unless the client may create all. An error is
+/// reported in the heartbeat's status.
 async fn create_internal_topics(
     broker: &Arc<Broker>,
     peer: &Rc<Peer>,
@@ -160,7 +176,8 @@ async fn create_internal_topics(
     if !denied.is_empty() {
         return Err(CreationError::Unauthorized(Vec::from_iter(denied)));
     }
-    let request = CreateTopicsRequest { topics, timeout_ms: CREATE_TIMEOUT_MS.into(), validate_only: false };
+    let request =
+        CreateTopicsRequest { topics, timeout_ms: CREATE_TIMEOUT_MS.into(), validate_only: false };
     let sent = send_as_client(broker, peer, client_id, &request);
     let Ok(Some(response)) =
         broker.runtime.timeout(Duration::from_millis(CREATE_TIMEOUT_MS.into()), sent).await
@@ -170,12 +187,16 @@ async fn create_internal_topics(
     let mut failed = response.topics;
     // TOPIC_ALREADY_EXISTS means that another member created the topic first.
     failed.retain(|topic| {
-        !matches!(ErrorCode::from_code(topic.error_code), ErrorCode::None | ErrorCode::TopicAlreadyExists)
+        !matches!(
+            ErrorCode::from_code(topic.error_code),
+            ErrorCode::None | ErrorCode::TopicAlreadyExists
+        )
     });
     if failed.is_empty() { Ok(()) } else { Err(CreationError::Rejected(failed)) }
 }
 
-/// Handles `request` as if the client had sent it, which forwards it to the controller with the client's principal.
+/// Handles `request` as if the client had sent it, which forwards it to the controller with the
+/// client's principal.
 async fn send_as_client(
     broker: &Arc<Broker>,
     peer: &Rc<Peer>,
@@ -185,9 +206,12 @@ async fn send_as_client(
     let (key, version) = (ApiKey::CreateTopics, CREATE_TOPICS_VERSION);
     let mut body = Writer::new();
     request.encode_message(&mut body, version).ok()?;
-    let header = RequestHeader { answerer: ResponseEncoder { key, version, correlation_id: 0 }, client_id };
+    let header =
+        RequestHeader { answerer: ResponseEncoder { key, version, correlation_id: 0 }, client_id };
     let response =
-        match dispatch(&Server::Broker(Arc::clone(broker)), peer, header, &mut body.into_bytes()).ok()? {
+        match dispatch(&Server::Broker(Arc::clone(broker)), peer, header, &mut body.into_bytes())
+            .ok()?
+        {
             Reply::Now(response) => response,
             Reply::Later(response) => response.await,
             Reply::Silent => return None,

@@ -1,7 +1,7 @@
 //! StreamsGroupTopologyDescriptionUpdate (key 93), version 0 (KIP-1331).
 //!
-//! Kafka stores topology descriptions only through a Java plugin. This broker responds as Kafka does without one, and its heartbeat
-//! responses never ask for a description.
+//! Kafka stores topology descriptions only through a Java plugin. This broker responds as Kafka
+//! does without one, and its heartbeat responses never ask for a description.
 
 use headwater_base::{AclOperation, ErrorCode, Resource};
 use headwater_protocol::api::ApiKey;

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 pub use headwater_controller::topic_name::is_internal;
 
-/// Whether the metadata marks a topic as internal, so that listings and subscriptions by pattern leave it out. Unlike the coordinators'
-/// topics, the audit topic accepts records from clients: the services write to it.
+/// Whether the metadata marks a topic as internal, so that listings and subscriptions by pattern
+/// leave it out. Unlike the coordinators' topics, the audit topic accepts records from clients: the
+/// services write to it.
 pub fn is_listed_as_internal(name: &str) -> bool {
     is_internal(name) || name == headwater_audit::TOPIC
 }

@@ -1,5 +1,5 @@
-//! Verifies a transaction with its coordinator before the transaction's first batch is appended to a partition
-//! (`AddPartitionsToTxnManager`).
+//! Verifies a transaction with its coordinator before the transaction's first batch is appended to
+//! a partition (`AddPartitionsToTxnManager`).
 
 use std::time::Duration;
 
@@ -18,11 +18,12 @@ const ADDS_FROM: i16 = 12;
 /// The first version of Produce whose clients know TRANSACTION_ABORTABLE.
 const ABORTABLE_FROM: i16 = 11;
 
-/// The first back-off after CONCURRENT_TRANSACTIONS. Markers take one disk write, often far less than
-/// `add.partitions.to.txn.retry.backoff.ms`, which is the longest back-off.
+/// The first back-off after CONCURRENT_TRANSACTIONS. Markers take one disk write, often far less
+/// than `add.partitions.to.txn.retry.backoff.ms`, which is the longest back-off.
 const FIRST_PAUSE: Duration = Duration::from_millis(1);
 
-/// A produced batch whose transaction must be verified with the coordinator, because it is not open in the partition's log yet.
+/// A produced batch whose transaction must be verified with the coordinator, because it is not open
+/// in the partition's log yet.
 pub(super) struct VerifiedAppend {
     operation: VerificationRequest,
     verification: Verification,
@@ -31,7 +32,8 @@ pub(super) struct VerifiedAppend {
 }
 
 impl VerifiedAppend {
-    /// Starts to verify the batch's transaction; `None` if the transaction is already open in the log.
+    /// Starts to verify the batch's transaction; `None` if the transaction is already open in the
+    /// log.
     pub(super) fn start(
         partition: &Partition,
         transactional_id: &str,
@@ -50,7 +52,8 @@ impl VerifiedAppend {
         Some(Self { operation, verification, version })
     }
 
-    /// Asks the transaction coordinator to add the partition to the producer's transaction, or to verify that it has already been added.
+    /// Asks the transaction coordinator to add the partition to the producer's transaction, or to
+    /// verify that it has already been added.
     pub(super) async fn ask(self, broker: &Broker) -> Result<Verification, ErrorCode> {
         if self.operation.transactional_id.is_empty() {
             return Err(ErrorCode::InvalidRequest);
@@ -71,13 +74,15 @@ pub(super) struct VerificationRequest {
     pub(super) transactional_id: String,
     pub(super) producer: ProducerIdAndEpoch,
     pub(super) partition: TopicPartition,
-    /// Whether to add the partition to the producer's transaction, instead of only verifying that it was already added.
+    /// Whether to add the partition to the producer's transaction, instead of only verifying that
+    /// it was already added.
     pub(super) adds: bool,
 }
 
 impl VerificationRequest {
-    /// Asks the transaction coordinator to add the partition to the transaction, or to verify that it was added. Returns the error code
-    /// for the producer, which is NETWORK_EXCEPTION if a remote coordinator did not respond.
+    /// Asks the transaction coordinator to add the partition to the transaction, or to verify that
+    /// it was added. Returns the error code for the producer, which is NETWORK_EXCEPTION if a
+    /// remote coordinator did not respond.
     pub(super) async fn ask(self, broker: &Broker) -> ErrorCode {
         let values = broker.config.current().transactions();
         if !self.adds && !values.verifies {
@@ -88,16 +93,20 @@ impl VerificationRequest {
         let mut delays = Delays::new(FIRST_PAUSE, longest);
         loop {
             let answer = self.attempt(broker).await;
-            // Retry CONCURRENT_TRANSACTIONS in the broker while the previous transaction's markers are written; that is faster than a
-            // retry by the producer.
-            if answer == ErrorCode::ConcurrentTransactions && self.adds && broker.runtime.now() < deadline {
+            // Retry CONCURRENT_TRANSACTIONS in the broker while the previous transaction's markers
+            // are written; that is faster than a retry by the producer.
+            if answer == ErrorCode::ConcurrentTransactions
+                && self.adds
+                && broker.runtime.now() < deadline
+            {
                 broker.runtime.sleep(delays.next_delay()).await;
                 continue;
             }
             return match answer {
                 ErrorCode::ProducerFenced => ErrorCode::InvalidProducerEpoch,
                 ErrorCode::ConcurrentTransactions if self.adds => answer,
-                // Map retriable coordinator errors to NOT_ENOUGH_REPLICAS, which old producers retry without refreshing their metadata.
+                // Map retriable coordinator errors to NOT_ENOUGH_REPLICAS, which old producers
+                // retry without refreshing their metadata.
                 ErrorCode::ConcurrentTransactions
                 | ErrorCode::CoordinatorLoadInProgress
                 | ErrorCode::CoordinatorNotAvailable
@@ -111,15 +120,20 @@ impl VerificationRequest {
     fn coordinator(&self, broker: &Broker) -> Result<Option<RemoteBroker>, ErrorCode> {
         let index = broker.transactions.partition_for(&self.transactional_id);
         let index = index.ok_or(ErrorCode::CoordinatorNotAvailable)?;
-        let partition =
-            TopicPartition { topic: TRANSACTIONS_TOPIC.to_owned(), partition: PartitionIndex(index) };
+        let partition = TopicPartition {
+            topic: TRANSACTIONS_TOPIC.to_owned(),
+            partition: PartitionIndex(index),
+        };
         let image = broker.image();
         match leader_of(&image, &partition) {
             None | Some(NodeId::NONE) => Err(ErrorCode::CoordinatorNotAvailable),
             Some(leader) if leader == broker.node_id => Ok(None),
             Some(leader) => {
-                let neighbor =
-                    RemoteBroker::find(&image, leader, &broker.config.file().listeners.inter_broker);
+                let neighbor = RemoteBroker::find(
+                    &image,
+                    leader,
+                    &broker.config.file().listeners.inter_broker,
+                );
                 neighbor.map(Some).ok_or(ErrorCode::CoordinatorNotAvailable)
             }
         }
@@ -144,12 +158,19 @@ impl VerificationRequest {
         let (transactional_id, producer) = (self.transactional_id.clone(), self.producer);
         let partitions = [self.partition.clone()].into();
         if self.adds {
-            let operation = AddPartitions { transactional_id, producer, partitions, client_version: 2 };
-            return broker.transactions.ask_confirmed(operation).await.unwrap_or_else(|error| error);
+            let operation =
+                AddPartitions { transactional_id, producer, partitions, client_version: 2 };
+            return broker
+                .transactions
+                .ask_confirmed(operation)
+                .await
+                .unwrap_or_else(|error| error);
         }
         let operation = VerifyPartitions { transactional_id, producer, partitions };
         match broker.transactions.ask_confirmed(operation).await {
-            Ok(verdicts) => verdicts.first().map_or(ErrorCode::UnknownServerError, |(_, verdict)| *verdict),
+            Ok(verdicts) => {
+                verdicts.first().map_or(ErrorCode::UnknownServerError, |(_, verdict)| *verdict)
+            }
             Err(error) => error,
         }
     }

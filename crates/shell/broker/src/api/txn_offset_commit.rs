@@ -1,10 +1,12 @@
-//! TxnOffsetCommit (key 28), versions 0–6: stores offsets that take effect when the transaction commits.
+//! TxnOffsetCommit (key 28), versions 0–6: stores offsets that take effect when the transaction
+//! commits.
 //!
-//! Version 3 adds the member id and generation (KIP-447), and version 4 TRANSACTION_ABORTABLE. From version 5 the request also adds the
-//! offsets partition to the transaction (KIP-890). Version 6 adds topic ids, GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319).
+//! Version 3 adds the member id and generation (KIP-447), and version 4 TRANSACTION_ABORTABLE. From
+//! version 5 the request also adds the offsets partition to the transaction (KIP-890). Version 6
+//! adds topic ids, GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319).
 //!
-//! The offsets are written as transactional records to the group's `__consumer_offsets` partition. So the transaction is first verified
-//! with its coordinator, as for a Produce request.
+//! The offsets are written as transactional records to the group's `__consumer_offsets` partition.
+//! So the transaction is first verified with its coordinator, as for a Produce request.
 
 use std::sync::Arc;
 
@@ -32,7 +34,8 @@ pub const ROW: Row = Row { key: ApiKey::TxnOffsetCommit, decides: ApiHandler::Br
 const LOADING_FROM: i16 = 2;
 /// The first version whose clients know TRANSACTION_ABORTABLE.
 const ABORTABLE_FROM: i16 = 4;
-/// The first TxnOffsetCommit version that implicitly adds the group's offsets to the transaction, without an AddOffsetsToTxn request.
+/// The first TxnOffsetCommit version that implicitly adds the group's offsets to the transaction,
+/// without an AddOffsetsToTxn request.
 const ADDS_FROM: i16 = 5;
 /// The first version that has topic ids instead of names.
 const TOPIC_IDS_FROM: i16 = 6;
@@ -90,7 +93,8 @@ async fn commit(
         epoch: ProducerEpoch(message.producer_epoch),
     };
     let index = broker.groups.partition_for(&message.group_id).ok_or(ErrorCode::NotCoordinator)?;
-    let partition = broker.partition(OFFSETS_TOPIC, index).map_err(|_| ErrorCode::NotCoordinator)?;
+    let partition =
+        broker.partition(OFFSETS_TOPIC, index).map_err(|_| ErrorCode::NotCoordinator)?;
     let offsets = TransactionalBatch::of_coordinator(producer.id, producer.epoch);
     let verification = partition.start_verification(offsets, version >= ADDS_FROM);
     if verification.is_some() {
@@ -105,18 +109,20 @@ async fn commit(
             ErrorCode::TransactionAbortable if version < ABORTABLE_FROM => {
                 return Err(ErrorCode::InvalidTxnState);
             }
-            // Transaction verification reports a retriable failure as NOT_ENOUGH_REPLICAS, for Produce. Return COORDINATOR_NOT_AVAILABLE
-            // instead, which TxnOffsetCommit clients retry.
+            // Transaction verification reports a retriable failure as NOT_ENOUGH_REPLICAS, for
+            // Produce. Return COORDINATOR_NOT_AVAILABLE instead, which TxnOffsetCommit clients
+            // retry.
             ErrorCode::NotEnoughReplicas => return Err(ErrorCode::CoordinatorNotAvailable),
-            // Map a network error to COORDINATOR_LOAD_IN_PROGRESS, which the client retries without looking up the group coordinator
-            // again.
+            // Map a network error to COORDINATOR_LOAD_IN_PROGRESS, which the client retries without
+            // looking up the group coordinator again.
             ErrorCode::NetworkException => return Err(ErrorCode::CoordinatorLoadInProgress),
             error => return Err(error),
         }
     }
     let patience = broker.config.groups().commit_timeout;
-    let asked =
-        broker.groups.ask_confirmed(CommitTransactionalOffsets { request: message, version }, verification);
+    let asked = broker
+        .groups
+        .ask_confirmed(CommitTransactionalOffsets { request: message, version }, verification);
     broker.runtime.timeout(patience, asked).await.unwrap_or(Err(ErrorCode::CoordinatorNotAvailable))
 }
 
@@ -152,12 +158,16 @@ fn take_refused(
     out
 }
 
-fn refused(topics: &[TxnOffsetCommitRequestTopic], error: ErrorCode) -> Vec<TxnOffsetCommitResponseTopic> {
+fn refused(
+    topics: &[TxnOffsetCommitRequestTopic],
+    error: ErrorCode,
+) -> Vec<TxnOffsetCommitResponseTopic> {
     let refuse = |topic: &TxnOffsetCommitRequestTopic| {
-        let partitions = topic.partitions.iter().map(|partition| TxnOffsetCommitResponsePartition {
-            partition_index: partition.partition_index,
-            error_code: error.code(),
-        });
+        let partitions =
+            topic.partitions.iter().map(|partition| TxnOffsetCommitResponsePartition {
+                partition_index: partition.partition_index,
+                error_code: error.code(),
+            });
         TxnOffsetCommitResponseTopic {
             name: topic.name.clone(),
             topic_id: topic.topic_id,

@@ -1,6 +1,7 @@
 //! UnregisterBroker (key 64), version 0 (KIP-631).
 //!
-//! The active controller processes this request; the logic is in `unregister_broker.rs` of `headwater_controller`.
+//! The active controller processes this request; the logic is in `unregister_broker.rs` of
+//! `headwater_controller`.
 
 use headwater_base::AclOperation;
 use headwater_controller::ApiError;

@@ -1,6 +1,7 @@
 //! UnregisterController (key 94), version 0 (KIP-1312).
 //!
-//! The active controller processes this request; the logic is in `unregister_controller.rs` of `headwater_controller`.
+//! The active controller processes this request; the logic is in `unregister_controller.rs` of
+//! `headwater_controller`.
 
 use headwater_base::AclOperation;
 use headwater_controller::ApiError;
@@ -10,7 +11,8 @@ use headwater_protocol::messages::unregister_controller_response::UnregisterCont
 
 use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::UnregisterController, decides: ApiHandler::Controller(handle) };
+pub const ROW: Row =
+    Row { key: ApiKey::UnregisterController, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: UnregisterControllerRequest = request.decode(body)?;

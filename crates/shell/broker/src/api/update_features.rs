@@ -1,10 +1,11 @@
 //! UpdateFeatures (key 57), versions 0–2 (KIP-584).
 //!
-//! Version 0 has `allow_downgrade`, which Kafka ignores. Version 1 adds upgrade types and `validate_only`. Version 2 has no per-feature
-//! results, because the update is atomic.
+//! Version 0 has `allow_downgrade`, which Kafka ignores. Version 1 adds upgrade types and
+//! `validate_only`. Version 2 has no per-feature results, because the update is atomic.
 //!
-//! The controller validates and applies the feature update (`headwater_controller`, `update_features.rs`). When the response is sent,
-//! this node's ApiVersions reports the new levels.
+//! The controller validates and applies the feature update (`headwater_controller`,
+//! `update_features.rs`). When the response is sent, this node's ApiVersions reports the new
+//! levels.
 
 use headwater_base::AclOperation;
 use headwater_controller::{ApiError, UpdateFeatures};
@@ -23,7 +24,8 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     }
     let (controller, version) = (request.controller(), request.version);
     Ok(request.answerer.later(async move {
-        // Wait for the controller without a timeout, because Kafka ignores this request's `timeout_ms`.
+        // Wait for the controller without a timeout, because Kafka ignores this request's
+        // `timeout_ms`.
         match controller.ask(UpdateFeatures { request: message, version }, None).await {
             Ok(answer) => answer,
             Err(error) => failed(error),

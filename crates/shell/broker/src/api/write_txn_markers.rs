@@ -1,15 +1,20 @@
-//! WriteTxnMarkers (key 27), versions 1–2: appends commit and abort markers to partitions that this broker leads.
+//! WriteTxnMarkers (key 27), versions 1–2: appends commit and abort markers to partitions that this
+//! broker leads.
 //!
-//! Version 2 adds the `transaction.version` level (KIP-1228). The request comes from coordinators on other brokers, and from
-//! `kafka-transactions --abort` for a hanging transaction.
+//! Version 2 adds the `transaction.version` level (KIP-1228). The request comes from coordinators
+//! on other brokers, and from `kafka-transactions --abort` for a hanging transaction.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
-use headwater_base::{AclOperation, PartitionIndex, ProducerEpoch, ProducerId, Resource, TopicPartition};
+use headwater_base::{
+    AclOperation, PartitionIndex, ProducerEpoch, ProducerId, Resource, TopicPartition,
+};
 use headwater_protocol::api::ApiKey;
-use headwater_protocol::messages::write_txn_markers_request::{WritableTxnMarker, WriteTxnMarkersRequest};
+use headwater_protocol::messages::write_txn_markers_request::{
+    WritableTxnMarker, WriteTxnMarkersRequest,
+};
 use headwater_protocol::messages::write_txn_markers_response::{
     WritableTxnMarkerPartitionResult, WritableTxnMarkerResult, WritableTxnMarkerTopicResult,
     WriteTxnMarkersResponse,
@@ -35,12 +40,15 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             partition: PartitionIndex(index),
         };
         let topics = marker.topics.iter();
-        topics.flat_map(|it| it.partition_indexes.iter().map(|index| of(&it.name, *index))).collect()
+        topics
+            .flat_map(|it| it.partition_indexes.iter().map(|index| of(&it.name, *index)))
+            .collect()
     };
     let (broker, last_heard) = (Arc::clone(request.broker), request.peer.last_heard.clone());
     let may_be_late = may_be_late(&broker, &last_heard);
     Ok(request.answerer.later(async move {
-        // Start all appends before awaiting any: a coordinator sends many markers, and each waits for replication.
+        // Start all appends before awaiting any: a coordinator sends many markers, and each waits
+        // for replication.
         let mut begun = Vec::new();
         for marker in message.markers {
             let end = TransactionEnd {
@@ -61,7 +69,10 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 };
                 (partition, written)
             };
-            begun.push((marker.producer_id, partitions(&marker).into_iter().map(begin).collect::<Vec<_>>()));
+            begun.push((
+                marker.producer_id,
+                partitions(&marker).into_iter().map(begin).collect::<Vec<_>>(),
+            ));
         }
         let mut markers = Vec::new();
         for (producer_id, partitions) in begun {
@@ -80,7 +91,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// Whether the sending broker may have abandoned this request after its `request.timeout.ms`. See [`LastResponseTime`].
+/// Whether the sending broker may have abandoned this request after its `request.timeout.ms`. See
+/// [`LastResponseTime`].
 fn may_be_late(broker: &Broker, last_heard: &LastResponseTime) -> bool {
     let silence_ms = u128::try_from(broker.runtime.wall_clock_ms() - last_heard.get()).unwrap_or(0);
     2 * silence_ms > broker.config.file().request_timeout().as_millis()
@@ -96,9 +108,10 @@ fn by_topic(verdicts: Verdicts) -> Vec<WritableTxnMarkerTopicResult> {
         };
         match topics.last_mut().filter(|topic| topic.name == partition.topic) {
             Some(topic) => topic.partitions.push(result),
-            None => {
-                topics.push(WritableTxnMarkerTopicResult { name: partition.topic, partitions: vec![result] })
-            }
+            None => topics.push(WritableTxnMarkerTopicResult {
+                name: partition.topic,
+                partitions: vec![result],
+            }),
         }
     }
     topics

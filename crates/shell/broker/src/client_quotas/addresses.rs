@@ -49,10 +49,13 @@ pub fn change(runtime: &Runtime, current: &Arc<ArcSwap<AddressRates>>, quotas: &
                 Ok(found) => found.iter().for_each(|address| {
                     all.named.entry(address.ip().to_canonical()).or_insert(rate);
                 }),
-                Err(error) => tracing::warn!(host, %error, "cannot find the address of a host with a quota"),
+                Err(error) => {
+                    tracing::warn!(host, %error, "cannot find the address of a host with a quota")
+                }
             }
         }
-        // Publish the quotas with the resolved addresses, unless the quotas changed again during the DNS lookups.
+        // Publish the quotas with the resolved addresses, unless the quotas changed again during
+        // the DNS lookups.
         current.compare_and_swap(&rates, Arc::new(all));
     });
 }

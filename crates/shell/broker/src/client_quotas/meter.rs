@@ -35,7 +35,8 @@ pub struct QuotaUsage {
 impl ClientMeter {
     #[must_use]
     pub fn new(kind: QuotaKind, windows: Windows) -> Self {
-        // As in `ClientRequestQuotaManager`, request throttling is capped at one window: waiting longer does not recover thread time.
+        // As in `ClientRequestQuotaManager`, request throttling is capped at one window: waiting
+        // longer does not recover thread time.
         let longest_wait = if kind == QuotaKind::Request { windows.length } else { Duration::MAX };
         Self { windows, longest_wait, state: Mutex::default() }
     }
@@ -48,7 +49,8 @@ impl ClientMeter {
         self.state().limit = limit;
     }
 
-    /// The maximum size of one response in bytes, chosen so that the client is not throttled for much longer than one quota window.
+    /// The maximum size of one response in bytes, chosen so that the client is not throttled for
+    /// much longer than one quota window.
     #[must_use]
     pub fn at_a_time(&self) -> f64 {
         self.state().limit * self.windows.length.as_secs_f64()
@@ -79,6 +81,9 @@ impl ClientMeter {
         let (mut state, now_ms) = (self.state(), now.as_millis());
         let rate = state.rate.per_second(self.windows, now_ms);
         let waits = state.waits.per_second(self.windows, now_ms);
-        QuotaUsage { rate, throttle_time_ms: waits / state.wait_count.per_second(self.windows, now_ms) }
+        QuotaUsage {
+            rate,
+            throttle_time_ms: waits / state.wait_count.per_second(self.windows, now_ms),
+        }
     }
 }

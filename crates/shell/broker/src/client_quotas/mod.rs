@@ -1,11 +1,12 @@
-//! Enforces the quotas of users, client ids and IP addresses on this node (`ClientQuotaManager`, `ClientQuotaMetadataManager`).
+//! Enforces the quotas of users, client ids and IP addresses on this node (`ClientQuotaManager`,
+//! `ClientQuotaMetadataManager`).
 //!
 //! ```text
 //! metadata ─follow→ quotas, a new generation ─look-up, once for each connection→ ClientLimits ─every request→ ClientMeter
 //! ```
 //!
-//! A connection looks up its limits again when the generation, user or client id changes. If the cluster has no quotas, a request costs
-//! one atomic load. `headwater_quota` has the rules.
+//! A connection looks up its limits again when the generation, user or client id changes. If the
+//! cluster has no quotas, a request costs one atomic load. `headwater_quota` has the rules.
 
 mod addresses;
 mod meter;
@@ -31,7 +32,8 @@ pub use meter::{ClientMeter, QuotaUsage};
 /// The number of per-client quota usage trackers at which idle ones start to be removed.
 const SWEEP_FROM: usize = 1_000;
 
-/// Identifies a quota's usage meter by quota type, user and client id. Either the user or the client id may be empty.
+/// Identifies a quota's usage meter by quota type, user and client id. Either the user or the
+/// client id may be empty.
 type MeterKey = (QuotaKind, String, String);
 
 pub struct ClientQuotas {
@@ -39,7 +41,8 @@ pub struct ClientQuotas {
     windows: Windows,
     /// Whether client quotas are enforced; false with `headwater.not.enforced=client.quotas`.
     is_enforced: bool,
-    /// The version of the quota configuration: zero while no client has a quota, and different after each change.
+    /// The version of the quota configuration: zero while no client has a quota, and different
+    /// after each change.
     generation: AtomicU64,
     changes: AtomicU64,
     quotas: ArcSwap<QuotasImage>,
@@ -100,7 +103,12 @@ impl ClientQuotas {
     }
 
     /// The limits of a client; `None` if no client of the cluster has a quota.
-    pub fn of(&self, known: &LimitsCache, user: &str, client_id: Option<&str>) -> Option<Arc<ClientLimits>> {
+    pub fn of(
+        &self,
+        known: &LimitsCache,
+        user: &str,
+        client_id: Option<&str>,
+    ) -> Option<Arc<ClientLimits>> {
         let generation = self.generation.load(Ordering::Relaxed);
         if generation == 0 {
             return None;
@@ -133,7 +141,8 @@ impl ClientQuotas {
         self.meters.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Gets or creates the usage meter that is shared by all connections with the same client quota.
+    /// Gets or creates the usage meter that is shared by all connections with the same client
+    /// quota.
     fn meter(&self, kind: QuotaKind, limit: Limit) -> Arc<ClientMeter> {
         let mut meters = self.meters();
         let now = self.runtime.now();
@@ -152,8 +161,10 @@ impl ClientQuotas {
         let mut meters = self.meters();
         meters.retain(|_, meter| Arc::strong_count(meter) > 1 || !meter.is_idle(now));
         let each = meters.iter();
-        each.map(|((kind, user, client), meter)| (*kind, user.clone(), client.clone(), meter.measured(now)))
-            .collect()
+        each.map(|((kind, user, client), meter)| {
+            (*kind, user.clone(), client.clone(), meter.measured(now))
+        })
+        .collect()
     }
 
     fn change(&self, quotas: &QuotasImage) {

@@ -26,7 +26,9 @@ pub(super) fn record_success(server: &SharedServer, peer: &Peer) {
 pub(super) fn record_failure(server: &SharedServer, peer: &Peer, reason: &str) {
     if let Some(log) = &server.audit {
         log.record(
-            event(peer, Outcome::Failure).client(&*peer.host).detail(Refusal::hide_unknown_user(reason)),
+            event(peer, Outcome::Failure)
+                .client(&*peer.host)
+                .detail(Refusal::hide_unknown_user(reason)),
         );
     }
 }

@@ -1,4 +1,5 @@
-//! SASL authentication of a client connection (`org.apache.kafka.common.security.authenticator.SaslServerAuthenticator`).
+//! SASL authentication of a client connection
+//! (`org.apache.kafka.common.security.authenticator.SaslServerAuthenticator`).
 //!
 //! | state | served | next |
 //! | --- | --- | --- |
@@ -6,11 +7,13 @@
 //! | `Handshake` | SaslHandshake | `Exchange` |
 //! | `Exchange` | SASL messages, in SaslAuthenticate or, after SaslHandshake v0, raw | all requests, once authenticated |
 //!
-//! A request that the current SASL state does not allow closes the connection. A failed authentication gets its response after
-//! `connection.failed.authentication.delay.ms`, and the connection is then closed. A client may re-authenticate with the same mechanism
-//! and user (KIP-368). A client that used a token must do so before the token expires.
+//! A request that the current SASL state does not allow closes the connection. A failed
+//! authentication gets its response after `connection.failed.authentication.delay.ms`, and the
+//! connection is then closed. A client may re-authenticate with the same mechanism and user
+//! (KIP-368). A client that used a token must do so before the token expires.
 //!
-//! An unauthenticated client is limited to [`MAX_LOGIN_BYTES`] of request memory, one response, and [`LOGIN_TIME`].
+//! An unauthenticated client is limited to [`MAX_LOGIN_BYTES`] of request memory, one response, and
+//! [`LOGIN_TIME`].
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -86,7 +89,12 @@ impl Login {
     /// Starts a re-authentication.
     #[must_use]
     pub fn renewing(logins: Arc<ListenerLogins>, session: Session, principal: Principal) -> Self {
-        Self { state: State::Handshake, logins, renewed: Some((session, principal)), groups: Groups::new() }
+        Self {
+            state: State::Handshake,
+            logins,
+            renewed: Some((session, principal)),
+            groups: Groups::new(),
+        }
     }
 
     pub(super) fn into_groups(self) -> Groups {
@@ -99,13 +107,15 @@ impl Login {
         self.logins.max_receive_bytes.min(MAX_LOGIN_BYTES)
     }
 
-    /// Whether the next frame is a raw SASL message without a Kafka request header, as after SaslHandshake v0.
+    /// Whether the next frame is a raw SASL message without a Kafka request header, as after
+    /// SaslHandshake v0.
     #[must_use]
     pub fn is_bare(&self) -> bool {
         matches!(self.state, State::Exchange { is_bare: true, .. })
     }
 
-    /// The reason why authentication will fail, if it is already known before the SASL exchange finishes.
+    /// The reason why authentication will fail, if it is already known before the SASL exchange
+    /// finishes.
     #[must_use]
     pub fn refusal(&self) -> Option<&Refusal> {
         if let State::Exchange { exchange, .. } = &self.state { exchange.refusal() } else { None }
@@ -119,25 +129,32 @@ impl Login {
         let ResponseEncoder { key, version, .. } = request.answerer;
         let (min, max) = (key.row().min_version, key.row().max_version);
         if key != ApiKey::ApiVersions && !(min..=max).contains(&version) {
-            return Err(Close(format!("{} v{version} is not served, only v{min} to v{max}", key.row().name)));
+            return Err(Close(format!(
+                "{} v{version} is not served, only v{min} to v{max}",
+                key.row().name
+            )));
         }
         match (&self.state, key) {
             (State::Start, ApiKey::ApiVersions) => {
-                // Stay in the initial state if the ApiVersions version is unsupported, because the client then sends ApiVersions again.
+                // Stay in the initial state if the ApiVersions version is unsupported, because the
+                // client then sends ApiVersions again.
                 if version <= max {
                     self.state = State::Handshake;
                 }
                 Ok(Progress::ApiVersions)
             }
-            (State::Start | State::Handshake, ApiKey::SaslHandshake) => self.handshake(request, body),
+            (State::Start | State::Handshake, ApiKey::SaslHandshake) => {
+                self.handshake(request, body)
+            }
             (State::Exchange { .. }, ApiKey::SaslAuthenticate) => {
                 let message: SaslAuthenticateRequest = decode(request, body)?;
                 Ok(self.message(request, &message.auth_bytes))
             }
             (State::Exchange { .. }, ApiKey::ApiVersions) if (min..=max).contains(&version) => {
                 let error_code = ErrorCode::IllegalSaslState.code();
-                let answer =
-                    request.answerer.answer(&ApiVersionsResponse { error_code, ..Default::default() });
+                let answer = request
+                    .answerer
+                    .answer(&ApiVersionsResponse { error_code, ..Default::default() });
                 Ok(failed(request, answer, "ApiVersions during authentication".to_owned()))
             }
             _ => Err(Close(format!("{} before authentication", key.row().name))),
@@ -148,18 +165,23 @@ impl Login {
         let message: SaslHandshakeRequest = decode(request, body)?;
         let enabled = &self.logins.mechanisms;
         let chosen = enabled.iter().copied().find(|it| it.name() == message.mechanism);
-        let error_code = if chosen.is_some() { ErrorCode::None } else { ErrorCode::UnsupportedSaslMechanism };
+        let error_code =
+            if chosen.is_some() { ErrorCode::None } else { ErrorCode::UnsupportedSaslMechanism };
         let mechanisms = enabled.iter().map(|it| it.name().to_owned()).collect();
-        let answer =
-            request.answerer.answer(&SaslHandshakeResponse { error_code: error_code.code(), mechanisms });
+        let answer = request
+            .answerer
+            .answer(&SaslHandshakeResponse { error_code: error_code.code(), mechanisms });
         let Some(mechanism) = chosen else {
             // Truncate and quote the mechanism name in the error, because the client controls it.
             let named: String = message.mechanism.chars().take(64).collect();
             return Ok(failed(request, answer, format!("Unsupported SASL mechanism {named:?}")));
         };
-        if let Some((session, _)) = self.renewed.as_ref().filter(|(it, _)| it.mechanism != mechanism) {
+        if let Some((session, _)) =
+            self.renewed.as_ref().filter(|(it, _)| it.mechanism != mechanism)
+        {
             return Err(Close(format!(
-                "SASL mechanism '{}' requested by client is not supported for re-authentication of mechanism '{}'",
+                "SASL mechanism '{}' requested by client is not supported for re-authentication of \
+                 mechanism '{}'",
                 mechanism.name(),
                 session.mechanism.name()
             )));
@@ -172,7 +194,11 @@ impl Login {
     /// Handles one SASL message.
     pub fn message(&mut self, request: &LoginRequest<'_>, message: &[u8]) -> Progress {
         let State::Exchange { exchange, is_bare } = &mut self.state else {
-            return failed(request, Response::bytes(Vec::new()), "no mechanism is chosen".to_owned());
+            return failed(
+                request,
+                Response::bytes(Vec::new()),
+                "no mechanism is chosen".to_owned(),
+            );
         };
         let (is_bare, mechanism) = (*is_bare, exchange.mechanism());
         let mut random = [0; 16];
@@ -185,7 +211,8 @@ impl Login {
             listener: request.listener,
             groups: Cell::default(),
         };
-        let step = exchange.step(message, &users, random).and_then(|step| self.same_principal(step));
+        let step =
+            exchange.step(message, &users, random).and_then(|step| self.same_principal(step));
         self.groups = users.groups.take();
         let answer = |auth_bytes: Vec<u8>, session_lifetime_ms: i64| {
             if is_bare {
@@ -204,11 +231,19 @@ impl Login {
             Ok(Step::Continue(bytes)) => Progress::Answer(answer(bytes, 0)),
             Ok(Step::Complete { answer: bytes, client }) => {
                 let now_ms = request.server.runtime.wall_clock_ms();
-                let left_ms =
-                    client.expires_ms.map(|ms| u64::try_from(ms.saturating_sub(now_ms)).unwrap_or(0));
-                let lifetime_ms =
-                    self.logins.max_reauth_ms.get(&mechanism).copied().into_iter().chain(left_ms).min();
-                let expires = lifetime_ms.map_or(Tick::NEVER, |ms| request.now + Duration::from_millis(ms));
+                let left_ms = client
+                    .expires_ms
+                    .map(|ms| u64::try_from(ms.saturating_sub(now_ms)).unwrap_or(0));
+                let lifetime_ms = self
+                    .logins
+                    .max_reauth_ms
+                    .get(&mechanism)
+                    .copied()
+                    .into_iter()
+                    .chain(left_ms)
+                    .min();
+                let expires =
+                    lifetime_ms.map_or(Tick::NEVER, |ms| request.now + Duration::from_millis(ms));
                 let is_renewable = !is_bare && request.answerer.version >= 1;
                 let repeated = self.renewed.as_ref().map(|_| request.now);
                 let session = Session { mechanism, is_renewable, repeated, expires };
@@ -295,7 +330,8 @@ impl Credentials for Users<'_> {
     }
 
     fn bearer(&self, token: &str) -> Result<Authenticated, InvalidToken> {
-        let validator = self.server.logins.validators.get(self.listener).ok_or(InvalidToken::NoValidator)?;
+        let validator =
+            self.server.logins.validators.get(self.listener).ok_or(InvalidToken::NoValidator)?;
         let (client, groups) = validator.check(token, self.server.runtime.wall_clock_ms())?;
         self.groups.set(groups);
         Ok(client)

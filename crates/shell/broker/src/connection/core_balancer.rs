@@ -1,11 +1,12 @@
-//! Assigns connections to cores. [`core_balancing`] has the rules; this module measures core load and triggers migrations.
+//! Assigns connections to cores. [`core_balancing`] has the rules; this module measures core load
+//! and triggers migrations.
 //!
 //! ```text
 //! connection was served ─every 10 ms→ its core's load is measured ─Migration→ connections that are served there ─→ other core
 //! ```
 //!
-//! There is no timer: a core's load is measured only after it has served a connection, so an idle node does no work. A stale
-//! measurement counts as zero load.
+//! There is no timer: a core's load is measured only after it has served a connection, so an idle
+//! node does no work. A stale measurement counts as zero load.
 
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -23,7 +24,8 @@ const BELIEVED_FOR: Duration = Duration::from_millis(100);
 /// A CPU core's measured load, and the connection migrations that it has started.
 #[derive(Debug, Default)]
 struct Core {
-    /// The time of the last measurement, in nanoseconds of the runtime's clock, and the thread's CPU time at that point.
+    /// The time of the last measurement, in nanoseconds of the runtime's clock, and the thread's
+    /// CPU time at that point.
     looked: AtomicU64,
     used: AtomicU64,
     busy: AtomicU32,
@@ -36,7 +38,8 @@ struct Core {
 struct Ongoing {
     migration: Migration,
     until: Tick,
-    /// The number of connections on the CPU core that have already checked whether they must move to another core.
+    /// The number of connections on the CPU core that have already checked whether they must move
+    /// to another core.
     seen: usize,
 }
 
@@ -81,7 +84,8 @@ impl CoreBalancer {
         self.cores.iter().map(|core| core.busy(now)).collect()
     }
 
-    /// Measures the load of the calling core, `me`, since its last measurement, and starts a migration if needed.
+    /// Measures the load of the calling core, `me`, since its last measurement, and starts a
+    /// migration if needed.
     fn look(&self, me: usize, runtime: &Runtime, now: Tick) {
         let core = &self.cores[me];
         let used = runtime.core_time();
@@ -105,7 +109,8 @@ impl CoreBalancer {
 pub struct CoreSlot {
     balancer: Arc<CoreBalancer>,
     core: usize,
-    /// The sequence number of the last request to move connections off this core that this connection has checked.
+    /// The sequence number of the last request to move connections off this core that this
+    /// connection has checked.
     seen: u64,
 }
 
@@ -115,7 +120,8 @@ impl CoreSlot {
         self.core
     }
 
-    /// The core that the connection should migrate to, if any. Call after the connection has done work.
+    /// The core that the connection should migrate to, if any. Call after the connection has done
+    /// work.
     pub fn next(&mut self, runtime: &Runtime, now: Tick) -> Option<CoreSlot> {
         let core = &self.balancer.cores[self.core];
         if now.since(Tick(core.looked.load(Ordering::Relaxed))) >= LOOK_EVERY {

@@ -18,7 +18,8 @@ pub struct ConnectionHandoff {
     pub(super) unread: Vec<u8>,
     /// Whether a complete request has been received.
     pub(super) has_request: bool,
-    /// The TLS configuration, if the listener uses TLS. A TLS connection is never moved to another core.
+    /// The TLS configuration, if the listener uses TLS. A TLS connection is never moved to another
+    /// core.
     pub(super) tls: Option<Arc<Tls>>,
 }
 

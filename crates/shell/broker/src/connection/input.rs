@@ -1,24 +1,27 @@
 //! Splits the byte stream of a connection into request frames.
 //!
-//! A frame is a 32-bit length followed by that many bytes. Reads go into one scratch buffer per core, and complete frames are handled
-//! in place: an idle connection owns no buffer, and a small request needs no allocation. The connection keeps the remainder of a read,
-//! at most [`SCRATCH_BYTES`]. A frame gets a dedicated buffer, reserved first, only once that much of it has arrived, so a peer that
-//! announces 100 MB and sends one byte costs one byte. After a large frame the next is expected to be as large: only its beginning
-//! passes through the scratch buffer, which saves a copy.
+//! A frame is a 32-bit length followed by that many bytes. Reads go into one scratch buffer per
+//! core, and complete frames are handled in place: an idle connection owns no buffer, and a small
+//! request needs no allocation. The connection keeps the remainder of a read, at most
+//! [`SCRATCH_BYTES`]. A frame gets a dedicated buffer, reserved first, only once that much of it
+//! has arrived, so a peer that announces 100 MB and sends one byte costs one byte. After a large
+//! frame the next is expected to be as large: only its beginning passes through the scratch buffer,
+//! which saves a copy.
 
 use std::cell::RefCell;
 
-/// The size of each core's shared read buffer. It is also the most that a connection may buffer of a request without reserving request
-/// memory.
+/// The size of each core's shared read buffer. It is also the most that a connection may buffer of
+/// a request without reserving request memory.
 pub const SCRATCH_BYTES: usize = 64 * 1024;
 
-/// The maximum size of the first socket read after a large request. It is small so that, if the next request is large too, most of it is
-/// read directly into its own buffer instead of the scratch buffer.
+/// The maximum size of the first socket read after a large request. It is small so that, if the
+/// next request is large too, most of it is read directly into its own buffer instead of the
+/// scratch buffer.
 pub const BEGINNING_BYTES: usize = 512;
 
-/// Whether to allocate a dedicated buffer for a request frame of `len` bytes. That is done once the received bytes (`arrived`, including
-/// the length prefix) fill the shared read buffer, or at once for a large frame if the previous one was at least as large and arrived
-/// completely.
+/// Whether to allocate a dedicated buffer for a request frame of `len` bytes. That is done once the
+/// received bytes (`arrived`, including the length prefix) fill the shared read buffer, or at once
+/// for a large frame if the previous one was at least as large and arrived completely.
 #[must_use]
 pub fn is_real(len: usize, arrived: usize, last_large: usize) -> bool {
     arrived == SCRATCH_BYTES || (arrived >= 4 && len + 4 > SCRATCH_BYTES && len <= last_large)
@@ -26,11 +29,13 @@ pub fn is_real(len: usize, arrived: usize, last_large: usize) -> bool {
 
 thread_local! {
     static SCRATCH: RefCell<Vec<u8>> = RefCell::new(vec![0; SCRATCH_BYTES]);
-    /// This core's pool of reusable buffers for large request frames. Reusing them avoids the page faults of new allocations.
+    /// This core's pool of reusable buffers for large request frames. Reusing them avoids the page
+    /// faults of new allocations.
     static FREE: RefCell<Vec<Vec<u8>>> = const { RefCell::new(Vec::new()) };
 }
 
-/// The maximum number of request frame buffers that each core keeps for reuse. The next constant limits the size of a kept buffer.
+/// The maximum number of request frame buffers that each core keeps for reuse. The next constant
+/// limits the size of a kept buffer.
 const FREE_BUFFERS: usize = 8;
 const FREE_BUFFER_BYTES: usize = 2 * 1024 * 1024;
 
@@ -43,7 +48,8 @@ pub fn with_scratch<T>(f: impl FnOnce(&mut [u8]) -> T) -> T {
 #[must_use]
 pub fn frame_buffer(len: usize) -> Vec<u8> {
     let reused = FREE.with_borrow_mut(|free| {
-        let fit = free.iter().position(|buffer| buffer.capacity() >= len && buffer.capacity() / 4 <= len);
+        let fit =
+            free.iter().position(|buffer| buffer.capacity() >= len && buffer.capacity() / 4 <= len);
         fit.map(|i| free.swap_remove(i))
     });
     reused.unwrap_or_else(|| Vec::with_capacity(len))
@@ -102,9 +108,13 @@ mod tests {
     #[test]
     fn p1_lengths_out_of_range_are_refused() {
         let tls_hello = [0x16, 0x03, 0x01, 0x00, 0xA5, 0x01];
-        for bytes in
-            [&b"\xFF\xFF\xFF\xFF"[..], b"\0\0\0\0", b"\x7F\xFF\xFF\xFF", b"GET / HTTP/1.1", &tls_hello]
-        {
+        for bytes in [
+            &b"\xFF\xFF\xFF\xFF"[..],
+            b"\0\0\0\0",
+            b"\x7F\xFF\xFF\xFF",
+            b"GET / HTTP/1.1",
+            &tls_hello,
+        ] {
             assert!(head(bytes, 100 * 1024 * 1024).is_err(), "{bytes:?}");
         }
     }

@@ -31,11 +31,17 @@ pub(crate) async fn accept(
     loop {
         match listener.accept().await {
             Ok(incoming) => {
-                // As in Kafka, a connection over the limit is not rejected: it waits, and so do all later ones.
+                // As in Kafka, a connection over the limit is not rejected: it waits, and so do all
+                // later ones.
                 quotas.wait_for_slot(&shared, &name).await;
                 if let Some((incoming, admission)) = admit(&shared, incoming, &name, &quotas) {
                     let (address, listener) = (incoming.peer_addr(), Arc::clone(&name));
-                    let peer = Peer::accepted(address, listener, server.scope(), shared.authorizer.clone());
+                    let peer = Peer::accepted(
+                        address,
+                        listener,
+                        server.scope(),
+                        shared.authorizer.clone(),
+                    );
                     peer.last_heard.set(shared.runtime.wall_clock_ms());
                     let slot = balancer.first(shared.runtime.now());
                     let handoff = ConnectionHandoff::accepted(incoming, peer, slot);

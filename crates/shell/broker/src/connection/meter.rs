@@ -23,7 +23,8 @@ pub(super) struct Meter {
 }
 
 impl Meter {
-    /// Creates a connection's request metrics recorder. It must be called on the core that serves the connection.
+    /// Creates a connection's request metrics recorder. It must be called on the core that serves
+    /// the connection.
     pub(super) fn new(server: &SharedServer, peer: &Peer) -> Self {
         Self {
             core: Arc::clone(server.metrics.core(server.runtime.current_core())),
@@ -47,7 +48,8 @@ impl Meter {
         self.core.requests.started(request.key, request.version, bytes);
     }
 
-    /// Records that a response is being queued. `queued` is its start position in the output stream.
+    /// Records that a response is being queued. `queued` is its start position in the output
+    /// stream.
     pub(super) fn answered(
         &mut self,
         request: ResponseEncoder,
@@ -58,7 +60,9 @@ impl Meter {
         let (bytes, ResponseEncoder { key, version, .. }) = (response.len(), request);
         if !response.errors.is_clean() {
             let api = key.row().name;
-            tracing::debug!(peer = %self.peer, api, version, errors = %response.errors, "answered with errors");
+            tracing::debug!(
+                peer = %self.peer, api, version, errors = %response.errors, "answered with errors"
+            );
         }
         self.core.requests.answered(key, bytes, &response.errors);
         self.sending.push_back((queued + bytes, key, timings));
@@ -69,8 +73,8 @@ impl Meter {
         self.core.requests.finished(key, timings, sent);
     }
 
-    /// Records the metrics of each request whose response has been fully sent. `written` is the total number of bytes written to the
-    /// connection.
+    /// Records the metrics of each request whose response has been fully sent. `written` is the
+    /// total number of bytes written to the connection.
     pub(super) fn sent(&mut self, written: u64, now: Tick) {
         while let Some((_, key, timings)) = self.sending.pop_front_if(|(end, ..)| *end <= written) {
             self.core.requests.finished(key, &timings, now);

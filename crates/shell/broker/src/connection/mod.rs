@@ -1,15 +1,16 @@
 //! One client connection: reads requests and writes the responses in request order.
 //!
-//! A connection is one task on one core. It reads while within its limits, *starts* each request as soon as its frame is complete, and
-//! writes the responses in request order. A request that must wait (for a sync, for data, for the controller) does not keep the next
-//! one from starting.
+//! A connection is one task on one core. It reads while within its limits, *starts* each request as
+//! soon as its frame is complete, and writes the responses in request order. A request that must
+//! wait (for a sync, for data, for the controller) does not keep the next one from starting.
 //!
 //! ```text
 //! Transport ─RequestReader→ frame ─api::dispatch→ Reply ─ResponseQueue, in order→ Output ─writer→ Transport
 //! ```
 //!
-//! Limits: [`MAX_IN_FLIGHT`] requests in flight, [`MAX_OUTPUT_BYTES`] unwritten, and the request memory pool. Reading pauses while a
-//! limit is exceeded, so a peer that never reads its responses blocks itself.
+//! Limits: [`MAX_IN_FLIGHT`] requests in flight, [`MAX_OUTPUT_BYTES`] unwritten, and the request
+//! memory pool. Reading pauses while a limit is exceeded, so a peer that never reads its responses
+//! blocks itself.
 
 mod audit;
 mod authentication;
@@ -81,7 +82,8 @@ pub enum Ended {
 }
 
 impl Ended {
-    /// Classifies a read error. TLS errors, such as plaintext input or a client that trusts another CA, are worth logging.
+    /// Classifies a read error. TLS errors, such as plaintext input or a client that trusts another
+    /// CA, are worth logging.
     fn reading(error: io::Error) -> Self {
         if error.kind() == io::ErrorKind::InvalidData {
             return Self::Refused(format!("TLS: {error}"));
@@ -108,10 +110,11 @@ pub struct Connection {
     output: Output,
     /// The time of the last read or write. Updated only after the first complete request.
     active: Arc<AtomicU64>,
-    /// Whether the connection has received a complete request. Until it has, incoming bytes do not reset the idle timer, so the idle
-    /// timeout is a deadline for the first request.
+    /// Whether the connection has received a complete request. Until it has, incoming bytes do not
+    /// reset the idle timer, so the idle timeout is a deadline for the first request.
     has_request: bool,
-    /// The core that runs the connection. While `next_slot` names a core to migrate to, no new requests start.
+    /// The core that runs the connection. While `next_slot` names a core to migrate to, no new
+    /// requests start.
     slot: CoreSlot,
     next_slot: Option<CoreSlot>,
     meter: Meter,
@@ -126,13 +129,18 @@ impl Connection {
     ///
     /// # Errors
     /// Socket errors.
-    pub fn new(server: Server, active: Arc<AtomicU64>, handoff: ConnectionHandoff) -> io::Result<Self> {
+    pub fn new(
+        server: Server,
+        active: Arc<AtomicU64>,
+        handoff: ConnectionHandoff,
+    ) -> io::Result<Self> {
         let ConnectionHandoff { incoming, peer, slot, unread, has_request, tls } = handoff;
         let shared = Arc::clone(server.shared());
         let (meter, now) = (Meter::new(&shared, &peer), shared.runtime.now());
         let logins = shared.config.current().logins(&peer.listener).cloned();
-        let login =
-            logins.filter(|_| peer.session.is_none()).map(|logins| begin(&shared, Login::new(logins)));
+        let login = logins
+            .filter(|_| peer.session.is_none())
+            .map(|logins| begin(&shared, Login::new(logins)));
         let stream = incoming.open(&shared.runtime)?;
         let transport = match &tls {
             None => Transport::Plain(stream),
@@ -163,7 +171,8 @@ impl Connection {
     /// Serves the peer until the connection closes or migrates to another core.
     pub async fn run(&mut self) -> Ended {
         let ended = std::future::poll_fn(|cx| self.poll(cx)).await;
-        // If the client's token was rejected, report that as the cause, however the connection ended.
+        // If the client's token was rejected, report that as the cause, however the connection
+        // ended.
         let refusal = self.login.as_ref().and_then(|(login, _)| login.refusal());
         let Some(reason) = refusal.map(ToString::to_string) else { return ended };
         audit::record_failure(&self.shared, &self.peer, &reason);
@@ -175,7 +184,8 @@ impl Connection {
         self.responses.keys().for_each(|key| self.meter.abandoned(key));
     }
 
-    /// Detaches the connection from its current CPU core so that another core can serve it. Called after [`Ended::Moving`].
+    /// Detaches the connection from its current CPU core so that another core can serve it. Called
+    /// after [`Ended::Moving`].
     ///
     /// # Errors
     /// Socket errors.
@@ -207,7 +217,8 @@ impl Connection {
                 Err(ended) => return Poll::Ready(ended),
             };
             if !(answered || wrote || read) {
-                // Check for a migration to another core only if this poll did some work; otherwise the cached `clock` is stale.
+                // Check for a migration to another core only if this poll did some work; otherwise
+                // the cached `clock` is stale.
                 let moves = round > 0 && self.is_to_move();
                 return if moves { Poll::Ready(Ended::Moving) } else { Poll::Pending };
             }
@@ -222,8 +233,9 @@ impl Connection {
         Poll::Pending
     }
 
-    /// Whether the connection should move to another core now, which requires it to be idle. No move is planned while a pending response
-    /// may take minutes, because until the move no further request would be read and a disconnect would go unnoticed.
+    /// Whether the connection should move to another core now, which requires it to be idle. No
+    /// move is planned while a pending response may take minutes, because until the move no further
+    /// request would be read and a disconnect would go unnoticed.
     fn is_to_move(&mut self) -> bool {
         if !self.transport.can_move() {
             return false;
@@ -232,8 +244,9 @@ impl Connection {
             let next = self.slot.next(&self.shared.runtime, self.clock);
             self.next_slot = next.filter(|_| self.responses.is_soon_done());
         }
-        let is_busy =
-            !self.responses.is_empty() || !self.output.is_empty() || self.reader.is_in_large_frame();
+        let is_busy = !self.responses.is_empty()
+            || !self.output.is_empty()
+            || self.reader.is_in_large_frame();
         let is_busy = is_busy || self.login.is_some() || self.responses.is_muted();
         self.next_slot.is_some() && !is_busy
     }
@@ -282,12 +295,13 @@ impl Connection {
     }
 
     fn may_read(&self) -> bool {
-        // Pause reading during a core migration or throttling, except to finish a large frame: it holds reserved memory that other
-        // connections may be waiting for.
+        // Pause reading during a core migration or throttling, except to finish a large frame: it
+        // holds reserved memory that other connections may be waiting for.
         let is_paused = self.next_slot.is_some() || self.responses.is_muted();
         let is_stranger = self.login.is_some() && self.peer.session.is_none();
         if is_stranger && !(self.responses.is_empty() && self.output.is_empty()) {
-            // Allow an unauthenticated client one request at a time, because unread responses use memory.
+            // Allow an unauthenticated client one request at a time, because unread responses use
+            // memory.
             return false;
         }
         self.responses.len() < MAX_IN_FLIGHT
@@ -352,10 +366,12 @@ impl Connection {
     fn opened(&mut self) -> Result<(), Ended> {
         let Some((_, tls)) = self.handshake.take() else { return Ok(()) };
         let name = self.transport.peer_name().map_err(Ended::reading)?;
-        // Derive the principal from the client certificate only without SASL; on a SASL listener, SASL determines it.
+        // Derive the principal from the client certificate only without SASL; on a SASL listener,
+        // SASL determines it.
         if let Some(name) = name.filter(|_| self.login.is_none()) {
             let peer = Peer::clone(&self.peer);
-            let principal = tls.principal(&name).map_err(|error| Ended::Refused(error.to_string()))?;
+            let principal =
+                tls.principal(&name).map_err(|error| Ended::Refused(error.to_string()))?;
             self.peer = Rc::new(Peer { principal, ..peer });
             audit::record_success(&self.shared, &self.peer);
         }
@@ -369,14 +385,16 @@ impl Connection {
         self.clock = self.read_at;
     }
 
-    /// Starts handling each complete request frame in `bytes`, unless reading is paused, and buffers the remaining bytes for later.
+    /// Starts handling each complete request frame in `bytes`, unless reading is paused, and
+    /// buffers the remaining bytes for later.
     fn serve(&mut self, bytes: &mut [u8]) -> Result<(), Ended> {
         let mut at = 0;
         while self.may_read() {
             let next = self.reader.next_frame(&bytes[at..], self.max_bytes()).map_err(|bad| {
                 let (announced, allowed) = (bad.announced, bad.allowed);
-                let why =
-                    format!("a frame of {announced} bytes is announced; from 1 to {allowed} are served here");
+                let why = format!(
+                    "a frame of {announced} bytes is announced; from 1 to {allowed} are served here"
+                );
                 Ended::Refused(why)
             })?;
             match next {
@@ -397,7 +415,8 @@ impl Connection {
         Ok(())
     }
 
-    /// Returns the maximum request size that this connection accepts, which can be lower during SASL authentication.
+    /// Returns the maximum request size that this connection accepts, which can be lower during
+    /// SASL authentication.
     fn max_bytes(&self) -> i32 {
         let most = self.shared.limits.request_max_bytes;
         self.login.as_ref().map_or(most, |(login, _)| login.max_bytes().min(most))
@@ -420,12 +439,15 @@ impl Connection {
             .then(|| format!("no authentication within {} s", LOGIN_TIME.as_secs()))
     }
 
-    /// Decodes one received request frame and starts handling it, as a SASL step if the connection is still authenticating.
+    /// Decodes one received request frame and starts handling it, as a SASL step if the connection
+    /// is still authenticating.
     fn start(&mut self, frame: &mut [u8]) -> Result<(), Ended> {
         let refused = |Close(why)| Ended::Refused(why);
         if let Some((login, _)) = self.login.as_mut().filter(|(login, _)| login.is_bare()) {
-            // Count a raw SASL message as SaslAuthenticate: it has no request header, but the metrics need an API key.
-            let answerer = ResponseEncoder { key: ApiKey::SaslAuthenticate, version: 0, correlation_id: 0 };
+            // Count a raw SASL message as SaslAuthenticate: it has no request header, but the
+            // metrics need an API key.
+            let answerer =
+                ResponseEncoder { key: ApiKey::SaslAuthenticate, version: 0, correlation_id: 0 };
             let request = LoginRequest {
                 server: &self.shared,
                 listener: &self.peer.listener,
@@ -457,8 +479,13 @@ impl Connection {
         let handled = self.shared.runtime.now();
         self.clock = handled;
         self.meter.started(request, bytes);
-        let timings =
-            RequestTimings { read: self.read_at, started, handled, ready: handled, queued: handled };
+        let timings = RequestTimings {
+            read: self.read_at,
+            started,
+            handled,
+            ready: handled,
+            queued: handled,
+        };
         let busy = handled.since(started);
         let metered = limits.map(|limits| Metered::new(limits, request.key, bytes, busy, handled));
         if let Some(metered) = &metered {
@@ -468,7 +495,8 @@ impl Connection {
         Ok(())
     }
 
-    /// The client quotas that apply to a request; `None` if no quotas are configured or the request is inter-node traffic.
+    /// The client quotas that apply to a request; `None` if no quotas are configured or the request
+    /// is inter-node traffic.
     fn limits(&self, header: &RequestHeader) -> Option<Arc<ClientLimits>> {
         let (peer, client_id) = (&self.peer, header.client_id.as_deref());
         let limits = self.shared.client_quotas.of(&peer.limits, &peer.principal.name, client_id)?;
@@ -498,7 +526,8 @@ impl Connection {
         self.responses.push(Slot { request, timings, metered, answer });
     }
 
-    /// Starts re-authentication if the client requests it, and closes the connection if the session has expired.
+    /// Starts re-authentication if the client requests it, and closes the connection if the session
+    /// has expired.
     fn renew_login(&mut self, key: ApiKey) -> Result<(), Ended> {
         let Some(session) = self.peer.session.as_ref().filter(|_| self.login.is_none()) else {
             return Ok(());
@@ -512,13 +541,20 @@ impl Connection {
             return Ok(());
         }
         if session.has_expired(self.clock) {
-            return Err(Ended::Refused("the SASL session expired without re-authentication".to_owned()));
+            return Err(Ended::Refused(
+                "the SASL session expired without re-authentication".to_owned(),
+            ));
         }
         Ok(())
     }
 
     /// Applies one authentication step and sends its response.
-    fn log_in(&mut self, request: ResponseEncoder, bytes: usize, progress: Progress) -> Result<(), Ended> {
+    fn log_in(
+        &mut self,
+        request: ResponseEncoder,
+        bytes: usize,
+        progress: Progress,
+    ) -> Result<(), Ended> {
         let response = match progress {
             Progress::ApiVersions => return Ok(()),
             Progress::Answer(response) => response,
@@ -526,7 +562,8 @@ impl Connection {
                 let (principal, by_delegation_token) =
                     (Principal::user(client.user), client.by_delegation_token);
                 let peer = Peer::clone(&self.peer);
-                let groups = self.login.take().map(|(login, _)| login.into_groups()).unwrap_or_default();
+                let groups =
+                    self.login.take().map(|(login, _)| login.into_groups()).unwrap_or_default();
                 let authorizer = peer.authorizer.with_groups(groups);
                 self.peer = Rc::new(Peer {
                     session: Some(session),
@@ -541,7 +578,12 @@ impl Connection {
             }
             Progress::Failed(response, why) => {
                 let now_ms = self.shared.runtime.wall_clock_ms();
-                self.shared.logins.failures.note(now_ms, &self.peer.host, &self.peer.listener, &why);
+                self.shared.logins.failures.note(
+                    now_ms,
+                    &self.peer.host,
+                    &self.peer.listener,
+                    &why,
+                );
                 audit::record_failure(&self.shared, &self.peer, &why);
                 self.ending = Some(why);
                 response
@@ -550,14 +592,20 @@ impl Connection {
         self.meter.started(request, bytes);
         let (started, handled) = (self.clock, self.shared.runtime.now());
         self.clock = handled;
-        let timings =
-            RequestTimings { read: self.read_at, started, handled, ready: handled, queued: handled };
+        let timings = RequestTimings {
+            read: self.read_at,
+            started,
+            handled,
+            ready: handled,
+            queued: handled,
+        };
         self.reply(request, timings, None, Reply::Now(response));
         Ok(())
     }
 }
 
-/// Starts the timeout for a SASL authentication, and returns the authentication state with its timer.
+/// Starts the timeout for a SASL authentication, and returns the authentication state with its
+/// timer.
 fn begin(shared: &SharedServer, login: Login) -> (Login, Pin<Box<Sleep>>) {
     (login, Box::pin(shared.runtime.sleep(LOGIN_TIME)))
 }

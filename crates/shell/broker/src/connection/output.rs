@@ -13,11 +13,13 @@ pub struct Output {
     /// The bytes already written from the first piece, if it is a buffer.
     written: usize,
     pending: u64,
-    /// The total number of bytes queued for sending on this connection, including those already sent.
+    /// The total number of bytes queued for sending on this connection, including those already
+    /// sent.
     queued: u64,
 }
 
-/// Small responses are joined in one buffer up to this size, so that pipelined requests cost one write.
+/// Small responses are joined in one buffer up to this size, so that pipelined requests cost one
+/// write.
 const JOIN_BYTES: usize = 32 * 1024;
 
 impl Output {
@@ -45,7 +47,9 @@ impl Output {
             self.pending += piece.len();
             self.queued += piece.len();
             match (self.pieces.back_mut(), piece) {
-                (Some(Piece::Bytes(last)), Piece::Bytes(bytes)) if last.len() + bytes.len() <= JOIN_BYTES => {
+                (Some(Piece::Bytes(last)), Piece::Bytes(bytes))
+                    if last.len() + bytes.len() <= JOIN_BYTES =>
+                {
                     last.extend_from_slice(&bytes);
                 }
                 (_, piece) if piece.is_empty() => {}
@@ -54,13 +58,16 @@ impl Output {
         }
     }
 
-    /// Returns the next bytes or file range to write to the socket, and whether a file range is queued right after it.
+    /// Returns the next bytes or file range to write to the socket, and whether a file range is
+    /// queued right after it.
     #[must_use]
     pub fn front(&self) -> Option<(NextWrite<'_>, bool)> {
         let more = matches!(self.pieces.get(1), Some(Piece::File { .. }));
         match self.pieces.front()? {
             Piece::Bytes(bytes) => Some((NextWrite::Bytes(&bytes[self.written..]), more)),
-            Piece::File { file, position, len } => Some((NextWrite::File(file, *position, *len), more)),
+            Piece::File { file, position, len } => {
+                Some((NextWrite::File(file, *position, *len), more))
+            }
         }
     }
 

@@ -7,9 +7,10 @@
 //! | `max.connections.per.ip` and its overrides | it is closed |
 //! | the quota `connection_creation_rate` of its address | it is not read until the rate is within the quota, and then closed |
 //!
-//! If there are several listeners, the inter-broker listener is exempt from the node-wide limits. Its connections are always admitted;
-//! if that exceeds the limit, the longest-idle connection of another listener is closed. Limits are read on each use, so a change
-//! applies to the next connection.
+//! If there are several listeners, the inter-broker listener is exempt from the node-wide limits.
+//! Its connections are always admitted; if that exceeds the limit, the longest-idle connection of
+//! another listener is closed. Limits are read on each use, so a change applies to the next
+//! connection.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -48,8 +49,8 @@ impl OpenConnection {
 struct Counts {
     per_address: BTreeMap<IpAddr, usize>,
     per_listener: BTreeMap<Arc<str>, usize>,
-    /// The connections that may be closed to make room when `max.connections` is exceeded, in arrival order: those of all listeners
-    /// except the inter-broker listener.
+    /// The connections that may be closed to make room when `max.connections` is exceeded, in
+    /// arrival order: those of all listeners except the inter-broker listener.
     displaceable: BTreeMap<u64, Arc<OpenConnection>>,
     next: u64,
     rate: Rate,
@@ -70,7 +71,8 @@ const MAX_HELD: usize = 1_000;
 pub struct NotAdmitted {
     /// Why the connection was rejected, as text for the broker's log.
     pub why: String,
-    /// How long to hold the connection before closing it, so that the peer does not reconnect immediately.
+    /// How long to hold the connection before closing it, so that the peer does not reconnect
+    /// immediately.
     pub held: Option<(Duration, HeldConnection)>,
 }
 
@@ -91,8 +93,8 @@ pub struct ConnectionQuotas {
     left: Notify,
     /// Limits the log lines about rejected or delayed peers.
     lines: LineLimit,
-    /// A separate rate limit for the first rejection logged for each address, so that one address that is rejected for many reasons
-    /// cannot hide the others.
+    /// A separate rate limit for the first rejection logged for each address, so that one address
+    /// that is rejected for many reasons cannot hide the others.
     first_lines: LineLimit,
     refused: Mutex<RefusedPeers>,
 }
@@ -120,7 +122,8 @@ impl ConnectionQuotas {
         self.counts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Waits until a listener may admit another connection, and counts it toward the creation rates.
+    /// Waits until a listener may admit another connection, and counts it toward the creation
+    /// rates.
     pub async fn wait_for_slot(&self, server: &SharedServer, listener: &Arc<str>) {
         let runtime = &server.runtime;
         let begun = runtime.now();
@@ -138,7 +141,12 @@ impl ConnectionQuotas {
             if !std::mem::replace(&mut told, true) {
                 let why = if has_slot { "max.connection.creation.rate" } else { "max.connections" };
                 if let Some(unlogged) = self.lines.admit(now) {
-                    tracing::warn!(listener = &**listener, limit = why, unlogged, "new connections wait");
+                    tracing::warn!(
+                        listener = &**listener,
+                        limit = why,
+                        unlogged,
+                        "new connections wait"
+                    );
                 }
             }
             let wait = if now < until { until.since(now).min(LOOK_EVERY) } else { LOOK_EVERY };
@@ -192,8 +200,8 @@ impl ConnectionQuotas {
         Ok(Admission { quotas: Arc::clone(self), connection, number, listener, address })
     }
 
-    /// Checks a new connection against the connection rate quota of its IP address. A rejected connection counts toward neither that rate
-    /// nor the listener's.
+    /// Checks a new connection against the connection rate quota of its IP address. A rejected
+    /// connection counts toward neither that rate nor the listener's.
     fn check_rate(
         self: &Arc<Self>,
         server: &SharedServer,
@@ -213,7 +221,10 @@ impl ConnectionQuotas {
         counts.held += usize::from(has_room);
         drop(counts);
         let held = has_room.then(|| (wait.min(windows.length), HeldConnection(Arc::clone(self))));
-        Err(NotAdmitted { why: format!("the quota connection_creation_rate ({limit}) is reached"), held })
+        Err(NotAdmitted {
+            why: format!("the quota connection_creation_rate ({limit}) is reached"),
+            held,
+        })
     }
 
     /// Logs a rejected connection or, if logging is rate-limited, counts it for the next log line.
@@ -231,7 +242,8 @@ impl ConnectionQuotas {
 
 /// Whether a listener is exempt from the node-wide limits.
 fn is_protected(config: &NodeConfig, listener: &str) -> bool {
-    let brokers = config.listeners.bound.iter().filter(|it| !config.listeners.is_controller(&it.name));
+    let brokers =
+        config.listeners.bound.iter().filter(|it| !config.listeners.is_controller(&it.name));
     config.listeners.is_controller(listener)
         || (config.listeners.inter_broker == *listener && brokers.count() > 1)
 }
@@ -251,7 +263,8 @@ fn record(rate: &mut Rate, windows: Windows, most: usize, now_ms: u64) -> Durati
 }
 
 impl Counts {
-    /// Counts a connection and returns the delay required by the node's and the listener's creation rates.
+    /// Counts a connection and returns the delay required by the node's and the listener's creation
+    /// rates.
     fn throttle(
         &mut self,
         config: &NodeConfig,
@@ -261,16 +274,29 @@ impl Counts {
     ) -> Duration {
         let mut wait = Duration::ZERO;
         if !is_protected(config, listener) {
-            wait = record(&mut self.rate, windows, config.network.max_connection_creation_rate, now_ms);
+            wait = record(
+                &mut self.rate,
+                windows,
+                config.network.max_connection_creation_rate,
+                now_ms,
+            );
         }
         let most = config.listener_limits(listener).max_connection_creation_rate;
         let rate = self.listener_rates.entry(Arc::clone(listener)).or_default();
         wait.max(record(rate, windows, most, now_ms))
     }
 
-    /// Subtracts a rejected connection from the broker-wide and per-listener connection creation rates.
-    fn take_back(&mut self, config: &NodeConfig, windows: Windows, listener: &Arc<str>, now_ms: u64) {
-        if !is_protected(config, listener) && is_limit(config.network.max_connection_creation_rate) {
+    /// Subtracts a rejected connection from the broker-wide and per-listener connection creation
+    /// rates.
+    fn take_back(
+        &mut self,
+        config: &NodeConfig,
+        windows: Windows,
+        listener: &Arc<str>,
+        now_ms: u64,
+    ) {
+        if !is_protected(config, listener) && is_limit(config.network.max_connection_creation_rate)
+        {
             self.rate.record(windows, -1.0, now_ms);
         }
         let most = config.listener_limits(listener).max_connection_creation_rate;
@@ -281,8 +307,10 @@ impl Counts {
 
     /// Closes the longest-idle connection.
     fn make_room(&mut self) {
-        let quietest =
-            self.displaceable.iter().min_by_key(|(_, connection)| connection.active.load(Ordering::Relaxed));
+        let quietest = self
+            .displaceable
+            .iter()
+            .min_by_key(|(_, connection)| connection.active.load(Ordering::Relaxed));
         if let Some(number) = quietest.map(|(number, _)| *number)
             && let Some(connection) = self.displaceable.remove(&number)
         {
@@ -303,7 +331,8 @@ pub struct Admission {
 }
 
 impl Admission {
-    /// Logs that a connection was rejected for the reason `why` after it had passed the connection quotas.
+    /// Logs that a connection was rejected for the reason `why` after it had passed the connection
+    /// quotas.
     pub fn refused(&self, now: Tick, peer: SocketAddr, why: &str) {
         self.quotas.refused(now, peer, &self.listener, why);
     }

@@ -1,7 +1,8 @@
-//! Reads request frames from a connection. Small frames are read into a buffer shared by all connections on the same core; each large
-//! frame gets its own buffer.
+//! Reads request frames from a connection. Small frames are read into a buffer shared by all
+//! connections on the same core; each large frame gets its own buffer.
 //!
-//! The [`input`](super::input) module decides whether a request is read into the core's shared buffer or into a dedicated one.
+//! The [`input`](super::input) module decides whether a request is read into the core's shared
+//! buffer or into a dedicated one.
 
 use std::io;
 use std::pin::Pin;
@@ -15,7 +16,8 @@ use super::input::{self, BadLength, Head};
 /// A pending memory reservation for a request.
 type Reserving = Pin<Box<dyn Future<Output = Reservation>>>;
 
-/// The progress of reading a request that is too large for the reusable read buffer and needs its own allocation.
+/// The progress of reading a request that is too large for the reusable read buffer and needs its
+/// own allocation.
 enum LargeFrameState {
     /// The frame waits for its memory reservation.
     Reserving { len: usize, reserving: Reserving },
@@ -39,10 +41,11 @@ pub(super) enum Read<T> {
 pub(super) enum NextFrame {
     /// A complete request frame of this length is available.
     Whole(usize),
-    /// The buffered bytes begin a request frame of this length, which is so large that it needs a dedicated buffer.
+    /// The buffered bytes begin a request frame of this length, which is so large that it needs a
+    /// dedicated buffer.
     LargeFrameState(usize),
-    /// More bytes must be read: either the frame's size is not known yet, or the frame is incomplete and small enough for the scratch
-    /// buffer.
+    /// More bytes must be read: either the frame's size is not known yet, or the frame is
+    /// incomplete and small enough for the scratch buffer.
     Incomplete,
 }
 
@@ -50,7 +53,8 @@ pub(super) enum NextFrame {
 pub(super) enum LargeFrame {
     /// This many more bytes of a large request frame were read, but the frame is still incomplete.
     Part(usize),
-    /// The complete frame, its memory reservation (released on drop), and the size of the last read.
+    /// The complete frame, its memory reservation (released on drop), and the size of the last
+    /// read.
     Whole(Vec<u8>, Reservation, usize),
 }
 
@@ -59,13 +63,14 @@ pub(super) struct RequestReader {
     /// The bytes read after the last handled request.
     unread: Vec<u8>,
     large: Option<LargeFrameState>,
-    /// The length of the last frame if it had a dedicated buffer; the next is expected to be similar.
+    /// The length of the last frame if it had a dedicated buffer; the next is expected to be
+    /// similar.
     last_large: usize,
 }
 
 impl RequestReader {
-    /// Creates a connection's request reader. `unread` holds any bytes that were read from the socket, but not yet handled, before the
-    /// connection moved to this core.
+    /// Creates a connection's request reader. `unread` holds any bytes that were read from the
+    /// socket, but not yet handled, before the connection moved to this core.
     pub(super) fn new(unread: Vec<u8>) -> Self {
         Self { unread, ..Self::default() }
     }
@@ -75,7 +80,8 @@ impl RequestReader {
         self.large.is_some()
     }
 
-    /// Returns the bytes that were read from the connection but not yet handled, so that they can move to another core with it.
+    /// Returns the bytes that were read from the connection but not yet handled, so that they can
+    /// move to another core with it.
     pub(super) fn into_unread(self) -> Vec<u8> {
         self.unread
     }
@@ -85,11 +91,11 @@ impl RequestReader {
         matches!(input::head(&self.unread, max_bytes), Ok(Head::Whole(_)))
     }
 
-    /// Copies the bytes left over from the previous socket read to the start of the read buffer `scratch`. Returns their length, and how
-    /// much of the buffer may be filled.
+    /// Copies the bytes left over from the previous socket read to the start of the read buffer
+    /// `scratch`. Returns their length, and how much of the buffer may be filled.
     pub(super) fn restore(&self, scratch: &mut [u8]) -> (usize, usize) {
-        // After a large request frame, expect another one: read only its beginning into `scratch`, so that the rest can be read directly
-        // into a dedicated buffer.
+        // After a large request frame, expect another one: read only its beginning into `scratch`,
+        // so that the rest can be read directly into a dedicated buffer.
         let only_beginning = self.last_large > 0 && self.unread.is_empty();
         let room = if only_beginning { input::BEGINNING_BYTES } else { scratch.len() };
         scratch[..self.unread.len()].copy_from_slice(&self.unread);
@@ -100,7 +106,11 @@ impl RequestReader {
     ///
     /// # Errors
     /// If the frame length is out of range.
-    pub(super) fn next_frame(&mut self, bytes: &[u8], max_bytes: i32) -> Result<NextFrame, BadLength> {
+    pub(super) fn next_frame(
+        &mut self,
+        bytes: &[u8],
+        max_bytes: i32,
+    ) -> Result<NextFrame, BadLength> {
         Ok(match input::head(bytes, max_bytes)? {
             Head::Whole(len) => {
                 self.last_large = 0;
@@ -113,14 +123,16 @@ impl RequestReader {
         })
     }
 
-    /// Starts reading a frame of `len` bytes into a dedicated buffer. `beginning` is the part already received.
+    /// Starts reading a frame of `len` bytes into a dedicated buffer. `beginning` is the part
+    /// already received.
     pub(super) fn begin_large(&mut self, len: usize, beginning: &[u8], pool: MemoryPool) {
         self.keep(beginning);
         let reserving = Box::pin(async move { pool.reserve(len as u64).await });
         self.large = Some(LargeFrameState::Reserving { len, reserving });
     }
 
-    /// Buffers the received bytes that have not been processed as requests yet, replacing the previously buffered ones.
+    /// Buffers the received bytes that have not been processed as requests yet, replacing the
+    /// previously buffered ones.
     pub(super) fn keep(&mut self, rest: &[u8]) {
         self.unread.clear();
         self.unread.extend_from_slice(rest);
@@ -136,21 +148,24 @@ impl RequestReader {
         cx: &mut Context<'_>,
     ) -> io::Result<Read<LargeFrame>> {
         match self.large.take() {
-            Some(LargeFrameState::Reserving { len, mut reserving }) => match reserving.as_mut().poll(cx) {
-                Poll::Ready(reservation) => {
-                    let mut frame = input::frame_buffer(len);
-                    frame.extend_from_slice(&std::mem::take(&mut self.unread));
-                    self.large = Some(LargeFrameState::Reading { frame, len, reservation });
-                    Ok(Read::Again)
+            Some(LargeFrameState::Reserving { len, mut reserving }) => {
+                match reserving.as_mut().poll(cx) {
+                    Poll::Ready(reservation) => {
+                        let mut frame = input::frame_buffer(len);
+                        frame.extend_from_slice(&std::mem::take(&mut self.unread));
+                        self.large = Some(LargeFrameState::Reading { frame, len, reservation });
+                        Ok(Read::Again)
+                    }
+                    Poll::Pending => {
+                        self.large = Some(LargeFrameState::Reserving { len, reserving });
+                        Ok(Read::Blocked)
+                    }
                 }
-                Poll::Pending => {
-                    self.large = Some(LargeFrameState::Reserving { len, reserving });
-                    Ok(Read::Blocked)
-                }
-            },
+            }
             Some(LargeFrameState::Reading { mut frame, len, reservation }) => {
                 let missing = len - frame.len();
-                let read = match receive(transport, cx, |it| it.try_read_vec(&mut frame, missing))? {
+                let read = match receive(transport, cx, |it| it.try_read_vec(&mut frame, missing))?
+                {
                     Read::Throughput(n) if frame.len() == len => {
                         self.last_large = len;
                         return Ok(Read::Throughput(LargeFrame::Whole(frame, reservation, n)));
@@ -177,10 +192,12 @@ pub(super) fn receive(
     match read(transport) {
         Ok(0) => Ok(Read::Closed),
         Ok(n) => Ok(Read::Throughput(n)),
-        Err(error) if error.kind() == io::ErrorKind::WouldBlock => match transport.poll_readable(cx) {
-            Poll::Ready(ready) => ready.map(|()| Read::Again),
-            Poll::Pending => Ok(Read::Blocked),
-        },
+        Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
+            match transport.poll_readable(cx) {
+                Poll::Ready(ready) => ready.map(|()| Read::Again),
+                Poll::Pending => Ok(Read::Blocked),
+            }
+        }
         Err(error) => Err(error),
     }
 }

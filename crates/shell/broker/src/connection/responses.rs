@@ -1,7 +1,8 @@
 //! A connection's in-flight requests and their responses, in request order.
 //!
-//! Responses are delayed only here: [`Response::delay`] gives the duration, and all later responses wait too. A throttled client still
-//! gets its responses, but is not read for a while ([`ResponseQueue::mute`]).
+//! Responses are delayed only here: [`Response::delay`] gives the duration, and all later responses
+//! wait too. A throttled client still gets its responses, but is not read for a while
+//! ([`ResponseQueue::mute`]).
 
 use std::collections::VecDeque;
 use std::pin::Pin;
@@ -62,7 +63,8 @@ impl ResponseQueue {
         self.delay.is_some()
     }
 
-    /// Whether the connection is muted for throttling, so that no further requests are read from it yet.
+    /// Whether the connection is muted for throttling, so that no further requests are read from it
+    /// yet.
     pub(super) fn is_muted(&self) -> bool {
         self.mute.is_some()
     }
@@ -79,8 +81,9 @@ impl ResponseQueue {
         self.mute.take_if(|(sleep, _)| sleep.as_mut().poll(cx).is_ready());
     }
 
-    /// Whether all pending responses on the connection will be sent soon: each is either ready and not delayed, or belongs to a Produce
-    /// request. Other requests, such as Fetch or JoinGroup, may take minutes.
+    /// Whether all pending responses on the connection will be sent soon: each is either ready and
+    /// not delayed, or belongs to a Produce request. Other requests, such as Fetch or JoinGroup,
+    /// may take minutes.
     pub(super) fn is_soon_done(&self) -> bool {
         self.slots.iter().all(|slot| match &slot.answer {
             Pending::Ready(response) => response.delay.is_zero(),

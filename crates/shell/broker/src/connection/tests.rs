@@ -29,11 +29,16 @@ async fn connect(broker: &Arc<Broker>, name: &str) -> (Connection, Stream) {
     let listener = runtime.listen(address, ListenOptions::default()).await.expect("listens");
     let client = runtime.connect(address).await.expect("connects");
     let incoming = listener.accept().await.expect("accepts");
-    let peer =
-        Peer::accepted(incoming.peer_addr(), name.into(), Scope::Broker, broker.shared.authorizer.clone());
+    let peer = Peer::accepted(
+        incoming.peer_addr(),
+        name.into(),
+        Scope::Broker,
+        broker.shared.authorizer.clone(),
+    );
     let slot = CoreBalancer::new(1).first(runtime.now());
-    let tls =
-        of_listener(runtime, &broker.shared.config.current(), name).expect("its certificate").map(Arc::new);
+    let tls = of_listener(runtime, &broker.shared.config.current(), name)
+        .expect("its certificate")
+        .map(Arc::new);
     let handoff = ConnectionHandoff { tls, ..ConnectionHandoff::accepted(incoming, peer, slot) };
     let connection =
         Connection::new(Server::Broker(Arc::clone(broker)), Arc::new(AtomicU64::new(0)), handoff);
@@ -82,9 +87,15 @@ fn a_delayed_response_delays_later_responses() {
         let (mut connection, client) = connect(&broker, "PLAINTEXT").await;
         let (now, delay) = (broker.runtime.now(), Duration::from_millis(700));
         let request = ResponseEncoder { key: ApiKey::ApiVersions, version: 0, correlation_id: 6 };
-        let timings = RequestTimings { read: now, started: now, handled: now, ready: now, queued: now };
+        let timings =
+            RequestTimings { read: now, started: now, handled: now, ready: now, queued: now };
         let response = Response { delay, ..Response::bytes(vec![0, 0, 0, 4, 0, 0, 0, 6]) };
-        connection.responses.push(Slot { request, timings, metered: None, answer: Pending::Ready(response) });
+        connection.responses.push(Slot {
+            request,
+            timings,
+            metered: None,
+            answer: Pending::Ready(response),
+        });
         broker.runtime.spawn_detached("connection", async move {
             connection.run().await;
         });

@@ -1,9 +1,11 @@
 //! Charges requests to client quotas and computes throttle times (`RequestHandlerHelper`, KIP-219).
 //!
-//! The response is sent immediately with `throttle_time_ms`, and the connection is not read for that time (`responses.rs`). Produced
-//! bytes are charged when the request starts, everything else when the response is sent.
+//! The response is sent immediately with `throttle_time_ms`, and the connection is not read for
+//! that time (`responses.rs`). Produced bytes are charged when the request starts, everything else
+//! when the response is sent.
 //!
-//! Difference from Kafka: a fetch that exceeds the quota gets its records and is throttled afterwards. Kafka returns an empty response.
+//! Difference from Kafka: a fetch that exceeds the quota gets its records and is throttled
+//! afterwards. Kafka returns an empty response.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,7 +16,8 @@ use headwater_runtime::{Runtime, Tick};
 use crate::client_quotas::ClientLimits;
 use crate::request::{Response, Scope};
 
-/// Whether this API, on a listener of this `scope`, is used only between brokers and controllers. Such traffic is exempt from quotas.
+/// Whether this API, on a listener of this `scope`, is used only between brokers and controllers.
+/// Such traffic is exempt from quotas.
 pub(super) fn is_of_nodes(key: ApiKey, scope: Scope) -> bool {
     let is_metadata = scope == Scope::Controller && key == ApiKey::Fetch;
     is_metadata
@@ -51,8 +54,8 @@ pub(super) struct Metered {
 }
 
 impl Metered {
-    /// Starts the quota accounting of a request, and charges a Produce request's bytes to the produce quota. `busy` is the thread time
-    /// that its handler has used so far.
+    /// Starts the quota accounting of a request, and charges a Produce request's bytes to the
+    /// produce quota. `busy` is the thread time that its handler has used so far.
     pub(super) fn new(
         limits: Arc<ClientLimits>,
         key: ApiKey,
@@ -65,7 +68,8 @@ impl Metered {
         Self { limits, busy, wait_until: now + wait }
     }
 
-    /// The time until which the produce quota throttles this connection. The throttling starts even before the response is sent.
+    /// The time until which the produce quota throttles this connection. The throttling starts even
+    /// before the response is sent.
     pub(super) fn wait_until(&self) -> Tick {
         self.wait_until
     }
@@ -78,10 +82,11 @@ impl Metered {
         done
     }
 
-    /// Counts a completed request against the client's quotas and sets `throttle_time_ms` in its response. Returns the time at which
-    /// throttling ends.
+    /// Counts a completed request against the client's quotas and sets `throttle_time_ms` in its
+    /// response. Returns the time at which throttling ends.
     pub(super) fn answered(self, key: ApiKey, response: &mut Response, now: Tick) -> Tick {
-        // Start from the throttle time that the controller mutation quota has already set in the response.
+        // Start from the throttle time that the controller mutation quota has already set in the
+        // response.
         let told = response.throttle_time();
         if response.is_of_node {
             return now + told;

@@ -1,4 +1,5 @@
-//! Writes responses to the transport: buffers, and log file ranges, which a plaintext transport sends without copying.
+//! Writes responses to the transport: buffers, and log file ranges, which a plaintext transport
+//! sends without copying.
 
 use std::io::{self, IoSlice};
 use std::task::{Context, Poll};
@@ -31,15 +32,19 @@ pub(super) fn write(
                 meter.wrote(n);
                 wrote = true;
             }
-            Err(error) if error.kind() == io::ErrorKind::WouldBlock => match transport.poll_writable(cx) {
-                Poll::Ready(ready) => ready?,
-                Poll::Pending => break,
-            },
+            Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
+                match transport.poll_writable(cx) {
+                    Poll::Ready(ready) => ready?,
+                    Poll::Pending => break,
+                }
+            }
             Err(error) => {
                 if output.is_at_file() && !is_of_socket(&error) {
-                    // Close the connection, because a partly sent response cannot be replaced by an error. The client's retry gets a
-                    // proper response.
-                    tracing::error!(%error, "cannot send records from a segment file; closing the connection");
+                    // Close the connection, because a partly sent response cannot be replaced by an
+                    // error. The client's retry gets a proper response.
+                    tracing::error!(
+                        %error, "cannot send records from a segment file; closing the connection"
+                    );
                 }
                 return Err(error);
             }
@@ -50,7 +55,9 @@ pub(super) fn write(
 
 /// Whether an error means that the peer has disconnected.
 fn is_of_socket(error: &io::Error) -> bool {
-    use io::ErrorKind::{BrokenPipe, ConnectionAborted, ConnectionReset, NotConnected, TimedOut, WriteZero};
+    use io::ErrorKind::{
+        BrokenPipe, ConnectionAborted, ConnectionReset, NotConnected, TimedOut, WriteZero,
+    };
     matches!(
         error.kind(),
         BrokenPipe | ConnectionAborted | ConnectionReset | NotConnected | TimedOut | WriteZero

@@ -24,7 +24,10 @@ pub(crate) async fn assign_replicas_to_dirs(
         topics.entry(partition.topic_id).or_default().push(PartitionData { partition_index });
     }
     let topics = |topics: BTreeMap<Uuid, Vec<PartitionData>>| {
-        topics.into_iter().map(|(topic_id, partitions)| TopicData { topic_id, partitions }).collect()
+        topics
+            .into_iter()
+            .map(|(topic_id, partitions)| TopicData { topic_id, partitions })
+            .collect()
     };
     let request = AssignReplicasToDirsRequest {
         broker_id: broker.node_id.0,
@@ -35,7 +38,8 @@ pub(crate) async fn assign_replicas_to_dirs(
             .collect(),
     };
     match broker.quorum.ask(request).await {
-        // Check only the response's top-level error. A per-partition error means that the partition has since been deleted.
+        // Check only the response's top-level error. A per-partition error means that the partition
+        // has since been deleted.
         Ok(answer) if answer.error_code == 0 => Ok(()),
         Ok(answer) => Err(ControllerError::Rejected(ErrorCode::from_code(answer.error_code))),
         Err(error) => Err(ControllerError::Submit(error)),

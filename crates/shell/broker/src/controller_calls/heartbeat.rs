@@ -1,5 +1,5 @@
-//! BrokerHeartbeat: keeps the broker unfenced, reports offline and cordoned log directories (KIP-631, KIP-858, KIP-1066), and requests
-//! controlled shutdown.
+//! BrokerHeartbeat: keeps the broker unfenced, reports offline and cordoned log directories
+//! (KIP-631, KIP-858, KIP-1066), and requests controlled shutdown.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,13 +17,14 @@ use crate::silent_brokers;
 
 /// How long a stopping broker waits for the controller's permission.
 const SHUTDOWN_WAIT: Duration = Duration::from_secs(30);
-/// The timeout of a controlled shutdown heartbeat on a node that is one of several voters. It is short because the last nodes of a
-/// stopping cluster have no quorum to respond.
+/// The timeout of a controlled shutdown heartbeat on a node that is one of several voters. It is
+/// short because the last nodes of a stopping cluster have no quorum to respond.
 const MAJORITY_WAIT: Duration = Duration::from_millis(1_500);
 /// The interval between heartbeats during controlled shutdown.
 const SHUTDOWN_ASK: Duration = Duration::from_millis(50);
 
-/// Sends one heartbeat, with the directories that went offline since the registration and those that are cordoned now.
+/// Sends one heartbeat, with the directories that went offline since the registration and those
+/// that are cordoned now.
 pub(crate) async fn heartbeat(
     broker: &Broker,
     want_shut_down: bool,
@@ -35,7 +36,8 @@ pub(crate) async fn heartbeat(
         broker_id: broker.node_id.0,
         broker_epoch: broker.broker_epoch(),
         current_metadata_offset: image.provenance.offset.0,
-        // Request fencing while the metadata is stale, because this broker would not learn that it was elected as a leader.
+        // Request fencing while the metadata is stale, because this broker would not learn that it
+        // was elected as a leader.
         want_fence: broker.quorum.status().is_log_stalled,
         want_shut_down,
         offline_log_dirs: broker.data.offline(),
@@ -48,20 +50,23 @@ pub(crate) async fn heartbeat(
     }
 }
 
-/// Sends broker heartbeats periodically for as long as the node runs. One is also sent immediately after a new active controller is
-/// elected, and after a metadata update while this broker is fenced or another broker is in controlled shutdown.
+/// Sends broker heartbeats periodically for as long as the node runs. One is also sent immediately
+/// after a new active controller is elected, and after a metadata update while this broker is
+/// fenced or another broker is in controlled shutdown.
 pub(crate) async fn run(broker: Arc<Broker>, interval: Duration) {
     let (mut statuses, mut images) = (broker.quorum.statuses(), broker.quorum.images());
     let (mut told_epoch, mut told_offset) = (statuses.get().epoch, Offset::NONE);
-    let short_interval =
-        silent_brokers::heartbeat_interval(broker.config.file()).map_or(interval, |it| it.min(interval));
+    let short_interval = silent_brokers::heartbeat_interval(broker.config.file())
+        .map_or(interval, |it| it.min(interval));
     loop {
-        // Use the normal heartbeat interval if this node is the active controller. Only brokers on other nodes need the short one, to
-        // avoid being fenced after the failover timeout.
+        // Use the normal heartbeat interval if this node is the active controller. Only brokers on
+        // other nodes need the short one, to avoid being fenced after the failover timeout.
         let interval = if statuses.get().is_active { interval } else { short_interval };
-        let elected = statuses.wait_for(|status| status.leader_id.is_some() && status.epoch != told_epoch);
-        let awaited = images
-            .wait_for(|image| image.provenance.offset > told_offset && is_awaited(image, broker.node_id));
+        let elected =
+            statuses.wait_for(|status| status.leader_id.is_some() && status.epoch != told_epoch);
+        let awaited = images.wait_for(|image| {
+            image.provenance.offset > told_offset && is_awaited(image, broker.node_id)
+        });
         if let Either3::First(Err(_)) | Either3::Second(Err(_)) =
             select3(elected, awaited, broker.runtime.sleep(interval)).await
         {
@@ -73,8 +78,8 @@ pub(crate) async fn run(broker: Arc<Broker>, interval: Duration) {
     }
 }
 
-/// Whether the controller is waiting for a heartbeat from this broker: either to unfence it, or to confirm that it has seen another
-/// broker's controlled shutdown.
+/// Whether the controller is waiting for a heartbeat from this broker: either to unfence it, or to
+/// confirm that it has seen another broker's controlled shutdown.
 fn is_awaited(image: &Image, own: NodeId) -> bool {
     image
         .cluster

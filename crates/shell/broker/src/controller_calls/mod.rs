@@ -17,7 +17,8 @@ use headwater_transaction::{Outcome, ProducerIdAndEpoch, Refusal, Shard};
 use crate::broker::Broker;
 
 impl Broker {
-    /// Submits an operation to a transaction coordinator, and repeats it with a new producer id if the coordinator needs one.
+    /// Submits an operation to a transaction coordinator, and repeats it with a new producer id if
+    /// the coordinator needs one.
     ///
     /// # Errors
     /// The error to return to the client.
@@ -33,12 +34,15 @@ impl Broker {
             match self.transactions.ask_confirmed(operation(new_producer_id)).await? {
                 Ok(producer) => return Ok(producer),
                 Err(Refusal::Error(error)) => return Err(error),
-                Err(Refusal::NeedsProducerId) => new_producer_id = Some(self.new_producer_id().await?),
+                Err(Refusal::NeedsProducerId) => {
+                    new_producer_id = Some(self.new_producer_id().await?)
+                }
             }
         }
     }
 
-    /// Gives the transaction coordinators a source of producer ids, which aborting a timed-out transaction may need.
+    /// Gives the transaction coordinators a source of producer ids, which aborting a timed-out
+    /// transaction may need.
     pub(crate) fn give_producer_ids_to_transactions(self: &Arc<Self>) {
         let broker = Arc::downgrade(self);
         self.transactions.service.take_producer_ids_from(Box::new(move || {
@@ -62,14 +66,19 @@ impl Broker {
         }
         let _turn = self.refilling.acquire(1).await;
         loop {
-            // Try the current producer id block again: another task may have refilled it while this one waited for the permit.
+            // Try the current producer id block again: another task may have refilled it while this
+            // one waited for the permit.
             if let Some(id) = self.producer_ids.take() {
                 return Ok(id);
             }
-            let request =
-                AllocateProducerIdsRequest { broker_id: self.node_id.0, broker_epoch: self.broker_epoch() };
-            // Report any failure to allocate a producer id block as the retriable COORDINATOR_LOAD_IN_PROGRESS.
-            let answer = self.quorum.ask(request).await.map_err(|_| ErrorCode::CoordinatorLoadInProgress)?;
+            let request = AllocateProducerIdsRequest {
+                broker_id: self.node_id.0,
+                broker_epoch: self.broker_epoch(),
+            };
+            // Report any failure to allocate a producer id block as the retriable
+            // COORDINATOR_LOAD_IN_PROGRESS.
+            let answer =
+                self.quorum.ask(request).await.map_err(|_| ErrorCode::CoordinatorLoadInProgress)?;
             match ErrorCode::from_code(answer.error_code) {
                 ErrorCode::None => {
                     self.producer_ids.refill(answer.producer_id_start, answer.producer_id_len);
@@ -79,8 +88,8 @@ impl Broker {
         }
     }
 
-    /// Creates topics with the cluster's defaults. The caller checks the metadata for the result, because another client may have
-    /// created them first.
+    /// Creates topics with the cluster's defaults. The caller checks the metadata for the result,
+    /// because another client may have created them first.
     pub async fn auto_create(&self, names: Vec<String>) {
         let topics = names
             .into_iter()

@@ -1,9 +1,10 @@
-//! The task of one coordinator partition: it runs each operation on the state machine, appends and applies the resulting records, and
-//! sends the reply once they are committed.
+//! The task of one coordinator partition: it runs each operation on the state machine, appends and
+//! applies the resulting records, and sends the reply once they are committed.
 //!
-//! The records of one coordinator operation form one batch, unless there are many independent ones. Its replies and side effects are
-//! released once those records and all earlier ones of the same key are committed ([`super::pending`]), so they never depend on state
-//! that could still be lost. The task ends when the broker stops leading the partition.
+//! The records of one coordinator operation form one batch, unless there are many independent ones.
+//! Its replies and side effects are released once those records and all earlier ones of the same
+//! key are committed ([`super::pending`]), so they never depend on state that could still be lost.
+//! The task ends when the broker stops leading the partition.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -34,14 +35,14 @@ use super::{
 
 /// The retry delay after the records from an expired state machine timer could not be appended.
 const RETRY_MS: i64 = 1_000;
-/// The delay before the coordinator retries a failed append of the records that follow a side effect, such as completing a transaction
-/// after its markers are written.
+/// The delay before the coordinator retries a failed append of the records that follow a side
+/// effect, such as completing a transaction after its markers are written.
 const OUTCOME_RETRY: Duration = Duration::from_millis(100);
 /// How often a coordinator that failed to load checks whether its partition is still damaged.
 const DAMAGE_POLL: Duration = Duration::from_secs(1);
 
-/// The batch size at which a coordinator splits records that need not be written atomically. It is a quarter of the default
-/// `max.message.bytes`.
+/// The batch size at which a coordinator splits records that need not be written atomically. It is
+/// a quarter of the default `max.message.bytes`.
 const BATCH_BYTES: usize = 256 * 1024;
 
 /// The dependencies of a coordinator task.
@@ -54,15 +55,19 @@ pub(super) struct Start<S: CoordinatorService> {
     pub(super) relocations: Arc<Relocations>,
 }
 
-/// Why a coordinator operation was not applied: it was rejected, or this node no longer leads the partition.
+/// Why a coordinator operation was not applied: it was rejected, or this node no longer leads the
+/// partition.
 enum Failure {
-    /// The operation was rejected without changing the coordinator's state. Its request fails with this error.
+    /// The operation was rejected without changing the coordinator's state. Its request fails with
+    /// this error.
     Refused(ErrorCode),
-    /// This node no longer leads the coordinator's partition, so the coordinator stops with this error.
+    /// This node no longer leads the coordinator's partition, so the coordinator stops with this
+    /// error.
     Ended(ErrorCode),
 }
 
-/// A response or side effect that the coordinator holds back until the records it depends on are committed.
+/// A response or side effect that the coordinator holds back until the records it depends on are
+/// committed.
 enum Release<M: Machine> {
     Reply(ReplySender, Reply),
     Ended(oneshot::Sender<Result<(), ErrorCode>>),
@@ -77,13 +82,14 @@ struct Driver<S: CoordinatorService> {
     /// The reply channels of pending requests, by the sequence number (ticket) of their operation.
     waiting: BTreeMap<u64, ReplySender>,
     pending: Pending<Release<S::Machine>>,
-    /// The side effects of committed operations, in commit order. Only the first [`CoordinatorService::EFFECTS_AT_ONCE`] are running.
+    /// The side effects of committed operations, in commit order. Only the first
+    /// [`CoordinatorService::EFFECTS_AT_ONCE`] are running.
     effects: Vec<LocalBoxFuture<'static, Outcome<S::Machine>>>,
     lines: LineLimit,
 }
 
-/// Loads the coordinator's state from its partition. If log corruption prevents that, tries again after an operator has accepted the data
-/// loss.
+/// Loads the coordinator's state from its partition. If log corruption prevents that, tries again
+/// after an operator has accepted the data loss.
 async fn load<S: CoordinatorService>(
     runtime: &Runtime,
     start: &Start<S>,
@@ -101,14 +107,16 @@ async fn load<S: CoordinatorService>(
             tracing::debug!(partition = %partition.name, "not led any more before it was loaded");
             return None;
         };
-        tracing::error!(partition = %partition.name, error = error.to_string(), "cannot load {}", S::CONTENT);
+        tracing::error!(
+            partition = %partition.name, error = error.to_string(), "cannot load {}", S::CONTENT
+        );
         let damage = partition.damage();
         if damage.is_empty() {
             return None;
         }
         while partition.damage() == damage {
-            // Drop queued requests while the partition is damaged, which fails them with NOT_COORDINATOR. Stop when the queue closes at
-            // the end of the leadership.
+            // Drop queued requests while the partition is damaged, which fails them with
+            // NOT_COORDINATOR. Stop when the queue closes at the end of the leadership.
             if let Ok(message) = runtime.timeout(DAMAGE_POLL, messages.recv()).await {
                 drop(message?);
                 status.queued.fetch_sub(1, Ordering::Relaxed);
@@ -140,8 +148,8 @@ pub(super) async fn run<S: CoordinatorService>(
         lines: LineLimit::new(),
     };
     if let Some(committed) = partition.wait_for_end() {
-        // Make responses for all groups and transactional ids wait until the previous leader's uncommitted records are committed, because
-        // the loaded state already includes them.
+        // Make responses for all groups and transactional ids wait until the previous leader's
+        // uncommitted records are committed, because the loaded state already includes them.
         driver.pending.appended(committed, None);
     }
     driver.with_context(|machine, context| machine.loaded(context));
@@ -156,17 +164,25 @@ impl<S: CoordinatorService> Driver<S> {
         i64::try_from(self.runtime.now().0 / 1_000_000).unwrap_or(i64::MAX)
     }
 
-    fn with_context<T>(&mut self, work: impl FnOnce(&mut S::Machine, &Context<'_, S::Machine>) -> T) -> T {
+    fn with_context<T>(
+        &mut self,
+        work: impl FnOnce(&mut S::Machine, &Context<'_, S::Machine>) -> T,
+    ) -> T {
         let (config, image) = (self.start.service.config(), self.start.image.get());
-        let random = (u128::from(self.runtime.random_u64()) << 64) | u128::from(self.runtime.random_u64());
+        let random =
+            (u128::from(self.runtime.random_u64()) << 64) | u128::from(self.runtime.random_u64());
         let (now_ms, wall_ms) = (self.now_ms(), self.runtime.wall_clock_ms());
-        let context = Context::<S::Machine> { now_ms, wall_ms, random, config: &config, image: &image };
+        let context =
+            Context::<S::Machine> { now_ms, wall_ms, random, config: &config, image: &image };
         work(&mut self.machine, &context)
     }
 
-    /// Handles the coordinator's queued requests and timers until the queue closes. Returns an error if leadership of its partition ends
-    /// first.
-    async fn serve(&mut self, mut messages: mpsc::Receiver<Message<S::Machine>>) -> Result<(), ErrorCode> {
+    /// Handles the coordinator's queued requests and timers until the queue closes. Returns an
+    /// error if leadership of its partition ends first.
+    async fn serve(
+        &mut self,
+        mut messages: mpsc::Receiver<Message<S::Machine>>,
+    ) -> Result<(), ErrorCode> {
         loop {
             if let Some(changed) = self.start.status.take_changed_topics() {
                 self.with_context(|machine, context| machine.topics_changed(context, &changed));
@@ -205,7 +221,8 @@ impl<S: CoordinatorService> Driver<S> {
 
     fn release(&mut self, released: Release<S::Machine>) {
         match released {
-            // Ignore a failure to send the reply, which only means that the client's connection has closed.
+            // Ignore a failure to send the reply, which only means that the client's connection has
+            // closed.
             Release::Reply(sender, reply) => drop(sender.send(Ok(reply))),
             Release::Ended(sender) => drop(sender.send(Ok(()))),
             Release::Effect(effect) => {
@@ -242,7 +259,8 @@ impl<S: CoordinatorService> Driver<S> {
                 metrics.processing_time.record_shared(self.runtime.now().since(began));
             }
             Message::EndTransaction(end, sender) => match self.end_transaction(end).await {
-                // Hold the reply until all pending batches are committed, because a transaction marker may affect any key.
+                // Hold the reply until all pending batches are committed, because a transaction
+                // marker may affect any key.
                 Ok(()) => {
                     if let Some(released) = self.pending.hold(None, Release::Ended(sender)) {
                         self.release(released);
@@ -252,14 +270,15 @@ impl<S: CoordinatorService> Driver<S> {
                 Err(Failure::Ended(error)) => return Err(error),
             },
             Message::Inspect(look) => look(&self.machine),
-            // `TopicsChanged` only wakes the loop, which checks for changed topics before the next message.
+            // `TopicsChanged` only wakes the loop, which checks for changed topics before the next
+            // message.
             Message::TopicsChanged => {}
         }
         Ok(())
     }
 
-    /// Runs the coordinator operation that records the result of a completed side effect. Retries after temporary errors such as too few
-    /// replicas or a full disk.
+    /// Runs the coordinator operation that records the result of a completed side effect. Retries
+    /// after temporary errors such as too few replicas or a full disk.
     async fn follow_up(&mut self, outcome: Outcome<S::Machine>) -> Result<(), ErrorCode> {
         let refusal = self.operate(outcome(), None, None).await?;
         if refusal.is_some_and(|error| error != ErrorCode::UnknownServerError) {
@@ -273,8 +292,8 @@ impl<S: CoordinatorService> Driver<S> {
         Ok(())
     }
 
-    /// Runs a coordinator operation, and returns its error code if it was rejected. `sender` receives the response; it is `None` for
-    /// internal follow-up operations.
+    /// Runs a coordinator operation, and returns its error code if it was rejected. `sender`
+    /// receives the response; it is `None` for internal follow-up operations.
     async fn operate(
         &mut self,
         operation: BoxedOperation<S::Machine>,
@@ -294,7 +313,8 @@ impl<S: CoordinatorService> Driver<S> {
             Ok(()) => Ok(None),
             Err(Failure::Refused(error)) => {
                 if let Some(sender) = self.waiting.remove(&ticket) {
-                    // Ignore a failure to send the error, which only means that the client's connection has closed.
+                    // Ignore a failure to send the error, which only means that the client's
+                    // connection has closed.
                     let _ = sender.send(Err(error));
                 }
                 Ok(Some(error))
@@ -303,8 +323,9 @@ impl<S: CoordinatorService> Driver<S> {
         }
     }
 
-    /// Runs a coordinator operation, appends its records to the log and applies them to the state. Its responses and side effects wait
-    /// until the records for `key`, such as a group id, are committed. With `None`, they wait for all records.
+    /// Runs a coordinator operation, appends its records to the log and applies them to the state.
+    /// Its responses and side effects wait until the records for `key`, such as a group id, are
+    /// committed. With `None`, they wait for all records.
     async fn decide(
         &mut self,
         key: Option<&str>,
@@ -312,8 +333,8 @@ impl<S: CoordinatorService> Driver<S> {
         decide: impl FnOnce(&S::Machine, &Context<'_, S::Machine>) -> Decision<S::Machine>,
     ) -> Result<(), Failure> {
         let decided = self.with_context(|machine, context| exempt(|| decide(machine, context)));
-        let Decision { records, independent, transaction, replies, soft, events, effects } = decided
-            .map_err(|panicked| {
+        let Decision { records, independent, transaction, replies, soft, events, effects } =
+            decided.map_err(|panicked| {
                 tracing::error!(why = panicked.message, "a decision of the {} failed", S::NAME);
                 Failure::Refused(ErrorCode::UnknownServerError)
             })?;
@@ -321,7 +342,8 @@ impl<S: CoordinatorService> Driver<S> {
             let (partition, runtime) = (&self.start.partition, &self.runtime);
             let append = match transaction {
                 None => {
-                    let terms = ProduceOptions { waiter: Waiter::Patient, ..ProduceOptions::default() };
+                    let terms =
+                        ProduceOptions { waiter: Waiter::Patient, ..ProduceOptions::default() };
                     partition.append(runtime, &mut batch, Acks::All, APPEND_VERSION, terms)
                 }
                 Some(_) => partition.append_as_coordinator(runtime, &mut batch, -1, verification),
@@ -346,14 +368,24 @@ impl<S: CoordinatorService> Driver<S> {
             .filter_map(|reply| Some(Release::Reply(self.waiting.remove(&reply.ticket)?, reply)));
         let released: Vec<_> = replies.chain(effects.into_iter().map(Release::Effect)).collect();
         for waits in released {
-            planted!(self.runtime.planted(), MarkersBeforeDecision, matches!(waits, Release::Effect(_)), {
-                self.release(waits);
-                continue;
-            });
-            planted!(self.runtime.planted(), AnswersBeforeDecision, matches!(waits, Release::Reply(..)), {
-                self.release(waits);
-                continue;
-            });
+            planted!(
+                self.runtime.planted(),
+                MarkersBeforeDecision,
+                matches!(waits, Release::Effect(_)),
+                {
+                    self.release(waits);
+                    continue;
+                }
+            );
+            planted!(
+                self.runtime.planted(),
+                AnswersBeforeDecision,
+                matches!(waits, Release::Reply(..)),
+                {
+                    self.release(waits);
+                    continue;
+                }
+            );
             if let Some(released) = self.pending.hold(key, waits) {
                 self.release(released);
             }
@@ -365,7 +397,8 @@ impl<S: CoordinatorService> Driver<S> {
     async fn end_transaction(&mut self, end: TransactionEnd) -> Result<(), Failure> {
         let mut marker = end.batch(self.runtime.wall_clock_ms());
         let version = end.transaction_version;
-        let append = self.start.partition.append_as_coordinator(&self.runtime, &mut marker, version, None);
+        let append =
+            self.start.partition.append_as_coordinator(&self.runtime, &mut marker, version, None);
         self.appended(None, append).await?;
         self.machine.apply_transaction_end(end.producer_id, end.committed);
         Ok(())
@@ -381,13 +414,21 @@ impl<S: CoordinatorService> Driver<S> {
         let (codec, wall_ms) = (self.start.service.codec(), self.runtime.wall_clock_ms());
         let batch = encode::<S::Machine>(records, independent, wall_ms, codec, transaction);
         batch.map_err(|error| {
-            tracing::error!(error = error.to_string(), "records of the {} cannot be written", S::NAME);
+            tracing::error!(
+                error = error.to_string(),
+                "records of the {} cannot be written",
+                S::NAME
+            );
             Failure::Refused(ErrorCode::UnknownServerError)
         })
     }
 
     /// Waits until a batch for `key` (any key if `None`) is appended, and returns its base offset.
-    async fn appended(&mut self, key: Option<&str>, append: PendingAppend) -> Result<Offset, Failure> {
+    async fn appended(
+        &mut self,
+        key: Option<&str>,
+        append: PendingAppend,
+    ) -> Result<Offset, Failure> {
         let appended = append.made().await.map_err(|refused| match refused.code {
             ErrorCode::NotLeaderOrFollower => Failure::Ended(refused.code),
             code => Failure::Refused(append_error(code)),
@@ -407,8 +448,8 @@ async fn first<F: Future + Unpin>(first: Option<F>) -> F::Output {
     }
 }
 
-/// Waits until one of the first `count` futures completes, removes it from the list and returns its output. Never completes if there are
-/// none.
+/// Waits until one of the first `count` futures completes, removes it from the list and returns its
+/// output. Never completes if there are none.
 async fn any<T>(futures: &mut Vec<LocalBoxFuture<'static, T>>, count: usize) -> T {
     std::future::poll_fn(|cx| {
         for index in 0..futures.len().min(count) {
@@ -425,8 +466,8 @@ async fn any<T>(futures: &mut Vec<LocalBoxFuture<'static, T>>, count: usize) -> 
 /// The bytes of a batch, and the records in it.
 type Batch<'r, M> = (Vec<u8>, &'r [<M as Machine>::Record]);
 
-/// Encodes coordinator records into batches. The first `independent` records may be split across batches. All remaining records go into
-/// one batch, so that they are written atomically.
+/// Encodes coordinator records into batches. The first `independent` records may be split across
+/// batches. All remaining records go into one batch, so that they are written atomically.
 fn encode<M: Machine>(
     records: &[M::Record],
     independent: usize,
@@ -434,7 +475,8 @@ fn encode<M: Machine>(
     codec: Codec,
     transaction: Option<TransactionalWrite>,
 ) -> Result<Vec<Batch<'_, M>>, EncodeError> {
-    let mut options = BatchOptions { compression: Compression::of(codec), ..BatchOptions::default() };
+    let mut options =
+        BatchOptions { compression: Compression::of(codec), ..BatchOptions::default() };
     if let Some(TransactionalWrite { producer_id, producer_epoch }) = transaction {
         options = BatchOptions { producer_id, producer_epoch, transactional: true, ..options };
     }

@@ -1,11 +1,15 @@
-//! Before a coordinator returns an error that a producer cannot recover from, it confirms its leadership by committing a record.
+//! Before a coordinator returns an error that a producer cannot recover from, it confirms its
+//! leadership by committing a record.
 //!
-//! A coordinator that has unknowingly lost leadership cannot commit, but could still reject a request from stale state with an error that
-//! is fatal to the producer. So before returning a fatal error, the coordinator commits a record and evaluates the request again, now
-//! seeing everything that any coordinator had committed when the request arrived. Apache Kafka returns the first result.
+//! A coordinator that has unknowingly lost leadership cannot commit, but could still reject a
+//! request from stale state with an error that is fatal to the producer. So before returning a
+//! fatal error, the coordinator commits a record and evaluates the request again, now seeing
+//! everything that any coordinator had committed when the request arrived. Apache Kafka returns the
+//! first result.
 //!
-//! A fenced static group member cannot recover either. For it, the coordinator confirms its leadership with a commit but returns the
-//! original result, because repeating a JoinGroup would fence the member's successor.
+//! A fenced static group member cannot recover either. For it, the coordinator confirms its
+//! leadership with a commit but returns the original result, because repeating a JoinGroup would
+//! fence the member's successor.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,7 +27,8 @@ use headwater_transaction::{ConfirmLeadership, Outcome, ProducerIdAndEpoch, Refu
 use super::groups::GroupCoordinators;
 use super::transactions::TransactionCoordinators;
 
-/// How long a coordinator may take to confirm its leadership before the client is told to look up its coordinator again.
+/// How long a coordinator may take to confirm its leadership before the client is told to look up
+/// its coordinator again.
 const CONFIRM_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A coordinator result that may be fatal to a producer, its transaction or a static member.
@@ -33,7 +38,8 @@ pub(crate) trait MayBeFatal {
 
 impl MayBeFatal for ErrorCode {
     fn is_fatal(&self) -> bool {
-        // TRANSACTION_ABORTABLE also counts as fatal, because older clients receive it as INVALID_TXN_STATE.
+        // TRANSACTION_ABORTABLE also counts as fatal, because older clients receive it as
+        // INVALID_TXN_STATE.
         matches!(
             self,
             Self::ProducerFenced
@@ -83,8 +89,8 @@ fatal_by_error_code!(JoinGroupResponse, SyncGroupResponse, ConsumerGroupHeartbea
 fatal_by_partition!(OffsetCommitResponse, TxnOffsetCommitResponse);
 
 impl GroupCoordinators {
-    /// Submits a group operation, as `ask_verified` does, but confirms that this broker is still the coordinator before returning a fatal
-    /// error to a member.
+    /// Submits a group operation, as `ask_verified` does, but confirms that this broker is still
+    /// the coordinator before returning a fatal error to a member.
     pub(crate) fn ask_confirmed<O>(
         self: &Arc<Self>,
         operation: O,
@@ -97,7 +103,9 @@ impl GroupCoordinators {
         let asked = self.ask_verified(operation, verification);
         async move {
             let answer = asked.await?;
-            if let Some(group) = group.filter(|id| answer.is_fatal() && !coordinators.has_only_replica(id)) {
+            if let Some(group) =
+                group.filter(|id| answer.is_fatal() && !coordinators.has_only_replica(id))
+            {
                 let confirmed = coordinators.ask(headwater_group::ConfirmLeadership { group });
                 let confirmed = coordinators.runtime.timeout(CONFIRM_TIMEOUT, confirmed).await;
                 confirmed.unwrap_or(Err(ErrorCode::NotCoordinator))?;
@@ -108,8 +116,9 @@ impl GroupCoordinators {
 }
 
 impl TransactionCoordinators {
-    /// Submits an operation to the transaction coordinator. If the result would be fatal for the producer, first confirms that this node
-    /// is still the coordinator, and then repeats the operation.
+    /// Submits an operation to the transaction coordinator. If the result would be fatal for the
+    /// producer, first confirms that this node is still the coordinator, and then repeats the
+    /// operation.
     ///
     /// # Errors
     /// A retriable error, also if the coordinator cannot prove its leadership.
@@ -118,11 +127,15 @@ impl TransactionCoordinators {
         O: Operation<Shard, Answer: MayBeFatal> + Clone,
     {
         let answer = self.ask(operation.clone()).await?;
-        let Some(id) = operation.key().filter(|id| answer.is_fatal() && !self.has_only_replica(id)) else {
+        let Some(id) = operation.key().filter(|id| answer.is_fatal() && !self.has_only_replica(id))
+        else {
             return Ok(answer);
         };
         let confirmed = self.ask(ConfirmLeadership { transactional_id: id.to_owned() });
-        self.runtime.timeout(CONFIRM_TIMEOUT, confirmed).await.unwrap_or(Err(ErrorCode::NotCoordinator))?;
+        self.runtime
+            .timeout(CONFIRM_TIMEOUT, confirmed)
+            .await
+            .unwrap_or(Err(ErrorCode::NotCoordinator))?;
         self.ask(operation).await
     }
 }

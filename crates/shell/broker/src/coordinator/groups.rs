@@ -1,5 +1,5 @@
-//! Runs a group coordinator for each `__consumer_offsets` partition that this node leads. The group state machine is in
-//! `headwater_group`.
+//! Runs a group coordinator for each `__consumer_offsets` partition that this node leads. The group
+//! state machine is in `headwater_group`.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,14 +19,15 @@ use headwater_storage::partition::Partition;
 use headwater_storage::partition::table::PartitionTable;
 
 use super::{
-    CoordinatorRuntime, CoordinatorService, EffectContext, GroupCounts, GroupMetrics, InternalTopic, Outcome,
-    Subject, outcome,
+    CoordinatorRuntime, CoordinatorService, EffectContext, GroupCounts, GroupMetrics,
+    InternalTopic, Outcome, Subject, outcome,
 };
 use crate::live_config::LiveConfig;
 
 /// The topic that holds groups and offsets.
 pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
-/// The maximum number of users whose groups are cached. An evicted user is added again by the next heartbeat.
+/// The maximum number of users whose groups are cached. An evicted user is added again by the next
+/// heartbeat.
 const MAX_USERS_WITH_GROUPS: usize = 10_000;
 
 /// The group coordinators of this node.
@@ -36,8 +37,8 @@ pub struct GroupService {
     config: Arc<LiveConfig>,
     /// The metrics shared by all group coordinators.
     pub metrics: GroupMetrics,
-    /// The `Group:` principals of each user at its last heartbeat, used to authorize topics when that user's regex subscription is
-    /// resolved.
+    /// The `Group:` principals of each user at its last heartbeat, used to authorize topics when
+    /// that user's regex subscription is resolved.
     user_groups: Arc<Mutex<BTreeMap<Principal, Groups>>>,
 }
 
@@ -87,14 +88,26 @@ impl GroupService {
         let (group, generation, kind, why) =
             (&*event.group, event.generation, event.kind.name(), &event.reason);
         let eviction = event.eviction.as_deref();
-        // `limit` and `silent_ms` are set only when a member is evicted; otherwise they are omitted from the log line.
+        // `limit` and `silent_ms` are set only when a member is evicted; otherwise they are omitted
+        // from the log line.
         let limit = eviction.map(|out| out.limit.name());
         let silent_ms = eviction.and_then(|out| out.silent_ms);
         match lines.admit(now) {
             Some(unlogged) => {
-                tracing::info!(group, generation, event = kind, limit, silent_ms, why, unlogged, "group");
+                tracing::info!(
+                    group,
+                    generation,
+                    event = kind,
+                    limit,
+                    silent_ms,
+                    why,
+                    unlogged,
+                    "group"
+                );
             }
-            None => tracing::debug!(group, generation, event = kind, limit, silent_ms, why, "group"),
+            None => {
+                tracing::debug!(group, generation, event = kind, limit, silent_ms, why, "group")
+            }
         }
     }
 }
@@ -122,8 +135,9 @@ impl CoordinatorService for GroupService {
         machine.group_ids()
     }
 
-    /// Decodes a record key into its group id and its rank in the order in which a group's tombstones must be written. Apache Kafka
-    /// rejects a log in which a group is deleted before its members, or a member before its assignments.
+    /// Decodes a record key into its group id and its rank in the order in which a group's
+    /// tombstones must be written. Apache Kafka rejects a log in which a group is deleted before
+    /// its members, or a member before its assignments.
     fn subject(record_key: &[u8]) -> Option<Subject> {
         let (key, part) = match RecordKey::decode(record_key).ok()? {
             RecordKey::OffsetCommit(key) => (key.group, None),
@@ -150,7 +164,8 @@ impl CoordinatorService for GroupService {
     }
 
     fn loaded(&self, partition: &Partition, machine: &Shard, took: Duration) {
-        let (groups, offsets) = (machine.group_counts().values().sum::<usize>(), machine.offset_count());
+        let (groups, offsets) =
+            (machine.group_counts().values().sum::<usize>(), machine.offset_count());
         let took_ms = took.as_millis() as u64;
         if groups > 0 {
             tracing::info!(partition = %partition.name, groups, offsets, took_ms, "groups loaded");
@@ -166,7 +181,9 @@ impl CoordinatorService for GroupService {
             }
             Event::OffsetsCommitted(count) => self.metrics.offset_commits.add_shared(count as u64),
             Event::OffsetsDeleted(count) => self.metrics.offset_deletions.add_shared(count as u64),
-            Event::OffsetsExpired(count) => self.metrics.offset_expirations.add_shared(count as u64),
+            Event::OffsetsExpired(count) => {
+                self.metrics.offset_expirations.add_shared(count as u64)
+            }
         }
     }
 
@@ -190,7 +207,8 @@ impl CoordinatorService for GroupService {
                     let groups = groups.get_or_init(|| {
                         lock(&user_groups).get(&member.principal).cloned().unwrap_or_default()
                     });
-                    let client = Member { client: Client { principal: &member.principal, host }, groups };
+                    let client =
+                        Member { client: Client { principal: &member.principal, host }, groups };
                     authorizer.as_ref().is_none_or(|it| {
                         let topic = Resource::Topic(topic);
                         it.authorize_protecting(
@@ -214,8 +232,10 @@ impl CoordinatorService for GroupService {
 impl GroupCoordinators {
     /// Counts the coordinators by state, and their groups and offsets.
     pub async fn counts(&self) -> (super::CoordinatorCounts, GroupCounts) {
-        let look =
-            |shard: &Shard| GroupCounts { groups: shard.counts_by_protocol(), offsets: shard.offset_count() };
+        let look = |shard: &Shard| GroupCounts {
+            groups: shard.counts_by_protocol(),
+            offsets: shard.offset_count(),
+        };
         let (coordinators, seen) = self.look(look).await;
         let mut counts = GroupCounts::default();
         for part in seen {

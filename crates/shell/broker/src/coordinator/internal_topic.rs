@@ -1,4 +1,5 @@
-//! Internal topics are created by the first request that looks for a coordinator (`AutoTopicCreationManager`).
+//! Internal topics are created by the first request that looks for a coordinator
+//! (`AutoTopicCreationManager`).
 
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::create_topics_request::{
@@ -23,24 +24,28 @@ impl InternalTopic {
     /// Creates the topic if it does not exist.
     ///
     /// # Errors
-    /// The controller's code, for example INVALID_REPLICATION_FACTOR when more replicas are configured than there are
-    /// brokers.
+    /// The controller's code, for example INVALID_REPLICATION_FACTOR when more replicas are
+    /// configured than there are brokers.
     pub async fn ensure(
         self,
         partitions: &PartitionTable,
         controller: &QuorumHandle,
         runtime: &Runtime,
     ) -> Result<(), ErrorCode> {
-        /// Rate-limits the log line about a failure to create the internal topic, because clients keep retrying.
+        /// Rate-limits the log line about a failure to create the internal topic, because clients
+        /// keep retrying.
         static LINES: LineLimit = LineLimit::new();
-        // Look for the topic in the cluster metadata as well as locally, because all its partitions may be on other brokers.
-        if partitions.topic(self.name).is_some() || controller.image().topics.by_name(self.name).is_some() {
+        // Look for the topic in the cluster metadata as well as locally, because all its partitions
+        // may be on other brokers.
+        if partitions.topic(self.name).is_some()
+            || controller.image().topics.by_name(self.name).is_some()
+        {
             return Ok(());
         }
         let name = self.name;
         let configs = self.configs.into_iter();
-        let configs =
-            configs.map(|(key, value)| CreatableTopicConfig { name: key.to_owned(), value: Some(value) });
+        let configs = configs
+            .map(|(key, value)| CreatableTopicConfig { name: key.to_owned(), value: Some(value) });
         let request = CreateTopicsRequest {
             topics: vec![CreatableTopic {
                 name: name.to_owned(),

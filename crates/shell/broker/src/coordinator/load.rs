@@ -21,7 +21,8 @@ const MAX_BATCH_BYTES: usize = 64 * 1024 * 1024;
 pub(super) enum LoadError {
     /// This node no longer leads the partition.
     Resigned,
-    /// The coordinator cannot read its partition, for example because of log damage or a disk failure.
+    /// The coordinator cannot read its partition, for example because of log damage or a disk
+    /// failure.
     Failed(ReadError),
 }
 
@@ -30,7 +31,11 @@ impl LoadError {
         match error {
             ErrorCode::NotLeaderOrFollower => Self::Resigned,
             error => Self::Failed(
-                partition.damage().into_iter().next().map_or(ReadError::Rejected(error), ReadError::Damaged),
+                partition
+                    .damage()
+                    .into_iter()
+                    .next()
+                    .map_or(ReadError::Rejected(error), ReadError::Damaged),
             ),
         }
     }
@@ -70,8 +75,11 @@ impl<M: Machine> Replay for M {
         match M::decode(key, record.value) {
             Ok(Some(record)) => self.apply(offset, transaction, &record),
             Ok(None) => {}
-            // Log and skip an undecodable record: no coordinator can have acknowledged it, and the other records remain valid.
-            Err(error) => tracing::error!(%offset, %error, "skipping an unreadable record of a coordinator"),
+            // Log and skip an undecodable record: no coordinator can have acknowledged it, and the
+            // other records remain valid.
+            Err(error) => {
+                tracing::error!(%offset, %error, "skipping an unreadable record of a coordinator")
+            }
         }
     }
 
@@ -80,7 +88,8 @@ impl<M: Machine> Replay for M {
     }
 }
 
-/// Replays the partition up to the log end offset, including uncommitted records that may still be lost.
+/// Replays the partition up to the log end offset, including uncommitted records that may still be
+/// lost.
 pub(super) async fn load<R: Replay>(
     partition: &Arc<Partition>,
     buffer_bytes: usize,
@@ -100,23 +109,30 @@ pub(super) async fn load<R: Replay>(
             current_leader_epoch: LeaderEpoch::NONE,
             last_fetched_epoch: LeaderEpoch::NONE,
         };
-        // Read on a background thread, because the read verifies the batches and so blocks on the disk.
+        // Read on a background thread, because the read verifies the batches and so blocks on the
+        // disk.
         let shared = Arc::clone(partition);
         let read = partition.directory().background.run(move || shared.read(&request, None)).await;
         if read.error != ErrorCode::None {
             return Err(LoadError::of(read.error, partition));
         }
         let Some(slice) = read.slice else { return Ok(state) };
-        let applied = partition.directory().background.run(move || apply_slice(state, from, &slice)).await;
+        let applied =
+            partition.directory().background.run(move || apply_slice(state, from, &slice)).await;
         (state, from) = applied.map_err(LoadError::Failed)?;
     }
 }
 
-/// Replays the batches in a slice of the log into the coordinator's state. Returns the state and the next offset to read, which is
-/// greater than `from`.
+/// Replays the batches in a slice of the log into the coordinator's state. Returns the state and
+/// the next offset to read, which is greater than `from`.
 ///
-/// A corrupt batch fails the coordinator load, because a partial replay would silently roll back committed offsets and drop members.
-fn apply_slice<R: Replay>(mut state: R, from: Offset, slice: &LogSlice) -> Result<(R, Offset), ReadError> {
+/// A corrupt batch fails the coordinator load, because a partial replay would silently roll back
+/// committed offsets and drop members.
+fn apply_slice<R: Replay>(
+    mut state: R,
+    from: Offset,
+    slice: &LogSlice,
+) -> Result<(R, Offset), ReadError> {
     let length = usize::try_from(slice.len)?;
     let mut bytes = vec![0; length];
     slice.file.read_at(&mut bytes, slice.position)?;
@@ -125,7 +141,8 @@ fn apply_slice<R: Replay>(mut state: R, from: Offset, slice: &LogSlice) -> Resul
     for batch in batches(&bytes) {
         let batch = match batch {
             Ok(batch) => batch,
-            // Stop at a batch that the read's size limit truncated; the next read begins with that batch.
+            // Stop at a batch that the read's size limit truncated; the next read begins with that
+            // batch.
             Err(BatchError::Truncated { .. }) if next > from => break,
             Err(error) => return Err(ReadError::Corrupt { offset: next, cause: error.into() }),
         };

@@ -1,11 +1,13 @@
 //! Coordinators: one for each partition of an internal topic that this node leads.
 //!
-//! A coordinator is a state machine (`headwater_coordinator`) and the log of its partition. [`CoordinatorRuntime`] starts and stops
-//! coordinators according to the metadata, and routes each request by its key. Each is a separate task (`driver.rs`): it loads the
-//! partition, decides on requests in arrival order, appends, applies, and holds responses and effects back until the records that they
-//! depend on are committed (`pending.rs`).
+//! A coordinator is a state machine (`headwater_coordinator`) and the log of its partition.
+//! [`CoordinatorRuntime`] starts and stops coordinators according to the metadata, and routes each
+//! request by its key. Each is a separate task (`driver.rs`): it loads the partition, decides on
+//! requests in arrival order, appends, applies, and holds responses and effects back until the
+//! records that they depend on are committed (`pending.rs`).
 //!
-//! To add a kind of coordinator, implement a state machine and a [`CoordinatorService`]; [`GroupService`] is an example.
+//! To add a kind of coordinator, implement a state machine and a [`CoordinatorService`];
+//! [`GroupService`] is an example.
 
 mod driver;
 mod fatal_errors;
@@ -39,7 +41,9 @@ pub use groups::{GroupCoordinators, GroupService, OFFSETS_TOPIC};
 pub use internal_topic::InternalTopic;
 pub use runtime::{CoordinatorCounts, CoordinatorMetrics, CoordinatorRuntime, SharedImage};
 pub use shares::{SHARE_STATE_TOPIC, ShareCoordinators, ShareService};
-pub use transactions::{ProducerIdSource, TRANSACTIONS_TOPIC, TransactionCoordinators, TransactionService};
+pub use transactions::{
+    ProducerIdSource, TRANSACTIONS_TOPIC, TransactionCoordinators, TransactionService,
+};
 
 /// The Produce version whose validation rules apply to the coordinator's batches.
 const APPEND_VERSION: i16 = 12;
@@ -52,7 +56,8 @@ pub trait CoordinatorService: Send + Sync + 'static {
     /// The state machine that a partition's records are replayed into.
     type Machine: Machine;
 
-    /// The name of the internal topic in which this kind of coordinator stores its state, such as `__consumer_offsets`.
+    /// The name of the internal topic in which this kind of coordinator stores its state, such as
+    /// `__consumer_offsets`.
     const TOPIC: &'static str;
 
     /// The coordinator's name in log messages.
@@ -61,7 +66,8 @@ pub trait CoordinatorService: Send + Sync + 'static {
     /// What this coordinator stores, as named in log messages, such as "transactions".
     const CONTENT: &'static str;
 
-    /// How many side effects of committed operations, such as writing transaction markers, one coordinator runs concurrently.
+    /// How many side effects of committed operations, such as writing transaction markers, one
+    /// coordinator runs concurrently.
     const EFFECTS_AT_ONCE: usize = 1;
 
     /// The current configuration of the state machine.
@@ -80,14 +86,16 @@ pub trait CoordinatorService: Send + Sync + 'static {
     /// All group ids or transactional ids in a partition's state machine.
     fn keys(machine: &Self::Machine) -> BTreeSet<Arc<str>>;
 
-    /// Extracts the group id or transactional id from a record key. Implemented only by coordinators whose records may have to move to
-    /// another partition after an upgrade (see `relocation`).
+    /// Extracts the group id or transactional id from a record key. Implemented only by
+    /// coordinators whose records may have to move to another partition after an upgrade (see
+    /// `relocation`).
     fn subject(_record_key: &[u8]) -> Option<Subject> {
         None
     }
 
-    /// Returns the record key of the last tombstone to write when deleting the coordinator's state for `key`, such as a group id. It is
-    /// needed even if no record with that key exists, as for a group that has only committed offsets.
+    /// Returns the record key of the last tombstone to write when deleting the coordinator's state
+    /// for `key`, such as a group id. It is needed even if no record with that key exists, as for a
+    /// group that has only committed offsets.
     fn last_record_key(_key: &str) -> Option<Vec<u8>> {
         None
     }
@@ -95,7 +103,8 @@ pub trait CoordinatorService: Send + Sync + 'static {
     /// Called after a partition has been loaded.
     fn loaded(&self, _partition: &Partition, _machine: &Self::Machine, _took: Duration) {}
 
-    /// Logs a coordinator event and updates its metrics. `lines` limits the rate of log messages for the coordinator partition.
+    /// Logs a coordinator event and updates its metrics. `lines` limits the rate of log messages
+    /// for the coordinator partition.
     fn happened(
         &self,
         machine: &Self::Machine,
@@ -104,8 +113,9 @@ pub trait CoordinatorService: Send + Sync + 'static {
         now: Tick,
     );
 
-    /// Runs a coordinator operation's side effect once its records are committed, and returns the follow-up operation. Side effects start
-    /// in operation order, and are cancelled when this node loses the partition's leadership.
+    /// Runs a coordinator operation's side effect once its records are committed, and returns the
+    /// follow-up operation. Side effects start in operation order, and are cancelled when this node
+    /// loses the partition's leadership.
     fn carry_out(
         &self,
         effect: <Self::Machine as Machine>::Effect,
@@ -117,8 +127,8 @@ pub trait CoordinatorService: Send + Sync + 'static {
 pub struct Subject {
     /// The group id or transactional id that the coordinator request refers to.
     pub key: String,
-    /// This record's position in the order in which the records of its group or transactional id must be tombstoned; `None` if it does
-    /// not depend on other records.
+    /// This record's position in the order in which the records of its group or transactional id
+    /// must be tombstoned; `None` if it does not depend on other records.
     pub part: Option<u8>,
 }
 
@@ -135,11 +145,12 @@ pub struct EffectContext {
 /// A type-erased operation.
 pub type BoxedOperation<M> = Box<dyn AnyOperation<M>>;
 
-/// Builds the coordinator operation that records the result of an asynchronous side effect. It is called again if that operation's write
-/// fails, because no client would retry it.
+/// Builds the coordinator operation that records the result of an asynchronous side effect. It is
+/// called again if that operation's write fails, because no client would retry it.
 pub type Outcome<M> = Box<dyn Fn() -> BoxedOperation<M>>;
 
-/// Wraps the coordinator operation that must run after a side effect completes, so that it can be cloned for each retry.
+/// Wraps the coordinator operation that must run after a side effect completes, so that it can be
+/// cloned for each retry.
 pub fn outcome<M: Machine>(operation: impl Operation<M> + Clone) -> Outcome<M> {
     Box::new(move || Box::new(operation.clone()))
 }
@@ -149,7 +160,8 @@ pub trait AnyOperation<M: Machine>: Send {
     /// The key that routes the operation, such as a group id; see [`Operation::key`].
     fn key(&self) -> Option<&str>;
 
-    /// Runs the operation on the state machine ([`Operation::decide`]). `ticket` identifies the request for its reply.
+    /// Runs the operation on the state machine ([`Operation::decide`]). `ticket` identifies the
+    /// request for its reply.
     fn decide(self: Box<Self>, machine: &M, context: &Context<'_, M>, ticket: u64) -> Decision<M>;
 }
 

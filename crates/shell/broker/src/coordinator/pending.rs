@@ -1,7 +1,8 @@
 //! Responses and effects that wait until the records that they depend on are committed.
 //!
-//! A response for one group or transactional id waits only for the last uncommitted batch that affects that id; any other response waits
-//! for the last batch overall. A member's heartbeat therefore does not wait for other groups' offset commits.
+//! A response for one group or transactional id waits only for the last uncommitted batch that
+//! affects that id; any other response waits for the last batch overall. A member's heartbeat
+//! therefore does not wait for other groups' offset commits.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -21,7 +22,8 @@ pub(super) struct Pending<T> {
     first: u64,
     /// For each key with uncommitted batches, the sequence number of the last one.
     last: BTreeMap<String, u64>,
-    /// The sequence number of the last batch that may affect all keys, such as a transaction marker.
+    /// The sequence number of the last batch that may affect all keys, such as a transaction
+    /// marker.
     last_of_all: Option<u64>,
 }
 
@@ -32,15 +34,19 @@ impl<T> Default for Pending<T> {
 }
 
 impl<T> Pending<T> {
-    /// Registers an appended, uncommitted batch that affects the coordinator key `key`, such as a group id. With `None`, it may affect
-    /// every key.
+    /// Registers an appended, uncommitted batch that affects the coordinator key `key`, such as a
+    /// group id. With `None`, it may affect every key.
     pub(super) fn appended(&mut self, committed: oneshot::Receiver<Committed>, key: Option<&str>) {
         let number = self.first + self.batches.len() as u64;
         match key {
             Some(key) => drop(self.last.insert(key.to_owned(), number)),
             None => self.last_of_all = Some(number),
         }
-        self.batches.push_back(Batch { committed, key: key.map(str::to_owned), waiting: Vec::new() });
+        self.batches.push_back(Batch {
+            committed,
+            key: key.map(str::to_owned),
+            waiting: Vec::new(),
+        });
     }
 
     /// A receiver for the commit result of the oldest pending batch; `None` if no batch is pending.
@@ -48,7 +54,8 @@ impl<T> Pending<T> {
         self.batches.front_mut().map(|batch| &mut batch.committed)
     }
 
-    /// Removes the oldest pending batch once it is committed, and returns the items that were waiting for that commit.
+    /// Removes the oldest pending batch once it is committed, and returns the items that were
+    /// waiting for that commit.
     pub(super) fn release(&mut self) -> Vec<T> {
         let Some(batch) = self.batches.pop_front() else { return Vec::new() };
         let number = self.first;
@@ -62,8 +69,9 @@ impl<T> Pending<T> {
         batch.waiting
     }
 
-    /// Defers the item `waits` until the coordinator's uncommitted batches for `key` (all batches if `None`) are committed. If there are
-    /// no such batches, returns the item so that the caller can complete it now.
+    /// Defers the item `waits` until the coordinator's uncommitted batches for `key` (all batches
+    /// if `None`) are committed. If there are no such batches, returns the item so that the caller
+    /// can complete it now.
     pub(super) fn hold(&mut self, key: Option<&str>, waits: T) -> Option<T> {
         let behind = match key {
             Some(key) => self.last.get(key).copied().max(self.last_of_all),
@@ -92,7 +100,8 @@ mod tests {
 
     impl World {
         fn append(&mut self, key: Option<&str>) {
-            // Use a dummy commit channel, because the commit result does not affect the release order under test.
+            // Use a dummy commit channel, because the commit result does not affect the release
+            // order under test.
             self.pending.appended(oneshot::channel().1, key);
         }
 

@@ -1,5 +1,5 @@
-//! Records the reasons for recent group rebalances, which the Kafka protocol does not expose. The metrics endpoint serves them at
-//! `/rebalances`.
+//! Records the reasons for recent group rebalances, which the Kafka protocol does not expose. The
+//! metrics endpoint serves them at `/rebalances`.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};
@@ -11,34 +11,38 @@ use headwater_runtime::sync::lock;
 
 const MAX_GROUPS: usize = 512;
 const MAX_EVENTS_PER_GROUP: usize = 10;
-/// The length limit in bytes for text in the rebalance log. Groups with a longer id are not recorded, and longer rebalance reasons are
-/// truncated.
+/// The length limit in bytes for text in the rebalance log. Groups with a longer id are not
+/// recorded, and longer rebalance reasons are truncated.
 const MAX_TEXT_BYTES: usize = 400;
 
 type Events = VecDeque<(Tick, String)>;
 
-/// The latest rebalance-related events of the most recently rebalanced groups, using about 2 MB of memory at most.
+/// The latest rebalance-related events of the most recently rebalanced groups, using about 2 MB of
+/// memory at most.
 #[derive(Debug, Default)]
 pub struct RebalanceLog(Mutex<BTreeMap<Arc<str>, Events>>);
 
 impl RebalanceLog {
-    /// Adds a group event to the group's recent history if it is a rebalance, or a member's eviction or departure, which can explain a
-    /// rebalance.
+    /// Adds a group event to the group's recent history if it is a rebalance, or a member's
+    /// eviction or departure, which can explain a rebalance.
     pub(super) fn record(&self, event: &GroupEvent, now: Tick) {
-        let is_cause = matches!(event.kind, EventKind::Rebalance | EventKind::Evicted | EventKind::Left);
+        let is_cause =
+            matches!(event.kind, EventKind::Rebalance | EventKind::Evicted | EventKind::Left);
         if !is_cause || event.group.len() > MAX_TEXT_BYTES {
             return;
         }
         let mut groups = lock(&self.0);
         if groups.len() >= MAX_GROUPS && !groups.contains_key(&event.group) {
-            let quietest = groups.iter().min_by_key(|(_, events)| events.back().map(|(time, _)| *time));
+            let quietest =
+                groups.iter().min_by_key(|(_, events)| events.back().map(|(time, _)| *time));
             if let Some(group) = quietest.map(|(group, _)| Arc::clone(group)) {
                 groups.remove(&group);
             }
         }
         let events = groups.entry(Arc::clone(&event.group)).or_default();
         let reason = &event.reason[..event.reason.floor_char_boundary(MAX_TEXT_BYTES)];
-        // Skip a duplicate event: a classic group's rebalance has the same time and reason as the eviction that caused it.
+        // Skip a duplicate event: a classic group's rebalance has the same time and reason as the
+        // eviction that caused it.
         if events.back().is_some_and(|(time, last)| *time == now && last == reason) {
             return;
         }

@@ -96,20 +96,25 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
     pub fn partition_for(&self, key: &str) -> Option<i32> {
         let count = match self.table.topic(S::TOPIC) {
             Some(topic) => topic.partitions.len(),
-            // Fall back to the cluster metadata for the partition count, because all partitions may be on other brokers.
+            // Fall back to the cluster metadata for the partition count, because all partitions may
+            // be on other brokers.
             None => self.image.get().topics.by_name(S::TOPIC)?.partition_count(),
         };
         let count = i32::try_from(count).ok()?;
         (count > 0).then(|| place(key, count))
     }
 
-    /// Whether this node leads the partition of a key and no other broker has a replica that could take over.
+    /// Whether this node leads the partition of a key and no other broker has a replica that could
+    /// take over.
     pub(super) fn has_only_replica(&self, key: &str) -> bool {
         let found = self.partition_for(key).zip(self.table.topic(S::TOPIC));
-        found.is_some_and(|(index, topic)| topic.partition(index).is_ok_and(|it| it.leads() && it.is_alone()))
+        found.is_some_and(|(index, topic)| {
+            topic.partition(index).is_ok_and(|it| it.leads() && it.is_alone())
+        })
     }
 
-    /// Submits an operation to the coordinator of its key. It is queued before this returns; the future yields the result.
+    /// Submits an operation to the coordinator of its key. It is queued before this returns; the
+    /// future yields the result.
     pub fn ask<O: Operation<S::Machine>>(
         &self,
         operation: O,
@@ -117,7 +122,8 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
         self.ask_verified(operation, None)
     }
 
-    /// Submits an operation like [`CoordinatorRuntime::ask`], with the transaction verification that its transactional records need.
+    /// Submits an operation like [`CoordinatorRuntime::ask`], with the transaction verification
+    /// that its transactional records need.
     pub fn ask_verified<O: Operation<S::Machine>>(
         &self,
         operation: O,
@@ -127,7 +133,8 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
         self.ask_partition(partition, operation, verification)
     }
 
-    /// Ends a transaction that has records in one of the partitions: writes its marker, and has the coordinator apply it.
+    /// Ends a transaction that has records in one of the partitions: writes its marker, and has the
+    /// coordinator apply it.
     pub fn end_transaction(
         &self,
         partition: i32,
@@ -141,15 +148,16 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
         }
     }
 
-    /// Submits an operation to all coordinators on this node. One that stops meanwhile or failed to load is skipped without failing the
-    /// others.
+    /// Submits an operation to all coordinators on this node. One that stops meanwhile or failed to
+    /// load is skipped without failing the others.
     pub fn ask_all<O: Operation<S::Machine> + Clone>(
         &self,
         operation: &O,
     ) -> impl Future<Output = Result<Vec<O::Answer>, ErrorCode>> + 'static + use<S, O> {
         let partitions: Vec<i32> = lock(&self.shards).keys().copied().collect();
-        let asked =
-            partitions.into_iter().map(|index| self.ask_partition(Some(index), operation.clone(), None));
+        let asked = partitions
+            .into_iter()
+            .map(|index| self.ask_partition(Some(index), operation.clone(), None));
         let asked: Vec<_> = asked.collect();
         async move {
             let mut answers = Vec::new();
@@ -171,12 +179,12 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
     ) -> impl Future<Output = Result<O::Answer, ErrorCode>> + 'static + use<S, O> {
         let (sender, reply) = oneshot::channel();
         let (operation, sent) = (Box::new(operation), self.runtime.now());
-        let queued =
-            self.send(partition, Message::Request(Request { operation, sender, sent, verification }));
+        let queued = self
+            .send(partition, Message::Request(Request { operation, sender, sent, verification }));
         async move {
             queued?;
-            // A closed reply channel means that the coordinator has stopped. Return NOT_COORDINATOR, because its successor may be on
-            // another node.
+            // A closed reply channel means that the coordinator has stopped. Return
+            // NOT_COORDINATOR, because its successor may be on another node.
             let reply = reply.await.unwrap_or(Err(ErrorCode::NotCoordinator))?;
             Ok(reply.into_answer())
         }
@@ -187,24 +195,31 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
         let shard = partition.and_then(|partition| shards.get(&partition));
         match shard.filter(|shard| !shard.status.has_failed()) {
             None => Err(ErrorCode::NotCoordinator),
-            Some(shard) if !shard.status.takes(&message) => Err(ErrorCode::CoordinatorLoadInProgress),
+            Some(shard) if !shard.status.takes(&message) => {
+                Err(ErrorCode::CoordinatorLoadInProgress)
+            }
             Some(shard) => shard.send(message),
         }
     }
 
     /// Waits up to `patience` until the coordinator of a key has finished loading.
     pub async fn settled(&self, key: &str, patience: Duration) {
-        let status = self
-            .partition_for(key)
-            .and_then(|partition| lock(&self.shards).get(&partition).map(|shard| Arc::clone(&shard.status)));
+        let status = self.partition_for(key).and_then(|partition| {
+            lock(&self.shards).get(&partition).map(|shard| Arc::clone(&shard.status))
+        });
         if let Some(status) = status {
-            // Ignore a timeout: requests get COORDINATOR_LOAD_IN_PROGRESS until the coordinator has loaded.
+            // Ignore a timeout: requests get COORDINATOR_LOAD_IN_PROGRESS until the coordinator has
+            // loaded.
             let _ = self.runtime.timeout(patience, status.wait_until_settled()).await;
         }
     }
 
-    /// Counts the coordinators by state, and applies `look` to the state machine of each active one.
-    pub async fn look<T: Send + 'static>(&self, look: fn(&S::Machine) -> T) -> (CoordinatorCounts, Vec<T>) {
+    /// Counts the coordinators by state, and applies `look` to the state machine of each active
+    /// one.
+    pub async fn look<T: Send + 'static>(
+        &self,
+        look: fn(&S::Machine) -> T,
+    ) -> (CoordinatorCounts, Vec<T>) {
         let (mut counts, mut asked) = (CoordinatorCounts::default(), Vec::new());
         for shard in lock(&self.shards).values() {
             let (sender, seen) = oneshot::channel();
@@ -223,15 +238,16 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
         counts.active = asked.len();
         let mut all = Vec::new();
         for seen in asked {
-            // Stop collecting after a timeout, so that a coordinator that is blocked on its disk does not delay the metrics.
+            // Stop collecting after a timeout, so that a coordinator that is blocked on its disk
+            // does not delay the metrics.
             let Ok(seen) = self.runtime.timeout(LOOK_TIMEOUT, seen).await else { break };
             all.extend(seen);
         }
         (counts, all)
     }
 
-    /// Starts a coordinator for each internal topic partition that this broker now leads, and stops those of past leader epochs. The
-    /// local replicas must already have applied `image`.
+    /// Starts a coordinator for each internal topic partition that this broker now leads, and stops
+    /// those of past leader epochs. The local replicas must already have applied `image`.
     pub(super) fn follow_metadata(&self, image: &Image, changed: &ChangedTopics) {
         self.image.set(image);
         let topic = self.table.topic(S::TOPIC);
@@ -243,7 +259,9 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
             })
             .collect();
         let mut shards = lock(&self.shards);
-        shards.retain(|index, shard| led.get(index).is_some_and(|led| led.leader_epoch() == shard.epoch));
+        shards.retain(|index, shard| {
+            led.get(index).is_some_and(|led| led.leader_epoch() == shard.epoch)
+        });
         if !changed.names.is_empty() {
             shards.values().for_each(|shard| shard.topics_changed(changed));
         }
@@ -263,7 +281,9 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
             relocations: Arc::clone(&self.relocations),
         };
         let core = usize::try_from(index).unwrap_or(0) % self.runtime.cores().max(1);
-        self.runtime.spawn_on(core, S::NAME, move |runtime| Box::pin(driver::run(runtime, start, messages)));
+        self.runtime.spawn_on(core, S::NAME, move |runtime| {
+            Box::pin(driver::run(runtime, start, messages))
+        });
         shard
     }
 }

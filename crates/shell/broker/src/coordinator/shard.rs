@@ -32,8 +32,8 @@ pub(super) struct Request<M: Machine> {
 /// A message in a coordinator's queue.
 pub(super) enum Message<M: Machine> {
     Request(Request<M>),
-    /// A request to write the marker of a transaction that has records in the coordinator's partition. The reply is sent once the marker
-    /// is committed.
+    /// A request to write the marker of a transaction that has records in the coordinator's
+    /// partition. The reply is sent once the marker is committed.
     EndTransaction(TransactionEnd, oneshot::Sender<Result<(), ErrorCode>>),
     /// Runs a read-only callback on the coordinator's state, including uncommitted changes.
     Inspect(Box<dyn FnOnce(&M) + Send>),
@@ -54,7 +54,8 @@ pub(super) struct Status {
     pub(super) load_ms: AtomicU64,
     /// Whether loading is waiting for the marker of an open transaction.
     pub(super) awaits_markers: AtomicBool,
-    /// The topic changes that the coordinator has not processed yet. Kept outside the queue, which may be full.
+    /// The topic changes that the coordinator has not processed yet. Kept outside the queue, which
+    /// may be full.
     changed_topics: Mutex<Option<ChangedTopics>>,
 }
 
@@ -76,7 +77,8 @@ impl Status {
         self.loaded.load(Ordering::Acquire)
     }
 
-    /// Records that loading the coordinator's partition has failed permanently, and wakes the tasks that wait for the load.
+    /// Records that loading the coordinator's partition has failed permanently, and wakes the tasks
+    /// that wait for the load.
     pub(super) fn set_failed(&self) {
         self.failed.store(true, Ordering::Release);
         self.settled.notify_waiters();
@@ -107,14 +109,15 @@ pub(super) struct Shard<M: Machine> {
 }
 
 impl<M: Machine> Shard<M> {
-    /// Creates the handle of a coordinator shard for one leader epoch, and the channel on which the shard's task receives messages.
+    /// Creates the handle of a coordinator shard for one leader epoch, and the channel on which the
+    /// shard's task receives messages.
     pub(super) fn new(epoch: LeaderEpoch) -> (Self, mpsc::Receiver<Message<M>>) {
         let (queue, messages) = mpsc::channel(QUEUE);
         (Self { epoch, queue, status: Arc::default() }, messages)
     }
 
-    /// Queues a message for the coordinator task without waiting. Fails with COORDINATOR_NOT_AVAILABLE if the queue is full, or
-    /// NOT_COORDINATOR if it is closed.
+    /// Queues a message for the coordinator task without waiting. Fails with
+    /// COORDINATOR_NOT_AVAILABLE if the queue is full, or NOT_COORDINATOR if it is closed.
     pub(super) fn send(&self, message: Message<M>) -> Result<(), ErrorCode> {
         self.status.queued.fetch_add(1, Ordering::Relaxed);
         self.queue.try_send(message).map_err(|error| {
@@ -134,7 +137,8 @@ impl<M: Machine> Shard<M> {
             None => *known = Some(changed.clone()),
         }
         drop(known);
-        // Wake the coordinator if it is idle. The send may fail on a full queue, but a busy coordinator checks for topic changes anyway.
+        // Wake the coordinator if it is idle. The send may fail on a full queue, but a busy
+        // coordinator checks for topic changes anyway.
         let _ = self.send(Message::TopicsChanged);
     }
 }

@@ -1,5 +1,5 @@
-//! Runs a share coordinator for each `__share_group_state` partition that this node leads. The state machine is in
-//! `headwater_share::state`.
+//! Runs a share coordinator for each `__share_group_state` partition that this node leads. The
+//! state machine is in `headwater_share::state`.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,7 +14,9 @@ use headwater_share::{ShareError, SharePartitionKey};
 use headwater_storage::partition::Partition;
 use headwater_storage::partition::table::PartitionTable;
 
-use super::{CoordinatorRuntime, CoordinatorService, EffectContext, InternalTopic, Outcome, outcome};
+use super::{
+    CoordinatorRuntime, CoordinatorService, EffectContext, InternalTopic, Outcome, outcome,
+};
 use crate::live_config::LiveConfig;
 
 /// The topic that holds the state of share partitions.
@@ -34,8 +36,9 @@ impl ShareCoordinators {
         Self::with_service(runtime, table, ShareService { config })
     }
 
-    /// Queues an operation at the coordinator of a share partition. Its result is COORDINATOR_NOT_AVAILABLE if it is not
-    /// committed within `share.coordinator.write.timeout.ms`.
+    /// Queues an operation at the coordinator of a share partition. Its result is
+    /// COORDINATOR_NOT_AVAILABLE if it is not committed within
+    /// `share.coordinator.write.timeout.ms`.
     pub(crate) fn submit<T, O>(
         &self,
         key: &SharePartitionKey,
@@ -48,13 +51,17 @@ impl ShareCoordinators {
         let runtime = self.runtime.clone();
         let deadline = runtime.now() + self.service.config.groups().share_write_timeout();
         async move {
-            runtime.timeout_at(deadline, queued).await.unwrap_or(Err(ErrorCode::CoordinatorNotAvailable))?
+            runtime
+                .timeout_at(deadline, queued)
+                .await
+                .unwrap_or(Err(ErrorCode::CoordinatorNotAvailable))?
         }
     }
 }
 
 impl ShareService {
-    /// The configured definition of `__share_group_state`. The coordinator itself deletes obsolete records.
+    /// The configured definition of `__share_group_state`. The coordinator itself deletes obsolete
+    /// records.
     #[must_use]
     pub fn topic(&self) -> InternalTopic {
         let values = self.config.groups().share_coordinator;
@@ -97,16 +104,19 @@ impl CoordinatorService for ShareService {
         self.config.groups().share_coordinator.load_buffer
     }
 
-    /// Returns an empty set. This method is used only to move state that an earlier release wrote to the wrong coordinator partition,
-    /// which never happened to share state.
+    /// Returns an empty set. This method is used only to move state that an earlier release wrote
+    /// to the wrong coordinator partition, which never happened to share state.
     fn keys(_: &Shard) -> BTreeSet<Arc<str>> {
         BTreeSet::new()
     }
 
     fn loaded(&self, partition: &Partition, machine: &Shard, took: Duration) {
-        let (share_partitions, took_ms) = (machine.share_partition_count(), took.as_millis() as u64);
+        let (share_partitions, took_ms) =
+            (machine.share_partition_count(), took.as_millis() as u64);
         if share_partitions > 0 {
-            tracing::info!(partition = %partition.name, share_partitions, took_ms, "share state loaded");
+            tracing::info!(
+                partition = %partition.name, share_partitions, took_ms, "share state loaded"
+            );
         }
     }
 
@@ -123,13 +133,16 @@ impl CoordinatorService for ShareService {
         let (Effect::DeleteRecordsBefore(offset), partition) = (effect, surroundings.partition);
         if let Err(error) = partition.delete_records(offset) {
             // Only log the failure, because pruning is retried after the next interval.
-            tracing::warn!(partition = %partition.name, code = error.name(), "cannot prune share state");
+            tracing::warn!(
+                partition = %partition.name, code = error.name(), "cannot prune share state"
+            );
         }
         Box::pin(async { outcome(Pruned) })
     }
 }
 
-/// The operation submitted after the share state topic has been pruned. It does not change the coordinator's state.
+/// The operation submitted after the share state topic has been pruned. It does not change the
+/// coordinator's state.
 #[derive(Clone)]
 struct Pruned;
 

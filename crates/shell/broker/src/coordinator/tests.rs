@@ -1,4 +1,5 @@
-//! A minimal example coordinator: it keeps a counter per key and emits a notice at each multiple of ten.
+//! A minimal example coordinator: it keeps a counter per key and emits a notice at each multiple of
+//! ten.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -45,7 +46,12 @@ impl Machine for Counters {
         Ok(value.and_then(|value| value.first()).map(|count| (key, *count)))
     }
 
-    fn apply(&mut self, _offset: Offset, _transaction: Option<ProducerId>, (key, count): &(String, u8)) {
+    fn apply(
+        &mut self,
+        _offset: Offset,
+        _transaction: Option<ProducerId>,
+        (key, count): &(String, u8),
+    ) {
         self.0.insert(key.clone(), *count);
     }
 
@@ -81,7 +87,8 @@ impl Operation<Counters> for Add {
 
 // A coordinator service for these tests, which records the side effects that it runs.
 
-/// A test coordinator service that records each emitted notice with the partition's high watermark at that time.
+/// A test coordinator service that records each emitted notice with the partition's high watermark
+/// at that time.
 #[derive(Clone, Default)]
 struct Notices(Arc<Mutex<Vec<(String, Offset)>>>);
 
@@ -109,7 +116,8 @@ impl CoordinatorService for Notices {
         key: String,
         surroundings: EffectContext,
     ) -> LocalBoxFuture<'static, Outcome<Counters>> {
-        let high_watermark = surroundings.partition.standing().expect("an open partition").high_watermark;
+        let high_watermark =
+            surroundings.partition.standing().expect("an open partition").high_watermark;
         lock(&self.0).push((key, high_watermark));
         Box::pin(async move {
             surroundings.runtime.sleep(Duration::from_millis(10)).await;
@@ -126,18 +134,22 @@ struct Fixture {
 }
 
 impl Fixture {
-    /// Creates a test node that leads the coordinator topic's only partition. The log stays on disk for a later fixture to load.
+    /// Creates a test node that leads the coordinator topic's only partition. The log stays on disk
+    /// for a later fixture to load.
     fn new(runtime: &Runtime, notices: &Notices, epoch: i32) -> Self {
         let root = Path::new("/data");
         runtime.create_root(root).expect("a folder");
         let disk = runtime.disk(root).expect("a disk");
         let pool = |name| runtime.io_pool(name, 1, 8).expect("threads");
         let threads = Threads { io: pool("io"), background: pool("background") };
-        let directory = LogDirectory::new(runtime, "/data".to_owned(), Uuid(7), disk, threads, None);
-        let (config, _) = NodeConfig::parse(&start_properties("127.0.0.1:0", "d")).expect("a configuration");
+        let directory =
+            LogDirectory::new(runtime, "/data".to_owned(), Uuid(7), disk, threads, None);
+        let (config, _) =
+            NodeConfig::parse(&start_properties("127.0.0.1:0", "d")).expect("a configuration");
         let topic = config.topic_values(&BTreeMap::new());
         let settings = PartitionSettings { topic, ..sample::settings(&[]) };
-        let name = TopicPartition { topic: Notices::TOPIC.to_owned(), partition: PartitionIndex(0) };
+        let name =
+            TopicPartition { topic: Notices::TOPIC.to_owned(), partition: PartitionIndex(0) };
         let (disk, config) = (Arc::clone(&directory.disk), settings.log_config());
         let log = if epoch == 0 {
             Log::create(disk, &name.to_string(), config, None, 1).expect("a log")
@@ -155,7 +167,8 @@ impl Fixture {
             partitions,
             elsewhere: BTreeSet::new(),
         });
-        let coordinators = CoordinatorRuntime::with_service(runtime.clone(), table, notices.clone());
+        let coordinators =
+            CoordinatorRuntime::with_service(runtime.clone(), table, notices.clone());
         let ground = Self { partition, coordinators };
         ground.lead(epoch);
         ground
@@ -176,8 +189,13 @@ impl Fixture {
     }
 }
 
-/// Starts the simulated node, runs `main` to completion, and kills the node. Its disk is kept for the next start.
-fn life<F: Future<Output = ()> + 'static>(sim: &Sim, node: Node, main: impl FnOnce(Runtime) -> F + 'static) {
+/// Starts the simulated node, runs `main` to completion, and kills the node. Its disk is kept for
+/// the next start.
+fn life<F: Future<Output = ()> + 'static>(
+    sim: &Sim,
+    node: Node,
+    main: impl FnOnce(Runtime) -> F + 'static,
+) {
     let over = Arc::new(Mutex::new(false));
     let ended = Arc::clone(&over);
     sim.start(node, |runtime| async move {
@@ -208,8 +226,8 @@ fn acknowledged_operations_survive_a_kill() {
     });
 }
 
-/// After a kill, a coordinator loads its log up to the log end offset, including uncommitted records. It must not respond until they are
-/// committed.
+/// After a kill, a coordinator loads its log up to the log end offset, including uncommitted
+/// records. It must not respond until they are committed.
 #[test]
 fn responses_wait_for_records_left_uncommitted_by_a_kill() {
     let mut loaded_before_the_commit = 0;
@@ -263,8 +281,8 @@ fn an_effect_begins_after_the_commit_and_leads_to_an_operation() {
     });
 }
 
-/// The coordinator retries the operation that follows a side effect until its records are written. Otherwise a transaction whose markers
-/// are written would never complete.
+/// The coordinator retries the operation that follows a side effect until its records are written.
+/// Otherwise a transaction whose markers are written would never complete.
 #[test]
 fn the_operation_of_an_effect_is_repeated_until_it_is_written() {
     let sim = Sim::new(2);
@@ -273,7 +291,8 @@ fn the_operation_of_an_effect_is_repeated_until_it_is_written() {
         let ground = Fixture::new(&runtime, &Notices::default(), 0);
         assert_eq!(ground.add("a", 9).await, Ok(9));
         assert_eq!(ground.add("a", 1).await, Ok(10));
-        // Add an out-of-sync follower, so that the coordinator's appends fail while the operation's side effect runs.
+        // Add an out-of-sync follower, so that the coordinator's appends fail while the operation's
+        // side effect runs.
         let with_replicas = |replicas: &[NodeId], partition_epoch| {
             let registration = headwater_metadata::Partition {
                 replicas: replicas.into(),
@@ -292,8 +311,9 @@ fn the_operation_of_an_effect_is_repeated_until_it_is_written() {
     });
 }
 
-/// Injects a bug that starts side effects before the commit, to check that it is detected. Markers sent that early could contradict the
-/// transaction's outcome after a restart, and the simulation rarely loses power at that moment.
+/// Injects a bug that starts side effects before the commit, to check that it is detected. Markers
+/// sent that early could contradict the transaction's outcome after a restart, and the simulation
+/// rarely loses power at that moment.
 #[test]
 fn a_planted_effect_before_the_commit_is_seen() {
     let planted = PlantedBug::MarkersBeforeDecision;
@@ -326,7 +346,10 @@ fn losing_leadership_fails_requests_and_the_next_epoch_reloads() {
         assert_eq!(waiting.await, Err(ErrorCode::NotCoordinator));
         assert_eq!(ground.add("a", 1).await, Err(ErrorCode::NotCoordinator));
         ground.lead(2);
-        assert_eq!(ground.coordinators.ask(Add("a", 1)).await, Err(ErrorCode::CoordinatorLoadInProgress));
+        assert_eq!(
+            ground.coordinators.ask(Add("a", 1)).await,
+            Err(ErrorCode::CoordinatorLoadInProgress)
+        );
         assert_eq!(ground.add("a", 0).await, Ok(1), "what was not answered was not written either");
     });
 }

@@ -1,8 +1,8 @@
-//! Runs a transaction coordinator, the state machine from `headwater_transaction`, for each `__transaction_state` partition that this
-//! broker leads.
+//! Runs a transaction coordinator, the state machine from `headwater_transaction`, for each
+//! `__transaction_state` partition that this broker leads.
 //!
-//! Once a transaction is decided, a marker goes to each of its partitions: directly into the log if this node leads the partition,
-//! otherwise to the leader (`inter_broker`).
+//! Once a transaction is decided, a marker goes to each of its partitions: directly into the log if
+//! this node leads the partition, otherwise to the leader (`inter_broker`).
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
@@ -20,8 +20,8 @@ use headwater_transaction::{
 };
 
 use super::{
-    CoordinatorRuntime, CoordinatorService, EffectContext, GroupCoordinators, InternalTopic, OFFSETS_TOPIC,
-    Outcome, SharedImage, Subject, TransactionEnd, outcome,
+    CoordinatorRuntime, CoordinatorService, EffectContext, GroupCoordinators, InternalTopic,
+    OFFSETS_TOPIC, Outcome, SharedImage, Subject, TransactionEnd, outcome,
 };
 use crate::concurrent::join_all;
 use crate::inter_broker::{BatchSenders, Markers, PartitionOperation, RemoteBroker, leader_of};
@@ -58,9 +58,14 @@ impl TransactionCoordinators {
         groups: Arc<GroupCoordinators>,
         links: &Links,
     ) -> Arc<Self> {
-        let senders = Arc::new(BatchSenders::new(runtime.clone(), config.file(), links.brokers.clone()));
-        let markers =
-            MarkerWriter { config: Arc::clone(&config), partitions: Arc::clone(&table), groups, senders };
+        let senders =
+            Arc::new(BatchSenders::new(runtime.clone(), config.file(), links.brokers.clone()));
+        let markers = MarkerWriter {
+            config: Arc::clone(&config),
+            partitions: Arc::clone(&table),
+            groups,
+            senders,
+        };
         let planted = runtime.planted();
         let service = TransactionService { config, markers, producer_ids: Arc::default(), planted };
         Self::with_service(runtime, table, service)
@@ -86,8 +91,9 @@ impl TransactionService {
         }
     }
 
-    /// Writes a transaction marker to a partition that this node leads. The append is ordered before this returns. The future waits for
-    /// the commit up to `request.timeout.ms`, like a remote coordinator.
+    /// Writes a transaction marker to a partition that this node leads. The append is ordered
+    /// before this returns. The future waits for the commit up to `request.timeout.ms`, like a
+    /// remote coordinator.
     ///
     /// # Errors
     /// If the marker was not committed.
@@ -98,12 +104,16 @@ impl TransactionService {
         end: TransactionEnd,
     ) -> impl Future<Output = Result<(), ErrorCode>> + 'static + use<> {
         let written = self.markers.write_here(runtime, partition, end);
-        let (runtime, deadline) = (runtime.clone(), runtime.now() + self.config.file().request_timeout());
+        let (runtime, deadline) =
+            (runtime.clone(), runtime.now() + self.config.file().request_timeout());
         async move {
-            let outcome =
-                runtime.timeout_at(deadline, written).await.unwrap_or(Err(ErrorCode::RequestTimedOut));
+            let outcome = runtime
+                .timeout_at(deadline, written)
+                .await
+                .unwrap_or(Err(ErrorCode::RequestTimedOut));
             outcome.map_err(|error| match error {
-                // Map group coordinator errors to NOT_LEADER_OR_FOLLOWER, because the transaction coordinator would not retry them.
+                // Map group coordinator errors to NOT_LEADER_OR_FOLLOWER, because the transaction
+                // coordinator would not retry them.
                 ErrorCode::CoordinatorNotAvailable
                 | ErrorCode::CoordinatorLoadInProgress
                 | ErrorCode::NotCoordinator => ErrorCode::NotLeaderOrFollower,
@@ -112,7 +122,8 @@ impl TransactionService {
         }
     }
 
-    /// Sets where the coordinator gets new producer ids. It needs one to abort a timed-out transaction whose producer epoch is exhausted.
+    /// Sets where the coordinator gets new producer ids. It needs one to abort a timed-out
+    /// transaction whose producer epoch is exhausted.
     pub fn take_producer_ids_from(&self, source: ProducerIdSource) {
         assert!(self.producer_ids.set(source).is_ok(), "a node has one source of producer ids");
     }
@@ -124,7 +135,8 @@ impl CoordinatorService for TransactionService {
     const TOPIC: &'static str = TRANSACTIONS_TOPIC;
     const NAME: &'static str = "transaction coordinator";
     const CONTENT: &'static str = "transactions";
-    /// Any number of transactions may write markers concurrently, so that an unwritable partition delays only its own transactions.
+    /// Any number of transactions may write markers concurrently, so that an unwritable partition
+    /// delays only its own transactions.
     const EFFECTS_AT_ONCE: usize = usize::MAX;
 
     fn config(&self) -> Arc<TransactionConfig> {
@@ -155,7 +167,9 @@ impl CoordinatorService for TransactionService {
         if ids > 0 {
             let unfinished = machine.iter().filter(|it| it.state.is_prepared()).count();
             let took_ms = took.as_millis() as u64;
-            tracing::info!(partition = %partition.name, ids, unfinished, took_ms, "transactional ids loaded");
+            tracing::info!(
+                partition = %partition.name, ids, unfinished, took_ms, "transactional ids loaded"
+            );
         }
     }
 
@@ -220,7 +234,8 @@ struct MarkerWriter {
 }
 
 impl MarkerWriter {
-    /// Writes a transaction's markers, and returns once every partition has its marker or no longer exists.
+    /// Writes a transaction's markers, and returns once every partition has its marker or no longer
+    /// exists.
     async fn write(&self, markers: WriteMarkers, surroundings: &EffectContext) {
         let end = TransactionEnd {
             producer_id: markers.producer.id,
@@ -230,7 +245,8 @@ impl MarkerWriter {
             transaction_version: markers.transaction_version,
         };
         let runtime = &surroundings.runtime;
-        // Start all writes before awaiting any: their syncs overlap, and each is retried independently.
+        // Start all writes before awaiting any: their syncs overlap, and each is retried
+        // independently.
         let writing: Vec<_> = markers
             .partitions
             .into_iter()
@@ -253,11 +269,17 @@ impl MarkerWriter {
                 let again = || writer.attempt(&runtime, &image.get(), &partition, end);
                 match first.take().unwrap_or_else(again).await {
                     Ok(()) => return,
-                    // Stop retrying: a newer coordinator or producer epoch has superseded this marker.
-                    Err(ErrorCode::InvalidProducerEpoch | ErrorCode::TransactionCoordinatorFenced) => return,
+                    // Stop retrying: a newer coordinator or producer epoch has superseded this
+                    // marker.
+                    Err(
+                        ErrorCode::InvalidProducerEpoch | ErrorCode::TransactionCoordinatorFenced,
+                    ) => return,
                     // Skip the marker, because this partition cannot contain transactional records.
-                    Err(ErrorCode::UnsupportedForMessageFormat | ErrorCode::UnsupportedVersion) => return,
-                    // Skip the marker, because the partition was deleted along with the transaction's records.
+                    Err(ErrorCode::UnsupportedForMessageFormat | ErrorCode::UnsupportedVersion) => {
+                        return;
+                    }
+                    // Skip the marker, because the partition was deleted along with the
+                    // transaction's records.
                     Err(ErrorCode::UnknownTopicOrPartition)
                         if leader_of(&image.get(), &partition).is_none() =>
                     {
@@ -283,12 +305,17 @@ impl MarkerWriter {
         let config = self.config.file();
         let leader = match leader_of(image, partition) {
             None => return Box::pin(async { Err(ErrorCode::UnknownTopicOrPartition) }),
-            Some(leader) if leader == config.node_id => return self.write_here(runtime, partition, end),
+            Some(leader) if leader == config.node_id => {
+                return self.write_here(runtime, partition, end);
+            }
             Some(NodeId::NONE) => None,
             Some(leader) => RemoteBroker::find(image, leader, &config.listeners.inter_broker),
         };
-        let Some(leader) = leader else { return Box::pin(async { Err(ErrorCode::LeaderNotAvailable) }) };
-        let operation = PartitionOperation { key: end.producer_id, terms: end, partition: partition.clone() };
+        let Some(leader) = leader else {
+            return Box::pin(async { Err(ErrorCode::LeaderNotAvailable) });
+        };
+        let operation =
+            PartitionOperation { key: end.producer_id, terms: end, partition: partition.clone() };
         let outcome = self.senders.send(leader, operation);
         Box::pin(async move {
             match outcome.await {
@@ -308,13 +335,15 @@ impl MarkerWriter {
         if partition.topic == OFFSETS_TOPIC {
             return Box::pin(self.groups.end_transaction(index, end));
         }
-        let topic = self.partitions.topic(&partition.topic).ok_or(ErrorCode::UnknownTopicOrPartition);
+        let topic =
+            self.partitions.topic(&partition.topic).ok_or(ErrorCode::UnknownTopicOrPartition);
         let found = match topic.and_then(|topic| topic.partition(index).cloned()) {
             Ok(found) => found,
             Err(error) => return Box::pin(async move { Err(error) }),
         };
         let mut marker = end.batch(runtime.wall_clock_ms());
-        let append = found.append_as_coordinator(runtime, &mut marker, end.transaction_version, None);
+        let append =
+            found.append_as_coordinator(runtime, &mut marker, end.transaction_version, None);
         let runtime = runtime.clone();
         Box::pin(async move {
             append.committed(&runtime, Tick::NEVER).await.map(drop).map_err(|refused| refused.code)

@@ -1,5 +1,6 @@
-//! Sends per-partition operations of one kind to other brokers (`InterBrokerSendThread`), with one connection and one in-flight request
-//! per broker. Operations that arrive meanwhile are batched into the next request.
+//! Sends per-partition operations of one kind to other brokers (`InterBrokerSendThread`), with one
+//! connection and one in-flight request per broker. Operations that arrive meanwhile are batched
+//! into the next request.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -20,14 +21,18 @@ use crate::tls::links::LinkSecurity;
 pub(super) const QUEUE: usize = 4_096;
 /// The initial and maximum reconnect back-off.
 pub(super) const RECONNECT_MS: (u64, u64) = (50, 1_000);
-/// The defaults of `socket.connection.setup.timeout.ms` and `socket.connection.setup.timeout.max.ms`.
+/// The defaults of `socket.connection.setup.timeout.ms` and
+/// `socket.connection.setup.timeout.max.ms`.
 pub(super) const SETUP_MS: (u64, u64) = (10_000, 30_000);
 /// The response size limit, well above any real response.
 pub(super) const MAX_RESPONSE_BYTES: usize = 64 << 20;
 
-/// The operations batched into one inter-broker request: the parameters and partitions of each request entry, by the entry's key.
-pub(super) type BatchedOperations<K> =
-    BTreeMap<<K as OperationKind>::Key, (<K as OperationKind>::Parameters, BTreeSet<TopicPartition>)>;
+/// The operations batched into one inter-broker request: the parameters and partitions of each
+/// request entry, by the entry's key.
+pub(super) type BatchedOperations<K> = BTreeMap<
+    <K as OperationKind>::Key,
+    (<K as OperationKind>::Parameters, BTreeSet<TopicPartition>),
+>;
 
 /// The error code in the response for each key and partition.
 pub(super) type Verdicts<K> = BTreeMap<(<K as OperationKind>::Key, TopicPartition), ErrorCode>;
@@ -48,7 +53,9 @@ pub(crate) trait OperationKind: 'static {
     fn request(asked: &BatchedOperations<Self>) -> Self::Request;
 
     /// Extracts the per-partition error codes, or the top-level error.
-    fn verdicts(response: <Self::Request as Request>::Response) -> Result<Verdicts<Self>, ErrorCode>;
+    fn verdicts(
+        response: <Self::Request as Request>::Response,
+    ) -> Result<Verdicts<Self>, ErrorCode>;
 }
 
 /// An operation on one partition.
@@ -79,7 +86,8 @@ impl<K: OperationKind> BatchSenders<K> {
         Self { runtime, node_id, timeout, security, queues: Mutex::default() }
     }
 
-    /// Sends an operation. Returns the broker's error code, or NETWORK_EXCEPTION if it is unknown whether the broker received it.
+    /// Sends an operation. Returns the broker's error code, or NETWORK_EXCEPTION if it is unknown
+    /// whether the broker received it.
     pub(crate) fn send(
         &self,
         to: RemoteBroker,
@@ -88,12 +96,14 @@ impl<K: OperationKind> BatchSenders<K> {
         let (reply, outcome) = oneshot::channel();
         let mut queues = lock(&self.queues);
         let queue = queues.entry(to.id).or_insert_with(|| self.begin(to.id));
-        // If the queue is full, the operation is dropped and its closed reply channel yields NETWORK_EXCEPTION.
+        // If the queue is full, the operation is dropped and its closed reply channel yields
+        // NETWORK_EXCEPTION.
         drop(queue.try_send(Waiting { errand, to, reply }));
         async move { outcome.await.unwrap_or(ErrorCode::NetworkException) }
     }
 
-    /// Spawns the task that sends batched requests to the broker `to`, and returns its queue. The task ends when the queue is dropped.
+    /// Spawns the task that sends batched requests to the broker `to`, and returns its queue. The
+    /// task ends when the queue is dropped.
     fn begin(&self, to: NodeId) -> mpsc::Sender<Waiting<K>> {
         let (sender, queue) = mpsc::channel(QUEUE);
         let (timeout, client_id) = (self.timeout, format!("broker-{}-{}", self.node_id, K::NAME));
@@ -142,7 +152,11 @@ impl BatchSender {
             let outcome = match outcome {
                 Ok(response) => K::verdicts(response),
                 Err(error) => {
-                    tracing::debug!(broker = %last.to.id, %error, "a broker does not respond to a transaction request");
+                    tracing::debug!(
+                        broker = %last.to.id,
+                        %error,
+                        "a broker does not respond to a transaction request"
+                    );
                     Err(ErrorCode::NetworkException)
                 }
             };
@@ -165,7 +179,8 @@ impl BatchSender {
         if self.destination.as_ref().is_none_or(|known| *known.address() != to.address) {
             self.destination = None;
         }
-        let destination = self.destination.get_or_insert_with(|| Destination::new(to.address.clone()));
+        let destination =
+            self.destination.get_or_insert_with(|| Destination::new(to.address.clone()));
         let backoff = Backoff::new(RECONNECT_MS.0, RECONNECT_MS.1);
         let link = loop {
             match destination.link(&self.runtime, &self.link, backoff) {
@@ -173,19 +188,21 @@ impl BatchSender {
                 Err(retry_at) => self.runtime.sleep_until(retry_at).await,
             }
         };
-        let version = link.ready().await?.pick(<K::Request as Request>::API, K::LOWEST, i16::MAX)?;
+        let version =
+            link.ready().await?.pick(<K::Request as Request>::API, K::LOWEST, i16::MAX)?;
         let answer = link.send(version, &request, &[], self.runtime.now() + self.timeout)?;
         answer.await.map_err(|_| LinkError::closed())??.decode::<K::Request>()
     }
 }
 
-/// Batches waiting operations into one request. An operation is deferred if the request already has its key with different parameters,
-/// and dropped if its caller has stopped waiting.
+/// Batches waiting operations into one request. An operation is deferred if the request already has
+/// its key with different parameters, and dropped if its caller has stopped waiting.
 #[allow(clippy::type_complexity)] // A tuple of three related collections.
 fn gather<K: OperationKind>(
     waiting: Vec<Waiting<K>>,
 ) -> (BatchedOperations<K>, Vec<Waiting<K>>, Vec<Waiting<K>>) {
-    let (mut asked, mut together, mut others) = (BatchedOperations::<K>::new(), Vec::new(), Vec::new());
+    let (mut asked, mut together, mut others) =
+        (BatchedOperations::<K>::new(), Vec::new(), Vec::new());
     for one in waiting.into_iter().filter(|one| !one.reply.is_closed()) {
         let PartitionOperation { key, terms, partition } = &one.errand;
         let (known, partitions) =
@@ -209,7 +226,11 @@ mod tests {
     use crate::inter_broker::Markers;
     use crate::transaction_end::TransactionEnd;
 
-    fn waiting(producer: i64, epoch: i16, index: i32) -> (Waiting<Markers>, oneshot::Receiver<ErrorCode>) {
+    fn waiting(
+        producer: i64,
+        epoch: i16,
+        index: i32,
+    ) -> (Waiting<Markers>, oneshot::Receiver<ErrorCode>) {
         let end = TransactionEnd {
             producer_id: ProducerId(producer),
             producer_epoch: ProducerEpoch(epoch),
@@ -219,7 +240,8 @@ mod tests {
         };
         let partition = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(index) };
         let errand = PartitionOperation { key: end.producer_id, terms: end, partition };
-        let to = RemoteBroker { id: NodeId(2), address: HostPort { host: "other".to_owned(), port: 1 } };
+        let to =
+            RemoteBroker { id: NodeId(2), address: HostPort { host: "other".to_owned(), port: 1 } };
         let (reply, outcome) = oneshot::channel();
         (Waiting { errand, to, reply }, outcome)
     }
@@ -227,15 +249,21 @@ mod tests {
     #[test]
     fn a_request_has_at_most_one_marker_per_producer() {
         let asked = [(1, 0, 0), (1, 0, 1), (2, 5, 0), (1, 1, 0), (3, 0, 0)];
-        let (asked, mut outcomes): (Vec<_>, Vec<_>) =
-            asked.into_iter().map(|(producer, epoch, index)| waiting(producer, epoch, index)).unzip();
-        // Drop the last operation's receiver, as a caller that has timed out does; `gather` must discard that operation.
+        let (asked, mut outcomes): (Vec<_>, Vec<_>) = asked
+            .into_iter()
+            .map(|(producer, epoch, index)| waiting(producer, epoch, index))
+            .unzip();
+        // Drop the last operation's receiver, as a caller that has timed out does; `gather` must
+        // discard that operation.
         drop(outcomes.pop());
         let (asked, together, others) = gather(asked);
         assert_eq!((together.len(), others.len()), (3, 1));
         assert_eq!(others[0].errand.terms.producer_epoch, ProducerEpoch(1));
         let request = Markers::request(&asked);
-        let said = request.markers.iter().map(|it| (it.producer_id, it.topics[0].partition_indexes.clone()));
+        let said = request
+            .markers
+            .iter()
+            .map(|it| (it.producer_id, it.topics[0].partition_indexes.clone()));
         assert_eq!(said.collect::<Vec<_>>(), [(1, vec![0, 1]), (2, vec![0])]);
     }
 }

@@ -1,5 +1,5 @@
-//! Reads committed records from a partition's leader: in this broker's log, or as a consumer on another broker's inter-broker
-//! listener.
+//! Reads committed records from a partition's leader: in this broker's log, or as a consumer on
+//! another broker's inter-broker listener.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -34,8 +34,9 @@ fn check(code: ErrorCode) -> Result<(), ErrorCode> {
 }
 
 impl InternalConsumer<'_> {
-    /// Returns the range of offsets up to the high watermark, starting at `from`, or at the log start offset if that is later. Its end is
-    /// below `from` if the log was truncated. Fails with OFFSET_NOT_AVAILABLE until a new leader's high watermark has caught up.
+    /// Returns the range of offsets up to the high watermark, starting at `from`, or at the log
+    /// start offset if that is later. Its end is below `from` if the log was truncated. Fails with
+    /// OFFSET_NOT_AVAILABLE until a new leader's high watermark has caught up.
     pub(crate) async fn offsets_from(&self, from: Offset) -> Result<Range<Offset>, ErrorCode> {
         match &self.leader {
             Leader::Local(partition) => {
@@ -52,8 +53,8 @@ impl InternalConsumer<'_> {
         }
     }
 
-    /// Reads committed batches from the partition's leader, starting with the batch that contains offset `from`. The last batch may be
-    /// incomplete.
+    /// Reads committed batches from the partition's leader, starting with the batch that contains
+    /// offset `from`. The last batch may be incomplete.
     pub(crate) async fn read(&self, from: Offset) -> Result<Vec<u8>, ErrorCode> {
         let broker = match &self.leader {
             Leader::Remote(broker) => broker.clone(),
@@ -87,12 +88,20 @@ impl InternalConsumer<'_> {
         Ok(if let Records::Bytes(bytes) = data.records { bytes } else { Vec::new() })
     }
 
-    async fn list_offset(&self, broker: &RemoteBroker, timestamp: i64) -> Result<Offset, ErrorCode> {
+    async fn list_offset(
+        &self,
+        broker: &RemoteBroker,
+        timestamp: i64,
+    ) -> Result<Offset, ErrorCode> {
         let partition_index = self.id.partition.0;
-        let partitions =
-            vec![ListOffsetsPartition { partition_index, timestamp, ..ListOffsetsPartition::default() }];
+        let partitions = vec![ListOffsetsPartition {
+            partition_index,
+            timestamp,
+            ..ListOffsetsPartition::default()
+        }];
         let topics = vec![ListOffsetsTopic { name: self.topic.to_owned(), partitions }];
-        let request = ListOffsetsRequest { replica_id: CONSUMER_ID, topics, ..ListOffsetsRequest::default() };
+        let request =
+            ListOffsetsRequest { replica_id: CONSUMER_ID, topics, ..ListOffsetsRequest::default() };
         let response = self.sender.send(broker.clone(), request, TIMEOUT).await?;
         let listed = response.topics.iter().flat_map(|topic| &topic.partitions).next();
         let listed = listed.ok_or(ErrorCode::UnknownServerError)?;

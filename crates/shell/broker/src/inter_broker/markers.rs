@@ -1,4 +1,5 @@
-//! Transaction markers for partitions that another broker leads (`TransactionMarkerChannelManager`).
+//! Transaction markers for partitions that another broker leads
+//! (`TransactionMarkerChannelManager`).
 
 use headwater_base::{ErrorCode, PartitionIndex, ProducerId, TopicPartition};
 use headwater_protocol::messages::write_txn_markers_request::{
@@ -13,7 +14,8 @@ use crate::transaction_end::TransactionEnd;
 pub(crate) struct Markers;
 
 impl OperationKind for Markers {
-    /// Markers are keyed by producer id, because the WriteTxnMarkers response identifies them by nothing else.
+    /// Markers are keyed by producer id, because the WriteTxnMarkers response identifies them by
+    /// nothing else.
     type Key = ProducerId;
     type Parameters = TransactionEnd;
     type Request = WriteTxnMarkersRequest;

@@ -55,7 +55,9 @@ fn by_topic(partitions: &BTreeSet<TopicPartition>) -> Vec<(String, Vec<i32>)> {
     let mut topics: Vec<(String, Vec<i32>)> = Vec::new();
     for partition in partitions {
         match topics.last_mut() {
-            Some((topic, indexes)) if *topic == partition.topic => indexes.push(partition.partition.0),
+            Some((topic, indexes)) if *topic == partition.topic => {
+                indexes.push(partition.partition.0)
+            }
             _ => topics.push((partition.topic.clone(), vec![partition.partition.0])),
         }
     }

@@ -1,4 +1,5 @@
-//! AddPartitionsToTxn from a partition leader to a coordinator on another broker (`AddPartitionsToTxnManager`).
+//! AddPartitionsToTxn from a partition leader to a coordinator on another broker
+//! (`AddPartitionsToTxnManager`).
 
 use headwater_base::{ErrorCode, PartitionIndex, TopicPartition};
 use headwater_protocol::messages::add_partitions_to_txn_request::{
@@ -16,7 +17,8 @@ pub(crate) struct AddedPartitions;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct AddingProducer {
     pub(crate) producer: ProducerIdAndEpoch,
-    /// Whether to add the partition to the producer's transaction, instead of only verifying that it was already added.
+    /// Whether to add the partition to the producer's transaction, instead of only verifying that
+    /// it was already added.
     pub(crate) adds: bool,
 }
 
@@ -31,16 +33,17 @@ impl OperationKind for AddedPartitions {
     const LOWEST: i16 = 4;
 
     fn request(asked: &BatchedOperations<Self>) -> AddPartitionsToTxnRequest {
-        let transactions = asked.iter().map(|(id, (terms, partitions))| AddPartitionsToTxnTransaction {
-            transactional_id: id.clone(),
-            producer_id: terms.producer.id.0,
-            producer_epoch: terms.producer.epoch.0,
-            verify_only: !terms.adds,
-            topics: by_topic(partitions)
-                .into_iter()
-                .map(|(name, partitions)| AddPartitionsToTxnTopic { name, partitions })
-                .collect(),
-        });
+        let transactions =
+            asked.iter().map(|(id, (terms, partitions))| AddPartitionsToTxnTransaction {
+                transactional_id: id.clone(),
+                producer_id: terms.producer.id.0,
+                producer_epoch: terms.producer.epoch.0,
+                verify_only: !terms.adds,
+                topics: by_topic(partitions)
+                    .into_iter()
+                    .map(|(name, partitions)| AddPartitionsToTxnTopic { name, partitions })
+                    .collect(),
+            });
         AddPartitionsToTxnRequest {
             transactions: transactions.collect(),
             ..AddPartitionsToTxnRequest::default()
@@ -50,7 +53,8 @@ impl OperationKind for AddedPartitions {
     fn verdicts(response: AddPartitionsToTxnResponse) -> Result<Verdicts<Self>, ErrorCode> {
         match ErrorCode::from_code(response.error_code) {
             ErrorCode::None => {}
-            // Return INVALID_TXN_STATE, so that the client does not see the authorization failure of this broker's own request.
+            // Return INVALID_TXN_STATE, so that the client does not see the authorization failure
+            // of this broker's own request.
             ErrorCode::ClusterAuthorizationFailed => return Err(ErrorCode::InvalidTxnState),
             error => return Err(error),
         }

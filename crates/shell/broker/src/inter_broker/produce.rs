@@ -7,7 +7,9 @@ use headwater_base::config::node::NodeConfig;
 use headwater_base::{ErrorCode, NodeId, TopicIdPartition};
 use headwater_metadata::Image;
 use headwater_protocol::Records;
-use headwater_protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use headwater_protocol::messages::produce_request::{
+    PartitionProduceData, ProduceRequest, TopicProduceData,
+};
 use headwater_runtime::Runtime;
 use headwater_storage::partition::table::PartitionTable;
 use headwater_storage::partition::{Acks, Partition, ProduceOptions};
@@ -16,7 +18,8 @@ use super::{InterBrokerSender, RemoteBroker};
 
 /// How long one batch may take to be committed.
 pub(crate) const PRODUCE_TIMEOUT: Duration = Duration::from_secs(5);
-/// The Produce request version whose validation rules apply when the broker appends its own records to a local partition.
+/// The Produce request version whose validation rules apply when the broker appends its own records
+/// to a local partition.
 const PRODUCE_VERSION: i16 = 12;
 
 /// Where the leader of a partition is.
@@ -36,7 +39,8 @@ impl Leader {
         match known.ok_or(ErrorCode::UnknownTopicOrPartition)?.leader {
             NodeId::NONE => Err(ErrorCode::LeaderNotAvailable),
             leader if leader == config.node_id => {
-                let topic = partitions.topic_by_id(id.topic_id).ok_or(ErrorCode::NotLeaderOrFollower)?;
+                let topic =
+                    partitions.topic_by_id(id.topic_id).ok_or(ErrorCode::NotLeaderOrFollower)?;
                 topic.partition(id.partition.0).cloned().map(Self::Local)
             }
             leader => RemoteBroker::find(image, leader, &config.listeners.inter_broker)
@@ -66,24 +70,37 @@ impl InternalProducer<'_> {
             Leader::Remote(broker) => broker,
             Leader::Local(log) => {
                 let runtime = self.runtime;
-                let append =
-                    log.append(runtime, &mut batch, Acks::All, PRODUCE_VERSION, ProduceOptions::default());
+                let append = log.append(
+                    runtime,
+                    &mut batch,
+                    Acks::All,
+                    PRODUCE_VERSION,
+                    ProduceOptions::default(),
+                );
                 let committed = append.committed(runtime, runtime.now() + PRODUCE_TIMEOUT).await;
                 return committed.map(drop).map_err(|refused| refused.code);
             }
         };
-        let partition = PartitionProduceData { index: id.partition.0, records: Records::Bytes(batch) };
+        let partition =
+            PartitionProduceData { index: id.partition.0, records: Records::Bytes(batch) };
         let topic = TopicProduceData {
             name: topic.to_owned(),
             topic_id: id.topic_id,
             partition_data: vec![partition],
         };
         let timeout_ms = PRODUCE_TIMEOUT.as_millis() as i32;
-        let request =
-            ProduceRequest { transactional_id: None, acks: -1, timeout_ms, topic_data: vec![topic] };
-        let response = self.sender.send(broker, request, PRODUCE_TIMEOUT + Duration::from_secs(1)).await?;
+        let request = ProduceRequest {
+            transactional_id: None,
+            acks: -1,
+            timeout_ms,
+            topic_data: vec![topic],
+        };
+        let response =
+            self.sender.send(broker, request, PRODUCE_TIMEOUT + Duration::from_secs(1)).await?;
         let result = response.responses.iter().flat_map(|topic| &topic.partition_responses).next();
-        match result.map_or(ErrorCode::UnknownServerError, |result| ErrorCode::from_code(result.error_code)) {
+        match result
+            .map_or(ErrorCode::UnknownServerError, |result| ErrorCode::from_code(result.error_code))
+        {
             ErrorCode::None => Ok(()),
             error => Err(error),
         }

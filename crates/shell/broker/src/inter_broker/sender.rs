@@ -35,15 +35,27 @@ pub(crate) struct InterBrokerSender {
 
 impl InterBrokerSender {
     /// Creates a sender of inter-broker requests. `name` becomes part of the client id.
-    pub(crate) fn new(runtime: Runtime, config: &NodeConfig, security: LinkSecurity, name: &str) -> Self {
+    pub(crate) fn new(
+        runtime: Runtime,
+        config: &NodeConfig,
+        security: LinkSecurity,
+        name: &str,
+    ) -> Self {
         let client_id = format!("broker-{}-{name}", config.node_id);
-        Self { runtime, client_id, timeout: config.request_timeout(), security, queues: Mutex::default() }
+        Self {
+            runtime,
+            client_id,
+            timeout: config.request_timeout(),
+            security,
+            queues: Mutex::default(),
+        }
     }
 
     /// Sends a request in the highest version that both brokers have.
     ///
     /// # Errors
-    /// NETWORK_EXCEPTION if there is no response in time. The broker may still have carried the request out.
+    /// NETWORK_EXCEPTION if there is no response in time. The broker may still have carried the
+    /// request out.
     pub(crate) async fn send<R>(
         &self,
         to: RemoteBroker,
@@ -59,18 +71,22 @@ impl InterBrokerSender {
             Box::pin(async move {
                 match exchange(&link, &request, deadline, || reply.is_closed()).await {
                     Ok(response) => drop(reply.send(response)),
-                    Err(error) => tracing::debug!(%broker, %error, api = R::API.row().name, "request failed"),
+                    Err(error) => {
+                        tracing::debug!(%broker, %error, api = R::API.row().name, "request failed")
+                    }
                 }
             })
         };
         let call = Call { address: to.address, run: Box::new(run) };
-        // If the queue is full, the request is dropped and its closed reply channel yields NETWORK_EXCEPTION.
+        // If the queue is full, the request is dropped and its closed reply channel yields
+        // NETWORK_EXCEPTION.
         drop(lock(&self.queues).entry(broker).or_insert_with(|| self.connect()).try_send(call));
         let response = self.runtime.timeout_at(deadline, response).await;
         response.ok().and_then(Result::ok).ok_or(ErrorCode::NetworkException)
     }
 
-    /// Spawns the task that sends requests to one other broker, and returns its queue. The task ends when the queue is dropped.
+    /// Spawns the task that sends requests to one other broker, and returns its queue. The task
+    /// ends when the queue is dropped.
     fn connect(&self) -> mpsc::Sender<Call> {
         let (sender, calls) = mpsc::channel(QUEUE);
         let config = LinkConfig {
@@ -83,8 +99,10 @@ impl InterBrokerSender {
             max_response_bytes: MAX_RESPONSE_BYTES,
             security: self.security.security(),
         };
-        self.runtime
-            .spawn_detached("inter-broker sender", serve(self.runtime.clone(), Rc::new(config), calls));
+        self.runtime.spawn_detached(
+            "inter-broker sender",
+            serve(self.runtime.clone(), Rc::new(config), calls),
+        );
         sender
     }
 }
@@ -97,8 +115,8 @@ async fn serve(runtime: Runtime, config: Rc<LinkConfig>, mut calls: mpsc::Receiv
         let permit = in_flight.acquire(1).await;
         current.take_if(|known| *known.address() != address);
         let destination = current.get_or_insert_with(|| Destination::new(address));
-        // During the reconnect back-off, fail a request immediately instead of queueing it, because its partition may have a different
-        // leader by the next attempt.
+        // During the reconnect back-off, fail a request immediately instead of queueing it, because
+        // its partition may have a different leader by the next attempt.
         if let Ok(link) = destination.link(&runtime, &config, backoff) {
             runtime.spawn_detached("inter-broker request", async move {
                 run(link).await;
@@ -118,5 +136,8 @@ async fn exchange<R: Request>(
     if is_abandoned() {
         return Err(LinkError::closed());
     }
-    link.send(version, request, &[], deadline)?.await.map_err(|_| LinkError::closed())??.decode::<R>()
+    link.send(version, request, &[], deadline)?
+        .await
+        .map_err(|_| LinkError::closed())??
+        .decode::<R>()
 }

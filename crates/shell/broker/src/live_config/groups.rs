@@ -1,4 +1,5 @@
-//! Group settings, parsed once per configuration change because every offset commit and heartbeat reads them.
+//! Group settings, parsed once per configuration change because every offset commit and heartbeat
+//! reads them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,7 +30,8 @@ pub struct GroupSettings {
 }
 
 impl GroupSettings {
-    /// How long a write of share state may wait to be committed (`share.coordinator.write.timeout.ms`).
+    /// How long a write of share state may wait to be committed
+    /// (`share.coordinator.write.timeout.ms`).
     #[must_use]
     pub fn share_write_timeout(&self) -> Duration {
         Duration::from_millis(self.share_coordinator.write_timeout_ms.unsigned_abs().into())
@@ -61,8 +63,10 @@ fn machine(config: &NodeConfig) -> GroupConfig {
         max_size: values.max_size,
         offset_metadata_max: values.offset_metadata_max,
         offsets_retention_ms: values.offsets_retention_ms,
-        offsets_retention_check_interval_ms: i64::try_from(values.offsets_retention_check_interval_ms)
-            .unwrap_or(i64::MAX),
+        offsets_retention_check_interval_ms: i64::try_from(
+            values.offsets_retention_check_interval_ms,
+        )
+        .unwrap_or(i64::MAX),
         consumer: consumer_config(config.consumer_groups()),
         streams: streams_config(config),
     }
@@ -104,7 +108,8 @@ fn consumer_config(values: ConsumerGroupValues) -> ConsumerConfig {
         assignment_interval_ms: bounded(values.assignment_interval_ms),
         max_size: values.max_size,
         assignors: values.assignors,
-        migration: MigrationPolicy::parse(&values.migration_policy).unwrap_or(MigrationPolicy::Bidirectional),
+        migration: MigrationPolicy::parse(&values.migration_policy)
+            .unwrap_or(MigrationPolicy::Bidirectional),
         regex_refresh_interval_ms: values.regex_refresh_interval_ms,
     }
 }

@@ -1,8 +1,10 @@
-//! The node's effective configuration: its file, overlaid with the dynamic settings in the metadata log.
+//! The node's effective configuration: its file, overlaid with the dynamic settings in the metadata
+//! log.
 //!
-//! Code that uses a dynamic setting must call [`LiveConfig::current`] on each use, or watch [`LiveConfig::subscribe`]. Only metadata
-//! updates change the configuration ([`StorageFollower`](crate::storage_follower)), and this node applies a change before responding to
-//! the request that made it.
+//! Code that uses a dynamic setting must call [`LiveConfig::current`] on each use, or watch
+//! [`LiveConfig::subscribe`]. Only metadata updates change the configuration
+//! ([`StorageFollower`](crate::storage_follower)), and this node applies a change before responding
+//! to the request that made it.
 
 mod groups;
 #[cfg(test)]
@@ -27,7 +29,8 @@ pub struct LiveConfig {
 }
 
 impl LiveConfig {
-    /// Creates the configuration from the file alone, before the dynamic settings are loaded from the metadata.
+    /// Creates the configuration from the file alone, before the dynamic settings are loaded from
+    /// the metadata.
     #[must_use]
     pub fn new(file: NodeConfig) -> Arc<Self> {
         let current = Arc::new(file.clone());
@@ -60,15 +63,15 @@ impl LiveConfig {
         self.groups.load_full()
     }
 
-    /// Subscribes to configuration changes; rapid changes may be coalesced. The current value counts as seen, so subscribe first and
-    /// then read [`LiveConfig::current`].
+    /// Subscribes to configuration changes; rapid changes may be coalesced. The current value
+    /// counts as seen, so subscribe first and then read [`LiveConfig::current`].
     #[must_use]
     pub fn subscribe(&self) -> watch::Receiver<Arc<NodeConfig>> {
         self.changed.subscribe()
     }
 
-    /// Applies metadata changes: per-broker settings override cluster-wide ones, which override the file. Returns whether the effective
-    /// configuration changed.
+    /// Applies metadata changes: per-broker settings override cluster-wide ones, which override the
+    /// file. Returns whether the effective configuration changed.
     pub(crate) fn follow(&self, node: NodeId, image: &Image, changes: &Changes) -> bool {
         let (all, own) = (ConfigResource::cluster(), ConfigResource::broker(node));
         if !changes.configs.contains(&all) && !changes.configs.contains(&own) {
@@ -86,8 +89,9 @@ impl LiveConfig {
         for row in node::definitions() {
             let (before, after) = (self.current().value(row.name), next.value(row.name));
             if before != after {
-                let shown =
-                    |value: Value| if row.is_sensitive() { "(hidden)".to_owned() } else { value.to_string() };
+                let shown = |value: Value| {
+                    if row.is_sensitive() { "(hidden)".to_owned() } else { value.to_string() }
+                };
                 tracing::info!(
                     key = row.name,
                     before = shown(before),

@@ -9,8 +9,8 @@ use super::LiveConfig;
 
 #[test]
 fn group_settings_follow_dynamic_changes_and_deletions() {
-    let (file, _) =
-        NodeConfig::parse(&start_properties("127.0.0.1:9092", "/data")).expect("what `start` makes");
+    let (file, _) = NodeConfig::parse(&start_properties("127.0.0.1:9092", "/data"))
+        .expect("what `start` makes");
     let config = LiveConfig::new(file);
     let interval = || config.groups().machine.consumer.assignment_interval_ms.default;
     let before = interval();

@@ -1,6 +1,8 @@
-//! Validates OAUTHBEARER tokens for one listener, and keeps the signing keys (JWKS) refreshed, like Kafka's `RefreshingHttpsJwks`.
+//! Validates OAUTHBEARER tokens for one listener, and keeps the signing keys (JWKS) refreshed, like
+//! Kafka's `RefreshingHttpsJwks`.
 //!
-//! Authentication never waits for the identity provider. A token with an unknown key is rejected and triggers an early key refresh.
+//! Authentication never waits for the identity provider. A token with an unknown key is rejected
+//! and triggers an early key refresh.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,8 +18,9 @@ use headwater_security::Authenticated;
 use headwater_security::acl::{Groups, group};
 use headwater_security::bearer::{InvalidToken, check_signed, check_unsecured};
 
-/// The minimum interval between fetches of the OAuth signing keys (JWKS), so that clients' tokens cannot trigger more frequent ones. It
-/// is also the interval for rereading a key file and for retrying a failed identity provider.
+/// The minimum interval between fetches of the OAuth signing keys (JWKS), so that clients' tokens
+/// cannot trigger more frequent ones. It is also the interval for rereading a key file and for
+/// retrying a failed identity provider.
 const PAUSE: Duration = Duration::from_secs(5);
 const RESERVED_USERS: &str = "headwater.oauth.reserved.users";
 
@@ -27,8 +30,8 @@ pub enum JwksError {
     #[error("listener {listener}: sasl.oauthbearer.jwks.endpoint.url: {cause}")]
     Fetch { listener: String, cause: headwater_oauth::Failure },
     #[error(
-        "listener {listener}: sasl.oauthbearer.jwks.endpoint.url: {url} has no key for signatures that can be used: \
-         of RSA with 2048 bits and more, on P-256 or P-384, or of Ed25519"
+        "listener {listener}: sasl.oauthbearer.jwks.endpoint.url: {url} has no key for signatures \
+         that can be used: of RSA with 2048 bits and more, on P-256 or P-384, or of Ed25519"
     )]
     NoUsableKey { listener: String, url: String },
 }
@@ -80,7 +83,9 @@ impl Validator {
         let claims = token.claims().ok_or(InvalidToken::UnreadableClaims)?;
         match claims.groups(name) {
             Ok(groups) => Ok((client, groups.into_iter().map(group).collect())),
-            Err(UnknownGroups::Missing) if !self.requires_groups_claim => Ok((client, Groups::new())),
+            Err(UnknownGroups::Missing) if !self.requires_groups_claim => {
+                Ok((client, Groups::new()))
+            }
             Err(error) => Err(error.into()),
         }
     }
@@ -106,18 +111,25 @@ impl Validator {
         })
     }
 
-    /// Fetches the JWKS keys for the first time, and warns about any token checks that are disabled.
+    /// Fetches the JWKS keys for the first time, and warns about any token checks that are
+    /// disabled.
     pub(super) async fn load(&self, runtime: &Runtime) -> Result<(), JwksError> {
         let listener = &self.listener;
         let Validation::Signed { keys: endpoint, claims, .. } = &self.validation else {
-            tracing::warn!(listener, "unsigned tokens are accepted: any client can claim any identity");
+            tracing::warn!(
+                listener,
+                "unsigned tokens are accepted: any client can claim any identity"
+            );
             return Ok(());
         };
         let keys = KeySet::fetch(runtime, endpoint)
             .await
             .map_err(|cause| JwksError::Fetch { listener: listener.clone(), cause })?;
         if keys.count() == 0 {
-            return Err(JwksError::NoUsableKey { listener: listener.clone(), url: endpoint.to_string() });
+            return Err(JwksError::NoUsableKey {
+                listener: listener.clone(),
+                url: endpoint.to_string(),
+            });
         }
         if claims.issuer.is_none() {
             tracing::warn!(
@@ -128,16 +140,20 @@ impl Validator {
         if claims.audiences.is_empty() {
             tracing::warn!(
                 listener,
-                "only tokens without an audience are accepted: set sasl.oauthbearer.expected.audience"
+                "only tokens without an audience are accepted: set \
+                 sasl.oauthbearer.expected.audience"
             );
         }
         self.keys.store(Arc::new(keys));
         Ok(())
     }
 
-    /// Periodically reloads the JWKS keys that verify OAUTHBEARER tokens. If a reload fails, the previous keys stay in use.
+    /// Periodically reloads the JWKS keys that verify OAUTHBEARER tokens. If a reload fails, the
+    /// previous keys stay in use.
     pub(super) async fn follow(self: Arc<Self>, runtime: Runtime) {
-        let Validation::Signed { keys: endpoint, refresh_ms, .. } = &self.validation else { return };
+        let Validation::Signed { keys: endpoint, refresh_ms, .. } = &self.validation else {
+            return;
+        };
         let (listener, mut failure) = (&self.listener, None);
         loop {
             runtime.sleep(PAUSE).await;
@@ -147,14 +163,17 @@ impl Validator {
             }
             let fetched = KeySet::fetch(&runtime, endpoint).await;
             // Remember the message, so that the same warning is not logged twice in a row.
-            let told = std::mem::replace(&mut failure, fetched.as_ref().err().map(ToString::to_string));
+            let told =
+                std::mem::replace(&mut failure, fetched.as_ref().err().map(ToString::to_string));
             match fetched {
                 Ok(keys) if keys != **self.keys.load() => {
                     tracing::info!(listener, keys = keys.count(), "keys of tokens renewed");
                     self.keys.store(Arc::new(keys));
                 }
                 Err(why) if failure != told => {
-                    tracing::warn!(listener, %why, "cannot fetch the keys of tokens; the previous ones stay");
+                    tracing::warn!(
+                        listener, %why, "cannot fetch the keys of tokens; the previous ones stay"
+                    );
                 }
                 Ok(_) | Err(_) => {}
             }

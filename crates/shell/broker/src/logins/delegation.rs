@@ -1,4 +1,5 @@
-//! Authentication with delegation tokens, and the removal of expired tokens (`DelegationTokenCache`).
+//! Authentication with delegation tokens, and the removal of expired tokens
+//! (`DelegationTokenCache`).
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -16,7 +17,8 @@ use crate::quorum::QuorumHandle;
 
 pub(crate) struct DelegationTokens {
     pub(crate) key: SecretKey,
-    /// SCRAM credentials, cached on a token's first use because deriving them is slow. At most two per token in the metadata.
+    /// SCRAM credentials, cached on a token's first use because deriving them is slow. At most two
+    /// per token in the metadata.
     credentials: Mutex<BTreeMap<(String, SaslMechanism), ScramCredential>>,
 }
 
@@ -33,8 +35,9 @@ impl DelegationTokens {
         mechanism: SaslMechanism,
         id: &str,
     ) -> Option<(ScramCredential, Authenticated)> {
-        let client =
-            holder(image.tokens.of(id).filter(|token| !has_expired(token, runtime.wall_clock_ms()))?)?;
+        let client = holder(
+            image.tokens.of(id).filter(|token| !has_expired(token, runtime.wall_clock_ms()))?,
+        )?;
         let known = || self.credentials.lock().unwrap_or_else(PoisonError::into_inner);
         let name = (id.to_owned(), mechanism);
         if let Some(credential) = known().get(&name) {
@@ -50,7 +53,8 @@ impl DelegationTokens {
     }
 }
 
-/// Periodically removes expired delegation tokens. It runs on every controller; on a standby controller each attempt just fails.
+/// Periodically removes expired delegation tokens. It runs on every controller; on a standby
+/// controller each attempt just fails.
 pub(super) async fn remove_expired(runtime: Runtime, quorum: QuorumHandle, interval_ms: u64) {
     loop {
         runtime.sleep(Duration::from_millis(interval_ms)).await;

@@ -1,6 +1,7 @@
 //! The state for validating OAuth tokens and delegation tokens.
 //!
-//! All settings come from the node's file, so dynamic configuration cannot make the node contact a new address.
+//! All settings come from the node's file, so dynamic configuration cannot make the node contact a
+//! new address.
 
 mod bearer;
 mod delegation;
@@ -26,17 +27,22 @@ pub(crate) struct Logins {
 }
 
 impl Logins {
-    /// Creates the node's authentication state. Signed tokens are rejected until [`Self::start`] has run.
+    /// Creates the node's authentication state. Signed tokens are rejected until [`Self::start`]
+    /// has run.
     pub(crate) fn new(config: &NodeConfig) -> Self {
         let validators = config.listeners.bound.iter().filter_map(|listener| {
             let validation = config.logins(&listener.name)?.bearer.clone()?;
-            Some((listener.name.clone(), Arc::new(Validator::new(listener.name.clone(), validation, config))))
+            Some((
+                listener.name.clone(),
+                Arc::new(Validator::new(listener.name.clone(), validation, config)),
+            ))
         });
         let delegation_tokens = config.delegation_token_secret_key().map(DelegationTokens::new);
         Self { validators: validators.collect(), delegation_tokens, failures: Default::default() }
     }
 
-    /// Fetches the identity providers' keys, and starts the tasks that refresh keys and remove expired tokens.
+    /// Fetches the identity providers' keys, and starts the tasks that refresh keys and remove
+    /// expired tokens.
     ///
     /// # Errors
     /// If a listener's keys cannot be loaded.

@@ -1,8 +1,9 @@
-//! The rules for spreading connections over cores: one core while it can handle the load, otherwise as many as needed.
+//! The rules for spreading connections over cores: one core while it can handle the load, otherwise
+//! as many as needed.
 //!
-//! A core that sleeps between requests starts each with cold caches, and waking a second core costs more than building a response. So
-//! one core handles light load. An overloaded core moves every other active connection to the least loaded core, until the load is
-//! balanced.
+//! A core that sleeps between requests starts each with cold caches, and waking a second core costs
+//! more than building a response. So one core handles light load. An overloaded core moves every
+//! other active connection to the least loaded core, until the load is balanced.
 
 /// CPU load, in thousandths of one core's time.
 pub type Busy = u32;
@@ -11,7 +12,8 @@ pub type Busy = u32;
 const LITTLE: Busy = 250;
 /// The load above which a core is overloaded.
 const MUCH: Busy = 600;
-/// The minimum load difference between two cores at which connections are moved to the less busy one.
+/// The minimum load difference between two cores at which connections are moved to the less busy
+/// one.
 const WORTH_IT: Busy = 300;
 
 /// Which of a core's active connections move to another core, and the target core.
@@ -19,12 +21,13 @@ const WORTH_IT: Busy = 300;
 pub enum Migration {
     /// All active connections migrate to the core with this index.
     All(usize),
-    /// Every second active connection migrates to the core with this index. The first one stays, because moving a core's only
-    /// connection would only move its load.
+    /// Every second active connection migrates to the core with this index. The first one stays,
+    /// because moving a core's only connection would only move its load.
     EveryOther(usize),
 }
 
-/// Decides from each CPU core's recent load whether core `me` should move connections to another core.
+/// Decides from each CPU core's recent load whether core `me` should move connections to another
+/// core.
 #[must_use]
 pub fn migration(me: usize, busy: &[Busy]) -> Option<Migration> {
     if busy.iter().sum::<Busy>() < LITTLE {
@@ -34,7 +37,8 @@ pub fn migration(me: usize, busy: &[Busy]) -> Option<Migration> {
     (busy[me] > MUCH && busy[me] - least > WORTH_IT).then_some(Migration::EveryOther(to))
 }
 
-/// Chooses the CPU core for a new connection: core 0, or the least busy core if core 0 is overloaded.
+/// Chooses the CPU core for a new connection: core 0, or the least busy core if core 0 is
+/// overloaded.
 #[must_use]
 pub fn first_core(busy: &[Busy]) -> usize {
     if busy[0] > MUCH { least_busy(busy).0 } else { 0 }
@@ -65,7 +69,8 @@ mod tests {
 
     #[test]
     fn spread_work_does_not_come_back_before_there_is_little() {
-        // Load that overloaded one core must stay above the threshold `LITTLE` after it is spread, or the connections would move back.
+        // Load that overloaded one core must stay above the threshold `LITTLE` after it is spread,
+        // or the connections would move back.
         const { assert!(MUCH > 2 * LITTLE) };
         assert_eq!(migration(1, &[MUCH / 2, MUCH / 2]), None);
     }

@@ -1,7 +1,8 @@
 //! Incremental fetch sessions (KIP-227; Kafka's `FetchSession.scala`).
 //!
-//! A client that repeatedly fetches the same partitions lists them once. The first request (epoch 0) opens a session; later requests
-//! and responses contain only the partitions that changed.
+//! A client that repeatedly fetches the same partitions lists them once. The first request
+//! (epoch 0) opens a session; later requests and responses contain only the partitions that
+//! changed.
 //!
 //! | request (id, epoch) | state              | result                                                        |
 //! |---------------------|--------------------|---------------------------------------------------------------|
@@ -12,8 +13,9 @@
 //! | (id, n > 0)         | ids ↔ names differ | FETCH_SESSION_TOPIC_ID_ERROR                                  |
 //! | (id, n > 0)         | epoch is n         | updated, epoch becomes n + 1; closed if nothing is left in it |
 //!
-//! Limits: at most `slots` sessions. A full cache evicts a session that has been unused for the eviction time, or one that is older
-//! than that and smaller than the new one. Otherwise the request gets no session.
+//! Limits: at most `slots` sessions. A full cache evicts a session that has been unused for the
+//! eviction time, or one that is older than that and smaller than the new one. Otherwise the
+//! request gets no session.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -81,14 +83,16 @@ impl Cached {
         Self { wanted, high_watermark: -1, log_start_offset: -1 }
     }
 
-    /// Updates the cached offsets. Returns whether an incremental response must include the partition.
+    /// Updates the cached offsets. Returns whether an incremental response must include the
+    /// partition.
     fn update(&mut self, answer: ResponseSummary) -> bool {
-        let moved =
-            self.high_watermark != answer.high_watermark || self.log_start_offset != answer.log_start_offset;
+        let moved = self.high_watermark != answer.high_watermark
+            || self.log_start_offset != answer.log_start_offset;
         self.high_watermark = answer.high_watermark;
         self.log_start_offset = answer.log_start_offset;
         if answer.error_code != 0 {
-            // Reset the cached high watermark, so that the first response after the error includes the partition.
+            // Reset the cached high watermark, so that the first response after the error includes
+            // the partition.
             self.high_watermark = -1;
         }
         moved || answer.records_bytes > 0 || answer.error_code != 0 || answer.redirects
@@ -126,7 +130,8 @@ impl Session {
         }
     }
 
-    /// Moves a partition that returned data to the end, so that the longest-waiting partition is read first next time.
+    /// Moves a partition that returned data to the end, so that the longest-waiting partition is
+    /// read first next time.
     fn move_to_end(&mut self, key: &PartitionKey) {
         let Some(order) = self.index.get_mut(key) else { return };
         if let Some(cached) = self.order.remove(order) {
@@ -203,8 +208,9 @@ impl FetchSessions {
         self.sessions.is_empty()
     }
 
-    /// Applies a Fetch request to the fetch session cache. Returns the kind of response to send, such as full or incremental, and the
-    /// partitions to read. `random` provides the id of a new session.
+    /// Applies a Fetch request to the fetch session cache. Returns the kind of response to send,
+    /// such as full or incremental, and the partitions to read. `random` provides the id of a new
+    /// session.
     ///
     /// # Errors
     /// FETCH_SESSION_ID_NOT_FOUND, INVALID_FETCH_SESSION_EPOCH or FETCH_SESSION_TOPIC_ID_ERROR.
@@ -290,7 +296,9 @@ impl FetchSessions {
 
     /// Frees a slot for a session of `size` partitions. Returns false if no session can be evicted.
     fn evict(&mut self, now_ms: u64, size: usize) -> bool {
-        let Some((&(last_used_ms, id), ())) = self.by_last_use.first_key_value() else { return false };
+        let Some((&(last_used_ms, id), ())) = self.by_last_use.first_key_value() else {
+            return false;
+        };
         if now_ms.saturating_sub(last_used_ms) > EVICTION_MS {
             self.remove(id);
             return true;
@@ -316,12 +324,17 @@ impl FetchSessions {
         }
     }
 
-    /// Updates the fetch session with a response, and returns for each partition whether to include it. A full response includes all
-    /// partitions, and an incremental one only those that changed.
-    pub fn finish(&mut self, context: Context, answers: &[(PartitionKey, ResponseSummary)]) -> Vec<bool> {
+    /// Updates the fetch session with a response, and returns for each partition whether to include
+    /// it. A full response includes all partitions, and an incremental one only those that changed.
+    pub fn finish(
+        &mut self,
+        context: Context,
+        answers: &[(PartitionKey, ResponseSummary)],
+    ) -> Vec<bool> {
         let all = vec![true; answers.len()];
         let (Context::Full(id) | Context::Incremental(id)) = context else { return all };
-        // If another request of the same client has closed the fetch session meanwhile, include all partitions.
+        // If another request of the same client has closed the fetch session meanwhile, include all
+        // partitions.
         let Some(session) = self.sessions.get_mut(&id) else { return all };
         let incremental = matches!(context, Context::Incremental(_));
         let mut carried = Vec::with_capacity(answers.len());
@@ -405,9 +418,16 @@ mod tests {
     fn p13_forged_sessions_are_refused() {
         let mut sessions = FetchSessions::new(10);
         sessions.begin(0, 5, request(0, 0, vec![want(0, 0)])).expect("opens");
-        let refusal = |sessions: &mut FetchSessions, r| sessions.begin(0, 0, r).expect_err("refused");
-        assert_eq!(refusal(&mut sessions, request(6, 1, vec![])), ErrorCode::FetchSessionIdNotFound);
-        assert_eq!(refusal(&mut sessions, request(5, 2, vec![])), ErrorCode::InvalidFetchSessionEpoch);
+        let refusal =
+            |sessions: &mut FetchSessions, r| sessions.begin(0, 0, r).expect_err("refused");
+        assert_eq!(
+            refusal(&mut sessions, request(6, 1, vec![])),
+            ErrorCode::FetchSessionIdNotFound
+        );
+        assert_eq!(
+            refusal(&mut sessions, request(5, 2, vec![])),
+            ErrorCode::InvalidFetchSessionEpoch
+        );
         let by_name = Request { uses_topic_ids: false, ..request(5, 1, vec![]) };
         assert_eq!(refusal(&mut sessions, by_name), ErrorCode::FetchSessionTopicIdError);
     }
@@ -416,14 +436,17 @@ mod tests {
     fn p13_a_million_sessions_fit_their_slots() {
         let mut sessions = FetchSessions::new(100);
         for i in 0..1_000_000u64 {
-            let (context, _) =
-                sessions.begin(i / 100, i, request(0, 0, vec![want(0, 0)])).expect("never an error");
+            let (context, _) = sessions
+                .begin(i / 100, i, request(0, 0, vec![want(0, 0)]))
+                .expect("never an error");
             assert_eq!(context == Context::Sessionless, i >= 100, "{i}");
         }
         assert_eq!(sessions.len(), 100);
-        // Once the eviction time has passed, a new fetch session replaces the oldest one in the full cache.
-        let (context, _) =
-            sessions.begin(EVICTION_MS + 20_000, 1, request(0, 0, vec![want(0, 0)])).expect("opens");
+        // Once the eviction time has passed, a new fetch session replaces the oldest one in the
+        // full cache.
+        let (context, _) = sessions
+            .begin(EVICTION_MS + 20_000, 1, request(0, 0, vec![want(0, 0)]))
+            .expect("opens");
         assert!(matches!(context, Context::Full(_)));
         assert_eq!(sessions.len(), 100);
     }

@@ -41,7 +41,8 @@ impl Refusal {
     #[must_use]
     pub fn frequency(&self, now_ms: i64) -> String {
         let seconds = now_ms.saturating_sub(self.last_ms).max(0) / 1_000;
-        let times = if self.count == 1 { "once".to_owned() } else { format!("{} times", self.count) };
+        let times =
+            if self.count == 1 { "once".to_owned() } else { format!("{} times", self.count) };
         format!("{times}, the last time {seconds} s ago")
     }
 }
@@ -50,7 +51,8 @@ impl Refusal {
 pub struct Refusals(BTreeMap<DeniedAccess, Refusal>);
 
 impl Refusals {
-    /// Records a denial. If a log line is due, returns the count since the previous line, including this denial.
+    /// Records a denial. If a log line is due, returns the count since the previous line, including
+    /// this denial.
     pub fn note(
         &mut self,
         now_ms: i64,
@@ -99,8 +101,9 @@ mod tests {
     #[test]
     fn a_repeated_refusal_is_counted_and_logged_now_and_then() {
         let mut refusals = Refusals::default();
-        let mut note =
-            |now_ms| refusals.note(now_ms, denied_access(1), Default::default).map(|(count, _)| count);
+        let mut note = |now_ms| {
+            refusals.note(now_ms, denied_access(1), Default::default).map(|(count, _)| count)
+        };
         assert_eq!(note(5), Some(1));
         assert!((6..1_000).all(|now_ms| note(now_ms).is_none()));
         assert_eq!(note(5 + REPEAT_MS), Some(995));

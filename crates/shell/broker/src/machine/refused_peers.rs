@@ -1,12 +1,13 @@
-//! Rate-limits the logging of rejected connections: once per address and cause, then every [`REPEAT_MS`] with a count. So a client that
-//! keeps retrying does not hide the others.
+//! Rate-limits the logging of rejected connections: once per address and cause, then every
+//! [`REPEAT_MS`] with a count. So a client that keeps retrying does not hide the others.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 /// The most address and cause pairs kept. The least recently logged one is evicted.
 const MAX_REMEMBERED: usize = 1_000;
-/// Rejection reasons are truncated to this many characters before they are compared, because peers control part of the text.
+/// Rejection reasons are truncated to this many characters before they are compared, because peers
+/// control part of the text.
 const MAX_CAUSE_LETTERS: usize = 200;
 /// The minimum time between two log lines for the same address and rejection cause.
 const REPEAT_MS: u64 = 10 * 60_000;
@@ -22,9 +23,10 @@ struct LastWarning {
 pub struct RefusedPeers(BTreeMap<(IpAddr, String), LastWarning>);
 
 impl RefusedPeers {
-    /// Counts a rejected connection and decides whether to log a warning. If one is due, calls the rate limiter `admit`, passing true if
-    /// it is the first for this address. Returns the number of rejections to report and the result of `admit`, or `None` to log nothing.
-    /// A warning that `admit` suppresses stays due.
+    /// Counts a rejected connection and decides whether to log a warning. If one is due, calls the
+    /// rate limiter `admit`, passing true if it is the first for this address. Returns the number
+    /// of rejections to report and the result of `admit`, or `None` to log nothing. A warning that
+    /// `admit` suppresses stays due.
     pub fn note<T>(
         &mut self,
         now_ms: u64,
@@ -43,7 +45,8 @@ impl RefusedPeers {
         let admitted = admit(next.is_none_or(|((known, _), _)| *known != address))?;
         let before = self.0.insert(key, LastWarning { at_ms: now_ms, count: 0 });
         if self.0.len() > MAX_REMEMBERED {
-            let oldest = self.0.iter().min_by_key(|(_, logged)| logged.at_ms).map(|(key, _)| key.clone());
+            let oldest =
+                self.0.iter().min_by_key(|(_, logged)| logged.at_ms).map(|(key, _)| key.clone());
             oldest.map(|key| self.0.remove(&key));
         }
         Some((before.map_or(1, |logged| logged.count), admitted))

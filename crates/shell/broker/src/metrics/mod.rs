@@ -1,7 +1,8 @@
 //! The node's counters, which [`metrics_endpoint`](crate::metrics_endpoint) exposes.
 //!
-//! Recording is cheap. Each core's thread counts its own requests and bytes with plain loads and stores ([`Counter`]). A partition's
-//! counters are stored with its log, under the lock that the request holds anyway.
+//! Recording is cheap. Each core's thread counts its own requests and bytes with plain loads and
+//! stores ([`Counter`]). A partition's counters are stored with its log, under the lock that the
+//! request holds anyway.
 
 pub mod requests;
 pub(crate) mod windows;
@@ -16,7 +17,8 @@ use windows::Windows;
 
 /// The counters of one core.
 #[derive(Debug, Default)]
-// Avoids false sharing between cores, including of adjacent cache lines that the CPU prefetches together.
+// Avoids false sharing between cores, including of adjacent cache lines that the CPU prefetches
+// together.
 #[repr(align(128))]
 pub struct CoreMetrics {
     /// Requests by API.
@@ -70,7 +72,11 @@ pub struct Metrics {
 impl Metrics {
     /// Zeroed counters for `cores` data cores and the given listeners.
     #[must_use]
-    pub fn new<'a>(cores: usize, listeners: impl Iterator<Item = &'a str>, started: (Tick, i64)) -> Self {
+    pub fn new<'a>(
+        cores: usize,
+        listeners: impl Iterator<Item = &'a str>,
+        started: (Tick, i64),
+    ) -> Self {
         let listener = |name: &str| ListenerMetrics {
             name: name.to_owned(),
             accepted: Counter::default(),
@@ -84,7 +90,12 @@ impl Metrics {
             let traffic = listeners.iter().map(|_| Traffic::default()).collect();
             Arc::new(CoreMetrics { requests: Requests::default(), traffic })
         };
-        Self { cores: (0..cores.max(1)).map(core).collect(), listeners, windows: Windows::default(), started }
+        Self {
+            cores: (0..cores.max(1)).map(core).collect(),
+            listeners,
+            windows: Windows::default(),
+            started,
+        }
     }
 
     /// The counters of a data core, for its own thread.

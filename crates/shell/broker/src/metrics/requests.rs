@@ -1,14 +1,15 @@
 //! Request metrics, per API and core.
 //!
-//! The diagram shows the stages of a request, with Kafka's metric names for the intervals between them
-//! (`kafka.network:type=RequestMetrics`):
+//! The diagram shows the stages of a request, with Kafka's metric names for the intervals between
+//! them (`kafka.network:type=RequestMetrics`):
 //!
 //! ```text
 //! read ──RequestQueueTime──→ started ──LocalTime──→ handled ──RemoteTime──→ ready ──ResponseQueueTime──→ queued for
 //!   └──────────────────────────────── TotalTime ──────────────────────────────── the socket ──ResponseSendTime──→ sent
 //! ```
 //!
-//! There is no request queue: a request waits only for earlier requests from the same read, and a response for earlier responses.
+//! There is no request queue: a request waits only for earlier requests from the same read, and a
+//! response for earlier responses.
 
 use std::fmt;
 use std::sync::OnceLock;
@@ -114,7 +115,8 @@ pub enum Phase {
     RequestQueue,
     /// The time spent in the request handler.
     Local,
-    /// The time that a request waits after its handler returns: for an fsync, for new records or for the controller.
+    /// The time that a request waits after its handler returns: for an fsync, for new records or
+    /// for the controller.
     Remote,
     /// Waiting for the responses to earlier requests.
     ResponseQueue,
@@ -193,7 +195,8 @@ impl Requests {
     pub fn answered(&self, key: ApiKey, bytes: u64, errors: &ErrorTally) {
         let api = self.at(key);
         api.response_bytes.add(bytes);
-        let code = |code: i16| &api.errors[usize::try_from(code + 1).unwrap_or(0).min(MAX_CODES - 1)];
+        let code =
+            |code: i16| &api.errors[usize::try_from(code + 1).unwrap_or(0).min(MAX_CODES - 1)];
         code(0).add(u64::from(errors.successes));
         for (number, count) in &errors.others {
             // Count an unknown code as UNKNOWN_SERVER_ERROR, as clients treat it.
@@ -235,7 +238,9 @@ mod tests {
     #[test]
     fn every_key_version_and_code_has_a_place() {
         for row in ApiKey::rows() {
-            assert!((row.key.code() as usize) < MAX_KEYS && (row.max_version as usize) < MAX_VERSIONS);
+            assert!(
+                (row.key.code() as usize) < MAX_KEYS && (row.max_version as usize) < MAX_VERSIONS
+            );
         }
         for code in ErrorCode::ALL {
             assert!(((code.code() + 1) as usize) < MAX_CODES);
@@ -252,8 +257,13 @@ mod tests {
         assert_eq!(errors.to_string(), "UNKNOWN_TOPIC_OR_PARTITION*2,UNKNOWN_SERVER_ERROR");
         requests.answered(ApiKey::Produce, 50, &errors);
         let at = |micros: u64| Tick(micros * 1_000);
-        let timings =
-            RequestTimings { read: at(0), started: at(1), handled: at(11), ready: at(111), queued: at(112) };
+        let timings = RequestTimings {
+            read: at(0),
+            started: at(1),
+            handled: at(11),
+            ready: at(111),
+            queued: at(112),
+        };
         requests.finished(ApiKey::Produce, &timings, at(1112));
         let api = requests.of(ApiKey::Produce).expect("counted");
         assert_eq!((api.started[12].get(), api.finished.get()), (1, 1));

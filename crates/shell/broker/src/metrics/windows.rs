@@ -1,8 +1,9 @@
-//! Computes quantiles over a sliding time window. Dashboards built for Kafka expect recent values, because Kafka's histograms discount
-//! old samples.
+//! Computes quantiles over a sliding time window. Dashboards built for Kafka expect recent values,
+//! because Kafka's histograms discount old samples.
 //!
-//! The histograms are cumulative, so the values of the last one to two minutes are computed by subtracting an earlier snapshot. Two
-//! snapshots are kept, and metrics scrapes rotate them; without scrapes no work is done.
+//! The histograms are cumulative, so the values of the last one to two minutes are computed by
+//! subtracting an earlier snapshot. Two snapshots are kept, and metrics scrapes rotate them;
+//! without scrapes no work is done.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -31,7 +32,8 @@ pub struct Windows {
     states: Mutex<States>,
 }
 
-/// The earlier metric snapshots from which values over a recent time window are computed, locked for the duration of one scrape.
+/// The earlier metric snapshots from which values over a recent time window are computed, locked
+/// for the duration of one scrape.
 pub struct ScrapeWindows<'a> {
     states: MutexGuard<'a, States>,
     now: Tick,
@@ -39,8 +41,8 @@ pub struct ScrapeWindows<'a> {
 }
 
 impl Windows {
-    /// Begins a metrics scrape, and advances the histograms' sliding time window if that is due. The scrape must read every histogram
-    /// once.
+    /// Begins a metrics scrape, and advances the histograms' sliding time window if that is due.
+    /// The scrape must read every histogram once.
     pub fn look(&self, now: Tick) -> ScrapeWindows<'_> {
         let mut states = self.states.lock().unwrap_or_else(PoisonError::into_inner);
         let moving = now.since(states.moved) >= STEP;

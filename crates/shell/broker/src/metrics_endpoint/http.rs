@@ -10,11 +10,14 @@
 //! | `/health/in-sync` | 200 while it also is in every ISR and, if it should be, a voter    |
 //! | `/health`       | as `/health/ready`                                                   |
 //!
-//! If `headwater.metrics.token` is set, `/metrics`, `/denied` and `/rebalances` return 401 without that token. Unknown paths return 404,
-//! and methods other than GET and HEAD 405. Each connection serves one request. Limits: [`MAX_CLIENTS`] connections, a request head of
-//! [`MAX_HEAD`] bytes, [`HEAD_TIME`] to send it (including the TLS handshake), and [`ANSWER_TIME`] to receive the response.
+//! If `headwater.metrics.token` is set, `/metrics`, `/denied` and `/rebalances` return 401 without
+//! that token. Unknown paths return 404, and methods other than GET and HEAD 405. Each connection
+//! serves one request. Limits: [`MAX_CLIENTS`] connections, a request head of [`MAX_HEAD`] bytes,
+//! [`HEAD_TIME`] to send it (including the TLS handshake), and [`ANSWER_TIME`] to receive the
+//! response.
 //!
-//! No HTTP library is used: for a few paths without parameters, a parser of only the request head is the smaller risk.
+//! No HTTP library is used: for a few paths without parameters, a parser of only the request head
+//! is the smaller risk.
 
 mod request;
 
@@ -127,7 +130,8 @@ impl Endpoint {
         // Half-close only a plaintext socket; TLS signals the end of the response itself.
         if let Transport::Plain(stream) = stream {
             stream.shutdown()?;
-            // Drain the input before closing: unread input causes a TCP reset, and the peer could lose the response.
+            // Drain the input before closing: unread input causes a TCP reset, and the peer could
+            // lose the response.
             let _ = runtime.timeout(CLOSE_TIME, request::drain(stream)).await;
         }
         Ok(())
@@ -139,12 +143,15 @@ impl Endpoint {
             Err(refusal) => return plain(stream, refusal.0, refusal.1, true).await,
         };
         let phase = self.phase();
-        let is_stranger = self.token.as_ref().is_some_and(|token| !is_same_secret(&head.token, token));
+        let is_stranger =
+            self.token.as_ref().is_some_and(|token| !is_same_secret(&head.token, token));
         let (status, body) = match (head.path.as_str(), &phase) {
             ("/metrics" | "/denied" | "/rebalances", _) if is_stranger => {
                 ("401 Unauthorized", "a bearer token is needed\n")
             }
-            ("/metrics", Phase::Serving(observed)) => return metrics(stream, &head, observed).await,
+            ("/metrics", Phase::Serving(observed)) => {
+                return metrics(stream, &head, observed).await;
+            }
             ("/denied", Phase::Serving(observed)) => {
                 let broker = &observed.broker;
                 let report = broker.logins.failures.report(broker.runtime.wall_clock_ms())
@@ -158,12 +165,15 @@ impl Endpoint {
             }
             ("/health/live", _) => ("200 OK", "live\n"),
             ("/health" | "/health/ready", Phase::Serving(_)) => ("200 OK", "ready\n"),
-            ("/health/in-sync", Phase::Serving(observed)) => match in_sync::missing(&observed.broker) {
-                None => ("200 OK", "in sync\n"),
-                Some(reason) => {
-                    return plain(stream, UNAVAILABLE, &format!("{reason}\n"), head.wants_body).await;
+            ("/health/in-sync", Phase::Serving(observed)) => {
+                match in_sync::missing(&observed.broker) {
+                    None => ("200 OK", "in sync\n"),
+                    Some(reason) => {
+                        return plain(stream, UNAVAILABLE, &format!("{reason}\n"), head.wants_body)
+                            .await;
+                    }
                 }
-            },
+            }
             (path, Phase::Starting) if SERVING_PATHS.contains(&path) => (UNAVAILABLE, "starting\n"),
             (path, Phase::Stopping) if SERVING_PATHS.contains(&path) => (UNAVAILABLE, "stopping\n"),
             _ => ("404 Not Found", "try /metrics or /health\n"),
@@ -195,8 +205,8 @@ async fn plain(stream: &Transport, status: &str, body: &str, wants_body: bool) -
         _ => "",
     };
     let mut text = format!(
-        "HTTP/1.1 {status}\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: {}\r\n{hint}\
-         Cache-Control: no-store\r\nConnection: close\r\n\r\n",
+        "HTTP/1.1 {status}\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: {}\r\n\
+         {hint}Cache-Control: no-store\r\nConnection: close\r\n\r\n",
         body.len()
     );
     if wants_body {
@@ -207,10 +217,12 @@ async fn plain(stream: &Transport, status: &str, body: &str, wants_body: bool) -
 
 async fn metrics(stream: &Transport, head: &Head, observed: &Observed) -> io::Result<()> {
     let format = Format::of_accept(&head.accept);
-    // Use chunked encoding, because the length is not known in advance. An HTTP/1.0 client instead reads until the connection closes.
+    // Use chunked encoding, because the length is not known in advance. An HTTP/1.0 client instead
+    // reads until the connection closes.
     let coding = if head.chunks { "Transfer-Encoding: chunked\r\n" } else { "" };
     let start = format!(
-        "HTTP/1.1 200 OK\r\nContent-Type: {}\r\n{coding}Cache-Control: no-store\r\nConnection: close\r\n\r\n",
+        "HTTP/1.1 200 OK\r\nContent-Type: {}\r\n{coding}Cache-Control: no-store\r\nConnection: \
+         close\r\n\r\n",
         format.content_type()
     );
     stream.write_all(start.as_bytes()).await?;

@@ -1,8 +1,10 @@
-//! `/health/in-sync`: whether this node has caught up in the metadata quorum and is in the ISR of its partitions.
+//! `/health/in-sync`: whether this node has caught up in the metadata quorum and is in the ISR of
+//! its partitions.
 //!
-//! An orchestrator should wait for `/health/in-sync` during a rolling restart: a node serves clients before its replicas catch up, and
-//! stopping the next node then would take partitions below `min.insync.replicas`. The check scans all partitions in the node's local
-//! metadata, as a metrics scrape does.
+//! An orchestrator should wait for `/health/in-sync` during a rolling restart: a node serves
+//! clients before its replicas catch up, and stopping the next node then would take partitions
+//! below `min.insync.replicas`. The check scans all partitions in the node's local metadata, as a
+//! metrics scrape does.
 
 use headwater_base::NodeId;
 use headwater_metadata::Partition;
@@ -10,21 +12,24 @@ use headwater_metadata::Partition;
 use crate::broker::Broker;
 use crate::quorum::QuorumStatus;
 
-/// Why the node is not in sync; `None` if it is. The message names no topic, because this HTTP endpoint is served without authentication.
+/// Why the node is not in sync; `None` if it is. The message names no topic, because this HTTP
+/// endpoint is served without authentication.
 pub(super) fn missing(broker: &Broker) -> Option<String> {
     let config = broker.config.file();
     let must_vote = config.roles.controller && config.quorum.auto_join;
     missing_in_quorum(broker.quorum.status(), must_vote).map(str::to_owned).or_else(|| {
         let image = broker.image();
         let replicas = image.topics.partitions_on(broker.node_id);
-        let lagging = replicas.filter(|(_, _, partition)| is_lagging(partition, broker.node_id)).count();
+        let lagging =
+            replicas.filter(|(_, _, partition)| is_lagging(partition, broker.node_id)).count();
         (lagging > 0).then(|| format!("replicas outside the ISR: {lagging}"))
     })
 }
 
 fn missing_in_quorum(status: QuorumStatus, must_vote: bool) -> Option<&'static str> {
     if status.leader_id.is_none() {
-        // Report the node as not in sync while the metadata quorum has no leader, because its metadata may be stale.
+        // Report the node as not in sync while the metadata quorum has no leader, because its
+        // metadata may be stale.
         Some("no active controller")
     } else if status.is_log_stalled {
         Some("cannot append to the metadata log")
@@ -35,8 +40,8 @@ fn missing_in_quorum(status: QuorumStatus, must_vote: bool) -> Option<&'static s
     }
 }
 
-/// Whether the node's replica is missing from the ISR. A replica that a reassignment is still adding does not count: the partition is
-/// complete without it.
+/// Whether the node's replica is missing from the ISR. A replica that a reassignment is still
+/// adding does not count: the partition is complete without it.
 fn is_lagging(partition: &Partition, node: NodeId) -> bool {
     !partition.isr.contains(&node) && !partition.adding_replicas.contains(&node)
 }

@@ -53,19 +53,23 @@ pub(super) fn spawn(broker: &Arc<Broker>, config: &NodeConfig) -> Vec<TaskHandle
         runtime.spawn_local("impaired replicas", replication::handover::run(shared())),
     ]);
     if let Some(remote) = &broker.remote {
-        tasks.push(runtime.spawn_local("tiered storage", Arc::clone(remote).run(broker.quorum.images())));
+        tasks.push(
+            runtime.spawn_local("tiered storage", Arc::clone(remote).run(broker.quorum.images())),
+        );
     }
     tasks.extend(broker.storage.spawn_tasks(config));
     tasks
 }
 
-/// Starts the replication tasks once a second broker has registered, so that a single-node cluster does no needless polling.
+/// Starts the replication tasks once a second broker has registered, so that a single-node cluster
+/// does no needless polling.
 async fn replicate(broker: Arc<Broker>) {
     let mut images = broker.quorum.images();
     // Wait for a second broker to register. The wait fails only when the node is stopping.
     if images.wait_for(|image| image.cluster.brokers().nth(1).is_some()).await.is_ok() {
         let checkpoints = housekeeping::checkpoint_high_watermarks(Arc::clone(&broker.storage));
-        let replicas = select2(replication::run(Arc::clone(&broker)), replication::isr::run(broker));
+        let replicas =
+            select2(replication::run(Arc::clone(&broker)), replication::isr::run(broker));
         select2(replicas, checkpoints).await;
     }
 }
@@ -86,8 +90,8 @@ async fn follow_cordons(broker: Arc<Broker>) {
     }
 }
 
-/// When a directory goes offline, immediately fails the requests that wait on its partitions, and notifies the controller so that
-/// clients are no longer routed to them.
+/// When a directory goes offline, immediately fails the requests that wait on its partitions, and
+/// notifies the controller so that clients are no longer routed to them.
 async fn close_with(broker: Arc<Broker>, directory: Arc<LogDirectory>) {
     directory.failed().await;
     for partition in broker.partitions.all() {
@@ -104,13 +108,16 @@ async fn report_placements(broker: Arc<Broker>) {
     loop {
         let placed = broker.data.placed().await;
         while let Err(why) = assign_replicas_to_dirs(&broker, &placed).await {
-            tracing::warn!(%why, "cannot report the directories of replicas to the controller; retrying");
+            tracing::warn!(
+                %why, "cannot report the directories of replicas to the controller; retrying"
+            );
             broker.runtime.sleep(ASSIGN_AGAIN).await;
         }
     }
 }
 
-/// Sends AssignReplicasToDirs to the controller for each replica that moves to another log directory.
+/// Sends AssignReplicasToDirs to the controller for each replica that moves to another log
+/// directory.
 async fn assign_moved(broker: Arc<Broker>) {
     loop {
         for assignment in broker.storage.moves.assignments().await {
@@ -124,7 +131,10 @@ async fn assign_moved(broker: Arc<Broker>) {
 pub(super) async fn directories_failed(data: &DataDirectories) -> String {
     loop {
         if let Some(why) = data.metadata.failure() {
-            return format!("the directory of the metadata log failed: {}: {why}", data.metadata.path);
+            return format!(
+                "the directory of the metadata log failed: {}: {why}",
+                data.metadata.path
+            );
         }
         if data.all().all(|directory| directory.failure().is_some()) {
             return "all log directories are offline".to_owned();

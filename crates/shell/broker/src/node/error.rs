@@ -25,10 +25,11 @@ pub enum NodeError {
     /// The metadata cannot be loaded.
     #[error(transparent)]
     Quorum(#[from] QuorumError),
-    /// The node found no active controller within `initial.broker.registration.timeout.ms`. Holds that timeout.
+    /// The node found no active controller within `initial.broker.registration.timeout.ms`. Holds
+    /// that timeout.
     #[error(
-        "unable to register with the controller quorum: no active controller was found within {} ms \
-         (initial.broker.registration.timeout.ms)",
+        "unable to register with the controller quorum: no active controller was found within {} \
+         ms (initial.broker.registration.timeout.ms)",
         .0.as_millis()
     )]
     NoController(Duration),
@@ -69,7 +70,9 @@ impl From<JwksError> for NodeError {
 
 fn listen_failure(error: &io::Error) -> String {
     if error.kind() == io::ErrorKind::AddrInUse {
-        "the port is taken by another process; stop it, or choose another port (port 0 lets the system choose)".to_owned()
+        "the port is taken by another process; stop it, or choose another port (port 0 lets the \
+         system choose)"
+            .to_owned()
     } else {
         format!("cannot listen: {error}")
     }

@@ -11,12 +11,14 @@ use super::NodeError;
 use crate::metrics_endpoint::Endpoint;
 use crate::tls;
 
-/// The listen backlog of the metrics endpoint: the maximum number of connections waiting to be accepted.
+/// The listen backlog of the metrics endpoint: the maximum number of connections waiting to be
+/// accepted.
 const BACKLOG: u32 = 64;
 
 /// The metrics endpoint and its task, if enabled.
 pub(super) struct MetricsServer {
-    /// The metrics endpoint's shared state, which is updated when the node enters another lifecycle phase.
+    /// The metrics endpoint's shared state, which is updated when the node enters another lifecycle
+    /// phase.
     pub(super) endpoint: Arc<Endpoint>,
     /// The address on which the metrics endpoint listens, if it is enabled.
     pub(super) address: Option<SocketAddr>,
@@ -31,9 +33,13 @@ impl Drop for MetricsServer {
     }
 }
 
-/// Starts the metrics endpoint, and fails if an explicitly configured address is unavailable. If the default port is in use, any free
-/// port is chosen instead, so that a second node on the same host can still start.
-pub(super) async fn serve(runtime: &Runtime, config: &NodeConfig) -> Result<MetricsServer, NodeError> {
+/// Starts the metrics endpoint, and fails if an explicitly configured address is unavailable. If
+/// the default port is in use, any free port is chosen instead, so that a second node on the same
+/// host can still start.
+pub(super) async fn serve(
+    runtime: &Runtime,
+    config: &NodeConfig,
+) -> Result<MetricsServer, NodeError> {
     const KEY: &str = "headwater.metrics.listener";
     let tls = tls::of_listener(runtime, config, METRICS_LISTENER)?;
     let endpoint = Endpoint::new(config.metrics_token(), tls);
@@ -41,7 +47,9 @@ pub(super) async fn serve(runtime: &Runtime, config: &NodeConfig) -> Result<Metr
         return Ok(MetricsServer { endpoint, address: None, task: None });
     };
     let listener = match listen(runtime, wanted).await {
-        Err(_) if !config.is_set(KEY) => listen(runtime, &HostPort { port: 0, ..wanted.clone() }).await,
+        Err(_) if !config.is_set(KEY) => {
+            listen(runtime, &HostPort { port: 0, ..wanted.clone() }).await
+        }
         found => found,
     };
     let listener = match listener {
@@ -53,8 +61,8 @@ pub(super) async fn serve(runtime: &Runtime, config: &NodeConfig) -> Result<Metr
         Err(error) => return Err(NodeError::Listen(format!("{KEY}={wanted}"), error)),
     };
     let address = listener.local_addr();
-    let task =
-        runtime.spawn_local("metrics endpoint", Arc::clone(&endpoint).serve(runtime.clone(), listener));
+    let task = runtime
+        .spawn_local("metrics endpoint", Arc::clone(&endpoint).serve(runtime.clone(), listener));
     Ok(MetricsServer { endpoint, address: Some(address), task: Some(task) })
 }
 

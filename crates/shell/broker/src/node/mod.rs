@@ -55,8 +55,8 @@ pub struct Node {
     quorum: RunningQuorum,
     bound: Vec<Bound>,
     tasks: Vec<TaskHandle<()>>,
-    /// The accept tasks of the controller listeners. They stop last, because the other voters need this node until it has handed over the
-    /// quorum leadership.
+    /// The accept tasks of the controller listeners. They stop last, because the other voters need
+    /// this node until it has handed over the quorum leadership.
     controller_acceptors: Vec<TaskHandle<()>>,
     quotas: Arc<ConnectionQuotas>,
     metrics: metrics::MetricsServer,
@@ -99,7 +99,8 @@ impl Node {
         self.quotas.total()
     }
 
-    /// Resolves with the reason for a fatal failure: of the metadata log, or of all log directories.
+    /// Resolves with the reason for a fatal failure: of the metadata log, or of all log
+    /// directories.
     pub async fn failed(&mut self) -> String {
         let offline = background::directories_failed(&self.data);
         match select2(&mut self.quorum.task, offline).await {

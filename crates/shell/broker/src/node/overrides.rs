@@ -20,7 +20,8 @@ pub(super) async fn resolve(
 ) -> Result<BTreeMap<IpAddr, usize>, NodeError> {
     let mut limits = BTreeMap::new();
     for (host, most) in &config.network.max_connections_per_ip_overrides {
-        let failed = |source| NodeError::Io(format!("max.connections.per.ip.overrides: {host}"), source);
+        let failed =
+            |source| NodeError::Io(format!("max.connections.per.ip.overrides: {host}"), source);
         let most = usize::try_from(*most).unwrap_or(usize::MAX);
         for address in runtime.resolve(host, 0).await.map_err(failed)? {
             limits.insert(address.ip().to_canonical(), most);
@@ -29,7 +30,8 @@ pub(super) async fn resolve(
     Ok(limits)
 }
 
-/// Applies changes of the per-address connection limits. If a host name cannot be resolved, the previous limits stay.
+/// Applies changes of the per-address connection limits. If a host name cannot be resolved, the
+/// previous limits stay.
 pub(super) async fn follow(broker: Arc<Broker>) {
     let mut changes = broker.config.subscribe();
     let mut known = broker.config.file().network.max_connections_per_ip_overrides.clone();
@@ -40,7 +42,10 @@ pub(super) async fn follow(broker: Arc<Broker>) {
             match resolve(&broker.runtime, &config).await {
                 Ok(limits) => broker.limits.max_connections_overrides.store(Arc::new(limits)),
                 Err(error) => {
-                    tracing::warn!(%error, "cannot resolve max.connections.per.ip.overrides; the previous limits stay")
+                    tracing::warn!(
+                        %error,
+                        "cannot resolve max.connections.per.ip.overrides; the previous limits stay"
+                    )
                 }
             }
         }

@@ -1,4 +1,5 @@
-//! Metadata quorum recovery on a stopped node (`headwater cluster recover`): its safety checks, and the report of data that may be lost.
+//! Metadata quorum recovery on a stopped node (`headwater cluster recover`): its safety checks, and
+//! the report of data that may be lost.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +12,9 @@ use headwater_runtime::Runtime;
 use headwater_storage::data::{DataDirectories, DataError};
 
 use super::start::quorum;
-use crate::quorum::recovery::{Reply, StoredReplica, latest_snapshot, probe, set_aside, stored_epoch};
+use crate::quorum::recovery::{
+    Reply, StoredReplica, latest_snapshot, probe, set_aside, stored_epoch,
+};
 use crate::quorum::{QuorumConfig, QuorumError};
 use crate::tls::links::Links;
 
@@ -41,18 +44,20 @@ pub struct StoppedNode {
 
 /// The plan for recovering the quorum from this node, including the metadata that would be kept.
 pub struct RecoveryPlan {
-    /// The epoch and offset at the end of this node's metadata log. To lose the least metadata, recover from the node with the highest
-    /// epoch, and then the highest offset.
+    /// The epoch and offset at the end of this node's metadata log. To lose the least metadata,
+    /// recover from the node with the highest epoch, and then the highest offset.
     pub end: LogEnd,
     /// When the last record in this node's metadata log was written, in milliseconds since 1970.
     pub last_record_ms: i64,
     /// The other voters.
     pub former_voters: Vec<FormerVoter>,
-    /// The partitions without a complete replica on this node, grouped by the list of brokers that do have one.
+    /// The partitions without a complete replica on this node, grouped by the list of brokers that
+    /// do have one.
     pub partitions_elsewhere: BTreeMap<Vec<NodeId>, Vec<TopicPartition>>,
     /// The name of the directory that receives a backup of the metadata log.
     pub copy: String,
-    /// The reason why the metadata quorum must not be recovered from this node; `None` if the recovery may proceed.
+    /// The reason why the metadata quorum must not be recovered from this node; `None` if the
+    /// recovery may proceed.
     pub refusal: Option<String>,
     replica: StoredReplica,
 }
@@ -81,13 +86,14 @@ impl StoppedNode {
     /// As at startup: if the node is running, or its directories or certificates cannot be used.
     pub fn open(runtime: &Runtime, config: &NodeConfig) -> Result<Self, RecoveryError> {
         let data = DataDirectories::open(runtime, config)?;
-        let links = Links::new(runtime, &config.links).map_err(|error| RecoveryError(error.to_string()))?;
+        let links =
+            Links::new(runtime, &config.links).map_err(|error| RecoveryError(error.to_string()))?;
         let config = quorum::configuration(runtime, config, &data, &[], &links);
         Ok(Self { runtime: runtime.clone(), data, config })
     }
 
-    /// Plans a quorum recovery by reading the metadata log and contacting the other voters. Returns `None` if the node has already been
-    /// recovered and has not run since.
+    /// Plans a quorum recovery by reading the metadata log and contacting the other voters. Returns
+    /// `None` if the node has already been recovered and has not run since.
     ///
     /// # Errors
     /// When the log cannot be read.
@@ -99,14 +105,16 @@ impl StoppedNode {
         let (local, mut former_voters) = (self.config.raft.local.key, Vec::new());
         for voter in replica.voters.iter().filter(|voter| voter.key.node_id != local.node_id) {
             let Some(address) = voter.address_on(&self.config.raft.listener) else { continue };
-            let reply = probe(&self.runtime, &self.config, replica.epoch, Some(voter.key), address.clone());
+            let reply =
+                probe(&self.runtime, &self.config, replica.epoch, Some(voter.key), address.clone());
             former_voters.push(FormerVoter { id: voter.key.node_id, address, reply: reply.await });
         }
         let unfit = if replica.image.features.metadata_version().is_none() {
             Some("This node has no metadata. Recover from another node.")
         } else if !self.config.raft.is_controller {
             Some(
-                "This node has no controller role. If its log is the latest, copy it to a controller; see docs/operate/quorum.md.",
+                "This node has no controller role. If its log is the latest, copy it to a \
+                 controller; see docs/operate/quorum.md.",
             )
         } else {
             None
@@ -135,8 +143,8 @@ impl StoppedNode {
         Ok(plan.replica.recover(&self.runtime, &self.data.metadata.disk, &self.config)?)
     }
 
-    /// Asks the controller at `address` for its epoch, and returns whether the quorum has been through disaster recovery since this
-    /// node's metadata log was written.
+    /// Asks the controller at `address` for its epoch, and returns whether the quorum has been
+    /// through disaster recovery since this node's metadata log was written.
     ///
     /// # Errors
     /// When no controller responds, or the node would still be a voter without its log.
@@ -144,21 +152,27 @@ impl StoppedNode {
         let refused = |why: String| Err(RecoveryError(why));
         if self.config.static_voters.contains(self.config.raft.local.key) {
             return refused(format!(
-                "controller.quorum.voters names this node. Replace that setting with controller.quorum.bootstrap.servers={address}."
+                "controller.quorum.voters names this node. Replace that setting with \
+                 controller.quorum.bootstrap.servers={address}."
             ));
         }
         let stored = stored_epoch(&*self.data.metadata.disk)?;
         match probe(&self.runtime, &self.config, LeaderEpoch(0), None, address.clone()).await {
-            Reply::Present { epoch, .. } => Ok(stored.is_some_and(|own| recovery::lies_between(own, epoch))),
+            Reply::Present { epoch, .. } => {
+                Ok(stored.is_some_and(|own| recovery::lies_between(own, epoch)))
+            }
             Reply::Absent => refused(format!(
-                "No controller of this cluster responds at {address}. Start the recovered node, and name its controller listener."
+                "No controller of this cluster responds at {address}. Start the recovered node, \
+                 and name its controller listener."
             )),
-            Reply::Unclear(why) => refused(format!("{address} does not respond as a controller: {why}")),
+            Reply::Unclear(why) => {
+                refused(format!("{address} does not respond as a controller: {why}"))
+            }
         }
     }
 
-    /// Compares this node's metadata with that of the recovered quorum, whose active controller is at `address`, to report what rejoining
-    /// would discard.
+    /// Compares this node's metadata with that of the recovered quorum, whose active controller is
+    /// at `address`, to report what rejoining would discard.
     ///
     /// # Errors
     /// When this node's metadata or the controller's cannot be read.
@@ -180,7 +194,8 @@ impl StoppedNode {
         ))
     }
 
-    /// Moves the stopped node's metadata log aside, so that the node can start without it. Returns the log's new name.
+    /// Moves the stopped node's metadata log aside, so that the node can start without it. Returns
+    /// the log's new name.
     ///
     /// # Errors
     /// Disk errors.
@@ -189,8 +204,9 @@ impl StoppedNode {
     }
 }
 
-/// Returns the reason to refuse a quorum recovery, if any, based on the other voters' responses. `own_epoch` is this node's Raft epoch,
-/// `own_votes` is 1 if this node is a voter and otherwise 0, and `voters` is the number of voters.
+/// Returns the reason to refuse a quorum recovery, if any, based on the other voters' responses.
+/// `own_epoch` is this node's Raft epoch, `own_votes` is 1 if this node is a voter and otherwise 0,
+/// and `voters` is the number of voters.
 fn refusal(
     own_epoch: LeaderEpoch,
     own_votes: usize,
@@ -201,11 +217,12 @@ fn refusal(
         match reply {
             Reply::Present { epoch, .. } if recovery::lies_between(own_epoch, *epoch) => {
                 return Some(format!(
-                    "The quorum was recovered already, and node {id} is part of it. Use `--rejoin {address}` on this node."
+                    "The quorum was recovered already, and node {id} is part of it. Use `--rejoin \
+                     {address}` on this node."
                 ));
             }
-            // Refuse the recovery if any voter is the leader, even without a known majority: the voter set may have changed in records
-            // that this node lacks.
+            // Refuse the recovery if any voter is the leader, even without a known majority: the
+            // voter set may have changed in records that this node lacks.
             Reply::Present { leader, .. } if leader == id => {
                 return Some(format!(
                     "Node {id} leads the quorum, so it needs no recovery. Start this node."
@@ -213,7 +230,8 @@ fn refusal(
             }
             Reply::Unclear(why) => {
                 return Some(format!(
-                    "Cannot tell whether node {id} runs at {address}: {why}. Stop what listens there."
+                    "Cannot tell whether node {id} runs at {address}: {why}. Stop what listens \
+                     there."
                 ));
             }
             _ => {}
@@ -221,7 +239,9 @@ fn refusal(
     }
     let responding = others.iter().filter(|it| it.responds()).count();
     (responding > 0 && (responding + own_votes) * 2 > voters).then(|| {
-        "With this node, a majority of the voters responds, so the quorum needs no recovery. Start this node.".to_owned()
+        "With this node, a majority of the voters responds, so the quorum needs no recovery. Start \
+         this node."
+            .to_owned()
     })
 }
 
@@ -231,7 +251,8 @@ mod tests {
 
     #[test]
     fn a_recovery_is_refused_while_the_quorum_can_work() {
-        let present = |epoch, leader| Reply::Present { epoch: LeaderEpoch(epoch), leader: NodeId(leader) };
+        let present =
+            |epoch, leader| Reply::Present { epoch: LeaderEpoch(epoch), leader: NodeId(leader) };
         let cases = [
             (1, 3, vec![Reply::Absent, Reply::Absent], ""),
             (1, 1, vec![], ""),
@@ -245,7 +266,8 @@ mod tests {
         ];
         for (own_votes, voters, replies, expected) in cases {
             let address = HostPort { host: "h".to_owned(), port: 1 };
-            let voter = |(id, reply)| FormerVoter { id: NodeId(id), address: address.clone(), reply };
+            let voter =
+                |(id, reply)| FormerVoter { id: NodeId(id), address: address.clone(), reply };
             let others: Vec<_> = (2..).zip(replies).map(voter).collect();
             let found = refusal(LeaderEpoch(5), own_votes, voters, &others).unwrap_or_default();
             assert!(

@@ -19,7 +19,8 @@ use headwater_runtime::{Runtime, Stream};
 
 use crate::api::tests::node::{ROOT, config, config_with, format};
 
-/// The simulated duration of each disk operation. Startup needs many, which leaves time to send requests during it.
+/// The simulated duration of each disk operation. Startup needs many, which leaves time to send
+/// requests during it.
 const JOB: Duration = Duration::from_millis(100);
 
 async fn connect(runtime: &Runtime, port: u16) -> Stream {
@@ -83,11 +84,15 @@ fn the_controller_answers_before_there_is_a_leader_and_the_broker_once_it_is_unf
         let versions = ask(&controller, 3, &request).await;
         assert_eq!((versions.error_code, versions.finalized_features_epoch), (0, -1));
         let quorum = ask(&controller, 2, &describe_quorum()).await;
-        assert_eq!(quorum.topics[0].partitions[0].error_code, ErrorCode::NotLeaderOrFollower.code());
+        assert_eq!(
+            quorum.topics[0].partitions[0].error_code,
+            ErrorCode::NotLeaderOrFollower.code()
+        );
         let refused = ask(&controller, 7, &create_topic()).await;
         assert_eq!(refused.topics[0].error_code, ErrorCode::NotController.code());
 
-        // A connection to the broker listener waits in the TCP backlog until the broker has started.
+        // A connection to the broker listener waits in the TCP backlog until the broker has
+        // started.
         let broker = connect(&client, 9092).await;
         let all = MetadataRequest { topics: None, ..MetadataRequest::default() };
         let metadata = ask(&broker, 12, &all).await;
@@ -102,7 +107,8 @@ fn the_controller_answers_before_there_is_a_leader_and_the_broker_once_it_is_unf
 fn a_broker_that_finds_no_controller_gives_up_in_time() {
     let sim = Sim::new(5);
     let machine = sim.add_node("node", 1);
-    // Add the controller's host to the simulated network, but start no process on it, so that the broker finds no controller.
+    // Add the controller's host to the simulated network, but start no process on it, so that the
+    // broker finds no controller.
     sim.add_node("controller", 1);
     format(&sim.disk(machine, ROOT));
     let config = config_with(&[

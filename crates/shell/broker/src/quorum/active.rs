@@ -1,7 +1,7 @@
 //! The active controller. It exists only while this node leads the metadata quorum.
 //!
-//! The active controller handles requests against a state that includes uncommitted metadata records, so each response waits until all
-//! those records are committed.
+//! The active controller handles requests against a state that includes uncommitted metadata
+//! records, so each response waits until all those records are committed.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
@@ -21,7 +21,8 @@ use super::operation::PendingOperation;
 use super::records::{self, EncodedBatch};
 use super::replica::Replica;
 
-/// The delay before the controller retries a failed attempt to fence a broker, which gives the disk time to recover.
+/// The delay before the controller retries a failed attempt to fence a broker, which gives the disk
+/// time to recover.
 const FENCE_AGAIN: Duration = Duration::from_millis(100);
 
 pub(super) struct ActiveController {
@@ -38,7 +39,8 @@ pub(super) struct ActiveController {
 }
 
 impl ActiveController {
-    /// Activates the controller of a node that has become the leader. `controller` has applied the whole log.
+    /// Activates the controller of a node that has become the leader. `controller` has applied the
+    /// whole log.
     pub(super) async fn activate(
         mut controller: Controller,
         bootstrap: Bootstrap,
@@ -63,11 +65,13 @@ impl ActiveController {
             DecisionError::Fatal(error) => error,
         };
         let activation = Activate(bootstrap);
-        let activate = |controller: &Controller, context: &Context| controller.decide(context, &activation);
+        let activate =
+            |controller: &Controller, context: &Context| controller.decide(context, &activation);
         let what = active.decide(replica, activate).await.map_err(failed)?;
         tracing::info!(%epoch, "{what}");
         let lowering = LowerFeatures(waivers);
-        let lower = |controller: &Controller, context: &Context| controller.decide(context, &lowering);
+        let lower =
+            |controller: &Controller, context: &Context| controller.decide(context, &lowering);
         for feature in active.decide(replica, lower).await.map_err(failed)? {
             tracing::warn!(
                 feature = feature.name,
@@ -83,25 +87,31 @@ impl ActiveController {
         self.activated_at
     }
 
-    /// Whether this node is still the Raft leader in the epoch in which this controller became active.
+    /// Whether this node is still the Raft leader in the epoch in which this controller became
+    /// active.
     pub(super) fn leads(&self, replica: &Replica) -> bool {
         replica.raft.is_established_leader() && replica.raft.election().epoch == self.epoch
     }
 
-    /// Discards uncommitted state and fails the pending operations. Whether the next leader has their records is unknown.
+    /// Discards uncommitted state and fails the pending operations. Whether the next leader has
+    /// their records is unknown.
     pub(super) fn resign(self, replica: &mut Replica) {
         tracing::info!(epoch = %self.epoch, "metadata quorum resigned");
         replica.proposed.clear();
-        self.answers.into_iter().for_each(|(_, operation)| operation.refuse(SubmitError::NotController));
+        self.answers
+            .into_iter()
+            .for_each(|(_, operation)| operation.refuse(SubmitError::NotController));
     }
 
-    /// Runs a controller operation, and holds its response until the resulting metadata records are committed.
+    /// Runs a controller operation, and holds its response until the resulting metadata records are
+    /// committed.
     pub(super) async fn submit(
         &mut self,
         replica: &mut Replica,
         mut operation: Box<dyn PendingOperation>,
     ) -> Result<(), QuorumError> {
-        let decide = |controller: &Controller, context: &Context| operation.decide(controller, context);
+        let decide =
+            |controller: &Controller, context: &Context| operation.decide(controller, context);
         match self.decide(replica, decide).await {
             Ok(()) => self.answers.push_back((replica.end_offset(), operation)),
             Err(DecisionError::Refused(error)) => operation.refuse(error),
@@ -112,7 +122,8 @@ impl ActiveController {
 
     /// Removes and returns the responses whose records are below the high watermark.
     pub(super) fn committed(&mut self, high_watermark: Offset) -> Vec<Box<dyn PendingOperation>> {
-        let count = self.answers.iter().take_while(|(end_offset, _)| *end_offset <= high_watermark).count();
+        let count =
+            self.answers.iter().take_while(|(end_offset, _)| *end_offset <= high_watermark).count();
         self.answers.drain(..count).map(|(_, operation)| operation).collect()
     }
 
@@ -134,8 +145,8 @@ impl ActiveController {
         Ok(())
     }
 
-    /// Runs one batch of partition leader elections, and returns false if more remain. Batching lets other controller operations run in
-    /// between.
+    /// Runs one batch of partition leader elections, and returns false if more remain. Batching
+    /// lets other controller operations run in between.
     async fn elect(
         &mut self,
         replica: &mut Replica,
@@ -164,11 +175,13 @@ impl ActiveController {
     /// Fences the brokers whose sessions have ended.
     async fn fence_stale_brokers(&mut self, replica: &mut Replica) -> Result<(), QuorumError> {
         while self.next_expiry() <= replica.runtime.now() {
-            let fence =
-                |controller: &Controller, context: &Context| controller.decide(context, &FenceStaleBroker);
+            let fence = |controller: &Controller, context: &Context| {
+                controller.decide(context, &FenceStaleBroker)
+            };
             let before = self.unfenced();
             match self.decide(replica, fence).await {
-                // Log the fenced broker and keep looping, because more broker sessions may have expired.
+                // Log the fenced broker and keep looping, because more broker sessions may have
+                // expired.
                 Ok(true) => {
                     for broker in before.difference(&self.unfenced()) {
                         tracing::info!(%broker, "fenced a broker whose session has expired");
@@ -206,11 +219,13 @@ impl ActiveController {
         let controller = &self.controller;
         let decision = exempt(|| decide(controller, &context)).map_err(InternalError::Panicked)?;
         if let Some(level) = decision.kraft_version {
-            let version = KRaftVersion::from_level(level).ok_or(InternalError::UnknownKRaftVersion(level))?;
+            let version =
+                KRaftVersion::from_level(level).ok_or(InternalError::UnknownKRaftVersion(level))?;
             replica.upgrade(version).await?;
             self.controller.set_kraft_version(level);
         }
-        let version = self.controller.image().features.metadata_version().unwrap_or(MetadataVersion::OLDEST);
+        let version =
+            self.controller.image().features.metadata_version().unwrap_or(MetadataVersion::OLDEST);
         let now_ms = replica.runtime.wall_clock_ms();
         let batches = records::encode(decision.records, version, decision.atomic, now_ms)
             .map_err(InternalError::Encode)?;
@@ -223,13 +238,19 @@ impl ActiveController {
         Ok(decision.answer)
     }
 
-    /// Appends one batch to the metadata log and applies it to the controller's state. On failure, that state is unchanged.
-    async fn append(&mut self, replica: &mut Replica, batch: EncodedBatch) -> Result<(), DecisionError> {
+    /// Appends one batch to the metadata log and applies it to the controller's state. On failure,
+    /// that state is unchanged.
+    async fn append(
+        &mut self,
+        replica: &mut Replica,
+        batch: EncodedBatch,
+    ) -> Result<(), DecisionError> {
         let mut next = self.controller.clone();
         let base_offset = replica.end_offset();
         for (offset, record) in (base_offset.0..).map(Offset).zip(&batch.records) {
             if let Err(cause) = next.apply(offset, record) {
-                let error = InternalError::Apply { record: record.name(), offset, cause: Box::new(cause) };
+                let error =
+                    InternalError::Apply { record: record.name(), offset, cause: Box::new(cause) };
                 tracing::error!(why = error.to_string(), "cannot apply the controller's records");
                 return Err(error.into());
             }
@@ -244,7 +265,8 @@ fn after(moment: Tick, ms: i64) -> Tick {
     moment + Duration::from_millis(u64::try_from(ms).unwrap_or(0))
 }
 
-/// Returns the monotonic time in milliseconds, which the controller uses for broker session timeouts.
+/// Returns the monotonic time in milliseconds, which the controller uses for broker session
+/// timeouts.
 fn monotonic_ms(replica: &Replica) -> i64 {
     replica.runtime.now().as_millis() as i64
 }

@@ -27,18 +27,20 @@ pub struct QuorumConfig {
     pub waivers: Waivers,
     /// Whether the ACLs of the metadata are in force.
     pub has_authorizer: bool,
-    /// Whether unsynced writes may be missing, because the host has rebooted or might have. If false, damage in the middle of the log
-    /// is never treated as a torn tail.
+    /// Whether unsynced writes may be missing, because the host has rebooted or might have. If
+    /// false, damage in the middle of the log is never treated as a torn tail.
     pub power_lost: bool,
     /// The maximum size of a metadata log segment (`metadata.log.segment.bytes`).
     pub segment_bytes: u32,
     /// The age at which a metadata log segment is rolled (`metadata.log.segment.ms`).
     pub segment_ms: i64,
-    /// The metadata log bytes after which a new snapshot is written (`metadata.log.max.record.bytes.between.snapshots`).
+    /// The metadata log bytes after which a new snapshot is written
+    /// (`metadata.log.max.record.bytes.between.snapshots`).
     pub snapshot_bytes: u64,
     /// `metadata.log.max.snapshot.interval.ms`; zero means that time alone makes no snapshot.
     pub snapshot_interval: Duration,
-    /// The retention limits of the metadata log (`metadata.max.retention.bytes` and `metadata.max.retention.ms`).
+    /// The retention limits of the metadata log (`metadata.max.retention.bytes` and
+    /// `metadata.max.retention.ms`).
     pub retention: Limits,
 }
 

@@ -1,8 +1,9 @@
 //! Sends requests to the active controller on another node (`NodeToControllerChannelManager`).
 //!
-//! A request is retried until it gets a response or times out. It goes to the quorum leader, and to the next leader if that one
-//! changes, is unreachable or returns NOT_CONTROLLER. There are two queues with separate connections, so that a heartbeat never waits
-//! for a client's request. Each has one request in flight.
+//! A request is retried until it gets a response or times out. It goes to the quorum leader, and to
+//! the next leader if that one changes, is unreachable or returns NOT_CONTROLLER. There are two
+//! queues with separate connections, so that a heartbeat never waits for a client's request. Each
+//! has one request in flight.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -28,7 +29,8 @@ const PATIENCE: Duration = Duration::from_secs(60);
 const HEARTBEAT_PATIENCE: Duration = Duration::from_millis(4_500);
 /// The back-off before a request to the controller is retried.
 const AGAIN: Duration = Duration::from_millis(50);
-/// The timeout of one request attempt to the controller. It equals the default of `controller.socket.timeout.ms`.
+/// The timeout of one request attempt to the controller. It equals the default of
+/// `controller.socket.timeout.ms`.
 const ANSWER_MOST: Duration = Duration::from_secs(30);
 /// The response size limit, well above any real response.
 const MAX_RESPONSE_BYTES: usize = 64 << 20;
@@ -42,8 +44,8 @@ pub(super) enum Location {
     Remote {
         id: NodeId,
         address: HostPort,
-        /// The quorum leader's epoch. A change resends the pending request, because a re-elected leader may have lost it in a power
-        /// failure.
+        /// The quorum leader's epoch. A change resends the pending request, because a re-elected
+        /// leader may have lost it in a power failure.
         epoch: LeaderEpoch,
     },
 }
@@ -64,8 +66,8 @@ struct AdvertisedVersions(Mutex<BTreeMap<i16, (i16, i16)>>);
 
 /// A type-erased request and its reply channel.
 trait Call: Send {
-    /// Sends the request to the controller once. Returns true if no retry is needed, because the caller got a result or has stopped
-    /// waiting.
+    /// Sends the request to the controller once. Returns true if no retry is needed, because the
+    /// caller got a result or has stopped waiting.
     fn ask<'a>(&'a mut self, link: &'a Link, now: Tick) -> LocalBoxFuture<'a, bool>;
 
     fn deadline(&self) -> Tick;
@@ -83,7 +85,8 @@ struct PendingRequest<R: Request> {
 }
 
 impl ControllerChannel {
-    /// Starts the two tasks that send requests to the active controller, on this core: one for heartbeats and one for other requests.
+    /// Starts the two tasks that send requests to the active controller, on this core: one for
+    /// heartbeats and one for other requests.
     pub(super) fn start(
         runtime: &Runtime,
         node_id: NodeId,
@@ -103,12 +106,19 @@ impl ControllerChannel {
                 max_response_bytes: MAX_RESPONSE_BYTES,
                 security: security.security(),
             };
-            let answering = run(runtime.clone(), link, queue, controller.clone(), Arc::clone(&offered));
+            let answering =
+                run(runtime.clone(), link, queue, controller.clone(), Arc::clone(&offered));
             runtime.spawn_detached("controller channel", answering);
             sender
         };
         let (heartbeats, requests) = (open("heartbeat"), open("forwarding"));
-        Self { heartbeats, requests, offered, controller: controller.clone(), runtime: runtime.clone() }
+        Self {
+            heartbeats,
+            requests,
+            offered,
+            controller: controller.clone(),
+            runtime: runtime.clone(),
+        }
     }
 
     /// The controller's version range for an API; `None` until a controller has advertised it.
@@ -119,23 +129,27 @@ impl ControllerChannel {
 
     /// Waits until an active controller is known, or until the quorum's task has ended.
     pub async fn found(&self) {
-        // Ignore an error: it means that the quorum task has ended, and that task reports the cause.
+        // Ignore an error: it means that the quorum task has ended, and that task reports the
+        // cause.
         let _ = self.controller.clone().wait_for(|location| *location != Location::Unknown).await;
     }
 
     /// Sends a request to the active controller, following leader changes.
     ///
     /// # Errors
-    /// [`SubmitError::TimedOut`] if no controller responds in time; [`SubmitError::NotController`] if this node has become the active
-    /// controller meanwhile.
+    /// [`SubmitError::TimedOut`] if no controller responds in time; [`SubmitError::NotController`]
+    /// if this node has become the active controller meanwhile.
     pub async fn ask<R>(&self, request: R) -> Result<R::Response, SubmitError>
     where
         R: Request + Send + 'static,
         R::Response: Send,
     {
         let is_heartbeat = matches!(R::API, ApiKey::BrokerHeartbeat | ApiKey::BrokerRegistration);
-        let (queue, patience) =
-            if is_heartbeat { (&self.heartbeats, HEARTBEAT_PATIENCE) } else { (&self.requests, PATIENCE) };
+        let (queue, patience) = if is_heartbeat {
+            (&self.heartbeats, HEARTBEAT_PATIENCE)
+        } else {
+            (&self.requests, PATIENCE)
+        };
         let (reply, answer) = oneshot::channel();
         let deadline = self.runtime.now() + patience;
         let call = Box::new(PendingRequest { request, deadline, reply: Some(reply) });
@@ -210,11 +224,13 @@ async fn run(
             }
             let (id, address) = match controller.get_and_update() {
                 Location::Remote { id, address, .. } => (id, address),
-                // The active controller is now on this node. Drop the request, which gives its caller `NotController`.
+                // The active controller is now on this node. Drop the request, which gives its
+                // caller `NotController`.
                 Location::Local => break,
                 // No active controller is known, so wait for an election or the request's deadline.
                 Location::Unknown => {
-                    match select2(controller.changed(), runtime.sleep_until(call.deadline())).await {
+                    match select2(controller.changed(), runtime.sleep_until(call.deadline())).await
+                    {
                         Either::First(Err(_)) => return,
                         _ => continue,
                     }
@@ -224,9 +240,11 @@ async fn run(
                 tracing::debug!(controller = %id, %address, "asking another controller");
                 destination = Some(Destination::new(address));
             }
-            let link = destination.as_mut().map(|it| it.link(&runtime, &config, Backoff::new(50, 1_000)));
+            let link =
+                destination.as_mut().map(|it| it.link(&runtime, &config, Backoff::new(50, 1_000)));
             if let Some(Ok(link)) = link {
-                // Also watch for a leader change: a hung controller never responds and is soon replaced.
+                // Also watch for a leader change: a hung controller never responds and is soon
+                // replaced.
                 match select2(call.ask(&link, runtime.now()), controller.changed()).await {
                     Either::First(true) => {
                         if let Some(versions) = link.versions() {

@@ -1,5 +1,6 @@
-//! The task that runs this node's part of the metadata quorum. It owns and coordinates the Raft replica, the loader of committed metadata
-//! and, while this node is the leader, the active controller.
+//! The task that runs this node's part of the metadata quorum. It owns and coordinates the Raft
+//! replica, the loader of committed metadata and, while this node is the leader, the active
+//! controller.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,17 +32,20 @@ struct Driver {
     loader: MetadataLoader,
     active: Option<ActiveController>,
     outlets: QuorumOutputs,
-    /// The channels of callers that wait for shutdown. They are dropped when the quorum task has ended.
+    /// The channels of callers that wait for shutdown. They are dropped when the quorum task has
+    /// ended.
     stopping: Vec<oneshot::Sender<()>>,
     next_foreign_warning: Tick,
 }
 
-/// The minimum interval between warnings about Raft requests from another cluster. Such requests arrive every second.
+/// The minimum interval between warnings about Raft requests from another cluster. Such requests
+/// arrive every second.
 const FOREIGN_WARNING_INTERVAL: Duration = Duration::from_secs(60);
 
-/// Starts the quorum's task and returns at once. The task loads the metadata log in `directory`, becomes the leader or catches up
-/// with one, and publishes the first image: [`RunningQuorum::activated`] waits for that. Must be called on the control core; the
-/// subscribers stay there. When storage fails the directory goes offline.
+/// Starts the quorum's task and returns at once. The task loads the metadata log in `directory`,
+/// becomes the leader or catches up with one, and publishes the first image:
+/// [`RunningQuorum::activated`] waits for that. Must be called on the control core; the subscribers
+/// stay there. When storage fails the directory goes offline.
 pub fn start(
     runtime: &Runtime,
     directory: Arc<LogDirectory>,
@@ -68,17 +72,22 @@ pub fn start(
     RunningQuorum { handle, task, first_image }
 }
 
-/// Handles the error that ends the metadata quorum task: logs it and takes the log directory offline, depending on the kind of error.
-/// `served` is whether the node had finished starting.
+/// Handles the error that ends the metadata quorum task: logs it and takes the log directory
+/// offline, depending on the kind of error. `served` is whether the node had finished starting.
 fn report_failure(directory: &LogDirectory, error: &QuorumError, served: bool) {
-    if matches!(error, QuorumError::SecondCluster(_) | QuorumError::FormerVoter | QuorumError::Recovered) {
-        // These quorum errors are not disk failures, so keep the log directory online. The node reports them when it stops.
+    if matches!(
+        error,
+        QuorumError::SecondCluster(_) | QuorumError::FormerVoter | QuorumError::Recovered
+    ) {
+        // These quorum errors are not disk failures, so keep the log directory online. The node
+        // reports them when it stops.
     } else if served {
         tracing::error!(%error, "metadata quorum stopped");
         // Take the directory offline immediately, so that it is no longer reported as online.
         directory.fail(&error.to_string());
     } else if matches!(error, QuorumError::Io { .. } | QuorumError::Storage(_)) {
-        // During startup, take the directory offline only for storage errors, and leave the logging to the startup code.
+        // During startup, take the directory offline only for storage errors, and leave the logging
+        // to the startup code.
         directory.fail(&error.to_string());
     }
 }
@@ -90,7 +99,8 @@ impl Driver {
         config: QuorumConfig,
         outlets: QuorumOutputs,
     ) -> Result<Self, QuorumError> {
-        let (disk, load_config, now) = (Arc::clone(&directory.disk), config.clone(), replica::now(&runtime));
+        let (disk, load_config, now) =
+            (Arc::clone(&directory.disk), config.clone(), replica::now(&runtime));
         let Machines { raft, loader, bootstrap } =
             directory.io.run(move || load::load(disk, &load_config, now)).await?;
         let replica = Replica::new(runtime, directory, &config, raft);
@@ -125,15 +135,16 @@ impl Driver {
         }
     }
 
-    /// Waits for the next event. Timers have the lowest priority, so that after a process pause queued messages are handled before
-    /// their senders time out.
+    /// Waits for the next event. Timers have the lowest priority, so that after a process pause
+    /// queued messages are handled before their senders time out.
     async fn next(
         &mut self,
         messages: &mut mpsc::Receiver<Message>,
     ) -> Either3<Outcome, Option<Message>, ()> {
         let active = self.active.as_ref().map_or(Tick::NEVER, ActiveController::deadline);
         let runtime = self.replica.runtime.clone();
-        let timer = runtime.sleep_until(active.min(self.replica.deadline()).min(self.loader.deadline()));
+        let timer =
+            runtime.sleep_until(active.min(self.replica.deadline()).min(self.loader.deadline()));
         select3(self.replica.outcome(), messages.recv(), timer).await
     }
 
@@ -148,7 +159,9 @@ impl Driver {
     async fn on_message(&mut self, message: Message) -> Result<(), QuorumError> {
         match message {
             Message::Submit { operation, deadline } => match &mut self.active {
-                Some(_) if deadline <= self.replica.runtime.now() => operation.refuse(SubmitError::TimedOut),
+                Some(_) if deadline <= self.replica.runtime.now() => {
+                    operation.refuse(SubmitError::TimedOut)
+                }
                 Some(active) => active.submit(&mut self.replica, operation).await?,
                 None => operation.refuse(SubmitError::NotController),
             },
@@ -159,7 +172,8 @@ impl Driver {
             }
             Message::Shutdown { done } => {
                 self.stopping.push(done);
-                // Sync the metadata log before shutting down; on a sole voter this commits all submitted operations.
+                // Sync the metadata log before shutting down; on a sole voter this commits all
+                // submitted operations.
                 self.replica.sync_all().await?;
                 self.replica.step(Event::Shutdown).await?;
             }
@@ -167,13 +181,15 @@ impl Driver {
         Ok(())
     }
 
-    /// Handles a Raft request from another cluster that takes this node for one of its voters. A sole voter without topics stops with an
-    /// error; any other node logs a warning.
+    /// Handles a Raft request from another cluster that takes this node for one of its voters. A
+    /// sole voter without topics stops with an error; any other node logs a warning.
     async fn check_caller(&mut self, request: &Request) -> Result<(), QuorumError> {
         let raft = &self.config.raft;
-        let Some(call) = ForeignCall::of(request, &raft.cluster_id, raft.local.key) else { return Ok(()) };
-        // Do not check for a second cluster until the first metadata image is published; before that, this cluster could look empty
-        // although it has topics.
+        let Some(call) = ForeignCall::of(request, &raft.cluster_id, raft.local.key) else {
+            return Ok(());
+        };
+        // Do not check for a second cluster until the first metadata image is published; before
+        // that, this cluster could look empty although it has topics.
         if self.outlets.first_image.is_some() {
             return Ok(());
         }
@@ -187,14 +203,16 @@ impl Driver {
             tracing::warn!(
                 cluster_id = ?call.cluster_id,
                 caller = %call.caller,
-                "another cluster has a voter at this node's address; clients may be writing to both clusters"
+                "another cluster has a voter at this node's address; clients may be writing to \
+                 both clusters"
             );
         }
         Ok(())
     }
 
-    /// Stops this node if it finds that the metadata quorum was forcibly recovered and it cannot safely follow. A running broker would
-    /// delete the partitions missing from the recovered metadata, whereas startup only renames their directories.
+    /// Stops this node if it finds that the metadata quorum was forcibly recovered and it cannot
+    /// safely follow. A running broker would delete the partitions missing from the recovered
+    /// metadata, whereas startup only renames their directories.
     async fn check_recovery(&mut self) -> Result<(), QuorumError> {
         let (raft, is_serving) = (&self.replica.raft, self.outlets.first_image.is_none());
         let error = if raft.is_superseded() {
@@ -210,21 +228,23 @@ impl Driver {
         Err(error)
     }
 
-    /// Applies the replica's newly committed records and leadership changes to the metadata loader, the controller and the rest of the
-    /// node.
+    /// Applies the replica's newly committed records and leadership changes to the metadata loader,
+    /// the controller and the rest of the node.
     async fn settle(&mut self) -> Result<(), QuorumError> {
         let images = self.loader.load(&mut self.replica)?;
         let applied = self.loader.applied();
-        let answers = self.active.as_mut().map(|active| active.committed(applied)).unwrap_or_default();
+        let answers =
+            self.active.as_mut().map(|active| active.committed(applied)).unwrap_or_default();
         let resigned = self.active.take_if(|active| !active.leads(&self.replica));
         let raft = &self.replica.raft;
-        if self.active.is_none() && raft.is_established_leader() && applied >= raft.high_watermark() {
+        if self.active.is_none() && raft.is_established_leader() && applied >= raft.high_watermark()
+        {
             self.activate().await?;
         }
         self.outlets.tell(&self.replica.raft, self.active.is_some());
         if let Some(resigned) = resigned {
-            // Fail the former active controller's pending operations only after publishing the quorum status, so that their callers retry
-            // at another node.
+            // Fail the former active controller's pending operations only after publishing the
+            // quorum status, so that their callers retry at another node.
             resigned.resign(&mut self.replica);
         }
         self.publish(Publication { images, answers, done: None }).await
@@ -236,8 +256,9 @@ impl Driver {
         let controller = self.loader.standby().expect("only a controller leads").clone();
         let (bootstrap, waivers) = (self.bootstrap.clone(), self.config.waivers.clone());
         let bootstrap = bootstrap.lowered(&waivers);
-        self.active =
-            Some(ActiveController::activate(controller, bootstrap, waivers, &mut self.replica).await?);
+        self.active = Some(
+            ActiveController::activate(controller, bootstrap, waivers, &mut self.replica).await?,
+        );
         Ok(())
     }
 
@@ -246,7 +267,8 @@ impl Driver {
             if !self.has_caught_up() {
                 return Ok(());
             }
-            let missing = missing_on(&self.config.controller, self.loader.image(), &[], &self.config.waivers);
+            let missing =
+                missing_on(&self.config.controller, self.loader.image(), &[], &self.config.waivers);
             if !missing.is_empty() {
                 return Err(QuorumError::MissingInCluster(missing));
             }
@@ -265,7 +287,8 @@ impl Driver {
 
     fn has_caught_up(&self) -> bool {
         let (raft, applied) = (&self.replica.raft, self.loader.applied());
-        // A node has not caught up until `metadata.version` is set, which in a new cluster the first active controller does.
+        // A node has not caught up until `metadata.version` is set, which in a new cluster the
+        // first active controller does.
         let has_begun = self.loader.image().features.metadata_version().is_some();
         match &self.active {
             Some(active) => applied >= active.activated_at(),

@@ -1,4 +1,5 @@
-//! Errors from loading the metadata log, running the KRaft quorum, and submitting controller operations.
+//! Errors from loading the metadata log, running the KRaft quorum, and submitting controller
+//! operations.
 
 use std::io;
 
@@ -15,13 +16,15 @@ use headwater_raft::{LogFailure, MAX_BATCH_BYTES, QuorumStateError, SnapshotId, 
 use headwater_records::{BatchError, RecordsError};
 use headwater_runtime::Panicked;
 
-/// Why the metadata log could not be loaded or the node could not become its leader. Nothing was served.
+/// Why the metadata log could not be loaded or the node could not become its leader. Nothing was
+/// served.
 #[derive(Debug, thiserror::Error)]
 pub enum QuorumError {
     /// A file operation failed.
     #[error("metadata quorum: {what}: {source}")]
     Io {
-        /// A description of the operation that failed, including the file's path relative to the log directory.
+        /// A description of the operation that failed, including the file's path relative to the
+        /// log directory.
         what: String,
         source: io::Error,
     },
@@ -31,7 +34,8 @@ pub enum QuorumError {
     /// `quorum-state` is damaged, so this replica's epoch and vote are unknown.
     #[error(transparent)]
     QuorumState(QuorumStateError),
-    /// The metadata log starts after offset 0, and no usable snapshot covers all the records before its start.
+    /// The metadata log starts after offset 0, and no usable snapshot covers all the records before
+    /// its start.
     #[error(
         "the metadata log begins at offset {log_start_offset} and no usable snapshot reaches it{}",
         snapshot_errors(.damaged)
@@ -55,37 +59,44 @@ pub enum QuorumError {
     /// The cluster uses features that this version lacks. The list is never empty.
     #[error("{}{}", feature_lines(.0), missing::advice(.0))]
     Missing(Vec<Missing>),
-    /// The cluster uses features that this Headwater version does not support. The active controller is on another node, so the feature
-    /// levels must be lowered there.
+    /// The cluster uses features that this Headwater version does not support. The active
+    /// controller is on another node, so the feature levels must be lowered there.
     #[error("{}{}", feature_lines(.0), missing::advice_for_cluster(.0))]
     MissingInCluster(Vec<Missing>),
-    /// The controller cannot generate its activation records, for a new cluster or a new leader epoch.
+    /// The controller cannot generate its activation records, for a new cluster or a new leader
+    /// epoch.
     #[error("the controller cannot become active: {0}")]
     Activation(String),
     /// The log no longer accepts records.
     #[error("the metadata log failed: {0}")]
     Storage(String),
-    /// This node has created a new, empty cluster, but another cluster contacts it as one of its voters. The node stops so that clients
-    /// do not write to two clusters.
+    /// This node has created a new, empty cluster, but another cluster contacts it as one of its
+    /// voters. The node stops so that clients do not write to two clusters.
     #[error(
-        "node {caller} of cluster {cluster_id:?} calls this node as its voter {voter}, but this node has created a new \
-         cluster. It has no topics, and stops so that clients do not write to two clusters.\n\
-         To rejoin, delete this node's data, start it with `headwater start --join HOST:PORT` and a broker of that \
-         cluster, then run `headwater cluster remove {voter}`.",
+        "node {caller} of cluster {cluster_id:?} calls this node as its voter {voter}, but this \
+         node has created a new cluster. It has no topics, and stops so that clients do not write \
+         to two clusters.\n\
+         To rejoin, delete this node's data, start it with `headwater start --join HOST:PORT` and \
+         a broker of that cluster, then run `headwater cluster remove {voter}`.",
         caller = .0.caller,
         cluster_id = .0.cluster_id,
         voter = .0.voter
     )]
     SecondCluster(super::ForeignCall),
-    /// The metadata quorum was recovered without this voter, so the node must rejoin with an empty metadata log.
+    /// The metadata quorum was recovered without this voter, so the node must rejoin with an empty
+    /// metadata log.
     #[error(
-        "the metadata quorum was recovered without this voter, which must rejoin with an empty metadata log.\n\
-         Run `headwater cluster recover --rejoin HOST:PORT --execute` on this node, with the recovered controller's address."
+        "the metadata quorum was recovered without this voter, which must rejoin with an empty \
+         metadata log.\n\
+         Run `headwater cluster recover --rejoin HOST:PORT --execute` on this node, with the \
+         recovered controller's address."
     )]
     FormerVoter,
-    /// The metadata quorum was recovered while this node was running, so the node must restart to load the recovered metadata.
+    /// The metadata quorum was recovered while this node was running, so the node must restart to
+    /// load the recovered metadata.
     #[error(
-        "the metadata quorum was recovered while this node was running. Start it again to load the recovered metadata."
+        "the metadata quorum was recovered while this node was running. Start it again to load the \
+         recovered metadata."
     )]
     Recovered,
 }
@@ -157,8 +168,8 @@ pub enum EncodeFailure {
 /// Why a controller operation failed. It had no effect, unless a variant says otherwise.
 #[derive(Debug, thiserror::Error)]
 pub enum SubmitError {
-    /// This node is not the active controller, or stopped being it before the operation was committed. The operation may or may not take
-    /// effect.
+    /// This node is not the active controller, or stopped being it before the operation was
+    /// committed. The operation may or may not take effect.
     #[error("the controller is not active")]
     NotController,
     /// The controller did not start the operation before its deadline.
@@ -167,7 +178,8 @@ pub enum SubmitError {
     /// The records could not be appended.
     #[error("the metadata log took no record: {}", .0.why)]
     Storage(LogFailure),
-    /// `kraft.version` cannot be raised: not every voter has told the leader that it supports the level.
+    /// `kraft.version` cannot be raised: not every voter has told the leader that it supports the
+    /// level.
     #[error("Invalid upgrade of kraft.version because not all of the voters support it")]
     VotersNotReady,
     /// An internal error.
@@ -206,12 +218,14 @@ impl SubmitError {
 }
 
 impl SubmitError {
-    /// The error for a broker's client. It is never NOT_CONTROLLER, because brokers retry until the timeout (`ForwardingManager`). As
-    /// in Kafka, a timeout has no message.
+    /// The error for a broker's client. It is never NOT_CONTROLLER, because brokers retry until the
+    /// timeout (`ForwardingManager`). As in Kafka, a timeout has no message.
     #[must_use]
     pub fn client_error(&self) -> ApiError {
         match self {
-            SubmitError::NotController | SubmitError::TimedOut => ApiError::of(ErrorCode::RequestTimedOut),
+            SubmitError::NotController | SubmitError::TimedOut => {
+                ApiError::of(ErrorCode::RequestTimedOut)
+            }
             SubmitError::Storage(_) | SubmitError::VotersNotReady => {
                 ApiError::new(self.error_code(), self.to_string())
             }
@@ -225,7 +239,8 @@ impl SubmitError {
 pub(super) enum DecisionError {
     /// The operation is rejected with this error, which is not fatal to the controller.
     Refused(SubmitError),
-    /// Applying the controller operation failed with an unrecoverable error, which must stop the metadata quorum task.
+    /// Applying the controller operation failed with an unrecoverable error, which must stop the
+    /// metadata quorum task.
     Fatal(QuorumError),
 }
 

@@ -1,13 +1,16 @@
-//! Detects Raft requests from a controller of another cluster that mistakes this node for one of its voters.
+//! Detects Raft requests from a controller of another cluster that mistakes this node for one of
+//! its voters.
 //!
-//! Another cluster can mistake this node for its voter if the node lost its disk and was formatted as a new cluster at its old address.
-//! Clients with that address among their bootstrap servers would then write to two clusters.
+//! Another cluster can mistake this node for its voter if the node lost its disk and was formatted
+//! as a new cluster at its old address. Clients with that address among their bootstrap servers
+//! would then write to two clusters.
 
 use headwater_base::{NodeId, Uuid};
 use headwater_raft::ReplicaKey;
 use headwater_raft::messages::Request;
 
-/// A Raft election request from another cluster, addressed to a voter with this node's id but a different directory id.
+/// A Raft election request from another cluster, addressed to a voter with this node's id but a
+/// different directory id.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ForeignCall {
     /// The id of the other cluster.
@@ -53,8 +56,11 @@ mod tests {
     #[test]
     fn only_a_call_to_this_node_id_from_another_cluster_counts() {
         let found = |cluster_id: Option<&str>, voter_id| {
-            let partitions =
-                vec![PartitionData { leader_id: 2, voter_directory_id: Uuid(8), ..Default::default() }];
+            let partitions = vec![PartitionData {
+                leader_id: 2,
+                voter_directory_id: Uuid(8),
+                ..Default::default()
+            }];
             let request = BeginQuorumEpochRequest {
                 cluster_id: cluster_id.map(str::to_owned),
                 voter_id,
@@ -63,8 +69,12 @@ mod tests {
             };
             ForeignCall::of(&request.into(), "own", ReplicaKey::new(NodeId(1), Uuid(7)))
         };
-        let call = ForeignCall { cluster_id: "other".to_owned(), caller: NodeId(2), voter: NodeId(1) };
+        let call =
+            ForeignCall { cluster_id: "other".to_owned(), caller: NodeId(2), voter: NodeId(1) };
         assert_eq!(found(Some("other"), 1), Some(call));
-        assert_eq!([found(Some("own"), 1), found(None, 1), found(Some("other"), 3)], [None, None, None]);
+        assert_eq!(
+            [found(Some("own"), 1), found(None, 1), found(Some("other"), 3)],
+            [None, None, None]
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! The handle through which the rest of the node sends controller operations and Raft requests to the metadata quorum task.
+//! The handle through which the rest of the node sends controller operations and Raft requests to
+//! the metadata quorum task.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -20,7 +21,8 @@ use super::status::{QuorumDescription, QuorumStatus};
 /// The capacity of the metadata quorum task's input queue; senders wait when it is full.
 pub(super) const QUEUE: usize = 1024;
 
-/// A message to the metadata quorum task: a controller operation, a Raft request, a request to describe the quorum, or a shutdown.
+/// A message to the metadata quorum task: a controller operation, a Raft request, a request to
+/// describe the quorum, or a shutdown.
 pub(super) enum Message {
     /// A controller operation, which is not started after its deadline.
     Submit {
@@ -36,7 +38,8 @@ pub(super) enum Message {
         listener: Arc<str>,
         reply: oneshot::Sender<raft::Response>,
     },
-    /// Asks the quorum task to stop. The task drops `done` when it has ended, which wakes the caller.
+    /// Asks the quorum task to stop. The task drops `done` when it has ended, which wakes the
+    /// caller.
     Shutdown {
         done: oneshot::Sender<()>,
     },
@@ -54,7 +57,8 @@ pub struct QuorumHandle {
 }
 
 impl QuorumHandle {
-    /// Submits an operation to this node's controller, and waits until it is committed and published on this node.
+    /// Submits an operation to this node's controller, and waits until it is committed and
+    /// published on this node.
     ///
     /// # Errors
     /// See [`SubmitError`].
@@ -62,7 +66,8 @@ impl QuorumHandle {
         self.submit_until(Tick::NEVER, operation).await
     }
 
-    /// Like [`Self::submit`], but fails unless the operation starts before the deadline. A started operation always completes.
+    /// Like [`Self::submit`], but fails unless the operation starts before the deadline. A started
+    /// operation always completes.
     ///
     /// # Errors
     /// See [`SubmitError`].
@@ -80,8 +85,8 @@ impl QuorumHandle {
         answer.await.unwrap_or(Err(SubmitError::NotController))
     }
 
-    /// Sends a request to the active controller. If that is another node, the change may become visible here slightly after the
-    /// response.
+    /// Sends a request to the active controller. If that is another node, the change may become
+    /// visible here slightly after the response.
     ///
     /// # Errors
     /// See [`SubmitError`].
@@ -93,8 +98,11 @@ impl QuorumHandle {
         loop {
             let is_here = self.status().is_active;
             let request = request.clone();
-            let outcome =
-                if is_here { self.submit(request).await } else { self.controller.ask(request).await };
+            let outcome = if is_here {
+                self.submit(request).await
+            } else {
+                self.controller.ask(request).await
+            };
             let has_moved = self.status().is_active != is_here;
             if !(has_moved && matches!(outcome, Err(SubmitError::NotController))) {
                 return outcome;
@@ -102,7 +110,8 @@ impl QuorumHandle {
         }
     }
 
-    /// Returns the channel for requests to the active controller; `None` if this node is the active controller.
+    /// Returns the channel for requests to the active controller; `None` if this node is the active
+    /// controller.
     #[must_use]
     pub fn controller(&self) -> Option<&ControllerChannel> {
         (!self.status().is_active).then_some(&self.controller)
@@ -128,15 +137,21 @@ impl QuorumHandle {
 
     /// The replication state of the metadata log; `None` unless this node leads.
     pub async fn describe(&self) -> Option<QuorumDescription> {
-        // Return `None` at once if no leader is known, because the quorum task handles no messages while it loads the log.
+        // Return `None` at once if no leader is known, because the quorum task handles no messages
+        // while it loads the log.
         self.status().leader_id?;
         let (reply, description) = oneshot::channel();
         self.queue.send(Message::Describe { reply }).await.ok()?;
         description.await.ok()?
     }
 
-    /// Passes a Raft request that arrived on `listener` to the quorum task and returns the response; `None` if that task has ended.
-    pub async fn serve(&self, request: raft::Request, listener: Arc<str>) -> Option<raft::Response> {
+    /// Passes a Raft request that arrived on `listener` to the quorum task and returns the
+    /// response; `None` if that task has ended.
+    pub async fn serve(
+        &self,
+        request: raft::Request,
+        listener: Arc<str>,
+    ) -> Option<raft::Response> {
         let (reply, response) = oneshot::channel();
         self.queue.send(Message::Raft { request, listener, reply }).await.ok()?;
         response.await.ok()
@@ -148,8 +163,8 @@ impl QuorumHandle {
         Offset(self.log_end_offset.load(Ordering::Acquire))
     }
 
-    /// Waits until the published metadata image includes all records that are now in this node's metadata log. Has no timeout, although
-    /// those records may never be committed.
+    /// Waits until the published metadata image includes all records that are now in this node's
+    /// metadata log. Has no timeout, although those records may never be committed.
     pub async fn published(&self) {
         let end_offset = self.log_end_offset();
         // Ignore an error, which only means that the quorum task has ended.
@@ -162,20 +177,22 @@ impl QuorumHandle {
         self.image.load_full()
     }
 
-    /// Replaces the published image, so that a test can make it lag behind the controller and the partitions.
+    /// Replaces the published image, so that a test can make it lag behind the controller and the
+    /// partitions.
     #[cfg(test)]
     pub(crate) fn set_image(&self, image: Arc<Image>) {
         self.image.store(image);
     }
 
-    /// Subscribes to new metadata images. The receiver may skip images, but never sees an older one.
+    /// Subscribes to new metadata images. The receiver may skip images, but never sees an older
+    /// one.
     #[must_use]
     pub fn images(&self) -> watch::Receiver<Arc<Image>> {
         self.changed.clone()
     }
 
-    /// Hands over the quorum leadership, closes the metadata log and stops the quorum task. Responses that complete meanwhile are still
-    /// delivered.
+    /// Hands over the quorum leadership, closes the metadata log and stops the quorum task.
+    /// Responses that complete meanwhile are still delivered.
     pub async fn shutdown(&self) {
         let (done, wait) = oneshot::channel();
         if self.queue.send(Message::Shutdown { done }).await.is_ok() {
@@ -194,14 +211,15 @@ impl std::fmt::Debug for QuorumHandle {
 #[derive(Debug)]
 pub struct RunningQuorum {
     pub handle: QuorumHandle,
-    /// The quorum's task. It returns `Ok` after [`QuorumHandle::shutdown`], or an error after a storage failure, in which case the node
-    /// must stop.
+    /// The quorum's task. It returns `Ok` after [`QuorumHandle::shutdown`], or an error after a
+    /// storage failure, in which case the node must stop.
     pub task: TaskHandle<Result<(), QuorumError>>,
     pub(super) first_image: oneshot::Receiver<()>,
 }
 
 impl RunningQuorum {
-    /// Waits until this node has caught up with the metadata log and published its first metadata image. Call it only once.
+    /// Waits until this node has caught up with the metadata log and published its first metadata
+    /// image. Call it only once.
     ///
     /// # Errors
     /// When the files are damaged, the node may not take part in the quorum, or storage fails.

@@ -1,5 +1,6 @@
-//! Applies committed records to the metadata image (`org.apache.kafka.image.loader.MetadataLoader`) and, on a controller node, to the
-//! standby controller. Uncommitted records are never applied here, because a new leader may truncate them.
+//! Applies committed records to the metadata image (`org.apache.kafka.image.loader.MetadataLoader`)
+//! and, on a controller node, to the standby controller. Uncommitted records are never applied
+//! here, because a new leader may truncate them.
 
 use std::time::Duration;
 
@@ -27,7 +28,8 @@ pub(super) struct MetadataLoader {
     applied: Offset,
     /// The images that await publication, in order.
     images: Vec<Loaded>,
-    /// Since the last snapshot check: the log bytes applied, and the latest image at a batch boundary.
+    /// Since the last snapshot check: the log bytes applied, and the latest image at a batch
+    /// boundary.
     progress: (u64, Option<Image>),
     read_again_at: Tick,
 }
@@ -71,7 +73,8 @@ impl MetadataLoader {
         std::mem::take(&mut self.progress)
     }
 
-    /// Applies the newly committed metadata records, and returns the resulting images in the order in which to publish them.
+    /// Applies the newly committed metadata records, and returns the resulting images in the order
+    /// in which to publish them.
     pub(super) fn load(&mut self, replica: &mut Replica) -> Result<Vec<Loaded>, QuorumError> {
         if let Some((id, snapshot)) = replica.installed.take() {
             self.load_snapshot(id, snapshot)
@@ -89,7 +92,9 @@ impl MetadataLoader {
 
     fn apply_committed(&mut self, replica: &mut Replica) -> Result<(), QuorumError> {
         let (log, until) = (replica.raft.log(), replica.raft.high_watermark());
-        while let Some(batch) = replica.proposed.pop_front_if(|first| first.info.last_offset < until) {
+        while let Some(batch) =
+            replica.proposed.pop_front_if(|first| first.info.last_offset < until)
+        {
             // Read the Raft control batches that precede this batch.
             self.read(log, batch.info.base_offset)?;
             self.apply(batch.info, &batch.records, batch.bytes)?;
@@ -98,7 +103,8 @@ impl MetadataLoader {
         self.read(log, until)
     }
 
-    /// Replays the metadata log up to the offset `until` into the metadata image and the standby controller, if there is one.
+    /// Replays the metadata log up to the offset `until` into the metadata image and the standby
+    /// controller, if there is one.
     pub(super) fn read(&mut self, log: &MetadataLog, until: Offset) -> Result<(), QuorumError> {
         if until <= self.applied {
             return Ok(());
@@ -118,21 +124,30 @@ impl MetadataLoader {
                 }
             }
             let (last_offset, epoch) = (batch.last_offset(), batch.leader_epoch);
-            let info = Batch { base_offset, last_offset, epoch, append_time_ms: batch.max_timestamp };
+            let info =
+                Batch { base_offset, last_offset, epoch, append_time_ms: batch.max_timestamp };
             self.apply(info, &records, batch.bytes().len() as u64)
         })
     }
 
-    fn apply(&mut self, info: Batch, records: &[MetadataRecord], bytes: u64) -> Result<(), QuorumError> {
+    fn apply(
+        &mut self,
+        info: Batch,
+        records: &[MetadataRecord],
+        bytes: u64,
+    ) -> Result<(), QuorumError> {
         let loaded = self.loader.load(info, records);
-        self.images
-            .extend(loaded.map_err(|(offset, error)| QuorumError::Record { offset, cause: error.into() })?);
+        self.images.extend(
+            loaded
+                .map_err(|(offset, error)| QuorumError::Record { offset, cause: error.into() })?,
+        );
         self.applied = info.last_offset + 1;
         self.progress.0 += bytes;
         Ok(())
     }
 
-    /// Returns the metadata images built since the last call. They do not include the records of an open metadata transaction.
+    /// Returns the metadata images built since the last call. They do not include the records of an
+    /// open metadata transaction.
     pub(super) fn take_images(&mut self) -> Vec<Loaded> {
         if let Some(loaded) = self.loader.publish() {
             self.progress.1 = Some(loaded.image.clone());
@@ -151,10 +166,12 @@ impl MetadataLoader {
             return Ok(());
         }
         let last_timestamp_ms = snapshot.header.last_contained_log_timestamp_ms;
-        let provenance = Provenance { offset: id.end_offset + -1, epoch: id.epoch, last_timestamp_ms };
+        let provenance =
+            Provenance { offset: id.end_offset + -1, epoch: id.epoch, last_timestamp_ms };
         let count = snapshot.records.len();
         let loaded = self.loader.load_snapshot(provenance, snapshot.records);
-        let loaded = loaded.map_err(|(index, cause)| UnusableSnapshot::Replay { index, count, cause })?;
+        let loaded =
+            loaded.map_err(|(index, cause)| UnusableSnapshot::Replay { index, count, cause })?;
         if let Some(standby) = &mut self.standby {
             *standby = Controller::from_image(standby.config().clone(), loaded.image.clone());
         }

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use headwater_base::{LeaderEpoch, Offset, Uuid};
 use headwater_log::{
-    AppendContext, AppendError, Log, LogConfig, LogError, LogSlice, OpenContext, Origin, ReadError, Removal,
-    SyncKind, SyncPlan,
+    AppendContext, AppendError, Log, LogConfig, LogError, LogSlice, OpenContext, Origin, ReadError,
+    Removal, SyncKind, SyncPlan,
 };
 use headwater_raft::snapshot::retention::SnapshotInfo;
 use headwater_raft::{LogEnd, LogFailure, METADATA_DIR, RaftLog, SnapshotId};
@@ -16,7 +16,8 @@ use super::error::{InvalidRecord, QuorumError};
 
 /// How much is read at once when the log is loaded, in bytes; a larger batch is read whole.
 const READ_BYTES: u64 = 4 << 20;
-/// After this many failed follower appends in a row, the log is stalled. With the default retry back-off they take about a second.
+/// After this many failed follower appends in a row, the log is stalled. With the default retry
+/// back-off they take about a second.
 const STALLED_AFTER_FAILURES: u32 = 25;
 
 /// The log of the partition `__cluster_metadata-0`, with its snapshots.
@@ -53,8 +54,12 @@ impl RaftLog for MetadataLog {
         leader_epoch: LeaderEpoch,
         now_ms: i64,
     ) -> Result<(), LogFailure> {
-        let context =
-            AppendContext { leader_epoch, origin: Origin::Replication, transaction_version: -1, now_ms };
+        let context = AppendContext {
+            leader_epoch,
+            origin: Origin::Replication,
+            transaction_version: -1,
+            now_ms,
+        };
         self.log.append_as_leader(&mut batch, &context).map_err(|error| failure(&error))?;
         self.failed_appends = 0;
         Ok(())
@@ -62,12 +67,15 @@ impl RaftLog for MetadataLog {
 
     fn append_as_follower(&mut self, batch: &[u8], now_ms: i64) -> Result<(), LogFailure> {
         let appended = self.log.append_as_follower(batch, now_ms);
-        self.failed_appends = if appended.is_ok() { 0 } else { self.failed_appends.saturating_add(1) };
+        self.failed_appends =
+            if appended.is_ok() { 0 } else { self.failed_appends.saturating_add(1) };
         appended.map(drop).map_err(|error| failure(&error))
     }
 
     fn truncate_to(&mut self, offset: Offset, now_ms: i64) -> Result<(), LogFailure> {
-        tracing::info!(%offset, "metadata log truncated: the leader has other records from there on");
+        tracing::info!(
+            %offset, "metadata log truncated: the leader has other records from there on"
+        );
         self.log
             .truncate_to(offset, now_ms)
             .map_err(|error| LogFailure { why: error.to_string(), is_passing: false })
@@ -80,7 +88,8 @@ fn failure(error: &AppendError) -> LogFailure {
 }
 
 impl MetadataLog {
-    /// Opens the log and verifies every batch, because it has no recovery checkpoint. A torn tail is truncated.
+    /// Opens the log and verifies every batch, because it has no recovery checkpoint. A torn tail
+    /// is truncated.
     pub(super) fn open(
         disk: Arc<dyn Disk>,
         config: LogConfig,
@@ -91,7 +100,8 @@ impl MetadataLog {
             topic_id: Some(Uuid::METADATA_TOPIC),
             clean_shutdown: false,
             power_lost,
-            // Reject offset gaps: the metadata log is never compacted, and replaying across a gap would produce wrong metadata.
+            // Reject offset gaps: the metadata log is never compacted, and replaying across a gap
+            // would produce wrong metadata.
             gapless: true,
             recovery_point: Offset::ZERO,
             log_start_offset: Offset::ZERO,
@@ -114,8 +124,8 @@ impl MetadataLog {
         self.snapshots.push(info);
     }
 
-    /// Whether the log continues from a snapshot's end offset. False if the log has lost its tail, or if the node stopped between
-    /// fetching the snapshot and discarding the old log.
+    /// Whether the log continues from a snapshot's end offset. False if the log has lost its tail,
+    /// or if the node stopped between fetching the snapshot and discarding the old log.
     pub(super) fn continues(&self, id: SnapshotId) -> bool {
         let holds = |end: LogEnd| end.epoch == id.epoch && end.offset >= id.end_offset;
         self.start_offset() == id.end_offset || self.end_of_epoch(id.epoch).is_some_and(holds)
@@ -136,7 +146,8 @@ impl MetadataLog {
         self.log.on_high_watermark(self.log.durable_offset());
     }
 
-    /// The file range from the batch that contains `from` up to `until`: at most `max_bytes`, but at least one batch.
+    /// The file range from the batch that contains `from` up to `until`: at most `max_bytes`, but
+    /// at least one batch.
     pub(super) fn slice(
         &self,
         from: Offset,
@@ -146,7 +157,8 @@ impl MetadataLog {
         self.log.read(from, max_bytes, true, until).map_err(unreadable)
     }
 
-    /// Calls `visit` with every batch from the one that holds `from` on to the last that ends before `until`, in order.
+    /// Calls `visit` with every batch from the one that holds `from` on to the last that ends
+    /// before `until`, in order.
     pub(super) fn for_each_batch(
         &self,
         from: Offset,
@@ -163,13 +175,16 @@ impl MetadataLog {
                     Ok(batch) => batch,
                     // Stop at a batch that this read cut off; the next read begins with that batch.
                     Err(BatchError::Truncated { .. }) => break,
-                    Err(error) => return Err(QuorumError::Record { offset: next, cause: error.into() }),
+                    Err(error) => {
+                        return Err(QuorumError::Record { offset: next, cause: error.into() });
+                    }
                 };
                 batch
                     .verify_crc()
                     .map_err(|error| QuorumError::Record { offset: next, cause: error.into() })?;
                 next = batch.next_offset();
-                // Visit any batch that extends past `from`, even if it begins earlier, as the first batch after a snapshot may.
+                // Visit any batch that extends past `from`, even if it begins earlier, as the first
+                // batch after a snapshot may.
                 if next > from {
                     visit(&batch)?;
                 }
@@ -181,7 +196,8 @@ impl MetadataLog {
         Ok(())
     }
 
-    /// Empties the log and restarts it at a snapshot's end offset. Returns the other snapshots, for removal.
+    /// Empties the log and restarts it at a snapshot's end offset. Returns the other snapshots, for
+    /// removal.
     pub(super) fn restart_at(
         &mut self,
         snapshot: SnapshotInfo,
@@ -193,7 +209,8 @@ impl MetadataLog {
         Ok(before.iter().map(|info| info.id).filter(|id| *id != snapshot.id).collect())
     }
 
-    /// Advances the log start to `offset`, and returns the obsolete segments and snapshots, for removal.
+    /// Advances the log start to `offset`, and returns the obsolete segments and snapshots, for
+    /// removal.
     pub(super) fn advance_start(
         &mut self,
         offset: Offset,
@@ -201,15 +218,19 @@ impl MetadataLog {
     ) -> Result<(Removal, Vec<SnapshotId>), LogError> {
         self.log.increase_log_start_offset(offset)?;
         let bases: Vec<Offset> = self.log.segment_bases().collect();
-        // Count the segments entirely below the new log start offset. Each ends at the next one's base offset; the active segment is
-        // kept.
+        // Count the segments entirely below the new log start offset. Each ends at the next one's
+        // base offset; the active segment is kept.
         let count = bases.iter().skip(1).take_while(|next| **next <= offset).count();
-        let outdated =
-            self.snapshots.extract_if(.., |info| info.id.end_offset < offset).map(|info| info.id).collect();
+        let outdated = self
+            .snapshots
+            .extract_if(.., |info| info.id.end_offset < offset)
+            .map(|info| info.id)
+            .collect();
         Ok((self.log.delete_segments(count, now_ms)?, outdated))
     }
 
-    /// Closes the metadata log for a clean shutdown, making its records, indexes and checkpoints durable.
+    /// Closes the metadata log for a clean shutdown, making its records, indexes and checkpoints
+    /// durable.
     pub(super) fn close(&mut self) -> Result<(), LogError> {
         self.log.close()
     }

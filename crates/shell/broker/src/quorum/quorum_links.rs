@@ -1,7 +1,7 @@
 //! The pool of connections over which this node sends Raft requests to the controllers.
 //!
-//! Each request has a connection to itself: responses come in order, so a fetch that waits would hold a vote back. A connection that
-//! has served is kept for the next request.
+//! Each request has a connection to itself: responses come in order, so a fetch that waits would
+//! hold a vote back. A connection that has served is kept for the next request.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -18,9 +18,11 @@ use headwater_runtime::{Runtime, Tick};
 
 use super::config::QuorumConfig;
 
-/// The maximum number of idle connections to keep, and also of unresponsive addresses to remember. Beyond it, the oldest is evicted.
+/// The maximum number of idle connections to keep, and also of unresponsive addresses to remember.
+/// Beyond it, the oldest is evicted.
 const MOST: usize = 32;
-/// The response size limit. It must fit the largest metadata batch, because the first batch is always sent whole.
+/// The response size limit. It must fit the largest metadata batch, because the first batch is
+/// always sent whole.
 const MAX_RESPONSE_BYTES: usize = 64 << 20;
 
 pub(super) struct QuorumLinks {
@@ -53,7 +55,13 @@ impl QuorumLinks {
         let (sender, responses) = mpsc::channel(MOST);
         let (idle, silent) = (RefCell::default(), RefCell::default());
         Self {
-            pool: Rc::new(Pool { runtime: runtime.clone(), config, idle, silent, responses: sender }),
+            pool: Rc::new(Pool {
+                runtime: runtime.clone(),
+                config,
+                idle,
+                silent,
+                responses: sender,
+            }),
             responses,
         }
     }
@@ -80,9 +88,14 @@ impl QuorumLinks {
 }
 
 impl Pool {
-    async fn ask(&self, to: &HostPort, request: &Request, deadline: Tick) -> Result<Response, NoResponse> {
-        // Try a pooled connection first. If it fails, retry on a new one, which shows whether the peer is down; all quorum requests are
-        // safe to repeat.
+    async fn ask(
+        &self,
+        to: &HostPort,
+        request: &Request,
+        deadline: Tick,
+    ) -> Result<Response, NoResponse> {
+        // Try a pooled connection first. If it fails, retry on a new one, which shows whether the
+        // peer is down; all quorum requests are safe to repeat.
         if let Some(link) = take(&self.idle, to)
             && let Ok(response) = exchange(&link, request, deadline).await
         {
@@ -110,7 +123,8 @@ impl Pool {
             if before != Some(kind) {
                 tracing::warn!(
                     address = %to,
-                    "the node at a controller's address belongs to another cluster; if it lost its data, it must rejoin"
+                    "the node at a controller's address belongs to another cluster; if it lost its \
+                     data, it must rejoin"
                 );
             }
             put(&self.silent, to, kind);
@@ -121,8 +135,8 @@ impl Pool {
     }
 
     fn failed(&self, to: &HostPort, error: &LinkError) {
-        // After a connection to a controller fails, drop the other idle connections to its address too, instead of waiting for each to
-        // fail.
+        // After a connection to a controller fails, drop the other idle connections to its address
+        // too, instead of waiting for each to fail.
         self.idle.borrow_mut().retain(|(address, _)| address != to);
         if take(&self.silent, to) != Some(error.kind) {
             tracing::warn!(address = %to, %error, "a controller does not respond");

@@ -21,8 +21,9 @@ pub(crate) struct EncodedBatch {
     pub records: Vec<MetadataRecord>,
 }
 
-/// Encodes metadata records in the versions that `metadata.version` requires, following any change of that feature within `records`. With
-/// `atomic` they form one batch; otherwise they are split into batches by size.
+/// Encodes metadata records in the versions that `metadata.version` requires, following any change
+/// of that feature within `records`. With `atomic` they form one batch; otherwise they are split
+/// into batches by size.
 pub(crate) fn encode(
     records: Vec<MetadataRecord>,
     mut version: MetadataVersion,
@@ -57,7 +58,8 @@ pub(crate) fn encode(
     }
 }
 
-/// Encodes a metadata record as a Kafka record value, in the record version that the metadata version selects.
+/// Encodes a metadata record as a Kafka record value, in the record version that the metadata
+/// version selects.
 pub(crate) fn encode_one(
     record: &MetadataRecord,
     version: MetadataVersion,
@@ -107,7 +109,8 @@ mod tests {
         let mut records: Vec<MetadataRecord> = vec![level.into()];
         records.extend((0..25_000).map(|i| config(i, 3)));
         for (atomic, expected) in [(true, 1), (false, 3)] {
-            let batches = encode(records.clone(), MetadataVersion::OLDEST, atomic, 7).expect("encoded");
+            let batches =
+                encode(records.clone(), MetadataVersion::OLDEST, atomic, 7).expect("encoded");
             assert_eq!(batches.len(), expected);
             let mut back = Vec::new();
             for batch in &batches {
@@ -124,7 +127,8 @@ mod tests {
     #[test]
     fn an_atomic_batch_has_a_limit() {
         let large: Vec<_> = (0..300).map(|i| config(i, 30_000)).collect();
-        let error = encode(large.clone(), MetadataVersion::DEFAULT, true, 7).expect_err("too large");
+        let error =
+            encode(large.clone(), MetadataVersion::DEFAULT, true, 7).expect_err("too large");
         assert!(error.to_string().starts_with("300 records take 90"), "{error:?}");
         assert_eq!(
             encode(large, MetadataVersion::DEFAULT, false, 7).expect("several").len(),

@@ -1,8 +1,8 @@
-//! This node's replica of the metadata log: the raft machine with its log, `quorum-state` and the snapshots. Every node has one,
-//! whether it leads, votes or observes.
+//! This node's replica of the metadata log: the raft machine with its log, `quorum-state` and the
+//! snapshots. Every node has one, whether it leads, votes or observes.
 //!
-//! The metadata log replica runs the Raft state machine and performs the disk and network I/O that it requests. It does not interpret the
-//! records.
+//! The metadata log replica runs the Raft state machine and performs the disk and network I/O that
+//! it requests. It does not interpret the records.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -35,8 +35,8 @@ use super::storage::{self, StoredSnapshot};
 /// The delay before retrying a metadata log sync that failed because a file could not be opened.
 const SYNC_AGAIN: Duration = Duration::from_millis(100);
 
-/// A batch of metadata records that this node wrote as the active controller. It is kept in memory until it is committed, so that it need
-/// not be read from the log and applied again.
+/// A batch of metadata records that this node wrote as the active controller. It is kept in memory
+/// until it is committed, so that it need not be read from the log and applied again.
 pub(super) struct ProposedBatch {
     pub info: Batch,
     pub records: Vec<MetadataRecord>,
@@ -52,7 +52,8 @@ pub(super) struct Synced {
     result: Result<(), LogError>,
 }
 
-/// A completed asynchronous operation of the Raft replica: a log sync, a snapshot write, or a request to another node.
+/// A completed asynchronous operation of the Raft replica: a log sync, a snapshot write, or a
+/// request to another node.
 pub(super) enum Outcome {
     Synced(Synced),
     SnapshotWritten,
@@ -112,7 +113,10 @@ impl Replica {
     /// The next Raft or snapshot timer.
     pub(super) fn deadline(&self) -> Tick {
         let at = |ms: i64| Tick::default() + Duration::from_millis(u64::try_from(ms).unwrap_or(0));
-        self.raft.deadline_ms().map_or(Tick::NEVER, at).min(self.snapshots.deadline(self.raft.log()))
+        self.raft
+            .deadline_ms()
+            .map_or(Tick::NEVER, at)
+            .min(self.snapshots.deadline(self.raft.log()))
     }
 
     pub(super) fn describe(&self) -> Option<QuorumDescription> {
@@ -124,13 +128,15 @@ impl Replica {
         })
     }
 
-    /// Appends a batch of metadata records as the leader. `controller` is the controller state with those records already applied.
+    /// Appends a batch of metadata records as the leader. `controller` is the controller state with
+    /// those records already applied.
     pub(super) async fn propose(
         &mut self,
         batch: EncodedBatch,
         controller: Controller,
     ) -> Result<(), DecisionError> {
-        let (now, base_offset, bytes) = (now(&self.runtime), self.end_offset(), batch.bytes.len() as u64);
+        let (now, base_offset, bytes) =
+            (now(&self.runtime), self.end_offset(), batch.bytes.len() as u64);
         let outcome = self.raft.propose(now, batch.bytes);
         if outcome.is_ok() {
             let end = self.raft.log().end();
@@ -140,7 +146,12 @@ impl Replica {
                 epoch: end.epoch,
                 append_time_ms: now.wall_ms,
             };
-            self.proposed.push_back(ProposedBatch { info, records: batch.records, bytes, controller });
+            self.proposed.push_back(ProposedBatch {
+                info,
+                records: batch.records,
+                bytes,
+                controller,
+            });
         }
         self.after_proposal(outcome).await
     }
@@ -156,7 +167,10 @@ impl Replica {
         Ok(())
     }
 
-    async fn after_proposal(&mut self, outcome: Result<(), ProposalError>) -> Result<(), DecisionError> {
+    async fn after_proposal(
+        &mut self,
+        outcome: Result<(), ProposalError>,
+    ) -> Result<(), DecisionError> {
         let outcome = outcome.map_err(|error| match error {
             ProposalError::NotLeader => SubmitError::NotController,
             ProposalError::NotSupported => SubmitError::VotersNotReady,
@@ -180,7 +194,8 @@ impl Replica {
         self.step(Event::Request { ticket, listener, request }).await
     }
 
-    /// Passes an event to the Raft state machine, then performs the I/O and other work that the state machine requests.
+    /// Passes an event to the Raft state machine, then performs the I/O and other work that the
+    /// state machine requests.
     pub(super) async fn step(&mut self, event: Event) -> Result<(), QuorumError> {
         self.raft.step(now(&self.runtime), event);
         self.carry_out().await
@@ -210,8 +225,9 @@ impl Replica {
                     self.replies.answer_with_snapshot(ticket, response, id, bytes);
                 }
                 Action::StoreSnapshot { id, position, bytes, is_last } => {
-                    // Before storing the leader's snapshot, wait for any snapshot that this node is still writing. That one must not
-                    // complete afterwards or write to the same file.
+                    // Before storing the leader's snapshot, wait for any snapshot that this node is
+                    // still writing. That one must not complete afterwards or write to the same
+                    // file.
                     self.snapshots.finish(self.raft.log_mut()).await;
                     let disk = Arc::clone(&self.directory.disk);
                     self.directory
@@ -224,7 +240,11 @@ impl Replica {
                 }
                 Action::Warn(why) => {
                     if let Some(unlogged) = self.warnings.admit(self.runtime.now()) {
-                        tracing::warn!(why, unlogged, "cannot follow the metadata log; trying again");
+                        tracing::warn!(
+                            why,
+                            unlogged,
+                            "cannot follow the metadata log; trying again"
+                        );
                     }
                 }
                 Action::Fail(why) => return Err(QuorumError::Storage(why)),
@@ -274,14 +294,16 @@ impl Replica {
         self.syncing = None;
         if let Err(error) = synced.result {
             if error.is_passing() {
-                // Retry after a pause. This is safe because only opening a file failed, not the fsync itself.
+                // Retry after a pause. This is safe because only opening a file failed, not the
+                // fsync itself.
                 tracing::warn!(%error, "a sync of the metadata log is delayed");
                 self.runtime.sleep(SYNC_AGAIN).await;
                 return self.start_sync().await;
             }
             let why = error.to_string();
-            // Take the directory offline instead of retrying: after a failed fsync the disk contents are unknown, and another fsync would
-            // report success (fsyncgate). The next start must not trust the page cache either.
+            // Take the directory offline instead of retrying: after a failed fsync the disk
+            // contents are unknown, and another fsync would report success (fsyncgate). The next
+            // start must not trust the page cache either.
             self.directory.fail(&format!("a sync of the metadata log failed: {why}"));
             return Err(QuorumError::Storage(why));
         }
@@ -298,9 +320,12 @@ impl Replica {
         Ok(())
     }
 
-    /// Waits for the next completed metadata log sync, snapshot write or Raft response from another node. Safe to cancel.
+    /// Waits for the next completed metadata log sync, snapshot write or Raft response from another
+    /// node. Safe to cancel.
     pub(super) async fn outcome(&mut self) -> Outcome {
-        match select3(received(&mut self.syncing), self.snapshots.written(), self.links.response()).await {
+        match select3(received(&mut self.syncing), self.snapshots.written(), self.links.response())
+            .await
+        {
             Either3::First(synced) => Outcome::Synced(synced),
             Either3::Second(()) => Outcome::SnapshotWritten,
             Either3::Third(event) => Outcome::Response(event),
@@ -329,8 +354,8 @@ impl Replica {
     }
 }
 
-/// Awaits the result of a background job; never completes if `receiver` is `None` or its sender was dropped. A sender is dropped only
-/// when the node stops, which also ends the waiting task.
+/// Awaits the result of a background job; never completes if `receiver` is `None` or its sender was
+/// dropped. A sender is dropped only when the node stops, which also ends the waiting task.
 pub(super) async fn received<T>(receiver: &mut Option<oneshot::Receiver<T>>) -> T {
     match receiver {
         Some(receiver) => match receiver.await {

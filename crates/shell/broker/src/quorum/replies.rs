@@ -1,5 +1,5 @@
-//! Sends the Raft state machine's responses to other nodes. An I/O thread reads their records and snapshots, because those may not be in
-//! the page cache and the quorum's task must not block.
+//! Sends the Raft state machine's responses to other nodes. An I/O thread reads their records and
+//! snapshots, because those may not be in the page cache and the quorum's task must not block.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -64,11 +64,12 @@ impl Replies {
         let (reply, directory, epoch) =
             (self.take(ticket), Arc::clone(&self.directory), Rc::clone(&self.epoch));
         self.runtime.spawn_detached("metadata fetch", async move {
-            let read = move || slice?.map_or_else(|| Ok(Vec::new()), |slice| metadata_log::read(&slice));
+            let read =
+                move || slice?.map_or_else(|| Ok(Vec::new()), |slice| metadata_log::read(&slice));
             let partition = &mut response.responses[0].partitions[0];
             match directory.io.run(read).await {
-                // Discard the read if the leader epoch has changed: the log may have been truncated, so the file range may hold different
-                // records.
+                // Discard the read if the leader epoch has changed: the log may have been
+                // truncated, so the file range may hold different records.
                 _ if epoch.get().0 != partition.current_leader.leader_epoch => {
                     partition.error_code = ErrorCode::NotLeaderOrFollower.code();
                 }
@@ -92,15 +93,22 @@ impl Replies {
         let (reply, directory) = (self.take(ticket), Arc::clone(&self.directory));
         self.runtime.spawn_detached("metadata snapshot", async move {
             let disk = Arc::clone(&directory.disk);
-            let read = move || storage::read_piece(&*disk, id, bytes.start, (bytes.end - bytes.start) as usize);
+            let read = move || {
+                storage::read_piece(&*disk, id, bytes.start, (bytes.end - bytes.start) as usize)
+            };
             let partition = &mut response.topics[0].partitions[0];
             match directory.io.run(read).await {
                 Ok(bytes) => partition.unaligned_records = Records::Bytes(bytes),
                 Err(error) => {
                     if error.kind() != io::ErrorKind::NotFound {
-                        tracing::error!(snapshot = %id, %error, "cannot read a metadata snapshot for another node");
+                        tracing::error!(
+                            snapshot = %id,
+                            %error,
+                            "cannot read a metadata snapshot for another node"
+                        );
                     }
-                    // Return SNAPSHOT_NOT_FOUND. If the snapshot was deleted, the next Fetch response names a newer one.
+                    // Return SNAPSHOT_NOT_FOUND. If the snapshot was deleted, the next Fetch
+                    // response names a newer one.
                     partition.error_code = ErrorCode::SnapshotNotFound.code();
                 }
             }

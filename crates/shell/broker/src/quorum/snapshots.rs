@@ -1,4 +1,5 @@
-//! Schedules and writes snapshots, and deletes the data that they replace (`SnapshotGenerator`, `KafkaMetadataLog.maybeClean`).
+//! Schedules and writes snapshots, and deletes the data that they replace (`SnapshotGenerator`,
+//! `KafkaMetadataLog.maybeClean`).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -95,11 +96,15 @@ impl Snapshots {
     fn take_written(&mut self, log: &mut MetadataLog) -> bool {
         match self.written.take() {
             Some(Ok(info)) => {
-                tracing::info!(snapshot = %info.id, bytes = info.size_bytes, "metadata snapshot written");
+                tracing::info!(
+                    snapshot = %info.id, bytes = info.size_bytes, "metadata snapshot written"
+                );
                 log.add_snapshot(info);
                 return true;
             }
-            Some(Err(error)) => tracing::error!(%error, "metadata snapshot failed; the log is kept"),
+            Some(Err(error)) => {
+                tracing::error!(%error, "metadata snapshot failed; the log is kept")
+            }
             None => {}
         }
         false
@@ -135,13 +140,16 @@ impl Snapshots {
         directory.background.submit(Box::new(write)).await;
     }
 
-    /// Applies metadata retention: advances the log start offset to a snapshot and deletes the older snapshots.
+    /// Applies metadata retention: advances the log start offset to a snapshot and deletes the
+    /// older snapshots.
     async fn clean(&mut self, runtime: &Runtime, directory: &LogDirectory, log: &mut MetadataLog) {
         match self.remove_old(runtime.wall_clock_ms(), directory, log).await {
             Ok(None) => {}
             Ok(Some(start)) => tracing::info!(log_start = %start, "metadata log cleaned"),
             Err(error) => {
-                tracing::error!(%error, "cannot delete old segments and snapshots of the metadata log")
+                tracing::error!(
+                    %error, "cannot delete old segments and snapshots of the metadata log"
+                )
             }
         }
     }
@@ -152,13 +160,20 @@ impl Snapshots {
         directory: &LogDirectory,
         log: &mut MetadataLog,
     ) -> Result<Option<Offset>, QuorumError> {
-        let start =
-            new_log_start(log.snapshots(), log.start_offset(), log.size_bytes()?, now_ms, self.retention);
+        let start = new_log_start(
+            log.snapshots(),
+            log.start_offset(),
+            log.size_bytes()?,
+            now_ms,
+            self.retention,
+        );
         let Some(start) = start else { return Ok(None) };
         let (segments, ids) = log.advance_start(start, now_ms)?;
         let disk = Arc::clone(&directory.disk);
         let removal = move || {
-            segments.run(&*disk).map_err(QuorumError::io("removing segments of the metadata log"))?;
+            segments
+                .run(&*disk)
+                .map_err(QuorumError::io("removing segments of the metadata log"))?;
             storage::remove_snapshots(&*disk, &ids)
         };
         directory.io.run(removal).await?;

@@ -3,7 +3,8 @@
 use headwater_base::{LeaderEpoch, NodeId, Offset};
 use headwater_raft::{Replication, VoterSet};
 
-/// The metadata quorum's state as known to any node. It changes on elections and voter changes, but not when records are appended.
+/// The metadata quorum's state as known to any node. It changes on elections and voter changes, but
+/// not when records are appended.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct QuorumStatus {
     pub epoch: LeaderEpoch,

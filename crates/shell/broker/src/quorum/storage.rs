@@ -1,4 +1,5 @@
-//! Access to the quorum's files other than log segments: `quorum-state` and the metadata snapshots. All functions here do blocking I/O.
+//! Access to the quorum's files other than log segments: `quorum-state` and the metadata snapshots.
+//! All functions here do blocking I/O.
 
 use std::io;
 
@@ -53,9 +54,11 @@ pub(crate) fn write_election(
         .map_err(QuorumError::io(format!("writing {}", path(FILE_NAME))))
 }
 
-/// Lists the complete snapshots in ascending order, and removes files left by an interrupted write or deletion.
+/// Lists the complete snapshots in ascending order, and removes files left by an interrupted write
+/// or deletion.
 pub(crate) fn list_snapshots(disk: &dyn Disk) -> Result<Vec<SnapshotId>, QuorumError> {
-    let entries = disk.list(METADATA_DIR).map_err(QuorumError::io(format!("listing {METADATA_DIR}")))?;
+    let entries =
+        disk.list(METADATA_DIR).map_err(QuorumError::io(format!("listing {METADATA_DIR}")))?;
     let mut snapshots = Vec::new();
     for entry in entries {
         match SnapshotFile::parse(&entry.name) {
@@ -81,11 +84,15 @@ pub(crate) struct StoredSnapshot {
 ///
 /// # Errors
 /// Says what is wrong with the file or why it could not be read.
-pub(crate) fn read_snapshot(disk: &dyn Disk, id: SnapshotId) -> Result<StoredSnapshot, UnusableSnapshot> {
+pub(crate) fn read_snapshot(
+    disk: &dyn Disk,
+    id: SnapshotId,
+) -> Result<StoredSnapshot, UnusableSnapshot> {
     read_checkpoint(disk, &path(&id.file_name()))?.ok_or(UnusableSnapshot::Missing)
 }
 
-/// The records of a file in checkpoint format anywhere in the log directory; `None` if there is no such file.
+/// The records of a file in checkpoint format anywhere in the log directory; `None` if there is no
+/// such file.
 ///
 /// # Errors
 /// As [`read_snapshot`].
@@ -99,7 +106,8 @@ pub(crate) fn read_checkpoint(
     decode_snapshot(&bytes).map(Some)
 }
 
-/// Decodes the header and metadata records from the bytes of a snapshot file; see [`read_checkpoint`].
+/// Decodes the header and metadata records from the bytes of a snapshot file; see
+/// [`read_checkpoint`].
 pub(crate) fn decode_snapshot(bytes: &[u8]) -> Result<StoredSnapshot, UnusableSnapshot> {
     let mut reader = SnapshotReader::new(bytes)?;
     let mut records = Vec::new();
@@ -111,9 +119,11 @@ pub(crate) fn decode_snapshot(bytes: &[u8]) -> Result<StoredSnapshot, UnusableSn
     Ok(StoredSnapshot { header: reader.header().clone(), records })
 }
 
-/// The size and timestamp of a snapshot file. A snapshot with an unreadable header is treated as infinitely old.
+/// The size and timestamp of a snapshot file. A snapshot with an unreadable header is treated as
+/// infinitely old.
 pub(crate) fn snapshot_info(disk: &dyn Disk, id: SnapshotId) -> Result<SnapshotInfo, QuorumError> {
-    /// How many bytes are read to get a snapshot's header batch, which is small because a quorum has few voters.
+    /// How many bytes are read to get a snapshot's header batch, which is small because a quorum
+    /// has few voters.
     const HEAD_BYTES: usize = 64 << 10;
     let path = path(&id.file_name());
     let failed = || QuorumError::io(format!("reading {path}"));
@@ -121,12 +131,13 @@ pub(crate) fn snapshot_info(disk: &dyn Disk, id: SnapshotId) -> Result<SnapshotI
     let size_bytes = file.len().map_err(failed())?;
     let mut head = vec![0; HEAD_BYTES.min(size_bytes as usize)];
     let read = file.read_at(&mut head, 0).map_err(failed())?;
-    let time =
-        SnapshotReader::new(&head[..read]).map(|reader| reader.header().last_contained_log_timestamp_ms);
+    let time = SnapshotReader::new(&head[..read])
+        .map(|reader| reader.header().last_contained_log_timestamp_ms);
     Ok(SnapshotInfo { id, size_bytes, last_contained_log_timestamp_ms: time.unwrap_or(0) })
 }
 
-/// Writes a snapshot of `image` and gives its size; a crash leaves the whole file or none under its name.
+/// Writes a snapshot of `image` and gives its size; a crash leaves the whole file or none under its
+/// name.
 pub(crate) fn write_snapshot(
     disk: &dyn Disk,
     id: SnapshotId,
@@ -154,8 +165,10 @@ pub(crate) fn write_snapshot(
     };
     let version = image.features.metadata_version().unwrap_or(MetadataVersion::OLDEST);
     for record in image.records() {
-        let value = records::encode_one(&record, version)
-            .map_err(|error| QuorumError::Record { offset: image.provenance.offset, cause: error.into() })?;
+        let value = records::encode_one(&record, version).map_err(|error| QuorumError::Record {
+            offset: image.provenance.offset,
+            cause: error.into(),
+        })?;
         writer.append(&value);
         let bytes = writer.take_bytes();
         if !bytes.is_empty() {
@@ -169,8 +182,8 @@ pub(crate) fn write_snapshot(
     Ok(SnapshotInfo { id, size_bytes, last_contained_log_timestamp_ms })
 }
 
-/// Writes a chunk of a snapshot fetched from the quorum leader to a partial file. After the last chunk, the file is synced and durably
-/// renamed to its final name.
+/// Writes a chunk of a snapshot fetched from the quorum leader to a partial file. After the last
+/// chunk, the file is synced and durably renamed to its final name.
 pub(crate) fn write_piece(
     disk: &dyn Disk,
     id: SnapshotId,
@@ -192,7 +205,12 @@ pub(crate) fn write_piece(
 }
 
 /// Reads `len` bytes of a snapshot, for another node.
-pub(crate) fn read_piece(disk: &dyn Disk, id: SnapshotId, position: u64, len: usize) -> io::Result<Vec<u8>> {
+pub(crate) fn read_piece(
+    disk: &dyn Disk,
+    id: SnapshotId,
+    position: u64,
+    len: usize,
+) -> io::Result<Vec<u8>> {
     let file = disk.open(&path(&id.file_name()), OpenMode::Existing)?;
     let mut bytes = vec![0; len];
     let read = file.read_at(&mut bytes, position)?;

@@ -21,7 +21,8 @@ pub(super) struct Wiring {
     pub handle: QuorumHandle,
     pub messages: mpsc::Receiver<Message>,
     pub outlets: QuorumOutputs,
-    /// The task that publishes metadata images. It ends when the quorum task closes the channel to it.
+    /// The task that publishes metadata images. It ends when the quorum task closes the channel to
+    /// it.
     pub publisher: TaskHandle<()>,
     pub first_image: oneshot::Receiver<()>,
 }
@@ -67,8 +68,13 @@ impl Wiring {
             ),
         };
         let (published, first_image) = oneshot::channel();
-        let outlets =
-            QuorumOutputs { publications, first_image: Some(published), status, location, log_end_offset };
+        let outlets = QuorumOutputs {
+            publications,
+            first_image: Some(published),
+            status,
+            location,
+            log_end_offset,
+        };
         Self { handle, messages, outlets, publisher, first_image }
     }
 }
@@ -92,16 +98,22 @@ impl QuorumOutputs {
         };
         let before = self.status.get();
         if status != before {
-            if !status.is_only_voter && (status.epoch, status.leader_id) != (before.epoch, before.leader_id) {
+            if !status.is_only_voter
+                && (status.epoch, status.leader_id) != (before.epoch, before.leader_id)
+            {
                 let leader = status.leader_id.unwrap_or(NodeId::NONE);
-                tracing::info!(epoch = %status.epoch, %leader, "the metadata quorum has a new epoch");
+                tracing::info!(
+                    epoch = %status.epoch, %leader, "the metadata quorum has a new epoch"
+                );
             }
             if before.voters > 0 && before.voters != status.voters {
                 let voters: Vec<i32> = raft.membership().voters.ids().map(|id| id.0).collect();
                 tracing::info!(?voters, "the metadata quorum has other voters");
             }
             if status.is_log_stalled && !before.is_log_stalled {
-                tracing::error!("cannot append to the metadata log; a broker is fenced until it can");
+                tracing::error!(
+                    "cannot append to the metadata log; a broker is fenced until it can"
+                );
             }
             self.status.send(status);
         }

@@ -1,11 +1,13 @@
-//! Asks the controller to remove this node's impaired replicas from their ISRs: those on a full disk, and damaged leaders.
+//! Asks the controller to remove this node's impaired replicas from their ISRs: those on a full
+//! disk, and damaged leaders.
 //!
-//! A replica asks to leave the ISR with an AlterPartition request that lists it with [`LEAVING_EPOCH`]; Apache Kafka's controller rejects
-//! this. Followers send it too, so it is separate from the leader's ISR changes (`isr.rs`), and the partition epoch orders the two. The
+//! A replica asks to leave the ISR with an AlterPartition request that lists it with
+//! [`LEAVING_EPOCH`]; Apache Kafka's controller rejects this. Followers send it too, so it is
+//! separate from the leader's ISR changes (`isr.rs`), and the partition epoch orders the two. The
 //! leader keeps the replica in its ISR until the metadata changes.
 //!
-//! A leader whose log is damaged cannot transfer leadership if the partition has no other replica. Its reads skip the missing batches
-//! instead.
+//! A leader whose log is damaged cannot transfer leadership if the partition has no other replica.
+//! Its reads skip the missing batches instead.
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;
@@ -22,9 +24,11 @@ use headwater_storage::partition::{HandoverOutcome, Impairment, Partition};
 
 use crate::broker::Broker;
 
-/// The interval between attempts to leave the ISRs while a log directory is full or has damaged replicas.
+/// The interval between attempts to leave the ISRs while a log directory is full or has damaged
+/// replicas.
 const INTERVAL: Duration = Duration::from_millis(500);
-/// Before giving up its leadership, how long a leader waits for followers to replicate the records that it acknowledged with acks=1.
+/// Before giving up its leadership, how long a leader waits for followers to replicate the records
+/// that it acknowledged with acks=1.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 const DRAIN_POLL: Duration = Duration::from_millis(10);
 
@@ -34,10 +38,12 @@ struct ImpairedReplica {
     log_end_offset: Offset,
 }
 
-/// Moves replicas with a full disk or a damaged log out of their ISRs, for as long as the node runs.
+/// Moves replicas with a full disk or a damaged log out of their ISRs, for as long as the node
+/// runs.
 pub(crate) async fn run(broker: Arc<Broker>) {
     let directories = broker.storage.data.all();
-    let mut watches: Vec<_> = directories.map(|directory| Box::pin(watch(&broker, directory))).collect();
+    let mut watches: Vec<_> =
+        directories.map(|directory| Box::pin(watch(&broker, directory))).collect();
     poll_fn(|context| {
         let has_ended = watches.iter_mut().any(|watch| watch.as_mut().poll(context).is_ready());
         if has_ended { Poll::Ready(()) } else { Poll::Pending }
@@ -54,8 +60,8 @@ async fn watch(broker: &Broker, directory: &Arc<LogDirectory>) {
     }
 }
 
-/// Makes one attempt to remove a log directory's impaired replicas (full disk or damaged log) from their ISRs. Returns whether it has
-/// any.
+/// Makes one attempt to remove a log directory's impaired replicas (full disk or damaged log) from
+/// their ISRs. Returns whether it has any.
 async fn round(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
     let (mut is_impaired, mut leaving) = (false, Vec::new());
     for partition in partitions_in(&broker.storage, directory) {
@@ -92,10 +98,17 @@ async fn round(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
         let dir = &directory.path;
         match outcome {
             HandoverOutcome::Accepted => {
-                tracing::warn!(%dir, ?cause, partitions, "replicas left their ISRs; other replicas lead");
+                tracing::warn!(
+                    %dir, ?cause, partitions, "replicas left their ISRs; other replicas lead"
+                );
             }
             HandoverOutcome::Unsupported => {
-                tracing::warn!(%dir, ?cause, partitions, "the controller does not let a replica leave its ISR; move leadership manually");
+                tracing::warn!(
+                    %dir,
+                    ?cause,
+                    partitions,
+                    "the controller does not let a replica leave its ISR; move leadership manually"
+                );
             }
             HandoverOutcome::Retry => {}
         }
@@ -103,8 +116,8 @@ async fn round(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
     true
 }
 
-/// Builds the AlterPartition entry that removes this broker from a partition's ISR. `None` unless it is in the ISR together with another
-/// active broker.
+/// Builds the AlterPartition entry that removes this broker from a partition's ISR. `None` unless
+/// it is in the ISR together with another active broker.
 fn leave_request(broker: &Broker, partition: &Partition) -> Option<request::PartitionData> {
     let image = broker.image();
     let known = image.topics.partition(partition.id.topic_id, partition.id.partition)?;
@@ -116,7 +129,8 @@ fn leave_request(broker: &Broker, partition: &Partition) -> Option<request::Part
         }
     };
     let mut others = known.isr.iter().filter(|node| **node != broker.node_id);
-    let may_leave = known.isr.contains(&broker.node_id) && others.any(|node| image.cluster.is_active(*node));
+    let may_leave =
+        known.isr.contains(&broker.node_id) && others.any(|node| image.cluster.is_active(*node));
     may_leave.then(|| request::PartitionData {
         partition_index: partition.id.partition.0,
         leader_epoch: known.leader_epoch.0,
@@ -126,24 +140,34 @@ fn leave_request(broker: &Broker, partition: &Partition) -> Option<request::Part
     })
 }
 
-/// Sends one request to leave the ISR of all these partitions. The results are keyed by topic id and partition index.
-async fn leave(broker: &Broker, leaving: &[ImpairedReplica]) -> BTreeMap<(Uuid, i32), HandoverOutcome> {
+/// Sends one request to leave the ISR of all these partitions. The results are keyed by topic id
+/// and partition index.
+async fn leave(
+    broker: &Broker,
+    leaving: &[ImpairedReplica],
+) -> BTreeMap<(Uuid, i32), HandoverOutcome> {
     let mut topics: BTreeMap<Uuid, Vec<request::PartitionData>> = BTreeMap::new();
     for ImpairedReplica { partition, .. } in leaving {
         topics.entry(partition.id.topic_id).or_default().extend(leave_request(broker, partition));
     }
-    let topics = topics.into_iter().map(|(topic_id, partitions)| request::TopicData { topic_id, partitions });
+    let topics = topics
+        .into_iter()
+        .map(|(topic_id, partitions)| request::TopicData { topic_id, partitions });
     let request = request::AlterPartitionRequest {
         broker_id: broker.node_id.0,
         broker_epoch: broker.broker_epoch(),
         topics: topics.collect(),
     };
     let mut outcomes = BTreeMap::new();
-    for topic in broker.quorum.ask(request).await.map(|response| response.topics).unwrap_or_default() {
+    for topic in
+        broker.quorum.ask(request).await.map(|response| response.topics).unwrap_or_default()
+    {
         for partition in topic.partitions {
             let outcome = match ErrorCode::from_code(partition.error_code) {
                 ErrorCode::None | ErrorCode::NewLeaderElected => HandoverOutcome::Accepted,
-                ErrorCode::InvalidRequest | ErrorCode::IneligibleReplica => HandoverOutcome::Unsupported,
+                ErrorCode::InvalidRequest | ErrorCode::IneligibleReplica => {
+                    HandoverOutcome::Unsupported
+                }
                 _ => HandoverOutcome::Retry,
             };
             outcomes.insert((topic.topic_id, partition.partition_index), outcome);

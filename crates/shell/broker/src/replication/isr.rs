@@ -1,5 +1,5 @@
-//! Requests ISR changes for all partitions that this node leads, batched into one AlterPartition (`AlterPartitionManager`).
-//! `core/replica` decides on the changes and interprets the responses.
+//! Requests ISR changes for all partitions that this node leads, batched into one AlterPartition
+//! (`AlterPartitionManager`). `core/replica` decides on the changes and interprets the responses.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,7 +7,9 @@ use std::time::Duration;
 
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Uuid};
 use headwater_protocol::messages::alter_partition_request as request;
-use headwater_protocol::messages::alter_partition_response::{AlterPartitionResponse, PartitionData};
+use headwater_protocol::messages::alter_partition_response::{
+    AlterPartitionResponse, PartitionData,
+};
 use headwater_replica::{AlterPartitionResult, Proposal, Verdict};
 use headwater_storage::partition::{EligibleBrokers, Partition};
 
@@ -31,8 +33,8 @@ pub(crate) async fn run(broker: Arc<Broker>) {
     let mut images = broker.quorum.images();
     let mut brokers = images.get().cluster.clone();
     loop {
-        // Also wake when broker registrations change: a failed broker blocks high watermarks until the partitions learn that it is no
-        // longer eligible for the ISR.
+        // Also wake when broker registrations change: a failed broker blocks high watermarks until
+        // the partitions learn that it is no longer eligible for the ISR.
         let changed = images.wait_for(|image| image.cluster != brokers);
         match broker.runtime.timeout(INTERVAL, changed).await {
             Ok(Ok(image)) => brokers = image.cluster.clone(),
@@ -69,8 +71,10 @@ pub(crate) fn eligible(broker: &Broker) -> EligibleBrokers {
 async fn ask(broker: &Broker, proposed: &[Proposed]) -> Result<AlterPartitionResponse, ErrorCode> {
     let mut topics: BTreeMap<Uuid, Vec<request::PartitionData>> = BTreeMap::new();
     for Proposed { partition, epoch, proposal, .. } in proposed {
-        let state =
-            |(node, epoch): (&NodeId, &i64)| request::BrokerState { broker_id: node.0, broker_epoch: *epoch };
+        let state = |(node, epoch): (&NodeId, &i64)| request::BrokerState {
+            broker_id: node.0,
+            broker_epoch: *epoch,
+        };
         topics.entry(partition.id.topic_id).or_default().push(request::PartitionData {
             partition_index: partition.id.partition.0,
             leader_epoch: epoch.0,
@@ -79,7 +83,9 @@ async fn ask(broker: &Broker, proposed: &[Proposed]) -> Result<AlterPartitionRes
             ..request::PartitionData::default()
         });
     }
-    let topics = topics.into_iter().map(|(topic_id, partitions)| request::TopicData { topic_id, partitions });
+    let topics = topics
+        .into_iter()
+        .map(|(topic_id, partitions)| request::TopicData { topic_id, partitions });
     let request = request::AlterPartitionRequest {
         broker_id: broker.node_id.0,
         broker_epoch: broker.broker_epoch(),
@@ -90,14 +96,21 @@ async fn ask(broker: &Broker, proposed: &[Proposed]) -> Result<AlterPartitionRes
         ErrorCode::None => Ok(answer),
         // After a top-level error such as STALE_BROKER_EPOCH, the same proposals are retried.
         error => {
-            tracing::warn!(error = error.name(), "the controller rejected AlterPartition; retrying");
+            tracing::warn!(
+                error = error.name(),
+                "the controller rejected AlterPartition; retrying"
+            );
             Err(ErrorCode::NetworkException)
         }
     }
 }
 
 impl Proposed {
-    fn answered(&self, broker: &Broker, answer: &Result<AlterPartitionResponse, ErrorCode>) -> Verdict {
+    fn answered(
+        &self,
+        broker: &Broker,
+        answer: &Result<AlterPartitionResponse, ErrorCode>,
+    ) -> Verdict {
         let id = self.partition.id;
         let of_partition = |answer: &AlterPartitionResponse| {
             let mut topics = answer.topics.iter().filter(|topic| topic.topic_id == id.topic_id);
@@ -105,13 +118,14 @@ impl Proposed {
             partitions.find(|partition| partition.partition_index == id.partition.0).map(decided)
         };
         let answer = match answer {
-            Ok(answer) => {
-                of_partition(answer).unwrap_or(AlterPartitionResult::Refused(ErrorCode::UnknownServerError))
-            }
+            Ok(answer) => of_partition(answer)
+                .unwrap_or(AlterPartitionResult::Refused(ErrorCode::UnknownServerError)),
             Err(error) => AlterPartitionResult::Refused(*error),
         };
         if let AlterPartitionResult::Refused(error) = &answer {
-            tracing::info!(partition = %self.partition.name, error = error.name(), "the ISR change failed");
+            tracing::info!(
+                partition = %self.partition.name, error = error.name(), "the ISR change failed"
+            );
         }
         if matches!(answer, AlterPartitionResult::Done { .. }) {
             let copies = &broker.copies;

@@ -24,16 +24,20 @@ use headwater_replica::SessionRequest;
 use headwater_runtime::Runtime;
 use headwater_storage::RequestError;
 
-/// The defaults of `socket.connection.setup.timeout.ms` and `socket.connection.setup.timeout.max.ms`.
+/// The defaults of `socket.connection.setup.timeout.ms` and
+/// `socket.connection.setup.timeout.max.ms`.
 const SETUP: (u64, u64) = (10_000, 30_000);
-/// Fetch responses have no size limit, because the leader returns the first batch whole, however large.
+/// Fetch responses have no size limit, because the leader returns the first batch whole, however
+/// large.
 const MAX_RESPONSE_BYTES: usize = i32::MAX as usize;
 const OFFSET_FOR_LEADER_EPOCH_VERSION: i16 = 4;
 
-/// The leader offset that a follower requests with ListOffsets: the log end, the log start, or the local log start.
+/// The leader offset that a follower requests with ListOffsets: the log end, the log start, or the
+/// local log start.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum LogBound {
-    /// Requests the leader's latest offset. For a follower, ListOffsets returns the log end offset instead of the high watermark.
+    /// Requests the leader's latest offset. For a follower, ListOffsets returns the log end offset
+    /// instead of the high watermark.
     Latest = -1,
     /// The log start offset.
     Earliest = -2,
@@ -43,7 +47,8 @@ pub(super) enum LogBound {
 
 /// A Fetch response. Its records stay in the received frame and are appended from there.
 pub(super) struct Fetched {
-    /// The decoded Fetch response, whose `Records::InPlace` positions are relative to the start of the response body.
+    /// The decoded Fetch response, whose `Records::InPlace` positions are relative to the start of
+    /// the response body.
     pub response: FetchResponse,
     pub answer: Arc<Answer>,
 }
@@ -100,7 +105,12 @@ impl LeaderEndpoint {
             max_response_bytes: MAX_RESPONSE_BYTES,
             security,
         };
-        Self { runtime: runtime.clone(), link: Rc::new(link), destination: Destination::new(leader), node_id }
+        Self {
+            runtime: runtime.clone(),
+            link: Rc::new(link),
+            destination: Destination::new(leader),
+            node_id,
+        }
     }
 
     /// Updates the leader's address, which may change after a restart.
@@ -173,7 +183,10 @@ impl LeaderEndpoint {
         };
         let request = ListOffsetsRequest {
             replica_id: self.node_id.0,
-            topics: vec![ListOffsetsTopic { name: partition.topic.clone(), partitions: vec![asked] }],
+            topics: vec![ListOffsetsTopic {
+                name: partition.topic.clone(),
+                partitions: vec![asked],
+            }],
             ..ListOffsetsRequest::default()
         };
         let answer = self.ask(version.list_offsets_version(), request, values).await?;
@@ -186,8 +199,8 @@ impl LeaderEndpoint {
         }
     }
 
-    /// Asks the partition's leader for its largest leader epoch at or below `wanted`, and that epoch's end offset. `epoch` is the current
-    /// leader epoch.
+    /// Asks the partition's leader for its largest leader epoch at or below `wanted`, and that
+    /// epoch's end offset. `epoch` is the current leader epoch.
     pub(super) async fn end_of_epoch(
         &mut self,
         partition: &TopicPartition,

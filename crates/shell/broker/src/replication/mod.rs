@@ -5,11 +5,13 @@
 //! fetch from the leader (leader_endpoint.rs) → append, truncate (partition_change.rs, storage) → synced → fetch
 //! ```
 //!
-//! For partitions that this node leads, followers fetch through `api/fetch`, and `isr.rs` sends ISR changes to the controller.
-//! `handover.rs` takes replicas with a full disk or a damaged log out of the ISR.
+//! For partitions that this node leads, followers fetch through `api/fetch`, and `isr.rs` sends ISR
+//! changes to the controller. `handover.rs` takes replicas with a full disk or a damaged log out of
+//! the ISR.
 //!
-//! Fetcher assignments are recomputed after each metadata change in a separate task, so that a hung disk or leader does not delay the
-//! metadata. The partition itself rejects a fetcher's in-flight work for an older epoch.
+//! Fetcher assignments are recomputed after each metadata change in a separate task, so that a hung
+//! disk or leader does not delay the metadata. The partition itself rejects a fetcher's in-flight
+//! work for an older epoch.
 
 pub(crate) mod handover;
 pub(crate) mod isr;
@@ -47,9 +49,9 @@ struct Assignment {
 impl Assignment {
     /// Whether this assignment has a partition or leader epoch that `before` lacks.
     fn adds_to(&self, before: &Self) -> bool {
-        self.partitions
-            .iter()
-            .any(|(id, (epoch, _))| before.partitions.get(id).is_none_or(|(known, _)| known != epoch))
+        self.partitions.iter().any(|(id, (epoch, _))| {
+            before.partitions.get(id).is_none_or(|(known, _)| known != epoch)
+        })
     }
 }
 
@@ -76,8 +78,8 @@ impl Drop for Running {
     }
 }
 
-/// Starts, updates and stops replica fetchers as the metadata changes, for all leaders that this node follows. Runs until the future is
-/// dropped.
+/// Starts, updates and stops replica fetchers as the metadata changes, for all leaders that this
+/// node follows. Runs until the future is dropped.
 pub(crate) async fn run(broker: Arc<Broker>) {
     let mut images = broker.quorum.images();
     let mut fetchers: BTreeMap<FetcherId, Running> = BTreeMap::new();
@@ -125,7 +127,8 @@ fn assignments(broker: &Broker, image: &Image) -> BTreeMap<FetcherId, Assignment
     followed.into_iter().filter_map(with_address).collect()
 }
 
-/// Returns the index of the replica fetcher that fetches a partition. The partitions of one topic are assigned round-robin.
+/// Returns the index of the replica fetcher that fetches a partition. The partitions of one topic
+/// are assigned round-robin.
 pub(crate) fn spread(id: &TopicIdPartition, fetchers: u32) -> u32 {
     let topic = (id.topic_id.0 >> 64) as u32;
     topic.wrapping_add(id.partition.0.unsigned_abs()) % fetchers

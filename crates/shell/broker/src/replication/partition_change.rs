@@ -11,8 +11,9 @@ use headwater_storage::partition::{FollowError, LeaderOffsets, Partition, Purpos
 
 /// A change to a follower's log.
 pub(super) enum Change {
-    /// Records fetched from the leader at offset `from`; `records` is their byte range in the response. They are appended to the log,
-    /// unless `purpose` marks a fetch from below the log end, such as for a repair.
+    /// Records fetched from the leader at offset `from`; `records` is their byte range in the
+    /// response. They are appended to the log, unless `purpose` marks a fetch from below the log
+    /// end, such as for a repair.
     Records {
         from: Offset,
         purpose: Option<Purpose>,
@@ -26,8 +27,8 @@ pub(super) enum Change {
     Truncate(LogEnd),
     /// Reset the follower's log, because its fetch offset is outside the range of the leader's log.
     Reset(Reset),
-    /// Discard the follower's local log and restart it after these tiered records, because the next records that it needs are only in
-    /// remote storage.
+    /// Discard the follower's local log and restart it after these tiered records, because the next
+    /// records that it needs are only in remote storage.
     RestartAfter(Box<LogPrefix>),
 }
 
@@ -51,8 +52,9 @@ impl PartitionChange {
                         partition.follow_leader_log_start(epoch, leader.log_start_offset)
                     }
                     _ if !partition.reconcile(epoch, from, records, leader, now_ms)? => Ok(()),
-                    // This fetch only verified that the leader has the follower's last record, so leave new records to the next fetch.
-                    // Apply the response's high watermark now, because incremental fetch responses may not repeat it.
+                    // This fetch only verified that the leader has the follower's last record, so
+                    // leave new records to the next fetch. Apply the response's high watermark now,
+                    // because incremental fetch responses may not repeat it.
                     Some(Purpose::Probe) => {
                         partition.append_as_follower(epoch, from + 1, &[], leader, now_ms)
                     }

@@ -1,7 +1,8 @@
 //! Fetches from one leader, round after round (`ReplicaFetcherThread`).
 //!
-//! Each round sends a Fetch request for all partitions whose previously fetched records are on disk, and ends when the new records are
-//! appended. [`Fetcher`] selects the partitions and interprets the responses.
+//! Each round sends a Fetch request for all partitions whose previously fetched records are on
+//! disk, and ends when the new records are appended. [`Fetcher`] selects the partitions and
+//! interprets the responses.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -23,7 +24,9 @@ use headwater_replica::{
 use headwater_runtime::sync::{Either, select2, watch};
 use headwater_runtime::{LineLimit, Tick};
 use headwater_storage::log_directory::LogDirectory;
-use headwater_storage::partition::{FollowError, Following, LeaderOffsets, Partition, Purpose, Refetch};
+use headwater_storage::partition::{
+    FollowError, Following, LeaderOffsets, Partition, Purpose, Refetch,
+};
 
 use super::Assignment;
 use super::leader_endpoint::{Fetched, LeaderEndpoint, LeaderError, LogBound};
@@ -31,7 +34,8 @@ use super::partition_change::{Change, PartitionChange};
 use super::remote_restart::{PartitionLeader, RemoteRestarts};
 use crate::broker::Broker;
 
-/// How long an in-flight fetch may continue after partitions are added. Then it is assumed to be a long poll and is abandoned.
+/// How long an in-flight fetch may continue after partitions are added. Then it is assumed to be a
+/// long poll and is abandoned.
 const FETCH_GRACE: Duration = Duration::from_millis(20);
 
 type Positions = BTreeMap<TopicIdPartition, Position>;
@@ -45,12 +49,13 @@ pub(super) struct ReplicaFetcher {
     machine: Fetcher,
     wait: FetchWait,
     values: ReplicaFetchValues,
-    /// The partitions that the current request fetches below their log end offset, each with the reason, such as repairing a damaged
-    /// range.
+    /// The partitions that the current request fetches below their log end offset, each with the
+    /// reason, such as repairing a damaged range.
     purposes: BTreeMap<TopicIdPartition, Purpose>,
     restarts: RemoteRestarts,
     lines: LineLimit,
-    /// A separate log rate limit for partition errors, so that other log lines do not suppress them.
+    /// A separate log rate limit for partition errors, so that other log lines do not suppress
+    /// them.
     error_lines: LineLimit,
 }
 
@@ -63,7 +68,8 @@ impl ReplicaFetcher {
     ) -> Self {
         let (assigned, values) = (changes.get(), broker.config.current().replica_fetch());
         let (leader_address, security) = (assigned.leader.clone(), broker.links.brokers.security());
-        let endpoint = LeaderEndpoint::new(&broker.runtime, broker.node_id, number, leader_address, security);
+        let endpoint =
+            LeaderEndpoint::new(&broker.runtime, broker.node_id, number, leader_address, security);
         let machine = Fetcher::new(values.backoff_ms);
         Self {
             broker,
@@ -86,12 +92,13 @@ impl ReplicaFetcher {
         loop {
             let before = std::mem::replace(&mut self.assigned, self.changes.get_and_update());
             if self.assigned.adds_to(&before) {
-                // Start a new fetch session: a session reports each high watermark only once, and a partition needs it again in a new
-                // leader epoch.
+                // Start a new fetch session: a session reports each high watermark only once, and a
+                // partition needs it again in a new leader epoch.
                 self.machine.given_up();
             }
             self.endpoint.move_to(&self.assigned.leader);
-            let epochs = self.assigned.partitions.iter().map(|(id, (epoch, _))| (*id, *epoch)).collect();
+            let epochs =
+                self.assigned.partitions.iter().map(|(id, (epoch, _))| (*id, *epoch)).collect();
             self.machine.assign(&epochs);
             self.restarts.retain(|id, epoch| epochs.get(id) == Some(&epoch));
             self.machine.end_pauses(self.now_ms());
@@ -100,10 +107,13 @@ impl ReplicaFetcher {
                 self.rest().await;
                 continue;
             };
-            let wait_ms = self.wait.max_wait_ms(self.values.max_wait_ms, || self.idle_wait_ms(&positions));
+            let wait_ms =
+                self.wait.max_wait_ms(self.values.max_wait_ms, || self.idle_wait_ms(&positions));
             let outcome = self.fetch(ask, wait_ms).await;
             self.wait.record(match &outcome {
-                _ if self.purposes.values().any(|purpose| *purpose == Purpose::Repair) => Round::Repair,
+                _ if self.purposes.values().any(|purpose| *purpose == Purpose::Repair) => {
+                    Round::Repair
+                }
                 Some(Ok(fetched)) if fetched.response.responses.is_empty() => Round::Empty,
                 _ => Round::Other,
             });
@@ -126,8 +136,8 @@ impl ReplicaFetcher {
         }
     }
 
-    /// The maximum fetch wait of an idle follower. It stays at `replica.fetch.wait.max.ms` if the user has set that, or if records
-    /// could arrive without completing the fetch.
+    /// The maximum fetch wait of an idle follower. It stays at `replica.fetch.wait.max.ms` if the
+    /// user has set that, or if records could arrive without completing the fetch.
     fn idle_wait_ms(&self, positions: &Positions) -> i32 {
         let config = self.broker.config.file();
         let partitions = &self.assigned.partitions;
@@ -138,18 +148,29 @@ impl ReplicaFetcher {
         {
             return self.values.max_wait_ms;
         }
-        let timeout_ms = config.replica_lag_time_max_ms().min(self.values.socket_timeout.as_millis() as i64);
-        idle_wait_ms(self.values.max_wait_ms, self.broker.image().cluster.brokers().count(), timeout_ms)
+        let timeout_ms =
+            config.replica_lag_time_max_ms().min(self.values.socket_timeout.as_millis() as i64);
+        idle_wait_ms(
+            self.values.max_wait_ms,
+            self.broker.image().cluster.brokers().count(),
+            timeout_ms,
+        )
     }
 
-    /// Sends one Fetch request to the leader. Abandons a long poll and returns `None` if partitions are assigned meanwhile, because
-    /// producers to those partitions are waiting for this replica.
-    async fn fetch(&mut self, ask: SessionRequest, wait_ms: i32) -> Option<Result<Fetched, LeaderError>> {
+    /// Sends one Fetch request to the leader. Abandons a long poll and returns `None` if partitions
+    /// are assigned meanwhile, because producers to those partitions are waiting for this replica.
+    async fn fetch(
+        &mut self,
+        ask: SessionRequest,
+        wait_ms: i32,
+    ) -> Option<Result<Fetched, LeaderError>> {
         let (epoch, version) = (self.broker.broker_epoch(), self.version());
         let max_wait_ms = self.machine.max_wait_ms(wait_ms, self.now_ms());
         let values = ReplicaFetchValues { max_wait_ms, ..self.values };
         let outdated = async {
-            if max_wait_ms == 0 || self.changes.wait_for(|next| next.adds_to(&self.assigned)).await.is_err() {
+            if max_wait_ms == 0
+                || self.changes.wait_for(|next| next.adds_to(&self.assigned)).await.is_err()
+            {
                 std::future::pending::<()>().await;
             }
             self.broker.runtime.sleep(FETCH_GRACE).await;
@@ -164,7 +185,8 @@ impl ReplicaFetcher {
         None
     }
 
-    /// The fetch position of each partition. First waits for earlier appends to be synced, if durability requires that.
+    /// The fetch position of each partition. First waits for earlier appends to be synced, if
+    /// durability requires that.
     async fn positions(&mut self) -> Positions {
         loop {
             let (mut positions, mut syncing) = (Positions::new(), Vec::new());
@@ -192,7 +214,8 @@ impl ReplicaFetcher {
                         self.purposes.insert(id, purpose);
                     }
                     Following::Syncing(synced) => syncing.push(synced),
-                    // Skip a partition that is no longer a follower in this leader epoch; the fetcher's next assignment reflects that.
+                    // Skip a partition that is no longer a follower in this leader epoch; the
+                    // fetcher's next assignment reflects that.
                     Following::Ended => {}
                 }
             }
@@ -200,13 +223,15 @@ impl ReplicaFetcher {
                 return positions;
             }
             for synced in syncing {
-                // Ignore a failed sync: the partition then stops being a follower, and the next iteration skips it.
+                // Ignore a failed sync: the partition then stops being a follower, and the next
+                // iteration skips it.
                 let _ = synced.await;
             }
         }
     }
 
-    /// Whether the replication throttle pauses a partition. One without lag is exempt, so that it stays in sync.
+    /// Whether the replication throttle pauses a partition. One without lag is exempt, so that it
+    /// stays in sync.
     fn is_held_back(&self, partition: &Partition) -> bool {
         self.is_throttled(partition)
             && partition.lag().is_some_and(|lag| lag > 0)
@@ -265,8 +290,8 @@ impl ReplicaFetcher {
         let is_unreadable = self.report_unreadable(&partition, position.offset, error);
         if purpose == Some(Purpose::Repair) && (is_unreadable || error == ErrorCode::None) {
             partition.count_repair_attempt();
-            // If the leader cannot read the range to repair, skip the error back-off, so that new records are still replicated without a
-            // pause.
+            // If the leader cannot read the range to repair, skip the error back-off, so that new
+            // records are still replicated without a pause.
             if is_unreadable {
                 return None;
             }
@@ -274,8 +299,8 @@ impl ReplicaFetcher {
         let change = match self.machine.step(id, error, diverging, self.now_ms()) {
             Step::Append => self.fetched_records(&partition, position.offset, &data, answer),
             Step::Truncate(diverging) => {
-                // Start a new fetch session to get the high watermark again, because the one in this response does not apply to a
-                // diverged log.
+                // Start a new fetch session to get the high watermark again, because the one in
+                // this response does not apply to a diverged log.
                 self.machine.given_up();
                 Change::Truncate(diverging)
             }
@@ -284,14 +309,25 @@ impl ReplicaFetcher {
                 Err(why) => {
                     self.machine.pause(id, self.now_ms());
                     let why = why.to_string();
-                    tracing::info!(partition = %partition.name, why, "cannot list the leader's log start and end offsets");
+                    tracing::info!(
+                        partition = %partition.name,
+                        why,
+                        "cannot list the leader's log start and end offsets"
+                    );
                     return None;
                 }
             },
             Step::Rest => {
                 if let Some(unlogged) = self.lines.admit(self.broker.runtime.now()) {
                     let (name, error) = (&partition.name, error.name());
-                    tracing::info!(partition = %name, leader = %self.leader, %epoch, error, unlogged, "the leader returned an error for a fetch");
+                    tracing::info!(
+                        partition = %name,
+                        leader = %self.leader,
+                        %epoch,
+                        error,
+                        unlogged,
+                        "the leader returned an error for a fetch"
+                    );
                 }
                 return None;
             }
@@ -299,8 +335,8 @@ impl ReplicaFetcher {
         Some(PartitionChange { partition, epoch, change })
     }
 
-    /// Counts the records fetched from offset `from` against the replication throttle, and returns a `Change` that stores them in the
-    /// follower's log.
+    /// Counts the records fetched from offset `from` against the replication throttle, and returns
+    /// a `Change` that stores them in the follower's log.
     fn fetched_records(
         &self,
         partition: &Partition,
@@ -323,8 +359,9 @@ impl ReplicaFetcher {
         Change::Records { from, purpose, answer: Arc::clone(answer), records, leader }
     }
 
-    /// Handles OFFSET_MOVED_TO_TIERED_STORAGE in a Fetch response. The follower retries the fetch with a back-off until it has
-    /// downloaded, from remote storage, the state that it needs to restart its log.
+    /// Handles OFFSET_MOVED_TO_TIERED_STORAGE in a Fetch response. The follower retries the fetch
+    /// with a back-off until it has downloaded, from remote storage, the state that it needs to
+    /// restart its log.
     async fn handle_moved(
         &mut self,
         partition: Arc<Partition>,
@@ -332,12 +369,18 @@ impl ReplicaFetcher {
         log_start: Offset,
     ) -> Option<PartitionChange> {
         let (broker, epoch) = (&self.broker, position.leader_epoch);
-        // If the fetch was to repair offsets that are now only in tiered storage, just adopt the leader's log start offset. Do not
-        // discard the local log: local retention will delete the damaged segment, leaving its remote copy.
+        // If the fetch was to repair offsets that are now only in tiered storage, just adopt the
+        // leader's log start offset. Do not discard the local log: local retention will delete the
+        // damaged segment, leaving its remote copy.
         if self.purposes.contains_key(&partition.id) {
             return Some(PartitionChange { partition, epoch, change: Change::LogStart(log_start) });
         }
-        self.machine.step(&partition.id, ErrorCode::OffsetMovedToTieredStorage, None, self.now_ms());
+        self.machine.step(
+            &partition.id,
+            ErrorCode::OffsetMovedToTieredStorage,
+            None,
+            self.now_ms(),
+        );
         let Some(remote) = &broker.remote else {
             self.log_error(
                 &partition.name,
@@ -356,9 +399,11 @@ impl ReplicaFetcher {
             version: self.version(),
         };
         match self.restarts.poll(&broker.runtime, remote, leader).await? {
-            Ok(prefix) if prefix.offsets.end > position.offset => {
-                Some(PartitionChange { partition, epoch, change: Change::RestartAfter(Box::new(prefix)) })
-            }
+            Ok(prefix) if prefix.offsets.end > position.offset => Some(PartitionChange {
+                partition,
+                epoch,
+                change: Change::RestartAfter(Box::new(prefix)),
+            }),
             Ok(_) | Err(RemoteError::Outdated) => None,
             Err(error) => {
                 self.log_error(&partition.name, position.offset, &error);
@@ -367,18 +412,26 @@ impl ReplicaFetcher {
         }
     }
 
-    /// Handles OFFSET_OUT_OF_RANGE: decides how to continue from the leader's log start and end offsets.
-    async fn reset(&mut self, partition: &Partition, position: &Position) -> Result<Change, LeaderError> {
+    /// Handles OFFSET_OUT_OF_RANGE: decides how to continue from the leader's log start and end
+    /// offsets.
+    async fn reset(
+        &mut self,
+        partition: &Partition,
+        position: &Position,
+    ) -> Result<Change, LeaderError> {
         let (name, epoch, version) = (&partition.name, position.leader_epoch, self.version());
-        let end = self.endpoint.offset(name, epoch, LogBound::Latest, &self.values, version).await?;
-        let start = self.endpoint.offset(name, epoch, LogBound::Earliest, &self.values, version).await?;
+        let end =
+            self.endpoint.offset(name, epoch, LogBound::Latest, &self.values, version).await?;
+        let start =
+            self.endpoint.offset(name, epoch, LogBound::Earliest, &self.values, version).await?;
         Ok(match reset(partition.extent().1, start, end) {
             Reset::Keep => Change::LogStart(start),
             reset => Change::Reset(reset),
         })
     }
 
-    /// Applies the fetcher's pending changes to the follower logs, in parallel across log directories.
+    /// Applies the fetcher's pending changes to the follower logs, in parallel across log
+    /// directories.
     async fn carry_out(&mut self, changes: Vec<((TopicIdPartition, Offset), PartitionChange)>) {
         let now_ms = self.broker.runtime.wall_clock_ms();
         let mut shares: Vec<(Arc<LogDirectory>, Vec<_>)> = Vec::new();
@@ -405,7 +458,8 @@ impl ReplicaFetcher {
             for ((id, offset), name, outcome) in share.await.unwrap_or_default() {
                 let Err(error) = outcome else { continue };
                 match error {
-                    // Ignore a change for an outdated partition state; the next fetch reads the state again.
+                    // Ignore a change for an outdated partition state; the next fetch reads the
+                    // state again.
                     FollowError::Outdated => continue,
                     FollowError::NoSpace => {
                         self.machine.pause(&id, self.now_ms());
@@ -424,7 +478,8 @@ impl ReplicaFetcher {
 
     /// Logs the error if it means that the leader cannot read its log, and returns whether it does.
     fn report_unreadable(&self, partition: &Partition, offset: Offset, error: ErrorCode) -> bool {
-        let is_unreadable = matches!(error, ErrorCode::CorruptMessage | ErrorCode::KafkaStorageError);
+        let is_unreadable =
+            matches!(error, ErrorCode::CorruptMessage | ErrorCode::KafkaStorageError);
         if is_unreadable {
             let cause = format!("the leader cannot read its log: {}", error.name());
             self.log_error(&partition.name, offset, &cause);
@@ -434,13 +489,26 @@ impl ReplicaFetcher {
 
     fn log_error(&self, partition: &TopicPartition, offset: Offset, error: &dyn Display) {
         if let Some(unlogged) = self.error_lines.admit(self.broker.runtime.now()) {
-            tracing::error!(%partition, leader = %self.leader, %offset, %error, unlogged, "cannot replicate from the leader");
+            tracing::error!(
+                %partition,
+                leader = %self.leader,
+                %offset,
+                %error,
+                unlogged,
+                "cannot replicate from the leader"
+            );
         }
     }
 
     fn complain(&self, why: &str) {
         if let Some(unlogged) = self.lines.admit(self.broker.runtime.now()) {
-            tracing::warn!(leader = %self.leader, at = %self.assigned.leader, why, unlogged, "cannot fetch from a leader; trying again");
+            tracing::warn!(
+                leader = %self.leader,
+                at = %self.assigned.leader,
+                why,
+                unlogged,
+                "cannot fetch from a leader; trying again"
+            );
         }
     }
 

@@ -1,4 +1,5 @@
-//! Tracks which brokers are connected to this controller. A connection counts as a broker's from its first accepted heartbeat.
+//! Tracks which brokers are connected to this controller. A connection counts as a broker's from
+//! its first accepted heartbeat.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -13,7 +14,8 @@ pub type Incarnation = (NodeId, i64);
 #[derive(Clone, Debug)]
 pub struct BrokerConnections(watch::Sender<BTreeMap<Incarnation, usize>>);
 
-/// The brokers whose heartbeats have come over one connection. They count as connected until all clones of this are dropped.
+/// The brokers whose heartbeats have come over one connection. They count as connected until all
+/// clones of this are dropped.
 #[derive(Clone, Debug, Default)]
 pub struct HeartbeatingBrokers(Arc<Mutex<BTreeMap<NodeId, ConnectionGuard>>>);
 
@@ -30,8 +32,8 @@ impl Default for BrokerConnections {
 }
 
 impl BrokerConnections {
-    /// Counts a connection as belonging to a broker incarnation, after a heartbeat on it was accepted. `heard` records the brokers for
-    /// which this connection is already counted.
+    /// Counts a connection as belonging to a broker incarnation, after a heartbeat on it was
+    /// accepted. `heard` records the brokers for which this connection is already counted.
     pub fn count(&self, heard: &HeartbeatingBrokers, incarnation: Incarnation) {
         let mut heard = lock(&heard.0);
         if heard.get(&incarnation.0).is_none_or(|known| known.incarnation != incarnation) {
@@ -48,8 +50,13 @@ impl BrokerConnections {
 
     /// Waits until a broker process is connected or disconnected, according to `is_connected`.
     pub async fn until(&self, incarnation: Incarnation, is_connected: bool) {
-        // Ignore the result: waiting on the watch channel cannot fail, because `self` holds its sender.
-        let _ = self.0.subscribe().wait_for(|open| open.contains_key(&incarnation) == is_connected).await;
+        // Ignore the result: waiting on the watch channel cannot fail, because `self` holds its
+        // sender.
+        let _ = self
+            .0
+            .subscribe()
+            .wait_for(|open| open.contains_key(&incarnation) == is_connected)
+            .await;
     }
 }
 

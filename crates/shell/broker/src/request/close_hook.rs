@@ -5,8 +5,8 @@ use std::sync::{Arc, OnceLock};
 
 type OnClose = Box<dyn FnOnce() + Send + Sync>;
 
-/// A callback for a connection's close. Clones share it, so it survives reauthentication and a move to another core. It runs when the
-/// last clone is dropped.
+/// A callback for a connection's close. Clones share it, so it survives reauthentication and a move
+/// to another core. It runs when the last clone is dropped.
 #[derive(Clone, Debug, Default)]
 pub struct CloseHook(Arc<OnceLock<Registered>>);
 
@@ -16,8 +16,8 @@ struct Registered {
 }
 
 impl CloseHook {
-    /// Registers a callback that runs when the connection closes, and returns the connection's id. `make` creates both, and is called
-    /// only the first time.
+    /// Registers a callback that runs when the connection closes, and returns the connection's id.
+    /// `make` creates both, and is called only the first time.
     pub fn register(&self, make: impl FnOnce() -> (u64, OnClose)) -> u64 {
         let register = || {
             let (id, on_close) = make();

@@ -17,8 +17,8 @@ struct HeartbeatAge {
     duration: Duration,
 }
 
-/// A guard for a heartbeat that awaits its response. The broker cannot send the next one meanwhile, so its failover timeout is paused
-/// until this is dropped.
+/// A guard for a heartbeat that awaits its response. The broker cannot send the next one meanwhile,
+/// so its failover timeout is paused until this is dropped.
 pub(crate) struct PendingHeartbeat {
     heartbeat_ages: HeartbeatAges,
     broker: NodeId,
@@ -29,7 +29,10 @@ impl HeartbeatAges {
     pub(crate) fn heartbeat(&self, broker: NodeId) -> PendingHeartbeat {
         let mut heartbeat_ages = lock(&self.0);
         let age = heartbeat_ages.entry(broker).or_default();
-        *age = HeartbeatAge { pending_heartbeats: age.pending_heartbeats + 1, duration: Duration::ZERO };
+        *age = HeartbeatAge {
+            pending_heartbeats: age.pending_heartbeats + 1,
+            duration: Duration::ZERO,
+        };
         PendingHeartbeat { heartbeat_ages: self.clone(), broker }
     }
 

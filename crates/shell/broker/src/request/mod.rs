@@ -1,4 +1,5 @@
-//! The request context and response types. Connections and API handlers both use them; this module depends on neither.
+//! The request context and response types. Connections and API handlers both use them; this module
+//! depends on neither.
 
 mod broker_connections;
 mod close_hook;

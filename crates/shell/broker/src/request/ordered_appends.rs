@@ -1,4 +1,5 @@
-//! Keeps a connection's appends to a partition in request order, even while some wait for schema validation or a transaction coordinator.
+//! Keeps a connection's appends to a partition in request order, even while some wait for schema
+//! validation or a transaction coordinator.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -11,15 +12,16 @@ use headwater_runtime::sync::{lock, oneshot};
 pub struct OrderedAppends(Arc<Mutex<BTreeMap<TopicIdPartition, oneshot::Receiver<()>>>>);
 
 impl OrderedAppends {
-    /// Queues an append. Returns the previous append's completion signal, if any, and the sender that releases the next one.
+    /// Queues an append. Returns the previous append's completion signal, if any, and the sender
+    /// that releases the next one.
     pub(crate) fn enqueue(
         &self,
         partition: TopicIdPartition,
     ) -> (Option<oneshot::Receiver<()>>, oneshot::Sender<()>) {
         let mut waiting = lock(&self.0);
         let before = waiting.remove(&partition);
-        // Remove completed appends only when the map's size is a power of two; doing so every time would be quadratic in a request's
-        // partitions.
+        // Remove completed appends only when the map's size is a power of two; doing so every time
+        // would be quadratic in a request's partitions.
         if before.is_none() && waiting.len().is_power_of_two() {
             waiting.retain(|_, made| made.try_recv().is_none());
         }

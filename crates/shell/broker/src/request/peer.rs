@@ -33,10 +33,11 @@ pub struct Peer {
     pub authorizer: Authorizer,
     /// The client's cached quotas.
     pub limits: LimitsCache,
-    /// Keeps this connection's appends in order while some wait for a transaction coordinator or for schema validation.
+    /// Keeps this connection's appends in order while some wait for a transaction coordinator or
+    /// for schema validation.
     pub ordered_appends: OrderedAppends,
-    /// The earliest time at which the client can have sent its next request. It is used to detect transactional requests that were
-    /// delayed in the network.
+    /// The earliest time at which the client can have sent its next request. It is used to detect
+    /// transactional requests that were delayed in the network.
     pub last_heard: LastResponseTime,
     /// The brokers that have sent heartbeats on this connection.
     pub heard_brokers: HeartbeatingBrokers,
@@ -47,7 +48,12 @@ pub struct Peer {
 impl Peer {
     /// The unauthenticated peer of a newly accepted connection.
     #[must_use]
-    pub fn accepted(address: SocketAddr, listener: Arc<str>, scope: Scope, authorizer: Authorizer) -> Self {
+    pub fn accepted(
+        address: SocketAddr,
+        listener: Arc<str>,
+        scope: Scope,
+        authorizer: Authorizer,
+    ) -> Self {
         let (session, principal) = (None, Principal::anonymous());
         let ordered_appends = OrderedAppends::default();
         let (host, limits) = (java_host(address.ip()).into(), LimitsCache::default());
@@ -76,7 +82,8 @@ impl Peer {
         self.scope == Scope::Controller && !self.is_forwarded
     }
 
-    /// Whether the client may use the delegation token APIs: it is authenticated, but not by a token (`KafkaApis.allowTokenRequests`).
+    /// Whether the client may use the delegation token APIs: it is authenticated, but not by a
+    /// token (`KafkaApis.allowTokenRequests`).
     #[must_use]
     pub fn may_ask_for_tokens(&self) -> bool {
         let is_known =
@@ -99,13 +106,15 @@ impl Peer {
         self.authorizer.allows(self.client(), operation, resource, true)
     }
 
-    /// Like [`Self::allows`], but does not log a denial. For checks where another permission may suffice, or that only filter a list.
+    /// Like [`Self::allows`], but does not log a denial. For checks where another permission may
+    /// suffice, or that only filter a list.
     #[must_use]
     pub fn allows_silently(&self, operation: AclOperation, resource: Resource<'_>) -> bool {
         self.authorizer.allows(self.client(), operation, resource, false)
     }
 
-    /// Whether the peer may describe a protected topic, or its settings, without an ACL that names it.
+    /// Whether the peer may describe a protected topic, or its settings, without an ACL that names
+    /// it.
     pub(crate) fn allows_inspection(&self, operation: AclOperation, topic: &str) -> bool {
         self.authorizer.allows_inspection(self.client(), operation, topic)
     }
@@ -116,7 +125,8 @@ impl Peer {
         self.authorizer.allows_everything(&self.principal)
     }
 
-    /// Whether the peer may do an operation with any topic at all (`Authorizer.authorizeByResourceType`).
+    /// Whether the peer may do an operation with any topic at all
+    /// (`Authorizer.authorizeByResourceType`).
     #[must_use]
     pub fn allows_with_some_topic(&self, operation: AclOperation) -> bool {
         self.authorizer.allows_with_some_topic(self.client(), operation)
@@ -131,24 +141,31 @@ impl Peer {
         if self.allows_everything() {
             return BTreeSet::new();
         }
-        let denied = names.into_iter().filter(|name| !self.allows(operation, Resource::Topic(name)));
+        let denied =
+            names.into_iter().filter(|name| !self.allows(operation, Resource::Topic(name)));
         denied.map(str::to_owned).collect()
     }
 
-    /// Returns the topics among `names` that the client may not create. CREATE on the cluster authorizes any topic except those in
-    /// `headwater.acl.protected.topics`.
-    pub fn uncreatable_topics<'n>(&self, names: impl IntoIterator<Item = &'n str>) -> BTreeSet<String> {
+    /// Returns the topics among `names` that the client may not create. CREATE on the cluster
+    /// authorizes any topic except those in `headwater.acl.protected.topics`.
+    pub fn uncreatable_topics<'n>(
+        &self,
+        names: impl IntoIterator<Item = &'n str>,
+    ) -> BTreeSet<String> {
         let has_cluster_acl = self.allows_silently(AclOperation::Create, Resource::Cluster);
-        let needs_own_acl = |name: &&str| !has_cluster_acl || self.authorizer.protects(Resource::Topic(name));
+        let needs_own_acl =
+            |name: &&str| !has_cluster_acl || self.authorizer.protects(Resource::Topic(name));
         self.denied_topics(AclOperation::Create, names.into_iter().filter(needs_own_acl))
     }
 
-    /// The peer's authorized operations on a resource, for Metadata and the Describe APIs (KIP-430). Bit n is the operation with code
-    /// n.
+    /// The peer's authorized operations on a resource, for Metadata and the Describe APIs
+    /// (KIP-430). Bit n is the operation with code n.
     #[must_use]
     pub fn authorized_operations(&self, resource: Resource<'_>) -> i32 {
-        let allowed =
-            resource.operations().iter().filter(|operation| self.allows_silently(**operation, resource));
+        let allowed = resource
+            .operations()
+            .iter()
+            .filter(|operation| self.allows_silently(**operation, resource));
         allowed.fold(0, |bits, operation| bits | (1 << operation.code()))
     }
 

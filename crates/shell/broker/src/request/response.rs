@@ -55,7 +55,8 @@ pub struct Response {
     pub errors: ErrorTally,
     /// How long to delay the response once it is ready. The connection is not read meanwhile.
     pub delay: Duration,
-    /// The byte position of the `throttle_time_ms` field in the response's first buffer, if it has that field.
+    /// The byte position of the `throttle_time_ms` field in the response's first buffer, if it has
+    /// that field.
     pub throttle_time_at: Option<usize>,
     /// Whether the response goes to another node and is exempt from quotas.
     pub is_of_node: bool,

@@ -5,7 +5,8 @@ use std::time::Duration;
 use headwater_base::config::node::SaslMechanism;
 use headwater_runtime::Tick;
 
-/// The minimum interval between re-authentications (`KafkaChannel.MIN_REAUTH_INTERVAL_ONE_SECOND_NANOS`).
+/// The minimum interval between re-authentications
+/// (`KafkaChannel.MIN_REAUTH_INTERVAL_ONE_SECOND_NANOS`).
 const REPEAT_PAUSE: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Debug)]
@@ -20,7 +21,8 @@ pub struct Session {
 }
 
 impl Session {
-    /// Whether a SaslHandshake may start a re-authentication now. Otherwise it is an illegal request.
+    /// Whether a SaslHandshake may start a re-authentication now. Otherwise it is an illegal
+    /// request.
     #[must_use]
     pub fn is_renewable(&self, now: Tick) -> bool {
         self.is_renewable && self.repeated.is_none_or(|last| now >= last + REPEAT_PAUSE)

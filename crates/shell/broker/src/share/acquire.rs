@@ -1,7 +1,8 @@
 //! Acquires records of one share partition for a fetch.
 //!
-//! The state machine selects the read offset, the log is read without the lock, and the state machine then acquires records from the
-//! batches read. If two fetches read the same batches, the second acquires the remaining records, or reads again if none remain.
+//! The state machine selects the read offset, the log is read without the lock, and the state
+//! machine then acquires records from the batches read. If two fetches read the same batches, the
+//! second acquires the remaining records, or reads again if none remain.
 
 use std::io;
 use std::sync::Arc;
@@ -11,35 +12,40 @@ use headwater_log::{LogSlice, ReadMode};
 use headwater_protocol::messages::share_fetch_response::AcquiredRecords;
 use headwater_remote::RemoteLogManager;
 use headwater_share::{AcquireRequest, FetchPosition};
-use headwater_storage::partition::{FetchBound, NotCached, Offsets, ParkedFetch, PartitionRead, ReadRequest};
+use headwater_storage::partition::{
+    FetchBound, NotCached, Offsets, ParkedFetch, PartitionRead, ReadRequest,
+};
 
 use super::LeaderSharePartition;
 use super::batches::{ScannedBatches, Walk, WalkError};
 
-/// The maximum number of log reads in one attempt to acquire records, if they find only records that cannot be delivered yet. The fetch
-/// then yields to other requests.
+/// The maximum number of log reads in one attempt to acquire records, if they find only records
+/// that cannot be delivered yet. The fetch then yields to other requests.
 const MAX_READS: usize = 16;
-/// If the acquired records are at most `1 / SPARSE_DIVISOR` of the offsets in their stored batches, they are copied into new batches
-/// instead of sending the stored ones whole.
+/// If the acquired records are at most `1 / SPARSE_DIVISOR` of the offsets in their stored batches,
+/// they are copied into new batches instead of sending the stored ones whole.
 const SPARSE_DIVISOR: i64 = 4;
 
 /// A share fetch's request for one partition, with the record and byte limits that remain.
 pub(crate) struct Demand<'a> {
     pub(crate) request: AcquireRequest,
     pub(crate) max_bytes: u64,
-    /// Whether to return the first batch even if it exceeds `max_bytes`. Set while the ShareFetch response is still empty.
+    /// Whether to return the first batch even if it exceeds `max_bytes`. Set while the ShareFetch
+    /// response is still empty.
     pub(crate) min_one_batch: bool,
     pub(crate) mode: ReadMode,
     /// The waiting fetch, which is notified when records may have become available to acquire.
     pub(crate) parked: &'a Arc<ParkedFetch>,
 }
 
-/// The records that a ShareFetch acquired from one partition: their offset ranges, and the batches to send.
+/// The records that a ShareFetch acquired from one partition: their offset ranges, and the batches
+/// to send.
 pub(crate) struct Delivery {
     pub(crate) acquired: Vec<AcquiredRecords>,
     /// The complete batches that contain the acquired records.
     pub(crate) slice: LogSlice,
-    /// Record batches rebuilt with only the acquired records. If set, they are sent instead of the log range `slice`.
+    /// Record batches rebuilt with only the acquired records. If set, they are sent instead of the
+    /// log range `slice`.
     pub(crate) extract: Option<Vec<u8>>,
 }
 
@@ -54,18 +60,20 @@ impl Delivery {
 struct NextRead {
     position: FetchPosition,
     bound: FetchBound,
-    /// Whether the share group's settings, such as ordering by key, can cause only a few records of a batch to be acquired.
+    /// Whether the share group's settings, such as ordering by key, can cause only a few records of
+    /// a batch to be acquired.
     may_be_sparse: bool,
 }
 
 impl LeaderSharePartition {
-    /// The current offset bounds of the partition's log. Fails if this broker no longer leads it in the share partition's leader epoch.
+    /// The current offset bounds of the partition's log. Fails if this broker no longer leads it in
+    /// the share partition's leader epoch.
     pub(super) fn offsets(&self) -> Result<Offsets, ErrorCode> {
         self.log.offsets(self.leader_epoch).map_err(deposed)
     }
 
-    /// Registers the fetch as waiting and returns where to read. `None` while the partition loads, checks for an offset reset, or has a
-    /// full in-flight window.
+    /// Registers the fetch as waiting and returns where to read. `None` while the partition loads,
+    /// checks for an offset reset, or has a full in-flight window.
     fn next(&self, parked: &Arc<ParkedFetch>) -> Result<Option<NextRead>, ErrorCode> {
         self.park(parked);
         let log_start = self.offsets()?.log_start;
@@ -77,7 +85,11 @@ impl LeaderSharePartition {
             let (bound, may_be_sparse) =
                 (active.settings.bound, active.settings.partition.records_can_wait());
             (
-                active.machine.fetch_position().map(|position| NextRead { position, bound, may_be_sparse }),
+                active.machine.fetch_position().map(|position| NextRead {
+                    position,
+                    bound,
+                    may_be_sparse,
+                }),
                 false,
             )
         })?;
@@ -103,8 +115,9 @@ impl LeaderSharePartition {
         )
     }
 
-    /// Returns the number of readable bytes, to compare with `fetch.min.bytes`. Returns `u64::MAX` if waiting for more would not help:
-    /// after an error, or at the end of a segment that is not the last.
+    /// Returns the number of readable bytes, to compare with `fetch.min.bytes`. Returns `u64::MAX`
+    /// if waiting for more would not help: after an error, or at the end of a segment that is not
+    /// the last.
     pub(crate) fn available_bytes(&self, demand: &Demand<'_>) -> Result<u64, NotCached> {
         let read = match self.next(demand.parked) {
             Ok(Some(next)) => self.read(next, demand)?,
@@ -115,8 +128,8 @@ impl LeaderSharePartition {
         Ok(if has_failed || read.goes_on { u64::MAX } else { read.available })
     }
 
-    /// Acquires the available records for a share fetch. The fetch stays in the wait queues of the share partition and the log until
-    /// [`LeaderSharePartition::unpark`].
+    /// Acquires the available records for a share fetch. The fetch stays in the wait queues of the
+    /// share partition and the log until [`LeaderSharePartition::unpark`].
     ///
     /// # Errors
     /// [`NotCached`] if the disk would have to be waited for, before anything is acquired.
@@ -135,7 +148,8 @@ impl LeaderSharePartition {
             let slice = match (read.error, &read.slice) {
                 (ErrorCode::None, Some(slice)) => slice,
                 (ErrorCode::None, None) => return Ok(Ok(None)),
-                // Recompute the read position: retention has just removed the offset, or the start offset was set beyond the log end.
+                // Recompute the read position: retention has just removed the offset, or the start
+                // offset was set beyond the log end.
                 (ErrorCode::OffsetOutOfRange, _) => continue,
                 (error, _) => return Ok(Err(deposed(error))),
             };
@@ -176,8 +190,9 @@ impl LeaderSharePartition {
         Ok(Some(delivery))
     }
 
-    /// Copies the acquired records out of their batches if they are only a small part. With ordering by key, a batch of 500 records of
-    /// one key would otherwise be sent 500 times. If the copy fails, the whole batches are sent.
+    /// Copies the acquired records out of their batches if they are only a small part. With
+    /// ordering by key, a batch of 500 records of one key would otherwise be sent 500 times. If the
+    /// copy fails, the whole batches are sent.
     fn extract_if_sparse(&self, delivery: &mut Delivery, next: NextRead, mode: ReadMode) {
         let offsets = delivery.slice.end_offset_bound.0 - delivery.slice.base_offset.0;
         if next.may_be_sparse && delivery.record_count() * SPARSE_DIVISOR <= offsets {
@@ -196,11 +211,13 @@ impl LeaderSharePartition {
     fn read_failed(&self, error: WalkError) -> Result<ErrorCode, NotCached> {
         match error {
             WalkError::NotCached => Err(NotCached),
-            // If this broker has lost the leadership, report that instead of the read error, because the log may have been truncated
-            // since the read.
+            // If this broker has lost the leadership, report that instead of the read error,
+            // because the log may have been truncated since the read.
             _ if self.offsets().is_err() => Ok(ErrorCode::NotLeaderOrFollower),
             WalkError::Corrupt(why) => {
-                tracing::error!(partition = %self.log.name, why, "cannot read a batch for a share group");
+                tracing::error!(
+                    partition = %self.log.name, why, "cannot read a batch for a share group"
+                );
                 Ok(ErrorCode::CorruptMessage)
             }
             WalkError::Io(error) => Ok(self.range_failed(error)),
@@ -214,10 +231,13 @@ impl LeaderSharePartition {
     }
 }
 
-/// Maps leader epoch errors to NOT_LEADER_OR_FOLLOWER, because a share fetch carries no leader epoch.
+/// Maps leader epoch errors to NOT_LEADER_OR_FOLLOWER, because a share fetch carries no leader
+/// epoch.
 fn deposed(error: ErrorCode) -> ErrorCode {
     match error {
-        ErrorCode::FencedLeaderEpoch | ErrorCode::UnknownLeaderEpoch => ErrorCode::NotLeaderOrFollower,
+        ErrorCode::FencedLeaderEpoch | ErrorCode::UnknownLeaderEpoch => {
+            ErrorCode::NotLeaderOrFollower
+        }
         error => error,
     }
 }

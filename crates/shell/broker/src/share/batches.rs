@@ -1,7 +1,7 @@
 //! Walks the batches in a range of a segment file.
 //!
-//! Normally only batch headers are read, and the records are sent with `sendfile`. Ordering by key and scheduled delivery also read each
-//! record's key and headers, once.
+//! Normally only batch headers are read, and the records are sent with `sendfile`. Ordering by key
+//! and scheduled delivery also read each record's key and headers, once.
 
 use std::cell::RefCell;
 use std::io;
@@ -14,11 +14,14 @@ use headwater_records::{
     BatchBuilder, BatchHeader, BatchOptions, BatchView, Compression, HEADER_SIZE, Record, Scratch,
 };
 use headwater_runtime::Runtime;
-use headwater_share::{DELIVER_AT_HEADER, FetchPosition, LogBatch, RecordInfo, key_hash, parse_deliver_at};
+use headwater_share::{
+    DELIVER_AT_HEADER, FetchPosition, LogBatch, RecordInfo, key_hash, parse_deliver_at,
+};
 
 use super::decoded::{BatchKey, DecodedBatch, DecodedBatches, DecodedRecord};
 
-/// The batch size below which read-ahead is used. The following batches are probably small too, so [`READ_AHEAD_BYTES`] are read at once.
+/// The batch size below which read-ahead is used. The following batches are probably small too, so
+/// [`READ_AHEAD_BYTES`] are read at once.
 const SMALL_BATCH_BYTES: usize = 2 * 1024;
 const READ_AHEAD_BYTES: usize = 32 * 1024;
 
@@ -58,12 +61,13 @@ struct BatchPosition {
 }
 
 impl BatchPositions {
-    /// Returns the part of the log from the batch with the first acquired record to the batch with the last one; `None` if no record is
-    /// acquired.
+    /// Returns the part of the log from the batch with the first acquired record to the batch with
+    /// the last one; `None` if no record is acquired.
     pub(super) fn covering(self, acquired: &[AcquiredRecords]) -> Option<LogSlice> {
         let (from, to) = (acquired.first()?.first_offset, acquired.last()?.last_offset);
         let first = self.batches.iter().find(|batch| batch.last_offset.0 >= from)?;
-        let last = self.batches.iter().find(|batch| batch.last_offset.0 >= to).or(self.batches.last())?;
+        let last =
+            self.batches.iter().find(|batch| batch.last_offset.0 >= to).or(self.batches.last())?;
         Some(LogSlice {
             position: first.position,
             len: last.end_position - first.position,
@@ -87,8 +91,13 @@ pub(super) struct Walk<'a> {
 }
 
 impl<'a> Walk<'a> {
-    pub(super) fn new(slice: &'a LogSlice, cached: Option<&'a Runtime>, max_message_bytes: i32) -> Self {
-        let (position, max_decompressed_bytes) = (slice.position, decompressed_limit(max_message_bytes));
+    pub(super) fn new(
+        slice: &'a LogSlice,
+        cached: Option<&'a Runtime>,
+        max_message_bytes: i32,
+    ) -> Self {
+        let (position, max_decompressed_bytes) =
+            (slice.position, decompressed_limit(max_message_bytes));
         Self {
             slice,
             cached,
@@ -104,13 +113,16 @@ impl<'a> Walk<'a> {
         usize::try_from(self.slice.position + self.slice.len - self.position).unwrap_or(usize::MAX)
     }
 
-    /// Returns `len` bytes at the current file position. If they are not buffered, reads up to `read_len` bytes.
+    /// Returns `len` bytes at the current file position. If they are not buffered, reads up to
+    /// `read_len` bytes.
     fn bytes(&mut self, len: usize, read_len: usize) -> Result<&[u8], WalkError> {
         if self.position + len as u64 > self.buffer_position + self.buffer.len() as u64 {
             self.buffer.resize(read_len.max(len).min(self.bytes_left()), 0);
             self.buffer_position = self.position;
             let read = match self.cached {
-                Some(runtime) => runtime.read_nowait(&*self.slice.file, &mut self.buffer, self.position),
+                Some(runtime) => {
+                    runtime.read_nowait(&*self.slice.file, &mut self.buffer, self.position)
+                }
                 None => self.slice.file.read_at(&mut self.buffer, self.position).map(Some),
             };
             if read.map_err(WalkError::Io)?.ok_or(WalkError::NotCached)? < self.buffer.len() {
@@ -121,9 +133,11 @@ impl<'a> Walk<'a> {
         Ok(&self.buffer[start..start + len])
     }
 
-    /// Advances to the next record batch and returns its header; `None` if no complete batch remains.
+    /// Advances to the next record batch and returns its header; `None` if no complete batch
+    /// remains.
     pub(super) fn next_header(&mut self) -> Result<Option<BatchHeader>, WalkError> {
-        let read_len = if (1..SMALL_BATCH_BYTES).contains(&self.size) { READ_AHEAD_BYTES } else { 0 };
+        let read_len =
+            if (1..SMALL_BATCH_BYTES).contains(&self.size) { READ_AHEAD_BYTES } else { 0 };
         self.position += std::mem::take(&mut self.size) as u64;
         let left = self.bytes_left();
         let header = match BatchHeader::parse(self.bytes(HEADER_SIZE.min(left), read_len)?) {
@@ -138,7 +152,8 @@ impl<'a> Walk<'a> {
     /// Visits the records of the current batch.
     pub(super) fn records(&mut self, mut visit: impl FnMut(Record<'_>)) -> Result<(), WalkError> {
         let limit = self.max_decompressed_bytes;
-        let batch = BatchView::parse(self.bytes(self.size, self.size + HEADER_SIZE)?).map_err(corrupt)?;
+        let batch =
+            BatchView::parse(self.bytes(self.size, self.size + HEADER_SIZE)?).map_err(corrupt)?;
         batch.verify_crc().map_err(corrupt)?;
         let mut space = Vec::new();
         let records = SCRATCH.with_borrow_mut(|scratch| batch.records(scratch, &mut space, limit));
@@ -157,24 +172,34 @@ impl<'a> Walk<'a> {
             && let Some(header) = self.next_header()?
         {
             let (base_offset, last_offset) = (self.base_offset(&header)?, header.last_offset());
-            // Skip an empty batch without a producer id, as if it were aborted. Such batches fill offset gaps in a copied topic and can
-            // span billions of offsets, which a consumer would otherwise acknowledge one by one.
+            // Skip an empty batch without a producer id, as if it were aborted. Such batches fill
+            // offset gaps in a copied topic and can span billions of offsets, which a consumer
+            // would otherwise acknowledge one by one.
             let aborted = (header.record_count == 0 && !header.has_producer_id())
                 || (header.is_transactional() && aborted.iter().any(|it| is_part_of(&header, it)));
-            let mut records = position.inspect_from.filter(|from| last_offset >= *from).map(|_| Vec::new());
+            let mut records =
+                position.inspect_from.filter(|from| last_offset >= *from).map(|_| Vec::new());
             if let Some(records) = records.as_mut().filter(|_| !aborted && !header.is_control()) {
                 self.records(|record| records.push(inspect(&record)))?;
             }
             batches.push(LogBatch { base_offset, last_offset, aborted, records });
             let end_position = self.position + self.size as u64;
-            places.push(BatchPosition { base_offset, last_offset, position: self.position, end_position });
+            places.push(BatchPosition {
+                base_offset,
+                last_offset,
+                position: self.position,
+                end_position,
+            });
             offsets += last_offset.0 - base_offset.max(position.offset).0 + 1;
         }
-        Ok(ScannedBatches { batches, places: BatchPositions { slice: self.slice.clone(), batches: places } })
+        Ok(ScannedBatches {
+            batches,
+            places: BatchPositions { slice: self.slice.clone(), batches: places },
+        })
     }
 
-    /// The first offset of the current batch. In message formats before Kafka 0.11 it is read from the records, because a compressed
-    /// message's header has only the last offset.
+    /// The first offset of the current batch. In message formats before Kafka 0.11 it is read from
+    /// the records, because a compressed message's header has only the last offset.
     fn base_offset(&mut self, header: &BatchHeader) -> Result<Offset, WalkError> {
         let mut base_offset = header.base_offset;
         if header.magic < 2 {
@@ -183,8 +208,8 @@ impl<'a> Walk<'a> {
         Ok(base_offset)
     }
 
-    /// Re-encodes only the acquired records as uncompressed batches. They keep their original offsets, so the batches can have gaps, as
-    /// after compaction.
+    /// Re-encodes only the acquired records as uncompressed batches. They keep their original
+    /// offsets, so the batches can have gaps, as after compaction.
     pub(super) fn extract(
         mut self,
         acquired: &[AcquiredRecords],
@@ -200,16 +225,20 @@ impl<'a> Walk<'a> {
             if header.magic < 2 || header.is_control() {
                 extract.extend_from_slice(self.bytes(self.size, 0)?);
             } else if overlaps(header.base_offset, header.last_offset()) {
-                let options =
-                    BatchOptions { compression: Compression::default(), ..BatchOptions::of(&header) };
+                let options = BatchOptions {
+                    compression: Compression::default(),
+                    ..BatchOptions::of(&header)
+                };
                 let mut builder = BatchBuilder::new(options);
                 let key = BatchKey::of(partition, &header);
                 if let Some(records) = cache.get(key) {
                     for range in acquired {
                         let first = records.partition_point(|it| it.offset.0 < range.first_offset);
-                        let wanted =
-                            records[first..].iter().take_while(|it| it.offset.0 <= range.last_offset);
-                        wanted.for_each(|record| record.append_to(&mut builder, header.base_offset));
+                        let wanted = records[first..]
+                            .iter()
+                            .take_while(|it| it.offset.0 <= range.last_offset);
+                        wanted
+                            .for_each(|record| record.append_to(&mut builder, header.base_offset));
                     }
                 } else {
                     let mut decoded = DecodedBatch::default();
@@ -230,17 +259,18 @@ impl<'a> Walk<'a> {
     }
 }
 
-/// Whether a batch belongs to an aborted transaction. The abort marker does not: as in Apache Kafka, a consumer acquires it like a
-/// commit marker and acknowledges it as a gap.
+/// Whether a batch belongs to an aborted transaction. The abort marker does not: as in Apache
+/// Kafka, a consumer acquires it like a commit marker and acknowledges it as a gap.
 fn is_part_of(batch: &BatchHeader, transaction: &AbortedTransaction) -> bool {
     batch.producer_id == transaction.producer_id
         && (transaction.first_offset..transaction.last_offset).contains(&batch.base_offset)
 }
 
-/// Extracts a record's key hash and delivery time. If the delivery time header is repeated, the last one applies, as with
-/// `Headers.lastHeader`.
+/// Extracts a record's key hash and delivery time. If the delivery time header is repeated, the
+/// last one applies, as with `Headers.lastHeader`.
 fn inspect(record: &Record<'_>) -> RecordInfo {
-    let deliver_at = record.headers().filter(|header| header.key == DELIVER_AT_HEADER.as_bytes()).last();
+    let deliver_at =
+        record.headers().filter(|header| header.key == DELIVER_AT_HEADER.as_bytes()).last();
     RecordInfo {
         offset: record.offset,
         key_hash: record.key.map(key_hash),

@@ -1,8 +1,9 @@
 //! Writes dead letters (KIP-1191), with the headers and settings of Kafka 4.4.
 //!
-//! The broker writes dead letters with its own permissions, so the topic must have the configured name prefix and
-//! `errors.deadletterqueue.group.enable`. They are written with `acks=all` to the source partition's index modulo the partition count.
-//! After a failure all are written again, so duplicates are possible.
+//! The broker writes dead letters with its own permissions, so the topic must have the configured
+//! name prefix and `errors.deadletterqueue.group.enable`. They are written with `acks=all` to the
+//! source partition's index modulo the partition count. After a failure all are written again, so
+//! duplicates are possible.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,16 +27,19 @@ use super::{LeaderSharePartition, ShareContext};
 use crate::inter_broker::{InternalProducer, PRODUCE_TIMEOUT};
 
 const CONSENT: &str = "errors.deadletterqueue.group.enable";
-/// The approximate size of a batch of dead-letter records, and of one read from the source partition.
+/// The approximate size of a batch of dead-letter records, and of one read from the source
+/// partition.
 const BATCH_BYTES: usize = 256 * 1024;
 /// The approximate size of a dead-letter record's headers.
 const HEADER_BYTES: usize = 256;
-/// The interval at which a read that is waiting for a remote storage download is retried, even if no completion notification arrives.
+/// The interval at which a read that is waiting for a remote storage download is retried, even if
+/// no completion notification arrives.
 const DOWNLOAD_RECHECK: Duration = Duration::from_millis(500);
 
 /// The key and the value of a record.
 type Content = (Option<Vec<u8>>, Option<Vec<u8>>);
-/// The keys and values that one log read found for dead-lettering, by offset, and the end of the offset range that the read covered.
+/// The keys and values that one log read found for dead-lettering, by offset, and the end of the
+/// offset range that the read covered.
 type RecordsByOffset = (BTreeMap<Offset, Content>, Offset);
 
 /// A write to a dead-letter topic failed.
@@ -72,7 +76,8 @@ pub(super) enum WriteError {
 struct DeadLetterRecord<'a> {
     offset: Offset,
     due: &'a DeadLetter,
-    /// The original key and value; `None` if the group does not copy records, or the record is no longer in the log.
+    /// The original key and value; `None` if the group does not copy records, or the record is no
+    /// longer in the log.
     copy: Option<Content>,
 }
 
@@ -101,7 +106,12 @@ pub(super) async fn write(
             }
             let copy: Option<Content> = copies.remove(&offset);
             bytes += HEADER_BYTES
-                + copy.iter().flat_map(|(key, value)| [key, value]).flatten().map(Vec::len).sum::<usize>();
+                + copy
+                    .iter()
+                    .flat_map(|(key, value)| [key, value])
+                    .flatten()
+                    .map(Vec::len)
+                    .sum::<usize>();
             letters.push(DeadLetterRecord { offset, due, copy });
             if bytes >= BATCH_BYTES {
                 writer.send(&std::mem::take(&mut letters)).await?;
@@ -129,7 +139,8 @@ impl ShareContext {
     }
 }
 
-/// The target partition in the dead-letter topic, if that topic may be used. Creates the topic if the broker's settings allow it.
+/// The target partition in the dead-letter topic, if that topic may be used. Creates the topic if
+/// the broker's settings allow it.
 async fn destination(
     context: &ShareContext,
     name: &str,
@@ -140,7 +151,9 @@ async fn destination(
     if !is_allowed_name(name, prefix) {
         return Err(WriteError::ForbiddenName { prefix: prefix.clone() });
     }
-    if settings.share.create_dead_letter_topics && context.server.image().topics.by_name(name).is_none() {
+    if settings.share.create_dead_letter_topics
+        && context.server.image().topics.by_name(name).is_none()
+    {
         create(context, name).await?;
     }
     let image = context.server.image();
@@ -158,27 +171,44 @@ async fn create(context: &ShareContext, name: &str) -> Result<(), WriteError> {
         name: name.to_owned(),
         num_partitions: -1,
         replication_factor: -1,
-        configs: vec![CreatableTopicConfig { name: CONSENT.to_owned(), value: Some("true".to_owned()) }],
+        configs: vec![CreatableTopicConfig {
+            name: CONSENT.to_owned(),
+            value: Some("true".to_owned()),
+        }],
         ..CreatableTopic::default()
     };
     let request = CreateTopicsRequest { topics: vec![topic], ..CreateTopicsRequest::default() };
-    let created = context.server.runtime.timeout(PRODUCE_TIMEOUT, context.server.quorum.ask(request)).await;
+    let created =
+        context.server.runtime.timeout(PRODUCE_TIMEOUT, context.server.quorum.ask(request)).await;
     let response = created.ok().and_then(Result::ok).ok_or(WriteError::NoController)?;
-    match response.topics.into_iter().map(|it| (ErrorCode::from_code(it.error_code), it.error_message)).next()
+    match response
+        .topics
+        .into_iter()
+        .map(|it| (ErrorCode::from_code(it.error_code), it.error_message))
+        .next()
     {
         None | Some((ErrorCode::None | ErrorCode::TopicAlreadyExists, _)) => Ok(()),
-        Some((code, message)) => Err(WriteError::Create { code, message: message.unwrap_or_default() }),
+        Some((code, message)) => {
+            Err(WriteError::Create { code, message: message.unwrap_or_default() })
+        }
     }
 }
 
-/// Reads the original records for dead letters, waiting if they must be downloaded from remote storage. Failing instead would restart the
-/// dead-letter write, which might never find all its records cached at once.
-async fn await_records(source: &LeaderSharePartition, from: Offset) -> Result<RecordsByOffset, WriteError> {
+/// Reads the original records for dead letters, waiting if they must be downloaded from remote
+/// storage. Failing instead would restart the dead-letter write, which might never find all its
+/// records cached at once.
+async fn await_records(
+    source: &LeaderSharePartition,
+    from: Offset,
+) -> Result<RecordsByOffset, WriteError> {
     let (context, parked) = (&source.context, Arc::new(ParkedFetch::default()));
     loop {
-        let (log, remote, park) = (Arc::clone(&source.log), context.remote.clone(), Arc::clone(&parked));
-        if let Some(copies) =
-            context.cold_reads.run(move || read_records(remote.as_deref(), &log, from, &park)).await?
+        let (log, remote, park) =
+            (Arc::clone(&source.log), context.remote.clone(), Arc::clone(&parked));
+        if let Some(copies) = context
+            .cold_reads
+            .run(move || read_records(remote.as_deref(), &log, from, &park))
+            .await?
         {
             return Ok(copies);
         }
@@ -186,8 +216,8 @@ async fn await_records(source: &LeaderSharePartition, from: Offset) -> Result<Re
     }
 }
 
-/// Reads the records to copy to a dead-letter topic, starting at offset `from`. Returns `None` while they are being downloaded from
-/// remote storage. May block on the disk.
+/// Reads the records to copy to a dead-letter topic, starting at offset `from`. Returns `None`
+/// while they are being downloaded from remote storage. May block on the disk.
 fn read_records(
     remote: Option<&RemoteLogManager>,
     log: &Arc<Partition>,
@@ -203,8 +233,9 @@ fn read_records(
         current_leader_epoch: LeaderEpoch::NONE,
         last_fetched_epoch: LeaderEpoch::NONE,
     };
-    let read = RemoteLogManager::read(remote, log, ReadMode::MayWait, &request, remote.and(Some(park)))
-        .expect("the read may wait");
+    let read =
+        RemoteLogManager::read(remote, log, ReadMode::MayWait, &request, remote.and(Some(park)))
+            .expect("the read may wait");
     if remote.is_some() {
         log.unpark(park);
     }
@@ -212,7 +243,8 @@ fn read_records(
     let slice = match (read.error, read.slice) {
         (ErrorCode::None, Some(slice)) => slice,
         _ if read.is_downloading => return Ok(None),
-        // Fail if the high watermark has not reached the record: a new leader may not know yet that it is committed.
+        // Fail if the high watermark has not reached the record: a new leader may not know yet that
+        // it is committed.
         (ErrorCode::None, None) if from >= read.high_watermark => {
             return Err(WriteError::AboveHighWatermark);
         }
@@ -225,22 +257,25 @@ fn read_records(
             end = header.next_offset();
             if !header.is_control() {
                 walk.records(|it| {
-                    drop(records.insert(it.offset, (it.key.map(Vec::from), it.value.map(Vec::from))))
+                    drop(
+                        records.insert(it.offset, (it.key.map(Vec::from), it.value.map(Vec::from))),
+                    )
                 })?;
             }
         }
         Ok(())
     };
     match copy() {
-        // If the original record is corrupt, still write its dead-letter record, but without the key and value.
+        // If the original record is corrupt, still write its dead-letter record, but without the
+        // key and value.
         Ok(()) | Err(WalkError::Corrupt(_)) => Ok(Some((records, end))),
         Err(error) => Err(WriteError::Read(error)),
     }
 }
 
 impl Writer<'_> {
-    /// Sends dead-letter records, halving a batch that is too large for the topic. A single oversized record is sent without the
-    /// original key and value.
+    /// Sends dead-letter records, halving a batch that is too large for the topic. A single
+    /// oversized record is sent without the original key and value.
     async fn send(&self, letters: &[DeadLetterRecord<'_>]) -> Result<(), WriteError> {
         let mut parts = vec![(letters, true)];
         while let Some((part, with_copies)) = parts.pop() {
@@ -263,8 +298,8 @@ impl Writer<'_> {
         let (source, now_ms) = (self.source, self.source.now().wall_ms);
         let (partition, mut builder) =
             (source.key.partition.0.to_string(), BatchBuilder::new(BatchOptions::default()));
-        // Add the source topic id and leader epoch as headers, so that a reader can check whether the source offset still holds the same
-        // record.
+        // Add the source topic id and leader epoch as headers, so that a reader can check whether
+        // the source offset still holds the same record.
         let topic_id = source.key.topic_id.to_string();
         let leader_epoch = source.leader_epoch.0.to_string();
         for DeadLetterRecord { offset, due, copy } in letters {
@@ -279,8 +314,8 @@ impl Writer<'_> {
                 ("__dlq.errors.topic.id", &topic_id),
                 ("__dlq.errors.leader.epoch", &leader_epoch),
             ];
-            let headers =
-                headers.map(|(key, value)| Header { key: key.as_bytes(), value: Some(value.as_bytes()) });
+            let headers = headers
+                .map(|(key, value)| Header { key: key.as_bytes(), value: Some(value.as_bytes()) });
             let (key, value) = copy.as_ref().filter(|_| with_copies).unwrap_or(&(None, None));
             builder.append(now_ms, key.as_deref(), value.as_deref(), &headers);
         }

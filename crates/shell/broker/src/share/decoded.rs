@@ -1,7 +1,7 @@
 //! A broker's cache of decoded batches.
 //!
-//! When a share group orders deliveries by key, a batch of n records with the same key takes n deliveries. Without this cache, each would
-//! decompress the batch, at a total cost of O(n²).
+//! When a share group orders deliveries by key, a batch of n records with the same key takes n
+//! deliveries. Without this cache, each would decompress the batch, at a total cost of O(n²).
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};
@@ -10,13 +10,15 @@ use headwater_base::{LeaderEpoch, Offset, TopicIdPartition};
 use headwater_records::{BatchBuilder, BatchHeader, Header, Record};
 use headwater_runtime::sync::lock;
 
-/// The capacity of the decoded batch cache, for all share partitions together. The oldest batches are evicted first.
+/// The capacity of the decoded batch cache, for all share partitions together. The oldest batches
+/// are evicted first.
 const CAPACITY_BYTES: usize = 32 << 20;
-/// The minimum record count of a cached batch. A smaller batch is cheap enough to decode for each delivery.
+/// The minimum record count of a cached batch. A smaller batch is cheap enough to decode for each
+/// delivery.
 const MIN_RECORDS: usize = 16;
 
-/// The cache key of a decoded batch. The leader epoch and CRC distinguish batches at the same offset before and after a truncation or
-/// compaction.
+/// The cache key of a decoded batch. The leader epoch and CRC distinguish batches at the same
+/// offset before and after a truncation or compaction.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct BatchKey {
     partition: TopicIdPartition,
@@ -53,28 +55,43 @@ impl From<Record<'_>> for DecodedRecord {
             timestamp: record.timestamp,
             key: record.key.map(Vec::from),
             value: record.value.map(Vec::from),
-            headers: record.headers().map(|it| (it.key.to_vec(), it.value.map(Vec::from))).collect(),
+            headers: record
+                .headers()
+                .map(|it| (it.key.to_vec(), it.value.map(Vec::from)))
+                .collect(),
         }
     }
 }
 
 impl DecodedRecord {
     pub(super) fn append_to(&self, builder: &mut BatchBuilder, base_offset: Offset) {
-        let headers: Vec<_> =
-            self.headers.iter().map(|(key, value)| Header { key, value: value.as_deref() }).collect();
+        let headers: Vec<_> = self
+            .headers
+            .iter()
+            .map(|(key, value)| Header { key, value: value.as_deref() })
+            .collect();
         let delta = (self.offset.0 - base_offset.0) as i32;
-        builder.append_at(delta, self.timestamp, self.key.as_deref(), self.value.as_deref(), &headers);
+        builder.append_at(
+            delta,
+            self.timestamp,
+            self.key.as_deref(),
+            self.value.as_deref(),
+            &headers,
+        );
     }
 
     fn memory_bytes(&self) -> usize {
         let len = |bytes: &Option<Vec<u8>>| bytes.as_ref().map_or(0, Vec::len);
-        let headers =
-            self.headers.iter().map(|(key, value)| size_of::<DecodedHeader>() + key.len() + len(value));
+        let headers = self
+            .headers
+            .iter()
+            .map(|(key, value)| size_of::<DecodedHeader>() + key.len() + len(value));
         size_of::<Self>() + len(&self.key) + len(&self.value) + headers.sum::<usize>()
     }
 }
 
-/// Collects a batch's decoded records for the cache. Collection stops once they exceed the cache's capacity.
+/// Collects a batch's decoded records for the cache. Collection stops once they exceed the cache's
+/// capacity.
 #[derive(Default)]
 pub(super) struct DecodedBatch {
     records: Vec<DecodedRecord>,
@@ -141,7 +158,12 @@ mod tests {
     #[test]
     fn the_oldest_batch_is_evicted_and_an_incomplete_one_is_never_cached() {
         let partition = TopicIdPartition { topic_id: Uuid(1), partition: PartitionIndex(0) };
-        let key = |crc| BatchKey { partition, base_offset: Offset::ZERO, leader_epoch: LeaderEpoch(0), crc };
+        let key = |crc| BatchKey {
+            partition,
+            base_offset: Offset::ZERO,
+            leader_epoch: LeaderEpoch(0),
+            crc,
+        };
         let cache = DecodedBatches::default();
         for (crc, mebibytes) in [(0, 20), (1, 20), (2, 40)] {
             let mut batch = DecodedBatch::default();
@@ -156,7 +178,10 @@ mod tests {
             }
             cache.insert(key(crc), batch);
         }
-        assert_eq!([0, 1, 2].map(|crc| cache.get(key(crc)).map(|it| it.len())), [None, Some(20), None]);
+        assert_eq!(
+            [0, 1, 2].map(|crc| cache.get(key(crc)).map(|it| it.len())),
+            [None, Some(20), None]
+        );
         cache.remove_partition(partition);
         assert!(cache.get(key(1)).is_none());
     }

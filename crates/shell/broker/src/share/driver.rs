@@ -1,5 +1,5 @@
-//! The background task of one share partition: loads its state, performs its share state writes, produces its dead letters, and runs its
-//! timers.
+//! The background task of one share partition: loads its state, performs its share state writes,
+//! produces its dead letters, and runs its timers.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -15,10 +15,11 @@ use super::load::{Stored, load};
 use super::settings::DeadLetterTopic;
 use super::{LeaderSharePartition, dead_letters};
 
-/// How long a share partition delays deliveries while it asks the share coordinator whether the group's offsets were reset.
+/// How long a share partition delays deliveries while it asks the share coordinator whether the
+/// group's offsets were reset.
 const RESET_CHECK_TIMEOUT: Duration = Duration::from_secs(1);
-/// How long redelivery back-offs are kept for a group without consumers. Without a limit, those of a deleted group would never be
-/// freed.
+/// How long redelivery back-offs are kept for a group without consumers. Without a limit, those of
+/// a deleted group would never be freed.
 const BACKOFF_RETENTION: Duration = Duration::from_hours(7 * 24);
 
 struct Driver<'a> {
@@ -30,7 +31,8 @@ struct Driver<'a> {
     was_full: bool,
 }
 
-/// Serves a share partition until it is unused, fenced or no longer led. Returns the error for its remaining requests.
+/// Serves a share partition until it is unused, fenced or no longer led. Returns the error for its
+/// remaining requests.
 pub(super) async fn run(partition: &LeaderSharePartition) -> ErrorCode {
     let serve = async {
         let stored = Cell::new(load(partition).await?);
@@ -52,13 +54,16 @@ pub(super) async fn run(partition: &LeaderSharePartition) -> ErrorCode {
     }
 }
 
-/// After a share partition is closed, keeps its records' redelivery back-offs in memory in case it is loaded again. Completes when a new
-/// load has taken them over, the leader epoch ends, or `BACKOFF_RETENTION` has passed.
+/// After a share partition is closed, keeps its records' redelivery back-offs in memory in case it
+/// is loaded again. Completes when a new load has taken them over, the leader epoch ends, or
+/// `BACKOFF_RETENTION` has passed.
 pub(super) async fn keep_backoffs(partition: &LeaderSharePartition) {
     let server = &partition.context.server;
     let (mut images, deadline) = (server.quorum.images(), server.runtime.now() + BACKOFF_RETENTION);
     while partition.has_kept_backoffs() && partition.offsets().is_ok() {
-        let woken = server.runtime.timeout_at(deadline, select2(partition.work.notified(), images.changed()));
+        let woken = server
+            .runtime
+            .timeout_at(deadline, select2(partition.work.notified(), images.changed()));
         if matches!(woken.await, Err(_) | Ok(Either::Second(Err(_)))) {
             return;
         }
@@ -84,11 +89,15 @@ async fn follow_metadata(partition: &LeaderSharePartition) -> Result<(), ErrorCo
     Ok(())
 }
 
-/// Watches for a reset or deletion of the share group's offsets, and then returns an error, so that the next fetch loads the new state.
+/// Watches for a reset or deletion of the share group's offsets, and then returns an error, so that
+/// the next fetch loads the new state.
 ///
-/// Fails if the group's offsets were reset while this share partition was loaded. A reset needs a group without members, but the share
-/// session of an evicted member keeps the partition loaded.
-async fn detect_reset(partition: &LeaderSharePartition, stored: &Cell<Stored>) -> Result<(), ErrorCode> {
+/// Fails if the group's offsets were reset while this share partition was loaded. A reset needs a
+/// group without members, but the share session of an evicted member keeps the partition loaded.
+async fn detect_reset(
+    partition: &LeaderSharePartition,
+    stored: &Cell<Stored>,
+) -> Result<(), ErrorCode> {
     let server = &partition.context.server;
     loop {
         partition.check_due.notified().await;
@@ -97,12 +106,13 @@ async fn detect_reset(partition: &LeaderSharePartition, stored: &Cell<Stored>) -
         match server.runtime.timeout(RESET_CHECK_TIMEOUT, read).await {
             _ if !server.config.groups().share.stores_state => {}
             Ok(Ok(found))
-                if found.state_epoch != known.state_epoch || found.start_offset < known.start_offset =>
+                if found.state_epoch != known.state_epoch
+                    || found.start_offset < known.start_offset =>
             {
                 return Err(ErrorCode::NotLeaderOrFollower);
             }
-            // Ignore share coordinator errors that do not indicate an offset reset. The next write of the share state fails with them
-            // too.
+            // Ignore share coordinator errors that do not indicate an offset reset. The next write
+            // of the share state fails with them too.
             Ok(_) => {}
             Err(_) => partition.check_due.notify_one(),
         }
@@ -119,10 +129,13 @@ impl<'a> Driver<'a> {
             if self.write.is_none() && self.dead_letters.is_none() && partition.close_if_unused() {
                 return Ok(());
             }
-            let due =
-                timer_ms.map_or(Tick::NEVER, |ms| Tick(ms.max(0).cast_unsigned().saturating_mul(1_000_000)));
+            let due = timer_ms.map_or(Tick::NEVER, |ms| {
+                Tick(ms.max(0).cast_unsigned().saturating_mul(1_000_000))
+            });
             let woken = runtime.timeout_at(due, partition.work.notified());
-            match select3(completion(&mut self.write), completion(&mut self.dead_letters), woken).await {
+            match select3(completion(&mut self.write), completion(&mut self.dead_letters), woken)
+                .await
+            {
                 Either3::First(outcome) => self.write_completed(outcome)?,
                 Either3::Second(outcome) => self.dead_letters_completed(&outcome)?,
                 Either3::Third(_) => {}
@@ -130,22 +143,28 @@ impl<'a> Driver<'a> {
         }
     }
 
-    /// Handles expired timers and starts pending state writes and dead letters. Returns the share partition's next deadline.
+    /// Handles expired timers and starts pending state writes and dead letters. Returns the share
+    /// partition's next deadline.
     fn start_work(&mut self) -> Result<Option<i64>, ErrorCode> {
         let work = self.partition.step(|active, now| {
-            let is_due =
-                active.machine.next_deadline_ms(now).is_some_and(|due_ms| due_ms <= now.monotonic_ms);
+            let is_due = active
+                .machine
+                .next_deadline_ms(now)
+                .is_some_and(|due_ms| due_ms <= now.monotonic_ms);
             if is_due {
                 active.machine.expire(now);
             }
             active.drain(now);
-            // Keep a running timer even if nothing is due at its deadline any more. New acquisition locks then need not wake this task to
-            // set a timer.
+            // Keep a running timer even if nothing is due at its deadline any more. New acquisition
+            // locks then need not wake this task to set a timer.
             let kept = active.timer_ms.filter(|timer_ms| *timer_ms > now.monotonic_ms);
             active.timer_ms = active.machine.next_deadline_ms(now).into_iter().chain(kept).min();
-            let letters =
-                active.dead_letters.take().map(|letters| (active.settings.dead_letters.clone(), letters));
-            let is_full = active.settings.partition.records_can_wait() && active.machine.stats().window_full;
+            let letters = active
+                .dead_letters
+                .take()
+                .map(|letters| (active.settings.dead_letters.clone(), letters));
+            let is_full =
+                active.settings.partition.records_can_wait() && active.machine.stats().window_full;
             ((active.write.take(), letters, active.timer_ms, is_full), is_due)
         })?;
         let (write, letters, timer_ms, is_full) = work.expect("the partition is loaded");
@@ -156,14 +175,21 @@ impl<'a> Driver<'a> {
             self.dead_letters = Some(self.write_dead_letters(topic, letters));
         }
         if !std::mem::replace(&mut self.was_full, is_full) && is_full {
-            self.warn("share partition is at its limit of unfinished records; later records wait", "");
+            self.warn(
+                "share partition is at its limit of unfinished records; later records wait",
+                "",
+            );
         }
         Ok(timer_ms)
     }
 
     fn write_state(&self, write: StateWrite) -> LocalBoxFuture<'a, Result<(), ErrorCode>> {
         let LeaderSharePartition { key, leader_epoch, context, .. } = self.partition;
-        planted!(context.server.runtime.planted(), ShareStateNotWritten, return Box::pin(async { Ok(()) }));
+        planted!(
+            context.server.runtime.planted(),
+            ShareStateNotWritten,
+            return Box::pin(async { Ok(()) })
+        );
         let stored = self.stored;
         let written = Stored { start_offset: write.start_offset, ..stored.get() };
         let write = WriteState {
@@ -175,19 +201,24 @@ impl<'a> Driver<'a> {
         Box::pin(async move { context.persist(write).await.map(|()| stored.set(written)) })
     }
 
-    /// Handles the result of a state write. Any error except COORDINATOR_NOT_AVAILABLE closes the share partition, because the stored
-    /// state no longer matches the loaded one.
+    /// Handles the result of a state write. Any error except COORDINATOR_NOT_AVAILABLE closes the
+    /// share partition, because the stored state no longer matches the loaded one.
     fn write_completed(&mut self, outcome: Result<(), ErrorCode>) -> Result<(), ErrorCode> {
-        self.partition
-            .step(|active, now| (active.machine.write_completed(now, outcome.map_err(client_error)), true))?;
+        self.partition.step(|active, now| {
+            (active.machine.write_completed(now, outcome.map_err(client_error)), true)
+        })?;
         let Err(error) = outcome else { return Ok(()) };
         self.partition.context.metrics.state_write_failures.add_shared(1);
         self.warn("cannot write share state", error.name());
-        if error == ErrorCode::CoordinatorNotAvailable { Ok(()) } else { Err(ErrorCode::NotLeaderOrFollower) }
+        if error == ErrorCode::CoordinatorNotAvailable {
+            Ok(())
+        } else {
+            Err(ErrorCode::NotLeaderOrFollower)
+        }
     }
 
-    /// Writes a share group's pending dead letters to `topic`. Writes nothing if `topic` is `None`, which means that the group has
-    /// disabled dead letters in the meantime.
+    /// Writes a share group's pending dead letters to `topic`. Writes nothing if `topic` is `None`,
+    /// which means that the group has disabled dead letters in the meantime.
     fn write_dead_letters(
         &self,
         topic: Option<DeadLetterTopic>,
@@ -197,18 +228,26 @@ impl<'a> Driver<'a> {
         Box::pin(async move {
             let Some(topic) = topic else { return Ok(()) };
             let written = dead_letters::write(partition, &topic, &letters).await;
-            planted!(partition.context.server.runtime.planted(), ShareArchivesWithoutLetter, return Ok(()));
+            planted!(
+                partition.context.server.runtime.planted(),
+                ShareArchivesWithoutLetter,
+                return Ok(())
+            );
             written.map_err(|cause| DeadLetterError { topic: topic.name, cause })
         })
     }
 
-    fn dead_letters_completed(&mut self, outcome: &Result<(), DeadLetterError>) -> Result<(), ErrorCode> {
+    fn dead_letters_completed(
+        &mut self,
+        outcome: &Result<(), DeadLetterError>,
+    ) -> Result<(), ErrorCode> {
         if let Err(why) = outcome {
             self.partition.context.metrics.dead_letter_failures.add_shared(1);
             self.warn("cannot write dead letters; their records wait", &why.to_string());
         }
-        self.partition
-            .step(|active, now| (active.machine.dead_letters_completed(now, outcome.is_ok()), true))?;
+        self.partition.step(|active, now| {
+            (active.machine.dead_letters_completed(now, outcome.is_ok()), true)
+        })?;
         Ok(())
     }
 

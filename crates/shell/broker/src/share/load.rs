@@ -1,4 +1,5 @@
-//! Loads a share partition. Before any record is delivered, ensures that its start offset is persisted and is valid in this leader's log.
+//! Loads a share partition. Before any record is delivered, ensures that its start offset is
+//! persisted and is valid in this leader's log.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -6,7 +7,9 @@ use std::time::Duration;
 use headwater_base::{ErrorCode, LeaderEpoch, Offset, planted};
 use headwater_remote::TimeQuery;
 use headwater_runtime::LineLimit;
-use headwater_share::state::{InitializeState, ReadState, ReadStateSummary, StoredState, WriteState};
+use headwater_share::state::{
+    InitializeState, ReadState, ReadStateSummary, StoredState, WriteState,
+};
 use headwater_share::{SharePartition, StateWrite, client_error};
 
 use super::partition::Active;
@@ -16,7 +19,8 @@ use super::{LeaderSharePartition, StateOperation};
 /// The delay before fetches get a load error, so that clients do not retry in a tight loop.
 const LOAD_FAILURE_PAUSE: Duration = Duration::from_millis(500);
 
-/// The state epoch and start offset that the share coordinator is known to have stored for a share partition.
+/// The state epoch and start offset that the share coordinator is known to have stored for a share
+/// partition.
 #[derive(Clone, Copy)]
 pub(super) struct Stored {
     pub(super) state_epoch: i32,
@@ -25,14 +29,16 @@ pub(super) struct Stored {
 
 /// Reads the stored state and activates the partition.
 pub(super) async fn load(partition: &LeaderSharePartition) -> Result<Stored, ErrorCode> {
-    let StoredState { state_epoch, mut start_offset, batches } = read_valid_state(partition).await?;
+    let StoredState { state_epoch, mut start_offset, batches } =
+        read_valid_state(partition).await?;
     let mut stored = Stored { state_epoch, start_offset };
     let is_new = start_offset < Offset::ZERO;
     let mut has_unstored_count = false;
     if is_new {
         let reset = partition.settings().reset;
         start_offset = resolve_start(partition, reset).await?;
-        // Store the resolved start offset. Otherwise the next leader would resolve `latest` again and skip the records in between.
+        // Store the resolved start offset. Otherwise the next leader would resolve `latest` again
+        // and skip the records in between.
         if reset != OffsetReset::Earliest {
             has_unstored_count = partition.offsets()?.log_end == Offset::ZERO;
             let delivery_complete_count = if has_unstored_count { -1 } else { 0 };
@@ -58,21 +64,25 @@ pub(super) async fn load(partition: &LeaderSharePartition) -> Result<Stored, Err
     Ok(stored)
 }
 
-/// Reads a share partition's state from the share coordinator, which fences the previous leader. Discards the state of offsets that the
-/// log has lost.
+/// Reads a share partition's state from the share coordinator, which fences the previous leader.
+/// Discards the state of offsets that the log has lost.
 async fn read_valid_state(partition: &LeaderSharePartition) -> Result<StoredState, ErrorCode> {
     let current = partition.leader_epoch;
     let read = ReadState { key: partition.key.clone(), leader_epoch: current };
-    // Look up the previously stored leader epoch first, because reading the share state replaces it with the current epoch.
+    // Look up the previously stored leader epoch first, because reading the share state replaces it
+    // with the current epoch.
     let previous = if current.0 > 0 { stored_leader_epoch(partition).await? } else { current };
-    let rewound = if previous < current { rewind_before_fencing(partition, previous).await? } else { None };
+    let rewound =
+        if previous < current { rewind_before_fencing(partition, previous).await? } else { None };
     let state = persist(partition, read.clone()).await?;
     let state_epoch = state.state_epoch;
-    // Check the share state against the log again, because the previous leader could write to it until this read fenced that leader.
+    // Check the share state against the log again, because the previous leader could write to it
+    // until this read fenced that leader.
     let valid = match (valid_part(partition, &state, previous)?, rewound) {
         (Some(valid), _) => {
-            // The share state refers to offsets that appear truncated. Rewind it only if the read above changed the stored leader epoch
-            // to the current one. Otherwise the coordinator already knew this epoch, so this leader may have written the state itself.
+            // The share state refers to offsets that appear truncated. Rewind it only if the read
+            // above changed the stored leader epoch to the current one. Otherwise the coordinator
+            // already knew this epoch, so this leader may have written the state itself.
             if stored_leader_epoch(partition).await? != current {
                 return Ok(state);
             }
@@ -87,10 +97,11 @@ async fn read_valid_state(partition: &LeaderSharePartition) -> Result<StoredStat
     Ok(StoredState { state_epoch, start_offset: valid.start_offset, batches: valid.batches })
 }
 
-/// Rewinds the stored share state if it refers to offsets that were truncated from the log. This must happen before the old leader is
-/// fenced, because fencing overwrites the stored leader epoch (`previous`), from which the truncation is detected. If loading is then
-/// interrupted, records may be redelivered but are never skipped. Returns the newly stored state and the still valid part of the old
-/// state.
+/// Rewinds the stored share state if it refers to offsets that were truncated from the log. This
+/// must happen before the old leader is fenced, because fencing overwrites the stored leader epoch
+/// (`previous`), from which the truncation is detected. If loading is then interrupted, records may
+/// be redelivered but are never skipped. Returns the newly stored state and the still valid part of
+/// the old state.
 async fn rewind_before_fencing(
     partition: &LeaderSharePartition,
     previous: LeaderEpoch,
@@ -98,17 +109,22 @@ async fn rewind_before_fencing(
     let read = ReadState { key: partition.key.clone(), leader_epoch: previous.max(LeaderEpoch(0)) };
     let state = match partition.context.persist(read.clone()).await {
         Ok(state) => state,
-        // Do not rewind the share state if reading it with the previous leader epoch is fenced. That happens after an offset reset, when
-        // the share coordinator already knows a later epoch.
+        // Do not rewind the share state if reading it with the previous leader epoch is fenced.
+        // That happens after an offset reset, when the share coordinator already knows a later
+        // epoch.
         Err(ErrorCode::FencedLeaderEpoch) => return Ok(None),
         Err(_) => persist(partition, read).await?,
     };
     let Some(valid) = valid_part(partition, &state, previous)? else { return Ok(None) };
     rewind(partition, &state, valid.start_offset).await?;
-    Ok(Some((StoredState { start_offset: valid.start_offset, batches: Vec::new(), ..state }, valid)))
+    Ok(Some((
+        StoredState { start_offset: valid.start_offset, batches: Vec::new(), ..state },
+        valid,
+    )))
 }
 
-/// The stored share state cut down to the offsets that survived a log truncation; `None` if none of it was truncated.
+/// The stored share state cut down to the offsets that survived a log truncation; `None` if none of
+/// it was truncated.
 fn valid_part(
     partition: &LeaderSharePartition,
     state: &StoredState,
@@ -118,13 +134,15 @@ fn valid_part(
     let Some(epoch) = state.written_in(previous, current, partition.offsets()?.log_end) else {
         return Ok(None);
     };
-    let (_, end) =
-        partition.log.end_offset_for_epoch(current, epoch).map_err(|_| ErrorCode::NotLeaderOrFollower)?;
+    let (_, end) = partition
+        .log
+        .end_offset_for_epoch(current, epoch)
+        .map_err(|_| ErrorCode::NotLeaderOrFollower)?;
     Ok(state.truncated_to(end).filter(|_| end >= Offset::ZERO))
 }
 
-/// Lowers the stored start offset by reinitializing the share state, the only operation that can. This also clears the state batches
-/// and the leader epoch.
+/// Lowers the stored start offset by reinitializing the share state, the only operation that can.
+/// This also clears the state batches and the leader epoch.
 async fn rewind(
     partition: &LeaderSharePartition,
     state: &StoredState,
@@ -135,7 +153,8 @@ async fn rewind(
         partition = %partition.log.name,
         start_offset = start_offset.0,
         state_end_offset = state.end_offset().0,
-        "the log was truncated below the share group's position; delivery resumes at the truncation point"
+        "the log was truncated below the share group's position; delivery resumes at the \
+         truncation point"
     );
     let key = partition.key.clone();
     persist(partition, InitializeState { key, state_epoch: state.state_epoch, start_offset }).await
@@ -151,11 +170,12 @@ async fn write_state(
     write: StateWrite,
 ) -> Result<(), ErrorCode> {
     let key = partition.key.clone();
-    persist(partition, WriteState { key, state_epoch, leader_epoch: partition.leader_epoch, write }).await
+    persist(partition, WriteState { key, state_epoch, leader_epoch: partition.leader_epoch, write })
+        .await
 }
 
-/// Runs a share state operation, retrying while the coordinator is unavailable, because the Java client fails if a fetch returns that
-/// error.
+/// Runs a share state operation, retrying while the coordinator is unavailable, because the Java
+/// client fails if a fetch returns that error.
 async fn persist<O: StateOperation>(
     partition: &LeaderSharePartition,
     operation: O,
@@ -169,7 +189,9 @@ async fn persist<O: StateOperation>(
         };
         if let Some(unlogged) = LINES.admit(runtime.now()) {
             let (group, code) = (&*partition.key.group, error.name());
-            tracing::warn!(group, partition = %partition.log.name, code, unlogged, "cannot load share state");
+            tracing::warn!(
+                group, partition = %partition.log.name, code, unlogged, "cannot load share state"
+            );
         }
         if error != ErrorCode::CoordinatorNotAvailable {
             runtime.sleep(LOAD_FAILURE_PAUSE).await;
@@ -181,9 +203,12 @@ async fn persist<O: StateOperation>(
     }
 }
 
-/// Resolves `share.auto.offset.reset` for a group without a start offset. If no record is recent enough for `by_duration`, the result
-/// is the log end.
-async fn resolve_start(partition: &LeaderSharePartition, reset: OffsetReset) -> Result<Offset, ErrorCode> {
+/// Resolves `share.auto.offset.reset` for a group without a start offset. If no record is recent
+/// enough for `by_duration`, the result is the log end.
+async fn resolve_start(
+    partition: &LeaderSharePartition,
+    reset: OffsetReset,
+) -> Result<Offset, ErrorCode> {
     let offsets = partition.offsets()?;
     match reset {
         OffsetReset::Earliest => Ok(offsets.log_start),
@@ -191,11 +216,24 @@ async fn resolve_start(partition: &LeaderSharePartition, reset: OffsetReset) -> 
         OffsetReset::ByDuration(ms) => {
             let (log, since_ms) =
                 (Arc::clone(&partition.log), partition.now().wall_ms.saturating_sub(ms).max(0));
-            let found = match partition.context.remote.as_ref().filter(|_| log.settings().tier.is_enabled) {
+            let found = match partition
+                .context
+                .remote
+                .as_ref()
+                .filter(|_| log.settings().tier.is_enabled)
+            {
                 Some(remote) => remote.search(&log, TimeQuery::From(since_ms), None).await?,
-                None => partition.context.cold_reads.run(move || log.offset_for_timestamp(since_ms)).await?,
+                None => {
+                    partition
+                        .context
+                        .cold_reads
+                        .run(move || log.offset_for_timestamp(since_ms))
+                        .await?
+                }
             };
-            Ok(found.map_or(offsets.high_watermark, |(found, _)| found.offset.min(offsets.high_watermark)))
+            Ok(found.map_or(offsets.high_watermark, |(found, _)| {
+                found.offset.min(offsets.high_watermark)
+            }))
         }
     }
 }

@@ -1,8 +1,9 @@
 //! The share sessions of a broker and the share partitions that they use (`SharePartitionManager`).
 //!
-//! A share partition is loaded by the first fetch and unloaded when all its members' sessions have ended; only its redelivery backoffs
-//! are kept. The next fetch reloads it, and so sees any offset reset made in between. If a session outlives its group membership, the
-//! partition stays loaded and `driver.rs` detects the reset.
+//! A share partition is loaded by the first fetch and unloaded when all its members' sessions have
+//! ended; only its redelivery backoffs are kept. The next fetch reloads it, and so sees any offset
+//! reset made in between. If a session outlives its group membership, the partition stays loaded
+//! and `driver.rs` detects the reset.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -86,8 +87,8 @@ impl SharePartitionManager {
         self.release(session);
     }
 
-    /// Releases the records that a member has acquired in all of the group's partitions, including partitions that were removed from its
-    /// share session.
+    /// Releases the records that a member has acquired in all of the group's partitions, including
+    /// partitions that were removed from its share session.
     fn release(&self, session: &SessionKey) {
         let partitions: Vec<_> = lock(&self.groups)
             .get(&session.group)
@@ -105,7 +106,11 @@ impl SharePartitionManager {
     }
 
     /// The share partition of a group, if it is in use.
-    pub(crate) fn get(&self, group: &str, id: TopicIdPartition) -> Option<Arc<LeaderSharePartition>> {
+    pub(crate) fn get(
+        &self,
+        group: &str,
+        id: TopicIdPartition,
+    ) -> Option<Arc<LeaderSharePartition>> {
         lock(&self.groups).get(group)?.get(&id).cloned()
     }
 
@@ -114,8 +119,8 @@ impl SharePartitionManager {
         lock(&self.groups).values().flat_map(|partitions| partitions.values().cloned()).collect()
     }
 
-    /// Returns the share partition from which a member fetches. If there is none for the current leader epoch, creates one and starts
-    /// loading its state.
+    /// Returns the share partition from which a member fetches. If there is none for the current
+    /// leader epoch, creates one and starts loading its state.
     pub(crate) fn join(
         self: &Arc<Self>,
         session: &SessionKey,
@@ -133,7 +138,8 @@ impl SharePartitionManager {
                 kept = known.take_kept_backoffs();
             }
         }
-        let created = Arc::new(LeaderSharePartition::new(Arc::clone(&self.context), session, log, kept));
+        let created =
+            Arc::new(LeaderSharePartition::new(Arc::clone(&self.context), session, log, kept));
         partitions.insert(created.log.id, Arc::clone(&created));
         drop(groups);
         let (manager, partition) = (Arc::clone(self), Arc::clone(&created));

@@ -1,4 +1,5 @@
-//! Share groups (KIP-932) at a partition's leader: sessions, share partitions, and their calls to other brokers.
+//! Share groups (KIP-932) at a partition's leader: sessions, share partitions, and their calls to
+//! other brokers.
 //!
 //! ```text
 //! manager.rs       the sessions, and the share partitions that they use
@@ -13,8 +14,9 @@
 //! settings.rs      a group's settings
 //! ```
 //!
-//! Invariants: a share partition serves one leader epoch; an acknowledgement succeeds only after the share coordinator has committed
-//! it; a dead letter is committed before its record is archived; no lock is held during IO.
+//! Invariants: a share partition serves one leader epoch; an acknowledgement succeeds only after
+//! the share coordinator has committed it; a dead letter is committed before its record is
+//! archived; no lock is held during IO.
 
 mod acquire;
 mod batches;
@@ -47,7 +49,8 @@ use crate::shared_server::SharedServer;
 use decoded::DecodedBatches;
 use metrics::ShareMetrics;
 
-/// The suffix of the client id that a broker uses for share group requests to other partition leaders.
+/// The suffix of the client id that a broker uses for share group requests to other partition
+/// leaders.
 pub(crate) const LEADER_CLIENT: &str = "share-partitions";
 
 /// The state shared by all share partitions of a broker.
@@ -59,7 +62,8 @@ pub(crate) struct ShareContext {
     decoded: DecodedBatches,
     pub(crate) coordinators: Arc<ShareCoordinators>,
     pub(crate) metrics: ShareMetrics,
-    /// Sends requests to share coordinators. Responses arrive in order, so a slow dead-letter topic must not share these connections.
+    /// Sends requests to share coordinators. Responses arrive in order, so a slow dead-letter topic
+    /// must not share these connections.
     state_sender: InterBrokerSender,
     /// Sends requests to the leaders of partitions on other brokers.
     leader_sender: InterBrokerSender,

@@ -1,11 +1,13 @@
-//! One share partition on its leader broker: the delivery state machine, protected by a briefly held lock, and the requests that wait for
-//! it.
+//! One share partition on its leader broker: the delivery state machine, protected by a briefly
+//! held lock, and the requests that wait for it.
 //!
-//! Request handlers update the share partition's state machine directly, on the core that received the request. Slow work, such as state
-//! writes, runs in the partition's background task (`driver.rs`).
+//! Request handlers update the share partition's state machine directly, on the core that received
+//! the request. Slow work, such as state writes, runs in the partition's background task
+//! (`driver.rs`).
 //!
-//! Waiting ShareFetch requests form a queue. When records become available, only the first is woken; it wakes the next after it has
-//! acquired records or ended. An acknowledgement therefore costs the same with one consumer as with hundreds.
+//! Waiting ShareFetch requests form a queue. When records become available, only the first is
+//! woken; it wakes the next after it has acquired records or ended. An acknowledgement therefore
+//! costs the same with one consumer as with hundreds.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex};
@@ -13,15 +15,15 @@ use std::sync::{Arc, Mutex};
 use headwater_base::{ErrorCode, LeaderEpoch};
 use headwater_runtime::sync::{Notify, lock, oneshot};
 use headwater_share::{
-    AckTicket, Acknowledgement, Action, Backoffs, DeadLetter, Now, PartitionStats, SessionKey, ShareError,
-    SharePartition, SharePartitionKey, StateWrite,
+    AckTicket, Acknowledgement, Action, Backoffs, DeadLetter, Now, PartitionStats, SessionKey,
+    ShareError, SharePartition, SharePartitionKey, StateWrite,
 };
 use headwater_storage::partition::{ParkedFetch, Partition};
 
 use super::{ShareContext, ShareSettings};
 
-/// The time without a share fetch after which the share partition checks whether its offsets were reset. A reset needs an empty group,
-/// and all members may have been evicted during that time.
+/// The time without a share fetch after which the share partition checks whether its offsets were
+/// reset. A reset needs an empty group, and all members may have been evicted during that time.
 const IDLE_MS: i64 = 3_000;
 
 pub(crate) struct LeaderSharePartition {
@@ -41,15 +43,16 @@ struct State {
     /// Members that have fetched and whose sessions are open.
     members: BTreeSet<Arc<str>>,
     fetches: VecDeque<Arc<ParkedFetch>>,
-    /// The records' redelivery back-offs, kept across reloads of the share partition. Set while it is loading, and again after it is
-    /// closed as unused.
+    /// The records' redelivery back-offs, kept across reloads of the share partition. Set while it
+    /// is loading, and again after it is closed as unused.
     kept: Option<KeptBackoffs>,
 }
 
-/// The redelivery back-offs kept while a share partition has no consumers. Without them, consumers whose sessions are shorter than a
-/// record's back-off would never receive it.
+/// The redelivery back-offs kept while a share partition has no consumers. Without them, consumers
+/// whose sessions are shorter than a record's back-off would never receive it.
 pub(super) struct KeptBackoffs {
-    /// The share state epoch in which the redelivery back-offs were saved. An offset reset bumps the epoch, which discards them.
+    /// The share state epoch in which the redelivery back-offs were saved. An offset reset bumps
+    /// the epoch, which discards them.
     pub(super) state_epoch: i32,
     pub(super) backoffs: Backoffs,
 }
@@ -61,23 +64,28 @@ enum Phase {
     Closed(ErrorCode),
 }
 
-/// The in-memory state of a share partition after it was loaded from the share coordinator: delivery states, settings and pending writes.
+/// The in-memory state of a share partition after it was loaded from the share coordinator:
+/// delivery states, settings and pending writes.
 pub(super) struct Active {
     pub(super) machine: SharePartition,
     pub(super) settings: ShareSettings,
     state_epoch: i32,
-    /// Whether the delivery-complete count still has to be written to the share coordinator. For an empty log, the start offset is first
-    /// stored without that count, so that DescribeShareGroupOffsets omits the offset as Kafka does. The count is written with the first
-    /// delivery, or when the last member leaves.
+    /// Whether the delivery-complete count still has to be written to the share coordinator. For an
+    /// empty log, the start offset is first stored without that count, so that
+    /// DescribeShareGroupOffsets omits the offset as Kafka does. The count is written with the
+    /// first delivery, or when the last member leaves.
     pub(super) has_unstored_count: bool,
-    /// Set when a member joins the share group: no records are acquired until the partition's task has checked for an offset reset.
+    /// Set when a member joins the share group: no records are acquired until the partition's task
+    /// has checked for an offset reset.
     pub(super) awaits_reset_check: bool,
     /// The time of the last share fetch, in monotonic milliseconds.
     last_fetch_ms: Option<i64>,
-    /// A share state write that is ready to send, and that the share partition's background task has not started yet.
+    /// A share state write that is ready to send, and that the share partition's background task
+    /// has not started yet.
     pub(super) write: Option<StateWrite>,
     pub(super) dead_letters: Option<Vec<DeadLetter>>,
-    /// When the timer of the share partition's background task next fires, in monotonic milliseconds.
+    /// When the timer of the share partition's background task next fires, in monotonic
+    /// milliseconds.
     pub(super) timer_ms: Option<i64>,
     acknowledgements: BTreeMap<AckTicket, oneshot::Sender<Result<(), ErrorCode>>>,
 }
@@ -105,8 +113,8 @@ impl Active {
         }
     }
 
-    /// Processes the state machine's pending actions: queues state writes and dead letters, and completes acknowledgements. Returns
-    /// whether the partition's task has new work.
+    /// Processes the state machine's pending actions: queues state writes and dead letters, and
+    /// completes acknowledgements. Returns whether the partition's task has new work.
     pub(super) fn drain(&mut self, now: Now) -> bool {
         while let Some(action) = self.machine.next_action() {
             match action {
@@ -114,7 +122,8 @@ impl Active {
                 Action::WriteDeadLetters(letters) => self.dead_letters = Some(letters),
                 Action::Respond(ticket, outcome) => {
                     if let Some(sender) = self.acknowledgements.remove(&ticket) {
-                        // Ignore a failure to send the acknowledgement result: the client's connection may have closed.
+                        // Ignore a failure to send the acknowledgement result: the client's
+                        // connection may have closed.
                         let _ = sender.send(outcome);
                     }
                 }
@@ -127,7 +136,8 @@ impl Active {
     }
 }
 
-/// The outcome of the acknowledgements for one partition, which may have to wait for the share coordinator.
+/// The outcome of the acknowledgements for one partition, which may have to wait for the share
+/// coordinator.
 pub(crate) enum PendingAcknowledgement {
     Done(Result<(), ShareError>),
     Writing(oneshot::Receiver<Result<(), ErrorCode>>),
@@ -137,9 +147,10 @@ impl PendingAcknowledgement {
     pub(crate) async fn outcome(self) -> Result<(), ShareError> {
         match self {
             Self::Done(outcome) => outcome,
-            Self::Writing(written) => {
-                written.await.unwrap_or(Err(ErrorCode::NotLeaderOrFollower)).map_err(ShareError::from)
-            }
+            Self::Writing(written) => written
+                .await
+                .unwrap_or(Err(ErrorCode::NotLeaderOrFollower))
+                .map_err(ShareError::from),
         }
     }
 }
@@ -147,7 +158,9 @@ impl PendingAcknowledgement {
 impl State {
     fn wake_first_fetch(&mut self) {
         if !self.fetches.is_empty()
-            && matches!(&self.phase, Phase::Active(active) if active.machine.fetch_position().is_some())
+            && matches!(
+                &self.phase, Phase::Active(active) if active.machine.fetch_position().is_some()
+            )
             && let Some(fetch) = self.fetches.pop_front()
         {
             fetch.progress.notify_one();
@@ -175,7 +188,8 @@ impl LeaderSharePartition {
             partition: log.id.partition,
         };
         let members = BTreeSet::from([Arc::clone(&session.member)]);
-        let state = Mutex::new(State { phase: Phase::Loading, members, fetches: VecDeque::new(), kept });
+        let state =
+            Mutex::new(State { phase: Phase::Loading, members, fetches: VecDeque::new(), kept });
         Self {
             key,
             leader_epoch: log.leader_epoch(),
@@ -189,15 +203,19 @@ impl LeaderSharePartition {
 
     pub(super) fn now(&self) -> Now {
         let runtime = &self.context.server.runtime;
-        Now { monotonic_ms: runtime.now().as_millis().cast_signed(), wall_ms: runtime.wall_clock_ms() }
+        Now {
+            monotonic_ms: runtime.now().as_millis().cast_signed(),
+            wall_ms: runtime.wall_clock_ms(),
+        }
     }
 
     /// The group's current settings for this partition.
     pub(super) fn settings(&self) -> ShareSettings {
         let server = &self.context.server;
-        let mut settings = ShareSettings::of(&server.image(), &server.config.groups().share, &self.key.group);
-        // Do not dead-letter a record that is already in the dead-letter topic: the group would reject the copy too, in an endless
-        // loop.
+        let mut settings =
+            ShareSettings::of(&server.image(), &server.config.groups().share, &self.key.group);
+        // Do not dead-letter a record that is already in the dead-letter topic: the group would
+        // reject the copy too, in an endless loop.
         if settings.dead_letters.take_if(|topic| topic.name == self.log.name.topic).is_some() {
             settings.partition.dead_letters = false;
         }
@@ -209,8 +227,8 @@ impl LeaderSharePartition {
         Arc::ptr_eq(&self.log, log) && log.leader_epoch() == self.leader_epoch
     }
 
-    /// Applies `change` to the share partition's state machine under its lock. `change` also returns whether records may have become
-    /// available to a waiting fetch.
+    /// Applies `change` to the share partition's state machine under its lock. `change` also
+    /// returns whether records may have become available to a waiting fetch.
     ///
     /// # Errors
     /// Why the partition is closed. While it loads the result is `None`.
@@ -238,7 +256,9 @@ impl LeaderSharePartition {
     pub(super) fn activate(&self, mut active: Active) {
         let mut state = lock(&self.state);
         if matches!(state.phase, Phase::Loading) {
-            if let Some(kept) = state.kept.take().filter(|kept| kept.state_epoch == active.state_epoch) {
+            if let Some(kept) =
+                state.kept.take().filter(|kept| kept.state_epoch == active.state_epoch)
+            {
                 active.machine.resume_backoffs(kept.backoffs);
             }
             state.phase = Phase::Active(Box::new(active));
@@ -252,7 +272,8 @@ impl LeaderSharePartition {
         self.work.notify_one();
     }
 
-    /// Closes the partition if it has no members and nothing left to write. Returns whether it is closed.
+    /// Closes the partition if it has no members and nothing left to write. Returns whether it is
+    /// closed.
     pub(super) fn close_if_unused(&self) -> bool {
         let mut state = lock(&self.state);
         let State { phase, members, kept, .. } = &mut *state;
@@ -268,7 +289,10 @@ impl LeaderSharePartition {
                     return false;
                 }
                 let state_epoch = active.state_epoch;
-                *kept = active.machine.backoffs().map(|backoffs| KeptBackoffs { state_epoch, backoffs });
+                *kept = active
+                    .machine
+                    .backoffs()
+                    .map(|backoffs| KeptBackoffs { state_epoch, backoffs });
             }
         }
         state.close(ErrorCode::NotLeaderOrFollower);
@@ -279,25 +303,29 @@ impl LeaderSharePartition {
         lock(&self.state).kept.is_some()
     }
 
-    /// Takes the redelivery back-offs out of a closed share partition, so that they still apply when it is loaded again. Also wakes its
-    /// old task, so that it exits.
+    /// Takes the redelivery back-offs out of a closed share partition, so that they still apply
+    /// when it is loaded again. Also wakes its old task, so that it exits.
     pub(super) fn take_kept_backoffs(&self) -> Option<KeptBackoffs> {
         let kept = lock(&self.state).kept.take();
         self.work.notify_one();
         kept
     }
 
-    /// Registers a member's fetch from this share partition. A new member, or a fetch after an idle period, triggers a check for an
-    /// offset reset. Returns false if the share partition is closed.
+    /// Registers a member's fetch from this share partition. A new member, or a fetch after an idle
+    /// period, triggers a check for an offset reset. Returns false if the share partition is
+    /// closed.
     pub(super) fn join(&self, member: &Arc<str>) -> bool {
         let mut state = lock(&self.state);
         let is_new = !state.members.contains(member) && state.members.insert(Arc::clone(member));
         if let Phase::Active(active) = &mut state.phase {
             let now_ms = self.now().monotonic_ms;
-            let was_idle =
-                active.last_fetch_ms.replace(now_ms).is_none_or(|last_ms| now_ms - last_ms >= IDLE_MS);
-            // Only a new member makes fetches wait until the broker has checked whether the group's offsets were reset. If they also
-            // waited after each idle period, a slow member with `fetch.max.wait.ms=0` would never get records.
+            let was_idle = active
+                .last_fetch_ms
+                .replace(now_ms)
+                .is_none_or(|last_ms| now_ms - last_ms >= IDLE_MS);
+            // Only a new member makes fetches wait until the broker has checked whether the group's
+            // offsets were reset. If they also waited after each idle period, a slow member with
+            // `fetch.max.wait.ms=0` would never get records.
             active.awaits_reset_check |= is_new;
             if is_new || was_idle {
                 self.check_due.notify_one();
@@ -321,7 +349,11 @@ impl LeaderSharePartition {
     }
 
     /// Applies valid acknowledgements of a member.
-    pub(crate) fn acknowledge(&self, member: &str, batches: &[Acknowledgement]) -> PendingAcknowledgement {
+    pub(crate) fn acknowledge(
+        &self,
+        member: &str,
+        batches: &[Acknowledgement],
+    ) -> PendingAcknowledgement {
         let stepped = self.step(|active, now| {
             let pending = match active.machine.acknowledge(now, member, batches) {
                 Err(error) => return (PendingAcknowledgement::Done(Err(error)), false),
@@ -333,7 +365,8 @@ impl LeaderSharePartition {
                 }
             };
             self.context.metrics.count(batches);
-            // Do not wake waiting fetches yet: released records become available only after the share state write completes.
+            // Do not wake waiting fetches yet: released records become available only after the
+            // share state write completes.
             (pending, false)
         });
         let pending = stepped.and_then(|pending| pending.ok_or(ErrorCode::InvalidRecordState));
@@ -348,8 +381,8 @@ impl LeaderSharePartition {
         }
     }
 
-    /// Removes a finished fetch from the wait queue and wakes the next one, because this one may not have acquired the records that it
-    /// was woken for.
+    /// Removes a finished fetch from the wait queue and wakes the next one, because this one may
+    /// not have acquired the records that it was woken for.
     pub(crate) fn unpark(&self, fetch: &Arc<ParkedFetch>) {
         self.log.unpark(fetch);
         let mut state = lock(&self.state);

@@ -1,8 +1,8 @@
-//! Sends operations to the share coordinator (`PersisterStateManager`): directly if it is on this broker, otherwise as share group state
-//! requests (API keys 83 to 87).
+//! Sends operations to the share coordinator (`PersisterStateManager`): directly if it is on this
+//! broker, otherwise as share group state requests (API keys 83 to 87).
 //!
-//! Share state operations are safe to repeat, so one that fails for a transient reason is retried, at the coordinator's new broker if it
-//! has moved. The first call creates `__share_group_state`.
+//! Share state operations are safe to repeat, so one that fails for a transient reason is retried,
+//! at the coordinator's new broker if it has moved. The first call creates `__share_group_state`.
 
 use std::time::Duration;
 
@@ -22,7 +22,8 @@ use headwater_protocol::messages::{
     write_share_group_state_request as write,
 };
 use headwater_share::state::{
-    DeleteState, InitializeState, ReadState, ReadStateSummary, Shard, StateSummary, StoredState, WriteState,
+    DeleteState, InitializeState, ReadState, ReadStateSummary, Shard, StateSummary, StoredState,
+    WriteState,
 };
 use headwater_share::{ShareError, SharePartitionKey, StateBatch};
 
@@ -30,12 +31,14 @@ use super::{Leader, ShareContext};
 use crate::coordinator::SHARE_STATE_TOPIC;
 use crate::inter_broker::RemoteBroker;
 
-/// How long a share coordinator operation is retried: half of the 30 s for which a client waits for the response to its acknowledgement.
+/// How long a share coordinator operation is retried: half of the 30 s for which a client waits for
+/// the response to its acknowledgement.
 const RETRY_FOR: Duration = Duration::from_secs(15);
 /// The first and the longest pause between two attempts.
 const BACKOFF: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
 
-const NO_STATE: StoredState = StoredState { state_epoch: 0, start_offset: Offset::NONE, batches: Vec::new() };
+const NO_STATE: StoredState =
+    StoredState { state_epoch: 0, start_offset: Offset::NONE, batches: Vec::new() };
 const NO_SUMMARY: StateSummary = StateSummary {
     state_epoch: 0,
     leader_epoch: LeaderEpoch(0),
@@ -60,8 +63,8 @@ pub(crate) trait StateOperation:
     fn output(response: <Self::Request as Request>::Response) -> Result<Self::Output, ErrorCode>;
 }
 
-/// Defines the five share state operations. Each request names a group and lists topics with partitions; this broker sends one
-/// partition per request.
+/// Defines the five share state operations. Each request names a group and lists topics with
+/// partitions; this broker sends one partition per request.
 macro_rules! state_operations {
     ($($operation:ty => $output:ty = $without_state:expr, $module:ident::{$request:ident, $topic:ident},
         |$it:ident| {$($field:ident: $value:expr),*}, |$result:ident| $read:expr;)*) => {
@@ -130,11 +133,16 @@ state_operations! {
 }
 
 impl ShareContext {
-    /// Sends a share state operation to the share coordinator, and retries transient errors with back-off until a deadline.
+    /// Sends a share state operation to the share coordinator, and retries transient errors with
+    /// back-off until a deadline.
     ///
     /// # Errors
-    /// The coordinator's, or COORDINATOR_NOT_AVAILABLE if it was not reached in time. The operation may then still take effect.
-    pub(crate) async fn persist<O: StateOperation>(&self, operation: O) -> Result<O::Output, ErrorCode> {
+    /// The coordinator's, or COORDINATOR_NOT_AVAILABLE if it was not reached in time. The operation
+    /// may then still take effect.
+    pub(crate) async fn persist<O: StateOperation>(
+        &self,
+        operation: O,
+    ) -> Result<O::Output, ErrorCode> {
         if !self.server.config.groups().share.stores_state {
             return Ok(O::WITHOUT_STATE);
         }
@@ -144,7 +152,11 @@ impl ShareContext {
         loop {
             match self.attempt(&operation).await {
                 Err(error) if is_transient(error) => {
-                    tracing::debug!(key = %operation.share_partition(), code = error.name(), "share coordinator is unavailable");
+                    tracing::debug!(
+                        key = %operation.share_partition(),
+                        code = error.name(),
+                        "share coordinator is unavailable"
+                    );
                 }
                 outcome => return outcome,
             }
@@ -162,7 +174,8 @@ impl ShareContext {
         let index = self.coordinators.partition_for(&key.to_string());
         let Some((topic_id, index)) = topic_id.zip(index) else {
             let topic = self.coordinators.service.topic();
-            // Try to create the share state topic. Ignore a failure: `ensure` logs it, and the next attempt tries again.
+            // Try to create the share state topic. Ignore a failure: `ensure` logs it, and the next
+            // attempt tries again.
             let _ = topic.ensure(&self.partitions, &self.server.quorum, &self.server.runtime).await;
             return Err(ErrorCode::CoordinatorNotAvailable);
         };
@@ -179,18 +192,30 @@ impl ShareContext {
     }
 
     /// The high watermark of a partition, from its leader.
-    pub(crate) async fn end_offset(&self, topic: &str, id: TopicIdPartition) -> Result<Offset, ErrorCode> {
+    pub(crate) async fn end_offset(
+        &self,
+        topic: &str,
+        id: TopicIdPartition,
+    ) -> Result<Offset, ErrorCode> {
         /// The timestamp that asks for the end of a partition.
         const LATEST: i64 = -1;
         let broker = match self.leader(id)? {
-            Leader::Local(partition) => return Ok(partition.offsets(LeaderEpoch::NONE)?.high_watermark),
+            Leader::Local(partition) => {
+                return Ok(partition.offsets(LeaderEpoch::NONE)?.high_watermark);
+            }
             Leader::Remote(broker) => broker,
         };
-        let partition =
-            ListOffsetsPartition { partition_index: id.partition.0, timestamp: LATEST, ..Default::default() };
+        let partition = ListOffsetsPartition {
+            partition_index: id.partition.0,
+            timestamp: LATEST,
+            ..Default::default()
+        };
         let topics = vec![ListOffsetsTopic { name: topic.to_owned(), partitions: vec![partition] }];
-        let request =
-            ListOffsetsRequest { replica_id: NodeId::NONE.0, topics, ..ListOffsetsRequest::default() };
+        let request = ListOffsetsRequest {
+            replica_id: NodeId::NONE.0,
+            topics,
+            ..ListOffsetsRequest::default()
+        };
         let response = self.leader_sender.send(broker.clone(), request, RETRY_FOR).await?;
         let found = response.topics.iter().flat_map(|topic| &topic.partitions).next();
         let found = found.ok_or(ErrorCode::UnknownServerError)?;
@@ -201,23 +226,28 @@ impl ShareContext {
         }
     }
 
-    /// Gets a partition's log end offset from its leader with OffsetForLeaderEpoch. Used if the broker's principal has only
-    /// CLUSTER_ACTION, which does not authorize ListOffsets.
+    /// Gets a partition's log end offset from its leader with OffsetForLeaderEpoch. Used if the
+    /// broker's principal has only CLUSTER_ACTION, which does not authorize ListOffsets.
     async fn log_end_offset(
         &self,
         leader: RemoteBroker,
         topic: &str,
         id: TopicIdPartition,
     ) -> Result<Offset, ErrorCode> {
-        let epoch =
-            self.server.image().topics.partition(id.topic_id, id.partition).map(|it| it.leader_epoch.0);
+        let epoch = self
+            .server
+            .image()
+            .topics
+            .partition(id.topic_id, id.partition)
+            .map(|it| it.leader_epoch.0);
         let leader_epoch = epoch.ok_or(ErrorCode::UnknownTopicOrPartition)?;
         let partition = OffsetForLeaderPartition {
             partition: id.partition.0,
             current_leader_epoch: leader_epoch,
             leader_epoch,
         };
-        let topics = vec![OffsetForLeaderTopic { topic: topic.to_owned(), partitions: vec![partition] }];
+        let topics =
+            vec![OffsetForLeaderTopic { topic: topic.to_owned(), partitions: vec![partition] }];
         let request = OffsetForLeaderEpochRequest { replica_id: NodeId::NONE.0, topics };
         let response = self.leader_sender.send(leader, request, RETRY_FOR).await?;
         let found = response.topics.iter().flat_map(|topic| &topic.partitions).next();
@@ -236,7 +266,8 @@ fn is_transient(error: ErrorCode) -> bool {
             | ErrorCode::CoordinatorLoadInProgress
             | ErrorCode::NotCoordinator
             | ErrorCode::NetworkException
-            // An unknown topic is retriable too, because the coordinator's broker may have older metadata than this one.
+            // An unknown topic is retriable too, because the coordinator's broker may have older
+            // metadata than this one.
             | ErrorCode::UnknownTopicOrPartition
     )
 }

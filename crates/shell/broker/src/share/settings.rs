@@ -37,28 +37,37 @@ pub(crate) struct ShareSettings {
 
 impl ShareSettings {
     pub(crate) fn of(image: &Image, broker: &ShareGroupValues, group: &Arc<str>) -> Self {
-        let configs =
-            image.configs.of(&ConfigResource { kind: ResourceType::GROUP, name: Arc::clone(group) });
-        let text = |name: &str| configs.and_then(|configs| configs.get(name)).map(|value| value.trim());
+        let configs = image
+            .configs
+            .of(&ConfigResource { kind: ResourceType::GROUP, name: Arc::clone(group) });
+        let text =
+            |name: &str| configs.and_then(|configs| configs.get(name)).map(|value| value.trim());
         let flag = |name: &str| text(name).map(|value| value.eq_ignore_ascii_case("true"));
         let bounded = |name: &str, bounds: BoundedValue| {
-            number::<i32>(text(name)).map_or(bounds.default, |own| own.min(bounds.max).max(bounds.min))
+            number::<i32>(text(name))
+                .map_or(bounds.default, |own| own.min(bounds.max).max(bounds.min))
         };
-        let backoff =
-            number(text("headwater.share.retry.backoff.ms")).filter(|ms| *ms > 0).map(|initial_ms| {
-                let max_ms =
-                    number(text("headwater.share.retry.backoff.max.ms")).unwrap_or(DEFAULT_MAX_BACKOFF_MS);
+        let backoff = number(text("headwater.share.retry.backoff.ms")).filter(|ms| *ms > 0).map(
+            |initial_ms| {
+                let max_ms = number(text("headwater.share.retry.backoff.max.ms"))
+                    .unwrap_or(DEFAULT_MAX_BACKOFF_MS);
                 Backoff { initial_ms, max_ms: max_ms.max(initial_ms) }
-            });
+            },
+        );
         let dead_letters =
             text("errors.deadletterqueue.topic.name").filter(|name| !name.is_empty()).map(|name| {
-                let copies_records = flag("errors.deadletterqueue.copy.record.enable").unwrap_or(false);
+                let copies_records =
+                    flag("errors.deadletterqueue.copy.record.enable").unwrap_or(false);
                 DeadLetterTopic { name: name.to_owned(), copies_records }
             });
         let limit = bounded("share.delivery.count.limit", broker.delivery_count_limit);
         let locks = bounded("share.partition.max.record.locks", broker.partition_max_record_locks);
         let partition = PartitionConfig {
-            lock_duration_ms: bounded("share.record.lock.duration.ms", broker.record_lock_duration_ms).into(),
+            lock_duration_ms: bounded(
+                "share.record.lock.duration.ms",
+                broker.record_lock_duration_ms,
+            )
+            .into(),
             delivery_count_limit: i16::try_from(limit).unwrap_or(i16::MAX),
             max_record_locks: locks.unsigned_abs(),
             renew_enabled: flag("share.renew.acknowledge.enable").unwrap_or(true),
@@ -72,7 +81,12 @@ impl ShareSettings {
             Some("read_committed") => FetchBound::LastStable,
             _ => FetchBound::HighWatermark,
         };
-        Self { partition, bound, reset: offset_reset(text("share.auto.offset.reset")), dead_letters }
+        Self {
+            partition,
+            bound,
+            reset: offset_reset(text("share.auto.offset.reset")),
+            dead_letters,
+        }
     }
 }
 
@@ -81,7 +95,8 @@ fn number<T: FromStr>(text: Option<&str>) -> Option<T> {
 }
 
 fn offset_reset(text: Option<&str>) -> OffsetReset {
-    let duration = text.and_then(|text| iso_duration::nanoseconds(text.strip_prefix("by_duration:")?));
+    let duration =
+        text.and_then(|text| iso_duration::nanoseconds(text.strip_prefix("by_duration:")?));
     match duration {
         Some(nanoseconds) => {
             OffsetReset::ByDuration(i64::try_from(nanoseconds / 1_000_000).unwrap_or(i64::MAX))

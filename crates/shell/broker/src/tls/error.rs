@@ -20,15 +20,18 @@ pub enum TlsError {
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Incompatible {
     #[error(
-        "Keystore entries do not match, existing store contains {before} entries, new store contains {after} entries"
+        "Keystore entries do not match, existing store contains {before} entries, new store \
+         contains {after} entries"
     )]
     EntryCount { before: usize, after: usize },
     #[error(
-        "Keystore DistinguishedName does not match: existing={before}, new={after}; ssl.allow.dn.changes=true allows it"
+        "Keystore DistinguishedName does not match: existing={before}, new={after}; \
+         ssl.allow.dn.changes=true allows it"
     )]
     Subject { before: String, after: String },
     #[error(
-        "Keystore SubjectAltNames do not match: existing={before:?}, new={after:?}; ssl.allow.san.changes=true allows it"
+        "Keystore SubjectAltNames do not match: existing={before:?}, new={after:?}; \
+         ssl.allow.san.changes=true allows it"
     )]
     AlternativeNames { before: BTreeSet<String>, after: BTreeSet<String> },
     #[error("nodes with the current stores could not connect to this one: {0}. {CA_ADVICE}")]

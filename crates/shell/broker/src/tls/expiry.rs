@@ -6,7 +6,8 @@ use headwater_tls::Validity;
 
 const HOUR_MS: i64 = 3_600_000;
 const DAY_MS: i64 = 24 * HOUR_MS;
-/// Warnings begin this long before a certificate expires, or in the last quarter of a shorter lifetime.
+/// Warnings begin this long before a certificate expires, or in the last quarter of a shorter
+/// lifetime.
 const NOTICE_MS: i64 = 30 * DAY_MS;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -21,14 +22,23 @@ enum Stage {
 pub(super) struct ExpiryWarnings(BTreeMap<String, (Validity, Stage, i64)>);
 
 impl ExpiryWarnings {
-    /// Returns a warning if the certificate used for `connections` is not yet valid, expires soon or has expired. The warning repeats
-    /// daily, or immediately if the certificate or its state changes.
-    pub(super) fn due(&mut self, connections: &str, validity: &Validity, now_ms: i64) -> Option<String> {
+    /// Returns a warning if the certificate used for `connections` is not yet valid, expires soon
+    /// or has expired. The warning repeats daily, or immediately if the certificate or its state
+    /// changes.
+    pub(super) fn due(
+        &mut self,
+        connections: &str,
+        validity: &Validity,
+        now_ms: i64,
+    ) -> Option<String> {
         let left_ms = validity.until_ms.saturating_sub(now_ms);
         let (stage, text) = if now_ms < validity.from_ms {
             (
                 Stage::NotValidYet,
-                format!("becomes valid only in {}; peers reject it", span(validity.from_ms - now_ms)),
+                format!(
+                    "becomes valid only in {}; peers reject it",
+                    span(validity.from_ms - now_ms)
+                ),
             )
         } else if left_ms < 0 {
             (Stage::Expired, format!("expired {} ago; peers reject it", span(-left_ms)))
@@ -67,7 +77,10 @@ mod tests {
     fn a_certificate_is_warned_of_daily_from_30_days_before_its_end() {
         let mut warnings = ExpiryWarnings::default();
         let mut at = |ms| warnings.due("TLS", &valid_for(365), ms).unwrap_or_default();
-        assert_eq!(at(-HOUR_MS), "the certificate of CN=node becomes valid only in 60 min; peers reject it");
+        assert_eq!(
+            at(-HOUR_MS),
+            "the certificate of CN=node becomes valid only in 60 min; peers reject it"
+        );
         assert_eq!(at(335 * DAY_MS), "");
         assert_eq!(at(336 * DAY_MS), "the certificate of CN=node expires in 29 days");
         assert_eq!(at(336 * DAY_MS + HOUR_MS), "");

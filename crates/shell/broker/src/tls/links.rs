@@ -35,13 +35,15 @@ impl Links {
         })
     }
 
-    /// Whether connections to other brokers or controllers use TLS, and so have certificates to renew.
+    /// Whether connections to other brokers or controllers use TLS, and so have certificates to
+    /// renew.
     pub(crate) fn are_encrypted(&self) -> bool {
         self.brokers.encryption.is_some() || self.controllers.encryption.is_some()
     }
 }
 
-/// The security settings for connections to one named listener on other nodes. Usable from any core.
+/// The security settings for connections to one named listener on other nodes. Usable from any
+/// core.
 #[derive(Clone, Debug, Default)]
 pub struct LinkSecurity {
     encryption: Option<Arc<ArcSwap<Encrypting>>>,
@@ -70,7 +72,8 @@ impl Encryption for CurrentEncryption {
 
 impl LinkSecurity {
     pub(super) fn new(runtime: &Runtime, wanted: &NodeLink) -> Result<Self, TlsError> {
-        let encryption = wanted.encryption.as_ref().map(|it| Encrypting::new(runtime, it)).transpose()?;
+        let encryption =
+            wanted.encryption.as_ref().map(|it| Encrypting::new(runtime, it)).transpose()?;
         let login = wanted.login.clone().map(headwater_oauth::credential_source);
         Ok(Self { encryption: encryption.map(|it| Arc::new(ArcSwap::from_pointee(it))), login })
     }
@@ -90,9 +93,12 @@ impl LinkSecurity {
         self.encryption.as_ref().map(|current| current.load().terms.clone())
     }
 
-    /// Whether the TLS settings in `wanted`, or the files that they name, differ from those in use for connections to other nodes.
+    /// Whether the TLS settings in `wanted`, or the files that they name, differ from those in use
+    /// for connections to other nodes.
     pub(super) fn is_outdated(&self, runtime: &Runtime, wanted: &NodeLink) -> bool {
-        let (Some(current), Some(wanted)) = (&self.encryption, &wanted.encryption) else { return false };
+        let (Some(current), Some(wanted)) = (&self.encryption, &wanted.encryption) else {
+            return false;
+        };
         let encrypting = current.load();
         encrypting.made_of != *wanted || encrypting.files != files(runtime, wanted)
     }
@@ -107,7 +113,8 @@ impl LinkSecurity {
 
 impl Encrypting {
     fn new(runtime: &Runtime, wanted: &LinkEncryption) -> Result<Self, TlsError> {
-        // Hash the key store and trust store files before loading them, so that the next renewal check detects a change made in between.
+        // Hash the key store and trust store files before loading them, so that the next renewal
+        // check detects a change made in between.
         let files = files(runtime, wanted);
         let read = |path: &Path| runtime.read_file(path, MAX_STORE_BYTES);
         let identity = wanted.key_store.as_ref().map(|store| Identity::load(store, &read));
@@ -119,7 +126,12 @@ impl Encrypting {
                 .map_err(TlsError::InterNode)?,
             checks_names: wanted.checks_names,
         };
-        Ok(Self { connector: Connector::new(runtime, &terms), terms, made_of: wanted.clone(), files })
+        Ok(Self {
+            connector: Connector::new(runtime, &terms),
+            terms,
+            made_of: wanted.clone(),
+            files,
+        })
     }
 }
 

@@ -1,4 +1,5 @@
-//! TLS for listeners and for connections to other nodes. Certificates are loaded before any listener accepts.
+//! TLS for listeners and for connections to other nodes. Certificates are loaded before any
+//! listener accepts.
 
 pub(crate) mod error;
 mod expiry;
@@ -15,7 +16,9 @@ use headwater_base::config::node::{ClientCertificates, ListenerEncryption, NodeC
 use headwater_base::config::stores::Store;
 use headwater_runtime::Runtime;
 use headwater_security::PrincipalRules;
-use headwater_tls::{Acceptor, Authorities, Clients, Identity, MAX_STORE_BYTES, Names, Protocols, Validity};
+use headwater_tls::{
+    Acceptor, Authorities, Clients, Identity, MAX_STORE_BYTES, Names, Protocols, Validity,
+};
 
 use error::{Incompatible, NoMappingRule, TlsError};
 
@@ -41,15 +44,17 @@ impl Tls {
         *self.made_of == *encryption && self.files == files
     }
 
-    /// Checks that `next` may replace this configuration: clients may rely on the names in the certificates
-    /// (`SslFactory.CertificateEntries.ensureCompatible`).
+    /// Checks that `next` may replace this configuration: clients may rely on the names in the
+    /// certificates (`SslFactory.CertificateEntries.ensureCompatible`).
     ///
     /// # Errors
     /// If the names change and the settings do not allow that.
     pub(crate) fn check_next(&self, next: &Self) -> Result<(), Incompatible> {
         let (may_change_name, may_change_alternative_names) =
             (next.made_of.may_change_name, next.made_of.may_change_alternative_names);
-        if (self.names.len() != next.names.len()) && !(may_change_name && may_change_alternative_names) {
+        if (self.names.len() != next.names.len())
+            && !(may_change_name && may_change_alternative_names)
+        {
             let (before, after) = (self.names.len(), next.names.len());
             return Err(Incompatible::EntryCount { before, after });
         }
@@ -91,15 +96,18 @@ pub(crate) fn of_listener(
 ) -> Result<Option<Tls>, TlsError> {
     let Some(encryption) = config.encryption(listener) else { return Ok(None) };
     let refused = |cause| TlsError::Listener { listener: listener.to_owned(), cause };
-    // Hash the key store and trust store files before loading them, so that the next renewal check detects a change made in between.
+    // Hash the key store and trust store files before loading them, so that the next renewal check
+    // detects a change made in between.
     let files = files(runtime, encryption);
     let read = |path: &Path| runtime.read_file(path, MAX_STORE_BYTES);
     let identity = Identity::load(&encryption.key_store, &read).map_err(refused)?;
-    let protocols = Protocols::new(&encryption.versions, &encryption.cipher_suites).map_err(refused)?;
+    let protocols =
+        Protocols::new(&encryption.versions, &encryption.cipher_suites).map_err(refused)?;
     let rules = PrincipalRules::parse(&encryption.principal_rules)
         .map_err(|cause| TlsError::PrincipalRules { listener: listener.to_owned(), cause })?;
     let clients = |asked: &ClientCertificates| {
-        Authorities::load(Some(&asked.trust_store), &read).map(|it| Clients::new(&it, asked.are_required))
+        Authorities::load(Some(&asked.trust_store), &read)
+            .map(|it| Clients::new(&it, asked.are_required))
     };
     let clients = encryption.clients.as_ref().map(clients).transpose().map_err(refused)?;
     let acceptor = Acceptor::new(runtime, &identity, &protocols, clients);

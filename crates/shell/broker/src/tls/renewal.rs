@@ -1,7 +1,9 @@
-//! Reloads TLS certificates while the node runs, when their files or a listener's configuration change.
+//! Reloads TLS certificates while the node runs, when their files or a listener's configuration
+//! change.
 //!
-//! New certificates apply to new connections. Unusable ones are logged, and the previous ones stay. An inter-node listener is renewed
-//! together with this node's client settings for it, and only if that does not isolate the node ([`peers`]).
+//! New certificates apply to new connections. Unusable ones are logged, and the previous ones stay.
+//! An inter-node listener is renewed together with this node's client settings for it, and only if
+//! that does not isolate the node ([`peers`]).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -25,14 +27,16 @@ pub(crate) const LOOK_EVERY: Duration = Duration::from_secs(10);
 /// The TLS configuration of each listener, by name.
 pub(crate) type ListenerCertificates = Vec<(Arc<str>, Arc<ArcSwap<Tls>>)>;
 
-/// The active TLS configuration for one listener name: this node's listener, and its connections to that listener on other nodes.
+/// The active TLS configuration for one listener name: this node's listener, and its connections to
+/// that listener on other nodes.
 #[derive(Default)]
 struct ActiveTls {
     listener: Option<Arc<ArcSwap<Tls>>>,
     link: Option<LinkSecurity>,
 }
 
-/// The settings for outgoing connections to other nodes on the listener `name`; `None` if nodes do not connect to each other on it.
+/// The settings for outgoing connections to other nodes on the listener `name`; `None` if nodes do
+/// not connect to each other on it.
 fn link_to<'a>(config: &'a NodeConfig, name: &str) -> Option<&'a NodeLink> {
     if config.listeners.controller_names.first().is_some_and(|first| first == name) {
         Some(&config.links.controllers)
@@ -41,8 +45,8 @@ fn link_to<'a>(config: &'a NodeConfig, name: &str) -> Option<&'a NodeLink> {
     }
 }
 
-/// Reloads the node's TLS configuration when its settings, key stores or trust stores change. `has_peers` returns whether the cluster has
-/// other nodes.
+/// Reloads the node's TLS configuration when its settings, key stores or trust stores change.
+/// `has_peers` returns whether the cluster has other nodes.
 pub(crate) async fn follow(
     runtime: Runtime,
     live: Arc<LiveConfig>,
@@ -75,14 +79,17 @@ pub(crate) async fn follow(
                 Err(error) => {
                     let why = error.to_string();
                     if refused.get(connections) != Some(&why) {
-                        tracing::warn!(%why, "new certificates cannot be used; the previous ones stay");
+                        tracing::warn!(
+                            %why, "new certificates cannot be used; the previous ones stay"
+                        );
                         refused.insert(connections.clone(), why);
                     }
                 }
             }
-            let of_listener = in_force.listener.as_ref().and_then(|tls| tls.load().validity.clone());
-            let validity =
-                of_listener.or_else(|| in_force.link.as_ref()?.terms()?.identity?.first_to_expire());
+            let of_listener =
+                in_force.listener.as_ref().and_then(|tls| tls.load().validity.clone());
+            let validity = of_listener
+                .or_else(|| in_force.link.as_ref()?.terms()?.identity?.first_to_expire());
             if let Some(warning) =
                 validity.and_then(|it| warnings.due(connections, &it, runtime.wall_clock_ms()))
             {
@@ -97,13 +104,22 @@ impl ActiveTls {
     /// Loads the key stores and trust stores that `config` specifies for a listener name.
     fn load(runtime: &Runtime, config: &NodeConfig, name: &str) -> Result<Self, TlsError> {
         Ok(Self {
-            listener: of_listener(runtime, config, name)?.map(|tls| Arc::new(ArcSwap::from_pointee(tls))),
-            link: link_to(config, name).map(|wanted| LinkSecurity::new(runtime, wanted)).transpose()?,
+            listener: of_listener(runtime, config, name)?
+                .map(|tls| Arc::new(ArcSwap::from_pointee(tls))),
+            link: link_to(config, name)
+                .map(|wanted| LinkSecurity::new(runtime, wanted))
+                .transpose()?,
         })
     }
 
-    /// Checks that the reloaded TLS configuration `next` may replace the active one, including for connections to other nodes.
-    fn check_next(&self, runtime: &Runtime, next: &Self, has_peers: bool) -> Result<(), Incompatible> {
+    /// Checks that the reloaded TLS configuration `next` may replace the active one, including for
+    /// connections to other nodes.
+    fn check_next(
+        &self,
+        runtime: &Runtime,
+        next: &Self,
+        has_peers: bool,
+    ) -> Result<(), Incompatible> {
         let (Some(before), Some(after)) = (&self.listener, &next.listener) else { return Ok(()) };
         let (before, after) = (before.load_full(), after.load_full());
         before.check_next(&after)?;
@@ -151,7 +167,11 @@ impl ActiveTls {
 ///
 /// # Errors
 /// If the new stores are unusable or incompatible.
-pub(crate) fn check(runtime: &Runtime, current: &NodeConfig, next: &NodeConfig) -> Result<(), UpdateError> {
+pub(crate) fn check(
+    runtime: &Runtime,
+    current: &NodeConfig,
+    next: &NodeConfig,
+) -> Result<(), UpdateError> {
     for listener in &next.listeners.bound {
         let name = &listener.name;
         let link = |config| link_to(config, name).map(|link| &link.encryption);
@@ -159,7 +179,8 @@ pub(crate) fn check(runtime: &Runtime, current: &NodeConfig, next: &NodeConfig) 
             continue;
         }
         let next = ActiveTls::load(runtime, next, name).map_err(UpdateError::Load)?;
-        // Skip the compatibility check against the current certificates if their files can no longer be loaded.
+        // Skip the compatibility check against the current certificates if their files can no
+        // longer be loaded.
         if let Ok(current) = ActiveTls::load(runtime, current, name) {
             current.check_next(runtime, &next, true).map_err(UpdateError::Incompatible)?;
         }

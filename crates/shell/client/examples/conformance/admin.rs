@@ -48,14 +48,19 @@ async fn topics_come_and_go(world: World) -> Outcome {
     let described = admin.describe_topics(&[name.clone()]).await.map_err(text)?;
     let topic = described.into_iter().next().ok_or("nothing")?.1.map_err(text)?;
     equal("partitions", topic.partitions.len(), 3)?;
-    equal("replicas", topic.partitions.iter().all(|it| it.replicas.len() == 1 && it.leader.is_some()), true)?;
+    equal(
+        "replicas",
+        topic.partitions.iter().all(|it| it.replicas.len() == 1 && it.leader.is_some()),
+        true,
+    )?;
     equal("id", topic.id.is_zero(), false)?;
     let deleted = admin.delete_topics(&[name.clone()]).await.map_err(text)?;
     deleted.into_iter().next().ok_or("nothing")?.1.map_err(text)?;
     let mut code = None;
     for _ in 0..200 {
         let described = admin.describe_topics(&[name.clone()]).await.map_err(text)?;
-        code = described.into_iter().next().ok_or("nothing")?.1.err().and_then(|error| error.code());
+        code =
+            described.into_iter().next().ok_or("nothing")?.1.err().and_then(|error| error.code());
         if code.is_some() {
             break;
         }
@@ -70,9 +75,12 @@ async fn topic_refusals(world: World) -> Outcome {
     let mut large = NewTopic::new(&world.fresh("replicas"));
     (large.partitions, large.replication_factor) = (Some(1), Some(5));
     let bad = NewTopic::new("a b");
-    let results = admin.create_topics(vec![NewTopic::new(&name), large, bad], false).await.map_err(text)?;
-    let mut codes: Vec<_> =
-        results.into_iter().map(|(_, result)| result.err().and_then(|error| error.code())).collect();
+    let results =
+        admin.create_topics(vec![NewTopic::new(&name), large, bad], false).await.map_err(text)?;
+    let mut codes: Vec<_> = results
+        .into_iter()
+        .map(|(_, result)| result.err().and_then(|error| error.code()))
+        .collect();
     codes.sort();
     let expected = [
         Some(ErrorCode::InvalidTopicException),
@@ -98,7 +106,10 @@ async fn more_partitions(world: World) -> Outcome {
     let admin = world.admin();
     let name = world.topic("more", 1).await?;
     let results = admin
-        .create_partitions(vec![NewPartitions { topic: name.clone(), total: 4, assignments: None }], false)
+        .create_partitions(
+            vec![NewPartitions { topic: name.clone(), total: 4, assignments: None }],
+            false,
+        )
         .await
         .map_err(text)?;
     results.into_iter().next().ok_or("nothing")?.1.map_err(text)?;
@@ -134,16 +145,18 @@ async fn configurations(world: World) -> Outcome {
         operation,
         value: value.map(str::to_owned),
     };
-    for (operation, value, expected) in
-        [(AlterOperation::Set, Some("1234567"), "1234567"), (AlterOperation::Delete, None, "604800000")]
-    {
+    for (operation, value, expected) in [
+        (AlterOperation::Set, Some("1234567"), "1234567"),
+        (AlterOperation::Delete, None, "604800000"),
+    ] {
         let changes = vec![(resource.clone(), vec![change(operation, value)])];
         let results = admin.incremental_alter_configs(changes, false).await;
         results.into_iter().next().ok_or("nothing")?.1.map_err(text)?;
         let mut found = None;
         for _ in 0..100 {
             let keys = Some(vec!["retention.ms".to_owned()]);
-            let described = admin.describe_configs(vec![(resource.clone(), keys)], true, false).await;
+            let described =
+                admin.describe_configs(vec![(resource.clone(), keys)], true, false).await;
             let configs = described.into_iter().next().ok_or("nothing")?.1.map_err(text)?;
             found = configs.first().and_then(|it| it.value.clone());
             if found.as_deref() == Some(expected) {
@@ -154,7 +167,13 @@ async fn configurations(world: World) -> Outcome {
         equal("value", found.as_deref(), Some(expected))?;
     }
     let changes = vec![(resource, vec![change(AlterOperation::Set, Some("x"))])];
-    let error = admin.incremental_alter_configs(changes, false).await.remove(0).1.err().ok_or("bad value")?;
+    let error = admin
+        .incremental_alter_configs(changes, false)
+        .await
+        .remove(0)
+        .1
+        .err()
+        .ok_or("bad value")?;
     equal("bad value", error.code(), Some(ErrorCode::InvalidConfig))
 }
 
@@ -174,7 +193,8 @@ async fn configurations_replaced(world: World) -> Outcome {
         let mut found = Vec::new();
         for _ in 0..100 {
             let keys = Some(vec!["retention.ms".to_owned(), "segment.ms".to_owned()]);
-            let described = admin.describe_configs(vec![(resource.clone(), keys)], false, false).await;
+            let described =
+                admin.describe_configs(vec![(resource.clone(), keys)], false, false).await;
             let mut configs = described.into_iter().next().ok_or("nothing")?.1.map_err(text)?;
             configs.sort_by(|one, other| one.name.cmp(&other.name));
             found = configs.into_iter().filter_map(|it| it.value).collect();
@@ -231,17 +251,24 @@ async fn client_quotas(world: World) -> Outcome {
         equal("quotas", found, expected)?;
     }
     let bad = (entity, vec![(key, Some(-1.0))]);
-    let error = admin.alter_client_quotas(vec![bad], false).await.remove(0).1.err().ok_or("below zero")?;
+    let error =
+        admin.alter_client_quotas(vec![bad], false).await.remove(0).1.err().ok_or("below zero")?;
     equal("below zero", error.code(), Some(ErrorCode::InvalidRequest))
 }
 
 async fn offsets_by_time(world: World) -> Outcome {
     let name = world.topic("offsets", 2).await?;
-    let specs =
-        [OffsetSpec::Earliest, OffsetSpec::Latest, OffsetSpec::Timestamp(5), OffsetSpec::MaxTimestamp];
+    let specs = [
+        OffsetSpec::Earliest,
+        OffsetSpec::Latest,
+        OffsetSpec::Timestamp(5),
+        OffsetSpec::MaxTimestamp,
+    ];
     for (spec, expected) in specs.into_iter().zip([0, 0, -1, -1]) {
         let questions = vec![(at(&name, 0), spec), (at(&name, 1), spec)];
-        for (key, found) in world.admin().list_offsets(questions, IsolationLevel::ReadCommitted).await {
+        for (key, found) in
+            world.admin().list_offsets(questions, IsolationLevel::ReadCommitted).await
+        {
             equal(&format!("{key} {spec:?}"), found.map_err(text)?.offset, expected)?;
         }
     }
@@ -261,12 +288,15 @@ async fn group_offsets(world: World) -> Outcome {
     let admin = world.admin();
     let (name, group) = (world.topic("committed", 2).await?, world.fresh("group"));
     let offset = CommittedOffset { offset: 7, leader_epoch: -1, metadata: "m".to_owned() };
-    let altered =
-        admin.alter_group_offsets(&group, vec![(at(&name, 1), offset.clone())]).await.map_err(text)?;
+    let altered = admin
+        .alter_group_offsets(&group, vec![(at(&name, 1), offset.clone())])
+        .await
+        .map_err(text)?;
     altered.into_iter().next().ok_or("nothing")?.1.map_err(text)?;
     let partitions = [at(&name, 0), at(&name, 1)];
     let listed = admin.list_group_offsets(&group, Some(&partitions), false).await.map_err(text)?;
-    let listed: Vec<_> = listed.into_iter().map(|(key, found)| (key, found.ok().flatten())).collect();
+    let listed: Vec<_> =
+        listed.into_iter().map(|(key, found)| (key, found.ok().flatten())).collect();
     equal("listed", listed, vec![(at(&name, 0), None), (at(&name, 1), Some(offset.clone()))])?;
     let all = admin.list_group_offsets(&group, None, true).await.map_err(text)?;
     equal(
@@ -275,7 +305,11 @@ async fn group_offsets(world: World) -> Outcome {
         vec![(at(&name, 1), Some(offset))],
     )?;
     let groups = admin.list_groups(&[], &[]).await.map_err(text)?;
-    equal("listed", groups.iter().filter(|it| it.group_id == group && it.group_state == "Empty").count(), 1)?;
+    equal(
+        "listed",
+        groups.iter().filter(|it| it.group_id == group && it.group_state == "Empty").count(),
+        1,
+    )?;
     let described = admin.describe_consumer_groups(&[group.clone()]).await;
     described.into_iter().next().ok_or("nothing")?.1.map_err(text)?;
     let deleted = admin.delete_group_offsets(&group, &[at(&name, 1)]).await.map_err(text)?;
@@ -357,20 +391,24 @@ async fn moves_between_log_directories(world: World) -> Outcome {
     equal("whose", key, (at(&name, 0), broker))?;
     result.map_err(text)?;
     let nowhere = vec![(at(&name, 0), broker, "/no/such/directory".to_owned())];
-    let error = admin.alter_replica_log_dirs(nowhere).await.remove(0).1.err().ok_or("no such directory")?;
+    let error =
+        admin.alter_replica_log_dirs(nowhere).await.remove(0).1.err().ok_or("no such directory")?;
     equal("code", error.code(), Some(ErrorCode::LogDirNotFound))
 }
 
 async fn elections_and_moves(world: World) -> Outcome {
     let admin = world.admin();
     let name = world.topic("elect", 1).await?;
-    let results = admin.elect_leaders(ElectionType::Preferred, Some(&[at(&name, 0)])).await.map_err(text)?;
+    let results =
+        admin.elect_leaders(ElectionType::Preferred, Some(&[at(&name, 0)])).await.map_err(text)?;
     let error = results.into_iter().next().ok_or("nothing")?.1.err().ok_or("it leads already")?;
     equal("election", error.code(), Some(ErrorCode::ElectionNotNeeded))?;
     let moves = admin.list_partition_reassignments(None).await.map_err(text)?;
     equal("moves", moves.len(), 0)?;
-    let results =
-        admin.alter_partition_reassignments(vec![(at(&name, 0), None)], true).await.map_err(text)?;
+    let results = admin
+        .alter_partition_reassignments(vec![(at(&name, 0), None)], true)
+        .await
+        .map_err(text)?;
     let error = results.into_iter().next().ok_or("nothing")?.1.err().ok_or("none under way")?;
     equal("move", error.code(), Some(ErrorCode::NoReassignmentInProgress))?;
     let producers = admin.describe_producers(&[at(&name, 0)]).await;
@@ -392,8 +430,8 @@ async fn no_broker(world: World) -> Outcome {
         ("default.api.timeout.ms", "700"),
         ("request.timeout.ms", "300"),
     ];
-    let admin =
-        headwater_client::Admin::from_properties(&world.runtime, &world.with(&pairs)).map_err(text)?;
+    let admin = headwater_client::Admin::from_properties(&world.runtime, &world.with(&pairs))
+        .map_err(text)?;
     let error = admin.list_topics(false).await.err().ok_or("nobody is there")?;
     equal("message", error.message(), "Timed out waiting for a node assignment. Call: listTopics")
 }

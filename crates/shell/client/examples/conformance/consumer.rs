@@ -58,7 +58,8 @@ async fn take(consumer: &Consumer, count: usize) -> Result<Vec<OwnedRecord>, Str
 async fn fill(world: &World, topic: &str, partition: i32, count: u32) -> Outcome {
     let producer = producer::make(world, &[])?;
     for index in 0..count {
-        let record = Record { partition: Some(partition), ..Record::new(topic, index.to_be_bytes()) };
+        let record =
+            Record { partition: Some(partition), ..Record::new(topic, index.to_be_bytes()) };
         drop(producer.enqueue(record).await.map_err(text)?);
     }
     producer.flush().await;
@@ -116,8 +117,12 @@ async fn keys_headers_and_times_come_back(world: World) -> Outcome {
 async fn times_of_the_broker(world: World) -> Outcome {
     let name = world.fresh("stamped");
     let configs = vec![("message.timestamp.type".to_owned(), Some("LogAppendTime".to_owned()))];
-    let topic =
-        NewTopic { partitions: Some(1), replication_factor: Some(1), configs, ..NewTopic::new(&name) };
+    let topic = NewTopic {
+        partitions: Some(1),
+        replication_factor: Some(1),
+        configs,
+        ..NewTopic::new(&name)
+    };
     let made = world.admin().create_topics(vec![topic], false).await.map_err(text)?.remove(0).1;
     made.map_err(text)?;
     let record = Record { timestamp: Some(77), ..Record::new(&name, "v") };
@@ -160,7 +165,8 @@ async fn seeks(world: World) -> Outcome {
     equal("beginning", take(&consumer, 1).await?[0].offset, 0)?;
     let error = consumer.seek(&at(&topic, 9), 0).err().ok_or("not assigned")?;
     equal("kind", error.kind(), ErrorKind::IllegalState)?;
-    let found = consumer.list_offsets(vec![(key, OffsetSpec::Latest)]).await.remove(0).1.map_err(text)?;
+    let found =
+        consumer.list_offsets(vec![(key, OffsetSpec::Latest)]).await.remove(0).1.map_err(text)?;
     equal("listed", found.offset, 100)
 }
 
@@ -218,8 +224,10 @@ async fn commits(world: World) -> Outcome {
     let (topic, group) = (world.topic("commit", 1).await?, world.fresh("group"));
     fill(&world, &topic, 0, 10).await?;
     let key = at(&topic, 0);
-    let consumer =
-        make(&world, &[("group.id", &group), ("enable.auto.commit", "false"), ("max.poll.records", "4")])?;
+    let consumer = make(
+        &world,
+        &[("group.id", &group), ("enable.auto.commit", "false"), ("max.poll.records", "4")],
+    )?;
     consumer.assign(vec![key.clone()]);
     take(&consumer, 4).await?;
     consumer.commit().await.map_err(text)?;
@@ -248,7 +256,8 @@ async fn automatic_commits(world: World) -> Outcome {
     take(&consumer, 10).await?;
     world.runtime.sleep(Duration::from_millis(60)).await;
     consumer.poll(Duration::from_millis(300)).await.map_err(text)?;
-    let committed = consumer.committed(&[at(&topic, 0)]).await.map_err(text)?.remove(0).1.map_err(text)?;
+    let committed =
+        consumer.committed(&[at(&topic, 0)]).await.map_err(text)?.remove(0).1.map_err(text)?;
     equal("in the interval", committed.map(|it| it.offset), Some(10))?;
     fill(&world, &topic, 0, 5).await?;
     take(&consumer, 5).await?;
@@ -285,10 +294,16 @@ async fn assignments_change(world: World) -> Outcome {
     fill(&world, &topic, 1, 10).await?;
     let consumer = make(&world, &[("max.poll.records", "5")])?;
     consumer.assign(vec![at(&topic, 0)]);
-    equal("first half", take(&consumer, 5).await?.last().map(|it| (it.partition, it.offset)), Some((0, 4)))?;
+    equal(
+        "first half",
+        take(&consumer, 5).await?.last().map(|it| (it.partition, it.offset)),
+        Some((0, 4)),
+    )?;
     consumer.assign(vec![at(&topic, 0), at(&topic, 1)]);
     let found = take(&consumer, 15).await?;
-    let of = |partition| found.iter().filter(|it| it.partition == partition).map(|it| it.offset).collect();
+    let of = |partition| {
+        found.iter().filter(|it| it.partition == partition).map(|it| it.offset).collect()
+    };
     equal("kept position", of(0), (5..10).collect::<Vec<i64>>())?;
     equal("new", of(1), (0..10).collect::<Vec<i64>>())?;
     consumer.assign(Vec::new());
@@ -303,7 +318,8 @@ async fn small_fetches(world: World) -> Outcome {
     for size in [10, 50_000, 10, 100_000, 10] {
         producer.send(Record::new(&topic, vec![7; size])).await.map_err(text)?;
     }
-    let consumer = make(&world, &[("fetch.max.bytes", "100"), ("max.partition.fetch.bytes", "100")])?;
+    let consumer =
+        make(&world, &[("fetch.max.bytes", "100"), ("max.partition.fetch.bytes", "100")])?;
     consumer.assign(vec![at(&topic, 0)]);
     let sizes: Vec<usize> =
         take(&consumer, 5).await?.iter().map(|it| it.value.as_ref().map_or(0, Vec::len)).collect();
@@ -314,7 +330,11 @@ async fn waits_for_records(world: World) -> Outcome {
     let topic = world.topic("wait", 1).await?;
     let consumer = make(&world, &[])?;
     consumer.assign(vec![at(&topic, 0)]);
-    equal("nothing", consumer.poll(Duration::from_millis(200)).await.map_err(text)?.is_empty(), true)?;
+    equal(
+        "nothing",
+        consumer.poll(Duration::from_millis(200)).await.map_err(text)?.is_empty(),
+        true,
+    )?;
     let producer = producer::make(&world, &[("linger.ms", "0")])?;
     for index in 0..20 {
         producer.send(Record::new(&topic, "v")).await.map_err(text)?;
@@ -330,7 +350,13 @@ async fn topic_made_again(world: World) -> Outcome {
     consumer.assign(vec![at(&topic, 0)]);
     take(&consumer, 5).await?;
     let admin = world.admin();
-    admin.delete_topics(std::slice::from_ref(&topic)).await.map_err(text)?.remove(0).1.map_err(text)?;
+    admin
+        .delete_topics(std::slice::from_ref(&topic))
+        .await
+        .map_err(text)?
+        .remove(0)
+        .1
+        .map_err(text)?;
     let mut made = false;
     for _ in 0..200 {
         let mut again = headwater_client::admin::NewTopic::new(&topic);

@@ -27,7 +27,8 @@ pub const CHECKS: &[Check] = checks![
     groups::without_a_group,
 ];
 
-pub const CLASSIC: &[(&str, &str)] = &[("heartbeat.interval.ms", "200"), ("session.timeout.ms", "8000")];
+pub const CLASSIC: &[(&str, &str)] =
+    &[("heartbeat.interval.ms", "200"), ("session.timeout.ms", "8000")];
 
 pub fn at(topic: &str, index: i32) -> TopicPartition {
     TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) }
@@ -44,7 +45,8 @@ pub async fn fill(world: &World, topic: &str, partitions: i32, each: u32) -> Out
     let producer = producer::make(world, &[])?;
     for index in 0..each {
         for partition in 0..partitions {
-            let record = Record { partition: Some(partition), ..Record::new(topic, index.to_be_bytes()) };
+            let record =
+                Record { partition: Some(partition), ..Record::new(topic, index.to_be_bytes()) };
             drop(producer.enqueue(record).await.map_err(text)?);
         }
     }
@@ -72,7 +74,8 @@ pub async fn poll_until(
 }
 
 pub fn shared(members: &[&Consumer], total: usize) -> bool {
-    let assigned: Vec<Vec<TopicPartition>> = members.iter().map(|member| member.assignment()).collect();
+    let assigned: Vec<Vec<TopicPartition>> =
+        members.iter().map(|member| member.assignment()).collect();
     let all: BTreeSet<&TopicPartition> = assigned.iter().flatten().collect();
     let sum: usize = assigned.iter().map(Vec::len).sum();
     all.len() == total && sum == total && assigned.iter().all(|it| !it.is_empty())
@@ -98,7 +101,8 @@ pub async fn one_member_reads_all(world: World) -> Outcome {
 }
 
 async fn members_share_with_every_assignor(world: World) -> Outcome {
-    let classes = ["RangeAssignor", "RoundRobinAssignor", "StickyAssignor", "CooperativeStickyAssignor"];
+    let classes =
+        ["RangeAssignor", "RoundRobinAssignor", "StickyAssignor", "CooperativeStickyAssignor"];
     for class in classes {
         let (topic, group) = (world.topic("share", 6).await?, world.fresh("group"));
         fill(&world, &topic, 6, 20).await?;
@@ -128,20 +132,28 @@ async fn members_put_out_by_an_administrator(world: World) -> Outcome {
     poll_until(&[&member], &mut seen, |seen| seen.len() == 20).await?;
     let described = admin.describe_classic_groups(std::slice::from_ref(&group)).await.remove(0).1;
     let described = described.map_err(text)?;
-    let known: Vec<_> = described.members.iter().map(|it| it.group_instance_id.as_deref()).collect();
+    let known: Vec<_> =
+        described.members.iter().map(|it| it.group_instance_id.as_deref()).collect();
     equal("members", (&*described.group_state, &*known), ("Stable", &[Some("one")][..]))?;
     let named = |instance: &str| MemberToRemove {
         member_id: String::new(),
         group_instance_id: Some(instance.to_owned()),
         reason: Some("a check".to_owned()),
     };
-    let removed = admin.remove_group_members(&group, vec![named("two"), named("one")]).await.map_err(text)?;
+    let removed =
+        admin.remove_group_members(&group, vec![named("two"), named("one")]).await.map_err(text)?;
     let codes: Vec<_> = removed
         .into_iter()
-        .map(|(member, result)| (member.group_instance_id, result.err().and_then(|error| error.code())))
+        .map(|(member, result)| {
+            (member.group_instance_id, result.err().and_then(|error| error.code()))
+        })
         .collect();
     let unknown = Some(ErrorCode::UnknownMemberId);
-    equal("removed", codes, vec![(Some("two".to_owned()), unknown), (Some("one".to_owned()), None)])?;
+    equal(
+        "removed",
+        codes,
+        vec![(Some("two".to_owned()), unknown), (Some("one".to_owned()), None)],
+    )?;
     let described = admin.describe_classic_groups(std::slice::from_ref(&group)).await.remove(0).1;
     equal("afterwards", described.map_err(text)?.group_state, "Empty".to_owned())?;
     // The member detects its removal and rejoins.
@@ -152,13 +164,15 @@ async fn members_put_out_by_an_administrator(world: World) -> Outcome {
 pub async fn a_member_goes_and_another_goes_on(world: World) -> Outcome {
     let (topic, group) = (world.topic("goes", 4).await?, world.fresh("group"));
     fill(&world, &topic, 4, 100).await?;
-    let (first, second) = (make(&world, &group, &[("max.poll.records", "10")])?, make(&world, &group, &[])?);
+    let (first, second) =
+        (make(&world, &group, &[("max.poll.records", "10")])?, make(&world, &group, &[])?);
     first.subscribe(&[&topic]).map_err(text)?;
     second.subscribe(&[&topic]).map_err(text)?;
     let mut seen = BTreeMap::new();
     poll_until(&[&first, &second], &mut seen, |_| shared(&[&first, &second], 4)).await?;
     first.close().await.map_err(text)?;
-    poll_until(&[&second], &mut seen, |seen| seen.len() == 400 && second.assignment().len() == 4).await?;
+    poll_until(&[&second], &mut seen, |seen| seen.len() == 400 && second.assignment().len() == 4)
+        .await?;
     equal("once", seen.values().all(|count| *count == 1), true)
 }
 
@@ -194,7 +208,8 @@ pub async fn listeners_and_commits_at_revocation(world: World) -> Outcome {
     consumer.close().await.map_err(text)?;
     equal("calls", log.0.borrow().clone(), vec!["assigned 2".to_owned(), "revoked 2".to_owned()])?;
     let listed = world.admin().list_group_offsets(&group, None, false).await.map_err(text)?;
-    let listed: Vec<_> = listed.into_iter().map(|(key, found)| (key, found.ok().flatten())).collect();
+    let listed: Vec<_> =
+        listed.into_iter().map(|(key, found)| (key, found.ok().flatten())).collect();
     equal("committed", listed, vec![(at(&topic, 1), Some(offset))])
 }
 
@@ -235,9 +250,19 @@ pub async fn matching_topics(world: World) -> Outcome {
     create(&world, format!("{prefix}-b"), 2).await?;
     poll_until(&[&consumer], &mut seen, |_| consumer.assignment().len() == 4).await?;
     // Partitions added to a topic are assigned too.
-    let more =
-        headwater_client::admin::NewPartitions { topic: format!("{prefix}-b"), total: 5, assignments: None };
-    world.admin().create_partitions(vec![more], false).await.map_err(text)?.remove(0).1.map_err(text)?;
+    let more = headwater_client::admin::NewPartitions {
+        topic: format!("{prefix}-b"),
+        total: 5,
+        assignments: None,
+    };
+    world
+        .admin()
+        .create_partitions(vec![more], false)
+        .await
+        .map_err(text)?
+        .remove(0)
+        .1
+        .map_err(text)?;
     poll_until(&[&consumer], &mut seen, |_| consumer.assignment().len() == 7).await
 }
 
@@ -249,7 +274,8 @@ pub async fn another_subscription(world: World) -> Outcome {
     for (topic, count) in [(&first, 2), (&second, 3), (&first, 2)] {
         consumer.subscribe(&[topic]).map_err(text)?;
         let all = || consumer.assignment();
-        poll_until(&[&consumer], &mut seen, |_| all().len() == count && all()[0].topic == **topic).await?;
+        poll_until(&[&consumer], &mut seen, |_| all().len() == count && all()[0].topic == **topic)
+            .await?;
     }
     consumer.unsubscribe().await.map_err(text)?;
     equal("nothing", (consumer.assignment().len(), consumer.membership()), (0, None))
@@ -258,7 +284,8 @@ pub async fn another_subscription(world: World) -> Outcome {
 pub async fn too_slow_between_polls(world: World) -> Outcome {
     let (topic, group) = (world.topic("slow", 2).await?, world.fresh("group"));
     fill(&world, &topic, 2, 5).await?;
-    let consumer = make(&world, &group, &[("max.poll.interval.ms", "1500"), ("max.poll.records", "1")])?;
+    let consumer =
+        make(&world, &group, &[("max.poll.interval.ms", "1500"), ("max.poll.records", "1")])?;
     consumer.subscribe(&[&topic]).map_err(text)?;
     let mut seen = BTreeMap::new();
     poll_until(&[&consumer], &mut seen, |seen| seen.len() == 1).await?;
@@ -271,19 +298,28 @@ pub async fn too_slow_between_polls(world: World) -> Outcome {
 
 async fn without_a_group(world: World) -> Outcome {
     let consumer = Consumer::from_properties(&world.runtime, &world.with(&[])).map_err(text)?;
-    equal("kind", consumer.subscribe(&["t"]).err().ok_or("no group")?.kind(), ErrorKind::IllegalState)
+    equal(
+        "kind",
+        consumer.subscribe(&["t"]).err().ok_or("no group")?.kind(),
+        ErrorKind::IllegalState,
+    )
 }
 
 pub async fn topics_by_pattern(world: World) -> Outcome {
     let (prefix, group) = (world.fresh("pattern"), world.fresh("group"));
     let consumer = make(&world, &group, &[("metadata.max.age.ms", "300")])?;
     for bad in ["", "(", "a)|(b"] {
-        equal(bad, consumer.subscribe_pattern(bad).err().map(|error| error.kind()), Some(ErrorKind::Config))?;
+        equal(
+            bad,
+            consumer.subscribe_pattern(bad).err().map(|error| error.kind()),
+            Some(ErrorKind::Config),
+        )?;
     }
     consumer.subscribe_pattern(&format!("{prefix}-(a|b)")).map_err(text)?;
     for (name, wanted) in [("a", 2), ("ab", 2), ("c", 2), ("b", 4)] {
         create(&world, format!("{prefix}-{name}"), 2).await?;
-        poll_until(&[&consumer], &mut BTreeMap::new(), |_| consumer.assignment().len() == wanted).await?;
+        poll_until(&[&consumer], &mut BTreeMap::new(), |_| consumer.assignment().len() == wanted)
+            .await?;
     }
     world.runtime.sleep(Duration::from_millis(700)).await;
     consumer.poll(Duration::from_millis(100)).await.map_err(text)?;

@@ -1,4 +1,5 @@
-//! The native client's checks against the broker at `$BOOTSTRAP`; `conformance/clients/native/run` starts it.
+//! The native client's checks against the broker at `$BOOTSTRAP`; `conformance/clients/native/run`
+//! starts it.
 //!
 //! Each check is a function. The output has one line per check, then the totals:
 //!
@@ -70,7 +71,8 @@ impl World {
         results.into_iter().next().ok_or("no result")?.1.map_err(text)?;
         // A broker may learn of the topic shortly after the controller has responded.
         for _ in 0..1500 {
-            let described = self.admin().describe_topics(std::slice::from_ref(&name)).await.map_err(text)?;
+            let described =
+                self.admin().describe_topics(std::slice::from_ref(&name)).await.map_err(text)?;
             if described.iter().all(|(_, topic)| topic.is_ok()) {
                 return Ok(name);
             }
@@ -85,7 +87,11 @@ fn text(error: Error) -> String {
 }
 
 fn equal<T: PartialEq + std::fmt::Debug>(what: &str, found: T, expected: T) -> Outcome {
-    if found == expected { Ok(()) } else { Err(format!("{what}: found {found:?}, expected {expected:?}")) }
+    if found == expected {
+        Ok(())
+    } else {
+        Err(format!("{what}: found {found:?}, expected {expected:?}"))
+    }
 }
 
 macro_rules! checks {
@@ -122,7 +128,9 @@ fn main() {
                 continue;
             }
             let outcome = runtime.timeout(PER_CHECK, check(world.clone())).await;
-            match outcome.unwrap_or_else(|_| Err(format!("not done within {} s", PER_CHECK.as_secs()))) {
+            match outcome
+                .unwrap_or_else(|_| Err(format!("not done within {} s", PER_CHECK.as_secs())))
+            {
                 Ok(()) => {
                     passed += 1;
                     println!("ok {name}");

@@ -1,4 +1,5 @@
-//! Groups of the consumer protocol (KIP-848): the checks of classic groups that hold for them too, and their own.
+//! Groups of the consumer protocol (KIP-848): the checks of classic groups that hold for them too,
+//! and their own.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -63,7 +64,8 @@ async fn modern_too_slow(world: World) -> Outcome {
     let world = with_protocol(world);
     let (topic, group) = (world.topic("slow", 2).await?, world.fresh("group"));
     fill(&world, &topic, 2, 5).await?;
-    let consumer = make(&world, &group, &[("max.poll.interval.ms", "1500"), ("max.poll.records", "1")])?;
+    let consumer =
+        make(&world, &group, &[("max.poll.interval.ms", "1500"), ("max.poll.records", "1")])?;
     let log = Log::default();
     consumer.set_listener(log.clone());
     consumer.subscribe(&[&topic]).map_err(text)?;
@@ -72,7 +74,11 @@ async fn modern_too_slow(world: World) -> Outcome {
     world.runtime.sleep(Duration::from_millis(2_500)).await;
     equal("out", consumer.membership(), None)?;
     poll_until(&[&consumer], &mut seen, |seen| seen.len() == 10).await?;
-    equal("calls", log.0.borrow().clone(), vec!["assigned 2".into(), "lost 2".into(), "assigned 2".into()])
+    equal(
+        "calls",
+        log.0.borrow().clone(),
+        vec!["assigned 2".into(), "lost 2".into(), "assigned 2".into()],
+    )
 }
 
 async fn modern_long_polls_stay(world: World) -> Outcome {
@@ -170,7 +176,10 @@ async fn modern_patterns_of_the_coordinator(world: World) -> Outcome {
     poll_until(&[&consumer], &mut seen, |_| consumer.assignment().len() == 5).await?;
     // Switch the subscription from a pattern to topic names and back.
     consumer.subscribe(&[format!("{prefix}-c")]).map_err(text)?;
-    poll_until(&[&consumer], &mut seen, |_| consumer.assignment() == [at(&format!("{prefix}-c"), 0)]).await?;
+    poll_until(&[&consumer], &mut seen, |_| {
+        consumer.assignment() == [at(&format!("{prefix}-c"), 0)]
+    })
+    .await?;
     consumer.subscribe_re2(&format!("{prefix}-b")).map_err(text)?;
     poll_until(&[&consumer], &mut seen, |_| consumer.assignment().len() == 3).await?;
     let classic = groups::make(&World { member: groups::CLASSIC, ..world.clone() }, &group, &[])?;
@@ -259,7 +268,8 @@ async fn modern_put_out(world: World) -> Outcome {
     let target = headwater_client::Target::Group(group.clone());
     equal("left", world.admin().call(&target, &request).await.map_err(text)?.error_code, 0)?;
     // The member rejoins without partitions if the new assignment is not computed yet.
-    let calls = || log.0.borrow().iter().filter(|call| *call != "assigned 0").cloned().collect::<Vec<_>>();
+    let calls =
+        || log.0.borrow().iter().filter(|call| *call != "assigned 0").cloned().collect::<Vec<_>>();
     poll_until(&[&consumer], &mut seen, |_| calls().len() == 3).await?;
     equal("calls", calls(), vec!["assigned 2".into(), "lost 2".into(), "assigned 2".into()])
 }

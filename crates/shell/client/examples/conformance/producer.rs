@@ -64,18 +64,23 @@ pub async fn read(world: &World, topic: &str, partition: i32) -> Result<Vec<Read
             }],
             ..FetchRequest::default()
         };
-        let response =
-            admin.call(&Target::Leader(topic.to_owned(), partition), &request).await.map_err(text)?;
+        let response = admin
+            .call(&Target::Leader(topic.to_owned(), partition), &request)
+            .await
+            .map_err(text)?;
         let it = &response.responses[0].partitions[0];
         equal("fetch", it.error_code, 0)?;
-        let Some(bytes) = it.records.bytes().filter(|bytes| !bytes.is_empty()) else { return Ok(found) };
+        let Some(bytes) = it.records.bytes().filter(|bytes| !bytes.is_empty()) else {
+            return Ok(found);
+        };
         let before = offset;
         for batch in batches(bytes) {
             let Ok(batch) = batch else { break };
             batch.verify_crc().map_err(|error| error.to_string())?;
             let (mut scratch, mut space) = (Scratch::new(), Vec::new());
-            for record in
-                batch.records(&mut scratch, &mut space, 1 << 30).map_err(|error| error.to_string())?
+            for record in batch
+                .records(&mut scratch, &mut space, 1 << 30)
+                .map_err(|error| error.to_string())?
             {
                 let record = record.map_err(|error| error.to_string())?;
                 let name = |key: &[u8]| String::from_utf8_lossy(key).into_owned();
@@ -120,7 +125,11 @@ async fn codecs(world: World) -> Outcome {
         equal("records", found.len(), 500)?;
         for (index, it) in found.iter().enumerate() {
             let value = format!("value {index} {}", "x".repeat(index % 50)).into_bytes();
-            equal("value", (it.value.clone(), it.codec, it.sequence), (Some(value), codec, index as i32))?;
+            equal(
+                "value",
+                (it.value.clone(), it.codec, it.sequence),
+                (Some(value), codec, index as i32),
+            )?;
         }
     }
     Ok(())
@@ -226,7 +235,8 @@ async fn explicit_partitions(world: World) -> Outcome {
     let error = producer.send(record).await.err().ok_or("no such partition")?;
     equal("kind", (error.kind(), error.may_have_been_written()), (ErrorKind::Timeout, false))?;
     let expected = format!(
-        "Partition 9 of topic {topic} with partition count 3 is not present in metadata after 1000 ms."
+        "Partition 9 of topic {topic} with partition count 3 is not present in metadata after 1000 \
+         ms."
     );
     equal("message", error.message(), expected.as_str())
 }
@@ -237,7 +247,8 @@ async fn round_robin(world: World) -> Outcome {
     let producer = make(&world, &[("partitioner.class", class)])?;
     let mut counts = [0; 4];
     for _ in 0..40 {
-        counts[producer.send(Record::new(&topic, "v")).await.map_err(text)?.partition as usize] += 1;
+        counts[producer.send(Record::new(&topic, "v")).await.map_err(text)?.partition as usize] +=
+            1;
     }
     equal("counts", counts, [10; 4])
 }
@@ -245,15 +256,32 @@ async fn round_robin(world: World) -> Outcome {
 async fn too_large(world: World) -> Outcome {
     let topic = world.topic("large", 1).await?;
     let producer = make(&world, &[])?;
-    let error = producer.send(Record::new(&topic, vec![0; 1 << 20])).await.err().ok_or("too large for us")?;
-    equal("kind", (error.kind(), error.may_have_been_written()), (ErrorKind::RecordTooLarge, false))?;
+    let error = producer
+        .send(Record::new(&topic, vec![0; 1 << 20]))
+        .await
+        .err()
+        .ok_or("too large for us")?;
+    equal(
+        "kind",
+        (error.kind(), error.may_have_been_written()),
+        (ErrorKind::RecordTooLarge, false),
+    )?;
     let producer = make(&world, &[("max.request.size", "4000000")])?;
-    let error = producer.send(Record::new(&topic, vec![0; 2 << 20])).await.err().ok_or("too large for it")?;
-    equal("code", (error.code(), error.may_have_been_written()), (Some(ErrorCode::MessageTooLarge), false))?;
+    let error = producer
+        .send(Record::new(&topic, vec![0; 2 << 20]))
+        .await
+        .err()
+        .ok_or("too large for it")?;
+    equal(
+        "code",
+        (error.code(), error.may_have_been_written()),
+        (Some(ErrorCode::MessageTooLarge), false),
+    )?;
     equal("next", producer.send(Record::new(&topic, "v")).await.map_err(text)?.offset, 0)
 }
 
-/// Batches grow while they compress well. Once the records become incompressible, the broker rejects batches and they are split.
+/// Batches grow while they compress well. Once the records become incompressible, the broker
+/// rejects batches and they are split.
 async fn too_large_together(world: World) -> Outcome {
     let admin = world.admin();
     let name = world.fresh("together");
@@ -313,7 +341,11 @@ async fn dropped_futures(world: World) -> Outcome {
     let found = read(&world, &topic, 0).await?;
     let values: Vec<_> = found.iter().filter_map(|it| it.value.clone()).collect();
     equal("sorted, without doubles", values.windows(2).all(|pair| pair[0] < pair[1]), true)?;
-    equal("next", producer.send(Record::new(&topic, "v")).await.map_err(text)?.offset, values.len() as i64)
+    equal(
+        "next",
+        producer.send(Record::new(&topic, "v")).await.map_err(text)?.offset,
+        values.len() as i64,
+    )
 }
 
 async fn invalid_records(world: World) -> Outcome {
@@ -330,7 +362,11 @@ async fn invalid_records(world: World) -> Outcome {
         let error = delivery.await.err().ok_or("a record without key in a compacted topic")?;
         equal("code", error.code(), Some(ErrorCode::InvalidRecord))?;
     }
-    equal("next", producer.send(Record::new(&name, "v").with_key("k")).await.map_err(text)?.offset, 0)
+    equal(
+        "next",
+        producer.send(Record::new(&name, "v").with_key("k")).await.map_err(text)?.offset,
+        0,
+    )
 }
 
 async fn closed(world: World) -> Outcome {

@@ -1,4 +1,5 @@
-//! This client's part in `conformance/clients/transactions`: `transact TOPIC NAME` and `print TOPIC COUNT ISOLATION`.
+//! This client's part in `conformance/clients/transactions`: `transact TOPIC NAME` and
+//! `print TOPIC COUNT ISOLATION`.
 //!
 //! `conformance/lib/transactions.py` defines the series of transactions.
 
@@ -36,7 +37,8 @@ async fn write(world: &World, topic: &str, name: &str) -> Result<(), String> {
         for delivery in sent {
             delivery.await.map_err(text)?;
         }
-        if number % 2 == 0 { transaction.commit().await } else { transaction.abort().await }.map_err(text)?;
+        if number % 2 == 0 { transaction.commit().await } else { transaction.abort().await }
+            .map_err(text)?;
     }
     producer.close().await;
     Ok(())
@@ -45,19 +47,21 @@ async fn write(world: &World, topic: &str, name: &str) -> Result<(), String> {
 async fn print(world: &World, topic: &str, count: usize, isolation: &str) -> Result<(), String> {
     let given = transactions::reader(world, topic, isolation);
     let consumer = Consumer::from_properties(&world.runtime, &given).map_err(text)?;
-    let partition = |index| TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) };
+    let partition =
+        |index| TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) };
     consumer.assign((0..PARTITIONS).map(partition).collect());
     let mut found = 0;
     loop {
-        let patience = if found < count { Duration::from_secs(30) } else { Duration::from_millis(300) };
+        let patience =
+            if found < count { Duration::from_secs(30) } else { Duration::from_millis(300) };
         let batch = consumer.poll(patience).await.map_err(text)?;
         if batch.is_empty() {
             break;
         }
         for record in batch.records() {
             found += 1;
-            let [key, value] =
-                [record.key(), record.value()].map(|it| String::from_utf8_lossy(it.unwrap_or_default()));
+            let [key, value] = [record.key(), record.value()]
+                .map(|it| String::from_utf8_lossy(it.unwrap_or_default()));
             println!("{} {} {key} {value}", record.place().partition.0, record.offset());
         }
     }

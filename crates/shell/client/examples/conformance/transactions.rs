@@ -124,7 +124,12 @@ pub async fn transaction_with_a_bad_record(world: World) -> Outcome {
     for name in ["good", "spoilt", "good"] {
         let transaction = producer.begin().await.map_err(text)?;
         let number = world.runtime.random_u64();
-        drop(transaction.enqueue(Record::new(&topic, format!("{name} {number}"))).await.map_err(text)?);
+        drop(
+            transaction
+                .enqueue(Record::new(&topic, format!("{name} {number}")))
+                .await
+                .map_err(text)?,
+        );
         if name == "spoilt" {
             // The broker rejects timestamps in the far future.
             let future = Record::new(&topic, "future").with_timestamp(i64::MAX / 2);
@@ -133,7 +138,8 @@ pub async fn transaction_with_a_bad_record(world: World) -> Outcome {
         equal("committed", transaction.commit().await.is_ok(), name == "good")?;
     }
     let found = values(&world, &topic, 1, "read_committed").await?;
-    let words: Vec<_> = found.iter().map(|value| value.split(' ').next().unwrap_or_default()).collect();
+    let words: Vec<_> =
+        found.iter().map(|value| value.split(' ').next().unwrap_or_default()).collect();
     equal("values", words, vec!["good", "good"])
 }
 
@@ -149,8 +155,9 @@ pub async fn transactions_with_offsets(world: World) -> Outcome {
     transaction.commit().await.map_err(text)?;
     let mut left = 60;
     for stops in [true, false] {
-        let consumer = Consumer::from_properties(&world.runtime, &reader(&world, &from, "read_committed"))
-            .map_err(text)?;
+        let consumer =
+            Consumer::from_properties(&world.runtime, &reader(&world, &from, "read_committed"))
+                .map_err(text)?;
         consumer.subscribe(&[&from]).map_err(text)?;
         let mut producer = producer(&world, &to).await?;
         while left > 0 {
@@ -161,7 +168,8 @@ pub async fn transactions_with_offsets(world: World) -> Outcome {
             let transaction = producer.begin().await.map_err(text)?;
             let mut count = 0;
             for record in batch.records() {
-                let value = format!("done {}", String::from_utf8_lossy(record.value().unwrap_or_default()));
+                let value =
+                    format!("done {}", String::from_utf8_lossy(record.value().unwrap_or_default()));
                 drop(transaction.enqueue(Record::new(&to, value)).await.map_err(text)?);
                 count += 1;
             }
@@ -210,14 +218,17 @@ async fn set_level(world: &World, level: i16, upgrade_type: i8) -> Outcome {
     }
 }
 
-/// A producer keeps running during an upgrade to `transaction.version` 2, in which each transaction has its own epoch.
+/// A producer keeps running during an upgrade to `transaction.version` 2, in which each transaction
+/// has its own epoch.
 pub async fn transactions_of_both_protocols(world: World) -> Outcome {
     const LOWER: i8 = 2;
     const RAISE: i8 = 1;
     let topic = world.topic("protocols", 1).await?;
     set_level(&world, 1, LOWER).await?;
-    let given = world.with(&[("transactional.id", topic.as_str()), ("connections.max.idle.ms", "1000")]);
-    let mut producer = TransactionalProducer::from_properties(&world.runtime, &given).await.map_err(text)?;
+    let given =
+        world.with(&[("transactional.id", topic.as_str()), ("connections.max.idle.ms", "1000")]);
+    let mut producer =
+        TransactionalProducer::from_properties(&world.runtime, &given).await.map_err(text)?;
     let mut epochs = Vec::new();
     for number in 0..6 {
         if number == 3 {
@@ -231,7 +242,8 @@ pub async fn transactions_of_both_protocols(world: World) -> Outcome {
         epochs.push(epoch(&world, &topic).await?);
     }
     let steps: Vec<i32> = epochs.windows(2).map(|pair| pair[1] - pair[0]).collect();
-    // The fourth transaction began before the producer saw the upgrade. The epoch is bumped before the fifth, and again at its end.
+    // The fourth transaction began before the producer saw the upgrade. The epoch is bumped before
+    // the fifth, and again at its end.
     equal("epochs", steps, vec![0, 0, 0, 2, 1])?;
     let expected = (0..6).map(|number| format!("{number}")).collect();
     equal("values", values(&world, &topic, 1, "read_committed").await?, expected)
@@ -244,23 +256,31 @@ pub async fn transactions_that_take_too_long(world: World) -> Outcome {
     let mut producers = Vec::new();
     for id in &ids {
         let given = world.with(&[("transactional.id", id), ("transaction.timeout.ms", "1000")]);
-        producers.push(TransactionalProducer::from_properties(&world.runtime, &given).await.map_err(text)?);
+        producers.push(
+            TransactionalProducer::from_properties(&world.runtime, &given).await.map_err(text)?,
+        );
     }
     let [commits, sends] = producers.as_mut_slice() else { return Err("two producers".to_owned()) };
-    let (to_commit, to_write) = (commits.begin().await.map_err(text)?, sends.begin().await.map_err(text)?);
+    let (to_commit, to_write) =
+        (commits.begin().await.map_err(text)?, sends.begin().await.map_err(text)?);
     for transaction in [&to_commit, &to_write] {
         transaction.send(Record::new(&topic, "late")).await.map_err(text)?;
     }
     loop {
         let described = world.admin().describe_transactions(&ids).await;
-        let states: Result<Vec<_>, _> = described.into_iter().map(|(_, it)| it.map(|it| it.state)).collect();
+        let states: Result<Vec<_>, _> =
+            described.into_iter().map(|(_, it)| it.map(|it| it.state)).collect();
         if states.map_err(text)?.iter().all(|state| *state == TransactionState::CompleteAbort) {
             break;
         }
         world.runtime.sleep(Duration::from_millis(100)).await;
     }
     let refused = to_write.send(Record::new(&topic, "later")).await.expect_err("written");
-    equal("written", (refused.code(), refused.is_fenced()), (Some(ErrorCode::TransactionAbortable), false))?;
+    equal(
+        "written",
+        (refused.code(), refused.is_fenced()),
+        (Some(ErrorCode::TransactionAbortable), false),
+    )?;
     to_write.abort().await.map_err(text)?;
     let refused = to_commit.commit().await.expect_err("committed");
     equal(
@@ -317,7 +337,9 @@ async fn copy(bootstrap: String, from: String, to: String) -> headwater_client::
             let copy = Record::new(&to, format!("copy of {}", record.text()));
             drop(transaction.enqueue(copy).await?);
         }
-        transaction.send_offsets(&consumer.group_metadata().await?, consumer.positions().await?).await?;
+        transaction
+            .send_offsets(&consumer.group_metadata().await?, consumer.positions().await?)
+            .await?;
         turn += 1;
         if turn % 2 == 1 {
             transaction.commit().await?;

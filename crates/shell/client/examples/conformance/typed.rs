@@ -46,7 +46,8 @@ async fn fill(world: &World, topic: &str, partitions: i32, count: i64) -> Outcom
     let producer = producer(world)?;
     for value in 0..count {
         for partition in 0..partitions {
-            let record = Record { partition: Some(partition), ..Record::new(topic, value.to_be_bytes()) };
+            let record =
+                Record { partition: Some(partition), ..Record::new(topic, value.to_be_bytes()) };
             drop(producer.enqueue(record).await.map_err(text)?);
         }
     }
@@ -85,7 +86,8 @@ async fn stream_gives_each_record_once(world: World) -> Outcome {
 async fn streams_that_are_dropped_lose_nothing(world: World) -> Outcome {
     let topic = world.topic("given-up", 1).await?;
     fill(&world, &topic, 1, 1_000).await?;
-    let consumer = consumer(&world, &[("max.poll.records", "7"), ("max.partition.fetch.bytes", "900")])?;
+    let consumer =
+        consumer(&world, &[("max.poll.records", "7"), ("max.partition.fetch.bytes", "900")])?;
     consumer.assign(vec![at(&topic, 0)]);
     let (mut expected, begun) = (0, world.runtime.now());
     let mut stream = consumer.stream();
@@ -98,11 +100,9 @@ async fn streams_that_are_dropped_lose_nothing(world: World) -> Outcome {
             0 => stream = consumer.stream(),
             1 => {
                 let polled = world.runtime.timeout(allowed, consumer.poll(WAIT)).await;
-                for record in polled
-                    .into_iter()
-                    .flatten()
-                    .flat_map(|batch| batch.records().map(|record| record.offset()).collect::<Vec<_>>())
-                {
+                for record in polled.into_iter().flatten().flat_map(|batch| {
+                    batch.records().map(|record| record.offset()).collect::<Vec<_>>()
+                }) {
                     equal("polled", record, expected)?;
                     expected += 1;
                 }
@@ -146,7 +146,8 @@ async fn stream_of_a_group(world: World) -> Outcome {
     let mut stream = first.into_stream();
     let mut found = BTreeMap::new();
     for _ in 0..200 {
-        let next = world.runtime.timeout(WAIT, stream.next()).await.map_err(|_| "no record came")?;
+        let next =
+            world.runtime.timeout(WAIT, stream.next()).await.map_err(|_| "no record came")?;
         let record = next.ok_or("the end")?.map_err(text)?;
         *found.entry(record.partition()).or_insert(0) += 1;
     }
@@ -159,7 +160,8 @@ async fn stream_of_a_group(world: World) -> Outcome {
     let again = world.runtime.timeout(Duration::from_secs(2), stream.next()).await;
     equal("what comes again", again.is_err(), true)?;
     fill(&world, &topic, 1, 1).await?;
-    let next = world.runtime.timeout(WAIT, stream.next()).await.map_err(|_| "the new one did not come")?;
+    let next =
+        world.runtime.timeout(WAIT, stream.next()).await.map_err(|_| "the new one did not come")?;
     equal("the new one", next.ok_or("the end")?.map_err(text)?.offset(), 50)
 }
 
@@ -210,14 +212,17 @@ async fn typed_topic_there_and_back(world: World) -> Outcome {
     let mut stream = orders.stream(&consumer);
     let mut found = BTreeMap::new();
     for _ in 0..61 {
-        let next = world.runtime.timeout(WAIT, stream.next()).await.map_err(|_| "no record came")?;
+        let next =
+            world.runtime.timeout(WAIT, stream.next()).await.map_err(|_| "no record came")?;
         let record = next.ok_or("the end")?.map_err(|error| error.to_string())?;
         let key = record.key.ok_or("a key")?;
         match record.value {
             Some(value) => equal("order", found.insert(key, value.clone()).is_none(), true)?,
-            None => {
-                equal("tombstone", (key, record.partition, record.offset), (7, gone.partition, gone.offset))?
-            }
+            None => equal(
+                "tombstone",
+                (key, record.partition, record.offset),
+                (7, gone.partition, gone.offset),
+            )?,
         }
     }
     equal("orders", found, (0..60).map(|count| (i64::from(count), order(count))).collect())
@@ -239,7 +244,11 @@ async fn unreadable_records_are_skipped_or_read_again(world: World) -> Outcome {
         let Some(Err(ReadError::Unreadable(bad))) = stream.next().await else {
             return Err("it does not fit".to_owned());
         };
-        equal("where", (bad.part, bad.place(), bad.record.offset), (Part::Value, at(&topic, 0), 1))?;
+        equal(
+            "where",
+            (bad.part, bad.place(), bad.record.offset),
+            (Part::Value, at(&topic, 0), 1),
+        )?;
         equal("bytes", bad.record.value, Some(vec![1, 2]))?;
         // Seek back to read the same record again.
         consumer.seek(&at(&topic, 0), bad.record.offset).map_err(text)?;
@@ -295,7 +304,8 @@ async fn shared_producer_of_many_threads(world: World) -> Outcome {
         let mut values = Vec::new();
         while values.len() < 1_500 {
             let batch = consumer.poll(WAIT).await?;
-            let texts = batch.records().filter_map(|it| String::from_utf8(it.value()?.to_vec()).ok());
+            let texts =
+                batch.records().filter_map(|it| String::from_utf8(it.value()?.to_vec()).ok());
             values.extend(texts);
             if batch.is_empty() {
                 break;

@@ -1,4 +1,5 @@
-//! Compares sent records and their results with the log. Each record contains its writer, partition, sequence number and a checksum.
+//! Compares sent records and their results with the log. Each record contains its writer,
+//! partition, sequence number and a checksum.
 
 use std::collections::BTreeMap;
 
@@ -46,8 +47,10 @@ pub fn read(bytes: &[u8]) -> Option<(Place, Name)> {
         writer: u32::from_be_bytes(rest.get(4..8)?.try_into().ok()?),
         number: u64::from_be_bytes(rest.get(8..16)?.try_into().ok()?),
     };
-    let place =
-        (String::from_utf8(topic.to_vec()).ok()?, i32::from_be_bytes(rest.get(..4)?.try_into().ok()?));
+    let place = (
+        String::from_utf8(topic.to_vec()).ok()?,
+        i32::from_be_bytes(rest.get(..4)?.try_into().ok()?),
+    );
     (write(&place, &name) == bytes).then_some((place, name))
 }
 
@@ -121,7 +124,8 @@ impl Checker {
         }
     }
 
-    /// A reader was given a record, but not the one before it, although its assignment did not change.
+    /// A reader was given a record, but not the one before it, although its assignment did not
+    /// change.
     pub fn skipped(&mut self, place: &Place, expected: i64, offset: i64, reader: u32) {
         self.fault(format!("reader {reader} was given {offset} of {place:?}, and not {expected}"));
     }
@@ -130,7 +134,9 @@ impl Checker {
         match read(value) {
             Some((said, name)) if said == *place => Some(name),
             Some((said, name)) => {
-                self.fault(format!("misrouted: {name:?} of {said:?} lies in {place:?} at {offset}"));
+                self.fault(format!(
+                    "misrouted: {name:?} of {said:?} lies in {place:?} at {offset}"
+                ));
                 None
             }
             None => {
@@ -171,7 +177,8 @@ impl Checker {
                     }
                     Some(before) if before > name.number => {
                         self.fault(format!(
-                            "{name:?} behind {before} in {place:?} at {offset}: doubled or reordered"
+                            "{name:?} behind {before} in {place:?} at {offset}: doubled or \
+                             reordered"
                         ));
                     }
                     _ => {}
@@ -182,8 +189,11 @@ impl Checker {
             self.judge_place(place, &offsets);
             self.judge_delivery(place, records);
         }
-        for place in
-            self.sent.keys().map(|(place, _)| place.clone()).collect::<std::collections::BTreeSet<_>>()
+        for place in self
+            .sent
+            .keys()
+            .map(|(place, _)| place.clone())
+            .collect::<std::collections::BTreeSet<_>>()
         {
             if !found.contains_key(&place) {
                 self.judge_place(&place, &BTreeMap::new());
@@ -225,14 +235,16 @@ impl Checker {
         let Some(delivered) = self.delivered.get(place) else {
             return self.fault(format!("the group was given nothing of {place:?}"));
         };
-        let is_there = |offset: &i64, name: &Name| delivered.get(offset).is_some_and(|it| it.name == *name);
-        let missing: Vec<_> = records.iter().filter(|(offset, name)| !is_there(offset, name)).collect();
+        let is_there =
+            |offset: &i64, name: &Name| delivered.get(offset).is_some_and(|it| it.name == *name);
+        let missing: Vec<_> =
+            records.iter().filter(|(offset, name)| !is_there(offset, name)).collect();
         if let (Some((first, name)), Some((last, _))) = (missing.first(), missing.last()) {
             let before = delivered.range(..*first).next_back();
             let behind = delivered.range(*first..).next();
             let text = format!(
-                "the group was not given {} records of {place:?} from {first} to {last}, the first {name:?}; before it \
-                 {before:?}, behind it {behind:?}",
+                "the group was not given {} records of {place:?} from {first} to {last}, the first \
+                 {name:?}; before it {before:?}, behind it {behind:?}",
                 missing.len()
             );
             self.fault(text);

@@ -1,9 +1,10 @@
-//! Produces and consumes for `$SECONDS_TO_WRITE` seconds, dropping futures, producers and consumers at random, while
-//! `conformance/clients/native/soak` kills and restarts the broker. Then checks every record's topic, partition, number, offset and
-//! checksum: acknowledged records are in the log once and in order, rejected ones are absent, and a group has received the whole log.
+//! Produces and consumes for `$SECONDS_TO_WRITE` seconds, dropping futures, producers and consumers
+//! at random, while `conformance/clients/native/soak` kills and restarts the broker. Then checks
+//! every record's topic, partition, number, offset and checksum: acknowledged records are in the
+//! log once and in order, rejected ones are absent, and a group has received the whole log.
 //!
-//! `REPLICAS` sets the replication factor. `SOAK_PRODUCER` adds producer settings (`enable.idempotence=false` provokes a failure).
-//! `SOAK_TELL` prints the readers' errors.
+//! `REPLICAS` sets the replication factor. `SOAK_PRODUCER` adds producer settings
+//! (`enable.idempotence=false` provokes a failure). `SOAK_TELL` prints the readers' errors.
 #![allow(clippy::print_stdout, clippy::unwrap_used, clippy::expect_used)]
 
 mod checker;
@@ -74,7 +75,13 @@ fn fate(outcome: Result<RecordMetadata, Error>) -> SendOutcome {
 }
 
 /// Sends a record through a randomly chosen API, and may drop the future at any time.
-async fn send(world: &World, producer: &Producer, checker: &Rc<RefCell<Checker>>, place: Place, name: Name) {
+async fn send(
+    world: &World,
+    producer: &Producer,
+    checker: &Rc<RefCell<Checker>>,
+    place: Place,
+    name: Name,
+) {
     let value = checker::write(&place, &name);
     let record = Record { partition: Some(place.1), ..Record::new(&place.0, value) };
     let checker = checker.clone();
@@ -86,7 +93,8 @@ async fn send(world: &World, producer: &Producer, checker: &Rc<RefCell<Checker>>
     };
     match world.below(40) {
         0 => {
-            // If the future is dropped before or after enqueueing, the record is written at most once.
+            // If the future is dropped before or after enqueueing, the record is written at most
+            // once.
             let allowed = Duration::from_micros(world.below(3_000));
             if let Ok(outcome) = world.runtime.timeout(allowed, producer.send(record)).await {
                 told(outcome);
@@ -94,7 +102,9 @@ async fn send(world: &World, producer: &Producer, checker: &Rc<RefCell<Checker>>
         }
         1 => match producer.enqueue(record).await {
             Ok(delivery) if world.below(2) == 0 => drop(delivery),
-            Ok(delivery) => world.runtime.spawn_detached("delivery", async move { told(delivery.await) }),
+            Ok(delivery) => {
+                world.runtime.spawn_detached("delivery", async move { told(delivery.await) })
+            }
             Err(error) => told(Err(error)),
         },
         _ => {
@@ -151,7 +161,9 @@ async fn soak(runtime: Runtime, bootstrap: String, seconds: u64) -> Result<Check
         runtime.spawn_detached("reader", task);
     }
     let writers: Vec<_> = (0..WRITERS)
-        .map(|first| runtime.spawn_local("writer", write(world.clone(), first, seconds, checker.clone())))
+        .map(|first| {
+            runtime.spawn_local("writer", write(world.clone(), first, seconds, checker.clone()))
+        })
         .collect();
     for writer in writers {
         let _ = writer.await;
@@ -175,7 +187,8 @@ fn main() {
     }
     println!("ok soak-checker");
     let bootstrap = std::env::var("BOOTSTRAP").unwrap_or_else(|_| "127.0.0.1:9092".to_owned());
-    let seconds = std::env::var("SECONDS_TO_WRITE").ok().and_then(|text| text.parse().ok()).unwrap_or(20);
+    let seconds =
+        std::env::var("SECONDS_TO_WRITE").ok().and_then(|text| text.parse().ok()).unwrap_or(20);
     let ground = RealGround::start(&RealConfig { data_cores: 1 }).expect("threads");
     let faults = match ground.block_on(|runtime| soak(runtime, bootstrap, seconds)) {
         Ok(mut checker) => {

@@ -62,5 +62,6 @@ pub fn unfound() -> Option<String> {
     let said: Vec<bool> = ["was said not to be written", "was given nothing"]
         .map(|words| checker.faults.iter().any(|it| it.contains(words)))
         .to_vec();
-    (said != [true, true]).then(|| format!("refused and there, not delivered: {:?}", checker.faults))
+    (said != [true, true])
+        .then(|| format!("refused and there, not delivered: {:?}", checker.faults))
 }

@@ -1,4 +1,5 @@
-//! Group members that join, leave and cancel reads at random, and the final reader of the whole log.
+//! Group members that join, leave and cancel reads at random, and the final reader of the whole
+//! log.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -46,12 +47,18 @@ pub enum ReaderPhase {
 }
 
 /// Consumes in the group until the run ends, as a new member in each iteration.
-pub async fn member(world: World, group: String, checker: Rc<RefCell<Checker>>, mood: Rc<Cell<ReaderPhase>>) {
+pub async fn member(
+    world: World,
+    group: String,
+    checker: Rc<RefCell<Checker>>,
+    mood: Rc<Cell<ReaderPhase>>,
+) {
     let mut number = world.below(1_000) as u32 * 1_000;
     while mood.get() != ReaderPhase::Over {
         number += 1;
         let rounds = 200 + world.below(3_000);
-        if let Err(error) = read_as_member(&world, &group, &checker, (number, rounds), &mood).await {
+        if let Err(error) = read_as_member(&world, &group, &checker, (number, rounds), &mood).await
+        {
             tell(&error);
             world.runtime.sleep(Duration::from_millis(100)).await;
         }
@@ -87,14 +94,20 @@ async fn read_as_member(
     // The processed offsets, committed manually for at-least-once delivery.
     let mut done: BTreeMap<TopicPartition, CommittedOffset> = BTreeMap::new();
     for round in 0.. {
-        if mood.get() == ReaderPhase::Over || (mood.get() == ReaderPhase::Random && round >= rounds) {
+        if mood.get() == ReaderPhase::Over || (mood.get() == ReaderPhase::Random && round >= rounds)
+        {
             break;
         }
         // Cancelling a read at a random time must lose no record.
-        let most =
-            if mood.get() == ReaderPhase::CatchingUp || world.below(50) == 0 { 300_000 } else { 2_000 };
+        let most = if mood.get() == ReaderPhase::CatchingUp || world.below(50) == 0 {
+            300_000
+        } else {
+            2_000
+        };
         let allowed = Duration::from_micros(world.below(most));
-        let Ok(Some(record)) = world.runtime.timeout(allowed, stream.next()).await else { continue };
+        let Ok(Some(record)) = world.runtime.timeout(allowed, stream.next()).await else {
+            continue;
+        };
         let record = match record {
             Ok(record) => record,
             Err(error) => {
@@ -130,16 +143,21 @@ async fn read_as_member(
     match world.below(3) {
         // Drop the consumer without closing it, which approximates a crash.
         0 => Ok(()),
-        _ => world.runtime.timeout(Duration::from_secs(5), consumer.close()).await.unwrap_or(Ok(())),
+        _ => {
+            world.runtime.timeout(Duration::from_secs(5), consumer.close()).await.unwrap_or(Ok(()))
+        }
     }
 }
 
 /// Reads all partitions from start to end.
 pub async fn all(world: &World, checker: &RefCell<Checker>) -> Result<(), Error> {
-    let consumer =
-        Consumer::from_properties(&world.runtime, &world.with(&[("auto.offset.reset", "earliest")]))?;
-    let keys =
-        world.places().map(|(topic, index)| TopicPartition { topic, partition: PartitionIndex(index) });
+    let consumer = Consumer::from_properties(
+        &world.runtime,
+        &world.with(&[("auto.offset.reset", "earliest")]),
+    )?;
+    let keys = world
+        .places()
+        .map(|(topic, index)| TopicPartition { topic, partition: PartitionIndex(index) });
     consumer.assign(keys.collect());
     let mut next: BTreeMap<(String, i32), i64> = BTreeMap::new();
     loop {

@@ -1,8 +1,8 @@
 //! Access control lists.
 
 use headwater_base::acl::{
-    AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AclResourceType,
-    PatternType, ResourcePattern,
+    AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, AclPermissionType,
+    AclResourceType, PatternType, ResourcePattern,
 };
 use headwater_macros::boxed;
 use headwater_protocol::messages::create_acls_request::{AclCreation, CreateAclsRequest};
@@ -34,7 +34,8 @@ impl Admin {
         check_with(response.error_code, response.error_message.as_deref())?;
         let mut acls = Vec::new();
         for resource in response.resources {
-            let pattern = pattern(resource.resource_type, resource.resource_name, resource.pattern_type);
+            let pattern =
+                pattern(resource.resource_type, resource.resource_name, resource.pattern_type);
             acls.extend(resource.acls.into_iter().map(|acl| AclBinding {
                 pattern: pattern.clone(),
                 entry: entry(acl.principal, acl.host, acl.operation, acl.permission_type),
@@ -60,7 +61,10 @@ impl Admin {
         };
         let request = CreateAclsRequest { creations: acls.iter().map(creation).collect() };
         let results = self.call(&Target::Any, &request).await?.results.into_iter();
-        pair(acls, results.map(|result| check_with(result.error_code, result.error_message.as_deref())))
+        pair(
+            acls,
+            results.map(|result| check_with(result.error_code, result.error_message.as_deref())),
+        )
     }
 
     /// Deletes the ACLs that match the filters. Returns for each filter the ACLs that matched it.
@@ -82,10 +86,11 @@ impl Admin {
             permission_type: filter.permission_type.code(),
         };
         let request = DeleteAclsRequest { filters: filters.iter().map(filter).collect() };
-        let results = self.call(&Target::Any, &request).await?.filter_results.into_iter().map(|result| {
-            check_with(result.error_code, result.error_message.as_deref())?;
-            Ok(result.matching_acls.into_iter().map(deleted).collect())
-        });
+        let results =
+            self.call(&Target::Any, &request).await?.filter_results.into_iter().map(|result| {
+                check_with(result.error_code, result.error_message.as_deref())?;
+                Ok(result.matching_acls.into_iter().map(deleted).collect())
+            });
         pair(filters, results)
     }
 }
@@ -106,15 +111,26 @@ fn pattern(resource_type: i8, name: String, pattern_type: i8) -> ResourcePattern
     }
 }
 
-fn entry(principal: String, host: String, operation: i8, permission_type: i8) -> AccessControlEntry {
-    let (operation, permission_type) = (AclOperation::of(operation), AclPermissionType::of(permission_type));
+fn entry(
+    principal: String,
+    host: String,
+    operation: i8,
+    permission_type: i8,
+) -> AccessControlEntry {
+    let (operation, permission_type) =
+        (AclOperation::of(operation), AclPermissionType::of(permission_type));
     AccessControlEntry { principal, host, operation, permission_type }
 }
 
-/// Pairs request entries with their results by position, because ACL responses have no other identifier.
-fn pair<K, T>(keys: Vec<K>, results: impl ExactSizeIterator<Item = Result<T>>) -> Result<Each<K, T>> {
+/// Pairs request entries with their results by position, because ACL responses have no other
+/// identifier.
+fn pair<K, T>(
+    keys: Vec<K>,
+    results: impl ExactSizeIterator<Item = Result<T>>,
+) -> Result<Each<K, T>> {
     if results.len() != keys.len() {
-        let message = format!("the response has {} results for {} entries", results.len(), keys.len());
+        let message =
+            format!("the response has {} results for {} entries", results.len(), keys.len());
         return Err(Error::new(ErrorKind::Protocol, message));
     }
     Ok(keys.into_iter().zip(results).collect())

@@ -1,4 +1,5 @@
-//! Admin operations on the cluster: brokers, features, the metadata quorum, API versions and log directories.
+//! Admin operations on the cluster: brokers, features, the metadata quorum, API versions and log
+//! directories.
 
 use headwater_base::{ErrorCode, TopicPartition, Uuid};
 use headwater_link::Link;
@@ -17,12 +18,16 @@ use headwater_protocol::messages::describe_log_dirs_request::{
 };
 use headwater_protocol::messages::describe_log_dirs_response::DescribeLogDirsResult;
 use headwater_protocol::messages::describe_quorum_request::{self, DescribeQuorumRequest};
-use headwater_protocol::messages::describe_quorum_response::{DescribeQuorumResponse, PartitionData};
+use headwater_protocol::messages::describe_quorum_response::{
+    DescribeQuorumResponse, PartitionData,
+};
 use headwater_protocol::messages::metadata_response::{MetadataResponse, MetadataResponseBroker};
 use headwater_protocol::messages::remove_raft_voter_request::RemoveRaftVoterRequest;
 use headwater_protocol::messages::unregister_broker_request::UnregisterBrokerRequest;
 use headwater_protocol::messages::unregister_controller_request::UnregisterControllerRequest;
-use headwater_protocol::messages::update_features_request::{FeatureUpdateKey, UpdateFeaturesRequest};
+use headwater_protocol::messages::update_features_request::{
+    FeatureUpdateKey, UpdateFeaturesRequest,
+};
 use headwater_protocol::{ApiKey, Message};
 use headwater_runtime::Tick;
 use std::collections::BTreeMap;
@@ -41,7 +46,8 @@ pub struct FeatureUpdate {
     pub feature: String,
     /// The new level; 0 disables the feature.
     pub level: i16,
-    /// The kind of feature level change that is allowed: 1 for an upgrade, 2 for a safe downgrade, 3 for an unsafe downgrade.
+    /// The kind of feature level change that is allowed: 1 for an upgrade, 2 for a safe downgrade,
+    /// 3 for an unsafe downgrade.
     pub upgrade_type: i8,
 }
 
@@ -63,12 +69,16 @@ fn of_metadata(response: MetadataResponse) -> DescribeClusterResponse {
 }
 
 impl Admin {
-    /// Describes the cluster: its id, the reported controller id and the brokers, optionally including fenced ones.
+    /// Describes the cluster: its id, the reported controller id and the brokers, optionally
+    /// including fenced ones.
     ///
     /// # Errors
     /// No broker responds in time.
     #[boxed]
-    pub async fn describe_cluster(&self, include_fenced_brokers: bool) -> Result<DescribeClusterResponse> {
+    pub async fn describe_cluster(
+        &self,
+        include_fenced_brokers: bool,
+    ) -> Result<DescribeClusterResponse> {
         let deadline = self.api_deadline();
         self.cluster
             .attempts("listNodes", deadline, async || {
@@ -76,9 +86,14 @@ impl Admin {
                 let known = link.ready().await?.offered(ApiKey::DescribeCluster).is_some();
                 if !known && !include_fenced_brokers && !self.cluster.config().controllers {
                     // Brokers before Kafka 2.8 lack DescribeCluster, so use a Metadata request.
-                    return self.cluster.refresh(&Topics::None, false, deadline).await.map(of_metadata);
+                    return self
+                        .cluster
+                        .refresh(&Topics::None, false, deadline)
+                        .await
+                        .map(of_metadata);
                 }
-                let request = DescribeClusterRequest { include_fenced_brokers, ..Default::default() };
+                let request =
+                    DescribeClusterRequest { include_fenced_brokers, ..Default::default() };
                 self.cluster.describe(&link, request, deadline).await
             })
             .await
@@ -122,8 +137,8 @@ impl Admin {
         };
         let response = self.of_controller("updateFeatures", make).await?;
         let whole = check_with(response.error_code, response.error_message.as_deref());
-        // From version 2 the response has no per-feature results, because the update is atomic; the top-level result then applies to each
-        // feature.
+        // From version 2 the response has no per-feature results, because the update is atomic; the
+        // top-level result then applies to each feature.
         let mut answers: BTreeMap<String, Result<()>> = response
             .results
             .into_iter()
@@ -154,7 +169,8 @@ impl Admin {
         self.of_quorum("describeMetadataQuorum", deadline, async |link| {
             let response = self.cluster.ask(&link, &request, deadline).await?;
             check_with(response.error_code, response.error_message.as_deref())?;
-            let partition = response.topics.first().and_then(|topic| topic.partitions.first()).cloned();
+            let partition =
+                response.topics.first().and_then(|topic| topic.partitions.first()).cloned();
             let partition = partition.ok_or_else(super::groups::no_answer)?;
             check_with(partition.error_code, partition.error_message.as_deref())?;
             Ok((partition, response))
@@ -162,7 +178,8 @@ impl Admin {
         .await
     }
 
-    /// Runs `attempt` with retries against any broker, or against the controllers until it reaches the quorum leader.
+    /// Runs `attempt` with retries against any broker, or against the controllers until it reaches
+    /// the quorum leader.
     async fn of_quorum<T>(
         &self,
         name: &str,
@@ -217,8 +234,11 @@ impl Admin {
         voter_id: i32,
         voter_directory_id: Uuid,
     ) -> Result<()> {
-        let make =
-            |_| RemoveRaftVoterRequest { cluster_id: cluster_id.clone(), voter_id, voter_directory_id };
+        let make = |_| RemoveRaftVoterRequest {
+            cluster_id: cluster_id.clone(),
+            voter_id,
+            voter_directory_id,
+        };
         let response = self.of_controller("removeRaftVoter", make).await?;
         check_with(response.error_code, response.error_message.as_deref())
     }
@@ -231,13 +251,15 @@ impl Admin {
     pub async fn unregister_broker(&self, broker_id: i32) -> Result<()> {
         let deadline = self.api_deadline();
         self.of_quorum("unregisterBroker", deadline, async |link| {
-            let response = self.cluster.ask(&link, &UnregisterBrokerRequest { broker_id }, deadline).await?;
+            let response =
+                self.cluster.ask(&link, &UnregisterBrokerRequest { broker_id }, deadline).await?;
             check_with(response.error_code, response.error_message.as_deref())
         })
         .await
     }
 
-    /// Removes the registration of a controller that has left the quorum. The cluster needs `metadata.version` 4.4-IV2.
+    /// Removes the registration of a controller that has left the quorum. The cluster needs
+    /// `metadata.version` 4.4-IV2.
     ///
     /// # Errors
     /// The controller's error.
@@ -252,7 +274,8 @@ impl Admin {
         .await
     }
 
-    /// The log directories of brokers, with the partitions in them; those of the named partitions, or all with `None`.
+    /// The log directories of brokers, with the partitions in them; those of the named partitions,
+    /// or all with `None`.
     #[boxed]
     pub async fn describe_log_dirs(
         &self,
@@ -272,7 +295,8 @@ impl Admin {
         together(brokers.iter().map(async |broker| {
             let answer = self.call(&Target::Node(*broker), &request).await;
             let answer = answer.and_then(|response| {
-                // Treat an empty result for all topics as an authorization failure, which is how brokers report one before version 3.
+                // Treat an empty result for all topics as an authorization failure, which is how
+                // brokers report one before version 3.
                 let refused = response.results.is_empty() && response.error_code == 0;
                 let code = if refused && request.topics.is_none() {
                     ErrorCode::ClusterAuthorizationFailed.code()
@@ -286,20 +310,22 @@ impl Admin {
         .await
     }
 
-    /// Moves replicas to other log directories on their brokers. Each entry of `moves` has the partition, the broker id and the target
-    /// directory.
+    /// Moves replicas to other log directories on their brokers. Each entry of `moves` has the
+    /// partition, the broker id and the target directory.
     #[boxed]
     pub async fn alter_replica_log_dirs(
         &self,
         moves: Vec<(TopicPartition, i32, String)>,
     ) -> Each<(TopicPartition, i32), ()> {
-        let mut by_broker: BTreeMap<i32, BTreeMap<String, Vec<(TopicPartition, ())>>> = BTreeMap::new();
+        let mut by_broker: BTreeMap<i32, BTreeMap<String, Vec<(TopicPartition, ())>>> =
+            BTreeMap::new();
         for (partition, broker, path) in moves {
             by_broker.entry(broker).or_default().entry(path).or_default().push((partition, ()));
         }
         let mut results = Vec::new();
         for (broker, dirs) in by_broker {
-            let keys: Vec<TopicPartition> = dirs.values().flatten().map(|(key, ())| key.clone()).collect();
+            let keys: Vec<TopicPartition> =
+                dirs.values().flatten().map(|(key, ())| key.clone()).collect();
             let topic = |(name, partitions): (String, Vec<(i32, ())>)| AlterReplicaLogDirTopic {
                 name,
                 partitions: partitions.into_iter().map(|(index, ())| index).collect(),
@@ -318,7 +344,9 @@ impl Admin {
                         }
                     }
                 }
-                Err(error) => results.extend(keys.into_iter().map(|key| ((key, broker), Err(error.clone())))),
+                Err(error) => {
+                    results.extend(keys.into_iter().map(|key| ((key, broker), Err(error.clone()))))
+                }
             }
         }
         results

@@ -22,7 +22,8 @@ use crate::net::routing::Target;
 pub enum ResourceType {
     /// A topic's configuration.
     Topic = 2,
-    /// The configuration of one broker or, if the resource name is empty, the cluster-wide default for all brokers.
+    /// The configuration of one broker or, if the resource name is empty, the cluster-wide default
+    /// for all brokers.
     Broker = 4,
     /// A broker's loggers.
     BrokerLogger = 8,
@@ -48,7 +49,8 @@ impl ConfigResource {
         ConfigResource { kind, name: name.to_owned() }
     }
 
-    /// The target of requests for this resource. Requests about a specific broker go to that broker.
+    /// The target of requests for this resource. Requests about a specific broker go to that
+    /// broker.
     fn target(&self) -> Result<Target> {
         match self.kind {
             ResourceType::Broker if self.name.is_empty() => Ok(Target::Any),
@@ -91,11 +93,13 @@ pub struct AlterConfig {
 /// Setting names and values. A setting without a value reverts to its default.
 pub type ConfigEntries = Vec<(String, Option<String>)>;
 
-/// Extracts one resource's result. AlterConfigs and IncrementalAlterConfigs responses have the same fields but different types.
+/// Extracts one resource's result. AlterConfigs and IncrementalAlterConfigs responses have the same
+/// fields but different types.
 macro_rules! altered {
     ($answer:ident, $resource:ident) => {
         $answer.as_ref().map_err(Clone::clone).and_then(|responses| {
-            let is_it = |kind: i8, name: &str| kind == $resource.kind as i8 && name == $resource.name;
+            let is_it =
+                |kind: i8, name: &str| kind == $resource.kind as i8 && name == $resource.name;
             let found = responses.iter().find(|it| is_it(it.resource_type, &it.resource_name));
             let it = found.ok_or_else(missing)?;
             check_with(it.error_code, it.error_message.as_deref())
@@ -158,7 +162,8 @@ impl Admin {
                 resource_name: resource.name.clone(),
                 configs: changes.iter().map(config).collect(),
             });
-            let request = IncrementalAlterConfigsRequest { resources: resources.collect(), validate_only };
+            let request =
+                IncrementalAlterConfigsRequest { resources: resources.collect(), validate_only };
             let answer = self.call(&target, &request).await.map(|response| response.responses);
             results.extend(batch.into_iter().map(|(resource, _)| {
                 let result = altered!(answer, resource);
@@ -168,7 +173,8 @@ impl Admin {
         results
     }
 
-    /// Replaces whole configurations with the older AlterConfigs API: omitted settings revert to their defaults.
+    /// Replaces whole configurations with the older AlterConfigs API: omitted settings revert to
+    /// their defaults.
     #[boxed]
     pub async fn alter_configs(
         &self,
@@ -177,16 +183,16 @@ impl Admin {
     ) -> Each<ConfigResource, ()> {
         let mut results = Vec::new();
         for (target, batch) in by_target(configs, &mut results) {
-            let config = |(name, value): &(String, Option<String>)| alter_configs_request::AlterableConfig {
-                name: name.clone(),
-                value: value.clone(),
+            let config = |(name, value): &(String, Option<String>)| {
+                alter_configs_request::AlterableConfig { name: name.clone(), value: value.clone() }
             };
-            let resources =
-                batch.iter().map(|(resource, configs)| alter_configs_request::AlterConfigsResource {
+            let resources = batch.iter().map(|(resource, configs)| {
+                alter_configs_request::AlterConfigsResource {
                     resource_type: resource.kind as i8,
                     resource_name: resource.name.clone(),
                     configs: configs.iter().map(config).collect(),
-                });
+                }
+            });
             let request = AlterConfigsRequest { resources: resources.collect(), validate_only };
             let answer = self.call(&target, &request).await.map(|response| response.responses);
             results.extend(batch.into_iter().map(|(resource, _)| {
@@ -200,14 +206,20 @@ impl Admin {
     /// Lists configuration resources as (type, name) pairs. An empty `kinds` selects all types.
     ///
     /// # Errors
-    /// No broker responds in time, or the broker supports only client metrics and other types were requested.
+    /// No broker responds in time, or the broker supports only client metrics and other types were
+    /// requested.
     #[boxed]
     pub async fn list_config_resources(&self, kinds: &[ResourceType]) -> Result<Vec<(i8, String)>> {
-        let request =
-            ListConfigResourcesRequest { resource_types: kinds.iter().map(|kind| *kind as i8).collect() };
+        let request = ListConfigResourcesRequest {
+            resource_types: kinds.iter().map(|kind| *kind as i8).collect(),
+        };
         let response = self.call(&Target::Any, &request).await?;
         check(response.error_code)?;
-        Ok(response.config_resources.into_iter().map(|it| (it.resource_type, it.resource_name)).collect())
+        Ok(response
+            .config_resources
+            .into_iter()
+            .map(|it| (it.resource_type, it.resource_name))
+            .collect())
     }
 }
 
@@ -223,10 +235,15 @@ fn by_target<Q, T>(
     let mut targets: BTreeMap<Option<i32>, Vec<(ConfigResource, Q)>> = BTreeMap::new();
     for (resource, question) in resources {
         match resource.target() {
-            Ok(Target::Node(node)) => targets.entry(Some(node)).or_default().push((resource, question)),
+            Ok(Target::Node(node)) => {
+                targets.entry(Some(node)).or_default().push((resource, question))
+            }
             Ok(_) => targets.entry(None).or_default().push((resource, question)),
             Err(error) => results.push((resource, Err(error))),
         }
     }
-    targets.into_iter().map(|(node, batch)| (node.map_or(Target::Any, Target::Node), batch)).collect()
+    targets
+        .into_iter()
+        .map(|(node, batch)| (node.map_or(Target::Any, Target::Node), batch))
+        .collect()
 }

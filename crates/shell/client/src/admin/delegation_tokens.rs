@@ -1,4 +1,5 @@
-//! Delegation tokens. Brokers accept these requests only from an authenticated client that does not use a token itself.
+//! Delegation tokens. Brokers accept these requests only from an authenticated client that does not
+//! use a token itself.
 
 use std::fmt;
 
@@ -60,7 +61,8 @@ impl fmt::Debug for DelegationToken {
 }
 
 impl Admin {
-    /// Creates a token for `owner`, or for the client's own principal. A lifetime of -1 is the broker's maximum.
+    /// Creates a token for `owner`, or for the client's own principal. A lifetime of -1 is the
+    /// broker's maximum.
     ///
     /// # Errors
     /// DELEGATION_TOKEN_AUTH_DISABLED, a missing permission, or a timeout.
@@ -87,7 +89,10 @@ impl Admin {
             id: token.token_id,
             hmac: token.hmac,
             owner: principal(token.principal_type, token.principal_name),
-            requester: principal(token.token_requester_principal_type, token.token_requester_principal_name),
+            requester: principal(
+                token.token_requester_principal_type,
+                token.token_requester_principal_name,
+            ),
             renewers,
             issued_ms: token.issue_timestamp_ms,
             expiry_ms: token.expiry_timestamp_ms,
@@ -95,10 +100,12 @@ impl Admin {
         })
     }
 
-    /// Renews a token for a period from now; -1 is the broker's default. Returns the new expiry time.
+    /// Renews a token for a period from now; -1 is the broker's default. Returns the new expiry
+    /// time.
     ///
     /// # Errors
-    /// The token is unknown or has expired, the client is neither its owner nor a renewer, or a timeout.
+    /// The token is unknown or has expired, the client is neither its owner nor a renewer, or a
+    /// timeout.
     #[boxed]
     pub async fn renew_delegation_token(&self, hmac: Vec<u8>, renew_period_ms: i64) -> Result<i64> {
         let response =
@@ -106,23 +113,32 @@ impl Admin {
         check(response.error_code).map(|()| response.expiry_timestamp_ms)
     }
 
-    /// Sets a delegation token to expire after the given period; -1 deletes it immediately. Returns the new expiry time.
+    /// Sets a delegation token to expire after the given period; -1 deletes it immediately. Returns
+    /// the new expiry time.
     ///
     /// # Errors
     /// As [`Admin::renew_delegation_token`].
     #[boxed]
-    pub async fn expire_delegation_token(&self, hmac: Vec<u8>, expiry_time_period_ms: i64) -> Result<i64> {
+    pub async fn expire_delegation_token(
+        &self,
+        hmac: Vec<u8>,
+        expiry_time_period_ms: i64,
+    ) -> Result<i64> {
         let request = ExpireDelegationTokenRequest { hmac, expiry_time_period_ms };
         let response = self.call(&Target::Any, &request).await?;
         check(response.error_code).map(|()| response.expiry_timestamp_ms)
     }
 
-    /// The tokens that these principals own or may renew. An empty slice selects all tokens that the client may see.
+    /// The tokens that these principals own or may renew. An empty slice selects all tokens that
+    /// the client may see.
     ///
     /// # Errors
     /// As [`Admin::create_delegation_token`].
     #[boxed]
-    pub async fn describe_delegation_tokens(&self, owners: &[Principal]) -> Result<Vec<DelegationToken>> {
+    pub async fn describe_delegation_tokens(
+        &self,
+        owners: &[Principal],
+    ) -> Result<Vec<DelegationToken>> {
         let owner = |it: &Principal| DescribeDelegationTokenOwner {
             principal_type: it.kind.to_string(),
             principal_name: it.name.to_string(),
@@ -134,7 +150,10 @@ impl Admin {
             id: token.token_id,
             hmac: token.hmac,
             owner: principal(token.principal_type, token.principal_name),
-            requester: principal(token.token_requester_principal_type, token.token_requester_principal_name),
+            requester: principal(
+                token.token_requester_principal_type,
+                token.token_requester_principal_name,
+            ),
             renewers: token
                 .renewers
                 .into_iter()

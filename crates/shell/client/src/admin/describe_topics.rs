@@ -1,7 +1,7 @@
 //! Topic descriptions: partitions, leaders, replicas and eligible leader replicas.
 //!
-//! Uses paginated DescribeTopicPartitions requests. Brokers without that API get a Metadata request, which does not report eligible
-//! leader replicas.
+//! Uses paginated DescribeTopicPartitions requests. Brokers without that API get a Metadata
+//! request, which does not report eligible leader replicas.
 
 use std::collections::BTreeMap;
 
@@ -51,7 +51,8 @@ pub struct PartitionDescription {
     pub replicas: Vec<i32>,
     /// Replicas in sync.
     pub isr: Vec<i32>,
-    /// Replicas outside the ISR that may be elected (KIP-966); `None` if the broker does not report them.
+    /// Replicas outside the ISR that may be elected (KIP-966); `None` if the broker does not report
+    /// them.
     pub eligible_leader_replicas: Option<Vec<i32>>,
     /// The last known leader, for a partition without an eligible replica.
     pub last_known_elr: Option<Vec<i32>>,
@@ -63,17 +64,23 @@ impl Admin {
     /// Describes topics.
     ///
     /// # Errors
-    /// No broker responds in time. Each topic has its own result, which is an error if the topic does not exist.
+    /// No broker responds in time. Each topic has its own result, which is an error if the topic
+    /// does not exist.
     #[boxed]
-    pub async fn describe_topics(&self, names: &[String]) -> Result<Each<String, TopicDescription>> {
+    pub async fn describe_topics(
+        &self,
+        names: &[String],
+    ) -> Result<Each<String, TopicDescription>> {
         let deadline = self.api_deadline();
         let found = self
             .cluster
-            .attempts("describeTopics", deadline, async || match self.describe_pages(names, deadline).await {
-                Err(error) if error.kind() == ErrorKind::UnsupportedVersion => {
-                    self.describe_by_metadata(names, deadline).await
+            .attempts("describeTopics", deadline, async || {
+                match self.describe_pages(names, deadline).await {
+                    Err(error) if error.kind() == ErrorKind::UnsupportedVersion => {
+                        self.describe_by_metadata(names, deadline).await
+                    }
+                    outcome => outcome,
                 }
-                outcome => outcome,
             })
             .await?;
         let missing = || Error::api(ErrorCode::UnknownTopicOrPartition, None);
@@ -116,7 +123,8 @@ impl Admin {
                     "DescribeTopicPartitions: the cursor does not move",
                 ));
             }
-            cursor = Some(Cursor { topic_name: next.topic_name, partition_index: next.partition_index });
+            cursor =
+                Some(Cursor { topic_name: next.topic_name, partition_index: next.partition_index });
         }
     }
 
@@ -126,7 +134,8 @@ impl Admin {
         deadline: Tick,
     ) -> Result<BTreeMap<String, Result<TopicDescription>>> {
         let link = self.cluster.route(&Target::Any, deadline).await?;
-        let named = |name: &String| MetadataRequestTopic { name: Some(name.clone()), ..Default::default() };
+        let named =
+            |name: &String| MetadataRequestTopic { name: Some(name.clone()), ..Default::default() };
         let request = MetadataRequest {
             topics: Some(names.iter().map(named).collect()),
             allow_auto_topic_creation: false,
@@ -135,11 +144,16 @@ impl Admin {
         let version = link.ready().await?.pick(ApiKey::Metadata, 4, i16::MAX)?;
         let response = self.cluster.exchange(&link, version, &request, deadline).await?;
         let topics = response.topics.into_iter();
-        Ok(topics.map(|topic| (topic.name.clone().unwrap_or_default(), of_metadata(topic))).collect())
+        Ok(topics
+            .map(|topic| (topic.name.clone().unwrap_or_default(), of_metadata(topic)))
+            .collect())
     }
 }
 
-fn add(found: &mut BTreeMap<String, Result<TopicDescription>>, topic: DescribeTopicPartitionsResponseTopic) {
+fn add(
+    found: &mut BTreeMap<String, Result<TopicDescription>>,
+    topic: DescribeTopicPartitionsResponseTopic,
+) {
     let name = topic.name.unwrap_or_default();
     if let Err(error) = check(topic.error_code) {
         found.insert(name, Err(error));

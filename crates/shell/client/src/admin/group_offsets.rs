@@ -23,15 +23,17 @@ use crate::net::spread::by_topic;
 use headwater_link::Link;
 use headwater_runtime::Tick;
 
-/// The highest OffsetCommit version that uses topic names; `FETCH_BY_NAME` is the same for OffsetFetch. Later versions need topic ids,
-/// which the admin client may not know.
+/// The highest OffsetCommit version that uses topic names; `FETCH_BY_NAME` is the same for
+/// OffsetFetch. Later versions need topic ids, which the admin client may not know.
 const COMMIT_BY_NAME: i16 = 9;
 const FETCH_BY_NAME: i16 = 9;
-/// The first OffsetFetch version that can fetch the offsets of all partitions without listing their topics.
+/// The first OffsetFetch version that can fetch the offsets of all partitions without listing their
+/// topics.
 const WITHOUT_TOPICS: i16 = 2;
 const REQUIRE_STABLE: i16 = 7;
 
-/// An offset that a group has committed or will commit. `offset.into()` creates one without leader epoch and metadata.
+/// An offset that a group has committed or will commit. `offset.into()` creates one without leader
+/// epoch and metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommittedOffset {
     /// The next offset to read.
@@ -56,8 +58,9 @@ pub(crate) struct OffsetFetchIdentity {
 }
 
 impl Cluster {
-    /// One attempt to fetch a group's committed offsets; `None` selects all partitions. `require_stable` is omitted for brokers that do
-    /// not support it (before version 7, Kafka 2.5).
+    /// One attempt to fetch a group's committed offsets; `None` selects all partitions.
+    /// `require_stable` is omitted for brokers that do not support it (before version 7, Kafka
+    /// 2.5).
     pub(crate) async fn fetch_offsets(
         &self,
         link: &Link,
@@ -67,20 +70,23 @@ impl Cluster {
         asker: &OffsetFetchIdentity,
         deadline: Tick,
     ) -> Result<Each<TopicPartition, Option<CommittedOffset>>> {
-        let topics: Option<BTreeMap<String, Vec<(i32, ())>>> =
-            partitions.map(|partitions| by_topic(partitions.iter().map(|it| (it.clone(), ())).collect()));
+        let topics: Option<BTreeMap<String, Vec<(i32, ())>>> = partitions
+            .map(|partitions| by_topic(partitions.iter().map(|it| (it.clone(), ())).collect()));
         let make = |versions: &std::rc::Rc<headwater_link::Versions>| {
             let lowest = if topics.is_none() { WITHOUT_TOPICS } else { 0 };
             let version = versions.pick(ApiKey::OffsetFetch, lowest, FETCH_BY_NAME)?;
             let require_stable = require_stable && version >= REQUIRE_STABLE;
-            let indexes = |partitions: &[(i32, ())]| partitions.iter().map(|(index, ())| *index).collect();
-            let mut request = OffsetFetchRequest { require_stable, ..OffsetFetchRequest::default() };
+            let indexes =
+                |partitions: &[(i32, ())]| partitions.iter().map(|(index, ())| *index).collect();
+            let mut request =
+                OffsetFetchRequest { require_stable, ..OffsetFetchRequest::default() };
             if version >= 8 {
-                let topic = |(name, partitions): (&String, &Vec<(i32, ())>)| OffsetFetchRequestTopics {
-                    name: name.clone(),
-                    topic_id: Uuid::ZERO,
-                    partition_indexes: indexes(partitions),
-                };
+                let topic =
+                    |(name, partitions): (&String, &Vec<(i32, ())>)| OffsetFetchRequestTopics {
+                        name: name.clone(),
+                        topic_id: Uuid::ZERO,
+                        partition_indexes: indexes(partitions),
+                    };
                 let with_member = version >= 9 && asker.member_id.is_some();
                 request.groups.push(OffsetFetchRequestGroup {
                     group_id: group.to_owned(),
@@ -89,10 +95,11 @@ impl Cluster {
                     topics: topics.as_ref().map(|topics| topics.iter().map(topic).collect()),
                 });
             } else {
-                let topic = |(name, partitions): (&String, &Vec<(i32, ())>)| OffsetFetchRequestTopic {
-                    name: name.clone(),
-                    partition_indexes: indexes(partitions),
-                };
+                let topic =
+                    |(name, partitions): (&String, &Vec<(i32, ())>)| OffsetFetchRequestTopic {
+                        name: name.clone(),
+                        partition_indexes: indexes(partitions),
+                    };
                 group.clone_into(&mut request.group_id);
                 request.topics = topics.as_ref().map(|topics| topics.iter().map(topic).collect());
             }
@@ -103,7 +110,9 @@ impl Cluster {
     }
 }
 
-fn committed(mut response: OffsetFetchResponse) -> Result<Each<TopicPartition, Option<CommittedOffset>>> {
+fn committed(
+    mut response: OffsetFetchResponse,
+) -> Result<Each<TopicPartition, Option<CommittedOffset>>> {
     check(response.error_code)?;
     let found = |offset: i64, leader_epoch, metadata: Option<String>| {
         (offset >= 0).then(|| CommittedOffset {
@@ -134,8 +143,8 @@ fn committed(mut response: OffsetFetchResponse) -> Result<Each<TopicPartition, O
 }
 
 impl Admin {
-    /// A group's committed offsets for `partitions`, or for all its partitions with `None`. The result is `None` for a partition
-    /// without a committed offset.
+    /// A group's committed offsets for `partitions`, or for all its partitions with `None`. The
+    /// result is `None` for a partition without a committed offset.
     ///
     /// # Errors
     /// The request to the group coordinator fails.
@@ -174,7 +183,8 @@ impl Admin {
         self.commit_member_offsets(group, "", -1, offsets).await
     }
 
-    /// Commits offsets for a member of a group. The coordinator refuses them if the member has been fenced.
+    /// Commits offsets for a member of a group. The coordinator refuses them if the member has been
+    /// fenced.
     ///
     /// # Errors
     /// As [`Admin::alter_group_offsets`].
@@ -188,21 +198,23 @@ impl Admin {
     ) -> Result<Each<TopicPartition, ()>> {
         let deadline = self.api_deadline();
         let target = Target::Group(group.to_owned());
-        let partition = |(partition_index, it): (i32, CommittedOffset)| OffsetCommitRequestPartition {
-            partition_index,
-            committed_offset: it.offset,
-            committed_leader_epoch: it.leader_epoch,
-            committed_metadata: Some(it.metadata),
-        };
+        let partition =
+            |(partition_index, it): (i32, CommittedOffset)| OffsetCommitRequestPartition {
+                partition_index,
+                committed_offset: it.offset,
+                committed_leader_epoch: it.leader_epoch,
+                committed_metadata: Some(it.metadata),
+            };
         self.cluster
             .attempts("alterConsumerGroupOffsets", deadline, async || {
                 let link = self.cluster.route(&target, deadline).await?;
-                let topic =
-                    |(name, partitions): (String, Vec<(i32, CommittedOffset)>)| OffsetCommitRequestTopic {
+                let topic = |(name, partitions): (String, Vec<(i32, CommittedOffset)>)| {
+                    OffsetCommitRequestTopic {
                         name,
                         topic_id: Uuid::ZERO,
                         partitions: partitions.into_iter().map(partition).collect(),
-                    };
+                    }
+                };
                 let request = OffsetCommitRequest {
                     group_id: group.to_owned(),
                     generation_id_or_member_epoch: member_epoch,
@@ -217,7 +229,8 @@ impl Admin {
                 for topic in response.topics {
                     for it in topic.partitions {
                         let answer = check(it.error_code);
-                        // Fail the whole attempt on a coordinator error, because it applies to all partitions.
+                        // Fail the whole attempt on a coordinator error, because it applies to all
+                        // partitions.
                         if let Err(error) = &answer
                             && is_of_coordinator(error)
                         {
@@ -241,7 +254,8 @@ impl Admin {
         group: &str,
         partitions: &[TopicPartition],
     ) -> Result<Each<TopicPartition, ()>> {
-        let partition = |(partition_index, ()): (i32, ())| OffsetDeleteRequestPartition { partition_index };
+        let partition =
+            |(partition_index, ()): (i32, ())| OffsetDeleteRequestPartition { partition_index };
         let make = || OffsetDeleteRequest {
             group_id: group.to_owned(),
             topics: by_topic(partitions.iter().map(|it| (it.clone(), ())).collect())
@@ -257,7 +271,10 @@ impl Admin {
             let mut answers = Vec::new();
             for topic in response.topics {
                 for it in topic.partitions {
-                    answers.push((super::partition(&topic.name, it.partition_index), check(it.error_code)));
+                    answers.push((
+                        super::partition(&topic.name, it.partition_index),
+                        check(it.error_code),
+                    ));
                 }
             }
             Ok(answers)

@@ -32,7 +32,8 @@ pub enum GroupDescription {
 /// A member to be removed from a group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemberToRemove {
-    /// The id of the member to remove; empty if the member is identified by its `group.instance.id`.
+    /// The id of the member to remove; empty if the member is identified by its
+    /// `group.instance.id`.
     pub member_id: String,
     /// The id of a static member.
     pub group_instance_id: Option<String>,
@@ -58,24 +59,31 @@ impl GroupDescription {
 }
 
 impl Admin {
-    /// Lists the groups of all brokers, filtered by state and type. An empty filter matches every group.
+    /// Lists the groups of all brokers, filtered by state and type. An empty filter matches every
+    /// group.
     ///
     /// # Errors
     /// A broker does not respond in time.
     #[boxed]
-    pub async fn list_groups(&self, states: &[String], types: &[String]) -> Result<Vec<ListedGroup>> {
+    pub async fn list_groups(
+        &self,
+        states: &[String],
+        types: &[String],
+    ) -> Result<Vec<ListedGroup>> {
         let deadline = self.api_deadline();
         let nodes = self.brokers(deadline).await?;
         let mut groups: BTreeMap<String, ListedGroup> = BTreeMap::new();
         let asked =
-            together(nodes.into_iter().map(|node| self.groups_of(node, states, types, deadline))).await;
+            together(nodes.into_iter().map(|node| self.groups_of(node, states, types, deadline)))
+                .await;
         for listed in asked {
             groups.extend(listed?.into_iter().map(|group| (group.group_id.clone(), group)));
         }
         Ok(groups.into_values().collect())
     }
 
-    /// Lists the groups of one broker, in the order of its response, with the filters of [`Admin::list_groups`].
+    /// Lists the groups of one broker, in the order of its response, with the filters of
+    /// [`Admin::list_groups`].
     ///
     /// # Errors
     /// The broker does not respond in time, or its coordinator is still loading at the timeout.
@@ -107,17 +115,23 @@ impl Admin {
                     0
                 };
                 let version = link.ready().await?.pick(ApiKey::ListGroups, lowest, i16::MAX)?;
-                let request =
-                    ListGroupsRequest { states_filter: states.to_vec(), types_filter: types.to_vec() };
+                let request = ListGroupsRequest {
+                    states_filter: states.to_vec(),
+                    types_filter: types.to_vec(),
+                };
                 let response = self.cluster.exchange(&link, version, &request, deadline).await?;
                 check(response.error_code).map(|()| response.groups)
             })
             .await
     }
 
-    /// Describes classic groups. A group that does not exist is `Dead`, or GROUP_ID_NOT_FOUND from version 6 on.
+    /// Describes classic groups. A group that does not exist is `Dead`, or GROUP_ID_NOT_FOUND from
+    /// version 6 on.
     #[boxed]
-    pub async fn describe_classic_groups(&self, groups: &[String]) -> Each<String, classic::DescribedGroup> {
+    pub async fn describe_classic_groups(
+        &self,
+        groups: &[String],
+    ) -> Each<String, classic::DescribedGroup> {
         together(groups.iter().map(async |group| {
             let make = || DescribeGroupsRequest {
                 groups: vec![group.clone()],
@@ -126,7 +140,8 @@ impl Admin {
             let result = self
                 .of_group("describeGroups", group, make, |response| {
                     let described = response.groups.into_iter().next().ok_or_else(no_answer)?;
-                    check_with(described.error_code, described.error_message.as_deref()).map(|()| described)
+                    check_with(described.error_code, described.error_message.as_deref())
+                        .map(|()| described)
                 })
                 .await;
             (group.clone(), result)
@@ -134,11 +149,16 @@ impl Admin {
         .await
     }
 
-    /// Describes groups of either protocol (`describeConsumerGroups`). Tries ConsumerGroupDescribe (KIP-848) first, and DescribeGroups
-    /// if the coordinator does not find the group or lacks that API.
+    /// Describes groups of either protocol (`describeConsumerGroups`). Tries ConsumerGroupDescribe
+    /// (KIP-848) first, and DescribeGroups if the coordinator does not find the group or lacks that
+    /// API.
     #[boxed]
-    pub async fn describe_consumer_groups(&self, groups: &[String]) -> Each<String, GroupDescription> {
-        let describe = async |group: &String| (group.clone(), self.describe_consumer_group(group).await);
+    pub async fn describe_consumer_groups(
+        &self,
+        groups: &[String],
+    ) -> Each<String, GroupDescription> {
+        let describe =
+            async |group: &String| (group.clone(), self.describe_consumer_group(group).await);
         together(groups.iter().map(describe)).await
     }
 
@@ -150,7 +170,8 @@ impl Admin {
         let described = self
             .of_group("describeConsumerGroups", group, make, |response| {
                 let described = response.groups.into_iter().next().ok_or_else(no_answer)?;
-                check_with(described.error_code, described.error_message.as_deref()).map(|()| described)
+                check_with(described.error_code, described.error_message.as_deref())
+                    .map(|()| described)
             })
             .await;
         match described {
@@ -163,10 +184,11 @@ impl Admin {
                 let classic = self.describe_classic_groups(&[group.to_owned()]).await;
                 let classic = classic.into_iter().next().ok_or_else(no_answer)?;
                 match classic.1 {
-                    // If neither API finds the group, return the ConsumerGroupDescribe error: its "is not a consumer group" is clearer
-                    // for a share group or streams group.
+                    // If neither API finds the group, return the ConsumerGroupDescribe error: its
+                    // "is not a consumer group" is clearer for a share group or streams group.
                     Err(second)
-                        if second.is(ErrorCode::GroupIdNotFound) && error.is(ErrorCode::GroupIdNotFound) =>
+                        if second.is(ErrorCode::GroupIdNotFound)
+                            && error.is(ErrorCode::GroupIdNotFound) =>
                     {
                         Err(error)
                     }
@@ -221,7 +243,8 @@ impl Admin {
                 };
                 let version = link.ready().await?.pick(ApiKey::LeaveGroup, 3, i16::MAX)?;
                 let answer = self.cluster.exchange(&link, version, &request, deadline).await;
-                let answer = answer.and_then(|response| check(response.error_code).map(|()| response));
+                let answer =
+                    answer.and_then(|response| check(response.error_code).map(|()| response));
                 self.invalidate_target_on_error(&target, answer)
             })
             .await?;
@@ -229,7 +252,8 @@ impl Admin {
         Ok(members
             .into_iter()
             .map(|member| {
-                let result = answers.next().ok_or_else(no_answer).and_then(|it| check(it.error_code));
+                let result =
+                    answers.next().ok_or_else(no_answer).and_then(|it| check(it.error_code));
                 (member, result)
             })
             .collect())

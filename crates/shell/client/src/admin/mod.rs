@@ -42,8 +42,8 @@ pub use group_offsets::CommittedOffset;
 pub use groups::{GroupDescription, MemberToRemove};
 pub use headwater_base::Principal;
 pub use headwater_base::acl::{
-    AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AclResourceType,
-    PatternType, ResourcePattern,
+    AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, AclPermissionType,
+    AclResourceType, PatternType, ResourcePattern,
 };
 pub use offset_reset::{OffsetReset, OffsetResetPlan};
 pub use offsets::{IsolationLevel, ListedOffset, OffsetSpec};
@@ -53,16 +53,18 @@ pub use scram::{ScramAlteration, ScramCredentialInfo};
 pub use share_groups::ShareOffset;
 pub use topics::{NewPartitions, NewTopic, TopicListing};
 pub use transactions::{
-    AbortTransaction, ProducerIdAndEpoch, TransactionDescription, TransactionFilter, TransactionListing,
-    TransactionState,
+    AbortTransaction, ProducerIdAndEpoch, TransactionDescription, TransactionFilter,
+    TransactionListing, TransactionState,
 };
 
 /// A result for each requested item.
 pub type Each<K, T> = Vec<(K, Result<T>)>;
 
-/// Extracts the only result of an admin request for a single item. An empty response is a protocol error.
+/// Extracts the only result of an admin request for a single item. An empty response is a protocol
+/// error.
 pub(crate) fn only<K, T>(each: Each<K, T>) -> Result<T> {
-    let missing = || Error::new(ErrorKind::Protocol, "the response says nothing about what was asked");
+    let missing =
+        || Error::new(ErrorKind::Protocol, "the response says nothing about what was asked");
     each.into_iter().next().ok_or_else(missing)?.1
 }
 
@@ -83,7 +85,8 @@ impl Admin {
         Admin { cluster: Cluster::new(runtime, config) }
     }
 
-    /// Creates an admin client like [`Admin::new`], from Kafka properties. Configuration warnings are logged.
+    /// Creates an admin client like [`Admin::new`], from Kafka properties. Configuration warnings
+    /// are logged.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Config`] with Apache Kafka's message.
@@ -95,8 +98,9 @@ impl Admin {
         Ok(Admin::new(runtime, config))
     }
 
-    /// Sends a request to a target in the highest version that both sides support, and returns the raw response. Retries after
-    /// disconnects and request timeouts until `default.api.timeout.ms` expires. The caller handles error codes in the response.
+    /// Sends a request to a target in the highest version that both sides support, and returns the
+    /// raw response. Retries after disconnects and request timeouts until `default.api.timeout.ms`
+    /// expires. The caller handles error codes in the response.
     ///
     /// # Errors
     /// Timeout, an unsupported version, a target that cannot be found.
@@ -115,8 +119,9 @@ impl Admin {
             .await
     }
 
-    /// Sends a request like [`Admin::call`], but only once, for callers that do their own retries. After a retriable error in the
-    /// response or on the connection, the next call looks up the destination node again.
+    /// Sends a request like [`Admin::call`], but only once, for callers that do their own retries.
+    /// After a retriable error in the response or on the connection, the next call looks up the
+    /// destination node again.
     ///
     /// # Errors
     /// A lost connection, a timeout, an unsupported version, a target that cannot be found.
@@ -128,8 +133,8 @@ impl Admin {
     ) -> Result<R::Response> {
         let deadline = self.cluster.now() + timeout;
         let link = self.cluster.route(target, deadline).await?;
-        let response =
-            self.invalidate_target_on_error(target, self.cluster.ask(&link, request, deadline).await)?;
+        let response = self
+            .invalidate_target_on_error(target, self.cluster.ask(&link, request, deadline).await)?;
         if Admin::codes_of(&response).iter().any(|code| code.is_retriable()) {
             self.cluster.lost(target);
         }
@@ -170,10 +175,10 @@ impl Admin {
                 let response = attempt(link, self.timeout_ms(deadline)).await;
                 let response = self.invalidate_target_on_error(&target, response)?;
                 let codes = Admin::codes_of(&response);
-                // Treat NOT_LEADER_OR_FOLLOWER from a controller like NOT_CONTROLLER: an inactive controller returns it for quorum
-                // requests.
-                let has_resigned =
-                    self.cluster.config().controllers && codes.contains(&ErrorCode::NotLeaderOrFollower);
+                // Treat NOT_LEADER_OR_FOLLOWER from a controller like NOT_CONTROLLER: an inactive
+                // controller returns it for quorum requests.
+                let has_resigned = self.cluster.config().controllers
+                    && codes.contains(&ErrorCode::NotLeaderOrFollower);
                 if has_resigned || codes.contains(&ErrorCode::NotController) {
                     self.cluster.lost(&target);
                     return Err(Error::api(ErrorCode::NotController, None));
@@ -183,7 +188,11 @@ impl Admin {
             .await
     }
 
-    async fn of_controller<R: Request>(&self, name: &str, make: impl Fn(i32) -> R) -> Result<R::Response> {
+    async fn of_controller<R: Request>(
+        &self,
+        name: &str,
+        make: impl Fn(i32) -> R,
+    ) -> Result<R::Response> {
         let deadline = self.api_deadline();
         self.controlled(name, deadline, async |link, timeout_ms| {
             self.cluster.ask(&link, &make(timeout_ms), deadline).await
@@ -210,7 +219,8 @@ impl Admin {
             .await
     }
 
-    /// Forgets which node serves `target`, such as a coordinator, if the error suggests that it has moved.
+    /// Forgets which node serves `target`, such as a coordinator, if the error suggests that it has
+    /// moved.
     fn invalidate_target_on_error<T>(&self, target: &Target, answer: Result<T>) -> Result<T> {
         if let Err(error) = &answer
             && error.retriable()
@@ -222,7 +232,8 @@ impl Admin {
         answer
     }
 
-    /// Waits for the throttle time after THROTTLING_QUOTA_EXCEEDED, if that fits the API timeout. Returns whether to retry.
+    /// Waits for the throttle time after THROTTLING_QUOTA_EXCEEDED, if that fits the API timeout.
+    /// Returns whether to retry.
     async fn wait_if_throttled(&self, response: &impl Message, throttle_time_ms: i32) -> bool {
         if !Admin::codes_of(response).contains(&ErrorCode::ThrottlingQuotaExceeded) {
             return false;

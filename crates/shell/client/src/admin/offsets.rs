@@ -101,8 +101,10 @@ impl Cluster {
     ) -> PartitionResults<ListedOffset> {
         self.spread_at(routing, "listOffsets", partitions, deadline, async |link, batch| {
             let specs = batch.iter().map(|(_, spec)| spec.lowest_version());
-            let lowest = specs.chain([if isolation == IsolationLevel::ReadCommitted { 2 } else { 1 }]).max();
-            let version = link.ready().await?.pick(ApiKey::ListOffsets, lowest.unwrap_or(1), i16::MAX)?;
+            let lowest =
+                specs.chain([if isolation == IsolationLevel::ReadCommitted { 2 } else { 1 }]).max();
+            let version =
+                link.ready().await?.pick(ApiKey::ListOffsets, lowest.unwrap_or(1), i16::MAX)?;
             let partition = |(partition_index, spec): (i32, OffsetSpec)| ListOffsetsPartition {
                 partition_index,
                 timestamp: spec.timestamp(),
@@ -119,7 +121,11 @@ impl Cluster {
                         partitions: partitions.into_iter().map(partition).collect(),
                     })
                     .collect(),
-                timeout_ms: if version >= 10 { i32::try_from(timeout_ms).unwrap_or(i32::MAX) } else { 0 },
+                timeout_ms: if version >= 10 {
+                    i32::try_from(timeout_ms).unwrap_or(i32::MAX)
+                } else {
+                    0
+                },
             };
             let response = self.exchange(link, version, &request, deadline).await?;
             let mut answers = Vec::new();
@@ -151,8 +157,9 @@ impl Admin {
         self.cluster.list_offsets(questions, isolation, self.api_deadline()).await
     }
 
-    /// As [`Admin::list_offsets`], but the partitions of an unknown topic fail at once with UNKNOWN_TOPIC_OR_PARTITION. Use it
-    /// after listing topics: one that was deleted in between does not delay the others' results until the timeout.
+    /// As [`Admin::list_offsets`], but the partitions of an unknown topic fail at once with
+    /// UNKNOWN_TOPIC_OR_PARTITION. Use it after listing topics: one that was deleted in between
+    /// does not delay the others' results until the timeout.
     #[boxed]
     pub async fn list_offsets_of_existing_topics(
         &self,
@@ -160,13 +167,22 @@ impl Admin {
         isolation: IsolationLevel,
     ) -> Each<TopicPartition, ListedOffset> {
         self.cluster
-            .list_offsets_at(Routing::LeaderOfExistingTopic, partitions, isolation, self.api_deadline())
+            .list_offsets_at(
+                Routing::LeaderOfExistingTopic,
+                partitions,
+                isolation,
+                self.api_deadline(),
+            )
             .await
     }
 
-    /// Deletes the records before an offset (−1: the high watermark). Returns the new log start offsets.
+    /// Deletes the records before an offset (−1: the high watermark). Returns the new log start
+    /// offsets.
     #[boxed]
-    pub async fn delete_records(&self, before: Vec<(TopicPartition, i64)>) -> Each<TopicPartition, i64> {
+    pub async fn delete_records(
+        &self,
+        before: Vec<(TopicPartition, i64)>,
+    ) -> Each<TopicPartition, i64> {
         let deadline = self.api_deadline();
         self.cluster
             .spread("deleteRecords", before, deadline, async |link, batch| {
@@ -174,7 +190,10 @@ impl Admin {
                     name,
                     partitions: partitions
                         .into_iter()
-                        .map(|(partition_index, offset)| DeleteRecordsPartition { partition_index, offset })
+                        .map(|(partition_index, offset)| DeleteRecordsPartition {
+                            partition_index,
+                            offset,
+                        })
                         .collect(),
                 };
                 let timeout_ms = self.timeout_ms(deadline);

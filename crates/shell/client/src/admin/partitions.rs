@@ -26,7 +26,8 @@ pub enum ElectionType {
 }
 
 impl Admin {
-    /// Elects leaders for `partitions`. `None` selects all partitions, and the result then omits those that needed no election.
+    /// Elects leaders for `partitions`. `None` selects all partitions, and the result then omits
+    /// those that needed no election.
     ///
     /// # Errors
     /// No node responds in time. Each partition has its own result.
@@ -74,9 +75,8 @@ impl Admin {
         moves: Vec<(TopicPartition, Option<Vec<i32>>)>,
         allow_replication_factor_change: bool,
     ) -> Result<Each<TopicPartition, ()>> {
-        let partition = |(partition_index, replicas): (i32, Option<Vec<i32>>)| ReassignablePartition {
-            partition_index,
-            replicas,
+        let partition = |(partition_index, replicas): (i32, Option<Vec<i32>>)| {
+            ReassignablePartition { partition_index, replicas }
         };
         let topics: Vec<ReassignableTopic> = by_topic(moves)
             .into_iter()
@@ -113,13 +113,15 @@ impl Admin {
     ) -> Result<Vec<(TopicPartition, OngoingPartitionReassignment)>> {
         let topics = partitions.map(|partitions| {
             let topics = by_topic(partitions.iter().map(|it| (it.clone(), ())).collect());
-            let topic = |(name, partitions): (String, Vec<(i32, ())>)| ListPartitionReassignmentsTopics {
-                name,
-                partition_indexes: partitions.into_iter().map(|(index, ())| index).collect(),
-            };
+            let topic =
+                |(name, partitions): (String, Vec<(i32, ())>)| ListPartitionReassignmentsTopics {
+                    name,
+                    partition_indexes: partitions.into_iter().map(|(index, ())| index).collect(),
+                };
             topics.into_iter().map(topic).collect::<Vec<_>>()
         });
-        let make = |timeout_ms| ListPartitionReassignmentsRequest { timeout_ms, topics: topics.clone() };
+        let make =
+            |timeout_ms| ListPartitionReassignmentsRequest { timeout_ms, topics: topics.clone() };
         let response = self.of_controller("listPartitionReassignments", make).await?;
         check_with(response.error_code, response.error_message.as_deref())?;
         let mut moves = Vec::new();

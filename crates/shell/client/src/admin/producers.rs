@@ -2,7 +2,9 @@
 
 use headwater_base::{ErrorCode, TopicPartition};
 use headwater_macros::boxed;
-use headwater_protocol::messages::describe_producers_request::{DescribeProducersRequest, TopicRequest};
+use headwater_protocol::messages::describe_producers_request::{
+    DescribeProducersRequest, TopicRequest,
+};
 use headwater_protocol::messages::describe_producers_response::{PartitionResponse, ProducerState};
 
 use super::{Admin, Each};
@@ -43,8 +45,9 @@ impl Admin {
                     name,
                     partition_indexes: partitions.into_iter().map(|(index, ())| index).collect(),
                 };
-                let request =
-                    DescribeProducersRequest { topics: by_topic(batch).into_iter().map(topic).collect() };
+                let request = DescribeProducersRequest {
+                    topics: by_topic(batch).into_iter().map(topic).collect(),
+                };
                 let response = self.cluster.ask(link, &request, deadline).await?;
                 let mut answers = Vec::new();
                 for topic in response.topics {
@@ -60,7 +63,8 @@ impl Admin {
     }
 }
 
-/// Converts one partition's DescribeProducers response. `broker` is `None` if the request went to the leader.
+/// Converts one partition's DescribeProducers response. `broker` is `None` if the request went to
+/// the leader.
 fn producers(
     found: PartitionResponse,
     partition: &TopicPartition,
@@ -73,7 +77,10 @@ fn producers(
         (ErrorCode::NotLeaderOrFollower, Some(broker)) => format!("{failed} on brokerId {broker}"),
         (ErrorCode::InvalidTopicException, _) => {
             let why = found.error_message.as_deref().unwrap_or(code.message());
-            format!("Failed to fetch metadata for partition {partition} due to invalid topic error: {why}")
+            format!(
+                "Failed to fetch metadata for partition {partition} due to invalid topic error: \
+                 {why}"
+            )
         }
         (ErrorCode::TopicAuthorizationFailed, _) => {
             format!("{failed} due to authorization failure on topic `{}`", partition.topic)

@@ -27,7 +27,8 @@ pub enum QuotaEntityType {
 }
 
 impl QuotaEntityType {
-    const ALL: [QuotaEntityType; 3] = [QuotaEntityType::User, QuotaEntityType::ClientId, QuotaEntityType::Ip];
+    const ALL: [QuotaEntityType; 3] =
+        [QuotaEntityType::User, QuotaEntityType::ClientId, QuotaEntityType::Ip];
 
     const fn name(self) -> &'static str {
         match self {
@@ -38,10 +39,12 @@ impl QuotaEntityType {
     }
 }
 
-/// A quota entity: a user, a client id, both, or an IP address. `None` is the default entity of its type.
+/// A quota entity: a user, a client id, both, or an IP address. `None` is the default entity of its
+/// type.
 pub type QuotaEntity = BTreeMap<QuotaEntityType, Option<String>>;
 
-/// Quota changes, as pairs of a quota name, such as `producer_byte_rate`, and its new value. `None` removes the quota.
+/// Quota changes, as pairs of a quota name, such as `producer_byte_rate`, and its new value. `None`
+/// removes the quota.
 pub type QuotaChanges = Vec<(String, Option<f64>)>;
 
 /// A filter on one component of an entity (`ClientQuotaFilterComponent`).
@@ -56,7 +59,8 @@ pub enum QuotaMatch {
 }
 
 impl Admin {
-    /// The quotas of all entities that match the filter. `strict` excludes entities with additional components.
+    /// The quotas of all entities that match the filter. `strict` excludes entities with additional
+    /// components.
     ///
     /// # Errors
     /// No broker responds in time, or the client is not authorized.
@@ -66,15 +70,18 @@ impl Admin {
         filter: &[(QuotaEntityType, QuotaMatch)],
         strict: bool,
     ) -> Result<Vec<(QuotaEntity, BTreeMap<String, f64>)>> {
-        let each = self.describe_client_quota_entries(filter, strict).await?.into_iter().map(|entry| {
-            let parts = entry.entity.into_iter().map(|part| (part.entity_type, part.entity_name));
-            let values = entry.values.into_iter().map(|it| (it.key, it.value)).collect();
-            Ok((entity_of(parts)?, values))
-        });
+        let each =
+            self.describe_client_quota_entries(filter, strict).await?.into_iter().map(|entry| {
+                let parts =
+                    entry.entity.into_iter().map(|part| (part.entity_type, part.entity_name));
+                let values = entry.values.into_iter().map(|it| (it.key, it.value)).collect();
+                Ok((entity_of(parts)?, values))
+            });
         each.collect()
     }
 
-    /// Describes client quotas like [`Admin::describe_client_quotas`], but returns the entries as they are in the broker's response.
+    /// Describes client quotas like [`Admin::describe_client_quotas`], but returns the entries as
+    /// they are in the broker's response.
     ///
     /// # Errors
     /// As [`Admin::describe_client_quotas`].
@@ -92,8 +99,10 @@ impl Admin {
             };
             ComponentData { entity_type: kind.name().to_owned(), match_type, match_ }
         };
-        let request =
-            DescribeClientQuotasRequest { components: filter.iter().map(component).collect(), strict };
+        let request = DescribeClientQuotasRequest {
+            components: filter.iter().map(component).collect(),
+            strict,
+        };
         let answer = self.call(&Target::Any, &request).await?;
         check_with(answer.error_code, answer.error_message.as_deref())?;
         Ok(answer.entries.unwrap_or_default())
@@ -123,12 +132,18 @@ impl Admin {
                 })
                 .collect(),
         };
-        let request =
-            AlterClientQuotasRequest { entries: changes.iter().map(entry).collect(), validate_only };
+        let request = AlterClientQuotasRequest {
+            entries: changes.iter().map(entry).collect(),
+            validate_only,
+        };
         let results = self.call(&Target::Any, &request).await.and_then(|answer| {
             let each = answer.entries.into_iter().map(|entry| {
-                let parts = entry.entity.into_iter().map(|part| (part.entity_type, part.entity_name));
-                Ok((entity_of(parts)?, check_with(entry.error_code, entry.error_message.as_deref())))
+                let parts =
+                    entry.entity.into_iter().map(|part| (part.entity_type, part.entity_name));
+                Ok((
+                    entity_of(parts)?,
+                    check_with(entry.error_code, entry.error_message.as_deref()),
+                ))
             });
             each.collect::<Result<BTreeMap<_, _>>>()
         });

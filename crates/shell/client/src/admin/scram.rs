@@ -16,8 +16,8 @@ use super::{Admin, Each};
 use crate::error::{Error, Result, check_with};
 use crate::net::routing::Target;
 
-/// The maximum SCRAM iteration count that brokers accept. The client checks it before hashing, which limits how long hashing blocks its
-/// thread.
+/// The maximum SCRAM iteration count that brokers accept. The client checks it before hashing,
+/// which limits how long hashing blocks its thread.
 const MAX_ITERATIONS: i32 = 16_384;
 const SALT_BYTES: usize = 32;
 
@@ -54,7 +54,12 @@ impl ScramAlteration {
     /// Deletes a user's credential of one mechanism.
     #[must_use]
     pub fn delete(user: &str, mechanism: SaslMechanism) -> ScramAlteration {
-        ScramAlteration { user: user.to_owned(), mechanism, password: None, iterations: MIN_ITERATIONS }
+        ScramAlteration {
+            user: user.to_owned(),
+            mechanism,
+            password: None,
+            iterations: MIN_ITERATIONS,
+        }
     }
 
     /// The same change with another number of iterations, from 4096 to 16384.
@@ -69,15 +74,17 @@ impl Admin {
     /// The credentials of these users. An empty slice selects all users.
     ///
     /// # Errors
-    /// A missing permission, or a timeout. The result of a user without credentials is RESOURCE_NOT_FOUND.
+    /// A missing permission, or a timeout. The result of a user without credentials is
+    /// RESOURCE_NOT_FOUND.
     #[boxed]
     pub async fn describe_user_scram_credentials(
         &self,
         users: &[String],
     ) -> Result<Each<String, Vec<ScramCredentialInfo>>> {
-        let users =
-            (!users.is_empty()).then(|| users.iter().map(|name| UserName { name: name.clone() }).collect());
-        let response = self.call(&Target::Any, &DescribeUserScramCredentialsRequest { users }).await?;
+        let users = (!users.is_empty())
+            .then(|| users.iter().map(|name| UserName { name: name.clone() }).collect());
+        let response =
+            self.call(&Target::Any, &DescribeUserScramCredentialsRequest { users }).await?;
         check_with(response.error_code, response.error_message.as_deref())?;
         let results = response.results.into_iter().map(|result| {
             let credentials = result.credential_infos.iter().map(|info| ScramCredentialInfo {
@@ -93,7 +100,8 @@ impl Admin {
     /// Sets and deletes credentials. Returns a result for each user.
     ///
     /// # Errors
-    /// A timeout. A mechanism that is not SCRAM, or a number of iterations out of range: nothing is sent then.
+    /// A timeout. A mechanism that is not SCRAM, or a number of iterations out of range: nothing is
+    /// sent then.
     #[boxed]
     pub async fn alter_user_scram_credentials(
         &self,
@@ -102,7 +110,10 @@ impl Admin {
         let mut request = AlterUserScramCredentialsRequest::default();
         for ScramAlteration { user: name, mechanism, password, iterations } in alterations {
             let unsupported = || {
-                Error::api(ErrorCode::UnsupportedSaslMechanism, Some("Unknown SCRAM mechanism".to_owned()))
+                Error::api(
+                    ErrorCode::UnsupportedSaslMechanism,
+                    Some("Unknown SCRAM mechanism".to_owned()),
+                )
             };
             let scram_type = mechanism.scram_type().ok_or_else(unsupported)?;
             let Some(Secret(password)) = password else {
@@ -122,7 +133,9 @@ impl Admin {
         }
         let results = self.call(&Target::Any, &request).await?.results.into_iter();
         Ok(results
-            .map(|result| (result.user, check_with(result.error_code, result.error_message.as_deref())))
+            .map(|result| {
+                (result.user, check_with(result.error_code, result.error_message.as_deref()))
+            })
             .collect())
     }
 }

@@ -1,10 +1,12 @@
-//! Admin operations that describe share groups, and that list, alter and delete their start offsets. To list the groups, use
-//! [`Admin::list_groups`] with the type `share`; to delete them, use [`Admin::delete_groups`].
+//! Admin operations that describe share groups, and that list, alter and delete their start
+//! offsets. To list the groups, use [`Admin::list_groups`] with the type `share`; to delete them,
+//! use [`Admin::delete_groups`].
 
 use headwater_base::TopicPartition;
 use headwater_macros::boxed;
 use headwater_protocol::messages::alter_share_group_offsets_request::{
-    AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsRequestPartition, AlterShareGroupOffsetsRequestTopic,
+    AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsRequestPartition,
+    AlterShareGroupOffsetsRequestTopic,
 };
 use headwater_protocol::messages::delete_share_group_offsets_request::{
     DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsRequestTopic,
@@ -30,13 +32,14 @@ pub struct ShareOffset {
     pub start_offset: i64,
     /// The leader epoch that last wrote the state.
     pub leader_epoch: Option<i32>,
-    /// The share partition's lag: the number of offsets before the log end offset whose delivery is not complete. Kafka reports it since
-    /// 4.2.
+    /// The share partition's lag: the number of offsets before the log end offset whose delivery is
+    /// not complete. Kafka reports it since 4.2.
     pub lag: Option<i64>,
 }
 
 impl Admin {
-    /// Describes share groups. A group that does not exist or is of another type is GROUP_ID_NOT_FOUND.
+    /// Describes share groups. A group that does not exist or is of another type is
+    /// GROUP_ID_NOT_FOUND.
     #[boxed]
     pub async fn describe_share_groups(&self, groups: &[String]) -> Each<String, DescribedGroup> {
         together(groups.iter().map(async |group| {
@@ -46,15 +49,16 @@ impl Admin {
             };
             let described = self.of_group("describeShareGroups", group, make, |response| {
                 let described = response.groups.into_iter().next().ok_or_else(no_answer)?;
-                check_with(described.error_code, described.error_message.as_deref()).map(|()| described)
+                check_with(described.error_code, described.error_message.as_deref())
+                    .map(|()| described)
             });
             (group.clone(), described.await)
         }))
         .await
     }
 
-    /// The start offsets and lags of a share group in these partitions, or in all of its partitions. A partition from which the group
-    /// has not consumed has `None`.
+    /// The start offsets and lags of a share group in these partitions, or in all of its
+    /// partitions. A partition from which the group has not consumed has `None`.
     ///
     /// # Errors
     /// A group-level error. Each partition has its own result.
@@ -65,12 +69,14 @@ impl Admin {
         partitions: Option<&[TopicPartition]>,
     ) -> Result<Each<TopicPartition, Option<ShareOffset>>> {
         let topics = partitions.map(|partitions| {
-            let topics = by_topic(partitions.iter().map(|it| (it.clone(), ())).collect()).into_iter();
-            let topic =
-                |(topic_name, partitions): (String, Vec<(i32, ())>)| DescribeShareGroupOffsetsRequestTopic {
+            let topics =
+                by_topic(partitions.iter().map(|it| (it.clone(), ())).collect()).into_iter();
+            let topic = |(topic_name, partitions): (String, Vec<(i32, ())>)| {
+                DescribeShareGroupOffsetsRequestTopic {
                     topic_name,
                     partitions: partitions.into_iter().map(|(index, ())| index).collect(),
-                };
+                }
+            };
             topics.map(topic).collect::<Vec<_>>()
         });
         let make = || DescribeShareGroupOffsetsRequest {
@@ -89,7 +95,8 @@ impl Admin {
                         leader_epoch: (it.leader_epoch >= 0).then_some(it.leader_epoch),
                         lag: (it.lag >= 0).then_some(it.lag),
                     });
-                    let result = check_with(it.error_code, it.error_message.as_deref()).map(|()| offset);
+                    let result =
+                        check_with(it.error_code, it.error_message.as_deref()).map(|()| offset);
                     (partition(&topic.topic_name, it.partition_index), result)
                 })
             });
@@ -98,8 +105,8 @@ impl Admin {
         .await
     }
 
-    /// Sets the start offsets of a share group that has no members, and discards its delivery state for those partitions. The group need
-    /// not exist.
+    /// Sets the start offsets of a share group that has no members, and discards its delivery state
+    /// for those partitions. The group need not exist.
     ///
     /// # Errors
     /// A group-level error, such as NON_EMPTY_GROUP. Each partition has its own result.
@@ -119,7 +126,8 @@ impl Admin {
                 partitions: partitions.into_iter().map(start).collect(),
             }
         });
-        let request = AlterShareGroupOffsetsRequest { group_id: group.to_owned(), topics: topics.collect() };
+        let request =
+            AlterShareGroupOffsetsRequest { group_id: group.to_owned(), topics: topics.collect() };
         self.of_group(
             "alterShareGroupOffsets",
             group,

@@ -1,5 +1,5 @@
-//! Admin operations for streams groups (KIP-1071). To list or delete them, or to read or change their offsets, use the consumer group
-//! operations.
+//! Admin operations for streams groups (KIP-1071). To list or delete them, or to read or change
+//! their offsets, use the consumer group operations.
 
 use headwater_macros::boxed;
 use headwater_protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequest;
@@ -16,12 +16,13 @@ use crate::net::together::together;
 
 /// The member epoch with which a member leaves.
 const LEAVE_EPOCH: i32 = -1;
-/// The status code with which a broker reports that it could not read a streams group's topology description.
+/// The status code with which a broker reports that it could not read a streams group's topology
+/// description.
 const DESCRIPTION_ERROR: i8 = 2;
 
 impl Admin {
-    /// Describes streams groups: state, topology, members and their tasks. A group that does not exist, or is of another type,
-    /// has GROUP_ID_NOT_FOUND.
+    /// Describes streams groups: state, topology, members and their tasks. A group that does not
+    /// exist, or is of another type, has GROUP_ID_NOT_FOUND.
     #[boxed]
     pub async fn describe_streams_groups(&self, groups: &[String]) -> Each<String, DescribedGroup> {
         together(groups.iter().map(async |group| {
@@ -32,7 +33,8 @@ impl Admin {
             let result = self
                 .of_group("describeStreamsGroups", group, request, |response| {
                     let described = response.groups.into_iter().next().ok_or_else(no_answer)?;
-                    check_with(described.error_code, described.error_message.as_deref()).map(|()| described)
+                    check_with(described.error_code, described.error_message.as_deref())
+                        .map(|()| described)
                 })
                 .await;
             (group.clone(), result)
@@ -40,12 +42,16 @@ impl Admin {
         .await
     }
 
-    /// The description of a streams group's processors, if the broker's topology description plugin has stored one (KIP-1331).
+    /// The description of a streams group's processors, if the broker's topology description plugin
+    /// has stored one (KIP-1331).
     ///
     /// # Errors
     /// If the group does not exist, the plugin fails, or the broker is older than Kafka 4.4.
     #[boxed]
-    pub async fn describe_streams_topology(&self, group: &str) -> Result<Option<TopologyDescription>> {
+    pub async fn describe_streams_topology(
+        &self,
+        group: &str,
+    ) -> Result<Option<TopologyDescription>> {
         let request = || extended::StreamsGroupDescribeRequest {
             group_ids: vec![group.to_owned()],
             include_authorized_operations: false,
@@ -63,10 +69,14 @@ impl Admin {
         .await
     }
 
-    /// Removes members from a streams group by leaving in their name, which needs READ on the group. This is for instances that
-    /// were killed; one that still runs joins again.
+    /// Removes members from a streams group by leaving in their name, which needs READ on the
+    /// group. This is for instances that were killed; one that still runs joins again.
     #[boxed]
-    pub async fn remove_streams_group_members(&self, group: &str, member_ids: &[String]) -> Each<String, ()> {
+    pub async fn remove_streams_group_members(
+        &self,
+        group: &str,
+        member_ids: &[String],
+    ) -> Each<String, ()> {
         together(member_ids.iter().map(async |member| {
             let request = || StreamsGroupHeartbeatRequest {
                 group_id: group.to_owned(),

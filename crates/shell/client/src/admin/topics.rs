@@ -32,7 +32,8 @@ pub struct NewTopic {
 }
 
 impl NewTopic {
-    /// Describes a topic to create with the broker's default partition count, replication factor and configuration.
+    /// Describes a topic to create with the broker's default partition count, replication factor
+    /// and configuration.
     #[must_use]
     pub fn new(name: &str) -> NewTopic {
         NewTopic { name: name.to_owned(), ..NewTopic::default() }
@@ -97,15 +98,24 @@ impl Admin {
         let mut results = Vec::new();
         let mut open = topics;
         while !open.is_empty() {
-            let make = |timeout_ms| CreateTopicsRequest { topics: open.clone(), timeout_ms, validate_only };
+            let make = |timeout_ms| CreateTopicsRequest {
+                topics: open.clone(),
+                timeout_ms,
+                validate_only,
+            };
             let response = self.of_controller("createTopics", make).await?;
             let throttled = self.wait_if_throttled(&response, response.throttle_time_ms).await;
             open.retain(|topic| {
                 throttled
-                    && response.topics.iter().any(|it| is_throttled(it.error_code) && it.name == topic.name)
+                    && response
+                        .topics
+                        .iter()
+                        .any(|it| is_throttled(it.error_code) && it.name == topic.name)
             });
-            for topic in
-                response.topics.into_iter().filter(|topic| !(throttled && is_throttled(topic.error_code)))
+            for topic in response
+                .topics
+                .into_iter()
+                .filter(|topic| !(throttled && is_throttled(topic.error_code)))
             {
                 let result = check_with(topic.error_code, topic.error_message.as_deref());
                 results.push((topic.name.clone(), result.map(|()| topic)));
@@ -125,7 +135,10 @@ impl Admin {
             .map(|name| DeleteTopicState { name: Some(name.clone()), topic_id: Uuid::ZERO })
             .collect();
         let results = self.delete_states(states, names.to_vec()).await?;
-        Ok(results.into_iter().map(|it| (it.name.clone().unwrap_or_default(), checked(&it))).collect())
+        Ok(results
+            .into_iter()
+            .map(|it| (it.name.clone().unwrap_or_default(), checked(&it)))
+            .collect())
     }
 
     /// Removes topics by id.
@@ -151,10 +164,17 @@ impl Admin {
             .controlled("deleteTopics", deadline, async |link, timeout_ms| {
                 let make = |versions: &std::rc::Rc<headwater_link::Versions>| {
                     let lowest = if by_id { 6 } else { 0 };
-                    let version =
-                        versions.pick(headwater_protocol::ApiKey::DeleteTopics, lowest, i16::MAX)?;
+                    let version = versions.pick(
+                        headwater_protocol::ApiKey::DeleteTopics,
+                        lowest,
+                        i16::MAX,
+                    )?;
                     let request = if version >= 6 {
-                        DeleteTopicsRequest { topics: topics.clone(), timeout_ms, ..Default::default() }
+                        DeleteTopicsRequest {
+                            topics: topics.clone(),
+                            timeout_ms,
+                            ..Default::default()
+                        }
                     } else {
                         DeleteTopicsRequest {
                             topic_names: topic_names.clone(),
@@ -193,7 +213,11 @@ impl Admin {
             .into_iter()
             .filter(|topic| with_internal || !topic.is_internal)
             .filter_map(|topic| {
-                Some(TopicListing { name: topic.name?, id: topic.topic_id, internal: topic.is_internal })
+                Some(TopicListing {
+                    name: topic.name?,
+                    id: topic.topic_id,
+                    internal: topic.is_internal,
+                })
             })
             .collect();
         topics.sort_by(|a, b| a.name.cmp(&b.name));
@@ -221,16 +245,24 @@ impl Admin {
             .collect();
         let mut results = Vec::new();
         while !open.is_empty() {
-            let make =
-                |timeout_ms| CreatePartitionsRequest { topics: open.clone(), timeout_ms, validate_only };
+            let make = |timeout_ms| CreatePartitionsRequest {
+                topics: open.clone(),
+                timeout_ms,
+                validate_only,
+            };
             let response = self.of_controller("createPartitions", make).await?;
             let throttled = self.wait_if_throttled(&response, response.throttle_time_ms).await;
             open.retain(|topic| {
                 throttled
-                    && response.results.iter().any(|it| is_throttled(it.error_code) && it.name == topic.name)
+                    && response
+                        .results
+                        .iter()
+                        .any(|it| is_throttled(it.error_code) && it.name == topic.name)
             });
-            for topic in
-                response.results.into_iter().filter(|topic| !(throttled && is_throttled(topic.error_code)))
+            for topic in response
+                .results
+                .into_iter()
+                .filter(|topic| !(throttled && is_throttled(topic.error_code)))
             {
                 let result = check_with(topic.error_code, topic.error_message.as_deref());
                 results.push((topic.name, result));

@@ -123,7 +123,8 @@ pub struct TransactionDescription {
     pub partitions: Vec<TopicPartition>,
 }
 
-/// A transaction to abort in one partition, identified by values from [`Admin::describe_producers`].
+/// A transaction to abort in one partition, identified by values from
+/// [`Admin::describe_producers`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AbortTransaction {
     /// The partition with the open transaction.
@@ -143,22 +144,25 @@ impl AbortTransaction {
         AbortTransaction {
             partition,
             producer_id: producer.producer_id,
-            // Narrow the producer epoch to 16 bits; only the DescribeProducers response encodes it in 32.
+            // Narrow the producer epoch to 16 bits; only the DescribeProducers response encodes it
+            // in 32.
             producer_epoch: i16::try_from(producer.producer_epoch).unwrap_or(-1),
-            // The coordinator epoch is −1 before the first marker. Use 0 then, because no coordinator has a lower epoch.
+            // The coordinator epoch is −1 before the first marker. Use 0 then, because no
+            // coordinator has a lower epoch.
             coordinator_epoch: producer.coordinator_epoch.max(0),
         }
     }
 }
 
 impl fmt::Display for AbortTransaction {
-    /// Formats the transaction like Java's `AbortTransactionSpec`, as it appears in Kafka's error messages.
+    /// Formats the transaction like Java's `AbortTransactionSpec`, as it appears in Kafka's error
+    /// messages.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { partition, producer_id, producer_epoch, coordinator_epoch } = self;
         write!(
             f,
-            "AbortTransactionSpec(topicPartition={partition}, producerId={producer_id}, producerEpoch={producer_epoch}, \
-             coordinatorEpoch={coordinator_epoch})"
+            "AbortTransactionSpec(topicPartition={partition}, producerId={producer_id}, \
+             producerEpoch={producer_epoch}, coordinatorEpoch={coordinator_epoch})"
         )
     }
 }
@@ -182,7 +186,10 @@ impl Admin {
     /// # Errors
     /// A coordinator does not respond in time, or rejects the pattern.
     #[boxed]
-    pub async fn list_transactions(&self, filter: &TransactionFilter) -> Result<Vec<TransactionListing>> {
+    pub async fn list_transactions(
+        &self,
+        filter: &TransactionFilter,
+    ) -> Result<Vec<TransactionListing>> {
         let deadline = self.api_deadline();
         let nodes = self.brokers(deadline).await?;
         let asked = together(nodes.into_iter().map(async |node| {
@@ -224,7 +231,8 @@ impl Admin {
             ErrorCode::CoordinatorLoadInProgress => check(response.error_code)?,
             code => {
                 let message = format!(
-                    "ListTransactions request sent to broker {node} failed with an unexpected exception"
+                    "ListTransactions request sent to broker {node} failed with an unexpected \
+                     exception"
                 );
                 return Err(api(code, message));
             }
@@ -242,7 +250,10 @@ impl Admin {
 
     /// Describes transactional ids, as reported by their coordinators.
     #[boxed]
-    pub async fn describe_transactions(&self, ids: &[String]) -> Each<String, TransactionDescription> {
+    pub async fn describe_transactions(
+        &self,
+        ids: &[String],
+    ) -> Each<String, TransactionDescription> {
         together(ids.iter().map(async |id| (id.clone(), self.describe_transaction(id).await))).await
     }
 
@@ -280,11 +291,13 @@ impl Admin {
         .await
     }
 
-    /// Aborts a transaction in one partition, bypassing its coordinator. Use it only for hanging transactions: if the coordinator still
-    /// tracks the transaction, it may commit the other partitions.
+    /// Aborts a transaction in one partition, bypassing its coordinator. Use it only for hanging
+    /// transactions: if the coordinator still tracks the transaction, it may commit the other
+    /// partitions.
     ///
     /// # Errors
-    /// INVALID_PRODUCER_EPOCH or TRANSACTION_COORDINATOR_FENCED if the partition has seen a newer epoch, or a timeout.
+    /// INVALID_PRODUCER_EPOCH or TRANSACTION_COORDINATOR_FENCED if the partition has seen a newer
+    /// epoch, or a timeout.
     #[boxed]
     pub async fn abort_transaction(&self, transaction: &AbortTransaction) -> Result<()> {
         let request = WriteTxnMarkersRequest {
@@ -306,9 +319,13 @@ impl Admin {
             .spread("abortTransaction", questions, self.api_deadline(), async |link, batch| {
                 let response = self.cluster.ask(link, &request, self.api_deadline()).await?;
                 let marker = response.markers.first();
-                let partition = marker.and_then(|it| it.topics.first()).and_then(|it| it.partitions.first());
+                let partition =
+                    marker.and_then(|it| it.topics.first()).and_then(|it| it.partitions.first());
                 let code = partition.ok_or_else(no_answer)?.error_code;
-                Ok(batch.into_iter().map(|(key, ())| (key, marker_written(code, transaction))).collect())
+                Ok(batch
+                    .into_iter()
+                    .map(|(key, ())| (key, marker_written(code, transaction)))
+                    .collect())
             })
             .await;
         answers.into_iter().next().ok_or_else(no_answer)?.1
@@ -351,7 +368,8 @@ impl Admin {
         .await
     }
 
-    /// Runs `attempt` with retries until it reaches the current transaction coordinator. `attempt` receives the coordinator's node id.
+    /// Runs `attempt` with retries until it reaches the current transaction coordinator. `attempt`
+    /// receives the coordinator's node id.
     async fn of_transaction<T>(
         &self,
         name: &str,
@@ -375,12 +393,15 @@ impl Admin {
 fn marker_written(code: i16, transaction: &AbortTransaction) -> Result<()> {
     let failed = format!("WriteTxnMarkers request with {transaction} failed");
     let message = match ErrorCode::from_code(code) {
-        ErrorCode::ClusterAuthorizationFailed => format!("{failed} due to cluster authorization error"),
+        ErrorCode::ClusterAuthorizationFailed => {
+            format!("{failed} due to cluster authorization error")
+        }
         ErrorCode::InvalidProducerEpoch => format!("{failed} due an invalid producer epoch"),
         ErrorCode::TransactionCoordinatorFenced => {
             let epoch = transaction.coordinator_epoch;
             format!(
-                "{failed} since the provided coordinator epoch {epoch} has been fenced by the active coordinator"
+                "{failed} since the provided coordinator epoch {epoch} has been fenced by the \
+                 active coordinator"
             )
         }
         code if code == ErrorCode::None || code.is_retriable() => return check(code.code()),

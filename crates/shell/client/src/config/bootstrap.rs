@@ -6,7 +6,8 @@ use headwater_base::config::host_port::HostPort;
 
 use super::security::Security;
 
-/// Bootstrap addresses, and the TLS and SASL settings for connections to them and to all discovered nodes.
+/// Bootstrap addresses, and the TLS and SASL settings for connections to them and to all discovered
+/// nodes.
 #[derive(Clone, Debug)]
 pub struct Bootstrap {
     addresses: Vec<HostPort>,

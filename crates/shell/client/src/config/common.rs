@@ -12,7 +12,8 @@ use crate::machine::backoff::Backoff;
 pub enum RecoveryStrategy {
     /// Begin again with the bootstrap servers.
     Rebootstrap,
-    /// If no known broker is reachable, the client keeps retrying them instead of returning to `bootstrap.servers`.
+    /// If no known broker is reachable, the client keeps retrying them instead of returning to
+    /// `bootstrap.servers`.
     None,
 }
 
@@ -33,8 +34,8 @@ pub struct ClientConfig {
     pub retries: u32,
     /// `retry.backoff.ms` and `retry.backoff.max.ms`.
     pub retry_backoff: Backoff,
-    /// `reconnect.backoff.ms` and `reconnect.backoff.max.ms`, with `metadata.recovery.rebootstrap.trigger.ms` as the overall time
-    /// limit.
+    /// `reconnect.backoff.ms` and `reconnect.backoff.max.ms`, with
+    /// `metadata.recovery.rebootstrap.trigger.ms` as the overall time limit.
     pub reconnect_backoff: Backoff,
     /// `socket.connection.setup.timeout.ms` and `socket.connection.setup.timeout.max.ms`.
     pub setup_timeout: Backoff,
@@ -48,7 +49,8 @@ pub struct ClientConfig {
     pub max_response_bytes: usize,
 }
 
-/// The response size limit. It exceeds any expected response, because the default `fetch.max.bytes` allows 50 MiB plus one batch.
+/// The response size limit. It exceeds any expected response, because the default `fetch.max.bytes`
+/// allows 50 MiB plus one batch.
 const MAX_RESPONSE_BYTES: usize = 1 << 30;
 
 impl ClientConfig {
@@ -98,7 +100,11 @@ impl ClientConfig {
             ),
             max_idle_ms: u64::try_from(loaded.integer("connections.max.idle.ms")).ok(),
             metadata_max_age_ms: loaded.unsigned("metadata.max.age.ms"),
-            recovery: if rebootstrap { RecoveryStrategy::Rebootstrap } else { RecoveryStrategy::None },
+            recovery: if rebootstrap {
+                RecoveryStrategy::Rebootstrap
+            } else {
+                RecoveryStrategy::None
+            },
             max_response_bytes: MAX_RESPONSE_BYTES,
         })
     }
@@ -106,7 +112,8 @@ impl ClientConfig {
 
 /// The addresses of `bootstrap.servers` or of `bootstrap.controllers`.
 pub(super) fn bootstrap_addresses(loaded: &Loaded) -> Result<Vec<HostPort>> {
-    let (servers, controllers) = (loaded.list("bootstrap.servers"), loaded.list("bootstrap.controllers"));
+    let (servers, controllers) =
+        (loaded.list("bootstrap.servers"), loaded.list("bootstrap.controllers"));
     match (servers, controllers) {
         ([], []) => {
             let message = "You must set either bootstrap.servers or bootstrap.controllers";
@@ -136,7 +143,10 @@ fn addresses(key: &str, entries: &[String]) -> Result<Vec<HostPort>> {
     };
     let wanted: Vec<&String> = entries.iter().filter(|entry| !entry.is_empty()).collect();
     if wanted.is_empty() {
-        return Err(Error::new(ErrorKind::Config, format!("No resolvable bootstrap urls given in {key}")));
+        return Err(Error::new(
+            ErrorKind::Config,
+            format!("No resolvable bootstrap urls given in {key}"),
+        ));
     }
     wanted.into_iter().map(parse).collect()
 }
@@ -148,17 +158,24 @@ mod tests {
 
     #[test]
     fn addresses_are_read() {
-        let given = properties([("bootstrap.servers", "localhost:9092, [::1]:93"), ("client.id", "x")]);
+        let given =
+            properties([("bootstrap.servers", "localhost:9092, [::1]:93"), ("client.id", "x")]);
         let (config, warnings) = ClientConfig::from_properties(&given).expect("good");
         let shown: Vec<String> = config.bootstrap.iter().map(ToString::to_string).collect();
-        assert_eq!((shown, warnings), (vec!["localhost:9092".to_owned(), "[::1]:93".to_owned()], Vec::new()));
+        assert_eq!(
+            (shown, warnings),
+            (vec!["localhost:9092".to_owned(), "[::1]:93".to_owned()], Vec::new())
+        );
         for (bad, message) in [
             ("localhost", "Invalid url in bootstrap.servers: localhost"),
             ("a:1,b:x", "Invalid url in bootstrap.servers: b:x"),
             ("", "You must set either bootstrap.servers or bootstrap.controllers"),
         ] {
             let given = properties([("bootstrap.servers", bad)]);
-            assert_eq!(ClientConfig::from_properties(&given).expect_err("bad").to_string(), message);
+            assert_eq!(
+                ClientConfig::from_properties(&given).expect_err("bad").to_string(),
+                message
+            );
         }
     }
 }

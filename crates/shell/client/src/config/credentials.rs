@@ -1,4 +1,5 @@
-//! Credentials as values. Unlike `sasl.jaas.config` they have no syntax: quotes and `${…}` in a password are plain text.
+//! Credentials as values. Unlike `sasl.jaas.config` they have no syntax: quotes and `${…}` in a
+//! password are plain text.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -41,7 +42,8 @@ impl RenewableToken {
         Ok(RenewableToken(Arc::new(Mutex::new(Credentials::bearer(token).for_sasl("")?))))
     }
 
-    /// Sets the token for new connections, and for the next re-authentication of open ones. It must name the same user.
+    /// Sets the token for new connections, and for the next re-authentication of open ones. It must
+    /// name the same user.
     ///
     /// # Errors
     /// The text is not a bearer token.
@@ -66,10 +68,12 @@ impl CredentialSource for RenewableToken {
 }
 
 impl Credentials {
-    /// A user name and a password, for PLAIN or SCRAM. `sasl.mechanism` or [`Credentials::with_mechanism`] selects which.
+    /// A user name and a password, for PLAIN or SCRAM. `sasl.mechanism` or
+    /// [`Credentials::with_mechanism`] selects which.
     #[must_use]
     pub fn password(user: impl Into<String>, password: impl Into<String>) -> Credentials {
-        let proof = CredentialKind::Password { user: user.into(), password: Secret(password.into()) };
+        let proof =
+            CredentialKind::Password { user: user.into(), password: Secret(password.into()) };
         Credentials { proof, mechanism: None }
     }
 
@@ -80,7 +84,8 @@ impl Credentials {
         Credentials { proof, mechanism: None }
     }
 
-    /// An access token for OAUTHBEARER. The client does not refresh it: authentication fails once it has expired.
+    /// An access token for OAUTHBEARER. The client does not refresh it: authentication fails once
+    /// it has expired.
     #[must_use]
     pub fn bearer(token: impl Into<String>) -> Credentials {
         Credentials {
@@ -89,7 +94,8 @@ impl Credentials {
         }
     }
 
-    /// OAUTHBEARER credentials whose token the application can replace, unlike [`Credentials::bearer`]; for clients that outlive a token.
+    /// OAUTHBEARER credentials whose token the application can replace, unlike
+    /// [`Credentials::bearer`]; for clients that outlive a token.
     #[must_use]
     pub fn renewable_bearer(token: &RenewableToken) -> Credentials {
         Credentials {
@@ -117,8 +123,9 @@ impl Credentials {
     fn for_sasl(&self, configured: &str) -> Result<SaslCredentials> {
         use SaslMechanism::{OAuthBearer, Plain, ScramSha256, ScramSha512};
         let name = self.mechanism.map_or(configured, |mechanism| mechanism.name());
-        let unfit =
-            |what: &str, fitting: &str| invalid(format!("{what} needs {fitting}, not sasl.mechanism={name}"));
+        let unfit = |what: &str, fitting: &str| {
+            invalid(format!("{what} needs {fitting}, not sasl.mechanism={name}"))
+        };
         match (&self.proof, SaslMechanism::of(name)) {
             (
                 CredentialKind::Password { user, password },
@@ -127,20 +134,24 @@ impl Credentials {
             (CredentialKind::Password { .. }, _) => {
                 Err(unfit("a password", "PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512"))
             }
-            (CredentialKind::DelegationToken { id, hmac }, Some(mechanism @ (ScramSha256 | ScramSha512))) => {
-                password_login(mechanism, id, hmac, true)
-            }
+            (
+                CredentialKind::DelegationToken { id, hmac },
+                Some(mechanism @ (ScramSha256 | ScramSha512)),
+            ) => password_login(mechanism, id, hmac, true),
             (CredentialKind::DelegationToken { .. }, _) => {
                 Err(unfit("a delegation token", "SCRAM-SHA-256 or SCRAM-SHA-512"))
             }
-            // An OAUTHBEARER message separates its fields with control characters, so a token must not contain any.
+            // An OAUTHBEARER message separates its fields with control characters, so a token must
+            // not contain any.
             (CredentialKind::Bearer(token), Some(OAuthBearer)) if is_bearer_token(&token.0) => {
                 Ok(SaslCredentials::Bearer { token: token.clone(), extensions: BTreeMap::new() })
             }
-            (CredentialKind::Bearer(_), Some(OAuthBearer)) => {
-                Err(invalid("the bearer token is empty or has a character that RFC 6750 does not allow"))
+            (CredentialKind::Bearer(_), Some(OAuthBearer)) => Err(invalid(
+                "the bearer token is empty or has a character that RFC 6750 does not allow",
+            )),
+            (CredentialKind::RenewableBearer(token), Some(OAuthBearer)) => {
+                Ok(lock(&token.0).clone())
             }
-            (CredentialKind::RenewableBearer(token), Some(OAuthBearer)) => Ok(lock(&token.0).clone()),
             (CredentialKind::Bearer(_) | CredentialKind::RenewableBearer(_), _) => {
                 Err(unfit("a bearer token", "OAUTHBEARER"))
             }
@@ -176,10 +187,22 @@ mod tests {
     fn credentials_that_do_not_fit_are_refused_without_showing_the_secret() {
         let cases = [
             (Credentials::password("ann", "s3cret"), "GSSAPI", "a password needs PLAIN"),
-            (Credentials::password("ann", "s3cret"), "OAUTHBEARER", "not sasl.mechanism=OAUTHBEARER"),
+            (
+                Credentials::password("ann", "s3cret"),
+                "OAUTHBEARER",
+                "not sasl.mechanism=OAUTHBEARER",
+            ),
             (Credentials::password("", "s3cret"), "PLAIN", "the user name is empty"),
-            (Credentials::password("ann", "s3cret\0"), "PLAIN", "the password is empty or has a NUL"),
-            (Credentials::delegation_token("id", "s3cret"), "PLAIN", "a delegation token needs SCRAM"),
+            (
+                Credentials::password("ann", "s3cret\0"),
+                "PLAIN",
+                "the password is empty or has a NUL",
+            ),
+            (
+                Credentials::delegation_token("id", "s3cret"),
+                "PLAIN",
+                "a delegation token needs SCRAM",
+            ),
             (Credentials::bearer("s3cret\x01key=value"), "PLAIN", "RFC 6750"),
             (
                 Credentials::bearer("s3cret").with_mechanism(SaslMechanism::Plain),
@@ -196,10 +219,14 @@ mod tests {
 
     #[test]
     fn the_mechanism_of_the_credentials_overrides_the_setting() {
-        let mechanism = |credentials: Credentials| credentials.for_sasl("PLAIN").unwrap().mechanism();
+        let mechanism =
+            |credentials: Credentials| credentials.for_sasl("PLAIN").unwrap().mechanism();
         let ann = Credentials::password("ann", "s3cret");
         assert_eq!(mechanism(ann.clone()), SaslMechanism::Plain);
-        assert_eq!(mechanism(ann.with_mechanism(SaslMechanism::ScramSha512)), SaslMechanism::ScramSha512);
+        assert_eq!(
+            mechanism(ann.with_mechanism(SaslMechanism::ScramSha512)),
+            SaslMechanism::ScramSha512
+        );
         assert_eq!(mechanism(Credentials::bearer("a.b.c")), SaslMechanism::OAuthBearer);
     }
 }

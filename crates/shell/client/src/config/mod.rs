@@ -1,7 +1,8 @@
 //! Client configuration, with Kafka's setting names, types, defaults, validation and messages.
 //!
-//! A configuration is parsed from a map of strings, as in a properties file. Unknown and ineffective settings are listed in
-//! [`Loaded::warnings`]. A security restriction that this client cannot enforce is an error.
+//! A configuration is parsed from a map of strings, as in a properties file. Unknown and
+//! ineffective settings are listed in [`Loaded::warnings`]. A security restriction that this client
+//! cannot enforce is an error.
 
 mod bootstrap;
 mod common;
@@ -102,7 +103,8 @@ impl Loaded {
                     Support::Ignored => unused.push(row.name),
                     Support::Restricts => {
                         let text = if row.is_sensitive() { "[hidden]" } else { &given[row.name] };
-                        let message = format!("{}={text} is not supported by this client", row.name);
+                        let message =
+                            format!("{}={text} is not supported by this client", row.name);
                         return Err(Error::new(ErrorKind::Config, message));
                     }
                 }
@@ -110,9 +112,15 @@ impl Loaded {
             loaded.values.insert(row.name, value);
         }
         for key in given.keys().filter(|key| !rows.contains_key(key.as_str())) {
-            // Reject an unsupported `ssl.*` or `sasl.*` setting that would apply to this connection, instead of silently ignoring it.
-            if (key.starts_with("ssl.") || key.starts_with("sasl.")) && has_effect(key, protocol, mechanism) {
-                return Err(Error::new(ErrorKind::Config, format!("{key} is not supported by this client")));
+            // Reject an unsupported `ssl.*` or `sasl.*` setting that would apply to this
+            // connection, instead of silently ignoring it.
+            if (key.starts_with("ssl.") || key.starts_with("sasl."))
+                && has_effect(key, protocol, mechanism)
+            {
+                return Err(Error::new(
+                    ErrorKind::Config,
+                    format!("{key} is not supported by this client"),
+                ));
             }
             unused.push(key);
         }
@@ -198,14 +206,21 @@ mod tests {
     #[test]
     fn error_messages_match_the_reference() {
         let message = fails(Role::Admin, &[("request.timeout.ms", "x")]);
-        assert_eq!(message, "Invalid value x for configuration request.timeout.ms: Not a number of type INT");
+        assert_eq!(
+            message,
+            "Invalid value x for configuration request.timeout.ms: Not a number of type INT"
+        );
         let message = fails(Role::Producer, &[("acks", "2")]);
-        assert_eq!(message, "Invalid value 2 for configuration acks: String must be one of: all, -1, 0, 1");
+        assert_eq!(
+            message,
+            "Invalid value 2 for configuration acks: String must be one of: all, -1, 0, 1"
+        );
         let sasl = ("security.protocol", "SASL_PLAINTEXT");
         for key in ["sasl.username", "sasl.login.class"] {
             assert!(fails(Role::Consumer, &[sasl, (key, "x")]).starts_with(key), "{key}");
         }
-        let missing = Loaded::parse(Role::Producer, &Properties::new()).expect_err("required").to_string();
+        let missing =
+            Loaded::parse(Role::Producer, &Properties::new()).expect_err("required").to_string();
         assert_eq!(
             missing,
             "Missing required configuration \"bootstrap.servers\" which has no default value."
@@ -217,33 +232,50 @@ mod tests {
         let directory = headwater_testkit::TempDir::new("client-providers");
         let file = directory.join("input");
         std::fs::write(&file, "servers=b:2\nid=${file:nowhere:id}\n").expect("a file");
-        let [servers, id] = ["servers", "id"].map(|key| format!("${{file:{}:{key}}}", file.display()));
+        let [servers, id] =
+            ["servers", "id"].map(|key| format!("${{file:{}:{key}}}", file.display()));
         let class = "org.apache.kafka.common.config.provider.FileConfigProvider";
         let providers = [("config.providers", "file"), ("config.providers.file.class", class)];
         let values = [("bootstrap.servers", servers.as_str()), ("client.id", id.as_str())];
         for role in [Role::Admin, Role::Producer, Role::Consumer] {
-            let loaded = Loaded::parse(role, &properties(providers.into_iter().chain(values))).expect("read");
+            let loaded = Loaded::parse(role, &properties(providers.into_iter().chain(values)))
+                .expect("read");
             assert_eq!(loaded.list("bootstrap.servers"), ["b:2"]);
             assert_eq!(loaded.text("client.id"), Some("${file:nowhere:id}"));
             assert!(loaded.warnings.is_empty(), "{:?}", loaded.warnings);
-            assert_eq!(Loaded::parse(role, &properties(values)).expect("read").text("client.id"), Some(&*id));
+            assert_eq!(
+                Loaded::parse(role, &properties(values)).expect("read").text("client.id"),
+                Some(&*id)
+            );
         }
         std::fs::remove_file(&file).expect("it is there");
         let message = fails(Role::Producer, &[providers, values].concat());
-        assert!(message.starts_with("bootstrap.servers: Could not read properties from file"), "{message}");
+        assert!(
+            message.starts_with("bootstrap.servers: Could not read properties from file"),
+            "{message}"
+        );
     }
 
     #[test]
     fn unused_settings_cause_a_warning() {
-        let given =
-            properties([("bootstrap.servers", "a:1"), ("zz", "1"), ("key.serializer", "x.Y"), ("acks", "1")]);
+        let given = properties([
+            ("bootstrap.servers", "a:1"),
+            ("zz", "1"),
+            ("key.serializer", "x.Y"),
+            ("acks", "1"),
+        ]);
         let loaded = Loaded::parse(Role::Producer, &given).expect("fine");
-        let expected = "These configurations '[key.serializer, zz]' were supplied but are not used yet.";
+        let expected =
+            "These configurations '[key.serializer, zz]' were supplied but are not used yet.";
         assert_eq!(loaded.warnings, [expected]);
-        let plain =
-            [("bootstrap.servers", "a:1"), ("ssl.truststore.location", "x"), ("sasl.oauthbearer.scope", "y")];
+        let plain = [
+            ("bootstrap.servers", "a:1"),
+            ("ssl.truststore.location", "x"),
+            ("sasl.oauthbearer.scope", "y"),
+        ];
         let loaded = Loaded::parse(Role::Admin, &properties(plain)).expect("fine");
-        let expected = "These configurations '[sasl.oauthbearer.scope, ssl.truststore.location]' were supplied but are not used yet.";
+        let expected = "These configurations '[sasl.oauthbearer.scope, ssl.truststore.location]' \
+                        were supplied but are not used yet.";
         assert_eq!(loaded.warnings, [expected]);
     }
 }

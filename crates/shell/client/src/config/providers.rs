@@ -41,7 +41,8 @@ pub struct UnresolvedVariable {
 /// Substitutes variables. Returns the resolved settings and warnings about unresolved variables.
 ///
 /// # Errors
-/// An unknown provider, an unreadable file, or an unresolved variable in a secret, which would make the secret easy to guess.
+/// An unknown provider, an unreadable file, or an unresolved variable in a secret, which would make
+/// the secret easy to guess.
 pub fn resolve(
     texts: &BTreeMap<String, String>,
 ) -> Result<(BTreeMap<String, String>, Vec<String>), ConfigError> {
@@ -53,15 +54,22 @@ pub fn resolve(
         *text = replaced(key, text, &providers, &mut stayed)?;
         for (variable, has_provider) in stayed {
             let unresolved = UnresolvedVariable { setting: key.clone(), variable };
-            // Omit the variable from the message if it has no provider: the `${...}` text may then be a literal part of a secret.
+            // Omit the variable from the message if it has no provider: the `${...}` text may then
+            // be a literal part of a secret.
             let no_provider =
                 || format!("{key} has a variable, and {KEY} names no provider with a class for it");
             match (is_secret(key), has_provider) {
                 (true, true) => {
-                    return Err(ConfigError(format!("{unresolved}, and would itself be the secret")));
+                    return Err(ConfigError(format!(
+                        "{unresolved}, and would itself be the secret"
+                    )));
                 }
-                (true, false) if !names.trim().is_empty() => return Err(ConfigError(no_provider())),
-                (true, false) => unknown.push(format!("{}: the text itself is the secret", no_provider())),
+                (true, false) if !names.trim().is_empty() => {
+                    return Err(ConfigError(no_provider()));
+                }
+                (true, false) => {
+                    unknown.push(format!("{}: the text itself is the secret", no_provider()))
+                }
                 (false, true) => unknown.push(format!("{unresolved}, and stays as it is")),
                 (false, false) => {}
             }
@@ -70,8 +78,9 @@ pub fn resolve(
     Ok((resolved, unknown))
 }
 
-/// Substitutes the variables in the value of one setting, with the providers that `provider_settings` configures. Returns the value and
-/// the variables that their provider did not resolve. Unlike [`resolve`], it leaves these in place even in a secret.
+/// Substitutes the variables in the value of one setting, with the providers that
+/// `provider_settings` configures. Returns the value and the variables that their provider did not
+/// resolve. Unlike [`resolve`], it leaves these in place even in a secret.
 ///
 /// # Errors
 /// An invalid provider configuration or an unreadable file.
@@ -101,16 +110,20 @@ fn load(texts: &BTreeMap<String, String>) -> Result<BTreeMap<&str, Provider>, Co
             Some("FileConfigProvider") => Provider::File(allowed()?),
             Some("DirectoryConfigProvider") => Provider::Directory(allowed()?),
             Some("EnvVarConfigProvider") => {
-                let pattern = translate(set("param.allowlist.pattern").unwrap_or(".*"), Ascii::Nothing);
+                let pattern =
+                    translate(set("param.allowlist.pattern").unwrap_or(".*"), Ascii::Nothing);
                 let names = Regex::new(&format!(r"\A(?:{pattern})\z"));
                 Provider::Environment(names.map_err(|error| {
-                    ConfigError(format!("{KEY}.{name}.param.allowlist.pattern cannot be used: {error}"))
+                    ConfigError(format!(
+                        "{KEY}.{name}.param.allowlist.pattern cannot be used: {error}"
+                    ))
                 })?)
             }
             _ => {
                 return Err(ConfigError(format!(
-                    "{KEY}.{name}.class is {class}, which cannot be loaded in this build: there are FileConfigProvider, \
-                     DirectoryConfigProvider and EnvVarConfigProvider of {}",
+                    "{KEY}.{name}.class is {class}, which cannot be loaded in this build: there \
+                     are FileConfigProvider, DirectoryConfigProvider and EnvVarConfigProvider of \
+                     {}",
                     PACKAGE.trim_end_matches('.')
                 )));
             }
@@ -120,12 +133,16 @@ fn load(texts: &BTreeMap<String, String>) -> Result<BTreeMap<&str, Provider>, Co
     Ok(providers)
 }
 
-/// Substitutes `config.providers` variables in a client's settings with [`resolve`], then removes the providers' own settings.
+/// Substitutes `config.providers` variables in a client's settings with [`resolve`], then removes
+/// the providers' own settings.
 ///
 /// # Errors
 /// Those of [`resolve`].
-pub fn resolve_for_client(texts: BTreeMap<String, String>) -> Result<BTreeMap<String, String>, ConfigError> {
-    // Skip loading the providers if no value contains a variable, so that an unknown provider class is not an error.
+pub fn resolve_for_client(
+    texts: BTreeMap<String, String>,
+) -> Result<BTreeMap<String, String>, ConfigError> {
+    // Skip loading the providers if no value contains a variable, so that an unknown provider class
+    // is not an error.
     if !texts.values().any(|text| text.contains("${")) {
         return Ok(texts);
     }
@@ -140,12 +157,14 @@ pub fn resolve_for_client(texts: BTreeMap<String, String>) -> Result<BTreeMap<St
 /// Whether a setting has the password type, with or without a listener prefix.
 #[must_use]
 pub fn is_secret(key: &str) -> bool {
-    let is_named =
-        |name| key.strip_suffix(name).is_some_and(|prefix| prefix.is_empty() || prefix.ends_with('.'));
+    let is_named = |name| {
+        key.strip_suffix(name).is_some_and(|prefix| prefix.is_empty() || prefix.ends_with('.'))
+    };
     definitions().any(|row| row.is_sensitive() && is_named(row.name))
 }
 
-/// Substitutes the variables in `text`. `stayed` receives each unresolved variable and whether its provider exists.
+/// Substitutes the variables in `text`. `stayed` receives each unresolved variable and whether its
+/// provider exists.
 fn replaced(
     key: &str,
     text: &str,
@@ -196,13 +215,17 @@ impl Provider {
                 Err(LookupError::UnexpectedPath { path: path.to_owned() })
             }
             Self::Environment(names) => Ok(read_variable(key).filter(|_| names.is_match(key))),
-            Self::File(allowed) | Self::Directory(allowed) if path.is_empty() || !allowed.has(path) => {
+            Self::File(allowed) | Self::Directory(allowed)
+                if path.is_empty() || !allowed.has(path) =>
+            {
                 Ok(None)
             }
             Self::File(_) => {
                 let unreadable = |cause| LookupError::Properties { path: path.to_owned(), cause };
                 let bytes = read_file(Path::new(path), MAX_FILE_BYTES).map_err(unreadable)?;
-                Ok(properties::read(&bytes).map_err(|error| unreadable(io::Error::other(error)))?.remove(key))
+                Ok(properties::read(&bytes)
+                    .map_err(|error| unreadable(io::Error::other(error)))?
+                    .remove(key))
             }
             Self::Directory(_) => {
                 let file = Path::new(path).join(key);
@@ -210,14 +233,17 @@ impl Provider {
                 if file.file_name() != Some(key.as_ref()) {
                     return Ok(None);
                 }
-                let unreadable = |cause| LookupError::File { file: file.clone(), key: key.to_owned(), cause };
+                let unreadable =
+                    |cause| LookupError::File { file: file.clone(), key: key.to_owned(), cause };
                 match read_file(&file, MAX_FILE_BYTES) {
                     // `FromUtf8Error` holds the secret, so only its `Utf8Error` is kept.
                     Ok(bytes) => String::from_utf8(bytes)
                         .map(Some)
                         .map_err(|error| unreadable(io::Error::other(error.utf8_error()))),
                     Err(error) => match error.kind() {
-                        ErrorKind::NotFound | ErrorKind::IsADirectory | ErrorKind::NotADirectory => Ok(None),
+                        ErrorKind::NotFound
+                        | ErrorKind::IsADirectory
+                        | ErrorKind::NotADirectory => Ok(None),
                         _ => Err(unreadable(error)),
                     },
                 }
@@ -226,7 +252,8 @@ impl Provider {
     }
 }
 
-/// The paths that a provider may read; empty allows all (`org.apache.kafka.common.config.internals.AllowedPaths`).
+/// The paths that a provider may read; empty allows all
+/// (`org.apache.kafka.common.config.internals.AllowedPaths`).
 struct AllowedPaths(Vec<PathBuf>);
 
 impl AllowedPaths {
@@ -235,7 +262,9 @@ impl AllowedPaths {
             let path = normalized(path);
             match path.is_absolute() {
                 false => Err(ConfigError(format!("Path {} is not absolute", path.display()))),
-                true if !path.exists() => Err(ConfigError(format!("Path {} does not exist", path.display()))),
+                true if !path.exists() => {
+                    Err(ConfigError(format!("Path {} does not exist", path.display())))
+                }
                 true => Ok(path),
             }
         });
@@ -270,8 +299,8 @@ mod tests {
 
     use super::*;
 
-    /// Resolves the variables in test settings with the file, directory and environment config providers. The providers' files are under
-    /// `root`.
+    /// Resolves the variables in test settings with the file, directory and environment config
+    /// providers. The providers' files are under `root`.
     fn resolved(
         root: &Path,
         more: &[(&str, &str)],
@@ -295,14 +324,18 @@ mod tests {
 
     #[test]
     fn a_variable_does_not_become_a_secret() {
-        let env =
-            ("config.providers.env.class", "org.apache.kafka.common.config.provider.EnvVarConfigProvider");
-        let of = |pairs: &[(&str, &str)]| resolve(&crate::config::properties(pairs.iter().copied()));
+        let env = (
+            "config.providers.env.class",
+            "org.apache.kafka.common.config.provider.EnvVarConfigProvider",
+        );
+        let of =
+            |pairs: &[(&str, &str)]| resolve(&crate::config::properties(pairs.iter().copied()));
         for key in ["delegation.token.secret.key", "listener.name.a.plain.sasl.jaas.config"] {
             for value in ["${env:HEADWATER_IS_NOT_SET}", "a${other:s3cret}"] {
                 let error = of(&[(KEY, "env"), env, (key, value)]).expect_err(value).0;
                 assert!(error.starts_with(key) && !error.contains("s3cret"), "{error}");
-                let (texts, warnings) = of(&[(key, value)]).expect("nothing says that it is a variable");
+                let (texts, warnings) =
+                    of(&[(key, value)]).expect("nothing says that it is a variable");
                 assert_eq!((texts[key].as_str(), warnings.len()), (value, 1));
                 assert!(!warnings[0].contains("s3cret"), "{warnings:?}");
             }
@@ -312,15 +345,20 @@ mod tests {
     #[test]
     fn one_value_reports_the_variables_that_their_provider_did_not_resolve() {
         let class = format!("{PACKAGE}EnvVarConfigProvider");
-        let providers =
-            crate::config::properties([(KEY, "env"), ("config.providers.env.class", class.as_str())]);
+        let providers = crate::config::properties([
+            (KEY, "env"),
+            ("config.providers.env.class", class.as_str()),
+        ]);
         let given = "${other:x} ${env:HEADWATER_IS_NOT_SET}";
         for name in [KEY, "ssl.key.password"] {
             let (value, unresolved) = resolve_value(&providers, name, given).expect(name);
             assert_eq!((value.as_str(), unresolved.len()), (given, 1));
             assert_eq!(
                 unresolved[0].to_string(),
-                format!("{name}: ${{env:HEADWATER_IS_NOT_SET}} names nothing that is there or may be read")
+                format!(
+                    "{name}: ${{env:HEADWATER_IS_NOT_SET}} names nothing that is there or may be \
+                     read"
+                )
             );
         }
     }
@@ -328,13 +366,16 @@ mod tests {
     #[test]
     fn the_allowlist_has_the_regex_syntax_of_java() {
         let class = format!("{PACKAGE}EnvVarConfigProvider");
-        for (pattern, is_allowed) in [(r"\QPATH\E", true), ("[A-Z]{4}+", true), ("[A-Z]{2}+", false)] {
+        for (pattern, is_allowed) in
+            [(r"\QPATH\E", true), ("[A-Z]{4}+", true), ("[A-Z]{2}+", false)]
+        {
             let providers = crate::config::properties([
                 (KEY, "env"),
                 ("config.providers.env.class", class.as_str()),
                 ("config.providers.env.param.allowlist.pattern", pattern),
             ]);
-            let (_, unresolved) = resolve_value(&providers, "client.id", "${env:PATH}").expect(pattern);
+            let (_, unresolved) =
+                resolve_value(&providers, "client.id", "${env:PATH}").expect(pattern);
             assert_eq!(unresolved.is_empty(), is_allowed, "{pattern}");
         }
     }
@@ -347,7 +388,10 @@ mod tests {
         fs::write(root.join("mounted/password"), "mounted secret").expect("a file");
         let said = |value: &str| {
             let (texts, unknown) = resolved(&root, &[("a", value)]).map_err(|failure| failure.0)?;
-            Ok::<_, String>((texts["a"].clone().replace(&root.display().to_string(), "ROOT"), unknown.len()))
+            Ok::<_, String>((
+                texts["a"].clone().replace(&root.display().to_string(), "ROOT"),
+                unknown.len(),
+            ))
         };
         let path = std::env::var("PATH").expect("every process has one");
         for (value, expected, unknown) in [
@@ -367,7 +411,10 @@ mod tests {
         }
         for (value, why) in [
             ("${file:ROOT/nowhere:x}", "a: Could not read properties from file"),
-            ("${env:path:NAME}", "a: Path is not supported for EnvVarConfigProvider, invalid value 'path'"),
+            (
+                "${env:path:NAME}",
+                "a: Path is not supported for EnvVarConfigProvider, invalid value 'path'",
+            ),
         ] {
             assert!(said(value).is_err_and(|said| said.starts_with(why)), "{value}");
         }
@@ -377,7 +424,10 @@ mod tests {
             ("config.providers.dir.param.allowed.paths", "/no/such/place", "does not exist"),
             ("config.providers.env.param.allowlist.pattern", "(", "cannot be used"),
         ] {
-            assert!(resolved(&root, &[(key, value)]).is_err_and(|failure| failure.0.contains(why)), "{why}");
+            assert!(
+                resolved(&root, &[(key, value)]).is_err_and(|failure| failure.0.contains(why)),
+                "{why}"
+            );
         }
     }
 }

@@ -1,10 +1,13 @@
-//! The settings of `AdminClientConfig`, `ProducerConfig` and `ConsumerConfig` in Apache Kafka 4.3.1.
+//! The settings of `AdminClientConfig`, `ProducerConfig` and `ConsumerConfig` in Apache Kafka
+//! 4.3.1.
 //!
 //! Settings for metrics, interceptors and Java classes are accepted but have no effect.
 
 use headwater_base::config::Check::{GzipLevel, NotEmpty, OneOf, OneOfAnyCase};
 use headwater_base::config::Definition;
-use headwater_base::config::definition::{NULL, REQUIRED, boolean, class, int, is, list, long, text};
+use headwater_base::config::definition::{
+    NULL, REQUIRED, boolean, class, int, is, list, long, text,
+};
 
 use super::{Role, security_rows};
 

@@ -30,8 +30,8 @@ impl Security {
         Self::read_with(loaded, true)
     }
 
-    /// Reads the settings that clients with different credentials can share. Includes credentials only if the properties configure
-    /// them.
+    /// Reads the settings that clients with different credentials can share. Includes credentials
+    /// only if the properties configure them.
     pub(super) fn read_shared(loaded: &Loaded, given: &Properties) -> Result<Self> {
         let has_login = given.keys().any(|key| key.starts_with("sasl.") && key != "sasl.mechanism");
         let mut without_credentials = loaded.clone();
@@ -57,7 +57,9 @@ impl Security {
 
 fn credential_source(loaded: &Loaded) -> Result<Arc<dyn CredentialSource>> {
     Ok(match (&loaded.credentials, &loaded.parsed.login) {
-        (Some(credentials), _) => credentials.source(loaded.text("sasl.mechanism").unwrap_or_default())?,
+        (Some(credentials), _) => {
+            credentials.source(loaded.text("sasl.mechanism").unwrap_or_default())?
+        }
         (None, Some(source)) => Arc::clone(source),
         (None, None) => headwater_oauth::credential_source(login(loaded)?),
     })
@@ -71,7 +73,8 @@ fn login(loaded: &Loaded) -> Result<Login> {
     let name = loaded.text("sasl.mechanism").unwrap_or_default();
     let mechanism = SaslMechanism::of(name).ok_or_else(|| {
         refused(format!(
-            "sasl.mechanism={name} is not supported by this client, only PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER"
+            "sasl.mechanism={name} is not supported by this client, only PLAIN, SCRAM-SHA-256, \
+             SCRAM-SHA-512 and OAUTHBEARER"
         ))
     })?;
     let settings = Settings::new(mechanism, String::new(), |key| Ok(loaded.value(key).clone()))?;
@@ -79,17 +82,22 @@ fn login(loaded: &Loaded) -> Result<Login> {
 }
 
 fn encryption(loaded: &Loaded) -> Result<ClientTerms> {
-    let checks_names = match loaded.text("ssl.endpoint.identification.algorithm").unwrap_or_default() {
+    let checks_names = match loaded
+        .text("ssl.endpoint.identification.algorithm")
+        .unwrap_or_default()
+    {
         "" => false,
         https if https.eq_ignore_ascii_case("https") => true,
         other => {
             return Err(refused(format!(
-                "ssl.endpoint.identification.algorithm={other} is not supported by this client, only https"
+                "ssl.endpoint.identification.algorithm={other} is not supported by this client, \
+                 only https"
             )));
         }
     };
-    let protocols = Protocols::new(loaded.list("ssl.enabled.protocols"), loaded.list("ssl.cipher.suites"))
-        .map_err(|why| refused(why.to_string()))?;
+    let protocols =
+        Protocols::new(loaded.list("ssl.enabled.protocols"), loaded.list("ssl.cipher.suites"))
+            .map_err(|why| refused(why.to_string()))?;
     Ok(ClientTerms {
         authorities: authorities(loaded)?,
         identity: identity(loaded)?,
@@ -99,15 +107,17 @@ fn encryption(loaded: &Loaded) -> Result<ClientTerms> {
 }
 
 fn authorities(loaded: &Loaded) -> Result<Authorities> {
-    let store =
-        trust_store(&|key| loaded.text(key).map(str::to_owned)).map_err(|ConfigError(why)| refused(why))?;
+    let store = trust_store(&|key| loaded.text(key).map(str::to_owned))
+        .map_err(|ConfigError(why)| refused(why))?;
     Authorities::load(store.as_ref(), &read).map_err(|why| refused(why.to_string()))
 }
 
 fn identity(loaded: &Loaded) -> Result<Option<Identity>> {
-    let store =
-        key_store(&|key| loaded.text(key).map(str::to_owned)).map_err(|ConfigError(why)| refused(why))?;
-    store.map(|store| Identity::load(&store, &read).map_err(|why| refused(why.to_string()))).transpose()
+    let store = key_store(&|key| loaded.text(key).map(str::to_owned))
+        .map_err(|ConfigError(why)| refused(why))?;
+    store
+        .map(|store| Identity::load(&store, &read).map_err(|why| refused(why.to_string())))
+        .transpose()
 }
 
 fn read(path: &Path) -> std::io::Result<Vec<u8>> {

@@ -44,8 +44,8 @@ pub(super) fn has_effect(key: &str, protocol: &str, mechanism: &str) -> bool {
         return protocol.ends_with("SSL");
     }
     if key.starts_with("sasl.") {
-        let is_of_another =
-            key.starts_with("sasl.kerberos.") || (oauth::is_own_key(key) && mechanism != "OAUTHBEARER");
+        let is_of_another = key.starts_with("sasl.kerberos.")
+            || (oauth::is_own_key(key) && mechanism != "OAUTHBEARER");
         return protocol.starts_with("SASL") && !is_of_another;
     }
     true

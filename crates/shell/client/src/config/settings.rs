@@ -1,4 +1,5 @@
-//! The input of a client's configuration: properties, credentials, and the security settings that are already parsed.
+//! The input of a client's configuration: properties, credentials, and the security settings that
+//! are already parsed.
 
 use std::fmt;
 use std::sync::Arc;
@@ -16,17 +17,16 @@ const ROLES: [Role; 3] = [Role::Admin, Role::Producer, Role::Consumer];
 pub(crate) struct Settings {
     properties: Properties,
     credentials: Option<Credentials>,
-    /// The TLS and SASL configuration parsed once from the `ssl.*` and `sasl.*` properties, for reuse by all clients. If either is
-    /// `None`, each client parses it itself.
+    /// The TLS and SASL configuration parsed once from the `ssl.*` and `sasl.*` properties, for
+    /// reuse by all clients. If either is `None`, each client parses it itself.
     parsed: Security,
 }
 
 impl fmt::Debug for Settings {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let shown = self
-            .properties
-            .iter()
-            .map(|(key, value)| (key, if providers::is_secret(key) { "[hidden]" } else { value.as_str() }));
+        let shown = self.properties.iter().map(|(key, value)| {
+            (key, if providers::is_secret(key) { "[hidden]" } else { value.as_str() })
+        });
         f.debug_map().entries(shown).entry(&"credentials", &self.credentials).finish()
     }
 }
@@ -74,8 +74,9 @@ impl Settings {
         Ok(loaded)
     }
 
-    /// Does the work that all clients with these settings can share: resolves the variables of `config.providers`, and reads the trust
-    /// store, the key store and the SASL credentials. Drops unknown properties and returns the warning about them.
+    /// Does the work that all clients with these settings can share: resolves the variables of
+    /// `config.providers`, and reads the trust store, the key store and the SASL credentials. Drops
+    /// unknown properties and returns the warning about them.
     pub(crate) fn prepare(&mut self) -> Result<Vec<String>> {
         if self.properties.contains_key(providers::KEY) {
             self.properties = providers::resolve_for_client(self.properties.clone())?;
@@ -131,11 +132,16 @@ mod tests {
         ]));
         assert_eq!(settings.prepare(), Ok(Vec::new()));
         std::fs::remove_file(&file).unwrap();
-        assert!(client(&settings).unwrap_err().message().starts_with("sasl.jaas.config is not set"));
+        assert!(
+            client(&settings).unwrap_err().message().starts_with("sasl.jaas.config is not set")
+        );
         settings.set_credentials(Credentials::password("ann", "secret"));
         assert!(client(&settings).unwrap().bootstrap.security.encryption.is_some());
         settings.set("ssl.enabled.protocols", "TLSv1.3".to_owned());
-        assert!(client(&settings).unwrap_err().message().contains("No such file"), "a change reads it again");
+        assert!(
+            client(&settings).unwrap_err().message().contains("No such file"),
+            "a change reads it again"
+        );
     }
 
     #[test]
@@ -150,8 +156,12 @@ mod tests {
 
     #[test]
     fn each_role_gets_its_own_properties() {
-        let given =
-            [("bootstrap.servers", "a:1"), ("acks", "1"), ("ssl.key.password", "s3cret"), ("zz", "1")];
+        let given = [
+            ("bootstrap.servers", "a:1"),
+            ("acks", "1"),
+            ("ssl.key.password", "s3cret"),
+            ("zz", "1"),
+        ];
         let mut settings = Settings::new(properties(given));
         assert!(settings.prepare().unwrap()[0].contains("zz]"));
         assert!(settings.for_role(Role::Producer).properties.contains_key("acks"));

@@ -11,9 +11,11 @@ use headwater_link::{CredentialSource, Credentials, LinkError, LinkErrorKind, Pe
 use headwater_login::jwt::is_bearer_token;
 use headwater_runtime::Runtime;
 
-/// Supplies a token for each authentication and reauthentication, as a login callback handler does in Java.
+/// Supplies a token for each authentication and reauthentication, as a login callback handler does
+/// in Java.
 pub trait TokenProvider: Send + Sync + 'static {
-    /// A token that is valid now. The future runs on the client's thread, so it must not block, and it needs its own time limit.
+    /// A token that is valid now. The future runs on the client's thread, so it must not block, and
+    /// it needs its own time limit.
     fn token(&self) -> PendingToken;
 }
 
@@ -27,7 +29,8 @@ pub enum TokenError {
     /// The token source is temporarily unavailable. The client retries, as after a lost connection.
     #[error("cannot get a token: {0}")]
     Unavailable(String),
-    /// The token request was rejected. The client operation that needed the token fails with an authentication error.
+    /// The token request was rejected. The client operation that needed the token fails with an
+    /// authentication error.
     #[error("cannot get a token: {0}")]
     Refused(String),
 }
@@ -45,7 +48,10 @@ impl CredentialSource for ProvidedTokens {
         Box::pin(async move {
             let error = match self.0.token().await {
                 Ok(token) if is_bearer_token(&token) => {
-                    return Ok(Credentials::Bearer { token: Secret(token), extensions: BTreeMap::new() });
+                    return Ok(Credentials::Bearer {
+                        token: Secret(token),
+                        extensions: BTreeMap::new(),
+                    });
                 }
                 Ok(_) => TokenError::Refused(
                     "it is empty or has a character that RFC 6750 does not allow".to_owned(),
@@ -54,7 +60,9 @@ impl CredentialSource for ProvidedTokens {
             };
             let kind = match error {
                 TokenError::Unavailable(_) => LinkErrorKind::Disconnected,
-                TokenError::Refused(_) => LinkErrorKind::Refused(ErrorCode::SaslAuthenticationFailed),
+                TokenError::Refused(_) => {
+                    LinkErrorKind::Refused(ErrorCode::SaslAuthenticationFailed)
+                }
             };
             Err(LinkError::new(kind, error.to_string()))
         })

@@ -16,22 +16,29 @@ use crate::error::{Error, ErrorKind, Result};
 pub struct PartitionBatch {
     /// The records; none if no fetch has returned any.
     pub records: Batch,
-    /// The next offset to read, once it is known. It also advances past transaction markers and aborted records.
+    /// The next offset to read, once it is known. It also advances past transaction markers and
+    /// aborted records.
     pub position: Option<i64>,
     /// The high watermark, or with `read_committed` the last stable offset, as of the last fetch.
     pub end_offset: Option<i64>,
 }
 
 impl Consumer {
-    /// Takes up to `max_records` records that have been fetched from one partition, without waiting. It is for partitions that were
-    /// assigned with [`Consumer::assign`]: it neither commits nor takes part in a group.
+    /// Takes up to `max_records` records that have been fetched from one partition, without
+    /// waiting. It is for partitions that were assigned with [`Consumer::assign`]: it neither
+    /// commits nor takes part in a group.
     ///
-    /// Pause any partition that you stop polling. Otherwise its buffer fills up and blocks all fetches from its broker.
+    /// Pause any partition that you stop polling. Otherwise its buffer fills up and blocks all
+    /// fetches from its broker.
     ///
     /// # Errors
-    /// [`ErrorKind::IllegalState`] for a partition that is not assigned. Otherwise as [`Consumer::poll`]: the error may be that of
-    /// another partition.
-    pub fn poll_partition(&self, partition: &TopicPartition, max_records: usize) -> Result<PartitionBatch> {
+    /// [`ErrorKind::IllegalState`] for a partition that is not assigned. Otherwise as
+    /// [`Consumer::poll`]: the error may be that of another partition.
+    pub fn poll_partition(
+        &self,
+        partition: &TopicPartition,
+        max_records: usize,
+    ) -> Result<PartitionBatch> {
         let core = &self.core;
         let state = &mut *core.state.borrow_mut();
         state.is_polled_by_partition = true;
@@ -39,11 +46,16 @@ impl Consumer {
             return Err(error);
         }
         let assigned = state.partitions.get_mut(partition).ok_or_else(|| {
-            Error::new(ErrorKind::IllegalState, format!("No current assignment for partition {partition}"))
+            Error::new(
+                ErrorKind::IllegalState,
+                format!("No current assignment for partition {partition}"),
+            )
         })?;
         let (mut records, buffered) = (Vec::new(), assigned.fetched.len());
         let outcome = match assigned.is_readable() {
-            true => assigned.take_records(max_records, &mut core.scratch.borrow_mut(), &mut records),
+            true => {
+                assigned.take_records(max_records, &mut core.scratch.borrow_mut(), &mut records)
+            }
             false => Ok(()),
         };
         if assigned.fetched.len() < buffered {
@@ -51,7 +63,10 @@ impl Consumer {
         }
         let mut batch = PartitionBatch {
             records: Batch::default(),
-            position: assigned.position.filter(|_| assigned.reset.is_none()).map(|position| position.offset),
+            position: assigned
+                .position
+                .filter(|_| assigned.reset.is_none())
+                .map(|position| position.offset),
             end_offset: match core.config.isolation {
                 IsolationLevel::ReadUncommitted => assigned.high_watermark,
                 IsolationLevel::ReadCommitted => assigned.last_stable_offset,
@@ -69,15 +84,16 @@ impl Consumer {
         Ok(batch)
     }
 
-    /// Replaces `fetch.max.wait.ms` until it is set to `None`, so that a consumer without new records wakes up less often. New records
-    /// still end a fetch at once, but a partition that is assigned or resumed meanwhile waits for the fetch in flight.
+    /// Replaces `fetch.max.wait.ms` until it is set to `None`, so that a consumer without new
+    /// records wakes up less often. New records still end a fetch at once, but a partition that is
+    /// assigned or resumed meanwhile waits for the fetch in flight.
     pub fn set_idle_fetch_wait(&self, wait: Option<Duration>) {
         let longest = Duration::from_millis(self.core.config.client.request_timeout_ms / 2);
         self.core.idle_fetch_wait.set(wait.map(|wait| wait.min(longest)));
     }
 
-    /// Completes when a fetch or an offset lookup ends after this call. Call it before polling the partitions, and await it if
-    /// they had no records.
+    /// Completes when a fetch or an offset lookup ends after this call. Call it before polling the
+    /// partitions, and await it if they had no records.
     pub fn next_fetch(&self) -> impl Future<Output = ()> + '_ {
         self.core.arrived.notified()
     }

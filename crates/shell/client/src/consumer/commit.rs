@@ -20,14 +20,17 @@ use crate::net::spread::by_topic;
 
 /// The highest OffsetCommit version that uses topic names.
 const COMMIT_BY_NAME: i16 = 9;
-/// The `CommitFailedException` messages for a lost membership: detected locally, or reported by the coordinator.
-const NO_MEMBER: &str = "Offset commit cannot be completed since the consumer is not part of an active group for auto partition \
-                         assignment; it is likely that the consumer was kicked out of the group.";
-const REBALANCED: &str = "Commit cannot be completed since the group has already rebalanced and assigned the partitions to \
-                          another member. This means that the time between subsequent calls to poll() was longer than the \
-                          configured max.poll.interval.ms, which typically implies that the poll loop is spending too much \
-                          time message processing. You can address this either by increasing max.poll.interval.ms or by \
-                          reducing the maximum size of batches returned in poll() with max.poll.records.";
+/// The `CommitFailedException` messages for a lost membership: detected locally, or reported by the
+/// coordinator.
+const NO_MEMBER: &str = "Offset commit cannot be completed since the consumer is not part of an \
+                         active group for auto partition assignment; it is likely that the \
+                         consumer was kicked out of the group.";
+const REBALANCED: &str = "Commit cannot be completed since the group has already rebalanced and \
+    assigned the partitions to another member. This means that the time between subsequent calls \
+    to poll() was longer than the configured max.poll.interval.ms, which typically implies that \
+    the poll loop is spending too much time message processing. You can address this either by \
+    increasing max.poll.interval.ms or by reducing the maximum size of batches returned in poll() \
+    with max.poll.records.";
 
 impl Consumer {
     /// The group's committed offsets of partitions; `None` where there is none.
@@ -42,11 +45,13 @@ impl Consumer {
         self.core.committed(partitions).await
     }
 
-    /// Commits the positions of all assigned partitions, which marks all polled records as processed.
+    /// Commits the positions of all assigned partitions, which marks all polled records as
+    /// processed.
     ///
     /// # Errors
-    /// `group.id` is not set, the coordinator rejects the commit, or the consumer is no longer a member, so that its partitions may
-    /// have been reassigned (`CommitFailedException`; UNKNOWN_MEMBER_ID or ILLEGAL_GENERATION).
+    /// `group.id` is not set, the coordinator rejects the commit, or the consumer is no longer a
+    /// member, so that its partitions may have been reassigned (`CommitFailedException`;
+    /// UNKNOWN_MEMBER_ID or ILLEGAL_GENERATION).
     #[boxed]
     pub async fn commit(&self) -> Result<()> {
         let positions = self.core.positions();
@@ -65,7 +70,10 @@ impl Consumer {
     /// # Errors
     /// As [`Consumer::commit`].
     #[boxed]
-    pub async fn commit_offsets(&self, offsets: BTreeMap<TopicPartition, CommittedOffset>) -> Result<()> {
+    pub async fn commit_offsets(
+        &self,
+        offsets: BTreeMap<TopicPartition, CommittedOffset>,
+    ) -> Result<()> {
         self.core.commit(offsets, self.core.is_subscribed(), Tick::NEVER).await
     }
 }
@@ -85,7 +93,8 @@ pub struct GroupMetadata {
 }
 
 impl GroupMetadata {
-    /// Creates the group metadata for a group member that is not a [`Consumer`], such as a member of a streams group.
+    /// Creates the group metadata for a group member that is not a [`Consumer`], such as a member
+    /// of a streams group.
     #[must_use]
     pub fn new(group: &str, member_id: &str, generation: i32) -> GroupMetadata {
         GroupMetadata {
@@ -125,13 +134,16 @@ impl Core {
         core.commits.set(core.commits.get() + 1);
         let number = core.commits.get();
         self.cluster.runtime().spawn_detached("consumer-commit", async move {
-            if let Err(error) = core.send_commit(positions, by_member, Tick::NEVER, Some(number)).await {
+            if let Err(error) =
+                core.send_commit(positions, by_member, Tick::NEVER, Some(number)).await
+            {
                 tracing::warn!(%error, "cannot commit offsets");
             }
         });
     }
 
-    /// The time at which a waiting poll must auto-commit. With an interval of 0, each poll commits once.
+    /// The time at which a waiting poll must auto-commit. With an interval of 0, each poll commits
+    /// once.
     pub(super) fn commit_due(&self) -> Tick {
         match self.config.auto_commit_ms {
             Some(1..) => self.next_commit.get(),
@@ -160,20 +172,28 @@ impl Core {
         self.commit(offsets, subscribed, deadline).await
     }
 
-    /// Whether the consumer has subscribed, so that its group assigns its partitions rather than the application.
+    /// Whether the consumer has subscribed, so that its group assigns its partitions rather than
+    /// the application.
     pub(super) fn is_subscribed(&self) -> bool {
         self.membership.borrow().subscription.is_some()
     }
 
-    /// Commits offsets, retrying until `deadline` but for at most `default.api.timeout.ms`. If `by_member` is set, the commit is never
-    /// sent without the member's identity, even if the consumer leaves the group meanwhile.
+    /// Commits offsets, retrying until `deadline` but for at most `default.api.timeout.ms`. If
+    /// `by_member` is set, the commit is never sent without the member's identity, even if the
+    /// consumer leaves the group meanwhile.
     #[boxed]
-    pub(super) async fn commit(&self, offsets: Offsets, by_member: bool, deadline: Tick) -> Result<()> {
+    pub(super) async fn commit(
+        &self,
+        offsets: Offsets,
+        by_member: bool,
+        deadline: Tick,
+    ) -> Result<()> {
         self.commits.set(self.commits.get() + 1);
         self.send_commit(offsets, by_member, deadline, None).await
     }
 
-    /// Sends a commit with retries. A commit with a `number` is abandoned once a newer one starts, so that it cannot overwrite it.
+    /// Sends a commit with retries. A commit with a `number` is abandoned once a newer one starts,
+    /// so that it cannot overwrite it.
     async fn send_commit(
         &self,
         offsets: Offsets,
@@ -196,7 +216,8 @@ impl Core {
                 if number.is_some_and(|number| self.commits.get() != number) {
                     return Ok(());
                 }
-                // Read the member identity on each attempt, because the member epoch may have changed.
+                // Read the member identity on each attempt, because the member epoch may have
+                // changed.
                 let identity = self.identity();
                 if by_member && identity.is_none() {
                     return Err(Error::api(ErrorCode::UnknownMemberId, Some(NO_MEMBER.to_owned()))
@@ -216,8 +237,11 @@ impl Core {
                         self.cluster.lost(&target);
                         Err(error)
                     }
-                    // Make STALE_MEMBER_EPOCH retriable, because the next heartbeat returns the new member epoch.
-                    Err(error) if error.is(ErrorCode::StaleMemberEpoch) && self.may_repeat(&request) => {
+                    // Make STALE_MEMBER_EPOCH retriable, because the next heartbeat returns the new
+                    // member epoch.
+                    Err(error)
+                        if error.is(ErrorCode::StaleMemberEpoch) && self.may_repeat(&request) =>
+                    {
                         Err(Error::timeout(error.message()))
                     }
                     answer => answer,
@@ -227,22 +251,26 @@ impl Core {
             .map_err(|error| self.note_refused_commit(error, sent))
     }
 
-    /// Whether a commit with a stale epoch may be retried: the consumer is still a KIP-848 member. The Java client retries only commits
-    /// before a revocation, and fails the application's commits.
+    /// Whether a commit with a stale epoch may be retried: the consumer is still a KIP-848 member.
+    /// The Java client retries only commits before a revocation, and fails the application's
+    /// commits.
     fn may_repeat(&self, request: &OffsetCommitRequest) -> bool {
         self.is_modern() && self.identity().is_some() && !request.member_id.is_empty()
     }
 
-    /// Converts the error of a rejected commit. With the classic protocol, also updates the membership state.
+    /// Converts the error of a rejected commit. With the classic protocol, also updates the
+    /// membership state.
     fn note_refused_commit(&self, error: Error, generation: i32) -> Error {
         if self.is_modern() {
             return match error.code() {
                 Some(ErrorCode::StaleMemberEpoch) => {
-                    let message = format!("OffsetCommit failed with stale member epoch. {}", error.message());
+                    let message =
+                        format!("OffsetCommit failed with stale member epoch. {}", error.message());
                     Error::api(ErrorCode::StaleMemberEpoch, Some(message))
                 }
                 Some(ErrorCode::UnknownMemberId) => {
-                    let message = format!("OffsetCommit failed with unknown member ID. {}", error.message());
+                    let message =
+                        format!("OffsetCommit failed with unknown member ID. {}", error.message());
                     Error::api(ErrorCode::UnknownMemberId, Some(message))
                 }
                 _ => error,
@@ -277,11 +305,12 @@ fn commit_request(group: &str, offsets: Offsets) -> OffsetCommitRequest {
         committed_leader_epoch: it.leader_epoch,
         committed_metadata: Some(it.metadata),
     };
-    let topic = |(name, partitions): (String, Vec<(i32, CommittedOffset)>)| OffsetCommitRequestTopic {
-        name,
-        partitions: partitions.into_iter().map(partition).collect(),
-        ..OffsetCommitRequestTopic::default()
-    };
+    let topic =
+        |(name, partitions): (String, Vec<(i32, CommittedOffset)>)| OffsetCommitRequestTopic {
+            name,
+            partitions: partitions.into_iter().map(partition).collect(),
+            ..OffsetCommitRequestTopic::default()
+        };
     OffsetCommitRequest {
         group_id: group.to_owned(),
         topics: by_topic(offsets.into_iter().collect()).into_iter().map(topic).collect(),

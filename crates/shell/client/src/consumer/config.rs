@@ -7,7 +7,8 @@ use crate::config::{ClientConfig, Loaded, Properties, Role, Settings};
 use crate::error::{Error, ErrorKind, Result};
 use crate::machine::assignor::Assignor;
 
-/// Where to start without a committed offset, or when the position is out of range (`auto.offset.reset`).
+/// Where to start without a committed offset, or when the position is out of range
+/// (`auto.offset.reset`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ResetPolicy {
     /// Resets to the log start offset.
@@ -29,7 +30,8 @@ pub enum GroupProtocol {
     Consumer,
 }
 
-/// Settings that apply only to the classic group protocol. The next two lists are for the consumer protocol and for share groups.
+/// Settings that apply only to the classic group protocol. The next two lists are for the consumer
+/// protocol and for share groups.
 const CLASSIC_ONLY: &[&str] =
     &["partition.assignment.strategy", "heartbeat.interval.ms", "session.timeout.ms"];
 const CONSUMER_ONLY: &[&str] = &["group.remote.assignor"];
@@ -127,7 +129,9 @@ impl ConsumerConfig {
             client,
             group,
         };
-        if config.protocol == GroupProtocol::Classic && config.heartbeat_ms >= config.session_timeout_ms {
+        if config.protocol == GroupProtocol::Classic
+            && config.heartbeat_ms >= config.session_timeout_ms
+        {
             return Err(Error::new(
                 ErrorKind::Config,
                 "Heartbeat must be set lower than the session timeout",
@@ -137,9 +141,11 @@ impl ConsumerConfig {
     }
 }
 
-/// Parses `group.protocol` and rejects settings of other protocols (`ConsumerConfig.checkUnsupportedConfigsPostProcess`).
+/// Parses `group.protocol` and rejects settings of other protocols
+/// (`ConsumerConfig.checkUnsupportedConfigsPostProcess`).
 fn protocol(loaded: &Loaded, given: &Properties) -> Result<GroupProtocol> {
-    let consumer = loaded.text("group.protocol").is_some_and(|text| text.eq_ignore_ascii_case("consumer"));
+    let consumer =
+        loaded.text("group.protocol").is_some_and(|text| text.eq_ignore_ascii_case("consumer"));
     let (protocol, name, others) = match consumer {
         true => (GroupProtocol::Consumer, "CONSUMER", CLASSIC_ONLY),
         false => (GroupProtocol::Classic, "CLASSIC", CONSUMER_ONLY),
@@ -156,11 +162,15 @@ fn protocol(loaded: &Loaded, given: &Properties) -> Result<GroupProtocol> {
 /// Parses assignors from Java class names or protocol names.
 fn assignors(names: &[String]) -> Result<Vec<Assignor>> {
     let one = |name: &String| {
-        let unknown = || Error::new(ErrorKind::Config, format!("{name} is no assignor that this client has"));
+        let unknown =
+            || Error::new(ErrorKind::Config, format!("{name} is no assignor that this client has"));
         Assignor::from_name(name).ok_or_else(unknown)
     };
     if names.is_empty() {
-        return Err(Error::new(ErrorKind::Config, "partition.assignment.strategy must not be empty"));
+        return Err(Error::new(
+            ErrorKind::Config,
+            "partition.assignment.strategy must not be empty",
+        ));
     }
     names.iter().map(one).collect()
 }
@@ -177,15 +187,16 @@ fn reset(text: &str) -> Result<ResetPolicy> {
         "none" => Ok(ResetPolicy::None),
         _ => by_duration().map(ResetPolicy::ByDuration).ok_or_else(|| {
             Error::invalid_setting(format!(
-                "Invalid value {text} for configuration auto.offset.reset: Invalid value `{text}` for configuration \
-                 auto.offset.reset. The value must be either 'earliest', 'latest', 'none' or of the format \
-                 'by_duration:<PnDTnHnMn.nS.>'."
+                "Invalid value {text} for configuration auto.offset.reset: Invalid value `{text}` \
+                 for configuration auto.offset.reset. The value must be either 'earliest', \
+                 'latest', 'none' or of the format 'by_duration:<PnDTnHnMn.nS.>'."
             ))
         }),
     }
 }
 
-/// The auto-commit interval. Auto-commit is off without a group (`ConsumerConfig.maybeOverrideEnableAutoCommit`).
+/// The auto-commit interval. Auto-commit is off without a group
+/// (`ConsumerConfig.maybeOverrideEnableAutoCommit`).
 fn auto_commit(loaded: &Loaded, given: &Properties, has_group: bool) -> Result<Option<u64>> {
     if !loaded.boolean("enable.auto.commit") {
         return Ok(None);
@@ -194,7 +205,8 @@ fn auto_commit(loaded: &Loaded, given: &Properties, has_group: bool) -> Result<O
         return Ok(Some(loaded.unsigned("auto.commit.interval.ms")));
     }
     if given.contains_key("enable.auto.commit") {
-        let message = "enable.auto.commit cannot be set to true when default group id (null) is used.";
+        let message =
+            "enable.auto.commit cannot be set to true when default group id (null) is used.";
         return Err(Error::invalid_setting(message));
     }
     Ok(None)
@@ -222,13 +234,15 @@ mod tests {
         ];
         assert_eq!(
             message(&both),
-            "heartbeat.interval.ms, session.timeout.ms, share.acquire.mode cannot be set when group.protocol=CONSUMER"
+            "heartbeat.interval.ms, session.timeout.ms, share.acquire.mode cannot be set when \
+             group.protocol=CONSUMER"
         );
         assert_eq!(
             message(&[("group.remote.assignor", "range")]),
             "group.remote.assignor cannot be set when group.protocol=CLASSIC"
         );
-        let fine = of(&[("group.protocol", "CONSUMER"), ("group.remote.assignor", "range")]).unwrap();
+        let fine =
+            of(&[("group.protocol", "CONSUMER"), ("group.remote.assignor", "range")]).unwrap();
         assert_eq!(
             (fine.protocol, fine.remote_assignor.as_deref()),
             (GroupProtocol::Consumer, Some("range"))

@@ -1,5 +1,5 @@
-//! Reports recreated topics, truncated logs and deleted records to the application instead of applying `auto.offset.reset`. `position.rs`
-//! detects these cases.
+//! Reports recreated topics, truncated logs and deleted records to the application instead of
+//! applying `auto.offset.reset`. `position.rs` detects these cases.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,8 @@ use headwater_macros::boxed;
 use super::state::{Assigned, Continuity, Position};
 use super::{Consumer, Core};
 use crate::admin::{
-    Admin, CommittedOffset, ConfigResource, Each, IsolationLevel, OffsetSpec, ResourceType, TopicOrigins,
+    Admin, CommittedOffset, ConfigResource, Each, IsolationLevel, OffsetSpec, ResourceType,
+    TopicOrigins,
 };
 use crate::error::{Error, ErrorKind, Result};
 use crate::net::cluster::Topics;
@@ -18,8 +19,8 @@ use crate::position::{Discontinuity, LogBounds, LogPosition, PositionCheck, is_o
 /// The text before the topic id that this client stores in a committed offset's metadata.
 const TOPIC_ID_PREFIX: &str = "headwater.topic.id=";
 
-/// Stores the topic id in the committed offset's metadata. Commits identify topics by name, so without the id a late commit would apply
-/// to a recreated topic.
+/// Stores the topic id in the committed offset's metadata. Commits identify topics by name, so
+/// without the id a late commit would apply to a recreated topic.
 impl From<LogPosition> for CommittedOffset {
     fn from(LogPosition { topic_id, offset, leader_epoch }: LogPosition) -> CommittedOffset {
         let metadata =
@@ -28,11 +29,12 @@ impl From<LogPosition> for CommittedOffset {
     }
 }
 
-/// Converts a committed offset to a log position. The topic id is zero (unknown) unless the offset's metadata contains it in this
-/// client's format.
+/// Converts a committed offset to a log position. The topic id is zero (unknown) unless the
+/// offset's metadata contains it in this client's format.
 impl From<&CommittedOffset> for LogPosition {
     fn from(committed: &CommittedOffset) -> LogPosition {
-        let topic_id = committed.metadata.strip_prefix(TOPIC_ID_PREFIX).and_then(|id| id.parse().ok());
+        let topic_id =
+            committed.metadata.strip_prefix(TOPIC_ID_PREFIX).and_then(|id| id.parse().ok());
         LogPosition {
             topic_id: topic_id.unwrap_or(Uuid::ZERO),
             offset: committed.offset,
@@ -42,18 +44,20 @@ impl From<&CommittedOffset> for LogPosition {
 }
 
 impl Consumer {
-    /// From now on, an invalid position fails every poll with an [`Error::discontinuity`], until the program calls
-    /// [`Consumer::resume_after`], seeks to a valid position or gives up the partition. No record after the discontinuity is returned
-    /// before that. `auto.offset.reset` then applies only to partitions without a committed offset.
+    /// From now on, an invalid position fails every poll with an [`Error::discontinuity`], until
+    /// the program calls [`Consumer::resume_after`], seeks to a valid position or gives up the
+    /// partition. No record after the discontinuity is returned before that. `auto.offset.reset`
+    /// then applies only to partitions without a committed offset.
     ///
-    /// The offsets from [`Consumer::positions`], and their commits, then include the topic id, which [`LogPosition::from`] extracts.
-    /// [`Consumer::seek`] keeps a partition's topic id.
+    /// The offsets from [`Consumer::positions`], and their commits, then include the topic id,
+    /// which [`LogPosition::from`] extracts. [`Consumer::seek`] keeps a partition's topic id.
     pub fn report_discontinuities(&self) {
         self.core.state.borrow_mut().reports_discontinuities = true;
     }
 
-    /// Resumes a partition whose position became invalid by seeking to [`Discontinuity::resume_at`]. Does nothing if there was another
-    /// seek or the partition was revoked since the discontinuity was reported.
+    /// Resumes a partition whose position became invalid by seeking to
+    /// [`Discontinuity::resume_at`]. Does nothing if there was another seek or the partition was
+    /// revoked since the discontinuity was reported.
     pub fn resume_after(&self, discontinuity: &Discontinuity) {
         if let Some(it) = self.core.state.borrow_mut().partitions.get_mut(&discontinuity.partition)
             && it.discontinuity() == Some(discontinuity)
@@ -69,25 +73,31 @@ impl Consumer {
         self.core.wake.notify_one();
     }
 
-    /// As [`Consumer::seek`], for a position that the program has stored. Its leader epoch is checked before the first fetch, and
-    /// after [`Consumer::report_discontinuities`] also its topic id.
+    /// As [`Consumer::seek`], for a position that the program has stored. Its leader epoch is
+    /// checked before the first fetch, and after [`Consumer::report_discontinuities`] also its
+    /// topic id.
     ///
     /// # Errors
     /// As [`Consumer::seek`].
-    pub fn seek_to_position(&self, partition: &TopicPartition, position: LogPosition) -> Result<()> {
+    pub fn seek_to_position(
+        &self,
+        partition: &TopicPartition,
+        position: LogPosition,
+    ) -> Result<()> {
         self.seek(partition, position.offset)?;
         self.change(std::slice::from_ref(partition), |it| it.seek_to_position(position))
     }
 
-    /// Returns the consumer's position in an assigned partition, once known. The position includes the topic id after
-    /// [`Consumer::report_discontinuities`] was called and the first fetch has completed.
+    /// Returns the consumer's position in an assigned partition, once known. The position includes
+    /// the topic id after [`Consumer::report_discontinuities`] was called and the first fetch has
+    /// completed.
     #[must_use]
     pub fn log_position(&self, partition: &TopicPartition) -> Option<LogPosition> {
         self.core.state.borrow().partitions.get(partition)?.log_position()
     }
 
-    /// Asks each partition's leader whether the given consumer position is still valid in its log, without consuming records. The
-    /// partitions need not be assigned.
+    /// Asks each partition's leader whether the given consumer position is still valid in its log,
+    /// without consuming records. The partitions need not be assigned.
     #[boxed]
     pub async fn check_positions(
         &self,
@@ -96,8 +106,8 @@ impl Consumer {
         self.core.check_positions(positions).await
     }
 
-    /// Seeks back to a record that was polled but not processed. The position keeps its leader epoch, so that log truncation is still
-    /// detected.
+    /// Seeks back to a record that was polled but not processed. The position keeps its leader
+    /// epoch, so that log truncation is still detected.
     pub(crate) fn rewind(&self, partition: &TopicPartition, offset: i64) {
         if let Some(it) = self.core.state.borrow_mut().partitions.get_mut(partition) {
             let epoch = it.position.map_or(-1, |position| position.epoch);
@@ -118,7 +128,8 @@ impl Assigned {
         self.topic_id = position.topic_id;
     }
 
-    /// Compares the position's topic id with the metadata before a fetch. Returns whether the fetch may be sent.
+    /// Compares the position's topic id with the metadata before a fetch. Returns whether the fetch
+    /// may be sent.
     pub(super) fn accept_topic_id(&mut self, current: Uuid) -> bool {
         if is_other_topic(self.topic_id, current) {
             self.continuity = Continuity::Suspect;
@@ -132,13 +143,14 @@ impl Assigned {
 }
 
 impl Core {
-    /// Checks the positions that may no longer match the leader's log. Returns whether there were any.
+    /// Checks the positions that may no longer match the leader's log. Returns whether there were
+    /// any.
     pub(super) async fn check_suspects(&self) -> bool {
         let mut versions = Vec::new();
         let mut positions = Vec::new();
         for (key, it) in &self.state.borrow().partitions {
-            // Check a position only once the partition's buffer is empty, so that records fetched from a deleted topic are returned
-            // first.
+            // Check a position only once the partition's buffer is empty, so that records fetched
+            // from a deleted topic are returned first.
             if it.continuity == Continuity::Suspect
                 && it.fetched.is_empty()
                 && self.cluster.now() >= it.rest_until
@@ -151,14 +163,18 @@ impl Core {
         if positions.is_empty() {
             return false;
         }
-        for ((key, result), version) in self.check_positions(positions).await.into_iter().zip(versions) {
+        for ((key, result), version) in
+            self.check_positions(positions).await.into_iter().zip(versions)
+        {
             self.back_off(&key);
             let state = &mut *self.state.borrow_mut();
             let Some(it) = state.partitions.get_mut(&key).filter(|it| it.version == version) else {
                 continue;
             };
             match result {
-                Ok(PositionCheck::Valid(position)) if is_other_topic(it.topic_id, position.topic_id) => {
+                Ok(PositionCheck::Valid(position))
+                    if is_other_topic(it.topic_id, position.topic_id) =>
+                {
                     it.seek_to_position(position);
                 }
                 Ok(PositionCheck::Valid(position)) => {
@@ -176,19 +192,27 @@ impl Core {
         true
     }
 
-    /// Reads the topics' `headwater.copy.origin`. Without DESCRIBE_CONFIGS, an exact copy cannot be distinguished from a recreated
-    /// topic.
+    /// Reads the topics' `headwater.copy.origin`. Without DESCRIBE_CONFIGS, an exact copy cannot be
+    /// distinguished from a recreated topic.
     async fn origins(&self, topics: BTreeSet<&str>) -> BTreeMap<String, Result<TopicOrigins>> {
         let request = |topic| {
-            (ConfigResource::new(ResourceType::Topic, topic), Some(vec![TopicOrigins::SETTING.to_owned()]))
+            (
+                ConfigResource::new(ResourceType::Topic, topic),
+                Some(vec![TopicOrigins::SETTING.to_owned()]),
+            )
         };
         let admin = Admin { cluster: self.cluster.clone() };
-        let described = admin.describe_configs(topics.into_iter().map(request).collect(), false, false).await;
+        let described =
+            admin.describe_configs(topics.into_iter().map(request).collect(), false, false).await;
         let origins = described.into_iter().map(|(topic, entries)| match entries {
             Err(error) if error.retriable() => (topic.name, Err(error)),
             entries => {
-                let entry = entries.into_iter().flatten().find(|it| it.name == TopicOrigins::SETTING);
-                (topic.name, Ok(TopicOrigins::parse(&entry.and_then(|it| it.value).unwrap_or_default())))
+                let entry =
+                    entries.into_iter().flatten().find(|it| it.name == TopicOrigins::SETTING);
+                (
+                    topic.name,
+                    Ok(TopicOrigins::parse(&entry.and_then(|it| it.value).unwrap_or_default())),
+                )
             }
         });
         origins.collect()
@@ -201,13 +225,16 @@ impl Core {
     ) -> Each<TopicPartition, PositionCheck> {
         let cluster = &self.cluster;
         let deadline = cluster.after_ms(self.config.client.request_timeout_ms);
-        // Refresh the topic metadata first, because the cache may be older than the positions being checked.
+        // Refresh the topic metadata first, because the cache may be older than the positions being
+        // checked.
         let topics: BTreeSet<String> = positions.iter().map(|(key, _)| key.topic.clone()).collect();
         let topics = Topics::Named(topics.into_iter().collect());
         let refresh = async || cluster.refresh(&topics, false, deadline).await;
         let response = match cluster.attempts("checkPositions", deadline, refresh).await {
             Ok(response) => response,
-            Err(error) => return positions.into_iter().map(|(key, _)| (key, Err(error.clone()))).collect(),
+            Err(error) => {
+                return positions.into_iter().map(|(key, _)| (key, Err(error.clone()))).collect();
+            }
         };
         let mut topic_ids = BTreeMap::new();
         let mut epochs = Vec::new();
@@ -220,14 +247,17 @@ impl Core {
                 if is_other_topic(position.topic_id, topic.id) {
                     replaced.insert(key.topic.as_str());
                 } else if (0..partition.leader_epoch).contains(&position.leader_epoch) {
-                    // Send −1 as the current leader epoch, so that a retry after a leader election is not fenced.
+                    // Send −1 as the current leader epoch, so that a retry after a leader election
+                    // is not fenced.
                     epochs.push((key.clone(), (position.leader_epoch, -1)));
                 }
             }
         }
         let list = async |spec| {
             let wanted = topic_ids.keys().map(|key| ((*key).clone(), spec)).collect();
-            BTreeMap::from_iter(cluster.list_offsets(wanted, IsolationLevel::ReadUncommitted, deadline).await)
+            BTreeMap::from_iter(
+                cluster.list_offsets(wanted, IsolationLevel::ReadUncommitted, deadline).await,
+            )
         };
         let starts = list(OffsetSpec::Earliest).await;
         let ends = list(OffsetSpec::Latest).await;
@@ -237,7 +267,8 @@ impl Core {
             let (Some(&topic_id), Some(start), Some(end)) =
                 (topic_ids.get(key), starts.get(key), ends.get(key))
             else {
-                let topic = response.topics.iter().find(|topic| topic.name.as_ref() == Some(&key.topic));
+                let topic =
+                    response.topics.iter().find(|topic| topic.name.as_ref() == Some(&key.topic));
                 topic.map_or(Ok(()), |topic| crate::error::check(topic.error_code))?;
                 return Err(Error::api(ErrorCode::UnknownTopicOrPartition, None));
             };
@@ -247,10 +278,13 @@ impl Core {
             };
             let start_offset = start.clone()?.offset;
             let end_offset = end.clone()?.offset;
-            let origins = origins.get(&key.topic).filter(|_| is_other_topic(position.topic_id, topic_id));
+            let origins =
+                origins.get(&key.topic).filter(|_| is_other_topic(position.topic_id, topic_id));
             let origins = origins.map(|it| it.as_ref().map_err(Error::clone)).transpose()?;
-            let origin_end = origins.and_then(|it| it.end_offset(position.topic_id, key.partition.0));
-            Ok(LogBounds { topic_id, start_offset, end_offset, epoch_end, origin_end }.check(key, position))
+            let origin_end =
+                origins.and_then(|it| it.end_offset(position.topic_id, key.partition.0));
+            Ok(LogBounds { topic_id, start_offset, end_offset, epoch_end, origin_end }
+                .check(key, position))
         };
         positions.iter().map(|(key, position)| (key.clone(), check(key, *position))).collect()
     }

@@ -1,4 +1,5 @@
-//! Rebalances as events between polls, for programs that do asynchronous work when partitions are assigned or revoked.
+//! Rebalances as events between polls, for programs that do asynchronous work when partitions are
+//! assigned or revoked.
 
 use std::time::Duration;
 
@@ -8,19 +9,21 @@ use headwater_runtime::Tick;
 use super::{Batch, Consumer};
 use crate::error::Result;
 
-/// An event returned by [`Consumer::next_event`]. After a rebalance event, the rebalance pauses until that method is called again, so the
-/// application can do async work for up to `max.poll.interval.ms`. Heartbeats continue meanwhile.
+/// An event returned by [`Consumer::next_event`]. After a rebalance event, the rebalance pauses
+/// until that method is called again, so the application can do async work for up to
+/// `max.poll.interval.ms`. Heartbeats continue meanwhile.
 #[derive(Debug)]
 pub enum ConsumerEvent {
     /// Records, as a poll returns them.
     Records(Batch),
-    /// A rebalance has added these partitions, possibly none. Nothing is fetched for them before the next call, so the program
-    /// can restore state, seek or pause first.
+    /// A rebalance has added these partitions, possibly none. Nothing is fetched for them before
+    /// the next call, so the program can restore state, seek or pause first.
     Assigned(Vec<TopicPartition>),
-    /// These partitions will be revoked when the program requests the next event. Until then this member still owns them, so the program
-    /// can flush its work and commit.
+    /// These partitions will be revoked when the program requests the next event. Until then this
+    /// member still owns them, so the program can flush its work and commit.
     Revoking(Vec<TopicPartition>),
-    /// The member was removed from its group. These partitions may have other owners already, and commits for them fail.
+    /// The member was removed from its group. These partitions may have other owners already, and
+    /// commits for them fail.
     Lost(Vec<TopicPartition>),
 }
 
@@ -35,8 +38,8 @@ impl ConsumerEvent {
 }
 
 impl Consumer {
-    /// Waits for records or for a step of a rebalance, with either group protocol. Dropping the future loses nothing. Closing and
-    /// unsubscribing give up all partitions without an event.
+    /// Waits for records or for a step of a rebalance, with either group protocol. Dropping the
+    /// future loses nothing. Closing and unsubscribing give up all partitions without an event.
     ///
     /// # Errors
     /// As [`Consumer::poll`].
@@ -44,7 +47,8 @@ impl Consumer {
         self.wait(Tick::NEVER, true, || false).await
     }
 
-    /// Waits for records or a rebalance event like [`Consumer::next_event`], but returns an empty batch after `timeout`.
+    /// Waits for records or a rebalance event like [`Consumer::next_event`], but returns an empty
+    /// batch after `timeout`.
     ///
     /// # Errors
     /// As [`Consumer::poll`].

@@ -8,7 +8,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::{ErrorCode, TopicPartition, Uuid};
-use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic, ForgottenTopic};
+use headwater_protocol::messages::fetch_request::{
+    FetchPartition, FetchRequest, FetchTopic, ForgottenTopic,
+};
 use headwater_protocol::messages::fetch_response::{FetchResponse, PartitionData};
 use headwater_protocol::{ApiKey, Reader};
 use headwater_runtime::sync::select2;
@@ -46,8 +48,8 @@ pub(super) async fn run(core: Rc<Core>) {
     while !core.closing.get() {
         let woken = core.wake.notified();
         look(&core, &busy);
-        // Use the longer idle timer while all partitions have a fetch in flight: no back-off can expire then, and the responses wake this
-        // task.
+        // Use the longer idle timer while all partitions have a fetch in flight: no back-off can
+        // expire then, and the responses wake this task.
         let is_idle = core.idle_fetch_wait.get().is_some()
             && core.state.borrow().partitions.values().all(|it| it.in_flight);
         select2(woken, core.cluster.runtime().sleep(if is_idle { IDLE_TICK } else { TICK })).await;
@@ -86,8 +88,11 @@ fn look(core: &Rc<Core>, busy: &Shared) {
         let metadata = core.cluster.inner.metadata.borrow();
         let topic = metadata.topic(&key.topic);
         let found = topic.and_then(|topic| topic.partition(key.partition.0));
-        let leader = found.and_then(|found| found.leader).filter(|leader| metadata.broker(*leader).is_some());
-        let preferred = it.preferred.filter(|(node, until)| now < *until && metadata.broker(*node).is_some());
+        let leader = found
+            .and_then(|found| found.leader)
+            .filter(|leader| metadata.broker(*leader).is_some());
+        let preferred =
+            it.preferred.filter(|(node, until)| now < *until && metadata.broker(*node).is_some());
         let (Some(topic), Some(found), Some(leader)) = (topic, found, leader) else {
             homeless.insert(key.topic.clone());
             continue;
@@ -102,21 +107,18 @@ fn look(core: &Rc<Core>, busy: &Shared) {
             by_node.entry(node).or_default().insert((key.topic.clone(), key.partition.0), wanted);
         }
     }
-    let old = core
-        .cluster
-        .inner
-        .metadata
-        .borrow()
-        .updated_at_ms
-        .is_some_and(|at| now.as_millis() >= at.saturating_add(core.config.client.metadata_max_age_ms));
+    let old = core.cluster.inner.metadata.borrow().updated_at_ms.is_some_and(|at| {
+        now.as_millis() >= at.saturating_add(core.config.client.metadata_max_age_ms)
+    });
     if old {
         homeless.extend(core.state.borrow().partitions.keys().map(|key| key.topic.clone()));
     }
     if !homeless.is_empty() {
         refresh(core, busy, homeless, old);
     }
-    // Do not fetch from a broker while one of its partitions has a full buffer. A fetch that omits that partition could long-poll on an
-    // idle partition, and the full buffer would run empty long before the response arrives.
+    // Do not fetch from a broker while one of its partitions has a full buffer. A fetch that omits
+    // that partition could long-poll on an idle partition, and the full buffer would run empty long
+    // before the response arrives.
     by_node.retain(|node, _| !supplied.contains(node));
     for (node, wanted) in by_node {
         if busy.borrow_mut().fetching.insert(node) {
@@ -125,7 +127,8 @@ fn look(core: &Rc<Core>, busy: &Shared) {
     }
 }
 
-/// Refreshes metadata unless a refresh is in flight. `all` means that `topics` covers the whole assignment.
+/// Refreshes metadata unless a refresh is in flight. `all` means that `topics` covers the whole
+/// assignment.
 fn refresh(core: &Rc<Core>, busy: &Shared, topics: BTreeSet<String>, all: bool) {
     if std::mem::replace(&mut busy.borrow_mut().refreshing, true) {
         return;
@@ -177,7 +180,9 @@ fn start(core: &Rc<Core>, busy: &Shared, node: i32, wanted: BTreeMap<(String, i3
         }
         core.counters.borrow_mut().fetches += 1;
         match outcome {
-            Ok((answer, response)) => take_response(&core, &busy, node, answer, response, &questions),
+            Ok((answer, response)) => {
+                take_response(&core, &busy, node, answer, response, &questions)
+            }
             Err(error) => {
                 tracing::debug!(%node, %error, "fetch failed");
                 core.counters.borrow_mut().failed_fetches += 1;
@@ -265,7 +270,11 @@ fn request(core: &Core, version: i16, asked: Asked) -> FetchRequest {
         session_id: if with_session { asked.id } else { 0 },
         session_epoch: if with_session { asked.epoch } else { -1 },
         topics: topics.into_values().collect(),
-        forgotten_topics_data: if with_session { forgotten.into_values().collect() } else { Vec::new() },
+        forgotten_topics_data: if with_session {
+            forgotten.into_values().collect()
+        } else {
+            Vec::new()
+        },
         rack_id: if version >= 11 { config.rack.clone() } else { String::new() },
         ..FetchRequest::default()
     }
@@ -291,7 +300,8 @@ fn take_response(
     if code.is_error() {
         tracing::debug!(%node, %code, "fetch refused");
         if code == ErrorCode::FetchSessionTopicIdError {
-            // The client's or the broker's topic ids are stale. Refresh metadata before the next fetch.
+            // The client's or the broker's topic ids are stale. Refresh metadata before the next
+            // fetch.
             for key in questions.keys() {
                 core.cluster.lost(&Target::Leader(key.topic.clone(), key.partition.0));
             }
@@ -300,19 +310,30 @@ fn take_response(
     }
     for endpoint in response.node_endpoints {
         if let Ok(port) = u16::try_from(endpoint.port) {
-            let broker = Broker { id: endpoint.node_id, host: endpoint.host, port, rack: endpoint.rack };
+            let broker =
+                Broker { id: endpoint.node_id, host: endpoint.host, port, rack: endpoint.rack };
             core.cluster.inner.metadata.borrow_mut().add_broker(broker);
         }
     }
     let source = Arc::new(answer.frame);
     for topic in response.responses {
-        let name =
-            if topic.topic.is_empty() { names.get(&topic.topic_id).cloned() } else { Some(topic.topic) };
+        let name = if topic.topic.is_empty() {
+            names.get(&topic.topic_id).cloned()
+        } else {
+            Some(topic.topic)
+        };
         let Some(name) = name else { continue };
         for data in topic.partitions {
             let key = partition(&name, data.partition_index);
             if let Some((offset, version)) = questions.get(&key) {
-                take_partition(core, &key, topic.topic_id, data, (&source, answer.body), (*offset, *version));
+                take_partition(
+                    core,
+                    &key,
+                    topic.topic_id,
+                    data,
+                    (&source, answer.body),
+                    (*offset, *version),
+                );
             }
         }
     }
@@ -348,8 +369,8 @@ fn take_partition(
         let aborted = data.aborted_transactions.unwrap_or_default();
         aborted.into_iter().map(|it| (it.producer_id, it.first_offset)).collect()
     });
-    // Copy the partition's records if partitions are polled separately. Otherwise each slow partition would keep whole Fetch responses in
-    // memory.
+    // Copy the partition's records if partitions are polled separately. Otherwise each slow
+    // partition would keep whole Fetch responses in memory.
     let (source, range) = match is_polled_by_partition {
         true => (Arc::new(source[range.clone()].to_vec()), 0..range.len()),
         false => (source.clone(), range),
@@ -360,13 +381,15 @@ fn take_partition(
 }
 
 fn refused(core: &Core, key: &TopicPartition, code: ErrorCode, data: &PartitionData, offset: i64) {
-    let rest =
-        core.cluster.after_ms(core.config.client.retry_backoff.after(1, core.cluster.runtime().random_u64()));
+    let rest = core
+        .cluster
+        .after_ms(core.config.client.retry_backoff.after(1, core.cluster.runtime().random_u64()));
     let mut state = core.state.borrow_mut();
     let Some(it) = state.partitions.get_mut(key) else { return };
     match code {
         ErrorCode::OffsetOutOfRange => match it.preferred.take() {
-            // The preferred read replica may only be lagging, so fetch from the leader again instead of resetting the offset.
+            // The preferred read replica may only be lagging, so fetch from the leader again
+            // instead of resetting the offset.
             Some(_) => {}
             // Postpone the offset reset until the application has consumed the buffered records.
             None if !it.fetched.is_empty() => it.rest_until = rest,
@@ -377,14 +400,22 @@ fn refused(core: &Core, key: &TopicPartition, code: ErrorCode, data: &PartitionD
         },
         ErrorCode::TopicAuthorizationFailed => {
             it.rest_until = rest;
-            state.tell(Error::api(code, Some(format!("Not authorized to access topics: [{}]", key.topic))));
+            state.tell(Error::api(
+                code,
+                Some(format!("Not authorized to access topics: [{}]", key.topic)),
+            ));
         }
         _ if code.is_retriable() || code == ErrorCode::UnknownServerError => {
             it.preferred = None;
             it.rest_until = rest;
             let hint = &data.current_leader;
             let mut metadata = core.cluster.inner.metadata.borrow_mut();
-            let known = metadata.leader_hint(&key.topic, key.partition.0, hint.leader_id, hint.leader_epoch);
+            let known = metadata.leader_hint(
+                &key.topic,
+                key.partition.0,
+                hint.leader_id,
+                hint.leader_epoch,
+            );
             if !known && code != ErrorCode::OffsetNotAvailable {
                 metadata.forget_leader(&key.topic, key.partition.0);
             }
@@ -411,7 +442,8 @@ async fn close_sessions(core: &Core, busy: &Shared) {
 }
 
 fn end_session(core: &Core, link: &Link, asked: Asked) {
-    let version = link.versions().and_then(|versions| versions.pick(ApiKey::Fetch, 7, i16::MAX).ok());
+    let version =
+        link.versions().and_then(|versions| versions.pick(ApiKey::Fetch, 7, i16::MAX).ok());
     if let Some(version) = version {
         let mut request = request(core, version, asked);
         request.max_wait_ms = 0;

@@ -10,7 +10,8 @@ use crate::error::Result;
 use crate::machine::decode::StoredRecord;
 
 impl Assigned {
-    /// Appends fetched records until `records` has `max_records`, and advances the position. A damaged batch is fetched again.
+    /// Appends fetched records until `records` has `max_records`, and advances the position. A
+    /// damaged batch is fetched again.
     pub(super) fn take_records(
         &mut self,
         max_records: usize,
@@ -21,7 +22,8 @@ impl Assigned {
             let taken = fetched.take(max_records - records.len(), scratch, records);
             let epoch = fetched.last_epoch();
             let old = self.position.map_or(-1, |position| position.epoch);
-            self.position = Some(Position { offset: fetched.position(), epoch: epoch.unwrap_or(old) });
+            self.position =
+                Some(Position { offset: fetched.position(), epoch: epoch.unwrap_or(old) });
             if taken.is_err() {
                 self.drop_fetched();
                 return taken;
@@ -72,7 +74,8 @@ impl Core {
         self.gave.set(!batch.is_empty());
         self.wake.notify_one();
         match trouble {
-            // Return a partition's error now only if there are no records; otherwise keep it for the next poll.
+            // Return a partition's error now only if there are no records; otherwise keep it for
+            // the next poll.
             Some(error) if batch.is_empty() => Err(error),
             Some(error) => {
                 state.tell(error);
@@ -86,7 +89,9 @@ impl Core {
     pub(super) fn has_news(&self) -> bool {
         let state = self.state.borrow();
         let readable = |it: &Assigned| it.is_readable() && !it.fetched.is_empty();
-        !state.errors.is_empty() || state.may_have_discontinuity || state.partitions.values().any(readable)
+        !state.errors.is_empty()
+            || state.may_have_discontinuity
+            || state.partitions.values().any(readable)
     }
 
     /// Returns one record. Moves on to the next partition when the current fetch is exhausted.
@@ -100,7 +105,9 @@ impl Core {
         for _ in 0..count {
             let turn = state.turn % count;
             let Some(it) = state.partitions.values_mut().nth(turn) else { return Ok(None) };
-            while let Some(fetched) = it.fetched.front_mut().filter(|_| !it.paused && it.reset.is_none()) {
+            while let Some(fetched) =
+                it.fetched.front_mut().filter(|_| !it.paused && it.reset.is_none())
+            {
                 let taken = fetched.take_one(&mut scratch);
                 let epoch = fetched.last_epoch();
                 let (position, done) = (fetched.position(), fetched.is_done());

@@ -1,9 +1,10 @@
 //! The consumer.
 //!
-//! [`Consumer::poll`] returns a [`Batch`] of records that borrow from the fetch responses. A background task prefetches. Dropping a
-//! poll loses nothing, because positions advance only when records are returned. With a `group.id`, consumption starts at the committed
-//! offsets, and positions are committed manually or periodically. Partitions are assigned manually, or by the group (`group.protocol`)
-//! after a subscription.
+//! [`Consumer::poll`] returns a [`Batch`] of records that borrow from the fetch responses. A
+//! background task prefetches. Dropping a poll loses nothing, because positions advance only when
+//! records are returned. With a `group.id`, consumption starts at the committed offsets, and
+//! positions are committed manually or periodically. Partitions are assigned manually, or by the
+//! group (`group.protocol`) after a subscription.
 
 mod by_partition;
 mod commit;
@@ -50,7 +51,8 @@ use crate::net::cluster::{Cluster, Topics};
 use group::{Group, Membership};
 use state::{DeferredWork, Position, State};
 
-/// The time limit for closing a consumer, the same as Java's `ConsumerUtils.DEFAULT_CLOSE_TIMEOUT_MS`.
+/// The time limit for closing a consumer, the same as Java's
+/// `ConsumerUtils.DEFAULT_CLOSE_TIMEOUT_MS`.
 const CLOSE_MS: u64 = 30_000;
 
 struct Core {
@@ -66,9 +68,11 @@ struct Core {
     /// Wakes waiting polls.
     arrived: Notify,
     closing: Cell<bool>,
-    /// An override of `fetch.max.wait.ms` for an idle consumer; see [`Consumer::set_idle_fetch_wait`].
+    /// An override of `fetch.max.wait.ms` for an idle consumer; see
+    /// [`Consumer::set_idle_fetch_wait`].
     idle_fetch_wait: Cell<Option<Duration>>,
-    /// Whether the consumer has returned records to the application since it last yielded to its background tasks.
+    /// Whether the consumer has returned records to the application since it last yielded to its
+    /// background tasks.
     gave: Cell<bool>,
     next_commit: Cell<Tick>,
     /// The number of `poll` calls that are currently waiting.
@@ -117,7 +121,8 @@ impl Consumer {
         Consumer { core }
     }
 
-    /// Creates a consumer like [`Consumer::new`], from Kafka properties. Configuration warnings are logged.
+    /// Creates a consumer like [`Consumer::new`], from Kafka properties. Configuration warnings are
+    /// logged.
     ///
     /// # Errors
     /// [`ErrorKind::Config`] with Apache Kafka's message.
@@ -131,7 +136,8 @@ impl Consumer {
 
     // ---- assignment and positions ----
 
-    /// Replaces the assignment and ends any group membership. Partitions that stay assigned keep their positions.
+    /// Replaces the assignment and ends any group membership. Partitions that stay assigned keep
+    /// their positions.
     pub fn assign(&self, partitions: Vec<TopicPartition>) {
         self.leave_soon();
         self.core.state.borrow_mut().assign(partitions);
@@ -147,7 +153,8 @@ impl Consumer {
     /// Sets the next offset to read from a partition.
     ///
     /// # Errors
-    /// [`ErrorKind::IllegalState`] for a partition that is not assigned, [`ErrorKind::Config`] for a negative offset.
+    /// [`ErrorKind::IllegalState`] for a partition that is not assigned, [`ErrorKind::Config`] for
+    /// a negative offset.
     pub fn seek(&self, partition: &TopicPartition, offset: i64) -> Result<()> {
         if offset < 0 {
             return Err(Error::new(ErrorKind::Config, "seek offset must not be a negative number"));
@@ -173,8 +180,8 @@ impl Consumer {
         self.change(partitions, |it| it.seek(None, Some(OffsetSpec::Latest)))
     }
 
-    /// Polls return no records of these partitions until they are resumed. **An empty slice pauses all assigned partitions**; in Java
-    /// it pauses none.
+    /// Polls return no records of these partitions until they are resumed. **An empty slice pauses
+    /// all assigned partitions**; in Java it pauses none.
     ///
     /// # Errors
     /// As [`Consumer::seek`].
@@ -197,7 +204,11 @@ impl Consumer {
         state.partitions.iter().filter(|(_, it)| it.paused).map(|(key, _)| key.clone()).collect()
     }
 
-    fn change(&self, partitions: &[TopicPartition], change: impl Fn(&mut state::Assigned)) -> Result<()> {
+    fn change(
+        &self,
+        partitions: &[TopicPartition],
+        change: impl Fn(&mut state::Assigned),
+    ) -> Result<()> {
         let mut state = self.core.state.borrow_mut();
         if let Some(unknown) = partitions.iter().find(|key| !state.partitions.contains_key(*key)) {
             let message = format!("No current assignment for partition {unknown}");
@@ -219,19 +230,24 @@ impl Consumer {
     /// Returns up to `max.poll.records` records, or an empty batch after `timeout`. Cancel-safe.
     ///
     /// # Errors
-    /// A partition has no start offset, a batch is corrupt, or authorization fails. The other partitions continue with the next poll.
+    /// A partition has no start offset, a batch is corrupt, or authorization fails. The other
+    /// partitions continue with the next poll.
     pub async fn poll(&self, timeout: Duration) -> Result<Batch> {
         self.poll_until(self.core.cluster.now() + timeout, || false).await
     }
 
-    /// As [`Consumer::poll`], but it also returns without records once `is_done` holds. Positions move without records too: over
-    /// transaction markers, aborted records and empty batches.
-    pub(crate) async fn poll_until(&self, deadline: Tick, is_done: impl Fn() -> bool) -> Result<Batch> {
+    /// As [`Consumer::poll`], but it also returns without records once `is_done` holds. Positions
+    /// move without records too: over transaction markers, aborted records and empty batches.
+    pub(crate) async fn poll_until(
+        &self,
+        deadline: Tick,
+        is_done: impl Fn() -> bool,
+    ) -> Result<Batch> {
         Ok(self.wait(deadline, false, is_done).await?.into_records())
     }
 
-    /// Waits for the next poll result; all of the consumer's poll methods use this loop. With `reports_events`, it also returns at each
-    /// step of a rebalance.
+    /// Waits for the next poll result; all of the consumer's poll methods use this loop. With
+    /// `reports_events`, it also returns at each step of a rebalance.
     async fn wait(
         &self,
         deadline: Tick,
@@ -240,7 +256,8 @@ impl Consumer {
     ) -> Result<ConsumerEvent> {
         let _polling = Polling::begin(&self.core);
         if self.core.gave.take() {
-            // Yield, so that the next fetch can start even if the caller's poll loop never has to wait.
+            // Yield, so that the next fetch can start even if the caller's poll loop never has to
+            // wait.
             yield_now().await;
         }
         loop {
@@ -309,7 +326,8 @@ impl Consumer {
             self.core.cluster.runtime().timeout_at(deadline, arrived).await.map_err(|_| {
                 let ms = self.core.config.client.api_timeout_ms;
                 Error::timeout(format!(
-                    "Timeout of {ms}ms expired before the position for partition {partition} could be determined"
+                    "Timeout of {ms}ms expired before the position for partition {partition} could \
+                     be determined"
                 ))
             })?;
         }
@@ -321,7 +339,8 @@ impl Consumer {
         self.core.positions()
     }
 
-    /// The distance from the position to the end offset for this isolation level; `None` until both are known.
+    /// The distance from the position to the end offset for this isolation level; `None` until both
+    /// are known.
     #[must_use]
     pub fn lag(&self, partition: &TopicPartition) -> Option<i64> {
         let state = self.core.state.borrow();
@@ -333,7 +352,8 @@ impl Consumer {
         Some((end? - it.position?.offset).max(0))
     }
 
-    /// Looks up the offset that matches each partition's `OffsetSpec`, such as a timestamp, with a ListOffsets request.
+    /// Looks up the offset that matches each partition's `OffsetSpec`, such as a timestamp, with a
+    /// ListOffsets request.
     #[boxed]
     pub async fn list_offsets(
         &self,
@@ -378,13 +398,19 @@ impl Consumer {
                 self.core.cluster.refresh(&Topics::All, false, deadline).await
             })
             .await?;
-        let listing = |topic: headwater_protocol::messages::metadata_response::MetadataResponseTopic| {
-            Some(TopicListing { name: topic.name?, id: topic.topic_id, internal: topic.is_internal })
-        };
+        let listing =
+            |topic: headwater_protocol::messages::metadata_response::MetadataResponseTopic| {
+                Some(TopicListing {
+                    name: topic.name?,
+                    id: topic.topic_id,
+                    internal: topic.is_internal,
+                })
+            };
         Ok(response.topics.into_iter().filter_map(listing).collect())
     }
 
-    /// Commits the positions if auto-commit is enabled, leaves the group and closes the connections. Takes at most 30 seconds.
+    /// Commits the positions if auto-commit is enabled, leaves the group and closes the
+    /// connections. Takes at most 30 seconds.
     ///
     /// # Errors
     /// The commit fails. The consumer is closed regardless.
@@ -392,7 +418,8 @@ impl Consumer {
         self.end().await
     }
 
-    /// Commits, leaves the group and closes the connections like [`Consumer::close`], but through a shared reference.
+    /// Commits, leaves the group and closes the connections like [`Consumer::close`], but through a
+    /// shared reference.
     #[boxed]
     pub(crate) async fn end(&self) -> Result<()> {
         let outcome = self.end_reading(self.core.cluster.after_ms(CLOSE_MS)).await;
@@ -430,8 +457,8 @@ impl Core {
 
     fn group(&self) -> Result<&str> {
         self.config.group.as_deref().ok_or_else(|| {
-            let message = "To use the group management or offset commit APIs, you must provide a valid group.id in the \
-                           consumer configuration.";
+            let message = "To use the group management or offset commit APIs, you must provide a \
+                           valid group.id in the consumer configuration.";
             Error::new(ErrorKind::IllegalState, message)
         })
     }

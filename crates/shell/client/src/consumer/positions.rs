@@ -1,4 +1,5 @@
-//! Resolves fetch positions: committed offsets, offset resets, and validation after a leader change.
+//! Resolves fetch positions: committed offsets, offset resets, and validation after a leader
+//! change.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -19,17 +20,22 @@ use crate::net::routing::Target;
 use crate::net::spread::by_topic;
 use crate::position::LogPosition;
 
-/// Partitions with the value of their seek counter at the start of an offset lookup, so that a later seek invalidates the result.
+/// Partitions with the value of their seek counter at the start of an offset lookup, so that a
+/// later seek invalidates the result.
 type Versioned = BTreeMap<TopicPartition, u64>;
 
-/// Makes one attempt to initialize, reset or validate the fetch positions that need it. Returns whether any did.
+/// Makes one attempt to initialize, reset or validate the fetch positions that need it. Returns
+/// whether any did.
 pub(super) async fn resolve(core: &Rc<Core>) -> bool {
     let (mut committed, mut resets, mut checks) = (Versioned::new(), Vec::new(), Vec::new());
     {
         let state = core.state.borrow();
         let metadata = core.cluster.inner.metadata.borrow();
         for (key, it) in &state.partitions {
-            if it.failed || it.continuity != Continuity::Intact || core.cluster.now() < it.rest_until {
+            if it.failed
+                || it.continuity != Continuity::Intact
+                || core.cluster.now() < it.rest_until
+            {
                 continue;
             }
             match (it.position, it.reset) {
@@ -76,7 +82,8 @@ async fn begin(core: &Rc<Core>, mut keys: Versioned) {
                             found.insert(key, LogPosition::from(&it));
                         }
                         Ok(None) => {}
-                        // A failed lookup does not mean that no offset is committed. Retry instead of applying the reset policy.
+                        // A failed lookup does not mean that no offset is committed. Retry instead
+                        // of applying the reset policy.
                         Err(error) => {
                             keys.remove(&key);
                             core.back_off(&key);
@@ -85,7 +92,8 @@ async fn begin(core: &Rc<Core>, mut keys: Versioned) {
                     }
                 }
             }
-            // Back off without reporting retriable or membership errors; a fenced member also gets the error in its heartbeat response.
+            // Back off without reporting retriable or membership errors; a fenced member also gets
+            // the error in its heartbeat response.
             Err(error)
                 if error.retriable()
                     || (core.is_modern()
@@ -106,11 +114,14 @@ async fn begin(core: &Rc<Core>, mut keys: Versioned) {
         let position = found.get(&key).copied();
         let mut state = core.state.borrow_mut();
         let reports = state.reports_discontinuities;
-        let Some(it) = state.partitions.get_mut(&key).filter(|it| it.version == version) else { continue };
+        let Some(it) = state.partitions.get_mut(&key).filter(|it| it.version == version) else {
+            continue;
+        };
         if it.position.is_some() {
             continue;
         }
-        it.position = position.map(|found| Position { offset: found.offset, epoch: found.leader_epoch });
+        it.position =
+            position.map(|found| Position { offset: found.offset, epoch: found.leader_epoch });
         if let Some(position) = position.filter(|_| reports) {
             it.topic_id = position.topic_id;
         }
@@ -140,7 +151,12 @@ pub(super) fn apply_policy(core: &Core, key: &TopicPartition, position: Option<i
         _ if reports && position.is_some() => it.suspect(),
         Some(spec) => {
             if let Some(position) = position {
-                tracing::warn!(partition = %key, position, to = ?spec, "the fetch position is out of range; resetting the offset");
+                tracing::warn!(
+                    partition = %key,
+                    position,
+                    to = ?spec,
+                    "the fetch position is out of range; resetting the offset"
+                );
             }
             it.seek(it.position, Some(spec));
         }
@@ -148,7 +164,8 @@ pub(super) fn apply_policy(core: &Core, key: &TopicPartition, position: Option<i
             it.failed = true;
             let message = match position {
                 Some(offset) => format!(
-                    "Fetch position {offset} is out of range for partition {key} and no reset policy is configured"
+                    "Fetch position {offset} is out of range for partition {key} and no reset \
+                     policy is configured"
                 ),
                 None => format!("Undefined offset with no reset policy for partitions: [{key}]"),
             };
@@ -166,7 +183,9 @@ async fn reset(core: &Rc<Core>, resets: Vec<(TopicPartition, u64, OffsetSpec)>) 
     for (key, version, spec) in resets {
         let answer = answers.remove(&key);
         let mut state = core.state.borrow_mut();
-        let Some(it) = state.partitions.get_mut(&key).filter(|it| it.version == version) else { continue };
+        let Some(it) = state.partitions.get_mut(&key).filter(|it| it.version == version) else {
+            continue;
+        };
         match answer {
             Some(Ok(found)) if found.offset >= 0 => {
                 it.seek(Some(Position { offset: found.offset, epoch: found.leader_epoch }), None);
@@ -188,16 +207,21 @@ async fn reset(core: &Rc<Core>, resets: Vec<(TopicPartition, u64, OffsetSpec)>) 
     }
 }
 
-/// Validates positions with new leaders. A position after the end offset of its epoch means that the log was truncated (KIP-320).
+/// Validates positions with new leaders. A position after the end offset of its epoch means that
+/// the log was truncated (KIP-320).
 async fn validate(core: &Rc<Core>, checks: Vec<(TopicPartition, u64, Position, i32)>) {
-    let questions =
-        checks.iter().map(|(key, _, position, epoch)| (key.clone(), (position.epoch, *epoch))).collect();
+    let questions = checks
+        .iter()
+        .map(|(key, _, position, epoch)| (key.clone(), (position.epoch, *epoch)))
+        .collect();
     let mut answers = core.epoch_end_offsets(questions).await;
     let reports = core.state.borrow().reports_discontinuities;
     for (key, version, position, epoch) in checks {
         let answer = answers.remove(&key);
         let mut state = core.state.borrow_mut();
-        let Some(it) = state.partitions.get_mut(&key).filter(|it| it.version == version) else { continue };
+        let Some(it) = state.partitions.get_mut(&key).filter(|it| it.version == version) else {
+            continue;
+        };
         if it.position != Some(position) {
             continue;
         }
@@ -213,8 +237,9 @@ async fn validate(core: &Rc<Core>, checks: Vec<(TopicPartition, u64, Position, i
                 );
                 if core.config.reset == ResetPolicy::None {
                     it.failed = true;
-                    let message =
-                        format!("Detected log truncation with diverging offset {end} for partition {key}");
+                    let message = format!(
+                        "Detected log truncation with diverging offset {end} for partition {key}"
+                    );
                     state.tell(Error::new(ErrorKind::NoOffset, message));
                 } else {
                     it.seek(Some(Position { offset: end, epoch: end_epoch }), None);
@@ -225,10 +250,12 @@ async fn validate(core: &Rc<Core>, checks: Vec<(TopicPartition, u64, Position, i
                 drop(state);
                 apply_policy(core, &key, Some(position.offset));
             }
-            // The position is valid, but discard records buffered from an earlier leader, because they may have been truncated.
+            // The position is valid, but discard records buffered from an earlier leader, because
+            // they may have been truncated.
             Some(Ok(_)) if it.fetch_epoch < epoch => it.drop_fetched(),
             Some(Ok(_)) => {}
-            // Skip validation if the broker lacks OffsetForLeaderEpoch. Retriable errors are retried.
+            // Skip validation if the broker lacks OffsetForLeaderEpoch. Retriable errors are
+            // retried.
             Some(Err(error)) if !error.retriable() => {}
             _ => {
                 it.checked_epoch = -1;
@@ -249,8 +276,8 @@ impl Core {
         }
     }
 
-    /// Sends OffsetForLeaderEpoch requests. For each partition, `epochs` holds the leader epoch to look up and the current leader epoch.
-    /// Each result is a leader epoch and its end offset.
+    /// Sends OffsetForLeaderEpoch requests. For each partition, `epochs` holds the leader epoch to
+    /// look up and the current leader epoch. Each result is a leader epoch and its end offset.
     pub(super) async fn epoch_end_offsets(
         &self,
         epochs: Vec<(TopicPartition, (i32, i32))>,
@@ -260,7 +287,11 @@ impl Core {
             .cluster
             .spread("offsetForLeaderEpoch", epochs, deadline, async |link, batch| {
                 let partition = |(partition, (leader_epoch, current)): (i32, (i32, i32))| {
-                    OffsetForLeaderPartition { partition, current_leader_epoch: current, leader_epoch }
+                    OffsetForLeaderPartition {
+                        partition,
+                        current_leader_epoch: current,
+                        leader_epoch,
+                    }
                 };
                 let topic = |(topic, partitions): (String, Vec<_>)| OffsetForLeaderTopic {
                     topic,
@@ -273,7 +304,10 @@ impl Core {
                 for topic in response.topics {
                     for it in topic.partitions {
                         let key = crate::admin::partition(&topic.topic, it.partition);
-                        ends.push((key, check(it.error_code).map(|()| (it.leader_epoch, it.end_offset))));
+                        ends.push((
+                            key,
+                            check(it.error_code).map(|()| (it.leader_epoch, it.end_offset)),
+                        ));
                     }
                 }
                 Ok(ends)
@@ -294,12 +328,16 @@ impl Core {
             .attempts("committed", deadline, async || {
                 let link = self.cluster.route(&target, deadline).await?;
                 let asker = self.asker();
-                let answer =
-                    self.cluster.fetch_offsets(&link, group, Some(partitions), true, &asker, deadline).await;
+                let answer = self
+                    .cluster
+                    .fetch_offsets(&link, group, Some(partitions), true, &asker, deadline)
+                    .await;
                 let answer = answer.and_then(|answers| {
                     let unstable = |error: &Error| error.is(ErrorCode::UnstableOffsetCommit);
-                    let waits =
-                        answers.iter().filter_map(|(_, it)| it.as_ref().err()).find(|it| unstable(it));
+                    let waits = answers
+                        .iter()
+                        .filter_map(|(_, it)| it.as_ref().err())
+                        .find(|it| unstable(it));
                     waits.map_or(Ok(()), |error| Err(error.clone())).map(|()| answers)
                 });
                 if answer.as_ref().is_err_and(|error| {
@@ -308,8 +346,11 @@ impl Core {
                     self.cluster.lost(&target);
                 }
                 match answer {
-                    // Make STALE_MEMBER_EPOCH retriable, because the next heartbeat returns the new member epoch.
-                    Err(error) if error.is(ErrorCode::StaleMemberEpoch) && self.identity().is_some() => {
+                    // Make STALE_MEMBER_EPOCH retriable, because the next heartbeat returns the new
+                    // member epoch.
+                    Err(error)
+                        if error.is(ErrorCode::StaleMemberEpoch) && self.identity().is_some() =>
+                    {
                         Err(Error::timeout(error.message()))
                     }
                     answer => answer,

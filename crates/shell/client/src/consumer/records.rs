@@ -8,8 +8,8 @@ use headwater_base::{PartitionIndex, TopicPartition, Uuid};
 use super::stream::SharedRecord;
 use crate::machine::decode::{BatchInfo, StoredRecord};
 
-/// The records of one poll, in order within each partition. They borrow from the fetch responses; nothing is copied until
-/// [`ConsumedRecord::to_owned`]. A batch may move to another thread.
+/// The records of one poll, in order within each partition. They borrow from the fetch responses;
+/// nothing is copied until [`ConsumedRecord::to_owned`]. A batch may move to another thread.
 #[derive(Debug, Default)]
 pub struct Batch {
     pub(super) parts: VecDeque<Part>,
@@ -74,7 +74,10 @@ impl Batch {
         let split = |Part { topic, partition, records }| {
             let shared = |located| SharedRecord::new(Arc::clone(&topic), partition, located);
             let records = records.into_iter().map(shared).collect();
-            (TopicPartition { topic: topic.to_string(), partition: PartitionIndex(partition) }, records)
+            (
+                TopicPartition { topic: topic.to_string(), partition: PartitionIndex(partition) },
+                records,
+            )
         };
         self.parts.into_iter().map(split).collect()
     }
@@ -142,13 +145,15 @@ impl<'a> ConsumedRecord<'a> {
         self.located.log_append_time
     }
 
-    /// The id of the topic when the record was fetched. It is zero for a share consumer, and with brokers before Kafka 3.1.
+    /// The id of the topic when the record was fetched. It is zero for a share consumer, and with
+    /// brokers before Kafka 3.1.
     #[must_use]
     pub fn topic_id(&self) -> Uuid {
         self.located.source.topic_id
     }
 
-    /// The header of the batch that the record was written in, including its producer and compression.
+    /// The header of the batch that the record was written in, including its producer and
+    /// compression.
     #[must_use]
     pub fn batch_info(&self) -> &'a BatchInfo {
         &self.located.source.info
@@ -193,7 +198,9 @@ impl<'a> ConsumedRecord<'a> {
     #[must_use]
     pub fn owned_headers(&self) -> Vec<(String, Option<Vec<u8>>)> {
         self.headers()
-            .map(|(key, value)| (String::from_utf8_lossy(key).into_owned(), value.map(<[u8]>::to_vec)))
+            .map(|(key, value)| {
+                (String::from_utf8_lossy(key).into_owned(), value.map(<[u8]>::to_vec))
+            })
             .collect()
     }
 }

@@ -26,24 +26,27 @@ pub(super) struct Position {
     pub(super) epoch: i32,
 }
 
-/// What the consumer postpones until the next poll after reporting a newly assigned partition to the application: fetching, and possibly
-/// the lookup of its position.
+/// What the consumer postpones until the next poll after reporting a newly assigned partition to
+/// the application: fetching, and possibly the lookup of its position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum DeferredWork {
     Nothing,
-    /// Only fetching is deferred. The partition's position is still looked up, because the application has requested it.
+    /// Only fetching is deferred. The partition's position is still looked up, because the
+    /// application has requested it.
     Fetches,
-    /// Defers the partition's position lookup as well as its fetches, because the lookup fails without a committed offset or a reset
-    /// policy.
+    /// Defers the partition's position lookup as well as its fetches, because the lookup fails
+    /// without a committed offset or a reset policy.
     Everything,
 }
 
-/// Whether the consumer's position still matches the partition's log, which may have been truncated or recreated. Always `Intact` unless
-/// the application asked for such discontinuities to be reported.
+/// Whether the consumer's position still matches the partition's log, which may have been truncated
+/// or recreated. Always `Intact` unless the application asked for such discontinuities to be
+/// reported.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Continuity {
     Intact,
-    /// The position may be invalid. Nothing is fetched until it has been compared with the leader's log.
+    /// The position may be invalid. Nothing is fetched until it has been compared with the leader's
+    /// log.
     Suspect,
     /// The position is invalid, and polls fail until the application seeks.
     Broken(Box<Discontinuity>),
@@ -129,7 +132,8 @@ impl Assigned {
         }
     }
 
-    /// Discards the partition's fetched records, and stops fetching until the position has been checked against the leader's log.
+    /// Discards the partition's fetched records, and stops fetching until the position has been
+    /// checked against the leader's log.
     pub(super) fn suspect(&mut self) {
         self.drop_fetched();
         self.continuity = Continuity::Suspect;
@@ -152,26 +156,32 @@ impl Assigned {
         self.in_flight = false;
     }
 
-    /// The partition's next fetch offset; `None` if it must not be fetched now, for example while it is paused or backing off.
+    /// The partition's next fetch offset; `None` if it must not be fetched now, for example while
+    /// it is paused or backing off.
     pub(super) fn fetch_offset(&self, now: Tick) -> Option<i64> {
         let position = self.position.filter(|_| self.continuity == Continuity::Intact)?;
         let idle = !self.paused && !self.in_flight && !self.failed && self.reset.is_none();
-        if !idle || self.hold != DeferredWork::Nothing || self.fetched.len() >= AHEAD || now < self.rest_until
+        if !idle
+            || self.hold != DeferredWork::Nothing
+            || self.fetched.len() >= AHEAD
+            || now < self.rest_until
         {
             return None;
         }
         Some(self.fetched.back().map_or(position.offset, Fetched::end))
     }
 
-    /// The next offset to fetch ([`Assigned::fetch_offset`]); `None` until the position has been validated with the leader of this epoch.
+    /// The next offset to fetch ([`Assigned::fetch_offset`]); `None` until the position has been
+    /// validated with the leader of this epoch.
     pub(super) fn fetch_offset_in_epoch(&mut self, leader_epoch: i32, now: Tick) -> Option<i64> {
-        // Discard the buffered records after a leader change: only the position gets validated, and the new leader may lack the records
-        // after it.
+        // Discard the buffered records after a leader change: only the position gets validated, and
+        // the new leader may lack the records after it.
         if leader_epoch > self.fetch_epoch && !self.fetched.is_empty() {
             self.drop_fetched();
         }
         let epoch = self.position?.epoch;
-        self.fetch_offset(now).filter(|_| epoch < 0 || leader_epoch <= self.checked_epoch.max(epoch))
+        self.fetch_offset(now)
+            .filter(|_| epoch < 0 || leader_epoch <= self.checked_epoch.max(epoch))
     }
 }
 
@@ -181,10 +191,12 @@ pub(super) struct State {
     pub(super) partitions: BTreeMap<TopicPartition, Assigned>,
     /// Errors for the next polls to return.
     pub(super) errors: VecDeque<Error>,
-    /// A round-robin counter that selects the assigned partition from which the next poll takes records first.
+    /// A round-robin counter that selects the assigned partition from which the next poll takes
+    /// records first.
     pub(super) turn: usize,
     pub(super) next_version: u64,
-    /// Whether the application polls partitions individually, and so may consume them at different rates.
+    /// Whether the application polls partitions individually, and so may consume them at different
+    /// rates.
     pub(super) is_polled_by_partition: bool,
     pub(super) reports_discontinuities: bool,
     /// Whether any partition may have a log discontinuity. If false, polls skip the search for one.
@@ -195,11 +207,12 @@ pub(super) struct State {
 const MAX_ERRORS: usize = 100;
 
 impl State {
-    /// The error that the next poll returns, if any. An invalid-position error (a discontinuity) is repeated until the application
-    /// resolves it.
+    /// The error that the next poll returns, if any. An invalid-position error (a discontinuity) is
+    /// repeated until the application resolves it.
     pub(super) fn next_error(&mut self) -> Option<Error> {
         if self.may_have_discontinuity {
-            if let Some(discontinuity) = self.partitions.values().find_map(Assigned::discontinuity) {
+            if let Some(discontinuity) = self.partitions.values().find_map(Assigned::discontinuity)
+            {
                 return Some(discontinuity.clone().into());
             }
             self.may_have_discontinuity = false;

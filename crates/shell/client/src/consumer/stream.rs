@@ -16,11 +16,13 @@ use super::{Consumer, Core};
 use crate::error::Result;
 use crate::machine::decode::StoredRecord;
 
-/// The maximum time that the record stream waits for records before it checks again for rebalance work.
+/// The maximum time that the record stream waits for records before it checks again for rebalance
+/// work.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// A record without a lifetime, like [`OwnedRecord`], that shares the response buffer with the other records of its fetch. Nothing is
-/// copied, and the whole buffer stays in memory while one record is kept.
+/// A record without a lifetime, like [`OwnedRecord`], that shares the response buffer with the
+/// other records of its fetch. Nothing is copied, and the whole buffer stays in memory while one
+/// record is kept.
 #[derive(Clone, Debug)]
 pub struct SharedRecord {
     pub(super) topic: Arc<str>,
@@ -102,14 +104,17 @@ impl SharedRecord {
     }
 }
 
-/// The stream of records returned by [`Consumer::stream`] and [`Consumer::into_stream`]. It ends only when the consumer is closed.
+/// The stream of records returned by [`Consumer::stream`] and [`Consumer::into_stream`]. It ends
+/// only when the consumer is closed.
 ///
-/// The position advances with each returned record and never beyond it, so a pending read or the stream itself may be dropped at any
-/// time. [`Consumer::commit`] covers the returned records; auto-commit does once the next record is requested. An error does not end
-/// the stream: a partition's error is returned once, and the other partitions continue.
+/// The position advances with each returned record and never beyond it, so a pending read or the
+/// stream itself may be dropped at any time. [`Consumer::commit`] covers the returned records;
+/// auto-commit does once the next record is requested. An error does not end the stream: a
+/// partition's error is returned once, and the other partitions continue.
 pub struct RecordStream<C> {
     consumer: C,
-    /// The future that wakes the stream when records may have arrived; set only while no record is available.
+    /// The future that wakes the stream when records may have arrived; set only while no record is
+    /// available.
     waiting: Option<Pin<Box<dyn Future<Output = ()>>>>,
 }
 
@@ -120,8 +125,8 @@ impl<C> fmt::Debug for RecordStream<C> {
 }
 
 impl Consumer {
-    /// The records as a [`Stream`]. The consumer remains usable, for example to pause, read positions or commit. Polls and streams may
-    /// be mixed; each record is returned once.
+    /// The records as a [`Stream`]. The consumer remains usable, for example to pause, read
+    /// positions or commit. Polls and streams may be mixed; each record is returned once.
     ///
     /// ```no_run
     /// # async fn f(consumer: headwater_client::Consumer) -> headwater_client::Result<()> {
@@ -181,8 +186,8 @@ impl<C: Borrow<Consumer> + Unpin> Stream for RecordStream<C> {
                 return Poll::Ready(None);
             }
             if core.gave.take() {
-                // All records of a fetch have been returned. Yield to the executor, so that the next fetch can start even if the
-                // consuming task never waits.
+                // All records of a fetch have been returned. Yield to the executor, so that the
+                // next fetch can start even if the consuming task never waits.
                 context.waker().wake_by_ref();
                 return Poll::Pending;
             }

@@ -24,8 +24,8 @@ pub(super) enum Subscription {
 const MAX_PATTERN_BYTES: usize = 1 << 20;
 
 impl Consumer {
-    /// Subscribes to these topics and joins the group `group.id`. The assignment changes only inside polls. An empty list ends the
-    /// membership.
+    /// Subscribes to these topics and joins the group `group.id`. The assignment changes only
+    /// inside polls. An empty list ends the membership.
     ///
     /// # Errors
     /// [`ErrorKind::IllegalState`] without a group, [`ErrorKind::Config`] for an empty name.
@@ -45,8 +45,9 @@ impl Consumer {
         self.core.subscribe(Subscription::Names(names))
     }
 
-    /// As [`Consumer::subscribe`], for topics whose names match, including those created later (`metadata.max.age.ms`). Internal topics
-    /// are excluded unless `exclude.internal.topics` is false.
+    /// As [`Consumer::subscribe`], for topics whose names match, including those created later
+    /// (`metadata.max.age.ms`). Internal topics are excluded unless `exclude.internal.topics` is
+    /// false.
     ///
     /// # Errors
     /// As [`Consumer::subscribe`].
@@ -54,8 +55,9 @@ impl Consumer {
         self.core.subscribe(Subscription::Matching(Rc::new(matches)))
     }
 
-    /// As [`Consumer::subscribe_matching`], for topics whose whole names match a regular expression (`Consumer.subscribe(Pattern)`).
-    /// The client does the matching, with either protocol. Java's backreferences and lookaround are not supported.
+    /// As [`Consumer::subscribe_matching`], for topics whose whole names match a regular expression
+    /// (`Consumer.subscribe(Pattern)`). The client does the matching, with either protocol. Java's
+    /// backreferences and lookaround are not supported.
     ///
     /// # Errors
     /// [`ErrorKind::Config`] for an invalid expression; otherwise as [`Consumer::subscribe`].
@@ -64,17 +66,20 @@ impl Consumer {
             let message = "Topic pattern to subscribe to cannot be empty";
             return Err(Error::new(ErrorKind::Config, message));
         }
-        let whole =
-            regex::RegexBuilder::new(&format!("^(?:{pattern})$")).size_limit(MAX_PATTERN_BYTES).build();
-        // Also compile the pattern alone, so that an unbalanced parenthesis cannot close the enclosing group.
+        let whole = regex::RegexBuilder::new(&format!("^(?:{pattern})$"))
+            .size_limit(MAX_PATTERN_BYTES)
+            .build();
+        // Also compile the pattern alone, so that an unbalanced parenthesis cannot close the
+        // enclosing group.
         let whole = Regex::new(pattern).and(whole).map_err(|error| {
             Error::new(ErrorKind::Config, format!("The pattern {pattern} cannot be read: {error}"))
         })?;
         self.subscribe_matching(move |name| whole.is_match(name))
     }
 
-    /// As [`Consumer::subscribe`], for topics whose whole names match an RE2 expression that the coordinator resolves
-    /// (`Consumer.subscribe(SubscriptionPattern)`). Requires `group.protocol=consumer`. An invalid expression fails the next poll with
+    /// As [`Consumer::subscribe`], for topics whose whole names match an RE2 expression that the
+    /// coordinator resolves (`Consumer.subscribe(SubscriptionPattern)`). Requires
+    /// `group.protocol=consumer`. An invalid expression fails the next poll with
     /// INVALID_REGULAR_EXPRESSION.
     ///
     /// # Errors
@@ -82,8 +87,8 @@ impl Consumer {
     pub fn subscribe_re2(&self, pattern: &str) -> Result<()> {
         self.core.group()?;
         if !self.core.is_modern() {
-            let message = "Subscribe to RE2/J pattern is not supported when using the CLASSIC protocol defined in config \
-                           group.protocol";
+            let message = "Subscribe to RE2/J pattern is not supported when using the CLASSIC \
+                           protocol defined in config group.protocol";
             return Err(Error::new(ErrorKind::UnsupportedVersion, message));
         }
         if pattern.is_empty() {
@@ -120,7 +125,8 @@ impl Consumer {
         outcome
     }
 
-    /// The generation, or the member's epoch in the consumer protocol, and the member's id, while it is a member.
+    /// The generation, or the member's epoch in the consumer protocol, and the member's id, while
+    /// it is a member.
     #[must_use]
     pub fn membership(&self) -> Option<(i32, String)> {
         let group = self.core.member.as_ref()?;

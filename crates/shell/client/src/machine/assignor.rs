@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_base::{PartitionIndex, TopicPartition};
 use headwater_protocol::data::consumer_protocol_assignment::{self, ConsumerProtocolAssignment};
-use headwater_protocol::data::consumer_protocol_subscription::{self, ConsumerProtocolSubscription};
+use headwater_protocol::data::consumer_protocol_subscription::{
+    self, ConsumerProtocolSubscription,
+};
 use headwater_protocol::{Reader, Writer};
 
 /// A partition assignment strategy.
@@ -16,7 +18,8 @@ pub enum Assignor {
     RoundRobin,
     /// Assigns partitions evenly, moving as few as possible (`StickyAssignor`).
     Sticky,
-    /// As `Sticky`, but a partition is revoked before it is reassigned (`CooperativeStickyAssignor`).
+    /// As `Sticky`, but a partition is revoked before it is reassigned
+    /// (`CooperativeStickyAssignor`).
     CooperativeSticky,
 }
 
@@ -65,11 +68,17 @@ impl Assignor {
 
     /// Encodes a member's subscription for this assignor, without a rack.
     #[must_use]
-    pub fn subscription(self, topics: &[String], owned: &[TopicPartition], generation: i32) -> Vec<u8> {
+    pub fn subscription(
+        self,
+        topics: &[String],
+        owned: &[TopicPartition],
+        generation: i32,
+    ) -> Vec<u8> {
         self.subscription_in(None, topics, owned, generation)
     }
 
-    /// Encodes a member's subscription like [`Assignor::subscription`], including its rack (`client.rack`, KIP-881).
+    /// Encodes a member's subscription like [`Assignor::subscription`], including its rack
+    /// (`client.rack`, KIP-881).
     #[must_use]
     pub fn subscription_in(
         self,
@@ -84,9 +93,13 @@ impl Assignor {
             Assignor::Sticky => Some(sticky_data(owned, generation)),
             Assignor::CooperativeSticky => Some(generation.to_be_bytes().to_vec()),
         };
-        // Report owned partitions only for the cooperative assignor; eager members revoke all partitions before they join.
+        // Report owned partitions only for the cooperative assignor; eager members revoke all
+        // partitions before they join.
         let kept = if self == Assignor::CooperativeSticky { owned } else { &[] };
-        let part = |(topic, partitions)| consumer_protocol_subscription::TopicPartition { topic, partitions };
+        let part = |(topic, partitions)| consumer_protocol_subscription::TopicPartition {
+            topic,
+            partitions,
+        };
         let message = ConsumerProtocolSubscription {
             topics: topics.to_vec(),
             user_data,
@@ -96,7 +109,8 @@ impl Assignor {
         };
         let mut writer = Writer::new();
         writer.i16(VERSION);
-        // Ignore the result. Encoding the subscription cannot fail: topic names are short, and this version has all its fields.
+        // Ignore the result. Encoding the subscription cannot fail: topic names are short, and this
+        // version has all its fields.
         let _ = message.encode(&mut writer, VERSION);
         writer.into_bytes()
     }
@@ -118,7 +132,8 @@ impl Assignor {
                     (owned, generation) = read_sticky_data(data).unwrap_or((owned, generation))
                 }
                 Assignor::CooperativeSticky if generation < 0 => {
-                    generation = data.first_chunk::<4>().map_or(-1, |bytes| i32::from_be_bytes(*bytes));
+                    generation =
+                        data.first_chunk::<4>().map_or(-1, |bytes| i32::from_be_bytes(*bytes));
                 }
                 _ => {}
             }
@@ -167,7 +182,8 @@ fn by_topic(partitions: &[TopicPartition]) -> BTreeMap<String, Vec<i32>> {
     topics
 }
 
-/// Encodes the subscription user data of `StickyAssignor`: the owned partitions by topic, and the generation.
+/// Encodes the subscription user data of `StickyAssignor`: the owned partitions by topic, and the
+/// generation.
 fn sticky_data(owned: &[TopicPartition], generation: i32) -> Vec<u8> {
     let mut writer = Writer::new();
     let topics = by_topic(owned);
@@ -188,7 +204,8 @@ fn read_sticky_data(bytes: &[u8]) -> Option<(Vec<TopicPartition>, i32)> {
         let topic = reader.string(false);
         for _ in 0..reader.i32() {
             owned.push(at(&topic, reader.i32()));
-            // Stop as soon as the input ends, because the encoded topic and partition counts are untrusted.
+            // Stop as soon as the input ends, because the encoded topic and partition counts are
+            // untrusted.
             if reader.error().is_some() {
                 return None;
             }
@@ -204,7 +221,8 @@ fn read_sticky_data(bytes: &[u8]) -> Option<(Vec<TopicPartition>, i32)> {
 /// Encodes a member's assignment.
 #[must_use]
 pub fn write_assignment(partitions: &[TopicPartition]) -> Vec<u8> {
-    let part = |(topic, partitions)| consumer_protocol_assignment::TopicPartition { topic, partitions };
+    let part =
+        |(topic, partitions)| consumer_protocol_assignment::TopicPartition { topic, partitions };
     let message = ConsumerProtocolAssignment {
         assigned_partitions: by_topic(partitions).into_iter().map(part).collect(),
         user_data: None,
@@ -235,7 +253,8 @@ type Shares = BTreeMap<String, Vec<TopicPartition>>;
 
 fn range(members: &[&Member], topics: &BTreeMap<String, i32>, result: &mut Shares) {
     for (topic, count) in topics {
-        let readers: Vec<&&Member> = members.iter().filter(|it| it.topics.contains(topic)).collect();
+        let readers: Vec<&&Member> =
+            members.iter().filter(|it| it.topics.contains(topic)).collect();
         let many = readers.len() as i32;
         let mut next = 0;
         for (index, reader) in readers.iter().enumerate() {
@@ -257,14 +276,17 @@ fn round_robin(members: &[&Member], topics: &BTreeMap<String, i32>, result: &mut
             while !members[turn % members.len()].topics.contains(topic) {
                 turn += 1;
             }
-            result.entry(members[turn % members.len()].id.clone()).or_default().push(at(topic, index));
+            result
+                .entry(members[turn % members.len()].id.clone())
+                .or_default()
+                .push(at(topic, index));
             turn += 1;
         }
     }
 }
 
-/// For each partition, the members that claim to own it in the highest claimed generation. Older claims are invalid, and so are
-/// conflicting claims of the same generation.
+/// For each partition, the members that claim to own it in the highest claimed generation. Older
+/// claims are invalid, and so are conflicting claims of the same generation.
 fn claims<'a>(members: &[&'a Member]) -> BTreeMap<&'a TopicPartition, Vec<usize>> {
     let mut claims: BTreeMap<&TopicPartition, (i32, Vec<usize>)> = BTreeMap::new();
     for (index, member) in members.iter().enumerate() {
@@ -281,11 +303,14 @@ fn claims<'a>(members: &[&'a Member]) -> BTreeMap<&'a TopicPartition, Vec<usize>
     claims.into_iter().map(|(key, (_, owners))| (key, owners)).collect()
 }
 
-/// Computes a sticky assignment. Members keep their partitions, and unowned ones go to the least loaded members. Partitions then move
-/// from more loaded to less loaded members for as long as that improves the balance.
+/// Computes a sticky assignment. Members keep their partitions, and unowned ones go to the least
+/// loaded members. Partitions then move from more loaded to less loaded members for as long as that
+/// improves the balance.
 fn sticky(members: &[&Member], topics: &BTreeMap<String, i32>, result: &mut Shares) {
-    let mut free: BTreeSet<TopicPartition> =
-        topics.iter().flat_map(|(topic, count)| (0..*count).map(|index| at(topic, index))).collect();
+    let mut free: BTreeSet<TopicPartition> = topics
+        .iter()
+        .flat_map(|(topic, count)| (0..*count).map(|index| at(topic, index)))
+        .collect();
     let mut shares: Vec<BTreeSet<TopicPartition>> = vec![BTreeSet::new(); members.len()];
     for (key, owners) in claims(members) {
         if let [owner] = owners[..]
@@ -296,15 +321,21 @@ fn sticky(members: &[&Member], topics: &BTreeMap<String, i32>, result: &mut Shar
         }
     }
     let readers = |topic: &str| -> Vec<usize> {
-        (0..members.len()).filter(|index| members[*index].topics.iter().any(|it| it == topic)).collect()
+        (0..members.len())
+            .filter(|index| members[*index].topics.iter().any(|it| it == topic))
+            .collect()
     };
-    let by_name: BTreeMap<&String, Vec<usize>> = topics.keys().map(|topic| (topic, readers(topic))).collect();
+    let by_name: BTreeMap<&String, Vec<usize>> =
+        topics.keys().map(|topic| (topic, readers(topic))).collect();
     let kept = shares.clone();
     let mut free: Vec<TopicPartition> = free.into_iter().collect();
-    // Assign the partitions with the fewest subscribers first, preferring members with few alternatives.
+    // Assign the partitions with the fewest subscribers first, preferring members with few
+    // alternatives.
     free.sort_by_key(|key| by_name.get(&key.topic).map_or(0, Vec::len));
-    let reach: Vec<i32> =
-        members.iter().map(|it| it.topics.iter().filter_map(|topic| topics.get(topic)).sum()).collect();
+    let reach: Vec<i32> = members
+        .iter()
+        .map(|it| it.topics.iter().filter_map(|topic| topics.get(topic)).sum())
+        .collect();
     for key in free {
         let readers = by_name.get(&key.topic).map_or(&[][..], Vec::as_slice);
         let least = readers.iter().min_by_key(|index| (shares[**index].len(), reach[**index]));
@@ -323,8 +354,9 @@ fn sticky(members: &[&Member], topics: &BTreeMap<String, i32>, result: &mut Shar
     }
 }
 
-/// Finds moves that improve the balance of two members. A partition goes to the less loaded member directly, or to an intermediate
-/// member that passes another one on. Shorter chains are found first.
+/// Finds moves that improve the balance of two members. A partition goes to the less loaded member
+/// directly, or to an intermediate member that passes another one on. Shorter chains are found
+/// first.
 fn improvement(
     shares: &[BTreeSet<TopicPartition>],
     kept: &[BTreeSet<TopicPartition>],
@@ -338,8 +370,8 @@ fn improvement(
     by_size.into_iter().find_map(|from| shortest_move_chain(from, shares, kept, readers, reach))
 }
 
-/// Finds the shortest sequence of partition moves between members whose net effect is that member `from` has one partition less, and a
-/// member that had at least two fewer partitions has one more.
+/// Finds the shortest sequence of partition moves between members whose net effect is that member
+/// `from` has one partition less, and a member that had at least two fewer partitions has one more.
 fn shortest_move_chain(
     from: usize,
     shares: &[BTreeSet<TopicPartition>],
@@ -354,7 +386,8 @@ fn shortest_move_chain(
     while !level.is_empty() {
         let mut next = Vec::new();
         for giver in level {
-            // Move newly assigned partitions first, then the highest ones, so that a member keeps its lowest partitions.
+            // Move newly assigned partitions first, then the highest ones, so that a member keeps
+            // its lowest partitions.
             let mut keys: Vec<&TopicPartition> = shares[giver].iter().rev().collect();
             keys.sort_by_key(|key| kept[giver].contains(*key));
             for key in keys {
@@ -370,7 +403,9 @@ fn shortest_move_chain(
             }
         }
         let light = next.iter().filter(|index| shares[**index].len() + 1 < shares[from].len());
-        if let Some(mut to) = light.min_by_key(|index| (shares[**index].len(), reach[**index])).copied() {
+        if let Some(mut to) =
+            light.min_by_key(|index| (shares[**index].len(), reach[**index])).copied()
+        {
             let mut moves = Vec::new();
             while to != from {
                 let (giver, key) = reached.remove(&to)?;
@@ -384,8 +419,8 @@ fn shortest_move_chain(
     None
 }
 
-/// For a cooperative rebalance, removes from each new assignment the partitions that another member must revoke first. Ownership reported
-/// for an older generation is ignored.
+/// For a cooperative rebalance, removes from each new assignment the partitions that another member
+/// must revoke first. Ownership reported for an older generation is ignored.
 fn give_up_first(members: &[&Member], result: &mut Shares) {
     let claims = claims(members);
     for (id, share) in result {
@@ -426,10 +461,19 @@ mod tests {
     fn range_and_round_robin_assignments() {
         let members = [member("b", &["t", "u"], &[], -1), member("a", &["t", "u"], &[], -1)];
         let topics = counts(&[("t", 3), ("u", 3)]);
-        assert_eq!(show(&Assignor::Range.assign(&members, &topics)), "a: t-0 t-1 u-0 u-1; b: t-2 u-2");
-        assert_eq!(show(&Assignor::RoundRobin.assign(&members, &topics)), "a: t-0 t-2 u-1; b: t-1 u-0 u-2");
-        let mixed =
-            [member("a", &["t"], &[], -1), member("b", &["t", "u"], &[], -1), member("c", &["v"], &[], -1)];
+        assert_eq!(
+            show(&Assignor::Range.assign(&members, &topics)),
+            "a: t-0 t-1 u-0 u-1; b: t-2 u-2"
+        );
+        assert_eq!(
+            show(&Assignor::RoundRobin.assign(&members, &topics)),
+            "a: t-0 t-2 u-1; b: t-1 u-0 u-2"
+        );
+        let mixed = [
+            member("a", &["t"], &[], -1),
+            member("b", &["t", "u"], &[], -1),
+            member("c", &["v"], &[], -1),
+        ];
         let shares = Assignor::RoundRobin.assign(&mixed, &counts(&[("t", 2), ("u", 2)]));
         assert_eq!(show(&shares), "a: t-0; b: t-1 u-0 u-1; c: ");
     }
@@ -439,14 +483,21 @@ mod tests {
         let members = [
             member("a", &["t"], &[("t", 0), ("t", 1), ("t", 2), ("t", 3)], 4),
             member("b", &["t"], &[], -1),
-            // Member `c` reports that it owned partition 0 in an older generation, which the assignor must ignore.
+            // Member `c` reports that it owned partition 0 in an older generation, which the
+            // assignor must ignore.
             member("c", &["t"], &[("t", 0)], 3),
         ];
         let topics = counts(&[("t", 6)]);
-        assert_eq!(show(&Assignor::Sticky.assign(&members, &topics)), "a: t-0 t-1; b: t-3 t-4; c: t-2 t-5");
+        assert_eq!(
+            show(&Assignor::Sticky.assign(&members, &topics)),
+            "a: t-0 t-1; b: t-3 t-4; c: t-2 t-5"
+        );
         let shares = Assignor::CooperativeSticky.assign(&members, &topics);
         let given: BTreeSet<&TopicPartition> = shares.values().flatten().collect();
-        assert!(!given.contains(&at("t", 3)) && !given.contains(&at("t", 2)), "given up first: {shares:?}");
+        assert!(
+            !given.contains(&at("t", 3)) && !given.contains(&at("t", 2)),
+            "given up first: {shares:?}"
+        );
     }
 
     #[test]
@@ -456,9 +507,14 @@ mod tests {
             let topics = counts(&[("a", random.below(6) as i32), ("b", random.below(9) as i32)]);
             let members: Vec<Member> = (0..=random.below(5))
                 .map(|index| {
-                    let owned = (0..random.below(5)).map(|_| at("b", random.below(9) as i32)).collect();
+                    let owned =
+                        (0..random.below(5)).map(|_| at("b", random.below(9) as i32)).collect();
                     let generation = random.below(3) as i32;
-                    Member { owned, generation, ..member(&format!("m{index}"), &["a", "b"], &[], 0) }
+                    Member {
+                        owned,
+                        generation,
+                        ..member(&format!("m{index}"), &["a", "b"], &[], 0)
+                    }
                 })
                 .collect();
             let total: i32 = topics.values().sum();

@@ -39,14 +39,16 @@ pub struct ConnectionMachine {
 }
 
 impl ConnectionMachine {
-    /// Creates the protocol state machine for a newly opened connection, before the broker's API versions are known.
+    /// Creates the protocol state machine for a newly opened connection, before the broker's API
+    /// versions are known.
     #[must_use]
     pub fn new(client_id: &str) -> ConnectionMachine {
         let machine = headwater_link::machine::ConnectionMachine::new(client_id);
         ConnectionMachine { machine, versions: None }
     }
 
-    /// Encodes the handshake request that must be sent before any other request on a new connection.
+    /// Encodes the handshake request that must be sent before any other request on a new
+    /// connection.
     ///
     /// # Errors
     /// When a client id is too long for the protocol.
@@ -66,7 +68,8 @@ impl ConnectionMachine {
         self.machine.in_flight()
     }
 
-    /// Encodes a request in the given version. Without a deadline, no response is expected (`acks=0`).
+    /// Encodes a request in the given version. Without a deadline, no response is expected
+    /// (`acks=0`).
     ///
     /// # Errors
     /// The version cannot express the request, or too many requests are in flight.

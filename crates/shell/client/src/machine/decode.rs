@@ -1,4 +1,5 @@
-//! Decodes fetched bytes into records: checksums, decompression, aborted transactions and positions.
+//! Decodes fetched bytes into records: checksums, decompression, aborted transactions and
+//! positions.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::fmt::Debug;
@@ -21,7 +22,8 @@ const MAX_BATCH: usize = 1 << 30;
 pub struct BatchInfo {
     /// The first offset of the batch as it was written; compaction may have removed that record.
     pub base_offset: i64,
-    /// The last offset in the batch header. It does not change if compaction removes the batch's last record.
+    /// The last offset in the batch header. It does not change if compaction removes the batch's
+    /// last record.
     pub last_offset: i64,
     /// The id of an idempotent or transactional producer, otherwise -1.
     pub producer_id: i64,
@@ -42,11 +44,12 @@ pub trait Buffer: Clone + Debug + Deref<Target = Vec<u8>> + From<Vec<u8>> {
     /// The shared handle through which each decoded record keeps its batch's buffer alive.
     type Source: Clone + Debug;
 
-    /// Wraps this buffer, which holds the uncompressed records of `batch`, in the shared reference that each decoded record keeps.
+    /// Wraps this buffer, which holds the uncompressed records of `batch`, in the shared reference
+    /// that each decoded record keeps.
     fn into_source(self, batch: &BatchView<'_>) -> Self::Source;
 
-    /// Stores the topic id in a batch's shared buffer handle, before the decoded records get their copies of it. Does nothing for handle
-    /// types that keep no topic id.
+    /// Stores the topic id in a batch's shared buffer handle, before the decoded records get their
+    /// copies of it. Does nothing for handle types that keep no topic id.
     fn set_topic_id(_source: &mut Self::Source, _topic_id: Uuid) {}
 }
 
@@ -92,7 +95,8 @@ impl Buffer for Rc<Vec<u8>> {
 
 /// A fetched record as the consumer buffers it: a reference into a shared record batch.
 pub(crate) type StoredRecord = RecordSpan<Arc<StoredBatch>>;
-/// A decoded record that refers to an `Rc` buffer and so stays on one thread. This alias is kept for API compatibility.
+/// A decoded record that refers to an `Rc` buffer and so stays on one thread. This alias is kept
+/// for API compatibility.
 pub type Located = RecordSpan<Rc<Vec<u8>>>;
 /// The single-threaded batch reader, kept for compatibility with the released API.
 pub type Fetched = BatchReader<Rc<Vec<u8>>>;
@@ -128,7 +132,8 @@ pub struct BatchReader<B: Buffer> {
     last_epoch: Option<i32>,
     /// The offset after the last complete batch.
     end: i64,
-    /// The producer id and first offset of each aborted transaction, by offset; `None` with `read_uncommitted`.
+    /// The producer id and first offset of each aborted transaction, by offset; `None` with
+    /// `read_uncommitted`.
     aborted: Option<VecDeque<(i64, i64)>>,
     aborting: BTreeSet<i64>,
     records: VecDeque<RecordSpan<B::Source>>,
@@ -138,8 +143,8 @@ pub struct BatchReader<B: Buffer> {
 }
 
 impl<B: Buffer> BatchReader<B> {
-    /// Reads the batches in `source[range]`, starting at offset `position`. With `aborted`, skips the records of aborted transactions
-    /// (`read_committed`).
+    /// Reads the batches in `source[range]`, starting at offset `position`. With `aborted`, skips
+    /// the records of aborted transactions (`read_committed`).
     #[must_use]
     pub fn new(
         source: B,
@@ -153,7 +158,10 @@ impl<B: Buffer> BatchReader<B> {
             VecDeque::from(aborted)
         });
         let walk = headwater_records::batches(&source[range.clone()]);
-        let end = walk.map_while(|batch| batch.ok()).last().map_or(position, |batch| batch.next_offset().0);
+        let end = walk
+            .map_while(|batch| batch.ok())
+            .last()
+            .map_or(position, |batch| batch.next_offset().0);
         Self {
             source,
             rest: range,
@@ -180,13 +188,15 @@ impl<B: Buffer> BatchReader<B> {
         self.records.front().map_or(self.position, |record| record.offset)
     }
 
-    /// The leader epoch for the consumer's position, taking transaction markers and aborted batches into account. With an earlier
-    /// record's epoch, the position could be past that epoch's end offset and look like a log truncation.
+    /// The leader epoch for the consumer's position, taking transaction markers and aborted batches
+    /// into account. With an earlier record's epoch, the position could be past that epoch's end
+    /// offset and look like a log truncation.
     pub(crate) fn last_epoch(&self) -> Option<i32> {
         self.last_epoch
     }
 
-    /// Decodes up to `most` records and appends them to `out`. Appends fewer only if the fetched data has no more.
+    /// Decodes up to `most` records and appends them to `out`. Appends fewer only if the fetched
+    /// data has no more.
     ///
     /// # Errors
     /// A damaged batch; the position stays before it.
@@ -271,10 +281,14 @@ impl<B: Buffer> BatchReader<B> {
         }
         if batch.is_control() {
             let mut space = Vec::new();
-            let mut records =
-                batch.records(scratch, &mut space, MAX_BATCH).map_err(|error| self.corrupt(&error))?;
+            let mut records = batch
+                .records(scratch, &mut space, MAX_BATCH)
+                .map_err(|error| self.corrupt(&error))?;
             let marker = records.next().and_then(|record| record.ok()).and_then(|record| {
-                TransactionMarker::parse(record.key.unwrap_or_default(), record.value.unwrap_or_default())
+                TransactionMarker::parse(
+                    record.key.unwrap_or_default(),
+                    record.value.unwrap_or_default(),
+                )
             });
             if marker.is_some_and(|marker| !marker.commit) {
                 self.aborting.remove(&producer);
@@ -291,8 +305,9 @@ impl<B: Buffer> BatchReader<B> {
         let mut found = Vec::new();
         let compressed = batch.codec() != Some(Codec::None);
         {
-            let records =
-                batch.records(scratch, &mut space, MAX_BATCH).map_err(|error| self.corrupt(&error))?;
+            let records = batch
+                .records(scratch, &mut space, MAX_BATCH)
+                .map_err(|error| self.corrupt(&error))?;
             for record in records {
                 let record = record.map_err(|error| self.corrupt(&error))?;
                 if record.offset.0 >= position {
@@ -305,13 +320,15 @@ impl<B: Buffer> BatchReader<B> {
         let mut source = buffer.into_source(batch);
         B::set_topic_id(&mut source, self.topic_id);
         let leader_epoch = batch.leader_epoch.0;
-        self.records
-            .extend(found.into_iter().map(|it| it.locate(base, &source, leader_epoch, log_append_time)));
+        self.records.extend(
+            found.into_iter().map(|it| it.locate(base, &source, leader_epoch, log_append_time)),
+        );
         Ok(())
     }
 }
 
-/// A decoded record whose key, value and headers are held as memory address ranges, until the buffer that contains them can be shared.
+/// A decoded record whose key, value and headers are held as memory address ranges, until the
+/// buffer that contains them can be shared.
 struct Borrowed {
     offset: i64,
     timestamp: i64,
@@ -333,12 +350,15 @@ impl Borrowed {
             timestamp: record.timestamp,
             key: record.key.map(place),
             value: record.value.map(place),
-            headers: record.headers().map(|header| (place(header.key), header.value.map(place))).collect(),
+            headers: record
+                .headers()
+                .map(|header| (place(header.key), header.value.map(place)))
+                .collect(),
         }
     }
 
-    /// Converts the memory addresses of a record's key, value and headers to byte ranges in the buffer that starts at address `base`. The
-    /// buffer must not have moved since decoding.
+    /// Converts the memory addresses of a record's key, value and headers to byte ranges in the
+    /// buffer that starts at address `base`. The buffer must not have moved since decoding.
     fn locate<S: Clone>(
         self,
         base: usize,
@@ -354,7 +374,11 @@ impl Borrowed {
             log_append_time,
             key: self.key.map(within),
             value: self.value.map(within),
-            headers: self.headers.into_iter().map(|(key, value)| (within(key), value.map(within))).collect(),
+            headers: self
+                .headers
+                .into_iter()
+                .map(|(key, value)| (within(key), value.map(within)))
+                .collect(),
             source: source.clone(),
         }
     }
@@ -378,8 +402,14 @@ mod tests {
             ..BatchOptions::default()
         });
         for index in base..base + count {
-            let headers = [Header { key: b"h", value: None }, Header { key: b"", value: Some(b"w") }];
-            builder.append(index * 10, Some(b"key"), Some(format!("v{index}").as_bytes()), &headers);
+            let headers =
+                [Header { key: b"h", value: None }, Header { key: b"", value: Some(b"w") }];
+            builder.append(
+                index * 10,
+                Some(b"key"),
+                Some(format!("v{index}").as_bytes()),
+                &headers,
+            );
         }
         builder.build()
     }
@@ -393,7 +423,8 @@ mod tests {
             control: true,
             ..BatchOptions::default()
         });
-        let value = TransactionMarker { commit: kind == ControlType::Commit, coordinator_epoch: 0 }.value();
+        let value =
+            TransactionMarker { commit: kind == ControlType::Commit, coordinator_epoch: 0 }.value();
         builder.append(1, Some(&kind.key()), Some(&value), &[]);
         builder.build()
     }
@@ -488,7 +519,8 @@ mod tests {
             }
             bytes.truncate(random.between(1, bytes.len() as u64) as usize);
             let range = 0..bytes.len();
-            let mut fetched = Fetched::new(Rc::new(bytes), range, 0, Some(Vec::new()), random.chance(2));
+            let mut fetched =
+                Fetched::new(Rc::new(bytes), range, 0, Some(Vec::new()), random.chance(2));
             let mut out = Vec::new();
             let _ = fetched.take(1_000, &mut Scratch::new(), &mut out);
         }

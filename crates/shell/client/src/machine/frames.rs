@@ -13,7 +13,8 @@ impl Frames {
         Frames(headwater_link::frames::Frames::new(limit))
     }
 
-    /// Returns the buffer to which the caller should append bytes read from the socket, and the maximum number to append.
+    /// Returns the buffer to which the caller should append bytes read from the socket, and the
+    /// maximum number to append.
     pub fn buffer(&mut self) -> (&mut Vec<u8>, usize) {
         self.0.buffer()
     }

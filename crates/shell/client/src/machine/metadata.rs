@@ -44,7 +44,8 @@ pub struct Topic {
     pub id: Uuid,
     /// Whether the topic is internal.
     pub internal: bool,
-    /// The partitions, sorted by index. Indexes run from 0 without gaps if the broker reported them all.
+    /// The partitions, sorted by index. Indexes run from 0 without gaps if the broker reported them
+    /// all.
     pub partitions: Vec<Partition>,
 }
 
@@ -68,7 +69,8 @@ pub struct Metadata {
     topics: BTreeMap<String, Topic>,
     /// Incremented for each applied Metadata response.
     pub generation: u64,
-    /// When all tracked topics were last refreshed, in milliseconds. A response for only some of them does not update it.
+    /// When all tracked topics were last refreshed, in milliseconds. A response for only some of
+    /// them does not update it.
     pub updated_at_ms: Option<u64>,
 }
 
@@ -106,7 +108,8 @@ impl Metadata {
         self.topics.keys().map(String::as_str)
     }
 
-    /// Applies a Metadata response. `all` means that all topics were requested, so absent topics are removed.
+    /// Applies a Metadata response. `all` means that all topics were requested, so absent topics
+    /// are removed.
     pub fn apply(&mut self, response: &MetadataResponse, all: bool, now_ms: u64) {
         self.generation += 1;
         if all || self.updated_at_ms.is_none() {
@@ -143,16 +146,20 @@ impl Metadata {
                 self.topics.remove(&name);
                 return;
             }
-            // Leave the cache unchanged on other errors: the response has no partitions for a topic that is being created or that the
-            // client may not describe.
+            // Leave the cache unchanged on other errors: the response has no partitions for a topic
+            // that is being created or that the client may not describe.
             _ => return,
         }
-        let old =
-            self.topics.get(&name).or_else(|| replaced.get(&name)).filter(|old| old.id == topic.topic_id);
+        let old = self
+            .topics
+            .get(&name)
+            .or_else(|| replaced.get(&name))
+            .filter(|old| old.id == topic.topic_id);
         let partition =
             |partition: &headwater_protocol::messages::metadata_response::MetadataResponsePartition| {
                 let known = old.and_then(|old| old.partition(partition.partition_index));
-                // Brokers learn of elections at different times, so ignore a leader epoch older than the cached one.
+                // Brokers learn of elections at different times, so ignore a leader epoch older
+                // than the cached one.
                 if let Some(known) = known.filter(|known| {
                     partition.leader_epoch >= 0 && known.leader_epoch > partition.leader_epoch
                 }) {
@@ -170,17 +177,21 @@ impl Metadata {
         let mut partitions: Vec<Partition> = topic.partitions.iter().map(partition).collect();
         partitions.sort_by_key(|partition| partition.index);
         partitions.dedup_by_key(|partition| partition.index);
-        let topic = Topic { name: name.clone(), id: topic.topic_id, internal: topic.is_internal, partitions };
+        let topic = Topic {
+            name: name.clone(),
+            id: topic.topic_id,
+            internal: topic.is_internal,
+            partitions,
+        };
         self.topics.insert(name, topic);
     }
 
     /// Applies a leader hint from a response (KIP-951), if its epoch is newer.
     pub fn leader_hint(&mut self, topic: &str, index: i32, leader: i32, leader_epoch: i32) -> bool {
         let known = self.brokers.contains_key(&leader);
-        let partition = self
-            .topics
-            .get_mut(topic)
-            .and_then(|topic| topic.partitions.iter_mut().find(|partition| partition.index == index));
+        let partition = self.topics.get_mut(topic).and_then(|topic| {
+            topic.partitions.iter_mut().find(|partition| partition.index == index)
+        });
         match partition {
             Some(partition) if known && leader_epoch > partition.leader_epoch => {
                 (partition.leader, partition.leader_epoch) = (Some(leader), leader_epoch);
@@ -193,7 +204,8 @@ impl Metadata {
     /// Marks the partition's leader as unknown until a response reports it.
     pub fn forget_leader(&mut self, topic: &str, index: i32) {
         if let Some(topic) = self.topics.get_mut(topic)
-            && let Some(partition) = topic.partitions.iter_mut().find(|partition| partition.index == index)
+            && let Some(partition) =
+                topic.partitions.iter_mut().find(|partition| partition.index == index)
         {
             partition.leader = None;
         }
@@ -234,12 +246,16 @@ mod tests {
     }
 
     fn response(topics: Vec<MetadataResponseTopic>) -> MetadataResponse {
-        let broker = |node_id| MetadataResponseBroker { node_id, host: "h".to_owned(), port: 1, rack: None };
+        let broker =
+            |node_id| MetadataResponseBroker { node_id, host: "h".to_owned(), port: 1, rack: None };
         MetadataResponse { brokers: vec![broker(1), broker(2)], topics, ..Default::default() }
     }
 
     fn leader(metadata: &Metadata, name: &str) -> Option<i32> {
-        metadata.topic(name).and_then(|topic| topic.partition(0)).and_then(|partition| partition.leader)
+        metadata
+            .topic(name)
+            .and_then(|topic| topic.partition(0))
+            .and_then(|partition| partition.leader)
     }
 
     #[test]

@@ -1,4 +1,5 @@
-//! The client's state machines, without sockets, clocks or tasks. Bytes, responses and times are passed in as values.
+//! The client's state machines, without sockets, clocks or tasks. Bytes, responses and times are
+//! passed in as values.
 
 pub mod assignor;
 pub use headwater_link::backoff;

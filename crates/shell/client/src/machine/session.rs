@@ -1,4 +1,5 @@
-//! Fetch sessions (KIP-227). The broker caches a consumer's partitions, so that a request lists only changes.
+//! Fetch sessions (KIP-227). The broker caches a consumer's partitions, so that a request lists
+//! only changes.
 //!
 //! | epoch | request | response |
 //! | --- | --- | --- |
@@ -46,7 +47,8 @@ pub struct Asked {
 }
 
 impl FetchSession {
-    /// Builds the next Fetch request's changes to the fetch session, so that the session contains exactly the `wanted` partitions.
+    /// Builds the next Fetch request's changes to the fetch session, so that the session contains
+    /// exactly the `wanted` partitions.
     pub fn ask(&mut self, wanted: BTreeMap<Key, Wanted>) -> Asked {
         let (mut named, mut forgotten) = (Vec::new(), Vec::new());
         for (key, now) in &wanted {
@@ -56,8 +58,8 @@ impl FetchSession {
         }
         if self.epoch != 0 {
             for (key, before) in &self.partitions {
-                // Remove partitions that are no longer wanted from the fetch session, and those of a recreated topic under its old topic
-                // id.
+                // Remove partitions that are no longer wanted from the fetch session, and those of
+                // a recreated topic under its old topic id.
                 if wanted.get(key).is_none_or(|now| now.topic_id != before.topic_id) {
                     forgotten.push((key.clone(), before.topic_id));
                 }
@@ -80,7 +82,8 @@ impl FetchSession {
         }
     }
 
-    /// Handles a missing or invalid response. The next request creates a new session and closes the old one.
+    /// Handles a missing or invalid response. The next request creates a new session and closes the
+    /// old one.
     pub fn lost(&mut self) {
         self.epoch = 0;
         self.partitions.clear();
@@ -96,7 +99,10 @@ impl FetchSession {
     /// Resolves a topic id to its name, using the partitions of the session's last Fetch request.
     #[must_use]
     pub fn topic(&self, id: Uuid) -> Option<&str> {
-        self.partitions.iter().find(|(_, wanted)| wanted.topic_id == id).map(|((topic, _), _)| topic.as_str())
+        self.partitions
+            .iter()
+            .find(|(_, wanted)| wanted.topic_id == id)
+            .map(|((topic, _), _)| topic.as_str())
     }
 }
 
@@ -106,15 +112,20 @@ mod tests {
 
     fn wanted(parts: &[(&str, i32, u128, i64)]) -> BTreeMap<Key, Wanted> {
         let one = |(topic, index, id, offset): &(&str, i32, u128, i64)| {
-            (((*topic).to_owned(), *index), Wanted { topic_id: Uuid(*id), offset: *offset, leader_epoch: 0 })
+            (
+                ((*topic).to_owned(), *index),
+                Wanted { topic_id: Uuid(*id), offset: *offset, leader_epoch: 0 },
+            )
         };
         parts.iter().map(one).collect()
     }
 
     #[allow(clippy::type_complexity)]
     fn names(asked: &Asked) -> (i32, Vec<(&str, i64)>, Vec<(&str, u128)>) {
-        let named = asked.named.iter().map(|((topic, _), it)| (topic.as_str(), it.offset)).collect();
-        let forgotten = asked.forgotten.iter().map(|((topic, _), id)| (topic.as_str(), id.0)).collect();
+        let named =
+            asked.named.iter().map(|((topic, _), it)| (topic.as_str(), it.offset)).collect();
+        let forgotten =
+            asked.forgotten.iter().map(|((topic, _), id)| (topic.as_str(), id.0)).collect();
         (asked.epoch, named, forgotten)
     }
 
@@ -134,7 +145,8 @@ mod tests {
 
     #[test]
     fn session_errors_start_a_new_session() {
-        for (code, id) in [(ErrorCode::FetchSessionIdNotFound, 0), (ErrorCode::InvalidFetchSessionEpoch, 99)]
+        for (code, id) in
+            [(ErrorCode::FetchSessionIdNotFound, 0), (ErrorCode::InvalidFetchSessionEpoch, 99)]
         {
             let mut session = FetchSession::default();
             session.ask(wanted(&[("a", 0, 1, 5)]));

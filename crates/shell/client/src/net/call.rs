@@ -24,7 +24,8 @@ impl Cluster {
         request: &R,
         deadline: Tick,
     ) -> Result<Answer> {
-        // Add a margin to the request timeout, so that a broker that applies the same timeout can respond first.
+        // Add a margin to the request timeout, so that a broker that applies the same timeout can
+        // respond first.
         let slack = Duration::from_millis(50);
         let receiver = link.send(version, request, &[], self.request_deadline(deadline) + slack)?;
         Ok(receiver.await.map_err(|_| Error::closed())??)
@@ -41,7 +42,8 @@ impl Cluster {
         Ok(self.exchange_raw(link, version, request, deadline).await?.decode::<R>()?)
     }
 
-    /// Sends a request with [`Cluster::exchange`] in the highest API version that the client and the broker both support.
+    /// Sends a request with [`Cluster::exchange`] in the highest API version that the client and
+    /// the broker both support.
     pub(crate) async fn ask<R: Request>(
         &self,
         link: &Link,
@@ -52,7 +54,8 @@ impl Cluster {
         self.exchange(link, version, request, deadline).await
     }
 
-    /// Builds a request from the broker's supported API versions, and sends it with [`Cluster::exchange`].
+    /// Builds a request from the broker's supported API versions, and sends it with
+    /// [`Cluster::exchange`].
     pub(crate) async fn ask_with<R: Request>(
         &self,
         link: &Link,
@@ -63,7 +66,8 @@ impl Cluster {
         self.exchange(link, version, &request, deadline).await
     }
 
-    /// Runs `attempt` until it succeeds, fails permanently, or the deadline passes. `name` identifies the call in error messages.
+    /// Runs `attempt` until it succeeds, fails permanently, or the deadline passes. `name`
+    /// identifies the call in error messages.
     pub(crate) async fn attempts<T>(
         &self,
         name: &str,
@@ -103,7 +107,9 @@ fn timed_out(name: &str, attempts: u32, last: &Error) -> Error {
         }
         _ => {
             let message = format!("Call {name} timed out after {attempts} attempt(s): {last}");
-            Error::timeout(message).with_reason(ErrorReason::CallTimedOut(name.to_owned())).caused_by(last)
+            Error::timeout(message)
+                .with_reason(ErrorReason::CallTimedOut(name.to_owned()))
+                .caused_by(last)
         }
     };
     error.with_written(last.may_have_been_written())

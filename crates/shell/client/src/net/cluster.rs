@@ -21,14 +21,18 @@ use crate::config::{ClientConfig, RecoveryStrategy};
 use crate::error::{Error, ErrorKind, ErrorReason, Result, check, check_with};
 use crate::machine::connection::MAX_IN_FLIGHT;
 use crate::machine::metadata::Metadata;
-use headwater_link::{Destination, Encryption, Link, LinkConfig, LinkErrorKind, Security, Versions};
+use headwater_link::{
+    Destination, Encryption, Link, LinkConfig, LinkErrorKind, Security, Versions,
+};
 use headwater_tls::Connector;
 
-/// Identifies a connection in the pool. It is the broker id for an ordinary connection, `-1 - index` for a bootstrap server, and
-/// `i32::MAX - id` for a broker in its role as coordinator.
+/// Identifies a connection in the pool. It is the broker id for an ordinary connection,
+/// `-1 - index` for a bootstrap server, and `i32::MAX - id` for a broker in its role as
+/// coordinator.
 pub(crate) type NodeKey = i32;
 
-/// Returns the connection pool key for a broker in its role as coordinator, so that coordinator requests get a separate connection.
+/// Returns the connection pool key for a broker in its role as coordinator, so that coordinator
+/// requests get a separate connection.
 fn as_coordinator(node: i32) -> NodeKey {
     i32::MAX - node
 }
@@ -66,7 +70,8 @@ pub(crate) struct Inner {
     pub(super) features: RefCell<Option<Rc<Versions>>>,
 }
 
-/// A handle to the connection pool, which clones share. It is bound to the core on which it was created.
+/// A handle to the connection pool, which clones share. It is bound to the core on which it was
+/// created.
 #[derive(Clone)]
 pub(crate) struct Cluster {
     pub(crate) inner: Rc<Inner>,
@@ -107,8 +112,8 @@ impl Cluster {
         Cluster { inner: Rc::new(inner) }
     }
 
-    /// Enables dedicated coordinator connections, for consumers. A broker responds to a connection's requests in order, so a
-    /// long-polling fetch would delay commits and heartbeats.
+    /// Enables dedicated coordinator connections, for consumers. A broker responds to a
+    /// connection's requests in order, so a long-polling fetch would delay commits and heartbeats.
     pub(crate) fn with_own_coordinator(self) -> Cluster {
         self.inner.own_coordinator.set(true);
         self
@@ -145,8 +150,8 @@ impl Cluster {
             return self.config().bootstrap.get((-1 - node) as usize).cloned();
         }
         let metadata = self.inner.metadata.borrow();
-        // Try the connection key as a broker id, then as a coordinator key (`i32::MAX` minus the id). Broker ids are never high enough
-        // for the two to collide.
+        // Try the connection key as a broker id, then as a coordinator key (`i32::MAX` minus the
+        // id). Broker ids are never high enough for the two to collide.
         let broker = metadata.broker(node).or_else(|| metadata.broker(as_coordinator(node)))?;
         Some(HostPort { host: broker.host.clone(), port: broker.port })
     }
@@ -157,8 +162,8 @@ impl Cluster {
         self.connection(if own { as_coordinator(node) } else { node }, deadline).await
     }
 
-    /// Returns a connection to the node, which may still be connecting. During the reconnect back-off, the inner `Err` gives the time at
-    /// which it ends.
+    /// Returns a connection to the node, which may still be connecting. During the reconnect
+    /// back-off, the inner `Err` gives the time at which it ends.
     fn link(&self, node: NodeKey) -> Result<std::result::Result<Link, Tick>> {
         if self.is_closed() {
             return Err(Error::closed());
@@ -167,11 +172,16 @@ impl Cluster {
             Error::new(ErrorKind::Disconnected, format!("the address of node {node} is not known"))
         })?;
         let mut destinations = self.inner.destinations.borrow_mut();
-        let destination = destinations.entry(node).or_insert_with(|| Destination::new(address.clone()));
+        let destination =
+            destinations.entry(node).or_insert_with(|| Destination::new(address.clone()));
         if *destination.address() != address {
             *destination = Destination::new(address);
         }
-        Ok(destination.link(&self.inner.runtime, &self.inner.links, self.config().reconnect_backoff))
+        Ok(destination.link(
+            &self.inner.runtime,
+            &self.inner.links,
+            self.config().reconnect_backoff,
+        ))
     }
 
     /// The error that closed the last connection to a node, until there is a new one.
@@ -200,10 +210,11 @@ impl Cluster {
         }
     }
 
-    /// The nodes for a request that any broker can handle, in order of preference: the least loaded connected brokers, other brokers,
-    /// then the bootstrap servers.
+    /// The nodes for a request that any broker can handle, in order of preference: the least loaded
+    /// connected brokers, other brokers, then the bootstrap servers.
     fn candidates(&self) -> Vec<NodeKey> {
-        let known: Vec<NodeKey> = self.inner.metadata.borrow().brokers().map(|broker| broker.id).collect();
+        let known: Vec<NodeKey> =
+            self.inner.metadata.borrow().brokers().map(|broker| broker.id).collect();
         let destinations = self.inner.destinations.borrow();
         let turn = self.runtime().random_u64();
         let rank = |index: usize, node: &NodeKey| {
@@ -260,8 +271,9 @@ impl Cluster {
 
     // ---- metadata ----
 
-    /// Requests metadata and updates the cache. Falls back to the bootstrap servers after REBOOTSTRAP_REQUIRED, or when all known
-    /// brokers fail for longer than `metadata.recovery.rebootstrap.trigger.ms` (KIP-1102).
+    /// Requests metadata and updates the cache. Falls back to the bootstrap servers after
+    /// REBOOTSTRAP_REQUIRED, or when all known brokers fail for longer than
+    /// `metadata.recovery.rebootstrap.trigger.ms` (KIP-1102).
     #[boxed]
     pub(crate) async fn refresh(
         &self,
@@ -289,7 +301,8 @@ impl Cluster {
         }
     }
 
-    /// Discards the known brokers and connections, if `metadata.recovery.strategy` allows it. Requests in flight still complete.
+    /// Discards the known brokers and connections, if `metadata.recovery.strategy` allows it.
+    /// Requests in flight still complete.
     fn rebootstrap(&self) {
         if self.config().recovery != RecoveryStrategy::Rebootstrap {
             return;
@@ -301,13 +314,19 @@ impl Cluster {
         self.inner.coordinators.borrow_mut().clear();
     }
 
-    async fn refresh_once(&self, topics: &Topics, create: bool, deadline: Tick) -> Result<MetadataResponse> {
+    async fn refresh_once(
+        &self,
+        topics: &Topics,
+        create: bool,
+        deadline: Tick,
+    ) -> Result<MetadataResponse> {
         let link = self.any(deadline).await?;
         if self.config().controllers {
             return self.refresh_controllers(&link, deadline).await;
         }
         let versions = link.ready().await?;
-        let named = |name: &String| MetadataRequestTopic { name: Some(name.clone()), ..Default::default() };
+        let named =
+            |name: &String| MetadataRequestTopic { name: Some(name.clone()), ..Default::default() };
         let lowest = match topics {
             Topics::Ids(_) => BY_ID,
             _ if create => 0,
@@ -338,7 +357,8 @@ impl Cluster {
         self.inner.metadata.borrow_mut().renewed(self.now().as_millis());
     }
 
-    /// Sends DescribeCluster for the endpoint type that the client connects to: brokers or controllers.
+    /// Sends DescribeCluster for the endpoint type that the client connects to: brokers or
+    /// controllers.
     pub(crate) async fn describe(
         &self,
         link: &Link,
@@ -349,8 +369,8 @@ impl Cluster {
         const CONTROLLERS: i8 = 2;
         let controllers = self.config().controllers;
         if !controllers {
-            // Reject a node that does not support the Metadata API, because it is not a broker. The Java client detects this by sending a
-            // Metadata request first.
+            // Reject a node that does not support the Metadata API, because it is not a broker. The
+            // Java client detects this by sending a Metadata request first.
             link.ready().await?.pick(ApiKey::Metadata, 0, i16::MAX)?;
         }
         let lowest = if request.include_fenced_brokers { 2 } else { i16::from(controllers) };
@@ -361,8 +381,8 @@ impl Cluster {
         check_with(response.error_code, response.error_message.as_deref()).map(|()| response)
     }
 
-    /// Refreshes the cached cluster metadata from a controller. Controllers do not support Metadata requests, so the response is built
-    /// from DescribeCluster.
+    /// Refreshes the cached cluster metadata from a controller. Controllers do not support Metadata
+    /// requests, so the response is built from DescribeCluster.
     async fn refresh_controllers(&self, link: &Link, deadline: Tick) -> Result<MetadataResponse> {
         let found = self.describe(link, DescribeClusterRequest::default(), deadline).await?;
         let node = |it: DescribeClusterBroker| MetadataResponseBroker {
@@ -405,7 +425,8 @@ fn is_final(kind: LinkErrorKind) -> bool {
 
 /// The timeout error when no node is available, with the last failure as its cause.
 fn no_node(last: Option<&Error>) -> Error {
-    let error = Error::timeout("Timed out waiting for a node assignment.").with_reason(ErrorReason::NoNode);
+    let error =
+        Error::timeout("Timed out waiting for a node assignment.").with_reason(ErrorReason::NoNode);
     match last {
         Some(last) => error.caused_by(last),
         None => error,

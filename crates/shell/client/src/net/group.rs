@@ -13,8 +13,8 @@ use super::cluster::Cluster;
 use super::routing::Target;
 use crate::error::{Error, Result, check};
 
-/// The margin added to the rebalance timeout to get the request timeout, because the coordinator may delay its response for the whole
-/// rebalance timeout.
+/// The margin added to the rebalance timeout to get the request timeout, because the coordinator
+/// may delay its response for the whole rebalance timeout.
 const REBALANCE_SLACK_MS: u64 = 5_000;
 /// The first version of JoinGroup with static members.
 const JOIN_WITH_INSTANCE: i16 = 5;
@@ -55,19 +55,24 @@ impl Cluster {
         Ok(self.ask(&link, request, deadline).await?.error_code)
     }
 
-    pub(crate) async fn leave_group(&self, mut request: LeaveGroupRequest, deadline: Tick) -> Result<()> {
+    pub(crate) async fn leave_group(
+        &self,
+        mut request: LeaveGroupRequest,
+        deadline: Tick,
+    ) -> Result<()> {
         let link = self.route(&Target::Group(request.group_id.clone()), deadline).await?;
         let version = link.ready().await?.pick(ApiKey::LeaveGroup, 0, i16::MAX)?;
         if version < 3 {
-            request.member_id = request.members.pop().map(|member| member.member_id).unwrap_or_default();
+            request.member_id =
+                request.members.pop().map(|member| member.member_id).unwrap_or_default();
         } else if version < 5 {
             request.members.iter_mut().for_each(|member| member.reason = None);
         }
         check(self.exchange(&link, version, &request, deadline).await?.error_code)
     }
 
-    /// Sends a rebalance request to the group coordinator. The response waits for the other members, so it may take longer than
-    /// `request.timeout.ms`.
+    /// Sends a rebalance request to the group coordinator. The response waits for the other
+    /// members, so it may take longer than `request.timeout.ms`.
     async fn rebalance_request<R: Request>(
         &self,
         group: &str,
@@ -75,7 +80,9 @@ impl Cluster {
         lowest_version: i16,
         timeouts: GroupTimeouts,
     ) -> Result<R::Response> {
-        let link = self.route(&Target::Group(group.to_owned()), self.after_ms(timeouts.session_ms)).await?;
+        let link = self
+            .route(&Target::Group(group.to_owned()), self.after_ms(timeouts.session_ms))
+            .await?;
         let version = link.ready().await?.pick(R::API, lowest_version, i16::MAX)?;
         let wait_ms = timeouts.rebalance_ms.saturating_add(REBALANCE_SLACK_MS);
         let deadline = self.after_ms(wait_ms.max(self.config().request_timeout_ms));

@@ -15,7 +15,8 @@ use headwater_link::Link;
 /// The destination of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Target {
-    /// Any broker. With `bootstrap.controllers` it is the active controller, because controllers do not forward requests.
+    /// Any broker. With `bootstrap.controllers` it is the active controller, because controllers do
+    /// not forward requests.
     Any,
     /// The broker to which requests for the controller go.
     Controller,
@@ -33,7 +34,8 @@ const GROUP: i8 = 0;
 const TRANSACTION: i8 = 1;
 
 impl Cluster {
-    /// Finds the node for `target`, such as a partition leader or a coordinator, and returns a connection to it. Does not retry.
+    /// Finds the node for `target`, such as a partition leader or a coordinator, and returns a
+    /// connection to it. Does not retry.
     #[boxed]
     pub(crate) async fn route(&self, target: &Target, deadline: Tick) -> Result<Link> {
         let node = match target {
@@ -64,13 +66,16 @@ impl Cluster {
         connection
     }
 
-    /// Forgets which node is the controller, leader or coordinator for `target`, after that node did not respond or lost the role.
+    /// Forgets which node is the controller, leader or coordinator for `target`, after that node
+    /// did not respond or lost the role.
     pub(crate) fn lost(&self, target: &Target) {
         match target {
             Target::Any if !self.config().controllers => {}
             Target::Node(_) => {}
             Target::Any | Target::Controller => self.inner.metadata.borrow_mut().controller = None,
-            Target::Leader(topic, index) => self.inner.metadata.borrow_mut().forget_leader(topic, *index),
+            Target::Leader(topic, index) => {
+                self.inner.metadata.borrow_mut().forget_leader(topic, *index)
+            }
             Target::Group(group) => self.forget_coordinator(GROUP, group),
             Target::Transaction(id) => self.forget_coordinator(TRANSACTION, id),
         }
@@ -94,17 +99,20 @@ impl Cluster {
         if let Some(node) = known {
             return Ok(node);
         }
-        let response = self.refresh(&Topics::Named(vec![topic.to_owned()]), false, deadline).await?;
+        let response =
+            self.refresh(&Topics::Named(vec![topic.to_owned()]), false, deadline).await?;
         let named = response.topics.iter().find(|it| it.name.as_deref() == Some(topic));
         if let Some(named) = named {
             check(named.error_code)?;
-            let partition = named.partitions.iter().find(|partition| partition.partition_index == index);
+            let partition =
+                named.partitions.iter().find(|partition| partition.partition_index == index);
             match partition {
                 Some(partition) => check(partition.error_code)?,
                 None => return Err(Error::api(ErrorCode::UnknownTopicOrPartition, None)),
             }
         }
-        self.known_leader(topic, index).ok_or_else(|| Error::api(ErrorCode::LeaderNotAvailable, None))
+        self.known_leader(topic, index)
+            .ok_or_else(|| Error::api(ErrorCode::LeaderNotAvailable, None))
     }
 
     pub(crate) fn known_leader(&self, topic: &str, index: i32) -> Option<i32> {
@@ -133,9 +141,10 @@ impl Cluster {
     async fn find_coordinator(&self, kind: i8, key: &str, deadline: Tick) -> Result<i32> {
         let link = self.any(deadline).await?;
         let make = |versions: &std::rc::Rc<headwater_link::Versions>| {
-            // Any newer FindCoordinator version works: version 6 only adds the share coordinator key type, which this client does not
-            // use.
-            let version = versions.pick(ApiKey::FindCoordinator, i16::from(kind != GROUP), i16::MAX)?;
+            // Any newer FindCoordinator version works: version 6 only adds the share coordinator
+            // key type, which this client does not use.
+            let version =
+                versions.pick(ApiKey::FindCoordinator, i16::from(kind != GROUP), i16::MAX)?;
             let mut request = FindCoordinatorRequest::default();
             if version >= 1 {
                 request.key_type = kind;
@@ -160,8 +169,8 @@ impl Cluster {
             },
         };
         check_with(found.error_code, found.error_message.as_deref())?;
-        let port =
-            u16::try_from(found.port).map_err(|_| Error::api(ErrorCode::CoordinatorNotAvailable, None))?;
+        let port = u16::try_from(found.port)
+            .map_err(|_| Error::api(ErrorCode::CoordinatorNotAvailable, None))?;
         let broker = Broker { id: found.node_id, host: found.host, port, rack: None };
         let mut metadata = self.inner.metadata.borrow_mut();
         if metadata.broker(broker.id).is_none() {

@@ -21,13 +21,14 @@ pub(crate) enum Routing {
     Leader,
     /// Send to the partition's leader. A topic that is missing from the metadata fails immediately.
     LeaderOfExistingTopic,
-    /// Send to the broker with this id, whether or not it leads the partitions (`StaticBrokerStrategy`).
+    /// Send to the broker with this id, whether or not it leads the partitions
+    /// (`StaticBrokerStrategy`).
     Broker(i32),
 }
 
 impl Cluster {
-    /// Sends requests to the partitions' leaders with `ask`, and retries retriable errors until every partition has a result or the
-    /// deadline passes.
+    /// Sends requests to the partitions' leaders with `ask`, and retries retriable errors until
+    /// every partition has a result or the deadline passes.
     pub(crate) async fn spread<Q: Clone, T>(
         &self,
         name: &str,
@@ -38,7 +39,8 @@ impl Cluster {
         self.spread_at(Routing::Leader, name, questions, deadline, ask).await
     }
 
-    /// Sends per-partition requests with retries like [`Cluster::spread`], to the brokers that `routing` selects.
+    /// Sends per-partition requests with retries like [`Cluster::spread`], to the brokers that
+    /// `routing` selects.
     pub(crate) async fn spread_at<Q: Clone, T>(
         &self,
         routing: Routing,
@@ -62,7 +64,9 @@ impl Cluster {
             let asked = together(by_node.into_iter().map(async |(node, keys)| {
                 let batch: Vec<_> = keys
                     .iter()
-                    .filter_map(|key| open_now.get(key).map(|question| (key.clone(), question.clone())))
+                    .filter_map(|key| {
+                        open_now.get(key).map(|question| (key.clone(), question.clone()))
+                    })
                     .collect();
                 let outcome = match self.route(&Target::Node(node), deadline).await {
                     Ok(link) => ask(&link, batch).await,
@@ -74,7 +78,8 @@ impl Cluster {
             for (keys, outcome) in asked {
                 match outcome {
                     Ok(answers) => answers.into_iter().for_each(|(key, answer)| match answer {
-                        // Do not retry NOT_LEADER_OR_FOLLOWER if the caller chose the broker, because no other one may be tried.
+                        // Do not retry NOT_LEADER_OR_FOLLOWER if the caller chose the broker,
+                        // because no other one may be tried.
                         Err(error)
                             if matches!(routing, Routing::Broker(_))
                                 && error.is(ErrorCode::NotLeaderOrFollower) =>
@@ -137,8 +142,10 @@ impl Cluster {
         done: &mut BTreeMap<TopicPartition, Result<T>>,
         last: &mut BTreeMap<TopicPartition, Error>,
     ) -> BTreeMap<i32, Vec<TopicPartition>> {
-        let unknown = |key: &&TopicPartition| self.known_leader(&key.topic, key.partition.0).is_none();
-        let mut topics: Vec<String> = keys.iter().filter(unknown).map(|key| key.topic.clone()).collect();
+        let unknown =
+            |key: &&TopicPartition| self.known_leader(&key.topic, key.partition.0).is_none();
+        let mut topics: Vec<String> =
+            keys.iter().filter(unknown).map(|key| key.topic.clone()).collect();
         topics.dedup();
         let mut refusals: BTreeMap<String, ErrorCode> = BTreeMap::new();
         let mut unanswered = None;
@@ -160,9 +167,11 @@ impl Cluster {
             match self.known_leader(&key.topic, key.partition.0) {
                 Some(node) => by_node.entry(node).or_default().push(key.clone()),
                 None => {
-                    let code = refusals.get(&key.topic).copied().unwrap_or(ErrorCode::LeaderNotAvailable);
+                    let code =
+                        refusals.get(&key.topic).copied().unwrap_or(ErrorCode::LeaderNotAvailable);
                     let error = unanswered.clone().unwrap_or_else(|| no_leader(code, key));
-                    if routing == Routing::LeaderOfExistingTopic && code == ErrorCode::UnknownTopicOrPartition
+                    if routing == Routing::LeaderOfExistingTopic
+                        && code == ErrorCode::UnknownTopicOrPartition
                     {
                         done.insert(key.clone(), Err(error));
                     } else {
@@ -184,7 +193,10 @@ fn no_leader(code: ErrorCode, partition: &TopicPartition) -> Error {
         ErrorCode::InvalidTopicException => format!("invalid topic `{topic}`"),
         _ => format!("unexpected error for topic `{topic}`"),
     };
-    Error::api(code, Some(format!("Failed to fetch metadata for partition {partition} due to {why}")))
+    Error::api(
+        code,
+        Some(format!("Failed to fetch metadata for partition {partition} due to {why}")),
+    )
 }
 
 /// Groups per-partition entries by topic, as in a request.

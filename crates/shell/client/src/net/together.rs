@@ -4,7 +4,8 @@ use std::future::{Future, poll_fn};
 use std::pin::Pin;
 use std::task::Poll;
 
-/// The maximum number of concurrent requests. It avoids holding the responses for a whole cluster in memory at once.
+/// The maximum number of concurrent requests. It avoids holding the responses for a whole cluster
+/// in memory at once.
 const AT_ONCE: usize = 64;
 
 /// Runs futures concurrently and returns their outputs in order.
@@ -54,7 +55,10 @@ mod tests {
             };
             let found = together((0..100).map(wait)).await;
             assert_eq!(found, (0..100).collect::<Vec<_>>());
-            assert!(runtime.now().since(begun) < Duration::from_secs(3), "one after the other is 15 s");
+            assert!(
+                runtime.now().since(begun) < Duration::from_secs(3),
+                "one after the other is 15 s"
+            );
             assert!(together(std::iter::empty::<std::future::Ready<()>>()).await.is_empty());
         });
     }

@@ -4,7 +4,8 @@ use headwater_records::Header;
 
 use super::Record;
 
-/// A record to be sent that borrows its parts. The producer copies them into its batch, so the caller allocates nothing.
+/// A record to be sent that borrows its parts. The producer copies them into its batch, so the
+/// caller allocates nothing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RecordRef<'a> {
     /// The topic to send the record to.

@@ -1,8 +1,9 @@
 //! Which partition a record goes to (`BuiltInPartitioner`, `RoundRobinPartitioner`).
 //!
-//! Records without a key stick to one partition for about one batch (KIP-794): until it has received `batch.size` bytes and has no open
-//! batch, or at most twice that size. Batches that `linger.ms` sends early therefore do not scatter the records. The next partition is
-//! random, weighted towards short queues (`partitioner.adaptive.partitioning.enable`).
+//! Records without a key stick to one partition for about one batch (KIP-794): until it has
+//! received `batch.size` bytes and has no open batch, or at most twice that size. Batches that
+//! `linger.ms` sends early therefore do not scatter the records. The next partition is random,
+//! weighted towards short queues (`partitioner.adaptive.partitioning.enable`).
 
 use std::collections::BTreeMap;
 
@@ -16,13 +17,14 @@ use crate::machine::metadata::Topic;
 struct TopicState {
     /// The sticky partition for records without a key, and the bytes appended to it.
     sticky: Option<(i32, usize)>,
-    /// The partitions and their cumulative weights, for the adaptive partitioner's weighted random choice; `None` if all weights are
-    /// equal.
+    /// The partitions and their cumulative weights, for the adaptive partitioner's weighted random
+    /// choice; `None` if all weights are equal.
     loads: Option<Vec<(i32, u64)>>,
     turn: u32,
 }
 
-/// Selects the partition for each produced record. Holds the configured partitioner and its per-topic state.
+/// Selects the partition for each produced record. Holds the configured partitioner and its
+/// per-topic state.
 #[derive(Debug)]
 pub(super) struct PartitionChooser {
     partitioner: Partitioner,
@@ -35,17 +37,27 @@ pub(super) struct PartitionChooser {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct PartitionChoice {
     pub(super) partition: i32,
-    /// Whether this is the sticky partition (KIP-794), whose appends the caller must report to [`PartitionChooser::placed`].
+    /// Whether this is the sticky partition (KIP-794), whose appends the caller must report to
+    /// [`PartitionChooser::placed`].
     pub(super) sticky: bool,
 }
 
 impl PartitionChooser {
-    pub(super) fn new(partitioner: Partitioner, ignore_keys: bool, batch_size: usize) -> PartitionChooser {
-        PartitionChooser { partitioner, ignore_keys, batch_size: batch_size.max(1), topics: BTreeMap::new() }
+    pub(super) fn new(
+        partitioner: Partitioner,
+        ignore_keys: bool,
+        batch_size: usize,
+    ) -> PartitionChooser {
+        PartitionChooser {
+            partitioner,
+            ignore_keys,
+            batch_size: batch_size.max(1),
+            topics: BTreeMap::new(),
+        }
     }
 
-    /// Chooses the partition for a record. `is_open` returns whether a partition has a batch that accepts more records. The topic must
-    /// have at least one partition.
+    /// Chooses the partition for a record. `is_open` returns whether a partition has a batch that
+    /// accepts more records. The topic must have at least one partition.
     pub(super) fn partition(
         &mut self,
         topic: &Topic,
@@ -54,7 +66,8 @@ impl PartitionChooser {
         is_open: impl Fn(i32) -> bool,
     ) -> PartitionChoice {
         let count = i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX);
-        if let (Partitioner::Default, false, Some(key)) = (self.partitioner, self.ignore_keys, key) {
+        if let (Partitioner::Default, false, Some(key)) = (self.partitioner, self.ignore_keys, key)
+        {
             return PartitionChoice { partition: partition_for_key(key, count), sticky: false };
         }
         if !self.topics.contains_key(&topic.name) {
@@ -68,7 +81,8 @@ impl PartitionChooser {
             memory.turn = memory.turn.wrapping_add(1);
             return PartitionChoice { partition: pick(topic, u64::from(turn)), sticky: false };
         }
-        let full = |(partition, bytes): (i32, usize)| bytes >= self.batch_size && !is_open(partition);
+        let full =
+            |(partition, bytes): (i32, usize)| bytes >= self.batch_size && !is_open(partition);
         let partition = match memory.sticky {
             Some(sticky) if sticky.0 < count && !full(sticky) => sticky.0,
             _ => {
@@ -80,12 +94,14 @@ impl PartitionChooser {
         PartitionChoice { partition, sticky: true }
     }
 
-    /// Counts `bytes` appended to the sticky partition; `is_open` is whether its batch is still open. Returns whether to call
-    /// [`PartitionChooser::switch`].
+    /// Counts `bytes` appended to the sticky partition; `is_open` is whether its batch is still
+    /// open. Returns whether to call [`PartitionChooser::switch`].
     #[must_use]
     pub(super) fn placed(&mut self, topic: &str, bytes: usize, is_open: bool) -> bool {
         let memory = self.topics.get_mut(topic);
-        let Some((_, produced)) = memory.and_then(|memory| memory.sticky.as_mut()) else { return false };
+        let Some((_, produced)) = memory.and_then(|memory| memory.sticky.as_mut()) else {
+            return false;
+        };
         *produced += bytes;
         (*produced >= self.batch_size && !is_open) || *produced >= self.batch_size.saturating_mul(2)
     }
@@ -103,9 +119,15 @@ impl PartitionChooser {
         sticky.map(|(name, _)| name.as_str())
     }
 
-    /// Updates the weights for adaptive partitioning. `waiting` has the queue length of each reachable partition, or is `None` until all
-    /// `count` partitions of the topic have been written to.
-    pub(super) fn set_loads(&mut self, topic: &str, waiting: Option<&[(i32, usize)]>, count: usize) {
+    /// Updates the weights for adaptive partitioning. `waiting` has the queue length of each
+    /// reachable partition, or is `None` until all `count` partitions of the topic have been
+    /// written to.
+    pub(super) fn set_loads(
+        &mut self,
+        topic: &str,
+        waiting: Option<&[(i32, usize)]>,
+        count: usize,
+    ) {
         if let Some(memory) = self.topics.get_mut(topic) {
             memory.loads = waiting.and_then(|waiting| weights(waiting, count));
         }
@@ -138,8 +160,12 @@ impl TopicState {
 
 /// Picks the n-th partition with a leader, wrapping around. If none has a leader, picks among all.
 fn pick(topic: &Topic, n: u64) -> i32 {
-    let led: Vec<i32> =
-        topic.partitions.iter().filter(|partition| partition.leader.is_some()).map(|it| it.index).collect();
+    let led: Vec<i32> = topic
+        .partitions
+        .iter()
+        .filter(|partition| partition.leader.is_some())
+        .map(|it| it.index)
+        .collect();
     match led.len() as u64 {
         0 => (n % topic.partitions.len().max(1) as u64) as i32,
         many => led[(n % many) as usize],

@@ -9,7 +9,8 @@ use crate::machine::producer::Limits;
 /// How to partition records without an explicit partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Partitioner {
-    /// Partitions by the key's hash. Records without a key stick to one partition per batch (KIP-794).
+    /// Partitions by the key's hash. Records without a key stick to one partition per batch
+    /// (KIP-794).
     Default,
     /// Uses the partitions in turn, ignoring the key (`RoundRobinPartitioner`).
     RoundRobin,
@@ -32,18 +33,20 @@ pub struct ProducerConfig {
     pub partitioner: Partitioner,
     /// `partitioner.ignore.keys`.
     pub ignore_keys: bool,
-    /// `partitioner.adaptive.partitioning.enable`: records without a key prefer partitions with short queues.
+    /// `partitioner.adaptive.partitioning.enable`: records without a key prefer partitions with
+    /// short queues.
     pub adaptive: bool,
-    /// `partitioner.availability.timeout.ms`: records without a key avoid brokers that have accepted nothing for this long; 0 disables
-    /// this.
+    /// `partitioner.availability.timeout.ms`: records without a key avoid brokers that have
+    /// accepted nothing for this long; 0 disables this.
     pub availability_timeout_ms: u64,
 }
 
 const ROUND_ROBIN: &str = "org.apache.kafka.clients.producer.RoundRobinPartitioner";
 
 impl ProducerConfig {
-    /// Parses Kafka properties, and also returns warnings. Kafka rejects more than five requests in flight unless
-    /// `enable.idempotence=false`; here they turn idempotence off with a warning. [`ProducerConfig::strict`] rejects them.
+    /// Parses Kafka properties, and also returns warnings. Kafka rejects more than five requests in
+    /// flight unless `enable.idempotence=false`; here they turn idempotence off with a warning.
+    /// [`ProducerConfig::strict`] rejects them.
     ///
     /// # Errors
     /// [`ErrorKind::Config`] with Apache Kafka's message.
@@ -51,7 +54,8 @@ impl ProducerConfig {
         ProducerConfig::read(&Settings::new(given.clone()), false)
     }
 
-    /// Parses Kafka properties like [`ProducerConfig::from_properties`], but rejects every configuration that Kafka rejects.
+    /// Parses Kafka properties like [`ProducerConfig::from_properties`], but rejects every
+    /// configuration that Kafka rejects.
     ///
     /// # Errors
     /// [`ErrorKind::Config`] with Apache Kafka's message.
@@ -97,7 +101,8 @@ impl ProducerConfig {
     }
 }
 
-/// The most in-flight requests allowed with idempotence, because brokers deduplicate only a producer's last five batches.
+/// The most in-flight requests allowed with idempotence, because brokers deduplicate only a
+/// producer's last five batches.
 const MAX_IDEMPOTENT_IN_FLIGHT: i64 = 5;
 
 fn refuse<T>(message: impl Into<String>) -> Result<T> {
@@ -130,13 +135,14 @@ fn delivery_timeout(loaded: &Loaded, given: &Properties) -> Result<u64> {
         );
     }
     tracing::warn!(
-        "delivery.timeout.ms should be equal to or larger than linger.ms + request.timeout.ms. Setting it to {least}."
+        "delivery.timeout.ms should be equal to or larger than linger.ms + request.timeout.ms. \
+         Setting it to {least}."
     );
     Ok(least)
 }
 
-/// Whether idempotence is enabled. A conflicting setting disables it, or is an error if it was enabled explicitly
-/// (`ProducerConfig.postProcessAndValidateIdempotenceConfigs`).
+/// Whether idempotence is enabled. A conflicting setting disables it, or is an error if it was
+/// enabled explicitly (`ProducerConfig.postProcessAndValidateIdempotenceConfigs`).
 fn idempotence(loaded: &mut Loaded, given: &Properties, acks: i16, strict: bool) -> Result<bool> {
     if !loaded.boolean("enable.idempotence") {
         return Ok(false);
@@ -151,7 +157,8 @@ fn idempotence(loaded: &mut Loaded, given: &Properties, acks: i16, strict: bool)
         ),
         (
             acks != -1,
-            "Must set acks to all in order to use the idempotent producer. Otherwise we cannot guarantee idempotence.",
+            "Must set acks to all in order to use the idempotent producer. Otherwise we cannot \
+             guarantee idempotence.",
             "Idempotence will be disabled because acks is not set to 'all'.",
         ),
     ];
@@ -165,8 +172,8 @@ fn idempotence(loaded: &mut Loaded, given: &Properties, acks: i16, strict: bool)
     let in_flight = loaded.integer("max.in.flight.requests.per.connection");
     if in_flight > MAX_IDEMPOTENT_IN_FLIGHT {
         let message = format!(
-            "To use the idempotent producer, max.in.flight.requests.per.connection must be set to at most \
-             {MAX_IDEMPOTENT_IN_FLIGHT}. Current value is {in_flight}."
+            "To use the idempotent producer, max.in.flight.requests.per.connection must be set to \
+             at most {MAX_IDEMPOTENT_IN_FLIGHT}. Current value is {in_flight}."
         );
         if asked_for || strict {
             return refuse(message);
@@ -196,7 +203,9 @@ mod tests {
         assert!(!of(&[("acks", "1")]).unwrap().limits.idempotent);
         assert!(!of(&[("retries", "0")]).unwrap().limits.idempotent);
         assert!(of(&[("acks", "-1"), ("enable.idempotence", "true")]).unwrap().limits.idempotent);
-        for obstacle in [("acks", "0"), ("retries", "0"), ("max.in.flight.requests.per.connection", "6")] {
+        for obstacle in
+            [("acks", "0"), ("retries", "0"), ("max.in.flight.requests.per.connection", "6")]
+        {
             assert!(of(&[obstacle, ("enable.idempotence", "true")]).is_err());
         }
     }
@@ -204,11 +213,17 @@ mod tests {
     #[test]
     fn timeouts_and_codecs() {
         assert_eq!(of(&[]).unwrap().limits.delivery_timeout_ms, 120_000);
-        assert_eq!(of(&[("request.timeout.ms", "200000")]).unwrap().limits.delivery_timeout_ms, 200_005);
+        assert_eq!(
+            of(&[("request.timeout.ms", "200000")]).unwrap().limits.delivery_timeout_ms,
+            200_005
+        );
         assert!(of(&[("request.timeout.ms", "200000"), ("delivery.timeout.ms", "1")]).is_err());
         let config = of(&[("compression.type", "zstd"), ("compression.zstd.level", "7")]).unwrap();
         assert_eq!(config.limits.compression, Compression { codec: Codec::Zstd, level: Some(7) });
         assert!(of(&[("partitioner.class", "x.Y")]).is_err());
-        assert_eq!(of(&[("partitioner.class", ROUND_ROBIN)]).unwrap().partitioner, Partitioner::RoundRobin);
+        assert_eq!(
+            of(&[("partitioner.class", ROUND_ROBIN)]).unwrap().partitioner,
+            Partitioner::RoundRobin
+        );
     }
 }

@@ -1,9 +1,10 @@
 //! The Kafka producer client, which batches records and sends them from a background task.
 //!
-//! [`Producer::send`] waits for the acknowledgement. [`Producer::enqueue`] waits only until the record is in a batch, and returns a
-//! [`Delivery`] to await or drop. [`Producer::send_with`] takes a callback. All wait up to `max.block.ms` while `buffer.memory` is
-//! exhausted. Dropping a future cancels the send only if the record is not in a batch yet. A single sender task runs until the last
-//! handle is dropped; records that are still pending then fail.
+//! [`Producer::send`] waits for the acknowledgement. [`Producer::enqueue`] waits only until the
+//! record is in a batch, and returns a [`Delivery`] to await or drop. [`Producer::send_with`] takes
+//! a callback. All wait up to `max.block.ms` while `buffer.memory` is exhausted. Dropping a future
+//! cancels the send only if the record is not in a batch yet. A single sender task runs until the
+//! last handle is dropped; records that are still pending then fail.
 
 mod borrowed;
 mod bulk;
@@ -121,7 +122,8 @@ enum Completion {
 struct PendingRecord {
     completion: Completion,
     timestamp: i64,
-    /// The record's share of `buffer.memory`; `None` if `completion` holds the memory for several records together.
+    /// The record's share of `buffer.memory`; `None` if `completion` holds the memory for several
+    /// records together.
     _memory: Option<Permit>,
 }
 
@@ -135,7 +137,9 @@ impl Future for Delivery {
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         let lost = |_| Error::closed().with_written(true);
-        Pin::new(&mut self.0).poll(context).map(|outcome| outcome.map_err(lost).and_then(|outcome| outcome))
+        Pin::new(&mut self.0)
+            .poll(context)
+            .map(|outcome| outcome.map_err(lost).and_then(|outcome| outcome))
     }
 }
 
@@ -155,8 +159,8 @@ struct Core {
     refusing: Cell<bool>,
     /// The condition that must hold for batches to be sent; see [`Producer::send_only_while`].
     may_send: RefCell<Option<Box<dyn Fn() -> bool>>>,
-    /// Set when a batch becomes full. The next send then yields to the sender task, so that a loop that never waits does not fill
-    /// `buffer.memory` before the first batch is sent.
+    /// Set when a batch becomes full. The next send then yields to the sender task, so that a loop
+    /// that never waits does not fill `buffer.memory` before the first batch is sent.
     full: Cell<bool>,
     /// The fatal error that prevents all further sends.
     fatal: RefCell<Option<Error>>,
@@ -190,7 +194,11 @@ impl Producer {
         Producer::build(runtime, config, None)
     }
 
-    fn build(runtime: &Runtime, config: ProducerConfig, transaction: Option<TransactionState>) -> Producer {
+    fn build(
+        runtime: &Runtime,
+        config: ProducerConfig,
+        transaction: Option<TransactionState>,
+    ) -> Producer {
         let core = Rc::new(Core {
             cluster: Cluster::new(runtime, config.client.clone()),
             machine: RefCell::new(match transaction {
@@ -219,7 +227,8 @@ impl Producer {
         Producer { _guard: Rc::new(Guard(core.clone())), core }
     }
 
-    /// Creates a producer like [`Producer::new`], from Kafka properties. Configuration warnings are logged.
+    /// Creates a producer like [`Producer::new`], from Kafka properties. Configuration warnings are
+    /// logged.
     ///
     /// # Errors
     /// [`ErrorKind::Config`] with Apache Kafka's message.
@@ -234,7 +243,8 @@ impl Producer {
     /// Sends a record and waits for its acknowledgement.
     ///
     /// # Errors
-    /// The send fails. [`Error::may_have_been_written`] reports whether the record may be in the log regardless.
+    /// The send fails. [`Error::may_have_been_written`] reports whether the record may be in the
+    /// log regardless.
     pub async fn send(&self, record: Record) -> Result<RecordMetadata> {
         self.enqueue(record).await?.await
     }
@@ -257,7 +267,8 @@ impl Producer {
         Ok(Delivery(receiver))
     }
 
-    /// Appends a record to a batch and calls `callback` with the result. A partition's callbacks run in record order.
+    /// Appends a record to a batch and calls `callback` with the result. A partition's callbacks
+    /// run in record order.
     ///
     /// # Errors
     /// As [`Producer::enqueue`]; the callback is then not called.
@@ -286,17 +297,21 @@ impl Producer {
         let deadline = self.core.cluster.after_ms(self.core.config.max_block_ms);
         self.core.learn(topic, None, deadline).await?;
         let metadata = self.core.cluster.inner.metadata.borrow();
-        metadata.topic(topic).cloned().ok_or_else(|| Error::api(ErrorCode::UnknownTopicOrPartition, None))
+        metadata
+            .topic(topic)
+            .cloned()
+            .ok_or_else(|| Error::api(ErrorCode::UnknownTopicOrPartition, None))
     }
 
-    /// The last retriable error with which a leader rejected a batch, until that partition accepts one again. It explains why a
-    /// send or a flush is waiting.
+    /// The last retriable error with which a leader rejected a batch, until that partition accepts
+    /// one again. It explains why a send or a flush is waiting.
     #[must_use]
     pub fn last_refusal(&self) -> Option<(headwater_base::TopicPartition, Error)> {
         self.core.troubles.borrow().refusal.clone()
     }
 
-    /// Sends all enqueued records without lingering, and waits until each is acknowledged or has failed.
+    /// Sends all enqueued records without lingering, and waits until each is acknowledged or has
+    /// failed.
     pub async fn flush(&self) {
         let before = self.core.machine.borrow_mut().flush();
         self.core.wake.notify_one();
@@ -309,8 +324,9 @@ impl Producer {
         }
     }
 
-    /// Rejects new records, waits for the pending ones to complete, and closes the connections. With an unresponsive broker this takes
-    /// `delivery.timeout.ms`. To stop sooner, wrap the call in a timeout and drop the producer, which fails the pending records.
+    /// Rejects new records, waits for the pending ones to complete, and closes the connections.
+    /// With an unresponsive broker this takes `delivery.timeout.ms`. To stop sooner, wrap the call
+    /// in a timeout and drop the producer, which fails the pending records.
     #[boxed]
     pub async fn close(&self) {
         self.core.refusing.set(true);
@@ -319,8 +335,9 @@ impl Producer {
         self.core.wake.notify_one();
     }
 
-    /// Checks `condition` before each attempt to send records. Once it is false the producer closes, and all records that are not
-    /// acknowledged fail. A writer that holds a lease uses this so that it sends nothing after a pause that has outlasted the lease.
+    /// Checks `condition` before each attempt to send records. Once it is false the producer
+    /// closes, and all records that are not acknowledged fail. A writer that holds a lease uses
+    /// this so that it sends nothing after a pause that has outlasted the lease.
     pub fn send_only_while(&self, condition: impl Fn() -> bool + 'static) {
         self.core.may_send.replace(Some(Box::new(condition)));
     }
@@ -353,7 +370,9 @@ impl Producer {
         let place = (record.topic, chosen.partition);
         let appended =
             core.machine.borrow_mut().append(now_ms, place, timestamp, key, value, headers, ticket);
-        if chosen.sticky && core.choice.borrow_mut().placed(record.topic, appended.bytes, appended.open) {
+        if chosen.sticky
+            && core.choice.borrow_mut().placed(record.topic, appended.bytes, appended.open)
+        {
             core.switch(record.topic);
         }
         if appended.notable {
@@ -380,12 +399,15 @@ impl Core {
         for (limit, key) in limits {
             if size as u64 > limit {
                 let what = if key == "buffer.memory" {
-                    format!("the total memory buffer you have configured with the {key} configuration.")
+                    format!(
+                        "the total memory buffer you have configured with the {key} configuration."
+                    )
                 } else {
                     format!("{limit}, which is the value of the {key} configuration.")
                 };
-                let message =
-                    format!("The message is {size} bytes when serialized which is larger than {what}");
+                let message = format!(
+                    "The message is {size} bytes when serialized which is larger than {what}"
+                );
                 return Err(Error::new(ErrorKind::RecordTooLarge, message));
             }
         }
@@ -418,9 +440,13 @@ impl Core {
         let name = topic.to_owned();
         let known = || match partition {
             Some(partition) => self.knows(topic, partition),
-            None => {
-                self.cluster.inner.metadata.borrow().topic(topic).is_some_and(|it| !it.partitions.is_empty())
-            }
+            None => self
+                .cluster
+                .inner
+                .metadata
+                .borrow()
+                .topic(topic)
+                .is_some_and(|it| !it.partitions.is_empty()),
         };
         let attempt = async || {
             let topics = Topics::Named(vec![name.clone()]);
@@ -444,11 +470,11 @@ impl Core {
                 let metadata = self.cluster.inner.metadata.borrow();
                 let count = metadata.topic(topic).map_or(0, |topic| topic.partitions.len());
                 Error::timeout(format!(
-                    "Partition {partition} of topic {topic} with partition count {count} is not present in metadata \
-                     after {} ms.",
+                    "Partition {partition} of topic {topic} with partition count {count} is not \
+                     present in metadata after {} ms.",
                     self.config.max_block_ms
                 ))
-.waiting_for_partition(&error)
+                .waiting_for_partition(&error)
             }
             (ErrorKind::Timeout, _) => Error::timeout(format!(
                 "Topic {topic} not present in metadata after {} ms.",
@@ -497,7 +523,9 @@ impl Core {
         }
         match verdict {
             Verdict::Written { .. } => self.counters.borrow_mut().records += tickets.len() as u64,
-            Verdict::Failed { .. } => self.counters.borrow_mut().failed_records += tickets.len() as u64,
+            Verdict::Failed { .. } => {
+                self.counters.borrow_mut().failed_records += tickets.len() as u64
+            }
         }
         for (index, ticket) in tickets.into_iter().enumerate() {
             let PendingRecord { completion, timestamp, _memory } = ticket;
@@ -509,8 +537,12 @@ impl Core {
                 )),
                 Verdict::Failed { error, records } => Err(of_record(error, records, index)),
             };
-            let metadata =
-                |(offset, timestamp)| RecordMetadata { topic: topic.clone(), partition, offset, timestamp };
+            let metadata = |(offset, timestamp)| RecordMetadata {
+                topic: topic.clone(),
+                partition,
+                offset,
+                timestamp,
+            };
             match completion {
                 Completion::Future(sender) => {
                     let _ = sender.send(written.map(metadata));
@@ -523,16 +555,16 @@ impl Core {
     }
 }
 
-/// The error for one record of a rejected batch. Invalid records get their own message, and the others a generic one.
+/// The error for one record of a rejected batch. Invalid records get their own message, and the
+/// others a generic one.
 fn of_record(error: &Error, records: &[(i32, Option<String>)], index: usize) -> Error {
     let Some(code) = error.code().filter(|_| !records.is_empty()) else { return error.clone() };
     let own = records.iter().find(|(bad, _)| usize::try_from(*bad) == Ok(index));
     let message = match own {
         Some((_, message)) => message.clone().unwrap_or_else(|| error.message().to_owned()),
-        None => {
-            "Failed to append record because it was part of a batch which had one more more invalid records"
-                .to_owned()
-        }
+        None => "Failed to append record because it was part of a batch which had one more more \
+                 invalid records"
+            .to_owned(),
     };
     let code = if own.is_some() { code } else { ErrorCode::InvalidRecord };
     Error::api(code, Some(message)).with_written(error.may_have_been_written())

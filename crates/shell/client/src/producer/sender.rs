@@ -1,4 +1,5 @@
-//! The sender task. It drains ready batches from the state machine, groups them by broker, and handles the responses.
+//! The sender task. It drains ready batches from the state machine, groups them by broker, and
+//! handles the responses.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -7,7 +8,9 @@ use std::time::Duration;
 
 use headwater_base::{ErrorCode, Uuid};
 use headwater_protocol::messages::init_producer_id_request::InitProducerIdRequest;
-use headwater_protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use headwater_protocol::messages::produce_request::{
+    PartitionProduceData, ProduceRequest, TopicProduceData,
+};
 use headwater_protocol::messages::produce_response::{PartitionProduceResponse, ProduceResponse};
 use headwater_protocol::{ApiKey, Records};
 use headwater_runtime::Tick;
@@ -25,8 +28,8 @@ use headwater_link::{Answer, Link};
 const BY_NAME: i16 = 12;
 /// The delay between metadata refreshes, and after a failed connection attempt.
 const METADATA_PAUSE_MS: u64 = 50;
-/// The maximum delay before a batch is retried at the new leader named in an error response (KIP-951). That broker may learn of its
-/// election slightly later than the old leader did.
+/// The maximum delay before a batch is retried at the new leader named in an error response
+/// (KIP-951). That broker may learn of its election slightly later than the old leader did.
 const NEW_LEADER_PAUSE_MS: u64 = 20;
 
 /// The sender's connections and background requests in flight.
@@ -38,7 +41,8 @@ struct InFlightRequests {
     connecting: BTreeSet<i32>,
     links: BTreeMap<i32, Link>,
     refreshing: bool,
-    /// For each broker, when batches were last ready and when they were last drained, in milliseconds.
+    /// For each broker, when batches were last ready and when they were last drained, in
+    /// milliseconds.
     latency: BTreeMap<i32, Latency>,
     /// Whether an InitProducerId request is in progress.
     identifying: bool,
@@ -63,7 +67,8 @@ pub(super) async fn run(core: Rc<Core>) {
             core.explain(&mut settled);
             core.tell(settled);
         }
-        if core.machine.borrow().incomplete() > 0 && core.may_send.borrow().as_ref().is_some_and(|may| !may())
+        if core.machine.borrow().incomplete() > 0
+            && core.may_send.borrow().as_ref().is_some_and(|may| !may())
         {
             core.closing.set(true);
         }
@@ -154,7 +159,8 @@ fn note_loads(core: &Core, busy: &Shared) {
         let leader = |index| topic.partition(index).and_then(|partition| partition.leader);
         let waiting: Vec<(i32, usize)> = machine.waiting(&name).collect();
         let all = waiting.len() >= topic.partitions.len();
-        let reached = waiting.into_iter().filter(|(index, _)| leader(*index).is_some_and(is_reached));
+        let reached =
+            waiting.into_iter().filter(|(index, _)| leader(*index).is_some_and(is_reached));
         let reached: Option<Vec<_>> = all.then(|| reached.collect());
         choice.set_loads(&name, reached.as_deref(), topic.partitions.len());
     }
@@ -220,7 +226,8 @@ fn refresh_if_old(core: &Rc<Core>, busy: &Shared, now_ms: u64) -> Option<u64> {
     None
 }
 
-/// Refreshes metadata unless a refresh is in flight. `all` means that `topics` covers every topic written to.
+/// Refreshes metadata unless a refresh is in flight. `all` means that `topics` covers every topic
+/// written to.
 fn refresh(core: &Rc<Core>, busy: &Shared, topics: BTreeSet<String>, all: bool) {
     if std::mem::replace(&mut busy.borrow_mut().refreshing, true) {
         return;
@@ -246,7 +253,11 @@ fn refresh(core: &Rc<Core>, busy: &Shared, topics: BTreeSet<String>, all: bool) 
 
 impl Core {
     /// Sends one InitProducerId request.
-    async fn ask_identity(&self, request: &InitProducerIdRequest, deadline: Tick) -> Result<Identity> {
+    async fn ask_identity(
+        &self,
+        request: &InitProducerIdRequest,
+        deadline: Tick,
+    ) -> Result<Identity> {
         let link = self.cluster.route(&Target::Any, deadline).await?;
         let response = self.cluster.ask(&link, request, deadline).await?;
         check(response.error_code)?;
@@ -267,7 +278,8 @@ async fn identify(core: Rc<Core>, busy: Shared) {
     let outcome = core
         .cluster
         .attempts("initProducerId", deadline, async || {
-            let outcome = core.ask_identity(&request, core.cluster.request_deadline(deadline)).await;
+            let outcome =
+                core.ask_identity(&request, core.cluster.request_deadline(deadline)).await;
             core.troubles.borrow_mut().identified(&outcome);
             outcome
         })
@@ -301,9 +313,10 @@ fn produce(core: &Rc<Core>, busy: &Shared, node: i32, link: &Link, batches: Vec<
     runtime.spawn_detached("producer-answer", async move {
         let answer = match receiver {
             PendingProduce::Answered(receiver) => match receiver.await {
-                Ok(answer) => {
-                    answer.and_then(|answer| answer.decode::<ProduceRequest>()).map(Some).map_err(Error::from)
-                }
+                Ok(answer) => answer
+                    .and_then(|answer| answer.decode::<ProduceRequest>())
+                    .map(Some)
+                    .map_err(Error::from),
                 Err(_) => Err(Error::closed()),
             },
             PendingProduce::Unanswered(receiver) => match receiver.await {
@@ -333,8 +346,8 @@ fn produce(core: &Rc<Core>, busy: &Shared, node: i32, link: &Link, batches: Vec<
 
 enum PendingProduce {
     Answered(oneshot::Receiver<headwater_link::Result<Answer>>),
-    /// A Produce request with `acks=0`, which gets no response. It completes once it is written to the socket, so the limits on memory
-    /// and in-flight requests still apply.
+    /// A Produce request with `acks=0`, which gets no response. It completes once it is written to
+    /// the socket, so the limits on memory and in-flight requests still apply.
     Unanswered(oneshot::Receiver<headwater_link::Result<()>>),
 }
 
@@ -342,13 +355,19 @@ fn begin(core: &Core, link: &Link, batches: &[Sent]) -> Result<PendingProduce> {
     let versions = link.versions().ok_or_else(Error::closed)?;
     let ids: Vec<Uuid> = {
         let metadata = core.cluster.inner.metadata.borrow();
-        batches.iter().map(|sent| metadata.topic(&sent.topic).map_or(Uuid::ZERO, |topic| topic.id)).collect()
+        batches
+            .iter()
+            .map(|sent| metadata.topic(&sent.topic).map_or(Uuid::ZERO, |topic| topic.id))
+            .collect()
     };
     let transactional_id = core.transaction.as_ref().map(|transaction| transaction.id.clone());
     let highest = if ids.iter().any(|id| id.is_zero()) { BY_NAME } else { i16::MAX };
-    let range =
-        core.transaction.as_ref().map_or(0..=i16::MAX, |transaction| transaction.protocol().produce());
-    let version = versions.pick(ApiKey::Produce, (*range.start()).max(3), highest.min(*range.end()))?;
+    let range = core
+        .transaction
+        .as_ref()
+        .map_or(0..=i16::MAX, |transaction| transaction.protocol().produce());
+    let version =
+        versions.pick(ApiKey::Produce, (*range.start()).max(3), highest.min(*range.end()))?;
     let mut topics: BTreeMap<&str, TopicProduceData> = BTreeMap::new();
     let mut shared = Vec::new();
     for (sent, id) in batches.iter().zip(ids) {
@@ -361,7 +380,8 @@ fn begin(core: &Core, link: &Link, batches: &[Sent]) -> Result<PendingProduce> {
                 partition_data: Vec::new(),
             }
         });
-        let records = Records::External { len: sent.bytes.len() as u32, token: shared.len() as u64 };
+        let records =
+            Records::External { len: sent.bytes.len() as u32, token: shared.len() as u64 };
         topic.partition_data.push(PartitionProduceData { index: sent.partition, records });
         shared.push(sent.bytes.clone());
     }
@@ -401,10 +421,14 @@ fn take_response(core: &Core, batches: &[Sent], response: ProduceResponse) {
         let outcome = match answers.remove(&(sent.topic.clone(), sent.partition)) {
             Some(answer) => outcome_of(core, sent, answer),
             None => {
-                // The partition is missing from the response, so invalidate its cached leader. This happens if the topic was recreated
-                // meanwhile: the response then has a topic id that is no longer cached.
+                // The partition is missing from the response, so invalidate its cached leader. This
+                // happens if the topic was recreated meanwhile: the response then has a topic id
+                // that is no longer cached.
                 core.cluster.lost(&Target::Leader(sent.topic.clone(), sent.partition));
-                Outcome::Lost(Error::new(ErrorKind::Disconnected, "the response does not name the partition"))
+                Outcome::Lost(Error::new(
+                    ErrorKind::Disconnected,
+                    "the response does not name the partition",
+                ))
             }
         };
         settle(core, sent, outcome);
@@ -432,11 +456,16 @@ fn outcome_of(core: &Core, sent: &Sent, answer: PartitionProduceResponse) -> Out
     );
     let hint = answer.current_leader;
     let mut metadata = core.cluster.inner.metadata.borrow_mut();
-    if stale && !metadata.leader_hint(&sent.topic, sent.partition, hint.leader_id, hint.leader_epoch) {
+    if stale
+        && !metadata.leader_hint(&sent.topic, sent.partition, hint.leader_id, hint.leader_epoch)
+    {
         metadata.forget_leader(&sent.topic, sent.partition);
     }
-    let records =
-        answer.record_errors.into_iter().map(|it| (it.batch_index, it.batch_index_error_message)).collect();
+    let records = answer
+        .record_errors
+        .into_iter()
+        .map(|it| (it.batch_index, it.batch_index_error_message))
+        .collect();
     let error = Error::api(code, answer.error_message);
     let error = match &core.transaction {
         Some(transaction) => transaction.refused(error),
@@ -456,9 +485,11 @@ fn settle(core: &Core, sent: &Sent, outcome: Outcome) {
     let place = (sent.topic.as_str(), sent.partition);
     let attempts = core.machine.borrow().attempts(place, sent.id).max(1);
     let mut wait = core.config.client.retry_backoff.after(attempts, random);
-    // Shorten the retry back-off if the NOT_LEADER_OR_FOLLOWER response named a new leader (KIP-951); only then is a leader still cached.
-    if matches!(&outcome, Outcome::Refused { error, .. } if error.is(ErrorCode::NotLeaderOrFollower))
-        && core.cluster.known_leader(&sent.topic, sent.partition).is_some()
+    // Shorten the retry back-off if the NOT_LEADER_OR_FOLLOWER response named a new leader
+    // (KIP-951); only then is a leader still cached.
+    if matches!(
+        &outcome, Outcome::Refused { error, .. } if error.is(ErrorCode::NotLeaderOrFollower)
+    ) && core.cluster.known_leader(&sent.topic, sent.partition).is_some()
     {
         wait = wait.min(NEW_LEADER_PAUSE_MS);
     }

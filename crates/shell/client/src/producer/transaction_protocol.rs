@@ -7,8 +7,8 @@
 //! | a group's offsets are added by | AddOffsetsToTxn | TxnOffsetCommit |
 //! | the epoch is bumped | after a failure | with every EndTxn |
 //!
-//! A transaction keeps the protocol version with which it began. If `transaction.version` is raised to 2 while the producer runs, the
-//! producer bumps its epoch before its first KIP-890 transaction.
+//! A transaction keeps the protocol version with which it began. If `transaction.version` is raised
+//! to 2 while the producer runs, the producer bumps its epoch before its first KIP-890 transaction.
 
 use std::ops::RangeInclusive;
 
@@ -38,7 +38,8 @@ impl TransactionProtocol {
         }
     }
 
-    /// Returns the range of Produce request versions that may be used with this transaction protocol version.
+    /// Returns the range of Produce request versions that may be used with this transaction
+    /// protocol version.
     pub(super) fn produce(self) -> RangeInclusive<i16> {
         self.since(12)
     }

@@ -27,7 +27,8 @@ use crate::net::routing::Target;
 /// The highest AddPartitionsToTxn version for clients. Later versions are for brokers only.
 const ADD_PARTITIONS: i16 = 3;
 
-/// The retry delay after CONCURRENT_TRANSACTIONS, while the previous transaction is still completing.
+/// The retry delay after CONCURRENT_TRANSACTIONS, while the previous transaction is still
+/// completing.
 const CONCURRENT_PAUSE: Duration = Duration::from_millis(10);
 
 /// The state of a transactional producer and its current transaction.
@@ -43,11 +44,14 @@ pub(super) struct TransactionState {
     pub(super) has_begun: Cell<bool>,
     /// The error after which the transaction can only be aborted.
     failure: RefCell<Option<Error>>,
-    /// Whether the next transaction needs a new epoch, because the outcome of the last one or of its writes is unknown.
+    /// Whether the next transaction needs a new epoch, because the outcome of the last one or of
+    /// its writes is unknown.
     needs_epoch: Cell<bool>,
-    /// Whether the producer is aborting a transaction that the application dropped without ending it.
+    /// Whether the producer is aborting a transaction that the application dropped without ending
+    /// it.
     pub(super) is_ending: Cell<bool>,
-    /// Wakes waiting tasks when adding partitions (`is_adding`) or aborting a dropped transaction (`is_ending`) has finished.
+    /// Wakes waiting tasks when adding partitions (`is_adding`) or aborting a dropped transaction
+    /// (`is_ending`) has finished.
     pub(super) changed: Notify,
 }
 
@@ -76,8 +80,9 @@ impl TransactionState {
         self.protocol.get()
     }
 
-    /// Converts the error of a rejected batch or offset commit. With KIP-890, a stale producer epoch becomes an abortable error, because
-    /// only the transaction coordinator knows whether the producer is also fenced.
+    /// Converts the error of a rejected batch or offset commit. With KIP-890, a stale producer
+    /// epoch becomes an abortable error, because only the transaction coordinator knows whether the
+    /// producer is also fenced.
     pub(super) fn refused(&self, error: Error) -> Error {
         if self.protocol() == TransactionProtocol::Second { abortable(error) } else { error }
     }
@@ -100,7 +105,8 @@ impl TransactionState {
     }
 }
 
-/// Converts fencing errors and INVALID_TXN_STATE to TRANSACTION_ABORTABLE: the transaction has failed, but the producer may continue.
+/// Converts fencing errors and INVALID_TXN_STATE to TRANSACTION_ABORTABLE: the transaction has
+/// failed, but the producer may continue.
 pub(super) fn abortable(error: Error) -> Error {
     if !error.is_fenced() && !error.is(ErrorCode::InvalidTxnState) {
         return error;
@@ -111,12 +117,13 @@ pub(super) fn abortable(error: Error) -> Error {
 
 impl Core {
     pub(super) fn transaction(&self) -> Result<&TransactionState> {
-        self.transaction
-            .as_ref()
-            .ok_or_else(|| Error::new(ErrorKind::IllegalState, "the producer has no transactional.id"))
+        self.transaction.as_ref().ok_or_else(|| {
+            Error::new(ErrorKind::IllegalState, "the producer has no transactional.id")
+        })
     }
 
-    /// Sends a request to a coordinator, with retries until it succeeds, fails permanently or the deadline passes.
+    /// Sends a request to a coordinator, with retries until it succeeds, fails permanently or the
+    /// deadline passes.
     pub(super) async fn ask_coordinator<R: Request>(
         &self,
         target: &Target,
@@ -135,7 +142,8 @@ impl Core {
             loop {
                 match ask().await {
                     Err(error)
-                        if error.is(ErrorCode::ConcurrentTransactions) && self.cluster.now() < deadline =>
+                        if error.is(ErrorCode::ConcurrentTransactions)
+                            && self.cluster.now() < deadline =>
                     {
                         self.cluster.runtime().sleep(CONCURRENT_PAUSE).await;
                     }
@@ -152,7 +160,8 @@ impl Core {
         self.cluster.attempts(R::API.row().name, deadline, attempt).await
     }
 
-    /// Gets a new epoch with InitProducerId. Fails if `before` is given and is not the current producer id and epoch.
+    /// Gets a new epoch with InitProducerId. Fails if `before` is given and is not the current
+    /// producer id and epoch.
     #[boxed]
     pub(super) async fn initialize(&self, before: Option<Identity>) -> Result<()> {
         let state = self.transaction()?;
@@ -167,7 +176,9 @@ impl Core {
         let target = Target::Transaction(state.id.clone());
         let deadline = self.cluster.after_ms(self.config.max_block_ms);
         let answer = self
-            .ask_coordinator(&target, &request, 0..=i16::MAX, deadline, |answer| check(answer.error_code))
+            .ask_coordinator(&target, &request, 0..=i16::MAX, deadline, |answer| {
+                check(answer.error_code)
+            })
             .await?;
         let identity = Identity { id: answer.producer_id, epoch: answer.producer_epoch };
         state.reset();
@@ -181,7 +192,8 @@ impl Core {
         self.machine.borrow_mut().set_identity(identity);
     }
 
-    /// Prepares the next transaction: finishes a pending abort, and selects the version of the transaction protocol.
+    /// Prepares the next transaction: finishes a pending abort, and selects the version of the
+    /// transaction protocol.
     #[boxed]
     pub(super) async fn prepare(&self) -> Result<()> {
         let state = self.transaction()?;
@@ -196,7 +208,8 @@ impl Core {
             self.abort_at_coordinator().await?;
         }
         let protocol = TransactionProtocol::of(&self.cluster);
-        if state.protocol() == TransactionProtocol::First && protocol == TransactionProtocol::Second {
+        if state.protocol() == TransactionProtocol::First && protocol == TransactionProtocol::Second
+        {
             self.initialize(Some(state.identity())).await
         } else {
             state.protocol.set(protocol);
@@ -217,10 +230,11 @@ impl Core {
         let target = Target::Transaction(state.id.clone());
         let deadline = self.cluster.after_ms(self.config.max_block_ms);
         let verdict = |answer: &EndTxnResponse| check(answer.error_code);
-        let ask = || self.ask_coordinator(&target, &request, state.protocol().end(), deadline, verdict);
+        let ask =
+            || self.ask_coordinator(&target, &request, state.protocol().end(), deadline, verdict);
         let answer = match ask().await {
-            // An Apache Kafka coordinator that has lost leadership can wrongly report fencing from its stale producer epoch, so look up
-            // the coordinator again and retry once.
+            // An Apache Kafka coordinator that has lost leadership can wrongly report fencing from
+            // its stale producer epoch, so look up the coordinator again and retry once.
             Err(error) if error.is_fenced() => {
                 self.cluster.lost(&target);
                 ask().await
@@ -238,20 +252,26 @@ impl Core {
         }
     }
 
-    /// Commits the transaction with EndTxn. Does nothing if the transaction never began at the coordinator.
+    /// Commits the transaction with EndTxn. Does nothing if the transaction never began at the
+    /// coordinator.
     #[boxed]
     pub(super) async fn commit_transaction(&self) -> Result<()> {
         let state = self.transaction()?;
         if !state.has_begun.get() {
             return Ok(());
         }
-        // Set `needs_epoch` before sending EndTxn, so that the producer gets a new epoch if the commit fails or its future is dropped.
+        // Set `needs_epoch` before sending EndTxn, so that the producer gets a new epoch if the
+        // commit fails or its future is dropped.
         state.needs_epoch.set(true);
         let next = self.send_end(true).await.map_err(|error| match error.code() {
-            // INVALID_TXN_STATE on a commit means that the coordinator has aborted the transaction after its timeout.
+            // INVALID_TXN_STATE on a commit means that the coordinator has aborted the transaction
+            // after its timeout.
             Some(ErrorCode::InvalidTxnState) => state.refused(error),
-            // Report the commit's outcome as unknown, because any EndTxn attempt may have succeeded, whatever the last one returned.
-            _ if error.retriable() || error.kind() == ErrorKind::Timeout => error.with_written(true),
+            // Report the commit's outcome as unknown, because any EndTxn attempt may have
+            // succeeded, whatever the last one returned.
+            _ if error.retriable() || error.kind() == ErrorKind::Timeout => {
+                error.with_written(true)
+            }
             _ => error,
         })?;
         self.ended(state, next);
@@ -264,7 +284,8 @@ impl Core {
         let state = self.transaction()?;
         let error = Error::new(ErrorKind::Closed, "Failing batch since transaction was aborted");
         let given_up = self.machine.borrow_mut().fail_all(&error);
-        // Require a new producer epoch after failed batches, because the sequence numbers are then uncertain.
+        // Require a new producer epoch after failed batches, because the sequence numbers are then
+        // uncertain.
         if !given_up.is_empty() || state.check().is_err() {
             state.needs_epoch.set(true);
         }
@@ -283,12 +304,12 @@ impl Core {
         }
     }
 
-    /// Aborts any transaction that this producer has open at the coordinator, and gets a new producer epoch if needed. Safe to retry
-    /// after any failure.
+    /// Aborts any transaction that this producer has open at the coordinator, and gets a new
+    /// producer epoch if needed. Safe to retry after any failure.
     ///
-    /// Prefers EndTxn, whose retries the coordinator recognizes from its log. InitProducerId is the last resort, because it can fence
-    /// this producer: the coordinator aborts an open transaction in a new epoch, and forgets the previous epoch when it restarts or
-    /// moves.
+    /// Prefers EndTxn, whose retries the coordinator recognizes from its log. InitProducerId is the
+    /// last resort, because it can fence this producer: the coordinator aborts an open transaction
+    /// in a new epoch, and forgets the previous epoch when it restarts or moves.
     async fn abort_at_coordinator(&self) -> Result<()> {
         let state = self.transaction()?;
         let needed_epoch = state.needs_epoch.replace(true);
@@ -298,9 +319,11 @@ impl Core {
             false => self.send_end(false).await,
         };
         let outcome = match aborted {
-            // If the abort gets INVALID_TXN_STATE, an earlier commit took effect but its response was lost. Repeat that commit, which
-            // only returns the next epoch.
-            Err(error) if error.is(ErrorCode::InvalidTxnState) && !is_first => self.send_end(true).await,
+            // If the abort gets INVALID_TXN_STATE, an earlier commit took effect but its response
+            // was lost. Repeat that commit, which only returns the next epoch.
+            Err(error) if error.is(ErrorCode::InvalidTxnState) && !is_first => {
+                self.send_end(true).await
+            }
             outcome => outcome,
         };
         match outcome {
@@ -311,25 +334,29 @@ impl Core {
             Ok(_) => {}
             // The transactional id has expired, so continue with InitProducerId.
             Err(error) if error.is(ErrorCode::InvalidProducerIdMapping) => {}
-            // No transaction is open in this epoch. Continue with InitProducerId, which shows whether the producer is fenced.
-            Err(error) if is_first && (error.is(ErrorCode::InvalidTxnState) || error.is_fenced()) => {}
+            // No transaction is open in this epoch. Continue with InitProducerId, which shows
+            // whether the producer is fenced.
+            Err(error)
+                if is_first && (error.is(ErrorCode::InvalidTxnState) || error.is_fenced()) => {}
             Err(error) => return Err(error),
         }
         self.initialize(Some(state.identity())).await
     }
 
-    /// Filters the partitions with batches ready to send, keeping those that the transaction may already write to. Starts an
-    /// AddPartitionsToTxn request for the others.
+    /// Filters the partitions with batches ready to send, keeping those that the transaction may
+    /// already write to. Starts an AddPartitionsToTxn request for the others.
     pub(super) fn added(self: &Rc<Self>, ready: Vec<Ready>) -> Vec<Ready> {
         let Some(state) = &self.transaction else { return ready };
         if state.protocol() == TransactionProtocol::Second {
             state.has_begun.set(state.has_begun.get() || !ready.is_empty());
             return ready;
         }
-        let is_added = |it: &Ready| state.added.borrow().contains(&(it.topic.clone(), it.partition));
+        let is_added =
+            |it: &Ready| state.added.borrow().contains(&(it.topic.clone(), it.partition));
         let (added, new): (Vec<Ready>, Vec<Ready>) = ready.into_iter().partition(is_added);
         if !new.is_empty() && !state.is_adding.replace(true) {
-            // Mark the transaction as begun before sending AddPartitionsToTxn, which may take effect even if no response arrives.
+            // Mark the transaction as begun before sending AddPartitionsToTxn, which may take
+            // effect even if no response arrives.
             state.has_begun.set(true);
             let core = Rc::clone(self);
             self.cluster.runtime().spawn_detached("producer-partitions", async move {
@@ -337,7 +364,10 @@ impl Core {
                 let Some(state) = &core.transaction else { return };
                 match outcome {
                     Ok(()) => {
-                        state.added.borrow_mut().extend(new.into_iter().map(|it| (it.topic, it.partition)));
+                        state
+                            .added
+                            .borrow_mut()
+                            .extend(new.into_iter().map(|it| (it.topic, it.partition)));
                     }
                     Err(error) => state.fail(&error),
                 }
@@ -370,10 +400,14 @@ impl Core {
         let target = Target::Transaction(state.id.clone());
         let deadline = self.cluster.after_ms(self.config.limits.delivery_timeout_ms);
         self.ask_coordinator(&target, &request, 0..=ADD_PARTITIONS, deadline, |answer| {
-            let results = answer.results_by_topic_v3_and_below.iter().flat_map(|it| &it.results_by_partition);
-            // Skip OPERATION_NOT_ATTEMPTED to find the real error; it only means that another partition failed.
+            let results =
+                answer.results_by_topic_v3_and_below.iter().flat_map(|it| &it.results_by_partition);
+            // Skip OPERATION_NOT_ATTEMPTED to find the real error; it only means that another
+            // partition failed.
             let codes = results.map(|it| it.partition_error_code);
-            codes.filter(|code| *code != ErrorCode::OperationNotAttempted.code()).try_for_each(check)
+            codes
+                .filter(|code| *code != ErrorCode::OperationNotAttempted.code())
+                .try_for_each(check)
         })
         .await
         .map(drop)
@@ -381,7 +415,9 @@ impl Core {
 
     /// Fails all pending batches if the transaction can only be aborted.
     pub(super) fn give_up_failed(&self) {
-        let Some(Err(error)) = self.transaction.as_ref().map(TransactionState::check) else { return };
+        let Some(Err(error)) = self.transaction.as_ref().map(TransactionState::check) else {
+            return;
+        };
         let given_up = self.machine.borrow_mut().fail_all(&error);
         given_up.into_iter().for_each(|settled| self.tell(settled));
     }

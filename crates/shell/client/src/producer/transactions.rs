@@ -1,7 +1,8 @@
 //! Transactions: atomic writes of records to several partitions, together with a group's offsets.
 //!
-//! A [`Transaction`] borrows its producer, so only one is open at a time. It is aborted if it is dropped, if a record cannot be
-//! written, or if it exceeds `transaction.timeout.ms`. In the last two cases `commit` returns the reason.
+//! A [`Transaction`] borrows its producer, so only one is open at a time. It is aborted if it is
+//! dropped, if a record cannot be written, or if it exceeds `transaction.timeout.ms`. In the last
+//! two cases `commit` returns the reason.
 //!
 //! ```no_run
 //! # use headwater_client::{Record, Result, producer::TransactionalProducer};
@@ -23,7 +24,9 @@ use headwater_runtime::Runtime;
 
 use super::transaction_protocol::TransactionProtocol;
 use super::transaction_state::{TransactionState, abortable};
-use super::{Delivery, Producer, ProducerConfig, ProducerCounters, Record, RecordMetadata, RecordRef};
+use super::{
+    Delivery, Producer, ProducerConfig, ProducerCounters, Record, RecordMetadata, RecordRef,
+};
 use crate::admin::{CommittedOffset, TopicMetadata};
 use crate::config::{Properties, Settings};
 use crate::consumer::{GroupMetadata, Offsets};
@@ -37,8 +40,9 @@ pub struct TransactionalProducer {
 }
 
 impl TransactionalProducer {
-    /// Creates a producer from Kafka properties, including `transactional.id` and `transaction.timeout.ms`. Waits until it is
-    /// initialized, which aborts any open transaction of a previous producer with this id.
+    /// Creates a producer from Kafka properties, including `transactional.id` and
+    /// `transaction.timeout.ms`. Waits until it is initialized, which aborts any open transaction
+    /// of a previous producer with this id.
     ///
     /// # Errors
     /// [`ErrorKind::Config`], or the error of InitProducerId.
@@ -66,15 +70,18 @@ impl TransactionalProducer {
         for warning in warnings {
             tracing::warn!("{warning}");
         }
-        let producer = Producer::build(runtime, config, Some(TransactionState::new(id, timeout_ms)));
+        let producer =
+            Producer::build(runtime, config, Some(TransactionState::new(id, timeout_ms)));
         producer.core.initialize(None).await?;
         Ok(Self { producer })
     }
 
-    /// Begins a transaction. If the previous one was dropped, first waits for its abort to complete.
+    /// Begins a transaction. If the previous one was dropped, first waits for its abort to
+    /// complete.
     ///
     /// # Errors
-    /// A fenced producer ([`Error::is_fenced`]) is no longer usable. After other errors the call may be retried.
+    /// A fenced producer ([`Error::is_fenced`]) is no longer usable. After other errors the call
+    /// may be retried.
     pub async fn begin(&mut self) -> Result<Transaction<'_>> {
         self.producer.core.prepare().await?;
         Ok(Transaction { producer: &mut self.producer, is_over: false })
@@ -100,8 +107,8 @@ pub struct Transaction<'p> {
 }
 
 impl Transaction<'_> {
-    /// Sends a record in the transaction and waits for its acknowledgement, like [`Producer::send`]. The record is visible to
-    /// `read_committed` consumers after the commit.
+    /// Sends a record in the transaction and waits for its acknowledgement, like
+    /// [`Producer::send`]. The record is visible to `read_committed` consumers after the commit.
     ///
     /// # Errors
     /// As [`Producer::send`]. The transaction can then only be aborted.
@@ -109,8 +116,8 @@ impl Transaction<'_> {
         self.enqueue(record).await?.await
     }
 
-    /// Appends a record to a batch of the transaction, like [`Producer::enqueue`]. The [`Delivery`] may be dropped: `commit` waits for
-    /// all records.
+    /// Appends a record to a batch of the transaction, like [`Producer::enqueue`]. The [`Delivery`]
+    /// may be dropped: `commit` waits for all records.
     ///
     /// # Errors
     /// As [`Producer::enqueue`], or the error of an earlier record.
@@ -118,7 +125,8 @@ impl Transaction<'_> {
         self.place(self.producer.enqueue(record)).await
     }
 
-    /// Appends a record with borrowed bytes to a batch of the transaction; see [`Transaction::enqueue`].
+    /// Appends a record with borrowed bytes to a batch of the transaction; see
+    /// [`Transaction::enqueue`].
     ///
     /// # Errors
     /// As [`Transaction::enqueue`].
@@ -126,7 +134,8 @@ impl Transaction<'_> {
         self.place(self.producer.enqueue_ref(record)).await
     }
 
-    /// Enqueues several records for one partition in the transaction, with a single delivery result; see [`Producer::enqueue_all`].
+    /// Enqueues several records for one partition in the transaction, with a single delivery
+    /// result; see [`Producer::enqueue_all`].
     ///
     /// # Errors
     /// As [`Producer::enqueue_all`], or the error of an earlier record.
@@ -150,7 +159,8 @@ impl Transaction<'_> {
         self.place(self.producer.send_ref_with(record, callback)).await
     }
 
-    /// Enqueues a record in the transaction and passes its result to a callback; see [`Producer::send_with`].
+    /// Enqueues a record in the transaction and passes its result to a callback; see
+    /// [`Producer::send_with`].
     ///
     /// # Errors
     /// As [`Transaction::enqueue`]; the callback is then not called.
@@ -162,16 +172,16 @@ impl Transaction<'_> {
         self.place(self.producer.send_with(record, callback)).await
     }
 
-    /// Runs an enqueue operation, and fails the transaction if the record is rejected before it reaches a batch. A commit would otherwise
-    /// silently omit the record.
+    /// Runs an enqueue operation, and fails the transaction if the record is rejected before it
+    /// reaches a batch. A commit would otherwise silently omit the record.
     async fn place<T>(&self, placing: impl Future<Output = Result<T>>) -> Result<T> {
         let state = self.producer.core.transaction()?;
         state.check()?;
         placing.await.inspect_err(|error| state.fail(error))
     }
 
-    /// Commits offsets of a consumer's group with the transaction, each the next one to read. The consumer has to have
-    /// `enable.auto.commit=false`.
+    /// Commits offsets of a consumer's group with the transaction, each the next one to read. The
+    /// consumer has to have `enable.auto.commit=false`.
     ///
     /// ```no_run
     /// # use headwater_client::{Consumer, Result, producer::Transaction};
@@ -181,14 +191,16 @@ impl Transaction<'_> {
     /// ```
     ///
     /// # Errors
-    /// The consumer is no longer a group member, or the coordinator rejects the offsets. The transaction can then only be aborted.
+    /// The consumer is no longer a group member, or the coordinator rejects the offsets. The
+    /// transaction can then only be aborted.
     pub async fn send_offsets(&self, group: &GroupMetadata, offsets: Offsets) -> Result<()> {
         let state = self.producer.core.transaction()?;
         state.check()?;
         if offsets.is_empty() {
             return Ok(());
         }
-        let outcome = self.try_send_offsets(group, offsets).await.map_err(|error| state.refused(error));
+        let outcome =
+            self.try_send_offsets(group, offsets).await.map_err(|error| state.refused(error));
         if let Err(error) = &outcome {
             state.fail(error);
         }
@@ -213,15 +225,18 @@ impl Transaction<'_> {
             let verdict = |answer: &AddOffsetsToTxnResponse| check(answer.error_code);
             core.ask_coordinator(&target, &request, 0..=i16::MAX, deadline, verdict).await?;
         }
-        let partition = |(partition_index, it): (i32, CommittedOffset)| TxnOffsetCommitRequestPartition {
-            partition_index,
-            committed_offset: it.offset,
-            committed_leader_epoch: it.leader_epoch,
-            committed_metadata: Some(it.metadata),
-        };
-        let topic = |(name, partitions): (String, Vec<(i32, CommittedOffset)>)| TxnOffsetCommitRequestTopic {
-            name,
-            partitions: partitions.into_iter().map(partition).collect(),
+        let partition =
+            |(partition_index, it): (i32, CommittedOffset)| TxnOffsetCommitRequestPartition {
+                partition_index,
+                committed_offset: it.offset,
+                committed_leader_epoch: it.leader_epoch,
+                committed_metadata: Some(it.metadata),
+            };
+        let topic = |(name, partitions): (String, Vec<(i32, CommittedOffset)>)| {
+            TxnOffsetCommitRequestTopic {
+                name,
+                partitions: partitions.into_iter().map(partition).collect(),
+            }
         };
         let request = TxnOffsetCommitRequest {
             transactional_id: state.id.clone(),
@@ -234,10 +249,16 @@ impl Transaction<'_> {
             topics: by_topic(offsets.into_iter().collect()).into_iter().map(topic).collect(),
         };
         let target = Target::Group(group.group.clone());
-        core.ask_coordinator(&target, &request, state.protocol().commit_offsets(), deadline, |answer| {
-            let mut partitions = answer.topics.iter().flat_map(|topic| &topic.partitions);
-            partitions.try_for_each(|it| check(it.error_code))
-        })
+        core.ask_coordinator(
+            &target,
+            &request,
+            state.protocol().commit_offsets(),
+            deadline,
+            |answer| {
+                let mut partitions = answer.topics.iter().flat_map(|topic| &topic.partitions);
+                partitions.try_for_each(|it| check(it.error_code))
+            },
+        )
         .await
         .map(drop)
     }
@@ -245,8 +266,9 @@ impl Transaction<'_> {
     /// Waits until all records are written, then commits the transaction.
     ///
     /// # Errors
-    /// A record or the commit failed, and the transaction is aborted. The exception is an error with [`Error::may_have_been_written`]:
-    /// a response was lost, and the transaction may have been committed.
+    /// A record or the commit failed, and the transaction is aborted. The exception is an error
+    /// with [`Error::may_have_been_written`]: a response was lost, and the transaction may have
+    /// been committed.
     pub async fn commit(mut self) -> Result<()> {
         self.producer.flush().await;
         let core = self.producer.core.clone();
@@ -261,8 +283,8 @@ impl Transaction<'_> {
     /// Aborts the transaction.
     ///
     /// # Errors
-    /// The request to the coordinator fails. The transaction is then aborted after `transaction.timeout.ms`, or when the next one
-    /// begins.
+    /// The request to the coordinator fails. The transaction is then aborted after
+    /// `transaction.timeout.ms`, or when the next one begins.
     pub async fn abort(mut self) -> Result<()> {
         self.is_over = true;
         self.producer.core.clone().abort_transaction().await
@@ -274,14 +296,17 @@ impl Drop for Transaction<'_> {
         if self.is_over {
             return;
         }
-        // Clone the producer handle, to keep its connections open until the background abort has finished.
+        // Clone the producer handle, to keep its connections open until the background abort has
+        // finished.
         let producer = self.producer.clone();
         let Ok(state) = producer.core.transaction() else { return };
         state.is_ending.set(true);
         let runtime = producer.core.cluster.runtime().clone();
         runtime.spawn_detached("producer-abort", async move {
             if let Err(error) = producer.core.abort_transaction().await {
-                tracing::warn!(%error, "cannot abort a transaction; its coordinator does after its timeout");
+                tracing::warn!(
+                    %error, "cannot abort a transaction; its coordinator does after its timeout"
+                );
             }
             if let Ok(state) = producer.core.transaction() {
                 state.is_ending.set(false);

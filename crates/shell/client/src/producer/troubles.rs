@@ -1,4 +1,5 @@
-//! The errors that currently prevent sending. They are reported as the cause when a record expires or gets no buffer memory.
+//! The errors that currently prevent sending. They are reported as the cause when a record expires
+//! or gets no buffer memory.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +7,8 @@ use headwater_base::{PartitionIndex, TopicPartition};
 
 use crate::error::{Error, Result};
 
-/// The last error of each prerequisite for sending: producer id, metadata and connections. A success clears it.
+/// The last error of each prerequisite for sending: producer id, metadata and connections. A
+/// success clears it.
 #[derive(Debug, Default)]
 pub(super) struct LastErrors {
     identity: Option<Error>,
@@ -39,15 +41,18 @@ impl LastErrors {
     pub(super) fn responded(&mut self, (topic, index): (&str, i32), error: Option<&Error>) {
         match error.filter(|error| error.retriable()) {
             Some(error) => {
-                let partition = TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) };
+                let partition =
+                    TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) };
                 self.refusal = Some((partition, error.clone()));
             }
-            None => drop(self.refusal.take_if(|(it, _)| it.topic == topic && it.partition.0 == index)),
+            None => {
+                drop(self.refusal.take_if(|(it, _)| it.topic == topic && it.partition.0 == index))
+            }
         }
     }
 
-    /// Returns the error that currently prevents sending to the broker `leader`. If `leader` is `None`, returns the error that prevents
-    /// discovering the leader.
+    /// Returns the error that currently prevents sending to the broker `leader`. If `leader` is
+    /// `None`, returns the error that prevents discovering the leader.
     pub(super) fn of(&self, leader: Option<i32>) -> Option<&Error> {
         let leader = match leader {
             Some(leader) => self.nodes.get(&leader),

@@ -3,7 +3,8 @@
 use crate::config::{ClientConfig, Properties, Role, Settings};
 use crate::error::{Error, ErrorKind, Result};
 
-/// Consumer settings that a share consumer rejects. Where share groups have an equivalent, it is a group setting.
+/// Consumer settings that a share consumer rejects. Where share groups have an equivalent, it is a
+/// group setting.
 const UNSUPPORTED: &[&str] = &[
     "auto.offset.reset",
     "enable.auto.commit",
@@ -17,7 +18,8 @@ const UNSUPPORTED: &[&str] = &[
     "group.remote.assignor",
 ];
 
-/// What happens to a record that the application has not acknowledged (`share.acknowledgement.mode`).
+/// What happens to a record that the application has not acknowledged
+/// (`share.acknowledgement.mode`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AcknowledgementMode {
     /// The next poll or commit accepts each delivered record.
@@ -26,7 +28,8 @@ pub enum AcknowledgementMode {
     Explicit,
 }
 
-/// Whether `max.poll.records` is a strict limit, or may be exceeded to finish a record batch (`share.acquire.mode`).
+/// Whether `max.poll.records` is a strict limit, or may be exceeded to finish a record batch
+/// (`share.acquire.mode`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AcquireMode {
     /// The broker rounds `max.poll.records` up to the end of a record batch.
@@ -69,14 +72,18 @@ impl ShareConsumerConfig {
     /// Reads Kafka's settings, and returns the warnings too.
     ///
     /// # Errors
-    /// [`ErrorKind::Config`] for an invalid value, a setting of ordinary consumers, or a missing `group.id`.
+    /// [`ErrorKind::Config`] for an invalid value, a setting of ordinary consumers, or a missing
+    /// `group.id`.
     pub fn from_properties(given: &Properties) -> Result<(Self, Vec<String>)> {
         Self::read(&Settings::new(given.clone()))
     }
 
     pub(crate) fn read(settings: &Settings) -> Result<(Self, Vec<String>)> {
-        let given: Vec<&str> =
-            UNSUPPORTED.iter().copied().filter(|key| settings.properties().contains_key(*key)).collect();
+        let given: Vec<&str> = UNSUPPORTED
+            .iter()
+            .copied()
+            .filter(|key| settings.properties().contains_key(*key))
+            .collect();
         if !given.is_empty() {
             return Err(Error::invalid_setting(format!(
                 "{} cannot be set when using a share group.",
@@ -90,19 +97,23 @@ impl ShareConsumerConfig {
                 "You must provide a valid group.id in the consumer configuration.",
             ));
         };
-        let is_second = |key: &str, [first, second]: [&str; 2]| match loaded.text(key).unwrap_or(first) {
-            text if text.eq_ignore_ascii_case(first) => Ok(false),
-            text if text.eq_ignore_ascii_case(second) => Ok(true),
-            text => Err(Error::invalid_setting(format!(
-                "Invalid value {text} for configuration {key}: Invalid value `{text}` for configuration {key}. The value \
-                 must either be '{first}' or '{second}'."
-            ))),
-        };
+        let is_second =
+            |key: &str, [first, second]: [&str; 2]| match loaded.text(key).unwrap_or(first) {
+                text if text.eq_ignore_ascii_case(first) => Ok(false),
+                text if text.eq_ignore_ascii_case(second) => Ok(true),
+                text => Err(Error::invalid_setting(format!(
+                    "Invalid value {text} for configuration {key}: Invalid value `{text}` for \
+                     configuration {key}. The value must either be '{first}' or '{second}'."
+                ))),
+            };
         let int = |key: &str| i32::try_from(loaded.integer(key)).unwrap_or(i32::MAX);
         let config = Self {
             client: ClientConfig::from_loaded(&loaded)?,
             group: group.to_owned(),
-            acknowledgement: match is_second("share.acknowledgement.mode", ["implicit", "explicit"])? {
+            acknowledgement: match is_second(
+                "share.acknowledgement.mode",
+                ["implicit", "explicit"],
+            )? {
                 false => AcknowledgementMode::Implicit,
                 true => AcknowledgementMode::Explicit,
             },
@@ -130,16 +141,20 @@ mod tests {
 
     fn of(pairs: &[(&str, &str)]) -> Result<ShareConsumerConfig> {
         let given = properties(
-            [("bootstrap.servers", "a:1"), ("group.id", "g")].into_iter().chain(pairs.iter().copied()),
+            [("bootstrap.servers", "a:1"), ("group.id", "g")]
+                .into_iter()
+                .chain(pairs.iter().copied()),
         );
         ShareConsumerConfig::from_properties(&given).map(|(config, _)| config)
     }
 
     #[test]
     fn modes_are_read_and_settings_of_ordinary_consumers_are_refused() {
-        let config =
-            of(&[("share.acknowledgement.mode", "Explicit"), ("share.acquire.mode", "record_limit")])
-                .unwrap();
+        let config = of(&[
+            ("share.acknowledgement.mode", "Explicit"),
+            ("share.acquire.mode", "record_limit"),
+        ])
+        .unwrap();
         assert_eq!(
             (config.acknowledgement, config.acquire),
             (AcknowledgementMode::Explicit, AcquireMode::RecordLimit)

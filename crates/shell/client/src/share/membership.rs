@@ -13,8 +13,9 @@ use crate::error::{Error, ErrorKind, Result, check_with};
 use crate::net::cluster::Topics;
 use crate::net::routing::Target;
 
-const DISABLED: &str = "The cluster does not support the share group protocol. To use share groups, the cluster must have \
-                        the share group protocol enabled: kafka-features --bootstrap-server HOST:PORT upgrade --feature \
+const DISABLED: &str = "The cluster does not support the share group protocol. To use share \
+                        groups, the cluster must have the share group protocol enabled: \
+                        kafka-features --bootstrap-server HOST:PORT upgrade --feature \
                         share.version=1";
 
 /// The retry delay after an error that is reported to the application.
@@ -28,7 +29,8 @@ pub(super) async fn run(core: Rc<Core>) {
     while core.check_open().is_ok() {
         let woken = core.wake_membership.notified();
         let now_ms = core.cluster.now().as_millis();
-        let stall_ms = core.last_poll.get().as_millis().saturating_add(core.config.max_poll_interval_ms);
+        let stall_ms =
+            core.last_poll.get().as_millis().saturating_add(core.config.max_poll_interval_ms);
         if now_ms >= stall_ms && core.member.borrow_mut().set_stalled(true) {
             tracing::warn!(
                 group = core.config.group,
@@ -39,7 +41,8 @@ pub(super) async fn run(core: Rc<Core>) {
         match deadline_ms {
             Some(at_ms) if at_ms <= now_ms => {
                 drop(woken);
-                // Cancel the heartbeat when the consumer closes, so that an unreachable coordinator does not delay the close.
+                // Cancel the heartbeat when the consumer closes, so that an unreachable coordinator
+                // does not delay the close.
                 select2(heartbeat(&core, &mut failures), closing(&core)).await;
             }
             Some(at_ms) => {
@@ -71,15 +74,20 @@ async fn heartbeat(core: &Core, failures: &mut u32) {
     };
     tracing::debug!(%error, "share group heartbeat failed");
     *failures = failures.saturating_add(1);
-    let retry_ms = core.config.client.retry_backoff.after(*failures, core.cluster.runtime().random_u64());
+    let retry_ms =
+        core.config.client.retry_backoff.after(*failures, core.cluster.runtime().random_u64());
     let is_removed = core.member.borrow_mut().failed(now_ms + retry_ms, error.code());
     if error.retriable() {
         core.cluster.lost(&Target::Group(core.config.group.clone()));
     } else if !is_removed {
         core.member.borrow_mut().failed(now_ms + FATAL_RETRY_MS, None);
-        let is_disabled =
-            error.kind() == ErrorKind::UnsupportedVersion || error.is(ErrorCode::UnsupportedVersion);
-        core.report(if is_disabled { Error::new(ErrorKind::UnsupportedVersion, DISABLED) } else { error });
+        let is_disabled = error.kind() == ErrorKind::UnsupportedVersion
+            || error.is(ErrorCode::UnsupportedVersion);
+        core.report(if is_disabled {
+            Error::new(ErrorKind::UnsupportedVersion, DISABLED)
+        } else {
+            error
+        });
     }
 }
 
@@ -108,17 +116,21 @@ impl Core {
     /// Refreshes the subscribed topics in the background, one request at a time.
     pub(super) fn refresh_metadata(self: &Rc<Self>) {
         let topics = self.member.borrow().topics().to_vec();
-        if topics.is_empty() || std::mem::replace(&mut self.state.borrow_mut().is_refreshing, true) {
+        if topics.is_empty() || std::mem::replace(&mut self.state.borrow_mut().is_refreshing, true)
+        {
             return;
         }
         let core = Rc::clone(self);
         self.cluster.runtime().spawn_detached("share-metadata", async move {
             let (cluster, client) = (&core.cluster, &core.config.client);
             let deadline = cluster.after_ms(client.request_timeout_ms);
-            match cluster.refresh(&Topics::Named(topics), core.config.create_topics, deadline).await {
-                Ok(response) => {
-                    response.topics.iter().filter_map(topic_error).for_each(|error| core.report(error))
-                }
+            match cluster.refresh(&Topics::Named(topics), core.config.create_topics, deadline).await
+            {
+                Ok(response) => response
+                    .topics
+                    .iter()
+                    .filter_map(topic_error)
+                    .for_each(|error| core.report(error)),
                 Err(error) => tracing::debug!(%error, "cannot refresh the metadata"),
             }
             core.changed.notify_waiters();
@@ -130,7 +142,8 @@ impl Core {
 }
 
 fn topic_error(topic: &MetadataResponseTopic) -> Option<Error> {
-    let (code, name) = (ErrorCode::from_code(topic.error_code), topic.name.as_deref().unwrap_or_default());
+    let (code, name) =
+        (ErrorCode::from_code(topic.error_code), topic.name.as_deref().unwrap_or_default());
     let message = match code {
         ErrorCode::TopicAuthorizationFailed => format!("Not authorized to access topics: [{name}]"),
         ErrorCode::InvalidTopicException => format!("Invalid topics: [{name}]"),

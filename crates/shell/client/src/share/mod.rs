@@ -1,7 +1,9 @@
-//! A consumer of a share group (KIP-932): a topic as a queue, with any number of consumers for each partition.
+//! A consumer of a share group (KIP-932): a topic as a queue, with any number of consumers for each
+//! partition.
 //!
-//! The broker locks each record for one consumer, which accepts, releases or rejects it. A record whose lock expires is delivered again.
-//! Where to start, the isolation level, the lock duration and the delivery limit are settings of the group, not of the consumer.
+//! The broker locks each record for one consumer, which accepts, releases or rejects it. A record
+//! whose lock expires is delivered again. Where to start, the isolation level, the lock duration
+//! and the delivery limit are settings of the group, not of the consumer.
 //!
 //! ```no_run
 //! use std::time::Duration;
@@ -25,8 +27,9 @@
 //! # Ok::<(), Error>(())
 //! ```
 //!
-//! Fetches start only while a poll waits, since a record that is fetched ahead would be locked and idle.
-//! [`SharedShareConsumer`](crate::shared::SharedShareConsumer) is the handle for tasks that move between threads.
+//! Fetches start only while a poll waits, since a record that is fetched ahead would be locked and
+//! idle. [`SharedShareConsumer`](crate::shared::SharedShareConsumer) is the handle for tasks that
+//! move between threads.
 
 mod config;
 mod membership;
@@ -57,7 +60,8 @@ use crate::net::cluster::Cluster;
 /// How often a waiting poll checks whether a broker's retry back-off has ended.
 const POLL_TICK: Duration = Duration::from_millis(100);
 
-/// A member of a share group. It belongs to the core on which it was made. If it is dropped, it closes in the background.
+/// A member of a share group. It belongs to the core on which it was made. If it is dropped, it
+/// closes in the background.
 pub struct ShareConsumer {
     core: Rc<Core>,
 }
@@ -112,7 +116,8 @@ impl ShareConsumer {
         Self { core }
     }
 
-    /// Creates a share consumer like [`ShareConsumer::new`], from Kafka properties. Configuration warnings are logged.
+    /// Creates a share consumer like [`ShareConsumer::new`], from Kafka properties. Configuration
+    /// warnings are logged.
     ///
     /// # Errors
     /// As [`ShareConsumerConfig::from_properties`].
@@ -130,7 +135,8 @@ impl ShareConsumer {
     /// [`ErrorKind::Config`] for an empty name, [`ErrorKind::Closed`].
     pub fn subscribe<S: AsRef<str>>(&self, topics: impl IntoIterator<Item = S>) -> Result<()> {
         self.core.check_open()?;
-        let topics: BTreeSet<String> = topics.into_iter().map(|topic| topic.as_ref().to_owned()).collect();
+        let topics: BTreeSet<String> =
+            topics.into_iter().map(|topic| topic.as_ref().to_owned()).collect();
         if topics.iter().any(|topic| topic.trim().is_empty()) {
             let message = "Topic collection to subscribe to cannot contain null or empty topic";
             return Err(Error::new(ErrorKind::Config, message));
@@ -145,7 +151,8 @@ impl ShareConsumer {
     /// The partitions that this consumer fetches from. Other members may have them too.
     #[must_use]
     pub fn assignment(&self) -> Vec<TopicPartition> {
-        let (member, metadata) = (self.core.member.borrow(), self.core.cluster.inner.metadata.borrow());
+        let (member, metadata) =
+            (self.core.member.borrow(), self.core.cluster.inner.metadata.borrow());
         let named = member.assignment().iter().filter_map(|it| {
             Some(TopicPartition {
                 topic: metadata.topic_by_id(it.topic_id)?.name.clone(),
@@ -155,18 +162,20 @@ impl ShareConsumer {
         named.collect()
     }
 
-    /// Sends the acknowledgements for the previous poll's records, and waits up to `timeout` for new records. To wait for the
-    /// acknowledgement results, use [`ShareConsumer::commit`]. Dropping the future loses nothing.
+    /// Sends the acknowledgements for the previous poll's records, and waits up to `timeout` for
+    /// new records. To wait for the acknowledgement results, use [`ShareConsumer::commit`].
+    /// Dropping the future loses nothing.
     ///
     /// # Errors
-    /// [`ErrorKind::IllegalState`] without a subscription, or in explicit mode if a record of the last poll is not acknowledged;
-    /// [`ErrorKind::UnsupportedVersion`] if the cluster has share groups disabled; a broker's error that a retry does not fix.
+    /// [`ErrorKind::IllegalState`] without a subscription, or in explicit mode if a record of the
+    /// last poll is not acknowledged; [`ErrorKind::UnsupportedVersion`] if the cluster has share
+    /// groups disabled; a broker's error that a retry does not fix.
     pub async fn poll(&self, timeout: Duration) -> Result<ShareRecords> {
         self.poll_unreceived(timeout).await.map(ShareRecords::received)
     }
 
-    /// Polls, but returns the same records again until they are marked as received, because a caller on another thread may drop its
-    /// future before it gets them.
+    /// Polls, but returns the same records again until they are marked as received, because a
+    /// caller on another thread may drop its future before it gets them.
     pub(crate) async fn poll_unreceived(&self, timeout: Duration) -> Result<ShareRecords> {
         let core = &self.core;
         let deadline = core.cluster.now() + timeout;
@@ -179,29 +188,34 @@ impl ShareConsumer {
             if now >= deadline {
                 return Ok(ShareRecords::default());
             }
-            select2(changed, core.cluster.runtime().sleep_until(deadline.min(now + POLL_TICK))).await;
+            select2(changed, core.cluster.runtime().sleep_until(deadline.min(now + POLL_TICK)))
+                .await;
         }
     }
 
-    /// Sends the acknowledgements of the last poll, and waits until the broker has stored them. In implicit mode it accepts the
-    /// records that have none.
+    /// Sends the acknowledgements of the last poll, and waits until the broker has stored them. In
+    /// implicit mode it accepts the records that have none.
     ///
     /// # Errors
-    /// The first failure among the last poll's records, such as INVALID_RECORD_STATE for an expired lock.
-    /// [`ShareRecord::acknowledgement_result`] has the result of each.
+    /// The first failure among the last poll's records, such as INVALID_RECORD_STATE for an expired
+    /// lock. [`ShareRecord::acknowledgement_result`] has the result of each.
     #[boxed]
     pub async fn commit(&self) -> Result<()> {
         self.core.check_open()?;
-        self.core.queue_acknowledgements(self.core.config.acknowledgement == AcknowledgementMode::Implicit);
+        self.core.queue_acknowledgements(
+            self.core.config.acknowledgement == AcknowledgementMode::Implicit,
+        );
         self.core.flush().await;
         self.core.first_failure()
     }
 
-    /// Renews the acquisition locks of the last poll's unacknowledged records. Call it periodically if processing takes longer than
-    /// [`ShareRecords::lock_duration`]. It also sends the acknowledgements made so far.
+    /// Renews the acquisition locks of the last poll's unacknowledged records. Call it periodically
+    /// if processing takes longer than [`ShareRecords::lock_duration`]. It also sends the
+    /// acknowledgements made so far.
     ///
     /// # Errors
-    /// INVALID_RECORD_STATE if a lock has expired or the group forbids renewal; UNSUPPORTED_VERSION before Kafka 4.2.
+    /// INVALID_RECORD_STATE if a lock has expired or the group forbids renewal; UNSUPPORTED_VERSION
+    /// before Kafka 4.2.
     #[boxed]
     pub async fn renew(&self) -> Result<()> {
         self.core.check_open()?;
@@ -213,8 +227,8 @@ impl ShareConsumer {
         crate::error::check(failure.get().code())
     }
 
-    /// Sends the acknowledgements made so far, releases all other records, and leaves the group. It accepts nothing implicitly:
-    /// call [`ShareConsumer::commit`] first.
+    /// Sends the acknowledgements made so far, releases all other records, and leaves the group. It
+    /// accepts nothing implicitly: call [`ShareConsumer::commit`] first.
     ///
     /// # Errors
     /// As [`ShareConsumer::commit`]. The consumer is closed in any case.
@@ -256,13 +270,16 @@ impl Core {
         self.changed.notify_waiters();
     }
 
-    /// Makes one non-blocking attempt of a poll: queues the acknowledgements for the previous records, and returns the next acquired
-    /// records, if any.
+    /// Makes one non-blocking attempt of a poll: queues the acknowledgements for the previous
+    /// records, and returns the next acquired records, if any.
     fn next_records(self: &Rc<Self>) -> Result<Option<Arc<Acquired>>> {
         self.check_open()?;
         self.note_poll();
         if self.member.borrow().topics().is_empty() {
-            return Err(Error::new(ErrorKind::IllegalState, "Consumer is not subscribed to any topics."));
+            return Err(Error::new(
+                ErrorKind::IllegalState,
+                "Consumer is not subscribed to any topics.",
+            ));
         }
         let current = self.state.borrow().current.clone();
         if let Some(current) = current {
@@ -286,25 +303,32 @@ impl Core {
     }
 
     fn queue_acknowledgements(&self, accept_unmarked: bool) {
-        let receiver = |acquired: &Arc<Acquired>, indexes| Receiver::Records(Arc::clone(acquired), indexes);
+        let receiver =
+            |acquired: &Arc<Acquired>, indexes| Receiver::Records(Arc::clone(acquired), indexes);
         self.queue(|slot| slot.take_mark(accept_unmarked), receiver);
     }
 
-    /// Queues acknowledgements for the records of the last poll. `kind_of` returns each record's acknowledge type, or `None` to skip it.
+    /// Queues acknowledgements for the records of the last poll. `kind_of` returns each record's
+    /// acknowledge type, or `None` to skip it.
     fn queue(
         &self,
         kind_of: impl Fn(&Slot) -> Option<i8>,
         receiver: impl Fn(&Arc<Acquired>, Vec<usize>) -> Receiver,
     ) {
         let mut state = self.state.borrow_mut();
-        let Some(acquired) = state.current.clone().filter(|it| it.is_received.load(Ordering::Acquire)) else {
+        let Some(acquired) =
+            state.current.clone().filter(|it| it.is_received.load(Ordering::Acquire))
+        else {
             return;
         };
         let session = &mut state.nodes.entry(acquired.node).or_default().session;
         for (partition, indexes) in &acquired.partitions {
             let marked = indexes.clone().filter_map(|index| {
                 let offset = acquired.slots[index].record.offset();
-                Some((index, Run { first: offset, last: offset, kind: kind_of(&acquired.slots[index])? }))
+                Some((
+                    index,
+                    Run { first: offset, last: offset, kind: kind_of(&acquired.slots[index])? },
+                ))
             });
             let (indexes, runs): (Vec<_>, Vec<_>) = marked.unzip();
             if runs.is_empty() {
@@ -323,10 +347,12 @@ impl Core {
         }
     }
 
-    /// Sends the queued acknowledgements and waits for the results. They are not retried, so `request.timeout.ms` bounds each request.
+    /// Sends the queued acknowledgements and waits for the results. They are not retried, so
+    /// `request.timeout.ms` bounds each request.
     async fn flush(self: &Rc<Self>) {
         self.send_requests(false);
-        self.wait_until(|state| state.nodes.values().all(|node| !node.session.has_receivers())).await;
+        self.wait_until(|state| state.nodes.values().all(|node| !node.session.has_receivers()))
+            .await;
     }
 
     async fn wait_until(&self, is_done: impl Fn(&State) -> bool) {
@@ -341,7 +367,8 @@ impl Core {
 
     fn first_failure(&self) -> Result<()> {
         let state = self.state.borrow();
-        let mut results = state.current.iter().flat_map(|it| &it.slots).filter_map(|slot| slot.result.get());
+        let mut results =
+            state.current.iter().flat_map(|it| &it.slots).filter_map(|slot| slot.result.get());
         results.try_for_each(|code| crate::error::check(code.code()))
     }
 }

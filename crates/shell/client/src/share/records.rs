@@ -12,7 +12,8 @@ use crate::consumer::SharedRecord;
 use crate::error::{Result, check};
 use crate::machine::share::kind;
 
-/// The value of [`Slot::mark`] for a record that the application has not acknowledged. It is distinct from all acknowledge types.
+/// The value of [`Slot::mark`] for a record that the application has not acknowledged. It is
+/// distinct from all acknowledge types.
 const UNMARKED: i8 = -1;
 const SENT: i8 = -2;
 
@@ -29,9 +30,9 @@ impl Slot {
     }
 
     fn set_mark(&self, kind: i8) {
-        let _ = self
-            .mark
-            .fetch_update(Ordering::AcqRel, Ordering::Acquire, |mark| (mark != SENT).then_some(kind));
+        let _ = self.mark.fetch_update(Ordering::AcqRel, Ordering::Acquire, |mark| {
+            (mark != SENT).then_some(kind)
+        });
     }
 
     pub(super) fn is_unmarked(&self) -> bool {
@@ -49,18 +50,21 @@ impl Slot {
 /// The records that one ShareFetch response acquired.
 #[derive(Default)]
 pub(super) struct Acquired {
-    /// The id of the broker that holds the records' acquisition locks. The next field is the generation of the share session with it.
+    /// The id of the broker that holds the records' acquisition locks. The next field is the
+    /// generation of the share session with it.
     pub node: i32,
     pub generation: u64,
     pub lock_duration: Duration,
     pub slots: Vec<Slot>,
     /// Each fetched partition, with the index range of its records in `slots`.
     pub partitions: Vec<(TopicIdPartition, Range<usize>)>,
-    /// Whether the application has received the records. Until then they are never accepted implicitly.
+    /// Whether the application has received the records. Until then they are never accepted
+    /// implicitly.
     pub is_received: AtomicBool,
 }
 
-/// The records of one poll, all from one broker. They share the bytes of its response, and may move to other threads.
+/// The records of one poll, all from one broker. They share the bytes of its response, and may move
+/// to other threads.
 #[derive(Clone, Default)]
 pub struct ShareRecords {
     pub(super) acquired: Arc<Acquired>,
@@ -84,7 +88,8 @@ impl ShareRecords {
         self.acquired.slots.is_empty()
     }
 
-    /// How long the records' acquisition locks last from the fetch or from a renewal (`share.record.lock.duration.ms`).
+    /// How long the records' acquisition locks last from the fetch or from a renewal
+    /// (`share.record.lock.duration.ms`).
     #[must_use]
     pub fn lock_duration(&self) -> Duration {
         self.acquired.lock_duration
@@ -114,7 +119,9 @@ impl Iterator for ShareRecordsIter {
     type Item = ShareRecord;
 
     fn next(&mut self) -> Option<ShareRecord> {
-        self.indexes.next().map(|index| ShareRecord { acquired: Arc::clone(&self.records.acquired), index })
+        self.indexes
+            .next()
+            .map(|index| ShareRecord { acquired: Arc::clone(&self.records.acquired), index })
     }
 
     fn size_hint(&self) -> (usize, Option<usize>) {
@@ -140,8 +147,8 @@ impl IntoIterator for &ShareRecords {
     }
 }
 
-/// A record that this consumer has locked. Any thread may acknowledge it; the consumer sends the last acknowledgement with its next
-/// poll, commit or close.
+/// A record that this consumer has locked. Any thread may acknowledge it; the consumer sends the
+/// last acknowledgement with its next poll, commit or close.
 #[derive(Clone)]
 pub struct ShareRecord {
     acquired: Arc<Acquired>,
@@ -153,7 +160,8 @@ impl ShareRecord {
         &self.acquired.slots[self.index]
     }
 
-    /// The record's delivery count, starting at 1. A count can repeat after a change of the partition's leader.
+    /// The record's delivery count, starting at 1. A count can repeat after a change of the
+    /// partition's leader.
     #[must_use]
     pub fn delivery_count(&self) -> i16 {
         self.slot().delivery_count
@@ -169,12 +177,14 @@ impl ShareRecord {
         self.slot().set_mark(kind::RELEASE);
     }
 
-    /// Rejects the record as unprocessable. It goes to the group's dead-letter topic, if there is one.
+    /// Rejects the record as unprocessable. It goes to the group's dead-letter topic, if there is
+    /// one.
     pub fn reject(&self) {
         self.slot().set_mark(kind::REJECT);
     }
 
-    /// The broker's result for the acknowledgement; `None` until it is known. After an error the record may be delivered again.
+    /// The broker's result for the acknowledgement; `None` until it is known. After an error the
+    /// record may be delivered again.
     #[must_use]
     pub fn acknowledgement_result(&self) -> Option<Result<()>> {
         self.slot().result.get().map(|code| check(code.code()))

@@ -1,4 +1,5 @@
-//! Sends the share consumer's ShareFetch and ShareAcknowledge requests, and handles their responses.
+//! Sends the share consumer's ShareFetch and ShareAcknowledge requests, and handles their
+//! responses.
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,7 +34,8 @@ const WITH_RENEWAL: i16 = 2;
 pub(super) enum Receiver {
     /// Stores the acknowledgement result with the polled records at these indexes.
     Records(Arc<Acquired>, Vec<usize>),
-    /// The acknowledgement renews acquisition locks. If it fails, its error code is stored in this cell.
+    /// The acknowledgement renews acquisition locks. If it fails, its error code is stored in this
+    /// cell.
     Renewal(Rc<Cell<ErrorCode>>),
 }
 
@@ -42,8 +44,14 @@ impl Receiver {
         match self {
             Self::Records(acquired, indexes) => {
                 if code.is_error() {
-                    let (topic, records) = (acquired.slots[indexes[0]].record.topic(), indexes.len());
-                    tracing::warn!(topic, records, %code, "acknowledgements failed: the records may be delivered again");
+                    let (topic, records) =
+                        (acquired.slots[indexes[0]].record.topic(), indexes.len());
+                    tracing::warn!(
+                        topic,
+                        records,
+                        %code,
+                        "acknowledgements failed: the records may be delivered again"
+                    );
                 }
                 for index in indexes {
                     acquired.slots[index].result.get_or_init(|| code);
@@ -64,7 +72,8 @@ pub(super) struct Node {
     failures: u32,
 }
 
-/// The acknowledgement results and acquired records from a share consumer's response that has no top-level error.
+/// The acknowledgement results and acquired records from a share consumer's response that has no
+/// top-level error.
 #[derive(Default)]
 struct Outcome {
     acknowledge_results: BTreeMap<TopicIdPartition, ErrorCode>,
@@ -75,8 +84,8 @@ struct Outcome {
 }
 
 impl Core {
-    /// Starts the next share session request on each broker that has work pending and no request in flight. If `fetch` is true, the
-    /// requests also fetch the assigned partitions.
+    /// Starts the next share session request on each broker that has work pending and no request in
+    /// flight. If `fetch` is true, the requests also fetch the assigned partitions.
     pub(super) fn send_requests(self: &Rc<Self>, fetch: bool) {
         let mut wanted = if fetch { self.assignment_by_leader() } else { BTreeMap::new() };
         let (now, state) = (self.cluster.now(), &mut *self.state.borrow_mut());
@@ -84,7 +93,8 @@ impl Core {
             state.nodes.entry(*id).or_default();
         }
         for (&id, node) in &mut state.nodes {
-            let wanted = wanted.remove(&id).filter(|_| node.backoff_until.is_none_or(|until| until <= now));
+            let wanted =
+                wanted.remove(&id).filter(|_| node.backoff_until.is_none_or(|until| until <= now));
             let request = match state.is_closing {
                 true => node.session.closing_request(),
                 false => node.session.next_request(&wanted.unwrap_or_default()),
@@ -107,9 +117,13 @@ impl Core {
         let (mut by_leader, mut lacks_leader) = (BTreeMap::<_, BTreeSet<_>>::new(), false);
         for partition in self.member.borrow().assignment() {
             let metadata = self.cluster.inner.metadata.borrow();
-            let found =
-                metadata.topic_by_id(partition.topic_id).and_then(|it| it.partition(partition.partition.0));
-            match found.and_then(|found| found.leader).filter(|leader| metadata.broker(*leader).is_some()) {
+            let found = metadata
+                .topic_by_id(partition.topic_id)
+                .and_then(|it| it.partition(partition.partition.0));
+            match found
+                .and_then(|found| found.leader)
+                .filter(|leader| metadata.broker(*leader).is_some())
+            {
                 Some(leader) => drop(by_leader.entry(leader).or_default().insert(*partition)),
                 None => lacks_leader = true,
             }
@@ -130,27 +144,40 @@ impl Core {
             node.failures = 0;
         } else {
             node.failures = node.failures.saturating_add(1);
-            let wait_ms =
-                self.config.client.retry_backoff.after(node.failures, self.cluster.runtime().random_u64());
+            let wait_ms = self
+                .config
+                .client
+                .retry_backoff
+                .after(node.failures, self.cluster.runtime().random_u64());
             node.backoff_until = Some(self.cluster.after_ms(wait_ms));
         }
         match outcome {
             Ok(Outcome { acknowledge_results, acquired, skipped, .. }) => {
                 for Acknowledgements { partition, receiver, .. } in node.session.succeeded() {
-                    let code =
-                        acknowledge_results.get(&partition).copied().unwrap_or(ErrorCode::InvalidRecordState);
+                    let code = acknowledge_results
+                        .get(&partition)
+                        .copied()
+                        .unwrap_or(ErrorCode::InvalidRecordState);
                     receiver.into_iter().for_each(|receiver| receiver.complete(code));
                 }
                 skipped.into_iter().for_each(|skipped| node.session.acknowledge(skipped));
                 if !acquired.slots.is_empty() {
                     let generation = node.session.generation();
-                    state.fetched.push_back(Arc::new(Acquired { node: id, generation, ..acquired }));
+                    state.fetched.push_back(Arc::new(Acquired {
+                        node: id,
+                        generation,
+                        ..acquired
+                    }));
                 }
             }
             Err(error) => {
                 tracing::debug!(node = id, %error, "share session lost");
                 let code = error.code().unwrap_or(ErrorCode::NetworkException);
-                node.session.lost().into_iter().filter_map(|it| it.receiver).for_each(|it| it.complete(code));
+                node.session
+                    .lost()
+                    .into_iter()
+                    .filter_map(|it| it.receiver)
+                    .for_each(|it| it.complete(code));
                 state.fetched.retain(|acquired| acquired.node != id);
                 drop(state);
                 if !error.retriable() && request.is_fetch {
@@ -171,10 +198,11 @@ impl Core {
             last_offset: run.last,
             acknowledge_types: vec![run.kind],
         };
-        let partitions = by_topic(&session.partitions, |partition_index, runs| AcknowledgePartition {
-            partition_index,
-            acknowledgement_batches: runs.iter().map(batch).collect(),
-        });
+        let partitions =
+            by_topic(&session.partitions, |partition_index, runs| AcknowledgePartition {
+                partition_index,
+                acknowledgement_batches: runs.iter().map(batch).collect(),
+            });
         let mut request = ShareAcknowledgeRequest {
             group_id: Some(self.config.group.clone()),
             member_id: Some(self.member_id.clone()),
@@ -185,7 +213,8 @@ impl Core {
                 .collect(),
         };
         let mut outcome = Outcome::default();
-        // If the broker does not support lock renewal, send an empty request instead, so that the share session and its locks survive.
+        // If the broker does not support lock renewal, send an empty request instead, so that the
+        // share session and its locks survive.
         if session.is_renewal && version < WITH_RENEWAL {
             (request.is_renew_ack, request.topics) = (false, Vec::new());
             outcome
@@ -200,7 +229,9 @@ impl Core {
                     topic_id: topic.topic_id,
                     partition: PartitionIndex(data.partition_index),
                 };
-                outcome.acknowledge_results.insert(partition, ErrorCode::from_code(data.error_code));
+                outcome
+                    .acknowledge_results
+                    .insert(partition, ErrorCode::from_code(data.error_code));
             }
         }
         Ok(outcome)
@@ -229,7 +260,9 @@ impl Core {
             batch_size: self.config.max_poll_records,
             share_acquire_mode: i8::from(self.config.acquire == AcquireMode::RecordLimit),
             is_renew_ack: false,
-            topics: partitions.map(|(topic_id, partitions)| FetchTopic { topic_id, partitions }).collect(),
+            topics: partitions
+                .map(|(topic_id, partitions)| FetchTopic { topic_id, partitions })
+                .collect(),
             forgotten_topics_data: forgotten
                 .map(|(topic_id, partitions)| ForgottenTopic { topic_id, partitions })
                 .collect(),
@@ -241,17 +274,22 @@ impl Core {
         let link = self.cluster.connection(node, deadline).await?;
         let lowest = if self.config.acquire == AcquireMode::RecordLimit { WITH_RENEWAL } else { 1 };
         let version = link.ready().await?.pick(ApiKey::ShareFetch, lowest, i16::MAX)?;
-        let answer =
-            self.cluster.exchange_raw(&link, version, &self.fetch_request(session), deadline).await?;
+        let answer = self
+            .cluster
+            .exchange_raw(&link, version, &self.fetch_request(session), deadline)
+            .await?;
         let response = ShareFetchResponse::decode(
             &mut Reader::new(&answer.frame[answer.body..]).records_in_place(),
             version,
         )
-        .map_err(|error| Error::new(ErrorKind::Protocol, format!("ShareFetch response: {error}")))?;
+        .map_err(|error| {
+            Error::new(ErrorKind::Protocol, format!("ShareFetch response: {error}"))
+        })?;
         check_with(response.error_code, response.error_message.as_deref())?;
         for endpoint in response.node_endpoints {
             if let Ok(port) = u16::try_from(endpoint.port) {
-                let broker = Broker { id: endpoint.node_id, host: endpoint.host, port, rack: endpoint.rack };
+                let broker =
+                    Broker { id: endpoint.node_id, host: endpoint.host, port, rack: endpoint.rack };
                 self.cluster.inner.metadata.borrow_mut().add_broker(broker);
             }
         }
@@ -275,12 +313,16 @@ impl Core {
                     .acknowledge_results
                     .insert(partition, ErrorCode::from_code(data.acknowledge_error_code));
                 outcome.has_fetch_error |= data.error_code != 0;
-                // Skip the records of a topic id without a known name, because that topic was deleted meanwhile.
+                // Skip the records of a topic id without a known name, because that topic was
+                // deleted meanwhile.
                 match &name {
                     Some(name) if data.error_code != 0 => self.partition_failed(name, &data),
-                    Some(name) => {
-                        self.read_records((name, partition), (&frame, answer.body), data, &mut outcome)
-                    }
+                    Some(name) => self.read_records(
+                        (name, partition),
+                        (&frame, answer.body),
+                        data,
+                        &mut outcome,
+                    ),
                     None => {}
                 }
             }
@@ -291,10 +333,19 @@ impl Core {
     fn partition_failed(&self, topic: &str, data: &PartitionData) {
         let code = ErrorCode::from_code(data.error_code);
         if code == ErrorCode::TopicAuthorizationFailed {
-            self.report(Error::api(code, Some(format!("Not authorized to access topics: [{topic}]"))));
+            self.report(Error::api(
+                code,
+                Some(format!("Not authorized to access topics: [{topic}]")),
+            ));
         } else if code.is_retriable() || code == ErrorCode::UnknownServerError {
-            let (mut metadata, leader) = (self.cluster.inner.metadata.borrow_mut(), &data.current_leader);
-            if !metadata.leader_hint(topic, data.partition_index, leader.leader_id, leader.leader_epoch) {
+            let (mut metadata, leader) =
+                (self.cluster.inner.metadata.borrow_mut(), &data.current_leader);
+            if !metadata.leader_hint(
+                topic,
+                data.partition_index,
+                leader.leader_id,
+                leader.leader_epoch,
+            ) {
                 metadata.forget_leader(topic, data.partition_index);
             }
         } else {
@@ -302,8 +353,9 @@ impl Core {
         }
     }
 
-    /// Decodes one partition's batches from a ShareFetch response, keeping only the acquired records. Acquired offsets without a record
-    /// are acknowledged as gaps. Those from a corrupt batch onward are released, so that the delivery count limit ends the retries.
+    /// Decodes one partition's batches from a ShareFetch response, keeping only the acquired
+    /// records. Acquired offsets without a record are acknowledged as gaps. Those from a corrupt
+    /// batch onward are released, so that the delivery count limit ends the retries.
     fn read_records(
         &self,
         (topic, partition): (&Arc<str>, TopicIdPartition),
@@ -311,9 +363,12 @@ impl Core {
         data: PartitionData,
         outcome: &mut Outcome,
     ) {
-        let Some(position) = data.acquired_records.first().map(|it| it.first_offset) else { return };
+        let Some(position) = data.acquired_records.first().map(|it| it.first_offset) else {
+            return;
+        };
         let bytes = data.records.range().map_or(0..0, |range| range.start + body..range.end + body);
-        let mut reader = BatchReader::new(Arc::clone(frame), bytes, position, None, self.config.check_crcs);
+        let mut reader =
+            BatchReader::new(Arc::clone(frame), bytes, position, None, self.config.check_crcs);
         let (mut scratch, mut failure) = (Scratch::new(), None);
         let mut records = std::iter::from_fn(|| {
             reader.take_one(&mut scratch).unwrap_or_else(|error| failure.replace(error).and(None))
@@ -326,7 +381,8 @@ impl Core {
             let first = slots.len();
             while let Some(located) = records.next_if(|record| record.offset <= range.last_offset) {
                 if located.offset >= range.first_offset {
-                    let record = SharedRecord::new(Arc::clone(topic), partition.partition.0, located);
+                    let record =
+                        SharedRecord::new(Arc::clone(topic), partition.partition.0, located);
                     slots.push(Slot::new(record, range.delivery_count));
                 }
             }

@@ -8,13 +8,15 @@ use headwater_base::TopicPartition;
 use headwater_macros::boxed;
 
 use super::descriptions::{
-    ClusterDescription, ConfigEntry, ConsumerGroupDescription, GroupListing, of_cluster, of_config, of_group,
+    ClusterDescription, ConfigEntry, ConsumerGroupDescription, GroupListing, of_cluster, of_config,
+    of_group,
 };
 use super::remote::Remote;
 use super::settings::{Options, common_settings, warn};
 use crate::admin::{
-    Admin, AlterConfig, AlterOperation, CommittedOffset, ConfigResource, Each, IsolationLevel, ListedOffset,
-    NewPartitions, NewTopic, OffsetSpec, ResourceType, TopicDescription, TopicListing, only,
+    Admin, AlterConfig, AlterOperation, CommittedOffset, ConfigResource, Each, IsolationLevel,
+    ListedOffset, NewPartitions, NewTopic, OffsetSpec, ResourceType, TopicDescription,
+    TopicListing, only,
 };
 use crate::config::{ClientConfig, Role};
 use crate::error::Result;
@@ -48,7 +50,8 @@ impl AdminBuilder {
     /// Builds the admin client, which connects on first use.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Config`] with Apache Kafka's message; [`crate::ErrorKind::IllegalState`] if no thread can be started.
+    /// [`crate::ErrorKind::Config`] with Apache Kafka's message; [`crate::ErrorKind::IllegalState`]
+    /// if no thread can be started.
     pub fn build(self) -> Result<SharedAdmin> {
         let config = self.config()?;
         let thread = self.options.thread_or_common()?;
@@ -57,7 +60,8 @@ impl AdminBuilder {
     }
 }
 
-/// An admin client on a [`ClientThread`](super::ClientThread); cheap to clone. All calls time out after `default.api.timeout.ms`.
+/// An admin client on a [`ClientThread`](super::ClientThread); cheap to clone. All calls time out
+/// after `default.api.timeout.ms`.
 #[derive(Clone)]
 pub struct SharedAdmin {
     admin: Remote<Admin>,
@@ -75,7 +79,8 @@ impl SharedAdmin {
         AdminBuilder { options: Options::new(bootstrap_servers) }
     }
 
-    /// Runs code with the underlying [`Admin`] on the client's thread, for operations that have no method here.
+    /// Runs code with the underlying [`Admin`] on the client's thread, for operations that have no
+    /// method here.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
@@ -103,7 +108,8 @@ impl SharedAdmin {
     /// TOPIC_ALREADY_EXISTS, another error for the topic, or a timeout.
     #[boxed(Send)]
     pub async fn create_topic(&self, topic: NewTopic) -> Result<()> {
-        self.run(async move |admin| only(admin.create_topics(vec![topic], false).await?).map(drop)).await?
+        self.run(async move |admin| only(admin.create_topics(vec![topic], false).await?).map(drop))
+            .await?
     }
 
     /// Deletes a topic.
@@ -135,7 +141,8 @@ impl SharedAdmin {
         self.run(async move |admin| only(admin.describe_topics(&names).await?)).await?
     }
 
-    /// Increases a topic's partition count to `total`. Keys may map to different partitions afterwards.
+    /// Increases a topic's partition count to `total`. Keys may map to different partitions
+    /// afterwards.
     ///
     /// # Errors
     /// INVALID_PARTITIONS if the topic already has at least `total` partitions, or a timeout.
@@ -159,12 +166,17 @@ impl SharedAdmin {
         .await?
     }
 
-    /// Changes settings of a topic; `None` reverts a setting to its default. Other settings are unchanged.
+    /// Changes settings of a topic; `None` reverts a setting to its default. Other settings are
+    /// unchanged.
     ///
     /// # Errors
     /// INVALID_CONFIG with the reason, in which case nothing has changed, or a timeout.
     #[boxed(Send)]
-    pub async fn set_topic_config(&self, topic: &str, entries: &[(&str, Option<&str>)]) -> Result<()> {
+    pub async fn set_topic_config(
+        &self,
+        topic: &str,
+        entries: &[(&str, Option<&str>)],
+    ) -> Result<()> {
         let change = |(name, value): &(&str, Option<&str>)| AlterConfig {
             name: (*name).to_owned(),
             operation: if value.is_some() { AlterOperation::Set } else { AlterOperation::Delete },
@@ -172,20 +184,24 @@ impl SharedAdmin {
         };
         let changes = entries.iter().map(change).collect();
         let changes = vec![(ConfigResource::new(ResourceType::Topic, topic), changes)];
-        self.run(async move |admin| only(admin.incremental_alter_configs(changes, false).await)).await?
+        self.run(async move |admin| only(admin.incremental_alter_configs(changes, false).await))
+            .await?
     }
 
     /// Offsets of partitions: the first, the last, or by time.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Closed`] when the client's thread has ended. Each partition has its own result.
+    /// [`crate::ErrorKind::Closed`] when the client's thread has ended. Each partition has its own
+    /// result.
     #[boxed(Send)]
     pub async fn list_offsets(
         &self,
         questions: Vec<(TopicPartition, OffsetSpec)>,
     ) -> Result<Each<TopicPartition, ListedOffset>> {
-        self.run(async move |admin| admin.list_offsets(questions, IsolationLevel::ReadUncommitted).await)
-            .await
+        self.run(async move |admin| {
+            admin.list_offsets(questions, IsolationLevel::ReadUncommitted).await
+        })
+        .await
     }
 
     // ---- groups ----
@@ -210,18 +226,25 @@ impl SharedAdmin {
     #[boxed(Send)]
     pub async fn describe_group(&self, group: &str) -> Result<ConsumerGroupDescription> {
         let groups = vec![group.to_owned()];
-        self.run(async move |admin| only(admin.describe_consumer_groups(&groups).await).map(of_group)).await?
+        self.run(async move |admin| {
+            only(admin.describe_consumer_groups(&groups).await).map(of_group)
+        })
+        .await?
     }
 
     /// The committed offsets of a group.
     ///
     /// # Errors
     /// UNSTABLE_OFFSET_COMMIT while a transaction is committing one of them, or a timeout.
-    pub async fn list_group_offsets(&self, group: &str) -> Result<Vec<(TopicPartition, CommittedOffset)>> {
+    pub async fn list_group_offsets(
+        &self,
+        group: &str,
+    ) -> Result<Vec<(TopicPartition, CommittedOffset)>> {
         self.group_offsets(group, true).await
     }
 
-    /// As [`Self::list_group_offsets`], but ignores the pending offsets of open transactions. Use it to monitor a running group.
+    /// As [`Self::list_group_offsets`], but ignores the pending offsets of open transactions. Use
+    /// it to monitor a running group.
     ///
     /// # Errors
     /// When its coordinator does not respond in time.

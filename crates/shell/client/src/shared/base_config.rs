@@ -2,7 +2,8 @@
 
 use super::settings::{Options, warn};
 use super::{
-    AdminBuilder, ClientThread, ConsumerBuilder, GroupMemberBuilder, ProducerBuilder, TopicLogBuilder,
+    AdminBuilder, ClientThread, ConsumerBuilder, GroupMemberBuilder, ProducerBuilder,
+    TopicLogBuilder,
 };
 use crate::config::{ClientConfig, Credentials, Properties, Role, Settings, TokenProvider};
 use crate::consumer::ConsumerConfig;
@@ -10,8 +11,9 @@ use crate::error::Result;
 use crate::producer::{ProducerConfig, TransactionalProducer};
 use crate::{Admin, Consumer, Producer, Runtime};
 
-/// The settings that the clients of one cluster have in common. Files (trust store, key store, those of `config.providers`) are read
-/// once, so a builder made from it does no IO. Clients that authenticate with the properties' credentials share OAuth tokens.
+/// The settings that the clients of one cluster have in common. Files (trust store, key store,
+/// those of `config.providers`) are read once, so a builder made from it does no IO. Clients that
+/// authenticate with the properties' credentials share OAuth tokens.
 ///
 /// ```no_run
 /// use headwater_client::config::{Credentials, Properties};
@@ -29,8 +31,9 @@ pub struct BaseConfig {
 }
 
 impl BaseConfig {
-    /// Parses the properties of admin clients, producers and consumers; each kind of client gets those that it knows. With a SASL
-    /// protocol the properties may omit credentials, and each client then needs [`Credentials`].
+    /// Parses the properties of admin clients, producers and consumers; each kind of client gets
+    /// those that it knows. With a SASL protocol the properties may omit credentials, and each
+    /// client then needs [`Credentials`].
     ///
     /// # Errors
     /// [`crate::ErrorKind::Config`] for an invalid common setting or a file that cannot be read.
@@ -47,8 +50,9 @@ impl BaseConfig {
         self
     }
 
-    /// Enables OAUTHBEARER authentication with tokens from `provider`. This takes effect only if `security.protocol` uses SASL, and is
-    /// overridden if a client builder sets credentials or a `sasl.*` property.
+    /// Enables OAUTHBEARER authentication with tokens from `provider`. This takes effect only if
+    /// `security.protocol` uses SASL, and is overridden if a client builder sets credentials or a
+    /// `sasl.*` property.
     #[must_use]
     pub fn token_provider(mut self, provider: impl TokenProvider) -> BaseConfig {
         self.options.settings.set_token_provider(Box::new(provider));
@@ -88,7 +92,8 @@ impl BaseConfig {
     }
 }
 
-/// Constructors for single-threaded clients on the caller's runtime. `overrides` take precedence over the common properties.
+/// Constructors for single-threaded clients on the caller's runtime. `overrides` take precedence
+/// over the common properties.
 impl BaseConfig {
     fn settings(&self, role: Role, overrides: &Properties) -> Settings {
         let mut settings = self.options.settings.for_role(role);
@@ -122,7 +127,8 @@ impl BaseConfig {
     /// # Errors
     /// [`crate::ErrorKind::Config`] for an invalid setting.
     pub fn local_producer(&self, runtime: &Runtime, overrides: &Properties) -> Result<Producer> {
-        let (config, warnings) = ProducerConfig::read(&self.settings(Role::Producer, overrides), false)?;
+        let (config, warnings) =
+            ProducerConfig::read(&self.settings(Role::Producer, overrides), false)?;
         warn(warnings);
         Ok(Producer::new(runtime, config))
     }
@@ -136,6 +142,7 @@ impl BaseConfig {
         runtime: &Runtime,
         overrides: &Properties,
     ) -> Result<TransactionalProducer> {
-        TransactionalProducer::from_settings(runtime, self.settings(Role::Producer, overrides)).await
+        TransactionalProducer::from_settings(runtime, self.settings(Role::Producer, overrides))
+            .await
     }
 }

@@ -18,8 +18,8 @@ use super::settings::{Options, common_settings, warn};
 use super::unread::Unread;
 use crate::admin::{CommittedOffset, Each, IsolationLevel, ListedOffset, OffsetSpec};
 use crate::consumer::{
-    Batch, Consumer, ConsumerConfig, ConsumerCounters, ConsumerEvent, GroupMetadata, GroupProtocol, Offsets,
-    RebalanceListener, ResetPolicy,
+    Batch, Consumer, ConsumerConfig, ConsumerCounters, ConsumerEvent, GroupMetadata, GroupProtocol,
+    Offsets, RebalanceListener, ResetPolicy,
 };
 use crate::error::Result;
 use crate::machine::metadata::Topic;
@@ -42,7 +42,8 @@ impl ConsumerBuilder {
         self.set("group.id", id)
     }
 
-    /// A static member id, with which the consumer gets the same partitions after a restart (`group.instance.id`).
+    /// A static member id, with which the consumer gets the same partitions after a restart
+    /// (`group.instance.id`).
     pub fn instance_id(self, id: &str) -> ConsumerBuilder {
         self.set("group.instance.id", id)
     }
@@ -69,8 +70,8 @@ impl ConsumerBuilder {
         }
     }
 
-    /// Disables auto-commit (`enable.auto.commit=false`). The application must commit with [`SharedConsumer::commit`] or
-    /// [`SharedConsumer::commit_record`].
+    /// Disables auto-commit (`enable.auto.commit=false`). The application must commit with
+    /// [`SharedConsumer::commit`] or [`SharedConsumer::commit_record`].
     pub fn commit_by_hand(self) -> ConsumerBuilder {
         self.set("enable.auto.commit", false)
     }
@@ -89,7 +90,8 @@ impl ConsumerBuilder {
         self.set("max.poll.records", records)
     }
 
-    /// How long the program may work between two polls before its partitions go to others (`max.poll.interval.ms`).
+    /// How long the program may work between two polls before its partitions go to others
+    /// (`max.poll.interval.ms`).
     pub fn max_poll_interval(self, interval: Duration) -> ConsumerBuilder {
         self.set("max.poll.interval.ms", interval.as_millis())
     }
@@ -107,7 +109,8 @@ impl ConsumerBuilder {
     /// Builds the consumer, which connects on first use.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Config`] with Apache Kafka's message; [`crate::ErrorKind::IllegalState`] if no thread can be started.
+    /// [`crate::ErrorKind::Config`] with Apache Kafka's message; [`crate::ErrorKind::IllegalState`]
+    /// if no thread can be started.
     pub fn build(self) -> Result<SharedConsumer> {
         let config = self.config()?;
         let thread = self.options.thread_or_common()?;
@@ -118,8 +121,8 @@ impl ConsumerBuilder {
 
 /// A consumer on a [`ClientThread`](super::ClientThread), for a task on any thread and executor.
 ///
-/// Records count as processed when the program asks for the next ones: automatic commits happen then. A consumer that is dropped
-/// leaves its group; [`SharedConsumer::close`] commits before.
+/// Records count as processed when the program asks for the next ones: automatic commits happen
+/// then. A consumer that is dropped leaves its group; [`SharedConsumer::close`] commits before.
 pub struct SharedConsumer {
     pub(super) consumer: Remote<Consumer>,
     unread: Arc<Unread>,
@@ -140,30 +143,41 @@ impl SharedConsumer {
     /// Reads these topics together with the other members of the group.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::IllegalState`] without a group, [`crate::ErrorKind::Config`] for an empty name.
-    pub async fn subscribe<S: AsRef<str>>(&mut self, topics: impl IntoIterator<Item = S>) -> Result<()> {
-        let topics: Vec<String> = topics.into_iter().map(|topic| topic.as_ref().to_owned()).collect();
+    /// [`crate::ErrorKind::IllegalState`] without a group, [`crate::ErrorKind::Config`] for an
+    /// empty name.
+    pub async fn subscribe<S: AsRef<str>>(
+        &mut self,
+        topics: impl IntoIterator<Item = S>,
+    ) -> Result<()> {
+        let topics: Vec<String> =
+            topics.into_iter().map(|topic| topic.as_ref().to_owned()).collect();
         self.with("subscribe", async move |consumer| consumer.subscribe(&topics)).await
     }
 
-    /// Subscribes like [`SharedConsumer::subscribe`] to all topics whose whole names match a regular expression, including those created
-    /// later.
+    /// Subscribes like [`SharedConsumer::subscribe`] to all topics whose whole names match a
+    /// regular expression, including those created later.
     ///
     /// # Errors
-    /// As [`SharedConsumer::subscribe`], and [`crate::ErrorKind::Config`] for an invalid expression.
+    /// As [`SharedConsumer::subscribe`], and [`crate::ErrorKind::Config`] for an invalid
+    /// expression.
     #[boxed(Send)]
     pub async fn subscribe_pattern(&mut self, pattern: &str) -> Result<()> {
         let pattern = pattern.to_owned();
         self.with("subscribe", async move |consumer| consumer.subscribe_pattern(&pattern)).await
     }
 
-    /// Sets the rebalance listener, which runs on the client's thread. Partitions are revoked only while the program waits for records,
-    /// so it has processed the earlier ones by then.
+    /// Sets the rebalance listener, which runs on the client's thread. Partitions are revoked only
+    /// while the program waits for records, so it has processed the earlier ones by then.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
-    pub async fn set_listener(&mut self, listener: impl RebalanceListener + Send + 'static) -> Result<()> {
-        self.consumer.ask("set_listener", async move |consumer| consumer.set_listener(listener)).await
+    pub async fn set_listener(
+        &mut self,
+        listener: impl RebalanceListener + Send + 'static,
+    ) -> Result<()> {
+        self.consumer
+            .ask("set_listener", async move |consumer| consumer.set_listener(listener))
+            .await
     }
 
     /// Assigns exactly these partitions manually, without group membership.
@@ -190,7 +204,8 @@ impl SharedConsumer {
         self.consumer.ask("assignment", async move |consumer| consumer.assignment()).await
     }
 
-    /// Waits up to `timeout` for records; the result is empty after a timeout. Dropping the future loses nothing.
+    /// Waits up to `timeout` for records; the result is empty after a timeout. Dropping the future
+    /// loses nothing.
     ///
     /// # Errors
     /// As [`Consumer::poll`]. The consumer remains usable.
@@ -198,7 +213,8 @@ impl SharedConsumer {
         self.poll_batch(timeout).await.map(ConsumerRecords::copy_of)
     }
 
-    /// As [`SharedConsumer::poll`], without copying the records: they borrow from the fetch responses that the batch keeps.
+    /// As [`SharedConsumer::poll`], without copying the records: they borrow from the fetch
+    /// responses that the batch keeps.
     ///
     /// # Errors
     /// As [`SharedConsumer::poll`].
@@ -207,7 +223,8 @@ impl SharedConsumer {
         self.unread.take_event().map(ConsumerEvent::into_records)
     }
 
-    /// As [`Consumer::next_event`]: waits for records or for a step of a rebalance, which continues only with the next call.
+    /// As [`Consumer::next_event`]: waits for records or for a step of a rebalance, which continues
+    /// only with the next call.
     ///
     /// # Errors
     /// As [`SharedConsumer::poll`].
@@ -220,7 +237,8 @@ impl SharedConsumer {
         }
     }
 
-    /// Waits for records or a rebalance event like [`SharedConsumer::next_event`], but returns an empty batch after `timeout`.
+    /// Waits for records or a rebalance event like [`SharedConsumer::next_event`], but returns an
+    /// empty batch after `timeout`.
     ///
     /// # Errors
     /// As [`SharedConsumer::poll`].
@@ -273,7 +291,8 @@ impl SharedConsumer {
         }
     }
 
-    /// Commits the offsets of all records that the program has received, which marks them as processed.
+    /// Commits the offsets of all records that the program has received, which marks them as
+    /// processed.
     ///
     /// # Errors
     /// As [`Consumer::commit`].
@@ -288,7 +307,8 @@ impl SharedConsumer {
         self.consumer.ask("commit", commit).await?
     }
 
-    /// For each partition, the offset after the records that the program has received, for [`super::SharedTransaction::send_offsets`].
+    /// For each partition, the offset after the records that the program has received, for
+    /// [`super::SharedTransaction::send_offsets`].
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
@@ -381,8 +401,8 @@ impl SharedConsumer {
         self.with("seek", async move |consumer| consumer.seek_to_end(&partitions)).await
     }
 
-    /// Polls return no records of these partitions until they are resumed. **An empty slice pauses all assigned partitions**; in Java
-    /// it pauses none.
+    /// Polls return no records of these partitions until they are resumed. **An empty slice pauses
+    /// all assigned partitions**; in Java it pauses none.
     ///
     /// # Errors
     /// As [`Consumer::seek`].
@@ -412,11 +432,13 @@ impl SharedConsumer {
         partitions: &[TopicPartition],
     ) -> Result<Each<TopicPartition, Option<CommittedOffset>>> {
         let partitions = partitions.to_vec();
-        self.consumer.ask("committed", async move |consumer| consumer.committed(&partitions).await).await?
+        self.consumer
+            .ask("committed", async move |consumer| consumer.committed(&partitions).await)
+            .await?
     }
 
-    /// Returns a partition's lag: its end offset for the consumer's isolation level, minus the offset of the application's next record.
-    /// `None` until both are known.
+    /// Returns a partition's lag: its end offset for the consumer's isolation level, minus the
+    /// offset of the application's next record. `None` until both are known.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
@@ -435,13 +457,16 @@ impl SharedConsumer {
     /// Offsets of partitions, with the consumer's isolation level: the first, the last, or by time.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Closed`] when the client's thread has ended; each partition has its own result.
+    /// [`crate::ErrorKind::Closed`] when the client's thread has ended; each partition has its own
+    /// result.
     #[boxed(Send)]
     pub async fn list_offsets(
         &self,
         wanted: Vec<(TopicPartition, OffsetSpec)>,
     ) -> Result<Each<TopicPartition, ListedOffset>> {
-        self.consumer.ask("list_offsets", async move |consumer| consumer.list_offsets(wanted).await).await
+        self.consumer
+            .ask("list_offsets", async move |consumer| consumer.list_offsets(wanted).await)
+            .await
     }
 
     /// The partitions of a topic.
@@ -456,7 +481,8 @@ impl SharedConsumer {
             .await?
     }
 
-    /// The consumer's counters. They include records that the client's thread has polled and the program has not taken yet.
+    /// The consumer's counters. They include records that the client's thread has polled and the
+    /// program has not taken yet.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
@@ -465,9 +491,9 @@ impl SharedConsumer {
         self.consumer.ask("counters", async move |consumer| consumer.counters()).await
     }
 
-    /// Runs code with the underlying [`Consumer`] on the client's thread, for operations that have no method here. The consumer's
-    /// positions reflect only the records that the application has received; records that were buffered but not yet received are fetched
-    /// again.
+    /// Runs code with the underlying [`Consumer`] on the client's thread, for operations that have
+    /// no method here. The consumer's positions reflect only the records that the application has
+    /// received; records that were buffered but not yet received are fetched again.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
@@ -492,7 +518,8 @@ impl SharedConsumer {
         .await
     }
 
-    /// Commits the received records if auto-commit is enabled, leaves the group and closes the connections. Takes at most 30 seconds.
+    /// Commits the received records if auto-commit is enabled, leaves the group and closes the
+    /// connections. Takes at most 30 seconds.
     ///
     /// # Errors
     /// The commit fails. The consumer is closed regardless.
@@ -501,8 +528,8 @@ impl SharedConsumer {
         self.with("close", async move |consumer| consumer.end().await).await
     }
 
-    /// Runs an operation that changes the assignment or positions. It first rewinds to the records that the program has not taken, so
-    /// they are fetched again if their partitions stay assigned.
+    /// Runs an operation that changes the assignment or positions. It first rewinds to the records
+    /// that the program has not taken, so they are fetched again if their partitions stay assigned.
     pub(super) async fn with<T: Send + 'static>(
         &mut self,
         operation: &'static str,
@@ -544,7 +571,9 @@ impl Stream for ConsumerStream<'_> {
                 }
             }
             match self.consumer.unread.take_record().transpose() {
-                Some(next) => return Poll::Ready(Some(next.map(|record| ConsumerRecord::copy_of(&record)))),
+                Some(next) => {
+                    return Poll::Ready(Some(next.map(|record| ConsumerRecord::copy_of(&record))));
+                }
                 None => self.fetching = Some(Box::pin(self.consumer.fetch(POLL, false))),
             }
         }

@@ -111,7 +111,8 @@ pub(super) fn of_cluster(response: DescribeClusterResponse) -> ClusterDescriptio
     }
 }
 
-/// The `config_source` that DescribeConfigs reports for a setting that has its default value (`ConfigSource.DEFAULT_CONFIG`).
+/// The `config_source` that DescribeConfigs reports for a setting that has its default value
+/// (`ConfigSource.DEFAULT_CONFIG`).
 const DEFAULT_CONFIG: i8 = 5;
 
 pub(super) fn of_config(entry: DescribeConfigsResourceResult) -> ConfigEntry {
@@ -156,9 +157,10 @@ pub(super) fn of_group(group: GroupDescription) -> ConsumerGroupDescription {
 }
 
 fn partitions(topic: &str, partitions: Vec<i32>) -> impl Iterator<Item = TopicPartition> {
-    partitions
-        .into_iter()
-        .map(move |index| TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) })
+    partitions.into_iter().map(move |index| TopicPartition {
+        topic: topic.to_owned(),
+        partition: PartitionIndex(index),
+    })
 }
 
 fn of_classic_member(member: classic::DescribedGroupMember) -> MemberDescription {

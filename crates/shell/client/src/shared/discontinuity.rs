@@ -1,4 +1,5 @@
-//! The methods with which a [`SharedConsumer`] detects and resumes after recreated topics, truncated logs and deleted records.
+//! The methods with which a [`SharedConsumer`] detects and resumes after recreated topics,
+//! truncated logs and deleted records.
 
 use headwater_base::TopicPartition;
 use headwater_macros::boxed;
@@ -9,7 +10,8 @@ use crate::consumer::{Discontinuity, LogPosition, PositionCheck};
 use crate::error::Result;
 
 impl SharedConsumer {
-    /// Enables the reporting of log discontinuities, as [`crate::Consumer::report_discontinuities`] does.
+    /// Enables the reporting of log discontinuities, as [`crate::Consumer::report_discontinuities`]
+    /// does.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] if the client's thread has ended.
@@ -45,10 +47,12 @@ impl SharedConsumer {
         position: LogPosition,
     ) -> Result<()> {
         let partition = partition.clone();
-        self.with("seek", async move |consumer| consumer.seek_to_position(&partition, position)).await
+        self.with("seek", async move |consumer| consumer.seek_to_position(&partition, position))
+            .await
     }
 
-    /// Compares positions with their partitions' logs, as [`crate::Consumer::check_positions`] does.
+    /// Compares positions with their partitions' logs, as [`crate::Consumer::check_positions`]
+    /// does.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] if the client's thread has ended.

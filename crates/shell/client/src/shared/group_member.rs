@@ -1,5 +1,6 @@
-//! Membership in a group with a custom protocol type. One state machine is shared by the application's handle, which receives its events,
-//! and a background task on the client thread, which sends its requests.
+//! Membership in a group with a custom protocol type. One state machine is shared by the
+//! application's handle, which receives its events, and a background task on the client thread,
+//! which sends its requests.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -15,7 +16,9 @@ use super::settings::{Options, common_settings};
 use super::{AdminBuilder, ClientThread};
 use crate::config::ClientConfig;
 use crate::error::{Error, ErrorKind, Result};
-use crate::machine::member::custom::{Action, CustomMember, GroupEvent, GroupRequest, GroupResponse};
+use crate::machine::member::custom::{
+    Action, CustomMember, GroupEvent, GroupRequest, GroupResponse,
+};
 use crate::machine::member::rebalance::{MemberSettings, ResponseContext};
 use crate::net::cluster::Cluster;
 use crate::net::group::GroupTimeouts;
@@ -28,8 +31,8 @@ const REBALANCE_TIMEOUT: Definition = int("rebalance.timeout.ms", is("60000")).a
 /// The timeout for leaving the group.
 const LEAVE_MS: u64 = 5_000;
 
-/// Settings of a [`GroupMember`]. `set` accepts admin client settings, `session.timeout.ms`, `heartbeat.interval.ms` and
-/// `rebalance.timeout.ms`.
+/// Settings of a [`GroupMember`]. `set` accepts admin client settings, `session.timeout.ms`,
+/// `heartbeat.interval.ms` and `rebalance.timeout.ms`.
 #[derive(Clone, Debug)]
 #[must_use = "`build` makes the member"]
 pub struct GroupMemberBuilder {
@@ -47,28 +50,33 @@ impl GroupMemberBuilder {
         GroupMemberBuilder { options, group, protocol_type, protocols: Vec::new() }
     }
 
-    /// Adds a protocol that this member supports, with the metadata that the leader gets for it. The first is the preferred one.
+    /// Adds a protocol that this member supports, with the metadata that the leader gets for it.
+    /// The first is the preferred one.
     pub fn protocol(mut self, name: &str, metadata: impl Into<Vec<u8>>) -> GroupMemberBuilder {
         self.protocols.push((name.to_owned(), metadata.into()));
         self
     }
 
-    /// How long the coordinator keeps a member that sends no heartbeats (`session.timeout.ms`, 10 s).
+    /// How long the coordinator keeps a member that sends no heartbeats (`session.timeout.ms`, 10
+    /// s).
     pub fn session_timeout(self, timeout: Duration) -> GroupMemberBuilder {
         self.set(SESSION_TIMEOUT.name, timeout.as_millis())
     }
 
-    /// The time between heartbeats, by which a member also learns of a rebalance (`heartbeat.interval.ms`, 3 s).
+    /// The time between heartbeats, by which a member also learns of a rebalance
+    /// (`heartbeat.interval.ms`, 3 s).
     pub fn heartbeat_interval(self, interval: Duration) -> GroupMemberBuilder {
         self.set(HEARTBEAT_INTERVAL.name, interval.as_millis())
     }
 
-    /// How long the coordinator waits for this member in a rebalance (`rebalance.timeout.ms`, 60 s).
+    /// How long the coordinator waits for this member in a rebalance (`rebalance.timeout.ms`, 60
+    /// s).
     pub fn rebalance_timeout(self, timeout: Duration) -> GroupMemberBuilder {
         self.set(REBALANCE_TIMEOUT.name, timeout.as_millis())
     }
 
-    /// Builds the group member, which connects and joins on the first call of [`GroupMember::next`].
+    /// Builds the group member, which connects and joins on the first call of
+    /// [`GroupMember::next`].
     ///
     /// # Errors
     /// [`ErrorKind::Config`] for an invalid setting, or without a protocol.
@@ -112,7 +120,8 @@ impl GroupMemberBuilder {
         let (report_left, left) = oneshot::channel();
         let driven = Arc::clone(&shared);
         thread.begin(move |runtime| async move {
-            // Ignore a failure to send the result of leaving the group, which only means that the member's handle was dropped.
+            // Ignore a failure to send the result of leaving the group, which only means that the
+            // member's handle was dropped.
             let _ = report_left.send(drive(&runtime, config, &driven, timeouts, stopped).await);
         })?;
         Ok(GroupMember { shared, stop, left: Some(left), _thread: thread })
@@ -147,9 +156,10 @@ impl Shared {
     }
 }
 
-/// A member of a classic group whose protocol is not the consumer's, such as a worker of Kafka Connect or a node of a schema
-/// registry. The coordinator tracks the members and elects one, which assigns opaque bytes to each. Heartbeats are sent in the
-/// background. A member that is dropped leaves its group.
+/// A member of a classic group whose protocol is not the consumer's, such as a worker of Kafka
+/// Connect or a node of a schema registry. The coordinator tracks the members and elects one, which
+/// assigns opaque bytes to each. Heartbeats are sent in the background. A member that is dropped
+/// leaves its group.
 ///
 /// ```no_run
 /// use headwater_client::shared::{GroupEvent, GroupMember};
@@ -186,15 +196,21 @@ impl fmt::Debug for GroupMember {
 
 impl GroupMember {
     /// A builder for a group member with these bootstrap servers (comma-separated `host:port`).
-    pub fn builder(bootstrap_servers: &str, group: &str, protocol_type: &str) -> GroupMemberBuilder {
+    pub fn builder(
+        bootstrap_servers: &str,
+        group: &str,
+        protocol_type: &str,
+    ) -> GroupMemberBuilder {
         GroupMemberBuilder::new(Options::new(bootstrap_servers), group, protocol_type)
     }
 
-    /// Joins or rejoins the group if necessary, and waits for the next group event. Dropping the future loses no event.
+    /// Joins or rejoins the group if necessary, and waits for the next group event. Dropping the
+    /// future loses no event.
     ///
     /// # Errors
-    /// The coordinator's error, such as a missing permission or a protocol that the other members do not support. The next call
-    /// retries. An unreachable coordinator is not an error: the call keeps waiting.
+    /// The coordinator's error, such as a missing permission or a protocol that the other members
+    /// do not support. The next call retries. An unreachable coordinator is not an error: the call
+    /// keeps waiting.
     pub async fn next(&mut self) -> Result<GroupEvent> {
         while let Some(left) = &mut self.left {
             let changed = self.shared.wake_handle.notified();
@@ -208,8 +224,9 @@ impl GroupMember {
         Err(Error::closed())
     }
 
-    /// Completes the rebalance of a [`GroupEvent::Elected`] with the assignment of each member id. A member that is left out gets an
-    /// empty one. It has no effect if that generation has ended, which the next events report.
+    /// Completes the rebalance of a [`GroupEvent::Elected`] with the assignment of each member id.
+    /// A member that is left out gets an empty one. It has no effect if that generation has ended,
+    /// which the next events report.
     pub fn assign(
         &self,
         generation: &super::Generation,
@@ -223,13 +240,17 @@ impl GroupMember {
     ///
     /// # Errors
     /// [`ErrorKind::Config`] for an empty list.
-    pub fn set_protocols(&self, protocols: impl IntoIterator<Item = (String, Vec<u8>)>) -> Result<()> {
+    pub fn set_protocols(
+        &self,
+        protocols: impl IntoIterator<Item = (String, Vec<u8>)>,
+    ) -> Result<()> {
         let protocols = protocols.into_iter().collect();
         self.shared.update(|machine| machine.set_protocols(protocols))
     }
 
-    /// Joins again, after a [`GroupEvent::Rebalancing`]. The coordinator rebalances the whole group only if this member is the
-    /// leader or its metadata has changed; otherwise the member gets its assignment again.
+    /// Joins again, after a [`GroupEvent::Rebalancing`]. The coordinator rebalances the whole group
+    /// only if this member is the leader or its metadata has changed; otherwise the member gets its
+    /// assignment again.
     pub fn rejoin(&self) {
         self.shared.update(CustomMember::rejoin);
     }
@@ -237,7 +258,8 @@ impl GroupMember {
     /// Leaves the group, so that the others rebalance at once.
     ///
     /// # Errors
-    /// LeaveGroup did not succeed within five seconds. The coordinator then removes the member after the session timeout.
+    /// LeaveGroup did not succeed within five seconds. The coordinator then removes the member
+    /// after the session timeout.
     pub async fn leave(self) -> Result<()> {
         drop(self.stop);
         self.left.ok_or_else(Error::closed)?.await.map_err(|_| Error::closed())?
@@ -256,7 +278,8 @@ async fn drive(
     select2(stopped, send_requests(&cluster, shared, timeouts)).await;
     cluster.close();
     let Some(request) = shared.machine().leave() else { return Ok(()) };
-    // Send LeaveGroup on a new connection: the coordinator may be holding a JoinGroup on the old one, and it responds in order.
+    // Send LeaveGroup on a new connection: the coordinator may be holding a JoinGroup on the old
+    // one, and it responds in order.
     let cluster = Cluster::new(runtime, config);
     let outcome = cluster.leave_group(request, cluster.after_ms(LEAVE_MS)).await;
     cluster.close();
@@ -281,7 +304,8 @@ async fn send_requests(cluster: &Cluster, shared: &Arc<Shared>, timeouts: GroupT
                 select2(woken, runtime.sleep(Duration::from_millis(until_ms - now_ms))).await;
             }
             Action::Send(number, request) => {
-                let exchange = exchange(cluster.clone(), Arc::clone(shared), number, request, timeouts);
+                let exchange =
+                    exchange(cluster.clone(), Arc::clone(shared), number, request, timeouts);
                 runtime.spawn_detached("group-request", exchange);
             }
         }
@@ -296,8 +320,12 @@ async fn exchange(
     timeouts: GroupTimeouts,
 ) {
     let response = match request {
-        GroupRequest::Join(request) => GroupResponse::Join(cluster.join_group(&request, timeouts).await),
-        GroupRequest::Sync(request) => GroupResponse::Sync(cluster.sync_group(&request, timeouts).await),
+        GroupRequest::Join(request) => {
+            GroupResponse::Join(cluster.join_group(&request, timeouts).await)
+        }
+        GroupRequest::Sync(request) => {
+            GroupResponse::Sync(cluster.sync_group(&request, timeouts).await)
+        }
         GroupRequest::Heartbeat(request) => {
             GroupResponse::Heartbeat(cluster.group_heartbeat(&request, timeouts).await)
         }
@@ -308,7 +336,10 @@ async fn exchange(
     {
         tracing::debug!(group = %shared.group, %error, "no response from the group coordinator");
     }
-    let at = ResponseContext { now_ms: cluster.now().as_millis(), random: cluster.runtime().random_u64() };
+    let at = ResponseContext {
+        now_ms: cluster.now().as_millis(),
+        random: cluster.runtime().random_u64(),
+    };
     if shared.update(|machine| machine.handle(number, at, response)) {
         cluster.lost(&Target::Group(shared.group.clone()));
     }

@@ -1,7 +1,8 @@
 //! Clients for programs whose tasks move between threads, such as services on tokio.
 //!
-//! [`SharedProducer`], [`SharedConsumer`], [`SharedShareConsumer`] and [`SharedAdmin`] are handles: their futures are `Send` and run on any executor. The
-//! clients themselves live on a [`ClientThread`]. All handles share one, unless a builder is given another.
+//! [`SharedProducer`], [`SharedConsumer`], [`SharedShareConsumer`] and [`SharedAdmin`] are handles:
+//! their futures are `Send` and run on any executor. The clients themselves live on a
+//! [`ClientThread`]. All handles share one, unless a builder is given another.
 //!
 //! ```no_run
 //! use headwater_client::shared::{SharedConsumer, SharedProducer};
@@ -25,10 +26,12 @@
 //! # }
 //! ```
 //!
-//! For services there are [`BaseConfig`] (one configuration for the clients of many users), [`TopicLog`] (a compacted topic as a
-//! table), [`GroupMember`] (a group with its own protocol) and [`SharedConsumer::next_event`] (rebalances that can wait).
+//! For services there are [`BaseConfig`] (one configuration for the clients of many users),
+//! [`TopicLog`] (a compacted topic as a table), [`GroupMember`] (a group with its own protocol) and
+//! [`SharedConsumer::next_event`] (rebalances that can wait).
 //!
-//! For operations that the shared handles lack, [`ClientThread::run`] runs a closure on the client thread and returns its result.
+//! For operations that the shared handles lack, [`ClientThread::run`] runs a closure on the client
+//! thread and returns its result.
 
 mod admin;
 mod base_config;
@@ -79,7 +82,8 @@ type Job = Box<dyn FnOnce(&Runtime) + Send>;
 /// The maximum number of calls queued for the thread.
 const MAX_JOBS: usize = 1_024;
 
-/// A thread that runs clients. It ends when its last handle and its last client are dropped; operations in progress then fail.
+/// A thread that runs clients. It ends when its last handle and its last client are dropped;
+/// operations in progress then fail.
 #[derive(Clone)]
 pub struct ClientThread {
     jobs: mpsc::Sender<Job>,
@@ -101,7 +105,8 @@ impl fmt::Debug for ClientThread {
 static COMMON: Mutex<Option<ClientThread>> = Mutex::new(None);
 
 impl ClientThread {
-    /// Returns the process-wide default client thread, which runs every client that is not given its own thread.
+    /// Returns the process-wide default client thread, which runs every client that is not given
+    /// its own thread.
     ///
     /// # Errors
     /// [`ErrorKind::IllegalState`] if the thread cannot be started.
@@ -115,7 +120,8 @@ impl ClientThread {
         Ok(common.insert(thread).clone())
     }
 
-    /// Runs clients on the calling task's executor instead of a new thread, for programs under [`crate::run`].
+    /// Runs clients on the calling task's executor instead of a new thread, for programs under
+    /// [`crate::run`].
     #[must_use]
     pub fn on(runtime: &Runtime) -> ClientThread {
         let (jobs, waiting) = mpsc::channel(MAX_JOBS);
@@ -129,11 +135,14 @@ impl ClientThread {
     /// The thread cannot be started.
     pub fn start(name: &str) -> io::Result<ClientThread> {
         let (jobs, waiting) = mpsc::channel(MAX_JOBS);
-        RealGround::start_beside(name, RealConfig { data_cores: 1 }, move |runtime| serve(runtime, waiting))?;
+        RealGround::start_beside(name, RealConfig { data_cores: 1 }, move |runtime| {
+            serve(runtime, waiting)
+        })?;
         Ok(ClientThread { jobs })
     }
 
-    /// Runs `work` on the client's background thread and returns its result. Dropping the future does not cancel the work.
+    /// Runs `work` on the client's background thread and returns its result. Dropping the future
+    /// does not cancel the work.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the thread has ended.
@@ -154,7 +163,8 @@ impl ClientThread {
         receiver.await.map_err(|_| Error::closed())
     }
 
-    /// Spawns a task on the client's background thread without waiting. Fails if that thread's job queue is full.
+    /// Spawns a task on the client's background thread without waiting. Fails if that thread's job
+    /// queue is full.
     fn begin<F: Future<Output = ()> + 'static>(
         &self,
         task: impl FnOnce(Runtime) -> F + Send + 'static,

@@ -30,8 +30,11 @@ impl PackedRecord {
         };
         let topic = push(record.topic.as_bytes());
         let (key, value) = (record.key.map(&mut push), record.value.map(&mut push));
-        let headers =
-            record.headers.iter().map(|header| (push(header.key), header.value.map(&mut push))).collect();
+        let headers = record
+            .headers
+            .iter()
+            .map(|header| (push(header.key), header.value.map(&mut push)))
+            .collect();
         PackedRecord {
             bytes,
             topic,
@@ -54,7 +57,8 @@ impl PackedRecord {
     /// Borrows the record, with the `headers` from [`PackedRecord::header_refs`].
     pub(super) fn borrow_with<'a>(&'a self, headers: &'a [Header<'a>]) -> RecordRef<'a> {
         RecordRef {
-            topic: str::from_utf8(self.part(&self.topic)).expect("these bytes were copied from a str"),
+            topic: str::from_utf8(self.part(&self.topic))
+                .expect("these bytes were copied from a str"),
             partition: self.partition,
             key: self.key.as_ref().map(|span| self.part(span)),
             value: self.value.as_ref().map(|span| self.part(span)),

@@ -18,7 +18,9 @@ use super::packed::PackedRecord;
 use super::settings::{Options, common_settings, warn};
 use crate::config::Properties;
 use crate::error::{Error, Result};
-use crate::producer::{Producer, ProducerConfig, ProducerCounters, Record, RecordMetadata, RecordRef};
+use crate::producer::{
+    Producer, ProducerConfig, ProducerCounters, Record, RecordMetadata, RecordRef,
+};
 
 /// The replicas that must acknowledge a record (`acks`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -85,7 +87,8 @@ impl ProducerBuilder {
     /// Builds the producer, which connects on first use.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Config`] with Apache Kafka's message; [`crate::ErrorKind::IllegalState`] if no thread can be started.
+    /// [`crate::ErrorKind::Config`] with Apache Kafka's message; [`crate::ErrorKind::IllegalState`]
+    /// if no thread can be started.
     pub fn build(self) -> Result<SharedProducer> {
         let config = self.config()?;
         SharedProducer::new(&self.options.thread_or_common()?, config)
@@ -114,7 +117,8 @@ impl TryEnqueueError {
     }
 }
 
-/// The sender of a record's result. It is used once: when the send completes, or when the record cannot be enqueued.
+/// The sender of a record's result. It is used once: when the send completes, or when the record
+/// cannot be enqueued.
 pub(super) struct DeliverySender(oneshot::Sender<Result<RecordMetadata>>);
 
 impl DeliverySender {
@@ -123,14 +127,17 @@ impl DeliverySender {
         (DeliverySender(sender), SharedDelivery(receiver))
     }
 
-    /// Creates two callbacks that report a record's result to its sender: one for when the send completes, and one for when the record
-    /// cannot be enqueued. Only one of them is called.
-    pub(super) fn told(self) -> (impl FnOnce(Result<RecordMetadata>) + 'static, impl FnOnce(Error)) {
+    /// Creates two callbacks that report a record's result to its sender: one for when the send
+    /// completes, and one for when the record cannot be enqueued. Only one of them is called.
+    pub(super) fn told(
+        self,
+    ) -> (impl FnOnce(Result<RecordMetadata>) + 'static, impl FnOnce(Error)) {
         let settled = Rc::new(Cell::new(Some(self.0)));
         let refused = Rc::clone(&settled);
         let tell = |waiting: &Cell<Option<oneshot::Sender<_>>>, outcome| {
             if let Some(waiting) = waiting.take() {
-                // Ignore a failure to send the record's result: the caller may have dropped its delivery future.
+                // Ignore a failure to send the record's result: the caller may have dropped its
+                // delivery future.
                 let _ = waiting.send(outcome);
             }
         };
@@ -146,7 +153,8 @@ enum Item {
     Mark(oneshot::Sender<()>),
 }
 
-/// A message to the task that owns the producer: add a topic's record queue, flush, close, or report the counters.
+/// A message to the task that owns the producer: add a topic's record queue, flush, close, or
+/// report the counters.
 enum Command {
     Lane(mpsc::Receiver<Item>),
     Flush(oneshot::Sender<()>),
@@ -156,7 +164,8 @@ enum Command {
 
 /// The capacity of each topic's queue, in records.
 const LANE: usize = 1_024;
-/// The capacity of the channel that carries control requests, such as flush and close, to the task that owns the producer.
+/// The capacity of the channel that carries control requests, such as flush and close, to the task
+/// that owns the producer.
 const COMMANDS: usize = 64;
 
 struct Inner {
@@ -167,8 +176,9 @@ struct Inner {
     _thread: ClientThread,
 }
 
-/// A producer on a [`ClientThread`], for tasks on any thread and executor. Cheap to clone. Records that one task sends to a topic are
-/// batched in that order. Pending records fail when the last handle is dropped.
+/// A producer on a [`ClientThread`], for tasks on any thread and executor. Cheap to clone. Records
+/// that one task sends to a topic are batched in that order. Pending records fail when the last
+/// handle is dropped.
 #[derive(Clone)]
 pub struct SharedProducer {
     inner: Arc<Inner>,
@@ -190,7 +200,9 @@ impl Future for SharedDelivery {
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         let lost = |_| Error::closed().with_written(true);
-        Pin::new(&mut self.0).poll(context).map(|outcome| outcome.map_err(lost).and_then(|outcome| outcome))
+        Pin::new(&mut self.0)
+            .poll(context)
+            .map(|outcome| outcome.map_err(lost).and_then(|outcome| outcome))
     }
 }
 
@@ -211,11 +223,16 @@ impl SharedProducer {
         Ok(SharedProducer { inner: Arc::new(inner) })
     }
 
-    /// Creates a shared producer like [`SharedProducer::new`], from Kafka properties. Configuration warnings are logged.
+    /// Creates a shared producer like [`SharedProducer::new`], from Kafka properties. Configuration
+    /// warnings are logged.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Config`] with Apache Kafka's message; otherwise as [`SharedProducer::new`].
-    pub fn from_properties(thread: &ClientThread, properties: &Properties) -> Result<SharedProducer> {
+    /// [`crate::ErrorKind::Config`] with Apache Kafka's message; otherwise as
+    /// [`SharedProducer::new`].
+    pub fn from_properties(
+        thread: &ClientThread,
+        properties: &Properties,
+    ) -> Result<SharedProducer> {
         let (config, warnings) = ProducerConfig::from_properties(properties)?;
         warn(warnings);
         SharedProducer::new(thread, config)
@@ -229,8 +246,8 @@ impl SharedProducer {
         self.enqueue(record).await?.await
     }
 
-    /// Enqueues a record, waiting only while its topic's queue is full. The delivery reports the result, including a `max.block.ms`
-    /// timeout.
+    /// Enqueues a record, waiting only while its topic's queue is full. The delivery reports the
+    /// result, including a `max.block.ms` timeout.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`]. The record is not sent.
@@ -241,15 +258,17 @@ impl SharedProducer {
         Ok(delivery)
     }
 
-    /// Enqueues a record with borrowed bytes, like [`SharedProducer::enqueue`]. The bytes are copied into one buffer and passed to the
-    /// client thread.
+    /// Enqueues a record with borrowed bytes, like [`SharedProducer::enqueue`]. The bytes are
+    /// copied into one buffer and passed to the client thread.
     ///
     /// # Errors
     /// As [`SharedProducer::enqueue`].
     pub async fn enqueue_ref(&self, record: RecordRef<'_>) -> Result<SharedDelivery> {
         let lane = self.lane(record.topic).await?;
         let (waiting, delivery) = DeliverySender::new();
-        lane.send(Item::Packed(PackedRecord::new(record), waiting)).await.map_err(|_| Error::closed())?;
+        lane.send(Item::Packed(PackedRecord::new(record), waiting))
+            .await
+            .map_err(|_| Error::closed())?;
         Ok(delivery)
     }
 
@@ -265,7 +284,10 @@ impl SharedProducer {
     ///
     /// # Errors
     /// [`TryEnqueueError`] with the record, which is not sent.
-    pub fn try_enqueue(&self, record: Record) -> std::result::Result<SharedDelivery, TryEnqueueError> {
+    pub fn try_enqueue(
+        &self,
+        record: Record,
+    ) -> std::result::Result<SharedDelivery, TryEnqueueError> {
         let (lane, new) = self.lane_and_items(&record.topic);
         if let Some(items) = new
             && let Err(refused) = self.inner.commands.try_send(Command::Lane(items))
@@ -279,13 +301,18 @@ impl SharedProducer {
         let (waiting, delivery) = DeliverySender::new();
         match lane.try_send(Item::Record(Box::new(record), waiting)) {
             Ok(()) => Ok(delivery),
-            Err(mpsc::TrySendError::Full(Item::Record(record, _))) => Err(TryEnqueueError::Full(*record)),
-            Err(mpsc::TrySendError::Closed(Item::Record(record, _))) => Err(TryEnqueueError::Closed(*record)),
+            Err(mpsc::TrySendError::Full(Item::Record(record, _))) => {
+                Err(TryEnqueueError::Full(*record))
+            }
+            Err(mpsc::TrySendError::Closed(Item::Record(record, _))) => {
+                Err(TryEnqueueError::Closed(*record))
+            }
             Err(_) => unreachable!("the item that was sent comes back"),
         }
     }
 
-    /// Sends all enqueued records without lingering, and waits until each is acknowledged or has failed.
+    /// Sends all enqueued records without lingering, and waits until each is acknowledged or has
+    /// failed.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`].
@@ -322,7 +349,8 @@ impl SharedProducer {
         look(&mut self.inner.lanes.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Returns a topic's queue. For a new queue, also returns the receiver to pass to the client thread.
+    /// Returns a topic's queue. For a new queue, also returns the receiver to pass to the client
+    /// thread.
     fn lane_and_items(&self, topic: &str) -> (mpsc::Sender<Item>, Option<mpsc::Receiver<Item>>) {
         self.lanes(|lanes| match lanes.get(topic) {
             Some(lane) => (lane.clone(), None),
@@ -337,8 +365,8 @@ impl SharedProducer {
     async fn lane(&self, topic: &str) -> Result<mpsc::Sender<Item>> {
         let (lane, new) = self.lane_and_items(topic);
         if let Some(items) = new {
-            // Remove the new topic queue if this future is dropped before the client thread receives it, because other tasks may already
-            // be adding records to it.
+            // Remove the new topic queue if this future is dropped before the client thread
+            // receives it, because other tasks may already be adding records to it.
             let guard = QueueGuard { producer: self, topic, armed: Cell::new(true) };
             self.inner.commands.send(Command::Lane(items)).await.map_err(|_| Error::closed())?;
             guard.armed.set(false);
@@ -347,7 +375,8 @@ impl SharedProducer {
     }
 }
 
-/// A drop guard that removes a topic's new send queue if the queue's receiving end was never handed to the client thread.
+/// A drop guard that removes a topic's new send queue if the queue's receiving end was never handed
+/// to the client thread.
 struct QueueGuard<'a> {
     producer: &'a SharedProducer,
     topic: &'a str,
@@ -370,7 +399,9 @@ async fn serve(
 ) {
     while let Some(command) = commands.recv().await {
         match command {
-            Command::Lane(items) => runtime.spawn_detached("shared-lane", lane(producer.clone(), items)),
+            Command::Lane(items) => {
+                runtime.spawn_detached("shared-lane", lane(producer.clone(), items))
+            }
             Command::Flush(done) => {
                 let producer = producer.clone();
                 runtime.spawn_detached("shared-flush", async move {
@@ -399,7 +430,10 @@ async fn lane(producer: Producer, mut items: mpsc::Receiver<Item>) {
             Item::Packed(record, waiting) => {
                 let (settled, refused) = waiting.told();
                 let headers = record.header_refs();
-                producer.send_ref_with(record.borrow_with(&headers), settled).await.unwrap_or_else(refused);
+                producer
+                    .send_ref_with(record.borrow_with(&headers), settled)
+                    .await
+                    .unwrap_or_else(refused);
             }
             Item::Record(record, waiting) => {
                 let (settled, refused) = waiting.told();
@@ -423,7 +457,8 @@ mod tests {
         value
     }
 
-    /// Creates a test producer that cannot connect, because nothing listens on its bootstrap address.
+    /// Creates a test producer that cannot connect, because nothing listens on its bootstrap
+    /// address.
     fn alone(thread: &ClientThread) -> SharedProducer {
         let given = properties([("bootstrap.servers", "127.0.0.1:1"), ("max.block.ms", "80")]);
         SharedProducer::from_properties(thread, &given).unwrap()
@@ -438,9 +473,10 @@ mod tests {
         drop(may_move(producer.send(Record::new("t", "v"))));
         drop(may_move(producer.flush()));
         drop(may_move(thread.run(|_| async { 1 })));
-        let found = RealGround::start(&RealConfig { data_cores: 1 })
-            .unwrap()
-            .block_on(|_| async move { thread.run(|runtime| async move { runtime.cores() }).await });
+        let found =
+            RealGround::start(&RealConfig { data_cores: 1 }).unwrap().block_on(|_| async move {
+                thread.run(|runtime| async move { runtime.cores() }).await
+            });
         assert_eq!(found, Ok(1));
     }
 
@@ -454,7 +490,10 @@ mod tests {
             let other = producer.enqueue(Record::new("b", "v")).await.unwrap();
             for delivery in [first, other] {
                 let error = delivery.await.unwrap_err();
-                assert_eq!((error.kind(), error.may_have_been_written()), (ErrorKind::Timeout, false));
+                assert_eq!(
+                    (error.kind(), error.may_have_been_written()),
+                    (ErrorKind::Timeout, false)
+                );
             }
             assert_eq!(producer.flush().await, Ok(()));
             assert_eq!(producer.close().await, Ok(()));

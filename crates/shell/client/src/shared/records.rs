@@ -23,7 +23,8 @@ pub struct ConsumerRecord {
     pub leader_epoch: i32,
     /// The record's timestamp in milliseconds since 1970; −1 if it has none.
     pub timestamp: i64,
-    /// Whether the timestamp is the broker's (`LogAppendTime`) and not the producer's (`CreateTime`).
+    /// Whether the timestamp is the broker's (`LogAppendTime`) and not the producer's
+    /// (`CreateTime`).
     pub log_append_time: bool,
     /// The record's key.
     pub key: Option<Vec<u8>>,
@@ -61,7 +62,8 @@ impl ConsumerRecord {
         TopicPartition { topic: self.topic.to_string(), partition: PartitionIndex(self.partition) }
     }
 
-    /// The value as text. Invalid UTF-8 becomes replacement characters, and a null value becomes an empty string.
+    /// The value as text. Invalid UTF-8 becomes replacement characters, and a null value becomes an
+    /// empty string.
     #[must_use]
     pub fn text(&self) -> std::borrow::Cow<'_, str> {
         String::from_utf8_lossy(self.value.as_deref().unwrap_or_default())

@@ -48,8 +48,8 @@ impl<T: 'static> Remote<T> {
         Ok(Remote { jobs, _thread: thread.clone() })
     }
 
-    /// Runs `work` on the client's thread, within the caller's tracing span, and returns its result. Dropping the returned future cancels
-    /// the work at its next `await`.
+    /// Runs `work` on the client's thread, within the caller's tracing span, and returns its
+    /// result. Dropping the returned future cancels the work at its next `await`.
     pub(super) fn ask<R, F, W>(
         &self,
         operation: &'static str,
@@ -70,7 +70,8 @@ impl<T: 'static> Remote<T> {
         async move { Ok(*response.await?.downcast().expect("the output of `work`")) }
     }
 
-    /// The part of [`Self::ask`] that does not depend on the type of the work, so that it is not compiled for each call.
+    /// The part of [`Self::ask`] that does not depend on the type of the work, so that it is not
+    /// compiled for each call.
     #[inline(never)]
     fn ask_erased(
         &self,

@@ -29,7 +29,8 @@ impl Options {
     }
 }
 
-/// Generates the builder methods for the settings that every client has. The builder must have a field named `options`.
+/// Generates the builder methods for the settings that every client has. The builder must have a
+/// field named `options`.
 macro_rules! common_settings {
     ($builder:ident) => {
         impl $builder {
@@ -54,14 +55,15 @@ macro_rules! common_settings {
                 self.set("request.timeout.ms", timeout.as_millis())
             }
 
-            /// Authenticates with these credentials in place of `sasl.jaas.config`. `security.protocol` must be `SASL_SSL`
-            /// or `SASL_PLAINTEXT`.
+            /// Authenticates with these credentials in place of `sasl.jaas.config`.
+            /// `security.protocol` must be `SASL_SSL` or `SASL_PLAINTEXT`.
             pub fn login(mut self, credentials: $crate::config::Credentials) -> $builder {
                 self.options.settings.set_credentials(credentials);
                 self
             }
 
-            /// Sets the background thread that runs this client. By default, all clients in the process share one thread.
+            /// Sets the background thread that runs this client. By default, all clients in the
+            /// process share one thread.
             pub fn thread(mut self, thread: &$crate::shared::ClientThread) -> $builder {
                 self.options.thread = Some(thread.clone());
                 self

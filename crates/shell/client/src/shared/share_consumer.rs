@@ -8,7 +8,9 @@ use headwater_macros::boxed;
 use super::remote::Remote;
 use super::settings::{Options, common_settings, warn};
 use crate::error::Result;
-use crate::share::{AcknowledgementMode, AcquireMode, ShareConsumer, ShareConsumerConfig, ShareRecords};
+use crate::share::{
+    AcknowledgementMode, AcquireMode, ShareConsumer, ShareConsumerConfig, ShareRecords,
+};
 
 /// Builds a [`SharedShareConsumer`]. Settings that are not set have Kafka's defaults.
 #[derive(Clone, Debug)]
@@ -20,7 +22,8 @@ pub struct ShareConsumerBuilder {
 common_settings!(ShareConsumerBuilder);
 
 impl ShareConsumerBuilder {
-    /// What happens to a record that the application has not acknowledged (`share.acknowledgement.mode`).
+    /// What happens to a record that the application has not acknowledged
+    /// (`share.acknowledgement.mode`).
     pub fn acknowledgement_mode(self, mode: AcknowledgementMode) -> Self {
         let name = match mode {
             AcknowledgementMode::Implicit => "implicit",
@@ -29,8 +32,8 @@ impl ShareConsumerBuilder {
         self.set("share.acknowledgement.mode", name)
     }
 
-    /// Sets `share.acquire.mode`, which determines whether `max.poll.records` is a strict limit or may be exceeded to acquire whole
-    /// batches.
+    /// Sets `share.acquire.mode`, which determines whether `max.poll.records` is a strict limit or
+    /// may be exceeded to acquire whole batches.
     pub fn acquire_mode(self, mode: AcquireMode) -> Self {
         let name = match mode {
             AcquireMode::BatchOptimized => "batch_optimized",
@@ -57,7 +60,8 @@ impl ShareConsumerBuilder {
     /// Builds the share consumer, which connects when it subscribes.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Config`] for an invalid setting, [`crate::ErrorKind::IllegalState`] if no thread can be started.
+    /// [`crate::ErrorKind::Config`] for an invalid setting, [`crate::ErrorKind::IllegalState`] if
+    /// no thread can be started.
     pub fn build(self) -> Result<SharedShareConsumer> {
         let config = self.config()?;
         let thread = self.options.thread_or_common()?;
@@ -66,7 +70,8 @@ impl ShareConsumerBuilder {
     }
 }
 
-/// A [`ShareConsumer`] on a [`ClientThread`](super::ClientThread), for a task on any thread and executor.
+/// A [`ShareConsumer`] on a [`ClientThread`](super::ClientThread), for a task on any thread and
+/// executor.
 pub struct SharedShareConsumer {
     consumer: Remote<ShareConsumer>,
 }
@@ -78,7 +83,8 @@ impl fmt::Debug for SharedShareConsumer {
 }
 
 impl SharedShareConsumer {
-    /// Returns a builder for a member of the share group `group`. The bootstrap servers are a comma-separated list of `host:port`.
+    /// Returns a builder for a member of the share group `group`. The bootstrap servers are a
+    /// comma-separated list of `host:port`.
     pub fn builder(bootstrap_servers: &str, group: &str) -> ShareConsumerBuilder {
         ShareConsumerBuilder { options: Options::new(bootstrap_servers) }.set("group.id", group)
     }
@@ -87,19 +93,26 @@ impl SharedShareConsumer {
     ///
     /// # Errors
     /// As [`ShareConsumer::subscribe`].
-    pub async fn subscribe<S: AsRef<str>>(&mut self, topics: impl IntoIterator<Item = S>) -> Result<()> {
-        let topics: Vec<String> = topics.into_iter().map(|topic| topic.as_ref().to_owned()).collect();
+    pub async fn subscribe<S: AsRef<str>>(
+        &mut self,
+        topics: impl IntoIterator<Item = S>,
+    ) -> Result<()> {
+        let topics: Vec<String> =
+            topics.into_iter().map(|topic| topic.as_ref().to_owned()).collect();
         self.consumer.ask("subscribe", async move |consumer| consumer.subscribe(topics)).await?
     }
 
-    /// Sends the acknowledgements of the last poll, and waits up to `timeout` for new records. Dropping the future loses nothing.
+    /// Sends the acknowledgements of the last poll, and waits up to `timeout` for new records.
+    /// Dropping the future loses nothing.
     ///
     /// # Errors
     /// As [`ShareConsumer::poll`].
     #[boxed(Send)]
     pub async fn poll(&mut self, timeout: Duration) -> Result<ShareRecords> {
-        let records =
-            self.consumer.ask("poll", async move |consumer| consumer.poll_unreceived(timeout).await).await?;
+        let records = self
+            .consumer
+            .ask("poll", async move |consumer| consumer.poll_unreceived(timeout).await)
+            .await?;
         records.map(ShareRecords::received)
     }
 
@@ -112,7 +125,8 @@ impl SharedShareConsumer {
         self.consumer.ask("commit", async move |consumer| consumer.commit().await).await?
     }
 
-    /// Renews the acquisition locks of the records from the last poll that are not acknowledged yet.
+    /// Renews the acquisition locks of the records from the last poll that are not acknowledged
+    /// yet.
     ///
     /// # Errors
     /// As [`ShareConsumer::renew`].

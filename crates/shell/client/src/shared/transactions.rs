@@ -42,15 +42,15 @@ enum Step {
     Abort(Done),
 }
 
-/// A request to the client thread to begin a transaction. The transaction's operations arrive on the channel `steps`, and it is aborted
-/// if that channel closes without a commit.
+/// A request to the client thread to begin a transaction. The transaction's operations arrive on
+/// the channel `steps`, and it is aborted if that channel closes without a commit.
 struct Begin {
     steps: mpsc::Receiver<Step>,
     begun: Done,
 }
 
-/// A [`TransactionalProducer`] on a [`ClientThread`], for a task on any thread and executor. A newer producer with the same
-/// `transactional.id` fences it.
+/// A [`TransactionalProducer`] on a [`ClientThread`], for a task on any thread and executor. A
+/// newer producer with the same `transactional.id` fences it.
 pub struct SharedTransactionalProducer {
     begins: mpsc::Sender<Begin>,
     /// Completes when the producer has closed, which drops the sending end of this channel.
@@ -66,11 +66,12 @@ impl fmt::Debug for SharedTransactionalProducer {
 }
 
 impl ProducerBuilder {
-    /// Builds a producer with this `transactional.id`. Waits until it is initialized, which aborts any open transaction of a previous
-    /// producer with this id.
+    /// Builds a producer with this `transactional.id`. Waits until it is initialized, which aborts
+    /// any open transaction of a previous producer with this id.
     ///
     /// # Errors
-    /// As [`TransactionalProducer::from_properties`], and [`crate::ErrorKind::IllegalState`] if no thread can be started.
+    /// As [`TransactionalProducer::from_properties`], and [`crate::ErrorKind::IllegalState`] if no
+    /// thread can be started.
     #[boxed(Send + Sync)]
     pub async fn build_transactional(self, id: &str) -> Result<SharedTransactionalProducer> {
         let builder = self.set("transactional.id", id);
@@ -80,10 +81,12 @@ impl ProducerBuilder {
         let (open, closed) = oneshot::channel::<()>();
         thread.begin(move |runtime| async move {
             let _open = open;
-            let producer = TransactionalProducer::from_settings(&runtime, builder.options.settings).await;
+            let producer =
+                TransactionalProducer::from_settings(&runtime, builder.options.settings).await;
             match producer {
                 Ok(producer) => {
-                    // Ignore a failed send: if the caller has dropped its future, no transaction begins and the producer closes.
+                    // Ignore a failed send: if the caller has dropped its future, no transaction
+                    // begins and the producer closes.
                     let _ = made.send(Ok(()));
                     serve(producer, waiting).await;
                 }
@@ -138,18 +141,22 @@ impl SharedTransaction<'_> {
         self.enqueue(record).await?.await
     }
 
-    /// Enqueues a record in the transaction, waiting only if the queue is full. The returned handle reports the delivery result. It need
-    /// not be awaited, because `commit` waits for all records.
+    /// Enqueues a record in the transaction, waiting only if the queue is full. The returned handle
+    /// reports the delivery result. It need not be awaited, because `commit` waits for all records.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`]. The record is not sent.
     pub async fn enqueue(&self, record: Record) -> Result<SharedDelivery> {
         let (waiting, delivery) = DeliverySender::new();
-        self.steps.send(Step::Record(Box::new(record), waiting)).await.map_err(|_| Error::closed())?;
+        self.steps
+            .send(Step::Record(Box::new(record), waiting))
+            .await
+            .map_err(|_| Error::closed())?;
         Ok(delivery)
     }
 
-    /// Enqueues a record with borrowed bytes in the transaction; see [`SharedTransaction::enqueue`].
+    /// Enqueues a record with borrowed bytes in the transaction; see
+    /// [`SharedTransaction::enqueue`].
     ///
     /// # Errors
     /// As [`SharedTransaction::enqueue`].
@@ -162,8 +169,9 @@ impl SharedTransaction<'_> {
         Ok(delivery)
     }
 
-    /// Commits a consumer's offsets with the transaction, like [`Transaction::send_offsets`]. The arguments come from
-    /// [`super::SharedConsumer::group_metadata`] and [`super::SharedConsumer::positions`].
+    /// Commits a consumer's offsets with the transaction, like [`Transaction::send_offsets`]. The
+    /// arguments come from [`super::SharedConsumer::group_metadata`] and
+    /// [`super::SharedConsumer::positions`].
     ///
     /// # Errors
     /// As [`Transaction::send_offsets`]. The transaction can then only be aborted.
@@ -172,8 +180,8 @@ impl SharedTransaction<'_> {
         self.step(|done| Step::Offsets(group, offsets, done)).await
     }
 
-    /// Waits until all records are written and commits the transaction, like [`Transaction::commit`]. The commit may continue after the
-    /// future is dropped.
+    /// Waits until all records are written and commits the transaction, like
+    /// [`Transaction::commit`]. The commit may continue after the future is dropped.
     ///
     /// # Errors
     /// As [`Transaction::commit`].
@@ -196,12 +204,13 @@ impl SharedTransaction<'_> {
     }
 }
 
-/// The background task that owns the transactional producer and runs the callers' transactions one at a time.
+/// The background task that owns the transactional producer and runs the callers' transactions one
+/// at a time.
 async fn serve(mut producer: TransactionalProducer, mut begins: mpsc::Receiver<Begin>) {
     while let Some(Begin { steps, begun }) = begins.recv().await {
         match producer.begin().await {
-            // Run the transaction's operations. If the caller has dropped its future, their channel is closed and the transaction is
-            // aborted.
+            // Run the transaction's operations. If the caller has dropped its future, their channel
+            // is closed and the transaction is aborted.
             Ok(transaction) => {
                 let _ = begun.send(Ok(()));
                 take_steps(transaction, steps).await;

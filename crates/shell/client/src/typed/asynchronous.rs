@@ -22,7 +22,8 @@ pub struct Field<'a> {
 }
 
 impl<'a> Field<'a> {
-    /// Identifies the record part (key or value) and the topic for a serializer or deserializer call.
+    /// Identifies the record part (key or value) and the topic for a serializer or deserializer
+    /// call.
     #[must_use]
     pub fn new(topic: &'a str, part: Part) -> Field<'a> {
         Field { topic, part }
@@ -34,8 +35,8 @@ impl<'a> Field<'a> {
 pub enum FormatError {
     /// The data does not fit the format. Another attempt would fail too.
     Unfit(Unfit),
-    /// Something that the format needs has failed, such as a request for a schema. The record itself may be fine, so a reader
-    /// should try again and not skip it.
+    /// Something that the format needs has failed, such as a request for a schema. The record
+    /// itself may be fine, so a reader should try again and not skip it.
     Failed(Error),
 }
 
@@ -62,7 +63,8 @@ pub trait AsyncSerializer<T: ?Sized> {
     ) -> impl Future<Output = std::result::Result<Vec<u8>, FormatError>> + Send;
 }
 
-/// A [`Deserializer`] that can wait, and can read headers. Implement it with `async fn`. It is not called for null.
+/// A [`Deserializer`] that can wait, and can read headers. Implement it with `async fn`. It is not
+/// called for null.
 pub trait AsyncDeserializer<T> {
     /// Deserializes a record's key or value from `bytes`.
     fn decode(
@@ -99,8 +101,8 @@ impl<T, F: Deserializer<T> + Sync> AsyncDeserializer<T> for Immediate<F> {
     }
 }
 
-/// A [`TypedTopic`](super::TypedTopic) with asynchronous serializers and deserializers. It builds records for any producer and decodes
-/// the records of any [`Batch`](crate::Batch), on any thread.
+/// A [`TypedTopic`](super::TypedTopic) with asynchronous serializers and deserializers. It builds
+/// records for any producer and decodes the records of any [`Batch`](crate::Batch), on any thread.
 #[derive(Clone, Debug)]
 pub struct AsyncTopic<KeyFormat, ValueFormat> {
     name: Arc<str>,
@@ -133,11 +135,12 @@ impl<KeyFormat, ValueFormat> AsyncTopic<KeyFormat, ValueFormat> {
         self.record_of(Some(key), Some(value), Headers::new()).await
     }
 
-    /// Serializes a key and a value into a record, with `headers` and any headers that the serializers add. A `None` value makes a
-    /// tombstone.
+    /// Serializes a key and a value into a record, with `headers` and any headers that the
+    /// serializers add. A `None` value makes a tombstone.
     ///
     /// # Errors
-    /// [`ErrorKind::Serialization`] if the key or the value does not fit, or the error of [`FormatError::Failed`].
+    /// [`ErrorKind::Serialization`] if the key or the value does not fit, or the error of
+    /// [`FormatError::Failed`].
     pub async fn record_of<K: ?Sized, V: ?Sized>(
         &self,
         key: Option<&K>,
@@ -157,12 +160,15 @@ impl<KeyFormat, ValueFormat> AsyncTopic<KeyFormat, ValueFormat> {
         };
         let mut record = Record { topic: self.name.to_string(), headers, ..Record::default() };
         if let Some(key) = key {
-            let bytes = self.key.encode(Field::new(&self.name, Part::Key), key, &mut record.headers).await;
+            let bytes =
+                self.key.encode(Field::new(&self.name, Part::Key), key, &mut record.headers).await;
             record.key = Some(bytes.map_err(|error| failed("key", error))?);
         }
         if let Some(value) = value {
-            let bytes =
-                self.value.encode(Field::new(&self.name, Part::Value), value, &mut record.headers).await;
+            let bytes = self
+                .value
+                .encode(Field::new(&self.name, Part::Value), value, &mut record.headers)
+                .await;
             record.value = Some(bytes.map_err(|error| failed("value", error))?);
         }
         Ok(record)
@@ -171,8 +177,8 @@ impl<KeyFormat, ValueFormat> AsyncTopic<KeyFormat, ValueFormat> {
     /// Deserializes a consumed record.
     ///
     /// # Errors
-    /// [`ReadError::Unreadable`] if its key or its value does not fit. [`ReadError::Client`] for [`FormatError::Failed`]; the
-    /// same record can be read again then.
+    /// [`ReadError::Unreadable`] if its key or its value does not fit. [`ReadError::Client`] for
+    /// [`FormatError::Failed`]; the same record can be read again then.
     pub async fn read<K, V>(
         &self,
         record: &ConsumedRecord<'_>,
@@ -190,14 +196,17 @@ impl<KeyFormat, ValueFormat> AsyncTopic<KeyFormat, ValueFormat> {
         let headers = record.owned_headers();
         let (mut key, mut value) = (None, None);
         if let Some(bytes) = record.key() {
-            let decoded = self.key.decode(Field::new(record.topic, Part::Key), bytes, &headers).await;
+            let decoded =
+                self.key.decode(Field::new(record.topic, Part::Key), bytes, &headers).await;
             key = Some(decoded.map_err(|error| failed(Part::Key, error))?);
         }
         if let Some(bytes) = record.value() {
-            let decoded = self.value.decode(Field::new(record.topic, Part::Value), bytes, &headers).await;
+            let decoded =
+                self.value.decode(Field::new(record.topic, Part::Value), bytes, &headers).await;
             value = Some(decoded.map_err(|error| failed(Part::Value, error))?);
         }
-        let (partition, offset, timestamp) = (record.partition, record.offset(), record.timestamp());
+        let (partition, offset, timestamp) =
+            (record.partition, record.offset(), record.timestamp());
         Ok(TypedRecord { key, value, partition, offset, timestamp, headers })
     }
 }

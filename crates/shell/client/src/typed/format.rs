@@ -53,7 +53,8 @@ impl Deserializer<Vec<u8>> for Bytes {
     }
 }
 
-/// Serializes strings as UTF-8, like `StringSerializer`. Deserializing invalid UTF-8 fails; use [`LossyText`] to accept it.
+/// Serializes strings as UTF-8, like `StringSerializer`. Deserializing invalid UTF-8 fails; use
+/// [`LossyText`] to accept it.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Text;
 
@@ -91,8 +92,9 @@ impl Deserializer<String> for LossyText {
     }
 }
 
-/// Serializes `i16`, `i32`, `i64`, `f32` and `f64` in big-endian order, and `bool` as one byte, like Java's `ShortSerializer`,
-/// `IntegerSerializer`, `LongSerializer`, `FloatSerializer`, `DoubleSerializer` and `BooleanSerializer`.
+/// Serializes `i16`, `i32`, `i64`, `f32` and `f64` in big-endian order, and `bool` as one byte,
+/// like Java's `ShortSerializer`, `IntegerSerializer`, `LongSerializer`, `FloatSerializer`,
+/// `DoubleSerializer` and `BooleanSerializer`.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Number;
 
@@ -136,7 +138,9 @@ impl Deserializer<bool> for Number {
         match bytes {
             [0] => Ok(false),
             [1] => Ok(true),
-            [other] => Err(Unfit(format!("Unexpected byte received by BooleanDeserializer: {other}"))),
+            [other] => {
+                Err(Unfit(format!("Unexpected byte received by BooleanDeserializer: {other}")))
+            }
             _ => Err(wrong_size("BooleanDeserializer", 1)),
         }
     }

@@ -1,11 +1,14 @@
 //! Topics whose keys and values have a type.
 //!
-//! A [`TypedTopic`] defines how keys and values are encoded: as [`Bytes`](format::Bytes), [`Text`](format::Text), Java-compatible
-//! [`Number`](format::Number)s, [`Json`](format::Json) through serde, or in a custom format ([`Serializer`], [`Deserializer`]). It
-//! encodes records for a [`Producer`](crate::Producer) and decodes those of a [`Consumer`](crate::Consumer); [`TypedProducer`] and
-//! [`TypedStream`] do so automatically. An [`AsyncTopic`] has asynchronous formats with access to headers.
+//! A [`TypedTopic`] defines how keys and values are encoded: as [`Bytes`](format::Bytes),
+//! [`Text`](format::Text), Java-compatible [`Number`](format::Number)s, [`Json`](format::Json)
+//! through serde, or in a custom format ([`Serializer`], [`Deserializer`]). It encodes records for
+//! a [`Producer`](crate::Producer) and decodes those of a [`Consumer`](crate::Consumer);
+//! [`TypedProducer`] and [`TypedStream`] do so automatically. An [`AsyncTopic`] has asynchronous
+//! formats with access to headers.
 //!
-//! A record that cannot be decoded becomes an [`Unreadable`] with its position and bytes. Reading continues after it.
+//! A record that cannot be decoded becomes an [`Unreadable`] with its position and bytes. Reading
+//! continues after it.
 //!
 //! ```
 //! use headwater_client::typed::{TypedTopic, format::{Json, Text}};
@@ -42,7 +45,8 @@ use crate::consumer::{Batch, ConsumedRecord, OwnedRecord};
 use crate::error::{Error, ErrorKind, Result};
 use crate::producer::Record;
 
-/// A topic with keys of type `K` and values of type `V`. Cheap to clone, and may go to other threads.
+/// A topic with keys of type `K` and values of type `V`. Cheap to clone, and may go to other
+/// threads.
 pub struct TypedTopic<K, V> {
     name: Arc<str>,
     key: Arc<dyn Format<K>>,
@@ -75,8 +79,9 @@ pub enum Part {
     Value,
 }
 
-/// A record that does not match its topic's formats (`RecordDeserializationException`). It counts as consumed, so further reads skip
-/// it. To read it again, seek to [`Unreadable::place`] and its offset.
+/// A record that does not match its topic's formats (`RecordDeserializationException`). It counts
+/// as consumed, so further reads skip it. To read it again, seek to [`Unreadable::place`] and its
+/// offset.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct Unreadable {
     /// Whether it was the record's key or its value that could not be deserialized.
@@ -143,7 +148,8 @@ impl<K, V> TypedTopic<K, V> {
         &self.name
     }
 
-    /// Serializes a key and a value into a record for this topic. The caller can then set its partition, headers and timestamp.
+    /// Serializes a key and a value into a record for this topic. The caller can then set its
+    /// partition, headers and timestamp.
     ///
     /// # Errors
     /// [`ErrorKind::Serialization`] if the key or the value cannot be serialized.
@@ -151,7 +157,8 @@ impl<K, V> TypedTopic<K, V> {
         self.record_of(Some(key.borrow()), Some(value.borrow()))
     }
 
-    /// Serializes an optional key and an optional value into a record. A record without a value is a tombstone in a compacted topic.
+    /// Serializes an optional key and an optional value into a record. A record without a value is
+    /// a tombstone in a compacted topic.
     ///
     /// # Errors
     /// As [`TypedTopic::record`].
@@ -174,11 +181,16 @@ impl<K, V> TypedTopic<K, V> {
     ///
     /// # Errors
     /// [`Unreadable`] when its key or its value does not fit.
-    pub fn read(&self, record: &ConsumedRecord<'_>) -> std::result::Result<TypedRecord<K, V>, Unreadable> {
-        let unfit = |part, why: Unfit| Unreadable { part, why: why.0, record: Box::new(record.to_owned()) };
+    pub fn read(
+        &self,
+        record: &ConsumedRecord<'_>,
+    ) -> std::result::Result<TypedRecord<K, V>, Unreadable> {
+        let unfit =
+            |part, why: Unfit| Unreadable { part, why: why.0, record: Box::new(record.to_owned()) };
         let key = record.key().map(|bytes| self.key.deserialize(record.topic, bytes)).transpose();
         let key = key.map_err(|why| unfit(Part::Key, why))?;
-        let value = record.value().map(|bytes| self.value.deserialize(record.topic, bytes)).transpose();
+        let value =
+            record.value().map(|bytes| self.value.deserialize(record.topic, bytes)).transpose();
         let value = value.map_err(|why| unfit(Part::Value, why))?;
         Ok(TypedRecord {
             key,
@@ -195,7 +207,10 @@ impl<K, V> TypedTopic<K, V> {
         &self,
         batch: &Batch,
     ) -> impl Iterator<Item = std::result::Result<TypedRecord<K, V>, Unreadable>> {
-        batch.records().filter(|record| record.topic == &*self.name).map(|record| self.read(&record))
+        batch
+            .records()
+            .filter(|record| record.topic == &*self.name)
+            .map(|record| self.read(&record))
     }
 }
 

@@ -64,7 +64,8 @@ impl<K, V> TypedProducer<K, V> {
         self.producer.enqueue(record).await
     }
 
-    /// Sends a record without value, which deletes the key from a compacted topic, and waits for its acknowledgement.
+    /// Sends a record without value, which deletes the key from a compacted topic, and waits for
+    /// its acknowledgement.
     ///
     /// # Errors
     /// As [`TypedProducer::send`].

@@ -39,7 +39,8 @@ impl From<ReadError> for Error {
     }
 }
 
-/// A stream of a [`TypedTopic`]'s records, with the guarantees of [`RecordStream`]. Records of the consumer's other topics are skipped.
+/// A stream of a [`TypedTopic`]'s records, with the guarantees of [`RecordStream`]. Records of the
+/// consumer's other topics are skipped.
 pub struct TypedStream<C, K, V> {
     records: RecordStream<C>,
     topic: TypedTopic<K, V>,

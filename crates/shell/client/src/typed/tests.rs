@@ -16,10 +16,18 @@ fn back<K, V>(topic: &TypedTopic<K, V>, record: &Record) -> TypedRecord<K, V> {
     topic.read(&fetched(record.key.as_deref(), record.value.as_deref()).record()).unwrap()
 }
 
-fn round<T: PartialEq + Debug + Clone>(format: impl Format<T> + Clone + 'static, value: T, bytes: &[u8]) {
+fn round<T: PartialEq + Debug + Clone>(
+    format: impl Format<T> + Clone + 'static,
+    value: T,
+    bytes: &[u8],
+) {
     let topic = TypedTopic::<T, T>::new("t", format.clone(), format);
     let record = topic.record(&value, &value).unwrap();
-    assert_eq!((record.key.as_deref(), record.value.as_deref()), (Some(bytes), Some(bytes)), "{value:?}");
+    assert_eq!(
+        (record.key.as_deref(), record.value.as_deref()),
+        (Some(bytes), Some(bytes)),
+        "{value:?}"
+    );
     let read = back(&topic, &record);
     assert_eq!((read.key, read.value), (Some(value.clone()), Some(value)));
 }
@@ -58,7 +66,8 @@ fn an_unreadable_record_has_its_position_and_bytes() {
         (Part::Value, 41, "t-3".to_owned())
     );
     assert_eq!(value.record.value.as_deref(), Some(&b"123"[..]));
-    let words = "Error deserializing VALUE for partition t-3 at offset 41: Size of data received by IntegerDeserializer is not 4";
+    let words = "Error deserializing VALUE for partition t-3 at offset 41: Size of data received \
+                 by IntegerDeserializer is not 4";
     assert_eq!(value.to_string(), words);
     let key = topic.read(&fetched(Some(&[0xff]), Some(&[0; 4])).record()).unwrap_err();
     assert_eq!(key.part, Part::Key);

@@ -1,5 +1,6 @@
-//! Compares the classic assignors with Apache Kafka's classes on random groups (`conformance/clients/native/ClientAssign.java`). Those
-//! classes also decode this client's subscriptions.
+//! Compares the classic assignors with Apache Kafka's classes on random groups
+//! (`conformance/clients/native/ClientAssign.java`). Those classes also decode this client's
+//! subscriptions.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -48,7 +49,8 @@ impl Group {
             names.push("zz".to_owned());
         }
         if names.is_empty() {
-            // Avoid empty subscriptions, because Kafka's sticky assignors give partitions to such members.
+            // Avoid empty subscriptions, because Kafka's sticky assignors give partitions to such
+            // members.
             names.push("a".to_owned());
         }
         names
@@ -65,9 +67,16 @@ impl Group {
         for _ in 0..rng.below(3) {
             self.joined += 1;
             let id = format!("m{}-{}", rng.below(100), self.joined);
-            let instance_id = (rng.below(4) == 0).then(|| format!("i{}-{}", rng.below(100), self.joined));
+            let instance_id =
+                (rng.below(4) == 0).then(|| format!("i{}-{}", rng.below(100), self.joined));
             let topics = self.subscription(rng);
-            self.members.push(Member { id, instance_id, topics, owned: Vec::new(), generation: -1 });
+            self.members.push(Member {
+                id,
+                instance_id,
+                topics,
+                owned: Vec::new(),
+                generation: -1,
+            });
         }
         if self.members.len() > 1 && rng.below(2) == 0 {
             let gone = rng.below(self.members.len() as u64) as usize;
@@ -91,7 +100,8 @@ impl Group {
         for it in &self.members {
             let bytes = self.assignor.subscription(&it.topics, &it.owned, it.generation);
             let hex: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
-            writeln!(out, "member {} {} {hex}", it.id, it.instance_id.as_deref().unwrap_or("-")).unwrap();
+            writeln!(out, "member {} {} {hex}", it.id, it.instance_id.as_deref().unwrap_or("-"))
+                .unwrap();
         }
         out.push_str("end\n");
     }
@@ -111,8 +121,10 @@ impl Group {
 
     fn lines(&self, shares: &Shares) -> Vec<String> {
         let line = |it: &Member| {
-            let words: BTreeSet<String> =
-                shares[&it.id].iter().map(|key| format!("{}{}", key.topic, key.partition.0)).collect();
+            let words: BTreeSet<String> = shares[&it.id]
+                .iter()
+                .map(|key| format!("{}{}", key.topic, key.partition.0))
+                .collect();
             let mut words: Vec<String> = words.into_iter().collect();
             words.sort_by_key(|word| (word[..1].to_owned(), word[1..].parse::<i32>().unwrap()));
             if words.is_empty() { "-".to_owned() } else { words.join(" ") }
@@ -120,7 +132,8 @@ impl Group {
         self.members.iter().map(line).collect()
     }
 
-    /// Applies an assignment to most members. The others miss the rebalance and rejoin with their old partitions.
+    /// Applies an assignment to most members. The others miss the rebalance and rejoin with their
+    /// old partitions.
     fn take(&mut self, shares: &Shares, rng: &mut Rng) {
         self.generation += 1;
         let generation = self.generation;
@@ -181,24 +194,29 @@ fn kept(group: &Group, lines: &[&str]) -> usize {
 
 #[test]
 fn cooperative_members_get_nothing_that_another_still_reads() {
-    for (group, shares) in rounds(9, 200).iter().filter(|(it, _)| it.assignor == Assignor::CooperativeSticky)
+    for (group, shares) in
+        rounds(9, 200).iter().filter(|(it, _)| it.assignor == Assignor::CooperativeSticky)
     {
         let mut given = BTreeSet::new();
         for it in &group.members {
             for key in &shares[&it.id] {
                 assert!(it.topics.contains(&key.topic) && given.insert(key), "{key}");
                 let reads = |other: &Member| other.id != it.id && other.owned.contains(key);
-                assert!(it.owned.contains(key) || !group.members.iter().any(reads), "{key} is still read");
+                assert!(
+                    it.owned.contains(key) || !group.members.iter().any(reads),
+                    "{key} is still read"
+                );
             }
         }
     }
 }
 
-/// Checks the sticky assignor's speed with 1,000 members and 10,000 partitions, for the initial assignment and after one more member
-/// joins.
+/// Checks the sticky assignor's speed with 1,000 members and 10,000 partitions, for the initial
+/// assignment and after one more member joins.
 #[test]
 fn a_large_group_is_assigned_quickly() {
-    let topics: BTreeMap<String, i32> = (0..100).map(|index| (format!("t{index:02}"), 100)).collect();
+    let topics: BTreeMap<String, i32> =
+        (0..100).map(|index| (format!("t{index:02}"), 100)).collect();
     for same in [true, false] {
         let member = |index: usize| {
             let mut names: Vec<String> = topics.keys().cloned().collect();
@@ -217,7 +235,11 @@ fn a_large_group_is_assigned_quickly() {
         let shares = Assignor::Sticky.assign(&members, &topics);
         let sizes: Vec<usize> = shares.values().map(Vec::len).collect();
         assert!(sizes.iter().all(|size| (9..=10).contains(size)), "even");
-        assert!(first.as_secs() < 30 && begin.elapsed().as_secs() < 30, "{first:?} {:?}", begin.elapsed());
+        assert!(
+            first.as_secs() < 30 && begin.elapsed().as_secs() < 30,
+            "{first:?} {:?}",
+            begin.elapsed()
+        );
     }
 }
 
@@ -231,9 +253,18 @@ fn reference_assigns_the_same() {
     let file = directory.join("input");
     std::fs::write(&file, text).unwrap();
     let output = Command::new("java")
-        .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp"])
+        .args([
+            "-Xmx512m",
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:-UsePerfData",
+            "-cp",
+        ])
         .arg(jars.join("*"))
-        .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/clients/native/ClientAssign.java"))
+        .arg(concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/../../../conformance/clients/native/ClientAssign.java"
+        ))
         .arg(&file)
         .output()
         .expect("java runs");
@@ -256,7 +287,8 @@ fn reference_assigns_the_same() {
         let cost = |lines: &[&str]| (unevenness(lines), usize::MAX - kept(group, lines));
         let (our_cost, their_cost) = (cost(&ours), cost(&theirs));
         if group.assignor == Assignor::CooperativeSticky {
-            // Skip the cost comparison for the cooperative assignor, which leaves moving partitions unassigned in this round.
+            // Skip the cost comparison for the cooperative assignor, which leaves moving partitions
+            // unassigned in this round.
             cooperative += 1;
             continue;
         }
@@ -267,11 +299,15 @@ fn reference_assigns_the_same() {
         better += usize::from(our_cost < their_cost);
     }
     assert!(theirs.next().is_none());
-    // Tolerate a few cases with more moves than Kafka's assignor: with differing subscriptions, neither implementation guarantees the
-    // fewest.
-    let counts =
-        format!("{equal} equal, {cooperative} cooperative, {better} better, {more_moves} with more moves");
-    assert!(equal > 2_500 && better > more_moves && more_moves < 20 && cooperative < 400, "{counts}");
+    // Tolerate a few cases with more moves than Kafka's assignor: with differing subscriptions,
+    // neither implementation guarantees the fewest.
+    let counts = format!(
+        "{equal} equal, {cooperative} cooperative, {better} better, {more_moves} with more moves"
+    );
+    assert!(
+        equal > 2_500 && better > more_moves && more_moves < 20 && cooperative < 400,
+        "{counts}"
+    );
 }
 
 /// The directory of Apache Kafka's jars. Panics if they are required and absent.
@@ -284,7 +320,8 @@ fn jars() -> Option<PathBuf> {
     if libs.is_dir() {
         return Some(libs);
     }
-    let required = std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
+    let required =
+        std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
     assert!(!required, "the reference's jars are required but absent");
     eprintln!("skipped: the reference's jars are absent");
     None

@@ -8,13 +8,18 @@ use headwater_client::machine::backoff::Backoff;
 use headwater_client::machine::member::classic::{Ask, ClassicMember, Due, Settings};
 use headwater_client::machine::member::{Effect, Todo};
 use headwater_client::{Error, ErrorKind};
-use headwater_protocol::messages::join_group_response::{JoinGroupResponse, JoinGroupResponseMember};
+use headwater_protocol::messages::join_group_response::{
+    JoinGroupResponse, JoinGroupResponseMember,
+};
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 
 use crate::script;
 
 fn key(word: &&str) -> TopicPartition {
-    TopicPartition { topic: word[..1].to_owned(), partition: PartitionIndex(word[1..].parse().unwrap()) }
+    TopicPartition {
+        topic: word[..1].to_owned(),
+        partition: PartitionIndex(word[1..].parse().unwrap()),
+    }
 }
 
 fn show(keys: &[TopicPartition]) -> String {
@@ -53,7 +58,8 @@ impl World {
 
     fn run(&mut self, words: &[&str]) -> Vec<String> {
         let number = |index: usize| words[index].parse::<u64>().unwrap();
-        let strings = |from: usize| words[from..].iter().map(|it| (*it).to_owned()).collect::<Vec<_>>();
+        let strings =
+            |from: usize| words[from..].iter().map(|it| (*it).to_owned()).collect::<Vec<_>>();
         match words[0] {
             "new" => {
                 self.assignors = words[1].split(',').map(str::to_owned).collect();
@@ -77,7 +83,8 @@ impl World {
             }
             "looked" => {
                 let count: i32 = words[1].parse().unwrap();
-                self.member.looked(|names| names.iter().map(|name| (name.clone(), count)).collect());
+                self.member
+                    .looked(|names| names.iter().map(|name| (name.clone(), count)).collect());
             }
             "commit" => {
                 let code = ErrorCode::from_code(words[2].parse().unwrap());
@@ -146,7 +153,8 @@ impl World {
                         format!("{}({}{})", protocol.name, said.topics.join(","), show(&said.owned))
                     })
                     .collect();
-                let instance = it.group_instance_id.map(|it| format!(" instance={it}")).unwrap_or_default();
+                let instance =
+                    it.group_instance_id.map(|it| format!(" instance={it}")).unwrap_or_default();
                 let times = format!("{}/{}", it.session_timeout_ms, it.rebalance_timeout_ms);
                 format!("join '{}'{instance} {times} {}", it.member_id, protocols.join(" "))
             }
@@ -154,7 +162,9 @@ impl World {
             Ask::Sync(it) => {
                 let share =
                     |it: &headwater_protocol::messages::sync_group_request::SyncGroupRequestAssignment| {
-                        format!(" {}:{}", it.member_id, show(&read_assignment(&it.assignment).unwrap()))
+                        format!(
+                            " {}:{}", it.member_id, show(&read_assignment(&it.assignment).unwrap())
+                        )
                     };
                 let shares: String = it.assignments.iter().map(share).collect();
                 format!("sync {} '{}'{shares}", it.generation_id, it.member_id)
@@ -165,17 +175,25 @@ impl World {
 
     fn answer(&mut self, words: &[&str], now: u64) -> Vec<String> {
         let effect = match words[0] {
-            // Script syntax: `joined NOW GENERATION PROTOCOL MY-ID LEADER [topics of another member…]`.
+            // Script syntax: `joined NOW GENERATION PROTOCOL MY-ID LEADER [topics of another
+            // member…]`.
             "joined" => {
                 let leads = words[4] == words[5];
                 let one = |id: &str, topics: &[&str]| {
                     let topics: Vec<String> = topics.iter().map(|it| (*it).to_owned()).collect();
                     let assignor = Assignor::from_name(words[3]).unwrap_or(Assignor::Range);
                     let metadata = assignor.subscription(&topics, &[], -1);
-                    JoinGroupResponseMember { member_id: id.to_owned(), metadata, ..Default::default() }
+                    JoinGroupResponseMember {
+                        member_id: id.to_owned(),
+                        metadata,
+                        ..Default::default()
+                    }
                 };
-                let members =
-                    if leads { vec![one(words[4], &["a"]), one("other", &words[6..])] } else { vec![] };
+                let members = if leads {
+                    vec![one(words[4], &["a"]), one("other", &words[6..])]
+                } else {
+                    vec![]
+                };
                 let response = JoinGroupResponse {
                     generation_id: words[2].parse().unwrap(),
                     protocol_type: Some("consumer".to_owned()),
@@ -208,13 +226,17 @@ impl World {
             }
             "synced" => {
                 let keys: Vec<TopicPartition> = words[2..].iter().map(key).collect();
-                let response =
-                    SyncGroupResponse { assignment: write_assignment(&keys), ..SyncGroupResponse::default() };
+                let response = SyncGroupResponse {
+                    assignment: write_assignment(&keys),
+                    ..SyncGroupResponse::default()
+                };
                 self.member.synced(self.last, now, 0, Ok(response))
             }
             "sync-code" => {
-                let response =
-                    SyncGroupResponse { error_code: words[2].parse().unwrap(), ..Default::default() };
+                let response = SyncGroupResponse {
+                    error_code: words[2].parse().unwrap(),
+                    ..Default::default()
+                };
                 self.member.synced(self.last, now, 0, Ok(response))
             }
             "sync-fails" => self.member.synced(self.last, now, 0, Err(gone())),

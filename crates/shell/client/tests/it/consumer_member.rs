@@ -1,7 +1,8 @@
-//! Tests the client's KIP-848 group member state machine with the script `testdata/consumer_member.txt`.
+//! Tests the client's KIP-848 group member state machine with the script
+//! `testdata/consumer_member.txt`.
 //!
-//! Topics are `a`, `b`, …, with ids 1, 2, …. `known a b` sets the names in the consumer's metadata (initially the first three).
-//! Partitions are written `a0`.
+//! Topics are `a`, `b`, …, with ids 1, 2, …. `known a b` sets the names in the consumer's metadata
+//! (initially the first three). Partitions are written `a0`.
 
 use headwater_base::{ErrorCode, TopicPartition, Uuid};
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
@@ -40,8 +41,9 @@ fn request(it: &ConsumerGroupHeartbeatRequest) -> String {
         "has",
         it.topic_partitions.as_ref().map(|topics| {
             let one = |topic: &u128, index: &i32| format!("{}{index}", letter(Uuid(*topic)));
-            let all =
-                topics.iter().flat_map(|it| it.partitions.iter().map(move |index| (it.topic_id.0, *index)));
+            let all = topics
+                .iter()
+                .flat_map(|it| it.partitions.iter().map(move |index| (it.topic_id.0, *index)));
             all.map(|(topic, index)| one(&topic, &index)).collect::<Vec<_>>().join(",")
         }),
     );
@@ -89,7 +91,8 @@ impl World {
 
     fn run(&mut self, words: &[&str]) -> Vec<String> {
         let number = |index: usize| words[index].parse::<u64>().unwrap();
-        let strings = |from: usize| words[from..].iter().map(|it| (*it).to_owned()).collect::<Vec<_>>();
+        let strings =
+            |from: usize| words[from..].iter().map(|it| (*it).to_owned()).collect::<Vec<_>>();
         match words[0] {
             "new" => self.member = member(words.get(1) == Some(&"static")),
             "known" => self.known = strings(1),
@@ -116,7 +119,8 @@ impl World {
                 let said = self.member.leave().map_or("nothing".to_owned(), |it| request(&it));
                 return vec![said, format!("{:?}", self.member.state())];
             }
-            // Simulate a heartbeat response: `ok NOW EPOCH [partitions…]` carries an assignment, and `same NOW EPOCH` has none.
+            // Simulate a heartbeat response: `ok NOW EPOCH [partitions…]` carries an assignment,
+            // and `same NOW EPOCH` has none.
             "ok" | "same" => {
                 let response = ConsumerGroupHeartbeatResponse {
                     member_epoch: words[2].parse().unwrap(),
@@ -154,7 +158,8 @@ impl World {
             "identity" => return vec![format!("{:?}", self.member.identity().map(|it| it.0))],
             "nameless" => {
                 let known = self.known.clone();
-                let ids = self.member.nameless(|id| Some(letter(id)).filter(|name| known.contains(name)));
+                let ids =
+                    self.member.nameless(|id| Some(letter(id)).filter(|name| known.contains(name)));
                 let names: Vec<String> = ids.into_iter().map(letter).collect();
                 return vec![if names.is_empty() { "none".to_owned() } else { names.join(" ") }];
             }

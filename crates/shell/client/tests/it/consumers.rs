@@ -29,7 +29,10 @@ async fn write(world: &World, topic: &str, count: usize) {
     let given = properties([("bootstrap.servers", world.bootstrap.as_str())]);
     let producer = Producer::from_properties(&world.runtime, &given).expect("a configuration");
     for _ in 0..count {
-        producer.send(Record { partition: Some(0), ..Record::new(topic, "v") }).await.expect("written");
+        producer
+            .send(Record { partition: Some(0), ..Record::new(topic, "v") })
+            .await
+            .expect("written");
     }
     producer.close().await;
 }
@@ -42,7 +45,8 @@ fn a_removed_member_cannot_commit() {
         let slow = consumer(&world, &[]);
         slow.subscribe(&["t"]).expect("a group");
         assert_eq!(slow.poll(Duration::from_secs(10)).await.expect("records").len(), 3);
-        // The member's session expires during processing, and another member commits a later offset.
+        // The member's session expires during processing, and another member commits a later
+        // offset.
         {
             let mut broker = world.broker.borrow_mut();
             broker.groups.get_mut("g").expect("the group").member = None;
@@ -51,12 +55,19 @@ fn a_removed_member_cannot_commit() {
         let asked = slow.commit().await.expect_err("the coordinator refuses");
         assert!(asked.is(ErrorCode::UnknownMemberId) && !asked.retriable(), "{asked}");
         assert!(
-            asked.message().starts_with("Commit cannot be completed since the group has already rebalanced")
+            asked
+                .message()
+                .starts_with("Commit cannot be completed since the group has already rebalanced")
         );
-        for told in [slow.commit().await, slow.commit_offsets([(at("t", 0), 3.into())].into()).await] {
+        for told in
+            [slow.commit().await, slow.commit_offsets([(at("t", 0), 3.into())].into()).await]
+        {
             let told = told.expect_err("it knows that it is no member");
             assert!(told.is(ErrorCode::UnknownMemberId) && !told.retriable(), "{told}");
-            assert!(told.message().contains("the consumer is not part of an active group"), "{told}");
+            assert!(
+                told.message().contains("the consumer is not part of an active group"),
+                "{told}"
+            );
         }
         assert_eq!(world.broker.borrow().committed[&("g".to_owned(), "t".to_owned(), 0)], 90);
         // After a manual assignment the commit succeeds, because it needs no group membership.
@@ -115,7 +126,8 @@ fn a_group_reads_and_commits_with_older_brokers() {
                 &properties([("bootstrap.servers", world.bootstrap.as_str())]),
             );
             let admin = admin.expect("a configuration");
-            let committed = admin.list_group_offsets("g", Some(&[at("t", 0)]), true).await.expect(release);
+            let committed =
+                admin.list_group_offsets("g", Some(&[at("t", 0)]), true).await.expect(release);
             assert_eq!(committed, [(at("t", 0), Ok(Some(3.into())))], "{release}");
             let cluster = admin.describe_cluster(false).await.expect(release);
             assert_eq!((cluster.brokers.len(), cluster.controller_id), (1, 1), "{release}");
@@ -176,14 +188,19 @@ fn the_client_rebootstraps_on_request_or_after_metadata_failures() {
             ("metadata.recovery.rebootstrap.trigger.ms", "2000"),
         ]);
         let admin = Admin::from_properties(&world.runtime, &given).expect("a configuration");
-        for (code, times) in [(ErrorCode::RebootstrapRequired, 1), (ErrorCode::RequestTimedOut, 6)] {
+        for (code, times) in [(ErrorCode::RebootstrapRequired, 1), (ErrorCode::RequestTimedOut, 6)]
+        {
             admin.list_topics(false).await.expect("topics");
             let before = world.broker.borrow().count(ApiKey::ApiVersions);
             for _ in 0..times {
                 world.broker.borrow_mut().refuse(ApiKey::Metadata, code);
             }
             let topics = admin.list_topics(false).await.expect("topics");
-            assert_eq!(topics.iter().map(|it| it.name.as_str()).collect::<Vec<_>>(), ["t"], "{code:?}");
+            assert_eq!(
+                topics.iter().map(|it| it.name.as_str()).collect::<Vec<_>>(),
+                ["t"],
+                "{code:?}"
+            );
             assert!(
                 world.broker.borrow().count(ApiKey::ApiVersions) > before,
                 "{code:?}: another connection"
@@ -201,7 +218,10 @@ fn close_takes_at_most_30_seconds_if_the_commit_fails() {
         consumer.subscribe(&["t"]).expect("a group");
         assert_eq!(consumer.poll(Duration::from_secs(1)).await.expect("a record").len(), 1);
         for _ in 0..1_000 {
-            world.broker.borrow_mut().refuse(ApiKey::OffsetCommit, ErrorCode::CoordinatorLoadInProgress);
+            world
+                .broker
+                .borrow_mut()
+                .refuse(ApiKey::OffsetCommit, ErrorCode::CoordinatorLoadInProgress);
         }
         let begun = world.runtime.now();
         let error = consumer.close().await.expect_err("not committed");
@@ -238,7 +258,8 @@ fn a_connection_with_a_request_in_flight_runs_no_idle_checks() {
             consumer.poll(Duration::from_secs(10)).await.expect("nothing");
         })
     };
-    // While a fetch is in flight, a very short `connections.max.idle.ms` must not cause many more wake-ups than a long one.
+    // While a fetch is in flight, a very short `connections.max.idle.ms` must not cause many more
+    // wake-ups than a long one.
     let (short, long) = (events("1"), events("540000"));
     assert!(short < long * 3 / 2, "{short} events, and {long} with another limit");
 }

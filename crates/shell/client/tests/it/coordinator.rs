@@ -1,4 +1,5 @@
-//! The mock broker's coordinator for one transactional id. It follows Apache Kafka's epochs and timeouts in both protocols.
+//! The mock broker's coordinator for one transactional id. It follows Apache Kafka's epochs and
+//! timeouts in both protocols.
 
 use headwater_base::ErrorCode;
 use headwater_client::messages;
@@ -35,8 +36,8 @@ pub struct TransactionCoordinator {
     /// The previous epoch, with which a producer may retry InitProducerId.
     last_epoch: Option<i16>,
     is_open: bool,
-    /// Whether the last epoch change was caused by the end of a transaction. Unlike `last_epoch`, this is stored in the transaction
-    /// log.
+    /// Whether the last epoch change was caused by the end of a transaction. Unlike `last_epoch`,
+    /// this is stored in the transaction log.
     has_just_ended: bool,
     /// EndTxn and AddPartitionsToTxn take effect, but return a retriable error.
     pub loses_responses: bool,
@@ -45,8 +46,8 @@ pub struct TransactionCoordinator {
 }
 
 impl TransactionCoordinator {
-    /// Returns the finalized features epoch and the `transaction.version` level for the mock's ApiVersions response. Each level has a
-    /// different epoch.
+    /// Returns the finalized features epoch and the `transaction.version` level for the mock's
+    /// ApiVersions response. Each level has a different epoch.
     pub fn features(&self) -> (i64, Vec<FinalizedFeatureKey>) {
         let level = FinalizedFeatureKey {
             name: "transaction.version".to_owned(),
@@ -83,7 +84,8 @@ impl TransactionCoordinator {
         self.finish(End::TimedOut);
         self.raise_epoch();
         if self.level < 2 {
-            // Before transaction protocol v2, forget the previous epoch, so that a timed-out producer cannot recover with it.
+            // Before transaction protocol v2, forget the previous epoch, so that a timed-out
+            // producer cannot recover with it.
             self.last_epoch = None;
         }
     }
@@ -98,7 +100,8 @@ impl TransactionCoordinator {
             return InitProducerIdResponse { error_code, ..Default::default() };
         }
         if self.is_open {
-            // Abort the open transaction and bump the epoch; the client then has to retry InitProducerId.
+            // Abort the open transaction and bump the epoch; the client then has to retry
+            // InitProducerId.
             self.finish(End::Aborted);
             self.raise_epoch();
             if self.level < 2 {
@@ -111,11 +114,16 @@ impl TransactionCoordinator {
             self.raise_epoch();
         }
         if request.producer_id < 0 {
-            // For a new producer instance, forget the previous epoch, which fences the old instance.
+            // For a new producer instance, forget the previous epoch, which fences the old
+            // instance.
             self.last_epoch = None;
         }
         self.has_just_ended = false;
-        InitProducerIdResponse { producer_id: PRODUCER, producer_epoch: self.epoch, ..Default::default() }
+        InitProducerIdResponse {
+            producer_id: PRODUCER,
+            producer_epoch: self.epoch,
+            ..Default::default()
+        }
     }
 
     /// Checks the epoch of a write or an added partition, and opens the transaction.
@@ -127,18 +135,22 @@ impl TransactionCoordinator {
         ErrorCode::None
     }
 
-    pub fn add_partitions(&mut self, request: AddPartitionsToTxnRequest) -> add::AddPartitionsToTxnResponse {
+    pub fn add_partitions(
+        &mut self,
+        request: AddPartitionsToTxnRequest,
+    ) -> add::AddPartitionsToTxnResponse {
         let added = self.add(request.v3_and_below_producer_epoch);
         let partition_error_code = self.unless_lost(added).code();
         let partition = |partition_index| add::AddPartitionsToTxnPartitionResult {
             partition_index,
             partition_error_code,
         };
-        let topics =
-            request.v3_and_below_topics.into_iter().map(|topic| add::AddPartitionsToTxnTopicResult {
+        let topics = request.v3_and_below_topics.into_iter().map(|topic| {
+            add::AddPartitionsToTxnTopicResult {
                 name: topic.name,
                 results_by_partition: topic.partitions.into_iter().map(partition).collect(),
-            });
+            }
+        });
         add::AddPartitionsToTxnResponse {
             results_by_topic_v3_and_below: topics.collect(),
             ..Default::default()
@@ -149,13 +161,14 @@ impl TransactionCoordinator {
         AddOffsetsToTxnResponse { error_code: self.add(epoch).code(), ..Default::default() }
     }
 
-    /// Simulates a partition leader that receives a transactional batch with this Produce version and producer epoch. Returns the error
-    /// code of its response.
+    /// Simulates a partition leader that receives a transactional batch with this Produce version
+    /// and producer epoch. Returns the error code of its response.
     pub fn written(&mut self, version: i16, epoch: i16) -> ErrorCode {
         match (epoch == self.epoch, version >= 12) {
             (false, _) => ErrorCode::InvalidProducerEpoch,
             (true, true) => self.add(epoch),
-            // Before Produce version 12, the partition must already have been added to the transaction with AddPartitionsToTxn.
+            // Before Produce version 12, the partition must already have been added to the
+            // transaction with AddPartitionsToTxn.
             (true, false) if self.is_open => ErrorCode::None,
             (true, false) => ErrorCode::InvalidTxnState,
         }
@@ -171,12 +184,13 @@ impl TransactionCoordinator {
             _ => self.add(request.producer_epoch),
         };
         let topics = request.topics.into_iter().map(|topic| {
-            let partition = |it: messages::txn_offset_commit_request::TxnOffsetCommitRequestPartition| {
-                commit::TxnOffsetCommitResponsePartition {
-                    partition_index: it.partition_index,
-                    error_code: error_code.code(),
-                }
-            };
+            let partition =
+                |it: messages::txn_offset_commit_request::TxnOffsetCommitRequestPartition| {
+                    commit::TxnOffsetCommitResponsePartition {
+                        partition_index: it.partition_index,
+                        error_code: error_code.code(),
+                    }
+                };
             let partitions = topic.partitions.into_iter().map(partition).collect();
             commit::TxnOffsetCommitResponseTopic { name: topic.name, partitions }
         });
@@ -192,12 +206,20 @@ impl TransactionCoordinator {
     }
 
     fn decide_end(&mut self, version: i16, request: &EndTxnRequest) -> EndTxnResponse {
-        let refused = |code: ErrorCode| EndTxnResponse { error_code: code.code(), ..Default::default() };
-        let goes_on =
-            |epoch| EndTxnResponse { producer_id: PRODUCER, producer_epoch: epoch, ..Default::default() };
+        let refused =
+            |code: ErrorCode| EndTxnResponse { error_code: code.code(), ..Default::default() };
+        let goes_on = |epoch| EndTxnResponse {
+            producer_id: PRODUCER,
+            producer_epoch: epoch,
+            ..Default::default()
+        };
         let end = if request.committed { End::Committed } else { End::Aborted };
         let second = version >= 5;
-        if second && !self.is_open && self.has_just_ended && self.epoch == request.producer_epoch + 1 {
+        if second
+            && !self.is_open
+            && self.has_just_ended
+            && self.epoch == request.producer_epoch + 1
+        {
             let is_aborted = self.ended.last().is_some_and(|(_, end)| *end != End::Committed);
             let agrees = is_aborted != request.committed;
             return if agrees { goes_on(self.epoch) } else { refused(ErrorCode::InvalidTxnState) };
@@ -205,7 +227,8 @@ impl TransactionCoordinator {
         if request.producer_epoch != self.epoch {
             return refused(ErrorCode::ProducerFenced);
         }
-        // Reject EndTxn without an open transaction, except an abort in transaction protocol v2, which is valid in every state.
+        // Reject EndTxn without an open transaction, except an abort in transaction protocol v2,
+        // which is valid in every state.
         if !self.is_open && (request.committed || !second) {
             return refused(ErrorCode::InvalidTxnState);
         }

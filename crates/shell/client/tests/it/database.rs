@@ -1,4 +1,5 @@
-//! Crash tests for the example consumer that stores its results in a database, with a crash between every two of its steps.
+//! Crash tests for the example consumer that stores its results in a database, with a crash between
+//! every two of its steps.
 
 use headwater_client::config::properties;
 use headwater_client::{Producer, Record};
@@ -11,7 +12,8 @@ use crate::released::{finished, program};
 /// The number of order records that the test produces to each of the two partitions.
 const ORDERS: i64 = 15;
 
-/// The total of a partition's orders. Each partition has one customer, with amounts 1, 2, 3 and so on.
+/// The total of a partition's orders. Each partition has one customer, with amounts 1, 2, 3 and so
+/// on.
 fn sum(orders: i64) -> i64 {
     orders * (orders + 1) / 2
 }
@@ -19,8 +21,8 @@ fn sum(orders: i64) -> i64 {
 /// For each partition, the number of processed orders and their sum.
 fn counted(file: &std::path::Path) -> Vec<(i64, i64)> {
     let database = Connection::open(file).expect("the program has made it");
-    let query =
-        "SELECT next_offset, amount FROM positions JOIN sums ON customer = partition ORDER BY partition";
+    let query = "SELECT next_offset, amount FROM positions JOIN sums ON customer = partition ORDER \
+                 BY partition";
     let mut query = database.prepare(query).expect("its tables");
     let rows = query.query_map([], |row| Ok((row.get(0)?, row.get(1)?))).expect("rows");
     rows.collect::<Result<_, _>>().expect("numbers")
@@ -60,10 +62,16 @@ fn sums_in_a_database_are_right_after_a_crash_at_any_step() {
                 assert_eq!(said, format!("0 {0}\n1 {0}\n", sum(ORDERS)));
                 break;
             }
-            assert_eq!(output.status.code(), Some(99), "{}", String::from_utf8_lossy(&output.stderr));
+            assert_eq!(
+                output.status.code(),
+                Some(99),
+                "{}",
+                String::from_utf8_lossy(&output.stderr)
+            );
             crashes += 1;
         }
-        // Expect at least 22 crashes for a transaction of ten orders: one after the poll, two per order, and one after the commit.
+        // Expect at least 22 crashes for a transaction of ten orders: one after the poll, two per
+        // order, and one after the commit.
         assert!(crashes >= 22, "{crashes} crashes");
     });
 }

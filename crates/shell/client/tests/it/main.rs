@@ -1,4 +1,5 @@
-//! Script-driven tests of the state machines, and tests of clients and programs against an in-memory broker.
+//! Script-driven tests of the state machines, and tests of clients and programs against an
+//! in-memory broker.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 #[rustfmt::skip]

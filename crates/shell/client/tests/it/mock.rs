@@ -1,4 +1,5 @@
-//! A single mock broker with in-memory records, offsets and one-member groups. Tests can limit its API versions and inject errors.
+//! A single mock broker with in-memory records, offsets and one-member groups. Tests can limit its
+//! API versions and inject errors.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
@@ -71,7 +72,8 @@ pub struct State {
 
 pub type Shared = Rc<RefCell<State>>;
 
-/// The supported APIs and their highest versions. Versions that replace topic names with ids are excluded.
+/// The supported APIs and their highest versions. Versions that replace topic names with ids are
+/// excluded.
 const APIS: &[(ApiKey, i16)] = &[
     (ApiKey::Produce, 12),
     (ApiKey::Fetch, 12),
@@ -128,7 +130,11 @@ impl State {
     fn versions(&mut self) -> ApiVersionsResponse {
         let row = |(key, most): &(ApiKey, i16)| {
             let max_version = self.highest.get(&key.code()).copied().unwrap_or(*most);
-            (max_version >= 0).then(|| ApiVersion { api_key: key.code(), min_version: 0, max_version })
+            (max_version >= 0).then(|| ApiVersion {
+                api_key: key.code(),
+                min_version: 0,
+                max_version,
+            })
         };
         let api_keys = APIS.iter().filter_map(row).collect();
         let (finalized_features_epoch, finalized_features) = self.coordinator.features();
@@ -169,19 +175,34 @@ impl State {
                 ..Default::default()
             };
             metadata::MetadataResponseTopic {
-                error_code: if topic.is_some() { 0 } else { ErrorCode::UnknownTopicOrPartition.code() },
+                error_code: if topic.is_some() {
+                    0
+                } else {
+                    ErrorCode::UnknownTopicOrPartition.code()
+                },
                 name: Some(name),
                 topic_id: topic.map_or(Uuid::ZERO, |topic| topic.id),
-                partitions: (0..topic.map_or(0, |topic| topic.partitions.len())).map(partition).collect(),
+                partitions: (0..topic.map_or(0, |topic| topic.partitions.len()))
+                    .map(partition)
+                    .collect(),
                 ..Default::default()
             }
         });
         let topics = topics.collect();
         let error_code = self.refusal(ApiKey::Metadata);
         if error_code != 0 {
-            return metadata::MetadataResponse { error_code, controller_id: -1, ..Default::default() };
+            return metadata::MetadataResponse {
+                error_code,
+                controller_id: -1,
+                ..Default::default()
+            };
         }
-        metadata::MetadataResponse { brokers: vec![broker], controller_id: 1, topics, ..Default::default() }
+        metadata::MetadataResponse {
+            brokers: vec![broker],
+            controller_id: 1,
+            topics,
+            ..Default::default()
+        }
     }
 
     fn produce(
@@ -196,7 +217,8 @@ impl State {
                 let Records::Bytes(mut bytes) = it.records else { panic!("records in memory") };
                 let mut error_code = self.refusal(ApiKey::Produce);
                 if request.transactional_id.is_some() && error_code == 0 {
-                    let epoch = BatchView::parse(&bytes).expect("one batch").header().producer_epoch.0;
+                    let epoch =
+                        BatchView::parse(&bytes).expect("one batch").header().producer_epoch.0;
                     error_code = self.coordinator.written(version, epoch).code();
                 }
                 let log = self.log(&topic.name, it.index).expect("a partition that was told of");
@@ -228,7 +250,8 @@ impl State {
         let mut responses = Vec::new();
         for topic in request.topics.iter().filter(|_| error_code == 0) {
             let partition = |it: &messages::fetch_request::FetchPartition| {
-                let log = self.log(&topic.topic, it.partition).expect("a partition that was told of");
+                let log =
+                    self.log(&topic.topic, it.partition).expect("a partition that was told of");
                 let wanted = log.batches.iter().filter(|(end, _)| *end > it.fetch_offset);
                 fetch::PartitionData {
                     partition_index: it.partition,
@@ -257,7 +280,11 @@ impl State {
                 let end = self.log(&topic.name, it.partition_index).map(|log| log.end);
                 offsets::ListOffsetsPartitionResponse {
                     partition_index: it.partition_index,
-                    error_code: if end.is_some() { 0 } else { ErrorCode::UnknownTopicOrPartition.code() },
+                    error_code: if end.is_some() {
+                        0
+                    } else {
+                        ErrorCode::UnknownTopicOrPartition.code()
+                    },
                     timestamp: -1,
                     offset: if it.timestamp == -2 { 0 } else { end.unwrap_or(-1) },
                     leader_epoch: 0,
@@ -279,15 +306,20 @@ impl State {
         if version < 4 {
             return FindCoordinatorResponse { node_id: 1, host, port, ..Default::default() };
         }
-        let found = |key| Coordinator { key, node_id: 1, host: host.clone(), port, ..Default::default() };
+        let found =
+            |key| Coordinator { key, node_id: 1, host: host.clone(), port, ..Default::default() };
         let coordinators = request.coordinator_keys.into_iter().map(found).collect();
         FindCoordinatorResponse { coordinators, ..Default::default() }
     }
 
-    fn join(&mut self, request: messages::join_group_request::JoinGroupRequest) -> JoinGroupResponse {
+    fn join(
+        &mut self,
+        request: messages::join_group_request::JoinGroupRequest,
+    ) -> JoinGroupResponse {
         let error_code = self.refusal(ApiKey::JoinGroup);
         let group = self.groups.entry(request.group_id).or_default();
-        let Some(protocol) = request.protocols.into_iter().next().filter(|_| error_code == 0) else {
+        let Some(protocol) = request.protocols.into_iter().next().filter(|_| error_code == 0)
+        else {
             return JoinGroupResponse { error_code, generation_id: -1, ..Default::default() };
         };
         group.generation += 1;
@@ -313,7 +345,8 @@ impl State {
     /// Validates a member id and generation, and returns the classic protocol's error code.
     fn known(&self, group: &str, member: &str, generation: i32) -> i16 {
         let group = self.groups.get(group);
-        let code = match group.and_then(|group| Some((group.generation, group.member.as_deref()?))) {
+        let code = match group.and_then(|group| Some((group.generation, group.member.as_deref()?)))
+        {
             // An empty group accepts commits from non-members.
             None if member.is_empty() && generation < 0 => ErrorCode::None,
             Some((current, id)) if id == member && current == generation => ErrorCode::None,
@@ -327,8 +360,14 @@ impl State {
         &mut self,
         request: messages::offset_commit_request::OffsetCommitRequest,
     ) -> commit::OffsetCommitResponse {
-        let code = self.known(&request.group_id, &request.member_id, request.generation_id_or_member_epoch);
-        let code = Some(self.refusal(ApiKey::OffsetCommit)).filter(|refused| *refused != 0).unwrap_or(code);
+        let code = self.known(
+            &request.group_id,
+            &request.member_id,
+            request.generation_id_or_member_epoch,
+        );
+        let code = Some(self.refusal(ApiKey::OffsetCommit))
+            .filter(|refused| *refused != 0)
+            .unwrap_or(code);
         let mut topics = Vec::new();
         for topic in request.topics {
             let mut partitions = Vec::new();
@@ -370,7 +409,10 @@ impl State {
                 let partitions = topic.partition_indexes.iter().map(partition).collect();
                 committed::OffsetFetchResponseTopic { name: topic.name.clone(), partitions }
             });
-            return committed::OffsetFetchResponse { topics: topics.collect(), ..Default::default() };
+            return committed::OffsetFetchResponse {
+                topics: topics.collect(),
+                ..Default::default()
+            };
         }
         let group = |group: messages::offset_fetch_request::OffsetFetchRequestGroup| {
             let topics = group.topics.iter().flatten().map(|topic| {
@@ -388,7 +430,11 @@ impl State {
                 }
             });
             let topics = topics.collect();
-            committed::OffsetFetchResponseGroup { group_id: group.group_id, topics, ..Default::default() }
+            committed::OffsetFetchResponseGroup {
+                group_id: group.group_id,
+                topics,
+                ..Default::default()
+            }
         };
         let groups = request.groups.into_iter().map(group).collect();
         committed::OffsetFetchResponse { groups, ..Default::default() }
@@ -415,11 +461,14 @@ fn answer(
     let refusal = |state: &mut State| state.refusal(key);
     match key {
         ApiKey::ApiVersions => {
-            reply(version, both, |_: messages::api_versions_request::ApiVersionsRequest| state.versions());
+            reply(version, both, |_: messages::api_versions_request::ApiVersionsRequest| {
+                state.versions()
+            });
         }
         ApiKey::Metadata => reply(version, both, |request| state.metadata(request)),
         ApiKey::Produce => {
-            let request = messages::produce_request::ProduceRequest::decode_message(both.0, version);
+            let request =
+                messages::produce_request::ProduceRequest::decode_message(both.0, version);
             let request = request.expect("a request that can be read");
             let answered = request.acks != 0;
             state.produce(version, request).encode_message(both.1, version).expect("an answer");
@@ -427,7 +476,9 @@ fn answer(
         }
         ApiKey::Fetch => reply(version, both, |request| state.fetch(&request)),
         ApiKey::ListOffsets => reply(version, both, |request| state.offsets(request)),
-        ApiKey::FindCoordinator => reply(version, both, |request| state.coordinator(version, request)),
+        ApiKey::FindCoordinator => {
+            reply(version, both, |request| state.coordinator(version, request))
+        }
         ApiKey::JoinGroup => reply(version, both, |request| state.join(request)),
         ApiKey::OffsetCommit => reply(version, both, |request| state.commit(request)),
         ApiKey::OffsetFetch => reply(version, both, |request| state.committed(version, request)),
@@ -437,14 +488,19 @@ fn answer(
                     error_code: refusal(state),
                     protocol_type: request.protocol_type,
                     protocol_name: request.protocol_name,
-                    assignment: request.assignments.pop().map(|it| it.assignment).unwrap_or_default(),
+                    assignment: request
+                        .assignments
+                        .pop()
+                        .map(|it| it.assignment)
+                        .unwrap_or_default(),
                     ..Default::default()
                 }
             })
         }
         ApiKey::Heartbeat => {
             reply(version, both, |request: messages::heartbeat_request::HeartbeatRequest| {
-                let code = state.known(&request.group_id, &request.member_id, request.generation_id);
+                let code =
+                    state.known(&request.group_id, &request.member_id, request.generation_id);
                 let refused = Some(refusal(state)).filter(|code| *code != 0);
                 let error_code = refused.unwrap_or(code);
                 messages::heartbeat_response::HeartbeatResponse { error_code, ..Default::default() }
@@ -462,13 +518,21 @@ fn answer(
                 error_code => InitProducerIdResponse { error_code, ..Default::default() },
             });
         }
-        ApiKey::AddPartitionsToTxn => reply(version, both, |it| state.coordinator.add_partitions(it)),
-        ApiKey::AddOffsetsToTxn => {
-            reply(version, both, |it: messages::add_offsets_to_txn_request::AddOffsetsToTxnRequest| {
-                state.coordinator.add_offsets(it.producer_epoch)
-            });
+        ApiKey::AddPartitionsToTxn => {
+            reply(version, both, |it| state.coordinator.add_partitions(it))
         }
-        ApiKey::TxnOffsetCommit => reply(version, both, |it| state.coordinator.commit_offsets(version, it)),
+        ApiKey::AddOffsetsToTxn => {
+            reply(
+                version,
+                both,
+                |it: messages::add_offsets_to_txn_request::AddOffsetsToTxnRequest| {
+                    state.coordinator.add_offsets(it.producer_epoch)
+                },
+            );
+        }
+        ApiKey::TxnOffsetCommit => {
+            reply(version, both, |it| state.coordinator.commit_offsets(version, it))
+        }
         ApiKey::EndTxn => reply(version, both, |it| state.coordinator.end(version, &it)),
         other => panic!("{other:?} is not offered"),
     }
@@ -486,12 +550,14 @@ async fn serve_connection(runtime: Runtime, stream: Stream, state: Shared) {
             return;
         }
         let mut reader = Reader::new(&frame);
-        let Ok(ParsedHeader::Known { key, header }) = read_request_header(&mut reader) else { return };
+        let Ok(ParsedHeader::Known { key, header }) = read_request_header(&mut reader) else {
+            return;
+        };
         let mut version = header.request_api_version;
         let highest = state.borrow().highest.get(&key.code()).copied();
         if key == ApiKey::ApiVersions && highest.is_some_and(|highest| highest < version) {
-            // Reject the unsupported ApiVersions request with a version 0 response, from which any client can read the supported
-            // versions.
+            // Reject the unsupported ApiVersions request with a version 0 response, from which any
+            // client can read the supported versions.
             version = 0;
             state.borrow_mut().refuse(key, ErrorCode::UnsupportedVersion);
         }
@@ -530,7 +596,8 @@ pub struct World {
     pub broker: Shared,
 }
 
-/// Runs a scenario and returns the number of simulation events: task polls, timers and network deliveries.
+/// Runs a scenario and returns the number of simulation events: task polls, timers and network
+/// deliveries.
 pub fn play<F: Future<Output = ()> + 'static>(scenario: impl FnOnce(World) -> F + 'static) -> u64 {
     let config = SimConfig { time_limit: Duration::from_secs(36_000), ..SimConfig::default() };
     let sim = Sim::with_config(7, config);
@@ -538,7 +605,8 @@ pub fn play<F: Future<Output = ()> + 'static>(scenario: impl FnOnce(World) -> F 
     let (address, broker) = (sim.address(node, 9092), Shared::default());
     let state = broker.clone();
     sim.start(node, |runtime| async move {
-        let listener = runtime.listen(address, ListenOptions::default()).await.expect("the port is free");
+        let listener =
+            runtime.listen(address, ListenOptions::default()).await.expect("the port is free");
         serve(runtime, listener, state).await;
     });
     let runtime = sim.start(clients, |_| async {});

@@ -39,10 +39,15 @@ fn a_producer_that_keeps_meeting_new_topics_learns_of_new_partitions() {
 fn an_expired_record_reports_why_it_was_not_sent() {
     play(async |world| {
         world.broker.borrow_mut().create("t", 1);
-        let soon = [("delivery.timeout.ms", "3000"), ("request.timeout.ms", "1000"), ("linger.ms", "0")];
-        // Fail every InitProducerId request; the record's expiry error must then have that failure as its cause.
+        let soon =
+            [("delivery.timeout.ms", "3000"), ("request.timeout.ms", "1000"), ("linger.ms", "0")];
+        // Fail every InitProducerId request; the record's expiry error must then have that failure
+        // as its cause.
         for _ in 0..100 {
-            world.broker.borrow_mut().refuse(ApiKey::InitProducerId, ErrorCode::CoordinatorLoadInProgress);
+            world
+                .broker
+                .borrow_mut()
+                .refuse(ApiKey::InitProducerId, ErrorCode::CoordinatorLoadInProgress);
         }
         let error = producer(&world, &soon).send(Record::new("t", "v")).await.expect_err("expired");
         assert!(error.message().starts_with("Expiring 1 record(s) for t-0"), "{error}");
@@ -65,19 +70,24 @@ fn a_producer_does_not_spin_while_it_waits_for_its_id() {
     let events = play(async |world| {
         world.broker.borrow_mut().create("t", 1);
         for _ in 0..1_000 {
-            world.broker.borrow_mut().refuse(ApiKey::InitProducerId, ErrorCode::CoordinatorLoadInProgress);
+            world
+                .broker
+                .borrow_mut()
+                .refuse(ApiKey::InitProducerId, ErrorCode::CoordinatorLoadInProgress);
         }
-        let producer = producer(&world, &[("delivery.timeout.ms", "60000"), ("request.timeout.ms", "1000")]);
+        let producer =
+            producer(&world, &[("delivery.timeout.ms", "60000"), ("request.timeout.ms", "1000")]);
         producer.send(Record::new("t", "v")).await.expect_err("expired");
     });
-    // The producer must retry only about once a second; a busy loop would cause far more simulation events.
+    // The producer must retry only about once a second; a busy loop would cause far more simulation
+    // events.
     assert!(events < 5_000, "{events} events in a minute");
 }
 
 #[test]
 fn too_many_requests_in_flight_for_idempotence_cause_a_warning_or_an_error() {
-    let message = "To use the idempotent producer, max.in.flight.requests.per.connection must be set to at most 5. \
-                   Current value is 6.";
+    let message = "To use the idempotent producer, max.in.flight.requests.per.connection must be \
+                   set to at most 5. Current value is 6.";
     let many = ("max.in.flight.requests.per.connection", "6");
     let with = |more: &[(&str, &str)]| {
         let mut given = properties([("bootstrap.servers", "a:1"), many]);
@@ -85,7 +95,10 @@ fn too_many_requests_in_flight_for_idempotence_cause_a_warning_or_an_error() {
         given
     };
     let (config, warnings) = ProducerConfig::from_properties(&with(&[])).expect("as it was");
-    assert_eq!((config.limits.idempotent, warnings), (false, vec![format!("{message} Idempotence is off.")]));
+    assert_eq!(
+        (config.limits.idempotent, warnings),
+        (false, vec![format!("{message} Idempotence is off.")])
+    );
     for refused in [with(&[]), with(&[("acks", "1")]), with(&[("enable.idempotence", "true")])] {
         assert_eq!(ProducerConfig::strict(&refused).expect_err("refused").to_string(), message);
     }

@@ -7,7 +7,8 @@ use headwater_runtime::{ListenOptions, RealConfig, RealGround, Runtime};
 
 use crate::mock::{self, Shared};
 
-/// Normalizes a program's output for comparison: sorts the lines, counts duplicates, and replaces record positions with the text `PLACE`.
+/// Normalizes a program's output for comparison: sorts the lines, counts duplicates, and replaces
+/// record positions with the text `PLACE`.
 fn said(output: &str, topic: &str) -> String {
     let mut lines: Vec<String> = output.lines().map(|line| without_places(line, topic)).collect();
     lines.sort();
@@ -42,12 +43,16 @@ fn without_places(line: &str, topic: &str) -> String {
     words.join(" ")
 }
 
-/// Builds the command that runs the compiled example program `name` against the brokers at `bootstrap`.
+/// Builds the command that runs the compiled example program `name` against the brokers at
+/// `bootstrap`.
 pub fn program(name: &str, bootstrap: &str) -> Command {
     let here = std::env::current_exe().expect("a test has a file");
     let folder = here.ancestors().nth(2).expect("deps, and the profile's folder").join("examples");
     let program = folder.join(name);
-    assert!(program.exists(), "{name}: plain `cargo test` builds it, and so does `cargo build --examples`");
+    assert!(
+        program.exists(),
+        "{name}: plain `cargo test` builds it, and so does `cargo build --examples`"
+    );
     let mut command = Command::new(program);
     command.env("BOOTSTRAP", bootstrap);
     command
@@ -82,7 +87,8 @@ fn programs_of_ac9e3a4_print_the_same_output() {
         broker.borrow_mut().creates = Some(2);
         runtime.spawn_detached("mock", mock::serve(runtime.clone(), listener, broker));
         let drops = |before: &str| {
-            let mut drops: Vec<String> = (0..100).map(|index| format!("1 {before}drop {index}\n")).collect();
+            let mut drops: Vec<String> =
+                (0..100).map(|index| format!("1 {before}drop {index}\n")).collect();
             drops.sort();
             drops.concat()
         };
@@ -90,8 +96,8 @@ fn programs_of_ac9e3a4_print_the_same_output() {
         let orders = "1 Some(\"ann\") Some(Order { item: \"milk\", count: 3 })\n\
                       1 Some(\"ann\") Some(Order { item: \"tea\", count: 2 })\n\
                       1 Some(\"bob\") Some(Order { item: \"rice\", count: 1 })\n\
-                      1 left out: Error deserializing VALUE for partition PLACE at offset 3: expected ident at line 1 \
-                      column 2\n";
+                      1 left out: Error deserializing VALUE for partition PLACE at offset 3: \
+                      expected ident at line 1 column 2\n";
         let programs: [(&str, &[&str], &str); 6] = [
             ("first_producer", &["drops"], "1 PLACE\n1 the last one: true\n"),
             ("first_consumer", &["drops"], &all),

@@ -30,7 +30,10 @@ async fn write(world: &World, thread: &ClientThread, values: std::ops::Range<i32
 }
 
 fn reader(world: &World, thread: &ClientThread) -> ConsumerBuilder {
-    SharedConsumer::builder(&world.bootstrap).thread(thread).group("g").start_at(ResetPolicy::Earliest)
+    SharedConsumer::builder(&world.bootstrap)
+        .thread(thread)
+        .group("g")
+        .start_at(ResetPolicy::Earliest)
 }
 
 fn committed(world: &World) -> Option<i64> {
@@ -78,15 +81,17 @@ fn automatic_commits_leave_out_what_is_still_being_processed() {
         world.broker.borrow_mut().create("t", 1);
         let thread = ClientThread::on(&world.runtime);
         write(&world, &thread, 0..10).await;
-        let build =
-            || reader(&world, &thread).set("auto.commit.interval.ms", 100).max_poll_records(4).build();
+        let build = || {
+            reader(&world, &thread).set("auto.commit.interval.ms", 100).max_poll_records(4).build()
+        };
         let mut consumer = build().unwrap();
         consumer.subscribe(["t"]).await.unwrap();
         for expected in 0..5 {
             assert_eq!(consumer.next().await.unwrap().offset, expected);
             world.runtime.sleep(Duration::from_millis(200)).await;
         }
-        // Expect offset 4: requesting the fifth record marked only the first four as processed, although eight were fetched.
+        // Expect offset 4: requesting the fifth record marked only the first four as processed,
+        // although eight were fetched.
         assert_eq!(committed(&world), Some(4));
         consumer.close().await.unwrap();
         assert_eq!(committed(&world), Some(5), "what was taken counts as processed at the end");
@@ -111,7 +116,8 @@ fn a_wait_that_is_dropped_loses_nothing() {
         write(&world, &thread, 0..200).await;
         let mut next = 0;
         for wait_us in (0..).map(|turn| turn * 37 % 5_000) {
-            let waited = world.runtime.timeout(Duration::from_micros(wait_us), consumer.next()).await;
+            let waited =
+                world.runtime.timeout(Duration::from_micros(wait_us), consumer.next()).await;
             if let Ok(record) = waited {
                 assert_eq!(record.unwrap().offset, next);
                 next += 1;

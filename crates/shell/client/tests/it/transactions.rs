@@ -15,7 +15,8 @@ use headwater_protocol::ApiKey;
 use crate::coordinator::End::{self, Aborted, Committed, TimedOut};
 use crate::mock::{World, play};
 
-/// A pause long enough for idle connections to close, so that new ones report the current feature levels.
+/// A pause long enough for idle connections to close, so that new ones report the current feature
+/// levels.
 const IDLE: Duration = Duration::from_secs(5);
 
 async fn producer(world: &World) -> TransactionalProducer {
@@ -77,7 +78,10 @@ fn the_cluster_selects_the_transaction_protocol() {
                 write_and_commit(&world, &mut producer).await;
             }
             assert_eq!(APIS.map(|key| versions(&world, key)), spoken, "level {level}");
-            assert_eq!(world.broker.borrow().coordinator.ended, epochs.map(|epoch| (epoch, Committed)));
+            assert_eq!(
+                world.broker.borrow().coordinator.ended,
+                epochs.map(|epoch| (epoch, Committed))
+            );
             assert_eq!(world.broker.borrow().count(ApiKey::InitProducerId), 1);
         });
     }
@@ -101,18 +105,23 @@ fn a_running_producer_detects_a_change_of_transaction_version() {
         let mut producer = producer(&world).await;
         write_and_commit(&world, &mut producer).await;
         world.broker.borrow_mut().coordinator.level = 2;
-        // The next transaction still uses the old protocol, because the producer learns the new `transaction.version` only when it
-        // reconnects.
+        // The next transaction still uses the old protocol, because the producer learns the new
+        // `transaction.version` only when it reconnects.
         write_and_commit(&world, &mut producer).await;
         assert_eq!(versions(&world, ApiKey::EndTxn), [4]);
         world.runtime.sleep(IDLE).await;
-        // Run three transactions. The first still uses the old protocol, because it begins before the producer reconnects.
+        // Run three transactions. The first still uses the old protocol, because it begins before
+        // the producer reconnects.
         write_and_commit(&world, &mut producer).await;
         write_and_commit(&world, &mut producer).await;
         write_and_commit(&world, &mut producer).await;
         assert_eq!(versions(&world, ApiKey::EndTxn), [4, 5]);
-        // The producer epoch is bumped when the producer switches to the new transaction protocol version.
-        assert_eq!(world.broker.borrow().coordinator.ended, [1, 1, 1, 2, 3].map(|epoch| (epoch, Committed)));
+        // The producer epoch is bumped when the producer switches to the new transaction protocol
+        // version.
+        assert_eq!(
+            world.broker.borrow().coordinator.ended,
+            [1, 1, 1, 2, 3].map(|epoch| (epoch, Committed))
+        );
     });
 }
 
@@ -128,8 +137,14 @@ fn a_timed_out_transaction_fails_and_its_producer_continues() {
         transaction.send(record()).await.unwrap();
         world.broker.borrow_mut().coordinator.time_out();
         let refused = transaction.send(record()).await.unwrap_err();
-        assert_eq!((refused.code(), refused.is_fenced()), (Some(ErrorCode::TransactionAbortable), false));
-        assert_eq!(refused.source().unwrap().to_string(), ErrorCode::InvalidProducerEpoch.message());
+        assert_eq!(
+            (refused.code(), refused.is_fenced()),
+            (Some(ErrorCode::TransactionAbortable), false)
+        );
+        assert_eq!(
+            refused.source().unwrap().to_string(),
+            ErrorCode::InvalidProducerEpoch.message()
+        );
         transaction.abort().await.unwrap();
 
         // A transaction that the coordinator has timed out must fail on commit.
@@ -137,10 +152,16 @@ fn a_timed_out_transaction_fails_and_its_producer_continues() {
         transaction.send(record()).await.unwrap();
         world.broker.borrow_mut().coordinator.time_out();
         let refused = transaction.commit().await.unwrap_err();
-        assert_eq!((refused.code(), refused.is_fenced()), (Some(ErrorCode::TransactionAbortable), false));
+        assert_eq!(
+            (refused.code(), refused.is_fenced()),
+            (Some(ErrorCode::TransactionAbortable), false)
+        );
 
         write_and_commit(&world, &mut producer).await;
-        assert_eq!(world.broker.borrow().coordinator.ended, [(1, TimedOut), (2, TimedOut), (3, Committed)]);
+        assert_eq!(
+            world.broker.borrow().coordinator.ended,
+            [(1, TimedOut), (2, TimedOut), (3, Committed)]
+        );
     });
 }
 
@@ -172,7 +193,10 @@ fn a_producer_survives_a_lost_commit_response_and_a_coordinator_restart() {
             let transaction = producer.begin().await.unwrap();
             transaction.send(Record::new("t", "v").with_partition(0)).await.unwrap();
             world.broker.borrow_mut().coordinator.loses_responses = true;
-            assert!(transaction.commit().await.unwrap_err().may_have_been_written(), "level {level}");
+            assert!(
+                transaction.commit().await.unwrap_err().may_have_been_written(),
+                "level {level}"
+            );
             world.broker.borrow_mut().coordinator.restart();
             write_and_commit(&world, &mut producer).await;
             assert_eq!(outcomes(&world), [Committed, Committed], "level {level}");
@@ -188,7 +212,8 @@ fn a_transaction_that_a_lost_response_left_open_is_aborted_before_the_next_epoch
         let transaction = producer.begin().await.unwrap();
         world.broker.borrow_mut().coordinator.loses_responses = true;
         transaction.send(Record::new("t", "v").with_partition(0)).await.unwrap_err();
-        // Wait for the AddPartitionsToTxn retries to end, which continue a little after the batch has expired.
+        // Wait for the AddPartitionsToTxn retries to end, which continue a little after the batch
+        // has expired.
         world.runtime.sleep(Duration::from_secs(10)).await;
         world.broker.borrow_mut().coordinator.restart();
         transaction.abort().await.unwrap();
@@ -257,15 +282,19 @@ fn tasks_of_other_threads_have_transactions_too() {
         assert_eq!(refused.code(), Some(ErrorCode::TransactionAbortable));
         assert_eq!(transaction.commit().await, Err(refused));
         producer.begin().await.unwrap().abort().await.unwrap();
-        assert_eq!(world.broker.borrow().coordinator.ended, [(1, Committed), (2, Aborted), (3, TimedOut)]);
+        assert_eq!(
+            world.broker.borrow().coordinator.ended,
+            [(1, Committed), (2, Aborted), (3, TimedOut)]
+        );
 
         let builder = SharedProducer::builder(&world.bootstrap).thread(&thread);
         may_move(builder.build_transactional("t")).await.unwrap().close().await;
         let transaction = producer.begin().await.unwrap();
         transaction.send(record()).await.unwrap_err();
         assert!(transaction.commit().await.unwrap_err().is_fenced());
-        let without =
-            SharedProducer::builder(&world.bootstrap).thread(&thread).set("enable.idempotence", false);
+        let without = SharedProducer::builder(&world.bootstrap)
+            .thread(&thread)
+            .set("enable.idempotence", false);
         assert_eq!(without.build_transactional("t").await.unwrap_err().kind(), ErrorKind::Config);
     });
 }

@@ -1,4 +1,5 @@
-//! The task that owns a connection's socket: it connects, authenticates, writes requests and reads responses.
+//! The task that owns a connection's socket: it connects, authenticates, writes requests and reads
+//! responses.
 
 use std::cell::RefCell;
 use std::future::{Future, poll_fn};
@@ -32,7 +33,8 @@ pub(super) struct Task {
     was_served: bool,
 }
 
-/// Re-authentication starts at this percentage of the session lifetime, plus up to ten points of jitter.
+/// Re-authentication starts at this percentage of the session lifetime, plus up to ten points of
+/// jitter.
 const SESSION_PERCENT: u64 = 85;
 
 /// The maximum number of buffers in one vectored write.
@@ -60,10 +62,12 @@ impl Task {
                         LinkErrorKind::Disconnected,
                         format!("connection to {} closed", self.inner.name),
                     ),
-                    // Log a failed connection attempt: the peer accepted the TCP connection, but closed it during setup or uses another
-                    // protocol.
+                    // Log a failed connection attempt: the peer accepted the TCP connection, but
+                    // closed it during setup or uses another protocol.
                     Err(error) if error.is_retried() && self.inner.versions.borrow().is_none() => {
-                        tracing::debug!(name: NOT_CONNECTED, "no connection to {}: {error}", self.inner.name);
+                        tracing::debug!(
+                            name: NOT_CONNECTED, "no connection to {}: {error}", self.inner.name
+                        );
                         error
                     }
                     Err(error) => error,
@@ -71,9 +75,12 @@ impl Task {
             }
             Err(error) if self.inner.is_quiet.get() => error,
             Err(error) => {
-                // Warn about the failed connection attempt; otherwise nothing explains why a consumer receives no records.
-                // `reconnect.backoff.max.ms` limits the rate of the warnings.
-                tracing::warn!(name: NOT_CONNECTED, "no connection to {}: {error}", self.inner.name);
+                // Warn about the failed connection attempt; otherwise nothing explains why a
+                // consumer receives no records. `reconnect.backoff.max.ms` limits the rate of the
+                // warnings.
+                tracing::warn!(
+                    name: NOT_CONNECTED, "no connection to {}: {error}", self.inner.name
+                );
                 error
             }
         };
@@ -81,7 +88,8 @@ impl Task {
         self.inner.close(&error);
     }
 
-    /// Obtains the credentials before connecting, because the peer does not wait long for authentication.
+    /// Obtains the credentials before connecting, because the peer does not wait long for
+    /// authentication.
     async fn prepare(
         &mut self,
         address: HostPort,
@@ -99,11 +107,13 @@ impl Task {
     }
 
     async fn connect(&mut self, address: HostPort, failures: u32) -> Result<Transport> {
-        let refused = |error: io::Error| LinkError::new(LinkErrorKind::Disconnected, error.to_string());
+        let refused =
+            |error: io::Error| LinkError::new(LinkErrorKind::Disconnected, error.to_string());
         let host = address.host.clone();
         let addresses = self.runtime.resolve(&address.host, address.port).await.map_err(refused)?;
         let allowed = self.config.setup_timeout.after(failures.max(1), self.runtime.random_u64());
-        let mut last = LinkError::new(LinkErrorKind::Disconnected, format!("{address}: no address"));
+        let mut last =
+            LinkError::new(LinkErrorKind::Disconnected, format!("{address}: no address"));
         for address in addresses {
             let connect = self.runtime.connect(address);
             match self.runtime.timeout(Duration::from_millis(allowed), connect).await {
@@ -112,7 +122,10 @@ impl Task {
                         return Ok(Transport::Plain(stream));
                     };
                     let encrypted = encryption.connect(&host, stream).map_err(|error| {
-                        LinkError::new(LinkErrorKind::Handshake, format!("{}: {error}", self.inner.name))
+                        LinkError::new(
+                            LinkErrorKind::Handshake,
+                            format!("{}: {error}", self.inner.name),
+                        )
                     })?;
                     return Ok(Transport::Encrypted(RefCell::new(encrypted)));
                 }
@@ -130,7 +143,11 @@ impl Task {
     }
 
     /// Reads and writes until the connection closes; `Ok` if this side closes it.
-    async fn drive(&mut self, transport: &Transport, credentials: Option<Credentials>) -> Result<()> {
+    async fn drive(
+        &mut self,
+        transport: &Transport,
+        credentials: Option<Credentials>,
+    ) -> Result<()> {
         if self.config.asks_versions {
             if let Some(credentials) = credentials {
                 self.inner.machine.borrow_mut().log_in_first(credentials, random(&self.runtime));
@@ -151,7 +168,8 @@ impl Task {
                 renewal = self.credentials();
             }
             // After a failed write, read once more: the peer may have sent the reason.
-            let blocked = self.flush(transport).or_else(|error| self.fill(transport).and(Err(error)))?;
+            let blocked =
+                self.flush(transport).or_else(|error| self.fill(transport).and(Err(error)))?;
             self.fill(transport)?;
             if !blocked && !self.inner.outbox.borrow().is_empty() {
                 continue;
@@ -166,15 +184,22 @@ impl Task {
             }
             let mut notified = pin!(self.inner.wake.notified());
             let renewed = poll_fn(|context| {
-                if let Some(Poll::Ready(credentials)) = renewal.as_mut().map(|it| it.as_mut().poll(context)) {
+                if let Some(Poll::Ready(credentials)) =
+                    renewal.as_mut().map(|it| it.as_mut().poll(context))
+                {
                     return Poll::Ready(Some(credentials));
                 }
                 let readable = transport.poll_readable(context).is_ready();
                 let writable = blocked && transport.poll_writable(context).is_ready();
                 let woken = notified.as_mut().poll(context).is_ready();
-                let timeout =
-                    timer.as_mut().is_some_and(|(_, sleep)| sleep.as_mut().poll(context).is_ready());
-                if readable || writable || woken || timeout { Poll::Ready(None) } else { Poll::Pending }
+                let timeout = timer
+                    .as_mut()
+                    .is_some_and(|(_, sleep)| sleep.as_mut().poll(context).is_ready());
+                if readable || writable || woken || timeout {
+                    Poll::Ready(None)
+                } else {
+                    Poll::Pending
+                }
             });
             if let Some(credentials) = renewed.await {
                 renewal = None;
@@ -183,12 +208,13 @@ impl Task {
         }
     }
 
-    /// The deadline of an ApiVersions or SASL request. As in Kafka, TLS and authentication count as connection setup time, because they
-    /// can take longer than the request timeout of some tools.
+    /// The deadline of an ApiVersions or SASL request. As in Kafka, TLS and authentication count as
+    /// connection setup time, because they can take longer than the request timeout of some tools.
     fn setup_deadline_ms(&self) -> u64 {
         let LinkConfig { security, request_timeout_ms, setup_timeout, .. } = &*self.config;
         let is_secured = security.encryption.is_some() || security.login.is_some();
-        let setup_ms = if is_secured { setup_timeout.after(1, self.runtime.random_u64()) } else { 0 };
+        let setup_ms =
+            if is_secured { setup_timeout.after(1, self.runtime.random_u64()) } else { 0 };
         (self.runtime.now() + Duration::from_millis(setup_ms.max(*request_timeout_ms))).as_millis()
     }
 
@@ -207,7 +233,8 @@ impl Task {
         }
         let idle_ms = now.since(self.last_used).as_millis() as u64;
         Ok(self.is_idle()
-            && (self.inner.closing.get() || self.config.max_idle_ms.is_some_and(|most| idle_ms >= most)))
+            && (self.inner.closing.get()
+                || self.config.max_idle_ms.is_some_and(|most| idle_ms >= most)))
     }
 
     /// Whether no request is queued or in flight.
@@ -273,10 +300,14 @@ impl Task {
         let name = &self.inner.name;
         let has_login = self.config.security.login.is_some();
         let message = if !transport.is_open() {
-            format!("{name} closed the connection while TLS was agreed on: does this listener speak TLS?")
+            format!(
+                "{name} closed the connection while TLS was agreed on: does this listener speak \
+                 TLS?"
+            )
         } else if !has_login && !self.was_served && self.inner.machine.borrow().in_flight() > 0 {
             format!(
-                "{name} closed the connection at the first request: does this listener require authentication?"
+                "{name} closed the connection at the first request: does this listener require \
+                 authentication?"
             )
         } else {
             format!("{name} closed the connection")
@@ -296,8 +327,10 @@ impl Task {
             }
             self.used();
             if transport.can_move() && self.frames.is_alert() {
-                let message =
-                    format!("{} speaks TLS: security.protocol has to be SSL or SASL_SSL", self.inner.name);
+                let message = format!(
+                    "{} speaks TLS: security.protocol has to be SSL or SASL_SSL",
+                    self.inner.name
+                );
                 return Err(LinkError::new(LinkErrorKind::Handshake, message));
             }
             while let Some(frame) = self.frames.next_frame()? {

@@ -1,4 +1,5 @@
-//! Tests SASL/PLAIN against a server that closes the connection if another request interrupts authentication.
+//! Tests SASL/PLAIN against a server that closes the connection if another request interrupts
+//! authentication.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -36,7 +37,9 @@ async fn serve(stream: Stream, served: HandledApis) {
         while let Some(frame) = frames.next_frame().expect("a frame") {
             let mut reader = Reader::new(&frame[4..]);
             let request = header::read_request_header(&mut reader).expect("a header");
-            let header::ParsedHeader::Known { key, header } = request else { panic!("an unknown API") };
+            let header::ParsedHeader::Known { key, header } = request else {
+                panic!("an unknown API")
+            };
             let (version, id) = (header.request_api_version, header.correlation_id);
             served.borrow_mut().push(key);
             let answer = match key {
@@ -51,7 +54,12 @@ async fn serve(stream: Stream, served: HandledApis) {
                         offer(ApiKey::SaslAuthenticate, 2),
                         offer(ApiKey::Heartbeat, 4),
                     ];
-                    frame_of(key, version, id, &ApiVersionsResponse { api_keys, ..Default::default() })
+                    frame_of(
+                        key,
+                        version,
+                        id,
+                        &ApiVersionsResponse { api_keys, ..Default::default() },
+                    )
                 }
                 ApiKey::SaslHandshake => {
                     is_known = false;
@@ -90,7 +98,8 @@ where
     sim.start(node, move |runtime| async move {
         let listener = runtime.listen(address, ListenOptions::default()).await.expect("listens");
         loop {
-            let stream = listener.accept().await.expect("a connection").open(&runtime).expect("a stream");
+            let stream =
+                listener.accept().await.expect("a connection").open(&runtime).expect("a stream");
             runtime.spawn_detached("serve", serve(stream, Rc::clone(&all)));
         }
     });
@@ -101,8 +110,12 @@ where
 
 fn link(runtime: &Runtime, address: HostPort, mechanism: SaslMechanism, password: &str) -> Link {
     let (user, password) = ("alice".to_owned(), Secret(password.to_owned()));
-    let login =
-        Credentials::Password(PasswordLogin { mechanism, user, password, is_delegation_token: false });
+    let login = Credentials::Password(PasswordLogin {
+        mechanism,
+        user,
+        password,
+        is_delegation_token: false,
+    });
     let security = Security { login: Some(Arc::new(login)), ..Security::default() };
     Link::open(runtime, &Rc::new(LinkConfig { security, ..config() }), address, 0)
 }
@@ -123,7 +136,11 @@ fn authenticates_first_and_again_before_the_session_expires() {
         let served = served.borrow();
         let count = |key| served.iter().filter(|it| **it == key).count();
         assert_eq!(count(ApiKey::Heartbeat), 2_000);
-        assert!((4..=8).contains(&count(ApiKey::SaslHandshake)), "{}", count(ApiKey::SaslHandshake));
+        assert!(
+            (4..=8).contains(&count(ApiKey::SaslHandshake)),
+            "{}",
+            count(ApiKey::SaslHandshake)
+        );
     });
 }
 
@@ -134,7 +151,8 @@ fn failed_authentication_reports_the_cause() {
         let error = wrong.ready().await.map(|_| ()).unwrap_err();
         assert_eq!(error.kind, LinkErrorKind::Refused(ErrorCode::SaslAuthenticationFailed));
         assert_eq!(error.message, "who?");
-        // SCRAM must fail on the client: the test server accepts every mechanism, but sends no SCRAM server signature.
+        // SCRAM must fail on the client: the test server accepts every mechanism, but sends no
+        // SCRAM server signature.
         let unproved = link(&runtime, address, SaslMechanism::ScramSha256, "secret");
         let error = unproved.ready().await.map(|_| ()).unwrap_err();
         assert_eq!(error.kind, LinkErrorKind::Refused(ErrorCode::SaslAuthenticationFailed));

@@ -1,4 +1,5 @@
-//! A function with `#[boxed]` behaves as the plain `async fn`, but its state is not part of its caller's future.
+//! A function with `#[boxed]` behaves as the plain `async fn`, but its state is not part of its
+//! caller's future.
 
 use std::future::pending;
 use std::pin::pin;

@@ -1,7 +1,8 @@
 //! A cache of data downloaded from remote storage. Lookups never block.
 //!
-//! A download reserves its memory before it starts, and its result is protected from eviction for a short time. If more partitions
-//! are read than fit, they therefore take turns, instead of evicting each other's unread downloads.
+//! A download reserves its memory before it starts, and its result is protected from eviction for a
+//! short time. If more partitions are read than fit, they therefore take turns, instead of evicting
+//! each other's unread downloads.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -18,15 +19,17 @@ use crate::replica::Waiters;
 const UNREAD_PROTECTION: Duration = Duration::from_secs(5);
 /// The default time for which a partly read cache entry is protected from eviction after each read.
 const READ_PROTECTION: Duration = Duration::from_millis(400);
-/// The additional time, after its eviction protection ends, before a partly read cache entry may be evicted to make room for prefetched
-/// data.
+/// The additional time, after its eviction protection ends, before a partly read cache entry may be
+/// evicted to make room for prefetched data.
 const STALE_AFTER: Duration = Duration::from_secs(5);
-/// How long an unused cache entry is kept after it becomes evictable. It is then dropped even if the cache has space.
+/// How long an unused cache entry is kept after it becomes evictable. It is then dropped even if
+/// the cache has space.
 const IDLE_AFTER: Duration = Duration::from_secs(60);
 /// The maximum number of entries, which bounds the linear searches.
 const MAX_ENTRIES: u64 = 1024;
 
-/// The key of the remote read cache: a segment id, and the index of a downloaded byte range (window) of that segment.
+/// The key of the remote read cache: a segment id, and the index of a downloaded byte range
+/// (window) of that segment.
 pub(super) type Key = (Uuid, usize);
 
 enum State<T> {
@@ -54,7 +57,8 @@ impl<T> Entry<T> {
 /// Whether a cache entry is requested for a waiting reader or as read-ahead.
 #[derive(Clone, Copy)]
 pub(super) enum ReadPurpose<'a> {
-    /// A reader needs the entry now. The fetch, if any, is woken when the entry or space for it is available.
+    /// A reader needs the entry now. The fetch, if any, is woken when the entry or space for it is
+    /// available.
     Now(Option<&'a Arc<ParkedFetch>>),
     /// A read-ahead, which may use only half of the cache.
     Ahead,
@@ -102,13 +106,22 @@ impl<T> Cache<T> {
 
     /// Whether a reader could reserve `bytes` now.
     pub(super) fn has_space(&self, bytes: u64, now: Tick) -> bool {
-        let protected =
-            self.entries.iter().filter(|it| !it.is_consumed && !it.is_unprotected_for(Duration::ZERO, now));
+        let protected = self
+            .entries
+            .iter()
+            .filter(|it| !it.is_consumed && !it.is_unprotected_for(Duration::ZERO, now));
         protected.map(|it| it.bytes).sum::<u64>() + self.charge(bytes) <= self.capacity
     }
 
-    /// Looks up data downloaded from remote storage. On a cache miss, tries to reserve `bytes` for the download.
-    pub(super) fn get(&mut self, key: Key, bytes: u64, need: ReadPurpose<'_>, now: Tick) -> Lookup<T> {
+    /// Looks up data downloaded from remote storage. On a cache miss, tries to reserve `bytes` for
+    /// the download.
+    pub(super) fn get(
+        &mut self,
+        key: Key,
+        bytes: u64,
+        need: ReadPurpose<'_>,
+        now: Tick,
+    ) -> Lookup<T> {
         let Some(at) = self.entries.iter().position(|entry| entry.key == key) else {
             return self.reserve(key, bytes, need, now);
         };
@@ -132,7 +145,8 @@ impl<T> Cache<T> {
         }
     }
 
-    /// The cache space accounted to an entry of `bytes`: at least `1 / MAX_ENTRIES` of the capacity, and at most the whole capacity.
+    /// The cache space accounted to an entry of `bytes`: at least `1 / MAX_ENTRIES` of the
+    /// capacity, and at most the whole capacity.
     fn charge(&self, bytes: u64) -> u64 {
         bytes.clamp(self.capacity / MAX_ENTRIES, self.capacity)
     }
@@ -142,9 +156,12 @@ impl<T> Cache<T> {
             ReadPurpose::Now(fetch) => (self.capacity, Duration::ZERO, fetch),
             ReadPurpose::Ahead => (self.capacity / 2, STALE_AFTER, None),
         };
-        let (bytes, is_evictable) =
-            (self.charge(bytes), |it: &Entry<T>| it.is_consumed || it.is_unprotected_for(grace, now));
-        if self.entries.iter().filter(|it| !is_evictable(it)).map(|it| it.bytes).sum::<u64>() + bytes > limit
+        let (bytes, is_evictable) = (self.charge(bytes), |it: &Entry<T>| {
+            it.is_consumed || it.is_unprotected_for(grace, now)
+        });
+        if self.entries.iter().filter(|it| !is_evictable(it)).map(|it| it.bytes).sum::<u64>()
+            + bytes
+            > limit
         {
             self.waiting_for_space.add(fetch);
             return Lookup::Pending;
@@ -173,10 +190,15 @@ impl<T> Cache<T> {
     /// Stores the result of a download with its size, and wakes the fetches that wait for it.
     pub(super) fn finish(&mut self, key: Key, result: Result<(T, u64), RemoteError>, now: Tick) {
         let bytes = self.charge(result.as_ref().map_or(0, |(_, bytes)| *bytes));
-        let entry =
-            self.entries.iter_mut().find(|entry| entry.key == key).expect("a download is not evicted");
-        entry.state = result
-            .map_or_else(|error| State::Failed(Arc::new(error)), |(value, _)| State::Ready(Arc::new(value)));
+        let entry = self
+            .entries
+            .iter_mut()
+            .find(|entry| entry.key == key)
+            .expect("a download is not evicted");
+        entry.state = result.map_or_else(
+            |error| State::Failed(Arc::new(error)),
+            |(value, _)| State::Ready(Arc::new(value)),
+        );
         entry.protected_until = now + UNREAD_PROTECTION;
         entry.waiters.wake();
         if std::mem::replace(&mut entry.bytes, bytes) > bytes {
@@ -184,7 +206,8 @@ impl<T> Cache<T> {
         }
     }
 
-    /// Marks a cache entry as fully read, so that it can be evicted, and wakes the reads that wait for cache space.
+    /// Marks a cache entry as fully read, so that it can be evicted, and wakes the reads that wait
+    /// for cache space.
     pub(super) fn consume(&mut self, key: Key) {
         if let Some(entry) =
             self.entries.iter_mut().find(|it| it.key == key && matches!(it.state, State::Ready(_)))
@@ -217,7 +240,8 @@ mod tests {
         (Uuid(1), window)
     }
 
-    /// Creates a cache that is filled to capacity by two downloaded entries, neither of which has been read yet.
+    /// Creates a cache that is filled to capacity by two downloaded entries, neither of which has
+    /// been read yet.
     fn full() -> Cache<usize> {
         let mut cache = Cache::new(100);
         for window in 0..2 {
@@ -227,7 +251,12 @@ mod tests {
         cache
     }
 
-    fn reserves(cache: &mut Cache<usize>, window: usize, need: ReadPurpose<'_>, elapsed: Duration) -> bool {
+    fn reserves(
+        cache: &mut Cache<usize>,
+        window: usize,
+        need: ReadPurpose<'_>,
+        elapsed: Duration,
+    ) -> bool {
         matches!(cache.get(key(window), 50, need, START + elapsed), Lookup::Reserved)
     }
 

@@ -7,7 +7,9 @@ use std::sync::Arc;
 use headwater_base::{ErrorCode, LeaderEpoch, Offset, TopicIdPartition, planted};
 use headwater_log::{AbortedTransaction, LogSlice, ReadMode};
 use headwater_runtime::sync::lock;
-use headwater_storage::partition::{FetchBound, LogView, NotCached, ParkedFetch, PartitionRead, ReadRequest};
+use headwater_storage::partition::{
+    FetchBound, LogView, NotCached, ParkedFetch, PartitionRead, ReadRequest,
+};
 use headwater_tier::{RemoteLog, Span};
 
 use super::cache::ReadPurpose;
@@ -21,20 +23,28 @@ const MAX_READ_AHEAD: usize = 14;
 /// The number of sequential readers that are tracked.
 const MAX_STREAKS: usize = 256;
 
-/// Tracks sequential readers of remote storage: the offsets that each read last, and how far to read ahead for it. The read-ahead doubles
-/// each time that a reader finishes a downloaded range, so a short read downloads little more than it needs.
+/// Tracks sequential readers of remote storage: the offsets that each read last, and how far to
+/// read ahead for it. The read-ahead doubles each time that a reader finishes a downloaded range,
+/// so a short read downloads little more than it needs.
 #[derive(Default)]
 pub(super) struct SequentialReads(VecDeque<(TopicIdPartition, Range<Offset>, usize)>);
 
 impl SequentialReads {
-    /// Finds the index of the tracked read that a new read at offset `from` continues. `from` may be inside the earlier read's range,
-    /// because a share group may have acquired only some of its records.
+    /// Finds the index of the tracked read that a new read at offset `from` continues. `from` may
+    /// be inside the earlier read's range, because a share group may have acquired only some of its
+    /// records.
     fn continued(&self, partition: TopicIdPartition, from: Offset) -> Option<usize> {
         self.0.iter().position(|(id, last, _)| *id == partition && last.contains(&(from + -1)))
     }
 
-    /// Records a remote read of `offsets`, to detect sequential readers. Returns how many further byte ranges (runs) to download ahead.
-    fn advance(&mut self, partition: TopicIdPartition, offsets: Range<Offset>, ends_window: bool) -> usize {
+    /// Records a remote read of `offsets`, to detect sequential readers. Returns how many further
+    /// byte ranges (runs) to download ahead.
+    fn advance(
+        &mut self,
+        partition: TopicIdPartition,
+        offsets: Range<Offset>,
+        ends_window: bool,
+    ) -> usize {
         let continued = self.continued(partition, offsets.start);
         let depth = match continued.and_then(|at| self.0.remove(at)) {
             Some((.., depth)) if ends_window => (2 * depth + 1).min(MAX_READ_AHEAD),
@@ -91,12 +101,17 @@ impl Reader {
     }
 
     /// Reports a failed read, and returns the retriable error for the client.
-    pub(super) fn fail(&self, replica: &Replica, offset: Offset, error: Arc<RemoteError>) -> ErrorCode {
-        // Wake the retention check, which refreshes the remote log metadata: the segment may have been deleted. It also reports gaps in
-        // the remote log.
+    pub(super) fn fail(
+        &self,
+        replica: &Replica,
+        offset: Offset,
+        error: Arc<RemoteError>,
+    ) -> ErrorCode {
+        // Wake the retention check, which refreshes the remote log metadata: the segment may have
+        // been deleted. It also reports gaps in the remote log.
         replica.retention_due.notify_one();
-        // Stop reading ahead in this partition, so that the retry downloads only the range that it needs. The damage may be in a later
-        // part of the larger download.
+        // Stop reading ahead in this partition, so that the retry downloads only the range that it
+        // needs. The damage may be in a later part of the larger download.
         lock(&self.sequential_reads).0.retain(|(id, ..)| *id != replica.partition.id);
         if !matches!(*error, RemoteError::Gap(_) | RemoteError::Outdated) {
             replica.report_read(&self.context, Some((offset, error)));
@@ -104,8 +119,8 @@ impl Reader {
         ErrorCode::KafkaStorageError
     }
 
-    /// Retries a replica's last failed read from remote storage. Success clears the reported read error, even if no consumer fetches that
-    /// offset again.
+    /// Retries a replica's last failed read from remote storage. Success clears the reported read
+    /// error, even if no consumer fetches that offset again.
     pub(crate) fn retry_unreadable(&self, replica: &Replica) {
         let Some(offset) = replica.unreadable() else { return };
         let Ok(attempt) = RemoteRead::new(self, replica, None) else { return };
@@ -127,8 +142,8 @@ impl<'a> RemoteRead<'a> {
         Ok(Self { reader, replica, local, remote, need: ReadPurpose::Now(park) })
     }
 
-    /// Finds the first downloadable byte range of the remote segment that has a batch at or after offset `from`, and returns that range
-    /// with its cached data.
+    /// Finds the first downloadable byte range of the remote segment that has a batch at or after
+    /// offset `from`, and returns that range with its cached data.
     fn find(&self, span: &Span, from: Offset) -> Result<Option<(Extent, Arc<WindowFile>)>, Miss> {
         let open = self.reader.segment(&span.segment, self.need)?;
         let is_sequential =
@@ -146,8 +161,9 @@ impl<'a> RemoteRead<'a> {
         Ok(None)
     }
 
-    /// Adds the requested batches from a remote segment to `read`. If compaction has left no batch between the fetch offset and the end
-    /// of the offset range that the segment serves, returns that end offset, at which the read must continue.
+    /// Adds the requested batches from a remote segment to `read`. If compaction has left no batch
+    /// between the fetch offset and the end of the offset range that the segment serves, returns
+    /// that end offset, at which the read must continue.
     fn fill(
         &self,
         read: &mut PartitionRead,
@@ -162,9 +178,11 @@ impl<'a> RemoteRead<'a> {
         let Some((extent, window)) = found else { return Ok(Some(span.offsets.end)) };
         let is_read_committed = request.bound == FetchBound::LastStable;
         let upper = if is_read_committed { read.last_stable_offset } else { read.high_watermark };
-        let Some(selected) =
-            window.0.select(from..upper.min(span.offsets.end), request.max_bytes, request.min_one_batch)
-        else {
+        let Some(selected) = window.0.select(
+            from..upper.min(span.offsets.end),
+            request.max_bytes,
+            request.min_one_batch,
+        ) else {
             return Ok(None);
         };
         let end = selected.offsets.end;
@@ -172,8 +190,11 @@ impl<'a> RemoteRead<'a> {
             read.aborted = self.aborted(from..end, mode)?;
         }
         let ends_window = end >= window.0.end_offset().min(span.offsets.end);
-        let depth =
-            lock(&self.reader.sequential_reads).advance(span.segment.partition, from..end, ends_window);
+        let depth = lock(&self.reader.sequential_reads).advance(
+            span.segment.partition,
+            from..end,
+            ends_window,
+        );
         if ends_window {
             lock(self.reader.cache_of(&extent)).consume((span.segment.id, extent.windows.start));
         }
@@ -190,9 +211,10 @@ impl<'a> RemoteRead<'a> {
         Ok(None)
     }
 
-    /// Prefetches up to `depth` downloads from remote storage, starting at byte range number `next_window` of the segment that contains
-    /// offset `from`. Segment indexes are prefetched twice as far ahead, because a segment's records cannot be requested until its
-    /// indexes have arrived.
+    /// Prefetches up to `depth` downloads from remote storage, starting at byte range number
+    /// `next_window` of the segment that contains offset `from`. Segment indexes are prefetched
+    /// twice as far ahead, because a segment's records cannot be requested until its indexes have
+    /// arrived.
     fn read_ahead(&self, from: Offset, mut next_window: usize, depth: usize) {
         let mut distance = 0;
         for span in self.remote.spans_from(from) {
@@ -203,12 +225,14 @@ impl<'a> RemoteRead<'a> {
                 distance += span.bytes().div_ceil(self.reader.run_bytes).max(1) as usize;
                 continue;
             };
-            let mut number = std::mem::take(&mut next_window).max(open.index.window_for(span.offsets.start));
+            let mut number =
+                std::mem::take(&mut next_window).max(open.index.window_for(span.offsets.start));
             while number < open.index.window_count() && distance < 2 * depth {
                 let extent = self.reader.choose_extent(&open, number, true);
                 number = extent.windows.end;
                 if distance < depth && extent.is_run {
-                    // Ignore a failed prefetch: the read that later needs this data reports the error.
+                    // Ignore a failed prefetch: the read that later needs this data reports the
+                    // error.
                     let _ = self.reader.extent(&open, extent, ReadPurpose::Ahead);
                 }
                 distance += 1;
@@ -216,16 +240,24 @@ impl<'a> RemoteRead<'a> {
         }
     }
 
-    /// The aborted transactions with records in `offsets`. Their markers may be many segments later, or in the local log.
-    fn aborted(&self, offsets: Range<Offset>, mode: ReadMode) -> Result<Vec<AbortedTransaction>, Miss> {
+    /// The aborted transactions with records in `offsets`. Their markers may be many segments
+    /// later, or in the local log.
+    fn aborted(
+        &self,
+        offsets: Range<Offset>,
+        mode: ReadMode,
+    ) -> Result<Vec<AbortedTransaction>, Miss> {
         let (mut found, mut next) = (Vec::new(), offsets.start);
         loop {
             if next >= self.local.remote_read_end {
                 if mode == ReadMode::CachedOnly {
                     return Err(Miss::NotCached);
                 }
-                let local =
-                    self.replica.partition.aborted_from(next, offsets.end).map_err(RemoteError::Log)?;
+                let local = self
+                    .replica
+                    .partition
+                    .aborted_from(next, offsets.end)
+                    .map_err(RemoteError::Log)?;
                 found.extend(local.ok_or(Miss::Pending)?);
                 break;
             }
@@ -233,9 +265,12 @@ impl<'a> RemoteRead<'a> {
             if next == offsets.start || span.segment.has_aborts {
                 let open = self.reader.segment(&span.segment, self.need)?;
                 open.index.collect_aborted(next..span.offsets.end, offsets.end, &mut found);
-                // Later segments need not be searched for aborts if all transactions in the fetched range end by the end of this segment.
-                // That holds only if the log does not diverge from the segment before its end.
-                if open.index.decided_end >= offsets.end && span.offsets.end == span.segment.offsets.end {
+                // Later segments need not be searched for aborts if all transactions in the fetched
+                // range end by the end of this segment. That holds only if the log does not diverge
+                // from the segment before its end.
+                if open.index.decided_end >= offsets.end
+                    && span.offsets.end == span.segment.offsets.end
+                {
                     break;
                 }
             }

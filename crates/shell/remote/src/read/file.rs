@@ -1,5 +1,5 @@
-//! Presents a downloaded range of a remote segment as a read-only file, so that Fetch responses and share groups can treat it like a
-//! local segment.
+//! Presents a downloaded range of a remote segment as a read-only file, so that Fetch responses and
+//! share groups can treat it like a local segment.
 
 use std::any::Any;
 use std::io::{self, IoSlice};

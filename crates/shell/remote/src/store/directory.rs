@@ -1,7 +1,8 @@
 //! An object store in a directory, such as a network file system that all brokers mount.
 //!
-//! An object is written to a temporary file with a random name, synced and renamed. The root directory is never created here: if it is
-//! missing, its file system is probably not mounted, and every request fails.
+//! An object is written to a temporary file with a random name, synced and renamed. The root
+//! directory is never created here: if it is missing, its file system is probably not mounted, and
+//! every request fails.
 
 use std::fmt;
 use std::io::{self, ErrorKind};
@@ -14,11 +15,11 @@ use headwater_runtime::{DirEntry, Disk, DiskFile, IoPool, OpenMode, Runtime};
 use super::{MAX_WHOLE_BYTES, ObjectStore, StoreError, StoreFuture};
 
 const THREADS: usize = 4;
-/// The queue capacity of the directory store's I/O thread pool. It bounds the memory that abandoned writes hold while the file system
-/// hangs.
+/// The queue capacity of the directory store's I/O thread pool. It bounds the memory that abandoned
+/// writes hold while the file system hangs.
 const QUEUE: usize = 4;
-/// How often creating an object's file is attempted. Retries are needed because a concurrent deletion can remove the new, still empty
-/// parent directory.
+/// How often creating an object's file is attempted. Retries are needed because a concurrent
+/// deletion can remove the new, still empty parent directory.
 const CREATE_ATTEMPTS: usize = 8;
 const TEMPORARY_SUFFIX: &str = ".part";
 
@@ -36,7 +37,8 @@ impl fmt::Debug for DirectoryStore {
     }
 }
 
-/// A blocking operation on the file that stores an object. It receives the disk and the file's path.
+/// A blocking operation on the file that stores an object. It receives the disk and the file's
+/// path.
 type Operation<T> = Box<dyn FnOnce(&dyn Disk, &str) -> io::Result<T> + Send>;
 
 impl DirectoryStore {
@@ -46,18 +48,25 @@ impl DirectoryStore {
     /// Its threads cannot be started.
     pub fn new(runtime: &Runtime, root: &Path, prefix: &str) -> io::Result<Self> {
         let threads = runtime.io_pool("remote-dir", THREADS, QUEUE)?;
-        Ok(Self { runtime: runtime.clone(), threads, root: root.to_owned(), prefix: prefix.to_owned() })
+        Ok(Self {
+            runtime: runtime.clone(),
+            threads,
+            root: root.to_owned(),
+            prefix: prefix.to_owned(),
+        })
     }
 
     fn run<T: Send + 'static>(&self, key: &str, operation: Operation<T>) -> StoreFuture<T> {
-        let (runtime, threads, root) = (self.runtime.clone(), self.threads.clone(), self.root.clone());
+        let (runtime, threads, root) =
+            (self.runtime.clone(), self.threads.clone(), self.root.clone());
         let path = format!("{}{key}", self.prefix);
         let work = move || {
             if path.starts_with('/') || path.split('/').any(|name| name == "..") {
                 return Err(StoreError::OutsideDirectory { path });
             }
             let result = operation(&*runtime.disk(&root).map_err(StoreError::Io)?, &path);
-            // Check that the store's root directory still exists, so that its loss is not reported as a missing object.
+            // Check that the store's root directory still exists, so that its loss is not reported
+            // as a missing object.
             runtime.disk(&root).map_err(StoreError::Io)?;
             result.map_err(|error| match error.kind() {
                 ErrorKind::NotFound => StoreError::NotFound,
@@ -91,12 +100,14 @@ impl ObjectStore for DirectoryStore {
         let upload = self.new_upload_id();
         self.run(
             key,
-            Box::new(move |disk, path| create(disk, &temporary_path(path, &upload)).map(|_| upload)),
+            Box::new(move |disk, path| {
+                create(disk, &temporary_path(path, &upload)).map(|_| upload)
+            }),
         )
     }
 
-    /// Appends one part of a multipart upload to the upload's temporary file. Returns the part's size as its tag (the equivalent of an S3
-    /// ETag).
+    /// Appends one part of a multipart upload to the upload's temporary file. Returns the part's
+    /// size as its tag (the equivalent of an S3 ETag).
     fn put_part(&self, key: &str, upload: &str, _: usize, bytes: Vec<u8>) -> StoreFuture<String> {
         let put = move |disk: &dyn Disk, path: &str| {
             append(&*disk.open(path, OpenMode::Existing)?, &bytes).map(|()| bytes.len().to_string())
@@ -110,7 +121,9 @@ impl ObjectStore for DirectoryStore {
         let complete = move |disk: &dyn Disk, path: &str| {
             let temporary = temporary_path(path, &upload);
             if Some(disk.open(&temporary, OpenMode::Existing)?.len()?) != expected {
-                return Err(io::Error::other("the size of the upload differs from that of its parts"));
+                return Err(io::Error::other(
+                    "the size of the upload differs from that of its parts",
+                ));
             }
             publish(disk, &temporary, path)
         };
@@ -134,8 +147,9 @@ impl ObjectStore for DirectoryStore {
         let get = move |disk: &dyn Disk, path: &str| {
             let file = disk.open(path, OpenMode::Existing)?;
             let len = file.len()?;
-            let range =
-                range.or((len <= MAX_WHOLE_BYTES).then_some(0..len)).ok_or(ErrorKind::FileTooLarge)?;
+            let range = range
+                .or((len <= MAX_WHOLE_BYTES).then_some(0..len))
+                .ok_or(ErrorKind::FileTooLarge)?;
             let mut bytes = vec![0; range.end.min(len).saturating_sub(range.start) as usize];
             let read = file.read_at(&mut bytes, range.start)?;
             bytes.truncate(read);
@@ -153,7 +167,10 @@ impl ObjectStore for DirectoryStore {
         let list = move |disk: &dyn Disk, prefix: &str| {
             let (mut pending, mut objects) = (entries(disk, parent(prefix))?, Vec::new());
             while let Some(DirEntry { name, is_dir }) = pending.pop() {
-                if !name.starts_with(prefix) || name.ends_with(TEMPORARY_SUFFIX) || name == "lost+found" {
+                if !name.starts_with(prefix)
+                    || name.ends_with(TEMPORARY_SUFFIX)
+                    || name == "lost+found"
+                {
                     continue;
                 }
                 if is_dir {
@@ -215,8 +232,8 @@ fn create(disk: &dyn Disk, path: &str) -> io::Result<Arc<dyn DiskFile>> {
     disk.open(path, OpenMode::CreateNew)
 }
 
-/// Appends one part of an upload to the file and syncs it. A single sync of the whole segment at the end could exceed the store request
-/// timeout.
+/// Appends one part of an upload to the file and syncs it. A single sync of the whole segment at
+/// the end could exceed the store request timeout.
 fn append(file: &dyn DiskFile, bytes: &[u8]) -> io::Result<()> {
     file.write_at(bytes, file.len()?)?;
     file.sync_data()
@@ -224,7 +241,8 @@ fn append(file: &dyn DiskFile, bytes: &[u8]) -> io::Result<()> {
 
 fn publish(disk: &dyn Disk, temporary: &str, path: &str) -> io::Result<()> {
     disk.rename(temporary, path)?;
-    // Sync every ancestor directory of the object, because another broker may have created them without syncing them yet.
+    // Sync every ancestor directory of the object, because another broker may have created them
+    // without syncing them yet.
     directories(path).rev().chain([""]).try_for_each(|directory| disk.sync_dir(directory))
 }
 
@@ -232,7 +250,9 @@ fn publish(disk: &dyn Disk, temporary: &str, path: &str) -> io::Result<()> {
 fn remove(disk: &dyn Disk, path: &str) -> io::Result<()> {
     if_found(disk.remove_file(path))?;
     for directory in directories(path).rev() {
-        if if_found(disk.remove_dir(directory)).is_err() && if_found(disk.sync_dir(directory))?.is_some() {
+        if if_found(disk.remove_dir(directory)).is_err()
+            && if_found(disk.sync_dir(directory))?.is_some()
+        {
             return Ok(());
         }
     }

@@ -10,7 +10,8 @@ use std::ops::Range;
 pub use directory::DirectoryStore;
 use headwater_runtime::{LocalBoxFuture, Panicked};
 
-/// The maximum size of an object that is downloaded whole instead of by byte range. Only manifests and indexes are downloaded that way.
+/// The maximum size of an object that is downloaded whole instead of by byte range. Only manifests
+/// and indexes are downloaded that way.
 pub const MAX_WHOLE_BYTES: u64 = 256 << 20;
 
 /// Why a request failed. A failed write or deletion may still take effect.
@@ -33,13 +34,15 @@ pub enum StoreError {
     Client(Box<dyn Error + Send + Sync>),
 }
 
-/// The future for the result of an object store request. Polling it must not block, and dropping it abandons the request.
+/// The future for the result of an object store request. Polling it must not block, and dropping it
+/// abandons the request.
 pub type StoreFuture<T> = LocalBoxFuture<'static, Result<T, StoreError>>;
 
-/// A bucket or a directory that all brokers share. Keys are relative to the store's configured prefix.
+/// A bucket or a directory that all brokers share. Keys are relative to the store's configured
+/// prefix.
 ///
-/// An object becomes visible completely or not at all, and is durable when its write returns. The caller applies time limits, catches
-/// panics and retries.
+/// An object becomes visible completely or not at all, and is durable when its write returns. The
+/// caller applies time limits, catches panics and retries.
 pub trait ObjectStore: Debug + Send + Sync {
     /// Creates or replaces an object.
     fn put(&self, key: &str, bytes: Vec<u8>) -> StoreFuture<()>;
@@ -47,17 +50,25 @@ pub trait ObjectStore: Debug + Send + Sync {
     /// Starts a multipart upload and returns its id.
     fn start_upload(&self, key: &str) -> StoreFuture<String>;
 
-    /// Uploads a part and returns its tag. Parts are sent one at a time from index 0, and all but the last have the same size.
-    fn put_part(&self, key: &str, upload: &str, index: usize, bytes: Vec<u8>) -> StoreFuture<String>;
+    /// Uploads a part and returns its tag. Parts are sent one at a time from index 0, and all but
+    /// the last have the same size.
+    fn put_part(
+        &self,
+        key: &str,
+        upload: &str,
+        index: usize,
+        bytes: Vec<u8>,
+    ) -> StoreFuture<String>;
 
-    /// Completes a multipart upload, creating or replacing the object. `tags` are the identifiers that the store returned for the
-    /// uploaded parts.
+    /// Completes a multipart upload, creating or replacing the object. `tags` are the identifiers
+    /// that the store returned for the uploaded parts.
     fn complete_upload(&self, key: &str, upload: &str, tags: Vec<String>) -> StoreFuture<()>;
 
     /// Discards all incomplete writes of this key, including those of other processes.
     fn abort_uploads(&self, key: &str) -> StoreFuture<()>;
 
-    /// Reads an object, or a non-empty range of it. The result is shorter than the range if the object ends earlier.
+    /// Reads an object, or a non-empty range of it. The result is shorter than the range if the
+    /// object ends earlier.
     fn get(&self, key: &str, range: Option<Range<u64>>) -> StoreFuture<Vec<u8>>;
 
     /// Deletes an object if it exists.

@@ -1,5 +1,5 @@
-//! Runs the background tasks of each tiered replica. The `retention` task never waits for the object store, so it keeps running during an
-//! object store outage.
+//! Runs the background tasks of each tiered replica. The `retention` task never waits for the
+//! object store, so it keeps running during an object store outage.
 
 mod retention;
 mod sweeper;
@@ -26,7 +26,8 @@ use sweeper::Sweeper;
 const FIRST_RETRY: Duration = Duration::from_millis(200);
 /// The minimum time between two scans of the broker's partitions.
 const SCAN_PAUSE: Duration = Duration::from_millis(100);
-/// The number of remote log manager task intervals after which an unfinished segment upload is considered abandoned.
+/// The number of remote log manager task intervals after which an unfinished segment upload is
+/// considered abandoned.
 const ABANDONED_AFTER_INTERVALS: u32 = 20;
 
 /// A replica's tasks, which are aborted on drop.
@@ -51,8 +52,12 @@ pub(crate) async fn run(
     replicas: &Replicas,
     mut images: watch::Receiver<Arc<Image>>,
 ) {
-    let sweeper =
-        Sweeper { context, images: images.clone(), removed: RefCell::default(), removal: Notify::new() };
+    let sweeper = Sweeper {
+        context,
+        images: images.clone(),
+        removed: RefCell::default(),
+        removal: Notify::new(),
+    };
     let follow = async {
         let mut running = Vec::new();
         loop {
@@ -71,8 +76,14 @@ pub(crate) async fn run(
     select2(reader.run(), select2(follow, sweeper.run())).await;
 }
 
-/// Stops the tasks of replicas that have left the broker, and wakes those whose role or settings have changed.
-fn stop_removed(context: &Context, replicas: &Replicas, running: &mut Vec<Running>, sweeper: &Sweeper<'_>) {
+/// Stops the tasks of replicas that have left the broker, and wakes those whose role or settings
+/// have changed.
+fn stop_removed(
+    context: &Context,
+    replicas: &Replicas,
+    running: &mut Vec<Running>,
+    sweeper: &Sweeper<'_>,
+) {
     running.retain_mut(|Running { replica, seen, .. }| {
         let partition = &replica.partition;
         let topic = context.storage.partitions.topic_by_id(partition.id.topic_id);
@@ -108,20 +119,24 @@ fn start_added(
         }
         let replica = Arc::new(Replica::new(partition));
         lock(replicas).insert(replica.partition.id, Arc::clone(&replica));
-        let retention = retention::run(Arc::clone(context), Arc::clone(reader), Arc::clone(&replica));
+        let retention =
+            retention::run(Arc::clone(context), Arc::clone(reader), Arc::clone(&replica));
         let transfer = transfer::run(Arc::clone(context), Arc::clone(&replica));
         let runtime = &context.runtime;
         let tasks = [
             runtime.spawn_local("remote retention", retention),
             runtime.spawn_local("remote transfers", transfer),
-            runtime
-                .spawn_local("remote duplicates", Arc::clone(reader).search_duplicates(Arc::clone(&replica))),
+            runtime.spawn_local(
+                "remote duplicates",
+                Arc::clone(reader).search_duplicates(Arc::clone(&replica)),
+            ),
         ];
         running.push(Running { replica, seen, tasks });
     }
 }
 
-/// Determines how long a periodic tiered storage task waits between runs, including the backoff after failures.
+/// Determines how long a periodic tiered storage task waits between runs, including the backoff
+/// after failures.
 struct Schedule<'a> {
     context: &'a Context,
     retries: Delays,
@@ -133,7 +148,8 @@ impl<'a> Schedule<'a> {
         Self { context, retries: retries.with_jitter(context.runtime.random_u64()) }
     }
 
-    /// Waits for the task interval, for the retry delay after a failure, or until `due` is notified.
+    /// Waits for the task interval, for the retry delay after a failure, or until `due` is
+    /// notified.
     async fn pause(&mut self, has_failed: bool, due: &Notify) {
         let runtime = &self.context.runtime;
         let pause = if has_failed {
@@ -147,8 +163,12 @@ impl<'a> Schedule<'a> {
     }
 }
 
-/// Returns a wall-clock cutoff: a segment upload that started before it and is still unfinished is considered abandoned.
+/// Returns a wall-clock cutoff: a segment upload that started before it and is still unfinished is
+/// considered abandoned.
 fn abandoned_before_ms(context: &Context) -> i64 {
     let age = context.values().task_interval.saturating_mul(ABANDONED_AFTER_INTERVALS);
-    context.runtime.wall_clock_ms().saturating_sub(i64::try_from(age.as_millis()).unwrap_or(i64::MAX))
+    context
+        .runtime
+        .wall_clock_ms()
+        .saturating_sub(i64::try_from(age.as_millis()).unwrap_or(i64::MAX))
 }

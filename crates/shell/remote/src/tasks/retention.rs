@@ -14,8 +14,8 @@ use crate::error::RemoteError;
 use crate::read::Reader;
 use crate::replica::{Activity, Replica, Tiers};
 
-/// The tiered storage task interval divided by this number is the maximum age at which a retention check reuses an earlier read of the
-/// remote log metadata topic, made for another replica.
+/// The tiered storage task interval divided by this number is the maximum age at which a retention
+/// check reuses an earlier read of the remote log metadata topic, made for another replica.
 const SHARED_READ_DIVISOR: u32 = 30;
 
 pub(super) async fn run(context: Arc<Context>, reader: Arc<Reader>, replica: Arc<Replica>) {
@@ -32,14 +32,19 @@ async fn check(context: &Context, replica: &Arc<Replica>) -> Result<(), RemoteEr
     if !replica.partition.settings().tier.is_enabled {
         return Ok(());
     }
-    let tiers = replica.refresh(context, context.values().task_interval / SHARED_READ_DIVISOR).await?;
+    let tiers =
+        replica.refresh(context, context.values().task_interval / SHARED_READ_DIVISOR).await?;
     if tiers.confirmed_end < tiers.tiered_end {
         replica.transfer_due.notify_one();
     }
     let (remote, local_start) = (Arc::clone(&tiers.remote), tiers.local.local_start);
     let (shared, now_ms) = (Arc::clone(replica), context.runtime.wall_clock_ms());
-    if let Some(retired) =
-        replica.partition.directory().background.run(move || retain(&shared, &tiers, now_ms)).await?
+    if let Some(retired) = replica
+        .partition
+        .directory()
+        .background
+        .run(move || retain(&shared, &tiers, now_ms))
+        .await?
     {
         remove_later(&context.runtime, retired);
     }
@@ -56,7 +61,8 @@ fn retain(replica: &Replica, tiers: &Tiers, now_ms: i64) -> Result<Option<Retire
     } else {
         uncopied
     });
-    let mut start = policy::start_after_deletions(segments, remote, local.offsets.start..local.local_start);
+    let mut start =
+        policy::start_after_deletions(segments, remote, local.offsets.start..local.local_start);
     if local.leader_epoch.is_some() {
         let config = partition.log_config();
         let limits = Limits { ms: config.retention_ms, bytes: config.retention_bytes };

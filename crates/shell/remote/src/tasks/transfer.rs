@@ -1,5 +1,5 @@
-//! Uploads and deletes remote segments on a partition's leader. Every replica also verifies that the uploaded segments exist in its
-//! configured object store.
+//! Uploads and deletes remote segments on a partition's leader. Every replica also verifies that
+//! the uploaded segments exist in its configured object store.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,27 +18,30 @@ use crate::error::RemoteError;
 use crate::replica::{Activity, Replica, Tiers};
 use crate::segments::{self, Upload};
 
-/// The maximum number of remote segments deleted between two uploads. Otherwise a large deletion could delay uploads until the local disk
-/// is full.
+/// The maximum number of remote segments deleted between two uploads. Otherwise a large deletion
+/// could delay uploads until the local disk is full.
 const DELETIONS_PER_ROUND: usize = 16;
-/// After a failed segment upload, the upload task pauses for this multiple of the time that it took to read the segment.
+/// After a failed segment upload, the upload task pauses for this multiple of the time that it took
+/// to read the segment.
 const COOLDOWN_FACTOR: u32 = 10;
 
-/// A failed upload of a segment to remote storage. Retries reuse its segment id, so that a remote storage outage adds no metadata
-/// records.
+/// A failed upload of a segment to remote storage. Retries reuse its segment id, so that a remote
+/// storage outage adds no metadata records.
 struct UnfinishedCopy {
     segment: RemoteSegment,
     /// The [generation](LogView::generation) of the log that the segment was read from.
     generation: u64,
-    /// The checksums of the segment's indexes in the failed upload. A retry must upload identical bytes, because a delayed write from the
-    /// failed attempt may overwrite its objects.
+    /// The checksums of the segment's indexes in the failed upload. A retry must upload identical
+    /// bytes, because a delayed write from the failed attempt may overwrite its objects.
     index_checksums: [u32; 5],
-    /// The objects are verified and are not written again, because COPY_SEGMENT_FINISHED may already be committed.
+    /// The objects are verified and are not written again, because COPY_SEGMENT_FINISHED may
+    /// already be committed.
     is_verified: bool,
 }
 
 fn index_checksums(source: &ExportedSegment) -> [u32; 5] {
-    let SegmentIndexes { offsets, times, producer_snapshot, leader_epochs, transactions } = &source.indexes;
+    let SegmentIndexes { offsets, times, producer_snapshot, leader_epochs, transactions } =
+        &source.indexes;
     [offsets, times, producer_snapshot, leader_epochs, transactions].map(|index| crc32c(index))
 }
 
@@ -48,8 +51,9 @@ struct Transfers<'a> {
     unfinished: Option<UnfinishedCopy>,
     /// The additional pause after a failed copy, which limits the disk reads of its retries.
     cooldown: Duration,
-    /// The leader epoch and wall-clock time at which this replica saw that tiering was disabled. Segments uploaded after that are not
-    /// deleted, because tiering may have been enabled again under a new leader.
+    /// The leader epoch and wall-clock time at which this replica saw that tiering was disabled.
+    /// Segments uploaded after that are not deleted, because tiering may have been enabled again
+    /// under a new leader.
     disabled_since: Option<(LeaderEpoch, i64)>,
 }
 
@@ -63,7 +67,8 @@ pub(super) async fn run(context: Arc<Context>, replica: Arc<Replica>) {
     };
     let mut schedule = Schedule::new(&context);
     loop {
-        // Box the large future that uploads and deletes segments, so that an idle replica's task uses little memory.
+        // Box the large future that uploads and deletes segments, so that an idle replica's task
+        // uses little memory.
         let [deleted, copied] = Box::pin(transfers.round()).await;
         let (mut has_failed, mut has_progressed) = (false, false);
         for (activity, outcome) in [(Activity::Delete, deleted), (Activity::Copy, copied)] {
@@ -81,11 +86,14 @@ pub(super) async fn run(context: Arc<Context>, replica: Arc<Replica>) {
 }
 
 impl Transfers<'_> {
-    /// If this replica leads, deletes some remote segments and uploads one local segment. Returns one result for the deletion and one for
-    /// the upload, each true if there was work to do.
+    /// If this replica leads, deletes some remote segments and uploads one local segment. Returns
+    /// one result for the deletion and one for the upload, each true if there was work to do.
     async fn round(&mut self) -> [Result<bool, RemoteError>; 2] {
-        let max_age =
-            if self.replica.partition.leads() { Duration::ZERO } else { self.context.values().task_interval };
+        let max_age = if self.replica.partition.leads() {
+            Duration::ZERO
+        } else {
+            self.context.values().task_interval
+        };
         let tiers = match self.replica.refresh(self.context, max_age).await {
             Ok(tiers) => tiers,
             Err(error) => return [Ok(false), Err(error)],
@@ -99,9 +107,9 @@ impl Transfers<'_> {
         [deleted, if matches!(copied, Ok(false)) { confirmed.map(|()| false) } else { copied }]
     }
 
-    /// Confirms that this broker can read the remote copies of its local segments, by downloading their manifests. Otherwise a broker
-    /// with a wrong remote storage location, or with a directory that is not shared, would delete local records that it cannot read
-    /// afterwards.
+    /// Confirms that this broker can read the remote copies of its local segments, by downloading
+    /// their manifests. Otherwise a broker with a wrong remote storage location, or with a
+    /// directory that is not shared, would delete local records that it cannot read afterwards.
     async fn confirm(&self, tiers: &Tiers) -> Result<(), RemoteError> {
         let is_enabled = self.replica.partition.settings().tier.is_enabled;
         for span in tiers
@@ -168,7 +176,8 @@ impl Transfers<'_> {
         settings.is_enabled && !settings.is_copy_disabled && self.still_leads(local)
     }
 
-    /// Returns the offset at which the next segment upload to remote storage starts; `None` if no upload is due.
+    /// Returns the offset at which the next segment upload to remote storage starts; `None` if no
+    /// upload is due.
     async fn next_copy(&self, tiers: &Tiers) -> Result<Option<Offset>, RemoteError> {
         let (partition, local, tiered_end) =
             (Arc::clone(&self.replica.partition), tiers.local.clone(), tiers.tiered_end);
@@ -188,7 +197,11 @@ impl Transfers<'_> {
                 return Ok(Some(local.local_start));
             }
             let is_due = is_urgent
-                || policy::is_copy_due(&uncopied, local.last_stable, partition.settings().tier.copy_lag);
+                || policy::is_copy_due(
+                    &uncopied,
+                    local.last_stable,
+                    partition.settings().tier.copy_lag,
+                );
             Ok(is_due.then_some(tiered_end))
         };
         threads.run(decide).await
@@ -202,7 +215,8 @@ impl Transfers<'_> {
         let Some(from) = self.next_copy(tiers).await? else { return Ok(false) };
         let _permit = context.transfers.acquire(1).await;
         if let Some(failed) = self.unfinished.as_ref().filter(|it| !it.is_verified) {
-            // Abort the failed multipart upload first, so that the segment is not read from disk again if the store is still down.
+            // Abort the failed multipart upload first, so that the segment is not read from disk
+            // again if the store is still down.
             segments::abort_upload(context, &failed.segment).await.inspect_err(|_| {
                 context.counters.copy_requests.add_shared(1);
                 context.counters.copy_errors.add_shared(1);
@@ -210,7 +224,8 @@ impl Transfers<'_> {
         }
         let (partition, local) = (Arc::clone(&self.replica.partition), tiers.local.clone());
         let started = context.runtime.now();
-        let Some(source) = context.copy_threads.run(move || partition.export(&local, from)).await? else {
+        let Some(source) = context.copy_threads.run(move || partition.export(&local, from)).await?
+        else {
             return Ok(false);
         };
         let export_time = context.runtime.now().since(started);
@@ -227,9 +242,13 @@ impl Transfers<'_> {
         let mut copy = retried.unwrap_or_else(|| self.new_copy(&source, &tiers.local));
         context.counters.copy_requests.add_shared(1);
         if let Err(error) = self.attempt(&mut copy, &source, &tiers.local, is_retry).await {
-            context.counters.copy_errors.add_shared(u64::from(!matches!(error, RemoteError::Outdated)));
+            context
+                .counters
+                .copy_errors
+                .add_shared(u64::from(!matches!(error, RemoteError::Outdated)));
             self.unfinished = Some(copy);
-            self.cooldown = export_time.min(context.values().task_interval).saturating_mul(COOLDOWN_FACTOR);
+            self.cooldown =
+                export_time.min(context.values().task_interval).saturating_mul(COOLDOWN_FACTOR);
             return Err(error);
         }
         tracing::info!(partition = %self.replica.partition.name, start_offset = %source.offsets.start, end_offset = %source.offsets.end,

@@ -1,8 +1,9 @@
 //! Latency histograms with fixed buckets, four per power of two.
 //!
-//! Values are in nanoseconds and bucket bounds in microseconds: the first four buckets are 0, 1, 2 and 3 µs, then each power of two has
-//! four of equal width. A bucket's width is thus at most a quarter of its values, and a quantile, which is interpolated within its
-//! bucket, is off by at most an eighth.
+//! Values are in nanoseconds and bucket bounds in microseconds: the first four buckets are 0, 1, 2
+//! and 3 µs, then each power of two has four of equal width. A bucket's width is thus at most a
+//! quarter of its values, and a quantile, which is interpolated within its bucket, is off by at
+//! most an eighth.
 
 use std::time::Duration;
 
@@ -11,7 +12,8 @@ use super::counter::Counter;
 /// The base-2 logarithm of the number of buckets per power of two.
 const SUB_BITS: u32 = 2;
 const SUB: usize = 1 << SUB_BITS;
-/// The range of the histogram as a power of two: durations of 2^36 µs (19 hours) or more go into the last bucket.
+/// The range of the histogram as a power of two: durations of 2^36 µs (19 hours) or more go into
+/// the last bucket.
 const DOUBLINGS: usize = 36;
 /// The number of buckets in each histogram.
 pub const BUCKETS: usize = SUB * DOUBLINGS;
@@ -161,7 +163,8 @@ mod tests {
         let before = all.clone();
         histogram.record_shared(Duration::from_secs(3));
         histogram.add_to(&mut all);
-        // `add_to` has added the original 10,000 values to `all` again, so the difference is those plus the new one.
+        // `add_to` has added the original 10,000 values to `all` again, so the difference is those
+        // plus the new one.
         assert_eq!(all.since(&before).count(), 10_001);
     }
 }

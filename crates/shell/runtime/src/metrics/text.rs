@@ -12,12 +12,15 @@ pub enum Format {
 }
 
 impl Format {
-    /// Selects the format from an HTTP `Accept` header: OpenMetrics if the header lists it with a non-zero weight, otherwise plain text.
+    /// Selects the format from an HTTP `Accept` header: OpenMetrics if the header lists it with a
+    /// non-zero weight, otherwise plain text.
     #[must_use]
     pub fn of_accept(accept: &str) -> Self {
         let wants = |entry: &str| {
             let mut parts = entry.split(';').map(str::trim);
-            parts.next().is_some_and(|kind| kind.eq_ignore_ascii_case("application/openmetrics-text"))
+            parts
+                .next()
+                .is_some_and(|kind| kind.eq_ignore_ascii_case("application/openmetrics-text"))
                 && !parts.any(|part| matches!(part, "q=0" | "q=0.0" | "q=0.00" | "q=0.000"))
         };
         if accept.split(',').any(wants) { Format::OpenMetrics } else { Format::Plain }
@@ -112,7 +115,8 @@ impl Text {
         std::mem::take(&mut self.out)
     }
 
-    /// Starts a metric family, which the following samples belong to. A counter's name must end in `_total`.
+    /// Starts a metric family, which the following samples belong to. A counter's name must end in
+    /// `_total`.
     pub fn family(&mut self, name: &str, kind: Kind, help: &str) {
         debug_assert_eq!(kind == Kind::Counter, name.ends_with("_total"), "{name}");
         let shown = match self.format {
@@ -188,21 +192,26 @@ mod tests {
             text.finish();
             text.take()
         };
-        let plain = "# HELP a_total Things.\n# TYPE a_total counter\na_total{dir=\"C:\\\\\\\"x\\\"\\n\",b=\"\"} 3\n\
+        let plain = "# HELP a_total Things.\n# TYPE a_total counter\n\
+                     a_total{dir=\"C:\\\\\\\"x\\\"\\n\",b=\"\"} 3\n\
                      # HELP g A share.\n# TYPE g gauge\ng NaN\ng 0.000064\n";
         assert_eq!(show(Format::Plain), plain);
-        let open = plain.replace("HELP a_total", "HELP a").replace("TYPE a_total", "TYPE a") + "# EOF\n";
+        let open =
+            plain.replace("HELP a_total", "HELP a").replace("TYPE a_total", "TYPE a") + "# EOF\n";
         assert_eq!(show(Format::OpenMetrics), open);
     }
 
     #[test]
     fn the_accept_header_selects_the_format() {
-        let prometheus =
-            "application/openmetrics-text;version=1.0.0;q=0.5,text/plain;version=0.0.4;q=0.2,*/*;q=0.1";
+        let prometheus = "application/openmetrics-text;version=1.0.0;q=0.5,text/plain;version=0.0.4;q=0.2,*/*;q=0.1";
         assert_eq!(Format::of_accept(prometheus), Format::OpenMetrics);
-        for plain in
-            ["", "*/*", "text/plain", "application/openmetrics-text;q=0,text/plain", "x/openmetrics-text"]
-        {
+        for plain in [
+            "",
+            "*/*",
+            "text/plain",
+            "application/openmetrics-text;q=0,text/plain",
+            "x/openmetrics-text",
+        ] {
             assert_eq!(Format::of_accept(plain), Format::Plain, "{plain}");
         }
     }

@@ -38,7 +38,10 @@ impl<'a> FileRef<'a> {
         Ok(filled)
     }
 
-    pub(crate) fn failed(self, operation: &'static str) -> impl FnOnce(io::Error) -> io::Error + 'a {
+    pub(crate) fn failed(
+        self,
+        operation: &'static str,
+    ) -> impl FnOnce(io::Error) -> io::Error + 'a {
         move |error| context(operation, self.path.display(), error)
     }
 }

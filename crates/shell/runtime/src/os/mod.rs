@@ -1,7 +1,9 @@
-//! Everything that differs between Linux and macOS. `cargo xtask tidy` refuses `/proc` and `target_os` in other product code.
+//! Everything that differs between Linux and macOS. `cargo xtask tidy` refuses `/proc` and
+//! `target_os` in other product code.
 //!
-//! - `Calls` lists the operations for which Linux has a better call than POSIX. It has two implementations, and both compile on
-//!   Linux. In a build with debug assertions, `HEADWATER_TEST_PORTABLE` selects the portable one, so that the tests can run with it.
+//! - `Calls` lists the operations for which Linux has a better call than POSIX. It has two
+//!   implementations, and both compile on Linux. In a build with debug assertions,
+//!   `HEADWATER_TEST_PORTABLE` selects the portable one, so that the tests can run with it.
 //! - `native` has the few functions for which POSIX has no call, once for each system.
 
 mod file;
@@ -41,11 +43,17 @@ pub(crate) trait Calls {
     /// Whether the range can be read without waiting for the disk.
     fn is_cached(&self, file: FileRef<'_>, offset: u64, len: u64) -> bool;
     /// Reads from the page cache; `None` if the read would wait.
-    fn read_nowait(&self, file: FileRef<'_>, buffer: &mut [u8], offset: u64) -> io::Result<Option<usize>>;
-    /// Reserves blocks up to `len`, and never shortens the file. `NOSYS` or `OPNOTSUPP` means that nothing was done.
+    fn read_nowait(
+        &self,
+        file: FileRef<'_>,
+        buffer: &mut [u8],
+        offset: u64,
+    ) -> io::Result<Option<usize>>;
+    /// Reserves blocks up to `len`, and never shortens the file. `NOSYS` or `OPNOTSUPP` means that
+    /// nothing was done.
     fn reserve_blocks(&self, file: BorrowedFd<'_>, len: u64, length: Length) -> Result<(), Errno>;
-    /// Sends a file range to a socket with zero-copy `sendfile`. If it fails with `NOSYS`, `OPNOTSUPP` or `INVAL`, the caller falls back
-    /// to copying the data.
+    /// Sends a file range to a socket with zero-copy `sendfile`. If it fails with `NOSYS`,
+    /// `OPNOTSUPP` or `INVAL`, the caller falls back to copying the data.
     fn send_file(
         &self,
         socket: BorrowedFd<'_>,
@@ -63,7 +71,8 @@ pub(crate) trait Calls {
     fn executable(&self) -> PathBuf;
 }
 
-/// The system call implementation for this OS. It is a constant in release builds, so dispatch is static.
+/// The system call implementation for this OS. It is a constant in release builds, so dispatch is
+/// static.
 #[inline]
 pub(crate) fn calls() -> &'static dyn Calls {
     #[cfg(target_os = "linux")]
@@ -78,15 +87,15 @@ pub(crate) fn calls() -> &'static dyn Calls {
     &portable::Portable
 }
 
-/// The path with which this program starts another instance of itself. On Linux that is the running executable, even if an upgrade has
-/// replaced it on disk. On macOS it is the new file.
+/// The path with which this program starts another instance of itself. On Linux that is the running
+/// executable, even if an upgrade has replaced it on disk. On macOS it is the new file.
 #[must_use]
 pub fn executable() -> PathBuf {
     calls().executable()
 }
 
-/// From now on this process is killed when its parent exits. On Linux it is also killed when the parent's spawning thread exits, and
-/// is the kernel's first choice if memory runs out.
+/// From now on this process is killed when its parent exits. On Linux it is also killed when the
+/// parent's spawning thread exits, and is the kernel's first choice if memory runs out.
 ///
 /// # Errors
 /// Any OS error.
@@ -94,7 +103,8 @@ pub fn become_dependent_child() -> io::Result<()> {
     calls().become_dependent_child()
 }
 
-/// Makes the kernel close a TCP connection whose peer accepts no data for this long. Returns false if the system cannot.
+/// Makes the kernel close a TCP connection whose peer accepts no data for this long. Returns false
+/// if the system cannot.
 ///
 /// # Errors
 /// Any OS error.
@@ -106,7 +116,8 @@ pub fn set_send_timeout(socket: BorrowedFd<'_>, timeout: Duration) -> io::Result
 pub(crate) fn signal_at_parent_exit(signal: Signal) -> io::Result<()> {
     let parent = getppid().ok_or(io::ErrorKind::NotFound)?;
     let wait_for_exit = calls().watch_parent(parent)?;
-    // Check the parent's pid again: if the parent exited before the watch was set up, its pid may have been reused.
+    // Check the parent's pid again: if the parent exited before the watch was set up, its pid may
+    // have been reused.
     if getppid() != Some(parent) {
         return Err(io::ErrorKind::NotFound.into());
     }

@@ -18,30 +18,44 @@ pub(super) struct Portable;
 
 impl Calls for Portable {
     fn is_cached(&self, file: FileRef<'_>, offset: u64, len: u64) -> bool {
-        // Check only the part of the range inside the file, because reading past the end does not block. An error counts as a cache miss,
-        // and the subsequent blocking read reports it.
+        // Check only the part of the range inside the file, because reading past the end does not
+        // block. An error counts as a cache miss, and the subsequent blocking read reports it.
         let Ok(file_len) = file.len() else { return false };
         let len = len.min(file_len.saturating_sub(offset));
         len == 0 || is_resident(file.descriptor(), offset, len).unwrap_or(false)
     }
 
-    fn read_nowait(&self, file: FileRef<'_>, buffer: &mut [u8], offset: u64) -> io::Result<Option<usize>> {
+    fn read_nowait(
+        &self,
+        file: FileRef<'_>,
+        buffer: &mut [u8],
+        offset: u64,
+    ) -> io::Result<Option<usize>> {
         self.is_cached(file, offset, buffer.len() as u64)
             .then(|| file.read_blocking(buffer, offset))
             .transpose()
     }
 
-    /// Reports preallocation as unsupported, because on macOS rustix's `fallocate` ends with `ftruncate`, which could shorten a segment.
+    /// Reports preallocation as unsupported, because on macOS rustix's `fallocate` ends with
+    /// `ftruncate`, which could shorten a segment.
     fn reserve_blocks(&self, _: BorrowedFd<'_>, _: u64, _: Length) -> Result<(), Errno> {
         Err(Errno::NOSYS)
     }
 
-    /// Reports `sendfile` as unsupported, because its contract differs on macOS: one call can send bytes and also fail with `EAGAIN`.
-    fn send_file(&self, _: BorrowedFd<'_>, _: BorrowedFd<'_>, _: u64, _: usize) -> Result<usize, Errno> {
+    /// Reports `sendfile` as unsupported, because its contract differs on macOS: one call can send
+    /// bytes and also fail with `EAGAIN`.
+    fn send_file(
+        &self,
+        _: BorrowedFd<'_>,
+        _: BorrowedFd<'_>,
+        _: u64,
+        _: usize,
+    ) -> Result<usize, Errno> {
         Err(Errno::NOSYS)
     }
 
-    /// Socket writes use no flags. `MSG_NOSIGNAL` is not needed, because Rust programs ignore `SIGPIPE`.
+    /// Socket writes use no flags. `MSG_NOSIGNAL` is not needed, because Rust programs ignore
+    /// `SIGPIPE`.
     fn send_flags(&self, _: bool) -> SendFlags {
         SendFlags::empty()
     }
@@ -78,10 +92,11 @@ fn is_resident(file: BorrowedFd<'_>, offset: u64, len: u64) -> io::Result<bool> 
     let start = offset - offset % page_size as u64;
     let len = usize::try_from(offset + len - start).map_err(io::Error::other)?;
     let mut pages = vec![0_u8; len.div_ceil(page_size)];
-    // SAFETY: the kernel chooses the address, and the mapping is removed without being read. `mincore` writes one byte for each of its
-    // pages, which is the length of `pages`.
+    // SAFETY: the kernel chooses the address, and the mapping is removed without being read.
+    // `mincore` writes one byte for each of its pages, which is the length of `pages`.
     let status = unsafe {
-        let mapping = mmap(std::ptr::null_mut(), len, ProtFlags::READ, MapFlags::SHARED, file, start)?;
+        let mapping =
+            mmap(std::ptr::null_mut(), len, ProtFlags::READ, MapFlags::SHARED, file, start)?;
         let status = libc::mincore(mapping, len, pages.as_mut_ptr().cast());
         munmap(mapping, len)?;
         status

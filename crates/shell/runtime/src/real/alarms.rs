@@ -1,12 +1,15 @@
 //! Deadlines, multiplexed onto one tokio timer per core.
 //!
-//! Most of a broker's deadlines are request timeouts that never fire. A tokio timer that becomes the earliest wakes its own thread with
-//! a system call, which wastes an event loop iteration. So each core keeps its deadlines in a map, and one task holds a timer for the
-//! earliest. Cancelling a deadline leaves that timer unchanged: the task finds nothing due and waits for the next deadline.
+//! Most of a broker's deadlines are request timeouts that never fire. A tokio timer that becomes
+//! the earliest wakes its own thread with a system call, which wastes an event loop iteration. So
+//! each core keeps its deadlines in a map, and one task holds a timer for the earliest. Cancelling
+//! a deadline leaves that timer unchanged: the task finds nothing due and waits for the next
+//! deadline.
 //!
-//! Deadlines use [`monotonic_nanos`], the clock that tasks read, so a woken task always sees that its deadline has passed. Otherwise a
-//! task with an imminent deadline could wake immediately, repeatedly, and never yield its core. Only the tokio timer uses another
-//! clock, and it is set from the remaining time.
+//! Deadlines use [`monotonic_nanos`], the clock that tasks read, so a woken task always sees that
+//! its deadline has passed. Otherwise a task with an imminent deadline could wake immediately,
+//! repeatedly, and never yield its core. Only the tokio timer uses another clock, and it is set
+//! from the remaining time.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -50,12 +53,13 @@ impl Entry {
 
 /// Installs or removes this thread's deadline map, which [`serve`] watches.
 pub(super) fn set_here(is_core: bool) {
-    // Drop the old deadline map only after the `RefCell` borrow ends, because dropping a waker may drop a sleeping task.
+    // Drop the old deadline map only after the `RefCell` borrow ends, because dropping a waker may
+    // drop a sleeping task.
     drop(ALARMS.replace(is_core.then(Alarms::default)));
 }
 
-/// Converts a monotonic deadline in nanoseconds to a tokio `Instant`. The remaining time is computed before `Instant::now` is read, so
-/// the timer never fires early.
+/// Converts a monotonic deadline in nanoseconds to a tokio `Instant`. The remaining time is
+/// computed before `Instant::now` is read, so the timer never fires early.
 fn instant(moment: u64) -> tokio::time::Instant {
     let left = Duration::from_nanos(moment.saturating_sub(monotonic_nanos()));
     (Instant::now() + left).into()
@@ -123,7 +127,8 @@ enum State {
     New,
     /// The sleep future's timer is registered with the core that first polled it.
     Listed(Arc<Entry>),
-    /// The sleep future was polled outside the runtime's per-core threads, so it uses its own Tokio timer.
+    /// The sleep future was polled outside the runtime's per-core threads, so it uses its own Tokio
+    /// timer.
     Alone(Pin<Box<tokio::time::Sleep>>),
 }
 
@@ -163,7 +168,8 @@ impl RealSleep {
 
 /// Registers a deadline with this core; `None` if the thread is not a core.
 fn list(deadline: u64, waker: &Waker) -> Option<Arc<Entry>> {
-    let entry = Arc::new(Entry { is_over: AtomicBool::new(false), waker: Mutex::new(waker.clone()) });
+    let entry =
+        Arc::new(Entry { is_over: AtomicBool::new(false), waker: Mutex::new(waker.clone()) });
     let server = ALARMS
         .try_with(|alarms| {
             let mut alarms = alarms.borrow_mut();
@@ -185,9 +191,10 @@ impl Drop for RealSleep {
             && !entry.is_over.load(Ordering::Relaxed)
         {
             let key = (self.deadline, Arc::as_ptr(entry));
-            // Cancel the deadline. If the sleep is dropped on another thread or during thread exit, its entry remains and expires without
-            // effect.
-            let removed = ALARMS.try_with(|alarms| alarms.borrow_mut().as_mut()?.waiting.remove(&key));
+            // Cancel the deadline. If the sleep is dropped on another thread or during thread exit,
+            // its entry remains and expires without effect.
+            let removed =
+                ALARMS.try_with(|alarms| alarms.borrow_mut().as_mut()?.waiting.remove(&key));
             drop(removed);
         }
     }

@@ -1,4 +1,5 @@
-//! File I/O on the real file system. Reads and writes are positional, without seeks, and every error names the operation and the path.
+//! File I/O on the real file system. Reads and writes are positional, without seeks, and every
+//! error names the operation and the path.
 
 use crate::error::context;
 use crate::os::{self, FileRef, Length};
@@ -38,8 +39,9 @@ pub struct RealFile {
 /// The process-wide number of files that are open through [`RealDisk`].
 static OPEN_FILES: AtomicU64 = AtomicU64::new(0);
 
-/// The maximum number of open files: three quarters of the process limit. The rest is reserved for sockets and directories, so that
-/// connections and syncs do not run out of descriptors. Zero until first use.
+/// The maximum number of open files: three quarters of the process limit. The rest is reserved for
+/// sockets and directories, so that connections and syncs do not run out of descriptors. Zero until
+/// first use.
 static MOST_FILES: AtomicU64 = AtomicU64::new(0);
 
 /// The number of open files, and their limit.
@@ -60,7 +62,8 @@ static CROWDED: Notify = Notify::const_new();
 pub(crate) async fn files_crowded() {
     loop {
         let mut told = pin!(CROWDED.notified());
-        // Register for the notification before checking the open file count, so that one sent in between is not missed.
+        // Register for the notification before checking the open file count, so that one sent in
+        // between is not missed.
         told.as_mut().enable();
         let (open, most) = open_files();
         if open > most / 2 {
@@ -82,8 +85,8 @@ impl RealDisk {
     /// # Errors
     /// `NotFound`, `NotADirectory`, or another OS error.
     pub fn open(root: &Path) -> io::Result<RealDisk> {
-        let meta =
-            std::fs::metadata(root).map_err(|error| context("open directory", root.display(), error))?;
+        let meta = std::fs::metadata(root)
+            .map_err(|error| context("open directory", root.display(), error))?;
         if !meta.is_dir() {
             return Err(context(
                 "open directory",
@@ -102,7 +105,11 @@ impl RealDisk {
         let path = self.path(path);
         let (open, most) = open_files();
         if open >= most {
-            return Err(context("open", path.display(), io::Error::from_raw_os_error(libc::EMFILE)));
+            return Err(context(
+                "open",
+                path.display(),
+                io::Error::from_raw_os_error(libc::EMFILE),
+            ));
         }
         let mut options = OpenOptions::new();
         options.read(true).write(true);
@@ -119,7 +126,12 @@ impl RealDisk {
         if OPEN_FILES.fetch_add(1, Ordering::Relaxed) == most / 2 {
             CROWDED.notify_waiters();
         }
-        Ok(RealFile { file, path, refuses_sendfile: Arc::clone(&self.refuses_sendfile), uncached: false })
+        Ok(RealFile {
+            file,
+            path,
+            refuses_sendfile: Arc::clone(&self.refuses_sendfile),
+            uncached: false,
+        })
     }
 }
 
@@ -161,13 +173,15 @@ impl Disk for RealDisk {
 
     fn create_dir(&self, path: &str) -> io::Result<()> {
         let path = self.path(path);
-        std::fs::create_dir(&path).map_err(|error| context("create directory", path.display(), error))
+        std::fs::create_dir(&path)
+            .map_err(|error| context("create directory", path.display(), error))
     }
 
     fn rename(&self, from: &str, to: &str) -> io::Result<()> {
         let (from, to) = (self.path(from), self.path(to));
-        std::fs::rename(&from, &to)
-            .map_err(|error| context("rename", format_args!("{} to {}", from.display(), to.display()), error))
+        std::fs::rename(&from, &to).map_err(|error| {
+            context("rename", format_args!("{} to {}", from.display(), to.display()), error)
+        })
     }
 
     fn remove_file(&self, path: &str) -> io::Result<()> {
@@ -177,7 +191,8 @@ impl Disk for RealDisk {
 
     fn remove_dir(&self, path: &str) -> io::Result<()> {
         let path = self.path(path);
-        std::fs::remove_dir(&path).map_err(|error| context("remove directory", path.display(), error))
+        std::fs::remove_dir(&path)
+            .map_err(|error| context("remove directory", path.display(), error))
     }
 
     fn sync_dir(&self, dir: &str) -> io::Result<()> {
@@ -238,14 +253,15 @@ impl RealFile {
         &self.path
     }
 
-    /// Evicts the file's clean pages from the page cache, for tests and benchmarks of cold reads. Returns false if they remain, as on
-    /// an in-memory file system.
+    /// Evicts the file's clean pages from the page cache, for tests and benchmarks of cold reads.
+    /// Returns false if they remain, as on an in-memory file system.
     pub fn drop_from_cache(&self) -> bool {
         os::native::evict(self.descriptor()) && !os::calls().is_cached(self.file_ref(), 0, 1)
     }
 
     fn write_all_vectored(&self, parts: &[IoSlice<'_>], mut position: u64) -> io::Result<()> {
-        let mut parts: Vec<IoSlice<'_>> = parts.iter().filter(|part| !part.is_empty()).copied().collect();
+        let mut parts: Vec<IoSlice<'_>> =
+            parts.iter().filter(|part| !part.is_empty()).copied().collect();
         let mut rest = parts.as_mut_slice();
         while !rest.is_empty() {
             let batch = &rest[..rest.len().min(1024)];
@@ -262,7 +278,8 @@ impl RealFile {
         Ok(())
     }
 
-    /// Preallocates disk space for the first `len` bytes of the file. Returns false if the file system does not support preallocation.
+    /// Preallocates disk space for the first `len` bytes of the file. Returns false if the file
+    /// system does not support preallocation.
     fn take_blocks(&self, len: u64, length: Length) -> io::Result<bool> {
         if len == 0 {
             return Ok(true);
@@ -315,7 +332,8 @@ impl DiskFile for RealFile {
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        // Never retry a failed sync: the kernel marks the pages as clean, so a retry would falsely succeed.
+        // Never retry a failed sync: the kernel marks the pages as clean, so a retry would falsely
+        // succeed.
         os::native::sync(&self.file, File::sync_data).map_err(self.failed("sync"))
     }
 
@@ -328,8 +346,11 @@ impl DiskFile for RealFile {
     }
 
     fn modified_ms(&self) -> io::Result<Option<i64>> {
-        let modified =
-            self.file.metadata().and_then(|meta| meta.modified()).map_err(self.failed("look up"))?;
+        let modified = self
+            .file
+            .metadata()
+            .and_then(|meta| meta.modified())
+            .map_err(self.failed("look up"))?;
         let since = modified.duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
         Ok(i64::try_from(since.as_millis()).ok())
     }
@@ -364,7 +385,8 @@ pub(crate) fn create_root(root: &Path) -> io::Result<()> {
             _ => break,
         }
     }
-    std::fs::create_dir_all(root).map_err(|error| context("create directory", root.display(), error))?;
+    std::fs::create_dir_all(root)
+        .map_err(|error| context("create directory", root.display(), error))?;
     for path in created {
         match path.parent() {
             Some(parent) if !parent.as_os_str().is_empty() => sync_folder(parent)?,
@@ -374,12 +396,14 @@ pub(crate) fn create_root(root: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Locks `root/.lock` with an open file description lock. It excludes Apache Kafka, which uses a per-process record lock, and also a
-/// second attempt by this process, whose failure does not release the first lock.
+/// Locks `root/.lock` with an open file description lock. It excludes Apache Kafka, which uses a
+/// per-process record lock, and also a second attempt by this process, whose failure does not
+/// release the first lock.
 pub(crate) fn lock_dir(root: &Path) -> io::Result<File> {
     let path = root.join(".lock");
     let lock = || {
-        let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(&path)?;
+        let file =
+            OpenOptions::new().read(true).write(true).create(true).truncate(false).open(&path)?;
         lock_whole_file(&file)?;
         Ok(file)
     };
@@ -388,8 +412,8 @@ pub(crate) fn lock_dir(root: &Path) -> io::Result<File> {
 
 #[allow(unsafe_code)]
 fn lock_whole_file(file: &File) -> io::Result<()> {
-    // SAFETY: `flock` has only integer fields, so all zeros is a valid value. The zeros select the whole file, and leave the process id
-    // unset as `F_OFD_SETLK` requires.
+    // SAFETY: `flock` has only integer fields, so all zeros is a valid value. The zeros select the
+    // whole file, and leave the process id unset as `F_OFD_SETLK` requires.
     let mut lock: libc::flock = unsafe { std::mem::zeroed() };
     lock.l_type = libc::F_WRLCK as libc::c_short;
     lock.l_whence = libc::SEEK_SET as libc::c_short;

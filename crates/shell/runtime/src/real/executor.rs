@@ -26,8 +26,8 @@ pub(crate) struct Shared {
     /// The runtime's start time, from [`monotonic_nanos`].
     origin: u64,
     random: AtomicU64,
-    /// The mailbox through which tasks are sent to each executor thread: first the threads that serve connections (data cores), then the
-    /// control thread.
+    /// The mailbox through which tasks are sent to each executor thread: first the threads that
+    /// serve connections (data cores), then the control thread.
     cores: Vec<Arc<Mailbox>>,
 }
 

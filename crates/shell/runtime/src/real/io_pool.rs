@@ -35,8 +35,9 @@ impl RealIoPool {
         for number in 0..threads.max(1) {
             let queue = queue.clone();
             std::thread::Builder::new().name(format!("{name}-{number}")).spawn(move || {
-                // Use batch scheduling, so that an I/O thread does not preempt a network thread when a disk operation completes. Writes
-                // that arrive meanwhile share the next sync.
+                // Use batch scheduling, so that an I/O thread does not preempt a network thread
+                // when a disk operation completes. Writes that arrive meanwhile share the next
+                // sync.
                 crate::os::calls().use_batch_scheduling();
                 work(&queue);
             })?;

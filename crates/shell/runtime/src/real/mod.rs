@@ -1,4 +1,5 @@
-//! The real runtime backend: tokio for readiness and timers, rustix for files and sockets, dedicated threads for blocking work.
+//! The real runtime backend: tokio for readiness and timers, rustix for files and sockets,
+//! dedicated threads for blocking work.
 
 pub(crate) mod alarms;
 pub(crate) mod disk;

@@ -18,7 +18,8 @@ use tokio::net::TcpStream;
 /// The maximum size of one `sendfile` call, so that one connection cannot hold its core for long.
 const SEND_FILE_CHUNK: u64 = 1 << 20;
 
-/// The copy buffer size for when `sendfile` cannot be used: on some file systems, and with in-memory files in tests.
+/// The copy buffer size for when `sendfile` cannot be used: on some file systems, and with
+/// in-memory files in tests.
 const COPY_CHUNK: u64 = 64 << 10;
 
 pub(crate) struct RealListener {
@@ -52,8 +53,8 @@ fn bind(address: SocketAddr, options: ListenOptions) -> io::Result<RealListener>
     if address.is_ipv6() {
         socket.set_only_v6(options.only_ipv6)?;
     }
-    // Accepted sockets inherit both buffer sizes. If it is set before `listen`, the receive buffer size also determines the TCP window
-    // scale.
+    // Accepted sockets inherit both buffer sizes. If it is set before `listen`, the receive buffer
+    // size also determines the TCP window scale.
     if let Some(size) = options.receive_buffer {
         socket.set_recv_buffer_size(size as usize)?;
     }
@@ -64,8 +65,8 @@ fn bind(address: SocketAddr, options: ListenOptions) -> io::Result<RealListener>
     socket.listen(i32::try_from(options.backlog).unwrap_or(i32::MAX))?;
     let listener: std::net::TcpListener = socket.into();
     let local = listener.local_addr()?;
-    // SAFETY: the standard listener owns one descriptor, never changes it, and closes it only when it is dropped,
-    // which `AsyncFd` does after it has deregistered it.
+    // SAFETY: the standard listener owns one descriptor, never changes it, and closes it only when
+    // it is dropped, which `AsyncFd` does after it has deregistered it.
     #[allow(unsafe_code)]
     let socket = unsafe { AsyncFd::register_with_interest(listener, Interest::READABLE)? };
     Ok(RealListener { socket, local })
@@ -76,7 +77,8 @@ impl RealListener {
         loop {
             match self.socket.async_io(Interest::READABLE, |listener| listener.accept()).await {
                 Ok((socket, peer)) => return Ok(RealIncoming { socket, peer: unmapped(peer) }),
-                // Retry `accept` immediately: the error affects only one pending connection, so no back-off is needed.
+                // Retry `accept` immediately: the error affects only one pending connection, so no
+                // back-off is needed.
                 Err(error) if is_connection_error(&error) => {}
                 Err(error) => return Err(context("accept on", self.local, error)),
             }
@@ -98,20 +100,22 @@ impl RealIncoming {
         let local = unmapped(self.socket.local_addr()?);
         let socket = TcpStream::from_std(self.socket)?;
         socket.set_nodelay(true)?;
-        // Enable TCP keep-alive, as Apache Kafka does, to eventually detect a peer whose host is gone.
+        // Enable TCP keep-alive, as Apache Kafka does, to eventually detect a peer whose host is
+        // gone.
         sockopt::set_socket_keepalive(&socket, true)?;
         Ok(RealStream { socket, peer: self.peer, local })
     }
 }
 
-/// Converts an IPv4-mapped address (`::ffff:a.b.c.d`), as reported by a socket on `::`, to the form `a.b.c.d` that ACLs, quotas and
-/// connection limits use.
+/// Converts an IPv4-mapped address (`::ffff:a.b.c.d`), as reported by a socket on `::`, to the form
+/// `a.b.c.d` that ACLs, quotas and connection limits use.
 fn unmapped(mut address: SocketAddr) -> SocketAddr {
     address.set_ip(address.ip().to_canonical());
     address
 }
 
-/// Whether an `accept` error concerns only one pending connection and not the listener, as listed in Linux's accept(2).
+/// Whether an `accept` error concerns only one pending connection and not the listener, as listed
+/// in Linux's accept(2).
 fn is_connection_error(error: &io::Error) -> bool {
     let of_connection = [Errno::CONNABORTED, Errno::CONNRESET, Errno::INTR, Errno::TIMEDOUT];
     let of_network = [
@@ -154,16 +158,19 @@ pub(crate) async fn resolve(host: &str, port: u16) -> io::Result<Vec<SocketAddr>
 impl RealStream {
     pub(crate) fn try_read(&self, buffer: &mut [u8]) -> io::Result<usize> {
         let room = buffer.len();
-        self.receive(room, || Ok(retry_on_intr(|| recv(&self.socket, &mut *buffer, RecvFlags::empty()))?.0))
+        self.receive(room, || {
+            Ok(retry_on_intr(|| recv(&self.socket, &mut *buffer, RecvFlags::empty()))?.0)
+        })
     }
 
     pub(crate) fn try_read_vec(&self, buffer: &mut Vec<u8>, limit: usize) -> io::Result<usize> {
         buffer.reserve(limit);
         let spare = &mut buffer.spare_capacity_mut()[..limit];
-        let read = || Ok(retry_on_intr(|| Ok(recv(&self.socket, &mut *spare, RecvFlags::empty())?.1))?);
+        let read =
+            || Ok(retry_on_intr(|| Ok(recv(&self.socket, &mut *spare, RecvFlags::empty())?.1))?);
         let count = self.receive(limit, read)?;
-        // SAFETY: the kernel has written `count` bytes after the old length, and `count` is at most `limit`, for which there is
-        // capacity.
+        // SAFETY: the kernel has written `count` bytes after the old length, and `count` is at most
+        // `limit`, for which there is capacity.
         #[allow(unsafe_code)]
         unsafe {
             buffer.set_len(buffer.len() + count);
@@ -176,8 +183,9 @@ impl RealStream {
         self.transfer(Interest::READABLE, room, read)
     }
 
-    /// Transfers bytes if the socket is ready. Fewer than `wanted` means that the socket is drained or full, so its readiness is
-    /// cleared until the next edge. This saves each request a second system call that would only return `WouldBlock`.
+    /// Transfers bytes if the socket is ready. Fewer than `wanted` means that the socket is drained
+    /// or full, so its readiness is cleared until the next edge. This saves each request a second
+    /// system call that would only return `WouldBlock`.
     fn transfer(
         &self,
         interest: Interest,
@@ -204,7 +212,11 @@ impl RealStream {
         self.socket.poll_write_ready(context)
     }
 
-    pub(crate) fn try_write_vectored(&self, parts: &[IoSlice<'_>], more: bool) -> io::Result<usize> {
+    pub(crate) fn try_write_vectored(
+        &self,
+        parts: &[IoSlice<'_>],
+        more: bool,
+    ) -> io::Result<usize> {
         let flags = os::calls().send_flags(more);
         // Pass at most IOV_MAX buffers, the limit of `sendmsg`. Callers handle a partial write.
         let parts = &parts[..parts.len().min(1024)];
@@ -217,7 +229,12 @@ impl RealStream {
         self.transfer(Interest::WRITABLE, wanted, || Ok(retry_on_intr(send)?))
     }
 
-    pub(crate) fn try_send_file(&self, file: &dyn DiskFile, offset: u64, len: u64) -> io::Result<usize> {
+    pub(crate) fn try_send_file(
+        &self,
+        file: &dyn DiskFile,
+        offset: u64,
+        len: u64,
+    ) -> io::Result<usize> {
         if len == 0 {
             return Ok(0);
         }
@@ -225,13 +242,17 @@ impl RealStream {
         let Some(real) = real else { return self.try_send_copied(file, offset, len) };
         let count = len.min(SEND_FILE_CHUNK) as usize;
         let send = || os::calls().send_file(self.socket.as_fd(), real.descriptor(), offset, count);
-        // Keep the socket's write readiness after a short `sendfile`, because the cause may be the end of the file and not a full socket.
+        // Keep the socket's write readiness after a short `sendfile`, because the cause may be the
+        // end of the file and not a full socket.
         match self.socket.try_io(Interest::WRITABLE, || Ok(retry_on_intr(send)?)) {
             // `sendfile` sent nothing, so confirm the end of the file with an ordinary read.
             Ok(0) => self.try_send_copied(file, offset, len),
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => Err(error),
             Err(error)
-                if matches!(error.raw_os_error(), Some(libc::EINVAL | libc::ENOSYS | libc::EOPNOTSUPP)) =>
+                if matches!(
+                    error.raw_os_error(),
+                    Some(libc::EINVAL | libc::ENOSYS | libc::EOPNOTSUPP)
+                ) =>
             {
                 real.cannot_send();
                 self.try_send_copied(file, offset, len)

@@ -1,19 +1,24 @@
-//! Process control: environment variables, the controlling terminal, the parent process, and terminating other processes.
+//! Process control: environment variables, the controlling terminal, the parent process, and
+//! terminating other processes.
 
 use std::io;
 
 use rustix::io::Errno;
-use rustix::process::{Pid, Signal, geteuid, kill_process, setsid as new_session, test_kill_process};
+use rustix::process::{
+    Pid, Signal, geteuid, kill_process, setsid as new_session, test_kill_process,
+};
 
 use crate::os::signal_at_parent_exit;
 
-/// Reads an environment variable, for configuration that is loaded before a runtime exists. `None` if unset or not UTF-8.
+/// Reads an environment variable, for configuration that is loaded before a runtime exists. `None`
+/// if unset or not UTF-8.
 #[must_use]
 pub fn read_variable(name: &str) -> Option<String> {
     std::env::var(name).ok()
 }
 
-/// Detaches from the controlling terminal, so that a hangup or Ctrl-C no longer affects this process.
+/// Detaches from the controlling terminal, so that a hangup or Ctrl-C no longer affects this
+/// process.
 ///
 /// # Errors
 /// If the process is a process group leader.

@@ -24,12 +24,13 @@ pub(crate) async fn shutdown_signal() -> io::Result<Signal> {
     })
 }
 
-/// Whether to handle SIGHUP: not if it was ignored at startup, as under `nohup`. Installing a handler changes the disposition, so it is
-/// read once, beforehand.
+/// Whether to handle SIGHUP: not if it was ignored at startup, as under `nohup`. Installing a
+/// handler changes the disposition, so it is read once, beforehand.
 #[allow(unsafe_code)]
 fn obeys_hangup() -> bool {
     static OBEYS: OnceLock<bool> = OnceLock::new();
-    // SAFETY: zero is a valid `sigaction`. Without a new action, the call only writes the current one.
+    // SAFETY: zero is a valid `sigaction`. Without a new action, the call only writes the current
+    // one.
     *OBEYS.get_or_init(|| unsafe {
         let mut current: libc::sigaction = std::mem::zeroed();
         libc::sigaction(libc::SIGHUP, std::ptr::null(), &raw mut current) != 0
@@ -43,7 +44,8 @@ pub fn host_name() -> String {
     rustix::system::uname().nodename().to_string_lossy().into_owned()
 }
 
-/// Raises the soft limit on open files to the highest permitted value; returns the new limit (`u64::MAX` for unlimited).
+/// Raises the soft limit on open files to the highest permitted value; returns the new limit
+/// (`u64::MAX` for unlimited).
 ///
 /// # Errors
 /// Any OS error.

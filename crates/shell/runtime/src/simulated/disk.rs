@@ -1,4 +1,5 @@
-//! An in-memory disk that is bound to one incarnation of a node and records its operations in the trace.
+//! An in-memory disk that is bound to one incarnation of a node and records its operations in the
+//! trace.
 
 use super::steps;
 use super::trace::{Kind, hash_bytes};
@@ -12,7 +13,8 @@ use std::sync::Arc;
 pub(crate) struct SimDisk {
     inner: MemDisk,
     node: SimNode,
-    /// The hash of the root path, which distinguishes this disk's files from those of the node's other disks.
+    /// The hash of the root path, which distinguishes this disk's files from those of the node's
+    /// other disks.
     hash: u64,
 }
 
@@ -88,7 +90,14 @@ impl SimNode {
     }
 
     /// Records a disk operation in the trace; fails if the node has crashed.
-    fn record_disk(&self, kind: Kind, what: &str, path: &str, position: u64, detail: u64) -> io::Result<()> {
+    fn record_disk(
+        &self,
+        kind: Kind,
+        what: &str,
+        path: &str,
+        position: u64,
+        detail: u64,
+    ) -> io::Result<()> {
         let mut world = self.alive().ok_or_else(dead)?;
         let subject = hash_bytes(path.as_bytes()) ^ hash_bytes(what.as_bytes());
         world.record(self.node, kind, subject, position, detail);
@@ -110,7 +119,12 @@ impl SimNode {
         made
     }
 
-    fn sync(&self, what: &str, path: &str, sync: impl FnOnce() -> io::Result<()>) -> io::Result<()> {
+    fn sync(
+        &self,
+        what: &str,
+        path: &str,
+        sync: impl FnOnce() -> io::Result<()>,
+    ) -> io::Result<()> {
         self.pause_at_sync(|| {
             self.record_disk(Kind::DiskSync, what, path, 0, 0)?;
             sync()
@@ -119,7 +133,12 @@ impl SimNode {
 }
 
 impl SimFile {
-    fn write(&self, position: u64, detail: u64, write: impl FnOnce() -> io::Result<()>) -> io::Result<()> {
+    fn write(
+        &self,
+        position: u64,
+        detail: u64,
+        write: impl FnOnce() -> io::Result<()>,
+    ) -> io::Result<()> {
         self.node.change(("write", &self.path), (position, detail), || {
             self.node.write_meets_syncs(self.hash);
             write()
@@ -129,7 +148,8 @@ impl SimFile {
 
 impl Disk for SimDisk {
     fn open(&self, path: &str, mode: OpenMode) -> io::Result<Arc<dyn DiskFile>> {
-        let inner = self.node.change(("open", path), (mode as u64, 0), || self.inner.open(path, mode))?;
+        let inner =
+            self.node.change(("open", path), (mode as u64, 0), || self.inner.open(path, mode))?;
         let (disk, node) = (self.inner.clone(), self.node.clone());
         let hash = self.hash.rotate_left(7) ^ hash_bytes(path.as_bytes());
         Ok(Arc::new(SimFile { inner, disk, node, path: path.to_owned(), hash }))

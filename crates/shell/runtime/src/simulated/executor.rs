@@ -51,7 +51,8 @@ impl ReadyQueue {
         first
     }
 
-    /// Freezes or resumes the run queues with these indexes. A frozen queue still accepts woken tasks, but does not run them.
+    /// Freezes or resumes the run queues with these indexes. A frozen queue still accepts woken
+    /// tasks, but does not run them.
     pub(crate) fn set_frozen(&self, lanes: RangeInclusive<usize>, frozen: bool) {
         let mut state = lock(&self.state);
         for lane in lanes {
@@ -122,7 +123,8 @@ struct Slot {
     task: Option<Task>,
 }
 
-/// The tasks of one simulation. They are not `Send`, so they are kept outside the shared simulation state.
+/// The tasks of one simulation. They are not `Send`, so they are kept outside the shared simulation
+/// state.
 #[derive(Default)]
 pub(crate) struct Executor {
     slots: RefCell<Vec<Slot>>,
@@ -179,7 +181,11 @@ impl Executor {
         let generation = self.spawned.get() + 1;
         self.spawned.set(generation);
         let state = world.node(node.node);
-        assert!(core <= state.cores, "core {core} of a node with {} and the control core", state.cores);
+        assert!(
+            core <= state.cores,
+            "core {core} of a node with {} and the control core",
+            state.cores
+        );
         let lane = state.first_lane + core;
         world.record(node.node, Kind::Spawn, generation, core as u64, 0);
         world.trace.say(world.now, node.node, format_args!("  task {generation} is {name}"));
@@ -201,7 +207,9 @@ impl Executor {
         let (mut future, waker) = {
             let mut slots = self.slots.borrow_mut();
             let slot = &mut slots[id.slot];
-            let Some(task) = slot.task.as_mut().filter(|_| slot.generation == id.generation) else { return };
+            let Some(task) = slot.task.as_mut().filter(|_| slot.generation == id.generation) else {
+                return;
+            };
             let Some(future) = task.future.take() else { return };
             task.waker.queued.store(false, Ordering::Relaxed);
             self.current.set((task.node, task.core));
@@ -211,7 +219,8 @@ impl Executor {
         let poll = future.as_mut().poll(&mut Context::from_waker(&Waker::from(waker)));
         let mut slots = self.slots.borrow_mut();
         let slot = &mut slots[id.slot];
-        // Drop the future if its task was removed during the poll, as when a task kills its own node.
+        // Drop the future if its task was removed during the poll, as when a task kills its own
+        // node.
         let Some(task) = slot.task.as_mut().filter(|_| slot.generation == id.generation) else {
             drop(slots);
             drop(future);
@@ -261,7 +270,9 @@ pub(crate) struct Entered {
 
 impl Entered {
     pub(crate) fn new(executor: &Rc<Executor>, world: &Arc<Shared>) -> Entered {
-        Entered { outer: (RUNNING.replace(Some(executor.clone())), steps::enter(Some(world.clone()))) }
+        Entered {
+            outer: (RUNNING.replace(Some(executor.clone())), steps::enter(Some(world.clone()))),
+        }
     }
 }
 

@@ -9,7 +9,8 @@ impl World {
     /// Closes all sockets of a node. With `resets`, the peers receive a TCP reset.
     pub(crate) fn close_node(&mut self, node: u32, resets: bool) -> Vec<Waker> {
         let mut wakers = Vec::new();
-        let ports: Vec<_> = self.network.listeners.keys().filter(|key| key.0 == node).copied().collect();
+        let ports: Vec<_> =
+            self.network.listeners.keys().filter(|key| key.0 == node).copied().collect();
         for port in ports {
             wakers.extend(self.network.listeners.remove(&port).into_iter().flat_map(|l| l.wakers));
         }

@@ -30,14 +30,16 @@ impl SimIoPool {
         let mut world = node.shared.world();
         world.next_pool += 1;
         let pool = world.next_pool;
-        let state = Pool { node: node.node, threads: threads.max(1), busy: 0, queue: VecDeque::new() };
+        let state =
+            Pool { node: node.node, threads: threads.max(1), busy: 0, queue: VecDeque::new() };
         world.pools.insert(pool, state);
         drop(world);
         SimIoPool { owner: Arc::new(Owner { node: node.clone(), pool }) }
     }
 
     pub(crate) fn push(&self, job: Job) {
-        // If the node has crashed, drop the job, but only after the lock on the simulation state is released.
+        // If the node has crashed, drop the job, but only after the lock on the simulation state is
+        // released.
         let unwanted = match self.owner.node.alive() {
             Some(mut world) => world.queue_job(self.owner.pool, job),
             None => Some(job),
@@ -53,7 +55,8 @@ impl SimIoPool {
 
 impl Drop for Owner {
     fn drop(&mut self) {
-        // Remove the pool only if it is idle, because queued jobs must still run, as on the real backend.
+        // Remove the pool only if it is idle, because queued jobs must still run, as on the real
+        // backend.
         let mut world = self.node.shared.world();
         let idle = world.pools.get(&self.pool).is_some_and(|pool| pool.busy == 0);
         let pool = if idle { world.pools.remove(&self.pool) } else { None };
@@ -78,11 +81,14 @@ impl World {
 
     fn start_job(&mut self, pool: u64, job: Job) {
         let config = &self.config;
-        let (usual, slow, one_in) = (config.job_delay, config.slow_job_delay, config.slow_job_one_in);
+        let (usual, slow, one_in) =
+            (config.job_delay, config.slow_job_delay, config.slow_job_one_in);
         let slow_now = one_in > 0 && self.random.chance(one_in);
         let range = if slow_now { (usual.0, slow.max(usual.0)) } else { usual };
-        let longer =
-            self.pools.get(&pool).map_or(Duration::ZERO, |it| self.nodes[it.node as usize].job_delay);
+        let longer = self
+            .pools
+            .get(&pool)
+            .map_or(Duration::ZERO, |it| self.nodes[it.node as usize].job_delay);
         let delay = self.delay((range.0, range.1 + longer));
         let time_left = if self.has_steps() { self.random.between(0, delay) } else { 0 };
         self.schedule(self.now + delay - time_left, Event::Job { pool, job, time_left });
@@ -95,7 +101,8 @@ impl World {
         Effect { job: Some(job), ..Effect::default() }
     }
 
-    /// Starts the next job on a pool thread, or marks the thread idle. Returns the pool's node, if the pool still exists.
+    /// Starts the next job on a pool thread, or marks the thread idle. Returns the pool's node, if
+    /// the pool still exists.
     pub(super) fn free_thread(&mut self, id: u64) -> Option<u32> {
         let pool = self.pools.get_mut(&id)?;
         let node = pool.node;
@@ -114,7 +121,8 @@ impl World {
         for id in &ids {
             jobs.extend(self.pools.remove(id).into_iter().flat_map(|pool| pool.queue));
         }
-        let running = |event: &Event| matches!(event, Event::Job { pool, .. } if ids.contains(pool));
+        let running =
+            |event: &Event| matches!(event, Event::Job { pool, .. } if ids.contains(pool));
         let keys: Vec<_> =
             self.events.iter().filter(|(_, event)| running(event)).map(|(key, _)| *key).collect();
         for key in keys {

@@ -1,4 +1,5 @@
-//! The executor, clock, network and disks of the simulated runtime backend. Tests control them through [`crate::sim::Sim`].
+//! The executor, clock, network and disks of the simulated runtime backend. Tests control them
+//! through [`crate::sim::Sim`].
 
 pub(crate) mod clock;
 pub(crate) mod disk;

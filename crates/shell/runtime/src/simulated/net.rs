@@ -48,7 +48,8 @@ pub(crate) enum ConnectState {
 pub(crate) struct End {
     pub(crate) node: u32,
     pub(crate) address: SocketAddr,
-    /// Whether this end of the connection is still owned by a stream or by a listener's accept backlog.
+    /// Whether this end of the connection is still owned by a stream or by a listener's accept
+    /// backlog.
     pub(crate) open: bool,
     pub(super) inbox: VecDeque<u8>,
     transit: VecDeque<Packet>,
@@ -125,7 +126,12 @@ impl World {
         state.next_port
     }
 
-    pub(crate) fn listen(&mut self, node: u32, address: SocketAddr, limit: usize) -> io::Result<SocketAddr> {
+    pub(crate) fn listen(
+        &mut self,
+        node: u32,
+        address: SocketAddr,
+        limit: usize,
+    ) -> io::Result<SocketAddr> {
         let port = match address.port() {
             0 => loop {
                 let port = self.next_port(node);
@@ -145,7 +151,8 @@ impl World {
         }
         self.network.next_connection += 1;
         let id = self.network.next_connection;
-        let state = ListenerState { id, limit: limit.max(1), backlog: VecDeque::new(), wakers: Vec::new() };
+        let state =
+            ListenerState { id, limit: limit.max(1), backlog: VecDeque::new(), wakers: Vec::new() };
         self.network.listeners.insert((node, port), state);
         self.record(node, Kind::Listen, u64::from(port), 0, 0);
         Ok(SocketAddr::new(address.ip(), port))
@@ -171,8 +178,9 @@ impl World {
         let Some(connection) = self.network.connections.get(&id) else { return Effect::default() };
         let (from, to) = (connection.ends[0].node, connection.ends[1].node);
         let port = connection.ends[1].address.port();
-        let reachable =
-            (to as usize) < self.nodes.len() && self.node(to).power != Power::Off && !self.is_cut(from, to);
+        let reachable = (to as usize) < self.nodes.len()
+            && self.node(to).power != Power::Off
+            && !self.is_cut(from, to);
         let full = |listener: &ListenerState| listener.backlog.len() >= listener.limit;
         if !reachable || self.network.listeners.get(&(to, port)).is_some_and(full) {
             if attempt < SYN_ATTEMPTS {
@@ -184,7 +192,11 @@ impl World {
             return Effect::default();
         }
         let Some(listener) = self.network.listeners.get_mut(&(to, port)) else {
-            self.send(id, 0, Packet::Answer(ConnectState::Failed(io::ErrorKind::ConnectionRefused)));
+            self.send(
+                id,
+                0,
+                Packet::Answer(ConnectState::Failed(io::ErrorKind::ConnectionRefused)),
+            );
             return Effect::default();
         };
         listener.backlog.push_back(id);
@@ -196,7 +208,8 @@ impl World {
         Effect { wakers, ..Effect::default() }
     }
 
-    /// Sends a packet to end `to` of a connection. Packets in the same direction are never reordered.
+    /// Sends a packet to end `to` of a connection. Packets in the same direction are never
+    /// reordered.
     pub(super) fn send(&mut self, id: u64, to: usize, packet: Packet) {
         let Some(connection) = self.network.connections.get(&id) else { return };
         let (a, b) = (connection.ends[0].node, connection.ends[1].node);
@@ -207,7 +220,8 @@ impl World {
             end.transit_bytes += bytes.len();
         }
         end.transit.push_back(packet);
-        // Each event delivers the oldest packet in transit, so a shorter delay does not reorder packets.
+        // Each event delivers the oldest packet in transit, so a shorter delay does not reorder
+        // packets.
         self.schedule(arrival, Event::Deliver { connection: id, end: to });
     }
 
@@ -219,7 +233,9 @@ impl World {
             return Effect::default();
         }
         let off = self.nodes.get(to_node as usize).is_none_or(|node| node.power == Power::Off);
-        let Some(connection) = self.network.connections.get_mut(&id) else { return Effect::default() };
+        let Some(connection) = self.network.connections.get_mut(&id) else {
+            return Effect::default();
+        };
         let end = &mut connection.ends[to];
         let Some(packet) = end.transit.pop_front() else { return Effect::default() };
         let mut detail = 0;
@@ -272,7 +288,12 @@ impl World {
     }
 
     /// Reads from one end of a connection; `None` if the read would block.
-    pub(crate) fn read(&mut self, id: u64, side: usize, buffer: &mut [u8]) -> Option<io::Result<usize>> {
+    pub(crate) fn read(
+        &mut self,
+        id: u64,
+        side: usize,
+        buffer: &mut [u8],
+    ) -> Option<io::Result<usize>> {
         let Some(connection) = self.network.connections.get_mut(&id) else {
             return Some(Err(io::ErrorKind::NotConnected.into()));
         };
@@ -298,7 +319,8 @@ impl World {
         Some(Ok(count))
     }
 
-    /// The free send buffer space at one end of a connection, in bytes, or the error that a write would return.
+    /// The free send buffer space at one end of a connection, in bytes, or the error that a write
+    /// would return.
     pub(crate) fn writable(&self, id: u64, side: usize) -> io::Result<usize> {
         let Some(connection) = self.network.connections.get(&id) else {
             return Err(io::ErrorKind::NotConnected.into());
@@ -314,8 +336,8 @@ impl World {
         Ok(self.config.socket_buffer.saturating_sub(peer.inbox.len() + peer.transit_bytes))
     }
 
-    /// Performs a vectored write on a simulated connection, which may accept only the first part of the data; `None` if the write would
-    /// block.
+    /// Performs a vectored write on a simulated connection, which may accept only the first part of
+    /// the data; `None` if the write would block.
     pub(crate) fn write(
         &mut self,
         id: u64,

@@ -38,13 +38,21 @@ fn add_waker(wakers: &mut Vec<Waker>, waker: &Waker) {
     }
 }
 
-pub(crate) fn listen(node: &SimNode, address: SocketAddr, options: ListenOptions) -> io::Result<SimListener> {
+pub(crate) fn listen(
+    node: &SimNode,
+    address: SocketAddr,
+    options: ListenOptions,
+) -> io::Result<SimListener> {
     if options.only_ipv6 {
-        return Err(io::Error::new(io::ErrorKind::AddrNotAvailable, "the simulated network has no IPv6"));
+        return Err(io::Error::new(
+            io::ErrorKind::AddrNotAvailable,
+            "the simulated network has no IPv6",
+        ));
     }
     let mut world = node.alive().ok_or_else(gone)?;
     let local = world.listen(node.node, address, options.backlog as usize)?;
-    let id = world.network.listeners.get(&(node.node, local.port())).map_or(0, |listener| listener.id);
+    let id =
+        world.network.listeners.get(&(node.node, local.port())).map_or(0, |listener| listener.id);
     drop(world);
     Ok(SimListener { node: node.clone(), local, id })
 }
@@ -54,7 +62,8 @@ impl SimListener {
         let key = (self.node.node, self.local.port());
         poll_fn(|context| {
             let mut world = self.node.alive().ok_or_else(gone)?;
-            let Some(listener) = world.network.listeners.get_mut(&key).filter(|l| l.id == self.id) else {
+            let Some(listener) = world.network.listeners.get_mut(&key).filter(|l| l.id == self.id)
+            else {
                 return Poll::Ready(Err(gone()));
             };
             let Some(connection) = listener.backlog.pop_front() else {
@@ -163,7 +172,12 @@ impl SimStream {
         result
     }
 
-    pub(crate) fn try_send_file(&self, file: &dyn DiskFile, offset: u64, len: u64) -> io::Result<usize> {
+    pub(crate) fn try_send_file(
+        &self,
+        file: &dyn DiskFile,
+        offset: u64,
+        len: u64,
+    ) -> io::Result<usize> {
         let mut buffer = vec![0; len.min(COPY_CHUNK) as usize];
         match file.read_at(&mut buffer, offset)? {
             0 => Ok(0),

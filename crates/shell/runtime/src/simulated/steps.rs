@@ -1,13 +1,14 @@
-//! Runs simulated I/O jobs step by step. A job pauses whenever it modifies or syncs the disk, so that the rest of the simulation can run
-//! in between.
+//! Runs simulated I/O jobs step by step. A job pauses whenever it modifies or syncs the disk, so
+//! that the rest of the simulation can run in between.
 //!
-//! A stepped job has its own thread, but never runs concurrently: the thread that resumes it waits until it pauses again. All events
-//! therefore have a total order, which the seed determines.
+//! A stepped job has its own thread, but never runs concurrently: the thread that resumes it waits
+//! until it pauses again. All events therefore have a total order, which the seed determines.
 //!
-//! A paused job may hold locks. Code that finds a lock held yields ([`give_way`]): a job pauses until another step has run; a task
-//! cannot pause, so it runs jobs, without advancing time, until the lock is free. Locks must therefore be taken with
-//! [`crate::sync::lock`] or [`Disk::give_way`](crate::Disk::give_way): any other mutex that is held across a disk call hangs the
-//! simulation.
+//! A paused job may hold locks. Code that finds a lock held yields ([`give_way`]): a job pauses
+//! until another step has run; a task cannot pause, so it runs jobs, without advancing time, until
+//! the lock is free. Locks must therefore be taken with [`crate::sync::lock`] or
+//! [`Disk::give_way`](crate::Disk::give_way): any other mutex that is held across a disk call hangs
+//! the simulation.
 
 use super::trace::Kind;
 use super::world::{Event, Shared, SimNode, World};
@@ -20,15 +21,17 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
-/// Counts how often simulated I/O jobs overlapped or were interrupted, across all nodes and restarts.
+/// Counts how often simulated I/O jobs overlapped or were interrupted, across all nodes and
+/// restarts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct InterleavingCounts {
-    /// The number of simulated I/O job steps that ran while another job on the same node was paused.
+    /// The number of simulated I/O job steps that ran while another job on the same node was
+    /// paused.
     pub jobs_met: u64,
     /// Writes to a file while a sync of it was under way.
     pub writes_in_syncs: u64,
-    /// The number of syncs that began while another sync of the same file was running. In that case only one of them may report a write
-    /// failure.
+    /// The number of syncs that began while another sync of the same file was running. In that case
+    /// only one of them may report a write failure.
     pub syncs_in_syncs: u64,
     /// Jobs interrupted by a crash of their node.
     pub cut_off: u64,
@@ -36,11 +39,13 @@ pub struct InterleavingCounts {
     pub locks_met: u64,
 }
 
-/// Why a simulated I/O job has stopped running: it reached a disk call, blocked on a lock, or ended.
+/// Why a simulated I/O job has stopped running: it reached a disk call, blocked on a lock, or
+/// ended.
 enum Stop {
     /// Paused at a disk call.
     AtDisk { sync: bool },
-    /// The simulated I/O job is blocked on a lock. `again` means that it only retried the lock and made no other progress.
+    /// The simulated I/O job is blocked on a lock. `again` means that it only retried the lock and
+    /// made no other progress.
     AtLock { again: bool },
     /// The job has completed or panicked.
     Over(std::thread::Result<()>),
@@ -67,7 +72,8 @@ pub(crate) struct Running {
     time_left: u64,
 }
 
-/// A worker thread's channels to the simulation thread: it receives commands, and reports when its job pauses or ends.
+/// A worker thread's channels to the simulation thread: it receives commands, and reports when its
+/// job pauses or ends.
 struct WorkerChannels {
     orders: Receiver<WorkerCommand>,
     stops: Sender<Stop>,
@@ -85,8 +91,9 @@ pub(super) fn enter(world: Option<Arc<Shared>>) -> Option<Arc<Shared>> {
     WORLD.replace(world)
 }
 
-/// Called when a lock is contended: lets paused simulated I/O jobs run, because one of them may hold it. `again` is true on a retry.
-/// Returns false if no job is paused, in which case the caller can safely block.
+/// Called when a lock is contended: lets paused simulated I/O jobs run, because one of them may
+/// hold it. `again` is true on a retry. Returns false if no job is paused, in which case the caller
+/// can safely block.
 pub(crate) fn give_way(again: bool) -> bool {
     let stopped = TURNS.with(|turns| turns.get().map(|turns| turns.stop(Stop::AtLock { again })));
     if stopped.is_some() {
@@ -100,7 +107,8 @@ impl WorkerChannels {
     fn stop(&self, why: Stop) {
         let goes_on = self.stops.send(why).is_ok() && self.orders.recv().is_ok();
         if !goes_on && !std::thread::panicking() {
-            // Abort the job by unwinding, because the simulation was dropped and the result is no longer needed.
+            // Abort the job by unwinding, because the simulation was dropped and the result is no
+            // longer needed.
             resume_unwind(Box::new("the world is gone"));
         }
     }
@@ -183,7 +191,8 @@ impl World {
     }
 }
 
-/// The maximum virtual time that one step of a simulated I/O job takes, unless that step is an fsync.
+/// The maximum virtual time that one step of a simulated I/O job takes, unless that step is an
+/// fsync.
 const STEP: Duration = Duration::from_micros(60);
 
 impl Shared {
@@ -222,13 +231,20 @@ impl Shared {
         }
     }
 
-    /// Runs the next job step now, because a task needs a lock that a job holds. Returns false if no job is paused.
+    /// Runs the next job step now, because a task needs a lock that a job holds. Returns false if
+    /// no job is paused.
     fn run_next_job_step(&self) -> bool {
         let mut world = self.world();
-        let next =
-            world.events.iter().find(|(_, event)| matches!(event, Event::Step(_))).map(|(key, _)| *key);
+        let next = world
+            .events
+            .iter()
+            .find(|(_, event)| matches!(event, Event::Step(_)))
+            .map(|(key, _)| *key);
         let Some(Event::Step(running)) = next.and_then(|key| world.events.remove(&key)) else {
-            assert!(world.at_locks.is_empty(), "deadlock: a task and an I/O job wait for each other's locks");
+            assert!(
+                world.at_locks.is_empty(),
+                "deadlock: a task and an I/O job wait for each other's locks"
+            );
             return false;
         };
         world.meetings.locks_met += 1;
@@ -238,8 +254,8 @@ impl Shared {
         true
     }
 
-    /// Called after a task is polled. If the task ran I/O job steps, retries the blocked jobs, because the task has now released its
-    /// locks.
+    /// Called after a task is polled. If the task ran I/O job steps, retries the blocked jobs,
+    /// because the task has now released its locks.
     pub(crate) fn polled(&self) {
         let mut world = self.world();
         if std::mem::take(&mut world.hurried) {
@@ -259,9 +275,13 @@ impl Shared {
                 }
                 Stop::Over(Err(panic)) => resume_unwind(panic),
                 stop => {
-                    in_vain = if matches!(stop, Stop::AtLock { again: true }) { in_vain + 1 } else { 0 };
+                    in_vain =
+                        if matches!(stop, Stop::AtLock { again: true }) { in_vain + 1 } else { 0 };
                     left.push_back(running);
-                    assert!(in_vain <= left.len(), "deadlock: I/O jobs wait for each other's locks");
+                    assert!(
+                        in_vain <= left.len(),
+                        "deadlock: I/O jobs wait for each other's locks"
+                    );
                 }
             }
         }
@@ -269,14 +289,16 @@ impl Shared {
 }
 
 impl SimNode {
-    /// If called from a simulated I/O job that is modifying the disk, pauses the job at random so that other work can interleave.
+    /// If called from a simulated I/O job that is modifying the disk, pauses the job at random so
+    /// that other work can interleave.
     pub(super) fn pause_at_change(&self) {
         if is_job() && self.chance_of_stop() {
             stop_at_disk(false);
         }
     }
 
-    /// Pauses a job before or after a sync, so that concurrent writes may or may not be covered by it.
+    /// Pauses a job before or after a sync, so that concurrent writes may or may not be covered by
+    /// it.
     pub(super) fn pause_at_sync<T>(&self, sync: impl FnOnce() -> T) -> T {
         if !is_job() || !self.has_steps() {
             return sync();
@@ -292,7 +314,8 @@ impl SimNode {
         }
     }
 
-    /// Records the start of a sync of the file with this hash, and counts it if it overlaps another.
+    /// Records the start of a sync of the file with this hash, and counts it if it overlaps
+    /// another.
     pub(super) fn sync_begins(&self, file: u64) {
         let mut world = self.shared.world();
         let meets = world.syncing.contains(&file);

@@ -1,6 +1,7 @@
 //! The running hash of all simulation events, and their printed trace.
 
-/// The type of a traced event. The discriminants affect only the in-process hash, not any stored format.
+/// The type of a traced event. The discriminants affect only the in-process hash, not any stored
+/// format.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Kind {
     Spawn,
@@ -57,9 +58,17 @@ impl Trace {
         Trace { hash: fold(0xCBF2_9CE4_8422_2325, seed), events: 0, print }
     }
 
-    /// Adds an event to the simulation trace. `subject` identifies the affected task, connection or pool; `size` and `detail` describe
-    /// the event's data.
-    pub(crate) fn record(&mut self, now: u64, node: u32, kind: Kind, subject: u64, size: u64, detail: u64) {
+    /// Adds an event to the simulation trace. `subject` identifies the affected task, connection or
+    /// pool; `size` and `detail` describe the event's data.
+    pub(crate) fn record(
+        &mut self,
+        now: u64,
+        node: u32,
+        kind: Kind,
+        subject: u64,
+        size: u64,
+        detail: u64,
+    ) {
         self.events += 1;
         for word in [now, u64::from(node) << 8 | kind as u64, subject, size, detail] {
             self.hash = fold(self.hash, word);

@@ -43,10 +43,11 @@ pub struct SimConfig {
     pub slow_job_one_in: u64,
     /// The longest that a slow job takes.
     pub slow_job_delay: Duration,
-    /// A simulated I/O job pauses at one in this many disk modifications, and at every sync, so that other work can interleave with it.
-    /// With 0, jobs never pause.
+    /// A simulated I/O job pauses at one in this many disk modifications, and at every sync, so
+    /// that other work can interleave with it. With 0, jobs never pause.
     pub step_one_in: u64,
-    /// An injected bug: data written to a file during a sync is marked as synced, and no later sync persists it.
+    /// An injected bug: data written to a file during a sync is marked as synced, and no later sync
+    /// persists it.
     pub syncs_forget: bool,
     /// A bug injected into the nodes' code.
     pub planted: PlantedBug,
@@ -56,7 +57,8 @@ pub struct SimConfig {
     pub timer_delay: Duration,
     /// The wall clock at the start, in milliseconds since 1970.
     pub wall_clock_start_ms: i64,
-    /// [`crate::sim::Sim::run_until`] fails when the future has not ended after this much virtual time.
+    /// [`crate::sim::Sim::run_until`] fails when the future has not ended after this much virtual
+    /// time.
     pub time_limit: Duration,
 }
 
@@ -87,7 +89,8 @@ impl Default for SimConfig {
 pub(crate) struct SimNode {
     pub(crate) shared: Arc<Shared>,
     pub(crate) node: u32,
-    /// The node incarnation that this handle belongs to. Handles of earlier incarnations do nothing.
+    /// The node incarnation that this handle belongs to. Handles of earlier incarnations do
+    /// nothing.
     pub(crate) life: u32,
 }
 
@@ -132,8 +135,8 @@ pub(crate) type EventKey = (u64, u64);
 pub(crate) enum Event {
     /// A sleeping task's deadline has passed, so the simulation must wake the task.
     Timer { node: u32, waker: Waker },
-    /// A simulated I/O thread runs a job to completion. If jobs are run in interleaved steps, the job only starts now and needs
-    /// `time_left` to finish.
+    /// A simulated I/O thread runs a job to completion. If jobs are run in interleaved steps, the
+    /// job only starts now and needs `time_left` to finish.
     Job { pool: u64, job: Job, time_left: u64 },
     /// A paused job resumes.
     Step(Running),
@@ -219,7 +222,8 @@ pub(crate) struct World {
     pub(crate) workers: Vec<Worker>,
     /// Jobs that are blocked on a lock.
     pub(crate) at_locks: Vec<Running>,
-    /// Whether the task being polled has resumed paused I/O jobs, which may now be blocked on locks that the task holds.
+    /// Whether the task being polled has resumed paused I/O jobs, which may now be blocked on locks
+    /// that the task holds.
     pub(crate) hurried: bool,
     /// The hashes that identify the simulated files whose sync is in progress.
     pub(crate) syncing: Vec<u64>,
@@ -268,7 +272,8 @@ impl World {
 }
 
 impl SimNode {
-    /// Locks the simulation state. Returns `None` if the simulated process that owns this handle has ended.
+    /// Locks the simulation state. Returns `None` if the simulated process that owns this handle
+    /// has ended.
     pub(crate) fn alive(&self) -> Option<MutexGuard<'_, World>> {
         let mut world = self.shared.world();
         (world.node(self.node).life == self.life).then_some(world)
@@ -329,7 +334,8 @@ impl SimNode {
     /// Resolves simulated node names, `localhost` and literal addresses.
     pub(crate) fn resolve(&self, host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
         let world = self.shared.world();
-        let named = world.nodes.iter().position(|node| node.name == host).map(|node| node_ip(node as u32));
+        let named =
+            world.nodes.iter().position(|node| node.name == host).map(|node| node_ip(node as u32));
         let ip = match named {
             Some(ip) => Some(ip),
             None if host == "localhost" => Some(Ipv4Addr::LOCALHOST.into()),
@@ -337,7 +343,10 @@ impl SimNode {
         };
         match ip {
             Some(ip) => Ok(vec![SocketAddr::new(ip, port)]),
-            None => Err(io::Error::new(io::ErrorKind::NotFound, format!("resolve {host}: unknown name"))),
+            None => Err(io::Error::new(
+                io::ErrorKind::NotFound,
+                format!("resolve {host}: unknown name"),
+            )),
         }
     }
 

@@ -1,5 +1,6 @@
-//! A core's queue of tasks that other threads spawn or wake. One wake-up of the core handles the whole batch: waking a task from
-//! another thread costs a system call, but from its own core only a queue push.
+//! A core's queue of tasks that other threads spawn or wake. One wake-up of the core handles the
+//! whole batch: waking a task from another thread costs a system call, but from its own core only a
+//! queue push.
 
 use super::lock;
 use std::cell::RefCell;
@@ -14,8 +15,9 @@ thread_local! {
     static HOME: RefCell<Option<Arc<Mailbox>>> = const { RefCell::new(None) };
 }
 
-/// The queue through which other threads spawn and wake tasks on one core. It needs no size limit: tasks are spawned only for connections
-/// and node components, each wake-up belongs to a task, and both are already bounded at their source.
+/// The queue through which other threads spawn and wake tasks on one core. It needs no size limit:
+/// tasks are spawned only for connections and node components, each wake-up belongs to a task, and
+/// both are already bounded at their source.
 #[derive(Default)]
 pub(crate) struct Mailbox {
     state: Mutex<State>,
@@ -42,9 +44,12 @@ impl Mailbox {
     }
 
     fn is_here(&self) -> bool {
-        // Use `try_with`, because during thread exit tasks may still wake each other after the thread-local `HOME` is destroyed.
-        HOME.try_with(|home| home.borrow().as_ref().is_some_and(|home| std::ptr::eq(&raw const **home, self)))
-            .unwrap_or(false)
+        // Use `try_with`, because during thread exit tasks may still wake each other after the
+        // thread-local `HOME` is destroyed.
+        HOME.try_with(|home| {
+            home.borrow().as_ref().is_some_and(|home| std::ptr::eq(&raw const **home, self))
+        })
+        .unwrap_or(false)
     }
 
     /// Wakes a task of this core.
@@ -94,7 +99,8 @@ impl Mailbox {
         }
     }
 
-    /// Handles other threads' requests to spawn or wake tasks on this core, until the runtime stops.
+    /// Handles other threads' requests to spawn or wake tasks on this core, until the runtime
+    /// stops.
     pub(crate) async fn serve(&self) {
         let (mut arrivals, mut wakers) = (Vec::new(), Vec::new());
         loop {
@@ -104,7 +110,8 @@ impl Mailbox {
                     state.server = Some(context.waker().clone());
                     return Poll::Pending;
                 }
-                // Take the queued tasks and wakers by swapping them with the previously drained vectors, which reuses their allocations.
+                // Take the queued tasks and wakers by swapping them with the previously drained
+                // vectors, which reuses their allocations.
                 std::mem::swap(&mut arrivals, &mut state.arrivals);
                 std::mem::swap(&mut wakers, &mut state.wakers);
                 Poll::Ready(state.stopping)

@@ -2,8 +2,8 @@
 
 use super::permits::{Permit, Permits};
 
-/// A budget of bytes. Reservations are granted in FIFO order. One that exceeds the capacity waits until nothing is reserved and then
-/// holds the whole pool, which guarantees progress.
+/// A budget of bytes. Reservations are granted in FIFO order. One that exceeds the capacity waits
+/// until nothing is reserved and then holds the whole pool, which guarantees progress.
 #[derive(Clone, Debug)]
 pub struct MemoryPool {
     permits: Permits,
@@ -49,7 +49,8 @@ impl MemoryPool {
 }
 
 impl Reservation {
-    /// The requested size in bytes. A reservation larger than the pool holds only the pool's capacity.
+    /// The requested size in bytes. A reservation larger than the pool holds only the pool's
+    /// capacity.
     pub fn bytes(&self) -> u64 {
         self.bytes
     }

@@ -1,7 +1,9 @@
-//! Executor-independent channels, semaphores and notifications, built from wakers and briefly held locks.
+//! Executor-independent channels, semaphores and notifications, built from wakers and briefly held
+//! locks.
 //!
-//! Every type here is `Send` if its contents are, wakes in FIFO order, never loses a wake-up, and behaves the same on both runtime
-//! backends. No waker is called under a lock, so a waker may call back into the same object.
+//! Every type here is `Send` if its contents are, wakes in FIFO order, never loses a wake-up, and
+//! behaves the same on both runtime backends. No waker is called under a lock, so a waker may call
+//! back into the same object.
 
 use std::sync::{OnceLock, TryLockError};
 
@@ -29,7 +31,9 @@ pub mod oneshot {
 
 /// A bounded queue with many senders and one receiver.
 pub mod mpsc {
-    pub use super::mpsc_channel::{Receiver, SendError, Sender, TryRecvError, TrySendError, channel};
+    pub use super::mpsc_channel::{
+        Receiver, SendError, Sender, TryRecvError, TrySendError, channel,
+    };
 }
 
 /// A channel that holds the latest value and lets receivers wait for changes.
@@ -42,21 +46,26 @@ pub mod watch {
 #[error("the other end of the channel is gone")]
 pub struct Closed;
 
-/// A hook that [`lock`] calls when a mutex is already held. Its argument says whether this is a retry, and it returns true to retry or
-/// false to block. The simulation installs it before starting the first job that can be paused.
+/// A hook that [`lock`] calls when a mutex is already held. Its argument says whether this is a
+/// retry, and it returns true to retry or false to block. The simulation installs it before
+/// starting the first job that can be paused.
 pub(crate) static ON_CONTENTION: OnceLock<fn(bool) -> bool> = OnceLock::new();
 
-/// Locks a mutex and ignores poisoning, because a panic in another thread is a bug that ends the process anyway.
+/// Locks a mutex and ignores poisoning, because a panic in another thread is a bug that ends the
+/// process anyway.
 ///
-/// Use this `lock` function for every mutex that an I/O job holds while it changes or syncs files. The simulation can pause such a job,
-/// and on contention this function resumes the job instead of deadlocking.
+/// Use this `lock` function for every mutex that an I/O job holds while it changes or syncs files.
+/// The simulation can pause such a job, and on contention this function resumes the job instead of
+/// deadlocking.
 pub fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     let mut again = false;
     loop {
         match mutex.try_lock() {
             Ok(guard) => return guard,
             Err(TryLockError::Poisoned(guard)) => return guard.into_inner(),
-            Err(TryLockError::WouldBlock) if ON_CONTENTION.get().is_some_and(|give_way| give_way(again)) => {
+            Err(TryLockError::WouldBlock)
+                if ON_CONTENTION.get().is_some_and(|give_way| give_way(again)) =>
+            {
                 again = true
             }
             Err(TryLockError::WouldBlock) => {

@@ -51,10 +51,12 @@ pub enum TryRecvError {
     Closed,
 }
 
-/// Makes a queue of at most `capacity` values (at least one). Senders that wait are served in FIFO order.
+/// Makes a queue of at most `capacity` values (at least one). Senders that wait are served in FIFO
+/// order.
 pub fn channel<T>(capacity: usize) -> (Sender<T>, Receiver<T>) {
     let state = State { queue: VecDeque::new(), senders: 1, receiver_gone: false, waker: None };
-    let shared = Arc::new(Shared { slots: Permits::new(capacity.max(1) as u64), state: Mutex::new(state) });
+    let shared =
+        Arc::new(Shared { slots: Permits::new(capacity.max(1) as u64), state: Mutex::new(state) });
     (Sender { shared: shared.clone() }, Receiver { shared })
 }
 
@@ -76,7 +78,9 @@ impl<T> Sender<T> {
         if self.is_closed() {
             return Err(TrySendError::Closed(value));
         }
-        let Some(permit) = self.shared.slots.try_acquire(1) else { return Err(TrySendError::Full(value)) };
+        let Some(permit) = self.shared.slots.try_acquire(1) else {
+            return Err(TrySendError::Full(value));
+        };
         match self.push(value) {
             Ok(()) => {
                 permit.forget();
@@ -150,7 +154,11 @@ impl<T> Receiver<T> {
     pub fn try_recv(&mut self) -> Result<T, TryRecvError> {
         let mut state = lock(&self.shared.state);
         let Some(value) = state.queue.pop_front() else {
-            return Err(if state.senders == 0 { TryRecvError::Closed } else { TryRecvError::Empty });
+            return Err(if state.senders == 0 {
+                TryRecvError::Closed
+            } else {
+                TryRecvError::Empty
+            });
         };
         drop(state);
         self.shared.slots.restore(1);
@@ -164,7 +172,8 @@ impl<T> Drop for Receiver<T> {
         state.receiver_gone = true;
         let abandoned = std::mem::take(&mut state.queue);
         drop(state);
-        // Releasing the slots wakes the waiting senders. Each sees `receiver_gone` and passes its slot to the next.
+        // Releasing the slots wakes the waiting senders. Each sees `receiver_gone` and passes its
+        // slot to the next.
         self.shared.slots.restore(abandoned.len() as u64);
     }
 }

@@ -30,7 +30,8 @@ impl Notify {
         Notify::default()
     }
 
-    /// Wakes the longest-waiting task. If no task is waiting, stores the notification for the next waiter.
+    /// Wakes the longest-waiting task. If no task is waiting, stores the notification for the next
+    /// waiter.
     pub fn notify_one(&self) {
         let mut state = lock(&self.state);
         let waker = match state.waiters.pop_first() {
@@ -57,8 +58,8 @@ impl Notify {
         }
     }
 
-    /// Returns a future for the next notification. It receives any [`Notify::notify_waiters`] after this call, even before it is
-    /// polled.
+    /// Returns a future for the next notification. It receives any [`Notify::notify_waiters`] after
+    /// this call, even before it is polled.
     pub fn notified(&self) -> Notified<'_> {
         Notified { notify: self, generation: lock(&self.state).generation, id: None, done: false }
     }
@@ -107,9 +108,11 @@ impl Drop for Notified<'_> {
     fn drop(&mut self) {
         let (Some(id), false) = (self.id, self.done) else { return };
         let mut state = lock(&self.notify.state);
-        let woken_alone = state.waiters.remove(&id).is_none() && state.generation == self.generation;
+        let woken_alone =
+            state.waiters.remove(&id).is_none() && state.generation == self.generation;
         drop(state);
-        // If the dropped waiter received a `notify_one` wake-up and did not consume it, pass it to the next waiter.
+        // If the dropped waiter received a `notify_one` wake-up and did not consume it, pass it to
+        // the next waiter.
         if woken_alone {
             self.notify.notify_one();
         }

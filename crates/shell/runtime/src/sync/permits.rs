@@ -7,7 +7,8 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 
-/// A pool of `capacity` permits. A later request never overtakes an earlier one, however small it is.
+/// A pool of `capacity` permits. A later request never overtakes an earlier one, however small it
+/// is.
 #[derive(Clone)]
 pub struct Permits {
     shared: Arc<Shared>,
@@ -21,7 +22,8 @@ struct Shared {
 struct State {
     available: u64,
     next_id: u64,
-    /// The tasks waiting for permits, ordered by id. A waiter that is no longer in this queue has been granted its permits.
+    /// The tasks waiting for permits, ordered by id. A waiter that is no longer in this queue has
+    /// been granted its permits.
     waiters: VecDeque<Waiter>,
 }
 
@@ -32,7 +34,8 @@ struct Waiter {
 }
 
 impl State {
-    /// Grants permits to the waiters at the head of the queue while enough are free; returns their wakers.
+    /// Grants permits to the waiters at the head of the queue while enough are free; returns their
+    /// wakers.
     fn grant(&mut self) -> Vec<Wakeup> {
         let mut woken = Vec::new();
         while let Some(front) = self.waiters.front() {
@@ -54,8 +57,8 @@ impl Permits {
         Permits { shared: Arc::new(Shared { capacity, state: Mutex::new(state) }) }
     }
 
-    /// Waits for `count` permits. A request for more than the capacity waits for the whole pool and takes it, so it
-    /// makes progress when everything else has been returned.
+    /// Waits for `count` permits. A request for more than the capacity waits for the whole pool and
+    /// takes it, so it makes progress when everything else has been returned.
     pub fn acquire(&self, count: u64) -> Acquire {
         Acquire { pool: self.clone(), need: count.min(self.shared.capacity), id: None, done: false }
     }
@@ -117,14 +120,16 @@ impl Permit {
         }
     }
 
-    /// Drops the guard without releasing its permits. The caller must release them with [`Permits::restore`].
+    /// Drops the guard without releasing its permits. The caller must release them with
+    /// [`Permits::restore`].
     pub(crate) fn forget(mut self) {
         self.count = 0;
     }
 }
 
 impl Permits {
-    /// Returns `count` permits to the pool manually, for permits that are no longer tracked by a guard.
+    /// Returns `count` permits to the pool manually, for permits that are no longer tracked by a
+    /// guard.
     pub(crate) fn restore(&self, count: u64) {
         self.release(count);
     }
@@ -153,7 +158,9 @@ impl Future for Acquire {
         let this = &mut *self;
         let mut state = lock(&this.pool.shared.state);
         match this.id {
-            None if state.waiters.is_empty() && state.available >= this.need => state.available -= this.need,
+            None if state.waiters.is_empty() && state.available >= this.need => {
+                state.available -= this.need
+            }
             None => {
                 let id = state.next_id;
                 state.next_id += 1;

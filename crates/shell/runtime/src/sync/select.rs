@@ -24,7 +24,8 @@ pub enum Either3<A, B, C> {
     Third(C),
 }
 
-/// Waits for `a` or `b`; when both are ready `a` wins. The other is dropped; pass `Pin<&mut F>` to keep it.
+/// Waits for `a` or `b`; when both are ready `a` wins. The other is dropped; pass `Pin<&mut F>` to
+/// keep it.
 pub async fn select2<A: Future, B: Future>(a: A, b: B) -> Either<A::Output, B::Output> {
     let (mut a, mut b) = (pin!(a), pin!(b));
     poll_fn(|context| {

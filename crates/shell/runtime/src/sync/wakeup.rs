@@ -1,13 +1,16 @@
-//! A waker that records its task's core, so that wake-ups from other threads are batched into one system call.
+//! A waker that records its task's core, so that wake-ups from other threads are batched into one
+//! system call.
 
 use super::mailbox::Mailbox;
 use std::sync::Arc;
 use std::task::Waker;
 
-/// A task's waker and the mailbox of its core. It is created on the task's thread and can be used from any thread.
+/// A task's waker and the mailbox of its core. It is created on the task's thread and can be used
+/// from any thread.
 pub(crate) struct Wakeup {
     waker: Waker,
-    /// The core on which the task waits; `None` in the simulation and on threads outside the runtime.
+    /// The core on which the task waits; `None` in the simulation and on threads outside the
+    /// runtime.
     home: Option<Arc<Mailbox>>,
 }
 

@@ -70,7 +70,8 @@ impl<T> Drop for Sender<T> {
     fn drop(&mut self) {
         let mut state = lock(&self.shared);
         state.senders -= 1;
-        let waiters = if state.senders == 0 { std::mem::take(&mut state.waiters) } else { BTreeMap::new() };
+        let waiters =
+            if state.senders == 0 { std::mem::take(&mut state.waiters) } else { BTreeMap::new() };
         drop(state);
         waiters.into_values().flatten().for_each(Wakeup::wake);
     }

@@ -43,7 +43,8 @@ fn files_keep_what_is_written_where_it_is_written() {
         assert_eq!(file.read_at(&mut buffer, 0).unwrap(), 8);
         assert_eq!(&buffer[..8], b"\0\0\0he\0\0\0");
         file.sync_data().unwrap();
-        // A second handle opens the same file, and a deleted file stays accessible through its open handles.
+        // A second handle opens the same file, and a deleted file stays accessible through its open
+        // handles.
         assert_eq!(disk.open("f", OpenMode::Existing).unwrap().len().unwrap(), 8);
         disk.remove_file("f").unwrap();
         assert_eq!(file.len().unwrap(), 8);
@@ -148,12 +149,16 @@ fn a_directory_lock_excludes_a_java_record_lock() {
     on_real(move |runtime| {
         let lock = runtime.lock_dir(&root).unwrap();
         let attempt = || {
-            let file = std::fs::OpenOptions::new().read(true).write(true).open(root.join(".lock")).unwrap();
+            let file = std::fs::OpenOptions::new()
+                .read(true)
+                .write(true)
+                .open(root.join(".lock"))
+                .unwrap();
             fcntl_lock(&file, FlockOperation::NonBlockingLockExclusive)
         };
         assert!(attempt().is_err());
-        // The directory must still be locked after the first attempt closed its file: closing releases per-process locks, but not an open
-        // file description lock.
+        // The directory must still be locked after the first attempt closed its file: closing
+        // releases per-process locks, but not an open file description lock.
         assert!(attempt().is_err());
         drop(lock);
         assert!(attempt().is_ok());
@@ -173,7 +178,8 @@ fn the_page_cache_is_asked_before_reading() {
             assert!(runtime.is_cached(&*file, 4095, 2));
             assert!(runtime.is_cached(&*file, 0, 0));
             let mut buffer = vec![0; 10_000];
-            // Skip the check if `read_nowait` returns `None`, as it does on file systems without non-blocking reads.
+            // Skip the check if `read_nowait` returns `None`, as it does on file systems without
+            // non-blocking reads.
             if let Some(count) = runtime.read_nowait(&*file, &mut buffer, 295_000).unwrap() {
                 assert_eq!(count, 5_000);
                 assert!(buffer[..count].iter().all(|byte| *byte == 5));
@@ -216,16 +222,21 @@ fn what_was_dropped_from_the_page_cache_is_cold() {
                 return;
             }
             let mut byte = [0; 1];
-            let mut look = |position| file.read_at(&mut byte, position).map_err(|error| error.kind());
-            let look_at_once = || file.read_cached_at(&mut [0], 4 << 20).map_err(|error| error.kind());
-            // Try several times to get a page cache miss: the non-blocking read starts a disk read, which may complete before the call
-            // returns.
+            let mut look =
+                |position| file.read_at(&mut byte, position).map_err(|error| error.kind());
+            let look_at_once =
+                || file.read_cached_at(&mut [0], 4 << 20).map_err(|error| error.kind());
+            // Try several times to get a page cache miss: the non-blocking read starts a disk read,
+            // which may complete before the call returns.
             let is_cold = |_| real.drop_from_cache() && look_at_once() == Ok(None);
             assert!((0..10).any(is_cold), "no read has waited");
             assert_eq!(look(4 << 20), Ok(1), "others wait");
             assert_eq!(look_at_once(), Ok(Some(1)));
             assert!(runtime.is_cached(&*file, 4 << 20, 1));
-            assert!(!runtime.is_cached(&*file, 0, 8 << 20), "one hot page does not make the range hot");
+            assert!(
+                !runtime.is_cached(&*file, 0, 8 << 20),
+                "one hot page does not make the range hot"
+            );
         }
     });
 }
@@ -241,13 +252,19 @@ fn an_uncached_read_leaves_the_page_cache_as_it_is() {
             let file = disk.open("f", OpenMode::Create).unwrap();
             file.write_at(&contents, 0).unwrap();
             file.sync_data().unwrap();
-            let is_cold =
-                file.as_any().downcast_ref::<headwater_runtime::RealFile>().unwrap().drop_from_cache();
+            let is_cold = file
+                .as_any()
+                .downcast_ref::<headwater_runtime::RealFile>()
+                .unwrap()
+                .drop_from_cache();
             let uncached = disk.open_uncached("f").unwrap();
-            for (position, len) in [(0, 4_096), (5, 61), (4_000, 900_000), (1 << 20, 5_000), (2 << 20, 10)] {
+            for (position, len) in
+                [(0, 4_096), (5, 61), (4_000, 900_000), (1 << 20, 5_000), (2 << 20, 10)]
+            {
                 let mut buffer = vec![0; len];
                 let read = uncached.read_at(&mut buffer, position as u64).unwrap();
-                let expected = contents.get(position..contents.len().min(position + len)).unwrap_or_default();
+                let expected =
+                    contents.get(position..contents.len().min(position + len)).unwrap_or_default();
                 assert!(buffer[..read] == *expected, "{len} bytes at {position}");
             }
             assert!(!is_cold || !runtime.is_cached(&*file, 400_000, 400_000));
@@ -258,8 +275,8 @@ fn an_uncached_read_leaves_the_page_cache_as_it_is() {
 #[cfg(target_os = "linux")]
 #[test]
 fn a_failed_nonblocking_read_falls_back_to_a_blocking_read() {
-    // Emulate each way in which `preadv2` can fail. Linux 5.9 and 5.10 return 0 if the read would block; other systems lack non-blocking
-    // reads or fail them.
+    // Emulate each way in which `preadv2` can fail. Linux 5.9 and 5.10 return 0 if the read would
+    // block; other systems lack non-blocking reads or fail them.
     for errno in [0, libc::EIO, libc::EAGAIN, libc::EINVAL, libc::ENOSYS, libc::EOPNOTSUPP] {
         play(libc::SYS_preadv2, errno, || {
             let folder = TempDir::new("runtime");
@@ -270,16 +287,27 @@ fn a_failed_nonblocking_read_falls_back_to_a_blocking_read() {
                     file.write_at(&[5; 10_000], 0).unwrap();
                     let look = |position| {
                         let mut buffer = [0; 4_000];
-                        let count = file.read_at(&mut buffer, position).map_err(|error| error.kind())?;
+                        let count =
+                            file.read_at(&mut buffer, position).map_err(|error| error.kind())?;
                         assert!(buffer[..count].iter().all(|byte| *byte == 5));
                         Ok::<_, io::ErrorKind>(count)
                     };
                     for (position, expected) in [(0, 4_000), (8_000, 2_000), (10_000, 0)] {
                         let read = runtime.read_nowait(&*file, &mut [0; 4_000], position).unwrap();
-                        assert!(read.is_none_or(|count| count == expected), "{errno}, {position}: {read:?}");
+                        assert!(
+                            read.is_none_or(|count| count == expected),
+                            "{errno}, {position}: {read:?}"
+                        );
                         let seen = file.read_cached_at(&mut [0; 4_000], position).unwrap();
-                        assert!(seen.is_none_or(|seen| seen == expected), "{errno}, {position}: {seen:?}");
-                        assert_eq!(look(position), Ok(expected), "{errno}, {position}, with waiting");
+                        assert!(
+                            seen.is_none_or(|seen| seen == expected),
+                            "{errno}, {position}: {seen:?}"
+                        );
+                        assert_eq!(
+                            look(position),
+                            Ok(expected),
+                            "{errno}, {position}, with waiting"
+                        );
                     }
                 }
             });

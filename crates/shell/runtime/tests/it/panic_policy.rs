@@ -1,5 +1,5 @@
-//! Tests that a panic in a task or job aborts the process, unless the code is exempt and gets the panic as an error. Each case runs in a
-//! child process.
+//! Tests that a panic in a task or job aborts the process, unless the code is exempt and gets the
+//! panic as an error. Each case runs in a child process.
 
 use headwater_runtime::{RealConfig, RealGround, exempt, install_panic_policy};
 use std::process::{Command, Output};
@@ -13,18 +13,25 @@ fn child() {
     let Ok(case) = std::env::var(CASE) else { return };
     install_panic_policy();
     match case.as_str() {
-        "task" => RealGround::start(&RealConfig { data_cores: 1 }).unwrap().block_on(|runtime| async move {
-            runtime.spawn_on(0, "faulty", |_| async { panic!("a bug in a task") });
-            runtime.sleep(Duration::from_secs(60)).await;
-        }),
-        "pool" => RealGround::start(&RealConfig { data_cores: 1 }).unwrap().block_on(|runtime| async move {
-            let pool = runtime.io_pool("io", 1, 1).unwrap();
-            pool.run(|| panic!("a bug in a job")).await
-        }),
+        "task" => RealGround::start(&RealConfig { data_cores: 1 }).unwrap().block_on(
+            |runtime| async move {
+                runtime.spawn_on(0, "faulty", |_| async { panic!("a bug in a task") });
+                runtime.sleep(Duration::from_secs(60)).await;
+            },
+        ),
+        "pool" => RealGround::start(&RealConfig { data_cores: 1 }).unwrap().block_on(
+            |runtime| async move {
+                let pool = runtime.io_pool("io", 1, 1).unwrap();
+                pool.run(|| panic!("a bug in a job")).await
+            },
+        ),
         "exempt" => {
             let caught = exempt(|| panic!("a bug in decide")).unwrap_err();
             assert_eq!(caught.message, "a bug in decide");
-            assert_eq!(exempt(|| exempt(|| panic!("inner"))).unwrap().unwrap_err().message, "inner");
+            assert_eq!(
+                exempt(|| exempt(|| panic!("inner"))).unwrap().unwrap_err().message,
+                "inner"
+            );
             assert_eq!(exempt(|| 5), Ok(5));
             eprintln!("went on");
         }
@@ -42,8 +49,8 @@ fn run(case: &str) -> (Output, String) {
     let mut command = Command::new(program);
     command.args(["--exact", "panic_policy::child", "--nocapture"]).env(CASE, case);
     let output = command.output().unwrap();
-    let words =
-        String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr);
+    let words = String::from_utf8_lossy(&output.stdout).into_owned()
+        + &String::from_utf8_lossy(&output.stderr);
     (output, words)
 }
 

@@ -65,7 +65,9 @@ fn several_threads_work_at_once_and_lose_nothing() {
         let mut tasks = Vec::new();
         for number in 0..300_u64 {
             let pool = pool.clone();
-            tasks.push(runtime.spawn_local("caller", async move { pool.run(move || number * 2).await }));
+            tasks.push(
+                runtime.spawn_local("caller", async move { pool.run(move || number * 2).await }),
+            );
         }
         let mut sum = 0;
         for task in tasks {

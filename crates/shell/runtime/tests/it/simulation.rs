@@ -11,7 +11,8 @@ use std::time::Duration;
 const ROOT: &str = "/data";
 const PORT: u16 = 9092;
 
-/// A server that appends each 8-byte request to a file, syncs it on a pool, and responds with the length.
+/// A server that appends each 8-byte request to a file, syncs it on a pool, and responds with the
+/// length.
 async fn serve(runtime: Runtime, address: SocketAddr) {
     let root = Path::new(ROOT);
     runtime.create_root(root).unwrap();
@@ -29,7 +30,8 @@ async fn serve(runtime: Runtime, address: SocketAddr) {
             file.write_at(&request, end).unwrap();
             end += 8;
             let synced = file.clone();
-            // Sync before acknowledging. If the node crashes first, the sync has no effect and no acknowledgement is sent.
+            // Sync before acknowledging. If the node crashes first, the sync has no effect and no
+            // acknowledgement is sent.
             pool.run(move || synced.sync_data()).await.unwrap();
             if stream.write_all(&end.to_le_bytes()).await.is_err() {
                 break;
@@ -50,7 +52,8 @@ fn start_server(sim: &Sim, node: Node) {
     sim.start(node, |runtime| serve(runtime, address));
 }
 
-/// Appends while the server crashes repeatedly. Every acknowledged value must be at its acknowledged position.
+/// Appends while the server crashes repeatedly. Every acknowledged value must be at its
+/// acknowledged position.
 fn run_deaths(seed: u64, power: bool) -> u64 {
     // For odd seeds, let I/O jobs pause midway, so that a crash can also interrupt a sync.
     let step_one_in = seed % 2;
@@ -73,7 +76,8 @@ fn run_deaths(seed: u64, power: bool) -> u64 {
                     if power { killer.power_loss(server) } else { killer.kill(server) }
                 }
             });
-            let connection = client.timeout(Duration::from_millis(50), client.connect(address)).await;
+            let connection =
+                client.timeout(Duration::from_millis(50), client.connect(address)).await;
             if let Ok(Ok(stream)) = connection {
                 loop {
                     value += 1;
@@ -91,7 +95,11 @@ fn run_deaths(seed: u64, power: bool) -> u64 {
     let file = sim.disk(server, ROOT).open("log", OpenMode::Existing).unwrap();
     for (end, value) in acknowledged {
         let mut found = [0; 8];
-        assert_eq!(file.read_at(&mut found, end - 8).unwrap(), 8, "seed {seed}: acknowledged and gone");
+        assert_eq!(
+            file.read_at(&mut found, end - 8).unwrap(),
+            8,
+            "seed {seed}: acknowledged and gone"
+        );
         assert_eq!(u64::from_le_bytes(found), value, "seed {seed}");
     }
     sim.trace_hash()
@@ -113,7 +121,8 @@ fn equal_seeds_give_equal_traces_and_others_do_not() {
     }
 }
 
-/// Negative control for the durability tests: a simulated power loss must lose an unsynced write for at least one seed.
+/// Negative control for the durability tests: a simulated power loss must lose an unsynced write
+/// for at least one seed.
 #[test]
 fn what_was_not_synced_is_lost_sometimes() {
     let lost = (0..50).filter(|seed| {
@@ -158,7 +167,10 @@ fn a_kill_resets_connections_and_a_power_loss_does_not() {
                 assert!(read.is_err() && connect.is_err());
             } else {
                 assert_eq!(read.unwrap().unwrap_err().kind(), io::ErrorKind::ConnectionReset);
-                assert_eq!(connect.unwrap().err().unwrap().kind(), io::ErrorKind::ConnectionRefused);
+                assert_eq!(
+                    connect.unwrap().err().unwrap().kind(),
+                    io::ErrorKind::ConnectionRefused
+                );
             }
             // The restarted server rejects the old connection and accepts new ones.
             start_server(&world, server);
@@ -236,7 +248,10 @@ fn a_broken_connection_gives_a_prefix_and_then_nothing() {
             read
         });
         let expected = (0_u32..).flat_map(u32::to_be_bytes);
-        assert!(read.iter().copied().eq(expected.take(read.len())), "seed {seed}: bytes behind a hole");
+        assert!(
+            read.iter().copied().eq(expected.take(read.len())),
+            "seed {seed}: bytes behind a hole"
+        );
     }
 }
 
@@ -266,7 +281,8 @@ fn a_restart_resets_tasks_clock_and_locks() {
             sim.power_loss(node)
         }
         assert!(!sim.is_running(node));
-        // Check that the runtime handle of the crashed process can no longer access the node's disk.
+        // Check that the runtime handle of the crashed process can no longer access the node's
+        // disk.
         assert!(handle.disk(Path::new(ROOT)).is_err());
     }
     assert!(sim.elapsed() >= Duration::from_secs(30));
@@ -334,7 +350,8 @@ fn a_frozen_process_responds_later_and_a_link_can_be_cut_one_way() {
     let runtime = sim.start(client, |_| async {});
     sim.run_for(SECOND);
     sim.clone().run_until(async move {
-        let written = || sim.disk(server, ROOT).open("log", OpenMode::Existing).unwrap().len().unwrap();
+        let written =
+            || sim.disk(server, ROOT).open("log", OpenMode::Existing).unwrap().len().unwrap();
         sim.set_frozen(server, true);
         let stream = runtime.connect(sim.address(server, PORT)).await.unwrap();
         let mut answer = std::pin::pin!(append(&stream, 7));

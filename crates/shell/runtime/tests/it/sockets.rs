@@ -53,7 +53,10 @@ fn try_operations_never_wait() {
         let mut buffer = [0; 4];
         assert_eq!(server.try_read(&mut buffer).unwrap_err().kind(), io::ErrorKind::WouldBlock);
         client.writable().await.unwrap();
-        assert!(client.try_write_vectored(&[IoSlice::new(b"x"), IoSlice::new(b"y")], false).unwrap() > 0);
+        assert!(
+            client.try_write_vectored(&[IoSlice::new(b"x"), IoSlice::new(b"y")], false).unwrap()
+                > 0
+        );
         server.readable().await.unwrap();
         assert!(server.try_read(&mut buffer).unwrap() > 0);
         assert_eq!(buffer[0], b'x');
@@ -81,7 +84,11 @@ fn try_read_vec_appends_available_bytes_up_to_the_limit() {
                     assert_eq!((error.kind(), frame.len()), (io::ErrorKind::WouldBlock, before));
                     waited += 1;
                     // A reader that has drained the socket must be woken by later data.
-                    runtime.timeout(Duration::from_secs(10), server.readable()).await.unwrap().unwrap();
+                    runtime
+                        .timeout(Duration::from_secs(10), server.readable())
+                        .await
+                        .unwrap()
+                        .unwrap();
                 }
             }
         }
@@ -98,12 +105,13 @@ fn a_stalled_reader_blocks_the_writer() {
         let (client, server) = pair(&runtime).await;
         let chunk = vec![7_u8; 64 << 10];
         let mut sent = 0;
-        while let Ok(count) = runtime.timeout(Duration::from_millis(50), client.write(&chunk)).await {
+        while let Ok(count) = runtime.timeout(Duration::from_millis(50), client.write(&chunk)).await
+        {
             sent += count.unwrap();
             assert!(sent < 64 << 20, "no bound");
         }
-        // In one task, wait for the server to read and for the client to become writable. Reading frees buffer space, which unblocks the
-        // client.
+        // In one task, wait for the server to read and for the client to become writable. Reading
+        // frees buffer space, which unblocks the client.
         let mut buffer = vec![0; 64 << 10];
         let mut received = 0;
         while received < sent {
@@ -132,7 +140,10 @@ fn errors_name_the_address() {
         let error = runtime.connect(address).await.err().unwrap();
         assert_eq!(error.kind(), io::ErrorKind::ConnectionRefused);
         assert!(error.to_string().contains(&address.to_string()), "{error}");
-        assert_eq!(runtime.resolve("127.0.0.1", 5).await.unwrap(), ["127.0.0.1:5".parse().unwrap()]);
+        assert_eq!(
+            runtime.resolve("127.0.0.1", 5).await.unwrap(),
+            ["127.0.0.1:5".parse().unwrap()]
+        );
         assert!(!runtime.resolve("localhost", 5).await.unwrap().is_empty());
     });
 }
@@ -178,7 +189,8 @@ fn many_connections_carry_their_own_bytes() {
     });
 }
 
-/// Sends a header and a file range much larger than the socket's buffer; the reader checks every byte.
+/// Sends a header and a file range much larger than the socket's buffer; the reader checks every
+/// byte.
 async fn send_and_check(runtime: Runtime, disk: std::sync::Arc<dyn Disk>, size: usize) {
     let contents: Vec<u8> = (0..size).map(|at| (at * 31 + at / 251) as u8).collect();
     let file = disk.open("segment", OpenMode::CreateNew).unwrap();

@@ -1,4 +1,5 @@
-//! Tests that simulated I/O jobs, when they run one step at a time, interleave in an order that depends only on the seed.
+//! Tests that simulated I/O jobs, when they run one step at a time, interleave in an order that
+//! depends only on the seed.
 
 use headwater_runtime::sim::{Sim, SimConfig};
 use headwater_runtime::sync::lock;
@@ -18,7 +19,8 @@ fn ground(runtime: &Runtime) -> (Arc<dyn Disk>, IoPool) {
     (runtime.disk(Path::new(ROOT)).unwrap(), runtime.io_pool("io", 4, 100).unwrap())
 }
 
-/// Runs two concurrent I/O jobs that each write to their own file. Returns the order of their writes and the trace hash.
+/// Runs two concurrent I/O jobs that each write to their own file. Returns the order of their
+/// writes and the trace hash.
 fn race(seed: u64) -> (Vec<u8>, u64) {
     let sim = sim(seed);
     let node = sim.add_node("node", 1);

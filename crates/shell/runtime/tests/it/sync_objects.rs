@@ -100,8 +100,8 @@ fn a_grant_that_is_not_used_goes_to_the_next() {
         yield_now().await;
         yield_now().await;
         assert_eq!(pool.waiting(), 2);
-        // Free the pool, which grants the first waiter's reservation, and abort that task before it runs. The reservation must pass to
-        // the second waiter.
+        // Free the pool, which grants the first waiter's reservation, and abort that task before it
+        // runs. The reservation must pass to the second waiter.
         drop(all);
         tasks[0].abort();
         let [_, second] = <[_; 2]>::try_from(tasks).unwrap();
@@ -116,7 +116,8 @@ fn a_notification_is_kept_for_the_next_and_passed_on_when_unused() {
         let notify = Rc::new(Notify::new());
         notify.notify_one();
         notify.notified().await;
-        // `notify_waiters` must also complete a future that was created before the call but has not been polled yet.
+        // `notify_waiters` must also complete a future that was created before the call but has not
+        // been polled yet.
         let early = notify.notified();
         notify.notify_waiters();
         early.await;
@@ -187,7 +188,8 @@ fn e3_an_oversized_reservation_progresses_when_the_pool_is_empty() {
             }));
             yield_now().await;
         }
-        // No reservation is granted yet: 40 bytes are free, but the oversized one is first in the queue and blocks the others.
+        // No reservation is granted yet: 40 bytes are free, but the oversized one is first in the
+        // queue and blocks the others.
         assert!(order.borrow().is_empty());
         assert_eq!(pool.waiting(), 3);
         assert!(pool.try_reserve(1).is_none());
@@ -201,7 +203,8 @@ fn e3_an_oversized_reservation_progresses_when_the_pool_is_empty() {
         let mut reservation = pool.try_reserve(100).unwrap();
         reservation.shrink(30);
         assert_eq!(pool.available(), 70);
-        // Check that a waiting reservation that is cancelled, here by a timeout, no longer blocks later reservations.
+        // Check that a waiting reservation that is cancelled, here by a timeout, no longer blocks
+        // later reservations.
         assert!(runtime.timeout(Duration::from_millis(5), pool.reserve(90)).await.is_err());
         assert!(pool.try_reserve(70).is_some());
     });

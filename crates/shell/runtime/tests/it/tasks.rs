@@ -33,7 +33,8 @@ fn sleeps_end_in_order_and_not_too_early() {
 
 #[test]
 fn a_sleep_never_ends_before_now_reaches_its_deadline() {
-    // Start many runtimes: if timers and `now()` used different clocks, the skew between them would depend on scheduling during startup.
+    // Start many runtimes: if timers and `now()` used different clocks, the skew between them would
+    // depend on scheduling during startup.
     for _ in 0..100 {
         let ground = RealGround::start(&RealConfig { data_cores: 0 }).unwrap();
         ground.block_on(|runtime| async move {
@@ -94,7 +95,9 @@ fn tasks_of_one_core_start_in_the_order_of_spawning() {
         let mut handles = Vec::new();
         for number in 0..50 {
             let order = order.clone();
-            handles.push(runtime.spawn_local("member", async move { order.borrow_mut().push(number) }));
+            handles.push(
+                runtime.spawn_local("member", async move { order.borrow_mut().push(number) }),
+            );
         }
         for handle in handles {
             handle.await.unwrap();
@@ -170,7 +173,10 @@ fn the_real_backend_drops_all_tasks_at_shutdown() {
             runtime.sleep(MS * 5).await;
         }
     });
-    assert!(flags.iter().all(|flag| std::sync::Arc::strong_count(flag) <= 2), "a task outlived its ground");
+    assert!(
+        flags.iter().all(|flag| std::sync::Arc::strong_count(flag) <= 2),
+        "a task outlived its ground"
+    );
 }
 
 #[test]
@@ -180,7 +186,8 @@ fn clocks_advance_and_random_values_differ() {
         runtime.sleep(MS * 20).await;
         let moved = (runtime.now() - tick).as_millis() as i64;
         assert!(moved >= 20);
-        // Allow 50 ms between the wall clock and the monotonic clock, because the wall clock may be adjusted during the sleep.
+        // Allow 50 ms between the wall clock and the monotonic clock, because the wall clock may be
+        // adjusted during the sleep.
         assert!((runtime.wall_clock_ms() - wall - moved).abs() < 50);
         assert_ne!(runtime.random_u64(), runtime.random_u64());
         let mut secret = [0; 33];

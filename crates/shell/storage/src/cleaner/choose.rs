@@ -1,5 +1,5 @@
-//! Selects the next log to compact (`LogCleanerManager.grabFilthiestCompactedLog`): the one with the highest dirty ratio, among those
-//! that are dirty enough or exceed `max.compaction.lag.ms`.
+//! Selects the next log to compact (`LogCleanerManager.grabFilthiestCompactedLog`): the one with
+//! the highest dirty ratio, among those that are dirty enough or exceed `max.compaction.lag.ms`.
 
 use std::sync::Arc;
 
@@ -32,15 +32,22 @@ pub(super) async fn next(storage: &Arc<Storage>) -> Option<SelectedLog> {
             .map(|(partition, _)| partition)
             .collect();
         let (on_disk, storage_of_job) = (Arc::clone(&directory), Arc::clone(storage));
-        let ranges = directory.background.run(move || look(&storage_of_job, &on_disk, here, now_ms)).await;
+        let ranges =
+            directory.background.run(move || look(&storage_of_job, &on_disk, here, now_ms)).await;
         for (partition, range, terms) in ranges {
             most_dirty = range.dirty_ratio().max(most_dirty);
             longest_ms = range.overdue_ms.max(longest_ms);
             let due = partition.min_cleanable_ratio().is_some_and(|ratio| range.is_due(ratio));
-            let dirtier = best.as_ref().is_none_or(|best| range.dirty_ratio() > best.range.dirty_ratio());
+            let dirtier =
+                best.as_ref().is_none_or(|best| range.dirty_ratio() > best.range.dirty_ratio());
             if due && dirtier {
-                best =
-                    Some(SelectedLog { partition, directory: Arc::clone(&directory), range, terms, now_ms });
+                best = Some(SelectedLog {
+                    partition,
+                    directory: Arc::clone(&directory),
+                    range,
+                    terms,
+                    now_ms,
+                });
             }
         }
     }
@@ -51,7 +58,8 @@ pub(super) async fn next(storage: &Arc<Storage>) -> Option<SelectedLog> {
     best
 }
 
-/// The compacted partitions that are not being cleaned or moved and are not uncleanable, with their log directories.
+/// The compacted partitions that are not being cleaned or moved and are not uncleanable, with their
+/// log directories.
 pub(super) fn candidates(storage: &Storage) -> Vec<(Arc<Partition>, Arc<LogDirectory>)> {
     let mut partitions = storage.partitions.all();
     partitions.retain(|partition| partition.min_cleanable_ratio().is_some());
@@ -67,9 +75,10 @@ pub(super) fn candidates(storage: &Storage) -> Vec<(Arc<Partition>, Arc<LogDirec
         }
     }
     partitions.retain(|partition| {
-        let aside =
-            state.in_progress.contains(&partition.id) || state.uncleanable.contains_key(&partition.id);
-        // Skip logs that are being moved: a copy made during compaction could get an old value but not its tombstone.
+        let aside = state.in_progress.contains(&partition.id)
+            || state.uncleanable.contains_key(&partition.id);
+        // Skip logs that are being moved: a copy made during compaction could get an old value but
+        // not its tombstone.
         !aside && storage.moves.of(partition).is_none()
     });
     let placed = partitions.into_iter().map(|partition| {
@@ -105,20 +114,29 @@ fn look(
 }
 
 /// Resets an out-of-range cleaner checkpoint to the start of the next compaction.
-fn reset_checkpoint(directory: &LogDirectory, partition: &Partition, range: &Cleanable, why: Reset) {
+fn reset_checkpoint(
+    directory: &LogDirectory,
+    partition: &Partition,
+    range: &Cleanable,
+    why: Reset,
+) {
     let (name, start) = (&partition.name, range.first_dirty);
     match why {
         Reset::BeforeStart if partition.is_deleted_from() => {}
         Reset::BeforeStart => tracing::warn!(
             partition = %name,
-            "Resetting first dirty offset to log start offset {start} since the checkpointed offset is invalid."
+            "Resetting first dirty offset to log start offset {start} since the checkpointed \
+             offset is invalid."
         ),
         Reset::BehindEnd => tracing::warn!(
             partition = %name,
-            "The last checkpoint dirty offset is larger than the log end offset. Resetting to the log start offset {start}."
+            "The last checkpoint dirty offset is larger than the log end offset. Resetting to the \
+             log start offset {start}."
         ),
     }
-    if let Err(error) = directory.checkpoints.write_cleaner_offset(&*directory.disk, partition, Some(start)) {
+    if let Err(error) =
+        directory.checkpoints.write_cleaner_offset(&*directory.disk, partition, Some(start))
+    {
         directory.checkpoint_failed(&error, "the cleaner's checkpoint");
     }
 }

@@ -1,20 +1,22 @@
-//! Background compaction (`LogCleaner`): repeatedly selects the dirtiest log and compacts it in chunks on its directory's I/O threads.
+//! Background compaction (`LogCleaner`): repeatedly selects the dirtiest log and compacts it in
+//! chunks on its directory's I/O threads.
 //!
 //! ```text
 //! choose.rs    selects the next log and its cleanable range
 //! work.rs      one compaction from its beginning to its checkpoint
 //! ```
 //!
-//! The configuration is read for each selection, so every `log.cleaner.` setting may change at any time. A compaction holds no lock
-//! between chunks, and aborts if its partition is closed, deleted, truncated or reconfigured. Those operations wait for the current
-//! chunk ([`Partition::reshaping`]), so the compaction changes nothing after their response is sent.
+//! The configuration is read for each selection, so every `log.cleaner.` setting may change at any
+//! time. A compaction holds no lock between chunks, and aborts if its partition is closed, deleted,
+//! truncated or reconfigured. Those operations wait for the current chunk
+//! ([`Partition::reshaping`]), so the compaction changes nothing after their response is sent.
 //!
 //! [`Partition::reshaping`]: crate::partition::Partition::reshaping
 //!
 //! After each round, retention by time, size and log start offset is applied to the compacted logs.
 //!
-//! A log whose contents cannot be compacted is marked uncleanable until a restart or its repair, and the reason is logged once. Other
-//! logs are unaffected.
+//! A log whose contents cannot be compacted is marked uncleanable until a restart or its repair,
+//! and the reason is logged once. Other logs are unaffected.
 
 mod choose;
 mod work;
@@ -34,7 +36,8 @@ use crate::{Storage, housekeeping};
 pub struct CleanerGauges {
     /// The highest dirty ratio of any log, in percent.
     pub max_dirty_percent: u32,
-    /// When the cleaner last searched for a log to compact, in wall-clock milliseconds; 0 for never.
+    /// When the cleaner last searched for a log to compact, in wall-clock milliseconds; 0 for
+    /// never.
     pub last_run_ms: i64,
     /// Offset map utilization of the last compaction, in percent.
     pub max_buffer_utilization_percent: u32,
@@ -89,11 +92,13 @@ impl Cleaner {
     }
 }
 
-/// Applies retention to compacted logs, so that expired segments are not compacted repeatedly until the next regular retention check.
+/// Applies retention to compacted logs, so that expired segments are not compacted repeatedly until
+/// the next regular retention check.
 async fn retain(storage: &Arc<Storage>) {
     for directory in storage.data.all() {
         let placed = choose::candidates(storage).into_iter();
-        let here = placed.filter(|(_, its)| Arc::ptr_eq(its, directory)).map(|(partition, _)| partition);
+        let here =
+            placed.filter(|(_, its)| Arc::ptr_eq(its, directory)).map(|(partition, _)| partition);
         housekeeping::retain(storage, directory, here.collect()).await;
     }
 }
@@ -114,8 +119,12 @@ pub(crate) async fn run(storage: Arc<Storage>) {
                 runtime.spawn_detached("compact a log", async move {
                     let again = work::compact(&storage, chosen, hash_key).await;
                     if !again {
-                        // Back off after a compaction that failed or made no progress, because an immediate retry would end the same way.
-                        storage.runtime.sleep(Duration::from_millis(config.backoff_ms.max(1))).await;
+                        // Back off after a compaction that failed or made no progress, because an
+                        // immediate retry would end the same way.
+                        storage
+                            .runtime
+                            .sleep(Duration::from_millis(config.backoff_ms.max(1)))
+                            .await;
                     }
                     storage.cleaner.state().in_progress.remove(&id);
                     storage.cleaner.ended.notify_one();

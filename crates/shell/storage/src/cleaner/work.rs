@@ -18,20 +18,26 @@ const MIN_IO_BYTES: usize = 4 << 10;
 /// The state of a running compaction, passed from one I/O job to the next.
 struct CompactionJob {
     compaction: Compaction,
-    /// The files of the segments that this compaction has replaced, which are still to be scheduled for deletion.
+    /// The files of the segments that this compaction has replaced, which are still to be scheduled
+    /// for deletion.
     old: Vec<String>,
 }
 
-/// Compacts a log. Returns false if it failed or made no progress, and should not be retried immediately.
-pub(super) async fn compact(storage: &Arc<Storage>, chosen: SelectedLog, hash_key: [u64; 2]) -> bool {
+/// Compacts a log. Returns false if it failed or made no progress, and should not be retried
+/// immediately.
+pub(super) async fn compact(
+    storage: &Arc<Storage>,
+    chosen: SelectedLog,
+    hash_key: [u64; 2],
+) -> bool {
     let began = storage.runtime.now();
     let (partition, directory) = (Arc::clone(&chosen.partition), Arc::clone(&chosen.directory));
     match run_compaction(storage, &chosen, hash_key).await {
         Ok(outcome) => {
             let seconds = storage.runtime.now().since(began).as_secs();
             say(storage, &chosen, &outcome, seconds);
-            // Allow another compaction immediately only if the first dirty offset advanced. It never does if the offset map cannot hold a
-            // single key.
+            // Allow another compaction immediately only if the first dirty offset advanced. It
+            // never does if the offset map cannot hold a single key.
             outcome.first_dirty > chosen.range.first_dirty
         }
         Err(error) => {
@@ -52,14 +58,16 @@ async fn run_compaction(
     let config = storage.config().cleaner();
     let share = |bytes: u64| bytes / config.threads.max(1) as u64;
     let slots = share(config.dedupe_buffer_size).min(i32::MAX as u64) as usize / BYTES_PER_ENTRY;
-    let io_bytes = usize::try_from(share(config.io_buffer_size) / 2).unwrap_or(usize::MAX).max(MIN_IO_BYTES);
+    let io_bytes =
+        usize::try_from(share(config.io_buffer_size) / 2).unwrap_or(usize::MAX).max(MIN_IO_BYTES);
     let limits = CompactionLimits { slots, load_factor: config.load_factor, io_bytes, hash_key };
-    let (log, on_disk, storage_of_job) = (Arc::clone(partition), Arc::clone(directory), Arc::clone(storage));
+    let (log, on_disk, storage_of_job) =
+        (Arc::clone(partition), Arc::clone(directory), Arc::clone(storage));
     let mut under = directory
         .background
         .run(move || {
-            // Checkpoint the recovery point first if it is too low. Startup recovery uses the checkpointed value, so compaction may
-            // replace only segments below it.
+            // Checkpoint the recovery point first if it is too low. Startup recovery uses the
+            // checkpointed value, so compaction may replace only segments below it.
             if on_disk.checkpoints.recovery_point(&log.name) < range.first_uncleanable {
                 housekeeping::checkpoint(&storage_of_job, &on_disk);
             }
@@ -93,7 +101,11 @@ async fn run_compaction(
         remove_later(storage, chosen, std::mem::take(&mut under.old));
         match step? {
             Step::Moved(bytes) => {
-                storage.cleaner.throttle.moved(&storage.runtime, bytes, || Some(rate()), || false).await;
+                storage
+                    .cleaner
+                    .throttle
+                    .moved(&storage.runtime, bytes, || Some(rate()), || false)
+                    .await;
             }
             Step::Over(outcome) => {
                 let (log, on_disk) = (Arc::clone(partition), Arc::clone(directory));
@@ -109,10 +121,13 @@ async fn run_compaction(
     }
 }
 
-/// The error for a compaction that would use the disk reserve, which is kept for operations that free space.
+/// The error for a compaction that would use the disk reserve, which is kept for operations that
+/// free space.
 fn no_room(partition: &Partition) -> LogError {
-    let source =
-        std::io::Error::new(std::io::ErrorKind::StorageFull, "what is left of the disk is a reserve");
+    let source = std::io::Error::new(
+        std::io::ErrorKind::StorageFull,
+        "what is left of the disk is a reserve",
+    );
     LogError::Io { path: partition.name.to_string(), source }
 }
 
@@ -126,7 +141,8 @@ fn remove_later(storage: &Storage, chosen: &SelectedLog, paths: Vec<String>) {
     storage.runtime.spawn_detached("delete replaced segments", async move {
         directory.delay_deletion(&runtime, delay).await;
         let disk = Arc::clone(&directory.disk);
-        // Ignore errors: any remaining file is removed with its partition directory or at the next startup.
+        // Ignore errors: any remaining file is removed with its partition directory or at the next
+        // startup.
         let remove = move || paths.iter().for_each(|path| drop(disk.remove_file(path)));
         directory.background.run(remove).await;
     });
@@ -138,24 +154,37 @@ fn is_in_directory(partition: &Partition, directory: &LogDirectory) -> bool {
 }
 
 /// Handles a failed compaction. Runs on an I/O thread.
-pub(super) fn failed(storage: &Storage, directory: &LogDirectory, partition: &Partition, error: &LogError) {
+pub(super) fn failed(
+    storage: &Storage,
+    directory: &LogDirectory,
+    partition: &Partition,
+    error: &LogError,
+) {
     if partition.standing().is_none() || directory.failure().is_some() {
-        // Ignore the compaction error: it is expected if the partition was deleted or is offline, or the node is shutting down.
+        // Ignore the compaction error: it is expected if the partition was deleted or is offline,
+        // or the node is shutting down.
         return;
     }
     match error {
-        // Treat the error as a cancellation and not a disk failure, because a move between log directories can remove files during
-        // compaction.
+        // Treat the error as a cancellation and not a disk failure, because a move between log
+        // directories can remove files during compaction.
         _ if storage.moves.of(partition).is_some() || !is_in_directory(partition, directory) => {
-            tracing::info!(partition = %partition.name, "compaction cancelled: the log was moved meanwhile");
+            tracing::info!(
+                partition = %partition.name, "compaction cancelled: the log was moved meanwhile"
+            );
         }
         LogError::Replaced(_) => {
-            tracing::info!(partition = %partition.name, "compaction cancelled: the log or its configuration changed meanwhile");
+            tracing::info!(
+                partition = %partition.name,
+                "compaction cancelled: the log or its configuration changed meanwhile"
+            );
         }
         LogError::Io { .. } => {
             directory.checkpoint_failed(error, &format!("compaction of {}", partition.name));
         }
-        LogError::Poisoned(_) => directory.fail(&format!("compaction of {} failed: {error}", partition.name)),
+        LogError::Poisoned(_) => {
+            directory.fail(&format!("compaction of {} failed: {error}", partition.name))
+        }
         LogError::Corrupt { .. } | LogError::Damaged(_) | LogError::InconsistentTopicId { .. } => {
             tracing::warn!(
                 partition = %partition.name, dir = %directory.path, %error,

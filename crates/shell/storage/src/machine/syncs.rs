@@ -1,8 +1,9 @@
 //! Adapts the number of concurrent syncs to the disk.
 //!
-//! A disk that handles syncs in parallel gets the maximum. A disk that serializes them, or a file system that commits its journal for
-//! each, gets few: appends that wait meanwhile share the next sync, so fewer syncs are needed in total. The two are distinguished by
-//! whether the sync time per byte grows with concurrency.
+//! A disk that handles syncs in parallel gets the maximum. A disk that serializes them, or a file
+//! system that commits its journal for each, gets few: appends that wait meanwhile share the next
+//! sync, so fewer syncs are needed in total. The two are distinguished by whether the sync time per
+//! byte grows with concurrency.
 
 use std::time::Duration;
 
@@ -13,18 +14,21 @@ pub const MOST: usize = 12;
 const FIRST: u32 = 64;
 /// The weight of a new sample in the moving averages.
 const WEIGHT: f64 = 1.0 / 512.0;
-/// The minimum variance in the number of concurrent syncs that is needed to estimate how concurrency affects sync latency.
+/// The minimum variance in the number of concurrent syncs that is needed to estimate how
+/// concurrency affects sync latency.
 const DIFFERENT: f64 = 0.02;
-/// The threshold for classifying a disk as one that runs syncs serially: the logarithm of its sync latency grows by more than this per
-/// additional concurrent sync.
+/// The threshold for classifying a disk as one that runs syncs serially: the logarithm of its sync
+/// latency grows by more than this per additional concurrent sync.
 const LONGER: f64 = 0.1;
-/// The threshold for treating a disk as able to run syncs in parallel again: one more concurrent sync must raise the logarithm of the
-/// sync duration by less than this. For an increase between this and `LONGER`, the disk keeps its current classification.
+/// The threshold for treating a disk as able to run syncs in parallel again: one more concurrent
+/// sync must raise the logarithm of the sync duration by less than this. For an increase between
+/// this and `LONGER`, the disk keeps its current classification.
 const NOT_LONGER: f64 = 0.05;
 /// The fixed cost of a sync on a typical disk, as an equivalent number of bytes.
 const FIXED_BYTES: u64 = 64 << 10;
 
-/// Moving statistics of a disk's syncs: their concurrency, and the logarithm of their time per byte.
+/// Moving statistics of a disk's syncs: their concurrency, and the logarithm of their time per
+/// byte.
 #[derive(Debug, Default)]
 pub struct Syncs {
     seen: u32,
@@ -36,8 +40,9 @@ pub struct Syncs {
 }
 
 impl Syncs {
-    /// Records the duration of a sync that started as one of `count` concurrent syncs. Returns whether this changes the estimate of
-    /// whether the disk processes syncs in parallel or one at a time.
+    /// Records the duration of a sync that started as one of `count` concurrent syncs. Returns
+    /// whether this changes the estimate of whether the disk processes syncs in parallel or one at
+    /// a time.
     pub fn note(&mut self, count: usize, bytes: u64, took: Duration) -> bool {
         self.seen = self.seen.saturating_add(1);
         let weight = WEIGHT.max(1.0 / f64::from(self.seen));
@@ -67,16 +72,19 @@ impl Syncs {
 mod tests {
     use super::*;
 
-    /// Feeds simulated fsync latencies to the concurrency estimator `syncs`. Each round writes 600 KB with up to six concurrent fsyncs,
-    /// within the current limit. `time` maps the concurrency to a base latency in milliseconds. An fsync takes that long, plus the same
-    /// again per 64 KB.
+    /// Feeds simulated fsync latencies to the concurrency estimator `syncs`. Each round writes 600
+    /// KB with up to six concurrent fsyncs, within the current limit. `time` maps the concurrency
+    /// to a base latency in milliseconds. An fsync takes that long, plus the same again per 64 KB.
     fn run(syncs: &mut Syncs, rounds: u64, time: fn(f64) -> f64) {
         let mut state = 7u64;
         for _ in 0..rounds {
-            state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            state = state
+                .wrapping_mul(6_364_136_223_846_793_005)
+                .wrapping_add(1_442_695_040_888_963_407);
             let count = 1 + (state >> 33) as usize % syncs.most(4).min(6);
             // One sync in sixteen takes twenty times as long; the others vary by up to 50%.
-            let noise = if state >> 60 == 0 { 20.0 } else { 1.0 + (state >> 40 & 0xff) as f64 / 512.0 };
+            let noise =
+                if state >> 60 == 0 { 20.0 } else { 1.0 + (state >> 40 & 0xff) as f64 / 512.0 };
             let bytes = 600_000 / count as u64;
             let took = time(count as f64) * noise * (1.0 + bytes as f64 / 65_536.0);
             syncs.note(count, bytes, Duration::from_secs_f64(took / 1e3));

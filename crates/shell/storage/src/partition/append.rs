@@ -1,9 +1,11 @@
 //! Appends producer batches to a partition.
 //!
-//! A batch is validated without the partition's lock (size, CRC, records), then written under it (sequence, offsets, one write). In a
-//! healthy directory both run on the connection's thread. In a slow one the append is queued for an I/O thread. While the queue is not
-//! empty, later appends join it, so arrival order is always preserved. An append of a bulk request (see [`DeferredAppends`]) is also
-//! queued if it must open files first: doing that for thousands of partitions would block all connections of the thread.
+//! A batch is validated without the partition's lock (size, CRC, records), then written under it
+//! (sequence, offsets, one write). In a healthy directory both run on the connection's thread. In a
+//! slow one the append is queued for an I/O thread. While the queue is not empty, later appends
+//! join it, so arrival order is always preserved. An append of a bulk request (see
+//! [`DeferredAppends`]) is also queued if it must open files first: doing that for thousands of
+//! partitions would block all connections of the thread.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -42,7 +44,8 @@ pub enum Acks {
 #[derive(Clone, Copy, Debug)]
 struct AppendOptions {
     acks: Acks,
-    /// Whether the Produce request has batches for many partitions, which gives it a lower priority than small requests.
+    /// Whether the Produce request has batches for many partitions, which gives it a lower priority
+    /// than small requests.
     bulk: bool,
     origin: Origin,
     /// Whether the batches are for a `headwater.copy` topic, and so keep their original offsets.
@@ -58,7 +61,8 @@ struct AppendOptions {
 pub struct ProduceOptions<'a> {
     /// The verification guard, if the batch's transaction was verified with the coordinator.
     pub verification: Option<Verification>,
-    /// For a Produce request with many partitions: the list of partitions whose queued appends have yet to be submitted to an I/O thread.
+    /// For a Produce request with many partitions: the list of partitions whose queued appends have
+    /// yet to be submitted to an I/O thread.
     pub deferred: Option<&'a mut DeferredAppends>,
     /// The kind of caller that waits for the commit.
     pub waiter: Waiter,
@@ -69,7 +73,8 @@ pub struct ProduceOptions<'a> {
 pub struct DeferredAppends(Vec<Arc<Partition>>);
 
 impl DeferredAppends {
-    /// Runs the queued appends on one I/O thread, so that a single request never occupies all threads.
+    /// Runs the queued appends on one I/O thread, so that a single request never occupies all
+    /// threads.
     pub fn run(self, runtime: &Runtime) {
         let Some(first) = self.0.first() else { return };
         let (io, runtime) = (first.directory().io.clone(), runtime.clone());
@@ -88,7 +93,8 @@ pub struct Appended {
     pub log_append_time_ms: i64,
     /// First offset that the log still has.
     pub log_start_offset: Offset,
-    /// Completes when the batch is committed. `None` if it already is, or if the producer does not wait for the commit.
+    /// Completes when the batch is committed. `None` if it already is, or if the producer does not
+    /// wait for the commit.
     pub commit: Option<oneshot::Receiver<Committed>>,
 }
 
@@ -106,7 +112,8 @@ pub struct Refused {
 }
 
 impl Refused {
-    /// Creates an append rejection that has only an error code, without a message or per-record errors.
+    /// Creates an append rejection that has only an error code, without a message or per-record
+    /// errors.
     #[must_use]
     pub fn code(code: ErrorCode) -> Self {
         Self { code, message: None, records: Vec::new(), log_start_offset: Offset::NONE }
@@ -116,7 +123,8 @@ impl Refused {
         Self { message: Some(message), ..Self::code(code) }
     }
 
-    /// Adds the log start offset to an append error, except for the error codes with which Apache Kafka omits it.
+    /// Adds the log start offset to an append error, except for the error codes with which Apache
+    /// Kafka omits it.
     fn at(self, log_start_offset: Offset) -> Self {
         match self.code {
             ErrorCode::CorruptMessage
@@ -165,8 +173,8 @@ impl PendingAppend {
         }
     }
 
-    /// Waits until the batch is appended to the log. If the producer requires it, also waits until the batch is committed, but not beyond
-    /// `deadline`.
+    /// Waits until the batch is appended to the log. If the producer requires it, also waits until
+    /// the batch is committed, but not beyond `deadline`.
     ///
     /// # Errors
     /// The append or commit error; REQUEST_TIMED_OUT at the deadline.
@@ -193,7 +201,8 @@ struct QueuedAppend {
 #[derive(Default)]
 pub(super) struct AppendQueue {
     waiting: VecDeque<QueuedAppend>,
-    /// Whether new appends must be queued: an I/O thread is processing the queue or is scheduled to, or appends are paused.
+    /// Whether new appends must be queued: an I/O thread is processing the queue or is scheduled
+    /// to, or appends are paused.
     pub(super) worker_running: bool,
 }
 
@@ -203,8 +212,9 @@ thread_local! {
 }
 
 impl Partition {
-    /// Appends one partition's records from a Produce request of `version`. Writes offsets, the leader epoch and any log append time
-    /// into `request` in place. A bulk request must then call [`DeferredAppends::run`] for its queued appends.
+    /// Appends one partition's records from a Produce request of `version`. Writes offsets, the
+    /// leader epoch and any log append time into `request` in place. A bulk request must then call
+    /// [`DeferredAppends::run`] for its queued appends.
     pub fn append(
         self: &Arc<Self>,
         runtime: &Runtime,
@@ -217,7 +227,12 @@ impl Partition {
         let now_ms = runtime.wall_clock_ms();
         let rules = settings.rules(&self.name, version, now_ms);
         let checked = SCRATCH.with_borrow_mut(|scratch| {
-            validate::record_size::check_record_sizes(request, settings.max_record_bytes, &rules, scratch)?;
+            validate::record_size::check_record_sizes(
+                request,
+                settings.max_record_bytes,
+                &rules,
+                scratch,
+            )?;
             validate::validate_in_place(request, &rules, scratch)
         });
         match checked {
@@ -256,8 +271,8 @@ impl Partition {
         }
     }
 
-    /// Appends consecutive batches with their original offsets to a `headwater.copy` topic. They must start at the log end offset. The
-    /// result signals when they are committed.
+    /// Appends consecutive batches with their original offsets to a `headwater.copy` topic. They
+    /// must start at the log end offset. The result signals when they are committed.
     pub fn append_copied(
         self: &Arc<Self>,
         runtime: &Runtime,
@@ -283,10 +298,12 @@ impl Partition {
         self.write_or_queue(runtime, batches, -1, options, None)
     }
 
-    /// Checks that batches copied with their original offsets go only to a topic with `headwater.copy=true`, and that such a topic
-    /// accepts no ordinary produced batches. The check runs at write time, because the setting can change while an append is queued.
+    /// Checks that batches copied with their original offsets go only to a topic with
+    /// `headwater.copy=true`, and that such a topic accepts no ordinary produced batches. The check
+    /// runs at write time, because the setting can change while an append is queued.
     fn check_copy_mark(&self, options: AppendOptions) -> Result<(), Refused> {
-        if options.origin != Origin::Client || options.is_copied == self.settings.load().topic.headwater_copy
+        if options.origin != Origin::Client
+            || options.is_copied == self.settings.load().topic.headwater_copy
         {
             return Ok(());
         }
@@ -295,7 +312,8 @@ impl Partition {
             format!("Topic {topic} is not marked as a copy, or has been promoted.")
         } else {
             format!(
-                "Topic {topic} is a copy (headwater.copy=true). It accepts producers after its restore or switch-over."
+                "Topic {topic} is a copy (headwater.copy=true). It accepts producers after its \
+                 restore or switch-over."
             )
         };
         self.log_refused(ErrorCode::PolicyViolation, &message);
@@ -316,8 +334,8 @@ impl Partition {
         refused
     }
 
-    /// Appends a batch on behalf of a coordinator on this node: its own records or a transaction marker. The caller can use the result to
-    /// wait until the batch is committed.
+    /// Appends a batch on behalf of a coordinator on this node: its own records or a transaction
+    /// marker. The caller can use the result to wait until the batch is committed.
     pub fn append_as_coordinator(
         self: &Arc<Self>,
         runtime: &Runtime,
@@ -358,7 +376,12 @@ impl Partition {
             return PendingAppend::Made(Err(Refused::code(ErrorCode::RequestTimedOut)));
         }
         let (done, result) = oneshot::channel();
-        queue.waiting.push_back(QueuedAppend { batch: batch.to_vec(), log_append_time_ms, options, done });
+        queue.waiting.push_back(QueuedAppend {
+            batch: batch.to_vec(),
+            log_append_time_ms,
+            options,
+            done,
+        });
         if !std::mem::replace(&mut queue.worker_running, true) {
             match deferred {
                 Some(deferred) => deferred.0.push(Arc::clone(self)),
@@ -380,7 +403,8 @@ impl Partition {
                 next
             };
             let QueuedAppend { mut batch, log_append_time_ms, options, done } = next;
-            // Ignore a send error: the producer's connection has closed, so the append's result is not needed.
+            // Ignore a send error: the producer's connection has closed, so the append's result is
+            // not needed.
             let _ = done.send(self.write(runtime, &mut batch, log_append_time_ms, options));
         }
     }
@@ -435,8 +459,13 @@ impl Partition {
         {
             return (Err(Refused::code(code).at(log_start_offset)), Wakes::default());
         }
-        if options.acks == Acks::All && state.leading.as_ref().is_some_and(LeaderState::is_under_min_isr) {
-            return (Err(Refused::code(ErrorCode::NotEnoughReplicas).at(log_start_offset)), Wakes::default());
+        if options.acks == Acks::All
+            && state.leading.as_ref().is_some_and(LeaderState::is_under_min_isr)
+        {
+            return (
+                Err(Refused::code(ErrorCode::NotEnoughReplicas).at(log_start_offset)),
+                Wakes::default(),
+            );
         }
         if options.acks == Acks::Leader
             && (state.is_draining() || state.handover.is_draining(context.leader_epoch))
@@ -453,10 +482,14 @@ impl Partition {
         };
         let (place, bytes, log_append_time_ms) = match appended {
             Ok(Append::Appended(place)) => (place, batch.len() as u64, log_append_time_ms),
-            // For a duplicate batch, return the original's timestamp as the log append time, as Kafka does even for CreateTime topics.
+            // For a duplicate batch, return the original's timestamp as the log append time, as
+            // Kafka does even for CreateTime topics.
             Ok(Append::Duplicate(place)) => (place, 0, place.max_timestamp),
             Err(error) => {
-                return (Err(self.append_failed(error, batch.len()).at(log_start_offset)), Wakes::default());
+                return (
+                    Err(self.append_failed(error, batch.len()).at(log_start_offset)),
+                    Wakes::default(),
+                );
             }
         };
         if let Some(transaction) = transaction {
@@ -477,9 +510,10 @@ impl Partition {
         (Ok(Appended { base_offset, log_append_time_ms, log_start_offset, commit }), wakes)
     }
 
-    /// Schedules the disk sync for an append of `bytes` bytes that ends at offset `end`. The sync's priority depends on acks, topic
-    /// settings and waiting fetches. Records that can be committed without a sync are committed at once. If the producer waits for the
-    /// commit, returns a channel that reports it.
+    /// Schedules the disk sync for an append of `bytes` bytes that ends at offset `end`. The sync's
+    /// priority depends on acks, topic settings and waiting fetches. Records that can be committed
+    /// without a sync are committed at once. If the producer waits for the commit, returns a
+    /// channel that reports it.
     fn start_commit(
         self: &Arc<Self>,
         state: &mut State,
@@ -489,7 +523,8 @@ impl Partition {
     ) -> (Option<oneshot::Receiver<Committed>>, Wakes) {
         let AppendOptions { acks, waiter, .. } = options;
         let settings = self.settings.load();
-        // The producer whose record reaches `flush.messages` waits until all records are synced, even with acks=1.
+        // The producer whose record reaches `flush.messages` waits until all records are synced,
+        // even with acks=1.
         let unflushed = state.log.log_end_offset() - state.log.durable_offset();
         let flush = bytes > 0 && unflushed >= settings.topic.flush_messages;
         let on_disk = settings.acks_on_disk();
@@ -503,7 +538,8 @@ impl Partition {
         } else if on_disk && (acks == Acks::All || state.waiters.has_fetches()) {
             self.expedite_sync(state);
         }
-        let mut wakes = if on_disk { Wakes::default() } else { state.advance_to(state.log.log_end_offset()) };
+        let mut wakes =
+            if on_disk { Wakes::default() } else { state.advance_to(state.log.log_end_offset()) };
         if bytes > 0 {
             state.waiters.appended(&mut wakes);
         }
@@ -533,14 +569,18 @@ impl Partition {
                 format!("copied batches start at {first}, but the log ends at {expected}"),
             ),
             AppendError::TooLarge { .. } => (ErrorCode::RecordListTooLarge, error.to_string()),
-            // Return the retriable KAFKA_STORAGE_ERROR, because a damaged log cannot check for a duplicate batch. The producer retries
-            // while the damaged leader hands over its leadership.
+            // Return the retriable KAFKA_STORAGE_ERROR, because a damaged log cannot check for a
+            // duplicate batch. The producer retries while the damaged leader hands over its
+            // leadership.
             AppendError::Log(LogError::Damaged(_) | LogError::Corrupt { .. }) => {
                 (ErrorCode::KafkaStorageError, error.to_string())
             }
             AppendError::Log(failure) if failure.is_not_cached() => {
                 self.batch_search_due.notify_one();
-                (ErrorCode::KafkaStorageError, "searching remote storage for a duplicate".to_owned())
+                (
+                    ErrorCode::KafkaStorageError,
+                    "searching remote storage for a duplicate".to_owned(),
+                )
             }
             AppendError::Log(failure) => {
                 if failure.is_no_space() {
@@ -555,7 +595,9 @@ impl Partition {
         self.log_refused(code, &why);
         if let AppendError::Log(corrupt @ LogError::Corrupt { .. }) = error {
             let partition = Arc::clone(self);
-            self.directory().background.submit_now(Box::new(move || _ = partition.locate_damage(&corrupt)));
+            self.directory()
+                .background
+                .submit_now(Box::new(move || _ = partition.locate_damage(&corrupt)));
         }
         Refused::code(code)
     }
@@ -563,7 +605,9 @@ impl Partition {
     /// Logs a rejected batch, subject to a rate limit.
     fn log_refused(&self, code: ErrorCode, why: &str) {
         if let Some(unlogged) = self.directory().admit_line() {
-            tracing::info!(partition = %self.name, code = code.name(), why, unlogged, "records refused");
+            tracing::info!(
+                partition = %self.name, code = code.name(), why, unlogged, "records refused"
+            );
         }
     }
 }

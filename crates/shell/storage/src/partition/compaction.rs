@@ -1,4 +1,5 @@
-//! Partition support for compaction. The partition's lock is held only briefly; files are read and renamed without it.
+//! Partition support for compaction. The partition's lock is held only briefly; files are read and
+//! renamed without it.
 
 use headwater_base::Offset;
 use headwater_log::compact::{
@@ -22,7 +23,8 @@ impl Partition {
         self.settings.load().compaction_settings()
     }
 
-    /// Aborts a compaction if the partition is closed, its compaction settings have changed, or damage was found.
+    /// Aborts a compaction if the partition is closed, its compaction settings have changed, or
+    /// damage was found.
     fn check_terms(&self, terms: &CompactionSettings) -> Result<(), LogError> {
         let is_open = self.state().check_open(self).is_ok();
         if is_open && self.damage().is_empty() && self.compaction_settings() == *terms {
@@ -42,10 +44,15 @@ impl Partition {
     ///
     /// # Errors
     /// I/O errors.
-    pub fn cleanable(&self, checkpoint: Option<Offset>, now_ms: i64) -> Result<Option<Cleanable>, LogError> {
+    pub fn cleanable(
+        &self,
+        checkpoint: Option<Offset>,
+        now_ms: i64,
+    ) -> Result<Option<Cleanable>, LogError> {
         let extent = {
             let state = self.state();
-            // Do not compact a damaged log: the damaged range would become indistinguishable from a normal compaction gap.
+            // Do not compact a damaged log: the damaged range would become indistinguishable from a
+            // normal compaction gap.
             if state.check_open(self).is_err()
                 || !state.log.damage().is_empty()
                 || state.log.has_missing_batches()
@@ -55,7 +62,8 @@ impl Partition {
             state.log.extent(state.high_watermark)
         };
         let found = match extent.cleanable(checkpoint, now_ms) {
-            // Skip the log, because retention has deleted a segment concurrently. The cleaner's next round tries again.
+            // Skip the log, because retention has deleted a segment concurrently. The cleaner's
+            // next round tries again.
             Err(LogError::Replaced(_)) => Ok(None),
             found => found,
         };
@@ -83,8 +91,9 @@ impl Partition {
         Compaction::new(&self.state().log, range, limits, now_ms)
     }
 
-    /// Compacts about `bytes` more of the log, and swaps in a compacted segment once it is complete. Adds the replaced segments' renamed
-    /// files to `old` for delayed deletion. The partition directory cannot be renamed meanwhile, because files are written by path, and a
+    /// Compacts about `bytes` more of the log, and swaps in a compacted segment once it is
+    /// complete. Adds the replaced segments' renamed files to `old` for delayed deletion. The
+    /// partition directory cannot be renamed meanwhile, because files are written by path, and a
     /// recreated topic could reuse that path.
     ///
     /// # Errors
@@ -114,7 +123,8 @@ impl Partition {
         }
     }
 
-    /// Aborts a compaction. In a closed partition, its files are deleted with the directory or at the next startup.
+    /// Aborts a compaction. In a closed partition, its files are deleted with the directory or at
+    /// the next startup.
     pub fn give_up(&self, compaction: &mut Compaction) {
         let _reshaping = self.reshaping();
         if self.state().check_open(self).is_ok() {
@@ -135,7 +145,11 @@ impl LogView for Partition {
         self.state().log.last_records()
     }
 
-    fn aborted_transactions(&self, from: Offset, upper: Offset) -> Result<Vec<AbortedTransaction>, LogError> {
+    fn aborted_transactions(
+        &self,
+        from: Offset,
+        upper: Offset,
+    ) -> Result<Vec<AbortedTransaction>, LogError> {
         self.state().log.aborted_transactions(from, upper)
     }
 }
@@ -154,18 +168,22 @@ mod tests {
     use super::*;
     use crate::log_directory::LogDirectory;
 
-    const COMPACTED: [(&str, &str); 2] = [("cleanup.policy", "compact"), ("internal.segment.bytes", "400")];
+    const COMPACTED: [(&str, &str); 2] =
+        [("cleanup.policy", "compact"), ("internal.segment.bytes", "400")];
     const LIMITS: CompactionLimits =
         CompactionLimits { slots: 1_000, load_factor: 0.9, io_bytes: 100, hash_key: [3, 4] };
 
-    /// Builds a synced log of many small segments whose records all have the same key, and an unfinished compaction that has replaced
-    /// some of the segments.
-    fn half_compacted(sim: &Sim) -> (Arc<LogDirectory>, Arc<Partition>, CompactionSettings, Compaction) {
+    /// Builds a synced log of many small segments whose records all have the same key, and an
+    /// unfinished compaction that has replaced some of the segments.
+    fn half_compacted(
+        sim: &Sim,
+    ) -> (Arc<LogDirectory>, Arc<Partition>, CompactionSettings, Compaction) {
         let node = sim.add_node("node", 1);
         let runtime = sim.start(node, |_| async {});
         let (directory, settings) = (directory(&runtime, "d"), settings(&COMPACTED));
         let mut log =
-            Log::create(Arc::clone(&directory.disk), "t-0", settings.log_config(), None, 1).expect("a log");
+            Log::create(Arc::clone(&directory.disk), "t-0", settings.log_config(), None, 1)
+                .expect("a log");
         for _ in 0..100 {
             let mut builder = BatchBuilder::new(BatchOptions::default());
             builder.append(1, Some(b"key"), Some(b"value"), &[]);
@@ -186,7 +204,8 @@ mod tests {
             let step = partition.compact(&mut compaction, &terms, 1, &mut old).expect("a piece");
             assert!(matches!(step, Step::Moved(_)));
         }
-        // Run two more compaction steps, so that the test's compaction is partway through the next segment.
+        // Run two more compaction steps, so that the test's compaction is partway through the next
+        // segment.
         for _ in 0..2 {
             partition.compact(&mut compaction, &terms, 1, &mut old).expect("a piece");
         }
@@ -212,7 +231,10 @@ mod tests {
         for changed in ending {
             let sim = Sim::new(1);
             let (directory, partition, terms, mut compaction) = half_compacted(&sim);
-            assert!(partition.configure(settings(&[&COMPACTED[..], changed].concat())), "{changed:?}");
+            assert!(
+                partition.configure(settings(&[&COMPACTED[..], changed].concat())),
+                "{changed:?}"
+            );
             let before = bases(&partition);
             for _ in 0..50 {
                 let step = partition.compact(&mut compaction, &terms, 1 << 20, &mut Vec::new());
@@ -221,9 +243,9 @@ mod tests {
             assert_eq!(bases(&partition), before, "{changed:?}");
             partition.give_up(&mut compaction);
             assert!(
-                !files(&directory)
-                    .iter()
-                    .any(|name| name.ends_with(".cleaned") && name != headwater_log::names::MANIFEST),
+                !files(&directory).iter().any(
+                    |name| name.ends_with(".cleaned") && name != headwater_log::names::MANIFEST
+                ),
                 "{changed:?}"
             );
         }
@@ -239,7 +261,8 @@ mod tests {
         assert!(partition.size_bytes().expect("a size") < before, "it was not over");
     }
 
-    /// Compaction must not touch files after its partition is closed, because a new topic may have reused the directory name.
+    /// Compaction must not touch files after its partition is closed, because a new topic may have
+    /// reused the directory name.
     #[test]
     fn a_compaction_touches_nothing_of_a_partition_that_is_closed() {
         let sim = Sim::new(1);
@@ -248,7 +271,10 @@ mod tests {
         directory.disk.rename("t-0", "t-0.gone-delete").expect("renamed");
         directory.disk.create_dir("t-0").expect("a new topic of the name");
         let cleaned = "t-0/00000000000000000000.log.cleaned";
-        directory.disk.open(cleaned, headwater_log::OpenMode::CreateNew).expect("its own compaction");
+        directory
+            .disk
+            .open(cleaned, headwater_log::OpenMode::CreateNew)
+            .expect("its own compaction");
         let step = partition.compact(&mut compaction, &terms, 1 << 20, &mut Vec::new());
         assert!(matches!(step, Err(LogError::Replaced(_))));
         partition.give_up(&mut compaction);

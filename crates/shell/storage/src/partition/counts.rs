@@ -1,7 +1,7 @@
 //! Per-partition counters, which `kafka.server:type=BrokerTopicMetrics` reports by topic.
 //!
-//! Counters that are updated under the partition's lock are plain integers. Those updated outside it, for sent bytes and rejected
-//! requests, are atomics.
+//! Counters that are updated under the partition's lock are plain integers. Those updated outside
+//! it, for sent bytes and rejected requests, are atomics.
 
 use std::ops::AddAssign;
 
@@ -24,7 +24,8 @@ pub struct Counts {
     pub bytes_out: u64,
     /// Produce requests that included this partition.
     pub produce_requests: u64,
-    /// Produce requests rejected with errors that Kafka treats as unexpected: invalid records, sequences and producer epochs.
+    /// Produce requests rejected with errors that Kafka treats as unexpected: invalid records,
+    /// sequences and producer epochs.
     pub failed_produce_requests: u64,
     /// The number of reads of this partition, including those by delayed fetches.
     pub fetch_requests: u64,
@@ -76,8 +77,8 @@ pub struct PartitionStats {
     pub replica_counts: Option<ReplicaCounts>,
     /// Number of committed records that this replica lacks, if it is a follower.
     pub lag: Option<i64>,
-    /// Whether the log has damaged ranges, or saved files of committed records that were truncated; see [`Partition::damage`] and
-    /// [`Partition::truncated_committed`].
+    /// Whether the log has damaged ranges, or saved files of committed records that were truncated;
+    /// see [`Partition::damage`] and [`Partition::truncated_committed`].
     pub has_findings: bool,
 }
 
@@ -156,7 +157,8 @@ impl State {
 
     /// The follower's lag relative to the high watermark in the leader's last response.
     pub(super) fn lag(&self) -> Option<i64> {
-        let is_following = matches!(self.role, Role::Follower { leader, .. } if leader != NodeId::NONE);
+        let is_following =
+            matches!(self.role, Role::Follower { leader, .. } if leader != NodeId::NONE);
         let leader = self.leader.filter(|_| is_following)?;
         Some((leader.high_watermark - self.log.log_end_offset()).max(0))
     }

@@ -39,7 +39,9 @@ pub enum Unavailable {
 /// What is wrong with the fetched batches or with the follower's log.
 #[derive(Debug, thiserror::Error)]
 pub enum Corruption {
-    #[error("the batch at offset {offset} has leader epoch {found}, but the current one is {current}")]
+    #[error(
+        "the batch at offset {offset} has leader epoch {found}, but the current one is {current}"
+    )]
     NewerEpoch { offset: Offset, found: LeaderEpoch, current: LeaderEpoch },
     #[error("no batch at byte {position} of the response: {cause}")]
     Malformed { position: usize, cause: BatchError },

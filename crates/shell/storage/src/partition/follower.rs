@@ -1,8 +1,10 @@
-//! A follower's log operations: appending fetched records, and truncating those that the leader lacks.
+//! A follower's log operations: appending fetched records, and truncating those that the leader
+//! lacks.
 //!
-//! Each operation is tied to the leader epoch of its fetch, and is rejected if the role has changed since. Operations may block, so
-//! they run on an I/O thread; truncation can take seconds and runs without the partition's lock. In disk mode a follower syncs its
-//! records before it fetches again, because the next fetch acknowledges all records below its offset.
+//! Each operation is tied to the leader epoch of its fetch, and is rejected if the role has changed
+//! since. Operations may block, so they run on an I/O thread; truncation can take seconds and runs
+//! without the partition's lock. In disk mode a follower syncs its records before it fetches again,
+//! because the next fetch acknowledges all records below its offset.
 
 use std::sync::Arc;
 
@@ -12,7 +14,9 @@ use headwater_log::{AppendError, AsideKind, Log, LogError};
 use headwater_records::{BatchError, batches};
 use headwater_runtime::sync::{lock, oneshot};
 
-use super::{Committed, Corruption, FollowError, Partition, Refetch, Role, State, Unavailable, Wakes};
+use super::{
+    Committed, Corruption, FollowError, Partition, Refetch, Role, State, Unavailable, Wakes,
+};
 use crate::committer::Urgency;
 
 /// The leader's high watermark and log start offset.
@@ -40,17 +44,19 @@ pub struct FollowerPosition {
 pub enum Following {
     /// The follower can fetch from this position.
     From(FollowerPosition),
-    /// The follower must first fetch below its log end offset, to verify or repair its log or to learn the leader's log start offset.
+    /// The follower must first fetch below its log end offset, to verify or repair its log or to
+    /// learn the leader's log start offset.
     Below(Refetch),
     /// The follower has unsynced records; the receiver signals the sync.
     Syncing(oneshot::Receiver<Committed>),
-    /// The replica cannot fetch: it is not a follower in this epoch, its log is being truncated, or its disk is full.
+    /// The replica cannot fetch: it is not a follower in this epoch, its log is being truncated, or
+    /// its disk is full.
     Ended,
 }
 
 impl Partition {
-    /// Returns whether and from where this follower can fetch in leader epoch `epoch`. Requests a log sync if one must complete before
-    /// the next fetch.
+    /// Returns whether and from where this follower can fetch in leader epoch `epoch`. Requests a
+    /// log sync if one must complete before the next fetch.
     pub fn following(self: &Arc<Self>, epoch: LeaderEpoch) -> Following {
         let mut state = self.state();
         if state.check_follows(self, epoch).is_err() || state.is_being_cut() {
@@ -93,8 +99,9 @@ impl Partition {
         self.state().log.end_offset_for_epoch(epoch)
     }
 
-    /// Appends the records fetched at offset `from` in `epoch`. Omits a partial last batch, and everything from the first batch with a
-    /// newer epoch: the former leader may have received those after it built the response (KAFKA-18723).
+    /// Appends the records fetched at offset `from` in `epoch`. Omits a partial last batch, and
+    /// everything from the first batch with a newer epoch: the former leader may have received
+    /// those after it built the response (KAFKA-18723).
     ///
     /// # Errors
     /// See [`FollowError`].
@@ -123,14 +130,18 @@ impl Partition {
                 return Err(FollowError::NoSpace);
             }
             let appended = |piece| {
-                state.log.append_as_follower(piece, now_ms).map(|_| state.verifications.replicated(piece))
+                state
+                    .log
+                    .append_as_follower(piece, now_ms)
+                    .map(|_| state.verifications.replicated(piece))
             };
             let outcome = pieces.into_iter().try_for_each(appended);
             state.leader = Some(leader);
             planted!(
                 self.settings.load().planted,
                 FollowerCommitsAlone,
-                state.leader = Some(LeaderOffsets { high_watermark: state.log.log_end_offset(), ..leader })
+                state.leader =
+                    Some(LeaderOffsets { high_watermark: state.log.log_end_offset(), ..leader })
             );
             (outcome, self.start_sync(&mut state, bytes, now_ms))
         };
@@ -145,8 +156,9 @@ impl Partition {
         })
     }
 
-    /// Schedules an fsync of the follower's newly appended records, if the topic acknowledges writes only once they are on disk. Advances
-    /// the high watermark as far as is possible before that sync.
+    /// Schedules an fsync of the follower's newly appended records, if the topic acknowledges
+    /// writes only once they are on disk. Advances the high watermark as far as is possible before
+    /// that sync.
     fn start_sync(self: &Arc<Self>, state: &mut State, bytes: u64, now_ms: i64) -> Wakes {
         if bytes > 0 {
             state.unflushed_since_ms.get_or_insert(now_ms);
@@ -155,17 +167,20 @@ impl Partition {
             return state.advance_to(state.log.log_end_offset());
         }
         if bytes > 0 {
-            // Always sync replicated records immediately, because a Fetch response does not show whether a producer is waiting for them.
-            state.sync = self.directory().committer.appended(self, state.sync, bytes, Urgency::Urgent);
+            // Always sync replicated records immediately, because a Fetch response does not show
+            // whether a producer is waiting for them.
+            state.sync =
+                self.directory().committer.appended(self, state.sync, bytes, Urgency::Urgent);
         }
         state.advance_to(state.log.durable_offset())
     }
 
     /// Truncates the log at `offset`, where it diverges from the log of the leader of `epoch`.
     ///
-    /// A truncation below the high watermark saves the removed records in separate files: the leader has lost committed records, and this
-    /// may be their last copy. So does a truncation that empties the log, because after a crash the high watermark is only that of the
-    /// last checkpoint.
+    /// A truncation below the high watermark saves the removed records in separate files: the
+    /// leader has lost committed records, and this may be their last copy. So does a truncation
+    /// that empties the log, because after a crash the high watermark is only that of the last
+    /// checkpoint.
     ///
     /// # Errors
     /// See [`FollowError`].
@@ -194,16 +209,19 @@ impl Partition {
             if kind == AsideKind::Committed {
                 directory.counters.committed_truncations.add_shared(1);
                 tracing::error!(partition = %self.name, dir = %directory.path, %offset, %high_watermark, leader_epoch = %epoch, ?files,
-                    "truncated committed records because the leader lacks them; they are set aside for seven days");
+                    "truncated committed records because the leader lacks them; they are set aside \
+                     for seven days");
             } else {
                 tracing::warn!(partition = %self.name, dir = %directory.path, %offset, log_end = %end, leader_epoch = %epoch, ?files,
-                    "truncated the whole log because the leader lacks its records; they are set aside for seven days");
+                    "truncated the whole log because the leader lacks its records; they are set \
+                     aside for seven days");
             }
             Ok(())
         })
     }
 
-    /// Deletes the whole log and restarts it at `offset`, the log start offset of the leader of `epoch`.
+    /// Deletes the whole log and restarts it at `offset`, the log start offset of the leader of
+    /// `epoch`.
     ///
     /// # Errors
     /// See [`FollowError`].
@@ -223,7 +241,8 @@ impl Partition {
         offset: Offset,
         cut: impl FnOnce(&mut Log) -> Result<(), LogError>,
     ) -> Result<(), FollowError> {
-        let (_reshaping, _syncing, _cutting) = (self.reshaping(), self.syncing(), lock(&self.cutting));
+        let (_reshaping, _syncing, _cutting) =
+            (self.reshaping(), self.syncing(), lock(&self.cutting));
         self.check_not_moving()?;
         let mut log = {
             let mut state = self.state();
@@ -268,29 +287,37 @@ impl Partition {
 }
 
 impl State {
-    pub(super) fn check_follows(&self, partition: &Partition, epoch: LeaderEpoch) -> Result<(), FollowError> {
+    pub(super) fn check_follows(
+        &self,
+        partition: &Partition,
+        epoch: LeaderEpoch,
+    ) -> Result<(), FollowError> {
         match self.role {
-            Role::Follower { epoch: known, .. } if known == epoch && self.check_open(partition).is_ok() => {
+            Role::Follower { epoch: known, .. }
+                if known == epoch && self.check_open(partition).is_ok() =>
+            {
                 Ok(())
             }
             _ => Err(FollowError::Outdated),
         }
     }
 
-    /// Whether a truncation is running. It takes the log out of the partition's lock, so the `log` field holds a temporary substitute
-    /// until it ends.
+    /// Whether a truncation is running. It takes the log out of the partition's lock, so the `log`
+    /// field holds a temporary substitute until it ends.
     pub(super) fn is_being_cut(&self) -> bool {
         self.cuts % 2 == 1
     }
 
-    /// Puts the log back into the partition state after a truncation, and fails all waiting requests with NOT_LEADER_OR_FOLLOWER.
+    /// Puts the log back into the partition state after a truncation, and fails all waiting
+    /// requests with NOT_LEADER_OR_FOLLOWER.
     fn take_back(&mut self, log: Log) -> Wakes {
         debug_assert!(self.is_being_cut(), "the log was moved out for a truncation");
         (self.log, self.cuts) = (log, self.cuts + 1);
         let (start, end) = (self.log.local_start_offset(), self.log.log_end_offset());
         self.tiered_end = None;
         self.truncated_to = Some(self.truncated_to.map_or(end, |earlier| earlier.min(end)));
-        // Clamp the high watermark to the truncated log. It decreases only after an unclean leader election.
+        // Clamp the high watermark to the truncated log. It decreases only after an unclean leader
+        // election.
         self.high_watermark = self.high_watermark.clamp(start, end);
         if let Some(leader) = &mut self.leader {
             leader.high_watermark = leader.high_watermark.min(end);
@@ -302,13 +329,15 @@ impl State {
     pub(super) fn follow_log_start(&mut self) {
         if let Some(leader) = self.leader {
             let start = leader.log_start_offset.min(self.high_watermark);
-            // Ignore a failure to advance the log start offset: a failed log returns its error again at the next append.
+            // Ignore a failure to advance the log start offset: a failed log returns its error
+            // again at the next append.
             let _ = self.log.increase_log_start_offset(start);
         }
     }
 }
 
-/// Splits the complete, valid fetched batches up to leader epoch `epoch` into chunks that fit into a segment of `most` bytes.
+/// Splits the complete, valid fetched batches up to leader epoch `epoch` into chunks that fit into
+/// a segment of `most` bytes.
 fn pieces(fetched: &[u8], epoch: LeaderEpoch, most: usize) -> Result<Vec<&[u8]>, Corruption> {
     let (mut pieces, mut begin, mut end) = (Vec::new(), 0, 0);
     for batch in batches(fetched) {
@@ -377,19 +406,27 @@ mod tests {
             .cut(EPOCH, Offset(1), |log| {
                 assert!(partition.state.try_lock().is_ok(), "everybody waits for the disk");
                 assert_eq!(partition.read(&request, None).error, ErrorCode::NotLeaderOrFollower);
-                assert!(matches!(partition.following(EPOCH), Following::Ended), "it would claim what goes");
+                assert!(
+                    matches!(partition.following(EPOCH), Following::Ended),
+                    "it would claim what goes"
+                );
                 let append = partition.append_as_follower(EPOCH, Offset(1), &[], said, 1);
                 assert!(matches!(append, Err(FollowError::NotNow(_))), "{append:?}");
                 assert_eq!(partition.extent(), (Offset(0), Offset(1)));
                 log.truncate_to(Offset(1), 1)
             })
             .expect("cut");
-        assert!(matches!(partition.following(EPOCH), Following::From(it) if it.log_end_offset == Offset(1)));
+        assert!(matches!(
+            partition.following(EPOCH), Following::From(it) if it.log_end_offset == Offset(1)
+        ));
         let read = partition.read(&request, None);
-        assert_eq!((read.error, read.high_watermark, read.bytes() > 0), (ErrorCode::None, Offset(1), true));
+        assert_eq!(
+            (read.error, read.high_watermark, read.bytes() > 0),
+            (ErrorCode::None, Offset(1), true)
+        );
 
-        // Append after an offset gap, as left by compaction on the leader. A log directory move then cannot detect the truncation from
-        // the log's leader epochs.
+        // Append after an offset gap, as left by compaction on the leader. A log directory move
+        // then cannot detect the truncation from the log's leader epochs.
         let mut batch = BatchBuilder::new(BatchOptions::default());
         batch.append(1, Some(b"key"), Some(b"value"), &[]);
         let mut batch = batch.build();

@@ -1,13 +1,14 @@
-//! Decides when a replica asks the controller to remove it from the ISR. If it is the leader, that transfers leadership to another
-//! in-sync replica.
+//! Decides when a replica asks the controller to remove it from the ISR. If it is the leader, that
+//! transfers leadership to another in-sync replica.
 //!
 //! | impairment | leader | follower |
 //! |---|---|---|
 //! | the disk is full | leaves | leaves, and rejoins by fetching when there is space |
 //! | the log is damaged | leaves, and rejoins as a follower (`rejoin.rs`) | stays, and repairs the range |
 //!
-//! A follower with a damaged log keeps fetching the first offset of each damaged range. If all in-sync followers fetch the ranges that
-//! the leader also lacks, the leader knows that transferring leadership cannot repair them.
+//! A follower with a damaged log keeps fetching the first offset of each damaged range. If all
+//! in-sync followers fetch the ranges that the leader also lacks, the leader knows that
+//! transferring leadership cannot repair them.
 
 use headwater_base::backoff::Backoff;
 use headwater_base::error_code::ErrorCode;
@@ -15,21 +16,24 @@ use headwater_base::{LeaderEpoch, NodeId, Offset, planted};
 
 use super::{Partition, Role, State};
 
-/// How many times a replica with a damaged log may give up leadership without a backoff, until it is repaired. More than one is allowed
-/// because the next leader may be damaged too, while a later one has a complete log.
+/// How many times a replica with a damaged log may give up leadership without a backoff, until it
+/// is repaired. More than one is allowed because the next leader may be damaged too, while a later
+/// one has a complete log.
 const HANDOVERS_WITHOUT_BACKOFF: u32 = 2;
-/// The initial backoff between a damaged leader's attempts to give up leadership, after `HANDOVERS_WITHOUT_BACKOFF` attempts. It doubles
-/// each time, because the log may be impossible to repair.
+/// The initial backoff between a damaged leader's attempts to give up leadership, after
+/// `HANDOVERS_WITHOUT_BACKOFF` attempts. It doubles each time, because the log may be impossible to
+/// repair.
 const FIRST_BACKOFF_MS: u64 = 60_000;
 const MAX_BACKOFF_MS: u64 = 64 * FIRST_BACKOFF_MS;
-/// The minimum time that a new leader with a damaged log keeps leadership before handing it over. The previous leader may need that time
-/// to repair its own damaged range from the new leader.
+/// The minimum time that a new leader with a damaged log keeps leadership before handing it over.
+/// The previous leader may need that time to repair its own damaged range from the new leader.
 pub(super) const MIN_TENURE_MS: u64 = 3_000;
-/// How long the leader takes a follower's failed fetch as evidence that the follower lacks that offset. A follower that still lacks it
-/// retries within this time.
+/// How long the leader takes a follower's failed fetch as evidence that the follower lacks that
+/// offset. A follower that still lacks it retries within this time.
 const FAILED_FETCH_EXPIRY_MS: u64 = 12_000;
-/// A leader remembers for a limited time that a follower's fetch of a damaged offset failed. This much is added to that time for each
-/// damaged range, because with more ranges the follower retries each one less often.
+/// A leader remembers for a limited time that a follower's fetch of a damaged offset failed. This
+/// much is added to that time for each damaged range, because with more ranges the follower retries
+/// each one less often.
 const EXPIRY_PER_RANGE_MS: u64 = 200;
 
 /// Why a replica should leave the ISR.
@@ -46,14 +50,16 @@ pub enum Impairment {
 pub enum HandoverOutcome {
     /// The request to leave the ISR succeeded: this replica is no longer a member.
     Accepted,
-    /// The controller cannot remove a replica from the ISR at the replica's own request, because it runs Apache Kafka or an earlier
-    /// Headwater release.
+    /// The controller cannot remove a replica from the ISR at the replica's own request, because it
+    /// runs Apache Kafka or an earlier Headwater release.
     Unsupported,
-    /// The request to leave the ISR must be retried: the partition's state changed meanwhile, or the controller did not respond.
+    /// The request to leave the ISR must be retried: the partition's state changed meanwhile, or
+    /// the controller did not respond.
     Retry,
 }
 
-/// A follower's fetch that failed because its offset is the start of a damaged range in the leader's log.
+/// A follower's fetch that failed because its offset is the start of a damaged range in the
+/// leader's log.
 struct FailedFetch {
     follower: NodeId,
     offset: Offset,
@@ -62,38 +68,44 @@ struct FailedFetch {
 
 #[derive(Default)]
 pub(super) struct Handover {
-    /// For each follower and damaged offset range, the latest fetch that this replica could not serve since it became the leader.
+    /// For each follower and damaged offset range, the latest fetch that this replica could not
+    /// serve since it became the leader.
     failed_fetches: Vec<FailedFetch>,
-    /// The number of leadership handovers after which the new leader did not repair this replica's damaged log.
+    /// The number of leadership handovers after which the new leader did not repair this replica's
+    /// damaged log.
     failed_repairs: u32,
     /// The leader epoch in which this replica is giving up leadership, if any.
     draining: Option<LeaderEpoch>,
-    /// The replica gave up leadership because its log is damaged, and has not yet tried to repair it.
+    /// The replica gave up leadership because its log is damaged, and has not yet tried to repair
+    /// it.
     awaits_repair: bool,
-    /// Whether the replica has already given up leadership because of log damage since its last complete repair. This prevents repeated
-    /// handovers.
+    /// Whether the replica has already given up leadership because of log damage since its last
+    /// complete repair. This prevents repeated handovers.
     has_handed_over: bool,
-    /// How often this replica's leadership handover has backed off since its log was last repaired. Determines the next exponential
-    /// back-off.
+    /// How often this replica's leadership handover has backed off since its log was last repaired.
+    /// Determines the next exponential back-off.
     attempts: u32,
-    /// The largest number of other replicas in the ISR since this replica first gave up leadership because of log damage.
+    /// The largest number of other replicas in the ISR since this replica first gave up leadership
+    /// because of log damage.
     most_peers: Option<usize>,
-    /// The monotonic time before which a leader with a damaged log does not try again to give up leadership.
+    /// The monotonic time before which a leader with a damaged log does not try again to give up
+    /// leadership.
     not_before_ms: u64,
-    /// The monotonic time before which no request to leave the ISR is sent, because the controller did not support the last one.
+    /// The monotonic time before which no request to leave the ISR is sent, because the controller
+    /// did not support the last one.
     unsupported_until_ms: u64,
 }
 
 impl Handover {
-    /// Whether the leader of `epoch` is giving up leadership. It then rejects acks=1 appends, because the next leader would not have the
-    /// records.
+    /// Whether the leader of `epoch` is giving up leadership. It then rejects acks=1 appends,
+    /// because the next leader would not have the records.
     pub(super) fn is_draining(&self, epoch: LeaderEpoch) -> bool {
         self.draining == Some(epoch)
     }
 
-    /// Starts the minimum period for which a newly elected leader keeps the leadership. A leader with a damaged log and another ISR
-    /// member may instead hand over immediately. It may do so only once: if the leadership returns, the other replicas may be damaged
-    /// too.
+    /// Starts the minimum period for which a newly elected leader keeps the leadership. A leader
+    /// with a damaged log and another ISR member may instead hand over immediately. It may do so
+    /// only once: if the leadership returns, the other replicas may be damaged too.
     pub(super) fn elected(&mut self, now_ms: u64, is_damaged: bool, isr_size: usize) {
         self.failed_fetches.clear();
         if !is_damaged || isr_size < 2 || self.has_handed_over {
@@ -101,8 +113,8 @@ impl Handover {
         }
     }
 
-    /// Resets the leadership handover backoff if the ISR is larger than during the failed repair attempts, because the new replica may
-    /// have an intact copy of the damaged range.
+    /// Resets the leadership handover backoff if the ISR is larger than during the failed repair
+    /// attempts, because the new replica may have an intact copy of the damaged range.
     pub(super) fn isr_changed(&mut self, peers: usize) {
         match self.most_peers {
             None if self.has_handed_over => self.most_peers = Some(peers),
@@ -123,8 +135,8 @@ impl Handover {
             now_ms + Backoff::new(FIRST_BACKOFF_MS, MAX_BACKOFF_MS).without_jitter(self.attempts);
     }
 
-    /// Resets the leadership handover backoff after a log repair. Even a partial repair shows that another replica has a copy of the
-    /// damaged range.
+    /// Resets the leadership handover backoff after a log repair. Even a partial repair shows that
+    /// another replica has a copy of the damaged range.
     pub(super) fn repaired(&mut self, is_complete: bool) {
         self.attempts = 0;
         self.failed_repairs = 0;
@@ -141,7 +153,8 @@ impl Partition {
         self.directory.load().is_full()
     }
 
-    /// Returns the reason why this replica should leave the ISR or give up leadership, if any: a full disk or a damaged log.
+    /// Returns the reason why this replica should leave the ISR or give up leadership, if any: a
+    /// full disk or a damaged log.
     #[must_use]
     pub fn impairment(&self) -> Option<Impairment> {
         let state = self.state();
@@ -152,8 +165,8 @@ impl Partition {
         (!state.log.damage().is_empty()).then_some(Impairment::Damaged)
     }
 
-    /// Starts leaving the ISR, unless a backoff applies. A leader rejects acks=1 appends from now on. Returns the log end offset, which
-    /// the followers should reach before leadership moves.
+    /// Starts leaving the ISR, unless a backoff applies. A leader rejects acks=1 appends from now
+    /// on. Returns the log end offset, which the followers should reach before leadership moves.
     #[must_use]
     pub fn begin_handover(&self, impairment: Impairment) -> Option<Offset> {
         let (mut state, now_ms) = (self.state(), self.now_ms());
@@ -191,9 +204,11 @@ impl Partition {
         }
     }
 
-    /// Counts an attempt to repair this damaged replica, once the leader has responded to its repair fetch with records or a read error.
-    /// Only the first attempt after each leadership handover counts, and too many make the replica back off before its next handover. A
-    /// handover alone does not count, because a preferred leader can be re-elected before it has had time to repair its log.
+    /// Counts an attempt to repair this damaged replica, once the leader has responded to its
+    /// repair fetch with records or a read error. Only the first attempt after each leadership
+    /// handover counts, and too many make the replica back off before its next handover. A handover
+    /// alone does not count, because a preferred leader can be re-elected before it has had time to
+    /// repair its log.
     pub fn count_repair_attempt(&self) {
         let (mut state, now_ms) = (self.state(), self.now_ms());
         if std::mem::take(&mut state.handover.awaits_repair) {
@@ -204,36 +219,41 @@ impl Partition {
         }
     }
 
-    /// Records that this leader could not serve a follower's fetch at the damaged `offset`. The fetch shows that the follower has no
-    /// intact copy of that offset either.
+    /// Records that this leader could not serve a follower's fetch at the damaged `offset`. The
+    /// fetch shows that the follower has no intact copy of that offset either.
     pub fn note_failed_fetch(&self, follower: NodeId, offset: Offset) {
         let (mut state, now_ms) = (self.state(), self.now_ms());
         let offsets = state.repair_offsets();
         if offsets.contains(&offset) {
-            let expires_ms = now_ms + FAILED_FETCH_EXPIRY_MS + EXPIRY_PER_RANGE_MS * offsets.len() as u64;
+            let expires_ms =
+                now_ms + FAILED_FETCH_EXPIRY_MS + EXPIRY_PER_RANGE_MS * offsets.len() as u64;
             let fetches = &mut state.handover.failed_fetches;
-            fetches.retain(|it| now_ms < it.expires_ms && (it.follower, it.offset) != (follower, offset));
+            fetches.retain(|it| {
+                now_ms < it.expires_ms && (it.follower, it.offset) != (follower, offset)
+            });
             fetches.push(FailedFetch { follower, offset, expires_ms });
         }
     }
 }
 
 impl State {
-    /// Whether this replica is the leader and could repair its log from an in-sync follower: one that may have the first offset of a
-    /// range that is damaged here.
+    /// Whether this replica is the leader and could repair its log from an in-sync follower: one
+    /// that may have the first offset of a range that is damaged here.
     fn may_have_repair_source(&self, now_ms: u64) -> bool {
         let Some(leading) = &self.leading else { return false };
         let isr = leading.isr();
         self.repair_offsets().into_iter().any(|offset| {
             let fetches = self.handover.failed_fetches.iter();
-            let lacking = fetches
-                .filter(|it| it.offset == offset && now_ms < it.expires_ms && isr.contains(&it.follower));
+            let lacking = fetches.filter(|it| {
+                it.offset == offset && now_ms < it.expires_ms && isr.contains(&it.follower)
+            });
             lacking.count() + 1 < isr.len()
         })
     }
 
-    /// Returns the error code for a read of a damaged log range. It is the retriable KAFKA_STORAGE_ERROR if another replica may still
-    /// serve the range or the range is about to be skipped, and otherwise CORRUPT_MESSAGE.
+    /// Returns the error code for a read of a damaged log range. It is the retriable
+    /// KAFKA_STORAGE_ERROR if another replica may still serve the range or the range is about to be
+    /// skipped, and otherwise CORRUPT_MESSAGE.
     pub(super) fn damage_error(&self, now_ms: u64) -> ErrorCode {
         let Role::Leader { epoch, .. } = self.role else { return ErrorCode::KafkaStorageError };
         let will_hand_over = self.handover.attempts == 0 && self.may_have_repair_source(now_ms);

@@ -1,7 +1,7 @@
 //! A leader's tracking of its followers, and its ISR proposals. The logic is in `core/replica`.
 //!
-//! A partition with one replica needs no follower tracking: its records are committed as soon as they are synced or, in memory mode,
-//! appended.
+//! A partition with one replica needs no follower tracking: its records are committed as soon as
+//! they are synced or, in memory mode, appended.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -14,7 +14,8 @@ use headwater_runtime::sync::oneshot;
 
 use super::{Committed, Partition, PartitionSettings, Role, State, Wakes};
 
-/// The brokers that are eligible for an ISR (neither fenced nor shutting down), with their broker epochs.
+/// The brokers that are eligible for an ISR (neither fenced nor shutting down), with their broker
+/// epochs.
 pub type EligibleBrokers = Arc<BTreeMap<NodeId, i64>>;
 
 /// The state of a leader with followers.
@@ -38,7 +39,8 @@ impl LeaderState {
         self.rules.is_under_min_isr()
     }
 
-    /// Records that the leader's own records below offset `held` are durable enough for acks=all, and returns the new high watermark.
+    /// Records that the leader's own records below offset `held` are durable enough for acks=all,
+    /// and returns the new high watermark.
     pub(super) fn advance(&mut self, log_end: Offset, held: Offset) -> Offset {
         self.held = self.held.max(held);
         self.rules.appended(log_end, self.held);
@@ -63,9 +65,11 @@ impl LeaderState {
 }
 
 impl State {
-    /// Whether the node is shutting down and another replica will lead, so that a record acknowledged with acks=1 could be lost.
+    /// Whether the node is shutting down and another replica will lead, so that a record
+    /// acknowledged with acks=1 could be lost.
     pub(super) fn is_draining(&self) -> bool {
-        self.is_stopping && self.leading.as_ref().is_some_and(|leading| leading.replica_counts().in_sync > 1)
+        self.is_stopping
+            && self.leading.as_ref().is_some_and(|leading| leading.replica_counts().in_sync > 1)
     }
 
     /// The lowest log start offset of all live replicas.
@@ -117,11 +121,13 @@ impl State {
 }
 
 impl Partition {
-    /// Updates a follower's replication progress from its Fetch request. The update applies only if `epoch` is still the leader epoch,
-    /// because in a later epoch this log may have different records below the fetch offset.
+    /// Updates a follower's replication progress from its Fetch request. The update applies only if
+    /// `epoch` is still the leader epoch, because in a later epoch this log may have different
+    /// records below the fetch offset.
     ///
     /// # Errors
-    /// NOT_LEADER_OR_FOLLOWER if `node` has no replica or this node is not the leader; a leader epoch mismatch.
+    /// NOT_LEADER_OR_FOLLOWER if `node` has no replica or this node is not the leader; a leader
+    /// epoch mismatch.
     pub fn fetched_by(
         &self,
         node: NodeId,
@@ -143,8 +149,9 @@ impl Partition {
         Ok(wakes)
     }
 
-    /// Returns the low watermark and, if it is below `start`, a receiver that is notified when it reaches `start`. Only replicas on the
-    /// brokers in `at_work` count, because it is unknown when the others will delete their records.
+    /// Returns the low watermark and, if it is below `start`, a receiver that is notified when it
+    /// reaches `start`. Only replicas on the brokers in `at_work` count, because it is unknown when
+    /// the others will delete their records.
     ///
     /// # Errors
     /// The partition is offline, or this node is not its leader.
@@ -163,7 +170,8 @@ impl Partition {
         Ok((low_watermark, ticket))
     }
 
-    /// The preferred read replica for a consumer at `offset`, among the brokers `nearby` in its rack; `None` for the leader.
+    /// The preferred read replica for a consumer at `offset`, among the brokers `nearby` in its
+    /// rack; `None` for the leader.
     #[must_use]
     pub fn closest_replica(&self, nearby: &BTreeSet<NodeId>, offset: Offset) -> Option<NodeId> {
         self.state().leading.as_ref()?.rules.closest_replica(nearby, offset)
@@ -176,15 +184,19 @@ impl Partition {
     }
 
     /// The ISR change to send to the controller, if one is due, with the leader epoch.
-    pub fn propose_isr(&self, eligible: &EligibleBrokers, now_ms: i64) -> Option<(LeaderEpoch, Proposal)> {
+    pub fn propose_isr(
+        &self,
+        eligible: &EligibleBrokers,
+        now_ms: i64,
+    ) -> Option<(LeaderEpoch, Proposal)> {
         let mut state = self.state();
         let Role::Leader { epoch, .. } = state.role else { return None };
         let leading = state.leading.as_mut()?;
         leading.now_ms = leading.now_ms.max(now_ms);
         leading.eligible = Arc::clone(eligible);
         let proposal = leading.rules.propose(eligible, now_ms);
-        // Recompute the high and low watermarks: a fenced or stopping broker no longer delays DeleteRecords, and delays the high
-        // watermark only while it is in the ISR.
+        // Recompute the high and low watermarks: a fenced or stopping broker no longer delays
+        // DeleteRecords, and delays the high watermark only while it is in the ISR.
         let held = leading.held;
         let mut wakes = state.advance_to(held);
         state.starts_moved(&mut wakes);
@@ -194,7 +206,12 @@ impl Partition {
     }
 
     /// Handles the controller's response to an ISR proposal from `epoch`.
-    pub fn isr_answered(&self, epoch: LeaderEpoch, number: u64, answer: AlterPartitionResult) -> Verdict {
+    pub fn isr_answered(
+        &self,
+        epoch: LeaderEpoch,
+        number: u64,
+        answer: AlterPartitionResult,
+    ) -> Verdict {
         let mut state = self.state();
         match (state.role, &mut state.leading) {
             (Role::Leader { epoch: known, .. }, Some(leading)) if known == epoch => {
@@ -209,16 +226,16 @@ impl Partition {
         }
     }
 
-    /// Prepares for shutdown: acks=1 appends are rejected from now on if another replica can become leader. Returns the log end offset,
-    /// which the followers must reach.
+    /// Prepares for shutdown: acks=1 appends are rejected from now on if another replica can become
+    /// leader. Returns the log end offset, which the followers must reach.
     pub fn drain(&self) -> Offset {
         let mut state = self.state();
         state.is_stopping = true;
         state.log.log_end_offset()
     }
 
-    /// Whether every replica that could become the next leader has all records below the offset `end`. True if this node is not the
-    /// leader.
+    /// Whether every replica that could become the next leader has all records below the offset
+    /// `end`. True if this node is not the leader.
     #[must_use]
     pub fn is_replicated_to(&self, end: Offset) -> bool {
         let state = self.state();
@@ -231,7 +248,8 @@ impl Partition {
         self.state().leading.as_ref().map(|leading| leading.rules.isr().clone()).unwrap_or_default()
     }
 
-    /// The leader's partition state with the maximal ISR, which includes a replica that is about to join.
+    /// The leader's partition state with the maximal ISR, which includes a replica that is about to
+    /// join.
     #[must_use]
     pub fn maximal_registration(&self) -> Option<headwater_replica::Registration> {
         self.state().leading.as_ref().map(|leading| leading.rules.maximal_registration())

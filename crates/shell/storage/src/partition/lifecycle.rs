@@ -11,8 +11,9 @@ use super::{Partition, PartitionSettings};
 use crate::checkpoints::{CheckpointedLog, Checkpoints, Stopped};
 
 impl Partition {
-    /// Applies new settings to the partition. Returns true if the compaction settings changed, which aborts any running compaction. The
-    /// caller can acquire the lock [`Partition::reshaping`] to be sure that the compaction makes no more changes.
+    /// Applies new settings to the partition. Returns true if the compaction settings changed,
+    /// which aborts any running compaction. The caller can acquire the lock
+    /// [`Partition::reshaping`] to be sure that the compaction makes no more changes.
     pub fn configure(&self, settings: PartitionSettings) -> bool {
         let terms = settings.compaction_settings();
         let mut state = self.state();
@@ -20,8 +21,8 @@ impl Partition {
         if let Some(leading) = &mut state.leading {
             leading.configure(&settings);
         }
-        // Replace the settings under the partition's lock, so that a concurrent switch to a future replica does not configure the new log
-        // with stale settings.
+        // Replace the settings under the partition's lock, so that a concurrent switch to a future
+        // replica does not configure the new log with stale settings.
         self.settings.swap(Arc::new(settings)).compaction_settings() != terms
     }
 
@@ -39,7 +40,9 @@ impl Partition {
 
     /// How long the files of a deleted partition are kept (`file.delete.delay.ms`).
     pub fn delete_delay(&self) -> Duration {
-        Duration::from_millis(u64::try_from(self.settings.load().topic.file_delete_delay_ms).unwrap_or(0))
+        Duration::from_millis(
+            u64::try_from(self.settings.load().topic.file_delete_delay_ms).unwrap_or(0),
+        )
     }
 
     /// Closes the partition for a clean shutdown: syncs its records, indexes and producer state.
@@ -113,9 +116,16 @@ mod tests {
         let runtime = sim.start(node, |_| async {});
         let pool = |name| runtime.io_pool(name, 1, 8).expect("threads");
         let threads = Threads { io: pool("io"), background: pool("background") };
-        let directory =
-            LogDirectory::new(&runtime, "d".to_owned(), Uuid(7), Arc::new(MemDisk::new()), threads, None);
-        let (config, _) = NodeConfig::parse(&start_properties("127.0.0.1:0", "d")).expect("a configuration");
+        let directory = LogDirectory::new(
+            &runtime,
+            "d".to_owned(),
+            Uuid(7),
+            Arc::new(MemDisk::new()),
+            threads,
+            None,
+        );
+        let (config, _) =
+            NodeConfig::parse(&start_properties("127.0.0.1:0", "d")).expect("a configuration");
         let topic = config.topic_values(&BTreeMap::new());
         let settings = PartitionSettings { topic, ..crate::partition::sample::settings(&[]) };
         let log = Log::create(Arc::clone(&directory.disk), "t-0", settings.log_config(), None, 1);

@@ -1,4 +1,5 @@
-//! Accepts the loss of a damaged range that no replica can repair: at an operator's request, or because there is no other replica.
+//! Accepts the loss of a damaged range that no replica can repair: at an operator's request, or
+//! because there is no other replica.
 
 use std::sync::Arc;
 
@@ -19,14 +20,15 @@ impl State {
 }
 
 impl Partition {
-    /// Whether reads must be made to skip newly missing batches, because the partition has no other replica to restore them from.
+    /// Whether reads must be made to skip newly missing batches, because the partition has no other
+    /// replica to restore them from.
     #[must_use]
     pub fn must_skip_missing(&self) -> bool {
         self.state().must_skip_missing()
     }
 
-    /// Accepts the loss of missing batches when this is the partition's only replica, so that the rest of the log can be served. Opening
-    /// the log does the same. Runs on an I/O thread.
+    /// Accepts the loss of missing batches when this is the partition's only replica, so that the
+    /// rest of the log can be served. Opening the log does the same. Runs on an I/O thread.
     pub fn skip_missing(self: &Arc<Self>, now_ms: i64) {
         let (_reshaping, _syncing) = (self.reshaping(), self.syncing());
         let mut state = self.state();
@@ -43,7 +45,11 @@ impl Partition {
         match accepted {
             Ok(()) => {
                 for cause in damage.iter().filter(|it| it.is_missing()) {
-                    tracing::error!(partition = %self.name, %cause, "the only replica has lost records and continues without them");
+                    tracing::error!(
+                        partition = %self.name,
+                        %cause,
+                        "the only replica has lost records and continues without them"
+                    );
                 }
             }
             Err(error) if self.locate_damage(&error) => {}
@@ -51,12 +57,13 @@ impl Partition {
         }
     }
 
-    /// Accepts the loss of a damaged range's records below offset `end` by filling their offsets with empty batches. Valid batches are
-    /// never changed. Runs on an I/O thread.
+    /// Accepts the loss of a damaged range's records below offset `end` by filling their offsets
+    /// with empty batches. Valid batches are never changed. Runs on an I/O thread.
     ///
     /// # Errors
-    /// This replica is not the leader; OFFSET_OUT_OF_RANGE if the offset before `end` is not damaged; POLICY_VIOLATION, with the
-    /// reason in the node's log, if the range cannot be replaced.
+    /// This replica is not the leader; OFFSET_OUT_OF_RANGE if the offset before `end` is not
+    /// damaged; POLICY_VIOLATION, with the reason in the node's log, if the range cannot be
+    /// replaced.
     pub fn accept_loss(self: &Arc<Self>, end: Offset) -> Result<(), ErrorCode> {
         let (_reshaping, _syncing) = (self.reshaping(), self.syncing());
         self.check_not_moving().map_err(|_| ErrorCode::KafkaStorageError)?;
@@ -74,10 +81,14 @@ impl Partition {
         };
         let damage = repair.damage();
         if let Repaired::Not(why) = repaired {
-            tracing::error!(partition = %self.name, %damage, why = why.to_string(), "cannot accept the loss");
+            tracing::error!(
+                partition = %self.name, %damage, why = why.to_string(), "cannot accept the loss"
+            );
             return Err(ErrorCode::PolicyViolation);
         }
-        tracing::warn!(partition = %self.name, %damage, %end, "an operator has accepted the loss of records");
+        tracing::warn!(
+            partition = %self.name, %damage, %end, "an operator has accepted the loss of records"
+        );
         self.state().handover.repaired(repaired == Repaired::Completely);
         Ok(())
     }

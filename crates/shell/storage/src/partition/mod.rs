@@ -1,14 +1,15 @@
 //! A local replica of a partition: its log, role, high watermark and waiters.
 //!
-//! A partition does not depend on requests or sockets. Producers and consumers call [`Partition::append`] (`append.rs`) and
-//! [`Partition::read`] (`read.rs`), the committer calls [`Partition::sync`] (`sync.rs`), and metadata changes call
-//! [`Partition::follow_registration`] (`role.rs`). Its only signal to upper layers is waking waiters on progress.
+//! A partition does not depend on requests or sockets. Producers and consumers call
+//! [`Partition::append`] (`append.rs`) and [`Partition::read`] (`read.rs`), the committer calls
+//! [`Partition::sync`] (`sync.rs`), and metadata changes call [`Partition::follow_registration`]
+//! (`role.rs`). Its only signal to upper layers is waking waiters on progress.
 //!
-//! One briefly held lock protects all mutable state. If the log directory is slow, appends are queued, and an I/O thread runs them in
-//! arrival order (`append.rs`).
+//! One briefly held lock protects all mutable state. If the log directory is slow, appends are
+//! queued, and an I/O thread runs them in arrival order (`append.rs`).
 //!
-//! The high watermark is the log's durable offset in disk mode, and its end offset in memory mode. In a replicated partition it never
-//! exceeds the offset that the leader has committed.
+//! The high watermark is the log's durable offset in disk mode, and its end offset in memory mode.
+//! In a replicated partition it never exceeds the offset that the leader has committed.
 
 mod append;
 mod compaction;
@@ -46,7 +47,9 @@ use crate::committer::SyncState;
 use crate::log_directory::LogDirectory;
 
 pub use crate::checkpoints::Stopped;
-pub use append::{Acks, AppendResult, Appended, DeferredAppends, PendingAppend, ProduceOptions, Refused};
+pub use append::{
+    Acks, AppendResult, Appended, DeferredAppends, PendingAppend, ProduceOptions, Refused,
+};
 pub use counts::{Counts, PartitionStats};
 pub use follow_error::{Corruption, FollowError, Unavailable};
 pub use follower::{FollowerPosition, Following, LeaderOffsets};
@@ -80,24 +83,26 @@ pub struct Partition {
     pub id: TopicIdPartition,
     /// The partition's log directory, which changes when the partition is moved.
     directory: ArcSwap<LogDirectory>,
-    /// A lock-free copy of the leader epoch for [`Partition::leader_epoch`]. Appends and reads check the partition's leader or follower
-    /// state instead.
+    /// A lock-free copy of the leader epoch for [`Partition::leader_epoch`]. Appends and reads
+    /// check the partition's leader or follower state instead.
     leader_epoch: AtomicI32,
     settings: ArcSwap<PartitionSettings>,
     queue: Mutex<AppendQueue>,
     state: Mutex<State>,
     shared_counts: counts::SharedCounts,
-    /// Notified when an append needs a producer's earlier batches from remote storage to detect a duplicate.
-    /// [`Partition::next_batch_search`] waits for it.
+    /// Notified when an append needs a producer's earlier batches from remote storage to detect a
+    /// duplicate. [`Partition::next_batch_search`] waits for it.
     batch_search_due: Notify,
-    /// Serializes syncs, because of two concurrent syncs of a file, the second would miss the first one's failure. Also held while the
-    /// directory is renamed, because a sync writes files by path.
+    /// Serializes syncs, because of two concurrent syncs of a file, the second would miss the first
+    /// one's failure. Also held while the directory is renamed, because a sync writes files by
+    /// path.
     syncing: Mutex<()>,
-    /// Held while segments are removed or replaced: by retention, each compaction chunk, and the end of a move. Acquired before all
-    /// other locks.
+    /// Held while segments are removed or replaced: by retention, each compaction chunk, and the
+    /// end of a move. Acquired before all other locks.
     reshaping: Mutex<()>,
-    /// A lock that is held while a follower truncates its log. The log is moved out of the partition's state for that time, so this lock
-    /// keeps the replica from becoming leader until the log is back.
+    /// A lock that is held while a follower truncates its log. The log is moved out of the
+    /// partition's state for that time, so this lock keeps the replica from becoming leader until
+    /// the log is back.
     cutting: Mutex<()>,
 }
 
@@ -105,10 +110,11 @@ struct State {
     log: Log,
     /// Incremented before and after each truncation, so it is odd during one.
     cuts: u64,
-    /// The lowest offset to which the log was truncated since it was last copied for a move between log directories. The future replica
-    /// must be truncated to match.
+    /// The lowest offset to which the log was truncated since it was last copied for a move between
+    /// log directories. The future replica must be truncated to match.
     truncated_to: Option<Offset>,
-    /// All local records below this offset are also in remote storage; `None` until the remote log metadata has been read.
+    /// All local records below this offset are also in remote storage; `None` until the remote log
+    /// metadata has been read.
     tiered_end: Option<Offset>,
     high_watermark: Offset,
     /// The leader's offsets, while this replica is a follower.
@@ -132,8 +138,9 @@ struct State {
 }
 
 impl Partition {
-    /// Creates a partition from an open log; the metadata assigns its role later. Records from a killed process may be only in the page
-    /// cache, so this starts a sync, after which they become visible.
+    /// Creates a partition from an open log; the metadata assigns its role later. Records from a
+    /// killed process may be only in the page cache, so this starts a sync, after which they become
+    /// visible.
     #[must_use]
     pub fn new(
         name: TopicPartition,
@@ -145,8 +152,8 @@ impl Partition {
         Self::with_committed(name, id, directory, log, settings, None)
     }
 
-    /// Creates a partition that has replicas on other nodes. Only records below `high_watermark` are known to be committed; later ones
-    /// may be truncated.
+    /// Creates a partition that has replicas on other nodes. Only records below `high_watermark`
+    /// are known to be committed; later ones may be truncated.
     #[must_use]
     pub fn replicated(
         name: TopicPartition,
@@ -177,10 +184,10 @@ impl Partition {
         committed: Option<Offset>,
     ) -> Arc<Self> {
         let (start, durable) = (log.log_start_offset(), log.durable_offset());
-        let high_watermark =
-            committed.map_or(durable, |committed| committed.min(durable).max(log.local_start_offset()));
-        let leader =
-            committed.map(|high_watermark| LeaderOffsets { high_watermark, log_start_offset: start });
+        let high_watermark = committed
+            .map_or(durable, |committed| committed.min(durable).max(log.local_start_offset()));
+        let leader = committed
+            .map(|high_watermark| LeaderOffsets { high_watermark, log_start_offset: start });
         let state = State {
             log,
             cuts: 0,
@@ -225,7 +232,8 @@ impl Partition {
         self.directory.load_full()
     }
 
-    /// The epoch in which the metadata lets this node lead the partition, or [`LeaderEpoch::NONE`]. Takes no lock.
+    /// The epoch in which the metadata lets this node lead the partition, or [`LeaderEpoch::NONE`].
+    /// Takes no lock.
     #[must_use]
     pub fn leader_epoch(&self) -> LeaderEpoch {
         LeaderEpoch(self.leader_epoch.load(Ordering::Acquire))
@@ -237,14 +245,14 @@ impl Partition {
         self.leader_epoch() != LeaderEpoch::NONE
     }
 
-    /// Blocks other threads from removing or replacing segments, or renaming the directory. May wait for a few file renames, or for
-    /// about a megabyte of compaction.
+    /// Blocks other threads from removing or replacing segments, or renaming the directory. May
+    /// wait for a few file renames, or for about a megabyte of compaction.
     pub fn reshaping(&self) -> MutexGuard<'_, ()> {
         lock(&self.reshaping)
     }
 
-    /// Takes the partition's sync lock, which waits for a running disk sync and blocks new ones. If the partition is closed, no sync
-    /// starts after the lock is released.
+    /// Takes the partition's sync lock, which waits for a running disk sync and blocks new ones. If
+    /// the partition is closed, no sync starts after the lock is released.
     pub(crate) fn syncing(&self) -> MutexGuard<'_, ()> {
         lock(&self.syncing)
     }

@@ -1,8 +1,9 @@
-//! The source side of a move between log directories: reading batches for the future replica, and switching to it
-//! (`Partition.maybeReplaceCurrentWithFutureReplica`).
+//! The source side of a move between log directories: reading batches for the future replica, and
+//! switching to it (`Partition.maybeReplaceCurrentWithFutureReplica`).
 //!
-//! While the partition switches to the future replica, appends are queued and reads continue. Pending syncs finish, the remaining batches
-//! are copied, and then the log and its directory are replaced under the partition's lock.
+//! While the partition switches to the future replica, appends are queued and reads continue.
+//! Pending syncs finish, the remaining batches are copied, and then the log and its directory are
+//! replaced under the partition's lock.
 
 use std::sync::Arc;
 
@@ -22,14 +23,16 @@ pub enum Copied {
     Batches(Vec<u8>),
     /// The copy has caught up, or the source log is being truncated.
     Nothing,
-    /// The source log now starts at this offset, which is after the future replica's log end offset.
+    /// The source log now starts at this offset, which is after the future replica's log end
+    /// offset.
     BeginsAt(Offset),
-    /// The source's local log begins after the future replica's log end; the records in between are only in remote storage.
+    /// The source's local log begins after the future replica's log end; the records in between are
+    /// only in remote storage.
     BeginsAfter(Box<LogPrefix>),
     /// The source log ends at this offset, which is before the future replica's log end offset.
     EndsAt(Offset),
-    /// The future replica has diverged from the current log, which was truncated while this replica was a follower. Holds the end of the
-    /// last leader epoch that both logs may share.
+    /// The future replica has diverged from the current log, which was truncated while this replica
+    /// was a follower. Holds the end of the last leader epoch that both logs may share.
     PartsAt(LogEnd),
     /// The partition is offline.
     Closed,
@@ -39,12 +42,14 @@ pub enum Copied {
 pub enum Swapped {
     /// The partition is now in the target directory.
     Done,
-    /// The future replica did not replace the current log, for example because the partition is closed or the two logs differ.
+    /// The future replica did not replace the current log, for example because the partition is
+    /// closed or the two logs differ.
     Refused(&'static str),
 }
 
 impl Partition {
-    /// Reads batches from offset `from` towards the log end, for a future replica whose last batch has leader epoch `last_epoch`.
+    /// Reads batches from offset `from` towards the log end, for a future replica whose last batch
+    /// has leader epoch `last_epoch`.
     ///
     /// # Errors
     /// I/O errors.
@@ -77,7 +82,9 @@ impl Partition {
             match state.log.plan_read(from, end) {
                 Ok(Some(plan)) => (plan.verifying(Verification::ByAge), state.cuts),
                 Ok(None) => return Ok(Copied::Nothing),
-                Err(ReadError::OffsetOutOfRange { log_start_offset, .. }) if from < log_start_offset => {
+                Err(ReadError::OffsetOutOfRange { log_start_offset, .. })
+                    if from < log_start_offset =>
+                {
                     return Ok(Copied::BeginsAt(log_start_offset));
                 }
                 Err(ReadError::OffsetOutOfRange { .. }) => return Ok(Copied::EndsAt(end)),
@@ -100,14 +107,16 @@ impl Partition {
         Ok(if bytes.is_empty() { Copied::Nothing } else { Copied::Batches(bytes) })
     }
 
-    /// Returns the offset up to which a future replica matches this log: this log's end offset for `epoch`, the future replica's last
-    /// leader epoch. Returns the log start offset if that is unknown, or if the log is compacted and replicated, since its recorded epoch
-    /// start offsets can then be too high to reveal a divergence.
+    /// Returns the offset up to which a future replica matches this log: this log's end offset for
+    /// `epoch`, the future replica's last leader epoch. Returns the log start offset if that is
+    /// unknown, or if the log is compacted and replicated, since its recorded epoch start offsets
+    /// can then be too high to reveal a divergence.
     #[must_use]
     pub fn end_of_copied_epoch(&self, epoch: Option<LeaderEpoch>) -> Offset {
         let state = self.state();
         let is_exact = state.is_only_replica() || !self.settings.load().topic.cleanup_compact;
-        let found = epoch.filter(|_| is_exact).and_then(|epoch| state.log.end_offset_for_epoch(epoch));
+        let found =
+            epoch.filter(|_| is_exact).and_then(|epoch| state.log.end_offset_for_epoch(epoch));
         found.map_or(state.log.log_start_offset(), |(_, end)| end)
     }
 
@@ -124,7 +133,8 @@ impl Partition {
         self.state().log.compacted_to()
     }
 
-    /// Pauses appends until [`Partition::resume_appends`]. Returns false if they are already paused or the append queue is busy.
+    /// Pauses appends until [`Partition::resume_appends`]. Returns false if they are already paused
+    /// or the append queue is busy.
     #[must_use]
     pub fn pause_appends(&self) -> bool {
         let mut queue = lock(&self.queue);
@@ -137,7 +147,8 @@ impl Partition {
         self.directory().io.submit_now(Box::new(move || partition.run_append_queue(&runtime)));
     }
 
-    /// Returns true if the log has no running or pending sync. As a side effect, expedites a pending sync.
+    /// Returns true if the log has no running or pending sync. As a side effect, expedites a
+    /// pending sync.
     #[must_use]
     pub fn is_at_rest(self: &Arc<Self>) -> bool {
         let mut state = self.state();
@@ -145,8 +156,9 @@ impl Partition {
         state.sync == SyncState::Clean
     }
 
-    /// Replaces the log with its future replica. Appends must be paused, syncs finished, and the future replica durable. The callback
-    /// `open` must rename the future replica's directory to the partition's name and return its log.
+    /// Replaces the log with its future replica. Appends must be paused, syncs finished, and the
+    /// future replica durable. The callback `open` must rename the future replica's directory to
+    /// the partition's name and return its log.
     ///
     /// # Errors
     /// The error from `open`; the partition is unchanged.
@@ -174,8 +186,8 @@ impl Partition {
         if state.check_open(self).is_err() || state.log.is_claimed() {
             return Ok(Swapped::Refused("the partition is closed or being compacted"));
         }
-        // Do not switch to the future replica if the log's offsets have changed: DeleteRecords can run concurrently, and an acknowledged
-        // deletion must not be undone.
+        // Do not switch to the future replica if the log's offsets have changed: DeleteRecords can
+        // run concurrently, and an acknowledged deletion must not be undone.
         if (state.log.log_start_offset(), state.log.log_end_offset()) != expected {
             return Ok(Swapped::Refused("records were deleted meanwhile"));
         }
@@ -190,13 +202,16 @@ impl Partition {
 }
 
 impl State {
-    /// Checks whether a future replica whose log ends at `copy` has diverged from this log, and returns the diverging epoch as a leader
-    /// would to a follower. Only replicated logs are ever truncated.
+    /// Checks whether a future replica whose log ends at `copy` has diverged from this log, and
+    /// returns the diverging epoch as a leader would to a follower. Only replicated logs are ever
+    /// truncated.
     fn diverging_epoch(&self, copy: LogEnd) -> Option<LogEnd> {
-        if (self.cuts == 0 && self.is_only_replica()) || copy.offset <= self.log.log_start_offset() {
+        if (self.cuts == 0 && self.is_only_replica()) || copy.offset <= self.log.log_start_offset()
+        {
             return None;
         }
-        let (epoch, offset) = self.log.end_offset_for_epoch(copy.epoch.min(self.log.latest_epoch()?))?;
+        let (epoch, offset) =
+            self.log.end_offset_for_epoch(copy.epoch.min(self.log.latest_epoch()?))?;
         (epoch < copy.epoch || offset < copy.offset).then_some(LogEnd { offset, epoch })
     }
 }
@@ -228,15 +243,20 @@ mod tests {
         let settings = settings(&[]);
         let name = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) };
         let id = TopicIdPartition { topic_id: Uuid(1), partition: PartitionIndex(0) };
-        let partition = Partition::new(name, id, Arc::clone(&from), log(&from, &settings), settings.clone());
+        let partition =
+            Partition::new(name, id, Arc::clone(&from), log(&from, &settings), settings.clone());
         lead(&partition, 1);
         let swapped = partition.exchange(&to, || {
             assert_eq!(partition.delete_records(Offset(2)), Ok(Offset(2)));
             Ok(log(&to, &settings))
         });
-        assert!(matches!(swapped, Ok(Swapped::Refused(_))), "the client was told that they are gone");
+        assert!(
+            matches!(swapped, Ok(Swapped::Refused(_))),
+            "the client was told that they are gone"
+        );
         assert_eq!(partition.extent(), (Offset(2), Offset(3)));
-        // The move to another log directory succeeds once the copied log has the new log start offset.
+        // The move to another log directory succeeds once the copied log has the new log start
+        // offset.
         let to = directory(&runtime, "again");
         let swapped = partition.exchange(&to, || {
             let mut log = log(&to, &settings);

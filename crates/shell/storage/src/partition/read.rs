@@ -7,8 +7,8 @@ use headwater_base::error_code::ErrorCode;
 use headwater_base::{LeaderEpoch, NodeId, Offset};
 use headwater_log::producer::ProducerState;
 use headwater_log::{
-    AbortedTransaction, Found, LogError, LogSlice, ReadError, ReadMode, ReadPlan, SyncKind, TimeSearch,
-    TimestampOffset, Verification,
+    AbortedTransaction, Found, LogError, LogSlice, ReadError, ReadMode, ReadPlan, SyncKind,
+    TimeSearch, TimestampOffset, Verification,
 };
 use headwater_runtime::sync::oneshot;
 
@@ -16,8 +16,8 @@ use super::integrity::is_not_found;
 use super::waiters::Waiter;
 use super::{Committed, ParkedFetch, Partition, State};
 
-/// The maximum number of attempts for a read whose segment is replaced concurrently. A retry fails only if another compaction replaces
-/// the segment again.
+/// The maximum number of attempts for a read whose segment is replaced concurrently. A retry fails
+/// only if another compaction replaces the segment again.
 const MAX_LOOKS: usize = 8;
 
 /// How far a reader may read.
@@ -27,7 +27,8 @@ pub enum FetchBound {
     HighWatermark,
     /// Up to the last stable offset (`read_committed`).
     LastStable,
-    /// Reads up to the log end offset, including uncommitted records. A coordinator uses this to load its partition.
+    /// Reads up to the log end offset, including uncommitted records. A coordinator uses this to
+    /// load its partition.
     LogEnd,
 }
 
@@ -66,17 +67,22 @@ pub struct PartitionRead {
     pub available: u64,
     /// Whether a later segment has more readable data.
     pub goes_on: bool,
-    /// Aborted transactions that overlap the slice, in offset order; only with [`FetchBound::LastStable`].
+    /// Aborted transactions that overlap the slice, in offset order; only with
+    /// [`FetchBound::LastStable`].
     pub aborted: Vec<AbortedTransaction>,
-    /// The diverging epoch and its end offset: the client's records after it are not in this log (KIP-595).
+    /// The diverging epoch and its end offset: the client's records after it are not in this log
+    /// (KIP-595).
     pub diverging: Option<(LeaderEpoch, Offset)>,
-    /// The preferred read replica (KIP-392): the broker that the consumer should fetch from instead of this one.
+    /// The preferred read replica (KIP-392): the broker that the consumer should fetch from instead
+    /// of this one.
     pub preferred_replica: Option<NodeId>,
-    /// Whether the log has further records that this read could not return only because they are not yet synced to disk.
+    /// Whether the log has further records that this read could not return only because they are
+    /// not yet synced to disk.
     pub unsynced: bool,
     /// Whether the records are being downloaded from remote storage.
     pub is_downloading: bool,
-    /// The partition from which records were read, kept to update its bytes-out metric; `None` if there are no records.
+    /// The partition from which records were read, kept to update its bytes-out metric; `None` if
+    /// there are no records.
     pub of: Option<Arc<Partition>>,
 }
 
@@ -112,7 +118,8 @@ impl PartitionRead {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NotCached;
 
-/// The result of a timestamp lookup: the record's timestamp and offset, and the leader epoch of its batch.
+/// The result of a timestamp lookup: the record's timestamp and offset, and the leader epoch of its
+/// batch.
 pub type TimestampMatch = Option<(TimestampOffset, LeaderEpoch)>;
 
 /// A partition's current offsets.
@@ -128,22 +135,31 @@ pub struct Offsets {
     pub high_watermark: Offset,
     /// The offset below which all transactions are complete.
     pub last_stable: Offset,
-    /// The start offset of the current leader epoch. After an unclean shutdown it exceeds the high watermark until the recovered records
-    /// are synced. During that time, the high watermark from before the restart is unknown.
+    /// The start offset of the current leader epoch. After an unclean shutdown it exceeds the high
+    /// watermark until the recovered records are synced. During that time, the high watermark from
+    /// before the restart is unknown.
     pub epoch_start: Offset,
 }
 
 impl Partition {
-    /// Reads records for a Fetch request, and may block on the disk. If `park` is given, that waiting fetch is also registered,
-    /// atomically with the read, to be woken when the partition next advances.
-    pub fn read(self: &Arc<Self>, request: &ReadRequest, park: Option<&Arc<ParkedFetch>>) -> PartitionRead {
-        self.read_in(ReadMode::MayWait, request, park).expect("only a read that must not wait is not cached")
+    /// Reads records for a Fetch request, and may block on the disk. If `park` is given, that
+    /// waiting fetch is also registered, atomically with the read, to be woken when the partition
+    /// next advances.
+    pub fn read(
+        self: &Arc<Self>,
+        request: &ReadRequest,
+        park: Option<&Arc<ParkedFetch>>,
+    ) -> PartitionRead {
+        self.read_in(ReadMode::MayWait, request, park)
+            .expect("only a read that must not wait is not cached")
     }
 
-    /// Reads for a fetch like [`Partition::read`]. The [`ReadMode`] says whether the read may block on the disk.
+    /// Reads for a fetch like [`Partition::read`]. The [`ReadMode`] says whether the read may block
+    /// on the disk.
     ///
     /// # Errors
-    /// [`NotCached`] with [`ReadMode::CachedOnly`]: retry on a thread that may block. The fetch may already be parked.
+    /// [`NotCached`] with [`ReadMode::CachedOnly`]: retry on a thread that may block. The fetch may
+    /// already be parked.
     pub fn read_in(
         self: &Arc<Self>,
         mode: ReadMode,
@@ -156,12 +172,15 @@ impl Partition {
                 return Ok(read);
             }
         }
-        tracing::error!(partition = %self.name, "segments are replaced faster than they can be read");
+        tracing::error!(
+            partition = %self.name, "segments are replaced faster than they can be read"
+        );
         Ok(PartitionRead::error(ErrorCode::KafkaStorageError))
     }
 
-    /// Tries once to read from the partition. Returns `None` if the caller must retry: either the segment was replaced or removed during
-    /// the read, or it has just been checked for damage. `inspected` limits that check to once per read.
+    /// Tries once to read from the partition. Returns `None` if the caller must retry: either the
+    /// segment was replaced or removed during the read, or it has just been checked for damage.
+    /// `inspected` limits that check to once per read.
     fn try_read(
         self: &Arc<Self>,
         mode: ReadMode,
@@ -196,36 +215,46 @@ impl Partition {
             }
             (planned.0, planned.1, state.cuts)
         };
-        // Return without reading the log if the request's size limit is 0 and it does not require at least one batch.
+        // Return without reading the log if the request's size limit is 0 and it does not require
+        // at least one batch.
         let Some(plan) = plan.filter(|_| request.max_bytes > 0 || request.min_one_batch) else {
             return Ok(Some(read));
         };
-        // Read indexes and batch headers without the lock, so that appends do not wait for a reader's disk I/O.
-        let found = plan.resolve(request.max_bytes, request.min_one_batch, mode).and_then(|found| {
-            if let (Some(slice), FetchBound::LastStable) = (&found.slice, request.bound) {
-                read.aborted = self.aborted_in(&plan, slice, mode)?;
-                plan.check_markers(&read.aborted)?;
-            }
-            Ok(found)
-        });
+        // Read indexes and batch headers without the lock, so that appends do not wait for a
+        // reader's disk I/O.
+        let found =
+            plan.resolve(request.max_bytes, request.min_one_batch, mode).and_then(|found| {
+                if let (Some(slice), FetchBound::LastStable) = (&found.slice, request.bound) {
+                    read.aborted = self.aborted_in(&plan, slice, mode)?;
+                    plan.check_markers(&read.aborted)?;
+                }
+                Ok(found)
+            });
         Ok(match found {
             Ok(Found { slice, available, goes_on }) => {
                 Some(PartitionRead { slice, available, goes_on, ..read })
             }
-            Err(error) if mode == ReadMode::CachedOnly && error.is_not_cached() => return Err(NotCached),
+            Err(error) if mode == ReadMode::CachedOnly && error.is_not_cached() => {
+                return Err(NotCached);
+            }
             Err(LogError::Replaced(_)) => None,
-            // Retry the read, because the partition has moved to another log directory since it started.
+            // Retry the read, because the partition has moved to another log directory since it
+            // started.
             Err(_) if !Arc::ptr_eq(&directory, &self.directory()) => None,
             // Retry the read, because the log was truncated since it started.
             Err(_) if self.state().cuts != cuts => None,
-            // Return OFFSET_OUT_OF_RANGE, because the segment was deleted, and its file renamed, during the read.
+            // Return OFFSET_OUT_OF_RANGE, because the segment was deleted, and its file renamed,
+            // during the read.
             Err(_) if self.state().log.log_start_offset() > request.from => {
                 Some(PartitionRead::error(ErrorCode::OffsetOutOfRange))
             }
-            // The segment was deleted after the read was planned, and its records are in remote storage.
+            // The segment was deleted after the read was planned, and its records are in remote
+            // storage.
             Err(_) if self.state().log.local_start_offset() > request.from => None,
             Err(LogError::Corrupt { .. }) if mode == ReadMode::CachedOnly => return Err(NotCached),
-            Err(error) if is_not_found(&error) && mode == ReadMode::CachedOnly => return Err(NotCached),
+            Err(error) if is_not_found(&error) && mode == ReadMode::CachedOnly => {
+                return Err(NotCached);
+            }
             Err(error) if is_not_found(&error) && self.find_deleted_file(request.from) => None,
             Err(error) if !std::mem::replace(inspected, true) && self.locate_damage(&error) => None,
             Err(error) => Some(PartitionRead::error(self.read_failed(&error.into()))),
@@ -245,14 +274,19 @@ impl Partition {
         if mode == ReadMode::CachedOnly {
             return Err(LogError::not_cached(&self.name.to_string()));
         }
-        // Rebuild the missing transaction index outside the partition's lock, because that reads a whole segment and must not block
-        // appends. Most logs written by Apache Kafka lack some.
+        // Rebuild the missing transaction index outside the partition's lock, because that reads a
+        // whole segment and must not block appends. Most logs written by Apache Kafka lack some.
         let sealed = self.state().log.sealed();
         sealed.aborted_transactions(slice.base_offset, slice.end_offset_bound)?;
-        let aborted = self.state().log.aborted_transactions(slice.base_offset, slice.end_offset_bound)?;
-        // Retry the read if the segment was compacted meanwhile, because the log may no longer list the aborted transactions of the
-        // batches that were read.
-        if plan.is_outdated(slice) { Err(LogError::Replaced(self.name.to_string())) } else { Ok(aborted) }
+        let aborted =
+            self.state().log.aborted_transactions(slice.base_offset, slice.end_offset_bound)?;
+        // Retry the read if the segment was compacted meanwhile, because the log may no longer list
+        // the aborted transactions of the batches that were read.
+        if plan.is_outdated(slice) {
+            Err(LogError::Replaced(self.name.to_string()))
+        } else {
+            Ok(aborted)
+        }
     }
 
     /// Unregisters a parked fetch that has completed.
@@ -283,7 +317,8 @@ impl Partition {
         self.state().is_only_replica()
     }
 
-    /// A receiver that signals when all records appended so far are committed. `None` if they already are, or on a follower.
+    /// A receiver that signals when all records appended so far are committed. `None` if they
+    /// already are, or on a follower.
     pub fn wait_for_end(self: &Arc<Self>) -> Option<oneshot::Receiver<Committed>> {
         let mut state = self.state();
         let end = state.log.log_end_offset();
@@ -297,7 +332,8 @@ impl Partition {
     /// The first record that is not older than `timestamp_ms`. May wait for the disk.
     ///
     /// # Errors
-    /// KAFKA_STORAGE_ERROR if the log cannot be read. Also fails if the partition is offline or this node is not its leader.
+    /// KAFKA_STORAGE_ERROR if the log cannot be read. Also fails if the partition is offline or
+    /// this node is not its leader.
     pub fn offset_for_timestamp(&self, timestamp_ms: i64) -> Result<TimestampMatch, ErrorCode> {
         self.search_times(|search| search.offset_for_timestamp(timestamp_ms))
     }
@@ -310,7 +346,8 @@ impl Partition {
         self.search_times(TimeSearch::max_timestamp)
     }
 
-    /// Runs a timestamp lookup without the partition's lock, so that appends do not wait for its disk I/O.
+    /// Runs a timestamp lookup without the partition's lock, so that appends do not wait for its
+    /// disk I/O.
     fn search_times(
         &self,
         find: impl Fn(&TimeSearch) -> Result<TimestampMatch, LogError>,
@@ -325,20 +362,24 @@ impl Partition {
             };
             match find(&search).and_then(|found| self.verify_timed(found)) {
                 Ok(found) => return Ok(found),
-                // Retry if a segment was replaced, the log was moved, or its oldest records were deleted.
+                // Retry if a segment was replaced, the log was moved, or its oldest records were
+                // deleted.
                 Err(LogError::Replaced(_)) => {}
                 Err(_) if !Arc::ptr_eq(&directory, &self.directory()) => {}
                 Err(_) if self.state().log.local_start_offset() > search.from() => {}
-                Err(error) if !std::mem::replace(&mut inspected, true) && self.locate_damage(&error) => {}
+                Err(error)
+                    if !std::mem::replace(&mut inspected, true) && self.locate_damage(&error) => {}
                 Err(error) => return Err(self.read_failed(&error.into())),
             }
         }
-        tracing::error!(partition = %self.name, "segments are replaced faster than they can be searched");
+        tracing::error!(
+            partition = %self.name, "segments are replaced faster than they can be searched"
+        );
         Err(ErrorCode::KafkaStorageError)
     }
 
-    /// Verifies the result of a timestamp search by reading its offset as a fetch would, because the CRC does not cover a batch's base
-    /// offset.
+    /// Verifies the result of a timestamp search by reading its offset as a fetch would, because
+    /// the CRC does not cover a batch's base offset.
     fn verify_timed(&self, found: TimestampMatch) -> Result<TimestampMatch, LogError> {
         self.check_complete_before(found.map_or(Offset(i64::MAX), |(found, _)| found.offset))?;
         let Some((TimestampOffset { offset, .. }, _)) = found else { return Ok(None) };
@@ -389,7 +430,10 @@ impl Partition {
     ///
     /// # Errors
     /// The partition is offline.
-    pub fn with_producers<T>(&self, look: impl FnOnce(&ProducerState) -> T) -> Result<T, ErrorCode> {
+    pub fn with_producers<T>(
+        &self,
+        look: impl FnOnce(&ProducerState) -> T,
+    ) -> Result<T, ErrorCode> {
         let state = self.state();
         state.check_open(self)?;
         Ok(look(state.log.producers()))
@@ -421,8 +465,8 @@ impl Partition {
 }
 
 impl State {
-    /// Validates a read request against the partition's offsets and plans the read. Locating the batches in the segment files is left to
-    /// the caller.
+    /// Validates a read request against the partition's offsets and plans the read. Locating the
+    /// batches in the segment files is left to the caller.
     fn plan(&self, request: &ReadRequest) -> Result<(PartitionRead, Option<ReadPlan>), ReadError> {
         let (high_watermark, log_start_offset) = (self.high_watermark, self.log.log_start_offset());
         let last_stable_offset = self.log.last_stable_offset(high_watermark);
@@ -435,18 +479,22 @@ impl State {
             high_watermark,
             last_stable_offset,
             log_start_offset,
-            // Report `unsynced` only if uncommitted records wait for the leader's own disk sync, not if they wait for replication or this
-            // replica is a follower.
+            // Report `unsynced` only if uncommitted records wait for the leader's own disk sync,
+            // not if they wait for replication or this replica is a follower.
             unsynced: self.log.log_end_offset() > high_watermark
                 && request.bound != FetchBound::LogEnd
                 && self.leader.is_none()
-                && self.leading.as_ref().is_none_or(|leading| !leading.is_held(self.log.log_end_offset())),
+                && self
+                    .leading
+                    .as_ref()
+                    .is_none_or(|leading| !leading.is_held(self.log.log_end_offset())),
             ..PartitionRead::error(ErrorCode::None)
         };
         if request.last_fetched_epoch != LeaderEpoch::NONE {
             match self.log.end_offset_for_epoch(request.last_fetched_epoch) {
                 None => return Ok((PartitionRead::error(ErrorCode::OffsetOutOfRange), None)),
-                // An offset below the log start offset is out of range, whether or not the logs diverge there.
+                // An offset below the log start offset is out of range, whether or not the logs
+                // diverge there.
                 Some(_) if request.from < log_start_offset => {
                     return Ok((PartitionRead::error(ErrorCode::OffsetOutOfRange), None));
                 }
@@ -462,7 +510,11 @@ impl State {
         }
         if request.from >= log_start_offset && request.from < self.remote_read_end(request.bound) {
             return Ok((
-                PartitionRead { error: ErrorCode::OffsetMovedToTieredStorage, unsynced: false, ..read },
+                PartitionRead {
+                    error: ErrorCode::OffsetMovedToTieredStorage,
+                    unsynced: false,
+                    ..read
+                },
                 None,
             ));
         }

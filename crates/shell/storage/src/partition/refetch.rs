@@ -1,7 +1,9 @@
-//! Follower fetches that start below the follower's log end offset, for example to repair a damaged range.
+//! Follower fetches that start below the follower's log end offset, for example to repair a damaged
+//! range.
 //!
-//! The leader treats the fetch offset as the follower's log end offset, so a fetch below the log end understates the follower's progress.
-//! That can delay the high watermark by one fetch, and never adds the follower to the ISR.
+//! The leader treats the fetch offset as the follower's log end offset, so a fetch below the log
+//! end understates the follower's progress. That can delay the high watermark by one fetch, and
+//! never adds the follower to the ISR.
 
 use std::sync::Arc;
 
@@ -12,10 +14,11 @@ use headwater_replica::{Evidence, LogEnd, Proof, Tail};
 
 use super::{Corruption, FollowError, Following, LeaderOffsets, Partition, State};
 
-/// How long a follower pauses after fetching the last damaged range of its log without repairing it. Also the pause between two requests
-/// for the leader's log start offset.
+/// How long a follower pauses after fetching the last damaged range of its log without repairing
+/// it. Also the pause between two requests for the leader's log start offset.
 const RETRY_MS: u64 = 5_000;
-/// The pause between two fetches that repair a damaged log. It allows a normal fetch in between, which keeps the follower in the ISR.
+/// The pause between two fetches that repair a damaged log. It allows a normal fetch in between,
+/// which keeps the follower in the ISR.
 const CONTINUE_MS: u64 = 50;
 
 /// Why a follower fetches below its log end.
@@ -25,7 +28,8 @@ pub enum Purpose {
     Probe,
     /// The fetch replaces a damaged range of the follower's log.
     Repair,
-    /// The fetch only obtains the leader's log start offset, because the follower's disk is full. The follower stays out of the ISR.
+    /// The fetch only obtains the leader's log start offset, because the follower's disk is full.
+    /// The follower stays out of the ISR.
     LogStart,
 }
 
@@ -40,16 +44,18 @@ pub struct Refetch {
     pub log_start_offset: Offset,
 }
 
-/// A follower's progress in checking and repairing its log against the leader's, in one leader epoch.
+/// A follower's progress in checking and repairing its log against the leader's, in one leader
+/// epoch.
 #[derive(Default)]
 pub(super) struct Reconciliation {
-    /// The result of checking that this log is a prefix of the leader's, with the leader epoch; `None` until the leader has responded
-    /// without a diverging epoch.
+    /// The result of checking that this log is a prefix of the leader's, with the leader epoch;
+    /// `None` until the leader has responded without a diverging epoch.
     proof: Option<(LeaderEpoch, Proof)>,
-    /// The earliest monotonic time for the next fetch that repairs the log or requests the leader's log start offset.
+    /// The earliest monotonic time for the next fetch that repairs the log or requests the leader's
+    /// log start offset.
     not_before_ms: u64,
-    /// The number of fetches that failed to repair the log. After each, the next damaged range is tried, because the leader may lack only
-    /// some ranges.
+    /// The number of fetches that failed to repair the log. After each, the next damaged range is
+    /// tried, because the leader may lack only some ranges.
     failures: usize,
 }
 
@@ -58,12 +64,14 @@ impl Reconciliation {
         self.proof.filter(|(known, _)| *known == epoch).map(|(_, proof)| proof)
     }
 
-    /// Discards the confirmation that this follower's log matches the leader's, so that the logs are compared again after a truncation.
+    /// Discards the confirmation that this follower's log matches the leader's, so that the logs
+    /// are compared again after a truncation.
     pub(super) fn forget_proof(&mut self) {
         self.proof = None;
     }
 
-    /// Resets the backoff for refetching the log's damaged ranges, because the new leader may have those records.
+    /// Resets the backoff for refetching the log's damaged ranges, because the new leader may have
+    /// those records.
     pub(super) fn leader_changed(&mut self) {
         (self.not_before_ms, self.failures) = (0, 0);
     }
@@ -72,16 +80,21 @@ impl Reconciliation {
 impl State {
     /// The offset at which the repair of each damaged range starts.
     pub(super) fn repair_offsets(&self) -> Vec<Offset> {
-        self.log.damage().iter().map(|it| it.offsets.start.max(self.log.log_start_offset())).collect()
+        self.log
+            .damage()
+            .iter()
+            .map(|it| it.offsets.start.max(self.log.log_start_offset()))
+            .collect()
     }
 }
 
 impl Partition {
-    /// Decides whether the follower must pause or fetch below its log end offset, because its disk is full or its log needs verification
-    /// or repair. `None` means a normal fetch.
+    /// Decides whether the follower must pause or fetch below its log end offset, because its disk
+    /// is full or its log needs verification or repair. `None` means a normal fetch.
     pub(super) fn refetch(&self, state: &State, epoch: LeaderEpoch) -> Option<Following> {
         let log_start_offset = state.log.log_start_offset();
-        let below = |purpose, offset| Following::Below(Refetch { purpose, offset, log_start_offset });
+        let below =
+            |purpose, offset| Following::Below(Refetch { purpose, offset, log_start_offset });
         let is_due = || self.now_ms() >= state.reconciliation.not_before_ms;
         if self.is_out_of_space() {
             let has_records = state.high_watermark > log_start_offset;
@@ -90,7 +103,8 @@ impl Partition {
         }
         match state.reconciliation.proof(epoch)? {
             Proof::Probe => Some(below(Purpose::Probe, state.log.log_end_offset() + -1)),
-            // Repair damaged ranges from the leader only once this log is known to be a prefix of the leader's.
+            // Repair damaged ranges from the leader only once this log is known to be a prefix of
+            // the leader's.
             Proof::Proven => {
                 let offsets = state.repair_offsets();
                 let offset = offsets[state.reconciliation.failures.checked_rem(offsets.len())?];
@@ -100,8 +114,9 @@ impl Partition {
         }
     }
 
-    /// Checks whether this follower's log is a prefix of the leader's, given the response to a fetch at offset `from` that reported no
-    /// diverging epoch. Returns whether the fetched records may be appended.
+    /// Checks whether this follower's log is a prefix of the leader's, given the response to a
+    /// fetch at offset `from` that reported no diverging epoch. Returns whether the fetched records
+    /// may be appended.
     ///
     /// # Errors
     /// See [`FollowError`].
@@ -119,10 +134,15 @@ impl Partition {
             return Ok(true);
         }
         let settings = self.settings.load();
-        let end =
-            LogEnd { offset: state.log.log_end_offset(), epoch: state.log.latest_epoch().unwrap_or(epoch) };
-        let tail =
-            Tail { end, high_watermark: state.high_watermark, is_compacted: settings.topic.cleanup_compact };
+        let end = LogEnd {
+            offset: state.log.log_end_offset(),
+            epoch: state.log.latest_epoch().unwrap_or(epoch),
+        };
+        let tail = Tail {
+            end,
+            high_watermark: state.high_watermark,
+            is_compacted: settings.topic.cleanup_compact,
+        };
         let first = BatchHeader::parse(fetched).ok().filter(|header| header.leader_epoch <= epoch);
         let evidence = Evidence {
             from,
@@ -136,8 +156,8 @@ impl Partition {
             state.reconciliation.proof = Some((epoch, proof));
             return Ok(proof == Proof::Proven);
         }
-        // Round the high watermark up to a batch boundary. DeleteRecords can leave it inside a batch, which is committed and must not be
-        // truncated.
+        // Round the high watermark up to a batch boundary. DeleteRecords can leave it inside a
+        // batch, which is committed and must not be truncated.
         let boundary = state.log.batch_boundary(tail.high_watermark);
         if boundary.as_ref().is_ok_and(|boundary| *boundary >= end.offset) {
             state.reconciliation.proof = Some((epoch, Proof::Proven));
@@ -154,7 +174,11 @@ impl Partition {
     ///
     /// # Errors
     /// [`FollowError::Outdated`].
-    pub fn follow_leader_log_start(&self, epoch: LeaderEpoch, offset: Offset) -> Result<(), FollowError> {
+    pub fn follow_leader_log_start(
+        &self,
+        epoch: LeaderEpoch,
+        offset: Offset,
+    ) -> Result<(), FollowError> {
         let mut state = self.state();
         state.check_follows(self, epoch)?;
         if let Some(leader) = &mut state.leader {
@@ -162,24 +186,27 @@ impl Partition {
         }
         state.follow_log_start();
         if state.reconciliation.proof(epoch) == Some(Proof::Probe) {
-            // Restart the check that this follower's log matches the leader's, because the leader may have deleted the record that was to
-            // be compared.
+            // Restart the check that this follower's log matches the leader's, because the leader
+            // may have deleted the record that was to be compared.
             state.reconciliation.forget_proof();
         }
         Ok(())
     }
 
-    /// Delays the follower's next fetch to repair its damaged log or to learn the leader's log start offset.
+    /// Delays the follower's next fetch to repair its damaged log or to learn the leader's log
+    /// start offset.
     pub fn postpone_refetch(&self) {
         let mut state = self.state();
         let ranges = state.log.damage().len().max(1);
         let reconciliation = &mut state.reconciliation;
         reconciliation.failures += 1;
         let has_tried_all = reconciliation.failures.is_multiple_of(ranges);
-        reconciliation.not_before_ms = self.now_ms() + if has_tried_all { RETRY_MS } else { CONTINUE_MS };
+        reconciliation.not_before_ms =
+            self.now_ms() + if has_tried_all { RETRY_MS } else { CONTINUE_MS };
     }
 
-    /// Repairs the damaged log range at offset `from` with the batches fetched from the leader. Runs on an I/O thread.
+    /// Repairs the damaged log range at offset `from` with the batches fetched from the leader.
+    /// Runs on an I/O thread.
     ///
     /// # Errors
     /// See [`FollowError`].
@@ -209,15 +236,17 @@ impl Partition {
             }
         }
         self.state().rejoin.progressed(self.now_ms());
-        // The repair made progress, so undo the backoff and the failure count that `postpone_refetch` applies before every attempt.
+        // The repair made progress, so undo the backoff and the failure count that
+        // `postpone_refetch` applies before every attempt.
         let reconciliation = &mut self.state().reconciliation;
         reconciliation.not_before_ms = self.now_ms() + CONTINUE_MS;
         reconciliation.failures = reconciliation.failures.saturating_sub(1);
         Ok(())
     }
 
-    /// Writes `batches` into a damaged range. They omit the part of the range below the log start offset, so that offset is checkpointed
-    /// first. Otherwise the log could start before an unreported gap after a crash.
+    /// Writes `batches` into a damaged range. They omit the part of the range below the log start
+    /// offset, so that offset is checkpointed first. Otherwise the log could start before an
+    /// unreported gap after a crash.
     pub(super) fn run_repair(
         self: &Arc<Self>,
         repair: &Repair,

@@ -1,5 +1,5 @@
-//! Deletion of a log's oldest records by time, by size and by DeleteRecords (`UnifiedLog.deleteOldSegments`,
-//! `Partition.deleteRecordsOnLeader`).
+//! Deletion of a log's oldest records by time, by size and by DeleteRecords
+//! (`UnifiedLog.deleteOldSegments`, `Partition.deleteRecordsOnLeader`).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +11,8 @@ use headwater_log::{DeletableSegment, LogError, Reason, Removal, SetAside, SyncK
 use super::Partition;
 use crate::log_directory::LogDirectory;
 
-/// Segments that were removed from a log. Their files are renamed, and are deleted after a delay for readers.
+/// Segments that were removed from a log. Their files are renamed, and are deleted after a delay
+/// for readers.
 pub struct Retired {
     /// The log directory that contains the files of the removed segments.
     pub directory: Arc<LogDirectory>,
@@ -48,8 +49,9 @@ impl Partition {
                 (deletable, removal, state.log.size_bytes()?)
             };
             self.say(reason, &deletable, left);
-            // Checkpoint the log start offset now: tiering may be enabled before the log is reopened, and a tiered log reads that offset
-            // only from the checkpoint. Continue after a failure, so that retention still frees space.
+            // Checkpoint the log start offset now: tiering may be enabled before the log is
+            // reopened, and a tiered log reads that offset only from the checkpoint. Continue after
+            // a failure, so that retention still frees space.
             if self.settings.load().tier.is_available
                 && let Err(error) = self.checkpoint_log_start()
             {
@@ -72,11 +74,18 @@ impl Partition {
         for SetAside { file, bytes, .. } in old {
             match directory.disk.remove_file(&file) {
                 Ok(()) => {
-                    tracing::info!(dir = %directory.path, %file, bytes, "deleted a file that was set aside")
+                    tracing::info!(
+                        dir = %directory.path, %file, bytes, "deleted a file that was set aside"
+                    )
                 }
                 // Only log the failed deletion, because the next startup deletes the file.
                 Err(error) => {
-                    tracing::warn!(dir = %directory.path, %file, %error, "cannot delete a file that was set aside")
+                    tracing::warn!(
+                        dir = %directory.path,
+                        %file,
+                        %error,
+                        "cannot delete a file that was set aside"
+                    )
                 }
             }
         }
@@ -97,12 +106,15 @@ impl Partition {
                 Reason::Time => {
                     let limit = settings.topic.retention_ms;
                     format!(
-                        "log retention time {limit}ms breach based on the largest record timestamp in the segment"
+                        "log retention time {limit}ms breach based on the largest record timestamp \
+                         in the segment"
                     )
                 }
                 Reason::Size => {
                     let limit = settings.topic.retention_bytes;
-                    format!("log retention size {limit} breach. Log size after deletion will be {left}")
+                    format!(
+                        "log retention size {limit} breach. Log size after deletion will be {left}"
+                    )
                 }
                 Reason::Start => format!("log start offset {start} breach"),
             };
@@ -113,12 +125,14 @@ impl Partition {
         }
     }
 
-    /// Advances the log start offset to `offset` (−1 for the high watermark) and returns that offset. [`Partition::wait_for_deletion`]
-    /// waits for the followers. The next retention check deletes the files.
+    /// Advances the log start offset to `offset` (−1 for the high watermark) and returns that
+    /// offset. [`Partition::wait_for_deletion`] waits for the followers. The next retention check
+    /// deletes the files.
     ///
     /// # Errors
-    /// OFFSET_OUT_OF_RANGE above the high watermark or for other negative offsets; POLICY_VIOLATION for compact-only topics. Also fails
-    /// if the partition is offline or this node is not its leader.
+    /// OFFSET_OUT_OF_RANGE above the high watermark or for other negative offsets; POLICY_VIOLATION
+    /// for compact-only topics. Also fails if the partition is offline or this node is not its
+    /// leader.
     pub fn delete_records(&self, offset: Offset) -> Result<Offset, ErrorCode> {
         let mut state = self.state();
         state.check_leads(self)?;
@@ -135,7 +149,8 @@ impl Partition {
                 if moved {
                     tracing::info!(
                         partition = %self.name,
-                        "Incremented log start offset to {start} due to client delete records request"
+                        "Incremented log start offset to {start} due to client delete records \
+                         request"
                     );
                 }
                 Ok(start)

@@ -1,4 +1,5 @@
-//! Tracks whether this node's replica of a partition is the leader, a follower or offline, and applies changes of that role.
+//! Tracks whether this node's replica of a partition is the leader, a follower or offline, and
+//! applies changes of that role.
 //!
 //! | Role | Entered | Appends and reads of clients |
 //! | --- | --- | --- |
@@ -6,8 +7,8 @@
 //! | `Follower` | it names another node, or none; also before the first registration | NOT_LEADER_OR_FOLLOWER, except for consumers that fetch from the closest replica |
 //! | `Offline` | permanently, when the topic is deleted, the replica is reassigned, the directory fails, or the node stops | the error code for that cause |
 //!
-//! Role changes and appends take the same partition lock, so no append from an old leader epoch can be written after that epoch has
-//! ended.
+//! Role changes and appends take the same partition lock, so no append from an old leader epoch can
+//! be written after that epoch has ended.
 
 use std::sync::atomic::Ordering;
 
@@ -43,7 +44,8 @@ pub enum Role {
 
 impl Role {
     /// The role before the first metadata update.
-    pub(super) const UNREGISTERED: Role = Role::Follower { epoch: LeaderEpoch::NONE, leader: NodeId::NONE };
+    pub(super) const UNREGISTERED: Role =
+        Role::Follower { epoch: LeaderEpoch::NONE, leader: NodeId::NONE };
 }
 
 impl Partition {
@@ -53,21 +55,26 @@ impl Partition {
         self.state().role
     }
 
-    /// Makes the local replica on `node` a leader or a follower, according to the partition's metadata. A new leader epoch is recorded at
-    /// the log end offset even before it has records, because consumers request the end offset of the previous epoch.
+    /// Makes the local replica on `node` a leader or a follower, according to the partition's
+    /// metadata. A new leader epoch is recorded at the log end offset even before it has records,
+    /// because consumers request the end offset of the previous epoch.
     pub fn follow_registration(&self, node: NodeId, registration: &Registration) -> Wakes {
         let epoch = registration.leader_epoch;
         let leads = registration.leader == node;
-        let (settings, now_ms) = (self.settings.load(), self.directory().committer.now().as_millis() as i64);
-        // When becoming leader, wait for any running truncation, because a leader needs the log immediately. A follower need not wait.
+        let (settings, now_ms) =
+            (self.settings.load(), self.directory().committer.now().as_millis() as i64);
+        // When becoming leader, wait for any running truncation, because a leader needs the log
+        // immediately. A follower need not wait.
         let _whole = leads.then(|| lock(&self.cutting));
         let mut state = self.state();
-        self.leader_epoch.store(if leads { epoch.0 } else { LeaderEpoch::NONE.0 }, Ordering::Release);
+        self.leader_epoch
+            .store(if leads { epoch.0 } else { LeaderEpoch::NONE.0 }, Ordering::Release);
         state.handover.isr_changed(registration.isr.iter().filter(|id| **id != node).count());
         let min_isr = usize::try_from(settings.topic.min_insync_replicas).unwrap_or(1);
         state.rejoin.registered(node, registration, min_isr, now_ms.cast_unsigned());
         match state.role {
-            // This node stays leader in the same epoch: apply the new replicas and ISR, and recompute the high watermark.
+            // This node stays leader in the same epoch: apply the new replicas and ISR, and
+            // recompute the high watermark.
             Role::Leader { epoch: known, .. } if leads && known == epoch => {
                 state.lead_replicas(node, registration, &settings, now_ms);
                 let held = self.held_end(&state);
@@ -87,8 +94,8 @@ impl Partition {
                 let epoch_start = latest.map_or(Offset::ZERO, |latest| latest.start_offset);
                 (state.leader, state.leading) = (None, None);
                 state.lead_replicas(node, registration, &settings, now_ms);
-                // Requests that wait for a commit keep waiting when this replica becomes the leader, because their records are still in
-                // the log.
+                // Requests that wait for a commit keep waiting when this replica becomes the
+                // leader, because their records are still in the log.
                 let _ = state.assume(Role::Leader { epoch, epoch_start });
                 let held = self.held_end(&state);
                 state.advance_to(held)
@@ -115,8 +122,8 @@ impl Partition {
         }
     }
 
-    /// The end of the records that this replica counts as stored for acks=all: the synced offset if acknowledgements require a sync,
-    /// otherwise the log end offset.
+    /// The end of the records that this replica counts as stored for acks=all: the synced offset if
+    /// acknowledgements require a sync, otherwise the log end offset.
     fn held_end(&self, state: &State) -> Offset {
         if self.settings.load().acks_on_disk() {
             state.log.durable_offset()
@@ -132,15 +139,15 @@ impl Partition {
 }
 
 impl State {
-    /// Sets the replica's role to leader, follower or offline. This is the only place where leadership begins or ends. Returns the
-    /// waiting requests that fail because of the change.
+    /// Sets the replica's role to leader, follower or offline. This is the only place where
+    /// leadership begins or ends. Returns the waiting requests that fail because of the change.
     fn assume(&mut self, role: Role) -> Wakes {
         if !self.is_offline() {
             self.role = role;
         }
         match self.role {
-            // If the replica is still the leader, requests keep waiting for their records to be committed, because those are still in the
-            // log.
+            // If the replica is still the leader, requests keep waiting for their records to be
+            // committed, because those are still in the log.
             Role::Leader { .. } => Wakes::default(),
             Role::Follower { .. } => self.waiters.failed(ErrorCode::NotLeaderOrFollower),
             Role::Offline { why } => self.waiters.failed(why),
@@ -160,8 +167,12 @@ impl State {
         }
     }
 
-    /// Returns the leader epoch and its start offset, or fails if this replica is not an online leader.
-    pub(super) fn check_leads(&self, partition: &Partition) -> Result<(LeaderEpoch, Offset), ErrorCode> {
+    /// Returns the leader epoch and its start offset, or fails if this replica is not an online
+    /// leader.
+    pub(super) fn check_leads(
+        &self,
+        partition: &Partition,
+    ) -> Result<(LeaderEpoch, Offset), ErrorCode> {
         self.check_open(partition)?;
         match self.role {
             Role::Leader { epoch, epoch_start } => Ok((epoch, epoch_start)),
@@ -169,8 +180,8 @@ impl State {
         }
     }
 
-    /// Checks leadership and the client's current leader epoch (KIP-320): FENCED_LEADER_EPOCH for an older one, UNKNOWN_LEADER_EPOCH
-    /// for a newer one.
+    /// Checks leadership and the client's current leader epoch (KIP-320): FENCED_LEADER_EPOCH for
+    /// an older one, UNKNOWN_LEADER_EPOCH for a newer one.
     pub(super) fn check_epoch(
         &self,
         partition: &Partition,
@@ -182,7 +193,11 @@ impl State {
     }
 
     /// Checks the role and the leader epoch for a consumer that may also fetch from a follower.
-    pub(super) fn check_reads(&self, partition: &Partition, client: LeaderEpoch) -> Result<(), ErrorCode> {
+    pub(super) fn check_reads(
+        &self,
+        partition: &Partition,
+        client: LeaderEpoch,
+    ) -> Result<(), ErrorCode> {
         match self.role {
             Role::Follower { epoch, .. } if epoch != LeaderEpoch::NONE && !self.is_being_cut() => {
                 self.check_open(partition)?;

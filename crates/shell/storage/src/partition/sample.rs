@@ -32,7 +32,8 @@ pub fn settings(overrides: &[(&str, &str)]) -> PartitionSettings {
         ("controller.quorum.bootstrap.servers", "node:2"),
     ];
     let texts = needed.map(|(name, value)| (name.to_owned(), value.to_owned()));
-    let overrides = overrides.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
+    let overrides =
+        overrides.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
     let (config, _) = NodeConfig::parse(&BTreeMap::from(texts)).expect("a node's configuration");
     PartitionSettings {
         max_record_bytes: usize::MAX,

@@ -7,10 +7,11 @@ use headwater_log::LogConfig;
 use headwater_records::validate::{Rules, decompressed_limit};
 use headwater_records::{Codec, Compression};
 
-/// The maximum number of bytes that are preallocated with zeros beyond the end of a log whose syncs each write little data.
+/// The maximum number of bytes that are preallocated with zeros beyond the end of a log whose syncs
+/// each write little data.
 const HEADROOM_BYTES: u32 = 1 << 20;
-/// The maximum disk space that is preallocated after the end of a log by reserving blocks. This method is used for logs that write a lot
-/// of data per fsync.
+/// The maximum disk space that is preallocated after the end of a log by reserving blocks. This
+/// method is used for logs that write a lot of data per fsync.
 const RESERVE_BYTES: u32 = 32 << 20;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -53,7 +54,8 @@ impl PartitionSettings {
         }
     }
 
-    /// Whether `leader.replication.throttled.replicas` includes this node's replica of the partition.
+    /// Whether `leader.replication.throttled.replicas` includes this node's replica of the
+    /// partition.
     #[must_use]
     pub fn is_throttled_leader(&self, partition: PartitionIndex, node: NodeId) -> bool {
         self.topic.leader_throttled_replicas.has(partition, node)
@@ -65,8 +67,9 @@ impl PartitionSettings {
         self.topic.follower_throttled_replicas.has(partition, node)
     }
 
-    /// Whether acks=all requires records to be synced to disk. This is always true for a topic that is being copied from elsewhere
-    /// (`headwater.copy`), because the source may be gone once the copy becomes a normal topic.
+    /// Whether acks=all requires records to be synced to disk. This is always true for a topic that
+    /// is being copied from elsewhere (`headwater.copy`), because the source may be gone once the
+    /// copy becomes a normal topic.
     #[must_use]
     pub fn acks_on_disk(&self) -> bool {
         self.topic.headwater_acks_all == AcksAll::Disk || self.topic.headwater_copy
@@ -74,7 +77,12 @@ impl PartitionSettings {
 
     /// The validation rules for a batch that is produced at `now_ms`.
     #[must_use]
-    pub fn rules<'a>(&self, name: &'a TopicPartition, produce_version: i16, now_ms: i64) -> Rules<'a> {
+    pub fn rules<'a>(
+        &self,
+        name: &'a TopicPartition,
+        produce_version: i16,
+        now_ms: i64,
+    ) -> Rules<'a> {
         let topic = &self.topic;
         Rules {
             topic_partition: name,
@@ -97,9 +105,11 @@ impl PartitionSettings {
     #[must_use]
     pub fn log_config(&self) -> LogConfig {
         let topic = &self.topic;
-        // Disable time- and size-based retention if `cleanup.policy` lacks `delete`, or for an offset-preserving copy (`headwater.copy`),
-        // whose writer sets the log start offset. Only segments below the log start offset are then removed.
-        let unless_kept = |limit| if topic.cleanup_delete && !topic.headwater_copy { limit } else { -1 };
+        // Disable time- and size-based retention if `cleanup.policy` lacks `delete`, or for an
+        // offset-preserving copy (`headwater.copy`), whose writer sets the log start offset. Only
+        // segments below the log start offset are then removed.
+        let unless_kept =
+            |limit| if topic.cleanup_delete && !topic.headwater_copy { limit } else { -1 };
         let segment_bytes = u32::try_from(topic.segment_bytes).unwrap_or(u32::MAX);
         // The active segment is never compacted, so it must roll within `max.compaction.lag.ms`.
         let must_roll = topic.cleanup_compact && topic.max_compaction_lag_ms > 0;

@@ -12,12 +12,14 @@ use super::{Committed, Partition, State, Wakes};
 use crate::committer::{Committer, SyncState, SyncedLog, Urgency};
 
 impl SyncedLog for Partition {
-    /// Syncs without the partition's lock. A failed sync takes the directory offline and is not retried: the kernel may have dropped
-    /// the pages and would report success the next time. A sync that could not start for lack of a file descriptor is retried.
+    /// Syncs without the partition's lock. A failed sync takes the directory offline and is not
+    /// retried: the kernel may have dropped the pages and would report success the next time. A
+    /// sync that could not start for lack of a file descriptor is retried.
     fn sync(self: Arc<Self>, committer: &Arc<Committer>) {
         match &mut self.state().sync {
             waiting @ (SyncState::Lazy | SyncState::Queued) => *waiting = SyncState::Syncing,
-            // Skip the sync: another entry in the committer's queues has already synced this partition, or is syncing it now.
+            // Skip the sync: another entry in the committer's queues has already synced this
+            // partition, or is syncing it now.
             SyncState::Clean | SyncState::Syncing | SyncState::SyncingMore { .. } => return,
         }
         let _syncing = self.syncing();
@@ -39,15 +41,16 @@ impl SyncedLog for Partition {
 }
 
 impl Partition {
-    /// Collects the unsynced log data for the next sync. `None` for a closed log, which has no waiting requests and whose directory may
-    /// have been renamed.
+    /// Collects the unsynced log data for the next sync. `None` for a closed log, which has no
+    /// waiting requests and whose directory may have been renamed.
     fn plan_sync(&self) -> Option<Result<SyncPlan, LogError>> {
         let mut state = self.state();
         if state.is_offline() {
             state.sync = SyncState::Clean;
             return None;
         }
-        // Reset the state to `Syncing`, because this sync also covers the appends that arrived while it waited for a checkpoint.
+        // Reset the state to `Syncing`, because this sync also covers the appends that arrived
+        // while it waited for a checkpoint.
         state.sync = SyncState::Syncing;
         Some(state.log.dirty(SyncKind::Data))
     }
@@ -69,8 +72,8 @@ impl Partition {
         let mut state = self.state();
         let more = std::mem::replace(&mut state.sync, SyncState::Clean);
         if let Err(why) = state.check_open(self) {
-            // Fail the waiting requests if the partition went offline. After another sync in the log directory has failed, this sync's
-            // success cannot be trusted.
+            // Fail the waiting requests if the partition went offline. After another sync in the
+            // log directory has failed, this sync's success cannot be trusted.
             return state.waiters.failed(why);
         }
         state.log.mark_durable(plan);
@@ -85,12 +88,13 @@ impl Partition {
     pub(super) fn sync_what_was_found(self: &Arc<Self>) {
         let mut state = self.state();
         if state.log.durable_offset() < state.log.log_end_offset() {
-            state.sync = self.directory().committer.appended(self, SyncState::Clean, 0, Urgency::Bulk);
+            state.sync =
+                self.directory().committer.appended(self, SyncState::Clean, 0, Urgency::Bulk);
         }
     }
 
-    /// Syncs records, indexes and producer state, and advances the recovery point to the log end. Returns false if it was already
-    /// there. Runs on an I/O thread.
+    /// Syncs records, indexes and producer state, and advances the recovery point to the log end.
+    /// Returns false if it was already there. Runs on an I/O thread.
     ///
     /// # Errors
     /// I/O errors. Unless the error is transient, the directory must be taken offline.
@@ -102,7 +106,8 @@ impl Partition {
                 return Ok(false);
             }
             if !state.log.is_dirty(SyncKind::Checkpoint) {
-                // The log needs no checkpoint. Only close the files that readers have opened since the last one; they reopen on demand.
+                // The log needs no checkpoint. Only close the files that readers have opened since
+                // the last one; they reopen on demand.
                 state.log.close_idle()?;
                 return Ok(false);
             }
@@ -110,7 +115,8 @@ impl Partition {
         };
         if let Err(error) = self.run(&plan) {
             if !error.is_passing() {
-                // Take the log directory offline immediately after a failed sync, so that no other thread syncs these files again.
+                // Take the log directory offline immediately after a failed sync, so that no other
+                // thread syncs these files again.
                 self.directory().fail(&format!("a sync failed: {error}"));
             }
             return Err(error);
@@ -122,8 +128,8 @@ impl Partition {
             }
             state.log.mark_durable(&plan);
             if !state.log.is_dirty(SyncKind::Checkpoint) {
-                // An idle log keeps no file descriptors. Close them only after the sync, because closing a file with unsynced data can
-                // lose its writeback error.
+                // An idle log keeps no file descriptors. Close them only after the sync, because
+                // closing a file with unsynced data can lose its writeback error.
                 state.log.close_idle()?;
             }
             state.now_durable()
@@ -136,15 +142,17 @@ impl Partition {
     pub fn flush_if_old(self: &Arc<Self>, now_ms: i64) {
         let mut state = self.state();
         let limit = self.settings.load().topic.flush_ms;
-        let old = state.unflushed_since_ms.is_some_and(|since| now_ms.saturating_sub(since) >= limit);
+        let old =
+            state.unflushed_since_ms.is_some_and(|since| now_ms.saturating_sub(since) >= limit);
         if old && state.check_open(self).is_ok() {
             state.sync = self.directory().committer.appended(self, state.sync, 0, Urgency::Bulk);
         }
     }
 
-    /// Closes the files of a log whose records are all synced; they are reopened on demand. Buffered index entries may be written without
-    /// a sync, and the next checkpoint's sync reports any error. If no file descriptor is available to write them, they stay buffered and
-    /// no warning is logged.
+    /// Closes the files of a log whose records are all synced; they are reopened on demand.
+    /// Buffered index entries may be written without a sync, and the next checkpoint's sync reports
+    /// any error. If no file descriptor is available to write them, they stay buffered and no
+    /// warning is logged.
     pub fn rest(&self) {
         let state = self.state();
         if state.check_open(self).is_ok()
@@ -156,8 +164,12 @@ impl Partition {
         }
     }
 
-    /// Starts a sync and returns a receiver for its result, unless the records below `end` are on disk or the log is closed.
-    pub(crate) fn wait_for_sync(self: &Arc<Self>, end: Offset) -> Option<oneshot::Receiver<Committed>> {
+    /// Starts a sync and returns a receiver for its result, unless the records below `end` are on
+    /// disk or the log is closed.
+    pub(crate) fn wait_for_sync(
+        self: &Arc<Self>,
+        end: Offset,
+    ) -> Option<oneshot::Receiver<Committed>> {
         let mut state = self.state();
         let log_end = state.log.log_end_offset();
         if state.check_open(self).is_err() || state.log.durable_offset() >= end.min(log_end) {
@@ -192,7 +204,8 @@ impl State {
         self.leader.is_none() && self.leading.is_none()
     }
 
-    /// Advances the high watermark toward `end`, as far as replication allows. Returns the waiting requests to wake.
+    /// Advances the high watermark toward `end`, as far as replication allows. Returns the waiting
+    /// requests to wake.
     pub(super) fn advance_to(&mut self, end: Offset) -> Wakes {
         if self.is_offline() {
             return Wakes::default();

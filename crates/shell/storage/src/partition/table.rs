@@ -1,6 +1,7 @@
 //! Which partitions this node has, by name and by id.
 //!
-//! Only the metadata subscriber writes the partition table. Every request reads it, and holds the lock only for the lookup.
+//! Only the metadata subscriber writes the partition table. Every request reads it, and holds the
+//! lock only for the lookup.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
@@ -16,7 +17,8 @@ pub struct TopicPartitions {
     pub name: Arc<str>,
     /// The topic's id.
     pub id: Uuid,
-    /// The partitions by index; `None` for those of other nodes, and for logs that could not be opened.
+    /// The partitions by index; `None` for those of other nodes, and for logs that could not be
+    /// opened.
     pub partitions: Vec<Option<Arc<Partition>>>,
     /// The indexes of the topic's partitions that have no replica on this node.
     pub elsewhere: BTreeSet<usize>,
@@ -32,8 +34,8 @@ impl TopicPartitions {
     /// A partition of which this node has a replica.
     ///
     /// # Errors
-    /// UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER where only other nodes have it, KAFKA_STORAGE_ERROR where its log
-    /// could not be opened.
+    /// UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER where only other nodes have it,
+    /// KAFKA_STORAGE_ERROR where its log could not be opened.
     pub fn partition(&self, index: i32) -> Result<&Arc<Partition>, ErrorCode> {
         let index = usize::try_from(index).map_err(|_| ErrorCode::UnknownTopicOrPartition)?;
         match self.partitions.get(index) {
@@ -95,7 +97,8 @@ impl PartitionTable {
         let mut tables = self.tables.write().unwrap_or_else(PoisonError::into_inner);
         let topic = tables.by_id.remove(&id)?;
         topic.partitions.iter().flatten().for_each(|partition| tables.gone += partition.counts());
-        // Remove the name's entry only if it still has this topic ID, because a new topic may have reused the name.
+        // Remove the name's entry only if it still has this topic ID, because a new topic may have
+        // reused the name.
         if tables.by_name.get(&topic.name).is_some_and(|named| named.id == id) {
             tables.by_name.remove(&topic.name);
         }
@@ -112,7 +115,8 @@ impl PartitionTable {
         partitions[slot] = None;
         elsewhere.insert(slot);
         let name = Arc::clone(&known.name);
-        let left = Arc::new(TopicPartitions { name: Arc::clone(&name), id: topic, partitions, elsewhere });
+        let left =
+            Arc::new(TopicPartitions { name: Arc::clone(&name), id: topic, partitions, elsewhere });
         tables.gone += taken.counts();
         tables.by_name.insert(name, Arc::clone(&left));
         tables.by_id.insert(topic, left);
@@ -130,6 +134,10 @@ impl PartitionTable {
     #[must_use]
     pub fn all(&self) -> Vec<Arc<Partition>> {
         let tables = self.tables();
-        tables.by_name.values().flat_map(|topic| topic.partitions.iter().flatten().cloned()).collect()
+        tables
+            .by_name
+            .values()
+            .flat_map(|topic| topic.partitions.iter().flatten().cloned())
+            .collect()
     }
 }

@@ -1,8 +1,8 @@
-//! The operations that tiered storage performs on a local replica. The `remote` crate schedules them; all except [`Partition::view`] may
-//! block on disk I/O.
+//! The operations that tiered storage performs on a local replica. The `remote` crate schedules
+//! them; all except [`Partition::view`] may block on disk I/O.
 //!
-//! Tiered storage plans each change to a log from a snapshot of its offsets and epochs, a [`LogView`]. The change is skipped if the log
-//! has been truncated since.
+//! Tiered storage plans each change to a log from a snapshot of its offsets and epochs, a
+//! [`LogView`]. The change is skipped if the log has been truncated since.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -10,7 +10,9 @@ use std::sync::Arc;
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_log::checkpoint::EpochEntry;
 use headwater_log::epochs::LeaderEpochs;
-use headwater_log::{AbortedTransaction, BatchSearch, ExportedSegment, LogError, LogPrefix, Uncopied};
+use headwater_log::{
+    AbortedTransaction, BatchSearch, ExportedSegment, LogError, LogPrefix, Uncopied,
+};
 
 use super::{FetchBound, FollowError, Partition, Retired, Role, State};
 
@@ -34,14 +36,16 @@ pub struct LogView {
 }
 
 impl State {
-    /// The offset below which reads go to remote storage. For consumers that includes damaged segments that may have a remote copy.
+    /// The offset below which reads go to remote storage. For consumers that includes damaged
+    /// segments that may have a remote copy.
     pub(super) fn remote_read_end(&self, bound: FetchBound) -> Offset {
         let local_start = self.log.local_start_offset();
         if !self.log.is_tiered() || bound == FetchBound::LogEnd {
             return local_start;
         }
         let tiered_end = self.tiered_end.unwrap_or(Offset(i64::MAX));
-        let damage = self.log.damage().into_iter().rfind(|damage| damage.offsets.start < tiered_end);
+        let damage =
+            self.log.damage().into_iter().rfind(|damage| damage.offsets.start < tiered_end);
         damage.map_or(local_start, |damage| damage.offsets.end.min(tiered_end).max(local_start))
     }
 
@@ -61,13 +65,17 @@ impl Partition {
             remote_read_end: state.remote_read_end(FetchBound::HighWatermark),
             last_stable: state.log.last_stable_offset(state.high_watermark),
             epochs: state.log.epochs().clone(),
-            leader_epoch: if let Role::Leader { epoch, .. } = state.role { Some(epoch) } else { None },
+            leader_epoch: if let Role::Leader { epoch, .. } = state.role {
+                Some(epoch)
+            } else {
+                None
+            },
             generation: state.cuts,
         })
     }
 
-    /// Restores the leader epochs of records in remote storage that are missing from the log's epoch cache. `earlier` lists them newest
-    /// first.
+    /// Restores the leader epochs of records in remote storage that are missing from the log's
+    /// epoch cache. `earlier` lists them newest first.
     pub fn restore_remote_epochs(&self, view: &LogView, earlier: &[EpochEntry]) {
         let mut state = self.state();
         if state.matches(self, view) {
@@ -75,8 +83,8 @@ impl Partition {
         }
     }
 
-    /// Waits until an append needs a producer's earlier batches from remote storage for duplicate detection, and returns the search to
-    /// run.
+    /// Waits until an append needs a producer's earlier batches from remote storage for duplicate
+    /// detection, and returns the search to run.
     pub async fn next_batch_search(&self) -> BatchSearch {
         loop {
             if let Some(search) = self.state().log.take_batch_search() {
@@ -94,18 +102,26 @@ impl Partition {
         }
     }
 
-    /// Advances the log start offset past expired remote records, and checkpoints it before their objects are deleted.
+    /// Advances the log start offset past expired remote records, and checkpoints it before their
+    /// objects are deleted.
     ///
     /// # Errors
     /// I/O errors.
-    pub fn expire_remote_records(self: &Arc<Self>, view: &LogView, start: Offset) -> Result<(), LogError> {
+    pub fn expire_remote_records(
+        self: &Arc<Self>,
+        view: &LogView,
+        start: Offset,
+    ) -> Result<(), LogError> {
         let mut state = self.state();
         let start = start.min(state.high_watermark);
         if !state.matches(self, view) || !state.log.increase_log_start_offset(start)? {
             return Ok(());
         }
         drop(state);
-        tracing::info!(partition = %self.name, "Incremented log start offset to {start} due to remote log retention");
+        tracing::info!(
+            partition = %self.name,
+            "Incremented log start offset to {start} due to remote log retention"
+        );
         self.checkpoint_log_start()
     }
 
@@ -114,8 +130,9 @@ impl Partition {
         directory.checkpoints.write_starts(&*directory.disk, [Arc::clone(self)])
     }
 
-    /// Applies local retention to a tiered partition whose records below `tiered_end` are all in remote storage. Only segments below
-    /// `deletable_end` may be deleted. If the disk is full, all of those are deleted regardless of the retention limits.
+    /// Applies local retention to a tiered partition whose records below `tiered_end` are all in
+    /// remote storage. Only segments below `deletable_end` may be deleted. If the disk is full, all
+    /// of those are deleted regardless of the retention limits.
     ///
     /// # Errors
     /// I/O errors.
@@ -181,7 +198,8 @@ impl Partition {
         Ok(Some(start).filter(|start| *start > state.log.local_start_offset()))
     }
 
-    /// Describes the local segments that are not yet copied to remote storage: those with records at or after `tiered_end`.
+    /// Describes the local segments that are not yet copied to remote storage: those with records
+    /// at or after `tiered_end`.
     ///
     /// # Errors
     /// I/O errors.
@@ -200,12 +218,17 @@ impl Partition {
         if state.matches(self, view) { state.log.roll(now_ms) } else { Ok(()) }
     }
 
-    /// Prepares the closed segment that contains offset `from` for upload by verifying and indexing it, without blocking appends. Returns
-    /// `None` if the segment extends past the last stable offset.
+    /// Prepares the closed segment that contains offset `from` for upload by verifying and indexing
+    /// it, without blocking appends. Returns `None` if the segment extends past the last stable
+    /// offset.
     ///
     /// # Errors
     /// I/O errors and damage.
-    pub fn export(&self, view: &LogView, from: Offset) -> Result<Option<ExportedSegment>, LogError> {
+    pub fn export(
+        &self,
+        view: &LogView,
+        from: Offset,
+    ) -> Result<Option<ExportedSegment>, LogError> {
         let sealed = self.state().log.sealed();
         let exported = sealed.export(from, view.last_stable);
         let is_current = self.state().matches(self, view);
@@ -216,8 +239,8 @@ impl Partition {
         }
     }
 
-    /// Returns the aborted transactions that began before offset `upper` and whose abort marker is at or after offset `from`. Returns
-    /// `None` if `from` is no longer in the local log.
+    /// Returns the aborted transactions that began before offset `upper` and whose abort marker is
+    /// at or after offset `from`. Returns `None` if `from` is no longer in the local log.
     ///
     /// # Errors
     /// I/O errors, or a missing range that may hold a marker.
@@ -233,7 +256,9 @@ impl Partition {
             loaded => self.inspected(loaded)?,
         };
         let state = self.state();
-        let Ok(plan) = state.log.plan_read(from, state.log.log_end_offset()) else { return Ok(None) };
+        let Ok(plan) = state.log.plan_read(from, state.log.log_end_offset()) else {
+            return Ok(None);
+        };
         let aborted = state.log.aborted_transactions(from, upper)?;
         if let Some(plan) = plan {
             plan.skipping_missing(state.is_only_replica()).check_markers(&aborted)?;
@@ -241,8 +266,8 @@ impl Partition {
         Ok(Some(aborted).filter(|_| !state.is_being_cut()))
     }
 
-    /// Deletes a follower's local log and restarts it at the first offset after the records that the leader of `epoch` has in remote
-    /// storage.
+    /// Deletes a follower's local log and restarts it at the first offset after the records that
+    /// the leader of `epoch` has in remote storage.
     ///
     /// # Errors
     /// See [`FollowError`].
@@ -252,11 +277,12 @@ impl Partition {
         prefix: LogPrefix,
         now_ms: i64,
     ) -> Result<(), FollowError> {
-        // Checkpoint the new log start offset before creating the local segment that follows the remote records. Do so without lowering
-        // the high watermark in between.
+        // Checkpoint the new log start offset before creating the local segment that follows the
+        // remote records. Do so without lowering the high watermark in between.
         let (start, mut state) = (prefix.offsets.start, self.state());
         state.check_follows(self, epoch)?;
-        let advanced = (start < state.high_watermark).then(|| state.log.increase_log_start_offset(start));
+        let advanced =
+            (start < state.high_watermark).then(|| state.log.increase_log_start_offset(start));
         drop(state);
         match advanced {
             Some(advanced) => advanced
@@ -269,7 +295,8 @@ impl Partition {
         })
     }
 
-    /// Returns `result` unchanged. If it is a log corruption error, first locates the damaged range, which starts its repair.
+    /// Returns `result` unchanged. If it is a log corruption error, first locates the damaged
+    /// range, which starts its repair.
     fn inspected<T>(&self, result: Result<T, LogError>) -> Result<T, LogError> {
         result.inspect_err(|error| {
             self.locate_damage(error);

@@ -1,4 +1,5 @@
-//! The requests that wait for a partition's progress: producers for an offset, and fetches for new records.
+//! The requests that wait for a partition's progress: producers for an offset, and fetches for new
+//! records.
 //!
 //! Waiters are collected in [`Wakes`] under the partition's lock, and woken after it is released.
 
@@ -9,7 +10,8 @@ use headwater_base::Offset;
 use headwater_base::error_code::ErrorCode;
 use headwater_runtime::sync::{Notify, oneshot};
 
-/// The result sent to a request that waits for a partition to commit, sync or delete records: success, or a Kafka error code.
+/// The result sent to a request that waits for a partition to commit, sync or delete records:
+/// success, or a Kafka error code.
 pub type Committed = Result<(), ErrorCode>;
 
 /// A fetch that waits for records. It is registered with every partition that it requests.
@@ -17,7 +19,8 @@ pub type Committed = Result<(), ErrorCode>;
 pub struct ParkedFetch {
     /// Notified whenever one of the fetch's partitions advances.
     pub progress: Notify,
-    /// Whether the fetch is from a follower, for which an uncommitted append also counts as progress.
+    /// Whether the fetch is from a follower, for which an uncommitted append also counts as
+    /// progress.
     pub of_replica: bool,
 }
 
@@ -27,8 +30,9 @@ pub enum Waiter {
     /// A client's producer. Its wait fails if the ISR falls below `min.insync.replicas`.
     #[default]
     Producer,
-    /// A coordinator or reader that keeps waiting for records to be committed even if the ISR falls below `min.insync.replicas`. A
-    /// coordinator has already applied its records, and they are committed once enough replicas rejoin.
+    /// A coordinator or reader that keeps waiting for records to be committed even if the ISR falls
+    /// below `min.insync.replicas`. A coordinator has already applied its records, and they are
+    /// committed once enough replicas rejoin.
     Patient,
 }
 
@@ -39,14 +43,16 @@ struct Commit {
     sender: oneshot::Sender<Committed>,
 }
 
-/// The requests that wait on one partition: appends awaiting a sync or commit, DeleteRecords requests, and delayed fetches.
+/// The requests that wait on one partition: appends awaiting a sync or commit, DeleteRecords
+/// requests, and delayed fetches.
 #[derive(Debug, Default)]
 pub struct Waiters {
     /// The appends that wait for their records to be committed, in offset order.
     producers: VecDeque<Commit>,
     /// Waiters for a sync, in offset order.
     flushes: VecDeque<(Offset, oneshot::Sender<Committed>)>,
-    /// The appends that wait first for an fsync and then for the high watermark to pass their records, in offset order.
+    /// The appends that wait first for an fsync and then for the high watermark to pass their
+    /// records, in offset order.
     flushes_before_commits: VecDeque<Commit>,
     /// DeleteRecords waiters, each with the offset that the low watermark must reach.
     deletions: Vec<(Offset, oneshot::Sender<Committed>)>,
@@ -89,7 +95,8 @@ impl Waiters {
     }
 
     fn add_producer(&mut self, commit: Commit) {
-        // The waiter is inserted at the end of the queue, unless it waits for an older offset, such as that of a duplicate batch.
+        // The waiter is inserted at the end of the queue, unless it waits for an older offset, such
+        // as that of a duplicate batch.
         let at = self.producers.partition_point(|other| other.end <= commit.end);
         self.producers.insert(at, commit);
     }
@@ -101,15 +108,20 @@ impl Waiters {
         receiver
     }
 
-    /// Waits until all records below `end` are both synced locally and committed. Neither implies the other if acks=all does not wait for
-    /// fsync (memory mode).
-    pub fn wait_for_flush_and_commit(&mut self, end: Offset, waiter: Waiter) -> oneshot::Receiver<Committed> {
+    /// Waits until all records below `end` are both synced locally and committed. Neither implies
+    /// the other if acks=all does not wait for fsync (memory mode).
+    pub fn wait_for_flush_and_commit(
+        &mut self,
+        end: Offset,
+        waiter: Waiter,
+    ) -> oneshot::Receiver<Committed> {
         let (sender, receiver) = oneshot::channel();
         self.flushes_before_commits.push_back(Commit { end, waiter, sender });
         receiver
     }
 
-    /// Handles a completed sync up to offset `durable`, and adds the waiting requests that can now complete to `wakes`.
+    /// Handles a completed sync up to offset `durable`, and adds the waiting requests that can now
+    /// complete to `wakes`.
     pub fn flushed(&mut self, durable: Offset, high_watermark: Offset, wakes: &mut Wakes) {
         let reached = self.flushes_before_commits.partition_point(|commit| commit.end <= durable);
         let synced: Vec<_> = self.flushes_before_commits.drain(..reached).collect();
@@ -138,16 +150,16 @@ impl Waiters {
         !self.deletions.is_empty()
     }
 
-    /// Moves the delayed DeleteRecords requests whose offset the low watermark has reached to `wakes`, for completion. Cancelled requests
-    /// are dropped.
+    /// Moves the delayed DeleteRecords requests whose offset the low watermark has reached to
+    /// `wakes`, for completion. Cancelled requests are dropped.
     pub fn deleted(&mut self, low_watermark: Offset, wakes: &mut Wakes) {
         self.deletions.retain(|(_, sender)| !sender.is_closed());
         let reached = self.deletions.extract_if(.., |(start, _)| *start <= low_watermark);
         wakes.producers.extend(reached.map(|(_, sender)| (sender, Ok(()))));
     }
 
-    /// Adds a delayed fetch to the partition's waiters. It stays registered until the partition makes progress or [`Waiters::unpark`]
-    /// removes it.
+    /// Adds a delayed fetch to the partition's waiters. It stays registered until the partition
+    /// makes progress or [`Waiters::unpark`] removes it.
     pub fn park(&mut self, fetch: &Arc<ParkedFetch>) {
         if !self.fetches.iter().any(|parked| Arc::ptr_eq(parked, fetch)) {
             self.fetches.push(Arc::clone(fetch));
@@ -164,15 +176,16 @@ impl Waiters {
         wakes.fetches.extend(self.fetches.extract_if(.., |fetch| fetch.of_replica));
     }
 
-    /// Handles an advance of the high watermark: removes and returns all waiting fetches, and the waiting produce requests whose records
-    /// are now committed.
+    /// Handles an advance of the high watermark: removes and returns all waiting fetches, and the
+    /// waiting produce requests whose records are now committed.
     pub fn advanced(&mut self, high_watermark: Offset) -> Wakes {
         let reached = self.producers.partition_point(|commit| commit.end <= high_watermark);
         debug_assert!(
             self.producers.front().map(|it| it.end) <= self.producers.back().map(|it| it.end),
             "producers wait in offset order"
         );
-        let producers = self.producers.drain(..reached).map(|commit| (commit.sender, Ok(()))).collect();
+        let producers =
+            self.producers.drain(..reached).map(|commit| (commit.sender, Ok(()))).collect();
         Wakes { producers, fetches: std::mem::take(&mut self.fetches) }
     }
 
@@ -181,7 +194,9 @@ impl Waiters {
         for commit in std::mem::take(&mut self.producers) {
             match commit.waiter {
                 Waiter::Producer => {
-                    wakes.producers.push((commit.sender, Err(ErrorCode::NotEnoughReplicasAfterAppend)));
+                    wakes
+                        .producers
+                        .push((commit.sender, Err(ErrorCode::NotEnoughReplicasAfterAppend)));
                 }
                 Waiter::Patient => self.producers.push_back(commit),
             }

@@ -10,10 +10,12 @@ use super::Replicas;
 use crate::partition::PartitionSettings;
 
 impl Replicas {
-    /// Applies changed topic settings to this broker's replicas. If a change aborts a running compaction, waits until that has stopped.
+    /// Applies changed topic settings to this broker's replicas. If a change aborts a running
+    /// compaction, waits until that has stopped.
     pub(super) async fn configure_topics(&self, image: &Image, changes: &Changes, all: bool) {
         let named = changes.configs.iter().filter(|resource| resource.kind == ResourceType::TOPIC);
-        let mut names: BTreeSet<Arc<str>> = named.map(|resource| Arc::clone(&resource.name)).collect();
+        let mut names: BTreeSet<Arc<str>> =
+            named.map(|resource| Arc::clone(&resource.name)).collect();
         if all {
             names.extend(image.topics.iter().map(|topic| Arc::clone(&topic.name)));
         }
@@ -41,21 +43,25 @@ impl Replicas {
             .map(|(name, value)| (name.to_string(), value.to_string()))
             .collect();
         if topic == METADATA_TOPIC {
-            // Sync remote log metadata before acknowledging it: local segments are deleted based on it, so it must survive a power loss.
+            // Sync remote log metadata before acknowledging it: local segments are deleted based on
+            // it, so it must survive a power loss.
             overrides.insert("headwater.acks.all".to_owned(), "disk".to_owned());
-            // Default `retention.bytes` to -1 for the remote log metadata topic. Apache Kafka creates it without that setting, and the
-            // node's default must not delete its records.
+            // Default `retention.bytes` to -1 for the remote log metadata topic. Apache Kafka
+            // creates it without that setting, and the node's default must not delete its records.
             overrides.entry("retention.bytes".to_owned()).or_insert_with(|| "-1".to_owned());
         }
         if is_system_topic(topic) {
-            // Ignore `remote.storage.enable` on internal topics, as Apache Kafka's brokers do even though its controller accepts it.
+            // Ignore `remote.storage.enable` on internal topics, as Apache Kafka's brokers do even
+            // though its controller accepts it.
             overrides.remove("remote.storage.enable");
         }
-        let is_disabled =
-            overrides.get("remote.storage.enable").is_some_and(|it| it.trim().eq_ignore_ascii_case("false"));
+        let is_disabled = overrides
+            .get("remote.storage.enable")
+            .is_some_and(|it| it.trim().eq_ignore_ascii_case("false"));
         if is_disabled && image.topics.by_name(METADATA_TOPIC).is_some() {
-            // Force `remote.log.delete.on.disable=true`. It had to be set when tiering was disabled, and the deletion of the remote
-            // segments must finish even if the setting was removed afterwards.
+            // Force `remote.log.delete.on.disable=true`. It had to be set when tiering was
+            // disabled, and the deletion of the remote segments must finish even if the setting was
+            // removed afterwards.
             overrides.insert("remote.log.delete.on.disable".to_owned(), "true".to_owned());
         }
         let node = self.storage.config();

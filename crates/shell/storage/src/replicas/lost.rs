@@ -1,4 +1,5 @@
-//! Detects at startup which replicas have lost records, and whether the broker still has every record that it acknowledged.
+//! Detects at startup which replicas have lost records, and whether the broker still has every
+//! record that it acknowledged.
 //!
 //! | Found | The replica has lost records |
 //! |---|---|
@@ -10,9 +11,10 @@
 //! | a closed segment that is missing or too short | no: that range is damaged, and is repaired in place |
 //! | a replicated log that cannot be opened because it is corrupt | yes; its files stay until another replica leads |
 //!
-//! Before it is unfenced, the broker reports each replica that has lost records to the controller, by assigning it to the `LOST`
-//! directory. A missing partition directory is recreated only afterwards, so the loss is still detected after a crash in between. The
-//! real directory is reported when the replica can no longer be elected cleanly (`roles.rs`).
+//! Before it is unfenced, the broker reports each replica that has lost records to the controller,
+//! by assigning it to the `LOST` directory. A missing partition directory is recreated only
+//! afterwards, so the loss is still detected after a crash in between. The real directory is
+//! reported when the replica can no longer be elected cleanly (`roles.rs`).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -29,15 +31,19 @@ use crate::incarnation_mark::IncarnationMark;
 /// The data losses that were detected at startup.
 #[derive(Debug, Default)]
 pub(crate) struct Losses {
-    /// Replicas that have lost records which other brokers may have, and whose loss has not been reported to the controller yet.
+    /// Replicas that have lost records which other brokers may have, and whose loss has not been
+    /// reported to the controller yet.
     unreported: BTreeSet<TopicIdPartition>,
     /// Whether any replica has lost records, even one that is its partition's only replica.
     found_any: bool,
-    /// Whether all replicas that existed before the restart have been checked for lost records. Replicas opened afterwards are new.
+    /// Whether all replicas that existed before the restart have been checked for lost records.
+    /// Replicas opened afterwards are new.
     is_complete: bool,
-    /// The ids of the log directories that were restored from an outdated copy; `None` until the first metadata image has been checked.
+    /// The ids of the log directories that were restored from an outdated copy; `None` until the
+    /// first metadata image has been checked.
     rolled_back: Option<BTreeSet<Uuid>>,
-    /// A counter that increases with each broker start, used to detect log directories restored from an old copy; see `rollback.rs`.
+    /// A counter that increases with each broker start, used to detect log directories restored
+    /// from an old copy; see `rollback.rs`.
     run: Run,
 }
 
@@ -46,16 +52,23 @@ pub(crate) struct Losses {
 pub struct LogEvidence {
     /// The incarnation id that this broker process must use to register with the controller.
     pub incarnation: Uuid,
-    /// The broker epoch of the previous process if the logs still have every record that it acknowledged; otherwise −1.
+    /// The broker epoch of the previous process if the logs still have every record that it
+    /// acknowledged; otherwise −1.
     pub previous_broker_epoch: i64,
-    /// The replicas that have lost records, and so must catch up before they are eligible in a clean leader election.
+    /// The replicas that have lost records, and so must catch up before they are eligible in a
+    /// clean leader election.
     pub lost: Vec<TopicIdPartition>,
 }
 
 impl Storage {
-    /// Completes the startup checks for data loss, and returns the incarnation ID, previous broker epoch and lost replicas for the
-    /// broker's registration. `image` is the metadata with which the logs were opened, and `random` makes the incarnation ID unique.
-    pub async fn prepare_registration(self: &Arc<Self>, image: &Image, random: Uuid) -> LogEvidence {
+    /// Completes the startup checks for data loss, and returns the incarnation ID, previous broker
+    /// epoch and lost replicas for the broker's registration. `image` is the metadata with which
+    /// the logs were opened, and `random` makes the incarnation ID unique.
+    pub async fn prepare_registration(
+        self: &Arc<Self>,
+        image: &Image,
+        random: Uuid,
+    ) -> LogEvidence {
         let incarnation = self.begin_run(image).await.incarnation(random);
         let (lost, found_any) = {
             let mut losses = lock(&self.losses);
@@ -64,15 +77,18 @@ impl Storage {
         };
         let is_whole = !found_any
             && self.data.all().count() == self.config().log_dirs.len()
-            && self.data.all().all(|directory| directory.failure().is_none() && directory.unopened() == 0);
+            && self
+                .data
+                .all()
+                .all(|directory| directory.failure().is_none() && directory.unopened() == 0);
         let previous = self.data.previous_broker_epoch().or_else(|| self.marked_epoch(image));
         let previous_epoch = previous.filter(|_| is_whole).unwrap_or(-1);
         self.begin_incarnation(IncarnationMark { incarnation, previous_epoch }).await;
         LogEvidence { incarnation, previous_broker_epoch: previous_epoch, lost }
     }
 
-    /// Detects log directories that were restored from an older copy, by comparing them with the broker's registration. Runs once, before
-    /// any log is opened.
+    /// Detects log directories that were restored from an older copy, by comparing them with the
+    /// broker's registration. Runs once, before any log is opened.
     pub(super) fn detect_rollbacks(&self, image: &Image) {
         planted!(self.runtime.planted(), RollbackIgnored, return);
         let config = self.config();
@@ -83,9 +99,13 @@ impl Storage {
         let mut rolled_back = BTreeSet::new();
         for (directory, clean_epoch) in self.data.with_clean_epochs() {
             if registration.is_some_and(|it| is_rolled_back(directory, clean_epoch, it)) {
-                tracing::error!(dir = %directory.path, "the log directory is older than the broker's last run; its replicas count as lost");
-                // Record on disk that the directory was restored from an old copy, because startup removes the clean shutdown marker,
-                // which may be the only evidence.
+                tracing::error!(
+                    dir = %directory.path,
+                    "the log directory is older than the broker's last run; its replicas count as \
+                     lost"
+                );
+                // Record on disk that the directory was restored from an old copy, because startup
+                // removes the clean shutdown marker, which may be the only evidence.
                 Run::ROLLED_BACK.store(directory);
                 rolled_back.insert(directory.id);
             }
@@ -97,7 +117,8 @@ impl Storage {
         lock(&self.losses).rolled_back.as_ref().is_some_and(|ids| ids.contains(&directory))
     }
 
-    /// Increments the counter of broker starts, and stores it in each log directory that was not restored from an older copy.
+    /// Increments the counter of broker starts, and stores it in each log directory that was not
+    /// restored from an older copy.
     async fn begin_run(&self, image: &Image) -> Run {
         let registration = image.cluster.broker(self.config().node_id);
         let registered = registration.and_then(|it| Run::of_incarnation(it.incarnation_id));
@@ -108,8 +129,8 @@ impl Storage {
         run
     }
 
-    /// Stores the current broker start counter in the log directories that were restored from an old copy. Call it once the controller
-    /// has committed their replicas as lost.
+    /// Stores the current broker start counter in the log directories that were restored from an
+    /// old copy. Call it once the controller has committed their replicas as lost.
     pub async fn rollbacks_reported(&self) {
         self.store_run(|directory| self.is_rolled_back(directory)).await;
     }
@@ -122,25 +143,35 @@ impl Storage {
         }
     }
 
-    /// Clears the list of unreported lost replicas ([`LogEvidence::lost`]) once the cluster metadata includes them.
+    /// Clears the list of unreported lost replicas ([`LogEvidence::lost`]) once the cluster
+    /// metadata includes them.
     pub fn losses_reported(&self) {
         lock(&self.losses).unreported.clear();
     }
 
-    /// Returns this broker's epoch from its registration in the metadata, but only if no record acknowledged in that epoch can have been
-    /// lost. The incarnation marker file in every log directory must confirm that those records are on disk.
+    /// Returns this broker's epoch from its registration in the metadata, but only if no record
+    /// acknowledged in that epoch can have been lost. The incarnation marker file in every log
+    /// directory must confirm that those records are on disk.
     fn marked_epoch(&self, image: &Image) -> Option<i64> {
         planted!(self.runtime.planted(), EmptyLastLeaderElected, return None);
         let registration = image.cluster.broker(self.config().node_id)?;
         let mut marks = self.data.all().map(|directory| IncarnationMark::read(&*directory.disk));
         marks
-            .all(|mark| mark.is_some_and(|mark| mark.covers(registration.incarnation_id, registration.epoch)))
+            .all(|mark| {
+                mark.is_some_and(|mark| {
+                    mark.covers(registration.incarnation_id, registration.epoch)
+                })
+            })
             .then_some(registration.epoch)
     }
 
     /// Whether the startup check for lost records still applies to replicas that are opened now.
     pub(super) fn checks_for_losses(&self) -> bool {
-        planted!(self.runtime.planted(), EmptyLastLeaderElected | EmptyReplicaStaysInSync, return false);
+        planted!(
+            self.runtime.planted(),
+            EmptyLastLeaderElected | EmptyReplicaStaysInSync,
+            return false
+        );
         !lock(&self.losses).is_complete
     }
 
@@ -148,17 +179,22 @@ impl Storage {
         lock(&self.losses).unreported.contains(&id)
     }
 
-    /// Whether a replica's log may have been lost: no log directory has its partition directory, and the replica cannot be shown to be
-    /// new. `assigned` is its log directory according to the metadata.
+    /// Whether a replica's log may have been lost: no log directory has its partition directory,
+    /// and the replica cannot be shown to be new. `assigned` is its log directory according to the
+    /// metadata.
     pub(super) fn is_missing(&self, name: &TopicPartition, assigned: Uuid) -> bool {
         let folder = name.to_string();
         if self.data.all().any(|directory| directory.disk.exists(&folder).unwrap_or(false)) {
             return false;
         }
-        let is_new = (is_reserved(assigned) || self.data.all().any(|directory| directory.id == assigned))
+        let is_new = (is_reserved(assigned)
+            || self.data.all().any(|directory| directory.id == assigned))
             && self.data.all().count() == self.config().log_dirs.len()
             && !self.data.all().any(|directory| self.is_rolled_back(directory.id))
-            && self.data.all().all(|directory| directory.checkpoints.rules_out(&*directory.disk, name));
+            && self
+                .data
+                .all()
+                .all(|directory| directory.checkpoints.rules_out(&*directory.disk, name));
         !is_new
     }
 
@@ -182,9 +218,17 @@ impl Storage {
         };
         if is_replicated {
             losses.unreported.insert(id);
-            tracing::warn!(partition = %name, cause, "the replica has lost its records and will copy them from a leader");
+            tracing::warn!(
+                partition = %name,
+                cause,
+                "the replica has lost its records and will copy them from a leader"
+            );
         } else {
-            tracing::error!(partition = %name, cause, "the only replica has lost records and continues without them");
+            tracing::error!(
+                partition = %name,
+                cause,
+                "the only replica has lost records and continues without them"
+            );
         }
     }
 }

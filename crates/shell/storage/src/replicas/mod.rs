@@ -9,8 +9,8 @@
 //! configure.rs  settings
 //! ```
 //!
-//! A replica that was never written to is an empty directory. A removed replica's directory is renamed immediately, and deleted after
-//! `file.delete.delay.ms`.
+//! A replica that was never written to is an empty directory. A removed replica's directory is
+//! renamed immediately, and deleted after `file.delete.delay.ms`.
 
 mod configure;
 mod lost;
@@ -42,25 +42,32 @@ impl Replicas {
         Self { storage, was_registered: false }
     }
 
-    /// Applies a metadata change. `configured` means that the node's own configuration, from which topics inherit, has changed too.
+    /// Applies a metadata change. `configured` means that the node's own configuration, from which
+    /// topics inherit, has changed too.
     pub async fn changed(&mut self, loaded: &Loaded, configured: bool) {
         let Loaded { base, image, changes } = loaded;
         self.storage.detect_rollbacks(image);
         let local = changes.local(self.node_id(), base, image);
         self.remove(image, &local.removed).await;
         let LocalChanges { removed, leaders, followers, .. } = &local;
-        let touched = removed.iter().chain(leaders).chain(followers).map(|changed| changed.topic_id);
+        let touched =
+            removed.iter().chain(leaders).chain(followers).map(|changed| changed.topic_id);
         let mut touched: BTreeSet<Uuid> = touched.collect();
         let is_registered = self.is_registered(image);
         if !std::mem::replace(&mut self.was_registered, is_registered) && is_registered {
-            // Retry the logs that could not be opened: once the broker is registered, a damaged log may be replaced.
+            // Retry the logs that could not be opened: once the broker is registered, a damaged log
+            // may be replaced.
             let (topics, _) = self.storage.partitions.topics();
-            touched.extend(topics.iter().filter(|topic| topic.unopened() > 0).map(|topic| topic.id));
-            // Also reprocess topics whose local replica is assigned to `LOST`: the previous process may have exited after reporting the
-            // loss, but before reporting the replica's new directory.
+            touched
+                .extend(topics.iter().filter(|topic| topic.unopened() > 0).map(|topic| topic.id));
+            // Also reprocess topics whose local replica is assigned to `LOST`: the previous process
+            // may have exited after reporting the loss, but before reporting the replica's new
+            // directory.
             let has_lost_replica = |id: &Uuid| {
-                let mut partitions = image.topics.by_id(*id).into_iter().flat_map(|topic| topic.partitions());
-                partitions.any(|(_, state)| state.directory(self.node_id()) == Some(directory::LOST))
+                let mut partitions =
+                    image.topics.by_id(*id).into_iter().flat_map(|topic| topic.partitions());
+                partitions
+                    .any(|(_, state)| state.directory(self.node_id()) == Some(directory::LOST))
             };
             touched.extend(topics.iter().map(|topic| topic.id).filter(has_lost_replica));
         }

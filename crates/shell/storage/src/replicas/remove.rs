@@ -15,13 +15,15 @@ use crate::log_directory::LogDirectory;
 use crate::partition::Partition;
 
 impl Replicas {
-    /// Closes these partitions immediately, and renames their directories before the next metadata change is applied, so that a
-    /// recreated topic or a returning replica starts empty. The disk work runs on another thread, because a topic may have thousands of
-    /// directories.
+    /// Closes these partitions immediately, and renames their directories before the next metadata
+    /// change is applied, so that a recreated topic or a returning replica starts empty. The disk
+    /// work runs on another thread, because a topic may have thousands of directories.
     pub(super) async fn remove(&self, image: &Image, removed: &[LocalPartition]) {
         let is_deleted = |gone: &&LocalPartition| image.topics.by_id(gone.topic_id).is_none();
-        let topics: BTreeSet<_> = removed.iter().filter(is_deleted).map(|gone| gone.topic_id).collect();
-        let topics: Vec<_> = topics.into_iter().filter_map(|id| self.storage.partitions.remove(id)).collect();
+        let topics: BTreeSet<_> =
+            removed.iter().filter(is_deleted).map(|gone| gone.topic_id).collect();
+        let topics: Vec<_> =
+            topics.into_iter().filter_map(|id| self.storage.partitions.remove(id)).collect();
         let mut partitions: Vec<_> =
             topics.iter().flat_map(|topic| topic.partitions.iter().flatten().cloned()).collect();
         for partition in &partitions {
@@ -31,7 +33,10 @@ impl Replicas {
             if let Some(partition) = self.storage.partitions.take(gone.topic_id, gone.index) {
                 planted!(self.storage.runtime.planted(), ReassignedStays, continue);
                 partition.close(ErrorCode::NotLeaderOrFollower).wake();
-                tracing::info!(partition = %partition.name, "the replica was reassigned to another broker; deleting its log");
+                tracing::info!(
+                    partition = %partition.name,
+                    "the replica was reassigned to another broker; deleting its log"
+                );
                 partitions.push(partition);
             }
         }
@@ -69,7 +74,8 @@ fn take_folders(runtime: &Runtime, partitions: &[Arc<Partition>]) -> Vec<Removed
         let directory = partition.directory();
         directory.replica_went();
         let delay = partition.delete_delay();
-        let known = all.iter().position(|it| Arc::ptr_eq(&it.directory, &directory) && it.delay == delay);
+        let known =
+            all.iter().position(|it| Arc::ptr_eq(&it.directory, &directory) && it.delay == delay);
         let at = known.unwrap_or_else(|| {
             let names = BTreeSet::new();
             all.push(RemovedPartitions {
@@ -83,17 +89,24 @@ fn take_folders(runtime: &Runtime, partitions: &[Arc<Partition>]) -> Vec<Removed
         let taken = &mut all[at];
         taken.names.insert(partition.name.clone());
         let folder = partition.name.to_string();
-        taken.renamed.extend(folders::rename(&directory, &folder, partition, folders::unique(runtime)));
+        taken.renamed.extend(folders::rename(
+            &directory,
+            &folder,
+            partition,
+            folders::unique(runtime),
+        ));
     }
     for taken in &mut all {
         if !taken.renamed.is_empty() && !folders::settle_names(&taken.directory) {
             taken.renamed.clear();
         }
     }
-    for RemovedPartitions { directory, names, .. } in all.iter().filter(|it| it.directory.failure().is_none())
+    for RemovedPartitions { directory, names, .. } in
+        all.iter().filter(|it| it.directory.failure().is_none())
     {
         if let Err(error) = directory.checkpoints.forget(&*directory.disk, names) {
-            // A full disk is tolerated: the stale checkpoint entries are then removed before a partition of the same name is created.
+            // A full disk is tolerated: the stale checkpoint entries are then removed before a
+            // partition of the same name is created.
             directory.checkpoint_failed(&error, "forgetting the checkpoints of a deleted topic");
         }
     }

@@ -1,11 +1,13 @@
-//! Detects a log directory that was restored from a copy that is older than the broker's last registration.
+//! Detects a log directory that was restored from a copy that is older than the broker's last
+//! registration.
 //!
-//! A restored log directory is internally consistent, so detecting it needs the controller. Each broker start increments a *run number*,
-//! stores it in every log directory, and then registers with an incarnation id that contains it. A directory with a lower number than the
-//! registration predates that start.
+//! A restored log directory is internally consistent, so detecting it needs the controller. Each
+//! broker start increments a *run number*, stores it in every log directory, and then registers
+//! with an incarnation id that contains it. A directory with a lower number than the registration
+//! predates that start.
 //!
-//! Apache Kafka and earlier Headwater releases store no start counter (run number). If one of them ran last, a restored directory is
-//! detected by an old broker epoch in its clean shutdown marker.
+//! Apache Kafka and earlier Headwater releases store no start counter (run number). If one of them
+//! ran last, a restored directory is detected by an old broker epoch in its clean shutdown marker.
 
 use std::io;
 
@@ -19,8 +21,8 @@ use crate::log_directory::LogDirectory;
 const FILE: &str = ".headwater_run";
 const PREFIX: &str = "version=0\nrun=";
 const MAX_BYTES: u64 = 64;
-/// The 32-bit prefix that marks a broker incarnation id as containing, in its last 32 bits, the number of times that the broker has
-/// started.
+/// The 32-bit prefix that marks a broker incarnation id as containing, in its last 32 bits, the
+/// number of times that the broker has started.
 const TAG: u128 = 0x4857_5255;
 
 /// A counter of broker starts, used to detect a log directory that was restored from an older copy.
@@ -28,8 +30,8 @@ const TAG: u128 = 0x4857_5255;
 pub(super) struct Run(u32);
 
 impl Run {
-    /// A sentinel for a log directory's count of broker starts, lower than any real count. It marks a directory that was restored from an
-    /// old copy, until the controller has been informed.
+    /// A sentinel for a log directory's count of broker starts, lower than any real count. It marks
+    /// a directory that was restored from an old copy, until the controller has been informed.
     pub(super) const ROLLED_BACK: Run = Run(0);
 
     pub(super) fn next(self) -> Run {
@@ -45,18 +47,20 @@ impl Run {
         Uuid((TAG << 96) | (random.0 & (u128::from(u64::MAX) << 32)) | u128::from(self.0))
     }
 
-    /// Reads the counter of broker starts that is stored in a log directory; `None` if its file is missing or unreadable.
+    /// Reads the counter of broker starts that is stored in a log directory; `None` if its file is
+    /// missing or unreadable.
     pub(super) fn read(disk: &dyn Disk) -> Option<Run> {
         let text = String::from_utf8(read_whole(disk, FILE, MAX_BYTES).ok()??).ok()?;
         text.strip_prefix(PREFIX)?.strip_suffix('\n')?.parse().ok().map(Run)
     }
 
-    /// Durably writes the counter of broker starts to a log directory. If that fails, as on a full disk, the old value is deleted,
-    /// because it would make the directory look restored from an older copy.
+    /// Durably writes the counter of broker starts to a log directory. If that fails, as on a full
+    /// disk, the old value is deleted, because it would make the directory look restored from an
+    /// older copy.
     pub(super) fn store(self, directory: &LogDirectory) {
         let disk = &*directory.disk;
-        let stored =
-            replace_whole(disk, FILE, format!("{PREFIX}{}\n", self.0).as_bytes()).or_else(|source| {
+        let stored = replace_whole(disk, FILE, format!("{PREFIX}{}\n", self.0).as_bytes()).or_else(
+            |source| {
                 directory.checkpoint_failed(
                     &LogError::Io { path: FILE.to_owned(), source },
                     "a checkpoint of the run number",
@@ -65,15 +69,17 @@ impl Run {
                     Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
                     _ => disk.sync_dir(""),
                 }
-            });
+            },
+        );
         if let Err(error) = stored {
             directory.fail(&format!("{FILE} could not be replaced: {error}"));
         }
     }
 }
 
-/// Whether `directory` was restored from an older copy: the broker's `registration` lists it, but its stored broker start counter or its
-/// clean shutdown marker predates that registration. `clean_epoch` is the broker epoch in the marker.
+/// Whether `directory` was restored from an older copy: the broker's `registration` lists it, but
+/// its stored broker start counter or its clean shutdown marker predates that registration.
+/// `clean_epoch` is the broker epoch in the marker.
 pub(super) fn is_rolled_back(
     directory: &LogDirectory,
     clean_epoch: Option<i64>,

@@ -9,7 +9,8 @@ use crate::support::with_node;
 
 #[test]
 fn compaction_keeps_the_last_value_of_each_key_during_appends() {
-    let keys = [("log.cleaner.backoff.ms", "100"), ("log.flush.offset.checkpoint.interval.ms", "500")];
+    let keys =
+        [("log.cleaner.backoff.ms", "100"), ("log.flush.offset.checkpoint.interval.ms", "500")];
     with_node(&keys, |mut node| async move {
         let configs = [
             ("cleanup.policy", "compact"),
@@ -44,8 +45,9 @@ fn compaction_keeps_the_last_value_of_each_key_during_appends() {
 fn retention_deletes_old_segments_during_appends() {
     let keys = [("log.initial.task.delay.ms", "0"), ("log.retention.check.interval.ms", "200")];
     with_node(&keys, |mut node| async move {
-        let partition =
-            node.create_topic(&[("internal.segment.bytes", "2000"), ("retention.bytes", "5000")]).await;
+        let partition = node
+            .create_topic(&[("internal.segment.bytes", "2000"), ("retention.bytes", "5000")])
+            .await;
         let _tasks = node.storage.spawn_tasks(&node.storage.config());
         for number in 0..300 {
             assert_eq!(node.write("key", "value").await, Ok(number));

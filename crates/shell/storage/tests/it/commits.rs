@@ -1,4 +1,5 @@
-//! When records are acknowledged to producers and become visible to consumers, and how a failed sync is handled.
+//! When records are acknowledged to producers and become visible to consumers, and how a failed
+//! sync is handled.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -52,7 +53,8 @@ fn a_fetch_that_waits_is_woken_by_the_commit() {
     with_one(&[], |one| async move {
         let parked = Arc::new(ParkedFetch::default());
         assert!(one.partition.read(&fetch(0), Some(&parked)).slice.is_none());
-        // The parked fetch makes the sync urgent, although the acks=1 producer does not wait for it.
+        // The parked fetch makes the sync urgent, although the acks=1 producer does not wait for
+        // it.
         assert!(one.append(Acks::Leader).is_over());
         assert!(now(parked.progress.notified()).await.is_none());
         parked.progress.notified().await;
@@ -77,9 +79,10 @@ fn a_failed_sync_fails_all_waiters() {
         assert!(one.directory.failure().is_some(), "a failed sync is not tried again");
         assert_eq!(one.partition.read(&fetch(0), None).error, ErrorCode::KafkaStorageError);
         let late = append(&one.runtime, &one.partition, Acks::Leader);
-        assert!(
-            matches!(late, PendingAppend::Made(Err(refused)) if refused.code == ErrorCode::KafkaStorageError)
-        );
+        assert!(matches!(
+            late,
+            PendingAppend::Made(Err(refused)) if refused.code == ErrorCode::KafkaStorageError
+        ));
         assert!(one.partition.checkpoint().is_ok_and(|moved| !moved), "nor by a checkpoint");
     });
 }

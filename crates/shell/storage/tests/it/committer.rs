@@ -1,4 +1,5 @@
-//! Tests of the committer, which schedules log syncs, using mock logs that only record the order of their syncs.
+//! Tests of the committer, which schedules log syncs, using mock logs that only record the order of
+//! their syncs.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -21,7 +22,9 @@ impl SyncedLog for CountedLog {
     }
 }
 
-fn run<F: Future<Output = ()> + 'static>(scenario: impl FnOnce(Runtime, Arc<Committer>, Order) -> F) {
+fn run<F: Future<Output = ()> + 'static>(
+    scenario: impl FnOnce(Runtime, Arc<Committer>, Order) -> F,
+) {
     let sim = Sim::new(3);
     let node = sim.add_node("node", 1);
     let runtime = sim.start(node, |_| async {});
@@ -38,7 +41,8 @@ fn log(number: usize, order: &Order) -> Arc<CountedLog> {
 fn small_requests_do_not_queue_behind_a_large_one() {
     run(|runtime, committer, order| async move {
         for number in 0..10 {
-            let state = committer.appended(&log(number, &order), SyncState::Clean, 100, Urgency::Bulk);
+            let state =
+                committer.appended(&log(number, &order), SyncState::Clean, 100, Urgency::Bulk);
             assert_eq!(state, SyncState::Queued);
         }
         committer.appended(&log(100, &order), SyncState::Clean, 100, Urgency::Urgent);
@@ -52,7 +56,8 @@ fn small_requests_do_not_queue_behind_a_large_one() {
 #[test]
 fn lazy_appends_are_synced_after_a_delay_or_a_byte_limit() {
     run(|runtime, committer, order| async move {
-        runtime.spawn_detached("lazy syncs", Arc::clone(&committer).run_lazy_timer(runtime.clone()));
+        runtime
+            .spawn_detached("lazy syncs", Arc::clone(&committer).run_lazy_timer(runtime.clone()));
         let synced = || order.lock().unwrap().len();
         let first = log(0, &order);
         let state = committer.appended(&first, SyncState::Clean, 100, Urgency::Lazy);

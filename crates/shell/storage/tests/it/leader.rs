@@ -116,19 +116,24 @@ fn a_caught_up_follower_is_proposed_for_the_isr() {
         let now_ms = || one.runtime.now().as_millis() as i64;
         assert!(one.partition.propose_isr(&eligible, now_ms()).is_none());
         fetched(&one, OTHERS[0], 0);
-        let (epoch, proposal) = one.partition.propose_isr(&eligible, now_ms()).expect("it has everything");
+        let (epoch, proposal) =
+            one.partition.propose_isr(&eligible, now_ms()).expect("it has everything");
         assert_eq!(
             (epoch, proposal.isr.keys().copied().collect()),
             (LeaderEpoch(2), vec![sample::NODE, OTHERS[0]])
         );
         let isr = proposal.isr.keys().copied().collect();
-        let done = AlterPartitionResult::Done { leader_epoch: LeaderEpoch(2), partition_epoch: 2, isr };
+        let done =
+            AlterPartitionResult::Done { leader_epoch: LeaderEpoch(2), partition_epoch: 2, isr };
         assert_eq!(
             one.partition.isr_answered(LeaderEpoch(1), proposal.number, done.clone()),
             Verdict::Settled
         );
         assert_eq!(one.partition.isr(), [sample::NODE].into(), "that was another leader's");
-        assert_eq!(one.partition.isr_answered(LeaderEpoch(2), proposal.number, done), Verdict::Settled);
+        assert_eq!(
+            one.partition.isr_answered(LeaderEpoch(2), proposal.number, done),
+            Verdict::Settled
+        );
         assert_eq!(one.partition.isr(), [sample::NODE, OTHERS[0]].into());
     });
 }
@@ -138,11 +143,13 @@ fn an_isr_shrink_fails_a_waiting_producer_but_not_a_coordinator() {
     with_one(&[("min.insync.replicas", "2")], |one| async move {
         lead(&one, 1, &[sample::NODE, OTHERS[0]]);
         let append = one.append(Acks::All);
-        let own = one.partition.append_as_coordinator(&one.runtime, &mut batch("key", "value"), -1, None);
+        let own =
+            one.partition.append_as_coordinator(&one.runtime, &mut batch("key", "value"), -1, None);
         let mut own = own.made().await.expect("appended").commit.expect("a ticket");
         lead(&one, 2, &[sample::NODE]);
         let deadline = one.runtime.now() + Duration::from_secs(5);
-        let refused = append.committed(&one.runtime, deadline).await.expect_err("one replica is too few");
+        let refused =
+            append.committed(&one.runtime, deadline).await.expect_err("one replica is too few");
         assert_eq!(refused.code, ErrorCode::NotEnoughReplicasAfterAppend);
         assert!(one.partition.checkpoint().expect("synced"));
         assert_eq!(high_watermark(&one.partition), 0);
@@ -159,7 +166,8 @@ fn a_draining_leader_rejects_acks_1() {
         lead(&one, 1, &[sample::NODE, OTHERS[0]]);
         one.append(Acks::Leader).made().await.expect("appended");
         let end = one.partition.drain();
-        let refused = one.append(Acks::Leader).made().await.expect_err("the next leader would not have it");
+        let refused =
+            one.append(Acks::Leader).made().await.expect_err("the next leader would not have it");
         assert_eq!((refused.code, end), (ErrorCode::NotLeaderOrFollower, Offset(1)));
         fetched(&one, OTHERS[0], 0);
         assert!(!one.partition.is_replicated_to(end));
@@ -196,8 +204,8 @@ fn delete_records_completes_when_all_live_replicas_have_deleted() {
     });
 }
 
-/// A follower fetch from an earlier leader epoch must not advance the high watermark. The epoch can change while a fetch waits for a disk
-/// read.
+/// A follower fetch from an earlier leader epoch must not advance the high watermark. The epoch can
+/// change while a fetch waits for a disk read.
 #[test]
 fn a_fetch_of_an_earlier_epoch_commits_nothing() {
     with_one(&[], |one| async move {
@@ -205,7 +213,10 @@ fn a_fetch_of_an_earlier_epoch_commits_nothing() {
         one.append(Acks::Leader).made().await.expect("appended");
         assert!(one.partition.checkpoint().expect("synced"));
         let late = one.partition.fetched_by(OTHERS[0], LeaderEpoch(1), progress(0, 1), 0);
-        assert_eq!((late.err(), high_watermark(&one.partition)), (Some(ErrorCode::FencedLeaderEpoch), 0));
+        assert_eq!(
+            (late.err(), high_watermark(&one.partition)),
+            (Some(ErrorCode::FencedLeaderEpoch), 0)
+        );
     });
 }
 
@@ -214,7 +225,8 @@ fn flush_messages_does_not_change_which_acks_wait_for_followers() {
     for mode in ["disk", "memory"] {
         with_one(&[("headwater.acks.all", mode), ("flush.messages", "1")], |one| async move {
             lead(&one, 1, &[sample::NODE, OTHERS[0]]);
-            let mut all = one.append(Acks::All).made().await.expect("appended").commit.expect("a ticket");
+            let mut all =
+                one.append(Acks::All).made().await.expect("appended").commit.expect("a ticket");
             let deadline = one.runtime.now() + Duration::from_secs(1);
             one.append(Acks::Leader).committed(&one.runtime, deadline).await.expect("synced here");
             assert!(now(&mut all).await.is_none(), "{mode}: the follower does not have it");
@@ -245,7 +257,8 @@ fn follower_fetches_trigger_no_sync_and_unreplicated_records_are_not_unsynced() 
         let replica = Arc::new(ParkedFetch { of_replica: true, ..ParkedFetch::default() });
         one.partition.read(&ReadRequest { bound: FetchBound::LogEnd, ..fetch(0) }, Some(&replica));
         one.append(Acks::Leader).made().await.expect("appended");
-        // The record stays unsynced during the sleep, because this test does not start the background sync timer.
+        // The record stays unsynced during the sleep, because this test does not start the
+        // background sync timer.
         one.runtime.sleep(Duration::from_secs(1)).await;
         assert!(one.partition.read(&fetch(0), None).unsynced, "only a consumer asks for the sync");
         one.runtime.sleep(Duration::from_secs(1)).await;
@@ -259,8 +272,11 @@ fn a_follower_with_an_epoch_newer_than_all_local_records_gets_a_diverging_epoch(
     with_one(&[], |one| async move {
         one.append(Acks::Leader).made().await.expect("appended");
         sample::lead(&one.partition, 6);
-        let request =
-            ReadRequest { bound: FetchBound::LogEnd, last_fetched_epoch: LeaderEpoch(5), ..fetch(4) };
+        let request = ReadRequest {
+            bound: FetchBound::LogEnd,
+            last_fetched_epoch: LeaderEpoch(5),
+            ..fetch(4)
+        };
         assert_eq!(one.partition.read(&request, None).diverging, Some((LeaderEpoch(1), Offset(1))));
     });
 }
@@ -278,6 +294,9 @@ fn a_late_fetch_of_an_earlier_process_commits_nothing() {
             Progress { broker_epoch: 6, ..progress(0, 1) },
             0,
         );
-        assert_eq!((late.err(), high_watermark(&one.partition)), (Some(ErrorCode::NotLeaderOrFollower), 0));
+        assert_eq!(
+            (late.err(), high_watermark(&one.partition)),
+            (Some(ErrorCode::NotLeaderOrFollower), 0)
+        );
     });
 }

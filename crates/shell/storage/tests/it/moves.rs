@@ -17,7 +17,8 @@ fn a_partition_is_moved_while_records_are_appended() {
         for number in 0..50 {
             assert_eq!(node.write("k", &number.to_string()).await, Ok(number));
         }
-        let target = node.storage.data.all().find(|it| it.path == "/b").cloned().expect("a directory");
+        let target =
+            node.storage.data.all().find(|it| it.path == "/b").cloned().expect("a directory");
         moves::alter(&node.storage, &partition, &target).await.expect("begun");
         let controller = Arc::clone(&node.storage);
         node.runtime.spawn_detached("controller", async move {
@@ -46,13 +47,18 @@ fn the_last_request_counts_although_the_first_is_not_waited_for() {
     with_node(&[], |mut node| async move {
         let partition = node.create_topic(&[]).await;
         assert_eq!(node.write("k", "v").await, Ok(0));
-        let (source, target) = (partition.directory(), node.storage.data.all().nth(1).cloned().unwrap());
+        let (source, target) =
+            (partition.directory(), node.storage.data.all().nth(1).cloned().unwrap());
         let first = now(moves::alter(&node.storage, &partition, &target)).await;
         assert!(first.is_none(), "the folder is still being made");
         moves::alter(&node.storage, &partition, &source).await.expect("it stays");
         node.runtime.sleep(Duration::from_secs(5)).await;
         assert!(node.storage.moves.all().is_empty());
-        assert_eq!(node.folders("/b"), Vec::<String>::new(), "the next start would go on with the move");
+        assert_eq!(
+            node.folders("/b"),
+            Vec::<String>::new(),
+            "the next start would go on with the move"
+        );
     });
 }
 
@@ -61,7 +67,8 @@ fn a_move_ends_where_the_controller_refuses_it() {
     with_node(&[], |mut node| async move {
         let partition = node.create_topic(&[]).await;
         assert_eq!(node.write("k", "v").await, Ok(0));
-        let (source, target) = (partition.directory(), node.storage.data.all().nth(1).cloned().unwrap());
+        let (source, target) =
+            (partition.directory(), node.storage.data.all().nth(1).cloned().unwrap());
         moves::alter(&node.storage, &partition, &target).await.expect("begun");
         for assignment in node.storage.moves.assignments().await {
             assignment.answer(Err(RequestError::Rejected(ErrorCode::StaleBrokerEpoch)));
@@ -110,6 +117,9 @@ fn a_follower_truncation_also_truncates_the_future_replica() {
         assignments.into_iter().for_each(|assignment| assignment.answer(Ok(())));
         node.runtime.sleep(Duration::from_secs(5)).await;
         assert!(Arc::ptr_eq(&partition.directory(), &target));
-        assert_eq!([0, 1, 2, 3].map(|offset| partition.epoch_for_offset(Offset(offset)).0), [5, 7, 7, 9]);
+        assert_eq!(
+            [0, 1, 2, 3].map(|offset| partition.epoch_for_offset(Offset(offset)).0),
+            [5, 7, 7, 9]
+        );
     });
 }

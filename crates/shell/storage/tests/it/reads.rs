@@ -1,4 +1,5 @@
-//! Tests of non-blocking partition reads, which must return `NotCached` instead of waiting for the disk.
+//! Tests of non-blocking partition reads, which must return `NotCached` instead of waiting for the
+//! disk.
 
 use headwater_log::ReadMode;
 use headwater_storage::partition::{FetchBound, NotCached, ReadRequest};
@@ -18,7 +19,8 @@ fn a_non_blocking_read_returns_the_same_result_or_not_cached() {
             partition.checkpoint().expect("synced");
             partition.rest();
             for from in (0..200).rev() {
-                let bound = if round % 2 == 0 { FetchBound::HighWatermark } else { FetchBound::LastStable };
+                let bound =
+                    if round % 2 == 0 { FetchBound::HighWatermark } else { FetchBound::LastStable };
                 let request = ReadRequest { bound, max_bytes: 1, ..fetch(from) };
                 match partition.read_in(ReadMode::CachedOnly, &request, None) {
                     Ok(read) => {

@@ -28,7 +28,8 @@ fn a_reassigned_replica_stops_leading_and_its_log_is_deleted() {
         assert_eq!(topic.partition(0).err(), Some(ErrorCode::NotLeaderOrFollower));
         assert_eq!(topic.partition(1).err(), Some(ErrorCode::UnknownTopicOrPartition));
         assert!(node.folders("/a").iter().all(|folder| folder.ends_with("-delete")));
-        // Sleep past `file.delete.delay.ms`, after which the renamed partition directory must be gone.
+        // Sleep past `file.delete.delay.ms`, after which the renamed partition directory must be
+        // gone.
         node.runtime.sleep(Duration::from_secs(61)).await;
         assert_eq!(node.folders("/a"), Vec::<String>::new());
     });
@@ -41,7 +42,9 @@ fn a_replica_that_is_assigned_again_starts_empty() {
         assert_eq!(node.write("k", "old").await, Ok(0));
         node.reassign(OTHER).await;
         node.reassign(sample::NODE).await;
-        assert!(matches!(node.partition().role(), Role::Leader { epoch, .. } if epoch > LeaderEpoch(1)));
+        assert!(
+            matches!(node.partition().role(), Role::Leader { epoch, .. } if epoch > LeaderEpoch(1))
+        );
         assert_eq!(node.partition().extent(), (Offset(0), Offset(0)));
         assert_eq!(node.write("k", "new").await, Ok(0));
     });
@@ -67,7 +70,8 @@ const BROKER: [(&str, &str); 3] = [
     ("controller.quorum.bootstrap.servers", "other:2"),
 ];
 
-/// Returns the metadata records of a test topic with one partition, which this node leads and another node follows.
+/// Returns the metadata records of a test topic with one partition, which this node leads and
+/// another node follows.
 fn replicated_topic() -> Vec<MetadataRecord> {
     let (this, other) = (sample::NODE.0, OTHER.0);
     let topic = TopicRecord { name: "t".to_owned(), topic_id: TOPIC };
@@ -85,11 +89,13 @@ fn replicated_topic() -> Vec<MetadataRecord> {
     vec![topic.into(), partition.into()]
 }
 
-/// Registers this process with broker epoch 7, while the metadata shows a registration with `broker_epoch`.
+/// Registers this process with broker epoch 7, while the metadata shows a registration with
+/// `broker_epoch`.
 async fn register(node: &mut Node, broker_epoch: i64) {
     node.storage.prepare_registration(&Image::default(), Uuid(5)).await;
     node.storage.registered(7);
-    let record = RegisterBrokerRecord { broker_id: sample::NODE.0, broker_epoch, ..Default::default() };
+    let record =
+        RegisterBrokerRecord { broker_id: sample::NODE.0, broker_epoch, ..Default::default() };
     node.follow(vec![record.into()]).await;
 }
 
@@ -98,7 +104,10 @@ fn a_process_does_not_lead_in_the_epoch_of_the_one_before() {
     with_node(&BROKER, |mut node| async move {
         register(&mut node, 3).await;
         node.follow(replicated_topic()).await;
-        assert_eq!(node.partition().role(), Role::Follower { epoch: LeaderEpoch(1), leader: NodeId::NONE });
+        assert_eq!(
+            node.partition().role(),
+            Role::Follower { epoch: LeaderEpoch(1), leader: NodeId::NONE }
+        );
     });
 }
 
@@ -129,7 +138,10 @@ fn a_partition_changes_between_leading_and_following() {
             ..PartitionChangeRecord::default()
         };
         node.follow(vec![change.into()]).await;
-        assert_eq!(node.partition().role(), Role::Follower { epoch: LeaderEpoch(2), leader: OTHER });
+        assert_eq!(
+            node.partition().role(),
+            Role::Follower { epoch: LeaderEpoch(2), leader: OTHER }
+        );
         assert_eq!(node.write("k", "v").await, Err(ErrorCode::NotLeaderOrFollower));
         assert!(node.partition().isr().is_empty());
     });
@@ -161,15 +173,25 @@ fn d14_a_missing_directory_is_created_only_when_the_controller_knows_of_the_loss
         let evidence = node.storage.prepare_registration(&Image::default(), Uuid(5)).await;
         assert_eq!((evidence.lost.len(), evidence.previous_broker_epoch), (1, -1));
         register(&mut node, 7).await;
-        assert_eq!(node.folders("/a"), Vec::<String>::new(), "a crash now would find the loss again");
+        assert_eq!(
+            node.folders("/a"),
+            Vec::<String>::new(),
+            "a crash now would find the loss again"
+        );
 
-        let change =
-            PartitionChangeRecord { partition_id: 0, topic_id: TOPIC, ..PartitionChangeRecord::default() };
+        let change = PartitionChangeRecord {
+            partition_id: 0,
+            topic_id: TOPIC,
+            ..PartitionChangeRecord::default()
+        };
         let directories = Some(vec![directory::LOST, Uuid(2_001)]);
-        node.follow(vec![PartitionChangeRecord { leader: -1, directories, ..change.clone() }.into()]).await;
+        node.follow(vec![
+            PartitionChangeRecord { leader: -1, directories, ..change.clone() }.into(),
+        ])
+        .await;
         assert_eq!(node.folders("/a"), ["t-0"]);
-        // The lost replica's new directory must be reported only once another replica leads, because Apache Kafka's controller may keep
-        // the replica in the ISR.
+        // The lost replica's new directory must be reported only once another replica leads,
+        // because Apache Kafka's controller may keep the replica in the ISR.
         assert!(now(node.storage.data.placed()).await.is_none());
         node.follow(vec![
             PartitionChangeRecord { leader: OTHER.0, isr: Some(vec![OTHER.0]), ..change }.into(),
@@ -202,7 +224,11 @@ fn d6_a_topic_that_is_deleted_from_a_full_disk_frees_its_space_at_once() {
             }
             node.delete_topic().await;
             node.runtime.sleep(Duration::from_secs(1)).await;
-            assert_eq!(node.folders("/a").is_empty(), is_full_before, "file.delete.delay.ms holds otherwise");
+            assert_eq!(
+                node.folders("/a").is_empty(),
+                is_full_before,
+                "file.delete.delay.ms holds otherwise"
+            );
             directory.out_of_space(100);
             node.runtime.sleep(Duration::from_secs(1)).await;
             assert!(node.folders("/a").is_empty());

@@ -1,4 +1,5 @@
-//! The requests that a partition serves in each role, and the effect of a role change on requests in flight.
+//! The requests that a partition serves in each role, and the effect of a role change on requests
+//! in flight.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -59,7 +60,8 @@ fn waiters_are_redirected_to_the_new_leader() {
         follow(&one, OTHER, 2);
         parked.progress.notified().await;
         let deadline = one.runtime.now() + Duration::from_secs(5);
-        let refused = append.committed(&one.runtime, deadline).await.expect_err("the outcome is unknown");
+        let refused =
+            append.committed(&one.runtime, deadline).await.expect_err("the outcome is unknown");
         assert_eq!(refused.code, ErrorCode::NotLeaderOrFollower);
     });
 }
@@ -68,12 +70,16 @@ fn waiters_are_redirected_to_the_new_leader() {
 fn a_new_epoch_starts_at_the_log_end_and_an_unchanged_epoch_continues() {
     with_one(&[], |one| async move {
         let append = one.append(Acks::All);
-        // Apply a metadata change that keeps the leader and its epoch; the pending append must still commit.
+        // Apply a metadata change that keeps the leader and its epoch; the pending append must
+        // still commit.
         follow(&one, sample::NODE, 1);
         let deadline = one.runtime.now() + Duration::from_secs(5);
         append.committed(&one.runtime, deadline).await.expect("committed");
         follow(&one, sample::NODE, 4);
-        assert_eq!(one.partition.role(), Role::Leader { epoch: LeaderEpoch(4), epoch_start: Offset(1) });
+        assert_eq!(
+            one.partition.role(),
+            Role::Leader { epoch: LeaderEpoch(4), epoch_start: Offset(1) }
+        );
         let end = one.partition.end_offset_for_epoch(LeaderEpoch(4), LeaderEpoch(1));
         assert_eq!(end, Ok((LeaderEpoch(1), Offset(1))));
         assert_eq!(one.partition.offsets(LeaderEpoch(1)), Err(ErrorCode::FencedLeaderEpoch));

@@ -15,7 +15,11 @@ async fn damage(node: &mut Node) {
     for _ in 0..40 {
         node.write("key", "value").await.unwrap();
     }
-    let file = partition.directory().disk.open("t-0/00000000000000000000.log", OpenMode::Existing).unwrap();
+    let file = partition
+        .directory()
+        .disk
+        .open("t-0/00000000000000000000.log", OpenMode::Existing)
+        .unwrap();
     file.write_at(&[6], 2 * batch("key", "value").len() as u64 + 7).unwrap();
 }
 
@@ -25,7 +29,10 @@ fn d10_a_damaged_range_is_an_error_and_the_rest_is_served() {
         damage(&mut node).await;
         let partition = node.partition();
         let offsets = |from| {
-            records(&partition.read(&fetch(from), None)).iter().map(|record| record.0).collect::<Vec<_>>()
+            records(&partition.read(&fetch(from), None))
+                .iter()
+                .map(|record| record.0)
+                .collect::<Vec<_>>()
         };
         assert_eq!(offsets(0), [0, 1]);
         assert_eq!(partition.read(&fetch(2), None).error, ErrorCode::CorruptMessage);
@@ -38,8 +45,10 @@ fn d10_a_damaged_range_is_an_error_and_the_rest_is_served() {
 
 #[test]
 fn the_scrub_finds_damage_at_its_rate_and_rests_until_the_next_pass() {
-    let settings =
-        [("headwater.log.scrub.bytes.per.second", "6554"), ("headwater.log.scrub.interval.ms", "600000")];
+    let settings = [
+        ("headwater.log.scrub.bytes.per.second", "6554"),
+        ("headwater.log.scrub.interval.ms", "600000"),
+    ];
     with_node(&settings, |mut node| async move {
         damage(&mut node).await;
         let _tasks = node.storage.spawn_tasks(&node.storage.config());
@@ -48,10 +57,15 @@ fn the_scrub_finds_damage_at_its_rate_and_rests_until_the_next_pass() {
             node.runtime.sleep_until(started + Duration::from_secs(seconds)).await;
             (partition.damage().len(), partition.directory().counters.scrub_passes.get())
         };
-        // The scrub starts after 30 seconds, and takes 10 seconds for each of the three closed segments.
+        // The scrub starts after 30 seconds, and takes 10 seconds for each of the three closed
+        // segments.
         assert_eq!([at(35).await, at(45).await, at(65).await], [(0, 0), (1, 0), (1, 1)]);
         assert_eq!([at(620).await, at(670).await], [(1, 1), (1, 2)]);
-        assert_eq!(partition.directory().counters.damaged_ranges.get(), 1, "known damage is reported once");
+        assert_eq!(
+            partition.directory().counters.damaged_ranges.get(),
+            1,
+            "known damage is reported once"
+        );
     });
 }
 

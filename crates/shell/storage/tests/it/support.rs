@@ -1,4 +1,5 @@
-//! Test fixtures: a single partition, or a node's whole storage driven by metadata that the test supplies.
+//! Test fixtures: a single partition, or a node's whole storage driven by metadata that the test
+//! supplies.
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -8,7 +9,9 @@ use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use headwater_base::config::node::{NodeConfig, start_properties};
-use headwater_base::{LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition, TopicPartition, Uuid};
+use headwater_base::{
+    LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition, TopicPartition, Uuid,
+};
 use headwater_log::disk::{Fault, FaultKind};
 use headwater_log::{Log, MemDisk, dir};
 use headwater_metadata::{Changes, Image, Loaded};
@@ -60,12 +63,15 @@ pub fn records(read: &PartitionRead) -> Vec<(i64, String, String)> {
     let Some(slice) = &read.slice else { return Vec::new() };
     let mut bytes = vec![0; usize::try_from(slice.len).unwrap()];
     slice.file.read_at(&mut bytes, slice.position).unwrap();
-    let (mut found, mut scratch, mut space) = (Vec::new(), headwater_records::Scratch::new(), Vec::new());
+    let (mut found, mut scratch, mut space) =
+        (Vec::new(), headwater_records::Scratch::new(), Vec::new());
     for batch in batches(&bytes) {
         let batch = batch.unwrap();
         for record in batch.records(&mut scratch, &mut space, 1 << 20).unwrap() {
             let record = record.unwrap();
-            let text = |bytes: Option<&[u8]>| String::from_utf8(bytes.unwrap_or_default().to_vec()).unwrap();
+            let text = |bytes: Option<&[u8]>| {
+                String::from_utf8(bytes.unwrap_or_default().to_vec()).unwrap()
+            };
             found.push((record.offset.0, text(record.key), text(record.value)));
         }
     }
@@ -97,9 +103,11 @@ impl TestPartition {
         let pool = |name| runtime.io_pool(name, 2, 64).unwrap();
         let threads = Threads { io: pool("io"), background: pool("background") };
         let shared = Arc::new(disk.clone());
-        let directory = LogDirectory::new(&runtime, "data".to_owned(), Uuid(7), shared, threads, None);
+        let directory =
+            LogDirectory::new(&runtime, "data".to_owned(), Uuid(7), shared, threads, None);
         let settings = sample::settings(overrides);
-        let log = Log::create(Arc::clone(&directory.disk), "t-0", settings.log_config(), None, 1).unwrap();
+        let log = Log::create(Arc::clone(&directory.disk), "t-0", settings.log_config(), None, 1)
+            .unwrap();
         let name = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) };
         let id = TopicIdPartition { topic_id: Uuid(1), partition: PartitionIndex(0) };
         let partition = Partition::new(name, id, Arc::clone(&directory), log, settings);
@@ -155,7 +163,12 @@ impl Node {
         let data = Arc::new(DataDirectories::open(&runtime, &config).unwrap());
         data.begin().unwrap();
         let storage = Storage::new(runtime.clone(), Arc::new(ArcSwap::from_pointee(config)), data);
-        Self { runtime, replicas: Replicas::new(Arc::clone(&storage)), storage, image: Image::default() }
+        Self {
+            runtime,
+            replicas: Replicas::new(Arc::clone(&storage)),
+            storage,
+            image: Image::default(),
+        }
     }
 
     /// Applies metadata records to the image and to the node's replicas.

@@ -16,8 +16,10 @@ const V1: &str = include_str!("../../testdata/v1.pem");
 
 /// The result of verifying the server certificate `shown` against the trust store `trusted`.
 fn told(trusted: &str, shown: &str, host: &str, checks_names: bool) -> Result<(), String> {
-    let servers =
-        ServerVerifier { authorities: Authorities::pem(trusted.as_bytes()).expect("usable"), checks_names };
+    let servers = ServerVerifier {
+        authorities: Authorities::pem(trusted.as_bytes()).expect("usable"),
+        checks_names,
+    };
     let shown = certificates(shown.as_bytes()).expect("a certificate");
     let name = ServerName::try_from(host).expect("a name");
     let verified = servers.verify_server_cert(&shown[0], &shown[1..], &name, &[], UnixTime::now());
@@ -66,7 +68,8 @@ impl TimeProvider for TestClock {
 #[test]
 fn a_session_is_not_resumed_after_a_certificate_has_expired() {
     let identity = |pem: &str| Identity::pem(pem.as_bytes(), pem.as_bytes(), None).expect("usable");
-    for (version, expiring) in [("TLSv1.2", ALICE), ("TLSv1.3", ALICE), ("TLSv1.2", NODE), ("TLSv1.3", NODE)]
+    for (version, expiring) in
+        [("TLSv1.2", ALICE), ("TLSv1.3", ALICE), ("TLSv1.2", NODE), ("TLSv1.3", NODE)]
     {
         let until_ms = identity(expiring).first_to_expire().expect("a validity").until_ms;
         let clock = Arc::new(TestClock(AtomicU64::new(until_ms.unsigned_abs() - 60_000)));
@@ -79,12 +82,13 @@ fn a_session_is_not_resumed_after_a_certificate_has_expired() {
         let clients = (expiring == ALICE).then(|| Clients::new(&terms.authorities, true));
         let mut connector = Connector::with_clock(clock.clone(), &terms);
         if clients.is_some() {
-            // Enable session resumption on the client, and give it the real clock so that it still considers the server's certificate
-            // valid.
+            // Enable session resumption on the client, and give it the real clock so that it still
+            // considers the server's certificate valid.
             connector = Connector::with_clock(Arc::new(DefaultTimeProvider), &terms);
             Arc::make_mut(&mut connector.config).resumption = rustls::client::Resumption::default();
         }
-        let acceptor = Acceptor::with_clock(clock.clone(), &identity(NODE), &terms.protocols, clients);
+        let acceptor =
+            Acceptor::with_clock(clock.clone(), &identity(NODE), &terms.protocols, clients);
         try_handshake(&connector, "localhost", &acceptor).expect(version);
         clock.0.fetch_add(120_000, Ordering::Relaxed);
         let refusal = try_handshake(&connector, "localhost", &acceptor).expect_err(version);

@@ -1,4 +1,5 @@
-//! Tests of common key and certificate formats. `testdata/stores/make` has the commands that made the stores.
+//! Tests of common key and certificate formats. `testdata/stores/make` has the commands that made
+//! the stores.
 
 use super::*;
 
@@ -20,7 +21,8 @@ fn pem_is_read_regardless_of_line_breaks() {
     assert_eq!(of(V1, V1, None), localhost);
     let in_one_line = V1.replace('\n', " ");
     assert_eq!(of(&in_one_line, &in_one_line, None), localhost);
-    let bags = format!("Bag Attributes\n    friendlyName: kafka\nKey Attributes: <No Attributes>\n{V1}");
+    let bags =
+        format!("Bag Attributes\n    friendlyName: kafka\nKey Attributes: <No Attributes>\n{V1}");
     assert_eq!(of(&bags, &bags, None), localhost);
 }
 

@@ -1,5 +1,5 @@
-//! Verifies RSASSA-PSS signatures in certificates (RFC 4055). The `ring` crate is not enough: it requires a salt as long as the hash,
-//! whereas OpenSSL 3.0 signs with the longest possible salt.
+//! Verifies RSASSA-PSS signatures in certificates (RFC 4055). The `ring` crate is not enough: it
+//! requires a salt as long as the hash, whereas OpenSSL 3.0 signs with the longest possible salt.
 
 use std::ops::RangeInclusive;
 
@@ -27,11 +27,14 @@ pub(super) struct Scheme {
 }
 
 impl Scheme {
-    /// Parses RSA-PSS parameters from the content of an `AlgorithmIdentifier`; `None` for another algorithm or unsupported parameters.
+    /// Parses RSA-PSS parameters from the content of an `AlgorithmIdentifier`; `None` for another
+    /// algorithm or unsupported parameters.
     pub(super) fn read(algorithm: &[u8]) -> Option<Self> {
         let der = element(SEQUENCE, &[algorithm]);
         let (_, identifier) = AlgorithmIdentifier::from_der(&der).ok()?;
-        let Ok(SignatureAlgorithm::RSASSA_PSS(parameters)) = SignatureAlgorithm::try_from(&identifier) else {
+        let Ok(SignatureAlgorithm::RSASSA_PSS(parameters)) =
+            SignatureAlgorithm::try_from(&identifier)
+        else {
             return None;
         };
         let hash = parameters.hash_algorithm_oid().to_id_string();
@@ -51,7 +54,8 @@ impl Scheme {
         Some(Self { verify, salt_bytes: u16::try_from(parameters.salt_length()).ok()?.into() })
     }
 
-    /// Verifies the certificate's RSA-PSS signature with `public_key`, a DER-encoded `SubjectPublicKeyInfo`.
+    /// Verifies the certificate's RSA-PSS signature with `public_key`, a DER-encoded
+    /// `SubjectPublicKeyInfo`.
     pub(super) fn verifies(&self, certificate: &Certificate<'_>, public_key: &[u8]) -> bool {
         rsa_key(public_key).is_some_and(|key| (self.verify)(key, self.salt_bytes, certificate))
     }
@@ -60,7 +64,8 @@ impl Scheme {
 fn rsa_key(der: &[u8]) -> Option<PublicKey> {
     let (_, info) = SubjectPublicKeyInfo::from_der(der).ok()?;
     let Ok(x509_parser::public_key::PublicKey::RSA(key)) = info.parsed() else { return None };
-    let number = |bytes: &[u8]| BoxedUint::from_be_slice_vartime(bytes.strip_prefix(&[0]).unwrap_or(bytes));
+    let number =
+        |bytes: &[u8]| BoxedUint::from_be_slice_vartime(bytes.strip_prefix(&[0]).unwrap_or(bytes));
     PublicKey::new_with_size_limits(number(key.modulus), number(key.exponent), KEY_BITS).ok()
 }
 

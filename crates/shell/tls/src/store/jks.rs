@@ -29,8 +29,10 @@ pub(super) fn read(
         .and_then(|at| bytes.split_at_checked(at))
         .ok_or(Unusable::CorruptJks)?;
     if let Some(password) = password {
-        let expected =
-            Sha1::new().chain_update(utf16(password)).chain_update("Mighty Aphrodite").chain_update(content);
+        let expected = Sha1::new()
+            .chain_update(utf16(password))
+            .chain_update("Mighty Aphrodite")
+            .chain_update(content);
         if expected.finalize()[..] != *digest {
             return Err(Unusable::WrongPassword.at("key store"));
         }
@@ -40,8 +42,9 @@ pub(super) fn read(
     for entry in &mut contents.keys {
         entry.key = match key_password {
             None => Vec::new(),
-            Some(password) => unprotected(&entry.key, password)
-                .ok_or_else(|| Unusable::WrongPassword.at(&format!("private key {}", entry.alias)))?,
+            Some(password) => unprotected(&entry.key, password).ok_or_else(|| {
+                Unusable::WrongPassword.at(&format!("private key {}", entry.alias))
+            })?,
         };
     }
     Ok(contents)
@@ -56,7 +59,8 @@ fn entries(reader: &mut Reader<'_>) -> Option<Contents> {
             KEY => {
                 let key = reader.long()?.to_vec();
                 let chain = reader.number()?;
-                let certificates: Option<Vec<_>> = (0..chain).map(|_| reader.certificate(version)).collect();
+                let certificates: Option<Vec<_>> =
+                    (0..chain).map(|_| reader.certificate(version)).collect();
                 contents.keys.push(KeyEntry { alias, key, certificates: certificates? });
             }
             TRUSTED => contents.trusted.push(reader.certificate(version)?),
@@ -70,10 +74,12 @@ fn entries(reader: &mut Reader<'_>) -> Option<Contents> {
 fn unprotected(mut protected: &[u8], password: &str) -> Option<Vec<u8>> {
     let mut info = Element::read(&mut protected, SEQUENCE)?.content;
     let _algorithm = Element::read(&mut info, SEQUENCE)?;
-    let (salt, rest) = Element::read(&mut info, OCTET_STRING)?.content.split_at_checked(DIGEST_BYTES)?;
+    let (salt, rest) =
+        Element::read(&mut info, OCTET_STRING)?.content.split_at_checked(DIGEST_BYTES)?;
     let (covered, digest) = rest.split_at_checked(rest.len().checked_sub(DIGEST_BYTES)?)?;
     let password = utf16(password);
-    let digest_of = |bytes: &[u8]| Sha1::new().chain_update(&password).chain_update(bytes).finalize();
+    let digest_of =
+        |bytes: &[u8]| Sha1::new().chain_update(&password).chain_update(bytes).finalize();
     let (mut key, mut cover) = (Vec::with_capacity(covered.len()), salt.to_vec());
     for part in covered.chunks(DIGEST_BYTES) {
         cover = digest_of(&cover).to_vec();

@@ -38,7 +38,8 @@ impl std::fmt::Debug for KeyEntry {
 const JKS: [u8; 4] = [0xfe, 0xed, 0xfe, 0xed];
 const JCEKS: [u8; 4] = [0xce, 0xce, 0xce, 0xce];
 
-/// Reads a store. Without `key_password`, private keys are skipped; without `password`, the store's integrity is not checked.
+/// Reads a store. Without `key_password`, private keys are skipped; without `password`, the store's
+/// integrity is not checked.
 pub(crate) fn read(
     bytes: &[u8],
     password: Option<&str>,

@@ -94,7 +94,8 @@ impl<'a> Password<'a> {
         }
     }
 
-    /// Verifies the MAC of a PKCS#12 store's contents, `bytes`. `code` is the content of the store's DER-encoded `MacData` structure.
+    /// Verifies the MAC of a PKCS#12 store's contents, `bytes`. `code` is the content of the
+    /// store's DER-encoded `MacData` structure.
     pub(super) fn check(&self, mut code: &[u8], bytes: &[u8]) -> Result<(), Failed> {
         let mut digest = part(&mut code, SEQUENCE)?;
         let name = object(&mut part(&mut digest, SEQUENCE)?)?;
@@ -111,9 +112,17 @@ impl<'a> Password<'a> {
         if is_right { Ok(()) } else { Err(Failed::Password) }
     }
 
-    fn made<D: Digest + BlockSizeUser>(&self, salt: &[u8], rounds: u32, bytes: &[u8], digest: &[u8]) -> bool {
-        let key = derived::<D>(&self.wide, salt, rounds, Purpose::Code, <D as Digest>::output_size());
-        let code = <SimpleHmac<D> as Mac>::new_from_slice(&key).map(|code| code.chain_update(bytes));
+    fn made<D: Digest + BlockSizeUser>(
+        &self,
+        salt: &[u8],
+        rounds: u32,
+        bytes: &[u8],
+        digest: &[u8],
+    ) -> bool {
+        let key =
+            derived::<D>(&self.wide, salt, rounds, Purpose::Code, <D as Digest>::output_size());
+        let code =
+            <SimpleHmac<D> as Mac>::new_from_slice(&key).map(|code| code.chain_update(bytes));
         code.is_ok_and(|code| code.verify_slice(digest).is_ok())
     }
 }
@@ -142,7 +151,8 @@ fn derived<D: Digest + BlockSizeUser>(
     let mut input = [filled(salt), filled(password)].concat();
     let mut derived = Vec::with_capacity(len + block);
     while derived.len() < len {
-        let mut digest = D::new().chain_update(vec![purpose as u8; block]).chain_update(&input).finalize();
+        let mut digest =
+            D::new().chain_update(vec![purpose as u8; block]).chain_update(&input).finalize();
         for _ in 1..rounds {
             digest = D::digest(&digest);
         }
@@ -168,7 +178,8 @@ fn decrypted<C: BlockCipher + BlockDecryptMut + KeyInit>(
     let decryptor = Decryptor::<C>::new_from_slices(key, start).map_err(|_| Failed::Damaged)?;
     let mut bytes = data.to_vec();
     // Report invalid padding after decryption as a wrong password.
-    let len = decryptor.decrypt_padded_mut::<Pkcs7>(&mut bytes).map_err(|_| Failed::Password)?.len();
+    let len =
+        decryptor.decrypt_padded_mut::<Pkcs7>(&mut bytes).map_err(|_| Failed::Password)?.len();
     bytes.truncate(len);
     Ok(bytes)
 }
@@ -189,7 +200,8 @@ fn salt_and_rounds<'a>(bytes: &mut &'a [u8]) -> Result<(&'a [u8], u32), Failed> 
 
 fn rounds(bytes: &mut &[u8]) -> Result<u32, Failed> {
     let number = part(bytes, INTEGER)?;
-    let number =
-        number.iter().try_fold(0_u32, |number, byte| number.checked_mul(256)?.checked_add((*byte).into()));
+    let number = number
+        .iter()
+        .try_fold(0_u32, |number, byte| number.checked_mul(256)?.checked_add((*byte).into()));
     number.filter(|rounds| (1..=MAX_ROUNDS).contains(rounds)).ok_or(Failed::Damaged)
 }

@@ -32,7 +32,9 @@ pub(super) fn read(
 ) -> Result<Contents, Unusable> {
     let safes = match password {
         None => Safes::read(bytes, None),
-        Some(password) => try_password_encodings(password, |password| Safes::read(bytes, Some(password))),
+        Some(password) => {
+            try_password_encodings(password, |password| Safes::read(bytes, Some(password)))
+        }
     };
     let safes = safes.map_err(|failed| failed.at("key store"))?;
     if safes.were_skipped && !safes.certificates.iter().any(|(it, _)| it.is_trusted) {
@@ -46,7 +48,8 @@ pub(super) fn read(
     };
     let keys = safes.keys.iter().enumerate().map(entry).collect::<Result<_, _>>()?;
     // As in Java, trust only the certificates that have Java's trust attribute in the PKCS12 store.
-    let trusted = safes.certificates.into_iter().filter(|(it, _)| it.is_trusted).map(|(_, it)| it).collect();
+    let trusted =
+        safes.certificates.into_iter().filter(|(it, _)| it.is_trusted).map(|(_, it)| it).collect();
     Ok(Contents { keys, trusted })
 }
 
@@ -61,7 +64,9 @@ fn try_password_encodings<T>(
     open: impl Fn(&Password<'_>) -> Result<T, Failed>,
 ) -> Result<T, Failed> {
     let mut outcomes = Password::all(text).into_iter().map(|password| open(&password));
-    outcomes.find(|outcome| !matches!(outcome, Err(Failed::Password))).unwrap_or(Err(Failed::Password))
+    outcomes
+        .find(|outcome| !matches!(outcome, Err(Failed::Password)))
+        .unwrap_or(Err(Failed::Password))
 }
 
 enum Key {
@@ -79,8 +84,8 @@ impl Key {
         let (algorithm, data) = (part(&mut info, SEQUENCE)?, part(&mut info, OCTET_STRING)?);
         try_password_encodings(password, |password| {
             let key = password.decrypt(algorithm, data)?;
-            // Report a decrypted key that is not a DER sequence as a wrong password. Without a MAC, no earlier check may have detected
-            // it.
+            // Report a decrypted key that is not a DER sequence as a wrong password. Without a MAC,
+            // no earlier check may have detected it.
             part(&mut &key[..], SEQUENCE).map_err(|_| Failed::Password)?;
             Ok(key)
         })
@@ -107,11 +112,15 @@ impl Attributes {
             match &*name {
                 "1.2.840.113549.1.9.20" => {
                     let units = part(&mut values, BMP_STRING)?.chunks(2);
-                    let units = units.map(|it| it.iter().fold(0, |unit, byte| unit << 8 | u16::from(*byte)));
-                    let name = char::decode_utf16(units).map(|it| it.unwrap_or(char::REPLACEMENT_CHARACTER));
+                    let units = units
+                        .map(|it| it.iter().fold(0, |unit, byte| unit << 8 | u16::from(*byte)));
+                    let name = char::decode_utf16(units)
+                        .map(|it| it.unwrap_or(char::REPLACEMENT_CHARACTER));
                     attributes.name = Some(name.collect::<String>().to_lowercase());
                 }
-                "1.2.840.113549.1.9.21" => attributes.id = Some(part(&mut values, OCTET_STRING)?.to_vec()),
+                "1.2.840.113549.1.9.21" => {
+                    attributes.id = Some(part(&mut values, OCTET_STRING)?.to_vec())
+                }
                 "2.16.840.1.113894.746875.1.1" => attributes.is_trusted = true,
                 _ => {}
             }
@@ -124,7 +133,8 @@ impl Attributes {
 struct Safes {
     keys: Vec<(Attributes, Key)>,
     certificates: Vec<(Attributes, CertificateDer<'static>)>,
-    /// Whether encrypted sections (safes) of the PKCS #12 file were skipped because no password was given.
+    /// Whether encrypted sections (safes) of the PKCS #12 file were skipped because no password was
+    /// given.
     were_skipped: bool,
 }
 
@@ -152,7 +162,8 @@ impl Safes {
                     part(&mut data, INTEGER)?;
                     let mut info = part(&mut data, SEQUENCE)?;
                     object(&mut info)?;
-                    let (algorithm, encrypted) = (part(&mut info, SEQUENCE)?, part(&mut info, IMPLICIT)?);
+                    let (algorithm, encrypted) =
+                        (part(&mut info, SEQUENCE)?, part(&mut info, IMPLICIT)?);
                     safes.take_bags(&password.decrypt(algorithm, encrypted)?)?;
                 }
                 _ => return Err(Failed::Cipher(kind)),
@@ -168,8 +179,12 @@ impl Safes {
             let (kind, mut value) = (object(&mut bag)?, part(&mut bag, EXPLICIT)?);
             let attributes = Attributes::read(bag)?;
             match &*kind {
-                "1.2.840.113549.1.12.10.1.1" => self.keys.push((attributes, Key::Plain(value.to_vec()))),
-                "1.2.840.113549.1.12.10.1.2" => self.keys.push((attributes, Key::Encrypted(value.to_vec()))),
+                "1.2.840.113549.1.12.10.1.1" => {
+                    self.keys.push((attributes, Key::Plain(value.to_vec())))
+                }
+                "1.2.840.113549.1.12.10.1.2" => {
+                    self.keys.push((attributes, Key::Encrypted(value.to_vec())))
+                }
                 "1.2.840.113549.1.12.10.1.3" => {
                     let mut certificate = part(&mut value, SEQUENCE)?;
                     if object(&mut certificate)? == "1.2.840.113549.1.9.22.1" {
@@ -177,7 +192,8 @@ impl Safes {
                         self.certificates.push((attributes, CertificateDer::from(der.to_vec())));
                     }
                 }
-                // Ignore other PKCS#12 bag types, such as CRLs and secrets: only keys and certificates are needed.
+                // Ignore other PKCS#12 bag types, such as CRLs and secrets: only keys and
+                // certificates are needed.
                 _ => {}
             }
         }
@@ -189,10 +205,12 @@ impl Safes {
         let own = self.certificates.iter().find(|(it, _)| it.id == key.id && !it.is_trusted);
         let mut chain: Vec<_> = own.into_iter().map(|(_, der)| der.clone()).collect();
         while let Some(last) = chain.last().and_then(|der| Certificate::read(der)) {
-            let is_issuer =
-                |der: &CertificateDer<'_>| Certificate::read(der).is_some_and(|it| it.subject == last.issuer);
+            let is_issuer = |der: &CertificateDer<'_>| {
+                Certificate::read(der).is_some_and(|it| it.subject == last.issuer)
+            };
             let issuer = self.certificates.iter().map(|(_, der)| der).find(|der| is_issuer(der));
-            let Some(issuer) = issuer.filter(|_| last.subject != last.issuer && chain.len() < MAX_CHAIN)
+            let Some(issuer) =
+                issuer.filter(|_| last.subject != last.issuer && chain.len() < MAX_CHAIN)
             else {
                 break;
             };

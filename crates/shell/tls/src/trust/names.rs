@@ -1,4 +1,5 @@
-//! Names in certificates: how they are compared, whether a CA may issue them (RFC 5280, 4.2.1.10), and whether they are a server's.
+//! Names in certificates: how they are compared, whether a CA may issue them (RFC 5280, 4.2.1.10),
+//! and whether they are a server's.
 
 use std::mem::discriminant;
 use std::net::IpAddr;
@@ -13,8 +14,8 @@ use x509_parser::x509::{AttributeTypeAndValue, X509Name};
 use super::Role;
 use super::path::Parsed;
 
-/// A distinguished name normalized for comparison (RFC 5280, 7.1), so that differences in string type, Unicode form, case and repeated
-/// spaces are ignored.
+/// A distinguished name normalized for comparison (RFC 5280, 7.1), so that differences in string
+/// type, Unicode form, case and repeated spaces are ignored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct CanonicalName(Vec<Vec<Attribute>>);
 
@@ -30,14 +31,19 @@ impl CanonicalName {
         Self::decoded(name, text)
     }
 
-    /// Decodes a distinguished name as for a Kafka principal, where every string type is read as UTF-8 (`certificate.rs`).
+    /// Decodes a distinguished name as for a Kafka principal, where every string type is read as
+    /// UTF-8 (`certificate.rs`).
     fn of_principal(name: &X509Name<'_>) -> Self {
         Self::decoded(name, |it| Some(String::from_utf8_lossy(it.as_slice()).into_owned()))
     }
 
-    fn decoded(name: &X509Name<'_>, decode: fn(&AttributeTypeAndValue<'_>) -> Option<String>) -> Self {
+    fn decoded(
+        name: &X509Name<'_>,
+        decode: fn(&AttributeTypeAndValue<'_>) -> Option<String>,
+    ) -> Self {
         let attribute = |it: &AttributeTypeAndValue<'_>| {
-            let value = decode(it).map(|text| normalized(&text)).ok_or_else(|| it.as_slice().to_vec());
+            let value =
+                decode(it).map(|text| normalized(&text)).ok_or_else(|| it.as_slice().to_vec());
             Attribute { kind: it.attr_type().as_bytes().to_vec(), value }
         };
         let parts = name.iter().map(|part| {
@@ -49,7 +55,8 @@ impl CanonicalName {
     }
 }
 
-/// Decodes the value of a distinguished name attribute as text; `None` if it is not a valid ASN.1 string.
+/// Decodes the value of a distinguished name attribute as text; `None` if it is not a valid ASN.1
+/// string.
 fn text(attribute: &AttributeTypeAndValue<'_>) -> Option<String> {
     let bytes = attribute.as_slice();
     let code_points = |width: usize| -> Option<String> {
@@ -74,15 +81,18 @@ fn normalized(text: &str) -> String {
     folded.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// Whether DNS name constraints apply to a CN. For a server they apply if [`check_server_name`] could match the CN. For a client, as in
-/// Java, they apply only if the CN is a valid host name, which `svc_orders` and `Alice Smith` are not.
+/// Whether DNS name constraints apply to a CN. For a server they apply if [`check_server_name`]
+/// could match the CN. For a client, as in Java, they apply only if the CN is a valid host name,
+/// which `svc_orders` and `Alice Smith` are not.
 fn is_host_name(name: &str, role: Role) -> bool {
-    let has_only =
-        |others: &[u8]| name.bytes().all(|byte| byte.is_ascii_alphanumeric() || others.contains(&byte));
+    let has_only = |others: &[u8]| {
+        name.bytes().all(|byte| byte.is_ascii_alphanumeric() || others.contains(&byte))
+    };
     match role {
         Role::Server => has_only(b"-._*"),
         Role::Client => {
-            has_only(b"-.") && name.split('.').all(|label| !label.is_empty() && !label.starts_with('-'))
+            has_only(b"-.")
+                && name.split('.').all(|label| !label.is_empty() && !label.starts_with('-'))
         }
     }
 }
@@ -102,31 +112,37 @@ impl<'a> Parsed<'a> {
     }
 }
 
-/// Checks a certificate's names against the name constraints of a CA in its chain. If `peer` gives the certificate's role, its CN is also
-/// checked as a DNS name if it could be a host name.
+/// Checks a certificate's names against the name constraints of a CA in its chain. If `peer` gives
+/// the certificate's role, its CN is also checked as a DNS name if it could be a host name.
 pub(super) fn check_constraints(
     ca: &Parsed<'_>,
     certificate: &Parsed<'_>,
     peer: Option<Role>,
 ) -> Result<(), Error> {
-    let constraints =
-        ca.x509.name_constraints().map_err(|_| ca.rejected("has nameConstraints that cannot be read"))?;
+    let constraints = ca
+        .x509
+        .name_constraints()
+        .map_err(|_| ca.rejected("has nameConstraints that cannot be read"))?;
     let Some(constraints) = constraints.map(|extension| extension.value) else { return Ok(()) };
     let subject = certificate.x509.subject();
     let mut names: Vec<GeneralName<'_>> = certificate.alternative_names().cloned().collect();
     names.extend(subject.iter().next().map(|_| GeneralName::DirectoryName(subject.clone())));
-    names.extend(subject.iter_email().filter_map(|it| it.as_str().ok()).map(GeneralName::RFC822Name));
-    let host =
-        certificate.common_name_as_host().filter(|name| peer.is_some_and(|role| is_host_name(name, role)));
+    names.extend(
+        subject.iter_email().filter_map(|it| it.as_str().ok()).map(GeneralName::RFC822Name),
+    );
+    let host = certificate
+        .common_name_as_host()
+        .filter(|name| peer.is_some_and(|role| is_host_name(name, role)));
     names.extend(host.map(GeneralName::DNSName));
     for name in &names {
-        let same_type = |subtrees: &Option<Vec<GeneralSubtree<'_>>>, test: Test| -> Vec<Option<bool>> {
-            let bases = subtrees.iter().flatten().map(|subtree| &subtree.base);
-            bases
-                .filter(|base| discriminant(*base) == discriminant(name))
-                .map(|base| test(name, base))
-                .collect()
-        };
+        let same_type =
+            |subtrees: &Option<Vec<GeneralSubtree<'_>>>, test: Test| -> Vec<Option<bool>> {
+                let bases = subtrees.iter().flatten().map(|subtree| &subtree.base);
+                bases
+                    .filter(|base| discriminant(*base) == discriminant(name))
+                    .map(|base| test(name, base))
+                    .collect()
+            };
         let permitted = same_type(&constraints.permitted_subtrees, is_within);
         let excluded = same_type(&constraints.excluded_subtrees, overlaps);
         let is_permitted = permitted.is_empty() || permitted.contains(&Some(true));
@@ -140,8 +156,8 @@ pub(super) fn check_constraints(
     Ok(())
 }
 
-/// A function that matches a certificate name against a name constraint of the same type. `None` means that they cannot be compared,
-/// which rejects the name.
+/// A function that matches a certificate name against a name constraint of the same type. `None`
+/// means that they cannot be compared, which rejects the name.
 type Test = fn(&GeneralName<'_>, &GeneralName<'_>) -> Option<bool>;
 
 fn is_within(name: &GeneralName<'_>, base: &GeneralName<'_>) -> Option<bool> {
@@ -150,9 +166,11 @@ fn is_within(name: &GeneralName<'_>, base: &GeneralName<'_>) -> Option<bool> {
         (DirectoryName(name), DirectoryName(base)) => {
             Some(CanonicalName::of(name).0.starts_with(&CanonicalName::of(base).0))
         }
-        (DNSName(name), DNSName(base)) => {
-            Some(base.is_empty() || is_host_within(name, base) || is_host_within(name, &format!(".{base}")))
-        }
+        (DNSName(name), DNSName(base)) => Some(
+            base.is_empty()
+                || is_host_within(name, base)
+                || is_host_within(name, &format!(".{base}")),
+        ),
         (IPAddress(address), IPAddress(base)) => Some(
             base.len() == 2 * address.len() && {
                 let (network, mask) = base.split_at(address.len());
@@ -163,8 +181,12 @@ fn is_within(name: &GeneralName<'_>, base: &GeneralName<'_>) -> Option<bool> {
                     .all(|((byte, network), mask)| byte & mask == network & mask)
             },
         ),
-        (RFC822Name(name), RFC822Name(base)) if base.contains('@') => Some(name.eq_ignore_ascii_case(base)),
-        (RFC822Name(name), RFC822Name(base)) => Some(is_host_within(name.rsplit_once('@')?.1, base)),
+        (RFC822Name(name), RFC822Name(base)) if base.contains('@') => {
+            Some(name.eq_ignore_ascii_case(base))
+        }
+        (RFC822Name(name), RFC822Name(base)) => {
+            Some(is_host_within(name.rsplit_once('@')?.1, base))
+        }
         (URI(uri), URI(base)) => {
             let authority = uri.split_once("://")?.1.split(['/', '?', '#']).next()?;
             Some(is_host_within(authority.rsplit('@').next()?.split(':').next()?, base))
@@ -173,11 +195,14 @@ fn is_within(name: &GeneralName<'_>, base: &GeneralName<'_>) -> Option<bool> {
     }
 }
 
-/// Whether a certificate name overlaps the name constraint `base`. Beyond the matches of [`is_within`], a wildcard name overlaps each
-/// host that it matches, and a distinguished name is also compared in the decoded form that becomes the Kafka principal.
+/// Whether a certificate name overlaps the name constraint `base`. Beyond the matches of
+/// [`is_within`], a wildcard name overlaps each host that it matches, and a distinguished name is
+/// also compared in the decoded form that becomes the Kafka principal.
 fn overlaps(name: &GeneralName<'_>, base: &GeneralName<'_>) -> Option<bool> {
     match (name, base) {
-        (GeneralName::DNSName(pattern), GeneralName::DNSName(host)) if matches_host(pattern, host) => {
+        (GeneralName::DNSName(pattern), GeneralName::DNSName(host))
+            if matches_host(pattern, host) =>
+        {
             Some(true)
         }
         (GeneralName::DirectoryName(name), GeneralName::DirectoryName(base))
@@ -189,7 +214,8 @@ fn overlaps(name: &GeneralName<'_>, base: &GeneralName<'_>) -> Option<bool> {
     }
 }
 
-/// Whether `host` matches the name constraint `base`. A constraint with a leading dot matches its subdomains; any other matches one host.
+/// Whether `host` matches the name constraint `base`. A constraint with a leading dot matches its
+/// subdomains; any other matches one host.
 fn is_host_within(host: &str, base: &str) -> bool {
     let (host, base) = (host.trim_end_matches('.').to_ascii_lowercase(), base.to_ascii_lowercase());
     if base.starts_with('.') { host.ends_with(&base) } else { host == base }
@@ -199,7 +225,9 @@ fn is_host_within(host: &str, base: &str) -> bool {
 fn matches_host(pattern: &str, host: &str) -> bool {
     let host = host.strip_suffix('.').unwrap_or(host);
     match (pattern.strip_prefix("*."), host.split_once('.')) {
-        (Some(domain), Some((_, of_host))) => domain.contains('.') && domain.eq_ignore_ascii_case(of_host),
+        (Some(domain), Some((_, of_host))) => {
+            domain.contains('.') && domain.eq_ignore_ascii_case(of_host)
+        }
         _ => pattern.eq_ignore_ascii_case(host),
     }
 }
@@ -222,16 +250,23 @@ fn shown(name: &GeneralName<'_>) -> String {
     }
 }
 
-/// Whether a server's certificate has the name by which the client addressed it (`sun.security.util.HostnameChecker`).
-pub(super) fn check_server_name(certificate: &Parsed<'_>, expected: &ServerName<'_>) -> Result<(), Error> {
+/// Whether a server's certificate has the name by which the client addressed it
+/// (`sun.security.util.HostnameChecker`).
+pub(super) fn check_server_name(
+    certificate: &Parsed<'_>,
+    expected: &ServerName<'_>,
+) -> Result<(), Error> {
     let common_name = certificate.common_name_as_host().map(GeneralName::DNSName);
-    let is_of_host =
-        |name: &&GeneralName<'_>| matches!(name, GeneralName::DNSName(_) | GeneralName::IPAddress(_));
+    let is_of_host = |name: &&GeneralName<'_>| {
+        matches!(name, GeneralName::DNSName(_) | GeneralName::IPAddress(_))
+    };
     let mut names: Vec<GeneralName<'_>> =
         certificate.alternative_names().filter(is_of_host).cloned().collect();
     names.extend(common_name);
     let matches = |name: &GeneralName<'_>| match (name, expected) {
-        (GeneralName::DNSName(pattern), ServerName::DnsName(host)) => matches_host(pattern, host.as_ref()),
+        (GeneralName::DNSName(pattern), ServerName::DnsName(host)) => {
+            matches_host(pattern, host.as_ref())
+        }
         (GeneralName::IPAddress(bytes), ServerName::IpAddress(address)) => {
             ip_address(bytes) == Some(IpAddr::from(*address))
         }
@@ -241,7 +276,8 @@ pub(super) fn check_server_name(certificate: &Parsed<'_>, expected: &ServerName<
         return Ok(());
     }
     let presented = names.iter().map(|name| format!("{:?}", shown(name))).collect();
-    Err(CertificateError::NotValidForNameContext { expected: expected.to_owned(), presented }.into())
+    Err(CertificateError::NotValidForNameContext { expected: expected.to_owned(), presented }
+        .into())
 }
 
 #[cfg(test)]
@@ -259,12 +295,17 @@ mod tests {
         let unit = |tag: u8, value: &str| {
             let attribute = element(
                 SEQUENCE,
-                &[&element(OBJECT_IDENTIFIER, &[&[0x55, 4, 11]]), &element(tag, &[value.as_bytes()])],
+                &[
+                    &element(OBJECT_IDENTIFIER, &[&[0x55, 4, 11]]),
+                    &element(tag, &[value.as_bytes()]),
+                ],
             );
             element(SEQUENCE, &[&element(SET, &[&attribute])])
         };
         for tag in [0x0c, 0x13, 0x14, 0x16, 0x1b, 0x1e] {
-            for (value, excluded) in [("admins", "admins"), ("büros", "büros"), ("guests", "admins")] {
+            for (value, excluded) in
+                [("admins", "admins"), ("büros", "büros"), ("guests", "admins")]
+            {
                 let verdict = overlaps(&name(&unit(tag, value)), &name(&unit(0x0c, excluded)));
                 assert_eq!(verdict, Some(value == excluded), "{tag} {value}");
             }

@@ -1,7 +1,8 @@
 //! Builds and validates the path from a peer's certificate to a trusted CA (RFC 5280, section 6).
 //!
-//! A certificate chain is built by matching issuer and subject names, and then validated from the CA downward. So signatures are verified
-//! only with keys that a trusted CA has certified, and a peer cannot supply a key that is expensive to verify with.
+//! A certificate chain is built by matching issuer and subject names, and then validated from the
+//! CA downward. So signatures are verified only with keys that a trusted CA has certified, and a
+//! peer cannot supply a key that is expensive to verify with.
 
 use std::fmt;
 use std::sync::Arc;
@@ -19,9 +20,11 @@ use super::{Anchor, Role};
 use crate::certificate::Certificate;
 use crate::signatures::{self, SignatureError};
 
-/// The maximum number of intermediate CAs in a certificate chain. It matches the limit of Java's certification path builder.
+/// The maximum number of intermediate CAs in a certificate chain. It matches the limit of Java's
+/// certification path builder.
 const MAX_INTERMEDIATES: usize = 6;
-/// The maximum number of candidate issuer certificates that are tried while validating one peer, across all certification paths.
+/// The maximum number of candidate issuer certificates that are tried while validating one peer,
+/// across all certification paths.
 const MAX_CANDIDATES: usize = 64;
 
 /// Why a certificate is rejected, as a sentence.
@@ -40,11 +43,13 @@ pub(super) struct Parsed<'a> {
 impl<'a> Parsed<'a> {
     pub(super) fn read(der: &'a CertificateDer<'_>) -> Result<Self, Error> {
         let raw = Certificate::read(der).ok_or(CertificateError::BadEncoding)?;
-        let (rest, x509) = X509Certificate::from_der(der).map_err(|_| CertificateError::BadEncoding)?;
+        let (rest, x509) =
+            X509Certificate::from_der(der).map_err(|_| CertificateError::BadEncoding)?;
         if !rest.is_empty() {
             return Err(CertificateError::BadEncoding.into());
         }
-        let (subject, issuer) = (CanonicalName::of(x509.subject()), CanonicalName::of(x509.issuer()));
+        let (subject, issuer) =
+            (CanonicalName::of(x509.subject()), CanonicalName::of(x509.issuer()));
         Ok(Self { raw, x509, subject, issuer })
     }
 
@@ -56,9 +61,11 @@ impl<'a> Parsed<'a> {
         self.subject == self.issuer
     }
 
-    /// Builds the error for a rejected certificate. `why` continues a sentence whose subject is the certificate.
+    /// Builds the error for a rejected certificate. `why` continues a sentence whose subject is the
+    /// certificate.
     pub(super) fn rejected(&self, why: impl fmt::Display) -> Error {
-        let sentence = format!("the certificate of {:?} {why}", self.raw.name().unwrap_or_default());
+        let sentence =
+            format!("the certificate of {:?} {why}", self.raw.name().unwrap_or_default());
         CertificateError::Other(OtherError(Arc::new(Rejection(sentence)))).into()
     }
 
@@ -82,14 +89,15 @@ impl<'a> Parsed<'a> {
                 self.rejected(format_args!("is signed with {name}, which is not accepted"))
             }
             SignatureError::Invalid => self.rejected(format_args!(
-                "was not signed by the CA {:?}: it is of another CA with that name, or the CA's key is not supported",
+                "was not signed by the CA {:?}: it is of another CA with that name, or the CA's \
+                 key is not supported",
                 issuer.raw.name().unwrap_or_default()
             )),
         })
     }
 
-    /// Checks that no certificate extension is duplicated, that each processed one can be parsed, and that each critical one is
-    /// processed.
+    /// Checks that no certificate extension is duplicated, that each processed one can be parsed,
+    /// and that each critical one is processed.
     fn check_extensions(&self) -> Result<(), Error> {
         if self.x509.extensions_map().is_err() {
             return Err(self.rejected("has an extension twice"));
@@ -98,19 +106,26 @@ impl<'a> Parsed<'a> {
             let number = extension.oid.to_id_string();
             let is_processed = PROCESSED_EXTENSIONS.contains(&number.as_str());
             if is_processed && extension.parsed_extension().error().is_some() {
-                return Err(self.rejected(format_args!("has the extension {number}, which cannot be read")));
+                return Err(
+                    self.rejected(format_args!("has the extension {number}, which cannot be read"))
+                );
             }
             if extension.critical && !is_processed {
-                return Err(self.rejected(format_args!("has the unsupported critical extension {number}")));
+                return Err(
+                    self.rejected(format_args!("has the unsupported critical extension {number}"))
+                );
             }
         }
         Ok(())
     }
 
-    /// Checks an intermediate CA that has `below` other intermediate CAs under it (RFC 5280, 6.1.4 k to n).
+    /// Checks an intermediate CA that has `below` other intermediate CAs under it (RFC 5280, 6.1.4
+    /// k to n).
     fn check_intermediate(&self, below: usize) -> Result<(), Error> {
         if self.x509.version() != X509Version::V3 || !self.x509.is_ca() {
-            return Err(self.rejected("has signed another one, but is not that of a CA (basicConstraints)"));
+            return Err(
+                self.rejected("has signed another one, but is not that of a CA (basicConstraints)")
+            );
         }
         self.extensions().try_for_each(|extension| match extension {
             ParsedExtension::KeyUsage(usage) if !usage.key_cert_sign() => {
@@ -125,18 +140,21 @@ impl<'a> Parsed<'a> {
         })
     }
 
-    /// Whether the peer's own certificate may be used in its role (`sun.security.validator.EndEntityChecker`).
+    /// Whether the peer's own certificate may be used in its role
+    /// (`sun.security.validator.EndEntityChecker`).
     fn check_usage(&self, role: Role) -> Result<(), Error> {
         let is_server = role == Role::Server;
         let (extended, netscape) =
             if is_server { ("serverAuth", "server") } else { ("clientAuth", "client") };
         self.extensions().try_for_each(|extension| match extension {
-            // Client and server both sign the handshake in every cipher suite, so the key usage must allow signatures.
+            // Client and server both sign the handshake in every cipher suite, so the key usage
+            // must allow signatures.
             ParsedExtension::KeyUsage(usage) if !usage.digital_signature() => {
                 Err(self.rejected("has a keyUsage that lacks digitalSignature"))
             }
             ParsedExtension::ExtendedKeyUsage(usage)
-                if !usage.any && !(if is_server { usage.server_auth } else { usage.client_auth }) =>
+                if !usage.any
+                    && !(if is_server { usage.server_auth } else { usage.client_auth }) =>
             {
                 Err(self.rejected(format_args!("has an extendedKeyUsage that lacks {extended}")))
             }
@@ -163,7 +181,8 @@ const PROCESSED_EXTENSIONS: [&str; 10] = [
     "2.16.840.1.113730.1.1", // nsCertType
 ];
 
-/// Accepts a peer's certificate if a valid path leads from it to one of the anchors, through certificates that the peer has sent.
+/// Accepts a peer's certificate if a valid path leads from it to one of the anchors, through
+/// certificates that the peer has sent.
 pub(super) fn verify(
     peer: &Parsed<'_>,
     sent: &[CertificateDer<'_>],
@@ -185,7 +204,8 @@ struct Search<'a> {
     now: UnixTime,
     role: Role,
     candidates: usize,
-    /// The validation error of the first complete certificate chain that was tried. It is reported if no chain is valid.
+    /// The validation error of the first complete certificate chain that was tried. It is reported
+    /// if no chain is valid.
     first_error: Option<Error>,
 }
 
@@ -224,8 +244,14 @@ impl<'a> Search<'a> {
     }
 }
 
-/// Validates a certificate path, which starts with the peer's certificate and ends with the one that the trust anchor has signed.
-fn validate(anchor: &Parsed<'_>, path: &[&Parsed<'_>], now: UnixTime, role: Role) -> Result<(), Error> {
+/// Validates a certificate path, which starts with the peer's certificate and ends with the one
+/// that the trust anchor has signed.
+fn validate(
+    anchor: &Parsed<'_>,
+    path: &[&Parsed<'_>],
+    now: UnixTime,
+    role: Role,
+) -> Result<(), Error> {
     for (index, certificate) in path.iter().enumerate().rev() {
         let (is_peer, above) = (index == 0, &path[index + 1..]);
         match above.first() {
@@ -235,12 +261,13 @@ fn validate(anchor: &Parsed<'_>, path: &[&Parsed<'_>], now: UnixTime, role: Role
         certificate.check_time(now)?;
         certificate.check_extensions()?;
         if !is_peer {
-            certificate
-                .check_intermediate(path[1..index].iter().filter(|it| !it.is_self_issued()).count())?;
+            certificate.check_intermediate(
+                path[1..index].iter().filter(|it| !it.is_self_issued()).count(),
+            )?;
         }
         if is_peer || !certificate.is_self_issued() {
-            // Unlike Java, enforce the trust anchor's name constraints. A client's CN is a user name, so it is not checked against them
-            // as a host name.
+            // Unlike Java, enforce the trust anchor's name constraints. A client's CN is a user
+            // name, so it is not checked against them as a host name.
             let peer = is_peer.then_some(role);
             check_constraints(anchor, certificate, peer.filter(|role| *role == Role::Server))?;
             above.iter().try_for_each(|ca| check_constraints(ca, certificate, peer))?;

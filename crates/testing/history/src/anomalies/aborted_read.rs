@@ -1,5 +1,5 @@
-//! Detects aborted reads (anomaly G1a): a `read_committed` consumer receives a record whose transaction aborted or whose write definitely
-//! failed.
+//! Detects aborted reads (anomaly G1a): a `read_committed` consumer receives a record whose
+//! transaction aborted or whose write definitely failed.
 
 use super::Anomaly;
 use crate::history::{History, Outcome};

@@ -29,11 +29,13 @@ fn find(history: &History) -> Vec<String> {
         for step in &operation.steps {
             let Step::Poll { partition, records } = step else { continue };
             let writes = history.writes.get(partition);
-            let read = records.iter().filter_map(|record| Some(writes?.get(&record.value)?.operation));
+            let read =
+                records.iter().filter_map(|record| Some(writes?.get(&record.value)?.operation));
             sources.entry(index).or_default().extend(read.filter(|source| *source != index));
         }
     }
-    // Repeatedly remove transactions that read from no remaining transaction, because they cannot be in a cycle.
+    // Repeatedly remove transactions that read from no remaining transaction, because they cannot
+    // be in a cycle.
     loop {
         let known: BTreeSet<usize> = sources.keys().copied().collect();
         let before = sources.values().map(BTreeSet::len).sum::<usize>() + sources.len();

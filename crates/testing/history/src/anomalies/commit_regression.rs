@@ -1,4 +1,5 @@
-//! Detects the anomaly in which a group's committed offset decreases although no client committed a lower offset.
+//! Detects the anomaly in which a group's committed offset decreases although no client committed a
+//! lower offset.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +9,8 @@ use crate::history::{History, Outcome};
 
 pub(super) const ROW: Anomaly = Anomaly {
     name: "commit-regression",
-    says: "a fetched offset was lower than one whose commit had been acknowledged, and nobody had committed a lower one since",
+    says: "a fetched offset was lower than one whose commit had been acknowledged, and nobody had \
+           committed a lower one since",
     is_bad: true,
     example: "
         0 1 begin alone commit g t-0 5
@@ -32,8 +34,10 @@ fn find(history: &History) -> Vec<String> {
     let mut commits: BTreeMap<(&String, &Partition), Vec<Committed>> = BTreeMap::new();
     for (operation, step) in history.steps().filter(|(it, _)| it.outcome != Outcome::Failed) {
         if let Step::Commit { group, partition, offset } = step {
-            // Give an offset commit with an unknown outcome no end time, because it may take effect at any later time, or never.
-            let ended_ms = if operation.outcome == Outcome::Done { operation.ended_ms } else { u64::MAX };
+            // Give an offset commit with an unknown outcome no end time, because it may take effect
+            // at any later time, or never.
+            let ended_ms =
+                if operation.outcome == Outcome::Done { operation.ended_ms } else { u64::MAX };
             let committed = Committed { began_ms: operation.began_ms, ended_ms, offset: *offset };
             commits.entry((group, partition)).or_default().push(committed);
         }
@@ -44,11 +48,15 @@ fn find(history: &History) -> Vec<String> {
         let Some(commits) = commits.get(&(group, partition)) else { continue };
         let before = commits.iter().filter(|it| it.ended_ms < operation.began_ms);
         let Some(last) = before.max_by_key(|it| it.began_ms) else { continue };
-        // Allow a lower offset if it comes from a concurrent commit, which may have been applied last.
-        let explained = commits.iter().any(|it| it.offset == *offset && it.ended_ms >= last.began_ms);
+        // Allow a lower offset if it comes from a concurrent commit, which may have been applied
+        // last.
+        let explained =
+            commits.iter().any(|it| it.offset == *offset && it.ended_ms >= last.began_ms);
         let known = last.offset;
         if *offset < known && !explained {
-            found.push(format!("{group} had {offset} of {partition}, and {known} was committed before"));
+            found.push(format!(
+                "{group} had {offset} of {partition}, and {known} was committed before"
+            ));
         }
     }
     found

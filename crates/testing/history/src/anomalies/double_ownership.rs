@@ -1,4 +1,5 @@
-//! Detects the anomaly in which two members of a group are assigned the same partition in the same generation.
+//! Detects the anomaly in which two members of a group are assigned the same partition in the same
+//! generation.
 
 use std::collections::BTreeMap;
 
@@ -28,7 +29,9 @@ fn find(history: &History) -> Vec<String> {
             let before = owners.insert((*generation, partition), operation.client);
             if let Some(before) = before.filter(|before| *before != operation.client) {
                 let client = operation.client;
-                found.push(format!("{partition} in generation {generation}: clients {before} and {client}"));
+                found.push(format!(
+                    "{partition} in generation {generation}: clients {before} and {client}"
+                ));
             }
         }
     }

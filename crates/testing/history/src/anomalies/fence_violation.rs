@@ -1,4 +1,5 @@
-//! Detects a fencing violation: a producer writes after a newer producer has taken over its transactional id.
+//! Detects a fencing violation: a producer writes after a newer producer has taken over its
+//! transactional id.
 
 use std::collections::BTreeMap;
 
@@ -26,13 +27,20 @@ fn find(history: &History) -> Vec<String> {
     let mut taken: BTreeMap<&String, Vec<(u64, u64, u32)>> = BTreeMap::new();
     for (operation, step) in history.steps().filter(|(it, _)| it.outcome == Outcome::Done) {
         if let Step::Producer { id } = step {
-            taken.entry(id).or_default().push((operation.began_ms, operation.ended_ms, operation.client));
+            taken.entry(id).or_default().push((
+                operation.began_ms,
+                operation.ended_ms,
+                operation.client,
+            ));
         }
     }
     let mut found = Vec::new();
-    for operation in history.operations.iter().filter(|it| it.transaction && it.outcome == Outcome::Done) {
+    for operation in
+        history.operations.iter().filter(|it| it.transaction && it.outcome == Outcome::Done)
+    {
         let fenced = taken.iter().find_map(|(id, producers)| {
-            let (_, own, _) = producers.iter().rev().find(|(_, _, client)| *client == operation.client)?;
+            let (_, own, _) =
+                producers.iter().rev().find(|(_, _, client)| *client == operation.client)?;
             let by = producers.iter().find(|(began_ms, ended_ms, client)| {
                 *client != operation.client && began_ms > own && *ended_ms < operation.began_ms
             })?;

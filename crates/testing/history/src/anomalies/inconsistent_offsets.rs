@@ -1,11 +1,13 @@
-//! Detects the anomaly in which clients observe two different records at the same offset of a partition.
+//! Detects the anomaly in which clients observe two different records at the same offset of a
+//! partition.
 
 use super::Anomaly;
 use crate::history::History;
 
 pub(super) const ROW: Anomaly = Anomaly {
     name: "inconsistent-offsets",
-    says: "two readers were given different records at one offset, or a producer was told another one",
+    says: "two readers were given different records at one offset, or a producer was told another \
+           one",
     is_bad: true,
     example: "
         0 1 begin alone send t-0 1
@@ -20,7 +22,9 @@ fn find(history: &History) -> Vec<String> {
     let mut found = Vec::new();
     for (partition, read) in &history.read {
         let two = read.iter().filter(|(_, values)| values.len() > 1);
-        found.extend(two.map(|(offset, values)| format!("{values:?} lie at {offset} of {partition}")));
+        found.extend(
+            two.map(|(offset, values)| format!("{values:?} lie at {offset} of {partition}")),
+        );
     }
     for (partition, value, write) in history.acknowledged() {
         let there = write.offset.and_then(|offset| history.read.get(partition)?.get(&offset));

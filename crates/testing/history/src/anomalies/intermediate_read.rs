@@ -8,7 +8,8 @@ use crate::history::History;
 
 pub(super) const ROW: Anomaly = Anomaly {
     name: "G1b",
-    says: "a consumer was given some of a transaction's records in a partition and went past the others",
+    says: "a consumer was given some of a transaction's records in a partition and went past the \
+           others",
     is_bad: true,
     example: "
         0 1 begin transaction send t-0 1; send t-0 2
@@ -25,7 +26,8 @@ pub(super) const ROW: Anomaly = Anomaly {
 
 fn find(history: &History) -> Vec<String> {
     let mut given: BTreeMap<(u32, &Partition), BTreeMap<u64, i64>> = BTreeMap::new();
-    // Keep the records that a consumer received before a seek separate from those that it received afterwards.
+    // Keep the records that a consumer received before a seek separate from those that it received
+    // afterwards.
     let mut earlier = Vec::new();
     for (operation, step) in history.steps() {
         match step {
@@ -33,25 +35,34 @@ fn find(history: &History) -> Vec<String> {
                 let values = given.entry((operation.client, partition)).or_default();
                 values.extend(records.iter().map(|record| (record.value, record.offset)));
             }
-            Step::Seek { partition } => earlier.extend(given.remove_entry(&(operation.client, partition))),
+            Step::Seek { partition } => {
+                earlier.extend(given.remove_entry(&(operation.client, partition)))
+            }
             _ => {}
         }
     }
     let mut found = Vec::new();
     for ((client, partition), values) in earlier.into_iter().chain(given) {
         let Some(writes) = history.writes.get(partition) else { continue };
-        let (first, last) =
-            (values.values().min().copied().unwrap_or(0), values.values().max().copied().unwrap_or(0));
-        let begun: BTreeSet<usize> =
-            values.keys().filter_map(|value| writes.get(value)).map(|write| write.operation).collect();
-        // Report only records missed between the consumer's first and last offsets, because it may start or stop in the middle of a
-        // transaction.
+        let (first, last) = (
+            values.values().min().copied().unwrap_or(0),
+            values.values().max().copied().unwrap_or(0),
+        );
+        let begun: BTreeSet<usize> = values
+            .keys()
+            .filter_map(|value| writes.get(value))
+            .map(|write| write.operation)
+            .collect();
+        // Report only records missed between the consumer's first and last offsets, because it may
+        // start or stop in the middle of a transaction.
         let missed = writes.iter().filter(|(value, write)| {
             let passed = write.offset.is_some_and(|offset| (first..last).contains(&offset));
             passed && begun.contains(&write.operation) && !values.contains_key(value)
         });
-        found
-            .extend(missed.map(|(value, _)| format!("client {client} was not given {value} of {partition}")));
+        found.extend(
+            missed
+                .map(|(value, _)| format!("client {client} was not given {value} of {partition}")),
+        );
     }
     found
 }

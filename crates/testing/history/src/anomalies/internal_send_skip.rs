@@ -1,5 +1,5 @@
-//! Detects other producers' records interleaved with those of a transaction. Kafka allows this, because it does not isolate transactional
-//! writes.
+//! Detects other producers' records interleaved with those of a transaction. Kafka allows this,
+//! because it does not isolate transactional writes.
 
 use std::collections::BTreeMap;
 

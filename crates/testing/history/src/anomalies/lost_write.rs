@@ -24,19 +24,21 @@ fn find(history: &History) -> Vec<String> {
     let mut found = Vec::new();
     for (partition, writes) in &history.writes {
         let read = history.read.get(partition);
-        let there: BTreeSet<u64> = read.iter().flat_map(|read| read.values().flatten().copied()).collect();
+        let there: BTreeSet<u64> =
+            read.iter().flat_map(|read| read.values().flatten().copied()).collect();
         let highest = match history.logs.contains_key(partition) {
             true => Some(i64::MAX),
             false => read.and_then(|read| read.last_key_value()).map(|(offset, _)| *offset),
         };
         let Some(highest) = highest else { continue };
         let lost = writes.iter().filter(|(value, write)| {
-            let acknowledged = history.operations[write.operation].outcome == crate::history::Outcome::Done;
+            let acknowledged =
+                history.operations[write.operation].outcome == crate::history::Outcome::Done;
             acknowledged && !there.contains(value) && write.offset.unwrap_or(i64::MAX - 1) < highest
         });
-        found.extend(
-            lost.map(|(value, write)| format!("{value} of {partition}, told to lie at {:?}", write.offset)),
-        );
+        found.extend(lost.map(|(value, write)| {
+            format!("{value} of {partition}, told to lie at {:?}", write.offset)
+        }));
     }
     found
 }

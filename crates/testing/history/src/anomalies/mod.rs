@@ -28,8 +28,8 @@ use std::collections::BTreeMap;
 use crate::format::{Partition, Placed, Step};
 use crate::history::History;
 
-/// The definition of one consistency anomaly: its name, a description, an example, and the function that finds it in a recorded test
-/// history.
+/// The definition of one consistency anomaly: its name, a description, an example, and the function
+/// that finds it in a recorded test history.
 pub struct Anomaly {
     /// The name used in reports.
     pub name: &'static str,
@@ -111,7 +111,8 @@ struct Next<'a> {
     inside: bool,
 }
 
-/// Each pair of records that a consumer received consecutively from a partition, with no seek in between.
+/// Each pair of records that a consumer received consecutively from a partition, with no seek in
+/// between.
 fn polled(history: &History) -> Vec<Next<'_>> {
     let mut last: BTreeMap<(u32, &Partition), (usize, Placed)> = BTreeMap::new();
     let mut pairs = Vec::new();
@@ -149,7 +150,8 @@ fn skipped(history: &History, inside: bool) -> Vec<String> {
         let (client, partition, before, after) =
             (next.client, next.partition, next.before.offset, next.after.offset);
         Some(format!(
-            "client {client} went from {before} to {after} in {partition}, past {values:?} at {offset}"
+            "client {client} went from {before} to {after} in {partition}, past {values:?} at \
+             {offset}"
         ))
     });
     skips.collect()
@@ -217,7 +219,8 @@ mod tests {
 
     #[test]
     fn the_names_are_different() {
-        let names: std::collections::BTreeSet<&str> = ANOMALIES.iter().map(|anomaly| anomaly.name).collect();
+        let names: std::collections::BTreeSet<&str> =
+            ANOMALIES.iter().map(|anomaly| anomaly.name).collect();
         assert_eq!(names.len(), ANOMALIES.len());
     }
 }

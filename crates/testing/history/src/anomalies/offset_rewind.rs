@@ -1,4 +1,5 @@
-//! Detects the anomaly in which a client sees a lower end offset for a partition than an earlier, completed request saw.
+//! Detects the anomaly in which a client sees a lower end offset for a partition than an earlier,
+//! completed request saw.
 
 use std::collections::BTreeMap;
 
@@ -26,7 +27,9 @@ fn find(history: &History) -> Vec<String> {
         let Step::End { partition, offset } = step else { continue };
         let told = told.entry(partition).or_default();
         let before = told.iter().filter(|(ended_ms, _)| *ended_ms < operation.began_ms);
-        if let Some(higher) = before.map(|(_, before)| *before).max().filter(|before| before > offset) {
+        if let Some(higher) =
+            before.map(|(_, before)| *before).max().filter(|before| before > offset)
+        {
             found.push(format!("{partition} ended at {higher}, and then at {offset}"));
         }
         told.push((operation.ended_ms, *offset));

@@ -1,4 +1,5 @@
-//! The `poll-skip` anomaly: between two polls, a consumer skips a record that other consumers received.
+//! The `poll-skip` anomaly: between two polls, a consumer skips a record that other consumers
+//! received.
 
 use super::{Anomaly, skipped};
 

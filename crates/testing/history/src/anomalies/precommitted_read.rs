@@ -17,13 +17,17 @@ pub(super) const ROW: Anomaly = Anomaly {
 
 fn find(history: &History) -> Vec<String> {
     let mut found = Vec::new();
-    for (index, operation) in history.operations.iter().enumerate().filter(|(_, it)| it.transaction) {
+    for (index, operation) in history.operations.iter().enumerate().filter(|(_, it)| it.transaction)
+    {
         for step in &operation.steps {
             let Step::Poll { partition, records } = step else { continue };
             let Some(writes) = history.writes.get(partition) else { continue };
-            let own =
-                records.iter().filter(|it| writes.get(&it.value).is_some_and(|it| it.operation == index));
-            found.extend(own.map(|record| format!("client {}: {record:?} of {partition}", operation.client)));
+            let own = records
+                .iter()
+                .filter(|it| writes.get(&it.value).is_some_and(|it| it.operation == index));
+            found.extend(
+                own.map(|record| format!("client {}: {record:?} of {partition}", operation.client)),
+            );
         }
     }
     found

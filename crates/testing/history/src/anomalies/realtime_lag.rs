@@ -1,10 +1,12 @@
-//! Reports the longest delay between a record's acknowledgement and its consumption. This violates no guarantee.
+//! Reports the longest delay between a record's acknowledgement and its consumption. This violates
+//! no guarantee.
 
 use super::Anomaly;
 use crate::format::Step;
 use crate::history::{History, Outcome};
 
-/// The smallest consumer delay that is reported, in milliseconds. Shorter ones are attributed to the network.
+/// The smallest consumer delay that is reported, in milliseconds. Shorter ones are attributed to
+/// the network.
 const WORTH_TELLING_MS: u64 = 1_000;
 
 pub(super) const ROW: Anomaly = Anomaly {
@@ -25,10 +27,14 @@ fn find(history: &History) -> Vec<String> {
     for (operation, step) in history.steps().filter(|(it, _)| it.outcome == Outcome::Done) {
         let Step::Poll { partition, records } = step else { continue };
         for record in records {
-            let written = history.writer(partition, record.value).filter(|it| it.outcome == Outcome::Done);
-            let lag_ms = written.map_or(0, |written| operation.began_ms.saturating_sub(written.ended_ms));
-            if lag_ms >= WORTH_TELLING_MS && worst.as_ref().is_none_or(|(known, _)| lag_ms > *known) {
-                worst = Some((lag_ms, format!("{} of {partition} after {lag_ms} ms", record.value)));
+            let written =
+                history.writer(partition, record.value).filter(|it| it.outcome == Outcome::Done);
+            let lag_ms =
+                written.map_or(0, |written| operation.began_ms.saturating_sub(written.ended_ms));
+            if lag_ms >= WORTH_TELLING_MS && worst.as_ref().is_none_or(|(known, _)| lag_ms > *known)
+            {
+                worst =
+                    Some((lag_ms, format!("{} of {partition} after {lag_ms} ms", record.value)));
             }
         }
     }

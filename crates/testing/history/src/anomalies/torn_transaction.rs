@@ -23,9 +23,12 @@ fn find(history: &History) -> Vec<String> {
     let there: BTreeMap<&Partition, BTreeSet<u64>> = history
         .logs
         .iter()
-        .map(|(partition, records)| (partition, records.iter().map(|record| record.value).collect()))
+        .map(|(partition, records)| {
+            (partition, records.iter().map(|record| record.value).collect())
+        })
         .collect();
-    // Split each transaction's records into those that are present in the final logs and those that are missing.
+    // Split each transaction's records into those that are present in the final logs and those that
+    // are missing.
     let mut halves: BTreeMap<usize, [Vec<String>; 2]> = BTreeMap::new();
     for (partition, writes) in &history.writes {
         let Some(there) = there.get(partition) else { continue };
@@ -33,13 +36,16 @@ fn find(history: &History) -> Vec<String> {
             writes.iter().filter(|(_, write)| history.operations[write.operation].transaction)
         {
             let half = usize::from(!there.contains(value));
-            halves.entry(write.operation).or_default()[half].push(format!("{value} of {partition}"));
+            halves.entry(write.operation).or_default()[half]
+                .push(format!("{value} of {partition}"));
         }
     }
     let torn = halves.into_iter().filter(|(operation, [there, missing])| {
         let asked = history.operations[*operation].outcome != Outcome::Failed;
         asked && !there.is_empty() && !missing.is_empty()
     });
-    torn.map(|(_, [there, missing])| format!("{} is there, {} is not", there.join(", "), missing.join(", ")))
-        .collect()
+    torn.map(|(_, [there, missing])| {
+        format!("{} is there, {} is not", there.join(", "), missing.join(", "))
+    })
+    .collect()
 }

@@ -1,5 +1,5 @@
-//! Detects a write cycle (anomaly G0): two transactions' records appear in opposite orders in two partitions. Kafka allows this, because
-//! it does not isolate concurrent transactions' writes.
+//! Detects a write cycle (anomaly G0): two transactions' records appear in opposite orders in two
+//! partitions. Kafka allows this, because it does not isolate concurrent transactions' writes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,15 +23,20 @@ pub(super) const ROW: Anomaly = Anomaly {
 fn find(history: &History) -> Vec<String> {
     let mut by_offset: BTreeMap<&Partition, BTreeMap<i64, usize>> = BTreeMap::new();
     for (partition, _, write) in history.acknowledged() {
-        if let Some(offset) = write.offset.filter(|_| history.operations[write.operation].transaction) {
+        if let Some(offset) =
+            write.offset.filter(|_| history.operations[write.operation].transaction)
+        {
             by_offset.entry(partition).or_default().insert(offset, write.operation);
         }
     }
     let mut follows: BTreeSet<(usize, usize)> = BTreeSet::new();
     for writes in by_offset.values() {
         let order: Vec<usize> = writes.values().copied().collect();
-        follows.extend(order.windows(2).filter(|pair| pair[0] != pair[1]).map(|pair| (pair[0], pair[1])));
+        follows.extend(
+            order.windows(2).filter(|pair| pair[0] != pair[1]).map(|pair| (pair[0], pair[1])),
+        );
     }
-    let both = follows.iter().filter(|(one, other)| one < other && follows.contains(&(*other, *one)));
+    let both =
+        follows.iter().filter(|(one, other)| one < other && follows.contains(&(*other, *one)));
     both.map(|(one, other)| format!("operations {one} and {other}")).collect()
 }

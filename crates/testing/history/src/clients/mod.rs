@@ -43,16 +43,24 @@ impl Cluster {
     }
 
     fn places(&self) -> Vec<TopicPartition> {
-        let place = |index| TopicPartition { topic: self.topic.clone(), partition: PartitionIndex(index) };
+        let place =
+            |index| TopicPartition { topic: self.topic.clone(), partition: PartitionIndex(index) };
         (0..self.partitions).map(place).collect()
     }
 
-    /// Fetches a group's committed offset for the first partition, once no transactional commit is pending.
+    /// Fetches a group's committed offset for the first partition, once no transactional commit is
+    /// pending.
     async fn fetch_offset(&self, admin: &Admin, group: &str) -> Result<Vec<Step>> {
         let mut steps = Vec::new();
-        for (place, found) in admin.list_group_offsets(group, Some(&self.places()[..1]), true).await? {
+        for (place, found) in
+            admin.list_group_offsets(group, Some(&self.places()[..1]), true).await?
+        {
             let offset = found?.map_or(-1, |found| found.offset);
-            steps.push(Step::Fetched { group: group.to_owned(), partition: place.to_string(), offset });
+            steps.push(Step::Fetched {
+                group: group.to_owned(),
+                partition: place.to_string(),
+                offset,
+            });
         }
         Ok(steps)
     }

@@ -56,8 +56,8 @@ async fn poll(consumer: &Consumer, timeout: Duration) -> Result<BTreeMap<String,
     Ok(polled)
 }
 
-/// A rebalance listener that records a seek in the test history for each assigned partition, because the member resumes from the
-/// committed offset instead of its previous position.
+/// A rebalance listener that records a seek in the test history for each assigned partition,
+/// because the member resumes from the committed offset instead of its previous position.
 #[derive(Clone, Default)]
 struct Seeks(Rc<RefCell<Vec<Step>>>);
 
@@ -88,9 +88,11 @@ pub async fn read(cluster: &Cluster, mut recorder: Recorder) -> Result<()> {
     }
 }
 
-/// Waits until no transaction is open, then records the final logs, end offsets and committed offsets.
+/// Waits until no transaction is open, then records the final logs, end offsets and committed
+/// offsets.
 pub async fn finish(cluster: &Cluster, mut recorder: Recorder, ids: &[String]) -> Result<()> {
-    let (committed, all) = (cluster.consumer("read_committed")?, cluster.consumer("read_uncommitted")?);
+    let (committed, all) =
+        (cluster.consumer("read_committed")?, cluster.consumer("read_uncommitted")?);
     let mut ends = cluster.ends(&all).await?;
     for tries in 0.. {
         let stable = cluster.ends(&committed).await?;
@@ -113,14 +115,18 @@ pub async fn finish(cluster: &Cluster, mut recorder: Recorder, ids: &[String]) -
             logs.entry(partition).or_default().extend(records);
         }
         let positions = committed.positions();
-        // Compare the consumer's positions, not record offsets, with the end offsets, because a log may end with transaction markers.
-        if ends.iter().all(|(place, end)| positions.get(place).is_some_and(|at| at.offset >= *end)) {
+        // Compare the consumer's positions, not record offsets, with the end offsets, because a log
+        // may end with transaction markers.
+        if ends.iter().all(|(place, end)| positions.get(place).is_some_and(|at| at.offset >= *end))
+        {
             break;
         }
     }
     let mut steps: Vec<Step> =
         logs.into_iter().map(|(partition, records)| Step::Log { partition, records }).collect();
-    steps.extend(ends.into_iter().map(|(place, offset)| Step::End { partition: place.to_string(), offset }));
+    steps.extend(
+        ends.into_iter().map(|(place, offset)| Step::End { partition: place.to_string(), offset }),
+    );
     let admin = Admin::from_properties(&cluster.runtime, &cluster.with(&[]))?;
     for id in ids {
         steps.extend(cluster.fetch_offset(&admin, id).await?);

@@ -1,4 +1,5 @@
-//! A test client that writes records with an idempotent, non-transactional producer, and records each send in the test history.
+//! A test client that writes records with an idempotent, non-transactional producer, and records
+//! each send in the test history.
 
 use headwater_client::{Producer, Record, Result};
 use headwater_history::format::{EventKind, Step};
@@ -8,7 +9,8 @@ use crate::recorder::Recorder;
 
 /// Writes a record to each partition, round after round, until it is killed or a record fails.
 pub async fn send(cluster: &Cluster, mut recorder: Recorder) -> Result<()> {
-    let producer = Producer::from_properties(&cluster.runtime, &cluster.with(&[("linger.ms", "0")]))?;
+    let producer =
+        Producer::from_properties(&cluster.runtime, &cluster.with(&[("linger.ms", "0")]))?;
     let mut value = u64::from(recorder.client()) * NUMBERS;
     loop {
         recorder.begin(false, Vec::new());
@@ -18,7 +20,8 @@ pub async fn send(cluster: &Cluster, mut recorder: Recorder) -> Result<()> {
             let partition = place.to_string();
             let step = Step::Send { partition: partition.clone(), value, offset: None };
             recorder.write(EventKind::Add, vec![step]);
-            let record = Record::new(&place.topic, value.to_string()).with_partition(place.partition.0);
+            let record =
+                Record::new(&place.topic, value.to_string()).with_partition(place.partition.0);
             sent.push((partition, value, producer.enqueue(record).await?));
         }
         let mut steps = Vec::new();

@@ -21,7 +21,8 @@ pub async fn write(cluster: &Cluster, mut recorder: Recorder, id: &str) -> Resul
     ]);
     let taken = vec![Step::Producer { id: id.to_owned() }];
     recorder.begin(false, taken.clone());
-    let mut producer = match TransactionalProducer::from_properties(&cluster.runtime, &given).await {
+    let mut producer = match TransactionalProducer::from_properties(&cluster.runtime, &given).await
+    {
         Ok(producer) => producer,
         Err(error) => {
             recorder.write(EventKind::Unknown, Vec::new());
@@ -29,7 +30,8 @@ pub async fn write(cluster: &Cluster, mut recorder: Recorder, id: &str) -> Resul
         }
     };
     recorder.write(EventKind::Done, taken);
-    // Create a consumer only to obtain its group metadata. The group has no members and only stores offsets.
+    // Create a consumer only to obtain its group metadata. The group has no members and only stores
+    // offsets.
     let named = cluster.with(&[("group.id", id), ("enable.auto.commit", "false")]);
     let group = Consumer::from_properties(&cluster.runtime, &named)?.group_metadata()?;
     let mut next = u64::from(recorder.client()) * NUMBERS;
@@ -37,7 +39,8 @@ pub async fn write(cluster: &Cluster, mut recorder: Recorder, id: &str) -> Resul
     loop {
         if !cluster.pause.is_zero() {
             cluster.runtime.sleep(cluster.pause).await;
-            // Record the committed offset again after the pause, because the group's coordinator may have changed.
+            // Record the committed offset again after the pause, because the group's coordinator
+            // may have changed.
             recorder.begin(false, Vec::new());
             match current_offset(cluster, &admin, id).await {
                 Ok(steps) => recorder.write(EventKind::Done, steps),
@@ -60,8 +63,9 @@ pub async fn write(cluster: &Cluster, mut recorder: Recorder, id: &str) -> Resul
     }
 }
 
-/// Fetches the committed offset from the current group coordinator. A stale coordinator serves OffsetFetch but fails commits, so this
-/// first commits offsets for the other partitions to force coordinator discovery.
+/// Fetches the committed offset from the current group coordinator. A stale coordinator serves
+/// OffsetFetch but fails commits, so this first commits offsets for the other partitions to force
+/// coordinator discovery.
 async fn current_offset(cluster: &Cluster, admin: &Admin, group: &str) -> Result<Vec<Step>> {
     let others = cluster.places().into_iter().skip(1).map(|place| (place, 0_i64.into())).collect();
     for (_, altered) in admin.alter_group_offsets(group, others).await? {
@@ -82,7 +86,8 @@ async fn one(
     if let Err(error) = fill(cluster, recorder, group, &transaction, next, &mut steps).await {
         // Record the transaction as failed: no commit was requested, so it cannot take effect.
         recorder.write(EventKind::Failed, Vec::new());
-        // Ignore an abort error, because the outcome is the same if the transaction is aborted later.
+        // Ignore an abort error, because the outcome is the same if the transaction is aborted
+        // later.
         let _ = transaction.abort().await;
         return Err(error);
     }
@@ -99,7 +104,8 @@ async fn one(
     outcome
 }
 
-/// Whether a transaction commit definitely failed. False for a fenced producer, because its earlier attempt may have succeeded.
+/// Whether a transaction commit definitely failed. False for a fenced producer, because its earlier
+/// attempt may have succeeded.
 fn is_refusal(error: &Error) -> bool {
     !error.may_have_been_written() && !error.is_fenced()
 }
@@ -115,10 +121,13 @@ async fn fill(
     let mut sent = Vec::new();
     for _ in 0..1 + cluster.below(6) {
         *next += 1;
-        let (value, index) = (*next, cluster.below(cluster.partitions.unsigned_abs().into()) as i32);
+        let (value, index) =
+            (*next, cluster.below(cluster.partitions.unsigned_abs().into()) as i32);
         let partition = format!("{}-{index}", cluster.topic);
-        recorder
-            .write(EventKind::Add, vec![Step::Send { partition: partition.clone(), value, offset: None }]);
+        recorder.write(
+            EventKind::Add,
+            vec![Step::Send { partition: partition.clone(), value, offset: None }],
+        );
         let record = Record::new(&cluster.topic, value.to_string()).with_partition(index);
         sent.push((partition, value, transaction.enqueue(record).await?));
     }
@@ -127,7 +136,8 @@ async fn fill(
         steps.push(Step::Send { partition, value, offset });
     }
     // Add an offset commit to the transaction, as if the client had consumed from a source topic.
-    let (partition, offset) = (format!("{}-0", cluster.topic), i64::try_from(*next).unwrap_or(i64::MAX));
+    let (partition, offset) =
+        (format!("{}-0", cluster.topic), i64::try_from(*next).unwrap_or(i64::MAX));
     let commit = Step::Commit { group: group.group.clone(), partition, offset };
     recorder.write(EventKind::Add, vec![commit.clone()]);
     steps.push(commit);

@@ -1,4 +1,5 @@
-//! Malformed frames at each step of SASL authentication, and malformed TLS handshakes. Each connection then sends a Metadata request.
+//! Malformed frames at each step of SASL authentication, and malformed TLS handshakes. Each
+//! connection then sends a Metadata request.
 
 use std::io::{self, Read, Write as _};
 use std::net::Shutdown;
@@ -20,13 +21,14 @@ const LOGINS: &[(&str, &[&str])] = &[
     ("PLAIN", &["\0healthy\0wrong"]),
     ("SCRAM-SHA-256", &["n,,n=healthy,r=nonce", "c=biws,r=nonce,p=AAAA"]),
     ("SCRAM-SHA-512", &["n,a=id,n=id,r=nonce,tokenauth=true", "c=biws,r=nonce,p=AAAA"]),
-    // The two JWTs have the headers `{"alg":"EdDSA"}` and `{"alg":"none"}`, and the claims `{"sub":"healthy","iat":1,"exp":1e10}`.
+    // The two JWTs have the headers `{"alg":"EdDSA"}` and `{"alg":"none"}`, and the claims
+    // `{"sub":"healthy","iat":1,"exp":1e10}`.
     ("OAUTHBEARER", &["n,,\x01auth=Bearer eyJhbGciOiJFZERTQSJ9.eyJzdWIiOiJoZWFsdGh5IiwiaWF0IjoxLCJleHAiOjFlMTB9.AAAA\x01\x01", "\x01"]),
     ("OAUTHBEARER", &["n,,\x01auth=Bearer eyJhbGciOiJub25lIn0.eyJzdWIiOiJoZWFsdGh5IiwiaWF0IjoxLCJleHAiOjFlMTB9.\x01k=v\x01\x01"]),
 ];
 
-/// Sends a different sequence of hostile frames on a new unauthenticated connection in each round. Returns how many connections wrongly
-/// received topic metadata.
+/// Sends a different sequence of hostile frames on a new unauthenticated connection in each round.
+/// Returns how many connections wrongly received topic metadata.
 pub fn send(ports: &Ports<'_>, corpus: &Corpus, rounds: Range<u64>) -> Result<u64, String> {
     let one = |round| {
         let mut random = Random::of("stranger", 0, round);
@@ -38,11 +40,13 @@ pub fn send(ports: &Ports<'_>, corpus: &Corpus, rounds: Range<u64>) -> Result<u6
             _ => as_they_are(ports.sasl, &frames),
         }
     };
-    rounds.map(|round| one(round).map(u64::from).map_err(|why| format!("round {round}: {why}"))).sum()
+    rounds
+        .map(|round| one(round).map(u64::from).map_err(|why| format!("round {round}: {why}")))
+        .sum()
 }
 
-/// Whether a client with the correct password is served on both the plaintext and the TLS SASL listener. This shows that the test can
-/// detect a served client.
+/// Whether a client with the correct password is served on both the plaintext and the TLS SASL
+/// listener. This shows that the test can detect a served client.
 pub fn is_served_with_password(ports: &Ports<'_>) -> Result<bool, String> {
     let frames = [handshake(1, "PLAIN"), authenticate(PASSWORD.to_vec()), topics()].concat();
     Ok(as_they_are(ports.sasl, &frames)? && encrypted(ports, &frames)?)

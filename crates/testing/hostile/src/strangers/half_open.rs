@@ -1,4 +1,5 @@
-//! Connections that stall during the TLS handshake or SASL authentication, and then send a byte at a time.
+//! Connections that stall during the TLS handshake or SASL authentication, and then send a byte at
+//! a time.
 
 use std::io::{self, ErrorKind, Write as _};
 use std::net::TcpStream;
@@ -35,20 +36,22 @@ fn said(address: &str, bytes: &[u8]) -> Result<TcpStream, String> {
     Ok(stream)
 }
 
-/// Builds the header of a TLS record with the content type `kind` and a declared length of 16,000 bytes.
+/// Builds the header of a TLS record with the content type `kind` and a declared length of 16,000
+/// bytes.
 fn record(kind: u8) -> [u8; 5] {
     [kind, 3, 3, 0x3E, 0x80]
 }
 
-/// Builds an unfinished TLS ClientHello, which declares a length of 65,000 bytes but ends partway through its fourth TLS record.
+/// Builds an unfinished TLS ClientHello, which declares a length of 65,000 bytes but ends partway
+/// through its fourth TLS record.
 fn long_hello() -> Vec<u8> {
     let mut message = vec![1, 0, 0xFD, 0xE8];
     message.resize(MUCH - 1_000, 0);
     message.chunks(16_000).flat_map(|chunk| [&record(22)[..], chunk].concat()).collect()
 }
 
-/// Builds an unfinished SASL exchange that occupies broker memory: a large SCRAM client-first message, which the broker must retain, and
-/// a truncated second message.
+/// Builds an unfinished SASL exchange that occupies broker memory: a large SCRAM client-first
+/// message, which the broker must retain, and a truncated second message.
 fn long_login() -> Vec<u8> {
     let first = format!("n,,n=healthy,r={}", "x".repeat(4_000)).into_bytes();
     let mut bytes =
@@ -69,7 +72,12 @@ fn long_encrypted_login(ports: &Ports<'_>) -> Result<TcpStream, String> {
 pub struct StalledConnections(Vec<(TcpStream, &'static Kind)>);
 
 impl StalledConnections {
-    pub fn add(&mut self, ports: &Ports<'_>, kind: &'static Kind, count: u64) -> Result<(), String> {
+    pub fn add(
+        &mut self,
+        ports: &Ports<'_>,
+        kind: &'static Kind,
+        count: u64,
+    ) -> Result<(), String> {
         for _ in 0..count {
             let stream = (kind.open)(ports)?;
             stream.set_nonblocking(true).map_err(text)?;
@@ -78,11 +86,12 @@ impl StalledConnections {
         Ok(())
     }
 
-    /// Sends one more byte on each connection that simulates a slow sender. Returns how many of the stalled connections are still open.
+    /// Sends one more byte on each connection that simulates a slow sender. Returns how many of the
+    /// stalled connections are still open.
     pub fn trickle(&mut self) -> u64 {
         self.0.retain_mut(|(stream, kind)| {
-            let is_open =
-                io::copy(stream, &mut io::sink()).is_err_and(|error| error.kind() == ErrorKind::WouldBlock);
+            let is_open = io::copy(stream, &mut io::sink())
+                .is_err_and(|error| error.kind() == ErrorKind::WouldBlock);
             is_open && (!kind.trickles || stream.write_all(&[0]).is_ok())
         });
         self.0.len() as u64

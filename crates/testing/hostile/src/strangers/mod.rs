@@ -1,5 +1,6 @@
-//! Clients that never authenticate, on a SASL_PLAINTEXT and a SASL_SSL listener. None may be served, each may hold only little memory
-//! for a limited time, and a healthy client must be able to authenticate and work meanwhile.
+//! Clients that never authenticate, on a SASL_PLAINTEXT and a SASL_SSL listener. None may be
+//! served, each may hold only little memory for a limited time, and a healthy client must be able
+//! to authenticate and work meanwhile.
 
 mod frames;
 mod half_open;
@@ -43,10 +44,12 @@ pub fn run(options: &Options) -> Result<u64, String> {
     for kind in KINDS {
         let before = resident_kib(options.pid)?;
         crowd.add(&ports, kind, count)?;
-        // Authenticate one more connection, to ensure that the broker has accepted all earlier ones before its memory is measured.
+        // Authenticate one more connection, to ensure that the broker has accepted all earlier ones
+        // before its memory is measured.
         ports.logged_in()?;
         let each = resident_kib(options.pid)?.saturating_sub(before) / count;
-        let name = format!("{count} that {} cost {each} KiB each, at most {}", kind.name, kind.most_kib);
+        let name =
+            format!("{count} that {} cost {each} KiB each, at most {}", kind.name, kind.most_kib);
         report.result(&name, each <= kind.most_kib);
     }
     let (gathered, open) = (Instant::now(), crowd.trickle());
@@ -60,12 +63,16 @@ pub fn run(options: &Options) -> Result<u64, String> {
             .map(|first| scope.spawn(move || frames::send(ports, corpus, first..first + each)))
             .collect();
         let (end, mut logins) = (gathered + Duration::from_secs(options.secured.linger_s), 0);
-        while (crowd.trickle() > 0 && Instant::now() < end) || threads.iter().any(|it| !it.is_finished()) {
+        while (crowd.trickle() > 0 && Instant::now() < end)
+            || threads.iter().any(|it| !it.is_finished())
+        {
             ports.logged_in()?;
             logins += 1;
             std::thread::sleep(Duration::from_millis(500));
         }
-        let served = threads.into_iter().map(|it| it.join().map_err(|_| "a stranger panicked".to_owned())?);
+        let served = threads
+            .into_iter()
+            .map(|it| it.join().map_err(|_| "a stranger panicked".to_owned())?);
         served.sum::<Result<u64, String>>().map(|served| (served, logins))
     })?;
     report.result(

@@ -15,7 +15,8 @@ use rustls::{ClientConfig, ClientConnection, RootCertStore, StreamOwned};
 use super::Secured;
 use crate::wire;
 
-/// The SASL/PLAIN credentials of the test's legitimate client. The broker under test must have this user configured, and needs no other.
+/// The SASL/PLAIN credentials of the test's legitimate client. The broker under test must have this
+/// user configured, and needs no other.
 pub const PASSWORD: &[u8] = b"\0healthy\0healthy-secret";
 
 pub type Encrypted = StreamOwned<ClientConnection, TcpStream>;
@@ -45,15 +46,21 @@ pub fn authenticate(auth_bytes: Vec<u8>) -> Vec<u8> {
 impl<'a> Ports<'a> {
     pub fn new(secured: &'a Secured) -> Result<Self, String> {
         let mut roots = RootCertStore::empty();
-        roots.add(CertificateDer::from_pem_file(&secured.authority).map_err(text)?).map_err(text)?;
+        roots
+            .add(CertificateDer::from_pem_file(&secured.authority).map_err(text)?)
+            .map_err(text)?;
         #[expect(deprecated, reason = "the workspace has one provider, and any will do")]
-        let config = Arc::new(ClientConfig::builder().with_root_certificates(roots).with_no_client_auth());
+        let config =
+            Arc::new(ClientConfig::builder().with_root_certificates(roots).with_no_client_auth());
         Ok(Self { sasl: &secured.sasl, tls: &secured.tls, config })
     }
 
     fn session(&self) -> Result<ClientConnection, String> {
-        ClientConnection::new(Arc::clone(&self.config), ServerName::try_from("localhost").map_err(text)?)
-            .map_err(text)
+        ClientConnection::new(
+            Arc::clone(&self.config),
+            ServerName::try_from("localhost").map_err(text)?,
+        )
+        .map_err(text)
     }
 
     /// A valid TLS ClientHello.
@@ -69,10 +76,17 @@ impl<'a> Ports<'a> {
 
     pub fn logged_in(&self) -> Result<Encrypted, String> {
         let mut stream = self.encrypted()?;
-        stream.write_all(&handshake(1, "PLAIN")).and_then(|()| wire::receive(&mut stream)).map_err(text)?;
+        stream
+            .write_all(&handshake(1, "PLAIN"))
+            .and_then(|()| wire::receive(&mut stream))
+            .map_err(text)?;
         let request = SaslAuthenticateRequest { auth_bytes: PASSWORD.to_vec() };
         let answer: SaslAuthenticateResponse =
             wire::call(&mut stream, ApiKey::SaslAuthenticate, 2, &request)?;
-        if answer.error_code == 0 { Ok(stream) } else { Err(format!("a good login failed: {answer:?}")) }
+        if answer.error_code == 0 {
+            Ok(stream)
+        } else {
+            Err(format!("a good login failed: {answer:?}"))
+        }
     }
 }

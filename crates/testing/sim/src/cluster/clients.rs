@@ -30,12 +30,14 @@ const REFRESH: Duration = Duration::from_millis(400);
 const PROBING_PRODUCERS: u32 = 100;
 /// The first producer number that the simulation assigns to producers of short-lived topics.
 const PASSING_PRODUCERS: u32 = 1_000;
-/// The extra time added to consumer group timeouts in cluster simulations, compared with single-node ones.
+/// The extra time added to consumer group timeouts in cluster simulations, compared with
+/// single-node ones.
 const LEEWAY_MS: i32 = 500;
 
 type Tasks = Vec<(&'static str, TaskHandle<()>)>;
 
-/// A write availability check: one record that is sent to a partition repeatedly until it is acknowledged.
+/// A write availability check: one record that is sent to a partition repeatedly until it is
+/// acknowledged.
 pub(super) struct Probe {
     pub place: PartitionId,
     pub min_insync_replicas: usize,
@@ -45,7 +47,8 @@ pub(super) struct Probe {
 impl Probe {
     pub(super) fn is_acknowledged(&self, history: &History) -> bool {
         let id = RecordId { producer: self.producer, number: 0 };
-        let sent = history.partitions.get(&self.place).and_then(|partition| partition.sent.get(&id));
+        let sent =
+            history.partitions.get(&self.place).and_then(|partition| partition.sent.get(&id));
         sent.is_some_and(|sent| sent.acknowledged.is_some())
     }
 }
@@ -63,7 +66,12 @@ pub(super) struct Clients {
 }
 
 impl Clients {
-    pub(super) fn start(client: &Client, plan: &Plan, servers: &[Server], random: &mut Random) -> Self {
+    pub(super) fn start(
+        client: &Client,
+        plan: &Plan,
+        servers: &[Server],
+        random: &mut Random,
+    ) -> Self {
         let all = Self {
             client: client.clone(),
             switch: Switch::default(),
@@ -77,7 +85,10 @@ impl Clients {
             let routes = client.routes.clone().expect("clients of a cluster");
             client.runtime.spawn_detached(
                 "metadata",
-                refresh(Client { address: server.address(), routes: None, ..client.clone() }, routes),
+                refresh(
+                    Client { address: server.address(), routes: None, ..client.clone() },
+                    routes,
+                ),
             );
         }
         for topic in &plan.topics {
@@ -100,7 +111,13 @@ impl Clients {
             plan.think = plan.think.max(Duration::from_millis(15));
             all.spawn(
                 "a group",
-                groups::group(client.clone(), all.switch.clone(), plan, offsets.clone(), all.kept.clone()),
+                groups::group(
+                    client.clone(),
+                    all.switch.clone(),
+                    plan,
+                    offsets.clone(),
+                    all.kept.clone(),
+                ),
             );
         }
         if let Some(mut plan) = plan.transactions.clone() {
@@ -139,8 +156,8 @@ impl Clients {
         let Self { client, switch, .. } = &self;
         let mut random = Random::new(client.runtime.random_u64());
         let Some(mut topic) = create(client, switch, &new).await else { return };
-        // Require every acks=all record to survive. Topics acknowledge before fsync (memory mode) only in runs whose faults cannot lose
-        // such records.
+        // Require every acks=all record to survive. Topics acknowledge before fsync (memory mode)
+        // only in runs whose faults cannot lose such records.
         topic.on_disk = true;
         client.history.borrow_mut().topics.entry(topic.id).and_modify(|it| it.on_disk = true);
         self.kept.borrow_mut().push(topic.clone());
@@ -157,11 +174,15 @@ impl Clients {
                 think: Duration::from_millis(random.between(15, 50)),
                 max_batches: 400,
             };
-            self.spawn("a producer", Producer::new(client.clone(), plan, switch.clone(), topics).run());
+            self.spawn(
+                "a producer",
+                Producer::new(client.clone(), plan, switch.clone(), topics).run(),
+            );
         }
         for partition in 0..topic.partitions {
             let mut plan = consumer_plan(&mut random);
-            let rewind_one_in = if new.configs.contains_key("remote.storage.enable") { 25 } else { 100 };
+            let rewind_one_in =
+                if new.configs.contains_key("remote.storage.enable") { 25 } else { 100 };
             (plan.think, plan.rewind_one_in) = (Duration::from_millis(50), rewind_one_in);
             self.spawn(
                 "a consumer",
@@ -177,12 +198,19 @@ impl Clients {
         if directories.len() > 1 && random.chance(2) {
             self.spawn(
                 "a move",
-                moves::move_about(client.clone(), self.reassigning.clone(), topic, directories, false),
+                moves::move_about(
+                    client.clone(),
+                    self.reassigning.clone(),
+                    topic,
+                    directories,
+                    false,
+                ),
             );
         }
     }
 
-    /// Creates a topic that never gets records, to cover followers that are at the leader's log end offset even when they do not fetch.
+    /// Creates a topic that never gets records, to cover followers that are at the leader's log end
+    /// offset even when they do not fetch.
     async fn idle(self) {
         let new = NewTopic { name: "idle".to_owned(), partitions: 2, configs: BTreeMap::new() };
         let created = create(&self.client, &self.switch, &new).await;
@@ -205,13 +233,19 @@ impl Clients {
         let mut probes = Vec::new();
         for topic in self.kept.borrow().iter() {
             let Some(new) = planned.iter().find(|new| new.name == topic.name) else { continue };
-            let configured = new.configs.get("min.insync.replicas").and_then(|count| count.parse().ok());
+            let configured =
+                new.configs.get("min.insync.replicas").and_then(|count| count.parse().ok());
             for partition in 0..topic.partitions {
                 let topics = std::slice::from_ref(topic);
-                let producer = Producer::new(self.client.clone(), plan.clone(), self.switch.clone(), topics);
+                let producer =
+                    Producer::new(self.client.clone(), plan.clone(), self.switch.clone(), topics);
                 self.spawn("a probe", producer.only(partition).run());
                 let place = PartitionId { topic: topic.id, partition };
-                probes.push(Probe { place, min_insync_replicas: configured.unwrap_or(1), producer: number });
+                probes.push(Probe {
+                    place,
+                    min_insync_replicas: configured.unwrap_or(1),
+                    producer: number,
+                });
             }
         }
         probes
@@ -226,7 +260,8 @@ impl Clients {
         self.switch.set(Stage::Finishing);
     }
 
-    /// Returns a failure message that names a client workload which is still running; `None` if all have finished.
+    /// Returns a failure message that names a client workload which is still running; `None` if all
+    /// have finished.
     pub(super) fn unfinished(&self) -> Option<String> {
         self.tasks
             .borrow()
@@ -235,7 +270,8 @@ impl Clients {
             .map(|(name, _)| format!("{name} does not finish"))
     }
 
-    /// Does the final read of records, groups and transactions. Starts over if a leader changes meanwhile.
+    /// Does the final read of records, groups and transactions. Starts over if a leader changes
+    /// meanwhile.
     pub(super) fn read_all(&self) -> impl Future<Output = ()> + use<> {
         let all = self.clone();
         async move {
@@ -250,7 +286,8 @@ impl Clients {
     }
 
     async fn try_read(&self) -> Result<(), Lost> {
-        let (topics, transactional) = (self.kept.borrow().clone(), self.transactional.borrow().clone());
+        let (topics, transactional) =
+            (self.kept.borrow().clone(), self.transactional.borrow().clone());
         read_all(&self.client, &topics).await?;
         groups::view::view_all(&self.client).await?;
         if let Some(topic) = transactional {

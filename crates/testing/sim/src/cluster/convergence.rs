@@ -1,4 +1,5 @@
-//! Checks that a simulated cluster converges after fault injection ends (the invariant `converges`).
+//! Checks that a simulated cluster converges after fault injection ends (the invariant
+//! `converges`).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -33,7 +34,8 @@ pub(super) fn replicas(servers: &[Server]) -> BTreeMap<TopicIdPartition, Replica
     all
 }
 
-/// Returns a message about the first node that is not serving requests or is fenced; `None` if there is no such node.
+/// Returns a message about the first node that is not serving requests or is fenced; `None` if
+/// there is no such node.
 pub(super) fn absent(servers: &[Server]) -> Option<String> {
     if let Some(server) = servers.iter().find(|server| server.phase() != Phase::Serving) {
         return Some(format!("node {} is {:?}", server.id(), server.phase()));
@@ -43,8 +45,8 @@ pub(super) fn absent(servers: &[Server]) -> Option<String> {
     Some(format!("broker {} is fenced", fenced.id))
 }
 
-/// Describes why the cluster is not fully healthy: all nodes serving with the same metadata, all partitions with a leader and a full
-/// ISR.
+/// Describes why the cluster is not fully healthy: all nodes serving with the same metadata, all
+/// partitions with a leader and a full ISR.
 pub(super) fn lack(servers: &[Server]) -> Option<String> {
     if let Some(absent) = absent(servers) {
         return Some(absent);
@@ -72,8 +74,9 @@ pub(super) fn lack(servers: &[Server]) -> Option<String> {
     ))
 }
 
-/// Describes why an idle cluster has not converged, or returns `None` if it has. It has converged when each partition's replicas have
-/// committed the same offset and no stray partition directories remain.
+/// Describes why an idle cluster has not converged, or returns `None` if it has. It has converged
+/// when each partition's replicas have committed the same offset and no stray partition directories
+/// remain.
 pub(super) fn differences(servers: &[Server]) -> Option<String> {
     let image = newest_image(servers)?;
     for (id, replicas) in replicas(servers) {
@@ -81,8 +84,9 @@ pub(super) fn differences(servers: &[Server]) -> Option<String> {
         let Some(registered) = image.topics.partition(id.topic_id, id.partition) else {
             return Some(format!("{name} is deleted and has replicas"));
         };
-        let ends =
-            replicas.values().flat_map(|it| [Some(it.extent().1), it.standing().map(|it| it.high_watermark)]);
+        let ends = replicas
+            .values()
+            .flat_map(|it| [Some(it.extent().1), it.standing().map(|it| it.high_watermark)]);
         let ends: Vec<_> = ends.collect();
         if ends.len() != 2 * registered.replicas.len() || ends.iter().any(|end| *end != ends[0]) {
             return Some(format!(
@@ -91,7 +95,8 @@ pub(super) fn differences(servers: &[Server]) -> Option<String> {
             ));
         }
         for server in servers {
-            let folders = server.disks().iter().filter(|disk| disk.exists(&name).unwrap_or(false)).count();
+            let folders =
+                server.disks().iter().filter(|disk| disk.exists(&name).unwrap_or(false)).count();
             if folders != usize::from(registered.replicas.contains(&server.id())) {
                 return Some(format!(
                     "{name} is assigned to {:?}, and node {} has {folders} directories for it",

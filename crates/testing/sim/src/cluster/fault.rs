@@ -19,7 +19,8 @@ pub enum Fault {
     StopAll,
     /// The node is partitioned from all other nodes, but not from clients.
     Isolation,
-    /// Each direction of each of the node's network links, including the link to the clients, is independently blocked at random.
+    /// Each direction of each of the node's network links, including the link to the clients, is
+    /// independently blocked at random.
     OneWayCuts,
     /// The node's connections are reset.
     Resets,
@@ -29,28 +30,33 @@ pub enum Fault {
     SlowDisk,
     /// Writes or syncs of a disk fail until the node is restarted.
     DiskErrors,
-    /// Every operation on the node's last log directory fails, even after a restart, and the node continues with the others. Finally
-    /// the machine is rebooted, with the disk repaired or replaced.
+    /// Every operation on the node's last log directory fails, even after a restart, and the node
+    /// continues with the others. Finally the machine is rebooted, with the disk repaired or
+    /// replaced.
     FailedDirectory,
     /// A disk has less free space than the reserve, or none at all.
     FullDisk,
     /// One bit flips in a closed segment, of a partition of which another node has an intact copy.
     FlippedBit,
-    /// The node restarts with one or all disks empty, if other nodes have an intact copy of each partition. A voter then replaces its
-    /// old entry in the voter set, if the quorum allows that.
+    /// The node restarts with one or all disks empty, if other nodes have an intact copy of each
+    /// partition. A voter then replaces its old entry in the voter set, if the quorum allows that.
     LostDisk,
-    /// The node is killed and a closed segment is deleted or truncated, if another node has an intact copy of the partition.
+    /// The node is killed and a closed segment is deleted or truncated, if another node has an
+    /// intact copy of the partition.
     LostSegment,
     /// One bit flips in an offset index, a time index and a transaction index.
     FlippedIndexBit,
-    /// The node goes down and a log directory is restored from a copy taken before its last start, if other nodes have an intact copy
-    /// of each partition. A voter's metadata log is never rolled back.
+    /// The node goes down and a log directory is restored from a copy taken before its last start,
+    /// if other nodes have an intact copy of each partition. A voter's metadata log is never rolled
+    /// back.
     RolledBackDirectory,
     /// The node's wall clock jumps by up to half an hour.
     ClockJump,
-    /// One node of a fully healthy cluster loses power. No acknowledged record may be lost, even if replicas acknowledge from memory.
+    /// One node of a fully healthy cluster loses power. No acknowledged record may be lost, even if
+    /// replicas acknowledge from memory.
     LonePowerLoss,
-    /// Like `LonePowerLoss`, after the node's disks have silently ignored the syncs of one log's tail for a while.
+    /// Like `LonePowerLoss`, after the node's disks have silently ignored the syncs of one log's
+    /// tail for a while.
     LyingDisk,
 }
 
@@ -81,7 +87,8 @@ impl Fault {
         Self::RolledBackDirectory,
     ];
 
-    /// For a cluster-wide fault, the equivalent fault to apply to each node; `None` for other faults.
+    /// For a cluster-wide fault, the equivalent fault to apply to each node; `None` for other
+    /// faults.
     pub(super) fn of_each_node(self) -> Option<Self> {
         match self {
             Self::Blackout => Some(Self::PowerLoss),
@@ -91,13 +98,14 @@ impl Fault {
         }
     }
 
-    /// Whether this fault can make a node lose unsynced data, even if it is the last in-sync replica.
+    /// Whether this fault can make a node lose unsynced data, even if it is the last in-sync
+    /// replica.
     pub(super) fn loses_memory(self) -> bool {
         matches!(self, Self::PowerLoss | Self::Blackout | Self::DiskErrors | Self::FailedDirectory)
     }
 
-    /// Whether this fault makes a node lose acknowledged records without knowing which ones. The records survive only if other replicas
-    /// are in sync.
+    /// Whether this fault makes a node lose acknowledged records without knowing which ones. The
+    /// records survive only if other replicas are in sync.
     pub(super) fn comes_alone(self) -> bool {
         matches!(self, Self::LonePowerLoss | Self::LyingDisk)
     }
@@ -107,7 +115,8 @@ impl Fault {
         matches!(self, Self::Freeze | Self::Isolation) || self.slows_other_nodes()
     }
 
-    /// Whether the fault leaves the node in the cluster but slow or partly unreachable, so that other nodes wait for it.
+    /// Whether the fault leaves the node in the cluster but slow or partly unreachable, so that
+    /// other nodes wait for it.
     pub(super) fn slows_other_nodes(self) -> bool {
         matches!(self, Self::OneWayCuts | Self::SlowLinks | Self::SlowDisk)
     }

@@ -1,4 +1,5 @@
-//! Simulated faults in which another program deletes, truncates, modifies or restores a node's files.
+//! Simulated faults in which another program deletes, truncates, modifies or restores a node's
+//! files.
 
 use std::io;
 
@@ -31,13 +32,15 @@ pub(super) fn lose_segment(world: &mut World, server: &Server) {
     server.kill();
     let Some(partition) = world.pick_repairable(server.id()) else { return };
     let folder = &partition.folder;
-    let committed = world.replicas.last_committed(partition.id).map_or(Offset::ZERO, |batch| batch.end);
+    let committed =
+        world.replicas.last_committed(partition.id).map_or(Offset::ZERO, |batch| batch.end);
     let mut segments = Vec::new();
     for disk in server.disks() {
         disk.heal();
         let names = disk.list(folder).unwrap_or_default();
         let logs = names.iter().filter(|file| file.name.ends_with(".log"));
-        let bases: Vec<Offset> = logs.filter_map(|file| Some(parse_file_name(&file.name)?.0)).collect();
+        let bases: Vec<Offset> =
+            logs.filter_map(|file| Some(parse_file_name(&file.name)?.0)).collect();
         for pair in bases.windows(2).filter(|pair| pair[1] <= committed) {
             let file = File::find(&disk, format!("{folder}/{}", file_name(pair[0], FileKind::Log)));
             segments.extend(file.filter(|file| is_protected(world, folder, pair[0], file)));
@@ -54,14 +57,15 @@ pub(super) fn lose_segment(world: &mut World, server: &Server) {
     world.count(|counts| counts.lost_segments += 1);
 }
 
-/// Whether the manifest lists the segment, so that its loss is detectable. A segment is not listed before its first sync, or while it
-/// is being replaced.
+/// Whether the manifest lists the segment, so that its loss is detectable. A segment is not listed
+/// before its first sync, or while it is being replaced.
 fn is_protected(world: &World, folder: &str, base: Offset, file: &File) -> bool {
     if world.plan.ground.planted == PlantedBug::NoManifest {
         return true;
     }
     let manifest = read_whole(&file.disk, &format!("{folder}/{MANIFEST}"), u64::MAX).ok().flatten();
-    String::from_utf8_lossy(&manifest.unwrap_or_default()).contains(&format!("\n{base} {} ", file.len))
+    String::from_utf8_lossy(&manifest.unwrap_or_default())
+        .contains(&format!("\n{base} {} ", file.len))
 }
 
 fn shorten(file: &File, keep: Option<u64>) -> io::Result<()> {
@@ -70,8 +74,8 @@ fn shorten(file: &File, keep: Option<u64>) -> io::Result<()> {
     open.truncate(bytes).and_then(|()| open.sync_data())
 }
 
-/// Flips a bit in one offset index, one time index and one transaction index. This needs no intact replica, because the node can rebuild
-/// its indexes.
+/// Flips a bit in one offset index, one time index and one transaction index. This needs no intact
+/// replica, because the node can rebuild its indexes.
 pub(super) fn flip_index_bit(world: &mut World, server: &Server) {
     for kind in [FileKind::Index, FileKind::TimeIndex, FileKind::TransactionIndex] {
         let mut indexes = Vec::new();
@@ -79,13 +83,12 @@ pub(super) fn flip_index_bit(world: &mut World, server: &Server) {
             for partition in world.assigned() {
                 let mut names = disk.list(&partition.folder).unwrap_or_default();
                 names.retain(|file| {
-                    parse_file_name(&file.name).is_some_and(|it| (it.1, it.2) == (kind, Stage::Final))
+                    parse_file_name(&file.name)
+                        .is_some_and(|it| (it.1, it.2) == (kind, Stage::Final))
                 });
-                indexes.extend(
-                    names
-                        .iter()
-                        .filter_map(|file| File::find(&disk, format!("{}/{}", partition.folder, file.name))),
-                );
+                indexes.extend(names.iter().filter_map(|file| {
+                    File::find(&disk, format!("{}/{}", partition.folder, file.name))
+                }));
             }
         }
         if !indexes.is_empty() {
@@ -120,8 +123,9 @@ impl Backup {
     }
 }
 
-/// Kills a node and replaces one of its log directories with an older backup. The directory is left unchanged if the controller could not
-/// detect the rollback, or if the node has the last copy of a partition.
+/// Kills a node and replaces one of its log directories with an older backup. The directory is left
+/// unchanged if the controller could not detect the rollback, or if the node has the last copy of a
+/// partition.
 pub(super) fn roll_back(world: &mut World, server: &Server) {
     let id = server.id();
     let index = world.random.below(server.disks().len() as u64) as usize;
@@ -130,8 +134,9 @@ pub(super) fn roll_back(world: &mut World, server: &Server) {
     let disk = &backup.disks[index];
     disk.heal();
     let registration = world.image.as_ref().and_then(|image| image.cluster.broker(id));
-    let has_run_since = registration
-        .is_some_and(|it| Some(it.epoch) > backup.epoch && it.directories.len() == backup.disks.len());
+    let has_run_since = registration.is_some_and(|it| {
+        Some(it.epoch) > backup.epoch && it.directories.len() == backup.disks.len()
+    });
     let has_vote = index == 0 && world.plan.roles.voters.contains(&id.0);
     let has_last_copy = world
         .assigned()

@@ -1,5 +1,5 @@
-//! Tracks the committed batches of one log, to check that its replicas agree. A batch is recorded when a replica first reports it as
-//! committed, and all later reports must match.
+//! Tracks the committed batches of one log, to check that its replicas agree. A batch is recorded
+//! when a replica first reports it as committed, and all later reports must match.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -27,7 +27,8 @@ pub(super) struct Batch {
 impl Batch {
     /// Whether `header` has the same offset range and leader epoch as this recorded batch.
     pub(super) fn is(&self, header: &BatchHeader) -> bool {
-        (self.base, self.end, self.epoch) == (header.base_offset, header.next_offset(), header.leader_epoch)
+        (self.base, self.end, self.epoch)
+            == (header.base_offset, header.next_offset(), header.leader_epoch)
     }
 }
 
@@ -63,7 +64,8 @@ impl CommittedBatches {
         (offset < batch.end).then_some((batch.producer, batch.last_sequence))
     }
 
-    /// Records a batch that `node` reports as committed. The error names the node that reported a different, overlapping batch.
+    /// Records a batch that `node` reports as committed. The error names the node that reported a
+    /// different, overlapping batch.
     pub(super) fn enter(
         &mut self,
         node: NodeId,
@@ -103,6 +105,8 @@ pub(super) fn first_segment(disk: &MemDisk, folder: &str) -> Option<Offset> {
 pub(super) fn segments(disk: &MemDisk, folder: &str) -> io::Result<Vec<Vec<u8>>> {
     let files = disk.list(folder)?.into_iter().filter(|file| file.name.ends_with(".log"));
     files
-        .filter_map(|file| read_whole(disk, &format!("{folder}/{}", file.name), u64::MAX).transpose())
+        .filter_map(|file| {
+            read_whole(disk, &format!("{folder}/{}", file.name), u64::MAX).transpose()
+        })
         .collect()
 }

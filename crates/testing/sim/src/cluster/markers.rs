@@ -22,19 +22,22 @@ pub(super) struct Markers {
     open: BTreeMap<ProducerId, (Offset, ProducerEpoch)>,
     /// The first offset of each completed transaction, by the offset of its marker.
     ended: BTreeMap<Offset, Offset>,
-    /// Each producer's last marker that bumped its epoch, and whether it is a commit (`None` if compaction removed the record).
+    /// Each producer's last marker that bumped its epoch, and whether it is a commit (`None` if
+    /// compaction removed the record).
     decided: BTreeMap<ProducerId, (ProducerEpoch, Option<bool>)>,
 }
 
 impl Markers {
     /// Processes a committed batch. Each is processed once, from the first replica that has it.
     pub(super) fn follow(&mut self, batch: &BatchView<'_>) -> Result<(), Violation> {
-        let (offset, producer, epoch) = (batch.base_offset, batch.producer_id, batch.producer_epoch);
+        let (offset, producer, epoch) =
+            (batch.base_offset, batch.producer_id, batch.producer_epoch);
         if offset < self.next {
             return Ok(());
         }
         if offset > self.next {
-            // Forget the open transactions after an offset gap, because the deleted records may have included their markers.
+            // Forget the open transactions after an offset gap, because the deleted records may
+            // have included their markers.
             self.open.clear();
         }
         self.next = batch.next_offset();
@@ -46,7 +49,10 @@ impl Markers {
         }
         let (first, begun) = *self.open.entry(producer).or_insert((offset, epoch));
         require("one_transaction_at_once", begun == epoch, || {
-            format!("producer {producer} has {first} open in epoch {begun}, and {offset} in epoch {epoch}")
+            format!(
+                "producer {producer} has {first} open in epoch {begun}, and {offset} in epoch \
+                 {epoch}"
+            )
         })
     }
 
@@ -58,7 +64,8 @@ impl Markers {
         commits: Option<bool>,
     ) -> Result<(), Violation> {
         let open = self.open.remove(&producer);
-        if let Some((_, before)) = self.decided.get(&producer).filter(|(known, _)| *known == epoch) {
+        if let Some((_, before)) = self.decided.get(&producer).filter(|(known, _)| *known == epoch)
+        {
             let agrees = before.zip(commits).is_none_or(|(before, now)| before == now);
             require("one_marker_decides", agrees && open.is_none(), || {
                 format!(
@@ -78,9 +85,15 @@ impl Markers {
 
     /// Checks a leader's last stable offset against the transactions that begin in its log.
     ///
-    /// A transaction marker above the high watermark may advance the last stable offset, as in Apache Kafka after a restart. That is safe
-    /// because markers are written only once the outcome is final.
-    pub(super) fn check_stable(&self, start: Offset, stable: Offset, end: Offset) -> Result<(), Violation> {
+    /// A transaction marker above the high watermark may advance the last stable offset, as in
+    /// Apache Kafka after a restart. That is safe because markers are written only once the outcome
+    /// is final.
+    pub(super) fn check_stable(
+        &self,
+        start: Offset,
+        stable: Offset,
+        end: Offset,
+    ) -> Result<(), Violation> {
         let open = self.open.values().map(|(first, _)| *first).filter(|_| self.next >= end);
         let mut unmarked = open.chain(self.ended.range(end..).map(|(_, first)| *first));
         let passed = unmarked.find(|first| (start..stable).contains(first));
@@ -103,11 +116,13 @@ mod tests {
 
     use super::*;
 
-    /// Runs the marker check on one producer's log, written as words: `r0` is a record in epoch 0, `c1` and `a1` are commit and abort
-    /// markers in epoch 1, and `..` is a deleted offset.
+    /// Runs the marker check on one producer's log, written as words: `r0` is a record in epoch 0,
+    /// `c1` and `a1` are commit and abort markers in epoch 1, and `..` is a deleted offset.
     fn follow(log: &str) -> Result<Markers, &'static str> {
         let mut markers = Markers::default();
-        for (base_offset, word) in (0..).map(Offset).zip(log.split(' ')).filter(|(_, word)| *word != "..") {
+        for (base_offset, word) in
+            (0..).map(Offset).zip(log.split(' ')).filter(|(_, word)| *word != "..")
+        {
             let (producer_id, producer_epoch) =
                 (ProducerId(7), ProducerEpoch(word[1..].parse().expect("an epoch")));
             let bytes = if word.starts_with('r') {
@@ -122,10 +137,13 @@ mod tests {
                 builder.append(0, None, None, &[]);
                 builder.build()
             } else {
-                let marker = TransactionMarker { commit: word.starts_with('c'), coordinator_epoch: 0 };
+                let marker =
+                    TransactionMarker { commit: word.starts_with('c'), coordinator_epoch: 0 };
                 marker.batch(base_offset, LeaderEpoch(0), (producer_id, producer_epoch), 0)
             };
-            markers.follow(&BatchView::parse(&bytes).expect("a batch")).map_err(|it| it.invariant)?;
+            markers
+                .follow(&BatchView::parse(&bytes).expect("a batch"))
+                .map_err(|it| it.invariant)?;
         }
         Ok(markers)
     }
@@ -147,8 +165,9 @@ mod tests {
     #[test]
     fn a_transaction_is_open_until_the_log_has_its_marker() {
         let markers = follow("r0 c1 r1").expect("a good log");
-        let holds =
-            |start, stable, end| markers.check_stable(Offset(start), Offset(stable), Offset(end)).is_ok();
+        let holds = |start, stable, end| {
+            markers.check_stable(Offset(start), Offset(stable), Offset(end)).is_ok()
+        };
         assert!(holds(0, 0, 1) && holds(0, 2, 2) && holds(0, 2, 3) && holds(3, 3, 3));
         assert!(!holds(0, 1, 1) && !holds(0, 3, 3));
     }

@@ -1,5 +1,5 @@
-//! Simulates a whole cluster from one random seed: controllers, brokers, the clients of [`workload`](crate::workload), and injected
-//! faults.
+//! Simulates a whole cluster from one random seed: controllers, brokers, the clients of
+//! [`workload`](crate::workload), and injected faults.
 //!
 //! ```text
 //! safety     faults hit random nodes, several at once        the replicas are checked continuously
@@ -127,7 +127,9 @@ async fn read(world: &mut World, clients: &Clients) -> Result<(), Abort> {
     world.wait_until_healthy().await?;
     tiered::remote_logs::check(world).await?;
     let reading = world.client.runtime.spawn_local("final reader", clients.read_all());
-    world.until(|_| (!reading.is_finished()).then(|| "the final reader does not finish".to_owned())).await?;
+    world
+        .until(|_| (!reading.is_finished()).then(|| "the final reader does not finish".to_owned()))
+        .await?;
     world.until(|world| convergence::differences(&world.servers)).await?;
     Ok(same_records::compare(&world.servers)?)
 }
@@ -139,7 +141,9 @@ async fn stop(world: &mut World) -> Result<(), Abort> {
         servers.retain(|server| world.plan.roles.voters.contains(&server.id().0) == voters);
         servers.iter().for_each(|server| server.stop());
         let running = || servers.iter().find(|server| server.phase() != Phase::Off);
-        world.until(|_| running().map(|server| format!("node {} does not stop", server.id()))).await?;
+        world
+            .until(|_| running().map(|server| format!("node {} does not stop", server.id())))
+            .await?;
     }
     Ok(())
 }

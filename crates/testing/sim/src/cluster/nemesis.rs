@@ -8,12 +8,14 @@ use super::outage::Outage;
 use super::world::{Abort, World};
 use super::writable;
 
-/// The possible upper limits on an injected fault's duration, in milliseconds; one is picked at random for each fault. They are, in turn,
-/// too short for the cluster to detect the fault, about one timeout, and several timeouts.
+/// The possible upper limits on an injected fault's duration, in milliseconds; one is picked at
+/// random for each fault. They are, in turn, too short for the cluster to detect the fault, about
+/// one timeout, and several timeouts.
 const LASTS_MS: [u64; 4] = [100, 1_000, 2_500, 2_500];
 /// The maximum random delay between stopping one node and the next in a planned shutdown.
 const STOP_GAP_MS: u64 = 600;
-/// After one in this many faults, the schedule pauses until every partition that should be writable has accepted a record.
+/// After one in this many faults, the schedule pauses until every partition that should be writable
+/// has accepted a record.
 const PROBE_ONE_IN: u64 = 5;
 /// The path prefix of the segments whose syncs `Fault::LyingDisk` ignores, all in one partition.
 pub(super) const LIED_ABOUT: &str = "steady0-0/0";
@@ -54,7 +56,8 @@ pub(super) async fn inject_faults(world: &mut World, clients: &Clients) -> Resul
             writable::probe(world, clients).await?;
         }
         let gap = Duration::from_millis(world.random.below(world.plan.gap.as_millis() as u64));
-        // When faults are injected in a fixed sequence, wait with 50% probability for this fault to end before injecting the next.
+        // When faults are injected in a fixed sequence, wait with 50% probability for this fault to
+        // end before injecting the next.
         let waits = in_rounds && world.random.chance(2);
         let next = if waits { end } else { world.sim.elapsed() } + gap;
         schedule.mend_until(world, next).await?;
@@ -68,8 +71,8 @@ fn duration(world: &mut World) -> Duration {
     Duration::from_millis(world.random.below(longest))
 }
 
-/// Injects a fault into one random node or, for a cluster-wide fault, into all nodes in random order. Returns the outages that it
-/// started.
+/// Injects a fault into one random node or, for a cluster-wide fault, into all nodes in random
+/// order. Returns the outages that it started.
 async fn strike(world: &mut World, fault: Fault) -> Result<Vec<Outage>, Abort> {
     let Some(of_each) = fault.of_each_node() else {
         let server = world.random.pick(&world.servers);
@@ -89,8 +92,8 @@ async fn strike(world: &mut World, fault: Fault) -> Result<Vec<Outage>, Abort> {
 }
 
 impl Schedule {
-    /// Schedules simulated outages to end at `end`. With probability 1/2, several outages are staggered instead: each ends a random time
-    /// after `end`.
+    /// Schedules simulated outages to end at `end`. With probability 1/2, several outages are
+    /// staggered instead: each ends a random time after `end`.
     fn end_around(&mut self, world: &mut World, end: Duration, outages: Vec<Outage>) {
         let together = outages.len() == 1 || world.random.chance(2);
         for outage in outages {
@@ -139,5 +142,7 @@ pub(super) fn take_minority(world: &mut World) -> Result<Option<Outage>, Abort> 
     let of_disks = [Fault::FullDisk, Fault::FailedDirectory];
     faults.extend(of_disks.into_iter().filter(|fault| world.plan.faults.contains(fault)));
     let fault = world.random.pick(&faults);
-    (world.plan.roles.voters != [server.id().0]).then(|| Outage::begin(world, fault, server)).transpose()
+    (world.plan.roles.voters != [server.id().0])
+        .then(|| Outage::begin(world, fault, server))
+        .transpose()
 }

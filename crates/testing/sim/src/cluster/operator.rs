@@ -1,5 +1,6 @@
-//! Simulates an operator: when all in-sync and eligible replicas of a partition have lost their records, requests an unclean election
-//! of the best intact copy. Such an election loses nothing, so all invariants still hold.
+//! Simulates an operator: when all in-sync and eligible replicas of a partition have lost their
+//! records, requests an unclean election of the best intact copy. Such an election loses nothing,
+//! so all invariants still hold.
 
 use std::time::Duration;
 
@@ -21,8 +22,8 @@ use crate::client::{Client, Lost};
 pub(super) const WAITS: Duration = Duration::from_secs(3);
 const UNCLEAN: i8 = 1;
 
-/// Acts as an operator: for each leaderless partition with no intact copy in its ISR or ELR, works toward an unclean election of the best
-/// remaining replica.
+/// Acts as an operator: for each leaderless partition with no intact copy in its ISR or ELR, works
+/// toward an unclean election of the best remaining replica.
 pub(super) fn intervene(world: &World) -> Result<(), Abort> {
     if !world.has_lost_copies || absent(&world.servers).is_some() {
         return Ok(());
@@ -33,11 +34,13 @@ pub(super) fn intervene(world: &World) -> Result<(), Abort> {
         if state.has_leader() || trusted.any(|node| world.has_copy(&partition, *node)) {
             continue;
         }
-        let best = best_copy(world, &partition)
-            .ok_or_else(|| Abort::Unprotected(format!("no intact copy of {} is left", partition.folder)))?;
+        let best = best_copy(world, &partition).ok_or_else(|| {
+            Abort::Unprotected(format!("no intact copy of {} is left", partition.folder))
+        })?;
         let client = world.client.clone();
         world.client.runtime.spawn_detached("operator", async move {
-            // Ignore the election request's result; the simulated operator's next check sees whether the partition has a leader.
+            // Ignore the election request's result; the simulated operator's next check sees
+            // whether the partition has a leader.
             let _ = elect(&client, partition, best).await;
         });
     }
@@ -46,8 +49,8 @@ pub(super) fn intervene(world: &World) -> Result<(), Abort> {
 
 fn best_copy(world: &World, partition: &Assigned) -> Option<NodeId> {
     let open = replicas(&world.servers).remove(&partition.id)?;
-    // Avoid replicas whose log directory is marked `LOST` in the metadata, unless all are. This applies even to a replica that was
-    // restored from a backup and may be intact.
+    // Avoid replicas whose log directory is marked `LOST` in the metadata, unless all are. This
+    // applies even to a replica that was restored from a backup and may be intact.
     let is_lost = |node: &NodeId| partition.registration.directory(*node) == Some(directory::LOST);
     let are_all_lost = partition.registration.replicas.iter().all(is_lost);
     let intact = open
@@ -61,20 +64,26 @@ fn best_copy(world: &World, partition: &Assigned) -> Option<NodeId> {
     best.map(|(node, _)| node)
 }
 
-/// Requests an unclean election of `best`. Such an election picks the first live replica, so if `best` is not first, this call only
-/// reorders the replicas.
+/// Requests an unclean election of `best`. Such an election picks the first live replica, so if
+/// `best` is not first, this call only reorders the replicas.
 async fn elect(client: &Client, partition: Assigned, best: NodeId) -> Result<(), Lost> {
     let (index, mut order) = (partition.id.partition.0, partition.registration.replicas.to_vec());
     if order[0] == best {
         client.tell(format_args!("the operator elects node {best} for {}", partition.folder));
         let topics = vec![TopicPartitions { topic: partition.topic, partitions: vec![index] }];
-        let request =
-            ElectLeadersRequest { election_type: UNCLEAN, topic_partitions: Some(topics), timeout_ms: 1_000 };
+        let request = ElectLeadersRequest {
+            election_type: UNCLEAN,
+            topic_partitions: Some(topics),
+            timeout_ms: 1_000,
+        };
         let _: ElectLeadersResponse = client.ask(2, &request).await?;
         client.history.borrow_mut().counts.unclean_elections += 1;
         return Ok(());
     }
-    client.tell(format_args!("the operator makes node {best} the first replica of {}", partition.folder));
+    client.tell(format_args!(
+        "the operator makes node {best} the first replica of {}",
+        partition.folder
+    ));
     order.sort_by_key(|node| *node != best);
     let replicas = Some(order.iter().map(|node| node.0).collect());
     let partitions = vec![ReassignablePartition { partition_index: index, replicas }];

@@ -20,8 +20,8 @@ pub(super) struct Outage {
 
 impl Outage {
     pub(super) fn begin(world: &mut World, fault: Fault, server: Server) -> Result<Self, Abort> {
-        // Check the invariants before injecting the fault: once the process ends, its commits since the last check can no longer be
-        // observed.
+        // Check the invariants before injecting the fault: once the process ends, its commits since
+        // the last check can no longer be observed.
         world.look()?;
         world.client.tell(format_args!("{fault:?} of node {} begins", server.id()));
         world.outages.push((server.id(), fault));
@@ -42,7 +42,9 @@ impl Outage {
                 }
             }
             Fault::Isolation => isolate(world, &server),
-            Fault::OneWayCuts | Fault::Resets | Fault::SlowLinks => disturb_links(world, fault, &server),
+            Fault::OneWayCuts | Fault::Resets | Fault::SlowLinks => {
+                disturb_links(world, fault, &server)
+            }
             Fault::SlowDisk => {
                 let delay = Duration::from_millis(world.random.pick(&[100, 500, 2_000]));
                 world.sim.set_disk_delay(server.node(), delay);
@@ -52,7 +54,8 @@ impl Outage {
                 world.count(|counts| counts.disk_faults += 1);
                 world.ailing.insert(server.id());
                 let mut error = disk_error(&mut world.random);
-                // Inject a write error instead of a read error, which would also fail the reads of the invariant checks.
+                // Inject a write error instead of a read error, which would also fail the reads of
+                // the invariant checks.
                 if error.kind == FaultKind::Read {
                     error.kind = FaultKind::Write;
                 }
@@ -107,9 +110,15 @@ impl Outage {
             Fault::FullDisk => disks::make_room(world, &server),
             Fault::Freeze => world.sim.set_frozen(node, false),
             Fault::Isolation | Fault::OneWayCuts => {
-                peers(world, &server).into_iter().for_each(|peer| world.sim.set_link(node, peer, true));
+                peers(world, &server)
+                    .into_iter()
+                    .for_each(|peer| world.sim.set_link(node, peer, true));
                 let is_isolated = |id: NodeId| world.outages.contains(&(id, Fault::Isolation));
-                world.servers.iter().filter(|it| is_isolated(it.id())).for_each(|it| isolate(world, it));
+                world
+                    .servers
+                    .iter()
+                    .filter(|it| is_isolated(it.id()))
+                    .for_each(|it| isolate(world, it));
             }
             Fault::SlowLinks => peers(world, &server)
                 .into_iter()
@@ -137,7 +146,11 @@ fn disturb_links(world: &mut World, fault: Fault, server: &Server) {
                 sim.set_direction(peer, node, !random.chance(3));
             }
             Fault::SlowLinks => {
-                sim.set_link_delay(node, peer, Duration::from_millis(random.pick(&[0, 20, 150, 500])));
+                sim.set_link_delay(
+                    node,
+                    peer,
+                    Duration::from_millis(random.pick(&[0, 20, 150, 500])),
+                );
             }
             _ => sim.reset_connections(node, peer),
         }

@@ -1,4 +1,5 @@
-//! The plan derived from a seed. Each seed enables a random subset of faults and clients, so that none masks the others.
+//! The plan derived from a seed. Each seed enables a random subset of faults and clients, so that
+//! none masks the others.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,10 +20,12 @@ use crate::workload::transactions;
 const VOTERS: &[i32] = &[1, 3, 3];
 const ELIGIBLE_LEADERS: &str = "eligible.leader.replicas.version";
 
-/// The configuration of one cluster simulation: its nodes, topics, client workloads and faults to inject.
+/// The configuration of one cluster simulation: its nodes, topics, client workloads and faults to
+/// inject.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// The simulated runtime's configuration: its delays, its probabilities and the bug to inject, if any.
+    /// The simulated runtime's configuration: its delays, its probabilities and the bug to inject,
+    /// if any.
     pub ground: SimConfig,
     /// The ids of the simulated cluster's nodes by role, such as voters and brokers.
     pub roles: Roles,
@@ -30,8 +33,8 @@ pub struct Plan {
     pub shape: Shape,
     /// The kinds of faults to inject into the cluster in this simulation run.
     pub faults: Vec<Fault>,
-    /// Whether `faults` are injected as repeated rounds in list order; the first fault of a round stays active until the last one ends.
-    /// If false, the order is random.
+    /// Whether `faults` are injected as repeated rounds in list order; the first fault of a round
+    /// stays active until the last one ends. If false, the order is random.
     pub in_rounds: bool,
     /// The number of faults to inject.
     pub count: u64,
@@ -73,23 +76,26 @@ impl Plan {
         }
         shape.overrides.extend(settings(random));
         let loses_memory = faults.iter().any(|fault| fault.loses_memory());
-        let mut topics: Vec<_> =
-            (0..random.pick(&[1, 1, 2])).map(|index| topic(random, index, &swarm, loses_memory)).collect();
+        let mut topics: Vec<_> = (0..random.pick(&[1, 1, 2]))
+            .map(|index| topic(random, index, &swarm, loses_memory))
+            .collect();
         let lies = faults.contains(&Fault::LyingDisk);
         if lies {
-            // Disable recovery point checkpoints when a disk ignores syncs: data lost below the recovery point is indistinguishable from
-            // compaction and is not repaired (D12 in docs/development/failures.md).
+            // Disable recovery point checkpoints when a disk ignores syncs: data lost below the
+            // recovery point is indistinguishable from compaction and is not repaired (D12 in
+            // docs/development/failures.md).
             shape
                 .overrides
                 .insert("log.flush.offset.checkpoint.interval.ms".to_owned(), i32::MAX.to_string());
-            // Remove the topic's cleanup, retention and segment settings, because segment deletions and rolls also advance the recovery
-            // point.
+            // Remove the topic's cleanup, retention and segment settings, because segment deletions
+            // and rolls also advance the recovery point.
             let moves_it = ["cleanup.", "retention.", "segment."];
             topics[0].configs.retain(|name, _| !moves_it.iter().any(|word| name.contains(word)));
         }
         let step_one_in = if random.chance(8) { 2 + random.below(8) } else { 0 };
         let mut ground = SimConfig { step_one_in, ..faults::sim_config(random) };
-        // Cap the disk and network delays, so that healthy nodes meet the simulation's short timeouts.
+        // Cap the disk and network delays, so that healthy nodes meet the simulation's short
+        // timeouts.
         ground.slow_job_delay = ground.slow_job_delay.min(Duration::from_millis(40));
         ground.network_delay.1 = ground.network_delay.1.min(Duration::from_millis(5));
         Self {
@@ -118,8 +124,10 @@ impl Plan {
             *directories = 2.max(*directories);
         }
         if self.faults.contains(&Fault::FullDisk) {
-            overrides.insert("headwater.log.dir.reserve.bytes".to_owned(), RESERVE_BYTES.to_string());
-            // Limit the replica fetch size, so that one append cannot exceed the free space of a healthy simulated disk.
+            overrides
+                .insert("headwater.log.dir.reserve.bytes".to_owned(), RESERVE_BYTES.to_string());
+            // Limit the replica fetch size, so that one append cannot exceed the free space of a
+            // healthy simulated disk.
             overrides.insert("replica.fetch.max.bytes".to_owned(), "8000".to_owned());
         }
         if [Fault::FlippedBit, Fault::LostSegment, Fault::FlippedIndexBit]
@@ -127,8 +135,11 @@ impl Plan {
             .any(|it| self.faults.contains(it))
         {
             overrides.insert("headwater.log.scrub.interval.ms".to_owned(), "1500".to_owned());
-            overrides.entry("log.initial.task.delay.ms".to_owned()).or_insert_with(|| "500".to_owned());
-            // Roll segments quickly, except in the topic whose syncs `Fault::LyingDisk` ignores: its log must stay in one segment.
+            overrides
+                .entry("log.initial.task.delay.ms".to_owned())
+                .or_insert_with(|| "500".to_owned());
+            // Roll segments quickly, except in the topic whose syncs `Fault::LyingDisk` ignores:
+            // its log must stay in one segment.
             let lied_about = usize::from(self.faults.contains(&Fault::LyingDisk));
             for topic in &mut self.topics[lied_about..] {
                 topic.configs.entry("segment.ms".to_owned()).or_insert_with(|| "500".to_owned());
@@ -137,7 +148,8 @@ impl Plan {
     }
 }
 
-/// Chooses the fault types for a simulation run: a few if faults are injected in rounds, otherwise about a third of all types.
+/// Chooses the fault types for a simulation run: a few if faults are injected in rounds, otherwise
+/// about a third of all types.
 fn kinds(random: &mut Random, in_rounds: bool) -> Vec<Fault> {
     if in_rounds {
         return (0..random.between(2, 4)).map(|_| random.pick(&Fault::ALL)).collect();
@@ -151,9 +163,12 @@ fn roles(random: &mut Random) -> Roles {
     let voters = random.pick(VOTERS);
     // Choose the first broker id so that all, one or none of the controllers are also brokers.
     let first = random.pick(&[1, 1, voters, voters + 1]);
-    let features = features::stated().filter(|(name, range)| *name == ELIGIBLE_LEADERS && range.max > 0);
     let features =
-        features.filter(|_| !random.chance(3)).map(|(name, range)| (name.to_owned(), range.max)).collect();
+        features::stated().filter(|(name, range)| *name == ELIGIBLE_LEADERS && range.max > 0);
+    let features = features
+        .filter(|_| !random.chance(3))
+        .map(|(name, range)| (name.to_owned(), range.max))
+        .collect();
     Roles {
         voters: (1..=voters).collect(),
         brokers: (first..first + random.pick(&[3, 3, 4])).collect(),
@@ -162,7 +177,8 @@ fn roles(random: &mut Random) -> Roles {
     }
 }
 
-/// Builds the simulated cluster's settings: replication factor 3, and timeouts short enough for many failovers within a few seconds.
+/// Builds the simulated cluster's settings: replication factor 3, and timeouts short enough for
+/// many failovers within a few seconds.
 fn settings(random: &mut Random) -> BTreeMap<String, String> {
     let numbers = [
         ("default.replication.factor", 3),
@@ -203,10 +219,12 @@ fn topic(random: &mut Random, index: u64, swarm: &Swarm, loses_memory: bool) -> 
         faults::keep_less(swarm, random, &mut configs);
     }
     keep_tombstones(&mut configs);
-    configs.entry("segment.ms".to_owned()).and_modify(|ms| *ms = random.between(100, 1_000).to_string());
+    configs
+        .entry("segment.ms".to_owned())
+        .and_modify(|ms| *ms = random.between(100, 1_000).to_string());
     configs.insert("min.insync.replicas".to_owned(), random.pick(&["1", "2", "2"]).to_owned());
-    // Require fsync before acknowledgement if several nodes can lose unsynced data at once. Memory mode survives that on only one node at
-    // a time.
+    // Require fsync before acknowledgement if several nodes can lose unsynced data at once. Memory
+    // mode survives that on only one node at a time.
     let mode = if loses_memory { "disk" } else { random.pick(&["disk", "memory"]) };
     configs.insert("headwater.acks.all".to_owned(), mode.to_owned());
     if random.chance(5) {
@@ -215,8 +233,8 @@ fn topic(random: &mut Random, index: u64, swarm: &Swarm, loses_memory: bool) -> 
     NewTopic { name: format!("steady{index}"), partitions: random.between(1, 3) as i32, configs }
 }
 
-/// Resets `delete.retention.ms` to its default. As in Apache Kafka, a replica that is down for longer than that retention would miss
-/// tombstones and transaction markers.
+/// Resets `delete.retention.ms` to its default. As in Apache Kafka, a replica that is down for
+/// longer than that retention would miss tombstones and transaction markers.
 pub(super) fn keep_tombstones(configs: &mut BTreeMap<String, String>) {
     configs.remove("delete.retention.ms");
 }

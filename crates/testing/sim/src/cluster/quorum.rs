@@ -32,8 +32,10 @@ pub(super) struct QuorumWatch {
 
 impl QuorumWatch {
     pub(super) fn look(&mut self, servers: &[Server]) -> Result<(), Violation> {
-        let statuses = servers.iter().filter_map(Server::broker).map(|broker| broker.quorum.status());
-        for (epoch, leader) in statuses.filter_map(|status| Some((status.epoch, status.leader_id?))) {
+        let statuses =
+            servers.iter().filter_map(Server::broker).map(|broker| broker.quorum.status());
+        for (epoch, leader) in statuses.filter_map(|status| Some((status.epoch, status.leader_id?)))
+        {
             let first = *self.leaders.entry(epoch).or_insert(leader);
             require("one_controller_an_epoch", first == leader, || {
                 format!("nodes {first} and {leader} in epoch {epoch}")
@@ -54,8 +56,11 @@ impl QuorumWatch {
         if last == before {
             return Ok(());
         }
-        require("image_never_goes_back", last > before, || format!("node {node}: from {before} to {last}"))?;
-        // Compare the node's new metadata log batches with those of the other nodes. Skip the comparison if its disk is unreadable.
+        require("image_never_goes_back", last > before, || {
+            format!("node {node}: from {before} to {last}")
+        })?;
+        // Compare the node's new metadata log batches with those of the other nodes. Skip the
+        // comparison if its disk is unreadable.
         for segment in segments(&server.disks()[0], METADATA_DIR).unwrap_or_default() {
             for batch in batches(&segment)
                 .map_while(Result::ok)
@@ -74,7 +79,8 @@ impl QuorumWatch {
     }
 }
 
-/// Whether each voter's metadata log or snapshots contain a voter set with the new directory id of `replaced`.
+/// Whether each voter's metadata log or snapshots contain a voter set with the new directory id of
+/// `replaced`.
 pub(super) fn has_rejoined(replaced: &Server, voters: &[&Server]) -> bool {
     let Some(directory) = replaced.broker().map(|broker| broker.data.metadata.id.to_bytes()) else {
         return false;
@@ -88,7 +94,9 @@ pub(super) fn has_rejoined(replaced: &Server, voters: &[&Server]) -> bool {
         let files = disk.list(METADATA_DIR).unwrap_or_default().into_iter();
         files
             .filter(|file| file.name.ends_with(".log") || file.name.ends_with(".checkpoint"))
-            .filter_map(|file| read_whole(disk, &format!("{METADATA_DIR}/{}", file.name), u64::MAX).ok()?)
+            .filter_map(|file| {
+                read_whole(disk, &format!("{METADATA_DIR}/{}", file.name), u64::MAX).ok()?
+            })
             .any(names_it)
     })
 }

@@ -13,8 +13,9 @@
 //! | `producers_match_log` | a replica's producer state matches the producer ids and sequences in the log |
 //! | `watermark_never_falls` | a replica's high watermark never decreases while the replica is open |
 //!
-//! The check skips a replica with an injected bit flip until the damaged batch is gone, and then rereads it from the start. For a tiered
-//! replica it reads only the local log; `tiered/remote_logs.rs` compares the remote segments with the same list of committed batches.
+//! The check skips a replica with an injected bit flip until the damaged batch is gone, and then
+//! rereads it from the start. For a tiered replica it reads only the local log;
+//! `tiered/remote_logs.rs` compares the remote segments with the same list of committed batches.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
@@ -52,10 +53,11 @@ struct ObservedPartition {
     /// Whether the topic acknowledges records before they are synced to disk.
     is_in_memory: bool,
     is_tiered: bool,
-    /// The offset up to which each replica has been compared with the recorded committed batches. After a restart, the replica is read
-    /// again.
+    /// The offset up to which each replica has been compared with the recorded committed batches.
+    /// After a restart, the replica is read again.
     compared: BTreeMap<NodeId, (Weak<Partition>, Offset)>,
-    /// The partition epoch and the leader's high watermark at the last check, if the ISR was below its minimum size.
+    /// The partition epoch and the leader's high watermark at the last check, if the ISR was below
+    /// its minimum size.
     too_few: Option<(i32, Offset)>,
 }
 
@@ -70,12 +72,15 @@ impl ReplicaWatch {
         let Some(image) = newest_image(servers) else { return Ok(()) };
         for (id, replicas) in open {
             let known = self.partitions.entry(*id).or_default();
-            let told = history.partitions.get(&PartitionId { topic: id.topic_id, partition: id.partition.0 });
+            let told = history
+                .partitions
+                .get(&PartitionId { topic: id.topic_id, partition: id.partition.0 });
             let acknowledged = Offset(told.map_or(0, |it| it.acknowledged_end));
             for (node, replica) in replicas {
                 let is_damaged = damaged.get(id).is_some_and(|damage| damage.node == *node);
                 let outcome = known.look(*node, replica, is_damaged);
-                let outcome = outcome.and_then(|()| has_acknowledged(replica, &image, acknowledged, known));
+                let outcome =
+                    outcome.and_then(|()| has_acknowledged(replica, &image, acknowledged, known));
                 let outcome = outcome.and_then(|()| in_sync(replica, replicas, &image));
                 let outcome = outcome.and_then(|()| waits_for_isr(replica, &image));
                 let outcome = outcome.and_then(|()| known.look_at_too_few(*node, replica, servers));
@@ -114,14 +119,21 @@ impl ReplicaWatch {
 
     /// The number of leader changes across all partitions.
     pub(super) fn failovers(&self) -> u64 {
-        let successions =
-            self.partitions.values().flat_map(|it| it.leaders.values().zip(it.leaders.values().skip(1)));
+        let successions = self
+            .partitions
+            .values()
+            .flat_map(|it| it.leaders.values().zip(it.leaders.values().skip(1)));
         successions.filter(|(before, next)| before != next).count() as u64
     }
 }
 
 impl ObservedPartition {
-    fn look(&mut self, node: NodeId, replica: &Arc<Partition>, is_damaged: bool) -> Result<(), Violation> {
+    fn look(
+        &mut self,
+        node: NodeId,
+        replica: &Arc<Partition>,
+        is_damaged: bool,
+    ) -> Result<(), Violation> {
         let (Role::Leader { epoch, .. } | Role::Follower { epoch, .. }, Some(standing)) =
             (replica.role(), replica.standing())
         else {
@@ -156,7 +168,9 @@ impl ObservedPartition {
             .get(&node)
             .filter(|(known, _)| known.ptr_eq(&same))
             .map_or(Offset::ZERO, |(_, end)| *end);
-        require("watermark_never_falls", watermark >= before, || format!("from {before} to {watermark}"))?;
+        require("watermark_never_falls", watermark >= before, || {
+            format!("from {before} to {watermark}")
+        })?;
         let start = tiered_local_start(replica).unwrap_or(standing.log_start_offset);
         let reached = self.compare(node, replica, before.max(start), watermark)?;
         self.compared.insert(node, (same, reached.min(watermark)));
@@ -174,26 +188,31 @@ impl ObservedPartition {
         servers: &[Server],
     ) -> Result<(), Violation> {
         let stats = replica.look();
-        let Some(replica_counts) = stats.replica_counts.filter(|_| replica.leads()) else { return Ok(()) };
-        // Use the partition epoch to confirm that the ISR stayed below `min.insync.replicas`, because it may have grown briefly between
-        // two checks.
+        let Some(replica_counts) = stats.replica_counts.filter(|_| replica.leads()) else {
+            return Ok(());
+        };
+        // Use the partition epoch to confirm that the ISR stayed below `min.insync.replicas`,
+        // because it may have grown briefly between two checks.
         let broker = servers.iter().find(|server| server.id() == node).and_then(Server::broker);
         let epoch = broker.and_then(|broker| {
             let image = broker.image();
             let registered = image.topics.partition(replica.id.topic_id, replica.id.partition)?;
-            (replica_counts.in_sync < replica_counts.needed && registered.isr.len() == replica_counts.in_sync)
+            (replica_counts.in_sync < replica_counts.needed
+                && registered.isr.len() == replica_counts.in_sync)
                 .then_some(registered.partition_epoch)
         });
         let now = epoch.zip(replica.standing().map(|it| it.high_watermark));
-        let Some((before, now)) = std::mem::replace(&mut self.too_few, now).zip(now) else { return Ok(()) };
+        let Some((before, now)) = std::mem::replace(&mut self.too_few, now).zip(now) else {
+            return Ok(());
+        };
         require("too_few_commit_nothing", before.0 != now.0 || before.1 == now.1, || {
             format!("from {} to {}", before.1, now.1)
         })
     }
 
     fn compare_producers(&self, replica: &Partition, watermark: Offset) -> Result<(), Violation> {
-        // Ignore producer state for deleted offsets: a leader cannot detect divergence there, so a follower's state may keep a divergent
-        // batch.
+        // Ignore producer state for deleted offsets: a leader cannot detect divergence there, so a
+        // follower's state may keep a divergent batch.
         let (start, end) = replica.extent();
         let wrong = replica.with_producers(|producers| {
             let mut remembered = producers
@@ -209,13 +228,14 @@ impl ObservedPartition {
         });
         require("producers_match_log", !matches!(wrong, Ok(Some(_))), || {
             format!(
-                "{wrong:?} is not what was committed; the log has {start}..{end}, committed up to {watermark}"
+                "{wrong:?} is not what was committed; the log has {start}..{end}, committed up to \
+                 {watermark}"
             )
         })
     }
 
-    /// Compares a replica's batches in an offset range with the simulation's record of committed batches. Returns the offset up to which
-    /// the replica was readable.
+    /// Compares a replica's batches in an offset range with the simulation's record of committed
+    /// batches. Returns the offset up to which the replica was readable.
     fn compare(
         &mut self,
         node: NodeId,
@@ -249,9 +269,14 @@ impl ObservedPartition {
     }
 }
 
-/// Returns the replica's local log start offset; `None` if its topic is not tiered or the replica is offline.
+/// Returns the replica's local log start offset; `None` if its topic is not tiered or the replica
+/// is offline.
 pub(super) fn tiered_local_start(replica: &Partition) -> Option<Offset> {
-    if replica.settings().tier.is_enabled { replica.view().map(|view| view.local_start) } else { None }
+    if replica.settings().tier.is_enabled {
+        replica.view().map(|view| view.local_start)
+    } else {
+        None
+    }
 }
 
 /// Reads as a consumer would; `None` while the log is being truncated or closed.
@@ -272,8 +297,9 @@ pub(super) fn read(replica: &Arc<Partition>, from: Offset) -> Option<Vec<u8>> {
     Some(bytes)
 }
 
-/// Lists the replicas that must have all records that `leader` has committed, each with the committed offset. Empty unless `leader` is
-/// the leader in the metadata image's current leader epoch.
+/// Lists the replicas that must have all records that `leader` has committed, each with the
+/// committed offset. Empty unless `leader` is the leader in the metadata image's current leader
+/// epoch.
 fn holders<'a>(
     leader: &Partition,
     replicas: &'a Replicas,
@@ -284,7 +310,8 @@ fn holders<'a>(
     };
     let Ok(offsets) = leader.offsets(registered.leader_epoch) else { return Vec::new() };
     let isr = leader.isr();
-    // Use the metadata's ELR only if its ISR includes all of the leader's ISR; otherwise the metadata image is stale.
+    // Use the metadata's ELR only if its ISR includes all of the leader's ISR; otherwise the
+    // metadata image is stale.
     let is_current = isr.iter().all(|node| registered.isr.contains(node));
     let in_sync = replicas.iter().filter(|(node, _)| {
         isr.contains(node) && registered.isr.contains(node)
@@ -293,8 +320,8 @@ fn holders<'a>(
     in_sync.map(|(node, replica)| (*node, &**replica, offsets.high_watermark)).collect()
 }
 
-/// Checks that the newest leader has all acknowledged records. A stale leader is exempt, because it may lack records that its successor
-/// acknowledged.
+/// Checks that the newest leader has all acknowledged records. A stale leader is exempt, because it
+/// may lack records that its successor acknowledged.
 fn has_acknowledged(
     leader: &Partition,
     image: &Image,
@@ -304,7 +331,8 @@ fn has_acknowledged(
     let registered =
         image.topics.partition(leader.id.topic_id, leader.id.partition).map(|it| it.leader_epoch);
     let newest = known.committed.keys().next_back().copied().max(registered);
-    let (is_newest, end) = (leader.leads() && Some(leader.leader_epoch()) == newest, leader.extent().1);
+    let (is_newest, end) =
+        (leader.leads() && Some(leader.leader_epoch()) == newest, leader.extent().1);
     require("leader_has_acknowledged", !is_newest || end >= acknowledged, || {
         format!("ends at {end}, and records up to {acknowledged} were acknowledged")
     })
@@ -321,16 +349,21 @@ fn in_sync(leader: &Partition, replicas: &Replicas, image: &Image) -> Result<(),
 
 fn waits_for_isr(leader: &Partition, image: &Image) -> Result<(), Violation> {
     let registered = image.topics.partition(leader.id.topic_id, leader.id.partition);
-    let Some((registered, known)) = registered.zip(leader.maximal_registration()) else { return Ok(()) };
-    // Skip the check if the leader's partition state is newer than the metadata: the AlterPartition response may arrive before any image
-    // has the change.
-    let is_comparable =
-        registered.leader_epoch == known.leader_epoch && registered.partition_epoch >= known.partition_epoch;
+    let Some((registered, known)) = registered.zip(leader.maximal_registration()) else {
+        return Ok(());
+    };
+    // Skip the check if the leader's partition state is newer than the metadata: the AlterPartition
+    // response may arrive before any image has the change.
+    let is_comparable = registered.leader_epoch == known.leader_epoch
+        && registered.partition_epoch >= known.partition_epoch;
     let waits = registered.isr.iter().all(|node| known.isr.contains(node));
-    require("leader_waits_for_isr", !is_comparable || waits, || format!("{known:?}, and {registered:?}"))
+    require("leader_waits_for_isr", !is_comparable || waits, || {
+        format!("{known:?}, and {registered:?}")
+    })
 }
 
-/// Simulates a power loss on a copy of one node's disks, and checks that each partition's last committed batch survives.
+/// Simulates a power loss on a copy of one node's disks, and checks that each partition's last
+/// committed batch survives.
 pub(super) fn look_at_disks(
     servers: &[Server],
     damaged: &BTreeMap<TopicIdPartition, Damage>,
@@ -360,7 +393,8 @@ pub(super) fn look_at_disks(
                     .map_while(Result::ok)
                     .any(|it| it.next_offset() == committed && it.verify_crc().is_ok())
             });
-            // A tiered replica may have deleted the last committed batch locally; accept that if its first segment starts after it.
+            // A tiered replica may have deleted the last committed batch locally; accept that if
+            // its first segment starts after it.
             let is_remote = settings.tier.is_enabled
                 && disks.iter().any(|disk| first_segment(disk, &name) >= Some(committed));
             require("committed_is_on_disk", is_there || is_remote, || {

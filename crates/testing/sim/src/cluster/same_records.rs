@@ -1,7 +1,9 @@
-//! The invariant `in_sync_serve_same`: in an idle cluster, all replicas of a partition serve the same records.
+//! The invariant `in_sync_serve_same`: in an idle cluster, all replicas of a partition serve the
+//! same records.
 //!
-//! Replicas compact and delete at different times. So records are compared from the highest local start offset on, and of a compacted
-//! topic only the last one of each key. Keys that transactions wrote are left out there: an aborted record may be gone on one replica.
+//! Replicas compact and delete at different times. So records are compared from the highest local
+//! start offset on, and of a compacted topic only the last one of each key. Keys that transactions
+//! wrote are left out there: an aborted record may be gone on one replica.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -39,14 +41,19 @@ pub(super) fn compare(servers: &[Server]) -> Result<(), Violation> {
         for (node, replica) in replicas {
             let unreadable = |why| format!("{} on node {node}: {why}", replica.name);
             let records = records(replica, start);
-            logs.push(records.map_err(|why| Violation { invariant: INVARIANT, what: unreadable(why) })?);
+            logs.push(
+                records.map_err(|why| Violation { invariant: INVARIANT, what: unreadable(why) })?,
+            );
         }
         let Some((first_node, first)) = replicas.first_key_value() else { continue };
         let views = views(logs, first.settings().topic.cleanup_compact);
         for (node, view) in replicas.keys().zip(&views) {
             let difference = view.symmetric_difference(&views[0]).next();
             require(INVARIANT, difference.is_none(), || {
-                format!("{}: of the nodes {first_node} and {node} only one serves {difference:?}", first.name)
+                format!(
+                    "{}: of the nodes {first_node} and {node} only one serves {difference:?}",
+                    first.name
+                )
             })?;
         }
     }
@@ -91,7 +98,9 @@ fn records(replica: &Arc<Partition>, start: Offset) -> Result<Vec<ServedRecord>,
         let bytes = read(replica, from).ok_or(ReadError::Unreadable(from))?;
         let before = from;
         for batch in batches(&bytes).map_while(Result::ok) {
-            batch.verify_crc().map_err(|cause| ReadError::Checksum { offset: batch.base_offset, cause })?;
+            batch
+                .verify_crc()
+                .map_err(|cause| ReadError::Checksum { offset: batch.base_offset, cause })?;
             from = batch.next_offset();
             if batch.is_control() {
                 continue;
@@ -115,8 +124,8 @@ fn records(replica: &Arc<Partition>, start: Offset) -> Result<Vec<ServedRecord>,
 mod tests {
     use super::*;
 
-    /// Whether the replica comparison treats two logs of `(offset, key)` records as equal. In these tests, key 9 marks a transactional
-    /// record.
+    /// Whether the replica comparison treats two logs of `(offset, key)` records as equal. In these
+    /// tests, key 9 marks a transactional record.
     fn agree(logs: [&[(i64, u32)]; 2], is_compacted: bool) -> bool {
         let served = |&(offset, key): &(i64, u32)| ServedRecord {
             offset: Offset(offset),
@@ -134,6 +143,9 @@ mod tests {
         assert!(agree([whole, &[(1, 2), (3, 1)]], true));
         assert!(!agree([whole, &[(1, 2), (3, 1)]], false));
         assert!(!agree([whole, &[(0, 1), (1, 2)]], true), "the last record of a key is missing");
-        assert!(!agree([whole, &[(0, 3), (1, 2), (3, 1)]], true), "a record that the other never had");
+        assert!(
+            !agree([whole, &[(0, 3), (1, 2), (3, 1)]], true),
+            "a record that the other never had"
+        );
     }
 }

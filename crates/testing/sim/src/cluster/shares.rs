@@ -1,5 +1,5 @@
-//! Cluster simulations with a share group. Their parameters are generated separately, so that they do not change what the seeds of the
-//! other cluster simulations produce.
+//! Cluster simulations with a share group. Their parameters are generated separately, so that they
+//! do not change what the seeds of the other cluster simulations produce.
 
 use headwater_runtime::Random;
 
@@ -10,12 +10,14 @@ use crate::scenario::Report;
 use crate::shares::{ShareClients, SharePlan};
 use crate::story;
 
-/// Runs a cluster simulation with a share group workload. `change` can adjust the cluster and workload parameters generated from `seed`.
+/// Runs a cluster simulation with a share group workload. `change` can adjust the cluster and
+/// workload parameters generated from `seed`.
 #[must_use]
 pub fn run_shares(seed: u64, change: impl FnOnce(&mut Plan, &mut SharePlan)) -> Report {
     let mut random = Random::new(seed ^ 0x5A_A2E5_5EED);
     let (mut plan, mut shares) = (Plan::roll(&mut random), SharePlan::roll(&mut random));
-    // Keep one topic outside the share group, because some faults and the write availability checks need one.
+    // Keep one topic outside the share group, because some faults and the write availability checks
+    // need one.
     plan.topics.truncate(1);
     (plan.groups, plan.transactions, plan.churn, plan.idle_topic) = (0, None, false, false);
     plan.roles.features.insert("share.version".to_owned(), 1);
@@ -53,17 +55,19 @@ fn violations(world: &World, group: &ShareClients) -> Vec<crate::Violation> {
 async fn play(world: &mut World, group: &ShareClients) -> Result<(), Abort> {
     world.wait_until_healthy().await?;
     let clients = Clients::start(&world.client, &world.plan, &world.servers, &mut world.random);
-    // In three of four seeds, inject faults only after the first delivery. In the rest, they also hit topic creation and share state
-    // initialization.
+    // In three of four seeds, inject faults only after the first delivery. In the rest, they also
+    // hit topic creation and share state initialization.
     if !world.random.chance(4) {
-        world.until(|_| (!group.has_begun()).then(|| "the share group gets no records".to_owned())).await?;
+        world
+            .until(|_| (!group.has_begun()).then(|| "the share group gets no records".to_owned()))
+            .await?;
     }
     nemesis::inject_faults(world, &clients).await?;
     clients.stop_reassigning();
     clients.finish();
     world.wait_until_healthy().await?;
-    // Reset the wall clocks, because scheduled deliveries follow the leader's clock, which a fault may have set back by up to half an
-    // hour.
+    // Reset the wall clocks, because scheduled deliveries follow the leader's clock, which a fault
+    // may have set back by up to half an hour.
     world.servers.iter().for_each(|server| world.sim.set_wall_clock_offset(server.node(), 0));
     group.finish();
     if !violations(world, group).is_empty() {

@@ -1,4 +1,5 @@
-//! The simulated cluster of one run: owns its nodes, and advances virtual time while checking invariants.
+//! The simulated cluster of one run: owns its nodes, and advances virtual time while checking
+//! invariants.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -41,7 +42,8 @@ const DRIFT_PPM: u64 = 10_000;
 pub(super) enum Abort {
     /// An invariant does not hold.
     Violation(Violation),
-    /// The faults together exceed what replication protects against, so acknowledged records may be lost from here on.
+    /// The faults together exceed what replication protects against, so acknowledged records may be
+    /// lost from here on.
     Unprotected(String),
 }
 
@@ -75,7 +77,8 @@ pub(super) struct World {
     pub has_lost_copies: bool,
     /// A voter with a new disk that has not yet replaced its old entry in the voter set.
     pub rejoining: Option<NodeId>,
-    /// The node that [may have silently lost records](Fault::comes_alone) since the cluster was last fully healthy.
+    /// The node that [may have silently lost records](Fault::comes_alone) since the cluster was
+    /// last fully healthy.
     pub forgetful: Option<(NodeId, Fault)>,
     /// The newest metadata that any node has had.
     pub image: Option<Arc<Image>>,
@@ -90,14 +93,18 @@ impl World {
     /// Creates and formats the nodes without starting them.
     pub(super) fn new(seed: u64, plan: Plan, mut random: Random) -> Self {
         let sim = Sim::with_config(seed, plan.ground.clone());
-        let ids: BTreeSet<i32> = plan.roles.voters.iter().chain(&plan.roles.brokers).copied().collect();
+        let ids: BTreeSet<i32> =
+            plan.roles.voters.iter().chain(&plan.roles.brokers).copied().collect();
         let store = plan.store_faults.as_ref().map(|_| SimStore::new(&sim, seed));
         let servers: Vec<Server> = ids
             .into_iter()
             .map(|id| Server::member(&sim, &plan.shape, &plan.roles, id).with_store(store.clone()))
             .collect();
         for server in &servers {
-            sim.set_clock_drift(server.node(), random.below(2 * DRIFT_PPM) as i32 - DRIFT_PPM as i32);
+            sim.set_clock_drift(
+                server.node(),
+                random.below(2 * DRIFT_PPM) as i32 - DRIFT_PPM as i32,
+            );
         }
         if plan.faults.contains(&Fault::FullDisk) {
             servers.iter().for_each(disks::clear);
@@ -161,8 +168,12 @@ impl World {
         Ok(())
     }
 
-    /// Runs the simulation until `missing`, which describes a condition that is still unmet, returns `None`.
-    pub(super) async fn until(&mut self, missing: impl Fn(&Self) -> Option<String>) -> Result<(), Abort> {
+    /// Runs the simulation until `missing`, which describes a condition that is still unmet,
+    /// returns `None`.
+    pub(super) async fn until(
+        &mut self,
+        missing: impl Fn(&Self) -> Option<String>,
+    ) -> Result<(), Abort> {
         self.until_or("converges", missing).await
     }
 
@@ -236,34 +247,44 @@ impl World {
         Ok(self.isr.look((self.sim.elapsed(), may_delay), image, &self.servers, &open)?)
     }
 
-    /// Ends the simulation run if a partition now depends on a node on which an injected fault silently lost acknowledged records. Such a
-    /// loss is survivable only while another replica stays in sync, and the other brokers can be fenced at any time, for example because
-    /// their heartbeats went to that node.
+    /// Ends the simulation run if a partition now depends on a node on which an injected fault
+    /// silently lost acknowledged records. Such a loss is survivable only while another replica
+    /// stays in sync, and the other brokers can be fenced at any time, for example because their
+    /// heartbeats went to that node.
     fn check_protected(&self) -> Result<(), Abort> {
         let Some((node, fault)) = self.forgetful else { return Ok(()) };
         for partition in self.assigned() {
             let state = &partition.registration;
-            let was_lied_about = fault == Fault::LyingDisk && LIED_ABOUT.starts_with(&partition.folder);
-            let is_last = state.replicas.contains(&node) && state.isr.iter().all(|other| *other == node);
-            // Check whether the node has restarted and is in the ISR or ELR. The cluster then assumes that it has all the records that it
-            // synced, which is wrong if its simulated disk ignored the syncs.
+            let was_lied_about =
+                fault == Fault::LyingDisk && LIED_ABOUT.starts_with(&partition.folder);
+            let is_last =
+                state.replicas.contains(&node) && state.isr.iter().all(|other| *other == node);
+            // Check whether the node has restarted and is in the ISR or ELR. The cluster then
+            // assumes that it has all the records that it synced, which is wrong if its simulated
+            // disk ignored the syncs.
             let is_trusted = self.server(node).broker().is_some()
                 && (state.isr.contains(&node) || state.eligible_leader_replicas.contains(&node));
             let may_forget = was_lied_about || self.replicas.is_in_memory(partition.id);
-            if (is_last && may_forget || is_trusted && was_lied_about) && !self.has_copy(&partition, node) {
+            if (is_last && may_forget || is_trusted && was_lied_about)
+                && !self.has_copy(&partition, node)
+            {
                 let folder = &partition.folder;
-                return Err(Abort::Unprotected(format!("{folder} depends on node {node} after {fault:?}")));
+                return Err(Abort::Unprotected(format!(
+                    "{folder} depends on node {node} after {fault:?}"
+                )));
             }
         }
         Ok(())
     }
 
-    /// Stops tracking damaged replicas that are repaired, and a controller with a new disk that has rejoined the voter set.
+    /// Stops tracking damaged replicas that are repaired, and a controller with a new disk that has
+    /// rejoined the voter set.
     fn note_recoveries(&mut self) {
         let mut damaged = std::mem::take(&mut self.damaged);
         damaged.retain(|_, damage| !damage.is_gone(self.server(damage.node)));
         self.damaged = damaged;
-        let voters: Vec<_> = self.plan.roles.voters.iter().map(|id| self.server(NodeId(*id))).collect();
+        let voters: Vec<_> =
+            self.plan.roles.voters.iter().map(|id| self.server(NodeId(*id))).collect();
         self.rejoining = self.rejoining.filter(|id| !has_rejoined(self.server(*id), &voters));
     }
 
@@ -277,7 +298,8 @@ impl World {
                     self.count(|counts| counts.clean_stops += 1);
                     server.kill();
                 }
-                // Tolerate a failed shutdown on a node with a failed log directory, because the shutdown may make the first write to it.
+                // Tolerate a failed shutdown on a node with a failed log directory, because the
+                // shutdown may make the first write to it.
                 Phase::StopFailed(_) if has_failed_directory => server.kill(),
                 phase @ (Phase::Failed(_) | Phase::StopFailed(_)) => {
                     require("no_node_gives_up", self.ailing.contains(&id), || {
@@ -301,9 +323,13 @@ impl World {
                 }
                 _ => {}
             }
-            let Some(broker) = server.broker().filter(|_| !self.ailing.contains(&id)) else { continue };
-            let failed = has_failed_directory.then(|| server.directories().swap_remove(disks::last(server)));
-            let mut healthy = broker.data.all().filter(|directory| Some(&directory.path) != failed.as_ref());
+            let Some(broker) = server.broker().filter(|_| !self.ailing.contains(&id)) else {
+                continue;
+            };
+            let failed =
+                has_failed_directory.then(|| server.directories().swap_remove(disks::last(server)));
+            let mut healthy =
+                broker.data.all().filter(|directory| Some(&directory.path) != failed.as_ref());
             if let Some(why) = healthy.find_map(|directory| directory.failure()) {
                 return Err(Violation {
                     invariant: "no_node_gives_up",
@@ -317,7 +343,9 @@ impl World {
     /// Ends all processes, to break the reference cycle between their tasks and the simulation.
     pub(super) fn end(&self) {
         self.client.history.borrow_mut().counts.failovers = self.replicas.failovers();
-        self.count(|counts| counts.store_faults = self.store.as_ref().map_or(0, SimStore::injected));
+        self.count(|counts| {
+            counts.store_faults = self.store.as_ref().map_or(0, SimStore::injected)
+        });
         self.servers.iter().for_each(Server::kill);
         self.sim.kill(self.clients);
     }

@@ -1,6 +1,7 @@
-//! The invariant `becomes_writable`: during faults, a partition with a healthy in-sync or eligible replica accepts `acks=all` writes
-//! again, provided that the quorum has a majority and `min.insync.replicas` replicas are healthy. A follower that must restart from
-//! remote storage counts only while its partition of `__remote_log_metadata` meets the same conditions.
+//! The invariant `becomes_writable`: during faults, a partition with a healthy in-sync or eligible
+//! replica accepts `acks=all` writes again, provided that the quorum has a majority and
+//! `min.insync.replicas` replicas are healthy. A follower that must restart from remote storage
+//! counts only while its partition of `__remote_log_metadata` meets the same conditions.
 
 use std::time::Duration;
 
@@ -19,8 +20,8 @@ use super::world::{Abort, World};
 /// Roughly how long a node may accept records before it checks its free space again.
 const DISK_FILLS: Duration = Duration::from_secs(2);
 
-/// Checks write availability during faults: produces one record to each partition of the long-lived topics, and waits for
-/// acknowledgements from the partitions that should be writable.
+/// Checks write availability during faults: produces one record to each partition of the long-lived
+/// topics, and waits for acknowledgements from the partitions that should be writable.
 pub(super) async fn probe(world: &mut World, clients: &Clients) -> Result<(), Abort> {
     if world.outages.iter().any(|(_, fault)| fault.slows_other_nodes()) {
         return Ok(());
@@ -43,7 +44,8 @@ fn is_healthy(world: &World, node: NodeId) -> bool {
 
 fn has_quorum(world: &World) -> bool {
     let voters = &world.plan.roles.voters;
-    let votes = |id: &&i32| is_healthy(world, NodeId(**id)) && world.rejoining != Some(NodeId(**id));
+    let votes =
+        |id: &&i32| is_healthy(world, NodeId(**id)) && world.rejoining != Some(NodeId(**id));
     2 * voters.iter().filter(votes).count() > voters.len()
 }
 
@@ -53,8 +55,9 @@ fn can_commit(world: &World, state: &Partition, needed: usize) -> bool {
     can_lead && healthy(&state.replicas) >= needed
 }
 
-/// Counts the healthy followers that cannot catch up because their logs end below the leader's local log start offset while the remote
-/// log metadata is unavailable; `None` if that metadata is available.
+/// Counts the healthy followers that cannot catch up because their logs end below the leader's
+/// local log start offset while the remote log metadata is unavailable; `None` if that metadata is
+/// available.
 fn blocked_followers(world: &World, id: TopicIdPartition) -> Option<usize> {
     let metadata = world.image.as_ref()?.topics.by_name(METADATA_TOPIC)?;
     if can_commit(
@@ -70,14 +73,16 @@ fn blocked_followers(world: &World, id: TopicIdPartition) -> Option<usize> {
     Some(open.values().filter(|it| it.extent().1 < local_start).count())
 }
 
-/// If the probed partition has enough healthy replicas that it must accept writes, returns the violation message to report when it does
-/// not.
+/// If the probed partition has enough healthy replicas that it must accept writes, returns the
+/// violation message to report when it does not.
 fn must_take(world: &World, probe: &Probe) -> Option<String> {
-    let (topic, index) = (world.image.as_ref()?.topics.by_id(probe.place.topic)?, probe.place.partition);
+    let (topic, index) =
+        (world.image.as_ref()?.topics.by_id(probe.place.topic)?, probe.place.partition);
     let state = topic.partition(PartitionIndex(index))?;
     let damaged = world.damaged.keys().any(|id| id.topic_id == topic.id && id.partition.0 == index);
     let id = TopicIdPartition { topic_id: topic.id, partition: PartitionIndex(index) };
     let needed = probe.min_insync_replicas + blocked_followers(world, id).unwrap_or(0);
-    (has_quorum(world) && !damaged && can_commit(world, state, needed))
-        .then(|| format!("{}-{index} accepts no record during {:?}: {state:?}", topic.name, world.outages))
+    (has_quorum(world) && !damaged && can_commit(world, state, needed)).then(|| {
+        format!("{}-{index} accepts no record during {:?}: {state:?}", topic.name, world.outages)
+    })
 }

@@ -1,10 +1,12 @@
-//! Records the requests and responses of group members, as input for the group invariants. This module checks nothing.
+//! Records the requests and responses of group members, as input for the group invariants. This
+//! module checks nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::PartitionId;
 
-/// The sort key for a partition's offset commits: the group generation (−1 for a non-member), then the committing client's own counter.
+/// The sort key for a partition's offset commits: the group generation (−1 for a non-member), then
+/// the committing client's own counter.
 pub type Order = (i32, u64);
 
 /// An offset commit that was sent.
@@ -18,7 +20,8 @@ pub struct SentCommit {
     pub order: Order,
     /// The node incarnation that the commit was sent to.
     pub incarnation: usize,
-    /// Whether the OffsetCommit request got a response. If so, the commit can no longer take effect later.
+    /// Whether the OffsetCommit request got a response. If so, the commit can no longer take effect
+    /// later.
     pub answered: bool,
     /// The response reported that nothing was committed.
     pub refused: bool,
@@ -46,7 +49,8 @@ pub struct FetchedOffset {
     pub floor: Option<AcknowledgedCommit>,
     /// The offset; −1 for none.
     pub offset: i64,
-    /// The committed offset's metadata string, which the simulation uses as the unique id of the commit.
+    /// The committed offset's metadata string, which the simulation uses as the unique id of the
+    /// commit.
     pub metadata: String,
 }
 
@@ -84,20 +88,24 @@ pub struct GroupView {
 /// The recorded history of one group.
 #[derive(Debug, Default)]
 pub struct GroupHistory {
-    /// The newest JoinGroup generation per node incarnation. A restart may lose a generation that no SyncGroup confirmed.
+    /// The newest JoinGroup generation per node incarnation. A restart may lose a generation that
+    /// no SyncGroup confirmed.
     pub joined: BTreeMap<usize, i32>,
-    /// Whether the group coordinator can fail over to another node. Like a restart, that can lose a generation that no SyncGroup
-    /// confirmed.
+    /// Whether the group coordinator can fail over to another node. Like a restart, that can lose a
+    /// generation that no SyncGroup confirmed.
     pub fails_over: bool,
     /// The newest generation for which a member received an assignment.
     pub synced: i32,
     /// All generations that JoinGroup returned.
     pub generations: Vec<JoinedGeneration>,
-    /// For the `consumer` group protocol: how many requests to join the group were sent, and how many got a response.
+    /// For the `consumer` group protocol: how many requests to join the group were sent, and how
+    /// many got a response.
     pub newcomers: (u64, u64),
-    /// The owners of each partition in each generation: member ids, or instance ids of static members.
+    /// The owners of each partition in each generation: member ids, or instance ids of static
+    /// members.
     pub owners: BTreeMap<(i32, PartitionId), BTreeSet<String>>,
-    /// Partitions that were assigned to a member while the coordinator considered another member their owner.
+    /// Partitions that were assigned to a member while the coordinator considered another member
+    /// their owner.
     pub doubled: Vec<String>,
     /// All commits, by their metadata strings.
     pub sent: BTreeMap<String, SentCommit>,
@@ -107,21 +115,28 @@ pub struct GroupHistory {
     pub late: Vec<LateCommit>,
     /// All OffsetFetch results.
     pub fetched: Vec<FetchedOffset>,
-    /// The group's state as read at the end of the simulation: once before and once after a clean restart.
+    /// The group's state as read at the end of the simulation: once before and once after a clean
+    /// restart.
     pub views: Vec<GroupView>,
 }
 
 impl GroupHistory {
-    /// The highest group generation that members learned from SyncGroup, or from JoinGroup during this run of the node. JoinGroup does
-    /// not count if the coordinator can fail over.
+    /// The highest group generation that members learned from SyncGroup, or from JoinGroup during
+    /// this run of the node. JoinGroup does not count if the coordinator can fail over.
     #[must_use]
     pub fn newest(&self, incarnation: usize) -> i32 {
-        self.joined.get(&incarnation).copied().filter(|_| !self.fails_over).unwrap_or(0).max(self.synced)
+        self.joined
+            .get(&incarnation)
+            .copied()
+            .filter(|_| !self.fails_over)
+            .unwrap_or(0)
+            .max(self.synced)
     }
 
-    /// Returns a counter that changes whenever the group's generation ids may have restarted. That happens when a KIP-848 member joins an
-    /// empty classic group and replaces it, as in Apache Kafka. `None` while such a join awaits its response, because it may be processed
-    /// at any time.
+    /// Returns a counter that changes whenever the group's generation ids may have restarted. That
+    /// happens when a KIP-848 member joins an empty classic group and replaces it, as in Apache
+    /// Kafka. `None` while such a join awaits its response, because it may be processed at any
+    /// time.
     #[must_use]
     pub fn count(&self) -> Option<u64> {
         let (sent, answered) = self.newcomers;
@@ -147,8 +162,11 @@ impl GroupHistory {
     pub fn acknowledge(&mut self, metadata: &str) {
         let Some(sent) = self.sent.get_mut(metadata) else { return };
         sent.answered = true;
-        let new =
-            AcknowledgedCommit { offset: sent.offset, order: sent.order, incarnation: sent.incarnation };
+        let new = AcknowledgedCommit {
+            offset: sent.offset,
+            order: sent.order,
+            incarnation: sent.incarnation,
+        };
         let known = self.acknowledged.entry(sent.place).or_insert(new);
         if known.order < new.order {
             *known = new;

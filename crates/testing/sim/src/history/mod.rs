@@ -1,4 +1,5 @@
-//! Records the clients' requests and responses, as input for the invariants. This module checks nothing.
+//! Records the clients' requests and responses, as input for the invariants. This module checks
+//! nothing.
 
 pub mod groups;
 pub mod transactions;
@@ -22,7 +23,8 @@ pub struct PartitionId {
 pub struct RecordId {
     /// The number that the simulation assigned to the record's producer.
     pub producer: u32,
-    /// The record's serial number among those that its producer wrote to the partition, counted from 0.
+    /// The record's serial number among those that its producer wrote to the partition, counted
+    /// from 0.
     pub number: u64,
 }
 
@@ -37,7 +39,8 @@ pub struct Acknowledged {
     pub on_disk: bool,
 }
 
-/// What the simulation remembers about a produced record: its checksums, its timestamp, and its acknowledgement if there was one.
+/// What the simulation remembers about a produced record: its checksums, its timestamp, and its
+/// acknowledgement if there was one.
 #[derive(Clone, Copy, Debug)]
 pub struct Sent {
     /// Checksum of key and value.
@@ -104,7 +107,8 @@ pub struct OutOfRange {
     pub incarnation: usize,
     /// The fetch offset.
     pub position: i64,
-    /// The log start offset, as the consumer looked it up right after the OFFSET_OUT_OF_RANGE error.
+    /// The log start offset, as the consumer looked it up right after the OFFSET_OUT_OF_RANGE
+    /// error.
     pub start: i64,
 }
 
@@ -124,12 +128,13 @@ pub struct Move {
 pub struct PartitionHistory {
     /// All records that were ever sent.
     pub sent: BTreeMap<RecordId, Sent>,
-    /// Records that are allowed to be duplicated or out of order, because they were resent without a sequence number that the broker
-    /// could deduplicate.
+    /// Records that are allowed to be duplicated or out of order, because they were resent without
+    /// a sequence number that the broker could deduplicate.
     pub repeated: BTreeSet<RecordId>,
     /// The offset after the last record that was acknowledged as durable.
     pub acknowledged_end: i64,
-    /// A replica was damaged: until the repair a consumer may get an error, or a batch with a wrong CRC.
+    /// A replica was damaged: until the repair a consumer may get an error, or a batch with a wrong
+    /// CRC.
     pub has_damaged_replica: bool,
     /// The records that consumers received, in response order.
     pub seen: Vec<ConsumedRecord>,
@@ -137,7 +142,8 @@ pub struct PartitionHistory {
     pub high_watermarks: Vec<(usize, i64)>,
     /// The leader epochs in Metadata responses, each with the node incarnation.
     pub leader_epochs: Vec<(usize, i32)>,
-    /// ListOffsets(latest) results: the node incarnation, the acknowledged end offset at request time, and the returned offset.
+    /// ListOffsets(latest) results: the node incarnation, the acknowledged end offset at request
+    /// time, and the returned offset.
     pub latest: Vec<(usize, i64, i64)>,
     /// The cases in which a consumer's fetch offset in this partition was out of range.
     pub out_of_range: Vec<OutOfRange>,
@@ -147,7 +153,8 @@ pub struct PartitionHistory {
     pub moved: Option<Move>,
     /// The log directories that contain the partition at the end of the simulation.
     pub lies: Vec<String>,
-    /// Batches rejected as out of sequence although all earlier ones were acknowledged, each with the node incarnation.
+    /// Batches rejected as out of sequence although all earlier ones were acknowledged, each with
+    /// the node incarnation.
     pub sequences_lost: Vec<(usize, RecordId)>,
     /// The final reads: one before and one after a clean restart.
     pub last_reads: Vec<LastRead>,
@@ -165,14 +172,16 @@ pub enum Retention {
     Time(i64),
 }
 
-/// The simulation's record of a successfully created topic: its partition count, durability and retention settings, and deletion state.
+/// The simulation's record of a successfully created topic: its partition count, durability and
+/// retention settings, and deletion state.
 #[derive(Clone, Debug)]
 pub struct TopicHistory {
     /// The topic's name, which a later topic may reuse.
     pub name: String,
     /// The partition count.
     pub partitions: i32,
-    /// The partition count that an unacknowledged CreatePartitions request asked for; the current count if there is no such request.
+    /// The partition count that an unacknowledged CreatePartitions request asked for; the current
+    /// count if there is no such request.
     pub growing_to: i32,
     /// Whether this topic acknowledges `acks=all` writes only after they are synced to disk.
     pub on_disk: bool,
@@ -257,9 +266,11 @@ pub struct Counts {
     pub lost_segments: u64,
     /// Log directories that were restored from an old copy.
     pub rollbacks: u64,
-    /// The number of unclean leader elections that the simulated operator requested for a replica with an intact log.
+    /// The number of unclean leader elections that the simulated operator requested for a replica
+    /// with an intact log.
     pub unclean_elections: u64,
-    /// Seeds that ended early, because the faults together exceeded what replication protects against.
+    /// Seeds that ended early, because the faults together exceeded what replication protects
+    /// against.
     pub unprotected: u64,
     /// The number of object store requests into which a fault was injected.
     pub store_faults: u64,
@@ -267,7 +278,8 @@ pub struct Counts {
     pub remote_read_bytes: u64,
     /// Times that a follower skipped records that are in remote storage.
     pub remote_restarts: u64,
-    /// How often simulated I/O jobs overlapped with other jobs, writes and crashes. It shows how much concurrency the run has tested.
+    /// How often simulated I/O jobs overlapped with other jobs, writes and crashes. It shows how
+    /// much concurrency the run has tested.
     pub meetings: Meetings,
 }
 
@@ -326,7 +338,8 @@ pub struct History {
     pub metadata_faults: Vec<MetadataFault>,
     /// Groups, by id.
     pub groups: BTreeMap<String, groups::GroupHistory>,
-    /// The recorded requests and responses of transactional producers and `read_committed` consumers.
+    /// The recorded requests and responses of transactional producers and `read_committed`
+    /// consumers.
     pub transactions: transactions::TransactionHistory,
     /// Groups that did not stabilize.
     pub restless: Vec<String>,
@@ -336,7 +349,8 @@ pub struct History {
     pub hoarded: Vec<String>,
     /// Auxiliary files were damaged, which may include the log start offset checkpoint.
     pub damaged: bool,
-    /// Whether the run has several brokers. Node restarts are then not tracked separately, and any failover may lose uncommitted records.
+    /// Whether the run has several brokers. Node restarts are then not tracked separately, and any
+    /// failover may lose uncommitted records.
     pub replicated: bool,
     /// The run uses tiered storage.
     pub tiered: bool,
@@ -365,10 +379,12 @@ impl History {
         group
     }
 
-    /// Whether a power loss or failover may have lost uncommitted records during the node's run number `incarnation` or a later run.
+    /// Whether a power loss or failover may have lost uncommitted records during the node's run
+    /// number `incarnation` or a later run.
     #[must_use]
     pub fn forgot_since(&self, incarnation: usize) -> bool {
-        self.replicated || self.incarnations.iter().skip(incarnation).any(|end| *end == End::PowerLoss)
+        self.replicated
+            || self.incarnations.iter().skip(incarnation).any(|end| *end == End::PowerLoss)
     }
 
     /// Whether an acknowledged record must still exist.
@@ -389,7 +405,8 @@ impl History {
         self.topics.get(&place.topic).map_or(Retention::All, |topic| topic.retention)
     }
 
-    /// Whether the partition's topic acknowledges an acks=all write only after it is synced to disk.
+    /// Whether the partition's topic acknowledges an acks=all write only after it is synced to
+    /// disk.
     #[must_use]
     pub fn is_on_disk(&self, place: PartitionId) -> bool {
         self.topics.get(&place.topic).is_none_or(|topic| topic.on_disk)

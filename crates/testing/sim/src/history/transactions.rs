@@ -1,5 +1,5 @@
-//! Records the requests and responses of transactional producers and `read_committed` consumers, as input for the transaction
-//! invariants. This module checks nothing.
+//! Records the requests and responses of transactional producers and `read_committed` consumers, as
+//! input for the transaction invariants. This module checks nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,18 +18,21 @@ pub enum Outcome {
     Unknown,
     /// The EndTxn response confirmed the commit.
     Committed,
-    /// The EndTxn response confirmed the abort, or reported that this producer could no longer commit.
+    /// The EndTxn response confirmed the abort, or reported that this producer could no longer
+    /// commit.
     Aborted,
 }
 
-/// The simulation's record of one transaction: its transactional id, its records, and the outcome that its producer observed.
+/// The simulation's record of one transaction: its transactional id, its records, and the outcome
+/// that its producer observed.
 #[derive(Clone, Debug, Default)]
 pub struct Transaction {
     /// The index of the transactional id that the transaction belongs to.
     pub id: u32,
     /// The outcome, as known to the producer.
     pub outcome: Outcome,
-    /// The transaction's records with their partitions. A commit is requested only after all are acknowledged.
+    /// The transaction's records with their partitions. A commit is requested only after all are
+    /// acknowledged.
     pub records: BTreeSet<(PartitionId, RecordId)>,
     /// The transaction includes a consumer offset commit.
     pub has_offsets: bool,
@@ -57,24 +60,28 @@ pub struct FetchedOffsets {
     pub incarnation: usize,
     /// The transactional id.
     pub id: u32,
-    /// The latest transaction with consumer offsets whose commit was acknowledged before this OffsetFetch was sent.
+    /// The latest transaction with consumer offsets whose commit was acknowledged before this
+    /// OffsetFetch was sent.
     pub floor: Option<u32>,
     /// The transaction that committed the returned offsets; `None` if there are none.
     pub transaction: Option<u32>,
 }
 
-/// The records and consumer offsets that transactions have committed by the end of a simulation scenario.
+/// The records and consumer offsets that transactions have committed by the end of a simulation
+/// scenario.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LastCommitted {
     /// Offsets of the records that a `read_committed` consumer gets.
     pub records: BTreeMap<(PartitionId, RecordId), Vec<i64>>,
-    /// Maps each transactional id that has committed consumer offsets to the number of the transaction that committed them.
+    /// Maps each transactional id that has committed consumer offsets to the number of the
+    /// transaction that committed them.
     pub offsets: BTreeMap<u32, u32>,
 }
 
 #[derive(Debug, Default)]
 pub struct TransactionHistory {
-    /// All transactions, by number. Those of one transactional id are numbered in the order in which they may commit.
+    /// All transactions, by number. Those of one transactional id are numbered in the order in
+    /// which they may commit.
     pub transactions: BTreeMap<u32, Transaction>,
     /// The newest producer that each transactional id is known to have.
     pub newest: BTreeMap<u32, Producer>,
@@ -86,7 +93,8 @@ pub struct TransactionHistory {
     pub reads: Vec<CommittedRead>,
     /// The results of the clients' requests for committed offsets.
     pub fetched: Vec<FetchedOffsets>,
-    /// The committed data that was read at the end of the simulation, once before and once after a clean restart.
+    /// The committed data that was read at the end of the simulation, once before and once after a
+    /// clean restart.
     pub last: Vec<LastCommitted>,
     /// Partitions whose last stable offset is stuck.
     pub hanging: Vec<String>,
@@ -106,20 +114,25 @@ impl TransactionHistory {
         *newest = producer.max(*newest);
     }
 
-    /// The number of a transactional id's last committed transaction that included consumer offsets.
+    /// The number of a transactional id's last committed transaction that included consumer
+    /// offsets.
     #[must_use]
     pub fn last_with_offsets(&self, id: u32) -> Option<u32> {
         let committed = self.transactions.iter().rev().find(|(_, transaction)| {
-            transaction.id == id && transaction.has_offsets && transaction.outcome == Outcome::Committed
+            transaction.id == id
+                && transaction.has_offsets
+                && transaction.outcome == Outcome::Committed
         });
         committed.map(|(number, _)| *number)
     }
 
-    /// Whether the final read of committed data, at the end of the simulation, returned any record of this transaction.
+    /// Whether the final read of committed data, at the end of the simulation, returned any record
+    /// of this transaction.
     #[must_use]
     pub fn is_there(&self, number: u32) -> bool {
         let Some(last) = self.last.last() else { return false };
         let transaction = self.transactions.get(&number);
-        transaction.is_some_and(|it| it.records.iter().any(|record| last.records.contains_key(record)))
+        transaction
+            .is_some_and(|it| it.records.iter().any(|record| last.records.contains_key(record)))
     }
 }

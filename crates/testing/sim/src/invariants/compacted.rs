@@ -10,7 +10,8 @@ use crate::history::{History, LastRead, PartitionHistory};
 struct LatestRecord {
     offset: i64,
     tombstone: bool,
-    /// Whether compaction may have removed this record because of a later tombstone for its key, whose offset or durability is unknown.
+    /// Whether compaction may have removed this record because of a later tombstone for its key,
+    /// whose offset or durability is unknown.
     may_be_deleted: bool,
 }
 
@@ -29,7 +30,9 @@ fn newest(history: &History, partition: &PartitionHistory) -> BTreeMap<u32, Late
     let mut newest: BTreeMap<u32, LatestRecord> = BTreeMap::new();
     for sent in partition.sent.values() {
         let acknowledged = sent.acknowledged.filter(|it| history.must_survive(it));
-        let Some((key, offset)) = sent.key.zip(acknowledged.and_then(|it| it.offset)) else { continue };
+        let Some((key, offset)) = sent.key.zip(acknowledged.and_then(|it| it.offset)) else {
+            continue;
+        };
         let entry = LatestRecord { offset, tombstone: sent.tombstone, may_be_deleted: false };
         let known = newest.entry(key).or_insert(entry);
         if known.offset < offset {
@@ -45,7 +48,8 @@ fn newest(history: &History, partition: &PartitionHistory) -> BTreeMap<u32, Late
     newest
 }
 
-/// Describes the first key whose latest record is wrongly missing from the compacted partition, if there is one.
+/// Describes the first key whose latest record is wrongly missing from the compacted partition, if
+/// there is one.
 fn wrong(newest: &BTreeMap<u32, LatestRecord>, read: &LastRead) -> Option<String> {
     newest.iter().find_map(|(key, newest)| {
         let of_key = || read.records.iter().filter(|seen| seen.key == Some(*key));
@@ -60,7 +64,8 @@ fn wrong(newest: &BTreeMap<u32, LatestRecord>, read: &LastRead) -> Option<String
                 newest.offset, read.start, read.end
             )),
             last => Some(format!(
-                "the last record of a key was at {} and is lost; {last:?} is the last now: the log has {}..{}",
+                "the last record of a key was at {} and is lost; {last:?} is the last now: the log \
+                 has {}..{}",
                 newest.offset, read.start, read.end
             )),
         }

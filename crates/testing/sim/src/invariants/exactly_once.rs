@@ -30,7 +30,8 @@ pub(super) fn order_per_producer(history: &History) -> Vec<String> {
             let Some(id) = seen.id.filter(|id| !partition.repeated.contains(id)) else { continue };
             match newest.insert(id.producer, id.number) {
                 Some(before) if before > id.number => {
-                    violations.push(format!("{place}: at {} {id:?} is after {before}", seen.offset));
+                    violations
+                        .push(format!("{place}: at {} {id:?} is after {before}", seen.offset));
                     break;
                 }
                 _ => {}
@@ -51,7 +52,10 @@ pub(super) fn offsets_dense(history: &History) -> Vec<String> {
                     expected = seen.offset;
                 }
                 if seen.offset != expected {
-                    violations.push(format!("{place}: found offset {}, expected {expected}", seen.offset));
+                    violations.push(format!(
+                        "{place}: found offset {}, expected {expected}",
+                        seen.offset
+                    ));
                     break;
                 }
                 expected += 1;
@@ -74,9 +78,13 @@ pub(super) fn nothing_invented(history: &History) -> Vec<String> {
         for seen in &partition.seen {
             let what = match seen.id.map(|id| (id, partition.sent.get(&id))) {
                 Some((_, Some(sent))) if sent.checksum == seen.checksum => continue,
-                Some((id, Some(_))) => format!("{place}: {id:?} at {} has other bytes", seen.offset),
+                Some((id, Some(_))) => {
+                    format!("{place}: {id:?} at {} has other bytes", seen.offset)
+                }
                 Some((id, None)) => format!("{place}: {id:?} at {} was never sent", seen.offset),
-                None => format!("{place}: the record at {} belongs to another partition", seen.offset),
+                None => {
+                    format!("{place}: the record at {} belongs to another partition", seen.offset)
+                }
             };
             if told.insert(seen.offset) && told.len() <= 3 {
                 violations.push(what);

@@ -1,7 +1,7 @@
 //! The invariants of consumer groups.
 //!
-//! The table shows, for each invariant, a bug that was deliberately injected into the group coordinator, and in how many of the first 40
-//! simulation seeds the invariant detected it:
+//! The table shows, for each invariant, a bug that was deliberately injected into the group
+//! coordinator, and in how many of the first 40 simulation seeds the invariant detected it:
 //!
 //! | invariant | found | in seeds |
 //! |---|---|---:|
@@ -36,7 +36,9 @@ pub(super) fn one_owner_in_a_generation(history: &History) -> Vec<String> {
     let check = |group: &GroupHistory| -> Vec<String> {
         let shared = group.owners.iter().filter(|(_, owners)| owners.len() > 1);
         shared
-            .map(|((generation, place), owners)| format!("{place} in generation {generation}: {owners:?}"))
+            .map(|((generation, place), owners)| {
+                format!("{place} in generation {generation}: {owners:?}")
+            })
             .collect()
     };
     each(history, check).collect()
@@ -74,14 +76,17 @@ pub(super) fn commits_stay(history: &History) -> Vec<String> {
 fn wrong_offset(group: &GroupHistory, fetched: &FetchedOffset) -> Option<String> {
     let (place, incarnation, floor) = (fetched.place, fetched.incarnation, fetched.floor);
     if fetched.offset == -1 {
-        return floor
-            .map(|floor| format!("{place} has no offset in incarnation {incarnation}, and {floor:?}"));
+        return floor.map(|floor| {
+            format!("{place} has no offset in incarnation {incarnation}, and {floor:?}")
+        });
     }
     let Some(sent) = group.sent.get(&fetched.metadata) else {
         return Some(format!("{place}: {:?} was never committed", fetched.metadata));
     };
     if sent.refused {
-        return Some(format!("{place}: {sent:?} was rejected, but is fetched in incarnation {incarnation}"));
+        return Some(format!(
+            "{place}: {sent:?} was rejected, but is fetched in incarnation {incarnation}"
+        ));
     }
     if sent.place != place || sent.offset != fetched.offset {
         return Some(format!(
@@ -90,10 +95,13 @@ fn wrong_offset(group: &GroupHistory, fetched: &FetchedOffset) -> Option<String>
         ));
     }
     let floor = floor.filter(|floor| sent.order < floor.order)?;
-    // Allow an older offset if its commit got no response, because that commit may take effect at any time until the node restarts.
+    // Allow an older offset if its commit got no response, because that commit may take effect at
+    // any time until the node restarts.
     let may_be_late = !sent.answered && sent.incarnation >= floor.incarnation;
     (!may_be_late).then(|| {
-        format!("{place}: {sent:?} in incarnation {incarnation}, and {floor:?} was acknowledged before")
+        format!(
+            "{place}: {sent:?} in incarnation {incarnation}, and {floor:?} was acknowledged before"
+        )
     })
 }
 
@@ -104,9 +112,13 @@ pub(super) fn groups_survive(history: &History) -> Vec<String> {
         if unlisted && !group.acknowledged.is_empty() {
             wrong.push("the group has offsets but is not listed".to_owned());
         }
-        let haunted =
-            group.views.iter().filter_map(|view| view.state.as_deref().filter(|state| *state != "Empty"));
-        wrong.extend(haunted.map(|state| format!("the group is {state} after all members have left")));
+        let haunted = group
+            .views
+            .iter()
+            .filter_map(|view| view.state.as_deref().filter(|state| *state != "Empty"));
+        wrong.extend(
+            haunted.map(|state| format!("the group is {state} after all members have left")),
+        );
         if let [before, after] = group.views.as_slice()
             && before != after
         {
@@ -121,12 +133,17 @@ pub(super) fn offsets_go_with_their_topic(history: &History) -> Vec<String> {
     let topics = history.topics.values();
     let gone: BTreeSet<&str> =
         topics.filter(|topic| topic.deleted).map(|topic| topic.name.as_str()).collect();
-    let here: BTreeSet<&str> =
-        history.topics.values().filter(|topic| !topic.deleted).map(|topic| topic.name.as_str()).collect();
+    let here: BTreeSet<&str> = history
+        .topics
+        .values()
+        .filter(|topic| !topic.deleted)
+        .map(|topic| topic.name.as_str())
+        .collect();
     let check = |group: &GroupHistory| -> Vec<String> {
         let offsets = group.views.iter().flat_map(|view| &view.offsets);
-        let left =
-            offsets.filter(|((topic, _), _)| gone.contains(topic.as_str()) && !here.contains(topic.as_str()));
+        let left = offsets.filter(|((topic, _), _)| {
+            gone.contains(topic.as_str()) && !here.contains(topic.as_str())
+        });
         left.map(|(place, offset)| format!("{place:?} is deleted and has {offset:?}")).collect()
     };
     each(history, check).collect()

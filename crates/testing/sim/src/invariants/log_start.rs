@@ -5,13 +5,17 @@ use crate::history::{History, LastRead, PartitionHistory, PartitionId, Retention
 
 pub(super) fn deleted_stays_deleted(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
-    // Skip runs with damaged files or replication, where the log start offset may legitimately move back: it is stored only in a
-    // checkpoint file, and a follower confirms a deletion before writing that file, as in Apache Kafka.
+    // Skip runs with damaged files or replication, where the log start offset may legitimately move
+    // back: it is stored only in a checkpoint file, and a follower confirms a deletion before
+    // writing that file, as in Apache Kafka.
     for (place, partition) in kept(history).filter(|_| !history.damaged && !history.replicated) {
         let told = partition.deletions.told;
         let back = partition.last_reads.iter().find(|read| read.start < told);
         violations.extend(back.map(|read| {
-            format!("{place}: the log starts at {}, but the records before {told} were deleted", read.start)
+            format!(
+                "{place}: the log starts at {}, but the records before {told} were deleted",
+                read.start
+            )
         }));
     }
     violations
@@ -20,7 +24,10 @@ pub(super) fn deleted_stays_deleted(history: &History) -> Vec<String> {
 pub(super) fn nothing_goes_too_early(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
     for (place, partition) in kept(history) {
-        let early = partition.last_reads.iter().find_map(|read| too_early(history, *place, partition, read));
+        let early = partition
+            .last_reads
+            .iter()
+            .find_map(|read| too_early(history, *place, partition, read));
         violations.extend(early.map(|what| format!("{place}: {what}")));
     }
     violations
@@ -41,12 +48,12 @@ fn too_early(
         Retention::All => {
             Some(format!("the log starts at {start}, but DeleteRecords requested at most {asked}"))
         }
-        // Skip the retention check for compacted topics, because compaction also removes recent records and can shrink the log at any
-        // time.
+        // Skip the retention check for compacted topics, because compaction also removes recent
+        // records and can shrink the log at any time.
         _ if history.is_compacted(place) => None,
         Retention::Bytes(limit) => {
-            // Skip the size check after a power loss, failover or disk fault, which can drop the log's tail after retention has deleted
-            // its head.
+            // Skip the size check after a power loss, failover or disk fault, which can drop the
+            // log's tail after retention has deleted its head.
             let whole = !history.forgot_since(0) && history.counts.disk_faults == 0;
             (whole && read.bytes < limit)
                 .then(|| format!("{} bytes are left with retention.bytes={limit}", read.bytes))
@@ -55,13 +62,17 @@ fn too_early(
         Retention::Time(_) if history.replicated => None,
         Retention::Time(limit_ms) => {
             let gone = partition.sent.values().filter(|sent| {
-                let offset = sent.acknowledged.filter(|it| history.must_survive(it)).and_then(|it| it.offset);
+                let offset = sent
+                    .acknowledged
+                    .filter(|it| history.must_survive(it))
+                    .and_then(|it| it.offset);
                 offset.is_some_and(|offset| (asked..start).contains(&offset))
             });
             let youngest = gone.map(|sent| sent.timestamp).max()?;
             (youngest + limit_ms >= read.at_ms).then(|| {
                 format!(
-                    "a record with timestamp {youngest} is deleted at {} with retention.ms={limit_ms}",
+                    "a record with timestamp {youngest} is deleted at {} with \
+                     retention.ms={limit_ms}",
                     read.at_ms
                 )
             })
@@ -75,23 +86,26 @@ pub(super) fn old_records_go(history: &History) -> Vec<String> {
 
 pub(super) fn lies_where_it_was_moved(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
-    for (place, partition) in
-        kept(history).filter(|(_, partition)| !partition.last_reads.is_empty() && !history.replicated)
+    for (place, partition) in kept(history)
+        .filter(|(_, partition)| !partition.last_reads.is_empty() && !history.replicated)
     {
         if partition.lies.len() != 1 {
             violations.push(format!("{place} is in {:?}", partition.lies));
             continue;
         }
-        // Check that an accepted log directory move completed, unless there was a power loss or disk fault: a future replica's directory
-        // is not durable, and a failed log directory accepts no moves.
+        // Check that an accepted log directory move completed, unless there was a power loss or
+        // disk fault: a future replica's directory is not durable, and a failed log directory
+        // accepts no moves.
         let sure = |it: &&crate::history::Move| {
             it.taken && !history.forgot_since(it.incarnation) && history.counts.disk_faults == 0
         };
         if let Some(moved) = partition.moved.as_ref().filter(sure)
             && partition.lies[0] != moved.directory
         {
-            violations
-                .push(format!("{place} was moved to {}, but is in {:?}", moved.directory, partition.lies));
+            violations.push(format!(
+                "{place} was moved to {}, but is in {:?}",
+                moved.directory, partition.lies
+            ));
         }
     }
     violations

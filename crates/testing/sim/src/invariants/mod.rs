@@ -14,7 +14,8 @@ use std::fmt;
 
 use crate::history::{History, PartitionHistory, PartitionId};
 
-/// A named property that a simulation's recorded history must satisfy, with the function that checks it.
+/// A named property that a simulation's recorded history must satisfy, with the function that
+/// checks it.
 pub struct Invariant {
     /// The name used in reports.
     pub name: &'static str,
@@ -146,7 +147,8 @@ fn complete(history: &History) -> impl Iterator<Item = (&PartitionId, &Partition
 
 /// The partitions of topics whose deletion was never requested.
 fn kept(history: &History) -> impl Iterator<Item = (&PartitionId, &PartitionHistory)> {
-    let deleting = |place: &PartitionId| history.topics.get(&place.topic).is_some_and(|topic| topic.deleting);
+    let deleting =
+        |place: &PartitionId| history.topics.get(&place.topic).is_some_and(|topic| topic.deleting);
     history.partitions.iter().filter(move |(place, _)| !deleting(place))
 }
 

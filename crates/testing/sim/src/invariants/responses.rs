@@ -9,8 +9,10 @@ pub(super) fn latest_covers_acknowledged(history: &History) -> Vec<String> {
         for &(incarnation, floor, end) in &partition.latest {
             let may_forget = !history.is_on_disk(*place) && history.forgot_since(0);
             if end < floor && !may_forget {
-                violations
-                    .push(format!("{place}: the latest offset is {end} in incarnation {incarnation}, with {floor} acknowledged before"));
+                violations.push(format!(
+                    "{place}: the latest offset is {end} in incarnation {incarnation}, with \
+                     {floor} acknowledged before"
+                ));
             }
         }
     }
@@ -27,7 +29,8 @@ pub(super) fn time_finds_first(history: &History) -> Vec<String> {
                 let expected = first.map_or(-1, |record| record.offset);
                 if found != expected {
                     violations.push(format!(
-                        "{place}: ListOffsets returned {found} for timestamp {timestamp}, expected {expected}"
+                        "{place}: ListOffsets returned {found} for timestamp {timestamp}, expected \
+                         {expected}"
                     ));
                 }
             }
@@ -38,8 +41,9 @@ pub(super) fn time_finds_first(history: &History) -> Vec<String> {
 
 pub(super) fn producer_state_survives(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
-    // Skip partitions with compaction, retention or DeleteRecords. As in Apache Kafka, resending a removed batch after a restart may fail
-    // as out of order; compaction is guaranteed to keep only a producer's last batch.
+    // Skip partitions with compaction, retention or DeleteRecords. As in Apache Kafka, resending a
+    // removed batch after a restart may fail as out of order; compaction is guaranteed to keep only
+    // a producer's last batch.
     let whole = |(place, partition): &(&PartitionId, &PartitionHistory)| {
         history.retention(**place) == Retention::All && partition.deletions.asked == 0
     };

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use super::kept;
 use crate::history::{ConsumedRecord, History, PartitionId, Retention};
 
-/// Whether records visible in the node's run `incarnation` may be gone in the later run `then`: power was lost in between, and the
-/// topic's acknowledgements do not wait for the disk.
+/// Whether records visible in the node's run `incarnation` may be gone in the later run `then`:
+/// power was lost in between, and the topic's acknowledgements do not wait for the disk.
 fn may_forget(history: &History, place: PartitionId, incarnation: usize, then: usize) -> bool {
     use crate::history::End;
     let incarnations = history.incarnations.get(incarnation..then).unwrap_or_default();
@@ -31,7 +31,8 @@ pub(super) fn seen_stays(history: &History) -> Vec<String> {
             seen.offset >= read.end && !may_forget(history, *place, seen.incarnation, incarnation)
         });
         if let Some(seen) = gone {
-            violations.push(format!("{place}: {seen:?} was consumed, but the log ends at {}", read.end));
+            violations
+                .push(format!("{place}: {seen:?} was consumed, but the log ends at {}", read.end));
         }
     }
     violations
@@ -43,13 +44,15 @@ pub(super) fn high_watermark_monotonic(history: &History) -> Vec<String> {
         let mut highest = (0, 0);
         for &(incarnation, high_watermark) in &partition.high_watermarks {
             let (before, known) = highest;
-            // Allow a lower high watermark if the node has not restarted, because responses to two consumers may arrive out of order.
+            // Allow a lower high watermark if the node has not restarted, because responses to two
+            // consumers may arrive out of order.
             if high_watermark < known && before == incarnation {
                 continue;
             }
             if high_watermark < known && !may_forget(history, *place, before, incarnation) {
                 violations.push(format!(
-                    "{place}: {known} in incarnation {before}, {high_watermark} in incarnation {incarnation}"
+                    "{place}: {known} in incarnation {before}, {high_watermark} in incarnation \
+                     {incarnation}"
                 ));
                 break;
             }
@@ -79,11 +82,14 @@ pub(super) fn clean_stop_changes_nothing(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
     for (place, partition) in kept(history) {
         let [before, after] = partition.last_reads.as_slice() else { continue };
-        // Allow different log start offsets before and after the restart, because retention keeps running, independently on each replica.
-        let moves_on =
-            history.retention(*place) != Retention::All && (after.start > before.start || history.replicated);
-        // Also allow different log start offsets after an unacknowledged DeleteRecords, which may have reached only some replicas.
-        let is_in_doubt = |start| (partition.deletions.told..=partition.deletions.asked).contains(&start);
+        // Allow different log start offsets before and after the restart, because retention keeps
+        // running, independently on each replica.
+        let moves_on = history.retention(*place) != Retention::All
+            && (after.start > before.start || history.replicated);
+        // Also allow different log start offsets after an unacknowledged DeleteRecords, which may
+        // have reached only some replicas.
+        let is_in_doubt =
+            |start| (partition.deletions.told..=partition.deletions.asked).contains(&start);
         let moves_on =
             moves_on || history.replicated && is_in_doubt(before.start) && is_in_doubt(after.start);
         let contents = |records: &[ConsumedRecord]| -> Vec<(i64, u32)> {
@@ -94,8 +100,8 @@ pub(super) fn clean_stop_changes_nothing(history: &History) -> Vec<String> {
         let same = (before.start == after.start || moves_on)
             && before.end == after.end
             && match history.is_compacted(*place) {
-                // A compacted log may have fewer records after the restart. In a cluster it may also have more, because another replica
-                // may have compacted less.
+                // A compacted log may have fewer records after the restart. In a cluster it may
+                // also have more, because another replica may have compacted less.
                 true => history.replicated || is.iter().all(|record| was.contains(record)),
                 false => was == is,
             };

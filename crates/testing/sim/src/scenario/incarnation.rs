@@ -1,4 +1,5 @@
-//! Simulates one run of the node's process: starts it, injects faults, and ends it with a shutdown, a kill or a power loss.
+//! Simulates one run of the node's process: starts it, injects faults, and ends it with a shutdown,
+//! a kill or a power loss.
 
 use std::time::Duration;
 
@@ -26,7 +27,8 @@ pub(super) fn begin(world: &mut World, with_faults: bool) {
     world.server.start(move |runtime, broker| async move {
         history.borrow_mut().counts.starts += 1;
         let auditing = async move {
-            // Ignore a lost response: the check of the topic metadata is repeated after the node's next start.
+            // Ignore a lost response: the check of the topic metadata is repeated after the node's
+            // next start.
             let _ = audit::audit(&client).await;
         };
         sim.driver().spawn_detached("audit", auditing);
@@ -44,12 +46,15 @@ async fn slow_appends(runtime: &Runtime, broker: &headwater_broker::broker::Brok
         let partitions = broker.partitions.all();
         if !partitions.is_empty() {
             let chosen = random.below(partitions.len() as u64) as usize;
-            partitions[chosen].directory().append_took(Duration::from_micros(1_000 + random.below(4_000)), 0);
+            partitions[chosen]
+                .directory()
+                .append_took(Duration::from_micros(1_000 + random.below(4_000)), 0);
         }
     }
 }
 
-/// Simulates one lifetime of the node's process: starts it, injects faults for a random time, and terminates it.
+/// Simulates one lifetime of the node's process: starts it, injects faults for a random time, and
+/// terminates it.
 pub(super) async fn run(world: &mut World) {
     let termination = world.swarm.termination(&mut world.random);
     let lasts = world.swarm.lasts(&mut world.random);
@@ -61,7 +66,8 @@ pub(super) async fn run(world: &mut World) {
     world.tell(format_args!("begins, lasts {lasts:?}, then {termination:?}"));
     let trouble = run_with_faults(world, lasts).await;
     if let (Phase::Failed(why), false) = (world.server.phase(), trouble) {
-        let what = format!("incarnation {}: the node failed: {why}", world.history.borrow().incarnation());
+        let what =
+            format!("incarnation {}: the node failed: {why}", world.history.borrow().incarnation());
         world.history.borrow_mut().unexplained.push(what);
     }
     terminate(world, termination, trouble).await;
@@ -82,7 +88,8 @@ pub(super) async fn run(world: &mut World) {
     world.sim.driver().sleep(off).await;
 }
 
-/// Injects faults for the duration `lasts`. Returns true if they included disk errors, which allow the node to exit.
+/// Injects faults for the duration `lasts`. Returns true if they included disk errors, which allow
+/// the node to exit.
 async fn run_with_faults(world: &mut World, lasts: Duration) -> bool {
     let driver = world.sim.driver();
     let end = driver.now() + lasts;
@@ -111,8 +118,11 @@ async fn run_with_faults(world: &mut World, lasts: Duration) -> bool {
         }
         if swarm.full_disk && world.random.chance(20) {
             for disk in world.server.disks() {
-                let room =
-                    if world.random.chance(2) { world.random.below(LITTLE_ROOM) } else { u64::MAX / 2 };
+                let room = if world.random.chance(2) {
+                    world.random.below(LITTLE_ROOM)
+                } else {
+                    u64::MAX / 2
+                };
                 disk.set_capacity(disk.used() + room);
             }
             world.tell(format_args!("the disk's free space changes"));
@@ -148,7 +158,9 @@ async fn terminate(world: &mut World, termination: Termination, broken: bool) {
                         kill(world);
                     }
                 }
-                None if wait_for_stop(&driver, world).await && !broken => stopped(world, then_power_loss),
+                None if wait_for_stop(&driver, world).await && !broken => {
+                    stopped(world, then_power_loss)
+                }
                 None if then_power_loss => power_loss(world),
                 None => kill(world),
             }

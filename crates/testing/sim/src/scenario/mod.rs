@@ -26,7 +26,9 @@ use crate::workload::delete_records::delete_records;
 use crate::workload::groups;
 use crate::workload::last_read::read_all;
 use crate::workload::topics::{NewTopic, create};
-use crate::workload::{Stage, Switch, Topic, audit, consumer, moves, producer, retention, transactions};
+use crate::workload::{
+    Stage, Switch, Topic, audit, consumer, moves, producer, retention, transactions,
+};
 use stuck::Stuck;
 
 /// The first number assigned to the simulated producers that write to short-lived topics.
@@ -45,11 +47,14 @@ pub enum Planted {
     Nothing,
     /// Injected bug: syncs of partition files report success without making any data durable.
     SyncsLie,
-    /// Injected bug: records are treated as durable although they were acknowledged before being synced to disk.
+    /// Injected bug: records are treated as durable although they were acknowledged before being
+    /// synced to disk.
     MemoryTakenForDisk,
-    /// Injected bug: producers send no sequence numbers, although the checker treats them as idempotent.
+    /// Injected bug: producers send no sequence numbers, although the checker treats them as
+    /// idempotent.
     NoSequences,
-    /// Injected bug: disk syncs of committed consumer offsets report success but make nothing durable.
+    /// Injected bug: disk syncs of committed consumer offsets report success but make nothing
+    /// durable.
     OffsetsSyncsLie,
     /// Injected bug: the group leader assigns the same partition to two members.
     AssignsTwice,
@@ -113,9 +118,14 @@ impl World {
 pub fn run(seed: u64, planted: Planted) -> Report {
     run_with(seed, planted, |swarm| match planted {
         Planted::Nothing => swarm,
-        Planted::OffsetsSyncsLie | Planted::AssignsTwice => {
-            Swarm { kills: false, power_losses: true, stops: false, groups: 2, incarnations: 4, ..swarm }
-        }
+        Planted::OffsetsSyncsLie | Planted::AssignsTwice => Swarm {
+            kills: false,
+            power_losses: true,
+            stops: false,
+            groups: 2,
+            incarnations: 4,
+            ..swarm
+        },
         Planted::KeepsTooLittle | Planted::KeepsTooShortly => {
             Swarm { kills: true, shrinks: true, ..Swarm::none(2) }
         }
@@ -131,9 +141,13 @@ pub fn run(seed: u64, planted: Planted) -> Report {
 fn faults_for_bug(bug: PlantedBug) -> Swarm {
     let swarm = Swarm { transactions: true, ..Swarm::none(3) };
     match bug {
-        // Inject power losses, because only they lose a commit or abort decision that was acknowledged before it was synced.
-        PlantedBug::AnswersBeforeDecision => Swarm { power_losses: true, incarnations: 16, ..swarm },
-        // Crash often, because this bug shows only if a crash falls between a transaction's commit or abort decision and its markers.
+        // Inject power losses, because only they lose a commit or abort decision that was
+        // acknowledged before it was synced.
+        PlantedBug::AnswersBeforeDecision => {
+            Swarm { power_losses: true, incarnations: 16, ..swarm }
+        }
+        // Crash often, because this bug shows only if a crash falls between a transaction's commit
+        // or abort decision and its markers.
         PlantedBug::PreparedForgotten => {
             Swarm { kills: true, power_losses: true, steps: 3, incarnations: 16, ..swarm }
         }
@@ -148,7 +162,8 @@ pub fn run_with(seed: u64, planted: Planted, choose: impl FnOnce(Swarm) -> Swarm
     let mut reshaping = Random::new(seed ^ 0x5EED_0F5E_ED01);
     let rolled = Swarm::roll(&mut random).reshaping(&mut reshaping);
     let mut transacting = Random::new(seed ^ 0x5EED_0F5E_ED03);
-    let rolled = rolled.stepping(&mut Random::new(seed ^ 0x5EED_0F5E_ED02)).transacting(&mut transacting);
+    let rolled =
+        rolled.stepping(&mut Random::new(seed ^ 0x5EED_0F5E_ED02)).transacting(&mut transacting);
     let swarm = choose(rolled);
     let sim = Sim::with_config(
         seed,
@@ -173,7 +188,8 @@ pub fn run_with(seed: u64, planted: Planted, choose: impl FnOnce(Swarm) -> Swarm
     let clients = sim.add_node("clients", 1);
     let runtime = sim.start(clients, |_| async {});
     let history = Rc::new(RefCell::new(History::default()));
-    let client = Client { runtime, address: server.address(), routes: None, history: history.clone() };
+    let client =
+        Client { runtime, address: server.address(), routes: None, history: history.clone() };
     let world = World {
         sim: sim.clone(),
         server,
@@ -192,7 +208,8 @@ pub fn run_with(seed: u64, planted: Planted, choose: impl FnOnce(Swarm) -> Swarm
         let (node, clients) = (world.server.node(), world.clients);
         play(world).await;
         let trace = (sim.trace_hash(), sim.trace_events());
-        // Kill both simulated machines, because their tasks and the simulation reference each other and would otherwise leak.
+        // Kill both simulated machines, because their tasks and the simulation reference each other
+        // and would otherwise leak.
         sim.kill(node);
         sim.kill(clients);
         trace
@@ -238,7 +255,8 @@ async fn play(mut world: World) {
     switch.set(Stage::Over);
 }
 
-/// Lets the workloads finish without further faults, then reads everything before and after a clean restart.
+/// Lets the workloads finish without further faults, then reads everything before and after a clean
+/// restart.
 async fn rest(
     world: &mut World,
     switch: &Switch,
@@ -251,8 +269,11 @@ async fn rest(
     incarnation::begin(world, false);
     serving(world).await?;
     let ending = async {
-        // Wait until all topics exist, so that workloads that are still creating theirs also get time to run.
-        while kept.borrow().len() < topics_at_least || transacts != world.transactional.borrow().is_some() {
+        // Wait until all topics exist, so that workloads that are still creating theirs also get
+        // time to run.
+        while kept.borrow().len() < topics_at_least
+            || transacts != world.transactional.borrow().is_some()
+        {
             runtime.sleep(POLL_INTERVAL).await;
         }
         runtime.sleep(WORK).await;
@@ -329,7 +350,8 @@ fn start_workloads(
                 let by_time = world.planted == Planted::KeepsTooShortly;
                 faults::limit(&mut world.reshaping, &mut configs, by_time);
             }
-            // Use the default topic settings, so that the log has one segment and only the checkpoint records its start offset.
+            // Use the default topic settings, so that the log has one segment and only the
+            // checkpoint records its start offset.
             Planted::StartsSyncsLie => configs.clear(),
             _ if world.swarm.shrinks => {
                 faults::keep_less(&world.swarm, &mut world.reshaping, &mut configs);
@@ -345,8 +367,13 @@ fn start_workloads(
             .map(|number| producer_plan(world, index as u32 * 10 + number as u32))
             .collect();
         let consumer = consumer_plan(&mut world.random);
-        let steady =
-            LongLivedTopic { new, producers, consumer, reshapers: reshapers(world), planted: world.planted };
+        let steady = LongLivedTopic {
+            new,
+            producers,
+            consumer,
+            reshapers: reshapers(world),
+            planted: world.planted,
+        };
         let steady = steady.run(world.client.clone(), switch.clone(), kept.clone());
         workloads.push(runtime.spawn_local("steady", steady));
     }
@@ -354,14 +381,21 @@ fn start_workloads(
     for number in 0..world.swarm.groups {
         let plan = groups::Plan::roll(&mut world.random, number);
         let plan = groups::Plan { assigns_twice: world.planted == Planted::AssignsTwice, ..plan };
-        let group = groups::group(world.client.clone(), switch.clone(), plan, offsets.clone(), kept.clone());
+        let group = groups::group(
+            world.client.clone(),
+            switch.clone(),
+            plan,
+            offsets.clone(),
+            kept.clone(),
+        );
         workloads.push(runtime.spawn_local("group", group));
     }
     if let Some(plan) = &world.transactions {
         let mut plan = plan.clone();
         plan.internal_topics.extend(offsets);
         let written = world.transactional.clone();
-        let transacting = transactions::transactions(world.client.clone(), switch.clone(), plan, written);
+        let transacting =
+            transactions::transactions(world.client.clone(), switch.clone(), plan, written);
         workloads.push(runtime.spawn_local("transactions", transacting));
     }
     if world.random.chance(2) {
@@ -410,17 +444,21 @@ impl LongLivedTopic {
             let producer = producer::Producer::new(client.clone(), plan, switch.clone(), topics);
             tasks.push(runtime.spawn_local("producer", producer.run()));
         }
-        let consumer = consumer::Consumer::new(client.clone(), self.consumer, switch.clone(), topics);
+        let consumer =
+            consumer::Consumer::new(client.clone(), self.consumer, switch.clone(), topics);
         tasks.push(runtime.spawn_local("consumer", consumer.run()));
         // Send no DeleteRecords to a compact-only topic, which rejects it as in Apache Kafka.
-        let only_compacted = self.new.configs.get("cleanup.policy").is_some_and(|policy| policy == "compact");
+        let only_compacted =
+            self.new.configs.get("cleanup.policy").is_some_and(|policy| policy == "compact");
         if self.reshapers.deletes_records && !only_compacted {
             let deleting = delete_records(client.clone(), switch.clone(), topic.clone());
             tasks.push(runtime.spawn_local("deleter of records", deleting));
         }
         if self.reshapers.directories.len() > 1 {
-            let (directories, astray) = (self.reshapers.directories, self.planted == Planted::MovesElsewhere);
-            let moving = moves::move_about(client.clone(), switch, topic.clone(), directories, astray);
+            let (directories, astray) =
+                (self.reshapers.directories, self.planted == Planted::MovesElsewhere);
+            let moving =
+                moves::move_about(client.clone(), switch, topic.clone(), directories, astray);
             tasks.push(runtime.spawn_local("mover", moving));
         }
         for task in tasks {
@@ -429,7 +467,8 @@ impl LongLivedTopic {
     }
 }
 
-/// Injects a bug by making the invariant checker expect different topic settings from those that the topic really has.
+/// Injects a bug by making the invariant checker expect different topic settings from those that
+/// the topic really has.
 fn plant(planted: Planted, client: &Client, topic: &mut Topic) {
     let mut history = client.history.borrow_mut();
     let Some(history) = history.topics.get_mut(&topic.id) else { return };
@@ -441,7 +480,9 @@ fn plant(planted: Planted, client: &Client, topic: &mut Topic) {
         (Planted::KeepsTooLittle, Retention::Bytes(bytes)) => {
             history.retention = Retention::Bytes(bytes * 10);
         }
-        (Planted::KeepsTooShortly, Retention::Time(ms)) => history.retention = Retention::Time(ms * 10),
+        (Planted::KeepsTooShortly, Retention::Time(ms)) => {
+            history.retention = Retention::Time(ms * 10)
+        }
         (Planted::KeepsTooMuch, Retention::All) if !topic.compacted => {
             history.retention = Retention::Time(100)
         }

@@ -1,5 +1,5 @@
-//! A member of the share group. It accepts most records, releases or rejects some, and at times stalls past its locks or drops its
-//! connection.
+//! A member of the share group. It accepts most records, releases or rejects some, and at times
+//! stalls past its locks or drops its connection.
 
 use std::ops::Range;
 use std::rc::Rc;
@@ -11,7 +11,9 @@ use headwater_protocol::messages::share_acknowledge_request::{
     AcknowledgePartition, AcknowledgeTopic, AcknowledgementBatch, ShareAcknowledgeRequest,
 };
 use headwater_protocol::messages::share_acknowledge_response::ShareAcknowledgeResponse;
-use headwater_protocol::messages::share_fetch_request::{FetchPartition, FetchTopic, ShareFetchRequest};
+use headwater_protocol::messages::share_fetch_request::{
+    FetchPartition, FetchTopic, ShareFetchRequest,
+};
 use headwater_protocol::messages::share_fetch_response::{PartitionData, ShareFetchResponse};
 use headwater_protocol::messages::share_group_heartbeat_request::ShareGroupHeartbeatRequest;
 use headwater_protocol::messages::share_group_heartbeat_response::ShareGroupHeartbeatResponse;
@@ -36,7 +38,8 @@ const EXPECTED: [ErrorCode; 6] = [
 ];
 
 pub(super) async fn consume(workload: Rc<Workload>, number: u64) {
-    let (client, mut random) = (&workload.client, Random::new(workload.client.runtime.random_u64()));
+    let (client, mut random) =
+        (&workload.client, Random::new(workload.client.runtime.random_u64()));
     let (mut member_epoch, mut assigned) = (0, Vec::new());
     for session in 0.. {
         if workload.switch.stage() == Stage::Over {
@@ -45,13 +48,18 @@ pub(super) async fn consume(workload: Rc<Workload>, number: u64) {
         if let Ok(response) = heartbeat(&workload, format!("member-{number}"), member_epoch).await {
             member_epoch = if response.error_code == 0 { response.member_epoch } else { 0 };
             if let Some(assignment) = response.assignment {
-                assigned =
-                    assignment.topic_partitions.into_iter().flat_map(|topic| topic.partitions).collect();
+                assigned = assignment
+                    .topic_partitions
+                    .into_iter()
+                    .flat_map(|topic| topic.partitions)
+                    .collect();
             }
         }
         if !assigned.is_empty() {
-            // Use a new member id for each share session, so that the session does not inherit the previous one's record locks.
-            let (member, partition) = (format!("member-{number}-{session}"), random.pick(&assigned));
+            // Use a new member id for each share session, so that the session does not inherit the
+            // previous one's record locks.
+            let (member, partition) =
+                (format!("member-{number}-{session}"), random.pick(&assigned));
             if let Err(lost) = Session::run(&workload, member, partition, &mut random).await {
                 client.tell(format_args!("share consumer {number}, partition {partition}: {lost}"));
             }
@@ -79,14 +87,19 @@ async fn heartbeat(
 }
 
 /// Visits each record of some batches.
-pub(super) fn each_record(records: &Records, mut visit: impl FnMut(Record<'_>)) -> Result<(), Lost> {
+pub(super) fn each_record(
+    records: &Records,
+    mut visit: impl FnMut(Record<'_>),
+) -> Result<(), Lost> {
     let Records::Bytes(bytes) = records else { return Ok(()) };
     let (mut scratch, mut space) = (Scratch::default(), Vec::new());
     for batch in batches(bytes) {
-        let batch =
-            batch.and_then(|batch| batch.verify_crc().map(|()| batch)).map_err(|it| Lost(it.to_string()))?;
-        let records =
-            batch.records(&mut scratch, &mut space, usize::MAX).expect("a batch with a valid checksum");
+        let batch = batch
+            .and_then(|batch| batch.verify_crc().map(|()| batch))
+            .map_err(|it| Lost(it.to_string()))?;
+        let records = batch
+            .records(&mut scratch, &mut space, usize::MAX)
+            .expect("a batch with a valid checksum");
         records.for_each(|record| visit(record.expect("a batch with a valid checksum")));
     }
     Ok(())
@@ -109,8 +122,10 @@ impl<'a> Session<'a> {
         random: &mut Random,
     ) -> Result<(), Lost> {
         let mut connection = workload.client.connect().await?;
-        let leader =
-            workload.client.leader(workload.place(partition)).ok_or_else(|| Lost("no leader".to_owned()))?;
+        let leader = workload
+            .client
+            .leader(workload.place(partition))
+            .ok_or_else(|| Lost("no leader".to_owned()))?;
         connection.turn_to(Destination::Partition(TOPIC, workload.topic_id, partition)).await?;
         let mut session =
             Self { workload, connection, broker: leader.address, member, partition, next_epoch: 0 };
@@ -122,8 +137,11 @@ impl<'a> Session<'a> {
             if random.chance(25) {
                 return Ok(());
             }
-            let work =
-                if random.chance(40) { LOCK + LOCK / 4 } else { Duration::from_millis(random.below(60)) };
+            let work = if random.chance(40) {
+                LOCK + LOCK / 4
+            } else {
+                Duration::from_millis(random.below(60))
+            };
             workload.client.runtime.sleep(work).await;
             session.acknowledge(delivered, random).await?;
         }
@@ -139,8 +157,8 @@ impl<'a> Session<'a> {
         self.workload.true_epoch(self.broker, self.partition)
     }
 
-    /// Checks a response's error code. Any error ends the share session; one that is in neither `EXPECTED` nor `also` is also recorded as
-    /// unexpected.
+    /// Checks a response's error code. Any error ends the share session; one that is in neither
+    /// `EXPECTED` nor `also` is also recorded as unexpected.
     fn check(&self, api: &str, code: i16, also: &[ErrorCode]) -> Result<(), Lost> {
         let error = ErrorCode::from_code(code);
         if error == ErrorCode::None {
@@ -173,15 +191,22 @@ impl<'a> Session<'a> {
         let (requested, epoch) = (self.workload.now(), self.true_epoch());
         let response: ShareFetchResponse = self.connection.ask(2, &request).await?;
         self.check("ShareFetch", response.error_code, &[])?;
-        let data =
-            response.responses.into_iter().flat_map(|topic| topic.partitions).next().unwrap_or_default();
+        let data = response
+            .responses
+            .into_iter()
+            .flat_map(|topic| topic.partitions)
+            .next()
+            .unwrap_or_default();
         self.check("ShareFetch", data.error_code, &[])?;
         let mut deliveries =
             self.deliveries(&data, requested, epoch.filter(|_| epoch == self.true_epoch()))?;
         let mut history = self.workload.history.borrow_mut();
-        let acquired: i64 = data.acquired_records.iter().map(|it| it.last_offset - it.first_offset + 1).sum();
+        let acquired: i64 =
+            data.acquired_records.iter().map(|it| it.last_offset - it.first_offset + 1).sum();
         if acquired != deliveries.len() as i64 {
-            history.unexpected.push(format!("{:?} acquired, {deliveries:?} sent", data.acquired_records));
+            history
+                .unexpected
+                .push(format!("{:?} acquired, {deliveries:?} sent", data.acquired_records));
         }
         let first = history.deliveries.len();
         history.deliveries.append(&mut deliveries);
@@ -194,27 +219,37 @@ impl<'a> Session<'a> {
         requested: Duration,
         epoch: Option<i32>,
     ) -> Result<Vec<Delivery>, Lost> {
-        let (received, wall_ms) = (self.workload.now(), self.workload.client.runtime.wall_clock_ms());
+        let (received, wall_ms) =
+            (self.workload.now(), self.workload.client.runtime.wall_clock_ms());
         let mut deliveries = Vec::new();
         each_record(&data.records, |record| {
             let mut ranges = data.acquired_records.iter();
-            let range = ranges.find(|it| (it.first_offset..=it.last_offset).contains(&record.offset.0));
-            deliveries.extend(range.map(|range| Delivery {
-                record: (self.partition, record.offset.0),
-                key: record.key.unwrap_or_default().to_vec(),
-                due_in_ms:
-                    record.headers().find_map(|it| parse_deliver_at(it.value?)).map(|due| due - wall_ms),
-                count: range.delivery_count,
-                epoch,
-                requested,
-                received,
-                acknowledgement: None,
+            let range =
+                ranges.find(|it| (it.first_offset..=it.last_offset).contains(&record.offset.0));
+            deliveries.extend(range.map(|range| {
+                Delivery {
+                    record: (self.partition, record.offset.0),
+                    key: record.key.unwrap_or_default().to_vec(),
+                    due_in_ms: record
+                        .headers()
+                        .find_map(|it| parse_deliver_at(it.value?))
+                        .map(|due| due - wall_ms),
+                    count: range.delivery_count,
+                    epoch,
+                    requested,
+                    received,
+                    acknowledgement: None,
+                }
             }));
         })?;
         Ok(deliveries)
     }
 
-    async fn acknowledge(&mut self, delivered: Range<usize>, random: &mut Random) -> Result<(), Lost> {
+    async fn acknowledge(
+        &mut self,
+        delivered: Range<usize>,
+        random: &mut Random,
+    ) -> Result<(), Lost> {
         let (sent, mut acknowledgement_batches) = (self.workload.now(), Vec::new());
         for delivery in &mut self.workload.history.borrow_mut().deliveries[delivered.clone()] {
             let kind = match random.below(10) {
@@ -242,16 +277,23 @@ impl<'a> Session<'a> {
         };
         let response: ShareAcknowledgeResponse = self.connection.ask(2, &request).await?;
         self.check("ShareAcknowledge", response.error_code, &[])?;
-        let (code, now, epoch) =
-            (response.responses[0].partitions[0].error_code, self.workload.now(), self.true_epoch());
+        let (code, now, epoch) = (
+            response.responses[0].partitions[0].error_code,
+            self.workload.now(),
+            self.true_epoch(),
+        );
         for delivery in &mut self.workload.history.borrow_mut().deliveries[delivered] {
             let is_same_epoch = epoch.is_some() && epoch == delivery.epoch;
             let acknowledgement = delivery.acknowledgement.as_mut().expect("it was just sent");
             acknowledgement.confirmed = (code == 0).then_some(now);
-            acknowledgement.lock_was_valid = is_same_epoch && now < delivery.requested + LOCK - LOCK / 10;
+            acknowledgement.lock_was_valid =
+                is_same_epoch && now < delivery.requested + LOCK - LOCK / 10;
         }
-        let also =
-            [ErrorCode::InvalidRecordState, ErrorCode::InvalidRequest, ErrorCode::CoordinatorNotAvailable];
+        let also = [
+            ErrorCode::InvalidRecordState,
+            ErrorCode::InvalidRequest,
+            ErrorCode::CoordinatorNotAvailable,
+        ];
         self.check("ShareAcknowledge", code, &also)
     }
 }

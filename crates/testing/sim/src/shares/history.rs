@@ -13,10 +13,12 @@ pub(super) type RecordId = (i32, i64);
 pub(super) struct Delivery {
     pub record: RecordId,
     pub key: Vec<u8>,
-    /// The scheduled delivery time in the record's header minus the time at which the consumer received it; negative if it was overdue.
+    /// The scheduled delivery time in the record's header minus the time at which the consumer
+    /// received it; negative if it was overdue.
     pub due_in_ms: Option<i64>,
     pub count: i16,
-    /// The broker's leader epoch, if it was the same when the fetch was sent and when its response arrived.
+    /// The broker's leader epoch, if it was the same when the fetch was sent and when its response
+    /// arrived.
     pub epoch: Option<i32>,
     pub requested: Duration,
     pub received: Duration,
@@ -29,8 +31,8 @@ pub(super) struct Acknowledgement {
     pub sent: Duration,
     /// When the broker confirmed this acknowledgement; `None` if it has not.
     pub confirmed: Option<Duration>,
-    /// Whether the share session, the leader epoch and the acquisition lock all stayed valid until the broker received the
-    /// acknowledgement.
+    /// Whether the share session, the leader epoch and the acquisition lock all stayed valid until
+    /// the broker received the acknowledgement.
     pub lock_was_valid: bool,
 }
 
@@ -40,7 +42,8 @@ pub(super) struct ShareHistory {
     pub deliveries: Vec<Delivery>,
     /// By partition, the offset below which records may have been deleted.
     pub deleted_before: BTreeMap<i32, i64>,
-    /// Descriptions of the responses received in this simulation that a correct broker would never send.
+    /// Descriptions of the responses received in this simulation that a correct broker would never
+    /// send.
     pub unexpected: Vec<String>,
     /// The share group's state at the end of the simulation, recorded once the group has no lag.
     pub end: Option<End>,

@@ -1,7 +1,7 @@
 //! A share group under cluster faults: its clients, their history and its invariants.
 //!
-//! [`cluster::run_shares`](crate::cluster::run_shares) runs the share group simulation. Each seed enables a random subset of Headwater's
-//! share group extensions.
+//! [`cluster::run_shares`](crate::cluster::run_shares) runs the share group simulation. Each seed
+//! enables a random subset of Headwater's share group extensions.
 
 mod consumer;
 mod history;
@@ -26,10 +26,12 @@ use history::ShareHistory;
 const GROUP: &str = "workers";
 const TOPIC: &str = "jobs";
 const DEAD_LETTER_TOPIC: &str = "dlq.jobs";
-/// How long a consumer holds the lock on an acquired record (`group.share.record.lock.duration.ms`).
+/// How long a consumer holds the lock on an acquired record
+/// (`group.share.record.lock.duration.ms`).
 const LOCK: Duration = Duration::from_millis(1_500);
 
-/// The parameters of a simulated share group workload: the group's settings, and the numbers of partitions and consumers.
+/// The parameters of a simulated share group workload: the group's settings, and the numbers of
+/// partitions and consumers.
 #[derive(Clone, Debug)]
 pub struct SharePlan {
     /// The partition count of the topic that the simulated share group consumes.
@@ -38,15 +40,18 @@ pub struct SharePlan {
     pub consumers: u64,
     /// The maximum number of deliveries of a record (`share.delivery.count.limit`).
     pub delivery_limit: u64,
-    /// The initial delay before a released record is redelivered (`headwater.share.retry.backoff.ms`).
+    /// The initial delay before a released record is redelivered
+    /// (`headwater.share.retry.backoff.ms`).
     pub backoff_ms: u64,
     /// Whether records with the same key are delivered in order (`headwater.share.ordering=key`).
     pub order_by_key: bool,
-    /// Whether a record header can schedule the record's delivery time (`headwater.share.deliver.at.enable`).
+    /// Whether a record header can schedule the record's delivery time
+    /// (`headwater.share.deliver.at.enable`).
     pub deliver_at: bool,
     /// The group has a dead-letter topic.
     pub dead_letters: bool,
-    /// Whether to send one DeleteRecords request per partition, even if its records are not yet consumed.
+    /// Whether to send one DeleteRecords request per partition, even if its records are not yet
+    /// consumed.
     pub deletes_records: bool,
     /// `share.auto.offset.reset` is `latest`, the default, and not `earliest`.
     pub starts_at_latest: bool,
@@ -85,7 +90,8 @@ impl SharePlan {
             ("share.coordinator.write.timeout.ms", 700),
             ("offsets.topic.num.partitions", 1),
         ];
-        let settings = numbers.into_iter().map(|(name, value)| (name.to_owned(), value.to_string()));
+        let settings =
+            numbers.into_iter().map(|(name, value)| (name.to_owned(), value.to_string()));
         settings.chain([("headwater.acks.all".to_owned(), "disk".to_owned())]).collect()
     }
 }
@@ -106,8 +112,8 @@ impl Workload {
         Duration::from_nanos(self.client.runtime.now().0)
     }
 
-    /// A broker's leader epoch for a partition. Clients cannot see it; the invariants need it to distinguish a stale leader's
-    /// deliveries from its successor's.
+    /// A broker's leader epoch for a partition. Clients cannot see it; the invariants need it to
+    /// distinguish a stale leader's deliveries from its successor's.
     fn true_epoch(&self, broker: std::net::SocketAddr, partition: i32) -> Option<i32> {
         let broker = self.servers.iter().find(|server| server.address() == broker)?.broker()?;
         Some(broker.partition_by_id(self.topic_id, partition).ok()?.leader_epoch().0)
@@ -141,7 +147,12 @@ impl ShareClients {
             switch: switch.clone(),
             history: Rc::clone(&history),
         };
-        Self { plan, switch, history, task: client.runtime.spawn_local("share group", setup::run(workload)) }
+        Self {
+            plan,
+            switch,
+            history,
+            task: client.runtime.spawn_local("share group", setup::run(workload)),
+        }
     }
 
     /// Whether any record has been delivered to a share consumer in this simulation run.
@@ -163,8 +174,8 @@ impl ShareClients {
         self.history.borrow().deliveries.len() as u64
     }
 
-    /// Checks the share group invariants against the history so far, and returns the violations. Delivery times are checked only if the
-    /// brokers' wall clocks have not jumped.
+    /// Checks the share group invariants against the history so far, and returns the violations.
+    /// Delivery times are checked only if the brokers' wall clocks have not jumped.
     pub(crate) fn violations(&self, has_true_clocks: bool) -> Vec<Violation> {
         invariants::check(&self.plan, &self.history.borrow(), has_true_clocks)
     }

@@ -1,4 +1,5 @@
-//! Runs the share group workload: creates its settings and topics, starts producers and consumers, and reads the final state.
+//! Runs the share group workload: creates its settings and topics, starts producers and consumers,
+//! and reads the final state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -10,12 +11,14 @@ use headwater_protocol::Records;
 use headwater_protocol::messages::{
     delete_records_request as delete, delete_records_response::DeleteRecordsResponse,
     describe_share_group_offsets_request as offsets,
-    describe_share_group_offsets_response::DescribeShareGroupOffsetsResponse, fetch_request as fetch,
-    fetch_response::FetchResponse, find_coordinator_request::FindCoordinatorRequest,
-    find_coordinator_response::FindCoordinatorResponse, incremental_alter_configs_request as configs,
-    incremental_alter_configs_response::IncrementalAlterConfigsResponse, list_offsets_request as list,
-    list_offsets_response::ListOffsetsResponse, produce_request as produce,
-    produce_response::ProduceResponse,
+    describe_share_group_offsets_response::DescribeShareGroupOffsetsResponse,
+    fetch_request as fetch, fetch_response::FetchResponse,
+    find_coordinator_request::FindCoordinatorRequest,
+    find_coordinator_response::FindCoordinatorResponse,
+    incremental_alter_configs_request as configs,
+    incremental_alter_configs_response::IncrementalAlterConfigsResponse,
+    list_offsets_request as list, list_offsets_response::ListOffsetsResponse,
+    produce_request as produce, produce_response::ProduceResponse,
 };
 use headwater_records::{BatchBuilder, BatchOptions, Header};
 use headwater_runtime::Random;
@@ -30,13 +33,15 @@ use crate::workload::topics::{NewTopic, create, grow};
 use crate::workload::{Stage, Topic};
 
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
-/// The maximum number of acknowledged batches per partition, so that the consumers eventually catch up.
+/// The maximum number of acknowledged batches per partition, so that the consumers eventually catch
+/// up.
 const MAX_BATCHES: u64 = 80;
 const KEYS: u64 = 12;
 const MAX_DELAY_MS: u64 = 5_000;
 
 pub(super) async fn run(mut workload: Workload) {
-    // Configure the share group before creating its topics, so that any broker that knows the topics also has the settings.
+    // Configure the share group before creating its topics, so that any broker that knows the
+    // topics also has the settings.
     retry(&workload.client, async || configure(&workload).await).await;
     let dead_letter_topic = create_topic(&workload, DEAD_LETTER_TOPIC, 1).await.id;
     let mut topic = create_topic(&workload, TOPIC, workload.plan.partitions).await;
@@ -60,7 +65,8 @@ pub(super) async fn run(mut workload: Workload) {
     }
     let mut end_offsets = BTreeMap::new();
     for partition in 0..partitions {
-        end_offsets.insert(partition, retry(client, async || end_offset(client, partition).await).await);
+        end_offsets
+            .insert(partition, retry(client, async || end_offset(client, partition).await).await);
     }
     retry(client, async || has_no_lag(&workload, partitions).await).await;
     workload.switch.set(Stage::Over);
@@ -68,7 +74,8 @@ pub(super) async fn run(mut workload: Workload) {
     workload.history.borrow_mut().end = Some(End { end_offsets, dead_letters });
 }
 
-/// Adds `plan.added_partitions` partitions to the topic at a random time after the first delivery. Returns the topic's partition count.
+/// Adds `plan.added_partitions` partitions to the topic at a random time after the first delivery.
+/// Returns the topic's partition count.
 async fn add_partitions(workload: &Workload, topic: &mut Topic) -> i32 {
     let Workload { client, plan, switch, .. } = workload;
     while !workload.has_begun() && switch.stage() == Stage::Running {
@@ -99,7 +106,10 @@ fn succeeded(api: &str, code: i16) -> Result<(), Lost> {
 
 async fn configure(Workload { client, plan, .. }: &Workload) -> Result<(), Lost> {
     let settings = [
-        ("share.auto.offset.reset", if plan.starts_at_latest { "latest" } else { "earliest" }.to_owned()),
+        (
+            "share.auto.offset.reset",
+            if plan.starts_at_latest { "latest" } else { "earliest" }.to_owned(),
+        ),
         ("share.delivery.count.limit", plan.delivery_limit.to_string()),
         ("headwater.share.retry.backoff.ms", plan.backoff_ms.to_string()),
         ("headwater.share.ordering", if plan.order_by_key { "key" } else { "none" }.to_owned()),
@@ -120,7 +130,8 @@ async fn configure(Workload { client, plan, .. }: &Workload) -> Result<(), Lost>
         resource_name: GROUP.to_owned(),
         configs: settings.map(set).into(),
     };
-    let request = configs::IncrementalAlterConfigsRequest { resources: vec![resource], validate_only: false };
+    let request =
+        configs::IncrementalAlterConfigsRequest { resources: vec![resource], validate_only: false };
     let response: IncrementalAlterConfigsResponse = client.ask(1, &request).await?;
     succeeded("IncrementalAlterConfigs", response.responses[0].error_code)
 }
@@ -132,25 +143,29 @@ async fn create_topic(workload: &Workload, name: &str, partitions: i32) -> Topic
         ("segment.ms", "700"),
         ("errors.deadletterqueue.group.enable", "true"),
     ];
-    let configs = configs.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+    let configs =
+        configs.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
     let topic = NewTopic { name: name.to_owned(), partitions, configs };
     create(&workload.client, &workload.switch, &topic).await.expect("the workload is not over")
 }
 
 /// Sends FindCoordinator for the group, which creates `__consumer_offsets`.
 async fn find_coordinator(client: &Client) -> Result<(), Lost> {
-    let request = FindCoordinatorRequest { coordinator_keys: vec![GROUP.to_owned()], ..Default::default() };
+    let request =
+        FindCoordinatorRequest { coordinator_keys: vec![GROUP.to_owned()], ..Default::default() };
     let response: FindCoordinatorResponse = client.ask(4, &request).await?;
     succeeded("FindCoordinator", response.coordinators[0].error_code)
 }
 
-/// Produces batches to one partition. Failed batches are not retried, because the invariants check every offset in the log, acknowledged
-/// or not.
+/// Produces batches to one partition. Failed batches are not retried, because the invariants check
+/// every offset in the log, acknowledged or not.
 async fn produce(workload: Rc<Workload>, partition: i32) {
-    let (client, mut random) = (&workload.client, Random::new(workload.client.runtime.random_u64()));
-    let (delete_at, mut batches) = (workload.plan.deletes_records.then(|| random.between(5, 30)), 0);
-    // With `share.auto.offset.reset=latest`, keep producing until the first delivery, because the group gets only records written after
-    // its first fetch.
+    let (client, mut random) =
+        (&workload.client, Random::new(workload.client.runtime.random_u64()));
+    let (delete_at, mut batches) =
+        (workload.plan.deletes_records.then(|| random.between(5, 30)), 0);
+    // With `share.auto.offset.reset=latest`, keep producing until the first delivery, because the
+    // group gets only records written after its first fetch.
     let awaits_group = || workload.plan.starts_at_latest && !workload.has_begun();
     while batches == 0
         || ((batches < MAX_BATCHES || awaits_group()) && workload.switch.stage() == Stage::Running)
@@ -162,10 +177,15 @@ async fn produce(workload: Rc<Workload>, partition: i32) {
             topic_id: workload.topic_id,
             partition_data,
         }];
-        let request =
-            produce::ProduceRequest { transactional_id: None, acks: -1, timeout_ms: 1_000, topic_data };
+        let request = produce::ProduceRequest {
+            transactional_id: None,
+            acks: -1,
+            timeout_ms: 1_000,
+            topic_data,
+        };
         let response: Result<ProduceResponse, Lost> = client.ask(13, &request).await;
-        let result = response.as_ref().ok().map(|response| &response.responses[0].partition_responses[0]);
+        let result =
+            response.as_ref().ok().map(|response| &response.responses[0].partition_responses[0]);
         if let Some(result) = result.filter(|result| result.error_code == 0) {
             batches += 1;
             if delete_at == Some(batches) {
@@ -179,9 +199,11 @@ async fn produce(workload: Rc<Workload>, partition: i32) {
 fn batch(now_ms: i64, random: &mut Random) -> Vec<u8> {
     let mut builder = BatchBuilder::new(BatchOptions::default());
     for _ in 0..random.between(1, 5) {
-        let due = random.chance(10).then(|| (now_ms + random.below(MAX_DELAY_MS) as i64).to_string());
-        let header =
-            due.as_ref().map(|due| Header { key: DELIVER_AT_HEADER.as_bytes(), value: Some(due.as_bytes()) });
+        let due =
+            random.chance(10).then(|| (now_ms + random.below(MAX_DELAY_MS) as i64).to_string());
+        let header = due
+            .as_ref()
+            .map(|due| Header { key: DELIVER_AT_HEADER.as_bytes(), value: Some(due.as_bytes()) });
         builder.append(now_ms, Some(&[random.below(KEYS) as u8]), Some(b"job"), header.as_slice());
     }
     builder.build()
@@ -191,7 +213,8 @@ async fn delete_records(workload: &Workload, partition_index: i32, offset: i64) 
     workload.history.borrow_mut().deleted_before.insert(partition_index, offset);
     let partitions = vec![delete::DeleteRecordsPartition { partition_index, offset }];
     let topics = vec![delete::DeleteRecordsTopic { name: TOPIC.to_owned(), partitions }];
-    // Ignore the DeleteRecords result: the invariants allow the records to be either deleted or kept.
+    // Ignore the DeleteRecords result: the invariants allow the records to be either deleted or
+    // kept.
     let _: Result<DeleteRecordsResponse, Lost> =
         workload.client.ask(2, &delete::DeleteRecordsRequest { topics, timeout_ms: 1_000 }).await;
 }
@@ -199,8 +222,10 @@ async fn delete_records(workload: &Workload, partition_index: i32, offset: i64) 
 async fn has_no_lag(workload: &Workload, partition_count: i32) -> Result<(), Lost> {
     let mut connection = workload.client.connect().await?;
     connection.turn_to(Destination::Group(GROUP)).await?;
-    let groups =
-        vec![offsets::DescribeShareGroupOffsetsRequestGroup { group_id: GROUP.to_owned(), topics: None }];
+    let groups = vec![offsets::DescribeShareGroupOffsetsRequestGroup {
+        group_id: GROUP.to_owned(),
+        topics: None,
+    }];
     let response: DescribeShareGroupOffsetsResponse =
         connection.ask(1, &offsets::DescribeShareGroupOffsetsRequest { groups }).await?;
     let partitions =
@@ -222,8 +247,11 @@ async fn end_offset(client: &Client, partition_index: i32) -> Result<i64, Lost> 
 async fn dead_letters(client: &Client, topic_id: Uuid) -> Result<BTreeSet<RecordId>, Lost> {
     let (mut letters, mut fetch_offset) = (BTreeSet::new(), 0);
     loop {
-        let partitions =
-            vec![fetch::FetchPartition { fetch_offset, partition_max_bytes: 1 << 20, ..Default::default() }];
+        let partitions = vec![fetch::FetchPartition {
+            fetch_offset,
+            partition_max_bytes: 1 << 20,
+            ..Default::default()
+        }];
         let topics = vec![fetch::FetchTopic { topic_id, partitions, ..Default::default() }];
         let response: FetchResponse =
             client.ask(13, &fetch::FetchRequest { topics, ..Default::default() }).await?;

@@ -27,9 +27,11 @@ pub async fn audit(client: &Client) -> Result<(), Lost> {
     let found: BTreeMap<Uuid, &MetadataResponseTopic> =
         answer.topics.iter().map(|topic| (topic.topic_id, topic)).collect();
     for (id, topic) in &expected {
-        // Reload the topic's expected state, because its deletion or more partitions may have been requested during the Metadata request.
+        // Reload the topic's expected state, because its deletion or more partitions may have been
+        // requested during the Metadata request.
         let now = history.topics.get(id).unwrap_or(topic);
-        let topic = &TopicHistory { deleting: now.deleting, growing_to: now.growing_to, ..topic.clone() };
+        let topic =
+            &TopicHistory { deleting: now.deleting, growing_to: now.growing_to, ..topic.clone() };
         if let Some(what) = compare(topic, found.get(id).copied()) {
             history
                 .metadata_faults
@@ -54,8 +56,10 @@ fn compare(expected: &TopicHistory, found: Option<&MetadataResponseTopic>) -> Op
             Some(format!("is called {:?} now", found.name))
         }
         Some(found) => {
-            let (count, from, to) = (found.partitions.len() as i32, expected.partitions, expected.growing_to);
-            (!(from..=to).contains(&count)).then(|| format!("{count} partitions instead of {from} to {to}"))
+            let (count, from, to) =
+                (found.partitions.len() as i32, expected.partitions, expected.growing_to);
+            (!(from..=to).contains(&count))
+                .then(|| format!("{count} partitions instead of {from} to {to}"))
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Short-lived topics: created, written to, deleted, recreated under the same name, and given more partitions.
+//! Short-lived topics: created, written to, deleted, recreated under the same name, and given more
+//! partitions.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -15,18 +16,27 @@ use crate::client::Client;
 /// The number of topic names that the workload uses.
 const ROUNDS: u32 = 6;
 
-/// Repeatedly creates, fills, deletes and expands topics, for `ROUNDS` rounds or until the workload is stopped. Topics that still exist
-/// are added to `kept`.
-pub async fn churn(client: Client, switch: Switch, first_producer: u32, kept: Rc<RefCell<Vec<Topic>>>) {
+/// Repeatedly creates, fills, deletes and expands topics, for `ROUNDS` rounds or until the workload
+/// is stopped. Topics that still exist are added to `kept`.
+pub async fn churn(
+    client: Client,
+    switch: Switch,
+    first_producer: u32,
+    kept: Rc<RefCell<Vec<Topic>>>,
+) {
     let mut random = Random::new(client.runtime.random_u64());
     let mut producer = first_producer;
     for round in 0..ROUNDS {
         if switch.stage() != Stage::Running {
             return;
         }
-        let configs = BTreeMap::from([("file.delete.delay.ms".to_owned(), random.below(100).to_string())]);
-        let new =
-            NewTopic { name: format!("passing{round}"), partitions: 1 + random.below(3) as i32, configs };
+        let configs =
+            BTreeMap::from([("file.delete.delay.ms".to_owned(), random.below(100).to_string())]);
+        let new = NewTopic {
+            name: format!("passing{round}"),
+            partitions: 1 + random.below(3) as i32,
+            configs,
+        };
         let Some(mut topic) = create(&client, &switch, &new).await else { return };
         while random.chance(2) {
             fill(&client, producer, &topic).await;

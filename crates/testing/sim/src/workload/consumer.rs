@@ -71,22 +71,25 @@ impl Consumer {
         let random = Random::new(client.runtime.random_u64());
         let places = |topic: &Topic| {
             let (topic, partitions) = (topic.clone(), topic.partitions);
-            (0..partitions)
-                .map(move |partition| (topic.clone(), PartitionId { topic: topic.id, partition }, 0))
+            (0..partitions).map(move |partition| {
+                (topic.clone(), PartitionId { topic: topic.id, partition }, 0)
+            })
         };
         let partitions = topics.iter().flat_map(places).collect();
         let fetch_session = FetchSession::new(plan.session);
         Self { client, plan, switch, random, partitions, fetch_session }
     }
 
-    /// Restricts the consumer to one partition of each topic, because in a cluster the partitions have different leaders.
+    /// Restricts the consumer to one partition of each topic, because in a cluster the partitions
+    /// have different leaders.
     #[must_use]
     pub fn only(mut self, partition: i32) -> Self {
         self.partitions.retain(|(_, place, _)| place.partition == partition);
         self
     }
 
-    /// Consumes records, reconnecting after errors, until the simulation tells its clients to finish.
+    /// Consumes records, reconnecting after errors, until the simulation tells its clients to
+    /// finish.
     pub async fn run(mut self) {
         while self.switch.stage() == Stage::Running {
             if self.session().await.is_err() {
@@ -97,7 +100,8 @@ impl Consumer {
 
     async fn session(&mut self) -> Result<(), Lost> {
         let mut connection = self.client.connect().await?;
-        // Start a new fetch session, because it is unknown whether the broker processed the previous connection's last request.
+        // Start a new fetch session, because it is unknown whether the broker processed the
+        // previous connection's last request.
         self.fetch_session.reset();
         while self.switch.stage() == Stage::Running {
             self.client.pause(self.plan.think).await;
@@ -150,7 +154,8 @@ impl Consumer {
         FetchRequest { session_id, session_epoch, ..fetch_request(&self.plan, topics) }
     }
 
-    /// Processes a Fetch response. If it had any error, returns the partitions whose positions were out of range.
+    /// Processes a Fetch response. If it had any error, returns the partitions whose positions were
+    /// out of range.
     fn take(&mut self, incarnation: usize, answer: &FetchResponse) -> Option<Vec<usize>> {
         let mut lost = Vec::new();
         let mut good = match self.fetch_session.answered(answer.error_code, answer.session_id) {
@@ -163,30 +168,33 @@ impl Consumer {
         };
         for response in &answer.responses {
             for data in &response.partitions {
-                let entry = self.partitions.iter_mut().enumerate().find(|(_, (topic, place, _))| {
-                    let same = if self.plan.version >= TOPIC_IDS_FROM {
-                        topic.id == response.topic_id
-                    } else {
-                        topic.name == response.topic
-                    };
-                    same && place.partition == data.partition_index
-                });
+                let entry =
+                    self.partitions.iter_mut().enumerate().find(|(_, (topic, place, _))| {
+                        let same = if self.plan.version >= TOPIC_IDS_FROM {
+                            topic.id == response.topic_id
+                        } else {
+                            topic.name == response.topic
+                        };
+                        same && place.partition == data.partition_index
+                    });
                 match entry {
                     Some((index, (_, place, position))) => {
                         let taken = take(&self.client, incarnation, *place, position, data);
                         good &= taken == FetchOutcome::Consumed;
                         lost.extend((taken == FetchOutcome::OutOfRange).then_some(index));
                     }
-                    None => {
-                        note(&self.client, "Fetch returned a partition that was not requested".to_owned())
-                    }
+                    None => note(
+                        &self.client,
+                        "Fetch returned a partition that was not requested".to_owned(),
+                    ),
                 }
             }
         }
         (!good).then_some(lost)
     }
 
-    /// Records a ListOffsets(latest) result, which must cover every record acknowledged before the request.
+    /// Records a ListOffsets(latest) result, which must cover every record acknowledged before the
+    /// request.
     async fn ask_latest(&mut self, connection: &mut Connection) -> Result<(), Lost> {
         let index = self.random.below(self.partitions.len() as u64) as usize;
         let (topic, place, _) = self.partitions[index].clone();
@@ -195,7 +203,11 @@ impl Consumer {
             (history.incarnation(), acknowledged_end(&history, place))
         };
         if let Some(end) = list_offsets(&self.client, connection, &topic, place, LATEST).await? {
-            self.client.history.borrow_mut().partition(place).latest.push((incarnation, floor, end));
+            self.client.history.borrow_mut().partition(place).latest.push((
+                incarnation,
+                floor,
+                end,
+            ));
         }
         Ok(())
     }
@@ -223,8 +235,14 @@ pub fn fetch_request(plan: &Plan, topics: Vec<FetchTopic>) -> FetchRequest {
         session_id: 0,
         session_epoch: -1,
         topics: match plan.version >= TOPIC_IDS_FROM {
-            true => topics.into_iter().map(|topic| FetchTopic { topic: String::new(), ..topic }).collect(),
-            false => topics.into_iter().map(|topic| FetchTopic { topic_id: Uuid::ZERO, ..topic }).collect(),
+            true => topics
+                .into_iter()
+                .map(|topic| FetchTopic { topic: String::new(), ..topic })
+                .collect(),
+            false => topics
+                .into_iter()
+                .map(|topic| FetchTopic { topic_id: Uuid::ZERO, ..topic })
+                .collect(),
         },
         ..FetchRequest::default()
     }
@@ -290,9 +308,9 @@ pub fn take(
             history.unexplained.extend(fault);
             if history.tiered && !history.is_compacted(place) {
                 let skip = seen.iter().zip(*position..).find(|(record, due)| record.offset != *due);
-                history.skips.extend(
-                    skip.map(|(it, due)| format!("{place}: got offset {} instead of {due}", it.offset)),
-                );
+                history.skips.extend(skip.map(|(it, due)| {
+                    format!("{place}: got offset {} instead of {due}", it.offset)
+                }));
             }
             *position = next.max(*position);
             let partition = history.partition(place);
@@ -302,7 +320,9 @@ pub fn take(
         }
         Err(_) if has_damaged_replica => FetchOutcome::Retry,
         Err(why) => {
-            history.unexplained.push(format!("Fetch from offset {position} returned invalid batches: {why}"));
+            history
+                .unexplained
+                .push(format!("Fetch from offset {position} returned invalid batches: {why}"));
             FetchOutcome::Retry
         }
     }

@@ -20,21 +20,30 @@ const ALL: i64 = -1;
 /// Longest pause between two deletions.
 const PAUSE: Duration = Duration::from_millis(60);
 
-/// Sends DeleteRecords requests for random partitions of `topic` at random intervals, until the workload is stopped.
+/// Sends DeleteRecords requests for random partitions of `topic` at random intervals, until the
+/// workload is stopped.
 pub async fn delete_records(client: Client, switch: Switch, topic: Topic) {
     let mut random = Random::new(client.runtime.random_u64());
     while switch.stage() == Stage::Running {
         client.pause(PAUSE).await;
         let partition = random.below(topic.partitions as u64) as i32;
         let place = PartitionId { topic: topic.id, partition };
-        // Ignore a lost response. The deletion may still take effect, so `once` records it in the history before sending it.
+        // Ignore a lost response. The deletion may still take effect, so `once` records it in the
+        // history before sending it.
         let _ = once(&client, &topic, place, &mut random).await;
     }
 }
 
-async fn once(client: &Client, topic: &Topic, place: PartitionId, random: &mut Random) -> Result<(), Lost> {
+async fn once(
+    client: &Client,
+    topic: &Topic,
+    place: PartitionId,
+    random: &mut Random,
+) -> Result<(), Lost> {
     let mut connection = client.connect().await?;
-    let Some(end) = list_offsets(client, &mut connection, topic, place, LATEST).await? else { return Ok(()) };
+    let Some(end) = list_offsets(client, &mut connection, topic, place, LATEST).await? else {
+        return Ok(());
+    };
     let offset = match random.below(10) {
         0 => ALL,
         1 => end + 1 + random.below(1_000) as i64,

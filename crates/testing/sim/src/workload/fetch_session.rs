@@ -1,4 +1,5 @@
-//! The client side of an incremental fetch session (KIP-227): requests list only the partitions that changed.
+//! The client side of an incremental fetch session (KIP-227): requests list only the partitions
+//! that changed.
 
 use std::collections::BTreeMap;
 
@@ -48,14 +49,17 @@ impl FetchSession {
     pub fn answered(&mut self, error_code: i16, session_id: i32) -> Result<bool, ErrorCode> {
         match ErrorCode::from_code(error_code) {
             ErrorCode::None if self.epoch == NO_SESSION => Ok(true),
-            // Continue without a fetch session if the broker created none, as when its session cache is full.
+            // Continue without a fetch session if the broker created none, as when its session
+            // cache is full.
             ErrorCode::None if session_id == 0 && self.epoch == 0 => Ok(true),
             ErrorCode::None => {
                 self.id = session_id;
                 self.epoch = self.epoch.checked_add(1).unwrap_or(1);
                 Ok(true)
             }
-            ErrorCode::FetchSessionIdNotFound | ErrorCode::InvalidFetchSessionEpoch if self.epoch > 0 => {
+            ErrorCode::FetchSessionIdNotFound | ErrorCode::InvalidFetchSessionEpoch
+                if self.epoch > 0 =>
+            {
                 self.reset();
                 Ok(false)
             }

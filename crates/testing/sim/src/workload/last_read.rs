@@ -8,7 +8,9 @@ use headwater_protocol::messages::fetch_response::{FetchResponse, PartitionData}
 use headwater_records::batches;
 
 use super::Topic;
-use super::consumer::{EARLIEST, FetchOutcome, LATEST, Plan, fetch_request, list_offsets, reset, take};
+use super::consumer::{
+    EARLIEST, FetchOutcome, LATEST, Plan, fetch_request, list_offsets, reset, take,
+};
 use crate::client::{Client, Connection, Lost};
 use crate::history::{ConsumedRecord, LastRead, PartitionId};
 
@@ -94,9 +96,13 @@ async fn read_from(
             partition_max_bytes: 1 << 20,
             ..FetchPartition::default()
         };
-        let topics =
-            vec![FetchTopic { topic: topic.name.clone(), topic_id: topic.id, partitions: vec![partition] }];
-        let answer: FetchResponse = connection.ask(plan.version, &fetch_request(&plan, topics)).await?;
+        let topics = vec![FetchTopic {
+            topic: topic.name.clone(),
+            topic_id: topic.id,
+            partitions: vec![partition],
+        }];
+        let answer: FetchResponse =
+            connection.ask(plan.version, &fetch_request(&plan, topics)).await?;
         let data = answer.responses.iter().flat_map(|topic| &topic.partitions).next();
         if let Some(data) = data {
             if take(client, incarnation, place, &mut position, data) == FetchOutcome::OutOfRange {
@@ -111,7 +117,8 @@ async fn read_from(
     Ok(LastRead { start, end, records, by_time, bytes, at_ms })
 }
 
-/// Returns the total size in bytes of the complete record batches in one partition of a Fetch response.
+/// Returns the total size in bytes of the complete record batches in one partition of a Fetch
+/// response.
 fn whole_batches(data: &PartitionData) -> u64 {
     let Records::Bytes(bytes) = &data.records else { return 0 };
     batches(bytes).map_while(Result::ok).map(|batch| batch.header().size() as u64).sum()
@@ -125,11 +132,15 @@ async fn ask_times(
     place: PartitionId,
     records: &[ConsumedRecord],
 ) -> Result<Vec<(i64, i64)>, Lost> {
-    let Some(latest) = records.iter().map(|record| record.timestamp).max() else { return Ok(Vec::new()) };
+    let Some(latest) = records.iter().map(|record| record.timestamp).max() else {
+        return Ok(Vec::new());
+    };
     let mut timestamps = vec![latest, latest + 1];
     for _ in 0..TIMES {
         let chosen = client.runtime.random_u64() % records.len() as u64;
-        timestamps.push(records[chosen as usize].timestamp + (client.runtime.random_u64() % 3) as i64 - 1);
+        timestamps.push(
+            records[chosen as usize].timestamp + (client.runtime.random_u64() % 3) as i64 - 1,
+        );
     }
     let mut by_time = Vec::new();
     for timestamp in timestamps {

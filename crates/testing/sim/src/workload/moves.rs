@@ -1,4 +1,5 @@
-//! Moves partitions between log directories (AlterReplicaLogDirs) under load, and records their final locations.
+//! Moves partitions between log directories (AlterReplicaLogDirs) under load, and records their
+//! final locations.
 
 use std::time::Duration;
 
@@ -16,12 +17,13 @@ use super::{Stage, Switch, Topic};
 use crate::client::{Client, Lost};
 use crate::history::{Move, PartitionId};
 
-/// The maximum pause between two of the workload's requests to move a partition to another log directory.
+/// The maximum pause between two of the workload's requests to move a partition to another log
+/// directory.
 const PAUSE: Duration = Duration::from_millis(80);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Moves random partitions between log directories at random intervals, until the workload is stopped. `astray` injects a bug: moves go
-/// to the wrong directory.
+/// Moves random partitions between log directories at random intervals, until the workload is
+/// stopped. `astray` injects a bug: moves go to the wrong directory.
 pub async fn move_about(
     client: Client,
     switch: Switch,
@@ -36,7 +38,8 @@ pub async fn move_about(
         let place = PartitionId { topic: topic.id, partition };
         let chosen = random.below(directories.len() as u64) as usize;
         let path = directories[(chosen + usize::from(astray)) % directories.len()].clone();
-        // Ignore a lost AlterReplicaLogDirs response; the history then treats the partition's log directory as unknown.
+        // Ignore a lost AlterReplicaLogDirs response; the history then treats the partition's log
+        // directory as unknown.
         let _ = once(&client, &topic, place, &directories[chosen], path).await;
     }
 }
@@ -52,10 +55,13 @@ async fn once(
     let incarnation = client.history.borrow().incarnation();
     let moved = Move { incarnation, directory: directory.to_owned(), taken: false };
     client.history.borrow_mut().partition(place).moved = Some(moved.clone());
-    let topics =
-        vec![AlterReplicaLogDirTopic { name: topic.name.clone(), partitions: vec![place.partition] }];
+    let topics = vec![AlterReplicaLogDirTopic {
+        name: topic.name.clone(),
+        partitions: vec![place.partition],
+    }];
     let dirs = vec![AlterReplicaLogDir { path, topics }];
-    let answer: AlterReplicaLogDirsResponse = connection.ask(2, &AlterReplicaLogDirsRequest { dirs }).await?;
+    let answer: AlterReplicaLogDirsResponse =
+        connection.ask(2, &AlterReplicaLogDirsRequest { dirs }).await?;
     let Some(found) = answer.results.first().and_then(|topic| topic.partitions.first()) else {
         return Err(Lost("an empty response".to_owned()));
     };
@@ -67,7 +73,8 @@ async fn once(
             history.counts.moves += 1;
             history.partition(place).moved = Some(Move { taken: true, ..moved });
         }
-        // Tolerate REPLICA_NOT_AVAILABLE: the replica's log does not exist yet, or no longer exists.
+        // Tolerate REPLICA_NOT_AVAILABLE: the replica's log does not exist yet, or no longer
+        // exists.
         ErrorCode::ReplicaNotAvailable => {}
         code if is_passing(code) => {}
         code => {
@@ -98,7 +105,9 @@ pub async fn look(client: &Client, topics: &[Topic]) -> Result<(), Lost> {
         for partition in 0..topic.partitions {
             let lies = answer.results.iter().filter(|directory| {
                 let of_topic = directory.topics.iter().filter(|found| found.name == topic.name);
-                of_topic.flat_map(|found| &found.partitions).any(|found| found.partition_index == partition)
+                of_topic
+                    .flat_map(|found| &found.partitions)
+                    .any(|found| found.partition_index == partition)
             });
             let lies = lies.map(|directory| directory.log_dir.clone()).collect();
             history.partition(PartitionId { topic: topic.id, partition }).lies = lies;

@@ -1,7 +1,8 @@
 //! A producer that retries indefinitely: idempotent with acks=all, or non-idempotent with acks=1.
 //!
-//! The simulated producer keeps up to five requests in flight, each with batches for one or more partitions. It resends unacknowledged
-//! batches in order and with the same sequences, across reconnects and node restarts.
+//! The simulated producer keeps up to five requests in flight, each with batches for one or more
+//! partitions. It resends unacknowledged batches in order and with the same sequences, across
+//! reconnects and node restarts.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -10,7 +11,9 @@ use headwater_base::ErrorCode;
 use headwater_protocol::Records;
 use headwater_protocol::messages::init_producer_id_request::InitProducerIdRequest;
 use headwater_protocol::messages::init_producer_id_response::InitProducerIdResponse;
-use headwater_protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use headwater_protocol::messages::produce_request::{
+    PartitionProduceData, ProduceRequest, TopicProduceData,
+};
 use headwater_protocol::messages::produce_response::{PartitionProduceResponse, ProduceResponse};
 use headwater_runtime::Random;
 
@@ -63,8 +66,9 @@ impl Producer {
     /// A producer for all partitions of these topics.
     #[must_use]
     pub fn new(client: Client, plan: Plan, switch: Switch, topics: &[Topic]) -> Self {
-        let queues =
-            topics.iter().flat_map(|topic| (0..topic.partitions).map(|index| Queue::new(topic, index)));
+        let queues = topics
+            .iter()
+            .flat_map(|topic| (0..topic.partitions).map(|index| Queue::new(topic, index)));
         let random = Random::new(client.runtime.random_u64());
         let identity = (!plan.idempotent || plan.without_sequences).then_some(Identity::NONE);
         let queues = queues.collect();
@@ -78,7 +82,8 @@ impl Producer {
         self
     }
 
-    /// Produces records until the simulation tells its clients to stop and all records are acknowledged.
+    /// Produces records until the simulation tells its clients to stop and all records are
+    /// acknowledged.
     pub async fn run(mut self) {
         while self.switch.stage() != Stage::Over {
             match self.session().await {
@@ -91,7 +96,8 @@ impl Producer {
         }
     }
 
-    /// Opens a connection, resends the unacknowledged batches, and keeps producing until the workload ends or the connection is lost.
+    /// Opens a connection, resends the unacknowledged batches, and keeps producing until the
+    /// workload ends or the connection is lost.
     async fn session(&mut self) -> Result<(), Lost> {
         let mut connection = self.client.connect().await?;
         self.under_way.clear();
@@ -121,7 +127,8 @@ impl Producer {
                 continue;
             }
             let answer: ProduceResponse = connection.receive().await?;
-            let (incarnation, parts) = self.under_way.pop_front().expect("one entry for each request");
+            let (incarnation, parts) =
+                self.under_way.pop_front().expect("one entry for each request");
             if !self.settle(incarnation, &parts, &answer)? {
                 self.client.pause(RETRY_PAUSE).await;
             }
@@ -129,12 +136,14 @@ impl Producer {
     }
 
     async fn ask_identity(&mut self, connection: &mut Connection) -> Result<Identity, Lost> {
-        let request = InitProducerIdRequest { transactional_id: None, ..InitProducerIdRequest::default() };
+        let request =
+            InitProducerIdRequest { transactional_id: None, ..InitProducerIdRequest::default() };
         let answer: InitProducerIdResponse = connection.ask(4, &request).await?;
         match ErrorCode::from_code(answer.error_code) {
-            ErrorCode::None => {
-                Ok(Identity { producer_id: answer.producer_id, producer_epoch: answer.producer_epoch })
-            }
+            ErrorCode::None => Ok(Identity {
+                producer_id: answer.producer_id,
+                producer_epoch: answer.producer_epoch,
+            }),
             code if is_passing(code) => Err(Lost(code.name().to_owned())),
             code => {
                 let what = format!("InitProducerId returned {}", code.name());
@@ -145,7 +154,11 @@ impl Producer {
     }
 
     /// Sends the next request, if there is anything to send.
-    async fn send(&mut self, connection: &mut Connection, identity: Identity) -> Result<bool, Lost> {
+    async fn send(
+        &mut self,
+        connection: &mut Connection,
+        identity: Identity,
+    ) -> Result<bool, Lost> {
         if self.plan.think > Duration::ZERO {
             self.client.pause(self.plan.think).await;
         }
@@ -159,7 +172,8 @@ impl Producer {
         for step in 0..self.queues.len() {
             let index = (start + step) % self.queues.len();
             let queue = &mut self.queues[index];
-            // Without idempotence, keep at most one batch per partition in flight, to preserve the order.
+            // Without idempotence, keep at most one batch per partition in flight, to preserve the
+            // order.
             if parts.len() == most || (!self.plan.idempotent && queue.sent > 0) {
                 continue;
             }
@@ -175,7 +189,8 @@ impl Producer {
             return Ok(false);
         }
         let acks = if self.plan.idempotent { -1 } else { 1 };
-        let request = ProduceRequest { transactional_id: None, acks, timeout_ms: 1_500, topic_data: topics };
+        let request =
+            ProduceRequest { transactional_id: None, acks, timeout_ms: 1_500, topic_data: topics };
         let incarnation = self.client.history.borrow().incarnation();
         self.under_way.push_back((incarnation, parts));
         connection.send(self.plan.version, &request).await?;
@@ -199,7 +214,8 @@ impl Producer {
             for number in queue.next_number..queue.next_number + count {
                 let id = RecordId { producer: self.plan.number, number };
                 let timestamp = now_ms - self.random.below(200) as i64;
-                let make = if queue.topic.compacted { UnsentRecord::keyed } else { UnsentRecord::random };
+                let make =
+                    if queue.topic.compacted { UnsentRecord::keyed } else { UnsentRecord::random };
                 let draft = make(queue.place, id, timestamp, &mut self.random);
                 let sent = Sent {
                     checksum: draft.checksum(),
@@ -216,7 +232,8 @@ impl Producer {
         }
     }
 
-    /// Applies a Produce response to the simulated producer's per-partition batch queues. Returns false if a batch must be resent.
+    /// Applies a Produce response to the simulated producer's per-partition batch queues. Returns
+    /// false if a batch must be resent.
     fn settle(
         &mut self,
         incarnation: usize,
@@ -227,13 +244,18 @@ impl Producer {
         for &(index, first) in parts {
             let queue = &self.queues[index];
             let Some(found) = find(answer, queue, self.plan.version) else {
-                let what = format!("no response for {} {}", queue.topic.name, queue.place.partition);
+                let what =
+                    format!("no response for {} {}", queue.topic.name, queue.place.partition);
                 self.client.history.borrow_mut().unexplained.push(what);
                 return Err(Lost("the response lacks a partition".to_owned()));
             };
             match ErrorCode::from_code(found.error_code) {
-                ErrorCode::None => self.acknowledge(incarnation, index, first, Some(found.base_offset)),
-                ErrorCode::DuplicateSequenceNumber => self.acknowledge(incarnation, index, first, None),
+                ErrorCode::None => {
+                    self.acknowledge(incarnation, index, first, Some(found.base_offset))
+                }
+                ErrorCode::DuplicateSequenceNumber => {
+                    self.acknowledge(incarnation, index, first, None)
+                }
                 code => {
                     all = false;
                     failed = self.refused(incarnation, index, first, code).or(failed);
@@ -244,7 +266,13 @@ impl Producer {
         failed.map_or(Ok(all), Err)
     }
 
-    fn acknowledge(&mut self, incarnation: usize, index: usize, first: u64, base_offset: Option<i64>) {
+    fn acknowledge(
+        &mut self,
+        incarnation: usize,
+        index: usize,
+        first: u64,
+        base_offset: Option<i64>,
+    ) {
         let on_disk = self.plan.idempotent && self.queues[index].topic.on_disk;
         let queue = &mut self.queues[index];
         let Some(batch) = queue.acknowledged(first) else { return };
@@ -252,7 +280,8 @@ impl Producer {
         history.counts.acknowledged += batch.drafts.len() as u64;
         let partition = history.partition(queue.place);
         if let Some(base) = base_offset.filter(|_| on_disk) {
-            partition.acknowledged_end = partition.acknowledged_end.max(base + batch.drafts.len() as i64);
+            partition.acknowledged_end =
+                partition.acknowledged_end.max(base + batch.drafts.len() as i64);
         }
         for (delta, number) in (first..).take(batch.drafts.len()).enumerate() {
             let offset = base_offset.map(|base| base + delta as i64);
@@ -264,7 +293,13 @@ impl Producer {
     }
 
     /// Handles a rejected batch. Returns an error if the connection must be abandoned.
-    fn refused(&mut self, incarnation: usize, index: usize, first: u64, code: ErrorCode) -> Option<Lost> {
+    fn refused(
+        &mut self,
+        incarnation: usize,
+        index: usize,
+        first: u64,
+        code: ErrorCode,
+    ) -> Option<Lost> {
         let queue = &mut self.queues[index];
         let is_first = queue.batches.front().is_some_and(|batch| batch.first == first);
         self.client.tell(format_args!(
@@ -276,7 +311,8 @@ impl Producer {
         ));
         let was_rewinding = std::mem::replace(&mut queue.rewinding, true);
         if !self.plan.idempotent {
-            // Allow duplicates of the failed batch: it may have been appended, and will be resent without idempotence.
+            // Allow duplicates of the failed batch: it may have been appended, and will be resent
+            // without idempotence.
             mark_repeated(&self.client, queue, self.plan.number, 1);
         }
         match code {
@@ -293,7 +329,8 @@ impl Producer {
                 self.forget_identity();
                 Some(Lost("a new producer id or epoch is needed".to_owned()))
             }
-            // Resend the batch: its sequence number is out of order only because an earlier batch failed.
+            // Resend the batch: its sequence number is out of order only because an earlier batch
+            // failed.
             ErrorCode::OutOfOrderSequenceNumber => None,
             code if is_passing(code) => None,
             code => {
@@ -304,8 +341,8 @@ impl Producer {
         }
     }
 
-    /// Drops the producer id after the broker has lost its state. Unacknowledged batches are resent under a new id, so they may be
-    /// duplicated.
+    /// Drops the producer id after the broker has lost its state. Unacknowledged batches are resent
+    /// under a new id, so they may be duplicated.
     fn forget_identity(&mut self) {
         self.identity = None;
         for queue in &mut self.queues {
@@ -314,10 +351,12 @@ impl Producer {
         }
     }
 
-    /// Prepares each partition with a failed batch to resend from its first unacknowledged batch, once it has no request in flight.
+    /// Prepares each partition with a failed batch to resend from its first unacknowledged batch,
+    /// once it has no request in flight.
     fn start_over(&mut self) {
         for index in 0..self.queues.len() {
-            let waits = self.under_way.iter().any(|(_, parts)| parts.iter().any(|part| part.0 == index));
+            let waits =
+                self.under_way.iter().any(|(_, parts)| parts.iter().any(|part| part.0 == index));
             if self.queues[index].rewinding && !waits {
                 self.queues[index].rewind();
             }
@@ -336,7 +375,8 @@ fn mark_repeated(client: &Client, queue: &Queue, producer: u32, count: usize) {
 }
 
 fn add(topics: &mut Vec<TopicProduceData>, queue: &Queue, bytes: Vec<u8>) {
-    let data = PartitionProduceData { index: queue.place.partition, records: Records::Bytes(bytes) };
+    let data =
+        PartitionProduceData { index: queue.place.partition, records: Records::Bytes(bytes) };
     match topics.iter_mut().find(|topic| topic.topic_id == queue.topic.id) {
         Some(topic) => topic.partition_data.push(data),
         None => topics.push(TopicProduceData {

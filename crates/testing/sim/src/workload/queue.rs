@@ -1,5 +1,5 @@
-//! One producer's batches for one partition, as Kafka's own client keeps them: in order, sent again in order, never
-//! dropped before they are acknowledged.
+//! One producer's batches for one partition, as Kafka's own client keeps them: in order, sent again
+//! in order, never dropped before they are acknowledged.
 
 use std::collections::VecDeque;
 
@@ -12,7 +12,8 @@ use crate::history::PartitionId;
 /// A batch that is not acknowledged.
 #[derive(Clone, Debug)]
 pub struct Batch {
-    /// The serial number that the workload's producer gave the batch's first record. It also identifies the batch.
+    /// The serial number that the workload's producer gave the batch's first record. It also
+    /// identifies the batch.
     pub first: u64,
     /// The batch's records.
     pub drafts: Vec<UnsentRecord>,
@@ -37,10 +38,11 @@ pub struct Queue {
     next_sequence: i32,
     /// The number of the first record in the newest acknowledged batch.
     newest_acknowledged: u64,
-    /// Whether the partition has state for this producer. Until it does, the broker accepts any sequence number, so only one batch may be
-    /// in flight.
+    /// Whether the partition has state for this producer. Until it does, the broker accepts any
+    /// sequence number, so only one batch may be in flight.
     pub known: bool,
-    /// A batch failed: sending pauses until all in-flight batches have a response, then restarts from the first.
+    /// A batch failed: sending pauses until all in-flight batches have a response, then restarts
+    /// from the first.
     pub rewinding: bool,
 }
 
@@ -88,13 +90,14 @@ impl Queue {
         self.sent = self.sent.saturating_sub(1);
         self.newest_acknowledged = self.newest_acknowledged.max(first);
         let batch = self.batches.remove(at);
-        // Limit sending to one in-flight batch while an earlier batch awaits a retry. Otherwise later batches could evict it from the
-        // broker's producer state.
+        // Limit sending to one in-flight batch while an earlier batch awaits a retry. Otherwise
+        // later batches could evict it from the broker's producer state.
         self.known = self.batches.front().is_none_or(|next| next.first > self.newest_acknowledged);
         batch
     }
 
-    /// Marks all queued batches as unsent, so that they are resent in order, for example on a new connection.
+    /// Marks all queued batches as unsent, so that they are resent in order, for example on a new
+    /// connection.
     pub fn rewind(&mut self) {
         self.sent = 0;
         self.rewinding = false;

@@ -21,7 +21,8 @@ const REPLICAS: usize = 3;
 pub async fn reassign(client: Client, switch: Switch, brokers: Vec<i32>) {
     let mut random = Random::new(client.runtime.random_u64());
     while switch.stage() == Stage::Running {
-        // Ignore the result, because no record may be lost whether or not the reassignment or election succeeds.
+        // Ignore the result, because no record may be lost whether or not the reassignment or
+        // election succeeds.
         let _ = once(&client, brokers.clone(), &mut random).await;
         client.pause(PAUSE).await;
     }
@@ -34,8 +35,9 @@ async fn once(client: &Client, mut brokers: Vec<i32>, random: &mut Random) -> Re
         return Ok(());
     }
     let topic = random.pick(&topics);
-    let replicas =
-        (0..REPLICAS).map(|_| brokers.swap_remove(random.below(brokers.len() as u64) as usize)).collect();
+    let replicas = (0..REPLICAS)
+        .map(|_| brokers.swap_remove(random.below(brokers.len() as u64) as usize))
+        .collect();
     let partition = ReassignablePartition {
         partition_index: random.below(topic.partitions as u64) as i32,
         replicas: (!random.chance(6)).then_some(replicas),
@@ -47,10 +49,12 @@ async fn once(client: &Client, mut brokers: Vec<i32>, random: &mut Random) -> Re
         topics: vec![ReassignableTopic { name: topic.name, partitions: vec![partition] }],
     };
     let answer: AlterPartitionReassignmentsResponse = client.ask(1, &request).await?;
-    let taken = answer.responses.iter().flat_map(|topic| &topic.partitions).filter(|it| it.error_code == 0);
+    let taken =
+        answer.responses.iter().flat_map(|topic| &topic.partitions).filter(|it| it.error_code == 0);
     client.history.borrow_mut().counts.reassignments += taken.count() as u64;
     if random.chance(2) {
-        let preferred = ElectLeadersRequest { election_type: 0, topic_partitions: None, timeout_ms: 1_000 };
+        let preferred =
+            ElectLeadersRequest { election_type: 0, topic_partitions: None, timeout_ms: 1_000 };
         let _: ElectLeadersResponse = client.ask(2, &preferred).await?;
     }
     Ok(())

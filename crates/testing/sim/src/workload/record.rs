@@ -1,9 +1,10 @@
-//! Generates the simulation's records. Each encodes its topic id, partition, producer and serial number, so that readers can identify it.
+//! Generates the simulation's records. Each encodes its topic id, partition, producer and serial
+//! number, so that readers can identify it.
 
 use headwater_base::{Offset, ProducerEpoch, ProducerId, Uuid};
 use headwater_records::{
-    BatchBuilder, BatchError, BatchOptions, BatchView, Codec, Compression, Header, RecordsError, Scratch,
-    batches, crc32c,
+    BatchBuilder, BatchError, BatchOptions, BatchView, Codec, Compression, Header, RecordsError,
+    Scratch, batches, crc32c,
 };
 use headwater_runtime::Random;
 
@@ -20,11 +21,13 @@ const MAX_BATCH: usize = 16 << 20;
 pub struct UnsentRecord {
     /// The test record's key; `None` for a null key.
     pub key: Option<Vec<u8>>,
-    /// The record's value: its encoded identity and padding. For a tombstone (`None`), a header holds the identity.
+    /// The record's value: its encoded identity and padding. For a tombstone (`None`), a header
+    /// holds the identity.
     pub value: Option<Vec<u8>>,
     /// The encoded topic id, partition, producer and record number.
     pub identity: Vec<u8>,
-    /// Whether the test record gets an extra record header, besides the one that identifies a tombstone.
+    /// Whether the test record gets an extra record header, besides the one that identifies a
+    /// tombstone.
     pub header: bool,
     /// The record's timestamp, in milliseconds.
     pub timestamp: i64,
@@ -65,7 +68,8 @@ impl UnsentRecord {
         checksum(self.key.as_deref(), self.value.as_deref())
     }
 
-    /// Returns the CRC of the record's key, which the simulation's history stores instead of the key itself.
+    /// Returns the CRC of the record's key, which the simulation's history stores instead of the
+    /// key itself.
     #[must_use]
     pub fn key_checksum(&self) -> Option<u32> {
         self.key.as_deref().map(crc32c)
@@ -102,7 +106,12 @@ impl Identity {
 
 /// Encodes a record batch as a producer would send it.
 #[must_use]
-pub fn encode(drafts: &[UnsentRecord], identity: Identity, base_sequence: i32, codec: Codec) -> Vec<u8> {
+pub fn encode(
+    drafts: &[UnsentRecord],
+    identity: Identity,
+    base_sequence: i32,
+    codec: Codec,
+) -> Vec<u8> {
     build(drafts, identity, base_sequence, codec, false)
 }
 
@@ -161,8 +170,8 @@ pub enum CorruptBatch {
     Records { offset: Offset, cause: RecordsError },
 }
 
-/// Decodes fetched batches, of which the last may be truncated. Also returns the offset after the last batch, which after compaction
-/// need not follow the last record.
+/// Decodes fetched batches, of which the last may be truncated. Also returns the offset after the
+/// last batch, which after compaction need not follow the last record.
 ///
 /// # Errors
 /// If a batch is corrupt.
@@ -193,7 +202,9 @@ pub fn decode_chosen(
             Err(BatchError::Truncated { .. }) => break,
             Err(error) => return Err(CorruptBatch::Header(error)),
         };
-        batch.verify_crc().map_err(|cause| CorruptBatch::Checksum { offset: batch.base_offset, cause })?;
+        batch
+            .verify_crc()
+            .map_err(|cause| CorruptBatch::Checksum { offset: batch.base_offset, cause })?;
         if choose(&batch) {
             records(&batch, place, incarnation, &mut scratch, &mut space, &mut seen)
                 .map_err(|cause| CorruptBatch::Records { offset: batch.base_offset, cause })?;
@@ -233,8 +244,12 @@ fn identity(value: &[u8], place: PartitionId) -> Option<RecordId> {
     let (partition, rest) = rest.split_first_chunk::<4>()?;
     let (producer, rest) = rest.split_first_chunk::<4>()?;
     let (number, _) = rest.split_first_chunk::<8>()?;
-    let found =
-        PartitionId { topic: Uuid(u128::from_be_bytes(*topic)), partition: i32::from_be_bytes(*partition) };
-    (found == place)
-        .then(|| RecordId { producer: u32::from_be_bytes(*producer), number: u64::from_be_bytes(*number) })
+    let found = PartitionId {
+        topic: Uuid(u128::from_be_bytes(*topic)),
+        partition: i32::from_be_bytes(*partition),
+    };
+    (found == place).then(|| RecordId {
+        producer: u32::from_be_bytes(*producer),
+        number: u64::from_be_bytes(*number),
+    })
 }

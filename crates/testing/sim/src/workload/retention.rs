@@ -15,7 +15,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The maximum segment size of topics with size-based retention.
 pub const SEGMENT_BYTES: u64 = 60_000;
 
-/// Waits for retention after writes have stopped. Logs that still exceed their size limit at the timeout are recorded in the history.
+/// Waits for retention after writes have stopped. Logs that still exceed their size limit at the
+/// timeout are recorded in the history.
 ///
 /// # Errors
 /// [`Lost`] if the node does not respond.
@@ -35,7 +36,8 @@ pub async fn settle(client: &Client, topics: &[Topic]) -> Result<(), Lost> {
 }
 
 async fn too_large(client: &Client, topics: &[Topic]) -> Result<Vec<String>, Lost> {
-    let answer: DescribeLogDirsResponse = client.ask(4, &DescribeLogDirsRequest { topics: None }).await?;
+    let answer: DescribeLogDirsResponse =
+        client.ask(4, &DescribeLogDirsRequest { topics: None }).await?;
     let history = client.history.borrow();
     let mut hoarded = Vec::new();
     for found in answer.results.iter().flat_map(|directory| &directory.topics) {
@@ -44,13 +46,16 @@ async fn too_large(client: &Client, topics: &[Topic]) -> Result<Vec<String>, Los
             let place = PartitionId { topic: topic.id, partition: partition.partition_index };
             let most = match history.retention(place) {
                 Retention::All => continue,
-                // Allow one segment above `retention.bytes`, because retention does not delete an excess that is smaller than the oldest
-                // segment.
+                // Allow one segment above `retention.bytes`, because retention does not delete an
+                // excess that is smaller than the oldest segment.
                 Retention::Bytes(bytes) => bytes + SEGMENT_BYTES,
                 Retention::Time(_) => 0,
             };
             if partition.partition_size as u64 > most {
-                hoarded.push(format!("{place} has {} bytes, {most} are allowed", partition.partition_size));
+                hoarded.push(format!(
+                    "{place} has {} bytes, {most} are allowed",
+                    partition.partition_size
+                ));
             }
         }
     }

@@ -99,19 +99,26 @@ async fn try_create(client: &Client, new: &NewTopic) -> Result<Option<Uuid>, Los
             replication_factor: -1,
             assignments: Vec::new(),
             configs: configs
-                .map(|(name, value)| CreatableTopicConfig { name: name.clone(), value: Some(value.clone()) })
+                .map(|(name, value)| CreatableTopicConfig {
+                    name: name.clone(),
+                    value: Some(value.clone()),
+                })
                 .collect(),
         }],
         timeout_ms: 2_000,
         validate_only: false,
     };
     let answer: CreateTopicsResponse = client.ask(7, &request).await?;
-    let Some(result) = answer.topics.first() else { return Err(Lost("an empty response".to_owned())) };
+    let Some(result) = answer.topics.first() else {
+        return Err(Lost("an empty response".to_owned()));
+    };
     match ErrorCode::from_code(result.error_code) {
         ErrorCode::None => Ok(Some(result.topic_id)),
-        // Look up the existing topic's id: an earlier CreateTopics request succeeded, but its response was lost.
+        // Look up the existing topic's id: an earlier CreateTopics request succeeded, but its
+        // response was lost.
         ErrorCode::TopicAlreadyExists => id_of(client, &new.name).await,
-        // Retry INVALID_REPLICATION_FACTOR, which occurs while the only broker is fenced during shutdown.
+        // Retry INVALID_REPLICATION_FACTOR, which occurs while the only broker is fenced during
+        // shutdown.
         ErrorCode::InvalidReplicationFactor => Ok(None),
         code if is_passing(code) => Ok(None),
         code => {
@@ -131,8 +138,10 @@ async fn id_of(client: &Client, name: &str) -> Result<Option<Uuid>, Lost> {
         ..MetadataRequest::default()
     };
     let answer: MetadataResponse = client.ask(12, &request).await?;
-    let id = answer.topics.first().filter(|topic| topic.error_code == 0).map(|topic| topic.topic_id);
-    // Ignore the id of a deleted topic with the same name, which a broker with stale metadata may return.
+    let id =
+        answer.topics.first().filter(|topic| topic.error_code == 0).map(|topic| topic.topic_id);
+    // Ignore the id of a deleted topic with the same name, which a broker with stale metadata may
+    // return.
     Ok(id.filter(|id| client.history.borrow().topics.get(id).is_none_or(|topic| !topic.deleted)))
 }
 
@@ -159,19 +168,25 @@ pub async fn grow(client: &Client, switch: &Switch, topic: &mut Topic, count: i3
 
 async fn try_grow(client: &Client, topic: &Topic, count: i32) -> Result<bool, Lost> {
     let more = CreatePartitionsTopic { name: topic.name.clone(), count, assignments: None };
-    let request = CreatePartitionsRequest { topics: vec![more], timeout_ms: 2_000, validate_only: false };
+    let request =
+        CreatePartitionsRequest { topics: vec![more], timeout_ms: 2_000, validate_only: false };
     let answer: CreatePartitionsResponse = client.ask(3, &request).await?;
-    let Some(result) = answer.results.first() else { return Err(Lost("an empty response".to_owned())) };
+    let Some(result) = answer.results.first() else {
+        return Err(Lost("an empty response".to_owned()));
+    };
     let there = format!("Topic already has {count} partition(s).");
     match ErrorCode::from_code(result.error_code) {
         ErrorCode::None => Ok(true),
-        // Treat this error as success: an earlier CreatePartitions request succeeded, but its response was lost.
+        // Treat this error as success: an earlier CreatePartitions request succeeded, but its
+        // response was lost.
         ErrorCode::InvalidPartitions if result.error_message.as_ref() == Some(&there) => Ok(true),
-        // Retry INVALID_REPLICATION_FACTOR, which occurs while the only broker is fenced during shutdown.
+        // Retry INVALID_REPLICATION_FACTOR, which occurs while the only broker is fenced during
+        // shutdown.
         ErrorCode::InvalidReplicationFactor => Ok(false),
         code if is_passing(code) && code != ErrorCode::UnknownTopicOrPartition => Ok(false),
         code => {
-            let what = format!("CreatePartitions returned {} {:?}", code.name(), result.error_message);
+            let what =
+                format!("CreatePartitions returned {} {:?}", code.name(), result.error_message);
             client.history.borrow_mut().unexplained.push(what);
             Ok(false)
         }
@@ -200,14 +215,21 @@ pub async fn delete(client: &Client, switch: &Switch, topic: &Topic) -> bool {
 
 async fn try_delete(client: &Client, topic: &Topic) -> Result<bool, Lost> {
     let state = DeleteTopicState { name: None, topic_id: topic.id };
-    let request = DeleteTopicsRequest { topics: vec![state], timeout_ms: 2_000, ..Default::default() };
+    let request =
+        DeleteTopicsRequest { topics: vec![state], timeout_ms: 2_000, ..Default::default() };
     let answer: DeleteTopicsResponse = client.ask(6, &request).await?;
-    let Some(result) = answer.responses.first() else { return Err(Lost("an empty response".to_owned())) };
+    let Some(result) = answer.responses.first() else {
+        return Err(Lost("an empty response".to_owned()));
+    };
     match ErrorCode::from_code(result.error_code) {
         ErrorCode::None | ErrorCode::UnknownTopicId => Ok(true),
         code if is_passing(code) => Ok(false),
         code => {
-            client.history.borrow_mut().unexplained.push(format!("DeleteTopics returned {}", code.name()));
+            client
+                .history
+                .borrow_mut()
+                .unexplained
+                .push(format!("DeleteTopics returned {}", code.name()));
             Ok(false)
         }
     }

@@ -1,4 +1,5 @@
-//! Tests how records that are lost on all replicas are reported, and how an operator accepts their loss with `accept-loss`.
+//! Tests how records that are lost on all replicas are reported, and how an operator accepts their
+//! loss with `accept-loss`.
 
 use std::time::Duration;
 
@@ -19,14 +20,18 @@ impl Observer for NoOutput {
     fn progress(&mut self, _: &str, _: u64, _: u64) {}
 }
 
-/// Accepts the loss of the topic's unreadable records, and asserts that `offsets` offsets were lost.
+/// Accepts the loss of the topic's unreadable records, and asserts that `offsets` offsets were
+/// lost.
 fn accept(cluster: &Cluster, offsets: i64) {
     let runtime = cluster.three.clients.clone();
     cluster.administer(async move |admin| {
         let refusal = loss::check_copyable(admin, &|_| true).await.unwrap_err().to_string();
         assert!(refusal.contains("accept-loss many"), "{refusal}");
         let accepted = loss::accept(&runtime, admin, TOPIC, &[], &mut NoOutput).await.unwrap();
-        assert_eq!(accepted.iter().map(|it| it.offsets.end - it.offsets.start).sum::<i64>(), offsets);
+        assert_eq!(
+            accepted.iter().map(|it| it.offsets.end - it.offsets.start).sum::<i64>(),
+            offsets
+        );
         loss::check_copyable(admin, &|_| true).await.unwrap();
     });
 }
@@ -41,7 +46,8 @@ fn reassign(cluster: &Cluster, replicas: Vec<i32>) {
 
 #[test]
 fn only_the_records_that_all_replicas_lack_are_given_up() {
-    // Each case lists additional segments to delete, as pairs of a node and an index among its remaining segments.
+    // Each case lists additional segments to delete, as pairs of a node and an index among its
+    // remaining segments.
     let cases: [&[(i32, usize)]; 4] = [&[], &[(3, 0)], &[(3, 1)], &[(2, 0), (1, 1)]];
     for further in cases {
         let cluster = with_segments(&[3, 2, 1], PlantedBug::Nothing);
@@ -54,7 +60,11 @@ fn only_the_records_that_all_replicas_lack_are_given_up() {
         accept(&cluster, RECORDS - left);
         cluster.write(TOPIC);
         assert_eq!(cluster.records_with(TOPIC, &[1, 2, 3]), 2 * RECORDS);
-        assert_eq!([1, 2, 3].map(|id| cluster.stored_records(id, TOPIC)), [left + RECORDS; 3], "{further:?}");
+        assert_eq!(
+            [1, 2, 3].map(|id| cluster.stored_records(id, TOPIC)),
+            [left + RECORDS; 3],
+            "{further:?}"
+        );
     }
 }
 
@@ -68,7 +78,8 @@ fn no_loss_is_accepted_while_a_replica_is_down() {
     cluster.records_with(TOPIC, &[3]);
     let runtime = cluster.three.clients.clone();
     cluster.administer(async move |admin| {
-        let refusal = loss::accept(&runtime, admin, TOPIC, &[], &mut NoOutput).await.unwrap_err().to_string();
+        let refusal =
+            loss::accept(&runtime, admin, TOPIC, &[], &mut NoOutput).await.unwrap_err().to_string();
         assert!(refusal.starts_with("Broker 2 may still have offsets"), "{refusal}");
         assert_eq!(loss::plan(admin, TOPIC, &[2]).await.unwrap().len(), 1);
     });
@@ -102,7 +113,8 @@ fn an_active_segment_that_is_lost_in_a_crash_is_reported() {
     accept(&cluster, 1);
 }
 
-/// Commits a transaction whose marker is alone in a closed segment, and returns the index of that segment.
+/// Commits a transaction whose marker is alone in a closed segment, and returns the index of that
+/// segment.
 fn commit_in_own_segment(cluster: &Cluster) -> usize {
     let (runtime, mut config) = (cluster.three.clients.clone(), cluster.three.client());
     config.insert("transactional.id".to_owned(), "id".to_owned());

@@ -6,7 +6,9 @@ use headwater_protocol::messages::list_offsets_request::{
     ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic,
 };
 use headwater_protocol::messages::list_offsets_response::ListOffsetsResponse;
-use headwater_protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use headwater_protocol::messages::produce_request::{
+    PartitionProduceData, ProduceRequest, TopicProduceData,
+};
 use headwater_protocol::messages::produce_response::ProduceResponse;
 use headwater_records::Codec;
 use headwater_sim::workload::Topic;
@@ -28,10 +30,17 @@ async fn append(bench: &SingleNode, topic: &Topic) -> i64 {
     };
     let bytes = encode(&[draft], Identity::NONE, -1, Codec::None);
     let data = PartitionProduceData { index: 0, records: Records::Bytes(bytes) };
-    let topic_data =
-        TopicProduceData { name: topic.name.clone(), topic_id: topic.id, partition_data: vec![data] };
-    let request =
-        ProduceRequest { transactional_id: None, acks: -1, timeout_ms: 1_000, topic_data: vec![topic_data] };
+    let topic_data = TopicProduceData {
+        name: topic.name.clone(),
+        topic_id: topic.id,
+        partition_data: vec![data],
+    };
+    let request = ProduceRequest {
+        transactional_id: None,
+        acks: -1,
+        timeout_ms: 1_000,
+        topic_data: vec![topic_data],
+    };
     let answer: ProduceResponse = bench.client.ask(13, &request).await.unwrap();
     let part = &answer.responses[0].partition_responses[0];
     assert_eq!(ErrorCode::from_code(part.error_code), ErrorCode::None);
@@ -51,7 +60,8 @@ async fn look_up(bench: &SingleNode, topic: &Topic, timestamp: i64) -> (i64, i64
 
 #[test]
 fn c2_offsets_by_time_are_right_after_the_clock_went_back() {
-    let overrides = [("log.message.timestamp.type", "LogAppendTime"), ("log.index.interval.bytes", "1000")];
+    let overrides =
+        [("log.message.timestamp.type", "LogAppendTime"), ("log.index.interval.bytes", "1000")];
     let bench = SingleNode::new(4, &overrides);
     let sim = bench.sim.clone();
     sim.run_until(async move {

@@ -6,7 +6,8 @@ use headwater_sim::seeds::run_many;
 
 const USUALLY: u64 = 12;
 
-/// Runs the cluster simulation for `seeds` seeds, applying `change` to each run's parameters, and asserts that no invariant is violated.
+/// Runs the cluster simulation for `seeds` seeds, applying `change` to each run's parameters, and
+/// asserts that no invariant is violated.
 pub fn hold(seeds: u64, change: impl Fn(&mut Plan)) -> Counts {
     let sums = run_many(
         1,
@@ -22,8 +23,8 @@ pub fn hold(seeds: u64, change: impl Fn(&mut Plan)) -> Counts {
     sums.counts
 }
 
-/// Restricts a cluster simulation to one kind of fault and one three-partition topic, whose only setting override is
-/// `min.insync.replicas`.
+/// Restricts a cluster simulation to one kind of fault and one three-partition topic, whose only
+/// setting override is `min.insync.replicas`.
 pub fn only(fault: Fault, plan: &mut Plan) {
     (plan.faults, plan.in_rounds, plan.count) = (vec![fault], false, 10);
     (plan.groups, plan.transactions, plan.churn, plan.reassignments, plan.deletions) =

@@ -1,5 +1,6 @@
-//! Tests combinations of faults that only together can lose records or block writes. Random runs may select them too, but these tests
-//! always enable them, so that a few seeds suffice to find the injected bug.
+//! Tests combinations of faults that only together can lose records or block writes. Random runs
+//! may select them too, but these tests always enable them, so that a few seeds suffice to find the
+//! injected bug.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,11 +13,13 @@ use crate::clusters::{hold, only};
 use crate::planted_replication::finds_in;
 
 /// The invariants that fail when a leader lacks committed or acknowledged records.
-const LOST: &[&str] = &["leader_has_committed", "leader_has_acknowledged", "in_sync_have_committed"];
+const LOST: &[&str] =
+    &["leader_has_committed", "leader_has_acknowledged", "in_sync_have_committed"];
 /// The invariants that fail when replicas have different records below their high watermarks.
 const DIVERGED: &[&str] = &["committed_stays", "in_sync_serve_same"];
 
-/// Configures a simulation with three brokers and a dedicated controller, in which `faults` are injected in three rounds.
+/// Configures a simulation with three brokers and a dedicated controller, in which `faults` are
+/// injected in three rounds.
 fn rounds(faults: &[Fault], plan: &mut Plan) {
     only(faults[0], plan);
     (plan.faults, plan.in_rounds, plan.count) = (faults.to_vec(), true, 3 * faults.len() as u64);
@@ -47,10 +50,13 @@ fn full_disks(plan: &mut Plan) {
     rounds(&[Fault::FullDisk, Fault::Resets], plan);
 }
 
-/// Sets up this fault sequence: a leader is isolated with unreplicated records, its successor compacts, and a replica copied from that
-/// log becomes leader with a stale high watermark.
+/// Sets up this fault sequence: a leader is isolated with unreplicated records, its successor
+/// compacts, and a replica copied from that log becomes leader with a stale high watermark.
 fn compacted_copy_leads(plan: &mut Plan) {
-    rounds(&[Fault::Isolation, Fault::LostDisk, Fault::LostDisk, Fault::LostDisk, Fault::KillAll], plan);
+    rounds(
+        &[Fault::Isolation, Fault::LostDisk, Fault::LostDisk, Fault::LostDisk, Fault::KillAll],
+        plan,
+    );
     eligible_leader_replicas(1, plan);
     (plan.gap, plan.shape.directories) = (Duration::from_secs(4), 1);
     let settings = [
@@ -66,7 +72,8 @@ fn compacted_copy_leads(plan: &mut Plan) {
         ("min.cleanable.dirty.ratio", "0"),
         ("min.insync.replicas", "2"),
     ];
-    plan.topics[0].configs = configs.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
+    plan.topics[0].configs =
+        configs.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
 }
 
 fn flipped_bits_and_new_disks(plan: &mut Plan) {
@@ -81,7 +88,11 @@ fn flipped_bits_are_repaired_while_disks_are_replaced() {
 
 #[test]
 fn replicas_that_rejoin_the_isr_without_a_fetch() {
-    finds_in(&["joins_after_fetch"], PlantedBug::RejoinsWithoutFetch, failed_directory_with_idle_partitions);
+    finds_in(
+        &["joins_after_fetch"],
+        PlantedBug::RejoinsWithoutFetch,
+        failed_directory_with_idle_partitions,
+    );
 }
 
 #[test]
@@ -108,8 +119,8 @@ fn lost_segments(plan: &mut Plan) {
     rounds(&[Fault::FlippedIndexBit, Fault::LostSegment], plan);
 }
 
-/// Stops all brokers, then restores one log directory from an old copy. With `min.insync.replicas=1`, only the broker that stopped last
-/// can be elected.
+/// Stops all brokers, then restores one log directory from an old copy. With
+/// `min.insync.replicas=1`, only the broker that stopped last can be elected.
 fn all_stopped_and_one_rolled_back(plan: &mut Plan) {
     rounds(&[Fault::StopAll, Fault::RolledBackDirectory], plan);
     eligible_leader_replicas(1, plan);

@@ -1,10 +1,12 @@
-//! Tests replication of compacted topics, where compaction removes the batches from which a new replica would learn the start offsets of
-//! leader epochs.
+//! Tests replication of compacted topics, where compaction removes the batches from which a new
+//! replica would learn the start offsets of leader epochs.
 
 use std::time::Duration;
 
 use headwater_base::{NodeId, PartitionIndex, PlantedBug, TopicPartition};
-use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, NewTopic, ResourceType};
+use headwater_client::admin::{
+    AlterConfig, AlterOperation, ConfigResource, NewTopic, ResourceType,
+};
 use headwater_client::config::properties;
 use headwater_client::{Admin, Producer, Record};
 use headwater_log::disk::{Disk, read_whole};
@@ -27,13 +29,16 @@ pub fn write(three: &ThreeNodes, acks: &str, key: &'static str, count: usize) {
 
 pub fn administer(three: &ThreeNodes, work: impl AsyncFnOnce(&Admin) + 'static) {
     let (runtime, config) = (three.clients.clone(), three.client());
-    three.sim.run_until(async move { work(&Admin::from_properties(&runtime, &config).unwrap()).await });
+    three
+        .sim
+        .run_until(async move { work(&Admin::from_properties(&runtime, &config).unwrap()).await });
 }
 
 fn holds(node: &Server, key: &str) -> bool {
     let (disk, folder) = (&node.disks()[0], format!("{TOPIC}-0"));
     disk.list(&folder).unwrap().iter().filter(|file| file.name.ends_with(".log")).any(|file| {
-        let bytes = read_whole(disk, &format!("{folder}/{}", file.name), u64::MAX).unwrap().unwrap();
+        let bytes =
+            read_whole(disk, &format!("{folder}/{}", file.name), u64::MAX).unwrap().unwrap();
         bytes.windows(key.len()).any(|window| window == key.as_bytes())
     })
 }
@@ -46,7 +51,8 @@ fn uncommitted_records_are_truncated_although_compaction_hid_the_divergence() {
     administer(&three, async |admin| {
         let configs = [("cleanup.policy", "compact"), ("internal.segment.bytes", "1000")];
         let configs = configs.map(|(key, value)| (key.to_owned(), Some(value.to_owned()))).into();
-        let topic = NewTopic { assignments: vec![(0, vec![1, 3])], configs, ..NewTopic::new(TOPIC) };
+        let topic =
+            NewTopic { assignments: vec![(0, vec![1, 3])], configs, ..NewTopic::new(TOPIC) };
         assert!(admin.create_topics(vec![topic], false).await.unwrap()[0].1.is_ok());
     });
     write(&three, "all", "first", 1);
@@ -69,12 +75,14 @@ fn uncommitted_records_are_truncated_although_compaction_hid_the_divergence() {
     assert!(holds(first, UNCOMMITTED) && !holds(compacting, UNCOMMITTED));
 
     start(first);
-    three.until(|it| it.all_partitions(|it| it.leader == NodeId(2) && it.isr.contains(&first.id())));
+    three
+        .until(|it| it.all_partitions(|it| it.leader == NodeId(2) && it.isr.contains(&first.id())));
     assert!(holds(first, "first") && !holds(first, UNCOMMITTED));
 }
 
-/// Runs a scenario in which a former leader with uncommitted records rejoins the ISR, and returns whether it wrongly keeps them. The new
-/// leader has replicated a compacted log, and its high watermark is 0 because it crashed while the ISR was below `min.insync.replicas`.
+/// Runs a scenario in which a former leader with uncommitted records rejoins the ISR, and returns
+/// whether it wrongly keeps them. The new leader has replicated a compacted log, and its high
+/// watermark is 0 because it crashed while the ISR was below `min.insync.replicas`.
 fn keeps_uncommitted(count: usize, planted: PlantedBug) -> bool {
     let no_checkpoints = [
         ("replica.high.watermark.checkpoint.interval.ms", "999999"),
@@ -97,7 +105,10 @@ fn keeps_uncommitted(count: usize, planted: PlantedBug) -> bool {
     administer(&three, async |admin| {
         let partition = TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(0) };
         assert!(
-            admin.alter_partition_reassignments(vec![(partition, Some(vec![3, 1]))], true).await.unwrap()[0]
+            admin
+                .alter_partition_reassignments(vec![(partition, Some(vec![3, 1]))], true)
+                .await
+                .unwrap()[0]
                 .1
                 .is_ok()
         );
@@ -107,13 +118,16 @@ fn keeps_uncommitted(count: usize, planted: PlantedBug) -> bool {
         let (name, value) = ("min.insync.replicas".to_owned(), Some("2".to_owned()));
         let change = AlterConfig { name, operation: AlterOperation::Set, value };
         let topic = ConfigResource::new(ResourceType::Topic, TOPIC);
-        assert!(admin.incremental_alter_configs(vec![(topic, vec![change])], false).await[0].1.is_ok());
+        assert!(
+            admin.incremental_alter_configs(vec![(topic, vec![change])], false).await[0].1.is_ok()
+        );
     });
     three.until(|it| it.all_partitions(|partition| partition.leader == copy.id()));
     copy.kill();
     start(copy);
     three.until(|it| {
-        copy.phase() == Phase::Serving && it.all_partitions(|partition| partition.leader == copy.id())
+        copy.phase() == Phase::Serving
+            && it.all_partitions(|partition| partition.leader == copy.id())
     });
 
     start(first);
@@ -122,8 +136,9 @@ fn keeps_uncommitted(count: usize, planted: PlantedBug) -> bool {
     holds(first, UNCOMMITTED)
 }
 
-/// A follower must remove uncommitted records at offsets that the leader has compacted away. With one such record, the follower's log
-/// ends inside the leader's offset gap; with many, it is first truncated to the end of that gap.
+/// A follower must remove uncommitted records at offsets that the leader has compacted away. With
+/// one such record, the follower's log ends inside the leader's offset gap; with many, it is first
+/// truncated to the end of that gap.
 #[test]
 fn uncommitted_records_are_truncated_although_the_leader_has_no_high_watermark() {
     for count in [1, 40] {

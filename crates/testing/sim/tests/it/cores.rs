@@ -8,7 +8,9 @@ use headwater_base::ErrorCode;
 use headwater_protocol::Records;
 use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
 use headwater_protocol::messages::fetch_response::FetchResponse;
-use headwater_protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use headwater_protocol::messages::produce_request::{
+    PartitionProduceData, ProduceRequest, TopicProduceData,
+};
 use headwater_protocol::messages::produce_response::ProduceResponse;
 use headwater_records::Codec;
 use headwater_sim::client::Client;
@@ -36,7 +38,12 @@ fn request(topic: &Topic, bytes: usize) -> ProduceRequest {
         topic_id: topic.id,
         partition_data: vec![PartitionProduceData { index: 0, records }],
     };
-    ProduceRequest { transactional_id: None, acks: -1, timeout_ms: 60_000, topic_data: vec![topic_data] }
+    ProduceRequest {
+        transactional_id: None,
+        acks: -1,
+        timeout_ms: 60_000,
+        topic_data: vec![topic_data],
+    }
 }
 
 /// Produces in rounds and checks that every request gets a response, in order.
@@ -100,8 +107,8 @@ fn fetch(topic: &Topic, fetch_offset: i64) -> FetchRequest {
     }
 }
 
-/// Repeatedly sends a long-poll Fetch and then a Produce on the same connection, and checks that the produced record completes the Fetch
-/// promptly.
+/// Repeatedly sends a long-poll Fetch and then a Produce on the same connection, and checks that
+/// the produced record completes the Fetch promptly.
 async fn wait_for_own_records(client: Client, topic: Topic) {
     let mut connection = client.connect().await.unwrap();
     for offset in 0..100 {
@@ -116,7 +123,8 @@ async fn wait_for_own_records(client: Client, topic: Topic) {
     }
 }
 
-/// The second request is processed while the first is still waiting, whichever core the connection moves to.
+/// The second request is processed while the first is still waiting, whichever core the connection
+/// moves to.
 #[test]
 fn a_waiting_request_does_not_block_the_next_one() {
     let bench = SingleNode::new(12, &[]);
@@ -126,7 +134,9 @@ fn a_waiting_request_does_not_block_the_next_one() {
         let mut tasks = Vec::new();
         for number in 0..CONNECTIONS {
             let (client, topic) = (bench.client.clone(), bench.topic(&format!("t{number}")).await);
-            tasks.push(client.runtime.clone().spawn_local("waiting", wait_for_own_records(client, topic)));
+            tasks.push(
+                client.runtime.clone().spawn_local("waiting", wait_for_own_records(client, topic)),
+            );
         }
         for task in tasks {
             task.await.unwrap();

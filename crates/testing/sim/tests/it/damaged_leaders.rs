@@ -1,5 +1,5 @@
-//! Tests partition leadership when several replicas have lost the same segment and the controller keeps running preferred leader
-//! elections.
+//! Tests partition leadership when several replicas have lost the same segment and the controller
+//! keeps running preferred leader elections.
 
 use std::time::Duration;
 
@@ -9,8 +9,8 @@ use crate::lost_logs::Cluster;
 
 const TOPIC: &str = "large";
 
-/// Creates a stopped cluster in which the `damaged` nodes lack a log segment. Fetches are so small that repairing the segment outlasts
-/// several preferred leader elections.
+/// Creates a stopped cluster in which the `damaged` nodes lack a log segment. Fetches are so small
+/// that repairing the segment outlasts several preferred leader elections.
 fn without_segment(replicas: [i32; 3], damaged: &[i32]) -> Cluster {
     let cluster = Cluster::with_settings(&[
         ("leader.imbalance.check.interval.seconds", "2"),
@@ -29,8 +29,9 @@ fn is_repaired(cluster: &Cluster, id: i32) -> bool {
     cluster.replica(id, TOPIC).damage().is_empty()
 }
 
-/// Builds a cluster in which only node 1 has an intact log, and starts that node after the two damaged replicas have failed to repair
-/// each other. Returns once node 1 leads, so that they can repair from it.
+/// Builds a cluster in which only node 1 has an intact log, and starts that node after the two
+/// damaged replicas have failed to repair each other. Returns once node 1 leads, so that they can
+/// repair from it.
 fn during_repair(replicas: [i32; 3]) -> Cluster {
     let cluster = without_segment(replicas, &[2, 3]);
     cluster.start(&[2, 3]);
@@ -51,7 +52,8 @@ fn the_complete_replica_leads_until_a_slow_repair_ends() {
         });
         assert!(took_ms > 7_000, "the repair is too fast for this test: {took_ms} ms");
         cluster.three.until(|_| {
-            (2..=3).all(|id| is_repaired(&cluster, id)) && cluster.replica(replicas[0], TOPIC).leads()
+            (2..=3).all(|id| is_repaired(&cluster, id))
+                && cluster.replica(replicas[0], TOPIC).leads()
         });
     }
 }

@@ -1,5 +1,5 @@
-//! Tests that a replica with corruption in the middle of its log replaces the log with the leader's, unless it is the last in-sync
-//! replica.
+//! Tests that a replica with corruption in the middle of its log replaces the log with the
+//! leader's, unless it is the last in-sync replica.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,7 +12,8 @@ use crate::three::{TOPIC, ThreeNodes, start};
 const SEGMENT: &str = "00000000000000000000.log";
 
 fn segment(node: &Server, folder: &str) -> Vec<u8> {
-    let bytes = read_whole(&node.disks()[0], &format!("{folder}/{SEGMENT}"), u64::MAX).unwrap().unwrap();
+    let bytes =
+        read_whole(&node.disks()[0], &format!("{folder}/{SEGMENT}"), u64::MAX).unwrap().unwrap();
     headwater_records::batches(&bytes)
         .map_while(Result::ok)
         .flat_map(|batch| batch.bytes().to_vec())
@@ -84,17 +85,20 @@ fn a_damaged_log_is_replaced_in_its_own_log_directory() {
         static_voters: false,
         features: BTreeMap::new(),
     };
-    let shape = |_| Shape { cores: 1, directories: 2, overrides: BTreeMap::new(), transaction_version: 0 };
+    let shape =
+        |_| Shape { cores: 1, directories: 2, overrides: BTreeMap::new(), transaction_version: 0 };
     let three = ThreeNodes::with_roles(1, headwater_base::PlantedBug::Nothing, &roles, shape);
     three.create_topic();
     (0..3).for_each(|partition| three.write(partition));
     three.until(|it| it.acknowledged().iter().all(|count| *count >= 10));
     let node = &three.nodes[2];
     node.kill();
-    // Damage two partitions, chosen so that placing their replacement logs like new replicas would swap their log directories.
+    // Damage two partitions, chosen so that placing their replacement logs like new replicas would
+    // swap their log directories.
     for partition in 0..2 {
         let path = format!("{TOPIC}-{partition}/{SEGMENT}");
-        let file = node.disks().iter().find_map(|disk| disk.open(&path, OpenMode::Existing).ok()).unwrap();
+        let file =
+            node.disks().iter().find_map(|disk| disk.open(&path, OpenMode::Existing).ok()).unwrap();
         file.write_at(&[7; 40], 100).unwrap();
     }
     start(node);

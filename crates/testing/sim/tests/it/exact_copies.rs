@@ -1,5 +1,5 @@
-//! Tests offset-preserving topic copies: replicas crash while records are copied, and power fails right after the copy is promoted to a
-//! normal topic.
+//! Tests offset-preserving topic copies: replicas crash while records are copied, and power fails
+//! right after the copy is promoted to a normal topic.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -27,19 +27,27 @@ fn partition() -> TopicPartition {
     TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(0) }
 }
 
-/// Fills an exact topic copy with a record at each of `offsets`, whose value is its offset, and promotes it to a normal topic that ends
-/// at `end`.
+/// Fills an exact topic copy with a record at each of `offsets`, whose value is its offset, and
+/// promotes it to a normal topic that ends at `end`.
 async fn fill(runtime: Runtime, client: Properties, topic_id: Uuid, offsets: Vec<i64>, end: i64) {
     let admin = Admin::from_properties(&runtime, &client).unwrap();
     let log = PartitionLog { runtime: &runtime, admin: &admin, name: &partition(), topic_id };
     exact::mark(&runtime, &admin, &[(TOPIC.to_owned(), ORIGIN)]).await.unwrap();
     let producer = Producer::from_properties(&runtime, &client).unwrap();
-    assert!(producer.send(Record::new(TOPIC, "early")).await.unwrap_err().is(ErrorCode::PolicyViolation));
+    assert!(
+        producer
+            .send(Record::new(TOPIC, "early"))
+            .await
+            .unwrap_err()
+            .is(ErrorCode::PolicyViolation)
+    );
     let mut buffer = CopyBuffer::starting_at(0);
     for chunk in offsets.chunks(3) {
         for offset in chunk {
-            let mut batch =
-                BatchBuilder::new(BatchOptions { base_offset: Offset(*offset), ..BatchOptions::default() });
+            let mut batch = BatchBuilder::new(BatchOptions {
+                base_offset: Offset(*offset),
+                ..BatchOptions::default()
+            });
             batch.append(runtime.wall_clock_ms(), None, Some(offset.to_string().as_bytes()), &[]);
             buffer.push(&BatchView::parse(&batch.build()).unwrap(), end).unwrap();
         }
@@ -50,14 +58,17 @@ async fn fill(runtime: Runtime, client: Properties, topic_id: Uuid, offsets: Vec
     log.start_at(offsets[0]).await.unwrap();
     let mut stale = CopyBuffer::starting_at(end - 1);
     stale.skip_to(end + 1);
-    assert!(log.append_copied(&mut stale).await.unwrap_err().to_string().contains("another writer"));
+    assert!(
+        log.append_copied(&mut stale).await.unwrap_err().to_string().contains("another writer")
+    );
     let origins = TopicOrigins::default().of_copy(ORIGIN, &[end]);
     exact::promote(&runtime, &admin, &[(TOPIC.to_owned(), origins)]).await.unwrap();
     buffer.skip_to(end + 1);
     assert!(log.append_copied(&mut buffer).await.unwrap_err().to_string().contains("promoted"));
 }
 
-/// Produces a record and asserts that it gets the offset `end`. Then consumes the partition, and returns the offsets of all its records.
+/// Produces a record and asserts that it gets the offset `end`. Then consumes the partition, and
+/// returns the offsets of all its records.
 async fn continue_and_read(runtime: Runtime, mut client: Properties, end: i64) -> Vec<i64> {
     let producer = Producer::from_properties(&runtime, &client).unwrap();
     assert_eq!(producer.send(Record::new(TOPIC, end.to_string())).await.unwrap().offset, end);
@@ -81,10 +92,17 @@ async fn continue_and_read(runtime: Runtime, mut client: Properties, end: i64) -
 fn stored(node: &Server, start: i64) -> BTreeMap<i64, Vec<u8>> {
     let disk = &node.disks()[0];
     let mut found = BTreeMap::new();
-    for file in disk.list(&partition().to_string()).unwrap().iter().filter(|file| file.name.ends_with(".log"))
+    for file in disk
+        .list(&partition().to_string())
+        .unwrap()
+        .iter()
+        .filter(|file| file.name.ends_with(".log"))
     {
-        let bytes = read_whole(disk, &format!("{}/{}", partition(), file.name), u64::MAX).unwrap().unwrap();
-        found.extend(batches(&bytes).flatten().map(|batch| (batch.base_offset.0, batch.bytes().to_vec())));
+        let bytes =
+            read_whole(disk, &format!("{}/{}", partition(), file.name), u64::MAX).unwrap().unwrap();
+        found.extend(
+            batches(&bytes).flatten().map(|batch| (batch.base_offset.0, batch.bytes().to_vec())),
+        );
     }
     found.split_off(&start)
 }
@@ -102,7 +120,11 @@ fn a_copy_keeps_every_offset_through_crashes_and_a_power_loss() {
             ("headwater.acks.all", acks_all),
         ];
         let configs = configs.map(|(name, value)| (name.to_owned(), Some(value.to_owned()))).into();
-        three.create(NewTopic { assignments: vec![(0, vec![1, 2, 3])], configs, ..NewTopic::new(TOPIC) });
+        three.create(NewTopic {
+            assignments: vec![(0, vec![1, 2, 3])],
+            configs,
+            ..NewTopic::new(TOPIC)
+        });
         three.until(|it| it.image().is_some_and(|image| image.topics.id_of(TOPIC).is_some()));
         let topic_id = three.image().unwrap().topics.id_of(TOPIC).unwrap();
         let mut end = WIDE_GAP;
@@ -125,8 +147,9 @@ fn a_copy_keeps_every_offset_through_crashes_and_a_power_loss() {
         for step in 0..4 {
             let offset = Offset(offsets[step * 60 + random.below(60)]);
             let leads = |node: &&Server| {
-                node.broker()
-                    .is_some_and(|it| it.partition(TOPIC, 0).is_ok_and(|log| log.extent().1 > offset))
+                node.broker().is_some_and(|it| {
+                    it.partition(TOPIC, 0).is_ok_and(|log| log.extent().1 > offset)
+                })
             };
             three.until(|it| it.nodes.iter().any(|node| leads(&node)));
             let node = if random.one_in(3) {
@@ -144,9 +167,11 @@ fn a_copy_keeps_every_offset_through_crashes_and_a_power_loss() {
         three.nodes.iter().for_each(start);
         three.until(ThreeNodes::all_in_sync);
 
-        let read = three.sim.run_until(continue_and_read(three.clients.clone(), three.client(), end));
+        let read =
+            three.sim.run_until(continue_and_read(three.clients.clone(), three.client(), end));
         assert_eq!(read, [offsets, vec![end]].concat());
-        three
-            .until(|it| it.nodes.iter().all(|node| stored(node, WIDE_GAP) == stored(&it.nodes[0], WIDE_GAP)));
+        three.until(|it| {
+            it.nodes.iter().all(|node| stored(node, WIDE_GAP) == stored(&it.nodes[0], WIDE_GAP))
+        });
     }
 }

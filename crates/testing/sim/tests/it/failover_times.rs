@@ -1,5 +1,6 @@
-//! How long producers pause when one of three combined nodes goes down, in virtual time and with default node and client settings. Each
-//! node leads one partition and follows two. The bounds are from `docs/operate/failover.md`; `--nocapture` prints the times.
+//! How long producers pause when one of three combined nodes goes down, in virtual time and with
+//! default node and client settings. Each node leads one partition and follows two. The bounds are
+//! from `docs/operate/failover.md`; `--nocapture` prints the times.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -24,8 +25,8 @@ fn at_most(bound_ms: u64, what: &str, time_ms: impl Fn(u64) -> u64) {
     assert!(worst_ms <= bound_ms, "{what}: {worst_ms} ms with seed {seed}");
 }
 
-/// Asserts that the failover time is within `bound_ms`, both when a standby controller's node fails and when the active controller's node
-/// does.
+/// Asserts that the failover time is within `bound_ms`, both when a standby controller's node fails
+/// and when the active controller's node does.
 fn of_any_node(bound_ms: u64, what: &str, time_ms: impl Fn(&ThreeNodes, &Server) -> u64) {
     for (is_active, who) in [(false, "standby"), (true, "active controller")] {
         at_most(bound_ms, &format!("{what}, {who}"), |seed| {
@@ -37,7 +38,9 @@ fn of_any_node(bound_ms: u64, what: &str, time_ms: impl Fn(&ThreeNodes, &Server)
 
 #[test]
 fn fresh_nodes_serve_at_once() {
-    at_most(500, "three fresh nodes serve", |seed| ThreeNodes::new(seed, &[]).until(ThreeNodes::all_serve));
+    at_most(500, "three fresh nodes serve", |seed| {
+        ThreeNodes::new(seed, &[]).until(ThreeNodes::all_serve)
+    });
 }
 
 #[test]
@@ -60,7 +63,8 @@ fn a_graceful_stop_barely_pauses_producers() {
     });
 }
 
-/// Whether stopping a leader loses a record acknowledged with acks=1, which shows as the next leader reusing its offset.
+/// Whether stopping a leader loses a record acknowledged with acks=1, which shows as the next
+/// leader reusing its offset.
 fn a_stop_loses_records(seed: u64, planted: PlantedBug) -> bool {
     let three = ThreeNodes::with_bug(seed, &[], planted);
     three.create_topic();
@@ -126,16 +130,19 @@ fn a_restart_of_all_killed_nodes_does_not_wait_for_the_session_timeout() {
 fn a_node_that_is_cut_off_just_after_it_was_unfenced_starts_later() {
     let three = ThreeNodes::under_load(1);
     let node = three.find(false).unwrap();
-    let is_unfenced = |it: &ThreeNodes| it.image().is_some_and(|image| image.cluster.is_active(node.id()));
+    let is_unfenced =
+        |it: &ThreeNodes| it.image().is_some_and(|image| image.cluster.is_active(node.id()));
     node.kill();
     three.until(|it| !is_unfenced(it));
-    // Slow down the node's disk, so that the controller's response arrives before the node's own metadata shows it as unfenced.
+    // Slow down the node's disk, so that the controller's response arrives before the node's own
+    // metadata shows it as unfenced.
     three.sim.set_disk_delay(node.node(), Duration::from_millis(200));
     start(node);
     three.until(is_unfenced);
     three.sim.run_for(POLL_INTERVAL);
-    let link =
-        |is_up| three.nodes.iter().for_each(|peer| three.sim.set_link(node.node(), peer.node(), is_up));
+    let link = |is_up| {
+        three.nodes.iter().for_each(|peer| three.sim.set_link(node.node(), peer.node(), is_up))
+    };
     link(false);
     three.sim.run_for(Duration::from_secs(15));
     assert_eq!((node.phase(), is_unfenced(&three)), (Phase::Starting, false));
@@ -151,10 +158,12 @@ fn a_reelected_controller_receives_requests_again() {
     let [controller, broker, _] = &three.nodes[..] else { panic!("three nodes") };
     let answered = Rc::new(Cell::new(0));
     let ask = || {
-        let (asker, answered, clients) = (broker.broker().unwrap(), answered.clone(), three.clients.clone());
+        let (asker, answered, clients) =
+            (broker.broker().unwrap(), answered.clone(), three.clients.clone());
         three.sim.run_until(async move {
             clients.spawn_detached("asker", async move {
-                // Send an empty AlterPartition request; the test checks only that the controller responds.
+                // Send an empty AlterPartition request; the test checks only that the controller
+                // responds.
                 asker.quorum.ask(AlterPartitionRequest::default()).await.unwrap();
                 answered.set(answered.get() + 1);
             });
@@ -176,13 +185,15 @@ fn a_reelected_controller_receives_requests_again() {
 fn a_silent_node_is_fenced_only_after_the_session_timeout() {
     of_any_node(14_000, "fenced after a power loss", |three, node| {
         node.power_loss();
-        let fenced_ms = three.until(|it| it.image().is_some_and(|image| !image.cluster.is_active(node.id())));
+        let fenced_ms =
+            three.until(|it| it.image().is_some_and(|image| !image.cluster.is_active(node.id())));
         assert!(fenced_ms >= 7_000, "{fenced_ms} ms");
         fenced_ms
     });
 }
 
-/// Repeatedly breaks a node's connections to the active controller, and returns the number of metadata records written meanwhile.
+/// Repeatedly breaks a node's connections to the active controller, and returns the number of
+/// metadata records written meanwhile.
 fn records_while_flapping(three: &ThreeNodes, node: &Server) -> i64 {
     let offset = || three.image().unwrap().provenance.offset.0;
     let before = offset();
@@ -193,7 +204,8 @@ fn records_while_flapping(three: &ThreeNodes, node: &Server) -> i64 {
     offset() - before
 }
 
-/// Starts a three-node cluster in which the third node is a standby controller, and waits until all nodes serve requests.
+/// Starts a three-node cluster in which the third node is a standby controller, and waits until all
+/// nodes serve requests.
 fn third_stands_by(of_third: &[(&str, &str)]) -> ThreeNodes {
     let three = ThreeNodes::new(1, of_third);
     three.nodes[2].kill();
@@ -233,8 +245,8 @@ fn after_a_stop_of_all_two_nodes_lead_without_the_last() {
         node.stop();
         assert!(three.until(|_| node.phase() == Phase::Stopped) < 5_000, "also without a majority");
     }
-    // Restart only the first two nodes. The second must become leader although the third stopped later, because it left the ISRs when
-    // they had two members, and it shut down cleanly.
+    // Restart only the first two nodes. The second must become leader although the third stopped
+    // later, because it left the ISRs when they had two members, and it shut down cleanly.
     three.nodes[..2].iter().for_each(start);
     three.until(|it| it.all_partitions(|partition| partition.leader == three.nodes[1].id()));
     assert!(three.all_partitions(|it| it.leader_recovery_state == LeaderRecoveryState::Recovered));
@@ -250,8 +262,9 @@ fn d14_nodes_refuse_each_others_disks() {
         two.iter().for_each(start);
     };
     swap_and_start();
-    three
-        .until(|_| two.iter().all(|node| matches!(node.phase(), Phase::Failed(why) if why.contains("node"))));
+    three.until(|_| {
+        two.iter().all(|node| matches!(node.phase(), Phase::Failed(why) if why.contains("node")))
+    });
     swap_and_start();
     three.until(ThreeNodes::all_in_sync);
     three.pause_ms();

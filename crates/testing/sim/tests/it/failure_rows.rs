@@ -1,4 +1,5 @@
-//! Tests of the failure cases in `docs/development/failures.md` that need a whole simulated node, but no random workload or real process.
+//! Tests of the failure cases in `docs/development/failures.md` that need a whole simulated node,
+//! but no random workload or real process.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -29,8 +30,13 @@ const ANY: i8 = 1;
 
 /// The files of a directory, with their bytes.
 fn files(disk: &MemDisk, folder: &str) -> BTreeMap<String, Vec<u8>> {
-    let bytes = |name: &str| read_whole(disk, &format!("{folder}/{name}"), u64::MAX).unwrap().unwrap();
-    disk.list(folder).unwrap().into_iter().map(|file| (file.name.clone(), bytes(&file.name))).collect()
+    let bytes =
+        |name: &str| read_whole(disk, &format!("{folder}/{name}"), u64::MAX).unwrap().unwrap();
+    disk.list(folder)
+        .unwrap()
+        .into_iter()
+        .map(|file| (file.name.clone(), bytes(&file.name)))
+        .collect()
 }
 
 #[test]
@@ -53,7 +59,10 @@ fn x7_a_node_that_fails_at_every_start_says_why_and_leaves_its_data() {
             start(&bench.server);
             bench.sim.driver().sleep(Duration::from_secs(5)).await;
             let phase = bench.server.phase();
-            assert!(matches!(&phase, Phase::Failed(why) if why.contains(METADATA_DIR)), "{phase:?}");
+            assert!(
+                matches!(&phase, Phase::Failed(why) if why.contains(METADATA_DIR)),
+                "{phase:?}"
+            );
             bench.server.kill();
             assert!(data() == before, "a start that failed has changed the logs");
         }
@@ -73,7 +82,8 @@ fn n7_a_peer_that_stops_reading_is_disconnected_after_the_idle_time() {
             bench.start().await;
             let mut connection = bench.client.connect().await.unwrap();
             let request = ApiVersionsRequest::default();
-            let frames: Vec<u8> = (0..REQUESTS).flat_map(|_| connection.frame(0, &request)).collect();
+            let frames: Vec<u8> =
+                (0..REQUESTS).flat_map(|_| connection.frame(0, &request)).collect();
             let written = connection.write_while_it_goes(&frames, Duration::from_secs(1)).await;
             assert!(written < frames.len(), "the node has buffered all responses");
             bench.client.runtime.sleep(silence).await;
@@ -81,29 +91,38 @@ fn n7_a_peer_that_stops_reading_is_disconnected_after_the_idle_time() {
             while received < sent && connection.receive::<ApiVersionsResponse>().await.is_ok() {
                 received += 1;
             }
-            assert_eq!(received < sent, is_closed, "{received} of {sent} responses after {silence:?}");
+            assert_eq!(
+                received < sent,
+                is_closed,
+                "{received} of {sent} responses after {silence:?}"
+            );
         });
     }
 }
 
 #[test]
 fn c3_a_clock_that_jumps_ahead_deletes_only_what_the_policy_covers() {
-    let often = ["log.retention.check.interval.ms", "log.cleaner.backoff.ms", "log.initial.task.delay.ms"];
+    let often =
+        ["log.retention.check.interval.ms", "log.cleaner.backoff.ms", "log.initial.task.delay.ms"];
     let bench = SingleNode::new(3, &often.map(|setting| (setting, "100")));
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;
         let (day, week) = (DAY_MS.to_string(), (7 * DAY_MS).to_string());
         let compacted = |lag| {
-            let eager =
-                [("cleanup.policy", "compact"), ("segment.ms", "1"), ("min.cleanable.dirty.ratio", "0")];
+            let eager = [
+                ("cleanup.policy", "compact"),
+                ("segment.ms", "1"),
+                ("min.cleanable.dirty.ratio", "0"),
+            ];
             [&eager[..], &[("min.compaction.lag.ms", lag)]].concat()
         };
         let cases: [(_, _, &[i64]); 5] = [
             ("day", vec![("retention.ms", day.as_str())], &[]),
             ("week", vec![("retention.ms", week.as_str())], &[0, 1, 2]),
             ("unlimited", vec![("retention.ms", "-1")], &[0, 1, 2]),
-            // Offset 1 survives compaction, because the record that supersedes it is in the active segment, which is not compacted.
+            // Offset 1 survives compaction, because the record that supersedes it is in the active
+            // segment, which is not compacted.
             ("compacted-after-a-day", compacted(day.as_str()), &[1, 2]),
             ("compacted-after-a-week", compacted(week.as_str()), &[0, 1, 2]),
         ];
@@ -127,22 +146,27 @@ fn c3_a_clock_that_jumps_ahead_deletes_only_what_the_policy_covers() {
     });
 }
 
-/// Tests that every record reaches its intended partition when Produce requests cover several partitions and are retried after failovers.
-/// Each record's value names its partition.
+/// Tests that every record reaches its intended partition when Produce requests cover several
+/// partitions and are retried after failovers. Each record's value names its partition.
 #[test]
 fn r9_the_producer_writes_each_record_to_its_own_partition() {
     const ROUNDS: usize = 9;
     let three = ThreeNodes::new(9, &[]);
     let places = [("t", 0), ("t", 1), ("u", 0), ("u", 1)];
     for name in ["t", "u"] {
-        three.create(NewTopic { partitions: Some(2), replication_factor: Some(3), ..NewTopic::new(name) });
+        three.create(NewTopic {
+            partitions: Some(2),
+            replication_factor: Some(3),
+            ..NewTopic::new(name)
+        });
     }
     let (runtime, config, nodes) = (three.clients.clone(), three.client(), three.nodes.clone());
     three.sim.run_until(async move {
         let producer = Producer::from_properties(&runtime, &config).unwrap();
         for round in 0..ROUNDS {
-            let record =
-                |(topic, index)| Record::new(topic, format!("{topic}-{index}")).with_partition(index);
+            let record = |(topic, index)| {
+                Record::new(topic, format!("{topic}-{index}")).with_partition(index)
+            };
             let sent = places.map(|place| {
                 let (producer, record) = (producer.clone(), record(place));
                 runtime.spawn_local("send", async move { producer.send(record).await.unwrap() })
@@ -155,7 +179,9 @@ fn r9_the_producer_writes_each_record_to_its_own_partition() {
             runtime.sleep(Duration::from_secs(10)).await;
         }
     });
-    for (node, (topic, index)) in three.nodes.iter().flat_map(|node| places.map(|place| (node, place))) {
+    for (node, (topic, index)) in
+        three.nodes.iter().flat_map(|node| places.map(|place| (node, place)))
+    {
         let folder = format!("{topic}-{index}");
         let segment = &files(&node.disks()[0], &folder)["00000000000000000000.log"];
         let (mut values, mut scratch, mut space) = (Vec::new(), Scratch::new(), Vec::new());
@@ -187,14 +213,19 @@ async fn change_acl(client: &Client, topic: &str, creates: bool) {
         operation: ANY,
         permission_type: ANY,
     };
-    let (create, delete) =
-        (CreateAclsRequest { creations: vec![creation] }, DeleteAclsRequest { filters: vec![filter] });
+    let (create, delete) = (
+        CreateAclsRequest { creations: vec![creation] },
+        DeleteAclsRequest { filters: vec![filter] },
+    );
     for _ in 0..100 {
         let code = match creates {
-            true => client.ask(3, &create).await.map(|it: CreateAclsResponse| it.results[0].error_code),
-            false => {
-                client.ask(3, &delete).await.map(|it: DeleteAclsResponse| it.filter_results[0].error_code)
+            true => {
+                client.ask(3, &create).await.map(|it: CreateAclsResponse| it.results[0].error_code)
             }
+            false => client
+                .ask(3, &delete)
+                .await
+                .map(|it: DeleteAclsResponse| it.filter_results[0].error_code),
         };
         if code.is_ok_and(|code| code == 0) {
             return;
@@ -218,7 +249,8 @@ async fn topics_with_acls(client: &Client) -> BTreeSet<String> {
     response.resources.into_iter().map(|resource| resource.resource_name).collect()
 }
 
-/// Each node misses creations and deletions while it is down, and catches up from the log or from a snapshot.
+/// Each node misses creations and deletions while it is down, and catches up from the log or from a
+/// snapshot.
 #[test]
 fn s2_all_nodes_have_the_same_acls_after_restarts() {
     let sim = Sim::new(2);
@@ -265,7 +297,12 @@ fn s2_all_nodes_have_the_same_acls_after_restarts() {
             start(down);
             runtime.sleep(Duration::from_secs(20)).await;
             for node in &nodes {
-                assert_eq!(topics_with_acls(&of(node)).await, expected, "node {}, round {round}", node.id());
+                assert_eq!(
+                    topics_with_acls(&of(node)).await,
+                    expected,
+                    "node {}, round {round}",
+                    node.id()
+                );
             }
         }
     });

@@ -1,4 +1,5 @@
-//! A node whose disk is full leaves its partitions to the other replicas, and returns when there is space.
+//! A node whose disk is full leaves its partitions to the other replicas, and returns when there is
+//! space.
 
 use std::time::Duration;
 
@@ -16,7 +17,8 @@ fn set_free(node: &Server, free: u64) {
     node.disks()[0].report_space(Space { total: TOTAL, free });
 }
 
-/// Starts a three-node cluster and writes to three partitions. Free disk space is so low that the nodes check it at every append.
+/// Starts a three-node cluster and writes to three partitions. Free disk space is so low that the
+/// nodes check it at every append.
 fn nearly_full(planted: PlantedBug) -> ThreeNodes {
     let three = ThreeNodes::with_bug(1, &[], planted);
     three.nodes.iter().for_each(|node| set_free(node, TOTAL / 20 + 500));
@@ -83,13 +85,23 @@ fn an_active_controller_that_cannot_append_makes_way_for_another() {
     let three = ThreeNodes::under_load(1);
     let full = three.find(true).unwrap();
     let (path, error) = ("__cluster_metadata-0/0".to_owned(), std::io::ErrorKind::StorageFull);
-    full.disks()[0].inject(Fault { kind: FaultKind::Write, path, after: 0, times: 1_000_000, error });
+    full.disks()[0].inject(Fault {
+        kind: FaultKind::Write,
+        path,
+        after: 0,
+        times: 1_000_000,
+        error,
+    });
     let (clients, config) = (three.clients.clone(), three.client());
     let is_created = three.sim.run_until(async move {
         let admin = Admin::from_properties(&clients, &config).unwrap();
         for attempt in 0..20 {
             let topic = NewTopic::new(&format!("topic-{attempt}"));
-            if admin.create_topics(vec![topic], false).await.is_ok_and(|created| created[0].1.is_ok()) {
+            if admin
+                .create_topics(vec![topic], false)
+                .await
+                .is_ok_and(|created| created[0].1.is_ok())
+            {
                 return true;
             }
             clients.sleep(Duration::from_secs(1)).await;
@@ -105,10 +117,20 @@ fn a_broker_that_cannot_append_metadata_is_fenced_until_it_can() {
     let three = ThreeNodes::under_load(1);
     let full = three.find(false).unwrap();
     let (path, error) = ("__cluster_metadata-0/0".to_owned(), std::io::ErrorKind::StorageFull);
-    full.disks()[0].inject(Fault { kind: FaultKind::Write, path, after: 0, times: 1_000_000, error });
+    full.disks()[0].inject(Fault {
+        kind: FaultKind::Write,
+        path,
+        after: 0,
+        times: 1_000_000,
+        error,
+    });
     three.create(NewTopic::new("later"));
-    three.until(|it| it.image().is_some_and(|image| image.cluster.broker(full.id()).unwrap().fenced));
-    assert!(three.all_partitions(|partition| partition.has_leader() && partition.leader != full.id()));
+    three.until(|it| {
+        it.image().is_some_and(|image| image.cluster.broker(full.id()).unwrap().fenced)
+    });
+    assert!(
+        three.all_partitions(|partition| partition.has_leader() && partition.leader != full.id())
+    );
     full.disks()[0].heal();
     three.until(ThreeNodes::all_in_sync);
     three.pause_ms();

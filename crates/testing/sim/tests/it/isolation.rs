@@ -1,4 +1,5 @@
-//! The behavior of a node that is partitioned from part of the cluster, and of the other nodes meanwhile.
+//! The behavior of a node that is partitioned from part of the cluster, and of the other nodes
+//! meanwhile.
 
 use std::time::Duration;
 
@@ -15,14 +16,16 @@ fn is_active(node: &Server) -> bool {
     node.broker().is_some_and(|broker| broker.quorum.status().is_active)
 }
 
-/// Starts a test cluster with producers writing to one topic. Node 1 is the only controller, node 2 leads the topic's partitions, and
-/// node 3 follows.
+/// Starts a test cluster with producers writing to one topic. Node 1 is the only controller, node 2
+/// leads the topic's partitions, and node 3 follows.
 fn leader_and_follower(unclean_elections: bool) -> ThreeNodes {
     let three = ThreeNodes::with_voters(1, &[], PlantedBug::Nothing, vec![1]);
     let mut topic = NewTopic::new(TOPIC);
     topic.assignments = (0..3).map(|partition| (partition, vec![2, 3])).collect();
     topic.configs.push(("min.insync.replicas".to_owned(), Some("1".to_owned())));
-    topic.configs.push(("unclean.leader.election.enable".to_owned(), Some(unclean_elections.to_string())));
+    topic
+        .configs
+        .push(("unclean.leader.election.enable".to_owned(), Some(unclean_elections.to_string())));
     three.create(topic);
     (0..3).for_each(|partition| three.write(partition));
     three.pause_ms();
@@ -34,7 +37,8 @@ fn x3_a_controller_that_was_frozen_commits_nothing() {
     let three = ThreeNodes::under_load(1);
     let old = three.find(true).unwrap();
     let others: Vec<&Server> = three.nodes.iter().filter(|node| node.id() != old.id()).collect();
-    let link = |is_up| others.iter().for_each(|other| three.sim.set_link(old.node(), other.node(), is_up));
+    let link =
+        |is_up| others.iter().for_each(|other| three.sim.set_link(old.node(), other.node(), is_up));
     let knows_all_alive = |node: &Server| {
         let image = node.broker().unwrap().image();
         others.iter().all(|other| image.cluster.is_active(other.id()))
@@ -44,7 +48,8 @@ fn x3_a_controller_that_was_frozen_commits_nothing() {
     three.sim.run_for(20 * SECOND);
     assert!(others.iter().any(|other| is_active(other)));
 
-    // Resume the old controller. By its clock the other brokers' sessions have expired, but they must not be fenced.
+    // Resume the old controller. By its clock the other brokers' sessions have expired, but they
+    // must not be fenced.
     three.sim.set_frozen(old.node(), false);
     three.until(|_| !is_active(old));
     assert!(three.nodes.iter().all(knows_all_alive));
@@ -67,8 +72,8 @@ fn n3_a_leader_without_a_controller_acknowledges_only_with_its_whole_isr() {
     follower.kill();
     three.sim.run_for(10 * POLL_INTERVAL);
     let acknowledged = three.acknowledged();
-    // No write may be acknowledged while the leader cannot reach the controller, even after `replica.lag.time.max.ms` plus its check
-    // interval.
+    // No write may be acknowledged while the leader cannot reach the controller, even after
+    // `replica.lag.time.max.ms` plus its check interval.
     three.sim.run_for(50 * SECOND);
     assert_eq!(three.acknowledged(), acknowledged);
 
@@ -94,8 +99,8 @@ fn n4_a_flapping_link_causes_no_election() {
     }
 }
 
-/// Sets up an offline partition whose only live replica is out of sync: the follower is killed, the leader accepts more records and loses
-/// power, and the follower restarts.
+/// Sets up an offline partition whose only live replica is out of sync: the follower is killed, the
+/// leader accepts more records and loses power, and the follower restarts.
 fn without_the_last_replica_in_sync(unclean_elections: bool) -> ThreeNodes {
     let three = leader_and_follower(unclean_elections);
     let [_, leader, follower] = &three.nodes[..] else { panic!("three nodes") };
@@ -120,8 +125,9 @@ fn b5_a_partition_waits_for_its_last_replica_in_sync() {
     assert!(three.all_partitions(is_offline));
     let last = &three.nodes[1];
     start(last);
-    three
-        .until(|it| it.all_partitions(|partition| partition.leader == last.id() && partition.isr.len() == 2));
+    three.until(|it| {
+        it.all_partitions(|partition| partition.leader == last.id() && partition.isr.len() == 2)
+    });
     three.pause_ms();
 }
 

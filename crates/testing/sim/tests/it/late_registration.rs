@@ -1,10 +1,12 @@
-//! Tests that a broker registers again if a delayed BrokerRegistration request from its killed predecessor reaches the controller after
-//! its own.
+//! Tests that a broker registers again if a delayed BrokerRegistration request from its killed
+//! predecessor reaches the controller after its own.
 
 use std::time::Duration;
 
 use headwater_base::{PlantedBug, Uuid};
-use headwater_protocol::messages::broker_registration_request::{BrokerRegistrationRequest, Feature};
+use headwater_protocol::messages::broker_registration_request::{
+    BrokerRegistrationRequest, Feature,
+};
 use headwater_sim::server::Server;
 
 use crate::three::{ThreeNodes, start};
@@ -14,8 +16,13 @@ fn b3_a_starting_broker_whose_registration_was_replaced_registers_again() {
     registers_again(|three, restarted| {
         let epoch = || three.image().unwrap().cluster.broker(restarted.id()).unwrap().epoch;
         let before = epoch();
-        // Delay the restarted broker's link, so that the stale BrokerRegistration reaches the controller before its first heartbeat.
-        three.sim.set_link_delay(three.nodes[0].node(), restarted.node(), Duration::from_millis(100));
+        // Delay the restarted broker's link, so that the stale BrokerRegistration reaches the
+        // controller before its first heartbeat.
+        three.sim.set_link_delay(
+            three.nodes[0].node(),
+            restarted.node(),
+            Duration::from_millis(100),
+        );
         start(restarted);
         three.until(|_| epoch() > before);
     });
@@ -29,8 +36,8 @@ fn b3_a_running_broker_whose_registration_was_replaced_registers_again() {
     });
 }
 
-/// Tests that a broker registers again after a delayed BrokerRegistration request. `end_session` ends the broker's session first, so that
-/// the controller accepts the delayed request.
+/// Tests that a broker registers again after a delayed BrokerRegistration request. `end_session`
+/// ends the broker's session first, so that the controller accepts the delayed request.
 fn registers_again(end_session: impl FnOnce(&ThreeNodes, &Server)) {
     let three = ThreeNodes::with_voters(1, &[], PlantedBug::Nothing, vec![1]);
     let [controller, _, restarted] = &three.nodes[..] else { panic!("three nodes") };

@@ -1,5 +1,5 @@
-//! Tests of delayed transaction requests in the protocol before KIP-890: they reach the broker on a connection that the producer has
-//! already abandoned.
+//! Tests of delayed transaction requests in the protocol before KIP-890: they reach the broker on a
+//! connection that the producer has already abandoned.
 
 use std::time::Duration;
 
@@ -28,8 +28,11 @@ const ID: &str = "id";
 const REST: Duration = Duration::from_millis(500);
 
 async fn initialize(client: &Client) -> i64 {
-    let find =
-        FindCoordinatorRequest { coordinator_keys: vec![ID.to_owned()], key_type: 1, ..Default::default() };
+    let find = FindCoordinatorRequest {
+        coordinator_keys: vec![ID.to_owned()],
+        key_type: 1,
+        ..Default::default()
+    };
     let _: FindCoordinatorResponse = client.ask(6, &find).await.unwrap();
     client.runtime.sleep(REST).await;
     let request = InitProducerIdRequest {
@@ -49,16 +52,26 @@ async fn begin(client: &Client, connection: &mut Connection, producer_id: i64) {
     let request = AddPartitionsToTxnRequest {
         v3_and_below_transactional_id: ID.to_owned(),
         v3_and_below_producer_id: producer_id,
-        v3_and_below_topics: vec![AddPartitionsToTxnTopic { name: TOPIC.to_owned(), partitions: vec![0] }],
+        v3_and_below_topics: vec![AddPartitionsToTxnTopic {
+            name: TOPIC.to_owned(),
+            partitions: vec![0],
+        }],
         ..Default::default()
     };
     let answer: AddPartitionsToTxnResponse = connection.ask(3, &request).await.unwrap();
-    assert_eq!(answer.results_by_topic_v3_and_below[0].results_by_partition[0].partition_error_code, 0);
+    assert_eq!(
+        answer.results_by_topic_v3_and_below[0].results_by_partition[0].partition_error_code,
+        0
+    );
 }
 
 async fn end(connection: &mut Connection, producer_id: i64, committed: bool) -> ErrorCode {
-    let request =
-        EndTxnRequest { transactional_id: ID.to_owned(), producer_id, producer_epoch: 0, committed };
+    let request = EndTxnRequest {
+        transactional_id: ID.to_owned(),
+        producer_id,
+        producer_epoch: 0,
+        committed,
+    };
     let answer: EndTxnResponse = connection.ask(3, &request).await.unwrap();
     ErrorCode::from_code(answer.error_code)
 }
@@ -83,8 +96,8 @@ fn a_late_commit_does_not_end_the_next_transaction() {
         assert_eq!(end(&mut old, producer, true).await, ErrorCode::ConcurrentTransactions);
         assert_eq!(end(&mut new, producer, false).await, ErrorCode::None);
 
-        // A producer may really use an older and a newer connection at once. Its EndTxn on the older one is first rejected as possibly
-        // stale, but must succeed when retried.
+        // A producer may really use an older and a newer connection at once. Its EndTxn on the
+        // older one is first rejected as possibly stale, but must succeed when retried.
         begin(client, &mut new, producer).await;
         assert_eq!(end(&mut old, producer, true).await, ErrorCode::ConcurrentTransactions);
         assert_eq!(end(&mut old, producer, true).await, ErrorCode::None);
@@ -98,19 +111,33 @@ fn a_marker_after_a_long_silence_has_to_be_sent_again() {
     let image = three.image().unwrap();
     let leader = image.topics.by_name(TOPIC).unwrap().partitions().next().unwrap().1.leader;
     let address = three.nodes.iter().find(|node| node.id() == leader).unwrap().address();
-    let client =
-        Client { runtime: three.clients.clone(), address, routes: None, history: Default::default() };
+    let client = Client {
+        runtime: three.clients.clone(),
+        address,
+        routes: None,
+        history: Default::default(),
+    };
     three.sim.run_until(async move {
         let mut connection = client.connect().await.unwrap();
         let refused = ErrorCode::NotLeaderOrFollower;
-        // Each case: the seconds idle before sending WriteTxnMarkers, the marker's `transaction.version`, and the expected error.
-        let cases =
-            [(10, 0, ErrorCode::None), (30, 0, refused), (0, 0, ErrorCode::None), (30, 2, ErrorCode::None)];
+        // Each case: the seconds idle before sending WriteTxnMarkers, the marker's
+        // `transaction.version`, and the expected error.
+        let cases = [
+            (10, 0, ErrorCode::None),
+            (30, 0, refused),
+            (0, 0, ErrorCode::None),
+            (30, 2, ErrorCode::None),
+        ];
         for (producer_epoch, (silence_s, transaction_version, expected)) in (0..).zip(cases) {
             client.runtime.sleep(Duration::from_secs(silence_s)).await;
-            let topics = vec![WritableTxnMarkerTopic { name: TOPIC.to_owned(), partition_indexes: vec![0] }];
-            let marker =
-                WritableTxnMarker { topics, producer_epoch, transaction_version, ..Default::default() };
+            let topics =
+                vec![WritableTxnMarkerTopic { name: TOPIC.to_owned(), partition_indexes: vec![0] }];
+            let marker = WritableTxnMarker {
+                topics,
+                producer_epoch,
+                transaction_version,
+                ..Default::default()
+            };
             let request = WriteTxnMarkersRequest { markers: vec![marker] };
             let answer: WriteTxnMarkersResponse = connection.ask(2, &request).await.unwrap();
             let code = ErrorCode::from_code(answer.markers[0].topics[0].partitions[0].error_code);

@@ -1,4 +1,5 @@
-//! Tests of clients that exceed a node's request memory or idle time limits (failure cases E3, P2 and P8).
+//! Tests of clients that exceed a node's request memory or idle time limits (failure cases E3, P2
+//! and P8).
 
 use std::time::Duration;
 
@@ -6,7 +7,9 @@ use headwater_base::ErrorCode;
 use headwater_protocol::Records;
 use headwater_protocol::messages::api_versions_request::ApiVersionsRequest;
 use headwater_protocol::messages::api_versions_response::ApiVersionsResponse;
-use headwater_protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use headwater_protocol::messages::produce_request::{
+    PartitionProduceData, ProduceRequest, TopicProduceData,
+};
 use headwater_protocol::messages::produce_response::ProduceResponse;
 use headwater_records::Codec;
 use headwater_sim::workload::Topic;
@@ -25,13 +28,21 @@ fn large(topic: &Topic) -> ProduceRequest {
     };
     let bytes = encode(&[draft], Identity::NONE, -1, Codec::None);
     let data = PartitionProduceData { index: 0, records: Records::Bytes(bytes) };
-    let topic_data =
-        TopicProduceData { name: topic.name.clone(), topic_id: topic.id, partition_data: vec![data] };
-    ProduceRequest { transactional_id: None, acks: -1, timeout_ms: 60_000, topic_data: vec![topic_data] }
+    let topic_data = TopicProduceData {
+        name: topic.name.clone(),
+        topic_id: topic.id,
+        partition_data: vec![data],
+    };
+    ProduceRequest {
+        transactional_id: None,
+        acks: -1,
+        timeout_ms: 60_000,
+        topic_data: vec![topic_data],
+    }
 }
 
-/// Twenty clients each keep five requests in flight, which together need twenty times the request memory pool. The broker must pause and
-/// resume reading, and respond to every request.
+/// Twenty clients each keep five requests in flight, which together need twenty times the request
+/// memory pool. The broker must pause and resume reading, and respond to every request.
 #[test]
 fn e3_more_requests_than_memory() {
     let limits = [("queued.max.request.bytes", "1000000"), ("socket.request.max.bytes", "300000")];
@@ -61,7 +72,8 @@ fn e3_more_requests_than_memory() {
     });
 }
 
-/// A peer sends thousands of requests and reads no responses: the node stops reading, and resumes in order when the peer reads.
+/// A peer sends thousands of requests and reads no responses: the node stops reading, and resumes
+/// in order when the peer reads.
 #[test]
 fn p8_unread_responses_apply_backpressure() {
     const REQUESTS: usize = 50_000;
@@ -93,8 +105,8 @@ fn p8_unread_responses_apply_backpressure() {
     });
 }
 
-/// The idle timeout closes a connection that has not completed its first request, even if bytes keep arriving. Later requests may arrive
-/// slowly.
+/// The idle timeout closes a connection that has not completed its first request, even if bytes
+/// keep arriving. Later requests may arrive slowly.
 #[test]
 fn p2_a_first_request_that_does_not_come_ends_the_connection() {
     const IDLE: Duration = Duration::from_secs(10);

@@ -1,4 +1,5 @@
-//! Tests that a replica that has lost its log is not treated as complete, and that an intact replica stays electable.
+//! Tests that a replica that has lost its log is not treated as complete, and that an intact
+//! replica stays electable.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,7 +18,8 @@ use crate::three::{TOPIC, ThreeNodes, start};
 
 pub const RECORDS: i64 = 20;
 const LEVELS: [i16; 2] = [0, 1];
-/// A wait that exceeds both the broker session timeout and the interval of periodic leader elections.
+/// A wait that exceeds both the broker session timeout and the interval of periodic leader
+/// elections.
 const LONG: Duration = Duration::from_secs(12);
 const MODE: &str = "headwater.acks.all";
 
@@ -47,20 +49,29 @@ const USUAL: Setup = Setup {
 };
 
 impl Cluster {
-    /// Starts three nodes, creates a single-partition topic with the replicas 3, 2 and 1, and writes [`RECORDS`] records to it.
+    /// Starts three nodes, creates a single-partition topic with the replicas 3, 2 and 1, and
+    /// writes [`RECORDS`] records to it.
     fn new(setup: Setup) -> Self {
         let features = BTreeMap::from([(ELIGIBLE_LEADER_REPLICAS.to_owned(), setup.level)]);
-        let roles =
-            Roles { voters: setup.voters.to_vec(), brokers: vec![1, 2, 3], static_voters: false, features };
+        let roles = Roles {
+            voters: setup.voters.to_vec(),
+            brokers: vec![1, 2, 3],
+            static_voters: false,
+            features,
+        };
         let mut overrides = BTreeMap::from([
             ("unclean.leader.election.interval.ms".to_owned(), "2000".to_owned()),
             ("min.insync.replicas".to_owned(), setup.min_isr.to_string()),
         ]);
-        overrides
-            .extend(setup.settings.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
-        let shape = Shape { cores: 1, directories: setup.directories, overrides, transaction_version: 0 };
-        let cluster =
-            Self { three: ThreeNodes::with_roles(1, setup.planted, &roles, |_| shape.clone()), roles };
+        overrides.extend(
+            setup.settings.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())),
+        );
+        let shape =
+            Shape { cores: 1, directories: setup.directories, overrides, transaction_version: 0 };
+        let cluster = Self {
+            three: ThreeNodes::with_roles(1, setup.planted, &roles, |_| shape.clone()),
+            roles,
+        };
         cluster.create(TOPIC, &[3, 2, 1], &[]);
         cluster
     }
@@ -73,8 +84,10 @@ impl Cluster {
     pub fn create(&self, name: &'static str, replicas: &[i32], configs: &[(&str, &str)]) {
         let mut topic = NewTopic::new(name);
         topic.assignments = vec![(0, replicas.to_vec())];
-        topic.configs =
-            configs.iter().map(|(key, value)| ((*key).to_owned(), Some((*value).to_owned()))).collect();
+        topic.configs = configs
+            .iter()
+            .map(|(key, value)| ((*key).to_owned(), Some((*value).to_owned())))
+            .collect();
         self.three.create(topic);
         self.write(name);
         // Wait until the new partition is listed in the checkpoint files.
@@ -186,13 +199,14 @@ impl Cluster {
         Some(self.node(id.0).broker()?.partitions.partition(&name)?.extent().1)
     }
 
-    /// Waits until the ISR consists of these nodes, which run. Returns the number of records that the leader has.
+    /// Waits until the ISR consists of these nodes, which run. Returns the number of records that
+    /// the leader has.
     #[track_caller]
     pub fn records_with(&self, topic: &str, isr: &[i32]) -> i64 {
         let leader_end = || {
             let partition = self.partition(topic).filter(Partition::has_leader)?;
-            let is_complete =
-                partition.isr.len() == isr.len() && isr.iter().all(|id| partition.isr.contains(&NodeId(*id)));
+            let is_complete = partition.isr.len() == isr.len()
+                && isr.iter().all(|id| partition.isr.contains(&NodeId(*id)));
             self.log_end(partition.leader, topic).filter(|_| is_complete)
         };
         self.three.until(|_| leader_end().is_some());
@@ -218,8 +232,9 @@ impl Cluster {
             }
             Loss::Folder => dir::remove_folder(disk, &folder).unwrap(),
             Loss::Segment => {
-                let segment =
-                    disk.open(&format!("{folder}/00000000000000000000.log"), OpenMode::Existing).unwrap();
+                let segment = disk
+                    .open(&format!("{folder}/00000000000000000000.log"), OpenMode::Existing)
+                    .unwrap();
                 segment.truncate(0).and_then(|()| segment.sync_data()).unwrap();
             }
         }
@@ -238,10 +253,12 @@ enum Loss {
     Segment,
 }
 
-/// Injects a log directory failure on a follower. Returns whether the follower is back in the ISR afterwards, and how long writes take.
+/// Injects a log directory failure on a follower. Returns whether the follower is back in the ISR
+/// afterwards, and how long writes take.
 fn after_a_follower_fails(planted: PlantedBug) -> (bool, Duration) {
     let cluster = Cluster::new(Setup { directories: 2, planted, ..USUAL });
-    // Create a second partition, because it is placed in the log directory that does not hold the metadata log.
+    // Create a second partition, because it is placed in the log directory that does not hold the
+    // metadata log.
     cluster.create("second", &[3, 2, 1], &[]);
     cluster.node(1).broker().unwrap().data.all().nth(1).unwrap().fail("the test says so");
     let is_in_sync = || cluster.partition("second").unwrap().isr.contains(&NodeId(1));
@@ -257,8 +274,8 @@ fn b5_a_replica_in_a_failed_directory_stays_out_of_the_isr() {
     assert!(after_a_follower_fails(PlantedBug::RejoinsWithoutFetch).0);
 }
 
-/// Cuts the power of all nodes, applies the data loss `loss` to node 3, and restarts that node long after the others. Returns the number
-/// of surviving records.
+/// Cuts the power of all nodes, applies the data loss `loss` to node 3, and restarts that node long
+/// after the others. Returns the number of surviving records.
 fn after_a_blackout_with(loss: Loss, setup: Setup) -> i64 {
     let cluster = Cluster::new(setup);
     cluster.blackout();
@@ -272,10 +289,17 @@ fn after_a_blackout_with(loss: Loss, setup: Setup) -> i64 {
 #[test]
 fn d14_a_blackout_and_one_new_disk_lose_nothing() {
     for level in LEVELS {
-        assert_eq!(after_a_blackout_with(Loss::Disk, Setup { level, ..USUAL }), RECORDS, "level {level}");
+        assert_eq!(
+            after_a_blackout_with(Loss::Disk, Setup { level, ..USUAL }),
+            RECORDS,
+            "level {level}"
+        );
     }
     assert_eq!(
-        after_a_blackout_with(Loss::Disk, Setup { planted: PlantedBug::EmptyLastLeaderElected, ..USUAL }),
+        after_a_blackout_with(
+            Loss::Disk,
+            Setup { planted: PlantedBug::EmptyLastLeaderElected, ..USUAL }
+        ),
         0
     );
 }
@@ -304,7 +328,8 @@ fn d14_a_partition_waits_when_its_last_electable_replica_has_lost_its_log() {
     for (level, loss) in [(0, Loss::Disk), (0, Loss::Folder), (0, Loss::Segment), (1, Loss::Disk)] {
         let cluster = after_a_planned_stop_with(loss, Setup { level, min_isr: 1, ..USUAL });
         cluster.assert_stays_leaderless(TOPIC);
-        // The partition must stay leaderless after another restart of the replica that lost its log.
+        // The partition must stay leaderless after another restart of the replica that lost its
+        // log.
         cluster.node(3).power_loss();
         cluster.start(&[3]);
         cluster.assert_stays_leaderless(TOPIC);
@@ -316,7 +341,8 @@ fn d14_a_partition_waits_when_its_last_electable_replica_has_lost_its_log() {
     assert_eq!(after_a_planned_stop_with(Loss::Disk, planted).records_with(TOPIC, &[1, 2, 3]), 0);
 }
 
-/// Creates a topic on nodes 3 and 2, then kills node 2 and later node 3, which is the only electable replica. Node 1 is the controller.
+/// Creates a topic on nodes 3 and 2, then kills node 2 and later node 3, which is the only
+/// electable replica. Node 1 is the controller.
 fn with_last_replica_killed(level: i16, configs: &[(&str, &str)]) -> Cluster {
     let cluster = Cluster::new(Setup { level, min_isr: 1, voters: &[1], ..USUAL });
     cluster.create("pair", &[3, 2], configs);
@@ -364,11 +390,17 @@ fn the_only_replica_of_a_partition_starts_again_empty() {
 
 #[test]
 fn d2_after_a_blackout_any_two_nodes_serve() {
-    for (level, min_isr, survivors) in [(0, 2, [1, 2]), (0, 1, [2, 3]), (1, 1, [1, 2]), (1, 2, [1, 3])] {
+    for (level, min_isr, survivors) in
+        [(0, 2, [1, 2]), (0, 1, [2, 3]), (1, 1, [1, 2]), (1, 2, [1, 3])]
+    {
         let cluster = Cluster::new(Setup { level, min_isr, ..USUAL });
         cluster.blackout();
         cluster.start(&survivors);
-        assert_eq!(cluster.records_with(TOPIC, &survivors), RECORDS, "level {level}, {survivors:?}");
+        assert_eq!(
+            cluster.records_with(TOPIC, &survivors),
+            RECORDS,
+            "level {level}, {survivors:?}"
+        );
         cluster.write(TOPIC);
     }
 }
@@ -415,8 +447,13 @@ fn no_unclean_election_is_held_before_the_session_has_expired() {
     assert_eq!(cluster.records_with("pair", &[2]), RECORDS, "afterwards it is");
 }
 
-/// Builds a cluster in which the leader, node 3, is the last replica to stop, and its log directory is then replaced with an older copy.
-fn with_rolled_back_leader(is_copy_clean: bool, has_run_number: bool, planted: PlantedBug) -> Cluster {
+/// Builds a cluster in which the leader, node 3, is the last replica to stop, and its log directory
+/// is then replaced with an older copy.
+fn with_rolled_back_leader(
+    is_copy_clean: bool,
+    has_run_number: bool,
+    planted: PlantedBug,
+) -> Cluster {
     let cluster = Cluster::new(Setup { min_isr: 1, voters: &[1], planted, ..USUAL });
     cluster.create("pair", &[3, 2], &[]);
     if is_copy_clean {
@@ -443,7 +480,8 @@ fn a_rolled_back_replica_truncates_no_other() {
         cluster.assert_stays_leaderless("pair");
         cluster.elect_uncleanly();
         assert_eq!(cluster.records_with("pair", &[2, 3]), 2 * RECORDS);
-        // Check that the replica that was restored from an old copy can lead again, now that it has caught up.
+        // Check that the replica that was restored from an old copy can lead again, now that it has
+        // caught up.
         cluster.stop(2);
         cluster.start(&[3]);
         assert_eq!(cluster.records_with("pair", &[3]), 2 * RECORDS);
@@ -469,7 +507,9 @@ fn replicas_with_missing_segments_repair_each_other() {
         losses.iter().for_each(|(id, index)| cluster.delete_segment(*id, "many", *index));
         cluster.start(&[1, 2, 3]);
         cluster.three.until(|_| (1..=3).all(|id| cluster.stored_records(id, "many") == RECORDS));
-        assert!((1..=3).all(|id| cluster.replica(id, "many").extent() == (Offset(0), Offset(RECORDS))));
+        assert!(
+            (1..=3).all(|id| cluster.replica(id, "many").extent() == (Offset(0), Offset(RECORDS)))
+        );
     }
     let planted = with_segments(&[3, 2, 1], PlantedBug::NoManifest);
     planted.stop_in_order();
@@ -486,7 +526,8 @@ fn damaged_replicas_are_repaired_from_a_complete_one_that_returns_late() {
     cluster.start(&[2, 3]);
     cluster.three.sim.run_for(Duration::from_secs(15));
     cluster.start(&[1]);
-    let took_ms = cluster.three.until(|_| (1..=3).all(|id| cluster.stored_records(id, "many") == RECORDS));
+    let took_ms =
+        cluster.three.until(|_| (1..=3).all(|id| cluster.stored_records(id, "many") == RECORDS));
     assert!(took_ms < 30_000, "{took_ms}");
 }
 
@@ -530,7 +571,8 @@ fn topics_that_differ_in_case_never_share_a_directory() {
     cluster.start(&[1]);
     cluster.administer(async |admin| {
         for (names, created) in [(["orders", "Orders"], 1), (["ORDERS", "__Cluster_Metadata"], 0)] {
-            let results = admin.create_topics(names.map(NewTopic::new).into(), false).await.unwrap();
+            let results =
+                admin.create_topics(names.map(NewTopic::new).into(), false).await.unwrap();
             assert_eq!(results.iter().filter(|(_, result)| result.is_ok()).count(), created);
         }
     });

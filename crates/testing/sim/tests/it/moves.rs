@@ -1,4 +1,5 @@
-//! Tests that a compacted partition keeps its durability guarantees after a move to another log directory.
+//! Tests that a compacted partition keeps its durability guarantees after a move to another log
+//! directory.
 
 use std::time::Duration;
 
@@ -37,8 +38,8 @@ async fn request_move(bench: &SingleNode, directory: &str) -> ErrorCode {
     ErrorCode::from_code(answer.results[0].partitions[0].error_code)
 }
 
-/// Compaction leaves offset gaps between segments. Recovery after a power loss would treat them as data loss unless the moved copy
-/// records that gaps are expected.
+/// Compaction leaves offset gaps between segments. Recovery after a power loss would treat them as
+/// data loss unless the moved copy records that gaps are expected.
 #[test]
 fn a_compacted_partition_that_was_moved_survives_a_power_loss() {
     let bench = SingleNode::with_directories(5, 2, &[("log.cleaner.backoff.ms", "10")]);
@@ -55,7 +56,8 @@ fn a_compacted_partition_that_was_moved_survives_a_power_loss() {
         ];
         let topic = bench.topic_with("t", &compacted).await;
         for number in 0..RECORDS {
-            // Give every fifth record a unique key, so that it survives compaction. The others share a key and are compacted away.
+            // Give every fifth record a unique key, so that it survives compaction. The others
+            // share a key and are compacted away.
             let key = if number % 5 == 0 { format!("key {number}") } else { "key".to_owned() };
             bench.write(&topic, &key).await;
             bench.client.runtime.sleep(Duration::from_millis(5)).await;
@@ -70,8 +72,9 @@ fn a_compacted_partition_that_was_moved_survives_a_power_loss() {
     });
 }
 
-/// A copy to another log directory that a power loss left incomplete must not replace the source log, which still has all records. The
-/// gaps in such a copy are indistinguishable from compaction gaps.
+/// A copy to another log directory that a power loss left incomplete must not replace the source
+/// log, which still has all records. The gaps in such a copy are indistinguishable from compaction
+/// gaps.
 #[test]
 fn a_copy_that_a_power_loss_has_torn_does_not_take_the_place_of_the_log() {
     let mut moved = 0;
@@ -80,7 +83,8 @@ fn a_copy_that_a_power_loss_has_torn_does_not_take_the_place_of_the_log() {
         let sim = bench.sim.clone();
         moved += sim.run_until(async move {
             bench.start().await;
-            // Use tiny indexes to limit each segment to one batch, both in the current log and in its copy in the target log directory.
+            // Use tiny indexes to limit each segment to one batch, both in the current log and in
+            // its copy in the target log directory.
             let short = [("segment.index.bytes", "8"), ("index.interval.bytes", "1")];
             let topic = bench.topic_with("t", &short).await;
             for _ in 0..40 {
@@ -95,11 +99,13 @@ fn a_copy_that_a_power_loss_has_torn_does_not_take_the_place_of_the_log() {
             usize::from(to != from)
         });
     }
-    // Expect only some moves to resume: a move is forgotten if the power loss also removes the future replica's directory.
+    // Expect only some moves to resume: a move is forgotten if the power loss also removes the
+    // future replica's directory.
     assert!(moved > 10, "{moved} moves went on");
 }
 
-/// DescribeLogDirs must always show a move as either running or complete, because tools that poll for its completion give up otherwise.
+/// DescribeLogDirs must always show a move as either running or complete, because tools that poll
+/// for its completion give up otherwise.
 #[test]
 fn a_move_is_always_reported_as_in_progress_or_done() {
     let bench = SingleNode::with_directories(6, 3, &[]);
@@ -117,28 +123,39 @@ fn a_move_is_always_reported_as_in_progress_or_done() {
                 let lies: Vec<(&str, bool)> = answer
                     .results
                     .iter()
-                    .flat_map(|directory| directory.topics.iter().map(move |topic| (directory, topic)))
+                    .flat_map(|directory| {
+                        directory.topics.iter().map(move |topic| (directory, topic))
+                    })
                     .filter(|(_, topic)| topic.name == "t")
-                    .map(|(directory, topic)| (directory.log_dir.as_str(), topic.partitions[0].is_future_key))
+                    .map(|(directory, topic)| {
+                        (directory.log_dir.as_str(), topic.partitions[0].is_future_key)
+                    })
                     .collect();
                 if lies == [(wanted.as_str(), false)] {
                     break;
                 }
-                assert!(lies.contains(&(wanted.as_str(), true)), "move {number} to {wanted}: {lies:?}");
+                assert!(
+                    lies.contains(&(wanted.as_str(), true)),
+                    "move {number} to {wanted}: {lies:?}"
+                );
             }
         }
     });
 }
 
-/// A move between log directories must preserve the start offsets of leader epochs, because followers use them to detect divergence.
+/// A move between log directories must preserve the start offsets of leader epochs, because
+/// followers use them to detect divergence.
 #[test]
 fn a_move_keeps_the_start_of_an_epoch_whose_first_records_are_compacted() {
     let bench = SingleNode::with_directories(7, 2, &[("log.cleaner.backoff.ms", "10")]);
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;
-        let compacted =
-            [("cleanup.policy", "compact"), ("segment.ms", "30"), ("min.cleanable.dirty.ratio", "0")];
+        let compacted = [
+            ("cleanup.policy", "compact"),
+            ("segment.ms", "30"),
+            ("min.cleanable.dirty.ratio", "0"),
+        ];
         let topic = bench.topic_with("t", &compacted).await;
         bench.write(&topic, "first epoch").await;
         bench.power_cycle().await;
@@ -146,7 +163,10 @@ fn a_move_keeps_the_start_of_an_epoch_whose_first_records_are_compacted() {
             bench.write(&topic, "key").await;
             bench.client.runtime.sleep(Duration::from_millis(20)).await;
         }
-        assert!(bench.offsets(&topic).await[1] > 1, "the second epoch's first record is still there");
+        assert!(
+            bench.offsets(&topic).await[1] > 1,
+            "the second epoch's first record is still there"
+        );
         let to = if bench.directory(&topic).await == "/data0" { "/data1" } else { "/data0" };
         move_to(&bench, to).await;
         moves::look(&bench.client, std::slice::from_ref(&topic)).await.unwrap();
@@ -175,8 +195,11 @@ fn a_directory_that_is_unreadable_at_the_start_is_offline_and_not_unknown() {
         assert_eq!(request_move(&bench, "/data2").await, ErrorCode::LogDirNotFound);
         let described: DescribeLogDirsResponse =
             bench.client.ask(4, &DescribeLogDirsRequest::default()).await.unwrap();
-        let codes: Vec<_> =
-            described.results.iter().map(|it| (&*it.log_dir, ErrorCode::from_code(it.error_code))).collect();
+        let codes: Vec<_> = described
+            .results
+            .iter()
+            .map(|it| (&*it.log_dir, ErrorCode::from_code(it.error_code)))
+            .collect();
         assert_eq!(codes, [("/data0", ErrorCode::None), ("/data1", ErrorCode::KafkaStorageError)]);
     });
 }

@@ -1,4 +1,5 @@
-//! Simulation tests of the failure cases in `docs/development/failures.md`. Each test is named after its case number.
+//! Simulation tests of the failure cases in `docs/development/failures.md`. Each test is named
+//! after its case number.
 
 use std::time::Duration;
 
@@ -9,7 +10,8 @@ use headwater_sim::{Planted, run_with};
 fn play(seeds: std::ops::Range<u64>, swarm: &Swarm) -> Counts {
     let mut counts = Counts::default();
     for seed in seeds {
-        let report = run_with(seed, Planted::Nothing, |_| Swarm { steps: seed % 2 * 4, ..swarm.clone() });
+        let report =
+            run_with(seed, Planted::Nothing, |_| Swarm { steps: seed % 2 * 4, ..swarm.clone() });
         assert!(report.violations.is_empty(), "seed {seed}: {:#?}", report.violations);
         counts.add(&report.counts);
     }
@@ -25,7 +27,8 @@ fn d1_kill_in_the_middle_of_appends() {
     assert_eq!(counts.lost_rightly, 0, "a kill takes nothing, whatever was promised");
 }
 
-/// Runs simulations with hundreds of power losses in total, each of which affects all replicas at once, and checks the invariants.
+/// Runs simulations with hundreds of power losses in total, each of which affects all replicas at
+/// once, and checks the invariants.
 #[test]
 fn d2_power_loss() {
     let swarm = Swarm { power_losses: true, early_deaths: true, ..Swarm::none(8) };
@@ -42,10 +45,12 @@ fn d3_power_loss_between_changes() {
     assert!(counts.power_losses >= 50, "{counts:?}");
 }
 
-/// Indexes, snapshots, epoch files and checkpoints are missing or corrupt, and are rebuilt from the logs.
+/// Indexes, snapshots, epoch files and checkpoints are missing or corrupt, and are rebuilt from the
+/// logs.
 #[test]
 fn d11_auxiliary_files_are_missing_or_corrupt() {
-    let swarm = Swarm { kills: true, stops: true, power_losses: true, damage: true, ..Swarm::none(5) };
+    let swarm =
+        Swarm { kills: true, stops: true, power_losses: true, damage: true, ..Swarm::none(5) };
     play(2_000..2_025, &swarm);
 }
 
@@ -57,7 +62,8 @@ fn d6_a_full_disk_recovers_by_itself() {
     assert!(counts.disk_faults > 0, "{counts:?}");
 }
 
-/// Reads, writes and syncs fail: acknowledged records survive, and failed writes are not acknowledged later.
+/// Reads, writes and syncs fail: acknowledged records survive, and failed writes are not
+/// acknowledged later.
 #[test]
 fn d4_d5_the_disk_fails() {
     let swarm = Swarm { kills: true, power_losses: true, disk_errors: true, ..Swarm::none(5) };
@@ -65,8 +71,8 @@ fn d4_d5_the_disk_fails() {
     assert!(counts.disk_faults > 0, "{counts:?}");
 }
 
-/// Moves partitions, including compacted ones, between log directories while injecting power losses. The moved logs must be as durable as
-/// the originals.
+/// Moves partitions, including compacted ones, between log directories while injecting power
+/// losses. The moved logs must be as durable as the originals.
 #[test]
 fn moved_partitions_survive_power_losses() {
     let swarm = Swarm { power_losses: true, moves: true, ..Swarm::none(6) };
@@ -74,20 +80,29 @@ fn moved_partitions_survive_power_losses() {
     assert!(counts.moves > 100 && counts.power_losses > 50, "{counts:?}");
 }
 
-/// Injects power losses, kills and disk errors at any step of a transaction. The transaction must still commit or abort atomically,
-/// across all its partitions and consumer offsets.
+/// Injects power losses, kills and disk errors at any step of a transaction. The transaction must
+/// still commit or abort atomically, across all its partitions and consumer offsets.
 #[test]
 fn t6_everything_fails_at_any_step_of_a_transaction() {
-    let swarm =
-        Swarm { kills: true, power_losses: true, disk_errors: true, transactions: true, ..Swarm::none(6) };
+    let swarm = Swarm {
+        kills: true,
+        power_losses: true,
+        disk_errors: true,
+        transactions: true,
+        ..Swarm::none(6)
+    };
     let counts = play(7_000..7_020, &swarm);
-    assert!(counts.transactions > 30 && counts.power_losses > 30 && counts.disk_faults > 10, "{counts:?}");
+    assert!(
+        counts.transactions > 30 && counts.power_losses > 30 && counts.disk_faults > 10,
+        "{counts:?}"
+    );
 }
 
 /// DeleteRecords and retention advance log start offsets across kills, stops and power losses.
 #[test]
 fn log_start_offsets_follow_deletions_and_retention() {
-    let swarm = Swarm { kills: true, stops: true, power_losses: true, shrinks: true, ..Swarm::none(5) };
+    let swarm =
+        Swarm { kills: true, stops: true, power_losses: true, shrinks: true, ..Swarm::none(5) };
     let counts = play(6_000..6_020, &swarm);
     assert!(counts.deletions > 40 && counts.retained > 5, "{counts:?}");
 }

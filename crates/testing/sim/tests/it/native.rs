@@ -1,6 +1,7 @@
-//! The native client against a simulated node with kills, power losses and disconnects. Acknowledged records are stored once, in order
-//! and at the reported offsets. A group reads all of them, each member without gaps, and no member starts before the committed offset
-//! or after the highest attempted commit.
+//! The native client against a simulated node with kills, power losses and disconnects.
+//! Acknowledged records are stored once, in order and at the reported offsets. A group reads all of
+//! them, each member without gaps, and no member starts before the committed offset or after the
+//! highest attempted commit.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -105,17 +106,20 @@ fn value(partition: i32, number: u64) -> Vec<u8> {
 async fn produce(runtime: Runtime, producer: Producer, mut random: Random, story: Shared) {
     for number in 0..RECORDS {
         let partition = random.below(PARTITIONS as u64) as i32;
-        let record = Record { partition: Some(partition), ..Record::new(TOPIC, value(partition, number)) };
+        let record =
+            Record { partition: Some(partition), ..Record::new(TOPIC, value(partition, number)) };
         let told = story.clone();
         let outcome = producer.send_with(record, move |outcome| {
             let mut story = told.borrow_mut();
             match outcome {
                 Ok(it) => {
-                    let before = story.partitions[partition as usize].acked.insert(it.offset, number);
+                    let before =
+                        story.partitions[partition as usize].acked.insert(it.offset, number);
                     if before.is_some() || it.partition != partition {
-                        story
-                            .wrong
-                            .push(format!("{number} is acknowledged at {}-{}", it.partition, it.offset));
+                        story.wrong.push(format!(
+                            "{number} is acknowledged at {}-{}",
+                            it.partition, it.offset
+                        ));
                     }
                 }
                 Err(error) => story.failed.push(format!("{number}: {error}")),
@@ -183,8 +187,8 @@ fn take(spans: &Spans, partition: i32, offset: i64) {
     story.partitions[partition as usize].delivered.insert(offset);
 }
 
-/// Runs one consumer group member after another until the test ends. Each consumes for a random time, and is then closed or dropped
-/// without closing.
+/// Runs one consumer group member after another until the test ends. Each consumes for a random
+/// time, and is then closed or dropped without closing.
 async fn read(runtime: Runtime, config: Properties, mut random: Random, story: Shared) {
     while !story.borrow().over {
         let consumer = Consumer::from_properties(&runtime, &config).expect("a configuration");
@@ -206,7 +210,8 @@ async fn read(runtime: Runtime, config: Properties, mut random: Random, story: S
             }
         }
         if random.chance(2) {
-            // Ignore errors on close: the final offset commit may fail while the node is down, and other members then reread the records.
+            // Ignore errors on close: the final offset commit may fail while the node is down, and
+            // other members then reread the records.
             let _ = runtime.timeout(Duration::from_secs(2), consumer.close()).await;
         }
     }
@@ -306,7 +311,8 @@ fn check(story: &mut ClientHistory, found: &[Vec<(i64, u64)>]) {
                 ));
             }
         }
-        let missing: Vec<&i64> = there.keys().filter(|offset| !known.delivered.contains(offset)).collect();
+        let missing: Vec<&i64> =
+            there.keys().filter(|offset| !known.delivered.contains(offset)).collect();
         if !missing.is_empty() {
             wrong.push(format!("{index}: the group did not get {missing:?}"));
         }
@@ -330,7 +336,8 @@ struct SeedResult {
     trace: u64,
 }
 
-/// Runs one simulation of the Rust client against a node with faults, using this random seed and the injected bug `planted`, if any.
+/// Runs one simulation of the Rust client against a node with faults, using this random seed and
+/// the injected bug `planted`, if any.
 fn play(seed: u64, planted: Planted) -> SeedResult {
     let mut world = World::new(seed);
     if planted == Planted::SyncsLie {
@@ -341,22 +348,33 @@ fn play(seed: u64, planted: Planted) -> SeedResult {
         let driver = world.sim.driver();
         world.server.start(|_, _| async {});
         serving(&world).await;
-        let admin = Admin::from_properties(&world.runtime, &world.with(&[])).expect("a configuration");
-        let new =
-            NewTopic { partitions: Some(PARTITIONS), replication_factor: Some(1), ..NewTopic::new(TOPIC) };
+        let admin =
+            Admin::from_properties(&world.runtime, &world.with(&[])).expect("a configuration");
+        let new = NewTopic {
+            partitions: Some(PARTITIONS),
+            replication_factor: Some(1),
+            ..NewTopic::new(TOPIC)
+        };
         admin.create_topics(vec![new], false).await.expect("a node").remove(0).1.expect("a topic");
         let sequences = if planted == Planted::NoSequences { "false" } else { "true" };
-        let pairs =
-            [("delivery.timeout.ms", "600000"), ("linger.ms", "5"), ("enable.idempotence", sequences)];
+        let pairs = [
+            ("delivery.timeout.ms", "600000"),
+            ("linger.ms", "5"),
+            ("enable.idempotence", sequences),
+        ];
         let patient = world.with(&pairs);
-        let producer = Producer::from_properties(&world.runtime, &patient).expect("a configuration");
+        let producer =
+            Producer::from_properties(&world.runtime, &patient).expect("a configuration");
         let random = Random::new(world.random.next_u64());
         let writing = produce(world.runtime.clone(), producer, random, world.story.clone());
         let writing = world.runtime.spawn_local("writing", writing);
         let mut reading = Vec::new();
         for _ in 0..1 + world.random.below(3) {
-            let pairs =
-                [("group.id", "g"), ("auto.offset.reset", "earliest"), ("enable.auto.commit", "false")];
+            let pairs = [
+                ("group.id", "g"),
+                ("auto.offset.reset", "earliest"),
+                ("enable.auto.commit", "false"),
+            ];
             let mut config = world.with(&pairs);
             config.extend(properties(world.member.iter().copied()));
             config.insert("max.poll.records".to_owned(), (1 + world.random.below(40)).to_string());
@@ -369,7 +387,10 @@ fn play(seed: u64, planted: Planted) -> SeedResult {
         let story = world.story.clone();
         let all_read = || {
             let story = story.borrow();
-            story.partitions.iter().all(|it| it.acked.keys().all(|offset| it.delivered.contains(offset)))
+            story
+                .partitions
+                .iter()
+                .all(|it| it.acked.keys().all(|offset| it.delivered.contains(offset)))
         };
         let ending = async {
             writing.await.expect("it ends");

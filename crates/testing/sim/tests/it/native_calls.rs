@@ -1,5 +1,6 @@
-//! Tests every call of the native client while its node is down, unresponsive or crashing, and cancels every call at each await point.
-//! A call succeeds if the node returns, and otherwise fails in time with a retriable error. Cancellation leaves the client usable.
+//! Tests every call of the native client while its node is down, unresponsive or crashing, and
+//! cancels every call at each await point. A call succeeds if the node returns, and otherwise fails
+//! in time with a retriable error. Cancellation leaves the client usable.
 
 use std::cell::Cell;
 use std::future::{Future, poll_fn};
@@ -10,8 +11,8 @@ use std::time::Duration;
 
 use headwater_base::{ErrorCode, PartitionIndex, TopicPartition};
 use headwater_client::admin::{
-    AlterConfig, AlterOperation, Each, ElectionType, IsolationLevel, NewPartitions, NewTopic, OffsetSpec,
-    ResourceType,
+    AlterConfig, AlterOperation, Each, ElectionType, IsolationLevel, NewPartitions, NewTopic,
+    OffsetSpec, ResourceType,
 };
 use headwater_client::config::{Properties, properties};
 use headwater_client::{Admin, Consumer, Error, Producer, Record, Target};
@@ -65,7 +66,8 @@ impl Clients {
         })
     }
 
-    /// Returns the properties for a new test client: the node's `bootstrap.servers` plus the settings in `pairs`.
+    /// Returns the properties for a new test client: the node's `bootstrap.servers` plus the
+    /// settings in `pairs`.
     fn with(&self, pairs: &[(&str, &str)]) -> Properties {
         let mut all = properties([("bootstrap.servers", self.address.as_str())]);
         all.extend(properties(pairs.iter().copied()));
@@ -128,19 +130,28 @@ const CALLS: &[Call] = calls! {
     list_topics: |it| it.admin.list_topics(true).await.map(drop);
     describe_topics: |it| all(it.admin.describe_topics(&[TOPIC.to_owned()]).await?);
     create_partitions: |it| more_partitions(&it).await;
-    describe_configs: |it| all(it.admin.describe_configs(vec![(topic_resource(), None)], false, false).await);
+    describe_configs: |it| all(
+        it.admin.describe_configs(vec![(topic_resource(), None)], false, false).await
+    );
     incremental_alter_configs: |it| alter(&it).await;
     list_config_resources: |it| it.admin.list_config_resources(&[]).await.map(drop);
     list_offsets: |it| {
-        all(it.admin.list_offsets(vec![(at(0), OffsetSpec::Latest)], IsolationLevel::default()).await)
+        all(
+            it.admin.list_offsets(
+                vec![(at(0), OffsetSpec::Latest)], IsolationLevel::default()
+            ).await
+        )
     };
     delete_records: |it| all(it.admin.delete_records(vec![(at(1), 0)]).await);
     list_groups: |it| it.admin.list_groups(&[], &[]).await.map(drop);
     list_group_offsets: |it| it.admin.list_group_offsets("h", None, true).await.map(drop);
-    alter_group_offsets: |it| all(it.admin.alter_group_offsets("h", vec![(at(0), 1.into())]).await?);
+    alter_group_offsets: |it| all(
+        it.admin.alter_group_offsets("h", vec![(at(0), 1.into())]).await?
+    );
     delete_group_offsets: |it| {
         all(it.admin.alter_group_offsets("h", vec![(at(0), 1.into())]).await?)?;
-        // Accept GROUP_ID_NOT_FOUND on a retry, because the coordinator soon deletes a group without offsets.
+        // Accept GROUP_ID_NOT_FOUND on a retry, because the coordinator soon deletes a group
+        // without offsets.
         let deleted = it.admin.delete_group_offsets("h", &[at(0)]).await.and_then(all);
         done_before(deleted, ErrorCode::GroupIdNotFound)
     };
@@ -149,7 +160,9 @@ const CALLS: &[Call] = calls! {
         done_before(outcome, ErrorCode::GroupIdNotFound)
     };
     delete_groups: |it| {
-        done_before(all(it.admin.delete_groups(&["h".to_owned()]).await), ErrorCode::GroupIdNotFound)
+        done_before(
+            all(it.admin.delete_groups(&["h".to_owned()]).await), ErrorCode::GroupIdNotFound
+        )
     };
     describe_cluster: |it| it.admin.describe_cluster(false).await.map(drop);
     describe_quorum: |it| it.admin.describe_quorum().await.map(drop);
@@ -178,7 +191,9 @@ const CALLS: &[Call] = calls! {
     };
     commit: |it| it.consumer.commit_offsets([(at(0), 1.into())].into()).await;
     committed: |it| all(it.consumer.committed(&[at(0)]).await?);
-    consumer_list_offsets: |it| all(it.consumer.list_offsets(vec![(at(0), OffsetSpec::Earliest)]).await);
+    consumer_list_offsets: |it| all(
+        it.consumer.list_offsets(vec![(at(0), OffsetSpec::Earliest)]).await
+    );
     consumer_list_topics: |it| it.consumer.list_topics().await.map(drop);
     consumer_partitions_for: |it| it.consumer.partitions_for(TOPIC).await.map(drop);
 };
@@ -204,8 +219,13 @@ impl World {
         Clients::new(&self.runtime, &self.server.address().to_string())
     }
 
-    /// Starts a client API call on the simulated client host. Returns a future of its outcome and duration.
-    fn begin(&self, clients: &Rc<Clients>, call: Call) -> impl Future<Output = (Outcome, Duration)> + use<> {
+    /// Starts a client API call on the simulated client host. Returns a future of its outcome and
+    /// duration.
+    fn begin(
+        &self,
+        clients: &Rc<Clients>,
+        call: Call,
+    ) -> impl Future<Output = (Outcome, Duration)> + use<> {
         let (clients, runtime) = (clients.clone(), self.runtime.clone());
         let task = self.runtime.spawn_local("call", async move {
             let begun = runtime.now();
@@ -217,9 +237,14 @@ impl World {
 }
 
 /// Runs a scenario against a serving node that has a topic with one record per partition.
-fn play<F: Future<Output = ()> + 'static>(seed: u64, scenario: impl FnOnce(Rc<World>) -> F + 'static) {
-    let sim =
-        Sim::with_config(seed, SimConfig { time_limit: Duration::from_secs(36_000), ..SimConfig::default() });
+fn play<F: Future<Output = ()> + 'static>(
+    seed: u64,
+    scenario: impl FnOnce(Rc<World>) -> F + 'static,
+) {
+    let sim = Sim::with_config(
+        seed,
+        SimConfig { time_limit: Duration::from_secs(36_000), ..SimConfig::default() },
+    );
     let shape = faults::shape(&mut headwater_runtime::Random::new(seed));
     let server = Server::new(&sim, &shape);
     let machine = sim.add_node("clients", 1);
@@ -229,7 +254,8 @@ fn play<F: Future<Output = ()> + 'static>(seed: u64, scenario: impl FnOnce(Rc<Wo
         world.server.start(|_, _| async {});
         world.serving().await;
         let clients = world.clients();
-        let new = NewTopic { partitions: Some(2), replication_factor: Some(1), ..NewTopic::new(TOPIC) };
+        let new =
+            NewTopic { partitions: Some(2), replication_factor: Some(1), ..NewTopic::new(TOPIC) };
         all(clients.admin.create_topics(vec![new], false).await.unwrap()).unwrap();
         for partition in 0..2 {
             let record = Record { partition: Some(partition), ..Record::new(TOPIC, "v") };
@@ -264,7 +290,8 @@ fn a_call_may_be_dropped_at_each_of_its_waits() {
     play(1, async |world| {
         for call in CALLS {
             let mut waits = 0;
-            // Test both a new client, whose call has the most await points, and a reused one, whose call has the fewest.
+            // Test both a new client, whose call has the most await points, and a reused one, whose
+            // call has the fewest.
             for anew in [true, false] {
                 let mut clients = world.clients();
                 for polls in 1.. {
@@ -341,7 +368,11 @@ fn without_a_node_a_call_ends_in_time() {
                     }
                     let (outcome, took) = world.begin(&clients, *call).await;
                     let error = outcome.expect_err(call.0);
-                    println!("{} silent={silent} known={known} {} ms: {error:#}", call.0, took.as_millis());
+                    println!(
+                        "{} silent={silent} known={known} {} ms: {error:#}",
+                        call.0,
+                        took.as_millis()
+                    );
                     assert!(error.retriable(), "{}: {error:#}", call.0);
                     let late = Duration::from_millis(ALLOWED_MS + 500);
                     assert!(took < late, "{} took {took:?}: {error:#}", call.0);
@@ -359,7 +390,8 @@ fn without_a_node_a_call_ends_in_time() {
 
 /// How many records there are in a partition.
 async fn count(clients: &Clients, index: i32) -> i64 {
-    let found = clients.consumer.list_offsets(vec![(at(index), OffsetSpec::Latest)]).await.remove(0).1;
+    let found =
+        clients.consumer.list_offsets(vec![(at(index), OffsetSpec::Latest)]).await.remove(0).1;
     found.unwrap().offset
 }
 
@@ -378,7 +410,8 @@ fn an_idle_partition_holds_up_no_other() {
             ("max.poll.records", "10"),
         ];
         let consumer = Consumer::from_properties(&clients.runtime, &clients.with(&pairs)).unwrap();
-        // Also assign the second partition, where each fetch waits for half a second once it has reached the log end.
+        // Also assign the second partition, where each fetch waits for half a second once it has
+        // reached the log end.
         consumer.assign(vec![at(0), at(1)]);
         let (begun, mut read) = (clients.runtime.now(), 0);
         while read < 402 {
@@ -391,7 +424,8 @@ fn an_idle_partition_holds_up_no_other() {
     });
 }
 
-/// Retention deletes the records at a slow consumer's fetch position while it still has buffered records to process.
+/// Retention deletes the records at a slow consumer's fetch position while it still has buffered
+/// records to process.
 #[test]
 fn a_consumer_overtaken_by_retention_does_not_busy_loop() {
     play(5, async |world| {
@@ -415,8 +449,8 @@ fn a_consumer_overtaken_by_retention_does_not_busy_loop() {
             let before = world.sim.trace_events();
             clients.runtime.sleep(Duration::from_secs(1)).await;
             let events = world.sim.trace_events() - before;
-            // Detect a busy loop from the number of simulation events per second: an idle node and consumer cause about 1,200, and a
-            // request loop ten times as many.
+            // Detect a busy loop from the number of simulation events per second: an idle node and
+            // consumer cause about 1,200, and a request loop ten times as many.
             assert!(events < 3_000, "{events} events in a second");
             let batch = consumer.poll(Duration::from_secs(5)).await.unwrap();
             if batch.records().any(|record| record.offset() >= 300) {

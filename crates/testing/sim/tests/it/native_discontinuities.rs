@@ -11,14 +11,16 @@ use headwater_client::{Admin, Consumer, Producer, Record};
 
 use crate::three::{TOPIC, ThreeNodes, start};
 
-/// The tests' poll timeout. It exceeds the request timeout, so that a consumer can give up on a dead leader within one poll.
+/// The tests' poll timeout. It exceeds the request timeout, so that a consumer can give up on a
+/// dead leader within one poll.
 const WAIT: Duration = Duration::from_secs(60);
 
 fn partition() -> TopicPartition {
     TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(0) }
 }
 
-/// A simulated three-node test cluster: node 1 is the controller, node 2 leads the test partition, and node 3 follows.
+/// A simulated three-node test cluster: node 1 is the controller, node 2 leads the test partition,
+/// and node 3 follows.
 struct World(ThreeNodes);
 
 impl World {
@@ -53,7 +55,9 @@ impl World {
     fn administer(&self, change: impl AsyncFnOnce(Admin) + 'static) {
         let runtime = self.0.clients.clone();
         let config = self.0.client();
-        self.0.sim.run_until(async move { change(Admin::from_properties(&runtime, &config).unwrap()).await });
+        self.0.sim.run_until(async move {
+            change(Admin::from_properties(&runtime, &config).unwrap()).await
+        });
     }
 
     fn consumer(&self, more: &[(&str, &str)]) -> Rc<Consumer> {
@@ -95,7 +99,11 @@ impl World {
             let error = consumer.poll(WAIT).await.unwrap_err();
             let found = error.discontinuity().unwrap();
             assert_eq!(found.kind, kind);
-            assert_eq!(consumer.poll(WAIT).await.unwrap_err(), error, "it is repeated until it is handled");
+            assert_eq!(
+                consumer.poll(WAIT).await.unwrap_err(),
+                error,
+                "it is repeated until it is handled"
+            );
             let checked = consumer.check_positions(vec![(partition(), found.position)]).await;
             assert_eq!(checked, [(partition(), Ok(PositionCheck::Invalid(found.clone())))]);
             consumer.resume_after(found);
@@ -109,7 +117,9 @@ fn a_recreated_topic_is_reported_to_a_running_consumer_and_after_a_late_commit()
         let world = World::with_records(10);
         let running = world.consumer(&[("group.id", "g")]);
         world.expect_offsets(&running, 0..10);
-        world.administer(async |admin| drop(admin.delete_topics(&[TOPIC.to_owned()]).await.unwrap()));
+        world.administer(async |admin| {
+            drop(admin.delete_topics(&[TOPIC.to_owned()]).await.unwrap())
+        });
         world.create_topic();
         world.produce(new_records);
         let committer = Rc::clone(&running);

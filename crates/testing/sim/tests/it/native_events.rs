@@ -1,4 +1,5 @@
-//! Rebalances as events of the native client, against a simulated node and with both group protocols.
+//! Rebalances as events of the native client, against a simulated node and with both group
+//! protocols.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -47,7 +48,12 @@ async fn fill(base: &BaseConfig, records_per_partition: i32) {
     base.admin().build().unwrap().create_topic(topic).await.unwrap();
     let producer = base.producer().build().unwrap();
     for number in 0..records_per_partition * PARTITIONS {
-        drop(producer.enqueue(Record::new("t", "v").with_partition(number % PARTITIONS)).await.unwrap());
+        drop(
+            producer
+                .enqueue(Record::new("t", "v").with_partition(number % PARTITIONS))
+                .await
+                .unwrap(),
+        );
     }
     producer.close().await.unwrap();
 }
@@ -77,8 +83,10 @@ fn nothing_is_fetched_for_new_partitions_before_the_next_call() {
     for protocol in PROTOCOLS {
         play(1, NODE, async move |ClientFixture { base, runtime, .. }| {
             fill(&base, 10).await;
-            // Use no offset reset policy, so that the consumer fails if it looks up a position before the seek.
-            let mut consumer = subscribed(builder(&base, protocol).start_at(ResetPolicy::None)).await;
+            // Use no offset reset policy, so that the consumer fails if it looks up a position
+            // before the seek.
+            let mut consumer =
+                subscribed(builder(&base, protocol).start_at(ResetPolicy::None)).await;
             let added = assigned(&mut consumer).await;
             runtime.sleep(Duration::from_secs(5)).await;
             for partition in &added {
@@ -86,7 +94,9 @@ fn nothing_is_fetched_for_new_partitions_before_the_next_call() {
             }
             runtime.sleep(Duration::from_secs(1)).await;
             assert_eq!(consumer.counters().await.unwrap().fetches, 0, "{protocol}");
-            let ConsumerEvent::Records(batch) = next(&mut consumer).await else { panic!("{protocol}") };
+            let ConsumerEvent::Records(batch) = next(&mut consumer).await else {
+                panic!("{protocol}")
+            };
             assert!(batch.records().map(|record| record.offset()).eq([9; 4]), "{protocol}");
         });
     }
@@ -101,7 +111,9 @@ fn a_partition_is_given_up_only_after_the_program_has_committed() {
             assert_eq!(assigned(&mut old).await.len(), 4);
             let mut read = 0;
             while read < 40 {
-                let ConsumerEvent::Records(batch) = next(&mut old).await else { panic!("{protocol}") };
+                let ConsumerEvent::Records(batch) = next(&mut old).await else {
+                    panic!("{protocol}")
+                };
                 read += batch.len();
             }
             let mut new = subscribed(builder(&base, protocol)).await;
@@ -110,9 +122,12 @@ fn a_partition_is_given_up_only_after_the_program_has_committed() {
                 (new.position(&added[0]).await.unwrap(), new)
             });
 
-            let ConsumerEvent::Revoking(revoked) = next(&mut old).await else { panic!("{protocol}") };
+            let ConsumerEvent::Revoking(revoked) = next(&mut old).await else {
+                panic!("{protocol}")
+            };
             assert_eq!(revoked.len(), if protocol == "range" { 4 } else { 2 });
-            // Simulate an application that takes longer than the session timeout to flush during partition revocation.
+            // Simulate an application that takes longer than the session timeout to flush during
+            // partition revocation.
             runtime.sleep(Duration::from_secs(6)).await;
             assert_eq!(old.assignment().await.unwrap().len(), 4);
             old.commit().await.unwrap();
@@ -136,17 +151,23 @@ fn a_program_that_takes_too_long_loses_its_partitions() {
             let all = assigned(&mut slow).await;
             assert!(matches!(next(&mut slow).await, ConsumerEvent::Records(_)));
             slow.subscribe(["other"]).await.unwrap();
-            assert!(matches!(next(&mut slow).await, ConsumerEvent::Revoking(revoked) if revoked == all));
+            assert!(
+                matches!(next(&mut slow).await, ConsumerEvent::Revoking(revoked) if revoked == all)
+            );
             runtime.sleep(Duration::from_secs(5)).await;
             assert!(slow.commit().await.is_err(), "{protocol}");
-            assert!(matches!(next(&mut slow).await, ConsumerEvent::Lost(lost) if lost == all), "{protocol}");
+            assert!(
+                matches!(next(&mut slow).await, ConsumerEvent::Lost(lost) if lost == all),
+                "{protocol}"
+            );
             slow.subscribe(["t"]).await.unwrap();
             assert_eq!(assigned(&mut slow).await, all);
         });
     }
 }
 
-/// A test sink's mock database. It stores each partition's next offset and the group member that owns the partition.
+/// A test sink's mock database. It stores each partition's next offset and the group member that
+/// owns the partition.
 #[derive(Default)]
 struct Database {
     next: BTreeMap<TopicPartition, i64>,
@@ -186,7 +207,10 @@ async fn sink(
                 }
             }
             ConsumerEvent::Revoking(gone) | ConsumerEvent::Lost(gone) => {
-                assert!(gone.iter().all(|partition| owned.remove(partition).is_some()), "never assigned");
+                assert!(
+                    gone.iter().all(|partition| owned.remove(partition).is_some()),
+                    "never assigned"
+                );
                 database.borrow_mut().revocations += 1;
             }
         }
@@ -201,13 +225,16 @@ fn events_stay_consistent_through_rebalances_and_kills() {
             let (runtime, database) = (&scene.runtime, Rc::new(RefCell::new(Database::default())));
             let crashes = scene.crash_repeatedly(3);
             for member in 0..3 {
-                let builder = builder(&scene.base, protocol).start_at(ResetPolicy::None).max_poll_records(2);
-                let sink = sink(runtime.clone(), subscribed(builder).await, member, Rc::clone(&database));
+                let builder =
+                    builder(&scene.base, protocol).start_at(ResetPolicy::None).max_poll_records(2);
+                let sink =
+                    sink(runtime.clone(), subscribed(builder).await, member, Rc::clone(&database));
                 runtime.spawn_detached("sink", sink);
                 runtime.sleep(Duration::from_secs(2)).await;
             }
-            let is_done =
-                |database: &Database| database.next.values().sum::<i64>() == 400 && database.revocations > 0;
+            let is_done = |database: &Database| {
+                database.next.values().sum::<i64>() == 400 && database.revocations > 0
+            };
             while crashes.is_running() || !is_done(&database.borrow()) {
                 runtime.sleep(Duration::from_millis(100)).await;
             }

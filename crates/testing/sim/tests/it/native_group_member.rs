@@ -1,4 +1,5 @@
-//! Tests the Rust client's `GroupMember`, which joins groups with a custom protocol, against a simulated node.
+//! Tests the Rust client's `GroupMember`, which joins groups with a custom protocol, against a
+//! simulated node.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -22,18 +23,22 @@ fn builder(base: &BaseConfig, name: &str) -> GroupMemberBuilder {
         .rebalance_timeout(Duration::from_secs(20))
 }
 
-/// Handles the member's next group event. If the member is elected leader, it gives every member the same assignment: the sorted,
-/// concatenated metadata of all members.
+/// Handles the member's next group event. If the member is elected leader, it gives every member
+/// the same assignment: the sorted, concatenated metadata of all members.
 async fn step(member: &mut GroupMember) -> String {
     fn may_move<F: Future + Send>(future: F) -> F {
         future
     }
     match may_move(member.next()).await.unwrap() {
         GroupEvent::Elected { generation, members } => {
-            assert_eq!((&generation.leader_id, generation.protocol.as_str()), (&generation.member_id, "v0"));
+            assert_eq!(
+                (&generation.leader_id, generation.protocol.as_str()),
+                (&generation.member_id, "v0")
+            );
             let mut names: Vec<_> = members.iter().map(|it| it.metadata.clone()).collect();
             names.sort();
-            member.assign(&generation, members.into_iter().map(|it| (it.member_id, names.concat())));
+            member
+                .assign(&generation, members.into_iter().map(|it| (it.member_id, names.concat())));
             "elected".to_owned()
         }
         GroupEvent::Assigned { assignment, .. } => String::from_utf8(assignment).unwrap(),
@@ -64,7 +69,8 @@ impl Events {
         self.0.borrow().clone()
     }
 
-    /// Waits until `event` is the most recently recorded group event, and returns how long that took.
+    /// Waits until `event` is the most recently recorded group event, and returns how long that
+    /// took.
     async fn wait_for(&self, runtime: &Runtime, event: &str) -> Duration {
         let start = runtime.now();
         while self.0.borrow().last().is_none_or(|last| last != event) {
@@ -81,7 +87,8 @@ fn a_rebalance_waits_for_the_program_and_uses_its_new_metadata() {
         assert_eq!(step(&mut a).await, "elected");
         assert_eq!(step(&mut a).await, "a");
         let admin = base.admin().build().unwrap();
-        let groups = admin.run(async |admin| admin.list_groups(&[], &[]).await).await.unwrap().unwrap();
+        let groups =
+            admin.run(async |admin| admin.list_groups(&[], &[]).await).await.unwrap().unwrap();
         assert_eq!(groups[0].protocol_type, "sr");
 
         let b = Events::of(&runtime, builder(&base, "b"));
@@ -108,14 +115,18 @@ fn a_rebalance_waits_for_the_program_and_uses_its_new_metadata() {
 fn a_slow_leader_stays_a_member_and_a_stale_assignment_is_ignored() {
     play(2, NODE, async |ClientFixture { base, runtime, .. }| {
         let mut a = builder(&base, "a").build().unwrap();
-        let GroupEvent::Elected { generation: first, .. } = a.next().await.unwrap() else { panic!() };
+        let GroupEvent::Elected { generation: first, .. } = a.next().await.unwrap() else {
+            panic!()
+        };
         runtime.sleep(SESSION * 3).await;
         a.assign(&first, [(first.member_id.clone(), b"late".to_vec())]);
         assert_eq!(step(&mut a).await, "late");
 
         a.rejoin();
         assert_eq!(step(&mut a).await, "rebalancing");
-        let GroupEvent::Elected { generation: second, .. } = a.next().await.unwrap() else { panic!() };
+        let GroupEvent::Elected { generation: second, .. } = a.next().await.unwrap() else {
+            panic!()
+        };
         a.assign(&first, [(first.member_id.clone(), b"stale".to_vec())]);
         a.assign(&second, [(second.member_id.clone(), b"current".to_vec())]);
         // Repeatedly cancel the wait with a short timeout; no group event may be lost.
@@ -168,9 +179,13 @@ fn a_member_that_is_dropped_while_it_joins_leaves() {
 fn refusals_name_their_cause() {
     play(5, NODE, async |ClientFixture { base, runtime, .. }| {
         Events::of(&runtime, builder(&base, "a")).wait_for(&runtime, "a").await;
-        let mut other = base.group_member("registry", "connect").protocol("v0", "x").build().unwrap();
+        let mut other =
+            base.group_member("registry", "connect").protocol("v0", "x").build().unwrap();
         for _ in 0..2 {
-            assert_eq!(other.next().await.unwrap_err().code(), Some(ErrorCode::InconsistentGroupProtocol));
+            assert_eq!(
+                other.next().await.unwrap_err().code(),
+                Some(ErrorCode::InconsistentGroupProtocol)
+            );
         }
         for (invalid, expected) in [
             (base.group_member("registry", "sr"), "at least one protocol"),
@@ -187,7 +202,8 @@ fn refusals_name_their_cause() {
 fn members_agree_again_after_the_node_was_killed() {
     for seed in 0..4 {
         play(seed, NODE, async |scene| {
-            let members = ["a", "b", "c"].map(|name| Events::of(&scene.runtime, builder(&scene.base, name)));
+            let members =
+                ["a", "b", "c"].map(|name| Events::of(&scene.runtime, builder(&scene.base, name)));
             let crashes = scene.crash_repeatedly(4);
             while crashes.is_running() {
                 scene.runtime.sleep(Duration::from_millis(100)).await;

@@ -1,5 +1,5 @@
-//! Tests the native client's batch APIs, borrowed records, metrics counters, serialization formats and offset resets against a simulated
-//! node.
+//! Tests the native client's batch APIs, borrowed records, metrics counters, serialization formats
+//! and offset resets against a simulated node.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -10,8 +10,8 @@ use headwater_client::producer::{Header, RecordRef};
 use headwater_client::shared::{BaseConfig, Codec, SharedAdmin, SharedConsumer};
 use headwater_client::typed::format::Text;
 use headwater_client::typed::{
-    AsyncDeserializer, AsyncSerializer, AsyncTopic, Field, FormatError, Headers, Immediate, ReadError,
-    TypedRecord, Unfit,
+    AsyncDeserializer, AsyncSerializer, AsyncTopic, Field, FormatError, Headers, Immediate,
+    ReadError, TypedRecord, Unfit,
 };
 use headwater_client::{Error, ErrorCode, ErrorKind, PartitionIndex, Record, TopicPartition};
 use headwater_runtime::sync::yield_now;
@@ -31,10 +31,18 @@ fn may_move<T: Send>(value: T) -> T {
 /// Creates the topic `t` and produces `count` records with the timestamps 0, 10, 20 and so on.
 async fn fill(base: &BaseConfig, count: i64) {
     let configs = vec![("retention.ms".to_owned(), Some("-1".to_owned()))];
-    base.admin().build().unwrap().create_topic(NewTopic { configs, ..NewTopic::new("t") }).await.unwrap();
+    base.admin()
+        .build()
+        .unwrap()
+        .create_topic(NewTopic { configs, ..NewTopic::new("t") })
+        .await
+        .unwrap();
     let producer = base.producer().build().unwrap();
     for number in 0..count {
-        producer.send(Record::new("t", number.to_string()).with_timestamp(number * 10)).await.unwrap();
+        producer
+            .send(Record::new("t", number.to_string()).with_timestamp(number * 10))
+            .await
+            .unwrap();
     }
 }
 
@@ -46,31 +54,55 @@ async fn member(base: &BaseConfig) -> SharedConsumer {
 
 #[test]
 fn a_borrowed_record_arrives_in_a_batch_with_its_producer_and_codec() {
-    play(1, &[("log.message.timestamp.type", "LogAppendTime")], async |ClientFixture { base, .. }| {
-        let producer = base.producer().compression(Codec::Lz4).build().unwrap();
-        let headers = [Header { key: b"null", value: None }, Header { key: b"empty", value: Some(b"") }];
-        let record = RecordRef { key: Some(b"k"), headers: &headers, ..RecordRef::new("t", &[7; 500]) };
-        may_move(producer.enqueue_ref(record)).await.unwrap().await.unwrap();
-        let mut transactional = base.producer().build_transactional("id").await.unwrap();
-        let transaction = transactional.begin().await.unwrap();
-        drop(transaction.enqueue_ref(RecordRef { value: None, ..record }).await.unwrap());
-        transaction.commit().await.unwrap();
+    play(
+        1,
+        &[("log.message.timestamp.type", "LogAppendTime")],
+        async |ClientFixture { base, .. }| {
+            let producer = base.producer().compression(Codec::Lz4).build().unwrap();
+            let headers =
+                [Header { key: b"null", value: None }, Header { key: b"empty", value: Some(b"") }];
+            let record =
+                RecordRef { key: Some(b"k"), headers: &headers, ..RecordRef::new("t", &[7; 500]) };
+            may_move(producer.enqueue_ref(record)).await.unwrap().await.unwrap();
+            let mut transactional = base.producer().build_transactional("id").await.unwrap();
+            let transaction = transactional.begin().await.unwrap();
+            drop(transaction.enqueue_ref(RecordRef { value: None, ..record }).await.unwrap());
+            transaction.commit().await.unwrap();
 
-        let mut consumer = member(&base).await;
-        let batch = may_move(may_move(consumer.poll_batch(WAIT)).await.unwrap());
-        let [plain, tombstone] = batch.records().collect::<Vec<_>>()[..] else { panic!("{batch:?}") };
-        assert_eq!((plain.key(), plain.value(), tombstone.value()), (record.key, record.value, None));
-        assert!(plain.headers().eq(headers.map(|header| (header.key, header.value))));
-        let (info, other) = (plain.batch_info(), tombstone.batch_info());
-        assert_eq!((info.codec, info.is_transactional, info.base_sequence), (Codec::Lz4, false, 0));
-        assert_eq!((other.codec, other.is_transactional, other.base_offset), (Codec::None, true, 1));
-        assert!(info.producer_id >= 0 && info.producer_id != other.producer_id && info.size_bytes < 500);
+            let mut consumer = member(&base).await;
+            let batch = may_move(may_move(consumer.poll_batch(WAIT)).await.unwrap());
+            let [plain, tombstone] = batch.records().collect::<Vec<_>>()[..] else {
+                panic!("{batch:?}")
+            };
+            assert_eq!(
+                (plain.key(), plain.value(), tombstone.value()),
+                (record.key, record.value, None)
+            );
+            assert!(plain.headers().eq(headers.map(|header| (header.key, header.value))));
+            let (info, other) = (plain.batch_info(), tombstone.batch_info());
+            assert_eq!(
+                (info.codec, info.is_transactional, info.base_sequence),
+                (Codec::Lz4, false, 0)
+            );
+            assert_eq!(
+                (other.codec, other.is_transactional, other.base_offset),
+                (Codec::None, true, 1)
+            );
+            assert!(
+                info.producer_id >= 0
+                    && info.producer_id != other.producer_id
+                    && info.size_bytes < 500
+            );
 
-        consumer.seek(&first(), 0).await.unwrap();
-        assert!(consumer.next().await.unwrap().log_append_time);
-        let rest = consumer.poll_batch(WAIT).await.unwrap();
-        assert!(rest.records().map(|record| record.offset()).eq([1]), "the rest of the same poll");
-    });
+            consumer.seek(&first(), 0).await.unwrap();
+            assert!(consumer.next().await.unwrap().log_append_time);
+            let rest = consumer.poll_batch(WAIT).await.unwrap();
+            assert!(
+                rest.records().map(|record| record.offset()).eq([1]),
+                "the rest of the same poll"
+            );
+        },
+    );
 }
 
 #[test]
@@ -86,9 +118,13 @@ fn a_consumer_reports_what_the_program_has_taken() {
         assert_eq!((counters.records, counters.rebalances, counters.max_lag), (10, 1, Some(0)));
         assert!(counters.fetches > 0 && counters.fetched_bytes > 600, "{counters:?}");
         assert_eq!(consumer.partitions_for("t").await.unwrap().partitions.len(), 1);
-        let found = consumer.list_offsets(vec![(first(), OffsetSpec::Timestamp(41))]).await.unwrap();
+        let found =
+            consumer.list_offsets(vec![(first(), OffsetSpec::Timestamp(41))]).await.unwrap();
         assert_eq!(found[0].1.as_ref().unwrap().offset, 5);
-        assert_eq!(consumer.run(async |consumer| consumer.positions()[&first()].offset).await, Ok(3));
+        assert_eq!(
+            consumer.run(async |consumer| consumer.positions()[&first()].offset).await,
+            Ok(3)
+        );
 
         assert_eq!(consumer.next().await.unwrap().offset, 3);
         consumer.unsubscribe().await.unwrap();
@@ -121,7 +157,8 @@ fn a_producer_counts_records_retries_and_failures() {
     );
 }
 
-/// A test serializer that simulates a schema lookup, which may fail, and writes the schema's number into a record header.
+/// A test serializer that simulates a schema lookup, which may fail, and writes the schema's number
+/// into a record header.
 struct Versioned<'a>(&'a AtomicBool);
 
 impl Versioned<'_> {
@@ -145,9 +182,18 @@ impl AsyncSerializer<u8> for Versioned<'_> {
 }
 
 impl AsyncDeserializer<u8> for Versioned<'_> {
-    async fn decode(&self, _: Field<'_>, bytes: &[u8], headers: &Headers) -> Result<u8, FormatError> {
+    async fn decode(
+        &self,
+        _: Field<'_>,
+        bytes: &[u8],
+        headers: &Headers,
+    ) -> Result<u8, FormatError> {
         let expected = ("t-Value".to_owned(), Some(self.look_up().await?));
-        if headers.contains(&expected) { Ok(bytes[0]) } else { Err(Unfit("no schema".to_owned()).into()) }
+        if headers.contains(&expected) {
+            Ok(bytes[0])
+        } else {
+            Err(Unfit("no schema".to_owned()).into())
+        }
     }
 }
 
@@ -169,7 +215,10 @@ fn an_async_format_distinguishes_an_outage_from_a_bad_record() {
         let read: TypedRecord<String, u8> = may_move(topic.read(&good)).await.unwrap();
         assert_eq!((read.key.as_deref(), read.value), (Some("ann"), Some(7)));
         let error = topic.read::<String, u8>(&bad).await.unwrap_err();
-        assert_eq!(error.to_string(), "Error deserializing VALUE for partition t-0 at offset 1: no schema");
+        assert_eq!(
+            error.to_string(),
+            "Error deserializing VALUE for partition t-0 at offset 1: no schema"
+        );
     });
 }
 
@@ -185,7 +234,10 @@ fn an_offset_reset_stays_inside_the_log_and_refuses_an_active_group() {
         fill(&base, 10).await;
         let admin = base.admin().build().unwrap();
         admin.run(async |admin| admin.delete_records(vec![(first(), 2)]).await).await.unwrap();
-        assert_eq!(reset(&admin, OffsetReset::ShiftBy(1)).await.unwrap_err().kind(), ErrorKind::NoOffset);
+        assert_eq!(
+            reset(&admin, OffsetReset::ShiftBy(1)).await.unwrap_err().kind(),
+            ErrorKind::NoOffset
+        );
         for (to, expected) in [
             (OffsetReset::Current, 10),
             (OffsetReset::ShiftBy(-3), 7),

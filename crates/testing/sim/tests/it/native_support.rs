@@ -1,4 +1,5 @@
-//! A test fixture with a simulated broker, and the native client's thread-safe handles on a separate simulated host.
+//! A test fixture with a simulated broker, and the native client's thread-safe handles on a
+//! separate simulated host.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -30,8 +31,13 @@ pub struct ClientFixture {
     pub base: BaseConfig,
 }
 
-/// Starts a simulated node with the settings `overrides`, and runs `test` on a simulated client host.
-pub fn play(seed: u64, overrides: &[(&str, &str)], test: impl AsyncFnOnce(ClientFixture) + 'static) {
+/// Starts a simulated node with the settings `overrides`, and runs `test` on a simulated client
+/// host.
+pub fn play(
+    seed: u64,
+    overrides: &[(&str, &str)],
+    test: impl AsyncFnOnce(ClientFixture) + 'static,
+) {
     let bench = Rc::new(SingleNode::new(seed, &[SINGLE_NODE, overrides].concat()));
     let sim = bench.sim.clone();
     sim.run_until(async move {
@@ -44,20 +50,23 @@ pub fn play(seed: u64, overrides: &[(&str, &str)], test: impl AsyncFnOnce(Client
             done.send(()).unwrap();
         });
         let outcome = bench.sim.driver().timeout(TIME_LIMIT, is_done).await;
-        // Kill the client machine while the simulation still runs, because dropping a consumer spawns a task.
+        // Kill the client machine while the simulation still runs, because dropping a consumer
+        // spawns a task.
         bench.sim.kill(machine);
         assert!(matches!(outcome, Ok(Ok(()))), "seed {seed}: the test did not finish");
     });
 }
 
-/// Adds a simulated client host. Returns the host, its runtime, and a configuration for clients that run there and connect to the test
-/// broker.
+/// Adds a simulated client host. Returns the host, its runtime, and a configuration for clients
+/// that run there and connect to the test broker.
 pub fn add_machine(bench: &SingleNode, name: &str) -> (Node, Runtime, BaseConfig) {
     let machine = bench.sim.add_node(name, 1);
     let runtime = bench.sim.start(machine, |_| async {});
     let address = bench.server.address().to_string();
     let given = [("bootstrap.servers", address.as_str()), ("request.timeout.ms", "2000")];
-    let base = BaseConfig::from_properties(&properties(given)).unwrap().thread(&ClientThread::on(&runtime));
+    let base = BaseConfig::from_properties(&properties(given))
+        .unwrap()
+        .thread(&ClientThread::on(&runtime));
     (machine, runtime, base)
 }
 

@@ -23,7 +23,12 @@ impl ReceivedRecords {
     /// `key=value` for each record.
     fn entries(&self) -> Vec<String> {
         let key = |record: &ConsumerRecord| String::from_utf8(record.key.clone().unwrap()).unwrap();
-        self.0.lock().unwrap().iter().map(|record| format!("{}={}", key(record), record.text())).collect()
+        self.0
+            .lock()
+            .unwrap()
+            .iter()
+            .map(|record| format!("{}={}", key(record), record.text()))
+            .collect()
     }
 }
 
@@ -37,7 +42,15 @@ fn may_move<F: Future + Send>(future: F) -> F {
 }
 
 async fn topics(base: &BaseConfig) -> Vec<String> {
-    base.admin().build().unwrap().list_topics().await.unwrap().into_iter().map(|topic| topic.name).collect()
+    base.admin()
+        .build()
+        .unwrap()
+        .list_topics()
+        .await
+        .unwrap()
+        .into_iter()
+        .map(|topic| topic.name)
+        .collect()
 }
 
 #[test]
@@ -87,10 +100,14 @@ fn an_existing_topic_is_verified() {
             let topic = NewTopic { partitions: Some(partitions), configs, ..NewTopic::new(name) };
             admin.create_topic(topic).await.unwrap();
         }
-        for (name, expected) in [("both", "has cleanup.policy=compact,delete"), ("wide", "has 3 partitions")]
+        for (name, expected) in
+            [("both", "has cleanup.policy=compact,delete"), ("wide", "has 3 partitions")]
         {
             let error = base.topic_log(name).open_lazily(drop).await.unwrap_err();
-            assert!(error.kind() == ErrorKind::Config && error.message().contains(expected), "{error}");
+            assert!(
+                error.kind() == ErrorKind::Config && error.message().contains(expected),
+                "{error}"
+            );
         }
         open(base.topic_log("both").topic_config("cleanup.policy", "delete, compact")).await;
 
@@ -123,23 +140,27 @@ fn markers_and_aborted_records_at_the_end_do_not_stall_it() {
 
 #[test]
 fn a_compacted_topic_is_read_to_its_end() {
-    play(5, &[("log.cleaner.backoff.ms", "50")], async |ClientFixture { base, runtime, .. }| {
-        let builder = base
-            .topic_log("table")
-            .topic_config("segment.ms", 10)
-            .topic_config("delete.retention.ms", 10)
-            .topic_config("min.cleanable.dirty.ratio", 0.0);
-        let (log, _) = open(builder.clone()).await;
-        let mut writer = log.transactional_writer("writer").await.unwrap();
-        for round in 0..20 {
-            let entries = [LogEntry::put("kept", round.to_string()), LogEntry::delete("gone")];
-            writer.write_all(entries).await.unwrap();
-            runtime.sleep(Duration::from_millis(100)).await;
-        }
-        runtime.sleep(Duration::from_secs(10)).await;
-        let entries = open(builder).await.1.entries();
-        assert!(entries.len() < 20 && entries.contains(&"kept=19".to_owned()), "{entries:?}");
-    });
+    play(
+        5,
+        &[("log.cleaner.backoff.ms", "50")],
+        async |ClientFixture { base, runtime, .. }| {
+            let builder = base
+                .topic_log("table")
+                .topic_config("segment.ms", 10)
+                .topic_config("delete.retention.ms", 10)
+                .topic_config("min.cleanable.dirty.ratio", 0.0);
+            let (log, _) = open(builder.clone()).await;
+            let mut writer = log.transactional_writer("writer").await.unwrap();
+            for round in 0..20 {
+                let entries = [LogEntry::put("kept", round.to_string()), LogEntry::delete("gone")];
+                writer.write_all(entries).await.unwrap();
+                runtime.sleep(Duration::from_millis(100)).await;
+            }
+            runtime.sleep(Duration::from_secs(10)).await;
+            let entries = open(builder).await.1.entries();
+            assert!(entries.len() < 20 && entries.contains(&"kept=19".to_owned()), "{entries:?}");
+        },
+    );
 }
 
 #[test]
@@ -175,7 +196,8 @@ fn a_recreated_topic_or_a_panic_of_the_callback_stops_the_log() {
         let error = log.write(LogEntry::put("a", "2")).await.unwrap_err();
         assert_eq!(error.message(), "topic table was deleted and created again");
 
-        let error = base.topic_log("table").open(|_| panic!("a bug in the program")).await.unwrap_err();
+        let error =
+            base.topic_log("table").open(|_| panic!("a bug in the program")).await.unwrap_err();
         assert_eq!(error.message(), "the callback of the log in topic table panicked");
     });
 }
@@ -193,15 +215,21 @@ fn batches_are_applied_whole_and_once_while_the_node_is_killed() {
                 if writer.write_all(batch).await.is_err() {
                     writer = log.transactional_writer("leader").await.unwrap();
                 }
-                // The batch must be fully visible or not at all. After a failed write, creating the new writer has resolved the open
-                // transaction.
-                assert!([rounds * 4, rounds * 4 + 4].contains(&seen.entries().len()), "seed {seed}");
+                // The batch must be fully visible or not at all. After a failed write, creating the
+                // new writer has resolved the open transaction.
+                assert!(
+                    [rounds * 4, rounds * 4 + 4].contains(&seen.entries().len()),
+                    "seed {seed}"
+                );
                 rounds = seen.entries().len() / 4;
                 scene.runtime.sleep(Duration::from_millis(30)).await;
             }
             let mut counts: BTreeMap<String, usize> = BTreeMap::new();
-            for entry in
-                [seen.entries(), open(scene.base.topic_log("table").partitions(2)).await.1.entries()].concat()
+            for entry in [
+                seen.entries(),
+                open(scene.base.topic_log("table").partitions(2)).await.1.entries(),
+            ]
+            .concat()
             {
                 *counts.entry(entry).or_default() += 1;
             }

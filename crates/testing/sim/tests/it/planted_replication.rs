@@ -1,4 +1,5 @@
-//! Replication bugs planted in whole nodes. The simulation in `core/replica` covers bugs in the replication rules.
+//! Replication bugs planted in whole nodes. The simulation in `core/replica` covers bugs in the
+//! replication rules.
 
 use headwater_base::PlantedBug;
 use headwater_sim::Report;
@@ -7,16 +8,19 @@ use headwater_sim::seeds::run_caught;
 
 use crate::clusters::only;
 
-/// The maximum number of seeds tried to detect an injected bug. It is many times more than needed, because any code change alters what
-/// each seed simulates.
+/// The maximum number of seeds tried to detect an injected bug. It is many times more than needed,
+/// because any code change alters what each seed simulates.
 const SEARCH: u64 = 300;
-/// The invariants that fail when replicas disagree about committed records. A run ends at the first failure.
+/// The invariants that fail when replicas disagree about committed records. A run ends at the first
+/// failure.
 const REPLICAS: &[&str] =
     &["committed_stays", "leader_has_committed", "in_sync_have_committed", "watermark_never_falls"];
 /// The invariants that fail when replicas agree with each other but contradict an acknowledgement.
-const TOLD: &[&str] = &["leader_has_acknowledged", "no_acknowledged_record_lost", "acknowledged_where_told"];
+const TOLD: &[&str] =
+    &["leader_has_acknowledged", "no_acknowledged_record_lost", "acknowledged_where_told"];
 
-/// Runs seeds with one kind of fault until one of `invariants` detects the injected bug; see [`finds_in`].
+/// Runs seeds with one kind of fault until one of `invariants` detects the injected bug; see
+/// [`finds_in`].
 fn finds(invariants: &[&str], bug: PlantedBug, fault: Fault, change: fn(&mut Plan)) {
     finds_in(invariants, bug, |plan| {
         only(fault, plan);
@@ -24,8 +28,8 @@ fn finds(invariants: &[&str], bug: PlantedBug, fault: Fault, change: fn(&mut Pla
     });
 }
 
-/// Checks that one of `invariants` detects the injected `bug`: searches for a seed that violates it with the bug, and violates no
-/// invariant without the bug.
+/// Checks that one of `invariants` detects the injected `bug`: searches for a seed that violates it
+/// with the bug, and violates no invariant without the bug.
 pub fn finds_in(invariants: &[&str], bug: PlantedBug, change: impl Fn(&mut Plan)) {
     finds_with(invariants, bug, |seed, planted| {
         cluster::run_with(seed, |plan| {
@@ -35,8 +39,8 @@ pub fn finds_in(invariants: &[&str], bug: PlantedBug, change: impl Fn(&mut Plan)
     });
 }
 
-/// Asserts that some seed makes the simulation violate one of `invariants` with `bug` injected, and none without it. Like [`finds_in`],
-/// but the caller supplies the simulation as `run`.
+/// Asserts that some seed makes the simulation violate one of `invariants` with `bug` injected, and
+/// none without it. Like [`finds_in`], but the caller supplies the simulation as `run`.
 pub fn finds_with(invariants: &[&str], bug: PlantedBug, run: impl Fn(u64, PlantedBug) -> Report) {
     let play = |seed, planted| run_caught(seed, |seed| run(seed, planted)).violations;
     let found = (0..SEARCH).find(|seed| {
@@ -83,9 +87,14 @@ fn restarts_that_truncate_to_their_high_watermark() {
 
 #[test]
 fn sequences_that_outlive_a_truncation() {
-    finds(&["producers_match_log"], PlantedBug::ProducersOutliveTruncation, Fault::Isolation, |plan| {
-        plan.reassignments = true;
-    });
+    finds(
+        &["producers_match_log"],
+        PlantedBug::ProducersOutliveTruncation,
+        Fault::Isolation,
+        |plan| {
+            plan.reassignments = true;
+        },
+    );
 }
 
 #[test]

@@ -1,5 +1,5 @@
-//! Tests that inject deliberate bugs into the broker's transaction handling, and check that the expected simulation invariant detects
-//! each one.
+//! Tests that inject deliberate bugs into the broker's transaction handling, and check that the
+//! expected simulation invariant detects each one.
 
 use headwater_base::PlantedBug;
 use headwater_sim::Planted;

@@ -1,4 +1,5 @@
-//! Tests a node whose log files another program has deleted, or replaced with the files of an earlier topic.
+//! Tests a node whose log files another program has deleted, or replaced with the files of an
+//! earlier topic.
 
 use std::time::Duration;
 
@@ -15,7 +16,8 @@ fn the_directory_of_an_earlier_topic_does_not_empty_the_other_replicas() {
     let cluster = Cluster::with_settings(&[]);
     cluster.stop_in_order();
     let path = format!("{TOPIC}-0/partition.metadata");
-    replace_whole(&cluster.node(3).disks()[0], &path, &format_partition_metadata(Uuid(77))).unwrap();
+    replace_whole(&cluster.node(3).disks()[0], &path, &format_partition_metadata(Uuid(77)))
+        .unwrap();
     cluster.start(&[1, 3]);
     cluster.start(&[2]);
     assert_eq!(cluster.records_with(TOPIC, &[1, 2, 3]), RECORDS);
@@ -24,7 +26,8 @@ fn the_directory_of_an_earlier_topic_does_not_empty_the_other_replicas() {
 #[test]
 fn a_read_of_a_deleted_segment_starts_its_repair() {
     let cluster = with_segments(&[3, 2, 1], PlantedBug::Nothing);
-    // Wait until the first scrub (background integrity check) has finished and the idle log has closed its files.
+    // Wait until the first scrub (background integrity check) has finished and the idle log has
+    // closed its files.
     cluster.three.sim.run_for(Duration::from_secs(130));
     cluster.delete_segment(3, "many", 0);
     let request = ReadRequest {
@@ -58,7 +61,8 @@ fn a_repair_that_omits_deleted_records_leaves_no_gap_after_a_crash() {
     cluster.start(&[2]);
     cluster.three.until(|_| cluster.stored_records(2, "many") == 2 * RECORDS - 1);
     cluster.node(2).power_loss();
-    let starts = read_whole(&cluster.node(2).disks()[0], "log-start-offset-checkpoint", u64::MAX).unwrap();
+    let starts =
+        read_whole(&cluster.node(2).disks()[0], "log-start-offset-checkpoint", u64::MAX).unwrap();
     let starts = String::from_utf8(starts.unwrap_or_default()).unwrap();
     assert!(starts.contains("\nmany 0 1\n"), "{starts}");
 }

@@ -13,8 +13,8 @@ use crate::compacted_replicas::{administer, write};
 use crate::three::{TOPIC, ThreeNodes};
 
 const SEGMENT: &str = "t-0/00000000000000000000.log";
-/// One byte position in each of these parts of a record batch: the base offset, the length, the leader epoch, the magic byte and the
-/// records.
+/// One byte position in each of these parts of a record batch: the base offset, the length, the
+/// leader epoch, the magic byte and the records.
 const FIELDS: [u64; 5] = [7, 11, 14, 16, 70];
 
 fn name() -> TopicPartition {
@@ -25,15 +25,16 @@ fn replica(node: &Server) -> Arc<Partition> {
     node.broker().unwrap().partitions.partition(&name()).unwrap()
 }
 
-/// Reads the first `len` bytes of a node's first segment file, which excludes any preallocated zeros after the batches.
+/// Reads the first `len` bytes of a node's first segment file, which excludes any preallocated
+/// zeros after the batches.
 fn segment(node: &Server, len: usize) -> Vec<u8> {
     let mut bytes = read_whole(&node.disks()[0], SEGMENT, u64::MAX).unwrap().unwrap_or_default();
     bytes.truncate(len);
     bytes
 }
 
-/// Starts a three-node cluster with a partition replicated on nodes 1 and 2, and writes `count` batches to it. Each segment holds 12
-/// batches.
+/// Starts a three-node cluster with a partition replicated on nodes 1 and 2, and writes `count`
+/// batches to it. Each segment holds 12 batches.
 fn two_replicas(count: usize) -> ThreeNodes {
     with_two_replicas(ThreeNodes::new(1, &[]), count)
 }
@@ -45,8 +46,8 @@ fn with_two_replicas(three: ThreeNodes, count: usize) -> ThreeNodes {
     three
 }
 
-/// Corrupts the node's segment by flipping a bit in byte `byte` of batch number `batch`. Returns the original bytes of the first eight
-/// batches.
+/// Corrupts the node's segment by flipping a bit in byte `byte` of batch number `batch`. Returns
+/// the original bytes of the first eight batches.
 fn flip(node: &Server, batch: u64, byte: u64) -> Vec<u8> {
     let size = headwater_records::BatchHeader::parse(&segment(node, 1_000)).unwrap().size();
     let before = segment(node, 8 * size);
@@ -63,7 +64,8 @@ fn add_third_replica(three: &ThreeNodes) {
 
 #[test]
 fn d7_a_damaged_leader_hands_over_and_does_not_block_a_new_replica() {
-    // The last case corrupts the active segment, which the leader verifies only when a follower makes no progress.
+    // The last case corrupts the active segment, which the leader verifies only when a follower
+    // makes no progress.
     for (count, byte) in FIELDS.map(|byte| (30, byte)).into_iter().chain([(8, 70)]) {
         let three = two_replicas(count);
         let whole = flip(&three.nodes[0], 1, byte);
@@ -79,10 +81,12 @@ fn d7_a_damaged_leader_hands_over_and_does_not_block_a_new_replica() {
 
 #[test]
 fn d7_a_leader_that_is_elected_again_before_its_repair_soon_hands_over_again() {
-    let three = with_two_replicas(ThreeNodes::with_voters(1, &[], PlantedBug::Nothing, vec![3]), 30);
+    let three =
+        with_two_replicas(ThreeNodes::with_voters(1, &[], PlantedBug::Nothing, vec![3]), 30);
     let [damaged, healthy, _] = &three.nodes[..] else { panic!("three nodes") };
     let whole = flip(damaged, 1, 70);
-    // Slow down the network link, so that the damaged replica rejoins the ISR well before it fetches the data for its repair.
+    // Slow down the network link, so that the damaged replica rejoins the ISR well before it
+    // fetches the data for its repair.
     three.sim.set_link_delay(damaged.node(), healthy.node(), Duration::from_millis(400));
     three.until(|it| it.all_partitions(|it| it.leader == healthy.id() && it.isr.len() == 2));
     administer(&three, async |admin| {

@@ -1,4 +1,5 @@
-//! Seeded single-node simulations. `HEADWATER_SEEDS` sets the number of seeds; `HEADWATER_SEED` runs a single one.
+//! Seeded single-node simulations. `HEADWATER_SEEDS` sets the number of seeds; `HEADWATER_SEED`
+//! runs a single one.
 
 use headwater_sim::seeds::{run_checked, run_many};
 use headwater_sim::{Planted, run};
@@ -26,7 +27,10 @@ fn all_invariants_hold_for_all_seeds() {
             for violation in &report.violations {
                 println!("seed {}: {violation}", report.seed);
             }
-            println!("replay: HEADWATER_SEED={} cargo test -p headwater-sim all_invariants", report.seed);
+            println!(
+                "replay: HEADWATER_SEED={} cargo test -p headwater-sim all_invariants",
+                report.seed
+            );
         },
     );
     println!("{}", sums.line());

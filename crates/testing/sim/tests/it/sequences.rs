@@ -1,4 +1,5 @@
-//! Tests a partition's sequence checks for idempotent producers, including across power losses (test case R6).
+//! Tests a partition's sequence checks for idempotent producers, including across power losses
+//! (test case R6).
 
 use headwater_base::ErrorCode;
 use headwater_protocol::Records;
@@ -6,7 +7,9 @@ use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, 
 use headwater_protocol::messages::fetch_response::FetchResponse;
 use headwater_protocol::messages::init_producer_id_request::InitProducerIdRequest;
 use headwater_protocol::messages::init_producer_id_response::InitProducerIdResponse;
-use headwater_protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use headwater_protocol::messages::produce_request::{
+    PartitionProduceData, ProduceRequest, TopicProduceData,
+};
 use headwater_protocol::messages::produce_response::ProduceResponse;
 use headwater_records::Codec;
 use headwater_sim::workload::Topic;
@@ -15,7 +18,8 @@ use headwater_sim::workload::record::{Identity, UnsentRecord, encode};
 use crate::support::SingleNode;
 
 async fn identity(bench: &SingleNode) -> Identity {
-    let request = InitProducerIdRequest { transactional_id: None, ..InitProducerIdRequest::default() };
+    let request =
+        InitProducerIdRequest { transactional_id: None, ..InitProducerIdRequest::default() };
     let answer: InitProducerIdResponse = bench.client.ask(4, &request).await.unwrap();
     assert_eq!(answer.error_code, 0);
     Identity { producer_id: answer.producer_id, producer_epoch: answer.producer_epoch }
@@ -34,15 +38,23 @@ async fn send(
         value: Some(b"value".to_vec()),
         identity: Vec::new(),
         header: false,
-        // Give the record the current time: a broker restart expires producers whose last timestamp is over a day old.
+        // Give the record the current time: a broker restart expires producers whose last timestamp
+        // is over a day old.
         timestamp: bench.client.runtime.wall_clock_ms(),
     };
     let bytes = encode(&vec![draft; count], identity, base_sequence, Codec::None);
     let data = PartitionProduceData { index: 0, records: Records::Bytes(bytes) };
-    let topic_data =
-        TopicProduceData { name: topic.name.clone(), topic_id: topic.id, partition_data: vec![data] };
-    let request =
-        ProduceRequest { transactional_id: None, acks: -1, timeout_ms: 1_000, topic_data: vec![topic_data] };
+    let topic_data = TopicProduceData {
+        name: topic.name.clone(),
+        topic_id: topic.id,
+        partition_data: vec![data],
+    };
+    let request = ProduceRequest {
+        transactional_id: None,
+        acks: -1,
+        timeout_ms: 1_000,
+        topic_data: vec![topic_data],
+    };
     let answer: ProduceResponse = bench.client.ask(13, &request).await.unwrap();
     let found = &answer.responses[0].partition_responses[0];
     (ErrorCode::from_code(found.error_code), found.base_offset)
@@ -90,7 +102,8 @@ fn r6_sequences_are_remembered() {
     }
 }
 
-/// After a kill and restart, the first Fetch response has a high watermark that covers all records that were readable before.
+/// After a kill and restart, the first Fetch response has a high watermark that covers all records
+/// that were readable before.
 #[test]
 fn d1_a_kill_does_not_take_the_high_watermark_back() {
     for seed in 0..20 {
@@ -100,16 +113,29 @@ fn d1_a_kill_does_not_take_the_high_watermark_back() {
             bench.start().await;
             let topic = bench.topic("t").await;
             for batch in 0..5 {
-                assert_eq!(send(&bench, &topic, Identity::NONE, -1, 2).await, (ErrorCode::None, batch * 2));
+                assert_eq!(
+                    send(&bench, &topic, Identity::NONE, -1, 2).await,
+                    (ErrorCode::None, batch * 2)
+                );
             }
             bench.server.kill();
             bench.start().await;
-            let partition =
-                FetchPartition { partition: 0, partition_max_bytes: 1_000, ..FetchPartition::default() };
-            let topics =
-                vec![FetchTopic { topic: String::new(), topic_id: topic.id, partitions: vec![partition] }];
-            let request =
-                FetchRequest { max_bytes: 1_000, session_epoch: -1, topics, ..FetchRequest::default() };
+            let partition = FetchPartition {
+                partition: 0,
+                partition_max_bytes: 1_000,
+                ..FetchPartition::default()
+            };
+            let topics = vec![FetchTopic {
+                topic: String::new(),
+                topic_id: topic.id,
+                partitions: vec![partition],
+            }];
+            let request = FetchRequest {
+                max_bytes: 1_000,
+                session_epoch: -1,
+                topics,
+                ..FetchRequest::default()
+            };
             let answer: FetchResponse = bench.client.ask(17, &request).await.unwrap();
             assert_eq!(answer.responses[0].partitions[0].high_watermark, 10, "seed {seed}");
         });
@@ -132,12 +158,14 @@ fn r6_sequences_wrap_to_zero() {
     });
 }
 
-/// A resent batch is deduplicated until its producer id expires. After that it is appended again, because, as in Kafka, an unknown
-/// producer may begin with any sequence number.
+/// A resent batch is deduplicated until its producer id expires. After that it is appended again,
+/// because, as in Kafka, an unknown producer may begin with any sequence number.
 #[test]
 fn t8_a_repeated_batch_is_recognized_until_its_producer_expires() {
-    let settings =
-        [("producer.id.expiration.ms", "60000"), ("producer.id.expiration.check.interval.ms", "1000")];
+    let settings = [
+        ("producer.id.expiration.ms", "60000"),
+        ("producer.id.expiration.check.interval.ms", "1000"),
+    ];
     let bench = SingleNode::new(8, &settings);
     let sim = bench.sim.clone();
     sim.run_until(async move {

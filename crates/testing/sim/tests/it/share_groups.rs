@@ -1,4 +1,5 @@
-//! Seeded share group simulations, and the bugs that their invariants must detect. `./test --full shares` runs many more.
+//! Seeded share group simulations, and the bugs that their invariants must detect.
+//! `./test --full shares` runs many more.
 
 use headwater_base::PlantedBug;
 use headwater_sim::cluster::{Fault, run_shares};
@@ -8,15 +9,17 @@ use headwater_sim::shares::SharePlan;
 use crate::clusters::only;
 
 const USUALLY: u64 = 5;
-/// The maximum number of seeds to try when searching for an injected bug. It is many times what any bug currently needs, because every
-/// code change alters the simulated schedules.
+/// The maximum number of seeds to try when searching for an injected bug. It is many times what any
+/// bug currently needs, because every code change alters the simulated schedules.
 const SEARCH: u64 = 100;
 
 #[test]
 fn all_invariants_hold_for_share_groups() {
     let seeds = headwater_testkit::seed_count(USUALLY);
     let play = |seed| run_shares(seed, |_, _| {});
-    let sums = run_many(1, seeds, play, |report| println!("seed {}: {:#?}", report.seed, report.violations));
+    let sums = run_many(1, seeds, play, |report| {
+        println!("seed {}: {:#?}", report.seed, report.violations)
+    });
     println!("{}", sums.line());
     assert!(sums.failed.is_empty(), "seeds that failed: {:?}", sums.failed);
     assert!(sums.counts.seen > 50 * seeds && sums.counts.failovers > seeds, "{:?}", sums.counts);
@@ -36,8 +39,8 @@ fn a_group_that_starts_at_the_end_gets_all_records_of_added_partitions() {
     }
 }
 
-/// Checks that `invariant` detects the injected `bug`: searches for a seed, with broker kills, that violates it with the bug and violates
-/// no invariant without the bug.
+/// Checks that `invariant` detects the injected `bug`: searches for a seed, with broker kills, that
+/// violates it with the bug and violates no invariant without the bug.
 fn finds(invariant: &str, bug: PlantedBug, change: fn(&mut SharePlan)) {
     let play = |seed, planted| {
         let run = |seed| {
@@ -93,7 +96,9 @@ fn an_added_partition_that_starts_at_its_end() {
 
 #[test]
 fn records_that_are_archived_without_their_dead_letter() {
-    finds("share_archived_has_letter", PlantedBug::ShareArchivesWithoutLetter, |plan| plan.partitions = 3);
+    finds("share_archived_has_letter", PlantedBug::ShareArchivesWithoutLetter, |plan| {
+        plan.partitions = 3
+    });
 }
 
 #[test]
@@ -103,7 +108,9 @@ fn a_new_leader_that_ignores_keys() {
 
 #[test]
 fn a_new_leader_that_ignores_delivery_times() {
-    finds("share_nothing_early", PlantedBug::ShareDeliveryTimesForgotten, |plan| plan.deliver_at = true);
+    finds("share_nothing_early", PlantedBug::ShareDeliveryTimesForgotten, |plan| {
+        plan.deliver_at = true
+    });
 }
 
 #[test]

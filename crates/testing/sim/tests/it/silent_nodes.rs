@@ -1,5 +1,5 @@
-//! Tests failover from unresponsive brokers after `headwater.failover.timeout.ms`, in simulated time. Run with `--nocapture` to print the
-//! measured times.
+//! Tests failover from unresponsive brokers after `headwater.failover.timeout.ms`, in simulated
+//! time. Run with `--nocapture` to print the measured times.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -24,8 +24,9 @@ fn cluster(seed: u64, voters: &[i32], settings: [Settings; 3]) -> ThreeNodes {
         features: BTreeMap::new(),
     };
     let three = ThreeNodes::with_roles(seed, PlantedBug::Nothing, &roles, |id| {
-        let overrides =
-            settings[id as usize - 1].iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
+        let overrides = settings[id as usize - 1]
+            .iter()
+            .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
         Shape { cores: 1, directories: 1, overrides: overrides.collect(), transaction_version: 0 }
     });
     three.create_topic();
@@ -41,7 +42,8 @@ fn sees_fenced(node: &Server, broker: NodeId) -> bool {
     !node.broker().unwrap().image().cluster.is_active(broker)
 }
 
-/// The time until all partitions have accepted a record with acks=all, from a producer that never used the failed node.
+/// The time until all partitions have accepted a record with acks=all, from a producer that never
+/// used the failed node.
 fn unavailable_for(three: &ThreeNodes, failed: NodeId) -> Duration {
     let began = three.sim.elapsed();
     let others: Vec<_> = three.nodes.iter().filter(|node| node.id() != failed).collect();
@@ -79,7 +81,8 @@ fn a_frozen_or_unplugged_node_costs_three_seconds_and_the_active_controller_five
 #[test]
 fn other_brokers_and_configured_sessions_keep_their_timeouts() {
     const SESSION: Settings = &[TIMEOUT, ("broker.session.timeout.ms", "9000")];
-    let cases: [(Settings, Settings); 3] = [(&[TIMEOUT], &[]), (&[TIMEOUT], SESSION), (SESSION, &[TIMEOUT])];
+    let cases: [(Settings, Settings); 3] =
+        [(&[TIMEOUT], &[]), (&[TIMEOUT], SESSION), (SESSION, &[TIMEOUT])];
     for (controller, broker) in cases {
         let three = cluster(1, &[1], [controller, &[TIMEOUT], broker]);
         three.sim.set_frozen(three.nodes[2].node(), true);
@@ -93,7 +96,13 @@ fn assert_no_failover(three: &ThreeNodes, disturb: impl FnOnce()) {
     let leader_epochs = || {
         three.until(|it| it.image().is_some());
         let image = three.image().unwrap();
-        image.topics.by_name(TOPIC).unwrap().partitions().map(|(_, it)| it.leader_epoch).collect::<Vec<_>>()
+        image
+            .topics
+            .by_name(TOPIC)
+            .unwrap()
+            .partitions()
+            .map(|(_, it)| it.leader_epoch)
+            .collect::<Vec<_>>()
     };
     let before = leader_epochs();
     disturb();
@@ -126,7 +135,8 @@ fn ten_minutes_of_slow_disks_and_short_stalls_cause_no_failover() {
         let stalled = three.nodes[round / 3 % 3].node();
         assert_no_failover(&three, || {
             three.sim.set_disk_delay(slow, Duration::from_secs(3));
-            // Create a topic, because heartbeat responses wait for the metadata log only while it has new records.
+            // Create a topic, because heartbeat responses wait for the metadata log only while it
+            // has new records.
             three.create(headwater_client::admin::NewTopic::new(&format!("round{round}")));
             for is_frozen in [true, false].repeat(8) {
                 three.sim.set_frozen(stalled, is_frozen);

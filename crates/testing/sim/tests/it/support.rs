@@ -7,7 +7,9 @@ use std::time::Duration;
 
 use headwater_broker::broker::Broker;
 use headwater_protocol::Records;
-use headwater_protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use headwater_protocol::messages::produce_request::{
+    PartitionProduceData, ProduceRequest, TopicProduceData,
+};
 use headwater_protocol::messages::produce_response::ProduceResponse;
 use headwater_records::Codec;
 use headwater_runtime::sim::{Sim, SimConfig};
@@ -40,15 +42,20 @@ impl SingleNode {
     pub fn with_slow_disk(seed: u64) -> Self {
         let slow_job_delay = Duration::from_millis(400);
         Self::on(
-            Sim::with_config(seed, SimConfig { slow_job_one_in: 2, slow_job_delay, ..SimConfig::default() }),
+            Sim::with_config(
+                seed,
+                SimConfig { slow_job_one_in: 2, slow_job_delay, ..SimConfig::default() },
+            ),
             1,
             &[],
         )
     }
 
     fn on(sim: Sim, directories: usize, overrides: &[(&str, &str)]) -> Self {
-        let overrides = overrides.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-        let shape = Shape { cores: 2, directories, overrides: overrides.collect(), transaction_version: 0 };
+        let overrides =
+            overrides.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
+        let shape =
+            Shape { cores: 2, directories, overrides: overrides.collect(), transaction_version: 0 };
         let server = Server::new(&sim, &shape);
         let clients = sim.add_node("clients", 1);
         let runtime = sim.start(clients, |_| async {});
@@ -86,7 +93,8 @@ impl SingleNode {
     }
 
     pub async fn topic_with(&self, name: &str, configs: &[(&str, &str)]) -> Topic {
-        let configs = configs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
+        let configs =
+            configs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
         let new = NewTopic { name: name.to_owned(), partitions: 1, configs };
         create(&self.client, &Switch::default(), &new).await.expect("a topic")
     }
@@ -104,8 +112,11 @@ impl SingleNode {
         };
         let bytes = encode(&[draft], Identity::NONE, -1, Codec::None);
         let data = PartitionProduceData { index: 0, records: Records::Bytes(bytes) };
-        let of_topic =
-            TopicProduceData { name: topic.name.clone(), topic_id: topic.id, partition_data: vec![data] };
+        let of_topic = TopicProduceData {
+            name: topic.name.clone(),
+            topic_id: topic.id,
+            partition_data: vec![data],
+        };
         let request = ProduceRequest {
             transactional_id: None,
             acks: -1,

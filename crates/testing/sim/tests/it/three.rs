@@ -28,7 +28,8 @@ pub struct ThreeNodes {
     pub sim: Sim,
     pub nodes: Vec<Server>,
     pub clients: Runtime,
-    /// The simulated object store for tiered storage. Only nodes with `remote.log.storage.system.enable` use it.
+    /// The simulated object store for tiered storage. Only nodes with
+    /// `remote.log.storage.system.enable` use it.
     pub store: SimStore,
     /// Acknowledged records by partition.
     written: Rc<RefCell<[u64; 3]>>,
@@ -52,7 +53,12 @@ impl ThreeNodes {
         Self::with_voters(seed, of_third, planted, vec![1, 2, 3])
     }
 
-    pub fn with_voters(seed: u64, of_third: &[(&str, &str)], planted: PlantedBug, voters: Vec<i32>) -> Self {
+    pub fn with_voters(
+        seed: u64,
+        of_third: &[(&str, &str)],
+        planted: PlantedBug,
+        voters: Vec<i32>,
+    ) -> Self {
         let features = BTreeMap::from([(ELIGIBLE_LEADER_REPLICAS.to_owned(), 1)]);
         let roles = Roles { voters, brokers: vec![1, 2, 3], static_voters: false, features };
         Self::with_roles(seed, planted, &roles, |id| {
@@ -60,7 +66,12 @@ impl ThreeNodes {
                 .iter()
                 .filter(|_| id == 3)
                 .map(|(key, value)| ((*key).to_owned(), (*value).to_owned()));
-            Shape { cores: 1, directories: 1, overrides: overrides.collect(), transaction_version: 0 }
+            Shape {
+                cores: 1,
+                directories: 1,
+                overrides: overrides.collect(),
+                transaction_version: 0,
+            }
         })
     }
 
@@ -76,7 +87,9 @@ impl ThreeNodes {
         );
         let store = SimStore::new(&sim, seed);
         let nodes: Vec<Server> = (1..=3)
-            .map(|id| Server::member(&sim, &shape_of(id), roles, id).with_store(Some(store.clone())))
+            .map(|id| {
+                Server::member(&sim, &shape_of(id), roles, id).with_store(Some(store.clone()))
+            })
             .collect();
         nodes.iter().for_each(start);
         let clients = sim.start(sim.add_node("clients", 1), |_| async {});
@@ -110,7 +123,8 @@ impl ThreeNodes {
     }
 
     pub fn client(&self) -> Properties {
-        let servers = self.nodes.iter().map(|node| node.address().to_string()).collect::<Vec<_>>().join(",");
+        let servers =
+            self.nodes.iter().map(|node| node.address().to_string()).collect::<Vec<_>>().join(",");
         properties([("bootstrap.servers", servers.as_str())])
     }
 
@@ -121,7 +135,10 @@ impl ThreeNodes {
             let producer = Producer::from_properties(&runtime, &config).unwrap();
             loop {
                 let began_ms = runtime.now().as_millis();
-                producer.send(Record::new(TOPIC, "value").with_partition(partition.into())).await.unwrap();
+                producer
+                    .send(Record::new(TOPIC, "value").with_partition(partition.into()))
+                    .await
+                    .unwrap();
                 longest_ms.set(longest_ms.get().max(runtime.now().as_millis() - began_ms));
                 written.borrow_mut()[usize::from(partition)] += 1;
                 runtime.sleep(BETWEEN).await;
@@ -137,7 +154,11 @@ impl ThreeNodes {
         let began = self.sim.elapsed();
         let passed_ms = || (self.sim.elapsed() - began).as_millis() as u64;
         while !holds(self) {
-            assert!(passed_ms() < NEVER_MS, "{:?}", self.nodes.iter().map(Server::phase).collect::<Vec<_>>());
+            assert!(
+                passed_ms() < NEVER_MS,
+                "{:?}",
+                self.nodes.iter().map(Server::phase).collect::<Vec<_>>()
+            );
             self.sim.run_for(POLL_INTERVAL);
         }
         passed_ms()
@@ -148,10 +169,13 @@ impl ThreeNodes {
         *self.written.borrow()
     }
 
-    /// Waits until all partitions accept records. Returns the highest produce latency since the last call.
+    /// Waits until all partitions accept records. Returns the highest produce latency since the
+    /// last call.
     pub fn pause_ms(&self) -> u64 {
         let before = self.acknowledged();
-        self.until(|it| it.written.borrow().iter().zip(before).all(|(now, before)| *now > before + 5));
+        self.until(|it| {
+            it.written.borrow().iter().zip(before).all(|(now, before)| *now > before + 5)
+        });
         self.longest_ms.take()
     }
 
@@ -162,7 +186,8 @@ impl ThreeNodes {
     /// Finds a serving node that is the active controller if `is_active`, or a standby otherwise.
     pub fn find(&self, is_active: bool) -> Option<&Server> {
         let mut serving = self.nodes.iter().filter(|node| node.phase() == Phase::Serving);
-        serving.find(|node| node.broker().is_some_and(|it| it.quorum.status().is_active == is_active))
+        serving
+            .find(|node| node.broker().is_some_and(|it| it.quorum.status().is_active == is_active))
     }
 
     pub fn image(&self) -> Option<Arc<Image>> {
@@ -170,8 +195,9 @@ impl ThreeNodes {
     }
 
     pub fn all_partitions(&self, holds: impl Fn(&Partition) -> bool) -> bool {
-        self.image()
-            .is_some_and(|image| image.topics.by_name(TOPIC).unwrap().partitions().all(|(_, it)| holds(it)))
+        self.image().is_some_and(|image| {
+            image.topics.by_name(TOPIC).unwrap().partitions().all(|(_, it)| holds(it))
+        })
     }
 
     pub fn all_in_sync(&self) -> bool {

@@ -63,7 +63,8 @@ impl AclBindingFilter {
     /// Whether the filter matches an ACL.
     #[must_use]
     pub fn matches(&self, acl: &AclBinding) -> bool {
-        let is = |wanted: &Option<String>, value: &String| wanted.as_ref().is_none_or(|it| it == value);
+        let is =
+            |wanted: &Option<String>, value: &String| wanted.as_ref().is_none_or(|it| it == value);
         self.matches_pattern(&acl.pattern)
             && is(&self.principal, &acl.entry.principal)
             && is(&self.host, &acl.entry.host)
@@ -73,7 +74,8 @@ impl AclBindingFilter {
     }
 
     fn matches_pattern(&self, pattern: &ResourcePattern) -> bool {
-        if self.resource_type != AclResourceType::Any && self.resource_type != pattern.resource_type {
+        if self.resource_type != AclResourceType::Any && self.resource_type != pattern.resource_type
+        {
             return false;
         }
         let is_open = matches!(self.pattern_type, PatternType::Any | PatternType::Match);
@@ -82,8 +84,12 @@ impl AclBindingFilter {
         }
         match (&self.name, self.pattern_type, pattern.pattern_type) {
             (None, ..) => true,
-            (Some(name), PatternType::Match, PatternType::Prefixed) => name.starts_with(&pattern.name),
-            (Some(name), PatternType::Match, _) => *name == pattern.name || pattern.name == WILDCARD,
+            (Some(name), PatternType::Match, PatternType::Prefixed) => {
+                name.starts_with(&pattern.name)
+            }
+            (Some(name), PatternType::Match, _) => {
+                *name == pattern.name || pattern.name == WILDCARD
+            }
             (Some(name), ..) => *name == pattern.name,
         }
     }
@@ -92,7 +98,10 @@ impl AclBindingFilter {
 impl fmt::Display for ResourcePattern {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { resource_type, name, pattern_type } = self;
-        write!(f, "ResourcePattern(resourceType={resource_type}, name={name}, patternType={pattern_type})")
+        write!(
+            f,
+            "ResourcePattern(resourceType={resource_type}, name={name}, patternType={pattern_type})"
+        )
     }
 }
 
@@ -101,7 +110,8 @@ impl fmt::Display for AccessControlEntry {
         let Self { principal, host, operation, permission_type } = self;
         write!(
             f,
-            "(principal={principal}, host={host}, operation={operation}, permissionType={permission_type})"
+            "(principal={principal}, host={host}, operation={operation}, \
+             permissionType={permission_type})"
         )
     }
 }

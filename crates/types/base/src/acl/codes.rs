@@ -37,7 +37,8 @@ macro_rules! codes {
                 }
             }
 
-            /// The name as command lines have it, such as `IdempotentWrite` (`SecurityUtils.toPascalCase`).
+            /// The name as command lines have it, such as `IdempotentWrite`
+            /// (`SecurityUtils.toPascalCase`).
             #[must_use]
             pub fn pascal_case_name(self) -> String {
                 let words = self.name().split('_');
@@ -90,7 +91,8 @@ codes! {
 }
 
 codes! {
-    /// How the name of an ACL's resource is compared. Only `Literal` and `Prefixed` are stored; the others are for filters.
+    /// How the name of an ACL's resource is compared. Only `Literal` and `Prefixed` are stored; the
+    /// others are for filters.
     PatternType {
         Unknown = 0 "UNKNOWN",
         Any = 1 "ANY",

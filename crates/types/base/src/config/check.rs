@@ -1,11 +1,13 @@
-//! Validators of setting values, with Kafka's error messages (`ConfigDef.Validator` and its implementations).
+//! Validators of setting values, with Kafka's error messages (`ConfigDef.Validator` and its
+//! implementations).
 
 use super::definition::{Check, Definition};
 use super::host_port;
 use super::iso_duration;
 use super::value::{ConfigError, Value, double_text};
 
-/// Applies a setting's validator to a parsed value. `name` is the setting's name in "Invalid value" messages.
+/// Applies a setting's validator to a parsed value. `name` is the setting's name in "Invalid value"
+/// messages.
 pub(super) fn check(definition: &Definition, name: &str, value: &Value) -> Result<(), ConfigError> {
     let invalid = |what: String| Err(ConfigError::invalid(name, value.in_message(), what));
     match definition.check {
@@ -18,10 +20,16 @@ pub(super) fn check(definition: &Definition, name: &str, value: &Value) -> Resul
         },
         Check::OneOf(choices) => one_of(name, value, choices),
         Check::OneOfAnyCase(choices) => match value {
-            Value::Text(text) if choices.iter().any(|choice| choice.eq_ignore_ascii_case(text)) => Ok(()),
-            _ => invalid(format!("String must be one of (case insensitive): {}", choices.join(", "))),
+            Value::Text(text) if choices.iter().any(|choice| choice.eq_ignore_ascii_case(text)) => {
+                Ok(())
+            }
+            _ => {
+                invalid(format!("String must be one of (case insensitive): {}", choices.join(", ")))
+            }
         },
-        Check::ListOf { of, may_be_empty } => list_of(definition.name, name, value, of, may_be_empty),
+        Check::ListOf { of, may_be_empty } => {
+            list_of(definition.name, name, value, of, may_be_empty)
+        }
         Check::NotEmpty => match value {
             Value::Text(text) if text.is_empty() => invalid("String must be non-empty".to_owned()),
             _ => Ok(()),
@@ -33,13 +41,15 @@ pub(super) fn check(definition: &Definition, name: &str, value: &Value) -> Resul
         Check::OffsetReset => match value {
             Value::Text(text) if is_offset_reset(text) => Ok(()),
             _ => invalid(format!(
-                "Invalid value `{}` for configuration {name}. The value must be either 'earliest', 'latest' or of the \
-                 format 'by_duration:<PnDTnHnMn.nS>'.",
+                "Invalid value `{}` for configuration {name}. The value must be either 'earliest', \
+                 'latest' or of the format 'by_duration:<PnDTnHnMn.nS>'.",
                 value.in_message()
             )),
         },
         Check::ThrottledReplicas => throttled_replicas(name, value),
-        Check::Voters => entries(value).iter().try_for_each(|entry| host_port::voter(entry).map(|_| ())),
+        Check::Voters => {
+            entries(value).iter().try_for_each(|entry| host_port::voter(entry).map(|_| ()))
+        }
         Check::HostPorts => {
             entries(value).iter().try_for_each(|entry| host_port::bootstrap(entry).map(|_| ()))
         }
@@ -100,8 +110,11 @@ fn list_of(
 ) -> Result<(), ConfigError> {
     let entries = entries(value);
     if entries.is_empty() && !may_be_empty && *value != Value::Null {
-        let valid =
-            if of.is_empty() { "any non-empty value".to_owned() } else { format!("[{}]", of.join(", ")) };
+        let valid = if of.is_empty() {
+            "any non-empty value".to_owned()
+        } else {
+            format!("[{}]", of.join(", "))
+        };
         return Err(ConfigError(format!(
             "Configuration '{name}' must not be empty. Valid values include: {valid}"
         )));
@@ -119,7 +132,9 @@ fn list_of(
 
 fn is_offset_reset(text: &str) -> bool {
     match text.strip_prefix("by_duration:") {
-        Some(duration) => iso_duration::nanoseconds(duration).is_some_and(|nanoseconds| nanoseconds >= 0),
+        Some(duration) => {
+            iso_duration::nanoseconds(duration).is_some_and(|nanoseconds| nanoseconds >= 0)
+        }
         None => matches!(text, "earliest" | "latest"),
     }
 }
@@ -127,7 +142,8 @@ fn is_offset_reset(text: &str) -> bool {
 fn throttled_replicas(name: &str, value: &Value) -> Result<(), ConfigError> {
     let digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let pair = |entry: &String| {
-        entry.is_empty() || entry.split_once(':').is_some_and(|(left, right)| digits(left) && digits(right))
+        entry.is_empty()
+            || entry.split_once(':').is_some_and(|(left, right)| digits(left) && digits(right))
     };
     let entries = entries(value);
     if entries.iter().all(pair) || entries == ["*"] {

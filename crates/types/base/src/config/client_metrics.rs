@@ -1,4 +1,5 @@
-//! Configuration of subscriptions to client metrics (`org.apache.kafka.server.metrics.ClientMetricsConfigs`, KIP-714).
+//! Configuration of subscriptions to client metrics
+//! (`org.apache.kafka.server.metrics.ClientMetricsConfigs`, KIP-714).
 
 use std::collections::BTreeMap;
 
@@ -6,7 +7,8 @@ use super::definition::Definition;
 use super::rows;
 use super::value::Value;
 
-/// The client attributes that the `match` setting of a client metrics subscription can filter on (KIP-714).
+/// The client attributes that the `match` setting of a client metrics subscription can filter on
+/// (KIP-714).
 const ATTRIBUTES: &[&str] = &[
     "client_instance_id",
     "client_id",
@@ -55,7 +57,8 @@ pub fn validate_all(subscription: &str, configs: &BTreeMap<String, String>) -> R
         && !(100..=3_600_000).contains(interval)
     {
         return Err(Refusal::Request(format!(
-            "Invalid value {interval} for interval.ms, interval must be between 100 and 3600000 (1 hour)"
+            "Invalid value {interval} for interval.ms, interval must be between 100 and 3600000 (1 \
+             hour)"
         )));
     }
     match values.get("match") {
@@ -67,13 +70,20 @@ pub fn validate_all(subscription: &str, configs: &BTreeMap<String, String>) -> R
 fn matching(pattern: &str) -> Result<(), Refusal> {
     // Ignore trailing `=` characters, because Java's `String.split` drops trailing empty strings.
     let valid = match pattern.trim_end_matches('=').split('=').collect::<Vec<_>>()[..] {
-        [attribute, expression] => ATTRIBUTES.contains(&attribute.trim()) && is_expression(expression.trim()),
+        [attribute, expression] => {
+            ATTRIBUTES.contains(&attribute.trim()) && is_expression(expression.trim())
+        }
         _ => false,
     };
-    if valid { Ok(()) } else { Err(Refusal::Config(format!("Illegal client matching pattern: {pattern}"))) }
+    if valid {
+        Ok(())
+    } else {
+        Err(Refusal::Config(format!("Illegal client matching pattern: {pattern}")))
+    }
 }
 
-/// A rough regex syntax check: brackets and parentheses are balanced, and every quantifier has an operand.
+/// A rough regex syntax check: brackets and parentheses are balanced, and every quantifier has an
+/// operand.
 fn is_expression(text: &str) -> bool {
     let (mut groups, mut classes, mut repeatable) = (0_usize, 0_usize, false);
     let mut chars = text.chars();
@@ -122,7 +132,8 @@ mod tests {
         let config = |text: &str| Some(Refusal::Config(text.to_owned()));
         let request = |text: &str| Some(Refusal::Request(text.to_owned()));
         assert_eq!(refusal("interval.ms", "100"), None);
-        let message = "Invalid value 50 for interval.ms, interval must be between 100 and 3600000 (1 hour)";
+        let message =
+            "Invalid value 50 for interval.ms, interval must be between 100 and 3600000 (1 hour)";
         assert_eq!(refusal("interval.ms", "50"), request(message));
         let message = "Invalid value x for configuration interval.ms: Not a number of type INT";
         assert_eq!(refusal("interval.ms", "x"), config(message));
@@ -140,8 +151,12 @@ mod tests {
             let message = format!("Illegal client matching pattern: {bad}");
             assert_eq!(refusal("match", bad), config(&message), "{bad}");
         }
-        for good in ["client_id=a,client_id=b", "client_software_name=apache.*", "client_id=(?:a|b)+[^c]", ""]
-        {
+        for good in [
+            "client_id=a,client_id=b",
+            "client_software_name=apache.*",
+            "client_id=(?:a|b)+[^c]",
+            "",
+        ] {
             assert_eq!(refusal("match", good), None, "{good}");
         }
         let unnamed = validate_all("", &BTreeMap::new());

@@ -123,8 +123,8 @@ pub enum Support {
     Used,
     /// The setting is known but has no effect. Configuring it causes a warning.
     Ignored,
-    /// The setting configures a restriction that Headwater does not implement. A non-default value is an error, so that operators do not
-    /// rely on protection that is missing.
+    /// The setting configures a restriction that Headwater does not implement. A non-default value
+    /// is an error, so that operators do not rely on protection that is missing.
     Restricts,
 }
 
@@ -145,7 +145,8 @@ pub struct Definition {
     pub scope: Scope,
     /// Whether Kafka hides the setting from its documentation.
     pub internal: bool,
-    /// Apache Kafka 4.4.0 does not have the setting. It is documented, but DescribeConfigs lists it only where it is set.
+    /// Apache Kafka 4.4.0 does not have the setting. It is documented, but DescribeConfigs lists it
+    /// only where it is set.
     pub extension: bool,
     /// The setting can only be set dynamically, and is not listed until it is set (`QuotaConfig`).
     pub dynamic_only: bool,
@@ -271,8 +272,8 @@ impl Definition {
         self.support = Support::Used;
         self
     }
-    /// Marks the setting as a restriction that Kafka enforces and Headwater does not. A non-default value is then an error, instead of
-    /// being ignored.
+    /// Marks the setting as a restriction that Kafka enforces and Headwater does not. A non-default
+    /// value is then an error, instead of being ignored.
     #[must_use]
     pub const fn restricts(mut self) -> Self {
         self.support = Support::Restricts;

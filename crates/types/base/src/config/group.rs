@@ -39,8 +39,9 @@ pub fn default(row: &Definition, node: &dyn Fn(&str) -> Value) -> Value {
     synonym(row.name).map_or_else(|| row.default_value(), |synonym| node(synonym.name))
 }
 
-/// The group-level settings whose minimum and maximum are broker settings, in Kafka's validation order. Each entry has the group type,
-/// the setting, and the `NAME` in `group.TYPE.min.NAME` and `group.TYPE.max.NAME`.
+/// The group-level settings whose minimum and maximum are broker settings, in Kafka's validation
+/// order. Each entry has the group type, the setting, and the `NAME` in `group.TYPE.min.NAME` and
+/// `group.TYPE.max.NAME`.
 const BOUNDED: &[(&str, &str, &str)] = &[
     ("consumer", "heartbeat.interval.ms", "heartbeat.interval.ms"),
     ("consumer", "session.timeout.ms", "session.timeout.ms"),
@@ -75,7 +76,11 @@ pub enum GroupConfigError {
     BelowMinimum { name: String, min: i64 },
     #[error("{name} must be less than or equal to {max}")]
     AboveMaximum { name: String, max: i64 },
-    #[error("{ASSIGNOR} '{assignor}' is not a registered task assignor. Registered assignors are: [{}].", .registered.join(", "))]
+    #[error(
+        "{ASSIGNOR} '{assignor}' is not a registered task assignor. Registered assignors are: \
+         [{}].",
+        .registered.join(", ")
+    )]
     UnknownAssignor { assignor: String, registered: Vec<String> },
     #[error("{session} must be greater than {heartbeat}")]
     SessionTimeoutTooShort { session: String, heartbeat: String },
@@ -97,7 +102,10 @@ pub fn validate_all(
         return Err(GroupConfigError::Unknown { name: name.clone() });
     }
     let mut seen = BTreeSet::new();
-    if configs.get(RACK_AWARE_TAGS).is_some_and(|tags| !tags.split(',').all(|tag| seen.insert(tag.trim()))) {
+    if configs
+        .get(RACK_AWARE_TAGS)
+        .is_some_and(|tags| !tags.split(',').all(|tag| seen.insert(tag.trim())))
+    {
         return Err(GroupConfigError::DuplicateTags);
     }
     let mut values = BTreeMap::new();
@@ -123,7 +131,10 @@ pub fn validate_all(
         && let Value::List(registered) = node(ASSIGNORS)
         && !registered.iter().any(|name| name == assignor)
     {
-        return Err(GroupConfigError::UnknownAssignor { assignor: assignor.to_owned(), registered });
+        return Err(GroupConfigError::UnknownAssignor {
+            assignor: assignor.to_owned(),
+            registered,
+        });
     }
     for kind in ["consumer", "share", "streams"] {
         let (session, heartbeat) =
@@ -135,7 +146,8 @@ pub fn validate_all(
     check_dead_letter_topic(&values[DEAD_LETTER_TOPIC].to_string(), node)
 }
 
-/// Checks a group setting against the node's minimum and maximum. A bound is null if the node has no such setting.
+/// Checks a group setting against the node's minimum and maximum. A bound is null if the node has
+/// no such setting.
 fn check_bounds(name: &str, value: i64, min: &Value, max: &Value) -> Result<(), GroupConfigError> {
     match (min, max) {
         (Value::Integer(min), Value::Integer(max)) if !(*min..=*max).contains(&value) => {
@@ -151,9 +163,12 @@ fn check_bounds(name: &str, value: i64, min: &Value, max: &Value) -> Result<(), 
     }
 }
 
-/// Rejects a dead-letter topic name that is internal or lacks the configured prefix. The broker writes to it with its own permissions, so
-/// a group must not choose an arbitrary topic.
-fn check_dead_letter_topic(topic: &str, node: &dyn Fn(&str) -> Value) -> Result<(), GroupConfigError> {
+/// Rejects a dead-letter topic name that is internal or lacks the configured prefix. The broker
+/// writes to it with its own permissions, so a group must not choose an arbitrary topic.
+fn check_dead_letter_topic(
+    topic: &str,
+    node: &dyn Fn(&str) -> Value,
+) -> Result<(), GroupConfigError> {
     let prefix = node(DEAD_LETTER_PREFIX).to_string();
     if topic.starts_with("__") {
         return Err(GroupConfigError::InternalDeadLetterTopic);
@@ -169,8 +184,10 @@ mod tests {
     use super::*;
 
     fn refusal(pairs: &[(&str, &str)]) -> Option<String> {
-        let configs = pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
-        let node = |name: &str| node::definition(name).map_or(Value::Null, Definition::default_value);
+        let configs =
+            pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
+        let node =
+            |name: &str| node::definition(name).map_or(Value::Null, Definition::default_value);
         validate_all(&configs, &node).err().map(|error| error.to_string())
     }
 
@@ -193,15 +210,27 @@ mod tests {
         assert_eq!(refusal(&[("nope", "1")]), said("Unknown group config name: nope"));
         for (name, value, message) in [
             ("consumer.session.timeout.ms", "5", "must be in the range 45000 to 60000 inclusive."),
-            ("share.session.timeout.ms", "5000000", "must be in the range 45000 to 60000 inclusive."),
-            ("consumer.heartbeat.interval.ms", "5", "must be in the range 5000 to 15000 inclusive."),
+            (
+                "share.session.timeout.ms",
+                "5000000",
+                "must be in the range 45000 to 60000 inclusive.",
+            ),
+            (
+                "consumer.heartbeat.interval.ms",
+                "5",
+                "must be in the range 5000 to 15000 inclusive.",
+            ),
             ("streams.num.standby.replicas", "7", "must be less than or equal to 2"),
-            ("consumer.assignment.interval.ms", "20000", "must be in the range 0 to 15000 inclusive."),
+            (
+                "consumer.assignment.interval.ms",
+                "20000",
+                "must be in the range 0 to 15000 inclusive.",
+            ),
         ] {
             assert_eq!(refusal(&[(name, value)]), Some(format!("{name} {message}")));
         }
-        let message = "Invalid value x for configuration share.isolation.level: String must be one of: read_committed, \
-                       read_uncommitted";
+        let message = "Invalid value x for configuration share.isolation.level: String must be one \
+                       of: read_committed, read_uncommitted";
         assert_eq!(refusal(&[("share.isolation.level", "x")]), said(message));
         assert_eq!(refusal(&[("share.auto.offset.reset", "by_duration:PT1H")]), None);
         assert!(refusal(&[("share.auto.offset.reset", "by_duration:-PT1H")]).is_some());

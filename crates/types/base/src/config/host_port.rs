@@ -1,10 +1,11 @@
-//! Addresses inside values: `host:port`, `id@host:port`, `NAME://host:port` (`Utils.getHost`, `Utils.getPort`,
-//! `QuorumConfig`, `CoreUtils.listenerListToEndPoints`).
+//! Addresses inside values: `host:port`, `id@host:port`, `NAME://host:port` (`Utils.getHost`,
+//! `Utils.getPort`, `QuorumConfig`, `CoreUtils.listenerListToEndPoints`).
 
 use super::value::ConfigError;
 use crate::NodeId;
 
-/// A host and a port. An empty host means all interfaces or the local host, depending on the setting.
+/// A host and a port. An empty host means all interfaces or the local host, depending on the
+/// setting.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HostPort {
     /// Name or address, without the brackets of an IPv6 address.
@@ -57,8 +58,9 @@ pub(super) fn voter(entry: &str) -> Result<(NodeId, HostPort), ConfigError> {
     let [id, address] = parts[..] else {
         return Err(ConfigError(format!("Invalid configuration value for {KEY}. {FORM}")));
     };
-    let id: i32 =
-        id.parse().map_err(|_| ConfigError(format!("Failed to parse voter ID as an integer from {id}")))?;
+    let id: i32 = id
+        .parse()
+        .map_err(|_| ConfigError(format!("Failed to parse voter ID as an integer from {id}")))?;
     let address = split(address).map_err(|port| {
         let part = if port { "port" } else { "name" };
         ConfigError(format!(
@@ -73,8 +75,9 @@ pub(super) fn bootstrap(entry: &str) -> Result<HostPort, ConfigError> {
     split(entry).map_err(|port| {
         let part = if port { "port" } else { "name" };
         ConfigError(format!(
-            "Failed to parse host {part} from {entry} for the configuration controller.quorum.bootstrap.servers. \
-             Each entry should be in the form \"{{host}}:{{port}}\""
+            "Failed to parse host {part} from {entry} for the configuration \
+             controller.quorum.bootstrap.servers. Each entry should be in the form \
+             \"{{host}}:{{port}}\""
         ))
     })
 }

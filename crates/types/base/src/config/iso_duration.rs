@@ -1,5 +1,5 @@
-//! Durations in ISO 8601 as Java reads them (`java.time.Duration.parse`): `PnDTnHnMn.nS`, every part with a sign if need
-//! be, letters in any case.
+//! Durations in ISO 8601 as Java reads them (`java.time.Duration.parse`): `PnDTnHnMn.nS`, every
+//! part with a sign if need be, letters in any case.
 
 const NANOSECONDS: i128 = 1_000_000_000;
 
@@ -22,7 +22,8 @@ pub fn nanoseconds(text: &str) -> Option<i128> {
     let time = seconds(time, &mut total)?;
     let any = !rest.is_empty();
     let total = sign * total;
-    (any && date.is_empty() && time.is_empty() && i64::try_from(total / NANOSECONDS).is_ok()).then_some(total)
+    (any && date.is_empty() && time.is_empty() && i64::try_from(total / NANOSECONDS).is_ok())
+        .then_some(total)
 }
 
 fn signed(text: &str) -> (i128, &str) {
@@ -38,7 +39,8 @@ fn whole(text: &str) -> Option<i128> {
     if all { Some(sign * i128::from(digits.parse::<i64>().ok()?)) } else { None }
 }
 
-/// Adds a leading duration component such as `5H`, if present, to `total`. Returns the remaining text.
+/// Adds a leading duration component such as `5H`, if present, to `total`. Returns the remaining
+/// text.
 fn part<'a>(text: &'a str, unit: char, each: i128, total: &mut i128) -> Option<&'a str> {
     match text.split_once(unit) {
         Some((number, rest)) => {
@@ -81,9 +83,20 @@ mod tests {
         ] {
             assert_eq!(seconds(text), Some(expected), "{text}");
         }
-        for text in
-            ["", "P", "PT", "1H", "P1H", "PT1D", "PT1", "PT1M1H", "P1DT", "PT.5S", "PT1.0000000001S", "PTS"]
-        {
+        for text in [
+            "",
+            "P",
+            "PT",
+            "1H",
+            "P1H",
+            "PT1D",
+            "PT1",
+            "PT1M1H",
+            "P1DT",
+            "PT.5S",
+            "PT1.0000000001S",
+            "PTS",
+        ] {
             assert_eq!(seconds(text), None, "{text}");
         }
         assert_eq!(seconds("PT9223372036854775807H"), None);

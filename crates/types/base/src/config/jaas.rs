@@ -49,7 +49,8 @@ pub fn parse(text: &str) -> Result<LoginModule, ConfigError> {
     }
 }
 
-/// Why a login module cannot be parsed. A field that could be part of a secret holds [`HIDDEN`] instead.
+/// Why a login module cannot be parsed. A field that could be part of a secret holds [`HIDDEN`]
+/// instead.
 #[derive(Debug, thiserror::Error)]
 enum SyntaxError {
     #[error("Login module control flag not specified in JAAS config")]
@@ -68,7 +69,10 @@ fn module(class: Token, tokens: &mut Tokens<'_>) -> Result<LoginModule, SyntaxEr
     let class = class.text().unwrap_or_default();
     let flag = tokens.next().ok_or(SyntaxError::MissingFlag)?;
     let flag = flag.text().ok_or(SyntaxError::FlagNotText)?;
-    if !["required", "requisite", "sufficient", "optional"].iter().any(|it| it.eq_ignore_ascii_case(&flag)) {
+    if !["required", "requisite", "sufficient", "optional"]
+        .iter()
+        .any(|it| it.eq_ignore_ascii_case(&flag))
+    {
         let flag = if class.ends_with("LoginModule") { &flag } else { HIDDEN };
         return Err(SyntaxError::UnknownFlag { flag: flag.to_owned() });
     }
@@ -81,14 +85,15 @@ fn module(class: Token, tokens: &mut Tokens<'_>) -> Result<LoginModule, SyntaxEr
         };
         let is_assigned = tokens.next() == Some(Token::Letter('='));
         let value = if is_assigned { tokens.next().and_then(Token::text) } else { None };
-        let value = value.ok_or_else(|| SyntaxError::MissingValue { key: shown(&key).to_owned() })?;
+        let value =
+            value.ok_or_else(|| SyntaxError::MissingValue { key: shown(&key).to_owned() })?;
         options.insert(key, value);
     }
     Ok(LoginModule { class, options })
 }
 
-/// Hides an unknown JAAS option name in error messages, because part of a password that contains a space or a quote can be parsed as an
-/// option name.
+/// Hides an unknown JAAS option name in error messages, because part of a password that contains a
+/// space or a quote can be parsed as an option name.
 fn shown(key: &str) -> &str {
     let known = ["username", "password", "tokenauth", "clientId", "clientSecret", "scope", "null"];
     let families = ["user_", "unsecuredLogin", "unsecuredValidator", "extension_", "ssl."];
@@ -134,7 +139,8 @@ impl Iterator for Tokens<'_> {
                 }
                 letter if is_word(letter) => {
                     let mut word = String::from(letter);
-                    while let Some(next) = self.0.next_if(|next| is_word(*next) || is_digit(*next)) {
+                    while let Some(next) = self.0.next_if(|next| is_word(*next) || is_digit(*next))
+                    {
                         word.push(next);
                     }
                     return Some(Token::Text(word));
@@ -212,8 +218,12 @@ mod tests {
         assert_eq!(module.class, "org.apache.kafka.common.security.plain.PlainLoginModule");
         let options: Vec<_> =
             module.options.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
-        let expected =
-            [("password", "ad\"min"), ("user_admin", "a\"d\\A"), ("user_o-k", "word"), ("username", "admin")];
+        let expected = [
+            ("password", "ad\"min"),
+            ("user_admin", "a\"d\\A"),
+            ("user_o-k", "word"),
+            ("username", "admin"),
+        ];
         assert_eq!(options, expected);
         assert!(!format!("{module:?}").contains("min"), "secrets are not shown");
     }
@@ -225,7 +235,10 @@ mod tests {
             ("a.B", "Login module control flag not specified in JAAS config"),
             ("a.LoginModule needed;", "Invalid login module control flag 'needed' in JAAS config"),
             ("alice s3cret", "Invalid login module control flag '[hidden]' in JAAS config"),
-            ("a.B required password=my s3cret;", "Value not specified for key '[hidden]' in JAAS config"),
+            (
+                "a.B required password=my s3cret;",
+                "Value not specified for key '[hidden]' in JAAS config",
+            ),
             ("a.B required", "JAAS config entry not terminated by semi-colon"),
             ("a.B required password=123;", "Value not specified for key 'password' in JAAS config"),
             ("a.B required password;", "Value not specified for key 'password' in JAAS config"),

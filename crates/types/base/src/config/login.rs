@@ -1,4 +1,5 @@
-//! The SASL credentials of a client, or of a node that connects to another, from `sasl.jaas.config` and related settings.
+//! The SASL credentials of a client, or of a node that connects to another, from `sasl.jaas.config`
+//! and related settings.
 
 use std::fmt;
 
@@ -52,7 +53,8 @@ impl Login {
         let Some(module) = &settings.module else {
             let class = mechanism.login_module();
             return Err(ConfigError(format!(
-                "{key} is not set: {class} required username=\"NAME\" password=\"PASSWORD\"; sets the credentials"
+                "{key} is not set: {class} required username=\"NAME\" password=\"PASSWORD\"; sets \
+                 the credentials"
             )));
         };
         let option = |option: &str| {
@@ -63,7 +65,8 @@ impl Login {
             mechanism,
             user: option("username")?,
             password: Secret(option("password")?),
-            is_delegation_token: option("tokenauth").is_ok_and(|it| it.eq_ignore_ascii_case("true")),
+            is_delegation_token: option("tokenauth")
+                .is_ok_and(|it| it.eq_ignore_ascii_case("true")),
         }))
     }
 }

@@ -1,7 +1,9 @@
-//! Kafka's configuration: a table of every 4.4.0 setting, with values parsed, validated and formatted as in Kafka.
+//! Kafka's configuration: a table of every 4.4.0 setting, with values parsed, validated and
+//! formatted as in Kafka.
 //!
-//! A new setting is one row in `rows/`. [`node`] has the static and dynamic node settings; [`topic`], [`group`] and [`client_metrics`]
-//! have those of their resources. Nothing here reads files: [`crate::properties`] parses the caller's text.
+//! A new setting is one row in `rows/`. [`node`] has the static and dynamic node settings;
+//! [`topic`], [`group`] and [`client_metrics`] have those of their resources. Nothing here reads
+//! files: [`crate::properties`] parses the caller's text.
 
 mod check;
 pub mod client_metrics;
@@ -25,6 +27,7 @@ mod value;
 pub use definition::{Check, Definition, Fallback, Importance, Kind, Scope, Support};
 pub use java::hash_set_order;
 pub use topic_values::{
-    AcksAll, CompressionType, SubjectNameStrategy, ThrottledReplicas, TimestampType, TopicConfigValues,
+    AcksAll, CompressionType, SubjectNameStrategy, ThrottledReplicas, TimestampType,
+    TopicConfigValues,
 };
 pub use value::{ConfigError, Value};

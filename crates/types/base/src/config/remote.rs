@@ -27,18 +27,24 @@ pub(super) fn is_set_to_true(overrides: &BTreeMap<String, String>, name: &str) -
 /// Whether brokers load their own state from this topic. Such a topic is never tiered.
 #[must_use]
 pub fn is_system_topic(name: &str) -> bool {
-    matches!(name, METADATA_TOPIC | "__consumer_offsets" | "__transaction_state" | "__share_group_state")
+    matches!(
+        name,
+        METADATA_TOPIC | "__consumer_offsets" | "__transaction_state" | "__share_group_state"
+    )
 }
 
-/// The settings that [`METADATA_TOPIC`] is created with (`rlmm.config.remote.log.metadata.topic.*`).
+/// The settings that [`METADATA_TOPIC`] is created with
+/// (`rlmm.config.remote.log.metadata.topic.*`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct MetadataTopicValues {
     /// The partition count of the remote log metadata topic (`num.partitions`); 50 by default.
     pub partitions: i32,
-    /// The replication factor of the remote log metadata topic. Defaults to that of `__consumer_offsets`.
+    /// The replication factor of the remote log metadata topic. Defaults to that of
+    /// `__consumer_offsets`.
     pub replication_factor: i16,
-    /// The minimum ISR size of the remote log metadata topic (`min.isr`); 2 by default, or 1 with a single replica.
+    /// The minimum ISR size of the remote log metadata topic (`min.isr`); 2 by default, or 1 with a
+    /// single replica.
     pub min_isr: i32,
     /// The retention time of the remote log metadata topic (`retention.ms`); unlimited by default.
     pub retention_ms: i64,
@@ -63,7 +69,8 @@ pub struct TopicTierValues {
     pub is_enabled: bool,
     /// `remote.log.copy.disable`.
     pub is_copy_disabled: bool,
-    /// Whether the topic's remote segments are deleted when its tiered storage is disabled (`remote.log.delete.on.disable`).
+    /// Whether the topic's remote segments are deleted when its tiered storage is disabled
+    /// (`remote.log.delete.on.disable`).
     pub deletes_on_disable: bool,
     /// `local.retention.ms` and `local.retention.bytes`, with −2 replaced by the total retention.
     pub local_retention: Limits,
@@ -102,8 +109,9 @@ impl NodeConfig {
     #[must_use]
     pub fn topic_tier(&self, overrides: &BTreeMap<String, String>) -> TopicTierValues {
         let topic = Effective { overrides, node: &|name| self.value(name) };
-        let long_or =
-            |name, unset, fallback| Some(topic.long(name)).filter(|it| *it != unset).unwrap_or(fallback);
+        let long_or = |name, unset, fallback| {
+            Some(topic.long(name)).filter(|it| *it != unset).unwrap_or(fallback)
+        };
         let local_retention = Limits {
             ms: long_or("local.retention.ms", -2, topic.long("retention.ms")),
             bytes: long_or("local.retention.bytes", -2, topic.long("retention.bytes")),
@@ -130,7 +138,9 @@ impl NodeConfig {
             other => unreachable!("{name} is a number with a default, not {other:?}"),
         };
         let duration = |name| Duration::from_millis(number(name));
-        let rate = |name| Some(number(name)).filter(|rate| *rate < i64::MAX as u64).map(|rate| rate as f64);
+        let rate = |name| {
+            Some(number(name)).filter(|rate| *rate < i64::MAX as u64).map(|rate| rate as f64)
+        };
         RemoteLogValues {
             is_enabled: is_true(SYSTEM_ENABLE),
             task_interval: duration("remote.log.manager.task.interval.ms"),

@@ -10,44 +10,50 @@ use super::value::Value;
 #[allow(missing_docs, reason = "the messages describe the variants")]
 pub enum TieredConfigError {
     #[error(
-        "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage."
+        "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with \
+         remote log storage."
     )]
     DisabledOnBroker,
     #[error(
-        "Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy being an empty list."
+        "Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy \
+         being an empty list."
     )]
     Compacted,
     #[error(
-        "Invalid value -1 for configuration {prefix}local.retention.{unit}: Value must not be -1 as \
-         {prefix}retention.{unit} value is set as {total}."
+        "Invalid value -1 for configuration {prefix}local.retention.{unit}: Value must not be -1 \
+         as {prefix}retention.{unit} value is set as {total}."
     )]
     LocalRetentionUnlimited { prefix: &'static str, unit: &'static str, total: i64 },
     #[error(
-        "Invalid value {local} for configuration {prefix}local.retention.{unit}: Value must not be more than \
-         {prefix}retention.{unit} property value: {total}"
+        "Invalid value {local} for configuration {prefix}local.retention.{unit}: Value must not be \
+         more than {prefix}retention.{unit} property value: {total}"
     )]
     LocalRetentionTooLarge { prefix: &'static str, unit: &'static str, local: i64, total: i64 },
     #[error(
-        "Invalid value {lag} for configuration remote.copy.lag.{unit}: Value must not exceed local.retention.{unit} \
-         (effective value: {local})"
+        "Invalid value {lag} for configuration remote.copy.lag.{unit}: Value must not exceed \
+         local.retention.{unit} (effective value: {local})"
     )]
     CopyLagTooLarge { unit: &'static str, lag: i64, local: i64 },
     #[error(
-        "When `remote.log.copy.disable` is set to true, the `local.retention.{unit}` and `retention.{unit}` must be set to \
-         the identical value because there will be no more logs copied to the remote storage."
+        "When `remote.log.copy.disable` is set to true, the `local.retention.{unit}` and \
+         `retention.{unit}` must be set to the identical value because there will be no more logs \
+         copied to the remote storage."
     )]
     RetentionsDifferWithoutCopy { unit: &'static str },
     #[error("The internal topic {topic} cannot use remote log storage.")]
     InternalTopic { topic: String },
     #[error(
-        "It is invalid to disable remote storage without deleting remote data. If you want to keep the remote data and turn to \
-         read only, please set `remote.storage.enable=true,remote.log.copy.disable=true`. If you want to disable remote storage \
-         and delete all remote data, please set `remote.storage.enable=false,remote.log.delete.on.disable=true`."
+        "It is invalid to disable remote storage without deleting remote data. If you want to keep \
+         the remote data and turn to read only, please set \
+         `remote.storage.enable=true,remote.log.copy.disable=true`. If you want to disable remote \
+         storage and delete all remote data, please set \
+         `remote.storage.enable=false,remote.log.delete.on.disable=true`."
     )]
     DisabledWithoutDeletion,
 }
 
-/// Validates a topic with `remote.storage.enable=true`. `topic` and `node` return the effective values of their settings.
+/// Validates a topic with `remote.storage.enable=true`. `topic` and `node` return the effective
+/// values of their settings.
 pub(super) fn check_tiered_topic(
     topic: &dyn Fn(&str) -> Value,
     node: &dyn Fn(&str) -> Value,
@@ -55,7 +61,9 @@ pub(super) fn check_tiered_topic(
     if node(SYSTEM_ENABLE) != Value::Boolean(true) {
         return Err(TieredConfigError::DisabledOnBroker);
     }
-    if matches!(topic("cleanup.policy"), Value::List(policies) if policies.iter().any(|it| it != "delete")) {
+    if matches!(
+        topic("cleanup.policy"), Value::List(policies) if policies.iter().any(|it| it != "delete")
+    ) {
         return Err(TieredConfigError::Compacted);
     }
     let long = |name: &str, unit: &str| match topic(&format!("{name}.{unit}")) {
@@ -66,7 +74,8 @@ pub(super) fn check_tiered_topic(
         let (local, total) = (long("local.retention", unit), long("retention", unit));
         (unit, if local == -2 { total } else { local }, total)
     });
-    // Check both local retention limits before the copy lags, so that the first error reported is the same as Kafka's.
+    // Check both local retention limits before the copy lags, so that the first error reported is
+    // the same as Kafka's.
     for (unit, local, total) in retentions {
         check_local_retention("", unit, local, total)?;
     }
@@ -84,7 +93,8 @@ pub(super) fn check_tiered_topic(
     Ok(())
 }
 
-/// Checks that the `local` retention does not exceed the `total` one. `prefix` and `unit` complete the names of the settings.
+/// Checks that the `local` retention does not exceed the `total` one. `prefix` and `unit` complete
+/// the names of the settings.
 pub(super) fn check_local_retention(
     prefix: &'static str,
     unit: &'static str,
@@ -94,12 +104,15 @@ pub(super) fn check_local_retention(
     match local {
         _ if total < 0 => Ok(()),
         -1 => Err(TieredConfigError::LocalRetentionUnlimited { prefix, unit, total }),
-        _ if local > total => Err(TieredConfigError::LocalRetentionTooLarge { prefix, unit, local, total }),
+        _ if local > total => {
+            Err(TieredConfigError::LocalRetentionTooLarge { prefix, unit, local, total })
+        }
         _ => Ok(()),
     }
 }
 
-/// Validates enabling or disabling tiered storage, given a topic's overrides before and after a change.
+/// Validates enabling or disabling tiered storage, given a topic's overrides before and after a
+/// change.
 ///
 /// # Errors
 /// The topic is internal, or its remote data would not be deleted (`INVALID_CONFIG`).
@@ -133,12 +146,13 @@ mod tests {
 
     fn validate(text: &str) -> Result<(), topic::TopicConfigError> {
         let all = overrides(&format!("remote.storage.enable=true {text}"));
-        topic::validate_all(&all.into_iter().map(|(name, value)| (name, Some(value))).collect(), &|name| {
-            match name {
+        topic::validate_all(
+            &all.into_iter().map(|(name, value)| (name, Some(value))).collect(),
+            &|name| match name {
                 SYSTEM_ENABLE => Value::Boolean(true),
                 _ => node::definition(name).map_or(Value::Null, Definition::default_value),
-            }
-        })
+            },
+        )
     }
 
     #[test]
@@ -155,7 +169,10 @@ mod tests {
         for (invalid, message) in [
             ("cleanup.policy=delete,compact", "only supports topics with cleanup.policy=delete"),
             ("local.retention.ms=-1", "must not be -1 as retention.ms value is set as 604800000."),
-            ("retention.bytes=5 local.retention.bytes=6", "more than retention.bytes property value: 5"),
+            (
+                "retention.bytes=5 local.retention.bytes=6",
+                "more than retention.bytes property value: 5",
+            ),
             (
                 "retention.ms=5 remote.copy.lag.ms=6",
                 "must not exceed local.retention.ms (effective value: 5)",
@@ -172,8 +189,9 @@ mod tests {
 
     #[test]
     fn disabling_requires_deletion_and_system_topics_are_not_tiered() {
-        let is_valid =
-            |topic, before, after| check_topic_change(topic, &overrides(before), &overrides(after)).is_ok();
+        let is_valid = |topic, before, after| {
+            check_topic_change(topic, &overrides(before), &overrides(after)).is_ok()
+        };
         let enabled = "remote.storage.enable=TRUE";
         assert!(is_valid("t", "", enabled));
         assert!(!is_valid("t", enabled, ""));

@@ -51,7 +51,9 @@ impl fmt::Display for Store {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::PemFile { path, .. } | Self::Java { path, .. } => f.write_str(path),
-            Self::PemTexts { key, .. } if key.is_empty() => f.write_str("ssl.truststore.certificates"),
+            Self::PemTexts { key, .. } if key.is_empty() => {
+                f.write_str("ssl.truststore.certificates")
+            }
             Self::PemTexts { .. } => f.write_str("ssl.keystore.key"),
         }
     }
@@ -70,7 +72,8 @@ fn refused<T>(why: &str) -> Result<T, ConfigError> {
     Err(ConfigError(why.to_owned()))
 }
 
-/// Whether `ssl.keystore.type` or `ssl.truststore.type` (selected by `kind`) is PEM. Fails for types other than JKS, PKCS12 and PEM.
+/// Whether `ssl.keystore.type` or `ssl.truststore.type` (selected by `kind`) is PEM. Fails for
+/// types other than JKS, PKCS12 and PEM.
 fn is_pem(texts: Texts<'_>, kind: &str) -> Result<bool, ConfigError> {
     let key = format!("ssl.{kind}.type");
     let format = texts(&key).unwrap_or_default();
@@ -78,8 +81,9 @@ fn is_pem(texts: Texts<'_>, kind: &str) -> Result<bool, ConfigError> {
         "PEM" => Ok(true),
         "" | "JKS" | "PKCS12" => Ok(false),
         _ => Err(ConfigError(format!(
-            "{key} is {format}, and only JKS, PKCS12 and PEM can be read in this build: `keytool -importkeystore \
-             -srckeystore FILE -srcstoretype {format} -destkeystore NEW -deststoretype PKCS12` makes a PKCS12 of it"
+            "{key} is {format}, and only JKS, PKCS12 and PEM can be read in this build: `keytool \
+             -importkeystore -srckeystore FILE -srcstoretype {format} -destkeystore NEW \
+             -deststoretype PKCS12` makes a PKCS12 of it"
         ))),
     }
 }
@@ -102,12 +106,14 @@ pub fn key_store(texts: Texts<'_>) -> Result<Option<Store>, ConfigError> {
     let is_pem = is_pem(texts, "keystore")?;
     if is_pem && password.as_ref().is_some_and(|it| !it.is_empty()) {
         return refused(
-            "SSL key store password cannot be specified with PEM format, only key password may be specified.",
+            "SSL key store password cannot be specified with PEM format, only key password may be \
+             specified.",
         );
     }
     match (key, certificates, path) {
         (Some(_), _, _) if !is_pem => refused(
-            "SSL private key can be specified only for PEM, but key store type is another one: set ssl.keystore.type=PEM",
+            "SSL private key can be specified only for PEM, but key store type is another one: set \
+             ssl.keystore.type=PEM",
         ),
         (Some(_), None, _) => {
             refused("SSL private key is specified, but certificate chain is not specified.")
@@ -118,12 +124,16 @@ pub fn key_store(texts: Texts<'_>) -> Result<Option<Store>, ConfigError> {
         (Some(key), Some(certificates), None) => {
             Ok(Some(Store::PemTexts { certificates, key, key_password }))
         }
-        (None, Some(_), _) => refused("SSL certificate chain is specified, but private key is not specified"),
+        (None, Some(_), _) => {
+            refused("SSL certificate chain is specified, but private key is not specified")
+        }
         (None, None, path) => {
             let path = path.unwrap_or_default();
             match password {
                 _ if is_pem => Ok(Some(Store::PemFile { path, key_password })),
-                None => refused("SSL key store is specified, but key store password is not specified."),
+                None => {
+                    refused("SSL key store is specified, but key store password is not specified.")
+                }
                 password => Ok(Some(Store::Java { path, password, key_password })),
             }
         }
@@ -141,7 +151,9 @@ pub fn trust_store(texts: Texts<'_>) -> Result<Option<Store>, ConfigError> {
     let has_password = password.as_ref().is_some_and(|it| !it.is_empty());
     if certificates.is_none() && path.is_none() {
         if has_password {
-            return refused("SSL trust store is not specified, but trust store password is specified.");
+            return refused(
+                "SSL trust store is not specified, but trust store password is specified.",
+            );
         }
         return Ok(None);
     }
@@ -151,8 +163,8 @@ pub fn trust_store(texts: Texts<'_>) -> Result<Option<Store>, ConfigError> {
     }
     match (certificates, path) {
         (Some(_), _) if !is_pem => refused(
-            "SSL trust store certs can be specified only for PEM, but trust store type is another one: set \
-             ssl.truststore.type=PEM",
+            "SSL trust store certs can be specified only for PEM, but trust store type is another \
+             one: set ssl.truststore.type=PEM",
         ),
         (Some(_), Some(_)) => {
             refused("Both SSL trust store location and separate trust certificates are specified.")

@@ -1,4 +1,5 @@
-//! Topic settings: definitions, validation and defaults (`org.apache.kafka.storage.internals.log.LogConfig`).
+//! Topic settings: definitions, validation and defaults
+//! (`org.apache.kafka.storage.internals.log.LogConfig`).
 
 use std::collections::BTreeMap;
 
@@ -22,7 +23,8 @@ pub fn definition(name: &str) -> Option<&'static Definition> {
 pub struct Synonym {
     /// The node setting's name.
     pub name: &'static str,
-    /// The factor that converts the node setting to the topic setting's unit, such as hours to milliseconds.
+    /// The factor that converts the node setting to the topic setting's unit, such as hours to
+    /// milliseconds.
     pub factor: i64,
 }
 
@@ -34,7 +36,8 @@ const HOUR_MS: i64 = 3_600_000;
 const MINUTE_MS: i64 = 60_000;
 
 /// The node settings that provide each topic setting's default; the first that has a value wins
-/// (`ServerTopicConfigSynonyms.ALL_TOPIC_CONFIG_SYNONYMS`). Unlisted settings use the default of their definition.
+/// (`ServerTopicConfigSynonyms.ALL_TOPIC_CONFIG_SYNONYMS`). Unlisted settings use the default of
+/// their definition.
 const SYNONYMS: &[(&str, &[Synonym])] = &[
     ("cleanup.policy", &[same("log.cleanup.policy")]),
     ("compression.gzip.level", &[same("compression.gzip.level")]),
@@ -96,7 +99,10 @@ pub enum TopicConfigError {
     NullValues { names: Vec<String> },
     #[error(transparent)]
     Value(#[from] ConfigError),
-    #[error("conflict topic config setting min.compaction.lag.ms ({min}) > max.compaction.lag.ms ({max})")]
+    #[error(
+        "conflict topic config setting min.compaction.lag.ms ({min}) > max.compaction.lag.ms \
+         ({max})"
+    )]
     CompactionLags { min: i64, max: i64 },
     #[error(transparent)]
     Tiered(#[from] remote_rules::TieredConfigError),
@@ -111,12 +117,14 @@ pub fn validate(name: &str, value: &str) -> Result<(), TopicConfigError> {
 }
 
 fn parse(name: &str, value: &str) -> Result<Value, TopicConfigError> {
-    let row = definition(name).ok_or_else(|| TopicConfigError::Unknown { name: name.to_owned() })?;
+    let row =
+        definition(name).ok_or_else(|| TopicConfigError::Unknown { name: name.to_owned() })?;
     Ok(row.parse(value)?)
 }
 
-/// Validates a topic's whole configuration, for `CreateTopics` and configuration changes. A `None` in `overrides` is a null value in the
-/// request. `defaults` supplies the node's values (`NodeConfig`) for settings that are not set.
+/// Validates a topic's whole configuration, for `CreateTopics` and configuration changes. A `None`
+/// in `overrides` is a null value in the request. `defaults` supplies the node's values
+/// (`NodeConfig`) for settings that are not set.
 ///
 /// # Errors
 /// The first rule that the configuration violates.
@@ -124,8 +132,11 @@ pub fn validate_all(
     overrides: &BTreeMap<String, Option<String>>,
     defaults: &dyn Fn(&str) -> Value,
 ) -> Result<(), TopicConfigError> {
-    let nulls: Vec<String> =
-        overrides.iter().filter(|(_, value)| value.is_none()).map(|(name, _)| name.clone()).collect();
+    let nulls: Vec<String> = overrides
+        .iter()
+        .filter(|(_, value)| value.is_none())
+        .map(|(name, _)| name.clone())
+        .collect();
     if !nulls.is_empty() {
         return Err(TopicConfigError::NullValues { names: nulls });
     }
@@ -137,7 +148,8 @@ pub fn validate_all(
         let value = parse(name, value.as_deref().unwrap_or_default())?;
         values.insert(name.as_str(), value);
     }
-    let effective = |name: &str| values.get(name).cloned().unwrap_or_else(|| default(name, defaults));
+    let effective =
+        |name: &str| values.get(name).cloned().unwrap_or_else(|| default(name, defaults));
     if let (Value::Integer(least), Value::Integer(most)) =
         (effective("min.compaction.lag.ms"), effective("max.compaction.lag.ms"))
         && least > most
@@ -150,8 +162,8 @@ pub fn validate_all(
     Ok(())
 }
 
-/// A topic setting's default: the first synonym that has a value, or else the definition's default. `node` returns the effective value
-/// of a node setting.
+/// A topic setting's default: the first synonym that has a value, or else the definition's default.
+/// `node` returns the effective value of a node setting.
 #[must_use]
 pub fn default(name: &str, node: &dyn Fn(&str) -> Value) -> Value {
     for synonym in synonyms(name) {
@@ -159,8 +171,13 @@ pub fn default(name: &str, node: &dyn Fn(&str) -> Value) -> Value {
             Value::Null => {}
             Value::Integer(value) => {
                 let scaled = value.saturating_mul(synonym.factor);
-                // Normalize any negative retention time to −1 (unlimited), whichever unit it was given in.
-                return Value::Integer(if name == "retention.ms" { scaled.max(-1) } else { scaled });
+                // Normalize any negative retention time to −1 (unlimited), whichever unit it was
+                // given in.
+                return Value::Integer(if name == "retention.ms" {
+                    scaled.max(-1)
+                } else {
+                    scaled
+                });
             }
             value => return value,
         }
@@ -178,8 +195,10 @@ mod tests {
     }
 
     fn all(pairs: &[(&str, Option<&str>)]) -> Result<(), String> {
-        let overrides =
-            pairs.iter().map(|(name, value)| ((*name).to_owned(), value.map(str::to_owned))).collect();
+        let overrides = pairs
+            .iter()
+            .map(|(name, value)| ((*name).to_owned(), value.map(str::to_owned)))
+            .collect();
         validate_all(&overrides, &node_default).map_err(|error| error.to_string())
     }
 
@@ -188,22 +207,30 @@ mod tests {
         assert!(matches!(validate("retention.ms", "abc"), Err(TopicConfigError::Value(_))));
         let validate = |name, value| validate(name, value).map_err(|error| error.to_string());
         assert_eq!(validate("retention.ms", "1000"), Ok(()));
-        assert_eq!(validate("nonsense", "1"), Err("Unknown topic config name: nonsense".to_owned()));
+        assert_eq!(
+            validate("nonsense", "1"),
+            Err("Unknown topic config name: nonsense".to_owned())
+        );
         let message = "Invalid value abc for configuration retention.ms: Not a number of type LONG";
         assert_eq!(validate("retention.ms", "abc"), Err(message.to_owned()));
-        let message = "Invalid value 0 for configuration min.insync.replicas: Value must be at least 1";
+        let message =
+            "Invalid value 0 for configuration min.insync.replicas: Value must be at least 1";
         assert_eq!(validate("min.insync.replicas", "0"), Err(message.to_owned()));
     }
 
     #[test]
     fn sets_are_checked_together() {
-        assert_eq!(all(&[("cleanup.policy", Some("compact")), ("segment.bytes", Some("1048576"))]), Ok(()));
+        assert_eq!(
+            all(&[("cleanup.policy", Some("compact")), ("segment.bytes", Some("1048576"))]),
+            Ok(())
+        );
         let message = "Null value not supported for topic configs: retention.ms,segment.ms";
         assert_eq!(
             all(&[("retention.ms", None), ("segment.ms", None), ("x", Some(""))]),
             Err(message.to_owned())
         );
-        let message = "conflict topic config setting min.compaction.lag.ms (10) > max.compaction.lag.ms (5)";
+        let message =
+            "conflict topic config setting min.compaction.lag.ms (10) > max.compaction.lag.ms (5)";
         let lags = [("min.compaction.lag.ms", Some("10")), ("max.compaction.lag.ms", Some("5"))];
         assert_eq!(all(&lags), Err(message.to_owned()));
         assert!(all(&[("remote.storage.enable", Some("true"))]).is_err());

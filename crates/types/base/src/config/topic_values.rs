@@ -45,8 +45,8 @@ pub enum SubjectNameStrategy {
 }
 
 impl SubjectNameStrategy {
-    /// Returns the Schema Registry subject for a record's key or value; `None` if this naming strategy needs `record_name` and there is
-    /// none.
+    /// Returns the Schema Registry subject for a record's key or value; `None` if this naming
+    /// strategy needs `record_name` and there is none.
     #[must_use]
     pub fn subject(self, topic: &str, is_key: bool, record_name: Option<&str>) -> Option<String> {
         match self {
@@ -89,7 +89,8 @@ impl ThrottledReplicas {
     }
 }
 
-/// The effective configuration of a topic. Times are in milliseconds and sizes in bytes; fields are named after the settings.
+/// The effective configuration of a topic. Times are in milliseconds and sizes in bytes; fields are
+/// named after the settings.
 #[derive(Clone, Debug, PartialEq)]
 #[allow(missing_docs)] // Each field is explained by its row.
 pub struct TopicConfigValues {
@@ -126,15 +127,17 @@ pub struct TopicConfigValues {
 }
 
 impl TopicConfigValues {
-    /// The configuration of a topic with `overrides`. `node` returns the effective value of a node setting. An unknown or invalid
-    /// override is ignored instead of rejected, because it was valid when it was written.
+    /// The configuration of a topic with `overrides`. `node` returns the effective value of a node
+    /// setting. An unknown or invalid override is ignored instead of rejected, because it was valid
+    /// when it was written.
     #[must_use]
     pub fn of(overrides: &BTreeMap<String, String>, node: &dyn Fn(&str) -> Value) -> Self {
         let it = Effective { overrides, node };
         let policies = it.list("cleanup.policy");
         let has = |policy: &str| policies.iter().any(|it| it == policy);
         Self {
-            // Never compact a tiered topic: despite validation, it can inherit `compact` from a later `log.cleanup.policy` change.
+            // Never compact a tiered topic: despite validation, it can inherit `compact` from a
+            // later `log.cleanup.policy` change.
             cleanup_compact: has("compact") && !it.boolean("remote.storage.enable"),
             cleanup_delete: has("delete"),
             compression_type: it.compression(),
@@ -236,7 +239,8 @@ impl Effective<'_> {
         ThrottledReplicas::of(&self.list(name))
     }
 
-    /// The segment size: `internal.segment.bytes` if it is set, which lets tests go below the usual minimum, otherwise `segment.bytes`.
+    /// The segment size: `internal.segment.bytes` if it is set, which lets tests go below the usual
+    /// minimum, otherwise `segment.bytes`.
     fn segment_bytes(&self) -> i32 {
         match self.value("internal.segment.bytes") {
             Value::Integer(_) => self.int("internal.segment.bytes"),

@@ -44,7 +44,8 @@ impl Definition {
         self.parse_as(self.name, text)
     }
 
-    /// Like [`Self::parse`], but an "Invalid value" message calls the setting `display_name`, such as its name with a prefix.
+    /// Like [`Self::parse`], but an "Invalid value" message calls the setting `display_name`, such
+    /// as its name with a prefix.
     ///
     /// # Errors
     /// Those of [`Self::parse`].
@@ -64,7 +65,8 @@ impl Definition {
     pub fn default_value(&self) -> Value {
         match self.default {
             Fallback::Required | Fallback::Null => Value::Null,
-            // The fallback to `Null` is never used, because a test checks that every setting's default can be parsed.
+            // The fallback to `Null` is never used, because a test checks that every setting's
+            // default can be parsed.
             Fallback::Text(text) => parse_kind(self.name, text, self.kind).unwrap_or(Value::Null),
         }
     }
@@ -79,7 +81,11 @@ fn parse_kind(name: &str, raw: &str, kind: Kind) -> Result<Value, ConfigError> {
         Kind::Boolean if trimmed.eq_ignore_ascii_case("true") => Value::Boolean(true),
         Kind::Boolean if trimmed.eq_ignore_ascii_case("false") => Value::Boolean(false),
         Kind::Boolean => {
-            return Err(ConfigError::invalid(name, raw, "Expected value to be either true or false"));
+            return Err(ConfigError::invalid(
+                name,
+                raw,
+                "Expected value to be either true or false",
+            ));
         }
         Kind::Short => Value::Integer(trimmed.parse::<i16>().map_err(|_| not_a_number())?.into()),
         Kind::Int => Value::Integer(trimmed.parse::<i32>().map_err(|_| not_a_number())?.into()),
@@ -101,25 +107,29 @@ fn split_list(trimmed: &str) -> Vec<String> {
         .collect()
 }
 
-/// Parses a decimal number like Java's `Double.parseDouble`: a `d` or `f` suffix is allowed, and infinity must be spelled `Infinity`.
+/// Parses a decimal number like Java's `Double.parseDouble`: a `d` or `f` suffix is allowed, and
+/// infinity must be spelled `Infinity`.
 fn parse_double(text: &str) -> Option<f64> {
     let unsigned = text.trim_start_matches(['+', '-']);
     match unsigned {
         "NaN" => return Some(f64::NAN),
-        "Infinity" => return Some(if text.starts_with('-') { f64::NEG_INFINITY } else { f64::INFINITY }),
+        "Infinity" => {
+            return Some(if text.starts_with('-') { f64::NEG_INFINITY } else { f64::INFINITY });
+        }
         _ if !unsigned.starts_with(|c: char| c.is_ascii_digit() || c == '.') => return None,
         _ => {}
     }
     text.strip_suffix(['d', 'D', 'f', 'F']).unwrap_or(text).parse().ok()
 }
 
-/// Formats a double as Java's `Double.toString` does: in plain decimal notation between 10⁻³ and 10⁷, and in scientific notation
-/// otherwise.
+/// Formats a double as Java's `Double.toString` does: in plain decimal notation between 10⁻³ and
+/// 10⁷, and in scientific notation otherwise.
 pub(super) fn double_text(value: f64) -> String {
     headwater_java::FloatText(value).to_string()
 }
 
-/// Formats the value as text that parses back to it (`ConfigDef.convertToString`). `Null` gives an empty string.
+/// Formats the value as text that parses back to it (`ConfigDef.convertToString`). `Null` gives an
+/// empty string.
 impl fmt::Display for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -2,9 +2,12 @@
 
 use super::zone::ABBREVIATIONS;
 use super::{DateTimeFormatter, Error, Item, Result, Zone, ZoneRules, in_range, styled};
-use crate::calendar::{DAY_MS, MONTHS, WEEKDAYS, civil, days_from_civil, days_in_year, week_since, weekday};
+use crate::calendar::{
+    DAY_MS, MONTHS, WEEKDAYS, civil, days_from_civil, days_in_year, week_since, weekday,
+};
 
-/// The date, time and zone of a value to format. A pattern field that needs a missing part is an error.
+/// The date, time and zone of a value to format. A pattern field that needs a missing part is an
+/// error.
 #[derive(Clone, Copy, Default)]
 struct Parts<'a> {
     date: Option<Date>,
@@ -32,7 +35,10 @@ impl Date {
 
 impl DateTimeFormatter {
     pub fn format_date(&self, days: i32) -> Result<String> {
-        self.format(Parts { date: Some(Date::of(in_range(i64::from(days) * DAY_MS)?)), ..Parts::default() })
+        self.format(Parts {
+            date: Some(Date::of(in_range(i64::from(days) * DAY_MS)?)),
+            ..Parts::default()
+        })
     }
 
     pub fn format_time(&self, ms: i64) -> Result<String> {
@@ -54,8 +60,8 @@ impl DateTimeFormatter {
     }
 }
 
-/// Formats a date or time by a pattern. If the pattern needs a component that the value lacks, such as the hour of a date, the error is
-/// that pattern letter.
+/// Formats a date or time by a pattern. If the pattern needs a component that the value lacks, such
+/// as the hour of a date, the error is that pattern letter.
 fn write(items: &[Item], parts: Parts<'_>) -> Result<String, char> {
     let mut text = String::new();
     for item in items {
@@ -79,7 +85,8 @@ fn padded(number: i64, width: usize) -> String {
 
 fn date_field(date: Date, letter: char, count: usize) -> Option<String> {
     let year = |year: i64| if count == 2 { year.abs() % 100 } else { year };
-    // Weeks are those of the United States: they start on Sunday, and the first one contains January 1.
+    // Weeks are those of the United States: they start on Sunday, and the first one contains
+    // January 1.
     let weekday = weekday(date.days);
     let week = |day: i64| week_since(date.days - day + 1, date.days);
     let day_of_year = || date.days - days_from_civil(date.year, 1, 1) + 1;
@@ -87,7 +94,11 @@ fn date_field(date: Date, letter: char, count: usize) -> Option<String> {
     let quarter = (date.month as usize).div_ceil(3);
     let number = match (letter, count) {
         ('G', _) => {
-            let names = if date.year > 0 { ["AD", "Anno Domini", "A"] } else { ["BC", "Before Christ", "B"] };
+            let names = if date.year > 0 {
+                ["AD", "Anno Domini", "A"]
+            } else {
+                ["BC", "Before Christ", "B"]
+            };
             return Some(names[count.saturating_sub(3)].to_owned());
         }
         ('M' | 'L', 3..) => return Some(styled(MONTHS[date.month as usize - 1], count).to_owned()),
@@ -95,7 +106,9 @@ fn date_field(date: Date, letter: char, count: usize) -> Option<String> {
             return Some(styled(WEEKDAYS[weekday as usize], count).to_owned());
         }
         ('Q' | 'q', 3) => return Some(format!("Q{quarter}")),
-        ('Q' | 'q', 4) => return Some(format!("{} quarter", ["1st", "2nd", "3rd", "4th"][quarter - 1])),
+        ('Q' | 'q', 4) => {
+            return Some(format!("{} quarter", ["1st", "2nd", "3rd", "4th"][quarter - 1]));
+        }
         ('Q' | 'q', 5) => return Some(quarter.to_string()),
         ('Q' | 'q', _) => quarter as i64,
         ('y', _) => year(if date.year > 0 { date.year } else { 1 - date.year }),
@@ -134,14 +147,25 @@ fn time_field(ms_of_day: i64, letter: char, count: usize) -> Option<String> {
     Some(padded(number, count))
 }
 
-fn zone_field(zone: &Zone<impl ZoneRules>, epoch_ms: i64, letter: char, count: usize) -> Option<String> {
+fn zone_field(
+    zone: &Zone<impl ZoneRules>,
+    epoch_ms: i64,
+    letter: char,
+    count: usize,
+) -> Option<String> {
     let offset = zone.rules.offset_s(epoch_ms);
-    let (sign, hours, minutes, seconds) =
-        (if offset < 0 { '-' } else { '+' }, offset.abs() / 3600, offset.abs() / 60 % 60, offset.abs() % 60);
+    let (sign, hours, minutes, seconds) = (
+        if offset < 0 { '-' } else { '+' },
+        offset.abs() / 3600,
+        offset.abs() / 60 % 60,
+        offset.abs() % 60,
+    );
     let numeric = |style: usize| {
         let colon = if style == 3 || style == 5 { ":" } else { "" };
-        let minutes = if style > 1 || minutes > 0 { format!("{colon}{minutes:02}") } else { String::new() };
-        let seconds = if style > 3 && seconds > 0 { format!("{colon}{seconds:02}") } else { String::new() };
+        let minutes =
+            if style > 1 || minutes > 0 { format!("{colon}{minutes:02}") } else { String::new() };
+        let seconds =
+            if style > 3 && seconds > 0 { format!("{colon}{seconds:02}") } else { String::new() };
         format!("{sign}{hours:02}{minutes}{seconds}")
     };
     let abbreviation = || zone.rules.abbreviation(epoch_ms).unwrap_or_else(|| zone.id.clone());

@@ -13,7 +13,8 @@ pub use zone::{Zone, ZoneRules};
 /// The nesting limit for a pattern's optional sections, which are formatted and parsed recursively.
 const MAX_DEPTH: usize = 16;
 
-/// The supported timestamps: those whose local time is within the years -9999 to 9999 at every UTC offset.
+/// The supported timestamps: those whose local time is within the years -9999 to 9999 at every UTC
+/// offset.
 const RANGE_MS: RangeInclusive<i64> = -377_705_023_201_000..=253_402_207_200_999;
 
 type Result<T, E = Error> = std::result::Result<T, E>;
@@ -82,10 +83,13 @@ fn field(letter: char, count: usize) -> Result<Item, PatternError> {
         'O' => count == 1 || count == 4,
         _ => return Err(PatternError::UnknownLetter(letter)),
     };
-    is_valid.then_some(Item::Field(letter, count)).ok_or(PatternError::LetterCount { letter, count })
+    is_valid
+        .then_some(Item::Field(letter, count))
+        .ok_or(PatternError::LetterCount { letter, count })
 }
 
-/// A month or weekday name in the style that the number of pattern letters selects: short, full (4) or narrow (5).
+/// A month or weekday name in the style that the number of pattern letters selects: short, full (4)
+/// or narrow (5).
 fn styled(name: &str, count: usize) -> &str {
     match count {
         4 => name,

@@ -2,9 +2,12 @@
 
 use super::zone::{ABBREVIATIONS, read_offset};
 use super::{
-    DateTimeFormatter, Error, Item, OutOfRange, ParseError, Result, Zone, ZoneRules, in_range, styled,
+    DateTimeFormatter, Error, Item, OutOfRange, ParseError, Result, Zone, ZoneRules, in_range,
+    styled,
 };
-use crate::calendar::{self, DAY_MS, MONTHS, WEEKDAYS, days_from_civil, days_in_month, days_in_year};
+use crate::calendar::{
+    self, DAY_MS, MONTHS, WEEKDAYS, days_from_civil, days_in_month, days_in_year,
+};
 
 /// The date and time fields parsed from a string.
 #[derive(Clone, Default)]
@@ -19,7 +22,8 @@ struct Fields {
     hour: Option<i64>,
     hour_of_half_day: Option<i64>,
     half_day: Option<i64>,
-    /// The parsed minutes, seconds and fraction of a second, or a complete time of day, summed in milliseconds.
+    /// The parsed minutes, seconds and fraction of a second, or a complete time of day, summed in
+    /// milliseconds.
     ms: i64,
 }
 
@@ -28,7 +32,8 @@ struct Reader<'a, R> {
     rest: &'a str,
     fields: Fields,
     zone: Option<R>,
-    /// Whether to parse leniently, like Java's `SimpleDateFormat`: numbers may have any width, and overflow into the next larger field.
+    /// Whether to parse leniently, like Java's `SimpleDateFormat`: numbers may have any width, and
+    /// overflow into the next larger field.
     is_lenient: bool,
 }
 
@@ -47,7 +52,8 @@ fn widths(item: &Item) -> Option<(usize, usize)> {
 
 impl<R: ZoneRules> Reader<'_, R> {
     fn take(&mut self, word: &str) -> bool {
-        let is_next = self.rest.get(..word.len()).is_some_and(|start| start.eq_ignore_ascii_case(word));
+        let is_next =
+            self.rest.get(..word.len()).is_some_and(|start| start.eq_ignore_ascii_case(word));
         self.rest = if is_next { &self.rest[word.len()..] } else { self.rest };
         is_next
     }
@@ -58,14 +64,17 @@ impl<R: ZoneRules> Reader<'_, R> {
 
     /// Parses a full or abbreviated name, such as a month's.
     fn name(&mut self, names: &[&str]) -> Option<i64> {
-        self.one_of(names)
-            .or_else(|| names.iter().position(|name| self.take(styled(name, 3))).map(|it| it as i64))
+        self.one_of(names).or_else(|| {
+            names.iter().position(|name| self.take(styled(name, 3))).map(|it| it as i64)
+        })
     }
 
     fn items(&mut self, items: &[Item]) -> Option<()> {
         for (index, item) in items.iter().enumerate() {
             match (item, widths(item)) {
-                (Item::Literal(literal), _) => self.take(literal.encode_utf8(&mut [0; 4])).then_some(())?,
+                (Item::Literal(literal), _) => {
+                    self.take(literal.encode_utf8(&mut [0; 4])).then_some(())?
+                }
                 (Item::Optional(items), _) => {
                     let mut attempt = self.clone();
                     if attempt.items(items).is_some() {
@@ -73,17 +82,20 @@ impl<R: ZoneRules> Reader<'_, R> {
                     }
                 }
                 (&Item::Field(letter, count), Some((least, most))) => {
-                    // Reserve the minimum digits of directly following numeric fields, so that a variable-width field does not consume
-                    // them.
+                    // Reserve the minimum digits of directly following numeric fields, so that a
+                    // variable-width field does not consume them.
                     let reserved: usize =
                         items[index + 1..].iter().map_while(widths).map(|(least, _)| least).sum();
                     let available = self.rest.bytes().take_while(u8::is_ascii_digit).count();
                     let length = match (self.is_lenient, reserved) {
                         (true, 0) => available.clamp(1, 9),
                         (true, _) => count.min(9),
-                        (false, _) => available.saturating_sub(reserved).clamp(least.min(most), most),
+                        (false, _) => {
+                            available.saturating_sub(reserved).clamp(least.min(most), most)
+                        }
                     };
-                    let number = self.rest.get(..length).filter(|_| length <= available)?.parse().ok()?;
+                    let number =
+                        self.rest.get(..length).filter(|_| length <= available)?.parse().ok()?;
                     self.rest = &self.rest[length..];
                     self.number(letter, count, number)?;
                 }
@@ -95,7 +107,8 @@ impl<R: ZoneRules> Reader<'_, R> {
 
     fn number(&mut self, letter: char, count: usize, number: i64) -> Option<()> {
         let (fields, is_lenient) = (&mut self.fields, self.is_lenient);
-        let within = |least, most| Some(number).filter(|it| is_lenient || (least..=most).contains(it));
+        let within =
+            |least, most| Some(number).filter(|it| is_lenient || (least..=most).contains(it));
         match letter {
             'y' | 'u' | 'Y' if count == 2 && number < 100 => {
                 fields.year = Some(number + if is_lenient && number >= 50 { 1900 } else { 2000 });
@@ -113,7 +126,9 @@ impl<R: ZoneRules> Reader<'_, R> {
             'S' => fields.ms += number * 1000 / 10_i64.pow(count as u32),
             'n' => fields.ms += within(0, 999_999_999)? / 1_000_000,
             'A' => (fields.hour, fields.ms) = (Some(0), within(0, DAY_MS - 1)?),
-            'N' => (fields.hour, fields.ms) = (Some(0), within(0, DAY_MS * 1_000_000 - 1)? / 1_000_000),
+            'N' => {
+                (fields.hour, fields.ms) = (Some(0), within(0, DAY_MS * 1_000_000 - 1)? / 1_000_000)
+            }
             // Fail on quarter and week fields, which do not determine a date.
             _ => return None,
         }
@@ -123,12 +138,15 @@ impl<R: ZoneRules> Reader<'_, R> {
     fn text(&mut self, letter: char) -> Option<()> {
         match letter {
             'G' => {
-                self.fields.is_before_christ = self.one_of(&["BC", "Before Christ", "AD", "Anno Domini"])? < 2
+                self.fields.is_before_christ =
+                    self.one_of(&["BC", "Before Christ", "AD", "Anno Domini"])? < 2
             }
             'M' | 'L' => self.fields.month = Some(self.name(&MONTHS)? + 1),
             'E' | 'e' | 'c' => self.fields.weekday = Some(self.name(&WEEKDAYS)?),
             'a' => self.fields.half_day = Some(self.one_of(&["AM", "PM"])?),
-            'V' | 'z' => self.zone = Some(self.offset().or_else(|| self.region()).or_else(|| self.utc())?),
+            'V' | 'z' => {
+                self.zone = Some(self.offset().or_else(|| self.region()).or_else(|| self.utc())?)
+            }
             'O' | 'X' | 'x' | 'Z' => self.zone = Some(self.offset().or_else(|| self.utc())?),
             _ => return None,
         }
@@ -149,9 +167,9 @@ impl<R: ZoneRules> Reader<'_, R> {
     fn region(&mut self) -> Option<R> {
         let is_part = |byte: &u8| byte.is_ascii_alphanumeric() || b"/_-+".contains(byte);
         let word = &self.rest[..self.rest.bytes().take_while(is_part).count()];
-        let known = ABBREVIATIONS
-            .iter()
-            .find(|(short, full, _)| self.take(full) || word.eq_ignore_ascii_case(short) && self.take(short));
+        let known = ABBREVIATIONS.iter().find(|(short, full, _)| {
+            self.take(full) || word.eq_ignore_ascii_case(short) && self.take(short)
+        });
         match known {
             Some((.., region)) => R::region(region),
             None => R::region(word).filter(|_| self.take(word)),
@@ -161,14 +179,15 @@ impl<R: ZoneRules> Reader<'_, R> {
 
 impl Fields {
     fn year_and_month(&self) -> Result<(i64, i64), OutOfRange> {
-        let year = self.year.map_or(1970, |year| if self.is_before_christ { 1 - year } else { year });
+        let year =
+            self.year.map_or(1970, |year| if self.is_before_christ { 1 - year } else { year });
         let months = year * 12 + self.month.unwrap_or(1) - 1;
         let year = months.div_euclid(12);
         if year.abs() > 9999 { Err(OutOfRange) } else { Ok((year, months.rem_euclid(12) + 1)) }
     }
 
-    /// Returns the parsed date as days since 1970. Missing fields default to those of 1970-01-01. As in Java, a day past the end of its
-    /// month is clamped to the month's last day.
+    /// Returns the parsed date as days since 1970. Missing fields default to those of 1970-01-01.
+    /// As in Java, a day past the end of its month is clamped to the month's last day.
     fn days(&self) -> Result<i64, ParseError> {
         let (year, month) = self.year_and_month()?;
         let days = match self.day_of_year {
@@ -176,21 +195,27 @@ impl Fields {
                 return Err(ParseError::NoLeapYear);
             }
             Some(day) => days_from_civil(year, 1, day),
-            None => days_from_civil(year, month, self.day.unwrap_or(1).min(days_in_month(year, month))),
+            None => {
+                days_from_civil(year, month, self.day.unwrap_or(1).min(days_in_month(year, month)))
+            }
         };
-        if self.has_date() && self.weekday.is_some_and(|weekday| weekday != calendar::weekday(days)) {
+        if self.has_date() && self.weekday.is_some_and(|weekday| weekday != calendar::weekday(days))
+        {
             return Err(ParseError::WrongWeekday);
         }
         Ok(days)
     }
 
     fn has_date(&self) -> bool {
-        self.year.is_some() && (self.day_of_year.is_some() || self.month.is_some() && self.day.is_some())
+        self.year.is_some()
+            && (self.day_of_year.is_some() || self.month.is_some() && self.day.is_some())
     }
 
     /// The parsed time as milliseconds since midnight; 24:00 is the end of the day.
     fn ms_of_day(&self) -> Result<i64, ParseError> {
-        let hour = self.hour.unwrap_or(self.hour_of_half_day.unwrap_or(0) + 12 * self.half_day.unwrap_or(0));
+        let hour = self
+            .hour
+            .unwrap_or(self.hour_of_half_day.unwrap_or(0) + 12 * self.half_day.unwrap_or(0));
         Some(hour * 3_600_000 + self.ms).filter(|ms| *ms <= DAY_MS).ok_or(ParseError::AfterMidnight)
     }
 }
@@ -209,14 +234,23 @@ impl DateTimeFormatter {
                 position: text[..text.len() - reader.rest.len()].chars().count() + 1,
             }),
         };
-        outcome.map_err(|cause| Error::Parse { text: text.to_owned(), pattern: self.text.clone(), cause })
+        outcome.map_err(|cause| Error::Parse {
+            text: text.to_owned(),
+            pattern: self.text.clone(),
+            cause,
+        })
     }
 
-    /// Parses a timestamp into milliseconds since 1970. A zone or an offset in the text overrides `zone`.
+    /// Parses a timestamp into milliseconds since 1970. A zone or an offset in the text overrides
+    /// `zone`.
     pub fn parse_timestamp<R: ZoneRules>(&self, text: &str, zone: &Zone<R>) -> Result<i64> {
         self.read(text, false, |fields, parsed_zone: Option<R>| {
             let local_ms = in_range(fields.days()? * DAY_MS + fields.ms_of_day()?)?;
-            parsed_zone.as_ref().unwrap_or(&zone.rules).to_epoch_ms(local_ms).ok_or(OutOfRange.into())
+            parsed_zone
+                .as_ref()
+                .unwrap_or(&zone.rules)
+                .to_epoch_ms(local_ms)
+                .ok_or(OutOfRange.into())
         })
     }
 
@@ -229,7 +263,9 @@ impl DateTimeFormatter {
             {
                 return Err(ParseError::UnexpectedDate);
             }
-            if fields.hour.is_none() && (fields.hour_of_half_day.is_none() || fields.half_day.is_none()) {
+            if fields.hour.is_none()
+                && (fields.hour_of_half_day.is_none() || fields.half_day.is_none())
+            {
                 return Err(ParseError::IncompleteTime);
             }
             Ok(fields.ms_of_day()? % DAY_MS)
@@ -244,12 +280,14 @@ impl DateTimeFormatter {
         })
     }
 
-    /// Parses a date into days since 1970. Fields may be missing or too large, and text after the date is ignored.
+    /// Parses a date into days since 1970. Fields may be missing or too large, and text after the
+    /// date is ignored.
     pub fn parse_date_leniently<R: ZoneRules>(&self, text: &str) -> Result<i32> {
         self.read(text, true, |fields, _: Option<R>| match fields.ms_of_day()? {
             0 => {
                 let (year, month) = fields.year_and_month()?;
-                Ok(days_from_civil(year, month, fields.day_of_year.or(fields.day).unwrap_or(1)) as i32)
+                Ok(days_from_civil(year, month, fields.day_of_year.or(fields.day).unwrap_or(1))
+                    as i32)
             }
             _ => Err(ParseError::UnexpectedTime),
         })

@@ -16,7 +16,8 @@ pub(super) const ABBREVIATIONS: &[(&str, &str, &str)] = &[
     ("AEST", "Australian Eastern Standard Time", "Australia/Sydney"), ("AEDT", "Australian Eastern Daylight Time", "Australia/Sydney"),
 ];
 
-/// The rules of one time zone, from the caller's time zone database. Timestamps are within the years -9999 to 9999.
+/// The rules of one time zone, from the caller's time zone database. Timestamps are within the
+/// years -9999 to 9999.
 pub trait ZoneRules: Clone {
     /// Creates a time zone with a constant UTC offset, which is at most 18 hours.
     fn fixed(offset_s: i32) -> Self;
@@ -30,7 +31,8 @@ pub trait ZoneRules: Clone {
     /// The abbreviation at a timestamp, such as `CEST`; `None` for UTC and other constant offsets.
     fn abbreviation(&self, epoch_ms: i64) -> Option<String>;
 
-    /// The timestamp of a local time; `None` if it is out of range. In a gap or an overlap, the offset before the transition applies.
+    /// The timestamp of a local time; `None` if it is out of range. In a gap or an overlap, the
+    /// offset before the transition applies.
     fn to_epoch_ms(&self, local_ms: i64) -> Option<i64>;
 }
 
@@ -46,9 +48,11 @@ impl<R: ZoneRules> Zone<R> {
         Zone { id: "UTC".to_owned(), rules: R::fixed(0) }
     }
 
-    /// Looks up a time zone by id: a region such as `Europe/Berlin`, or an offset such as `Z`, `+02:00` or `GMT+2`.
+    /// Looks up a time zone by id: a region such as `Europe/Berlin`, or an offset such as `Z`,
+    /// `+02:00` or `GMT+2`.
     pub fn find(id: &str) -> Result<Self> {
-        let offset = ["UTC", "GMT", "UT"].iter().find_map(|prefix| id.strip_prefix(prefix)).unwrap_or(id);
+        let offset =
+            ["UTC", "GMT", "UT"].iter().find_map(|prefix| id.strip_prefix(prefix)).unwrap_or(id);
         let rules = match read_offset(offset) {
             _ if id == "Z" || offset.is_empty() && !id.is_empty() => Some(R::fixed(0)),
             Some((offset, "")) => Some(R::fixed(offset)),
@@ -63,10 +67,13 @@ impl<R: ZoneRules> Zone<R> {
     }
 }
 
-/// Reads `+H`, `+HH`, `+HHMM`, `+HH:MM` or those with seconds from the start of a text. Returns the offset in seconds, and the rest.
+/// Reads `+H`, `+HH`, `+HHMM`, `+HH:MM` or those with seconds from the start of a text. Returns the
+/// offset in seconds, and the rest.
 pub(super) fn read_offset(text: &str) -> Option<(i32, &str)> {
-    let (sign, mut rest) =
-        text.strip_prefix('+').map(|rest| (1, rest)).or(text.strip_prefix('-').map(|rest| (-1, rest)))?;
+    let (sign, mut rest) = text
+        .strip_prefix('+')
+        .map(|rest| (1, rest))
+        .or(text.strip_prefix('-').map(|rest| (-1, rest)))?;
     let mut seconds = 0;
     for unit in [3600, 60, 1] {
         let digits = if unit == 3600 { rest } else { rest.strip_prefix(':').unwrap_or(rest) };

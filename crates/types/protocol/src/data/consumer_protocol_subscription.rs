@@ -32,7 +32,11 @@ impl ConsumerProtocolSubscription {
         Self {
             topics: r.array(false, 2, v, |r, _| r.string(false)),
             user_data: r.nullable_bytes(false, true),
-            owned_partitions: if v >= 1 { r.array(false, 6, v, TopicPartition::get) } else { Vec::new() },
+            owned_partitions: if v >= 1 {
+                r.array(false, 6, v, TopicPartition::get)
+            } else {
+                Vec::new()
+            },
             generation_id: if v >= 2 { r.i32() } else { -1 },
             rack_id: if v >= 3 { r.nullable_string(false, true) } else { None },
         }

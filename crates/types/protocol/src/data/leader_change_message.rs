@@ -45,7 +45,10 @@ pub struct Voter {
 
 impl Voter {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { voter_id: r.i32(), voter_directory_id: if v >= 1 { r.uuid() } else { Uuid::ZERO } };
+        let m = Self {
+            voter_id: r.i32(),
+            voter_directory_id: if v >= 1 { r.uuid() } else { Uuid::ZERO },
+        };
         r.skip_tags();
         m
     }

@@ -16,7 +16,12 @@ pub struct RequestHeader {
 
 impl Default for RequestHeader {
     fn default() -> Self {
-        Self { request_api_key: 0, request_api_version: 0, correlation_id: 0, client_id: Some(String::new()) }
+        Self {
+            request_api_key: 0,
+            request_api_version: 0,
+            correlation_id: 0,
+            client_id: Some(String::new()),
+        }
     }
 }
 

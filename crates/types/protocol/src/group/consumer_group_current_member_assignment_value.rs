@@ -6,7 +6,13 @@ use headwater_base::Uuid;
 
 use crate::{Reader, Writer, message};
 
-message!(ConsumerGroupCurrentMemberAssignmentValue, "ConsumerGroupCurrentMemberAssignmentValue", 8, 0..=0, 0);
+message!(
+    ConsumerGroupCurrentMemberAssignmentValue,
+    "ConsumerGroupCurrentMemberAssignmentValue",
+    8,
+    0..=0,
+    0
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ConsumerGroupCurrentMemberAssignmentValue {

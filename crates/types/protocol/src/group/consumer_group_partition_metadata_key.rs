@@ -4,7 +4,13 @@
 
 use crate::{Reader, Writer, message};
 
-message!(ConsumerGroupPartitionMetadataKey, "ConsumerGroupPartitionMetadataKey", 4, 0..=0, i16::MAX);
+message!(
+    ConsumerGroupPartitionMetadataKey,
+    "ConsumerGroupPartitionMetadataKey",
+    4,
+    0..=0,
+    i16::MAX
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ConsumerGroupPartitionMetadataKey {

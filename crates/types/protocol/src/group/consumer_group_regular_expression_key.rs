@@ -4,7 +4,13 @@
 
 use crate::{Reader, Writer, message};
 
-message!(ConsumerGroupRegularExpressionKey, "ConsumerGroupRegularExpressionKey", 16, 0..=0, i16::MAX);
+message!(
+    ConsumerGroupRegularExpressionKey,
+    "ConsumerGroupRegularExpressionKey",
+    16,
+    0..=0,
+    i16::MAX
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ConsumerGroupRegularExpressionKey {

@@ -15,8 +15,11 @@ pub struct ConsumerGroupRegularExpressionValue {
 
 impl ConsumerGroupRegularExpressionValue {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m =
-            Self { topics: r.array(true, 1, v, |r, _| r.string(true)), version: r.i64(), timestamp: r.i64() };
+        let m = Self {
+            topics: r.array(true, 1, v, |r, _| r.string(true)),
+            version: r.i64(),
+            timestamp: r.i64(),
+        };
         r.skip_tags();
         m
     }

@@ -6,7 +6,13 @@ use headwater_base::Uuid;
 
 use crate::{Reader, Writer, message};
 
-message!(ConsumerGroupTargetAssignmentMemberValue, "ConsumerGroupTargetAssignmentMemberValue", 7, 0..=0, 0);
+message!(
+    ConsumerGroupTargetAssignmentMemberValue,
+    "ConsumerGroupTargetAssignmentMemberValue",
+    7,
+    0..=0,
+    0
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ConsumerGroupTargetAssignmentMemberValue {

@@ -4,7 +4,13 @@
 
 use crate::{Reader, Writer, message};
 
-message!(ShareGroupCurrentMemberAssignmentKey, "ShareGroupCurrentMemberAssignmentKey", 14, 0..=0, i16::MAX);
+message!(
+    ShareGroupCurrentMemberAssignmentKey,
+    "ShareGroupCurrentMemberAssignmentKey",
+    14,
+    0..=0,
+    i16::MAX
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ShareGroupCurrentMemberAssignmentKey {

@@ -6,7 +6,13 @@ use headwater_base::Uuid;
 
 use crate::{Reader, Writer, message};
 
-message!(ShareGroupCurrentMemberAssignmentValue, "ShareGroupCurrentMemberAssignmentValue", 14, 0..=0, 0);
+message!(
+    ShareGroupCurrentMemberAssignmentValue,
+    "ShareGroupCurrentMemberAssignmentValue",
+    14,
+    0..=0,
+    0
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ShareGroupCurrentMemberAssignmentValue {

@@ -4,7 +4,13 @@
 
 use crate::{Reader, Writer, message};
 
-message!(ShareGroupStatePartitionMetadataKey, "ShareGroupStatePartitionMetadataKey", 15, 0..=0, i16::MAX);
+message!(
+    ShareGroupStatePartitionMetadataKey,
+    "ShareGroupStatePartitionMetadataKey",
+    15,
+    0..=0,
+    i16::MAX
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ShareGroupStatePartitionMetadataKey {

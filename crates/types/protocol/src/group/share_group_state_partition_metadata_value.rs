@@ -6,7 +6,13 @@ use headwater_base::Uuid;
 
 use crate::{Reader, Writer, message};
 
-message!(ShareGroupStatePartitionMetadataValue, "ShareGroupStatePartitionMetadataValue", 15, 0..=0, 0);
+message!(
+    ShareGroupStatePartitionMetadataValue,
+    "ShareGroupStatePartitionMetadataValue",
+    15,
+    0..=0,
+    0
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ShareGroupStatePartitionMetadataValue {

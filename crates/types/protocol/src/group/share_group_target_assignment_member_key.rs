@@ -4,7 +4,13 @@
 
 use crate::{Reader, Writer, message};
 
-message!(ShareGroupTargetAssignmentMemberKey, "ShareGroupTargetAssignmentMemberKey", 13, 0..=0, i16::MAX);
+message!(
+    ShareGroupTargetAssignmentMemberKey,
+    "ShareGroupTargetAssignmentMemberKey",
+    13,
+    0..=0,
+    i16::MAX
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ShareGroupTargetAssignmentMemberKey {

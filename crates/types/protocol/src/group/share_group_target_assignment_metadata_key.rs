@@ -4,7 +4,13 @@
 
 use crate::{Reader, Writer, message};
 
-message!(ShareGroupTargetAssignmentMetadataKey, "ShareGroupTargetAssignmentMetadataKey", 12, 0..=0, i16::MAX);
+message!(
+    ShareGroupTargetAssignmentMetadataKey,
+    "ShareGroupTargetAssignmentMetadataKey",
+    12,
+    0..=0,
+    i16::MAX
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ShareGroupTargetAssignmentMetadataKey {

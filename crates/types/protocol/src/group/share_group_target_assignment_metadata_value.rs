@@ -4,7 +4,13 @@
 
 use crate::{Reader, Writer, message};
 
-message!(ShareGroupTargetAssignmentMetadataValue, "ShareGroupTargetAssignmentMetadataValue", 12, 0..=0, 0);
+message!(
+    ShareGroupTargetAssignmentMetadataValue,
+    "ShareGroupTargetAssignmentMetadataValue",
+    12,
+    0..=0,
+    0
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ShareGroupTargetAssignmentMetadataValue {

@@ -4,7 +4,13 @@
 
 use crate::{Reader, Writer, message};
 
-message!(StreamsGroupCurrentMemberAssignmentValue, "StreamsGroupCurrentMemberAssignmentValue", 22, 0..=0, 0);
+message!(
+    StreamsGroupCurrentMemberAssignmentValue,
+    "StreamsGroupCurrentMemberAssignmentValue",
+    22,
+    0..=0,
+    0
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct StreamsGroupCurrentMemberAssignmentValue {
@@ -59,7 +65,11 @@ pub struct TaskIds {
 
 impl Default for TaskIds {
     fn default() -> Self {
-        Self { subtopology_id: String::new(), partitions: Vec::new(), assignment_epochs: Some(Vec::new()) }
+        Self {
+            subtopology_id: String::new(),
+            partitions: Vec::new(),
+            assignment_epochs: Some(Vec::new()),
+        }
     }
 }
 

@@ -44,7 +44,8 @@ impl StreamsGroupMetadataValue {
             match tag {
                 0 => m.validated_topology_epoch = r.i32(),
                 1 => {
-                    m.last_assignment_configs = r.nullable_array(true, true, 3, v, LastAssignmentConfig::get)
+                    m.last_assignment_configs =
+                        r.nullable_array(true, true, 3, v, LastAssignmentConfig::get)
                 }
                 2 => m.stored_description_topology_epoch = r.i32(),
                 3 => m.failed_description_topology_epoch = r.i32(),

@@ -4,7 +4,13 @@
 
 use crate::{Reader, Writer, message};
 
-message!(StreamsGroupTargetAssignmentMemberKey, "StreamsGroupTargetAssignmentMemberKey", 21, 0..=0, i16::MAX);
+message!(
+    StreamsGroupTargetAssignmentMemberKey,
+    "StreamsGroupTargetAssignmentMemberKey",
+    21,
+    0..=0,
+    i16::MAX
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct StreamsGroupTargetAssignmentMemberKey {

@@ -4,7 +4,13 @@
 
 use crate::{Reader, Writer, message};
 
-message!(StreamsGroupTargetAssignmentMemberValue, "StreamsGroupTargetAssignmentMemberValue", 21, 0..=0, 0);
+message!(
+    StreamsGroupTargetAssignmentMemberValue,
+    "StreamsGroupTargetAssignmentMemberValue",
+    21,
+    0..=0,
+    0
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct StreamsGroupTargetAssignmentMemberValue {
@@ -40,7 +46,10 @@ pub struct TaskIds {
 
 impl TaskIds {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { subtopology_id: r.string(true), partitions: r.array(true, 4, v, |r, _| r.i32()) };
+        let m = Self {
+            subtopology_id: r.string(true),
+            partitions: r.array(true, 4, v, |r, _| r.i32()),
+        };
         r.skip_tags();
         m
     }

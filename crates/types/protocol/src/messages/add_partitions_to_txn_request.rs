@@ -50,7 +50,10 @@ impl AddPartitionsToTxnRequest {
         if v <= 3 {
             w.string(flex, &self.v3_and_below_transactional_id);
         }
-        w.require(v <= 3 || self.v3_and_below_transactional_id.is_empty(), "V3AndBelowTransactionalId");
+        w.require(
+            v <= 3 || self.v3_and_below_transactional_id.is_empty(),
+            "V3AndBelowTransactionalId",
+        );
         if v <= 3 {
             w.i64(self.v3_and_below_producer_id);
         }

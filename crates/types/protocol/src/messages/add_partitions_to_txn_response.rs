@@ -48,9 +48,17 @@ impl AddPartitionsToTxnResponse {
         }
         w.require(v >= 4 || self.results_by_transaction.is_empty(), "ResultsByTransaction");
         if v <= 3 {
-            w.array(flex, &self.results_by_topic_v3_and_below, v, AddPartitionsToTxnTopicResult::put);
+            w.array(
+                flex,
+                &self.results_by_topic_v3_and_below,
+                v,
+                AddPartitionsToTxnTopicResult::put,
+            );
         }
-        w.require(v <= 3 || self.results_by_topic_v3_and_below.is_empty(), "ResultsByTopicV3AndBelow");
+        w.require(
+            v <= 3 || self.results_by_topic_v3_and_below.is_empty(),
+            "ResultsByTopicV3AndBelow",
+        );
         if flex {
             w.no_tags();
         }

@@ -43,7 +43,10 @@ pub struct EntryData {
 impl EntryData {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 1;
-        let m = Self { entity: r.array(flex, 3, v, EntityData::get), ops: r.array(flex, 11, v, OpData::get) };
+        let m = Self {
+            entity: r.array(flex, 3, v, EntityData::get),
+            ops: r.array(flex, 11, v, OpData::get),
+        };
         if flex {
             r.skip_tags();
         }

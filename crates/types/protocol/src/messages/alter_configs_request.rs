@@ -17,7 +17,10 @@ pub struct AlterConfigsRequest {
 impl AlterConfigsRequest {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 2;
-        let m = Self { resources: r.array(flex, 4, v, AlterConfigsResource::get), validate_only: r.bool() };
+        let m = Self {
+            resources: r.array(flex, 4, v, AlterConfigsResource::get),
+            validate_only: r.bool(),
+        };
         if flex {
             r.skip_tags();
         }

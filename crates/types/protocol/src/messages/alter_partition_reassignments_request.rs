@@ -55,7 +55,10 @@ pub struct ReassignableTopic {
 
 impl ReassignableTopic {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { name: r.string(true), partitions: r.array(true, 6, v, ReassignablePartition::get) };
+        let m = Self {
+            name: r.string(true),
+            partitions: r.array(true, 6, v, ReassignablePartition::get),
+        };
         r.skip_tags();
         m
     }
@@ -75,8 +78,10 @@ pub struct ReassignablePartition {
 
 impl ReassignablePartition {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m =
-            Self { partition_index: r.i32(), replicas: r.nullable_array(true, true, 4, v, |r, _| r.i32()) };
+        let m = Self {
+            partition_index: r.i32(),
+            replicas: r.nullable_array(true, true, 4, v, |r, _| r.i32()),
+        };
         r.skip_tags();
         m
     }

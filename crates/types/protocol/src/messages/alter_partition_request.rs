@@ -25,8 +25,11 @@ impl Default for AlterPartitionRequest {
 
 impl AlterPartitionRequest {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m =
-            Self { broker_id: r.i32(), broker_epoch: r.i64(), topics: r.array(true, 18, v, TopicData::get) };
+        let m = Self {
+            broker_id: r.i32(),
+            broker_epoch: r.i64(),
+            topics: r.array(true, 18, v, TopicData::get),
+        };
         r.skip_tags();
         m
     }
@@ -75,7 +78,11 @@ impl PartitionData {
             partition_index: r.i32(),
             leader_epoch: r.i32(),
             new_isr: if v <= 2 { r.array(true, 4, v, |r, _| r.i32()) } else { Vec::new() },
-            new_isr_with_epochs: if v >= 3 { r.array(true, 13, v, BrokerState::get) } else { Vec::new() },
+            new_isr_with_epochs: if v >= 3 {
+                r.array(true, 13, v, BrokerState::get)
+            } else {
+                Vec::new()
+            },
             leader_recovery_state: r.i8(),
             partition_epoch: r.i32(),
         };

@@ -41,7 +41,10 @@ pub struct AlterReplicaLogDir {
 impl AlterReplicaLogDir {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 2;
-        let m = Self { path: r.string(flex), topics: r.array(flex, 3, v, AlterReplicaLogDirTopic::get) };
+        let m = Self {
+            path: r.string(flex),
+            topics: r.array(flex, 3, v, AlterReplicaLogDirTopic::get),
+        };
         if flex {
             r.skip_tags();
         }

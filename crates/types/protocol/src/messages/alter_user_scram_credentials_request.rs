@@ -6,7 +6,11 @@ use crate::messages::alter_user_scram_credentials_response::AlterUserScramCreden
 use crate::{Reader, Writer, message, request};
 
 message!(AlterUserScramCredentialsRequest, "AlterUserScramCredentialsRequest", 51, 0..=0, 0);
-request!(AlterUserScramCredentialsRequest, AlterUserScramCredentials, AlterUserScramCredentialsResponse);
+request!(
+    AlterUserScramCredentialsRequest,
+    AlterUserScramCredentials,
+    AlterUserScramCredentialsResponse
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct AlterUserScramCredentialsRequest {

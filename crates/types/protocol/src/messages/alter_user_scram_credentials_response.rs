@@ -4,7 +4,14 @@
 
 use crate::{Reader, Writer, message};
 
-message!(AlterUserScramCredentialsResponse, "AlterUserScramCredentialsResponse", 51, 0..=0, 0, error_codes);
+message!(
+    AlterUserScramCredentialsResponse,
+    "AlterUserScramCredentialsResponse",
+    51,
+    0..=0,
+    0,
+    error_codes
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct AlterUserScramCredentialsResponse {
@@ -52,8 +59,11 @@ impl Default for AlterUserScramCredentialsResult {
 
 impl AlterUserScramCredentialsResult {
     pub(crate) fn get(r: &mut Reader<'_>, _v: i16) -> Self {
-        let m =
-            Self { user: r.string(true), error_code: r.i16(), error_message: r.nullable_string(true, true) };
+        let m = Self {
+            user: r.string(true),
+            error_code: r.i16(),
+            error_message: r.nullable_string(true, true),
+        };
         r.skip_tags();
         m
     }

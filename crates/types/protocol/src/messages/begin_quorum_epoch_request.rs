@@ -31,7 +31,11 @@ impl BeginQuorumEpochRequest {
             cluster_id: r.nullable_string(flex, true),
             voter_id: if v >= 1 { r.i32() } else { -1 },
             topics: r.array(flex, 3, v, TopicData::get),
-            leader_endpoints: if v >= 1 { r.array(flex, 5, v, LeaderEndpoint::get) } else { Vec::new() },
+            leader_endpoints: if v >= 1 {
+                r.array(flex, 5, v, LeaderEndpoint::get)
+            } else {
+                Vec::new()
+            },
         };
         if flex {
             r.skip_tags();
@@ -64,7 +68,10 @@ pub struct TopicData {
 impl TopicData {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 1;
-        let m = Self { topic_name: r.string(flex), partitions: r.array(flex, 12, v, PartitionData::get) };
+        let m = Self {
+            topic_name: r.string(flex),
+            partitions: r.array(flex, 12, v, PartitionData::get),
+        };
         if flex {
             r.skip_tags();
         }

@@ -51,7 +51,9 @@ impl BrokerHeartbeatRequest {
             match tag {
                 0 if v >= 1 => m.offline_log_dirs = r.array(true, 16, v, |r, _| r.uuid()),
                 0 => r.refuse_tag(),
-                1 if v >= 2 => m.cordoned_log_dirs = r.nullable_array(true, true, 16, v, |r, _| r.uuid()),
+                1 if v >= 2 => {
+                    m.cordoned_log_dirs = r.nullable_array(true, true, 16, v, |r, _| r.uuid())
+                }
                 1 => r.refuse_tag(),
                 _ => tags.skip(r),
             }
@@ -75,7 +77,9 @@ impl BrokerHeartbeatRequest {
         }
         if v >= 2 && self.cordoned_log_dirs.is_some() {
             tags.open(w, 1);
-            w.nullable_array(true, true, self.cordoned_log_dirs.as_deref(), v, |x, w, _| w.uuid(*x));
+            w.nullable_array(true, true, self.cordoned_log_dirs.as_deref(), v, |x, w, _| {
+                w.uuid(*x)
+            });
             tags.close(w);
         }
         tags.finish(w);

@@ -16,7 +16,8 @@ pub struct ConsumerGroupDescribeResponse {
 
 impl ConsumerGroupDescribeResponse {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { throttle_time_ms: r.i32(), groups: r.array(true, 20, v, DescribedGroup::get) };
+        let m =
+            Self { throttle_time_ms: r.i32(), groups: r.array(true, 20, v, DescribedGroup::get) };
         r.skip_tags();
         m
     }

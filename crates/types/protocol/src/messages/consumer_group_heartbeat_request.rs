@@ -66,7 +66,9 @@ impl ConsumerGroupHeartbeatRequest {
         w.nullable_string(true, true, self.instance_id.as_deref());
         w.nullable_string(true, true, self.rack_id.as_deref());
         w.i32(self.rebalance_timeout_ms);
-        w.nullable_array(true, true, self.subscribed_topic_names.as_deref(), v, |x, w, _| w.string(true, x));
+        w.nullable_array(true, true, self.subscribed_topic_names.as_deref(), v, |x, w, _| {
+            w.string(true, x)
+        });
         if v >= 1 {
             w.nullable_string(true, true, self.subscribed_topic_regex.as_deref());
         }

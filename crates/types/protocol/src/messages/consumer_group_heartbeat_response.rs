@@ -6,7 +6,14 @@ use headwater_base::Uuid;
 
 use crate::{Reader, Writer, message};
 
-message!(ConsumerGroupHeartbeatResponse, "ConsumerGroupHeartbeatResponse", 68, 0..=1, 0, error_codes);
+message!(
+    ConsumerGroupHeartbeatResponse,
+    "ConsumerGroupHeartbeatResponse",
+    68,
+    0..=1,
+    0,
+    error_codes
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ConsumerGroupHeartbeatResponse {

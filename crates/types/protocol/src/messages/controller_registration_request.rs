@@ -52,8 +52,12 @@ pub struct Listener {
 
 impl Listener {
     pub(crate) fn get(r: &mut Reader<'_>, _v: i16) -> Self {
-        let m =
-            Self { name: r.string(true), host: r.string(true), port: r.u16(), security_protocol: r.i16() };
+        let m = Self {
+            name: r.string(true),
+            host: r.string(true),
+            port: r.u16(),
+            security_protocol: r.i16(),
+        };
         r.skip_tags();
         m
     }
@@ -76,7 +80,11 @@ pub struct Feature {
 
 impl Feature {
     pub(crate) fn get(r: &mut Reader<'_>, _v: i16) -> Self {
-        let m = Self { name: r.string(true), min_supported_version: r.i16(), max_supported_version: r.i16() };
+        let m = Self {
+            name: r.string(true),
+            min_supported_version: r.i16(),
+            max_supported_version: r.i16(),
+        };
         r.skip_tags();
         m
     }

@@ -4,7 +4,14 @@
 
 use crate::{Reader, Writer, message};
 
-message!(ControllerRegistrationResponse, "ControllerRegistrationResponse", 70, 0..=0, 0, error_codes);
+message!(
+    ControllerRegistrationResponse,
+    "ControllerRegistrationResponse",
+    70,
+    0..=0,
+    0,
+    error_codes
+);
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct ControllerRegistrationResponse {

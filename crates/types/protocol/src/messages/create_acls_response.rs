@@ -15,7 +15,10 @@ pub struct CreateAclsResponse {
 impl CreateAclsResponse {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 2;
-        let m = Self { throttle_time_ms: r.i32(), results: r.array(flex, 4, v, AclCreationResult::get) };
+        let m = Self {
+            throttle_time_ms: r.i32(),
+            results: r.array(flex, 4, v, AclCreationResult::get),
+        };
         if flex {
             r.skip_tags();
         }

@@ -31,8 +31,16 @@ impl CreateDelegationTokenRequest {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 2;
         let m = Self {
-            owner_principal_type: if v >= 3 { r.nullable_string(flex, true) } else { Some(String::new()) },
-            owner_principal_name: if v >= 3 { r.nullable_string(flex, true) } else { Some(String::new()) },
+            owner_principal_type: if v >= 3 {
+                r.nullable_string(flex, true)
+            } else {
+                Some(String::new())
+            },
+            owner_principal_name: if v >= 3 {
+                r.nullable_string(flex, true)
+            } else {
+                Some(String::new())
+            },
             renewers: r.array(flex, 3, v, CreatableRenewers::get),
             max_lifetime_ms: r.i64(),
         };

@@ -51,11 +51,17 @@ impl CreateDelegationTokenResponse {
         if v >= 3 {
             w.string(flex, &self.token_requester_principal_type);
         }
-        w.require(v >= 3 || self.token_requester_principal_type.is_empty(), "TokenRequesterPrincipalType");
+        w.require(
+            v >= 3 || self.token_requester_principal_type.is_empty(),
+            "TokenRequesterPrincipalType",
+        );
         if v >= 3 {
             w.string(flex, &self.token_requester_principal_name);
         }
-        w.require(v >= 3 || self.token_requester_principal_name.is_empty(), "TokenRequesterPrincipalName");
+        w.require(
+            v >= 3 || self.token_requester_principal_name.is_empty(),
+            "TokenRequesterPrincipalName",
+        );
         w.i64(self.issue_timestamp_ms);
         w.i64(self.expiry_timestamp_ms);
         w.i64(self.max_timestamp_ms);

@@ -71,7 +71,13 @@ impl CreatePartitionsTopic {
         let flex = v >= 2;
         w.string(flex, &self.name);
         w.i32(self.count);
-        w.nullable_array(flex, true, self.assignments.as_deref(), v, CreatePartitionsAssignment::put);
+        w.nullable_array(
+            flex,
+            true,
+            self.assignments.as_deref(),
+            v,
+            CreatePartitionsAssignment::put,
+        );
         if flex {
             w.no_tags();
         }

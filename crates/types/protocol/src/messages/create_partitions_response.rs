@@ -53,8 +53,11 @@ pub struct CreatePartitionsTopicResult {
 impl CreatePartitionsTopicResult {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 2;
-        let m =
-            Self { name: r.string(flex), error_code: r.i16(), error_message: r.nullable_string(flex, true) };
+        let m = Self {
+            name: r.string(flex),
+            error_code: r.i16(),
+            error_message: r.nullable_string(flex, true),
+        };
         if flex {
             r.skip_tags();
         }

@@ -17,7 +17,10 @@ pub struct CreateTopicsResponse {
 impl CreateTopicsResponse {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 5;
-        let m = Self { throttle_time_ms: r.i32(), topics: r.array(flex, 6, v, CreatableTopicResult::get) };
+        let m = Self {
+            throttle_time_ms: r.i32(),
+            topics: r.array(flex, 6, v, CreatableTopicResult::get),
+        };
         if flex {
             r.skip_tags();
         }

@@ -43,7 +43,10 @@ pub struct DeleteRecordsTopic {
 impl DeleteRecordsTopic {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 2;
-        let m = Self { name: r.string(flex), partitions: r.array(flex, 12, v, DeleteRecordsPartition::get) };
+        let m = Self {
+            name: r.string(flex),
+            partitions: r.array(flex, 12, v, DeleteRecordsPartition::get),
+        };
         if flex {
             r.skip_tags();
         }

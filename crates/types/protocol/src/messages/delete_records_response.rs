@@ -15,8 +15,10 @@ pub struct DeleteRecordsResponse {
 impl DeleteRecordsResponse {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 2;
-        let m =
-            Self { throttle_time_ms: r.i32(), topics: r.array(flex, 3, v, DeleteRecordsTopicResult::get) };
+        let m = Self {
+            throttle_time_ms: r.i32(),
+            topics: r.array(flex, 3, v, DeleteRecordsTopicResult::get),
+        };
         if flex {
             r.skip_tags();
         }

@@ -6,7 +6,14 @@ use headwater_base::Uuid;
 
 use crate::{Reader, Writer, message};
 
-message!(DeleteShareGroupOffsetsResponse, "DeleteShareGroupOffsetsResponse", 92, 0..=0, 0, error_codes);
+message!(
+    DeleteShareGroupOffsetsResponse,
+    "DeleteShareGroupOffsetsResponse",
+    92,
+    0..=0,
+    0,
+    error_codes
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct DeleteShareGroupOffsetsResponse {

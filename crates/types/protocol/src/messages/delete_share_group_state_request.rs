@@ -18,7 +18,8 @@ pub struct DeleteShareGroupStateRequest {
 
 impl DeleteShareGroupStateRequest {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { group_id: r.string(true), topics: r.array(true, 18, v, DeleteStateData::get) };
+        let m =
+            Self { group_id: r.string(true), topics: r.array(true, 18, v, DeleteStateData::get) };
         r.skip_tags();
         m
     }

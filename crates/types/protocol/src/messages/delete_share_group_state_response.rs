@@ -71,8 +71,11 @@ pub struct PartitionResult {
 
 impl PartitionResult {
     pub(crate) fn get(r: &mut Reader<'_>, _v: i16) -> Self {
-        let m =
-            Self { partition: r.i32(), error_code: r.i16(), error_message: r.nullable_string(true, true) };
+        let m = Self {
+            partition: r.i32(),
+            error_code: r.i16(),
+            error_message: r.nullable_string(true, true),
+        };
         r.skip_tags();
         m
     }

@@ -22,7 +22,11 @@ impl DeleteTopicsRequest {
         let flex = v >= 4;
         let m = Self {
             topics: if v >= 6 { r.array(flex, 18, v, DeleteTopicState::get) } else { Vec::new() },
-            topic_names: if v <= 5 { r.array(flex, 1, v, |r, v| r.string(v >= 4)) } else { Vec::new() },
+            topic_names: if v <= 5 {
+                r.array(flex, 1, v, |r, v| r.string(v >= 4))
+            } else {
+                Vec::new()
+            },
             timeout_ms: r.i32(),
         };
         if flex {

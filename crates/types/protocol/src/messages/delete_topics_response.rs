@@ -17,7 +17,10 @@ pub struct DeleteTopicsResponse {
 impl DeleteTopicsResponse {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 4;
-        let m = Self { throttle_time_ms: r.i32(), responses: r.array(flex, 4, v, DeletableTopicResult::get) };
+        let m = Self {
+            throttle_time_ms: r.i32(),
+            responses: r.array(flex, 4, v, DeletableTopicResult::get),
+        };
         if flex {
             r.skip_tags();
         }

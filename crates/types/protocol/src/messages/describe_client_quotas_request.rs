@@ -50,8 +50,11 @@ impl Default for ComponentData {
 impl ComponentData {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 1;
-        let m =
-            Self { entity_type: r.string(flex), match_type: r.i8(), match_: r.nullable_string(flex, true) };
+        let m = Self {
+            entity_type: r.string(flex),
+            match_type: r.i8(),
+            match_: r.nullable_string(flex, true),
+        };
         if flex {
             r.skip_tags();
         }

@@ -52,7 +52,11 @@ pub struct DescribeConfigsResource {
 
 impl Default for DescribeConfigsResource {
     fn default() -> Self {
-        Self { resource_type: 0, resource_name: String::new(), configuration_keys: Some(Vec::new()) }
+        Self {
+            resource_type: 0,
+            resource_name: String::new(),
+            configuration_keys: Some(Vec::new()),
+        }
     }
 }
 
@@ -74,7 +78,9 @@ impl DescribeConfigsResource {
         let flex = v >= 4;
         w.i8(self.resource_type);
         w.string(flex, &self.resource_name);
-        w.nullable_array(flex, true, self.configuration_keys.as_deref(), v, |x, w, v| w.string(v >= 4, x));
+        w.nullable_array(flex, true, self.configuration_keys.as_deref(), v, |x, w, v| {
+            w.string(v >= 4, x)
+        });
         if flex {
             w.no_tags();
         }

@@ -15,7 +15,10 @@ pub struct DescribeConfigsResponse {
 impl DescribeConfigsResponse {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 4;
-        let m = Self { throttle_time_ms: r.i32(), results: r.array(flex, 7, v, DescribeConfigsResult::get) };
+        let m = Self {
+            throttle_time_ms: r.i32(),
+            results: r.array(flex, 7, v, DescribeConfigsResult::get),
+        };
         if flex {
             r.skip_tags();
         }

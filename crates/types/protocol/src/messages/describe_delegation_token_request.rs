@@ -22,7 +22,8 @@ impl Default for DescribeDelegationTokenRequest {
 impl DescribeDelegationTokenRequest {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 2;
-        let m = Self { owners: r.nullable_array(flex, true, 3, v, DescribeDelegationTokenOwner::get) };
+        let m =
+            Self { owners: r.nullable_array(flex, true, 3, v, DescribeDelegationTokenOwner::get) };
         if flex {
             r.skip_tags();
         }

@@ -4,7 +4,14 @@
 
 use crate::{Reader, Writer, message};
 
-message!(DescribeDelegationTokenResponse, "DescribeDelegationTokenResponse", 41, 1..=3, 2, error_codes);
+message!(
+    DescribeDelegationTokenResponse,
+    "DescribeDelegationTokenResponse",
+    41,
+    1..=3,
+    2,
+    error_codes
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct DescribeDelegationTokenResponse {
@@ -86,11 +93,17 @@ impl DescribedDelegationToken {
         if v >= 3 {
             w.string(flex, &self.token_requester_principal_type);
         }
-        w.require(v >= 3 || self.token_requester_principal_type.is_empty(), "TokenRequesterPrincipalType");
+        w.require(
+            v >= 3 || self.token_requester_principal_type.is_empty(),
+            "TokenRequesterPrincipalType",
+        );
         if v >= 3 {
             w.string(flex, &self.token_requester_principal_name);
         }
-        w.require(v >= 3 || self.token_requester_principal_name.is_empty(), "TokenRequesterPrincipalName");
+        w.require(
+            v >= 3 || self.token_requester_principal_name.is_empty(),
+            "TokenRequesterPrincipalName",
+        );
         w.i64(self.issue_timestamp);
         w.i64(self.expiry_timestamp);
         w.i64(self.max_timestamp);

@@ -124,8 +124,10 @@ pub struct DescribeLogDirsTopic {
 impl DescribeLogDirsTopic {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 2;
-        let m =
-            Self { name: r.string(flex), partitions: r.array(flex, 21, v, DescribeLogDirsPartition::get) };
+        let m = Self {
+            name: r.string(flex),
+            partitions: r.array(flex, 21, v, DescribeLogDirsPartition::get),
+        };
         if flex {
             r.skip_tags();
         }

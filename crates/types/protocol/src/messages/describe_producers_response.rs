@@ -42,7 +42,8 @@ pub struct TopicResponse {
 
 impl TopicResponse {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { name: r.string(true), partitions: r.array(true, 9, v, PartitionResponse::get) };
+        let m =
+            Self { name: r.string(true), partitions: r.array(true, 9, v, PartitionResponse::get) };
         r.skip_tags();
         m
     }

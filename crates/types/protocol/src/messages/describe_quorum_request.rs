@@ -34,7 +34,10 @@ pub struct TopicData {
 
 impl TopicData {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { topic_name: r.string(true), partitions: r.array(true, 5, v, PartitionData::get) };
+        let m = Self {
+            topic_name: r.string(true),
+            partitions: r.array(true, 5, v, PartitionData::get),
+        };
         r.skip_tags();
         m
     }

@@ -18,7 +18,12 @@ pub struct DescribeQuorumResponse {
 
 impl Default for DescribeQuorumResponse {
     fn default() -> Self {
-        Self { error_code: 0, error_message: Some(String::new()), topics: Vec::new(), nodes: Vec::new() }
+        Self {
+            error_code: 0,
+            error_message: Some(String::new()),
+            topics: Vec::new(),
+            nodes: Vec::new(),
+        }
     }
 }
 
@@ -65,7 +70,10 @@ pub struct TopicData {
 
 impl TopicData {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { topic_name: r.string(true), partitions: r.array(true, 25, v, PartitionData::get) };
+        let m = Self {
+            topic_name: r.string(true),
+            partitions: r.array(true, 25, v, PartitionData::get),
+        };
         r.skip_tags();
         m
     }

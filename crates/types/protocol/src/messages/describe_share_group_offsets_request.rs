@@ -6,7 +6,11 @@ use crate::messages::describe_share_group_offsets_response::DescribeShareGroupOf
 use crate::{Reader, Writer, message, request};
 
 message!(DescribeShareGroupOffsetsRequest, "DescribeShareGroupOffsetsRequest", 90, 0..=1, 0);
-request!(DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsets, DescribeShareGroupOffsetsResponse);
+request!(
+    DescribeShareGroupOffsetsRequest,
+    DescribeShareGroupOffsets,
+    DescribeShareGroupOffsetsResponse
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct DescribeShareGroupOffsetsRequest {
@@ -50,7 +54,13 @@ impl DescribeShareGroupOffsetsRequestGroup {
 
     pub(crate) fn put(&self, w: &mut Writer, v: i16) {
         w.string(true, &self.group_id);
-        w.nullable_array(true, true, self.topics.as_deref(), v, DescribeShareGroupOffsetsRequestTopic::put);
+        w.nullable_array(
+            true,
+            true,
+            self.topics.as_deref(),
+            v,
+            DescribeShareGroupOffsetsRequestTopic::put,
+        );
         w.no_tags();
     }
 }
@@ -63,7 +73,8 @@ pub struct DescribeShareGroupOffsetsRequestTopic {
 
 impl DescribeShareGroupOffsetsRequestTopic {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { topic_name: r.string(true), partitions: r.array(true, 4, v, |r, _| r.i32()) };
+        let m =
+            Self { topic_name: r.string(true), partitions: r.array(true, 4, v, |r, _| r.i32()) };
         r.skip_tags();
         m
     }

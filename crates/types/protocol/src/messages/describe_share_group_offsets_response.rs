@@ -6,7 +6,14 @@ use headwater_base::Uuid;
 
 use crate::{Reader, Writer, message};
 
-message!(DescribeShareGroupOffsetsResponse, "DescribeShareGroupOffsetsResponse", 90, 0..=1, 0, error_codes);
+message!(
+    DescribeShareGroupOffsetsResponse,
+    "DescribeShareGroupOffsetsResponse",
+    90,
+    0..=1,
+    0,
+    error_codes
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct DescribeShareGroupOffsetsResponse {

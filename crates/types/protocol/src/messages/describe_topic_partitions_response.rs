@@ -6,7 +6,14 @@ use headwater_base::Uuid;
 
 use crate::{Reader, Writer, message};
 
-message!(DescribeTopicPartitionsResponse, "DescribeTopicPartitionsResponse", 75, 0..=0, 0, error_codes);
+message!(
+    DescribeTopicPartitionsResponse,
+    "DescribeTopicPartitionsResponse",
+    75,
+    0..=0,
+    0,
+    error_codes
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct DescribeTopicPartitionsResponse {
@@ -152,7 +159,9 @@ impl DescribeTopicPartitionsResponsePartition {
         w.i32(self.leader_epoch);
         w.array(true, &self.replica_nodes, v, |x, w, _| w.i32(*x));
         w.array(true, &self.isr_nodes, v, |x, w, _| w.i32(*x));
-        w.nullable_array(true, true, self.eligible_leader_replicas.as_deref(), v, |x, w, _| w.i32(*x));
+        w.nullable_array(true, true, self.eligible_leader_replicas.as_deref(), v, |x, w, _| {
+            w.i32(*x)
+        });
         w.nullable_array(true, true, self.last_known_elr.as_deref(), v, |x, w, _| w.i32(*x));
         w.array(true, &self.offline_replicas, v, |x, w, _| w.i32(*x));
         w.no_tags();

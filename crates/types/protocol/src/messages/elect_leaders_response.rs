@@ -59,7 +59,10 @@ pub struct ReplicaElectionResult {
 impl ReplicaElectionResult {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 2;
-        let m = Self { topic: r.string(flex), partition_result: r.array(flex, 8, v, PartitionResult::get) };
+        let m = Self {
+            topic: r.string(flex),
+            partition_result: r.array(flex, 8, v, PartitionResult::get),
+        };
         if flex {
             r.skip_tags();
         }
@@ -100,8 +103,11 @@ impl Default for PartitionResult {
 impl PartitionResult {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 2;
-        let m =
-            Self { partition_id: r.i32(), error_code: r.i16(), error_message: r.nullable_string(flex, true) };
+        let m = Self {
+            partition_id: r.i32(),
+            error_code: r.i16(),
+            error_message: r.nullable_string(flex, true),
+        };
         if flex {
             r.skip_tags();
         }

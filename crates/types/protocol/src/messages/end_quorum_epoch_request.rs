@@ -23,7 +23,11 @@ impl EndQuorumEpochRequest {
         let m = Self {
             cluster_id: r.nullable_string(flex, true),
             topics: r.array(flex, 3, v, TopicData::get),
-            leader_endpoints: if v >= 1 { r.array(flex, 5, v, LeaderEndpoint::get) } else { Vec::new() },
+            leader_endpoints: if v >= 1 {
+                r.array(flex, 5, v, LeaderEndpoint::get)
+            } else {
+                Vec::new()
+            },
         };
         if flex {
             r.skip_tags();
@@ -53,7 +57,10 @@ pub struct TopicData {
 impl TopicData {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 1;
-        let m = Self { topic_name: r.string(flex), partitions: r.array(flex, 14, v, PartitionData::get) };
+        let m = Self {
+            topic_name: r.string(flex),
+            partitions: r.array(flex, 14, v, PartitionData::get),
+        };
         if flex {
             r.skip_tags();
         }
@@ -86,8 +93,16 @@ impl PartitionData {
             partition_index: r.i32(),
             leader_id: r.i32(),
             leader_epoch: r.i32(),
-            preferred_successors: if v <= 0 { r.array(flex, 4, v, |r, _| r.i32()) } else { Vec::new() },
-            preferred_candidates: if v >= 1 { r.array(flex, 21, v, ReplicaInfo::get) } else { Vec::new() },
+            preferred_successors: if v <= 0 {
+                r.array(flex, 4, v, |r, _| r.i32())
+            } else {
+                Vec::new()
+            },
+            preferred_candidates: if v >= 1 {
+                r.array(flex, 21, v, ReplicaInfo::get)
+            } else {
+                Vec::new()
+            },
         };
         if flex {
             r.skip_tags();

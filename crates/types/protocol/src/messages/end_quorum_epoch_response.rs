@@ -68,7 +68,10 @@ pub struct TopicData {
 impl TopicData {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 1;
-        let m = Self { topic_name: r.string(flex), partitions: r.array(flex, 14, v, PartitionData::get) };
+        let m = Self {
+            topic_name: r.string(flex),
+            partitions: r.array(flex, 14, v, PartitionData::get),
+        };
         if flex {
             r.skip_tags();
         }
@@ -104,8 +107,12 @@ pub struct PartitionData {
 impl PartitionData {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 1;
-        let m =
-            Self { partition_index: r.i32(), error_code: r.i16(), leader_id: r.i32(), leader_epoch: r.i32() };
+        let m = Self {
+            partition_index: r.i32(),
+            error_code: r.i16(),
+            leader_id: r.i32(),
+            leader_epoch: r.i32(),
+        };
         if flex {
             r.skip_tags();
         }

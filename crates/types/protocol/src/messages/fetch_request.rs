@@ -59,7 +59,11 @@ impl FetchRequest {
             session_id: if v >= 7 { r.i32() } else { 0 },
             session_epoch: if v >= 7 { r.i32() } else { -1 },
             topics: r.array(flex, 3, v, FetchTopic::get),
-            forgotten_topics_data: if v >= 7 { r.array(flex, 3, v, ForgottenTopic::get) } else { Vec::new() },
+            forgotten_topics_data: if v >= 7 {
+                r.array(flex, 3, v, ForgottenTopic::get)
+            } else {
+                Vec::new()
+            },
             rack_id: if v >= 11 { r.string(flex) } else { String::new() },
         };
         if flex {

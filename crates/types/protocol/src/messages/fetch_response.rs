@@ -192,7 +192,13 @@ impl PartitionData {
         w.require(v >= 12 || self.diverging_epoch == EpochEndOffset::default(), "DivergingEpoch");
         w.require(v >= 12 || self.current_leader == LeaderIdAndEpoch::default(), "CurrentLeader");
         w.require(v >= 12 || self.snapshot_id == SnapshotId::default(), "SnapshotId");
-        w.nullable_array(flex, true, self.aborted_transactions.as_deref(), v, AbortedTransaction::put);
+        w.nullable_array(
+            flex,
+            true,
+            self.aborted_transactions.as_deref(),
+            v,
+            AbortedTransaction::put,
+        );
         if v >= 11 {
             w.i32(self.preferred_read_replica);
         }

@@ -64,7 +64,8 @@ pub struct TopicSnapshot {
 
 impl TopicSnapshot {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { name: r.string(true), partitions: r.array(true, 30, v, PartitionSnapshot::get) };
+        let m =
+            Self { name: r.string(true), partitions: r.array(true, 30, v, PartitionSnapshot::get) };
         r.skip_tags();
         m
     }

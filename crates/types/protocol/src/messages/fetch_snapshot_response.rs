@@ -65,7 +65,8 @@ pub struct TopicSnapshot {
 
 impl TopicSnapshot {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { name: r.string(true), partitions: r.array(true, 37, v, PartitionSnapshot::get) };
+        let m =
+            Self { name: r.string(true), partitions: r.array(true, 37, v, PartitionSnapshot::get) };
         r.skip_tags();
         m
     }

@@ -21,7 +21,11 @@ impl FindCoordinatorRequest {
         let m = Self {
             key: if v <= 3 { r.string(flex) } else { String::new() },
             key_type: if v >= 1 { r.i8() } else { 0 },
-            coordinator_keys: if v >= 4 { r.array(flex, 1, v, |r, v| r.string(v >= 3)) } else { Vec::new() },
+            coordinator_keys: if v >= 4 {
+                r.array(flex, 1, v, |r, v| r.string(v >= 3))
+            } else {
+                Vec::new()
+            },
         };
         if flex {
             r.skip_tags();

@@ -8,7 +8,11 @@ use crate::messages::get_telemetry_subscriptions_response::GetTelemetrySubscript
 use crate::{Reader, Writer, message, request};
 
 message!(GetTelemetrySubscriptionsRequest, "GetTelemetrySubscriptionsRequest", 71, 0..=0, 0);
-request!(GetTelemetrySubscriptionsRequest, GetTelemetrySubscriptions, GetTelemetrySubscriptionsResponse);
+request!(
+    GetTelemetrySubscriptionsRequest,
+    GetTelemetrySubscriptions,
+    GetTelemetrySubscriptionsResponse
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct GetTelemetrySubscriptionsRequest {

@@ -17,7 +17,10 @@ pub struct IncrementalAlterConfigsRequest {
 impl IncrementalAlterConfigsRequest {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 1;
-        let m = Self { resources: r.array(flex, 4, v, AlterConfigsResource::get), validate_only: r.bool() };
+        let m = Self {
+            resources: r.array(flex, 4, v, AlterConfigsResource::get),
+            validate_only: r.bool(),
+        };
         if flex {
             r.skip_tags();
         }
@@ -82,7 +85,11 @@ impl Default for AlterableConfig {
 impl AlterableConfig {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 1;
-        let m = Self { name: r.string(flex), config_operation: r.i8(), value: r.nullable_string(flex, true) };
+        let m = Self {
+            name: r.string(flex),
+            config_operation: r.i8(),
+            value: r.nullable_string(flex, true),
+        };
         if flex {
             r.skip_tags();
         }

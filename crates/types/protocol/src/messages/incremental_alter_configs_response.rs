@@ -4,7 +4,14 @@
 
 use crate::{Reader, Writer, message};
 
-message!(IncrementalAlterConfigsResponse, "IncrementalAlterConfigsResponse", 44, 0..=1, 1, error_codes);
+message!(
+    IncrementalAlterConfigsResponse,
+    "IncrementalAlterConfigsResponse",
+    44,
+    0..=1,
+    1,
+    error_codes
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct IncrementalAlterConfigsResponse {

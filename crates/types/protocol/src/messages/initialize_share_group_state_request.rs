@@ -8,7 +8,11 @@ use crate::messages::initialize_share_group_state_response::InitializeShareGroup
 use crate::{Reader, Writer, message, request};
 
 message!(InitializeShareGroupStateRequest, "InitializeShareGroupStateRequest", 83, 0..=0, 0);
-request!(InitializeShareGroupStateRequest, InitializeShareGroupState, InitializeShareGroupStateResponse);
+request!(
+    InitializeShareGroupStateRequest,
+    InitializeShareGroupState,
+    InitializeShareGroupStateResponse
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct InitializeShareGroupStateRequest {
@@ -18,7 +22,10 @@ pub struct InitializeShareGroupStateRequest {
 
 impl InitializeShareGroupStateRequest {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { group_id: r.string(true), topics: r.array(true, 18, v, InitializeStateData::get) };
+        let m = Self {
+            group_id: r.string(true),
+            topics: r.array(true, 18, v, InitializeStateData::get),
+        };
         r.skip_tags();
         m
     }

@@ -6,7 +6,14 @@ use headwater_base::Uuid;
 
 use crate::{Reader, Writer, message};
 
-message!(InitializeShareGroupStateResponse, "InitializeShareGroupStateResponse", 83, 0..=0, 0, error_codes);
+message!(
+    InitializeShareGroupStateResponse,
+    "InitializeShareGroupStateResponse",
+    83,
+    0..=0,
+    0,
+    error_codes
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct InitializeShareGroupStateResponse {
@@ -71,8 +78,11 @@ pub struct PartitionResult {
 
 impl PartitionResult {
     pub(crate) fn get(r: &mut Reader<'_>, _v: i16) -> Self {
-        let m =
-            Self { partition: r.i32(), error_code: r.i16(), error_message: r.nullable_string(true, true) };
+        let m = Self {
+            partition: r.i32(),
+            error_code: r.i16(),
+            error_message: r.nullable_string(true, true),
+        };
         r.skip_tags();
         m
     }

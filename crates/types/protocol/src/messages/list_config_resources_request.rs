@@ -15,7 +15,9 @@ pub struct ListConfigResourcesRequest {
 
 impl ListConfigResourcesRequest {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { resource_types: if v >= 1 { r.array(true, 1, v, |r, _| r.i8()) } else { Vec::new() } };
+        let m = Self {
+            resource_types: if v >= 1 { r.array(true, 1, v, |r, _| r.i8()) } else { Vec::new() },
+        };
         r.skip_tags();
         m
     }

@@ -52,7 +52,8 @@ impl Default for ConfigResource {
 
 impl ConfigResource {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { resource_name: r.string(true), resource_type: if v >= 1 { r.i8() } else { 16 } };
+        let m =
+            Self { resource_name: r.string(true), resource_type: if v >= 1 { r.i8() } else { 16 } };
         r.skip_tags();
         m
     }

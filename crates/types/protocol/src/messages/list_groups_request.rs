@@ -18,8 +18,16 @@ impl ListGroupsRequest {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 3;
         let m = Self {
-            states_filter: if v >= 4 { r.array(flex, 1, v, |r, v| r.string(v >= 3)) } else { Vec::new() },
-            types_filter: if v >= 5 { r.array(flex, 1, v, |r, v| r.string(v >= 3)) } else { Vec::new() },
+            states_filter: if v >= 4 {
+                r.array(flex, 1, v, |r, v| r.string(v >= 3))
+            } else {
+                Vec::new()
+            },
+            types_filter: if v >= 5 {
+                r.array(flex, 1, v, |r, v| r.string(v >= 3))
+            } else {
+                Vec::new()
+            },
         };
         if flex {
             r.skip_tags();

@@ -57,7 +57,10 @@ pub struct ListOffsetsTopic {
 impl ListOffsetsTopic {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 6;
-        let m = Self { name: r.string(flex), partitions: r.array(flex, 12, v, ListOffsetsPartition::get) };
+        let m = Self {
+            name: r.string(flex),
+            partitions: r.array(flex, 12, v, ListOffsetsPartition::get),
+        };
         if flex {
             r.skip_tags();
         }

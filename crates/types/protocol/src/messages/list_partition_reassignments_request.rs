@@ -6,7 +6,11 @@ use crate::messages::list_partition_reassignments_response::ListPartitionReassig
 use crate::{Reader, Writer, message, request};
 
 message!(ListPartitionReassignmentsRequest, "ListPartitionReassignmentsRequest", 46, 0..=0, 0);
-request!(ListPartitionReassignmentsRequest, ListPartitionReassignments, ListPartitionReassignmentsResponse);
+request!(
+    ListPartitionReassignmentsRequest,
+    ListPartitionReassignments,
+    ListPartitionReassignmentsResponse
+);
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct ListPartitionReassignmentsRequest {
@@ -32,7 +36,13 @@ impl ListPartitionReassignmentsRequest {
 
     pub(crate) fn put(&self, w: &mut Writer, v: i16) {
         w.i32(self.timeout_ms);
-        w.nullable_array(true, true, self.topics.as_deref(), v, ListPartitionReassignmentsTopics::put);
+        w.nullable_array(
+            true,
+            true,
+            self.topics.as_deref(),
+            v,
+            ListPartitionReassignmentsTopics::put,
+        );
         w.no_tags();
     }
 }
@@ -45,7 +55,8 @@ pub struct ListPartitionReassignmentsTopics {
 
 impl ListPartitionReassignmentsTopics {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { name: r.string(true), partition_indexes: r.array(true, 4, v, |r, _| r.i32()) };
+        let m =
+            Self { name: r.string(true), partition_indexes: r.array(true, 4, v, |r, _| r.i32()) };
         r.skip_tags();
         m
     }

@@ -4,7 +4,14 @@
 
 use crate::{Reader, Writer, message};
 
-message!(ListPartitionReassignmentsResponse, "ListPartitionReassignmentsResponse", 46, 0..=0, 0, error_codes);
+message!(
+    ListPartitionReassignmentsResponse,
+    "ListPartitionReassignmentsResponse",
+    46,
+    0..=0,
+    0,
+    error_codes
+);
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct ListPartitionReassignmentsResponse {
@@ -16,7 +23,12 @@ pub struct ListPartitionReassignmentsResponse {
 
 impl Default for ListPartitionReassignmentsResponse {
     fn default() -> Self {
-        Self { throttle_time_ms: 0, error_code: 0, error_message: Some(String::new()), topics: Vec::new() }
+        Self {
+            throttle_time_ms: 0,
+            error_code: 0,
+            error_message: Some(String::new()),
+            topics: Vec::new(),
+        }
     }
 }
 
@@ -55,8 +67,10 @@ pub struct OngoingTopicReassignment {
 
 impl OngoingTopicReassignment {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m =
-            Self { name: r.string(true), partitions: r.array(true, 8, v, OngoingPartitionReassignment::get) };
+        let m = Self {
+            name: r.string(true),
+            partitions: r.array(true, 8, v, OngoingPartitionReassignment::get),
+        };
         r.skip_tags();
         m
     }

@@ -35,7 +35,11 @@ impl MetadataRequest {
         let m = Self {
             topics: r.nullable_array(flex, v >= 1, 2, v, MetadataRequestTopic::get),
             allow_auto_topic_creation: if v >= 4 { r.bool() } else { true },
-            include_cluster_authorized_operations: if (8..=10).contains(&v) { r.bool() } else { false },
+            include_cluster_authorized_operations: if (8..=10).contains(&v) {
+                r.bool()
+            } else {
+                false
+            },
             include_topic_authorized_operations: if v >= 8 { r.bool() } else { false },
         };
         if flex {
@@ -61,7 +65,10 @@ impl MetadataRequest {
         if v >= 8 {
             w.bool(self.include_topic_authorized_operations);
         }
-        w.require(v >= 8 || !self.include_topic_authorized_operations, "IncludeTopicAuthorizedOperations");
+        w.require(
+            v >= 8 || !self.include_topic_authorized_operations,
+            "IncludeTopicAuthorizedOperations",
+        );
         if flex {
             w.no_tags();
         }

@@ -180,7 +180,10 @@ impl MetadataResponseTopic {
         if v >= 8 {
             w.i32(self.topic_authorized_operations);
         }
-        w.require(v >= 8 || self.topic_authorized_operations == i32::MIN, "TopicAuthorizedOperations");
+        w.require(
+            v >= 8 || self.topic_authorized_operations == i32::MIN,
+            "TopicAuthorizedOperations",
+        );
         if flex {
             w.no_tags();
         }

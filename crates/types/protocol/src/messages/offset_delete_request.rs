@@ -16,7 +16,10 @@ pub struct OffsetDeleteRequest {
 
 impl OffsetDeleteRequest {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        Self { group_id: r.string(false), topics: r.array(false, 6, v, OffsetDeleteRequestTopic::get) }
+        Self {
+            group_id: r.string(false),
+            topics: r.array(false, 6, v, OffsetDeleteRequestTopic::get),
+        }
     }
 
     pub(crate) fn put(&self, w: &mut Writer, v: i16) {
@@ -33,7 +36,10 @@ pub struct OffsetDeleteRequestTopic {
 
 impl OffsetDeleteRequestTopic {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        Self { name: r.string(false), partitions: r.array(false, 4, v, OffsetDeleteRequestPartition::get) }
+        Self {
+            name: r.string(false),
+            partitions: r.array(false, 4, v, OffsetDeleteRequestPartition::get),
+        }
     }
 
     pub(crate) fn put(&self, w: &mut Writer, v: i16) {

@@ -46,7 +46,10 @@ pub struct OffsetDeleteResponseTopic {
 
 impl OffsetDeleteResponseTopic {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        Self { name: r.string(false), partitions: r.array(false, 6, v, OffsetDeleteResponsePartition::get) }
+        Self {
+            name: r.string(false),
+            partitions: r.array(false, 6, v, OffsetDeleteResponsePartition::get),
+        }
     }
 
     pub(crate) fn put(&self, w: &mut Writer, v: i16) {

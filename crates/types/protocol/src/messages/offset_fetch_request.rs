@@ -20,7 +20,12 @@ pub struct OffsetFetchRequest {
 
 impl Default for OffsetFetchRequest {
     fn default() -> Self {
-        Self { group_id: String::new(), topics: Some(Vec::new()), groups: Vec::new(), require_stable: false }
+        Self {
+            group_id: String::new(),
+            topics: Some(Vec::new()),
+            groups: Vec::new(),
+            require_stable: false,
+        }
     }
 }
 
@@ -34,7 +39,11 @@ impl OffsetFetchRequest {
             } else {
                 Some(Vec::new())
             },
-            groups: if v >= 8 { r.array(flex, 3, v, OffsetFetchRequestGroup::get) } else { Vec::new() },
+            groups: if v >= 8 {
+                r.array(flex, 3, v, OffsetFetchRequestGroup::get)
+            } else {
+                Vec::new()
+            },
             require_stable: if v >= 7 { r.bool() } else { false },
         };
         if flex {
@@ -76,7 +85,8 @@ pub struct OffsetFetchRequestTopic {
 impl OffsetFetchRequestTopic {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 6;
-        let m = Self { name: r.string(flex), partition_indexes: r.array(flex, 4, v, |r, _| r.i32()) };
+        let m =
+            Self { name: r.string(flex), partition_indexes: r.array(flex, 4, v, |r, _| r.i32()) };
         if flex {
             r.skip_tags();
         }
@@ -103,7 +113,12 @@ pub struct OffsetFetchRequestGroup {
 
 impl Default for OffsetFetchRequestGroup {
     fn default() -> Self {
-        Self { group_id: String::new(), member_id: None, member_epoch: -1, topics: Some(Vec::new()) }
+        Self {
+            group_id: String::new(),
+            member_id: None,
+            member_epoch: -1,
+            topics: Some(Vec::new()),
+        }
     }
 }
 

@@ -21,9 +21,17 @@ impl OffsetFetchResponse {
         let flex = v >= 6;
         let m = Self {
             throttle_time_ms: if v >= 3 { r.i32() } else { 0 },
-            topics: if v <= 7 { r.array(flex, 3, v, OffsetFetchResponseTopic::get) } else { Vec::new() },
+            topics: if v <= 7 {
+                r.array(flex, 3, v, OffsetFetchResponseTopic::get)
+            } else {
+                Vec::new()
+            },
             error_code: if (2..=7).contains(&v) { r.i16() } else { 0 },
-            groups: if v >= 8 { r.array(flex, 5, v, OffsetFetchResponseGroup::get) } else { Vec::new() },
+            groups: if v >= 8 {
+                r.array(flex, 5, v, OffsetFetchResponseGroup::get)
+            } else {
+                Vec::new()
+            },
         };
         if flex {
             r.skip_tags();

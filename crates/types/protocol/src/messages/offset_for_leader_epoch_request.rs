@@ -54,8 +54,10 @@ pub struct OffsetForLeaderTopic {
 impl OffsetForLeaderTopic {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 4;
-        let m =
-            Self { topic: r.string(flex), partitions: r.array(flex, 12, v, OffsetForLeaderPartition::get) };
+        let m = Self {
+            topic: r.string(flex),
+            partitions: r.array(flex, 12, v, OffsetForLeaderPartition::get),
+        };
         if flex {
             r.skip_tags();
         }

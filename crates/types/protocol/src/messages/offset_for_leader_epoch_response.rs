@@ -15,8 +15,10 @@ pub struct OffsetForLeaderEpochResponse {
 impl OffsetForLeaderEpochResponse {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 4;
-        let m =
-            Self { throttle_time_ms: r.i32(), topics: r.array(flex, 3, v, OffsetForLeaderTopicResult::get) };
+        let m = Self {
+            throttle_time_ms: r.i32(),
+            topics: r.array(flex, 3, v, OffsetForLeaderTopicResult::get),
+        };
         if flex {
             r.skip_tags();
         }
@@ -50,7 +52,8 @@ pub struct OffsetForLeaderTopicResult {
 impl OffsetForLeaderTopicResult {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 4;
-        let m = Self { topic: r.string(flex), partitions: r.array(flex, 18, v, EpochEndOffset::get) };
+        let m =
+            Self { topic: r.string(flex), partitions: r.array(flex, 18, v, EpochEndOffset::get) };
         if flex {
             r.skip_tags();
         }
@@ -92,7 +95,12 @@ impl Default for EpochEndOffset {
 impl EpochEndOffset {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 4;
-        let m = Self { error_code: r.i16(), partition: r.i32(), leader_epoch: r.i32(), end_offset: r.i64() };
+        let m = Self {
+            error_code: r.i16(),
+            partition: r.i32(),
+            leader_epoch: r.i32(),
+            end_offset: r.i64(),
+        };
         if flex {
             r.skip_tags();
         }

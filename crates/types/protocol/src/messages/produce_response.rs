@@ -205,7 +205,8 @@ pub struct BatchIndexAndErrorMessage {
 impl BatchIndexAndErrorMessage {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 9;
-        let m = Self { batch_index: r.i32(), batch_index_error_message: r.nullable_string(flex, true) };
+        let m =
+            Self { batch_index: r.i32(), batch_index_error_message: r.nullable_string(flex, true) };
         if flex {
             r.skip_tags();
         }

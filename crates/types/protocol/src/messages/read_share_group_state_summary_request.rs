@@ -8,7 +8,11 @@ use crate::messages::read_share_group_state_summary_response::ReadShareGroupStat
 use crate::{Reader, Writer, message, request};
 
 message!(ReadShareGroupStateSummaryRequest, "ReadShareGroupStateSummaryRequest", 87, 0..=1, 0);
-request!(ReadShareGroupStateSummaryRequest, ReadShareGroupStateSummary, ReadShareGroupStateSummaryResponse);
+request!(
+    ReadShareGroupStateSummaryRequest,
+    ReadShareGroupStateSummary,
+    ReadShareGroupStateSummaryResponse
+);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ReadShareGroupStateSummaryRequest {
@@ -18,7 +22,10 @@ pub struct ReadShareGroupStateSummaryRequest {
 
 impl ReadShareGroupStateSummaryRequest {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { group_id: r.string(true), topics: r.array(true, 18, v, ReadStateSummaryData::get) };
+        let m = Self {
+            group_id: r.string(true),
+            topics: r.array(true, 18, v, ReadStateSummaryData::get),
+        };
         r.skip_tags();
         m
     }

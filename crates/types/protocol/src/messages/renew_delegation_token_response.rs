@@ -16,7 +16,8 @@ pub struct RenewDelegationTokenResponse {
 impl RenewDelegationTokenResponse {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 2;
-        let m = Self { error_code: r.i16(), expiry_timestamp_ms: r.i64(), throttle_time_ms: r.i32() };
+        let m =
+            Self { error_code: r.i16(), expiry_timestamp_ms: r.i64(), throttle_time_ms: r.i32() };
         if flex {
             r.skip_tags();
         }

@@ -65,7 +65,8 @@ pub struct AcknowledgeTopic {
 
 impl AcknowledgeTopic {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { topic_id: r.uuid(), partitions: r.array(true, 6, v, AcknowledgePartition::get) };
+        let m =
+            Self { topic_id: r.uuid(), partitions: r.array(true, 6, v, AcknowledgePartition::get) };
         r.skip_tags();
         m
     }

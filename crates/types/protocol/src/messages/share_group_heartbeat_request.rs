@@ -35,7 +35,9 @@ impl ShareGroupHeartbeatRequest {
         w.string(true, &self.member_id);
         w.i32(self.member_epoch);
         w.nullable_string(true, true, self.rack_id.as_deref());
-        w.nullable_array(true, true, self.subscribed_topic_names.as_deref(), v, |x, w, _| w.string(true, x));
+        w.nullable_array(true, true, self.subscribed_topic_names.as_deref(), v, |x, w, _| {
+            w.string(true, x)
+        });
         w.no_tags();
     }
 }

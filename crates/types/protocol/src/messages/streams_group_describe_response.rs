@@ -14,7 +14,8 @@ pub struct StreamsGroupDescribeResponse {
 
 impl StreamsGroupDescribeResponse {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { throttle_time_ms: r.i32(), groups: r.array(true, 20, v, DescribedGroup::get) };
+        let m =
+            Self { throttle_time_ms: r.i32(), groups: r.array(true, 20, v, DescribedGroup::get) };
         r.skip_tags();
         m
     }
@@ -108,7 +109,10 @@ pub struct Topology {
 
 impl Topology {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { epoch: r.i32(), subtopologies: r.nullable_array(true, true, 6, v, Subtopology::get) };
+        let m = Self {
+            epoch: r.i32(),
+            subtopologies: r.nullable_array(true, true, 6, v, Subtopology::get),
+        };
         r.skip_tags();
         m
     }
@@ -290,7 +294,10 @@ pub struct TaskIds {
 
 impl TaskIds {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { subtopology_id: r.string(true), partitions: r.array(true, 4, v, |r, _| r.i32()) };
+        let m = Self {
+            subtopology_id: r.string(true),
+            partitions: r.array(true, 4, v, |r, _| r.i32()),
+        };
         r.skip_tags();
         m
     }

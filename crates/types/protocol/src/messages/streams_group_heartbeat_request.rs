@@ -283,7 +283,10 @@ pub struct TaskIds {
 
 impl TaskIds {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { subtopology_id: r.string(true), partitions: r.array(true, 4, v, |r, _| r.i32()) };
+        let m = Self {
+            subtopology_id: r.string(true),
+            partitions: r.array(true, 4, v, |r, _| r.i32()),
+        };
         r.skip_tags();
         m
     }

@@ -61,7 +61,13 @@ impl StreamsGroupHeartbeatResponse {
             standby_tasks: r.nullable_array(true, true, 3, v, TaskIds::get),
             warmup_tasks: r.nullable_array(true, true, 3, v, TaskIds::get),
             endpoint_information_epoch: r.i32(),
-            partitions_by_user_endpoint: r.nullable_array(true, true, 7, v, EndpointToPartitions::get),
+            partitions_by_user_endpoint: r.nullable_array(
+                true,
+                true,
+                7,
+                v,
+                EndpointToPartitions::get,
+            ),
         };
         r.skip_tags();
         m
@@ -172,7 +178,10 @@ pub struct TaskIds {
 
 impl TaskIds {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { subtopology_id: r.string(true), partitions: r.array(true, 4, v, |r, _| r.i32()) };
+        let m = Self {
+            subtopology_id: r.string(true),
+            partitions: r.array(true, 4, v, |r, _| r.i32()),
+        };
         r.skip_tags();
         m
     }

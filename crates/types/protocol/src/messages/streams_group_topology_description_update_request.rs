@@ -78,8 +78,10 @@ pub struct TopologyDescriptionSubtopology {
 
 impl TopologyDescriptionSubtopology {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m =
-            Self { subtopology_id: r.string(true), nodes: r.array(true, 7, v, TopologyDescriptionNode::get) };
+        let m = Self {
+            subtopology_id: r.string(true),
+            nodes: r.array(true, 7, v, TopologyDescriptionNode::get),
+        };
         r.skip_tags();
         m
     }

@@ -53,7 +53,12 @@ pub struct FeatureUpdateKey {
 
 impl Default for FeatureUpdateKey {
     fn default() -> Self {
-        Self { feature: String::new(), max_version_level: 0, allow_downgrade: false, upgrade_type: 1 }
+        Self {
+            feature: String::new(),
+            max_version_level: 0,
+            allow_downgrade: false,
+            upgrade_type: 1,
+        }
     }
 }
 

@@ -16,7 +16,12 @@ pub struct UpdateFeaturesResponse {
 
 impl Default for UpdateFeaturesResponse {
     fn default() -> Self {
-        Self { throttle_time_ms: 0, error_code: 0, error_message: Some(String::new()), results: Vec::new() }
+        Self {
+            throttle_time_ms: 0,
+            error_code: 0,
+            error_message: Some(String::new()),
+            results: Vec::new(),
+        }
     }
 }
 
@@ -26,7 +31,11 @@ impl UpdateFeaturesResponse {
             throttle_time_ms: r.i32(),
             error_code: r.i16(),
             error_message: r.nullable_string(true, true),
-            results: if v <= 1 { r.array(true, 5, v, UpdatableFeatureResult::get) } else { Vec::new() },
+            results: if v <= 1 {
+                r.array(true, 5, v, UpdatableFeatureResult::get)
+            } else {
+                Vec::new()
+            },
         };
         r.skip_tags();
         m

@@ -15,8 +15,11 @@ pub struct UpdateRaftVoterResponse {
 
 impl UpdateRaftVoterResponse {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let mut m =
-            Self { throttle_time_ms: r.i32(), error_code: r.i16(), current_leader: CurrentLeader::default() };
+        let mut m = Self {
+            throttle_time_ms: r.i32(),
+            error_code: r.i16(),
+            current_leader: CurrentLeader::default(),
+        };
         let mut tags = r.tags();
         while let Some(tag) = tags.next(r) {
             match tag {
@@ -62,7 +65,8 @@ impl Default for CurrentLeader {
 
 impl CurrentLeader {
     pub(crate) fn get(r: &mut Reader<'_>, _v: i16) -> Self {
-        let m = Self { leader_id: r.i32(), leader_epoch: r.i32(), host: r.string(true), port: r.i32() };
+        let m =
+            Self { leader_id: r.i32(), leader_epoch: r.i32(), host: r.string(true), port: r.i32() };
         r.skip_tags();
         m
     }

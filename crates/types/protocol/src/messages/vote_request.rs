@@ -52,7 +52,10 @@ pub struct TopicData {
 
 impl TopicData {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { topic_name: r.string(true), partitions: r.array(true, 25, v, PartitionData::get) };
+        let m = Self {
+            topic_name: r.string(true),
+            partitions: r.array(true, 25, v, PartitionData::get),
+        };
         r.skip_tags();
         m
     }

@@ -18,7 +18,8 @@ pub struct WriteShareGroupStateRequest {
 
 impl WriteShareGroupStateRequest {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { group_id: r.string(true), topics: r.array(true, 18, v, WriteStateData::get) };
+        let m =
+            Self { group_id: r.string(true), topics: r.array(true, 18, v, WriteStateData::get) };
         r.skip_tags();
         m
     }

@@ -71,7 +71,8 @@ pub struct WritableTxnMarkerTopic {
 
 impl WritableTxnMarkerTopic {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { name: r.string(true), partition_indexes: r.array(true, 4, v, |r, _| r.i32()) };
+        let m =
+            Self { name: r.string(true), partition_indexes: r.array(true, 4, v, |r, _| r.i32()) };
         r.skip_tags();
         m
     }

@@ -40,7 +40,10 @@ pub struct WritableTxnMarkerResult {
 
 impl WritableTxnMarkerResult {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { producer_id: r.i64(), topics: r.array(true, 3, v, WritableTxnMarkerTopicResult::get) };
+        let m = Self {
+            producer_id: r.i64(),
+            topics: r.array(true, 3, v, WritableTxnMarkerTopicResult::get),
+        };
         r.skip_tags();
         m
     }

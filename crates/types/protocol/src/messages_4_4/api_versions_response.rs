@@ -157,7 +157,8 @@ pub struct FinalizedFeatureKey {
 
 impl FinalizedFeatureKey {
     pub(crate) fn get(r: &mut Reader<'_>, _v: i16) -> Self {
-        let m = Self { name: r.string(true), max_version_level: r.i16(), min_version_level: r.i16() };
+        let m =
+            Self { name: r.string(true), max_version_level: r.i16(), min_version_level: r.i16() };
         r.skip_tags();
         m
     }

@@ -15,7 +15,10 @@ pub struct DeleteGroupsResponse {
 impl DeleteGroupsResponse {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
         let flex = v >= 2;
-        let m = Self { throttle_time_ms: r.i32(), results: r.array(flex, 4, v, DeletableGroupResult::get) };
+        let m = Self {
+            throttle_time_ms: r.i32(),
+            results: r.array(flex, 4, v, DeletableGroupResult::get),
+        };
         if flex {
             r.skip_tags();
         }

@@ -14,7 +14,8 @@ pub struct StreamsGroupDescribeResponse {
 
 impl StreamsGroupDescribeResponse {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { throttle_time_ms: r.i32(), groups: r.array(true, 20, v, DescribedGroup::get) };
+        let m =
+            Self { throttle_time_ms: r.i32(), groups: r.array(true, 20, v, DescribedGroup::get) };
         r.skip_tags();
         m
     }
@@ -81,7 +82,11 @@ impl DescribedGroup {
             topology: r.nullable(true, v, Topology::get),
             members: r.array(true, 28, v, Member::get),
             authorized_operations: r.i32(),
-            topology_description: if v >= 1 { r.nullable(true, v, TopologyDescription::get) } else { None },
+            topology_description: if v >= 1 {
+                r.nullable(true, v, TopologyDescription::get)
+            } else {
+                None
+            },
             topology_description_status: if v >= 1 { r.i8() } else { 0 },
             assignor_name: if v >= 1 { r.nullable_string(true, true) } else { None },
         };
@@ -128,7 +133,10 @@ pub struct Topology {
 
 impl Topology {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { epoch: r.i32(), subtopologies: r.nullable_array(true, true, 6, v, Subtopology::get) };
+        let m = Self {
+            epoch: r.i32(),
+            subtopologies: r.nullable_array(true, true, 6, v, Subtopology::get),
+        };
         r.skip_tags();
         m
     }
@@ -310,7 +318,10 @@ pub struct TaskIds {
 
 impl TaskIds {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { subtopology_id: r.string(true), partitions: r.array(true, 4, v, |r, _| r.i32()) };
+        let m = Self {
+            subtopology_id: r.string(true),
+            partitions: r.array(true, 4, v, |r, _| r.i32()),
+        };
         r.skip_tags();
         m
     }
@@ -402,8 +413,10 @@ pub struct TopologyDescriptionSubtopology {
 
 impl TopologyDescriptionSubtopology {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m =
-            Self { subtopology_id: r.string(true), nodes: r.array(true, 7, v, TopologyDescriptionNode::get) };
+        let m = Self {
+            subtopology_id: r.string(true),
+            nodes: r.array(true, 7, v, TopologyDescriptionNode::get),
+        };
         r.skip_tags();
         m
     }

@@ -67,7 +67,13 @@ impl StreamsGroupHeartbeatResponse {
             warmup_tasks: r.nullable_array(true, true, 3, v, TaskIds::get),
             topology_description_required: if v >= 1 { r.bool() } else { false },
             endpoint_information_epoch: r.i32(),
-            partitions_by_user_endpoint: r.nullable_array(true, true, 7, v, EndpointToPartitions::get),
+            partitions_by_user_endpoint: r.nullable_array(
+                true,
+                true,
+                7,
+                v,
+                EndpointToPartitions::get,
+            ),
         };
         r.skip_tags();
         m
@@ -83,7 +89,10 @@ impl StreamsGroupHeartbeatResponse {
         if v <= 0 {
             w.i32(self.acceptable_recovery_lag_legacy);
         }
-        w.require(v <= 0 || self.acceptable_recovery_lag_legacy == 0, "AcceptableRecoveryLagLegacy");
+        w.require(
+            v <= 0 || self.acceptable_recovery_lag_legacy == 0,
+            "AcceptableRecoveryLagLegacy",
+        );
         w.i32(self.task_offset_interval_ms);
         if v >= 1 {
             w.i64(self.acceptable_recovery_lag);
@@ -188,7 +197,10 @@ pub struct TaskIds {
 
 impl TaskIds {
     pub(crate) fn get(r: &mut Reader<'_>, v: i16) -> Self {
-        let m = Self { subtopology_id: r.string(true), partitions: r.array(true, 4, v, |r, _| r.i32()) };
+        let m = Self {
+            subtopology_id: r.string(true),
+            partitions: r.array(true, 4, v, |r, _| r.i32()),
+        };
         r.skip_tags();
         m
     }

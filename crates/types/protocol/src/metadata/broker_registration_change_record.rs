@@ -36,7 +36,9 @@ impl BrokerRegistrationChangeRecord {
                 1 => r.refuse_tag(),
                 2 if v >= 2 => m.log_dirs = r.array(true, 16, v, |r, _| r.uuid()),
                 2 => r.refuse_tag(),
-                3 if v >= 3 => m.cordoned_log_dirs = r.nullable_array(true, true, 16, v, |r, _| r.uuid()),
+                3 if v >= 3 => {
+                    m.cordoned_log_dirs = r.nullable_array(true, true, 16, v, |r, _| r.uuid())
+                }
                 3 => r.refuse_tag(),
                 _ => tags.skip(r),
             }
@@ -68,7 +70,9 @@ impl BrokerRegistrationChangeRecord {
         }
         if v >= 3 && self.cordoned_log_dirs.is_some() {
             tags.open(w, 3);
-            w.nullable_array(true, true, self.cordoned_log_dirs.as_deref(), v, |x, w, _| w.uuid(*x));
+            w.nullable_array(true, true, self.cordoned_log_dirs.as_deref(), v, |x, w, _| {
+                w.uuid(*x)
+            });
             tags.close(w);
         }
         tags.finish(w);

@@ -69,7 +69,9 @@ impl PartitionChangeRecord {
                     m.eligible_leader_replicas = r.nullable_array(true, true, 4, v, |r, _| r.i32())
                 }
                 6 => r.refuse_tag(),
-                7 if v >= 2 => m.last_known_elr = r.nullable_array(true, true, 4, v, |r, _| r.i32()),
+                7 if v >= 2 => {
+                    m.last_known_elr = r.nullable_array(true, true, 4, v, |r, _| r.i32())
+                }
                 7 => r.refuse_tag(),
                 8 if v >= 1 => m.directories = r.nullable_array(true, true, 16, v, |r, _| r.uuid()),
                 8 => r.refuse_tag(),
@@ -118,7 +120,9 @@ impl PartitionChangeRecord {
         }
         if v >= 2 && self.eligible_leader_replicas.is_some() {
             tags.open(w, 6);
-            w.nullable_array(true, true, self.eligible_leader_replicas.as_deref(), v, |x, w, _| w.i32(*x));
+            w.nullable_array(true, true, self.eligible_leader_replicas.as_deref(), v, |x, w, _| {
+                w.i32(*x)
+            });
             tags.close(w);
         }
         if v >= 2 && self.last_known_elr.is_some() {

@@ -70,7 +70,9 @@ impl PartitionRecord {
                     m.eligible_leader_replicas = r.nullable_array(true, true, 4, v, |r, _| r.i32())
                 }
                 1 => r.refuse_tag(),
-                2 if v >= 2 => m.last_known_elr = r.nullable_array(true, true, 4, v, |r, _| r.i32()),
+                2 if v >= 2 => {
+                    m.last_known_elr = r.nullable_array(true, true, 4, v, |r, _| r.i32())
+                }
                 2 => r.refuse_tag(),
                 _ => tags.skip(r),
             }
@@ -102,7 +104,9 @@ impl PartitionRecord {
         }
         if v >= 2 && self.eligible_leader_replicas.is_some() {
             tags.open(w, 1);
-            w.nullable_array(true, true, self.eligible_leader_replicas.as_deref(), v, |x, w, _| w.i32(*x));
+            w.nullable_array(true, true, self.eligible_leader_replicas.as_deref(), v, |x, w, _| {
+                w.i32(*x)
+            });
             tags.close(w);
         }
         if v >= 2 && self.last_known_elr.is_some() {

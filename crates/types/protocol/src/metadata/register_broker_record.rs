@@ -61,7 +61,9 @@ impl RegisterBrokerRecord {
             match tag {
                 0 if v >= 3 => m.log_dirs = r.array(true, 16, v, |r, _| r.uuid()),
                 0 => r.refuse_tag(),
-                1 if v >= 4 => m.cordoned_log_dirs = r.nullable_array(true, true, 16, v, |r, _| r.uuid()),
+                1 if v >= 4 => {
+                    m.cordoned_log_dirs = r.nullable_array(true, true, 16, v, |r, _| r.uuid())
+                }
                 1 => r.refuse_tag(),
                 _ => tags.skip(r),
             }
@@ -95,7 +97,9 @@ impl RegisterBrokerRecord {
         }
         if v >= 4 && self.cordoned_log_dirs.is_some() {
             tags.open(w, 1);
-            w.nullable_array(true, true, self.cordoned_log_dirs.as_deref(), v, |x, w, _| w.uuid(*x));
+            w.nullable_array(true, true, self.cordoned_log_dirs.as_deref(), v, |x, w, _| {
+                w.uuid(*x)
+            });
             tags.close(w);
         }
         tags.finish(w);
@@ -112,8 +116,12 @@ pub struct BrokerEndpoint {
 
 impl BrokerEndpoint {
     pub(crate) fn get(r: &mut Reader<'_>, _v: i16) -> Self {
-        let m =
-            Self { name: r.string(true), host: r.string(true), port: r.u16(), security_protocol: r.i16() };
+        let m = Self {
+            name: r.string(true),
+            host: r.string(true),
+            port: r.u16(),
+            security_protocol: r.i16(),
+        };
         r.skip_tags();
         m
     }
@@ -136,7 +144,11 @@ pub struct BrokerFeature {
 
 impl BrokerFeature {
     pub(crate) fn get(r: &mut Reader<'_>, _v: i16) -> Self {
-        let m = Self { name: r.string(true), min_supported_version: r.i16(), max_supported_version: r.i16() };
+        let m = Self {
+            name: r.string(true),
+            min_supported_version: r.i16(),
+            max_supported_version: r.i16(),
+        };
         r.skip_tags();
         m
     }

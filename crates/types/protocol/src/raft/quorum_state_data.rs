@@ -71,7 +71,10 @@ impl QuorumStateData {
         if v <= 0 {
             w.nullable_array(true, true, self.current_voters.as_deref(), v, Voter::put);
         }
-        w.require(v <= 0 || self.current_voters.as_ref().is_some_and(Vec::is_empty), "CurrentVoters");
+        w.require(
+            v <= 0 || self.current_voters.as_ref().is_some_and(Vec::is_empty),
+            "CurrentVoters",
+        );
         w.no_tags();
     }
 }

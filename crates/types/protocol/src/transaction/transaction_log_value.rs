@@ -79,7 +79,13 @@ impl TransactionLogValue {
         w.require(v >= 1 || self.next_producer_epoch == -1, "NextProducerEpoch");
         w.i32(self.transaction_timeout_ms);
         w.i8(self.transaction_status);
-        w.nullable_array(flex, true, self.transaction_partitions.as_deref(), v, PartitionsSchema::put);
+        w.nullable_array(
+            flex,
+            true,
+            self.transaction_partitions.as_deref(),
+            v,
+            PartitionsSchema::put,
+        );
         w.i64(self.transaction_last_update_timestamp_ms);
         w.i64(self.transaction_start_timestamp_ms);
         w.require(v >= 1 || self.client_transaction_version == 0, "ClientTransactionVersion");

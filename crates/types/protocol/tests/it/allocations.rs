@@ -11,7 +11,8 @@ thread_local! {
 }
 
 fn count(bytes: isize) {
-    // Skip counting if the thread-local counters are already destroyed; an exiting thread is not being measured.
+    // Skip counting if the thread-local counters are already destroyed; an exiting thread is not
+    // being measured.
     let _ = NOW.try_with(|now| {
         now.set(now.get() + bytes);
         let _ = PEAK.try_with(|peak| peak.set(peak.get().max(now.get())));
@@ -22,18 +23,21 @@ fn size(bytes: usize) -> isize {
     isize::try_from(bytes).unwrap_or(isize::MAX)
 }
 
-// SAFETY: every call is forwarded unchanged to the system allocator; this wrapper only updates counters.
+// SAFETY: every call is forwarded unchanged to the system allocator; this wrapper only updates
+// counters.
 #[allow(unsafe_code)]
 unsafe impl GlobalAlloc for Counting {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         count(size(layout.size()));
-        // SAFETY: the caller upholds the `GlobalAlloc` contract, and the arguments are forwarded unchanged.
+        // SAFETY: the caller upholds the `GlobalAlloc` contract, and the arguments are forwarded
+        // unchanged.
         unsafe { System.alloc(layout) }
     }
 
     unsafe fn dealloc(&self, pointer: *mut u8, layout: Layout) {
         count(-size(layout.size()));
-        // SAFETY: the caller upholds the `GlobalAlloc` contract, and the arguments are forwarded unchanged.
+        // SAFETY: the caller upholds the `GlobalAlloc` contract, and the arguments are forwarded
+        // unchanged.
         unsafe { System.dealloc(pointer, layout) }
     }
 }

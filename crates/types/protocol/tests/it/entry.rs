@@ -47,11 +47,16 @@ fn recode<M: Message>(bytes: &[u8], version: i16) -> Result<Recoded, DecodeError
     let mut r = Reader::new(bytes);
     let message = M::decode_message(&mut r, version)?;
     let mut w = Writer::new();
-    // Re-encoding must succeed, unless replacing invalid UTF-8 during decoding has made a string too long.
+    // Re-encoding must succeed, unless replacing invalid UTF-8 during decoding has made a string
+    // too long.
     match message.encode_message(&mut w, version) {
         Ok(()) => Ok(Recoded { bytes: w.into_bytes(), remaining: r.remaining() }),
-        Err(EncodeError::StringTooLong) => Ok(Recoded { bytes: Vec::new(), remaining: r.remaining() }),
-        Err(error) => panic!("{} version {version} was read but cannot be written: {error}", M::NAME),
+        Err(EncodeError::StringTooLong) => {
+            Ok(Recoded { bytes: Vec::new(), remaining: r.remaining() })
+        }
+        Err(error) => {
+            panic!("{} version {version} was read but cannot be written: {error}", M::NAME)
+        }
     }
 }
 
@@ -63,5 +68,8 @@ fn default<M: Message>(version: i16) -> Result<Vec<u8>, EncodeError> {
 fn same<M: Message>(one: &[u8], other: &[u8], version: i16) -> bool {
     let read = |bytes| M::decode_message(&mut Reader::new(bytes), version);
     // Also compare the debug text, because NaN is not equal to itself.
-    matches!((read(one), read(other)), (Ok(one), Ok(other)) if one == other || format!("{one:?}") == format!("{other:?}"))
+    matches!(
+        (read(one), read(other)),
+        (Ok(one), Ok(other)) if one == other || format!("{one:?}") == format!("{other:?}")
+    )
 }

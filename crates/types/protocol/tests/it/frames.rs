@@ -1,12 +1,17 @@
-//! Tests of record framing, request and response headers, and responses whose record batches are sent separately.
+//! Tests of record framing, request and response headers, and responses whose record batches are
+//! sent separately.
 
 use crate::allocations::peak_of;
 use headwater_protocol::data::request_header::RequestHeader;
 use headwater_protocol::group::{RecordKey, RecordValue, offset_commit_key, offset_commit_value};
 use headwater_protocol::header::{self, ParsedHeader};
-use headwater_protocol::messages::fetch_response::{FetchResponse, FetchableTopicResponse, PartitionData};
+use headwater_protocol::messages::fetch_response::{
+    FetchResponse, FetchableTopicResponse, PartitionData,
+};
 use headwater_protocol::metadata::{MetadataRecord, topic_record::TopicRecord};
-use headwater_protocol::{ApiKey, DecodeError, EncodeError, FrameError, Gap, Reader, Records, Writer};
+use headwater_protocol::{
+    ApiKey, DecodeError, EncodeError, FrameError, Gap, Reader, Records, Writer,
+};
 
 fn topic() -> MetadataRecord {
     TopicRecord { name: "t".to_string(), ..TopicRecord::default() }.into()
@@ -15,7 +20,8 @@ fn topic() -> MetadataRecord {
 #[test]
 fn metadata_records_have_a_frame() {
     let value = topic().to_value().expect("a topic can be written");
-    // The encoding starts with frame version 1, record type 2, record version 0 and the compact string "t".
+    // The encoding starts with frame version 1, record type 2, record version 0 and the compact
+    // string "t".
     assert_eq!(value[..5], [1, 2, 0, 2, b't']);
     assert_eq!(MetadataRecord::decode_value(&value), Ok(topic()));
 }
@@ -39,9 +45,12 @@ fn frames_that_are_not_known_are_named() {
 
 #[test]
 fn coordinator_records_have_kind_and_version() {
-    let key: RecordKey =
-        offset_commit_key::OffsetCommitKey { group: "g".to_string(), topic: "t".to_string(), partition: 3 }
-            .into();
+    let key: RecordKey = offset_commit_key::OffsetCommitKey {
+        group: "g".to_string(),
+        topic: "t".to_string(),
+        partition: 3,
+    }
+    .into();
     let bytes = key.encode().expect("a key can be written");
     assert_eq!(bytes, [0, 1, 0, 1, b'g', 0, 1, b't', 0, 0, 0, 3]);
     assert_eq!(RecordKey::decode(&bytes), Ok(key));
@@ -57,7 +66,8 @@ fn coordinator_records_have_kind_and_version() {
 fn request_headers_find_their_version() {
     for (key, version) in [(ApiKey::Produce, 8), (ApiKey::Produce, 9), (ApiKey::ApiVersions, 99)] {
         let mut w = Writer::new();
-        header::write_request_header(&mut w, key, version, 77, Some("me")).expect("it can be written");
+        header::write_request_header(&mut w, key, version, 77, Some("me"))
+            .expect("it can be written");
         let bytes = w.into_bytes();
         let mut r = Reader::new(&bytes);
         let expected = RequestHeader {
@@ -72,13 +82,18 @@ fn request_headers_find_their_version() {
     }
     let mut r = Reader::new(&[0, 4, 0, 0, 0, 0]);
     assert_eq!(header::read_request_header(&mut r), Ok(ParsedHeader::UnknownKey(4)));
-    assert_eq!(header::read_request_header(&mut Reader::new(&[0, 4, 0])), Err(DecodeError::Truncated));
+    assert_eq!(
+        header::read_request_header(&mut Reader::new(&[0, 4, 0])),
+        Err(DecodeError::Truncated)
+    );
 }
 
 fn response(records: [Records; 2]) -> FetchResponse {
     let partitions = records.map(|records| PartitionData { records, ..PartitionData::default() });
-    let topic =
-        FetchableTopicResponse { partitions: partitions.to_vec(), ..FetchableTopicResponse::default() };
+    let topic = FetchableTopicResponse {
+        partitions: partitions.to_vec(),
+        ..FetchableTopicResponse::default()
+    };
     FetchResponse { responses: vec![topic], ..FetchResponse::default() }
 }
 
@@ -86,7 +101,8 @@ fn response(records: [Records; 2]) -> FetchResponse {
 fn external_records_leave_gaps() {
     for version in 4..=18 {
         let (one, two) = (vec![1u8; 300], vec![2u8; 5]);
-        let external = |bytes: &Vec<u8>, token| Records::External { len: bytes.len() as u32, token };
+        let external =
+            |bytes: &Vec<u8>, token| Records::External { len: bytes.len() as u32, token };
         let mut inside = Writer::new();
         let frame = inside.begin_frame();
         let whole = response([Records::Bytes(one.clone()), Records::Bytes(two.clone())]);
@@ -136,7 +152,8 @@ fn records_can_stay_in_place() {
         whole.encode(&mut w, version).expect("it can be written");
         let bytes = w.into_bytes();
         let mut r = Reader::new(&bytes).records_in_place();
-        let (read, peak) = peak_of(|| FetchResponse::decode(&mut r, version).expect("it can be read"));
+        let (read, peak) =
+            peak_of(|| FetchResponse::decode(&mut r, version).expect("it can be read"));
         assert!(peak < 1000, "the structures only, not {peak} bytes");
         let partitions = &read.responses[0].partitions;
         assert_eq!(partitions[0].records.range().map(|range| &bytes[range]), Some(&[7; 300][..]));

@@ -1,7 +1,8 @@
-//! Generates random messages directly from the specification, as wire bytes and in the format of Apache Kafka's JSON converters.
+//! Generates random messages directly from the specification, as wire bytes and in the format of
+//! Apache Kafka's JSON converters.
 //!
-//! This test generator has its own implementation of the wire format. It shares only the specification's notation with the code
-//! generator.
+//! This test generator has its own implementation of the wire format. It shares only the
+//! specification's notation with the code generator.
 
 use std::fmt::Write as _;
 
@@ -38,7 +39,8 @@ struct Generator<'a> {
     message: &'a Message,
     version: i16,
     random: Random,
-    /// The number of values that may still be generated, which bounds the size of deeply nested messages.
+    /// The number of values that may still be generated, which bounds the size of deeply nested
+    /// messages.
     room: usize,
 }
 
@@ -135,7 +137,11 @@ impl<'a> Generator<'a> {
                 let _ = write!(out.json, "\"{}\"", base64(&bytes));
             }
             "uuid" => {
-                let bits = if self.random.one_in(4) { 0 } else { u128::from(self.random.next()) << 64 | 7 };
+                let bits = if self.random.one_in(4) {
+                    0
+                } else {
+                    u128::from(self.random.next()) << 64 | 7
+                };
                 out.bytes.extend(bits.to_be_bytes());
                 let _ = write!(out.json, "\"{}\"", Uuid(bits));
             }
@@ -179,7 +185,8 @@ impl<'a> Generator<'a> {
     }
 
     fn text(&mut self) -> String {
-        const LETTERS: &[char] = &['a', 'b', 'Z', '0', '-', '_', '.', ' ', '"', '\\', '\n', 'é', '→', '😀'];
+        const LETTERS: &[char] =
+            &['a', 'b', 'Z', '0', '-', '_', '.', ' ', '"', '\\', '\n', 'é', '→', '😀'];
         let length = if self.random.one_in(12) { 150 } else { self.random.below(9) };
         (0..length).map(|_| LETTERS[self.random.below(LETTERS.len())]).collect()
     }
@@ -232,7 +239,9 @@ impl<'a> Generator<'a> {
                     bytes.push(1);
                 }
                 let fields = fields_of(self.message, ty).expect("every structure is defined");
-                for inner in fields.iter().filter(|inner| self.has(inner.versions) && inner.tag.is_none()) {
+                for inner in
+                    fields.iter().filter(|inner| self.has(inner.versions) && inner.tag.is_none())
+                {
                     bytes.extend(self.default(inner));
                 }
                 bytes.push(0);
@@ -251,7 +260,9 @@ fn fields_of<'a>(message: &'a Message, name: &str) -> Option<&'a [Field]> {
     let shared = message.structs.iter().find(|shared| shared.name == name);
     let within = message.structs.iter().map(|shared| shared.fields.as_slice());
     shared.map(|shared| shared.fields.as_slice()).or_else(|| {
-        std::iter::once(message.fields.as_slice()).chain(within).find_map(|fields| inline(fields, name))
+        std::iter::once(message.fields.as_slice())
+            .chain(within)
+            .find_map(|fields| inline(fields, name))
     })
 }
 

@@ -1,5 +1,5 @@
-//! Decodes randomly corrupted encodings of every message and version, and checks that decoding never panics and stays within memory and
-//! time limits.
+//! Decodes randomly corrupted encodings of every message and version, and checks that decoding
+//! never panics and stays within memory and time limits.
 
 use std::time::{Duration, Instant};
 
@@ -14,7 +14,8 @@ use crate::notation::Message;
 use crate::random::{Random, rounds};
 use crate::specification::{for_every_version, messages};
 
-/// The maximum number of bytes that a decoder may allocate per input byte, in addition to the fixed allowance `FREE_BYTES`.
+/// The maximum number of bytes that a decoder may allocate per input byte, in addition to the fixed
+/// allowance `FREE_BYTES`.
 pub const BYTES_PER_BYTE: usize = 16;
 pub const FREE_BYTES: usize = 1 << 20;
 const LONGEST: Duration = Duration::from_millis(100);
@@ -64,7 +65,8 @@ fn hostile_bytes_cost_little() {
             total += 1;
         }
     });
-    // Require that over a third of the mutated messages are rejected; otherwise the mutations would be too weak to test the decoder.
+    // Require that over a third of the mutated messages are rejected; otherwise the mutations would
+    // be too weak to test the decoder.
     assert!(refused > total / 3, "only {refused} of {total} were refused");
 }
 
@@ -114,13 +116,19 @@ fn the_view_of_produce_refuses_what_the_owned_form_refuses() {
                 "version {version} round {round}: {peak}"
             );
             let owned = ProduceRequest::decode(&mut Reader::new(&bytes), version);
-            assert_eq!(view.as_ref().err(), owned.as_ref().err(), "version {version} round {round}");
+            assert_eq!(
+                view.as_ref().err(),
+                owned.as_ref().err(),
+                "version {version} round {round}"
+            );
             let (Ok(view), Ok(owned)) = (view, owned) else { continue };
             assert_eq!(view.topics.len(), owned.topic_data.len());
             for (view, owned) in view.topics.iter().zip(&owned.topic_data) {
                 assert_eq!((&view.name, view.topic_id), (&owned.name, owned.topic_id));
-                let records =
-                    view.partitions.iter().map(|p| (p.index, p.records.clone().map(|at| &bytes[at])));
+                let records = view
+                    .partitions
+                    .iter()
+                    .map(|p| (p.index, p.records.clone().map(|at| &bytes[at])));
                 let expected = owned.partition_data.iter().map(|p| (p.index, p.records.bytes()));
                 assert!(records.eq(expected), "version {version} round {round}");
             }

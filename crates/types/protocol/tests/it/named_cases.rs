@@ -1,4 +1,5 @@
-//! Reliability tests for decoding: array counts, nested arrays and tagged fields that would exhaust memory.
+//! Reliability tests for decoding: array counts, nested arrays and tagged fields that would exhaust
+//! memory.
 
 use std::time::Duration;
 
@@ -20,7 +21,8 @@ fn p3_a_count_of_two_billion_in_twenty_bytes() {
     compact.resize(20, 0);
     for (bytes, versions) in [(classic, 0..=8), (compact, 9..=13)] {
         for version in versions {
-            let (result, peak) = peak_of(|| MetadataRequest::decode(&mut Reader::new(&bytes), version));
+            let (result, peak) =
+                peak_of(|| MetadataRequest::decode(&mut Reader::new(&bytes), version));
             assert_eq!(result, Err(DecodeError::ArrayTooLong), "version {version}");
             assert!(peak <= FREE_BYTES, "version {version}: {peak} bytes");
         }
@@ -78,7 +80,8 @@ fn p4_the_budget_is_the_callers() {
 }
 
 fn tagged(write: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
-    // Start an ApiVersions v3 request with two empty compact strings; `write` appends the tagged fields.
+    // Start an ApiVersions v3 request with two empty compact strings; `write` appends the tagged
+    // fields.
     let mut bytes = vec![1, 1];
     write(&mut bytes);
     bytes
@@ -120,7 +123,11 @@ fn p5_tagged_fields_that_are_not_there_are_refused() {
         (vec![1, 99, 0xff, 0xff, 0xff, 0xff, 0x7f], DecodeError::Truncated),
     ] {
         let bytes = tagged(|all| all.extend(bytes));
-        assert_eq!(ApiVersionsRequest::decode(&mut Reader::new(&bytes), 3), Err(expected), "{bytes:x?}");
+        assert_eq!(
+            ApiVersionsRequest::decode(&mut Reader::new(&bytes), 3),
+            Err(expected),
+            "{bytes:x?}"
+        );
     }
 }
 
@@ -137,16 +144,21 @@ fn p6_numbers_of_six_bytes_are_refused() {
 fn p6_null_is_refused_where_it_is_not_allowed() {
     let null = [0xff; 4];
     assert_eq!(MetadataRequest::decode(&mut Reader::new(&null), 0), Err(DecodeError::Null));
-    let version_one = MetadataRequest::decode(&mut Reader::new(&null), 1).expect("null means all topics");
+    let version_one =
+        MetadataRequest::decode(&mut Reader::new(&null), 1).expect("null means all topics");
     assert_eq!(version_one.topics, None);
-    // A null topic name must be rejected in Metadata version 9, because it is allowed only from version 10.
-    assert_eq!(MetadataRequest::decode(&mut Reader::new(&[2, 0, 0, 0, 0, 0, 0]), 9), Err(DecodeError::Null));
+    // A null topic name must be rejected in Metadata version 9, because it is allowed only from
+    // version 10.
+    assert_eq!(
+        MetadataRequest::decode(&mut Reader::new(&[2, 0, 0, 0, 0, 0, 0]), 9),
+        Err(DecodeError::Null)
+    );
 }
 
 #[test]
 fn p6_invalid_utf8_becomes_replacement_characters() {
     let bytes = [4, b'a', 0xff, b'b', 1, 0];
-    let request =
-        ApiVersionsRequest::decode(&mut Reader::new(&bytes), 3).expect("the reference reads it too");
+    let request = ApiVersionsRequest::decode(&mut Reader::new(&bytes), 3)
+        .expect("the reference reads it too");
     assert_eq!(request.client_software_name, "a\u{fffd}b");
 }

@@ -1,4 +1,5 @@
-//! A seeded random number generator (SplitMix64), so that a failure can be reproduced from its message.
+//! A seeded random number generator (SplitMix64), so that a failure can be reproduced from its
+//! message.
 
 /// A stream of numbers from one seed.
 pub struct Random(u64);
@@ -6,9 +7,9 @@ pub struct Random(u64);
 impl Random {
     /// A random number generator seeded by a message name, version and test round.
     pub fn of(name: &str, version: i16, round: u64) -> Self {
-        let name = name
-            .bytes()
-            .fold(0xcbf2_9ce4_8422_2325u64, |h, b| (h ^ u64::from(b)).wrapping_mul(0x0100_0000_01b3));
+        let name = name.bytes().fold(0xcbf2_9ce4_8422_2325u64, |h, b| {
+            (h ^ u64::from(b)).wrapping_mul(0x0100_0000_01b3)
+        });
         let mut random = Self(name ^ (round << 16) ^ version as u64);
         random.next();
         random

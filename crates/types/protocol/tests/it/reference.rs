@@ -21,21 +21,30 @@ const ORACLE: &str = "../../../conformance/oracles/codec/CodecOracle.java";
 /// Apache Kafka's jars; `None` if they are missing and not required.
 fn jars() -> Option<PathBuf> {
     let cache = std::env::var_os("HEADWATER_CACHE").map(PathBuf::from);
-    let cache = cache.or_else(|| Some(PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater")));
+    let cache =
+        cache.or_else(|| Some(PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater")));
     let jars = cache.map(|cache| cache.join("kafka-4.4.0/libs")).filter(|jars| jars.is_dir());
-    let required = std::env::var("HEADWATER_REQUIRE_REFERENCE").is_ok_and(|required| required == "1");
-    assert!(jars.is_some() || !required, "the reference is required, but its jars are not in the cache");
+    let required =
+        std::env::var("HEADWATER_REQUIRE_REFERENCE").is_ok_and(|required| required == "1");
+    assert!(
+        jars.is_some() || !required,
+        "the reference is required, but its jars are not in the cache"
+    );
     jars
 }
 
-/// Decodes and re-encodes a coordinator record's key and value with the module's `RecordKey` and `RecordValue`.
+/// Decodes and re-encodes a coordinator record's key and value with the module's `RecordKey` and
+/// `RecordValue`.
 macro_rules! coordinator {
     ($module:ident, $kind:expr, $version:expr, $key:expr, $value:expr) => {{
         use headwater_protocol::$module::{RecordKey, RecordValue};
         let key = RecordKey::decode($key).expect("it is a key");
         let value = RecordValue::decode($kind, $value).expect("it is a value");
         assert_eq!((key.key(), value.key()), ($kind, $kind));
-        (key.encode().expect("it can be written"), value.encode($version).expect("it can be written"))
+        (
+            key.encode().expect("it can be written"),
+            value.encode($version).expect("it can be written"),
+        )
     }};
 }
 
@@ -52,7 +61,13 @@ impl Oracle {
             return None;
         };
         let mut child = Command::new("java")
-            .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp"])
+            .args([
+                "-Xmx512m",
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-XX:-UsePerfData",
+                "-cp",
+            ])
             .arg(jars.join("*"))
             .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join(ORACLE))
             .stdin(Stdio::piped())
@@ -105,13 +120,16 @@ impl Oracle {
     fn check_ours(&mut self, entry: &Entry, message: &Message, version: i16, round: u64) {
         let what = format!("{} version {version} round {round}", entry.name);
         let sample = sample(message, version, round);
-        let ours = (entry.recode)(&sample.bytes, version).unwrap_or_else(|why| panic!("{what}: {why}")).bytes;
+        let ours = (entry.recode)(&sample.bytes, version)
+            .unwrap_or_else(|why| panic!("{what}: {why}"))
+            .bytes;
         self.ask(1, entry.name, version, &[&ours, sample.json.as_bytes()]);
         assert!(self.is_yes(), "{what}: {}\n{}", self.reason(), sample.json);
         assert_eq!(self.bytes(), ours, "{what}: read and written again");
         assert_eq!(self.bytes(), ours, "{what}: from {}", sample.json);
         let through_json = self.bytes();
-        // Skip the JSON round trip for messages with a records field, which Kafka's JSON converter omits.
+        // Skip the JSON round trip for messages with a records field, which Kafka's JSON converter
+        // omits.
         if !has_records(&message.fields) {
             assert_eq!(through_json, ours, "{what}: through JSON");
         }
@@ -128,8 +146,8 @@ impl Oracle {
         assert_eq!((entry.recode)(&bytes, version), Ok(Recoded { bytes, remaining: 0 }), "{what}");
     }
 
-    /// Checks that Headwater's and Apache Kafka's decoders agree on corrupted bytes. Returns whether the bytes were accepted, and
-    /// Headwater's error if only Headwater rejects them.
+    /// Checks that Headwater's and Apache Kafka's decoders agree on corrupted bytes. Returns
+    /// whether the bytes were accepted, and Headwater's error if only Headwater rejects them.
     fn check_hostile(
         &mut self,
         entry: &Entry,
@@ -143,7 +161,10 @@ impl Oracle {
         self.ask(3, entry.name, version, &[&bytes]);
         if !self.is_yes() {
             let reason = self.reason();
-            assert!(ours.is_err(), "{what}: we accept what the reference refuses, {reason}: {bytes:x?}");
+            assert!(
+                ours.is_err(),
+                "{what}: we accept what the reference refuses, {reason}: {bytes:x?}"
+            );
             return (false, None);
         }
         let left = self.number();
@@ -201,9 +222,13 @@ fn p6_the_reference_refuses_the_same_bytes() {
         }
     });
     eprintln!("{accepted} accepted, {refused} refused, only by us: {only_we_refuse:?}");
-    // The only allowed difference: Kafka ignores the length of a known tagged field, and we reject a wrong one.
+    // The only allowed difference: Kafka ignores the length of a known tagged field, and we reject
+    // a wrong one.
     let known = ["ArrayTooLong", "Tag", "Truncated"];
-    assert!(only_we_refuse.keys().all(|error| known.contains(&error.as_str())), "{only_we_refuse:?}");
+    assert!(
+        only_we_refuse.keys().all(|error| known.contains(&error.as_str())),
+        "{only_we_refuse:?}"
+    );
     let only_ours: usize = only_we_refuse.values().sum();
     assert!(only_ours * 100 < accepted, "{only_we_refuse:?} of {accepted}");
 }
@@ -242,11 +267,13 @@ fn frames_of_metadata_records_are_the_references() {
     let Some(mut oracle) = Oracle::start() else { return };
     for_every_version(|entry, message, version| {
         let Some(key) = message.key.filter(|_| message.kind == "metadata") else { return };
-        // Skip the tiered storage records, which use the same framing but have their own record type ids.
+        // Skip the tiered storage records, which use the same framing but have their own record
+        // type ids.
         if entry.name.starts_with("Remote") {
             return;
         }
-        let framed = [vec![1, key as u8, version as u8], sample(message, version, 0).bytes].concat();
+        let framed =
+            [vec![1, key as u8, version as u8], sample(message, version, 0).bytes].concat();
         let record = MetadataRecord::decode_value(&framed).expect("it is a record");
         assert_eq!((record.key(), record.name()), (key, entry.name));
         let mut w = Writer::new();
@@ -268,8 +295,9 @@ fn frames_of_coordinator_records_are_the_references() {
         }
         let kind = value.key.expect("every coordinator record has a kind");
         let key = &messages[&entry.name.replace("Value", "Key")];
-        let log =
-            ["Transaction", "ShareSnapshot", "ShareUpdate"].iter().position(|p| entry.name.starts_with(p));
+        let log = ["Transaction", "ShareSnapshot", "ShareUpdate"]
+            .iter()
+            .position(|p| entry.name.starts_with(p));
         let name = ["transaction", "share", "share", "group"][log.unwrap_or(3)];
         let key = [kind.to_be_bytes().to_vec(), sample(key, 0, 0).bytes].concat();
         let bytes = [version.to_be_bytes().to_vec(), sample(value, version, 0).bytes].concat();
@@ -280,6 +308,11 @@ fn frames_of_coordinator_records_are_the_references() {
         };
         oracle.ask(5, name, version, &[&ours_key, &ours]);
         assert!(oracle.is_yes(), "{} version {version}: {}", entry.name, oracle.reason());
-        assert_eq!((oracle.bytes(), oracle.bytes()), (key, bytes), "{} version {version}", entry.name);
+        assert_eq!(
+            (oracle.bytes(), oracle.bytes()),
+            (key, bytes),
+            "{} version {version}",
+            entry.name
+        );
     });
 }

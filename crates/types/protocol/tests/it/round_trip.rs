@@ -24,10 +24,15 @@ fn defaults_are_encoded_in_every_version() {
     for_every_version(|entry, _, version| match (entry.default)(version) {
         Ok(bytes) => {
             let recoded = (entry.recode)(&bytes, version);
-            assert_eq!(recoded, Ok(Recoded { bytes, remaining: 0 }), "{} version {version}", entry.name);
+            assert_eq!(
+                recoded,
+                Ok(Recoded { bytes, remaining: 0 }),
+                "{} version {version}",
+                entry.name
+            );
         }
-        // Encoding the default message may fail only if a field defaults to null and this version does not allow null. Apache Kafka
-        // rejects that too.
+        // Encoding the default message may fail only if a field defaults to null and this version
+        // does not allow null. Apache Kafka rejects that too.
         Err(error) => assert_eq!(error, EncodeError::Null, "{} version {version}", entry.name),
     });
 }
@@ -57,7 +62,12 @@ fn other_versions_are_refused() {
     for_every_version(|entry, _, _| {
         for version in [entry.min_version - 1, entry.max_version + 1] {
             assert!((entry.decode)(&[0; 64], version).is_err(), "{} version {version}", entry.name);
-            assert_eq!((entry.default)(version), Err(EncodeError::Version(version)), "{}", entry.name);
+            assert_eq!(
+                (entry.default)(version),
+                Err(EncodeError::Version(version)),
+                "{}",
+                entry.name
+            );
         }
     });
 }

@@ -1,5 +1,6 @@
-//! gzip compression (RFC 1952). Decompression follows `java.util.zip.GZIPInputStream`: it accepts concatenated members, verifies each
-//! one's checksum and size, and ignores trailing bytes that are not a member.
+//! gzip compression (RFC 1952). Decompression follows `java.util.zip.GZIPInputStream`: it accepts
+//! concatenated members, verifies each one's checksum and size, and ignores trailing bytes that are
+//! not a member.
 
 use std::io::Write;
 
@@ -18,7 +19,10 @@ pub(super) fn compress(level: Option<i32>, bytes: &[u8], out: &mut Vec<u8>) {
         None => flate2::Compression::default(),
     };
     let mut encoder = GzEncoder::new(out, level);
-    encoder.write_all(bytes).and_then(|()| encoder.finish()).expect("writing to memory does not fail");
+    encoder
+        .write_all(bytes)
+        .and_then(|()| encoder.finish())
+        .expect("writing to memory does not fail");
 }
 
 pub(super) struct Stream<'a> {

@@ -1,5 +1,5 @@
-//! Reads and writes LZ4 frames as Kafka does for magic 2 batches: with independent blocks, no content checksum, and a correct header
-//! checksum. Frames are written with 64 KiB blocks.
+//! Reads and writes LZ4 frames as Kafka does for magic 2 batches: with independent blocks, no
+//! content checksum, and a correct header checksum. Frames are written with 64 KiB blocks.
 
 use super::lz4_hash::xxh32;
 
@@ -110,7 +110,8 @@ impl<'a> Stream<'a> {
     pub(super) fn read(&mut self, out: &mut [u8]) -> Result<usize, &'static str> {
         while self.start == self.end {
             let Some((packed, plain)) = self.next_block()? else { return Ok(0) };
-            let room = if plain { packed.len() } else { self.max_block.min(packed.len() * MAX_FACTOR) };
+            let room =
+                if plain { packed.len() } else { self.max_block.min(packed.len() * MAX_FACTOR) };
             let direct = room <= out.len();
             if !direct && room > self.block.len() {
                 self.block.resize(room, 0);
@@ -134,8 +135,8 @@ impl<'a> Stream<'a> {
         Ok(count)
     }
 
-    /// The next LZ4 block's bytes, and whether they are uncompressed; `None` after the frame's EndMark. Later bytes are ignored; Kafka
-    /// does not verify the content checksum either.
+    /// The next LZ4 block's bytes, and whether they are uncompressed; `None` after the frame's
+    /// EndMark. Later bytes are ignored; Kafka does not verify the content checksum either.
     fn next_block(&mut self) -> Result<Option<(&'a [u8], bool)>, &'static str> {
         const CUT: &str = "stream ended prematurely";
         if self.finished {
@@ -187,9 +188,18 @@ mod tests {
 
     #[test]
     fn reads_sizes_and_checksums_of_others() {
-        assert_eq!(decompress(Codec::Lz4, &frame(0x78, 0x70, Some(5), b"12345"), 9).unwrap(), b"12345");
-        assert!(decompress(Codec::Lz4, &frame(0x40, 0x40, None, b"12345"), 9).is_err(), "dependent blocks");
-        assert!(decompress(Codec::Lz4, &frame(0x60, 0x30, None, b"12345"), 9).is_err(), "block size id 3");
+        assert_eq!(
+            decompress(Codec::Lz4, &frame(0x78, 0x70, Some(5), b"12345"), 9).unwrap(),
+            b"12345"
+        );
+        assert!(
+            decompress(Codec::Lz4, &frame(0x40, 0x40, None, b"12345"), 9).is_err(),
+            "dependent blocks"
+        );
+        assert!(
+            decompress(Codec::Lz4, &frame(0x60, 0x30, None, b"12345"), 9).is_err(),
+            "block size id 3"
+        );
         let mut flipped = frame(0x70, 0x40, None, b"12345");
         flipped[13] ^= 1;
         assert!(decompress(Codec::Lz4, &flipped, 9).is_err(), "block checksum");
@@ -204,7 +214,8 @@ mod tests {
         let mut packed = Vec::new();
         compress(&input, &mut packed);
         let mut out = Vec::new();
-        std::io::Read::read_to_end(&mut lz4_flex::frame::FrameDecoder::new(&packed[..]), &mut out).unwrap();
+        std::io::Read::read_to_end(&mut lz4_flex::frame::FrameDecoder::new(&packed[..]), &mut out)
+            .unwrap();
         assert!(out == input);
     }
 }

@@ -1,7 +1,7 @@
 //! Compression of a batch's records, and bounded streaming decompression.
 //!
-//! Nothing is allocated from a size that the input declares: the output buffer grows with the bytes actually decompressed, up to an
-//! absolute limit.
+//! Nothing is allocated from a size that the input declares: the output buffer grows with the bytes
+//! actually decompressed, up to an absolute limit.
 
 mod gzip;
 mod lz4;
@@ -18,9 +18,11 @@ use crate::header::Codec;
 pub struct Compression {
     /// The compression codec.
     pub codec: Codec,
-    /// The compression level; `None` is Kafka's default for the codec (gzip −1, lz4 9, zstd 3). Snappy has no levels.
+    /// The compression level; `None` is Kafka's default for the codec (gzip −1, lz4 9, zstd 3).
+    /// Snappy has no levels.
     ///
-    /// gzip takes −1 or 1–9, zstd −131072–22. lz4 takes 1–17 but compresses the same way at all of them.
+    /// gzip takes −1 or 1–9, zstd −131072–22. lz4 takes 1–17 but compresses the same way at all of
+    /// them.
     pub level: Option<i32>,
 }
 
@@ -113,8 +115,8 @@ impl Scratch {
     }
 }
 
-// The large enum variants are not boxed: only one decompression stream exists at a time, on the stack, and boxing would cost an
-// allocation per batch.
+// The large enum variants are not boxed: only one decompression stream exists at a time, on the
+// stack, and boxing would cost an allocation per batch.
 #[allow(clippy::large_enum_variant)]
 enum Stream<'a> {
     Gzip(gzip::Stream<'a>),
@@ -139,7 +141,8 @@ impl<'a> Stream<'a> {
         }))
     }
 
-    /// Decompresses the next bytes into `out`, which must not be empty. Returns their count, or 0 at the end of the stream.
+    /// Decompresses the next bytes into `out`, which must not be empty. Returns their count, or 0
+    /// at the end of the stream.
     fn read(&mut self, out: &mut [u8]) -> Result<usize, &'static str> {
         match self {
             Stream::Gzip(stream) => stream.read(out),
@@ -153,7 +156,8 @@ impl<'a> Stream<'a> {
 /// The initial window size: two default lz4 blocks, so that one always fits after a partial record.
 const WINDOW_BYTES: usize = 128 << 10;
 
-/// A sliding window over decompressed data: consumed bytes are dropped, and more are decompressed on demand.
+/// A sliding window over decompressed data: consumed bytes are dropped, and more are decompressed
+/// on demand.
 pub(crate) struct Window<'a> {
     codec: Codec,
     stream: Stream<'a>,
@@ -184,7 +188,8 @@ impl Window<'_> {
             self.start = 0;
         }
         if self.end == self.buffer.len() {
-            // Grow the decompression buffer only when it is full, and only as far as needed to detect output above the size limit.
+            // Grow the decompression buffer only when it is full, and only as far as needed to
+            // detect output above the size limit.
             let most = self.limit.saturating_add(1).max(WINDOW_BYTES);
             self.buffer.resize((self.buffer.len() * 2).clamp(WINDOW_BYTES, most), 0);
         }
@@ -200,8 +205,8 @@ impl Window<'_> {
 }
 
 impl Scratch {
-    /// Calls `use_window` with a sliding buffer from which it can read `input` as it is decompressed. `codec` must not be
-    /// [`Codec::None`].
+    /// Calls `use_window` with a sliding buffer from which it can read `input` as it is
+    /// decompressed. `codec` must not be [`Codec::None`].
     pub(crate) fn with_window<T, E: From<DecompressError>>(
         &mut self,
         codec: Codec,
@@ -252,7 +257,8 @@ pub fn decompress_into(
     })
 }
 
-/// Copies an LZ4 frame and corrects its header checksum, which clients of message format 0 computed wrongly.
+/// Copies an LZ4 frame and corrects its header checksum, which clients of message format 0 computed
+/// wrongly.
 pub(crate) fn lz4_with_right_header(frame: &[u8]) -> Vec<u8> {
     lz4::with_right_header(frame)
 }
@@ -313,7 +319,8 @@ mod tests {
             let packed = Compression::of(*codec).compress(&input);
             for cut in 0..packed.len() {
                 let mut out = Vec::new();
-                let result = decompress_into(*codec, &packed[..cut], 1 << 20, &mut scratch, &mut out);
+                let result =
+                    decompress_into(*codec, &packed[..cut], 1 << 20, &mut scratch, &mut out);
                 assert!(result.is_err() || out.len() < input.len(), "{codec:?} cut at {cut}");
             }
             for flip in 0..packed.len() {

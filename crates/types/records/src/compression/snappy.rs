@@ -1,11 +1,13 @@
-//! Snappy, framed as xerial's Java library does: a 16-byte header, then blocks of a four-byte length and raw snappy.
-//! Input without that header is taken as one raw block, as the Java client takes it.
+//! Snappy, framed as xerial's Java library does: a 16-byte header, then blocks of a four-byte
+//! length and raw snappy. Input without that header is taken as one raw block, as the Java client
+//! takes it.
 
 const MAGIC: [u8; 8] = *b"\x82SNAPPY\0";
 const HEADER: [u8; 16] = *b"\x82SNAPPY\0\0\0\0\x01\0\0\0\x01";
 /// Bytes of input in a block, the Java library's default.
 const BLOCK: usize = 32 << 10;
-/// The maximum ratio of decompressed to compressed size in raw Snappy, where a three-byte copy instruction can produce 64 bytes.
+/// The maximum ratio of decompressed to compressed size in raw Snappy, where a three-byte copy
+/// instruction can produce 64 bytes.
 const MAX_FACTOR: usize = 22;
 
 pub(super) fn compress(bytes: &[u8], out: &mut Vec<u8>) {
@@ -13,7 +15,8 @@ pub(super) fn compress(bytes: &[u8], out: &mut Vec<u8>) {
     let mut encoder = snap::raw::Encoder::new();
     let mut packed = vec![0; snap::raw::max_compress_len(bytes.len().min(BLOCK))];
     for block in bytes.chunks(BLOCK) {
-        let length = encoder.compress(block, &mut packed).expect("the output is as large as it can get");
+        let length =
+            encoder.compress(block, &mut packed).expect("the output is as large as it can get");
         out.extend_from_slice(&(length as u32).to_be_bytes());
         out.extend_from_slice(&packed[..length]);
     }
@@ -62,7 +65,9 @@ impl<'a> Stream<'a> {
                 self.block.resize(length, 0);
             }
             self.start = 0;
-            self.end = decoder.decompress(packed, &mut self.block[..length]).map_err(|_| "invalid block")?;
+            self.end = decoder
+                .decompress(packed, &mut self.block[..length])
+                .map_err(|_| "invalid block")?;
         }
         let count = out.len().min(self.end - self.start);
         out[..count].copy_from_slice(&self.block[self.start..self.start + count]);
@@ -105,7 +110,11 @@ mod tests {
     #[test]
     fn a_block_cannot_claim_more_than_its_bytes_can_give() {
         // The block's five-byte length prefix claims 4 GiB.
-        let error = decompress(Codec::Snappy, &[0xff, 0xff, 0xff, 0xff, 0x0f, 0, 0], usize::MAX).unwrap_err();
-        assert_eq!(error, DecompressError::Damaged(Codec::Snappy, "block claims more than it can hold"));
+        let error = decompress(Codec::Snappy, &[0xff, 0xff, 0xff, 0xff, 0x0f, 0, 0], usize::MAX)
+            .unwrap_err();
+        assert_eq!(
+            error,
+            DecompressError::Damaged(Codec::Snappy, "block claims more than it can hold")
+        );
     }
 }

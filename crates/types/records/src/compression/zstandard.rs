@@ -4,8 +4,9 @@ use zstd::zstd_safe::{
     CCtx, CParameter, DCtx, DParameter, InBuffer, OutBuffer, ResetDirective, compress_bound,
 };
 
-/// The base-2 logarithm of the largest window that a zstd frame may declare: 128 MiB, which is zstd's default. Window memory is used only
-/// as output is produced, and is freed after the batch if it exceeds the size kept for reuse.
+/// The base-2 logarithm of the largest window that a zstd frame may declare: 128 MiB, which is
+/// zstd's default. Window memory is used only as output is produced, and is freed after the batch
+/// if it exceeds the size kept for reuse.
 const WINDOW_LOG_MAX: u32 = 27;
 /// Kafka's default zstd compression level.
 const DEFAULT_LEVEL: i32 = 3;
@@ -16,7 +17,8 @@ pub(super) fn compress(level: Option<i32>, bytes: &[u8], out: &mut Vec<u8>) {
     let mut context = CCtx::create();
     let level = level.unwrap_or(DEFAULT_LEVEL);
     context.set_parameter(CParameter::CompressionLevel(level)).expect("the library clamps levels");
-    let length = context.compress2(&mut out[start..], bytes).expect("the output is as large as it can get");
+    let length =
+        context.compress2(&mut out[start..], bytes).expect("the output is as large as it can get");
     out.truncate(start + length);
 }
 
@@ -50,8 +52,10 @@ impl<'a> Stream<'a> {
             }
             let mut source = InBuffer::around(self.input);
             let mut target = OutBuffer::around(&mut *out);
-            let wanted =
-                self.context.decompress_stream(&mut target, &mut source).map_err(|_| "invalid frame")?;
+            let wanted = self
+                .context
+                .decompress_stream(&mut target, &mut source)
+                .map_err(|_| "invalid frame")?;
             let (used, made) = (source.pos(), target.pos());
             self.input = &self.input[used..];
             self.inside_frame = wanted != 0;

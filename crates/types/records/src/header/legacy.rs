@@ -4,7 +4,8 @@ use headwater_base::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
 use super::{Attributes, BatchError, BatchHeader, LOG_OVERHEAD, at};
 
-/// The byte positions, in a legacy message, of the CRC field (`CRC`) and of the first byte that the CRC covers (`COVERED`).
+/// The byte positions, in a legacy message, of the CRC field (`CRC`) and of the first byte that the
+/// CRC covers (`COVERED`).
 pub(crate) const CRC: usize = 12;
 const COVERED: usize = 16;
 pub(crate) const ATTRIBUTES: usize = 17;
@@ -24,8 +25,9 @@ pub(crate) fn number<const N: usize>(bytes: &[u8], at: usize) -> [u8; N] {
     *bytes[at..].first_chunk().expect("inside the smallest message")
 }
 
-/// Parses the header of a message in format 0 or 1 as a batch header. For a compressed message the last offset is also used as the base
-/// offset, because finding the first one would require decompression.
+/// Parses the header of a message in format 0 or 1 as a batch header. For a compressed message the
+/// last offset is also used as the base offset, because finding the first one would require
+/// decompression.
 pub(crate) fn parse_header(bytes: &[u8]) -> Result<BatchHeader, BatchError> {
     let magic = bytes[at::MAGIC];
     let needed = least_size(magic);

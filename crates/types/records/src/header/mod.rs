@@ -1,4 +1,5 @@
-//! Decodes the 61-byte header of a record batch (magic 2). Headers of the older message formats are decoded into the same type.
+//! Decodes the 61-byte header of a record batch (magic 2). Headers of the older message formats are
+//! decoded into the same type.
 
 pub(crate) mod legacy;
 
@@ -93,7 +94,12 @@ impl Attributes {
 
     /// Builds the attribute bits of a batch.
     #[must_use]
-    pub fn new(codec: Codec, timestamps: TimestampType, transactional: bool, control: bool) -> Attributes {
+    pub fn new(
+        codec: Codec,
+        timestamps: TimestampType,
+        transactional: bool,
+        control: bool,
+    ) -> Attributes {
         Attributes(i16::from(codec.id()))
             .with_timestamp_type(timestamps)
             .with(Self::TRANSACTIONAL, transactional)
@@ -190,13 +196,14 @@ pub enum BatchError {
     },
 }
 
-/// A decoded batch header. For formats 0 and 1 (`legacy.rs`) it has no epoch or producer, and reports one record at the batch's last
-/// offset.
+/// A decoded batch header. For formats 0 and 1 (`legacy.rs`) it has no epoch or producer, and
+/// reports one record at the batch's last offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BatchHeader {
     /// The offset of the batch's original first record, which compaction may have removed.
     pub base_offset: Offset,
-    /// The number of bytes in the batch after the length field; at least 49. Use [`BatchHeader::size`].
+    /// The number of bytes in the batch after the length field; at least 49. Use
+    /// [`BatchHeader::size`].
     pub batch_length: i32,
     /// The epoch of the leader that appended the batch.
     pub leader_epoch: LeaderEpoch,
@@ -208,9 +215,11 @@ pub struct BatchHeader {
     pub attributes: Attributes,
     /// Offset of the last record minus the base offset; not checked to be positive.
     pub last_offset_delta: i32,
-    /// Milliseconds from which the records' timestamp deltas count, or the delete horizon when the attributes say so.
+    /// Milliseconds from which the records' timestamp deltas count, or the delete horizon when the
+    /// attributes say so.
     pub base_timestamp: i64,
-    /// Largest timestamp in milliseconds, or the time of the append with `LogAppendTime`; −1 when there is none.
+    /// Largest timestamp in milliseconds, or the time of the append with `LogAppendTime`; −1 when
+    /// there is none.
     pub max_timestamp: i64,
     /// The producer id; −1 without idempotence.
     pub producer_id: ProducerId,
@@ -235,15 +244,20 @@ fn i64_at(bytes: &[u8; HEADER_SIZE], at: usize) -> i64 {
 }
 
 impl BatchHeader {
-    /// Decodes the header at the start of `bytes`, which need not include the records, so that a file can be scanned header by header.
-    /// Checks only the magic and the minimum length; a caller that needs magic 2 must check for it.
+    /// Decodes the header at the start of `bytes`, which need not include the records, so that a
+    /// file can be scanned header by header. Checks only the magic and the minimum length; a caller
+    /// that needs magic 2 must check for it.
     pub fn parse(bytes: &[u8]) -> Result<BatchHeader, BatchError> {
         // Select the parser by the magic byte, which has the same position in all message formats.
         if let Some(&magic) = bytes.get(at::MAGIC)
             && magic != 2
         {
             let old = magic < 2;
-            return if old { parse_header(bytes) } else { Err(BatchError::UnsupportedMagic(magic as i8)) };
+            return if old {
+                parse_header(bytes)
+            } else {
+                Err(BatchError::UnsupportedMagic(magic as i8))
+            };
         }
         let Some(bytes) = bytes.first_chunk::<HEADER_SIZE>() else {
             return Err(BatchError::Truncated { needed: HEADER_SIZE, available: bytes.len() });
@@ -326,7 +340,8 @@ impl BatchHeader {
         self.attributes.is_control()
     }
 
-    /// Time in milliseconds after which compaction may drop the batch's tombstones, if it has been set.
+    /// Time in milliseconds after which compaction may drop the batch's tombstones, if it has been
+    /// set.
     #[must_use]
     pub fn delete_horizon_ms(&self) -> Option<i64> {
         self.attributes.has_delete_horizon().then_some(self.base_timestamp)

@@ -26,7 +26,9 @@ fn nullable(bytes: &[u8]) -> Result<(Option<&[u8]>, &[u8]), &'static str> {
     let (length, rest) = bytes.split_first_chunk::<4>().ok_or(CUT)?;
     match usize::try_from(i32::from_be_bytes(*length)) {
         Err(_) => Ok((None, rest)),
-        Ok(length) => rest.split_at_checked(length).map(|(bytes, rest)| (Some(bytes), rest)).ok_or(CUT),
+        Ok(length) => {
+            rest.split_at_checked(length).map(|(bytes, rest)| (Some(bytes), rest)).ok_or(CUT)
+        }
     }
 }
 
@@ -58,7 +60,8 @@ pub(crate) fn malformed(index: i32, what: &'static str) -> RecordsError {
     RecordsError::Malformed { index, what }
 }
 
-/// Iterates over the records of a message in format 0 or 1, decompressing it if necessary; see [`BatchView::records`].
+/// Iterates over the records of a message in format 0 or 1, decompressing it if necessary; see
+/// [`BatchView::records`].
 pub(crate) fn records<'a: 's, 's>(
     batch: &BatchView<'a>,
     scratch: &mut Scratch,
@@ -66,9 +69,13 @@ pub(crate) fn records<'a: 's, 's>(
     limit: usize,
 ) -> Result<Records<'s>, RecordsError> {
     let codec = batch.codec().ok_or(DecompressError::UnknownCodec(batch.attributes.codec_id()))?;
-    let outer = message(batch.bytes()).map_err(|what| malformed(0, what))?.ok_or(malformed(0, CUT))?;
+    let outer =
+        message(batch.bytes()).map_err(|what| malformed(0, what))?.ok_or(malformed(0, CUT))?;
     if codec == Codec::None {
-        return Records::new(&BatchHeader { base_offset: Offset::ZERO, ..*batch.header() }, batch.bytes());
+        return Records::new(
+            &BatchHeader { base_offset: Offset::ZERO, ..*batch.header() },
+            batch.bytes(),
+        );
     }
     let packed = outer.value.ok_or(malformed(0, "a compressed message without value"))?;
     space.clear();
@@ -88,10 +95,16 @@ pub(crate) fn records<'a: 's, 's>(
         return Err(malformed(0, "a compressed message without messages"));
     }
     let base_offset = match (batch.magic, outer.offset) {
-        // Treat the inner offsets as absolute in format 0, and also if the wrapper message's offset is 0, as some clients left it.
+        // Treat the inner offsets as absolute in format 0, and also if the wrapper message's offset
+        // is 0, as some clients left it.
         (0, _) | (_, 0) => Offset::ZERO,
-        (_, outer) if outer < last => return Err(malformed(count - 1, "an offset behind the batch's")),
+        (_, outer) if outer < last => {
+            return Err(malformed(count - 1, "an offset behind the batch's"));
+        }
         (_, outer) => Offset(outer.wrapping_sub(last)),
     };
-    Records::new(&BatchHeader { base_offset, record_count: count, ..*batch.header() }, &space[..end])
+    Records::new(
+        &BatchHeader { base_offset, record_count: count, ..*batch.header() },
+        &space[..end],
+    )
 }

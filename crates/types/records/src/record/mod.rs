@@ -99,7 +99,8 @@ impl<'a> Iterator for Headers<'a> {
     }
 }
 
-/// A record's fields as they are encoded in its batch. The offset and timestamp are deltas from the batch's base values.
+/// A record's fields as they are encoded in its batch. The offset and timestamp are deltas from the
+/// batch's base values.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Fields<'a> {
     pub timestamp_delta: i64,
@@ -129,14 +130,16 @@ const STRUCTURE: &str = "Found invalid record structure";
 impl<'a> Cursor<'a> {
     #[inline(always)]
     fn varint(&mut self) -> Result<i32, &'static str> {
-        let (value, size) = get_i32(self.bytes.get(self.at..).unwrap_or_default()).ok_or(STRUCTURE)?;
+        let (value, size) =
+            get_i32(self.bytes.get(self.at..).unwrap_or_default()).ok_or(STRUCTURE)?;
         self.at += size;
         Ok(value)
     }
 
     #[inline(always)]
     fn varlong(&mut self) -> Result<i64, &'static str> {
-        let (value, size) = get_i64(self.bytes.get(self.at..).unwrap_or_default()).ok_or(STRUCTURE)?;
+        let (value, size) =
+            get_i64(self.bytes.get(self.at..).unwrap_or_default()).ok_or(STRUCTURE)?;
         self.at += size;
         Ok(value)
     }
@@ -195,7 +198,8 @@ fn skip_headers(cursor: &mut Cursor<'_>, count: i32) -> Result<(), &'static str>
     if count < 0 {
         return Err("Found invalid number of record headers");
     }
-    // Each header consumes at least two bytes, so the input size bounds this loop even if the count is false.
+    // Each header consumes at least two bytes, so the input size bounds this loop even if the count
+    // is false.
     for _ in 0..count {
         if cursor.bytes()?.is_none() {
             return Err("Invalid negative header key size");
@@ -214,12 +218,13 @@ pub(crate) struct RecordSummary {
     pub end: usize,
 }
 
-/// The fast path for a typical record at `start`: well-formed, with offset delta `index`, no headers, and varints of at most three
-/// bytes. On `None`, the caller falls back to [`parse`].
+/// The fast path for a typical record at `start`: well-formed, with offset delta `index`, no
+/// headers, and varints of at most three bytes. On `None`, the caller falls back to [`parse`].
 #[inline(always)]
 pub(crate) fn brief(bytes: &[u8], start: usize, index: u32) -> Option<RecordSummary> {
     let (length, body) = short(bytes, start)?;
-    // Compute the record's end from its length prefix, so that the CPU can start on the next record before this one's fields are parsed.
+    // Compute the record's end from its length prefix, so that the CPU can start on the next record
+    // before this one's fields are parsed.
     let end = body + (length >> 1) as usize;
     // Skip the record's attributes byte.
     let (timestamp, at) = short(bytes, body + 1)?;
@@ -228,7 +233,8 @@ pub(crate) fn brief(bytes: &[u8], start: usize, index: u32) -> Option<RecordSumm
     let (value, at) = short(bytes, at + size_of(key))?;
     let at = at + size_of(value);
     // The record must end with a header count of zero to qualify for the fast path.
-    let ordinary = bytes.get(at) == Some(&0) && at + 1 == end && offset == 2 * index && length & 1 == 0;
+    let ordinary =
+        bytes.get(at) == Some(&0) && at + 1 == end && offset == 2 * index && length & 1 == 0;
     let timestamp_delta = i64::from((timestamp >> 1) as i32 ^ -((timestamp & 1) as i32));
     ordinary.then_some(RecordSummary { timestamp_delta, has_key: key & 1 == 0, end })
 }
@@ -239,8 +245,8 @@ fn size_of(length: u32) -> usize {
     if length & 1 == 0 { (length >> 1) as usize } else { 0 }
 }
 
-/// The fast path for reading a varint at `at`. Returns the value, still zigzag-encoded, and its end position; `None` if the varint is
-/// longer than three bytes or fewer than four bytes remain.
+/// The fast path for reading a varint at `at`. Returns the value, still zigzag-encoded, and its end
+/// position; `None` if the varint is longer than three bytes or fewer than four bytes remain.
 #[inline(always)]
 fn short(bytes: &[u8], at: usize) -> Option<(u32, usize)> {
     let seen = u32::from_le_bytes(*bytes.get(at..)?.first_chunk()?);
@@ -278,7 +284,9 @@ impl<'a> Records<'a> {
         Record {
             offset: Offset(header.base_offset.0.wrapping_add(i64::from(fields.offset_delta))),
             timestamp: match header.timestamp_type() {
-                TimestampType::CreateTime => header.base_timestamp.wrapping_add(fields.timestamp_delta),
+                TimestampType::CreateTime => {
+                    header.base_timestamp.wrapping_add(fields.timestamp_delta)
+                }
                 TimestampType::LogAppendTime => header.max_timestamp,
             },
             sequence: match header.base_sequence {
@@ -293,7 +301,8 @@ impl<'a> Records<'a> {
         }
     }
 
-    /// Reads the next record in message format 0 or 1. Its offset is relative to the header's base offset.
+    /// Reads the next record in message format 0 or 1. Its offset is relative to the header's base
+    /// offset.
     #[cold]
     fn next_old(&mut self) -> Result<Record<'a>, RecordParseError> {
         let message = legacy::message(self.bytes)
@@ -346,16 +355,16 @@ impl<'a> Iterator for Records<'a> {
     }
 
     fn size_hint(&self) -> (usize, Option<usize>) {
-        // Limit the size hint by the remaining bytes, because the header's record count is untrusted. A record takes at least seven
-        // bytes.
+        // Limit the size hint by the remaining bytes, because the header's record count is
+        // untrusted. A record takes at least seven bytes.
         let left = (self.header.record_count - self.index) as usize;
         (0, Some(left.min(self.bytes.len() / 7 + 1)))
     }
 }
 
 impl<'a> BatchView<'a> {
-    /// The batch's records. Uncompressed ones are read in place; others are decompressed, up to `limit` bytes, into `space`, which is
-    /// overwritten.
+    /// The batch's records. Uncompressed ones are read in place; others are decompressed, up to
+    /// `limit` bytes, into `space`, which is overwritten.
     pub fn records<'s>(
         &self,
         scratch: &mut Scratch,
@@ -368,7 +377,8 @@ impl<'a> BatchView<'a> {
         if self.magic < 2 {
             return legacy::records(self, scratch, space, limit);
         }
-        let codec = self.codec().ok_or(DecompressError::UnknownCodec(self.attributes.codec_id()))?;
+        let codec =
+            self.codec().ok_or(DecompressError::UnknownCodec(self.attributes.codec_id()))?;
         if codec == Codec::None || self.record_count == 0 {
             return Records::new(self.header(), self.payload());
         }
@@ -414,11 +424,18 @@ mod tests {
             let batch = BatchView::parse(&bytes).unwrap();
             batch.verify_crc().unwrap();
             assert_eq!((batch.codec(), batch.max_timestamp), (Some(codec), 1000));
-            let records: Vec<Record<'_>> =
-                batch.records(&mut scratch, &mut space, 1 << 20).unwrap().map(Result::unwrap).collect();
-            let brief: Vec<_> = records.iter().map(|r| (r.offset.0, r.timestamp, r.sequence)).collect();
+            let records: Vec<Record<'_>> = batch
+                .records(&mut scratch, &mut space, 1 << 20)
+                .unwrap()
+                .map(Result::unwrap)
+                .collect();
+            let brief: Vec<_> =
+                records.iter().map(|r| (r.offset.0, r.timestamp, r.sequence)).collect();
             assert_eq!(brief, [(100, 1000, i32::MAX - 1), (101, 900, i32::MAX), (102, -1, 0)]);
-            assert_eq!((records[0].key, records[0].value), (Some(&b"key"[..]), Some(&b"value"[..])));
+            assert_eq!(
+                (records[0].key, records[0].value),
+                (Some(&b"key"[..]), Some(&b"value"[..]))
+            );
             assert_eq!(records[0].headers().collect::<Vec<_>>(), HEADERS);
             assert_eq!((records[1].key, records[1].value), (None, Some(&[7; 100_000][..])));
             assert_eq!((records[2].key, records[2].value), (Some(&b""[..]), None));

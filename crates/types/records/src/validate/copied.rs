@@ -8,13 +8,14 @@ use super::{Refusal, Rules};
 use crate::copy::MAX_DECOMPRESSED_BYTES;
 use crate::{BatchError, BatchView, Codec, Scratch, TimestampType, patch};
 
-/// The highest base offset allowed for a copied batch. It is well below `i64::MAX / 2`, above which log recovery treats a base offset as
-/// corruption.
+/// The highest base offset allowed for a copied batch. It is well below `i64::MAX / 2`, above which
+/// log recovery treats a base offset as corruption.
 const MAX_BASE_OFFSET: i64 = i64::MAX / 4;
 
-/// Checks the checksums and structure of batches copied from another topic, and corrects their max timestamps. The source topic has
-/// already accepted them, so this topic's rules for sizes, timestamps, keys and codecs do not apply. A batch may be empty or have offset
-/// gaps, as after compaction.
+/// Checks the checksums and structure of batches copied from another topic, and corrects their max
+/// timestamps. The source topic has already accepted them, so this topic's rules for sizes,
+/// timestamps, keys and codecs do not apply. A batch may be empty or have offset gaps, as after
+/// compaction.
 pub fn validate_copied(
     mut bytes: &mut [u8],
     rules: &Rules<'_>,
@@ -44,8 +45,13 @@ pub fn validate_copied(
     Ok(())
 }
 
-/// Validates one batch that is copied with its original offsets, and returns its largest record timestamp.
-fn check_batch(batch: &BatchView<'_>, rules: &Rules<'_>, scratch: &mut Scratch) -> Result<i64, Refusal> {
+/// Validates one batch that is copied with its original offsets, and returns its largest record
+/// timestamp.
+fn check_batch(
+    batch: &BatchView<'_>,
+    rules: &Rules<'_>,
+    scratch: &mut Scratch,
+) -> Result<i64, Refusal> {
     let invalid = |cause: &str| {
         let message = format!("The copied batch at offset {} {cause}.", batch.base_offset);
         Err(Refusal::new(ErrorCode::InvalidRecord, message))

@@ -1,19 +1,25 @@
-//! Validates a produced batch by the rules of Kafka's `ProduceRequest.validateRecords`, `UnifiedLog.analyzeAndValidateRecords` and
-//! `LogValidator`, in that order, with Kafka's error codes and messages.
+//! Validates a produced batch by the rules of Kafka's `ProduceRequest.validateRecords`,
+//! `UnifiedLog.analyzeAndValidateRecords` and `LogValidator`, in that order, with Kafka's error
+//! codes and messages.
 //!
-//! The batch is validated in place. Uncompressed records are read without copying; compressed records are decompressed incrementally into
-//! a scratch buffer. A new batch is built only if `compression.type` is not `producer`.
+//! The batch is validated in place. Uncompressed records are read without copying; compressed
+//! records are decompressed incrementally into a scratch buffer. A new batch is built only if
+//! `compression.type` is not `producer`.
 //!
-//! Stricter than Kafka where it would store data that its own consumers cannot read, or return UNKNOWN_SERVER_ERROR:
-//! - offset deltas that are not 0, 1, 2, … and records whose size is not that of their fields: INVALID_RECORD;
-//! - damaged compressed data: CORRUPT_MESSAGE; more of it than the limit: MESSAGE_TOO_LARGE; codecs 5–7:
-//!   UNSUPPORTED_COMPRESSION_TYPE;
+//! Stricter than Kafka where it would store data that its own consumers cannot read, or return
+//! UNKNOWN_SERVER_ERROR:
+//! - offset deltas that are not 0, 1, 2, … and records whose size is not that of their fields:
+//!   INVALID_RECORD;
+//! - damaged compressed data: CORRUPT_MESSAGE; more of it than the limit: MESSAGE_TOO_LARGE; codecs
+//!   5–7: UNSUPPORTED_COMPRESSION_TYPE;
 //! - the transactional flag without a producer id: INVALID_TXN_STATE.
 //!
-//! Validation is less strict than Kafka's in one case: timestamps before 1970 are accepted even if the batch is recompressed, where Kafka
-//! fails with UNKNOWN_SERVER_ERROR. As in Kafka, a batch with only such timestamps has the max timestamp −1.
+//! Validation is less strict than Kafka's in one case: timestamps before 1970 are accepted even if
+//! the batch is recompressed, where Kafka fails with UNKNOWN_SERVER_ERROR. As in Kafka, a batch
+//! with only such timestamps has the max timestamp −1.
 //!
-//! Batch validation does not cover producer sequences, transactions, offsets or segments; the log handles those.
+//! Batch validation does not cover producer sequences, transactions, offsets or segments; the log
+//! handles those.
 
 mod copied;
 mod frame;
@@ -60,7 +66,8 @@ pub struct Rules<'a> {
     pub now_ms: i64,
 }
 
-/// The decompressed size limit of a batch: 64 times the topic's `max.message.bytes`, but at least 32 MiB. Apache Kafka has no limit.
+/// The decompressed size limit of a batch: 64 times the topic's `max.message.bytes`, but at least
+/// 32 MiB. Apache Kafka has no limit.
 #[must_use]
 pub fn decompressed_limit(max_message_bytes: i32) -> usize {
     usize::try_from(max_message_bytes).unwrap_or(0).saturating_mul(64).max(32 << 20)
@@ -69,12 +76,14 @@ pub fn decompressed_limit(max_message_bytes: i32) -> usize {
 /// A batch that may be appended.
 #[derive(Clone, Debug)]
 pub struct Validated {
-    /// The header to store, with the corrected max timestamp. The log still sets the base offset and the leader epoch.
+    /// The header to store, with the corrected max timestamp. The log still sets the base offset
+    /// and the leader epoch.
     pub header: BatchHeader,
-    /// The size of the validated batch in bytes. Any bytes after the batch in the request must not be appended.
+    /// The size of the validated batch in bytes. Any bytes after the batch in the request must not
+    /// be appended.
     pub size: usize,
-    /// The offset delta that the time index stores for the largest timestamp, which is that of the last record; −1 if no record has a
-    /// timestamp.
+    /// The offset delta that the time index stores for the largest timestamp, which is that of the
+    /// last record; −1 if no record has a timestamp.
     pub max_timestamp_offset_delta: i32,
     /// The codec the client used.
     pub source_codec: Codec,
@@ -83,7 +92,8 @@ pub struct Validated {
 }
 
 impl Validated {
-    /// Returns the batch to append to the log: the rewritten batch if validation produced one, or else the validated prefix of `request`.
+    /// Returns the batch to append to the log: the rewritten batch if validation produced one, or
+    /// else the validated prefix of `request`.
     pub fn bytes_mut<'b>(&'b mut self, request: &'b mut [u8]) -> &'b mut [u8] {
         match &mut self.replacement {
             Some(batch) => batch,
@@ -92,8 +102,9 @@ impl Validated {
     }
 }
 
-/// Decides whether the records of one partition in a Produce request may be appended, and patches timestamp type, max
-/// timestamp and checksum where `rules` ask for it. On a refusal nothing has been changed.
+/// Decides whether the records of one partition in a Produce request may be appended, and patches
+/// timestamp type, max timestamp and checksum where `rules` ask for it. On a refusal nothing has
+/// been changed.
 pub fn validate_in_place(
     bytes: &mut [u8],
     rules: &Rules<'_>,
@@ -138,7 +149,9 @@ pub fn validate_in_place(
         validated.size = batch.len();
         validated.header = BatchHeader::parse(&batch).expect("was written here");
         validated.replacement = Some(batch);
-    } else if header.timestamp_type() != rules.timestamp_type || header.max_timestamp != max_timestamp {
+    } else if header.timestamp_type() != rules.timestamp_type
+        || header.max_timestamp != max_timestamp
+    {
         let batch = &mut bytes[..validated.size];
         patch::set_max_timestamp_and_type(batch, rules.timestamp_type, max_timestamp);
         validated.header = BatchHeader::parse(batch).expect("was parsed before");
@@ -146,7 +159,8 @@ pub fn validate_in_place(
     Ok(validated)
 }
 
-/// Builds a batch from the header of `batch` and the uncompressed `records`, compressing them with `target`. The caller must set its CRC.
+/// Builds a batch from the header of `batch` and the uncompressed `records`, compressing them with
+/// `target`. The caller must set its CRC.
 fn recompress(
     batch: &[u8],
     records: &[u8],
@@ -169,8 +183,8 @@ fn recompress(
         return Err(Refusal::new(
             ErrorCode::MessageTooLarge,
             format!(
-                "Message batch size is {size} bytes in append to partition {} which exceeds the maximum configured \
-                 size of {}.",
+                "Message batch size is {size} bytes in append to partition {} which exceeds the \
+                 maximum configured size of {}.",
                 rules.topic_partition, rules.max_message_bytes
             ),
         ));
@@ -180,8 +194,9 @@ fn recompress(
     Ok(out)
 }
 
-/// Sets every record's timestamp to the batch's max timestamp. This is for a batch that a client marked as `LogAppendTime`, which is
-/// accepted as `CreateTime` if that timestamp is within bounds. Kafka rewrites such records only if it rebuilds the batch.
+/// Sets every record's timestamp to the batch's max timestamp. This is for a batch that a client
+/// marked as `LogAppendTime`, which is accepted as `CreateTime` if that timestamp is within bounds.
+/// Kafka rewrites such records only if it rebuilds the batch.
 fn restamp(header: &BatchHeader, records: &[u8]) -> Vec<u8> {
     let mut out = Vec::with_capacity(records.len());
     let delta = header.max_timestamp.wrapping_sub(header.base_timestamp);
@@ -194,8 +209,8 @@ fn restamp(header: &BatchHeader, records: &[u8]) -> Vec<u8> {
 }
 
 impl Validated {
-    /// Returns a view of the validated batch, or of its rewritten copy if validation made one. `request` must be the buffer that was
-    /// validated.
+    /// Returns a view of the validated batch, or of its rewritten copy if validation made one.
+    /// `request` must be the buffer that was validated.
     #[must_use]
     pub fn view<'b>(&'b self, request: &'b [u8]) -> BatchView<'b> {
         BatchView::parse(self.replacement.as_deref().unwrap_or(request)).expect("was validated")

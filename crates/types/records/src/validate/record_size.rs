@@ -7,11 +7,11 @@ use crate::compression::Scratch;
 use crate::header::Codec;
 use crate::varint::get_i32;
 
-/// Refuses a compressed batch that declares a record of more than `max_bytes`, before that record is decompressed. Malformed records
-/// are left to [`super::validate_in_place`].
+/// Refuses a compressed batch that declares a record of more than `max_bytes`, before that record
+/// is decompressed. Malformed records are left to [`super::validate_in_place`].
 ///
-/// This check decompresses the batch one more time. It is skipped if the size limit for the whole decompressed batch is at most
-/// `max_bytes`, as it is by default.
+/// This check decompresses the batch one more time. It is skipped if the size limit for the whole
+/// decompressed batch is at most `max_bytes`, as it is by default.
 pub fn check_record_sizes(
     bytes: &[u8],
     max_bytes: usize,
@@ -30,7 +30,10 @@ pub fn check_record_sizes(
             if let Some((size, start)) = get_i32(window.bytes()) {
                 let Ok(size) = usize::try_from(size) else { return Ok(()) };
                 if size > max_bytes {
-                    let message = format!("Invalid record size: {size} exceeds the configured maximum record size of {max_bytes}.");
+                    let message = format!(
+                        "Invalid record size: {size} exceeds the configured maximum record size of \
+                         {max_bytes}."
+                    );
                     return Err(Refusal::new(ErrorCode::InvalidRecord, message));
                 }
                 if start + size <= window.bytes().len() {

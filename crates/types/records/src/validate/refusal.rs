@@ -7,7 +7,8 @@ use headwater_base::error_code::ErrorCode;
 use crate::compression::DecompressError;
 use crate::record::RecordsError;
 
-/// The maximum number of record errors listed for one batch in a response; the rest are only counted.
+/// The maximum number of record errors listed for one batch in a response; the rest are only
+/// counted.
 pub const MAX_RECORD_ERRORS: usize = 10_000;
 
 /// The error of one record (`record_errors` of Produce 8 and later).
@@ -25,7 +26,8 @@ impl fmt::Display for RecordError {
     }
 }
 
-/// Why a produced batch failed validation: the error code, a message, and any errors of individual records.
+/// Why a produced batch failed validation: the error code, a message, and any errors of individual
+/// records.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct Refusal {
@@ -35,7 +37,8 @@ pub struct Refusal {
     pub message: String,
     /// The errors of individual records, if any.
     pub record_errors: Vec<RecordError>,
-    /// Whether the error comes from the request-level checks that precede the append (`ProduceRequest.validateRecords`).
+    /// Whether the error comes from the request-level checks that precede the append
+    /// (`ProduceRequest.validateRecords`).
     pub of_request: bool,
 }
 
@@ -53,7 +56,8 @@ impl Refusal {
         Refusal::new(code, error.to_string())
     }
 
-    /// The error message of the response. Kafka sends one only for record errors and for corrupt batch framing.
+    /// The error message of the response. Kafka sends one only for record errors and for corrupt
+    /// batch framing.
     #[must_use]
     pub fn wire_message(&self) -> Option<&str> {
         let frame = self.of_request && self.error == ErrorCode::CorruptMessage;

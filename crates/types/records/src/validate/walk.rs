@@ -1,7 +1,8 @@
 //! Validation of a batch's records.
 //!
-//! The first pass only decides whether the batch is valid; it allocates nothing and checks most records in aggregate. If a record may
-//! be invalid, a second pass checks each one and collects the errors.
+//! The first pass only decides whether the batch is valid; it allocates nothing and checks most
+//! records in aggregate. If a record may be invalid, a second pass checks each one and collects the
+//! errors.
 
 use headwater_base::error_code::ErrorCode;
 
@@ -26,7 +27,8 @@ pub(super) struct Walk<'a> {
     sparse_delta: Option<i32>,
     /// Largest timestamp so far, −1 without one.
     pub(super) max_timestamp: i64,
-    /// Whether validation found an invalid record in the batch. In the first pass, it means only that a record may be invalid.
+    /// Whether validation found an invalid record in the batch. In the first pass, it means only
+    /// that a record may be invalid.
     faulty: bool,
     /// The record errors, collected in the second pass.
     report: Option<Report>,
@@ -60,10 +62,11 @@ fn malformed(index: i32, what: &'static str) -> Refusal {
 
 impl<'a> Walk<'a> {
     fn new(header: &'a BatchHeader, rules: &'a Rules<'a>) -> Walk<'a> {
-        let append_time =
-            (header.timestamp_type() == TimestampType::LogAppendTime).then_some(header.max_timestamp);
-        // Producers must not send `LogAppendTime` batches. As in Kafka, this is checked only if the timestamp range check does not apply:
-        // on a `LogAppendTime` topic, or for a timestamp of -1.
+        let append_time = (header.timestamp_type() == TimestampType::LogAppendTime)
+            .then_some(header.max_timestamp);
+        // Producers must not send `LogAppendTime` batches. As in Kafka, this is checked only if the
+        // timestamp range check does not apply: on a `LogAppendTime` topic, or for a timestamp of
+        // -1.
         let bounded = rules.timestamp_type == TimestampType::CreateTime;
         let wrong_type = append_time.is_some_and(|time| !bounded || time == -1);
         let (earliest, latest) = if bounded {
@@ -173,9 +176,10 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// The fast path of record validation: scans typical records from byte position `at`, and returns the position after the last one. It
-    /// checks only summary values, such as the minimum and maximum timestamp. If those show that a record may be invalid, a second pass
-    /// checks each record.
+    /// The fast path of record validation: scans typical records from byte position `at`, and
+    /// returns the position after the last one. It checks only summary values, such as the minimum
+    /// and maximum timestamp. If those show that a record may be invalid, a second pass checks each
+    /// record.
     fn run_ordinary(&mut self, bytes: &[u8], mut at: usize) -> usize {
         let (first, count) = (self.next, self.header.record_count);
         let (mut least, mut most, mut all_have_keys) = (i64::MAX, i64::MIN, true);
@@ -196,13 +200,14 @@ impl<'a> Walk<'a> {
         at
     }
 
-    /// Checks the timestamp limits and key requirement for many records at once, given their smallest and largest timestamp deltas,
-    /// `least` and `most`.
+    /// Checks the timestamp limits and key requirement for many records at once, given their
+    /// smallest and largest timestamp deltas, `least` and `most`.
     fn check_aggregate(&mut self, least: i64, most: i64, all_have_keys: bool) {
         let base = self.header.base_timestamp;
         let span = self.append_time.map(|time| (time, time));
         let span = span.or_else(|| Some((base.checked_add(least)?, base.checked_add(most)?)));
-        let in_time = span.is_some_and(|(least, most)| least >= self.earliest && most <= self.latest);
+        let in_time =
+            span.is_some_and(|(least, most)| least >= self.earliest && most <= self.latest);
         self.faulty |= !in_time || self.wrong_type || (self.rules.compacted && !all_have_keys);
         self.max_timestamp = self.max_timestamp.max(span.map_or(-1, |(_, most)| most));
     }
@@ -213,11 +218,16 @@ impl<'a> Walk<'a> {
         let (fields, size) = match parse(&bytes[at..]) {
             Ok(read) => read,
             Err(RecordParseError::More) => return Err(Stop::More(at)),
-            Err(RecordParseError::Malformed(what)) => return Err(Stop::refused(malformed(self.next, what))),
+            Err(RecordParseError::Malformed(what)) => {
+                return Err(Stop::refused(malformed(self.next, what)));
+            }
         };
         if let Some(last) = &mut self.sparse_delta {
             if fields.offset_delta <= *last || fields.offset_delta > self.header.last_offset_delta {
-                return Err(Stop::refused(malformed(self.next, "offsets do not increase within the batch")));
+                return Err(Stop::refused(malformed(
+                    self.next,
+                    "offsets do not increase within the batch",
+                )));
             }
             *last = fields.offset_delta;
         } else if fields.offset_delta != self.next {
@@ -226,7 +236,8 @@ impl<'a> Walk<'a> {
         let created = self.header.base_timestamp.wrapping_add(fields.timestamp_delta);
         let timestamp = self.append_time.unwrap_or(created);
         let keyless = self.rules.compacted && fields.key.is_none();
-        let early_or_late = timestamp != -1 && (timestamp < self.earliest || timestamp > self.latest);
+        let early_or_late =
+            timestamp != -1 && (timestamp < self.earliest || timestamp > self.latest);
         if keyless || early_or_late || self.wrong_type {
             self.faulty = true;
             self.write_down(&fields, timestamp, keyless, early_or_late);
@@ -237,7 +248,13 @@ impl<'a> Walk<'a> {
     }
 
     #[cold]
-    fn write_down(&mut self, fields: &Fields<'_>, timestamp: i64, keyless: bool, early_or_late: bool) {
+    fn write_down(
+        &mut self,
+        fields: &Fields<'_>,
+        timestamp: i64,
+        keyless: bool,
+        early_or_late: bool,
+    ) {
         let Some(mut report) = self.report.take() else { return };
         report.total += 1;
         report.timestamps |= !keyless;
@@ -248,7 +265,13 @@ impl<'a> Walk<'a> {
         self.report = Some(report);
     }
 
-    fn fault(&self, fields: &Fields<'_>, timestamp: i64, keyless: bool, early_or_late: bool) -> String {
+    fn fault(
+        &self,
+        fields: &Fields<'_>,
+        timestamp: i64,
+        keyless: bool,
+        early_or_late: bool,
+    ) -> String {
         let rules = self.rules;
         if keyless {
             return format!(
@@ -258,15 +281,16 @@ impl<'a> Walk<'a> {
         }
         if early_or_late {
             return format!(
-                "Timestamp {timestamp} of message with offset {} is out of range. The timestamp should be within \
-                 [{}, {}]",
+                "Timestamp {timestamp} of message with offset {} is out of range. The timestamp \
+                 should be within [{}, {}]",
                 self.offset(fields),
                 rules.now_ms.wrapping_sub(rules.timestamp_before_max_ms),
                 rules.now_ms.wrapping_add(rules.timestamp_after_max_ms)
             );
         }
         format!(
-            "Invalid timestamp type in message {}. Producer should not set timestamp type to LogAppendTime.",
+            "Invalid timestamp type in message {}. Producer should not set timestamp type to \
+             LogAppendTime.",
             self.describe(fields, timestamp)
         )
     }
@@ -275,11 +299,12 @@ impl<'a> Walk<'a> {
         self.header.base_offset.0 + i64::from(fields.offset_delta)
     }
 
-    /// Formats a record for an error message as Kafka does: as a `PartialDefaultRecord` if its batch is compressed, and otherwise as a
-    /// `DefaultRecord`.
+    /// Formats a record for an error message as Kafka does: as a `PartialDefaultRecord` if its
+    /// batch is compressed, and otherwise as a `DefaultRecord`.
     fn describe(&self, fields: &Fields<'_>, timestamp: i64) -> String {
         let compressed = self.header.attributes.codec_id() != 0;
-        let (name, null) = if compressed { ("PartialDefaultRecord", -1) } else { ("DefaultRecord", 0) };
+        let (name, null) =
+            if compressed { ("PartialDefaultRecord", -1) } else { ("DefaultRecord", 0) };
         let size = |bytes: Option<&[u8]>| bytes.map_or(null, |bytes| bytes.len() as i64);
         format!(
             "{name}(offset={}, timestamp={timestamp}, key={} bytes, value={} bytes)",
@@ -292,13 +317,14 @@ impl<'a> Walk<'a> {
     fn refusal(self) -> Refusal {
         let Report { errors, total, timestamps } = self.report.unwrap_or_default();
         let (error, message) = if timestamps {
-            let message = "One or more records have been rejected due to invalid timestamp".to_owned();
+            let message =
+                "One or more records have been rejected due to invalid timestamp".to_owned();
             (ErrorCode::InvalidTimestamp, message)
         } else {
             let first: Vec<String> = errors.iter().take(3).map(ToString::to_string).collect();
             let message = format!(
-                "One or more records have been rejected due to {total} record errors in total, and only showing the \
-                 first three errors at most: [{}]",
+                "One or more records have been rejected due to {total} record errors in total, and \
+                 only showing the first three errors at most: [{}]",
                 first.join(", ")
             );
             (ErrorCode::InvalidRecord, message)

@@ -1,5 +1,6 @@
-//! Produce requests and their expected validation results. The tests here check Headwater's validation; `reference.rs` runs the same
-//! requests through Apache Kafka and checks where the results differ.
+//! Produce requests and their expected validation results. The tests here check Headwater's
+//! validation; `reference.rs` runs the same requests through Apache Kafka and checks where the
+//! results differ.
 
 mod timestamps;
 
@@ -22,9 +23,11 @@ const HOUR: i64 = 3_600_000;
 pub enum Reference {
     /// Apache Kafka returns the same error code and message.
     Same,
-    /// Apache Kafka returns the same error code, but with a different message, which clients never see.
+    /// Apache Kafka returns the same error code, but with a different message, which clients never
+    /// see.
     SameCode,
-    /// Apache Kafka handles the test request differently from Headwater. Holds the start of Kafka's expected result.
+    /// Apache Kafka handles the test request differently from Headwater. Holds the start of Kafka's
+    /// expected result.
     Differs(&'static str),
 }
 
@@ -71,7 +74,8 @@ impl Case {
 
     /// Validates the case's batch with this crate, and returns the result as text.
     pub fn judge(&self) -> Vec<String> {
-        let topic_partition = TopicPartition { topic: "topic".to_owned(), partition: PartitionIndex(3) };
+        let topic_partition =
+            TopicPartition { topic: "topic".to_owned(), partition: PartitionIndex(3) };
         let codec = Codec::ALL.into_iter().find(|codec| codec.name() == self.compression);
         let rules = Rules {
             topic_partition: &topic_partition,
@@ -109,7 +113,9 @@ impl Case {
                 for error in &why.record_errors {
                     out.push(format!(" {}: {}", error.batch_index, error.message));
                 }
-                assert!(why.of_request || why.wire_message().is_none() == why.record_errors.is_empty());
+                assert!(
+                    why.of_request || why.wire_message().is_none() == why.record_errors.is_empty()
+                );
             }
         }
         out
@@ -155,7 +161,8 @@ fn good_batches_are_accepted() {
     check(accepted());
 }
 
-/// The header's max timestamp comes from the records or the append time, whatever the client wrote there.
+/// The header's max timestamp comes from the records or the append time, whatever the client wrote
+/// there.
 #[test]
 fn max_timestamps_are_set_right() {
     for codec in Codec::ALL {
@@ -172,7 +179,8 @@ fn max_timestamps_are_set_right() {
     }
 }
 
-/// Compressed records that span or exceed the decompression window are validated like uncompressed ones.
+/// Compressed records that span or exceed the decompression window are validated like uncompressed
+/// ones.
 #[test]
 fn compressed_and_uncompressed_records_validate_alike() {
     let mut random = Random::new(3);
@@ -254,7 +262,8 @@ fn options(codec: Codec) -> BatchOptions {
 fn batch_of(options: BatchOptions, timestamps: &[i64], keyed: bool) -> Vec<u8> {
     let mut builder = BatchBuilder::new(options);
     for (index, &timestamp) in timestamps.iter().enumerate() {
-        let headers = [Header { key: b"name", value: None }, Header { key: b"n", value: Some(b"v") }];
+        let headers =
+            [Header { key: b"name", value: None }, Header { key: b"n", value: Some(b"v") }];
         let key = [b'k', index as u8];
         let value = vec![b'v'; 40 + index];
         builder.append(timestamp, keyed.then_some(&key[..]), Some(&value), &headers[..index % 3]);
@@ -273,7 +282,8 @@ fn edit(mut bytes: Vec<u8>, at: usize, value: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// Builds a test batch whose header declares `count` records and whose body is the unmodified `payload`.
+/// Builds a test batch whose header declares `count` records and whose body is the unmodified
+/// `payload`.
 fn raw(codec_id: u8, count: i32, payload: &[u8]) -> Vec<u8> {
     let mut bytes = sample(Codec::None);
     bytes.truncate(61);
@@ -285,7 +295,8 @@ fn raw(codec_id: u8, count: i32, payload: &[u8]) -> Vec<u8> {
     edit(bytes, 57, &count.to_be_bytes())
 }
 
-/// Encodes a record with offset delta `delta`. `claim` is added to its declared length, and `tail` is appended after its value.
+/// Encodes a record with offset delta `delta`. `claim` is added to its declared length, and `tail`
+/// is appended after its value.
 fn record(delta: i32, claim: i32, tail: &[u8]) -> Vec<u8> {
     let mut body = vec![0, 0];
     varint::put_i32(&mut body, delta);
@@ -322,13 +333,19 @@ fn accepted() -> Vec<Case> {
         cases.push(Case::new(&format!("idempotent {codec:?}"), idempotent, "batch 0..299"));
         let untimed = batch_of(options(codec), &[-1, -1], true);
         cases.push(Case::new(&format!("untimed {codec:?}"), untimed, "batch 0..1"));
-        // A batch with a wrong max timestamp is accepted; validation corrects the timestamp and the checksum.
+        // A batch with a wrong max timestamp is accepted; validation corrects the timestamp and the
+        // checksum.
         let lying = edit(sample(codec), 35, &77i64.to_be_bytes());
         cases.push(Case::new(&format!("wrong max {codec:?}"), lying, "batch 0..4"));
-        // A `LogAppendTime` batch is accepted if its timestamp is in bounds, and becomes `CreateTime`.
+        // A `LogAppendTime` batch is accepted if its timestamp is in bounds, and becomes
+        // `CreateTime`.
         let typed = BatchOptions { log_append_time: Some(NOW - 9), ..options(codec) };
         let typed = batch_of(typed, &[NOW - 9, NOW - 3, NOW - 99], true);
-        cases.push(Case::new(&format!("append time in bounds {codec:?}"), typed.clone(), "batch 0..2"));
+        cases.push(Case::new(
+            &format!("append time in bounds {codec:?}"),
+            typed.clone(),
+            "batch 0..2",
+        ));
         let other = if codec == Codec::Zstd { "uncompressed" } else { "zstd" };
         let name = format!("append time in bounds {codec:?} to {other}");
         cases.push(Case::new(&name, typed, "batch 0..2").with(|case| case.compression = other));
@@ -375,8 +392,8 @@ fn r2() -> Vec<Case> {
     small.truncate(42);
     let mut smallest = length(14);
     smallest.truncate(26);
-    const NONE: &str =
-        "refused INVALID_RECORD: Produce requests with version 12 must have at least one record batch";
+    const NONE: &str = "refused INVALID_RECORD: Produce requests with version 12 must have at \
+                        least one record batch";
     vec![
         Case::new("r2 negative", length(-1), "refused CORRUPT_MESSAGE: Record size -1 is less"),
         Case::new("r2 zero", length(0), "refused CORRUPT_MESSAGE: Record size 0 is less"),
@@ -387,15 +404,20 @@ fn r2() -> Vec<Case> {
         Case::new("r2 one byte beyond", length(exact + 1), NONE),
         Case::new("r2 far beyond", length(i32::MAX), NONE)
             .reference(Reference::Differs("refused UNKNOWN_SERVER_ERROR")),
-        // With a batch length that is one byte too small, the last byte is dropped as a partial batch, and the shortened batch fails its
-        // checksum.
-        Case::new("r2 one byte less", length(exact - 1), "refused CORRUPT_MESSAGE: Record is corrupt"),
+        // With a batch length that is one byte too small, the last byte is dropped as a partial
+        // batch, and the shortened batch fails its checksum.
+        Case::new(
+            "r2 one byte less",
+            length(exact - 1),
+            "refused CORRUPT_MESSAGE: Record is corrupt",
+        ),
         Case::new("r2 empty", vec![], NONE),
         Case::new("r2 ten bytes", vec![0; 10], NONE),
         Case::new(
             "r2 two batches",
             two,
-            "refused INVALID_RECORD: Produce requests with version 12 are only allowed to contain exactly",
+            "refused INVALID_RECORD: Produce requests with version 12 are only allowed to contain \
+             exactly",
         ),
         Case::new("r2 garbage behind", garbage, "refused CORRUPT_MESSAGE: Record size -1 is less"),
     ]
@@ -533,7 +555,9 @@ fn r8() -> Vec<Case> {
         }
         let mixed = batch_of(options(codec), &[NOW, NOW + 2 * HOUR], false);
         let name = format!("r8 {codec:?} keys and timestamps");
-        cases.push(Case::new(&name, mixed, "refused INVALID_RECORD").with(|case| case.compacted = true));
+        cases.push(
+            Case::new(&name, mixed, "refused INVALID_RECORD").with(|case| case.compacted = true),
+        );
         let size = sample(codec).len() as i32;
         let expect = "refused MESSAGE_TOO_LARGE: The record batch size in the append to topic-3 is";
         let large = Case::new(&format!("r8 {codec:?} one too large"), sample(codec), expect);
@@ -552,7 +576,8 @@ fn r8() -> Vec<Case> {
         request[16] = magic as u8;
         let expect = match magic {
             0 | 1 => {
-                "refused INVALID_RECORD: Produce requests with version 12 are only allowed to contain record batches with magic version 2"
+                "refused INVALID_RECORD: Produce requests with version 12 are only allowed to \
+                 contain record batches with magic version 2"
             }
             _ => "refused CORRUPT_MESSAGE: Invalid magic found in record",
         };

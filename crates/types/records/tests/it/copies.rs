@@ -1,4 +1,5 @@
-//! Tests of building record batches that are exact copies of existing ones, and of the broker's validation of such batches.
+//! Tests of building record batches that are exact copies of existing ones, and of the broker's
+//! validation of such batches.
 
 use headwater_base::{ErrorCode, Offset, PartitionIndex, TopicPartition};
 use headwater_records::copy::{CopyBuffer, MAX_APPEND_OFFSETS};
@@ -9,8 +10,8 @@ use headwater_records::{
 
 use crate::random::Random;
 
-/// Validates copied batches under topic settings that would reject or rewrite any normally produced batch, to show that those settings do
-/// not apply to copies.
+/// Validates copied batches under topic settings that would reject or rewrite any normally produced
+/// batch, to show that those settings do not apply to copies.
 fn validate(bytes: &mut [u8]) -> Result<(), ErrorCode> {
     let rules = Rules {
         topic_partition: &TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) },
@@ -31,10 +32,17 @@ fn validate(bytes: &mut [u8]) -> Result<(), ErrorCode> {
 fn records(bytes: &[u8]) -> Vec<(i64, String)> {
     let mut found = Vec::new();
     for batch in batches(bytes).map(Result::unwrap) {
-        for it in batch.records(&mut Scratch::new(), &mut Vec::new(), 1 << 20).unwrap().map(Result::unwrap) {
+        for it in batch
+            .records(&mut Scratch::new(), &mut Vec::new(), 1 << 20)
+            .unwrap()
+            .map(Result::unwrap)
+        {
             found.push((
                 it.offset.0,
-                format!("{:?}", (batch.codec(), batch.timestamp_type(), it.timestamp, it.key, it.value)),
+                format!(
+                    "{:?}",
+                    (batch.codec(), batch.timestamp_type(), it.timestamp, it.key, it.value)
+                ),
             ));
         }
     }
@@ -44,8 +52,8 @@ fn records(bytes: &[u8]) -> Vec<(i64, String)> {
 /// Copies a random range of a log, and compares the copy with it.
 fn check_copy(log: &[u8], random: &mut Random) {
     let mut expected = records(log);
-    let mut bounds =
-        [0; 2].map(|_| expected[random.below(expected.len() as u64) as usize].0 + random.below(2) as i64);
+    let mut bounds = [0; 2]
+        .map(|_| expected[random.below(expected.len() as u64) as usize].0 + random.below(2) as i64);
     bounds.sort_unstable();
     let [start, end] = bounds;
     expected.retain(|(offset, _)| (start..end).contains(offset));
@@ -87,7 +95,13 @@ fn a_copy_of_any_range_has_its_records_and_no_gap() {
             let mut delta = -1;
             for _ in 0..=random.below(4) {
                 delta += 1 + i32::from(random.one_in(4));
-                batch.append_at(delta, random.below(1 << 50) as i64, None, random.field().as_deref(), &[]);
+                batch.append_at(
+                    delta,
+                    random.below(1 << 50) as i64,
+                    None,
+                    random.field().as_deref(),
+                    &[],
+                );
             }
             next += i64::from(delta) + 1;
             log.extend(batch.build());
@@ -99,7 +113,10 @@ fn a_copy_of_any_range_has_its_records_and_no_gap() {
 #[test]
 fn formats_0_and_1_are_converted() {
     for seed in 0..20 {
-        check_copy(&crate::old_formats::file(&format!("format-{}.log", seed % 2)), &mut Random::new(seed));
+        check_copy(
+            &crate::old_formats::file(&format!("format-{}.log", seed % 2)),
+            &mut Random::new(seed),
+        );
     }
 }
 
@@ -125,7 +142,11 @@ fn malformed_copied_batches_are_refused() {
         let mut bad = good.clone();
         bad[position] = value;
         patch::set_crc(&mut bad);
-        assert_eq!(validate(&mut [good.clone(), bad].concat()), Err(ErrorCode::InvalidRecord), "{name}");
+        assert_eq!(
+            validate(&mut [good.clone(), bad].concat()),
+            Err(ErrorCode::InvalidRecord),
+            "{name}"
+        );
     }
     for position in 17..good.len() {
         let mut bad = good.clone();

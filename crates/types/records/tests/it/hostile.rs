@@ -1,22 +1,25 @@
-//! Tests that malicious record batches cause no panic, no allocation beyond a small multiple of their size, and no long computation.
+//! Tests that malicious record batches cause no panic, no allocation beyond a small multiple of
+//! their size, and no long computation.
 
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 use headwater_base::{PartitionIndex, TopicPartition};
 use headwater_records::{
-    BatchBuilder, BatchOptions, BatchView, Codec, Compression, Header, Rules, Scratch, TimestampType,
-    batches, decompress, patch, validate_in_place,
+    BatchBuilder, BatchOptions, BatchView, Codec, Compression, Header, Rules, Scratch,
+    TimestampType, batches, decompress, patch, validate_in_place,
 };
 
 use crate::memory::peak;
 use crate::random::Random;
 
 const LIMIT: usize = 1 << 20;
-/// The allocation limit of a parse: codec state, the initial decompression buffer, and its growth up to the size limit.
+/// The allocation limit of a parse: codec state, the initial decompression buffer, and its growth
+/// up to the size limit.
 const ALLOWED: usize = 3 * LIMIT;
 
-/// This thread's CPU time, so that other load on the machine does not count. Falls back to elapsed time.
+/// This thread's CPU time, so that other load on the machine does not count. Falls back to elapsed
+/// time.
 fn computed() -> Duration {
     static START: LazyLock<Instant> = LazyLock::new(Instant::now);
     let told = std::fs::read_to_string("/proc/thread-self/schedstat").ok();
@@ -40,7 +43,9 @@ fn rules(topic_partition: &TopicPartition, random: &mut Random) -> Rules<'static
         },
         timestamp_before_max_ms: i64::MAX,
         timestamp_after_max_ms: random.next() as i64,
-        compression: random.one_in(3).then(|| Compression::of(Codec::ALL[random.below(5) as usize])),
+        compression: random
+            .one_in(3)
+            .then(|| Compression::of(Codec::ALL[random.below(5) as usize])),
         now_ms: random.next() as i64,
     }
 }
@@ -50,10 +55,13 @@ fn seeds() -> Vec<Vec<u8>> {
     for codec in Codec::ALL {
         for count in [1, 3, 40] {
             let compression = Compression::of(codec);
-            let mut builder = BatchBuilder::new(BatchOptions { compression, ..BatchOptions::default() });
+            let mut builder =
+                BatchBuilder::new(BatchOptions { compression, ..BatchOptions::default() });
             for index in 0..count {
-                let headers =
-                    [Header { key: b"key", value: Some(b"value") }, Header { key: b"", value: None }];
+                let headers = [
+                    Header { key: b"key", value: Some(b"value") },
+                    Header { key: b"", value: None },
+                ];
                 builder.append(
                     index,
                     Some(b"key"),
@@ -148,7 +156,8 @@ fn noise_does_no_harm() {
     }
 }
 
-/// Builds a batch whose header declares `codec` and one record, and whose body is the arbitrary bytes `payload`.
+/// Builds a batch whose header declares `codec` and one record, and whose body is the arbitrary
+/// bytes `payload`.
 fn wrap(codec: Codec, payload: &[u8]) -> Vec<u8> {
     let mut builder = BatchBuilder::new(BatchOptions::default());
     builder.append(1, None, None, &[]);
@@ -170,7 +179,8 @@ fn bombs() -> Vec<(Codec, Vec<u8>)> {
     let gzip = Compression::of(Codec::Gzip).compress(&head);
     let lz4 = Compression::of(Codec::Lz4).compress(&head);
     let snappy = Compression::of(Codec::Snappy).compress(&head[..16 << 20]);
-    // Build the zstd frame by hand: a header with a 128 MiB window and no content size, then run-length blocks of 128 KiB each.
+    // Build the zstd frame by hand: a header with a 128 MiB window and no content size, then
+    // run-length blocks of 128 KiB each.
     let mut zstd = vec![0x28, 0xb5, 0x2f, 0xfd, 0x00, 17 << 3];
     for _ in 0..250_000 {
         zstd.extend(&((128 << 10) << 3 | 0b010u32).to_le_bytes()[..3]);
@@ -197,9 +207,11 @@ fn r4_bombs_are_refused_at_the_limit() {
             };
             let begin = computed();
             let mut scratch = Scratch::new();
-            let (refusal, peak) = peak(|| validate_in_place(&mut bytes, &rules, &mut scratch).unwrap_err());
+            let (refusal, peak) =
+                peak(|| validate_in_place(&mut bytes, &rules, &mut scratch).unwrap_err());
             let taken = computed() - begin;
-            // A bomb of repeated 0xff bytes is rejected as a malformed record before it reaches the size limit.
+            // A bomb of repeated 0xff bytes is rejected as a malformed record before it reaches the
+            // size limit.
             let name = refusal.error.name();
             assert!(["MESSAGE_TOO_LARGE", "INVALID_RECORD"].contains(&name), "{codec:?}: {name}");
             assert!(compression.is_none() || name == "MESSAGE_TOO_LARGE");

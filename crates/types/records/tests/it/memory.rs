@@ -1,6 +1,7 @@
 //! An allocator that counts, so that tests can bound what a call allocates.
 
-// Allow unsafe code, because counting allocations requires implementing the unsafe trait `GlobalAlloc`.
+// Allow unsafe code, because counting allocations requires implementing the unsafe trait
+// `GlobalAlloc`.
 #![allow(unsafe_code)]
 
 use std::alloc::{GlobalAlloc, Layout, System};
@@ -21,23 +22,27 @@ fn count(bytes: isize) {
     PEAK.set(PEAK.get().max(NOW.get()));
 }
 
-// SAFETY: every call is forwarded unchanged to the system allocator; the counters are thread-local cells.
+// SAFETY: every call is forwarded unchanged to the system allocator; the counters are thread-local
+// cells.
 unsafe impl GlobalAlloc for Counting {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         count(layout.size() as isize);
-        // SAFETY: the caller upholds the `GlobalAlloc` contract, and the arguments are forwarded unchanged.
+        // SAFETY: the caller upholds the `GlobalAlloc` contract, and the arguments are forwarded
+        // unchanged.
         unsafe { System.alloc(layout) }
     }
 
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
         count(layout.size() as isize);
-        // SAFETY: the caller upholds the `GlobalAlloc` contract, and the arguments are forwarded unchanged.
+        // SAFETY: the caller upholds the `GlobalAlloc` contract, and the arguments are forwarded
+        // unchanged.
         unsafe { System.alloc_zeroed(layout) }
     }
 
     unsafe fn dealloc(&self, pointer: *mut u8, layout: Layout) {
         count(-(layout.size() as isize));
-        // SAFETY: the caller upholds the `GlobalAlloc` contract, and the arguments are forwarded unchanged.
+        // SAFETY: the caller upholds the `GlobalAlloc` contract, and the arguments are forwarded
+        // unchanged.
         unsafe { System.dealloc(pointer, layout) }
     }
 }

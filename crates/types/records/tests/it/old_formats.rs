@@ -1,4 +1,5 @@
-//! Tests of message formats 0 and 1, on segments written by Apache Kafka's own code (`conformance/oracles/records/OldFormats.java`).
+//! Tests of message formats 0 and 1, on segments written by Apache Kafka's own code
+//! (`conformance/oracles/records/OldFormats.java`).
 
 use std::path::Path;
 
@@ -80,7 +81,8 @@ fn damage_is_an_error_and_never_a_panic() {
                 assert!(BatchView::parse(&whole[..at]).is_err());
             }
         }
-        // Corrupt each byte that the checksum protects, which is everything after the 12 bytes of offset and length.
+        // Corrupt each byte that the checksum protects, which is everything after the 12 bytes of
+        // offset and length.
         let first = batches(&segment).next().unwrap().unwrap().bytes();
         for at in 12..first.len() {
             let mut flipped = first.to_vec();

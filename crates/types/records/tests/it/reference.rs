@@ -1,7 +1,8 @@
-//! Compatibility tests against Apache Kafka's Java classes: each side reads the other's record batches, and both validate the same input.
+//! Compatibility tests against Apache Kafka's Java classes: each side reads the other's record
+//! batches, and both validate the same input.
 //!
-//! Runs where the reference's jars are (`$HEADWATER_CACHE/kafka-4.4.0/libs`); with `HEADWATER_REQUIRE_REFERENCE=1` their
-//! absence is a failure.
+//! Runs where the reference's jars are (`$HEADWATER_CACHE/kafka-4.4.0/libs`); with
+//! `HEADWATER_REQUIRE_REFERENCE=1` their absence is a failure.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -47,17 +48,26 @@ fn agrees_with_the_reference() {
     compare_verdicts(&lines(&folder, "verdicts.txt"));
     for line in lines(&folder, "murmur2.txt") {
         let (hex, hash) = line.split_once(' ').unwrap();
-        let key: Vec<u8> =
-            (0..hex.len() / 2).map(|at| u8::from_str_radix(&hex[2 * at..2 * at + 2], 16).unwrap()).collect();
+        let key: Vec<u8> = (0..hex.len() / 2)
+            .map(|at| u8::from_str_radix(&hex[2 * at..2 * at + 2], 16).unwrap())
+            .collect();
         assert_eq!(murmur2(&key).to_string(), hash, "key {hex}");
     }
 }
 
 fn run(jars: &Path, folder: &Path, seed: u64) {
-    let program =
-        concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/oracles/records/RecordChecks.java");
+    let program = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../../conformance/oracles/records/RecordChecks.java"
+    );
     let output = Command::new("java")
-        .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp"])
+        .args([
+            "-Xmx512m",
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:-UsePerfData",
+            "-cp",
+        ])
         .arg(jars.join("*"))
         .arg(program)
         .arg(folder)
@@ -123,7 +133,10 @@ fn random_batch(random: &mut Random, codec: Codec, out: &mut Vec<String>) -> Vec
         base_sequence: sequence,
         transactional: idempotent && random.one_in(2),
         control: false,
-        compression: Compression { codec, level: random.one_in(2).then(|| 1 + random.below(9) as i32) },
+        compression: Compression {
+            codec,
+            level: random.one_in(2).then(|| 1 + random.below(9) as i32),
+        },
         log_append_time: random.one_in(4).then_some(now),
         delete_horizon_ms: None,
     };
@@ -131,11 +144,13 @@ fn random_batch(random: &mut Random, codec: Codec, out: &mut Vec<String>) -> Vec
     let count = 1 + random.below(20);
     let (mut delta, mut body) = (0, Vec::new());
     for index in 0..count {
-        let timestamp = if random.one_in(8) { -1 } else { now + random.below(2_000_000) as i64 - 1_000_000 };
+        let timestamp =
+            if random.one_in(8) { -1 } else { now + random.below(2_000_000) as i64 - 1_000_000 };
         let (key, value) = (random.field(), random.field());
-        let fields: Vec<(String, Option<Vec<u8>>)> = (0..if random.one_in(3) { random.below(6) } else { 0 })
-            .map(|_| ("hé世".repeat(random.below(4) as usize), random.field()))
-            .collect();
+        let fields: Vec<(String, Option<Vec<u8>>)> =
+            (0..if random.one_in(3) { random.below(6) } else { 0 })
+                .map(|_| ("hé世".repeat(random.below(4) as usize), random.field()))
+                .collect();
         let headers: Vec<Header<'_>> = fields
             .iter()
             .map(|(key, value)| Header { key: key.as_bytes(), value: value.as_deref() })
@@ -173,7 +188,9 @@ fn compare_verdicts(theirs: &[String]) {
         let fits = match case.reference {
             Reference::Same => ours == verdict,
             Reference::SameCode => ours != verdict && code(&ours) == code(&verdict),
-            Reference::Differs(begin) => code(&ours) != code(&verdict) && verdict[0].starts_with(begin),
+            Reference::Differs(begin) => {
+                code(&ours) != code(&verdict) && verdict[0].starts_with(begin)
+            }
         };
         if !fits {
             wrong.push(format!("{}\n  ours   {ours:?}\n  theirs {verdict:?}", case.name));

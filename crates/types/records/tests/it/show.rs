@@ -20,7 +20,14 @@ pub fn headers<'a>(headers: impl Iterator<Item = Header<'a>>) -> String {
     out + "]"
 }
 
-pub fn record(offset: i64, timestamp: i64, sequence: i32, key: &str, value: &str, headers: &str) -> String {
+pub fn record(
+    offset: i64,
+    timestamp: i64,
+    sequence: i32,
+    key: &str,
+    value: &str,
+    headers: &str,
+) -> String {
     format!(" {offset} ts={timestamp} seq={sequence} {key} {value} {headers}")
 }
 
@@ -30,7 +37,8 @@ pub fn header(header: &BatchHeader) -> String {
         TimestampType::LogAppendTime => "LogAppendTime",
     };
     format!(
-        "batch {}..{} epoch={} codec={} {timestamps} tx={} control={} producer={}/{}/{} count={} max={}",
+        "batch {}..{} epoch={} codec={} {timestamps} tx={} control={} producer={}/{}/{} count={} \
+         max={}",
         header.base_offset,
         header.last_offset(),
         header.leader_epoch,
@@ -45,8 +53,8 @@ pub fn header(header: &BatchHeader) -> String {
     )
 }
 
-/// Formats a batch and its records as text lines. With `markers`, a control batch shows its transaction marker instead, as in
-/// `theirs.txt`.
+/// Formats a batch and its records as text lines. With `markers`, a control batch shows its
+/// transaction marker instead, as in `theirs.txt`.
 pub fn batch(batch: &BatchView<'_>, markers: bool, scratch: &mut Scratch, lines: &mut Vec<String>) {
     batch.verify_crc().unwrap();
     lines.push(header(batch.header()));

@@ -7,7 +7,9 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use headwater_platform::connect::{ConnectorStatus, CreateConnector, Listing, RunState, ValidationResult};
+use headwater_platform::connect::{
+    ConnectorStatus, CreateConnector, Listing, RunState, ValidationResult,
+};
 use headwater_platform::json::from_object;
 use headwater_serdes::{Error, JsonClient, block_on};
 use serde_json::{Value, json};
@@ -27,7 +29,8 @@ const STATUS_INTERVAL: Duration = Duration::from_millis(500);
 /// Arguments of `connectors`.
 #[derive(Debug, clap::Args)]
 pub struct ConnectorsArguments {
-    /// The Connect worker. Default: $KAFKA_CONNECT_URL, that of the cluster's node on this machine, or 127.0.0.1:8083.
+    /// The Connect worker. Default: $KAFKA_CONNECT_URL, that of the cluster's node on this machine,
+    /// or 127.0.0.1:8083.
     #[arg(long, global = true, value_name = "URL")]
     pub url: Option<String>,
     #[command(flatten)]
@@ -46,7 +49,8 @@ pub struct ConnectorsArguments {
 pub enum ConnectorsCommand {
     /// List the connectors with their state and lag.
     List,
-    /// Show a connector's tasks, progress, lag and errors. The exit code is 1 if something has failed.
+    /// Show a connector's tasks, progress, lag and errors. The exit code is 1 if something has
+    /// failed.
     #[command(visible_aliases = ["describe", "show"])]
     Status { name: String },
     /// Create or update connectors from JSON or properties files, and wait until they run.
@@ -73,13 +77,15 @@ pub enum ConnectorsCommand {
         #[arg(long)]
         only_failed: bool,
     },
-    /// Compare a database connector's tables with its topics, by key. The exit code is 1 if differences remain.
+    /// Compare a database connector's tables with its topics, by key. The exit code is 1 if
+    /// differences remain.
     Verify {
         name: String,
         /// For a source: write missing and different rows again, and deletes for extra ones.
         #[arg(long)]
         repair: bool,
-        /// Also repair a topic that has events of other tables, or more extra keys than its table has rows.
+        /// Also repair a topic that has events of other tables, or more extra keys than its table
+        /// has rows.
         #[arg(long, requires = "repair")]
         force: bool,
         /// Cancel the running verification.
@@ -94,10 +100,13 @@ pub enum ConnectorsCommand {
 
 pub fn run(arguments: &ConnectorsArguments) -> Result<ExitCode, Failure> {
     refuse_name_before_verb(arguments.name.as_ref(), arguments.command.is_some())?;
-    let implied =
-        arguments.name.clone().map_or(ConnectorsCommand::List, |name| ConnectorsCommand::Status { name });
+    let implied = arguments
+        .name
+        .clone()
+        .map_or(ConnectorsCommand::List, |name| ConnectorsCommand::Status { name });
     let format = arguments.format;
-    let worker = Worker { client: connect::find(arguments.url.as_deref(), &arguments.server)?, format };
+    let worker =
+        Worker { client: connect::find(arguments.url.as_deref(), &arguments.server)?, format };
     let mut is_healthy = true;
     match arguments.command.as_ref().unwrap_or(&implied) {
         ConnectorsCommand::List => {
@@ -114,8 +123,12 @@ pub fn run(arguments: &ConnectorsArguments) -> Result<ExitCode, Failure> {
             let config = worker.get(&["connectors", name, "config"], "?redact=true")?;
             format.print(&format!("{config:#}\n"), &config)?;
         }
-        ConnectorsCommand::Pause { name } => worker.change("PUT", &[name, "pause"], "", "Paused")?,
-        ConnectorsCommand::Resume { name } => worker.change("PUT", &[name, "resume"], "", "Resumed")?,
+        ConnectorsCommand::Pause { name } => {
+            worker.change("PUT", &[name, "pause"], "", "Paused")?
+        }
+        ConnectorsCommand::Resume { name } => {
+            worker.change("PUT", &[name, "resume"], "", "Resumed")?
+        }
         ConnectorsCommand::Stop { name } => worker.change("PUT", &[name, "stop"], "", "Stopped")?,
         ConnectorsCommand::Restart { name, only_failed } => {
             worker.change(
@@ -139,7 +152,8 @@ pub fn run(arguments: &ConnectorsArguments) -> Result<ExitCode, Failure> {
 }
 
 fn parse<T: serde::de::DeserializeOwned>(body: &Value) -> Result<T, Failure> {
-    T::deserialize(body).map_err(|error| Failure::about("Unexpected response of the Connect worker", error))
+    T::deserialize(body)
+        .map_err(|error| Failure::about("Unexpected response of the Connect worker", error))
 }
 
 struct Worker {
@@ -148,7 +162,13 @@ struct Worker {
 }
 
 impl Worker {
-    fn call(&self, method: &str, path: &[&str], query: &str, body: Option<&Value>) -> Result<Value, Failure> {
+    fn call(
+        &self,
+        method: &str,
+        path: &[&str],
+        query: &str,
+        body: Option<&Value>,
+    ) -> Result<Value, Failure> {
         block_on(self.client.call(method, path, query, body)).map_err(|error| match error {
             Error::Refused { message, .. } => Failure(message),
             error => error.into(),
@@ -159,15 +179,16 @@ impl Worker {
         self.call("GET", path, query, None)
     }
 
-    /// Sends a request that changes a connector. `path` is relative to `/connectors`, and begins with the connector's name.
+    /// Sends a request that changes a connector. `path` is relative to `/connectors`, and begins
+    /// with the connector's name.
     fn change(&self, method: &str, path: &[&str], query: &str, done: &str) -> Result<(), Failure> {
         self.call(method, &[&["connectors"], path].concat(), query, None)?;
         let json = json!({ "name": path[0], "result": done.to_lowercase() });
         self.format.print(&format!("{done} connector {}.\n", path[0]), &json)
     }
 
-    /// Prints a connector's status, and returns false if the connector or one of its tasks has failed. `result`, the outcome of a
-    /// preceding `apply` command, is added to the JSON output.
+    /// Prints a connector's status, and returns false if the connector or one of its tasks has
+    /// failed. `result`, the outcome of a preceding `apply` command, is added to the JSON output.
     fn show_status(&self, name: &str, result: Option<&str>) -> Result<bool, Failure> {
         let mut status = self.get(&["connectors", name, "status"], "")?;
         let typed: ConnectorStatus = parse(&status)?;
@@ -184,8 +205,8 @@ impl Worker {
         Ok(typed.first_in(RunState::Failed).is_none())
     }
 
-    /// Validates the connector in `file` and, unless `only_checks` is set, creates or updates it. Returns false if the connector is
-    /// invalid or has failed.
+    /// Validates the connector in `file` and, unless `only_checks` is set, creates or updates it.
+    /// Returns false if the connector is invalid or has failed.
     fn apply(&self, file: &Path, only_checks: bool) -> Result<bool, Failure> {
         let request: Value = serde_json::from_str(&services::read_connector_file(file)?)
             .map_err(|error| Failure::about(file.display(), error))?;
@@ -195,17 +216,27 @@ impl Worker {
         let class = config["connector.class"]
             .as_str()
             .ok_or_else(|| Failure::about(file.display(), "connector.class is not set."))?;
-        let validation =
-            self.call("PUT", &["connector-plugins", class.trim(), "config", "validate"], "", Some(config));
+        let validation = self.call(
+            "PUT",
+            &["connector-plugins", class.trim(), "config", "validate"],
+            "",
+            Some(config),
+        );
         let validation = validation.map_err(|failure| Failure::about(file.display(), failure))?;
         let validation: ValidationResult = parse(&validation)?;
         eprint!("{}", text::problems(file, &validation));
         if validation.error_count != 0 {
-            return self.format.print("", &json!({ "name": name, "result": "invalid" })).map(|()| false);
+            return self
+                .format
+                .print("", &json!({ "name": name, "result": "invalid" }))
+                .map(|()| false);
         }
         if only_checks {
             let json = json!({ "name": name, "result": "valid" });
-            return self.format.print(&format!("Connector {name} is valid.\n"), &json).map(|()| true);
+            return self
+                .format
+                .print(&format!("Connector {name} is valid.\n"), &json)
+                .map(|()| true);
         }
         let existing: Vec<String> = parse(&self.get(&["connectors"], "")?).unwrap_or_default();
         let outcome = match existing.iter().any(|it| it == name) {
@@ -231,12 +262,15 @@ impl Worker {
         let deadline = Instant::now() + START_TIMEOUT;
         let mut previous = Vec::new();
         while Instant::now() < deadline {
-            // Ignore errors of the status request, because a Java Connect worker initially has no status for a new connector.
+            // Ignore errors of the status request, because a Java Connect worker initially has no
+            // status for a new connector.
             let status = self.get(&["connectors", name, "status"], "").unwrap_or_default();
             let status: ConnectorStatus = parse(&status).unwrap_or_default();
             let states: Vec<_> = status.runs().map(|run| run.state).collect();
             let is_starting = states == [RunState::Running]
-                || states.iter().any(|state| matches!(state, RunState::Unassigned | RunState::Restarting));
+                || states
+                    .iter()
+                    .any(|state| matches!(state, RunState::Unassigned | RunState::Restarting));
             if std::mem::replace(&mut previous, states.clone()) == states && !is_starting {
                 return;
             }

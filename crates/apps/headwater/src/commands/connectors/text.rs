@@ -43,8 +43,11 @@ pub(super) fn status(status: &ConnectorStatus, lag: Option<i64>) -> String {
             (Some(id), "") => format!("  task {id}: {state}\n"),
             (Some(id), worker) => format!("  task {id}: {state} on {worker}\n"),
         };
-        let gauges =
-            run.details.gauges.iter().map(|(name, value)| format!("{}: {value}", name.replace('_', " ")));
+        let gauges = run
+            .details
+            .gauges
+            .iter()
+            .map(|(name, value)| format!("{}: {value}", name.replace('_', " ")));
         lines.extend(notes(run).into_iter().chain(gauges).map(|note| format!("    {note}\n")));
     }
     lines.extend(java_note(status).map(|note| format!("  {note}\n")));
@@ -53,7 +56,8 @@ pub(super) fn status(status: &ConnectorStatus, lag: Option<i64>) -> String {
 
 fn java_note(status: &ConnectorStatus) -> Option<String> {
     let connector = &status.connector.details;
-    let reason = connector.worker_reason.as_ref().map(|reason| format!(" because of {}", printable(reason)));
+    let reason =
+        connector.worker_reason.as_ref().map(|reason| format!(" because of {}", printable(reason)));
     (connector.worker.as_deref() == Some("java"))
         .then(|| format!("runs on the Java worker{}", reason.unwrap_or_default()))
 }
@@ -79,18 +83,20 @@ pub(super) fn problems(file: &Path, validation: &ValidationResult) -> String {
     lines.concat()
 }
 
-/// The status lines to print for a connector or task: its failure causes, then the errors being retried, its progress and its warnings.
+/// The status lines to print for a connector or task: its failure causes, then the errors being
+/// retried, its progress and its warnings.
 fn notes(run: &RunStatus) -> Vec<String> {
     let retrying = run.details.retrying.iter().map(|cause| format!("retrying: {cause}"));
-    let progress = run.details.progress.clone().map(|RunProgress { description, done, total }| match total {
-        Some(total) if total >= done.max(1) => {
-            format!(
-                "{description}: {done} of about {total} ({}%)",
-                u128::from(done) * 100 / u128::from(total)
-            )
-        }
-        _ => format!("{description}: {done}"),
-    });
+    let progress =
+        run.details.progress.clone().map(|RunProgress { description, done, total }| match total {
+            Some(total) if total >= done.max(1) => {
+                format!(
+                    "{description}: {done} of about {total} ({}%)",
+                    u128::from(done) * 100 / u128::from(total)
+                )
+            }
+            _ => format!("{description}: {done}"),
+        });
     let warnings = run.details.warnings.iter().map(|warning| format!("warning: {warning}"));
     run.causes()
         .map(str::to_owned)
@@ -109,7 +115,8 @@ fn state_cell(state: RunState) -> Cell {
     }
 }
 
-/// Replaces control characters with spaces. Connect messages can quote records, whose control characters must not reach the terminal.
+/// Replaces control characters with spaces. Connect messages can quote records, whose control
+/// characters must not reach the terminal.
 pub(super) fn printable(text: &str) -> String {
     text.replace(char::is_control, " ")
 }
@@ -123,10 +130,21 @@ mod tests {
     #[test]
     fn a_status_shows_lag_causes_and_progress() {
         let tasks = json!([
-            {"id": 0, "state": "FAILED", "worker_id": "a:1", "trace": "Outer\n\tat Frame\nCaused by: Inner\u{1b}"},
-            {"id": 1, "state": "RUNNING", "worker_id": "a:1", "progress": {"description": "snapshot", "done": 25, "total": 100}},
+            {
+                "id": 0,
+                "state": "FAILED",
+                "worker_id": "a:1",
+                "trace": "Outer\n\tat Frame\nCaused by: Inner\u{1b}"
+            },
+            {
+                "id": 1,
+                "state": "RUNNING",
+                "worker_id": "a:1",
+                "progress": {"description": "snapshot", "done": 25, "total": 100}
+            },
         ]);
-        let body = json!({"name": "c", "type": "sink", "connector": {"state": "RUNNING"}, "tasks": tasks});
+        let body =
+            json!({"name": "c", "type": "sink", "connector": {"state": "RUNNING"}, "tasks": tasks});
         let shown = status(&serde_json::from_value(body).expect("a status"), Some(7));
         let expected = [
             "c (sink): RUNNING, lag 7",

@@ -1,4 +1,5 @@
-//! `headwater connectors verify`: starts a verification on the worker, or joins the running one, and shows its progress and result.
+//! `headwater connectors verify`: starts a verification on the worker, or joins the running one,
+//! and shows its progress and result.
 
 use std::time::{Duration, Instant};
 
@@ -13,7 +14,8 @@ use crate::failure::Failure;
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Runs a connector's verification and waits for it. Returns true if data was compared and no difference remains.
+/// Runs a connector's verification and waits for it. Returns true if data was compared and no
+/// difference remains.
 pub(super) fn run(worker: &Worker, name: &str, repair: bool, force: bool) -> Result<bool, Failure> {
     let path = ["connectors", name, "verification"];
     let mut body = worker.call("POST", &path, &format!("?repair={repair}&force={force}"), None)?;
@@ -51,7 +53,8 @@ pub(super) fn cancel(worker: &Worker, name: &str) -> Result<(), Failure> {
 }
 
 fn details(report: &Report) -> String {
-    let mut counts = Table::new(&["DESTINATION", "EQUAL", "MISSING", "EXTRA", "DIFFERENT", "NOT-COMPARED"]);
+    let mut counts =
+        Table::new(&["DESTINATION", "EQUAL", "MISSING", "EXTRA", "DIFFERENT", "NOT-COMPARED"]);
     for (name, keys) in &report.destinations {
         let numbers = [keys.equal, keys.missing, keys.extra, keys.different, keys.not_compared]
             .map(|it| it.to_string());
@@ -86,7 +89,9 @@ fn verdict(report: &Report) -> (bool, String) {
         _ if report.repair => {
             (repaired == differences, format!("Differences: {differences}, repaired: {repaired}."))
         }
-        _ if listed < differences => (false, format!("Differences: {differences}, listed: {listed}.")),
+        _ if listed < differences => {
+            (false, format!("Differences: {differences}, listed: {listed}."))
+        }
         _ => (false, format!("Differences: {differences}.")),
     }
 }

@@ -8,8 +8,8 @@ use crate::failure::Failure;
 pub struct Decoder {
     /// The schema registry client; `None` after a registry failure.
     registry: Option<RegistryClient>,
-    /// Whether a schema registry error fails the command instead of causing a warning. True with `--decode`, and always for the filter's
-    /// decoder.
+    /// Whether a schema registry error fails the command instead of causing a warning. True with
+    /// `--decode`, and always for the filter's decoder.
     is_required: bool,
     has_warned: bool,
     options: JsonOptions,
@@ -20,8 +20,8 @@ impl Decoder {
         Self { registry, is_required, has_warned: false, options: JsonOptions::default() }
     }
 
-    /// A decoder for evaluating record filters. It uses the declared Protobuf field names, as the filters of the console and `redrive`
-    /// do.
+    /// A decoder for evaluating record filters. It uses the declared Protobuf field names, as the
+    /// filters of the console and `redrive` do.
     pub fn for_filter(registry: Option<RegistryClient>) -> Self {
         Self {
             options: JsonOptions { protobuf_declared_names: true, ..JsonOptions::default() },
@@ -29,8 +29,8 @@ impl Decoder {
         }
     }
 
-    /// Appends a record's key or value to `out`, decoded to JSON. Appends the raw bytes instead if they have no schema or do not match
-    /// it.
+    /// Appends a record's key or value to `out`, decoded to JSON. Appends the raw bytes instead if
+    /// they have no schema or do not match it.
     pub async fn write(
         &mut self,
         record: &ConsumedRecord<'_>,
@@ -45,7 +45,8 @@ impl Decoder {
         Ok(())
     }
 
-    /// Decodes a key or value to JSON with its registered schema; `None` if it has no schema id or does not match the schema.
+    /// Decodes a key or value to JSON with its registered schema; `None` if it has no schema id or
+    /// does not match the schema.
     pub async fn json(
         &mut self,
         record: &ConsumedRecord<'_>,
@@ -58,14 +59,15 @@ impl Decoder {
         let topic = headwater_redrive::source_topic(record.headers()).unwrap_or(record.topic);
         match registry.decode_from(topic, part, frame, self.options).await {
             Ok(decoded) => return Ok(Some(decoded.json)),
-            // Warn only once about undecodable values, and never about keys: a small integer key starts with a zero byte, and so looks
-            // like the schema registry's wire format.
+            // Warn only once about undecodable values, and never about keys: a small integer key
+            // starts with a zero byte, and so looks like the schema registry's wire format.
             Err(error) if error.is_bad_data() && (part == Part::Key || self.has_warned) => {}
             Err(error) if error.is_bad_data() => {
                 self.has_warned = true;
                 let (partition, offset) = (record.partition, record.offset());
                 eprintln!(
-                    "Warning: offset {offset} of partition {partition} cannot be decoded: {error}. Such values are shown as they are."
+                    "Warning: offset {offset} of partition {partition} cannot be decoded: {error}. \
+                     Such values are shown as they are."
                 );
             }
             Err(error) if self.is_required => return Err(error.into()),

@@ -9,7 +9,8 @@ use serde_json::Value;
 use super::decoder::Decoder;
 use crate::failure::Failure;
 
-/// Formats a record as one JSON line. It concatenates strings, so that decoded values keep their field order and numeric precision.
+/// Formats a record as one JSON line. It concatenates strings, so that decoded values keep their
+/// field order and numeric precision.
 pub async fn line(record: &ConsumedRecord<'_>, decoder: &mut Decoder) -> Result<String, Failure> {
     let place = record.place();
     let mut members = vec![format!(
@@ -19,9 +20,12 @@ pub async fn line(record: &ConsumedRecord<'_>, decoder: &mut Decoder) -> Result<
         record.offset(),
         record.timestamp()
     )];
-    for (name, part, bytes) in [("key", Part::Key, record.key()), ("value", Part::Value, record.value())] {
+    for (name, part, bytes) in
+        [("key", Part::Key, record.key()), ("value", Part::Value, record.value())]
+    {
         members.push(match decoder.json(record, part, bytes).await?.zip(bytes) {
-            // Include the raw bytes too, because the decoded JSON lacks the schema id, the Protobuf message type and unknown fields.
+            // Include the raw bytes too, because the decoded JSON lacks the schema id, the Protobuf
+            // message type and unknown fields.
             Some((json, bytes)) => format!(
                 r#""{name}":{json},"{name}Base64":"{}","{name}Checksum":"{}""#,
                 STANDARD.encode(bytes),
@@ -30,13 +34,17 @@ pub async fn line(record: &ConsumedRecord<'_>, decoder: &mut Decoder) -> Result<
             None => member(name, bytes),
         });
     }
-    let header = |(key, value)| format!("{{{},{}}}", member("key", Some(key)), member("value", value));
-    members.push(format!(r#""headers":[{}]"#, record.headers().map(header).collect::<Vec<_>>().join(",")));
+    let header =
+        |(key, value)| format!("{{{},{}}}", member("key", Some(key)), member("value", value));
+    members.push(format!(
+        r#""headers":[{}]"#,
+        record.headers().map(header).collect::<Vec<_>>().join(",")
+    ));
     Ok(format!("{{{}}}", members.join(",")))
 }
 
-/// Formats `bytes` as the JSON object member `name`. Bytes that are not UTF-8 are encoded in Base64, and the name gets the suffix
-/// `Base64`.
+/// Formats `bytes` as the JSON object member `name`. Bytes that are not UTF-8 are encoded in
+/// Base64, and the name gets the suffix `Base64`.
 fn member(name: &str, bytes: Option<&[u8]>) -> String {
     match bytes.map(|bytes| str::from_utf8(bytes).map_err(|_| bytes)).transpose() {
         Ok(text) => format!(r#""{name}":{}"#, Value::from(text)),

@@ -1,4 +1,5 @@
-//! `headwater consume TOPIC`: prints the existing committed records, and with `--follow` new ones too.
+//! `headwater consume TOPIC`: prints the existing committed records, and with `--follow` new ones
+//! too.
 
 mod decoder;
 mod json;
@@ -44,13 +45,15 @@ pub struct ConsumeArguments {
     /// End after this many records.
     #[arg(long, short = 'n', value_name = "COUNT")]
     pub max_messages: Option<u64>,
-    /// Begin at this group's committed offsets, and commit what was shown. The group must have no active members.
+    /// Begin at this group's committed offsets, and commit what was shown. The group must have no
+    /// active members.
     #[arg(long, short, value_name = "GROUP")]
     pub group: Option<String>,
     /// Begin at the first record where there is no committed offset. This is the default.
     #[arg(long)]
     pub from_beginning: bool,
-    /// Show keys and values that name a registered schema as JSON. This is the default on a terminal and with --format json.
+    /// Show keys and values that name a registered schema as JSON. This is the default on a
+    /// terminal and with --format json.
     #[arg(long)]
     pub decode: bool,
     /// Show the bytes as they are, also on a terminal.
@@ -58,21 +61,24 @@ pub struct ConsumeArguments {
     pub raw: bool,
     #[command(flatten)]
     pub registry: RegistryOption,
-    /// The output format. JSON has the partition, offset, timestamp, key, value and headers of each record.
+    /// The output format. JSON has the partition, offset, timestamp, key, value and headers of each
+    /// record.
     #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
     pub format: OutputFormat,
     #[command(flatten)]
     pub selection: SelectionArguments,
 }
 
-/// The poll timeout. An empty poll does not mean the end of the topic: the broker may be throttling the client, or downloading the
-/// records from tiered storage.
+/// The poll timeout. An empty poll does not mean the end of the topic: the broker may be throttling
+/// the client, or downloading the records from tiered storage.
 const SILENCE: Duration = Duration::from_secs(1);
 /// The command fails after this many polls without progress.
 const MAX_SILENCES: u32 = 60;
-/// After this many polls without progress, `headwater consume` checks the cluster again for the cause.
+/// After this many polls without progress, `headwater consume` checks the cluster again for the
+/// cause.
 const SILENCES_PER_DIAGNOSIS: u32 = 5;
-/// The factor by which `--tail` widens the offset range that it reads when it has found too few records.
+/// The factor by which `--tail` widens the offset range that it reads when it has found too few
+/// records.
 const TAIL_GROWTH: i64 = 16;
 const ISOLATION_KEY: &str = "isolation.level";
 
@@ -89,17 +95,23 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
     let decoder = Decoder::new(registry, arguments.decode);
     // The filter always evaluates decoded records, even if the output shows their raw bytes.
     let has_filter = arguments.selection.filter.is_some();
-    let filter_decoder =
-        Decoder::for_filter(if has_filter { arguments.registry.find(&arguments.server)? } else { None });
+    let filter_decoder = Decoder::for_filter(if has_filter {
+        arguments.registry.find(&arguments.server)?
+    } else {
+        None
+    });
     ask(&arguments.server, async |runtime, mut given| {
         registry::remove_settings(&mut given);
         let admin = Admin::from_properties(&runtime, &given)?;
-        let watch = Watch::new(&runtime, &given, Topics::Named(vec![arguments.topic.name().to_owned()]))?;
-        let selection = Selection::new(&arguments.selection, filter_decoder, runtime.wall_clock_ms())?;
+        let watch =
+            Watch::new(&runtime, &given, Topics::Named(vec![arguments.topic.name().to_owned()]))?;
+        let selection =
+            Selection::new(&arguments.selection, filter_decoder, runtime.wall_clock_ms())?;
         let ends = watch.run(ends(&admin, arguments, isolation(arguments, &mut given))).await?;
         let mut starts = watch.run(starts(&admin, arguments, selection.since_ms, &ends)).await?;
         if !starts.is_empty() {
-            // Default to `auto.offset.reset=earliest`, because the record at a requested start offset may have been deleted.
+            // Default to `auto.offset.reset=earliest`, because the record at a requested start
+            // offset may have been deleted.
             given.entry("auto.offset.reset".to_owned()).or_insert_with(|| "earliest".to_owned());
         }
         let consumer = Consumer::from_properties(&runtime, &given)?;
@@ -138,7 +150,8 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// Assigns the partitions of `ends`, and seeks each to its offset in `starts`, or else to its beginning.
+    /// Assigns the partitions of `ends`, and seeks each to its offset in `starts`, or else to its
+    /// beginning.
     fn start(&mut self, starts: &Offsets, ends: Offsets) -> Result<(), Failure> {
         let partitions: Vec<TopicPartition> = ends.keys().cloned().collect();
         self.consumer.assign(partitions.clone());
@@ -149,8 +162,9 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// The offset at which the last `count` selected records of each partition begin, not below its entry in `floors`. Subtracting from
-    /// the end offset would count transaction markers and compacted records, so a growing range is read until it has enough records.
+    /// The offset at which the last `count` selected records of each partition begin, not below its
+    /// entry in `floors`. Subtracting from the end offset would count transaction markers and
+    /// compacted records, so a growing range is read until it has enough records.
     async fn find_tails(
         &mut self,
         count: u32,
@@ -161,19 +175,23 @@ impl Reader<'_> {
         let mut window = i64::from(count);
         while count > 0 && !floors.is_empty() {
             window = window.saturating_mul(TAIL_GROWTH);
-            let starts: Offsets =
-                floors.iter().map(|(it, floor)| (it.clone(), (ends[it] - window).max(*floor))).collect();
+            let starts: Offsets = floors
+                .iter()
+                .map(|(it, floor)| (it.clone(), (ends[it] - window).max(*floor)))
+                .collect();
             self.start(&starts, floors.keys().map(|it| (it.clone(), ends[it])).collect())?;
             let last = self.last_offsets(count as usize).await?;
             floors.retain(|it, floor| {
-                starts[it] > *floor && last.get(it).is_none_or(|offsets| offsets.len() < count as usize)
+                starts[it] > *floor
+                    && last.get(it).is_none_or(|offsets| offsets.len() < count as usize)
             });
             tails.extend(last.into_iter().map(|(partition, offsets)| (partition, offsets[0])));
         }
         Ok(tails)
     }
 
-    /// Reads to the end, and returns the offsets of the last `count` selected records of each partition that has any.
+    /// Reads to the end, and returns the offsets of the last `count` selected records of each
+    /// partition that has any.
     async fn last_offsets(
         &mut self,
         count: usize,
@@ -226,18 +244,21 @@ impl Reader<'_> {
             if follows {
                 continue;
             }
-            // Compare the positions with the end offsets, because markers and aborted records may follow the last visible record.
+            // Compare the positions with the end offsets, because markers and aborted records may
+            // follow the last visible record.
             let positions = self.consumer.positions();
             let unfinished = self.open.iter().find(|(partition, end)| {
                 self.consumer.lag(partition) != Some(0)
                     && positions.get(*partition).is_none_or(|it| it.offset < **end)
             });
             let Some((partition, end)) = unfinished else { return Ok(None) };
-            silences = if earlier_positions.as_ref() == Some(&positions) { silences + 1 } else { 1 };
+            silences =
+                if earlier_positions.as_ref() == Some(&positions) { silences + 1 } else { 1 };
             earlier_positions = Some(positions);
             if silences == MAX_SILENCES {
                 return Err(Failure(format!(
-                    "{partition}: the broker does not respond with the records before offset {end}. `headwater status` may show why."
+                    "{partition}: the broker does not respond with the records before offset \
+                     {end}. `headwater status` may show why."
                 )));
             }
             if silences % SILENCES_PER_DIAGNOSIS == 0 {
@@ -249,7 +270,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Formats a batch of consumed records as output lines. Also returns the next offset to read in each partition.
+    /// Formats a batch of consumed records as output lines. Also returns the next offset to read in
+    /// each partition.
     async fn format(&mut self, batch: &Batch) -> Result<(Vec<u8>, Offsets), Failure> {
         let (mut text, mut next_offsets) = (Vec::new(), Offsets::new());
         for record in batch.records() {
@@ -272,35 +294,44 @@ impl Reader<'_> {
             text.push(b'\n');
             self.left -= 1;
         }
-        self.open.retain(|partition, end| next_offsets.get(partition).is_none_or(|next| next < end));
+        self.open
+            .retain(|partition, end| next_offsets.get(partition).is_none_or(|next| next < end));
         Ok((text, next_offsets))
     }
 }
 
 async fn committed_offsets(admin: &Admin, group: &str) -> Result<Offsets, Failure> {
     let found = admin.list_group_offsets(group, None, false).await?.into_iter();
-    found.filter_map(|(partition, it)| it.transpose().map(|it| Ok((partition, it?.offset)))).collect()
+    found
+        .filter_map(|(partition, it)| it.transpose().map(|it| Ok((partition, it?.offset))))
+        .collect()
 }
 
 async fn commit(admin: &Admin, group: &str, offsets: Offsets) -> Result<(), Failure> {
     let committed = |offset| CommittedOffset { offset, leader_epoch: -1, metadata: String::new() };
-    let offsets = offsets.into_iter().map(|(partition, offset)| (partition, committed(offset))).collect();
+    let offsets =
+        offsets.into_iter().map(|(partition, offset)| (partition, committed(offset))).collect();
     let outcome = admin.alter_group_offsets(group, offsets).await;
     match outcome.and_then(|each| each.into_iter().try_for_each(|(_, result)| result)) {
         Err(error) if error.is(ErrorCode::UnknownMemberId) => Err(Failure(format!(
-            "Group {group} has active members, so nothing was committed. `kafka-console-consumer --group` joins a group."
+            "Group {group} has active members, so nothing was committed. `kafka-console-consumer \
+             --group` joins a group."
         ))),
         outcome => outcome.map_err(|error| Failure::about(format!("group {group}"), error)),
     }
 }
 
-/// Chooses the isolation level and stores it in the consumer properties `given`. `--uncommitted` overrides the user's properties file,
-/// which overrides the default, `read_committed`.
+/// Chooses the isolation level and stores it in the consumer properties `given`. `--uncommitted`
+/// overrides the user's properties file, which overrides the default, `read_committed`.
 fn isolation(arguments: &ConsumeArguments, given: &mut Properties) -> IsolationLevel {
     if arguments.uncommitted {
         given.insert(ISOLATION_KEY.to_owned(), "read_uncommitted".to_owned());
     }
-    match given.entry(ISOLATION_KEY.to_owned()).or_insert_with(|| "read_committed".to_owned()).trim() {
+    match given
+        .entry(ISOLATION_KEY.to_owned())
+        .or_insert_with(|| "read_committed".to_owned())
+        .trim()
+    {
         "read_committed" => IsolationLevel::ReadCommitted,
         _ => IsolationLevel::ReadUncommitted,
     }
@@ -331,7 +362,8 @@ async fn starts(
         let start = offset.unwrap_or(first).clamp(first, end);
         if let Some(offset) = offset.filter(|offset| *offset != start) {
             eprintln!(
-                "Warning: partition {} is read from offset {start}, the nearest to {offset} in its range.",
+                "Warning: partition {} is read from offset {start}, the nearest to {offset} in its \
+                 range.",
                 partition.partition.0
             );
         }
@@ -350,9 +382,11 @@ async fn ends(
     let described = admin.describe_topics(&[topic.to_owned()]).await?.into_iter().next();
     let (_, described) = described.ok_or_else(|| Failure(format!("There is no topic {topic}.")))?;
     let described = described.map_err(|error| about_topic(topic, &error))?;
-    let partition = |index| TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) };
+    let partition =
+        |index| TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) };
     let selected = &arguments.selection.partitions;
-    if let Some(index) = selected.iter().find(|index| !(0..described.partitions.len() as i32).contains(index))
+    if let Some(index) =
+        selected.iter().find(|index| !(0..described.partitions.len() as i32).contains(index))
     {
         return Err(Failure(format!("The topic {topic} has no partition {index}.")));
     }

@@ -8,7 +8,8 @@ use super::decoder::Decoder;
 use crate::commands::time;
 use crate::failure::Failure;
 
-/// Arguments of `consume` that select records. A group's offsets could not say which records these have left out.
+/// Arguments of `consume` that select records. A group's offsets could not say which records these
+/// have left out.
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Selection")]
 pub struct SelectionArguments {
@@ -16,12 +17,19 @@ pub struct SelectionArguments {
     #[arg(long = "partition", short, value_delimiter = ',', value_name = "PARTITION")]
     pub partitions: Vec<i32>,
     /// Begin at this offset in each partition.
-    #[arg(long, short, conflicts_with_all = ["group", "from_beginning"], value_parser = clap::value_parser!(i64).range(0..))]
+    #[arg(
+        long,
+        short,
+        conflicts_with_all = ["group", "from_beginning"],
+        value_parser = clap::value_parser!(i64).range(0..)
+    )]
     pub offset: Option<i64>,
-    /// Begin with the last COUNT selected records of each partition. With --follow, 0 shows only new records.
+    /// Begin with the last COUNT selected records of each partition. With --follow, 0 shows only
+    /// new records.
     #[arg(long, conflicts_with_all = ["group", "from_beginning"], value_name = "COUNT")]
     pub tail: Option<u32>,
-    /// Only records from this time on: an age such as 30m, 2h or 7d, or a time such as 2030-01-31T08:00, in UTC unless it has an offset.
+    /// Only records from this time on: an age such as 30m, 2h or 7d, or a time such as
+    /// 2030-01-31T08:00, in UTC unless it has an offset.
     #[arg(long, conflicts_with = "group", value_name = "TIME")]
     pub since: Option<String>,
     /// Only records before this time.
@@ -40,7 +48,11 @@ pub struct Selection {
 }
 
 impl Selection {
-    pub fn new(arguments: &SelectionArguments, decoder: Decoder, now_ms: i64) -> Result<Self, Failure> {
+    pub fn new(
+        arguments: &SelectionArguments,
+        decoder: Decoder,
+        now_ms: i64,
+    ) -> Result<Self, Failure> {
         Ok(Self {
             since_ms: time::of_flag("--since", arguments.since.as_deref(), now_ms)?,
             until_ms: time::of_flag("--until", arguments.until.as_deref(), now_ms)?,
@@ -50,8 +62,8 @@ impl Selection {
         })
     }
 
-    /// Whether the record is in the selected time range and matches the filter. Every record's timestamp is checked, because timestamps
-    /// need not increase with offsets.
+    /// Whether the record is in the selected time range and matches the filter. Every record's
+    /// timestamp is checked, because timestamps need not increase with offsets.
     pub async fn contains(&mut self, record: &ConsumedRecord<'_>) -> Result<bool, Failure> {
         let timestamp = record.timestamp();
         let is_in_range = self.since_ms.is_none_or(|since| timestamp >= since)
@@ -59,15 +71,21 @@ impl Selection {
         if !is_in_range || matches!(self.filter, Filter::All) {
             return Ok(is_in_range);
         }
-        let key =
-            self.decoder.json(record, Part::Key, record.key().filter(|_| self.filter.reads_key())).await?;
+        let key = self
+            .decoder
+            .json(record, Part::Key, record.key().filter(|_| self.filter.reads_key()))
+            .await?;
         let value = self
             .decoder
             .json(record, Part::Value, record.value().filter(|_| self.filter.reads_value()))
             .await?;
         let seen = Record {
             key: key.as_deref().map(Data::Json).or(record.key().map(Data::Raw)).unwrap_or_default(),
-            value: value.as_deref().map(Data::Json).or(record.value().map(Data::Raw)).unwrap_or_default(),
+            value: value
+                .as_deref()
+                .map(Data::Json)
+                .or(record.value().map(Data::Raw))
+                .unwrap_or_default(),
             headers: &record.headers().collect::<Vec<_>>(),
             partition: record.partition,
             offset: record.offset(),

@@ -26,9 +26,11 @@ use crate::remote::watch::Watch;
 use crate::terminal::{self, OutputFormat};
 use uncommitted::UncommittedPartition;
 
-/// The largest consumer lag for which the command checks whether the unread offsets are all transaction markers.
+/// The largest consumer lag for which the command checks whether the unread offsets are all
+/// transaction markers.
 const MAX_MARKERS: i64 = 8;
-/// The total time limit, across all groups, for finding the transaction markers that are subtracted from consumer lag.
+/// The total time limit, across all groups, for finding the transaction markers that are subtracted
+/// from consumer lag.
 const MARKER_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
@@ -63,7 +65,8 @@ pub enum GroupsCommand {
     /// Show a group's offset and lag in each partition.
     #[command(visible_alias = "show")]
     Describe { name: String },
-    /// Show or change the settings of a group, such as those of a queue. The group need not exist yet.
+    /// Show or change the settings of a group, such as those of a queue. The group need not exist
+    /// yet.
     Config(ConfigArguments),
     /// Delete groups that have no members, with their offsets.
     Delete {
@@ -101,14 +104,15 @@ fn max_lag(uncommitted: &[UncommittedPartition]) -> i64 {
     uncommitted.iter().map(|it| it.max_lag).sum()
 }
 
-/// Removes the partitions without a committed offset from piped output, because scripts expect a number in each cell. Warns if they may
-/// have lag.
+/// Removes the partitions without a committed offset from piped output, because scripts expect a
+/// number in each cell. Warns if they may have lag.
 fn omit_uncommitted(lag: &mut GroupLag) {
     let omitted = max_lag(&std::mem::take(&mut lag.uncommitted));
     if omitted > 0 {
         let id = lag.group.group_id.escape_debug();
         eprintln!(
-            "Warning: group {id} has assigned partitions without a committed offset, so its lag may be higher by up to {omitted}."
+            "Warning: group {id} has assigned partitions without a committed offset, so its lag \
+             may be higher by up to {omitted}."
         );
     }
 }
@@ -117,7 +121,8 @@ fn total_lag(positions: &[Position]) -> i64 {
     positions.iter().map(|position| position.lag).sum()
 }
 
-/// `classic`, `consumer`, `share` or `streams`. Brokers before Kafka 3.8 report no type and have only classic groups.
+/// `classic`, `consumer`, `share` or `streams`. Brokers before Kafka 3.8 report no type and have
+/// only classic groups.
 fn group_type(group: &ListedGroup) -> String {
     if group.group_type.is_empty() { "classic".to_owned() } else { group.group_type.to_lowercase() }
 }
@@ -142,7 +147,9 @@ pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
                 Some(GroupsCommand::Config(config)) => {
                     return config.run(&admin, ResourceType::Group, format).await;
                 }
-                Some(GroupsCommand::Delete { names }) => return delete(&admin, names, format).await,
+                Some(GroupsCommand::Delete { names }) => {
+                    return delete(&admin, names, format).await;
+                }
                 Some(GroupsCommand::Describe { name }) => (Some(name), true),
                 Some(GroupsCommand::List { all }) => (None, *all || arguments.all),
                 None => (named, arguments.all),
@@ -157,7 +164,9 @@ pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
                     let groups = groups.iter().map(json);
                     format!("{}\n", Json::Array(groups.collect()))
                 }
-                (_, Some(name), [lag, ..]) if lag.positions.is_empty() && lag.uncommitted.is_empty() => {
+                (_, Some(name), [lag, ..])
+                    if lag.positions.is_empty() && lag.uncommitted.is_empty() =>
+                {
                     format!("Group {name} has committed no offset.\n")
                 }
                 (_, Some(_), [lag, ..]) => partition_table(lag).render(Screen::of_process()),
@@ -173,11 +182,17 @@ fn no_group(name: &str) -> Failure {
     Failure(format!("There is no group {name}. `headwater groups` lists them."))
 }
 
-async fn delete(admin: &Admin, names: &[String], format: OutputFormat) -> Result<ExitCode, Failure> {
+async fn delete(
+    admin: &Admin,
+    names: &[String],
+    format: OutputFormat,
+) -> Result<ExitCode, Failure> {
     let deleted = admin.delete_groups(names).await.into_iter().map(|(name, outcome)| {
         let outcome = outcome.map_err(|error| match error.code() {
             Some(ErrorCode::GroupIdNotFound) => no_group(&name),
-            Some(ErrorCode::NonEmptyGroup) => Failure(format!("Group {name} has members. Stop them first.")),
+            Some(ErrorCode::NonEmptyGroup) => {
+                Failure(format!("Group {name} has members. Stop them first."))
+            }
             _ => Failure::about(format!("group {name}"), error),
         });
         (name, outcome)
@@ -195,11 +210,14 @@ async fn read(
     for group in admin.list_groups(&[], &[]).await? {
         if named.is_none_or(|name| *name == group.group_id) {
             match positions(admin, &group).await {
-                // Skip unauthorized groups with a warning: with DESCRIBE on the cluster, ListGroups also returns groups that the user may
-                // not describe, such as those of the services.
+                // Skip unauthorized groups with a warning: with DESCRIBE on the cluster, ListGroups
+                // also returns groups that the user may not describe, such as those of the
+                // services.
                 Err(error) if named.is_none() && error.is(ErrorCode::GroupAuthorizationFailed) => {
                     let id = group.group_id.escape_debug();
-                    eprintln!("Warning: group {id} is omitted, because the user lacks DESCRIBE on it.");
+                    eprintln!(
+                        "Warning: group {id} is omitted, because the user lacks DESCRIBE on it."
+                    );
                 }
                 outcome => {
                     let positions = outcome?;
@@ -211,7 +229,8 @@ async fn read(
     }
     let deadline = Instant::now() + MARKER_TIMEOUT;
     for GroupLag { positions, .. } in &mut groups {
-        // Subtract transaction markers from the lag. Without READ on the topic this fails, and the lag includes them.
+        // Subtract transaction markers from the lag. Without READ on the topic this fails, and the
+        // lag includes them.
         if let Err(error) = discount_markers(&new_consumer, positions, deadline).await {
             tracing::debug!(%error, "cannot check a lag for transaction markers");
         }
@@ -219,13 +238,15 @@ async fn read(
     Ok(groups)
 }
 
-/// Sets the lag to 0 where only transaction markers follow the committed offset. No consumer receives those.
+/// Sets the lag to 0 where only transaction markers follow the committed offset. No consumer
+/// receives those.
 async fn discount_markers(
     new_consumer: impl Fn() -> headwater_client::Result<Consumer>,
     positions: &mut [Position],
     deadline: Instant,
 ) -> headwater_client::Result<()> {
-    let mut open: Vec<_> = positions.iter_mut().filter(|it| (1..=MAX_MARKERS).contains(&it.lag)).collect();
+    let mut open: Vec<_> =
+        positions.iter_mut().filter(|it| (1..=MAX_MARKERS).contains(&it.lag)).collect();
     if open.is_empty() {
         return Ok(());
     }
@@ -238,7 +259,8 @@ async fn discount_markers(
             open.retain(|it| it.partition != record.place());
         }
         let reached = consumer.positions();
-        let is_at_end = |it: &Position| reached.get(&it.partition).is_some_and(|to| to.offset >= it.end);
+        let is_at_end =
+            |it: &Position| reached.get(&it.partition).is_some_and(|to| to.offset >= it.end);
         open.extract_if(.., |it| is_at_end(it)).for_each(|it| it.lag = 0);
     }
     consumer.close().await
@@ -258,7 +280,10 @@ fn list(groups: &[GroupLag], shows_all: bool, server: &ServerOption) -> String {
         let state = Cell::group_state(&group.group_state);
         let partitions = positions.len() + uncommitted.len();
         let lag = lag_cell(positions, uncommitted);
-        listing.row(&group.group_id, [group_type(group).into(), state, partitions.to_string().into(), lag]);
+        listing.row(
+            &group.group_id,
+            [group_type(group).into(), state, partitions.to_string().into(), lag],
+        );
     }
     if groups.iter().all(|it| matches!(&*group_type(&it.group), "classic" | "consumer")) {
         listing.table.leave_out("TYPE");
@@ -292,7 +317,8 @@ fn json(GroupLag { group, positions, uncommitted }: &GroupLag) -> Json {
         ("partitions", Json::Array(positions.iter().map(partition).collect())),
     ];
     if !uncommitted.is_empty() {
-        members.push(("uncommitted", Json::Array(uncommitted.iter().map(without_commit).collect())));
+        members
+            .push(("uncommitted", Json::Array(uncommitted.iter().map(without_commit).collect())));
     }
     Json::Object(members.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
 }
@@ -302,17 +328,33 @@ fn partition_table(GroupLag { group, positions, uncommitted }: &GroupLag) -> Tab
     let mut table = Table::new(&["TOPIC", "PARTITION", committed, "END", "LAG"]);
     let mut rows = BTreeMap::new();
     for it in positions {
-        rows.insert(&it.partition, (it.committed.to_string(), it.end, Cell::lag(it.lag.to_string())));
+        rows.insert(
+            &it.partition,
+            (it.committed.to_string(), it.end, Cell::lag(it.lag.to_string())),
+        );
     }
     for it in uncommitted {
-        rows.insert(&it.partition, ("-".to_owned(), it.end, lag_cell(&[], std::slice::from_ref(it))));
+        rows.insert(
+            &it.partition,
+            ("-".to_owned(), it.end, lag_cell(&[], std::slice::from_ref(it))),
+        );
     }
     for (partition, (committed, end, lag)) in rows {
-        let cells = [partition.topic.clone(), partition.partition.0.to_string(), committed, end.to_string()];
+        let cells = [
+            partition.topic.clone(),
+            partition.partition.0.to_string(),
+            committed,
+            end.to_string(),
+        ];
         table.row(cells.into_iter().map(Cell::from).chain([lag]));
     }
     if positions.len() + uncommitted.len() > 1 {
-        table.row(["all", "", "", ""].into_iter().map(Cell::from).chain([lag_cell(positions, uncommitted)]));
+        table.row(
+            ["all", "", "", ""]
+                .into_iter()
+                .map(Cell::from)
+                .chain([lag_cell(positions, uncommitted)]),
+        );
     }
     table
 }
@@ -329,8 +371,9 @@ async fn find_uncommitted(
         _ if group.protocol_type == "consumer" => uncommitted::consumer_assignment(admin, id).await,
         _ => return Vec::new(),
     };
-    let warn =
-        |error: &_| eprintln!("Warning: cannot read the assignment of group {}: {error}", id.escape_debug());
+    let warn = |error: &_| {
+        eprintln!("Warning: cannot read the assignment of group {}: {error}", id.escape_debug())
+    };
     let mut assigned = assigned.inspect_err(warn).unwrap_or_default();
     for position in positions {
         assigned.remove(&position.partition);
@@ -346,11 +389,15 @@ async fn offsets(
     if group_type(group) == "share" {
         let offsets = admin.list_share_group_offsets(&group.group_id, None).await?.into_iter();
         return Ok(offsets
-            .filter_map(|(partition, offset)| offset.ok()?.map(|it| (partition, (it.start_offset, it.lag))))
+            .filter_map(|(partition, offset)| {
+                offset.ok()?.map(|it| (partition, (it.start_offset, it.lag)))
+            })
             .collect());
     }
     let offsets = admin.list_group_offsets(&group.group_id, None, false).await?.into_iter();
-    Ok(offsets.filter_map(|(partition, offset)| Some((partition, (offset.ok()??.offset, None)))).collect())
+    Ok(offsets
+        .filter_map(|(partition, offset)| Some((partition, (offset.ok()??.offset, None))))
+        .collect())
 }
 
 async fn positions(admin: &Admin, group: &ListedGroup) -> headwater_client::Result<Vec<Position>> {

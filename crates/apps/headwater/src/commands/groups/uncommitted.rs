@@ -12,7 +12,8 @@ use crate::remote::admin::READ_ALL;
 pub struct UncommittedPartition {
     pub partition: TopicPartition,
     pub end: i64,
-    /// The lag of a member that reads from the log start offset. The broker does not know the member's position.
+    /// The lag of a member that reads from the log start offset. The broker does not know the
+    /// member's position.
     pub max_lag: i64,
 }
 
@@ -33,26 +34,27 @@ pub async fn streams_assignment(admin: &Admin, group: &str) -> Result<BTreeSet<T
         let described = described?;
         let subtopologies = described.topology.and_then(|it| it.subtopologies).unwrap_or_default();
         for tasks in described.members.iter().flat_map(|member| &member.assignment.active_tasks) {
-            let topics =
-                subtopologies.iter().filter(|it| it.subtopology_id == tasks.subtopology_id).flat_map(|it| {
+            let topics = subtopologies
+                .iter()
+                .filter(|it| it.subtopology_id == tasks.subtopology_id)
+                .flat_map(|it| {
                     it.source_topics
                         .iter()
                         .chain(it.repartition_source_topics.iter().map(|topic| &topic.name))
                 });
             for topic in topics {
-                assigned.extend(
-                    tasks.partitions.iter().map(|index| TopicPartition {
-                        topic: topic.clone(),
-                        partition: PartitionIndex(*index),
-                    }),
-                );
+                assigned.extend(tasks.partitions.iter().map(|index| TopicPartition {
+                    topic: topic.clone(),
+                    partition: PartitionIndex(*index),
+                }));
             }
         }
     }
     Ok(assigned)
 }
 
-/// Returns the partitions that have a leader. The client would retry ListOffsets for a deleted or leaderless partition until its timeout.
+/// Returns the partitions that have a leader. The client would retry ListOffsets for a deleted or
+/// leaderless partition until its timeout.
 async fn with_leader(admin: &Admin, partitions: &BTreeSet<TopicPartition>) -> Vec<TopicPartition> {
     let mut topics: Vec<String> = partitions.iter().map(|it| it.topic.clone()).collect();
     topics.dedup();
@@ -61,29 +63,39 @@ async fn with_leader(admin: &Admin, partitions: &BTreeSet<TopicPartition>) -> Ve
         return online;
     }
     for (topic, described) in admin.describe_topics(&topics).await.unwrap_or_default() {
-        let led = described.into_iter().flat_map(|it| it.partitions).filter(|it| it.leader.is_some());
-        online.extend(
-            led.map(|it| TopicPartition { topic: topic.clone(), partition: PartitionIndex(it.index) }),
-        );
+        let led =
+            described.into_iter().flat_map(|it| it.partitions).filter(|it| it.leader.is_some());
+        online.extend(led.map(|it| TopicPartition {
+            topic: topic.clone(),
+            partition: PartitionIndex(it.index),
+        }));
     }
     online.retain(|it| partitions.contains(it));
     online
 }
 
-/// Looks up the log start and end offsets of partitions that have no committed offset. Omits partitions for which the lookup fails, such
-/// as deleted ones.
-pub async fn measure(admin: &Admin, partitions: &BTreeSet<TopicPartition>) -> Vec<UncommittedPartition> {
+/// Looks up the log start and end offsets of partitions that have no committed offset. Omits
+/// partitions for which the lookup fails, such as deleted ones.
+pub async fn measure(
+    admin: &Admin,
+    partitions: &BTreeSet<TopicPartition>,
+) -> Vec<UncommittedPartition> {
     let partitions = with_leader(admin, partitions).await;
     let offsets = async |spec: OffsetSpec| {
-        let listed =
-            admin.list_offsets(partitions.iter().map(|it| (it.clone(), spec)).collect(), READ_ALL).await;
+        let listed = admin
+            .list_offsets(partitions.iter().map(|it| (it.clone(), spec)).collect(), READ_ALL)
+            .await;
         BTreeMap::from_iter(
             listed.into_iter().filter_map(|(partition, it)| Some((partition, it.ok()?.offset))),
         )
     };
     let starts = offsets(OffsetSpec::Earliest).await;
     let measured = offsets(OffsetSpec::Latest).await.into_iter().filter_map(|(partition, end)| {
-        Some(UncommittedPartition { max_lag: (end - starts.get(&partition)?).max(0), partition, end })
+        Some(UncommittedPartition {
+            max_lag: (end - starts.get(&partition)?).max(0),
+            partition,
+            end,
+        })
     });
     measured.collect()
 }

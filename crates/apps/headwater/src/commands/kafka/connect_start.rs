@@ -1,4 +1,5 @@
-//! Implements Kafka Connect's start scripts: `connect-standalone WORKER CONNECTOR…` and `connect-distributed WORKER`.
+//! Implements Kafka Connect's start scripts: `connect-standalone WORKER CONNECTOR…` and
+//! `connect-distributed WORKER`.
 
 use headwater_client::config::Properties;
 use headwater_tools::console::Console;
@@ -9,8 +10,8 @@ use crate::services;
 use crate::terminal::logging::{self, LogFormat};
 
 pub fn standalone(arguments: &[String], console: &mut Console) -> i32 {
-    let usage =
-        "connect-standalone connect-standalone.properties [connector1.properties connector2.json ...]";
+    let usage = "connect-standalone connect-standalone.properties [connector1.properties \
+                 connector2.json ...]";
     run(arguments.first(), arguments.get(1..), usage, console)
 }
 
@@ -19,12 +20,19 @@ pub fn distributed(arguments: &[String], console: &mut Console) -> i32 {
     run(file, None, "connect-distributed connect-distributed.properties", console)
 }
 
-fn run(worker: Option<&String>, connectors: Option<&[String]>, usage: &str, console: &mut Console) -> i32 {
+fn run(
+    worker: Option<&String>,
+    connectors: Option<&[String]>,
+    usage: &str,
+    console: &mut Console,
+) -> i32 {
     let failure = match worker.map(String::as_str) {
         Some("-daemon") => "-daemon is not supported: use a service manager, or `&`.".to_owned(),
         Some(file) if !file.starts_with('-') => {
             let started = logging::start(None, "info", LogFormat::Text);
-            match started.and_then(|()| services::run_connect_worker(read_worker_file(file)?, connectors)) {
+            match started
+                .and_then(|()| services::run_connect_worker(read_worker_file(file)?, connectors))
+            {
                 Ok(()) => return 0,
                 Err(failure) => failure.0,
             }

@@ -1,5 +1,5 @@
-//! Replacements for the scripts that need the server's code: `kafka-storage`, `kafka-server-start`, `kafka-server-stop`, and the scripts
-//! of Kafka Connect, Confluent Schema Registry and ksqlDB.
+//! Replacements for the scripts that need the server's code: `kafka-storage`, `kafka-server-start`,
+//! `kafka-server-stop`, and the scripts of Kafka Connect, Confluent Schema Registry and ksqlDB.
 
 mod connect_start;
 pub(super) mod ksql_start;
@@ -61,7 +61,9 @@ const OWN: &[Tool] = &[
         name: "kafka-protobuf-console-producer",
         about: "Write lines of JSON as Protobuf records",
         asks_cluster: true,
-        main: |arguments, console| schema_console::producer(SchemaType::Protobuf, arguments, console),
+        main: |arguments, console| {
+            schema_console::producer(SchemaType::Protobuf, arguments, console)
+        },
     },
     Tool {
         name: "kafka-rest-start",

@@ -1,6 +1,8 @@
-//! `schema-registry-start FILE`: the registry alone, configured by a properties file of Confluent's.
+//! `schema-registry-start FILE`: the registry alone, configured by a properties file of
+//! Confluent's.
 //!
-//! An unsupported setting that would restrict access is an error. Other unknown settings cause a warning.
+//! An unsupported setting that would restrict access is an error. Other unknown settings cause a
+//! warning.
 
 use std::path::Path;
 
@@ -13,7 +15,8 @@ use crate::services::{self, ADVERTISED_LISTENER, ALLOW_PUBLIC, LISTENER, Plan};
 use crate::terminal::logging::{self, LogFormat};
 use crate::{address, settings};
 
-/// The supported Schema Registry settings. Each entry lists a setting's names in Confluent's properties file, the current name first.
+/// The supported Schema Registry settings. Each entry lists a setting's names in Confluent's
+/// properties file, the current name first.
 const REGISTRY_SETTINGS: &[&[&str]] = &[
     &["kafkastore.topic"],
     &["kafkastore.topic.replication.factor"],
@@ -25,7 +28,8 @@ const REGISTRY_SETTINGS: &[&[&str]] = &[
     &["mode.mutability"],
 ];
 
-/// The name prefixes of Confluent Schema Registry's security settings, each with the value that disables the feature.
+/// The name prefixes of Confluent Schema Registry's security settings, each with the value that
+/// disables the feature.
 const RESTRICTIONS: &[(&str, &str)] = &[
     ("authentication.method", "NONE"),
     ("ssl.client.authentication", "NONE"),
@@ -47,12 +51,15 @@ const RESTRICTIONS: &[(&str, &str)] = &[
 #[derive(Debug, thiserror::Error)]
 pub enum SettingsError {
     #[error(
-        "this {service} would not enforce {names}. It authenticates and authorizes by the cluster's users and ACLs; see {page}."
+        "this {service} would not enforce {names}. It authenticates and authorizes by the \
+         cluster's users and ACLs; see {page}."
     )]
     NotEnforced { service: &'static str, names: String, page: &'static str },
     #[error("kafkastore.bootstrap.servers is not set")]
     NoBootstrapServers,
-    #[error("kafkastore.bootstrap.servers has no broker for kafkastore.security.protocol={protocol}")]
+    #[error(
+        "kafkastore.bootstrap.servers has no broker for kafkastore.security.protocol={protocol}"
+    )]
     NoBroker { protocol: String },
     #[error("listeners={listener}: expected one listener, http://HOST:PORT or https://HOST:PORT")]
     MalformedListener { listener: String },
@@ -96,7 +103,8 @@ pub fn run(file: Properties, source: &str) -> Result<(), Failure> {
     )
 }
 
-/// Translates Confluent Schema Registry properties to Headwater's service configuration. Also returns the settings that were ignored.
+/// Translates Confluent Schema Registry properties to Headwater's service configuration. Also
+/// returns the settings that were ignored.
 fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), SettingsError> {
     file.values_mut().for_each(|value| *value = value.trim().to_owned());
     let names = restrictions(&file, &[]).join(", ");
@@ -109,14 +117,16 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), SettingsError>
     }
     let mut plan = Plan::default();
     for names in REGISTRY_SETTINGS {
-        // If a setting is given under both names, use the old name's value, as Confluent's registry does.
+        // If a setting is given under both names, use the old name's value, as Confluent's registry
+        // does.
         if let Some(value) =
             names.iter().filter_map(|name| file.remove(*name)).filter(|it| !it.is_empty()).last()
         {
             plan.set(&format!("headwater.registry.{}", names[0]), value);
         }
     }
-    let brokers = file.remove("kafkastore.bootstrap.servers").ok_or(SettingsError::NoBootstrapServers)?;
+    let brokers =
+        file.remove("kafkastore.bootstrap.servers").ok_or(SettingsError::NoBootstrapServers)?;
     let is_of_client = |key: &str| {
         ["security.", "ssl.", "sasl."]
             .iter()
@@ -128,7 +138,9 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), SettingsError>
     );
     let protocol = plan.client.get("security.protocol").map_or("PLAINTEXT", String::as_str);
     let fits = |broker: &&str| {
-        broker.split_once("://").is_none_or(|(named, _)| named.trim().eq_ignore_ascii_case(protocol))
+        broker
+            .split_once("://")
+            .is_none_or(|(named, _)| named.trim().eq_ignore_ascii_case(protocol))
     };
     let brokers: Vec<_> = brokers.split(',').filter(fits).filter_map(servers::whole).collect();
     if brokers.is_empty() {
@@ -138,22 +150,30 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), SettingsError>
     listen(&mut file, &mut plan)?;
     plan.settings.extend(file.extract_if(.., |key, _| key.starts_with("headwater.")));
     plan.set_default("headwater.registry.leader.eligibility", "true");
-    // Allow non-loopback listeners, because Confluent's registry listens on any configured address, and by default on every interface.
+    // Allow non-loopback listeners, because Confluent's registry listens on any configured address,
+    // and by default on every interface.
     plan.set_default(ALLOW_PUBLIC, "true");
     Ok((plan, file.into_keys().collect()))
 }
 
-/// Returns the settings in a Confluent properties file that enable a restriction that Headwater would not enforce. Checks the known
-/// settings of Confluent's HTTP server and Schema Registry, plus those in `more`.
+/// Returns the settings in a Confluent properties file that enable a restriction that Headwater
+/// would not enforce. Checks the known settings of Confluent's HTTP server and Schema Registry,
+/// plus those in `more`.
 pub(super) fn restrictions<'a>(file: &'a Properties, more: &[(&str, &str)]) -> Vec<&'a str> {
     let restricts = |(key, value): &(&String, &String)| {
         // Strip the prefix `listener.name.NAME.`, so that per-listener settings are checked too.
-        let key =
-            key.strip_prefix("listener.name.").and_then(|rest| Some(rest.split_once('.')?.1)).unwrap_or(key);
-        let off =
-            more.iter().chain(RESTRICTIONS).find(|(start, _)| key.starts_with(start)).map(|(_, off)| *off);
+        let key = key
+            .strip_prefix("listener.name.")
+            .and_then(|rest| Some(rest.split_once('.')?.1))
+            .unwrap_or(key);
+        let off = more
+            .iter()
+            .chain(RESTRICTIONS)
+            .find(|(start, _)| key.starts_with(start))
+            .map(|(_, off)| *off);
         let excludes_tls12 = key == "ssl.enabled.protocols" && !value.contains("TLSv1.2");
-        !value.is_empty() && (excludes_tls12 || off.is_some_and(|off| !value.eq_ignore_ascii_case(off)))
+        !value.is_empty()
+            && (excludes_tls12 || off.is_some_and(|off| !value.eq_ignore_ascii_case(off)))
     };
     file.iter().filter(restricts).map(|(key, _)| key.as_str()).collect()
 }
@@ -164,8 +184,11 @@ pub fn listen(file: &mut Properties, plan: &mut Plan) -> Result<(), SettingsErro
     let malformed = || SettingsError::MalformedListener { listener: listener.clone() };
     let (scheme, bound) =
         listener.split_once("://").filter(|_| !listener.contains(',')).ok_or_else(malformed)?;
-    let bound =
-        format!("{}{}", if bound.starts_with(':') { "0.0.0.0" } else { "" }, bound.trim_end_matches('/'));
+    let bound = format!(
+        "{}{}",
+        if bound.starts_with(':') { "0.0.0.0" } else { "" },
+        bound.trim_end_matches('/')
+    );
     let (_, port) = address::split(&bound).map_err(|_| malformed())?;
     match scheme.to_ascii_lowercase().as_str() {
         "http" => {}
@@ -176,7 +199,8 @@ pub fn listen(file: &mut Properties, plan: &mut Plan) -> Result<(), SettingsErro
                     || key == "ssl.key.password"
             };
             let stores = file.extract_if(.., |key, _| is_store(key));
-            plan.settings.extend(stores.map(|(key, value)| (format!("headwater.services.{key}"), value)));
+            plan.settings
+                .extend(stores.map(|(key, value)| (format!("headwater.services.{key}"), value)));
         }
         "https" => return Err(SettingsError::NoKeyStore { listener }),
         _ => return Err(malformed()),
@@ -197,13 +221,16 @@ mod tests {
 
     fn translated(text: &str) -> Result<(Plan, Vec<String>), String> {
         let brokers = "kafkastore.bootstrap.servers=PLAINTEXT://a:1,SSL://b:2\n";
-        translate(headwater_base::properties::parse(&format!("{brokers}{text}")).expect("properties"))
-            .map_err(|error| error.to_string())
+        translate(
+            headwater_base::properties::parse(&format!("{brokers}{text}")).expect("properties"),
+        )
+        .map_err(|error| error.to_string())
     }
 
     #[test]
     fn confluents_settings_become_ours() {
-        let text = "listeners=https://:8443\nhost.name=sr\nssl.keystore.location=k\nkafkastore.security.protocol=SSL\n\
+        let text = "listeners=https://:8443\nhost.name=sr\nssl.keystore.location=k\n\
+                    kafkastore.security.protocol=SSL\n\
                     avro.compatibility.level=full\ndebug=false\nssl.client.auth=FALSE";
         let (plan, ignored) = translated(text).expect("a plan");
         let keys = [
@@ -212,7 +239,10 @@ mod tests {
             "headwater.services.ssl.keystore.location",
             "headwater.registry.schema.compatibility.level",
         ];
-        assert_eq!(keys.map(|key| plan.get(key)), ["0.0.0.0:8443", "sr:8443", "k", "full"].map(Some));
+        assert_eq!(
+            keys.map(|key| plan.get(key)),
+            ["0.0.0.0:8443", "sr:8443", "k", "full"].map(Some)
+        );
         assert_eq!(plan.client.values().collect::<Vec<_>>(), ["b:2", "SSL"]);
         assert_eq!(ignored, ["debug", "ssl.client.auth"]);
     }

@@ -1,7 +1,8 @@
-//! `kafka-rest-start FILE`: runs only the REST Proxy, configured by a Confluent REST Proxy properties file.
+//! `kafka-rest-start FILE`: runs only the REST Proxy, configured by a Confluent REST Proxy
+//! properties file.
 //!
-//! Startup fails if the file enables an access restriction that Headwater's REST Proxy does not implement. Other unknown settings only
-//! cause a warning.
+//! Startup fails if the file enables an access restriction that Headwater's REST Proxy does not
+//! implement. Other unknown settings only cause a warning.
 
 use std::path::Path;
 
@@ -25,7 +26,8 @@ const RESTRICTIONS: &[(&str, &str)] = &[
     ("api.v3.produce.rate.limit.enabled", "false"),
     ("rate.limit.enable", "false"),
     ("csrf.prevention.enable", "false"),
-    // Separate security protocols for producers and consumers are unsupported: all Kafka clients share the `client.` settings.
+    // Separate security protocols for producers and consumers are unsupported: all Kafka clients
+    // share the `client.` settings.
     ("producer.security.protocol", "PLAINTEXT"),
     ("consumer.security.protocol", "PLAINTEXT"),
 ];
@@ -42,7 +44,12 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
 /// Runs the service until a signal. `source` names where the settings came from.
 pub fn run(file: Properties, source: &str) -> Result<(), Failure> {
     let plan = translate(file).map_err(|why| Failure::about(source, why))?;
-    services::run(plan, &["rest".to_owned()], |_| None, |url| tracing::info!(url, "the REST Proxy is ready"))
+    services::run(
+        plan,
+        &["rest".to_owned()],
+        |_| None,
+        |url| tracing::info!(url, "the REST Proxy is ready"),
+    )
 }
 
 fn translate(mut file: Properties) -> Result<Plan, SettingsError> {
@@ -66,12 +73,17 @@ fn translate(mut file: Properties) -> Result<Plan, SettingsError> {
             let brokers = Vec::from_iter(value.split(',').filter_map(servers::whole));
             plan.client.insert(name.to_owned(), brokers.join(","));
         } else if ["security.", "ssl.", "sasl."].iter().any(|start| name.starts_with(start)) {
-            // Do not overwrite an existing value: it comes from the same setting with the prefix `client.`, which takes precedence and
-            // was inserted first because the settings are sorted by name.
+            // Do not overwrite an existing value: it comes from the same setting with the prefix
+            // `client.`, which takes precedence and was inserted first because the settings are
+            // sorted by name.
             plan.client.entry(name.to_owned()).or_insert(value);
         } else {
             plan.set(
-                if name == "basic.auth.user.info" { "schema.registry.basic.auth.user.info" } else { name },
+                if name == "basic.auth.user.info" {
+                    "schema.registry.basic.auth.user.info"
+                } else {
+                    name
+                },
                 value,
             );
         }
@@ -85,9 +97,11 @@ mod tests {
 
     #[test]
     fn confluents_settings_become_ours_and_restrictions_that_we_lack_are_refused() {
-        let translated = |text: &str| translate(headwater_base::properties::parse(text).expect("properties"));
+        let translated =
+            |text: &str| translate(headwater_base::properties::parse(text).expect("properties"));
         let plan = translated(
-            "bootstrap.servers=SSL://a:1\nclient.security.protocol=SSL\nschema.registry.url=http://r",
+            "bootstrap.servers=SSL://a:1\nclient.security.protocol=SSL\n\
+             schema.registry.url=http://r",
         )
         .expect("a plan");
         assert_eq!(

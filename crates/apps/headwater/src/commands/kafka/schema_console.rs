@@ -1,17 +1,18 @@
-//! `kafka-{avro,json-schema,protobuf}-console-{producer,consumer}`: console producers and consumers that convert between JSON on the
-//! console and records serialized with a registered schema.
+//! `kafka-{avro,json-schema,protobuf}-console-{producer,consumer}`: console producers and consumers
+//! that convert between JSON on the console and records serialized with a registered schema.
 //!
-//! Different from Confluent's: a consumer shows the records of all three formats; without `schema.registry.url` the registry
-//! of a node on this machine is used, if there is one; rule sets and metadata are refused.
+//! Different from Confluent's: a consumer shows the records of all three formats; without
+//! `schema.registry.url` the registry of a node on this machine is used, if there is one; rule sets
+//! and metadata are refused.
 
 use std::path::Path;
 
 use headwater_client::Record;
 use headwater_client::config::Properties;
 use headwater_serdes::{
-    AvroStyle, Encoder, Frame, IdPlacement, JsonOptions, Part, Reference, Registration, RegistryClient,
-    ResolvedSchema, SchemaId, SchemaText, SchemaType, SubjectNameStrategy, Version, block_on, header_in,
-    topic_subject,
+    AvroStyle, Encoder, Frame, IdPlacement, JsonOptions, Part, Reference, Registration,
+    RegistryClient, ResolvedSchema, SchemaId, SchemaText, SchemaType, SubjectNameStrategy, Version,
+    block_on, header_in, topic_subject,
 };
 use headwater_tools::console::{Console, Thrown};
 use headwater_tools::conversion::{Decode, Encode, Setup};
@@ -56,7 +57,8 @@ fn is_true(properties: &Properties, key: &str) -> Option<bool> {
 }
 
 fn client(setup: &Setup<'_>) -> Result<RegistryClient, Failure> {
-    let servers = setup.client.get("bootstrap.servers").into_iter().flat_map(|list| list.split(','));
+    let servers =
+        setup.client.get("bootstrap.servers").into_iter().flat_map(|list| list.split(','));
     let servers: Vec<String> = servers.filter_map(crate::remote::servers::whole).collect();
     let mut properties = setup.client.clone();
     properties.extend(setup.properties.clone());
@@ -69,7 +71,11 @@ fn client(setup: &Setup<'_>) -> Result<RegistryClient, Failure> {
 
 fn json_options(properties: &Properties) -> JsonOptions {
     let protobuf_declared_names = is_true(properties, "preserve.json.field.name") == Some(true);
-    JsonOptions { avro_style: AvroStyle::Standard, protobuf_declared_names, ..JsonOptions::default() }
+    JsonOptions {
+        avro_style: AvroStyle::Standard,
+        protobuf_declared_names,
+        ..JsonOptions::default()
+    }
 }
 
 #[derive(Debug)]
@@ -90,15 +96,23 @@ impl Decode for Formatter {
         let (text, id) = match data {
             None => (setting("null.literal", "null").to_owned(), "null".to_owned()),
             Some(data) => {
-                let frame =
-                    Frame::read(header_in(part, headers.iter().copied()), data).map_err(not_serializable)?;
-                let decoded =
-                    block_on(self.registry.decode_from(topic, part, frame, json_options(&self.properties)));
+                let frame = Frame::read(header_in(part, headers.iter().copied()), data)
+                    .map_err(not_serializable)?;
+                let decoded = block_on(self.registry.decode_from(
+                    topic,
+                    part,
+                    frame,
+                    json_options(&self.properties),
+                ));
                 (decoded.map_err(not_serializable)?.json, frame.id.to_string())
             }
         };
         let prints_id = is_true(&self.properties, "print.schema.ids") == Some(true);
-        Ok(if prints_id { format!("{text}{}{id}", setting("schema.id.separator", "\t")) } else { text })
+        Ok(if prints_id {
+            format!("{text}{}{id}", setting("schema.id.separator", "\t"))
+        } else {
+            text
+        })
     }
 }
 
@@ -132,7 +146,8 @@ impl Reader {
             Some("LongSerializer") => KeyFormat::Long,
             Some(other) => {
                 return Err(Failure(format!(
-                    "key.serializer can be StringSerializer, IntegerSerializer or LongSerializer, not {other}."
+                    "key.serializer can be StringSerializer, IntegerSerializer or LongSerializer, \
+                     not {other}."
                 )));
             }
             None if is_true(properties, "parse.key") == Some(true) => {
@@ -149,7 +164,9 @@ fn strategy(side: &str, class: Option<&str>) -> Result<SubjectNameStrategy, Fail
         None | Some("TopicNameStrategy") => Ok(SubjectNameStrategy::Topic),
         Some("RecordNameStrategy") => Ok(SubjectNameStrategy::Record),
         Some("TopicRecordNameStrategy") => Ok(SubjectNameStrategy::TopicRecord),
-        Some(other) => Err(Failure(format!("{side}.subject.name.strategy: {other} is not supported."))),
+        Some(other) => {
+            Err(Failure(format!("{side}.subject.name.strategy: {other} is not supported.")))
+        }
     }
 }
 
@@ -160,13 +177,14 @@ fn encoder(
     setup: &Setup<'_>,
 ) -> Result<Encoder, Failure> {
     let side = if part == Part::Key { "key" } else { "value" };
-    let setting = |name: &str| setup.properties.get(&format!("{side}.{name}")).map(|text| text.trim());
+    let setting =
+        |name: &str| setup.properties.get(&format!("{side}.{name}")).map(|text| text.trim());
     let class = |name| setting(name).map(|class| class.rsplit('.').next().unwrap_or_default());
     let strategy = strategy(side, class("subject.name.strategy"))?;
     let subject = |name: Option<&str>| {
-        strategy
-            .subject(setup.topic, part == Part::Key, name)
-            .ok_or_else(|| Failure(format!("{side}.subject.name.strategy needs a schema with a name.")))
+        strategy.subject(setup.topic, part == Part::Key, name).ok_or_else(|| {
+            Failure(format!("{side}.subject.name.strategy needs a schema with a name."))
+        })
     };
     let codec_in = |schema: &ResolvedSchema| -> Result<_, Failure> {
         let codec = schema.codec()?.clone().with_options(json_options(setup.properties));
@@ -176,25 +194,39 @@ fn encoder(
     let codec_of = |schema: SchemaText| codec_in(&*block_on(registry.resolve(schema))?);
     let flag = |key| is_true(setup.properties, key);
     let registers = flag("auto.register").or(flag("auto.register.schemas")).unwrap_or(true);
-    let text = setting("schema.file").map(|file| schema_file::read_text(Path::new(file))).transpose()?;
+    let text =
+        setting("schema.file").map(|file| schema_file::read_text(Path::new(file))).transpose()?;
     let references = Reference::parse_list(setting("refs").unwrap_or("[]"))?;
-    let given =
-        text.or(setting("schema").map(str::to_owned)).map(|text| SchemaText { format, text, references });
+    let given = text.or(setting("schema").map(str::to_owned)).map(|text| SchemaText {
+        format,
+        text,
+        references,
+    });
     let (codec, registration) = match (setting("schema.id"), given) {
         (Some(id), _) => {
-            let id = id.parse().map_err(|_| Failure(format!("{side}.schema.id={id} is not a number.")))?;
-            let schema = block_on(registry.schema_in(&topic_subject(setup.topic, part), SchemaId::Id(id)))?;
+            let id = id
+                .parse()
+                .map_err(|_| Failure(format!("{side}.schema.id={id} is not a number.")))?;
+            let schema =
+                block_on(registry.schema_in(&topic_subject(setup.topic, part), SchemaId::Id(id)))?;
             (codec_in(&schema)?, Registration { id, guid: None })
         }
-        (None, given) if flag("use.latest.version") == Some(true) && (!registers || given.is_none()) => {
+        (None, given)
+            if flag("use.latest.version") == Some(true) && (!registers || given.is_none()) =>
+        {
             let codec = given.map(codec_of).transpose()?;
-            let latest = block_on(
-                registry.version(&subject(codec.as_ref().and_then(|it| it.record_name()))?, Version::Latest),
-            )?;
-            (codec_in(&*block_on(registry.resolve_in(&latest.subject, latest.schema))?)?, latest.registration)
+            let latest = block_on(registry.version(
+                &subject(codec.as_ref().and_then(|it| it.record_name()))?,
+                Version::Latest,
+            ))?;
+            (
+                codec_in(&*block_on(registry.resolve_in(&latest.subject, latest.schema))?)?,
+                latest.registration,
+            )
         }
         (None, Some(schema)) => {
-            let (codec, normalize) = (codec_of(schema.clone())?, flag("normalize.schemas") == Some(true));
+            let (codec, normalize) =
+                (codec_of(schema.clone())?, flag("normalize.schemas") == Some(true));
             let subject = subject(codec.record_name())?;
             let registration = match registers {
                 true => block_on(registry.register(&subject, &schema, normalize))?,
@@ -204,7 +236,8 @@ fn encoder(
         }
         (None, None) => {
             return Err(Failure(format!(
-                "Name the schema with --property {side}.schema, {side}.schema.file or {side}.schema.id."
+                "Name the schema with --property {side}.schema, {side}.schema.file or \
+                 {side}.schema.id."
             )));
         }
     };
@@ -219,8 +252,9 @@ fn encoder(
 
 impl Encode for Reader {
     fn encode(&self, line_number: u64, record: &mut Record) -> Result<(), Thrown> {
-        let failed =
-            |error: &dyn std::fmt::Display| not_serializable(format_args!("Line {line_number}: {error}"));
+        let failed = |error: &dyn std::fmt::Display| {
+            not_serializable(format_args!("Line {line_number}: {error}"))
+        };
         if let Some(key) = &mut record.key {
             let text = String::from_utf8_lossy(key).into_owned();
             *key = match &self.key {

@@ -1,7 +1,9 @@
-//! `kafka-server-start [-daemon] server.properties [--override key=value]…` (`bin/kafka-server-start.sh`, `kafka.Kafka`).
+//! `kafka-server-start [-daemon] server.properties [--override key=value]…`
+//! (`bin/kafka-server-start.sh`, `kafka.Kafka`).
 //!
-//! Differences from Kafka: the log goes to standard error; without `LOG_DIR`, a daemon's output goes to the user's state directory,
-//! because there is no installation directory; a daemon with invalid arguments is not started.
+//! Differences from Kafka: the log goes to standard error; without `LOG_DIR`, a daemon's output
+//! goes to the user's state directory, because there is no installation directory; a daemon with
+//! invalid arguments is not started.
 
 use std::os::unix::process::CommandExt as _;
 use std::path::PathBuf;
@@ -20,7 +22,11 @@ use crate::settings;
 use crate::terminal::logging::{self, LogFormat};
 
 const OPTIONS: &[Row] = &[
-    takes(&["override"], "", "Optional property that should override values set in server.properties file"),
+    takes(
+        &["override"],
+        "",
+        "Optional property that should override values set in server.properties file",
+    ),
     flag(&["version"], "Print version information and exit."),
 ];
 
@@ -32,7 +38,9 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         } else {
             format!("{called_as} kafka-server-start")
         };
-        console.line(format!("USAGE: {name} [-daemon] server.properties [--override property=value]*"));
+        console.line(format!(
+            "USAGE: {name} [-daemon] server.properties [--override property=value]*"
+        ));
         return 1;
     }
     let (daemon, arguments) = match arguments {
@@ -40,7 +48,8 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         all => (false, all),
     };
     let outcome = read(arguments, console).and_then(|(texts, overrides)| {
-        let started = if daemon { start_daemon(&arguments[0], &overrides) } else { serve(&texts, console) };
+        let started =
+            if daemon { start_daemon(&arguments[0], &overrides) } else { serve(&texts, console) };
         started.map_err(|failure| {
             console.error_line(failure.to_string());
             Stop::Exit(1)
@@ -50,7 +59,10 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         Ok(code) => i32::from(code != ExitCode::SUCCESS),
         Err(Stop::Exit(code)) => code,
         Err(Stop::Thrown(thrown)) => {
-            console.error_line(format!("Exiting Kafka due to fatal exception: {}", thrown.described()));
+            console.error_line(format!(
+                "Exiting Kafka due to fatal exception: {}",
+                thrown.described()
+            ));
             1
         }
     }
@@ -58,11 +70,13 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
 
 type Texts = std::collections::BTreeMap<String, String>;
 
-/// Returns the file's settings with the `--override` options applied, and those options as they were written.
+/// Returns the file's settings with the `--override` options applied, and those options as they
+/// were written.
 fn read(arguments: &[String], console: &mut Console) -> Result<(Texts, Vec<String>), Stop> {
     let has = |word: &str| arguments.iter().any(|it| it == word);
     let Some((file, rest)) = arguments.split_first().filter(|_| !has("--help")) else {
-        let message = "USAGE: java [options] kafka.Kafka server.properties [--override property=value]*";
+        let message =
+            "USAGE: java [options] kafka.Kafka server.properties [--override property=value]*";
         return Err(usage(console, OPTIONS, message));
     };
     if has("--version") {
@@ -94,8 +108,10 @@ fn serve(texts: &Texts, console: &mut Console) -> Result<ExitCode, Failure> {
 
 /// The directory for a daemon's output.
 fn log_folder() -> Result<PathBuf, Failure> {
-    let set = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
-    let state = || set("XDG_STATE_HOME").or_else(|| set("HOME").map(|home| home.join(".local/state")));
+    let set =
+        |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
+    let state =
+        || set("XDG_STATE_HOME").or_else(|| set("HOME").map(|home| home.join(".local/state")));
     set("LOG_DIR").or_else(|| state().map(|state| state.join("headwater/logs"))).ok_or_else(|| {
         Failure("there is no home directory: set the directory for logs with LOG_DIR".to_owned())
     })
@@ -106,9 +122,11 @@ fn start_daemon(file: &str, overrides: &[String]) -> Result<ExitCode, Failure> {
     let folder = log_folder()?;
     std::fs::create_dir_all(&folder).map_err(|error| Failure::about(folder.display(), error))?;
     let path = folder.join("kafkaServer.out");
-    let output = std::fs::File::create(&path).map_err(|error| Failure::about(path.display(), error))?;
+    let output =
+        std::fs::File::create(&path).map_err(|error| Failure::about(path.display(), error))?;
     let errors = output.try_clone().map_err(|error| Failure::about(path.display(), error))?;
-    let program = std::env::current_exe().map_err(|error| Failure::about("this program's path", error))?;
+    let program =
+        std::env::current_exe().map_err(|error| Failure::about("this program's path", error))?;
     let mut command = Command::new(&program);
     command
         .args(["kafka-server-start", file])

@@ -1,8 +1,9 @@
-//! `kafka-server-stop [--process-role=ROLES] [--node-id=ID]` (`bin/kafka-server-stop.sh`): sends a signal, by default SIGTERM, to the
-//! nodes that `kafka-server-start` started. It does not wait for their graceful shutdown.
+//! `kafka-server-stop [--process-role=ROLES] [--node-id=ID]` (`bin/kafka-server-stop.sh`): sends a
+//! signal, by default SIGTERM, to the nodes that `kafka-server-start` started. It does not wait for
+//! their graceful shutdown.
 //!
-//! Differences from Kafka: nodes are found by their run files, not in the process list, so their directory does not matter; and with an
-//! unknown option no node is stopped.
+//! Differences from Kafka: nodes are found by their run files, not in the process list, so their
+//! directory does not matter; and with an unknown option no node is stopped.
 
 use std::process::Command;
 
@@ -10,7 +11,8 @@ use headwater_tools::console::Console;
 
 use crate::nodes::{self, Running};
 
-/// The start command of the nodes that `kafka-server-stop` stops. Nodes started in other ways keep running.
+/// The start command of the nodes that `kafka-server-stop` stops. Nodes started in other ways keep
+/// running.
 const STARTER: &str = "kafka-server-start";
 const USAGE: &str = "USAGE: kafka-server-stop [--process-role=ROLES] [--node-id=ID]
 
@@ -22,21 +24,27 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         console.line(USAGE);
         return 0;
     }
-    // Accept positional arguments: many scripts pass a configuration file, which Kafka's tool ignores.
+    // Accept positional arguments: many scripts pass a configuration file, which Kafka's tool
+    // ignores.
     let known = |word: &&String| {
-        !word.starts_with('-') || ["--process-role=", "--node-id="].iter().any(|name| word.starts_with(name))
+        !word.starts_with('-')
+            || ["--process-role=", "--node-id="].iter().any(|name| word.starts_with(name))
     };
     if let Some(word) = arguments.iter().find(|word| !known(word)) {
         console.error_line(format!("{word} is not an option: nothing was stopped.\n\n{USAGE}"));
         return 1;
     }
     let value = |option: &str| {
-        arguments.iter().find_map(|word| word.strip_prefix(option)).filter(|value| !value.is_empty())
+        arguments
+            .iter()
+            .find_map(|word| word.strip_prefix(option))
+            .filter(|value| !value.is_empty())
     };
     let (roles, id) = (value("--process-role="), value("--node-id="));
     if roles.is_some() && id.is_some() {
         console.line(
-            "When both node-id and process-role are provided, the value for node-id will take precedence",
+            "When both node-id and process-role are provided, the value for node-id will take \
+             precedence",
         );
     }
     let found = nodes::own_folder().and_then(|folder| nodes::running(&folder));
@@ -51,7 +59,8 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         console.line("No kafka server to stop");
         if !others.is_empty() {
             console.error_line(
-                "Nodes run that kafka-server-start did not start: see `headwater list` and `headwater stop`.",
+                "Nodes run that kafka-server-start did not start: see `headwater list` and \
+                 `headwater stop`.",
             );
         }
         return 1;
@@ -62,7 +71,8 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         return 0;
     }
     let signal = std::env::var("SIGNAL").unwrap_or_else(|_| "TERM".to_owned());
-    let sent = Command::new("kill").args(["-s", &signal]).args(chosen.iter().map(u32::to_string)).status();
+    let sent =
+        Command::new("kill").args(["-s", &signal]).args(chosen.iter().map(u32::to_string)).status();
     match sent {
         Ok(status) => status.code().unwrap_or(1),
         Err(error) => {

@@ -1,4 +1,5 @@
-//! `kafka-storage` (`kafka.tools.StorageTool`): the commands of `headwater storage` with Kafka's options and help texts.
+//! `kafka-storage` (`kafka.tools.StorageTool`): the commands of `headwater storage` with Kafka's
+//! options and help texts.
 //!
 //! For the differences from Apache Kafka's `kafka-storage`, see `crate::commands::storage`.
 
@@ -26,22 +27,27 @@ fn format_options(parser: Parser) -> Parser {
     let scram = "A SCRAM_CREDENTIAL to add to the __cluster_metadata log e.g.\n\
                  'SCRAM-SHA-256=[name=alice,password=alice-secret]'\n\
                  'SCRAM-SHA-512=[name=alice,iterations=8192,salt=\"N3E=\",saltedpassword=\"YCE=\"]'";
-    let ignore = "When this option is passed, the format command will skip over already formatted directories rather than failing.";
+    let ignore = "When this option is passed, the format command will skip over already formatted \
+                  directories rather than failing.";
     let release = format!(
-        "The release version to use for the initial feature settings. The minimum is {OLDEST}; the default is {}",
+        "The release version to use for the initial feature settings. The minimum is {OLDEST}; the \
+         default is {}",
         headwater_metadata::MetadataVersion::DEFAULT
     );
-    let feature =
-        "The setting to use for a specific feature, in feature=level format. For example: `kraft.version=1`.";
-    let standalone = "Used to initialize a controller as a single-node dynamic quorum. When setting this flag, the \
-                      controller.quorum.voters config must not be set, and controller.quorum.bootstrap.servers is set instead.";
-    let none = "Used to initialize a server without specifying a dynamic quorum. When setting this flag, the \
-                controller.quorum.voters config should not be set, and controller.quorum.bootstrap.servers is set instead.";
-    let initial = "Used to initialize a server with the specified dynamic quorum. The argument is a comma-separated list of \
-                   id@hostname:port:directory. The same values must be used to format all nodes. For example:\n\
-                   0@example.com:8082:JEXY6aqzQY-32P5TStzaFg,1@example.com:8083:MvDxzVmcRsaTz33bUuRU6A,\
-                   2@example.com:8084:07R5amHmR32VDA6jHkGbTA\n. When setting this flag, the controller.quorum.voters config must \
-                   not be set, and controller.quorum.bootstrap.servers is set instead.";
+    let feature = "The setting to use for a specific feature, in feature=level format. For \
+                   example: `kraft.version=1`.";
+    let standalone = "Used to initialize a controller as a single-node dynamic quorum. When \
+                      setting this flag, the controller.quorum.voters config must not be set, and \
+                      controller.quorum.bootstrap.servers is set instead.";
+    let none = "Used to initialize a server without specifying a dynamic quorum. When setting this \
+                flag, the controller.quorum.voters config should not be set, and \
+                controller.quorum.bootstrap.servers is set instead.";
+    let initial = "Used to initialize a server with the specified dynamic quorum. The argument is \
+                   a comma-separated list of id@hostname:port:directory. The same values must be \
+                   used to format all nodes. For example:\n\
+                   0@example.com:8082:JEXY6aqzQY-32P5TStzaFg,1@example.com:8083:MvDxzVmcRsaTz33bUuRU6A,2@example.com:8084:07R5amHmR32VDA6jHkGbTA\n\
+                   . When setting this flag, the controller.quorum.voters config must not be set, \
+                   and controller.quorum.bootstrap.servers is set instead.";
     config(parser)
         .argument(option(&["--cluster-id", "-t"], "The cluster ID to use.").required())
         .argument(option(&["--add-scram", "-S"], scram).append())
@@ -59,20 +65,25 @@ fn format_options(parser: Parser) -> Parser {
 }
 
 fn options() -> Parser {
-    let mapping = "Look up the corresponding features for a given metadata version. Using the command with no --release-version  \
-                   argument will return the mapping for the latest stable metadata version";
+    let mapping = "Look up the corresponding features for a given metadata version. Using the \
+                   command with no --release-version  argument will return the mapping for the \
+                   latest stable metadata version";
     let release = format!(
-        "The release version to use for the corresponding feature mapping. The minimum is {OLDEST}; the default is {LATEST}"
+        "The release version to use for the corresponding feature mapping. The minimum is \
+         {OLDEST}; the default is {LATEST}"
     );
-    let dependencies = "Look up dependencies for a given feature version. If the feature is not known or the version not yet \
-                        defined, an error is thrown. Multiple features can be specified.";
-    let feature = "The features and their versions to look up dependencies for, in feature=version format. For example: \
-                   `metadata.version=5`.";
+    let dependencies = "Look up dependencies for a given feature version. If the feature is not \
+                        known or the version not yet defined, an error is thrown. Multiple \
+                        features can be specified.";
+    let feature = "The features and their versions to look up dependencies for, in feature=version \
+                   format. For example: `metadata.version=5`.";
     Parser::new("kafka-storage", "The Kafka storage tool.")
         .file_prefix('@')
         .command("info", "Get information about the Kafka log directories on this node.", config)
         .command("format", "Format the Kafka log directories on this node.", format_options)
-        .command("version-mapping", mapping, |it| it.argument(option(&["--release-version", "-r"], release)))
+        .command("version-mapping", mapping, |it| {
+            it.argument(option(&["--release-version", "-r"], release))
+        })
         .command("feature-dependencies", dependencies, |it| {
             it.argument(option(&["--feature", "-f"], feature).required().append())
         })
@@ -91,7 +102,8 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     }
 }
 
-/// The Java exception class for errors that `kafka-storage` prints as a plain message, without the class name.
+/// The Java exception class for errors that `kafka-storage` prints as a plain message, without the
+/// class name.
 const TERSE: &str = "kafka.tools.TerseFailure";
 
 fn terse(message: impl Into<String>) -> Stop {
@@ -160,7 +172,8 @@ fn config_exception(failure: &Failure) -> Thrown {
     Thrown::new("org.apache.kafka.common.config.ConfigException", failure.0.clone())
 }
 
-/// Maps a failure to Kafka's exception. Kafka's tool prints unexpected errors with their class name.
+/// Maps a failure to Kafka's exception. Kafka's tool prints unexpected errors with their class
+/// name.
 fn refusal(error: FormatError) -> Stop {
     match error {
         FormatError::MalformedFeature(_) | FormatError::IdMismatch(_) => {
@@ -193,7 +206,8 @@ fn format_arguments(values: &Values) -> Result<FormatArguments, Stop> {
 fn invalid_feature(error: FeatureError) -> Stop {
     terse(match error {
         FeatureError::MissingLevel { text } => format!(
-            "Invalid feature format: {text}. Expected format: 'feature=version' (e.g. 'group.version=1')"
+            "Invalid feature format: {text}. Expected format: 'feature=version' (e.g. \
+             'group.version=1')"
         ),
         FeatureError::MalformedLevel { name, level, .. } => {
             format!("Invalid version format: {level} for feature {name}")

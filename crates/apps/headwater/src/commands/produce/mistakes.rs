@@ -1,5 +1,5 @@
-//! Warns about `headwater produce` input that is valid but probably not what the user meant. Each kind of mistake is reported once, and
-//! the records are produced unchanged.
+//! Warns about `headwater produce` input that is valid but probably not what the user meant. Each
+//! kind of mistake is reported once, and the records are produced unchanged.
 
 use headwater_client::Record;
 
@@ -13,7 +13,12 @@ pub struct Mistakes<'a> {
 impl<'a> Mistakes<'a> {
     pub fn new(separator: Option<&'a str>) -> Self {
         let separator = separator.filter(|it| !it.is_empty());
-        Self { separator, saw_carriage_return: false, saw_missing_separator: false, saw_open_quote: false }
+        Self {
+            separator,
+            saw_carriage_return: false,
+            saw_missing_separator: false,
+            saw_open_quote: false,
+        }
     }
 
     /// The warnings about one input line's record. Each is printed after the prefix "line N".
@@ -28,15 +33,19 @@ impl<'a> Mistakes<'a> {
         }
         let Some(separator) = self.separator else { return warnings };
         if is_first(&mut self.saw_missing_separator, || key.is_none()) {
-            let hint = if separator == r"\t" { r" For a tab, pass --key-separator $'\t'." } else { "" };
-            warnings
-                .push(format!("does not contain the separator `{separator}`; such lines get no key.{hint}"));
+            let hint =
+                if separator == r"\t" { r" For a tab, pass --key-separator $'\t'." } else { "" };
+            warnings.push(format!(
+                "does not contain the separator `{separator}`; such lines get no key.{hint}"
+            ));
         }
-        let opens_quote =
-            |key: &[u8]| key.starts_with(b"\"") && key.iter().filter(|it| **it == b'"').count() % 2 == 1;
+        let opens_quote = |key: &[u8]| {
+            key.starts_with(b"\"") && key.iter().filter(|it| **it == b'"').count() % 2 == 1
+        };
         if is_first(&mut self.saw_open_quote, || key.is_some_and(opens_quote)) {
             warnings.push(
-                "is split inside quotes: the key ends at the first separator, and CSV quoting is not read."
+                "is split inside quotes: the key ends at the first separator, and CSV quoting is \
+                 not read."
                     .to_owned(),
             );
         }
@@ -65,7 +74,10 @@ mod tests {
         ];
         for (separator, record, expected) in cases {
             let mut mistakes = Mistakes::new(separator);
-            assert!(matches!(&mistakes.check(&record)[..], [only] if only.contains(expected)), "{expected}");
+            assert!(
+                matches!(&mistakes.check(&record)[..], [only] if only.contains(expected)),
+                "{expected}"
+            );
             assert!(mistakes.check(&record).is_empty(), "{expected}");
         }
     }
@@ -73,6 +85,8 @@ mod tests {
     #[test]
     fn ordinary_input_has_no_warning() {
         assert!(Mistakes::new(None).check(&Record::new("t", "\"a")).is_empty());
-        assert!(Mistakes::new(Some(",")).check(&Record::new("t", "1").with_key("\"Doe\"")).is_empty());
+        assert!(
+            Mistakes::new(Some(",")).check(&Record::new("t", "1").with_key("\"Doe\"")).is_empty()
+        );
     }
 }

@@ -72,7 +72,8 @@ const DEFAULT_BUFFER_MEMORY: usize = 32 << 20;
 const BATCH_OVERHEAD_BYTES: usize = 128;
 const REQUEST_SIZE_KEY: &str = "max.request.size";
 
-/// Runs the command. All lines read are produced before it waits for more input, so Ctrl-C loses no line.
+/// Runs the command. All lines read are produced before it waits for more input, so Ctrl-C loses no
+/// line.
 pub fn run(arguments: &ProduceArguments) -> Result<ExitCode, Failure> {
     ask(&arguments.server, async |runtime, mut given| {
         registry::remove_settings(&mut given);
@@ -101,7 +102,11 @@ async fn send_lines(
     let mut line = Vec::new();
     let mut number = 0;
     let mut may_need_schema = false;
-    while input.read_until(b'\n', &mut line).map_err(|error| Failure::about("standard input", error))? > 0 {
+    while input
+        .read_until(b'\n', &mut line)
+        .map_err(|error| Failure::about("standard input", error))?
+        > 0
+    {
         number += 1;
         let record = record(arguments, if number == 1 { without_mark(&line)? } else { &line });
         if number == 1 {
@@ -112,7 +117,8 @@ async fn send_lines(
             .is_err();
             if str::from_utf8(&line).is_ok_and(headwater_import::is_export) {
                 eprintln!(
-                    "Warning: line 1 is an exported record, but is written as text. --input-format export restores it."
+                    "Warning: line 1 is an exported record, but is written as text. --input-format \
+                     export restores it."
                 );
             }
         }
@@ -122,7 +128,11 @@ async fn send_lines(
         writer
             .send(
                 number,
-                Record { partition: arguments.partition, headers: arguments.headers.clone(), ..record },
+                Record {
+                    partition: arguments.partition,
+                    headers: arguments.headers.clone(),
+                    ..record
+                },
             )
             .await?;
         line.clear();
@@ -136,7 +146,8 @@ async fn send_lines(
     writer.flush().await
 }
 
-/// Parses records from the input and produces them. Stops at the first record that cannot be parsed or does not match its schema.
+/// Parses records from the input and produces them. Stops at the first record that cannot be parsed
+/// or does not match its schema.
 async fn import(
     arguments: &ProduceArguments,
     mut input: Input,
@@ -158,7 +169,10 @@ async fn import(
                 writer.send(imported.line, imported_record(arguments, imported)).await?;
             }
             Err(error) if matches!(error.kind, headwater_import::ErrorKind::Header(_)) => {
-                return writer.refuse(format!("{error}\nThe header row must be the first line. --skip-column NAME leaves a column out.")).await;
+                return writer.refuse(format!(
+                    "{error}\nThe header row must be the first line. --skip-column NAME leaves a \
+                     column out."
+                )).await;
             }
             Err(error) => return writer.refuse(error).await,
             Ok(None) if has_ended => {
@@ -170,7 +184,8 @@ async fn import(
             }
             Ok(None) => {
                 writer.flush().await?;
-                let bytes = input.fill_buf().map_err(|error| Failure::about("standard input", error))?;
+                let bytes =
+                    input.fill_buf().map_err(|error| Failure::about("standard input", error))?;
                 has_ended = bytes.is_empty();
                 if has_ended {
                     importer.end()
@@ -187,7 +202,9 @@ fn imported_record(arguments: &ProduceArguments, mut imported: headwater_import:
     imported.headers.extend_from_slice(&arguments.headers);
     Record {
         topic: arguments.topic.name().to_owned(),
-        partition: arguments.partition.or(imported.partition.filter(|_| !arguments.schema.repartition)),
+        partition: arguments
+            .partition
+            .or(imported.partition.filter(|_| !arguments.schema.repartition)),
         timestamp: imported.timestamp.filter(|_| !arguments.schema.new_timestamps),
         key: imported.key,
         value: imported.value,
@@ -195,7 +212,8 @@ fn imported_record(arguments: &ProduceArguments, mut imported: headwater_import:
     }
 }
 
-/// A producer that fails fast if records cannot be written, and accepts records as large as the topic allows.
+/// A producer that fails fast if records cannot be written, and accepts records as large as the
+/// topic allows.
 struct Writer<'a> {
     runtime: Runtime,
     given: Properties,
@@ -212,8 +230,8 @@ struct Writer<'a> {
 impl<'a> Writer<'a> {
     fn new(runtime: Runtime, given: Properties, topic: &'a str) -> Result<Self, Failure> {
         let producer = Producer::from_properties(&runtime, &given)?;
-        let watch =
-            Watch::new(&runtime, &given, Topics::Named(vec![topic.to_owned()]))?.of_producer(&producer);
+        let watch = Watch::new(&runtime, &given, Topics::Named(vec![topic.to_owned()]))?
+            .of_producer(&producer);
         Ok(Self {
             runtime,
             given,
@@ -226,25 +244,36 @@ impl<'a> Writer<'a> {
         })
     }
 
-    /// Fails the command because of invalid input, after flushing the records from the preceding input lines.
+    /// Fails the command because of invalid input, after flushing the records from the preceding
+    /// input lines.
     async fn refuse(&self, problem: impl std::fmt::Display) -> Result<(), Failure> {
         self.flush().await?;
-        let written =
-            if self.lines == 0 { "Nothing was written." } else { "The lines before it were written." };
+        let written = if self.lines == 0 {
+            "Nothing was written."
+        } else {
+            "The lines before it were written."
+        };
         Err(Failure(format!("{problem}\n{written}")))
     }
 
     /// Fails if the partition does not exist, because the producer would wait for it.
     async fn require_partition(&mut self, line: u64, partition: i32) -> Result<(), Failure> {
         if partition >= self.partition_count {
-            let topic = self.watch.run(async { Ok(self.producer.partitions_for(self.topic).await?) }).await?;
+            let topic = self
+                .watch
+                .run(async { Ok(self.producer.partitions_for(self.topic).await?) })
+                .await?;
             self.partition_count = topic.partitions.len() as i32;
         }
         if (0..self.partition_count).contains(&partition) {
             return Ok(());
         }
         let topic = self.topic;
-        self.refuse(format!("line {line}: the topic {topic} has no partition {partition}. For an export, --repartition chooses partitions by key.")).await
+        self.refuse(format!(
+            "line {line}: the topic {topic} has no partition {partition}. For an export, \
+             --repartition chooses partitions by key."
+        ))
+        .await
     }
 
     async fn send(&mut self, line: u64, record: Record) -> Result<(), Failure> {
@@ -252,19 +281,22 @@ impl<'a> Writer<'a> {
             self.require_partition(line, partition).await?;
         }
         let bytes = [&record.key, &record.value].into_iter().flatten().map(Vec::len).sum::<usize>();
-        if bytes + BATCH_OVERHEAD_BYTES > DEFAULT_REQUEST_BYTES && !self.given.contains_key(REQUEST_SIZE_KEY)
+        if bytes + BATCH_OVERHEAD_BYTES > DEFAULT_REQUEST_BYTES
+            && !self.given.contains_key(REQUEST_SIZE_KEY)
         {
             self.adopt_topic_limit().await?;
         }
         let kept = self.failures.clone();
         let settled = move |outcome: Result<_, Error>| kept.borrow_mut().extend(outcome.err());
-        let sent = self.watch.run(async { Ok(self.producer.send_with(record, settled).await) }).await?;
+        let sent =
+            self.watch.run(async { Ok(self.producer.send_with(record, settled).await) }).await?;
         match sent {
             Err(error) if error.kind() == ErrorKind::RecordTooLarge => {
                 self.flush().await?;
                 Err(Failure(format!(
-                    "line {line}: {error}\nThe lines before it were written. Unless --command-config sets {REQUEST_SIZE_KEY}, the \
-                     limit is the topic's max.message.bytes."
+                    "line {line}: {error}\nThe lines before it were written. Unless \
+                     --command-config sets {REQUEST_SIZE_KEY}, the limit is the topic's \
+                     max.message.bytes."
                 )))
             }
             sent => {
@@ -290,15 +322,17 @@ impl<'a> Writer<'a> {
         admin.close();
         let settings = described.pop().and_then(|(_, settings)| settings.ok()).unwrap_or_default();
         let age_ms = self.runtime.wall_clock_ms() - oldest_ms;
-        let warning =
-            retention_warning(age_ms, |name| settings.iter().find(|it| it.name == name)?.value.as_deref());
+        let warning = retention_warning(age_ms, |name| {
+            settings.iter().find(|it| it.name == name)?.value.as_deref()
+        });
         if let Some(warning) = warning {
             eprintln!("Warning: {warning} Raise it, or use --new-timestamps.");
         }
         Ok(())
     }
 
-    /// Replaces the producer by one whose `max.request.size` is the topic's `max.message.bytes`, where that is larger.
+    /// Replaces the producer by one whose `max.request.size` is the topic's `max.message.bytes`,
+    /// where that is larger.
     async fn adopt_topic_limit(&mut self) -> Result<(), Failure> {
         self.flush().await?;
         let admin = Admin::from_properties(&self.runtime, &self.given)?;
@@ -306,11 +340,15 @@ impl<'a> Writer<'a> {
             ConfigResource::new(ResourceType::Topic, self.topic),
             Some(vec!["max.message.bytes".to_owned()]),
         );
-        let mut described =
-            self.watch.run(async { Ok(admin.describe_configs(vec![asked], false, false).await) }).await?;
+        let mut described = self
+            .watch
+            .run(async { Ok(admin.describe_configs(vec![asked], false, false).await) })
+            .await?;
         admin.close();
-        // Use the default request size if the topic does not exist yet or the user may not describe it.
-        let limit = described.pop().and_then(|(_, settings)| settings.ok()?.pop()?.value?.parse().ok());
+        // Use the default request size if the topic does not exist yet or the user may not describe
+        // it.
+        let limit =
+            described.pop().and_then(|(_, settings)| settings.ok()?.pop()?.value?.parse().ok());
         let limit: usize = limit.unwrap_or(0).max(DEFAULT_REQUEST_BYTES);
         let mut given = self.given.clone();
         given.insert(REQUEST_SIZE_KEY.to_owned(), limit.to_string());
@@ -323,7 +361,8 @@ impl<'a> Writer<'a> {
     }
 }
 
-/// Builds a record from an input line, splitting off the key if a key separator is set. The bytes are not converted.
+/// Builds a record from an input line, splitting off the key if a key separator is set. The bytes
+/// are not converted.
 fn record(arguments: &ProduceArguments, line: &[u8]) -> Record {
     let line = line.strip_suffix(b"\n").unwrap_or(line);
     let line = line.strip_suffix(b"\r").unwrap_or(line);
@@ -333,7 +372,9 @@ fn record(arguments: &ProduceArguments, line: &[u8]) -> Record {
         separator => line.windows(separator.len()).position(|window| window == separator),
     };
     match at {
-        Some(at) => Record::new(arguments.topic.name(), &line[at + separator.len()..]).with_key(&line[..at]),
+        Some(at) => {
+            Record::new(arguments.topic.name(), &line[at + separator.len()..]).with_key(&line[..at])
+        }
         None => Record::new(arguments.topic.name(), line),
     }
 }
@@ -342,20 +383,23 @@ fn record(arguments: &ProduceArguments, line: &[u8]) -> Record {
 fn without_mark(line: &[u8]) -> Result<&[u8], Failure> {
     match line {
         [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..] => Err(Failure(
-            "standard input is UTF-16, and lines are read as UTF-8: `iconv -f UTF-16 -t UTF-8` converts them"
+            "standard input is UTF-16, and lines are read as UTF-8: `iconv -f UTF-16 -t UTF-8` \
+             converts them"
                 .to_owned(),
         )),
         _ => Ok(line.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(line)),
     }
 }
 
-/// Fails if any record could not be produced. The message has the first error and the number of failed records.
+/// Fails if any record could not be produced. The message has the first error and the number of
+/// failed records.
 fn check(failures: &[Error], lines: u64) -> Result<(), Failure> {
     match failures {
         [] => Ok(()),
-        [first, ..] => {
-            Err(Failure(format!("{first:#}\n{} of {lines} lines were not written.", failures.len())))
-        }
+        [first, ..] => Err(Failure(format!(
+            "{first:#}\n{} of {lines} lines were not written.",
+            failures.len()
+        ))),
     }
 }
 

@@ -1,4 +1,5 @@
-//! `produce --schema` and `--input-format`: converts these arguments to record import options, and resolves the schemas that they name.
+//! `produce --schema` and `--input-format`: converts these arguments to record import options, and
+//! resolves the schemas that they name.
 
 use std::path::Path;
 use std::sync::mpsc;
@@ -18,10 +19,14 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_millis(500);
 /// Arguments of `produce` about schemas and structured input.
 #[derive(Debug, Default, clap::Args)]
 #[command(next_help_heading = HEADING)]
-#[command(group(clap::ArgGroup::new("structured").args(["schema", "key_schema", "input_format"]).multiple(true)))]
+#[command(
+    group(
+        clap::ArgGroup::new("structured").args(["schema", "key_schema", "input_format"]).multiple(true)
+    )
+)]
 pub struct SchemaArguments {
-    /// Encode the values by a schema: a file, which is registered under TOPIC-value, or the latest version of a subject.
-    /// The input is JSON, or CSV with a header row.
+    /// Encode the values by a schema: a file, which is registered under TOPIC-value, or the latest
+    /// version of a subject. The input is JSON, or CSV with a header row.
     #[arg(long, value_name = "FILE|SUBJECT")]
     pub schema: Option<String>,
     /// Encode the keys by a schema. A file is registered under TOPIC-key.
@@ -76,8 +81,8 @@ pub enum Sign {
     Comma,
 }
 
-/// Creates the importer that parses and encodes the input of `produce`. Returns `None` if no input format or schema is given, in which
-/// case each line is sent unchanged.
+/// Creates the importer that parses and encodes the input of `produce`. Returns `None` if no input
+/// format or schema is given, in which case each line is sent unchanged.
 pub fn importer(arguments: &ProduceArguments) -> Result<Option<Importer>, Failure> {
     let given = &arguments.schema;
     let format = match given.input_format {
@@ -87,19 +92,30 @@ pub fn importer(arguments: &ProduceArguments) -> Result<Option<Importer>, Failur
         None if given.schema.is_none() && given.key_schema.is_none() => return Ok(None),
         None => None,
     };
-    let separator = arguments.key_separator.clone().filter(|it| !it.is_empty()).map(KeySource::Separator);
+    let separator =
+        arguments.key_separator.clone().filter(|it| !it.is_empty()).map(KeySource::Separator);
     if separator.is_some() && matches!(format, Some(Format::Csv | Format::Export)) {
         eprintln!("Warning: --key-separator has no effect on this input format.");
     }
     let key = separator.or(given.key_column.clone().map(KeySource::Field));
     if given.key_schema.is_some() && key.is_none() && format != Some(Format::Export) {
-        return Err(Failure("--key-schema needs keys: add --key-separator or --key-column.".to_owned()));
+        return Err(Failure(
+            "--key-schema needs keys: add --key-separator or --key-column.".to_owned(),
+        ));
     }
     Ok(Some(Importer::new(Options {
         format,
         key,
-        key_schema: given.key_schema.as_deref().map(|it| open(arguments, Part::Key, it)).transpose()?,
-        value_schema: given.schema.as_deref().map(|it| open(arguments, Part::Value, it)).transpose()?,
+        key_schema: given
+            .key_schema
+            .as_deref()
+            .map(|it| open(arguments, Part::Key, it))
+            .transpose()?,
+        value_schema: given
+            .schema
+            .as_deref()
+            .map(|it| open(arguments, Part::Value, it))
+            .transpose()?,
         skipped_columns: given.skip_column.clone(),
         decimal_separator: given.decimal_separator.map(|sign| match sign {
             Sign::Point => DecimalSeparator::Point,
@@ -108,25 +124,27 @@ pub fn importer(arguments: &ProduceArguments) -> Result<Option<Importer>, Failur
     })))
 }
 
-/// Resolves `name` to a registered schema: the latest version of that subject, or a schema file, which is then registered. The options
-/// `--message`, `--schema-type` and `--reference` apply only to the value's schema.
+/// Resolves `name` to a registered schema: the latest version of that subject, or a schema file,
+/// which is then registered. The options `--message`, `--schema-type` and `--reference` apply only
+/// to the value's schema.
 fn open(arguments: &ProduceArguments, part: Part, name: &str) -> Result<RegisteredSchema, Failure> {
     let registry = arguments.registry.require(&arguments.server)?;
     let own_subject = topic_subject(arguments.topic.name(), part);
     let options = if part == Part::Value { &arguments.schema } else { &SchemaArguments::default() };
     let about = |error| Failure::about(name, error);
     let file = Path::new(name);
-    let (subject, text, registration) =
-        match (!file.is_file()).then(|| block_on(registry.version(name, Version::Latest))) {
-            Some(Ok(latest)) => (latest.subject, latest.schema, Some(latest.registration)),
-            Some(Err(error)) if !error.is_not_found() => return Err(error.into()),
-            Some(Err(_)) if !file.exists() && !has_schema_extension(file) => {
-                return Err(Failure(format!(
-                    "{name} is neither a file nor a subject. `headwater schemas` lists the subjects."
-                )));
-            }
-            _ => (own_subject.clone(), options.file.read(file, &registry)?, None),
-        };
+    let (subject, text, registration) = match (!file.is_file())
+        .then(|| block_on(registry.version(name, Version::Latest)))
+    {
+        Some(Ok(latest)) => (latest.subject, latest.schema, Some(latest.registration)),
+        Some(Err(error)) if !error.is_not_found() => return Err(error.into()),
+        Some(Err(_)) if !file.exists() && !has_schema_extension(file) => {
+            return Err(Failure(format!(
+                "{name} is neither a file nor a subject. `headwater schemas` lists the subjects."
+            )));
+        }
+        _ => (own_subject.clone(), options.file.read(file, &registry)?, None),
+    };
     let schema = block_on(registry.resolve_in(&subject, text)).map_err(about)?;
     let mut codec = schema.codec().map_err(about)?.clone();
     if let Some(message) = &options.message {
@@ -139,22 +157,26 @@ fn open(arguments: &ProduceArguments, part: Part, name: &str) -> Result<Register
             .map_or_else(|error| error.is_not_found(), |found| !found.is_same(&schema))
     {
         eprintln!(
-            "Warning: readers look up schema id {id} by the subject {own_subject}, and find it in another context than that of {subject}, or not at all."
+            "Warning: readers look up schema id {id} by the subject {own_subject}, and find it in \
+             another context than that of {subject}, or not at all."
         );
     }
     Ok(RegisteredSchema { id, codec })
 }
 
-/// Warns if plain text is being produced to a topic that has a registered value schema. A slow or failing schema registry is ignored,
-/// because producing plain text does not need it.
+/// Warns if plain text is being produced to a topic that has a registered value schema. A slow or
+/// failing schema registry is ignored, because producing plain text does not need it.
 pub fn warn_if_registered(arguments: &ProduceArguments) {
     let Ok(Some(registry)) = arguments.registry.find(&arguments.server) else { return };
     let subject = topic_subject(arguments.topic.name(), Part::Value);
     let (sender, receiver) = mpsc::sync_channel(1);
-    std::thread::spawn(move || _ = sender.send(block_on(registry.version(&subject, Version::Latest))));
+    std::thread::spawn(move || {
+        _ = sender.send(block_on(registry.version(&subject, Version::Latest)))
+    });
     if let Ok(Ok(latest)) = receiver.recv_timeout(LOOKUP_TIMEOUT) {
         eprintln!(
-            "Warning: the lines are written as text, although the topic has a schema. --schema {} encodes them.",
+            "Warning: the lines are written as text, although the topic has a schema. --schema {} \
+             encodes them.",
             latest.subject
         );
     }

@@ -1,5 +1,5 @@
-//! `headwater redrive TOPIC`: shows the records of a dead-letter topic, or sends them back for reprocessing. Implemented in
-//! `headwater-redrive`.
+//! `headwater redrive TOPIC`: shows the records of a dead-letter topic, or sends them back for
+//! reprocessing. Implemented in `headwater-redrive`.
 
 mod text;
 
@@ -24,8 +24,8 @@ use crate::terminal::OutputFormat;
 
 const SELECTION: &str = "Selection";
 const SENDING: &str = "Sending";
-const TOPIC_HELP: &str =
-    "The dead-letter topic of Spring Kafka, the Rust listener, Kafka Connect, Kafka Streams or a share group";
+const TOPIC_HELP: &str = "The dead-letter topic of Spring Kafka, the Rust listener, Kafka Connect, \
+    Kafka Streams or a share group";
 
 /// Arguments of `redrive`.
 #[derive(Debug, clap::Args)]
@@ -37,7 +37,8 @@ pub struct RedriveArguments {
     pub registry: RegistryOption,
     #[command(flatten)]
     pub topic: TopicArgument,
-    /// Send the letters back to their topics and partitions, each once. Without this nothing is changed.
+    /// Send the letters back to their topics and partitions, each once. Without this nothing is
+    /// changed.
     #[arg(long)]
     pub execute: bool,
     /// The output format.
@@ -52,7 +53,8 @@ pub struct RedriveArguments {
     /// Only records with this key.
     #[arg(long, help_heading = SELECTION)]
     pub key: Option<String>,
-    /// Only letters from this time on: an age such as 30m, 2h or 7d, or a time such as 2030-01-31T08:00, in UTC unless it has an offset.
+    /// Only letters from this time on: an age such as 30m, 2h or 7d, or a time such as
+    /// 2030-01-31T08:00, in UTC unless it has an offset.
     #[arg(long, value_name = "TIME", help_heading = SELECTION)]
     pub since: Option<String>,
     /// Only letters before this time.
@@ -67,7 +69,8 @@ pub struct RedriveArguments {
     /// How often one record may be redriven. Raise it to send records that have failed again.
     #[arg(long, value_name = "COUNT", default_value = "1", help_heading = SELECTION)]
     pub max_redrives: NonZeroU32,
-    /// For a letter without a copy, send the record at its offset even if it cannot be identified, such as after a restore that kept the offsets.
+    /// For a letter without a copy, send the record at its offset even if it cannot be identified,
+    /// such as after a restore that kept the offsets.
     #[arg(long, help_heading = SELECTION)]
     pub trust_offsets: bool,
     /// Also send letters that may have been sent before their topic was restored or recreated.
@@ -80,9 +83,16 @@ pub struct RedriveArguments {
     #[arg(long, requires = "to", help_heading = SENDING)]
     pub ignore_source: bool,
     /// Replace a text in each value, before --set and --unset. Can be repeated.
-    #[arg(long, num_args = 2, value_names = ["OLD", "NEW"], allow_hyphen_values = true, help_heading = SENDING)]
+    #[arg(
+        long,
+        num_args = 2,
+        value_names = ["OLD", "NEW"],
+        allow_hyphen_values = true,
+        help_heading = SENDING
+    )]
     pub replace: Vec<String>,
-    /// Set key, value, key.FIELD, value.FIELD or headers.NAME, such as value.count=5. Can be repeated.
+    /// Set key, value, key.FIELD, value.FIELD or headers.NAME, such as value.count=5. Can be
+    /// repeated.
     #[arg(long, value_name = "PATH=TEXT", value_parser = Edit::set, help_heading = SENDING)]
     pub set: Vec<Edit>,
     /// Remove a field or a header. Can be repeated.
@@ -144,8 +154,9 @@ pub fn run(arguments: &RedriveArguments) -> Result<ExitCode, Failure> {
     })
 }
 
-/// Resends the dead letters, or only previews that unless `--execute` is given. The first shutdown signal stops the sending between two
-/// transactions, so that consumers need not wait for an open transaction to time out.
+/// Resends the dead letters, or only previews that unless `--execute` is given. The first shutdown
+/// signal stops the sending between two transactions, so that consumers need not wait for an open
+/// transaction to time out.
 async fn redrive(
     runtime: &Runtime,
     clients: &BaseConfig,
@@ -162,7 +173,13 @@ async fn redrive(
         if is_interrupted.get() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     };
     if !arguments.execute {
-        return Ok(headwater_redrive::preview(clients, arguments.topic.name(), options, on_progress).await?);
+        return Ok(headwater_redrive::preview(
+            clients,
+            arguments.topic.name(),
+            options,
+            on_progress,
+        )
+        .await?);
     }
     let signals = async {
         runtime.shutdown_signal().await?;
@@ -175,7 +192,9 @@ async fn redrive(
     )
     .await
     {
-        Either::First(Ok(report)) if report.is_complete || !is_interrupted.get() => return Ok(report),
+        Either::First(Ok(report)) if report.is_complete || !is_interrupted.get() => {
+            return Ok(report);
+        }
         Either::First(Err(error)) if sent.get() == 0 => return Err(error.into()),
         Either::First(Err(error)) => error.to_string(),
         Either::Second(Err(error)) => format!("Cannot handle signals: {error}"),

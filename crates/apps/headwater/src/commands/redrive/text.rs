@@ -22,7 +22,8 @@ fn age(timestamp_ms: i64, now_ms: i64) -> String {
     }
 }
 
-/// A hint that names the command-line option with which dead letters skipped for `reason` can be sent anyway.
+/// A hint that names the command-line option with which dead letters skipped for `reason` can be
+/// sent anyway.
 fn remedy(reason: SkipReason) -> &'static str {
     match reason {
         SkipReason::FailedAgain => " A higher --max-redrives sends it.",
@@ -37,11 +38,19 @@ fn remedy(reason: SkipReason) -> &'static str {
 
 fn show_tables(report: &Report, now_ms: i64, console: &mut Console) {
     let or_dash = |text: &str| if text.is_empty() { "-".to_owned() } else { text.to_owned() };
-    let mut causes = Table::new(&["CAUSE", "SOURCE", "LETTERS", "OLDEST", "NEWEST", "FIRST MESSAGE"]);
+    let mut causes =
+        Table::new(&["CAUSE", "SOURCE", "LETTERS", "OLDEST", "NEWEST", "FIRST MESSAGE"]);
     for row in &report.causes {
-        let message: String =
-            row.message.lines().next().unwrap_or_default().chars().take(MAX_MESSAGE_CHARACTERS).collect();
-        let (source, count) = (or_dash(row.source.as_deref().unwrap_or_default()), row.letters.to_string());
+        let message: String = row
+            .message
+            .lines()
+            .next()
+            .unwrap_or_default()
+            .chars()
+            .take(MAX_MESSAGE_CHARACTERS)
+            .collect();
+        let (source, count) =
+            (or_dash(row.source.as_deref().unwrap_or_default()), row.letters.to_string());
         causes.row([
             or_dash(&row.cause),
             source,
@@ -54,7 +63,11 @@ fn show_tables(report: &Report, now_ms: i64, console: &mut Console) {
     let mut skipped = Table::new(&["SKIPPED", "FIRST LETTER", "REASON"]);
     for row in &report.skipped {
         let first = format!("partition {}, offset {}", row.partition, row.offset);
-        skipped.row([row.letters.to_string(), first, format!("{}{}", row.message, remedy(row.reason))]);
+        skipped.row([
+            row.letters.to_string(),
+            first,
+            format!("{}{}", row.message, remedy(row.reason)),
+        ]);
     }
     let mut edit = Table::new(&["EDIT", "FIRST VALUE"]);
     if let Some(example) = &report.edit_example {
@@ -75,7 +88,8 @@ fn show_tables(report: &Report, now_ms: i64, console: &mut Console) {
 
 pub fn show(report: &Report, arguments: &RedriveArguments, now_ms: i64, console: &mut Console) {
     show_tables(report, now_ms, console);
-    let targets = report.targets.iter().map(|target| target.topic.as_str()).collect::<Vec<_>>().join(", ");
+    let targets =
+        report.targets.iter().map(|target| target.topic.as_str()).collect::<Vec<_>>().join(", ");
     let mut summary = match (arguments.execute, report.selected) {
         (_, 0) => "Nothing to send.".to_owned(),
         (true, _) => format!("Sent {} to {targets}.", letters(report.sent)),
@@ -101,15 +115,21 @@ pub fn show(report: &Report, arguments: &RedriveArguments, now_ms: i64, console:
     if let Some(to) =
         arguments.to.as_ref().filter(|to| report.targets.iter().all(|target| target.topic != **to))
     {
-        console.line(format!("Warning: no letter goes to {to}, because each names its source. --ignore-source sends them there."));
+        console.line(format!(
+            "Warning: no letter goes to {to}, because each names its source. --ignore-source sends \
+             them there."
+        ));
     }
     console.line(format!(
-        "Warning: every group that reads {targets} gets these records again, not only the one that failed."
+        "Warning: every group that reads {targets} gets these records again, not only the one that \
+         failed."
     ));
     for target in report.targets.iter().filter(|target| target.is_compacted != Some(false)) {
-        let (topic, verb) = (&target.topic, if target.is_compacted.is_some() { "is" } else { "may be" });
+        let (topic, verb) =
+            (&target.topic, if target.is_compacted.is_some() { "is" } else { "may be" });
         console.line(format!(
-            "Warning: {topic} {verb} compacted, so each record overwrites the current value of its key."
+            "Warning: {topic} {verb} compacted, so each record overwrites the current value of its \
+             key."
         ));
     }
 }

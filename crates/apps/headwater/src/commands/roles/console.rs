@@ -1,4 +1,5 @@
-//! Runs the console as a replacement for a Kafbat UI or Confluent Control Center container, configured by their environment variables.
+//! Runs the console as a replacement for a Kafbat UI or Confluent Control Center container,
+//! configured by their environment variables.
 
 use headwater_client::config::Properties;
 
@@ -11,15 +12,17 @@ use crate::services::{self, ALLOW_PUBLIC, Plan};
 /// The prefix of Kafka client settings.
 const CLIENT: &str = "client.";
 
-/// The name prefixes of environment variables with which other Kafka UIs restrict access to the UI or to data, each with the value that
-/// disables the restriction. Spring accepts several spellings, so only letters and digits are compared.
+/// The name prefixes of environment variables with which other Kafka UIs restrict access to the UI
+/// or to data, each with the value that disables the restriction. Spring accepts several spellings,
+/// so only letters and digits are compared.
 const RESTRICTIONS: &[(&str, &str)] = &[
     ("AUTHTYPE", "DISABLED"),
     ("AUTHENABLED", "false"),
     ("RBAC", ""),
     ("SERVERSSL", "false"),
     ("SERVERADDRESS", "0.0.0.0"),
-    // Treat Spring configuration variables as access restrictions too, because they can set any other restriction in this list.
+    // Treat Spring configuration variables as access restrictions too, because they can set any
+    // other restriction in this list.
     ("SPRINGCONFIG", ""),
     ("SPRINGAPPLICATIONJSON", ""),
     ("KAFKACLUSTERS0MASKING", ""),
@@ -40,15 +43,17 @@ fn refuse_restrictions(variables: &Properties) -> Result<(), Failure> {
             .any(|(start, off)| letters.starts_with(start) && !value.eq_ignore_ascii_case(off))
         {
             return Err(Failure(format!(
-                "The console would not enforce {name}. It authenticates and authorizes by the cluster's users and ACLs; see docs/operate/console.md."
+                "The console would not enforce {name}. It authenticates and authorizes by the \
+                 cluster's users and ACLs; see docs/operate/console.md."
             )));
         }
     }
     Ok(())
 }
 
-/// Returns all Spring settings, normalized to environment variable names. Spring also reads JVM system properties, which take precedence,
-/// and variables with names such as `kafka.clusters[0].read-only`.
+/// Returns all Spring settings, normalized to environment variable names. Spring also reads JVM
+/// system properties, which take precedence, and variables with names such as
+/// `kafka.clusters[0].read-only`.
 fn spring_variables(environment: &Properties) -> Result<Properties, Failure> {
     let [tool_options, options] =
         ["JAVA_TOOL_OPTIONS", "JAVA_OPTS"].map(|name| system_properties(environment, name));
@@ -56,7 +61,8 @@ fn spring_variables(environment: &Properties) -> Result<Properties, Failure> {
     for source in [environment, &tool_options, &options] {
         refuse_restrictions(source)?;
         for (name, value) in source {
-            let usual_name = name.to_ascii_uppercase().replace(['.', '['], "_").replace(['-', ']'], "");
+            let usual_name =
+                name.to_ascii_uppercase().replace(['.', '['], "_").replace(['-', ']'], "");
             variables.insert(usual_name, value.clone());
         }
     }
@@ -70,7 +76,10 @@ pub(super) fn kafbat_settings(environment: &Properties) -> Result<Properties, Fa
     if let (Some(user), Some(password)) =
         (given.remove("schemaregistryauth.username"), given.remove("schemaregistryauth.password"))
     {
-        settings.insert("schema.registry.basic.auth.user.info".to_owned(), format!("{user}:{password}"));
+        settings.insert(
+            "schema.registry.basic.auth.user.info".to_owned(),
+            format!("{user}:{password}"),
+        );
     }
     for (key, value) in given {
         let name = match key.replace('.', "").as_str() {
@@ -103,7 +112,10 @@ pub(super) fn control_center_settings(variables: &Properties) -> Result<Properti
         _ if key.starts_with("ksql.") && key.ends_with(".url") && !key.contains(".advertised.") => {
             "sql.url".to_owned()
         }
-        _ if ["streams.security.", "streams.sasl.", "streams.ssl."].iter().any(|it| key.starts_with(it)) => {
+        _ if ["streams.security.", "streams.sasl.", "streams.ssl."]
+            .iter()
+            .any(|it| key.starts_with(it)) =>
+        {
             key.replacen("streams.", CLIENT, 1)
         }
         _ => key,
@@ -139,15 +151,22 @@ mod tests {
 
     #[test]
     fn kafbats_variables_become_settings_and_its_protections_are_refused() {
-        let text = "KAFKA_CLUSTERS_0_READ_ONLY=true KAFKA_CLUSTERS_0_PROPERTIES_SECURITY_PROTOCOL=SSL AUTH_TYPE=disabled SERVER_PORT=1";
+        let text = "KAFKA_CLUSTERS_0_READ_ONLY=true \
+                    KAFKA_CLUSTERS_0_PROPERTIES_SECURITY_PROTOCOL=SSL AUTH_TYPE=disabled \
+                    SERVER_PORT=1";
         assert_eq!(
             kafbat_settings(&variables(text)).expect("valid"),
             variables("read.only=true client.security.protocol=SSL port=1")
         );
-        for name in
-            ["AUTH_TYPE", "auth.type", "KAFKA_CLUSTERS_0_MASKING_0_TYPE", "SPRING_CONFIG_ADDITIONAL-LOCATION"]
-        {
-            assert!(kafbat_settings(&variables(&format!("{name}=x"))).expect_err(name).0.contains(name));
+        for name in [
+            "AUTH_TYPE",
+            "auth.type",
+            "KAFKA_CLUSTERS_0_MASKING_0_TYPE",
+            "SPRING_CONFIG_ADDITIONAL-LOCATION",
+        ] {
+            assert!(
+                kafbat_settings(&variables(&format!("{name}=x"))).expect_err(name).0.contains(name)
+            );
         }
     }
 

@@ -1,5 +1,5 @@
-//! Selects what the Docker image runs. `server --from-env` starts a service instead of a node if it gets the environment variables of
-//! that service's usual image.
+//! Selects what the Docker image runs. `server --from-env` starts a service instead of a node if it
+//! gets the environment variables of that service's usual image.
 
 mod console;
 
@@ -15,7 +15,8 @@ use crate::failure::Failure;
 use crate::{services, settings};
 
 struct Role {
-    /// The environment variables that give this service its bootstrap servers. Setting any of them makes the container run this service.
+    /// The environment variables that give this service its bootstrap servers. Setting any of them
+    /// makes the container run this service.
     selectors: &'static [&'static str],
     /// Converts the environment to the service's settings.
     settings: fn(&Properties) -> Result<Properties, Failure>,
@@ -32,7 +33,9 @@ const ROLES: &[Role] = &[
         settings: |variables| settings_after("SCHEMA_REGISTRY_", variables),
         default_port: 8081,
         health_path: "/config",
-        run: |settings| registry_start::run(providers::resolve_for_client(settings)?, "SCHEMA_REGISTRY_*"),
+        run: |settings| {
+            registry_start::run(providers::resolve_for_client(settings)?, "SCHEMA_REGISTRY_*")
+        },
     },
     Role {
         selectors: &["CONNECT_BOOTSTRAP_SERVERS", DEBEZIUM_SELECTOR],
@@ -71,17 +74,26 @@ const ROLES: &[Role] = &[
     },
 ];
 
-/// Describes each service role as JSON for the generated manual: the environment variables that select it, its default port and its
-/// health check path.
+/// Describes each service role as JSON for the generated manual: the environment variables that
+/// select it, its default port and its health check path.
 pub fn definitions() -> Value {
-    ROLES.iter().map(|role| json!({"selectors": role.selectors, "port": role.default_port, "health_path": role.health_path})).collect()
+    ROLES
+        .iter()
+        .map(|role| {
+            json!({
+                "selectors": role.selectors,
+                "port": role.default_port,
+                "health_path": role.health_path
+            })
+        })
+        .collect()
 }
 
-/// The environment variable that shows that the configuration was written for Debezium's container image. `BOOTSTRAP_SERVERS` is too
-/// common to show that.
+/// The environment variable that shows that the configuration was written for Debezium's container
+/// image. `BOOTSTRAP_SERVERS` is too common to show that.
 const DEBEZIUM_SELECTOR: &str = "CONFIG_STORAGE_TOPIC";
-/// The worker settings that Debezium's container image reads from environment variables without the `CONNECT_` prefix, as (variable,
-/// setting, default).
+/// The worker settings that Debezium's container image reads from environment variables without the
+/// `CONNECT_` prefix, as (variable, setting, default).
 const DEBEZIUM_SETTINGS: &[(&str, &str, Option<&str>)] = &[
     ("BOOTSTRAP_SERVERS", "bootstrap.servers", None),
     ("GROUP_ID", "group.id", Some("1")),
@@ -95,8 +107,8 @@ const DEBEZIUM_SETTINGS: &[(&str, &str, Option<&str>)] = &[
     ("REST_PORT", "rest.port", None),
 ];
 
-/// Prefixes of environment variables that indicate a service's container, such as Schema Registry's, each with the variable that makes
-/// the image run that service.
+/// Prefixes of environment variables that indicate a service's container, such as Schema
+/// Registry's, each with the variable that makes the image run that service.
 const SERVICE_VARIABLES: &[(&[&str], &str)] = &[
     (
         &["SCHEMA_REGISTRY_KAFKA", "SCHEMA_REGISTRY_HOST_NAME", "SCHEMA_REGISTRY_LISTENERS"],
@@ -104,7 +116,10 @@ const SERVICE_VARIABLES: &[(&[&str], &str)] = &[
     ),
     (&["CONNECT_GROUP_ID", "CONNECT_CONFIG_STORAGE_"], ROLES[1].selectors[0]),
     (&["KSQL_LISTENERS", "KSQL_KSQL_"], ROLES[2].selectors[0]),
-    (&["KAFKA_REST_ZOOKEEPER_", "KAFKA_REST_HOST_NAME", "KAFKA_REST_LISTENERS"], ROLES[3].selectors[0]),
+    (
+        &["KAFKA_REST_ZOOKEEPER_", "KAFKA_REST_HOST_NAME", "KAFKA_REST_LISTENERS"],
+        ROLES[3].selectors[0],
+    ),
     (
         &[
             "KAFKA_CLUSTERS_",
@@ -120,15 +135,22 @@ const SERVICE_VARIABLES: &[(&[&str], &str)] = &[
 pub fn run(arguments: &ServerArguments) -> Result<ExitCode, Failure> {
     let variables = from_env::variables();
     let Some(role) = select(&variables)? else {
-        return if arguments.print_health_url { Ok(ExitCode::SUCCESS) } else { server::run(arguments) };
+        return if arguments.print_health_url {
+            Ok(ExitCode::SUCCESS)
+        } else {
+            server::run(arguments)
+        };
     };
     let mut settings = (role.settings)(&variables)?;
     settings::apply_overrides(&mut settings, &arguments.overrides)?;
     let port = settings.remove("port").unwrap_or_else(|| role.default_port.to_string());
-    let listener = settings.entry("listeners".to_owned()).or_insert_with(|| format!("http://0.0.0.0:{port}"));
+    let listener =
+        settings.entry("listeners".to_owned()).or_insert_with(|| format!("http://0.0.0.0:{port}"));
     if arguments.print_health_url {
-        let url =
-            listener.replace("://0.0.0.0:", "://:").replace("://:", "://127.0.0.1:").replace("[::]", "[::1]");
+        let url = listener
+            .replace("://0.0.0.0:", "://:")
+            .replace("://:", "://127.0.0.1:")
+            .replace("[::]", "[::1]");
         writeln!(std::io::stdout(), "{}{}", url.trim_end_matches('/'), role.health_path)
             .map_err(|error| Failure::about("standard output", error))?;
     } else {
@@ -137,8 +159,9 @@ pub fn run(arguments: &ServerArguments) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Determines from a container's environment variables which service to run; `None` means a Kafka node. Variables that configure a node
-/// take precedence, because containers often share one environment file.
+/// Determines from a container's environment variables which service to run; `None` means a Kafka
+/// node. Variables that configure a node take precedence, because containers often share one
+/// environment file.
 fn select(variables: &Properties) -> Result<Option<&'static Role>, Failure> {
     if from_env::describes_node(variables) {
         return Ok(None);
@@ -154,9 +177,12 @@ fn select(variables: &Properties) -> Result<Option<&'static Role>, Failure> {
         }
     }
     for (starts, selector) in SERVICE_VARIABLES {
-        if let Some(name) = variables.keys().find(|name| starts.iter().any(|start| name.starts_with(start))) {
+        if let Some(name) =
+            variables.keys().find(|name| starts.iter().any(|start| name.starts_with(start)))
+        {
             return Err(Failure(format!(
-                "{name} configures a service. Set {selector} to start it, or KAFKA_NODE_ID to start a broker."
+                "{name} configures a service. Set {selector} to start it, or KAFKA_NODE_ID to \
+                 start a broker."
             )));
         }
     }
@@ -165,10 +191,12 @@ fn select(variables: &Properties) -> Result<Option<&'static Role>, Failure> {
 
 fn settings_after(prefix: &str, variables: &Properties) -> Result<Properties, Failure> {
     let mut settings = Properties::new();
-    // Skip the `NAME_PORT=tcp://…` variables that Kubernetes sets for each service in the namespace.
+    // Skip the `NAME_PORT=tcp://…` variables that Kubernetes sets for each service in the
+    // namespace.
     for (name, value) in variables.iter().filter(|(_, value)| !value.starts_with("tcp://")) {
         let Some(key) = from_env::key_after(prefix, name) else { continue };
-        let is_for_jvm = key.ends_with("opts") || key.starts_with("log4j.") || key.starts_with("jmx.");
+        let is_for_jvm =
+            key.ends_with("opts") || key.starts_with("log4j.") || key.starts_with("jmx.");
         // Skip JVM options, and variables such as `SCHEMA_REGISTRY_URL`, which configure clients.
         if !is_for_jvm && key != "url" {
             settings.insert(key, from_env::property_value(name, value)?);
@@ -177,15 +205,16 @@ fn settings_after(prefix: &str, variables: &Properties) -> Result<Properties, Fa
     Ok(settings)
 }
 
-/// Extracts the Java system properties (`-DNAME=VALUE`) from the JVM options in the environment variable `name`.
+/// Extracts the Java system properties (`-DNAME=VALUE`) from the JVM options in the environment
+/// variable `name`.
 fn system_properties(variables: &Properties, name: &str) -> Properties {
     let options = variables.get(name).map_or("", String::as_str).split_whitespace();
     let pairs = options.filter_map(|option| option.strip_prefix("-D")?.split_once('='));
     pairs.map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
 }
 
-/// Collects settings from `KSQL_*` environment variables and from the system properties in `KSQL_OPTS`. As in ksqlDB, system properties
-/// take precedence.
+/// Collects settings from `KSQL_*` environment variables and from the system properties in
+/// `KSQL_OPTS`. As in ksqlDB, system properties take precedence.
 fn ksql_settings(variables: &Properties) -> Result<Properties, Failure> {
     let mut settings = settings_after("KSQL_", variables)?;
     settings.extend(system_properties(variables, "KSQL_OPTS"));
@@ -217,8 +246,12 @@ mod tests {
 
     #[test]
     fn a_bootstrap_variable_selects_its_role_and_a_nodes_variables_win() {
-        let port = |text| select(&variables(text)).map(|role| role.map(|role| role.default_port)).ok();
-        assert_eq!(port("SCHEMA_REGISTRY_URL=u KSQL_URL=u KAFKA_REST_URL=u BOOTSTRAP_SERVERS=b"), Some(None));
+        let port =
+            |text| select(&variables(text)).map(|role| role.map(|role| role.default_port)).ok();
+        assert_eq!(
+            port("SCHEMA_REGISTRY_URL=u KSQL_URL=u KAFKA_REST_URL=u BOOTSTRAP_SERVERS=b"),
+            Some(None)
+        );
         assert_eq!(port("CONNECT_BOOTSTRAP_SERVERS=b KAFKA_CFG_NODE_ID=1"), Some(None));
         assert_eq!(
             port("CONNECT_BOOTSTRAP_SERVERS=b KAFKA_HEAP_OPTS=x SCHEMA_REGISTRY_URL=u"),
@@ -243,8 +276,8 @@ mod tests {
 
     #[test]
     fn debeziums_variables_make_a_worker_file() {
-        let text =
-            "BOOTSTRAP_SERVERS=b CONFIG_STORAGE_TOPIC=c CONNECT_GROUP_ID=g REST_PORT=1 CONNECT_PORT=tcp://a";
+        let text = "BOOTSTRAP_SERVERS=b CONFIG_STORAGE_TOPIC=c CONNECT_GROUP_ID=g REST_PORT=1 \
+                    CONNECT_PORT=tcp://a";
         let settings = connect_settings(&variables(text)).expect("valid");
         let found = ["bootstrap.servers", "group.id", "listeners", "port"]
             .map(|key| settings.get(key).map(String::as_str));

@@ -1,4 +1,5 @@
-//! `headwater schemas`: lists, shows, compares, checks, registers and deletes schemas, in any Confluent-compatible registry.
+//! `headwater schemas`: lists, shows, compares, checks, registers and deletes schemas, in any
+//! Confluent-compatible registry.
 
 mod text;
 
@@ -63,14 +64,15 @@ pub enum SchemasCommand {
     /// Show what differs between two schemas, and which can read the records of the other.
     Diff {
         subject: String,
-        /// Versions or files. Without any, the last two versions; one version is compared with the latest, and the
-        /// latest with one file.
+        /// Versions or files. Without any, the last two versions; one version is compared with the
+        /// latest, and the latest with one file.
         #[arg(value_name = "VERSION|FILE", num_args = 0..=2)]
         sides: Vec<String>,
         #[command(flatten)]
         options: SchemaFileOptions,
     },
-    /// Check whether a file could be registered. The exit code is 0 if so, 1 if not, and 2 if that is unknown.
+    /// Check whether a file could be registered. The exit code is 0 if so, 1 if not, and 2 if that
+    /// is unknown.
     #[command(long_flag = "check")]
     Check(Registration),
     /// Register a file as the next version of a subject, unless the subject has it.
@@ -86,7 +88,8 @@ pub enum SchemasCommand {
     Delete {
         #[arg(required = true)]
         subjects: Vec<String>,
-        /// Remove subjects that were deleted before. Records that have their ids may become unreadable.
+        /// Remove subjects that were deleted before. Records that have their ids may become
+        /// unreadable.
         #[arg(long)]
         permanent: bool,
     },
@@ -115,7 +118,9 @@ pub fn run(arguments: &SchemasArguments) -> Result<ExitCode, Failure> {
         Some(SchemasCommand::Delete { subjects, permanent }) => {
             let registry = registry?;
             let delete = |subject| {
-                block_on(registry.delete_subject(subject, *permanent)).map(drop).map_err(Failure::from)
+                block_on(registry.delete_subject(subject, *permanent))
+                    .map(drop)
+                    .map_err(Failure::from)
             };
             return outcomes::report(
                 "Deleted",
@@ -124,18 +129,29 @@ pub fn run(arguments: &SchemasArguments) -> Result<ExitCode, Failure> {
                 subjects.iter().map(|it| (it.clone(), delete(it))),
             );
         }
-        None if arguments.subject.is_some() => show(&registry?, arguments.subject.as_deref(), None, None)?,
+        None if arguments.subject.is_some() => {
+            show(&registry?, arguments.subject.as_deref(), None, None)?
+        }
         None => list(&registry?, "")?,
-        Some(SchemasCommand::List { prefix }) => list(&registry?, prefix.as_deref().unwrap_or_default())?,
+        Some(SchemasCommand::List { prefix }) => {
+            list(&registry?, prefix.as_deref().unwrap_or_default())?
+        }
         Some(SchemasCommand::Show { subject, version, id }) => {
             show(&registry?, subject.as_deref(), *version, *id)?
         }
-        Some(SchemasCommand::Diff { subject, sides, options }) => diff(&registry?, subject, sides, options)?,
-        Some(SchemasCommand::Register { registration, check: false }) => registration.register(&registry?)?,
+        Some(SchemasCommand::Diff { subject, sides, options }) => {
+            diff(&registry?, subject, sides, options)?
+        }
+        Some(SchemasCommand::Register { registration, check: false }) => {
+            registration.register(&registry?)?
+        }
         Some(
-            SchemasCommand::Register { registration, check: true } | SchemasCommand::Check(registration),
+            SchemasCommand::Register { registration, check: true }
+            | SchemasCommand::Check(registration),
         ) => match registry.and_then(|registry| registration.check(&registry)) {
-            Ok((exit_code, (text, json))) => return arguments.format.print(&text, &json).map(|()| exit_code),
+            Ok((exit_code, (text, json))) => {
+                return arguments.format.print(&text, &json).map(|()| exit_code);
+            }
             Err(failure) => {
                 eprintln!("{failure}");
                 return Ok(ExitCode::from(NO_VERDICT));
@@ -147,7 +163,12 @@ pub fn run(arguments: &SchemasArguments) -> Result<ExitCode, Failure> {
 }
 
 fn version_json(it: &SubjectVersion) -> Value {
-    json!({ "subject": it.subject, "version": it.version, "id": it.registration.id, "schemaType": it.schema.format.as_str() })
+    json!({
+        "subject": it.subject,
+        "version": it.version,
+        "id": it.registration.id,
+        "schemaType": it.schema.format.as_str()
+    })
 }
 
 fn list(registry: &RegistryClient, prefix: &str) -> Result<Report, Failure> {
@@ -178,8 +199,10 @@ fn show(
         (json!({ "id": id }), block_on(registry.schema(SchemaId::Id(id)))?.source().clone())
     } else {
         let subject = subject.unwrap_or_default();
-        let found = block_on(registry.version(subject, version.map_or(Version::Latest, Version::Number)))?;
-        let versions: Vec<_> = block_on(registry.versions(subject))?.iter().map(i32::to_string).collect();
+        let found =
+            block_on(registry.version(subject, version.map_or(Version::Latest, Version::Number)))?;
+        let versions: Vec<_> =
+            block_on(registry.versions(subject))?.iter().map(i32::to_string).collect();
         let level = block_on(registry.compatibility_level(subject)).ok().flatten();
         eprintln!(
             "Version {} of {subject}: id {}, {}. Versions: {}.{}",
@@ -210,7 +233,11 @@ fn diff(
     let sides = match sides {
         [] => match block_on(registry.versions(subject))?[..] {
             [.., old, new] => [old.to_string(), new.to_string()],
-            _ => return Err(Failure(format!("{subject} has one version. Name a file to compare it with."))),
+            _ => {
+                return Err(Failure(format!(
+                    "{subject} has one version. Name a file to compare it with."
+                )));
+            }
         },
         [old] if is_version(old) => [old.clone(), "latest".to_owned()],
         [new] => ["latest".to_owned(), new.clone()],
@@ -218,14 +245,15 @@ fn diff(
     };
     let load = |side: &str| -> Result<(String, Arc<ResolvedSchema>), Failure> {
         let (name, owner, schema) = if is_version(side) {
-            let found =
-                block_on(registry.version(subject, side.parse().map_or(Version::Latest, Version::Number)))?;
+            let found = block_on(
+                registry.version(subject, side.parse().map_or(Version::Latest, Version::Number)),
+            )?;
             (format!("{subject} version {}", found.version), found.subject, found.schema)
         } else {
             (side.to_owned(), subject.to_owned(), options.read(Path::new(side), registry)?)
         };
-        let schema =
-            block_on(registry.resolve_in(&owner, schema)).map_err(|error| Failure::about(&name, error))?;
+        let schema = block_on(registry.resolve_in(&owner, schema))
+            .map_err(|error| Failure::about(&name, error))?;
         Ok((name, schema))
     };
     let ((old_name, old), (new_name, new)) = (load(&sides[0])?, load(&sides[1])?);
@@ -238,7 +266,13 @@ fn diff(
         text::pretty(schema.format(), schema.parsed().canonical()) + &references.collect::<String>()
     };
     let changes = text::diff(&lines(&old), &lines(&new));
-    let mut json = json!({ "old": old_name, "new": new_name, "diff": changes, "backwardProblems": [], "forwardProblems": [] });
+    let mut json = json!({
+        "old": old_name,
+        "new": new_name,
+        "diff": changes,
+        "backwardProblems": [],
+        "forwardProblems": []
+    });
     if changes.is_empty() {
         return Ok((format!("{old_name} and {new_name} are the same.\n"), json));
     }
@@ -249,10 +283,12 @@ fn diff(
         let reasons = reader.parsed().incompatibilities(writer.parsed());
         let verdict = if reasons.is_empty() { "can" } else { "cannot" };
         out += &format!(
-            "{direction}: the {reader_role} schema {verdict} read records of the {writer_role} one.\n"
+            "{direction}: the {reader_role} schema {verdict} read records of the {writer_role} \
+             one.\n"
         );
-        let problems =
-            text::reasons(&reasons.iter().map(|it| it.message(reader_role, writer_role)).collect::<Vec<_>>());
+        let problems = text::reasons(
+            &reasons.iter().map(|it| it.message(reader_role, writer_role)).collect::<Vec<_>>(),
+        );
         json[format!("{}Problems", direction.to_lowercase())] = problem_list(&problems);
         out += &problems;
     }
@@ -265,7 +301,8 @@ fn problem_list(text: &str) -> Value {
 }
 
 impl Registration {
-    /// Reads the schema file. Warns about schema keywords that the registry accepts but that record validation cannot evaluate.
+    /// Reads the schema file. Warns about schema keywords that the registry accepts but that record
+    /// validation cannot evaluate.
     fn read(&self, registry: &RegistryClient) -> Result<SchemaText, Failure> {
         let schema = self.options.read(&self.file, registry)?;
         // Ignore schema parse errors here, because the registry reports them.
@@ -273,7 +310,9 @@ impl Registration {
             && let Ok(codec) = resolved.codec()
         {
             for reason in codec.unusable_keywords() {
-                eprintln!("Warning: {reason}. Validation refuses every record that reaches this keyword.");
+                eprintln!(
+                    "Warning: {reason}. Validation refuses every record that reaches this keyword."
+                );
             }
         }
         Ok(schema)
@@ -282,7 +321,8 @@ impl Registration {
     fn check(&self, registry: &RegistryClient) -> Result<(ExitCode, Report), Failure> {
         let refusal = self.refusal(registry, &self.read(registry)?)?;
         let problems = problem_list(refusal.as_deref().unwrap_or_default());
-        let json = json!({ "subject": self.subject, "accepted": refusal.is_none(), "problems": problems });
+        let json =
+            json!({ "subject": self.subject, "accepted": refusal.is_none(), "problems": problems });
         let exit_code = if refusal.is_none() { ExitCode::SUCCESS } else { ExitCode::FAILURE };
         let text = refusal.unwrap_or_else(|| {
             format!("{} can be registered under {}.\n", self.file.display(), self.subject)
@@ -290,9 +330,13 @@ impl Registration {
         Ok((exit_code, (text, json)))
     }
 
-    fn refusal(&self, registry: &RegistryClient, schema: &SchemaText) -> Result<Option<String>, Failure> {
-        // Skip the compatibility check for an already registered schema: the registry accepts it again even if it is incompatible with
-        // later versions.
+    fn refusal(
+        &self,
+        registry: &RegistryClient,
+        schema: &SchemaText,
+    ) -> Result<Option<String>, Failure> {
+        // Skip the compatibility check for an already registered schema: the registry accepts it
+        // again even if it is incompatible with later versions.
         if block_on(registry.lookup(&self.subject, schema, self.normalize)).is_ok() {
             return Ok(None);
         }
@@ -300,7 +344,8 @@ impl Registration {
             Err(Error::Refused { status: 422, message, .. }) => vec![message],
             outcome => outcome?,
         };
-        let heading = format!("{} cannot be registered under {}:", self.file.display(), self.subject);
+        let heading =
+            format!("{} cannot be registered under {}:", self.file.display(), self.subject);
         Ok((!messages.is_empty()).then(|| format!("{heading}\n{}", text::reasons(&messages))))
     }
 
@@ -311,9 +356,10 @@ impl Registration {
                 let version = block_on(registry.lookup(&self.subject, &schema, self.normalize))
                     .ok()
                     .map(|it| it.version);
-                let json = json!({ "subject": self.subject, "version": version, "id": registration.id });
-                let version =
-                    version.map_or_else(|| "a version".to_owned(), |number| format!("version {number}"));
+                let json =
+                    json!({ "subject": self.subject, "version": version, "id": registration.id });
+                let version = version
+                    .map_or_else(|| "a version".to_owned(), |number| format!("version {number}"));
                 let text = format!(
                     "{} is {version} of {}, with id {}.\n",
                     self.file.display(),

@@ -1,8 +1,11 @@
-//! `headwater server --from-env`: accepts the configuration of the image `apache/kafka`, so that this program can replace it.
+//! `headwater server --from-env`: accepts the configuration of the image `apache/kafka`, so that
+//! this program can replace it.
 //!
-//! The `KAFKA_…` variables override a mounted `server.properties`, as in `kafka.docker.KafkaDockerWrapper`. `CLUSTER_ID` is used when
-//! the first start formats the storage. Differences from the image: on a single node, the replication factors of internal topics
-//! default to 1; and without `process.roles` the node is a single combined broker and controller, whatever else is set.
+//! The `KAFKA_…` variables override a mounted `server.properties`, as in
+//! `kafka.docker.KafkaDockerWrapper`. `CLUSTER_ID` is used when the first start formats the
+//! storage. Differences from the image: on a single node, the replication factors of internal
+//! topics default to 1; and without `process.roles` the node is a single combined broker and
+//! controller, whatever else is set.
 
 mod bitnami;
 mod jaas_file;
@@ -40,12 +43,16 @@ const NOT_KEYS: &[&str] = &[
     "KAFKA_JMX_HOSTNAME",
 ];
 
-/// The defaults for a node without `process.roles`. They follow Kafka's `docker/server.properties`, with static voters, so that volumes
-/// of that image can be opened.
-const DEFAULTS: &[(&str, &str)] =
-    &[("process.roles", "broker,controller"), ("node.id", "1"), ("controller.listener.names", CONTROLLER)];
+/// The defaults for a node without `process.roles`. They follow Kafka's `docker/server.properties`,
+/// with static voters, so that volumes of that image can be opened.
+const DEFAULTS: &[(&str, &str)] = &[
+    ("process.roles", "broker,controller"),
+    ("node.id", "1"),
+    ("controller.listener.names", CONTROLLER),
+];
 const CONTROLLER: &str = "CONTROLLER";
-/// The controller listener's default port, and a fallback port for when a client listener already uses the default.
+/// The controller listener's default port, and a fallback port for when a client listener already
+/// uses the default.
 const CONTROLLER_PORTS: [u16; 2] = [9093, 19093];
 const ADVERTISED: &str = "PLAINTEXT://localhost:9092";
 
@@ -59,7 +66,8 @@ pub struct FromEnv {
     pub cluster_id: String,
 }
 
-/// Returns the process's environment variables, skipping those that are not valid UTF-8, which cannot be settings.
+/// Returns the process's environment variables, skipping those that are not valid UTF-8, which
+/// cannot be settings.
 pub fn variables() -> Texts {
     std::env::vars_os()
         .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
@@ -82,12 +90,14 @@ fn has_node_variable(variables: &Texts, prefix: &str) -> bool {
     names.iter().any(|name| variables.contains_key(&format!("{prefix}{name}")))
 }
 
-/// Reads the node's settings from the properties file mounted into the container, if there is one, and from environment variables.
+/// Reads the node's settings from the properties file mounted into the container, if there is one,
+/// and from environment variables.
 pub fn read() -> Result<FromEnv, Failure> {
     let mut variables = variables();
     let file = mounted_file().map(settings::read).transpose()?.unwrap_or_default();
     bitnami::translate(&mut variables, &file)?;
-    let has_roles = file.contains_key("process.roles") || variables.contains_key("KAFKA_PROCESS_ROLES");
+    let has_roles =
+        file.contains_key("process.roles") || variables.contains_key("KAFKA_PROCESS_ROLES");
     let mut found = of(file, variables, Path::new(secrets::DIRECTORY))?;
     log_directory::choose(&mut found.texts, has_roles, Path::new("/"));
     Ok(found)
@@ -115,9 +125,11 @@ fn of(mut texts: Texts, variables: Texts, secrets: &Path) -> Result<FromEnv, Fai
     }
     secrets::resolve(&mut texts, secrets)?;
     jaas_file::apply(&mut texts, variables.get("KAFKA_OPTS").map_or("", String::as_str))?;
-    // Default the replication factors and minimum ISR to 1 only for a single controller. With several, keep Kafka's defaults, because a
-    // single replica of the offsets topic would be lost with its node.
-    let has_several = |key: &&str| texts.get(*key).is_some_and(|controllers| controllers.contains(','));
+    // Default the replication factors and minimum ISR to 1 only for a single controller. With
+    // several, keep Kafka's defaults, because a single replica of the offsets topic would be lost
+    // with its node.
+    let has_several =
+        |key: &&str| texts.get(*key).is_some_and(|controllers| controllers.contains(','));
     let is_cluster =
         ["controller.quorum.voters", "controller.quorum.bootstrap.servers"].iter().any(has_several);
     for (key, value) in cluster_level_defaults(1).into_iter().filter(|_| !is_cluster) {
@@ -126,11 +138,15 @@ fn of(mut texts: Texts, variables: Texts, secrets: &Path) -> Result<FromEnv, Fai
         }
     }
     let cluster_id = variables.get("CLUSTER_ID").filter(|id| !id.is_empty());
-    Ok(FromEnv { texts, cluster_id: cluster_id.map_or(DEFAULT_CLUSTER_ID, String::as_str).to_owned() })
+    Ok(FromEnv {
+        texts,
+        cluster_id: cluster_id.map_or(DEFAULT_CLUSTER_ID, String::as_str).to_owned(),
+    })
 }
 
-/// A variable's value as Kafka reads it: the image writes it into a properties file, so backslashes are escapes and continue lines.
-/// Unlike in the image, a line break without a backslash stays in the value, which PEM certificates need.
+/// A variable's value as Kafka reads it: the image writes it into a properties file, so backslashes
+/// are escapes and continue lines. Unlike in the image, a line break without a backslash stays in
+/// the value, which PEM certificates need.
 pub fn property_value(name: &str, value: &str) -> Result<String, Failure> {
     let mut entry = String::from("value=");
     let mut lines = value.trim_end_matches(['\n', '\r']).lines().peekable();
@@ -142,7 +158,10 @@ pub fn property_value(name: &str, value: &str) -> Result<String, Failure> {
         }
     }
     let mut read = properties::parse(&entry).map_err(|_| {
-        Failure(format!("{name} has a \\u without four hexadecimal digits. Write a backslash as \\\\, as in a properties file."))
+        Failure(format!(
+            "{name} has a \\u without four hexadecimal digits. Write a backslash as \\\\, as in a \
+             properties file."
+        ))
     })?;
     Ok(read.remove("value").unwrap_or_default())
 }
@@ -151,9 +170,12 @@ pub fn property_value(name: &str, value: &str) -> Result<String, Failure> {
 fn alone(texts: &mut Texts) -> Result<(), Failure> {
     if texts.contains_key("zookeeper.connect") {
         return Err(Failure(
-            "KAFKA_ZOOKEEPER_CONNECT is for a broker with ZooKeeper, which Kafka 4 does not have either.\n\
-             Remove this variable and the container of ZooKeeper: the node then is a cluster of its own.\n\
-             In place of AclAuthorizer, use org.apache.kafka.metadata.authorizer.StandardAuthorizer."
+            "KAFKA_ZOOKEEPER_CONNECT is for a broker with ZooKeeper, which Kafka 4 does not have \
+             either.\n\
+             Remove this variable and the container of ZooKeeper: the node then is a cluster of \
+             its own.\n\
+             In place of AclAuthorizer, use \
+             org.apache.kafka.metadata.authorizer.StandardAuthorizer."
                 .to_owned(),
         ));
     }
@@ -197,7 +219,8 @@ fn key(variable: &str) -> Option<String> {
     key_after(PREFIX, variable)
 }
 
-/// Converts an environment variable with the given prefix to a setting name, by the rules of [`key`].
+/// Converts an environment variable with the given prefix to a setting name, by the rules of
+/// [`key`].
 pub fn key_after(prefix: &str, variable: &str) -> Option<String> {
     let name = variable.strip_prefix(prefix)?.to_lowercase();
     let key = name.replace('_', ".").replace("...", "-").replace("..", "_");
@@ -210,7 +233,8 @@ fn variable(key: &str) -> String {
     format!("{PREFIX}{}", name.to_uppercase())
 }
 
-/// Rewrites each `--override KEY=VALUE` suggestion in an error message as the equivalent environment variable.
+/// Rewrites each `--override KEY=VALUE` suggestion in an error message as the equivalent
+/// environment variable.
 pub fn in_variables(failure: Failure) -> Failure {
     let mut pieces = failure.0.split("--override ");
     let mut text = pieces.next().unwrap_or_default().to_owned();
@@ -257,16 +281,21 @@ mod tests {
             let found = of(Texts::new(), texts(&[("KAFKA_SOME_SETTING", value)])).expect("valid");
             assert_eq!(found.texts["some.setting"], expected);
         }
-        let malformed = of(Texts::new(), texts(&[("KAFKA_X", r"C:\users")])).expect_err("no escape");
+        let malformed =
+            of(Texts::new(), texts(&[("KAFKA_X", r"C:\users")])).expect_err("no escape");
         assert!(malformed.0.starts_with("KAFKA_X has a"), "{malformed}");
     }
 
-    /// Uses the environment variables of Apache Kafka's example `docker/examples/docker-compose-files/single-node/ssl`.
+    /// Uses the environment variables of Apache Kafka's example
+    /// `docker/examples/docker-compose-files/single-node/ssl`.
     #[test]
     fn stores_and_passwords_are_found_in_the_directory_of_secrets() {
         let secrets = headwater_testkit::TempDir::new("secrets");
         let variables = texts(&[
-            ("KAFKA_LISTENER_SECURITY_PROTOCOL_MAP", "SSL:SSL,CONTROLLER:PLAINTEXT,SSL-INTERNAL:SSL"),
+            (
+                "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP",
+                "SSL:SSL,CONTROLLER:PLAINTEXT,SSL-INTERNAL:SSL",
+            ),
             ("KAFKA_ADVERTISED_LISTENERS", "SSL://localhost:9093,SSL-INTERNAL://broker:19093"),
             ("KAFKA_LISTENERS", "SSL://:9093,CONTROLLER://:29093,SSL-INTERNAL://:19093"),
             ("KAFKA_CONTROLLER_QUORUM_VOTERS", "1@broker:29093"),
@@ -281,8 +310,10 @@ mod tests {
         let read = || super::of(Texts::new(), variables.clone(), &secrets);
         let missing = read().expect_err("no files");
         assert!(missing.0.starts_with("KAFKA_SSL_KEYSTORE_FILENAME names "), "{missing}");
-        let files = [("keystore_creds", "one\n"), ("key_creds", "two\r\n"), ("truststore_creds", "three")];
-        for (name, text) in files.into_iter().chain([("keystore.jks", ""), ("truststore.jks", "")]) {
+        let files =
+            [("keystore_creds", "one\n"), ("key_creds", "two\r\n"), ("truststore_creds", "three")];
+        for (name, text) in files.into_iter().chain([("keystore.jks", ""), ("truststore.jks", "")])
+        {
             std::fs::write(secrets.join(name), text).expect("written");
         }
         let found = read().expect("valid").texts;
@@ -291,7 +322,9 @@ mod tests {
         assert_eq!(Path::new(&found["ssl.keystore.location"]), secrets.join("keystore.jks"));
         assert_eq!(Path::new(&found["ssl.truststore.location"]), secrets.join("truststore.jks"));
         assert!(
-            !found.keys().any(|setting| setting.ends_with("filename") || setting.ends_with("credentials"))
+            !found
+                .keys()
+                .any(|setting| setting.ends_with("filename") || setting.ends_with("credentials"))
         );
         settings::check(&found).expect("a node starts with it");
     }
@@ -299,12 +332,17 @@ mod tests {
     #[test]
     fn listeners_get_their_users_from_the_jaas_file() {
         let directory = headwater_testkit::TempDir::new("jaas");
-        let (file, plain) =
-            (directory.join("jaas.conf"), "org.apache.kafka.common.security.plain.PlainLoginModule");
+        let (file, plain) = (
+            directory.join("jaas.conf"),
+            "org.apache.kafka.common.security.plain.PlainLoginModule",
+        );
         let options = format!("-Xmx1G -Djava.security.auth.login.config={}", file.display());
         let own = format!("{plain} required user_own=\"o\";");
         let variables = texts(&[
-            ("KAFKA_ADVERTISED_LISTENERS", "SASL_PLAINTEXT://host:9092,OUTER://host:9094,OWN://host:9095"),
+            (
+                "KAFKA_ADVERTISED_LISTENERS",
+                "SASL_PLAINTEXT://host:9092,OUTER://host:9094,OWN://host:9095",
+            ),
             (
                 "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP",
                 "SASL_PLAINTEXT:SASL_PLAINTEXT,OUTER:SASL_PLAINTEXT,OWN:SASL_PLAINTEXT",
@@ -318,15 +356,17 @@ mod tests {
         let missing = of(Texts::new(), variables.clone()).expect_err("no file");
         assert!(missing.0.starts_with("KAFKA_OPTS names the JAAS file "), "{missing}");
         let text = format!(
-            "\u{feff}KafkaServer {{\r\n  {plain} required // the broker\r\n  username=\"admin\" password=\"a;}}\" user_admin=\"a;}}\";\r\n  \
-             {plain} required user_bob=\"b\";\r\n}};\nouter.KafkaServer {{ {plain} required user_eve=\"e\"; }};\nClient {{ }};\n"
+            "\u{feff}KafkaServer {{\r\n  {plain} required // the broker\r\n  username=\"admin\" \
+             password=\"a;}}\" user_admin=\"a;}}\";\r\n  {plain} required user_bob=\"b\";\r\n}};\n\
+             outer.KafkaServer {{ {plain} required user_eve=\"e\"; }};\nClient {{ }};\n"
         );
         std::fs::write(&file, text).expect("written");
         let config = settings::check(&of(Texts::new(), variables).expect("valid").texts)
             .expect("a node starts with it");
         let passwords = |listener: &str| {
             let logins = config.logins(listener).expect("it has SASL");
-            ["admin", "bob", "eve", "own"].map(|user| logins.password(user).unwrap_or_default().to_owned())
+            ["admin", "bob", "eve", "own"]
+                .map(|user| logins.password(user).unwrap_or_default().to_owned())
         };
         assert_eq!(passwords("SASL_PLAINTEXT"), ["a;}", "b", "", ""]);
         assert_eq!(passwords("OUTER"), ["", "", "e", ""]);
@@ -353,7 +393,8 @@ mod tests {
     #[test]
     fn advice_names_variables() {
         let advice =
-            "No.\nTo go on: --override headwater.lower.features=a.b,c\nor --override x_y=1".to_owned();
+            "No.\nTo go on: --override headwater.lower.features=a.b,c\nor --override x_y=1"
+                .to_owned();
         let expected = "No.\nTo go on: KAFKA_HEADWATER_LOWER_FEATURES=a.b,c\nor KAFKA_X__Y=1";
         assert_eq!(in_variables(Failure(advice)).0, expected);
     }
@@ -384,11 +425,14 @@ mod tests {
         assert_eq!((found.texts, found.cluster_id.as_str()), (expected, "c"));
         let nothing = of(Texts::new(), Texts::new()).expect("valid");
         assert_eq!(nothing.cluster_id, DEFAULT_CLUSTER_ID);
-        let own = of(Texts::new(), texts(&[("KAFKA_HEADWATER_FAULTS", "fetch:1x:drop")])).expect("valid");
+        let own =
+            of(Texts::new(), texts(&[("KAFKA_HEADWATER_FAULTS", "fetch:1x:drop")])).expect("valid");
         assert_eq!(own.texts["headwater.faults"], "fetch:1x:drop");
         assert_eq!(own.texts.len(), nothing.texts.len() + 1, "the rest is as without any");
-        let controller =
-            texts(&[("KAFKA_PROCESS_ROLES", "controller"), ("KAFKA_ADVERTISED_LISTENERS", "A://host:1")]);
+        let controller = texts(&[
+            ("KAFKA_PROCESS_ROLES", "controller"),
+            ("KAFKA_ADVERTISED_LISTENERS", "A://host:1"),
+        ]);
         assert!(of(Texts::new(), controller).is_err());
     }
 
@@ -410,8 +454,8 @@ mod tests {
             of(&[("KAFKA_NUM_PARTITIONS", "3")]).expect("valid"),
             &[("num.partitions", "3"), ("listeners", everywhere)],
         );
-        // Environment variables written for a ZooKeeper-mode broker also start a single-node cluster, once `zookeeper.connect` is
-        // removed.
+        // Environment variables written for a ZooKeeper-mode broker also start a single-node
+        // cluster, once `zookeeper.connect` is removed.
         let old = [
             ("KAFKA_BROKER_ID", "3"),
             ("KAFKA_ADVERTISED_LISTENERS", "IN://kafka:9093,OUT://localhost:9092"),
@@ -424,10 +468,14 @@ mod tests {
                 ("node.id", "3"),
                 ("listeners", "IN://0.0.0.0:9093,OUT://0.0.0.0:9092,CONTROLLER://:19093"),
                 ("controller.quorum.voters", "3@localhost:19093"),
-                ("listener.security.protocol.map", "IN:PLAINTEXT,OUT:PLAINTEXT,CONTROLLER:PLAINTEXT"),
+                (
+                    "listener.security.protocol.map",
+                    "IN:PLAINTEXT,OUT:PLAINTEXT,CONTROLLER:PLAINTEXT",
+                ),
             ],
         );
-        let zookeeper = of(&[("KAFKA_ZOOKEEPER_CONNECT", "zookeeper:2181")]).expect_err("there is none");
+        let zookeeper =
+            of(&[("KAFKA_ZOOKEEPER_CONNECT", "zookeeper:2181")]).expect_err("there is none");
         assert!(zookeeper.0.contains("Remove this variable"), "{zookeeper}");
     }
 }

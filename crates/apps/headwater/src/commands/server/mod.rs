@@ -1,4 +1,5 @@
-//! `headwater server`: runs a node from a properties file or the environment, with Kafka's defaults.
+//! `headwater server`: runs a node from a properties file or the environment, with Kafka's
+//! defaults.
 
 pub(super) mod from_env;
 
@@ -21,17 +22,20 @@ pub struct ServerArguments {
     /// The same as --config.
     #[arg(conflicts_with_all = ["config", "from_env"])]
     pub file: Option<PathBuf>,
-    /// Take the configuration from variables such as KAFKA_NODE_ID and CLUSTER_ID, as the image apache/kafka does, and format the
-    /// storage at the first start. Variables such as CONNECT_BOOTSTRAP_SERVERS start that service instead of a node.
+    /// Take the configuration from variables such as KAFKA_NODE_ID and CLUSTER_ID, as the image
+    /// apache/kafka does, and format the storage at the first start. Variables such as
+    /// CONNECT_BOOTSTRAP_SERVERS start that service instead of a node.
     #[arg(long, conflicts_with = "config")]
     pub from_env: bool,
-    /// For the image's health check: print the URL that tests the service which the variables select, or nothing for a node.
+    /// For the image's health check: print the URL that tests the service which the variables
+    /// select, or nothing for a node.
     #[arg(long, hide = true, requires = "from_env")]
     pub print_health_url: bool,
     /// Override a setting of the file; can be repeated.
     #[arg(long = "override", value_name = "KEY=VALUE")]
     pub overrides: Vec<String>,
-    /// Enable tiered storage in s3://BUCKET/PREFIX, or in an existing directory that all brokers share. With --from-env the default is `$HEADWATER_TIERED_STORAGE`.
+    /// Enable tiered storage in s3://BUCKET/PREFIX, or in an existing directory that all brokers
+    /// share. With --from-env the default is `$HEADWATER_TIERED_STORAGE`.
     #[arg(long, value_name = "LOCATION")]
     pub tiered_storage: Option<String>,
     /// Write the port of the first listener into this file once the node is ready.
@@ -39,7 +43,8 @@ pub struct ServerArguments {
     pub port_file: Option<PathBuf>,
 }
 
-/// The line that the image `apache/kafka` prints when it is ready. Tools that start the container wait for it.
+/// The line that the image `apache/kafka` prints when it is ready. Tools that start the container
+/// wait for it.
 const RUNNING: &str = "The broker has been unfenced. Transitioning from RECOVERY to RUNNING.";
 
 pub fn run(arguments: &ServerArguments) -> Result<ExitCode, Failure> {
@@ -51,8 +56,9 @@ pub fn run(arguments: &ServerArguments) -> Result<ExitCode, Failure> {
         }
     };
     settings::apply_overrides(&mut texts, &arguments.overrides)?;
-    let variable =
-        std::env::var("HEADWATER_TIERED_STORAGE").ok().filter(|it| arguments.from_env && !it.is_empty());
+    let variable = std::env::var("HEADWATER_TIERED_STORAGE")
+        .ok()
+        .filter(|it| arguments.from_env && !it.is_empty());
     if let Some(location) = arguments.tiered_storage.as_ref().or(variable.as_ref()) {
         crate::object_store::apply_location(&mut texts, location)?;
     }

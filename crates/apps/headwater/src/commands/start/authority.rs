@@ -38,10 +38,12 @@ pub fn new_node(authority_key: &str, names: &[String]) -> Result<CertifiedKey, F
     Ok(CertifiedKey { certificate: certificate.pem(), key: key.serialize_pem() })
 }
 
-/// The certificate parameters of the CA with this key. The common name includes part of the public key, to distinguish CAs.
+/// The certificate parameters of the CA with this key. The common name includes part of the public
+/// key, to distinguish CAs.
 fn authority(key: &KeyPair) -> Result<CertificateParams, Failure> {
     let mut authority = CertificateParams::new(Vec::new()).map_err(failed)?;
-    let id: String = key.public_key_raw().iter().rev().take(4).map(|byte| format!("{byte:02x}")).collect();
+    let id: String =
+        key.public_key_raw().iter().rev().take(4).map(|byte| format!("{byte:02x}")).collect();
     describe(&mut authority, &format!("Headwater authority {id}"));
     authority.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     authority.key_usages = vec![KeyUsagePurpose::KeyCertSign];
@@ -58,7 +60,8 @@ fn describe(certificate: &mut CertificateParams, name: &str) {
 
 fn this_year() -> i32 {
     const SECONDS: u64 = 31_556_952;
-    let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
+    let since_1970 =
+        SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
     1970 + i32::try_from(since_1970 / SECONDS).unwrap_or(0)
 }
 

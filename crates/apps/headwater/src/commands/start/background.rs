@@ -14,7 +14,8 @@ use crate::failure::Failure;
 use crate::launch::{STANDARD_OUTPUT, banner, hidden_overrides};
 use crate::nodes::{self, Running};
 
-/// The size above which a background node's log output file is rotated at the next start. One old file is kept.
+/// The size above which a background node's log output file is rotated at the next start. One old
+/// file is kept.
 const MOST_LOG_BYTES: u64 = 10 << 20;
 
 /// The interval between readiness checks of the new process.
@@ -33,8 +34,10 @@ pub fn start(directory: &Path, port_file: Option<&Path>, quiet: bool) -> Result<
         )));
     }
     let is_new_cluster = !data_directory::is_of_node(directory);
-    let mut process =
-        Detached::spawn(directory, std::env::args_os().skip(1).filter(|word| word != "--background"))?;
+    let mut process = Detached::spawn(
+        directory,
+        std::env::args_os().skip(1).filter(|word| word != "--background"),
+    )?;
     // No timeout: log recovery may take minutes, and Ctrl-C here does not stop the node.
     let (mut next_report, mut reported) = (Instant::now() + REPORT_INTERVAL, None);
     let node = loop {
@@ -56,7 +59,8 @@ pub fn start(directory: &Path, port_file: Option<&Path>, quiet: bool) -> Result<
     if !quiet {
         let program = banner::program();
         let port = node.port().unwrap_or_default();
-        let ending = format!("`{program} stop {port}` stops it, `{program} logs {port}` shows its log.");
+        let ending =
+            format!("`{program} stop {port}` stops it, `{program} logs {port}` shows its log.");
         let text = banner::text(&node, is_new_cluster, &program, &ending);
         let written = io::stdout().lock().write_all(text.as_bytes());
         written.map_err(|error| Failure::about("standard output", error))?;
@@ -79,7 +83,8 @@ fn open_log(directory: &Path) -> io::Result<(File, u64)> {
 pub struct Detached {
     pub child: Child,
     pub directory: PathBuf,
-    /// The node's log file. It is kept open, because an ephemeral node deletes its directory when it fails.
+    /// The node's log file. It is kept open, because an ephemeral node deletes its directory when
+    /// it fails.
     log_reader: File,
     log_begin: u64,
 }
@@ -87,10 +92,13 @@ pub struct Detached {
 impl Detached {
     /// Starts this executable with the arguments `words`.
     pub fn spawn(directory: &Path, words: impl Iterator<Item = OsString>) -> Result<Self, Failure> {
-        fs::create_dir_all(directory).map_err(|error| Failure::about(directory.display(), error))?;
+        fs::create_dir_all(directory)
+            .map_err(|error| Failure::about(directory.display(), error))?;
         let path = directory.join(LOG_FILE);
-        let (log, log_begin) = open_log(directory).map_err(|error| Failure::about(path.display(), error))?;
-        let log_reader = File::open(&path).map_err(|error| Failure::about(path.display(), error))?;
+        let (log, log_begin) =
+            open_log(directory).map_err(|error| Failure::about(path.display(), error))?;
+        let log_reader =
+            File::open(&path).map_err(|error| Failure::about(path.display(), error))?;
         let mut command = Command::new(headwater_runtime::os::executable());
         let (words, overrides) = split_overrides(words);
         command.arg0(banner::program()).args(words).arg("--detached-in").arg(directory);
@@ -105,7 +113,11 @@ impl Detached {
         missing_majority(&self.directory).or_else(|| {
             let log = self.directory.join(LOG_FILE);
             let warnings = reasons(&tail(&self.log_reader, self.log_begin));
-            Some(format!("The node is not ready yet. {} says:\n{}", log.display(), warnings.lines().next()?))
+            Some(format!(
+                "The node is not ready yet. {} says:\n{}",
+                log.display(),
+                warnings.lines().next()?
+            ))
         })
     }
 
@@ -116,7 +128,8 @@ impl Detached {
             let said = tail(&self.log_reader, self.log_begin);
             return Err(Failure(format!("The node did not start.\n{}", reasons(&said))));
         }
-        Ok(nodes::find(&nodes::own_folder().map_err(failed)?, self.child.id()).filter(Running::is_ready))
+        Ok(nodes::find(&nodes::own_folder().map_err(failed)?, self.child.id())
+            .filter(Running::is_ready))
     }
 }
 
@@ -167,7 +180,8 @@ mod tests {
     fn a_failed_start_is_reported_without_info_lines() {
         let said = "2026-01-01T00:00:00Z  INFO headwater: storage is formatted\n\
                     {\"level\":\"INFO\",\"message\":\"x\"}\n\
-                    2026-01-01T00:00:00Z  WARN headwater: something\n127.0.0.1:9092: the port is taken\n";
+                    2026-01-01T00:00:00Z  WARN headwater: something\n127.0.0.1:9092: the port is \
+                    taken\n";
         assert_eq!(
             reasons(said),
             "2026-01-01T00:00:00Z  WARN headwater: something\n127.0.0.1:9092: the port is taken"

@@ -18,9 +18,13 @@ use crate::settings;
 
 /// The configuration with which a directory was last started, apart from its overrides.
 pub fn stored_configuration(directory: &Path, overrides: &[String]) -> Result<NodeConfig, Failure> {
-    let arguments =
-        StartArguments { overrides: overrides.to_vec(), allow_public: true, ..StartArguments::default() };
-    let (member, secured) = (Member::of(directory, &arguments)?, Secured::of(directory, &arguments)?);
+    let arguments = StartArguments {
+        overrides: overrides.to_vec(),
+        allow_public: true,
+        ..StartArguments::default()
+    };
+    let (member, secured) =
+        (Member::of(directory, &arguments)?, Secured::of(directory, &arguments)?);
     configuration(directory, &member, &arguments, secured.as_ref())
 }
 
@@ -31,10 +35,11 @@ pub fn configuration(
     arguments: &StartArguments,
     secured: Option<&Secured>,
 ) -> Result<NodeConfig, Failure> {
-    let directory =
-        std::path::absolute(directory).map_err(|error| Failure::about(directory.display(), error))?;
-    let text =
-        directory.to_str().ok_or_else(|| Failure::about(directory.display(), "the name is not UTF-8"))?;
+    let directory = std::path::absolute(directory)
+        .map_err(|error| Failure::about(directory.display(), error))?;
+    let text = directory
+        .to_str()
+        .ok_or_else(|| Failure::about(directory.display(), "the name is not UTF-8"))?;
     if text.contains(',') {
         return Err(Failure(format!(
             "{text}: a directory with a comma in its name cannot hold data (log.dirs is a list)"
@@ -45,8 +50,8 @@ pub fn configuration(
         secured.configure(&mut texts);
     }
     if member.listen.port == 0 {
-        // If the Kafka listener uses port 0, give the metrics endpoint an ephemeral port too, because several nodes probably run on this
-        // machine.
+        // If the Kafka listener uses port 0, give the metrics endpoint an ephemeral port too,
+        // because several nodes probably run on this machine.
         texts.insert("headwater.metrics.listener".to_owned(), "127.0.0.1:0".to_owned());
     }
     if !arguments.preparations.faults.is_empty() {
@@ -56,7 +61,9 @@ pub fn configuration(
     settings::apply_overrides(&mut texts, &arguments.overrides)?;
     if let Some(location) = tiered::location(&directory, arguments.tiered_storage.as_deref())? {
         if Path::new(&location).starts_with(&directory) {
-            return Err(Failure(format!("--tiered-storage {location} must be outside the data directory.")));
+            return Err(Failure(format!(
+                "--tiered-storage {location} must be outside the data directory."
+            )));
         }
         crate::object_store::apply_location(&mut texts, &location)?;
     }
@@ -64,7 +71,8 @@ pub fn configuration(
         secure::add_super_users(&mut texts);
         let services = Plan::of_node(&texts)?;
         state::protect(&services.settings, &mut texts);
-        // Protect the remote log metadata topic even without tiered storage: brokers would trust its records once that is enabled.
+        // Protect the remote log metadata topic even without tiered storage: brokers would trust
+        // its records once that is enabled.
         state::add_names(&mut texts, "headwater.acl.protected.topics", METADATA_TOPIC);
         protected_names::add_stored(&directory, &mut texts)?;
         secure::accept_sign_on(&services, &mut texts);

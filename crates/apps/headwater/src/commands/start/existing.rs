@@ -14,14 +14,18 @@ use headwater_health::words;
 /// The directories of the `count` nodes in `root`; empty for a new cluster.
 pub fn nodes(root: &Path, count: u16) -> Result<Vec<PathBuf>, Failure> {
     let found = data_directory::nodes_in(root);
-    let members: Vec<Membership> = found.iter().map(|it| Membership::read(it).unwrap_or_default()).collect();
+    let members: Vec<Membership> =
+        found.iter().map(|it| Membership::read(it).unwrap_or_default()).collect();
     let Some(newest) = members.iter().max_by_key(|it| it.last_offset) else { return Ok(found) };
     if found.len() < usize::from(count)
         && newest.last_offset.is_none()
         && found.iter().all(|it| has_never_run(it))
     {
-        // The cluster's first start was interrupted while formatting the node directories. Undo the partial formatting and start over.
-        found.iter().try_for_each(|it| unformat(it).map_err(|error| Failure::about(it.display(), error)))?;
+        // The cluster's first start was interrupted while formatting the node directories. Undo the
+        // partial formatting and start over.
+        found
+            .iter()
+            .try_for_each(|it| unformat(it).map_err(|error| Failure::about(it.display(), error)))?;
         return Ok(Vec::new());
     }
     for (directory, member) in found.iter().zip(&members) {
@@ -37,8 +41,8 @@ pub fn nodes(root: &Path, count: u16) -> Result<Vec<PathBuf>, Failure> {
     }
     if !absent.is_empty() {
         eprintln!(
-            "This command does not start {}: the cluster has more members than {} holds. Start each with its own --data, \
-             or remove it with `headwater cluster remove`.",
+            "This command does not start {}: the cluster has more members than {} holds. Start \
+             each with its own --data, or remove it with `headwater cluster remove`.",
             words::nodes(&absent),
             root.display()
         );
@@ -46,8 +50,8 @@ pub fn nodes(root: &Path, count: u16) -> Result<Vec<PathBuf>, Failure> {
     Ok(found)
 }
 
-/// Checks that `--secure` may create a CA for an existing cluster: all its nodes must be stopped and have their data in `directories`, so
-/// that all of them restart with the CA.
+/// Checks that `--secure` may create a CA for an existing cluster: all its nodes must be stopped
+/// and have their data in `directories`, so that all of them restart with the CA.
 pub fn may_secure(directories: &[PathBuf]) -> Result<(), Failure> {
     for directory in directories {
         if nodes::node_on(directory)?.is_some() {
@@ -69,7 +73,8 @@ fn wrong_count(root: &Path, found: usize, absent: &[i32]) -> String {
         None => format!("{holds}, and `--join` adds one."),
         Some(id) => format!(
             "{holds}. The data of {} is not there.\nTo replace a lost node, start the others, then \
-             `headwater start --data NEW-DIR --join HOST:PORT` and `headwater cluster remove {id}`.",
+             `headwater start --data NEW-DIR --join HOST:PORT` and `headwater cluster remove \
+             {id}`.",
             words::nodes(absent)
         ),
     }
@@ -78,10 +83,15 @@ fn wrong_count(root: &Path, found: usize, absent: &[i32]) -> String {
 /// Whether a formatted directory has never been opened by a node.
 fn has_never_run(directory: &Path) -> bool {
     let Ok(entries) = std::fs::read_dir(directory) else { return false };
-    let has_partitions = entries.flatten().any(|it| it.path().is_dir() && it.file_name() != METADATA_DIR);
-    let traces =
-        [directory.join(METADATA_DIR).join("quorum-state"), directory.join(RECOVERY_POINT_CHECKPOINT)];
-    !has_partitions && !traces.iter().any(|it| it.exists()) && matches!(nodes::node_on(directory), Ok(None))
+    let has_partitions =
+        entries.flatten().any(|it| it.path().is_dir() && it.file_name() != METADATA_DIR);
+    let traces = [
+        directory.join(METADATA_DIR).join("quorum-state"),
+        directory.join(RECOVERY_POINT_CHECKPOINT),
+    ];
+    !has_partitions
+        && !traces.iter().any(|it| it.exists())
+        && matches!(nodes::node_on(directory), Ok(None))
 }
 
 fn unformat(directory: &Path) -> std::io::Result<()> {

@@ -26,19 +26,26 @@ pub fn put(folder: &Path, name: &str, mode: u32, text: &str) -> Result<(), Failu
     written.map_err(|error| Failure::about(path.display(), error))
 }
 
-/// Creates a directory that only its owner can enter, or takes the access of group and others away from one that exists.
+/// Creates a directory that only its owner can enter, or takes the access of group and others away
+/// from one that exists.
 ///
-/// The mode of a directory that another user owns, such as a mounted volume, cannot be changed. This only logs a warning, because the
-/// node can still use the directory.
+/// The mode of a directory that another user owns, such as a mounted volume, cannot be changed.
+/// This only logs a warning, because the node can still use the directory.
 pub fn make_private(directory: &Path) -> Result<(), Failure> {
     const PRIVATE: u32 = 0o700;
     let failed = |error| Failure::about(directory.display(), error);
     directory.parent().map_or(Ok(()), fs::create_dir_all).map_err(failed)?;
     fs::DirBuilder::new().recursive(true).mode(PRIVATE).create(directory).map_err(failed)?;
     let is_open = fs::metadata(directory).map_err(failed)?.permissions().mode() & 0o077 != 0;
-    if is_open && let Err(error) = fs::set_permissions(directory, fs::Permissions::from_mode(PRIVATE)) {
+    if is_open
+        && let Err(error) = fs::set_permissions(directory, fs::Permissions::from_mode(PRIVATE))
+    {
         let directory = directory.display();
-        tracing::warn!(%directory, %error, "cannot set the mode 0700; other users of this machine can read records and passwords");
+        tracing::warn!(
+            %directory,
+            %error,
+            "cannot set the mode 0700; other users of this machine can read records and passwords"
+        );
     }
     Ok(())
 }

@@ -1,5 +1,6 @@
-//! `headwater start`: runs a node without a configuration file. It listens on loopback by default, formats its storage on the first
-//! start, and gives a new cluster the defaults that suit its size. One file per step.
+//! `headwater start`: runs a node without a configuration file. It listens on loopback by default,
+//! formats its storage on the first start, and gives a new cluster the defaults that suit its size.
+//! One file per step.
 
 mod arguments;
 mod authority;
@@ -46,7 +47,8 @@ pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
         PortFile::clear(file)?;
     }
     if arguments.with_parent || arguments.watched {
-        end_with_parent().map_err(|error| Failure::about("the process that started this one", error))?;
+        end_with_parent()
+            .map_err(|error| Failure::about("the process that started this one", error))?;
     }
     if let Some(count) = arguments.cluster {
         return several::run(count, arguments, None);
@@ -64,7 +66,8 @@ pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
             data_directory::choose(arguments.data.as_deref())?
         };
         // Validate the configuration in this process, before anything is created.
-        let (member, secured) = (Member::of(&directory, arguments)?, Secured::of(&directory, arguments)?);
+        let (member, secured) =
+            (Member::of(&directory, arguments)?, Secured::of(&directory, arguments)?);
         let config = configuration(&directory, &member, arguments, secured.as_ref())?;
         services::plan(&member, arguments, &config, secured.as_ref())?;
         let node = background::start(&directory, arguments.port_file.as_deref(), arguments.quiet)?;
@@ -82,7 +85,8 @@ pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
     if !arguments.ephemeral {
         return run_in(&data_directory::choose(given)?, None, Purpose::Start, arguments);
     }
-    let folder = Ephemeral::at(given.map_or_else(ephemeral::new_path, |path| Ok(path.to_owned()))?)?;
+    let folder =
+        Ephemeral::at(given.map_or_else(ephemeral::new_path, |path| Ok(path.to_owned()))?)?;
     run_in(folder.path(), Some(&folder), Purpose::Start, arguments)
 }
 
@@ -105,7 +109,10 @@ fn joins(arguments: &StartArguments) -> Option<&str> {
 }
 
 /// Runs an ephemeral node or cluster until the companion command exits.
-pub fn run_beside(arguments: &StartArguments, companion: &ChildCommand) -> Result<ExitCode, Failure> {
+pub fn run_beside(
+    arguments: &StartArguments,
+    companion: &ChildCommand,
+) -> Result<ExitCode, Failure> {
     if let Some(count) = arguments.cluster {
         return several::run(count, arguments, Some(companion));
     }
@@ -114,12 +121,16 @@ pub fn run_beside(arguments: &StartArguments, companion: &ChildCommand) -> Resul
 }
 
 /// Runs a node in a temporary directory, together with the demo's applications.
-pub fn run_demo(arguments: &StartArguments, applications: &PostStartTask) -> Result<ExitCode, Failure> {
+pub fn run_demo(
+    arguments: &StartArguments,
+    applications: &PostStartTask,
+) -> Result<ExitCode, Failure> {
     let folder = Ephemeral::at(ephemeral::new_path()?)?;
     run_in(folder.path(), Some(&folder), Purpose::Demo(applications), arguments)
 }
 
-/// Which command is starting the node: `start`, `run` with its child command, or `demo` with its post-start task.
+/// Which command is starting the node: `start`, `run` with its child command, or `demo` with its
+/// post-start task.
 #[derive(Clone, Copy)]
 enum Purpose<'a> {
     Start,
@@ -158,7 +169,8 @@ fn run_in(
     let (quiet, balances) = (arguments.quiet, arguments.balance);
     let complete: &PostStartTask = &move |runtime, node| {
         Box::pin(async move {
-            // Only warn if the steps that follow joining the cluster fail, because the new node can still serve clients.
+            // Only warn if the steps that follow joining the cluster fail, because the new node can
+            // still serve clients.
             if let Err(failure) = join::complete(&runtime, &node, quiet, balances).await {
                 tracing::warn!("{failure}");
             }
@@ -170,7 +182,8 @@ fn run_in(
         Purpose::Run(companion) => ("run", Some(companion), None),
         Purpose::Demo(applications) => ("demo", None, Some(applications)),
     };
-    // Store the protected resource names just before the node is ready: no service has written yet, and a failed start stores nothing.
+    // Store the protected resource names just before the node is ready: no service has written yet,
+    // and a failed start stores nothing.
     let is_secured = secured.is_some();
     let store_options: &dyn Fn() -> Result<(), Failure> = &|| {
         tiered::store(directory, arguments.tiered_storage.as_deref())?;
@@ -184,8 +197,11 @@ fn run_in(
         banner: !arguments.quiet && arguments.detached_in.is_none(),
         is_new_cluster,
         ipv6_loopback: true,
-        // Give a hint on a port conflict, because a Kafka broker often already uses the default port.
-        port_conflict_hint: Some("`--listen 9192` takes another port, `headwater list` shows your nodes."),
+        // Give a hint on a port conflict, because a Kafka broker often already uses the default
+        // port.
+        port_conflict_hint: Some(
+            "`--listen 9192` takes another port, `headwater list` shows your nodes.",
+        ),
         owned: arguments.with_parent || companion.is_some(),
         must_be_found: arguments.detached_in.is_some(),
         ephemeral,

@@ -7,11 +7,14 @@ use crate::failure::Failure;
 
 /// Rejects unsecured Kafka or metrics listeners on non-loopback addresses.
 pub fn check(config: &NodeConfig) -> Result<(), Failure> {
-    let open_metrics = config.metrics_listener.as_ref().filter(|_| config.metrics_token().is_none());
+    let open_metrics =
+        config.metrics_listener.as_ref().filter(|_| config.metrics_token().is_none());
     if let Some(listener) = open_metrics.filter(|it| !address::is_loopback(&it.host)) {
         return Err(Failure(format!(
-            "headwater.metrics.listener={listener} can be reached from other machines, and there is no authentication.\n\
-             Listen on 127.0.0.1, or add --allow-public if every client that can reach this address may read the metrics."
+            "headwater.metrics.listener={listener} can be reached from other machines, and there \
+             is no authentication.\n\
+             Listen on 127.0.0.1, or add --allow-public if every client that can reach this \
+             address may read the metrics."
         )));
     }
     let is_open = |listener: &&Listener| {
@@ -21,9 +24,10 @@ pub fn check(config: &NodeConfig) -> Result<(), Failure> {
     match config.listeners.bound.iter().find(is_open) {
         None => Ok(()),
         Some(listener) => Err(Failure(format!(
-            "{listener} can be reached from other machines, and any client could read and change everything: \
-             there is no authentication.\nListen on 127.0.0.1, add --secure for passwords and encryption, or add \
-             --allow-public if every client that can reach this address may do everything."
+            "{listener} can be reached from other machines, and any client could read and change \
+             everything: there is no authentication.\nListen on 127.0.0.1, add --secure for \
+             passwords and encryption, or add --allow-public if every client that can reach this \
+             address may do everything."
         ))),
     }
 }

@@ -1,7 +1,8 @@
-//! Stores the configured names of the services' topics, groups and transactional ids in a secured data directory.
+//! Stores the configured names of the services' topics, groups and transactional ids in a secured
+//! data directory.
 //!
-//! The names must stay protected after a restart: an `--override` applies to one start only, but a config topic that it named still
-//! contains passwords, and other nodes may still use it.
+//! The names must stay protected after a restart: an `--override` applies to one start only, but a
+//! config topic that it named still contains passwords, and other nodes may still use it.
 
 use std::path::Path;
 
@@ -16,7 +17,8 @@ use crate::settings;
 
 const FILE: &str = ".headwater_protected";
 
-/// Adds the protected resource names stored in the data directory to the `headwater.acl.protected.*` settings in `lists`.
+/// Adds the protected resource names stored in the data directory to the
+/// `headwater.acl.protected.*` settings in `lists`.
 pub fn add_stored(directory: &Path, lists: &mut Properties) -> Result<(), Failure> {
     let stored = read(directory)?;
     for (_, setting) in ProtectedResources::SETTINGS {
@@ -47,6 +49,7 @@ fn merge(directory: &Path, mut lists: Properties) -> Result<(), Failure> {
     if lists == read(directory)? {
         return Ok(());
     }
-    let text = properties::write(lists.iter().map(|(setting, names)| (setting.as_str(), names.as_str())));
+    let text =
+        properties::write(lists.iter().map(|(setting, names)| (setting.as_str(), names.as_str())));
     files::put(directory, FILE, PUBLIC, &text)
 }

@@ -6,8 +6,9 @@ use std::time::Duration;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// A TCP port that is reserved by keeping a connection open on it, without a listener. The OS does not assign it to another socket, but a
-/// listener with `SO_REUSEADDR` can still bind it explicitly.
+/// A TCP port that is reserved by keeping a connection open on it, without a listener. The OS does
+/// not assign it to another socket, but a listener with `SO_REUSEADDR` can still bind it
+/// explicitly.
 pub struct ReservedPort {
     _connection: [TcpStream; 2],
 }
@@ -34,7 +35,8 @@ mod tests {
     fn a_reserved_port_is_bound_only_by_its_number() -> io::Result<()> {
         let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
         let mut reserved = BTreeMap::new();
-        // Bind 3,000 ephemeral ports. Without the reservations, Linux would return one of the 50 reserved ports about 20 times.
+        // Bind 3,000 ephemeral ports. Without the reservations, Linux would return one of the 50
+        // reserved ports about 20 times.
         for _ in 0..3_000 {
             let listener = bind(0)?;
             let port = listener.local_addr()?.port();

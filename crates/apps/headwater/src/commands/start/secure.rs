@@ -1,7 +1,8 @@
 //! `headwater start --secure`: password authentication and TLS.
 //!
-//! A CA, an initial user and client configuration files are created once and kept in the data directory. Later starts stay secured
-//! unless `--insecure` is passed. The node's certificate is reissued at each start, for its current host names.
+//! A CA, an initial user and client configuration files are created once and kept in the data
+//! directory. Later starts stay secured unless `--insecure` is passed. The node's certificate is
+//! reissued at each start, for its current host names.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -28,8 +29,8 @@ use crate::storage;
 /// The CA's private key file, one of the files that only the node reads.
 const AUTHORITY_KEY_FILE: &str = ".headwater_authority.key";
 const NODE_FILE: &str = ".headwater_node.pem";
-/// The names and permissions of the security files that all nodes of a cluster share. The presence of the last one, the CA's private key,
-/// marks a data directory as secured.
+/// The names and permissions of the security files that all nodes of a cluster share. The presence
+/// of the last one, the CA's private key, marks a data directory as secured.
 const SHARED: [(&str, u32); 3] =
     [(AUTHORITY_FILE, PUBLIC), (CLIENT_FILE, SECRET), (AUTHORITY_KEY_FILE, SECRET)];
 
@@ -46,15 +47,18 @@ pub struct Secured {
 }
 
 impl Secured {
-    /// Loads the password of a secured directory, or generates one for `--secure`. Nothing is written yet.
+    /// Loads the password of a secured directory, or generates one for `--secure`. Nothing is
+    /// written yet.
     pub fn of(folder: &Path, arguments: &StartArguments) -> Result<Option<Self>, Failure> {
-        let folder = std::path::absolute(folder).map_err(|error| Failure::about(folder.display(), error))?;
+        let folder =
+            std::path::absolute(folder).map_err(|error| Failure::about(folder.display(), error))?;
         let is_secured = folder.join(AUTHORITY_KEY_FILE).exists();
         let lacks_key = !is_secured && was_secured(&folder);
         if arguments.insecure {
             if is_secured || lacks_key {
                 tracing::warn!(
-                    "--insecure: any client that reaches this node has full access without authentication"
+                    "--insecure: any client that reaches this node has full access without \
+                     authentication"
                 );
             }
             return Ok(None);
@@ -62,34 +66,39 @@ impl Secured {
         // With `--join`, never create a new CA: the node could not connect to the others.
         if lacks_key && (!arguments.secure || arguments.join.is_some()) {
             return Err(Failure(format!(
-                "{} has the files of a secured node, but not {AUTHORITY_KEY_FILE}: it was copied without the files whose names \
-                 begin with a dot, or its first start was cut short.\nCopy them from the original directory. Or pass --secure, without \
-                 --join, for a new CA and a new password, or --insecure to turn authentication off.",
+                "{} has the files of a secured node, but not {AUTHORITY_KEY_FILE}: it was copied \
+                 without the files whose names begin with a dot, or its first start was cut \
+                 short.\nCopy them from the original directory. Or pass --secure, without --join, \
+                 for a new CA and a new password, or --insecure to turn authentication off.",
                 folder.display()
             )));
         }
         if !is_secured && !arguments.secure {
             return Ok(None);
         }
-        let password = if is_secured { password_in(&folder.join(CLIENT_FILE))? } else { new_password()? };
+        let password =
+            if is_secured { password_in(&folder.join(CLIENT_FILE))? } else { new_password()? };
         Ok(Some(Self { folder, password }))
     }
 
-    /// Loads the CA and password for a node that joins the cluster of the broker at `server`. If the current user runs that broker on
-    /// this machine, the files are first copied from its data directory.
+    /// Loads the CA and password for a node that joins the cluster of the broker at `server`. If
+    /// the current user runs that broker on this machine, the files are first copied from its data
+    /// directory.
     pub fn of_joining(
         folder: &Path,
         server: &str,
         arguments: &StartArguments,
     ) -> Result<Option<Self>, Failure> {
-        if let Some(theirs) = credentials::file_for(server).as_deref().map(Path::new).and_then(Path::parent) {
+        if let Some(theirs) =
+            credentials::file_for(server).as_deref().map(Path::new).and_then(Path::parent)
+        {
             share(theirs, folder)?;
         }
         let has = SHARED.map(|(name, _)| folder.join(name).exists());
         if (arguments.secure || has.contains(&true)) && has.contains(&false) {
             return Err(Failure(format!(
-                "The nodes of a secured cluster share a CA and a password. Copy these files from the data directory of one of them \
-                 into {} first:\n  {}",
+                "The nodes of a secured cluster share a CA and a password. Copy these files from \
+                 the data directory of one of them into {} first:\n  {}",
                 folder.display(),
                 SHARED.map(|(name, _)| name).join(" ")
             )));
@@ -102,7 +111,8 @@ impl Secured {
         self.folder.join(CLIENT_FILE)
     }
 
-    /// Configures SASL over TLS for the node's listeners, and token authentication over TLS for its metrics endpoint.
+    /// Configures SASL over TLS for the node's listeners, and token authentication over TLS for its
+    /// metrics endpoint.
     pub fn configure(&self, texts: &mut BTreeMap<String, String>) {
         for (_, listeners) in texts.iter_mut().filter(|(key, _)| key.ends_with("listeners")) {
             *listeners = listeners.replace("PLAINTEXT://", &format!("{LISTENER}://"));
@@ -140,11 +150,16 @@ impl Secured {
 
     /// The metrics token, a one-way hash of the password. It is the same on all nodes of a cluster.
     fn metrics_token(&self) -> String {
-        base64::encode_url(&scram::salted_password(SaslMechanism::ScramSha256, &self.password, b"metrics", 1))
+        base64::encode_url(&scram::salted_password(
+            SaslMechanism::ScramSha256,
+            &self.password,
+            b"metrics",
+            1,
+        ))
     }
 
-    /// The password of the services' principal. It is derived from the initial user's password, so a directory secured by an earlier
-    /// release needs no new file.
+    /// The password of the services' principal. It is derived from the initial user's password, so
+    /// a directory secured by an earlier release needs no new file.
     fn services_password(&self) -> String {
         base64::encode_url(&scram::salted_password(
             SaslMechanism::ScramSha256,
@@ -154,8 +169,9 @@ impl Secured {
         ))
     }
 
-    /// Configures the HTTP services to authenticate to Kafka as their own SASL user and to serve TLS with the node's certificate, unless
-    /// the user has configured other credentials or another key store.
+    /// Configures the HTTP services to authenticate to Kafka as their own SASL user and to serve
+    /// TLS with the node's certificate, unless the user has configured other credentials or another
+    /// key store.
     pub fn configure_services(&self, plan: &mut Plan) {
         let path = |name| self.folder.join(name).display().to_string();
         if plan.client.is_empty() {
@@ -171,16 +187,20 @@ impl Secured {
                 ("sasl.jaas.config", &login),
             ]);
         }
-        // Try PLAIN first: the initial user has no other mechanism, and each failed attempt is a warning in the node's log.
-        plan.set_default("headwater.services.basic.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512");
+        // Try PLAIN first: the initial user has no other mechanism, and each failed attempt is a
+        // warning in the node's log.
+        plan.set_default(
+            "headwater.services.basic.mechanisms",
+            "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
+        );
         if !plan.settings.keys().any(|key| key.starts_with("headwater.services.ssl.keystore.")) {
             plan.set("headwater.services.ssl.keystore.type", "PEM");
             plan.set("headwater.services.ssl.keystore.location", path(NODE_FILE));
         }
     }
 
-    /// Creates a secured node's CA and client configuration files if they are missing, and issues the node's certificate, which also
-    /// covers the host names in `more_names`.
+    /// Creates a secured node's CA and client configuration files if they are missing, and issues
+    /// the node's certificate, which also covers the host names in `more_names`.
     pub fn write(&self, config: &NodeConfig, more_names: Vec<String>) -> Result<(), Failure> {
         files::make_private(&self.folder)?;
         let key_file = self.folder.join(AUTHORITY_KEY_FILE);
@@ -188,29 +208,32 @@ impl Secured {
             let authority = authority::new_authority()?;
             self.put(AUTHORITY_FILE, PUBLIC, &authority.certificate)?;
             self.write_clients(&authority.certificate)?;
-            // Write the CA's private key after the CA certificate and the client configuration, because its presence marks the data
-            // directory as secured.
+            // Write the CA's private key after the CA certificate and the client configuration,
+            // because its presence marks the data directory as secured.
             self.put(AUTHORITY_KEY_FILE, SECRET, &authority.key)?;
         }
         if !self.folder.join(LIBRDKAFKA_FILE).exists() {
             self.write_librdkafka()?;
         }
         self.put(METRICS_TOKEN_FILE, SECRET, &config.metrics_token().unwrap_or_default())?;
-        let key = fs::read_to_string(&key_file).map_err(|error| Failure::about(key_file.display(), error))?;
+        let key = fs::read_to_string(&key_file)
+            .map_err(|error| Failure::about(key_file.display(), error))?;
         let node = authority::new_node(&key, &names(config, more_names))?;
         self.put(NODE_FILE, SECRET, &format!("{}{}", node.key, node.certificate))
     }
 
-    /// Restricts the log directories to their owner, because they contain the records and passwords set with `kafka-configs`.
-    /// [`Secured::write`] does this for the data directory, but log directories can be configured elsewhere. Missing directories are
-    /// skipped, because the node reports them.
+    /// Restricts the log directories to their owner, because they contain the records and passwords
+    /// set with `kafka-configs`. [`Secured::write`] does this for the data directory, but log
+    /// directories can be configured elsewhere. Missing directories are skipped, because the node
+    /// reports them.
     pub fn protect_logs(config: &NodeConfig) -> Result<(), Failure> {
         let directories = config.log_dirs.iter().chain([&config.metadata_log_dir]).map(Path::new);
         directories.filter(|directory| directory.is_dir()).try_for_each(files::make_private)
     }
 
     fn write_clients(&self, authority: &str) -> Result<(), Failure> {
-        let login = format!("{MODULE} required username=\"{USER}\" password=\"{}\";", self.password);
+        let login =
+            format!("{MODULE} required username=\"{USER}\" password=\"{}\";", self.password);
         let client = [
             ("security.protocol", "SASL_SSL"),
             ("ssl.truststore.type", "PEM"),
@@ -225,7 +248,8 @@ impl Secured {
 
     fn write_librdkafka(&self) -> Result<(), Failure> {
         let librdkafka = format!(
-            "security.protocol=SASL_SSL\nssl.ca.location={}\nsasl.mechanism=PLAIN\nsasl.username={USER}\nsasl.password={}\n",
+            "security.protocol=SASL_SSL\nssl.ca.location={}\nsasl.mechanism=PLAIN\n\
+             sasl.username={USER}\nsasl.password={}\n",
             self.folder.join(AUTHORITY_FILE).display(),
             self.password
         );
@@ -242,22 +266,27 @@ pub fn has_authority(folder: &Path) -> bool {
     folder.join(AUTHORITY_KEY_FILE).exists()
 }
 
-/// Adds two principals to `super.users`, even if the user has set it: the initial user, which the node itself authenticates as, and the
-/// services, which check each caller's ACLs.
+/// Adds two principals to `super.users`, even if the user has set it: the initial user, which the
+/// node itself authenticates as, and the services, which check each caller's ACLs.
 pub fn add_super_users(texts: &mut BTreeMap<String, String>) {
     let ours = [USER, SERVICES_USER].map(|user| format!("User:{user}"));
     let users = texts.entry("super.users".to_owned()).or_default();
-    let others =
-        users.split(';').map(str::trim).filter(|user| !user.is_empty() && !ours.iter().any(|it| it == user));
+    let others = users
+        .split(';')
+        .map(str::trim)
+        .filter(|user| !user.is_empty() && !ours.iter().any(|it| it == user));
     *users = ours.iter().map(String::as_str).chain(others).collect::<Vec<_>>().join(";");
 }
 
-/// Makes the client listener accept the tokens of the console's identity provider, if one is configured.
+/// Makes the client listener accept the tokens of the console's identity provider, if one is
+/// configured.
 pub fn accept_sign_on(services: &Plan, texts: &mut BTreeMap<String, String>) {
     let Some(issuer) = services.get("headwater.services.oidc.issuer.url") else { return };
-    let mechanisms = texts.get("sasl.enabled.mechanisms").into_iter().flat_map(|list| list.split(','));
     let mechanisms =
-        Vec::from_iter(mechanisms.filter(|it| it.trim() != "OAUTHBEARER").chain(["OAUTHBEARER"])).join(",");
+        texts.get("sasl.enabled.mechanisms").into_iter().flat_map(|list| list.split(','));
+    let mechanisms =
+        Vec::from_iter(mechanisms.filter(|it| it.trim() != "OAUTHBEARER").chain(["OAUTHBEARER"]))
+            .join(",");
     let defaults = [
         ("listener.name.sasl_ssl.sasl.enabled.mechanisms", mechanisms.as_str()),
         (
@@ -274,21 +303,23 @@ pub fn accept_sign_on(services: &Plan, texts: &mut BTreeMap<String, String>) {
     for (setting, value) in defaults {
         texts.entry(setting.to_owned()).or_insert_with(|| value.to_owned());
     }
-    // Prevent OAuth accounts from authenticating under the super users' names, which the identity provider could also assign.
+    // Prevent OAuth accounts from authenticating under the super users' names, which the identity
+    // provider could also assign.
     let reserved = texts.entry("headwater.oauth.reserved.users".to_owned()).or_default();
     let users = reserved.split(',').map(str::trim).filter(|user| !user.is_empty());
     *reserved = Vec::from_iter(BTreeSet::from_iter(users.chain([USER, SERVICES_USER]))).join(",");
 }
 
-/// Returns the cluster-wide setting that enables `headwater.acl.strict.subjects` for a new secured cluster, unless it is already
-/// configured. An existing cluster keeps the default, on which its clients may rely.
+/// Returns the cluster-wide setting that enables `headwater.acl.strict.subjects` for a new secured
+/// cluster, unless it is already configured. An existing cluster keeps the default, on which its
+/// clients may rely.
 pub fn new_cluster_settings(config: &NodeConfig) -> Option<(String, String)> {
     const STRICT_SUBJECTS: &str = "headwater.acl.strict.subjects";
     (!config.is_set(STRICT_SUBJECTS)).then(|| (STRICT_SUBJECTS.to_owned(), "true".to_owned()))
 }
 
-/// Configures the services to connect to a secured node, using the password in its client properties file `client_file`. Enables the
-/// audit log by default.
+/// Configures the services to connect to a secured node, using the password in its client
+/// properties file `client_file`. Enables the audit log by default.
 pub fn secured_services(client_file: &Path, plan: &mut Plan) -> Result<(), Failure> {
     let folder = client_file.parent().unwrap_or(client_file).to_owned();
     Secured { folder, password: password_in(client_file)? }.configure_services(plan);
@@ -296,11 +327,13 @@ pub fn secured_services(client_file: &Path, plan: &mut Plan) -> Result<(), Failu
     Ok(())
 }
 
-/// Whether a directory has the non-hidden files that only `--secure` writes. They survive a copy that omits hidden files.
+/// Whether a directory has the non-hidden files that only `--secure` writes. They survive a copy
+/// that omits hidden files.
 fn was_secured(folder: &Path) -> bool {
-    // Recognize the generated client properties file by its inlined CA certificate. A user's own file of the same name refers to the CA's
-    // file instead.
-    let is_ours = |texts: BTreeMap<String, String>| texts.contains_key("ssl.truststore.certificates");
+    // Recognize the generated client properties file by its inlined CA certificate. A user's own
+    // file of the same name refers to the CA's file instead.
+    let is_ours =
+        |texts: BTreeMap<String, String>| texts.contains_key("ssl.truststore.certificates");
     let client = folder.join(CLIENT_FILE);
     folder.join(METRICS_TOKEN_FILE).exists()
         || (folder.join(AUTHORITY_FILE).exists()
@@ -308,7 +341,8 @@ fn was_secured(folder: &Path) -> bool {
             && settings::read(&client).map_or(true, is_ours))
 }
 
-/// Copies the CA, the initial user's credentials and the list of ACL-protected resource names from another node's data directory.
+/// Copies the CA, the initial user's credentials and the list of ACL-protected resource names from
+/// another node's data directory.
 pub fn share(from: &Path, to: &Path) -> Result<(), Failure> {
     files::make_private(to)?;
     protected_names::copy(from, to)?;
@@ -341,9 +375,13 @@ fn names(config: &NodeConfig, more: Vec<String>) -> Vec<String> {
     let listeners = config.listeners.bound.iter().chain(&config.listeners.advertised);
     names.extend(listeners.map(|it| it.address.host.clone()));
     names.extend(config.metrics_listener.iter().map(|it| it.host.clone()));
-    // Add the bound IP addresses to the certificate's names, because local commands connect to them.
-    let bound =
-        config.listeners.bound.iter().filter_map(|it| (it.address.host.as_str(), 0).to_socket_addrs().ok());
+    // Add the bound IP addresses to the certificate's names, because local commands connect to
+    // them.
+    let bound = config
+        .listeners
+        .bound
+        .iter()
+        .filter_map(|it| (it.address.host.as_str(), 0).to_socket_addrs().ok());
     names.extend(bound.flatten().map(|address| address.ip().to_string()));
     names.retain(|name| !address::is_any(name));
     names.sort();

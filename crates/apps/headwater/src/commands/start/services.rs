@@ -11,20 +11,22 @@ use super::member::Member;
 use super::secure::Secured;
 use crate::failure::Failure;
 use crate::services::{
-    ADVERTISED_LISTENER, ALLOW_PUBLIC, DIRECTORY, Demand, FILES_PARENT, LISTENER, OFF, Plan, RESUME_INTERVAL,
-    USUAL_PORTS, directory_beside,
+    ADVERTISED_LISTENER, ALLOW_PUBLIC, DIRECTORY, Demand, FILES_PARENT, LISTENER, OFF, Plan,
+    RESUME_INTERVAL, USUAL_PORTS, directory_beside,
 };
 use crate::{address, settings};
 
 /// The value of `--services` that enables the HTTP services without specifying an address.
 pub const ON: &str = "on";
-/// The `--services` value with which a node selects its services as a plain `headwater start` does. `start --cluster` passes it to its
-/// first node.
+/// The `--services` value with which a node selects its services as a plain `headwater start` does.
+/// `start --cluster` passes it to its first node.
 const AUTO: &str = "auto";
-/// In a multi-node cluster, how often a node's idle services check whether another node has created the first connector or SQL query.
+/// In a multi-node cluster, how often a node's idle services check whether another node has created
+/// the first connector or SQL query.
 const RESUME_INTERVAL_MS: &str = "2000";
 
-/// Determines which HTTP services a node will run, and their settings; `None` if there are none. Writes no files and binds no sockets.
+/// Determines which HTTP services a node will run, and their settings; `None` if there are none.
+/// Writes no files and binds no sockets.
 pub fn plan(
     member: &Member,
     arguments: &StartArguments,
@@ -37,16 +39,21 @@ pub fn plan(
     let demand = demand(member, arguments);
     match arguments.services.as_deref() {
         Some(OFF) if arguments.usual_ports => {
-            return Err(Failure("--usual-ports needs the services, and --services is off.".to_owned()));
+            return Err(Failure(
+                "--usual-ports needs the services, and --services is off.".to_owned(),
+            ));
         }
-        // If the Kafka listener uses port 0, give the services an ephemeral port too, because several nodes probably run on this machine.
+        // If the Kafka listener uses port 0, give the services an ephemeral port too, because
+        // several nodes probably run on this machine.
         None | Some(ON) if demand == Demand::Asked && member.listen.port == 0 => {
             plan.set_default(LISTENER, "0")
         }
         None | Some(ON | AUTO) => {}
         Some(listener) => plan.set(LISTENER, listener),
     }
-    for (key, is_set) in [(USUAL_PORTS, arguments.usual_ports), (ALLOW_PUBLIC, arguments.allow_public)] {
+    for (key, is_set) in
+        [(USUAL_PORTS, arguments.usual_ports), (ALLOW_PUBLIC, arguments.allow_public)]
+    {
         if is_set {
             plan.set(key, "true");
         }
@@ -54,7 +61,8 @@ pub fn plan(
     if member.controller_port.is_some() {
         plan.set_default(RESUME_INTERVAL, RESUME_INTERVAL_MS);
     }
-    if let Some(shared) = member.shared_services.as_ref().filter(|_| plan.get(DIRECTORY).is_none()) {
+    if let Some(shared) = member.shared_services.as_ref().filter(|_| plan.get(DIRECTORY).is_none())
+    {
         plan.set_default(FILES_PARENT, shared.display().to_string());
     }
     if let Some(secured) = secured {
@@ -62,10 +70,9 @@ pub fn plan(
     }
     let mut plan = plan.beside(config, demand)?;
     // Leave the services' default port free for the cluster's first node.
-    if let Some(plan) = plan
-        .as_mut()
-        .filter(|_| arguments.services.is_none() && member.node_id != 1 && demand == Demand::Default)
-    {
+    if let Some(plan) = plan.as_mut().filter(|_| {
+        arguments.services.is_none() && member.node_id != 1 && demand == Demand::Default
+    }) {
         plan.set_default(LISTENER, "0");
     }
     Ok(plan)
@@ -73,8 +80,9 @@ pub fn plan(
 
 fn demand(member: &Member, arguments: &StartArguments) -> Demand {
     let is_for_tests = arguments.ephemeral || arguments.with_parent || member.listen.port == 0;
-    // Decide whether this is the cluster's first node, which runs the services by default. Check the node id too, because a node that has
-    // joined a cluster is later restarted without `--join`.
+    // Decide whether this is the cluster's first node, which runs the services by default. Check
+    // the node id too, because a node that has joined a cluster is later restarted without
+    // `--join`.
     let is_first = arguments.cluster.is_some() || arguments.join.is_none() && member.node_id == 1;
     match arguments.services.as_deref() {
         Some(AUTO) if is_for_tests => Demand::None,
@@ -86,8 +94,9 @@ fn demand(member: &Member, arguments: &StartArguments) -> Demand {
     }
 }
 
-/// Lowers the minimum session timeout and heartbeat interval of streams groups, so that the SQL service can configure a short session
-/// timeout for its queries. Other groups keep the default timeout.
+/// Lowers the minimum session timeout and heartbeat interval of streams groups, so that the SQL
+/// service can configure a short session timeout for its queries. Other groups keep the default
+/// timeout.
 pub fn allow_short_sessions(member: &Member, arguments: &StartArguments, texts: &mut Properties) {
     if member.controller_port.is_some() || demand(member, arguments) != Demand::None {
         texts.extend(properties([
@@ -97,14 +106,20 @@ pub fn allow_short_sessions(member: &Member, arguments: &StartArguments, texts: 
     }
 }
 
-/// Builds the command-line arguments that configure the HTTP services of the first node started by `--cluster`.
+/// Builds the command-line arguments that configure the HTTP services of the first node started by
+/// `--cluster`.
 pub fn arguments_of_first(arguments: &StartArguments) -> Vec<String> {
-    let has_listener =
-        || arguments.overrides.iter().any(|pair| pair.split('=').next().map(str::trim) == Some(LISTENER));
+    let has_listener = || {
+        arguments
+            .overrides
+            .iter()
+            .any(|pair| pair.split('=').next().map(str::trim) == Some(LISTENER))
+    };
     let choice = match &arguments.services {
         Some(choice) => choice,
         None if arguments.usual_ports => ON,
-        // `--ephemeral` turns the services off by default, but is not passed to the child node, so turn them off explicitly.
+        // `--ephemeral` turns the services off by default, but is not passed to the child node, so
+        // turn them off explicitly.
         None if arguments.ephemeral && !has_listener() => OFF,
         None => AUTO,
     };
@@ -112,8 +127,9 @@ pub fn arguments_of_first(arguments: &StartArguments) -> Vec<String> {
     std::iter::once(format!("--services={choice}")).chain(usual_ports).collect()
 }
 
-/// Builds the command-line arguments that configure the HTTP services of an additional node. It runs the services only if the first node
-/// does, on a free port of the same host and with its own state directory.
+/// Builds the command-line arguments that configure the HTTP services of an additional node. It
+/// runs the services only if the first node does, on a free port of the same host and with its own
+/// state directory.
 pub fn arguments_of_other(first: Option<&Plan>, directory: &Path) -> Vec<String> {
     let Some(first) = first else { return vec![format!("--services={OFF}")] };
     let with_free_port = |setting| {
@@ -172,7 +188,8 @@ mod tests {
         ];
         for (line, node_id, expected) in cases {
             let arguments = parse(line);
-            let member = Member { node_id, ..Member::of("/nonexistent".as_ref(), &arguments).expect(line) };
+            let member =
+                Member { node_id, ..Member::of("/nonexistent".as_ref(), &arguments).expect(line) };
             assert_eq!(demand(&member, &arguments), expected, "{line}");
         }
     }
@@ -184,10 +201,14 @@ mod tests {
         assert_eq!(of("--cluster 3 --ephemeral"), "--services=off");
         assert_eq!(of("--cluster 3 --services 7 --usual-ports"), "--services=7 --usual-ports");
         assert_eq!(arguments_of_other(None, "/node-2".as_ref()), ["--services=off"]);
-        let first =
-            Plan { settings: properties([(LISTENER, "[::1]:7"), (DIRECTORY, "/one")]), ..Plan::default() };
+        let first = Plan {
+            settings: properties([(LISTENER, "[::1]:7"), (DIRECTORY, "/one")]),
+            ..Plan::default()
+        };
         let other = arguments_of_other(Some(&first), "/node-2".as_ref()).join(" ");
-        for part in ["listener=[::1]:0", "usual.ports=false", "dir=/node-2.services", "files.parent=/one"] {
+        for part in
+            ["listener=[::1]:0", "usual.ports=false", "dir=/node-2.services", "files.parent=/one"]
+        {
             assert!(other.contains(part), "{other}");
         }
     }

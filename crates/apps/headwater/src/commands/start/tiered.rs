@@ -1,5 +1,5 @@
-//! Stores the location of `--tiered-storage` in the data directory. The remote log metadata does not contain it, so a node with
-//! another location would not find its segments.
+//! Stores the location of `--tiered-storage` in the data directory. The remote log metadata does
+//! not contain it, so a node with another location would not find its segments.
 
 use std::path::Path;
 
@@ -13,13 +13,14 @@ use crate::settings;
 const FILE: &str = ".headwater_tiered";
 const LOCATION: &str = "location";
 
-/// Returns the tiered storage location that is stored in the data directory, or `requested` if none is stored. Fails if both exist and
-/// differ.
+/// Returns the tiered storage location that is stored in the data directory, or `requested` if none
+/// is stored. Fails if both exist and differ.
 pub fn location(directory: &Path, requested: Option<&str>) -> Result<Option<String>, Failure> {
     match (read(directory)?, requested) {
         (Some(stored), Some(requested)) if stored != requested => Err(Failure(format!(
             "--tiered-storage {requested}: the remote segments of this cluster are in {stored}.\n\
-             To change the location, stop all nodes, copy any objects, and delete {} and the same file of every other node.",
+             To change the location, stop all nodes, copy any objects, and delete {} and the same \
+             file of every other node.",
             directory.join(FILE).display()
         ))),
         (stored, requested) => Ok(stored.or(requested.map(str::to_owned))),
@@ -30,9 +31,11 @@ pub fn store(directory: &Path, location: Option<&str>) -> Result<(), Failure> {
     match location {
         // An unchanged file is not rewritten, so that a node can start on a full disk.
         Some(location) if read(directory)?.as_deref() != Some(location) => {
-            // Only the first start creates the store's directory. If it is missing later, its file system is probably not mounted.
+            // Only the first start creates the store's directory. If it is missing later, its file
+            // system is probably not mounted.
             if Path::new(location).is_absolute() {
-                std::fs::create_dir_all(location).map_err(|error| Failure::about(location, error))?;
+                std::fs::create_dir_all(location)
+                    .map_err(|error| Failure::about(location, error))?;
             }
             files::put(directory, FILE, PUBLIC, &properties::write([(LOCATION, location)]))
         }
@@ -40,7 +43,8 @@ pub fn store(directory: &Path, location: Option<&str>) -> Result<(), Failure> {
     }
 }
 
-/// Parses the argument of `--tiered-storage` into a form that can be compared, and used in any working directory.
+/// Parses the argument of `--tiered-storage` into a form that can be compared, and used in any
+/// working directory.
 pub fn parse(text: &str) -> Result<String, LocationError> {
     settings_for(text)?;
     if text.contains("://") {

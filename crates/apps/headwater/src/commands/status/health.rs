@@ -55,7 +55,8 @@ pub struct Health {
 }
 
 impl Health {
-    /// Whether no problem was found and all nodes respond, in which case `headwater status` exits with code 0.
+    /// Whether no problem was found and all nodes respond, in which case `headwater status` exits
+    /// with code 0.
     pub fn is_healthy(&self) -> bool {
         !self.has_problem() && self.silent_nodes().is_empty()
     }
@@ -96,7 +97,8 @@ impl Health {
         }
     }
 
-    /// Merges `other`, the node's health as read through the Kafka protocol, into the health read from its metrics endpoint.
+    /// Merges `other`, the node's health as read through the Kafka protocol, into the health read
+    /// from its metrics endpoint.
     pub fn compare(&mut self, other: Result<Health, Failure>, bootstrap: &str) {
         match other {
             Ok(other) if other.cluster_id != self.cluster_id => {
@@ -105,10 +107,12 @@ impl Health {
             }
             Ok(other) => {
                 if other.nodes.view.members.len() > 1 {
-                    // Prefer the cluster-wide counts from the Kafka protocol: the metrics count only this node's partitions, and count
-                    // brokers only on a controller.
-                    self.cluster =
-                        Cluster { offline_replicas: self.cluster.offline_replicas, ..other.cluster };
+                    // Prefer the cluster-wide counts from the Kafka protocol: the metrics count
+                    // only this node's partitions, and count brokers only on a controller.
+                    self.cluster = Cluster {
+                        offline_replicas: self.cluster.offline_replicas,
+                        ..other.cluster
+                    };
                     self.quorum = other.quorum.or(self.quorum.take());
                 }
                 (self.nodes, self.leaderless) = (other.nodes, other.leaderless);

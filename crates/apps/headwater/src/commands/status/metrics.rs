@@ -22,7 +22,11 @@ impl Metrics<'_> {
     }
 
     /// The increase per second of the samples whose labels match `wanted`.
-    pub fn rate(&self, name: &str, wanted: impl Fn(&dyn Fn(&str) -> Option<String>) -> bool) -> f64 {
+    pub fn rate(
+        &self,
+        name: &str,
+        wanted: impl Fn(&dyn Fn(&str) -> Option<String>) -> bool,
+    ) -> f64 {
         let sum = |samples: &Samples| -> f64 {
             let each = samples.of(name).iter();
             each.filter(|(labels, _)| wanted(&|label| labels.get(label).cloned()))

@@ -1,13 +1,16 @@
 //! `headwater status`: the health of a node and its cluster on one screen.
 //!
-//! Without an address, the user's node is found by its run file. Its metrics are scraped twice to get current rates. With
-//! `--bootstrap-server` alone, the node or any Kafka broker is queried through the Kafka protocol, which provides less data.
+//! Without an address, the user's node is found by its run file. Its metrics are scraped twice to
+//! get current rates. With `--bootstrap-server` alone, the node or any Kafka broker is queried
+//! through the Kafka protocol, which provides less data.
 //!
-//! The [`rows`] module defines each section of the status: its terminal output, its JSON fields and the problems that it reports.
+//! The [`rows`] module defines each section of the status: its terminal output, its JSON fields and
+//! the problems that it reports.
 //!
-//! The exit code is 0 for a healthy node, 1 for one that needs attention, 2 if there is no response. A silent node needs attention.
-//! Hidden topics and unchecked replicas make the state unknown, but do not change the exit code. The problems that
-//! the services report are warnings, unless `--services` is given.
+//! The exit code is 0 for a healthy node, 1 for one that needs attention, 2 if there is no
+//! response. A silent node needs attention. Hidden topics and unchecked replicas make the state
+//! unknown, but do not change the exit code. The problems that the services report are warnings,
+//! unless `--services` is given.
 
 mod health;
 mod json;
@@ -48,20 +51,29 @@ pub struct StatusArguments {
     /// The node with this data directory.
     #[arg(long, value_name = "DIR", conflicts_with_all = ["node", "metrics", "bootstrap_server"])]
     pub data: Option<PathBuf>,
-    /// The address of a node's metrics endpoint, such as 127.0.0.1:9404, or https://localhost:9404 with TLS.
+    /// The address of a node's metrics endpoint, such as 127.0.0.1:9404, or https://localhost:9404
+    /// with TLS.
     #[arg(long, value_name = "HOST:PORT")]
     pub metrics: Option<String>,
-    /// A broker to query by the Kafka protocol. Alone it works with any broker; with --metrics it checks that clients are served.
-    #[arg(long, short = 's', visible_alias = "server", short_alias = 'b', value_name = "HOST:PORT")]
+    /// A broker to query by the Kafka protocol. Alone it works with any broker; with --metrics it
+    /// checks that clients are served.
+    #[arg(
+        long,
+        short = 's',
+        visible_alias = "server",
+        short_alias = 'b',
+        value_name = "HOST:PORT"
+    )]
     pub bootstrap_server: Option<String>,
     /// A file with the properties of a client, such as security.protocol, for a secured broker.
     #[arg(long, value_name = "FILE")]
     pub command_config: Option<PathBuf>,
-    /// Also exit with 1 if a service, connector or query has failed, or if the services' state is unknown.
+    /// Also exit with 1 if a service, connector or query has failed, or if the services' state is
+    /// unknown.
     #[arg(long)]
     pub services: bool,
-    /// Show damaged and missing ranges and failures of tiered storage as warnings, which do not change the exit code. For health checks
-    /// that restart a node.
+    /// Show damaged and missing ranges and failures of tiered storage as warnings, which do not
+    /// change the exit code. For health checks that restart a node.
     #[arg(long)]
     pub allow_damage: bool,
     #[command(flatten)]
@@ -112,9 +124,13 @@ impl StatusArguments {
         if flag.is_none() && (self.node().is_some() || self.metrics.is_some()) {
             return Ok(None);
         }
-        Ok(servers::named(flag, self.command_config.as_deref())?.map(|servers| match servers.as_slice() {
-            [only] => only.clone(),
-            several => servers::first_reachable(several, timeout).unwrap_or(&several[0]).to_owned(),
+        Ok(servers::named(flag, self.command_config.as_deref())?.map(|servers| {
+            match servers.as_slice() {
+                [only] => only.clone(),
+                several => {
+                    servers::first_reachable(several, timeout).unwrap_or(&several[0]).to_owned()
+                }
+            }
         }))
     }
 }
@@ -130,7 +146,8 @@ pub fn run(arguments: &StatusArguments) -> Result<ExitCode, Failure> {
             return Ok(ExitCode::from(NO_ANSWER));
         }
     };
-    // Query the services after the metrics scrapes, so that the services' Kafka requests do not count as traffic.
+    // Query the services after the metrics scrapes, so that the services' Kafka requests do not
+    // count as traffic.
     health.platform = match find_services(arguments, &health.cluster_id) {
         Ok(sources) => sources.read(arguments.timeout()),
         Err(failure) => Platform { unknown: vec![failure.to_string()], ..Platform::default() },
@@ -165,7 +182,8 @@ fn find_services(arguments: &StatusArguments, cluster_id: &str) -> Result<Source
         return Ok(sources);
     }
     let Some(broker) = arguments.broker(arguments.timeout())? else { return Ok(sources) };
-    let server = ServerOption { server: Some(broker), command_config: arguments.command_config.clone() };
+    let server =
+        ServerOption { server: Some(broker), command_config: arguments.command_config.clone() };
     servers::ask(&server, async |runtime, given| Sources::at_brokers(&runtime, &given, file).await)
 }
 
@@ -173,9 +191,12 @@ fn look(arguments: &StatusArguments) -> Result<Health, Failure> {
     let timeout = arguments.timeout();
     let interval = Duration::from_secs_f64(arguments.interval_s.clamp(0.05, 60.0));
     let broker = arguments.broker(timeout)?;
-    // If the broker address comes from a file or the environment and belongs to a local node, show that node's metrics too.
-    let local =
-        broker.as_deref().filter(|_| arguments.bootstrap_server.is_none()).and_then(credentials::node_at);
+    // If the broker address comes from a file or the environment and belongs to a local node, show
+    // that node's metrics too.
+    let local = broker
+        .as_deref()
+        .filter(|_| arguments.bootstrap_server.is_none())
+        .and_then(credentials::node_at);
     match (&arguments.metrics, &broker.filter(|_| local.is_none())) {
         (Some(metrics), bootstrap) => {
             let mut health = scrape_twice(metrics, interval, timeout)?;
@@ -185,14 +206,19 @@ fn look(arguments: &StatusArguments) -> Result<Health, Failure> {
             }
             Ok(health)
         }
-        (None, Some(bootstrap)) => kafka::look(bootstrap, &security(arguments, bootstrap)?, timeout),
+        (None, Some(bootstrap)) => {
+            kafka::look(bootstrap, &security(arguments, bootstrap)?, timeout)
+        }
         (None, None) => {
-            let node =
-                local.map_or_else(|| nodes::choose_in_cluster(arguments.node().as_deref(), "status"), Ok)?;
+            let node = local.map_or_else(
+                || nodes::choose_in_cluster(arguments.node().as_deref(), "status"),
+                Ok,
+            )?;
             let mut health = match (&node.metrics, node.address()) {
                 (Some(metrics), address) => {
                     let mut health = scrape_twice(metrics, interval, timeout)?;
-                    // If the broker requires credentials that this user lacks, only its metrics are shown.
+                    // If the broker requires credentials that this user lacks, only its metrics are
+                    // shown.
                     let is_open = node.client_config.is_some()
                         || arguments.command_config.is_some()
                         || node
@@ -207,7 +233,9 @@ fn look(arguments: &StatusArguments) -> Result<Health, Failure> {
                     }
                     health
                 }
-                (None, Some(address)) => kafka::look(&address, &security(arguments, &address)?, timeout)?,
+                (None, Some(address)) => {
+                    kafka::look(&address, &security(arguments, &address)?, timeout)?
+                }
                 (None, None) => return Err(not_serving(&node)),
             };
             health.listeners = node.listeners;

@@ -44,7 +44,8 @@ impl Paint {
         format!("\x1b[{code}m{text}\x1b[0m")
     }
 
-    /// Draws a usage bar, such as for disk space, that is `width` characters wide and filled to the fraction `part`.
+    /// Draws a usage bar, such as for disk space, that is `width` characters wide and filled to the
+    /// fraction `part`.
     pub fn bar(self, width: usize, part: f64) -> String {
         let cells = (part.clamp(0.0, 1.0) * width as f64).round() as usize;
         let style = match part {

@@ -11,7 +11,9 @@ use crate::remote::read;
 pub fn get(address: &str, timeout: Duration) -> Result<Samples, Failure> {
     let samples = Samples::parse(&read(address, "/metrics", timeout)?);
     if samples.of("headwater_info").is_empty() {
-        return Err(Failure(format!("{address} serves metrics, but not those of a Headwater node")));
+        return Err(Failure(format!(
+            "{address} serves metrics, but not those of a Headwater node"
+        )));
     }
     Ok(samples)
 }

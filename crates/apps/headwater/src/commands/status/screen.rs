@@ -19,7 +19,9 @@ pub fn draw(health: &Health, paint: Paint) -> String {
             Severity::Warning => format!("  {} {text}", paint.text(Style::Warning, "warning")),
         });
     }
-    lines.extend(health.unknown.iter().map(|it| format!("  {} {it}", paint.text(Style::Warning, "UNKNOWN"))));
+    lines.extend(
+        health.unknown.iter().map(|it| format!("  {} {it}", paint.text(Style::Warning, "UNKNOWN"))),
+    );
     lines.join("\n") + "\n"
 }
 
@@ -45,9 +47,10 @@ fn headline(health: &Health, paint: Paint) -> String {
 }
 
 fn who(health: &Health) -> impl Iterator<Item = String> {
-    let roles = if health.roles.is_empty() { String::new() } else { format!("  roles {}", health.roles) };
-    let listeners =
-        (!health.listeners.is_empty()).then(|| format!("listens on {}", health.listeners.join(", ")));
+    let roles =
+        if health.roles.is_empty() { String::new() } else { format!("  roles {}", health.roles) };
+    let listeners = (!health.listeners.is_empty())
+        .then(|| format!("listens on {}", health.listeners.join(", ")));
     std::iter::once(format!("cluster {}{roles}", health.cluster_id)).chain(listeners)
 }
 
@@ -126,7 +129,12 @@ mod tests {
             latencies: vec![
                 (
                     "Produce".to_owned(),
-                    Latency { p50: Some(0.21), p99: Some(1.5), p999: Some(44.0), per_second: 900.0 },
+                    Latency {
+                        p50: Some(0.21),
+                        p99: Some(1.5),
+                        p999: Some(44.0),
+                        per_second: 900.0,
+                    },
                 ),
                 ("Fetch".to_owned(), Latency { p50: None, p99: None, p999: None, per_second: 0.0 }),
             ],
@@ -197,9 +205,9 @@ mod tests {
         assert!(!health.is_healthy());
         let plain = draw(&health, Paint::new(false));
         assert!(plain.starts_with("● NOT HEALTHY  node 1"), "{plain}");
-        let end = "\n  PROBLEM 2 partitions without a leader\n  \
-                   warning hanging transactions hold back 1 partition; see kafka-transactions\n  PROBLEM log directory /var/lib/headwater is offline\n  \
-                   warning something else\n";
+        let end = "\n  PROBLEM 2 partitions without a leader\n  warning hanging transactions hold \
+                   back 1 partition; see kafka-transactions\n  PROBLEM log directory \
+                   /var/lib/headwater is offline\n  warning something else\n";
         assert!(plain.ends_with(end) && plain.contains("  disk      OFFLINE\n"), "{plain}");
         let painted = draw(&health, Paint::new(true));
         assert!(painted.contains("\x1b[1;31mPROBLEM\x1b[0m"), "{painted}");

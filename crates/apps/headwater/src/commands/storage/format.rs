@@ -9,8 +9,8 @@ use headwater_base::config::node::NodeConfig;
 use crate::failure::Failure;
 use crate::settings;
 use crate::storage::{
-    FormatError, Levels, Plan, Progress, Voter, directories, format_directories, parse_scram, parse_voters,
-    standalone,
+    FormatError, Levels, Plan, Progress, Voter, directories, format_directories, parse_scram,
+    parse_voters, standalone,
 };
 
 /// Arguments of `storage format`.
@@ -28,7 +28,8 @@ pub struct FormatArguments {
     /// Skip directories that are formatted already instead of failing.
     #[arg(long, short = 'g')]
     pub ignore_formatted: bool,
-    /// The release that sets the initial feature levels: 4.0-IV0 to 4.4-IV2, or 4.0 to 4.4. The default is 4.3.
+    /// The release that sets the initial feature levels: 4.0-IV0 to 4.4-IV2, or 4.0 to 4.4. The
+    /// default is 4.3.
     #[arg(long, short)]
     pub release_version: Option<String>,
     /// The level of one feature, as feature=level; can be repeated.
@@ -49,7 +50,9 @@ pub fn run(arguments: &FormatArguments, out: &mut Vec<String>) -> Result<ExitCod
     let config = settings::check(&settings::read(&arguments.config)?)?;
     let mut progress = Vec::new();
     let outcome = format_directories(&plan(arguments, &config)?, &mut progress);
-    out.extend(progress.into_iter().map(|(Progress::Step(line) | Progress::BootstrapRecords(line))| line));
+    out.extend(
+        progress.into_iter().map(|(Progress::Step(line) | Progress::BootstrapRecords(line))| line),
+    );
     outcome.map(|()| ExitCode::SUCCESS)
 }
 
@@ -58,7 +61,8 @@ fn plan(arguments: &FormatArguments, config: &NodeConfig) -> Result<Plan, Format
     let initial_voters = initial_voters(arguments, config)?;
     check_quorum(arguments, config, levels)?;
     let controller_listener = config.listeners.controller_names[0].clone();
-    let credentials = arguments.add_scram.iter().map(|it| parse_scram(it)).collect::<Result<_, _>>()?;
+    let credentials =
+        arguments.add_scram.iter().map(|it| parse_scram(it)).collect::<Result<_, _>>()?;
     Ok(Plan {
         cluster_id: arguments.cluster_id.clone(),
         node_id: config.node_id,
@@ -73,13 +77,17 @@ fn plan(arguments: &FormatArguments, config: &NodeConfig) -> Result<Plan, Format
     })
 }
 
-fn initial_voters(arguments: &FormatArguments, config: &NodeConfig) -> Result<Option<Vec<Voter>>, Failure> {
+fn initial_voters(
+    arguments: &FormatArguments,
+    config: &NodeConfig,
+) -> Result<Option<Vec<Voter>>, Failure> {
     let fixed = !config.quorum.voters.is_empty();
     if fixed && (arguments.standalone || arguments.initial_controllers.is_some()) {
         return Err(Failure(
-            "You cannot specify controller.quorum.voters and format the node with --initial-controllers or \
-             --standalone. If you want to use dynamic quorum, please remove controller.quorum.voters and specify \
-             controller.quorum.bootstrap.servers instead."
+            "You cannot specify controller.quorum.voters and format the node with \
+             --initial-controllers or --standalone. If you want to use dynamic quorum, please \
+             remove controller.quorum.voters and specify controller.quorum.bootstrap.servers \
+             instead."
                 .to_owned(),
         ));
     }
@@ -94,29 +102,35 @@ fn initial_voters(arguments: &FormatArguments, config: &NodeConfig) -> Result<Op
     }
     if config.roles.controller && !fixed && !arguments.no_initial_controllers {
         return Err(Failure(
-            "Because controller.quorum.voters is not set on this controller, you must specify one of the following: \
-             --standalone, --initial-controllers, or --no-initial-controllers."
+            "Because controller.quorum.voters is not set on this controller, you must specify one \
+             of the following: --standalone, --initial-controllers, or --no-initial-controllers."
                 .to_owned(),
         ));
     }
     Ok(None)
 }
 
-fn check_quorum(arguments: &FormatArguments, config: &NodeConfig, levels: Levels) -> Result<(), Failure> {
-    let chosen =
-        arguments.standalone || arguments.initial_controllers.is_some() || arguments.no_initial_controllers;
+fn check_quorum(
+    arguments: &FormatArguments,
+    config: &NodeConfig,
+    levels: Levels,
+) -> Result<(), Failure> {
+    let chosen = arguments.standalone
+        || arguments.initial_controllers.is_some()
+        || arguments.no_initial_controllers;
     let dynamic = config.quorum.voters.is_empty() && chosen;
     match levels.kraft_version {
         Some(0) if dynamic => Err(Failure(
-            "Cannot set kraft.version to 0 if controller.quorum.voters is empty and one of the flags --standalone, \
-             --initial-controllers, or --no-initial-controllers is used. For dynamic controllers support, try removing \
-             the --feature flag for kraft.version."
+            "Cannot set kraft.version to 0 if controller.quorum.voters is empty and one of the \
+             flags --standalone, --initial-controllers, or --no-initial-controllers is used. For \
+             dynamic controllers support, try removing the --feature flag for kraft.version."
                 .to_owned(),
         )),
         Some(level) if level > 0 && !dynamic => Err(Failure(format!(
-            "Cannot set kraft.version to {level} unless controller.quorum.voters is empty and one of the flags \
-             --standalone, --initial-controllers, or --no-initial-controllers is used. For dynamic controllers \
-             support, try using one of --standalone, --initial-controllers, or --no-initial-controllers and removing \
+            "Cannot set kraft.version to {level} unless controller.quorum.voters is empty and one \
+             of the flags --standalone, --initial-controllers, or --no-initial-controllers is \
+             used. For dynamic controllers support, try using one of --standalone, \
+             --initial-controllers, or --no-initial-controllers and removing \
              controller.quorum.voters."
         ))),
         _ => Ok(()),

@@ -1,7 +1,8 @@
 //! `headwater storage`: the commands of kafka-storage, with its options and messages.
 //!
-//! Differences from kafka-storage: the messages for invalid arguments differ; features that are not implemented support only level 0;
-//! stored SCRAM credentials are not printed; `version-mapping` and `feature-dependencies` exist only in `kafka-storage`.
+//! Differences from kafka-storage: the messages for invalid arguments differ; features that are not
+//! implemented support only level 0; stored SCRAM credentials are not printed; `version-mapping`
+//! and `feature-dependencies` exist only in `kafka-storage`.
 
 mod format;
 

@@ -1,4 +1,5 @@
-//! Reads a cluster's remote segments and offsets, in an order that stays consistent while brokers copy and delete.
+//! Reads a cluster's remote segments and offsets, in an order that stays consistent while brokers
+//! copy and delete.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -39,9 +40,10 @@ impl<'a> Cluster<'a> {
         Self { runtime, topic, metadata, topics: Vec::new(), admin, log_starts, local_starts }
     }
 
-    /// Reads the local start offsets, then the remote log metadata, then the log start offsets. Brokers record a copy before the local
-    /// start offset advances, and a deletion after the log start offset has advanced, so in this order the metadata has all segments
-    /// between the two offsets.
+    /// Reads the local start offsets, then the remote log metadata, then the log start offsets.
+    /// Brokers record a copy before the local start offset advances, and a deletion after the log
+    /// start offset has advanced, so in this order the metadata has all segments between the two
+    /// offsets.
     pub fn refresh(&mut self) -> LocalBoxFuture<'_, Result<(), Failure>> {
         Box::pin(async move {
             self.local_starts = self.read_offsets(OffsetSpec::EarliestLocal).await?;
@@ -51,11 +53,16 @@ impl<'a> Cluster<'a> {
         })
     }
 
-    /// Refreshes the topic list, and returns the offset that `spec` selects for each partition that has a leader.
-    async fn read_offsets(&mut self, spec: OffsetSpec) -> Result<BTreeMap<TopicPartition, i64>, Failure> {
+    /// Refreshes the topic list, and returns the offset that `spec` selects for each partition that
+    /// has a leader.
+    async fn read_offsets(
+        &mut self,
+        spec: OffsetSpec,
+    ) -> Result<BTreeMap<TopicPartition, i64>, Failure> {
         let mut names = BTreeSet::new();
         names.extend(self.admin.list_topics(false).await?.into_iter().map(|it| it.name));
-        // Add the topics that have remote segments: the listing omits unauthorized topics, which must not be treated as deleted.
+        // Add the topics that have remote segments: the listing omits unauthorized topics, which
+        // must not be treated as deleted.
         names.extend(self.partitions().map(|(first, _)| first.topic.clone()));
         let names: Vec<_> =
             names.into_iter().filter(|name| self.selects(name) && !is_system_topic(name)).collect();
@@ -67,7 +74,8 @@ impl<'a> Cluster<'a> {
             partitions.extend(online.map(|it| (partition_name(&name, it.index), spec)));
             self.topics.push(topic);
         }
-        for (name, listed) in self.admin.list_offsets_of_existing_topics(partitions, READ_ALL).await {
+        for (name, listed) in self.admin.list_offsets_of_existing_topics(partitions, READ_ALL).await
+        {
             if let Some(listed) = if_exists(&name.topic, listed)? {
                 offsets.insert(name, listed.offset);
             }
@@ -79,8 +87,11 @@ impl<'a> Cluster<'a> {
         self.topic.is_none_or(|selected| selected == topic)
     }
 
-    /// For each partition of the selected topics that has remote segments, yields its first remote segment and the set of all of them.
-    pub fn partitions(&self) -> impl Iterator<Item = (&Arc<RemoteSegment>, &Arc<PartitionSegments>)> {
+    /// For each partition of the selected topics that has remote segments, yields its first remote
+    /// segment and the set of all of them.
+    pub fn partitions(
+        &self,
+    ) -> impl Iterator<Item = (&Arc<RemoteSegment>, &Arc<PartitionSegments>)> {
         let all = self
             .metadata
             .catalog
@@ -89,10 +100,13 @@ impl<'a> Cluster<'a> {
         all.filter(|(first, _)| self.selects(&first.topic))
     }
 
-    /// The partitions with orphaned remote segments: their topic is gone but they are not marked as deleted, so no broker will remove the
-    /// segments.
-    pub fn abandoned(&self) -> impl Iterator<Item = (&Arc<RemoteSegment>, &Arc<PartitionSegments>)> {
-        self.partitions().filter(|(first, segments)| !segments.is_deleted && !self.has_topic_of(first))
+    /// The partitions with orphaned remote segments: their topic is gone but they are not marked as
+    /// deleted, so no broker will remove the segments.
+    pub fn abandoned(
+        &self,
+    ) -> impl Iterator<Item = (&Arc<RemoteSegment>, &Arc<PartitionSegments>)> {
+        self.partitions()
+            .filter(|(first, segments)| !segments.is_deleted && !self.has_topic_of(first))
     }
 
     pub fn has_topic_of(&self, segment: &RemoteSegment) -> bool {
@@ -102,14 +116,14 @@ impl<'a> Cluster<'a> {
             .is_ok_and(|at| self.topics[at].id == topic_id)
     }
 
-    /// The partition's offsets that exist only in remote storage: from the log start offset to the leader's first local offset. `None`
-    /// without a leader.
+    /// The partition's offsets that exist only in remote storage: from the log start offset to the
+    /// leader's first local offset. `None` without a leader.
     pub fn remote_only(&self, name: &TopicPartition) -> Option<Range<i64>> {
         Some(*self.log_starts.get(name)?..*self.local_starts.get(name)?)
     }
 
-    /// Removes from an object store listing every object whose segment is in the remote log metadata, so that only unreferenced objects
-    /// remain.
+    /// Removes from an object store listing every object whose segment is in the remote log
+    /// metadata, so that only unreferenced objects remain.
     pub fn remove_known(&self, listing: &mut BTreeMap<String, u64>) {
         for (segment, _) in self.partitions().flat_map(|(_, segments)| segments.iter()) {
             for kind in ObjectKind::ALL {

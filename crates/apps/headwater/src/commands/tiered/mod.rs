@@ -1,4 +1,5 @@
-//! `headwater tiered`: compares the object store of tiered storage with the cluster's metadata, and repairs the metadata.
+//! `headwater tiered`: compares the object store of tiered storage with the cluster's metadata, and
+//! repairs the metadata.
 
 mod cluster;
 mod objects;
@@ -33,7 +34,8 @@ pub struct TieredArguments {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Compare the objects with the remote log metadata and the partitions' offsets. The exit code is 0 if they agree, otherwise 1.
+    /// Compare the objects with the remote log metadata and the partitions' offsets. The exit code
+    /// is 0 if they agree, otherwise 1.
     Verify {
         #[command(flatten)]
         store: StoreOption,
@@ -41,13 +43,15 @@ enum Action {
         #[arg(long)]
         deep: bool,
     },
-    /// Show the remote segments of topics that no longer exist; --execute lets the brokers delete them.
+    /// Show the remote segments of topics that no longer exist; --execute lets the brokers delete
+    /// them.
     Sweep {
         /// Mark them for deletion. Without it nothing is changed.
         #[arg(long)]
         execute: bool,
     },
-    /// Show the segments of existing topics that the remote log metadata lacks; --execute adds them.
+    /// Show the segments of existing topics that the remote log metadata lacks; --execute adds
+    /// them.
     Rebuild {
         #[command(flatten)]
         store: StoreOption,
@@ -61,7 +65,8 @@ enum Action {
 struct StoreOption {
     /// The brokers' store: s3://BUCKET/PREFIX or a directory.
     location: String,
-    /// A setting of the store, such as rsm.config.storage.s3.region=eu-west-1; can be repeated. The AWS_* variables also apply.
+    /// A setting of the store, such as rsm.config.storage.s3.region=eu-west-1; can be repeated. The
+    /// AWS_* variables also apply.
     #[arg(long = "override", value_name = "KEY=VALUE")]
     overrides: Vec<String>,
 }

@@ -55,8 +55,8 @@ pub struct Objects {
 }
 
 impl Objects {
-    /// Lists the keys and sizes of remote segments' objects, for one topic or all. Other objects in the store, such as those of a cluster
-    /// with a longer key prefix, are omitted.
+    /// Lists the keys and sizes of remote segments' objects, for one topic or all. Other objects in
+    /// the store, such as those of a cluster with a longer key prefix, are omitted.
     pub async fn list(&self, topic: Option<&str>) -> Result<Listing, Failure> {
         let listed = self.store.list(topic.unwrap_or_default()).await;
         let mut listing = Listing::new();
@@ -76,16 +76,25 @@ impl Objects {
         })
     }
 
-    /// Compares the sizes of a segment's objects with its manifest. With `deep`, also decodes them as a broker does.
-    pub async fn check(&self, segment: &RemoteSegment, listing: &Listing, deep: bool) -> Result<(), Problem> {
-        let [log_key, indexes_key, manifest_key] = ObjectKind::ALL.map(|kind| object_key(segment, kind));
+    /// Compares the sizes of a segment's objects with its manifest. With `deep`, also decodes them
+    /// as a broker does.
+    pub async fn check(
+        &self,
+        segment: &RemoteSegment,
+        listing: &Listing,
+        deep: bool,
+    ) -> Result<(), Problem> {
+        let [log_key, indexes_key, manifest_key] =
+            ObjectKind::ALL.map(|kind| object_key(segment, kind));
         let manifest = Manifest::parse(&self.get(&manifest_key, None).await?);
         let manifest = manifest.map_err(|error| Problem::damaged(&manifest_key, &error))?;
-        let stored_range =
-            |range| manifest.stored_range(range).map_err(|error| Problem::damaged(&manifest_key, &error));
-        for (key, expected) in
-            [(&log_key, stored_range(0..segment.bytes)?.end), (&indexes_key, manifest.indexes_bytes())]
-        {
+        let stored_range = |range| {
+            manifest.stored_range(range).map_err(|error| Problem::damaged(&manifest_key, &error))
+        };
+        for (key, expected) in [
+            (&log_key, stored_range(0..segment.bytes)?.end),
+            (&indexes_key, manifest.indexes_bytes()),
+        ] {
             let size = *listing.get(key).ok_or_else(|| Problem::missing(key))?;
             if size != expected {
                 return Err(Problem::new(

@@ -1,5 +1,5 @@
-//! The repair commands `headwater tiered sweep` and `headwater tiered rebuild`. Both only append to the remote log metadata topic, and
-//! are safe to repeat.
+//! The repair commands `headwater tiered sweep` and `headwater tiered rebuild`. Both only append to
+//! the remote log metadata topic, and are safe to repeat.
 
 use headwater_base::NodeId;
 use headwater_health::words::{size, things};
@@ -12,7 +12,8 @@ use super::cluster::{Cluster, partition_name};
 use super::objects::{Listing, Objects, Problem};
 use crate::failure::Failure;
 
-/// The broker id in remote log metadata records that the command-line tool writes, because no broker wrote them.
+/// The broker id in remote log metadata records that the command-line tool writes, because no
+/// broker wrote them.
 const NO_BROKER: NodeId = NodeId(-1);
 
 pub async fn sweep(
@@ -32,9 +33,16 @@ pub async fn sweep(
             things(count, "segment"),
             size(bytes as f64)
         ));
-        partitions.push(json!({"topic": topic, "topic_id": topic_id, "partition": index, "segments": count, "bytes": bytes}));
+        partitions.push(json!({
+            "topic": topic,
+            "topic_id": topic_id,
+            "partition": index,
+            "segments": count,
+            "bytes": bytes
+        }));
         if execute {
-            let record = records::partition_deleted(topic, id, NO_BROKER, cluster.runtime.wall_clock_ms());
+            let record =
+                records::partition_deleted(topic, id, NO_BROKER, cluster.runtime.wall_clock_ms());
             cluster.metadata.append(id, &[record]).await?;
         }
     }
@@ -44,7 +52,8 @@ pub async fn sweep(
             "These segments are marked for deletion. Headwater's brokers now delete their objects."
         }
         (false, false) => {
-            "Nothing was changed. If no other cluster uses these segments, add --execute to delete them."
+            "Nothing was changed. If no other cluster uses these segments, add --execute to delete \
+             them."
         }
     });
     Ok(json!({"partitions": partitions, "executed": execute}))
@@ -56,8 +65,8 @@ pub async fn rebuild(
     execute: bool,
     observer: &mut dyn Observer,
 ) -> Result<Value, Failure> {
-    // List the remote objects first and refresh the remote log metadata afterwards. A segment that is still being uploaded then appears
-    // in the metadata, and is not mistaken for an unknown one.
+    // List the remote objects first and refresh the remote log metadata afterwards. A segment that
+    // is still being uploaded then appears in the metadata, and is not mistaken for an unknown one.
     let mut unknown = objects.list(cluster.topic).await?;
     cluster.refresh().await?;
     cluster.remove_known(&mut unknown);
@@ -73,8 +82,12 @@ pub async fn rebuild(
                 ));
                 if execute {
                     let now_ms = cluster.runtime.wall_clock_ms();
-                    let finished =
-                        records::state_changed(&segment, SegmentState::CopyFinished, NO_BROKER, now_ms);
+                    let finished = records::state_changed(
+                        &segment,
+                        SegmentState::CopyFinished,
+                        NO_BROKER,
+                        now_ms,
+                    );
                     cluster
                         .metadata
                         .append(segment.partition, &[records::copy_started(&segment), finished])
@@ -90,26 +103,35 @@ pub async fn rebuild(
         }
     }
     if skipped > 0 {
-        observer
-            .say(&format!("Skipped {} whose topic id is not in this cluster.", things(skipped, "segment")));
+        observer.say(&format!(
+            "Skipped {} whose topic id is not in this cluster.",
+            things(skipped, "segment")
+        ));
     }
     observer.say(&match (added, execute) {
         (0, _) => "There is no segment to add.".to_owned(),
         (_, true) => format!("Added {} to the metadata.", things(added, "segment")),
         (_, false) => {
-            format!("Nothing was changed. --execute adds {} to the metadata.", things(added, "segment"))
+            format!(
+                "Nothing was changed. --execute adds {} to the metadata.",
+                things(added, "segment")
+            )
         }
     });
     Ok(json!({"segments": added, "skipped": skipped, "problems": problems, "executed": execute}))
 }
 
-/// Reads a remote segment's metadata from its manifest object. Fails if the manifest is unreadable or the segment's objects are
-/// incomplete.
-async fn read_segment(objects: &Objects, key: &str, listing: &Listing) -> Result<RemoteSegment, Problem> {
+/// Reads a remote segment's metadata from its manifest object. Fails if the manifest is unreadable
+/// or the segment's objects are incomplete.
+async fn read_segment(
+    objects: &Objects,
+    key: &str,
+    listing: &Listing,
+) -> Result<RemoteSegment, Problem> {
     let segment = described_segment(&objects.get(key, None).await?)
         .filter(|it| object_key(it, ObjectKind::Manifest) == key);
-    let segment =
-        segment.ok_or_else(|| Problem::damaged(key, &"it is not a readable manifest of this segment"))?;
+    let segment = segment
+        .ok_or_else(|| Problem::damaged(key, &"it is not a readable manifest of this segment"))?;
     objects.check(&segment, listing, false).await?;
     Ok(segment)
 }

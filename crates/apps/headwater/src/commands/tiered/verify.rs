@@ -1,5 +1,5 @@
-//! `headwater tiered verify`: checks remote segments and their metadata. Brokers keep uploading and deleting segments, so a discrepancy
-//! is reported only if a second check confirms it.
+//! `headwater tiered verify`: checks remote segments and their metadata. Brokers keep uploading and
+//! deleting segments, so a discrepancy is reported only if a second check confirms it.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -16,7 +16,8 @@ use super::objects::{Listing, Objects, Problem};
 use crate::failure::Failure;
 
 const CONCURRENT_SEGMENTS: usize = 8;
-/// How long to wait before rechecking a suspected problem, so that brokers can finish recording a topic deletion or electing a leader.
+/// How long to wait before rechecking a suspected problem, so that brokers can finish recording a
+/// topic deletion or electing a leader.
 const CONFIRMATION_DELAY: Duration = Duration::from_secs(2);
 
 pub async fn run(
@@ -56,8 +57,11 @@ pub async fn run(
     let mut unknown = Rc::unwrap_or_clone(listing);
     cluster.remove_known(&mut unknown);
     if !unknown.is_empty() {
-        // List the objects again before reporting them: a segment deleted meanwhile loses its objects before its metadata.
-        for key in objects.list(cluster.topic).await?.keys().filter(|key| unknown.contains_key(*key)) {
+        // List the objects again before reporting them: a segment deleted meanwhile loses its
+        // objects before its metadata.
+        for key in
+            objects.list(cluster.topic).await?.keys().filter(|key| unknown.contains_key(*key))
+        {
             problems.push(Problem::new("unknown_object", key, &"the object has no metadata"));
         }
     }
@@ -88,16 +92,16 @@ async fn check_segments<'a>(
     for group in segments.chunks(CONCURRENT_SEGMENTS) {
         let mut checks = Vec::new();
         for segment in group {
-            let (objects, segment, listing) = (objects.clone(), Arc::clone(segment), Rc::clone(listing));
-            checks.push(
-                runtime.spawn_local("verify-segment", async move {
-                    objects.check(&segment, &listing, deep).await
-                }),
-            );
+            let (objects, segment, listing) =
+                (objects.clone(), Arc::clone(segment), Rc::clone(listing));
+            checks.push(runtime.spawn_local("verify-segment", async move {
+                objects.check(&segment, &listing, deep).await
+            }));
         }
         for (segment, check) in group.iter().zip(checks) {
-            let result =
-                check.await.map_err(|_| Failure("The check of a segment was cancelled.".to_owned()))?;
+            let result = check
+                .await
+                .map_err(|_| Failure("The check of a segment was cancelled.".to_owned()))?;
             failed.extend(result.err().map(|problem| (segment, problem)));
             done += 1;
             observer.progress("segments", done, segments.len() as u64);
@@ -106,7 +110,8 @@ async fn check_segments<'a>(
     Ok(failed)
 }
 
-/// Checks the remote log metadata against the cluster's topics and partition offsets, and returns the problems found.
+/// Checks the remote log metadata against the cluster's topics and partition offsets, and returns
+/// the problems found.
 fn check_partitions(cluster: &Cluster<'_>) -> Vec<(TopicIdPartition, Problem)> {
     let mut problems = Vec::new();
     for (topic, partition) in
@@ -119,13 +124,18 @@ fn check_partitions(cluster: &Cluster<'_>) -> Vec<(TopicIdPartition, Problem)> {
             if segments.iter().next().is_some() {
                 problems.push((
                     id,
-                    Problem::new("offline", &name, &"it has no leader, so its offsets were not checked"),
+                    Problem::new(
+                        "offline",
+                        &name,
+                        &"it has no leader, so its offsets were not checked",
+                    ),
                 ));
             }
             continue;
         };
         let mut next = needed.start;
-        let remote = segments.finished().map(|it| (it.offsets.start.0.min(needed.end), it.offsets.end.0));
+        let remote =
+            segments.finished().map(|it| (it.offsets.start.0.min(needed.end), it.offsets.end.0));
         for (start, end) in remote.chain([(needed.end, needed.end)]) {
             if next < start {
                 let message = format!(
@@ -140,7 +150,8 @@ fn check_partitions(cluster: &Cluster<'_>) -> Vec<(TopicIdPartition, Problem)> {
     for (first, _) in cluster.abandoned() {
         let TopicIdPartition { topic_id, partition } = first.partition;
         let message = format!(
-            "it has remote segments, but no topic has the id {topic_id}. See `headwater tiered sweep`"
+            "it has remote segments, but no topic has the id {topic_id}. See `headwater tiered \
+             sweep`"
         );
         problems.push((
             first.partition,

@@ -1,4 +1,5 @@
-//! Tests that a backup is a consistent snapshot, and that incremental backups track changes to their topics.
+//! Tests that a backup is a consistent snapshot, and that incremental backups track changes to
+//! their topics.
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,14 +12,16 @@ use headwater_testkit::wait_until;
 use super::{Node, exits, numbers, partition};
 use crate::membership::{User, says};
 
-/// Returns the path of the backup file that starts at `offset`, for partition 0 of the only topic in the test backup named `saved`.
+/// Returns the path of the backup file that starts at `offset`, for partition 0 of the only topic
+/// in the test backup named `saved`.
 fn file(user: &User, offset: i64) -> PathBuf {
     let mut topics = std::fs::read_dir(user.folder.path().join("saved/topics")).unwrap();
     topics.next().unwrap().unwrap().path().join(format!("0/{offset:020}.log"))
 }
 
-/// Runs a transactional pipeline until `is_done`. Each step writes an input record to the topic named `id`. A transaction then writes
-/// `ID:OFFSET` to the topics `left` and `right`, and commits the next input offset.
+/// Runs a transactional pipeline until `is_done`. Each step writes an input record to the topic
+/// named `id`. A transaction then writes `ID:OFFSET` to the topics `left` and `right`, and commits
+/// the next input offset.
 fn process(node: Node<'_>, id: &str, is_done: &AtomicBool) {
     node.client(async |runtime, _| {
         let input = Producer::from_properties(runtime, &node.properties(&[]))?;
@@ -61,7 +64,9 @@ fn a_backup_under_overlapping_transactions_splits_none() {
                 let processed = numbers(0..target.committed(id, id).offset);
                 for output in &outputs {
                     assert_eq!(
-                        Vec::from_iter(output.iter().filter_map(|it| it.strip_prefix(id)?.strip_prefix(':'))),
+                        Vec::from_iter(
+                            output.iter().filter_map(|it| it.strip_prefix(id)?.strip_prefix(':'))
+                        ),
                         processed
                     );
                 }
@@ -94,7 +99,11 @@ fn an_open_transaction_hides_no_committed_record_and_a_later_run_adds_it() {
         for value in ["2", "aborted", "3"] {
             let transaction = fast.begin().await?;
             transaction.send(record(value)).await?;
-            if value == "aborted" { transaction.abort().await? } else { transaction.commit().await? }
+            if value == "aborted" {
+                transaction.abort().await?
+            } else {
+                transaction.commit().await?
+            }
         }
         source.ok("backup saved");
         says(
@@ -116,7 +125,8 @@ fn an_open_transaction_hides_no_committed_record_and_a_later_run_adds_it() {
 #[test]
 fn a_partition_that_fails_keeps_the_records_after_its_open_transaction() {
     let user = User::with_own_address();
-    let (source, target) = Node::pair(&user, &[super::AUTHORIZER, "allow.everyone.if.no.acl.found=true"]);
+    let (source, target) =
+        Node::pair(&user, &[super::AUTHORIZER, "allow.everyone.if.no.acl.found=true"]);
     source.fill("unreadable", 0..1);
     source.client(async |runtime, _| {
         let record = |value| Record::new("unreadable", value).with_partition(0);
@@ -128,7 +138,8 @@ fn a_partition_that_fails_keeps_the_records_after_its_open_transaction() {
         source.ok("backup saved");
         open.commit().await
     });
-    source.ok("kafka-acls --add --allow-principal User:* --operation Describe --operation DescribeConfigs --topic unreadable");
+    source.ok("kafka-acls --add --allow-principal User:* --operation Describe --operation \
+               DescribeConfigs --topic unreadable");
     user.until("kafka-acls --list --bootstrap-server HOST:9092", "unreadable");
     says(&source.exits(3, "backup saved"), &["unreadable-0 was not copied"]);
     target.ok("restore saved --execute");
@@ -141,7 +152,12 @@ fn a_key_stays_deleted_although_its_tombstone_expired_between_two_runs() {
     let (source, target) = Node::pair(&user, &["log.cleaner.backoff.ms=50"]);
     source.create(
         "users",
-        &["cleanup.policy=compact", "delete.retention.ms=1", "segment.ms=1", "min.cleanable.dirty.ratio=0"],
+        &[
+            "cleanup.policy=compact",
+            "delete.retention.ms=1",
+            "segment.ms=1",
+            "min.cleanable.dirty.ratio=0",
+        ],
     );
     let record = |key: &str| Record::new("users", key).with_key(key);
     source.send("none", ["ann", "bob"].map(record));
@@ -168,7 +184,10 @@ fn a_backup_follows_a_truncated_log_and_keeps_the_lost_records() {
     source.ok("backup saved");
     source.lose_last_batch("orders");
     source.fill("orders", 100..125);
-    says(&source.exits(3, "backup saved"), &["orders-0 was truncated", "the cluster has lost records"]);
+    says(
+        &source.exits(3, "backup saved"),
+        &["orders-0 was truncated", "the cluster has lost records"],
+    );
     source.ok("backup saved");
     let plan = target.ok("restore saved --execute");
     assert_eq!(target.values("orders"), [numbers(0..10), numbers(100..125)].concat());
@@ -205,7 +224,8 @@ fn a_missing_file_is_copied_again_or_costs_only_its_own_records() {
 #[test]
 fn unauthorized_topics_are_reported_and_not_treated_as_deleted() {
     let user = User::with_own_address();
-    let (source, target) = Node::pair(&user, &[super::AUTHORIZER, "allow.everyone.if.no.acl.found=true"]);
+    let (source, target) =
+        Node::pair(&user, &[super::AUTHORIZER, "allow.everyone.if.no.acl.found=true"]);
     let topics = ["hidden", "open", "unreadable"];
     topics.iter().for_each(|topic| source.fill(topic, 0..5));
     source.ok("backup saved");
@@ -217,8 +237,10 @@ fn unauthorized_topics_are_reported_and_not_treated_as_deleted() {
         transaction.commit().await
     });
     wait_until("the marker is written", || source.extent("open") == [0, 12]);
-    source.ok("kafka-acls --add --allow-principal User:ann --topic hidden --topic _headwater-connect-offsets --transactional-id secret");
-    source.ok("kafka-acls --add --allow-principal User:* --operation Describe --operation DescribeConfigs --topic unreadable");
+    source.ok("kafka-acls --add --allow-principal User:ann --topic hidden --topic \
+               _headwater-connect-offsets --transactional-id secret");
+    source.ok("kafka-acls --add --allow-principal User:* --operation Describe --operation \
+               DescribeConfigs --topic unreadable");
     user.until("kafka-acls --list --bootstrap-server HOST:9092", "unreadable");
     says(
         &source.exits(3, "backup saved"),
@@ -229,7 +251,10 @@ fn unauthorized_topics_are_reported_and_not_treated_as_deleted() {
             "DESCRIBE on all transactional ids",
         ],
     );
-    says(&target.ok("restore saved --execute"), &["The last run of the backup reported: Topic hidden"]);
+    says(
+        &target.ok("restore saved --execute"),
+        &["The last run of the backup reported: Topic hidden"],
+    );
     assert_eq!(topics.map(|topic| target.values(topic).len()), [5, 11, 5]);
 }
 
@@ -241,9 +266,15 @@ fn an_offline_partition_does_not_prevent_the_backup_of_others() {
     source.ok("kafka-topics --create --topic scratch --replica-assignment 3");
     source.fill("orders", 0..10);
     user.ok("stop 9094");
-    user.until("kafka-topics --describe --unavailable-partitions --bootstrap-server HOST:9092", "scratch");
+    user.until(
+        "kafka-topics --describe --unavailable-partitions --bootstrap-server HOST:9092",
+        "scratch",
+    );
     user.wait_for_metadata(9092..=9093);
-    says(&source.exits(3, "backup saved"), &["scratch-0 was not copied: it is offline.", "has 10 records"]);
+    says(
+        &source.exits(3, "backup saved"),
+        &["scratch-0 was not copied: it is offline.", "has 10 records"],
+    );
 }
 
 #[test]

@@ -1,4 +1,5 @@
-//! Tests that a restore preserves offsets, so that consumer positions from the source cluster stay valid.
+//! Tests that a restore preserves offsets, so that consumer positions from the source cluster stay
+//! valid.
 
 use std::time::Duration;
 
@@ -27,8 +28,9 @@ impl Node<'_> {
         })
     }
 
-    /// Fills the topic `orders` so that its offsets have gaps: gzip-compressed records at offsets 3 to 9, an aborted transaction, and a
-    /// committed record at offset 12. Each visible record's value is its offset.
+    /// Fills the topic `orders` so that its offsets have gaps: gzip-compressed records at offsets 3
+    /// to 9, an aborted transaction, and a committed record at offset 12. Each visible record's
+    /// value is its offset.
     pub(super) fn fill_with_gaps(self) {
         self.send("gzip", numbers(0..10).into_iter().map(|value| Record::new("orders", value)));
         self.delete_before("orders", 3);
@@ -37,7 +39,11 @@ impl Node<'_> {
             for value in ["aborted", "12"] {
                 let transaction = producer.begin().await?;
                 transaction.send(Record::new("orders", value).with_partition(0)).await?;
-                if value == "aborted" { transaction.abort().await? } else { transaction.commit().await? }
+                if value == "aborted" {
+                    transaction.abort().await?
+                } else {
+                    transaction.commit().await?
+                }
             }
             Ok(())
         });
@@ -49,7 +55,10 @@ impl Node<'_> {
         let path = self.user.folder.path().join(format!("{}/{topic}-0/{:020}.log", self.port, 0));
         let segment = std::fs::read(path).unwrap();
         let mut codecs = Vec::from_iter(
-            batches(&segment).flatten().filter(|it| it.record_count > 0).filter_map(|it| it.codec()),
+            batches(&segment)
+                .flatten()
+                .filter(|it| it.record_count > 0)
+                .filter_map(|it| it.codec()),
         );
         codecs.dedup();
         codecs
@@ -73,7 +82,8 @@ fn a_restore_keeps_offsets_and_codecs_and_the_origins_positions_are_valid() {
     target.assert_has_gaps();
     assert_eq!(target.codecs("orders"), [Codec::Gzip, Codec::None]);
 
-    // Back up and restore the restored topic, and check that it still records the original topic as its origin.
+    // Back up and restore the restored topic, and check that it still records the original topic as
+    // its origin.
     target.fill("orders", 14..20);
     target.ok("backup again");
     target.ok("topics delete orders");
@@ -89,10 +99,11 @@ fn a_restore_keeps_offsets_and_codecs_and_the_origins_positions_are_valid() {
             (at(origin, 2), Some((DiscontinuityKind::RecordsDeleted, 3))),
             (at(Uuid(5), 14), Some((DiscontinuityKind::TopicRecreated, 3))),
         ] {
-            let found = match consumer.check_positions(vec![(name.clone(), position)]).await.remove(0).1? {
-                PositionCheck::Valid(_) => None,
-                PositionCheck::Invalid(it) => Some((it.kind, it.resume_at.offset)),
-            };
+            let found =
+                match consumer.check_positions(vec![(name.clone(), position)]).await.remove(0).1? {
+                    PositionCheck::Valid(_) => None,
+                    PositionCheck::Invalid(it) => Some((it.kind, it.resume_at.offset)),
+                };
             assert_eq!(found, expected, "{position:?}");
         }
         consumer.report_discontinuities();
@@ -115,9 +126,14 @@ fn a_user_without_alter_cannot_choose_offsets_and_gets_a_translated_restore() {
     source.ok("backup saved");
     target.create("marked", &["headwater.copy=true"]);
     target.ok("kafka-acls --add --allow-principal User:* --topic orders --topic marked");
-    target.ok("kafka-acls --add --deny-principal User:* --operation Alter --topic orders --topic marked");
+    target.ok(
+        "kafka-acls --add --deny-principal User:* --operation Alter --topic orders --topic marked",
+    );
     for topic in ["orders", "marked"] {
-        user.until(&format!("kafka-acls --list --topic {topic} --bootstrap-server HOST:9092"), "DENY");
+        user.until(
+            &format!("kafka-acls --list --topic {topic} --bootstrap-server HOST:9092"),
+            "DENY",
+        );
     }
     let topic_id = target.topic_id("marked");
     let refusal = target.client(async |runtime, admin| {
@@ -140,8 +156,9 @@ fn origins_fit_into_a_setting_and_are_read_back() {
         let mut random = Random::new(seed);
         let mut origins = TopicOrigins::default();
         for id in 1..4 {
-            let ends =
-                Vec::from_iter((0..random.below(3_000)).map(|_| (random.next_u64() >> 2).cast_signed()));
+            let ends = Vec::from_iter(
+                (0..random.below(3_000)).map(|_| (random.next_u64() >> 2).cast_signed()),
+            );
             origins = origins.of_copy(Uuid(id), &ends);
             let text = origins.to_string();
             assert!(text.len() <= 32_767 && TopicOrigins::parse(&text) == origins, "seed {seed}");

@@ -1,4 +1,5 @@
-//! Tests that `headwater mirror` reports that consumers can switch only after checking the target cluster.
+//! Tests that `headwater mirror` reports that consumers can switch only after checking the target
+//! cluster.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::Child;
@@ -35,7 +36,10 @@ fn a_rehearsal_can_be_repeated_and_its_consumer_is_noticed() {
     source.fill("orders", 1_000..1_010);
     let output = user.ok(&format!("{UNTIL_READY} --set tasks.max=2"));
     assert_eq!(target.values("orders").len(), 1_010);
-    says(&output, &["Group connect-sink can switch.", "groups are not mirrored: console-consumer-1."]);
+    says(
+        &output,
+        &["Group connect-sink can switch.", "groups are not mirrored: console-consumer-1."],
+    );
     assert_eq!(target.committed("connect-sink", "orders").metadata, "");
     says(&user.ok(&format!("{MIRROR} --verify")), &["orders-0: 1010 records are equal."]);
 
@@ -95,9 +99,13 @@ fn the_copy_accepts_what_the_source_holds_and_gets_its_settings_at_the_switch() 
     let now_ms = crate::client::now_ms();
     source.send("gzip", [Record::new("large", vec![b'x'; 2_400_000])]);
     source.send("zstd", (0..2_000).map(|_| Record::new("packed", vec![b'x'; 500])));
-    source
-        .send("none", [-1, 1].map(|sign| Record::new("aged", "a").with_timestamp(now_ms + sign * 7_200_000)));
-    source.ok("kafka-configs --alter --topic aged --add-config message.timestamp.before.max.ms=60000");
+    source.send(
+        "none",
+        [-1, 1].map(|sign| Record::new("aged", "a").with_timestamp(now_ms + sign * 7_200_000)),
+    );
+    source.ok(
+        "kafka-configs --alter --topic aged --add-config message.timestamp.before.max.ms=60000",
+    );
     source.create("stamped", &["message.timestamp.type=LogAppendTime", "max.message.bytes=20000"]);
     source.send("none", (0..500).map(|_| Record::new("stamped", vec![b'x'; 500])));
     source.ok("kafka-configs --alter --topic stamped --add-config min.insync.replicas=2");
@@ -111,7 +119,8 @@ fn the_copy_accepts_what_the_source_holds_and_gets_its_settings_at_the_switch() 
     says(
         &output,
         &[
-            "message.timestamp.type is LogAppendTime in the source and CreateTime in the target for stamped",
+            "message.timestamp.type is LogAppendTime in the source and CreateTime in the target \
+             for stamped",
             "min.insync.replicas is 2 in the source",
         ],
     );
@@ -134,7 +143,9 @@ fn a_stopped_group_continues_exactly_after_many_small_transactions() {
         let mut offsets = Vec::new();
         for value in numbers(0..150) {
             let transaction = producer.begin().await?;
-            offsets.push(transaction.send(Record::new("orders", value).with_partition(0)).await?.offset);
+            offsets.push(
+                transaction.send(Record::new("orders", value).with_partition(0)).await?.offset,
+            );
             transaction.commit().await?;
         }
         Ok(offsets[75])
@@ -143,7 +154,10 @@ fn a_stopped_group_continues_exactly_after_many_small_transactions() {
     eventually(|| source.extent("orders"), [0, 300]);
     source.commit("billing", "orders", offset);
     user.ok(UNTIL_READY);
-    assert_eq!(target.values_from("orders", target.committed("billing", "orders").offset), numbers(75..150));
+    assert_eq!(
+        target.values_from("orders", target.committed("billing", "orders").offset),
+        numbers(75..150)
+    );
 }
 
 #[test]
@@ -151,7 +165,8 @@ fn a_topic_that_is_recreated_under_a_running_mirror_is_copied_once() {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &[]);
     source.fill("orders", 0..100);
-    let running = Running(user.spawn(&format!("{MIRROR} --set refresh.topics.interval.seconds=600")));
+    let running =
+        Running(user.spawn(&format!("{MIRROR} --set refresh.topics.interval.seconds=600")));
     eventually(|| target.values("orders").len(), 100);
     source.ok("topics delete orders");
     source.fill("orders", 100..400);
@@ -171,7 +186,8 @@ fn a_second_process_says_that_one_is_a_standby() {
     let _first = Running(user.spawn(&format!("{MIRROR} --topic a")));
     let mut second = Running(user.spawn(&format!("{MIRROR} --topic b")));
     let output = BufReader::new(second.0.stdout.take().unwrap());
-    let reader = std::thread::spawn(|| output.lines().any(|line| line.unwrap().contains("is a standby")));
+    let reader =
+        std::thread::spawn(|| output.lines().any(|line| line.unwrap().contains("is a standby")));
     headwater_testkit::wait_until("the note is printed", || reader.is_finished());
     assert!(reader.join().unwrap());
 }

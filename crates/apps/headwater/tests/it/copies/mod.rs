@@ -21,7 +21,8 @@ use headwater_client::{
 
 use crate::membership::User;
 
-const AUTHORIZER: &str = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+const AUTHORIZER: &str =
+    "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
 /// Partition 0 of a topic, the only partition that these tests use.
 fn partition(topic: &str) -> TopicPartition {
@@ -51,13 +52,16 @@ impl<'a> Node<'a> {
     fn start(user: &'a User, port: u16, settings: &[&str]) -> Self {
         let small = ["offsets.topic", "transaction.state.log", "share.coordinator.state.topic"]
             .map(|topic| format!(" --override {topic}.num.partitions=1"));
-        let overrides =
-            small.concat() + &String::from_iter(settings.iter().flat_map(|it| [" --override ", it]));
-        user.ok(&format!("start --data {port} --listen HOST:{port} --background --services off{overrides}"));
+        let overrides = small.concat()
+            + &String::from_iter(settings.iter().flat_map(|it| [" --override ", it]));
+        user.ok(&format!(
+            "start --data {port} --listen HOST:{port} --background --services off{overrides}"
+        ));
         Self { user, port }
     }
 
-    /// Starts two test nodes: the source cluster on port 9092 with `settings`, and the target cluster on port 9093.
+    /// Starts two test nodes: the source cluster on port 9092 with `settings`, and the target
+    /// cluster on port 9093.
     fn pair(user: &'a User, settings: &[&str]) -> (Self, Self) {
         (Self::start(user, 9092, settings), Self::start(user, 9093, &[]))
     }
@@ -73,8 +77,10 @@ impl<'a> Node<'a> {
     }
 
     fn properties(self, more: &[(&str, &str)]) -> Properties {
-        let mut all =
-            properties([("bootstrap.servers", format!("{}:{}", self.user.host, self.port).as_str())]);
+        let mut all = properties([(
+            "bootstrap.servers",
+            format!("{}:{}", self.user.host, self.port).as_str(),
+        )]);
         all.extend(more.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
         all
     }
@@ -127,10 +133,12 @@ impl<'a> Node<'a> {
     }
 
     fn topic_id(self, topic: &str) -> Uuid {
-        self.client(async |_, admin| admin.describe_topics(&[topic.to_owned()]).await?.remove(0).1).id
+        self.client(async |_, admin| admin.describe_topics(&[topic.to_owned()]).await?.remove(0).1)
+            .id
     }
 
-    /// Writes and deletes one record, so that the empty topic starts at offset 1 and a restore must translate offsets.
+    /// Writes and deletes one record, so that the empty topic starts at offset 1 and a restore must
+    /// translate offsets.
     fn use_first_offset(self, topic: &str) {
         self.fill(topic, 0..1);
         self.delete_before(topic, 1);
@@ -141,7 +149,11 @@ impl<'a> Node<'a> {
         self.client(async |_, admin| {
             let topic_id = admin.describe_topics(&[topic.to_owned()]).await?.remove(0).1?.id;
             let position = LogPosition { topic_id, offset, leader_epoch: 0 };
-            admin.alter_group_offsets(group, vec![(partition(topic), position.into())]).await?.remove(0).1
+            admin
+                .alter_group_offsets(group, vec![(partition(topic), position.into())])
+                .await?
+                .remove(0)
+                .1
         });
     }
 
@@ -156,16 +168,21 @@ impl<'a> Node<'a> {
         self.values_from(topic, 0)
     }
 
-    /// Consumes the topic from `offset` to its end with `read_committed`, and returns the values as text. A tombstone gives `null`.
+    /// Consumes the topic from `offset` to its end with `read_committed`, and returns the values as
+    /// text. A tombstone gives `null`.
     fn values_from(self, topic: &str, offset: i64) -> Vec<String> {
         self.client(async |runtime, admin| {
             let name = partition(topic);
             let end = admin
-                .list_offsets(vec![(name.clone(), OffsetSpec::Latest)], IsolationLevel::ReadUncommitted)
+                .list_offsets(
+                    vec![(name.clone(), OffsetSpec::Latest)],
+                    IsolationLevel::ReadUncommitted,
+                )
                 .await
                 .remove(0)
                 .1?;
-            let settings = [("isolation.level", "read_committed"), ("auto.offset.reset", "earliest")];
+            let settings =
+                [("isolation.level", "read_committed"), ("auto.offset.reset", "earliest")];
             let consumer = Consumer::from_properties(runtime, &self.properties(&settings))?;
             consumer.assign(vec![name.clone()]);
             consumer.seek(&name, offset)?;
@@ -173,9 +190,9 @@ impl<'a> Node<'a> {
             while consumer.position(&name).await? < end.offset {
                 let batch = consumer.poll(Duration::from_millis(100)).await?;
                 values.extend(
-                    batch
-                        .records()
-                        .map(|it| String::from_utf8_lossy(it.value().unwrap_or(b"null")).into_owned()),
+                    batch.records().map(|it| {
+                        String::from_utf8_lossy(it.value().unwrap_or(b"null")).into_owned()
+                    }),
                 );
             }
             Ok(values)
@@ -189,7 +206,8 @@ impl<'a> Node<'a> {
         let bytes = std::fs::read(&path).unwrap();
         let last = headwater_records::batches(&bytes).last().unwrap().unwrap();
         std::fs::write(&path, &bytes[..bytes.len() - last.bytes().len()]).unwrap();
-        // Delete the offset checkpoints. Otherwise the restarted node would detect the removed batch and would not reuse its offsets.
+        // Delete the offset checkpoints. Otherwise the restarted node would detect the removed
+        // batch and would not reuse its offsets.
         for name in ["../recovery-point-offset-checkpoint", "../replication-offset-checkpoint"] {
             std::fs::remove_file(path.with_file_name(name)).unwrap();
         }

@@ -1,4 +1,5 @@
-//! Tests that `headwater restore` selects the right topic from a backup, and that clients and services work with the restored topic.
+//! Tests that `headwater restore` selects the right topic from a backup, and that clients and
+//! services work with the restored topic.
 
 use headwater_client::Record;
 use headwater_client::admin::{
@@ -16,12 +17,16 @@ fn a_deleted_topic_is_restored_beside_others_and_stays_reachable() {
     let node = Node::start(&user, 9092, &["log.retention.ms=-1"]);
     node.send(
         "none",
-        (0..10).map(|number| Record::new("orders", number.to_string()).with_timestamp(1_000 + number)),
+        (0..10)
+            .map(|number| Record::new("orders", number.to_string()).with_timestamp(1_000 + number)),
     );
     node.fill("healthy", 0..1);
     node.ok("backup saved");
     node.ok("topics delete orders");
-    says(&node.ok("restore saved --until 1002 --execute"), &["the cluster still has them: healthy."]);
+    says(
+        &node.ok("restore saved --until 1002 --execute"),
+        &["the cluster still has them: healthy."],
+    );
     assert_eq!(node.values("orders"), numbers(0..3));
     node.ok("backup saved");
     node.ok("topics delete orders");
@@ -33,11 +38,17 @@ fn a_deleted_topic_is_restored_beside_others_and_stays_reachable() {
 #[test]
 fn inherited_retention_quotas_and_many_acls_are_restored() {
     let user = User::with_own_address();
-    let source = Node::start(&user, 9092, &[AUTHORIZER, "super.users=User:ANONYMOUS", "log.retention.ms=-1"]);
+    let source = Node::start(
+        &user,
+        9092,
+        &[AUTHORIZER, "super.users=User:ANONYMOUS", "log.retention.ms=-1"],
+    );
     let target = Node::start(&user, 9093, &[AUTHORIZER, "super.users=User:ANONYMOUS"]);
     source.fill("orders", 0..10);
     source.commit("billing", "orders", 4);
-    source.ok("kafka-configs --alter --user ann --client-defaults --add-config producer_byte_rate=1234");
+    source.ok(
+        "kafka-configs --alter --user ann --client-defaults --add-config producer_byte_rate=1234",
+    );
     let acls = Vec::from_iter(numbers(0..10_001).into_iter().map(|name| AclBinding {
         pattern: ResourcePattern {
             resource_type: AclResourceType::Topic,
@@ -58,8 +69,14 @@ fn inherited_retention_quotas_and_many_acls_are_restored() {
     target.ok("restore saved --execute");
     user.until("backup again -b HOST:9093", "10001 ACLs");
     let settings = target.ok("kafka-configs --describe --topic orders");
-    assert!(settings.contains("retention.ms=-1") && !settings.contains("cleanup.policy"), "{settings}");
-    says(&target.ok("kafka-configs --describe --user ann --client-defaults"), &["producer_byte_rate=1234"]);
+    assert!(
+        settings.contains("retention.ms=-1") && !settings.contains("cleanup.policy"),
+        "{settings}"
+    );
+    says(
+        &target.ok("kafka-configs --describe --user ann --client-defaults"),
+        &["producer_byte_rate=1234"],
+    );
     assert_eq!(target.committed("billing", "orders"), 4.into());
 }
 
@@ -76,15 +93,18 @@ fn a_queue_and_its_dead_letters_are_translated_if_offsets_change() {
     );
 }
 
-/// Backs up and restores a share group's topic and its dead-letter topic, and returns the restore command's output.
+/// Backs up and restores a share group's topic and its dead-letter topic, and returns the restore
+/// command's output.
 fn restore_queue(prepare: impl FnOnce(Node<'_>)) -> String {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &[]);
-    let work = "kafka-console-share-consumer --topic jobs --group workers --timeout-ms 60000 --max-messages";
+    let work = "kafka-console-share-consumer --topic jobs --group workers --timeout-ms 60000 \
+                --max-messages";
     source.create("dlq.jobs", &["errors.deadletterqueue.group.enable=true"]);
     source.fill("dlq.jobs", 0..3);
     source.delete_before("dlq.jobs", 3);
-    source.ok("kafka-configs --alter --group workers --add-config errors.deadletterqueue.topic.name=dlq.jobs,share.auto.offset.reset=earliest");
+    source.ok("kafka-configs --alter --group workers --add-config \
+               errors.deadletterqueue.topic.name=dlq.jobs,share.auto.offset.reset=earliest");
     source.fill("jobs", 0..12);
     source.delete_before("jobs", 10);
     source.ok(&format!("{work} 2 --reject"));
@@ -99,8 +119,8 @@ fn restore_queue(prepare: impl FnOnce(Node<'_>)) -> String {
     target.ok("redrive dlq.jobs --execute");
     assert_eq!(target.values("jobs"), [numbers(10..30), numbers(10..12)].concat());
     says(&target.ok("kafka-configs --describe --group workers"), &["topic.name=dlq.jobs"]);
-    // Job 12 is the next unacknowledged record in the queue. Consume three, because the two that were acknowledged last may be delivered
-    // again first.
+    // Job 12 is the next unacknowledged record in the queue. Consume three, because the two that
+    // were acknowledged last may be delivered again first.
     assert!(target.ok(&format!("{work} 3")).lines().any(|job| job == "12"));
     output
 }
@@ -118,7 +138,10 @@ fn an_interrupted_restore_continues_after_another_backup() {
     says(&node.exits(1, "restore saved --execute"), &["the offsets of billing"]);
     says(&node.ok("kafka-configs --describe --topic orders"), &["headwater.copy=true"]);
     node.ok("kafka-acls --add --allow-principal User:* --group billing");
-    says(&node.exits(3, "backup saved"), &["its restore has not ended", "groups delete headwater-restore"]);
+    says(
+        &node.exits(3, "backup saved"),
+        &["its restore has not ended", "groups delete headwater-restore"],
+    );
     node.ok("restore saved --execute");
     assert_eq!(node.values("orders"), numbers(0..10));
     assert_eq!(node.committed("billing", "orders").offset, 4);
@@ -130,8 +153,8 @@ fn a_repeated_restore_does_not_change_a_promoted_topic_or_its_groups() {
     let node = Node::start(&user, 9092, &[AUTHORIZER, "allow.everyone.if.no.acl.found=true"]);
     node.fill("orders", 0..10);
     node.commit("billing", "orders", 4);
-    // Simulate a restore that is killed before its cleanup: grant only READ on the group `headwater-restore`, so that the restore cannot
-    // delete it.
+    // Simulate a restore that is killed before its cleanup: grant only READ on the group
+    // `headwater-restore`, so that the restore cannot delete it.
     node.ok("kafka-acls --add --allow-principal User:* --operation Read --group headwater-restore");
     user.until("kafka-acls --list --bootstrap-server HOST:9092", "headwater-restore");
     node.ok("backup saved");
@@ -162,7 +185,9 @@ fn only_a_letter_with_the_id_of_the_restored_topic_is_translated() {
     source.send("none", [(old.as_str(), "12"), (old.as_str(), "3"), ("other", "12")].map(letter));
     source.ok("backup saved");
     target.ok("restore saved --execute");
-    let letters = target.ok("kafka-console-consumer --topic letters --partition 0 --offset earliest --timeout-ms 60000 --max-messages 3 --formatter-property print.headers=true");
+    let letters = target.ok("kafka-console-consumer --topic letters --partition 0 --offset \
+                             earliest --timeout-ms 60000 --max-messages 3 --formatter-property \
+                             print.headers=true");
     let new = target.topic_id("jobs").to_string();
     for (id, offset) in [(new.as_str(), 2), (new.as_str(), -1), ("other", 12)] {
         says(&letters, &[&format!("offset:{offset},__dlq.errors.topic.id:{id}")]);
@@ -173,13 +198,17 @@ fn only_a_letter_with_the_id_of_the_restored_topic_is_translated() {
 fn a_share_group_without_a_backlog_repeats_nothing() {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &[]);
-    let work = "kafka-console-share-consumer --topic jobs --group workers --timeout-ms 60000 --max-messages";
-    source.ok("kafka-configs --alter --group workers --add-config share.auto.offset.reset=earliest");
+    let work = "kafka-console-share-consumer --topic jobs --group workers --timeout-ms 60000 \
+                --max-messages";
+    source
+        .ok("kafka-configs --alter --group workers --add-config share.auto.offset.reset=earliest");
     source.fill("jobs", 0..5);
     source.ok(&format!("{work} 5"));
     let lag = || {
         source
-            .client(async |_, admin| admin.list_share_group_offsets("workers", None).await?.remove(0).1)?
+            .client(async |_, admin| {
+                admin.list_share_group_offsets("workers", None).await?.remove(0).1
+            })?
             .lag
     };
     eventually(lag, Some(0));
@@ -197,14 +226,15 @@ fn a_backup_of_format_2_is_restored() {
     let node = Node::start(&user, 9092, &[]);
     node.ok("restore saved --execute");
     assert_eq!(node.values("jobs"), numbers(0..8));
-    // The backup lacks offset 6, which was in an open transaction. The restore must keep that gap, so the group's offset 8 points to the
-    // value 7.
+    // The backup lacks offset 6, which was in an open transaction. The restore must keep that gap,
+    // so the group's offset 8 points to the value 7.
     assert_eq!(node.committed("billing", "jobs").offset, 8);
     assert_eq!(node.values_from("jobs", 8), ["7"]);
     says(&node.ok("kafka-configs --describe --topic jobs"), &["retention.ms=-1"]);
     says(&node.ok("kafka-configs --describe --group workers"), &["share.delivery.count.limit=3"]);
     says(&node.ok("kafka-configs --describe --user ann"), &["producer_byte_rate=1234"]);
-    let start =
-        node.client(async |_, admin| admin.list_share_group_offsets("workers", None).await?.remove(0).1);
+    let start = node.client(async |_, admin| {
+        admin.list_share_group_offsets("workers", None).await?.remove(0).1
+    });
     assert_eq!(start.unwrap().start_offset, 2);
 }

@@ -1,4 +1,5 @@
-//! Tests offset-preserving mirroring (`mirror --exact`) and the final switch-over to the target cluster.
+//! Tests offset-preserving mirroring (`mirror --exact`) and the final switch-over to the target
+//! cluster.
 
 use headwater_client::Record;
 use headwater_testkit::wait_until;
@@ -14,8 +15,8 @@ fn mirror(user: &User, code: i32, flags: &str) -> String {
 #[test]
 fn a_switch_over_keeps_offsets_groups_settings_and_acls() {
     let user = User::with_own_address();
-    let [source, target] =
-        [9092, 9093].map(|port| Node::start(&user, port, &[AUTHORIZER, "super.users=User:ANONYMOUS"]));
+    let [source, target] = [9092, 9093]
+        .map(|port| Node::start(&user, port, &[AUTHORIZER, "super.users=User:ANONYMOUS"]));
     source.create("orders", &["message.timestamp.type=LogAppendTime"]);
     source.fill_with_gaps();
     source.commit("billing", "orders", 5);
@@ -50,7 +51,10 @@ fn a_switch_over_keeps_offsets_groups_settings_and_acls() {
     mirror(&user, 0, "--switch --execute");
     assert_eq!(target.committed("billing", "orders").offset, 17);
     source.fill("orders", 0..1);
-    says(&mirror(&user, 1, "--until-ready"), &["promoted at offset 16, but the source now ends at 17"]);
+    says(
+        &mirror(&user, 1, "--until-ready"),
+        &["promoted at offset 16, but the source now ends at 17"],
+    );
 }
 
 #[test]
@@ -60,14 +64,18 @@ fn no_copy_is_marked_while_a_broker_is_stopped() {
     source.fill("early", 0..1);
     mirror(&user, 0, "--until-ready");
     user.ok("start --background --services off --data second --listen HOST:9094 --join HOST:9093");
-    let brokers = "kafka-cluster list-endpoints --include-fenced-brokers --bootstrap-server HOST:9093";
+    let brokers =
+        "kafka-cluster list-endpoints --include-fenced-brokers --bootstrap-server HOST:9093";
     user.wait_for_metadata(9093..=9094);
     user.ok("stop second");
     user.until(brokers, " fenced");
     for topic in ["early", "late"] {
         source.fill(topic, 1..2);
     }
-    says(&mirror(&user, 1, "--until-ready"), &["Topic late is not mirrored", "broker 2 is stopped"]);
+    says(
+        &mirror(&user, 1, "--until-ready"),
+        &["Topic late is not mirrored", "broker 2 is stopped"],
+    );
     assert_eq!(target.values("early"), numbers(0..2));
     source.ok("backup saved --topic late");
     says(&target.ok("restore saved"), &["Offsets are translated, because broker 2 is stopped"]);
@@ -77,15 +85,22 @@ fn no_copy_is_marked_while_a_broker_is_stopped() {
 fn a_share_group_with_a_backlog_repeats_nothing() {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &[]);
-    let work = "kafka-console-share-consumer --topic jobs --group workers --timeout-ms 60000 --max-messages";
-    source.ok("kafka-configs --alter --group workers --add-config share.auto.offset.reset=earliest");
+    let work = "kafka-console-share-consumer --topic jobs --group workers --timeout-ms 60000 \
+                --max-messages";
+    source
+        .ok("kafka-configs --alter --group workers --add-config share.auto.offset.reset=earliest");
     source.fill("jobs", 0..5);
     source.ok(&format!("{work} 5"));
-    user.until("kafka-share-groups --bootstrap-server HOST:9092 --describe --state --group workers", "Empty");
+    user.until(
+        "kafka-share-groups --bootstrap-server HOST:9092 --describe --state --group workers",
+        "Empty",
+    );
     source.fill("jobs", 5..8);
     let lag = || {
         source
-            .client(async |_, admin| admin.list_share_group_offsets("workers", None).await?.remove(0).1)?
+            .client(async |_, admin| {
+                admin.list_share_group_offsets("workers", None).await?.remove(0).1
+            })?
             .lag
     };
     headwater_testkit::eventually(lag, Some(3));
@@ -114,8 +129,11 @@ fn schemas_are_added_to_those_of_the_target_unless_they_conflict() {
 #[test]
 fn schemas_that_the_user_may_not_read_are_reported() {
     let user = User::with_own_address();
-    let settings =
-        [AUTHORIZER, "allow.everyone.if.no.acl.found=true", "headwater.acl.protected.topics=_schemas"];
+    let settings = [
+        AUTHORIZER,
+        "allow.everyone.if.no.acl.found=true",
+        "headwater.acl.protected.topics=_schemas",
+    ];
     let (source, _) = Node::pair(&user, &settings[..2]);
     for topic in ["orders", "_schemas"] {
         source.fill(topic, 0..1);
@@ -126,7 +144,10 @@ fn schemas_that_the_user_may_not_read_are_reported() {
     says(&mirror(&user, 1, "--switch --execute"), &["_schemas is protected in the source"]);
     mirror(&user, 0, "--until-ready --set topics.exclude=_schemas");
     source.ok("kafka-acls --add --deny-principal User:* --topic _schemas");
-    user.until("mirror --from HOST:9092 --to HOST:9093 --exact --until-ready", "No schemas are mirrored");
+    user.until(
+        "mirror --from HOST:9092 --to HOST:9093 --exact --until-ready",
+        "No schemas are mirrored",
+    );
 }
 
 #[test]
@@ -165,7 +186,12 @@ fn a_copy_that_missed_a_tombstone_is_not_promoted() {
     let (source, _) = Node::pair(&user, &["log.cleaner.backoff.ms=50"]);
     source.create(
         "users",
-        &["cleanup.policy=compact", "delete.retention.ms=1", "segment.ms=1", "min.cleanable.dirty.ratio=0"],
+        &[
+            "cleanup.policy=compact",
+            "delete.retention.ms=1",
+            "segment.ms=1",
+            "min.cleanable.dirty.ratio=0",
+        ],
     );
     let record = |key: &str| Record::new("users", key).with_key(key);
     source.send("none", ["ann", "bob"].map(record));
@@ -176,7 +202,10 @@ fn a_copy_that_missed_a_tombstone_is_not_promoted() {
         !source.values("users").contains(&"null".to_owned())
     });
     mirror(&user, 0, "--until-ready");
-    says(&mirror(&user, 1, "--switch --execute"), &["No topic was promoted", "has 2 keys, and the target 3"]);
+    says(
+        &mirror(&user, 1, "--switch --execute"),
+        &["No topic was promoted", "has 2 keys, and the target 3"],
+    );
 }
 
 #[test]
@@ -187,7 +216,8 @@ fn a_copy_that_was_promoted_manually_is_compared_at_the_switch_over() {
     mirror(&user, 0, "--until-ready");
     source.fill("orders", 5..8);
     target.ok("kafka-configs --alter --topic orders --delete-config headwater.copy");
-    // Restart the target broker, because it can acknowledge a topic config change before the partition has applied it.
+    // Restart the target broker, because it can acknowledge a topic config change before the
+    // partition has applied it.
     user.ok("stop 9093");
     Node::start(&user, 9093, &[]);
     target.fill("orders", 100..105);

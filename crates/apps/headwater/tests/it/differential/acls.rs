@@ -1,4 +1,5 @@
-//! The ACL APIs without an authorizer. Authorization decisions are compared in `conformance/oracles/acls`.
+//! The ACL APIs without an authorizer. Authorization decisions are compared in
+//! `conformance/oracles/acls`.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::create_acls_request::{AclCreation, CreateAclsRequest};
@@ -30,7 +31,12 @@ pub fn chapter(target: &mut Target) {
     for creations in creations {
         for version in versions::<CreateAclsRequest>() {
             let bytes = body(&CreateAclsRequest { creations: creations.clone() }, version);
-            target.ask_raw(&format!("create {}", creations.len()), ApiKey::CreateAcls, version, &bytes);
+            target.ask_raw(
+                &format!("create {}", creations.len()),
+                ApiKey::CreateAcls,
+                version,
+                &bytes,
+            );
         }
     }
     for version in versions::<DescribeAclsRequest>() {
@@ -57,7 +63,12 @@ pub fn chapter(target: &mut Target) {
     for filters in [vec![], vec![all.clone()], vec![all.clone(), all]] {
         for version in versions::<DeleteAclsRequest>() {
             let bytes = body(&DeleteAclsRequest { filters: filters.clone() }, version);
-            target.ask_raw(&format!("delete by {}", filters.len()), ApiKey::DeleteAcls, version, &bytes);
+            target.ask_raw(
+                &format!("delete by {}", filters.len()),
+                ApiKey::DeleteAcls,
+                version,
+                &bytes,
+            );
         }
     }
 }

@@ -1,5 +1,5 @@
-//! Compares FindCoordinator and transactional batches with Apache Kafka. These cases run late, because they make Kafka create internal
-//! topics.
+//! Compares FindCoordinator and transactional batches with Apache Kafka. These cases run late,
+//! because they make Kafka create internal topics.
 
 use std::time::Duration;
 
@@ -7,7 +7,9 @@ use headwater_base::error_code::ErrorCode;
 use headwater_base::{ProducerEpoch, ProducerId};
 use headwater_protocol::messages::find_coordinator_request::FindCoordinatorRequest;
 use headwater_protocol::messages::find_coordinator_response::FindCoordinatorResponse;
-use headwater_protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use headwater_protocol::messages::produce_request::{
+    PartitionProduceData, ProduceRequest, TopicProduceData,
+};
 use headwater_protocol::messages::produce_response::ProduceResponse;
 use headwater_protocol::{ApiKey, Records};
 use headwater_records::BatchOptions;
@@ -15,12 +17,15 @@ use headwater_records::BatchOptions;
 use super::state::{T0, batch_with, versions};
 use super::target::{MAX_POLLS, Target, body};
 
-/// Repeats FindCoordinator until the group and transaction coordinators are available. Kafka creates their internal topics on the first
-/// such request.
+/// Repeats FindCoordinator until the group and transaction coordinators are available. Kafka
+/// creates their internal topics on the first such request.
 fn warm_up(target: &mut Target) {
     for key_type in [0, 1] {
-        let request =
-            FindCoordinatorRequest { key_type, coordinator_keys: vec!["k".into()], ..Default::default() };
+        let request = FindCoordinatorRequest {
+            key_type,
+            coordinator_keys: vec!["k".into()],
+            ..Default::default()
+        };
         for _ in 0..MAX_POLLS {
             let answer: FindCoordinatorResponse = target.call(ApiKey::FindCoordinator, 4, &request);
             if answer.coordinators[0].error_code != ErrorCode::CoordinatorNotAvailable.code() {
@@ -32,7 +37,12 @@ fn warm_up(target: &mut Target) {
 }
 
 /// Builds a Produce request with one transactional batch for partition 0 of each topic.
-fn of_transaction(target: &Target, version: i16, id: Option<&str>, topics: &[&str]) -> ProduceRequest {
+fn of_transaction(
+    target: &Target,
+    version: i16,
+    id: Option<&str>,
+    topics: &[&str],
+) -> ProduceRequest {
     let options = BatchOptions {
         transactional: true,
         producer_id: ProducerId(8000),
@@ -51,7 +61,12 @@ fn of_transaction(target: &Target, version: i16, id: Option<&str>, topics: &[&st
         }
     };
     let topic_data = topics.iter().map(of_topic).collect();
-    ProduceRequest { transactional_id: id.map(str::to_owned), acks: -1, timeout_ms: 10_000, topic_data }
+    ProduceRequest {
+        transactional_id: id.map(str::to_owned),
+        acks: -1,
+        timeout_ms: 10_000,
+        topic_data,
+    }
 }
 
 /// Produces transactional batches without an ongoing transaction.
@@ -60,7 +75,9 @@ fn transactions(target: &mut Target) {
     for _ in 0..MAX_POLLS {
         // Retry while Kafka's transaction coordinator is still loading its partition.
         let answer: ProduceResponse = target.call(ApiKey::Produce, 9, &request);
-        if answer.responses[0].partition_responses[0].error_code != ErrorCode::NotEnoughReplicas.code() {
+        if answer.responses[0].partition_responses[0].error_code
+            != ErrorCode::NotEnoughReplicas.code()
+        {
             break;
         }
         std::thread::sleep(Duration::from_millis(10));
@@ -75,8 +92,10 @@ fn transactions(target: &mut Target) {
             target.ask_raw(what, ApiKey::Produce, version, &body(&request, version));
         }
     }
-    let request =
-        ProduceRequest { acks: 2, ..of_transaction(target, 9, Some("t"), &["plain", "nowhere", "data"]) };
+    let request = ProduceRequest {
+        acks: 2,
+        ..of_transaction(target, 9, Some("t"), &["plain", "nowhere", "data"])
+    };
     target.ask_raw("batches of a transaction, acks=2", ApiKey::Produce, 9, &body(&request, 9));
 }
 
@@ -95,7 +114,8 @@ pub fn chapter(target: &mut Target) {
             if (version < 1 && key_type != 0) || (version < 4 && keys.is_empty()) {
                 continue;
             }
-            let mut request = FindCoordinatorRequest { key_type, ..FindCoordinatorRequest::default() };
+            let mut request =
+                FindCoordinatorRequest { key_type, ..FindCoordinatorRequest::default() };
             if version < 4 {
                 request.key = keys[0].to_owned();
             } else {

@@ -38,8 +38,10 @@ fn sign(mut batch: Vec<u8>) -> Vec<u8> {
 }
 
 fn keyless(codec: Codec, keys: &[Option<&[u8]>]) -> Vec<u8> {
-    let options =
-        BatchOptions { compression: headwater_records::Compression::of(codec), ..BatchOptions::default() };
+    let options = BatchOptions {
+        compression: headwater_records::Compression::of(codec),
+        ..BatchOptions::default()
+    };
     let mut builder = BatchBuilder::new(options);
     for key in keys {
         builder.append(T0, *key, Some(b"v"), &[]);
@@ -120,7 +122,8 @@ fn headers(cases: &mut Vec<(&str, &str, Vec<u8>)>) {
 
 fn records(cases: &mut Vec<(&str, &str, Vec<u8>)>) {
     let good = || batch(T0, &["one", "two"]);
-    // Corrupt one byte of the first record. Positions 0 to 4: length, attributes, timestamp delta, offset delta, key length.
+    // Corrupt one byte of the first record. Positions 0 to 4: length, attributes, timestamp delta,
+    // offset delta, key length.
     for (what, at, byte) in [
         ("a record's length too high", 0, 0x7e),
         ("a record's length too low", 0, 0x04),
@@ -140,9 +143,12 @@ fn records(cases: &mut Vec<(&str, &str, Vec<u8>)>) {
         let topic = if what.contains("offset delta") { "odd" } else { "bad" };
         cases.push((what, topic, with(good(), RECORDS + at, &[byte], true)));
     }
-    for (what, codec) in
-        [("gzip", Codec::Gzip), ("snappy", Codec::Snappy), ("lz4", Codec::Lz4), ("zstd", Codec::Zstd)]
-    {
+    for (what, codec) in [
+        ("gzip", Codec::Gzip),
+        ("snappy", Codec::Snappy),
+        ("lz4", Codec::Lz4),
+        ("zstd", Codec::Zstd),
+    ] {
         cases.push((what, "bad", compressed(codec, T0, &["one", "two", "three"])));
         let whole = compressed(codec, T0, &["one", "two", "three"]);
         let mut cut = whole[..whole.len() - 6].to_vec();
@@ -151,8 +157,12 @@ fn records(cases: &mut Vec<(&str, &str, Vec<u8>)>) {
         let name = Box::leak(format!("{what}, cut").into_boxed_str());
         cases.push((name, "bad", sign(cut)));
         let name = Box::leak(format!("{what}, a count too high").into_boxed_str());
-        let counted =
-            with(with(whole, RECORD_COUNT, &[0, 0, 0, 4], false), LAST_OFFSET_DELTA, &[0, 0, 0, 3], true);
+        let counted = with(
+            with(whole, RECORD_COUNT, &[0, 0, 0, 4], false),
+            LAST_OFFSET_DELTA,
+            &[0, 0, 0, 3],
+            true,
+        );
         cases.push((name, "bad", counted));
     }
 }
@@ -175,7 +185,11 @@ fn flags(cases: &mut Vec<(&str, &str, Vec<u8>)>) {
 fn topics(cases: &mut Vec<(&str, &str, Vec<u8>)>) {
     let large = "x".repeat(1100);
     cases.push(("too large for its topic", "small", batch(T0, &[&large])));
-    cases.push(("compressed small enough for its topic", "small", compressed(Codec::Gzip, T0, &[&large])));
+    cases.push((
+        "compressed small enough for its topic",
+        "small",
+        compressed(Codec::Gzip, T0, &[&large]),
+    ));
     cases.push(("too large as a whole", "small", batch(T0, &[&large[..600], &large[..600]])));
     cases.push(("without a key", "compacted", keyless(Codec::None, &[None])));
     cases.push((
@@ -183,15 +197,25 @@ fn topics(cases: &mut Vec<(&str, &str, Vec<u8>)>) {
         "compacted",
         keyless(Codec::None, &[Some(b"k"), None, Some(b"k"), None]),
     ));
-    cases.push(("compressed, some without a key", "compacted", keyless(Codec::Gzip, &[Some(b"k"), None])));
+    cases.push((
+        "compressed, some without a key",
+        "compacted",
+        keyless(Codec::Gzip, &[Some(b"k"), None]),
+    ));
     cases.push(("with keys", "compacted", keyless(Codec::None, &[Some(b"k"), Some(b"")])));
     cases.push(("without a key where nobody cares", "bad", keyless(Codec::None, &[None, None])));
-    for (what, topic) in [("made gzip", "to-gzip"), ("made plain", "to-none"), ("made zstd", "to-zstd")] {
+    for (what, topic) in
+        [("made gzip", "to-gzip"), ("made plain", "to-none"), ("made zstd", "to-zstd")]
+    {
         cases.push((what, topic, batch(T0, &["one", "two"])));
         let from_lz4: &str = Box::leak(format!("{what} from lz4").into_boxed_str());
         cases.push((from_lz4, topic, compressed(Codec::Lz4, T0, &["one", "two"])));
         let counted: &str = Box::leak(format!("{what}, a count too high").into_boxed_str());
-        cases.push((counted, topic, with(batch(T0, &["one", "two"]), RECORD_COUNT, &[0, 0, 0, 3], true)));
+        cases.push((
+            counted,
+            topic,
+            with(batch(T0, &["one", "two"]), RECORD_COUNT, &[0, 0, 0, 3], true),
+        ));
         let deltas: &str = Box::leak(format!("{what}, an offset delta").into_boxed_str());
         let odd: &str = Box::leak(format!("odd-{topic}").into_boxed_str());
         cases.push((deltas, odd, with(batch(T0, &["one", "two"]), RECORDS + 3, &[4], true)));
@@ -210,7 +234,8 @@ fn now() -> i64 {
     *NOW.get_or_init(now_ms)
 }
 
-/// Produces batches with past, future and missing timestamps, which the broker validates against its clock.
+/// Produces batches with past, future and missing timestamps, which the broker validates against
+/// its clock.
 fn timestamps(target: &mut Target) {
     let hour = 3_600_000;
     let now = now();

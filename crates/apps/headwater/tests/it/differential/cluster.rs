@@ -1,4 +1,5 @@
-//! Cluster-level APIs: the quorum, brokers and feature levels; and topic requests whose timeout has expired.
+//! Cluster-level APIs: the quorum, brokers and feature levels; and topic requests whose timeout has
+//! expired.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::create_topics_request::CreateTopicsRequest;
@@ -7,7 +8,9 @@ use headwater_protocol::messages::describe_quorum_request::{
     DescribeQuorumRequest, PartitionData, TopicData,
 };
 use headwater_protocol::messages::unregister_broker_request::UnregisterBrokerRequest;
-use headwater_protocol::messages::update_features_request::{FeatureUpdateKey, UpdateFeaturesRequest};
+use headwater_protocol::messages::update_features_request::{
+    FeatureUpdateKey, UpdateFeaturesRequest,
+};
 
 use super::state::{creatable, versions};
 use super::target::{Target, body};
@@ -57,7 +60,12 @@ fn quorum(target: &mut Target) {
 fn brokers(target: &mut Target) {
     for broker_id in [2, -1, i32::MAX] {
         let bytes = body(&UnregisterBrokerRequest { broker_id }, 0);
-        target.ask_raw(&format!("unregister broker {broker_id}"), ApiKey::UnregisterBroker, 0, &bytes);
+        target.ask_raw(
+            &format!("unregister broker {broker_id}"),
+            ApiKey::UnregisterBroker,
+            0,
+            &bytes,
+        );
     }
 }
 
@@ -85,7 +93,10 @@ fn features(target: &mut Target) {
         ("an unknown feature", &[("no.such.feature", 1, UPGRADE)]),
         ("an unknown feature, off", &[("no.such.feature", 0, UPGRADE)]),
         ("no feature", &[("", 1, UPGRADE)]),
-        ("a feature twice", &[("metadata.version", 29, UPGRADE), ("metadata.version", 30, UPGRADE)]),
+        (
+            "a feature twice",
+            &[("metadata.version", 29, UPGRADE), ("metadata.version", 30, UPGRADE)],
+        ),
         (
             "a feature twice, the wrong one last",
             &[("metadata.version", 30, UPGRADE), ("metadata.version", 29, SAFE)],
@@ -140,17 +151,29 @@ fn features(target: &mut Target) {
 fn out_of_time(target: &mut Target) {
     for version in versions::<CreateTopicsRequest>() {
         let topics = vec![creatable("too-late", 1, &[]), creatable("plain", 1, &[])];
-        let request = CreateTopicsRequest { topics, timeout_ms: 0, ..CreateTopicsRequest::default() };
-        target.ask_raw("creation in no time", ApiKey::CreateTopics, version, &body(&request, version));
+        let request =
+            CreateTopicsRequest { topics, timeout_ms: 0, ..CreateTopicsRequest::default() };
+        target.ask_raw(
+            "creation in no time",
+            ApiKey::CreateTopics,
+            version,
+            &body(&request, version),
+        );
     }
     for version in versions::<DeleteTopicsRequest>() {
         let mut request = DeleteTopicsRequest { timeout_ms: 0, ..DeleteTopicsRequest::default() };
         if version < 6 {
             request.topic_names = vec!["nowhere".to_owned(), "plain".to_owned()];
         } else {
-            let named = |name: &str| DeleteTopicState { name: Some(name.to_owned()), ..Default::default() };
+            let named =
+                |name: &str| DeleteTopicState { name: Some(name.to_owned()), ..Default::default() };
             request.topics = vec![named("nowhere"), named("plain")];
         }
-        target.ask_raw("deletion in no time", ApiKey::DeleteTopics, version, &body(&request, version));
+        target.ask_raw(
+            "deletion in no time",
+            ApiKey::DeleteTopics,
+            version,
+            &body(&request, version),
+        );
     }
 }

@@ -1,6 +1,7 @@
 //! Test cases for the config APIs. `configs.rs` explains the notation; `~` in a value is a space.
 
-/// The configuration changes that the test sends with `validate_only`. Most of them are invalid and must be rejected.
+/// The configuration changes that the test sends with `validate_only`. Most of them are invalid and
+/// must be rejected.
 pub const REFUSED: &[&str] = &[
     // Cases that test the validation of topic setting names and values.
     "topic:configured",
@@ -78,7 +79,8 @@ pub const REFUSED: &[&str] = &[
     "broker:01 log.retention.ms=1",
     "broker:1 num.partitions=3",
     "broker:1 node.id=3 num.partitions=3",
-    "broker:1 num.partitions=3 default.replication.factor=1 auto.create.topics.enable=x process.roles=x broker.rack=y",
+    "broker:1 num.partitions=3 default.replication.factor=1 auto.create.topics.enable=x \
+     process.roles=x broker.rack=y",
     "broker: num.partitions=3",
     "broker: log.roll.hours=1",
     "broker:1 log.retention.hours=1",
@@ -92,7 +94,8 @@ pub const REFUSED: &[&str] = &[
     "broker:1 log.retention.ms-=1",
     "broker:1 log.retention.ms?9=1",
     "broker:1 ssl.keystore.location=3",
-    "broker:1 ssl.keystore.location=3 ssl.keystore.type=3 ssl.key.password=x ssl.truststore.location=4",
+    "broker:1 ssl.keystore.location=3 ssl.keystore.type=3 ssl.key.password=x \
+     ssl.truststore.location=4",
     "broker: listener.name.plaintext.ssl.keystore.location=3",
     "broker: cordoned.log.dirs=/x listeners=x sasl.jaas.config=y listener.name.a.foo=1",
     "broker: listener.name.plaintext.num.partitions=4",
@@ -268,7 +271,8 @@ pub const LEGACY: &[&str] = &[
     "5:x",
 ];
 
-/// Changes that are applied in order, each with the settings to describe afterwards and the value to wait for on Kafka's broker.
+/// Changes that are applied in order, each with the settings to describe afterwards and the value
+/// to wait for on Kafka's broker.
 pub const STEPS: &[(&str, &str, &str)] = &[
     (
         "topic:configured retention.ms=6000 cleanup.policy+=compact",
@@ -306,23 +310,28 @@ pub const STEPS: &[(&str, &str, &str)] = &[
         "log.retention.ms=77777",
     ),
     (
-        "broker: replica.alter.log.dirs.io.max.bytes.per.second=7 leader.replication.throttled.rate=8",
+        "broker: replica.alter.log.dirs.io.max.bytes.per.second=7 \
+         leader.replication.throttled.rate=8",
         "broker:",
         "leader.replication.throttled.rate=8",
     ),
     (
-        "broker:1 replica.alter.log.dirs.io.max.bytes.per.second=9 follower.replication.throttled.rate=10",
+        "broker:1 replica.alter.log.dirs.io.max.bytes.per.second=9 \
+         follower.replication.throttled.rate=10",
         "broker:1 replica.alter.log.dirs.io.max.bytes.per.second leader.replication.throttled.rate \
          follower.replication.throttled.rate",
         "follower.replication.throttled.rate=10",
     ),
     (
-        "broker:1 -replica.alter.log.dirs.io.max.bytes.per.second -follower.replication.throttled.rate",
-        "broker:1 replica.alter.log.dirs.io.max.bytes.per.second follower.replication.throttled.rate",
+        "broker:1 -replica.alter.log.dirs.io.max.bytes.per.second \
+         -follower.replication.throttled.rate",
+        "broker:1 replica.alter.log.dirs.io.max.bytes.per.second \
+         follower.replication.throttled.rate",
         "follower.replication.throttled.rate",
     ),
     (
-        "broker: -replica.alter.log.dirs.io.max.bytes.per.second -leader.replication.throttled.rate",
+        "broker: -replica.alter.log.dirs.io.max.bytes.per.second \
+         -leader.replication.throttled.rate",
         "broker:",
         "leader.replication.throttled.rate",
     ),
@@ -333,7 +342,8 @@ pub const STEPS: &[(&str, &str, &str)] = &[
     ),
     (
         "broker:1 log.retention.ms=88888 foo.bar=4 min.insync.replicas=1",
-        "broker:1 log.retention.ms log.retention.minutes log.retention.hours foo.bar foo.baz min.insync.replicas message.max.bytes",
+        "broker:1 log.retention.ms log.retention.minutes log.retention.hours foo.bar foo.baz \
+         min.insync.replicas message.max.bytes",
         "log.retention.ms=88888",
     ),
     (
@@ -343,7 +353,8 @@ pub const STEPS: &[(&str, &str, &str)] = &[
     ),
     ("broker:1 -log.retention.ms", "broker:1 log.retention.ms", "log.retention.ms=77777"),
     (
-        "broker: log.roll.ms=3600000 log.flush.interval.ms=5000 log.cleanup.policy+=compact compression.type=zstd",
+        "broker: log.roll.ms=3600000 log.flush.interval.ms=5000 log.cleanup.policy+=compact \
+         compression.type=zstd",
         "broker: log.roll.ms log.cleanup.policy",
         "log.roll.ms=3600000",
     ),
@@ -387,7 +398,8 @@ pub const STEPS: &[(&str, &str, &str)] = &[
     ),
     (
         "group:g -consumer.session.timeout.ms",
-        "group:g consumer.session.timeout.ms consumer.assignment.interval.ms share.auto.offset.reset share.isolation.level",
+        "group:g consumer.session.timeout.ms consumer.assignment.interval.ms \
+         share.auto.offset.reset share.isolation.level",
         "consumer.session.timeout.ms=45000",
     ),
     ("replace broker: message.max.bytes=3000000", "broker:", "message.max.bytes=3000000"),

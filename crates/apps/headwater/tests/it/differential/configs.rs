@@ -49,7 +49,8 @@ fn resource(text: &str) -> (i8, String) {
 fn describe(version: i16, names: &[&str], keys: Option<&[&str]>, all: bool) -> Vec<u8> {
     let described = |name: &&str| {
         let (resource_type, resource_name) = resource(name);
-        let configuration_keys = keys.map(|keys| keys.iter().map(|key| (*key).to_owned()).collect());
+        let configuration_keys =
+            keys.map(|keys| keys.iter().map(|key| (*key).to_owned()).collect());
         DescribeConfigsResource { resource_type, resource_name, configuration_keys }
     };
     let request = DescribeConfigsRequest {
@@ -79,7 +80,11 @@ fn filters(target: &mut Target) {
         ("no keys", &["topic:configured"][..], Some(&[][..])),
         ("some keys", &["topic:configured"], Some(&["retention.ms", "nope", "retention.ms"][..])),
         ("internal keys", &["topic:configured", "broker:1"], Some(&["internal.segment.bytes"])),
-        ("keys of a broker", &["broker:1"], Some(&["node.id", "broker.id", "log.retention.hours", "nope"])),
+        (
+            "keys of a broker",
+            &["broker:1"],
+            Some(&["node.id", "broker.id", "log.retention.hours", "nope"]),
+        ),
         ("a resource twice", &["broker:1", "broker:1"], Some(&["broker.id"])),
         ("no topic", &["topic:nowhere"], None),
         ("no name for a topic", &["topic:"], None),
@@ -104,11 +109,16 @@ fn filters(target: &mut Target) {
     }
 }
 
-/// Parses one IncrementalAlterConfigs operation of a test case: `key=value` (set), `key+=value` (append), `key-=value` (subtract), `-key`
-/// (delete), `key=null` (null value), or `key?9=value` (operation code 9).
+/// Parses one IncrementalAlterConfigs operation of a test case: `key=value` (set), `key+=value`
+/// (append), `key-=value` (subtract), `-key` (delete), `key=null` (null value), or `key?9=value`
+/// (operation code 9).
 fn operation(word: &str) -> incremental::AlterableConfig {
     if let Some(name) = word.strip_prefix('-') {
-        return incremental::AlterableConfig { name: name.to_owned(), config_operation: 1, value: None };
+        return incremental::AlterableConfig {
+            name: name.to_owned(),
+            config_operation: 1,
+            value: None,
+        };
     }
     let (name, value) = word.split_once('=').expect("key=value");
     let (name, config_operation) = match name.split_once('?') {
@@ -122,7 +132,10 @@ fn operation(word: &str) -> incremental::AlterableConfig {
 }
 
 /// Parses a case of the form `type:name operation operation; type:name operation`.
-pub(super) fn alteration(case: &str, validate_only: bool) -> incremental::IncrementalAlterConfigsRequest {
+pub(super) fn alteration(
+    case: &str,
+    validate_only: bool,
+) -> incremental::IncrementalAlterConfigsRequest {
     let resources = case.split("; ").map(|part| {
         let mut words = part.split(' ');
         let (resource_type, resource_name) = resource(words.next().expect("a resource"));
@@ -141,7 +154,11 @@ fn replacement(case: &str, validate_only: bool) -> legacy::AlterConfigsRequest {
             let value = (value != "null").then(|| value.to_owned());
             legacy::AlterableConfig { name: name.to_owned(), value }
         };
-        legacy::AlterConfigsResource { resource_type, resource_name, configs: words.map(config).collect() }
+        legacy::AlterConfigsResource {
+            resource_type,
+            resource_name,
+            configs: words.map(config).collect(),
+        }
     });
     legacy::AlterConfigsRequest { resources: resources.collect(), validate_only }
 }
@@ -183,17 +200,24 @@ fn changes(target: &mut Target) {
         let mut words = look.split(' ');
         let name = words.next().expect("a resource");
         let keys: Vec<&str> = words.collect();
-        let bytes =
-            describe(4, &[name], Some(&keys).filter(|keys| !keys.is_empty()).map(|keys| &**keys), true);
+        let bytes = describe(
+            4,
+            &[name],
+            Some(&keys).filter(|keys| !keys.is_empty()).map(|keys| &**keys),
+            true,
+        );
         target.ask_raw(&format!("after step {number}: {look}"), ApiKey::DescribeConfigs, 4, &bytes);
     }
 }
 
-/// Waits for `key=value` (`key` alone: no value), because Kafka responds before its broker has applied the change.
+/// Waits for `key=value` (`key` alone: no value), because Kafka responds before its broker has
+/// applied the change.
 fn settle(target: &mut Target, look: &str, settled: &str) {
-    let (key, value) = settled.split_once('=').map_or((settled, None), |(key, value)| (key, Some(value)));
+    let (key, value) =
+        settled.split_once('=').map_or((settled, None), |(key, value)| (key, Some(value)));
     let (resource_type, resource_name) = resource(look.split(' ').next().expect("a resource"));
-    let resource = DescribeConfigsResource { resource_type, resource_name, configuration_keys: None };
+    let resource =
+        DescribeConfigsResource { resource_type, resource_name, configuration_keys: None };
     let request = DescribeConfigsRequest { resources: vec![resource], ..Default::default() };
     for _ in 0..MAX_POLLS {
         let answer: m::describe_configs_response::DescribeConfigsResponse =
@@ -210,7 +234,8 @@ fn settle(target: &mut Target, look: &str, settled: &str) {
 fn lists(target: &mut Target) {
     let key = ApiKey::ListConfigResources;
     target.ask_raw("list", key, 0, &body(&ListConfigResourcesRequest::default(), 0));
-    for types in [&[][..], &[2], &[4], &[8], &[16], &[32], &[0], &[3], &[2, 99], &[32, 16, 8, 4, 2], &[4, 4]]
+    for types in
+        [&[][..], &[2], &[4], &[8], &[16], &[32], &[0], &[3], &[2, 99], &[32, 16, 8, 4, 2], &[4, 4]]
     {
         let request = ListConfigResourcesRequest { resource_types: types.to_vec() };
         target.ask_raw(&format!("list {types:?}"), key, 1, &body(&request, 1));

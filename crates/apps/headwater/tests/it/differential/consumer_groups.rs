@@ -1,5 +1,5 @@
-//! Groups of the consumer protocol (KIP-848): heartbeats in every state, other APIs on such groups, and groups that change their
-//! protocol.
+//! Groups of the consumer protocol (KIP-848): heartbeats in every state, other APIs on such groups,
+//! and groups that change their protocol.
 
 use std::time::Duration;
 
@@ -43,12 +43,21 @@ pub fn alive(group: &str, member: &str, member_epoch: i32) -> Request {
 }
 
 /// A heartbeat like [`alive`] that also reports the member's owned partitions.
-pub fn owning(target: &Target, group: &str, member: &str, epoch: i32, owned: &[(&str, &[i32])]) -> Request {
+pub fn owning(
+    target: &Target,
+    group: &str,
+    member: &str,
+    epoch: i32,
+    owned: &[(&str, &[i32])],
+) -> Request {
     let topic = |(name, partitions): &(&str, &[i32])| TopicPartitions {
         topic_id: target.topic_id(name),
         partitions: partitions.to_vec(),
     };
-    Request { topic_partitions: Some(owned.iter().map(topic).collect()), ..alive(group, member, epoch) }
+    Request {
+        topic_partitions: Some(owned.iter().map(topic).collect()),
+        ..alive(group, member, epoch)
+    }
 }
 
 /// Sends a heartbeat, records the response, and returns the member epoch.
@@ -58,12 +67,14 @@ pub fn beat(target: &mut Target, name: &str, request: &Request) -> i32 {
     answer.map_or(-9, |answer| answer.member_epoch)
 }
 
-/// Sends unrecorded heartbeats that acknowledge each assignment, until the epoch and the assignment are stable.
+/// Sends unrecorded heartbeats that acknowledge each assignment, until the epoch and the assignment
+/// are stable.
 pub fn settle(target: &mut Target, group: &str, member: &str, epoch: i32) -> i32 {
     let mut request = alive(group, member, epoch);
     let mut quiet = 0;
     while quiet < 3 {
-        let answer: ConsumerGroupHeartbeatResponse = target.call(ApiKey::ConsumerGroupHeartbeat, 1, &request);
+        let answer: ConsumerGroupHeartbeatResponse =
+            target.call(ApiKey::ConsumerGroupHeartbeat, 1, &request);
         assert_eq!(answer.error_code, 0, "{member}: {:?}", answer.error_message);
         quiet += 1;
         if answer.member_epoch != request.member_epoch {
@@ -132,15 +143,24 @@ fn refused(target: &mut Target) {
     for (what, change) in cases {
         for version in versions::<Request>() {
             // Each case uses its own group.
-            let mut request =
-                joining(&format!("refused-{}-{version}", what.replace([' ', ','], "-")), "m", &["plain"]);
+            let mut request = joining(
+                &format!("refused-{}-{version}", what.replace([' ', ','], "-")),
+                "m",
+                &["plain"],
+            );
             change(&mut request);
-            // Skip these cases in version 0, where the coordinator generates a missing member id instead of rejecting the request.
+            // Skip these cases in version 0, where the coordinator generates a missing member id
+            // instead of rejecting the request.
             if version == 0 && matches!(what, "no member id" | "a blank member id") {
                 continue;
             }
             let name = format!("heartbeat: refused: {what}");
-            target.ask_raw(&name, ApiKey::ConsumerGroupHeartbeat, version, &body(&request, version));
+            target.ask_raw(
+                &name,
+                ApiKey::ConsumerGroupHeartbeat,
+                version,
+                &body(&request, version),
+            );
         }
     }
     for (what, expression) in
@@ -167,8 +187,10 @@ pub fn show(target: &mut Target, what: &str, group: &str) {
         }
     }
     for version in [0, 5, 6] {
-        let request =
-            DescribeGroupsRequest { groups: vec![group.to_owned()], include_authorized_operations: false };
+        let request = DescribeGroupsRequest {
+            groups: vec![group.to_owned()],
+            include_authorized_operations: false,
+        };
         target.ask_raw(
             &format!("describe as classic: {what}"),
             ApiKey::DescribeGroups,
@@ -184,16 +206,35 @@ pub fn show(target: &mut Target, what: &str, group: &str) {
         ("stable consumer", &["stable"], &["consumer"]),
     ] {
         let texts = |list: &[&str]| list.iter().map(|text| (*text).to_owned()).collect();
-        let request = ListGroupsRequest { states_filter: texts(states), types_filter: texts(types) };
-        target.ask_raw(&format!("list: {what}: {filter}"), ApiKey::ListGroups, 5, &body(&request, 5));
+        let request =
+            ListGroupsRequest { states_filter: texts(states), types_filter: texts(types) };
+        target.ask_raw(
+            &format!("list: {what}: {filter}"),
+            ApiKey::ListGroups,
+            5,
+            &body(&request, 5),
+        );
     }
-    target.ask_raw(&format!("list: {what}"), ApiKey::ListGroups, 3, &body(&ListGroupsRequest::default(), 3));
+    target.ask_raw(
+        &format!("list: {what}"),
+        ApiKey::ListGroups,
+        3,
+        &body(&ListGroupsRequest::default(), 3),
+    );
 }
 
 /// Creates the group `modern` with one member, and returns the member epoch.
 fn one_member(target: &mut Target) -> i32 {
-    let epoch = beat(target, "the first member joins", &joining("modern", "member-a", &["plain", "nowhere"]));
-    beat(target, "the first member joins again", &joining("modern", "member-a", &["plain", "nowhere"]));
+    let epoch = beat(
+        target,
+        "the first member joins",
+        &joining("modern", "member-a", &["plain", "nowhere"]),
+    );
+    beat(
+        target,
+        "the first member joins again",
+        &joining("modern", "member-a", &["plain", "nowhere"]),
+    );
     show(target, "the first member has not answered", "modern");
     let all = owning(target, "modern", "member-a", epoch, &[("plain", &[0, 1, 2])]);
     let epoch = beat(target, "the first member owns all", &all);
@@ -207,7 +248,8 @@ fn strangers(target: &mut Target, epoch: i32) {
     beat(target, "an older epoch", &alive("modern", "member-a", epoch - 1));
     let older = owning(target, "modern", "member-a", epoch - 1, &[("plain", &[0, 1, 2])]);
     beat(target, "an older epoch with what is owned", &older);
-    let more = owning(target, "modern", "member-a", epoch - 1, &[("plain", &[0, 1, 2]), ("empty", &[0])]);
+    let more =
+        owning(target, "modern", "member-a", epoch - 1, &[("plain", &[0, 1, 2]), ("empty", &[0])]);
     beat(target, "an older epoch with more than is owned", &more);
     beat(target, "a later epoch", &alive("modern", "member-a", epoch + 1));
     beat(target, "a stranger", &alive("modern", "stranger", epoch));
@@ -215,7 +257,13 @@ fn strangers(target: &mut Target, epoch: i32) {
     let mut request = alive("modern", "member-a", epoch);
     request.instance_id = Some("i".to_owned());
     beat(target, "a member with a new instance", &request);
-    super::group_migrations::classic_requests(target, "a consumer group", "modern", "member-a", epoch);
+    super::group_migrations::classic_requests(
+        target,
+        "a consumer group",
+        "modern",
+        "member-a",
+        epoch,
+    );
     super::group_offsets::of_consumer(target, "modern", "member-a", epoch);
     let delete = DeleteGroupsRequest { groups_names: vec!["modern".into()] };
     target.ask_raw("delete: a consumer group in use", ApiKey::DeleteGroups, 2, &body(&delete, 2));
@@ -225,7 +273,8 @@ fn two_members(target: &mut Target, epoch: i32) {
     let second = beat(target, "a second member joins", &joining("modern", "member-b", &["plain"]));
     show(target, "a second member waits", "modern");
     let first = beat(target, "the first member hears of it", &alive("modern", "member-a", epoch));
-    let second = beat(target, "the second member still waits", &alive("modern", "member-b", second));
+    let second =
+        beat(target, "the second member still waits", &alive("modern", "member-b", second));
     let first = beat(
         target,
         "the first member still owns",
@@ -257,7 +306,8 @@ fn static_members(target: &mut Target) {
         request.instance_id = Some("i1".to_owned());
         request
     };
-    let epoch = beat(target, "a static member joins", &instance(joining("static", "static-a", &["plain"])));
+    let epoch =
+        beat(target, "a static member joins", &instance(joining("static", "static-a", &["plain"])));
     let epoch = settle(target, "static", "static-a", epoch);
     show(target, "a static member", "static");
     beat(target, "its instance again", &instance(joining("static", "static-b", &["plain"])));
@@ -270,8 +320,11 @@ fn static_members(target: &mut Target) {
     });
     beat(target, "the static member is away", &instance(alive("static", "static-a", -2)));
     show(target, "a static member away", "static");
-    let epoch =
-        beat(target, "the static member is back", &instance(joining("static", "static-c", &["plain"])));
+    let epoch = beat(
+        target,
+        "the static member is back",
+        &instance(joining("static", "static-c", &["plain"])),
+    );
     let epoch = settle(target, "static", "static-c", epoch);
     show(target, "a static member back", "static");
     beat(target, "the old id of the static member", &instance(alive("static", "static-a", epoch)));
@@ -299,8 +352,9 @@ fn expressions(target: &mut Target) {
 }
 
 fn ends(target: &mut Target) {
-    let delete =
-        DeleteGroupsRequest { groups_names: vec!["modern".into(), "static".into(), "pattern".into()] };
+    let delete = DeleteGroupsRequest {
+        groups_names: vec!["modern".into(), "static".into(), "pattern".into()],
+    };
     target.ask_raw("delete: empty consumer groups", ApiKey::DeleteGroups, 2, &body(&delete, 2));
     show(target, "a deleted group", "modern");
 }

@@ -7,7 +7,9 @@ use headwater_protocol::messages::allocate_producer_ids_request::AllocateProduce
 use headwater_protocol::messages::alter_partition_reassignments_request::{
     AlterPartitionReassignmentsRequest, ReassignablePartition, ReassignableTopic,
 };
-use headwater_protocol::messages::alter_partition_request::{self as in_sync, AlterPartitionRequest};
+use headwater_protocol::messages::alter_partition_request::{
+    self as in_sync, AlterPartitionRequest,
+};
 use headwater_protocol::messages::api_versions_request::ApiVersionsRequest;
 use headwater_protocol::messages::assign_replicas_to_dirs_request::AssignReplicasToDirsRequest;
 use headwater_protocol::messages::broker_heartbeat_request::BrokerHeartbeatRequest;
@@ -30,7 +32,9 @@ use headwater_protocol::messages::list_partition_reassignments_request::ListPart
 use headwater_protocol::messages::metadata_request::MetadataRequest;
 use headwater_protocol::messages::produce_request::ProduceRequest;
 use headwater_protocol::messages::unregister_broker_request::UnregisterBrokerRequest;
-use headwater_protocol::messages::update_features_request::{FeatureUpdateKey, UpdateFeaturesRequest};
+use headwater_protocol::messages::update_features_request::{
+    FeatureUpdateKey, UpdateFeaturesRequest,
+};
 
 use super::state::{creatable, versions};
 use super::target::{Target, body};
@@ -39,7 +43,8 @@ pub fn chapter(target: &mut Target) {
     let broker = target.address();
     let described: DescribeQuorumResponse = target.call(ApiKey::DescribeQuorum, 2, &quorum());
     let listener = &described.nodes[0].listeners[0];
-    let controller: SocketAddr = format!("{}:{}", listener.host, listener.port).parse().expect("an address");
+    let controller: SocketAddr =
+        format!("{}:{}", listener.host, listener.port).parse().expect("an address");
     target.redirect(controller);
     cluster(target);
     topics(target);
@@ -59,12 +64,19 @@ pub(super) fn quorum() -> DescribeQuorumRequest {
 }
 
 fn cluster(target: &mut Target) {
-    target.ask_each("ApiVersions", ApiKey::ApiVersions, versions::<ApiVersionsRequest>(), |version| {
-        let named = |text: &str| if version >= 3 { text.to_owned() } else { String::new() };
-        let request =
-            ApiVersionsRequest { client_software_name: named("corpus"), client_software_version: named("1") };
-        body(&request, version)
-    });
+    target.ask_each(
+        "ApiVersions",
+        ApiKey::ApiVersions,
+        versions::<ApiVersionsRequest>(),
+        |version| {
+            let named = |text: &str| if version >= 3 { text.to_owned() } else { String::new() };
+            let request = ApiVersionsRequest {
+                client_software_name: named("corpus"),
+                client_software_version: named("1"),
+            };
+            body(&request, version)
+        },
+    );
     for version in versions::<DescribeClusterRequest>() {
         let types: &[i8] = if version == 0 { &[1] } else { &[0, 1, 2, 3] };
         for (endpoint_type, operations) in types.iter().flat_map(|it| [(*it, false), (*it, true)]) {
@@ -73,16 +85,25 @@ fn cluster(target: &mut Target) {
                 endpoint_type,
                 include_fenced_brokers: version >= 2,
             };
-            let name = format!("the cluster, endpoint type {endpoint_type}, operations {operations}");
+            let name =
+                format!("the cluster, endpoint type {endpoint_type}, operations {operations}");
             target.ask_raw(&name, ApiKey::DescribeCluster, version, &body(&request, version));
         }
     }
-    target.ask_each("the quorum", ApiKey::DescribeQuorum, versions::<DescribeQuorumRequest>(), |version| {
-        body(&quorum(), version)
-    });
+    target.ask_each(
+        "the quorum",
+        ApiKey::DescribeQuorum,
+        versions::<DescribeQuorumRequest>(),
+        |version| body(&quorum(), version),
+    );
     for broker_id in [7, -1] {
         let bytes = body(&UnregisterBrokerRequest { broker_id }, 0);
-        target.ask_raw(&format!("unregister broker {broker_id}"), ApiKey::UnregisterBroker, 0, &bytes);
+        target.ask_raw(
+            &format!("unregister broker {broker_id}"),
+            ApiKey::UnregisterBroker,
+            0,
+            &bytes,
+        );
     }
 }
 
@@ -96,36 +117,54 @@ fn topics(target: &mut Target) {
         }
     }
     for version in versions::<DeleteTopicsRequest>() {
-        let mut request = DeleteTopicsRequest { timeout_ms: 30_000, ..DeleteTopicsRequest::default() };
+        let mut request =
+            DeleteTopicsRequest { timeout_ms: 30_000, ..DeleteTopicsRequest::default() };
         if version < 6 {
             request.topic_names = vec!["nowhere".to_owned()];
         } else {
             let state = DeleteTopicState { name: Some("nowhere".to_owned()), ..Default::default() };
             request.topics = vec![state];
         }
-        target.ask_raw("an unknown topic deleted", ApiKey::DeleteTopics, version, &body(&request, version));
+        target.ask_raw(
+            "an unknown topic deleted",
+            ApiKey::DeleteTopics,
+            version,
+            &body(&request, version),
+        );
     }
 }
 
 fn partitions(target: &mut Target) {
     for version in versions::<CreatePartitionsRequest>() {
-        for (what, name, count) in [("more", "plain", 9), ("fewer", "plain", 1), ("unknown", "nowhere", 2)] {
-            let topics = vec![CreatePartitionsTopic { name: name.to_owned(), count, assignments: None }];
-            let request = CreatePartitionsRequest { topics, timeout_ms: 30_000, validate_only: true };
+        for (what, name, count) in
+            [("more", "plain", 9), ("fewer", "plain", 1), ("unknown", "nowhere", 2)]
+        {
+            let topics =
+                vec![CreatePartitionsTopic { name: name.to_owned(), count, assignments: None }];
+            let request =
+                CreatePartitionsRequest { topics, timeout_ms: 30_000, validate_only: true };
             let name = format!("{what} partitions");
             target.ask_raw(&name, ApiKey::CreatePartitions, version, &body(&request, version));
         }
     }
     for version in versions::<ElectLeadersRequest>() {
         let request = ElectLeadersRequest { timeout_ms: 30_000, ..ElectLeadersRequest::default() };
-        target.ask_raw("elections of nothing", ApiKey::ElectLeaders, version, &body(&request, version));
+        target.ask_raw(
+            "elections of nothing",
+            ApiKey::ElectLeaders,
+            version,
+            &body(&request, version),
+        );
         let request = ElectLeadersRequest { topic_partitions: None, ..request };
         target.ask_raw("elections of all", ApiKey::ElectLeaders, version, &body(&request, version));
     }
     for version in versions::<AlterPartitionReassignmentsRequest>() {
-        for (what, replicas) in
-            [("here", Some(vec![1])), ("elsewhere", Some(vec![2])), ("nowhere", Some(vec![])), ("back", None)]
-        {
+        for (what, replicas) in [
+            ("here", Some(vec![1])),
+            ("elsewhere", Some(vec![2])),
+            ("nowhere", Some(vec![])),
+            ("back", None),
+        ] {
             let partitions = vec![ReassignablePartition { partition_index: 0, replicas }];
             let request = AlterPartitionReassignmentsRequest {
                 topics: vec![ReassignableTopic { name: "plain".to_owned(), partitions }],
@@ -141,7 +180,9 @@ fn partitions(target: &mut Target) {
 
 fn features(target: &mut Target) {
     for version in versions::<UpdateFeaturesRequest>() {
-        for (feature, level) in [("metadata.version", 30), ("metadata.version", 29), ("no.such.feature", 1)] {
+        for (feature, level) in
+            [("metadata.version", 30), ("metadata.version", 29), ("no.such.feature", 1)]
+        {
             let update = FeatureUpdateKey {
                 feature: feature.to_owned(),
                 max_version_level: level,
@@ -167,35 +208,49 @@ fn of_nodes(target: &mut Target) {
         for (name, topics) in
             [("of nothing", Vec::new()), ("of a topic", vec![in_sync::TopicData::default()])]
         {
-            let request = AlterPartitionRequest { broker_id: STRANGER, broker_epoch: EPOCH, topics };
+            let request =
+                AlterPartitionRequest { broker_id: STRANGER, broker_epoch: EPOCH, topics };
             let name = format!("in-sync replicas {name}");
             target.ask_raw(&name, ApiKey::AlterPartition, version, &body(&request, version));
         }
     }
-    target.ask_each("heartbeat", ApiKey::BrokerHeartbeat, versions::<BrokerHeartbeatRequest>(), |version| {
-        let request = BrokerHeartbeatRequest {
-            broker_id: STRANGER,
-            broker_epoch: EPOCH,
-            ..BrokerHeartbeatRequest::default()
-        };
-        body(&request, version)
-    });
-    let registrations = versions::<BrokerRegistrationRequest>();
-    target.ask_each("another cluster's broker", ApiKey::BrokerRegistration, registrations, |version| {
-        let cluster_id = "another".to_owned();
-        body(
-            &BrokerRegistrationRequest {
+    target.ask_each(
+        "heartbeat",
+        ApiKey::BrokerHeartbeat,
+        versions::<BrokerHeartbeatRequest>(),
+        |version| {
+            let request = BrokerHeartbeatRequest {
                 broker_id: STRANGER,
-                cluster_id,
-                ..BrokerRegistrationRequest::default()
-            },
-            version,
-        )
-    });
+                broker_epoch: EPOCH,
+                ..BrokerHeartbeatRequest::default()
+            };
+            body(&request, version)
+        },
+    );
+    let registrations = versions::<BrokerRegistrationRequest>();
+    target.ask_each(
+        "another cluster's broker",
+        ApiKey::BrokerRegistration,
+        registrations,
+        |version| {
+            let cluster_id = "another".to_owned();
+            body(
+                &BrokerRegistrationRequest {
+                    broker_id: STRANGER,
+                    cluster_id,
+                    ..BrokerRegistrationRequest::default()
+                },
+                version,
+            )
+        },
+    );
     let request = AllocateProducerIdsRequest { broker_id: STRANGER, broker_epoch: EPOCH };
     target.ask_raw("producer ids", ApiKey::AllocateProducerIds, 0, &body(&request, 0));
-    let request =
-        AssignReplicasToDirsRequest { broker_id: STRANGER, broker_epoch: EPOCH, directories: Vec::new() };
+    let request = AssignReplicasToDirsRequest {
+        broker_id: STRANGER,
+        broker_epoch: EPOCH,
+        directories: Vec::new(),
+    };
     target.ask_raw("directories", ApiKey::AssignReplicasToDirs, 0, &body(&request, 0));
     let request = EnvelopeRequest {
         request_principal: Some(vec![0, 9]),

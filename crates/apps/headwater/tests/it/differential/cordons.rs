@@ -1,5 +1,5 @@
-//! Cordoned log directories (KIP-1066), which need nodes with several directories. Kafka and Headwater run the same steps and must give
-//! identical results.
+//! Cordoned log directories (KIP-1066), which need nodes with several directories. Kafka and
+//! Headwater run the same steps and must give identical results.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -68,7 +68,8 @@ impl Steps {
 
     fn alter(&mut self, words: &str, validate_only: bool) {
         let mut request = alteration("broker:1 cordoned.log.dirs=", validate_only);
-        let (name, value) = words.split_once('=').map_or((words, None), |(name, value)| (name, Some(value)));
+        let (name, value) =
+            words.split_once('=').map_or((words, None), |(name, value)| (name, Some(value)));
         let config = &mut request.resources[0].configs[0];
         config.config_operation = match name {
             "set" => 0,
@@ -85,7 +86,8 @@ impl Steps {
 
     fn described(&mut self, version: i16) -> Vec<String> {
         let request = DescribeLogDirsRequest { topics: None };
-        let answer: DescribeLogDirsResponse = self.target.call(ApiKey::DescribeLogDirs, version, &request);
+        let answer: DescribeLogDirsResponse =
+            self.target.call(ApiKey::DescribeLogDirs, version, &request);
         let mut lines: Vec<String> = answer
             .results
             .iter()
@@ -98,8 +100,9 @@ impl Steps {
         lines
     }
 
-    /// Waits until the number of cordoned log directories equals `cordoned`, then records the DescribeLogDirs responses. The wait is
-    /// needed because Kafka acknowledges the change before the broker has applied it.
+    /// Waits until the number of cordoned log directories equals `cordoned`, then records the
+    /// DescribeLogDirs responses. The wait is needed because Kafka acknowledges the change before
+    /// the broker has applied it.
     fn settle(&mut self, cordoned: usize) {
         for _ in 0..MAX_POLLS {
             let described = self.described(5);
@@ -165,11 +168,15 @@ impl Steps {
         let answer: m::create_partitions_response::CreatePartitionsResponse =
             self.target.call(ApiKey::CreatePartitions, 3, &request);
         let result = &answer.results[0];
-        self.note(&format!("grow {name}"), &format!("{} {:?}", result.error_code, result.error_message));
+        self.note(
+            &format!("grow {name}"),
+            &format!("{} {:?}", result.error_code, result.error_message),
+        );
     }
 
     fn move_to(&mut self, directory: &str, topic: &str, partition: i32) {
-        let topics = vec![AlterReplicaLogDirTopic { name: topic.to_owned(), partitions: vec![partition] }];
+        let topics =
+            vec![AlterReplicaLogDirTopic { name: topic.to_owned(), partitions: vec![partition] }];
         let dirs = vec![AlterReplicaLogDir { path: self.real(directory), topics }];
         let answer: m::alter_replica_log_dirs_response::AlterReplicaLogDirsResponse =
             self.target.call(ApiKey::AlterReplicaLogDirs, 2, &AlterReplicaLogDirsRequest { dirs });
@@ -202,9 +209,13 @@ fn same_cordons_as_the_reference() {
         steps.alter("set=~/b", false);
         steps.settle(1);
         steps.placed("one", 2);
-        for (directory, topic) in
-            [("~/b", "one"), ("~/b", "nowhere"), ("~/b", "before"), ("~/b/", "one"), ("/nowhere", "one")]
-        {
+        for (directory, topic) in [
+            ("~/b", "one"),
+            ("~/b", "nowhere"),
+            ("~/b", "before"),
+            ("~/b/", "one"),
+            ("/nowhere", "one"),
+        ] {
             steps.move_to(directory, topic, 0);
         }
         steps.alter("append=~/c", false);
@@ -227,8 +238,9 @@ fn same_cordons_as_the_reference() {
 #[test]
 fn same_cordons_of_the_file_as_the_reference() {
     compare("~/a", |steps| {
-        // Change an unrelated setting first. Kafka's log manager applies `cordoned.log.dirs` from the configuration file only after a
-        // dynamic change (until then only its controller does), whereas Headwater applies it at startup.
+        // Change an unrelated setting first. Kafka's log manager applies `cordoned.log.dirs` from
+        // the configuration file only after a dynamic change (until then only its controller does),
+        // whereas Headwater applies it at startup.
         let any = alteration("broker: message.max.bytes=1000001", false);
         let _: m::incremental_alter_configs_response::IncrementalAlterConfigsResponse =
             steps.target.call(ApiKey::IncrementalAlterConfigs, 1, &any);
@@ -237,11 +249,15 @@ fn same_cordons_of_the_file_as_the_reference() {
         steps.alter("set=~/a,~/b", false);
         steps.settle(2);
         steps.placed("two", 2);
-        // A config change sent directly to the controller may only remove entries from `cordoned.log.dirs`.
+        // A config change sent directly to the controller may only remove entries from
+        // `cordoned.log.dirs`.
         let broker = steps.target.address();
-        let described: DescribeQuorumResponse = steps.target.call(ApiKey::DescribeQuorum, 2, &quorum());
+        let described: DescribeQuorumResponse =
+            steps.target.call(ApiKey::DescribeQuorum, 2, &quorum());
         let listener = &described.nodes[0].listeners[0];
-        steps.target.redirect(format!("{}:{}", listener.host, listener.port).parse().expect("an address"));
+        steps
+            .target
+            .redirect(format!("{}:{}", listener.host, listener.port).parse().expect("an address"));
         for asked in ["set=~/c", "set=~/a,~/b,~/c", "append=/nowhere", "set=*", "subtract=~/b"] {
             steps.alter(asked, false);
         }

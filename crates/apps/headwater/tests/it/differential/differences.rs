@@ -1,7 +1,8 @@
-//! Compares Headwater's responses with Apache Kafka's, allowing the intentional differences listed in `differences.txt`.
+//! Compares Headwater's responses with Apache Kafka's, allowing the intentional differences listed
+//! in `differences.txt`.
 //!
-//! `differences.txt` has `# reason` lines, each followed by `PAIR | FIELD | REFERENCE | OURS` lines. `*` matches any text, and `-`
-//! means an absent field.
+//! `differences.txt` has `# reason` lines, each followed by `PAIR | FIELD | REFERENCE | OURS`
+//! lines. `*` matches any text, and `-` means an absent field.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +25,10 @@ fn matches(pattern: &str, text: &str) -> bool {
     match pattern.split_once('*') {
         None => pattern == text,
         Some((head, rest)) => text.strip_prefix(head).is_some_and(|text| {
-            text.char_indices().map(|(at, _)| at).chain([text.len()]).any(|at| matches(rest, &text[at..]))
+            text.char_indices()
+                .map(|(at, _)| at)
+                .chain([text.len()])
+                .any(|at| matches(rest, &text[at..]))
         }),
     }
 }

@@ -25,7 +25,8 @@ pub fn want(topic: &str, partition: i32, offset: i64) -> PartitionFetch<'_> {
     PartitionFetch { topic, partition, offset, epoch: -1, last_epoch: -1, max_bytes: MUCH }
 }
 
-/// Returns the id of the named topic. A name in angle brackets yields an id that does not exist, for testing unknown topics.
+/// Returns the id of the named topic. A name in angle brackets yields an id that does not exist,
+/// for testing unknown topics.
 pub fn id_of(target: &Target, topic: &str) -> Uuid {
     match topic {
         "<zero>" => Uuid(0),
@@ -109,7 +110,8 @@ fn partitions(target: &mut Target, version: i16) {
     ] {
         ask(target, what, version, request(), &[wanted]);
     }
-    let unknown: &[&str] = if version < 13 { &["nowhere", "", "a b"] } else { &["<nobody>", "<zero>"] };
+    let unknown: &[&str] =
+        if version < 13 { &["nowhere", "", "a b"] } else { &["<nobody>", "<zero>"] };
     for topic in unknown {
         ask(target, &format!("topic \"{topic}\""), version, request(), &[want(topic, 0, 0)]);
         let two = [want("data", 0, 12), want(topic, 0, 0), want("plain", 1, 0)];
@@ -155,7 +157,11 @@ fn requests(target: &mut Target, version: i16) {
             &[want("empty", 0, 0)],
         ),
         ("committed", FetchRequest { isolation_level: 1, ..request() }, &both),
-        ("committed at the end", FetchRequest { isolation_level: 1, ..request() }, &[want("data", 0, 15)]),
+        (
+            "committed at the end",
+            FetchRequest { isolation_level: 1, ..request() },
+            &[want("data", 0, 15)],
+        ),
         ("isolation level 2", FetchRequest { isolation_level: 2, ..request() }, &both[1..]),
         ("isolation level -1", FetchRequest { isolation_level: -1, ..request() }, &both[1..]),
         ("nothing", request(), &[]),
@@ -177,6 +183,7 @@ pub fn ask(
     wanted: &[PartitionFetch<'_>],
 ) {
     let session_epoch = if version >= 7 { request.session_epoch } else { -1 };
-    let request = FetchRequest { topics: topics(target, version, wanted), session_epoch, ..request };
+    let request =
+        FetchRequest { topics: topics(target, version, wanted), session_epoch, ..request };
     target.ask_raw(what, KEY, version, &body(&request, version));
 }

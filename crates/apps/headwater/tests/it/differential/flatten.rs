@@ -31,8 +31,10 @@ pub fn flatten(printed: &str) -> Vec<String> {
             }
             _ => {
                 let (name, rest) = split_name(line);
-                let name =
-                    name.map_or_else(|| open.last_mut().map_or_else(String::new, Level::next), str::to_owned);
+                let name = name.map_or_else(
+                    || open.last_mut().map_or_else(String::new, Level::next),
+                    str::to_owned,
+                );
                 if rest.ends_with(['{', '[', '(']) && !rest.starts_with('"') {
                     open.push(Level { name, array: rest == "[", count: 0 });
                 } else {
@@ -57,14 +59,16 @@ struct Level {
 }
 
 impl Level {
-    /// The path segment for the next nested value: its index inside an array, or an empty string inside `Some(…)`.
+    /// The path segment for the next nested value: its index inside an array, or an empty string
+    /// inside `Some(…)`.
     fn next(&mut self) -> String {
         self.count += 1;
         if self.array { (self.count - 1).to_string() } else { String::new() }
     }
 }
 
-/// Splits a `name: value` line into the field name and the rest. The name is `None` if the line does not begin with one.
+/// Splits a `name: value` line into the field name and the rest. The name is `None` if the line
+/// does not begin with one.
 fn split_name(line: &str) -> (Option<&str>, &str) {
     match line.split_once(": ") {
         Some((name, rest))
@@ -76,14 +80,17 @@ fn split_name(line: &str) -> (Option<&str>, &str) {
     }
 }
 
-/// Replaces array indexes with each element's identity (a topic's name, a partition's index), because the order of most arrays is not
-/// significant. A second element with the same identity gets `#2`.
+/// Replaces array indexes with each element's identity (a topic's name, a partition's index),
+/// because the order of most arrays is not significant. A second element with the same identity
+/// gets `#2`.
 pub fn by_identity(lines: Vec<String>) -> Vec<String> {
     let mut identities: BTreeMap<String, (usize, String)> = BTreeMap::new();
     for line in &lines {
         let Some((path, value)) = line.split_once(" = ") else { continue };
         let Some((element, field)) = path.rsplit_once('.') else { continue };
-        let Some(rank) = IDENTITIES.iter().position(|identity| *identity == field) else { continue };
+        let Some(rank) = IDENTITIES.iter().position(|identity| *identity == field) else {
+            continue;
+        };
         let is_element =
             element.rsplit('.').next().is_some_and(|last| last.bytes().all(|b| b.is_ascii_digit()));
         if !is_element || matches!(value, "\"\"" | "None") {
@@ -133,7 +140,10 @@ fn fields_get_paths() {
         parts: Vec<Inner>,
     }
     let text = Some("a: b {".to_owned());
-    let outer = Outer { empty: vec![], parts: vec![Inner { code: 1, text }, Inner { code: 2, text: None }] };
+    let outer = Outer {
+        empty: vec![],
+        parts: vec![Inner { code: 1, text }, Inner { code: 2, text: None }],
+    };
     let expected = [
         "empty = []",
         "parts.0.code = 1",

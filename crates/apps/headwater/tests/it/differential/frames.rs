@@ -1,4 +1,5 @@
-//! Differential tests against Kafka for ApiVersions, unsupported versions and API keys, and malformed request bodies.
+//! Differential tests against Kafka for ApiVersions, unsupported versions and API keys, and
+//! malformed request bodies.
 
 use headwater_protocol::messages as m;
 use headwater_protocol::messages::api_versions_request::ApiVersionsRequest;
@@ -8,7 +9,10 @@ use super::state::{T0, batch, produce_batch};
 use super::target::{Target, body};
 
 fn software(name: &str, version: &str) -> ApiVersionsRequest {
-    ApiVersionsRequest { client_software_name: name.into(), client_software_version: version.into() }
+    ApiVersionsRequest {
+        client_software_name: name.into(),
+        client_software_version: version.into(),
+    }
 }
 
 pub fn chapter(target: &mut Target) {
@@ -22,7 +26,8 @@ pub fn chapter(target: &mut Target) {
 
 fn api_versions(target: &mut Target) {
     for version in 0..=4 {
-        let request = if version < 3 { ApiVersionsRequest::default() } else { software("corpus", "1.0") };
+        let request =
+            if version < 3 { ApiVersionsRequest::default() } else { software("corpus", "1.0") };
         target.ask_raw("ApiVersions", ApiKey::ApiVersions, version, &body(&request, version));
     }
     for (what, name, of) in [
@@ -47,18 +52,26 @@ fn api_versions(target: &mut Target) {
     }
     // The response to an unsupported version uses version 0.
     for version in [6, 100, i16::MAX, -1] {
-        let frame =
-            raw_frame(target, ApiKey::ApiVersions.code(), version, &body(&software("corpus", "1"), 3));
+        let frame = raw_frame(
+            target,
+            ApiKey::ApiVersions.code(),
+            version,
+            &body(&software("corpus", "1"), 3),
+        );
         target.send(&format!("ApiVersions in version {version}"), ApiKey::ApiVersions, 0, &frame);
     }
 }
 
-/// Tests ApiVersions version 5, in which a client may state the cluster id and node id that it expects.
+/// Tests ApiVersions version 5, in which a client may state the cluster id and node id that it
+/// expects.
 fn expected_node(target: &mut Target) {
     use headwater_protocol::messages::{describe_cluster_request, describe_cluster_response};
     use headwater_protocol::messages_4_4::api_versions_request::ApiVersionsRequest;
-    let cluster: describe_cluster_response::DescribeClusterResponse =
-        target.call(ApiKey::DescribeCluster, 0, &describe_cluster_request::DescribeClusterRequest::default());
+    let cluster: describe_cluster_response::DescribeClusterResponse = target.call(
+        ApiKey::DescribeCluster,
+        0,
+        &describe_cluster_request::DescribeClusterRequest::default(),
+    );
     for (name, cluster_id) in
         [("no", None), ("this", Some(cluster.cluster_id)), ("another", Some("x".to_owned()))]
     {
@@ -81,7 +94,8 @@ fn expected_node(target: &mut Target) {
 
 /// Builds a request frame with a version 1 header, even if the API requires another header version.
 fn raw_frame(target: &mut Target, key: i16, version: i16, body: &[u8]) -> Vec<u8> {
-    // Get the next correlation id by building a dummy Metadata request and copying the id from its header.
+    // Get the next correlation id by building a dummy Metadata request and copying the id from its
+    // header.
     let template = target.frame(ApiKey::Metadata, 1, &[]);
     let mut writer = Writer::new();
     let at = writer.begin_frame();
@@ -118,7 +132,12 @@ fn foreign_versions(target: &mut Target) {
     for version in 0..3 {
         let bytes = produce_batch(target, 3, "bad", batch(T0, &["old"]));
         let frame = raw_frame(target, 0, version, &bytes[2..]);
-        target.send(&format!("Produce in version {version}, advertised only,"), ApiKey::Produce, 3, &frame);
+        target.send(
+            &format!("Produce in version {version}, advertised only,"),
+            ApiKey::Produce,
+            3,
+            &frame,
+        );
     }
     for key in [4, 5, 6, 7, 1000, -1, i16::MAX] {
         let frame = raw_frame(target, key, 0, &[0; 16]);
@@ -192,7 +211,12 @@ fn tagged_fields(target: &mut Target) {
         let two = [start, b"\x02\x64\x00\x63\x00"].concat();
         target.ask_raw(&format!("{name} with tags in the wrong order"), key, version, &two);
         let long = [start, b"\x01\x63\x7fabc"].concat();
-        target.ask_raw(&format!("{name} with a tagged field that is too long"), key, version, &long);
+        target.ask_raw(
+            &format!("{name} with a tagged field that is too long"),
+            key,
+            version,
+            &long,
+        );
     }
 }
 

@@ -1,5 +1,5 @@
-//! Online migration of groups between the classic and the consumer protocol, and the responses to members of one protocol in a group of
-//! the other.
+//! Online migration of groups between the classic and the consumer protocol, and the responses to
+//! members of one protocol in a group of the other.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
@@ -24,7 +24,10 @@ pub fn classic_requests(target: &mut Target, what: &str, group: &str, member: &s
         target.ask_raw(&name("classic heartbeat"), ApiKey::Heartbeat, 4, &body(&beat, 4));
         let leaving = LeaveGroupRequest {
             group_id: group.to_owned(),
-            members: vec![MemberIdentity { member_id: "stranger".to_owned(), ..MemberIdentity::default() }],
+            members: vec![MemberIdentity {
+                member_id: "stranger".to_owned(),
+                ..MemberIdentity::default()
+            }],
             ..LeaveGroupRequest::default()
         };
         target.ask_raw(&name("classic leave"), ApiKey::LeaveGroup, 5, &body(&leaving, 5));
@@ -34,7 +37,12 @@ pub fn classic_requests(target: &mut Target, what: &str, group: &str, member: &s
     target.ask_raw(&format!("join: {what}, another type"), ApiKey::JoinGroup, 9, &body(&other, 9));
     let mut other = join(group, "");
     other.protocols[0].metadata = b"nonsense".to_vec();
-    target.ask_raw(&format!("join: {what}, no subscription"), ApiKey::JoinGroup, 9, &body(&other, 9));
+    target.ask_raw(
+        &format!("join: {what}, no subscription"),
+        ApiKey::JoinGroup,
+        9,
+        &body(&other, 9),
+    );
     let mut other = join(group, "");
     other.protocols.clear();
     target.ask_raw(&format!("join: {what}, no protocols"), ApiKey::JoinGroup, 9, &body(&other, 9));
@@ -65,7 +73,12 @@ fn empty_groups(target: &mut Target) {
         members: vec![MemberIdentity { member_id: member, ..MemberIdentity::default() }],
         ..LeaveGroupRequest::default()
     };
-    target.ask_raw("leave: the classic member of a turned group", ApiKey::LeaveGroup, 5, &body(&leaving, 5));
+    target.ask_raw(
+        "leave: the classic member of a turned group",
+        ApiKey::LeaveGroup,
+        5,
+        &body(&leaving, 5),
+    );
     show(target, "a turned group", "turn");
     beat(target, "the consumer of a turned group leaves", &alive("turn", "member-t", -1));
     let asked: Option<JoinGroupResponse> =
@@ -80,23 +93,32 @@ fn empty_groups(target: &mut Target) {
     show(target, "a group turned back", "turn");
 }
 
-/// Joins and syncs a classic-protocol group member, and returns its member id. The comparison of JoinGroup responses with Kafka's is left
-/// to [`super::groups`].
+/// Joins and syncs a classic-protocol group member, and returns its member id. The comparison of
+/// JoinGroup responses with Kafka's is left to [`super::groups`].
 fn classic_member(target: &mut Target, group: &str) -> String {
     let asked: JoinGroupResponse = target.call(ApiKey::JoinGroup, 9, &join(group, ""));
     let member = asked.member_id;
     let joined: JoinGroupResponse = target.call(ApiKey::JoinGroup, 9, &join(group, &member));
     let mut assigning: SyncGroupRequest = sync(group, joined.generation_id, &member);
     assigning.assignments[0].assignment = ALL_OF_PLAIN.to_vec();
-    target.ask_raw(&format!("sync: the member of {group}"), ApiKey::SyncGroup, 5, &body(&assigning, 5));
+    target.ask_raw(
+        &format!("sync: the member of {group}"),
+        ApiKey::SyncGroup,
+        5,
+        &body(&assigning, 5),
+    );
     member
 }
 
-/// Tests group upgrade and downgrade: a member that uses the consumer protocol joins a classic group, and then leaves it.
+/// Tests group upgrade and downgrade: a member that uses the consumer protocol joins a classic
+/// group, and then leaves it.
 fn up_and_down(target: &mut Target) {
     let member = classic_member(target, "mixed");
-    let epoch =
-        beat(target, "a consumer joins a stable classic group", &joining("mixed", "member-m", &["plain"]));
+    let epoch = beat(
+        target,
+        "a consumer joins a stable classic group",
+        &joining("mixed", "member-m", &["plain"]),
+    );
     show(target, "a mixed group", "mixed");
     let name = |what: &str| format!("mixed: {what}");
     target.ask_raw(
@@ -105,8 +127,12 @@ fn up_and_down(target: &mut Target) {
         4,
         &body(&heartbeat("mixed", 1, &member), 4),
     );
-    let rejoined: Option<JoinGroupResponse> =
-        target.ask(&name("the classic member joins again"), ApiKey::JoinGroup, 9, &join("mixed", &member));
+    let rejoined: Option<JoinGroupResponse> = target.ask(
+        &name("the classic member joins again"),
+        ApiKey::JoinGroup,
+        9,
+        &join("mixed", &member),
+    );
     let generation = rejoined.map_or(-1, |answer| answer.generation_id);
     target.ask_raw(
         &name("the classic member's sync"),
@@ -148,6 +174,10 @@ fn connect_group(target: &mut Target) {
     let asked: JoinGroupResponse = target.call(ApiKey::JoinGroup, 9, &worker);
     worker.member_id = asked.member_id;
     let _: JoinGroupResponse = target.call(ApiKey::JoinGroup, 9, &worker);
-    beat(target, "a consumer joins a group of another type", &joining("workers", "member-w", &["plain"]));
+    beat(
+        target,
+        "a consumer joins a group of another type",
+        &joining("workers", "member-w", &["plain"]),
+    );
     show(target, "a group of another type", "workers");
 }

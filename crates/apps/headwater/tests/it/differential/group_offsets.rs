@@ -58,7 +58,12 @@ fn commit(
     }
 }
 
-fn fetch(target: &Target, version: i16, group: &str, topics: Option<&[&str]>) -> OffsetFetchRequest {
+fn fetch(
+    target: &Target,
+    version: i16,
+    group: &str,
+    topics: Option<&[&str]>,
+) -> OffsetFetchRequest {
     let indexes = vec![0, 1, 9];
     if version < 8 {
         let topic = |name: &&str| OffsetFetchRequestTopic {
@@ -90,13 +95,29 @@ fn fetch(target: &Target, version: i16, group: &str, topics: Option<&[&str]>) ->
         topics: topics.map(|topics| topics.iter().map(topic).collect()),
         ..OffsetFetchRequestGroup::default()
     };
-    OffsetFetchRequest { groups: vec![group], require_stable: true, ..OffsetFetchRequest::default() }
+    OffsetFetchRequest {
+        groups: vec![group],
+        require_stable: true,
+        ..OffsetFetchRequest::default()
+    }
 }
 
-fn ask_commits(target: &mut Target, what: &str, group: &str, generation: i32, member: &str, topics: &[&str]) {
+fn ask_commits(
+    target: &mut Target,
+    what: &str,
+    group: &str,
+    generation: i32,
+    member: &str,
+    topics: &[&str],
+) {
     for version in versions::<OffsetCommitRequest>() {
         let request = commit(target, version, group, generation, member, topics);
-        target.ask_raw(&format!("commit: {what}"), ApiKey::OffsetCommit, version, &body(&request, version));
+        target.ask_raw(
+            &format!("commit: {what}"),
+            ApiKey::OffsetCommit,
+            version,
+            &body(&request, version),
+        );
     }
 }
 
@@ -139,12 +160,15 @@ fn ask_deletes(target: &mut Target, what: &str, group: &str) {
             OffsetDeleteRequestPartition { partition_index: 7 },
         ],
     };
-    let request =
-        OffsetDeleteRequest { group_id: group.to_owned(), topics: vec![topic(KNOWN), topic(UNKNOWN)] };
+    let request = OffsetDeleteRequest {
+        group_id: group.to_owned(),
+        topics: vec![topic(KNOWN), topic(UNKNOWN)],
+    };
     target.ask_raw(&format!("delete offsets: {what}"), ApiKey::OffsetDelete, 0, &body(&request, 0));
 }
 
-/// Sends the test's offset requests for groups without members, as consumers with manual assignment do.
+/// Sends the test's offset requests for groups without members, as consumers with manual assignment
+/// do.
 pub fn without_members(target: &mut Target) {
     ask_fetches(target, "no group", "nosuch");
     ask_fetches(target, "an empty group id", "");
@@ -157,8 +181,8 @@ pub fn without_members(target: &mut Target) {
     ask_fetches(target, "what is left", "simple");
 }
 
-/// Sends OffsetCommit and OffsetFetch test requests to a KIP-848 consumer group, with current, stale and future member epochs and with
-/// unknown member ids.
+/// Sends OffsetCommit and OffsetFetch test requests to a KIP-848 consumer group, with current,
+/// stale and future member epochs and with unknown member ids.
 pub fn of_consumer(target: &mut Target, group: &str, member: &str, epoch: i32) {
     ask_commits(target, "a consumer's epoch", group, epoch, member, &[KNOWN, UNKNOWN]);
     ask_commits(target, "an older epoch", group, epoch - 1, member, &[KNOWN]);

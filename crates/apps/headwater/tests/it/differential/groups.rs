@@ -1,4 +1,5 @@
-//! Compares the classic group and offset APIs with Apache Kafka's. These cases run after the internal topics have been created.
+//! Compares the classic group and offset APIs with Apache Kafka's. These cases run after the
+//! internal topics have been created.
 
 use std::time::Duration;
 
@@ -7,11 +8,15 @@ use headwater_protocol::ApiKey;
 use headwater_protocol::messages::describe_groups_request::DescribeGroupsRequest;
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
 use headwater_protocol::messages::heartbeat_response::HeartbeatResponse;
-use headwater_protocol::messages::join_group_request::{JoinGroupRequest, JoinGroupRequestProtocol};
+use headwater_protocol::messages::join_group_request::{
+    JoinGroupRequest, JoinGroupRequestProtocol,
+};
 use headwater_protocol::messages::join_group_response::JoinGroupResponse;
 use headwater_protocol::messages::leave_group_request::{LeaveGroupRequest, MemberIdentity};
 use headwater_protocol::messages::list_groups_request::ListGroupsRequest;
-use headwater_protocol::messages::sync_group_request::{SyncGroupRequest, SyncGroupRequestAssignment};
+use headwater_protocol::messages::sync_group_request::{
+    SyncGroupRequest, SyncGroupRequestAssignment,
+};
 use headwater_protocol::messages_4_4::delete_groups_request::DeleteGroupsRequest;
 
 use super::group_offsets;
@@ -37,7 +42,8 @@ pub fn join(group: &str, member: &str) -> JoinGroupRequest {
 }
 
 pub fn sync(group: &str, generation_id: i32, member: &str) -> SyncGroupRequest {
-    let assignment = SyncGroupRequestAssignment { member_id: member.to_owned(), assignment: b"all".to_vec() };
+    let assignment =
+        SyncGroupRequestAssignment { member_id: member.to_owned(), assignment: b"all".to_vec() };
     SyncGroupRequest {
         group_id: group.to_owned(),
         generation_id,
@@ -64,9 +70,11 @@ fn leave(version: i16, group: &str, members: &[(&str, Option<&str>)]) -> LeaveGr
         group_instance_id: instance.map(str::to_owned),
         reason: None,
     };
-    let mut request = LeaveGroupRequest { group_id: group.to_owned(), ..LeaveGroupRequest::default() };
+    let mut request =
+        LeaveGroupRequest { group_id: group.to_owned(), ..LeaveGroupRequest::default() };
     if version < 3 {
-        request.member_id = members.first().map(|(member, _)| (*member).to_owned()).unwrap_or_default();
+        request.member_id =
+            members.first().map(|(member, _)| (*member).to_owned()).unwrap_or_default();
     } else {
         request.members = members.iter().map(identity).collect();
     }
@@ -84,8 +92,8 @@ pub fn chapter(target: &mut Target) {
     endings(target, &member);
 }
 
-/// Waits until the coordinators have loaded their partitions, which takes a machine-dependent time. It uses enough group ids to cover
-/// all fifty partitions.
+/// Waits until the coordinators have loaded their partitions, which takes a machine-dependent time.
+/// It uses enough group ids to cover all fifty partitions.
 fn await_coordinators(target: &mut Target) {
     let is_passing = |code: i16| {
         let passing = [
@@ -98,7 +106,9 @@ fn await_coordinators(target: &mut Target) {
     for number in 0..500 {
         let request = heartbeat(&format!("awaited-{number}"), 1, "m");
         let mut looks = 0;
-        while is_passing(target.call::<HeartbeatResponse>(ApiKey::Heartbeat, 4, &request).error_code) {
+        while is_passing(
+            target.call::<HeartbeatResponse>(ApiKey::Heartbeat, 4, &request).error_code,
+        ) {
             looks += 1;
             assert!(looks < 1_000, "no coordinator for {}", request.group_id);
             std::thread::sleep(Duration::from_millis(20));
@@ -113,7 +123,12 @@ fn without_group(target: &mut Target) {
             if version < 5 {
                 (request.protocol_type, request.protocol_name) = (None, None);
             }
-            target.ask_raw(&format!("sync: {what}"), ApiKey::SyncGroup, version, &body(&request, version));
+            target.ask_raw(
+                &format!("sync: {what}"),
+                ApiKey::SyncGroup,
+                version,
+                &body(&request, version),
+            );
         }
         target.ask_each(
             &format!("heartbeat: {what}"),
@@ -154,7 +169,12 @@ fn refused_joins(target: &mut Target) {
             // Each case uses its own group, because even a rejected join creates the group.
             let mut request = join(&format!("refused-{}-{version}", what.replace(' ', "-")), "");
             change(&mut request);
-            target.ask_raw(&format!("join: {what}"), ApiKey::JoinGroup, version, &body(&request, version));
+            target.ask_raw(
+                &format!("join: {what}"),
+                ApiKey::JoinGroup,
+                version,
+                &body(&request, version),
+            );
         }
     }
 }
@@ -166,7 +186,12 @@ fn one_member(target: &mut Target) -> String {
     let member = asked.map(|answer| answer.member_id).unwrap_or_default();
     target.ask_raw("join: with the id", ApiKey::JoinGroup, 9, &body(&join("one", &member), 9));
     describe(target, "a group that waits for its leader", "one");
-    target.ask_raw("sync: a wrong generation", ApiKey::SyncGroup, 5, &body(&sync("one", 2, &member), 5));
+    target.ask_raw(
+        "sync: a wrong generation",
+        ApiKey::SyncGroup,
+        5,
+        &body(&sync("one", 2, &member), 5),
+    );
     for (what, change) in [
         (
             "sync: a wrong type",
@@ -208,21 +233,35 @@ fn around_a_member(target: &mut Target, member: &str) {
     describe(target, "a stable group", "one");
     list(target, "a stable group");
     let delete = DeleteGroupsRequest { groups_names: vec!["one".into(), "nosuch".into()] };
-    target.ask_each("delete: in use", ApiKey::DeleteGroups, versions::<DeleteGroupsRequest>(), |version| {
-        body(&delete, version)
-    });
+    target.ask_each(
+        "delete: in use",
+        ApiKey::DeleteGroups,
+        versions::<DeleteGroupsRequest>(),
+        |version| body(&delete, version),
+    );
 }
 
 fn endings(target: &mut Target, member: &str) {
-    target.ask_each("leave: a stranger", ApiKey::LeaveGroup, versions::<LeaveGroupRequest>(), |version| {
-        body(&leave(version, "one", &[("stranger", None)]), version)
-    });
+    target.ask_each(
+        "leave: a stranger",
+        ApiKey::LeaveGroup,
+        versions::<LeaveGroupRequest>(),
+        |version| body(&leave(version, "one", &[("stranger", None)]), version),
+    );
     for version in 3..=5 {
-        let request =
-            leave(version, "one", &[("", Some("no-instance")), ("", None), ("stranger", Some("x"))]);
+        let request = leave(
+            version,
+            "one",
+            &[("", Some("no-instance")), ("", None), ("stranger", Some("x"))],
+        );
         target.ask_raw("leave: nobody", ApiKey::LeaveGroup, version, &body(&request, version));
     }
-    target.ask_raw("leave: the member", ApiKey::LeaveGroup, 5, &body(&leave(5, "one", &[(member, None)]), 5));
+    target.ask_raw(
+        "leave: the member",
+        ApiKey::LeaveGroup,
+        5,
+        &body(&leave(5, "one", &[(member, None)]), 5),
+    );
     describe(target, "an empty group", "one");
     list(target, "an empty group");
     let delete = DeleteGroupsRequest { groups_names: vec!["one".into(), "simple".into()] };
@@ -260,7 +299,12 @@ fn describe(target: &mut Target, what: &str, group: &str) {
 
 fn list(target: &mut Target, what: &str) {
     let all = |version: i16| body(&ListGroupsRequest::default(), version);
-    target.ask_each(&format!("list: {what}"), ApiKey::ListGroups, versions::<ListGroupsRequest>(), all);
+    target.ask_each(
+        &format!("list: {what}"),
+        ApiKey::ListGroups,
+        versions::<ListGroupsRequest>(),
+        all,
+    );
     for (filter, states, types, from) in [
         ("stable ones", &["stable"][..], &[][..], 4),
         ("empty and nonsense", &["EMPTY", "nonsense"], &[], 4),
@@ -269,7 +313,8 @@ fn list(target: &mut Target, what: &str) {
         ("a type that is none", &[], &["nonsense"], 5),
     ] {
         let texts = |list: &[&str]| list.iter().map(|text| (*text).to_owned()).collect();
-        let request = ListGroupsRequest { states_filter: texts(states), types_filter: texts(types) };
+        let request =
+            ListGroupsRequest { states_filter: texts(states), types_filter: texts(types) };
         for version in from..=5 {
             let name = format!("list: {what}: {filter}");
             target.ask_raw(&name, ApiKey::ListGroups, version, &body(&request, version));

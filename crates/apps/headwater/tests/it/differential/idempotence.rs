@@ -81,17 +81,31 @@ fn step(target: &mut Target, what: &str, version: i16, of: (i32, i64, i16, i32, 
 
 fn ids(target: &mut Target) {
     for version in 0..=5 {
-        let request = InitProducerIdRequest { transaction_timeout_ms: 60_000, ..Default::default() };
+        let request =
+            InitProducerIdRequest { transaction_timeout_ms: 60_000, ..Default::default() };
         target.ask_raw("a producer", ApiKey::InitProducerId, version, &body(&request, version));
         let zero = InitProducerIdRequest { transaction_timeout_ms: 0, ..Default::default() };
-        target.ask_raw("a producer with timeout 0", ApiKey::InitProducerId, version, &body(&zero, version));
-        let empty = InitProducerIdRequest { transactional_id: Some(String::new()), ..Default::default() };
-        target.ask_raw("an empty transactional id", ApiKey::InitProducerId, version, &body(&empty, version));
+        target.ask_raw(
+            "a producer with timeout 0",
+            ApiKey::InitProducerId,
+            version,
+            &body(&zero, version),
+        );
+        let empty =
+            InitProducerIdRequest { transactional_id: Some(String::new()), ..Default::default() };
+        target.ask_raw(
+            "an empty transactional id",
+            ApiKey::InitProducerId,
+            version,
+            &body(&empty, version),
+        );
     }
     for version in 3..=5 {
-        for (producer_id, producer_epoch) in [(5000, 0), (-1, 0), (5000, -1), (-2, -2), (i64::MAX, i16::MAX)]
+        for (producer_id, producer_epoch) in
+            [(5000, 0), (-1, 0), (5000, -1), (-2, -2), (i64::MAX, i16::MAX)]
         {
-            let request = InitProducerIdRequest { producer_id, producer_epoch, ..Default::default() };
+            let request =
+                InitProducerIdRequest { producer_id, producer_epoch, ..Default::default() };
             let name = format!("a producer that was {producer_id} in epoch {producer_epoch}");
             target.ask_raw(&name, ApiKey::InitProducerId, version, &body(&request, version));
         }

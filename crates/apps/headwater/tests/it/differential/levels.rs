@@ -24,7 +24,8 @@ const UPGRADE: i8 = 1;
 const DOWNGRADE: i8 = 2;
 const TOPIC_AUTHORIZATION_FAILED: i16 = 29;
 
-/// Valid and invalid CIDR host patterns for ACL tests. The last one is valid, but excludes the test client's address, 127.0.0.1.
+/// Valid and invalid CIDR host patterns for ACL tests. The last one is valid, but excludes the test
+/// client's address, 127.0.0.1.
 const HOSTS: &[&str] = &[
     "127.0.0.0/8",
     "127.0.0.1/32",
@@ -63,7 +64,8 @@ fn same_levels_as_the_reference() {
         unregister_controller(&mut target);
         target.entries
     });
-    let different: Vec<_> = expected.iter().zip(&found).filter(|(theirs, ours)| theirs != ours).collect();
+    let different: Vec<_> =
+        expected.iter().zip(&found).filter(|(theirs, ours)| theirs != ours).collect();
     assert!(different.is_empty(), "{different:#?}");
 }
 
@@ -83,7 +85,8 @@ fn update(target: &mut Target, feature: &str, max_version_level: i16, upgrade_ty
     send(target, &format!("{feature} {max_version_level}"), &request);
 }
 
-/// Creates an ACL that allows all operations on `topic` from `host`. Since the topic then has an ACL, other hosts are denied.
+/// Creates an ACL that allows all operations on `topic` from `host`. Since the topic then has an
+/// ACL, other hosts are denied.
 fn allow(target: &mut Target, topic: &str, host: &str) {
     let acl = AclCreation {
         resource_type: 2,
@@ -122,8 +125,11 @@ fn cidr_acls(target: &mut Target) {
         allow(target, &name, host);
         topics.push(MetadataRequestTopic { name: Some(name), ..Default::default() });
     }
-    let request =
-        MetadataRequest { topics: Some(topics), allow_auto_topic_creation: false, ..Default::default() };
+    let request = MetadataRequest {
+        topics: Some(topics),
+        allow_auto_topic_creation: false,
+        ..Default::default()
+    };
     let mut errors = Vec::new();
     wait_until("the last ACL applies", || {
         let response: MetadataResponse = target.call(MetadataRequest::API, 12, &request);

@@ -13,7 +13,9 @@ use headwater_protocol::messages::describe_log_dirs_request::{
     DescribableLogDirTopic, DescribeLogDirsRequest,
 };
 use headwater_protocol::messages::describe_log_dirs_response::DescribeLogDirsResponse;
-use headwater_protocol::messages::describe_producers_request::{DescribeProducersRequest, TopicRequest};
+use headwater_protocol::messages::describe_producers_request::{
+    DescribeProducersRequest, TopicRequest,
+};
 
 use super::state::versions;
 use super::target::{Target, body};
@@ -52,7 +54,10 @@ fn deletions(target: &mut Target) {
         ("no name", &[("", &[(0, 1)])]),
         ("a bad name", &[("a/b", &[(0, 1)])]),
         ("an empty log", &[("empty", &[(0, 0), (1, 1)])]),
-        ("good and bad", &[("plain", &[(0, 1), (9, 1)]), ("nowhere", &[(0, 1)]), ("data", &[(1, 1)])]),
+        (
+            "good and bad",
+            &[("plain", &[(0, 1), (9, 1)]), ("nowhere", &[(0, 1)]), ("data", &[(1, 1)])],
+        ),
         ("a compacted topic", &[("compacted", &[(0, 0)])]),
         ("an internal topic that is not there", &[("__consumer_offsets", &[(0, 0)])]),
         ("everything", &[("plain", &[(0, -1)])]),
@@ -69,8 +74,10 @@ fn deletions(target: &mut Target) {
 }
 
 fn deletion(topics: &[Deleted<'_>], timeout_ms: i32) -> DeleteRecordsRequest {
-    let partition =
-        |(index, offset): &(i32, i64)| DeleteRecordsPartition { partition_index: *index, offset: *offset };
+    let partition = |(index, offset): &(i32, i64)| DeleteRecordsPartition {
+        partition_index: *index,
+        offset: *offset,
+    };
     let topic = |(name, partitions): &Deleted<'_>| DeleteRecordsTopic {
         name: (*name).to_owned(),
         partitions: partitions.iter().map(partition).collect(),
@@ -95,17 +102,26 @@ fn directories(target: &mut Target) {
                 topic: (*name).to_owned(),
                 partitions: partitions.to_vec(),
             };
-            let request =
-                DescribeLogDirsRequest { topics: topics.map(|topics| topics.iter().map(topic).collect()) };
+            let request = DescribeLogDirsRequest {
+                topics: topics.map(|topics| topics.iter().map(topic).collect()),
+            };
             let bytes = body(&request, version);
-            target.ask_raw(&format!("directories: {what}"), ApiKey::DescribeLogDirs, version, &bytes);
+            target.ask_raw(
+                &format!("directories: {what}"),
+                ApiKey::DescribeLogDirs,
+                version,
+                &bytes,
+            );
         }
     }
 }
 
 fn moves(target: &mut Target) {
-    let own: DescribeLogDirsResponse =
-        target.call(ApiKey::DescribeLogDirs, 4, &DescribeLogDirsRequest { topics: Some(Vec::new()) });
+    let own: DescribeLogDirsResponse = target.call(
+        ApiKey::DescribeLogDirs,
+        4,
+        &DescribeLogDirsRequest { topics: Some(Vec::new()) },
+    );
     let own = own.results[0].log_dir.clone();
     let long = "x".repeat(249);
     let cases: &[(&str, &[DirectoryMove<'_>])] = &[
@@ -117,7 +133,10 @@ fn moves(target: &mut Target) {
         ("to a relative path", &[(".", &[("empty", &[0])])]),
         ("to the empty path", &[("", &[("empty", &[0])])]),
         ("what is not there", &[(&own, &[("nowhere", &[0]), ("empty", &[7, -1]), ("", &[0])])]),
-        ("what is not there to no directory", &[("/nowhere", &[("nowhere", &[0]), ("empty", &[7])])]),
+        (
+            "what is not there to no directory",
+            &[("/nowhere", &[("nowhere", &[0]), ("empty", &[7])])],
+        ),
         ("a long name", &[(&own, &[(&long, &[0])])]),
         ("a long name to no directory", &[("/nowhere", &[(&long, &[0])])]),
         ("a bad name", &[(&own, &[("a/b", &[0])])]),
@@ -166,7 +185,12 @@ fn producers(target: &mut Target) {
             };
             let request = DescribeProducersRequest { topics: topics.iter().map(topic).collect() };
             let bytes = body(&request, version);
-            target.ask_raw(&format!("producers: {what}"), ApiKey::DescribeProducers, version, &bytes);
+            target.ask_raw(
+                &format!("producers: {what}"),
+                ApiKey::DescribeProducers,
+                version,
+                &bytes,
+            );
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Compares the responses to Metadata, DescribeTopicPartitions and DescribeCluster with Apache Kafka's.
+//! Compares the responses to Metadata, DescribeTopicPartitions and DescribeCluster with Apache
+//! Kafka's.
 
 use headwater_base::Uuid;
 use headwater_protocol::ApiKey;
@@ -23,14 +24,18 @@ const ODD_NAMES: &[(&str, &str)] = &[
 ];
 
 fn named(names: &[&str]) -> Option<Vec<MetadataRequestTopic>> {
-    let topic = |name: &&str| MetadataRequestTopic { name: Some((*name).to_owned()), ..Default::default() };
+    let topic =
+        |name: &&str| MetadataRequestTopic { name: Some((*name).to_owned()), ..Default::default() };
     Some(names.iter().map(topic).collect())
 }
 
 fn metadata(version: i16, topics: Option<Vec<MetadataRequestTopic>>, create: bool) -> Vec<u8> {
     // Before version 4 a request cannot disable automatic topic creation.
     let allow_auto_topic_creation = create || version < 4;
-    body(&MetadataRequest { topics, allow_auto_topic_creation, ..MetadataRequest::default() }, version)
+    body(
+        &MetadataRequest { topics, allow_auto_topic_creation, ..MetadataRequest::default() },
+        version,
+    )
 }
 
 pub fn chapter(target: &mut Target) {
@@ -51,14 +56,20 @@ fn lists(target: &mut Target) {
         metadata(v, named(&["data", "plain", "data"]), false)
     });
     target.ask_each("unknown", key, 4..=13, |v| metadata(v, named(&["nowhere"]), false));
-    target.ask_each("one of two unknown", key, [4, 13], |v| metadata(v, named(&["nowhere", "plain"]), false));
+    target.ask_each("one of two unknown", key, [4, 13], |v| {
+        metadata(v, named(&["nowhere", "plain"]), false)
+    });
     for (what, name) in ODD_NAMES {
-        target.ask_each(&format!("name: {what}"), key, [4, 9, 13], |v| metadata(v, named(&[name]), false));
+        target.ask_each(&format!("name: {what}"), key, [4, 9, 13], |v| {
+            metadata(v, named(&[name]), false)
+        });
     }
     let (long, longest) = ("x".repeat(250), "x".repeat(249));
     target.ask_each("name: too long", key, [0, 4, 12], |v| metadata(v, named(&[&long]), true));
     target.ask_each("name: the longest", key, [4, 12], |v| metadata(v, named(&[&longest]), false));
-    target.ask_each("name: odd, to be created", key, [0, 9, 12], |v| metadata(v, named(&["a b"]), true));
+    target.ask_each("name: odd, to be created", key, [0, 9, 12], |v| {
+        metadata(v, named(&["a b"]), true)
+    });
     let internal = named(&["__consumer_offsets", "__transaction_state", "__cluster_metadata"]);
     target.ask_each("internal topics", key, [4, 13], |v| metadata(v, internal.clone(), false));
 }
@@ -66,8 +77,10 @@ fn lists(target: &mut Target) {
 fn by_id(target: &mut Target) {
     let key = ApiKey::Metadata;
     let plain = target.topic_id("plain");
-    let topic =
-        |topic_id: Uuid, name: Option<&str>| MetadataRequestTopic { topic_id, name: name.map(str::to_owned) };
+    let topic = |topic_id: Uuid, name: Option<&str>| MetadataRequestTopic {
+        topic_id,
+        name: name.map(str::to_owned),
+    };
     let unknown_id = Uuid(0x1234_5678_9abc_def0_1234_5678_9abc_def0);
     for (what, topics) in [
         ("by id", vec![topic(plain, None)]),
@@ -101,8 +114,9 @@ fn authorized_operations(target: &mut Target) {
 }
 
 fn pages(target: &mut Target) {
-    let cursor =
-        |topic: &str, partition| Some(Cursor { topic_name: topic.into(), partition_index: partition });
+    let cursor = |topic: &str, partition| {
+        Some(Cursor { topic_name: topic.into(), partition_index: partition })
+    };
     let cases: &[(&str, &[&str], i32, Option<Cursor>)] = &[
         ("all", &[], 2000, None),
         ("all, five at a time", &[], 5, None),
@@ -134,7 +148,12 @@ fn pages(target: &mut Target) {
             response_partition_limit: *limit,
             cursor: cursor.clone(),
         };
-        target.ask_raw(&format!("page: {what}"), ApiKey::DescribeTopicPartitions, 0, &body(&request, 0));
+        target.ask_raw(
+            &format!("page: {what}"),
+            ApiKey::DescribeTopicPartitions,
+            0,
+            &body(&request, 0),
+        );
     }
 }
 
@@ -152,7 +171,8 @@ fn cluster(target: &mut Target) {
     }
     for version in [1, 2] {
         for endpoint_type in [0, 2, 3, -1] {
-            let request = DescribeClusterRequest { endpoint_type, ..DescribeClusterRequest::default() };
+            let request =
+                DescribeClusterRequest { endpoint_type, ..DescribeClusterRequest::default() };
             let name = format!("the cluster, endpoint type {endpoint_type}");
             target.ask_raw(&name, ApiKey::DescribeCluster, version, &body(&request, version));
         }

@@ -1,11 +1,13 @@
-//! Sends the same requests to Apache Kafka and to the binary, in the same state. The responses must be equal, field by field.
+//! Sends the same requests to Apache Kafka and to the binary, in the same state. The responses must
+//! be equal, field by field.
 //!
-//! The test corpus, [`CORPUS`], is a list of request sequences that run against both Kafka and Headwater. Each named request adds one
-//! entry to that node's [`target::Target`]: the response as `path = value` lines, or `closed`, or `silent` (no response). Values that
-//! necessarily differ (ids, ports, times) are replaced with fixed text.
+//! The test corpus, [`CORPUS`], is a list of request sequences that run against both Kafka and
+//! Headwater. Each named request adds one entry to that node's [`target::Target`]: the response as
+//! `path = value` lines, or `closed`, or `silent` (no response). Values that necessarily differ
+//! (ids, ports, times) are replaced with fixed text.
 //!
-//! `differences.txt` lists the intentional differences, with reasons. The list is checked both ways: an unlisted difference fails, and
-//! so does an entry that no longer matches a difference.
+//! `differences.txt` lists the intentional differences, with reasons. The list is checked both
+//! ways: an unlisted difference fails, and so does an entry that no longer matches a difference.
 
 mod acls;
 mod addresses;
@@ -60,8 +62,8 @@ type RecordedResponses = (Vec<(String, Vec<String>)>, BTreeSet<(i16, i16)>);
 
 type Chapter = fn(&mut Target);
 
-/// The request sequences that are sent to both Kafka and Headwater, in execution order. Each starts in the state that the earlier ones
-/// left.
+/// The request sequences that are sent to both Kafka and Headwater, in execution order. Each starts
+/// in the state that the earlier ones left.
 const CORPUS: &[(&str, Chapter)] = &[
     ("state", state::prepare),
     ("frames", frames::chapter),
@@ -105,7 +107,8 @@ const OVERRIDES: &[&str] = &[
     "max.request.partition.size.limit=8",
     "socket.request.max.bytes=8000000",
     "group.initial.rebalance.delay.ms=0",
-    // Compute target assignments immediately, so that the heartbeat that receives them does not depend on timing.
+    // Compute target assignments immediately, so that the heartbeat that receives them does not
+    // depend on timing.
     "group.consumer.assignment.interval.ms=0",
     "group.streams.assignment.interval.ms=0",
     "group.streams.initial.rebalance.delay.ms=0",
@@ -140,7 +143,8 @@ fn same_answers_as_the_reference() {
     assert!(missing.is_empty(), "no case sends: {}", missing.join(", "));
 }
 
-/// Runs the corpus against one node. Returns the named responses, and the API keys and versions that were sent.
+/// Runs the corpus against one node. Returns the named responses, and the API keys and versions
+/// that were sent.
 fn run(mut target: Target) -> RecordedResponses {
     for (name, chapter) in CORPUS {
         target.chapter = name;

@@ -14,7 +14,12 @@ use super::target::{Target, body};
 /// One lookup: topic, partition, current leader epoch, timestamp.
 type OffsetLookup<'a> = (&'a str, i32, i32, i64);
 
-pub fn list(version: i16, isolation_level: i8, replica_id: i32, wanted: &[OffsetLookup<'_>]) -> Vec<u8> {
+pub fn list(
+    version: i16,
+    isolation_level: i8,
+    replica_id: i32,
+    wanted: &[OffsetLookup<'_>],
+) -> Vec<u8> {
     let topic = |(name, partition, epoch, timestamp): &OffsetLookup<'_>| ListOffsetsTopic {
         name: (*name).to_owned(),
         partitions: vec![ListOffsetsPartition {
@@ -60,7 +65,12 @@ fn timestamps(target: &mut Target) {
     for version in versions::<ListOffsetsRequest>() {
         for (what, time) in times {
             let all = [("data", 0, -1, *time), ("data", 1, -1, *time), ("empty", 0, -1, *time)];
-            target.ask_raw(&format!("at {what}"), ApiKey::ListOffsets, version, &list(version, 0, -1, &all));
+            target.ask_raw(
+                &format!("at {what}"),
+                ApiKey::ListOffsets,
+                version,
+                &list(version, 0, -1, &all),
+            );
         }
         for time in [-1, -2, -3, T0] {
             let bytes = list(version, 1, -1, &[("data", 0, -1, time), ("empty", 1, -1, time)]);
@@ -85,12 +95,27 @@ fn mistakes(target: &mut Target) {
         }
         target.ask_raw("no topics", ApiKey::ListOffsets, version, &list(version, 0, -1, &[]));
         let twice = [("data", 0, -1, -1), ("data", 0, -1, -2)];
-        target.ask_raw("a partition twice", ApiKey::ListOffsets, version, &list(version, 0, -1, &twice));
+        target.ask_raw(
+            "a partition twice",
+            ApiKey::ListOffsets,
+            version,
+            &list(version, 0, -1, &twice),
+        );
         let twice = [("data", 0, -1, -1), ("data", 1, -1, -2)];
-        target.ask_raw("a topic twice", ApiKey::ListOffsets, version, &list(version, 0, -1, &twice));
+        target.ask_raw(
+            "a topic twice",
+            ApiKey::ListOffsets,
+            version,
+            &list(version, 0, -1, &twice),
+        );
         for replica_id in [-2, -3, 1, 5] {
             let bytes = list(version, 0, replica_id, &[("data", 0, -1, -1)]);
-            target.ask_raw(&format!("as replica {replica_id}"), ApiKey::ListOffsets, version, &bytes);
+            target.ask_raw(
+                &format!("as replica {replica_id}"),
+                ApiKey::ListOffsets,
+                version,
+                &bytes,
+            );
         }
         if version >= 2 {
             for isolation_level in [2, -1] {
@@ -129,11 +154,17 @@ fn epochs(target: &mut Target) {
                 leader_epoch: epoch,
             }];
             let topics = vec![OffsetForLeaderTopic { topic: topic.into(), partitions }];
-            let request = OffsetForLeaderEpochRequest { topics, ..OffsetForLeaderEpochRequest::default() };
+            let request =
+                OffsetForLeaderEpochRequest { topics, ..OffsetForLeaderEpochRequest::default() };
             let name = format!("end of {what}");
             target.ask_raw(&name, ApiKey::OffsetForLeaderEpoch, version, &body(&request, version));
         }
         let nothing = OffsetForLeaderEpochRequest::default();
-        target.ask_raw("end of nothing", ApiKey::OffsetForLeaderEpoch, version, &body(&nothing, version));
+        target.ask_raw(
+            "end of nothing",
+            ApiKey::OffsetForLeaderEpoch,
+            version,
+            &body(&nothing, version),
+        );
     }
 }

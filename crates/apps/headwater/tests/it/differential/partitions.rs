@@ -42,14 +42,22 @@ pub fn chapter(target: &mut Target) {
     listings(target);
 }
 
-fn more(topics: &[PartitionIncrease<'_>], validate_only: bool, timeout_ms: i32) -> CreatePartitionsRequest {
+fn more(
+    topics: &[PartitionIncrease<'_>],
+    validate_only: bool,
+    timeout_ms: i32,
+) -> CreatePartitionsRequest {
     let by_hand = |brokers: &&[i32]| CreatePartitionsAssignment { broker_ids: brokers.to_vec() };
     let topic = |(name, count, assignments): &PartitionIncrease<'_>| CreatePartitionsTopic {
         name: (*name).to_owned(),
         count: *count,
         assignments: assignments.map(|assignments| assignments.iter().map(by_hand).collect()),
     };
-    CreatePartitionsRequest { topics: topics.iter().map(topic).collect(), timeout_ms, validate_only }
+    CreatePartitionsRequest {
+        topics: topics.iter().map(topic).collect(),
+        timeout_ms,
+        validate_only,
+    }
 }
 
 fn more_partitions(target: &mut Target) {
@@ -71,7 +79,11 @@ fn more_partitions(target: &mut Target) {
             ("no name", &[("", 3, None)], false),
             ("the metadata log", &[("__cluster_metadata", 3, None)], false),
             ("a topic twice", &[(own, 4, None), (own, 5, None)], false),
-            ("a topic twice beside others", &[(own, 4, None), (own, 4, None), ("nowhere", 2, None)], false),
+            (
+                "a topic twice beside others",
+                &[(own, 4, None), (own, 4, None), ("nowhere", 2, None)],
+                false,
+            ),
             ("by hand", &[(own, 4, Some(&[&[1]]))], false),
             ("by hand, two", &[(own, 6, Some(&[&[1], &[1]]))], false),
             ("by hand, only tried", &[(own, 7, Some(&[&[1]]))], true),
@@ -94,12 +106,24 @@ fn more_partitions(target: &mut Target) {
             let bytes = body(&more(topics, *validate_only, 30_000), version);
             target.ask_raw(what, ApiKey::CreatePartitions, version, &bytes);
         }
-        // With a timeout of zero or less, CreatePartitions expires before the controller handles it.
+        // With a timeout of zero or less, CreatePartitions expires before the controller handles
+        // it.
         for timeout_ms in [0, -1] {
-            let bytes = body(&more(&[(own, 99, None), ("nowhere", 2, None)], false, timeout_ms), version);
-            target.ask_raw(&format!("in {timeout_ms} ms"), ApiKey::CreatePartitions, version, &bytes);
+            let bytes =
+                body(&more(&[(own, 99, None), ("nowhere", 2, None)], false, timeout_ms), version);
+            target.ask_raw(
+                &format!("in {timeout_ms} ms"),
+                ApiKey::CreatePartitions,
+                version,
+                &bytes,
+            );
             let bytes = body(&more(&[], false, timeout_ms), version);
-            target.ask_raw(&format!("nothing in {timeout_ms} ms"), ApiKey::CreatePartitions, version, &bytes);
+            target.ask_raw(
+                &format!("nothing in {timeout_ms} ms"),
+                ApiKey::CreatePartitions,
+                version,
+                &bytes,
+            );
         }
         let too_many = body(&more(&[("grows", i32::MAX, Some(&[&[1]]))], false, 30_000), version);
         target.ask_raw("as many as there can be", ApiKey::CreatePartitions, version, &too_many);
@@ -109,7 +133,10 @@ fn more_partitions(target: &mut Target) {
 /// Tests that partitions added by CreatePartitions exist, are empty, and accept records.
 fn live_partitions(target: &mut Target) {
     target.learn_topics(&["grows-v3"]);
-    let topic = MetadataRequestTopic { name: Some("grows-v3".to_owned()), ..MetadataRequestTopic::default() };
+    let topic = MetadataRequestTopic {
+        name: Some("grows-v3".to_owned()),
+        ..MetadataRequestTopic::default()
+    };
     let request = MetadataRequest { topics: Some(vec![topic]), ..MetadataRequest::default() };
     target.ask_raw("what was added", ApiKey::Metadata, 12, &body(&request, 12));
     for partition in [1, 6] {
@@ -139,7 +166,8 @@ fn elections(target: &mut Target) {
                 for timeout_ms in [30_000, 0] {
                     let request = ElectLeadersRequest {
                         election_type: *election_type,
-                        topic_partitions: topics.map(|topics| topics.iter().map(partitions).collect()),
+                        topic_partitions: topics
+                            .map(|topics| topics.iter().map(partitions).collect()),
                         timeout_ms,
                     };
                     let name = format!("election {election_type}: {what} in {timeout_ms} ms");
@@ -164,12 +192,20 @@ fn reassignments(target: &mut Target) {
         ("unknown", &[("nowhere", &[(0, Some(&[1]))]), ("plain", &[(3, Some(&[1])), (-1, None)])]),
         ("unknown and cancelled", &[("nowhere", &[(0, None)])]),
         ("a partition twice", &[("plain", &[(1, Some(&[1])), (1, None)])]),
-        ("many", &[("plain", &[(0, None), (1, Some(&[1])), (2, Some(&[9]))]), ("data", &[(1, Some(&[1]))])]),
+        (
+            "many",
+            &[
+                ("plain", &[(0, None), (1, Some(&[1])), (2, Some(&[9]))]),
+                ("data", &[(1, Some(&[1]))]),
+            ],
+        ),
     ];
     for version in versions::<AlterPartitionReassignmentsRequest>() {
         let factors: &[bool] = if version == 0 { &[true] } else { &[true, false] };
         for (what, topics) in cases {
-            for (factor, timeout_ms) in factors.iter().flat_map(|factor| [(*factor, 30_000), (*factor, 0)]) {
+            for (factor, timeout_ms) in
+                factors.iter().flat_map(|factor| [(*factor, 30_000), (*factor, 0)])
+            {
                 let partition = |(index, replicas): &(i32, Option<&[i32]>)| ReassignablePartition {
                     partition_index: *index,
                     replicas: replicas.map(<[i32]>::to_vec),

@@ -1,7 +1,10 @@
-//! Compares Produce responses with Apache Kafka's for different topics, partitions, `acks` values and API versions.
+//! Compares Produce responses with Apache Kafka's for different topics, partitions, `acks` values
+//! and API versions.
 
 use headwater_base::Uuid;
-use headwater_protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use headwater_protocol::messages::produce_request::{
+    PartitionProduceData, ProduceRequest, TopicProduceData,
+};
 use headwater_protocol::{ApiKey, Records};
 use headwater_records::Codec;
 
@@ -52,7 +55,8 @@ fn every_version(target: &mut Target, v: i16) {
     }
     let zstd = produce_batch(target, v, "plain", compressed(Codec::Zstd, T0, &["v"]));
     target.ask_raw("zstd", KEY, v, &zstd);
-    let nothing = body(&ProduceRequest { acks: -1, timeout_ms: 1000, ..ProduceRequest::default() }, v);
+    let nothing =
+        body(&ProduceRequest { acks: -1, timeout_ms: 1000, ..ProduceRequest::default() }, v);
     target.ask_raw("no topics", KEY, v, &nothing);
     if v < 13 {
         for topic in ["nowhere", "", "a b", "__consumer_offsets", "__cluster_metadata"] {
@@ -90,7 +94,8 @@ fn silent(target: &mut Target) {
         target.ask_silent("acks=0 of a corrupt batch", KEY, v, &corrupt);
         let replicas = produce(target, v, "two-needed", 0, &[(0, one())]);
         target.ask_silent("acks=0 with too few replicas", KEY, v, &replicas);
-        let nothing = body(&ProduceRequest { acks: 0, timeout_ms: 1000, ..ProduceRequest::default() }, v);
+        let nothing =
+            body(&ProduceRequest { acks: 0, timeout_ms: 1000, ..ProduceRequest::default() }, v);
         target.ask_silent("acks=0 of nothing", KEY, v, &nothing);
     }
 }
@@ -105,14 +110,21 @@ fn many(target: &mut Target) {
     for (what, topics) in [
         ("a topic twice", vec![topic("twice", &[0]), topic("twice", &[1])]),
         ("a topic and a partition twice", vec![topic("twice", &[2]), topic("twice", &[2])]),
-        ("good, unknown, good", vec![topic("plain", &[2]), topic("nowhere", &[0]), topic("data", &[1])]),
+        (
+            "good, unknown, good",
+            vec![topic("plain", &[2]), topic("nowhere", &[0]), topic("data", &[1])],
+        ),
         (
             "good, too few, good",
             vec![topic("plain", &[2]), topic("two-needed", &[0]), topic("many.partitions", &[1])],
         ),
     ] {
-        let request =
-            ProduceRequest { acks: -1, timeout_ms: 1000, topic_data: topics, ..ProduceRequest::default() };
+        let request = ProduceRequest {
+            acks: -1,
+            timeout_ms: 1000,
+            topic_data: topics,
+            ..ProduceRequest::default()
+        };
         for v in [7, 9, 12] {
             target.ask_raw(what, KEY, v, &body(&request, v));
         }
@@ -134,7 +146,9 @@ fn many(target: &mut Target) {
             topic_data: vec![topic("plain", &[2])],
         };
         for v in [3, 9, 12] {
-            let name = format!("transactional id \"{transactional_id}\", a batch outside of transactions,");
+            let name = format!(
+                "transactional id \"{transactional_id}\", a batch outside of transactions,"
+            );
             target.ask_raw(&name, KEY, v, &body(&request, v));
         }
     }

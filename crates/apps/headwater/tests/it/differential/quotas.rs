@@ -1,4 +1,5 @@
-//! The quota APIs for users, clients and IP addresses. The top-level `quotas.rs` measures the throttling itself.
+//! The quota APIs for users, clients and IP addresses. The top-level `quotas.rs` measures the
+//! throttling itself.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::alter_client_quotas_request::{
@@ -11,7 +12,8 @@ use headwater_protocol::messages::describe_client_quotas_request::{
 use super::state::versions;
 use super::target::{Target, body};
 
-/// A client quota entity, as pairs of entity type and name. A name of `None` selects the default entity of that type.
+/// A client quota entity, as pairs of entity type and name. A name of `None` selects the default
+/// entity of that type.
 type Entity<'a> = &'a [(&'a str, Option<&'a str>)];
 /// Quotas of an entity; `None` removes one.
 type Quotas<'a> = &'a [(&'a str, Option<f64>)];
@@ -34,7 +36,8 @@ pub fn chapter(target: &mut Target) {
 }
 
 fn alter(target: &mut Target, version: i16) {
-    let (alice, bob): (Entity<'_>, Entity<'_>) = (&[("user", Some("alice"))], &[("user", Some("bob"))]);
+    let (alice, bob): (Entity<'_>, Entity<'_>) =
+        (&[("user", Some("alice"))], &[("user", Some("bob"))]);
     let one: Quotas<'_> = &[(PRODUCE, Some(1024.0))];
     let both: Entity<'_> = &[("user", Some("alice")), ("client-id", None)];
     let cases: &[(&str, &[(Entity<'_>, Quotas<'_>)])] = &[
@@ -44,7 +47,10 @@ fn alter(target: &mut Target, version: i16) {
         ("of nothing", &[(alice, &[])]),
         (
             "several",
-            &[(alice, &[(FETCH, Some(1e9)), (REQUEST, Some(12.5)), (PRODUCE, Some(7.0))]), (bob, one)],
+            &[
+                (alice, &[(FETCH, Some(1e9)), (REQUEST, Some(12.5)), (PRODUCE, Some(7.0))]),
+                (bob, one),
+            ],
         ),
         ("both", &[(both, &[("controller_mutation_rate", Some(0.5))])]),
         (
@@ -74,7 +80,10 @@ fn alter(target: &mut Target, version: i16) {
         ("nearly whole", &[(bob, &[(PRODUCE, Some(5.000_000_1))])]),
         ("too many bytes", &[(bob, &[(PRODUCE, Some(1e19))])]),
         ("too many connections", &[(&[("ip", None)], &[(CONNECTIONS, Some(3e9))])]),
-        ("good and bad keys", &[(bob, &[(PRODUCE, Some(5.0)), ("x", Some(1.0)), (FETCH, Some(-5.0))])]),
+        (
+            "good and bad keys",
+            &[(bob, &[(PRODUCE, Some(5.0)), ("x", Some(1.0)), (FETCH, Some(-5.0))])],
+        ),
         ("a key twice", &[(bob, &[(FETCH, Some(5.0)), (FETCH, Some(6.0))])]),
         ("an entity twice", &[(bob, &[(FETCH, Some(5.0))]), (bob, &[(FETCH, Some(6.0))])]),
         ("both twice", &[(both, one), (both, one)]),
@@ -85,8 +94,10 @@ fn alter(target: &mut Target, version: i16) {
     for (what, entries) in cases {
         for validate_only in [true, false] {
             let name = format!("alter {what}, validate {validate_only}");
-            let request =
-                AlterClientQuotasRequest { entries: entries.iter().map(entry).collect(), validate_only };
+            let request = AlterClientQuotasRequest {
+                entries: entries.iter().map(entry).collect(),
+                validate_only,
+            };
             target.ask_raw(&name, ApiKey::AlterClientQuotas, version, &body(&request, version));
         }
     }

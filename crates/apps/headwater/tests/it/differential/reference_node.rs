@@ -28,13 +28,15 @@ impl ReferenceNode {
     /// Starts Kafka. If its jars are absent and not required, prints a notice and returns `None`.
     pub fn start(overrides: &[&str]) -> Option<ReferenceNode> {
         if jars().is_none() {
-            let required = std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
+            let required =
+                std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
             assert!(!required, "the reference's jars are required but absent");
             eprintln!("skipped: the reference's jars are absent");
             return None;
         }
         let folder = TestDir::new();
-        let start = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../conformance/lib/start-kafka-4.4");
+        let start =
+            Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../conformance/lib/start-kafka-4.4");
         let address = headwater_testkit::unused_address();
         let output = Command::new(start)
             .env("FORMAT_OPTIONS", FEATURES)

@@ -17,7 +17,13 @@ struct Session<'a> {
 
 impl Session<'_> {
     /// Sends one request of the session, and stores the session id from the response.
-    fn ask(&mut self, what: &str, epoch: i32, wanted: &[PartitionFetch<'_>], forgotten: &[(&str, i32)]) {
+    fn ask(
+        &mut self,
+        what: &str,
+        epoch: i32,
+        wanted: &[PartitionFetch<'_>],
+        forgotten: &[(&str, i32)],
+    ) {
         let id = self.id;
         if let Some(answer) = self.ask_as(what, id, epoch, wanted, forgotten)
             && answer.session_id > 0
@@ -44,7 +50,8 @@ impl Session<'_> {
             })
             .collect();
         let topics = topics(self.target, version, wanted);
-        let request = FetchRequest { session_id, session_epoch, topics, forgotten_topics_data, ..request() };
+        let request =
+            FetchRequest { session_id, session_epoch, topics, forgotten_topics_data, ..request() };
         self.target.ask(what, KEY, version, &request)
     }
 }
@@ -107,7 +114,12 @@ fn mistakes(target: &mut Target, version: i16) {
 fn errors(target: &mut Target, version: i16) {
     let mut session = Session { target, version, id: 0 };
     let unknown = if version < 13 { "nowhere" } else { "<nobody>" };
-    session.ask("errors: opens with an unknown topic", 0, &[want(unknown, 0, 0), want("data", 0, 15)], &[]);
+    session.ask(
+        "errors: opens with an unknown topic",
+        0,
+        &[want(unknown, 0, 0), want("data", 0, 15)],
+        &[],
+    );
     session.ask("errors: again", 1, &[], &[]);
     session.ask("errors: an unknown partition", 2, &[want("data", 9, 0)], &[]);
     session.ask("errors: both again", 3, &[], &[]);

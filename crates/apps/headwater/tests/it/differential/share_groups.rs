@@ -1,4 +1,5 @@
-//! Compares share groups (KIP-932) with Apache Kafka's: membership, offsets, and how other APIs treat a share group.
+//! Compares share groups (KIP-932) with Apache Kafka's: membership, offsets, and how other APIs
+//! treat a share group.
 
 use std::time::Duration;
 
@@ -24,7 +25,12 @@ const TOPIC: &str = "shared";
 
 /// Sends a request and records the response.
 pub fn ask<R: Request>(target: &mut Target, name: &str, version: i16, request: &R) {
-    target.ask_raw(&format!("{}: {name}", R::API.row().name), R::API, version, &body(request, version));
+    target.ask_raw(
+        &format!("{}: {name}", R::API.row().name),
+        R::API,
+        version,
+        &body(request, version),
+    );
 }
 
 pub fn create(target: &mut Target, topic: &str, partitions: i32) {
@@ -52,12 +58,23 @@ pub fn chapter(target: &mut Target) {
 fn heartbeat(member: &str, member_epoch: i32) -> ShareGroupHeartbeatRequest {
     let (group_id, member_id) = (GROUP.to_owned(), member.to_owned());
     let subscribed_topic_names = (member_epoch == 0).then(|| vec![TOPIC.to_owned()]);
-    ShareGroupHeartbeatRequest { group_id, member_id, member_epoch, rack_id: None, subscribed_topic_names }
+    ShareGroupHeartbeatRequest {
+        group_id,
+        member_id,
+        member_epoch,
+        rack_id: None,
+        subscribed_topic_names,
+    }
 }
 
 fn describe(target: &mut Target, name: &str) {
     let group_ids = [GROUP, "", "no-such-group"].map(str::to_owned).into();
-    ask(target, name, 1, &ShareGroupDescribeRequest { group_ids, include_authorized_operations: true });
+    ask(
+        target,
+        name,
+        1,
+        &ShareGroupDescribeRequest { group_ids, include_authorized_operations: true },
+    );
 }
 
 type Change = (&'static str, fn(&mut ShareGroupHeartbeatRequest));
@@ -80,17 +97,26 @@ fn refused(target: &mut Target) {
     }
 }
 
-fn offsets_request(group: &str, topics: Option<&[(&str, i32)]>) -> offsets::DescribeShareGroupOffsetsRequest {
+fn offsets_request(
+    group: &str,
+    topics: Option<&[(&str, i32)]>,
+) -> offsets::DescribeShareGroupOffsetsRequest {
     let topic = |(name, index): &(&str, i32)| offsets::DescribeShareGroupOffsetsRequestTopic {
         topic_name: (*name).to_owned(),
         partitions: vec![*index],
     };
     let topics = topics.map(|topics| topics.iter().map(topic).collect());
-    let groups = vec![offsets::DescribeShareGroupOffsetsRequestGroup { group_id: group.to_owned(), topics }];
+    let groups =
+        vec![offsets::DescribeShareGroupOffsetsRequestGroup { group_id: group.to_owned(), topics }];
     offsets::DescribeShareGroupOffsetsRequest { groups }
 }
 
-pub fn describe_offsets(target: &mut Target, name: &str, group: &str, topics: Option<&[(&str, i32)]>) {
+pub fn describe_offsets(
+    target: &mut Target,
+    name: &str,
+    group: &str,
+    topics: Option<&[(&str, i32)]>,
+) {
     for version in 0..=1 {
         ask(target, name, version, &offsets_request(group, topics));
     }
@@ -122,7 +148,8 @@ fn members(target: &mut Target) {
     ask(target, "it joins again", 1, &heartbeat("a", 0));
     describe(target, "one member");
     // The assignor chooses which partition the new member gets, so this response is not compared.
-    let joined: ShareGroupHeartbeatResponse = target.call(ApiKey::ShareGroupHeartbeat, 1, &heartbeat("b", 0));
+    let joined: ShareGroupHeartbeatResponse =
+        target.call(ApiKey::ShareGroupHeartbeat, 1, &heartbeat("b", 0));
     assert_eq!(joined.assignment.expect("an assignment").topic_partitions[0].partitions.len(), 1);
     ask(target, "the second member leaves", 1, &heartbeat("b", -1));
     ask(target, "the first keeps both", 1, &heartbeat("a", 3));
@@ -145,23 +172,41 @@ fn other_apis(target: &mut Target) {
     ask(target, "a share group", 1, &consumer_groups::joining(GROUP, "c", &[TOPIC]));
     ask(target, "with a member", 2, &DeleteGroupsRequest { groups_names: vec![group_id.clone()] });
     let partitions = vec![commit::OffsetCommitRequestPartition::default()];
-    let topics =
-        vec![commit::OffsetCommitRequestTopic { name: TOPIC.to_owned(), partitions, ..Default::default() }];
+    let topics = vec![commit::OffsetCommitRequestTopic {
+        name: TOPIC.to_owned(),
+        partitions,
+        ..Default::default()
+    }];
     ask(
         target,
         "a share group",
         9,
         &commit::OffsetCommitRequest { group_id: group_id.clone(), topics, ..Default::default() },
     );
-    let groups = vec![offset_fetch::OffsetFetchRequestGroup { group_id, topics: None, ..Default::default() }];
-    ask(target, "a share group", 9, &offset_fetch::OffsetFetchRequest { groups, ..Default::default() });
+    let groups = vec![offset_fetch::OffsetFetchRequestGroup {
+        group_id,
+        topics: None,
+        ..Default::default()
+    }];
+    ask(
+        target,
+        "a share group",
+        9,
+        &offset_fetch::OffsetFetchRequest { groups, ..Default::default() },
+    );
 }
 
-pub fn alter_request(group: &str, topics: &[(&str, i32, i64)]) -> alter::AlterShareGroupOffsetsRequest {
+pub fn alter_request(
+    group: &str,
+    topics: &[(&str, i32, i64)],
+) -> alter::AlterShareGroupOffsetsRequest {
     let topic = |&(name, partition_index, start_offset): &(&str, i32, i64)| {
         alter::AlterShareGroupOffsetsRequestTopic {
             topic_name: name.to_owned(),
-            partitions: vec![alter::AlterShareGroupOffsetsRequestPartition { partition_index, start_offset }],
+            partitions: vec![alter::AlterShareGroupOffsetsRequestPartition {
+                partition_index,
+                start_offset,
+            }],
         }
     };
     alter::AlterShareGroupOffsetsRequest {
@@ -171,7 +216,12 @@ pub fn alter_request(group: &str, topics: &[(&str, i32, i64)]) -> alter::AlterSh
 }
 
 fn administration(target: &mut Target, when: &str) {
-    ask(target, when, 0, &alter_request(GROUP, &[(TOPIC, 0, 1), ("nowhere", 0, 1), ("plain", 99, 1)]));
+    ask(
+        target,
+        when,
+        0,
+        &alter_request(GROUP, &[(TOPIC, 0, 1), ("nowhere", 0, 1), ("plain", 99, 1)]),
+    );
     ask(target, &format!("{when}, no group id"), 0, &alter_request("", &[(TOPIC, 0, 1)]));
     describe_offsets(target, &format!("{when}, all"), GROUP, None);
     describe_offsets(
@@ -181,7 +231,9 @@ fn administration(target: &mut Target, when: &str) {
         Some(&[(TOPIC, 0), ("plain", 0), ("nowhere", 0)]),
     );
     for group in [GROUP, "", "no-such-group"] {
-        let topic = |name: &str| delete::DeleteShareGroupOffsetsRequestTopic { topic_name: name.to_owned() };
+        let topic = |name: &str| delete::DeleteShareGroupOffsetsRequestTopic {
+            topic_name: name.to_owned(),
+        };
         let topics = [TOPIC, "data", "nowhere"].map(topic).into();
         ask(
             target,

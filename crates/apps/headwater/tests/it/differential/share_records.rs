@@ -1,5 +1,5 @@
-//! Compares Headwater with Kafka on ShareFetch and ShareAcknowledge: share sessions, acquired offset ranges, and valid and invalid
-//! acknowledgements.
+//! Compares Headwater with Kafka on ShareFetch and ShareAcknowledge: share sessions, acquired
+//! offset ranges, and valid and invalid acknowledgements.
 
 use headwater_base::Uuid;
 use headwater_protocol::ApiKey;
@@ -30,8 +30,11 @@ pub fn chapter(target: &mut Target) {
     }
     for version in 1..=2 {
         let group = format!("queue-v{version}");
-        let _: AlterShareGroupOffsetsResponse =
-            target.call(ApiKey::AlterShareGroupOffsets, 0, &alter_request(&group, &[(TOPIC, 0, 0)]));
+        let _: AlterShareGroupOffsetsResponse = target.call(
+            ApiKey::AlterShareGroupOffsets,
+            0,
+            &alter_request(&group, &[(TOPIC, 0, 0)]),
+        );
         wait_until_initialized(target, &group);
         let mut member = Member { group, topic_id: target.topic_id(TOPIC), version, next_epoch: 0 };
         member.without_session(target);
@@ -63,7 +66,10 @@ impl Member {
             min_bytes: 1,
             max_records,
             batch_size: 500,
-            topics: vec![FetchTopic { topic_id: self.topic_id, partitions: vec![FetchPartition::default()] }],
+            topics: vec![FetchTopic {
+                topic_id: self.topic_id,
+                partitions: vec![FetchPartition::default()],
+            }],
             ..ShareFetchRequest::default()
         }
     }
@@ -86,10 +92,8 @@ impl Member {
         share_session_epoch: i32,
         batches: &[(i64, i64, &[i8])],
     ) -> ShareAcknowledgeRequest {
-        let batch = |&(first_offset, last_offset, types): &(i64, i64, &[i8])| AcknowledgementBatch {
-            first_offset,
-            last_offset,
-            acknowledge_types: types.to_vec(),
+        let batch = |&(first_offset, last_offset, types): &(i64, i64, &[i8])| {
+            AcknowledgementBatch { first_offset, last_offset, acknowledge_types: types.to_vec() }
         };
         let partitions = vec![AcknowledgePartition {
             partition_index: 0,
@@ -99,7 +103,8 @@ impl Member {
             group_id: Some(self.group.clone()),
             member_id: Some("m".to_owned()),
             share_session_epoch,
-            is_renew_ack: self.version >= 2 && batches.iter().any(|(.., types)| types.contains(&RENEW)),
+            is_renew_ack: self.version >= 2
+                && batches.iter().any(|(.., types)| types.contains(&RENEW)),
             topics: vec![AcknowledgeTopic { topic_id: self.topic_id, partitions }],
         }
     }
@@ -111,7 +116,12 @@ impl Member {
 
     fn without_session(&self, target: &mut Target) {
         for epoch in [1, -1] {
-            ask(target, &format!("no session, epoch {epoch}"), self.version, &self.fetch_request(epoch, 1));
+            ask(
+                target,
+                &format!("no session, epoch {epoch}"),
+                self.version,
+                &self.fetch_request(epoch, 1),
+            );
         }
         for epoch in [0, 1, -1] {
             ask(
@@ -134,30 +144,44 @@ impl Member {
             &ShareFetchRequest { member_id: None, ..self.fetch_request(0, 1) },
         );
         let mut request = self.fetch_request(0, 1);
-        request.topics[0].partitions[0].acknowledgement_batches.push(fetch::AcknowledgementBatch::default());
+        request.topics[0].partitions[0]
+            .acknowledgement_batches
+            .push(fetch::AcknowledgementBatch::default());
         ask(target, "acknowledgements in the first request", self.version, &request);
         let mut request = self.fetch_request(0, 1);
         request.topics[0].partitions[0].partition_index = 9;
-        request.topics.push(FetchTopic { topic_id: Uuid(77), partitions: vec![FetchPartition::default()] });
+        request
+            .topics
+            .push(FetchTopic { topic_id: Uuid(77), partitions: vec![FetchPartition::default()] });
         ask(target, "unknown partitions", self.version, &request);
     }
 
     fn deliveries(&mut self, target: &mut Target) {
         self.fetch(target, "rounded up to a batch", 2, |_| {});
         self.acknowledge(target, "one of each", &[(0, 3, &[ACCEPT, RELEASE, REJECT, ACCEPT])]);
-        describe_offsets(target, &format!("{}, one record released", self.group), &self.group, None);
+        describe_offsets(
+            target,
+            &format!("{}, one record released", self.group),
+            &self.group,
+            None,
+        );
         self.fetch(target, "the released record", 1, |_| {});
         self.acknowledge(target, "a renewal", &[(1, 1, &[RENEW])]);
         let mode = i8::from(self.version >= 2);
-        self.fetch(target, "with an acknowledgement, and exactly three in version 2", 3, |request| {
-            let batch = fetch::AcknowledgementBatch {
-                first_offset: 1,
-                last_offset: 1,
-                acknowledge_types: vec![ACCEPT],
-            };
-            request.topics[0].partitions[0].acknowledgement_batches.push(batch);
-            request.share_acquire_mode = mode;
-        });
+        self.fetch(
+            target,
+            "with an acknowledgement, and exactly three in version 2",
+            3,
+            |request| {
+                let batch = fetch::AcknowledgementBatch {
+                    first_offset: 1,
+                    last_offset: 1,
+                    acknowledge_types: vec![ACCEPT],
+                };
+                request.topics[0].partitions[0].acknowledgement_batches.push(batch);
+                request.share_acquire_mode = mode;
+            },
+        );
         self.fetch(target, "the rest", 500, |request| request.topics.clear());
         self.fetch(target, "nothing left", 500, |request| request.max_wait_ms = 10);
         self.fetch(target, "no records wanted", 0, |_| {});
@@ -186,7 +210,12 @@ impl Member {
     }
 
     fn close(&mut self, target: &mut Target) {
-        ask(target, "the final epoch", self.version, &self.acknowledge_request(-1, &[(4, 4, &[ACCEPT])]));
+        ask(
+            target,
+            "the final epoch",
+            self.version,
+            &self.acknowledge_request(-1, &[(4, 4, &[ACCEPT])]),
+        );
         self.fetch(target, "after the final epoch", 1, |_| {});
     }
 }

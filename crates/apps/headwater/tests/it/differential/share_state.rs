@@ -1,4 +1,5 @@
-//! Tests the share coordinator's inter-broker APIs: merging of offset ranges, and fencing by state epoch and leader epoch.
+//! Tests the share coordinator's inter-broker APIs: merging of offset ranges, and fencing by state
+//! epoch and leader epoch.
 
 use headwater_base::Uuid;
 use headwater_protocol::messages::find_coordinator_request::FindCoordinatorRequest;
@@ -40,7 +41,9 @@ pub fn chapter(target: &mut Target) {
     key.delete(target, "initialized");
     key.read(target, "deleted", 3);
     key.delete(target, "deleted");
-    for (name, key) in [("an unknown topic", Key(Uuid(77), 0)), ("an unknown partition", Key(key.0, 9))] {
+    for (name, key) in
+        [("an unknown topic", Key(Uuid(77), 0)), ("an unknown partition", Key(key.0, 9))]
+    {
         key.initialize(target, name, 1, 0);
         key.delete(target, name);
     }
@@ -54,7 +57,8 @@ pub fn chapter(target: &mut Target) {
 
 impl Key {
     fn initialize(self, target: &mut Target, name: &str, state_epoch: i32, start_offset: i64) {
-        let partitions = vec![initialize::PartitionData { partition: self.1, state_epoch, start_offset }];
+        let partitions =
+            vec![initialize::PartitionData { partition: self.1, state_epoch, start_offset }];
         let topics = vec![initialize::InitializeStateData { topic_id: self.0, partitions }];
         ask(
             target,
@@ -64,14 +68,20 @@ impl Key {
         );
     }
 
-    /// Sends ReadShareGroupState for this share partition, and then ReadShareGroupStateSummary in versions 0 and 1.
+    /// Sends ReadShareGroupState for this share partition, and then ReadShareGroupStateSummary in
+    /// versions 0 and 1.
     fn read(self, target: &mut Target, name: &str, leader_epoch: i32) {
         let (Key(topic_id, partition), group_id) = (self, GROUP.to_owned());
         let topics = vec![read::ReadStateData {
             topic_id,
             partitions: vec![read::PartitionData { partition, leader_epoch }],
         }];
-        ask(target, name, 0, &read::ReadShareGroupStateRequest { group_id: group_id.clone(), topics });
+        ask(
+            target,
+            name,
+            0,
+            &read::ReadShareGroupStateRequest { group_id: group_id.clone(), topics },
+        );
         let partitions = vec![summary::PartitionData { partition, leader_epoch }];
         let topics = vec![summary::ReadStateSummaryData { topic_id, partitions }];
         let request = summary::ReadShareGroupStateSummaryRequest { group_id, topics };
@@ -86,9 +96,10 @@ impl Key {
         epochs: (i32, i32),
         batches: &[(i64, i64, i8, i16)],
     ) {
-        let batch = |&(first_offset, last_offset, delivery_state, delivery_count): &(i64, i64, i8, i16)| {
-            write::StateBatch { first_offset, last_offset, delivery_state, delivery_count }
-        };
+        let batch =
+            |&(first_offset, last_offset, delivery_state, delivery_count): &(i64, i64, i8, i16)| {
+                write::StateBatch { first_offset, last_offset, delivery_state, delivery_count }
+            };
         let partition = write::PartitionData {
             partition: self.1,
             state_epoch: epochs.0,
@@ -109,6 +120,11 @@ impl Key {
     fn delete(self, target: &mut Target, name: &str) {
         let partitions = vec![delete::PartitionData { partition: self.1 }];
         let topics = vec![delete::DeleteStateData { topic_id: self.0, partitions }];
-        ask(target, name, 0, &delete::DeleteShareGroupStateRequest { group_id: GROUP.to_owned(), topics });
+        ask(
+            target,
+            name,
+            0,
+            &delete::DeleteShareGroupStateRequest { group_id: GROUP.to_owned(), topics },
+        );
     }
 }

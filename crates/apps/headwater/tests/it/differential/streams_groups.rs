@@ -1,4 +1,5 @@
-//! Streams groups (KIP-1071): refused heartbeats, internal topics, reconciliation, and other APIs on such a group.
+//! Streams groups (KIP-1071): refused heartbeats, internal topics, reconciliation, and other APIs
+//! on such a group.
 
 use std::time::Duration;
 
@@ -14,8 +15,8 @@ use headwater_protocol::messages::streams_group_topology_description_update_requ
 use headwater_protocol::messages_4_4::delete_groups_request::DeleteGroupsRequest;
 use headwater_protocol::messages_4_4::streams_group_describe_request::StreamsGroupDescribeRequest;
 use headwater_protocol::messages_4_4::streams_group_heartbeat_request::{
-    CopartitionGroup, Endpoint, KeyValue, StreamsGroupHeartbeatRequest as Request, Subtopology, TaskIds,
-    TopicInfo, Topology,
+    CopartitionGroup, Endpoint, KeyValue, StreamsGroupHeartbeatRequest as Request, Subtopology,
+    TaskIds, TopicInfo, Topology,
 };
 use headwater_protocol::messages_4_4::streams_group_heartbeat_response::StreamsGroupHeartbeatResponse as Response;
 
@@ -47,7 +48,8 @@ fn topic(name: &str, partitions: i32) -> TopicInfo {
 }
 
 fn joining(group: &str, member: &str) -> Request {
-    let topic_configs = vec![KeyValue { key: "cleanup.policy".to_owned(), value: "compact".to_owned() }];
+    let topic_configs =
+        vec![KeyValue { key: "cleanup.policy".to_owned(), value: "compact".to_owned() }];
     let subtopology = Subtopology {
         subtopology_id: "0".to_owned(),
         source_topics: vec![SOURCE.to_owned()],
@@ -81,7 +83,12 @@ fn subtopology(request: &mut Request) -> &mut Subtopology {
 }
 
 fn beat(target: &mut Target, name: &str, request: &Request) {
-    target.ask_raw(&format!("heartbeat: {name}"), ApiKey::StreamsGroupHeartbeat, 1, &body(request, 1));
+    target.ask_raw(
+        &format!("heartbeat: {name}"),
+        ApiKey::StreamsGroupHeartbeat,
+        1,
+        &body(request, 1),
+    );
 }
 
 fn describe(target: &mut Target, name: &str, groups: &[&str]) {
@@ -91,9 +98,19 @@ fn describe(target: &mut Target, name: &str, groups: &[&str]) {
         include_authorized_operations: true,
         include_topology_description: false,
     };
-    target.ask_raw(&format!("describe: {name}"), ApiKey::StreamsGroupDescribe, 0, &body(&request, 0));
+    target.ask_raw(
+        &format!("describe: {name}"),
+        ApiKey::StreamsGroupDescribe,
+        0,
+        &body(&request, 0),
+    );
     let request = StreamsGroupDescribeRequest { include_topology_description: true, ..request };
-    target.ask_raw(&format!("describe: {name}"), ApiKey::StreamsGroupDescribe, 1, &body(&request, 1));
+    target.ask_raw(
+        &format!("describe: {name}"),
+        ApiKey::StreamsGroupDescribe,
+        1,
+        &body(&request, 1),
+    );
 }
 
 type Change = (&'static str, fn(&mut Request));
@@ -116,9 +133,15 @@ fn refused(target: &mut Target) {
         ("no such group", |it| (it.member_epoch, it.topology) = (1, None)),
         ("no such group, leaving", |it| (it.member_epoch, it.topology) = (-1, None)),
         ("a pattern", |it| subtopology(it).source_topic_regex.push("a.*".to_owned())),
-        ("a coordinator's topic", |it| subtopology(it).source_topics.push("__consumer_offsets".to_owned())),
-        ("an invalid topic name", |it| subtopology(it).repartition_sink_topics.push("a b".to_owned())),
-        ("a changelog with partitions", |it| subtopology(it).state_changelog_topics[0].partitions = 2),
+        ("a coordinator's topic", |it| {
+            subtopology(it).source_topics.push("__consumer_offsets".to_owned())
+        }),
+        ("an invalid topic name", |it| {
+            subtopology(it).repartition_sink_topics.push("a b".to_owned())
+        }),
+        ("a changelog with partitions", |it| {
+            subtopology(it).state_changelog_topics[0].partitions = 2
+        }),
         ("no source topics", |it| subtopology(it).source_topics.clear()),
         ("a repartition topic without a sink", |it| {
             subtopology(it).repartition_source_topics.push(topic("r", 0))
@@ -143,7 +166,9 @@ fn not_ready(target: &mut Target) {
             subtopology(it).copartition_groups =
                 vec![CopartitionGroup { source_topics: vec![0, 1], ..Default::default() }];
         }),
-        ("existing-changelog", |it| subtopology(it).state_changelog_topics = vec![topic(OTHER_SOURCE, 0)]),
+        ("existing-changelog", |it| {
+            subtopology(it).state_changelog_topics = vec![topic(OTHER_SOURCE, 0)]
+        }),
         ("fixed-repartition", |it| {
             let group = CopartitionGroup {
                 source_topics: vec![0],
@@ -167,9 +192,13 @@ fn not_ready(target: &mut Target) {
 fn first_member(target: &mut Target) {
     beat(target, "an internal topic is missing", &joining(GROUP, "a"));
     target.learn_topics(&[CHANGELOG]);
-    // Repeat the heartbeat until the epoch changes: Kafka's group coordinator sees the new changelog topic slightly later than its
-    // metadata cache does.
-    while target.call::<Response>(ApiKey::StreamsGroupHeartbeat, 0, &owning("a", 2, &[])).member_epoch == 2 {
+    // Repeat the heartbeat until the epoch changes: Kafka's group coordinator sees the new
+    // changelog topic slightly later than its metadata cache does.
+    while target
+        .call::<Response>(ApiKey::StreamsGroupHeartbeat, 0, &owning("a", 2, &[]))
+        .member_epoch
+        == 2
+    {
         std::thread::sleep(Duration::from_millis(100));
     }
     describe(target, "one member", &[GROUP]);
@@ -180,8 +209,11 @@ fn first_member(target: &mut Target) {
         0,
         &owning("a", 3, &[0, 1]),
     );
-    let description =
-        DescriptionUpdate { group_id: GROUP.to_owned(), member_id: "a".to_owned(), ..Default::default() };
+    let description = DescriptionUpdate {
+        group_id: GROUP.to_owned(),
+        member_id: "a".to_owned(),
+        ..Default::default()
+    };
     target.ask_raw(
         "a topology description",
         ApiKey::StreamsGroupTopologyDescriptionUpdate,
@@ -198,8 +230,10 @@ fn first_member(target: &mut Target) {
 }
 
 fn second_member(target: &mut Target) {
-    let mut stale =
-        Request { user_endpoint: Some(Endpoint { host: "b".to_owned(), port: 80 }), ..joining(GROUP, "b") };
+    let mut stale = Request {
+        user_endpoint: Some(Endpoint { host: "b".to_owned(), port: 80 }),
+        ..joining(GROUP, "b")
+    };
     stale.topology.as_mut().expect("a joining request").epoch = 0;
     beat(target, "waiting: a second member with a stale topology", &stale);
     beat(target, "the first member must revoke", &owning("a", 3, &[0, 1]));
@@ -221,7 +255,8 @@ fn other_apis(target: &mut Target) {
         (9, "", -1, 0),
     ];
     for (version, member, epoch, partition_index) in commits {
-        let partitions = vec![OffsetCommitRequestPartition { partition_index, ..Default::default() }];
+        let partitions =
+            vec![OffsetCommitRequestPartition { partition_index, ..Default::default() }];
         let request = OffsetCommitRequest {
             group_id: GROUP.to_owned(),
             member_id: member.to_owned(),
@@ -233,7 +268,8 @@ fn other_apis(target: &mut Target) {
             }],
             ..Default::default()
         };
-        let name = format!("commit: member '{member}' in epoch {epoch}, partition {partition_index}");
+        let name =
+            format!("commit: member '{member}' in epoch {epoch}, partition {partition_index}");
         target.ask_raw(&name, ApiKey::OffsetCommit, version, &body(&request, version));
     }
     let request = ListGroupsRequest {
@@ -241,16 +277,26 @@ fn other_apis(target: &mut Target) {
         types_filter: vec!["streams".to_owned()],
     };
     target.ask_raw("list", ApiKey::ListGroups, 5, &body(&request, 5));
-    let request =
-        DescribeGroupsRequest { groups: vec![GROUP.to_owned()], include_authorized_operations: false };
+    let request = DescribeGroupsRequest {
+        groups: vec![GROUP.to_owned()],
+        include_authorized_operations: false,
+    };
     target.ask_raw("describe as a classic group", ApiKey::DescribeGroups, 6, &body(&request, 6));
-    consumer_groups::beat(target, "a consumer joins", &consumer_groups::joining(GROUP, "c", &[SOURCE]));
+    consumer_groups::beat(
+        target,
+        "a consumer joins",
+        &consumer_groups::joining(GROUP, "c", &[SOURCE]),
+    );
 }
 
 fn end(target: &mut Target) {
     let delete = body(&DeleteGroupsRequest { groups_names: vec![GROUP.to_owned()] }, 2);
     target.ask_raw("delete with members", ApiKey::DeleteGroups, 2, &delete);
-    beat(target, "leaving with a shutdown", &Request { shutdown_application: true, ..owning("a", -1, &[]) });
+    beat(
+        target,
+        "leaving with a shutdown",
+        &Request { shutdown_application: true, ..owning("a", -1, &[]) },
+    );
     beat(target, "told of the shutdown", &owning("b", 4, &[1]));
     beat(target, "the last member leaves", &owning("b", -1, &[]));
     describe(target, "empty", &[GROUP]);

@@ -22,13 +22,15 @@ use super::flatten::by_identity;
 /// The response timeout, long enough for a busy machine.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// The maximum number of attempts when a test polls for a condition. They are 10 ms apart, so the test waits at least a minute.
+/// The maximum number of attempts when a test polls for a condition. They are 10 ms apart, so the
+/// test waits at least a minute.
 pub const MAX_POLLS: usize = 6_000;
 
 /// The timeout for requests to which Kafka is not expected to respond.
 const SHORT_PATIENCE: Duration = Duration::from_secs(2);
 
-/// Timestamps after this time come from the broker's clock and are masked. The test records are dated 2023.
+/// Timestamps after this time come from the broker's clock and are masked. The test records are
+/// dated 2023.
 const CLOCK_FROM_MS: i64 = 1_750_000_000_000;
 
 pub struct Target {
@@ -36,7 +38,8 @@ pub struct Target {
     stream: TcpStream,
     patience: Duration,
     correlation_id: i32,
-    /// Each topic id as text, with the stable label (`<id of NAME>`) that replaces it in compared responses.
+    /// Each topic id as text, with the stable label (`<id of NAME>`) that replaces it in compared
+    /// responses.
     ids: Vec<(String, String)>,
     pub chapter: &'static str,
     pub entries: Vec<(String, Vec<String>)>,
@@ -105,7 +108,13 @@ impl Target {
     }
 
     /// Sends a raw body, which may be malformed, and records the response.
-    pub fn ask_raw(&mut self, name: &str, key: ApiKey, version: i16, body: &[u8]) -> Option<Vec<u8>> {
+    pub fn ask_raw(
+        &mut self,
+        name: &str,
+        key: ApiKey,
+        version: i16,
+        body: &[u8],
+    ) -> Option<Vec<u8>> {
         let frame = self.frame(key, version, body);
         self.send(name, key, version, &frame)
     }
@@ -134,7 +143,8 @@ impl Target {
         answer.ok()
     }
 
-    /// Sends a request that normally has no response, followed by an ApiVersions probe, and records the outcome.
+    /// Sends a request that normally has no response, followed by an ApiVersions probe, and records
+    /// the outcome.
     pub fn ask_silent(&mut self, name: &str, key: ApiKey, version: i16, body: &[u8]) {
         let mut frames = self.frame(key, version, body);
         let probe = m::api_versions_request::ApiVersionsRequest::default();
@@ -165,13 +175,14 @@ impl Target {
         M::decode_message(&mut reader, version).expect("an answer")
     }
 
-    /// Waits until the topics exist and every partition has a leader, because Kafka responds to CreateTopics earlier. Afterwards topic
-    /// ids are recorded as names.
+    /// Waits until the topics exist and every partition has a leader, because Kafka responds to
+    /// CreateTopics earlier. Afterwards topic ids are recorded as names.
     pub fn learn_topics(&mut self, expected: &[&str]) {
         let request = MetadataRequest { topics: None, ..MetadataRequest::default() };
         for _ in 0..MAX_POLLS {
             let answer: MetadataResponse = self.call(ApiKey::Metadata, 12, &request);
-            let there = |name: &&str| answer.topics.iter().any(|topic| topic.name.as_deref() == Some(name));
+            let there =
+                |name: &&str| answer.topics.iter().any(|topic| topic.name.as_deref() == Some(name));
             if !expected.iter().all(there) || !self.all_led(&answer) {
                 std::thread::sleep(Duration::from_millis(10));
                 continue;
@@ -187,13 +198,15 @@ impl Target {
         panic!("{}: partitions are without a leader", self.chapter);
     }
 
-    /// Waits until the topics and their partitions are deleted, because Kafka responds to DeleteTopics earlier.
+    /// Waits until the topics and their partitions are deleted, because Kafka responds to
+    /// DeleteTopics earlier.
     pub fn wait_until_gone(&mut self, topics: &[&str]) {
         let topic = |name: &&str| ListOffsetsTopic {
             name: (*name).to_owned(),
             partitions: vec![ListOffsetsPartition { timestamp: -1, ..Default::default() }],
         };
-        let request = ListOffsetsRequest { topics: topics.iter().map(topic).collect(), ..Default::default() };
+        let request =
+            ListOffsetsRequest { topics: topics.iter().map(topic).collect(), ..Default::default() };
         let unknown = ErrorCode::UnknownTopicOrPartition.code();
         for _ in 0..MAX_POLLS {
             let answer: m::list_offsets_response::ListOffsetsResponse =
@@ -207,13 +220,21 @@ impl Target {
     }
 
     fn all_led(&mut self, metadata: &MetadataResponse) -> bool {
-        let partition =
-            |index| ListOffsetsPartition { partition_index: index, timestamp: -1, ..Default::default() };
+        let partition = |index| ListOffsetsPartition {
+            partition_index: index,
+            timestamp: -1,
+            ..Default::default()
+        };
         let topics = metadata.topics.iter().map(|topic| ListOffsetsTopic {
             name: topic.name.clone().unwrap_or_default(),
-            partitions: topic.partitions.iter().map(|part| partition(part.partition_index)).collect(),
+            partitions: topic
+                .partitions
+                .iter()
+                .map(|part| partition(part.partition_index))
+                .collect(),
         });
-        let request = ListOffsetsRequest { topics: topics.collect(), ..ListOffsetsRequest::default() };
+        let request =
+            ListOffsetsRequest { topics: topics.collect(), ..ListOffsetsRequest::default() };
         let answer: m::list_offsets_response::ListOffsetsResponse =
             self.call(ApiKey::ListOffsets, 5, &request);
         answer.topics.iter().flat_map(|topic| &topic.partitions).all(|part| part.error_code == 0)
@@ -228,7 +249,10 @@ impl Target {
 
     fn note(&mut self, name: String, lines: Vec<String>) {
         let name = format!("{}: {name}", self.chapter);
-        assert!(!self.entries.iter().any(|(known, _)| *known == name), "two pairs are called {name}");
+        assert!(
+            !self.entries.iter().any(|(known, _)| *known == name),
+            "two pairs are called {name}"
+        );
         self.entries.push((name, lines));
     }
 
@@ -245,10 +269,12 @@ impl Target {
         answer.map_err(|error| {
             self.stream = connect(self.address, self.patience);
             match error.kind() {
-                io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut => "neither answered nor closed",
-                io::ErrorKind::UnexpectedEof | io::ErrorKind::BrokenPipe | io::ErrorKind::ConnectionReset => {
-                    "closed"
+                io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut => {
+                    "neither answered nor closed"
                 }
+                io::ErrorKind::UnexpectedEof
+                | io::ErrorKind::BrokenPipe
+                | io::ErrorKind::ConnectionReset => "closed",
                 _ => panic!("{}: {error}", self.chapter),
             }
         })
@@ -258,7 +284,8 @@ impl Target {
         match self.decoded(key, version, frame) {
             Ok(lines) => {
                 let lines = lines.into_iter().map(|line| self.masked(&line)).collect();
-                // Keep the array order of DescribeTopicPartitions, because it is significant in a paginated response.
+                // Keep the array order of DescribeTopicPartitions, because it is significant in a
+                // paginated response.
                 if key == ApiKey::DescribeTopicPartitions { lines } else { by_identity(lines) }
             }
             Err(why) => vec![format!("not readable: {why}")],
@@ -271,7 +298,10 @@ impl Target {
             read_response_header(&mut reader, key, version).map_err(|error| error.to_string())?;
         let lines = answers::read(key, &mut reader, version)?;
         if correlation_id != self.correlation_id {
-            return Err(format!("correlation id {correlation_id} instead of {}", self.correlation_id));
+            return Err(format!(
+                "correlation id {correlation_id} instead of {}",
+                self.correlation_id
+            ));
         }
         match reader.remaining() {
             0 => Ok(lines),
@@ -279,7 +309,8 @@ impl Target {
         }
     }
 
-    /// Masks the values in a response line that differ between any two nodes, such as ids, paths and timestamps, with fixed labels.
+    /// Masks the values in a response line that differ between any two nodes, such as ids, paths
+    /// and timestamps, with fixed labels.
     fn masked(&self, line: &str) -> String {
         let mut line = line.to_owned();
         for (id, word) in &self.ids {
@@ -297,15 +328,23 @@ impl Target {
             ("documentation", _) if value.len() > 2 && value.starts_with('"') => "<a sentence>",
             ("log_dir", _) if !value.is_empty() => "<a path>",
             ("total_bytes" | "usable_bytes", Some(bytes)) if bytes > 0 => "<of the disk>",
-            ("last_timestamp" | "transaction_start_time_ms", Some(time)) if time > CLOCK_FROM_MS => "<now>",
+            ("last_timestamp" | "transaction_start_time_ms", Some(time))
+                if time > CLOCK_FROM_MS =>
+            {
+                "<now>"
+            }
             ("port", Some(_)) if path.contains("listeners") => "<a controller's port>",
             ("port", Some(port)) if port == i64::from(self.address.port()) => "<its port>",
             ("session_id", Some(id)) if id > 0 => "<a session>",
-            // Mask only broker-assigned producer ids; the fixed ids in the test requests start at 5000.
+            // Mask only broker-assigned producer ids; the fixed ids in the test requests start
+            // at 5000.
             ("producer_id", Some(id)) if (0..1000).contains(&id) => "<a producer>",
             ("finalized_features_epoch", Some(epoch)) if epoch >= 0 => "<an offset>",
-            ("topic_id", _) if !value.starts_with('<') && value != Uuid::ZERO.to_string() => "<an id>",
-            // Mask only generated member ids, which encode 16 random bytes, and not those of the corpus.
+            ("topic_id", _) if !value.starts_with('<') && value != Uuid::ZERO.to_string() => {
+                "<an id>"
+            }
+            // Mask only generated member ids, which encode 16 random bytes, and not those of the
+            // corpus.
             ("member_id", _) if value.len() == 24 && !value.contains('<') => "<a member>",
             ("cluster_id", _) if !matches!(value, "None" | "\"\"") => "<a cluster>",
             ("high_watermark" | "log_end_offset", Some(offset))
@@ -319,14 +358,15 @@ impl Target {
                 "<an epoch>"
             }
             ("replica_directory_id", _) if value != Uuid::ZERO.to_string() => "<a directory>",
-            ("last_fetch_timestamp" | "last_caught_up_timestamp", Some(time)) if time > CLOCK_FROM_MS => {
-                "<now>"
-            }
-            ("log_append_time_ms" | "timestamp" | "base_timestamp" | "max_timestamp", Some(time))
+            ("last_fetch_timestamp" | "last_caught_up_timestamp", Some(time))
                 if time > CLOCK_FROM_MS =>
             {
                 "<now>"
             }
+            (
+                "log_append_time_ms" | "timestamp" | "base_timestamp" | "max_timestamp",
+                Some(time),
+            ) if time > CLOCK_FROM_MS => "<now>",
             _ => return line,
         };
         format!("{path} = {word}")

@@ -1,4 +1,5 @@
-//! Delegation token requests from an unauthenticated client. Granted tokens are compared in `conformance/scenarios/security`.
+//! Delegation token requests from an unauthenticated client. Granted tokens are compared in
+//! `conformance/scenarios/security`.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::create_delegation_token_request::CreateDelegationTokenRequest;
@@ -11,7 +12,8 @@ use super::target::{Target, body};
 
 pub fn chapter(target: &mut Target) {
     for version in versions::<CreateDelegationTokenRequest>() {
-        let mut request = CreateDelegationTokenRequest { max_lifetime_ms: -1, ..Default::default() };
+        let mut request =
+            CreateDelegationTokenRequest { max_lifetime_ms: -1, ..Default::default() };
         target.ask_raw("create", ApiKey::CreateDelegationToken, version, &body(&request, version));
         if version >= 3 {
             request.owner_principal_type = Some("User".to_owned());
@@ -21,7 +23,8 @@ pub fn chapter(target: &mut Target) {
         }
     }
     for version in versions::<RenewDelegationTokenRequest>() {
-        let bytes = body(&RenewDelegationTokenRequest { hmac: vec![7; 64], renew_period_ms: -1 }, version);
+        let bytes =
+            body(&RenewDelegationTokenRequest { hmac: vec![7; 64], renew_period_ms: -1 }, version);
         target.ask_raw("renew", ApiKey::RenewDelegationToken, version, &bytes);
     }
     for version in versions::<ExpireDelegationTokenRequest>() {

@@ -1,5 +1,5 @@
-//! CreateTopics, DeleteTopics and automatic topic creation over the wire. The controller's decisions have their own scripts
-//! (`crates/core/controller/testdata`).
+//! CreateTopics, DeleteTopics and automatic topic creation over the wire. The controller's
+//! decisions have their own scripts (`crates/core/controller/testdata`).
 
 use headwater_base::Uuid;
 use headwater_protocol::ApiKey;
@@ -34,10 +34,17 @@ fn creations(target: &mut Target) {
         let assigned = CreatableTopic {
             num_partitions: -1,
             replication_factor: -1,
-            assignments: vec![CreatableReplicaAssignment { partition_index: 0, broker_ids: vec![1] }],
+            assignments: vec![CreatableReplicaAssignment {
+                partition_index: 0,
+                broker_ids: vec![1],
+            }],
             ..creatable(&format!("assigned-v{version}"), -1, &[])
         };
-        let twice = vec![creatable("twice", 1, &[]), creatable("twice", 1, &[]), creatable("plain", 1, &[])];
+        let twice = vec![
+            creatable("twice", 1, &[]),
+            creatable("twice", 1, &[]),
+            creatable("plain", 1, &[]),
+        ];
         for (what, topics, validate_only) in [
             ("a topic, only tried", vec![creatable(&fresh, 2, &[("retention.ms", "1000")])], true),
             ("a topic", vec![creatable(&fresh, 2, &[("retention.ms", "1000")])], false),
@@ -87,7 +94,8 @@ fn delete(target: &Target, version: i16, names: &[&str]) -> Vec<u8> {
 fn deletions(target: &mut Target) {
     let key = ApiKey::DeleteTopics;
     for version in versions::<DeleteTopicsRequest>() {
-        let (fresh, assigned) = (format!("fresh-v{}", version + 1), format!("assigned-v{}", version + 1));
+        let (fresh, assigned) =
+            (format!("fresh-v{}", version + 1), format!("assigned-v{}", version + 1));
         for (what, names) in [
             ("an unknown topic", vec!["nowhere"]),
             ("no name", vec![""]),
@@ -117,7 +125,8 @@ fn deletions(target: &mut Target) {
     let both = DeleteTopicState { name: Some("plain".into()), topic_id: target.topic_id("plain") };
     let neither = DeleteTopicState { name: None, topic_id: Uuid(0) };
     for (what, state) in [("an id with its name", both), ("neither", neither)] {
-        let request = DeleteTopicsRequest { topics: vec![state], timeout_ms: 30_000, ..Default::default() };
+        let request =
+            DeleteTopicsRequest { topics: vec![state], timeout_ms: 30_000, ..Default::default() };
         target.ask_raw(&format!("delete {what}"), key, 6, &body(&request, 6));
     }
 }
@@ -128,7 +137,13 @@ fn after_deletion(target: &mut Target) {
     for version in [9, 12, 13] {
         let bytes = produce_batch(target, version, "doomed", batch(T0, &["late"]));
         target.ask_raw("produce to what is gone", ApiKey::Produce, version, &bytes);
-        fetch::ask(target, "fetch what is gone", version, fetch::request(), &[want("doomed", 0, 0)]);
+        fetch::ask(
+            target,
+            "fetch what is gone",
+            version,
+            fetch::request(),
+            &[want("doomed", 0, 0)],
+        );
     }
     let bytes = offsets::list(7, 0, -1, &[("doomed", 0, -1, -1)]);
     target.ask_raw("offsets of what is gone", ApiKey::ListOffsets, 7, &bytes);
@@ -166,10 +181,18 @@ fn after_deletion(target: &mut Target) {
 fn auto_creation(target: &mut Target) {
     for version in [0, 3, 4, 9, 13] {
         let name = format!("made-by-v{version}");
-        let topic = |name: &str| MetadataRequestTopic { name: Some(name.to_owned()), ..Default::default() };
-        let request =
-            MetadataRequest { topics: Some(vec![topic(&name), topic("plain")]), ..Default::default() };
-        target.ask_raw("created by being asked for", ApiKey::Metadata, version, &body(&request, version));
+        let topic =
+            |name: &str| MetadataRequestTopic { name: Some(name.to_owned()), ..Default::default() };
+        let request = MetadataRequest {
+            topics: Some(vec![topic(&name), topic("plain")]),
+            ..Default::default()
+        };
+        target.ask_raw(
+            "created by being asked for",
+            ApiKey::Metadata,
+            version,
+            &body(&request, version),
+        );
         // Wait for the auto-created topic, because Kafka creates it asynchronously.
         target.learn_topics(&[&*name]);
         target.ask_raw("asked for again", ApiKey::Metadata, version, &body(&request, version));

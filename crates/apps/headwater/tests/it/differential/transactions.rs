@@ -1,5 +1,5 @@
-//! Transactions: every request in every state of a transactional id, with the current, an older and a newer producer epoch, and with
-//! another producer id.
+//! Transactions: every request in every state of a transactional id, with the current, an older and
+//! a newer producer epoch, and with another producer id.
 //!
 //! Each case has its own transactional id, because the request may change the id's state.
 
@@ -23,7 +23,9 @@ use m::end_txn_response::EndTxnResponse;
 use m::init_producer_id_request::InitProducerIdRequest;
 use m::init_producer_id_response::InitProducerIdResponse;
 use m::list_transactions_request::ListTransactionsRequest;
-use m::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic, WriteTxnMarkersRequest};
+use m::write_txn_markers_request::{
+    WritableTxnMarker, WritableTxnMarkerTopic, WriteTxnMarkersRequest,
+};
 
 use super::consumer_groups;
 use super::state::versions;
@@ -52,12 +54,17 @@ const STATES: &[(&str, State)] = &[
     ("aborted in the second protocol", State::Ended { committed: false, version: 5 }),
 ];
 
-/// The producer identities to test: a label, the difference from the current producer epoch, and whether the producer id belongs to the
-/// transactional id.
-const PRODUCERS: &[(&str, i16, bool)] =
-    &[("its producer", 0, true), ("an older one", -1, true), ("a newer one", 1, true), ("another", 0, false)];
+/// The producer identities to test: a label, the difference from the current producer epoch, and
+/// whether the producer id belongs to the transactional id.
+const PRODUCERS: &[(&str, i16, bool)] = &[
+    ("its producer", 0, true),
+    ("an older one", -1, true),
+    ("a newer one", 1, true),
+    ("another", 0, false),
+];
 
-/// A producer id that the coordinator has not assigned to any transactional id, for testing mismatches.
+/// A producer id that the coordinator has not assigned to any transactional id, for testing
+/// mismatches.
 const ANOTHER: i64 = 8_100;
 
 #[derive(Clone, Debug)]
@@ -68,16 +75,18 @@ struct Producer {
 }
 
 impl Producer {
-    /// Sends the requests that put a transactional id into the given transaction state. The producer epoch is at least 1, so that tests
-    /// can also use an older epoch.
+    /// Sends the requests that put a transactional id into the given transaction state. The
+    /// producer epoch is at least 1, so that tests can also use an older epoch.
     fn prepare(target: &mut Target, name: &str, state: State) -> Producer {
         let mut producer = Producer { transactional_id: name.to_owned(), id: ANOTHER, epoch: 1 };
         if state == State::Unknown {
             return producer;
         }
         for _ in 0..2 {
-            let request = InitProducerIdRequest { transaction_timeout_ms: 60_000, ..producer.init(false) };
-            let mut answer: InitProducerIdResponse = target.call(ApiKey::InitProducerId, 4, &request);
+            let request =
+                InitProducerIdRequest { transaction_timeout_ms: 60_000, ..producer.init(false) };
+            let mut answer: InitProducerIdResponse =
+                target.call(ApiKey::InitProducerId, 4, &request);
             // Retry while Kafka's transaction coordinator is still loading its partition.
             while answer.error_code == ErrorCode::CoordinatorLoadInProgress.code() {
                 std::thread::sleep(Duration::from_millis(10));
@@ -96,7 +105,8 @@ impl Producer {
             &request,
         );
         if let State::Ended { committed, version } = state {
-            let answer: EndTxnResponse = target.call(ApiKey::EndTxn, version, &producer.end(committed));
+            let answer: EndTxnResponse =
+                target.call(ApiKey::EndTxn, version, &producer.end(committed));
             assert_eq!(answer.error_code, 0, "{name}");
             if version >= 5 {
                 (producer.id, producer.epoch) = (answer.producer_id, answer.producer_epoch);
@@ -110,7 +120,8 @@ impl Producer {
     fn settle(&self, target: &mut Target) {
         let request = self.describe();
         for _ in 0..5 * MAX_POLLS {
-            let answer: DescribeTransactionsResponse = target.call(ApiKey::DescribeTransactions, 0, &request);
+            let answer: DescribeTransactionsResponse =
+                target.call(ApiKey::DescribeTransactions, 0, &request);
             if answer.transaction_states[0].transaction_state.starts_with("Complete") {
                 return;
             }
@@ -134,10 +145,11 @@ impl Producer {
         }
     }
 
-    /// Builds an AddPartitionsToTxn request for the test partition. With `verify_only`, which brokers use, the request only checks that
-    /// the partition is in the transaction.
+    /// Builds an AddPartitionsToTxn request for the test partition. With `verify_only`, which
+    /// brokers use, the request only checks that the partition is in the transaction.
     fn add_partitions(&self, version: i16, verify_only: bool) -> AddPartitionsToTxnRequest {
-        let topics = vec![AddPartitionsToTxnTopic { name: "plain".to_owned(), partitions: vec![0] }];
+        let topics =
+            vec![AddPartitionsToTxnTopic { name: "plain".to_owned(), partitions: vec![0] }];
         if version < 4 {
             return AddPartitionsToTxnRequest {
                 v3_and_below_transactional_id: self.transactional_id.clone(),
@@ -154,7 +166,10 @@ impl Producer {
             verify_only,
             topics,
         };
-        AddPartitionsToTxnRequest { transactions: vec![transaction], ..AddPartitionsToTxnRequest::default() }
+        AddPartitionsToTxnRequest {
+            transactions: vec![transaction],
+            ..AddPartitionsToTxnRequest::default()
+        }
     }
 
     fn add_offsets(&self) -> AddOffsetsToTxnRequest {
@@ -187,7 +202,11 @@ impl Producer {
             group_id: "of transactions".to_owned(),
             producer_id: self.id,
             producer_epoch: self.epoch,
-            topics: vec![TxnOffsetCommitRequestTopic { name: "plain".to_owned(), topic_id, partitions }],
+            topics: vec![TxnOffsetCommitRequestTopic {
+                name: "plain".to_owned(),
+                topic_id,
+                partitions,
+            }],
             ..TxnOffsetCommitRequest::default()
         }
     }
@@ -196,8 +215,14 @@ impl Producer {
 /// The name of the verify-only case, which only brokers send.
 const VERIFY: &str = "verify partitions";
 
-/// Sends each version of a request in every transaction state, with every tested combination of producer id and epoch.
-fn ask_all<M: Message>(target: &mut Target, what: &str, key: ApiKey, message: impl Fn(&Producer, i16) -> M) {
+/// Sends each version of a request in every transaction state, with every tested combination of
+/// producer id and epoch.
+fn ask_all<M: Message>(
+    target: &mut Target,
+    what: &str,
+    key: ApiKey,
+    message: impl Fn(&Producer, i16) -> M,
+) {
     for version in versions::<M>() {
         if what == VERIFY && version < 4 {
             continue;
@@ -218,7 +243,11 @@ fn ask_all<M: Message>(target: &mut Target, what: &str, key: ApiKey, message: im
 /// Tests the TxnOffsetCommit errors that differ between versions 5 and 6.
 fn offsets_of_members(target: &mut Target) {
     const GROUP: &str = "transactional consumers";
-    consumer_groups::beat(target, "a consumer joins", &consumer_groups::joining(GROUP, "c", &["plain"]));
+    consumer_groups::beat(
+        target,
+        "a consumer joins",
+        &consumer_groups::joining(GROUP, "c", &["plain"]),
+    );
     let producer = Producer::prepare(target, "offsets of members", State::Empty);
     let known = target.topic_id("plain");
     for (name, group, epoch, topic_id) in [
@@ -234,9 +263,12 @@ fn offsets_of_members(target: &mut Target) {
             generation_id_or_member_epoch: epoch,
             ..producer.offsets(topic_id)
         };
-        target.ask_each(&format!("offsets of a member: {name}"), ApiKey::TxnOffsetCommit, 5..=6, |version| {
-            body(&request, version)
-        });
+        target.ask_each(
+            &format!("offsets of a member: {name}"),
+            ApiKey::TxnOffsetCommit,
+            5..=6,
+            |version| body(&request, version),
+        );
     }
 }
 
@@ -245,7 +277,10 @@ fn markers(target: &mut Target) {
         producer_id: ANOTHER,
         producer_epoch,
         transaction_result: true,
-        topics: vec![WritableTxnMarkerTopic { name: topic.to_owned(), partition_indexes: vec![0, 1_000] }],
+        topics: vec![WritableTxnMarkerTopic {
+            name: topic.to_owned(),
+            partition_indexes: vec![0, 1_000],
+        }],
         coordinator_epoch,
         ..WritableTxnMarker::default()
     };
@@ -296,8 +331,11 @@ fn lists(target: &mut Target) {
         ("list by a broken pattern", -1, Some("listed (")),
     ] {
         let transactional_id_pattern = pattern.map(str::to_owned);
-        let request =
-            ListTransactionsRequest { duration_filter, transactional_id_pattern, ..Default::default() };
+        let request = ListTransactionsRequest {
+            duration_filter,
+            transactional_id_pattern,
+            ..Default::default()
+        };
         target.ask_raw(what, ApiKey::ListTransactions, 2, &body(&request, 2));
     }
 }
@@ -306,14 +344,20 @@ pub fn chapter(target: &mut Target) {
     ask_all(target, "add partitions", ApiKey::AddPartitionsToTxn, |it, version| {
         it.add_partitions(version, false)
     });
-    ask_all(target, VERIFY, ApiKey::AddPartitionsToTxn, |it, version| it.add_partitions(version, true));
+    ask_all(target, VERIFY, ApiKey::AddPartitionsToTxn, |it, version| {
+        it.add_partitions(version, true)
+    });
     ask_all(target, "add offsets", ApiKey::AddOffsetsToTxn, |producer, _| producer.add_offsets());
     offsets_of_members(target);
     let topic_id = target.topic_id("plain");
-    ask_all(target, "write offsets", ApiKey::TxnOffsetCommit, |producer, _| producer.offsets(topic_id));
+    ask_all(target, "write offsets", ApiKey::TxnOffsetCommit, |producer, _| {
+        producer.offsets(topic_id)
+    });
     ask_all(target, "commit", ApiKey::EndTxn, |producer, _| producer.end(true));
     ask_all(target, "abort", ApiKey::EndTxn, |producer, _| producer.end(false));
-    ask_all(target, "begin", ApiKey::InitProducerId, |producer, version| producer.init(version >= 3));
+    ask_all(target, "begin", ApiKey::InitProducerId, |producer, version| {
+        producer.init(version >= 3)
+    });
     markers(target);
     lists(target);
 }

@@ -1,5 +1,5 @@
-//! SCRAM credentials, and SASL requests on a listener without authentication. Real authentication is compared in
-//! `conformance/oracles/logins`.
+//! SCRAM credentials, and SASL requests on a listener without authentication. Real authentication
+//! is compared in `conformance/oracles/logins`.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::alter_user_scram_credentials_request::{
@@ -53,7 +53,12 @@ pub fn chapter(target: &mut Target) {
         let user = |name: &&str| UserName { name: (*name).to_owned() };
         let users = names.map(|names| names.iter().map(user).collect());
         let bytes = body(&DescribeUserScramCredentialsRequest { users }, 0);
-        target.ask_raw(&format!("describe {names:?}"), ApiKey::DescribeUserScramCredentials, 0, &bytes);
+        target.ask_raw(
+            &format!("describe {names:?}"),
+            ApiKey::DescribeUserScramCredentials,
+            0,
+            &bytes,
+        );
     }
     for version in versions::<SaslHandshakeRequest>() {
         let bytes = body(&SaslHandshakeRequest { mechanism: "PLAIN".to_owned() }, version);
@@ -65,14 +70,16 @@ pub fn chapter(target: &mut Target) {
     }
 }
 
-/// Waits until the broker has applied all earlier metadata changes, by creating a new user and waiting for it.
+/// Waits until the broker has applied all earlier metadata changes, by creating a new user and
+/// waiting for it.
 pub fn await_metadata(target: &mut Target, new_user: &str) {
     let _: AlterUserScramCredentialsResponse =
         target.call(ApiKey::AlterUserScramCredentials, 0, &request(&[(new_user, 1, Some(4096))]));
     await_user(target, new_user);
 }
 
-/// Waits until the broker lists a user, because Kafka responds before its broker has applied the change.
+/// Waits until the broker lists a user, because Kafka responds before its broker has applied the
+/// change.
 fn await_user(target: &mut Target, user: &str) {
     let request = DescribeUserScramCredentialsRequest { users: None };
     for _ in 0..MAX_POLLS {

@@ -1,10 +1,12 @@
-//! Raft requests between voters, and voter changes. The leader rejects them all, so the quorum does not change.
+//! Raft requests between voters, and voter changes. The leader rejects them all, so the quorum does
+//! not change.
 
 use headwater_base::{METADATA_TOPIC, Uuid};
 use headwater_protocol::Request;
 use headwater_protocol::messages::{
-    add_raft_voter_request as add, begin_quorum_epoch_request as begin, end_quorum_epoch_request as end,
-    remove_raft_voter_request as remove, update_raft_voter_request as update, vote_request as vote,
+    add_raft_voter_request as add, begin_quorum_epoch_request as begin,
+    end_quorum_epoch_request as end, remove_raft_voter_request as remove,
+    update_raft_voter_request as update, vote_request as vote,
 };
 
 use super::state::versions;
@@ -13,12 +15,13 @@ use super::target::{Target, body};
 const STRANGER: i32 = 7;
 
 fn ask<R: Request>(target: &mut Target, name: &str, request: &R) {
-    target
-        .ask_each(&format!("{:?} {name}", R::API), R::API, versions::<R>(), |version| body(request, version));
+    target.ask_each(&format!("{:?} {name}", R::API), R::API, versions::<R>(), |version| {
+        body(request, version)
+    });
 }
 
-/// Sends quorum requests with a wrong cluster id, topic, leader id or epoch to the controller listener. `epoch` is the current leader
-/// epoch.
+/// Sends quorum requests with a wrong cluster id, topic, leader id or epoch to the controller
+/// listener. `epoch` is the current leader epoch.
 pub(super) fn ask_all(target: &mut Target, epoch: i32) {
     let cases = [
         ("of another cluster", Some("another"), METADATA_TOPIC, STRANGER, epoch),
@@ -28,7 +31,8 @@ pub(super) fn ask_all(target: &mut Target, epoch: i32) {
     ];
     for (name, cluster, topic, leader_id, leader_epoch) in cases {
         let cluster = || cluster.map(str::to_owned);
-        let partitions = vec![begin::PartitionData { leader_id, leader_epoch, ..Default::default() }];
+        let partitions =
+            vec![begin::PartitionData { leader_id, leader_epoch, ..Default::default() }];
         let topics = vec![begin::TopicData { topic_name: topic.to_owned(), partitions }];
         ask(
             target,
@@ -45,7 +49,10 @@ pub(super) fn ask_all(target: &mut Target, epoch: i32) {
         ask(
             target,
             name,
-            &vote::VoteRequest { cluster_id: cluster(), ..vote_request(topic, leader_id, leader_epoch) },
+            &vote::VoteRequest {
+                cluster_id: cluster(),
+                ..vote_request(topic, leader_id, leader_epoch)
+            },
         );
         let update = update::UpdateRaftVoterRequest {
             cluster_id: cluster(),

@@ -1,4 +1,5 @@
-//! Log directories that disappear or become unreadable, including the metadata directory, without which the node cannot run.
+//! Log directories that disappear or become unreadable, including the metadata directory, without
+//! which the node cannot run.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
@@ -18,13 +19,14 @@ fn d5_a_directory_that_disappears_goes_offline_at_its_next_use() {
     assert_eq!(produce(&mut client, in_b, "first"), 0);
     let (b, away) = (it.folder.path().join("b"), it.folder.path().join("away"));
     std::fs::rename(&b, &away).unwrap();
-    // This write may still succeed through the open files. The next checkpoint fails because the log directory is gone, which takes it
-    // offline.
+    // This write may still succeed through the open files. The next checkpoint fails because the
+    // log directory is gone, which takes it offline.
     let _ = produce(&mut client, in_b, "second");
     wait_until("the directory goes offline", || produce(&mut client, in_b, "x") == STORAGE_ERROR);
     assert_eq!(produce(&mut client, in_a, "goes on"), 0);
     wait_until("the controller hears of it", || metadata(&mut client, in_b).leader_id == -1);
-    // Check that a new topic is writable, which means that it was placed in the log directory that is still online.
+    // Check that a new topic is writable, which means that it was placed in the log directory that
+    // is still online.
     client.create_topic("new", 2, &[]);
     for index in 0..2 {
         assert_eq!(client.produce("new", -1, &[(index, batch(&["v"]))]).remove(0).error_code, 0);
@@ -37,7 +39,8 @@ fn d5_a_directory_that_disappears_goes_offline_at_its_next_use() {
     assert_eq!(client.read_all("new", 0).len(), 1);
 }
 
-/// Removes the files below a directory, as a cleanup job would. Skips `.tmp` files, which the running node is about to rename.
+/// Removes the files below a directory, as a cleanup job would. Skips `.tmp` files, which the
+/// running node is about to rename.
 fn remove_files(folder: &Path) {
     for entry in std::fs::read_dir(folder).unwrap().map(Result::unwrap) {
         if entry.file_type().unwrap().is_dir() {
@@ -48,8 +51,9 @@ fn remove_files(folder: &Path) {
     }
 }
 
-/// Calls `take_away` to remove or replace the open files in one of a node's two log directories. Asserts that no later write to that
-/// directory is acknowledged, because it would be lost when the process exits.
+/// Calls `take_away` to remove or replace the open files in one of a node's two log directories.
+/// Asserts that no later write to that directory is acknowledged, because it would be lost when the
+/// process exits.
 fn nothing_is_acknowledged_after(take_away: impl FnOnce(&Path)) {
     let it = TwoDirectories::start();
     let [in_a, in_b] = it.partitions;
@@ -60,9 +64,13 @@ fn nothing_is_acknowledged_after(take_away: impl FnOnce(&Path)) {
     assert_eq!(produce(&mut client, in_a, "goes on"), 0);
     wait_until("the controller hears of it", || metadata(&mut client, in_b).leader_id == -1);
     let log = log_of(&it.folder);
-    let lines: Vec<&str> = log.lines().filter(|line| line.contains("log directory goes offline")).collect();
+    let lines: Vec<&str> =
+        log.lines().filter(|line| line.contains("log directory goes offline")).collect();
     let file = format!("t-{in_b}/00000000000000000000.log");
-    assert!(lines.len() == 1 && lines[0].contains(&file) && lines[0].contains("another program"), "{log}");
+    assert!(
+        lines.len() == 1 && lines[0].contains(&file) && lines[0].contains("another program"),
+        "{log}"
+    );
 }
 
 #[test]
@@ -74,8 +82,11 @@ fn d5_files_that_are_removed_under_the_node_take_their_directory_offline() {
 fn d5_a_directory_that_is_replaced_under_the_node_goes_offline() {
     nothing_is_acknowledged_after(|b| {
         std::fs::rename(b, b.with_extension("before")).unwrap();
-        let copied =
-            std::process::Command::new("cp").arg("-r").arg(b.with_extension("before")).arg(b).status();
+        let copied = std::process::Command::new("cp")
+            .arg("-r")
+            .arg(b.with_extension("before"))
+            .arg(b)
+            .status();
         assert!(copied.unwrap().success());
     });
 }
@@ -84,13 +95,15 @@ fn d5_a_directory_that_is_replaced_under_the_node_goes_offline() {
 fn d5_losing_the_metadata_files_stops_the_node_with_an_error() {
     let it = TwoDirectories::start();
     remove_files(&it.folder.path().join("a"));
-    let request = InitProducerIdRequest { transactional_id: None, ..InitProducerIdRequest::default() };
+    let request =
+        InitProducerIdRequest { transactional_id: None, ..InitProducerIdRequest::default() };
     it.node.client().send(headwater_protocol::ApiKey::InitProducerId, 4, &request);
     let TwoDirectories { folder, node, .. } = it;
     assert_eq!(node.wait().code(), Some(1));
     let log = log_of(&folder);
     assert!(
-        log.contains("__cluster_metadata-0/00000000000000000000.log") && log.contains("another program"),
+        log.contains("__cluster_metadata-0/00000000000000000000.log")
+            && log.contains("another program"),
         "{log}"
     );
 }
@@ -129,7 +142,10 @@ fn d5_a_failed_partition_sync_in_the_metadata_directory_stops_the_node() {
     let TwoDirectories { folder, node, .. } = it;
     assert_eq!(node.wait().code(), Some(1));
     let log = log_of(&folder);
-    assert!(log.lines().last().unwrap().contains("the directory of the metadata log failed"), "{log}");
+    assert!(
+        log.lines().last().unwrap().contains("the directory of the metadata log failed"),
+        "{log}"
+    );
 }
 
 #[test]
@@ -147,7 +163,10 @@ fn d5_a_node_starts_without_a_failed_directory() {
     assert_eq!(values(&mut client, in_a), ["a"]);
     assert_eq!(produce(&mut client, in_b, "not in its place"), STORAGE_ERROR);
     assert_eq!(metadata(&mut client, in_b).leader_id, -1);
-    assert!(!folder.path().join(format!("a/t-{in_b}")).exists(), "nothing begins anew in its place");
+    assert!(
+        !folder.path().join(format!("a/t-{in_b}")).exists(),
+        "nothing begins anew in its place"
+    );
     assert!(log_of(&folder).contains("log directory is offline at startup"), "{}", log_of(&folder));
     node.stop();
     shim.heal();

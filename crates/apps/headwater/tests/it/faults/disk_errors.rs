@@ -1,4 +1,5 @@
-//! Tests how a running node handles disk reads, writes and syncs that fail (failure cases D4 and D5).
+//! Tests how a running node handles disk reads, writes and syncs that fail (failure cases D4 and
+//! D5).
 
 use std::time::Duration;
 
@@ -8,7 +9,9 @@ use headwater_protocol::messages::fetch_response::FetchResponse;
 use headwater_runtime::{RealDisk, RealFile};
 
 use super::shim::{EIO, EMFILE, ENOSPC, EROFS};
-use super::{LEADER_NOT_AVAILABLE, STORAGE_ERROR, TwoDirectories, metadata, produce, values, wait_until};
+use super::{
+    LEADER_NOT_AVAILABLE, STORAGE_ERROR, TwoDirectories, metadata, produce, values, wait_until,
+};
 use crate::client::batch;
 use crate::fetches;
 use crate::node::log_of;
@@ -21,21 +24,28 @@ fn b_is_offline(it: &TwoDirectories, why: &str) {
     let mut client = it.node.client();
     assert_eq!(client.fetch("t", in_b, 0).error_code, STORAGE_ERROR);
     let old: FetchResponse = client.call(ApiKey::Fetch, 5, &fetches::request("t", &[(in_b, 0, 1)]));
-    assert_eq!(old.responses[0].partitions[0].error_code, NOT_LEADER, "clients of then look for the leader");
+    assert_eq!(
+        old.responses[0].partitions[0].error_code, NOT_LEADER,
+        "clients of then look for the leader"
+    );
     assert_eq!(produce(&mut client, in_b, "late"), STORAGE_ERROR);
     assert_eq!(produce(&mut client, in_a, "other directories go on"), 0);
-    wait_until("the controller takes the leadership away", || metadata(&mut client, in_b).leader_id == -1);
+    wait_until("the controller takes the leadership away", || {
+        metadata(&mut client, in_b).leader_id == -1
+    });
     let offline = metadata(&mut client, in_b);
     assert_eq!((offline.error_code, offline.leader_id), (LEADER_NOT_AVAILABLE, -1));
     assert_eq!((&*offline.isr_nodes, &*offline.offline_replicas), (&[1][..], &[1][..]));
     let online = metadata(&mut client, in_a);
     assert_eq!((online.error_code, online.leader_id), (0, 1));
     assert!(online.offline_replicas.is_empty());
-    // Requests for the offline partition still fail with KAFKA_STORAGE_ERROR, not NOT_LEADER_OR_FOLLOWER.
+    // Requests for the offline partition still fail with KAFKA_STORAGE_ERROR, not
+    // NOT_LEADER_OR_FOLLOWER.
     assert_eq!(client.fetch("t", in_b, 0).error_code, STORAGE_ERROR);
     assert_eq!(produce(&mut client, in_b, "later"), STORAGE_ERROR);
     let log = log_of(&it.folder);
-    let lines: Vec<&str> = log.lines().filter(|line| line.contains("log directory goes offline")).collect();
+    let lines: Vec<&str> =
+        log.lines().filter(|line| line.contains("log directory goes offline")).collect();
     assert!(lines.len() == 1 && lines[0].contains(why), "{log}");
 }
 
@@ -49,7 +59,8 @@ fn d4_a_failed_sync_is_never_repeated_and_takes_its_directory_offline() {
         assert_eq!(produce(&mut client, in_a, value), 0);
     }
     let file = format!("/b/t-{in_b}/");
-    // Fail only one fsync, as a real kernel does: after the first failure, it treats the data as written and later fsyncs succeed.
+    // Fail only one fsync, as a real kernel does: after the first failure, it treats the data as
+    // written and later fsyncs succeed.
     it.shim.fail(&[("sync", EIO, 1, &file)]);
     assert_eq!(produce(&mut client, in_b, "third"), STORAGE_ERROR, "not acknowledged");
     b_is_offline(&it, "a sync failed");
@@ -106,8 +117,8 @@ fn d5_a_failed_read_takes_the_directory_offline() {
     let mut client = it.node.client();
     assert_eq!(produce(&mut client, in_b, "first"), 0);
     it.shim.fail(&[("read", EIO, 0, &format!("/b/t-{in_b}/"))]);
-    // The Linux I/O backend reads cached pages without `pread`, and so avoids the injected error. The portable backend uses `pread` for
-    // every read, and fails at once.
+    // The Linux I/O backend reads cached pages without `pread`, and so avoids the injected error.
+    // The portable backend uses `pread` for every read, and fails at once.
     let is_portable = std::env::var_os("HEADWATER_TEST_PORTABLE").is_some();
     assert_eq!(client.fetch("t", in_b, 0).error_code, if is_portable { STORAGE_ERROR } else { 0 });
     let disk = RealDisk::open(&it.folder.path().join(format!("b/t-{in_b}"))).unwrap();
@@ -116,7 +127,8 @@ fn d5_a_failed_read_takes_the_directory_offline() {
     if !log.drop_from_cache() {
         return;
     }
-    // A cache miss makes the kernel start reading the page. If that completes at once, the injected error is not hit, so retry.
+    // A cache miss makes the kernel start reading the page. If that completes at once, the injected
+    // error is not hit, so retry.
     wait_until("the disk is asked", || {
         log.drop_from_cache();
         client.fetch("t", in_b, 0).error_code == STORAGE_ERROR
@@ -131,7 +143,8 @@ fn d4_a_failed_directory_sync_is_handled_like_a_failed_file_sync() {
     let it = TwoDirectories::start();
     let in_b = it.partitions[1];
     let mut client = it.node.client();
-    // Inject fsync errors for the partition directory, which is synced together with the first record.
+    // Inject fsync errors for the partition directory, which is synced together with the first
+    // record.
     let folder = format!("b/t-{in_b}");
     it.shim.fail(&[("sync", EIO, 2, &folder)]);
     assert_eq!(produce(&mut client, in_b, "first"), STORAGE_ERROR);
@@ -156,13 +169,15 @@ fn e5_running_out_of_file_descriptors_is_not_a_disk_failure() {
     assert!(!log_of(&it.folder).contains("goes offline"));
 }
 
-/// If client connections have used up all file descriptors, a sync must be retried later instead of being treated as a disk failure.
+/// If client connections have used up all file descriptors, a sync must be retried later instead of
+/// being treated as a disk failure.
 #[test]
 fn e5_a_sync_that_finds_no_descriptor_is_made_later() {
     let it = TwoDirectories::start();
     let in_b = it.partitions[1];
     let mut client = it.node.client();
-    // Make opening the new partition directory fail with EMFILE; the first record's sync opens that directory and its parent.
+    // Make opening the new partition directory fail with EMFILE; the first record's sync opens that
+    // directory and its parent.
     it.shim.fail(&[("open", EMFILE, 5, &format!("/b/t-{in_b}$"))]);
     assert_eq!(produce(&mut client, in_b, "first"), 0);
     let tried = it.shim.record().iter().filter(|line| line.starts_with("failed open")).count();
@@ -177,7 +192,8 @@ fn d6_no_space_for_a_write_is_refused_and_recovers() {
     let in_b = it.partitions[1];
     let mut client = it.node.client();
     assert_eq!(produce(&mut client, in_b, "first"), 0);
-    // Simulate other programs filling the disk completely, including the space that the broker keeps free.
+    // Simulate other programs filling the disk completely, including the space that the broker
+    // keeps free.
     it.shim.fail(&[("write", ENOSPC, 0, "/b/t-")]);
     for _ in 0..5 {
         assert_eq!(produce(&mut client, in_b, "refused"), STORAGE_ERROR);

@@ -1,7 +1,7 @@
 //! Tests a running node on a real file system that is full or read-only (failure case D6).
 //!
-//! The node gets a small in-memory file system in its own mount namespace, so that nothing is left over. If the system does not allow
-//! that, the tests print a notice and are skipped.
+//! The node gets a small in-memory file system in its own mount namespace, so that nothing is left
+//! over. If the system does not allow that, the tests print a notice and are skipped.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -20,8 +20,8 @@ struct OnSmallDisk {
 }
 
 impl OnSmallDisk {
-    /// Starts a node whose data directory is on a tmpfs of `size`, in its own mount namespace. Returns `None` if mount namespaces are
-    /// unavailable, except in CI, where it panics.
+    /// Starts a node whose data directory is on a tmpfs of `size`, in its own mount namespace.
+    /// Returns `None` if mount namespaces are unavailable, except in CI, where it panics.
     fn start(size: &str, overrides: &[&str]) -> Option<OnSmallDisk> {
         let allowed = Command::new("unshare").args(["-Urm", "true"]).stderr(Stdio::null()).status();
         if !allowed.is_ok_and(|status| status.success()) {
@@ -33,8 +33,10 @@ impl OnSmallDisk {
         let disk = folder.path().join("disk");
         std::fs::create_dir(&disk).unwrap();
         let mut command = Command::new("unshare");
-        let script =
-            format!("mount -t tmpfs -o size={size} none {0} && exec \"$@\" --data {0}/data", disk.display());
+        let script = format!(
+            "mount -t tmpfs -o size={size} none {0} && exec \"$@\" --data {0}/data",
+            disk.display()
+        );
         command.args(["-Urm", "sh", "-c", &script, "sh", env!("CARGO_BIN_EXE_headwater")]);
         command.args(["start", "--listen", "127.0.0.1:0", "--quiet"]);
         command.arg("--port-file").arg(folder.path().join("port"));
@@ -49,7 +51,9 @@ impl OnSmallDisk {
     /// The path of `name` on the small test disk, reached through the node's mount namespace.
     fn inside(&self, name: &str) -> PathBuf {
         let disk = self.folder.path().join("disk");
-        Path::new(&format!("/proc/{}/root", self.node.pid())).join(disk.strip_prefix("/").unwrap()).join(name)
+        Path::new(&format!("/proc/{}/root", self.node.pid()))
+            .join(disk.strip_prefix("/").unwrap())
+            .join(name)
     }
 
     /// Remounts the file system with these options.
@@ -79,7 +83,8 @@ impl OnSmallDisk {
 
 #[test]
 fn d6_a_full_disk_refuses_records_and_serves_other_requests() {
-    let Some(it) = OnSmallDisk::start("16m", &["log.flush.offset.checkpoint.interval.ms=300"]) else {
+    let Some(it) = OnSmallDisk::start("16m", &["log.flush.offset.checkpoint.interval.ms=300"])
+    else {
         return;
     };
     let mut client = it.node.client();
@@ -109,7 +114,8 @@ fn d6_a_full_disk_refuses_records_and_serves_other_requests() {
         !log.contains("goes offline") && !log.contains("not enough free space for a checkpoint"),
         "{log}"
     );
-    // Free disk space by deleting a topic. The node must then accept records again, without a restart.
+    // Free disk space by deleting a topic. The node must then accept records again, without a
+    // restart.
     client.delete_topic("ballast");
     wait_until("the files go without file.delete.delay.ms", || {
         let mut names = std::fs::read_dir(it.inside("data")).unwrap().filter_map(Result::ok);
@@ -121,7 +127,8 @@ fn d6_a_full_disk_refuses_records_and_serves_other_requests() {
     it.node.stop();
 }
 
-/// On a full disk only the commit fails: the member stays in the group, and the coordinator does not reload.
+/// On a full disk only the commit fails: the member stays in the group, and the coordinator does
+/// not reload.
 #[test]
 fn d6_a_full_disk_refuses_commits_and_keeps_group_members() {
     let few = ["offsets.topic.num.partitions=1", "log.flush.offset.checkpoint.interval.ms=300"];
@@ -158,7 +165,9 @@ fn d6_a_full_disk_refuses_commits_and_keeps_group_members() {
 #[test]
 fn d6_without_a_reserve_the_last_byte_is_refused_and_it_recovers_as_well() {
     let reserve = "headwater.log.dir.reserve.bytes=0";
-    let Some(it) = OnSmallDisk::start("8m", &[reserve, "log.flush.offset.checkpoint.interval.ms=300"]) else {
+    let Some(it) =
+        OnSmallDisk::start("8m", &[reserve, "log.flush.offset.checkpoint.interval.ms=300"])
+    else {
         return;
     };
     let mut client = it.node.client();
@@ -169,7 +178,10 @@ fn d6_without_a_reserve_the_last_byte_is_refused_and_it_recovers_as_well() {
     std::thread::sleep(std::time::Duration::from_millis(700));
     let found = client.read_all("t", 0);
     assert_eq!(found.len(), taken + rest);
-    assert!(found.iter().enumerate().all(|(at, (offset, _))| at as i64 == *offset), "no half batch");
+    assert!(
+        found.iter().enumerate().all(|(at, (offset, _))| at as i64 == *offset),
+        "no half batch"
+    );
     assert!(!log_of(&it.folder).contains("goes offline"), "{}", log_of(&it.folder));
     it.remount("size=16m");
     wait_until("it recovers", || client.produce_one("t", batch(&["again"])).error_code == 0);
@@ -182,15 +194,16 @@ fn d6_without_a_reserve_the_last_byte_is_refused_and_it_recovers_as_well() {
 fn doctor_predicts_a_full_disk_and_its_command_prevents_it() {
     let Some(it) = OnSmallDisk::start("256m", &[]) else { return };
     let run = |words: &str| {
-        let output = Command::new(env!("CARGO_BIN_EXE_headwater")).args(words.split(' ')).output().unwrap();
+        let output =
+            Command::new(env!("CARGO_BIN_EXE_headwater")).args(words.split(' ')).output().unwrap();
         String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
     };
     let doctor = || run(&format!("doctor --interval-s 0 -s {}", it.node.address));
     let mut client = it.node.client();
     client.create_topic("t", 1, &[]);
     assert_eq!(doctor(), "No findings.\n");
-    // Write 3 MB. Averaged over the first hour, that is 72 MB a day, which would fill the free 260 MB before the seven-day retention
-    // deletes anything.
+    // Write 3 MB. Averaged over the first hour, that is 72 MB a day, which would fill the free 260
+    // MB before the seven-day retention deletes anything.
     for _ in 0..60 {
         assert_eq!(client.produce_one("t", batch(&[&"x".repeat(50_000)])).error_code, 0);
     }

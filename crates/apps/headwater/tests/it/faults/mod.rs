@@ -1,6 +1,8 @@
-//! Disk failures under a running node, because the real operating system may behave differently from the simulation.
+//! Disk failures under a running node, because the real operating system may behave differently
+//! from the simulation.
 //!
-//! Errors come from an `LD_PRELOAD` library (`shim.c`), from small in-memory file systems, and from moving directories away.
+//! Errors come from an `LD_PRELOAD` library (`shim.c`), from small in-memory file systems, and from
+//! moving directories away.
 
 mod directories;
 mod disk_errors;
@@ -9,7 +11,9 @@ mod shim;
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::metadata_request::MetadataRequest;
-use headwater_protocol::messages::metadata_response::{MetadataResponse, MetadataResponsePartition};
+use headwater_protocol::messages::metadata_response::{
+    MetadataResponse, MetadataResponsePartition,
+};
 use headwater_testkit::{wait_for, wait_until};
 
 use crate::client::{Client, batch};
@@ -19,18 +23,20 @@ use shim::Shim;
 const STORAGE_ERROR: i16 = 56;
 const LEADER_NOT_AVAILABLE: i16 = 5;
 
-/// A node with the log directories `a` (which also has the metadata log) and `b`, each with one partition of `t`.
+/// A node with the log directories `a` (which also has the metadata log) and `b`, each with one
+/// partition of `t`.
 struct TwoDirectories {
     folder: TestDir,
     shim: Shim,
     node: Node,
-    /// Two partitions of the test topic `t`: one in log directory `a`, and one in log directory `b`.
+    /// Two partitions of the test topic `t`: one in log directory `a`, and one in log directory
+    /// `b`.
     partitions: [i32; 2],
 }
 
 impl TwoDirectories {
-    /// Starts a node with two log directories. Returns once background tasks have stopped writing to them, so that only the test's own
-    /// requests hit an injected fault.
+    /// Starts a node with two log directories. Returns once background tasks have stopped writing
+    /// to them, so that only the test's own requests hit an injected fault.
     fn start() -> TwoDirectories {
         Self::start_with(start)
     }
@@ -43,8 +49,8 @@ impl TwoDirectories {
     fn start_with(start: impl Fn(&TestDir, &Shim) -> Node) -> TwoDirectories {
         let folder = TestDir::new();
         let shim = Shim::new(&folder);
-        // Start and stop the node once: a first startup is followed by a checkpoint that syncs and closes the log files, but a startup
-        // after a clean shutdown is not.
+        // Start and stop the node once: a first startup is followed by a checkpoint that syncs and
+        // closes the log files, but a startup after a clean shutdown is not.
         start(&folder, &shim).stop();
         let node = start(&folder, &shim);
         node.client().create_topic("t", 2, &[]);

@@ -26,7 +26,8 @@ fn compile(folder: &TestDir) -> PathBuf {
     path
 }
 
-/// The fault-injection library for one test node, with its rules file and its log of injected faults.
+/// The fault-injection library for one test node, with its rules file and its log of injected
+/// faults.
 pub struct Shim {
     library: PathBuf,
     rules: PathBuf,
@@ -50,8 +51,8 @@ impl Shim {
             .env("SHIM_RECORD", &self.record);
     }
 
-    /// Replaces the rules for injecting I/O errors. Each rule has the operation to fail, the errno, how many times to fail (0 means
-    /// always), and a substring that the file path must contain.
+    /// Replaces the rules for injecting I/O errors. Each rule has the operation to fail, the errno,
+    /// how many times to fail (0 means always), and a substring that the file path must contain.
     pub fn fail(&self, rules: &[(&str, i32, u32, &str)]) {
         let lines: String = rules
             .iter()
@@ -67,7 +68,8 @@ impl Shim {
         self.fail(&[]);
     }
 
-    /// Returns the fault injection library's log, which has one line for each injected failure and each requested sync.
+    /// Returns the fault injection library's log, which has one line for each injected failure and
+    /// each requested sync.
     pub fn record(&self) -> Vec<String> {
         let text = std::fs::read_to_string(&self.record).unwrap_or_default();
         text.lines().map(str::to_owned).collect()

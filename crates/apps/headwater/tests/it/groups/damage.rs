@@ -1,5 +1,5 @@
-//! Tests the group coordinator with a corrupt `__consumer_offsets` partition, which startup does not detect because a clean shutdown
-//! skips log recovery.
+//! Tests the group coordinator with a corrupt `__consumer_offsets` partition, which startup does
+//! not detect because a clean shutdown skips log recovery.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -34,11 +34,13 @@ fn starts(bytes: &[u8]) -> Vec<usize> {
     found
 }
 
-/// Corrupts a `__consumer_offsets` partition and checks that the coordinator does not serve the offsets from before the damage, which
-/// would silently revert commits. Other groups must keep working, and the affected group must resume once an operator accepts the loss.
+/// Corrupts a `__consumer_offsets` partition and checks that the coordinator does not serve the
+/// offsets from before the damage, which would silently revert commits. Other groups must keep
+/// working, and the affected group must resume once an operator accepts the loss.
 fn check(damage: impl Fn(&mut [u8], usize), said: &str) {
     let folder = TestDir::new();
-    // Use small segments, so that the corruption is in an old segment, which is not checked at startup.
+    // Use small segments, so that the corruption is in an old segment, which is not checked at
+    // startup.
     let node = Node::start_with(&folder, &["offsets.topic.segment.bytes=1048576"]);
     node.client().create_topic("t", PARTITIONS, &[]);
     let (mut member, mut other) = (Member::new(&node, "g"), Member::new(&node, OTHER));
@@ -78,7 +80,10 @@ fn check(damage: impl Fn(&mut [u8], usize), said: &str) {
         (output.status.code(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
     };
     let (code, text) = run(&["status"]);
-    assert!(code == Some(1) && text.contains("offsets 300 to 399 of __consumer_offsets-3"), "{text}");
+    assert!(
+        code == Some(1) && text.contains("offsets 300 to 399 of __consumer_offsets-3"),
+        "{text}"
+    );
     let (code, text) = run(&["cluster", "accept-loss", "__consumer_offsets"]);
     assert!(code == Some(0) && text.contains("Nothing was changed"), "{text}");
     assert_eq!(member.commit(1, 11, ""), ErrorCode::NotCoordinator);

@@ -1,5 +1,5 @@
-//! Tests that kill the group coordinator during a rebalance, during offset commits, and before it has removed a deleted topic's offsets
-//! (test case T3).
+//! Tests that kill the group coordinator during a rebalance, during offset commits, and before it
+//! has removed a deleted topic's offsets (test case T3).
 
 use std::path::Path;
 use std::process::Command;
@@ -19,7 +19,8 @@ use crate::node::{Node, TestDir};
 
 const PARTITIONS: i32 = 40;
 
-/// When the node is killed during offset commits, each multi-partition commit must be atomic, and acknowledged commits must survive.
+/// When the node is killed during offset commits, each multi-partition commit must be atomic, and
+/// acknowledged commits must survive.
 #[test]
 fn t3_killed_in_the_middle_of_commits() {
     let folder = TestDir::new();
@@ -49,16 +50,20 @@ fn t3_killed_in_the_middle_of_commits() {
         }
         let first = found.first().map_or(0, |(_, offset)| *offset);
         assert!(found.iter().all(|(_, offset)| *offset == first), "half a commit: {found:?}");
-        assert!((acknowledged..next + 60).contains(&first), "{first}, and {acknowledged} was acknowledged");
-        // Check that after the restart the member is still in the group, with the same generation and assignment.
+        assert!(
+            (acknowledged..next + 60).contains(&first),
+            "{first}, and {acknowledged} was acknowledged"
+        );
+        // Check that after the restart the member is still in the group, with the same generation
+        // and assignment.
         assert_eq!(member.heartbeat(), ErrorCode::None);
         assert_eq!(member.describe().members[0].member_assignment, b"all");
         next = first + 1;
     }
 }
 
-/// Kills the node during a rebalance. A group generation survives only if a member has received its assignment. After the restart, the
-/// members rejoin.
+/// Kills the node during a rebalance. A group generation survives only if a member has received its
+/// assignment. After the restart, the members rejoin.
 #[test]
 fn t3_killed_in_the_middle_of_a_rebalance() {
     let folder = TestDir::new();
@@ -92,7 +97,8 @@ fn t3_killed_in_the_middle_of_a_rebalance() {
     assert_eq!(told, ErrorCode::IllegalGeneration, "the new generation was never written down");
     assert_eq!(leader.commit(2, 4, ""), ErrorCode::IllegalGeneration);
     assert_eq!(leader.offsets(), [(0, 3), (1, 3)]);
-    // Let both members rejoin and complete the rebalance, so that the coordinator persists the new generation.
+    // Let both members rejoin and complete the rebalance, so that the coordinator persists the new
+    // generation.
     other.id.clear();
     assert_eq!(leader.join().error_code, 0);
     let id = leader.id.clone();
@@ -114,13 +120,15 @@ fn t3_killed_in_the_middle_of_a_rebalance() {
 }
 
 fn topic_id(client: &mut Client) -> Uuid {
-    let topic = MetadataRequestTopic { name: Some("t".to_owned()), ..MetadataRequestTopic::default() };
+    let topic =
+        MetadataRequestTopic { name: Some("t".to_owned()), ..MetadataRequestTopic::default() };
     let request = MetadataRequest { topics: Some(vec![topic]), ..MetadataRequest::default() };
     let answer: MetadataResponse = client.call(ApiKey::Metadata, 12, &request);
     answer.topics[0].topic_id
 }
 
-/// The committed offset of group `g` for the first partition of `t`, fetched by topic id as KIP-848 consumers do.
+/// The committed offset of group `g` for the first partition of `t`, fetched by topic id as KIP-848
+/// consumers do.
 fn offset_by_id(client: &mut Client) -> i64 {
     let topic = OffsetFetchRequestTopics {
         topic_id: topic_id(client),
@@ -141,7 +149,8 @@ fn copy(from: &Path, to: &Path) {
     assert!(Command::new("cp").arg("-r").arg(from).arg(to).status().unwrap().success());
 }
 
-/// Simulates a kill right after a topic's deletion, by restoring the `__consumer_offsets` logs to their state before the deletion.
+/// Simulates a kill right after a topic's deletion, by restoring the `__consumer_offsets` logs to
+/// their state before the deletion.
 #[test]
 fn t3_killed_before_the_offsets_of_a_deleted_topic_are_forgotten() {
     let folder = TestDir::new();

@@ -1,5 +1,5 @@
-//! Tests that the coordinator stores malformed member metadata and assignments unchanged, and can still load its log after a restart
-//! (test case P14).
+//! Tests that the coordinator stores malformed member metadata and assignments unchanged, and can
+//! still load its log after a restart (test case P14).
 
 use headwater_base::ErrorCode;
 
@@ -11,7 +11,8 @@ fn p14_malformed_metadata_and_assignments_are_stored_unchanged() {
     let folder = TestDir::new();
     let node = Node::start(&folder);
     node.client().create_topic("t", 1, &[]);
-    // Malformed member metadata: empty, truncated, with lengths beyond the end, and with negative versions and lengths.
+    // Malformed member metadata: empty, truncated, with lengths beyond the end, and with negative
+    // versions and lengths.
     let lies: [&[u8]; 7] = [
         b"",
         b"\0",
@@ -23,7 +24,8 @@ fn p14_malformed_metadata_and_assignments_are_stored_unchanged() {
     ];
     let mut members = Vec::new();
     for (number, lie) in lies.iter().enumerate() {
-        let mut member = Member { metadata: lie.to_vec(), ..Member::new(&node, &format!("g{number}")) };
+        let mut member =
+            Member { metadata: lie.to_vec(), ..Member::new(&node, &format!("g{number}")) };
         member.alone(lie);
         assert_eq!(member.commit(1, 7, ""), ErrorCode::None);
         members.push(member);

@@ -1,4 +1,5 @@
-//! Tests that the group coordinator's memory stays bounded with large numbers of groups, members and member ids (test case T9).
+//! Tests that the group coordinator's memory stays bounded with large numbers of groups, members
+//! and member ids (test case T9).
 
 use headwater_base::ErrorCode;
 use headwater_protocol::ApiKey;
@@ -18,8 +19,8 @@ fn t9_many_groups_of_one_client_take_little_memory_each() {
     node.client().create_topic("t", 1, &[]);
     let mut member = Member::new(&node, "g");
     member.generation = -1;
-    // Look up the coordinators of enough groups to cover all partitions of `__consumer_offsets`, so that all are loaded before memory is
-    // measured.
+    // Look up the coordinators of enough groups to cover all partitions of `__consumer_offsets`, so
+    // that all are loaded before memory is measured.
     let mut client = node.client();
     for number in 0..500 {
         super::member::find(&mut client, &format!("group-{number}"));
@@ -66,11 +67,18 @@ fn t9_a_group_is_limited_to_its_maximum_size() {
         let mut surplus = Member::new(&node, "g");
         surplus.ask_to_join();
         let refused = code(surplus.joined().error_code);
-        assert_eq!(refused, ErrorCode::GroupMaxSizeReached, "the member that is number {}", number + 4);
+        assert_eq!(
+            refused,
+            ErrorCode::GroupMaxSizeReached,
+            "the member that is number {}",
+            number + 4
+        );
     }
     others.iter_mut().for_each(|other| other.ask_to_sync(&[]));
-    let ids: Vec<String> = others.iter().map(|other| other.id.clone()).chain([first.id.clone()]).collect();
-    let given: Vec<(&str, &[u8])> = ids.iter().map(|id| (id.as_str(), b"part".as_slice())).collect();
+    let ids: Vec<String> =
+        others.iter().map(|other| other.id.clone()).chain([first.id.clone()]).collect();
+    let given: Vec<(&str, &[u8])> =
+        ids.iter().map(|id| (id.as_str(), b"part".as_slice())).collect();
     assert_eq!(first.sync(&given).0, ErrorCode::None);
     for other in &mut others {
         assert_eq!(other.synced(), (ErrorCode::None, b"part".to_vec()));

@@ -5,20 +5,28 @@ use std::time::{Duration, Instant};
 use headwater_base::ErrorCode;
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::describe_groups_request::DescribeGroupsRequest;
-use headwater_protocol::messages::describe_groups_response::{DescribeGroupsResponse, DescribedGroup};
+use headwater_protocol::messages::describe_groups_response::{
+    DescribeGroupsResponse, DescribedGroup,
+};
 use headwater_protocol::messages::find_coordinator_request::FindCoordinatorRequest;
 use headwater_protocol::messages::find_coordinator_response::FindCoordinatorResponse;
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
 use headwater_protocol::messages::heartbeat_response::HeartbeatResponse;
-use headwater_protocol::messages::join_group_request::{JoinGroupRequest, JoinGroupRequestProtocol};
+use headwater_protocol::messages::join_group_request::{
+    JoinGroupRequest, JoinGroupRequestProtocol,
+};
 use headwater_protocol::messages::join_group_response::JoinGroupResponse;
 use headwater_protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
 use headwater_protocol::messages::offset_commit_response::OffsetCommitResponse;
-use headwater_protocol::messages::offset_fetch_request::{OffsetFetchRequest, OffsetFetchRequestGroup};
+use headwater_protocol::messages::offset_fetch_request::{
+    OffsetFetchRequest, OffsetFetchRequestGroup,
+};
 use headwater_protocol::messages::offset_fetch_response::OffsetFetchResponse;
-use headwater_protocol::messages::sync_group_request::{SyncGroupRequest, SyncGroupRequestAssignment};
+use headwater_protocol::messages::sync_group_request::{
+    SyncGroupRequest, SyncGroupRequestAssignment,
+};
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 
 use crate::client::Client;
@@ -175,7 +183,12 @@ impl Member {
     }
 
     /// The request that commits the same offset for the first partitions of `t`.
-    pub fn commit_request(&self, partitions: i32, offset: i64, metadata: &str) -> OffsetCommitRequest {
+    pub fn commit_request(
+        &self,
+        partitions: i32,
+        offset: i64,
+        metadata: &str,
+    ) -> OffsetCommitRequest {
         let partitions = (0..partitions).map(|index| OffsetCommitRequestPartition {
             partition_index: index,
             committed_offset: offset,
@@ -196,7 +209,8 @@ impl Member {
         }
     }
 
-    /// Commits an offset for the first `partitions` partitions of `t`, and returns their common error code.
+    /// Commits an offset for the first `partitions` partitions of `t`, and returns their common
+    /// error code.
     pub fn commit(&mut self, partitions: i32, offset: i64, metadata: &str) -> ErrorCode {
         let request = self.commit_request(partitions, offset, metadata);
         let answer: OffsetCommitResponse = self.client.call(ApiKey::OffsetCommit, 9, &request);
@@ -209,16 +223,21 @@ impl Member {
     }
 
     pub fn describe(&mut self) -> DescribedGroup {
-        let request =
-            DescribeGroupsRequest { groups: vec![self.group.clone()], ..DescribeGroupsRequest::default() };
-        let mut answer: DescribeGroupsResponse = self.client.call(ApiKey::DescribeGroups, 6, &request);
+        let request = DescribeGroupsRequest {
+            groups: vec![self.group.clone()],
+            ..DescribeGroupsRequest::default()
+        };
+        let mut answer: DescribeGroupsResponse =
+            self.client.call(ApiKey::DescribeGroups, 6, &request);
         answer.groups.remove(0)
     }
 }
 
-/// Returns the error code of an OffsetCommit response, asserting that it is the same for all partitions.
+/// Returns the error code of an OffsetCommit response, asserting that it is the same for all
+/// partitions.
 pub fn committed(answer: &OffsetCommitResponse) -> ErrorCode {
-    let mut codes = answer.topics.iter().flat_map(|topic| &topic.partitions).map(|part| part.error_code);
+    let mut codes =
+        answer.topics.iter().flat_map(|topic| &topic.partitions).map(|part| part.error_code);
     let first = codes.next().unwrap();
     assert!(codes.all(|code| code == first), "{answer:?}");
     code(first)
@@ -230,8 +249,11 @@ pub fn offsets(client: &mut Client, group: &str) -> Vec<(i32, i64)> {
         topics: None,
         ..OffsetFetchRequestGroup::default()
     };
-    let request =
-        OffsetFetchRequest { groups: vec![asked], require_stable: true, ..OffsetFetchRequest::default() };
+    let request = OffsetFetchRequest {
+        groups: vec![asked],
+        require_stable: true,
+        ..OffsetFetchRequest::default()
+    };
     let answer: OffsetFetchResponse = client.call(ApiKey::OffsetFetch, 9, &request);
     assert_eq!(code(answer.groups[0].error_code), ErrorCode::None);
     let parts = answer.groups[0].topics.iter().flat_map(|topic| &topic.partitions);

@@ -1,5 +1,5 @@
-//! Tests of group members that pause for longer than their session timeout (test case T1), and of two members with the same
-//! `group.instance.id` (T2).
+//! Tests of group members that pause for longer than their session timeout (test case T1), and of
+//! two members with the same `group.instance.id` (T2).
 
 use std::time::{Duration, Instant};
 
@@ -11,8 +11,8 @@ use crate::node::{Node, TestDir};
 
 const SHORT_SESSIONS: &[&str] = &["group.min.session.timeout.ms=100"];
 
-/// Rebalances the group so that both members are in one generation. The first member leads, and gives itself the assignment `a` and the
-/// second member `b`.
+/// Rebalances the group so that both members are in one generation. The first member leads, and
+/// gives itself the assignment `a` and the second member `b`.
 fn two(first: &mut Member, second: &mut Member) {
     second.come();
     let begun = Instant::now();
@@ -80,7 +80,8 @@ fn t2_the_older_of_two_with_one_instance_id_is_fenced() {
     assert_eq!(older.join().error_code, ErrorCode::FencedInstanceId.code());
     assert_eq!(newer.commit(1, 3, ""), ErrorCode::None);
     assert_eq!(newer.offsets(), [(0, 3)]);
-    // Fencing also applies during a rebalance: the older member's pending JoinGroup completes when the newer one joins.
+    // Fencing also applies during a rebalance: the older member's pending JoinGroup completes when
+    // the newer one joins.
     let mut other = Member::new(&node, "g");
     other.come();
     while newer.heartbeat() != ErrorCode::RebalanceInProgress {}
@@ -88,7 +89,11 @@ fn t2_the_older_of_two_with_one_instance_id_is_fenced() {
     waits.ask_to_join();
     let mut newest = Member::with_instance(&node, "g", "j");
     let is_there = |member: &mut Member| {
-        member.describe().members.iter().any(|member| member.group_instance_id.as_deref() == Some("j"))
+        member
+            .describe()
+            .members
+            .iter()
+            .any(|member| member.group_instance_id.as_deref() == Some("j"))
     };
     while !is_there(&mut newer) {}
     newest.ask_to_join();
@@ -107,7 +112,8 @@ fn the_first_find_coordinator_request_fails_as_in_kafka() {
     assert_eq!(member::look(&mut client, "g"), ErrorCode::CoordinatorNotAvailable);
     member::find(&mut client, "g");
     node.stop();
-    // Without an initial rebalance delay, as with `headwater start`, the first request succeeds without a retry.
+    // Without an initial rebalance delay, as with `headwater start`, the first request succeeds
+    // without a retry.
     let folder = TestDir::new();
     let node = Node::start_with(&folder, &[]);
     assert_eq!(member::look(&mut node.client(), "g"), ErrorCode::None);
@@ -115,7 +121,8 @@ fn the_first_find_coordinator_request_fails_as_in_kafka() {
 
 #[test]
 fn the_groups_command_does_not_wait_for_an_assigned_topic_that_was_deleted() {
-    // An encoded assignment of partition 0 of `t` and `u`. A classic member's assignment still names a topic after its deletion.
+    // An encoded assignment of partition 0 of `t` and `u`. A classic member's assignment still
+    // names a topic after its deletion.
     const ASSIGNMENT: &[u8] =
         b"\0\0\0\0\0\x02\0\x01t\0\0\0\x01\0\0\0\0\0\x01u\0\0\0\x01\0\0\0\0\xff\xff\xff\xff";
     let folder = TestDir::new();
@@ -126,7 +133,8 @@ fn the_groups_command_does_not_wait_for_an_assigned_topic_that_was_deleted() {
     member.alone(ASSIGNMENT);
     node.client().delete_topic("u");
     let begun = Instant::now();
-    let (code, json) = crate::living::Home::new().run(&format!("groups g --format json -b {}", node.address));
+    let (code, json) =
+        crate::living::Home::new().run(&format!("groups g --format json -b {}", node.address));
     assert!(begun.elapsed() < Duration::from_secs(60), "ListOffsets was retried until its timeout");
     let expected = r#""uncommitted":[{"topic":"t","partition":0,"end":0,"maxLag":0}]"#;
     assert!(code == 0 && json.contains(expected), "{json}");

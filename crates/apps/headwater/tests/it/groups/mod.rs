@@ -1,5 +1,5 @@
-//! Consumer groups on the running node: members that pause, share an instance id or send malformed data, a coordinator that is killed,
-//! and commits that cannot be written.
+//! Consumer groups on the running node: members that pause, share an instance id or send malformed
+//! data, a coordinator that is killed, and commits that cannot be written.
 
 mod damage;
 mod kills;

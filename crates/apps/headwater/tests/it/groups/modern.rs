@@ -1,5 +1,5 @@
-//! Tests of the consumer group protocol (KIP-848): fencing of stale or paused members, and pathological regex subscriptions (failure
-//! cases T1 and P11).
+//! Tests of the consumer group protocol (KIP-848): fencing of stale or paused members, and
+//! pathological regex subscriptions (failure cases T1 and P11).
 
 use std::time::{Duration, Instant};
 
@@ -67,8 +67,11 @@ impl Member {
     }
 
     fn commit(&mut self, epoch: i32, partition_index: i32, committed_offset: i64) -> ErrorCode {
-        let partition =
-            OffsetCommitRequestPartition { partition_index, committed_offset, ..Default::default() };
+        let partition = OffsetCommitRequestPartition {
+            partition_index,
+            committed_offset,
+            ..Default::default()
+        };
         let request = OffsetCommitRequest {
             group_id: "g".to_owned(),
             generation_id_or_member_epoch: epoch,
@@ -117,22 +120,26 @@ fn t1_a_member_of_an_old_epoch_commits_nothing_and_one_that_paused_is_out() {
         members.iter().all(|member| member.partitions() == 2)
     });
     assert!(one.epoch > old);
-    let both: Vec<i32> = one.owned.iter().chain(&other.owned).flat_map(|(_, given)| given.clone()).collect();
+    let both: Vec<i32> =
+        one.owned.iter().chain(&other.owned).flat_map(|(_, given)| given.clone()).collect();
     let distinct: std::collections::BTreeSet<i32> = both.iter().copied().collect();
     assert_eq!(distinct.len(), 4, "nothing is owned twice: {both:?}");
     let (kept, moved) = (one.owned[0].1[0], other.owned[0].1[0]);
     let epoch = one.epoch;
-    // With its old epoch the member may commit a partition that it has kept (KIP-1251), but not one that was reassigned.
+    // With its old epoch the member may commit a partition that it has kept (KIP-1251), but not one
+    // that was reassigned.
     assert_eq!(one.commit(old, kept, 4), ErrorCode::None);
     assert_eq!(one.commit(old, moved, 3), ErrorCode::StaleMemberEpoch);
     assert_eq!(one.commit(epoch, kept, 5), ErrorCode::None);
-    // Let the second member's session expire, so that the remaining member gets all four partitions.
+    // Let the second member's session expire, so that the remaining member gets all four
+    // partitions.
     until("all partitions again", &mut [&mut one], |members| members[0].partitions() == 4);
     let epoch = other.epoch;
     assert_eq!(other.commit(epoch, moved, 1), ErrorCode::UnknownMemberId);
     assert_eq!(other.heartbeat(), ErrorCode::UnknownMemberId);
     assert_eq!(offsets(&mut one.client, "g"), [(kept, 5)]);
-    // The expired member rejoins, and gets partitions only after the member that stayed in the group has revoked them.
+    // The expired member rejoins, and gets partitions only after the member that stayed in the
+    // group has revoked them.
     (other.epoch, other.owned) = (0, Vec::new());
     until("half of them each, again", &mut [&mut one, &mut other], |members| {
         members.iter().all(|member| member.partitions() == 2)
@@ -147,7 +154,8 @@ fn p11_pathological_regexes_are_refused_or_cheap() {
     node.client().create_topic(&"a".repeat(240), 1, &[]);
     let mut healthy = Member::new(&node, "healthy");
     assert_eq!(healthy.heartbeat(), ErrorCode::None);
-    // Include a subscription regex of 32,767 bytes, the longest string that the Kafka protocol allows.
+    // Include a subscription regex of 32,767 bytes, the longest string that the Kafka protocol
+    // allows.
     let long = "a".repeat(i16::MAX as usize);
     let lies = [
         // Regular expressions that take exponential time in a backtracking engine.
@@ -180,7 +188,11 @@ fn p11_pathological_regexes_are_refused_or_cheap() {
     }
     let begun = Instant::now();
     assert_eq!(healthy.heartbeat(), ErrorCode::None);
-    assert!(begun.elapsed() < Duration::from_secs(2), "others are not held up: {:?}", begun.elapsed());
+    assert!(
+        begun.elapsed() < Duration::from_secs(2),
+        "others are not held up: {:?}",
+        begun.elapsed()
+    );
 }
 
 #[test]
@@ -208,5 +220,8 @@ fn the_groups_command_reports_assigned_partitions_without_a_commit() {
     );
     assert!(warning.contains("higher by up to 3."), "{warning}");
     let [json, _] = run("groups g --format json");
-    assert!(json.contains(r#""uncommitted":[{"topic":"t","partition":1,"end":3,"maxLag":3}]"#), "{json}");
+    assert!(
+        json.contains(r#""uncommitted":[{"topic":"t","partition":1,"end":3,"maxLag":3}]"#),
+        "{json}"
+    );
 }

@@ -1,4 +1,5 @@
-//! A coordinator write that fails affects only its own request: the coordinator does not reload, and no member is removed.
+//! A coordinator write that fails affects only its own request: the coordinator does not reload,
+//! and no member is removed.
 
 use headwater_base::ErrorCode;
 
@@ -19,7 +20,8 @@ fn records_that_are_too_large_are_refused_alone() {
     assert_eq!(member.join().error_code, 0);
     assert_eq!(waits.joined().error_code, 0);
     waits.ask_to_sync(&[]);
-    // The leader's assignments exceed the size limit. Only the leader gets the error, and it can retry.
+    // The leader's assignments exceed the size limit. Only the leader gets the error, and it can
+    // retry.
     let (one, other) = (member.id.clone(), waits.id.clone());
     let large = vec![b'x'; 2 << 20];
     assert_eq!(member.sync(&[(&one, &large), (&other, b"b")]).0, ErrorCode::UnknownServerError);

@@ -1,4 +1,5 @@
-//! A strict parser of the Prometheus and OpenMetrics text formats. It checks every rule that our output could break.
+//! A strict parser of the Prometheus and OpenMetrics text formats. It checks every rule that our
+//! output could break.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +19,8 @@ impl Exposition {
     }
 
     pub fn find(&self, name: &str, labels: &[(&str, &str)]) -> Option<f64> {
-        let labels = labels.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
+        let labels =
+            labels.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
         self.samples.get(&(name.to_owned(), labels)).copied()
     }
 
@@ -59,7 +61,10 @@ pub fn parse(text: &str, open_metrics: bool) -> Exposition {
                     family = Family { name: name.to_owned(), helped: true, ..Family::default() };
                 }
                 "TYPE" => {
-                    assert!(family.helped && family.name == name && family.kind.is_empty(), "{line}");
+                    assert!(
+                        family.helped && family.name == name && family.kind.is_empty(),
+                        "{line}"
+                    );
                     assert!(["counter", "gauge", "summary", "histogram"].contains(&rest), "{line}");
                     let total = name.ends_with("_total");
                     assert_eq!(total, rest == "counter" && !open_metrics, "{line}");
@@ -141,13 +146,16 @@ fn check_sample(
     open_metrics: bool,
     line: &str,
 ) {
-    let suffix =
-        name.strip_prefix(family.name.as_str()).unwrap_or_else(|| panic!("in {}: {line}", family.name));
+    let suffix = name
+        .strip_prefix(family.name.as_str())
+        .unwrap_or_else(|| panic!("in {}: {line}", family.name));
     let fits = match (family.kind.as_str(), suffix) {
         ("counter", "_total") => open_metrics,
         ("counter", "") => !open_metrics,
         ("gauge", "") => true,
-        ("summary", "") => labels.get("quantile").is_some_and(|q| q.parse::<f64>().is_ok_and(|q| q <= 1.0)),
+        ("summary", "") => {
+            labels.get("quantile").is_some_and(|q| q.parse::<f64>().is_ok_and(|q| q <= 1.0))
+        }
         ("histogram", "_bucket") => labels.contains_key("le"),
         ("summary" | "histogram", "_count" | "_sum") => true,
         _ => false,
@@ -161,7 +169,9 @@ fn check_sample(
 /// Checks that buckets are cumulative, and that the last one has the total count.
 fn check_histograms(out: &Exposition) {
     let mut buckets: BTreeMap<Series, Vec<(f64, f64)>> = BTreeMap::new();
-    for ((name, labels), value) in out.samples.iter().filter(|((name, _), _)| name.ends_with("_bucket")) {
+    for ((name, labels), value) in
+        out.samples.iter().filter(|((name, _), _)| name.ends_with("_bucket"))
+    {
         let mut labels = labels.clone();
         let bound = labels.remove("le").expect("a bound");
         let bound = if bound == "+Inf" { f64::INFINITY } else { bound.parse().expect("a number") };

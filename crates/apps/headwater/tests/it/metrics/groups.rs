@@ -6,7 +6,9 @@ use std::time::{Duration, Instant};
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
 use headwater_protocol::messages::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse;
-use headwater_protocol::messages::join_group_request::{JoinGroupRequest, JoinGroupRequestProtocol};
+use headwater_protocol::messages::join_group_request::{
+    JoinGroupRequest, JoinGroupRequestProtocol,
+};
 use headwater_protocol::messages::join_group_response::JoinGroupResponse;
 use headwater_protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
@@ -34,8 +36,11 @@ fn beat(client: &mut Client, member_epoch: i32) -> ConsumerGroupHeartbeatRespons
 
 fn commit(client: &mut Client, epoch: i32) {
     let partition = OffsetCommitRequestPartition { committed_offset: 3, ..Default::default() };
-    let topic =
-        OffsetCommitRequestTopic { name: "t".to_owned(), partitions: vec![partition], ..Default::default() };
+    let topic = OffsetCommitRequestTopic {
+        name: "t".to_owned(),
+        partitions: vec![partition],
+        ..Default::default()
+    };
     let request = OffsetCommitRequest {
         group_id: "modern".to_owned(),
         generation_id_or_member_epoch: epoch,
@@ -50,8 +55,12 @@ fn commit(client: &mut Client, epoch: i32) {
 #[test]
 fn groups_and_evictions_are_counted() {
     let folder = TestDir::new();
-    let short = ["group.consumer.min.session.timeout.ms=1000", "group.consumer.session.timeout.ms=4000"];
-    let often = ["group.consumer.min.heartbeat.interval.ms=100", "group.consumer.heartbeat.interval.ms=200"];
+    let short =
+        ["group.consumer.min.session.timeout.ms=1000", "group.consumer.session.timeout.ms=4000"];
+    let often = [
+        "group.consumer.min.heartbeat.interval.ms=100",
+        "group.consumer.heartbeat.interval.ms=200",
+    ];
     let overrides = [short, often].concat();
     let told = "warn,headwater::launch=info,headwater_broker::coordinator=info";
     let node = Node::start_as(&folder, command_logging(&folder, &overrides, told));
@@ -104,12 +113,17 @@ fn groups_and_evictions_are_counted() {
     assert_eq!(beat(&mut client, joined.member_epoch).error_code, 25, "the member is unknown");
     // The eviction log line must have the measured time, not only the configured timeout.
     let log = log_of(&folder);
-    let line = log.lines().find(|line| line.contains("event=\"evicted\"")).expect("an eviction is logged");
+    let line =
+        log.lines().find(|line| line.contains("event=\"evicted\"")).expect("an eviction is logged");
     let number = |after: &str| -> u64 {
-        let digits = line.split_once(after).expect("it is told").1.bytes().take_while(u8::is_ascii_digit);
+        let digits =
+            line.split_once(after).expect("it is told").1.bytes().take_while(u8::is_ascii_digit);
         digits.fold(0, |number, digit| number * 10 + u64::from(digit - b'0'))
     };
-    assert!(line.contains("limit=\"session\"") && line.contains("the session timeout is 4000 ms"), "{line}");
+    assert!(
+        line.contains("limit=\"session\"") && line.contains("the session timeout is 4000 ms"),
+        "{line}"
+    );
     assert!((4_000..60_000).contains(&number("was not heard of for ")), "{line}");
     assert_eq!(number("silent_ms="), number("was not heard of for "), "{line}");
     let seen = scrape(address);
@@ -122,7 +136,8 @@ fn groups_and_evictions_are_counted() {
         .args(["status", "--metrics", &address.to_string(), "--interval-s", "0.2"])
         .env_remove("HEADWATER_LOG");
     let text = String::from_utf8(status.output().unwrap().stdout).unwrap();
-    let line = text.lines().find(|line| line.trim_start().starts_with("groups")).unwrap_or_default();
+    let line =
+        text.lines().find(|line| line.trim_start().starts_with("groups")).unwrap_or_default();
     assert_eq!(
         line, "  groups    1 classic   1 consumer   1 rebalancing   1 offsets   1 member put out",
         "{text}"

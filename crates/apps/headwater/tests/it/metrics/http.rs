@@ -32,19 +32,22 @@ pub fn ask(address: SocketAddr, request: &str) -> HttpResponse {
     let text = String::from_utf8(bytes).unwrap();
     let (head, body) = text.split_once("\r\n\r\n").unwrap_or_else(|| panic!("no head: {text:?}"));
     let mut lines = head.split("\r\n");
-    let status = lines.next().unwrap().strip_prefix("HTTP/1.1 ").unwrap().split(' ').next().unwrap();
+    let status =
+        lines.next().unwrap().strip_prefix("HTTP/1.1 ").unwrap().split(' ').next().unwrap();
     let headers: BTreeMap<String, String> = lines
         .map(|line| line.split_once(": ").unwrap())
         .map(|(name, value)| (name.to_ascii_lowercase(), value.to_owned()))
         .collect();
-    let body = match (headers.get("transfer-encoding").map(String::as_str), headers.get("content-length")) {
-        (Some("chunked"), None) if !request.starts_with("HEAD") => unchunk(body),
-        (None, Some(length)) if !request.starts_with("HEAD") => {
-            assert_eq!(body.len().to_string(), *length);
-            body.to_owned()
-        }
-        _ => body.to_owned(),
-    };
+    let body =
+        match (headers.get("transfer-encoding").map(String::as_str), headers.get("content-length"))
+        {
+            (Some("chunked"), None) if !request.starts_with("HEAD") => unchunk(body),
+            (None, Some(length)) if !request.starts_with("HEAD") => {
+                assert_eq!(body.len().to_string(), *length);
+                body.to_owned()
+            }
+            _ => body.to_owned(),
+        };
     HttpResponse { status: status.parse().unwrap(), headers, body }
 }
 

@@ -1,4 +1,5 @@
-//! The metrics endpoint over a socket: its format, its values under a known load, and its HTTP behaviour.
+//! The metrics endpoint over a socket: its format, its values under a known load, and its HTTP
+//! behaviour.
 
 mod exposition;
 mod groups;
@@ -31,10 +32,14 @@ fn numbers_are_those_of_a_known_load() {
     let batches: Vec<Vec<u8>> = (0..10).map(|_| batch(&["one", "two", "three"])).collect();
     let bytes: usize = batches.iter().map(Vec::len).sum();
     for (number, batch) in batches.iter().enumerate() {
-        assert_eq!(client.produce("loaded", -1, &[(number as i32 % 2, batch.clone())])[0].error_code, 0);
+        assert_eq!(
+            client.produce("loaded", -1, &[(number as i32 % 2, batch.clone())])[0].error_code,
+            0
+        );
     }
     let id = client.new_producer();
-    let refused = client.produce_one("other", sequenced(id, 0, 7, &["out of order, but the first"]));
+    let refused =
+        client.produce_one("other", sequenced(id, 0, 7, &["out of order, but the first"]));
     assert_eq!(refused.error_code, 0);
     let refused = client.produce_one("other", sequenced(id, 0, 99, &["out of order"]));
     assert_eq!(refused.error_code, 45);
@@ -50,7 +55,10 @@ fn numbers_are_those_of_a_known_load() {
     assert_eq!(topic("bytesout", "loaded"), bytes as f64 / 2.0, "one of two partitions was read");
     assert_eq!(topic("totalproducerequests", "loaded"), 10.0);
     assert_eq!(topic("totalfetchrequests", "loaded"), 2.0);
-    assert_eq!((topic("totalproducerequests", "other"), topic("failedproducerequests", "other")), (2.0, 1.0));
+    assert_eq!(
+        (topic("totalproducerequests", "other"), topic("failedproducerequests", "other")),
+        (2.0, 1.0)
+    );
     let all = |name: &str| after.get(&format!("kafka_server_brokertopicmetrics_{name}_total"), &[]);
     assert_eq!((all("messagesin"), all("failedproducerequests")), (31.0, 1.0));
 
@@ -62,7 +70,10 @@ fn numbers_are_those_of_a_known_load() {
     assert_eq!(grew(requests, &[("request", "FetchConsumer"), ("version", "12")]), 2.0);
     let errors = "kafka_network_requestmetrics_errors_total";
     assert_eq!(grew(errors, &[("request", "Produce"), ("error", "NONE")]), 11.0);
-    assert_eq!(grew(errors, &[("request", "Produce"), ("error", "OUT_OF_ORDER_SEQUENCE_NUMBER")]), 1.0);
+    assert_eq!(
+        grew(errors, &[("request", "Produce"), ("error", "OUT_OF_ORDER_SEQUENCE_NUMBER")]),
+        1.0
+    );
     assert_eq!(grew(errors, &[("request", "Fetch"), ("error", "OFFSET_OUT_OF_RANGE")]), 1.0);
     for phase in ["total", "requestqueue", "local", "remote", "responsequeue", "responsesend"] {
         let name = format!("kafka_network_requestmetrics_{phase}timems");
@@ -70,24 +81,37 @@ fn numbers_are_those_of_a_known_load() {
     }
     let total = "kafka_network_requestmetrics_totaltimems";
     let quantile = |q| after.get(total, &[("request", "Produce"), ("quantile", q)]);
-    assert!(quantile("0.50") > 0.0 && quantile("0.50") <= quantile("0.999"), "{}", quantile("0.50"));
+    assert!(
+        quantile("0.50") > 0.0 && quantile("0.50") <= quantile("0.999"),
+        "{}",
+        quantile("0.50")
+    );
     assert_eq!(after.get("headwater_requests_in_flight", &[("request", "Produce")]), 0.0);
 
     let log = |name: &str, index| {
         after.get(&format!("kafka_log_log_{name}"), &[("topic", "loaded"), ("partition", index)])
     };
     assert_eq!((log("logendoffset", "0"), log("logstartoffset", "0")), (15.0, 0.0));
-    assert_eq!((log("size", "0") + log("size", "1"), log("numlogsegments", "1")), (bytes as f64, 1.0));
+    assert_eq!(
+        (log("size", "0") + log("size", "1"), log("numlogsegments", "1")),
+        (bytes as f64, 1.0)
+    );
     assert!(after.get("kafka_log_logflushstats_logflushrateandtimems_count", &[]) >= 10.0);
     let listener = [("listener", "PLAINTEXT"), ("networkProcessor", "all")];
     assert_eq!(after.get("kafka_server_socket_server_metrics_connection_count", &listener), 1.0);
-    assert!(grew("kafka_server_socket_server_metrics_incoming_byte_total", &listener) > bytes as f64);
+    assert!(
+        grew("kafka_server_socket_server_metrics_incoming_byte_total", &listener) > bytes as f64
+    );
     assert!(after.get("process_resident_memory_bytes", &[]) > 1e6);
 
     client.delete_topic("loaded");
     let later = scrape(address);
     let messages = "kafka_server_brokertopicmetrics_messagesin_total";
-    assert_eq!(later.find(messages, &[("topic", "loaded")]), None, "a topic takes its metrics along");
+    assert_eq!(
+        later.find(messages, &[("topic", "loaded")]),
+        None,
+        "a topic takes its metrics along"
+    );
     assert_eq!(later.get(messages, &[]), 31.0, "and the sum does not go back");
     node.stop();
 }
@@ -104,12 +128,17 @@ fn both_formats_say_the_same() {
     assert_eq!(plain.headers["content-type"], "text/plain; version=0.0.4; charset=utf-8");
     let accept = "Accept: application/openmetrics-text;version=1.0.0;q=0.5,text/plain;q=0.2\r\n";
     let open = http::get(address, "/metrics", accept);
-    assert_eq!(open.headers["content-type"], "application/openmetrics-text; version=1.0.0; charset=utf-8");
-    let (plain, open) = (exposition::parse(&plain.body, false), exposition::parse(&open.body, true));
+    assert_eq!(
+        open.headers["content-type"],
+        "application/openmetrics-text; version=1.0.0; charset=utf-8"
+    );
+    let (plain, open) =
+        (exposition::parse(&plain.body, false), exposition::parse(&open.body, true));
     assert_eq!(plain.names(), open.names());
     let head = http::ask(address, &format!("HEAD /metrics HTTP/1.1\r\nHost: {address}\r\n\r\n"));
     assert_eq!((head.status, head.body.as_str()), (200, ""));
-    // Check that an HTTP/1.0 request gets an unchunked response, because that version has no chunked encoding.
+    // Check that an HTTP/1.0 request gets an unchunked response, because that version has no
+    // chunked encoding.
     let old = http::ask(address, "GET /metrics HTTP/1.0\r\n\r\n");
     assert!(!old.headers.contains_key("transfer-encoding"));
     exposition::parse(&old.body, false);
@@ -148,7 +177,8 @@ fn s8_without_the_token_no_path_gives_metrics() {
         }
         assert_eq!(http::get(address, path, &bearer("right-token")).status, 200, "{path}");
     }
-    for path in ["/metrics?x=/health", "//metrics", "/health/../metrics", "/%6detrics", "/METRICS"] {
+    for path in ["/metrics?x=/health", "//metrics", "/health/../metrics", "/%6detrics", "/METRICS"]
+    {
         let status = http::get(address, path, "").status;
         assert!([400, 401, 404].contains(&status), "{path}: {status}");
     }
@@ -160,7 +190,8 @@ fn slow_clients_do_not_affect_others() {
     let folder = TestDir::new();
     let node = Node::start(&folder);
     let address = node.metrics(&folder);
-    // Exceed the connection limit. The excess connections are closed at once, and the others after the header timeout.
+    // Exceed the connection limit. The excess connections are closed at once, and the others after
+    // the header timeout.
     let mut slow: Vec<TcpStream> = (0..20).map(|_| TcpStream::connect(address).unwrap()).collect();
     for stream in &mut slow {
         let _ = stream.write_all(b"GET /metr");
@@ -219,7 +250,8 @@ fn an_address_that_is_taken() {
     assert!(output.status.code() == Some(1) && said.contains("--allow-public"), "{said}");
 
     let node = Node::start_with(&folder, &["headwater.metrics.listener=off"]);
-    // Stop the node before reading its log, because the `metrics="off"` line is written shortly after the node reports readiness.
+    // Stop the node before reading its log, because the `metrics="off"` line is written shortly
+    // after the node reports readiness.
     node.stop();
     assert!(log_of(&folder).contains("metrics=\"off\""), "{}", log_of(&folder));
 }

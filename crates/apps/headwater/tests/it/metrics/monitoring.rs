@@ -6,8 +6,9 @@ use std::path::Path;
 use super::http;
 use crate::node::{Node, TestDir};
 
-/// The name prefixes of the services' metrics, which are served by a different endpoint than the broker's. The scenario
-/// `conformance/scenarios/packages` tests the monitoring queries against both endpoints.
+/// The name prefixes of the services' metrics, which are served by a different endpoint than the
+/// broker's. The scenario `conformance/scenarios/packages` tests the monitoring queries against
+/// both endpoints.
 const OF_SERVICES: [&str; 4] =
     ["headwater_services_", "headwater_connect_", "headwater_sql_", "headwater_registry_"];
 
@@ -27,7 +28,9 @@ fn rules_and_dashboard_name_metrics_that_exist() {
         let text = std::fs::read_to_string(packaging.join(file)).unwrap();
         let asked = names(&text);
         assert!(asked.len() >= 4, "{file}: {asked:?}");
-        for name in asked.into_iter().filter(|name| !OF_SERVICES.iter().any(|it| name.starts_with(it))) {
+        for name in
+            asked.into_iter().filter(|name| !OF_SERVICES.iter().any(|it| name.starts_with(it)))
+        {
             assert!(answer.body.contains(&format!("# TYPE {name} ")), "{file}: {name}");
         }
     }

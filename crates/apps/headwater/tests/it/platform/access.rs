@@ -1,4 +1,5 @@
-//! Tests which users may perform which operations on the platform services, as specified in `docs/secure/service-access.md`.
+//! Tests which users may perform which operations on the platform services, as specified in
+//! `docs/secure/service-access.md`.
 
 use std::io::{BufRead as _, BufReader, ErrorKind};
 
@@ -8,8 +9,8 @@ use serde_json::json;
 use super::{PASSWORD, Platform, create_file_sink, create_stream, register};
 use crate::living::Home;
 
-/// The test users. `wildcard` has ALL on every topic, group and transactional id, and CREATE on the cluster. `producer` has WRITE on
-/// `orders`.
+/// The test users. `wildcard` has ALL on every topic, group and transactional id, and CREATE on the
+/// cluster. `producer` has WRITE on `orders`.
 const USERS: [&str; 3] = ["wildcard", "producer", "stranger"];
 const NONE: [bool; 3] = [false; 3];
 const WILDCARD: [bool; 3] = [true, false, false];
@@ -20,8 +21,9 @@ const INT: &str = "\"int\"";
 const BYTES: &str = "\"bytes\"";
 const SALARY: &str = r#"{"type":"record","name":"Salary","fields":[]}"#;
 
-/// The authorization test cases, each with a flag per user in [`USERS`] for whether it is allowed. A case is a CLI command (after `$`),
-/// an HTTP request or a SQL statement. With the suffix ` => TEXT`, the flags say whose output contains that text.
+/// The authorization test cases, each with a flag per user in [`USERS`] for whether it is allowed.
+/// A case is a CLI command (after `$`), an HTTP request or a SQL statement. With the suffix
+/// ` => TEXT`, the flags say whose output contains that text.
 fn table() -> Vec<(String, [bool; 3])> {
     let fixed = [
         ("$ consume orders", WILDCARD),
@@ -39,7 +41,8 @@ fn table() -> Vec<(String, [bool; 3])> {
         ("$ consume __headwater_audit", NONE),
         ("$ produce __headwater_audit", NONE),
         (
-            "$ kafka-topics --create --topic __remote_log_metadata --config retention.ms=-1 --config cleanup.policy=delete",
+            "$ kafka-topics --create --topic __remote_log_metadata --config retention.ms=-1 \
+             --config cleanup.policy=delete",
             NONE,
         ),
         ("$ groups => schema-registry", NONE),
@@ -53,7 +56,8 @@ fn table() -> Vec<(String, [bool; 3])> {
         ("GET /registry/subjects/orders-value/versions", WITH_ACLS),
         ("GET /registry/subjects => orders-com.acme.Order", WITH_ACLS),
         ("GET /registry/subjects/hr-value/versions", WILDCARD),
-        // Version 1 of `hr-value` (schema id 1) is readable with access to `orders`, because `orders-key` references it.
+        // Version 1 of `hr-value` (schema id 1) is readable with access to `orders`, because
+        // `orders-key` references it.
         ("GET /registry/subjects/hr-value/versions/1", WITH_ACLS),
         ("GET /registry/schemas/ids/1", WITH_ACLS),
         ("GET /registry/subjects/hr-key/versions/1", WILDCARD),
@@ -83,8 +87,8 @@ fn table() -> Vec<(String, [bool; 3])> {
     fixed.map(|(action, allowed)| (action.to_owned(), allowed)).into_iter().chain(built).collect()
 }
 
-/// Runs a CLI command, HTTP request or SQL statement as `user`. Returns whether it was authorized (`None` if it failed for another
-/// reason), and its output.
+/// Runs a CLI command, HTTP request or SQL statement as `user`. Returns whether it was authorized
+/// (`None` if it failed for another reason), and its output.
 fn attempt(platform: &Platform, user: &str, row: &str) -> (Option<bool>, String) {
     let (action, text) = row.split_once(" => ").unwrap_or((row, ""));
     let (has_succeeded, output) = match action.strip_prefix("$ ") {
@@ -101,23 +105,33 @@ fn attempt(platform: &Platform, user: &str, row: &str) -> (Option<bool>, String)
 #[test]
 fn each_action_needs_its_acl() {
     let platform = Platform::start(
-        "--topic orders --topic hr --topic payments --override headwater.connect.config.storage.topic=configs",
+        "--topic orders --topic hr --topic payments --override \
+         headwater.connect.config.storage.topic=configs",
     );
     platform.add_user(
         "wildcard",
-        &["--operation All --topic * --group * --transactional-id *", "--operation Create --cluster"],
+        &[
+            "--operation All --topic * --group * --transactional-id *",
+            "--operation Create --cluster",
+        ],
     );
     platform.add_user("producer", &["--operation Write --topic orders"]);
     platform.add_user("stranger", &[]);
-    let referencing = json!({"schema": "[\"Salary\"]", "references": [{"name": "Salary", "subject": "hr-value", "version": 1}]});
+    let referencing = json!({
+        "schema": "[\"Salary\"]",
+        "references": [{"name": "Salary", "subject": "hr-value", "version": 1}]
+    });
     for request in [
         register("hr-value", SALARY),
         register("hr-key", BYTES),
         format!("POST /registry/subjects/orders-key/versions {referencing}"),
         register("orders-com.acme.Order", INT),
         register("common%2Fmoney.avsc", INT),
-        create_stream("orders", "orders") + &create_stream("hr", "hr") + "CREATE TYPE money AS INT;",
-        "CREATE STREAM paid WITH (kafka_topic='orders') AS SELECT * FROM hr WHERE n = 4711;".to_owned(),
+        create_stream("orders", "orders")
+            + &create_stream("hr", "hr")
+            + "CREATE TYPE money AS INT;",
+        "CREATE STREAM paid WITH (kafka_topic='orders') AS SELECT * FROM hr WHERE n = 4711;"
+            .to_owned(),
         "INSERT INTO orders VALUES (1);".to_owned(),
         register("orders-value", INT),
     ] {
@@ -134,16 +148,21 @@ fn each_action_needs_its_acl() {
         for (user, expected) in USERS.into_iter().zip(allowed).rev() {
             let (outcome, output) = attempt(&platform, user, &row);
             if outcome != Some(expected) {
-                mismatches.push(format!("{user}: {row}: {outcome:?}: {:.400}", output.replace("\r\n", " ")));
+                mismatches.push(format!(
+                    "{user}: {row}: {outcome:?}: {:.400}",
+                    output.replace("\r\n", " ")
+                ));
             }
         }
     }
     assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 
-    let check =
-        "GET /api/access/check?principal=wildcard&operation=READ&resource_type=TOPIC&resource_name=_schemas";
+    let check = "GET \
+                 /api/access/check?principal=wildcard&operation=READ&resource_type=TOPIC&resource_name=_schemas";
     assert!(platform.expect(200, "admin", check).contains(r#""allowed":false"#));
-    assert!(!platform.expect(200, "admin", "GET /api/connect/connectors/file/config").contains("t0ken"));
+    assert!(
+        !platform.expect(200, "admin", "GET /api/connect/connectors/file/config").contains("t0ken")
+    );
     platform.allow("stranger", "--operation Read --topic _schemas");
     platform.allow("stranger", "--operation Describe --cluster");
     for row in [
@@ -160,7 +179,11 @@ fn each_action_needs_its_acl() {
 fn a_name_does_not_take_the_rows_of_a_topic_that_is_created_later() {
     let platform = Platform::start("--topic eve-copy");
     platform.add_user("eve", &["--operation All --topic eve-copy"]);
-    platform.expect(200, "eve", &(create_stream("payments", "eve-copy") + "CREATE TYPE money AS INT;"));
+    platform.expect(
+        200,
+        "eve",
+        &(create_stream("payments", "eve-copy") + "CREATE TYPE money AS INT;"),
+    );
     platform.expect(200, "admin", "SELECT * FROM payments;");
     platform.ok("topics create Payments");
     for (statement, cause) in [
@@ -179,20 +202,26 @@ fn a_name_does_not_take_the_rows_of_a_topic_that_is_created_later() {
 fn an_existing_cluster_protects_its_state_and_keeps_subject_rights_until_configured() {
     let home = Home::new();
     assert_eq!(
-        home.run(&format!("start --background --listen 0 --data {}", home.path("data").display())).0,
+        home.run(&format!("start --background --listen 0 --data {}", home.path("data").display()))
+            .0,
         0
     );
     assert_eq!(home.run("stop").0, 0);
     let platform = Platform::start_in(home, "");
     platform.add_user("ann", &["--operation Read --operation Write --topic *"]);
     let configure = r#"PUT /registry/config/orders-value {"compatibility":"NONE"}"#;
-    for request in [&register("orders-value", INT), configure, "DELETE /registry/subjects/orders-value"] {
+    for request in
+        [&register("orders-value", INT), configure, "DELETE /registry/subjects/orders-value"]
+    {
         platform.expect(200, "ann", request);
     }
     assert_eq!(attempt(&platform, "ann", "$ consume _schemas").0, Some(false));
     platform.audit_log_with(&["User:ann|denied|DESCRIBE|TOPIC _schemas"]);
-    platform.ok("kafka-configs --alter --entity-type brokers --entity-default --add-config headwater.acl.strict.subjects=true");
-    wait_until("the setting applies", || platform.request("ann", configure).contains("ALTER_CONFIGS"));
+    platform.ok("kafka-configs --alter --entity-type brokers --entity-default --add-config \
+                 headwater.acl.strict.subjects=true");
+    wait_until("the setting applies", || {
+        platform.request("ann", configure).contains("ALTER_CONFIGS")
+    });
 }
 
 #[test]
@@ -207,7 +236,8 @@ fn a_topic_is_validated_against_one_context() {
     platform.expect(200, "admin", &register("orders-value", INT));
     platform.expect(200, "admin", &register(":.eu:refunds-value", INT));
     platform.expect(200, "producer", &register(":.eu:orders-value", BYTES));
-    // In both schema contexts, schema id 1 is an int. Schema id 2 of the context `.eu` accepts any bytes.
+    // In both schema contexts, schema id 1 is an int. Schema id 2 of the context `.eu` accepts any
+    // bytes.
     for (topic, record, expected) in
         [("orders", [1, 2], ""), ("refunds", [1, 2], ""), ("orders", [2, 0], "schema 2 is not")]
     {
@@ -218,13 +248,16 @@ fn a_topic_is_validated_against_one_context() {
             "{topic} {record:?}: {output}"
         );
     }
-    assert!(platform.expect(403, "producer", &register("refunds-value", BYTES)).contains("precedence"));
+    assert!(
+        platform.expect(403, "producer", &register("refunds-value", BYTES)).contains("precedence")
+    );
 }
 
 #[test]
 fn open_streams_end_with_their_session_or_their_user() {
-    let platform =
-        Platform::start("--topic orders --override headwater.services.authentication.cache.ms=1000");
+    let platform = Platform::start(
+        "--topic orders --override headwater.services.authentication.cache.ms=1000",
+    );
     platform.add_user("ann", &["--operation Read --topic orders"]);
     platform.expect(200, "admin", &create_stream("orders", "orders"));
     let session = platform.expect(
@@ -265,17 +298,27 @@ fn the_java_workers_configured_names_stay_protected_after_a_start_without_them()
             (
                 "consume",
                 "t",
-                ["jvm-configs", "_headwater-connect-configs-java", "_headwater-connect-status-java"],
+                [
+                    "jvm-configs",
+                    "_headwater-connect-configs-java",
+                    "_headwater-connect-status-java",
+                ],
             ),
             ("groups config", "mine", ["jvm", "etl-java", "headwater-connect-java"]),
             (
-                "kafka-producer-perf-test --topic t --num-records 1 --record-size 1 --throughput -1 --transactional-id",
+                "kafka-producer-perf-test --topic t --num-records 1 --record-size 1 --throughput \
+                 -1 --transactional-id",
                 "mine",
-                ["connect-cluster-jvm", "etl-java-source-0", "connect-cluster-headwater-connect-java"],
+                [
+                    "connect-cluster-jvm",
+                    "etl-java-source-0",
+                    "connect-cluster-headwater-connect-java",
+                ],
             ),
         ] {
             for name in [ordinary].into_iter().chain(protected) {
-                let (outcome, output) = attempt(platform, "wildcard", &format!("$ {command} {name}"));
+                let (outcome, output) =
+                    attempt(platform, "wildcard", &format!("$ {command} {name}"));
                 assert_eq!(outcome, Some(name == ordinary), "{command} {name}: {output}");
             }
         }
@@ -291,10 +334,15 @@ fn a_producer_registers_a_schema_with_an_import_that_a_sink_and_the_console_deco
     let platform = Platform::start("--topic orders");
     platform.add_user("ann", &["--operation Read --operation Write --topic orders"]);
     let register = |subject: &str, text: &str, references| {
-        let body = json!({"schemaType": "PROTOBUF", "schema": format!("syntax = 'proto3'; {text}"), "references": references});
+        let body = json!({
+            "schemaType": "PROTOBUF",
+            "schema": format!("syntax = 'proto3'; {text}"),
+            "references": references
+        });
         format!("POST /registry/subjects/{subject}/versions {body}")
     };
-    // Both users register the imported schema, because a Protobuf serializer registers each import before its own schema.
+    // Both users register the imported schema, because a Protobuf serializer registers each import
+    // before its own schema.
     for user in ["admin", "ann"] {
         platform.expect(
             200,
@@ -302,15 +350,26 @@ fn a_producer_registers_a_schema_with_an_import_that_a_sink_and_the_console_deco
             &register("common%2Fmoney.proto", "message Money { int32 cents = 1; }", json!([])),
         );
     }
-    let import = json!([{"name": "common/money.proto", "subject": "common/money.proto", "version": 1}]);
+    let import =
+        json!([{"name": "common/money.proto", "subject": "common/money.proto", "version": 1}]);
     platform.expect(
         200,
         "ann",
-        &register("orders-value", "import 'common/money.proto'; message Order { Money price = 1; }", import),
+        &register(
+            "orders-value",
+            "import 'common/money.proto'; message Order { Money price = 1; }",
+            import,
+        ),
     );
-    platform
-        .ok_with("produce orders --schema orders-value --command-config ann", r#"{"price":{"cents":250}}"#);
-    assert!(platform.expect(200, "ann", "GET /api/topics/orders/records/0/0").contains(r#"cents\":250"#));
+    platform.ok_with(
+        "produce orders --schema orders-value --command-config ann",
+        r#"{"price":{"cents":250}}"#,
+    );
+    assert!(
+        platform
+            .expect(200, "ann", "GET /api/topics/orders/records/0/0")
+            .contains(r#"cents\":250"#)
+    );
     let config = json!({
         "connector.class": "FileStreamSink", "topics": "orders", "file": "out.txt",
         "value.converter": "io.confluent.connect.protobuf.ProtobufConverter",
@@ -318,7 +377,8 @@ fn a_producer_registers_a_schema_with_an_import_that_a_sink_and_the_console_deco
     });
     platform.expect(201, "admin", &format!("PUT /connect/connectors/file/config {config}"));
     let written = || {
-        std::fs::read_to_string(platform.home.path("data.services/connect-files/out.txt")).unwrap_or_default()
+        std::fs::read_to_string(platform.home.path("data.services/connect-files/out.txt"))
+            .unwrap_or_default()
     };
     headwater_testkit::eventually(written, "Struct{price=Struct{cents=250}}\n");
 }

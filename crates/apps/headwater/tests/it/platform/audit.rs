@@ -6,12 +6,15 @@ use serde_json::Value;
 use super::{PASSWORD, Platform, create_file_sink, create_stream, register};
 
 impl Platform {
-    /// Waits until the audit log has each of these texts, and returns it with one event on each line.
+    /// Waits until the audit log has each of these texts, and returns it with one event on each
+    /// line.
     pub(super) fn audit_log_with(&self, expected: &[&str]) -> String {
         let read = || {
             let (_, records) = self.run("consume __headwater_audit", b"");
-            let events = records.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
-            let fields = ["source", "principal", "outcome", "action", "resource", "detail", "error"];
+            let events =
+                records.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
+            let fields =
+                ["source", "principal", "outcome", "action", "resource", "detail", "error"];
             events
                 .map(|event| fields.map(|name| event[name].as_str().unwrap()).join("|") + "\n")
                 .collect::<String>()
@@ -35,7 +38,10 @@ fn changes_denials_and_sign_ins_are_recorded_without_secrets_or_traffic() {
     platform.add_user("ann", &["--operation Create --topic mine"]);
     assert!(!platform.run("topics create mine theirs --command-config ann", b"").0);
     platform.ok("kafka-configs --alter --topic orders --add-config retention.ms=600000");
-    platform.run("kafka-configs --alter --broker 1 --add-config ssl.key.password=t0ken,custom=t0ken", b"");
+    platform.run(
+        "kafka-configs --alter --broker 1 --add-config ssl.key.password=t0ken,custom=t0ken",
+        b"",
+    );
     platform.ok_with("produce orders", "t0ken\n");
     platform.expect(200, "admin", &register("a-value", "\"int\""));
     platform.expect(200, "admin", &register("a-value", "\"int\"").replace("/versions", ""));
@@ -49,7 +55,8 @@ fn changes_denials_and_sign_ins_are_recorded_without_secrets_or_traffic() {
     platform.ok("topics delete mine --command-config ann");
 
     let log = platform.audit_log_with(&[
-        "broker|User:admin|success|AlterUserScramCredentials|USER ann|set the SCRAM-SHA-256 credential|",
+        "broker|User:admin|success|AlterUserScramCredentials|USER ann|set the SCRAM-SHA-256 \
+         credential|",
         "broker|User:admin|success|CreateAcls|TOPIC mine|ALLOW User:ann to CREATE from *|",
         "broker|User:ann|success|Authenticate|LISTENER SASL_SSL|SCRAM-SHA-256|",
         "broker|User:ann|success|CreateTopics|TOPIC mine|",
@@ -84,12 +91,16 @@ fn requests_succeed_while_events_cannot_be_written_and_the_excess_is_counted() {
         &(0..1_000).fold("--operation Read".to_owned(), |all, it| format!("{all} --topic t{it}")),
     );
     assert!(!platform.audit_log_with(&["Authenticate"]).contains("CreateAcls"));
-    platform.ok("kafka-configs --alter --topic __headwater_audit --delete-config max.message.bytes");
+    platform
+        .ok("kafka-configs --alter --topic __headwater_audit --delete-config max.message.bytes");
     platform.audit_log_with(&["CreateAcls", "broker||omitted|Omit||changes above"]);
     wait_until("the counts add up to all changes", || {
         let records = platform.ok("consume __headwater_audit");
         let events = records.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
-        events.filter(|it| it["category"] == "change").map(|it| it["count"].as_u64().unwrap()).sum::<u64>()
+        events
+            .filter(|it| it["category"] == "change")
+            .map(|it| it["count"].as_u64().unwrap())
+            .sum::<u64>()
             == 1_002
     });
 }
@@ -99,16 +110,21 @@ fn offset_resets_and_transaction_aborts_by_tools_are_recorded() {
     let platform = Platform::start("--topic orders");
     platform.ok_with("produce orders", "a\n");
     platform.ok("consume orders --group ordinary");
-    platform.ok("kafka-consumer-groups --group g --topic orders --reset-offsets --to-earliest --execute");
+    platform.ok(
+        "kafka-consumer-groups --group g --topic orders --reset-offsets --to-earliest --execute",
+    );
     let abort = format!(
-        "kafka-transactions --bootstrap-server {} abort --topic orders --partition 0 --producer-id 7777 --producer-epoch 0 --coordinator-epoch 0",
+        "kafka-transactions --bootstrap-server {} abort --topic orders --partition 0 --producer-id \
+         7777 --producer-epoch 0 --coordinator-epoch 0",
         platform.broker
     );
-    let output = platform.home.headwater(&abort).current_dir(platform.home.path("")).output().unwrap();
+    let output =
+        platform.home.headwater(&abort).current_dir(platform.home.path("")).output().unwrap();
     assert!(output.status.success(), "{output:?}");
     let log = platform.audit_log_with(&[
         "User:admin|success|OffsetCommit|GROUP g|TOPIC orders partition 0 to offset 0|",
-        "User:admin|success|WriteTxnMarkers|TOPIC orders partition 0|abort the transaction of producer 7777|",
+        "User:admin|success|WriteTxnMarkers|TOPIC orders partition 0|abort the transaction of \
+         producer 7777|",
     ]);
     assert!(!log.contains("ordinary"), "{log}");
 }

@@ -1,11 +1,13 @@
-//! Tests the `headwater` subcommands that manage users and ACLs, and that configure and delete topics, groups and subjects.
+//! Tests the `headwater` subcommands that manage users and ACLs, and that configure and delete
+//! topics, groups and subjects.
 
 use headwater_testkit::wait_until;
 
 use super::{Platform, register};
 
 impl Platform {
-    /// Waits until a command has this outcome, and this text in its output. Runs of spaces count as one.
+    /// Waits until a command has this outcome, and this text in its output. Runs of spaces count as
+    /// one.
     #[track_caller]
     fn prints(&self, line: &str, succeeds: bool, text: &str) {
         let observe = || {
@@ -30,7 +32,11 @@ fn a_user_is_created_authorized_and_deleted() {
         (consume, false, "uthoriz"),
         ("acls create ann read --topic ord*", false, "--prefixed"),
         ("acls create ann write --topic orders --group g", false, "A GROUP has only"),
-        ("acls create ann read,write --topic ord --group g --prefixed", true, "WRITE on TOPIC prefix ord"),
+        (
+            "acls create ann read,write --topic ord --group g --prefixed",
+            true,
+            "WRITE on TOPIC prefix ord",
+        ),
         ("users ann", true, "User:ann ALLOW READ GROUP g PREFIXED *"),
         ("acls bob", true, "There is no ACL."),
         (consume, true, "tea"),
@@ -57,8 +63,11 @@ fn topics_groups_and_subjects_are_configured_and_deleted() {
     let platform = Platform::start("");
     platform.expect(200, "admin", &register("a-value", "\"int\""));
     platform.ok("topics create t --config retention.ms=86400000");
-    platform.ok("kafka-producer-perf-test --topic t --num-records 2 --record-size 1 --throughput -1 --transactional-id x --transaction-duration-ms 600000");
-    wait_until("the marker is written", || platform.ok("topics --format json").contains(r#""records":3"#));
+    platform.ok("kafka-producer-perf-test --topic t --num-records 2 --record-size 1 --throughput \
+                 -1 --transactional-id x --transaction-duration-ms 600000");
+    wait_until("the marker is written", || {
+        platform.ok("topics --format json").contains(r#""records":3"#)
+    });
     for (line, succeeds, text) in [
         ("topics", true, "_schemas"),
         ("topics t", true, "TOPIC PARTITION LEADER"),
@@ -68,9 +77,17 @@ fn topics_groups_and_subjects_are_configured_and_deleted() {
         ("topics config t", true, "SOURCE segment.ms 3600000 topic"),
         ("groups config jobs share.auto.offset.reset=earliest", true, "Configured group jobs"),
         ("groups config jobs", true, "share.auto.offset.reset earliest group"),
-        ("kafka-consumer-groups --group g --topic t --reset-offsets --to-offset 1 --execute", true, ""),
+        (
+            "kafka-consumer-groups --group g --topic t --reset-offsets --to-offset 1 --execute",
+            true,
+            "",
+        ),
         ("groups g", true, "t 0 1 3 2"),
-        ("kafka-consumer-groups --group g --topic t --reset-offsets --to-offset 2 --execute", true, ""),
+        (
+            "kafka-consumer-groups --group g --topic t --reset-offsets --to-offset 2 --execute",
+            true,
+            "",
+        ),
         ("groups describe g", true, "t 0 2 3 0"),
         ("groups delete g", true, "Deleted group g"),
         ("groups delete g", false, "There is no group g"),
@@ -105,7 +122,9 @@ fn a_protected_group_does_not_fail_the_listing() {
     platform.add_user("ann", &[]);
     platform.ok("acls create ann describe --topic * --group * --cluster");
     for group in ["billing", "_headwater-sql-q"] {
-        let reset = format!("kafka-consumer-groups --group {group} --topic t --reset-offsets --to-offset 0");
+        let reset = format!(
+            "kafka-consumer-groups --group {group} --topic t --reset-offsets --to-offset 0"
+        );
         platform.prints(&format!("{reset} --execute"), true, "");
     }
     platform.prints("groups --command-config ann", true, "group _headwater-sql-q is omitted");

@@ -1,4 +1,5 @@
-//! Failover tests: work such as connectors and queries must continue after the loss of the node on which it was created.
+//! Failover tests: work such as connectors and queries must continue after the loss of the node on
+//! which it was created.
 
 use std::fs;
 
@@ -36,14 +37,19 @@ fn queries_and_connectors_continue_without_the_first_node() {
     passes_through(1002);
 
     fs::write(platform.home.path("b.avsc"), "\"long\"").unwrap();
-    wait_until("the registry has a leader", || platform.run("schemas register b-value b.avsc", b"").0);
+    wait_until("the registry has a leader", || {
+        platform.run("schemas register b-value b.avsc", b"").0
+    });
     assert!(platform.ok("schemas").contains("a-value"));
     assert!(platform.ok("connectors").contains("file"));
     assert!(platform.ok_with("sql", "SHOW QUERIES;").contains("CSAS_COPIED_0"));
-    for (group, timeout) in [("_headwater-sql-default_-1-CSAS_COPIED_0", 10_000), ("mine", 45_000)] {
+    for (group, timeout) in [("_headwater-sql-default_-1-CSAS_COPIED_0", 10_000), ("mine", 45_000)]
+    {
         let settings: Vec<Value> =
-            serde_json::from_str(&platform.ok(&format!("groups config {group} --format json"))).unwrap();
-        let setting = settings.iter().find(|it| it["setting"] == "streams.session.timeout.ms").unwrap();
+            serde_json::from_str(&platform.ok(&format!("groups config {group} --format json")))
+                .unwrap();
+        let setting =
+            settings.iter().find(|it| it["setting"] == "streams.session.timeout.ms").unwrap();
         assert_eq!(setting["value"], timeout.to_string());
     }
 }

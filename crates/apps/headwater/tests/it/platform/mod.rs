@@ -1,4 +1,5 @@
-//! Multi-user integration tests against nodes that `headwater start --secure` runs with all services enabled.
+//! Multi-user integration tests against nodes that `headwater start --secure` runs with all
+//! services enabled.
 
 mod access;
 mod audit;
@@ -45,17 +46,23 @@ impl Platform {
     }
 
     fn launch(&mut self, more: &str) {
-        let banner =
-            self.ok(&format!("start --background --secure --data data --listen 0 --services {more}"));
+        let banner = self
+            .ok(&format!("start --background --secure --data data --listen 0 --services {more}"));
         let address_in = |text: &str| {
-            let port = text.split_once("127.0.0.1:").unwrap().1.split(|it: char| !it.is_ascii_digit()).next();
+            let port = text
+                .split_once("127.0.0.1:")
+                .unwrap()
+                .1
+                .split(|it: char| !it.is_ascii_digit())
+                .next();
             format!("127.0.0.1:{}", port.unwrap())
         };
         self.broker = address_in(&banner);
         self.services = address_in(banner.split_once("  console ").unwrap().1);
     }
 
-    /// Runs a `headwater` command, and returns whether it succeeded and what it wrote to standard output and standard error.
+    /// Runs a `headwater` command, and returns whether it succeeded and what it wrote to standard
+    /// output and standard error.
     fn run(&self, line: &str, input: &[u8]) -> (bool, String) {
         let mut command = self.home.headwater(line);
         if line.starts_with("kafka-") {
@@ -66,7 +73,10 @@ impl Platform {
         // Ignore write errors, because a rejected command may exit without reading its input.
         let _ = child.stdin.take().unwrap().write_all(input);
         let output = child.wait_with_output().unwrap();
-        (output.status.success(), String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into())
+        (
+            output.status.success(),
+            String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into(),
+        )
     }
 
     #[track_caller]
@@ -81,8 +91,8 @@ impl Platform {
         self.ok_with(line, "")
     }
 
-    /// Creates a SCRAM user with ACLs, given as options of `kafka-acls`. Writes the user's client properties to a file named after the
-    /// user.
+    /// Creates a SCRAM user with ACLs, given as options of `kafka-acls`. Writes the user's client
+    /// properties to a file named after the user.
     fn add_user(&self, user: &str, acls: &[&str]) {
         self.ok(&format!(
             "kafka-configs --alter --user {user} --add-config SCRAM-SHA-256=[password={PASSWORD}]"
@@ -99,29 +109,36 @@ impl Platform {
         let admin = fs::read_to_string(self.data.join("client.properties")).unwrap();
         let module = "org.apache.kafka.common.security.scram.ScramLoginModule required";
         let own = format!(
-            "sasl.mechanism=SCRAM-SHA-256\nsasl.jaas.config={module} username=\"{user}\" password=\"{password}\";"
+            "sasl.mechanism=SCRAM-SHA-256\nsasl.jaas.config={module} username=\"{user}\" \
+             password=\"{password}\";"
         );
         fs::write(self.home.path(user), format!("{admin}\n{own}")).unwrap();
     }
 
     fn authorization(&self, user: &str) -> String {
         let admin = fs::read_to_string(self.data.join("librdkafka.conf")).unwrap();
-        let password =
-            if user == "admin" { admin.split_once("password=").unwrap().1.trim() } else { PASSWORD };
+        let password = if user == "admin" {
+            admin.split_once("password=").unwrap().1.trim()
+        } else {
+            PASSWORD
+        };
         format!("Authorization: Basic {}", BASE64_STANDARD.encode(format!("{user}:{password}")))
     }
 
     /// Sends `METHOD PATH [BODY]`, or a SQL statement, and returns the connection.
     fn open(&self, header: &str, request: &str) -> impl Read + use<> {
         let request = match request {
-            _ if request.starts_with("SELECT") => format!("POST /sql/query {}", json!({"ksql": request})),
+            _ if request.starts_with("SELECT") => {
+                format!("POST /sql/query {}", json!({"ksql": request}))
+            }
             _ if request.ends_with(';') => format!("POST /sql/ksql {}", json!({"ksql": request})),
             _ => request.to_owned(),
         };
         let mut parts = request.splitn(3, ' ');
         let [method, path, body] = [(); 3].map(|()| parts.next().unwrap_or_default());
         let terms = ClientTerms {
-            authorities: Authorities::pem(&fs::read(self.data.join("authority.pem")).unwrap()).unwrap(),
+            authorities: Authorities::pem(&fs::read(self.data.join("authority.pem")).unwrap())
+                .unwrap(),
             identity: None,
             protocols: Protocols::new(&[], &[]).unwrap(),
             checks_names: true,

@@ -1,4 +1,5 @@
-//! Tests that a service's problem, such as a failed connector, is reported by the CLI commands, the metrics and the console.
+//! Tests that a service's problem, such as a failed connector, is reported by the CLI commands, the
+//! metrics and the console.
 
 use std::process::Stdio;
 
@@ -12,7 +13,8 @@ use crate::living::signal;
 fn a_failed_connector_and_a_skipping_query_show_everywhere() {
     let platform = Platform::start("--topic orders");
     platform.add_user("guest", &[]);
-    let statements = create_stream("orders", "orders") + "CREATE STREAM copied AS SELECT * FROM orders;";
+    let statements =
+        create_stream("orders", "orders") + "CREATE STREAM copied AS SELECT * FROM orders;";
     platform.expect(200, "admin", &statements);
     let config = json!({
         "connector.class": "FileStreamSink", "topics": "orders", "file": "out.txt",
@@ -23,7 +25,8 @@ fn a_failed_connector_and_a_skipping_query_show_everywhere() {
     platform.ok_with("produce orders", "{\"n\": 1}\nbroken\n");
 
     let has_both = |text: &str| {
-        text.contains("Connector file has failed") && text.contains("Query COPIED has skipped 1 record")
+        text.contains("Connector file has failed")
+            && text.contains("Query COPIED has skipped 1 record")
     };
     for (command, succeeds, part) in [
         ("status", true, "warning Connector"),
@@ -35,22 +38,30 @@ fn a_failed_connector_and_a_skipping_query_show_everywhere() {
             has_succeeded == succeeds && has_both(&output) && output.contains(part)
         });
     }
-    wait_until("the overview has both", || has_both(&platform.request("admin", "GET /api/overview")));
+    wait_until("the overview has both", || {
+        has_both(&platform.request("admin", "GET /api/overview"))
+    });
     for (user, subject) in [("admin", "connector file"), ("guest", "")] {
-        let sample = format!(r#"{{kind="connector-failed",severity="critical",subject="{subject}"}} 1"#);
+        let sample =
+            format!(r#"{{kind="connector-failed",severity="critical",subject="{subject}"}} 1"#);
         wait_until(&sample, || platform.request(user, "GET /metrics").contains(&sample));
     }
     wait_until("a user without ACLs sees that there is a failure", || {
         platform.request("guest", "GET /api/overview").contains("Service connect reports a failure")
     });
     let restricted = platform.expect(200, "guest", "GET /platform");
-    assert!(["orders", "COPIED", "file"].iter().all(|name| !restricted.contains(name)), "{restricted}");
+    assert!(
+        ["orders", "COPIED", "file"].iter().all(|name| !restricted.contains(name)),
+        "{restricted}"
+    );
     wait_until("can-stop names the services", || {
         platform.run("cluster can-stop 1 --services", b"").1.contains("only known instance")
     });
 
     platform.ok("connectors delete file");
-    wait_until("only a warning remains", || platform.run("status --services --interval-s 0", b"").0);
+    wait_until("only a warning remains", || {
+        platform.run("status --services --interval-s 0", b"").0
+    });
 }
 
 #[test]
@@ -68,8 +79,8 @@ fn an_operator_with_wildcard_acls_can_check_a_stop_but_not_read_protected_topics
     wait_until("the check covers all topics", || is_audit_topic_hidden() == Some(false));
     assert!(!run("topics --all").1.contains("__headwater_audit"));
     assert!(!run("consume __headwater_audit").0);
-    platform
-        .ok("kafka-acls --add --deny-principal User:operator --operation Describe --topic __headwater_audit");
+    platform.ok("kafka-acls --add --deny-principal User:operator --operation Describe --topic \
+                 __headwater_audit");
     wait_until("a DENY applies", || is_audit_topic_hidden() == Some(true));
 }
 
@@ -88,17 +99,23 @@ fn a_backup_reports_renamed_state_topics_that_its_user_cannot_list() {
 #[test]
 fn a_stalled_queue_shows_everywhere() {
     let platform = Platform::start(
-        "--topic jobs --override share.coordinator.state.topic.num.partitions=1 \
-         --override headwater.console.history.interval.ms=200 --override headwater.console.group.stuck.ms=200",
+        "--topic jobs --override share.coordinator.state.topic.num.partitions=1 --override \
+         headwater.console.history.interval.ms=200 --override headwater.console.group.stuck.ms=200",
     );
     platform.ok("topics create dlq.jobs --config errors.deadletterqueue.group.enable=true");
-    platform.ok(
-        "groups config workers share.auto.offset.reset=earliest errors.deadletterqueue.topic.name=dlq.jobs",
-    );
+    platform.ok("groups config workers share.auto.offset.reset=earliest \
+                 errors.deadletterqueue.topic.name=dlq.jobs");
     // Delete the share group's dead-letter topic, so that rejected records stay unfinished.
     platform.ok("topics delete dlq.jobs");
     let timestamp = crate::client::now_ms() - 600_000;
-    let job = json!({"partition": 0, "offset": 0, "timestamp": timestamp, "key": null, "value": "a", "headers": []});
+    let job = json!({
+        "partition": 0,
+        "offset": 0,
+        "timestamp": timestamp,
+        "key": null,
+        "value": "a",
+        "headers": []
+    });
     platform.ok_with("produce jobs --input-format export", &format!("{job}\n").repeat(100));
     let expect = |kind: &str, text: &str| {
         let sample = format!(r#"{{kind="{kind}",severity="warning",subject="group workers"}} 1"#);
@@ -106,13 +123,18 @@ fn a_stalled_queue_shows_everywhere() {
         for command in ["status --interval-s 0", "doctor --interval-s 0"] {
             wait_until(command, || platform.run(command, b"").1.contains(text));
         }
-        wait_until("the overview", || platform.request("admin", "GET /api/overview").contains(text));
+        wait_until("the overview", || {
+            platform.request("admin", "GET /api/overview").contains(text)
+        });
     };
-    let mut command = platform
-        .home
-        .headwater("kafka-console-share-consumer --topic jobs --group workers --reject --timeout-ms 120000");
-    let mut consumer =
-        command.args(["--bootstrap-server", &platform.broker]).stdout(Stdio::null()).spawn().unwrap();
+    let mut command = platform.home.headwater(
+        "kafka-console-share-consumer --topic jobs --group workers --reject --timeout-ms 120000",
+    );
+    let mut consumer = command
+        .args(["--bootstrap-server", &platform.broker])
+        .stdout(Stdio::null())
+        .spawn()
+        .unwrap();
     expect("group-stuck", "Group workers is stuck");
     signal("-TERM", consumer.id());
     consumer.wait().unwrap();

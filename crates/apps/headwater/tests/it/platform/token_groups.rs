@@ -1,4 +1,5 @@
-//! Tests on a three-node cluster that the `groups` claim of an OAUTHBEARER token gives the client `Group:` principals for ACLs.
+//! Tests on a three-node cluster that the `groups` claim of an OAUTHBEARER token gives the client
+//! `Group:` principals for ACLs.
 
 use std::fs;
 
@@ -31,11 +32,19 @@ fn start() -> Platform {
 }
 
 /// Sends a request as the user `ann`, with an OAUTHBEARER token whose `groups` claim is `groups`.
-fn call<R: Request>(platform: &Platform, groups: &str, target: &Target, request: &R) -> R::Response {
-    let mut properties =
-        headwater_base::properties::read(&fs::read(platform.data.join("client.properties")).unwrap())
-            .unwrap();
-    let claims = format!(r#"unsecuredLoginStringClaim_sub="ann" unsecuredLoginListClaim_groups=",{groups}""#);
+fn call<R: Request>(
+    platform: &Platform,
+    groups: &str,
+    target: &Target,
+    request: &R,
+) -> R::Response {
+    let mut properties = headwater_base::properties::read(
+        &fs::read(platform.data.join("client.properties")).unwrap(),
+    )
+    .unwrap();
+    let claims = format!(
+        r#"unsecuredLoginStringClaim_sub="ann" unsecuredLoginListClaim_groups=",{groups}""#
+    );
     properties.extend(headwater_client::config::properties([
         ("bootstrap.servers", platform.broker.as_str()),
         ("sasl.mechanism", "OAUTHBEARER"),
@@ -50,7 +59,8 @@ fn call<R: Request>(platform: &Platform, groups: &str, target: &Target, request:
 #[test]
 fn groups_apply_to_forwarded_requests_and_to_regular_expressions() {
     let platform = start();
-    platform.ok("kafka-acls --add --deny-principal Group:interns --operation All --topic hr --resource-pattern-type prefixed");
+    platform.ok("kafka-acls --add --deny-principal Group:interns --operation All --topic hr \
+                 --resource-pattern-type prefixed");
     platform.ok("kafka-acls --add --allow-principal Group:ops --operation All --topic * --group *");
     let create = |groups, broker, names: &[&str], validate_only| {
         let topic = |name| CreatableTopic {
@@ -100,12 +110,17 @@ fn groups_apply_to_forwarded_requests_and_to_regular_expressions() {
 #[test]
 fn a_cluster_whose_nodes_would_deny_each_other_is_refused() {
     let home = Home::new();
-    let authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+    let authorizer =
+        "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
     for setting in ["allow.everyone.if.no.acl.found=true", "super.users=User:ann"] {
-        let line =
-            format!("start --cluster 3 --data data --listen 0 --override {authorizer} --override {setting}");
+        let line = format!(
+            "start --cluster 3 --data data --listen 0 --override {authorizer} --override {setting}"
+        );
         let output = home.headwater(&line).current_dir(home.path("")).output().unwrap();
-        assert!(String::from_utf8_lossy(&output.stderr).contains("must be in super.users"), "{output:?}");
+        assert!(
+            String::from_utf8_lossy(&output.stderr).contains("must be in super.users"),
+            "{output:?}"
+        );
         assert!(!output.status.success() && !home.path("data/node-1").exists());
     }
 }

@@ -26,7 +26,8 @@ fn started(folder: &TestDir, overrides: &[&str]) -> (Node, Client) {
     (node, client)
 }
 
-/// Fetches the group's committed offset. Fails with UNSTABLE_OFFSET_COMMIT while a transactional offset commit is pending.
+/// Fetches the group's committed offset. Fails with UNSTABLE_OFFSET_COMMIT while a transactional
+/// offset commit is pending.
 fn try_offset(client: &mut Client) -> Result<Option<i64>, ErrorCode> {
     let topic = OffsetFetchRequestTopics {
         name: NAME.to_owned(),
@@ -38,8 +39,11 @@ fn try_offset(client: &mut Client) -> Result<Option<i64>, ErrorCode> {
         topics: Some(vec![topic]),
         ..OffsetFetchRequestGroup::default()
     };
-    let request =
-        OffsetFetchRequest { groups: vec![group], require_stable: true, ..OffsetFetchRequest::default() };
+    let request = OffsetFetchRequest {
+        groups: vec![group],
+        require_stable: true,
+        ..OffsetFetchRequest::default()
+    };
     let answer: OffsetFetchResponse = client.call(ApiKey::OffsetFetch, 9, &request);
     let group = &answer.groups[0];
     assert_eq!(group.error_code, 0);
@@ -62,7 +66,8 @@ fn offset(client: &mut Client) -> Option<i64> {
     }
 }
 
-/// Kills the node after each step. The producer repeats the step whose response it may have missed, and continues.
+/// Kills the node after each step. The producer repeats the step whose response it may have missed,
+/// and continues.
 #[test]
 fn t6_killed_after_each_step_of_a_transaction() {
     let folder = TestDir::new();
@@ -80,7 +85,11 @@ fn t6_killed_after_each_step_of_a_transaction() {
                     node.kill();
                     (node, client) = started(&folder, &[]);
                     let mut repeated = before;
-                    assert_eq!(repeated.make(&mut client, *step, number), ErrorCode::None, "{step:?} again");
+                    assert_eq!(
+                        repeated.make(&mut client, *step, number),
+                        ErrorCode::None,
+                        "{step:?} again"
+                    );
                     assert_eq!((repeated.id, repeated.epoch), (producer.id, producer.epoch));
                 }
             }
@@ -90,7 +99,8 @@ fn t6_killed_after_each_step_of_a_transaction() {
     }
 }
 
-/// Kills the node before the EndTxn response, and starts a new producer. Records and offsets must have the same outcome.
+/// Kills the node before the EndTxn response, and starts a new producer. Records and offsets must
+/// have the same outcome.
 #[test]
 fn t6_killed_while_a_transaction_ends() {
     let folder = TestDir::new();
@@ -148,7 +158,8 @@ fn t5_an_abandoned_transaction_times_out_and_unblocks_consumers() {
     let (node, mut client) = started(&folder, &often);
     client.create_topic(NAME, 1, &[]);
     for protocol in [Protocol::First, Protocol::Second] {
-        // The transaction timeout must be longer than the fsyncs of the transaction's first two steps.
+        // The transaction timeout must be longer than the fsyncs of the transaction's first two
+        // steps.
         let mut producer = Producer::new(&mut client, protocol, 6_000);
         for step in &protocol.steps()[..2] {
             assert_eq!(producer.make(&mut client, *step, 1), ErrorCode::None, "{step:?}");
@@ -191,7 +202,8 @@ fn the_producer_that_blocks_a_partition_is_reported() {
     );
 }
 
-/// With KIP-890 each transaction has its own epoch, which identifies late requests of an earlier one.
+/// With KIP-890 each transaction has its own epoch, which identifies late requests of an earlier
+/// one.
 #[test]
 fn n5_a_late_request_does_no_harm_to_the_next_transaction() {
     let folder = TestDir::new();
@@ -235,8 +247,11 @@ fn a_released_node_is_raised_to_the_second_protocol() {
     client.create_topic(NAME, 1, &[]);
     Producer::new(&mut client, Protocol::First, MINUTE_MS).transaction(&mut client, 1);
     let features = |node: &Node, words: &str| {
-        let (code, said) =
-            everyday::run("", &format!("kafka-features --bootstrap-server {} {words}", node.address), "");
+        let (code, said) = everyday::run(
+            "",
+            &format!("kafka-features --bootstrap-server {} {words}", node.address),
+            "",
+        );
         assert_eq!(code, 0, "{said}");
         said.lines().find(|line| line.contains("transaction.version")).unwrap().to_owned()
     };

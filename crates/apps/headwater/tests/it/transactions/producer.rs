@@ -1,4 +1,5 @@
-//! A transactional producer that runs one step at a time, with the original transaction protocol (KIP-98) or that of KIP-890.
+//! A transactional producer that runs one step at a time, with the original transaction protocol
+//! (KIP-98) or that of KIP-890.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -50,12 +51,17 @@ pub enum Step {
 }
 
 impl Protocol {
-    /// The sequence of requests that a producer sends for one committed transaction in this version of the transaction protocol.
+    /// The sequence of requests that a producer sends for one committed transaction in this version
+    /// of the transaction protocol.
     pub fn steps(self) -> &'static [Step] {
         match self {
-            Protocol::First => {
-                &[Step::AddPartition, Step::Write, Step::AddOffsets, Step::WriteOffsets, Step::Commit]
-            }
+            Protocol::First => &[
+                Step::AddPartition,
+                Step::Write,
+                Step::AddOffsets,
+                Step::WriteOffsets,
+                Step::Commit,
+            ],
             Protocol::Second => &[Step::Write, Step::WriteOffsets, Step::Commit],
         }
     }
@@ -102,7 +108,8 @@ impl Producer {
                     coordinator_keys,
                     ..FindCoordinatorRequest::default()
                 };
-                let answer: FindCoordinatorResponse = client.call(ApiKey::FindCoordinator, 6, &request);
+                let answer: FindCoordinatorResponse =
+                    client.call(ApiKey::FindCoordinator, 6, &request);
                 code(answer.coordinators[0].error_code)
             });
         }
@@ -120,7 +127,8 @@ impl Producer {
         Producer { protocol, id: found.producer_id, epoch: found.producer_epoch, sequence: 0 }
     }
 
-    /// Performs one step of a test transaction, which produces `number` as a record value and commits it as the group's offset.
+    /// Performs one step of a test transaction, which produces `number` as a record value and
+    /// commits it as the group's offset.
     pub fn make(&mut self, client: &mut Client, step: Step, number: i64) -> ErrorCode {
         match step {
             Step::AddPartition => retry_transient(|| self.add_partition(client)),
@@ -147,7 +155,8 @@ impl Producer {
             v3_and_below_topics: vec![topic],
             ..AddPartitionsToTxnRequest::default()
         };
-        let answer: AddPartitionsToTxnResponse = client.call(ApiKey::AddPartitionsToTxn, 3, &request);
+        let answer: AddPartitionsToTxnResponse =
+            client.call(ApiKey::AddPartitionsToTxn, 3, &request);
         code(answer.results_by_topic_v3_and_below[0].results_by_partition[0].partition_error_code)
     }
 
@@ -160,14 +169,16 @@ impl Producer {
             transactional: true,
             ..BatchOptions::default()
         };
-        let mut request = produce_request(NAME, -1, &[(0, batch_of(options, &[&number.to_string()]))]);
+        let mut request =
+            produce_request(NAME, -1, &[(0, batch_of(options, &[&number.to_string()]))]);
         request.transactional_id = Some(NAME.to_owned());
         request
     }
 
     pub fn write(&self, client: &mut Client, number: i64) -> ErrorCode {
         let version = if self.protocol == Protocol::First { 11 } else { 12 };
-        let answer: ProduceResponse = client.call(ApiKey::Produce, version, &self.production(number));
+        let answer: ProduceResponse =
+            client.call(ApiKey::Produce, version, &self.production(number));
         code(answer.responses[0].partition_responses[0].error_code)
     }
 
@@ -187,7 +198,8 @@ impl Producer {
             committed_offset: number,
             ..TxnOffsetCommitRequestPartition::default()
         };
-        let topic = TxnOffsetCommitRequestTopic { name: NAME.to_owned(), partitions: vec![partition] };
+        let topic =
+            TxnOffsetCommitRequestTopic { name: NAME.to_owned(), partitions: vec![partition] };
         let request = TxnOffsetCommitRequest {
             transactional_id: NAME.to_owned(),
             group_id: NAME.to_owned(),
@@ -197,7 +209,8 @@ impl Producer {
             ..TxnOffsetCommitRequest::default()
         };
         let version = if self.protocol == Protocol::First { 4 } else { 5 };
-        let answer: TxnOffsetCommitResponse = client.call(ApiKey::TxnOffsetCommit, version, &request);
+        let answer: TxnOffsetCommitResponse =
+            client.call(ApiKey::TxnOffsetCommit, version, &request);
         code(answer.topics[0].partitions[0].error_code)
     }
 
@@ -226,7 +239,8 @@ impl Producer {
         if error == ErrorCode::None {
             self.sequence += 1;
             if self.protocol == Protocol::Second {
-                (self.id, self.epoch, self.sequence) = (answer.producer_id, answer.producer_epoch, 0);
+                (self.id, self.epoch, self.sequence) =
+                    (answer.producer_id, answer.producer_epoch, 0);
             }
         }
         error
@@ -260,7 +274,8 @@ pub fn committed(client: &mut Client) -> Vec<i64> {
         if header.is_control() {
             hidden.remove(&header.producer_id);
         } else if !hidden.contains(&header.producer_id) {
-            let numbers = values(&batch).into_iter().map(|(_, value)| String::from_utf8(value).unwrap());
+            let numbers =
+                values(&batch).into_iter().map(|(_, value)| String::from_utf8(value).unwrap());
             found.extend(numbers.map(|number| number.parse::<i64>().unwrap()));
         }
     }

@@ -12,7 +12,8 @@ use headwater_database::testing::TestDatabase;
 use super::{context, databases, properties};
 
 pub const UPSERT: &str = "insert.mode=upsert; pk.mode=record_key; delete.enabled=true";
-pub const DEBEZIUM: &str = "insert.mode=upsert; primary.key.mode=record_key; delete.enabled=true; truncate.enabled=true; schema.evolution=basic";
+pub const DEBEZIUM: &str = "insert.mode=upsert; primary.key.mode=record_key; delete.enabled=true; \
+    truncate.enabled=true; schema.evolution=basic";
 
 pub fn typed(name: &str, fields: Vec<(&str, Schema, Value)>) -> Struct {
     let builder = SchemaBuilder::structure().name(name);
@@ -25,12 +26,17 @@ pub fn typed(name: &str, fields: Vec<(&str, Schema, Value)>) -> Struct {
 
 /// A struct of optional fields. A null value gets a string schema.
 pub fn row(fields: &[(&str, Value)]) -> Struct {
-    let schema = |value: &Value| Schema::optional(value.schema_type().unwrap_or(SchemaType::String));
+    let schema =
+        |value: &Value| Schema::optional(value.schema_type().unwrap_or(SchemaType::String));
     typed("row", fields.iter().map(|(name, value)| (*name, schema(value), value.clone())).collect())
 }
 
 pub fn keyed(topic: &str, id: i64, value: Option<Struct>) -> Record {
-    Record::new(topic, row(&[("id", id.into())]).into(), value.map_or(SchemaAndValue::NULL, Into::into))
+    Record::new(
+        topic,
+        row(&[("id", id.into())]).into(),
+        value.map_or(SchemaAndValue::NULL, Into::into),
+    )
 }
 
 pub fn named(topic: &str, id: i64, name: impl Into<Value>) -> Record {
@@ -54,7 +60,8 @@ fn with_offsets(records: Vec<Record>) -> Vec<SinkRecord> {
     records.into_iter().zip(0..).map(with_offset).collect()
 }
 
-/// Passes records to the sink task with error tolerance enabled, and returns the index and error message of each record that it rejects.
+/// Passes records to the sink task with error tolerance enabled, and returns the index and error
+/// message of each record that it rejects.
 async fn try_put(task: &mut dyn SinkTask, records: Vec<Record>) -> Result<Vec<(usize, String)>> {
     let mut bad = BadRecords::new(true);
     task.put(&with_offsets(records), &mut bad).await?;
@@ -85,15 +92,24 @@ impl SinkFixture for Fixture {
     }
 
     async fn stored(&mut self) -> Vec<u64> {
-        self.0.rows("SELECT id FROM sink_suite").await.iter().map(|id| id.parse().expect("an id")).collect()
+        self.0
+            .rows("SELECT id FROM sink_suite")
+            .await
+            .iter()
+            .map(|id| id.parse().expect("an id"))
+            .collect()
     }
 }
 
 #[tokio::test]
 async fn both_classes_pass_the_shared_suite() {
-    for (connector, settings) in [(&JdbcSink as &dyn SinkConnector, UPSERT), (&DebeziumJdbcSink, DEBEZIUM)] {
+    for (connector, settings) in
+        [(&JdbcSink as &dyn SinkConnector, UPSERT), (&DebeziumJdbcSink, DEBEZIUM)]
+    {
         for mut database in databases("sink_suite").await {
-            database.run("CREATE TABLE sink_suite (id BIGINT PRIMARY KEY, name TEXT NOT NULL)").await;
+            database
+                .run("CREATE TABLE sink_suite (id BIGINT PRIMARY KEY, name TEXT NOT NULL)")
+                .await;
             check_sink(connector, &mut Fixture(database, settings)).await;
         }
     }
@@ -102,12 +118,23 @@ async fn both_classes_pass_the_shared_suite() {
 #[tokio::test]
 async fn one_batch_with_repeated_keys_deletes_and_bad_rows() {
     for mut database in databases("mixed").await {
-        database.run("CREATE TABLE mixed (id BIGINT PRIMARY KEY, name VARCHAR(9) NOT NULL UNIQUE)").await;
+        database
+            .run("CREATE TABLE mixed (id BIGINT PRIMARY KEY, name VARCHAR(9) NOT NULL UNIQUE)")
+            .await;
         let mut task = start(&JdbcSink, &database, UPSERT).await;
-        let (name, delete) = (|id, name: &str| named("mixed", id, name), |id| keyed("mixed", id, None));
+        let (name, delete) =
+            (|id, name: &str| named("mixed", id, name), |id| keyed("mixed", id, None));
         put(
             &mut *task,
-            vec![name(1, "a"), name(1, "b"), name(2, "c"), delete(2), delete(3), name(3, "d"), name(9, "x")],
+            vec![
+                name(1, "a"),
+                name(1, "b"),
+                name(2, "c"),
+                delete(2),
+                delete(3),
+                name(3, "d"),
+                name(9, "x"),
+            ],
         )
         .await;
         assert_eq!(database.rows("SELECT * FROM mixed ORDER BY id").await, ["1|b", "3|d", "9|x"]);
@@ -120,15 +147,18 @@ async fn one_batch_with_repeated_keys_deletes_and_bad_rows() {
         ];
         let bad = try_put(&mut *task, records).await.expect("bad records are tolerated");
         assert_eq!(bad.iter().map(|(index, _)| *index).collect::<Vec<_>>(), [1, 3], "{bad:?}");
-        // These writes must not be reordered by key: they would then collide in the unique index, and MySQL would update row 9 instead.
+        // These writes must not be reordered by key: they would then collide in the unique index,
+        // and MySQL would update row 9 instead.
         put(&mut *task, vec![name(9, "y"), name(5, "x"), name(9, "z")]).await;
         assert_eq!(
             database.rows("SELECT * FROM mixed ORDER BY id").await,
             ["1|e", "3|d", "4|f", "5|x", "9|z"]
         );
-        let duplicate = try_put(&mut *task, vec![name(7, "z")]).await.expect("bad records are tolerated");
+        let duplicate =
+            try_put(&mut *task, vec![name(7, "z")]).await.expect("bad records are tolerated");
         assert_eq!(duplicate.len(), 1, "{:?}", database.dialect);
-        let with_nul = try_put(&mut *task, vec![name(6, "a\0b")]).await.expect("bad records are tolerated");
+        let with_nul =
+            try_put(&mut *task, vec![name(6, "a\0b")]).await.expect("bad records are tolerated");
         assert_eq!(with_nul.len(), usize::from(database.dialect == Dialect::Postgres));
     }
 }
@@ -155,17 +185,25 @@ async fn the_rows_that_were_committed_before_a_bad_row_are_acknowledged() {
 async fn tables_are_created_and_evolved_only_if_allowed() {
     let odd = "x\"`); DROP TABLE evolved; --";
     for mut database in databases("evolved").await {
-        let wider = || keyed("evolved", 2, Some(typed("row", vec![(odd, Schema::string(), "v".into())])));
-        let error = try_put(&mut *start(&JdbcSink, &database, UPSERT).await, vec![named("evolved", 1, "a")])
-            .await
-            .expect_err("no table");
+        let wider =
+            || keyed("evolved", 2, Some(typed("row", vec![(odd, Schema::string(), "v".into())])));
+        let error = try_put(
+            &mut *start(&JdbcSink, &database, UPSERT).await,
+            vec![named("evolved", 1, "a")],
+        )
+        .await
+        .expect_err("no table");
         assert!(error.message().contains("auto.create=true") && !error.is_retriable(), "{error}");
 
         let mut task = start(&JdbcSink, &database, &format!("{UPSERT}; auto.create=true")).await;
-        let bad = try_put(&mut *task, vec![keyed("evolved", 1, None), named("evolved", 1, "a"), wider()])
-            .await
-            .expect("a put");
-        assert!(matches!(&bad[..], [(2, message)] if message.contains("auto.evolve=true")), "{bad:?}");
+        let bad =
+            try_put(&mut *task, vec![keyed("evolved", 1, None), named("evolved", 1, "a"), wider()])
+                .await
+                .expect("a put");
+        assert!(
+            matches!(&bad[..], [(2, message)] if message.contains("auto.evolve=true")),
+            "{bad:?}"
+        );
 
         let mut task = start(&JdbcSink, &database, &format!("{UPSERT}; auto.evolve=true")).await;
         put(&mut *task, vec![wider(), named("evolved", 2, "b")]).await;
@@ -183,7 +221,11 @@ async fn a_column_can_be_widened_while_the_task_runs() {
         database.run("CREATE TABLE widened (id INTEGER PRIMARY KEY, name TEXT)").await;
         let mut task = start(&JdbcSink, &database, UPSERT).await;
         put(&mut *task, vec![named("widened", 1, "a")]).await;
-        let widen = ["ALTER TABLE widened ALTER id TYPE BIGINT", "ALTER TABLE widened MODIFY id BIGINT", ""];
+        let widen = [
+            "ALTER TABLE widened ALTER id TYPE BIGINT",
+            "ALTER TABLE widened MODIFY id BIGINT",
+            "",
+        ];
         database.run(database.dialect.choose(widen)).await;
         put(&mut *task, vec![named("widened", i64::MAX, "b")]).await;
         assert_eq!(database.rows("SELECT name FROM widened ORDER BY id").await, ["a", "b"]);
@@ -193,10 +235,13 @@ async fn a_column_can_be_widened_while_the_task_runs() {
 #[tokio::test]
 async fn deleting_a_missing_key_does_not_lock_out_other_tasks() {
     // Skip SQLite, which allows only one writer at a time.
-    for mut database in databases("gaps").await.into_iter().filter(|it| it.dialect != Dialect::Sqlite) {
+    for mut database in
+        databases("gaps").await.into_iter().filter(|it| it.dialect != Dialect::Sqlite)
+    {
         database.run("CREATE TABLE gaps (id BIGINT PRIMARY KEY, name TEXT)").await;
         let mut task = start(&JdbcSink, &database, UPSERT).await;
-        // Simulate another task's open transaction; the test's database session has the same settings as a task's.
+        // Simulate another task's open transaction; the test's database session has the same
+        // settings as a task's.
         database.run("BEGIN; DELETE FROM gaps WHERE id = 1").await;
         put(&mut *task, vec![named("gaps", 2, "a")]).await;
         database.run("COMMIT").await;
@@ -220,7 +265,13 @@ async fn inserts_updates_and_the_other_key_modes() {
         )
         .await;
         put(&mut *task, (0..700).map(|a| item(a, "old", "left out")).collect()).await;
-        let mut task = start(&JdbcSink, &database, "insert.mode=update; pk.mode=record_value; pk.fields=a; table.name.format=modes; fields.whitelist=b").await;
+        let mut task = start(
+            &JdbcSink,
+            &database,
+            "insert.mode=update; pk.mode=record_value; pk.fields=a; table.name.format=modes; \
+             fields.whitelist=b",
+        )
+        .await;
         put(&mut *task, vec![item(699, "new", ""), item(700, "no such row", "")]).await;
         assert_eq!(
             database.rows("SELECT * FROM modes WHERE a > 697 ORDER BY a").await,
@@ -228,15 +279,24 @@ async fn inserts_updates_and_the_other_key_modes() {
         );
 
         database.run("DROP TABLE modes").await;
-        let mut task =
-            start(&JdbcSink, &database, &format!("{UPSERT}; auto.create=true; table.name.format=modes"))
-                .await;
-        let pair =
-            |a: i32, b: &str, value| Record::new("t", row(&[("a", a.into()), ("b", b.into())]).into(), value);
+        let mut task = start(
+            &JdbcSink,
+            &database,
+            &format!("{UPSERT}; auto.create=true; table.name.format=modes"),
+        )
+        .await;
+        let pair = |a: i32, b: &str, value| {
+            Record::new("t", row(&[("a", a.into()), ("b", b.into())]).into(), value)
+        };
         let empty = || SchemaAndValue::from(row(&[]));
         put(
             &mut *task,
-            vec![pair(1, "x", empty()), pair(1, "X", empty()), pair(2, "x", empty()), pair(2, "y", empty())],
+            vec![
+                pair(1, "x", empty()),
+                pair(1, "X", empty()),
+                pair(2, "x", empty()),
+                pair(2, "y", empty()),
+            ],
         )
         .await;
         put(
@@ -253,8 +313,10 @@ async fn inserts_updates_and_the_other_key_modes() {
 }
 
 fn envelope(operation: &str, id: i64, name: &str, text: &str) -> Record {
-    let after =
-        typed("row", vec![("Name", Schema::string(), name.into()), ("text", Schema::string(), text.into())]);
+    let after = typed(
+        "row",
+        vec![("Name", Schema::string(), name.into()), ("text", Schema::string(), text.into())],
+    );
     let (source, schema) = (row(&[("table", "events".into())]), after.schema().clone());
     let after = if "dt".contains(operation) { Value::Null } else { after.into() };
     let fields = vec![
@@ -270,9 +332,12 @@ async fn change_events_with_unavailable_values() {
     const TOAST: &str = "__debezium_unavailable_value";
     for format in ["${topic}", "cdc_${source.table}"] {
         for mut database in databases("cdc_events").await {
-            let mut task =
-                start(&DebeziumJdbcSink, &database, &format!("{DEBEZIUM}; collection.name.format={format}"))
-                    .await;
+            let mut task = start(
+                &DebeziumJdbcSink,
+                &database,
+                &format!("{DEBEZIUM}; collection.name.format={format}"),
+            )
+            .await;
             put(
                 &mut *task,
                 vec![
@@ -305,9 +370,14 @@ async fn a_truncate_event_in_a_topic_with_several_partitions_is_a_warning() {
         for (partitions, expected) in [(1, false), (3, true)] {
             let context = context();
             let properties = properties(&database, &settings);
-            let mut task = DebeziumJdbcSink.start(&properties, context.clone()).await.expect("a task");
+            let mut task =
+                DebeziumJdbcSink.start(&properties, context.clone()).await.expect("a task");
             assert!(task.needs_topics());
-            task.set_topic(TopicInfo { name: "cdc.events".to_owned(), id: String::new(), partitions });
+            task.set_topic(TopicInfo {
+                name: "cdc.events".to_owned(),
+                id: String::new(),
+                partitions,
+            });
             put(&mut *task, vec![envelope("c", 1, "a", ""), envelope("t", 0, "", "")]).await;
             assert_eq!(context.report().warnings.concat().contains("is not ordered"), expected);
         }
@@ -316,7 +386,8 @@ async fn a_truncate_event_in_a_topic_with_several_partitions_is_a_warning() {
 
 #[tokio::test]
 async fn every_kind_of_value_arrives() {
-    let debezium = |kind, name: &str| SchemaBuilder::new(kind).name(format!("io.debezium.{name}")).build();
+    let debezium =
+        |kind, name: &str| SchemaBuilder::new(kind).name(format!("io.debezium.{name}")).build();
     let plain = |value: Value| (Schema::required(value.schema_type().expect("not null")), value);
     let decimal: BigDecimal = "-12345678901234567890.10".parse().expect("a decimal");
     let variable = typed(
@@ -335,7 +406,10 @@ async fn every_kind_of_value_arrives() {
         (plain("😀\\'".into()), ["😀\\'"; 3]),
         (plain(vec![0u8, 255].into()), ["\\x00ff", "Bytes([0, 255])", "Bytes([0, 255])"]),
         ((SchemaBuilder::decimal(2).build(), decimal.into()), ["-12345678901234567890.10"; 3]),
-        ((variable.schema().clone(), variable.into()), ["0.01", "0.010000000000000000000000000000", "0.01"]),
+        (
+            (variable.schema().clone(), variable.into()),
+            ["0.01", "0.010000000000000000000000000000", "0.01"],
+        ),
         ((SchemaBuilder::date().build(), Value::Date(-1)), ["1969-12-31"; 3]),
         (
             (SchemaBuilder::time().build(), Value::Time(1001)),
@@ -350,8 +424,15 @@ async fn every_kind_of_value_arrives() {
             ["9999-12-31 23:59:59.999999"; 3],
         ),
         (
-            (debezium(SchemaType::String, "time.ZonedTimestamp"), "2024-07-01T00:00:00.000001Z".into()),
-            ["2024-07-01 00:00:00.000001+00", "2024-07-01 02:00:00.000001", "2024-07-01 02:00:00.000001"],
+            (
+                debezium(SchemaType::String, "time.ZonedTimestamp"),
+                "2024-07-01T00:00:00.000001Z".into(),
+            ),
+            [
+                "2024-07-01 00:00:00.000001+00",
+                "2024-07-01 02:00:00.000001",
+                "2024-07-01 02:00:00.000001",
+            ],
         ),
         (
             (debezium(SchemaType::Int64, "time.MicroDuration"), 1_000_000i64.into()),
@@ -364,7 +445,13 @@ async fn every_kind_of_value_arrives() {
             [r#"{"a\"",NULL}"#, r#"["a\"",null]"#, r#"["a\"",null]"#],
         ),
         ((nested.schema().clone(), nested.into()), [r#"{"a": 1}"#, r#"{"a":1}"#, r#"{"a":1}"#]),
-        ((SchemaBuilder::new(SchemaType::Int32).optional().default_value(5).build(), Value::Null), ["5"; 3]),
+        (
+            (
+                SchemaBuilder::new(SchemaType::Int32).optional().default_value(5).build(),
+                Value::Null,
+            ),
+            ["5"; 3],
+        ),
     ];
     let names: Vec<String> = (0..cases.len()).map(|index| format!("c{index}")).collect();
     for mut database in databases("kinds").await {
@@ -372,7 +459,8 @@ async fn every_kind_of_value_arrives() {
             .iter()
             .zip(&cases)
             .map(|(name, ((schema, value), _))| (name.as_str(), schema.clone(), value.clone()));
-        let mut task = start(&JdbcSink, &database, "auto.create=true; db.timezone=Europe/Berlin").await;
+        let mut task =
+            start(&JdbcSink, &database, "auto.create=true; db.timezone=Europe/Berlin").await;
         put(&mut *task, vec![keyed("kinds", 1, Some(typed("row", fields.collect())))]).await;
         let expected: Vec<&str> =
             cases.iter().map(|(_, expected)| database.dialect.choose(*expected)).collect();

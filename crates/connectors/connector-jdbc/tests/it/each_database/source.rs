@@ -3,7 +3,9 @@ use std::time::{Duration, Instant};
 
 use headwater_connect_data::{BigDecimal, Record, Value};
 use headwater_connector_api::suite::{SourceFixture, check_source};
-use headwater_connector_api::{Connector, Fields, Properties, SourceConnector, SourceOffsets, SourceTask};
+use headwater_connector_api::{
+    Connector, Fields, Properties, SourceConnector, SourceOffsets, SourceTask,
+};
 use headwater_connector_jdbc::JdbcSource;
 use headwater_database::testing::TestDatabase;
 use headwater_database::{Cell, Dialect};
@@ -13,7 +15,9 @@ use super::{context, databases, properties};
 async fn create(database: &mut TestDatabase, table: &str) {
     let timestamp = database.dialect.choose(["timestamptz", "DATETIME(6)", "TIMESTAMP"]);
     database
-        .run(&format!("CREATE TABLE {table} (id BIGINT NOT NULL PRIMARY KEY, at {timestamp} NOT NULL)"))
+        .run(&format!(
+            "CREATE TABLE {table} (id BIGINT NOT NULL PRIMARY KEY, at {timestamp} NOT NULL)"
+        ))
         .await;
 }
 
@@ -28,14 +32,20 @@ fn id_of(record: &Record) -> Option<u64> {
     record.value.value.get("id")?.as_i64().map(i64::cast_unsigned)
 }
 
-async fn start(database: &TestDatabase, settings: &str, offsets: &SourceOffsets) -> Box<dyn SourceTask> {
+async fn start(
+    database: &TestDatabase,
+    settings: &str,
+    offsets: &SourceOffsets,
+) -> Box<dyn SourceTask> {
     let mut properties = properties(database, &format!("poll.interval.ms=5; {settings}"));
-    let mut configs = JdbcSource.task_configs(&properties, 1, &context()).await.expect("task configs");
+    let mut configs =
+        JdbcSource.task_configs(&properties, 1, &context()).await.expect("task configs");
     properties.extend(configs.pop().expect("a task"));
     JdbcSource.start(&properties, offsets, context()).await.expect("the task starts")
 }
 
-/// Polls the task until it has returned at least `count` records. Returns all records and their merged source offsets.
+/// Polls the task until it has returned at least `count` records. Returns all records and their
+/// merged source offsets.
 async fn read(task: &mut dyn SourceTask, count: usize) -> (Vec<Record>, SourceOffsets) {
     let (deadline, mut records, mut offsets) =
         (Instant::now() + Duration::from_secs(60), Vec::new(), SourceOffsets::new());
@@ -76,8 +86,10 @@ async fn each_incremental_mode_passes_the_shared_suite() {
     for settings in [
         "table.whitelist=source_suite; mode=incrementing",
         "table.whitelist=source_suite; mode=timestamp; query.suffix=, id",
-        "table.include.list=.*source_suite; mode=timestamp+incrementing; incrementing.column.mapping=.*suite:id; query.suffix=LIMIT 30",
-        "query=SELECT s.id FROM source_suite s WHERE id > 0 -- all; mode=incrementing; incrementing.column.name=s.id",
+        "table.include.list=.*source_suite; mode=timestamp+incrementing; \
+         incrementing.column.mapping=.*suite:id; query.suffix=LIMIT 30",
+        "query=SELECT s.id FROM source_suite s WHERE id > 0 -- all; mode=incrementing; \
+         incrementing.column.name=s.id",
     ] {
         for mut database in databases("source_suite").await {
             create(&mut database, "source_suite").await;
@@ -90,7 +102,9 @@ async fn each_incremental_mode_passes_the_shared_suite() {
 async fn a_row_that_commits_late_is_not_skipped() {
     for mode in ["incrementing", "timestamp+incrementing"] {
         // Skip SQLite, which allows only one writer at a time.
-        for mut database in databases("late").await.into_iter().filter(|it| it.dialect != Dialect::Sqlite) {
+        for mut database in
+            databases("late").await.into_iter().filter(|it| it.dialect != Dialect::Sqlite)
+        {
             create(&mut database, "late").await;
             let mut slow = TestDatabase::open(&database.url).await;
             slow.run("BEGIN").await;
@@ -109,12 +123,15 @@ async fn a_row_that_commits_late_is_not_skipped() {
 async fn offsets_are_confluents_and_never_split_a_timestamp() {
     for mut database in databases("ties").await {
         create(&mut database, "ties").await;
-        // Insert more than one batch of 2,000 rows, so that the first batch ends among rows with the same timestamp (millisecond 40).
+        // Insert more than one batch of 2,000 rows, so that the first batch ends among rows with
+        // the same timestamp (millisecond 40).
         insert(&mut database, "ties", 11..2061).await;
         let table = database.dialect.choose(["public.ties", "test.ties", "ties"]);
         let partition = Fields::new().with("protocol", "1").with("table", table);
-        let settings = "table.whitelist=ties; mode=timestamp; timestamp.column.name=at; topic.prefix=db-";
-        let (records, offsets) = read(&mut *start(&database, settings, &SourceOffsets::new()).await, 1).await;
+        let settings =
+            "table.whitelist=ties; mode=timestamp; timestamp.column.name=at; topic.prefix=db-";
+        let (records, offsets) =
+            read(&mut *start(&database, settings, &SourceOffsets::new()).await, 1).await;
         assert_eq!((records.len(), &*records[0].topic), (2000, "db-ties"));
         assert_eq!(
             offsets.get(&partition).expect("an offset").to_string(),
@@ -129,15 +146,27 @@ async fn offsets_are_confluents_and_never_split_a_timestamp() {
 #[tokio::test]
 async fn bulk_mode_repeats_the_table_with_typed_values_and_new_columns() {
     for mut database in databases("bulk").await {
-        let [binary, timestamp] =
-            database.dialect.choose([["BYTEA", "TIMESTAMP"], ["BLOB", "DATETIME(3)"], ["BLOB", "TIMESTAMP"]]);
+        let [binary, timestamp] = database.dialect.choose([
+            ["BYTEA", "TIMESTAMP"],
+            ["BLOB", "DATETIME(3)"],
+            ["BLOB", "TIMESTAMP"],
+        ]);
         let bytes = database.dialect.literal(&Cell::Bytes(vec![0, 255]));
-        database.run(&format!("CREATE TABLE bulk (a DECIMAL(9,2), b DOUBLE PRECISION, c TEXT, d {binary}, e DATE, f TIME, g {timestamp}, h BIGINT)")).await;
-        database.run(&format!("INSERT INTO bulk VALUES (0.10, 0.1, 'é', {bytes}, '1969-12-31', '00:00:01', '1970-01-01 01:00:00.5', NULL)")).await;
+        database.run(&format!(
+            "CREATE TABLE bulk (a DECIMAL(9,2), b DOUBLE PRECISION, c TEXT, d {binary}, e DATE, f \
+             TIME, g {timestamp}, h BIGINT)"
+        )).await;
+        database
+            .run(&format!(
+                "INSERT INTO bulk VALUES (0.10, 0.1, 'é', {bytes}, '1969-12-31', '00:00:01', \
+                 '1970-01-01 01:00:00.5', NULL)"
+            ))
+            .await;
         let decimal: BigDecimal = "0.10".parse().expect("a decimal");
         for (mapping, number) in [("best_fit", Value::Float64(0.1)), ("none", decimal.into())] {
             let settings = format!(
-                "table.whitelist=bulk; mode=bulk; db.timezone=Europe/Berlin; numeric.mapping={mapping}"
+                "table.whitelist=bulk; mode=bulk; db.timezone=Europe/Berlin; \
+                 numeric.mapping={mapping}"
             );
             let (records, offsets) =
                 read(&mut *start(&database, &settings, &SourceOffsets::new()).await, 2).await;
@@ -152,10 +181,16 @@ async fn bulk_mode_repeats_the_table_with_typed_values_and_new_columns() {
                 Value::Null,
             ];
             let row = records[1].value.value.as_struct().expect("a struct");
-            assert_eq!((row.values(), offsets.is_empty()), (&expected[..], true), "{:?}", database.dialect);
+            assert_eq!(
+                (row.values(), offsets.is_empty()),
+                (&expected[..], true),
+                "{:?}",
+                database.dialect
+            );
             assert_eq!(records[1].value.value.validate(row.schema()), Ok(()));
         }
-        let mut task = start(&database, "table.whitelist=bulk; mode=bulk", &SourceOffsets::new()).await;
+        let mut task =
+            start(&database, "table.whitelist=bulk; mode=bulk", &SourceOffsets::new()).await;
         read(&mut *task, 1).await;
         database.run("ALTER TABLE bulk ADD COLUMN i BIGINT DEFAULT 7").await;
         assert_eq!(read(&mut *task, 5).await.0[4].value.value.get("i"), Some(&Value::Int64(7)));
@@ -174,17 +209,24 @@ async fn a_check_names_what_is_wrong_with_a_table() {
         ] {
             let properties = properties(
                 &database,
-                &format!("table.whitelist=checked; mode=incrementing; incrementing.column.name={column}"),
+                &format!(
+                    "table.whitelist=checked; mode=incrementing; incrementing.column.name={column}"
+                ),
             );
             let problems = JdbcSource.check(&properties, &context()).await;
-            assert!(matches!(&problems[..], [problem] if problem.message.contains(expected)), "{problems:?}");
+            assert!(
+                matches!(&problems[..], [problem] if problem.message.contains(expected)),
+                "{problems:?}"
+            );
         }
     }
 }
 
 #[tokio::test]
 async fn an_uncommitted_delete_does_not_hide_an_uncommitted_insert() {
-    for mut database in databases("hidden").await.into_iter().filter(|it| it.dialect != Dialect::Sqlite) {
+    for mut database in
+        databases("hidden").await.into_iter().filter(|it| it.dialect != Dialect::Sqlite)
+    {
         create(&mut database, "hidden").await;
         let mut slow = TestDatabase::open(&database.url).await;
         slow.run("BEGIN").await;
@@ -192,7 +234,8 @@ async fn an_uncommitted_delete_does_not_hide_an_uncommitted_insert() {
         insert(&mut database, "hidden", 2..4).await;
         slow.run("DELETE FROM hidden WHERE id = 2").await;
         let mut task =
-            start(&database, "table.whitelist=hidden; mode=incrementing", &SourceOffsets::new()).await;
+            start(&database, "table.whitelist=hidden; mode=incrementing", &SourceOffsets::new())
+                .await;
         for _ in 0..3 {
             assert!(task.poll().await.expect("a poll").records.is_empty());
         }
@@ -203,12 +246,21 @@ async fn an_uncommitted_delete_does_not_hide_an_uncommitted_insert() {
 
 #[tokio::test]
 async fn a_negative_delay_reads_future_rows_of_a_materialized_view() {
-    for mut database in databases("ahead").await.into_iter().filter(|it| it.dialect == Dialect::Postgres) {
+    for mut database in
+        databases("ahead").await.into_iter().filter(|it| it.dialect == Dialect::Postgres)
+    {
         database
-            .run("CREATE MATERIALIZED VIEW IF NOT EXISTS future AS SELECT 1 AS id, now() + '1 hour' AS at")
+            .run(
+                "CREATE MATERIALIZED VIEW IF NOT EXISTS future AS SELECT 1 AS id, now() + '1 hour' \
+                 AS at",
+            )
             .await;
-        let settings = "table.whitelist=future; table.types=MATERIALIZED VIEW; mode=timestamp; timestamp.column.name=at; \
-            validate.non.null=false; timestamp.delay.interval.ms=-7200000";
-        assert_eq!(read_ids(&mut *start(&database, settings, &SourceOffsets::new()).await, 1).await, [1]);
+        let settings = "table.whitelist=future; table.types=MATERIALIZED VIEW; mode=timestamp; \
+                        timestamp.column.name=at; validate.non.null=false; \
+                        timestamp.delay.interval.ms=-7200000";
+        assert_eq!(
+            read_ids(&mut *start(&database, settings, &SourceOffsets::new()).await, 1).await,
+            [1]
+        );
     }
 }

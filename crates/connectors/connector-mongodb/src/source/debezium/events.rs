@@ -9,7 +9,9 @@ use headwater_change_events::{
 use headwater_connect_data::SchemaType::{Int32, Int64, String as Text};
 use headwater_connect_data::{ConnectError, Record, Result, Schema, SchemaBuilder, Struct, Value};
 use headwater_connector_api::{Context, Fields, now_us};
-use mongodb::bson::{Document, RawArray, RawBsonRef, RawDocument, RawDocumentBuf, Timestamp, doc, rawdoc};
+use mongodb::bson::{
+    Document, RawArray, RawBsonRef, RawDocument, RawDocumentBuf, Timestamp, doc, rawdoc,
+};
 
 use super::Selection;
 use super::definition::{SourceConfig, UpdateSource};
@@ -17,13 +19,15 @@ use super::fields::FieldRule;
 use crate::connection::{Namespace, invalid_bson};
 use crate::extended_json::{Mode, Style};
 use crate::source::Format;
-use crate::source::position::{Position, Resume, SnapshotPosition, from_base64, invalid_offset, to_base64};
+use crate::source::position::{
+    Position, Resume, SnapshotPosition, from_base64, invalid_offset, to_base64,
+};
 
 const DOCUMENT: Style = Style::compact(Mode::Strict);
 const KEY: Style = Style::compact(Mode::Relaxed);
 const UPDATED_FIELDS: Style = Style::spaced(Mode::Relaxed);
-/// The maximum number of collections whose topics and schemas are cached. It bounds the memory if a deployment keeps creating
-/// collections.
+/// The maximum number of collections whose topics and schemas are cached. It bounds the memory if a
+/// deployment keeps creating collections.
 const MAX_CACHED_COLLECTIONS: usize = 4096;
 
 fn json() -> Schema {
@@ -31,7 +35,9 @@ fn json() -> Schema {
 }
 
 fn change_stream_struct(name: &str) -> SchemaBuilder {
-    SchemaBuilder::structure().name(format!("io.debezium.connector.mongodb.changestream.{name}")).version(1)
+    SchemaBuilder::structure()
+        .name(format!("io.debezium.connector.mongodb.changestream.{name}"))
+        .version(1)
 }
 
 static TRUNCATED_ARRAY: LazyLock<Schema> = LazyLock::new(|| {
@@ -89,7 +95,9 @@ impl<'a> Event<'a> {
                 "fullDocument" => event.after = value.as_document(),
                 "updateDescription" => event.update = value.as_document(),
                 "clusterTime" => event.cluster_time = value.as_timestamp(),
-                "wallTime" => event.wall_time_ms = value.as_datetime().map(|time| time.timestamp_millis()),
+                "wallTime" => {
+                    event.wall_time_ms = value.as_datetime().map(|time| time.timestamp_millis())
+                }
                 "lsid" => event.session = value.as_document(),
                 "txnNumber" => event.transaction_number = value.as_i64(),
                 _ => {}
@@ -129,26 +137,34 @@ impl Collection {
     }
 
     fn update_description(&self, update: &RawDocument) -> Result<Value> {
-        let path =
-            |path: &str| self.rules.iter().try_fold(path.to_owned(), |path, rule| rule.apply_to_path(&path));
+        let path = |path: &str| {
+            self.rules.iter().try_fold(path.to_owned(), |path, rule| rule.apply_to_path(&path))
+        };
         let list = |array: Option<&RawArray>, item: &dyn Fn(RawBsonRef<'_>) -> Option<Value>| {
             let items: Vec<Value> =
                 array.into_iter().flatten().filter_map(|value| item(value.ok()?)).collect();
             if items.is_empty() { Value::Null } else { items.into() }
         };
-        let removed =
-            list(update.get_array("removedFields").ok(), &|name| path(name.as_str()?).map(Value::from));
+        let removed = list(update.get_array("removedFields").ok(), &|name| {
+            path(name.as_str()?).map(Value::from)
+        });
         let truncated = list(update.get_array("truncatedArrays").ok(), &|array| {
             let array = array.as_document()?;
-            let values =
-                vec![path(array.get_str("field").ok()?)?.into(), array.get_i32("newSize").ok()?.into()];
+            let values = vec![
+                path(array.get_str("field").ok()?)?.into(),
+                array.get_i32("newSize").ok()?.into(),
+            ];
             Some(Struct::from_values(TRUNCATED_ARRAY.clone(), values).into())
         });
         let updated = update.get_document("updatedFields").ok();
         let updated = updated
             .map(|fields| self.text(fields, UPDATED_FIELDS, FieldRule::apply_to_update))
             .transpose()?;
-        Ok(Struct::from_values(UPDATE_DESCRIPTION.clone(), vec![removed, updated.into(), truncated]).into())
+        Ok(Struct::from_values(
+            UPDATE_DESCRIPTION.clone(),
+            vec![removed, updated.into(), truncated],
+        )
+        .into())
     }
 }
 
@@ -236,10 +252,16 @@ impl Events {
         })?;
         let key = Struct::from_values(collection.key.clone(), vec![KEY.text(id)?.into()]);
         let now_us = now_us();
-        let time_ms = event.wall_time_ms.or(event.cluster_time.map(|time| i64::from(time.time) * 1000));
+        let time_ms =
+            event.wall_time_ms.or(event.cluster_time.map(|time| i64::from(time.time) * 1000));
         let time_us = time_ms.map_or(now_us, |ms| ms.saturating_mul(1000));
-        let mut source =
-            self.envelopes.source(&SOURCE, time_us, event.snapshot, collection.database.clone(), Value::Null);
+        let mut source = self.envelopes.source(
+            &SOURCE,
+            time_us,
+            event.snapshot,
+            collection.database.clone(),
+            Value::Null,
+        );
         source.extend([
             collection.name.clone(),
             event.cluster_time.map_or(-1, |time| time.increment.cast_signed()).into(),
@@ -258,7 +280,11 @@ impl Events {
         ];
         let value = Struct::from_values(collection.envelope.clone(), values);
         let record = Record::new(collection.topic.clone(), key.into(), value.into());
-        self.envelopes.push(Record { headers: self.envelopes.headers().to_vec(), ..record }, operation, out);
+        self.envelopes.push(
+            Record { headers: self.envelopes.headers().to_vec(), ..record },
+            operation,
+            out,
+        );
         Ok(())
     }
 }
@@ -271,7 +297,8 @@ impl Format for Events {
     fn position(&self, offset: &Fields) -> Result<Option<Position>> {
         let number = |name| u32::try_from(offset.integer(name)?).ok();
         let resume = match (offset.text("resume_token"), number("sec")) {
-            // Also accept a resume token that is only the `_data` string, as earlier Debezium versions stored it.
+            // Also accept a resume token that is only the `_data` string, as earlier Debezium
+            // versions stored it.
             (Some(token), _) => {
                 Resume::After(from_base64(token).unwrap_or_else(|| rawdoc! { "_data": token }))
             }
@@ -288,8 +315,10 @@ impl Format for Events {
     }
 
     fn offset(&self, position: &Position) -> Option<Fields> {
-        let (seconds, order) =
-            position.resume.time().map_or((-1, -1), |it| (i64::from(it.time), i64::from(it.increment)));
+        let (seconds, order) = position
+            .resume
+            .time()
+            .map_or((-1, -1), |it| (i64::from(it.time), i64::from(it.increment)));
         let mut offset = Fields::new().with("sec", seconds).with("ord", order);
         if let Resume::After(token) = &position.resume {
             offset = offset.with("resume_token", to_base64(token));
@@ -306,10 +335,12 @@ impl Format for Events {
 
     fn snapshot_stages(&self, namespace: &Namespace) -> Option<Vec<Document>> {
         let (name, listed) = (namespace.to_string(), &self.settings.snapshot_tables);
-        let is_read =
-            self.selection.collections.accepts(&name) && (listed.is_empty() || listed.matches(&name));
+        let is_read = self.selection.collections.accepts(&name)
+            && (listed.is_empty() || listed.matches(&name));
         is_read.then(|| {
-            Vec::from_iter(self.selection.snapshot_filters.get(&name).map(|filter| doc! { "$match": filter }))
+            Vec::from_iter(
+                self.selection.snapshot_filters.get(&name).map(|filter| doc! { "$match": filter }),
+            )
         })
     }
 
@@ -340,14 +371,17 @@ impl Format for Events {
             "delete" => Operation::Delete,
             _ => return Ok(()),
         };
-        let names =
-            event.namespace.and_then(|names| names.get_str("db").ok().zip(names.get_str("coll").ok()));
-        let (database, name) =
-            names.ok_or_else(|| ConnectError::fatal("An event has no ns. cursor.pipeline must keep it."))?;
+        let names = event
+            .namespace
+            .and_then(|names| names.get_str("db").ok().zip(names.get_str("coll").ok()));
+        let (database, name) = names.ok_or_else(|| {
+            ConnectError::fatal("An event has no ns. cursor.pipeline must keep it.")
+        })?;
         let Some(collection) = self.collection(database, name) else { return Ok(()) };
         if self.expects_post_images && operation == Operation::Update && event.after.is_none() {
             self.context.warn(format!(
-                "An update of {database}.{name} has no post-image. Enable changeStreamPreAndPostImages with collMod."
+                "An update of {database}.{name} has no post-image. Enable \
+                 changeStreamPreAndPostImages with collMod."
             ));
         }
         self.push(&collection, operation, &event, out)

@@ -1,4 +1,5 @@
-//! Removes and renames document fields as configured by Debezium's `field.exclude.list` and `field.renames`.
+//! Removes and renames document fields as configured by Debezium's `field.exclude.list` and
+//! `field.renames`.
 
 use headwater_change_events::Patterns;
 use headwater_connect_data::{ConfigProblem, ConnectError, Result};
@@ -11,7 +12,8 @@ pub struct FieldRules(Vec<(Patterns, FieldRule)>);
 impl FieldRules {
     pub fn parse(config: &SourceConfig) -> Result<Self, ConfigProblem> {
         let mut rules = Vec::new();
-        for (setting, renames) in [(&config.excluded_fields, false), (&config.renamed_fields, true)] {
+        for (setting, renames) in [(&config.excluded_fields, false), (&config.renamed_fields, true)]
+        {
             for entry in setting.iter().map(String::as_str) {
                 let (path, new_name) =
                     entry.split_once(':').map_or((entry, None), |(path, name)| (path, Some(name)));
@@ -21,13 +23,13 @@ impl FieldRules {
                     || new_name.is_some_and(|name| !name.is_empty()) != renames
                 {
                     let name = if renames { ":NAME" } else { "" };
-                    return Err(
-                        setting.invalid(format_args!("{entry} is not DATABASE.COLLECTION.PATH{name}"))
-                    );
+                    return Err(setting
+                        .invalid(format_args!("{entry} is not DATABASE.COLLECTION.PATH{name}")));
                 }
                 let namespaces = Patterns::new([parts[..2].join("\\.").replace('*', ".*")]);
                 let path = parts[2..].iter().map(ToString::to_string).collect();
-                let rule = FieldRule { path, new_name: new_name.filter(|_| renames).map(str::to_owned) };
+                let rule =
+                    FieldRule { path, new_name: new_name.filter(|_| renames).map(str::to_owned) };
                 rules.push((namespaces.map_err(|reason| setting.invalid(reason))?, rule));
             }
         }
@@ -43,7 +45,8 @@ impl FieldRules {
     }
 }
 
-/// A rule that removes or renames a document field. If the field's path includes an array, the rule applies to the array's elements.
+/// A rule that removes or renames a document field. If the field's path includes an array, the rule
+/// applies to the array's elements.
 #[derive(Clone)]
 pub struct FieldRule {
     path: Vec<String>,
@@ -80,15 +83,21 @@ impl FieldRule {
             return Some(path.to_owned());
         }
         let mut parts: Vec<&str> = path.split('.').collect();
-        *parts.iter_mut().enumerate().filter(|(at, part)| !is_index(*at, part)).nth(self.path.len() - 1)?.1 =
-            self.new_name.as_ref()?;
+        *parts
+            .iter_mut()
+            .enumerate()
+            .filter(|(at, part)| !is_index(*at, part))
+            .nth(self.path.len() - 1)?
+            .1 = self.new_name.as_ref()?;
         Some(parts.join("."))
     }
 
     fn apply_below(&self, document: &mut Document, depth: usize) -> Result<()> {
         let name = &self.path[depth];
         if depth + 1 < self.path.len() {
-            return document.get_mut(name).map_or(Ok(()), |value| self.apply_within(value, depth + 1));
+            return document
+                .get_mut(name)
+                .map_or(Ok(()), |value| self.apply_within(value, depth + 1));
         }
         if let (Some(value), Some(new_name)) = (document.remove(name), &self.new_name)
             && document.insert(new_name, value).is_some()
@@ -103,7 +112,9 @@ impl FieldRule {
     fn apply_within(&self, value: &mut Bson, depth: usize) -> Result<()> {
         match value {
             Bson::Document(document) => self.apply_below(document, depth),
-            Bson::Array(items) => items.iter_mut().try_for_each(|item| self.apply_within(item, depth)),
+            Bson::Array(items) => {
+                items.iter_mut().try_for_each(|item| self.apply_within(item, depth))
+            }
             _ => Ok(()),
         }
     }
@@ -125,12 +136,21 @@ mod tests {
     use super::*;
 
     fn rule(new_name: Option<&str>) -> FieldRule {
-        FieldRule { path: vec!["items".to_owned(), "card".to_owned()], new_name: new_name.map(str::to_owned) }
+        FieldRule {
+            path: vec!["items".to_owned(), "card".to_owned()],
+            new_name: new_name.map(str::to_owned),
+        }
     }
 
     #[test]
     fn an_excluded_field_leaves_every_form_of_an_update() {
-        let mut update = doc! { "items.0": { "card": 1, "a": 1 }, "items.1": { "card": 1 }, "items.2.card": 1, "items.3.card.b": 1, "card": 1 };
+        let mut update = doc! {
+            "items.0": { "card": 1, "a": 1 },
+            "items.1": { "card": 1 },
+            "items.2.card": 1,
+            "items.3.card.b": 1,
+            "card": 1
+        };
         assert_eq!(rule(None).apply_to_update(&mut update), Ok(()));
         assert_eq!(update, doc! { "items.0": { "a": 1 }, "items.1": {}, "card": 1 });
     }

@@ -1,4 +1,5 @@
-//! The Debezium-compatible settings, change events and source offsets of the MongoDB source connector.
+//! The Debezium-compatible settings, change events and source offsets of the MongoDB source
+//! connector.
 
 mod definition;
 mod events;
@@ -40,7 +41,8 @@ pub fn supports_exactly_once(properties: &Properties) -> bool {
         .is_ok_and(|config| config.snapshot_mode == SnapshotMode::Always)
 }
 
-/// Derives the connection string setting from the obsolete `mongodb.hosts`, whose value looks like `rs0/a:27017,b:27017`.
+/// Derives the connection string setting from the obsolete `mongodb.hosts`, whose value looks like
+/// `rs0/a:27017,b:27017`.
 pub fn implied_settings(properties: &Properties) -> Properties {
     let Some(hosts) = properties.get(HOSTS).filter(|hosts| !hosts.trim().is_empty()) else {
         return Properties::new();
@@ -61,7 +63,11 @@ pub(super) fn parse(properties: &Properties, context: &Context) -> Result<Source
     let settings = common(config);
     let selection = Selection {
         databases: name_filter(config, &config.included_databases, &config.excluded_databases)?,
-        collections: name_filter(config, &config.included_collections, &config.excluded_collections)?,
+        collections: name_filter(
+            config,
+            &config.included_collections,
+            &config.excluded_collections,
+        )?,
         snapshot_filters: snapshot_filters(config)?,
         fields: FieldRules::parse(config)?,
     };
@@ -70,7 +76,8 @@ pub(super) fn parse(properties: &Properties, context: &Context) -> Result<Source
         deployment: deployment(config, context)?,
         stream: stream(config, &settings)?,
         snapshot_mode: config.snapshot_mode,
-        start_time: start_time.map(|time| Timestamp { time: (time >> 32) as u32, increment: time as u32 }),
+        start_time: start_time
+            .map(|time| Timestamp { time: (time >> 32) as u32, increment: time as u32 }),
         heartbeat_interval: Some(config.heartbeat_interval).filter(|interval| !interval.is_zero()),
         format: Box::new(Events::new(config, settings, selection, context)),
     })
@@ -117,9 +124,11 @@ fn deployment(config: &SourceConfig, context: &Context) -> Result<Deployment, Pr
 fn expressions(config: &SourceConfig, list: &str) -> Vec<String> {
     let items: Vec<String> = match config.match_mode {
         MatchMode::Literal => list.split(',').map(|name| regex::escape(name.trim())).collect(),
-        MatchMode::Regex => {
-            list.replace("\\,", "\0").split(',').map(|item| item.trim().replace('\0', ",")).collect()
-        }
+        MatchMode::Regex => list
+            .replace("\\,", "\0")
+            .split(',')
+            .map(|item| item.trim().replace('\0', ","))
+            .collect(),
     };
     items.into_iter().filter(|item| !item.is_empty()).collect()
 }
@@ -133,7 +142,10 @@ fn name_filter(
         Patterns::new(expressions(config, list)).map_err(|reason| list.invalid(reason))
     };
     let filter = Filter { include: patterns(include)?, exclude: patterns(exclude)? };
-    if config.match_mode == MatchMode::Regex && !filter.include.is_empty() && !filter.exclude.is_empty() {
+    if config.match_mode == MatchMode::Regex
+        && !filter.include.is_empty()
+        && !filter.exclude.is_empty()
+    {
         return Err(exclude.invalid(format_args!("It cannot be combined with {}", include.name)));
     }
     Ok(filter)
@@ -160,7 +172,8 @@ fn stream(config: &SourceConfig, settings: &CommonSettings) -> Result<StreamSpec
     if config.capture_mode.has_before() {
         options.insert("fullDocumentBeforeChange", "whenAvailable");
     }
-    let mut stages = parse_documents(&config.pipeline).map_err(|reason| config.pipeline.invalid(reason))?;
+    let mut stages =
+        parse_documents(&config.pipeline).map_err(|reason| config.pipeline.invalid(reason))?;
     match config.pipeline_order {
         PipelineOrder::InternalFirst => stages.insert(0, match_stage(config, settings)),
         PipelineOrder::UserFirst => stages.push(match_stage(config, settings)),
@@ -190,7 +203,8 @@ fn scope(config: &SourceConfig) -> Result<Scope, Problem> {
     })
 }
 
-/// The `$match` stage, with which the server drops uncaptured events before it looks up their documents.
+/// The `$match` stage, with which the server drops uncaptured events before it looks up their
+/// documents.
 fn match_stage(config: &SourceConfig, settings: &CommonSettings) -> Document {
     let kinds = [("insert", 'c'), ("update", 'u'), ("replace", 'u'), ("delete", 'd')];
     let operations: Vec<&str> =
@@ -204,8 +218,9 @@ fn match_stage(config: &SourceConfig, settings: &CommonSettings) -> Document {
             let expressions = expressions(config, list);
             if !expressions.is_empty() {
                 let regex = format!("^(?:{})$", expressions.join("|"));
-                let matches =
-                    doc! { "$regexMatch": { "input": { "$concat": parts }, "regex": regex, "options": "i" } };
+                let matches = doc! {
+                    "$regexMatch": { "input": { "$concat": parts }, "regex": regex, "options": "i" }
+                };
                 conditions.push(doc! { "$expr": { "$eq": [matches, is_kept] } });
             }
         }
@@ -222,7 +237,11 @@ fn size_stage(config: &SourceConfig) -> Result<Document, Problem> {
         ));
     }
     let fits = |field: &str| doc! { "$lte": [{ "$bsonSize": field }, limit] };
-    Ok(doc! { "$match": { "$expr": { "$and": [fits("$fullDocument"), fits("$fullDocumentBeforeChange")] } } })
+    Ok(doc! {
+        "$match": {
+            "$expr": { "$and": [fits("$fullDocument"), fits("$fullDocumentBeforeChange")] }
+        }
+    })
 }
 
 #[cfg(test)]
@@ -236,11 +255,16 @@ mod tests {
         for (hosts, expected) in
             [("rs0/a:1, rs0/b:2", "mongodb://a:1,b:2/?replicaSet=rs0"), ("a", "mongodb://a")]
         {
-            let mut properties =
-                Properties::from([(HOSTS.into(), hosts.into()), ("topic.prefix".into(), "p".into())]);
+            let mut properties = Properties::from([
+                (HOSTS.into(), hosts.into()),
+                ("topic.prefix".into(), "p".into()),
+            ]);
             properties.extend(implied_settings(&properties));
             assert_eq!(properties[CONNECTION_STRING], expected);
-            assert_eq!(parse(&properties, &Context::new("test", 0, FileAccess::Unrestricted)).err(), None);
+            assert_eq!(
+                parse(&properties, &Context::new("test", 0, FileAccess::Unrestricted)).err(),
+                None
+            );
         }
     }
 }

@@ -1,5 +1,5 @@
-//! Converts the Avro schemas in `output.schema.key` and `output.schema.value` to Connect schemas. Their field names may be dotted paths,
-//! which standard Avro parsers reject.
+//! Converts the Avro schemas in `output.schema.key` and `output.schema.value` to Connect schemas.
+//! Their field names may be dotted paths, which standard Avro parsers reject.
 
 use std::collections::BTreeMap;
 
@@ -32,8 +32,9 @@ pub const DEFAULT_VALUE: &str = r#"{"type": "record", "name": "ChangeStream", "f
         {"name": "id", "type": "string"}, {"name": "uid", "type": "string"}]}]}]}"#;
 
 pub fn parse(text: &str) -> Result<Schema> {
-    let definition: Json = serde_json::from_str(text)
-        .map_err(|error| ConnectError::config(format!("Invalid JSON: {error}")).with_source(error))?;
+    let definition: Json = serde_json::from_str(text).map_err(|error| {
+        ConnectError::config(format!("Invalid JSON: {error}")).with_source(error)
+    })?;
     if definition["type"] != "record" {
         return Err(ConnectError::config("The schema must be a record"));
     }
@@ -66,7 +67,11 @@ impl Records {
             "float" => SchemaType::Float32,
             "double" => SchemaType::Float64,
             "boolean" => SchemaType::Boolean,
-            "array" => return Ok(SchemaBuilder::array(self.schema(&definition["items"], namespace)?).build()),
+            "array" => {
+                return Ok(
+                    SchemaBuilder::array(self.schema(&definition["items"], namespace)?).build()
+                );
+            }
             "map" => {
                 return Ok(SchemaBuilder::map(
                     Schema::string(),
@@ -78,29 +83,36 @@ impl Records {
             name => {
                 let known = self.0.get(&full_name(name, namespace)).cloned();
                 return known.ok_or_else(|| {
-                    ConnectError::config(format!("The type {name} is unknown, recursive or not supported"))
+                    ConnectError::config(format!(
+                        "The type {name} is unknown, recursive or not supported"
+                    ))
                 });
             }
         }))
     }
 
     fn record(&mut self, definition: &Json, namespace: &str) -> Result<Schema> {
-        let name = definition["name"].as_str().ok_or_else(|| ConnectError::config("A record has no name"))?;
+        let name = definition["name"]
+            .as_str()
+            .ok_or_else(|| ConnectError::config("A record has no name"))?;
         let name = full_name(name, definition["namespace"].as_str().unwrap_or(namespace));
         let namespace = name.rsplit_once('.').map_or("", |(namespace, _)| namespace);
         let mut builder = SchemaBuilder::structure().name(&name);
-        for field in
-            definition["fields"].as_array().ok_or_else(|| ConnectError::config("A record has no fields"))?
+        for field in definition["fields"]
+            .as_array()
+            .ok_or_else(|| ConnectError::config("A record has no fields"))?
         {
-            let field_name =
-                field["name"].as_str().ok_or_else(|| ConnectError::config("A field has no name"))?;
+            let field_name = field["name"]
+                .as_str()
+                .ok_or_else(|| ConnectError::config("A field has no name"))?;
             let in_field = |error: ConnectError| {
                 error.with_kind(ErrorKind::Config).context(format_args!("Field {field_name}"))
             };
             let mut schema = self.schema(&field["type"], namespace).map_err(in_field)?;
             // Ignore the default of a nullable union field, as the Java connector does.
             if !schema.is_optional() && !field["default"].is_null() {
-                let default = json::read(&field["default"].to_string(), Some(&schema), Options::default());
+                let default =
+                    json::read(&field["default"].to_string(), Some(&schema), Options::default());
                 schema = schema.to_builder().default_value(default.map_err(in_field)?).build();
             }
             builder = builder.field(field_name, schema);
@@ -112,5 +124,9 @@ impl Records {
 }
 
 fn full_name(name: &str, namespace: &str) -> String {
-    if name.contains('.') || namespace.is_empty() { name.to_owned() } else { format!("{namespace}.{name}") }
+    if name.contains('.') || namespace.is_empty() {
+        name.to_owned()
+    } else {
+        format!("{namespace}.{name}")
+    }
 }

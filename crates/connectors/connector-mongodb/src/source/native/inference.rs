@@ -12,7 +12,8 @@ use crate::connection::invalid_bson;
 
 const ROOT: &str = "default";
 
-/// The type inferred from a BSON value. It has no schema names, so that the types of an array's items can be merged.
+/// The type inferred from a BSON value. It has no schema names, so that the types of an array's
+/// items can be merged.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Shape {
     /// The inferred type of null, and of the items of an empty array.
@@ -83,7 +84,8 @@ impl Shape {
         self.builder(ROOT)?.try_build()
     }
 
-    /// Builds the Connect schema of an inferred type. In a struct, `_id` comes first and the other fields are sorted.
+    /// Builds the Connect schema of an inferred type. In a struct, `_id` comes first and the other
+    /// fields are sorted.
     fn builder(&self, path: &str) -> Result<SchemaBuilder> {
         let optional = |shape: &Self, path: &str| shape.builder(path)?.optional().try_build();
         Ok(match self {
@@ -96,8 +98,11 @@ impl Shape {
                 let mut builder = SchemaBuilder::structure().name(path);
                 let others = fields.iter().filter(|(name, _)| *name != "_id");
                 for (name, shape) in fields.get_key_value("_id").into_iter().chain(others) {
-                    let path =
-                        if path == ROOT || name == "_id" { name.clone() } else { format!("{path}_{name}") };
+                    let path = if path == ROOT || name == "_id" {
+                        name.clone()
+                    } else {
+                        format!("{path}_{name}")
+                    };
                     builder = builder.field(name.as_str(), optional(shape, &path)?);
                 }
                 builder

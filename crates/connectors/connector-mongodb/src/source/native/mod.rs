@@ -27,7 +27,8 @@ fn pipeline(setting: &Named<String>) -> Result<Vec<Document>, ConfigProblem> {
     parse_documents(setting).map_err(|reason| setting.invalid(reason))
 }
 
-/// Whether the pipeline has only `$match` stages. Other stages can change the order or the `_id` of the documents.
+/// Whether the pipeline has only `$match` stages. Other stages can change the order or the `_id` of
+/// the documents.
 fn only_filters(stages: &[Document]) -> bool {
     stages.iter().all(|stage| stage.contains_key("$match"))
 }
@@ -42,8 +43,8 @@ pub fn supports_exactly_once(properties: &Properties) -> bool {
 pub(super) fn parse(properties: &Properties, context: &Context) -> Result<Source, Problem> {
     let config = SourceConfig::declaration().parse(properties)?;
     let mode = config.startup_mode;
-    let copies =
-        mode == StartupMode::CopyExisting || (mode == StartupMode::Unset && config.former_copy_existing);
+    let copies = mode == StartupMode::CopyExisting
+        || (mode == StartupMode::Unset && config.former_copy_existing);
     Ok(Source {
         deployment: config.connection.deployment(context)?,
         stream: stream(&config)?,
@@ -57,14 +58,18 @@ pub(super) fn parse(properties: &Properties, context: &Context) -> Result<Source
 fn stream(config: &SourceConfig) -> Result<StreamSpec, Problem> {
     let scope = match (&*config.database, &config.collection) {
         (None, None) => Scope::Deployment,
-        (None, Some(_)) => return Err(config.database.invalid("It is required if collection is set").into()),
+        (None, Some(_)) => {
+            return Err(config.database.invalid("It is required if collection is set").into());
+        }
         (Some(database), None) => Scope::Database(database.to_owned()),
-        (Some(database), Some(collection)) => Scope::Collection(Namespace::new(database, collection)),
+        (Some(database), Some(collection)) => {
+            Scope::Collection(Namespace::new(database, collection))
+        }
     };
     let mut options = Document::new();
     let full_document = match config.full_document {
-        // If only full documents are published, look them up for updates; otherwise an update event without its document would be dropped
-        // silently.
+        // If only full documents are published, look them up for updates; otherwise an update event
+        // without its document would be dropped silently.
         mode if mode != FullDocument::Required && config.has_only_documents => FullDocument::Lookup,
         mode => mode,
     };
@@ -93,8 +98,10 @@ fn start_time(config: &SourceConfig) -> Result<Option<Timestamp>, Problem> {
     if let Ok(Bson::Timestamp(time)) = extended_json::parse(text) {
         return Ok(Some(time));
     }
-    let seconds =
-        text.parse().ok().or_else(|| u32::try_from(parse_date(text)?.timestamp_millis() / 1000).ok());
+    let seconds = text
+        .parse()
+        .ok()
+        .or_else(|| u32::try_from(parse_date(text)?.timestamp_millis() / 1000).ok());
     let time = seconds.ok_or_else(|| {
         config.start_time.invalid("Expected seconds since 1970, an ISO 8601 time or a $timestamp")
     })?;

@@ -4,8 +4,8 @@ use std::collections::VecDeque;
 
 use headwater_connect_data::java::parse_decimal;
 use headwater_connect_data::{
-    BigDecimal, ConfigProblem, ConnectError, Logical, Named, Result, Schema, SchemaAndValue, SchemaType,
-    Struct, Value,
+    BigDecimal, ConfigProblem, ConnectError, Logical, Named, Result, Schema, SchemaAndValue,
+    SchemaType, Struct, Value,
 };
 use mongodb::bson::{Decimal128, RawBsonRef, RawDocument};
 
@@ -15,7 +15,8 @@ use super::inference::Shape;
 use crate::connection::invalid_bson;
 use crate::extended_json::{Mode, Style};
 
-/// The number of inferred schemas that are kept for reuse, because converters cache by schema identity.
+/// The number of inferred schemas that are kept for reuse, because converters cache by schema
+/// identity.
 const MAX_RECENT_SCHEMAS: usize = 32;
 
 enum Kind {
@@ -76,7 +77,10 @@ impl Output {
         let schema = match &mut self.kind {
             Kind::Json => return self.style.document(document).map(SchemaAndValue::string),
             Kind::Bson => {
-                return Ok(SchemaAndValue::new(Schema::required(SchemaType::Bytes), document.as_bytes()));
+                return Ok(SchemaAndValue::new(
+                    Schema::required(SchemaType::Bytes),
+                    document.as_bytes(),
+                ));
             }
             Kind::Schema(schema) => schema.clone(),
             Kind::Inferred(recent) => {
@@ -97,14 +101,19 @@ impl Output {
     }
 
     fn value(&self, schema: &Schema, value: RawBsonRef<'_>) -> Result<Value> {
-        let item = |value| schema.value_schema().map_or(Ok(Value::Null), |schema| self.value(schema, value));
+        let item = |value| {
+            schema.value_schema().map_or(Ok(Value::Null), |schema| self.value(schema, value))
+        };
         Ok(match (schema.schema_type(), value) {
             (_, RawBsonRef::Null) if schema.is_optional() => Value::Null,
             (SchemaType::Boolean, RawBsonRef::Boolean(value)) => value.into(),
             (SchemaType::String, RawBsonRef::String(text)) => text.into(),
             (SchemaType::String, other) => {
                 let text = self.style.text(other)?;
-                text.strip_prefix('"').and_then(|text| text.strip_suffix('"')).unwrap_or(&text).into()
+                text.strip_prefix('"')
+                    .and_then(|text| text.strip_suffix('"'))
+                    .unwrap_or(&text)
+                    .into()
             }
             (SchemaType::Bytes, RawBsonRef::Decimal128(number)) if schema.logical().is_some() => {
                 decimal(number)?.into()
@@ -124,7 +133,9 @@ impl Output {
                 });
                 Value::map(entries.collect::<Result<_>>()?)
             }
-            (SchemaType::Struct, RawBsonRef::Document(document)) => self.structure(schema, document)?.into(),
+            (SchemaType::Struct, RawBsonRef::Document(document)) => {
+                self.structure(schema, document)?.into()
+            }
             _ => number(schema, value).ok_or_else(|| {
                 ConnectError::data(format!(
                     "A value of type {:?} does not fit {}",
@@ -138,16 +149,20 @@ impl Output {
     fn structure(&self, schema: &Schema, document: &RawDocument) -> Result<Struct> {
         let mut structure = Struct::new(schema.clone());
         let mut is_found = vec![false; schema.fields().len()];
-        let in_field = |name: &str, error: ConnectError| error.context(format_args!("Field {name}"));
+        let in_field =
+            |name: &str, error: ConnectError| error.context(format_args!("Field {name}"));
         for element in document {
             let (name, value) = element.map_err(invalid_bson)?;
             if let Some(index) = schema.field_index(name.as_str()) {
                 let value = self.value(&schema.fields()[index].schema, value);
-                structure.values_mut()[index] = value.map_err(|error| in_field(name.as_str(), error))?;
+                structure.values_mut()[index] =
+                    value.map_err(|error| in_field(name.as_str(), error))?;
                 is_found[index] = true;
             }
         }
-        for (index, field) in schema.fields().iter().enumerate().filter(|(index, _)| !is_found[*index]) {
+        for (index, field) in
+            schema.fields().iter().enumerate().filter(|(index, _)| !is_found[*index])
+        {
             let value = match (nested(document, &field.name), field.schema.default_value()) {
                 (Some(value), _) => self.value(&field.schema, value),
                 (None, Some(default)) => Ok(default.clone()),
@@ -167,19 +182,24 @@ fn nested<'a>(document: &'a RawDocument, path: &str) -> Option<RawBsonRef<'a>> {
     inner.get(rest).ok()?.or_else(|| nested(inner, rest))
 }
 
-/// Converts a BSON number to the schema's type. Unlike in Java, a number that is out of range does not wrap.
+/// Converts a BSON number to the schema's type. Unlike in Java, a number that is out of range does
+/// not wrap.
 fn number(schema: &Schema, value: RawBsonRef<'_>) -> Option<Value> {
     let whole = |number: i64| (Some(number), number as f64);
     let (integer, float) = match value {
         RawBsonRef::Int32(number) => whole(number.into()),
         RawBsonRef::Int64(number) => whole(number),
-        RawBsonRef::Double(number) => ((number.abs() < i64::MAX as f64).then_some(number as i64), number),
+        RawBsonRef::Double(number) => {
+            ((number.abs() < i64::MAX as f64).then_some(number as i64), number)
+        }
         RawBsonRef::DateTime(time) => whole(time.timestamp_millis()),
         RawBsonRef::Timestamp(time) => whole(i64::from(time.time) * 1000),
         _ => return None,
     };
     Some(match schema.schema_type() {
-        SchemaType::Int64 if schema.logical() == Some(Logical::Timestamp) => Value::Timestamp(integer?),
+        SchemaType::Int64 if schema.logical() == Some(Logical::Timestamp) => {
+            Value::Timestamp(integer?)
+        }
         SchemaType::Int64 => Value::Int64(integer?),
         SchemaType::Int32 => Value::Int32(integer?.try_into().ok()?),
         SchemaType::Float32 => Value::Float32(float as f32),

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use headwater_connect_data::java::search_regex;
-use headwater_connect_data::{ErrorTolerance, Record, Result, Schema, SchemaAndValue, SchemaType, Value};
+use headwater_connect_data::{
+    ErrorTolerance, Record, Result, Schema, SchemaAndValue, SchemaType, Value,
+};
 use headwater_connector_api::{Context, Fields, Problem};
 use mongodb::bson::{Document, RawBsonRef, RawDocument, RawDocumentBuf, cstr, doc};
 use regex::Regex;
@@ -38,7 +40,8 @@ enum Tolerance {
 pub struct Records {
     partition_name: String,
     topics: Topics,
-    /// Caches the previous change event's namespace (its `ns` document) together with the topic that it maps to.
+    /// Caches the previous change event's namespace (its `ns` document) together with the topic
+    /// that it maps to.
     last_topic: Option<(RawDocumentBuf, Arc<str>)>,
     heartbeat_topic: Arc<str>,
     key: Output,
@@ -69,10 +72,15 @@ impl Records {
                 true => Content::Document,
             },
             uses_document_key: config.uses_document_key,
-            copied_namespaces: search_regex(namespaces).map_err(|error| namespaces.invalid(error))?,
+            copied_namespaces: search_regex(namespaces)
+                .map_err(|error| namespaces.invalid(error))?,
             copy_stages: copy_stages(config)?,
             event_stages: pipeline(&config.pipeline)?,
-            tolerance: match config.mongo_dead_letter_topic.as_ref().or(config.dead_letter_topic.as_ref()) {
+            tolerance: match config
+                .mongo_dead_letter_topic
+                .as_ref()
+                .or(config.dead_letter_topic.as_ref())
+            {
                 _ if !is_tolerant => Tolerance::None,
                 Some(topic) => Tolerance::DeadLetter(topic.clone()),
                 None => Tolerance::Skip,
@@ -85,8 +93,9 @@ impl Records {
     fn topic(&mut self, event: &RawDocument) -> Option<Arc<str>> {
         let names = event.get_document("ns").ok()?;
         if self.last_topic.as_ref().is_none_or(|(last, _)| last.as_bytes() != names.as_bytes()) {
-            let topic =
-                self.topics.topic(names.get_str("db").ok()?, names.get_str("coll").unwrap_or_default());
+            let topic = self
+                .topics
+                .topic(names.get_str("db").ok()?, names.get_str("coll").unwrap_or_default());
             self.last_topic = Some((names.to_owned(), topic.into()));
         }
         self.last_topic.as_ref().map(|(_, topic)| topic.clone())
@@ -107,7 +116,8 @@ impl Records {
         };
         match &self.tolerance {
             Tolerance::None => {
-                Err(error.context(format_args!("A document for the topic {topic} cannot be converted")))
+                Err(error
+                    .context(format_args!("A document for the topic {topic} cannot be converted")))
             }
             Tolerance::Skip => {
                 self.context.warn(format!("A document for the topic {topic} was skipped: {error}"));
@@ -122,14 +132,20 @@ impl Records {
     }
 }
 
-/// The source partition's name: the connection string's scheme and sorted hosts, followed by the watched database and collection.
+/// The source partition's name: the connection string's scheme and sorted hosts, followed by the
+/// watched database and collection.
 fn partition_name(config: &SourceConfig) -> String {
     let (scheme, rest) = config.connection.uri.expose().split_once("://").unwrap_or_default();
     let authority = rest.split(['/', '?']).next().unwrap_or_default();
-    let mut hosts: Vec<&str> = authority.rsplit('@').next().unwrap_or_default().split(',').collect();
+    let mut hosts: Vec<&str> =
+        authority.rsplit('@').next().unwrap_or_default().split(',').collect();
     hosts.sort_unstable();
     let collection = config.collection.as_ref().map(|name| format!(".{name}")).unwrap_or_default();
-    format!("{scheme}://{}/{}{collection}", hosts.join(","), config.database.as_deref().unwrap_or_default())
+    format!(
+        "{scheme}://{}/{}{collection}",
+        hosts.join(","),
+        config.database.as_deref().unwrap_or_default()
+    )
 }
 
 fn token_text(resume: &Resume) -> Option<String> {
@@ -152,7 +168,8 @@ impl Format for Records {
             .filter(|it| it.contains_key("_data"));
         let token = match token {
             Some(token) => RawDocumentBuf::try_from(token).map_err(invalid_bson)?,
-            // Ignore an offset that the Java connector stored while copying existing data, because it has no resume token.
+            // Ignore an offset that the Java connector stored while copying existing data, because
+            // it has no resume token.
             None if is_copying => return Ok(None),
             None => return Err(invalid_offset("_id")),
         };
@@ -172,8 +189,8 @@ impl Format for Records {
         true
     }
 
-    /// The aggregation stages for a collection's snapshot. They turn each document into an insert event, so that the `pipeline` setting
-    /// applies to it too.
+    /// The aggregation stages for a collection's snapshot. They turn each document into an insert
+    /// event, so that the `pipeline` setting applies to it too.
     fn snapshot_stages(&self, namespace: &Namespace) -> Option<Vec<Document>> {
         let event = doc! { "$replaceRoot": { "newRoot": {
             "_id": { "_id": "$_id", "copyingData": true },
@@ -188,10 +205,21 @@ impl Format for Records {
     }
 
     fn snapshot_id<'a>(&self, result: &'a RawDocument) -> Option<RawBsonRef<'a>> {
-        result.get_document("_id").ok()?.get("_id").ok()?.filter(|_| only_filters(&self.copy_stages))
+        result
+            .get_document("_id")
+            .ok()?
+            .get("_id")
+            .ok()?
+            .filter(|_| only_filters(&self.copy_stages))
     }
 
-    fn read(&mut self, _: &Namespace, result: &RawDocument, _: bool, out: &mut Vec<Record>) -> Result<()> {
+    fn read(
+        &mut self,
+        _: &Namespace,
+        result: &RawDocument,
+        _: bool,
+        out: &mut Vec<Record>,
+    ) -> Result<()> {
         self.change(result, out)
     }
 

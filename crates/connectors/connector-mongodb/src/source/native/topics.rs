@@ -1,5 +1,5 @@
-//! Maps a MongoDB namespace (database and collection) to a topic name, according to `topic.namespace.map`, `topic.prefix` and
-//! `topic.suffix`.
+//! Maps a MongoDB namespace (database and collection) to a topic name, according to
+//! `topic.namespace.map`, `topic.prefix` and `topic.suffix`.
 
 use std::collections::BTreeMap;
 
@@ -38,23 +38,29 @@ impl Topics {
             match namespace.strip_prefix('/') {
                 _ if topic.is_empty() => {}
                 Some(_) if topics.expand(&topic, "", "").contains(['{', '}']) => {
-                    return Err(config.topic_map.invalid(format_args!("{topic} has an unknown variable")));
+                    return Err(config
+                        .topic_map
+                        .invalid(format_args!("{topic} has an unknown variable")));
                 }
-                Some(pattern) => topics
-                    .templates
-                    .push((full_match_regex(pattern).map_err(|why| config.topic_map.invalid(why))?, topic)),
+                Some(pattern) => topics.templates.push((
+                    full_match_regex(pattern).map_err(|why| config.topic_map.invalid(why))?,
+                    topic,
+                )),
                 None => drop(topics.names.insert(namespace, topic)),
             }
         }
         Ok(topics)
     }
 
-    /// The topic name for a database and collection. `collection` is empty for a database-level event.
+    /// The topic name for a database and collection. `collection` is empty for a database-level
+    /// event.
     pub fn topic(&self, database: &str, collection: &str) -> String {
         let namespace = join(&[database, collection], ".");
-        let by_database = || self.names.get(database).map(|name| join(&[name, collection], &self.separator));
+        let by_database =
+            || self.names.get(database).map(|name| join(&[name, collection], &self.separator));
         let by_pattern = || {
-            let (_, template) = self.templates.iter().find(|(pattern, _)| pattern.is_match(&namespace))?;
+            let (_, template) =
+                self.templates.iter().find(|(pattern, _)| pattern.is_match(&namespace))?;
             Some(self.expand(template, database, collection))
         };
         let name = self.names.get(&namespace).cloned().or_else(by_database).or_else(by_pattern);
@@ -87,8 +93,10 @@ mod tests {
     #[test]
     fn the_most_specific_entry_names_the_topic() {
         let map = r#"{"*": "rest", "/[ab].*": "{db}{sep_coll_sep}x", "a": "A", "a.b": "AB"}"#;
-        let settings = [("topic.namespace.map", map), ("topic.prefix", "p"), ("topic.separator", "-")];
-        let properties = Properties::from(settings.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        let settings =
+            [("topic.namespace.map", map), ("topic.prefix", "p"), ("topic.separator", "-")];
+        let properties =
+            Properties::from(settings.map(|(name, value)| (name.to_owned(), value.to_owned())));
         let config = SourceConfig::declaration().parse(&properties).expect("valid settings");
         let topics = Topics::parse(&config).expect("a valid map");
         let names = [("a", "b"), ("a", "c"), ("b", "c"), ("b", ""), ("c", "d")]

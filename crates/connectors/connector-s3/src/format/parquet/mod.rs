@@ -1,5 +1,5 @@
-//! The Parquet file format. Each field of a struct value becomes a column. A non-struct value, a key or the headers are stored as a
-//! single column.
+//! The Parquet file format. Each field of a struct value becomes a column. A non-struct value, a
+//! key or the headers are stored as a single column.
 
 mod read;
 mod schema;
@@ -11,7 +11,8 @@ pub(super) use write::Writer;
 
 use super::Part;
 
-/// The name of a Parquet file's single column; `None` for a struct value, whose fields become the columns.
+/// The name of a Parquet file's single column; `None` for a struct value, whose fields become the
+/// columns.
 fn single_column(part: Part, schema: &Schema) -> Option<&'static str> {
     match part {
         Part::Value if schema.schema_type() == SchemaType::Struct => None,

@@ -1,4 +1,5 @@
-//! Decodes the rows of a Parquet file into Connect values, using the schema that the file was written with.
+//! Decodes the rows of a Parquet file into Connect values, using the schema that the file was
+//! written with.
 
 use bytes::Bytes;
 use headwater_connect_data::{Result, Schema, SchemaAndValue, Struct, Value, decimal_from_bytes};
@@ -9,7 +10,8 @@ use parquet::record::{Field, Row};
 use super::{require, single_column};
 use crate::format::{Decoder, Part, damaged, unreadable};
 
-/// The number of Parquet rows to decode at once. It is small, because all files of a commit are open at the same time.
+/// The number of Parquet rows to decode at once. It is small, because all files of a commit are
+/// open at the same time.
 const READ_BATCH_ROWS: usize = 128;
 
 pub(in crate::format) fn read(part: Part, schema: Option<Schema>, file: Bytes) -> Result<Decoder> {
@@ -30,9 +32,11 @@ pub(in crate::format) fn read(part: Part, schema: Option<Schema>, file: Bytes) -
 
 fn struct_of(row: &Row, schema: &Schema) -> Option<Value> {
     let columns = row.get_column_iter().zip(schema.fields());
-    let values: Vec<Value> =
-        columns.map(|((_, column), field)| value_of(column, &field.schema)).collect::<Option<_>>()?;
-    (values.len() == schema.fields().len()).then(|| Struct::from_values(schema.clone(), values).into())
+    let values: Vec<Value> = columns
+        .map(|((_, column), field)| value_of(column, &field.schema))
+        .collect::<Option<_>>()?;
+    (values.len() == schema.fields().len())
+        .then(|| Struct::from_values(schema.clone(), values).into())
 }
 
 fn value_of(field: &Field, schema: &Schema) -> Option<Value> {
@@ -54,11 +58,14 @@ fn value_of(field: &Field, schema: &Schema) -> Option<Value> {
         Field::Group(row) => struct_of(row, schema)?,
         Field::ListInternal(list) => {
             let items = schema.value_schema()?;
-            Value::Array(list.elements().iter().map(|item| value_of(item, items)).collect::<Option<_>>()?)
+            Value::Array(
+                list.elements().iter().map(|item| value_of(item, items)).collect::<Option<_>>()?,
+            )
         }
         Field::MapInternal(map) => {
             let (keys, values) = (schema.key_schema()?, schema.value_schema()?);
-            let entry = |(key, value): &(Field, Field)| value_of(key, keys).zip(value_of(value, values));
+            let entry =
+                |(key, value): &(Field, Field)| value_of(key, keys).zip(value_of(value, values));
             Value::Map(map.entries().iter().map(entry).collect::<Option<_>>()?)
         }
         _ => return None,

@@ -30,7 +30,11 @@ fn fields(schema: &Schema) -> Result<Vec<TypePtr>> {
     if schema.fields().is_empty() {
         return Err(ConnectError::data("Parquet cannot store a struct without fields"));
     }
-    schema.fields().iter().map(|field| node(&field.name, &field.schema, field.schema.is_optional())).collect()
+    schema
+        .fields()
+        .iter()
+        .map(|field| node(&field.name, &field.schema, field.schema.is_optional()))
+        .collect()
 }
 
 fn node(name: &str, schema: &Schema, is_optional: bool) -> Result<TypePtr> {
@@ -41,10 +45,14 @@ fn node(name: &str, schema: &Schema, is_optional: bool) -> Result<TypePtr> {
     };
     let repeated = |name, fields| {
         built(
-            Type::group_type_builder(name).with_repetition(Repetition::REPEATED).with_fields(fields).build(),
+            Type::group_type_builder(name)
+                .with_repetition(Repetition::REPEATED)
+                .with_fields(fields)
+                .build(),
         )
     };
-    let item = |name| require(schema.value_schema()).and_then(|item| node(name, item, item.is_optional()));
+    let item =
+        |name| require(schema.value_schema()).and_then(|item| node(name, item, item.is_optional()));
     let (physical, logical) = match (schema.schema_type(), schema.logical()) {
         (_, Some(Logical::Decimal { scale })) => {
             let precision = precision(schema, scale);
@@ -54,7 +62,9 @@ fn node(name: &str, schema: &Schema, is_optional: bool) -> Result<TypePtr> {
             return built(builder.with_precision(precision).with_scale(scale).build());
         }
         (_, Some(Logical::Date)) => (Physical::INT32, Some(LogicalType::Date)),
-        (_, Some(Logical::Time)) => (Physical::INT32, Some(LogicalType::time(true, TimeUnit::MILLIS))),
+        (_, Some(Logical::Time)) => {
+            (Physical::INT32, Some(LogicalType::time(true, TimeUnit::MILLIS)))
+        }
         (_, Some(Logical::Timestamp)) => {
             (Physical::INT64, Some(LogicalType::timestamp(true, TimeUnit::MILLIS)))
         }

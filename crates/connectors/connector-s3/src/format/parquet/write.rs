@@ -1,9 +1,12 @@
-//! Writes Parquet files: splits Connect values into columns with definition and repetition levels. Each file has one row group.
+//! Writes Parquet files: splits Connect values into columns with definition and repetition levels.
+//! Each file has one row group.
 
 use std::sync::Arc;
 
 use bytes::{Buf, Bytes};
-use headwater_connect_data::{ConnectError, Logical, Result, Schema, SchemaType, Value, decimal_to_bytes};
+use headwater_connect_data::{
+    ConnectError, Logical, Result, Schema, SchemaType, Value, decimal_to_bytes,
+};
 use parquet::basic::Compression;
 use parquet::column::writer::{ColumnWriter, ColumnWriterImpl};
 use parquet::data_type::{ByteArray, DataType};
@@ -15,23 +18,27 @@ use parquet::schema::types::TypePtr;
 use super::{require, schema, single_column};
 use crate::format::{Codec, Encoder, Part, unwritable};
 
-/// The number of definition and repetition levels passed to the Parquet writer in one call, rounded up to whole rows.
+/// The number of definition and repetition levels passed to the Parquet writer in one call, rounded
+/// up to whole rows.
 const WRITE_BATCH_LEVELS: usize = 4096;
 
 #[derive(Default)]
 struct Column {
     definition_levels: Vec<i16>,
     repetition_levels: Vec<i16>,
-    /// The column's encoded non-null values. Numbers are little-endian, and each byte array is prefixed with its length.
+    /// The column's encoded non-null values. Numbers are little-endian, and each byte array is
+    /// prefixed with its length.
     data: Vec<u8>,
-    /// The column's definition/repetition level count and data size in bytes before the last row was added.
+    /// The column's definition/repetition level count and data size in bytes before the last row
+    /// was added.
     before_last_row: (usize, usize),
 }
 
 /// The Parquet definition and repetition levels of a value, which locate it in a nested row.
 #[derive(Clone, Copy, Default)]
 struct Levels {
-    /// The Parquet definition level: how many of the value's optional and repeated ancestors are present.
+    /// The Parquet definition level: how many of the value's optional and repeated ancestors are
+    /// present.
     definition: i16,
     /// The depth of the list that this value continues; 0 at the start of a row.
     repetition: i16,
@@ -67,9 +74,12 @@ impl Writer {
         let mut file = SerializedFileWriter::new(Vec::new(), self.message, properties)?;
         let mut group = file.next_row_group()?;
         for column in self.columns {
-            let mut writer = group.next_column()?.expect("the message has as many columns as the schema");
+            let mut writer =
+                group.next_column()?.expect("the message has as many columns as the schema");
             match writer.untyped() {
-                ColumnWriter::BoolColumnWriter(writer) => column.write(writer, |data| data.get_u8() != 0),
+                ColumnWriter::BoolColumnWriter(writer) => {
+                    column.write(writer, |data| data.get_u8() != 0)
+                }
                 ColumnWriter::Int32ColumnWriter(writer) => column.write(writer, Bytes::get_i32_le),
                 ColumnWriter::Int64ColumnWriter(writer) => column.write(writer, Bytes::get_i64_le),
                 ColumnWriter::FloatColumnWriter(writer) => column.write(writer, Bytes::get_f32_le),
@@ -108,7 +118,8 @@ impl Encoder for Writer {
     fn buffered_bytes(&self) -> usize {
         /// The memory overhead of a column, including its node in the Parquet schema.
         const COLUMN_BYTES: usize = 256;
-        let bytes = |column: &Column| COLUMN_BYTES + column.definition_levels.len() * 4 + column.data.len();
+        let bytes =
+            |column: &Column| COLUMN_BYTES + column.definition_levels.len() * 4 + column.data.len();
         self.columns.iter().map(bytes).sum()
     }
 
@@ -127,7 +138,8 @@ fn column_count(schema: &Schema) -> usize {
     }
 }
 
-/// Writes a value into the Parquet leaf columns of its schema, which are at the start of `columns`. Returns the number of those columns.
+/// Writes a value into the Parquet leaf columns of its schema, which are at the start of `columns`.
+/// Returns the number of those columns.
 fn split(
     columns: &mut [Column],
     schema: &Schema,
@@ -137,8 +149,12 @@ fn split(
 ) -> Result<usize> {
     match value {
         Value::Null if is_optional => return Ok(split_absent(columns, schema, levels)),
-        Value::Null => return Err(ConnectError::data("A required value or the key of a map is null")),
-        Value::Struct(fields) if !fields.has_fields_of(schema) => return Err(value.mismatch(schema)),
+        Value::Null => {
+            return Err(ConnectError::data("A required value or the key of a map is null"));
+        }
+        Value::Struct(fields) if !fields.has_fields_of(schema) => {
+            return Err(value.mismatch(schema));
+        }
         _ if !value.has_type_of(schema) => return Err(value.mismatch(schema)),
         _ => levels.definition += i16::from(is_optional),
     }
@@ -151,23 +167,39 @@ fn split(
     match value {
         Value::Struct(fields) => {
             for (field, value) in fields.iter() {
-                count +=
-                    split(&mut columns[count..], &field.schema, field.schema.is_optional(), value, levels)
-                        .map_err(|error| error.context(format_args!("Field \"{}\"", field.name)))?;
+                count += split(
+                    &mut columns[count..],
+                    &field.schema,
+                    field.schema.is_optional(),
+                    value,
+                    levels,
+                )
+                .map_err(|error| error.context(format_args!("Field \"{}\"", field.name)))?;
             }
         }
         Value::Array(items) => {
             let item_schema = require(schema.value_schema())?;
             for (index, item) in items.iter().enumerate() {
-                count = split(columns, item_schema, item_schema.is_optional(), item, item_levels(index))?;
+                count = split(
+                    columns,
+                    item_schema,
+                    item_schema.is_optional(),
+                    item,
+                    item_levels(index),
+                )?;
             }
         }
         Value::Map(entries) => {
             let (keys, values) = (require(schema.key_schema())?, require(schema.value_schema())?);
             for (index, (key, value)) in entries.iter().enumerate() {
                 count = split(columns, keys, false, key, item_levels(index))?;
-                count +=
-                    split(&mut columns[count..], values, values.is_optional(), value, item_levels(index))?;
+                count += split(
+                    &mut columns[count..],
+                    values,
+                    values.is_optional(),
+                    value,
+                    item_levels(index),
+                )?;
             }
         }
         scalar => {
@@ -179,8 +211,8 @@ fn split(
     Ok(if count == 0 { split_absent(columns, schema, levels) } else { count })
 }
 
-/// Adds a null, or an empty array or map, which has definition and repetition levels in each of its columns but no value. Returns the
-/// number of columns.
+/// Adds a null, or an empty array or map, which has definition and repetition levels in each of its
+/// columns but no value. Returns the number of columns.
 fn split_absent(columns: &mut [Column], schema: &Schema, levels: Levels) -> usize {
     let count = column_count(schema);
     columns[..count].iter_mut().for_each(|column| column.push_levels(levels));
@@ -201,7 +233,9 @@ impl Column {
             (Value::Int32(number) | Value::Date(number) | Value::Time(number), _) => {
                 self.data.extend(number.to_le_bytes());
             }
-            (Value::Int64(number) | Value::Timestamp(number), _) => self.data.extend(number.to_le_bytes()),
+            (Value::Int64(number) | Value::Timestamp(number), _) => {
+                self.data.extend(number.to_le_bytes())
+            }
             (Value::Float32(number), _) => self.data.extend(number.to_le_bytes()),
             (Value::Float64(number), _) => self.data.extend(number.to_le_bytes()),
             (Value::String(text), _) => self.push_bytes(text.as_bytes())?,
@@ -212,7 +246,8 @@ impl Column {
                     || decimal.digits() > precision.unsigned_abs().into()
                 {
                     return Err(ConnectError::data(format!(
-                        "A decimal does not fit its column, which has the precision {precision} and the scale {scale}"
+                        "A decimal does not fit its column, which has the precision {precision} \
+                         and the scale {scale}"
                     )));
                 }
                 self.push_bytes(&decimal_to_bytes(decimal))?;
@@ -223,14 +258,15 @@ impl Column {
     }
 
     fn push_bytes(&mut self, bytes: &[u8]) -> Result<()> {
-        let length = i32::try_from(bytes.len()).map_err(|_| ConnectError::data("A value exceeds 2 GiB"))?;
+        let length =
+            i32::try_from(bytes.len()).map_err(|_| ConnectError::data("A value exceeds 2 GiB"))?;
         self.data.extend(length.to_le_bytes());
         self.data.extend_from_slice(bytes);
         Ok(())
     }
 
-    /// Writes a buffered Parquet column in batches to limit memory use, because short byte array values take more memory when decoded
-    /// than in the buffer.
+    /// Writes a buffered Parquet column in batches to limit memory use, because short byte array
+    /// values take more memory when decoded than in the buffer.
     fn write<T: DataType>(
         self,
         writer: &mut ColumnWriterImpl<'_, T>,
@@ -242,9 +278,16 @@ impl Column {
             let mut end = (start + WRITE_BATCH_LEVELS).min(self.definition_levels.len());
             end += self.repetition_levels[end..].iter().take_while(|level| **level != 0).count();
             let definitions = &self.definition_levels[start..end];
-            let values: Vec<T::T> =
-                definitions.iter().filter(|level| **level == present).map(|_| take(&mut data)).collect();
-            writer.write_batch(&values, Some(definitions), Some(&self.repetition_levels[start..end]))?;
+            let values: Vec<T::T> = definitions
+                .iter()
+                .filter(|level| **level == present)
+                .map(|_| take(&mut data))
+                .collect();
+            writer.write_batch(
+                &values,
+                Some(definitions),
+                Some(&self.repetition_levels[start..end]),
+            )?;
             start = end;
         }
         Ok(())

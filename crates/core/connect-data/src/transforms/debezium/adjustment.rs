@@ -27,8 +27,8 @@ impl Adjustment {
     fn adjust(self, name: &str, keeps_dots: bool) -> String {
         let mut adjusted = String::new();
         for (index, c) in name.char_indices() {
-            let is_valid =
-                c.is_ascii_alphabetic() || (index > 0 && (c.is_ascii_digit() || (c == '.' && keeps_dots)));
+            let is_valid = c.is_ascii_alphabetic()
+                || (index > 0 && (c.is_ascii_digit() || (c == '.' && keeps_dots)));
             if is_valid || self == Self::None {
                 adjusted.push(c);
             } else if self == Self::Avro {

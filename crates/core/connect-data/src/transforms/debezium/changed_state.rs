@@ -1,12 +1,13 @@
-//! The `ExtractChangedRecordState` transform: adds headers that list the changed and the unchanged fields of an update event.
+//! The `ExtractChangedRecordState` transform: adds headers that list the changed and the unchanged
+//! fields of an update event.
 
 use std::sync::Arc;
 
 use super::envelope;
 use crate::transforms::Configurable;
 use crate::{
-    ConfigDef, Header, Properties, Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType,
-    Transform, Value, settings,
+    ConfigDef, Header, Properties, Record, Result, Schema, SchemaAndValue, SchemaBuilder,
+    SchemaType, Transform, Value, settings,
 };
 
 pub(in crate::transforms) struct ExtractChangedRecordState {
@@ -33,10 +34,15 @@ impl Configurable for ExtractChangedRecordState {
         let header = |name: &str| {
             (
                 name.into(),
-                SchemaBuilder::array(Schema::optional(SchemaType::String)).optional().name(name).build(),
+                SchemaBuilder::array(Schema::optional(SchemaType::String))
+                    .optional()
+                    .name(name)
+                    .build(),
             )
         };
-        Ok(Self { headers: [config.changed, config.unchanged].map(|name| name.as_deref().map(header)) })
+        Ok(Self {
+            headers: [config.changed, config.unchanged].map(|name| name.as_deref().map(header)),
+        })
     }
 }
 
@@ -52,11 +58,9 @@ impl Transform for ExtractChangedRecordState {
             }
         }
         for (header, names) in self.headers.clone().into_iter().zip(lists) {
-            record.headers.extend(
-                header.map(|(name, schema)| {
-                    Header::new(name, SchemaAndValue::new(schema, Value::Array(names)))
-                }),
-            );
+            record.headers.extend(header.map(|(name, schema)| {
+                Header::new(name, SchemaAndValue::new(schema, Value::Array(names)))
+            }));
         }
         Ok(Some(record))
     }

@@ -8,8 +8,8 @@ use crate::transforms::Configurable;
 use crate::transforms::fields::{Defaults, not_a_struct, unknown_field};
 use crate::transforms::routers::RegexRouter;
 use crate::{
-    ConfigDef, ConnectError, Header, Properties, Record, Result, Schema, SchemaAndValue, SchemaBuilder,
-    Struct, Transform, Validator, Value, choices, parsed_by, settings,
+    ConfigDef, ConnectError, Header, Properties, Record, Result, Schema, SchemaAndValue,
+    SchemaBuilder, Struct, Transform, Validator, Value, choices, parsed_by, settings,
 };
 
 pub(in crate::transforms) struct EventRouter {
@@ -25,7 +25,8 @@ pub(in crate::transforms) struct EventRouter {
     tombstone_on_empty_payload: bool,
     json_payload: Option<JsonPayload>,
     router: RegexRouter,
-    /// A cache of recently built value schemas. An equal schema is reused, because converters key their caches by the schema instance.
+    /// A cache of recently built value schemas. An equal schema is reused, because converters key
+    /// their caches by the schema instance.
     schemas: Vec<Schema>,
 }
 
@@ -49,23 +50,29 @@ parsed_by!(AdditionalFields, parse_additional_fields);
 fn parse_additional_fields(text: &str) -> Result<AdditionalFields> {
     let parse = |entry: &str| {
         let parts: Vec<&str> = entry.split(':').map(str::trim).collect();
-        let placement = match parts.get(1).map(|placement| placement.to_ascii_lowercase()).as_deref() {
-            Some("header") if parts.len() <= 3 => Placement::Header,
-            Some("envelope") if parts.len() <= 3 => Placement::Envelope,
-            Some("partition") if parts.len() <= 3 => Placement::Partition,
-            _ => {
-                return Err(ConnectError::config(format!(
-                    "\"{entry}\" is not COLUMN:PLACEMENT[:ALIAS] with the placement header, envelope or partition"
-                )));
-            }
-        };
+        let placement =
+            match parts.get(1).map(|placement| placement.to_ascii_lowercase()).as_deref() {
+                Some("header") if parts.len() <= 3 => Placement::Header,
+                Some("envelope") if parts.len() <= 3 => Placement::Envelope,
+                Some("partition") if parts.len() <= 3 => Placement::Partition,
+                _ => {
+                    return Err(ConnectError::config(format!(
+                        "\"{entry}\" is not COLUMN:PLACEMENT[:ALIAS] with the placement header, \
+                         envelope or partition"
+                    )));
+                }
+            };
         Ok(AdditionalField {
             field: parts[0].to_owned(),
             placement,
             alias: (*parts.get(2).unwrap_or(&parts[0])).into(),
         })
     };
-    text.split(',').filter(|_| !text.is_empty()).map(parse).collect::<Result<_, _>>().map(AdditionalFields)
+    text.split(',')
+        .filter(|_| !text.is_empty())
+        .map(parse)
+        .collect::<Result<_, _>>()
+        .map(AdditionalFields)
 }
 
 choices! {
@@ -103,37 +110,44 @@ settings! {
         id_field: String = string("table.field.event.id").default("id");
         /// The outbox table column whose value becomes the record key.
         key_field: String = string("table.field.event.key").default("aggregateid");
-        /// The outbox table column that contains the event payload, which becomes the record's value.
+        /// The outbox table column that contains the event payload, which becomes the record's
+        /// value.
         payload_field: String = string("table.field.event.payload").default("payload");
         /// The outbox table column whose value becomes the record's timestamp.
         timestamp_field: Option<String> = string("table.field.event.timestamp");
         /// The column for the version of the value's schema.
         version_field: Option<String> = string("table.field.event.schema.version").low();
-        /// Additional outbox columns to copy into each record, and where to put each, such as type:header:eventType,tenant:envelope.
+        /// Additional outbox columns to copy into each record, and where to put each, such as
+        /// type:header:eventType,tenant:envelope.
         additional_fields: AdditionalFields = list("table.fields.additional.placement");
-        /// What happens if the outbox table lacks a column that is listed in table.fields.additional.placement.
+        /// What happens if the outbox table lacks a column that is listed in
+        /// table.fields.additional.placement.
         on_missing_field: OnMissingField = string("table.field.additional.missing").default("error").low();
-        /// Whether it is an error if the outbox table lacks a column that is configured as an additional field. If false, the missing
-        /// column is ignored.
+        /// Whether it is an error if the outbox table lacks a column that is configured as an
+        /// additional field. If false, the missing column is ignored.
         fails_on_missing_field: bool = boolean("table.fields.additional.error.on.missing").default(true).low();
-        /// How to handle an UPDATE of the outbox table. With fatal it is an error; otherwise the event is skipped.
+        /// How to handle an UPDATE of the outbox table. With fatal it is an error; otherwise the
+        /// event is skipped.
         on_update: OnUpdate = string("table.op.invalid.behavior").default("warn").low();
         /// Whether a JSON object in the payload becomes a struct.
         expands_json: bool = boolean("table.expand.json.payload").default(false);
         /// How null values are handled when a JSON payload is expanded into a struct.
         on_null: OnNull = string("table.json.payload.null.behavior").default("ignore").low();
-        /// Whether an empty array in an expanded JSON payload is omitted, or kept as an array of optional strings.
+        /// Whether an empty array in an expanded JSON payload is omitted, or kept as an array of
+        /// optional strings.
         on_empty_array: OnEmptyArray = string("table.json.payload.empty.array.behavior")
             .default("ignore")
             .low();
         /// The column that selects the topic.
         route_field: String = string("route.by.field").default("aggregatetype");
-        /// A regular expression that is matched against the value of the route.by.field column, to derive the topic name.
+        /// A regular expression that is matched against the value of the route.by.field column, to
+        /// derive the topic name.
         topic_regex: String = string("route.topic.regex")
             .default("(?<routedByValue>.*)")
             .validator(Validator::BacktrackingRegex)
             .low();
-        /// The name of the destination topic. It can refer to the capture groups of route.topic.regex.
+        /// The name of the destination topic. It can refer to the capture groups of
+        /// route.topic.regex.
         topic_replacement: String = string("route.topic.replacement").default("outbox.event.${routedByValue}");
         /// Whether an empty payload becomes a tombstone.
         tombstone_on_empty_payload: bool = boolean("route.tombstone.on.empty.payload").default(false).low();
@@ -203,23 +217,33 @@ impl EventRouter {
         match column(row, name)? {
             (_, Value::Null) => Ok(processed_ms),
             (_, Value::Timestamp(ms)) => Ok(Some(ms)),
-            (schema, Value::Int64(ms)) if schema.name() == Some("io.debezium.time.Timestamp") => Ok(Some(ms)),
-            (schema, Value::Int64(us)) if schema.name() == Some("io.debezium.time.MicroTimestamp") => {
+            (schema, Value::Int64(ms)) if schema.name() == Some("io.debezium.time.Timestamp") => {
+                Ok(Some(ms))
+            }
+            (schema, Value::Int64(us))
+                if schema.name() == Some("io.debezium.time.MicroTimestamp") =>
+            {
                 Ok(Some(us / 1000))
             }
-            (schema, Value::Int64(ns)) if schema.name() == Some("io.debezium.time.NanoTimestamp") => {
+            (schema, Value::Int64(ns))
+                if schema.name() == Some("io.debezium.time.NanoTimestamp") =>
+            {
                 Ok(Some(ns / 1_000_000))
             }
-            (schema, _) => {
-                Err(ConnectError::data(format!("Unsupported field type {schema} for event timestamp")))
-            }
+            (schema, _) => Err(ConnectError::data(format!(
+                "Unsupported field type {schema} for event timestamp"
+            ))),
         }
     }
 
-    /// Starts the schema of the envelope struct that wraps an outbox event's payload. Returns `None` if no additional column is
-    /// configured with the placement `envelope`.
+    /// Starts the schema of the envelope struct that wraps an outbox event's payload. Returns
+    /// `None` if no additional column is configured with the placement `envelope`.
     fn envelope_builder(&self, row: &Struct, route: &str) -> Result<Option<SchemaBuilder>> {
-        if self.additional_fields.iter().all(|additional| additional.placement != Placement::Envelope) {
+        if self
+            .additional_fields
+            .iter()
+            .all(|additional| additional.placement != Placement::Envelope)
+        {
             return Ok(None);
         }
         let name = match row.schema().name().map(|name| name.rsplit_once('.').ok_or(name)) {
@@ -227,9 +251,15 @@ impl EventRouter {
             Some(Err(name)) => format!("{route}.{name}"),
             None => route.to_owned(),
         };
-        let version =
-            self.version_field.as_ref().map(|name| int32(&column(row, name)?.1, name)).transpose()?.flatten();
-        Ok(Some(version.into_iter().fold(SchemaBuilder::structure().name(name), SchemaBuilder::version)))
+        let version = self
+            .version_field
+            .as_ref()
+            .map(|name| int32(&column(row, name)?.1, name))
+            .transpose()?
+            .flatten();
+        Ok(Some(
+            version.into_iter().fold(SchemaBuilder::structure().name(name), SchemaBuilder::version),
+        ))
     }
 
     fn route(&mut self, event: &Struct, row: &Struct) -> Result<Record> {
@@ -250,7 +280,8 @@ impl EventRouter {
         record.headers.push(Header::new("id", SchemaAndValue::new(id_schema, id)));
 
         let (mut schema, mut payload) = column(row, &self.payload_field)?;
-        let is_empty = payload.is_null() || payload.as_str().is_some_and(|text| text.trim().is_empty());
+        let is_empty =
+            payload.is_null() || payload.as_str().is_some_and(|text| text.trim().is_empty());
         if let Some(expanded) = self
             .json_payload
             .zip(payload.as_str())
@@ -258,8 +289,9 @@ impl EventRouter {
         {
             (schema, payload) = (expanded.schema().clone(), expanded.into());
         }
-        let mut builder =
-            self.envelope_builder(row, &route)?.map(|builder| builder.field("payload", schema.clone()));
+        let mut builder = self
+            .envelope_builder(row, &route)?
+            .map(|builder| builder.field("payload", schema.clone()));
         let mut values = vec![payload];
         for AdditionalField { field, placement, alias } in &self.additional_fields {
             let (schema, value) = match column(row, field) {
@@ -267,9 +299,9 @@ impl EventRouter {
                 found => found?,
             };
             match placement {
-                Placement::Header => {
-                    record.headers.push(Header::new(alias.clone(), SchemaAndValue::new(schema, value)))
-                }
+                Placement::Header => record
+                    .headers
+                    .push(Header::new(alias.clone(), SchemaAndValue::new(schema, value))),
                 Placement::Partition => record.partition = int32(&value, field)?,
                 Placement::Envelope => {
                     builder = builder.map(|builder| builder.field(alias.clone(), schema));
@@ -299,8 +331,10 @@ impl Transform for EventRouter {
             _ => {}
         }
         let after = event.get("after").ok_or_else(|| unknown_field("after"))?;
-        let mut routed =
-            self.route(event, after.as_struct().ok_or_else(|| not_a_struct(after, "Read Outbox Event"))?)?;
+        let mut routed = self.route(
+            event,
+            after.as_struct().ok_or_else(|| not_a_struct(after, "Read Outbox Event"))?,
+        )?;
         record.headers.append(&mut routed.headers);
         Ok(Some(Record { headers: record.headers, offset: record.offset, ..routed }))
     }

@@ -6,8 +6,8 @@ use super::envelope;
 use crate::transforms::Configurable;
 use crate::transforms::fields::{Defaults, Projection, require_struct, struct_like, unknown_field};
 use crate::{
-    ConfigDef, ConnectError, Field, Header, Named, Properties, Record, Result, Schema, SchemaAndValue,
-    SchemaCache, SchemaType, Struct, Transform, Value, choices, settings,
+    ConfigDef, ConnectError, Field, Header, Named, Properties, Record, Result, Schema,
+    SchemaAndValue, SchemaCache, SchemaType, Struct, Transform, Value, choices, settings,
 };
 
 const PURPOSE: &str = "source field insertion";
@@ -36,15 +36,16 @@ enum Deletes {
     Rewrite,
 }
 
-/// Selects a field of the change event's envelope, or of its nested `source` or `transaction` struct, and gives its name in the output
-/// record.
+/// Selects a field of the change event's envelope, or of its nested `source` or `transaction`
+/// struct, and gives its name in the output record.
 struct Reference {
     parent: Option<String>,
     field: String,
     name: Arc<str>,
 }
 
-/// The output schemas for one envelope schema, and the positions of the values to add as fields and headers.
+/// The output schemas for one envelope schema, and the positions of the values to add as fields and
+/// headers.
 struct Plan {
     before: Schema,
     after: Schema,
@@ -88,8 +89,8 @@ settings! {
         mode: Named<DeleteMode> = string(MODE).default("tombstone");
         /// The column whose value is the new topic.
         route_by_field: Option<String> = string("route.by.field").default("").low();
-        /// The change event metadata to add to the record value as fields, such as op,source.lsn,table:origin. A name after a colon
-        /// renames the field.
+        /// The change event metadata to add to the record value as fields, such as
+        /// op,source.lsn,table:origin. A name after a colon renames the field.
         added_fields: Vec<String> = list("add.fields").default("").low();
         /// The prefix for the names of the fields that add.fields adds.
         field_prefix: String = string("add.fields.prefix").default("__").low();
@@ -99,16 +100,17 @@ settings! {
         header_prefix: String = string("add.headers.prefix").default("__").low();
         /// The name of a record header that lists the fields to remove from that record.
         drop_header: Option<String> = string("drop.fields.header.name").low();
-        /// Whether the fields that are dropped from the record's value are also dropped from its key.
+        /// Whether the fields that are dropped from the record's value are also dropped from its
+        /// key.
         drops_from_key: bool = boolean("drop.fields.from.key").default(false).low();
         /// Whether the transform may drop only optional fields, which keeps the schema compatible.
         drops_only_optional: bool = boolean("drop.fields.keep.schema.compatible").default(true).low();
         defaults: Defaults = Defaults::setting();
-        /// Whether tombstones are dropped. This legacy setting from Debezium versions before 3.2 applies only if
-        /// delete.tombstone.handling.mode is not set.
+        /// Whether tombstones are dropped. This legacy setting from Debezium versions before 3.2
+        /// applies only if delete.tombstone.handling.mode is not set.
         drops_tombstones: Option<bool> = boolean("drop.tombstones").low();
-        /// How delete events are handled. This legacy setting from Debezium before 3.2 applies only if delete.tombstone.handling.mode is
-        /// not set.
+        /// How delete events are handled. This legacy setting from Debezium before 3.2 applies only
+        /// if delete.tombstone.handling.mode is not set.
         old_mode: Option<OldDeleteMode> = string("delete.handling.mode").low();
     }
 }
@@ -120,7 +122,8 @@ impl Configurable for ExtractNewRecordState {
 
     fn new(properties: &Properties) -> Result<Self> {
         let config = ExtractNewRecordStateConfig::declaration().parse(properties)?;
-        let is_old = !config.mode.is_set && (config.drops_tombstones.is_some() || config.old_mode.is_some());
+        let is_old =
+            !config.mode.is_set && (config.drops_tombstones.is_some() || config.old_mode.is_some());
         let mode = match config.old_mode {
             _ if !is_old => *config.mode,
             Some(OldDeleteMode::None) => DeleteMode::Tombstone,
@@ -133,12 +136,13 @@ impl Configurable for ExtractNewRecordState {
             DeleteMode::Rewrite | DeleteMode::RewriteWithTombstone => Deletes::Rewrite,
             DeleteMode::DeleteToTombstone => Deletes::Tombstone,
         };
-        let keeps_tombstones =
-            mode == DeleteMode::RewriteWithTombstone || (is_old && config.drops_tombstones == Some(false));
+        let keeps_tombstones = mode == DeleteMode::RewriteWithTombstone
+            || (is_old && config.drops_tombstones == Some(false));
         if is_old && deletes == Deletes::Drop && !keeps_tombstones {
             return Err(ConnectError::config(format!(
-                "These values of drop.tombstones and delete.handling.mode remove all deletes before Debezium 3.2, and later versions ignore them. \
-                 Set {MODE}=tombstone to keep deletes, or {MODE}=drop to remove them."
+                "These values of drop.tombstones and delete.handling.mode remove all deletes \
+                 before Debezium 3.2, and later versions ignore them. Set {MODE}=tombstone to keep \
+                 deletes, or {MODE}=drop to remove them."
             )));
         }
         let references = |prefix: &str, list: &[String]| {
@@ -164,7 +168,8 @@ impl Configurable for ExtractNewRecordState {
 impl Reference {
     /// Parses a field reference: `field`, `parent.field`, or either with `:name`.
     fn parse(prefix: &str, text: &str) -> Result<Self> {
-        let (path, name) = text.split_once(':').map_or((text, None), |(path, name)| (path, Some(name)));
+        let (path, name) =
+            text.split_once(':').map_or((text, None), |(path, name)| (path, Some(name)));
         if path.is_empty() || name.is_some_and(|name| name.contains(':')) {
             return Err(ConnectError::config(format!("Unexpected field name: {text}")));
         }
@@ -176,39 +181,56 @@ impl Reference {
             }
             None => (Some("source"), path),
         };
-        let name = format!("{prefix}{}", name.map_or_else(|| path.replace('.', "_"), str::to_owned)).into();
+        let name =
+            format!("{prefix}{}", name.map_or_else(|| path.replace('.', "_"), str::to_owned))
+                .into();
         Ok(Self { parent: parent.map(str::to_owned), field: field.to_owned(), name })
     }
 
-    /// Finds the referenced field in the schema of a Debezium envelope: first in its parent struct, and otherwise at the top level.
+    /// Finds the referenced field in the schema of a Debezium envelope: first in its parent struct,
+    /// and otherwise at the top level.
     fn locate(&self, envelope: &Schema) -> Option<LocatedField> {
         let parent = self.parent.as_ref().and_then(|parent| envelope.field_index(parent));
-        let parent = parent.filter(|parent| envelope.fields()[*parent].schema.field(&self.field).is_some());
+        let parent =
+            parent.filter(|parent| envelope.fields()[*parent].schema.field(&self.field).is_some());
         let owner = parent.map_or(envelope, |parent| &envelope.fields()[parent].schema);
         let index = owner.field_index(&self.field)?;
-        let schema = owner.fields()[index].schema.to_builder().optional().default_value(Value::Null).build();
+        let schema =
+            owner.fields()[index].schema.to_builder().optional().default_value(Value::Null).build();
         Some(LocatedField { parent, index, target: Field { name: self.name.clone(), schema } })
     }
 }
 
 impl LocatedField {
     fn value(&self, envelope: &Struct) -> Value {
-        let owner = self.parent.map_or(Some(envelope), |parent| envelope.values()[parent].as_struct());
+        let owner =
+            self.parent.map_or(Some(envelope), |parent| envelope.values()[parent].as_struct());
         owner.and_then(|owner| owner.values().get(self.index)).cloned().into()
     }
 }
 
 impl Plan {
-    fn new(envelope: &Schema, rewrites: bool, fields: &[Reference], headers: &[Reference]) -> Result<Self> {
+    fn new(
+        envelope: &Schema,
+        rewrites: bool,
+        fields: &[Reference],
+        headers: &[Reference],
+    ) -> Result<Self> {
         let locate = |references: &[Reference]| {
             references.iter().filter_map(|reference| reference.locate(envelope)).collect::<Vec<_>>()
         };
         let (fields, headers) = (locate(fields), locate(headers));
-        let deleted = rewrites
-            .then(|| Field { name: "__deleted".into(), schema: Schema::optional(SchemaType::String) });
+        let deleted = rewrites.then(|| Field {
+            name: "__deleted".into(),
+            schema: Schema::optional(SchemaType::String),
+        });
         let extend = |name: &str| {
             let row = &envelope.field(name).ok_or_else(|| unknown_field(name))?.schema;
-            let all = row.fields().iter().chain(&deleted).chain(fields.iter().map(|located| &located.target));
+            let all = row
+                .fields()
+                .iter()
+                .chain(&deleted)
+                .chain(fields.iter().map(|located| &located.target));
             struct_like(row).fields(all.cloned()).try_build()
         };
         Ok(Self { before: extend("before")?, after: extend("after")?, fields, headers })
@@ -218,10 +240,16 @@ impl Plan {
 impl DroppedFields {
     fn apply(&self, record: &mut Record) -> Result<()> {
         let header = record.headers.iter().find(|header| *header.key == self.header);
-        let Some(Value::Array(names)) = header.map(|header| &header.value.value) else { return Ok(()) };
-        for data in [Some(&mut record.value), self.from_key.then_some(&mut record.key)].into_iter().flatten()
+        let Some(Value::Array(names)) = header.map(|header| &header.value.value) else {
+            return Ok(());
+        };
+        for data in [Some(&mut record.value), self.from_key.then_some(&mut record.key)]
+            .into_iter()
+            .flatten()
         {
-            let Some(schema) = data.value.as_struct().map(|value| value.schema().clone()) else { continue };
+            let Some(schema) = data.value.as_struct().map(|value| value.schema().clone()) else {
+                continue;
+            };
             let is_dropped = |name: &str| {
                 names.iter().any(|listed| listed.as_str() == Some(name))
                     && schema
@@ -229,9 +257,13 @@ impl DroppedFields {
                         .is_some_and(|field| !self.only_optional || field.schema.is_optional())
             };
             if schema.fields().iter().any(|field| is_dropped(&field.name)) {
-                let projection = Projection::new(&schema, |name| (!is_dropped(name)).then(|| name.clone()))?;
+                let projection =
+                    Projection::new(&schema, |name| (!is_dropped(name)).then(|| name.clone()))?;
                 *data = projection
-                    .apply(require_struct(std::mem::take(&mut data.value), PURPOSE)?, Defaults(true))
+                    .apply(
+                        require_struct(std::mem::take(&mut data.value), PURPOSE)?,
+                        Defaults(true),
+                    )
                     .into();
             }
         }
@@ -252,7 +284,9 @@ impl Transform for ExtractNewRecordState {
         if record.is_tombstone() {
             let operations = self.added_headers.iter().filter(|reference| reference.field == "op");
             record.headers.extend(
-                operations.map(|reference| Header::new(reference.name.clone(), SchemaAndValue::string("d"))),
+                operations.map(|reference| {
+                    Header::new(reference.name.clone(), SchemaAndValue::string("d"))
+                }),
             );
             return Ok(self.keeps_tombstones.then_some(record));
         }
@@ -272,9 +306,11 @@ impl Transform for ExtractNewRecordState {
         }));
         let added: Vec<Value> = plan.fields.iter().map(|located| located.value(&event)).collect();
         let is_delete = event.get("after").is_none_or(Value::is_null);
-        let index =
-            schema.field_index(if is_delete { "before" } else { "after" }).expect("the plan has found both");
-        // Drop an event without a row, such as a truncate event, which has neither `before` nor `after`.
+        let index = schema
+            .field_index(if is_delete { "before" } else { "after" })
+            .expect("the plan has found both");
+        // Drop an event without a row, such as a truncate event, which has neither `before` nor
+        // `after`.
         let row = match std::mem::take(&mut event.values_mut()[index]) {
             Value::Null => return Ok(None),
             Value::Struct(row) if row.has_fields_of(&schema.fields()[index].schema) => row,
@@ -292,10 +328,15 @@ impl Transform for ExtractNewRecordState {
             },
             _ => {
                 let mut values = Defaults(rewrites && self.defaults.0).values(row);
-                values.extend(rewrites.then(|| Value::from(if is_delete { "true" } else { "false" })));
+                values.extend(
+                    rewrites.then(|| Value::from(if is_delete { "true" } else { "false" })),
+                );
                 values.extend(added);
-                Struct::from_values((if is_delete { &plan.before } else { &plan.after }).clone(), values)
-                    .into()
+                Struct::from_values(
+                    (if is_delete { &plan.before } else { &plan.after }).clone(),
+                    values,
+                )
+                .into()
             }
         };
         self.dropped_fields.iter().try_for_each(|dropped| dropped.apply(&mut record))?;

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use crate::transforms::Configurable;
 use crate::transforms::fields::{Operation, require_struct, struct_like, unknown_field};
 use crate::{
-    ConfigDef, ConnectError, Field, Properties, Record, Result, Schema, SchemaAndValue, SchemaCache,
-    SchemaType, Struct, Transform, Value, settings,
+    ConfigDef, ConnectError, Field, Properties, Record, Result, Schema, SchemaAndValue,
+    SchemaCache, SchemaType, Struct, Transform, Value, settings,
 };
 
 const PURPOSE: &str = "Header field insertion";
@@ -21,7 +21,8 @@ struct Insertion {
     header: Arc<str>,
     /// The target field, with dots between the names of nested structs.
     path: Arc<str>,
-    /// The header's schema, and a cache that maps each input value schema to the output schema with the header's field added.
+    /// The header's schema, and a cache that maps each input value schema to the output schema with
+    /// the header's field added.
     schemas: (Schema, SchemaCache<Schema>),
 }
 
@@ -29,9 +30,11 @@ settings! {
     struct HeaderToValueConfig {
         /// The headers to read.
         headers: Vec<Arc<str>> = list("headers").required().non_empty();
-        /// The names of the fields to add to the record value, one for each selected header, such as origin or after.origin.
+        /// The names of the fields to add to the record value, one for each selected header, such
+        /// as origin or after.origin.
         fields: Vec<Arc<str>> = list("fields").required().non_empty();
-        /// Whether the headers are copied or moved into the record's value. With move, the original headers are removed.
+        /// Whether the headers are copied or moved into the record's value. With move, the original
+        /// headers are removed.
         operation: Operation = string("operation").required();
     }
 }
@@ -49,9 +52,15 @@ impl Configurable for HeaderToValue {
             ));
         }
         let pairs = config.headers.into_iter().zip(config.fields);
-        let insertion =
-            |(header, path)| Insertion { header, path, schemas: (Schema::string(), SchemaCache::default()) };
-        Ok(Self { insertions: pairs.map(insertion).collect(), moves: config.operation == Operation::Move })
+        let insertion = |(header, path)| Insertion {
+            header,
+            path,
+            schemas: (Schema::string(), SchemaCache::default()),
+        };
+        Ok(Self {
+            insertions: pairs.map(insertion).collect(),
+            moves: config.operation == Operation::Move,
+        })
     }
 }
 
@@ -61,10 +70,13 @@ impl Transform for HeaderToValue {
             return Ok(Some(record));
         }
         for Insertion { header, path, schemas: (field, schemas) } in &mut self.insertions {
-            let Some(SchemaAndValue { schema, value }) = record.header(header).cloned() else { continue };
-            let schema = schema.or_else(|| value.is_null().then(|| Schema::optional(SchemaType::String)));
+            let Some(SchemaAndValue { schema, value }) = record.header(header).cloned() else {
+                continue;
+            };
             let schema =
-                schema.ok_or_else(|| ConnectError::data(format!("The header {header} has no schema.")))?;
+                schema.or_else(|| value.is_null().then(|| Schema::optional(SchemaType::String)));
+            let schema = schema
+                .ok_or_else(|| ConnectError::data(format!("The header {header} has no schema.")))?;
             if *field != schema {
                 *field = schema;
                 *schemas = SchemaCache::default();
@@ -76,7 +88,9 @@ impl Transform for HeaderToValue {
             record.value = extend_value(original, schema, path, value).into();
         }
         if self.moves {
-            record.headers.retain(|header| self.insertions.iter().all(|it| it.header != header.key));
+            record
+                .headers
+                .retain(|header| self.insertions.iter().all(|it| it.header != header.key));
         }
         Ok(Some(record))
     }
@@ -96,8 +110,8 @@ fn extend_schema(schema: &Schema, path: &str, new: &Schema, is_optional: bool) -
     struct_like(schema).optional_if(is_optional).fields(fields).try_build()
 }
 
-/// Inserts the value `new` into a struct at the dotted field `path`. `schema` is the struct's new schema, from [`extend_schema`]. If a
-/// struct along the path is null, it stays null.
+/// Inserts the value `new` into a struct at the dotted field `path`. `schema` is the struct's new
+/// schema, from [`extend_schema`]. If a struct along the path is null, it stays null.
 fn extend_value(original: Struct, schema: &Schema, path: &str, new: Value) -> Struct {
     let mut values = original.into_values();
     if let Some((name, rest)) = path.split_once('.') {

@@ -16,18 +16,20 @@ pub(super) struct JsonPayload {
 struct MixedTypes;
 
 impl JsonPayload {
-    /// Expands an outbox JSON payload into a struct. `None` if it is not an object that a schema can describe; as in Debezium, the
-    /// payload then stays a string.
+    /// Expands an outbox JSON payload into a struct. `None` if it is not an object that a schema
+    /// can describe; as in Debezium, the payload then stays a string.
     pub fn expand(self, name: &str, text: &str) -> Option<Struct> {
         let value =
-            json::read(Some(text).filter(|text| text.starts_with('{'))?, None, Options::default()).ok()?;
+            json::read(Some(text).filter(|text| text.starts_with('{'))?, None, Options::default())
+                .ok()?;
         let schema = self.infer(name, &[&value]).ok()??;
         if let Value::Struct(expanded) = convert(value, &schema) { Some(expanded) } else { None }
     }
 
     /// Infers the common schema of the values at one JSON path; `None` if that field is omitted.
     fn infer(self, name: &str, values: &[&Value]) -> Result<Option<Schema>, MixedTypes> {
-        let present: Vec<&Value> = values.iter().copied().filter(|value| !value.is_null()).collect();
+        let present: Vec<&Value> =
+            values.iter().copied().filter(|value| !value.is_null()).collect();
         let type_of = |value: &Value| match value {
             Value::Int64(number) if i32::try_from(*number).is_ok() => SchemaType::Int32,
             other => other.schema_type().unwrap_or(SchemaType::Bytes),
@@ -42,7 +44,9 @@ impl JsonPayload {
             SchemaType::Array => {
                 let items: Vec<&Value> = present
                     .iter()
-                    .flat_map(|value| if let Value::Array(items) = value { &items[..] } else { &[] })
+                    .flat_map(
+                        |value| if let Value::Array(items) = value { &items[..] } else { &[] },
+                    )
                     .collect();
                 let item_schema = match items[..] {
                     [] => self.keeps_empty_arrays.then(|| Schema::optional(SchemaType::String)),
@@ -55,7 +59,8 @@ impl JsonPayload {
         }
     }
 
-    /// Infers a struct schema from JSON objects. It has the fields of all the objects, in order of first appearance.
+    /// Infers a struct schema from JSON objects. It has the fields of all the objects, in order of
+    /// first appearance.
     fn infer_struct(self, name: &str, objects: &[&Value]) -> Result<Schema, MixedTypes> {
         let mut order: Vec<&str> = Vec::new();
         let mut members: BTreeMap<&str, Vec<&Value>> = BTreeMap::new();
@@ -72,7 +77,8 @@ impl JsonPayload {
         for key in order {
             let path = if name.is_empty() { key.to_owned() } else { format!("{name}.{key}") };
             fields.extend(
-                self.infer(&path, &members[key])?.map(|schema| Field { name: Arc::from(key), schema }),
+                self.infer(&path, &members[key])?
+                    .map(|schema| Field { name: Arc::from(key), schema }),
             );
         }
         Ok(SchemaBuilder::structure()
@@ -85,7 +91,9 @@ impl JsonPayload {
 
 fn convert(value: Value, schema: &Schema) -> Value {
     match (value, schema.value_schema()) {
-        (Value::Int64(number), _) if schema.schema_type() == SchemaType::Int32 => Value::Int32(number as i32),
+        (Value::Int64(number), _) if schema.schema_type() == SchemaType::Int32 => {
+            Value::Int32(number as i32)
+        }
         (Value::Int64(number), _) if schema.schema_type() == SchemaType::Float64 => {
             Value::Float64(number as f64)
         }

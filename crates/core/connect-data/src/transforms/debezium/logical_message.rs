@@ -1,10 +1,11 @@
-//! `DecodeLogicalDecodingMessageContent`: turns a logical message of PostgreSQL into a create event, for an outbox without a table.
+//! `DecodeLogicalDecodingMessageContent`: turns a logical message of PostgreSQL into a create
+//! event, for an outbox without a table.
 
 use super::json_payload::JsonPayload;
 use crate::transforms::Configurable;
 use crate::{
-    ConfigDef, ConnectError, Properties, Record, Result, SchemaAndValue, SchemaBuilder, Struct, Transform,
-    Value, settings,
+    ConfigDef, ConnectError, Properties, Record, Result, SchemaAndValue, SchemaBuilder, Struct,
+    Transform, Value, settings,
 };
 
 const MESSAGE: &str = "io.debezium.connector.postgresql.MessageValue";
@@ -31,18 +32,22 @@ impl Configurable for DecodeLogicalMessage {
 
 impl Transform for DecodeLogicalMessage {
     fn apply(&mut self, record: Record) -> Result<Option<Record>> {
-        let Some(message) = record.value.value.as_struct().filter(|it| it.schema().name() == Some(MESSAGE))
+        let Some(message) =
+            record.value.value.as_struct().filter(|it| it.schema().name() == Some(MESSAGE))
         else {
             return Ok(Some(record));
         };
-        let Some(Value::Bytes(content)) = message.get("message").and_then(|it| it.get("content")) else {
+        let Some(Value::Bytes(content)) = message.get("message").and_then(|it| it.get("content"))
+        else {
             return Err(ConnectError::data(
                 "The content of a logical message needs binary.handling.mode=bytes.",
             ));
         };
         let row = str::from_utf8(content).ok().and_then(|text| self.0.expand("", text));
         let row = row.ok_or_else(|| {
-            ConnectError::data("The logical message is not a JSON object that a schema can describe.")
+            ConnectError::data(
+                "The logical message is not a JSON object that a schema can describe.",
+            )
         })?;
         let kept = message.iter().filter(|(field, _)| &*field.name != "message");
         let (fields, mut values): (Vec<_>, Vec<_>) =

@@ -1,4 +1,5 @@
-//! `ByLogicalTableRouter` and `ToLogicalTopicRouter`: send the events of several tables, such as shards, to one topic.
+//! `ByLogicalTableRouter` and `ToLogicalTopicRouter`: send the events of several tables, such as
+//! shards, to one topic.
 
 use std::collections::btree_map::{BTreeMap, Entry};
 use std::mem;
@@ -9,8 +10,8 @@ use crate::java::Replacement;
 use crate::transforms::Configurable;
 use crate::transforms::fields::{require_struct, struct_like};
 use crate::{
-    ConfigDef, Field, Named, Properties, Record, Result, Schema, SchemaCache, Struct, Transform, Validator,
-    Value, settings,
+    ConfigDef, Field, Named, Properties, Record, Result, Schema, SchemaCache, Struct, Transform,
+    Validator, Value, settings,
 };
 
 const PURPOSE: &str = "Updating schema";
@@ -20,7 +21,8 @@ const MAX_ROUTES: usize = 4096;
 pub(in crate::transforms) type ByLogicalTableRouter = LogicalRouter<true>;
 pub(in crate::transforms) type ToLogicalTopicRouter = LogicalRouter<false>;
 
-/// Implements `ByLogicalTableRouter` and `ToLogicalTopicRouter`, which differ only in the default name of the key's new field.
+/// Implements `ByLogicalTableRouter` and `ToLogicalTopicRouter`, which differ only in the default
+/// name of the key's new field.
 pub(in crate::transforms) struct LogicalRouter<const BY_TABLE: bool> {
     topics: Replacement,
     key_field: Option<Field>,
@@ -32,7 +34,8 @@ pub(in crate::transforms) struct LogicalRouter<const BY_TABLE: bool> {
 
 struct Route {
     topic: Arc<str>,
-    /// The value that is added to each record's key to identify the topic that it was rerouted from.
+    /// The value that is added to each record's key to identify the topic that it was rerouted
+    /// from.
     identifier: Value,
     keys: SchemaCache<Schema>,
     envelopes: SchemaCache<Schema>,
@@ -40,18 +43,22 @@ struct Route {
 
 settings! {
     struct LogicalRouterConfig(by_table: bool) {
-        /// A regular expression that selects the topics to reroute. It must match the whole topic name.
+        /// A regular expression that selects the topics to reroute. It must match the whole topic
+        /// name.
         topic_regex: Named<String> = string("topic.regex").required().validator(Validator::BacktrackingRegex);
         /// The new topic name, in which $1 is the first capture group of topic.regex.
         topic_replacement: Named<Option<String>> = string("topic.replacement").required();
         /// Whether the key gets a field that names the original topic.
         has_key_field: bool = boolean("key.enforce.uniqueness").default(true);
-        /// The name of the key field that identifies the original topic. The field is added if key.enforce.uniqueness is true.
+        /// The name of the key field that identifies the original topic. The field is added if
+        /// key.enforce.uniqueness is true.
         key_field: Arc<str> = string("key.field.name")
-            .default(if by_table { "__dbz__physicalTableIdentifier" } else { "__dbz__sourceIdentifier" })
+            .default(
+                if by_table { "__dbz__physicalTableIdentifier" } else { "__dbz__sourceIdentifier" }
+            )
             .low();
-        /// A regular expression that is matched against the original topic name to compute the value of the field that is added to the
-        /// record key.
+        /// A regular expression that is matched against the original topic name to compute the
+        /// value of the field that is added to the record key.
         key_regex: Named<String> = string("key.field.regex").low().validator(Validator::BacktrackingRegex);
         /// The value of the added key field if the original topic name matches key.field.regex.
         key_replacement: Named<Option<String>> = string("key.field.replacement").low();
@@ -93,17 +100,23 @@ impl<const BY_TABLE: bool> Transform for LogicalRouter<BY_TABLE> {
             Entry::Occupied(entry) => entry.into_mut(),
             Entry::Vacant(entry) => {
                 let topic = &record.topic;
-                let identifier =
-                    self.identifiers.as_ref().map_or(Ok(None), |identifiers| identifiers.apply(topic))?;
-                entry.insert(self.topics.apply(topic)?.filter(|name| !name.is_empty()).map(|name| Route {
-                    topic: name.into(),
-                    identifier: identifier.as_deref().unwrap_or(topic).into(),
-                    keys: SchemaCache::default(),
-                    envelopes: SchemaCache::default(),
-                }))
+                let identifier = self
+                    .identifiers
+                    .as_ref()
+                    .map_or(Ok(None), |identifiers| identifiers.apply(topic))?;
+                entry.insert(self.topics.apply(topic)?.filter(|name| !name.is_empty()).map(
+                    |name| Route {
+                        topic: name.into(),
+                        identifier: identifier.as_deref().unwrap_or(topic).into(),
+                        keys: SchemaCache::default(),
+                        envelopes: SchemaCache::default(),
+                    },
+                ))
             }
         };
-        let Some(Route { topic, identifier, keys, envelopes }) = route else { return Ok(Some(record)) };
+        let Some(Route { topic, identifier, keys, envelopes }) = route else {
+            return Ok(Some(record));
+        };
         let renamed = |schema: &Schema, suffix: &str| {
             struct_like(schema)
                 .optional_if(schema.is_optional())
@@ -123,8 +136,9 @@ impl<const BY_TABLE: bool> Transform for LogicalRouter<BY_TABLE> {
             let event = require_struct(mem::take(&mut record.value.value), PURPOSE)?;
             let fields = event.schema().fields().iter().cloned().map(|mut field| {
                 if is_row(&field) {
-                    field.schema =
-                        renamed(&field.schema, "Value").fields(field.schema.fields().iter().cloned()).build();
+                    field.schema = renamed(&field.schema, "Value")
+                        .fields(field.schema.fields().iter().cloned())
+                        .build();
                 }
                 field
             });
@@ -132,11 +146,13 @@ impl<const BY_TABLE: bool> Transform for LogicalRouter<BY_TABLE> {
                 renamed(event.schema(), "Envelope").fields(fields).try_build()
             })?;
             let values =
-                event.into_values().into_iter().zip(schema.fields()).map(|(value, field)| match value {
-                    Value::Struct(row) if is_row(field) && row.has_fields_of(&field.schema) => {
-                        Struct::from_values(field.schema.clone(), row.into_values()).into()
+                event.into_values().into_iter().zip(schema.fields()).map(|(value, field)| {
+                    match value {
+                        Value::Struct(row) if is_row(field) && row.has_fields_of(&field.schema) => {
+                            Struct::from_values(field.schema.clone(), row.into_values()).into()
+                        }
+                        other => other,
                     }
-                    other => other,
                 });
             record.value = Struct::from_values(schema.clone(), values.collect()).into();
         }

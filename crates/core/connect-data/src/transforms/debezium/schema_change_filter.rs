@@ -35,8 +35,11 @@ impl Transform for SchemaChangeEventFilter {
         if record.is_tombstone() || !name.ends_with(".SchemaChangeValue") {
             return Ok(Some(record));
         }
-        let Some(Value::Array(changes)) = record.value.value.get("tableChanges") else { return Ok(None) };
-        let kind = changes.first().and_then(|change| change.get("type")?.as_str()).unwrap_or("DATABASE");
+        let Some(Value::Array(changes)) = record.value.value.get("tableChanges") else {
+            return Ok(None);
+        };
+        let kind =
+            changes.first().and_then(|change| change.get("type")?.as_str()).unwrap_or("DATABASE");
         Ok(self.excluded.iter().all(|excluded| **excluded != *kind).then_some(record))
     }
 }

@@ -46,22 +46,32 @@ pub struct Truth {
 }
 
 impl Truth {
-    /// Checks the invariants of a partition's new controller state. `crashed` brokers are exempt from having all committed records,
-    /// because the controller cannot know of their loss yet.
-    pub fn follow(&mut self, now: &Partition, image: &Image, crashed: &BTreeSet<NodeId>) -> Checked {
+    /// Checks the invariants of a partition's new controller state. `crashed` brokers are exempt
+    /// from having all committed records, because the controller cannot know of their loss yet.
+    pub fn follow(
+        &mut self,
+        now: &Partition,
+        image: &Image,
+        crashed: &BTreeSet<NodeId>,
+    ) -> Checked {
         if *now != self.known {
             self.changed(now, crashed)?;
             self.known = now.clone();
         }
         let is_unfenced = image.cluster.broker(now.leader).is_some_and(|leader| !leader.fenced);
-        ensure(!now.has_leader() || (now.isr.contains(&now.leader) && is_unfenced), "leader_in_isr", now)?;
+        ensure(
+            !now.has_leader() || (now.isr.contains(&now.leader) && is_unfenced),
+            "leader_in_isr",
+            now,
+        )?;
         let have_all = candidates(now).all(|id| self.complete.contains(id) || crashed.contains(id));
         ensure(have_all || self.may_lose, "candidates_have_all", (now, &self.complete))
     }
 
     fn changed(&mut self, now: &Partition, crashed: &BTreeSet<NodeId>) -> Checked {
         let before = &self.known;
-        let distinct: BTreeSet<_> = candidates(now).filter(|id| now.replicas.contains(id)).collect();
+        let distinct: BTreeSet<_> =
+            candidates(now).filter(|id| now.replicas.contains(id)).collect();
         ensure(distinct.len() == candidates(now).count(), "candidates_are_replicas", now)?;
         self.complete.retain(|id| now.replicas.contains(id));
         if now.leader == before.leader {
@@ -70,8 +80,8 @@ impl Truth {
         ensure(now.leader_epoch > before.leader_epoch, "epochs_grow", (before, now))?;
         let recovers = now.leader_recovery_state == LeaderRecoveryState::Recovering;
         if now.has_leader() && recovers && candidates(before).all(|id| *id != now.leader) {
-            let is_last_resort =
-                *before.last_known_elr == [now.leader] && candidates(before).all(|id| crashed.contains(id));
+            let is_last_resort = *before.last_known_elr == [now.leader]
+                && candidates(before).all(|id| crashed.contains(id));
             ensure(is_last_resort || self.may_lose, "elections_are_clean", (before, now))?;
             self.complete = BTreeSet::from([now.leader]);
         }

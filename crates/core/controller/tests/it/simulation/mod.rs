@@ -1,7 +1,9 @@
-//! A seeded simulation of a controller with brokers that start, stop, crash and lag. The controller fails over partway through its
-//! decisions. Brokers have no logs: the simulation tracks only which of them have all committed records of a partition.
+//! A seeded simulation of a controller with brokers that start, stop, crash and lag. The controller
+//! fails over partway through its decisions. Brokers have no logs: the simulation tracks only which
+//! of them have all committed records of a partition.
 //!
-//! `play.rs` has the simulated actions, `quorum.rs` the controllers, and `invariants.rs` the checks.
+//! `play.rs` has the simulated actions, `quorum.rs` the controllers, and `invariants.rs` the
+//! checks.
 
 mod invariants;
 mod play;
@@ -22,7 +24,8 @@ fn first_violation(seeds: u64, planted: PlantedBug) -> Option<(u64, Violation)> 
 #[test]
 fn invariants_hold() {
     let seeds = headwater_testkit::seed_count(100);
-    if let Some((seed, Violation { invariant, what })) = first_violation(seeds, PlantedBug::Nothing) {
+    if let Some((seed, Violation { invariant, what })) = first_violation(seeds, PlantedBug::Nothing)
+    {
         panic!("seed {seed}: {invariant}: {what}");
     }
 }
@@ -41,6 +44,10 @@ fn planted_bugs_are_found() {
         (PlantedBug::MetadataTransactionLeftOpen, "transactions_are_whole"),
     ] {
         let found = first_violation(SEEDS_FOR_A_BUG, bug);
-        assert_eq!(found.as_ref().map(|(_, it)| it.invariant), Some(invariant), "{bug:?}: {found:?}");
+        assert_eq!(
+            found.as_ref().map(|(_, it)| it.invariant),
+            Some(invariant),
+            "{bug:?}: {found:?}"
+        );
     }
 }

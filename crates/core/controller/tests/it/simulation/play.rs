@@ -79,10 +79,14 @@ fn brokers() -> impl Iterator<Item = NodeId> {
 
 impl Play {
     pub fn run(seed: u64, planted: PlantedBug) -> Checked {
-        let features = BTreeMap::from([(ELIGIBLE_LEADER_REPLICAS.to_owned(), i16::from(seed % 4 != 3))]);
+        let features =
+            BTreeMap::from([(ELIGIBLE_LEADER_REPLICAS.to_owned(), i16::from(seed % 4 != 3))]);
         let configs = BTreeMap::from([(MIN_ISR.to_owned(), "2".to_owned())]);
-        let quorum =
-            Quorum::new(seed, planted, Bootstrap::new(MetadataVersion::DEFAULT, &features, &configs));
+        let quorum = Quorum::new(
+            seed,
+            planted,
+            Bootstrap::new(MetadataVersion::DEFAULT, &features, &configs),
+        );
         let (processes, partitions, crashed) = Default::default();
         let mut play = Self { quorum, random: Random::new(seed), processes, partitions, crashed };
         brokers().try_for_each(|id| play.live(id))?;
@@ -97,9 +101,15 @@ impl Play {
         self.ask(&create_request(&TOPICS.map(words)))?;
         for topic in self.quorum.image().topics.iter() {
             for (index, known) in topic.partitions() {
-                let (complete, may_lose) = (known.isr.iter().copied().collect(), &*topic.name == "available");
+                let (complete, may_lose) =
+                    (known.isr.iter().copied().collect(), &*topic.name == "available");
                 let truth = Truth { known: (**known).clone(), complete, may_lose };
-                self.partitions.push(Replicated { topic: topic.id, index, truth, proposals: Vec::new() });
+                self.partitions.push(Replicated {
+                    topic: topic.id,
+                    index,
+                    truth,
+                    proposals: Vec::new(),
+                });
             }
         }
         Ok(())
@@ -176,7 +186,9 @@ impl Play {
             .broker(id)
             .filter(|it| it.incarnation_id != request.incarnation_id)
             .map(|it| it.epoch);
-        let Some(answer) = self.ask(&request)?.filter(|answer| answer.error_code == 0) else { return Ok(()) };
+        let Some(answer) = self.ask(&request)?.filter(|answer| answer.error_code == 0) else {
+            return Ok(());
+        };
         self.process(id).epoch = Some(answer.broker_epoch);
         self.crashed.remove(&id);
         ensure(Some(answer.broker_epoch) > before, "epochs_grow", answer)
@@ -193,8 +205,8 @@ impl Play {
         };
     }
 
-    /// Simulates a broker crash. Records are lost only if eligible leader replicas (ELR) are enabled, because otherwise the controller
-    /// gives no guarantee for that case.
+    /// Simulates a broker crash. Records are lost only if eligible leader replicas (ELR) are
+    /// enabled, because otherwise the controller gives no guarantee for that case.
     fn crash(&mut self, broker: NodeId) -> Checked {
         let noticed = self.epoch(broker).filter(|_| !self.random.one_in(4));
         self.end(broker, None);
@@ -207,10 +219,12 @@ impl Play {
         noticed.map_or(Ok(()), |epoch| self.ask(&FenceDeadBroker { broker, epoch }).map(drop))
     }
 
-    /// Simulates a partition leader that proposes an ISR change because a random follower has caught up or is lagging.
+    /// Simulates a partition leader that proposes an ISR change because a random follower has
+    /// caught up or is lagging.
     fn propose(&mut self, partition: usize) {
         let known = &self.partitions[partition].truth.known;
-        let (leader, follower) = (known.leader, known.replicas[self.random.below(known.replicas.len())]);
+        let (leader, follower) =
+            (known.leader, known.replicas[self.random.below(known.replicas.len())]);
         let joins = !known.isr.contains(&follower);
         let Some(epoch) = self.epoch(leader) else { return };
         if follower == leader
@@ -219,7 +233,8 @@ impl Play {
         {
             return;
         }
-        let isr = known.isr.iter().copied().filter(|id| *id != follower).chain(joins.then_some(follower));
+        let isr =
+            known.isr.iter().copied().filter(|id| *id != follower).chain(joins.then_some(follower));
         let member = |id| Some(BrokerState { broker_epoch: self.epoch(id)?, broker_id: id.0 });
         let Some(new_isr_with_epochs) = isr.map(member).collect() else { return };
         let proposal = PartitionData {
@@ -246,7 +261,8 @@ impl Play {
         self.ask(&AlterPartitionRequest { broker_id: leader.0, broker_epoch, topics }).map(drop)
     }
 
-    /// Commits records on every partition whose ISR is large enough and whose current and proposed members are running.
+    /// Commits records on every partition whose ISR is large enough and whose current and proposed
+    /// members are running.
     fn commit(&mut self) -> Checked {
         let min_isr = self.quorum.image().configs.value(&ConfigResource::cluster(), MIN_ISR);
         let min_isr: usize = min_isr.and_then(|text| text.parse().ok()).expect("it is always set");
@@ -275,7 +291,9 @@ impl Play {
             let is_silent = |since_ms: i64| now_ms - heard_ms.max(since_ms) > SESSION_MS;
             match self.quorum.image().cluster.broker(id).is_some_and(|it| it.fenced) {
                 true => ensure(is_silent(since_ms), "the_heard_stay", id)?,
-                false => ensure(!is_silent(self.quorum.active_since_ms), "the_silent_are_fenced", id)?,
+                false => {
+                    ensure(!is_silent(self.quorum.active_since_ms), "the_silent_are_fenced", id)?
+                }
             }
         }
         Ok(())
@@ -287,7 +305,8 @@ impl Play {
         let (first, count) = (self.random.below(BROKERS), 2 + self.random.below(2));
         let replicas = (!self.random.one_in(4))
             .then(|| (first..first + count).map(|id| (id % BROKERS) as i32).collect());
-        let name = self.quorum.image().topics.by_id(topic).expect("no topic is deleted").name.to_string();
+        let name =
+            self.quorum.image().topics.by_id(topic).expect("no topic is deleted").name.to_string();
         let topics = vec![ReassignableTopic {
             name,
             partitions: vec![ReassignablePartition { partition_index: index.0, replicas }],
@@ -296,23 +315,28 @@ impl Play {
     }
 
     fn set_min_isr(&mut self) -> Checked {
-        let configs = BTreeMap::from([(MIN_ISR.to_owned(), (1 + self.random.below(3)).to_string())]);
+        let configs =
+            BTreeMap::from([(MIN_ISR.to_owned(), (1 + self.random.below(3)).to_string())]);
         let replacements = vec![ConfigReplacement { resource: ConfigResource::cluster(), configs }];
         self.ask(&AlterConfigs { replacements, mode: AlterMode::default() }).map(drop)
     }
 
-    /// Runs all brokers for longer than a session timeout, then the controller's periodic elections.
+    /// Runs all brokers for longer than a session timeout, then the controller's periodic
+    /// elections.
     fn rest(&mut self) -> Checked {
         for _ in 0..12 {
             self.wait(2_000)?;
             brokers().try_for_each(|id| self.live(id))?;
         }
         self.ask(&ElectMissingLeaders)?;
-        brokers()
-            .try_for_each(|id| ensure(self.quorum.image().cluster.is_active(id), "comes_to_rest", id))?;
+        brokers().try_for_each(|id| {
+            ensure(self.quorum.image().cluster.is_active(id), "comes_to_rest", id)
+        })?;
         for Truth { known, may_lose, .. } in self.partitions.iter().map(|it| &it.truth) {
             let has_candidate = *may_lose
-                || candidates(known).chain(&known.last_known_elr).any(|id| known.replicas.contains(id));
+                || candidates(known)
+                    .chain(&known.last_known_elr)
+                    .any(|id| known.replicas.contains(id));
             ensure(known.has_leader() || !has_candidate, "comes_to_rest", known)?;
         }
         self.quorum.fail_over()

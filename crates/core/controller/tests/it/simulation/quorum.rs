@@ -15,7 +15,8 @@ pub struct Quorum {
     pub active: Controller,
     pub now_ms: i64,
     pub active_since_ms: i64,
-    /// Whether the simulation randomly crashes the active controller while it writes an operation's records.
+    /// Whether the simulation randomly crashes the active controller while it writes an operation's
+    /// records.
     pub is_failing: bool,
     standby: Controller,
     end: Offset,
@@ -45,13 +46,17 @@ impl Quorum {
         self.active.image()
     }
 
-    /// Runs an operation. Returns `None` if the controller failed with only a prefix of the records committed.
+    /// Runs an operation. Returns `None` if the controller failed with only a prefix of the records
+    /// committed.
     pub fn ask<O: Operation>(&mut self, operation: &O) -> Checked<Option<O::Answer>> {
         let decision = self.active.decide(&self.context(), operation);
         let count = decision.records.len();
         if self.is_failing && count > 0 && self.random.one_in(15) {
-            let committed =
-                if decision.atomic { count * self.random.below(2) } else { self.random.below(count + 1) };
+            let committed = if decision.atomic {
+                count * self.random.below(2)
+            } else {
+                self.random.below(count + 1)
+            };
             self.append(&decision.records[..committed]);
             return self.fail_over().map(|()| None);
         }
@@ -60,7 +65,8 @@ impl Quorum {
         Ok(Some(decision.answer))
     }
 
-    /// Fails over to the standby controller. Randomly restores the standby from a snapshot first, or leaves a metadata transaction open.
+    /// Fails over to the standby controller. Randomly restores the standby from a snapshot first,
+    /// or leaves a metadata transaction open.
     pub fn fail_over(&mut self) -> Checked {
         let before = self.image().clone();
         if self.random.one_in(2) {
@@ -69,10 +75,16 @@ impl Quorum {
                 .records()
                 .iter()
                 .for_each(|record| delta.replay(record).expect("a snapshot can be replayed"));
-            self.standby =
-                Controller::from_image(self.active.config().clone(), delta.apply(before.provenance).0);
+            self.standby = Controller::from_image(
+                self.active.config().clone(),
+                delta.apply(before.provenance).0,
+            );
         }
-        ensure(self.standby.same_state(&self.active, false), "replay_agrees", (&self.standby, &self.active))?;
+        ensure(
+            self.standby.same_state(&self.active, false),
+            "replay_agrees",
+            (&self.standby, &self.active),
+        )?;
         if let Some(topic) = before.topics.iter().next().filter(|_| self.random.one_in(4)) {
             self.append(&[
                 BeginTransactionRecord::default().into(),
@@ -92,7 +104,11 @@ impl Quorum {
     }
 
     fn context(&self) -> Context {
-        Context { now_ms: self.now_ms, next_offset: self.end, random: [self.end.0.unsigned_abs(), 1] }
+        Context {
+            now_ms: self.now_ms,
+            next_offset: self.end,
+            random: [self.end.0.unsigned_abs(), 1],
+        }
     }
 
     fn append(&mut self, records: &[MetadataRecord]) {

@@ -1,5 +1,5 @@
-//! The subscriptions and assignments that consumers embed in the classic protocol (`ConsumerProtocol`). The bytes are not validated
-//! when a member joins.
+//! The subscriptions and assignments that consumers embed in the classic protocol
+//! (`ConsumerProtocol`). The bytes are not validated when a member joins.
 
 use headwater_metadata::Image;
 use headwater_protocol::data::consumer_protocol_assignment::{
@@ -24,7 +24,8 @@ pub(crate) fn version(bytes: &[u8]) -> Option<i16> {
 pub(crate) fn topics(metadata: &[u8]) -> Option<Vec<String>> {
     version(metadata)?;
     // Decode as version 0, because all subscription versions begin with the topics.
-    let subscription = ConsumerProtocolSubscription::decode(&mut Reader::new(&metadata[2..]), 0).ok()?;
+    let subscription =
+        ConsumerProtocolSubscription::decode(&mut Reader::new(&metadata[2..]), 0).ok()?;
     Some(subscription.topics)
 }
 
@@ -40,10 +41,12 @@ pub(crate) fn assignment(bytes: &[u8]) -> Option<ConsumerProtocolAssignment> {
     ConsumerProtocolAssignment::decode(&mut Reader::new(&bytes[2..]), version).ok()
 }
 
-/// Converts a classic-protocol assignment to partitions by topic id, omitting topics that do not exist.
+/// Converts a classic-protocol assignment to partitions by topic id, omitting topics that do not
+/// exist.
 pub(crate) fn by_id(image: &Image, assignment: &ConsumerProtocolAssignment) -> TopicPartitions {
     let mut partitions = TopicPartitions::new();
-    for topic in assignment.assigned_partitions.iter().filter(|topic| !topic.partitions.is_empty()) {
+    for topic in assignment.assigned_partitions.iter().filter(|topic| !topic.partitions.is_empty())
+    {
         let Some(id) = image.topics.id_of(&topic.topic) else { continue };
         let of_topic = partitions.entry(id).or_default();
         of_topic.extend(&topic.partitions);
@@ -54,7 +57,11 @@ pub(crate) fn by_id(image: &Image, assignment: &ConsumerProtocolAssignment) -> T
 }
 
 /// Encodes an assignment in the given version.
-pub(crate) fn assignment_bytes(image: &Image, partitions: &TopicPartitions, version: i16) -> Vec<u8> {
+pub(crate) fn assignment_bytes(
+    image: &Image,
+    partitions: &TopicPartitions,
+    version: i16,
+) -> Vec<u8> {
     let topics = partitions.iter().filter_map(|(id, partitions)| {
         let topic = image.topics.by_id(*id)?.name.to_string();
         Some(AssignedPartitions { topic, partitions: partitions.clone() })

@@ -41,12 +41,14 @@ impl ClassicState {
     }
 }
 
-/// The state of the initial rebalance delay, during which a previously empty group waits for more members.
+/// The state of the initial rebalance delay, during which a previously empty group waits for more
+/// members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct InitialWait {
     pub(crate) delay_ms: i64,
     pub(crate) remaining_ms: i64,
-    /// Whether a member joined during the latest period of the initial rebalance delay, which extends the delay.
+    /// Whether a member joined during the latest period of the initial rebalance delay, which
+    /// extends the delay.
     pub(crate) member_added: bool,
 }
 
@@ -92,7 +94,8 @@ impl ClassicGroup {
         Self { state_since_ms: Some(wall_ms), ..Self::simple(id) }
     }
 
-    /// Creates a simple group: one without members or a protocol type, which only stores committed offsets.
+    /// Creates a simple group: one without members or a protocol type, which only stores committed
+    /// offsets.
     pub(crate) fn simple(id: Arc<str>) -> Self {
         Self {
             id,
@@ -119,14 +122,16 @@ impl ClassicGroup {
         let mut group = Self::simple(id);
         group.generation = value.generation;
         group.protocol = value.protocol.as_deref().map(Arc::from);
-        group.state_since_ms = (value.current_state_timestamp != -1).then_some(value.current_state_timestamp);
+        group.state_since_ms =
+            (value.current_state_timestamp != -1).then_some(value.current_state_timestamp);
         group.protocol_type =
             (!value.protocol_type.is_empty()).then(|| Arc::from(value.protocol_type.as_str()));
         for stored in &value.members {
             group.put(Member::loaded(stored, value.protocol.as_deref()));
         }
         group.leader = value.leader.as_deref().map(Arc::from);
-        group.state = if group.members.is_empty() { ClassicState::Empty } else { ClassicState::Stable };
+        group.state =
+            if group.members.is_empty() { ClassicState::Empty } else { ClassicState::Stable };
         group.subscribed = group.read_subscriptions();
         group.stored = Some(Arc::new(value.clone()));
         group
@@ -142,7 +147,9 @@ impl ClassicGroup {
             client_host: member.client_host.clone(),
             rebalance_timeout: member.rebalance_timeout_ms,
             session_timeout: member.session_timeout_ms,
-            subscription: protocol.map(|protocol| member.metadata(protocol).to_vec()).unwrap_or_default(),
+            subscription: protocol
+                .map(|protocol| member.metadata(protocol).to_vec())
+                .unwrap_or_default(),
             assignment: assignment(member),
         });
         let value = GroupMetadataValue {
@@ -159,7 +166,9 @@ impl ClassicGroup {
     /// Whether the group has no protocol type, no members and no pending members.
     #[must_use]
     pub fn is_simple(&self) -> bool {
-        self.protocol_type.is_none() && self.state == ClassicState::Empty && self.pending_joins.is_empty()
+        self.protocol_type.is_none()
+            && self.state == ClassicState::Empty
+            && self.pending_joins.is_empty()
     }
 
     pub(crate) fn is_consumer(&self) -> bool {
@@ -228,7 +237,11 @@ impl ClassicGroup {
     ///
     /// # Errors
     /// UNKNOWN_MEMBER_ID, or FENCED_INSTANCE_ID when another member has the instance now.
-    pub(crate) fn known(&self, member: &str, instance: Option<&str>) -> Result<&Arc<Member>, ErrorCode> {
+    pub(crate) fn known(
+        &self,
+        member: &str,
+        instance: Option<&str>,
+    ) -> Result<&Arc<Member>, ErrorCode> {
         if let Some(instance) = instance {
             let holder = self.instances.get(instance).ok_or(ErrorCode::UnknownMemberId)?;
             if &**holder != member {
@@ -239,7 +252,11 @@ impl ClassicGroup {
     }
 
     /// Whether a member with these protocols is compatible with the current members.
-    pub(crate) fn supports(&self, protocol_type: &str, protocols: &[JoinGroupRequestProtocol]) -> bool {
+    pub(crate) fn supports(
+        &self,
+        protocol_type: &str,
+        protocols: &[JoinGroupRequestProtocol],
+    ) -> bool {
         if self.state == ClassicState::Empty {
             return !protocol_type.is_empty() && !protocols.is_empty();
         }
@@ -257,10 +274,13 @@ impl ClassicGroup {
 
     /// The largest rebalance timeout among the members.
     pub(crate) fn rebalance_timeout_ms(&self) -> i64 {
-        i64::from(self.members.values().map(|member| member.rebalance_timeout_ms).max().unwrap_or(0))
+        i64::from(
+            self.members.values().map(|member| member.rebalance_timeout_ms).max().unwrap_or(0),
+        )
     }
 
-    /// The protocol that most members prefer among those that all support. Ties go to the name that sorts first.
+    /// The protocol that most members prefer among those that all support. Ties go to the name that
+    /// sorts first.
     pub(crate) fn elect_protocol(&self) -> Option<Arc<str>> {
         let mut votes: BTreeMap<&str, usize> = BTreeMap::new();
         for member in self.members.values() {
@@ -272,7 +292,8 @@ impl ClassicGroup {
         votes.iter().find(|(_, count)| **count == most).map(|(name, _)| Arc::from(*name))
     }
 
-    /// The topics that any member subscribes to; `None` unless all members are consumers with valid subscriptions.
+    /// The topics that any member subscribes to; `None` unless all members are consumers with valid
+    /// subscriptions.
     pub(crate) fn read_subscriptions(&self) -> Option<Arc<BTreeSet<String>>> {
         if !self.is_consumer() {
             return None;
@@ -288,7 +309,8 @@ impl ClassicGroup {
         Some(Arc::new(topics))
     }
 
-    /// Whether the group subscribes to a topic. A group of consumers with unknown subscriptions is assumed to.
+    /// Whether the group subscribes to a topic. A group of consumers with unknown subscriptions is
+    /// assumed to.
     pub(crate) fn is_subscribed_to(&self, topic: &str) -> bool {
         self.subscribed.as_ref().map_or(self.is_consumer(), |topics| topics.contains(topic))
     }

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use headwater_coordinator::Ticket;
 use headwater_protocol::group::group_metadata_value::MemberMetadata;
-use headwater_protocol::messages::join_group_request::{JoinGroupRequest, JoinGroupRequestProtocol};
+use headwater_protocol::messages::join_group_request::{
+    JoinGroupRequest, JoinGroupRequestProtocol,
+};
 use headwater_protocol::messages::join_group_response::JoinGroupResponse;
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 
@@ -66,7 +68,8 @@ impl Member {
             instance_id: stored.group_instance_id.as_deref().map(Arc::from),
             client_id: stored.client_id.clone(),
             client_host: stored.client_host.clone(),
-            // Fall back to the session timeout, because version 0 group metadata records have no rebalance timeout.
+            // Fall back to the session timeout, because version 0 group metadata records have no
+            // rebalance timeout.
             rebalance_timeout_ms: if stored.rebalance_timeout == -1 {
                 stored.session_timeout
             } else {
@@ -96,7 +99,10 @@ impl Member {
             rebalance_timeout_ms: member.rebalance_timeout_ms,
             session_timeout_ms: classic.session_timeout_ms,
             protocols: protocols
-                .map(|known| JoinGroupRequestProtocol { name: known.name, metadata: known.metadata })
+                .map(|known| JoinGroupRequestProtocol {
+                    name: known.name,
+                    metadata: known.metadata,
+                })
                 .collect(),
             assignment: Vec::new(),
             joining: None,
@@ -108,7 +114,10 @@ impl Member {
     /// The member's metadata for a protocol.
     #[must_use]
     pub fn metadata(&self, protocol: &str) -> &[u8] {
-        self.protocols.iter().find(|known| known.name == protocol).map_or(&[], |known| &known.metadata)
+        self.protocols
+            .iter()
+            .find(|known| known.name == protocol)
+            .map_or(&[], |known| &known.metadata)
     }
 
     /// The member's preferred protocol among the candidates.
@@ -116,8 +125,8 @@ impl Member {
         self.protocols.iter().map(|protocol| protocol.name.as_str()).find(|name| is_candidate(name))
     }
 
-    /// Whether the member must currently send heartbeats: it has received its first JoinGroup response, and has no pending JoinGroup or
-    /// SyncGroup request (`hasSatisfiedHeartbeat`).
+    /// Whether the member must currently send heartbeats: it has received its first JoinGroup
+    /// response, and has no pending JoinGroup or SyncGroup request (`hasSatisfiedHeartbeat`).
     pub(crate) fn requires_heartbeats(&self) -> bool {
         if self.is_new {
             // A new member cannot send heartbeats until it receives its first JoinGroup response.

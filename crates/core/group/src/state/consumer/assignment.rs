@@ -9,19 +9,24 @@ use headwater_protocol::messages::consumer_group_heartbeat_response as heartbeat
 
 use crate::assignor::TopicPartitions;
 
-/// Partitions by topic, each with the group epoch in which the member got it. No topic is without partitions.
+/// Partitions by topic, each with the group epoch in which the member got it. No topic is without
+/// partitions.
 pub type PartitionEpochs = BTreeMap<Uuid, BTreeMap<i32, i32>>;
 
-/// Reads a current assignment from a record. If the assignment epochs are absent (older records) or their count is wrong, all
-/// partitions get the member epoch.
-pub(crate) fn of_current(topics: &[current::TopicPartitions], member_epoch: i32) -> PartitionEpochs {
+/// Reads a current assignment from a record. If the assignment epochs are absent (older records) or
+/// their count is wrong, all partitions get the member epoch.
+pub(crate) fn of_current(
+    topics: &[current::TopicPartitions],
+    member_epoch: i32,
+) -> PartitionEpochs {
     let mut read = PartitionEpochs::new();
     for topic in topics.iter().filter(|topic| !topic.partitions.is_empty()) {
-        let epochs = topic.assignment_epochs.as_ref().filter(|all| all.len() == topic.partitions.len());
+        let epochs =
+            topic.assignment_epochs.as_ref().filter(|all| all.len() == topic.partitions.len());
         let epoch_of = |at: usize| epochs.and_then(|all| all.get(at)).copied();
         let partitions = topic.partitions.iter().enumerate();
-        let partitions =
-            partitions.map(|(at, partition)| (*partition, epoch_of(at).unwrap_or(member_epoch.max(0))));
+        let partitions = partitions
+            .map(|(at, partition)| (*partition, epoch_of(at).unwrap_or(member_epoch.max(0))));
         read.entry(topic.topic_id).or_default().extend(partitions);
     }
     read
@@ -57,10 +62,11 @@ pub(crate) fn to_target(partitions: &TopicPartitions) -> Vec<target::TopicPartit
 
 /// The partitions without epochs, for a heartbeat response.
 pub(crate) fn to_answer(partitions: &PartitionEpochs) -> heartbeat::Assignment {
-    let topic_partitions = partitions.iter().map(|(topic_id, partitions)| heartbeat::TopicPartitions {
-        topic_id: *topic_id,
-        partitions: partitions.keys().copied().collect(),
-    });
+    let topic_partitions =
+        partitions.iter().map(|(topic_id, partitions)| heartbeat::TopicPartitions {
+            topic_id: *topic_id,
+            partitions: partitions.keys().copied().collect(),
+        });
     heartbeat::Assignment { topic_partitions: topic_partitions.collect() }
 }
 
@@ -89,9 +95,14 @@ mod tests {
             assignment_epochs,
         };
         let read = |topic| of_current(&[topic], 5);
-        let expected = |pairs: &[(i32, i32)]| BTreeMap::from([(Uuid(7), pairs.iter().copied().collect())]);
+        let expected =
+            |pairs: &[(i32, i32)]| BTreeMap::from([(Uuid(7), pairs.iter().copied().collect())]);
         assert_eq!(read(topic(vec![1, 2], None)), expected(&[(1, 5), (2, 5)]));
-        assert_eq!(read(topic(vec![1, 2], Some(vec![3]))), expected(&[(1, 5), (2, 5)]), "a wrong number");
+        assert_eq!(
+            read(topic(vec![1, 2], Some(vec![3]))),
+            expected(&[(1, 5), (2, 5)]),
+            "a wrong number"
+        );
         assert_eq!(read(topic(vec![1, 2], Some(vec![3, 4]))), expected(&[(1, 3), (2, 4)]));
         assert_eq!(of_current(&[topic(vec![1], None)], -2), expected(&[(1, 0)]), "away");
         assert_eq!(read(topic(vec![], None)), BTreeMap::new());

@@ -15,7 +15,8 @@ use crate::state::consumer::assignment::PartitionEpochs;
 /// The initial group epoch and assignment epoch, until records set them.
 const FIRST_EPOCH: i32 = 1;
 
-/// The state of a KIP-848 consumer group, which shows how far its members are from the target assignment.
+/// The state of a KIP-848 consumer group, which shows how far its members are from the target
+/// assignment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConsumerState {
     /// The group has no members.
@@ -73,7 +74,8 @@ pub struct ConsumerGroup {
     pub regexes: BTreeMap<Arc<str>, Arc<ResolvedRegex>>,
     /// Ids of static members, by instance id.
     pub(crate) instances: BTreeMap<Arc<str>, Arc<str>>,
-    /// Whether the log still has this group's legacy partition metadata record, which the metadata hash replaced.
+    /// Whether the log still has this group's legacy partition metadata record, which the metadata
+    /// hash replaced.
     pub(crate) has_legacy_metadata: bool,
     pub(crate) subscriptions: Subscriptions,
     /// The member epoch of each partition's current owner.
@@ -113,7 +115,8 @@ impl ConsumerGroup {
             ConsumerState::Empty
         } else if self.epoch > self.assignment_epoch {
             ConsumerState::Assigning
-        } else if self.members.values().all(|member| member.is_reconciled_to(self.assignment_epoch)) {
+        } else if self.members.values().all(|member| member.is_reconciled_to(self.assignment_epoch))
+        {
             ConsumerState::Stable
         } else {
             ConsumerState::Reconciling
@@ -151,7 +154,8 @@ impl ConsumerGroup {
         self.owners.get(&(topic, partition)).copied()
     }
 
-    /// The assignor that most members prefer after `old` is replaced by `new`. Ties go to the name that sorts first.
+    /// The assignor that most members prefer after `old` is replaced by `new`. Ties go to the name
+    /// that sorts first.
     pub(crate) fn preferred_assignor(
         &self,
         old: Option<&ConsumerMember>,
@@ -211,7 +215,8 @@ impl ConsumerGroup {
         }
     }
 
-    /// Releases partitions, except those that another member has since acquired in a different epoch.
+    /// Releases partitions, except those that another member has since acquired in a different
+    /// epoch.
     fn release(&mut self, partitions: &PartitionEpochs, epoch: i32) {
         for (topic, partitions) in partitions {
             for partition in partitions.keys() {
@@ -242,7 +247,10 @@ impl ConsumerGroup {
     }
 
     /// The names of all topics that a member subscribes to.
-    pub(crate) fn topics_of<'a>(&'a self, member: &'a ConsumerMember) -> impl Iterator<Item = &'a str> {
+    pub(crate) fn topics_of<'a>(
+        &'a self,
+        member: &'a ConsumerMember,
+    ) -> impl Iterator<Item = &'a str> {
         let resolved = member.regex().and_then(|regex| self.regexes.get(regex));
         let matched = resolved.into_iter().flat_map(|resolved| &resolved.topics);
         member.subscribed.iter().chain(matched).map(String::as_str)
@@ -260,7 +268,9 @@ impl ConsumerGroup {
         if self.members.is_empty() {
             return protocols.next().is_some();
         }
-        protocols.any(|name| self.classic_protocols.get(name).copied().unwrap_or(0) == self.classic_members)
+        protocols.any(|name| {
+            self.classic_protocols.get(name).copied().unwrap_or(0) == self.classic_members
+        })
     }
 
     /// Whether a member waits for a partition that another member still owns.
@@ -286,7 +296,10 @@ fn names(member: Option<&ConsumerMember>) -> impl Iterator<Item = &str> {
 
 fn protocols(member: Option<&ConsumerMember>) -> impl Iterator<Item = &str> {
     let classic = member.and_then(|member| member.classic.as_ref());
-    classic.into_iter().flat_map(|classic| &classic.supported_protocols).map(|protocol| &*protocol.name)
+    classic
+        .into_iter()
+        .flat_map(|classic| &classic.supported_protocols)
+        .map(|protocol| &*protocol.name)
 }
 
 fn replace_count<'a>(

@@ -30,7 +30,8 @@ pub enum MemberState {
 }
 
 impl MemberState {
-    /// Returns the numeric code with which this member state is stored in `__consumer_offsets` records.
+    /// Returns the numeric code with which this member state is stored in `__consumer_offsets`
+    /// records.
     #[must_use]
     pub fn code(self) -> i8 {
         match self {
@@ -53,7 +54,8 @@ impl MemberState {
     }
 }
 
-/// The coordinator's state for one member of a consumer group (KIP-848). Instances are shared and copied on write.
+/// The coordinator's state for one member of a consumer group (KIP-848). Instances are shared and
+/// copied on write.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ConsumerMember {
     /// `member.id`.
@@ -88,7 +90,8 @@ pub struct ConsumerMember {
 }
 
 impl ConsumerMember {
-    /// The epoch in which the member was assigned a partition, even one pending revocation (KIP-1251).
+    /// The epoch in which the member was assigned a partition, even one pending revocation
+    /// (KIP-1251).
     pub(crate) fn has_since(&self, topic: Uuid, partition: i32) -> Option<i32> {
         let since = |of: &PartitionEpochs| of.get(&topic)?.get(&partition).copied();
         since(&self.assigned).or_else(|| since(&self.revoking))
@@ -175,7 +178,10 @@ impl ConsumerMember {
         }
     }
 
-    pub(crate) fn with_assignment(&self, value: &ConsumerGroupCurrentMemberAssignmentValue) -> Self {
+    pub(crate) fn with_assignment(
+        &self,
+        value: &ConsumerGroupCurrentMemberAssignmentValue,
+    ) -> Self {
         Self {
             epoch: value.member_epoch,
             previous_epoch: value.previous_member_epoch,
@@ -186,7 +192,8 @@ impl ConsumerMember {
         }
     }
 
-    /// A copy of the member with its epochs and partitions cleared, for replaying the tombstone of its current assignment record.
+    /// A copy of the member with its epochs and partitions cleared, for replaying the tombstone of
+    /// its current assignment record.
     pub(crate) fn without_assignment(&self) -> Self {
         Self {
             epoch: LEAVE_EPOCH,

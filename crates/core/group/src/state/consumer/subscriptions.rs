@@ -1,4 +1,5 @@
-//! The combined subscriptions of a group, reference-counted so that one member's change needs no scan of the others.
+//! The combined subscriptions of a group, reference-counted so that one member's change needs no
+//! scan of the others.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -26,8 +27,10 @@ pub(crate) struct Subscriptions {
 
 impl Subscriptions {
     fn change(&mut self, topic: &str, change: impl FnOnce(&mut Count)) {
-        let key =
-            self.topics.get_key_value(topic).map_or_else(|| Arc::from(topic), |(key, _)| Arc::clone(key));
+        let key = self
+            .topics
+            .get_key_value(topic)
+            .map_or_else(|| Arc::from(topic), |(key, _)| Arc::clone(key));
         let count = self.topics.entry(Arc::clone(&key)).or_default();
         change(count);
         if *count == Count::default() {
@@ -37,7 +40,8 @@ impl Subscriptions {
 
     /// Updates the counts when a member is added, changed or removed.
     pub(crate) fn replace(&mut self, old: Option<&ConsumerMember>, new: Option<&ConsumerMember>) {
-        let names = |member: Option<&ConsumerMember>| member.map(|member| Arc::clone(&member.subscribed));
+        let names =
+            |member: Option<&ConsumerMember>| member.map(|member| Arc::clone(&member.subscribed));
         let (old_names, new_names) = (names(old), names(new));
         if old_names != new_names {
             for topic in old_names.iter().flat_map(|names| names.iter()) {
@@ -47,8 +51,9 @@ impl Subscriptions {
                 self.change(topic, |count| count.by_name += 1);
             }
         }
-        let regex =
-            |member: Option<&ConsumerMember>| member.and_then(ConsumerMember::regex).map(str::to_owned);
+        let regex = |member: Option<&ConsumerMember>| {
+            member.and_then(ConsumerMember::regex).map(str::to_owned)
+        };
         let (old_regex, new_regex) = (regex(old), regex(new));
         if old_regex == new_regex {
             return;
@@ -66,12 +71,14 @@ impl Subscriptions {
         }
     }
 
-    /// Increments the regex subscription count of each topic that a subscribed regular expression matches.
+    /// Increments the regex subscription count of each topic that a subscribed regular expression
+    /// matches.
     pub(crate) fn matches<'a>(&mut self, topics: impl IntoIterator<Item = &'a String>) {
         topics.into_iter().for_each(|topic| self.change(topic, |count| count.by_regex += 1));
     }
 
-    /// Decrements the regex subscription count of each of `topics`, when a regular expression's matches are removed.
+    /// Decrements the regex subscription count of each of `topics`, when a regular expression's
+    /// matches are removed.
     pub(crate) fn matches_no_more<'a>(&mut self, topics: impl IntoIterator<Item = &'a String>) {
         for topic in topics {
             self.change(topic, |count| count.by_regex = count.by_regex.saturating_sub(1));
@@ -102,7 +109,11 @@ mod tests {
 
     fn member(id: &str, topics: &[&str], regex: &str) -> ConsumerMember {
         let subscribed = Arc::new(topics.iter().map(|topic| (*topic).to_owned()).collect());
-        ConsumerMember { subscribed, regex: Some(regex.to_owned()), ..ConsumerMember::new(Arc::from(id)) }
+        ConsumerMember {
+            subscribed,
+            regex: Some(regex.to_owned()),
+            ..ConsumerMember::new(Arc::from(id))
+        }
     }
 
     #[test]

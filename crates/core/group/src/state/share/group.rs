@@ -53,7 +53,8 @@ impl Default for Assignment {
 }
 
 impl ShareGroup {
-    /// Creates an empty share group. The group and assignment epochs start at 1, because member epoch 0 means a join.
+    /// Creates an empty share group. The group and assignment epochs start at 1, because member
+    /// epoch 0 means a join.
     pub(crate) fn new(id: Arc<str>) -> Self {
         Self {
             id,

@@ -29,7 +29,11 @@ impl StateTopics {
         Self {
             initializing: value.initializing_topics.iter().map(topic).collect(),
             initialized: value.initialized_topics.iter().map(topic).collect(),
-            deleting: value.deleting_topics.iter().map(|it| (it.topic_id, it.topic_name.clone())).collect(),
+            deleting: value
+                .deleting_topics
+                .iter()
+                .map(|it| (it.topic_id, it.topic_name.clone()))
+                .collect(),
         }
     }
 
@@ -39,8 +43,10 @@ impl StateTopics {
             topic_name: topic.name.clone(),
             partitions: topic.partitions.iter().copied().collect(),
         };
-        let deleting =
-            self.deleting.iter().map(|(id, name)| TopicInfo { topic_id: *id, topic_name: name.clone() });
+        let deleting = self
+            .deleting
+            .iter()
+            .map(|(id, name)| TopicInfo { topic_id: *id, topic_name: name.clone() });
         ShareGroupStatePartitionMetadataValue {
             initializing_topics: self.initializing.iter().map(topic).collect(),
             initialized_topics: self.initialized.iter().map(topic).collect(),
@@ -49,7 +55,12 @@ impl StateTopics {
     }
 
     pub(crate) fn ids(&self) -> BTreeSet<Uuid> {
-        self.initializing.keys().chain(self.initialized.keys()).chain(self.deleting.keys()).copied().collect()
+        self.initializing
+            .keys()
+            .chain(self.initialized.keys())
+            .chain(self.deleting.keys())
+            .copied()
+            .collect()
     }
 
     pub(crate) fn remove(&mut self, topic: Uuid) {
@@ -58,10 +69,16 @@ impl StateTopics {
         self.deleting.remove(&topic);
     }
 
-    /// Removes `partitions` from the set of partitions whose share state is being initialized, and returns those that were in the set.
-    pub(crate) fn take_initializing(&mut self, topic: Uuid, partitions: &[i32]) -> Option<StateTopic> {
+    /// Removes `partitions` from the set of partitions whose share state is being initialized, and
+    /// returns those that were in the set.
+    pub(crate) fn take_initializing(
+        &mut self,
+        topic: Uuid,
+        partitions: &[i32],
+    ) -> Option<StateTopic> {
         let known = self.initializing.get_mut(&topic)?;
-        let partitions = partitions.iter().copied().filter(|index| known.partitions.remove(index)).collect();
+        let partitions =
+            partitions.iter().copied().filter(|index| known.partitions.remove(index)).collect();
         let taken = StateTopic { name: known.name.clone(), partitions };
         if known.partitions.is_empty() {
             self.initializing.remove(&topic);

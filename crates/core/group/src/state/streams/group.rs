@@ -18,7 +18,8 @@ use crate::state::{Group, Shard};
 
 /// The epoch of a group, and of its target assignment, before a record sets one.
 const FIRST_EPOCH: i32 = 1;
-/// The sentinel value of the validated topology epoch while the topology's topics are missing or wrongly partitioned.
+/// The sentinel value of the validated topology epoch while the topology's topics are missing or
+/// wrongly partitioned.
 pub(crate) const NOT_VALIDATED: i32 = -1;
 /// The name of the task assignor's only setting, the number of standby replicas.
 const STANDBY_REPLICAS: &str = "num.standby.replicas";
@@ -32,7 +33,8 @@ pub(crate) struct GroupMetadata {
     pub(crate) validated_topology_epoch: i32,
     /// The `num.standby.replicas` of the last assignment; `None` in records written by Kafka 4.1.
     pub(crate) standby_replicas: Option<i32>,
-    /// State of Apache Kafka's topology description plugin, preserved in the group's record so that a Kafka coordinator can still use it.
+    /// State of Apache Kafka's topology description plugin, preserved in the group's record so that
+    /// a Kafka coordinator can still use it.
     pub(crate) stored_description_epoch: i32,
     pub(crate) failed_description_epoch: i32,
 }
@@ -53,8 +55,10 @@ impl GroupMetadata {
     }
 
     pub(crate) fn to_record(self) -> StreamsGroupMetadataValue {
-        let config =
-            |count: i32| LastAssignmentConfig { key: STANDBY_REPLICAS.to_owned(), value: count.to_string() };
+        let config = |count: i32| LastAssignmentConfig {
+            key: STANDBY_REPLICAS.to_owned(),
+            value: count.to_string(),
+        };
         StreamsGroupMetadataValue {
             epoch: self.epoch,
             metadata_hash: self.metadata_hash,
@@ -127,16 +131,19 @@ impl StreamsGroup {
         }
     }
 
-    /// Whether the last heartbeat found all topics of the topology with the right number of partitions.
+    /// Whether the last heartbeat found all topics of the topology with the right number of
+    /// partitions.
     pub(crate) fn is_validated(&self) -> bool {
         self.topology
             .as_ref()
             .is_some_and(|topology| topology.epoch == self.metadata.validated_topology_epoch)
     }
 
-    /// Whether members consume the topic. An empty group consumes none, so that its offsets can expire.
+    /// Whether members consume the topic. An empty group consumes none, so that its offsets can
+    /// expire.
     pub(crate) fn is_subscribed_to(&self, topic: &str) -> bool {
-        !self.members.is_empty() && self.topology.as_ref().is_some_and(|it| it.consumer_of(topic).is_some())
+        !self.members.is_empty()
+            && self.topology.as_ref().is_some_and(|it| it.consumer_of(topic).is_some())
     }
 
     pub(crate) fn member(&self, id: &str) -> Result<&Arc<Member>, Refusal> {
@@ -153,8 +160,9 @@ impl StreamsGroup {
         self.targets.get(member).cloned().unwrap_or_default()
     }
 
-    /// Whether a task must be revoked from its current owner before a member of `process` can take it. That is so if both members would
-    /// run it as an active task, or if both are in the same process.
+    /// Whether a task must be revoked from its current owner before a member of `process` can take
+    /// it. That is so if both members would run it as an active task, or if both are in the same
+    /// process.
     pub(crate) fn is_unreleased(&self, (role, task): &(Role, TaskId), process: &str) -> bool {
         self.owners.get(task).into_iter().flatten().any(|(owned_as, owner)| {
             (*role == Role::Active && *owned_as == Role::Active)
@@ -164,7 +172,8 @@ impl StreamsGroup {
 
     /// Changes a member, which is added if it does not exist.
     pub(crate) fn update_member(&mut self, id: &str, change: impl FnOnce(&mut Member)) {
-        let mut member = self.remove_member(id).unwrap_or_else(|| Arc::new(Member::new(Arc::from(id))));
+        let mut member =
+            self.remove_member(id).unwrap_or_else(|| Arc::new(Member::new(Arc::from(id))));
         change(Arc::make_mut(&mut member));
         for (role, task) in member.assignment.owned() {
             self.owners.entry(task.clone()).or_default().insert((*role, Arc::clone(&member.id)));
@@ -186,9 +195,13 @@ impl StreamsGroup {
 
     /// The tombstones that delete an empty group, in the order that Apache Kafka's replay requires.
     pub(crate) fn tombstones(&self) -> Vec<GroupRecord> {
-        [StreamsRecord::TargetMetadata(None), StreamsRecord::Metadata(None), StreamsRecord::Topology(None)]
-            .map(|record| GroupRecord::Streams(self.id.to_string(), record))
-            .into()
+        [
+            StreamsRecord::TargetMetadata(None),
+            StreamsRecord::Metadata(None),
+            StreamsRecord::Topology(None),
+        ]
+        .map(|record| GroupRecord::Streams(self.id.to_string(), record))
+        .into()
     }
 }
 
@@ -196,7 +209,9 @@ impl Shard {
     pub(crate) fn streams_group(&self, id: &str) -> Result<&Arc<StreamsGroup>, Refusal> {
         match self.groups.get(id) {
             Some(Group::Streams(group)) => Ok(group),
-            Some(_) => refuse(ErrorCode::GroupIdNotFound, format!("Group {id} is not a streams group.")),
+            Some(_) => {
+                refuse(ErrorCode::GroupIdNotFound, format!("Group {id} is not a streams group."))
+            }
             None => refuse(ErrorCode::GroupIdNotFound, format!("Group {id} not found.")),
         }
     }

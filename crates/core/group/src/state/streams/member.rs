@@ -1,4 +1,5 @@
-//! A member of a streams group (`StreamsGroupMember`), and the records that store its metadata and its current assignment.
+//! A member of a streams group (`StreamsGroupMember`), and the records that store its metadata and
+//! its current assignment.
 
 use std::sync::Arc;
 
@@ -16,7 +17,8 @@ pub(crate) const LEAVE_EPOCH: i32 = -1;
 /// The member epoch with which a static member leaves and keeps its tasks.
 pub(crate) const STATIC_LEAVE_EPOCH: i32 = -2;
 
-/// How far a streams group member has reconciled its assignment. The numeric values are stored in `__consumer_offsets` records.
+/// How far a streams group member has reconciled its assignment. The numeric values are stored in
+/// `__consumer_offsets` records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MemberState {
     /// The member has its target assignment.
@@ -60,7 +62,8 @@ impl Member {
 
     /// The rebalance timeout, while the member has to revoke tasks.
     pub(crate) fn revocation_timeout_ms(&self) -> Option<i32> {
-        (self.assignment.state == MemberState::UnrevokedTasks).then_some(self.metadata.rebalance_timeout_ms)
+        (self.assignment.state == MemberState::UnrevokedTasks)
+            .then_some(self.metadata.rebalance_timeout_ms)
     }
 }
 
@@ -80,7 +83,8 @@ impl Assignment {
     }
 
     pub(crate) fn from_record(value: &StreamsGroupCurrentMemberAssignmentValue) -> Self {
-        let known = [MemberState::Stable, MemberState::UnrevokedTasks, MemberState::UnreleasedTasks];
+        let known =
+            [MemberState::Stable, MemberState::UnrevokedTasks, MemberState::UnreleasedTasks];
         let revoking = [
             &value.active_tasks_pending_revocation,
             &value.standby_tasks_pending_revocation,
@@ -116,13 +120,16 @@ impl Assignment {
     }
 }
 
-/// Reads the active, standby and warm-up tasks of an assignment record. Kafka 4.1 records have no assignment epochs, so their active
-/// tasks get the member epoch.
+/// Reads the active, standby and warm-up tasks of an assignment record. Kafka 4.1 records have no
+/// assignment epochs, so their active tasks get the member epoch.
 fn read_tasks(lists: [&Vec<TaskIds>; 3], member_epoch: i32) -> TaskEpochs {
     let mut tasks = TaskEpochs::new();
     for (role, list) in [Role::Active, Role::Standby, Role::Warmup].into_iter().zip(lists) {
         for ids in list {
-            let epochs = ids.assignment_epochs.as_ref().filter(|epochs| epochs.len() == ids.partitions.len());
+            let epochs = ids
+                .assignment_epochs
+                .as_ref()
+                .filter(|epochs| epochs.len() == ids.partitions.len());
             for (index, task) in expand(role, &ids.subtopology_id, &ids.partitions).enumerate() {
                 let epoch = epochs.map_or(member_epoch, |epochs| epochs[index]);
                 tasks.insert(task, if role == Role::Active { epoch } else { 0 });

@@ -11,11 +11,14 @@ use crate::state::{Group, Shard};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SoftState {
-    /// The cached result of checking the topology against the topics. It is dropped when one of them changes.
+    /// The cached result of checking the topology against the topics. It is dropped when one of
+    /// them changes.
     pub(crate) configured: Option<Arc<ConfiguredTopology>>,
-    /// The member that asked the whole application to shut down. Reset when the group becomes empty.
+    /// The member that asked the whole application to shut down. Reset when the group becomes
+    /// empty.
     pub(crate) shutdown_requested_by: Option<Arc<str>>,
-    /// The endpoint information epoch, incremented when the mapping of application endpoints to partitions changes.
+    /// The endpoint information epoch, incremented when the mapping of application endpoints to
+    /// partitions changes.
     pub(crate) endpoint_epoch: Option<i32>,
     /// The task offsets that each member last reported.
     pub(crate) offsets: BTreeMap<Arc<str>, ReportedOffsets>,
@@ -30,16 +33,19 @@ pub struct ReportedOffsets {
     pub(crate) end: Arc<TaskOffsets>,
 }
 
-/// A change to the part of a streams group's state that is kept only in memory and not written to the log.
+/// A change to the part of a streams group's state that is kept only in memory and not written to
+/// the log.
 #[derive(Clone, Debug)]
 pub enum SoftChange {
     /// Stores the result of validating the group's topology against the cluster's current topics.
     Configured(Arc<ConfiguredTopology>),
     /// Sets or clears the member that requested the shutdown of the whole application.
     Shutdown(Option<Arc<str>>),
-    /// Sets the group's endpoint information epoch, which changes when members' interactive query endpoints do.
+    /// Sets the group's endpoint information epoch, which changes when members' interactive query
+    /// endpoints do.
     EndpointEpoch(i32),
-    /// Sets the task offsets that a member has reported, or with `None` removes them because the member has left.
+    /// Sets the task offsets that a member has reported, or with `None` removes them because the
+    /// member has left.
     Offsets(Arc<str>, Option<ReportedOffsets>),
 }
 
@@ -50,13 +56,15 @@ impl Shard {
             SoftChange::Configured(configured) => state.configured = Some(configured),
             SoftChange::Shutdown(member) => state.shutdown_requested_by = member,
             SoftChange::EndpointEpoch(epoch) => state.endpoint_epoch = Some(epoch),
-            SoftChange::Offsets(member, Some(offsets)) => drop(state.offsets.insert(member, offsets)),
+            SoftChange::Offsets(member, Some(offsets)) => {
+                drop(state.offsets.insert(member, offsets))
+            }
             SoftChange::Offsets(member, None) => drop(state.offsets.remove(&member)),
         }
     }
 
-    /// Invalidates the cached topology validation of each streams group that uses a changed topic, so that its next heartbeat validates
-    /// again.
+    /// Invalidates the cached topology validation of each streams group that uses a changed topic,
+    /// so that its next heartbeat validates again.
     pub(crate) fn streams_topics_changed(&mut self, changed: &ChangedTopics) {
         for (id, state) in &mut self.streams {
             if let Some(Group::Streams(group)) = self.groups.get(id)

@@ -19,7 +19,8 @@ pub enum Role {
     Active,
     /// The member keeps a copy of the task's state.
     Standby,
-    /// The member restores the task's state before running it as active. Records can carry this role, but no assignor uses it.
+    /// The member restores the task's state before running it as active. Records can carry this
+    /// role, but no assignor uses it.
     Warmup,
 }
 
@@ -29,7 +30,8 @@ pub type Tasks = BTreeSet<(Role, TaskId)>;
 /// The sum of a task's changelog offsets, by task.
 pub type TaskOffsets = BTreeMap<TaskId, i64>;
 
-/// A member's tasks with their assignment epochs: for an active task the member epoch in which it was assigned, for other roles 0.
+/// A member's tasks with their assignment epochs: for an active task the member epoch in which it
+/// was assigned, for other roles 0.
 pub(crate) type TaskEpochs = BTreeMap<(Role, TaskId), i32>;
 
 /// Expands a subtopology and its partitions into tasks.
@@ -44,17 +46,22 @@ pub(crate) fn expand(
         .map(move |&partition| (role, TaskId { subtopology: Arc::clone(&subtopology), partition }))
 }
 
-/// Groups the tasks that have `role`, such as active or standby, into one entry per subtopology. `tasks` must be sorted.
+/// Groups the tasks that have `role`, such as active or standby, into one entry per subtopology.
+/// `tasks` must be sorted.
 pub(crate) fn by_subtopology<'a, Entry>(
     tasks: impl IntoIterator<Item = &'a (Role, TaskId)>,
     role: Role,
     entry: impl Fn(String, Vec<i32>) -> Entry,
 ) -> Vec<Entry> {
-    let tasks: Vec<&TaskId> = tasks.into_iter().filter(|(of, _)| *of == role).map(|(_, task)| task).collect();
+    let tasks: Vec<&TaskId> =
+        tasks.into_iter().filter(|(of, _)| *of == role).map(|(_, task)| task).collect();
     tasks
         .chunk_by(|a, b| a.subtopology == b.subtopology)
         .map(|tasks| {
-            entry(tasks[0].subtopology.to_string(), tasks.iter().map(|task| task.partition).collect())
+            entry(
+                tasks[0].subtopology.to_string(),
+                tasks.iter().map(|task| task.partition).collect(),
+            )
         })
         .collect()
 }

@@ -1,4 +1,5 @@
-//! The part of an application's topology that the coordinator knows: subtopologies and their topics (`StreamsTopology`).
+//! The part of an application's topology that the coordinator knows: subtopologies and their topics
+//! (`StreamsTopology`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,7 +16,8 @@ pub(crate) struct Topology {
     pub(crate) subtopologies: BTreeMap<Arc<str>, Subtopology>,
     /// The subtopology that consumes a topic, by topic.
     consumers: BTreeMap<String, Arc<str>>,
-    /// The names of all topics that the streams topology needs: its source, repartition and changelog topics.
+    /// The names of all topics that the streams topology needs: its source, repartition and
+    /// changelog topics.
     pub(crate) required_topics: BTreeSet<String>,
 }
 
@@ -28,8 +30,10 @@ impl Topology {
             .collect();
         let (mut consumers, mut required_topics) = (BTreeMap::new(), BTreeSet::new());
         for (id, subtopology) in &subtopologies {
-            consumers.extend(input_topics(subtopology).map(|topic| (topic.to_owned(), Arc::clone(id))));
-            required_topics.extend(subtopology.state_changelog_topics.iter().map(|topic| topic.name.clone()));
+            consumers
+                .extend(input_topics(subtopology).map(|topic| (topic.to_owned(), Arc::clone(id))));
+            required_topics
+                .extend(subtopology.state_changelog_topics.iter().map(|topic| topic.name.clone()));
         }
         required_topics.extend(consumers.keys().cloned());
         Self { epoch: value.epoch, subtopologies, consumers, required_topics }
@@ -83,7 +87,8 @@ pub struct ConfiguredTopology {
     pub(crate) missing_internal_topics: Vec<CreatableTopic>,
 }
 
-/// A status code in a successful StreamsGroupHeartbeat response, such as a stale topology or missing source topics.
+/// A status code in a successful StreamsGroupHeartbeat response, such as a stale topology or
+/// missing source topics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StatusCode {
     /// The member's topology epoch is older than the group's.

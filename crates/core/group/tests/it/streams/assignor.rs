@@ -39,7 +39,8 @@ fn assignments_are_complete_even_and_sticky() {
             tasks: 1 + random.below(12) as i32,
             is_stateful: !random.one_in(3),
         };
-        let subtopologies: Vec<_> = (0..=random.below(3)).map(|id| subtopology(id, &mut random)).collect();
+        let subtopologies: Vec<_> =
+            (0..=random.below(3)).map(|id| subtopology(id, &mut random)).collect();
         let count = |stateful_only: bool| {
             subtopologies
                 .iter()
@@ -53,13 +54,19 @@ fn assignments_are_complete_even_and_sticky() {
                 members.remove(random.below(members.len()));
             } else {
                 let task = |partition| TaskId { subtopology: Arc::from("0"), partition };
-                let offsets = (0..random.below(4)).map(|_| (task(random.below(12) as i32), 1)).collect();
-                members.push(Member { process: random.below(4).to_string(), tasks: Tasks::new(), offsets });
+                let offsets =
+                    (0..random.below(4)).map(|_| (task(random.below(12) as i32), 1)).collect();
+                members.push(Member {
+                    process: random.below(4).to_string(),
+                    tasks: Tasks::new(),
+                    offsets,
+                });
             }
             reassign(&mut members, &subtopologies, standbys);
             let processes: BTreeSet<&str> = members.iter().map(|it| it.process.as_str()).collect();
-            let copies =
-                members.iter().flat_map(|it| it.tasks.iter().map(move |(_, task)| (&it.process, task)));
+            let copies = members
+                .iter()
+                .flat_map(|it| it.tasks.iter().map(move |(_, task)| (&it.process, task)));
             let expected = count(false) + count(true) * standbys.min(processes.len() - 1);
             assert_eq!(copies.clone().count(), expected, "seed {seed}");
             assert_eq!(
@@ -90,6 +97,10 @@ fn an_unowned_task_goes_to_the_process_with_the_highest_offset() {
         offsets: [(task(0), offsets[0]), (task(1), offsets[1])].into(),
     };
     let mut members = [member("a", [5, 90]), member("b", [70, 8])];
-    reassign(&mut members, &[SubtopologySpec { id: Arc::from("0"), tasks: 2, is_stateful: true }], 0);
+    reassign(
+        &mut members,
+        &[SubtopologySpec { id: Arc::from("0"), tasks: 2, is_stateful: true }],
+        0,
+    );
     assert_eq!(active(&members), [[task(1)], [task(0)]]);
 }

@@ -1,8 +1,11 @@
-//! Tests of streams group membership: joining, reconciliation, timeouts, offset commits and changes of the group type.
+//! Tests of streams group membership: joining, reconciliation, timeouts, offset commits and changes
+//! of the group type.
 
 use headwater_base::ErrorCode;
 use headwater_group::{Caller, CommitOffsets, DeleteGroup, JoinGroup, Shard};
-use headwater_protocol::messages::join_group_request::{JoinGroupRequest, JoinGroupRequestProtocol};
+use headwater_protocol::messages::join_group_request::{
+    JoinGroupRequest, JoinGroupRequestProtocol,
+};
 use headwater_protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
@@ -15,8 +18,11 @@ use super::{App, GROUP, Request, error, offsets, statuses, subtopology};
 
 impl App {
     fn commit(&mut self, member: &str, epoch: i32, partition_index: i32) -> ErrorCode {
-        let partitions =
-            vec![OffsetCommitRequestPartition { partition_index, committed_offset: 5, ..Default::default() }];
+        let partitions = vec![OffsetCommitRequestPartition {
+            partition_index,
+            committed_offset: 5,
+            ..Default::default()
+        }];
         let topic_id = self.world.image.topics.id_of("in").unwrap();
         let request = OffsetCommitRequest {
             group_id: GROUP.to_owned(),
@@ -30,8 +36,14 @@ impl App {
         )
     }
 
-    fn commit_in_transaction(&mut self, member: &str, epoch: i32, partition_index: i32) -> ErrorCode {
-        let partitions = vec![TxnOffsetCommitRequestPartition { partition_index, ..Default::default() }];
+    fn commit_in_transaction(
+        &mut self,
+        member: &str,
+        epoch: i32,
+        partition_index: i32,
+    ) -> ErrorCode {
+        let partitions =
+            vec![TxnOffsetCommitRequestPartition { partition_index, ..Default::default() }];
         let request = TxnOffsetCommitRequest {
             group_id: GROUP.to_owned(),
             member_id: member.to_owned(),
@@ -43,7 +55,8 @@ impl App {
             }],
             ..Default::default()
         };
-        let response = self.run(headwater_group::CommitTransactionalOffsets { request, version: 5 });
+        let response =
+            self.run(headwater_group::CommitTransactionalOffsets { request, version: 5 });
         ErrorCode::from_code(response.topics[0].partitions[0].error_code)
     }
 
@@ -52,7 +65,10 @@ impl App {
             group_id: GROUP.to_owned(),
             session_timeout_ms: 10_000,
             protocol_type: "consumer".to_owned(),
-            protocols: vec![JoinGroupRequestProtocol { name: "stream".to_owned(), ..Default::default() }],
+            protocols: vec![JoinGroupRequestProtocol {
+                name: "stream".to_owned(),
+                ..Default::default()
+            }],
             ..Default::default()
         };
         ErrorCode::from_code(
@@ -67,12 +83,18 @@ fn a_task_moves_only_after_its_owner_has_revoked_it() {
     app.beat("a");
     assert_eq!(app.active("a"), [0, 1, 2, 3]);
     let waiting = app.beat("b").response;
-    assert_eq!((waiting.member_epoch, waiting.heartbeat_interval_ms, app.active("b")), (3, 500, vec![]));
+    assert_eq!(
+        (waiting.member_epoch, waiting.heartbeat_interval_ms, app.active("b")),
+        (3, 500, vec![])
+    );
     assert_eq!((app.beat("a").response.member_epoch, app.active("a")), (2, vec![0, 1]));
     app.beat("b");
     assert_eq!((app.active("b"), app.describe().group_state.as_str()), (vec![], "Reconciling"));
     assert_eq!(app.beat("a").response.member_epoch, 3);
-    assert_eq!((app.beat("b").response.heartbeat_interval_ms, app.active("b")), (5_000, vec![2, 3]));
+    assert_eq!(
+        (app.beat("b").response.heartbeat_interval_ms, app.active("b")),
+        (5_000, vec![2, 3])
+    );
     assert_eq!(app.describe().group_state, "Stable");
 }
 
@@ -89,7 +111,10 @@ fn the_initial_delay_and_the_assignment_interval_postpone_the_assignment() {
     app.world.pass(3_000);
     app.settle();
     assert_eq!((app.active("a"), app.active("b")), (vec![0], vec![1]));
-    assert_eq!(statuses(&app.beat("c")), ["Assignment delayed due to the configured assignment interval."]);
+    assert_eq!(
+        statuses(&app.beat("c")),
+        ["Assignment delayed due to the configured assignment interval."]
+    );
     app.world.pass(1_000);
     assert!(statuses(&app.beat("c")).is_empty());
 }
@@ -102,7 +127,11 @@ fn members_are_removed_after_the_session_and_rebalance_timeouts_also_by_a_new_co
     }
     app.world.restart();
     app.world.pass(10_000);
-    assert_eq!(error(&app.beat("a")), ErrorCode::UnknownMemberId, "it did not confirm the revocation");
+    assert_eq!(
+        error(&app.beat("a")),
+        ErrorCode::UnknownMemberId,
+        "it did not confirm the revocation"
+    );
     app.settle();
     assert_eq!(app.active("b"), [0, 1]);
     app.world.pass(45_000);
@@ -157,14 +186,20 @@ fn an_empty_group_changes_its_type_and_keeps_its_offsets() {
     assert_eq!(app.join_classic(), ErrorCode::InconsistentGroupProtocol);
     app.leave("a");
     assert_eq!(app.join_classic(), ErrorCode::MemberIdRequired);
-    assert_eq!((app.world.shard.protocol_of(GROUP), app.world.shard.offset_count()), (Some("classic"), 1));
+    assert_eq!(
+        (app.world.shard.protocol_of(GROUP), app.world.shard.offset_count()),
+        (Some("classic"), 1)
+    );
 }
 
 #[test]
 fn only_an_empty_group_is_deleted() {
     let mut app = App::stateful(1);
     app.beat("a");
-    assert_eq!(app.run(DeleteGroup { group: GROUP.to_owned() }).error_code, ErrorCode::NonEmptyGroup.code());
+    assert_eq!(
+        app.run(DeleteGroup { group: GROUP.to_owned() }).error_code,
+        ErrorCode::NonEmptyGroup.code()
+    );
     app.leave("a");
     assert_eq!(app.run(DeleteGroup { group: GROUP.to_owned() }).error_code, 0);
     assert_eq!(app.world.shard.replicated(), Shard::default().replicated());
@@ -176,7 +211,10 @@ fn a_new_topology_is_accepted_only_in_an_empty_group() {
     app.world.set_topic("other", 3);
     app.beat("a");
     app.topology.subtopologies = vec![subtopology("0", &["other"])];
-    assert_eq!(app.beat("b").response.error_message.unwrap(), "Topology updates are not supported yet.");
+    assert_eq!(
+        app.beat("b").response.error_message.unwrap(),
+        "Topology updates are not supported yet."
+    );
     app.leave("a");
     app.topology.epoch = 1;
     app.beat("b");
@@ -194,7 +232,9 @@ fn a_shutdown_request_reaches_all_members_until_the_group_is_empty() {
     app.beat("a");
     app.beat("b");
     app.send(Request { member_epoch: -1, shutdown_application: true, ..app.request("a") });
-    assert!(statuses(&app.beat("b"))[0].starts_with("Streams group member a encountered a fatal error"));
+    assert!(
+        statuses(&app.beat("b"))[0].starts_with("Streams group member a encountered a fatal error")
+    );
     app.leave("b");
     assert!(statuses(&app.beat("a")).is_empty());
 }
@@ -211,7 +251,8 @@ fn endpoints_are_sent_again_after_a_member_leaves_and_after_a_failover() {
     app.settle();
     let mut known = 0;
     let mut endpoints = |app: &mut App| {
-        let response = app.send(Request { endpoint_information_epoch: known, ..app.request("a") }).response;
+        let response =
+            app.send(Request { endpoint_information_epoch: known, ..app.request("a") }).response;
         known = response.endpoint_information_epoch;
         let all = response.partitions_by_user_endpoint?.into_iter();
         Some(
@@ -236,7 +277,8 @@ fn a_standby_takes_over_the_tasks_of_a_member_that_left() {
     }
     app.settle();
     let task = app.active("c")[0];
-    let standby = ["a", "b"].into_iter().find(|member| app.standby(member).contains(&task)).unwrap();
+    let standby =
+        ["a", "b"].into_iter().find(|member| app.standby(member).contains(&task)).unwrap();
     app.leave("c");
     app.settle();
     assert!(app.active(standby).contains(&task));

@@ -1,4 +1,5 @@
-//! Tests of streams groups, using simulated members that follow the protocol in both scripted and seeded random scenarios.
+//! Tests of streams groups, using simulated members that follow the protocol in both scripted and
+//! seeded random scenarios.
 
 mod assignor;
 mod membership;
@@ -47,7 +48,11 @@ fn internal(name: &str, partitions: i32) -> TopicInfo {
 }
 
 fn subtopology(id: &str, sources: &[&str]) -> Subtopology {
-    Subtopology { subtopology_id: id.to_owned(), source_topics: names(sources), ..Subtopology::default() }
+    Subtopology {
+        subtopology_id: id.to_owned(),
+        source_topics: names(sources),
+        ..Subtopology::default()
+    }
 }
 
 fn offsets(partitions: &[i32]) -> Option<Vec<TaskOffset>> {
@@ -76,8 +81,8 @@ impl App {
         Self { world, topology: Topology { epoch: 0, subtopologies }, clients: BTreeMap::new() }
     }
 
-    /// Creates a test streams application with one stateful subtopology, and creates its source and changelog topics with `tasks`
-    /// partitions.
+    /// Creates a test streams application with one stateful subtopology, and creates its source and
+    /// changelog topics with `tasks` partitions.
     fn stateful(tasks: i32) -> Self {
         let mut app = Self::new(vec![Subtopology {
             state_changelog_topics: vec![internal("log", 0)],
@@ -99,7 +104,8 @@ impl App {
         replies.pop().unwrap().into_answer()
     }
 
-    /// Builds the member's next heartbeat request. The test uses the first letter of the member id as the process id.
+    /// Builds the member's next heartbeat request. The test uses the first letter of the member id
+    /// as the process id.
     fn request(&self, member: &str) -> Request {
         let client = self.clients.get(member).cloned().unwrap_or_default();
         let joins = client.epoch == 0;
@@ -120,7 +126,9 @@ impl App {
     /// Sends a heartbeat whose response does not reach the member.
     fn send_only(&mut self, request: Request) -> HeartbeatResult {
         match check_heartbeat(&request) {
-            Ok(()) => self.run(StreamsGroupHeartbeat { request, caller: Caller::default(), version: 0 }),
+            Ok(()) => {
+                self.run(StreamsGroupHeartbeat { request, caller: Caller::default(), version: 0 })
+            }
             Err((error, message)) => HeartbeatResult::error(error, Some(message)),
         }
     }

@@ -8,7 +8,8 @@ use super::App;
 
 const MEMBERS: [&str; 6] = ["a1", "a2", "b1", "b2", "c1", "d1"];
 
-/// Checks that the tasks that the members believe they own do not conflict. Members that were fenced after a session timeout are ignored.
+/// Checks that the tasks that the members believe they own do not conflict. Members that were
+/// fenced after a session timeout are ignored.
 fn check_ownership(app: &mut App, seed: u64) {
     let (mut active, mut in_process) = (BTreeSet::new(), BTreeSet::new());
     let members: Vec<String> = app.describe().members.into_iter().map(|it| it.member_id).collect();
@@ -18,7 +19,10 @@ fn check_ownership(app: &mut App, seed: u64) {
             assert!(active.insert(task), "seed {seed}: task {task} is active twice");
         }
         for task in [app.active(member), app.standby(member)].concat() {
-            assert!(in_process.insert((&member[..1], task)), "seed {seed}: a process has task {task} twice");
+            assert!(
+                in_process.insert((&member[..1], task)),
+                "seed {seed}: a process has task {task} twice"
+            );
         }
     }
 }

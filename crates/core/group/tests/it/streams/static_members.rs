@@ -1,4 +1,5 @@
-//! Tests static membership in streams groups, and the features added in version 1 of StreamsGroupHeartbeat.
+//! Tests static membership in streams groups, and the features added in version 1 of
+//! StreamsGroupHeartbeat.
 
 use headwater_base::ErrorCode;
 use headwater_group::Caller;
@@ -8,7 +9,11 @@ use super::{App, Request, error, statuses};
 
 impl App {
     fn as_instance(&mut self, member: &str, member_epoch: i32) -> HeartbeatResult {
-        self.send(Request { instance_id: Some("instance".to_owned()), member_epoch, ..self.request(member) })
+        self.send(Request {
+            instance_id: Some("instance".to_owned()),
+            member_epoch,
+            ..self.request(member)
+        })
     }
 }
 
@@ -50,7 +55,10 @@ fn missing_client_tags_are_reported_from_version_1() {
     let mut app = App::stateful(1);
     app.world.config.streams.rack_aware_tags = vec!["zone".to_owned()];
     assert!(statuses(&app.beat("a")).is_empty());
-    let result =
-        app.run(StreamsGroupHeartbeat { request: app.request("a"), caller: Caller::default(), version: 1 });
+    let result = app.run(StreamsGroupHeartbeat {
+        request: app.request("a"),
+        caller: Caller::default(),
+        version: 1,
+    });
     assert!(statuses(&result)[0].contains("[zone]"));
 }

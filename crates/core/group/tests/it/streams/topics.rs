@@ -1,14 +1,19 @@
 //! Partition counts of internal topics, co-partitioning, and invalid topologies.
 
 use headwater_base::ErrorCode;
-use headwater_protocol::messages_4_4::streams_group_heartbeat_request::{CopartitionGroup, Subtopology};
+use headwater_protocol::messages_4_4::streams_group_heartbeat_request::{
+    CopartitionGroup, Subtopology,
+};
 
 use super::{App, error, internal, names, statuses, subtopology};
 
 /// A streams application that repartitions the topic `left` and joins it with the topic `right`.
 fn join(fixed_partitions: i32) -> App {
-    let group =
-        CopartitionGroup { source_topics: vec![0], repartition_source_topics: vec![0], ..Default::default() };
+    let group = CopartitionGroup {
+        source_topics: vec![0],
+        repartition_source_topics: vec![0],
+        ..Default::default()
+    };
     App::new(vec![
         Subtopology { repartition_sink_topics: names(&["rep"]), ..subtopology("0", &["left"]) },
         Subtopology {
@@ -51,11 +56,12 @@ fn copartitioned_topics_must_have_the_same_count() {
     let mut app = join(5);
     app.world.set_topic("left", 2);
     app.world.set_topic("right", 3);
-    let expected = "Number of partitions [5] of repartition topic [rep] doesn't match number of partitions [3] of the \
-                    source topic.";
+    let expected = "Number of partitions [5] of repartition topic [rep] doesn't match number of \
+                    partitions [3] of the source topic.";
     assert_eq!(statuses(&app.beat("a")), [expected]);
     app.leave("a");
-    let copartition_groups = vec![CopartitionGroup { source_topics: vec![0, 1], ..Default::default() }];
+    let copartition_groups =
+        vec![CopartitionGroup { source_topics: vec![0, 1], ..Default::default() }];
     app.topology.subtopologies =
         vec![Subtopology { copartition_groups, ..subtopology("0", &["left", "right"]) }];
     assert_eq!(
@@ -66,8 +72,10 @@ fn copartitioned_topics_must_have_the_same_count() {
 
 #[test]
 fn an_invalid_topology_is_refused_and_creates_no_group() {
-    let reads =
-        |topic| Subtopology { repartition_source_topics: vec![internal(topic, 0)], ..subtopology("0", &[]) };
+    let reads = |topic| Subtopology {
+        repartition_source_topics: vec![internal(topic, 0)],
+        ..subtopology("0", &[])
+    };
     let bad_index = vec![CopartitionGroup { source_topics: vec![1], ..Default::default() }];
     let cases = [
         (vec![Subtopology { repartition_sink_topics: names(&["rep"]), ..reads("rep") }], "loops"),

@@ -1,19 +1,28 @@
-//! Detects edits that implicitly switch a union value to another record branch, for example by removing a field.
+//! Detects edits that implicitly switch a union value to another record branch, for example by
+//! removing a field.
 
 use crate::avro::{AvroSchema, NodeId, Shape};
 use crate::error::Quoted;
 use crate::record::{Walked, stop};
 use crate::value::Value;
 
-/// Rejects an edit that would implicitly switch an Avro union from one record type to another. `old` and `new` are the value before and
-/// after the edit in Avro's JSON encoding; `written` is the JSON as the user edited it.
-pub fn check_branches(schema: &AvroSchema, id: NodeId, old: &Value, new: &Value, written: &Value) -> Walked {
-    let check_member = |id, name: &str| match [old, new, written].map(|it| it.as_object()?.get(name)) {
-        [Some(old), Some(new), Some(written)] => {
-            check_branches(schema, id, old, new, written).map_err(|stop| stop.in_field(name))
-        }
-        _ => Ok(()),
-    };
+/// Rejects an edit that would implicitly switch an Avro union from one record type to another.
+/// `old` and `new` are the value before and after the edit in Avro's JSON encoding; `written` is
+/// the JSON as the user edited it.
+pub fn check_branches(
+    schema: &AvroSchema,
+    id: NodeId,
+    old: &Value,
+    new: &Value,
+    written: &Value,
+) -> Walked {
+    let check_member =
+        |id, name: &str| match [old, new, written].map(|it| it.as_object()?.get(name)) {
+            [Some(old), Some(new), Some(written)] => {
+                check_branches(schema, id, old, new, written).map_err(|stop| stop.in_field(name))
+            }
+            _ => Ok(()),
+        };
     match (&schema.nodes[id].shape, old, new, written) {
         (Shape::Record(record), ..) => {
             record.fields.iter().try_for_each(|field| check_member(field.node, &field.name))
@@ -21,13 +30,17 @@ pub fn check_branches(schema: &AvroSchema, id: NodeId, old: &Value, new: &Value,
         (Shape::Map(values), Value::Object(old), ..) => {
             old.iter().try_for_each(|(key, _)| check_member(*values, key))
         }
-        // Check an array's items only if the edit kept its length, because old and new items are paired by position.
+        // Check an array's items only if the edit kept its length, because old and new items are
+        // paired by position.
         (Shape::Array(items), Value::Array(old), Value::Array(new), Value::Array(written))
             if old.len() == new.len() =>
         {
-            old.iter().zip(new).zip(written).enumerate().try_for_each(|(index, ((old, new), written))| {
-                check_branches(schema, *items, old, new, written).map_err(|stop| stop.in_item(index))
-            })
+            old.iter().zip(new).zip(written).enumerate().try_for_each(
+                |(index, ((old, new), written))| {
+                    check_branches(schema, *items, old, new, written)
+                        .map_err(|stop| stop.in_item(index))
+                },
+            )
         }
         (Shape::Union(branches), ..) => check_union(schema, branches, old, new, written),
         _ => Ok(()),
@@ -56,7 +69,8 @@ fn check_union(
     }
     if named.is_none() && old.as_object().is_some() && new.as_object().is_some() {
         return Err(stop(format_args!(
-            "the edit changes its type from {} to {}; if that is intended, write {{\"{new_name:.200}\": ...}}",
+            "the edit changes its type from {} to {}; if that is intended, write \
+             {{\"{new_name:.200}\": ...}}",
             Quoted(old_name),
             Quoted(new_name)
         )));

@@ -1,10 +1,12 @@
-//! The logical types that have a more readable form than their underlying types: decimals, dates and times.
+//! The logical types that have a more readable form than their underlying types: decimals, dates
+//! and times.
 
 use crate::avro::{Node, Primitive, Shape};
 use crate::record::time::{self, SECOND};
 use crate::value::decimal::Decimal;
 
-/// The maximum number of digits or bytes in a decimal. A longer one is treated as plain bytes, because conversion takes quadratic time.
+/// The maximum number of digits or bytes in a decimal. A longer one is treated as plain bytes,
+/// because conversion takes quadratic time.
 const MAX_DECIMAL_LENGTH: usize = 128;
 
 /// An Avro logical type. `unit` is the length of the type's time unit in nanoseconds.
@@ -17,7 +19,8 @@ pub enum Logical {
 }
 
 impl Logical {
-    /// The logical type of a schema node. As the Avro specification requires, one that is invalid for its underlying type is ignored.
+    /// The logical type of a schema node. As the Avro specification requires, one that is invalid
+    /// for its underlying type is ignored.
     pub fn of(node: &Node) -> Option<Self> {
         let name = node.properties.get_str("logicalType")?;
         let (family, unit) = match name.rsplit_once('-') {
@@ -35,7 +38,8 @@ impl Logical {
             }
             (Shape::Primitive(Primitive::Bytes) | Shape::Fixed(_), "decimal", 0) => {
                 let precision = node.properties.get("precision")?.as_integer()?;
-                let scale = node.properties.get("scale").map_or(Some(0), |scale| scale.as_integer())?;
+                let scale =
+                    node.properties.get("scale").map_or(Some(0), |scale| scale.as_integer())?;
                 let is_valid = (1..=MAX_DECIMAL_LENGTH).contains(&precision) && scale <= precision;
                 is_valid.then_some(Self::Decimal { precision, scale })
             }
@@ -62,7 +66,8 @@ impl Logical {
         }
     }
 
-    /// Formats a date, time or timestamp; `None` if the number is outside the range that the text can express.
+    /// Formats a date, time or timestamp; `None` if the number is outside the range that the text
+    /// can express.
     pub fn print_time(self, number: i64) -> Option<String> {
         let number = i128::from(number);
         match self {
@@ -89,7 +94,8 @@ impl Logical {
         (amount % unit == 0).then_some(amount / unit)?.try_into().ok()
     }
 
-    /// The JSON number for an unscaled integer in big-endian two's complement. `None` if it exceeds the precision.
+    /// The JSON number for an unscaled integer in big-endian two's complement. `None` if it exceeds
+    /// the precision.
     pub fn print_decimal(self, bytes: &[u8]) -> Option<String> {
         let Self::Decimal { precision, scale } = self else { return None };
         let is_negative = *bytes.first().filter(|_| bytes.len() <= MAX_DECIMAL_LENGTH)? >= 0x80;
@@ -117,8 +123,9 @@ impl Logical {
         Some(reversed.into_iter().rev().collect())
     }
 
-    /// Encodes a decimal number's text as Avro's unscaled two's complement integer, in `size` bytes or else as few as possible; the
-    /// inverse of [`Self::print_decimal`]. Returns `None` instead of rounding.
+    /// Encodes a decimal number's text as Avro's unscaled two's complement integer, in `size` bytes
+    /// or else as few as possible; the inverse of [`Self::print_decimal`]. Returns `None` instead
+    /// of rounding.
     pub fn parse_decimal(self, text: &str, size: Option<usize>) -> Option<Vec<u8>> {
         let Self::Decimal { precision, scale } = self else { return None };
         let number = Decimal::parse(text)?;

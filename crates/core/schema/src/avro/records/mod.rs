@@ -25,14 +25,19 @@ impl AvroSchema {
         self.nodes[self.root].naming.as_ref().map(|naming| naming.name.0.as_str())
     }
 
-    /// Whether the top-level type is `bytes`, which Confluent's serializers write without a length prefix.
+    /// Whether the top-level type is `bytes`, which Confluent's serializers write without a length
+    /// prefix.
     fn is_raw_bytes(&self) -> bool {
         self.nodes[self.root].shape == Shape::Primitive(Primitive::Bytes)
     }
 
     /// Returns the branches of an Avro union. Any other type is returned as its own single branch.
     fn alternatives<'a>(&'a self, id: &'a NodeId) -> &'a [NodeId] {
-        if let Shape::Union(branches) = &self.nodes[*id].shape { branches } else { std::slice::from_ref(id) }
+        if let Shape::Union(branches) = &self.nodes[*id].shape {
+            branches
+        } else {
+            std::slice::from_ref(id)
+        }
     }
 
     /// Describes how to convert a CSV cell to a required field of the given Avro type.
@@ -54,7 +59,10 @@ impl AvroSchema {
                 .fold(Types::default(), |types, id| types | self.nodes[*id].cell_types()),
             is_required: true,
             time,
-            owner: alternatives.iter().copied().find(|id| matches!(self.nodes[*id].shape, Shape::Record(_))),
+            owner: alternatives
+                .iter()
+                .copied()
+                .find(|id| matches!(self.nodes[*id].shape, Shape::Record(_))),
         }
     }
 }
@@ -68,7 +76,9 @@ impl Node {
             Shape::Primitive(Primitive::Boolean) => Types::BOOLEAN,
             Shape::Primitive(Primitive::Int | Primitive::Long) => Types::INTEGER,
             Shape::Primitive(Primitive::Float | Primitive::Double) => Types::NUMBER,
-            Shape::Primitive(Primitive::Bytes | Primitive::String) | Shape::Fixed(_) => Types::STRING,
+            Shape::Primitive(Primitive::Bytes | Primitive::String) | Shape::Fixed(_) => {
+                Types::STRING
+            }
             Shape::Enum { .. } | Shape::Union(_) => Types::default(),
             Shape::Array(_) => Types::ARRAY,
             Shape::Map(_) | Shape::Record(_) => Types::OBJECT,

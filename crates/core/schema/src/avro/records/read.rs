@@ -1,4 +1,5 @@
-//! Validates an Avro binary record, or converts it to JSON, in a single pass without building an in-memory value.
+//! Validates an Avro binary record, or converts it to JSON, in a single pass without building an
+//! in-memory value.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -13,12 +14,18 @@ use crate::record::{AvroStyle, JsonWriter, Walked, stop};
 use crate::value::number::{java_double, java_float};
 use crate::value::{JsonString, Value, parse_record};
 
-/// Checks that the bytes are exactly one value of the schema. It does not allocate for a valid record.
+/// Checks that the bytes are exactly one value of the schema. It does not allocate for a valid
+/// record.
 pub fn validate(schema: &AvroSchema, record: &[u8]) -> Walked {
     walk(schema, record, Discard)
 }
 
-pub fn to_json(schema: &AvroSchema, record: &[u8], style: AvroStyle, writer: JsonWriter<'_>) -> Walked {
+pub fn to_json(
+    schema: &AvroSchema,
+    record: &[u8],
+    style: AvroStyle,
+    writer: JsonWriter<'_>,
+) -> Walked {
     let naming_budget = Budget::for_record(record.len(), schema.nodes.len());
     walk(schema, record, Json { writer, style, naming_budget })
 }
@@ -34,8 +41,8 @@ pub(super) trait Output {
         0
     }
 
-    /// Wraps the union value written from `start` on in an object with its branch name, if the encoder would otherwise choose another
-    /// branch.
+    /// Wraps the union value written from `start` on in an object with its branch name, if the
+    /// encoder would otherwise choose another branch.
     fn name_if_needed(
         &mut self,
         _schema: &AvroSchema,
@@ -62,8 +69,8 @@ impl Output for Discard {
 struct Json<'a> {
     writer: JsonWriter<'a>,
     style: AvroStyle,
-    /// Limits the work spent checking whether a union value can be printed without its branch name. Once the budget is spent, every value
-    /// that might need the name is printed with it.
+    /// Limits the work spent checking whether a union value can be printed without its branch name.
+    /// Once the budget is spent, every value that might need the name is printed with it.
     naming_budget: Budget,
 }
 
@@ -91,8 +98,11 @@ impl Output for Json<'_> {
             return Ok(());
         }
         let text = &self.writer.written()[start..];
-        let value = self.naming_budget.spend(text.len() / 4).ok().and_then(|()| parse_record(text).ok());
-        if value.is_none_or(|value| needs_name(schema, branches, index, &value, &mut self.naming_budget)) {
+        let value =
+            self.naming_budget.spend(text.len() / 4).ok().and_then(|()| parse_record(text).ok());
+        if value.is_none_or(|value| {
+            needs_name(schema, branches, index, &value, &mut self.naming_budget)
+        }) {
             self.writer.wrap(start, schema.nodes[branches[index]].branch_name())?;
         }
         Ok(())
@@ -112,7 +122,8 @@ fn walk(schema: &AvroSchema, record: &[u8], output: impl Output) -> Walked {
     })
 }
 
-/// Runs `read` over an Avro record, and fails if any bytes are left over. Errors include the byte offset in the record.
+/// Runs `read` over an Avro record, and fails if any bytes are left over. Errors include the byte
+/// offset in the record.
 pub(super) fn walk_with<'a, O: Output>(
     schema: &'a AvroSchema,
     record: &'a [u8],
@@ -153,7 +164,9 @@ impl<'a, O: Output> Walker<'a, O> {
                 let symbol = self.reader.symbol(symbols)?;
                 self.output.put(|| JsonString(symbol))?;
             }
-            Shape::Fixed(size) => self.reader.fixed(*size).and_then(|bytes| self.bytes(node, bytes))?,
+            Shape::Fixed(size) => {
+                self.reader.fixed(*size).and_then(|bytes| self.bytes(node, bytes))?
+            }
         }
         self.reader.leave();
         Ok(())
@@ -163,9 +176,13 @@ impl<'a, O: Output> Walker<'a, O> {
         match primitive {
             Primitive::Null => self.output.put(|| "null"),
             Primitive::Boolean => self.reader.boolean().and_then(|value| self.output.put(|| value)),
-            Primitive::Int => self.reader.int().and_then(|number| self.integer(node, number.into())),
+            Primitive::Int => {
+                self.reader.int().and_then(|number| self.integer(node, number.into()))
+            }
             Primitive::Long => self.reader.long().and_then(|number| self.integer(node, number)),
-            Primitive::Float => self.reader.float().and_then(|number| self.output.put(|| java_float(number))),
+            Primitive::Float => {
+                self.reader.float().and_then(|number| self.output.put(|| java_float(number)))
+            }
             Primitive::Double => {
                 self.reader.double().and_then(|number| self.output.put(|| java_double(number)))
             }
@@ -188,13 +205,16 @@ impl<'a, O: Output> Walker<'a, O> {
     fn union(&mut self, branches: &[NodeId]) -> Walked {
         let id = *self.reader.branch(branches)?;
         let branch = &self.schema.nodes[id];
-        if self.output.style().is_none() || matches!(branch.shape, Shape::Primitive(Primitive::Null)) {
+        if self.output.style().is_none()
+            || matches!(branch.shape, Shape::Primitive(Primitive::Null))
+        {
             return self.value(id);
         }
         if self.output.style() == Some(AvroStyle::Plain) {
             let start = self.output.position();
             self.value(id)?;
-            let index = branches.iter().position(|branch| *branch == id).expect("it was chosen from them");
+            let index =
+                branches.iter().position(|branch| *branch == id).expect("it was chosen from them");
             return self.output.name_if_needed(self.schema, branches, index, start);
         }
         self.output.put(|| format!("{{{}:", JsonString(branch.branch_name())))?;
@@ -203,7 +223,11 @@ impl<'a, O: Output> Walker<'a, O> {
     }
 
     /// Reads the items of an Avro array or map.
-    fn blocks(&mut self, [open, close]: [char; 2], item: impl Fn(&mut Self, u64) -> Walked) -> Walked {
+    fn blocks(
+        &mut self,
+        [open, close]: [char; 2],
+        item: impl Fn(&mut Self, u64) -> Walked,
+    ) -> Walked {
         self.output.put(|| open)?;
         let mut index = 0;
         let mut blocks = Blocks::default();
@@ -221,7 +245,8 @@ impl<'a, O: Output> Walker<'a, O> {
         Ok(text)
     }
 
-    /// The Avro logical type of a schema node. Always `None` unless the output style is `AvroStyle::Plain`.
+    /// The Avro logical type of a schema node. Always `None` unless the output style is
+    /// `AvroStyle::Plain`.
     fn logical(&self, node: &Node) -> Option<Logical> {
         if self.output.style() == Some(AvroStyle::Plain) { Logical::of(node) } else { None }
     }
@@ -236,7 +261,9 @@ impl<'a, O: Output> Walker<'a, O> {
     fn bytes(&mut self, node: &Node, bytes: &[u8]) -> Walked {
         match self.logical(node).and_then(|logical| logical.print_decimal(bytes)) {
             Some(digits) => self.output.put(|| digits),
-            None => self.output.put(|| Value::String(bytes.iter().copied().map(char::from).collect())),
+            None => {
+                self.output.put(|| Value::String(bytes.iter().copied().map(char::from).collect()))
+            }
         }
     }
 }

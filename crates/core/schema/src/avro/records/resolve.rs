@@ -1,4 +1,5 @@
-//! Avro's schema resolution: rewrites a record of the writer's schema as one of the reader's schema.
+//! Avro's schema resolution: rewrites a record of the writer's schema as one of the reader's
+//! schema.
 
 use std::ops::Range;
 
@@ -10,14 +11,22 @@ use crate::binary::avro::{write_bytes, write_long};
 use crate::error::Quoted;
 use crate::record::{Stop, Walked, check_length, stop, too_complex};
 
-pub fn resolve(reader: &AvroSchema, writer: &AvroSchema, record: &[u8], out: &mut Vec<u8>) -> Walked {
+pub fn resolve(
+    reader: &AvroSchema,
+    writer: &AvroSchema,
+    record: &[u8],
+    out: &mut Vec<u8>,
+) -> Walked {
     let (start, mut with_length) = (out.len(), Vec::new());
     if writer.is_raw_bytes() {
         write_bytes(&mut with_length, record);
     }
-    walk_with(writer, if writer.is_raw_bytes() { &with_length } else { record }, Discard, |input| {
-        Resolver { reader, writer, input, start, out }.value(reader.root, writer.root)
-    })?;
+    walk_with(
+        writer,
+        if writer.is_raw_bytes() { &with_length } else { record },
+        Discard,
+        |input| Resolver { reader, writer, input, start, out }.value(reader.root, writer.root),
+    )?;
     if reader.is_raw_bytes() {
         let length_bytes = out[start..].iter().take_while(|byte| **byte >= 0x80).count() + 1;
         out.drain(start..start + length_bytes);
@@ -63,15 +72,16 @@ impl Resolver<'_, '_> {
             }
             (Shape::Union(branches), _) => {
                 let nodes = || branches.iter().map(|id| &self.reader.nodes[*id]);
-                let same = nodes()
-                    .position(|node| node.branch_name() == writer.branch_name() && matches(node, writer));
+                let same = nodes().position(|node| {
+                    node.branch_name() == writer.branch_name() && matches(node, writer)
+                });
                 let index = same.or_else(|| nodes().position(|node| matches(node, writer)));
                 let index = index.ok_or_else(|| unreadable(reader, writer))?;
                 self.long(index as i64);
                 self.value(branches[index], writer_id)?;
             }
-            // Resolve named types without comparing their names. As in Apache Avro's readers, names matter only when selecting a union
-            // branch.
+            // Resolve named types without comparing their names. As in Apache Avro's readers, names
+            // matter only when selecting a union branch.
             (Shape::Record(ours), Shape::Record(theirs)) => self.record(ours, theirs)?,
             (Shape::Array(ours), Shape::Array(theirs)) => self.blocks(false, *ours, *theirs)?,
             (Shape::Map(ours), Shape::Map(theirs)) => self.blocks(true, *ours, *theirs)?,
@@ -80,7 +90,11 @@ impl Resolver<'_, '_> {
                 let position = |wanted: &String| known.iter().position(|it| it == wanted);
                 let index = position(symbol).or_else(|| position(default.as_ref()?));
                 let unknown = || {
-                    stop(format_args!("the reader's {} has no symbol {}", reader.describe(), Quoted(symbol)))
+                    stop(format_args!(
+                        "the reader's {} has no symbol {}",
+                        reader.describe(),
+                        Quoted(symbol)
+                    ))
                 };
                 self.long(index.ok_or_else(unknown)? as i64);
             }
@@ -99,8 +113,12 @@ impl Resolver<'_, '_> {
     fn primitive(&mut self, reader: Primitive, writer: Primitive, writer_id: NodeId) -> Walked {
         use Primitive::{Double, Float, Int, Long};
         match (reader, writer) {
-            (Float, Int | Long) => self.out.extend((self.input.reader.long()? as f32).to_le_bytes()),
-            (Double, Int | Long) => self.out.extend((self.input.reader.long()? as f64).to_le_bytes()),
+            (Float, Int | Long) => {
+                self.out.extend((self.input.reader.long()? as f32).to_le_bytes())
+            }
+            (Double, Int | Long) => {
+                self.out.extend((self.input.reader.long()? as f64).to_le_bytes())
+            }
             (Double, Float) => self.out.extend(f64::from(self.input.reader.float()?).to_le_bytes()),
             (Primitive::String, _) => self.copy(|it| it.string().map(drop))?,
             _ => self.copy(|it| it.value(writer_id))?,
@@ -108,14 +126,16 @@ impl Resolver<'_, '_> {
         Ok(())
     }
 
-    /// Converts a record's fields in the writer schema's order, then reorders them if the reader schema's order differs.
+    /// Converts a record's fields in the writer schema's order, then reorders them if the reader
+    /// schema's order differs.
     fn record(&mut self, reader: &Record, writer: &Record) -> Walked {
         let start = self.out.len();
         let mut written: Vec<Option<Range<usize>>> = vec![None; reader.fields.len()];
         for field in &writer.fields {
             let by_alias = || {
-                let is_renamed =
-                    |it: &Field| it.aliases.contains(&field.name) && writer.field(&it.name).is_none();
+                let is_renamed = |it: &Field| {
+                    it.aliases.contains(&field.name) && writer.field(&it.name).is_none()
+                };
                 reader.fields.iter().position(is_renamed)
             };
             let before = self.out.len();

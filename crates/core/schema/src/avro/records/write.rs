@@ -1,7 +1,8 @@
 //! Encodes JSON values in Avro's binary format.
 //!
-//! The encoder selects a union branch by trying each in turn, and a field default can contain further defaults. Both can take exponential
-//! time, so the encoder limits its total number of steps.
+//! The encoder selects a union branch by trying each in turn, and a field default can contain
+//! further defaults. Both can take exponential time, so the encoder limits its total number of
+//! steps.
 
 use super::logical::Logical;
 use crate::avro::{AvroSchema, Field, Node, NodeId, Primitive, Record, Shape};
@@ -9,7 +10,8 @@ use crate::binary::avro::{write_bytes, write_long};
 use crate::error::Quoted;
 use crate::limits::{Budget, MAX_RECORD_STEPS};
 use crate::record::{
-    AvroStyle, Stop, Walked, ambiguous, check_length, mismatch, missing_field, too_complex, unknown_field,
+    AvroStyle, Stop, Walked, ambiguous, check_length, mismatch, missing_field, too_complex,
+    unknown_field,
 };
 use crate::value::decimal::Decimal;
 use crate::value::number::as_float;
@@ -26,25 +28,35 @@ pub fn encode(
     out: &mut Vec<u8>,
 ) -> Walked {
     let budget = &mut Budget::for_record(text_bytes, schema.nodes.len());
-    let mut encoder = Encoder { schema, start: out.len(), out, style, is_in_default: false, budget };
+    let mut encoder =
+        Encoder { schema, start: out.len(), out, style, is_in_default: false, budget };
     if schema.is_raw_bytes() {
         let root = &schema.nodes[schema.root];
-        let bytes = encoder.bytes(root, value, None).ok_or_else(|| mismatch(expected(root), value))?;
+        let bytes =
+            encoder.bytes(root, value, None).ok_or_else(|| mismatch(expected(root), value))?;
         encoder.out.extend(bytes);
         return Ok(());
     }
     encoder.value(schema.root, value)
 }
 
-/// Encodes a field that is missing from the input, as its default value or, if it has none, as null.
+/// Encodes a field that is missing from the input, as its default value or, if it has none, as
+/// null.
 pub(super) fn encode_absent(schema: &AvroSchema, field: &Field, out: &mut Vec<u8>) -> Walked {
     let budget = &mut Budget::new(MAX_RECORD_STEPS);
-    Encoder { schema, start: out.len(), out, style: AvroStyle::Standard, is_in_default: false, budget }
-        .absent(field)
+    Encoder {
+        schema,
+        start: out.len(),
+        out,
+        style: AvroStyle::Standard,
+        is_in_default: false,
+        budget,
+    }
+    .absent(field)
 }
 
-/// Whether the JSON for a union value must name its branch, because the bare value would not be encoded as branch `index`. Also true if
-/// the work budget runs out.
+/// Whether the JSON for a union value must name its branch, because the bare value would not be
+/// encoded as branch `index`. Also true if the work budget runs out.
 pub fn needs_name(
     schema: &AvroSchema,
     branches: &[NodeId],
@@ -66,8 +78,8 @@ struct Encoder<'a> {
     /// Where the record starts in `out`.
     start: usize,
     style: AvroStyle,
-    /// Whether a field's default is being encoded. A default has no logical types, and its union values take the first branch that
-    /// fits.
+    /// Whether a field's default is being encoded. A default has no logical types, and its union
+    /// values take the first branch that fits.
     is_in_default: bool,
     budget: &'a mut Budget,
 }
@@ -96,9 +108,12 @@ impl Encoder<'_> {
     }
 
     fn scalar(&mut self, node: &Node, value: &Value) -> Walked {
-        let text_bytes = if let Value::String(text) | Value::Number(text) = value { text.len() } else { 0 };
+        let text_bytes =
+            if let Value::String(text) | Value::Number(text) = value { text.len() } else { 0 };
         let symbols = if let Shape::Enum { symbols, .. } = &node.shape { symbols.len() } else { 0 };
-        self.budget.spend((text_bytes + symbols * (1 + text_bytes / 32)) / 32).map_err(too_complex)?;
+        self.budget
+            .spend((text_bytes + symbols * (1 + text_bytes / 32)) / 32)
+            .map_err(too_complex)?;
         self.try_scalar(node, value).ok_or_else(|| mismatch(expected(node), value))?;
         check_length(self.out.len() - self.start)
     }
@@ -106,17 +121,25 @@ impl Encoder<'_> {
     fn try_scalar(&mut self, node: &Node, value: &Value) -> Option<()> {
         match (&node.shape, value) {
             (Shape::Primitive(Primitive::Null), Value::Null) => {}
-            (Shape::Primitive(Primitive::Boolean), Value::Bool(flag)) => self.out.push((*flag).into()),
+            (Shape::Primitive(Primitive::Boolean), Value::Bool(flag)) => {
+                self.out.push((*flag).into())
+            }
             (Shape::Primitive(Primitive::Int), _) => {
                 self.long(i32::try_from(integer(node, value)?).ok()?.into())
             }
             (Shape::Primitive(Primitive::Long), _) => self.long(integer(node, value)?),
-            (Shape::Primitive(Primitive::Float), _) => self.out.extend(as_float::<f32>(value)?.to_le_bytes()),
+            (Shape::Primitive(Primitive::Float), _) => {
+                self.out.extend(as_float::<f32>(value)?.to_le_bytes())
+            }
             (Shape::Primitive(Primitive::Double), _) => {
                 self.out.extend(as_float::<f64>(value)?.to_le_bytes())
             }
-            (Shape::Primitive(Primitive::String), Value::String(text)) => self.with_length(text.as_bytes()),
-            (Shape::Primitive(Primitive::Bytes), _) => self.with_length(&self.bytes(node, value, None)?),
+            (Shape::Primitive(Primitive::String), Value::String(text)) => {
+                self.with_length(text.as_bytes())
+            }
+            (Shape::Primitive(Primitive::Bytes), _) => {
+                self.with_length(&self.bytes(node, value, None)?)
+            }
             (Shape::Fixed(size), _) => self.out.extend(self.bytes(node, value, Some(*size))?),
             (Shape::Enum { symbols, .. }, Value::String(text)) => {
                 self.long(symbols.iter().position(|symbol| symbol == text)? as i64);
@@ -126,13 +149,15 @@ impl Encoder<'_> {
         Some(())
     }
 
-    /// Converts a JSON value to Avro bytes. For a decimal type, standard Avro JSON treats a string as raw bytes. Plain JSON parses the
-    /// string as a number instead, so that text such as `n/a` is rejected. A string with a control character is treated as raw bytes even
-    /// then, because a person would not have typed it.
+    /// Converts a JSON value to Avro bytes. For a decimal type, standard Avro JSON treats a string
+    /// as raw bytes. Plain JSON parses the string as a number instead, so that text such as `n/a`
+    /// is rejected. A string with a control character is treated as raw bytes even then, because a
+    /// person would not have typed it.
     fn bytes(&self, node: &Node, value: &Value, size: Option<usize>) -> Option<Vec<u8>> {
         let is_plain = self.style == AvroStyle::Plain && !self.is_in_default;
         let as_bytes = |text: &str| {
-            let bytes: Vec<u8> = text.chars().map(|c| u8::try_from(c).ok()).collect::<Option<_>>()?;
+            let bytes: Vec<u8> =
+                text.chars().map(|c| u8::try_from(c).ok()).collect::<Option<_>>()?;
             size.is_none_or(|size| size == bytes.len()).then_some(bytes)
         };
         match (value, Logical::of(node)) {
@@ -172,7 +197,8 @@ impl Encoder<'_> {
     }
 
     fn record(&mut self, node: &Node, record: &Record, object: &Object) -> Walked {
-        // Report unknown fields before missing ones, because a misspelled name is the more useful explanation.
+        // Report unknown fields before missing ones, because a misspelled name is the more useful
+        // explanation.
         for (name, _) in object.iter() {
             self.budget.spend_on_text(name.len()).map_err(too_complex)?;
             if record.field(name).is_none() && !self.is_in_default {
@@ -182,7 +208,9 @@ impl Encoder<'_> {
         for field in &record.fields {
             self.budget.spend(field.name.len() / 32).map_err(too_complex)?;
             match object.get(&field.name) {
-                Some(value) => self.value(field.node, value).map_err(|stop| stop.in_field(&field.name))?,
+                Some(value) => {
+                    self.value(field.node, value).map_err(|stop| stop.in_field(&field.name))?
+                }
                 None => self.absent(field)?,
             }
         }
@@ -199,8 +227,8 @@ impl Encoder<'_> {
         })
     }
 
-    /// Lists the Avro union branches that a value might match, in the order in which to try them. Each entry has the branch index and the
-    /// value to encode.
+    /// Lists the Avro union branches that a value might match, in the order in which to try them.
+    /// Each entry has the branch index and the value to encode.
     fn attempts<'v>(&self, branches: &[NodeId], value: &'v Value) -> Vec<(usize, &'v Value)> {
         let node = |index: &usize| &self.schema.nodes[branches[*index]];
         let mut bare: Vec<usize> =
@@ -215,10 +243,12 @@ impl Encoder<'_> {
             Some((exact.or_else(|| (0..branches.len()).find(has_simple_name))?, inner))
         });
         let bare = bare.into_iter().map(|index| (index, value));
-        // If the value is wrapped in a union branch name exactly as the JSON printer would write it, try that branch first.
-        let is_printed_name = wrapped.zip(value.only_member()).is_some_and(|((index, _), (name, _))| {
-            node(&index).branch_name() == name && self.schema.may_need_name(branches, index)
-        });
+        // If the value is wrapped in a union branch name exactly as the JSON printer would write
+        // it, try that branch first.
+        let is_printed_name =
+            wrapped.zip(value.only_member()).is_some_and(|((index, _), (name, _))| {
+                node(&index).branch_name() == name && self.schema.may_need_name(branches, index)
+            });
         if is_printed_name || self.style == AvroStyle::Standard {
             wrapped.into_iter().chain(bare).collect()
         } else {
@@ -226,9 +256,11 @@ impl Encoder<'_> {
         }
     }
 
-    /// Encodes a union value and returns the matching branch. If none matches, returns the error of the branch that got furthest.
+    /// Encodes a union value and returns the matching branch. If none matches, returns the error of
+    /// the branch that got furthest.
     fn union<'v>(&mut self, branches: &[NodeId], value: &'v Value) -> Walked<(usize, &'v Value)> {
-        let name_bytes = value.as_object().and_then(|it| it.iter().next()).map_or(0, |(name, _)| name.len());
+        let name_bytes =
+            value.as_object().and_then(|it| it.iter().next()).map_or(0, |(name, _)| name.len());
         self.budget.spend(branches.len() * (1 + name_bytes / 32) / 4).map_err(too_complex)?;
         let start = self.out.len();
         let mut furthest: Option<(usize, Stop)> = None;
@@ -245,7 +277,8 @@ impl Encoder<'_> {
                 Err(stop) => return Err(stop),
             };
             self.out.truncate(start);
-            // If the value explicitly names a union branch, prefer that branch's error over all others.
+            // If the value explicitly names a union branch, prefer that branch's error over all
+            // others.
             let progress = if std::ptr::eq(attempt, value) {
                 steps_before - self.budget.remaining()
             } else {
@@ -259,8 +292,9 @@ impl Encoder<'_> {
         Err(furthest.map_or_else(|| self.no_branch(branches, value), |(_, stop)| stop))
     }
 
-    /// Fails if a JSON value that matches the Avro union branch `index` also matches a later branch, and so needs an explicit branch
-    /// name. `content` is `value` without any wrapper object that names a branch.
+    /// Fails if a JSON value that matches the Avro union branch `index` also matches a later
+    /// branch, and so needs an explicit branch name. `content` is `value` without any wrapper
+    /// object that names a branch.
     fn check_unambiguous(
         &mut self,
         branches: &[NodeId],
@@ -269,14 +303,16 @@ impl Encoder<'_> {
         content: &Value,
     ) -> Walked {
         let chosen = &self.schema.nodes[branches[index]];
-        let name = value.only_member().filter(|_| !std::ptr::eq(value, content)).map(|(name, _)| name);
+        let name =
+            value.only_member().filter(|_| !std::ptr::eq(value, content)).map(|(name, _)| name);
         if self.is_in_default || name == Some(chosen.branch_name()) {
             return Ok(());
         }
         let end = self.out.len();
         for id in &branches[index + 1..] {
             let other = &self.schema.nodes[*id];
-            let members = content.as_object().into_iter().flat_map(Object::iter).map(|(name, _)| name);
+            let members =
+                content.as_object().into_iter().flat_map(Object::iter).map(|(name, _)| name);
             let has_name = name.is_none_or(|name| has_short_name(other, name));
             if !(chosen.is_same_kind(other) && has_name && other.has_fields(members)) {
                 continue;
@@ -285,7 +321,8 @@ impl Encoder<'_> {
                 Ok(()) => {
                     let [first, second] = [chosen, other].map(Node::branch_name);
                     return Err(ambiguous(format_args!(
-                        "the value fits two branches of the union; write {{\"{first:.200}\": ...}} or {{\"{second:.200}\": ...}}"
+                        "the value fits two branches of the union; write {{\"{first:.200}\": ...}} \
+                         or {{\"{second:.200}\": ...}}"
                     )));
                 }
                 Err(stop) if stop.is_mismatch() => {
@@ -306,7 +343,8 @@ impl Encoder<'_> {
     }
 }
 
-/// Whether `name` is the Avro type's full name with leading namespace components omitted, such as `b.C` or `C` for `a.b.C`.
+/// Whether `name` is the Avro type's full name with leading namespace components omitted, such as
+/// `b.C` or `C` for `a.b.C`.
 fn has_short_name(node: &Node, name: &str) -> bool {
     node.branch_name().strip_suffix(name).is_some_and(|namespace| namespace.ends_with('.'))
 }
@@ -344,12 +382,18 @@ fn expected(node: &Node) -> String {
         (Shape::Primitive(Primitive::Null), _) => "null".to_owned(),
         (Shape::Primitive(Primitive::Int), _) => "an int (a whole number of 32 bits)".to_owned(),
         (Shape::Primitive(Primitive::Long), _) => "a long (a whole number of 64 bits)".to_owned(),
-        (Shape::Primitive(Primitive::Bytes), _) => "bytes (a string of characters up to U+00FF)".to_owned(),
+        (Shape::Primitive(Primitive::Bytes), _) => {
+            "bytes (a string of characters up to U+00FF)".to_owned()
+        }
         (Shape::Fixed(size), _) => format!("{size} bytes (a string of characters up to U+00FF)"),
         (Shape::Enum { symbols, .. }, _) => {
             let first: Vec<String> =
                 symbols.iter().take(8).map(|symbol| Quoted(symbol).to_string()).collect();
-            format!("one of the symbols {}{}", first.join(", "), if symbols.len() > 8 { ", ..." } else { "" })
+            format!(
+                "one of the symbols {}{}",
+                first.join(", "),
+                if symbols.len() > 8 { ", ..." } else { "" }
+            )
         }
         (Shape::Array(_), _) => "an array".to_owned(),
         (Shape::Map(_) | Shape::Record(_), _) => format!("an object for the {}", node.describe()),

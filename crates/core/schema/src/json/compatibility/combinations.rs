@@ -1,7 +1,8 @@
 //! The rules for `allOf`, `anyOf`, `oneOf` and lists of types.
 //!
-//! Two combined schemas (such as `oneOf`) are compatible if each subschema in the shorter list can be paired with a distinct compatible
-//! subschema in the other list, in any order. This is computed as a bipartite matching.
+//! Two combined schemas (such as `oneOf`) are compatible if each subschema in the shorter list can
+//! be paired with a distinct compatible subschema in the other list, in any order. This is computed
+//! as a bipartite matching.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -12,23 +13,35 @@ use crate::json::{Combinator, NodeId, Shape};
 use crate::limits::Exhausted;
 
 impl<'a> Comparison<'a> {
-    /// If only one of the two schemas is an `allOf`, `anyOf` or `oneOf`: whether a single subschema proves compatibility, either one of
-    /// the reader's alternatives or one of the writer's `allOf` parts.
-    pub(super) fn fits_through_one_subschema(&mut self, ids: Pair<NodeId>) -> Result<bool, Exhausted> {
+    /// If only one of the two schemas is an `allOf`, `anyOf` or `oneOf`: whether a single subschema
+    /// proves compatibility, either one of the reader's alternatives or one of the writer's `allOf`
+    /// parts.
+    pub(super) fn fits_through_one_subschema(
+        &mut self,
+        ids: Pair<NodeId>,
+    ) -> Result<bool, Exhausted> {
         let nodes = self.nodes(ids);
         let (subschemas, is_readers) = match (&nodes.reader.shape, &nodes.writer.shape) {
             (Shape::Combined(..), Shape::Combined(..)) => return Ok(false),
-            (Shape::Combined(combinator, list), _) if list.len() == 1 || *combinator != Combinator::All => {
+            (Shape::Combined(combinator, list), _)
+                if list.len() == 1 || *combinator != Combinator::All =>
+            {
                 (list, true)
             }
-            (_, Shape::Combined(combinator, list)) if list.len() == 1 || *combinator == Combinator::All => {
+            (_, Shape::Combined(combinator, list))
+                if list.len() == 1 || *combinator == Combinator::All =>
+            {
                 (list, false)
             }
             _ => return Ok(false),
         };
         for &id in subschemas {
             if self
-                .compare(if is_readers { Pair { reader: id, ..ids } } else { Pair { writer: id, ..ids } })?
+                .compare(if is_readers {
+                    Pair { reader: id, ..ids }
+                } else {
+                    Pair { writer: id, ..ids }
+                })?
                 .is_none()
             {
                 return Ok(true);
@@ -75,8 +88,8 @@ impl<'a> Comparison<'a> {
     }
 }
 
-/// A bipartite matching of the shorter list of subschemas (rows) into the other (columns). Pairs are compared only when needed, so
-/// lists in the same order take linear time.
+/// A bipartite matching of the shorter list of subschemas (rows) into the other (columns). Pairs
+/// are compared only when needed, so lists in the same order take linear time.
 struct Matching<'a> {
     rows: &'a [NodeId],
     columns: &'a [NodeId],
@@ -90,7 +103,8 @@ struct Matching<'a> {
 impl<'a> Matching<'a> {
     fn new(lists: Pair<&'a [NodeId]>) -> Self {
         let rows_are_writers = lists.writer.len() <= lists.reader.len();
-        let Pair { writer: rows, reader: columns } = if rows_are_writers { lists } else { lists.swapped() };
+        let Pair { writer: rows, reader: columns } =
+            if rows_are_writers { lists } else { lists.swapped() };
         Self {
             rows,
             columns,
@@ -122,10 +136,11 @@ impl<'a> Matching<'a> {
         Ok(outcome)
     }
 
-    /// Matches the subschema `start` with a compatible one of the other schema, and reassigns earlier matches if needed.
+    /// Matches the subschema `start` with a compatible one of the other schema, and reassigns
+    /// earlier matches if needed.
     fn add(&mut self, start: usize, comparison: &mut Comparison<'_>) -> Result<bool, Exhausted> {
-        // Breadth-first search for an augmenting path in the bipartite matching. `reached_from` maps each visited column to the row from
-        // which it was reached.
+        // Breadth-first search for an augmenting path in the bipartite matching. `reached_from`
+        // maps each visited column to the row from which it was reached.
         let mut reached_from = BTreeMap::new();
         let mut queue = VecDeque::from([start]);
         while let Some(row) = queue.pop_front() {
@@ -154,15 +169,17 @@ impl<'a> Matching<'a> {
         Ok(false)
     }
 
-    /// Finds an unmatched subschema of the other schema that is compatible with subschema number `row`. The search starts after the
-    /// previous subschema's match.
+    /// Finds an unmatched subschema of the other schema that is compatible with subschema number
+    /// `row`. The search starts after the previous subschema's match.
     fn free_partner(
         &mut self,
         row: usize,
         comparison: &mut Comparison<'_>,
     ) -> Result<Option<usize>, Exhausted> {
-        let mut column =
-            row.checked_sub(1).and_then(|previous| self.column_of_row[previous]).unwrap_or(usize::MAX - 1);
+        let mut column = row
+            .checked_sub(1)
+            .and_then(|previous| self.column_of_row[previous])
+            .unwrap_or(usize::MAX - 1);
         for _ in 0..self.free_columns.len() {
             let next = self.free_columns.range(column + 1..).next().or(self.free_columns.first());
             column = *next.expect("the loop runs once for each free column");
@@ -173,9 +190,14 @@ impl<'a> Matching<'a> {
         Ok(None)
     }
 
-    /// Compares the subschema at index `row` with the other schema's first unmatched subschema of the same type. That is probably the one
-    /// that the user edited, so their incompatibilities are the ones to report.
-    fn closest(&mut self, row: usize, comparison: &mut Comparison<'_>) -> Result<Outcome, Exhausted> {
+    /// Compares the subschema at index `row` with the other schema's first unmatched subschema of
+    /// the same type. That is probably the one that the user edited, so their incompatibilities are
+    /// the ones to report.
+    fn closest(
+        &mut self,
+        row: usize,
+        comparison: &mut Comparison<'_>,
+    ) -> Result<Outcome, Exhausted> {
         for column in self.free_columns.clone() {
             let ids = comparison.resolve(self.ids(row, column))?;
             let names = comparison.nodes(ids).map(|node| node.shape.name());

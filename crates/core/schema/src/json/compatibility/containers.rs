@@ -1,7 +1,7 @@
 //! The JSON Schema compatibility rules for objects and arrays.
 //!
-//! A content model is *open* if it allows any undeclared property or item, *closed* if it allows none, and
-//! *partially open* if a schema or a pattern says which.
+//! A content model is *open* if it allows any undeclared property or item, *closed* if it allows
+//! none, and *partially open* if a schema or a pattern says which.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,8 @@ use crate::incompatibility::Pair;
 use crate::json::{Additional, ArrayRules, NodeId, ObjectRules, Shape, pattern};
 use crate::limits::Exhausted;
 
-/// The cost of compiling a pattern, in work budget steps. It limits one comparison to 200 compiled patterns.
+/// The cost of compiling a pattern, in work budget steps. It limits one comparison to 200 compiled
+/// patterns.
 const PATTERN_STEPS: usize = 20_000;
 
 /// An object schema's constraints on a property that it does not declare.
@@ -37,7 +38,9 @@ impl<'a> Comparison<'a> {
                     _ = self.compare_below(Step::Property(name), Pair { reader, writer }, found)?
                 }
                 (Some(&reader), None) => self.added_property(name, reader, rules, found)?,
-                (None, Some(&writer)) => self.removed_property(name, writer, rules.reader, found)?,
+                (None, Some(&writer)) => {
+                    self.removed_property(name, writer, rules.reader, found)?
+                }
                 (None, None) => {}
             }
         }
@@ -55,7 +58,11 @@ impl<'a> Comparison<'a> {
                 && rules.writer.properties.contains_key(name)
                 && !self.schemas.reader.nodes[*id].has_default
             {
-                found.push(Entry::at(Step::Required(name), "REQUIRED_ATTRIBUTE_ADDED", Problem::Required));
+                found.push(Entry::at(
+                    Step::Required(name),
+                    "REQUIRED_ATTRIBUTE_ADDED",
+                    Problem::Required,
+                ));
             }
         }
     }
@@ -87,7 +94,11 @@ impl<'a> Comparison<'a> {
             }
         }
         if is_required && !node.has_default {
-            found.push(Entry::at(step, "REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL", Problem::Required));
+            found.push(Entry::at(
+                step,
+                "REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL",
+                Problem::Required,
+            ));
         }
         Ok(())
     }
@@ -110,15 +121,22 @@ impl<'a> Comparison<'a> {
                 return Ok(());
             }
         }
-        if undeclared.may_be_forbidden && !matches!(self.schemas.writer.nodes[writer].shape, Shape::Nothing) {
-            found.push(Entry::at(step, "PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL", Problem::Removed));
+        if undeclared.may_be_forbidden
+            && !matches!(self.schemas.writer.nodes[writer].shape, Shape::Nothing)
+        {
+            found.push(Entry::at(
+                step,
+                "PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL",
+                Problem::Removed,
+            ));
         }
         Ok(())
     }
 
-    /// Returns the subschemas that may apply to a property that is not listed in `properties`, based on the first matching
-    /// `patternProperties` entry. A pattern that cannot be compiled may or may not match, so both cases are included. As in Confluent's
-    /// registry, an object that has patterns forbids a name that matches none of them.
+    /// Returns the subschemas that may apply to a property that is not listed in `properties`,
+    /// based on the first matching `patternProperties` entry. A pattern that cannot be compiled may
+    /// or may not match, so both cases are included. As in Confluent's registry, an object that has
+    /// patterns forbids a name that matches none of them.
     fn undeclared(&mut self, rules: &'a ObjectRules, name: &str) -> Result<Undeclared, Exhausted> {
         let mut schemas = Vec::new();
         for (text, id) in &rules.pattern_properties {
@@ -133,7 +151,8 @@ impl<'a> Comparison<'a> {
                 return Ok(Undeclared { schemas, may_be_forbidden: false });
             }
         }
-        let additional = if let Additional::Matching(id) = rules.additional { Some(id) } else { None };
+        let additional =
+            if let Additional::Matching(id) = rules.additional { Some(id) } else { None };
         schemas.extend(additional);
         Ok(Undeclared { schemas, may_be_forbidden: additional.is_none() })
     }
@@ -144,14 +163,19 @@ impl<'a> Comparison<'a> {
         found: &mut Entries<'a>,
     ) -> Result<(), Exhausted> {
         for (name, reader) in &rules.reader.dependent_required {
-            reader.iter().chain([name]).try_for_each(|name| self.budget.spend_on_text(name.len()))?;
-            let kind = match rules.writer.dependent_required.get(name).filter(|writer| !writer.is_empty()) {
-                _ if reader.is_empty() => continue,
-                None => "DEPENDENCY_ARRAY_ADDED",
-                Some(writer) if reader.is_subset(writer) => continue,
-                Some(writer) if writer.is_subset(reader) => "DEPENDENCY_ARRAY_EXTENDED",
-                Some(_) => "DEPENDENCY_ARRAY_CHANGED",
-            };
+            reader
+                .iter()
+                .chain([name])
+                .try_for_each(|name| self.budget.spend_on_text(name.len()))?;
+            let kind =
+                match rules.writer.dependent_required.get(name).filter(|writer| !writer.is_empty())
+                {
+                    _ if reader.is_empty() => continue,
+                    None => "DEPENDENCY_ARRAY_ADDED",
+                    Some(writer) if reader.is_subset(writer) => continue,
+                    Some(writer) if writer.is_subset(reader) => "DEPENDENCY_ARRAY_EXTENDED",
+                    Some(_) => "DEPENDENCY_ARRAY_CHANGED",
+                };
             found.push(Entry::at(Step::Dependency(name), kind, Problem::Stricter("dependencies")));
         }
         for (name, &reader) in &rules.reader.dependent_schemas {
@@ -159,9 +183,11 @@ impl<'a> Comparison<'a> {
             let step = Step::Dependency(name);
             match rules.writer.dependent_schemas.get(name) {
                 Some(&writer) => _ = self.compare_below(step, Pair { reader, writer }, found)?,
-                None => {
-                    found.push(Entry::at(step, "DEPENDENCY_SCHEMA_ADDED", Problem::Stricter("dependencies")))
-                }
+                None => found.push(Entry::at(
+                    step,
+                    "DEPENDENCY_SCHEMA_ADDED",
+                    Problem::Stricter("dependencies"),
+                )),
             }
         }
         Ok(())
@@ -177,7 +203,9 @@ impl<'a> Comparison<'a> {
         match (additional.reader, additional.writer) {
             (Additional::Allowed, _) | (_, Additional::Forbidden) => {}
             (Additional::Forbidden, _) => found.push(Entry::stricter(keyword, forbidden)),
-            (Additional::Matching(_), Additional::Allowed) => found.push(Entry::stricter(keyword, narrowed)),
+            (Additional::Matching(_), Additional::Allowed) => {
+                found.push(Entry::stricter(keyword, narrowed))
+            }
             (Additional::Matching(reader), Additional::Matching(writer)) => {
                 self.compare_below(Step::Keyword(keyword), Pair { reader, writer }, found)?;
             }
@@ -218,14 +246,18 @@ impl<'a> Comparison<'a> {
     ) -> Result<(), Exhausted> {
         self.budget.spend(1)?;
         let step = Step::Item(index);
-        let item = rules.map(|it| it.tuple.get(index).map_or(it.additional, |id| Additional::Matching(*id)));
+        let item = rules
+            .map(|it| it.tuple.get(index).map_or(it.additional, |id| Additional::Matching(*id)));
         let (kind, problem) = match (item.reader, item.writer) {
             (Additional::Allowed, _) | (_, Additional::Forbidden) => return Ok(()),
             (Additional::Matching(reader), Additional::Matching(writer)) => {
                 if self.compare_below(step, Pair { reader, writer }, found)? {
                     return Ok(());
                 } else if index >= rules.writer.tuple.len() {
-                    ("ITEM_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL", Problem::AddedNotCovered)
+                    (
+                        "ITEM_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL",
+                        Problem::AddedNotCovered,
+                    )
                 } else if index >= rules.reader.tuple.len() {
                     ("ITEM_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL", Problem::Removed)
                 } else {
@@ -245,7 +277,9 @@ impl<'a> Comparison<'a> {
             (Additional::Matching(_), _) => {
                 ("ITEM_ADDED_TO_OPEN_CONTENT_MODEL", Problem::AddedToOpen("additionalItems"))
             }
-            (Additional::Forbidden, _) => ("ITEM_REMOVED_FROM_CLOSED_CONTENT_MODEL", Problem::Removed),
+            (Additional::Forbidden, _) => {
+                ("ITEM_REMOVED_FROM_CLOSED_CONTENT_MODEL", Problem::Removed)
+            }
         };
         found.push(Entry::at(step, kind, problem));
         Ok(())

@@ -1,9 +1,10 @@
-//! Confluent's rules for JSON Schema: the reader must accept every document that the writer accepts, as far as a
-//! comparison keyword by keyword can tell. `format`, `propertyNames`, `if` and the `unevaluated` keywords are not
-//! compared.
+//! Confluent's rules for JSON Schema: the reader must accept every document that the writer
+//! accepts, as far as a comparison keyword by keyword can tell. `format`, `propertyNames`, `if` and
+//! the `unevaluated` keywords are not compared.
 //!
-//! A pair of reader and writer subschemas that is reached through a `$ref` is compared only once. Its incompatibilities have relative
-//! paths, so they can be reused for every reference to the pair.
+//! A pair of reader and writer subschemas that is reached through a `$ref` is compared only once.
+//! Its incompatibilities have relative paths, so they can be reused for every reference to the
+//! pair.
 
 mod combinations;
 mod containers;
@@ -43,7 +44,8 @@ pub(crate) fn incompatibilities(
 /// The incompatibilities of a pair of subschemas; `None` if they are compatible.
 type Outcome = Option<ListId>;
 type Entries<'a> = Vec<Entry<'a>>;
-/// Identifies one comparison: the reader and writer subschemas, and whether they are nested in an odd number of `not` keywords.
+/// Identifies one comparison: the reader and writer subschemas, and whether they are nested in an
+/// odd number of `not` keywords.
 type Key = (Pair<NodeId>, bool);
 
 struct Comparison<'a> {
@@ -53,15 +55,16 @@ struct Comparison<'a> {
     is_negated: bool,
     lists: Vec<Entries<'a>>,
     compared: BTreeMap<Key, State>,
-    /// The pairs of subschemas found compatible so far, in order. With recursive schemas, these results may assume that a pair that is
-    /// still being compared is compatible.
+    /// The pairs of subschemas found compatible so far, in order. With recursive schemas, these
+    /// results may assume that a pair that is still being compared is compatible.
     provisional: Vec<Key>,
     patterns: BTreeMap<&'a str, Option<Regex>>,
     budget: Budget,
 }
 
 enum State {
-    /// The pair of subschemas is being compared. `is_assumed`: recursion reached the pair again and assumed it to be compatible.
+    /// The pair of subschemas is being compared. `is_assumed`: recursion reached the pair again and
+    /// assumed it to be compatible.
     InProgress {
         is_assumed: bool,
     },
@@ -108,7 +111,8 @@ impl<'a> Comparison<'a> {
         if outcome.is_none() {
             self.provisional.push(key);
         } else if matches!(before, Some(State::InProgress { is_assumed: true })) {
-            // A recursive pair of subschemas was wrongly assumed compatible, so discard the results that may depend on it.
+            // A recursive pair of subschemas was wrongly assumed compatible, so discard the results
+            // that may depend on it.
             self.provisional.drain(start..).for_each(|key| _ = self.compared.remove(&key));
         }
         Ok(outcome)
@@ -122,7 +126,9 @@ impl<'a> Comparison<'a> {
         }
         self.budget.ascend();
         if self.policy == Policy::Lenient {
-            found.retain(|entry| !matches!(entry, Entry::Finding { kind, .. } if is_lenient_about(kind)));
+            found.retain(
+                |entry| !matches!(entry, Entry::Finding { kind, .. } if is_lenient_about(kind)),
+            );
         }
         if found.is_empty() {
             return Ok(None);
@@ -133,7 +139,8 @@ impl<'a> Comparison<'a> {
         Ok(Some(self.lists.len() - 1))
     }
 
-    /// Compares a pair of subschemas under the path segment `step`, and returns whether they are compatible.
+    /// Compares a pair of subschemas under the path segment `step`, and returns whether they are
+    /// compatible.
     fn compare_below(
         &mut self,
         step: Step<'a>,
@@ -145,12 +152,24 @@ impl<'a> Comparison<'a> {
         Ok(outcome.is_none())
     }
 
-    fn compare_shapes(&mut self, nodes: Pair<&'a Node>, found: &mut Entries<'a>) -> Result<(), Exhausted> {
+    fn compare_shapes(
+        &mut self,
+        nodes: Pair<&'a Node>,
+        found: &mut Entries<'a>,
+    ) -> Result<(), Exhausted> {
         match (&nodes.reader.shape, &nodes.writer.shape) {
-            (Shape::Object(reader), Shape::Object(writer)) => self.objects(Pair { reader, writer }, found)?,
-            (Shape::Array(reader), Shape::Array(writer)) => self.arrays(Pair { reader, writer }, found)?,
+            (Shape::Object(reader), Shape::Object(writer)) => {
+                self.objects(Pair { reader, writer }, found)?
+            }
+            (Shape::Array(reader), Shape::Array(writer)) => {
+                self.arrays(Pair { reader, writer }, found)?
+            }
             (Shape::Combined(ours, reader), Shape::Combined(theirs, writer)) => {
-                self.combinations(Pair { reader: *ours, writer: *theirs }, Pair { reader, writer }, found)?;
+                self.combinations(
+                    Pair { reader: *ours, writer: *theirs },
+                    Pair { reader, writer },
+                    found,
+                )?;
             }
             (Shape::Not(reader), Shape::Not(writer)) => {
                 self.negations(Pair { reader: *reader, writer: *writer }, found)?
@@ -169,7 +188,8 @@ impl<'a> Comparison<'a> {
         Ok(())
     }
 
-    /// Compares two `not` subschemas. The reader may exclude only what the writer excludes, so their roles are swapped.
+    /// Compares two `not` subschemas. The reader may exclude only what the writer excludes, so
+    /// their roles are swapped.
     fn negations(&mut self, ids: Pair<NodeId>, found: &mut Entries<'a>) -> Result<(), Exhausted> {
         (self.schemas, self.is_negated) = (self.schemas.swapped(), !self.is_negated);
         let outcome = self.compare(ids.swapped())?;
@@ -181,8 +201,9 @@ impl<'a> Comparison<'a> {
     }
 }
 
-/// Whether the lenient compatibility policy ignores this kind of incompatibility. It ignores those that arise only because a record may
-/// have undeclared properties, or because the reader schema rejects undeclared properties.
+/// Whether the lenient compatibility policy ignores this kind of incompatibility. It ignores those
+/// that arise only because a record may have undeclared properties, or because the reader schema
+/// rejects undeclared properties.
 fn is_lenient_about(kind: &str) -> bool {
     kind.starts_with("ADDITIONAL_PROPERTIES_")
         || kind.starts_with("PROPERTY_")

@@ -8,8 +8,9 @@ use crate::incompatibility::Pair;
 use crate::json::{Bounds, NumberRules, Shape, StringRules};
 use crate::limits::{Budget, Exhausted};
 
-/// The names for reporting changes to a JSON Schema bound: its keyword, the error type for adding it, and the error type for tightening
-/// it. The upper bound's names come first, then the lower bound's.
+/// The names for reporting changes to a JSON Schema bound: its keyword, the error type for adding
+/// it, and the error type for tightening it. The upper bound's names come first, then the lower
+/// bound's.
 pub struct BoundNames([[&'static str; 3]; 2]);
 
 const LENGTH: BoundNames = BoundNames([
@@ -82,7 +83,11 @@ pub fn compare<'a>(
         (Shape::External(reader), Shape::External(writer)) => {
             budget.spend_on_text(reader.len())?;
             if reader != writer {
-                found.push(Entry::at(Step::Here, "TYPE_CHANGED", Problem::Type(Pair { reader, writer })));
+                found.push(Entry::at(
+                    Step::Here,
+                    "TYPE_CHANGED",
+                    Problem::Type(Pair { reader, writer }),
+                ));
             }
         }
         _ => {}
@@ -108,7 +113,8 @@ fn numbers(reader: &NumberRules, writer: &NumberRules, found: &mut Entries<'_>) 
         && let Some(kind) =
             writer.multiple_of.map_or(Some("MULTIPLE_OF_ADDED"), |writer| multiples(step, writer))
     {
-        let problem = Problem::Bound { keyword: "multipleOf", reader: step, writer: writer.multiple_of };
+        let problem =
+            Problem::Bound { keyword: "multipleOf", reader: step, writer: writer.multiple_of };
         found.push(Entry::at(Step::Keyword("multipleOf"), kind, problem));
     }
     if reader.is_integer && !writer.is_integer {
@@ -120,8 +126,9 @@ fn numbers(reader: &NumberRules, writer: &NumberRules, found: &mut Entries<'_>) 
     }
 }
 
-/// Compares the `multipleOf` values of the reader and writer schemas by their integer parts, as Confluent does. If the writer's integer
-/// part is 0, a case in which Confluent fails, the exact values are compared.
+/// Compares the `multipleOf` values of the reader and writer schemas by their integer parts, as
+/// Confluent does. If the writer's integer part is 0, a case in which Confluent fails, the exact
+/// values are compared.
 fn multiples(reader: f64, writer: f64) -> Option<&'static str> {
     if reader == writer {
         return None;
@@ -144,7 +151,8 @@ fn multiples(reader: f64, writer: f64) -> Option<&'static str> {
 
 fn enums<'a>(reader: &'a BTreeSet<String>, writer: &'a BTreeSet<String>, found: &mut Entries<'a>) {
     if let Some(missing) = writer.difference(reader).next() {
-        let kind = if reader.is_subset(writer) { "ENUM_ARRAY_NARROWED" } else { "ENUM_ARRAY_CHANGED" };
+        let kind =
+            if reader.is_subset(writer) { "ENUM_ARRAY_NARROWED" } else { "ENUM_ARRAY_CHANGED" };
         found.push(Entry::at(Step::Keyword("enum"), kind, Problem::ValueMissing(missing)));
     }
 }

@@ -1,4 +1,5 @@
-//! Validates a JSON value recursively against a schema's subschemas, including combining keywords such as `anyOf` and `not`.
+//! Validates a JSON value recursively against a schema's subschemas, including combining keywords
+//! such as `anyOf` and `not`.
 
 use super::{NodeId, Rule, Validator};
 use crate::json::Combinator;
@@ -7,15 +8,18 @@ use crate::record::{Found, Stop, Walked, mismatch, stop, too_complex};
 use crate::value::Value;
 
 pub enum Failure {
-    /// The value violates the schema. There are no error details if the caller only tests whether a subschema matches.
+    /// The value violates the schema. There are no error details if the caller only tests whether a
+    /// subschema matches.
     Invalid(Option<Stop>),
-    /// Validation could not finish. Unlike with a mismatch, an enclosing `not` or `anyOf` must not turn this result into a success.
+    /// Validation could not finish. Unlike with a mismatch, an enclosing `not` or `anyOf` must not
+    /// turn this result into a success.
     Undecided(Stop),
 }
 
 pub type Checked<T = ()> = Result<T, Failure>;
 
-/// For each item or member of a value, whether a subschema has evaluated it. Empty if no rule needs to know.
+/// For each item or member of a value, whether a subschema has evaluated it. Empty if no rule needs
+/// to know.
 pub type Evaluated = [bool];
 
 impl From<Exhausted> for Failure {
@@ -34,11 +38,17 @@ impl Failure {
 }
 
 impl Validator {
-    /// Validates a JSON value against the schema. `text_bytes` is the size of the value's text, which bounds the work.
+    /// Validates a JSON value against the schema. `text_bytes` is the size of the value's text,
+    /// which bounds the work.
     pub fn check(&self, value: &Value, text_bytes: usize) -> Walked {
         let budget = Budget::for_record(text_bytes, self.nodes.len());
-        let mut checker =
-            Checker { validator: self, budget, is_trying: false, scope: Vec::new(), types_matched: 0 };
+        let mut checker = Checker {
+            validator: self,
+            budget,
+            is_trying: false,
+            scope: Vec::new(),
+            types_matched: 0,
+        };
         checker.node(self.root(), value, &mut []).map_err(|failure| match failure {
             Failure::Invalid(stop) => stop.expect("only attempts fail without an explanation"),
             Failure::Undecided(stop) => stop,
@@ -50,10 +60,11 @@ pub struct Checker<'a> {
     validator: &'a Validator,
     pub budget: Budget,
     is_trying: bool,
-    /// The dynamic scope of JSON Schema: the schema resources being applied, outermost first. Dynamic references are resolved against it.
+    /// The dynamic scope of JSON Schema: the schema resources being applied, outermost first.
+    /// Dynamic references are resolved against it.
     scope: Vec<usize>,
-    /// The number of `type`, `const` and `enum` checks that have passed, used to find which failed alternative of a schema came closest
-    /// to matching.
+    /// The number of `type`, `const` and `enum` checks that have passed, used to find which failed
+    /// alternative of a schema came closest to matching.
     pub types_matched: usize,
 }
 
@@ -62,7 +73,8 @@ impl Checker<'_> {
         if holds { Ok(()) } else { Err(Failure::Invalid((!self.is_trying).then(explain))) }
     }
 
-    /// Validates a value against a subschema. On success, the items or properties that it evaluated are marked in `outer`.
+    /// Validates a value against a subschema. On success, the items or properties that it evaluated
+    /// are marked in `outer`.
     pub fn node(&mut self, id: NodeId, value: &Value, outer: &mut Evaluated) -> Checked {
         self.budget.descend()?;
         let node = &self.validator.nodes[id];
@@ -103,24 +115,35 @@ impl Checker<'_> {
             (Rule::DynamicRef(anchor, fallback), _) => {
                 self.budget.spend(self.scope.len())?;
                 let anchors = &self.validator.dynamic_anchors;
-                let outermost = self.scope.iter().find_map(|resource| anchors.get(&(*resource, *anchor)));
+                let outermost =
+                    self.scope.iter().find_map(|resource| anchors.get(&(*resource, *anchor)));
                 self.node(*outermost.unwrap_or(fallback), value, evaluated)
             }
             (Rule::Combined(Combinator::All, parts), _) => {
                 parts.iter().try_for_each(|part| self.node(*part, value, evaluated))
             }
-            (Rule::Combined(combinator, parts), _) => self.alternatives(*combinator, parts, value, evaluated),
+            (Rule::Combined(combinator, parts), _) => {
+                self.alternatives(*combinator, parts, value, evaluated)
+            }
             (Rule::Not(schema), _) => {
                 let fits = self.fits(*schema, value, &mut [])?;
-                self.require(!fits, || mismatch("a value that does not match the schema in 'not'", value))
+                self.require(!fits, || {
+                    mismatch("a value that does not match the schema in 'not'", value)
+                })
             }
             (Rule::Conditional { condition, then, otherwise }, _) => {
-                let chosen = if self.fits(*condition, value, evaluated)? { then } else { otherwise };
+                let chosen =
+                    if self.fits(*condition, value, evaluated)? { then } else { otherwise };
                 chosen.map_or(Ok(()), |schema| self.node(schema, value, evaluated))
             }
-            (Rule::Nothing | Rule::Unusable(_) | Rule::Type(_) | Rule::Values(_) | Rule::Count(..), _) => {
-                self.any_type(rule, value)
-            }
+            (
+                Rule::Nothing
+                | Rule::Unusable(_)
+                | Rule::Type(_)
+                | Rule::Values(_)
+                | Rule::Count(..),
+                _,
+            ) => self.any_type(rule, value),
             (Rule::Number(rule), Value::Number(digits)) => self.number(rule, digits, value),
             (Rule::Pattern(regex), Value::String(text)) => self.pattern(regex, text, value),
             (_, Value::Array(items)) => self.array(rule, items, evaluated),
@@ -133,7 +156,8 @@ impl Checker<'_> {
         }
     }
 
-    /// Validates `anyOf` or `oneOf`. If no subschema matches, reports the error of the closest match.
+    /// Validates `anyOf` or `oneOf`. If no subschema matches, reports the error of the closest
+    /// match.
     fn alternatives(
         &mut self,
         combinator: Combinator,
@@ -150,7 +174,8 @@ impl Checker<'_> {
             } else if let (Combinator::One, Some(first)) = (combinator, matching) {
                 return self.require(false, || {
                     stop(format_args!(
-                        "{} matches the schemas {first} and {index} of 'oneOf', but must match only one",
+                        "{} matches the schemas {first} and {index} of 'oneOf', but must match \
+                         only one",
                         Found(value)
                     ))
                 });

@@ -1,11 +1,14 @@
-//! Compiles a JSON Schema into validation rules. Subschemas go through a queue, so neither nesting nor `$ref` causes recursion. A
-//! keyword with a value of the wrong type is ignored; [`crate::Schema::validate`] reports it.
+//! Compiles a JSON Schema into validation rules. Subschemas go through a queue, so neither nesting
+//! nor `$ref` causes recursion. A keyword with a value of the wrong type is ignored;
+//! [`crate::Schema::validate`] reports it.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use super::regex::Regex;
-use super::{CountRange, Node, NodeId, NumberRule, Properties, Relation, Rule, Validator, Values, key};
+use super::{
+    CountRange, Node, NodeId, NumberRule, Properties, Relation, Rule, Validator, Values, key,
+};
 use crate::SchemaError;
 use crate::error::Quoted;
 use crate::json::references::{Location, Resolver};
@@ -21,8 +24,10 @@ const BASE_STEPS: usize = 128 << 10;
 pub fn compile(text: &str, dependencies: &[Dependency<'_>]) -> Result<Validator, SchemaError> {
     let (document, documents) = (parse_document(text)?, parse_dependencies(dependencies)?);
     let (resolver, root) = Resolver::new(&document, &documents)?;
-    // Scale the compilation budget with the schema's size to bound memory, because a short regex can compile to a large program.
-    let text_bytes = text.len() + dependencies.iter().map(|dependency| dependency.text.len()).sum::<usize>();
+    // Scale the compilation budget with the schema's size to bound memory, because a short regex
+    // can compile to a large program.
+    let text_bytes =
+        text.len() + dependencies.iter().map(|dependency| dependency.text.len()).sum::<usize>();
     let budget = Budget::new((BASE_STEPS + 16 * text_bytes).min(MAX_STEPS));
     let mut compiler = Compiler {
         resolver,
@@ -69,7 +74,8 @@ fn has_dynamic_anchor(schema: &Value, anchor: &str) -> bool {
 struct Compiler<'a> {
     resolver: Resolver<'a>,
     nodes: Vec<Node>,
-    /// The compiled subschemas by the address of their JSON. The map is only used for lookups, so addresses do not affect results.
+    /// The compiled subschemas by the address of their JSON. The map is only used for lookups, so
+    /// addresses do not affect results.
     by_address: BTreeMap<*const Value, NodeId>,
     queue: Vec<(NodeId, Location<'a>)>,
     resources: BTreeMap<Rc<str>, usize>,
@@ -89,8 +95,8 @@ impl<'a> Compiler<'a> {
         id
     }
 
-    /// Queues the referenced dynamic anchors of every schema resource for compilation, because any resource in the dynamic scope can
-    /// supply the target of a `$dynamicRef`.
+    /// Queues the referenced dynamic anchors of every schema resource for compilation, because any
+    /// resource in the dynamic scope can supply the target of a `$dynamicRef`.
     fn schedule_dynamic_anchors(&mut self) -> Result<(), Exhausted> {
         self.budget.spend(self.resources.len() * self.anchors.len())?;
         let resources = self.resources.clone();
@@ -98,7 +104,8 @@ impl<'a> Compiler<'a> {
             for (base, resource) in &resources {
                 self.budget.spend_on_text(base.len() + name.len())?;
                 let target = self.resolver.resolve(base, &format!("#{name}"))?;
-                if let Some(target) = target.filter(|target| has_dynamic_anchor(target.value, name)) {
+                if let Some(target) = target.filter(|target| has_dynamic_anchor(target.value, name))
+                {
                     let id = self.schedule(target);
                     self.dynamic_anchors.insert((*resource, anchor), id);
                 }
@@ -116,7 +123,8 @@ struct Keywords<'c, 'a> {
 }
 
 impl<'a> Keywords<'_, 'a> {
-    /// The value of a JSON Schema keyword; `None` if it is absent, or not defined in the schema's draft version.
+    /// The value of a JSON Schema keyword; `None` if it is absent, or not defined in the schema's
+    /// draft version.
     fn get(&self, keyword: &str) -> Option<&'a Value> {
         let (first, last) = match keyword {
             "const" | "contains" | "propertyNames" => (Draft::V6, Draft::V2020),
@@ -167,7 +175,8 @@ impl<'a> Keywords<'_, 'a> {
         self.objects()?;
         self.references()?;
         self.combinations();
-        for (keyword, types) in [("unevaluatedItems", Types::ARRAY), ("unevaluatedProperties", Types::OBJECT)]
+        for (keyword, types) in
+            [("unevaluatedItems", Types::ARRAY), ("unevaluatedProperties", Types::OBJECT)]
         {
             let rule = self.schema(keyword).map(|schema| Rule::Unevaluated(types, schema));
             self.rules.extend(rule);
@@ -193,7 +202,10 @@ impl<'a> Keywords<'_, 'a> {
     }
 
     fn values(&mut self) -> Result<(), Exhausted> {
-        let lists = [self.get("enum").and_then(Value::as_array), self.get("const").map(std::slice::from_ref)];
+        let lists = [
+            self.get("enum").and_then(Value::as_array),
+            self.get("const").map(std::slice::from_ref),
+        ];
         for list in lists.into_iter().flatten() {
             let first: Vec<String> =
                 list.iter().take(8).map(|value| format!("{:.60}", value.to_string())).collect();
@@ -208,19 +220,21 @@ impl<'a> Keywords<'_, 'a> {
                 types: list.iter().fold(Types::default(), |types, value| types | Types::of(value)),
                 description: format!("{before}{}{after}", first.join(", ")),
             };
-            // Count the size of the `enum` values against the compiler's work limit. A `$ref` can point inside a value, so the same text
-            // could be copied into many `enum` lists.
-            self.compiler
-                .budget
-                .spend(values.strings.iter().chain(&values.others).map(String::len).sum::<usize>() / 8)?;
+            // Count the size of the `enum` values against the compiler's work limit. A `$ref` can
+            // point inside a value, so the same text could be copied into many `enum` lists.
+            self.compiler.budget.spend(
+                values.strings.iter().chain(&values.others).map(String::len).sum::<usize>() / 8,
+            )?;
             self.rules.push(Rule::Values(Box::new(values)));
         }
         Ok(())
     }
 
     fn numbers(&mut self) {
-        // In draft 4, `exclusiveMinimum` and `exclusiveMaximum` are booleans that modify `minimum` and `maximum`.
-        let flagged = |keyword, yes, no| if self.get(keyword) == Some(&Value::Bool(true)) { yes } else { no };
+        // In draft 4, `exclusiveMinimum` and `exclusiveMaximum` are booleans that modify `minimum`
+        // and `maximum`.
+        let flagged =
+            |keyword, yes, no| if self.get(keyword) == Some(&Value::Bool(true)) { yes } else { no };
         for (keyword, relation) in [
             ("minimum", flagged("exclusiveMinimum", Relation::Above, Relation::AtLeast)),
             ("maximum", flagged("exclusiveMaximum", Relation::Below, Relation::AtMost)),
@@ -255,8 +269,9 @@ impl<'a> Keywords<'_, 'a> {
     /// Compiles a pattern. An invalid one becomes a rule that rejects records with the reason.
     fn regex(&mut self, pattern: &str) -> Result<Option<Regex>, Exhausted> {
         let compiled = Regex::new(pattern, &mut self.compiler.budget)?;
-        let unusable =
-            |problem| Rule::Unusable(format!("the pattern {} is not supported: {problem}", Quoted(pattern)));
+        let unusable = |problem| {
+            Rule::Unusable(format!("the pattern {} is not supported: {problem}", Quoted(pattern)))
+        };
         Ok(compiled.map_err(|problem| self.rules.push(unusable(problem))).ok())
     }
 
@@ -280,8 +295,10 @@ impl<'a> Keywords<'_, 'a> {
             self.rules.push(Rule::Items { tuple, rest });
         }
         if let Some(schema) = self.schema("contains") {
-            let (min, max) =
-                (self.count("minContains").unwrap_or(1), self.count("maxContains").unwrap_or(usize::MAX));
+            let (min, max) = (
+                self.count("minContains").unwrap_or(1),
+                self.count("maxContains").unwrap_or(usize::MAX),
+            );
             let evaluates = self.at.draft == Draft::V2020;
             self.rules.push(Rule::Contains { schema, count: CountRange { min, max }, evaluates });
         }
@@ -305,13 +322,19 @@ impl<'a> Keywords<'_, 'a> {
             additional: self.schema("additionalProperties"),
         };
         for (pattern, value) in self.members("patternProperties") {
-            properties.patterns.extend(self.regex(pattern)?.map(|regex| (regex, self.child(value))));
+            properties
+                .patterns
+                .extend(self.regex(pattern)?.map(|regex| (regex, self.child(value))));
         }
-        if !properties.named.is_empty() || !properties.patterns.is_empty() || properties.additional.is_some()
+        if !properties.named.is_empty()
+            || !properties.patterns.is_empty()
+            || properties.additional.is_some()
         {
             self.rules.push(Rule::Properties(Box::new(properties)));
         }
-        self.rules.extend(self.get("required").and_then(Value::as_array).map(|names| required(None, names)));
+        self.rules.extend(
+            self.get("required").and_then(Value::as_array).map(|names| required(None, names)),
+        );
         let names = self.schema("propertyNames").map(Rule::PropertyNames);
         self.rules.extend(names);
         for (name, value) in ["dependencies", "dependentRequired", "dependentSchemas"]
@@ -353,7 +376,8 @@ impl<'a> Keywords<'_, 'a> {
 
     fn combinations(&mut self) {
         for combinator in [Combinator::All, Combinator::Any, Combinator::One] {
-            let rule = self.schemas(combinator.keyword()).map(|parts| Rule::Combined(combinator, parts));
+            let rule =
+                self.schemas(combinator.keyword()).map(|parts| Rule::Combined(combinator, parts));
             self.rules.extend(rule);
         }
         let negation = self.schema("not").map(Rule::Not);

@@ -21,19 +21,26 @@ impl Checker<'_> {
             Rule::Items { tuple, rest } => {
                 for (index, item) in items.iter().enumerate() {
                     let Some(schema) = tuple.get(index).or(rest.as_ref()) else { break };
-                    self.node(*schema, item, &mut []).map_err(|it| it.map(|stop| stop.in_item(index)))?;
+                    self.node(*schema, item, &mut [])
+                        .map_err(|it| it.map(|stop| stop.in_item(index)))?;
                     mark(evaluated, index);
                 }
             }
             Rule::Unevaluated(Types::ARRAY, schema) => {
                 for (index, item) in items.iter().enumerate() {
                     if !std::mem::replace(&mut evaluated[index], true) {
-                        self.node(*schema, item, &mut []).map_err(|it| it.map(|stop| stop.in_item(index)))?;
+                        self.node(*schema, item, &mut [])
+                            .map_err(|it| it.map(|stop| stop.in_item(index)))?;
                     }
                 }
             }
             Rule::Contains { schema, count, evaluates } => {
-                self.contains(*schema, *count, items, if *evaluates { evaluated } else { &mut [] })?;
+                self.contains(
+                    *schema,
+                    *count,
+                    items,
+                    if *evaluates { evaluated } else { &mut [] },
+                )?;
             }
             Rule::UniqueItems => self.unique(items)?,
             _ => {}
@@ -56,7 +63,9 @@ impl Checker<'_> {
             }
         }
         self.require(range.contains(count), || {
-            stop(format_args!("expected {range} items that match the schema in 'contains', found {count}"))
+            stop(format_args!(
+                "expected {range} items that match the schema in 'contains', found {count}"
+            ))
         })
     }
 
@@ -65,7 +74,9 @@ impl Checker<'_> {
         for (index, item) in items.iter().enumerate() {
             if let Some(first) = seen.insert(self.key(item)?, index) {
                 self.require(false, || {
-                    stop(format_args!("expected unique items, but the items {first} and {index} are equal"))
+                    stop(format_args!(
+                        "expected unique items, but the items {first} and {index} are equal"
+                    ))
                 })?;
             }
         }
@@ -99,7 +110,8 @@ impl Checker<'_> {
         Ok(())
     }
 
-    /// Validates one object property against the subschemas that apply to its name. Returns whether any applied.
+    /// Validates one object property against the subschemas that apply to its name. Returns whether
+    /// any applied.
     fn member(&mut self, properties: &Properties, name: &str, value: &Value) -> Checked<bool> {
         self.budget.spend_on_text(name.len())?;
         let mut is_covered = false;

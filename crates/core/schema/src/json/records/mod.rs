@@ -1,10 +1,12 @@
 //! Validates records against a JSON Schema of draft 4 to 2020-12.
 //!
-//! JSON Schema validation does not use the crate `jsonschema`, which has no work limit (`allOf` over `$ref` can take exponential time)
-//! and enables `regex` features that would change the broker's own patterns. Nor does it reuse the compatibility checker's schema graph,
-//! which omits the keywords that Confluent does not compare.
+//! JSON Schema validation does not use the crate `jsonschema`, which has no work limit (`allOf`
+//! over `$ref` can take exponential time) and enables `regex` features that would change the
+//! broker's own patterns. Nor does it reuse the compatibility checker's schema graph, which omits
+//! the keywords that Confluent does not compare.
 //!
-//! Validation does not enforce JSON Schema's `format` and `content*` keywords, and a `$ref` to a meta-schema accepts every value.
+//! Validation does not enforce JSON Schema's `format` and `content*` keywords, and a `$ref` to a
+//! meta-schema accepts every value.
 
 mod check;
 mod compile;
@@ -33,10 +35,11 @@ const MAX_SUBSCHEMAS_PER_COLUMN: usize = 1024;
 pub(crate) struct Validator {
     /// The compiled subschemas; the first is the root.
     nodes: Vec<Node>,
-    /// The targets of dynamic references, by resource and anchor. `$recursiveAnchor` is the empty anchor.
+    /// The targets of dynamic references, by resource and anchor. `$recursiveAnchor` is the empty
+    /// anchor.
     dynamic_anchors: BTreeMap<(usize, usize), NodeId>,
-    /// Whether the schema uses `unevaluatedProperties` or `unevaluatedItems`, so that validation must track what each subschema has
-    /// evaluated.
+    /// Whether the schema uses `unevaluatedProperties` or `unevaluatedItems`, so that validation
+    /// must track what each subschema has evaluated.
     has_unevaluated: bool,
     title: Option<String>,
 }
@@ -81,7 +84,8 @@ enum Rule {
     },
     DependentSchema(String, NodeId),
     Ref(NodeId),
-    /// A dynamic reference: its anchor, and the target if no resource in the dynamic scope has that anchor.
+    /// A dynamic reference: its anchor, and the target if no resource in the dynamic scope has that
+    /// anchor.
     DynamicRef(usize, NodeId),
     Combined(Combinator, Vec<NodeId>),
     Not(NodeId),
@@ -133,7 +137,8 @@ struct Properties {
     additional: Option<NodeId>,
 }
 
-/// A canonical string for comparing JSON values, independent of object member order and number notation.
+/// A canonical string for comparing JSON values, independent of object member order and number
+/// notation.
 fn key(value: &Value) -> String {
     fn append(value: &Value, out: &mut String) -> std::fmt::Result {
         match value {
@@ -172,11 +177,14 @@ impl Validator {
     pub fn unusable_keywords(&self) -> Vec<&str> {
         let rules = self.nodes.iter().flat_map(|node| &node.rules);
         rules
-            .filter_map(|rule| if let Rule::Unusable(reason) = rule { Some(reason.as_str()) } else { None })
+            .filter_map(|rule| {
+                if let Rule::Unusable(reason) = rule { Some(reason.as_str()) } else { None }
+            })
             .collect()
     }
 
-    /// Collects the validation rules of the `pending` subschemas, following references, combinations and conditional branches.
+    /// Collects the validation rules of the `pending` subschemas, following references,
+    /// combinations and conditional branches.
     fn rules_from(&self, mut pending: Vec<NodeId>) -> Vec<&Rule> {
         let (mut seen, mut rules) = (BTreeSet::new(), Vec::new());
         while let Some(id) = pending.pop().filter(|_| seen.len() < MAX_SUBSCHEMAS_PER_COLUMN) {
@@ -184,7 +192,9 @@ impl Validator {
                 match rule {
                     Rule::Ref(target) | Rule::DynamicRef(_, target) => pending.push(*target),
                     Rule::Combined(_, parts) => pending.extend(parts),
-                    Rule::Conditional { then, otherwise, .. } => pending.extend(then.iter().chain(otherwise)),
+                    Rule::Conditional { then, otherwise, .. } => {
+                        pending.extend(then.iter().chain(otherwise))
+                    }
                     other => rules.push(other),
                 }
             }
@@ -192,7 +202,8 @@ impl Validator {
         rules
     }
 
-    /// The union of the JSON types that the given subschemas declare with `type`, `enum` or `const`; `None` if they declare none.
+    /// The union of the JSON types that the given subschemas declare with `type`, `enum` or
+    /// `const`; `None` if they declare none.
     pub(crate) fn declared_types(&self, schemas: Vec<NodeId>) -> Option<Types> {
         let declared = self.rules_from(schemas).into_iter().filter_map(|rule| match rule {
             Rule::Type(types) => Some(*types),
@@ -210,12 +221,13 @@ impl Validator {
 
 impl Fields for Validator {
     fn names(&self, owner: NodeId) -> Vec<&str> {
-        let names: BTreeSet<&String> = self.properties(owner).flat_map(|it| it.named.keys()).collect();
+        let names: BTreeSet<&String> =
+            self.properties(owner).flat_map(|it| it.named.keys()).collect();
         names.into_iter().map(String::as_str).collect()
     }
 
-    /// Looks up the JSON Schema property for a CSV column name. Undeclared names are accepted here, because validation checks them later.
-    /// A property without a type is treated as a string.
+    /// Looks up the JSON Schema property for a CSV column name. Undeclared names are accepted here,
+    /// because validation checks them later. A property without a type is treated as a string.
     fn field(&self, owner: NodeId, name: &str) -> Option<FieldInfo> {
         let mut schemas: Vec<NodeId> =
             self.properties(owner).filter_map(|it| it.named.get(name).copied()).collect();
@@ -229,7 +241,11 @@ impl Fields for Validator {
                 schemas.extend(matching.map(|(_, id)| *id).or(properties.additional));
             }
         }
-        let is_required = |rule: &&Rule| matches!(rule, Rule::Required { when: None, names } if names.iter().any(|it| it == name));
+        let is_required = |rule: &&Rule| {
+            matches!(
+                rule, Rule::Required { when: None, names } if names.iter().any(|it| it == name)
+            )
+        };
         Some(FieldInfo {
             types: self.declared_types(schemas.clone()).unwrap_or(Types::STRING),
             is_required: self.rules_from(vec![owner]).iter().any(is_required),

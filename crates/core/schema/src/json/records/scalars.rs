@@ -14,22 +14,24 @@ use crate::value::decimal::Decimal;
 impl Checker<'_> {
     pub fn any_type(&mut self, rule: &Rule, value: &Value) -> Checked {
         match rule {
-            Rule::Unusable(reason) => {
-                Err(Failure::Undecided(stop(format_args!("it cannot be checked, because {reason}"))))
-            }
+            Rule::Unusable(reason) => Err(Failure::Undecided(stop(format_args!(
+                "it cannot be checked, because {reason}"
+            )))),
             Rule::Type(types) => {
                 if let Value::Number(digits) = value {
                     self.budget.spend(digits.len() / 8)?;
                 }
-                self.require(types.intersects(Types::of(value)), || mismatch(describe(*types), value))?;
+                self.require(types.intersects(Types::of(value)), || {
+                    mismatch(describe(*types), value)
+                })?;
                 self.types_matched += 1;
                 Ok(())
             }
             Rule::Values(values) => {
                 let is_listed = self.is_listed(values, value)?;
                 self.require(is_listed, || mismatch(&values.description, value))?;
-                // When ranking failed alternatives for the error message, a matching constant outweighs matching types: it usually
-                // identifies the intended one.
+                // When ranking failed alternatives for the error message, a matching constant
+                // outweighs matching types: it usually identifies the intended one.
                 self.types_matched += 16;
                 Ok(())
             }
@@ -64,7 +66,9 @@ impl Checker<'_> {
             (Types::OBJECT, Value::Object(object)) => (object.len(), "properties"),
             _ => return Ok(()),
         };
-        self.require(range.contains(count), || stop(format_args!("expected {range} {unit}, found {count}")))
+        self.require(range.contains(count), || {
+            stop(format_args!("expected {range} {unit}, found {count}"))
+        })
     }
 
     pub fn number(&mut self, rule: &NumberRule, digits: &str, value: &Value) -> Checked {
@@ -79,7 +83,9 @@ impl Checker<'_> {
             Relation::Below => (number < *operand, "a number below"),
             Relation::MultipleOf => {
                 let undecided = || {
-                    Failure::Undecided(stop("it cannot be checked, because 'multipleOf' is 0 or too long"))
+                    Failure::Undecided(stop(
+                        "it cannot be checked, because 'multipleOf' is 0 or too long",
+                    ))
                 };
                 (number.is_multiple_of(operand).ok_or_else(undecided)?, "a multiple of")
             }
@@ -102,7 +108,9 @@ fn text_bytes(value: &Value) -> usize {
         Value::Number(text) => 8 + text.len(),
         Value::String(text) => text.len(),
         Value::Array(items) => items.iter().map(text_bytes).sum(),
-        Value::Object(object) => object.iter().map(|(name, member)| name.len() + text_bytes(member)).sum(),
+        Value::Object(object) => {
+            object.iter().map(|(name, member)| name.len() + text_bytes(member)).sum()
+        }
     }
 }
 

@@ -1,4 +1,5 @@
-//! Converts a `FileDescriptorProto` to the `.proto` syntax tree. Map fields stay repeated fields of their entry types, as with Confluent.
+//! Converts a `FileDescriptorProto` to the `.proto` syntax tree. Map fields stay repeated fields of
+//! their entry types, as with Confluent.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,8 +11,8 @@ use super::wire::{Fields, Malformed};
 use crate::SchemaError;
 use crate::limits::{MAX_DEPTH, too_deep};
 use crate::protobuf::ast::{
-    Enum, EnumValue, Extend, Extensions, Field, FieldType, File, Label, Message, Method, Oneof, OptionValue,
-    Payload, ProtoOption, Range, Reserved, SCALARS, Service, Syntax,
+    Enum, EnumValue, Extend, Extensions, Field, FieldType, File, Label, Message, Method, Oneof,
+    OptionValue, Payload, ProtoOption, Range, Reserved, SCALARS, Service, Syntax,
 };
 use crate::protobuf::options::in_field_order;
 
@@ -23,8 +24,10 @@ impl From<Malformed> for SchemaError {
 
 /// Decodes a `FileDescriptorProto`; `None` if the text is not a Protobuf message in base64.
 pub fn decode(text: &str) -> Option<Result<File, SchemaError>> {
-    let bytes =
-        STANDARD_NO_PAD.decode(text.trim().trim_end_matches('=')).ok().filter(|bytes| !bytes.is_empty())?;
+    let bytes = STANDARD_NO_PAD
+        .decode(text.trim().trim_end_matches('='))
+        .ok()
+        .filter(|bytes| !bytes.is_empty())?;
     Some(file(&Fields::read(&bytes).ok()?))
 }
 
@@ -45,8 +48,10 @@ fn file(descriptor: &Fields<'_>) -> Result<File, SchemaError> {
         services: descriptor.messages(6, service)?,
         ..File::default()
     };
-    let (public, weak) =
-        (BTreeSet::from_iter(descriptor.varints(10)?), BTreeSet::from_iter(descriptor.varints(11)?));
+    let (public, weak) = (
+        BTreeSet::from_iter(descriptor.varints(10)?),
+        BTreeSet::from_iter(descriptor.varints(11)?),
+    );
     for (index, path) in (0..).zip(descriptor.strings(3)) {
         if public.contains(&index) {
             file.public_imports.push(path);
@@ -65,8 +70,12 @@ fn message(descriptor: &Fields<'_>, is_proto3: bool, depth: usize) -> Result<Mes
     Ok(Message { messages, ..message_without_nested_messages(descriptor, is_proto3)? })
 }
 
-fn message_without_nested_messages(descriptor: &Fields<'_>, is_proto3: bool) -> Result<Message, Malformed> {
-    let exclusive = |range: &Fields<'_>| Range::inclusive(range.int32(1), range.int32(2).saturating_sub(1));
+fn message_without_nested_messages(
+    descriptor: &Fields<'_>,
+    is_proto3: bool,
+) -> Result<Message, Malformed> {
+    let exclusive =
+        |range: &Fields<'_>| Range::inclusive(range.int32(1), range.int32(2).saturating_sub(1));
     let extensions =
         |range: &Fields<'_>| Ok(Extensions { ranges: vec![exclusive(range)], options: Vec::new() });
     let mut message = Message {
@@ -81,10 +90,12 @@ fn message_without_nested_messages(descriptor: &Fields<'_>, is_proto3: bool) -> 
     };
     descriptor.messages(2, |descriptor| {
         let field = field(descriptor, is_proto3)?;
-        // Ignore the synthetic oneof of a proto3 `optional` field, which exists only in descriptors.
+        // Ignore the synthetic oneof of a proto3 `optional` field, which exists only in
+        // descriptors.
         match descriptor.varint(9).filter(|_| !descriptor.flag(17)) {
             Some(index) => {
-                let oneof = usize::try_from(index).ok().and_then(|index| message.oneofs.get_mut(index));
+                let oneof =
+                    usize::try_from(index).ok().and_then(|index| message.oneofs.get_mut(index));
                 oneof.ok_or(Malformed)?.fields.push(Field { label: None, ..field });
             }
             None => message.fields.push(field),
@@ -95,14 +106,15 @@ fn message_without_nested_messages(descriptor: &Fields<'_>, is_proto3: bool) -> 
     Ok(message)
 }
 
-/// Decodes the `reserved` statements of a Protobuf descriptor. Reserved ranges are in the descriptor's field `number`, and reserved names
-/// in field `number + 1`.
+/// Decodes the `reserved` statements of a Protobuf descriptor. Reserved ranges are in the
+/// descriptor's field `number`, and reserved names in field `number + 1`.
 fn reserved(
     descriptor: &Fields<'_>,
     number: u64,
     range: impl Fn(&Fields<'_>) -> Range,
 ) -> Result<Vec<Vec<Reserved>>, Malformed> {
-    let mut statements = descriptor.messages(number, |it| Ok(vec![Reserved::Numbers(range(it))]))?;
+    let mut statements =
+        descriptor.messages(number, |it| Ok(vec![Reserved::Numbers(range(it))]))?;
     statements.extend(descriptor.strings(number + 1).map(|name| vec![Reserved::Name(name)]));
     Ok(statements)
 }
@@ -120,9 +132,10 @@ fn field(descriptor: &Fields<'_>, is_proto3: bool) -> Result<Field, Malformed> {
     };
     let field_type = FieldType::Plain(descriptor.string(6).or_else(scalar).ok_or(Malformed)?);
     let mut options = options::FIELD.decode(&descriptor.message(8)?)?;
-    for (name, text) in
-        [("default", descriptor.string(7).filter(|_| !is_proto3)), ("json_name", descriptor.string(10))]
-    {
+    for (name, text) in [
+        ("default", descriptor.string(7).filter(|_| !is_proto3)),
+        ("json_name", descriptor.string(10)),
+    ] {
         options.extend(text.map(|text| ProtoOption::standard(name, OptionValue::String(text))));
     }
     Ok(Field {
@@ -135,7 +148,11 @@ fn field(descriptor: &Fields<'_>, is_proto3: bool) -> Result<Field, Malformed> {
 }
 
 /// Decodes extensions into one `extend` block for each extended message.
-fn extends(descriptor: &Fields<'_>, number: u64, is_proto3: bool) -> Result<Vec<Extend>, Malformed> {
+fn extends(
+    descriptor: &Fields<'_>,
+    number: u64,
+    is_proto3: bool,
+) -> Result<Vec<Extend>, Malformed> {
     let mut extends: Vec<Extend> = Vec::new();
     let mut positions = BTreeMap::new();
     descriptor.messages(number, |descriptor| {
@@ -152,7 +169,9 @@ fn extends(descriptor: &Fields<'_>, number: u64, is_proto3: bool) -> Result<Vec<
 fn enumeration(descriptor: &Fields<'_>) -> Result<Enum, Malformed> {
     Ok(Enum {
         name: name(descriptor),
-        reserved: reserved(descriptor, 4, |range| Range::inclusive(range.int32(1), range.int32(2)))?,
+        reserved: reserved(descriptor, 4, |range| {
+            Range::inclusive(range.int32(1), range.int32(2))
+        })?,
         options: options::ENUM.decode(&descriptor.message(3)?)?,
         values: descriptor.messages(2, |value| {
             let options = options::ENUM_VALUE.decode(&value.message(3)?)?;

@@ -1,5 +1,5 @@
-//! Converts the `.proto` syntax tree to a `FileDescriptorProto`. As with Confluent, the file is named `default`, type names stay as
-//! written, and no label is added to a field without one.
+//! Converts the `.proto` syntax tree to a `FileDescriptorProto`. As with Confluent, the file is
+//! named `default`, type names stay as written, and no label is added to a field without one.
 
 use std::collections::BTreeSet;
 
@@ -11,8 +11,8 @@ use super::wire::Writer;
 use crate::SchemaError;
 use crate::limits::{Budget, MAX_STEPS};
 use crate::protobuf::ast::{
-    Enum, Extend, Field, FieldType, Group, Label, Message, Range, Reserved, Service, Syntax, scalar_number,
-    standard_option,
+    Enum, Extend, Field, FieldType, Group, Label, Message, Range, Reserved, Service, Syntax,
+    scalar_number, standard_option,
 };
 use crate::protobuf::symbols::{Definition, Symbols, qualify};
 use crate::protobuf::{ProtobufSchema, well_known};
@@ -32,14 +32,16 @@ pub fn encode(schema: &ProtobufSchema) -> Result<String, SchemaError> {
     let mut writer = Writer::named("default");
     file.package.iter().for_each(|package| writer.string(2, package));
     file.syntax.iter().for_each(|syntax| writer.string(12, syntax.name()));
-    // Omit imports that the registry cannot supply, because a client could not load a descriptor that lists them.
+    // Omit imports that the registry cannot supply, because a client could not load a descriptor
+    // that lists them.
     let referenced: BTreeSet<&String> = schema.dependencies.iter().map(|(path, _)| path).collect();
     let imports = file
         .imports
         .iter()
         .map(|path| (path, false))
         .chain(file.public_imports.iter().map(|path| (path, true)));
-    let available = imports.filter(|(path, _)| referenced.contains(path) || well_known::is_well_known(path));
+    let available =
+        imports.filter(|(path, _)| referenced.contains(path) || well_known::is_well_known(path));
     for (index, (path, is_public)) in (0..).zip(available) {
         writer.string(3, path);
         if is_public {
@@ -71,15 +73,25 @@ impl Encoder<'_> {
         }
         self.members(scope, message, &mut writer)?;
         message.enums.iter().for_each(|it| writer.message(4, enumeration(it)));
-        message.extensions.iter().flat_map(|it| &it.ranges).for_each(|it| writer.message(5, range(*it, 1)));
+        message
+            .extensions
+            .iter()
+            .flat_map(|it| &it.ranges)
+            .for_each(|it| writer.message(5, range(*it, 1)));
         self.extends(scope, &message.extends, 6, 3, &mut writer)?;
         writer.message(7, options::MESSAGE.encode(&message.options));
         reserved(&message.reserved, 9, 1, &mut writer);
         Ok(writer)
     }
 
-    /// Writes the fields and oneofs. A proto3 `optional` field gets a oneof of its own, after the declared ones.
-    fn members(&mut self, scope: &str, message: &Message, writer: &mut Writer) -> Result<(), SchemaError> {
+    /// Writes the fields and oneofs. A proto3 `optional` field gets a oneof of its own, after the
+    /// declared ones.
+    fn members(
+        &mut self,
+        scope: &str,
+        message: &Message,
+        writer: &mut Writer,
+    ) -> Result<(), SchemaError> {
         let mut oneof_index = 0;
         for oneof in &message.oneofs {
             writer.message(8, Writer::named(&oneof.name));
@@ -112,7 +124,8 @@ impl Encoder<'_> {
         Ok(())
     }
 
-    /// Encodes a field's descriptor. For a map field, also adds the entry type to the message `owner`.
+    /// Encodes a field's descriptor. For a map field, also adds the entry type to the message
+    /// `owner`.
     fn field(
         &mut self,
         scope: &str,
@@ -135,11 +148,19 @@ impl Encoder<'_> {
                 entry_options.varint(7, 1);
                 entry.message(7, entry_options);
                 owner.message(3, entry);
-                nested_type_field(&field.name, field.number, Label::Repeated, TYPE_MESSAGE, &entry_name)
+                nested_type_field(
+                    &field.name,
+                    field.number,
+                    Label::Repeated,
+                    TYPE_MESSAGE,
+                    &entry_name,
+                )
             }
         };
         for (name, number) in [("default", 7), ("json_name", 10)] {
-            standard_option(&field.options, name).iter().for_each(|text| writer.string(number, text));
+            standard_option(&field.options, name)
+                .iter()
+                .for_each(|text| writer.string(number, text));
         }
         writer.message(8, options::FIELD.encode(&field.options));
         Ok(writer)
@@ -159,14 +180,16 @@ impl Encoder<'_> {
             return Ok(writer);
         }
         let (_, symbol) = self.symbols.require_type(scope, type_name, &mut self.budget)?;
-        writer
-            .varint(5, if matches!(symbol.definition, Definition::Enum) { TYPE_ENUM } else { TYPE_MESSAGE });
+        writer.varint(
+            5,
+            if matches!(symbol.definition, Definition::Enum) { TYPE_ENUM } else { TYPE_MESSAGE },
+        );
         writer.string(6, type_name);
         Ok(writer)
     }
 
-    /// Returns the field descriptor of a proto2 group, and adds the group's message type to the descriptor `owner` under field number
-    /// `types`.
+    /// Returns the field descriptor of a proto2 group, and adds the group's message type to the
+    /// descriptor `owner` under field number `types`.
     fn group(
         &mut self,
         scope: &str,
@@ -178,13 +201,14 @@ impl Encoder<'_> {
         owner.message(types, self.message(scope, &group.message)?);
         let label = group.label.unwrap_or(Label::Optional);
         let name = &group.message.name;
-        let mut writer = nested_type_field(&name.to_lowercase(), group.number, label, TYPE_GROUP, name);
+        let mut writer =
+            nested_type_field(&name.to_lowercase(), group.number, label, TYPE_GROUP, name);
         writer.message(8, options::FIELD.encode(&group.options));
         Ok(writer)
     }
 
-    /// Adds extension fields to the descriptor `owner` under field number `number`, and the message types of their groups under field
-    /// number `types`.
+    /// Adds extension fields to the descriptor `owner` under field number `number`, and the message
+    /// types of their groups under field number `types`.
     fn extends(
         &mut self,
         scope: &str,
@@ -196,7 +220,8 @@ impl Encoder<'_> {
         for extend in extends {
             let mut writers = Vec::new();
             for field in &extend.fields {
-                // Pass a throwaway writer for map entry types, because an extension field cannot be a map.
+                // Pass a throwaway writer for map entry types, because an extension field cannot be
+                // a map.
                 writers.push(self.field(scope, field, field.label, &mut Writer::default())?);
             }
             for group in &extend.groups {
@@ -212,7 +237,13 @@ impl Encoder<'_> {
     }
 }
 
-fn nested_type_field(name: &str, number: i32, label: Label, field_type: u64, type_name: &str) -> Writer {
+fn nested_type_field(
+    name: &str,
+    number: i32,
+    label: Label,
+    field_type: u64,
+    type_name: &str,
+) -> Writer {
     let mut writer = Writer::named(name);
     writer.int32(3, number);
     writer.varint(4, label as u64);
@@ -221,7 +252,8 @@ fn nested_type_field(name: &str, number: i32, label: Label, field_type: u64, typ
     writer
 }
 
-/// The name of a map field's entry type: `UserTagsEntry` for `user_tags`. The C++ runtime rejects any other name.
+/// The name of a map field's entry type: `UserTagsEntry` for `user_tags`. The C++ runtime rejects
+/// any other name.
 fn map_entry_name(field_name: &str) -> String {
     let capitalized = |word: &str| {
         let (first, rest) = word.split_at_checked(1).unwrap_or_default();
@@ -230,7 +262,8 @@ fn map_entry_name(field_name: &str) -> String {
     field_name.split('_').map(capitalized).collect::<String>() + "Entry"
 }
 
-/// Encodes a range of numbers. `end_offset` is 1 where the end is exclusive (messages) and 0 where it is inclusive (enums).
+/// Encodes a range of numbers. `end_offset` is 1 where the end is exclusive (messages) and 0 where
+/// it is inclusive (enums).
 fn range(range: Range, end_offset: i32) -> Writer {
     let mut writer = Writer::default();
     writer.int32(1, range.first);
@@ -238,7 +271,8 @@ fn range(range: Range, end_offset: i32) -> Writer {
     writer
 }
 
-/// Encodes `reserved` statements. The ranges go into the descriptor field `number`, the names into the next one.
+/// Encodes `reserved` statements. The ranges go into the descriptor field `number`, the names into
+/// the next one.
 fn reserved(statements: &[Vec<Reserved>], number: u64, end_offset: i32, writer: &mut Writer) {
     for item in statements.iter().flatten() {
         match item {

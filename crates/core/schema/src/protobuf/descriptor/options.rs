@@ -1,13 +1,17 @@
-//! Converts Protobuf options between `.proto` text and descriptor messages, using one table for both directions.
+//! Converts Protobuf options between `.proto` text and descriptor messages, using one table for
+//! both directions.
 
 use super::wire::{Fields, Malformed, Writer};
 use crate::protobuf::ast::{OptionValue, ProtoOption, standard_option};
 
-/// The Protobuf options that are defined for one kind of declaration, such as a file, message or field.
+/// The Protobuf options that are defined for one kind of declaration, such as a file, message or
+/// field.
 pub struct Table {
-    /// The name, field number and type of each standard option, in the order in which Confluent prints them.
+    /// The name, field number and type of each standard option, in the order in which Confluent
+    /// prints them.
     standard: &'static [(&'static str, u64, Type)],
-    /// The name of the Protobuf option that holds Confluent's metadata for this kind of element, such as `confluent.field_meta`.
+    /// The name of the Protobuf option that holds Confluent's metadata for this kind of element,
+    /// such as `confluent.field_meta`.
     meta: Option<&'static str>,
 }
 
@@ -19,9 +23,11 @@ enum Type {
     RepeatedEnum(&'static [&'static str]),
 }
 
-/// The field number of Confluent's `Meta` extension, which is the same in all Protobuf options messages.
+/// The field number of Confluent's `Meta` extension, which is the same in all Protobuf options
+/// messages.
 const META: u64 = 1088;
-/// The field names of the `confluent.Rule` message, in order of their field numbers, which start at 1.
+/// The field names of the `confluent.Rule` message, in order of their field numbers, which start
+/// at 1.
 const RULE_FIELDS: [&str; 4] = ["name", "doc", "expr", "sql"];
 
 pub const FILE: Table = Table {
@@ -65,7 +71,11 @@ pub const FIELD: Table = Table {
         ("jstype", 6, Type::Enum(0, &["JS_NORMAL", "JS_STRING", "JS_NUMBER"])),
         ("deprecated", 3, Type::Bool),
         ("debug_redact", 16, Type::Bool),
-        ("retention", 17, Type::Enum(0, &["RETENTION_UNKNOWN", "RETENTION_RUNTIME", "RETENTION_SOURCE"])),
+        (
+            "retention",
+            17,
+            Type::Enum(0, &["RETENTION_UNKNOWN", "RETENTION_RUNTIME", "RETENTION_SOURCE"]),
+        ),
         (
             "targets",
             19,
@@ -101,7 +111,11 @@ pub const SERVICE: Table = Table { standard: &[("deprecated", 33, Type::Bool)], 
 pub const METHOD: Table = Table {
     standard: &[
         ("deprecated", 33, Type::Bool),
-        ("idempotency_level", 34, Type::Enum(0, &["IDEMPOTENCY_UNKNOWN", "NO_SIDE_EFFECTS", "IDEMPOTENT"])),
+        (
+            "idempotency_level",
+            34,
+            Type::Enum(0, &["IDEMPOTENCY_UNKNOWN", "NO_SIDE_EFFECTS", "IDEMPOTENT"]),
+        ),
     ],
     meta: None,
 };
@@ -124,7 +138,9 @@ impl Table {
                     fields.varints(*number)?.into_iter().map(|it| symbol(names, it)).collect()
                 }
             };
-            options.extend(values.into_iter().flatten().map(|value| ProtoOption::standard(name, value)));
+            options.extend(
+                values.into_iter().flatten().map(|value| ProtoOption::standard(name, value)),
+            );
         }
         if let Some(name) = self.meta {
             let entries = decode_meta(&fields.message(META)?)?;
@@ -143,8 +159,9 @@ impl Table {
         let mut writer = Writer::default();
         for (name, number, option_type) in self.standard {
             let Some(text) = standard_option(options, name) else { continue };
-            let index =
-                |names: &[&str], text: &str| names.iter().position(|name| *name == text).map(|it| it as u64);
+            let index = |names: &[&str], text: &str| {
+                names.iter().position(|name| *name == text).map(|it| it as u64)
+            };
             match option_type {
                 Type::String => writer.string(*number, text),
                 Type::Bool => writer.varint(*number, u64::from(text == "true")),
@@ -152,15 +169,20 @@ impl Table {
                     index(names, text).into_iter().for_each(|it| writer.varint(*number, first + it))
                 }
                 Type::RepeatedEnum(names) => {
-                    let texts =
-                        options.iter().filter(|it| it.name == *name).filter_map(|it| it.value.as_text());
-                    texts.filter_map(|text| index(names, text)).for_each(|it| writer.varint(*number, it));
+                    let texts = options
+                        .iter()
+                        .filter(|it| it.name == *name)
+                        .filter_map(|it| it.value.as_text());
+                    texts
+                        .filter_map(|text| index(names, text))
+                        .for_each(|it| writer.varint(*number, it));
                 }
             }
         }
         let mut meta = Writer::default();
-        for option in
-            options.iter().filter(|it| it.is_custom && Some(it.name.trim_start_matches('.')) == self.meta)
+        for option in options
+            .iter()
+            .filter(|it| it.is_custom && Some(it.name.trim_start_matches('.')) == self.meta)
         {
             encode_meta(&option.value.clone().members_to_maps(), &mut meta);
         }
@@ -176,14 +198,17 @@ fn decode_meta(meta: &Fields<'_>) -> Result<Vec<(String, OptionValue)>, Malforme
     };
     let params = meta.messages(2, |param| {
         let key = param.string(1).unwrap_or_default();
-        // Put `value` before `key` for a decimal's `precision` and `scale` parameters, to match Confluent's output.
+        // Put `value` before `key` for a decimal's `precision` and `scale` parameters, to match
+        // Confluent's output.
         let is_reversed = key == "precision" || key == "scale";
-        let mut entries = vec![entry("key", key), entry("value", param.string(2).unwrap_or_default())];
+        let mut entries =
+            vec![entry("key", key), entry("value", param.string(2).unwrap_or_default())];
         entries.rotate_left(usize::from(is_reversed));
         Ok::<_, Malformed>(OptionValue::Map(entries))
     })?;
     let rules = meta.messages(4, |rule| {
-        let entries = RULE_FIELDS.iter().zip(1..).filter_map(|(key, number)| present(rule, key, number));
+        let entries =
+            RULE_FIELDS.iter().zip(1..).filter_map(|(key, number)| present(rule, key, number));
         Ok::<_, Malformed>(OptionValue::Map(entries.collect()))
     })?;
     let tags = meta.strings(3).map(OptionValue::String).collect();
@@ -198,7 +223,9 @@ fn encode_meta(value: &OptionValue, meta: &mut Writer) {
     let strings = |item: &OptionValue, keys: &[&str]| {
         let mut writer = Writer::default();
         for (key, value) in entries(item) {
-            if let (Some(index), Some(text)) = (keys.iter().position(|it| it == key), value.as_text()) {
+            if let (Some(index), Some(text)) =
+                (keys.iter().position(|it| it == key), value.as_text())
+            {
                 writer.string(index as u64 + 1, text);
             }
         }

@@ -86,7 +86,8 @@ impl<'a> Fields<'a> {
         number: u64,
         mut convert: impl FnMut(&Self) -> Result<T, E>,
     ) -> Result<Vec<T>, E> {
-        // Use a loop instead of `collect`, which takes kilobytes of stack per nested message in a debug build.
+        // Use a loop instead of `collect`, which takes kilobytes of stack per nested message in a
+        // debug build.
         let mut converted = Vec::new();
         for bytes in self.slices(number) {
             converted.push(convert(&Self::read(bytes)?)?);
@@ -95,12 +96,14 @@ impl<'a> Fields<'a> {
     }
 }
 
-/// A message that is being written. Its fields come out in the order of their numbers, as from a generated class.
+/// A message that is being written. Its fields come out in the order of their numbers, as from a
+/// generated class.
 #[derive(Default)]
 pub struct Writer(Vec<(u64, Vec<u8>)>);
 
 impl Writer {
-    /// Starts encoding a Protobuf descriptor message by writing `name` as field 1, which is the name in every kind of descriptor.
+    /// Starts encoding a Protobuf descriptor message by writing `name` as field 1, which is the
+    /// name in every kind of descriptor.
     pub fn named(name: &str) -> Self {
         let mut writer = Self::default();
         writer.string(1, name);

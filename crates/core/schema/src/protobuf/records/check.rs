@@ -39,8 +39,8 @@ pub fn check_message(messages: &Messages, id: MessageId, bytes: &[u8], depth: us
     }
 }
 
-/// Validates one field value. A wrong wire type is an error, because Google's parsers would treat the value as an unknown field and
-/// silently lose it.
+/// Validates one field value. A wrong wire type is an error, because Google's parsers would treat
+/// the value as an unknown field and silently lose it.
 fn check_value(
     messages: &Messages,
     field: &Field,
@@ -59,9 +59,11 @@ fn check_value(
             }
             Ok(())
         }
-        _ if wire_type != expected => {
-            Err(stop(format_args!("expected {}, found {}", expected.describe(), wire_type.describe())))
-        }
+        _ if wire_type != expected => Err(stop(format_args!(
+            "expected {}, found {}",
+            expected.describe(),
+            wire_type.describe()
+        ))),
         Kind::String { is_checked: true } => {
             str::from_utf8(value.bytes).map(drop).map_err(|_| stop("a string is not UTF-8"))
         }
@@ -70,8 +72,8 @@ fn check_value(
     }
 }
 
-/// Adds a field to the path in a validation error. For a repeated field, the item's index is found by counting the field's occurrences in
-/// `before`, the valid bytes that precede the error.
+/// Adds a field to the path in a validation error. For a repeated field, the item's index is found
+/// by counting the field's occurrences in `before`, the valid bytes that precede the error.
 #[cold]
 fn in_occurrence(stop: Stop, field: &Field, mut before: &[u8]) -> Stop {
     let has_index = matches!(field.cardinality, Cardinality::Repeated { .. } | Cardinality::Map);

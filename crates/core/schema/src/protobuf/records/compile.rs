@@ -1,16 +1,20 @@
-//! Compiles `.proto` declarations into [`Messages`]. Messages are compiled on demand from a queue, so only the well-known types that a
-//! schema uses are kept. If two fields have the same number, the first wins.
+//! Compiles `.proto` declarations into [`Messages`]. Messages are compiled on demand from a queue,
+//! so only the well-known types that a schema uses are kept. If two fields have the same number,
+//! the first wins.
 
 use std::collections::BTreeMap;
 
-use super::{Cardinality, Encoding, Enum, Field, Integer, Kind, Message, MessageId, Messages, Special};
+use super::{
+    Cardinality, Encoding, Enum, Field, Integer, Kind, Message, MessageId, Messages, Special,
+};
 use crate::SchemaError;
 use crate::limits::{Budget, Exhausted, MAX_FIELD_NUMBER, MAX_NAME_BYTES, MAX_STEPS};
 use crate::protobuf::ast::{self, FieldType, File, Label, Syntax, standard_option};
 use crate::protobuf::symbols::{find, qualify};
 use crate::protobuf::{ProtobufSchema, parse};
 
-/// The `.proto` source text that defines the well-known types of the files listed in [`crate::protobuf::well_known`].
+/// The `.proto` source text that defines the well-known types of the files listed in
+/// [`crate::protobuf::well_known`].
 const WELL_KNOWN: [&str; 5] = [
     include_str!("well_known/confluent.proto"),
     include_str!("well_known/confluent_type.proto"),
@@ -22,8 +26,11 @@ const WELL_KNOWN: [&str; 5] = [
 /// Compiles the messages of a Protobuf schema, and also returns the id of the first.
 pub fn compile(schema: &ProtobufSchema) -> Result<(Messages, MessageId), SchemaError> {
     let well_known = WELL_KNOWN.map(|text| parse::parse(text).expect("the well-known files parse"));
-    let mut index =
-        Index { types: BTreeMap::new(), extends: Vec::new(), name_bytes: Budget::new(MAX_NAME_BYTES) };
+    let mut index = Index {
+        types: BTreeMap::new(),
+        extends: Vec::new(),
+        name_bytes: Budget::new(MAX_NAME_BYTES),
+    };
     well_known.iter().try_for_each(|file| index.file(file, true))?;
     for file in schema.dependencies.iter().map(|(_, file)| file).chain([&schema.file]) {
         index.file(file, false)?;
@@ -31,13 +38,18 @@ pub fn compile(schema: &ProtobufSchema) -> Result<(Messages, MessageId), SchemaE
     let mut compiler = Compiler {
         types: &index.types,
         extensions: BTreeMap::new(),
-        result: Messages { package: schema.file.package.clone().unwrap_or_default(), ..Messages::default() },
+        result: Messages {
+            package: schema.file.package.clone().unwrap_or_default(),
+            ..Messages::default()
+        },
         enum_ids: BTreeMap::new(),
         queue: Vec::new(),
         budget: Budget::new(MAX_STEPS),
     };
     for (scope, extend, is_proto3) in &index.extends {
-        if let Some((extendee, _)) = find(&index.types, scope, &extend.extendee, &mut compiler.budget)? {
+        if let Some((extendee, _)) =
+            find(&index.types, scope, &extend.extendee, &mut compiler.budget)?
+        {
             compiler.extensions.entry(extendee).or_default().push((scope, extend, *is_proto3));
         }
     }
@@ -55,17 +67,25 @@ pub fn compile(schema: &ProtobufSchema) -> Result<(Messages, MessageId), SchemaE
     let first = result.top_level.first().copied();
     Ok((
         result,
-        first.ok_or_else(|| SchemaError::invalid("The schema has no message, so it has no records"))?,
+        first.ok_or_else(|| {
+            SchemaError::invalid("The schema has no message, so it has no records")
+        })?,
     ))
 }
 
-/// Assigns each message type declared in the schema its message index, by which the Confluent wire format identifies the type.
-fn place(result: &mut Messages, parent: Option<MessageId>, declared: &[ast::Message]) -> Vec<MessageId> {
+/// Assigns each message type declared in the schema its message index, by which the Confluent wire
+/// format identifies the type.
+fn place(
+    result: &mut Messages,
+    parent: Option<MessageId>,
+    declared: &[ast::Message],
+) -> Vec<MessageId> {
     let scope = parent.map_or(&result.package, |parent| &result.messages[parent].full_name).clone();
     let mut ids = Vec::new();
     for message in declared {
         let Some(id) = result.by_name.get(&qualify(&scope, &message.name)).copied() else { break };
-        // A dotted name can resolve to a message that is also declared elsewhere. Keep the message index of the first declaration.
+        // A dotted name can resolve to a message that is also declared elsewhere. Keep the message
+        // index of the first declaration.
         if result.messages[id].place.is_none() {
             result.messages[id].place = Some((parent, ids.len()));
             result.messages[id].nested = place(result, Some(id), &message.messages);
@@ -100,8 +120,11 @@ impl<'a> Index<'a> {
     fn file(&mut self, file: &'a File, is_well_known: bool) -> Result<(), Exhausted> {
         let is_proto3 = file.syntax == Some(Syntax::Proto3);
         let package = file.package.as_deref().unwrap_or_default();
-        let types =
-            file.messages.iter().map(Definition::Message).chain(file.enums.iter().map(Definition::Enum));
+        let types = file
+            .messages
+            .iter()
+            .map(Definition::Message)
+            .chain(file.enums.iter().map(Definition::Enum));
         for definition in types {
             self.add(package, Declared { definition, is_proto3, is_well_known })?;
         }
@@ -119,15 +142,19 @@ impl<'a> Index<'a> {
         for group in extends.iter().flat_map(|extend| &extend.groups) {
             self.add(
                 scope,
-                Declared { definition: Definition::Message(&group.message), is_proto3, is_well_known: false },
+                Declared {
+                    definition: Definition::Message(&group.message),
+                    is_proto3,
+                    is_well_known: false,
+                },
             )?;
         }
         Ok(())
     }
 
     fn add(&mut self, scope: &str, declared: Declared<'a>) -> Result<(), Exhausted> {
-        let (Definition::Message(ast::Message { name, .. }) | Definition::Enum(ast::Enum { name, .. })) =
-            declared.definition;
+        let (Definition::Message(ast::Message { name, .. })
+        | Definition::Enum(ast::Enum { name, .. })) = declared.definition;
         let name = qualify(scope, name);
         self.name_bytes.spend(name.len())?;
         if let Definition::Message(message) = declared.definition {
@@ -139,8 +166,8 @@ impl<'a> Index<'a> {
             }
             self.add_extends(&name, &message.extends, declared.is_proto3)?;
         }
-        // Let a later type definition replace an earlier one, but never override a well-known type whose special JSON mapping depends on
-        // its fields.
+        // Let a later type definition replace an earlier one, but never override a well-known type
+        // whose special JSON mapping depends on its fields.
         if declared.is_well_known || Special::of(&name).is_none() {
             self.types.insert(name, declared);
         }
@@ -165,8 +192,17 @@ impl<'a> Compiler<'a> {
             return Kind::Enum(*self.enum_ids.entry(name).or_insert_with(|| {
                 self.result.enums.push(Enum {
                     full_name: name.to_owned(),
-                    names: definition.values.iter().rev().map(|it| (it.number, it.name.clone())).collect(),
-                    numbers: definition.values.iter().map(|it| (it.name.clone(), it.number)).collect(),
+                    names: definition
+                        .values
+                        .iter()
+                        .rev()
+                        .map(|it| (it.number, it.name.clone()))
+                        .collect(),
+                    numbers: definition
+                        .values
+                        .iter()
+                        .map(|it| (it.name.clone(), it.number))
+                        .collect(),
                     is_closed: !declared.is_proto3,
                 });
                 self.result.enums.len() - 1
@@ -179,13 +215,20 @@ impl<'a> Compiler<'a> {
         }))
     }
 
-    fn message(&mut self, id: MessageId, name: &'a str, declared: Declared<'a>) -> Result<(), Exhausted> {
-        let Definition::Message(ast::Message { fields: plain, groups, oneofs, .. }) = declared.definition
+    fn message(
+        &mut self,
+        id: MessageId,
+        name: &'a str,
+        declared: Declared<'a>,
+    ) -> Result<(), Exhausted> {
+        let Definition::Message(ast::Message { fields: plain, groups, oneofs, .. }) =
+            declared.definition
         else {
             return Ok(());
         };
         let mut fields = Vec::new();
-        let in_oneofs = oneofs.iter().enumerate().map(|(at, it)| (Some(at), &it.fields, &it.groups));
+        let in_oneofs =
+            oneofs.iter().enumerate().map(|(at, it)| (Some(at), &it.fields, &it.groups));
         for (oneof, plain, groups) in [(None, plain, groups)].into_iter().chain(in_oneofs) {
             for field in plain {
                 fields.push(self.field(name, field, oneof, declared.is_proto3)?);
@@ -261,7 +304,12 @@ impl<'a> Compiler<'a> {
         })
     }
 
-    fn group(&mut self, scope: &str, group: &ast::Group, oneof: Option<usize>) -> Result<Field, Exhausted> {
+    fn group(
+        &mut self,
+        scope: &str,
+        group: &ast::Group,
+        oneof: Option<usize>,
+    ) -> Result<Field, Exhausted> {
         let kind = match self.kind(scope, &group.message.name, false)? {
             Kind::Message(id) => Kind::Group(id),
             _ => Kind::Undefined(group.message.name.clone()),
@@ -283,8 +331,8 @@ impl<'a> Compiler<'a> {
         })
     }
 
-    /// Returns the name, key type and value type of an explicit map entry message. Schemas converted from descriptors use a repeated
-    /// entry message instead of `map<,>`.
+    /// Returns the name, key type and value type of an explicit map entry message. Schemas
+    /// converted from descriptors use a repeated entry message instead of `map<,>`.
     fn declared_entry(
         &mut self,
         scope: &str,
@@ -306,12 +354,27 @@ impl<'a> Compiler<'a> {
             .map(|(key, value)| (name, key, value)))
     }
 
-    fn map_entry(&mut self, scope: &str, key: &str, value: &str, is_proto3: bool) -> Result<Kind, Exhausted> {
+    fn map_entry(
+        &mut self,
+        scope: &str,
+        key: &str,
+        value: &str,
+        is_proto3: bool,
+    ) -> Result<Kind, Exhausted> {
         let mut fields = Vec::new();
         for (number, name, type_name) in [(1, "key", key), (2, "value", value)] {
             let (kind, name) = (self.kind(scope, type_name, is_proto3)?, name.to_owned());
-            let (cardinality, json_name, parameters) = (Cardinality::Optional, name.clone(), Vec::new());
-            fields.push(Field { json_name, name, number, kind, cardinality, oneof: None, parameters });
+            let (cardinality, json_name, parameters) =
+                (Cardinality::Optional, name.clone(), Vec::new());
+            fields.push(Field {
+                json_name,
+                name,
+                number,
+                kind,
+                cardinality,
+                oneof: None,
+                parameters,
+            });
         }
         self.result.messages.push(message_of("map entry", fields));
         Ok(Kind::Message(self.result.messages.len() - 1))
@@ -346,8 +409,9 @@ fn message_of(full_name: &str, mut fields: Vec<Field>) -> Message {
     }
 }
 
-/// Gives the fields unique JSON names and returns their indexes by name, because a registry accepts duplicate names. A duplicate declared
-/// name gets the field number, and a duplicate JSON name falls back to the declared name.
+/// Gives the fields unique JSON names and returns their indexes by name, because a registry accepts
+/// duplicate names. A duplicate declared name gets the field number, and a duplicate JSON name
+/// falls back to the declared name.
 fn assign_names(fields: &mut [Field]) -> BTreeMap<String, usize> {
     let mut by_name = BTreeMap::new();
     for (position, field) in fields.iter_mut().enumerate() {
@@ -399,11 +463,15 @@ mod tests {
     #[test]
     fn every_well_known_type_has_a_definition() {
         for file in FILES {
-            let package = file.path.rsplit_once('/').expect("it has a directory").0.replace('/', ".");
+            let package =
+                file.path.rsplit_once('/').expect("it has a directory").0.replace('/', ".");
             let names = file.messages.split_whitespace().chain(file.enums.split_whitespace());
-            let fields: String =
-                names.zip(1..).map(|(name, at)| format!("{package}.{name} f{at} = {at};")).collect();
-            let schema = ProtobufSchema::parse(&format!("syntax = 'proto3'; message M {{ {fields} }}"), &[]);
+            let fields: String = names
+                .zip(1..)
+                .map(|(name, at)| format!("{package}.{name} f{at} = {at};"))
+                .collect();
+            let schema =
+                ProtobufSchema::parse(&format!("syntax = 'proto3'; message M {{ {fields} }}"), &[]);
             let (compiled, _) = compile(&schema.expect("it parses")).expect("it compiles");
             for field in compiled.messages.iter().flat_map(|message| &message.fields) {
                 assert!(!matches!(field.kind, Kind::Undefined(_)), "{field:?}");

@@ -1,4 +1,5 @@
-//! The messages of a schema with their names resolved, for programs that read and write records in a data model of their own.
+//! The messages of a schema with their names resolved, for programs that read and write records in
+//! a data model of their own.
 
 use super::{Cardinality, Encoding, Field, Integer, Kind, Message, Messages};
 use crate::binary::protobuf::WireType;
@@ -19,7 +20,8 @@ pub struct ProtobufField {
     pub field_type: ProtobufType,
     /// The position and name of the field's oneof.
     pub oneof: Option<(usize, String)>,
-    /// The `params` of the field's option `confluent.field_meta`, such as the precision and scale of a decimal.
+    /// The `params` of the field's option `confluent.field_meta`, such as the precision and scale
+    /// of a decimal.
     pub parameters: Vec<(String, String)>,
 }
 
@@ -30,7 +32,8 @@ pub enum ProtobufLabel {
     /// A field with explicit presence: optional, required, a member of a oneof, or a message.
     Optional,
     Repeated,
-    /// A map field. Its type is a message with the key as its first field and the value as its second.
+    /// A map field. Its type is a message with the key as its first field and the value as its
+    /// second.
     Map,
 }
 
@@ -80,7 +83,9 @@ fn field(messages: &Messages, message: &Message, field: &Field) -> ProtobufField
         Kind::Bool => ProtobufType::Bool,
         Kind::String { .. } => ProtobufType::String,
         Kind::Bytes => ProtobufType::Bytes,
-        Kind::Enum(id) => ProtobufType::Enum(messages.enums[id].names.clone().into_iter().collect()),
+        Kind::Enum(id) => {
+            ProtobufType::Enum(messages.enums[id].names.clone().into_iter().collect())
+        }
         Kind::Message(id) | Kind::Group(id) => ProtobufType::Message(id),
         Kind::Undefined(_) => ProtobufType::Other,
     };
@@ -98,18 +103,22 @@ fn field(messages: &Messages, message: &Message, field: &Field) -> ProtobufField
 pub(super) fn parameters(options: &[ProtoOption]) -> Vec<(String, String)> {
     fn member<'a>(value: &'a OptionValue, name: &str) -> Option<&'a OptionValue> {
         match value {
-            OptionValue::Map(entries) => entries.iter().find(|(key, _)| key == name).map(|(_, value)| value),
+            OptionValue::Map(entries) => {
+                entries.iter().find(|(key, _)| key == name).map(|(_, value)| value)
+            }
             OptionValue::Member(option) if option.name == name => Some(&option.value),
             _ => None,
         }
     }
     let text = |entry, name| Some(member(entry, name)?.as_text()?.to_owned());
-    let meta =
-        options.iter().filter(|it| it.is_custom && it.name.trim_start_matches('.') == "confluent.field_meta");
-    let entries = meta.filter_map(|option| member(&option.value, "params")).flat_map(|params| match params {
-        OptionValue::List(entries) => entries.as_slice(),
-        entry => std::slice::from_ref(entry),
-    });
+    let meta = options
+        .iter()
+        .filter(|it| it.is_custom && it.name.trim_start_matches('.') == "confluent.field_meta");
+    let entries =
+        meta.filter_map(|option| member(&option.value, "params")).flat_map(|params| match params {
+            OptionValue::List(entries) => entries.as_slice(),
+            entry => std::slice::from_ref(entry),
+        });
     entries.filter_map(|entry| text(entry, "key").zip(text(entry, "value"))).collect()
 }
 
@@ -117,7 +126,9 @@ impl ProtobufType {
     /// The wire type of one value. A message can also be encoded as a group.
     pub fn wire_type(&self) -> WireType {
         match self {
-            Self::Varint { .. } | Self::Zigzag { .. } | Self::Bool | Self::Enum(_) => WireType::Varint,
+            Self::Varint { .. } | Self::Zigzag { .. } | Self::Bool | Self::Enum(_) => {
+                WireType::Varint
+            }
             Self::Fixed { is_64_bits: true, .. } | Self::Double => WireType::Fixed64,
             Self::Fixed { .. } | Self::Float => WireType::Fixed32,
             Self::String | Self::Bytes | Self::Message(_) | Self::Other => WireType::Delimited,

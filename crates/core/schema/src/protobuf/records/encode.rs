@@ -1,4 +1,5 @@
-//! Encodes JSON as a Protobuf record. Fields are written in field number order, as generated code does.
+//! Encodes JSON as a Protobuf record. Fields are written in field number order, as generated code
+//! does.
 
 use std::collections::BTreeMap;
 
@@ -28,9 +29,10 @@ impl Encoder<'_> {
         match (message.special, value) {
             (None, Value::Object(object)) => self.members(message, object.iter(), out, depth),
             (Some(Special::Any), Value::Object(object)) => self.any(object, out, depth),
-            (None | Some(Special::Any), _) => {
-                Err(mismatch(format_args!("an object for the message {}", Quoted(&message.full_name)), value))
-            }
+            (None | Some(Special::Any), _) => Err(mismatch(
+                format_args!("an object for the message {}", Quoted(&message.full_name)),
+                value,
+            )),
             (Some(Special::Wrapper), _) => self.field(&message.fields[0], value, out, depth),
             (Some(Special::Value), _) => {
                 let position = match value {
@@ -56,24 +58,33 @@ impl Encoder<'_> {
     ) -> Walked {
         let (mut values, mut oneofs) = (BTreeMap::new(), BTreeMap::new());
         for (name, value) in members {
-            let position =
-                *message.by_name.get(name).ok_or_else(|| unknown_field(name, &message.full_name))?;
+            let position = *message
+                .by_name
+                .get(name)
+                .ok_or_else(|| unknown_field(name, &message.full_name))?;
             let field = &message.fields[position];
             if *value == Value::Null && !self.has_null_value(field) {
                 continue;
             }
             let same_field = values.insert(position, (name, value)).map(|(other, _)| other);
             if let Some(other) = same_field.or_else(|| oneofs.insert(field.oneof?, name)) {
-                let relation =
-                    if same_field.is_some() { "names the same field" } else { "is in the same oneof" };
-                return Err(stop(format_args!("{} is set too, and {relation}", Quoted(other))).in_field(name));
+                let relation = if same_field.is_some() {
+                    "names the same field"
+                } else {
+                    "is in the same oneof"
+                };
+                return Err(stop(format_args!("{} is set too, and {relation}", Quoted(other)))
+                    .in_field(name));
             }
         }
-        if let Some(missing) = message.required.iter().find(|position| !values.contains_key(position)) {
+        if let Some(missing) =
+            message.required.iter().find(|position| !values.contains_key(position))
+        {
             return Err(missing_field(&message.fields[*missing].name));
         }
         for (position, (name, value)) in values {
-            self.field(&message.fields[position], value, out, depth).map_err(|stop| stop.in_field(name))?;
+            self.field(&message.fields[position], value, out, depth)
+                .map_err(|stop| stop.in_field(name))?;
         }
         Ok(())
     }
@@ -92,13 +103,16 @@ impl Encoder<'_> {
         match (field.cardinality, &field.kind, value) {
             (Cardinality::Map, Kind::Message(entry), Value::Object(object)) => {
                 for (key, value) in object.iter() {
-                    let entry = |out: &mut _| self.entry(&self.0.messages[*entry], key, value, out, depth);
+                    let entry =
+                        |out: &mut _| self.entry(&self.0.messages[*entry], key, value, out, depth);
                     write_delimited(out, field.number, entry).map_err(|stop| stop.in_item(key))?;
                 }
                 Ok(())
             }
             (Cardinality::Map, ..) => Err(mismatch("an object for a map", value)),
-            (Cardinality::Repeated { is_packed: true }, kind, Value::Array(items)) if !items.is_empty() => {
+            (Cardinality::Repeated { is_packed: true }, kind, Value::Array(items))
+                if !items.is_empty() =>
+            {
                 write_delimited(out, field.number, |out| {
                     for (index, item) in items.iter().enumerate() {
                         write_bits(
@@ -121,7 +135,14 @@ impl Encoder<'_> {
         }
     }
 
-    fn entry(self, entry: &Message, key: &str, value: &Value, out: &mut Vec<u8>, depth: usize) -> Walked {
+    fn entry(
+        self,
+        entry: &Message,
+        key: &str,
+        value: &Value,
+        out: &mut Vec<u8>,
+        depth: usize,
+    ) -> Walked {
         let key = match (&entry.fields[0].kind, key) {
             (Kind::Bool, "true" | "false") => Value::Bool(key == "true"),
             _ => key.into(),
@@ -131,15 +152,17 @@ impl Encoder<'_> {
         self.occurrence(&entry.fields[1], value, out, depth)
     }
 
-    /// Encodes one value of a Protobuf field with its tag. Writes nothing if the field has implicit presence and the value is its
-    /// default.
+    /// Encodes one value of a Protobuf field with its tag. Writes nothing if the field has implicit
+    /// presence and the value is its default.
     fn occurrence(self, field: &Field, value: &Value, out: &mut Vec<u8>, depth: usize) -> Walked {
         let is_implicit = field.cardinality == Cardinality::Implicit;
         match &field.kind {
             Kind::Message(id) => {
                 write_delimited(out, field.number, |out| self.message(*id, value, out, depth))?
             }
-            Kind::Group(id) => write_group(out, field.number, |out| self.message(*id, value, out, depth))?,
+            Kind::Group(id) => {
+                write_group(out, field.number, |out| self.message(*id, value, out, depth))?
+            }
             Kind::String { .. } | Kind::Bytes if is_implicit && value.as_str() == Some("") => {}
             Kind::String { .. } => {
                 write_bytes(
@@ -168,17 +191,22 @@ impl Encoder<'_> {
             (Kind::Integer(integer), _) => integer_bits(*integer, number).ok_or_else(|| {
                 let sign = if integer.is_signed { "a signed" } else { "an unsigned" };
                 mismatch(
-                    format_args!("{sign} integer of {} bits", if integer.is_64_bits { 64 } else { 32 }),
+                    format_args!(
+                        "{sign} integer of {} bits",
+                        if integer.is_64_bits { 64 } else { 32 }
+                    ),
                     value,
                 )
             }),
-            (Kind::Float, _) => {
-                as_float(number).map(|it| f32::to_bits(it).into()).ok_or_else(|| mismatch("a float", value))
-            }
+            (Kind::Float, _) => as_float(number)
+                .map(|it| f32::to_bits(it).into())
+                .ok_or_else(|| mismatch("a float", value)),
             (Kind::Double, _) => {
                 as_float(number).map(f64::to_bits).ok_or_else(|| mismatch("a double", value))
             }
-            (Kind::Enum(id), _) => enum_number(&self.0.enums[*id], number).map(|it| i64::from(it) as u64),
+            (Kind::Enum(id), _) => {
+                enum_number(&self.0.enums[*id], number).map(|it| i64::from(it) as u64)
+            }
             (Kind::Undefined(type_name), _) => Err(undefined(type_name)),
             (_, Value::Bool(flag)) => Ok((*flag).into()),
             _ => Err(mismatch("true or false", value)),
@@ -201,8 +229,12 @@ impl Encoder<'_> {
             (Some(id), Some(value)) => {
                 self.message(id, value, &mut content, depth).map_err(|it| it.in_field("value"))?
             }
-            (Some(_), None) => return Err(stop("an Any of a well-known type has only '@type' and 'value'")),
-            (None, Some(value @ Value::String(_))) => content = base64(value).map_err(|_| undefined(url))?,
+            (Some(_), None) => {
+                return Err(stop("an Any of a well-known type has only '@type' and 'value'"));
+            }
+            (None, Some(value @ Value::String(_))) => {
+                content = base64(value).map_err(|_| undefined(url))?
+            }
             (None, _) => return Err(undefined(url)),
         }
         let fields = [(1, url.as_bytes()), (2, &content)];
@@ -222,14 +254,19 @@ fn write_bytes(out: &mut Vec<u8>, number: u64, bytes: &[u8]) -> Walked {
 
 /// Decodes standard or URL-safe base64, with or without padding.
 fn base64(value: &Value) -> Walked<Vec<u8>> {
-    let standard = value.as_str().map(|text| text.trim_end_matches('=').replace('-', "+").replace('_', "/"));
+    let standard =
+        value.as_str().map(|text| text.trim_end_matches('=').replace('-', "+").replace('_', "/"));
     standard
         .and_then(|text| STANDARD_NO_PAD.decode(text).ok())
         .ok_or_else(|| mismatch("bytes in base64", value))
 }
 
 fn integer_bits(integer: Integer, value: &Value) -> Option<u64> {
-    if let Value::Number(digits) = value { integer.encode(Decimal::parse_integer(digits)?) } else { None }
+    if let Value::Number(digits) = value {
+        integer.encode(Decimal::parse_integer(digits)?)
+    } else {
+        None
+    }
 }
 
 fn enum_number(definition: &Enum, value: &Value) -> Walked<i32> {
@@ -248,7 +285,8 @@ fn enum_number(definition: &Enum, value: &Value) -> Walked<i32> {
     })
 }
 
-/// Parses the JSON string form of a `Timestamp`, `Duration` or `FieldMask`, and writes the message's Protobuf fields.
+/// Parses the JSON string form of a `Timestamp`, `Duration` or `FieldMask`, and writes the
+/// message's Protobuf fields.
 fn text_form(special: Special, value: &Value, out: &mut Vec<u8>) -> Walked {
     let text = value.as_str();
     let (seconds, nanos) = match special {
@@ -259,12 +297,15 @@ fn text_form(special: Special, value: &Value, out: &mut Vec<u8>) -> Walked {
             .and_then(special::parse_duration)
             .ok_or_else(|| mismatch("a duration such as 1.5s", value))?,
         _ => {
-            let paths = text.ok_or_else(|| mismatch("paths with commas between them", value))?.split(',');
+            let paths =
+                text.ok_or_else(|| mismatch("paths with commas between them", value))?.split(',');
             let mut paths = paths.filter(|path| !path.is_empty()).map(special::parse_mask_path);
             return paths.try_for_each(|path| write_bytes(out, 1, path.as_bytes()));
         }
     };
-    for (number, amount) in [(1, seconds), (2, nanos)].into_iter().filter(|(_, amount)| *amount != 0) {
+    for (number, amount) in
+        [(1, seconds), (2, nanos)].into_iter().filter(|(_, amount)| *amount != 0)
+    {
         write_tag(out, number, WireType::Varint);
         write_bits(out, WireType::Varint, amount as u64);
     }

@@ -1,7 +1,9 @@
-//! Applies a user's edit of a Protobuf record's JSON form to the original binary record, as a three-way merge.
+//! Applies a user's edit of a Protobuf record's JSON form to the original binary record, as a
+//! three-way merge.
 //!
-//! A record's JSON omits unknown Protobuf fields and the bytes of strings that are not UTF-8. To preserve them, the JSON is encoded with
-//! and without the edit, and each field that is equal in both is copied from the original bytes.
+//! A record's JSON omits unknown Protobuf fields and the bytes of strings that are not UTF-8. To
+//! preserve them, the JSON is encoded with and without the edit, and each field that is equal in
+//! both is copied from the original bytes.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -11,7 +13,8 @@ use super::{Cardinality, Kind, MessageId, Messages};
 use crate::binary::write_varint;
 use crate::record::{Walked, stop};
 
-/// Three encodings of a Protobuf message or field: the original bytes, and those re-encoded from its unedited and its edited JSON.
+/// Three encodings of a Protobuf message or field: the original bytes, and those re-encoded from
+/// its unedited and its edited JSON.
 #[derive(Clone, Copy)]
 pub struct Versions<T> {
     pub original: T,
@@ -39,7 +42,12 @@ impl<'a> ByNumber<'a> {
             let (number, wire_type) = read_tag(&mut rest)?;
             let content = read_value(&mut rest, number, wire_type, 0)?.bytes;
             let bytes = &start[..start.len() - rest.len()];
-            fields.entry(number).or_default().push(Occurrence { number, wire_type, bytes, content });
+            fields.entry(number).or_default().push(Occurrence {
+                number,
+                wire_type,
+                bytes,
+                content,
+            });
         }
         Ok(Self(fields))
     }
@@ -49,8 +57,8 @@ impl<'a> ByNumber<'a> {
     }
 }
 
-/// Merges an edit into a Protobuf message's original bytes. The recursion depth is bounded, because the encoder has already limited the
-/// edited message's nesting.
+/// Merges an edit into a Protobuf message's original bytes. The recursion depth is bounded, because
+/// the encoder has already limited the edited message's nesting.
 pub fn merge(messages: &Messages, id: MessageId, versions: Versions<&[u8]>) -> Walked<Vec<u8>> {
     if versions.edited == versions.unedited {
         return Ok(versions.original.to_vec());
@@ -75,17 +83,20 @@ pub fn merge(messages: &Messages, id: MessageId, versions: Versions<&[u8]>) -> W
             copy(values.original, &mut out);
             continue;
         };
-        let is_repeated = matches!(field.cardinality, Cardinality::Repeated { .. } | Cardinality::Map);
+        let is_repeated =
+            matches!(field.cardinality, Cardinality::Repeated { .. } | Cardinality::Map);
         let merged = match (&field.kind, type_in_any) {
             (Kind::Bytes, Some(id)) => merge_nested(messages, id, values, &mut out),
-            // Drop a field that is not in the edited message. This includes a oneof field that a later field of the same oneof overrode
-            // in the original bytes.
+            // Drop a field that is not in the edited message. This includes a oneof field that a
+            // later field of the same oneof overrode in the original bytes.
             _ if values.edited.is_empty() => Ok(()),
             _ if values.edited == values.unedited => {
                 copy(values.original, &mut out);
                 Ok(())
             }
-            (kind, _) if is_repeated && !kind.is_packable() => merge_items(messages, kind, values, &mut out),
+            (kind, _) if is_repeated && !kind.is_packable() => {
+                merge_items(messages, kind, values, &mut out)
+            }
             (Kind::Message(id) | Kind::Group(id), _) if !values.unedited.is_empty() => {
                 merge_nested(messages, *id, values, &mut out)
             }
@@ -103,21 +114,26 @@ fn copy(occurrences: &[Occurrence<'_>], out: &mut Vec<u8>) {
     occurrences.iter().for_each(|it| out.extend_from_slice(it.bytes));
 }
 
-/// Merges an edit into a singular nested message and appends it. Multiple occurrences of the field are concatenated first.
+/// Merges an edit into a singular nested message and appends it. Multiple occurrences of the field
+/// are concatenated first.
 fn merge_nested(
     messages: &Messages,
     id: MessageId,
     values: Versions<&[Occurrence<'_>]>,
     out: &mut Vec<u8>,
 ) -> Walked {
-    let Some(&Occurrence { number, wire_type, .. }) = values.original.first().or(values.edited.first())
+    let Some(&Occurrence { number, wire_type, .. }) =
+        values.original.first().or(values.edited.first())
     else {
         return Ok(());
     };
     let [original, unedited, edited] = [values.original, values.unedited, values.edited]
         .map(|parts| parts.iter().map(|it| it.content).collect::<Vec<_>>().concat());
-    let content =
-        merge(messages, id, Versions { original: &original, unedited: &unedited, edited: &edited })?;
+    let content = merge(
+        messages,
+        id,
+        Versions { original: &original, unedited: &unedited, edited: &edited },
+    )?;
     write_tag(out, number, wire_type);
     if wire_type == WireType::StartGroup {
         out.extend(content);
@@ -129,8 +145,8 @@ fn merge_nested(
     Ok(())
 }
 
-/// Writes the items of an edited repeated or map field to `out`. Unchanged items are matched to their originals first; changed items are
-/// then paired with the remaining originals in order.
+/// Writes the items of an edited repeated or map field to `out`. Unchanged items are matched to
+/// their originals first; changed items are then paired with the remaining originals in order.
 fn merge_items(
     messages: &Messages,
     kind: &Kind,
@@ -146,7 +162,8 @@ fn merge_items(
     if changed != remaining.len() {
         if changed > 0 && remaining.iter().any(|at| original[*at] != unedited[*at]) {
             return Err(stop(
-                "its items have content that JSON does not show, so one edit cannot both change items and add or remove some",
+                "its items have content that JSON does not show, so one edit cannot both change \
+                 items and add or remove some",
             ));
         }
         remaining.clear();
@@ -154,7 +171,9 @@ fn merge_items(
     for (index, source) in sources.into_iter().enumerate() {
         if let Some(at) = source {
             out.extend_from_slice(original[at].bytes);
-        } else if let (Kind::Message(id) | Kind::Group(id), Some(at)) = (kind, remaining.pop_first()) {
+        } else if let (Kind::Message(id) | Kind::Group(id), Some(at)) =
+            (kind, remaining.pop_first())
+        {
             let item = Versions {
                 original: &original[at..=at],
                 unedited: &unedited[at..=at],
@@ -168,16 +187,20 @@ fn merge_items(
     Ok(())
 }
 
-/// Matches the items of an edited repeated field with the old items. Returns, for each new item, the index of an equal old item, if any.
-/// Also returns the indexes of the unmatched old items.
-fn find_unchanged(old: &[Occurrence<'_>], new: &[Occurrence<'_>]) -> (Vec<Option<usize>>, BTreeSet<usize>) {
+/// Matches the items of an edited repeated field with the old items. Returns, for each new item,
+/// the index of an equal old item, if any. Also returns the indexes of the unmatched old items.
+fn find_unchanged(
+    old: &[Occurrence<'_>],
+    new: &[Occurrence<'_>],
+) -> (Vec<Option<usize>>, BTreeSet<usize>) {
     let is_in_place = |at: usize| old.len() == new.len() && old[at] == new[at];
     let mut moved = BTreeMap::<&[u8], VecDeque<usize>>::new();
     for at in (0..old.len()).filter(|at| !is_in_place(*at)) {
         moved.entry(old[at].bytes).or_default().push_back(at);
     }
-    let source =
-        |at: usize| if is_in_place(at) { Some(at) } else { moved.get_mut(new[at].bytes)?.pop_front() };
+    let source = |at: usize| {
+        if is_in_place(at) { Some(at) } else { moved.get_mut(new[at].bytes)?.pop_front() }
+    };
     let sources = (0..new.len()).map(source).collect();
     (sources, moved.into_values().flatten().collect())
 }

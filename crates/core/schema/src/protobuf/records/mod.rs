@@ -1,7 +1,7 @@
 //! Records in Protobuf's wire format, and the JSON mapping of proto3.
 //!
-//! The crate `prost-reflect` is not used: it builds a whole message tree to validate a record, and follows nested `Any` values without a
-//! depth limit, so a record could overflow the stack.
+//! The crate `prost-reflect` is not used: it builds a whole message tree to validate a record, and
+//! follows nested `Any` values without a depth limit, so a record could overflow the stack.
 
 mod check;
 mod compile;
@@ -53,14 +53,17 @@ struct Message {
     by_name: BTreeMap<String, usize>,
     /// The positions of the `required` fields.
     required: Vec<usize>,
-    /// The indexes of the Protobuf fields with implicit presence, which are not serialized if they have their default value.
+    /// The indexes of the Protobuf fields with implicit presence, which are not serialized if they
+    /// have their default value.
     implicit: Vec<usize>,
     oneof_names: Vec<String>,
-    /// Whether a nested message may use Protobuf's group wire encoding. This is needed because schema text generated from a descriptor
-    /// shows proto2 groups and delimited fields of editions as ordinary messages.
+    /// Whether a nested message may use Protobuf's group wire encoding. This is needed because
+    /// schema text generated from a descriptor shows proto2 groups and delimited fields of editions
+    /// as ordinary messages.
     allows_groups: bool,
     special: Option<Special>,
-    /// The enclosing message, if any, and this message's index among its siblings. `None` for a message from an imported file.
+    /// The enclosing message, if any, and this message's index among its siblings. `None` for a
+    /// message from an imported file.
     place: Option<(Option<MessageId>, usize)>,
     nested: Vec<MessageId>,
 }
@@ -87,7 +90,8 @@ enum Cardinality {
     Repeated {
         is_packed: bool,
     },
-    /// A map field. Its type is the entry message, with the key as its first field and the value as its second.
+    /// A map field. Its type is the entry message, with the key as its first field and the value as
+    /// its second.
     Map,
 }
 
@@ -105,7 +109,8 @@ enum Kind {
     Enum(usize),
     Message(MessageId),
     Group(MessageId),
-    /// The field's type is not defined in the schema or its references. A lenient registry may have accepted such a schema.
+    /// The field's type is not defined in the schema or its references. A lenient registry may have
+    /// accepted such a schema.
     Undefined(String),
 }
 
@@ -150,14 +155,21 @@ impl Messages {
         &self.messages[id].full_name
     }
 
-    /// Looks up a message by name in the schema's own file. Message indexes cannot identify imported messages.
+    /// Looks up a message by name in the schema's own file. Message indexes cannot identify
+    /// imported messages.
     pub fn named(&self, name: &str) -> Result<MessageId, SchemaError> {
-        let own =
-            |name: &str| self.by_name.get(name).copied().filter(|id| self.messages[*id].place.is_some());
-        let found = own(name.trim_start_matches('.')).or_else(|| own(&format!("{}.{name}", self.package)));
+        let own = |name: &str| {
+            self.by_name.get(name).copied().filter(|id| self.messages[*id].place.is_some())
+        };
+        let found =
+            own(name.trim_start_matches('.')).or_else(|| own(&format!("{}.{name}", self.package)));
         found.ok_or_else(|| {
-            let names: Vec<_> =
-                self.top_level.iter().take(20).map(|id| Quoted(self.name(*id)).to_string()).collect();
+            let names: Vec<_> = self
+                .top_level
+                .iter()
+                .take(20)
+                .map(|id| Quoted(self.name(*id)).to_string())
+                .collect();
             SchemaError::invalid(format!(
                 "The schema has no message {}; it has {}",
                 Quoted(name),
@@ -167,25 +179,27 @@ impl Messages {
     }
 
     pub fn is_group(&self, id: MessageId, number: u64) -> bool {
-        let field = self.messages.get(id).and_then(|message| message.fields.get(message.position(number)?));
+        let field =
+            self.messages.get(id).and_then(|message| message.fields.get(message.position(number)?));
         field.is_some_and(|field| matches!(field.kind, Kind::Group(_)))
     }
 
     pub fn indexes(&self, id: MessageId) -> Vec<usize> {
-        let places =
-            std::iter::successors(self.messages[id].place, |(parent, _)| self.messages[(*parent)?].place);
+        let places = std::iter::successors(self.messages[id].place, |(parent, _)| {
+            self.messages[(*parent)?].place
+        });
         let mut indexes: Vec<usize> = places.map(|(_, index)| index).collect();
         indexes.reverse();
         indexes
     }
 
-    /// Looks up a message type by its index, as used in Confluent's wire format: among the types nested in `parent`, or among the
-    /// top-level types if there is no parent.
+    /// Looks up a message type by its index, as used in Confluent's wire format: among the types
+    /// nested in `parent`, or among the top-level types if there is no parent.
     pub fn declared_in(&self, parent: Option<MessageId>, index: usize) -> Walked<MessageId> {
         let declared = parent.map_or(&self.top_level, |parent| &self.messages[parent].nested);
         declared.get(index).copied().ok_or_else(|| {
-            let place =
-                parent.map_or("the schema".to_owned(), |parent| Quoted(self.name(parent)).to_string());
+            let place = parent
+                .map_or("the schema".to_owned(), |parent| Quoted(self.name(parent)).to_string());
             stop(format_args!(
                 "the message index {index} is outside the {} messages in {place}",
                 declared.len()
@@ -198,7 +212,8 @@ impl Messages {
         self.by_name.get(url.rsplit_once('/')?.1).copied()
     }
 
-    /// The JSON types to which a CSV cell is converted for a field type. Numbers are also read from strings.
+    /// The JSON types to which a CSV cell is converted for a field type. Numbers are also read from
+    /// strings.
     fn cell_types(&self, kind: &Kind) -> Types {
         match kind {
             Kind::Bool => Types::BOOLEAN,
@@ -233,7 +248,12 @@ impl Fields for Messages {
             }
             (_, kind) => (self.cell_types(kind), None),
         };
-        Some(FieldInfo { types, is_required: field.cardinality == Cardinality::Required, owner, time: None })
+        Some(FieldInfo {
+            types,
+            is_required: field.cardinality == Cardinality::Required,
+            owner,
+            time: None,
+        })
     }
 }
 

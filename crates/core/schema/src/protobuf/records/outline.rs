@@ -18,11 +18,14 @@ fn message(messages: &Messages, id: MessageId, outliner: &mut Outliner) -> Optio
         None => outliner.expand(id, |outliner| {
             let mut oneofs = Vec::new();
             let members = messages.messages[id].fields.iter().filter_map(|field| {
-                let describe =
-                    || OutlineField { type_name: field_type(messages, field), ..OutlineField::default() };
-                let member =
-                    outliner.field(&field.name, describe, |outliner| example(messages, field, outliner))?;
-                // Include only the first field of each oneof in the example, because a record can set only one.
+                let describe = || OutlineField {
+                    type_name: field_type(messages, field),
+                    ..OutlineField::default()
+                };
+                let member = outliner
+                    .field(&field.name, describe, |outliner| example(messages, field, outliner))?;
+                // Include only the first field of each oneof in the example, because a record can
+                // set only one.
                 let is_first = field.oneof.is_none_or(|oneof| !oneofs.contains(&oneof));
                 oneofs.extend(field.oneof);
                 is_first.then_some(member)
@@ -38,7 +41,9 @@ fn example(messages: &Messages, field: &Field, outliner: &mut Outliner) -> Optio
         Kind::Integer(_) | Kind::Float | Kind::Double => Some(zero()),
         Kind::Bool => Some(Value::Bool(false)),
         Kind::String { .. } | Kind::Bytes => Some("".into()),
-        Kind::Enum(id) => messages.enums[*id].names.values().next().map(|name| name.as_str().into()),
+        Kind::Enum(id) => {
+            messages.enums[*id].names.values().next().map(|name| name.as_str().into())
+        }
         Kind::Message(id) | Kind::Group(id) => message(messages, *id, outliner),
         Kind::Undefined(_) => None,
     };
@@ -51,8 +56,11 @@ fn example(messages: &Messages, field: &Field, outliner: &mut Outliner) -> Optio
 fn field_type(messages: &Messages, field: &Field) -> String {
     match (field.cardinality, &field.kind) {
         (Cardinality::Map, Kind::Message(entry)) => {
-            let parts: Vec<_> =
-                messages.messages[*entry].fields.iter().map(|it| type_name(messages, &it.kind)).collect();
+            let parts: Vec<_> = messages.messages[*entry]
+                .fields
+                .iter()
+                .map(|it| type_name(messages, &it.kind))
+                .collect();
             format!("map<{}>", parts.join(", "))
         }
         (Cardinality::Repeated { .. }, kind) => format!("repeated {}", type_name(messages, kind)),

@@ -1,7 +1,8 @@
 //! Converts a Protobuf record to JSON.
 //!
-//! A field can occur anywhere in a message and more than once, so the occurrences are sorted before they are printed:
-//! those of a repeated field are concatenated, those of a message are merged, and otherwise the last one counts.
+//! A field can occur anywhere in a message and more than once, so the occurrences are sorted before
+//! they are printed: those of a repeated field are concatenated, those of a message are merged, and
+//! otherwise the last one counts.
 
 use std::collections::BTreeMap;
 
@@ -94,15 +95,19 @@ impl Printer<'_> {
     }
 
     fn members(&mut self, message: &Message, values: &Values<'_>, depth: usize) -> Walked {
-        let defaults = if self.options.protobuf_defaults { message.implicit.as_slice() } else { &[] };
-        let mut absent = defaults.iter().filter(|position| !values.contains_key(position)).peekable();
+        let defaults =
+            if self.options.protobuf_defaults { message.implicit.as_slice() } else { &[] };
+        let mut absent =
+            defaults.iter().filter(|position| !values.contains_key(position)).peekable();
         for (position, list) in values {
             while let Some(earlier) = absent.next_if(|absent| *absent < position) {
                 self.member(&message.fields[*earlier], &[], depth)?;
             }
             let field = &message.fields[*position];
             let is_default = match (field.cardinality, &field.kind) {
-                (Cardinality::Implicit, Kind::Integer(integer)) => integer.decode(last(list).bits) == 0,
+                (Cardinality::Implicit, Kind::Integer(integer)) => {
+                    integer.decode(last(list).bits) == 0
+                }
                 (Cardinality::Implicit, Kind::Enum(_)) => last(list).bits as i32 == 0,
                 (Cardinality::Implicit, _) => last(list).bits == 0 && last(list).bytes.is_empty(),
                 _ => list.is_empty(),
@@ -116,7 +121,8 @@ impl Printer<'_> {
 
     fn member(&mut self, field: &Field, values: &[Raw<'_>], depth: usize) -> Walked {
         self.out.separate()?;
-        let name = if self.options.protobuf_declared_names { &field.name } else { &field.json_name };
+        let name =
+            if self.options.protobuf_declared_names { &field.name } else { &field.json_name };
         self.out.put(format_args!("{}:", JsonString(name)))?;
         self.field(field, values, depth).map_err(|stop| stop.in_field(&field.name))
     }
@@ -158,7 +164,8 @@ impl Printer<'_> {
         for (key, values) in &members {
             self.out.separate()?;
             self.out.put(format_args!("{}:", JsonString(key)))?;
-            self.value(&entry.fields[1].kind, values, depth + 1).map_err(|stop| stop.in_item(key))?;
+            self.value(&entry.fields[1].kind, values, depth + 1)
+                .map_err(|stop| stop.in_item(key))?;
         }
         self.out.put('}')
     }
@@ -193,8 +200,8 @@ impl Printer<'_> {
         }
     }
 
-    /// Prints a Protobuf `Any` as JSON. If its type is not in the schema, the standard JSON mapping cannot represent it, so its bytes are
-    /// printed in base64 in a `value` field.
+    /// Prints a Protobuf `Any` as JSON. If its type is not in the schema, the standard JSON mapping
+    /// cannot represent it, so its bytes are printed in base64 in a `value` field.
     fn any(&mut self, url: &[u8], content: Raw<'_>, depth: usize) -> Walked {
         if url.is_empty() && content.bytes.is_empty() {
             return self.out.put("{}");
@@ -218,7 +225,8 @@ impl Printer<'_> {
     }
 }
 
-/// Formats a Protobuf `Timestamp`, `Duration` or `FieldMask` as the string that represents it in JSON.
+/// Formats a Protobuf `Timestamp`, `Duration` or `FieldMask` as the string that represents it in
+/// JSON.
 fn text_form(special: Special, values: &Values<'_>) -> Walked<String> {
     if special == Special::FieldMask {
         let paths = of(values, 0).iter().map(|path| {
@@ -230,8 +238,11 @@ fn text_form(special: Special, values: &Values<'_>) -> Walked<String> {
         return Ok(paths.collect::<Walked<Vec<_>>>()?.join(","));
     }
     let (seconds, nanos) = (last(of(values, 0)).bits as i64, last(of(values, 1)).bits as i32);
-    let print =
-        if special == Special::Timestamp { special::print_timestamp } else { special::print_duration };
+    let print = if special == Special::Timestamp {
+        special::print_timestamp
+    } else {
+        special::print_duration
+    };
     print(seconds.into(), nanos.into()).ok_or_else(|| {
         stop(format_args!("{seconds} seconds and {nanos} nanoseconds are not a valid {special:?}"))
     })

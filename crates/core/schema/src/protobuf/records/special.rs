@@ -1,5 +1,5 @@
-//! Protobuf well-known types with a special JSON mapping, and the parsing and formatting of those that map to strings, such as
-//! `Timestamp` and `Duration`.
+//! Protobuf well-known types with a special JSON mapping, and the parsing and formatting of those
+//! that map to strings, such as `Timestamp` and `Duration`.
 
 use super::compile::camel_case;
 use crate::record::time::{self, SECOND};
@@ -13,7 +13,8 @@ pub enum Special {
     Duration,
     Timestamp,
     FieldMask,
-    /// A well-known type such as `Struct`, `ListValue` or `Int32Value`, which is represented in JSON by the value of its only field.
+    /// A well-known type such as `Struct`, `ListValue` or `Int32Value`, which is represented in
+    /// JSON by the value of its only field.
     Wrapper,
     Value,
 }
@@ -26,8 +27,9 @@ impl Special {
             "Timestamp" => Self::Timestamp,
             "FieldMask" => Self::FieldMask,
             "Value" => Self::Value,
-            "Struct" | "ListValue" | "DoubleValue" | "FloatValue" | "Int64Value" | "UInt64Value"
-            | "Int32Value" | "UInt32Value" | "BoolValue" | "StringValue" | "BytesValue" => Self::Wrapper,
+            "Struct" | "ListValue" | "DoubleValue" | "FloatValue" | "Int64Value"
+            | "UInt64Value" | "Int32Value" | "UInt32Value" | "BoolValue" | "StringValue"
+            | "BytesValue" => Self::Wrapper,
             _ => return None,
         })
     }
@@ -48,7 +50,8 @@ pub fn parse_timestamp(text: &str) -> Option<(i128, i128)> {
 }
 
 pub fn print_duration(seconds: i128, nanos: i128) -> Option<String> {
-    let is_valid = seconds.abs() <= MAX_DURATION_SECONDS && nanos.abs() < SECOND && seconds * nanos >= 0;
+    let is_valid =
+        seconds.abs() <= MAX_DURATION_SECONDS && nanos.abs() < SECOND && seconds * nanos >= 0;
     let sign = if seconds < 0 || nanos < 0 { "-" } else { "" };
     is_valid.then(|| format!("{sign}{}{}s", seconds.abs(), time::print_fraction(nanos.abs())))
 }

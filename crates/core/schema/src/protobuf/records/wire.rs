@@ -2,19 +2,26 @@
 
 use super::{Encoding, Integer, Kind};
 use crate::binary::protobuf::Reader;
-pub use crate::binary::protobuf::{Raw, WireType, write_bits, write_delimited, write_group, write_tag};
+pub use crate::binary::protobuf::{
+    Raw, WireType, write_bits, write_delimited, write_group, write_tag,
+};
 use crate::binary::{Strictness, from_zigzag, to_zigzag};
 use crate::record::Walked;
 
 impl Kind {
     pub fn wire_type(&self) -> WireType {
         match self {
-            Self::Float | Self::Integer(Integer { encoding: Encoding::Fixed, is_64_bits: false, .. }) => {
+            Self::Float
+            | Self::Integer(Integer { encoding: Encoding::Fixed, is_64_bits: false, .. }) => {
                 WireType::Fixed32
             }
-            Self::Double | Self::Integer(Integer { encoding: Encoding::Fixed, .. }) => WireType::Fixed64,
+            Self::Double | Self::Integer(Integer { encoding: Encoding::Fixed, .. }) => {
+                WireType::Fixed64
+            }
             Self::Integer(_) | Self::Bool | Self::Enum(_) => WireType::Varint,
-            Self::String { .. } | Self::Bytes | Self::Message(_) | Self::Undefined(_) => WireType::Delimited,
+            Self::String { .. } | Self::Bytes | Self::Message(_) | Self::Undefined(_) => {
+                WireType::Delimited
+            }
             Self::Group(_) => WireType::StartGroup,
         }
     }
@@ -25,7 +32,8 @@ impl Kind {
 }
 
 impl Integer {
-    /// Decodes an integer from its wire value. As in Google's parsers, a varint that overflows a 32-bit type is truncated.
+    /// Decodes an integer from its wire value. As in Google's parsers, a varint that overflows a
+    /// 32-bit type is truncated.
     pub fn decode(self, bits: u64) -> i128 {
         let bits = if self.is_64_bits { bits } else { bits & u64::from(u32::MAX) };
         match (self.encoding, self.is_signed, self.is_64_bits) {
@@ -38,7 +46,11 @@ impl Integer {
 
     /// Encodes an integer for the wire; `None` if it is outside the type's range.
     pub fn encode(self, number: i128) -> Option<u64> {
-        let bits = if self.encoding == Encoding::Zigzag { to_zigzag(number as i64) } else { number as u64 };
+        let bits = if self.encoding == Encoding::Zigzag {
+            to_zigzag(number as i64)
+        } else {
+            number as u64
+        };
         (self.decode(bits) == number).then_some(bits)
     }
 }

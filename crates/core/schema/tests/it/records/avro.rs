@@ -1,4 +1,5 @@
-//! Tests of Avro records that are malformed or exceed a limit, and of converting hand-written JSON to Avro.
+//! Tests of Avro records that are malformed or exceed a limit, and of converting hand-written JSON
+//! to Avro.
 
 use headwater_schema::SchemaType::Avro;
 use headwater_schema::limits::MAX_DEPTH;
@@ -19,7 +20,8 @@ fn an_error_names_the_field_and_the_offset() {
     assert_eq!(
         problem(order, &[4, 0, 4, 0]).as_deref(),
         Some(
-            "Invalid Avro record at byte 3 in the field 'lines[1].note': the index 2 is outside the 2 branches of the union"
+            "Invalid Avro record at byte 3 in the field 'lines[1].note': the index 2 is outside \
+             the 2 branches of the union"
         )
     );
 }
@@ -60,7 +62,10 @@ fn values_without_bytes_and_deep_records_are_bounded() {
     let nulls = r#"{"type":"array","items":"null"}"#;
     assert_eq!(problem(nulls, &[100, 0]), None);
     assert!(is_above_limit(nulls, &[0xfe, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f, 0]));
-    assert!(is_above_limit(r#"{"type":"record","name":"R","fields":[{"name":"r","type":"R"}]}"#, &[]));
+    assert!(is_above_limit(
+        r#"{"type":"record","name":"R","fields":[{"name":"r","type":"R"}]}"#,
+        &[]
+    ));
     let list = r#"{"type":"record","name":"R","fields":[{"name":"next","type":["null","R"]}]}"#;
     let links = |count: usize| [vec![2; count - 1], vec![0]].concat();
     assert_eq!(problem(list, &links(MAX_DEPTH / 2)), None);
@@ -107,12 +112,19 @@ fn json_may_leave_out_fields_and_errors_name_the_field() {
             ),
             ("{}", "id: the field is required but missing"),
             (r#"{"ID":1}"#, "ID: 'shop.Order' has no such field"),
-            (r#"{"id":"1"}"#, "id: expected a long (a whole number of 64 bits), found the string '1'"),
-            (r#"{"id":1.5}"#, "id: expected a long (a whole number of 64 bits), found the number 1.5"),
+            (
+                r#"{"id":"1"}"#,
+                "id: expected a long (a whole number of 64 bits), found the string '1'",
+            ),
+            (
+                r#"{"id":1.5}"#,
+                "id: expected a long (a whole number of 64 bits), found the number 1.5",
+            ),
             (r#"{"id":1,"note":5}"#, "note: expected string or null, found the number 5"),
             (
                 r#"{"id":1,"lines":[null,{"count":2147483648}]}"#,
-                "lines[1].count: expected an int (a whole number of 32 bits), found the number 2147483648",
+                "lines[1].count: expected an int (a whole number of 32 bits), found the number \
+                 2147483648",
             ),
             (
                 r#"{"id":1,"lines":[{"Line":{"count":1,"size":"M"}}]}"#,
@@ -121,7 +133,8 @@ fn json_may_leave_out_fields_and_errors_name_the_field() {
             ("[]", ": expected an object for the record 'shop.Order', found an array"),
             (
                 r#"{"id":1,}"#,
-                ": it is not JSON. Syntax error at line 1, column 9: expected a member name in double quotes",
+                ": it is not JSON. Syntax error at line 1, column 9: expected a member name in \
+                 double quotes",
             ),
         ],
     );
@@ -129,7 +142,10 @@ fn json_may_leave_out_fields_and_errors_name_the_field() {
 
 #[test]
 fn a_bare_value_takes_the_branch_that_keeps_it_exact() {
-    let union = codec(Avro, r#"["float","double","bytes","string","long",{"type":"map","values":"string"}]"#);
+    let union = codec(
+        Avro,
+        r#"["float","double","bytes","string","long",{"type":"map","values":"string"}]"#,
+    );
     let standard = in_style(&union, AvroStyle::Standard);
     assert_round_trips(
         &standard,
@@ -143,13 +159,18 @@ fn a_bare_value_takes_the_branch_that_keeps_it_exact() {
             (r#"{"float":1e39}"#, ": expected a float, found the number 1e39"),
         ],
     );
-    assert_round_trips(&union, &[(r#"{"string":"a"}"#, r#"{"string":"a"}"#), (r#"{"long":1}"#, "1")]);
+    assert_round_trips(
+        &union,
+        &[(r#"{"string":"a"}"#, r#"{"string":"a"}"#), (r#"{"long":1}"#, "1")],
+    );
 }
 
 #[test]
 fn logical_types_are_never_rounded() {
-    let decimal = codec(Avro, r#"["null",{"type":"bytes","logicalType":"decimal","precision":5,"scale":2}]"#);
-    let refused = ": expected a decimal with at most 3 digits before the point and 2 after it, found the";
+    let decimal =
+        codec(Avro, r#"["null",{"type":"bytes","logicalType":"decimal","precision":5,"scale":2}]"#);
+    let refused =
+        ": expected a decimal with at most 3 digits before the point and 2 after it, found the";
     assert_round_trips(
         &decimal,
         &[
@@ -161,7 +182,10 @@ fn logical_types_are_never_rounded() {
             (r#""1,5""#, &format!("{refused} string '1,5'")),
         ],
     );
-    assert_eq!(from_json(&in_style(&decimal, AvroStyle::Standard), r#""12""#), Ok(vec![2, 4, b'1', b'2']));
+    assert_eq!(
+        from_json(&in_style(&decimal, AvroStyle::Standard), r#""12""#),
+        Ok(vec![2, 4, b'1', b'2'])
+    );
     assert_round_trips(
         &codec(Avro, r#"{"type":"long","logicalType":"timestamp-millis"}"#),
         &[
@@ -170,7 +194,8 @@ fn logical_types_are_never_rounded() {
             ("9223372036854775807", "9223372036854775807"),
             (
                 r#""2024-01-01T00:00:00.0001Z""#,
-                ": expected a timestamp such as 2024-01-31T23:59:59Z with at most 3 decimals, found the string '2024-01-01T00:00:00.0001Z'",
+                ": expected a timestamp such as 2024-01-31T23:59:59Z with at most 3 decimals, \
+                 found the string '2024-01-01T00:00:00.0001Z'",
             ),
         ],
     );
@@ -179,13 +204,18 @@ fn logical_types_are_never_rounded() {
 #[test]
 fn encoding_is_bounded() {
     on_small_stack(|| {
-        let is_above_limit =
-            |schema: &str, text: &str| from_json(&codec(Avro, schema), text).is_err_and(|it| it.is_limit());
-        // In this schema both union branches match at every level but the last, so an unbounded encoder would take exponential time.
+        let is_above_limit = |schema: &str, text: &str| {
+            from_json(&codec(Avro, schema), text).is_err_and(|it| it.is_limit())
+        };
+        // In this schema both union branches match at every level but the last, so an unbounded
+        // encoder would take exponential time.
         let twins = r#"{"type":"record","name":"A","fields":[{"name":"n","type":["A",
             {"type":"record","name":"B","fields":[{"name":"n","type":["A","B"]}]}]}]}"#;
         for depth in [60, MAX_DEPTH, 100_000] {
-            assert!(is_above_limit(twins, &format!("{}1{}", r#"{"n":"#.repeat(depth), "}".repeat(depth))));
+            assert!(is_above_limit(
+                twins,
+                &format!("{}1{}", r#"{"n":"#.repeat(depth), "}".repeat(depth))
+            ));
         }
         let long_default = format!(
             r#"{{"type":"array","items":{{"type":"record","name":"R","fields":[{{"name":"s","type":"string","default":"{}"}}]}}}}"#,
@@ -197,8 +227,9 @@ fn encoding_is_bounded() {
 
 #[test]
 fn resolution_reorders_promotes_renames_skips_and_fills_in() {
-    let record =
-        |fields: &str| codec(Avro, &format!(r#"{{"type":"record","name":"R","fields":[{fields}]}}"#));
+    let record = |fields: &str| {
+        codec(Avro, &format!(r#"{{"type":"record","name":"R","fields":[{fields}]}}"#))
+    };
     let writer = record(
         r#"{"name":"a","type":{"type":"array","items":"int"}},{"name":"gone","type":"string"},{"name":"old","type":["null","float"]},
            {"name":"e","type":{"type":"enum","name":"E","symbols":["X","Y","Z"]}}"#,
@@ -209,14 +240,18 @@ fn resolution_reorders_promotes_renames_skips_and_fills_in() {
     );
     let resolved = |text: &str| {
         let mut out = Vec::new();
-        let outcome = reader.resolve(&writer, &from_json(&writer, text).expect("it fits"), &mut out);
+        let outcome =
+            reader.resolve(&writer, &from_json(&writer, text).expect("it fits"), &mut out);
         outcome.and_then(|()| to_json(&reader, &out)).unwrap_or_else(|error| super::briefly(&error))
     };
     assert_eq!(
         resolved(r#"{"a":[1,-2],"gone":"g","old":0.5,"e":"Z"}"#),
         r#"{"e":"Z","added":9,"new":0.5,"a":[1.0,-2.0]}"#
     );
-    assert_eq!(resolved(r#"{"a":[],"gone":"","old":1,"e":"Y"}"#), r#"{"e":"X","added":9,"new":1.0,"a":[]}"#);
+    assert_eq!(
+        resolved(r#"{"a":[],"gone":"","old":1,"e":"Y"}"#),
+        r#"{"e":"X","added":9,"new":1.0,"a":[]}"#
+    );
     assert_eq!(
         resolved(r#"{"a":[],"gone":"","old":null,"e":"Y"}"#),
         "old: the writer's null cannot be read as double"

@@ -12,12 +12,15 @@ const DRAFT_4: &str = r#""$schema":"http://json-schema.org/draft-04/schema#""#;
 const DRAFT_2019: &str = r#""$schema":"https://json-schema.org/draft/2019-09/schema""#;
 const DRAFT_2020: &str = r#""$schema":"https://json-schema.org/draft/2020-12/schema""#;
 
-/// Tests JSON Schema validation. Each case consists of a schema's keywords, a valid value, an invalid value, and the expected error for
-/// the invalid one.
+/// Tests JSON Schema validation. Each case consists of a schema's keywords, a valid value, an
+/// invalid value, and the expected error for the invalid one.
 #[track_caller]
 fn assert_keywords(cases: &[(&str, &str, &str, &str)]) {
     for (keywords, valid, invalid, problem) in cases {
-        assert_round_trips(&codec(Json, &format!("{{{keywords}}}")), &[(valid, valid), (invalid, problem)]);
+        assert_round_trips(
+            &codec(Json, &format!("{{{keywords}}}")),
+            &[(valid, valid), (invalid, problem)],
+        );
     }
 }
 
@@ -78,10 +81,12 @@ fn combinations_explain_the_closest_alternative() {
 #[test]
 fn references_come_only_from_dependencies() {
     let text = r#"{"properties":{"a":{"not":{"$ref":"name.json"}}}}"#;
-    let complete = register(Json, text, &[("name.json", r#"{"type":"string"}"#)]).and_then(|it| it.codec());
+    let complete =
+        register(Json, text, &[("name.json", r#"{"type":"string"}"#)]).and_then(|it| it.codec());
     assert_round_trips(&complete.expect("it compiles"), &[(r#" {"a": 1.50} "#, r#"{"a":1.50}"#)]);
     let incomplete = Schema::parse(Json, text, &[]).and_then(|it| it.codec()).expect("it compiles");
-    let problem = "a: it cannot be checked, because the $ref 'name.json' is neither in the schema nor in its references";
+    let problem = "a: it cannot be checked, because the $ref 'name.json' is neither in the schema \
+                   nor in its references";
     assert_round_trips(&incomplete, &[("{}", "{}"), (r#"{"a":1}"#, problem)]);
 }
 
@@ -93,7 +98,8 @@ fn a_record_must_be_one_json_value_but_prints_even_if_it_does_not_fit() {
         (&b"\"\xff\""[..], ": the text is not UTF-8"),
         (
             b"null 1",
-            ": it is not JSON. Syntax error at line 1, column 6: unexpected text after the end of the JSON value",
+            ": it is not JSON. Syntax error at line 1, column 6: unexpected text after the end of \
+             the JSON value",
         ),
     ] {
         assert_eq!(briefly(&codec.validate(record).expect_err(expected)), expected);
@@ -107,10 +113,13 @@ fn validation_is_bounded() {
             codec(Json, schema).validate(text.as_bytes()).is_err_and(|it| it.is_limit())
         };
         let nested = |depth: usize| format!("{}{}", "[".repeat(depth), "]".repeat(depth));
-        let doubling =
-            |at| format!(r##""{at}":{{"allOf":[{{"$ref":"#/d/{0}"}},{{"$ref":"#/d/{0}"}}]}},"##, at + 1);
-        let exponential =
-            format!(r##"{{"$ref":"#/d/0","d":{{{}"50":true}}}}"##, (0..50).map(doubling).collect::<String>());
+        let doubling = |at| {
+            format!(r##""{at}":{{"allOf":[{{"$ref":"#/d/{0}"}},{{"$ref":"#/d/{0}"}}]}},"##, at + 1)
+        };
+        let exponential = format!(
+            r##"{{"$ref":"#/d/0","d":{{{}"50":true}}}}"##,
+            (0..50).map(doubling).collect::<String>()
+        );
         assert!(is_above_limit(&exponential, "1"));
         for endless in [
             r##"{"$ref":"#"}"##,
@@ -122,9 +131,16 @@ fn validation_is_bounded() {
         }
         let objects = format!("{}1{}", r#"{"a":"#.repeat(MAX_DEPTH), "}".repeat(MAX_DEPTH));
         assert!(is_above_limit(r##"{"additionalProperties":{"$ref":"#"}}"##, &objects));
-        assert!(is_above_limit(r#"{"pattern":"^(a+)+\\1$"}"#, &format!(r#""{}b""#, "a".repeat(99))));
-        assert!(!is_above_limit(r##"{"items":{"$ref":"#"},"uniqueItems":true}"##, &nested(MAX_DEPTH / 2)));
-        let expanding = register(Json, r#"{"pattern":"((ab){500}){500}"}"#, &[]).expect("it is valid");
+        assert!(is_above_limit(
+            r#"{"pattern":"^(a+)+\\1$"}"#,
+            &format!(r#""{}b""#, "a".repeat(99))
+        ));
+        assert!(!is_above_limit(
+            r##"{"items":{"$ref":"#"},"uniqueItems":true}"##,
+            &nested(MAX_DEPTH / 2)
+        ));
+        let expanding =
+            register(Json, r#"{"pattern":"((ab){500}){500}"}"#, &[]).expect("it is valid");
         assert!(expanding.codec().is_err_and(|error| error.is_limit()));
         assert!(is_above_limit("{}", &nested(MAX_DEPTH + 1)));
         assert!(is_above_limit("{}", &format!("[{}0]", "0,".repeat(MAX_JSON_VALUES))));
@@ -140,7 +156,11 @@ fn long_valid_texts_are_within_the_limits() {
         r#""not":{"pattern":"(x|y){2,9}x{1,5000}z"}"#,
     ] {
         let text = format!(r#""{}-a1""#, "x".repeat(20_000));
-        assert_eq!(codec(Json, &format!("{{{keywords}}}")).validate(text.as_bytes()), Ok(()), "{keywords}");
+        assert_eq!(
+            codec(Json, &format!("{{{keywords}}}")).validate(text.as_bytes()),
+            Ok(()),
+            "{keywords}"
+        );
     }
     assert_eq!(codec(Json, r#"{"pattern":"(?>a)"}"#).unusable_keywords().len(), 1);
 }
@@ -151,6 +171,11 @@ fn an_id_beside_a_ref_is_ignored_up_to_draft_7() {
         "definitions":{"outer":{"$id":"http://h/x","type":"string"},"inner":{"$id":"x","type":"null"}}"#;
     assert_keywords(&[
         (keywords, "null", "1", ": expected null, found the number 1"),
-        (&format!("{DRAFT_2019},{keywords}"), r#""""#, "1", ": expected a string, found the number 1"),
+        (
+            &format!("{DRAFT_2019},{keywords}"),
+            r#""""#,
+            "1",
+            ": expected a string, found the number 1",
+        ),
     ]);
 }

@@ -30,7 +30,8 @@ pub fn to_json(codec: &RecordCodec, record: &[u8]) -> Result<String, RecordError
     result.map(|()| out.split_off(1))
 }
 
-/// Encodes JSON as a record, and checks that the output is appended and valid and that an error leaves none.
+/// Encodes JSON as a record, and checks that the output is appended and valid and that an error
+/// leaves none.
 pub fn from_json(codec: &RecordCodec, text: &str) -> Result<Vec<u8>, RecordError> {
     let mut out = vec![7];
     let result = codec.from_json(text, &mut out);
@@ -41,9 +42,12 @@ pub fn from_json(codec: &RecordCodec, text: &str) -> Result<Vec<u8>, RecordError
     })
 }
 
-/// Encodes JSON text as a record and decodes it again. Returns the resulting JSON, or on failure the invalid field and the error message.
+/// Encodes JSON text as a record and decodes it again. Returns the resulting JSON, or on failure
+/// the invalid field and the error message.
 fn round_trip(codec: &RecordCodec, text: &str) -> String {
-    from_json(codec, text).and_then(|record| to_json(codec, &record)).unwrap_or_else(|error| briefly(&error))
+    from_json(codec, text)
+        .and_then(|record| to_json(codec, &record))
+        .unwrap_or_else(|error| briefly(&error))
 }
 
 fn briefly(error: &RecordError) -> String {

@@ -68,7 +68,10 @@ fn json_is_read_in_all_its_variants_and_errors_name_the_field() {
                 r#"{"any":{"@type":"x/other.T","a":1}}"#,
                 "any: its type 'x/other.T' is defined neither in the schema nor in its references",
             ),
-            (r#"{"aUint32":-1}"#, "aUint32: expected an unsigned integer of 32 bits, found the number -1"),
+            (
+                r#"{"aUint32":-1}"#,
+                "aUint32: expected an unsigned integer of 32 bits, found the number -1",
+            ),
             (
                 r#"{"aSint32":2147483648}"#,
                 "aSint32: expected a signed integer of 32 bits, found the number 2147483648",
@@ -83,19 +86,29 @@ fn json_is_read_in_all_its_variants_and_errors_name_the_field() {
             ),
             (
                 r#"{"color":"BLUE"}"#,
-                "color: expected one of the values 'INFRARED', 'NONE', 'RED', found the string 'BLUE'",
+                "color: expected one of the values 'INFRARED', 'NONE', 'RED', found the string \
+                 'BLUE'",
             ),
             (r#"{"name":"a","flag":false}"#, "flag: 'name' is set too, and is in the same oneof"),
-            (r#"{"text":"a","a_string":"b"}"#, "a_string: 'text' is set too, and names the same field"),
+            (
+                r#"{"text":"a","a_string":"b"}"#,
+                "a_string: 'text' is set too, and names the same field",
+            ),
             (r#"{"child":{"colour":1}}"#, "child.colour: 'shop.Everything' has no such field"),
-            (r#"{"duration":"1"}"#, "duration: expected a duration such as 1.5s, found the string '1'"),
+            (
+                r#"{"duration":"1"}"#,
+                "duration: expected a duration such as 1.5s, found the string '1'",
+            ),
         ],
     );
     assert_round_trips(
         &of_file("legacy.proto"),
         &[
             (r#"{"id":null}"#, "id: the field is required but missing"),
-            (r#"{"id":0,"size":3}"#, "size: expected one of the values 'SMALL', 'LARGE', found the number 3"),
+            (
+                r#"{"id":0,"size":3}"#,
+                "size: expected one of the values 'SMALL', 'LARGE', found the number 3",
+            ),
         ],
     );
 }
@@ -103,23 +116,30 @@ fn json_is_read_in_all_its_variants_and_errors_name_the_field() {
 #[test]
 fn types_come_from_references_and_from_descriptors() {
     let line = "syntax = 'proto3'; package a; message Line { confluent.type.Decimal price = 1; }";
-    let order =
-        "syntax = 'proto3'; package a.b; import 'line.proto'; message Order { map<string, Line> lines = 1; }";
+    let order = "syntax = 'proto3'; package a.b; import 'line.proto'; message Order { map<string, \
+                 Line> lines = 1; }";
     let text = r#"{"lines":{"x":{"price":{"value":"AQ==","scale":2}}}}"#;
     let schema = register(Protobuf, order, &[("line.proto", line)]).expect("it is valid");
     let descriptor = schema.formatted("serialized").expect("its types are defined");
-    for schema in [schema, register(Protobuf, &descriptor, &[("line.proto", line)]).expect("it is valid")] {
+    for schema in
+        [schema, register(Protobuf, &descriptor, &[("line.proto", line)]).expect("it is valid")]
+    {
         assert_round_trips(&terse(schema.codec().expect("it compiles")), &[(text, text)]);
     }
-    let incomplete = Schema::parse(Protobuf, order, &[]).and_then(|it| it.codec()).expect("it compiles");
-    let undefined = "lines[x]: its type 'Line' is defined neither in the schema nor in its references";
+    let incomplete =
+        Schema::parse(Protobuf, order, &[]).and_then(|it| it.codec()).expect("it compiles");
+    let undefined =
+        "lines[x]: its type 'Line' is defined neither in the schema nor in its references";
     assert_round_trips(&incomplete, &[("{}", r#"{"lines":{}}"#), (text, undefined)]);
     assert!(Schema::parse(Protobuf, "enum E { A = 0; }", &[]).is_ok_and(|it| it.codec().is_err()));
 }
 
 #[test]
 fn a_schema_may_define_a_well_known_name() {
-    let own = codec(Protobuf, "syntax = 'proto3'; package google.type; message Date { string text = 1; }");
+    let own = codec(
+        Protobuf,
+        "syntax = 'proto3'; package google.type; message Date { string text = 1; }",
+    );
     assert_round_trips(&own, &[(r#"{"text":"a"}"#, r#"{"text":"a"}"#)]);
     let special = codec(Protobuf, "syntax = 'proto3'; package google.protobuf; message Value {}");
     assert_round_trips(&special, &[("[true]", "[true]")]);
@@ -127,7 +147,8 @@ fn a_schema_may_define_a_well_known_name() {
 
 #[test]
 fn fields_with_the_same_name_stay_apart() {
-    let text = "syntax = 'proto3'; message M { int32 a_b = 1; int32 aB = 2; int32 c = 3; int32 c = 4; }";
+    let text =
+        "syntax = 'proto3'; message M { int32 a_b = 1; int32 aB = 2; int32 c = 3; int32 c = 4; }";
     let codec = Schema::parse(Protobuf, text, &[]).and_then(|it| it.codec()).expect("it compiles");
     let (record, json) = (vec![8, 1, 16, 2, 24, 3, 32, 4], r#"{"a_b":1,"aB":2,"c":3,"c#4":4}"#);
     assert_eq!(to_json(&codec, &record).as_deref(), Ok(json));
@@ -137,7 +158,8 @@ fn fields_with_the_same_name_stay_apart() {
 /// Puts the bytes into a length-delimited field with a tag, `count` times.
 fn nested(tag: &[u8], count: usize) -> Vec<u8> {
     (0..count).fold(Vec::new(), |inner, _| {
-        let length = [inner.len() as u8 | 0x80, (inner.len() >> 7) as u8 | 0x80, (inner.len() >> 14) as u8];
+        let length =
+            [inner.len() as u8 | 0x80, (inner.len() >> 7) as u8 | 0x80, (inner.len() >> 14) as u8];
         [tag, &length, &inner].concat()
     })
 }
@@ -146,16 +168,20 @@ fn nested(tag: &[u8], count: usize) -> Vec<u8> {
 fn nesting_and_output_are_bounded() {
     on_small_stack(|| {
         let everything = of_file("everything.proto");
-        let deepest =
-            to_json(&everything, &nested(&[0x92, 1], MAX_MESSAGE_DEPTH - 1)).expect("it is within the limit");
+        let deepest = to_json(&everything, &nested(&[0x92, 1], MAX_MESSAGE_DEPTH - 1))
+            .expect("it is within the limit");
         assert!(from_json(&everything, &deepest).is_ok());
-        assert!(from_json(&everything, &format!(r#"{{"child":{deepest}}}"#)).is_err_and(|it| it.is_limit()));
+        assert!(
+            from_json(&everything, &format!(r#"{{"child":{deepest}}}"#))
+                .is_err_and(|it| it.is_limit())
+        );
         let lists = format!(r#"{{"value":{}{}}}"#, "[".repeat(250), "]".repeat(250));
         assert!(from_json(&everything, &lists).is_err_and(|it| it.is_limit()));
         for record in [nested(&[0x92, 1], MAX_MESSAGE_DEPTH), [0xd3, 0x3e].repeat(100_000)] {
             assert!(everything.validate(&record).is_err_and(|it| it.is_limit()));
         }
-        // A nested `Any` is opaque bytes to its parent, so the JSON printer must enforce the depth limit itself.
+        // A nested `Any` is opaque bytes to its parent, so the JSON printer must enforce the depth
+        // limit itself.
         let any = codec(Protobuf, "syntax = 'proto3'; message M { google.protobuf.Any a = 2; }");
         let anys = nested(b"\x0a\x14/google.protobuf.Any\x12", 2000);
         assert!(to_json(&any, &anys).is_err_and(|it| it.is_limit()));
@@ -183,9 +209,12 @@ fn a_group_has_the_declarations_of_a_message_and_can_be_an_extension() {
                 extend M { optional group C = 9 { optional int32 n = 1; } }";
     let schema = Schema::parse(Protobuf, text, &[]).expect("valid");
     let record = from_hex("0b131807140c4b08014c");
-    for text in
-        [text, schema.canonical(), &schema.normalized(), &schema.formatted("serialized").expect("valid")]
-    {
+    for text in [
+        text,
+        schema.canonical(),
+        &schema.normalized(),
+        &schema.formatted("serialized").expect("valid"),
+    ] {
         let json = to_json(&codec(Protobuf, text), &record);
         assert_eq!(json.as_deref(), Ok(r#"{"a":{"b":[{"e":"X"}]},"[c]":{"n":1}}"#), "{text}");
     }

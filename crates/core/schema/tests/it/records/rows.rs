@@ -5,14 +5,15 @@ use headwater_schema::{DecimalSeparator, RecordCodec};
 
 use super::{briefly, codec, to_json};
 
-/// Encodes each row and compares it with the expected result. Cells in the header and the rows are separated by `|`.
+/// Encodes each row and compares it with the expected result. Cells in the header and the rows are
+/// separated by `|`.
 #[track_caller]
 fn assert_rows(codec: &RecordCodec, header: &str, cases: &[(&str, &str)]) {
     for (row, expected) in cases {
         let mut record = Vec::new();
         let encoder = codec.rows(&header.split('|').collect::<Vec<_>>());
-        let encoded =
-            encoder.and_then(|encoder| encoder.encode(&row.split('|').collect::<Vec<_>>(), &mut record));
+        let encoded = encoder
+            .and_then(|encoder| encoder.encode(&row.split('|').collect::<Vec<_>>(), &mut record));
         assert_eq!(
             encoded.and_then(|()| to_json(codec, &record)).unwrap_or_else(|error| briefly(&error)),
             *expected
@@ -46,15 +47,23 @@ fn avro_cells_are_converted_by_their_fields() {
                 r#"{"customer_id":7,"zip":"","vip":false,"since":null,"debt":null,"code":"007","tags":[],"home":null}"#,
             ),
             ("", "customer_id: the field is required but missing"),
-            ("1,5", "customer_id: expected a long (a whole number of 64 bits), found the string '1,5'"),
-            ("1|||31.1.2024", "since: expected a date such as 2024-01-31, found the string '31.1.2024'"),
+            (
+                "1,5",
+                "customer_id: expected a long (a whole number of 64 bits), found the string '1,5'",
+            ),
+            (
+                "1|||31.1.2024",
+                "since: expected a date such as 2024-01-31, found the string '31.1.2024'",
+            ),
             (
                 "1||||-",
-                "debt: expected a decimal with at most 4 digits before the point and 2 after it, found the string '-'",
+                "debt: expected a decimal with at most 4 digits before the point and 2 after it, \
+                 found the string '-'",
             ),
             (
                 "1||||n/a",
-                "debt: expected a decimal with at most 4 digits before the point and 2 after it, found the string 'n/a'",
+                "debt: expected a decimal with at most 4 digits before the point and 2 after it, \
+                 found the string 'n/a'",
             ),
             ("1||||||||x", ": column 9 has no name, but has the text 'x'"),
         ],
@@ -116,7 +125,12 @@ fn a_cell_with_two_readings_is_refused() {
     let date = r#"["null",{"type":"int","logicalType":"date"}]"#;
     let millis = r#"{"type":"long","logicalType":"timestamp-millis"}"#;
     for (field_type, separator, cell, expected) in [
-        (r#""int""#, AssumedPoint, "15.000", "is 15 with a decimal point and 15000 with a decimal comma"),
+        (
+            r#""int""#,
+            AssumedPoint,
+            "15.000",
+            "is 15 with a decimal point and 15000 with a decimal comma",
+        ),
         (r#""int""#, AssumedPoint, "15.0", ":15}"),
         (r#""int""#, Point, "15.000", ":15}"),
         (r#""int""#, Comma, "15.000", ":15000}"),
@@ -136,7 +150,9 @@ fn a_cell_with_two_readings_is_refused() {
     ] {
         let codec = codec(
             Avro,
-            &format!(r#"{{"type":"record","name":"R","fields":[{{"name":"a","type":{field_type}}}]}}"#),
+            &format!(
+                r#"{{"type":"record","name":"R","fields":[{{"name":"a","type":{field_type}}}]}}"#
+            ),
         );
         let mut rows = codec.rows(&["a"]).expect("a field");
         rows.set_decimal_separator(separator);
@@ -151,6 +167,7 @@ fn a_cell_with_two_readings_is_refused() {
 
 #[test]
 fn a_row_of_data_is_not_taken_for_the_header() {
-    let problem = ": no column matches a field, so the header row may be missing; the schema has 'id'";
+    let problem =
+        ": no column matches a field, so the header row may be missing; the schema has 'id'";
     assert_rows(&codec(Json, r#"{"properties":{"id":{}}}"#), "1|Tea", &[("2|Milk", problem)]);
 }

@@ -1,4 +1,5 @@
-//! SQL aggregate functions whose state is a collection of input values, such as TOPK and LATEST_BY_OFFSET.
+//! SQL aggregate functions whose state is a collection of input values, such as TOPK and
+//! LATEST_BY_OFFSET.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,9 +24,9 @@ fn constant_count(call: &Call<'_>, index: usize) -> Result<usize, ValueError> {
         .as_ref()
         .and_then(Value::as_i64)
         .filter(|count| (1..=MAX_COUNT).contains(count));
-    count
-        .map(|count| count as usize)
-        .ok_or_else(|| ValueError::argument(format!("the count must be a constant from 1 to {MAX_COUNT}.")))
+    count.map(|count| count as usize).ok_or_else(|| {
+        ValueError::argument(format!("the count must be a constant from 1 to {MAX_COUNT}."))
+    })
 }
 
 pub(super) struct Collect {
@@ -39,7 +40,9 @@ impl Aggregator for Collect {
     }
 
     fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), ValueError> {
-        if slice(state).len() < self.max_values && !(self.distinct && slice(state).contains(&args[0])) {
+        if slice(state).len() < self.max_values
+            && !(self.distinct && slice(state).contains(&args[0]))
+        {
             items(state).push(args[0].clone());
         }
         Ok(())
@@ -68,7 +71,9 @@ fn tally(state: &mut Value, value: &Value, by: i64, max_values: usize) -> Result
     match counts.get(value).and_then(Value::as_i64) {
         Some(count) if count + by <= 0 => drop(counts.remove(value)),
         Some(count) => drop(counts.insert(value.clone(), (count + by).into())),
-        None if by > 0 && counts.len() < max_values => drop(counts.insert(value.clone(), by.into())),
+        None if by > 0 && counts.len() < max_values => {
+            drop(counts.insert(value.clone(), by.into()))
+        }
         None => {}
     }
     Ok(())
@@ -76,7 +81,8 @@ fn tally(state: &mut Value, value: &Value, by: i64, max_values: usize) -> Result
 
 fn merge_tallies(state: &mut Value, other: &Value, max_values: usize) -> Result<(), ValueError> {
     let mut counts = other.as_map().into_iter().flatten();
-    counts.try_for_each(|(value, count)| tally(state, value, count.as_i64().unwrap_or(0), max_values))
+    counts
+        .try_for_each(|(value, count)| tally(state, value, count.as_i64().unwrap_or(0), max_values))
 }
 
 /// The HISTOGRAM aggregate, with its limit on distinct values.
@@ -128,13 +134,16 @@ impl Aggregator for Attribute {
     }
 
     fn result(&self, state: &Value) -> Value {
-        let only = state.as_map().filter(|counts| counts.len() == 1).and_then(|counts| counts.keys().next());
+        let only = state
+            .as_map()
+            .filter(|counts| counts.len() == 1)
+            .and_then(|counts| counts.keys().next());
         only.cloned().unwrap_or_default()
     }
 }
 
-/// The aggregate functions EARLIEST_BY_OFFSET and LATEST_BY_OFFSET. Their state is a flat list in which each value follows its sequence
-/// number.
+/// The aggregate functions EARLIEST_BY_OFFSET and LATEST_BY_OFFSET. Their state is a flat list in
+/// which each value follows its sequence number.
 pub(super) struct ByOffset {
     latest: bool,
     /// The number of values to return as an array; `None` returns a single value.
@@ -144,8 +153,9 @@ pub(super) struct ByOffset {
 
 impl ByOffset {
     pub fn new(call: &Call<'_>, latest: bool) -> Result<ByOffset, ValueError> {
-        let count =
-            (call.types.get(1) == Some(&Type::Integer)).then(|| constant_count(call, 1)).transpose()?;
+        let count = (call.types.get(1) == Some(&Type::Integer))
+            .then(|| constant_count(call, 1))
+            .transpose()?;
         let ignore_nulls = match call.constants.get(1 + usize::from(count.is_some())) {
             None => true,
             Some(flag) => flag
@@ -180,7 +190,8 @@ impl Aggregator for ByOffset {
     }
 
     fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
-        let mut entries: Vec<&[Value]> = slice(state).chunks(2).chain(slice(other).chunks(2)).collect();
+        let mut entries: Vec<&[Value]> =
+            slice(state).chunks(2).chain(slice(other).chunks(2)).collect();
         entries.sort_by_key(|entry| &entry[0]);
         *state = entries.concat().into();
         self.trim(items(state));
@@ -233,7 +244,9 @@ impl Aggregator for TopK {
     }
 
     fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
-        slice(other).iter().for_each(|entry| self.insert(state, TopK::sort_key(entry), || entry.clone()));
+        slice(other)
+            .iter()
+            .for_each(|entry| self.insert(state, TopK::sort_key(entry), || entry.clone()));
         Ok(())
     }
 }

@@ -1,5 +1,5 @@
-//! The COUNT_DISTINCT aggregate function. Its state is an exact set of values, which is converted to a HyperLogLog sketch when it grows
-//! too large for a changelog record.
+//! The COUNT_DISTINCT aggregate function. Its state is an exact set of values, which is converted
+//! to a HyperLogLog sketch when it grows too large for a changelog record.
 
 use std::sync::Arc;
 
@@ -12,11 +12,13 @@ use crate::value::Value;
 const INDEX_BITS: u32 = 14;
 const REGISTERS: usize = 1 << INDEX_BITS;
 
-/// If the size of COUNT_DISTINCT's state is limited, a value of more than this many bytes is stored only as its hash.
+/// If the size of COUNT_DISTINCT's state is limited, a value of more than this many bytes is stored
+/// only as its hash.
 const MAX_KEPT_BYTES: usize = 64;
 
-/// The COUNT_DISTINCT aggregate. While the count is exact, its state is a map keyed by the distinct values; a key that is only a value's
-/// hash is flagged with TRUE. Once the count is approximate, the state is the bytes of the HyperLogLog registers.
+/// The COUNT_DISTINCT aggregate. While the count is exact, its state is a map keyed by the distinct
+/// values; a key that is only a value's hash is flagged with TRUE. Once the count is approximate,
+/// the state is the bytes of the HyperLogLog registers.
 pub(crate) struct CountDistinct {
     max_exact: usize,
 }
@@ -26,10 +28,10 @@ impl CountDistinct {
     pub const EXACT: CountDistinct = CountDistinct { max_exact: usize::MAX };
 
     fn insert(&self, state: &mut Value, value: &Value) {
-        let is_large =
-            self.max_exact < usize::MAX && internal::max_size(std::slice::from_ref(value)) > MAX_KEPT_BYTES;
-        // Store a large value as its hash, unless the set already has the full value. That is possible in state written by queries with
-        // the older plan format 1.
+        let is_large = self.max_exact < usize::MAX
+            && internal::max_size(std::slice::from_ref(value)) > MAX_KEPT_BYTES;
+        // Store a large value as its hash, unless the set already has the full value. That is
+        // possible in state written by queries with the older plan format 1.
         if is_large && !state.as_map().is_some_and(|set| set.contains_key(value)) {
             self.insert_entry(state, &Value::BigInt(hash(value).cast_signed()), &true.into());
         } else {
@@ -62,7 +64,8 @@ fn registers(state: &mut Value) -> &mut [u8] {
 fn hash(value: &Value) -> u64 {
     let mut bytes = Vec::new();
     internal::write_value(value, &mut bytes);
-    // Hash the serialized value with FNV-1a, then apply MurmurHash3's finalizer so that the high bits are well mixed.
+    // Hash the serialized value with FNV-1a, then apply MurmurHash3's finalizer so that the high
+    // bits are well mixed.
     let mut hash = bytes.iter().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
         (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3)
     });
@@ -73,9 +76,11 @@ fn hash(value: &Value) -> u64 {
 }
 
 fn observe(registers: &mut [u8], key: &Value, is_hash: &Value) {
-    let hash = key.as_i64().filter(|_| !is_hash.is_null()).map_or_else(|| hash(key), i64::cast_unsigned);
+    let hash =
+        key.as_i64().filter(|_| !is_hash.is_null()).map_or_else(|| hash(key), i64::cast_unsigned);
     let register = &mut registers[(hash >> (64 - INDEX_BITS)) as usize];
-    *register = (*register).max((hash << INDEX_BITS | 1 << (INDEX_BITS - 1)).leading_zeros() as u8 + 1);
+    *register =
+        (*register).max((hash << INDEX_BITS | 1 << (INDEX_BITS - 1)).leading_zeros() as u8 + 1);
 }
 
 impl Aggregator for CountDistinct {
@@ -90,9 +95,10 @@ impl Aggregator for CountDistinct {
 
     fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
         match other.as_bytes() {
-            Some(other) => {
-                registers(state).iter_mut().zip(other).for_each(|(ours, theirs)| *ours = *theirs.max(ours))
-            }
+            Some(other) => registers(state)
+                .iter_mut()
+                .zip(other)
+                .for_each(|(ours, theirs)| *ours = *theirs.max(ours)),
             None => other.as_map().into_iter().flatten().for_each(|(key, is_hash)| {
                 if is_hash.is_null() {
                     self.insert(state, key)
@@ -112,9 +118,13 @@ impl Aggregator for CountDistinct {
             (REGISTERS as f64, registers.iter().filter(|register| **register == 0).count() as f64);
         let harmonic: f64 = registers.iter().map(|register| 1.0 / (1_u64 << register) as f64).sum();
         let estimate = 0.7213 / (1.0 + 1.079 / size) * size * size / harmonic;
-        // Use linear counting while many registers are empty, because it is then more accurate than the HyperLogLog estimate.
-        let estimate =
-            if estimate <= 3.0 * size && empty > 0.0 { size * (size / empty).ln() } else { estimate };
+        // Use linear counting while many registers are empty, because it is then more accurate than
+        // the HyperLogLog estimate.
+        let estimate = if estimate <= 3.0 * size && empty > 0.0 {
+            size * (size / empty).ln()
+        } else {
+            estimate
+        };
         Value::BigInt(estimate.round() as i64)
     }
 }

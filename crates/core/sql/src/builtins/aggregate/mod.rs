@@ -1,5 +1,5 @@
-//! The SQL aggregate functions. Each keeps its accumulator as a [`Value`], so that state stores can persist it. Changing an accumulator's
-//! layout requires a new query plan version.
+//! The SQL aggregate functions. Each keeps its accumulator as a [`Value`], so that state stores can
+//! persist it. Changing an accumulator's layout requires a new query plan version.
 
 mod collect;
 mod distinct;
@@ -20,12 +20,14 @@ use unbounded::Percentile;
 
 pub(crate) use unbounded::without_limit;
 
-/// The implementation of one aggregate function call in a query. NULL arguments are passed to its methods too.
+/// The implementation of one aggregate function call in a query. NULL arguments are passed to its
+/// methods too.
 pub trait Aggregator: Send + Sync {
     /// The aggregate's state before the first row.
     fn initial(&self) -> Value;
 
-    /// Adds a row to the aggregate. `sequence` increases with the rows of a group. After an error the state is unchanged.
+    /// Adds a row to the aggregate. `sequence` increases with the rows of a group. After an error
+    /// the state is unchanged.
     fn add(&self, state: &mut Value, args: &[Value], sequence: i64) -> Result<(), ValueError>;
 
     /// Whether the aggregate's state has a bounded size, which a continuous query requires.
@@ -56,7 +58,9 @@ fn boxed(aggregator: impl Aggregator + 'static) -> Result<Box<dyn Aggregator>, V
 
 /// The elements of a state that is an array or a struct.
 fn items(state: &mut Value) -> &mut Vec<Value> {
-    let (Value::Array(items) | Value::Struct(items)) = state else { unreachable!("the state is a list") };
+    let (Value::Array(items) | Value::Struct(items)) = state else {
+        unreachable!("the state is a list")
+    };
     Arc::make_mut(items)
 }
 
@@ -101,7 +105,8 @@ pub(super) const ROWS: &[Function] = &[
     Function::new(
         "COLLECT_SET",
         &["(x T) ARRAY<T>"],
-        "The distinct values in their order; in a continuous query the first 1,000. Not for tables.",
+        "The distinct values in their order; in a continuous query the first 1,000. Not for \
+         tables.",
         ("COLLECT_SET(x)", "[3, 1, null]"),
         Body::Aggregate(|_| boxed(Collect { max_values: MAX_VALUES, distinct: true })),
     ),
@@ -122,15 +127,17 @@ pub(super) const ROWS: &[Function] = &[
     Function::new(
         "COUNT_DISTINCT",
         &["(x ANY) BIGINT"],
-        "The number of distinct values that are not NULL; also written `COUNT(DISTINCT x)`. A continuous query is exact up to \
-         1,000 and estimates within about 1 % above that. Not for tables.",
+        "The number of distinct values that are not NULL; also written `COUNT(DISTINCT x)`. A \
+         continuous query is exact up to 1,000 and estimates within about 1 % above that. Not for \
+         tables.",
         ("COUNT_DISTINCT(x)", "2"),
         Body::Aggregate(|_| boxed(CountDistinct::BOUNDED)),
     ),
     Function::new(
         "EARLIEST_BY_OFFSET",
         BY_OFFSET,
-        "The first value, or the first `count`. NULL is ignored unless `ignore_nulls` is false. Not for tables.",
+        "The first value, or the first `count`. NULL is ignored unless `ignore_nulls` is false. \
+         Not for tables.",
         ("EARLIEST_BY_OFFSET(x, 2)", "[3, 1]"),
         Body::Aggregate(|call| boxed(ByOffset::new(call, false)?)),
     ),
@@ -144,7 +151,8 @@ pub(super) const ROWS: &[Function] = &[
     Function::new(
         "LATEST_BY_OFFSET",
         BY_OFFSET,
-        "The last value, or the last `count`. NULL is ignored unless `ignore_nulls` is false. Not for tables.",
+        "The last value, or the last `count`. NULL is ignored unless `ignore_nulls` is false. Not \
+         for tables.",
         ("LATEST_BY_OFFSET(x, 2)", "[1, 3]"),
         Body::Aggregate(|call| boxed(ByOffset::new(call, true)?)),
     ),
@@ -155,18 +163,39 @@ pub(super) const ROWS: &[Function] = &[
         ("MAX(x)", "3"),
         Body::Aggregate(|call| ordered(call).and_then(|()| boxed(Extreme(Ordering::Greater)))),
     ),
-    Function::new("MEDIAN", &["(x DOUBLE) DOUBLE"], "PERCENTILE_CONT at 0.5. Only in history queries.", ("MEDIAN(x)", "3.0"), Body::Aggregate(|call| boxed(Percentile::new(call, true)?))), Function::new(
+    Function::new(
+        "MEDIAN",
+        &["(x DOUBLE) DOUBLE"],
+        "PERCENTILE_CONT at 0.5. Only in history queries.",
+        ("MEDIAN(x)", "3.0"),
+        Body::Aggregate(|call| boxed(Percentile::new(call, true)?)),
+    ),
+    Function::new(
         "MIN",
         &["(x T) T"],
         "The smallest value. Not for tables.",
         ("MIN(x)", "1"),
         Body::Aggregate(|call| ordered(call).and_then(|()| boxed(Extreme(Ordering::Less)))),
     ),
-    Function::new("PERCENTILE_CONT", &["(x DOUBLE, fraction DOUBLE) DOUBLE"], "The exact percentile, interpolated between two values. Only in history queries.", ("PERCENTILE_CONT(x, 0.25)", "2.0"), Body::Aggregate(|call| boxed(Percentile::new(call, true)?))),
-Function::new("PERCENTILE_DISC", &["(x T, fraction DOUBLE) T"], "The first value at or above a percentile. Only in history queries.", ("PERCENTILE_DISC(0.25) WITHIN GROUP (ORDER BY x)", "1"), Body::Aggregate(|call| boxed(Percentile::new(call, false)?))), Function::new(
+    Function::new(
+        "PERCENTILE_CONT",
+        &["(x DOUBLE, fraction DOUBLE) DOUBLE"],
+        "The exact percentile, interpolated between two values. Only in history queries.",
+        ("PERCENTILE_CONT(x, 0.25)", "2.0"),
+        Body::Aggregate(|call| boxed(Percentile::new(call, true)?)),
+    ),
+    Function::new(
+        "PERCENTILE_DISC",
+        &["(x T, fraction DOUBLE) T"],
+        "The first value at or above a percentile. Only in history queries.",
+        ("PERCENTILE_DISC(0.25) WITHIN GROUP (ORDER BY x)", "1"),
+        Body::Aggregate(|call| boxed(Percentile::new(call, false)?)),
+    ),
+    Function::new(
         "STDDEV_SAMP",
         NUMBER,
-        "As in ksqlDB, a continuous query gets the sample *variance*; use STDDEV_SAMPLE. A history query gets the deviation.",
+        "As in ksqlDB, a continuous query gets the sample *variance*; use STDDEV_SAMPLE. A history \
+         query gets the deviation.",
         ("STDDEV_SAMP(x * 3)", "12.0"),
         Body::Aggregate(|_| boxed(Moments(Statistic::Variance))),
     ),
@@ -194,15 +223,16 @@ Function::new("PERCENTILE_DISC", &["(x T, fraction DOUBLE) T"], "The first value
     Function::new(
         "TOPK",
         &["(x T, others ANY..., k INT) ARRAY<T>"],
-        "The `k` largest values, largest first. With further columns each is a struct of `sort_col`, `col0`, `col1` and so on. \
-         Not for tables.",
+        "The `k` largest values, largest first. With further columns each is a struct of \
+         `sort_col`, `col0`, `col1` and so on. Not for tables.",
         ("TOPK(x, 2)", "[3, 3]"),
         Body::Aggregate(|call| boxed(TopK::new(call, false)?)),
     )
     .typed_by(|call| {
         let others = call.types[1..call.types.len() - 1].iter().enumerate();
         let fields = others.map(|(index, ty)| Field::new(format!("col{index}"), ty.clone()));
-        let fields: Vec<_> = [Field::new("sort_col", call.types[0].clone())].into_iter().chain(fields).collect();
+        let fields: Vec<_> =
+            [Field::new("sort_col", call.types[0].clone())].into_iter().chain(fields).collect();
         Ok(if fields.len() == 1 { call.result.clone() } else { Type::array(Type::Struct(fields)) })
     }),
     Function::new(

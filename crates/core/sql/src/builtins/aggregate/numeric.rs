@@ -43,13 +43,18 @@ impl Aggregator for Count {
     }
 }
 
-/// The SUM aggregate function for the given numeric type. For an array argument, it adds up the elements.
+/// The SUM aggregate function for the given numeric type. For an array argument, it adds up the
+/// elements.
 pub(super) struct Sum(pub Type);
 
 impl Sum {
     fn change(&self, state: &mut Value, value: &Value, sign: i32) -> Result<(), ValueError> {
-        let overflow =
-            || ValueError::out_of_range(format!("overflows {}. CAST its argument to a wider type.", self.0));
+        let overflow = || {
+            ValueError::out_of_range(format!(
+                "overflows {}. CAST its argument to a wider type.",
+                self.0
+            ))
+        };
         *state = match (&*state, value, &self.0) {
             (_, Value::Array(items), _) => {
                 let mut sum = state.clone();
@@ -66,10 +71,16 @@ impl Sum {
                     .ok_or_else(overflow)?
                     .into()
             }
-            (Value::Double(sum), Value::Double(number), _) => (sum + number * f64::from(sign)).into(),
+            (Value::Double(sum), Value::Double(number), _) => {
+                (sum + number * f64::from(sign)).into()
+            }
             (Value::Decimal(sum), Value::Decimal(number), &Type::Decimal { precision, scale }) => {
-                fit_decimal(if sign < 0 { &**sum - &**number } else { &**sum + &**number }, precision, scale)
-                    .map_err(|_| overflow())?
+                fit_decimal(
+                    if sign < 0 { &**sum - &**number } else { &**sum + &**number },
+                    precision,
+                    scale,
+                )
+                .map_err(|_| overflow())?
             }
             _ => return Ok(()),
         };
@@ -99,8 +110,8 @@ impl Aggregator for Sum {
     }
 }
 
-/// The MIN and MAX aggregate functions. The field is `Less` for MIN, which keeps the smallest non-null value, and `Greater` for MAX,
-/// which keeps the largest.
+/// The MIN and MAX aggregate functions. The field is `Less` for MIN, which keeps the smallest
+/// non-null value, and `Greater` for MAX, which keeps the largest.
 pub(super) struct Extreme(pub Ordering);
 
 impl Aggregator for Extreme {
@@ -128,13 +139,14 @@ pub(super) enum Statistic {
     Correlation,
 }
 
-/// The aggregator for statistics such as variance and correlation. Its state has the count, the sums of x and y, and the sums of products
-/// of their deviations from the means (xx, yy, xy). States are combined with Chan's formula, which avoids the precision loss of a sum of
-/// squares. Each statistic stores only the numbers that it needs.
+/// The aggregator for statistics such as variance and correlation. Its state has the count, the
+/// sums of x and y, and the sums of products of their deviations from the means (xx, yy, xy).
+/// States are combined with Chan's formula, which avoids the precision loss of a sum of squares.
+/// Each statistic stores only the numbers that it needs.
 pub(super) struct Moments(pub Statistic);
 
-/// The state of a statistical aggregate over inputs x and y: the row count, then the running sums x, xx, y, yy and xy that [`Moments`]
-/// defines.
+/// The state of a statistical aggregate over inputs x and y: the row count, then the running sums
+/// x, xx, y, yy and xy that [`Moments`] defines.
 type Sums = [f64; 6];
 
 impl Moments {
@@ -143,7 +155,8 @@ impl Moments {
         std::array::from_fn(|index| numbers.get(index).and_then(Value::as_f64).unwrap_or(0.0))
     }
 
-    /// Merges the count and sums of a set of rows into the state of a statistical aggregate. A negative count removes those rows instead.
+    /// Merges the count and sums of a set of rows into the state of a statistical aggregate. A
+    /// negative count removes those rows instead.
     fn combine(state: &mut Value, [m, x, xx, y, yy, xy]: Sums) -> Result<(), ValueError> {
         let [n, sum_x, sum_xx, sum_y, sum_yy, sum_xy] = Moments::read(state);
         let total = n + m;
@@ -152,7 +165,8 @@ impl Moments {
         } else {
             (x / m - sum_x / n, y / m - sum_y / n, n * m / total)
         };
-        let spread = |sum: f64, product: f64| if total > 1.0 { sum + product * weight } else { 0.0 };
+        let spread =
+            |sum: f64, product: f64| if total > 1.0 { sum + product * weight } else { 0.0 };
         let sums = [
             total,
             sum_x + x,
@@ -169,7 +183,9 @@ impl Moments {
 
     fn change(state: &mut Value, args: &[Value], sign: f64) -> Result<(), ValueError> {
         match (args[0].as_f64(), args.get(1).map_or(Some(0.0), Value::as_f64)) {
-            (Some(x), Some(y)) => Moments::combine(state, [sign, sign * x, 0.0, sign * y, 0.0, 0.0]),
+            (Some(x), Some(y)) => {
+                Moments::combine(state, [sign, sign * x, 0.0, sign * y, 0.0, 0.0])
+            }
             _ => Ok(()),
         }
     }

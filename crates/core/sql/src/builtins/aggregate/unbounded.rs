@@ -8,8 +8,8 @@ use crate::builtins::Call;
 use crate::error::ValueError;
 use crate::value::Value;
 
-/// The variant of an aggregate function, such as COLLECT_LIST, that keeps an unlimited number of values; `None` if there is no such
-/// variant.
+/// The variant of an aggregate function, such as COLLECT_LIST, that keeps an unlimited number of
+/// values; `None` if there is no such variant.
 pub(crate) fn without_limit(name: &str) -> Option<Box<dyn Aggregator>> {
     Some(match name {
         "COLLECT_LIST" => Box::new(Collect { distinct: false, max_values: usize::MAX }),
@@ -20,7 +20,8 @@ pub(crate) fn without_limit(name: &str) -> Option<Box<dyn Aggregator>> {
     })
 }
 
-/// COLLECT_SET without a size limit. The state maps each value to the sequence number of its first row.
+/// COLLECT_SET without a size limit. The state maps each value to the sequence number of its first
+/// row.
 struct OrderedSet;
 
 impl Aggregator for OrderedSet {
@@ -91,13 +92,15 @@ impl Aggregator for Percentile {
         sorted.sort_unstable();
         let count = sorted.len() as f64;
         if sorted.is_empty() || !self.interpolates {
-            let reached =
-                sorted.iter().enumerate().find(|(index, _)| (index + 1) as f64 / count >= self.fraction);
+            let reached = sorted
+                .iter()
+                .enumerate()
+                .find(|(index, _)| (index + 1) as f64 / count >= self.fraction);
             return reached.map_or(Value::Null, |(_, value)| (*value).clone());
         }
         let rank = self.fraction * (count - 1.0);
-        let [low, high] =
-            [rank.floor(), rank.ceil()].map(|index| sorted[index as usize].as_f64().unwrap_or(f64::NAN));
+        let [low, high] = [rank.floor(), rank.ceil()]
+            .map(|index| sorted[index as usize].as_f64().unwrap_or(f64::NAN));
         Value::Double(if low == high { low } else { low + (high - low) * rank.fract() })
     }
 }

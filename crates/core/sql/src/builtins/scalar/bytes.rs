@@ -42,8 +42,12 @@ enum Encoding {
 
 impl Encoding {
     fn named(name: &str) -> Result<Encoding, ValueError> {
-        let all =
-            [("hex", Self::Hex), ("utf8", Self::Utf8), ("ascii", Self::Ascii), ("base64", Self::Base64)];
+        let all = [
+            ("hex", Self::Hex),
+            ("utf8", Self::Utf8),
+            ("ascii", Self::Ascii),
+            ("base64", Self::Base64),
+        ];
         let found = all.into_iter().find(|(known, _)| known.eq_ignore_ascii_case(name));
         found.map(|(_, it)| it).ok_or_else(|| {
             ValueError::argument(format!("'{name}' is not 'hex', 'utf8', 'ascii' or 'base64'."))
@@ -53,13 +57,17 @@ impl Encoding {
     fn read(self, text: &str) -> Result<Vec<u8>, ValueError> {
         match self {
             Self::Utf8 => Ok(text.into()),
-            Self::Ascii => Ok(text.chars().map(|it| if it.is_ascii() { it as u8 } else { b'?' }).collect()),
+            Self::Ascii => {
+                Ok(text.chars().map(|it| if it.is_ascii() { it as u8 } else { b'?' }).collect())
+            }
             Self::Base64 => STANDARD_NO_PAD
                 .decode(text.trim_end_matches('='))
                 .map_err(|_| ValueError::malformed("The text is not Base64.")),
             Self::Hex => {
                 let bytes: Option<Vec<u8>> = text.as_bytes().chunks(2).map(hex_byte).collect();
-                bytes.ok_or_else(|| ValueError::malformed("The text is not pairs of hexadecimal digits."))
+                bytes.ok_or_else(|| {
+                    ValueError::malformed("The text is not pairs of hexadecimal digits.")
+                })
             }
         }
     }
@@ -89,8 +97,10 @@ pub(super) fn hex_byte(digits: &[u8]) -> Option<u8> {
 }
 
 fn encode(args: &[Value]) -> Outcome {
-    let (input, from, to) = (text(args, 0), Encoding::named(text(args, 1))?, Encoding::named(text(args, 2))?);
-    let quoted = input.strip_prefix(['x', 'X']).and_then(|rest| rest.strip_prefix('\'')?.strip_suffix('\''));
+    let (input, from, to) =
+        (text(args, 0), Encoding::named(text(args, 1))?, Encoding::named(text(args, 2))?);
+    let quoted =
+        input.strip_prefix(['x', 'X']).and_then(|rest| rest.strip_prefix('\'')?.strip_suffix('\''));
     let bytes = match (from, input.strip_prefix("0x")) {
         _ if from == to => return Err(ValueError::argument("The two encodings have to differ.")),
         (Encoding::Hex, Some(digits)) => from.read(&("0".repeat(digits.len() % 2) + digits)),
@@ -106,13 +116,16 @@ fn encode(args: &[Value]) -> Outcome {
 
 fn big_endian<const N: usize>(args: &[Value]) -> Result<[u8; N], ValueError> {
     let given = args[0].as_bytes().unwrap_or_default();
-    let mut bytes = <[u8; N]>::try_from(given)
-        .map_err(|_| ValueError::argument(format!("The number needs {N} bytes, not {}.", given.len())))?;
+    let mut bytes = <[u8; N]>::try_from(given).map_err(|_| {
+        ValueError::argument(format!("The number needs {N} bytes, not {}.", given.len()))
+    })?;
     match args.get(1).and_then(Value::as_str).map(str::to_uppercase).as_deref() {
         None | Some("BIG_ENDIAN") => {}
         Some("LITTLE_ENDIAN") => bytes.reverse(),
         Some(other) => {
-            return Err(ValueError::argument(format!("'{other}' is not 'BIG_ENDIAN' or 'LITTLE_ENDIAN'.")));
+            return Err(ValueError::argument(format!(
+                "'{other}' is not 'BIG_ENDIAN' or 'LITTLE_ENDIAN'."
+            )));
         }
     }
     Ok(bytes)
@@ -131,6 +144,8 @@ fn uuid(call: &Call<'_>) -> Result<Bound, ValueError> {
             }
         };
         let digits = format!("{bits:032x}");
-        Ok([&digits[..8], &digits[8..12], &digits[12..16], &digits[16..20], &digits[20..]].join("-").into())
+        Ok([&digits[..8], &digits[8..12], &digits[12..16], &digits[16..20], &digits[20..]]
+            .join("-")
+            .into())
     }))
 }

@@ -32,7 +32,8 @@ fn normalize(args: &[Value]) -> Outcome {
     let written = text(args, 0);
     let Some(ms) = temporal::parse_date_with_time(written) else { return Ok(args[0].clone()) };
     let fraction = written.split_once('.').and_then(|(_, rest)| rest.split(['Z', '+', '-']).next());
-    let below_ms = fraction.and_then(|digits| digits.get(3..)).unwrap_or_default().trim_end_matches('0');
+    let below_ms =
+        fraction.and_then(|digits| digits.get(3..)).unwrap_or_default().trim_end_matches('0');
     Ok(format!("{}{below_ms}", Value::Timestamp(ms).display(&Type::Timestamp)).into())
 }
 
@@ -63,7 +64,8 @@ fn part(field: &str, ms: i64) -> Option<i64> {
         "YEAR" => year,
         "QUARTER" => (month + 2) / 3,
         "MONTH" => month,
-        // Compute the ISO 8601 week number from the week's Thursday, which determines the year that the week belongs to.
+        // Compute the ISO 8601 week number from the week's Thursday, which determines the year that
+        // the week belongs to.
         "WEEK" => day_of_year(days - weekday(days) + 3)? / 7 + 1,
         "DAY" => day,
         "DOW" => (weekday(days) + 1) % 7,
@@ -83,7 +85,9 @@ fn truncate(unit: &str, ms: i64) -> Option<i64> {
     match temporal::calendar_unit(unit)? {
         (0, unit_ms) if unit_ms <= DAY_MS => ms.checked_sub(ms.rem_euclid(unit_ms)),
         (0, _) => (days - weekday(days)).checked_mul(DAY_MS),
-        (months, _) => Some(i64::from(temporal::days(year, month - (month - 1) % months, 1)?) * DAY_MS),
+        (months, _) => {
+            Some(i64::from(temporal::days(year, month - (month - 1) % months, 1)?) * DAY_MS)
+        }
     }
 }
 
@@ -91,9 +95,11 @@ fn add_interval(args: &[Value]) -> Outcome {
     let ms = integer(args, 0);
     let (year, month, day) = temporal::civil(ms.div_euclid(DAY_MS));
     let months = (year * 12 + month - 1).saturating_add(integer(args, 1));
-    let days =
-        (1..=day).rev().find_map(|day| temporal::days(months.div_euclid(12), months.rem_euclid(12) + 1, day));
-    let sum = days
-        .and_then(|days| (i64::from(days) * DAY_MS + ms.rem_euclid(DAY_MS)).checked_add(integer(args, 2)));
+    let days = (1..=day)
+        .rev()
+        .find_map(|day| temporal::days(months.div_euclid(12), months.rem_euclid(12) + 1, day));
+    let sum = days.and_then(|days| {
+        (i64::from(days) * DAY_MS + ms.rem_euclid(DAY_MS)).checked_add(integer(args, 2))
+    });
     sum.map(Value::Timestamp).ok_or_else(out_of_range)
 }

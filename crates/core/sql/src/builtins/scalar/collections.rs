@@ -87,9 +87,14 @@ fn left_items(args: &[Value], are_in_right: bool) -> Outcome {
 }
 
 fn join(call: &Call<'_>) -> Result<Bound, ValueError> {
-    let ty = if let Some(Type::Array(item)) = call.types.first() { Type::clone(item) } else { Type::Null };
+    let ty = if let Some(Type::Array(item)) = call.types.first() {
+        Type::clone(item)
+    } else {
+        Type::Null
+    };
     Ok(Box::new(move |args| {
-        let (separator, mut joined) = (if args.len() > 1 { text(args, 1) } else { "," }, String::new());
+        let (separator, mut joined) =
+            (if args.len() > 1 { text(args, 1) } else { "," }, String::new());
         for (index, item) in items(args, 0).enumerate() {
             joined.extend([if index > 0 { separator } else { "" }, &item.display(&ty).to_string()]);
             check_size(joined.len())?;
@@ -129,7 +134,9 @@ fn series(args: &[Value]) -> Outcome {
     let (first, last) = (integer(args, 0), integer(args, 1));
     let step = integer_or(args, 2, if last > first { 1 } else { -1 });
     if step == 0 || first != last && (last > first) != (step > 0) {
-        return Err(ValueError::argument(format!("Steps of {step} do not lead from {first} to {last}.")));
+        return Err(ValueError::argument(format!(
+            "Steps of {step} do not lead from {first} to {last}."
+        )));
     }
     let numbers = std::iter::successors(Some(first), |number| number.checked_add(step));
     let numbers = numbers.take_while(|number| (first.min(last)..=first.max(last)).contains(number));

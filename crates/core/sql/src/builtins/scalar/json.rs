@@ -1,4 +1,5 @@
-//! SQL functions that operate on JSON strings. They preserve the digits of numbers and the order of object members.
+//! SQL functions that operate on JSON strings. They preserve the digits of numbers and the order of
+//! object members.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,7 +14,8 @@ use crate::error::ValueError;
 use crate::types::Type;
 use crate::value::{Outcome, Value};
 
-/// The maximum number of segments in a JSON path. Each segment parses its part of the document again.
+/// The maximum number of segments in a JSON path. Each segment parses its part of the document
+/// again.
 const MAX_PATH_STEPS: usize = 64;
 
 #[rustfmt::skip]
@@ -46,9 +48,9 @@ pub(super) const ROWS: &[Function] = &[
 /// Parses a JSON string; `None` if it is blank.
 fn parse(json: &str) -> Result<Option<&RawValue>, ValueError> {
     let parsed = (!json.trim().is_empty()).then(|| serde_json::from_str(json));
-    parsed
-        .transpose()
-        .map_err(|error| ValueError::malformed(format!("The text is not JSON: {error}.")).with_source(error))
+    parsed.transpose().map_err(|error| {
+        ValueError::malformed(format!("The text is not JSON: {error}.")).with_source(error)
+    })
 }
 
 fn elements(json: &RawValue) -> Option<Vec<&RawValue>> {
@@ -75,7 +77,8 @@ fn members(json: &RawValue) -> Option<Members<'_>> {
         .then(|| serde_json::Deserializer::from_str(json.get()).deserialize_map(InOrder).ok())?
 }
 
-/// Removes duplicate members of a JSON object: a repeated name keeps its first position and gets its last value.
+/// Removes duplicate members of a JSON object: a repeated name keeps its first position and gets
+/// its last value.
 fn merged(members: Members<'_>) -> Members<'_> {
     let (mut places, mut result) = (BTreeMap::new(), Members::new());
     for (name, value) in members {
@@ -114,19 +117,23 @@ fn quoted(text: &str) -> String {
 /// Splits a JSON path into member names and array indexes.
 fn path(path: &str) -> Result<Vec<String>, ValueError> {
     let step = |rest: &mut &str| {
-        let (name, after) = if let Some(quoted) = rest.strip_prefix('[').filter(|it| it.starts_with('"')) {
+        let (name, after) = if let Some(quoted) =
+            rest.strip_prefix('[').filter(|it| it.starts_with('"'))
+        {
             let mut strings = serde_json::Deserializer::from_str(quoted).into_iter::<String>();
             (strings.next()?.ok()?, quoted[strings.byte_offset()..].strip_prefix(']')?)
         } else {
             let word = rest.strip_prefix(['.', '['])?;
-            let after = word.trim_start_matches(|it: char| it.is_alphanumeric() || "_:@-".contains(it));
+            let after =
+                word.trim_start_matches(|it: char| it.is_alphanumeric() || "_:@-".contains(it));
             let name = Some(&word[..word.len() - after.len()]).filter(|name| !name.is_empty())?;
             (name.to_owned(), if rest.starts_with('[') { after.strip_prefix(']')? } else { after })
         };
         *rest = after;
         Some(name)
     };
-    let invalid = || ValueError::argument(format!("'{path}' is not a JSON path, such as '$.items[0].name'."));
+    let invalid =
+        || ValueError::argument(format!("'{path}' is not a JSON path, such as '$.items[0].name'."));
     let mut rest = path.strip_prefix('$').ok_or_else(invalid)?;
     let steps = std::iter::from_fn(|| step(&mut rest)).take(MAX_PATH_STEPS).collect();
     if rest.is_empty() { Ok(steps) } else { Err(invalid()) }
@@ -136,7 +143,9 @@ fn extract(path: &[String], args: &[Value]) -> Outcome {
     let found = parse(text(args, 0))?.and_then(|document| {
         path.iter().try_fold(document, |json, step| match elements(json) {
             Some(elements) => elements.get(step.parse::<usize>().ok()?).copied(),
-            None => members(json)?.into_iter().rfind(|(name, _)| name == step).map(|(_, value)| value),
+            None => {
+                members(json)?.into_iter().rfind(|(name, _)| name == step).map(|(_, value)| value)
+            }
         })
     });
     Ok(found.map(unquoted).into())
@@ -162,8 +171,9 @@ fn contains(args: &[Value]) -> Outcome {
 
 fn concat(args: &[Value]) -> Outcome {
     check_size((0..args.len()).map(|index| text(args, index).len()).sum())?;
-    let documents =
-        (0..args.len()).map(|index| parse(text(args, index))).collect::<Result<Option<Vec<_>>, _>>()?;
+    let documents = (0..args.len())
+        .map(|index| parse(text(args, index)))
+        .collect::<Result<Option<Vec<_>>, _>>()?;
     let Some(documents) = documents else { return Ok(Value::Null) };
     let objects: Option<Vec<Members<'_>>> = documents.iter().copied().map(members).collect();
     Ok(match (objects, &documents[..]) {
@@ -192,19 +202,30 @@ fn to_json_string(call: &Call<'_>) -> Result<Bound, ValueError> {
 
 fn json_of(value: &Value, ty: &Type) -> Result<String, ValueError> {
     let object = |members: BTreeMap<String, (&Value, &Type)>| {
-        let members =
-            members.iter().map(|(name, (value, ty))| Ok(format!("{}:{}", quoted(name), json_of(value, ty)?)));
-        Ok::<_, ValueError>(format!("{{{}}}", members.collect::<Result<Vec<_>, ValueError>>()?.join(",")))
+        let members = members
+            .iter()
+            .map(|(name, (value, ty))| Ok(format!("{}:{}", quoted(name), json_of(value, ty)?)));
+        Ok::<_, ValueError>(format!(
+            "{{{}}}",
+            members.collect::<Result<Vec<_>, ValueError>>()?.join(",")
+        ))
     };
     let json = match (value, ty) {
         (Value::Array(items), Type::Array(ty)) => {
             format!(
                 "[{}]",
-                items.iter().map(|item| json_of(item, ty)).collect::<Result<Vec<_>, _>>()?.join(",")
+                items
+                    .iter()
+                    .map(|item| json_of(item, ty))
+                    .collect::<Result<Vec<_>, _>>()?
+                    .join(",")
             )
         }
         (Value::Map(entries), Type::Map(key_type, ty)) => object(
-            entries.iter().map(|(key, value)| (key.display(key_type).to_string(), (value, &**ty))).collect(),
+            entries
+                .iter()
+                .map(|(key, value)| (key.display(key_type).to_string(), (value, &**ty)))
+                .collect(),
         )?,
         (Value::Struct(values), Type::Struct(fields)) => object(
             fields

@@ -11,7 +11,8 @@ use crate::types::Type;
 use crate::value::{Outcome, Value};
 
 const OF_DOUBLE: &[&str] = &["(x DOUBLE) DOUBLE"];
-const SAME_TYPE: &[&str] = &["(x INT) INT", "(x BIGINT) BIGINT", "(x DECIMAL) DECIMAL", "(x DOUBLE) DOUBLE"];
+const SAME_TYPE: &[&str] =
+    &["(x INT) INT", "(x BIGINT) BIGINT", "(x DECIMAL) DECIMAL", "(x DOUBLE) DOUBLE"];
 const ROUNDING: &[&str] = &[
     "(x BIGINT) BIGINT",
     "(x DECIMAL) DECIMAL",
@@ -23,7 +24,13 @@ const ROUNDING: &[&str] = &[
 /// Defines a SQL function from DOUBLE to DOUBLE.
 macro_rules! real {
     ($name:literal, $description:literal, $example:literal => $result:literal, $body:expr) => {
-        Function::new($name, OF_DOUBLE, $description, ($example, $result), Plain(|args| apply(args, $body)))
+        Function::new(
+            $name,
+            OF_DOUBLE,
+            $description,
+            ($example, $result),
+            Plain(|args| apply(args, $body)),
+        )
     };
 }
 
@@ -95,7 +102,8 @@ fn whole(value: &Value, mode: RoundingMode, of_double: fn(f64) -> f64) -> Value 
 }
 
 fn round(args: &[Value]) -> Outcome {
-    let is_positive = args[0].as_decimal().map_or_else(|| double(args, 0) > 0.0, BigDecimal::is_positive);
+    let is_positive =
+        args[0].as_decimal().map_or_else(|| double(args, 0) > 0.0, BigDecimal::is_positive);
     let mode = if is_positive { RoundingMode::HalfUp } else { RoundingMode::HalfDown };
     rounded(args, mode, |x| if x - x.floor() >= 0.5 { x.floor() + 1.0 } else { x.floor() })
 }
@@ -161,7 +169,7 @@ fn geo_distance(args: &[Value]) -> Outcome {
         }
     };
     let haversine = |degrees: f64| (degrees.to_radians() / 2.0).sin().powi(2);
-    let sum =
-        haversine(lat2 - lat1) + haversine(lon2 - lon1) * lat1.to_radians().cos() * lat2.to_radians().cos();
+    let sum = haversine(lat2 - lat1)
+        + haversine(lon2 - lon1) * lat1.to_radians().cos() * lat2.to_radians().cos();
     Ok((2.0 * sum.sqrt().asin() * radius).into())
 }

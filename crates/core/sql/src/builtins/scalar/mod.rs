@@ -1,7 +1,7 @@
 //! The scalar functions, one file for each family.
 //!
-//! A function body receives arguments of the types in its signatures, and NULL only if its definition allows that. The accessors here
-//! rely on both.
+//! A function body receives arguments of the types in its signatures, and NULL only if its
+//! definition allows that. The accessors here rely on both.
 
 mod bytes;
 mod calendar;
@@ -53,12 +53,14 @@ fn integer_or(args: &[Value], index: usize, default: i64) -> i64 {
 fn check_size(bytes: usize) -> Result<(), ValueError> {
     match bytes <= MAX_VALUE_BYTES {
         true => Ok(()),
-        false => Err(ValueError::limit(format!("The result would be longer than {MAX_VALUE_BYTES} bytes."))),
+        false => Err(ValueError::limit(format!(
+            "The result would be longer than {MAX_VALUE_BYTES} bytes."
+        ))),
     }
 }
 
-/// A function argument that must be compiled before use, such as a regex. A constant argument is compiled once; if it is invalid, the
-/// statement is rejected.
+/// A function argument that must be compiled before use, such as a regex. A constant argument is
+/// compiled once; if it is invalid, the statement is rejected.
 struct Compiled<T> {
     index: usize,
     compile: fn(&str) -> Result<T, ValueError>,

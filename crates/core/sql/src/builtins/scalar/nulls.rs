@@ -28,7 +28,9 @@ fn coalesce(args: &[Value]) -> Outcome {
 fn ordered(call: &Call<'_>) -> Result<Type, ValueError> {
     match call.result {
         Type::Null => Err(ValueError::argument("At least one argument needs a type.")),
-        ty if ty.is_nested() => Err(ValueError::argument(format!("Values of type {ty} have no order."))),
+        ty if ty.is_nested() => {
+            Err(ValueError::argument(format!("Values of type {ty} have no order.")))
+        }
         ty => Ok(ty.clone()),
     }
 }

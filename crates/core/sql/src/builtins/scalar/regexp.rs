@@ -29,12 +29,16 @@ pub(super) const ROWS: &[Function] = &[
 ];
 
 fn compile(pattern: &str) -> Result<Regex, ValueError> {
-    headwater_java_regex::compile(&translate(pattern, Ascii::Classes), MAX_PROGRAM_BYTES).map_err(|error| {
-        let reason = error.to_string();
-        let message =
-            format!("The regular expression '{pattern}' is invalid: {}.", reason.trim_end_matches('.'));
-        ValueError::argument(message).with_source(error)
-    })
+    headwater_java_regex::compile(&translate(pattern, Ascii::Classes), MAX_PROGRAM_BYTES).map_err(
+        |error| {
+            let reason = error.to_string();
+            let message = format!(
+                "The regular expression '{pattern}' is invalid: {}.",
+                reason.trim_end_matches('.')
+            );
+            ValueError::argument(message).with_source(error)
+        },
+    )
 }
 
 impl From<LimitError> for ValueError {
@@ -54,7 +58,8 @@ fn extract(regex: &Regex, args: &[Value]) -> Outcome {
 
 fn extract_all(regex: &Regex, args: &[Value]) -> Outcome {
     let Some(group) = group(regex, args) else { return Ok(Value::Null) };
-    let groups = regex.captures_iter(text(args, 1))?.map(|captures| captures.map(|it| it.get(group)));
+    let groups =
+        regex.captures_iter(text(args, 1))?.map(|captures| captures.map(|it| it.get(group)));
     bounded_array(groups.take(MAX_ELEMENTS + 1).collect::<Result<Vec<_>, _>>()?.into_iter())
 }
 
@@ -63,7 +68,8 @@ fn replace(regex: &Regex, args: &[Value]) -> Outcome {
     for captures in regex.captures_iter(whole)? {
         let captures = captures?;
         let found = captures.range();
-        // Copy the text between matches, if any: with `\K` in a look-behind, a match can start before the previous one ends.
+        // Copy the text between matches, if any: with `\K` in a look-behind, a match can start
+        // before the previous one ends.
         result += whole.get(copied..found.start).unwrap_or_default();
         expand(&captures, text(args, 2), &mut result)?;
         copied = found.end;
@@ -71,7 +77,11 @@ fn replace(regex: &Regex, args: &[Value]) -> Outcome {
     Ok((result + &whole[copied..]).into())
 }
 
-fn expand(captures: &Captures<'_>, replacement: &str, result: &mut String) -> Result<(), ValueError> {
+fn expand(
+    captures: &Captures<'_>,
+    replacement: &str,
+    result: &mut String,
+) -> Result<(), ValueError> {
     let invalid = || {
         ValueError::argument(format!(
             "The replacement '{replacement}' has a $ without a group, or ends with \\."
@@ -86,7 +96,8 @@ fn expand(captures: &Captures<'_>, replacement: &str, result: &mut String) -> Re
                 *result += captures.name(&name).unwrap_or_default();
             }
             '$' => {
-                // After `$` in a replacement, take the longest run of digits that is the number of a capture group.
+                // After `$` in a replacement, take the longest run of digits that is the number of
+                // a capture group.
                 let mut group = None;
                 while let Some(digit) = letters.peek().and_then(|letter| letter.to_digit(10))
                     && let longer = group.unwrap_or(0) * 10 + digit as usize
@@ -104,7 +115,8 @@ fn expand(captures: &Captures<'_>, replacement: &str, result: &mut String) -> Re
     Ok(())
 }
 
-/// Splits a string by a regex. A pattern that matches the empty string gives no empty parts at the ends.
+/// Splits a string by a regex. A pattern that matches the empty string gives no empty parts at the
+/// ends.
 fn split(regex: &Regex, args: &[Value]) -> Outcome {
     let whole = text(args, 0);
     let regex = match regex {
@@ -125,8 +137,8 @@ fn split(regex: &Regex, args: &[Value]) -> Outcome {
     bounded_array(regex.split(whole).take(count).skip(usize::from(starts_empty)))
 }
 
-/// Splits a string at the matches of a regex that needs the backtracking engine. As in Java, an empty match at the start, such as that of
-/// a lookahead, gives no empty first part.
+/// Splits a string at the matches of a regex that needs the backtracking engine. As in Java, an
+/// empty match at the start, such as that of a lookahead, gives no empty first part.
 fn split_by_backtracking(regex: &Regex, whole: &str) -> Outcome {
     let mut parts = Vec::new();
     let mut start = 0;

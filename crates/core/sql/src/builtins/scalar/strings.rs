@@ -1,4 +1,5 @@
-//! Functions of strings; some also take bytes. As in Java, positions and lengths count UTF-16 units, so an emoji counts twice.
+//! Functions of strings; some also take bytes. As in Java, positions and lengths count UTF-16
+//! units, so an emoji counts twice.
 
 use super::{check_size, integer, integer_or, text};
 use crate::builtins::Body::{Plain, Prepared};
@@ -8,8 +9,10 @@ use crate::limits::MAX_ELEMENTS;
 use crate::value::{Outcome, Value};
 
 const OF_TEXT: &[&str] = &["(text STRING) STRING"];
-const PADDING: &[&str] =
-    &["(text STRING, length INT, padding STRING) STRING", "(bytes BYTES, length INT, padding BYTES) BYTES"];
+const PADDING: &[&str] = &[
+    "(text STRING, length INT, padding STRING) STRING",
+    "(bytes BYTES, length INT, padding BYTES) BYTES",
+];
 const MASKING: &[&str] = &[
     "(text STRING, count INT) STRING",
     "(text STRING, count INT, upper STRING, lower STRING, digit STRING, other STRING) STRING",
@@ -68,7 +71,8 @@ fn units(text: &str) -> Vec<u16> {
     text.encode_utf16().collect()
 }
 
-/// Builds a string from UTF-16 code units. An unpaired surrogate becomes `?`, as in Java's encoders.
+/// Builds a string from UTF-16 code units. An unpaired surrogate becomes `?`, as in Java's
+/// encoders.
 fn from_units(units: &[u16]) -> Value {
     char::decode_utf16(units.iter().copied()).map(|it| it.unwrap_or('?')).collect::<String>().into()
 }
@@ -79,7 +83,11 @@ fn bytes_of(value: &Value) -> Option<&[u8]> {
 
 fn chr(args: &[Value]) -> Outcome {
     let Some(escapes) = args[0].as_str() else {
-        return Ok(u32::try_from(integer(args, 0)).ok().and_then(char::from_u32).map(String::from).into());
+        return Ok(u32::try_from(integer(args, 0))
+            .ok()
+            .and_then(char::from_u32)
+            .map(String::from)
+            .into());
     };
     let Some(escapes) = escapes.strip_prefix("\\u").filter(|rest| rest.len() >= 4) else {
         return Ok(Value::Null);
@@ -89,7 +97,8 @@ fn chr(args: &[Value]) -> Outcome {
         let unit = piece
             .split_at_checked(4)
             .and_then(|(digits, rest)| Some((u16::from_str_radix(digits, 16).ok()?, rest)));
-        let (unit, rest) = unit.ok_or_else(|| ValueError::argument("\\u needs four hexadecimal digits."))?;
+        let (unit, rest) =
+            unit.ok_or_else(|| ValueError::argument("\\u needs four hexadecimal digits."))?;
         decoded.extend([unit].into_iter().chain(rest.encode_utf16()));
     }
     Ok(from_units(&decoded))
@@ -103,7 +112,8 @@ fn concat(call: &Call<'_>, has_separator: bool) -> Result<Bound, ValueError> {
     Ok(Box::new(move |args| {
         let separator = if has_separator { bytes_of(&args[0]) } else { Some(&[][..]) };
         let Some(separator) = separator else { return Ok(Value::Null) };
-        let parts: Vec<&[u8]> = args[usize::from(has_separator)..].iter().filter_map(bytes_of).collect();
+        let parts: Vec<&[u8]> =
+            args[usize::from(has_separator)..].iter().filter_map(bytes_of).collect();
         check_size(parts.iter().map(|part| part.len() + separator.len()).sum())?;
         let joined = parts.join(separator);
         Ok(if is_text { String::from_utf8_lossy(&joined).as_ref().into() } else { joined.into() })
@@ -123,7 +133,8 @@ fn field(args: &[Value]) -> Outcome {
 fn initcap(args: &[Value]) -> Outcome {
     let is_space = |it: char| it.is_ascii_whitespace() || it == '\u{b}';
     let mut result = String::new();
-    for word in text(args, 0).trim_start_matches(is_space).to_lowercase().split_inclusive(is_space) {
+    for word in text(args, 0).trim_start_matches(is_space).to_lowercase().split_inclusive(is_space)
+    {
         let mut letters = word.chars();
         result.extend(letters.next().into_iter().flat_map(char::to_uppercase).chain(letters));
     }
@@ -131,26 +142,31 @@ fn initcap(args: &[Value]) -> Outcome {
 }
 
 fn instr(args: &[Value]) -> Outcome {
-    let (Some(whole), Some(part)) = (args[0].as_str(), args[1].as_str()) else { return Ok(0.into()) };
+    let (Some(whole), Some(part)) = (args[0].as_str(), args[1].as_str()) else {
+        return Ok(0.into());
+    };
     if args.iter().any(Value::is_null) {
         return Ok(Value::Null);
     }
     let (start, occurrence) = (integer_or(args, 2, 1), integer_or(args, 3, 1));
-    let (length, part_length) = (whole.encode_utf16().count() as i64, part.encode_utf16().count() as i64);
+    let (length, part_length) =
+        (whole.encode_utf16().count() as i64, part.encode_utf16().count() as i64);
     if start == 0 || start.abs() > length || occurrence < 1 {
         return Ok(0.into());
     }
-    let oriented = |text: &str| if start < 0 { text.chars().rev().collect() } else { text.to_owned() };
+    let oriented =
+        |text: &str| if start < 0 { text.chars().rev().collect() } else { text.to_owned() };
     let (whole, part) = (oriented(whole), oriented(part));
-    // Occurrences of the substring may overlap. `position` is the start of `rest`, in UTF-16 units from 0.
+    // Occurrences of the substring may overlap. `position` is the start of `rest`, in UTF-16 units
+    // from 0.
     let (mut rest, mut position, mut found) = (whole.as_str(), 0, 0);
     while let Some(at) = rest.find(&part) {
         position += rest[..at].encode_utf16().count() as i64;
         found += i64::from(position >= start.abs() - 1);
         if found == occurrence {
-            return Ok(
-                ((if start < 0 { length - position - part_length } else { position } + 1) as i32).into()
-            );
+            return Ok(((if start < 0 { length - position - part_length } else { position } + 1)
+                as i32)
+                .into());
         }
         let Some(first) = rest[at..].chars().next() else { break };
         (rest, position) = (&rest[at + first.len_utf8()..], position + first.len_utf16() as i64);
@@ -159,7 +175,9 @@ fn instr(args: &[Value]) -> Outcome {
 }
 
 fn len(args: &[Value]) -> Outcome {
-    Ok((args[0].as_bytes().map_or_else(|| text(args, 0).encode_utf16().count(), <[u8]>::len) as i32).into())
+    Ok((args[0].as_bytes().map_or_else(|| text(args, 0).encode_utf16().count(), <[u8]>::len)
+        as i32)
+        .into())
 }
 
 fn pad(args: &[Value], is_left: bool) -> Outcome {
@@ -173,7 +191,8 @@ fn pad(args: &[Value], is_left: bool) -> Outcome {
         }
     }
     let padding = bytes_of(&args[2]).unwrap_or_default();
-    let Some(length) = usize::try_from(integer(args, 1)).ok().filter(|_| !padding.is_empty()) else {
+    let Some(length) = usize::try_from(integer(args, 1)).ok().filter(|_| !padding.is_empty())
+    else {
         return Ok(Value::Null);
     };
     check_size(length)?;
@@ -183,9 +202,13 @@ fn pad(args: &[Value], is_left: bool) -> Outcome {
     })
 }
 
-/// Implements the MASK functions. `select` computes the masked range from the count argument and the number of characters. The optional
-/// replacement arguments start at `first_mask`.
-fn mask(args: &[Value], first_mask: usize, select: fn(usize, usize) -> std::ops::Range<usize>) -> Outcome {
+/// Implements the MASK functions. `select` computes the masked range from the count argument and
+/// the number of characters. The optional replacement arguments start at `first_mask`.
+fn mask(
+    args: &[Value],
+    first_mask: usize,
+    select: fn(usize, usize) -> std::ops::Range<usize>,
+) -> Outcome {
     if args[..first_mask].iter().any(Value::is_null) {
         return Ok(Value::Null);
     }
@@ -203,8 +226,10 @@ fn mask(args: &[Value], first_mask: usize, select: fn(usize, usize) -> std::ops:
     let length = text(args, 0).chars().count();
     let range = select(count.min(length), length);
     let masked = |(index, it): (usize, char)| {
-        let kind =
-            [it.is_uppercase(), it.is_lowercase(), it.is_numeric()].iter().position(|is| *is).unwrap_or(3);
+        let kind = [it.is_uppercase(), it.is_lowercase(), it.is_numeric()]
+            .iter()
+            .position(|is| *is)
+            .unwrap_or(3);
         masks[kind].filter(|_| range.contains(&index)).unwrap_or(it)
     };
     Ok(text(args, 0).chars().enumerate().map(masked).collect::<String>().into())
@@ -212,7 +237,10 @@ fn mask(args: &[Value], first_mask: usize, select: fn(usize, usize) -> std::ops:
 
 fn replace(args: &[Value]) -> Outcome {
     let [whole, old, new] = std::array::from_fn(|index| text(args, index));
-    check_size(whole.len() + whole.matches(old).count().saturating_mul(new.len().saturating_sub(old.len())))?;
+    check_size(
+        whole.len()
+            + whole.matches(old).count().saturating_mul(new.len().saturating_sub(old.len())),
+    )?;
     Ok(whole.replace(old, new).into())
 }
 
@@ -221,7 +249,9 @@ pub(super) fn bounded_array<T: Into<Value>>(items: impl Iterator<Item = T>) -> O
     let items: Vec<Value> = items.take(MAX_ELEMENTS + 1).map(Into::into).collect();
     match items.len() <= MAX_ELEMENTS {
         true => Ok(items.into()),
-        false => Err(ValueError::limit(format!("The result would have more than {MAX_ELEMENTS} elements."))),
+        false => Err(ValueError::limit(format!(
+            "The result would have more than {MAX_ELEMENTS} elements."
+        ))),
     }
 }
 

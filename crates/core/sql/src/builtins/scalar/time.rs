@@ -1,4 +1,5 @@
-//! Functions of dates and times. Without a zone they use UTC, so that a result does not depend on the server.
+//! Functions of dates and times. Without a zone they use UTC, so that a result does not depend on
+//! the server.
 
 use headwater_java::date_time_formatter::DateTimeFormatter;
 
@@ -75,7 +76,11 @@ fn shift(args: &[Value], sign: i64) -> Outcome {
 fn or_now(call: &Call<'_>, unit_ms: i64, convert: fn(i64) -> Value) -> Result<Bound, ValueError> {
     let host = call.host.clone();
     Ok(Box::new(move |args| {
-        Ok(convert(args.first().and_then(Value::as_i64).unwrap_or_else(|| host.now_ms().div_euclid(unit_ms))))
+        Ok(convert(
+            args.first()
+                .and_then(Value::as_i64)
+                .unwrap_or_else(|| host.now_ms().div_euclid(unit_ms)),
+        ))
     }))
 }
 
@@ -98,11 +103,14 @@ fn with_zone(
     call: &Call<'_>,
     body: fn(&DateTimeFormatter, &Zone, &[Value]) -> Outcome,
 ) -> Result<Bound, ValueError> {
-    let (pattern, mut zone) = (Compiled::new(call, 1, compile_pattern)?, Compiled::new(call, 2, find_zone)?);
+    let (pattern, mut zone) =
+        (Compiled::new(call, 1, compile_pattern)?, Compiled::new(call, 2, find_zone)?);
     if call.types.len() < 3 {
         zone.constant = Some(Zone::utc());
     }
-    Ok(Box::new(move |args| pattern.with(args, |pattern| zone.with(args, |zone| body(pattern, zone, args)))))
+    Ok(Box::new(move |args| {
+        pattern.with(args, |pattern| zone.with(args, |zone| body(pattern, zone, args)))
+    }))
 }
 
 fn format_date(call: &Call<'_>) -> Result<Bound, ValueError> {
@@ -110,7 +118,9 @@ fn format_date(call: &Call<'_>) -> Result<Bound, ValueError> {
 }
 
 fn format_timestamp(call: &Call<'_>) -> Result<Bound, ValueError> {
-    with_zone(call, |pattern, zone, args| Ok(pattern.format_timestamp(integer(args, 0), zone)?.into()))
+    with_zone(call, |pattern, zone, args| {
+        Ok(pattern.format_timestamp(integer(args, 0), zone)?.into())
+    })
 }
 
 fn convert_tz(call: &Call<'_>) -> Result<Bound, ValueError> {

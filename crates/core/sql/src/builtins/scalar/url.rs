@@ -1,5 +1,5 @@
-//! SQL functions for URLs. They follow Java's `URI`, which accepts relative references and does not normalize, unlike the usual URL
-//! libraries.
+//! SQL functions for URLs. They follow Java's `URI`, which accepts relative references and does not
+//! normalize, unlike the usual URL libraries.
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
@@ -45,14 +45,18 @@ fn cut(text: &str, mark: char) -> (&str, Option<&str>) {
 fn parse(args: &[Value]) -> Result<Url<'_>, ValueError> {
     let whole = text(args, 0);
     let invalid = || ValueError::malformed(format!("'{whole}' is not a valid URL."));
-    if whole.contains(|it: char| it.is_whitespace() || it.is_control() || "\"<>\\^`{|}".contains(it))
+    if whole
+        .contains(|it: char| it.is_whitespace() || it.is_control() || "\"<>\\^`{|}".contains(it))
         || whole.matches('#').count() > 1
     {
         return Err(invalid());
     }
     decoded(Some(whole))?;
     let (rest, fragment) = cut(whole, '#');
-    let (scheme, rest) = match rest.split_once(':').filter(|(scheme, _)| !scheme.contains(['/', '?'])) {
+    let (scheme, rest) = match rest
+        .split_once(':')
+        .filter(|(scheme, _)| !scheme.contains(['/', '?']))
+    {
         None => (None, rest),
         Some((scheme, rest)) => {
             let is_name = scheme.starts_with(|it: char| it.is_ascii_alphabetic())
@@ -64,8 +68,9 @@ fn parse(args: &[Value]) -> Result<Url<'_>, ValueError> {
         return Ok(Url { scheme, fragment, ..Url::default() });
     }
     let (rest, query) = cut(rest, '?');
-    let (authority, path) =
-        rest.strip_prefix("//").map_or(("", rest), |it| it.split_at(it.find('/').unwrap_or(it.len())));
+    let (authority, path) = rest
+        .strip_prefix("//")
+        .map_or(("", rest), |it| it.split_at(it.find('/').unwrap_or(it.len())));
     Ok(Url { scheme, server: server(authority), path: Some(path), query, fragment })
 }
 
@@ -74,7 +79,8 @@ fn server(authority: &str) -> Option<(&str, Option<i32>)> {
     let address = authority.rsplit('@').next()?;
     let (host, port) =
         address.rsplit_once(':').filter(|(_, port)| !port.contains(']')).unwrap_or((address, ""));
-    let is_name = !host.is_empty() && host.chars().all(|it| it.is_ascii_alphanumeric() || "-.".contains(it));
+    let is_name =
+        !host.is_empty() && host.chars().all(|it| it.is_ascii_alphanumeric() || "-.".contains(it));
     let is_valid = (is_name || host.starts_with('[') && host.ends_with(']'))
         && port.bytes().all(|it| it.is_ascii_digit());
     is_valid.then(|| (host, port.parse().ok()))
@@ -86,10 +92,9 @@ fn decoded(text: Option<&str>) -> Outcome {
     let mut bytes = pieces.next().unwrap_or_default().to_vec();
     for piece in pieces {
         bytes.push(
-            piece
-                .get(..2)
-                .and_then(hex_byte)
-                .ok_or_else(|| ValueError::malformed("A % needs two hexadecimal digits after it."))?,
+            piece.get(..2).and_then(hex_byte).ok_or_else(|| {
+                ValueError::malformed("A % needs two hexadecimal digits after it.")
+            })?,
         );
         bytes.extend_from_slice(&piece[2..]);
     }

@@ -10,7 +10,8 @@ use super::registry::Expansion;
 use crate::error::{Error, Result};
 use crate::types::{Field, Type};
 
-/// The Avro record name that ksqlDB uses. Schemas need this name to be compatible with subjects that ksqlDB has registered.
+/// The Avro record name that ksqlDB uses. Schemas need this name to be compatible with subjects
+/// that ksqlDB has registered.
 pub(super) const DEFAULT_NAME: &str = "io.confluent.ksql.avro_schemas.KsqlDataSourceSchema";
 
 pub(crate) struct Layout {
@@ -21,13 +22,14 @@ pub(crate) struct Layout {
 enum Node {
     Null,
     Boolean,
-    /// An Avro int or long. Holds its SQL type (INTEGER, BIGINT, DATE, TIME or TIMESTAMP) and the number of its time units per
-    /// millisecond.
+    /// An Avro int or long. Holds its SQL type (INTEGER, BIGINT, DATE, TIME or TIMESTAMP) and the
+    /// number of its time units per millisecond.
     Integer(Type, i64),
     Float,
     Double,
     String,
-    /// An Avro `bytes` or `fixed` type. Holds its SQL type (BYTES or DECIMAL) and, for `fixed`, its size.
+    /// An Avro `bytes` or `fixed` type. Holds its SQL type (BYTES or DECIMAL) and, for `fixed`, its
+    /// size.
     Bytes(Type, Option<usize>),
     Enum(Vec<String>),
     Array(usize),
@@ -53,12 +55,15 @@ impl Layout {
     }
 
     /// The branches of a union other than null.
-    fn branches<'a>(&'a self, branches: &'a [(String, usize)]) -> impl Iterator<Item = &'a (String, usize)> {
+    fn branches<'a>(
+        &'a self,
+        branches: &'a [(String, usize)],
+    ) -> impl Iterator<Item = &'a (String, usize)> {
         branches.iter().filter(|(_, node)| !matches!(self.nodes[*node], Node::Null))
     }
 
-    /// If the Avro type `id` is a record with exactly two fields, returns their types as key and value. An array of such records can
-    /// represent a map.
+    /// If the Avro type `id` is a record with exactly two fields, returns their types as key and
+    /// value. An array of such records can represent a map.
     fn entry(&self, id: usize) -> Option<[usize; 2]> {
         let Node::Record { members, .. } = &self.nodes[id] else { return None };
         if let [key, value] = &members[..] { Some([key.node, value.node]) } else { None }
@@ -68,7 +73,8 @@ impl Layout {
         self.to_type(self.root, expansion)
     }
 
-    /// Converts an Avro type to a SQL type. As in Kafka Connect, a union of several types becomes a struct with a field for each.
+    /// Converts an Avro type to a SQL type. As in Kafka Connect, a union of several types becomes a
+    /// struct with a field for each.
     fn to_type(&self, id: usize, expansion: &mut Expansion) -> Option<Type> {
         expansion.expand(id, |expansion| {
             let mut of = |id: usize| self.to_type(id, expansion);
@@ -88,11 +94,16 @@ impl Layout {
                 Node::Union(branches) => match self.branches(branches).collect::<Vec<_>>()[..] {
                     [(_, only)] => of(*only)?,
                     ref all => Type::Struct(
-                        all.iter().filter_map(|(name, node)| Some(Field::new(name, of(*node)?))).collect(),
+                        all.iter()
+                            .filter_map(|(name, node)| Some(Field::new(name, of(*node)?)))
+                            .collect(),
                     ),
                 },
                 Node::Record { members, .. } => Type::Struct(
-                    members.iter().filter_map(|it| Some(Field::new(&it.name, of(it.node)?))).collect(),
+                    members
+                        .iter()
+                        .filter_map(|it| Some(Field::new(&it.name, of(it.node)?)))
+                        .collect(),
                 ),
             })
         })
@@ -104,10 +115,13 @@ fn simple_name(avro: AvroType<'_>) -> &str {
 }
 
 fn node(avro: AvroType<'_>) -> Node {
-    let logical = avro.text_property("logicalType").unwrap_or_default().trim_start_matches("local-");
+    let logical =
+        avro.text_property("logicalType").unwrap_or_default().trim_start_matches("local-");
     let (logical, unit) = logical.split_once('-').unwrap_or((logical, ""));
-    let unit =
-        [("micros", 1_000), ("nanos", 1_000_000)].iter().find(|(name, _)| *name == unit).map_or(1, |it| it.1);
+    let unit = [("micros", 1_000), ("nanos", 1_000_000)]
+        .iter()
+        .find(|(name, _)| *name == unit)
+        .map_or(1, |it| it.1);
     let bytes = || match logical {
         "decimal" => Type::decimal(
             avro.integer_property("precision").unwrap_or(64),
@@ -131,9 +145,9 @@ fn node(avro: AvroType<'_>) -> Node {
         (AvroShape::Enum(symbols), _) => Node::Enum(symbols.to_vec()),
         (AvroShape::Array(items), _) => Node::Array(items.index()),
         (AvroShape::Map(values), _) => Node::Map(values.index()),
-        (AvroShape::Union(branches), _) => {
-            Node::Union(branches.into_iter().map(|it| (simple_name(it).to_owned(), it.index())).collect())
-        }
+        (AvroShape::Union(branches), _) => Node::Union(
+            branches.into_iter().map(|it| (simple_name(it).to_owned(), it.index())).collect(),
+        ),
         (AvroShape::Record(fields), _) => {
             let is_entry = simple_name(avro) == "MapEntry"
                 || avro.text_property("connect.internal.type") == Some("MapEntry");
@@ -142,15 +156,19 @@ fn node(avro: AvroType<'_>) -> Node {
                 node: it.field_type.index(),
                 default: it.default,
             });
-            Node::Record { is_map_entry: is_entry && members.len() == 2, members: members.collect() }
+            Node::Record {
+                is_map_entry: is_entry && members.len() == 2,
+                members: members.collect(),
+            }
         }
     }
 }
 
-/// Derives the Avro schema that Kafka Connect would generate: every field is nullable, and a map is a list of entries because its keys
-/// are nullable.
+/// Derives the Avro schema that Kafka Connect would generate: every field is nullable, and a map is
+/// a list of entries because its keys are nullable.
 pub(super) fn derive(ty: &Type, name: &str) -> Result<String> {
-    let nullable = |ty: &Type, name: &str| Ok::<_, Error>(format!(r#"["null",{}]"#, derive(ty, name)?));
+    let nullable =
+        |ty: &Type, name: &str| Ok::<_, Error>(format!(r#"["null",{}]"#, derive(ty, name)?));
     let record = |fields: &[Field], name: &str, extra: &str| {
         let mut members = Vec::new();
         for Field { name: field, ty } in fields {
@@ -165,8 +183,9 @@ pub(super) fn derive(ty: &Type, name: &str) -> Result<String> {
         ))
     };
     let logical = |base: &str, logical: &str, connect: &str, extra: &str| {
-        let connect =
-            format!(r#""connect.version":1,"connect.name":"org.apache.kafka.connect.data.{connect}""#);
+        let connect = format!(
+            r#""connect.version":1,"connect.name":"org.apache.kafka.connect.data.{connect}""#
+        );
         format!(r#"{{"type":"{base}",{extra}{connect},"logicalType":"{logical}"}}"#)
     };
     Ok(match ty {
@@ -188,7 +207,8 @@ pub(super) fn derive(ty: &Type, name: &str) -> Result<String> {
         }
         Type::Array(item) => format!(r#"{{"type":"array","items":{}}}"#, nullable(item, name)?),
         Type::Map(key, value) => {
-            let fields = [Field::new("key", (**key).clone()), Field::new("value", (**value).clone())];
+            let fields =
+                [Field::new("key", (**key).clone()), Field::new("value", (**value).clone())];
             format!(
                 r#"{{"type":"array","items":{}}}"#,
                 record(&fields, name, r#","connect.internal.type":"MapEntry""#)?

@@ -13,19 +13,25 @@ use crate::value::{Outcome, Row, Value};
 struct Reader<'a> {
     layout: &'a Layout,
     input: avro::Reader<'a>,
-    /// Whether the query does not use the current column. It is then only validated, and its strings are not copied.
+    /// Whether the query does not use the current column. It is then only validated, and its
+    /// strings are not copied.
     is_unwanted: bool,
 }
 
 impl Layout {
-    /// Decodes an Avro record. A top-level field whose entry in `wanted` is false gets an unspecified value.
+    /// Decodes an Avro record. A top-level field whose entry in `wanted` is false gets an
+    /// unspecified value.
     pub fn read(&self, bytes: &[u8], ty: &Type, wanted: &[bool]) -> Outcome {
-        // If the top-level type is `bytes`, use the whole payload, because Confluent's serializers omit the length prefix.
+        // If the top-level type is `bytes`, use the whole payload, because Confluent's serializers
+        // omit the length prefix.
         if let Node::Bytes(own, None) = &self.nodes[self.root] {
             return adapt(from_bytes(bytes, own)?, ty);
         }
-        let mut reader =
-            Reader { layout: self, input: avro::Reader::new(bytes, Strictness::Lenient), is_unwanted: false };
+        let mut reader = Reader {
+            layout: self,
+            input: avro::Reader::new(bytes, Strictness::Lenient),
+            is_unwanted: false,
+        };
         match (&self.nodes[self.root], ty) {
             (Node::Record { members, .. }, Type::Struct(fields)) => {
                 Ok(Value::Struct(reader.record(members, fields, wanted)?.into()))
@@ -87,9 +93,11 @@ impl Reader<'_> {
                 return Ok(items.into());
             }
             (Node::Array(item), Some(whole @ Type::Map(key_type, value_type))) => {
-                let [key, value] = self.layout.entry(*item).ok_or_else(|| mismatch("an array", whole))?;
+                let [key, value] =
+                    self.layout.entry(*item).ok_or_else(|| mismatch("an array", whole))?;
                 self.blocks(|it| {
-                    entries.insert(it.value(key, Some(key_type))?, it.value(value, Some(value_type))?);
+                    entries
+                        .insert(it.value(key, Some(key_type))?, it.value(value, Some(value_type))?);
                     Ok(())
                 })?;
             }
@@ -102,7 +110,10 @@ impl Reader<'_> {
                 Ok(())
             })?,
             (_, ty) => {
-                return Err(mismatch("another kind of array, map or record", ty.unwrap_or(&Type::Null)));
+                return Err(mismatch(
+                    "another kind of array, map or record",
+                    ty.unwrap_or(&Type::Null),
+                ));
             }
         }
         Ok(if ty.is_some() { Value::Map(entries.into()) } else { Value::Null })
@@ -121,7 +132,12 @@ impl Reader<'_> {
         self.value(*node, ty)
     }
 
-    fn record(&mut self, members: &[Member], fields: &[Field], wanted: &[bool]) -> Result<Row, ValueError> {
+    fn record(
+        &mut self,
+        members: &[Member],
+        fields: &[Field],
+        wanted: &[bool],
+    ) -> Result<Row, ValueError> {
         let (mut row, mut hint) = (vec![Value::Null; fields.len()], 0);
         for member in members {
             let index = find_field(fields, &member.name, hint);

@@ -21,7 +21,13 @@ impl Layout {
         Ok(())
     }
 
-    fn write_node(&self, id: usize, value: &Value, ty: &Type, out: &mut Vec<u8>) -> Result<(), ValueError> {
+    fn write_node(
+        &self,
+        id: usize,
+        value: &Value,
+        ty: &Type,
+        out: &mut Vec<u8>,
+    ) -> Result<(), ValueError> {
         let misfit = || misfit(value, ty);
         match (&self.nodes[id], value, ty) {
             (Node::Null, Value::Null, _) => {}
@@ -35,21 +41,30 @@ impl Layout {
                         .ok_or_else(misfit)?,
                 );
             }
-            (Node::Float, ..) => out.extend((value.as_f64().ok_or_else(misfit)? as f32).to_le_bytes()),
+            (Node::Float, ..) => {
+                out.extend((value.as_f64().ok_or_else(misfit)? as f32).to_le_bytes())
+            }
             (Node::Double, ..) => out.extend(value.as_f64().ok_or_else(misfit)?.to_le_bytes()),
             (Node::String, Value::String(text), _) => write_bytes(out, text.as_bytes()),
-            (Node::Bytes(own, None), ..) => write_bytes(out, &to_bytes(value, own, None).ok_or_else(misfit)?),
-            (Node::Bytes(own, size), ..) => out.extend(to_bytes(value, own, *size).ok_or_else(misfit)?),
+            (Node::Bytes(own, None), ..) => {
+                write_bytes(out, &to_bytes(value, own, None).ok_or_else(misfit)?)
+            }
+            (Node::Bytes(own, size), ..) => {
+                out.extend(to_bytes(value, own, *size).ok_or_else(misfit)?)
+            }
             (Node::Enum(symbols), Value::String(text), _) => {
                 let index = symbols.iter().position(|symbol| **symbol == **text);
                 write_long(
                     out,
-                    index.ok_or_else(|| ValueError::mismatch(format!("The enum has no symbol {text}.")))?
-                        as i64,
+                    index.ok_or_else(|| {
+                        ValueError::mismatch(format!("The enum has no symbol {text}."))
+                    })? as i64,
                 );
             }
             (Node::Array(item), Value::Array(items), Type::Array(ty)) => {
-                write_block(out, items.iter(), |out, value| self.write_node(*item, value, ty, out))?;
+                write_block(out, items.iter(), |out, value| {
+                    self.write_node(*item, value, ty, out)
+                })?;
             }
             (Node::Array(item), Value::Map(entries), Type::Map(key_type, value_type)) => {
                 let [key_node, value_node] = self.entry(*item).ok_or_else(misfit)?;
@@ -72,8 +87,8 @@ impl Layout {
             (Node::Union(branches), ..) => self.write_union(branches, value, ty, out)?,
             (Node::Record { members, .. }, Value::Struct(values), Type::Struct(fields)) => {
                 for (index, member) in members.iter().enumerate() {
-                    let found =
-                        find_field(fields, &member.name, index).map(|index| (&values[index], &fields[index]));
+                    let found = find_field(fields, &member.name, index)
+                        .map(|index| (&values[index], &fields[index]));
                     self.write_member(member, found, out).map_err(in_field(&member.name))?;
                 }
             }
@@ -82,8 +97,8 @@ impl Layout {
         Ok(())
     }
 
-    /// Writes one field of an Avro record. The field's default is used if it has no column, or if the value is NULL and the field is not
-    /// nullable.
+    /// Writes one field of an Avro record. The field's default is used if it has no column, or if
+    /// the value is NULL and the field is not nullable.
     fn write_member(
         &self,
         member: &Member,
@@ -95,7 +110,9 @@ impl Layout {
             (Some((value, field)), _) if is_union || !value.is_null() => {
                 self.write_node(member.node, value, &field.ty, out)
             }
-            (_, None | Some("null")) => self.write_node(member.node, &Value::Null, &Type::Null, out),
+            (_, None | Some("null")) => {
+                self.write_node(member.node, &Value::Null, &Type::Null, out)
+            }
             (_, Some(default)) => {
                 let ty = self.to_type(member.node, &mut Expansion::default()).unwrap_or(Type::Null);
                 self.write_node(member.node, &read_json(default, &ty)?, &ty, out)
@@ -115,8 +132,10 @@ impl Layout {
         let mut failure = None;
         for (index, (name, node)) in branches.iter().enumerate() {
             let (value, ty) = match (value, ty) {
-                (Value::Struct(values), Type::Struct(fields)) if has_several => find_field(fields, name, 0)
-                    .map_or((value, ty), |index| (&values[index], &fields[index].ty)),
+                (Value::Struct(values), Type::Struct(fields)) if has_several => {
+                    find_field(fields, name, 0)
+                        .map_or((value, ty), |index| (&values[index], &fields[index].ty))
+                }
                 _ => (value, ty),
             };
             if value.is_null() == matches!(self.nodes[*node], Node::Null) {
@@ -144,8 +163,10 @@ fn to_bytes(value: &Value, own: &Type, size: Option<usize>) -> Option<Vec<u8>> {
     let bytes = match (value, own) {
         (Value::Bytes(bytes), Type::Bytes) => bytes.to_vec(),
         (Value::Decimal(number), Type::Decimal { scale, .. }) => {
-            let digits =
-                number.with_scale_round((*scale).into(), RoundingMode::HalfUp).into_bigint_and_scale().0;
+            let digits = number
+                .with_scale_round((*scale).into(), RoundingMode::HalfUp)
+                .into_bigint_and_scale()
+                .0;
             let digits = digits.to_signed_bytes_be();
             let sign = if digits[0] >= 0x80 { 0xff } else { 0 };
             [vec![sign; size.map_or(0, |size| size.saturating_sub(digits.len()))], digits].concat()

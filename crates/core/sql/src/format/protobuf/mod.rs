@@ -1,4 +1,5 @@
-//! The formats PROTOBUF and PROTOBUF_NOSR: the SQL types of messages, and the schemas that are derived from types.
+//! The formats PROTOBUF and PROTOBUF_NOSR: the SQL types of messages, and the schemas that are
+//! derived from types.
 
 mod read;
 mod write;
@@ -40,14 +41,20 @@ impl Role {
             ("google.type.Date", _) => Role::Date,
             ("google.type.TimeOfDay", _) => Role::Time,
             ("confluent.type.Decimal", _) => Role::Decimal,
-            (_, [only]) if only.name == "value" && name.starts_with("google.protobuf.") => Role::Wrapper,
+            (_, [only]) if only.name == "value" && name.starts_with("google.protobuf.") => {
+                Role::Wrapper
+            }
             (_, [only])
-                if only.name == "items" && name.contains("ConnectDefault") && name.ends_with("List") =>
+                if only.name == "items"
+                    && name.contains("ConnectDefault")
+                    && name.ends_with("List") =>
             {
                 Role::Wrapper
             }
             (_, [key, value])
-                if key.name == "key" && value.name == "value" && name.to_lowercase().ends_with("entry") =>
+                if key.name == "key"
+                    && value.name == "value"
+                    && name.to_lowercase().ends_with("entry") =>
             {
                 Role::Entry
             }
@@ -59,10 +66,17 @@ impl Role {
 impl Layout {
     pub fn new(codec: &RecordCodec) -> Layout {
         let messages = codec.protobuf_messages().unwrap_or_default();
-        let by_name =
-            messages.iter().enumerate().map(|(id, message)| (message.full_name.clone(), id)).collect();
+        let by_name = messages
+            .iter()
+            .enumerate()
+            .map(|(id, message)| (message.full_name.clone(), id))
+            .collect();
         let roles: Vec<Role> = messages.iter().map(Role::of).collect();
-        Layout { messages: messages.into_iter().zip(roles).collect(), by_name, codec: codec.clone() }
+        Layout {
+            messages: messages.into_iter().zip(roles).collect(),
+            by_name,
+            codec: codec.clone(),
+        }
     }
 
     pub fn message(&self, full_name: &str) -> Option<usize> {
@@ -74,7 +88,9 @@ impl Layout {
         expansion.expand(id, |expansion| {
             let fields = self.messages[id].0.fields.iter();
             Some(Type::Struct(
-                fields.filter_map(|it| Some(Field::new(&it.name, self.field_type(it, expansion)?))).collect(),
+                fields
+                    .filter_map(|it| Some(Field::new(&it.name, self.field_type(it, expansion)?)))
+                    .collect(),
             ))
         })
     }
@@ -84,14 +100,16 @@ impl Layout {
         let single = match field.field_type {
             ProtobufType::Message(id) => {
                 let (ProtobufMessage { fields, .. }, role) = &self.messages[id];
-                let parameter = |name: &str| field.parameters.iter().find(|it| it.0 == name)?.1.parse().ok();
+                let parameter =
+                    |name: &str| field.parameters.iter().find(|it| it.0 == name)?.1.parse().ok();
                 match role {
                     Role::Timestamp => Type::Timestamp,
                     Role::Date => Type::Date,
                     Role::Time => Type::Time,
-                    Role::Decimal => {
-                        Type::decimal(parameter("precision").unwrap_or(64), parameter("scale").unwrap_or(0))
-                    }
+                    Role::Decimal => Type::decimal(
+                        parameter("precision").unwrap_or(64),
+                        parameter("scale").unwrap_or(0),
+                    ),
                     Role::Wrapper => {
                         expansion.expand(id, |expansion| self.field_type(&fields[0], expansion))?
                     }
@@ -125,15 +143,21 @@ fn scalar_type(ty: &ProtobufType) -> Option<Type> {
     })
 }
 
-/// Derives the Protobuf schema for SQL fields as Kafka Connect would, with the default message names `ConnectDefault1` and so on.
-pub(super) fn derive(fields: &[Field], full_name: Option<&str>, nulls: ProtobufNulls) -> Result<String> {
+/// Derives the Protobuf schema for SQL fields as Kafka Connect would, with the default message
+/// names `ConnectDefault1` and so on.
+pub(super) fn derive(
+    fields: &[Field],
+    full_name: Option<&str>,
+    nulls: ProtobufNulls,
+) -> Result<String> {
     let name = full_name.unwrap_or("ConnectDefault1");
     let (package, name) = name
         .rsplit_once('.')
         .map_or((String::new(), name), |(package, name)| (format!("package {package};\n"), name));
     let mut deriver = Deriver { nulls, messages: 1, imports: BTreeSet::new() };
     let message = deriver.message(name, fields)?;
-    let imports: String = deriver.imports.iter().map(|path| format!("import \"{path}.proto\";\n")).collect();
+    let imports: String =
+        deriver.imports.iter().map(|path| format!("import \"{path}.proto\";\n")).collect();
     Ok(format!("syntax = \"proto3\";\n{package}{imports}{message}"))
 }
 
@@ -151,14 +175,20 @@ impl Deriver {
             let (label, single) = match &field.ty {
                 Type::Array(item) => ("repeated ", &**item),
                 Type::Map(..) => ("repeated ", &field.ty),
-                other => (if self.nulls == ProtobufNulls::Optional { "optional " } else { "" }, other),
+                other => {
+                    (if self.nulls == ProtobufNulls::Optional { "optional " } else { "" }, other)
+                }
             };
             let ty = match (&field.ty, single) {
                 (Type::Map(key, value), _) => {
-                    let parts = [Field::new("key", (**key).clone()), Field::new("value", (**value).clone())];
+                    let parts = [
+                        Field::new("key", (**key).clone()),
+                        Field::new("value", (**value).clone()),
+                    ];
                     self.nested("Entry", &parts, &mut nested)?
                 }
-                // Wrap a nested array or map in a message, because a repeated Protobuf field cannot directly contain another.
+                // Wrap a nested array or map in a message, because a repeated Protobuf field cannot
+                // directly contain another.
                 (_, Type::Array(_) | Type::Map(..)) => {
                     self.nested("List", &[Field::new("items", single.clone())], &mut nested)?
                 }
@@ -176,8 +206,14 @@ impl Deriver {
         Ok(format!("message {name} {{\n{lines}{nested}}}\n"))
     }
 
-    /// Appends the declaration of a nested Protobuf message with these fields to `declarations`, and returns its generated name.
-    fn nested(&mut self, suffix: &str, fields: &[Field], declarations: &mut String) -> Result<String> {
+    /// Appends the declaration of a nested Protobuf message with these fields to `declarations`,
+    /// and returns its generated name.
+    fn nested(
+        &mut self,
+        suffix: &str,
+        fields: &[Field],
+        declarations: &mut String,
+    ) -> Result<String> {
         self.messages += 1;
         let name = format!("ConnectDefault{}{suffix}", self.messages);
         *declarations += &self.message(&name, fields)?;

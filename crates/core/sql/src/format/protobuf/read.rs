@@ -16,7 +16,8 @@ use crate::types::{Field, Type};
 use crate::value::{Outcome, Row, Value};
 
 impl Layout {
-    /// Decodes a Protobuf message into a row. A string field whose entry in `wanted` is false is left NULL.
+    /// Decodes a Protobuf message into a row. A string field whose entry in `wanted` is false is
+    /// left NULL.
     pub fn read(
         &self,
         id: usize,
@@ -40,7 +41,8 @@ impl Layout {
         self.read_into(id, bytes, &targets, &mut row, depth).map(|()| row)
     }
 
-    /// Decodes a Protobuf message into `row`. `targets` gives the row position and SQL type of each field to be read.
+    /// Decodes a Protobuf message into `row`. `targets` gives the row position and SQL type of each
+    /// field to be read.
     fn read_into(
         &self,
         id: usize,
@@ -52,10 +54,13 @@ impl Layout {
         let declared = &self.messages[id].0.fields;
         let depth = Input::deeper(depth)?;
         let mut reader = Reader::new(bytes, Strictness::Lenient);
-        // Protobuf merges the occurrences of a singular message field, which is the same as decoding their concatenation.
+        // Protobuf merges the occurrences of a singular message field, which is the same as
+        // decoding their concatenation.
         let mut messages: Vec<(usize, Cow<'_, [u8]>)> = Vec::new();
         while let Some(occurrence) = reader.next_field()? {
-            let Ok(position) = declared.binary_search_by_key(&occurrence.number, |field| field.number) else {
+            let Ok(position) =
+                declared.binary_search_by_key(&occurrence.number, |field| field.number)
+            else {
                 continue;
             };
             let field = &declared[position];
@@ -77,13 +82,17 @@ impl Layout {
                     None => messages.push((position, occurrence.value.bytes.into())),
                 }
             } else {
-                self.merge(field, occurrence, ty, &mut row[index], depth).map_err(in_field(&field.name))?;
+                self.merge(field, occurrence, ty, &mut row[index], depth)
+                    .map_err(in_field(&field.name))?;
             }
         }
         for (position, bytes) in messages {
-            let (field, Some((index, ty))) = (&declared[position], targets[position]) else { continue };
+            let (field, Some((index, ty))) = (&declared[position], targets[position]) else {
+                continue;
+            };
             let raw = Raw { bytes: &bytes, ..Raw::default() };
-            row[index] = self.single(&field.field_type, raw, ty, depth).map_err(in_field(&field.name))?;
+            row[index] =
+                self.single(&field.field_type, raw, ty, depth).map_err(in_field(&field.name))?;
         }
         for (field, (index, ty)) in
             declared.iter().zip(targets).filter_map(|(field, target)| Some((field, (*target)?)))
@@ -102,7 +111,8 @@ impl Layout {
         Ok(())
     }
 
-    /// Decodes one occurrence of a Protobuf field, and merges it into the value decoded from earlier occurrences.
+    /// Decodes one occurrence of a Protobuf field, and merges it into the value decoded from
+    /// earlier occurrences.
     fn merge(
         &self,
         field: &ProtobufField,
@@ -111,13 +121,19 @@ impl Layout {
         value: &mut Value,
         depth: usize,
     ) -> Result<(), ValueError> {
-        let (own, is_repeated) =
-            (&field.field_type, matches!(field.label, ProtobufLabel::Repeated | ProtobufLabel::Map));
-        let is_packed = is_repeated && wire_type == WireType::Delimited && own.wire_type() != wire_type;
-        // Accept group encoding for a message field: a schema registered as a descriptor is stored with its groups as plain messages.
+        let (own, is_repeated) = (
+            &field.field_type,
+            matches!(field.label, ProtobufLabel::Repeated | ProtobufLabel::Map),
+        );
+        let is_packed =
+            is_repeated && wire_type == WireType::Delimited && own.wire_type() != wire_type;
+        // Accept group encoding for a message field: a schema registered as a descriptor is stored
+        // with its groups as plain messages.
         let is_group = wire_type == WireType::StartGroup && matches!(own, ProtobufType::Message(_));
         if wire_type != own.wire_type() && !is_packed && !is_group {
-            return Err(ValueError::malformed("The field has another wire type than its schema says."));
+            return Err(ValueError::malformed(
+                "The field has another wire type than its schema says.",
+            ));
         }
         if is_repeated && value.is_null() {
             *value = if matches!(ty, Type::Map(..)) { Value::map([]) } else { Value::array([]) };
@@ -127,7 +143,8 @@ impl Layout {
             (ProtobufType::Message(id), Type::Map(key_type, value_type), Value::Map(entries))
                 if self.messages[*id].1 == Role::Entry =>
             {
-                let [key, value] = self.entry(*id, field.label, raw.bytes, [key_type, value_type], depth)?;
+                let [key, value] =
+                    self.entry(*id, field.label, raw.bytes, [key_type, value_type], depth)?;
                 Arc::make_mut(entries).insert(key, value);
             }
             (_, Type::Array(item), Value::Array(items)) if is_packed => {
@@ -144,8 +161,9 @@ impl Layout {
         Ok(())
     }
 
-    /// Decodes the key and value of a map entry. In a `map` field an omitted scalar has its default value. In a repeated entry message,
-    /// as Kafka Connect writes maps, an omitted optional field is NULL.
+    /// Decodes the key and value of a map entry. In a `map` field an omitted scalar has its default
+    /// value. In a repeated entry message, as Kafka Connect writes maps, an omitted optional field
+    /// is NULL.
     fn entry(
         &self,
         id: usize,
@@ -167,11 +185,21 @@ impl Layout {
         Ok(entry)
     }
 
-    fn single(&self, own: &ProtobufType, Raw { bits, bytes }: Raw<'_>, ty: &Type, depth: usize) -> Outcome {
+    fn single(
+        &self,
+        own: &ProtobufType,
+        Raw { bits, bytes }: Raw<'_>,
+        ty: &Type,
+        depth: usize,
+    ) -> Outcome {
         let value = match own {
             ProtobufType::Varint { is_signed, is_64_bits }
             | ProtobufType::Fixed { is_signed, is_64_bits } => {
-                Value::BigInt(if *is_signed && !is_64_bits { (bits as i32).into() } else { bits as i64 })
+                Value::BigInt(if *is_signed && !is_64_bits {
+                    (bits as i32).into()
+                } else {
+                    bits as i64
+                })
             }
             ProtobufType::Zigzag { .. } => from_zigzag(bits).into(),
             ProtobufType::Float => f64::from(f32::from_bits(bits as u32)).into(),
@@ -179,10 +207,12 @@ impl Layout {
             ProtobufType::Bool => (bits != 0).into(),
             ProtobufType::String => internal::text(bytes),
             ProtobufType::Bytes => bytes.into(),
-            ProtobufType::Enum(names) => match names.iter().find(|(number, _)| *number == bits as i32) {
-                Some((_, name)) => name.as_str().into(),
-                None => (bits as i32).to_string().into(),
-            },
+            ProtobufType::Enum(names) => {
+                match names.iter().find(|(number, _)| *number == bits as i32) {
+                    Some((_, name)) => name.as_str().into(),
+                    None => (bits as i32).to_string().into(),
+                }
+            }
             ProtobufType::Message(id) => return self.nested(*id, bytes, ty, depth),
             ProtobufType::Other => Value::Null,
         };
@@ -213,14 +243,16 @@ impl Layout {
         }
         let [_, a, b, c, d] = parts.map(|part| i64::from(part.bits as i32));
         let value = match role {
-            Role::Timestamp => {
-                Value::Timestamp((parts[1].bits as i64).saturating_mul(1_000).saturating_add(b / 1_000_000))
-            }
+            Role::Timestamp => Value::Timestamp(
+                (parts[1].bits as i64).saturating_mul(1_000).saturating_add(b / 1_000_000),
+            ),
             Role::Date => Value::Date(
                 temporal::days(a, b, c)
                     .ok_or_else(|| ValueError::out_of_range("The date does not exist."))?,
             ),
-            Role::Time => from_number(((a * 60 + b) * 60 + c) * 1_000 + d / 1_000_000, &Type::Time)?,
+            Role::Time => {
+                from_number(((a * 60 + b) * 60 + c) * 1_000 + d / 1_000_000, &Type::Time)?
+            }
             _ => internal::decimal(parts[1].bytes, c)?,
         };
         adapt(value, ty)

@@ -23,12 +23,19 @@ fn misfit(value: &Value, ty: &Type) -> ValueError {
     }
 }
 
-/// Converts a SQL value to the raw 64-bit wire value of a varint or fixed-width Protobuf type; `None` if it does not fit that type.
+/// Converts a SQL value to the raw 64-bit wire value of a varint or fixed-width Protobuf type;
+/// `None` if it does not fit that type.
 fn bits(own: &ProtobufType, value: &Value) -> Option<u64> {
     match *own {
-        ProtobufType::Varint { is_signed, is_64_bits } | ProtobufType::Fixed { is_signed, is_64_bits } => {
+        ProtobufType::Varint { is_signed, is_64_bits }
+        | ProtobufType::Fixed { is_signed, is_64_bits } => {
             let fits = |it: &i64| {
-                is_64_bits || if is_signed { i32::try_from(*it).is_ok() } else { u32::try_from(*it).is_ok() }
+                is_64_bits
+                    || if is_signed {
+                        i32::try_from(*it).is_ok()
+                    } else {
+                        u32::try_from(*it).is_ok()
+                    }
             };
             value.as_i64().filter(fits).map(|number| number as u64)
         }
@@ -46,7 +53,13 @@ fn bits(own: &ProtobufType, value: &Value) -> Option<u64> {
 }
 
 impl Layout {
-    pub fn write(&self, id: usize, values: &[Value], fields: &[Field], out: &mut Vec<u8>) -> Written {
+    pub fn write(
+        &self,
+        id: usize,
+        values: &[Value],
+        fields: &[Field],
+        out: &mut Vec<u8>,
+    ) -> Written {
         for (position, field) in self.messages[id].0.fields.iter().enumerate() {
             if let Some(index) = find_field(fields, &field.name, position) {
                 self.write_field(id, field, &values[index], &fields[index].ty, out)
@@ -70,15 +83,20 @@ impl Layout {
         match (field.label, value, ty, own) {
             (_, Value::Null, ..) => Ok(()),
             (ProtobufLabel::Implicit, ..) if bits(own, value) == Some(0) => Ok(()),
-            (ProtobufLabel::Implicit, ..) if value.as_str() == Some("") || value.as_bytes() == Some(&[]) => {
+            (ProtobufLabel::Implicit, ..)
+                if value.as_str() == Some("") || value.as_bytes() == Some(&[]) =>
+            {
                 Ok(())
             }
             (ProtobufLabel::Implicit | ProtobufLabel::Optional, ..) => {
                 self.write_single(owner, field, value, ty, out)
             }
-            (_, Value::Map(entries), Type::Map(key_type, value_type), ProtobufType::Message(id))
-                if self.messages[*id].1 == Role::Entry =>
-            {
+            (
+                _,
+                Value::Map(entries),
+                Type::Map(key_type, value_type),
+                ProtobufType::Message(id),
+            ) if self.messages[*id].1 == Role::Entry => {
                 let parts = &self.messages[*id].0.fields;
                 entries.iter().try_for_each(|(key, value)| {
                     self.write_message(owner, field, out, |out| {
@@ -92,11 +110,15 @@ impl Layout {
             {
                 items.iter().try_for_each(|value| self.write_single(owner, field, value, item, out))
             }
-            (_, Value::Array(items), Type::Array(item), _) => write_delimited(out, field.number, |out| {
-                items.iter().try_for_each(|it| {
-                    bits(own, it).map(|bits| write_bits(out, wire, bits)).ok_or_else(|| misfit(it, item))
+            (_, Value::Array(items), Type::Array(item), _) => {
+                write_delimited(out, field.number, |out| {
+                    items.iter().try_for_each(|it| {
+                        bits(own, it)
+                            .map(|bits| write_bits(out, wire, bits))
+                            .ok_or_else(|| misfit(it, item))
+                    })
                 })
-            }),
+            }
             _ => Err(misfit(value, ty)),
         }
     }
@@ -114,7 +136,9 @@ impl Layout {
             (ProtobufType::String, Value::String(text)) => text.as_bytes(),
             (ProtobufType::Bytes, Value::Bytes(bytes)) => bytes,
             (ProtobufType::Message(id), _) => {
-                return self.write_message(owner, field, out, |out| self.write_nested(*id, value, ty, out));
+                return self.write_message(owner, field, out, |out| {
+                    self.write_nested(*id, value, ty, out)
+                });
             }
             (own, _) => {
                 write_tag(out, field.number, own.wire_type());
@@ -144,7 +168,9 @@ impl Layout {
     fn write_nested(&self, id: usize, value: &Value, ty: &Type, out: &mut Vec<u8>) -> Written {
         let (message, role) = &self.messages[id];
         let numbers: [i64; 4] = match (role, value, ty) {
-            (_, Value::Struct(values), Type::Struct(fields)) => return self.write(id, values, fields, out),
+            (_, Value::Struct(values), Type::Struct(fields)) => {
+                return self.write(id, values, fields, out);
+            }
             (Role::Wrapper, ..) => return self.write_field(id, &message.fields[0], value, ty, out),
             (Role::Timestamp, Value::Timestamp(ms), _) => {
                 [ms.div_euclid(1_000), ms.rem_euclid(1_000) * 1_000_000, 0, 0]
@@ -154,7 +180,8 @@ impl Layout {
                 [year, month, day, 0]
             }
             (Role::Time, Value::Time(ms), _) => {
-                [ms / 3_600_000, ms / 60_000 % 60, ms / 1_000 % 60, ms % 1_000 * 1_000_000].map(i64::from)
+                [ms / 3_600_000, ms / 60_000 % 60, ms / 1_000 % 60, ms % 1_000 * 1_000_000]
+                    .map(i64::from)
             }
             (Role::Decimal, Value::Decimal(number), _) => {
                 let (digits, scale) = number.as_bigint_and_scale();

@@ -1,5 +1,5 @@
-//! In-memory GROUP BY. NULL keys form their own group. An aggregation without keys has exactly one group, even if there are no input
-//! rows.
+//! In-memory GROUP BY. NULL keys form their own group. An aggregation without keys has exactly one
+//! group, even if there are no input rows.
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -16,7 +16,8 @@ use crate::host::Host;
 use crate::plan::Aggregate;
 use crate::value::{Row, Value, row_bytes};
 
-/// A key's aggregate states in each of its windows, ordered by window start. Without a WINDOW clause there is one entry.
+/// A key's aggregate states in each of its windows, ordered by window start. Without a WINDOW
+/// clause there is one entry.
 type Windows = Vec<(Window, Row)>;
 
 pub(super) struct Groups {
@@ -25,7 +26,8 @@ pub(super) struct Groups {
     shape: Option<WindowShape>,
     groups: HashTable<(Row, Windows)>,
     hash_seed: usize,
-    /// A reusable buffer for the current row's GROUP BY key. The key is cloned only when it starts a new group.
+    /// A reusable buffer for the current row's GROUP BY key. The key is cloned only when it starts
+    /// a new group.
     key: Row,
     sequence: i64,
     pub bytes: usize,
@@ -50,7 +52,16 @@ impl Groups {
             let only = (Row::new(), vec![(NO_WINDOW, aggregation.initial())]);
             groups.insert_unique(hash(hash_seed, &[]), only, |(key, _)| hash(hash_seed, key));
         }
-        Ok(Groups { keys, aggregation, shape, groups, hash_seed, key: Row::new(), sequence: 0, bytes: 0 })
+        Ok(Groups {
+            keys,
+            aggregation,
+            shape,
+            groups,
+            hash_seed,
+            key: Row::new(),
+            sequence: 0,
+            bytes: 0,
+        })
     }
 
     /// Adds a row to its group, and returns the additional memory used, in bytes.
@@ -67,32 +78,40 @@ impl Groups {
         self.sequence += 1;
         let (aggregation, sequence, mut grown) = (&self.aggregation, self.sequence, 0);
         let seed = self.hash_seed;
-        let entry =
-            self.groups.entry(hash(seed, key), |(known, _)| known == key, |(known, _)| hash(seed, known));
+        let entry = self.groups.entry(
+            hash(seed, key),
+            |(known, _)| known == key,
+            |(known, _)| hash(seed, known),
+        );
         let new_group = || {
             grown += size_of::<(Row, Windows)>() + row_bytes(key);
             (key.to_vec(), Vec::with_capacity(1))
         };
         let (_, windows) = entry.or_insert_with(new_group).into_mut();
         let mut add = |windows: &mut Windows, window: Window| -> Result<()> {
-            let index = windows.binary_search_by_key(&window.start, |(known, _)| known.start).unwrap_or_else(
-                |index| {
+            let index = windows
+                .binary_search_by_key(&window.start, |(known, _)| known.start)
+                .unwrap_or_else(|index| {
                     windows.insert(index, (window, aggregation.initial()));
                     grown += row_bytes(&windows[index].1);
                     index
-                },
-            );
+                });
             grown += aggregation.add(&mut windows[index].1, row, sequence)?;
             Ok(())
         };
         let mut add_fixed = |windows: &mut Windows, size_ms: i64, advance_ms: i64| {
-            let first = timestamp.saturating_sub(size_ms - advance_ms).max(0) / advance_ms * advance_ms;
+            let first =
+                timestamp.saturating_sub(size_ms - advance_ms).max(0) / advance_ms * advance_ms;
             let mut starts = (first..=timestamp).step_by(advance_ms as usize);
-            starts.try_for_each(|start| add(windows, Window { start, end: start.saturating_add(size_ms) }))
+            starts.try_for_each(|start| {
+                add(windows, Window { start, end: start.saturating_add(size_ms) })
+            })
         };
         match self.shape {
             Some(WindowShape::Tumbling { size_ms }) => add_fixed(windows, size_ms, size_ms),
-            Some(WindowShape::Hopping { size_ms, advance_ms }) => add_fixed(windows, size_ms, advance_ms),
+            Some(WindowShape::Hopping { size_ms, advance_ms }) => {
+                add_fixed(windows, size_ms, advance_ms)
+            }
             Some(WindowShape::Session { gap_ms }) => {
                 let session = extend_session(windows, timestamp, gap_ms, aggregation)?;
                 add(windows, session)
@@ -109,14 +128,15 @@ impl Groups {
         let mut groups: Vec<_> = std::mem::take(&mut self.groups).into_iter().collect();
         groups.sort_unstable_by(|a, b| a.0.cmp(&b.0));
         groups.into_iter().flat_map(move |(key, windows)| {
-            windows
-                .into_iter()
-                .map(move |(window, states)| aggregation.row(&key, has_windows.then_some(window), &states))
+            windows.into_iter().map(move |(window, states)| {
+                aggregation.row(&key, has_windows.then_some(window), &states)
+            })
         })
     }
 }
 
-/// Merges the session windows, at most two, that are within the inactivity gap of `time`. Returns the session that contains `time`.
+/// Merges the session windows, at most two, that are within the inactivity gap of `time`. Returns
+/// the session that contains `time`.
 fn extend_session(
     sessions: &mut Windows,
     time: i64,

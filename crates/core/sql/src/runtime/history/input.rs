@@ -27,7 +27,8 @@ pub(super) struct Shared<'a> {
     pub root: &'a Select,
     pub host: &'a Arc<dyn Host>,
     pub memory: Memory,
-    /// The index to assign to the next input stream or table. Inputs are numbered across the outermost query and its subqueries.
+    /// The index to assign to the next input stream or table. Inputs are numbered across the
+    /// outermost query and its subqueries.
     pub next_input: usize,
 }
 
@@ -42,7 +43,8 @@ pub(super) struct TopicInput {
     host: Arc<dyn Host>,
 }
 
-/// Decodes and filters the records of one input of a history query. It changes no state, so several threads can use it at once.
+/// Decodes and filters the records of one input of a history query. It changes no state, so several
+/// threads can use it at once.
 pub struct InputDecoder {
     decoder: Decoder,
     used_columns: Vec<usize>,
@@ -50,15 +52,17 @@ pub struct InputDecoder {
     is_strict: bool,
     /// If the WHERE clause matches only specific record keys: those keys, sorted.
     wanted_keys: Option<Vec<Row>>,
-    /// The WHERE conditions that use only this input, applied while decoding. If they raise an error or a warning for a row, the row is
-    /// kept, so that the query's main filter reports the problem.
+    /// The WHERE conditions that use only this input, applied while decoding. If they raise an
+    /// error or a warning for a row, the row is kept, so that the query's main filter reports the
+    /// problem.
     filter: Option<Program>,
 }
 
 /// Decoded records, in their order, for [`Run::feed_decoded`](crate::Run::feed_decoded).
 pub struct Decoded {
     pub(super) items: IntoIter<Item>,
-    /// The values of the used columns of all [`Item::Row`]s in one flat list, which avoids an allocation per row.
+    /// The values of the used columns of all [`Item::Row`]s in one flat list, which avoids an
+    /// allocation per row.
     pub(super) values: IntoIter<Value>,
 }
 
@@ -71,12 +75,13 @@ impl Decoded {
 pub(super) struct StreamRow<'a> {
     pub row: &'a [Value],
     pub timestamp: i64,
-    /// Whether the row is already known to pass the input's filter, which then need not be evaluated again.
+    /// Whether the row is already known to pass the input's filter, which then need not be
+    /// evaluated again.
     pub is_accepted: bool,
 }
 
-/// The result of reading one input record: a row, a table update or an error. Errors stay in record order, so that one beyond the query's
-/// LIMIT does not fail it.
+/// The result of reading one input record: a row, a table update or an error. Errors stay in record
+/// order, so that one beyond the query's LIMIT does not fail it.
 pub(super) enum Item {
     Row { timestamp: i64, is_accepted: bool },
     Update(Key, Version),
@@ -90,18 +95,22 @@ impl Item {
             Item::Row { .. } => size_of::<Item>(),
             Item::Update(key, version) => row_bytes(&key.0) + version.row.len(),
             Item::Unreadable(record) => size_of::<BadRecord>() + record.reason.len(),
-            // Count a failure as the whole memory limit, so that decoding stops: the query ends at this record.
+            // Count a failure as the whole memory limit, so that decoding stops: the query ends at
+            // this record.
             Item::Failure(_) => MAX_DECODED_BYTES,
         }
     }
 }
 
 impl InputDecoder {
-    /// Decodes records, each given with its partition, until the input ends or the decoded rows use about 2 MiB.
+    /// Decodes records, each given with its partition, until the input ends or the decoded rows use
+    /// about 2 MiB.
     pub fn decode(&self, records: &mut dyn Iterator<Item = (i32, InputRecord<'_>)>) -> Decoded {
         let mut items = Vec::with_capacity(records.size_hint().0);
-        let value_count = if self.is_table { 0 } else { items.capacity() * self.used_columns.len() };
-        let mut values = Vec::with_capacity(value_count.min(MAX_DECODED_BYTES / size_of::<Value>()));
+        let value_count =
+            if self.is_table { 0 } else { items.capacity() * self.used_columns.len() };
+        let mut values =
+            Vec::with_capacity(value_count.min(MAX_DECODED_BYTES / size_of::<Value>()));
         let mut buffer = Row::new();
         let mut bytes = 0;
         while bytes < MAX_DECODED_BYTES
@@ -111,7 +120,8 @@ impl InputDecoder {
                 buffer.clear();
                 Some(self.refusal(partition, &record, error))
             });
-            // Move the used columns out of the row buffer, which resets it to NULLs for the next record.
+            // Move the used columns out of the row buffer, which resets it to NULLs for the next
+            // record.
             for &index in &self.used_columns {
                 let value = buffer.get_mut(index).map(std::mem::take).unwrap_or_default();
                 if matches!(item, Some(Item::Row { .. })) {
@@ -143,7 +153,8 @@ impl InputDecoder {
         if !self.is_table {
             return Ok(row.map(|_| Item::Row { timestamp, is_accepted: verdict.is_some() }));
         }
-        // Emit a table update even if the filter rejected the row, because the record still replaces the earlier row of its key.
+        // Emit a table update even if the filter rejected the row, because the record still
+        // replaces the earlier row of its key.
         let version = row.map(|row| Version::new(row, timestamp)).unwrap_or_default();
         Ok((!is_null_key(&key.0)).then_some(Item::Update(key, version)))
     }
@@ -185,7 +196,9 @@ impl TopicInput {
             table: is_table.then(|| Table::new(limit, shared.memory.clone(), shared.host.clone())),
             decoder: Arc::new(InputDecoder {
                 decoder: Decoder::new(pipeline, is_strict, shared.host)?,
-                used_columns: (0..pipeline.used.len()).filter(|index| pipeline.used[*index]).collect(),
+                used_columns: (0..pipeline.used.len())
+                    .filter(|index| pipeline.used[*index])
+                    .collect(),
                 is_table,
                 is_strict,
                 wanted_keys: shared.root.inputs[index].bounds.keys.clone(),
@@ -196,12 +209,18 @@ impl TopicInput {
         })
     }
 
-    /// Processes one decoded record. For a stream, returns its row; a table's rows are buffered until its last record has been read.
-    pub fn feed(&mut self, item: Item, values: &mut IntoIter<Value>) -> Result<Option<StreamRow<'_>>> {
+    /// Processes one decoded record. For a stream, returns its row; a table's rows are buffered
+    /// until its last record has been read.
+    pub fn feed(
+        &mut self,
+        item: Item,
+        values: &mut IntoIter<Value>,
+    ) -> Result<Option<StreamRow<'_>>> {
         match item {
             Item::Row { timestamp, is_accepted } => {
                 for &index in &self.decoder.used_columns {
-                    self.row[index] = values.next().expect("a row has a value for each used column");
+                    self.row[index] =
+                        values.next().expect("a row has a value for each used column");
                 }
                 return Ok(Some(StreamRow { row: &self.row, timestamp, is_accepted }));
             }

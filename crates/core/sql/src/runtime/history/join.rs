@@ -21,7 +21,8 @@ pub(super) struct Lookup {
     width: usize,
     /// The right side's rows, each with its timestamp and whether it has matched a left row.
     rows: Vec<(Row, i64, bool)>,
-    /// Maps each join key to the timestamps and positions of its rows. Keys that contain NULL are omitted, because they never match.
+    /// Maps each join key to the timestamps and positions of its rows. Keys that contain NULL are
+    /// omitted, because they never match.
     index: BTreeMap<Row, BTreeSet<(i64, usize)>>,
 }
 
@@ -34,7 +35,10 @@ impl Lookup {
             kind: join.kind,
             left_keys: Program::all(&join.left_keys, host)?,
             right_keys: Program::all(&join.right_keys, host)?,
-            condition: condition.as_ref().map(|condition| Program::new(condition, host)).transpose()?,
+            condition: condition
+                .as_ref()
+                .map(|condition| Program::new(condition, host))
+                .transpose()?,
             within: *within,
             left_width: join.left_width,
             width: join.left_width + join.right.used.len() + 1,
@@ -58,8 +62,8 @@ impl Lookup {
         bytes
     }
 
-    /// Joins a left row with its matching right rows. A joined row gets the later of the two timestamps in a windowed join, and otherwise
-    /// the left timestamp.
+    /// Joins a left row with its matching right rows. A joined row gets the later of the two
+    /// timestamps in a windowed join, and otherwise the left timestamp.
     pub fn join(
         &mut self,
         left: &[Value],
@@ -69,7 +73,8 @@ impl Lookup {
         let (first, last) = self.within.map_or((i64::MIN, i64::MAX), |within| {
             (timestamp.saturating_sub(within.before_ms), timestamp.saturating_add(within.after_ms))
         });
-        let (candidates, mut has_partner) = (self.index.get(&eval_all(&self.left_keys, left)), false);
+        let (candidates, mut has_partner) =
+            (self.index.get(&eval_all(&self.left_keys, left)), false);
         for (_, position) in
             candidates.into_iter().flat_map(|rows| rows.range((first, 0)..=(last, usize::MAX)))
         {
@@ -93,9 +98,13 @@ impl Lookup {
 
     /// The right rows that a RIGHT or FULL join emits without a partner.
     pub fn unmatched(&self) -> impl Iterator<Item = (Row, i64)> {
-        let (is_kept, left) =
-            (matches!(self.kind, JoinKind::Right | JoinKind::Full), vec![Value::Null; self.left_width]);
+        let (is_kept, left) = (
+            matches!(self.kind, JoinKind::Right | JoinKind::Full),
+            vec![Value::Null; self.left_width],
+        );
         let rows = self.rows.iter().filter(move |(_, _, is_matched)| is_kept && !is_matched);
-        rows.map(move |(right, timestamp, _)| ([&left[..], right, &[Value::Null]].concat(), *timestamp))
+        rows.map(move |(right, timestamp, _)| {
+            ([&left[..], right, &[Value::Null]].concat(), *timestamp)
+        })
     }
 }

@@ -1,8 +1,8 @@
-//! Runs a history query, which reads the records that already exist. The joined sources are loaded into memory, and then the rows of the
-//! first source are processed one by one.
+//! Runs a history query, which reads the records that already exist. The joined sources are loaded
+//! into memory, and then the rows of the first source are processed one by one.
 //!
-//! Event-time order does not affect a query over existing records: no record is dropped as late, and a table contains the last value of
-//! each key.
+//! Event-time order does not affect a query over existing records: no record is dropped as late,
+//! and a table contains the last value of each key.
 
 mod groups;
 mod input;
@@ -32,8 +32,8 @@ use join::Lookup;
 use output::Output;
 use table::Table;
 
-/// The maximum size of the result rows that wait to be returned. [`History::feed`] pauses at this size, or at a quarter of the query's
-/// free memory if that is less.
+/// The maximum size of the result rows that wait to be returned. [`History::feed`] pauses at this
+/// size, or at a quarter of the query's free memory if that is less.
 const MAX_READY_BYTES: usize = 1 << 20;
 
 pub(super) struct History {
@@ -41,14 +41,16 @@ pub(super) struct History {
     inputs: VecDeque<Input>,
     ended_inputs: usize,
     stages: Vec<Stage>,
-    /// Whether the query's first stage is a filter that its only input already applies, so that accepted rows can skip that stage.
+    /// Whether the query's first stage is a filter that its only input already applies, so that
+    /// accepted rows can skip that stage.
     is_filter_pushed_down: bool,
     output: Output,
 }
 
 enum Input {
     Topic(Box<TopicInput>),
-    /// Rows come from a subquery. The queue holds its UNION branches that have not been read to the end.
+    /// Rows come from a subquery. The queue holds its UNION branches that have not been read to the
+    /// end.
     Subquery(VecDeque<History>),
     /// The one row of a SELECT without FROM.
     Unit,
@@ -87,34 +89,40 @@ impl Memory {
     }
 }
 
-/// Lists the query's sources in the order in which they are read, each with the part of the WHERE condition that can be pushed down below
-/// the joins.
+/// Lists the query's sources in the order in which they are read, each with the part of the WHERE
+/// condition that can be pushed down below the joins.
 fn sources(pipeline: &Pipeline) -> Vec<(&Pipeline, Option<Expr>)> {
     let joins: Vec<&Join> = pipeline
         .steps
         .iter()
         .filter_map(|step| if let Step::Join(join) = step { Some(&**join) } else { None })
         .collect();
-    // Do not push the filter down to the NULL-padded side of an outer join: a removed row would be replaced by NULLs, which may satisfy
-    // the condition.
+    // Do not push the filter down to the NULL-padded side of an outer join: a removed row would be
+    // replaced by NULLs, which may satisfy the condition.
     let keeps_left = joins.iter().all(|join| matches!(join.kind, JoinKind::Inner | JoinKind::Left));
-    let condition = |source: &Pipeline, offset: usize, applies: bool| match pipeline.steps.get(joins.len()) {
-        Some(Step::Filter(filter)) if applies && keeps_left => {
-            own_conditions(offset..offset + source.used.len(), filter)
-        }
-        _ => None,
-    };
-    let joined = joins
-        .iter()
-        .map(|join| (&join.right, condition(&join.right, join.left_width, join.kind == JoinKind::Inner)));
+    let condition =
+        |source: &Pipeline, offset: usize, applies: bool| match pipeline.steps.get(joins.len()) {
+            Some(Step::Filter(filter)) if applies && keeps_left => {
+                own_conditions(offset..offset + source.used.len(), filter)
+            }
+            _ => None,
+        };
+    let joined = joins.iter().map(|join| {
+        (&join.right, condition(&join.right, join.left_width, join.kind == JoinKind::Inner))
+    });
     joined.chain([(pipeline, condition(pipeline, 0, true))]).collect()
 }
 
-/// The number of input rows needed for LIMIT plus OFFSET; `None` unless the query only filters and projects.
+/// The number of input rows needed for LIMIT plus OFFSET; `None` unless the query only filters and
+/// projects.
 fn input_limit(select: &Select) -> Option<usize> {
     let is_row_by_row = select.order.is_empty()
         && !select.distinct
-        && select.pipeline.steps.iter().all(|step| matches!(step, Step::Filter(_) | Step::Project(_)));
+        && select
+            .pipeline
+            .steps
+            .iter()
+            .all(|step| matches!(step, Step::Filter(_) | Step::Project(_)));
     select.limit.filter(|_| is_row_by_row)?.checked_add(select.offset)?.try_into().ok()
 }
 
@@ -134,15 +142,22 @@ impl History {
     fn of(select: &Select, shared: &mut Shared<'_>) -> Result<History> {
         let host = shared.host;
         let mut inputs = VecDeque::new();
-        for ((pipeline, filter), subquery) in sources(&select.pipeline).into_iter().zip(&select.subqueries) {
+        for ((pipeline, filter), subquery) in
+            sources(&select.pipeline).into_iter().zip(&select.subqueries)
+        {
             inputs.push_back(match subquery.as_deref() {
                 Some([]) => Input::Unit,
-                Some(branches) => {
-                    Input::Subquery(branches.iter().map(|it| History::of(it, shared)).collect::<Result<_>>()?)
-                }
+                Some(branches) => Input::Subquery(
+                    branches.iter().map(|it| History::of(it, shared)).collect::<Result<_>>()?,
+                ),
                 None => {
                     let filter = filter.map(|it| Program::new(&it, host)).transpose()?;
-                    Input::Topic(Box::new(TopicInput::new(pipeline, filter, input_limit(select), shared)?))
+                    Input::Topic(Box::new(TopicInput::new(
+                        pipeline,
+                        filter,
+                        input_limit(select),
+                        shared,
+                    )?))
                 }
             });
         }
@@ -162,13 +177,16 @@ impl History {
         Ok(History {
             inputs,
             ended_inputs: 0,
-            is_filter_pushed_down: matches!(select.pipeline.steps.first(), Some(Step::Filter(it)) if !it.is_volatile()),
+            is_filter_pushed_down: matches!(
+                select.pipeline.steps.first(), Some(Step::Filter(it)) if !it.is_volatile()
+            ),
             stages: stages.collect::<Result<_>>()?,
             output: Output::new(select, shared.memory.clone()),
         })
     }
 
-    /// The record decoder for the input topic that [`History::advance`] last told the caller to read.
+    /// The record decoder for the input topic that [`History::advance`] last told the caller to
+    /// read.
     pub fn decoder(&self) -> Option<Arc<InputDecoder>> {
         match self.inputs.front()? {
             Input::Topic(input) => Some(Arc::clone(&input.decoder)),
@@ -177,8 +195,8 @@ impl History {
         }
     }
 
-    /// Feeds decoded records into the query, stopping early if it needs no more input or its result buffer is full. At least one record
-    /// is consumed if the query needs more input.
+    /// Feeds decoded records into the query, stopping early if it needs no more input or its result
+    /// buffer is full. At least one record is consumed if the query needs more input.
     pub fn feed(&mut self, records: &mut Decoded) -> Result<()> {
         while !self.has_enough()
             && let Some(item) = records.items.next()
@@ -194,27 +212,35 @@ impl History {
     fn feed_item(&mut self, item: Item, values: &mut std::vec::IntoIter<Value>) -> Result<()> {
         match self.inputs.front_mut() {
             Some(Input::Topic(input)) => match input.feed(item, values)? {
-                Some(StreamRow { row, timestamp, is_accepted: true }) if self.is_filter_pushed_down => {
+                Some(StreamRow { row, timestamp, is_accepted: true })
+                    if self.is_filter_pushed_down =>
+                {
                     pass(&mut self.stages[1..], &mut self.output, row, timestamp)
                 }
-                Some(StreamRow { row, timestamp, .. }) => match self.stages.get(self.ended_inputs) {
-                    Some(Stage::Join(_)) => {
-                        let row = row.to_vec();
-                        self.accept(row, timestamp)
+                Some(StreamRow { row, timestamp, .. }) => {
+                    match self.stages.get(self.ended_inputs) {
+                        Some(Stage::Join(_)) => {
+                            let row = row.to_vec();
+                            self.accept(row, timestamp)
+                        }
+                        _ => pass(&mut self.stages, &mut self.output, row, timestamp),
                     }
-                    _ => pass(&mut self.stages, &mut self.output, row, timestamp),
-                },
+                }
                 None => Ok(()),
             },
             Some(Input::Subquery(branches)) => {
                 branches[0].feed_item(item, values)?;
-                branches[0].take_rows().into_iter().try_for_each(|row| self.accept_result(row.values))
+                branches[0]
+                    .take_rows()
+                    .into_iter()
+                    .try_for_each(|row| self.accept_result(row.values))
             }
             Some(Input::Unit) | None => Ok(()),
         }
     }
 
-    /// Whether the query can stop reading its current input, because more records would not change the result.
+    /// Whether the query can stop reading its current input, because more records would not change
+    /// the result.
     pub fn has_enough(&self) -> bool {
         self.output.is_full()
             || match self.inputs.front() {
@@ -223,8 +249,9 @@ impl History {
             }
     }
 
-    /// Processes one input row. A row from the right side of a join is added to that join's lookup table; any other row is passed through
-    /// the query's stages. The joins are the first stages, in the same order as their inputs.
+    /// Processes one input row. A row from the right side of a join is added to that join's lookup
+    /// table; any other row is passed through the query's stages. The joins are the first stages,
+    /// in the same order as their inputs.
     fn accept(&mut self, row: Row, timestamp: i64) -> Result<()> {
         match self.stages.get_mut(self.ended_inputs) {
             Some(Stage::Join(lookup)) => self.output.memory.add(lookup.insert(row, timestamp)),
@@ -284,9 +311,9 @@ impl History {
         let mut stages = &mut self.stages[..];
         while let Some((stage, rest)) = stages.split_first_mut() {
             match stage {
-                Stage::Join(lookup) => lookup
-                    .unmatched()
-                    .try_for_each(|(row, timestamp)| pass(rest, &mut self.output, &row, timestamp))?,
+                Stage::Join(lookup) => lookup.unmatched().try_for_each(|(row, timestamp)| {
+                    pass(rest, &mut self.output, &row, timestamp)
+                })?,
                 Stage::Aggregate(groups) => {
                     self.output.memory.release(groups.bytes);
                     groups.finish().try_for_each(|row| pass(rest, &mut self.output, &row, 0))?;
@@ -308,13 +335,16 @@ impl History {
     }
 }
 
-/// Passes a row through the stages until it is dropped, added to an aggregate, or reaches the output.
+/// Passes a row through the stages until it is dropped, added to an aggregate, or reaches the
+/// output.
 fn pass(stages: &mut [Stage], output: &mut Output, row: &[Value], timestamp: i64) -> Result<()> {
     let Some((stage, rest)) = stages.split_first_mut() else { return output.add(row.to_vec()) };
     match stage {
         Stage::Filter(condition) if condition.is_true(row) => pass(rest, output, row, timestamp),
         Stage::Filter(_) => Ok(()),
-        Stage::Explode(calls) => explode(calls, row).try_for_each(|row| pass(rest, output, &row, timestamp)),
+        Stage::Explode(calls) => {
+            explode(calls, row).try_for_each(|row| pass(rest, output, &row, timestamp))
+        }
         Stage::Join(lookup) => {
             lookup.join(row, timestamp, |row, timestamp| pass(rest, output, &row, timestamp))
         }

@@ -59,7 +59,8 @@ impl Output {
             self.emit(row);
         } else {
             self.unsorted.push(row);
-            // Periodically sort and discard the rows beyond the LIMIT, so that memory use does not grow with the input.
+            // Periodically sort and discard the rows beyond the LIMIT, so that memory use does not
+            // grow with the input.
             if self.unsorted.len() / 2 > self.limit.max(32) {
                 self.sort();
             }
@@ -71,11 +72,15 @@ impl Output {
     fn sort(&mut self) {
         let (width, order) = (self.width, &self.order);
         self.unsorted.sort_by(|a, b| {
-            let mut orders = a[width..].iter().zip(&b[width..]).zip(order).map(|((a, b), direction)| {
-                let is_reversed =
-                    if a.is_null() || b.is_null() { !direction.nulls_first } else { direction.descending };
-                if is_reversed { b.cmp(a) } else { a.cmp(b) }
-            });
+            let mut orders =
+                a[width..].iter().zip(&b[width..]).zip(order).map(|((a, b), direction)| {
+                    let is_reversed = if a.is_null() || b.is_null() {
+                        !direction.nulls_first
+                    } else {
+                        direction.descending
+                    };
+                    if is_reversed { b.cmp(a) } else { a.cmp(b) }
+                });
             orders.find(|order| order.is_ne()).unwrap_or(Ordering::Equal)
         });
         let dropped = self.unsorted.drain(self.limit.min(self.unsorted.len())..);

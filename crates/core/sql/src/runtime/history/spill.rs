@@ -1,7 +1,8 @@
-//! Spills a table's rows to a temporary file as sorted runs, and merges the runs when reading them back.
+//! Spills a table's rows to a temporary file as sorted runs, and merges the runs when reading them
+//! back.
 //!
-//! Each sorted run in the spill file is a sequence of blocks: an eight-byte length followed by complete entries. The merge keeps one
-//! block per run in memory.
+//! Each sorted run in the spill file is a sequence of blocks: an eight-byte length followed by
+//! complete entries. The merge keeps one block per run in memory.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
@@ -18,7 +19,8 @@ use crate::runtime::decoder::Key;
 use crate::value::Value;
 
 const MAX_BLOCK_BYTES: usize = 64 << 10;
-/// The number of sorted runs that must be mergeable within the query's memory limit. It determines the block size of the spill file.
+/// The number of sorted runs that must be mergeable within the query's memory limit. It determines
+/// the block size of the spill file.
 const MIN_RUNS: usize = 1_024;
 
 /// One version of a table row, or its deletion.
@@ -56,8 +58,8 @@ pub(super) struct Spill {
     file: Box<dyn SpillFile>,
     length: u64,
     runs: Vec<SortedRun>,
-    /// The merge heap: the next key of each sorted run in the spill file, with the run's index. For equal keys, the newest run comes
-    /// first.
+    /// The merge heap: the next key of each sorted run in the spill file, with the run's index. For
+    /// equal keys, the newest run comes first.
     heads: BinaryHeap<(Reverse<Key>, usize)>,
     memory: Memory,
     /// The memory reserved for merging, in bytes: enough for the largest block of each sorted run.
@@ -93,10 +95,18 @@ fn read_entry(input: &mut Input<'_>) -> Result<(Key, Version)> {
 impl Spill {
     pub fn new(host: &dyn Host, memory: Memory) -> Result<Spill> {
         let file = host.spill_file().map_err(failed)?;
-        Ok(Spill { file, length: 0, runs: Vec::new(), heads: BinaryHeap::new(), memory, reserved_bytes: 0 })
+        Ok(Spill {
+            file,
+            length: 0,
+            runs: Vec::new(),
+            heads: BinaryHeap::new(),
+            memory,
+            reserved_bytes: 0,
+        })
     }
 
-    /// Writes rows to the spill file as a sorted run. They supersede rows with the same keys in earlier runs.
+    /// Writes rows to the spill file as a sorted run. They supersede rows with the same keys in
+    /// earlier runs.
     pub fn write_run(&mut self, rows: BTreeMap<Key, Version>) -> Result<()> {
         let block_bytes = MAX_BLOCK_BYTES.min(self.memory.max / MIN_RUNS);
         let start = self.length;
@@ -147,7 +157,8 @@ impl Spill {
         Ok(())
     }
 
-    /// Removes the smallest key from all sorted runs that were spilled to disk, and returns that key's latest row version.
+    /// Removes the smallest key from all sorted runs that were spilled to disk, and returns that
+    /// key's latest row version.
     pub fn pop_first(&mut self) -> Result<Option<Version>> {
         let Some((key, latest)) = self.heads.pop() else { return Ok(None) };
         while self.heads.peek().is_some_and(|(next, _)| *next == key)

@@ -1,7 +1,8 @@
-//! The last row of each key of a table. Rows that do not fit into memory are spilled as sorted runs, which are merged at the end.
+//! The last row of each key of a table. Rows that do not fit into memory are spilled as sorted
+//! runs, which are merged at the end.
 //!
-//! With a LIMIT, the first pass over the topic keeps only the rows with the smallest keys. If tombstones or a filter leave too few rows,
-//! a second pass reads the remaining keys.
+//! With a LIMIT, the first pass over the topic keeps only the rows with the smallest keys. If
+//! tombstones or a filter leave too few rows, a second pass reads the remaining keys.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,11 +18,12 @@ use crate::value::{Row, row_bytes};
 const MAX_BATCH_BYTES: usize = 1 << 20;
 /// The estimated B-tree memory overhead per entry, in bytes.
 const NODE_BYTES: usize = 128;
-/// The memory limit for the rows that a LIMIT query keeps in its first pass over a table. It is exceeded only if the LIMIT needs more
-/// rows.
+/// The memory limit for the rows that a LIMIT query keeps in its first pass over a table. It is
+/// exceeded only if the LIMIT needs more rows.
 const MAX_FIRST_PASS_BYTES: usize = 16 << 20;
 
-/// Which of a table's keys are kept in memory during one pass over its topic: all, only the smallest, or those from a given key on.
+/// Which of a table's keys are kept in memory during one pass over its topic: all, only the
+/// smallest, or those from a given key on.
 enum Keys {
     All,
     Smallest { min_count: usize, end: Option<Key> },
@@ -43,8 +45,8 @@ fn key_bytes(key: &Key) -> usize {
 }
 
 impl Table {
-    /// Creates an empty table. If the query is expected to end after `limit` rows, the first scan of the input keeps only the rows with
-    /// the smallest keys.
+    /// Creates an empty table. If the query is expected to end after `limit` rows, the first scan
+    /// of the input keeps only the rows with the smallest keys.
     pub fn new(limit: Option<usize>, memory: Memory, host: Arc<dyn Host>) -> Table {
         let keys = limit.map_or(Keys::All, |min_count| Keys::Smallest { min_count, end: None });
         Table { keys, rows: BTreeMap::new(), bytes: 0, spill: None, memory, host }
@@ -57,12 +59,14 @@ impl Table {
             _ => {}
         }
         let key_bytes = key_bytes(&key);
-        // Keep a tombstone only if rows were spilled to disk, because the spill file may have an earlier row with the same key.
+        // Keep a tombstone only if rows were spilled to disk, because the spill file may have an
+        // earlier row with the same key.
         let replaced = if version.is_deletion() && self.spill.is_none() {
             self.rows.remove(&key)
         } else {
             let bytes = key_bytes + version.row.len();
-            // Spill the table before memory is full, because later stages of the query need room for their results.
+            // Spill the table before memory is full, because later stages of the query need room
+            // for their results.
             if self.memory.free() < bytes + self.bytes / 4 {
                 self.spill_rows()?;
             }
@@ -77,8 +81,8 @@ impl Table {
         Ok(())
     }
 
-    /// Drops the largest keys to keep the first pass within its memory limit. Does nothing after a spill, because a spilled run may
-    /// contain any key in the current range.
+    /// Drops the largest keys to keep the first pass within its memory limit. Does nothing after a
+    /// spill, because a spilled run may contain any key in the current range.
     fn drop_largest_keys(&mut self) {
         while let Keys::Smallest { min_count, .. } = self.keys
             && self.spill.is_none()
@@ -91,8 +95,8 @@ impl Table {
         }
     }
 
-    /// Prepares a second pass over the records, for the keys that the first pass dropped. Returns false if it dropped none. Call it after
-    /// taking the last batch.
+    /// Prepares a second pass over the records, for the keys that the first pass dropped. Returns
+    /// false if it dropped none. Call it after taking the last batch.
     pub fn start_second_pass(&mut self) -> bool {
         let Keys::Smallest { end: Some(end), .. } = &self.keys else { return false };
         self.keys = Keys::From(end.clone());
@@ -130,8 +134,8 @@ impl Table {
         Ok(Some(version))
     }
 
-    /// Removes and returns the next rows in key order, each with its timestamp; `None` at the end. Call it only after all updates are
-    /// applied.
+    /// Removes and returns the next rows in key order, each with its timestamp; `None` at the end.
+    /// Call it only after all updates are applied.
     pub fn take_batch(&mut self) -> Result<Option<Vec<(Row, i64)>>> {
         if self.spill.is_some() {
             self.spill_rows()?;

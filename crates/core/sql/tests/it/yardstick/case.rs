@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use headwater_schema::{Dependency, Frame, Schema, SchemaId, SchemaType};
 use headwater_sql::ast::Statement;
 use headwater_sql::{
-    Change, ColumnRole, Field, Format, JsonStyle, KeyWindow, Planned, RecordReader, RecordWriter, Source,
-    Type, Value, parse, read_json, write_json,
+    Change, ColumnRole, Field, Format, JsonStyle, KeyWindow, Planned, RecordReader, RecordWriter,
+    Source, Type, Value, parse, read_json, write_json,
 };
 use headwater_topology::{Part, RawRecord};
 
@@ -22,24 +22,29 @@ const PARTS: [Part; 2] = [Part::Key, Part::Value];
 
 pub fn run(case: &Json) -> Result<(), Failure> {
     let mut world = World::new();
-    world
-        .properties
-        .extend(case.get("properties").members().iter().map(|(name, value)| (name.clone(), value.plain())));
+    world.properties.extend(
+        case.get("properties").members().iter().map(|(name, value)| (name.clone(), value.plain())),
+    );
     let statements: Vec<String> = case.get("statements").items().iter().map(Json::plain).collect();
     for topic in case.get("topics").items() {
         add_topic(&mut world, topic).map_err(Failure::Differs)?;
     }
     for text in &statements {
-        // Create the topic of a CREATE statement without a query, because ksqlDB's test cases assume that it exists.
+        // Create the topic of a CREATE statement without a query, because ksqlDB's test cases
+        // assume that it exists.
         if let Ok(Statement::Create(create)) = parse(text, &world.catalog)
-            && let Some((_, topic)) = create.properties.iter().find(|(name, _)| name.text == "KAFKA_TOPIC")
+            && let Some((_, topic)) =
+                create.properties.iter().find(|(name, _)| name.text == "KAFKA_TOPIC")
             && create.query.is_none()
         {
             let entry = world.topics.entry(topic.text()).or_default();
-            let partitions =
-                create.properties.iter().find(|(name, _)| name.text == "PARTITIONS" && entry.partitions == 0);
-            entry.partitions =
-                partitions.and_then(|(_, count)| count.text().parse().ok()).unwrap_or(entry.partitions);
+            let partitions = create
+                .properties
+                .iter()
+                .find(|(name, _)| name.text == "PARTITIONS" && entry.partitions == 0);
+            entry.partitions = partitions
+                .and_then(|(_, count)| count.text().parse().ok())
+                .unwrap_or(entry.partitions);
         }
         world.execute(text).map_err(|error| Failure::Refused(format!("refused: {error}")))?;
     }
@@ -63,7 +68,8 @@ fn add_topic(world: &mut World, topic: &Json) -> Result<(), String> {
         let references = topic.get(&format!("{part}SchemaReferences")).items().iter();
         let references: Vec<_> =
             references.map(|it| (it.get("name").plain(), it.get("schema").plain())).collect();
-        let references: Vec<_> = references.iter().map(|(name, text)| Dependency { name, text }).collect();
+        let references: Vec<_> =
+            references.iter().map(|(name, text)| Dependency { name, text }).collect();
         let schema = Schema::parse(kind, &text, &references).map_err(|error| error.to_string())?;
         let next = world.registry.schemas.lock().expect("not poisoned").len() as i32 + 1;
         world
@@ -78,7 +84,8 @@ fn add_topic(world: &mut World, topic: &Json) -> Result<(), String> {
     Ok(())
 }
 
-/// The stream or table defined on a topic. If the test case gives the topic a schema, the value columns come from that schema.
+/// The stream or table defined on a topic. If the test case gives the topic a schema, the value
+/// columns come from that schema.
 fn source_of(world: &World, case: &Json, topic: &str) -> Result<Source, String> {
     let mut source = world
         .catalog
@@ -93,8 +100,10 @@ fn source_of(world: &World, case: &Json, topic: &str) -> Result<Source, String> 
         .any(|it| it.get("name").plain() == topic && *it.get("valueSchema") != Json::Null);
     let spec = &source.value_format;
     let wrapping = if spec.unwrapped { ", WRAP_SINGLE_VALUE=false" } else { "" };
-    let name =
-        spec.schema_name.as_ref().map_or(String::new(), |name| format!(", VALUE_SCHEMA_FULL_NAME='{name}'"));
+    let name = spec
+        .schema_name
+        .as_ref()
+        .map_or(String::new(), |name| format!(", VALUE_SCHEMA_FULL_NAME='{name}'"));
     let text = format!(
         "CREATE STREAM INFERRED WITH (KAFKA_TOPIC='{topic}', VALUE_FORMAT='{}'{wrapping}{name})",
         spec.format.name()
@@ -118,7 +127,12 @@ fn record_type(source: &Source, part: Part) -> Type {
     }
 }
 
-fn serialize(world: &World, source: &Source, part: Part, json: &Json) -> Result<Option<Vec<u8>>, String> {
+fn serialize(
+    world: &World,
+    source: &Source,
+    part: Part,
+    json: &Json,
+) -> Result<Option<Vec<u8>>, String> {
     match source.format(part).format {
         _ if *json == Json::Null => Ok(None),
         Format::Json => Ok(Some(json.to_string().into())),
@@ -141,7 +155,12 @@ fn serialize(world: &World, source: &Source, part: Part, json: &Json) -> Result<
     }
 }
 
-fn deserialize(world: &World, source: &Source, part: Part, bytes: Option<&[u8]>) -> Result<Json, String> {
+fn deserialize(
+    world: &World,
+    source: &Source,
+    part: Part,
+    bytes: Option<&[u8]>,
+) -> Result<Json, String> {
     let Some(bytes) = bytes else { return Ok(Json::Null) };
     let format = source.format(part).format;
     // Also check the serialized bytes with the registry's own validator.
@@ -180,7 +199,8 @@ fn deserialize(world: &World, source: &Source, part: Part, bytes: Option<&[u8]>)
 /// The window suffix of a test record's serialized key.
 fn window_bytes(record: &Json) -> Vec<u8> {
     let window = record.get("window");
-    let end = window.number("end").filter(|_| window.get("type").plain().eq_ignore_ascii_case("session"));
+    let end =
+        window.number("end").filter(|_| window.get("type").plain().eq_ignore_ascii_case("session"));
     end.into_iter().chain(window.number("start")).flat_map(i64::to_be_bytes).collect()
 }
 
@@ -190,7 +210,10 @@ fn check(world: &mut World, case: &Json) -> Result<(), String> {
         let source = source_of(world, case, &topic)?;
         let header = |header: &Json| {
             let value = read_json(&header.get("VALUE").to_string(), &Type::Bytes).ok();
-            (header.get("KEY").plain(), value.and_then(|value| value.as_bytes().map(<[u8]>::to_vec)))
+            (
+                header.get("KEY").plain(),
+                value.and_then(|value| value.as_bytes().map(<[u8]>::to_vec)),
+            )
         };
         let record = RawRecord {
             key: serialize(world, &source, Part::Key, input.get("key"))?
@@ -202,11 +225,15 @@ fn check(world: &mut World, case: &Json) -> Result<(), String> {
         world.produce(&topic, record).map_err(|error| error.to_string())?;
     }
     let outputs = case.get("outputs").items();
-    let mut topics: BTreeSet<String> = outputs.iter().map(|output| output.get("topic").plain()).collect();
+    let mut topics: BTreeSet<String> =
+        outputs.iter().map(|output| output.get("topic").plain()).collect();
     topics.retain(|topic| !topic.starts_with("_confluent-ksql"));
     if outputs.is_empty() {
         topics.extend(
-            world.catalog.queries().filter_map(|query| Some(query.plan.sink.as_ref()?.topic.clone())),
+            world
+                .catalog
+                .queries()
+                .filter_map(|query| Some(query.plan.sink.as_ref()?.topic.clone())),
         );
     }
     for topic in topics {
@@ -214,15 +241,21 @@ fn check(world: &mut World, case: &Json) -> Result<(), String> {
             outputs.iter().filter(|output| output.get("topic").plain() == topic).collect();
         check_topic(world, &source_of(world, case, &topic)?, &expected)?;
     }
-    case.get("post").get("sources").items().iter().try_for_each(|expected| check_source(world, expected))
+    case.get("post")
+        .get("sources")
+        .items()
+        .iter()
+        .try_for_each(|expected| check_source(world, expected))
 }
 
 fn check_topic(world: &World, source: &Source, expected: &[&Json]) -> Result<(), String> {
     let actual = &world.topics[&source.topic].records;
     let log = world.registry.log.lock().expect("not poisoned").first().cloned().unwrap_or_default();
-    let suffix = source.window.map_or(0, |window| if window == KeyWindow::Session { 16 } else { 8 });
+    let suffix =
+        source.window.map_or(0, |window| if window == KeyWindow::Session { 16 } else { 8 });
     for (index, (expected, actual)) in expected.iter().zip(actual).enumerate() {
-        let (key, window) = actual.key.as_deref().map(|key| key.split_at(key.len() - suffix)).unzip();
+        let (key, window) =
+            actual.key.as_deref().map(|key| key.split_at(key.len() - suffix)).unzip();
         for (part, bytes) in [(Part::Key, key), (Part::Value, actual.value.as_deref())] {
             let (expected, found) =
                 (expected.get(&part.to_string()), deserialize(world, source, part, bytes)?);
@@ -247,7 +280,8 @@ fn check_topic(world: &World, source: &Source, expected: &[&Json]) -> Result<(),
 }
 
 fn check_source(world: &World, expected: &Json) -> Result<(), String> {
-    let source = world.catalog.require(&expected.get("name").plain()).map_err(|error| error.to_string())?;
+    let source =
+        world.catalog.require(&expected.get("name").plain()).map_err(|error| error.to_string())?;
     if let Some(schema) = expected.optional("schema") {
         let text = format!("CREATE STREAM S ({})", schema.replace("PRIMARY KEY", "KEY"));
         let Ok(Statement::Create(create)) = parse(&text, &world.catalog) else {
@@ -255,10 +289,16 @@ fn check_source(world: &World, expected: &Json) -> Result<(), String> {
         };
         for (part, role) in PARTS.into_iter().zip([ColumnRole::Key, ColumnRole::Value]) {
             let columns = create.columns.iter().filter(|column| column.role == role);
-            let (fields, found): (Vec<Field>, _) =
-                (columns.map(|it| Field::new(&it.name.text, it.ty.clone())).collect(), source.fields(part));
+            let (fields, found): (Vec<Field>, _) = (
+                columns.map(|it| Field::new(&it.name.text, it.ty.clone())).collect(),
+                source.fields(part),
+            );
             if fields != found {
-                return Err(format!("the {part} is {}, not {}", Type::Struct(found), Type::Struct(fields)));
+                return Err(format!(
+                    "the {part} is {}, not {}",
+                    Type::Struct(found),
+                    Type::Struct(fields)
+                ));
             }
         }
     }
@@ -269,9 +309,10 @@ fn check_source(world: &World, expected: &Json) -> Result<(), String> {
         (key.optional("windowType"), source.window.map_or("", KeyWindow::name).to_owned()),
         (expected.optional("valueFormat"), source.value_format.format.name().to_owned()),
     ];
-    let different = properties
-        .iter()
-        .find(|(expected, found)| expected.as_ref().is_some_and(|it| !it.eq_ignore_ascii_case(found)));
-    different
-        .map_or(Ok(()), |(expected, found)| Err(format!("{} has {found}, not {expected:?}", source.name)))
+    let different = properties.iter().find(|(expected, found)| {
+        expected.as_ref().is_some_and(|it| !it.eq_ignore_ascii_case(found))
+    });
+    different.map_or(Ok(()), |(expected, found)| {
+        Err(format!("{} has {found}, not {expected:?}", source.name))
+    })
 }

@@ -1,4 +1,5 @@
-//! A JSON parser for test files. It accepts comments, and keeps numbers as text so that no digits are lost.
+//! A JSON parser for test files. It accepts comments, and keeps numbers as text so that no digits
+//! are lost.
 
 use std::fmt;
 
@@ -49,8 +50,12 @@ fn next(rest: &mut &str) -> Option<Json> {
     Some(match first {
         ']' | '}' => return None,
         '[' => Json::Array(std::iter::from_fn(|| next(rest)).collect()),
-        '{' => Json::Object(std::iter::from_fn(|| Some((next(rest)?.plain(), next(rest)?))).collect()),
-        '"' => Json::Text(serde_json::from_str(&token.replace('\n', "\\n").replace('\t', "\\t")).ok()?),
+        '{' => {
+            Json::Object(std::iter::from_fn(|| Some((next(rest)?.plain(), next(rest)?))).collect())
+        }
+        '"' => {
+            Json::Text(serde_json::from_str(&token.replace('\n', "\\n").replace('\t', "\\t")).ok()?)
+        }
         _ if token == "null" => Json::Null,
         _ => Json::Word(token.to_owned()),
     })
@@ -70,7 +75,10 @@ impl Json {
     }
 
     pub fn get(&self, name: &str) -> &Json {
-        self.members().iter().rfind(|(known, _)| known == name).map_or(&Json::Null, |(_, value)| value)
+        self.members()
+            .iter()
+            .rfind(|(known, _)| known == name)
+            .map_or(&Json::Null, |(_, value)| value)
     }
 
     /// Formats the value as text, without quotes if it is a string.
@@ -86,15 +94,15 @@ impl Json {
         self.optional(name)?.parse().ok()
     }
 
-    /// Whether `actual` matches this expected value. Doubles may differ by a millionth, and decimals must have the same scale. An absent
-    /// field counts as null, and field names are case-insensitive.
+    /// Whether `actual` matches this expected value. Doubles may differ by a millionth, and
+    /// decimals must have the same scale. An absent field counts as null, and field names are
+    /// case-insensitive.
     pub fn matches(&self, actual: &Json, ty: &Type) -> bool {
         let member = |json: &Json, name: &str| {
             let found = json.members().iter().find(|(known, _)| known == name);
-            let similar = json
-                .members()
-                .iter()
-                .find(|(known, _)| !matches!(ty, Type::Map(..)) && known.eq_ignore_ascii_case(name));
+            let similar = json.members().iter().find(|(known, _)| {
+                !matches!(ty, Type::Map(..)) && known.eq_ignore_ascii_case(name)
+            });
             found.or(similar).map_or(Json::Null, |(_, value)| value.clone())
         };
         match (self, actual, ty) {
@@ -114,7 +122,10 @@ impl Json {
             (Json::Array(expected), Json::Array(found), _) => {
                 let item = if let Type::Array(item) = ty { item } else { ty };
                 expected.len() == found.len()
-                    && expected.iter().zip(found).all(|(expected, found)| expected.matches(found, item))
+                    && expected
+                        .iter()
+                        .zip(found)
+                        .all(|(expected, found)| expected.matches(found, item))
             }
             (Json::Word(a) | Json::Text(a), Json::Word(b) | Json::Text(b), _) if a == b => true,
             (Json::Word(a) | Json::Text(a), Json::Word(b), Type::Double) => a
@@ -123,11 +134,13 @@ impl Json {
                 .zip(b.parse::<f64>().ok())
                 .is_some_and(|(a, b)| (a - b).abs() <= 1e-6 * a.abs().max(1.0)),
             (Json::Word(a) | Json::Text(a), Json::Word(b), _) => {
-                a.parse::<BigDecimal>().ok().zip(b.parse::<BigDecimal>().ok()).is_some_and(|(a, b)| {
-                    a == b
-                        && (!matches!(ty, Type::Decimal { .. })
-                            || a.fractional_digit_count() == b.fractional_digit_count())
-                })
+                a.parse::<BigDecimal>().ok().zip(b.parse::<BigDecimal>().ok()).is_some_and(
+                    |(a, b)| {
+                        a == b
+                            && (!matches!(ty, Type::Decimal { .. })
+                                || a.fractional_digit_count() == b.fractional_digit_count())
+                    },
+                )
             }
             _ => self == actual,
         }

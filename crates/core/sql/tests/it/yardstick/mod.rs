@@ -1,8 +1,10 @@
-//! Runs ksqlDB's own query tests as an independent reference. They are not open source, so they are read from the `confluentinc/ksql`
-//! checkout at `HEADWATER_KSQL_CHECKOUT`. Run them with `./test --full ksql`.
+//! Runs ksqlDB's own query tests as an independent reference. They are not open source, so they are
+//! read from the `confluentinc/ksql` checkout at `HEADWATER_KSQL_CHECKOUT`. Run them with
+//! `./test --full ksql`.
 //!
-//! A test run passes if each sink has the expected records in order, and the sources have the expected columns and formats. A case that
-//! expects an error passes with any error. Checks of internal topics, and cases that need ksqlDB's test-only functions, are skipped.
+//! A test run passes if each sink has the expected records in order, and the sources have the
+//! expected columns and formats. A case that expects an error passes with any error. Checks of
+//! internal topics, and cases that need ksqlDB's test-only functions, are skipped.
 
 mod case;
 mod json;
@@ -22,10 +24,12 @@ const TEST_FUNCTIONS: [&str; 15] = [
 /// Expands a test case into one run for each of its formats and configurations.
 fn runs(case: &Json) -> Vec<(String, Json)> {
     let choices = |name| {
-        Some(case.get(name).items().iter().map(Json::plain).collect::<Vec<_>>()).filter(|it| !it.is_empty())
+        Some(case.get(name).items().iter().map(Json::plain).collect::<Vec<_>>())
+            .filter(|it| !it.is_empty())
     };
     let (text, mut runs) = (case.to_string(), Vec::new());
-    let has_function = TEST_FUNCTIONS.iter().any(|name| text.to_uppercase().contains(&format!("{name}(")));
+    let has_function =
+        TEST_FUNCTIONS.iter().any(|name| text.to_uppercase().contains(&format!("{name}(")));
     if has_function || case.get("enabled").plain() == "false" {
         return runs;
     }
@@ -43,12 +47,15 @@ fn runs(case: &Json) -> Vec<(String, Json)> {
 #[expect(clippy::print_stdout, reason = "the report is the result")]
 fn most_of_the_query_tests_of_ksqldb_pass() {
     let checkout = PathBuf::from(
-        std::env::var_os("HEADWATER_KSQL_CHECKOUT").expect("HEADWATER_KSQL_CHECKOUT names a checkout"),
+        std::env::var_os("HEADWATER_KSQL_CHECKOUT")
+            .expect("HEADWATER_KSQL_CHECKOUT names a checkout"),
     );
-    let files = std::fs::read_dir(checkout.join(DIRECTORY)).expect("the checkout has the query tests");
+    let files =
+        std::fs::read_dir(checkout.join(DIRECTORY)).expect("the checkout has the query tests");
     let mut files: Vec<PathBuf> = files.map(|entry| entry.expect("an entry").path()).collect();
     files.sort();
-    // The (passed, total) counts of the test runs that expect output, and of those that expect an error.
+    // The (passed, total) counts of the test runs that expect output, and of those that expect an
+    // error.
     let mut counts = [(0, 0); 2];
     for file in files {
         let cases = Json::parse(&std::fs::read_to_string(&file).expect("a readable file"));
@@ -58,19 +65,25 @@ fn most_of_the_query_tests_of_ksqldb_pass() {
                 Err(_) => Err("panicked".to_owned()),
                 Ok(Err(case::Failure::Refused(_))) if expects_error => Ok(()),
                 Ok(_) if expects_error => Err("not refused".to_owned()),
-                Ok(outcome) => outcome
-                    .map_err(|(case::Failure::Refused(reason) | case::Failure::Differs(reason))| reason),
+                Ok(outcome) => outcome.map_err(
+                    |(case::Failure::Refused(reason) | case::Failure::Differs(reason))| reason,
+                ),
             };
             let (passed, all) = &mut counts[usize::from(expects_error)];
             (*passed, *all) = (*passed + usize::from(outcome.is_ok()), *all + 1);
             if let Err(reason) = outcome {
-                println!("{}: {}: {reason}", file.file_stem().expect("a name").display(), name.trim());
+                println!(
+                    "{}: {}: {reason}",
+                    file.file_stem().expect("a name").display(),
+                    name.trim()
+                );
             }
         }
     }
     let [(passed, runs), (refused, errors)] = counts;
     println!(
-        "{passed} of {runs} runs give the expected output, and {refused} of {errors} error cases are refused"
+        "{passed} of {runs} runs give the expected output, and {refused} of {errors} error cases \
+         are refused"
     );
     assert!(runs > 1_800 && 100 * passed >= 95 * runs && 100 * refused >= 90 * errors);
 }

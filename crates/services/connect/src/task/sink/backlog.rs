@@ -11,28 +11,36 @@ use crate::pipeline::{Pipeline, StageError};
 pub(super) struct Backlog {
     batch: Batch,
     records: Vec<SinkRecord>,
-    /// For each converted record in `records`, the index of the consumed record in `batch` from which it came.
+    /// For each converted record in `records`, the index of the consumed record in `batch` from
+    /// which it came.
     origins: Vec<usize>,
-    /// The records that failed conversion, by index in `batch`. Each is reported only when the records around it are written, so that
-    /// retries during an outage do not duplicate dead letters.
+    /// The records that failed conversion, by index in `batch`. Each is reported only when the
+    /// records around it are written, so that retries during an outage do not duplicate dead
+    /// letters.
     failures: BTreeMap<usize, StageError>,
     next_record: usize,
     /// The index of the first record of the polled batch that is still in the backlog.
     next_consumed: usize,
 }
 
-/// A consumed record that was removed from the sink task's queue of pending records, with its conversion error, if any.
+/// A consumed record that was removed from the sink task's queue of pending records, with its
+/// conversion error, if any.
 pub(super) struct DequeuedRecord<'a> {
     pub consumed: ConsumedRecord<'a>,
-    /// The record's index in the `put`; `None` if a transform has dropped it or its conversion has failed.
+    /// The record's index in the `put`; `None` if a transform has dropped it or its conversion has
+    /// failed.
     pub index: Option<usize>,
     pub failure: Option<StageError>,
 }
 
 impl Backlog {
-    /// Converts a polled batch into sink records. It stops at the first failure that is not tolerated, because the task will fail at that
-    /// record.
-    pub(super) async fn convert(batch: Batch, pipeline: &mut Pipeline, is_tolerant: bool) -> Result<Self> {
+    /// Converts a polled batch into sink records. It stops at the first failure that is not
+    /// tolerated, because the task will fail at that record.
+    pub(super) async fn convert(
+        batch: Batch,
+        pipeline: &mut Pipeline,
+        is_tolerant: bool,
+    ) -> Result<Self> {
         let mut records = Vec::with_capacity(batch.len());
         let mut origins = Vec::with_capacity(batch.len());
         let mut failures = BTreeMap::new();
@@ -72,22 +80,26 @@ impl Backlog {
         &self.records[self.next_record..]
     }
 
-    /// The original Kafka record from which the entry at `index` in [`Self::records`] was converted.
+    /// The original Kafka record from which the entry at `index` in [`Self::records`] was
+    /// converted.
     pub(super) fn origin(&self, index: usize) -> Option<ConsumedRecord<'_>> {
         self.batch.records().nth(*self.origins.get(self.next_record + index)?)
     }
 
-    /// Removes the first `count` converted records, and all dropped or failed records that precede the next converted one.
+    /// Removes the first `count` converted records, and all dropped or failed records that precede
+    /// the next converted one.
     pub(super) fn take(&mut self, count: usize) -> Vec<DequeuedRecord<'_>> {
         let mut origins = self.origins[self.next_record..].iter().enumerate().peekable();
         self.next_record += count;
         let end = self.origins.get(self.next_record).copied().unwrap_or(self.batch.len());
         let start = std::mem::replace(&mut self.next_consumed, end);
         let taken =
-            self.batch.records().enumerate().take(end).skip(start).map(|(origin, consumed)| DequeuedRecord {
-                consumed,
-                index: origins.next_if(|(_, it)| **it == origin).map(|(index, _)| index),
-                failure: self.failures.remove(&origin),
+            self.batch.records().enumerate().take(end).skip(start).map(|(origin, consumed)| {
+                DequeuedRecord {
+                    consumed,
+                    index: origins.next_if(|(_, it)| **it == origin).map(|(index, _)| index),
+                    failure: self.failures.remove(&origin),
+                }
             });
         taken.collect()
     }

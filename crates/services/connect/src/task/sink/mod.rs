@@ -1,5 +1,5 @@
-//! Runs a sink task: consumes records, converts them and passes them to the connector's `put`. Offsets are committed only for records
-//! that are durably written or in the dead-letter queue.
+//! Runs a sink task: consumes records, converts them and passes them to the connector's `put`.
+//! Offsets are committed only for records that are durably written or in the dead-letter queue.
 //!
 //! | File | Job |
 //! | --- | --- |
@@ -8,7 +8,8 @@
 //! | `progress.rs` | the positions of each partition |
 //! | `outputs.rs` | the dead-letter queue and the reporter topics |
 //!
-//! While there is a backlog the consumer is paused and still polled, so a slow destination does not cost the group membership.
+//! While there is a backlog the consumer is paused and still polled, so a slow destination does not
+//! cost the group membership.
 
 mod backlog;
 mod outputs;
@@ -34,7 +35,8 @@ use outputs::Outputs;
 use progress::Progress;
 pub(super) use put::PutThrottle;
 
-/// The maximum time that a poll waits for records, after which the task handles commands such as pause, and offset commits.
+/// The maximum time that a poll waits for records, after which the task handles commands such as
+/// pause, and offset commits.
 const POLL_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub(super) async fn run(
@@ -46,7 +48,8 @@ pub(super) async fn run(
     let pipeline = Pipeline::new(&task.worker.config, attempt.connector)?;
     let start = async {
         sleep_until(throttle.next_put).await;
-        // The sink starts before the consumer, so the task stays out of the group while the destination is down.
+        // The sink starts before the consumer, so the task stays out of the group while the
+        // destination is down.
         let sink = connector.start(&attempt.properties, task.status.context.clone()).await?;
         Ok::<_, ConnectError>((sink, Outputs::open(attempt).await?, subscribe(attempt).await?))
     };
@@ -72,13 +75,14 @@ pub(super) async fn run(
     let outcome = running.consume_until_stopped().await;
     running.throttle.buffered_at_failure =
         running.throttle.buffered_at_failure.max(running.progress.buffered());
-    // Commit unless the task failed permanently before writing anything: as in Kafka, a task that fails on its first record commits no
-    // offsets.
+    // Commit unless the task failed permanently before writing anything: as in Kafka, a task that
+    // fails on its first record commits no offsets.
     if running.has_written || outcome.as_ref().err().is_none_or(ConnectError::is_retriable) {
         running.commit().await;
     }
     stop_in_time(running.sink.stop()).await;
-    // Ignore an error while closing: if the consumer cannot leave the group, its session expires instead.
+    // Ignore an error while closing: if the consumer cannot leave the group, its session expires
+    // instead.
     let _ = running.consumer.close().await;
     outcome
 }
@@ -86,20 +90,26 @@ pub(super) async fn run(
 async fn subscribe(attempt: &Attempt<'_>) -> Result<SharedConsumer> {
     let worker = &attempt.task.worker;
     let config = &attempt.connector.sink;
-    let mut settings = ClientSettings::new(&worker.base, &worker.config, attempt.connector, "consumer")?;
+    let mut settings =
+        ClientSettings::new(&worker.base, &worker.config, attempt.connector, "consumer")?;
     settings.set_default("client.id", format!("connector-consumer-{}", attempt.task.id));
     if !settings
         .overrides
         .get("group.protocol")
         .is_some_and(|protocol| protocol.eq_ignore_ascii_case("consumer"))
     {
-        // Use the worker's session timeout, so that a killed worker's partitions are reassigned as soon as its tasks are.
+        // Use the worker's session timeout, so that a killed worker's partitions are reassigned as
+        // soon as its tasks are.
         for name in ["session.timeout.ms", "heartbeat.interval.ms"] {
             settings.set_default(name, worker.config.settings.integer(name));
         }
     }
-    let builder =
-        settings.base.consumer().thread(&worker.task_thread).set_all(&settings.overrides).commit_by_hand();
+    let builder = settings
+        .base
+        .consumer()
+        .thread(&worker.task_thread)
+        .set_all(&settings.overrides)
+        .commit_by_hand();
     let mut consumer = builder.build().map_err(connect_error)?;
     consumer.report_discontinuities().await.map_err(connect_error)?;
     let subscribed = match &config.topics_regex {
@@ -128,8 +138,8 @@ struct Running<'a, 'b> {
     is_consumer_paused: bool,
     /// Whether the consumer has had an assignment.
     is_member: bool,
-    /// Set from a partition revocation until the next poll. The consumer's positions must not be committed then, because they may be past
-    /// records that were never written.
+    /// Set from a partition revocation until the next poll. The consumer's positions must not be
+    /// committed then, because they may be past records that were never written.
     is_revoking: bool,
     /// Whether any record has become durable.
     has_written: bool,
@@ -137,8 +147,8 @@ struct Running<'a, 'b> {
     progress: Progress,
     /// The topics passed to the sink's `set_topic` since the last rebalance or log discontinuity.
     described: HashSet<String>,
-    /// Partitions whose consumer position has moved after a log discontinuity. Their records from before the discontinuity are written
-    /// first.
+    /// Partitions whose consumer position has moved after a log discontinuity. Their records from
+    /// before the discontinuity are written first.
     discontinued: Vec<TopicPartition>,
 }
 
@@ -165,7 +175,9 @@ impl Running<'_, '_> {
             self.attempt.observe_connector()?;
             match self.poll(command).await? {
                 ConsumerEvent::Records(batch) if !batch.is_empty() => self.receive(batch).await?,
-                ConsumerEvent::Records(_) if self.is_member && self.is_settled() => self.attempt.note_idle(),
+                ConsumerEvent::Records(_) if self.is_member && self.is_settled() => {
+                    self.attempt.note_idle()
+                }
                 ConsumerEvent::Records(_) => {}
                 ConsumerEvent::Assigned(partitions) => {
                     tracing::info!(count = partitions.len(), "partitions were assigned");
@@ -201,7 +213,9 @@ impl Running<'_, '_> {
             _ => {}
         }
         let timeout = match command == Command::Run && !self.backlogs.is_empty() {
-            true => self.throttle.next_put.saturating_duration_since(Instant::now()).min(POLL_TIMEOUT),
+            true => {
+                self.throttle.next_put.saturating_duration_since(Instant::now()).min(POLL_TIMEOUT)
+            }
             false => POLL_TIMEOUT,
         };
         let polled = self.consumer.poll_event(timeout).await;
@@ -215,15 +229,20 @@ impl Running<'_, '_> {
 
     async fn resume_after(&mut self, discontinuity: &Discontinuity) -> Result<()> {
         let task = self.attempt.task;
-        let settings =
-            ClientSettings::new(&task.worker.base, &task.worker.config, self.attempt.connector, "consumer")?;
+        let settings = ClientSettings::new(
+            &task.worker.base,
+            &task.worker.config,
+            self.attempt.connector,
+            "consumer",
+        )?;
         if settings
             .overrides
             .get("auto.offset.reset")
             .is_some_and(|it| it.trim().eq_ignore_ascii_case("none"))
         {
             return Err(ConnectError::fatal(format!(
-                "{discontinuity}, and auto.offset.reset is none. Set the connector's offsets to continue."
+                "{discontinuity}, and auto.offset.reset is none. Set the connector's offsets to \
+                 continue."
             )));
         }
         let Discontinuity { partition, kind, position, resume_at, .. } = discontinuity.clone();
@@ -232,7 +251,8 @@ impl Running<'_, '_> {
             context.add_to_gauge("missed_offsets", resume_at.offset - position.offset);
         }
         self.discontinued.push(partition.clone());
-        // Apply `auto.offset.reset` to a position beyond the log end, which usually comes from an offset that a user has set.
+        // Apply `auto.offset.reset` to a position beyond the log end, which usually comes from an
+        // offset that a user has set.
         if kind == DiscontinuityKind::BeyondEnd {
             context.warn_of_gap(format!("{discontinuity}. The task applies auto.offset.reset."));
             return self
@@ -241,20 +261,26 @@ impl Running<'_, '_> {
                 .await
                 .map_err(connect_error);
         }
-        context.warn_of_gap(format!("{discontinuity}. The task continues at offset {}.", resume_at.offset));
+        context.warn_of_gap(format!(
+            "{discontinuity}. The task continues at offset {}.",
+            resume_at.offset
+        ));
         self.consumer.resume_after(discontinuity).await.map_err(connect_error)
     }
 
     async fn receive(&mut self, batch: Batch) -> Result<()> {
         if !self.progress.identifies(&batch) {
-            self.progress.identify(&batch, &self.consumer.positions().await.map_err(connect_error)?);
+            self.progress
+                .identify(&batch, &self.consumer.positions().await.map_err(connect_error)?);
         }
         for first in Vec::from_iter(backlog::first_records(&batch)) {
             self.attempt.task.status.note_topic(&Arc::from(first.topic));
-            // Look up each topic's id and partition count only once. `described` is cleared, which repeats the lookup, after a rebalance
-            // (which added partitions cause) and after a topic is recreated.
+            // Look up each topic's id and partition count only once. `described` is cleared, which
+            // repeats the lookup, after a rebalance (which added partitions cause) and after a
+            // topic is recreated.
             if self.sink.needs_topics() && self.described.insert(first.topic.to_owned()) {
-                let topic = self.consumer.partitions_for(first.topic).await.map_err(connect_error)?;
+                let topic =
+                    self.consumer.partitions_for(first.topic).await.map_err(connect_error)?;
                 let id = self.progress.topic_id(&first.place()).unwrap_or(topic.id).to_string();
                 self.sink.set_topic(TopicInfo {
                     name: topic.name,
@@ -263,21 +289,26 @@ impl Running<'_, '_> {
                 });
             }
         }
-        self.backlogs
-            .push_back(Backlog::convert(batch, &mut self.pipeline, self.attempt.is_tolerant()).await?);
+        self.backlogs.push_back(
+            Backlog::convert(batch, &mut self.pipeline, self.attempt.is_tolerant()).await?,
+        );
         Ok(())
     }
 
     async fn flush(&mut self, flush: Flush) -> Result<()> {
         if !self.progress.is_all_durable() {
-            // After a failed flush, stop counting newly buffered records as progress, so that buffering alone does not make the sink
-            // appear to have recovered.
-            let durable =
-                self.sink.flush(flush).await.inspect_err(|_| self.throttle.buffered_at_failure = i64::MAX)?;
+            // After a failed flush, stop counting newly buffered records as progress, so that
+            // buffering alone does not make the sink appear to have recovered.
+            let durable = self
+                .sink
+                .flush(flush)
+                .await
+                .inspect_err(|_| self.throttle.buffered_at_failure = i64::MAX)?;
             self.note_durable(durable);
         }
         if self.is_settled() && !self.is_revoking {
-            // Advance to the consumer's positions, which are past transaction markers. Those would otherwise count as lag forever.
+            // Advance to the consumer's positions, which are past transaction markers. Those would
+            // otherwise count as lag forever.
             self.progress.skip_to(&self.consumer.positions().await.map_err(connect_error)?);
         }
         Ok(())
@@ -287,42 +318,47 @@ impl Running<'_, '_> {
         let has_moved = self.progress.apply(durable);
         self.has_written |= has_moved;
         let is_retrying = self.attempt.task.status.context.retrying().is_some();
-        if has_moved || !is_retrying && self.progress.buffered() > self.throttle.buffered_at_failure {
+        if has_moved || !is_retrying && self.progress.buffered() > self.throttle.buffered_at_failure
+        {
             self.throttle.buffered_at_failure = 0;
             self.attempt.note_progress();
         }
     }
 
-    /// Flushes the sink, commits offsets, and stops tracking partitions that were revoked or have a log discontinuity, such as a
-    /// truncation.
+    /// Flushes the sink, commits offsets, and stops tracking partitions that were revoked or have a
+    /// log discontinuity, such as a truncation.
     async fn release(&mut self, partitions: &[TopicPartition]) -> Result<()> {
         self.flush(Flush::Final).await?;
         self.commit().await;
         self.progress.forget(partitions);
         self.described.clear();
-        // The sink has discarded its non-durable records, including those of partitions that stay assigned, so seek back to read them
-        // again.
+        // The sink has discarded its non-durable records, including those of partitions that stay
+        // assigned, so seek back to read them again.
         let backlogs = std::mem::take(&mut self.backlogs);
-        let unfinished =
-            backlogs.iter().flat_map(|it| backlog::first_records(it.batch())).map(|it| it.place()).collect();
+        let unfinished = backlogs
+            .iter()
+            .flat_map(|it| backlog::first_records(it.batch()))
+            .map(|it| it.place())
+            .collect();
         for (partition, position) in self.progress.rewind(&unfinished) {
             self.consumer.seek_to_position(&partition, position).await.map_err(connect_error)?;
         }
         Ok(())
     }
 
-    /// Discards all progress after the consumer has lost its partitions. The task then restarts, because the sink's buffered records may
-    /// belong to other tasks now.
+    /// Discards all progress after the consumer has lost its partitions. The task then restarts,
+    /// because the sink's buffered records may belong to other tasks now.
     fn lose_partitions(&mut self) {
         if !std::mem::take(&mut self.progress).uncommitted().is_empty() {
             self.attempt.task.status.context.warn(
-                "The task lost its partitions before a commit, so records are written again. If the destination is slow, raise \
-                 consumer.override.max.poll.interval.ms.",
+                "The task lost its partitions before a commit, so records are written again. If \
+                 the destination is slow, raise consumer.override.max.poll.interval.ms.",
             );
         }
     }
 
-    /// Commits the offsets of durable records. A failure is only logged: the next commit retries, or the records are delivered again.
+    /// Commits the offsets of durable records. A failure is only logged: the next commit retries,
+    /// or the records are delivered again.
     async fn commit(&mut self) {
         let offsets = self.progress.uncommitted();
         if offsets.is_empty() {
@@ -331,7 +367,11 @@ impl Running<'_, '_> {
         match self.consumer.commit_offsets(offsets).await {
             Ok(()) => self.progress.note_commit(),
             Err(error) => {
-                tracing::warn!(task = %self.attempt.task.id, error = format!("{error:#}"), "cannot commit offsets")
+                tracing::warn!(
+                    task = %self.attempt.task.id,
+                    error = format!("{error:#}"),
+                    "cannot commit offsets"
+                )
             }
         }
     }

@@ -13,7 +13,8 @@ use crate::pipeline::StageError;
 use crate::task::Attempt;
 
 const DEFAULT_REPLICAS: i16 = 3;
-/// The largest record value that an error report includes. A larger one could make the report exceed the default record size limit.
+/// The largest record value that an error report includes. A larger one could make the report
+/// exceed the default record size limit.
 const MAX_PAYLOAD_BYTES: usize = 512 << 10;
 
 #[derive(Default)]
@@ -30,7 +31,8 @@ impl Outputs {
     pub(super) async fn open(attempt: &Attempt<'_>) -> Result<Self> {
         let config = &attempt.connector.sink;
         if let Some(topic) = &config.dead_letter_topic {
-            let replicas = |brokers| config.dead_letter_replicas.unwrap_or(DEFAULT_REPLICAS.min(brokers));
+            let replicas =
+                |brokers| config.dead_letter_replicas.unwrap_or(DEFAULT_REPLICAS.min(brokers));
             create_topic(attempt, topic, 1, replicas).await?;
         }
         Ok(Self::default())
@@ -54,8 +56,10 @@ impl Outputs {
             timestamp: Some(original.timestamp).filter(|timestamp| *timestamp >= 0),
         };
         if attempt.connector.sink.adds_context_headers {
-            let (exception, message) =
-                (failure.error.java_class(), attempt.connector.secrets.scrub(failure.error.message()));
+            let (exception, message) = (
+                failure.error.java_class(),
+                attempt.connector.secrets.scrub(failure.error.message()),
+            );
             for (name, value) in [
                 ("topic", original.topic),
                 ("partition", original.partition.to_string()),
@@ -74,7 +78,8 @@ impl Outputs {
         self.send(attempt, "dead-letter queue", record).await
     }
 
-    /// Produces a record to a reporter topic, with the header names of Confluent's Connect Reporter.
+    /// Produces a record to a reporter topic, with the header names of Confluent's Connect
+    /// Reporter.
     pub(super) async fn send_report(
         &mut self,
         attempt: &Attempt<'_>,
@@ -84,7 +89,8 @@ impl Outputs {
         let topic = &report.topic;
         if self.reporter_topics.insert(topic.name.clone()) {
             let replicas = topic.replication_factor.unwrap_or(DEFAULT_REPLICAS);
-            create_topic(attempt, &topic.name, topic.partitions, |brokers| replicas.min(brokers)).await?;
+            create_topic(attempt, &topic.name, topic.partitions, |brokers| replicas.min(brokers))
+                .await?;
         }
         let mut record = Record {
             topic: topic.name.clone(),
@@ -100,10 +106,13 @@ impl Outputs {
             record = record.with_header(name, value.as_str());
         }
         if topic.is_for_errors {
-            record.value =
-                Some(attempt.connector.secrets.scrub(&String::from_utf8_lossy(&report.value)).into());
+            record.value = Some(
+                attempt.connector.secrets.scrub(&String::from_utf8_lossy(&report.value)).into(),
+            );
             let payload = consumed.value().filter(|value| value.len() <= MAX_PAYLOAD_BYTES);
-            record.headers.extend(payload.map(|value| ("payload".to_owned(), Some(value.to_vec()))));
+            record
+                .headers
+                .extend(payload.map(|value| ("payload".to_owned(), Some(value.to_vec()))));
         }
         self.send(attempt, "reporter topic", record).await
     }
@@ -114,13 +123,14 @@ impl Outputs {
             empty => empty.insert(producer(attempt)?),
         };
         let topic = format!("{kind} {}", record.topic);
-        let delivery = producer.enqueue(record).await.map_err(|error| write_error(&topic, error))?;
+        let delivery =
+            producer.enqueue(record).await.map_err(|error| write_error(&topic, error))?;
         self.unacknowledged.push((topic, delivery));
         Ok(())
     }
 
-    /// Waits until Kafka has acknowledged all records that the sink task produced. A failed write fails the task, so that the record is
-    /// not lost.
+    /// Waits until Kafka has acknowledged all records that the sink task produced. A failed write
+    /// fails the task, so that the record is not lost.
     pub(super) async fn flush(&mut self) -> Result<()> {
         for (topic, delivery) in std::mem::take(&mut self.unacknowledged) {
             delivery.await.map_err(|error| write_error(&topic, error))?;
@@ -131,7 +141,8 @@ impl Outputs {
 
 fn producer(attempt: &Attempt<'_>) -> Result<SharedProducer> {
     let worker = &attempt.task.worker;
-    let mut settings = ClientSettings::new(&worker.base, &worker.config, attempt.connector, "producer")?;
+    let mut settings =
+        ClientSettings::new(&worker.base, &worker.config, attempt.connector, "producer")?;
     settings.set_default("client.id", format!("connector-dlq-producer-{}", attempt.task.id));
     settings
         .base
@@ -142,7 +153,8 @@ fn producer(attempt: &Attempt<'_>) -> Result<SharedProducer> {
         .map_err(connect_error)
 }
 
-/// Creates a topic unless it exists. `replicas` maps the number of brokers to the replication factor.
+/// Creates a topic unless it exists. `replicas` maps the number of brokers to the replication
+/// factor.
 async fn create_topic(
     attempt: &Attempt<'_>,
     name: &str,
@@ -152,8 +164,11 @@ async fn create_topic(
     let admin = attempt.task.worker.connector_admin(attempt.connector)?;
     let brokers = admin.describe_cluster().await.map_err(connect_error)?.brokers.len();
     let replication_factor = Some(replicas(i16::try_from(brokers).unwrap_or(i16::MAX).max(1)));
-    ensure_topic(&admin, NewTopic { partitions: Some(partitions), replication_factor, ..NewTopic::new(name) })
-        .await
+    ensure_topic(
+        &admin,
+        NewTopic { partitions: Some(partitions), replication_factor, ..NewTopic::new(name) },
+    )
+    .await
 }
 
 fn write_error(topic: &str, error: headwater_client::Error) -> ConnectError {

@@ -1,4 +1,5 @@
-//! Tracks a sink task's processed, durable and committed offsets for each partition, each with its topic id and leader epoch.
+//! Tracks a sink task's processed, durable and committed offsets for each partition, each with its
+//! topic id and leader epoch.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,18 +11,22 @@ use headwater_connector_api::Durable;
 use super::backlog::first_records;
 
 struct Positions {
-    /// For each leader epoch, the position after the last record that is processed (put, dropped by a transform, or skipped) but not
-    /// durable yet.
+    /// For each leader epoch, the position after the last record that is processed (put, dropped by
+    /// a transform, or skipped) but not durable yet.
     processed: Vec<LogPosition>,
     durable: LogPosition,
     committed: Option<LogPosition>,
 }
 
 impl Positions {
-    /// Marks a partition's processed records before `offset` as durable. Returns whether the durable position has advanced.
+    /// Marks a partition's processed records before `offset` as durable. Returns whether the
+    /// durable position has advanced.
     fn make_durable(&mut self, offset: i64) -> bool {
-        let covering = self.processed.iter().find(|it| it.offset >= offset).or(self.processed.last());
-        let Some(covering) = covering.filter(|_| offset > self.durable.offset) else { return false };
+        let covering =
+            self.processed.iter().find(|it| it.offset >= offset).or(self.processed.last());
+        let Some(covering) = covering.filter(|_| offset > self.durable.offset) else {
+            return false;
+        };
         self.durable = LogPosition { offset: offset.min(covering.offset), ..*covering };
         self.processed.retain(|it| it.offset > offset);
         true
@@ -41,15 +46,19 @@ impl Progress {
         first_records(batch).all(|first| self.topic_id(&first.place()).is_some())
     }
 
-    /// Starts tracking the offsets of a polled batch's partitions, taking their topic ids from the consumer's `positions`. A new
-    /// partition's first offset becomes committable immediately; otherwise `auto.offset.reset=latest` would skip the batch after an
-    /// outage.
+    /// Starts tracking the offsets of a polled batch's partitions, taking their topic ids from the
+    /// consumer's `positions`. A new partition's first offset becomes committable immediately;
+    /// otherwise `auto.offset.reset=latest` would skip the batch after an outage.
     pub(super) fn identify(&mut self, batch: &Batch, positions: &Offsets) {
         for first in first_records(batch) {
-            let topic_id =
-                positions.get(&first.place()).map_or(Uuid::ZERO, |it| LogPosition::from(it).topic_id);
-            let durable =
-                LogPosition { topic_id, offset: first.offset(), leader_epoch: first.leader_epoch() };
+            let topic_id = positions
+                .get(&first.place())
+                .map_or(Uuid::ZERO, |it| LogPosition::from(it).topic_id);
+            let durable = LogPosition {
+                topic_id,
+                offset: first.offset(),
+                leader_epoch: first.leader_epoch(),
+            };
             let new = Positions { processed: Vec::new(), durable, committed: None };
             self.0.entry(first.place()).or_insert(new).durable.topic_id = topic_id;
         }
@@ -71,16 +80,20 @@ impl Progress {
         self.0.values().all(|it| it.processed.is_empty())
     }
 
-    /// Returns the number of offsets that the sink task has processed but not yet reported as durable in its destination.
+    /// Returns the number of offsets that the sink task has processed but not yet reported as
+    /// durable in its destination.
     pub(super) fn buffered(&self) -> i64 {
         self.0.values().filter_map(|it| Some(it.processed.last()?.offset - it.durable.offset)).sum()
     }
 
-    /// Advances the durable positions as the sink reported. Returns whether any record has become durable.
+    /// Advances the durable positions as the sink reported. Returns whether any record has become
+    /// durable.
     pub(super) fn apply(&mut self, durable: Durable) -> bool {
         let mut has_moved = false;
         match durable {
-            Durable::All => self.0.values_mut().for_each(|it| has_moved |= it.make_durable(i64::MAX)),
+            Durable::All => {
+                self.0.values_mut().for_each(|it| has_moved |= it.make_durable(i64::MAX))
+            }
             Durable::Unchanged => {}
             Durable::Before(offsets) => {
                 for (partition, offset) in offsets {
@@ -95,13 +108,18 @@ impl Progress {
         has_moved
     }
 
-    /// Sets the durable positions to the consumer's positions. All polled records must already be durable.
+    /// Sets the durable positions to the consumer's positions. All polled records must already be
+    /// durable.
     pub(super) fn skip_to(&mut self, positions: &Offsets) {
         let entry = |(partition, position): (&TopicPartition, _)| {
             let committed = self.0.get(partition).and_then(|it| it.committed);
             (
                 partition.clone(),
-                Positions { processed: Vec::new(), durable: LogPosition::from(position), committed },
+                Positions {
+                    processed: Vec::new(),
+                    durable: LogPosition::from(position),
+                    committed,
+                },
             )
         };
         self.0 = positions.iter().map(entry).collect();
@@ -113,8 +131,9 @@ impl Progress {
         }
     }
 
-    /// Forgets the records that the sink has processed but not made durable. Returns the last durable position, for the consumer to seek
-    /// to, of each partition that had such records or is in `unfinished`.
+    /// Forgets the records that the sink has processed but not made durable. Returns the last
+    /// durable position, for the consumer to seek to, of each partition that had such records or is
+    /// in `unfinished`.
     pub(super) fn rewind(
         &mut self,
         unfinished: &BTreeSet<TopicPartition>,
@@ -146,8 +165,11 @@ mod tests {
     #[test]
     fn a_durable_position_has_the_epoch_of_the_record_before_it() {
         let at = |offset, leader_epoch| LogPosition { topic_id: Uuid::ZERO, offset, leader_epoch };
-        let mut positions =
-            Positions { processed: vec![at(10, 1), at(20, 4)], durable: at(0, -1), committed: None };
+        let mut positions = Positions {
+            processed: vec![at(10, 1), at(20, 4)],
+            durable: at(0, -1),
+            committed: None,
+        };
         for (offset, expected) in
             [(5, at(5, 1)), (3, at(5, 1)), (10, at(10, 1)), (11, at(11, 4)), (99, at(20, 4))]
         {

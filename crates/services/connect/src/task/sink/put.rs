@@ -1,4 +1,5 @@
-//! Calls a sink task's `put` with a time budget, and handles a call that accepts only some of the records.
+//! Calls a sink task's `put` with a time budget, and handles a call that accepts only some of the
+//! records.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,16 +23,17 @@ use crate::task::Command;
 
 /// The time budget of one `put` call, after which a sink starts no further request.
 const BUDGET: Duration = Duration::from_millis(500);
-/// The target duration of a `put` for a sink that ignores its time budget. After a slower `put`, the batch size is reduced to fit this
-/// time.
+/// The target duration of a `put` for a sink that ignores its time budget. After a slower `put`,
+/// the batch size is reduced to fit this time.
 const MAX_PUT_TIME: Duration = Duration::from_secs(10);
 
-/// Limits the timing and batch size of a sink task's `put` calls. This state survives the task's restarts after a failure.
+/// Limits the timing and batch size of a sink task's `put` calls. This state survives the task's
+/// restarts after a failure.
 pub(in crate::task) struct PutThrottle {
     pub(super) next_put: Instant,
     max_records: usize,
-    /// The number of offsets that the sink had buffered when it failed. The outage is over when it buffers more, or when a record becomes
-    /// durable.
+    /// The number of offsets that the sink had buffered when it failed. The outage is over when it
+    /// buffers more, or when a record becomes durable.
     pub(super) buffered_at_failure: i64,
 }
 
@@ -42,7 +44,8 @@ impl PutThrottle {
 
     fn note_put(&mut self, count: usize, elapsed: Duration) {
         if elapsed > MAX_PUT_TIME {
-            self.max_records = ((count as f64 * MAX_PUT_TIME.div_duration_f64(elapsed)) as usize).max(1);
+            self.max_records =
+                ((count as f64 * MAX_PUT_TIME.div_duration_f64(elapsed)) as usize).max(1);
         } else if elapsed < MAX_PUT_TIME / 2 {
             self.max_records = self.max_records.max(count * 2);
         }
@@ -52,7 +55,8 @@ impl PutThrottle {
 #[derive(Debug)]
 struct WorkerPutHost {
     command: watch::Receiver<Command>,
-    /// The sink's requests for end offsets. The task serves them with its consumer, which has the right cluster and credentials.
+    /// The sink's requests for end offsets. The task serves them with its consumer, which has the
+    /// right cluster and credentials.
     end_offset_requests: mpsc::Sender<(TopicPartition, oneshot::Sender<Result<i64>>)>,
 }
 
@@ -63,16 +67,22 @@ impl PutHost for WorkerPutHost {
     }
 
     async fn end_offset(&self, partition: &Partition) -> Result<i64> {
-        let partition =
-            TopicPartition { topic: partition.topic.to_string(), partition: PartitionIndex(partition.index) };
+        let partition = TopicPartition {
+            topic: partition.topic.to_string(),
+            partition: PartitionIndex(partition.index),
+        };
         let (sender, response) = oneshot::channel();
-        // Ignore a failure to queue the end offset request: it drops `sender`, so awaiting the response below fails instead.
+        // Ignore a failure to queue the end offset request: it drops `sender`, so awaiting the
+        // response below fails instead.
         let _ = self.end_offset_requests.send((partition, sender)).await;
         response.await.map_err(|_| ConnectError::retriable("The put has ended."))?
     }
 }
 
-async fn end_offset(consumer: &SharedConsumer, partition: TopicPartition) -> headwater_client::Result<i64> {
+async fn end_offset(
+    consumer: &SharedConsumer,
+    partition: TopicPartition,
+) -> headwater_client::Result<i64> {
     let listed = consumer.list_offsets(vec![(partition, OffsetSpec::Latest)]).await?;
     Ok(listed.into_iter().next().expect("one result for one partition").1?.offset)
 }
@@ -88,8 +98,10 @@ impl Running<'_, '_> {
             _ if put.acknowledged() > 0 => (put.acknowledged().min(offered), Durable::All),
             _ => (0, Durable::Unchanged),
         };
-        // Count dropped and skipped records, which never reach the sink, as durable if all earlier records are.
-        let durable = if count == 0 && self.progress.is_all_durable() { Durable::All } else { durable };
+        // Count dropped and skipped records, which never reach the sink, as durable if all earlier
+        // records are.
+        let durable =
+            if count == 0 && self.progress.is_all_durable() { Durable::All } else { durable };
         self.settle(backlog.take(count), &put, durable).await?;
         if let Err(error) = outcome {
             return self.reject_fatal_record(&backlog, &put, count).await.and(Err(error));
@@ -102,9 +114,12 @@ impl Running<'_, '_> {
 
     async fn call_sink(&mut self, records: &[SinkRecord]) -> (PutContext, Result<Durable>) {
         let (end_offset_requests, mut requests) = mpsc::channel(1);
-        let host =
-            Arc::new(WorkerPutHost { command: self.attempt.task.command.clone(), end_offset_requests });
-        let mut put = PutContext::new(self.attempt.is_tolerant()).with_budget(BUDGET).with_host(host);
+        let host = Arc::new(WorkerPutHost {
+            command: self.attempt.task.command.clone(),
+            end_offset_requests,
+        });
+        let mut put =
+            PutContext::new(self.attempt.is_tolerant()).with_budget(BUDGET).with_host(host);
         if records.is_empty() {
             return (put, Ok(Durable::Unchanged));
         }
@@ -114,7 +129,9 @@ impl Running<'_, '_> {
             tokio::select! {
                 outcome = &mut writing => break outcome,
                 Some((partition, response)) = requests.recv() => {
-                    let _ = response.send(end_offset(&self.consumer, partition).await.map_err(connect_error));
+                    let _ = response.send(
+                        end_offset(&self.consumer, partition).await.map_err(connect_error)
+                    );
                 }
             }
         };
@@ -126,8 +143,8 @@ impl Running<'_, '_> {
         (put, outcome)
     }
 
-    /// Writes the dead letters and reporter records for the records that the sink task has processed, and only then advances the offsets
-    /// to commit.
+    /// Writes the dead letters and reporter records for the records that the sink task has
+    /// processed, and only then advances the offsets to commit.
     async fn settle(
         &mut self,
         mut taken: Vec<DequeuedRecord<'_>>,
@@ -145,7 +162,9 @@ impl Running<'_, '_> {
             for record in index.and_then(|index| reports.remove(&index)).unwrap_or_default() {
                 self.outputs.send_report(self.attempt, consumed, record).await?;
             }
-            if let Some(failure) = failure.take().or_else(|| Some(self.refusal(bad.get(index.as_ref()?)?))) {
+            if let Some(failure) =
+                failure.take().or_else(|| Some(self.refusal(bad.get(index.as_ref()?)?)))
+            {
                 verdict = self.reject(consumed, &failure).await;
             }
             if verdict.is_err() {
@@ -167,10 +186,17 @@ impl Running<'_, '_> {
         verdict
     }
 
-    /// Sends the bad record that ended a sink's `put` call to the dead-letter queue, and returns the error that fails the task. Does
-    /// nothing if `errors.tolerance` is `all`, because the retried call reports its bad records again.
-    async fn reject_fatal_record(&mut self, backlog: &Backlog, put: &PutContext, taken: usize) -> Result<()> {
-        let Some((index, message)) = put.iter().next().filter(|_| !self.attempt.is_tolerant()) else {
+    /// Sends the bad record that ended a sink's `put` call to the dead-letter queue, and returns
+    /// the error that fails the task. Does nothing if `errors.tolerance` is `all`, because the
+    /// retried call reports its bad records again.
+    async fn reject_fatal_record(
+        &mut self,
+        backlog: &Backlog,
+        put: &PutContext,
+        taken: usize,
+    ) -> Result<()> {
+        let Some((index, message)) = put.iter().next().filter(|_| !self.attempt.is_tolerant())
+        else {
             return Ok(());
         };
         let Some(consumed) = backlog.origin(index.saturating_sub(taken)) else { return Ok(()) };
@@ -186,14 +212,16 @@ impl Running<'_, '_> {
         StageError { stage: "TASK_PUT", class, error: ConnectError::data(message) }
     }
 
-    /// Sends a bad record to the dead-letter queue, then applies `errors.tolerance`. As in Kafka, the record is sent even if it then
-    /// fails the task.
+    /// Sends a bad record to the dead-letter queue, then applies `errors.tolerance`. As in Kafka,
+    /// the record is sent even if it then fails the task.
     async fn reject(&mut self, consumed: &ConsumedRecord<'_>, failure: &StageError) -> Result<()> {
         self.outputs.send_dead_letter(self.attempt, consumed, failure).await?;
         let location = RecordLocation::new(consumed.topic, consumed.partition, consumed.offset());
         self.attempt.task.status.note_bad_record(location, self.attempt.is_tolerant());
-        self.attempt
-            .tolerate(failure, &format!("the record at offset {} of {}", consumed.offset(), consumed.place()))
+        self.attempt.tolerate(
+            failure,
+            &format!("the record at offset {} of {}", consumed.offset(), consumed.place()),
+        )
     }
 }
 
@@ -204,7 +232,8 @@ mod tests {
     #[test]
     fn a_slow_sink_gets_fewer_records_until_it_is_fast_again() {
         let mut throttle = PutThrottle::new();
-        for (count, seconds, expected) in [(2000, 400, 50), (50, 9, 50), (3, 0, 50), (50, 1, 100), (1, 60, 1)]
+        for (count, seconds, expected) in
+            [(2000, 400, 50), (50, 9, 50), (3, 0, 50), (50, 1, 100), (1, 60, 1)]
         {
             throttle.note_put(count, Duration::from_secs(seconds));
             assert_eq!(throttle.max_records, expected);

@@ -1,4 +1,5 @@
-//! Collects a digest of each table row and Kafka record, and compares each key's row with the row obtained by replaying its records.
+//! Collects a digest of each table row and Kafka record, and compares each key's row with the row
+//! obtained by replaying its records.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -13,7 +14,8 @@ use tokio::sync::watch;
 
 use super::sorter::Runs;
 
-/// The maximum size of the in-memory buffer of the external sort. A full buffer is sorted and written to disk as one run.
+/// The maximum size of the in-memory buffer of the external sort. A full buffer is sorted and
+/// written to disk as one run.
 const RUN_BYTES: usize = 8 << 20;
 /// The maximum number of differing keys that are kept for a repair.
 const MAX_KEYS: usize = 100_000;
@@ -23,7 +25,8 @@ const MAX_LISTED_PER_DESTINATION: u64 = 100;
 const MAX_LISTED_KEY_CHARS: usize = 500;
 const NULL: u64 = 0;
 
-/// A set of row keys under verification, each with the name of the topic or table that it is written to.
+/// A set of row keys under verification, each with the name of the topic or table that it is
+/// written to.
 pub(super) type Keys = HashSet<(Arc<str>, String)>;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -50,7 +53,8 @@ impl RecordPosition {
     }
 }
 
-/// The digests of a table row or a topic record. Destination and column names are indexes into [`Comparison::names`].
+/// The digests of a table row or a topic record. Destination and column names are indexes into
+/// [`Comparison::names`].
 #[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 struct Entry {
     destination: usize,
@@ -61,7 +65,8 @@ struct Entry {
     columns: Option<Vec<(usize, u64)>>,
 }
 
-/// The comparison state of one key: its row in the database table, and the row obtained by replaying its change records from Kafka.
+/// The comparison state of one key: its row in the database table, and the row obtained by
+/// replaying its change records from Kafka.
 #[derive(Default)]
 struct KeyState {
     row: Option<Vec<(usize, u64)>>,
@@ -71,7 +76,8 @@ struct KeyState {
     ambiguity: Option<Omission>,
 }
 
-/// Why a key, or one of its columns, is skipped when a connector's topics are compared with its database.
+/// Why a key, or one of its columns, is skipped when a connector's topics are compared with its
+/// database.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Omission {
     Recent,
@@ -116,7 +122,11 @@ impl Comparison {
         self.add(row, None, true).await
     }
 
-    pub(super) async fn add_record(&mut self, effect: Effect, position: RecordPosition) -> Result<()> {
+    pub(super) async fn add_record(
+        &mut self,
+        effect: Effect,
+        position: RecordPosition,
+    ) -> Result<()> {
         match effect {
             Effect::None => {}
             Effect::Invalid => self.invalid_records += 1,
@@ -133,7 +143,8 @@ impl Comparison {
         Ok(())
     }
 
-    /// Compares the collected table rows and topic records, completes the verification report, and returns the first keys that differ.
+    /// Compares the collected table rows and topic records, completes the verification report, and
+    /// returns the first keys that differ.
     pub(super) async fn finish(
         mut self,
         destination: Destination,
@@ -144,14 +155,20 @@ impl Comparison {
         on_disk(move || {
             self.runs.add(self.entries)?;
             let mut tally = ComparisonResults { names: self.names, ..ComparisonResults::default() };
-            let mut entries = self.runs.merge::<Entry>()?.take_while(|_| !report.is_closed()).peekable();
+            let mut entries =
+                self.runs.merge::<Entry>()?.take_while(|_| !report.is_closed()).peekable();
             let mut state = KeyState::default();
             while let Some(entry) = entries.next().transpose()? {
                 let truncation = entry.position.zip(self.truncations.get(&entry.destination));
-                if !truncation.is_some_and(|(position, truncation)| !position.is_recent && position.is_before(*truncation)) {
+                if !truncation.is_some_and(|(position, truncation)| {
+                    !position.is_recent && position.is_before(*truncation)
+                }) {
                     state.add(entry.position, entry.columns);
                 }
-                if !matches!(entries.peek(), Some(Ok(next)) if next.destination == entry.destination && next.key == entry.key) {
+                if !matches!(
+                    entries.peek(),
+                    Some(Ok(next)) if next.destination == entry.destination && next.key == entry.key
+                ) {
                     tally.add(entry.destination, entry.key, &mem::take(&mut state), destination);
                 }
             }
@@ -161,12 +178,22 @@ impl Comparison {
         .await
     }
 
-    async fn add(&mut self, row: TableRow, position: Option<RecordPosition>, exists: bool) -> Result<()> {
+    async fn add(
+        &mut self,
+        row: TableRow,
+        position: Option<RecordPosition>,
+        exists: bool,
+    ) -> Result<()> {
         let columns: Vec<_> =
             row.columns.iter().map(|(name, value)| (self.index(name), digest(value))).collect();
         self.entry_bytes += size_of::<Entry>() + row.key.capacity() + size_of_val(&columns[..]);
         let destination = self.index(&row.table);
-        self.entries.push(Entry { destination, key: row.key, position, columns: exists.then_some(columns) });
+        self.entries.push(Entry {
+            destination,
+            key: row.key,
+            position,
+            columns: exists.then_some(columns),
+        });
         if self.entry_bytes >= RUN_BYTES {
             self.entry_bytes = 0;
             let entries = mem::take(&mut self.entries);
@@ -201,12 +228,18 @@ impl ComparisonResults {
         let mut columns = Vec::new();
         let kind = match (&state.row, &state.replayed, destination) {
             (None, None, _) => None,
-            (Some(_), None, Destination::Topic) | (None, Some(_), Destination::Table) => Some(Kind::Missing),
-            (Some(_), None, Destination::Table) | (None, Some(_), Destination::Topic) => Some(Kind::Extra),
+            (Some(_), None, Destination::Topic) | (None, Some(_), Destination::Table) => {
+                Some(Kind::Missing)
+            }
+            (Some(_), None, Destination::Table) | (None, Some(_), Destination::Topic) => {
+                Some(Kind::Extra)
+            }
             (Some(row), Some(replayed), _) => {
                 for (column, digest) in row {
                     match replayed.get(column) {
-                        Some(other) if other != digest => columns.push(self.names[*column].to_string()),
+                        Some(other) if other != digest => {
+                            columns.push(self.names[*column].to_string())
+                        }
                         None if *digest != NULL => omit(Omission::Column(*column)),
                         _ => {}
                     }
@@ -241,19 +274,24 @@ impl ComparisonResults {
     }
 
     fn publish(&mut self, report: &mut Report, invalid_records: u64) {
-        report
-            .destinations
-            .extend(self.counts.iter().map(|(name, counts)| (self.names[*name].to_string(), *counts)));
+        report.destinations.extend(
+            self.counts.iter().map(|(name, counts)| (self.names[*name].to_string(), *counts)),
+        );
         report.differences = mem::take(&mut self.listed);
         if invalid_records > 0 {
-            report.note(format!("Records that were skipped because they have no key or cannot be converted: {invalid_records}."));
+            report.note(format!(
+                "Records that were skipped because they have no key or cannot be converted: \
+                 {invalid_records}."
+            ));
         }
         for ((name, omission), count) in &self.omissions {
             let what = match omission {
                 Omission::Recent => "keys with a change in transit",
                 Omission::SeveralRows => "keys that several rows share",
                 Omission::SeveralPartitions => "keys with records in several partitions",
-                Omission::Column(column) => &format!("values of {} that no record has", self.names[*column]),
+                Omission::Column(column) => {
+                    &format!("values of {} that no record has", self.names[*column])
+                }
             };
             report.note(format!("Not compared in {}: {what} ({count}).", self.names[*name]));
         }
@@ -264,7 +302,9 @@ pub(super) fn truncated(name: &str) -> ConnectError {
     ConnectError::retriable(format!("{name} was truncated during the verification. Try again."))
 }
 
-async fn on_disk<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> + Send + 'static) -> Result<T> {
+async fn on_disk<T: Send + 'static>(
+    work: impl FnOnce() -> io::Result<T> + Send + 'static,
+) -> Result<T> {
     let outcome = tokio::task::spawn_blocking(work).await.unwrap_or_else(|error| Err(error.into()));
     outcome.map_err(|error| {
         ConnectError::fatal(format!(
@@ -275,7 +315,8 @@ async fn on_disk<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> + Send 
     })
 }
 
-/// Hashes a value, independently of the width of a number, the scale of a decimal, and the order of a map.
+/// Hashes a value, independently of the width of a number, the scale of a decimal, and the order of
+/// a map.
 fn digest(value: &Value) -> u64 {
     let mut hasher = DefaultHasher::new();
     match value {
@@ -287,7 +328,9 @@ fn digest(value: &Value) -> u64 {
         Value::Float64(number) => number.to_bits().hash(&mut hasher),
         Value::Decimal(number) => number.normalized().into_bigint_and_exponent().hash(&mut hasher),
         Value::Array(items) => items.iter().for_each(|item| hasher.write_u64(digest(item))),
-        Value::Struct(fields) => fields.values().iter().for_each(|item| hasher.write_u64(digest(item))),
+        Value::Struct(fields) => {
+            fields.values().iter().for_each(|item| hasher.write_u64(digest(item)))
+        }
         Value::Map(entries) => {
             BTreeMap::from_iter(entries.iter().map(|(key, value)| (digest(key), digest(value))))
                 .hash(&mut hasher)
@@ -312,7 +355,9 @@ mod tests {
     #[tokio::test]
     async fn each_key_is_compared_with_the_result_of_its_records() -> Result<()> {
         let mut comparison = Comparison::default();
-        for key in ["equal", "omitted", "missing", "different", "recent", "shared", "shared", "moved"] {
+        for key in
+            ["equal", "omitted", "missing", "different", "recent", "shared", "shared", "moved"]
+        {
             comparison.add_row(row(key, Some(1))).await?;
         }
         let write = |key, value| Effect::Write(row(key, Some(value)));

@@ -1,6 +1,7 @@
 //! Extracts the key and the table row from a source connector's change events, for verification.
 //!
-//! A scanned row passes through the connector's transforms and converters and is read back, so it has the same form as a consumed record.
+//! A scanned row passes through the connector's transforms and converters and is read back, so it
+//! has the same form as a consumed record.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,19 +14,23 @@ use headwater_connector_api::tables::{CapturedTable, Effect, TableRow};
 use super::Job;
 use crate::pipeline::Pipeline;
 
-/// The field paths at which a change event has the table row: in a CloudEvent, in a Debezium envelope, and after `ExtractNewRecordState`.
+/// The field paths at which a change event has the table row: in a CloudEvent, in a Debezium
+/// envelope, and after `ExtractNewRecordState`.
 const ROW_PATHS: [&[&str]; 3] = [&["data", "after"], &["after"], &[]];
-pub(super) const KEY_FORMAT: Options = Options { replace_null_with_default: false, numeric_decimals: true };
+pub(super) const KEY_FORMAT: Options =
+    Options { replace_null_with_default: false, numeric_decimals: true };
 
 pub(super) struct Topic {
     pub tables: Vec<CapturedTable>,
     path: &'static [&'static str],
-    /// The table's columns, each with its unavailable-value marker, if any. A change event contains that marker when the database's log
-    /// omits an unchanged value.
+    /// The table's columns, each with its unavailable-value marker, if any. A change event contains
+    /// that marker when the database's log omits an unchanged value.
     columns: BTreeMap<Arc<str>, Option<Value>>,
-    /// The [`origin`] (topic prefix, database, schema and table name) of each table that is captured into this topic.
+    /// The [`origin`] (topic prefix, database, schema and table name) of each table that is
+    /// captured into this topic.
     origins: Vec<[String; 4]>,
-    /// The offset and partition of the first consumed change event that is from an unexpected table or database.
+    /// The offset and partition of the first consumed change event that is from an unexpected table
+    /// or database.
     pub foreign_event: Option<String>,
 }
 
@@ -37,8 +42,10 @@ pub(super) struct Events {
 
 impl Events {
     pub(super) async fn new(job: &Job, tables: Vec<CapturedTable>) -> Result<Self> {
-        let mut events =
-            Self { pipeline: Pipeline::new(&job.worker.config, &job.connector)?, topics: BTreeMap::new() };
+        let mut events = Self {
+            pipeline: Pipeline::new(&job.worker.config, &job.connector)?,
+            topics: BTreeMap::new(),
+        };
         let mut incomplete = BTreeSet::new();
         for table in tables {
             let name = table.name.clone();
@@ -53,7 +60,10 @@ impl Events {
             };
             match added {
                 Err(error) if error.kind() == ErrorKind::Data => {
-                    job.note(&format!("{name} was not compared: {}.", error.message().trim_end_matches('.')));
+                    job.note(&format!(
+                        "{name} was not compared: {}.",
+                        error.message().trim_end_matches('.')
+                    ));
                     incomplete.insert(topic);
                 }
                 other => other?,
@@ -102,7 +112,9 @@ impl Events {
         };
         let topic = self.topics.entry(Arc::clone(&blank.topic)).or_insert(empty);
         if topic.path != path {
-            return Err(ConnectError::data("another table has records of another form in its topic"));
+            return Err(ConnectError::data(
+                "another table has records of another form in its topic",
+            ));
         }
         for field in fields {
             let Some(blank) = row.get(&field.name) else {
@@ -112,8 +124,11 @@ impl Events {
                 ));
                 continue;
             };
-            let marker = placeholders.as_ref().and_then(|record| row_at(record, path)?.get(&field.name));
-            topic.columns.insert(Arc::clone(&field.name), marker.filter(|it| *it != blank).cloned());
+            let marker =
+                placeholders.as_ref().and_then(|record| row_at(record, path)?.get(&field.name));
+            topic
+                .columns
+                .insert(Arc::clone(&field.name), marker.filter(|it| *it != blank).cloned());
         }
         topic.origins.extend(origin(blank, path).map(|names| names.map(str::to_owned)));
         topic.tables.push(table);
@@ -126,27 +141,33 @@ impl Events {
         };
         if let Some(topic) = self.topics.get_mut(&record.topic)
             && topic.foreign_event.is_none()
-            && origin(&record, topic.path).is_some_and(|found| topic.origins.iter().all(|own| *own != found))
+            && origin(&record, topic.path)
+                .is_some_and(|found| topic.origins.iter().all(|own| *own != found))
         {
-            topic.foreign_event = Some(format!("offset {} of {}", consumed.offset(), consumed.place()));
+            topic.foreign_event =
+                Some(format!("offset {} of {}", consumed.offset(), consumed.place()));
         }
         Ok(unless_invalid(self.effect(&record))?.unwrap_or(Effect::Invalid))
     }
 
-    /// Passes a connector's change event through the transforms and converters, and returns its effect on the database table's row.
+    /// Passes a connector's change event through the transforms and converters, and returns its
+    /// effect on the database table's row.
     pub(super) async fn of_event(&mut self, event: Record) -> Result<Effect> {
-        self.pipeline.read_back(event).await?.map_or(Ok(Effect::None), |record| self.effect(&record))
+        self.pipeline
+            .read_back(event)
+            .await?
+            .map_or(Ok(Effect::None), |record| self.effect(&record))
     }
 
-    /// Converts the change event of a scanned table row into a row for comparison. Fails if the transforms drop or reroute the event,
-    /// because its key would then be wrongly reported as extra in the topic.
+    /// Converts the change event of a scanned table row into a row for comparison. Fails if the
+    /// transforms drop or reroute the event, because its key would then be wrongly reported as
+    /// extra in the topic.
     pub(super) async fn of_scanned(&mut self, event: Record) -> Result<TableRow> {
         let context = format!("Cannot compare a row of {}", event.topic);
         match self.of_event(event).await.map_err(|error| error.context(&context))? {
             Effect::Write(row) => Ok(row),
-            _ => {
-                Err(ConnectError::data("the transforms drop it or route it by its content.").context(context))
-            }
+            _ => Err(ConnectError::data("the transforms drop it or route it by its content.")
+                .context(context)),
         }
     }
 
@@ -163,10 +184,14 @@ impl Events {
         }
         let key = key_text(&record.key)?;
         let row = row_at(record, topic.path);
-        if record.is_tombstone() || row.is_some_and(Value::is_null) || text("__deleted") == Some("true") {
+        if record.is_tombstone()
+            || row.is_some_and(Value::is_null)
+            || text("__deleted") == Some("true")
+        {
             return Ok(Effect::Delete(TableRow { table, key, columns: Vec::new() }));
         }
-        let Some(row) = row.filter(|row| topic.columns.keys().any(|name| row.get(name).is_some())) else {
+        let Some(row) = row.filter(|row| topic.columns.keys().any(|name| row.get(name).is_some()))
+        else {
             return Ok(Effect::Invalid);
         };
         let columns = topic.columns.iter().filter_map(|(name, marker)| {
@@ -185,8 +210,8 @@ pub(super) fn unless_invalid<T>(outcome: Result<T>) -> Result<Option<T>> {
     }
 }
 
-/// The topic prefix, database, schema and table in a Debezium envelope's `source`. `None` for other record formats, in which `source`
-/// could be a column.
+/// The topic prefix, database, schema and table in a Debezium envelope's `source`. `None` for other
+/// record formats, in which `source` could be a column.
 fn origin<'a>(record: &'a Record, row_path: &[&str]) -> Option<[&'a str; 4]> {
     let source = record.value.value.get("source").filter(|_| row_path == ["after"])?;
     Some(

@@ -1,5 +1,5 @@
-//! Compares a connector's database tables with its Kafka topics, key by key, while both are being written. The comparison runs on the
-//! worker that has the connector's first task.
+//! Compares a connector's database tables with its Kafka topics, key by key, while both are being
+//! written. The comparison runs on the worker that has the connector's first task.
 //!
 //! | File | Job |
 //! | --- | --- |
@@ -10,7 +10,8 @@
 //! | `repair.rs` | writes the differing rows through the task |
 //! | `writers.rs` | keeps a repair out of topics that have other writers |
 //!
-//! A record is *recent* if it may be newer than the scan of its table. A key with a recent record is never reported or repaired.
+//! A record is *recent* if it may be newer than the scan of its table. A key with a recent record
+//! is never reported or repaired.
 
 mod comparison;
 mod events;
@@ -46,7 +47,8 @@ pub(crate) fn start(
     repair: bool,
     is_forced: bool,
 ) -> Report {
-    let first = Report { repair, step: "waiting for other verifications".to_owned(), ..Report::default() };
+    let first =
+        Report { repair, step: "waiting for other verifications".to_owned(), ..Report::default() };
     let (report, receiver) = watch::channel(first.clone());
     if let Some(running) = task.verification.insert_unless_running(receiver) {
         return running;
@@ -62,8 +64,8 @@ struct Job {
     connector: ConnectorConfig,
     task: Weak<LiveStatus>,
     report: watch::Sender<Report>,
-    /// Whether the events that correct the differences found by the verification are written even to topics that appear to contain
-    /// another producer's records.
+    /// Whether the events that correct the differences found by the verification are written even
+    /// to topics that appear to contain another producer's records.
     is_forced: bool,
 }
 
@@ -85,19 +87,23 @@ impl Job {
         let _permit = CONCURRENT.acquire().await;
         let unsupported = || {
             ConnectError::config(
-                "Only change capture from PostgreSQL, MySQL and MariaDB, and the JDBC sink, can be verified.",
+                "Only change capture from PostgreSQL, MySQL and MariaDB, and the JDBC sink, can be \
+                 verified.",
             )
         };
         // Use a separate context, so that the scan's progress does not appear in the task's status.
         let context = self.connector.context(&self.worker.config);
         match self.connector.plugin {
             Plugin::Source(source) => {
-                source::verify(self, source.tables().ok_or_else(unsupported)?, &context, repair).await?
+                source::verify(self, source.tables().ok_or_else(unsupported)?, &context, repair)
+                    .await?
             }
             Plugin::Sink(sink) => {
                 sink::verify(
                     self,
-                    sink.tables(self.connector.properties(), &context).await?.ok_or_else(unsupported)?,
+                    sink.tables(self.connector.properties(), &context)
+                        .await?
+                        .ok_or_else(unsupported)?,
                 )
                 .await?
             }

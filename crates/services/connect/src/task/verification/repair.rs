@@ -1,8 +1,9 @@
-//! Repairs a CDC topic that differs from its table. For each differing key, writes a snapshot read event if the table has the row, and a
-//! delete event otherwise.
+//! Repairs a CDC topic that differs from its table. For each differing key, writes a snapshot read
+//! event if the table has the row, and a delete event otherwise.
 //!
-//! The source task writes repair events while paused after the table scan, and only for keys without a recent record. Such a key has not
-//! changed between the scan and the task's position, so a repair never overwrites a newer value.
+//! The source task writes repair events while paused after the table scan, and only for keys
+//! without a recent record. Such a key has not changed between the scan and the task's position, so
+//! a repair never overwrites a newer value.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
@@ -67,11 +68,12 @@ impl<'a> Repair<'a> {
             Ok(())
         })?;
         let reads = self.encoded.records.len();
-        // List the tables again, so that delete events have a current log position, and none are written for a renamed or dropped
-        // table.
+        // List the tables again, so that delete events have a current log position, and none are
+        // written for a renamed or dropped table.
         self.plan_deletes(keys, tables.list(properties, context).await?).await?;
-        // Emit the delete events before the snapshot read events that restore missing rows. Otherwise inserting a missing row in a
-        // downstream database could violate a unique constraint because of a stale row.
+        // Emit the delete events before the snapshot read events that restore missing rows.
+        // Otherwise inserting a missing row in a downstream database could violate a unique
+        // constraint because of a stale row.
         self.encoded.records.rotate_left(reads);
         self.write().await
     }
@@ -99,7 +101,8 @@ impl<'a> Repair<'a> {
             let Some(table) = tables.get(&topic) else {
                 refusals.insert((
                     topic,
-                    "a transform routes records to it, so the keys may belong to other tables or connectors",
+                    "a transform routes records to it, so the keys may belong to other tables or \
+                     connectors",
                 ));
                 continue;
             };
@@ -107,8 +110,10 @@ impl<'a> Repair<'a> {
             if self.deletes(&events, &key).await? {
                 self.plan((topic, key), events).await?;
             } else {
-                refusals
-                    .insert((topic, "with its settings, the connector cannot make a delete for these keys"));
+                refusals.insert((
+                    topic,
+                    "with its settings, the connector cannot make a delete for these keys",
+                ));
             }
         }
         for (topic, reason) in refusals {
@@ -117,12 +122,15 @@ impl<'a> Repair<'a> {
         Ok(())
     }
 
-    /// Whether these change events, after the connector's transforms and converters, delete the row with `key` and have no other effect.
+    /// Whether these change events, after the connector's transforms and converters, delete the row
+    /// with `key` and have no other effect.
     async fn deletes(&mut self, events: &[Record], key: &str) -> Result<bool> {
         let mut is_deleted = false;
         for event in events {
             match unless_invalid(self.events.of_event(event.clone()).await)? {
-                Some(Effect::Delete(row)) if row.key == key && row.table == event.topic => is_deleted = true,
+                Some(Effect::Delete(row)) if row.key == key && row.table == event.topic => {
+                    is_deleted = true
+                }
                 Some(Effect::None) => {}
                 _ => return Ok(false),
             }
@@ -138,8 +146,8 @@ impl<'a> Repair<'a> {
             ));
         }
         let planned = self.planned.len();
-        // Drop the repairs of keys that have newer records in the topic. This is repeated while the source task is paused; doing it now
-        // keeps that pause short.
+        // Drop the repairs of keys that have newer records in the topic. This is repeated while the
+        // source task is paused; doing it now keeps that pause short.
         self.discard_changed().await?;
         let barrier = self.job.reach_barrier().await?;
         self.job.begin("writing the repairs");
@@ -180,8 +188,8 @@ impl<'a> Repair<'a> {
     }
 }
 
-/// Creates the error that stops a repair when a topic record cannot be parsed as a change event. The record may be newer than the table
-/// scan, and could have changed any key.
+/// Creates the error that stops a repair when a topic record cannot be parsed as a change event.
+/// The record may be newer than the table scan, and could have changed any key.
 pub(super) fn unreadable(record: &ConsumedRecord<'_>) -> ConnectError {
     ConnectError::data(format!(
         "The new record at offset {} of {} is not a change event with a key.",
@@ -190,16 +198,18 @@ pub(super) fn unreadable(record: &ConsumedRecord<'_>) -> ConnectError {
     ))
 }
 
-/// Builds the table's delete event and tombstone for a key given as JSON. As with PostgreSQL's default replica identity, the event's
-/// `before` field has only the key columns' values.
+/// Builds the table's delete event and tombstone for a key given as JSON. As with PostgreSQL's
+/// default replica identity, the event's `before` field has only the key columns' values.
 fn deletion(table: &CapturedTable, key: &str) -> Option<Vec<Record>> {
     let schema = table.blank.key.schema.as_ref()?;
     let key = match (json::read(key, Some(schema), KEY_FORMAT), schema.fields()) {
         (Ok(Value::Struct(key)), _) => key,
-        // Rebuild a single-field key struct from its bare value, which the `ExtractField$Key` transform produces.
-        (_, [field]) => {
-            Struct::from_values(schema.clone(), vec![json::read(key, Some(&field.schema), KEY_FORMAT).ok()?])
-        }
+        // Rebuild a single-field key struct from its bare value, which the `ExtractField$Key`
+        // transform produces.
+        (_, [field]) => Struct::from_values(
+            schema.clone(),
+            vec![json::read(key, Some(&field.schema), KEY_FORMAT).ok()?],
+        ),
         _ => return None,
     };
     let row = table.blank.value.value.get("after")?.as_struct()?.schema();
@@ -218,7 +228,8 @@ fn deletion(table: &CapturedTable, key: &str) -> Option<Vec<Record>> {
     Some(events)
 }
 
-/// Sets `field` in the struct `block`, such as `source`, of a Debezium change event. Does nothing if either is missing.
+/// Sets `field` in the struct `block`, such as `source`, of a Debezium change event. Does nothing
+/// if either is missing.
 fn set(event: &mut Record, block: &str, field: &str, value: Value) {
     if let Value::Struct(envelope) = &mut event.value.value
         && let Some(index) = envelope.schema().field_index(block)

@@ -1,7 +1,7 @@
 //! Compares a sink's topics with its tables.
 //!
-//! The table scan reflects every record that the sink committed before it, and none produced after it. Records in between count as
-//! recent, so their keys are not reported.
+//! The table scan reflects every record that the sink committed before it, and none produced after
+//! it. Records in between count as recent, so their keys are not reported.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,7 +20,8 @@ use crate::clients::{ClientSettings, connect_error};
 use crate::pipeline::Pipeline;
 
 const COMMIT_CHECK_INTERVAL: Duration = Duration::from_millis(250);
-/// A sink connector's verification fails if the connector's lag has not decreased in this many checks.
+/// A sink connector's verification fails if the connector's lag has not decreased in this many
+/// checks.
 const MAX_STALLED_CHECKS: u32 = 240;
 
 pub(super) async fn verify(job: &Job, mut tables: Box<dyn SinkTables>) -> Result<()> {
@@ -56,24 +57,31 @@ async fn topics(job: &Job) -> Result<Vec<String>> {
         return Ok(config.topics.iter().filter(|name| !name.is_empty()).cloned().collect());
     };
     let pattern = java::full_match_regex(pattern)?;
-    let topics = job.worker.connector_admin(&job.connector)?.list_topics().await.map_err(connect_error)?;
+    let topics =
+        job.worker.connector_admin(&job.connector)?.list_topics().await.map_err(connect_error)?;
     Ok(topics.into_iter().map(|topic| topic.name).filter(|name| pattern.is_match(name)).collect())
 }
 
-/// Waits until the sink's consumer group has committed the end offsets `ends`, and returns its committed offsets.
+/// Waits until the sink's consumer group has committed the end offsets `ends`, and returns its
+/// committed offsets.
 async fn await_commits(job: &Job, ends: &Offsets) -> Result<Offsets> {
     job.begin("waiting for the tasks to catch up");
     let admin = job.worker.connector_admin(&job.connector)?;
-    let settings = ClientSettings::new(&job.worker.base, &job.worker.config, &job.connector, "consumer")?;
+    let settings =
+        ClientSettings::new(&job.worker.base, &job.worker.config, &job.connector, "consumer")?;
     let mut least_lag = i64::MAX;
     let mut stalled_checks = 0;
     loop {
-        let committed =
-            admin.last_committed_offsets(&settings.overrides["group.id"]).await.map_err(connect_error)?;
+        let committed = admin
+            .last_committed_offsets(&settings.overrides["group.id"])
+            .await
+            .map_err(connect_error)?;
         let committed: Offsets =
             committed.into_iter().map(|(partition, it)| (partition, it.offset)).collect();
-        let lag: i64 =
-            ends.iter().map(|(partition, end)| (end - committed.get(partition).unwrap_or(&0)).max(0)).sum();
+        let lag: i64 = ends
+            .iter()
+            .map(|(partition, end)| (end - committed.get(partition).unwrap_or(&0)).max(0))
+            .sum();
         if lag == 0 {
             return Ok(committed);
         }
@@ -88,7 +96,8 @@ async fn await_commits(job: &Job, ends: &Offsets) -> Result<Offsets> {
     }
 }
 
-/// Reads the sink's topics up to their current end offsets, and collects the records for comparison with the destination tables.
+/// Reads the sink's topics up to their current end offsets, and collects the records for comparison
+/// with the destination tables.
 async fn read(
     job: &Job,
     reader: &mut TopicReader<'_>,
@@ -102,7 +111,8 @@ async fn read(
         let mut records = Vec::new();
         let mut positions = Vec::new();
         for consumed in Vec::from_iter(batch.records()) {
-            let partition = Partition { topic: Arc::from(consumed.topic), index: consumed.partition };
+            let partition =
+                Partition { topic: Arc::from(consumed.topic), index: consumed.partition };
             let position = reader.position(&consumed);
             match unless_invalid(
                 pipeline.decode(&partition.topic, &consumed).await.map_err(|failure| failure.error),

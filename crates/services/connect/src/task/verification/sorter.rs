@@ -8,17 +8,22 @@ use std::io::{BufRead as _, BufReader, BufWriter, Lines, Result, Seek as _, Writ
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// The number of sorted runs of one level that are merged into one run of the next. It bounds the number of open files.
+/// The number of sorted runs of one level that are merged into one run of the next. It bounds the
+/// number of open files.
 const FAN_IN: usize = 32;
 
-/// The temporary files of an external merge sort, each with one sorted run. All methods do blocking file I/O.
+/// The temporary files of an external merge sort, each with one sorted run. All methods do blocking
+/// file I/O.
 #[derive(Default)]
 pub(super) struct Runs {
     levels: Vec<Vec<File>>,
 }
 
 impl Runs {
-    pub(super) fn add<T: Ord + Serialize + DeserializeOwned>(&mut self, mut items: Vec<T>) -> Result<()> {
+    pub(super) fn add<T: Ord + Serialize + DeserializeOwned>(
+        &mut self,
+        mut items: Vec<T>,
+    ) -> Result<()> {
         items.sort_unstable();
         let mut run = write(items.into_iter().map(Ok))?;
         for level in &mut self.levels {
@@ -32,7 +37,9 @@ impl Runs {
         Ok(())
     }
 
-    pub(super) fn merge<T: Ord + DeserializeOwned>(self) -> Result<impl Iterator<Item = Result<T>>> {
+    pub(super) fn merge<T: Ord + DeserializeOwned>(
+        self,
+    ) -> Result<impl Iterator<Item = Result<T>>> {
         Merge::new(self.levels.into_iter().flatten())
     }
 }
@@ -55,8 +62,10 @@ struct Merge<T> {
 
 impl<T: Ord + DeserializeOwned> Merge<T> {
     fn new(files: impl Iterator<Item = File>) -> Result<Self> {
-        let mut merge =
-            Self { runs: files.map(|file| BufReader::new(file).lines()).collect(), heads: BinaryHeap::new() };
+        let mut merge = Self {
+            runs: files.map(|file| BufReader::new(file).lines()).collect(),
+            heads: BinaryHeap::new(),
+        };
         (0..merge.runs.len()).try_for_each(|run| merge.advance(run))?;
         Ok(merge)
     }
@@ -84,7 +93,8 @@ mod tests {
 
     #[test]
     fn many_runs_are_merged_in_order_with_few_files() -> Result<()> {
-        let mut items: Vec<_> = (0..1000).map(|number| format!("{}\n", number * 7919 % 601)).collect();
+        let mut items: Vec<_> =
+            (0..1000).map(|number| format!("{}\n", number * 7919 % 601)).collect();
         let mut runs = Runs::default();
         items.chunks(10).try_for_each(|run| runs.add(run.to_vec()))?;
         assert_eq!(Vec::from_iter(runs.levels.iter().map(Vec::len)), [100 % FAN_IN, 100 / FAN_IN]);

@@ -1,7 +1,8 @@
 //! Compares captured tables with their topics.
 //!
-//! The source task catches up and pauses before and after the table scan. The scan sees every change produced before the first pause, and
-//! every change that it sees is produced before the second. So a key without a record after the first pause must match the scanned row.
+//! The source task catches up and pauses before and after the table scan. The scan sees every
+//! change produced before the first pause, and every change that it sees is produced before the
+//! second. So a key without a record after the first pause must match the scanned row.
 
 use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::Context;
@@ -47,8 +48,12 @@ pub(super) async fn verify(
 
     job.begin("reading the tables");
     let mut comparison = Comparison::default();
-    let names: Vec<_> =
-        events.topics.values().flat_map(|topic| &topic.tables).map(|table| table.name.clone()).collect();
+    let names: Vec<_> = events
+        .topics
+        .values()
+        .flat_map(|topic| &topic.tables)
+        .map(|table| table.name.clone())
+        .collect();
     let (sender, mut batches) = mpsc::channel(1);
     let scan = tables.scan(properties, context, &names, &task_position, sender);
     tokio::try_join!(scan, async {
@@ -63,8 +68,8 @@ pub(super) async fn verify(
     drop(job.reach_barrier().await?);
 
     job.begin("reading the topics");
-    // Read to the end of the topics, then continue to their new end: compaction may have removed unread records during the first pass in
-    // favor of newer ones.
+    // Read to the end of the topics, then continue to their new end: compaction may have removed
+    // unread records during the first pass in favor of newer ones.
     for _ in 0..2 {
         reader.extend().await?;
         while let Some(batch) = reader.next().await? {
@@ -92,7 +97,8 @@ fn require_one_cluster(properties: &Properties) -> Result<()> {
     let clusters = ROLES.map(|role| properties.get(&format!("{role}.override.bootstrap.servers")));
     if clusters.iter().any(|cluster| *cluster != clusters[0]) {
         return Err(ConnectError::config(
-            "A verification needs the same override of bootstrap.servers for producer, consumer and admin.",
+            "A verification needs the same override of bootstrap.servers for producer, consumer \
+             and admin.",
         ));
     }
     Ok(())

@@ -1,4 +1,5 @@
-//! Reads topics for verification, without a consumer group, from their beginning to end offsets that the caller can later refresh.
+//! Reads topics for verification, without a consumer group, from their beginning to end offsets
+//! that the caller can later refresh.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -26,18 +27,24 @@ pub(super) struct TopicReader<'a> {
     pub unread_topics: BTreeSet<String>,
     /// Maps each assigned topic partition to an index, counted from 0 in the order of assignment.
     numbers: BTreeMap<TopicPartition, usize>,
-    /// The offset up to which each partition is read. It is the high watermark instead of the last stable offset, because a committed
-    /// transaction may not have its markers yet.
+    /// The offset up to which each partition is read. It is the high watermark instead of the last
+    /// stable offset, because a committed transaction may not have its markers yet.
     pub ends: Offsets,
-    /// For each partition, the first offset that may be newer than the table scan. In unlisted partitions, any record may be newer.
+    /// For each partition, the first offset that may be newer than the table scan. In unlisted
+    /// partitions, any record may be newer.
     pub recent: Offsets,
 }
 
 impl<'a> TopicReader<'a> {
     pub(super) fn open(job: &'a Job, topics: Vec<String>) -> Result<Self> {
-        let mut settings =
-            ClientSettings::for_reader(&job.worker.base, &job.worker.config, &job.connector, "verification")?;
-        // Disable offset resets, so that the verification fails if retention deletes records before they are read.
+        let mut settings = ClientSettings::for_reader(
+            &job.worker.base,
+            &job.worker.config,
+            &job.connector,
+            "verification",
+        )?;
+        // Disable offset resets, so that the verification fails if retention deletes records before
+        // they are read.
         settings.overrides.insert("auto.offset.reset".to_owned(), "none".to_owned());
         settings.overrides.insert("fetch.max.wait.ms".to_owned(), "20".to_owned());
         if matches!(job.connector.plugin, Plugin::Source(_)) {
@@ -69,10 +76,10 @@ impl<'a> TopicReader<'a> {
                 Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => 0,
                 described => described.map_err(connect_error)?.partitions.len() as i32,
             };
-            partitions.extend(
-                (0..count)
-                    .map(|index| TopicPartition { topic: topic.clone(), partition: PartitionIndex(index) }),
-            );
+            partitions.extend((0..count).map(|index| TopicPartition {
+                topic: topic.clone(),
+                partition: PartitionIndex(index),
+            }));
         }
         self.ends = list_offsets(&self.admin, &partitions, OffsetSpec::Latest).await?;
         partitions.retain(|partition| !self.numbers.contains_key(partition));
@@ -81,14 +88,20 @@ impl<'a> TopicReader<'a> {
         }
         let mut positions = list_offsets(&self.admin, &partitions, OffsetSpec::Earliest).await?;
         for (partition, start) in positions.iter().filter(|(_, start)| **start > 0) {
-            self.job.note(&format!("{partition} starts at offset {start}, so rows whose records were deleted are only in the table."));
+            self.job.note(&format!(
+                "{partition} starts at offset {start}, so rows whose records were deleted are only \
+                 in the table."
+            ));
         }
         for partition in self.numbers.keys() {
-            positions
-                .insert(partition.clone(), self.consumer.position(partition).await.map_err(connect_error)?);
+            positions.insert(
+                partition.clone(),
+                self.consumer.position(partition).await.map_err(connect_error)?,
+            );
         }
         self.numbers.extend(partitions.into_iter().zip(self.numbers.len()..));
-        // Assign and seek in one call, so that the consumer never has a partition without a position.
+        // Assign and seek in one call, so that the consumer never has a partition without a
+        // position.
         let assign = self.consumer.run(async move |consumer| {
             consumer.assign(positions.keys().cloned().collect());
             positions.iter().try_for_each(|(partition, offset)| consumer.seek(partition, *offset))
@@ -96,8 +109,8 @@ impl<'a> TopicReader<'a> {
         assign.await.flatten().map_err(connect_error)
     }
 
-    /// Polls the next batch of records; `None` once all partitions have reached their end offsets. A batch may include records beyond
-    /// those offsets.
+    /// Polls the next batch of records; `None` once all partitions have reached their end offsets.
+    /// A batch may include records beyond those offsets.
     pub(super) async fn next(&mut self) -> Result<Option<Batch>> {
         let positions = self.consumer.positions().await.map_err(connect_error)?;
         if self

@@ -1,5 +1,5 @@
-//! Detects other producers to a source connector's topics. Their keys appear as extra or different, so a repair would delete or overwrite
-//! their data.
+//! Detects other producers to a source connector's topics. Their keys appear as extra or different,
+//! so a repair would delete or overwrite their data.
 
 use std::collections::BTreeSet;
 
@@ -18,8 +18,8 @@ pub(crate) fn shares_prefix(left: &Properties, right: &Properties) -> bool {
     prefixes.is_some_and(|(left, right)| left.trim() == right.trim())
 }
 
-/// Removes from `keys`, the record keys that the verification will repair, all those in topics that another source connector also writes
-/// to.
+/// Removes from `keys`, the record keys that the verification will repair, all those in topics that
+/// another source connector also writes to.
 pub(super) async fn exclude_shared_topics(job: &Job, keys: &mut Keys) -> Result<()> {
     let worker = &job.worker;
     worker.statuses.refresh().await.map_err(connect_error)?;
@@ -30,7 +30,8 @@ pub(super) async fn exclude_shared_topics(job: &Job, keys: &mut Keys) -> Result<
             .configs
             .table
             .read(|configs| configs.connectors.get(name)?.config.get("connector.class").cloned());
-        let is_sink = class.is_some_and(|class| matches!(worker.config.plugin(&class), Ok(Plugin::Sink(_))));
+        let is_sink =
+            class.is_some_and(|class| matches!(worker.config.plugin(&class), Ok(Plugin::Sink(_))));
         if is_sink || name.as_str() == job.connector.name() {
             continue;
         }
@@ -42,8 +43,8 @@ pub(super) async fn exclude_shared_topics(job: &Job, keys: &mut Keys) -> Result<
     Ok(())
 }
 
-/// Excludes a topic from the repair if it has events of another table or database, or if more keys would be deleted than the table has
-/// rows. A forced repair excludes nothing.
+/// Excludes a topic from the repair if it has events of another table or database, or if more keys
+/// would be deleted than the table has rows. A forced repair excludes nothing.
 pub(super) fn exclude_suspect_topics(job: &Job, events: &Events, keys: &mut Keys) {
     if job.is_forced {
         return;
@@ -59,7 +60,8 @@ pub(super) fn exclude_suspect_topics(job: &Job, events: &Events, keys: &mut Keys
             None => continue,
         };
         job.note(&format!(
-            "{name} was not repaired: {reason}. If the topic should have only the table's present rows, repeat with --force."
+            "{name} was not repaired: {reason}. If the topic should have only the table's present \
+             rows, repeat with --force."
         ));
         keys.retain(|(topic, _)| *topic != name);
     }
@@ -75,7 +77,8 @@ mod tests {
 
     #[test]
     fn only_an_equal_prefix_is_shared() {
-        let config = |prefix: &str| Properties::from([("topic.prefix".to_owned(), prefix.to_owned())]);
+        let config =
+            |prefix: &str| Properties::from([("topic.prefix".to_owned(), prefix.to_owned())]);
         assert!(shares_prefix(&config("shop"), &config(" shop")));
         assert!(!shares_prefix(&config("shop"), &config("shop2")));
         assert!(!shares_prefix(&Properties::new(), &Properties::new()));

@@ -1,4 +1,5 @@
-//! The public API of `headwater_idempotent` at release ec0ba18. Written by the client's `tests/api/api_codegen.py`; do not edit.
+//! The public API of `headwater_idempotent` at release ec0ba18. Written by the client's
+//! `tests/api/api_codegen.py`; do not edit.
 #![allow(warnings, unused, clippy::all, clippy::pedantic)]
 
 fn send(_: impl Send) {}

@@ -1,8 +1,9 @@
 //! Avro: `apache-avro` derives the schema and defines how Rust types map to it.
 //!
-//! For types made of structs, options, lists, maps, enums and primitives, a precomputed [`Plan`] gives the same encoding as `apache-avro`
-//! without consulting the schema for each value. Other types, and values on which the plan fails, fall back to `apache-avro`. A record
-//! written with a different schema is first converted to the Rust type's schema by `headwater-schema`.
+//! For types made of structs, options, lists, maps, enums and primitives, a precomputed [`Plan`]
+//! gives the same encoding as `apache-avro` without consulting the schema for each value. Other
+//! types, and values on which the plan fails, fall back to `apache-avro`. A record written with a
+//! different schema is first converted to the Rust type's schema by `headwater-schema`.
 
 mod plan;
 mod read;
@@ -21,8 +22,8 @@ use super::{Mapping, OwnSchema, Serde, unfit};
 use crate::{Error, RegistryClient, ResolvedSchema, Result, SchemaText};
 use plan::Plan;
 
-/// An Avro serde for a Rust type. It writes Avro's binary encoding, and reads records of any writer schema that Avro's schema resolution
-/// can convert to the type's schema.
+/// An Avro serde for a Rust type. It writes Avro's binary encoding, and reads records of any writer
+/// schema that Avro's schema resolution can convert to the type's schema.
 ///
 /// ```no_run
 /// use headwater_client::typed::{AsyncTopic, Immediate, format::Text};
@@ -64,7 +65,8 @@ impl<T: Serialize + DeserializeOwned> AvroSerde<T> {
 }
 
 impl<T> Avro<T> {
-    /// Whether the schema is top-level Avro `bytes`, which Confluent's wire format writes without a length prefix.
+    /// Whether the schema is top-level Avro `bytes`, which Confluent's wire format writes without a
+    /// length prefix.
     fn is_raw_bytes(&self) -> bool {
         matches!(
             self.schema,
@@ -114,7 +116,8 @@ impl<T: Serialize + DeserializeOwned> Mapping for Avro<T> {
         if let Some(value) = self.plan.as_ref().and_then(|plan| read::read(plan, record).ok()) {
             return Ok(value);
         }
-        // Validate the record before passing it to `apache-avro`, which does not check its counts and lengths.
+        // Validate the record before passing it to `apache-avro`, which does not check its counts
+        // and lengths.
         own.codec.validate(record)?;
         let reader = GenericDatumReader::builder(&self.schema).human_readable(false).build();
         reader.and_then(|reader| reader.read_deser(&mut record)).map_err(unfit::<T>)

@@ -1,4 +1,5 @@
-//! A simplified, precomputed form of an Avro schema, with only the information needed to serialize and deserialize values.
+//! A simplified, precomputed form of an Avro schema, with only the information needed to serialize
+//! and deserialize values.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -7,8 +8,8 @@ use std::sync::{Arc, OnceLock};
 use apache_avro::Schema;
 use apache_avro::schema::Name;
 
-/// An Avro schema compiled for fast serialization. It is not recursive, which bounds a record's depth, and each value takes at least one
-/// byte, which bounds the number of values.
+/// An Avro schema compiled for fast serialization. It is not recursive, which bounds a record's
+/// depth, and each value takes at least one byte, which bounds the number of values.
 #[derive(Clone, Debug)]
 pub(super) enum Plan {
     Boolean,
@@ -19,7 +20,8 @@ pub(super) enum Plan {
     Bytes,
     String,
     Enum(Arc<[String]>),
-    /// A union of `null` and one other type. Holds the index of the `null` branch, and the other type.
+    /// A union of `null` and one other type. Holds the index of the `null` branch, and the other
+    /// type.
     Optional(u8, Arc<Plan>),
     Array(Arc<Plan>),
     Map(Arc<Plan>),
@@ -29,8 +31,8 @@ pub(super) enum Plan {
 #[derive(Debug)]
 pub(super) struct Record {
     pub fields: Box<[(String, Plan)]>,
-    /// The first list of Rust struct field names that matched this Avro record's fields. Later checks of the same list need only a
-    /// pointer comparison.
+    /// The first list of Rust struct field names that matched this Avro record's fields. Later
+    /// checks of the same list need only a pointer comparison.
     matching_names: OnceLock<&'static [&'static str]>,
 }
 
@@ -52,7 +54,8 @@ impl Record {
 }
 
 impl Plan {
-    /// Compiles an Avro schema for the built-in codec; `None` if the schema has a type that needs the `apache-avro` crate instead.
+    /// Compiles an Avro schema for the built-in codec; `None` if the schema has a type that needs
+    /// the `apache-avro` crate instead.
     pub fn of(schema: &Schema) -> Option<Self> {
         Self::build(schema, &mut HashMap::new())
     }
@@ -82,10 +85,16 @@ impl Plan {
             Schema::Array(array) => Self::Array(Self::build(&array.items, named)?.into()),
             Schema::Map(map) => Self::Map(Self::build(&map.types, named)?.into()),
             Schema::Record(record) if !record.fields.is_empty() => {
-                let fields =
-                    record.fields.iter().map(|it| Some((it.name.clone(), Self::build(&it.schema, named)?)));
+                let fields = record
+                    .fields
+                    .iter()
+                    .map(|it| Some((it.name.clone(), Self::build(&it.schema, named)?)));
                 Self::Record(
-                    Record { fields: fields.collect::<Option<_>>()?, matching_names: OnceLock::new() }.into(),
+                    Record {
+                        fields: fields.collect::<Option<_>>()?,
+                        matching_names: OnceLock::new(),
+                    }
+                    .into(),
                 )
             }
             Schema::Ref { name } => return named.get(name).cloned(),
@@ -96,7 +105,8 @@ impl Plan {
     }
 }
 
-/// The compiled Avro codec cannot handle this value or record. The error has no details, because the caller falls back to `apache-avro`.
+/// The compiled Avro codec cannot handle this value or record. The error has no details, because
+/// the caller falls back to `apache-avro`.
 #[derive(Debug, thiserror::Error)]
 #[error("the value does not follow the plan")]
 pub(super) struct PlanMismatch;

@@ -1,4 +1,5 @@
-//! Deserializes Avro binary data directly into a Rust type, guided by a precompiled [`Plan`] of its schema.
+//! Deserializes Avro binary data directly into a Rust type, guided by a precompiled [`Plan`] of its
+//! schema.
 
 use serde::de::value::BorrowedStrDeserializer;
 use serde::de::{DeserializeOwned, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
@@ -22,14 +23,15 @@ impl<'de> Input<'de> {
             let [byte] = self.array()?;
             bits |= u64::from(byte & 0x7f) << shift;
             if byte < 0x80 {
-                return require(shift < 63 || byte < 2).map(|()| (bits >> 1) as i64 ^ -((bits & 1) as i64));
+                return require(shift < 63 || byte < 2)
+                    .map(|()| (bits >> 1) as i64 ^ -((bits & 1) as i64));
             }
         }
         Err(PlanMismatch)
     }
 
-    /// Reads an Avro length, index or count. Returns `PlanMismatch` for a negative value, which Avro uses as the count of an array or map
-    /// block that is prefixed with its byte size.
+    /// Reads an Avro length, index or count. Returns `PlanMismatch` for a negative value, which
+    /// Avro uses as the count of an array or map block that is prefixed with its byte size.
     #[inline]
     fn size(&mut self) -> Planned<usize> {
         usize::try_from(self.long()?).map_err(|_| PlanMismatch)
@@ -60,14 +62,19 @@ struct Reader<'a, 'de> {
 }
 
 impl<'de> Reader<'_, 'de> {
-    fn blocks<T>(self, plan: &Plan, visit: impl FnOnce(&mut Blocks<'_, 'de>) -> Planned<T>) -> Planned<T> {
+    fn blocks<T>(
+        self,
+        plan: &Plan,
+        visit: impl FnOnce(&mut Blocks<'_, 'de>) -> Planned<T>,
+    ) -> Planned<T> {
         let mut blocks = Blocks { plan, remaining: self.input.size()?, input: self.input };
         let value = visit(&mut blocks)?;
         require(blocks.remaining == 0).map(|()| value)
     }
 }
 
-/// Generates `Deserializer` methods that each accept one `Plan` variant, and otherwise return `PlanMismatch`.
+/// Generates `Deserializer` methods that each accept one `Plan` variant, and otherwise return
+/// `PlanMismatch`.
 macro_rules! typed {
     ($($($method:ident)|+, $plan:pat, |$reader:ident, $visitor:ident| $read:expr;)*) => {$(
         typed!(@each $($method)+; $plan, $reader, $visitor, $read);
@@ -129,7 +136,9 @@ impl<'de> Deserializer<'de> for Reader<'_, 'de> {
     ) -> Planned<V::Value> {
         let Plan::Enum(symbols) = self.plan else { return Err(PlanMismatch) };
         let index = self.input.size()?;
-        let name = names.get(index).filter(|name| symbols.get(index).is_some_and(|symbol| symbol == *name));
+        let name = names
+            .get(index)
+            .filter(|name| symbols.get(index).is_some_and(|symbol| symbol == *name));
         visitor.visit_enum(BorrowedStrDeserializer::new(name.ok_or(PlanMismatch)?))
     }
 

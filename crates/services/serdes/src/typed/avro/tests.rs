@@ -1,4 +1,5 @@
-//! Compares this crate's Avro encoding and decoding with `apache-avro`, on randomly generated values and on corrupt records.
+//! Compares this crate's Avro encoding and decoding with `apache-avro`, on randomly generated
+//! values and on corrupt records.
 
 use std::collections::HashMap;
 
@@ -63,8 +64,9 @@ fn a_plan_writes_and_reads_what_apache_avro_does() {
         assert_eq!(read::read::<Order>(&plan, &record).unwrap(), order, "seed {seed}");
         let position = random.next_u64() as usize % record.len();
         record[position] = random.next_u64() as u8;
-        if let Some(ours) =
-            read::read::<Order>(&plan, &record).ok().filter(|it| !it.price.is_nan() && !it.weight.is_nan())
+        if let Some(ours) = read::read::<Order>(&plan, &record)
+            .ok()
+            .filter(|it| !it.price.is_nan() && !it.weight.is_nan())
         {
             assert_eq!(ours, reader.read_deser(&mut &record[..]).unwrap(), "seed {seed}");
         }
@@ -73,8 +75,7 @@ fn a_plan_writes_and_reads_what_apache_avro_does() {
 
 #[test]
 fn fields_in_another_order_are_declined() {
-    let text =
-        r#"{"type":"record","name":"Pair","fields":[{"name":"b","type":"int"},{"name":"a","type":"int"}]}"#;
+    let text = r#"{"type":"record","name":"Pair","fields":[{"name":"b","type":"int"},{"name":"a","type":"int"}]}"#;
     #[derive(Serialize, Deserialize)]
     struct Pair {
         a: i32,

@@ -195,11 +195,15 @@ impl SerializeStruct for Fields<'_> {
     type Ok = ();
     type Error = PlanMismatch;
 
-    // Force inlining, so that the field name is a constant and comparing it takes only a few instructions.
+    // Force inlining, so that the field name is a constant and comparing it takes only a few
+    // instructions.
     #[inline(always)]
     fn serialize_field<T: Serialize + ?Sized>(&mut self, name: &'static str, value: &T) -> Planned {
-        let (_, plan) =
-            self.remaining.split_off_first().filter(|(next, _)| name == next).ok_or(PlanMismatch)?;
+        let (_, plan) = self
+            .remaining
+            .split_off_first()
+            .filter(|(next, _)| name == next)
+            .ok_or(PlanMismatch)?;
         write(plan, value, self.out)
     }
 

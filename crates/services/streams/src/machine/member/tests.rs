@@ -31,29 +31,44 @@ fn response(epoch: i32, active: Option<&[i32]>) -> StreamsGroupHeartbeatResponse
 }
 
 fn refusal(code: ErrorCode) -> StreamsGroupHeartbeatResponse {
-    StreamsGroupHeartbeatResponse { error_code: code.code(), ..StreamsGroupHeartbeatResponse::default() }
+    StreamsGroupHeartbeatResponse {
+        error_code: code.code(),
+        ..StreamsGroupHeartbeatResponse::default()
+    }
 }
 
 fn active(partitions: &[i32]) -> Assignment {
-    partitions.iter().map(|&partition| (TaskId { subtopology: 0, partition }, Role::Active)).collect()
+    partitions
+        .iter()
+        .map(|&partition| (TaskId { subtopology: 0, partition }, Role::Active))
+        .collect()
 }
 
 #[track_caller]
-fn heartbeat_with(member: &mut Member, now_ms: u64, offset: Option<i64>) -> StreamsGroupHeartbeatRequest {
-    let offsets =
-        || offset.map(|offset| (TaskId { subtopology: 0, partition: 0 }, offset)).into_iter().collect();
+fn heartbeat_with(
+    member: &mut Member,
+    now_ms: u64,
+    offset: Option<i64>,
+) -> StreamsGroupHeartbeatRequest {
+    let offsets = || {
+        offset.map(|offset| (TaskId { subtopology: 0, partition: 0 }, offset)).into_iter().collect()
+    };
     match member.next(now_ms, offsets) {
         Step::Heartbeat(request) => *request,
         other => panic!("{other:?}"),
     }
 }
 
-/// Builds the member's next heartbeat, and returns the member epoch and the active tasks' partitions that it reports.
+/// Builds the member's next heartbeat, and returns the member epoch and the active tasks'
+/// partitions that it reports.
 #[track_caller]
 fn heartbeat(member: &mut Member, now_ms: u64) -> (i32, Vec<i32>) {
     let request = heartbeat_with(member, now_ms, None);
     assert_eq!(request.topology.is_some(), request.member_epoch == 0);
-    (request.member_epoch, request.active_tasks.unwrap().into_iter().flat_map(|it| it.partitions).collect())
+    (
+        request.member_epoch,
+        request.active_tasks.unwrap().into_iter().flat_map(|it| it.partitions).collect(),
+    )
 }
 
 fn joined(partitions: &[i32]) -> Member {
@@ -72,7 +87,11 @@ fn a_revoked_task_is_reported_until_the_thread_has_closed_it() {
     assert_eq!(heartbeat(&mut member, 5_000), (1, vec![0, 1]));
     member.on_response(5_000, &response(1, Some(&[0])));
     assert_eq!(member.take_assignment(), active(&[0]));
-    assert_eq!(heartbeat(&mut member, 10_000), (1, vec![0, 1]), "heartbeats go on while the thread commits");
+    assert_eq!(
+        heartbeat(&mut member, 10_000),
+        (1, vec![0, 1]),
+        "heartbeats go on while the thread commits"
+    );
     member.reconciled(&active(&[0]));
     member.on_response(10_000, &response(1, None));
     assert_eq!(heartbeat(&mut member, 10_001), (1, vec![0]), "the release is reported at once");
@@ -95,7 +114,11 @@ fn the_lease_counts_from_the_request_of_the_last_successful_heartbeat() {
     );
     member.on_description(None);
     assert!(member.has_lease(36_000));
-    assert_eq!(member.next(36_000, TaskOffsets::new), Step::WaitUntil(51_000), "it renews the lease in time");
+    assert_eq!(
+        member.next(36_000, TaskOffsets::new),
+        Step::WaitUntil(51_000),
+        "it renews the lease in time"
+    );
     heartbeat(&mut member, 51_000);
     member.on_response(51_000, &refusal(ErrorCode::FencedMemberEpoch));
     assert!(!member.has_lease(51_000));
@@ -111,7 +134,9 @@ fn a_task_is_reported_before_the_thread_has_taken_it() {
 
 #[test]
 fn a_fenced_member_rejoins_only_after_the_thread_has_dropped_its_tasks() {
-    for code in [ErrorCode::FencedMemberEpoch, ErrorCode::UnknownMemberId, ErrorCode::GroupIdNotFound] {
+    for code in
+        [ErrorCode::FencedMemberEpoch, ErrorCode::UnknownMemberId, ErrorCode::GroupIdNotFound]
+    {
         let mut member = joined(&[0]);
         heartbeat(&mut member, 5_000);
         member.on_response(5_000, &refusal(code));
@@ -126,7 +151,9 @@ fn a_fenced_member_rejoins_only_after_the_thread_has_dropped_its_tasks() {
 fn a_stalled_thread_leaves_the_group() {
     let mut member = joined(&[0]);
     member.polled(1_000);
-    let Step::Leave(request) = member.next(1_000 + POLL_INTERVAL_MS, TaskOffsets::new) else { panic!() };
+    let Step::Leave(request) = member.next(1_000 + POLL_INTERVAL_MS, TaskOffsets::new) else {
+        panic!()
+    };
     assert_eq!(request.member_epoch, -1);
     assert!(member.is_lost());
     member.tasks_dropped();
@@ -144,9 +171,14 @@ fn the_assignment_of_a_lost_response_is_read_with_describe() {
     member.on_description(None);
     heartbeat(&mut member, 10_050);
     member.on_response(10_050, &response(2, None));
-    assert_eq!(member.next(10_050, TaskOffsets::new), Step::Describe, "a failed describe is repeated");
+    assert_eq!(
+        member.next(10_050, TaskOffsets::new),
+        Step::Describe,
+        "a failed describe is repeated"
+    );
 
-    let mut described = describe::Member { member_id: "m".to_owned(), member_epoch: 2, ..Default::default() };
+    let mut described =
+        describe::Member { member_id: "m".to_owned(), member_epoch: 2, ..Default::default() };
     described.assignment.active_tasks =
         vec![describe::TaskIds { subtopology_id: "0".to_owned(), partitions: vec![0, 1] }];
     member.on_description(Some(&DescribedGroup { members: vec![described], ..Default::default() }));
@@ -162,7 +194,11 @@ fn task_offsets_are_not_sent_again_once_refused() {
     member.on_response(0, &refusal(ErrorCode::InvalidRequest));
     assert!(heartbeat_with(&mut member, 0, Some(7)).task_offsets.is_none());
     member.on_response(0, &refusal(ErrorCode::InvalidRequest));
-    assert_eq!(member.failure().unwrap().kind(), ErrorKind::Topology, "the second refusal has another cause");
+    assert_eq!(
+        member.failure().unwrap().kind(),
+        ErrorKind::Topology,
+        "the second refusal has another cause"
+    );
 }
 
 #[test]
@@ -170,7 +206,8 @@ fn task_offsets_are_sent_when_they_have_changed_and_the_interval_is_over() {
     let mut member = member();
     let mut sent = |now_ms, offset| {
         let request = heartbeat_with(&mut member, now_ms, Some(offset));
-        let response = StreamsGroupHeartbeatResponse { task_offset_interval_ms: 8_000, ..response(1, None) };
+        let response =
+            StreamsGroupHeartbeatResponse { task_offset_interval_ms: 8_000, ..response(1, None) };
         member.on_response(now_ms, &response);
         request.task_offsets.map(|offsets| offsets[0].offset)
     };
@@ -187,7 +224,8 @@ fn a_missing_source_topic_fails_the_member_after_a_grace_period() {
         status_code: MISSING_SOURCE_TOPICS,
         status_detail: "Source topics a are missing.".to_owned(),
     };
-    let response = StreamsGroupHeartbeatResponse { status: Some(vec![status]), ..response(1, None) };
+    let response =
+        StreamsGroupHeartbeatResponse { status: Some(vec![status]), ..response(1, None) };
     for now_ms in [0, 5_000, 10_000, 15_000] {
         assert!(member.failure().is_none() && !member.is_settled());
         heartbeat(&mut member, now_ms);
@@ -213,7 +251,10 @@ fn alignment_moves_only_a_distant_heartbeat_and_never_delays_it() {
         heartbeat(&mut member, 5_000);
         member.on_response(
             5_400,
-            &StreamsGroupHeartbeatResponse { heartbeat_interval_ms: interval_ms, ..response(1, None) },
+            &StreamsGroupHeartbeatResponse {
+                heartbeat_interval_ms: interval_ms,
+                ..response(1, None)
+            },
         );
         member.align_heartbeat(5_400);
         assert_eq!(member.next(5_400, TaskOffsets::new), Step::WaitUntil(due_ms));

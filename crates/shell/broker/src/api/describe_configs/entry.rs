@@ -79,7 +79,10 @@ pub(super) struct NodeSources<'a> {
 impl<'a> NodeSources<'a> {
     pub fn new(file: &'a NodeConfig, image: &Image) -> Self {
         let counting = |resource: &ConfigResource, of_one| {
-            image.configs.of(resource).map_or_else(Configs::new, |entries| dynamic_entries(entries, of_one))
+            image
+                .configs
+                .of(resource)
+                .map_or_else(Configs::new, |entries| dynamic_entries(entries, of_one))
         };
         Self {
             own: counting(&ConfigResource::broker(file.node_id), true),
@@ -88,8 +91,8 @@ impl<'a> NodeSources<'a> {
         }
     }
 
-    /// All sources of a setting's value, followed by those of its fallbacks: the same setting in other units, or without the listener
-    /// prefix.
+    /// All sources of a setting's value, followed by those of its fallbacks: the same setting in
+    /// other units, or without the listener prefix.
     pub fn synonyms(&self, name: &str) -> Vec<DescribeConfigsSynonym> {
         let names: Vec<&str> = match same_keys(name) {
             [] if name == "log.flush.interval.ms" => vec![name, "log.flush.scheduler.interval.ms"],
@@ -111,11 +114,13 @@ impl<'a> NodeSources<'a> {
             }
         }
         for name in names.iter().copied() {
-            let default =
-                definition(name).filter(|row| !row.dynamic_only).and_then(|row| text(&row.default_value()));
+            let default = definition(name)
+                .filter(|row| !row.dynamic_only)
+                .and_then(|row| text(&row.default_value()));
             synonyms.extend(default.map(|value| synonym(name, shown(value), Source::Default)));
         }
-        // Start the synonym list at the requested setting, dropping the more specific synonyms before it.
+        // Start the synonym list at the requested setting, dropping the more specific synonyms
+        // before it.
         let at = synonyms.iter().position(|synonym| synonym.name == name).unwrap_or(synonyms.len());
         synonyms.split_off(at)
     }

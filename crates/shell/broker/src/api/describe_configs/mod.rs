@@ -1,9 +1,11 @@
 //! DescribeConfigs (key 32), versions 1–4.
 //!
-//! Version 1 adds synonyms, version 3 the type and documentation of each setting, and version 4 the flexible encoding.
+//! Version 1 adds synonyms, version 3 the type and documentation of each setting, and version 4 the
+//! flexible encoding.
 //!
-//! The response is built from this node's metadata image and configuration (`kafka.server.ConfigHelper`). The documentation texts are
-//! our own. Entries are sorted by name; Kafka does not sort them.
+//! The response is built from this node's metadata image and configuration
+//! (`kafka.server.ConfigHelper`). The documentation texts are our own. Entries are sorted by name;
+//! Kafka does not sort them.
 
 mod entry;
 mod nodes;
@@ -57,7 +59,9 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
         };
         match configs {
             Ok(mut configs) => {
-                if let Some(keys) = resource.configuration_keys.as_ref().filter(|keys| !keys.is_empty()) {
+                if let Some(keys) =
+                    resource.configuration_keys.as_ref().filter(|keys| !keys.is_empty())
+                {
                     configs.retain(|entry| keys.contains(&entry.name));
                 }
                 configs.iter_mut().for_each(|entry| trim(entry, &message, request.version));
@@ -88,25 +92,31 @@ fn trim(entry: &mut DescribeConfigsResourceResult, message: &DescribeConfigsRequ
     }
 }
 
-fn describe(server: &SharedServer, resource: &DescribeConfigsResource) -> Result<Entries, ApiError> {
+fn describe(
+    server: &SharedServer,
+    resource: &DescribeConfigsResource,
+) -> Result<Entries, ApiError> {
     let name = resource.resource_name.as_str();
     let invalid = |message: String| Err(ApiError::new(ErrorCode::InvalidRequest, message));
     let ours = server.node_id;
     match ResourceType(resource.resource_type) {
         ResourceType::TOPIC => {
-            topic_name::validate(name)
-                .map_err(|error| ApiError::new(ErrorCode::InvalidTopicException, error.to_string()))?;
+            topic_name::validate(name).map_err(|error| {
+                ApiError::new(ErrorCode::InvalidTopicException, error.to_string())
+            })?;
             match resources::topic(server, name) {
                 Some(entries) => Ok(entries),
                 None => Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, "")),
             }
         }
         ResourceType::BROKER if name.is_empty() => Ok(nodes::all_brokers(server)),
-        ResourceType::BROKER if broker_id(name)? != ours.0 => {
-            invalid(format!("Unexpected broker id, expected {ours} or empty string, but received {name}"))
-        }
+        ResourceType::BROKER if broker_id(name)? != ours.0 => invalid(format!(
+            "Unexpected broker id, expected {ours} or empty string, but received {name}"
+        )),
         ResourceType::BROKER => Ok(nodes::this_broker(server)),
-        ResourceType::BROKER_LOGGER if name.is_empty() => invalid("Broker id must not be empty".to_owned()),
+        ResourceType::BROKER_LOGGER if name.is_empty() => {
+            invalid("Broker id must not be empty".to_owned())
+        }
         ResourceType::BROKER_LOGGER if broker_id(name)? != ours.0 => {
             invalid(format!("Unexpected broker id, expected {ours} but received {name}"))
         }
@@ -122,6 +132,9 @@ fn describe(server: &SharedServer, resource: &DescribeConfigsResource) -> Result
 
 fn broker_id(name: &str) -> Result<i32, ApiError> {
     name.parse().map_err(|_| {
-        ApiError::new(ErrorCode::InvalidRequest, format!("Broker id must be an integer, but it is: {name}"))
+        ApiError::new(
+            ErrorCode::InvalidRequest,
+            format!("Broker id must be an integer, but it is: {name}"),
+        )
     })
 }

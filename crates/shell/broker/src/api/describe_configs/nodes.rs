@@ -1,4 +1,5 @@
-//! Describes broker configuration: this broker's settings, the cluster-wide defaults and the log levels.
+//! Describes broker configuration: this broker's settings, the cluster-wide defaults and the log
+//! levels.
 
 use std::collections::BTreeSet;
 
@@ -10,17 +11,22 @@ use super::Entries;
 use super::entry::{NodeSources, Source, is_sensitive, kind_of, text, type_of};
 use crate::shared_server::SharedServer;
 
-/// All settings of this node with their effective values, including unknown settings that have been set.
+/// All settings of this node with their effective values, including unknown settings that have been
+/// set.
 pub(super) fn this_broker(server: &SharedServer) -> Entries {
     let image = server.image();
     let (file, current) = (server.config.file(), server.config.current());
     let sources = NodeSources::new(file, &image);
-    let set = || sources.own.keys().chain(sources.all.keys()).chain(sources.file.keys()).map(String::as_str);
-    let known = node::definitions().filter(|row| !row.internal && !row.dynamic_only).map(|row| row.name);
+    let set = || {
+        sources.own.keys().chain(sources.all.keys()).chain(sources.file.keys()).map(String::as_str)
+    };
+    let known =
+        node::definitions().filter(|row| !row.internal && !row.dynamic_only).map(|row| row.name);
     let names: BTreeSet<&str> = known.chain(set()).collect();
     let entry = |name: &str| {
         let is_known = definition(name).is_some_and(|row| !row.internal);
-        let written = || sources.own.get(name).or(sources.all.get(name)).or(sources.file.get(name)).cloned();
+        let written =
+            || sources.own.get(name).or(sources.all.get(name)).or(sources.file.get(name)).cloned();
         let value = if is_known { text(&current.value(name)) } else { written() };
         shown(name, value, &sources)
     };
@@ -40,10 +46,15 @@ pub(super) fn all_brokers(server: &SharedServer) -> Entries {
     sources.all.iter().map(entry).collect()
 }
 
-fn shown(name: &str, value: Option<String>, sources: &NodeSources<'_>) -> DescribeConfigsResourceResult {
+fn shown(
+    name: &str,
+    value: Option<String>,
+    sources: &NodeSources<'_>,
+) -> DescribeConfigsResourceResult {
     let (row, kind) = (definition(name), kind_of(name));
     let synonyms = sources.synonyms(name);
-    let can_change = row.is_some_and(|row| matches!(row.scope, Scope::PerBroker | Scope::ClusterWide));
+    let can_change =
+        row.is_some_and(|row| matches!(row.scope, Scope::PerBroker | Scope::ClusterWide));
     DescribeConfigsResourceResult {
         name: name.to_owned(),
         value: value.filter(|_| !is_sensitive(kind)),
@@ -52,7 +63,8 @@ fn shown(name: &str, value: Option<String>, sources: &NodeSources<'_>) -> Descri
         is_sensitive: is_sensitive(kind),
         synonyms,
         config_type: type_of(kind),
-        // Omit the documentation of dynamic-only settings: Kafka documents only those allowed in the configuration file.
+        // Omit the documentation of dynamic-only settings: Kafka documents only those allowed in
+        // the configuration file.
         documentation: row.filter(|row| !row.dynamic_only).map(|row| row.documentation.to_owned()),
     }
 }

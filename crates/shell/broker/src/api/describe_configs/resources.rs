@@ -20,12 +20,14 @@ pub(super) fn topic(server: &SharedServer, name: &str) -> Option<Entries> {
     let overrides = overrides(server, ResourceType::TOPIC, name);
     let node = server.config.current();
     let sources = NodeSources::new(server.config.file(), &image);
-    let rows = topics::definitions().filter(|row| !row.internal || overrides.contains_key(row.name));
+    let rows =
+        topics::definitions().filter(|row| !row.internal || overrides.contains_key(row.name));
     let entries = rows.map(|row| {
         let set = overrides.get(row.name).and_then(|value| row.parse(value).ok());
         let mut synonyms = Vec::new();
         synonyms.extend(set.as_ref().map(|value| synonym(row.name, text(value), Source::Topic)));
-        // Look up only the first broker setting that this topic setting falls back to; its synonyms include the other fallbacks.
+        // Look up only the first broker setting that this topic setting falls back to; its synonyms
+        // include the other fallbacks.
         let behind = topics::synonyms(row.name).first();
         synonyms.extend(behind.into_iter().flat_map(|behind| sources.synonyms(behind.name)));
         let value = set.unwrap_or_else(|| topics::default(row.name, &|key| node.value(key)));
@@ -39,7 +41,8 @@ pub(super) fn group(server: &SharedServer, name: &str) -> Entries {
     let overrides = overrides(server, ResourceType::GROUP, name);
     let node = server.config.current();
     let sources = NodeSources::new(server.config.file(), &server.image());
-    let rows = groups::definitions().filter(|row| !row.internal || overrides.contains_key(row.name));
+    let rows =
+        groups::definitions().filter(|row| !row.internal || overrides.contains_key(row.name));
     let entries = rows.map(|row| {
         let set = overrides.get(row.name).and_then(|value| row.parse(value).ok());
         let mut synonyms = Vec::new();

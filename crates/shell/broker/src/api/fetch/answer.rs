@@ -1,7 +1,9 @@
-//! Builds the Fetch response from the read results: which partitions it includes, and how their records are sent.
+//! Builds the Fetch response from the read results: which partitions it includes, and how their
+//! records are sent.
 //!
-//! Small ranges are copied into the response; large ones stay file ranges, which the kernel sends from the page cache. An uncached
-//! range is first read on an I/O thread, because sending it would block all connections of the core on the disk.
+//! Small ranges are copied into the response; large ones stay file ranges, which the kernel sends
+//! from the page cache. An uncached range is first read on an I/O thread, because sending it would
+//! block all connections of the core on the disk.
 
 use std::io;
 
@@ -21,8 +23,8 @@ use crate::machine::fetch_session::{PartitionKey, PartitionRequest, ResponseSumm
 use crate::request::Response;
 
 impl Fetch {
-    /// Builds the Fetch response if all its records are in the page cache. Otherwise returns its arguments, so that the caller can finish
-    /// with blocking disk reads.
+    /// Builds the Fetch response if all its records are in the page cache. Otherwise returns its
+    /// arguments, so that the caller can finish with blocking disk reads.
     #[allow(clippy::result_large_err)] // The caller reuses both values.
     pub(super) fn try_answer(self, mut reads: Reads) -> Result<Response, (Self, Reads)> {
         match self.carry(&mut reads, Some(&self.broker.runtime)) {
@@ -45,11 +47,13 @@ impl Fetch {
         io.run(move || fetch.warm_answer(reads)).await
     }
 
-    /// Loads every range into the page cache, so that sending the response does not block on the disk.
+    /// Loads every range into the page cache, so that sending the response does not block on the
+    /// disk.
     fn warm_answer(self, mut reads: Reads) -> Response {
         let runtime = &self.broker.runtime;
         for (at, read) in reads.partitions.iter_mut().enumerate() {
-            let cold = |slice: &&LogSlice| !runtime.is_cached(&*slice.file, slice.position, slice.len);
+            let cold =
+                |slice: &&LogSlice| !runtime.is_cached(&*slice.file, slice.position, slice.len);
             if let Some(Err(error)) = read.slice.as_ref().filter(cold).map(warm) {
                 self.fail(at, read, error);
             }
@@ -58,8 +62,9 @@ impl Fetch {
         self.encode(&reads, records)
     }
 
-    /// Decides for each partition whether to copy its records into the response or send them from the log file. A failed copy becomes the
-    /// partition's error. With `cached`, returns `None` if any records would need a disk read.
+    /// Decides for each partition whether to copy its records into the response or send them from
+    /// the log file. A failed copy becomes the partition's error. With `cached`, returns `None` if
+    /// any records would need a disk read.
     fn carry(&self, reads: &mut Reads, cached: Option<&Runtime>) -> Option<Vec<RecordPayload>> {
         let mut carried = Vec::with_capacity(reads.partitions.len());
         let mut left = COPY_ALL_BYTES;
@@ -79,8 +84,8 @@ impl Fetch {
         Some(carried)
     }
 
-    /// Handles an I/O error while reading records for a Fetch response: sets the partition's result to KAFKA_STORAGE_ERROR, and reports
-    /// the failure to the local replica.
+    /// Handles an I/O error while reading records for a Fetch response: sets the partition's result
+    /// to KAFKA_STORAGE_ERROR, and reports the failure to the local replica.
     fn fail(&self, at: usize, read: &mut PartitionRead, error: io::Error) {
         *read = PartitionRead::error(ErrorCode::KafkaStorageError);
         if let Ok(partition) = self.partition(&self.wanted[at]) {
@@ -90,8 +95,9 @@ impl Fetch {
 
     fn encode(self, reads: &Reads, records: Vec<RecordPayload>) -> Response {
         let each = self.wanted.iter().zip(&reads.partitions).zip(&records);
-        let answers: Vec<(PartitionKey, ResponseSummary)> =
-            each.map(|((wanted, read), records)| (wanted.key.clone(), answered(read, records))).collect();
+        let answers: Vec<(PartitionKey, ResponseSummary)> = each
+            .map(|((wanted, read), records)| (wanted.key.clone(), answered(read, records)))
+            .collect();
         let carried = self.broker.fetch_sessions().finish(self.context, &answers);
         let mut slices = Vec::new();
         let mut responses: Vec<FetchableTopicResponse> = Vec::new();
@@ -108,7 +114,9 @@ impl Fetch {
             }
             let data = self.partition_data(wanted, read, records, &mut slices);
             match responses.last_mut() {
-                Some(last) if last.topic_id == wanted.key.topic_id && *last.topic == *wanted.key.topic => {
+                Some(last)
+                    if last.topic_id == wanted.key.topic_id && *last.topic == *wanted.key.topic =>
+                {
                     last.partitions.push(data);
                 }
                 _ => responses.push(FetchableTopicResponse {
@@ -164,7 +172,8 @@ fn answered(read: &PartitionRead, records: &RecordPayload) -> ResponseSummary {
     }
 }
 
-/// Maps an error for a request version. Up to version 5, clients may treat KAFKA_STORAGE_ERROR as fatal and not refresh their metadata.
+/// Maps an error for a request version. Up to version 5, clients may treat KAFKA_STORAGE_ERROR as
+/// fatal and not refresh their metadata.
 fn code_for(version: i16, error: ErrorCode) -> i16 {
     match error {
         ErrorCode::KafkaStorageError if version <= 5 => ErrorCode::NotLeaderOrFollower.code(),
@@ -172,11 +181,13 @@ fn code_for(version: i16, error: ErrorCode) -> i16 {
     }
 }
 
-/// Whether the error means that the topic or partition is unknown, or that access is denied. For these errors, Kafka returns an empty
-/// list of aborted transactions instead of null.
+/// Whether the error means that the topic or partition is unknown, or that access is denied. For
+/// these errors, Kafka returns an empty list of aborted transactions instead of null.
 fn is_unknown(error: ErrorCode) -> bool {
     matches!(
         error,
-        ErrorCode::UnknownTopicOrPartition | ErrorCode::UnknownTopicId | ErrorCode::TopicAuthorizationFailed
+        ErrorCode::UnknownTopicOrPartition
+            | ErrorCode::UnknownTopicId
+            | ErrorCode::TopicAuthorizationFailed
     )
 }

@@ -1,7 +1,9 @@
-//! Runs slow fetches on an I/O thread, so that they do not block the other connections on their network thread.
+//! Runs slow fetches on an I/O thread, so that they do not block the other connections on their
+//! network thread.
 //!
-//! For each partition, a fetch does an index lookup and reads some batch headers. These reads block on the disk if the data is not in the
-//! page cache, and with thousands of partitions they take tens of milliseconds even if it is.
+//! For each partition, a fetch does an index lookup and reads some batch headers. These reads block
+//! on the disk if the data is not in the page cache, and with thousands of partitions they take
+//! tens of milliseconds even if it is.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,8 +15,8 @@ use super::Fetch;
 use super::read::Reads;
 use crate::request::Response;
 
-/// A fetch with at least this many partitions is handled on an I/O thread. At this size, switching threads costs less than a tenth of the
-/// fetch's own work.
+/// A fetch with at least this many partitions is handled on an I/O thread. At this size, switching
+/// threads costs less than a tenth of the fetch's own work.
 const MANY: usize = 500;
 
 impl Fetch {
@@ -33,8 +35,8 @@ impl Fetch {
         fetch.wait(min_wait, max_wait).await
     }
 
-    /// Reads the partitions of a Fetch request: on this thread if the fetch is small and its data is in the page cache, otherwise on an
-    /// I/O thread.
+    /// Reads the partitions of a Fetch request: on this thread if the fetch is small and its data
+    /// is in the page cache, otherwise on an I/O thread.
     pub(super) async fn look(self, park: Option<Arc<ParkedFetch>>) -> (Self, Reads) {
         if !self.is_long()
             && let Ok(reads) = self.read(ReadMode::CachedOnly, park.as_ref())

@@ -1,13 +1,16 @@
 //! Fetch (key 1), versions 4–18.
 //!
-//! Fetch version 4 adds the isolation level, 5 the log start offset, 7 sessions (KIP-227), 9 leader epochs, 11 the rack, 12 diverging
-//! epochs, 13 topic ids instead of names, 15 the replica state, 16 node endpoints, 17 directory ids, and 18 the fetcher's high watermark.
+//! Fetch version 4 adds the isolation level, 5 the log start offset, 7 sessions (KIP-227), 9 leader
+//! epochs, 11 the rack, 12 diverging epochs, 13 topic ids instead of names, 15 the replica state,
+//! 16 node endpoints, 17 directory ids, and 18 the fetcher's high watermark.
 //!
-//! A consumer may read from a follower, up to the follower's high watermark. If `replica.selector.class` selects a follower, the leader
-//! returns it as the preferred read replica, without records.
+//! A consumer may read from a follower, up to the follower's high watermark. If
+//! `replica.selector.class` selects a follower, the leader returns it as the preferred read
+//! replica, without records.
 //!
-//! Difference from Kafka: consumers read *committed* records, which here means synced. So a fetch at the end of a partition with
-//! records that only await a sync requests that sync and allows it at least [`SYNC_WAIT`], even if `max_wait_ms` is 0.
+//! Difference from Kafka: consumers read *committed* records, which here means synced. So a fetch
+//! at the end of a partition with records that only await a sync requests that sync and allows it
+//! at least [`SYNC_WAIT`], even if `max_wait_ms` is 0.
 
 mod answer;
 mod aside;
@@ -24,7 +27,9 @@ use headwater_metadata::BrokerRegistration;
 use headwater_protocol::Records;
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest};
-use headwater_protocol::messages::fetch_response::{FetchResponse, FetchableTopicResponse, PartitionData};
+use headwater_protocol::messages::fetch_response::{
+    FetchResponse, FetchableTopicResponse, PartitionData,
+};
 use headwater_storage::partition::{FetchBound, ParkedFetch};
 
 use super::{ApiHandler, Close, Reply, Request, ResponseEncoder, Row};
@@ -38,7 +43,8 @@ pub const ROW: Row = Row {
     decides: ApiHandler::Each { broker: handle, controller: super::fetch_metadata::handle },
 };
 
-/// How long a fetch may wait for a pending disk sync to make records readable, even if its `max_wait_ms` is shorter.
+/// How long a fetch may wait for a pending disk sync to make records readable, even if its
+/// `max_wait_ms` is shorter.
 pub const SYNC_WAIT: Duration = Duration::from_secs(1);
 /// The first version with topic ids.
 const TOPIC_IDS_FROM: i16 = 13;
@@ -92,7 +98,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     Ok(Reply::Later(Box::pin(fetch.wait(min_wait, max_wait))))
 }
 
-/// The response to an invalid isolation level. Before version 13 the error is also set on every partition.
+/// The response to an invalid isolation level. Before version 13 the error is also set on every
+/// partition.
 fn unknown_isolation(version: i16, message: FetchRequest) -> FetchResponse {
     let error_code = ErrorCode::UnknownServerError.code();
     let partition = |wanted: &FetchPartition| PartitionData {
@@ -120,7 +127,8 @@ fn unknown_isolation(version: i16, message: FetchRequest) -> FetchResponse {
 fn begin(request: &Request<'_>, message: FetchRequest) -> Result<Fetch, ErrorCode> {
     let broker = request.broker;
     let uses_topic_ids = request.version >= TOPIC_IDS_FROM;
-    let replica = if request.version >= 15 { message.replica_state.replica_id } else { message.replica_id };
+    let replica =
+        if request.version >= 15 { message.replica_state.replica_id } else { message.replica_id };
     let bound = match message.isolation_level {
         _ if replica >= 0 => FetchBound::LogEnd,
         1 => FetchBound::LastStable,
@@ -130,13 +138,15 @@ fn begin(request: &Request<'_>, message: FetchRequest) -> Result<Fetch, ErrorCod
     // Limit the response size for a client with a quota, so that it is never throttled for long.
     let limits = request.limits().filter(|_| replica.is_none());
     let at_a_time = limits.and_then(|limits| Some(limits.fetch.as_ref()?.at_a_time() as u64));
-    let max_bytes = u64::try_from(message.max_bytes).unwrap_or(0).min(broker.limits.fetch_max_bytes);
+    let max_bytes =
+        u64::try_from(message.max_bytes).unwrap_or(0).min(broker.limits.fetch_max_bytes);
     let max_bytes = max_bytes.min(at_a_time.unwrap_or(u64::MAX));
     let min_bytes = u64::try_from(message.min_bytes).unwrap_or(0).min(max_bytes);
     let nearby = if replica.is_none() { nearby(request, &message.rack_id) } else { None };
     let session = session_request(message, uses_topic_ids);
     let now_ms = broker.runtime.now().as_millis();
-    let (context, wanted) = broker.fetch_sessions().begin(now_ms, broker.runtime.random_u64(), session)?;
+    let (context, wanted) =
+        broker.fetch_sessions().begin(now_ms, broker.runtime.random_u64(), session)?;
     let denied = wanted.iter().filter_map(|PartitionRequest { key, .. }| {
         check_read(request, replica.is_some(), key).err().map(|error| (key.clone(), error))
     });
@@ -154,7 +164,8 @@ fn begin(request: &Request<'_>, message: FetchRequest) -> Result<Fetch, ErrorCod
     })
 }
 
-/// The reachable brokers in a consumer's rack, or `None` if consumers are configured to read only from leaders.
+/// The reachable brokers in a consumer's rack, or `None` if consumers are configured to read only
+/// from leaders.
 fn nearby(request: &Request<'_>, rack: &str) -> Option<BTreeSet<NodeId>> {
     if rack.is_empty() || !request.broker.config.file().selects_replicas_by_rack() {
         return None;
@@ -168,8 +179,13 @@ fn nearby(request: &Request<'_>, rack: &str) -> Option<BTreeSet<NodeId>> {
     Some(image.cluster.brokers().filter(is_near).map(|broker| broker.id).collect())
 }
 
-/// Authorizes a fetch from one partition. Followers need CLUSTER_ACTION on the cluster, and consumers need READ on the topic.
-fn check_read(request: &Request<'_>, from_replica: bool, key: &PartitionKey) -> Result<(), ErrorCode> {
+/// Authorizes a fetch from one partition. Followers need CLUSTER_ACTION on the cluster, and
+/// consumers need READ on the topic.
+fn check_read(
+    request: &Request<'_>,
+    from_replica: bool,
+    key: &PartitionKey,
+) -> Result<(), ErrorCode> {
     if !from_replica {
         request.check_topic(AclOperation::Read, &key.topic, key.topic_id)
     } else if request.allows(AclOperation::ClusterAction, Resource::Cluster) {
@@ -191,7 +207,8 @@ fn session_request(message: FetchRequest, uses_topic_ids: bool) -> fetch_session
             },
             fetch_offset: partition.fetch_offset,
             max_bytes: partition.partition_max_bytes,
-            // Fetch treats any negative leader epoch as absent, unlike ListOffsets and OffsetForLeaderEpoch.
+            // Fetch treats any negative leader epoch as absent, unlike ListOffsets and
+            // OffsetForLeaderEpoch.
             current_leader_epoch: partition.current_leader_epoch.max(LeaderEpoch::NONE.0),
             last_fetched_epoch: partition.last_fetched_epoch.max(LeaderEpoch::NONE.0),
             log_start_offset: partition.log_start_offset,
@@ -216,26 +233,31 @@ fn session_request(message: FetchRequest, uses_topic_ids: bool) -> fetch_session
 }
 
 impl Fetch {
-    /// Kafka's rule for responding immediately (`DelayedFetch`): enough bytes, no partitions, an error or a diverging epoch.
+    /// Kafka's rule for responding immediately (`DelayedFetch`): enough bytes, no partitions, an
+    /// error or a diverging epoch.
     ///
-    /// `min_bytes` is compared with the bytes available in the logs, not only those that fit into the response: batches rarely fill a
-    /// limit exactly, so a fetch with `min_bytes` equal to `max_bytes` would wait despite a large backlog. A read that ends at a segment
-    /// boundary also completes the fetch, because waiting would add nothing to it.
+    /// `min_bytes` is compared with the bytes available in the logs, not only those that fit into
+    /// the response: batches rarely fill a limit exactly, so a fetch with `min_bytes` equal to
+    /// `max_bytes` would wait despite a large backlog. A read that ends at a segment boundary also
+    /// completes the fetch, because waiting would add nothing to it.
     fn is_enough(&self, reads: &Reads) -> bool {
         let there = reads.bytes.max(reads.available);
-        // Do not complete a fetch with `min_bytes` of 0 while its only records are being downloaded, or its client would spin.
+        // Do not complete a fetch with `min_bytes` of 0 while its only records are being
+        // downloaded, or its client would spin.
         there >= self.min_bytes.max(u64::from(reads.is_downloading))
             || reads.goes_on
             || self.wanted.is_empty()
             || reads.urgent
     }
 
-    /// Whether the fetch should respond now: it has read enough, or `max_wait` is zero and no disk sync or remote download is pending.
+    /// Whether the fetch should respond now: it has read enough, or `max_wait` is zero and no disk
+    /// sync or remote download is pending.
     fn is_over(&self, reads: &Reads, max_wait: Duration) -> bool {
         self.is_enough(reads) || (max_wait.is_zero() && self.min_wait(reads).is_zero())
     }
 
-    /// The time that the fetch allows for a pending sync or download, even if its `max_wait_ms` is shorter.
+    /// The time that the fetch allows for a pending sync or download, even if its `max_wait_ms` is
+    /// shorter.
     fn min_wait(&self, reads: &Reads) -> Duration {
         if reads.unsynced {
             SYNC_WAIT
@@ -255,7 +277,8 @@ impl Fetch {
         let reads = loop {
             let reads;
             (fetch, reads) = fetch.look(Some(Arc::clone(&parked))).await;
-            // Stop waiting once the fetch can complete. A fetch with a `max_wait` of zero waits only for the pending disk sync.
+            // Stop waiting once the fetch can complete. A fetch with a `max_wait` of zero waits
+            // only for the pending disk sync.
             if fetch.is_over(&reads, max_wait) {
                 break reads;
             }

@@ -18,27 +18,35 @@ pub(super) struct Reads {
     pub(super) partitions: Vec<PartitionRead>,
     /// The total size of the records read, in bytes.
     pub(super) bytes: u64,
-    /// The readable bytes, whether or not they fit this response, capped per partition at `partition_max_bytes`.
+    /// The readable bytes, whether or not they fit this response, capped per partition at
+    /// `partition_max_bytes`.
     pub(super) available: u64,
-    /// Whether some partition has more records in a later segment. A read never spans segments, so the fetch completes instead of waiting
-    /// for more data.
+    /// Whether some partition has more records in a later segment. A read never spans segments, so
+    /// the fetch completes instead of waiting for more data.
     pub(super) goes_on: bool,
-    /// Whether a partition has an error, a diverging epoch or a preferred read replica, so that the Fetch response must be sent without
-    /// waiting.
+    /// Whether a partition has an error, a diverging epoch or a preferred read replica, so that the
+    /// Fetch response must be sent without waiting.
     pub(super) urgent: bool,
-    /// Whether a requested partition has nothing to return yet, but has records that become readable after the next disk sync.
+    /// Whether a requested partition has nothing to return yet, but has records that become
+    /// readable after the next disk sync.
     pub(super) unsynced: bool,
     /// A partition's records are being downloaded from remote storage.
     pub(super) is_downloading: bool,
 }
 
 impl Fetch {
-    /// Reads every requested partition. The first one with data may exceed the limits by its first batch, so that a large batch never
-    /// blocks a consumer. The others return whole batches or nothing (KIP-74): the Java client treats a lone partial batch as a record
-    /// that exceeds its limits, and stops.
+    /// Reads every requested partition. The first one with data may exceed the limits by its first
+    /// batch, so that a large batch never blocks a consumer. The others return whole batches or
+    /// nothing (KIP-74): the Java client treats a lone partial batch as a record that exceeds its
+    /// limits, and stops.
     ///
-    /// Returns [`NotCached`] at the first partition whose data is not in the page cache, if `mode` forbids waiting for the disk.
-    pub(super) fn read(&self, mode: ReadMode, park: Option<&Arc<ParkedFetch>>) -> Result<Reads, NotCached> {
+    /// Returns [`NotCached`] at the first partition whose data is not in the page cache, if `mode`
+    /// forbids waiting for the disk.
+    pub(super) fn read(
+        &self,
+        mode: ReadMode,
+        park: Option<&Arc<ParkedFetch>>,
+    ) -> Result<Reads, NotCached> {
         let mut reads = Reads {
             partitions: Vec::with_capacity(self.wanted.len()),
             bytes: 0,
@@ -67,7 +75,8 @@ impl Fetch {
                             park,
                         )?,
                     };
-                    let preferred_replica = preferred_replica.filter(|_| read.error == ErrorCode::None);
+                    let preferred_replica =
+                        preferred_replica.filter(|_| read.error == ErrorCode::None);
                     PartitionRead { of: Some(partition), preferred_replica, ..read }
                 }
                 Err(error) => PartitionRead::error(error),
@@ -78,9 +87,11 @@ impl Fetch {
             reads.available += read.available.min(limit_of(wanted));
             reads.goes_on |= read.goes_on;
             reads.is_downloading |= read.is_downloading;
-            reads.urgent |=
-                read.error != ErrorCode::None || read.diverging.is_some() || read.preferred_replica.is_some();
-            // Wait for a pending fsync only if the partition has no other records available to this fetch.
+            reads.urgent |= read.error != ErrorCode::None
+                || read.diverging.is_some()
+                || read.preferred_replica.is_some();
+            // Wait for a pending fsync only if the partition has no other records available to this
+            // fetch.
             reads.unsynced |= read.unsynced && read.available == 0;
             reads.partitions.push(read);
         }
@@ -103,7 +114,8 @@ impl Fetch {
         if let Some(error) = self.denied.get(&wanted.key) {
             return Err(*error);
         }
-        let (broker, PartitionKey { topic_id, topic, partition: index }) = (&self.broker, &wanted.key);
+        let (broker, PartitionKey { topic_id, topic, partition: index }) =
+            (&self.broker, &wanted.key);
         let partition = match (self.answerer.version >= TOPIC_IDS_FROM, self.reads_followers()) {
             (true, true) => broker.replica_by_id(*topic_id, *index)?,
             (true, false) => broker.partition_by_id(*topic_id, *index)?,
@@ -111,8 +123,10 @@ impl Fetch {
             (false, false) => broker.partition(topic, *index)?,
         };
         match self.replica {
-            // Return a retriable error to a follower that is not a known replica: it may have seen a reassignment before this broker.
-            Some((node, _)) if !partition.is_followed_by(node) => match wanted.current_leader_epoch {
+            // Return a retriable error to a follower that is not a known replica: it may have seen
+            // a reassignment before this broker.
+            Some((node, _)) if !partition.is_followed_by(node) => match wanted.current_leader_epoch
+            {
                 0.. => Err(ErrorCode::UnknownLeaderEpoch),
                 _ => Err(ErrorCode::NotLeaderOrFollower),
             },
@@ -130,7 +144,8 @@ impl Fetch {
         partition.closest_replica(self.nearby.as_ref()?, Offset(wanted.fetch_offset))
     }
 
-    /// Whether the replication throttle withholds records from this follower. ISR members are exempt.
+    /// Whether the replication throttle withholds records from this follower. ISR members are
+    /// exempt.
     fn is_held_back(&self, partition: &Partition) -> bool {
         self.replica.is_some_and(|(node, _)| {
             self.is_throttled(partition)
@@ -144,7 +159,8 @@ impl Fetch {
         partition.settings().is_throttled_leader(partition.id.partition, self.broker.node_id)
     }
 
-    /// Records a follower's fetch offsets as its log end offsets, unless its log diverges. Call once per request.
+    /// Records a follower's fetch offsets as its log end offsets, unless its log diverges. Call
+    /// once per request.
     pub(super) fn note_progress(&self, reads: &Reads) {
         let Some((node, broker_epoch)) = self.replica else { return };
         let now_ms = self.broker.runtime.now().as_millis() as i64;
@@ -177,7 +193,8 @@ impl Fetch {
 }
 
 fn progress(wanted: &PartitionRequest, broker_epoch: i64) -> Progress {
-    let (log_start_offset, end_offset) = (Offset(wanted.log_start_offset), Offset(wanted.fetch_offset));
+    let (log_start_offset, end_offset) =
+        (Offset(wanted.log_start_offset), Offset(wanted.fetch_offset));
     Progress { broker_epoch, log_start_offset, end_offset }
 }
 

@@ -1,5 +1,5 @@
-//! ShareAcknowledge (key 79), versions 1–2: accepts, releases or rejects acquired records. The response waits until the share
-//! coordinator has committed that.
+//! ShareAcknowledge (key 79), versions 1–2: accepts, releases or rejects acquired records. The
+//! response waits until the share coordinator has committed that.
 //!
 //! Version 2 can renew the acquisition locks of records (KIP-1222).
 
@@ -8,7 +8,8 @@ use std::sync::Arc;
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::share_acknowledge_request::ShareAcknowledgeRequest;
 use headwater_protocol::messages::share_acknowledge_response::{
-    LeaderIdAndEpoch, NodeEndpoint, PartitionData, ShareAcknowledgeResponse, ShareAcknowledgeTopicResponse,
+    LeaderIdAndEpoch, NodeEndpoint, PartitionData, ShareAcknowledgeResponse,
+    ShareAcknowledgeTopicResponse,
 };
 use headwater_share::{Acknowledgement, SessionKey};
 
@@ -23,14 +24,18 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let session = match advance_session(request, &message) {
         Ok(session) => session,
         Err((error, error_message)) => {
-            let response =
-                ShareAcknowledgeResponse { error_code: error.code(), error_message, ..Default::default() };
+            let response = ShareAcknowledgeResponse {
+                error_code: error.code(),
+                error_message,
+                ..Default::default()
+            };
             return Ok(request.answerer.now(&response));
         }
     };
     let partitions = message.topics.iter().flat_map(|topic| {
         topic.partitions.iter().map(|partition| {
-            let batches = partition.acknowledgement_batches.iter().cloned().map(Acknowledgement::from);
+            let batches =
+                partition.acknowledgement_batches.iter().cloned().map(Acknowledgement::from);
             (partition_id(topic.topic_id, partition.partition_index), batches.collect())
         })
     });
@@ -52,11 +57,14 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             };
             match responses.last_mut() {
                 Some(last) if last.topic_id == id.topic_id => last.partitions.push(data),
-                _ => responses
-                    .push(ShareAcknowledgeTopicResponse { topic_id: id.topic_id, partitions: vec![data] }),
+                _ => responses.push(ShareAcknowledgeTopicResponse {
+                    topic_id: id.topic_id,
+                    partitions: vec![data],
+                }),
             }
         }
-        let endpoint = |(node_id, Endpoint { host, port, rack })| NodeEndpoint { node_id, host, port, rack };
+        let endpoint =
+            |(node_id, Endpoint { host, port, rack })| NodeEndpoint { node_id, host, port, rack };
         ShareAcknowledgeResponse {
             acquisition_lock_timeout_ms: lock_duration_ms(&broker, &session),
             responses,
@@ -71,6 +79,7 @@ fn advance_session(
     message: &ShareAcknowledgeRequest,
 ) -> Result<SessionKey, RequestError> {
     let session = request.session_key(message.group_id.as_deref(), message.member_id.as_deref())?;
-    let advanced = request.broker.shares.sessions().acknowledge(&session, message.share_session_epoch);
+    let advanced =
+        request.broker.shares.sessions().acknowledge(&session, message.share_session_epoch);
     advanced.map(|()| session).map_err(|error| (error, None))
 }

@@ -1,5 +1,5 @@
-//! AlterShareGroupOffsets (key 91), version 0: sets the start offsets of a share group without members, and discards its
-//! delivery state. A group that does not exist is created.
+//! AlterShareGroupOffsets (key 91), version 0: sets the start offsets of a share group without
+//! members, and discards its delivery state. A group that does not exist is created.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,7 +18,8 @@ use super::group_state::reset_state;
 use super::{RequestError, with_message};
 use crate::api::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::AlterShareGroupOffsets, decides: ApiHandler::Broker(handle) };
+pub const ROW: Row =
+    Row { key: ApiKey::AlterShareGroupOffsets, decides: ApiHandler::Broker(handle) };
 
 type StartOffsets = BTreeMap<(Uuid, i32), Offset>;
 
@@ -42,7 +43,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             Err(error) => return failed(with_message(error)),
         };
         let errors =
-            reset_state(&broker, &group, initialization, |topic, index| offsets[&(topic, index)]).await;
+            reset_state(&broker, &group, initialization, |topic, index| offsets[&(topic, index)])
+                .await;
         for Topic { topic_id, partitions, .. } in &mut responses {
             for partition in partitions {
                 if let Some(error) = errors.get(&(*topic_id, partition.partition_index)) {
@@ -54,13 +56,17 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// Validates the request. Returns a result for each partition, and the new start offsets of the partitions that exist and that the client
-/// may read.
-fn admit(request: &Request<'_>, message: &AlterShareGroupOffsetsRequest) -> (Vec<Topic>, StartOffsets) {
+/// Validates the request. Returns a result for each partition, and the new start offsets of the
+/// partitions that exist and that the client may read.
+fn admit(
+    request: &Request<'_>,
+    message: &AlterShareGroupOffsetsRequest,
+) -> (Vec<Topic>, StartOffsets) {
     let (image, mut offsets) = (request.broker.image(), StartOffsets::new());
     let topics = message.topics.iter().map(|topic| {
         let is_allowed = request.allows(AclOperation::Read, Resource::Topic(&topic.topic_name));
-        let topic_id = image.topics.id_of(&topic.topic_name).filter(|_| is_allowed).unwrap_or(Uuid::ZERO);
+        let topic_id =
+            image.topics.id_of(&topic.topic_name).filter(|_| is_allowed).unwrap_or(Uuid::ZERO);
         let partitions = topic.partitions.iter().map(|partition| {
             let index = partition.partition_index;
             if !is_allowed {

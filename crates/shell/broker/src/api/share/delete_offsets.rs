@@ -1,4 +1,5 @@
-//! DeleteShareGroupOffsets (key 92), version 0: deletes what a share group without members has stored about topics.
+//! DeleteShareGroupOffsets (key 92), version 0: deletes what a share group without members has
+//! stored about topics.
 
 use std::sync::Arc;
 
@@ -14,7 +15,8 @@ use super::group_state::delete_state;
 use super::{RequestError, with_message};
 use crate::api::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::DeleteShareGroupOffsets, decides: ApiHandler::Broker(handle) };
+pub const ROW: Row =
+    Row { key: ApiKey::DeleteShareGroupOffsets, decides: ApiHandler::Broker(handle) };
 
 const NO_STATE: &str = "There is no offset information to delete.";
 
@@ -58,5 +60,9 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
 
 fn failed((error, message): RequestError) -> DeleteShareGroupOffsetsResponse {
     let error_message = message.or_else(|| Some(error.message().to_owned()));
-    DeleteShareGroupOffsetsResponse { error_code: error.code(), error_message, ..Default::default() }
+    DeleteShareGroupOffsetsResponse {
+        error_code: error.code(),
+        error_message,
+        ..Default::default()
+    }
 }

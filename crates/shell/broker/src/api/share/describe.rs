@@ -16,19 +16,24 @@ use crate::request::Peer;
 
 pub const ROW: Row = Row { key: ApiKey::ShareGroupDescribe, decides: ApiHandler::Broker(handle) };
 
-const HIDDEN_TOPIC: &str = "The group has described topic(s) that the client is not authorized to describe.";
+const HIDDEN_TOPIC: &str =
+    "The group has described topic(s) that the client is not authorized to describe.";
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: ShareGroupDescribeRequest = request.decode(body)?;
     let (mut groups, mut queued) = (Vec::new(), Vec::new());
     for group in message.group_ids {
         match request.check_share_group(AclOperation::Describe, &group) {
-            // Omit the error message, as Kafka does when share groups are disabled or the group is unauthorized.
+            // Omit the error message, as Kafka does when share groups are disabled or the group is
+            // unauthorized.
             Err((error, _)) => groups.push(failed(group, (error, None))),
-            Ok(()) if group.is_empty() => groups.push(failed(group, (ErrorCode::InvalidGroupId, None))),
-            Ok(()) => {
-                queued.push((request.broker.groups.ask(DescribeShareGroup { group: group.clone() }), group))
+            Ok(()) if group.is_empty() => {
+                groups.push(failed(group, (ErrorCode::InvalidGroupId, None)))
             }
+            Ok(()) => queued.push((
+                request.broker.groups.ask(DescribeShareGroup { group: group.clone() }),
+                group,
+            )),
         }
     }
     let peer = Rc::clone(request.peer);
@@ -54,9 +59,16 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
 
 fn has_hidden_topic(peer: &Peer, group: &DescribedGroup) -> bool {
     let topics = group.members.iter().flat_map(|member| &member.assignment.topic_partitions);
-    !peer.denied_topics(AclOperation::Describe, topics.map(|topic| topic.topic_name.as_str())).is_empty()
+    !peer
+        .denied_topics(AclOperation::Describe, topics.map(|topic| topic.topic_name.as_str()))
+        .is_empty()
 }
 
 fn failed(group_id: String, (error, error_message): RequestError) -> DescribedGroup {
-    DescribedGroup { group_id, error_code: error.code(), error_message, ..DescribedGroup::default() }
+    DescribedGroup {
+        group_id,
+        error_code: error.code(),
+        error_message,
+        ..DescribedGroup::default()
+    }
 }

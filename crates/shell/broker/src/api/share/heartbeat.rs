@@ -1,10 +1,13 @@
-//! ShareGroupHeartbeat (key 76), version 1: a member of a share group joins, stays or leaves, and gets its assignment.
+//! ShareGroupHeartbeat (key 76), version 1: a member of a share group joins, stays or leaves, and
+//! gets its assignment.
 
 use std::sync::Arc;
 
 use headwater_base::{AclOperation, ErrorCode};
 use headwater_group::Caller;
-use headwater_group::share::{HeartbeatOutcome, Initialization, ShareGroupHeartbeat, check_heartbeat};
+use headwater_group::share::{
+    HeartbeatOutcome, Initialization, ShareGroupHeartbeat, check_heartbeat,
+};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::share_group_heartbeat_request::ShareGroupHeartbeatRequest;
 use headwater_protocol::messages::share_group_heartbeat_response::ShareGroupHeartbeatResponse;
@@ -29,7 +32,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     };
     let (broker, group) = (Arc::clone(request.broker), message.group_id.clone());
     let decided = broker.groups.ask(ShareGroupHeartbeat { request: message, caller });
-    // Use a separate task, so that the share state is initialized even if the connection closes before the response.
+    // Use a separate task, so that the share state is initialized even if the connection closes
+    // before the response.
     let (sender, response) = oneshot::channel();
     request.broker.runtime.spawn_detached("share group heartbeat", async move {
         let (response, initialization) = match decided.await {
@@ -42,9 +46,9 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             initialize(&broker, &group, initialization).await;
         }
     });
-    Ok(request
-        .answerer
-        .later(async { response.await.unwrap_or_else(|_| failed((ErrorCode::NotCoordinator, None))) }))
+    Ok(request.answerer.later(async {
+        response.await.unwrap_or_else(|_| failed((ErrorCode::NotCoordinator, None)))
+    }))
 }
 
 fn check(request: &Request<'_>, message: &ShareGroupHeartbeatRequest) -> Result<(), RequestError> {

@@ -1,4 +1,5 @@
-//! Code shared by ShareFetch and ShareAcknowledge: the session key, acknowledgements, and the leader hints of KIP-951.
+//! Code shared by ShareFetch and ShareAcknowledge: the session key, acknowledgements, and the
+//! leader hints of KIP-951.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,23 +24,26 @@ pub(super) fn partition_id(topic_id: Uuid, index: i32) -> TopicIdPartition {
 
 /// `share.record.lock.duration.ms` of a group.
 pub(super) fn lock_duration_ms(broker: &Broker, session: &SessionKey) -> i32 {
-    let settings = ShareSettings::of(&broker.image(), &broker.config.groups().share, &session.group);
+    let settings =
+        ShareSettings::of(&broker.image(), &broker.config.groups().share, &session.group);
     i32::try_from(settings.partition.lock_duration_ms).unwrap_or(i32::MAX)
 }
 
-/// For each partition, the applied acknowledgements, which may still await the share coordinator, or the error that rejected them.
+/// For each partition, the applied acknowledgements, which may still await the share coordinator,
+/// or the error that rejected them.
 pub(super) struct Acknowledged(Vec<(TopicIdPartition, Result<PendingAcknowledgement, ErrorCode>)>);
 
 impl Acknowledged {
-    /// Waits until the share acknowledgements of all partitions are committed or have failed, and returns each partition's error code and
-    /// message.
+    /// Waits until the share acknowledgements of all partitions are committed or have failed, and
+    /// returns each partition's error code and message.
     pub(super) async fn outcomes(self) -> BTreeMap<TopicIdPartition, (ErrorCode, Option<String>)> {
         let mut outcomes = BTreeMap::new();
         for (id, pending) in self.0 {
             let outcome = match pending {
-                Ok(pending) => {
-                    pending.outcome().await.map_err(|error| (error.code, Some(error.message.into())))
-                }
+                Ok(pending) => pending
+                    .outcome()
+                    .await
+                    .map_err(|error| (error.code, Some(error.message.into()))),
                 Err(error) => Err((error, None)),
             };
             outcomes.insert(id, outcome.err().unwrap_or((ErrorCode::None, None)));
@@ -49,20 +53,26 @@ impl Acknowledged {
 }
 
 impl Request<'_> {
-    /// The share session key for a request's group and member id. Fails unless the client has READ permission on the group.
+    /// The share session key for a request's group and member id. Fails unless the client has READ
+    /// permission on the group.
     pub(super) fn session_key(
         &self,
         group: Option<&str>,
         member: Option<&str>,
     ) -> Result<SessionKey, RequestError> {
-        let (group, member) = (group.ok_or((ErrorCode::InvalidRequest, None))?, member.unwrap_or_default());
+        let (group, member) =
+            (group.ok_or((ErrorCode::InvalidRequest, None))?, member.unwrap_or_default());
         self.check_share_group(AclOperation::Read, group)?;
         check_member_id(member)?;
         Ok(SessionKey { group: Arc::from(group), member: Arc::from(member) })
     }
 
-    /// Looks up a partition that this broker leads, after checking that the client is authorized to read its topic.
-    pub(super) fn readable_partition(&self, id: TopicIdPartition) -> Result<Arc<Partition>, ErrorCode> {
+    /// Looks up a partition that this broker leads, after checking that the client is authorized to
+    /// read its topic.
+    pub(super) fn readable_partition(
+        &self,
+        id: TopicIdPartition,
+    ) -> Result<Arc<Partition>, ErrorCode> {
         self.check_topic(AclOperation::Read, "", id.topic_id)?;
         self.broker.partition_by_id(id.topic_id, id.partition.0)
     }
@@ -82,8 +92,11 @@ impl Request<'_> {
                 }
                 found => found?,
             };
-            let partition =
-                self.broker.shares.get(&session.group, id).ok_or(ErrorCode::UnknownTopicOrPartition)?;
+            let partition = self
+                .broker
+                .shares
+                .get(&session.group, id)
+                .ok_or(ErrorCode::UnknownTopicOrPartition)?;
             Ok(partition.acknowledge(&session.member, batches))
         };
         Acknowledged(partitions.map(|(id, batches)| (id, apply(id, &batches))).collect())
@@ -109,13 +122,16 @@ impl<'a> LeaderHints<'a> {
         Self { broker, listener, endpoints: BTreeMap::new() }
     }
 
-    /// The current leader's id and epoch for a partition that failed with NOT_LEADER_OR_FOLLOWER; zeros for other errors, as in Kafka.
+    /// The current leader's id and epoch for a partition that failed with NOT_LEADER_OR_FOLLOWER;
+    /// zeros for other errors, as in Kafka.
     pub(super) fn leader(&mut self, id: TopicIdPartition, error: ErrorCode) -> (i32, i32) {
         if error != ErrorCode::NotLeaderOrFollower {
             return (0, 0);
         }
         let image = self.broker.image();
-        let Some(partition) = image.topics.partition(id.topic_id, id.partition) else { return (-1, -1) };
+        let Some(partition) = image.topics.partition(id.topic_id, id.partition) else {
+            return (-1, -1);
+        };
         if let Some(leader) = image.cluster.broker(partition.leader)
             && let Some(endpoint) = leader.listeners.get(self.listener)
         {

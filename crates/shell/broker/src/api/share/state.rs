@@ -1,9 +1,10 @@
-//! The share coordinator's APIs, which only brokers call: InitializeShareGroupState (key 83), ReadShareGroupState (84),
-//! WriteShareGroupState (85), DeleteShareGroupState (86) and ReadShareGroupStateSummary (87).
+//! The share coordinator's APIs, which only brokers call: InitializeShareGroupState (key 83),
+//! ReadShareGroupState (84), WriteShareGroupState (85), DeleteShareGroupState (86) and
+//! ReadShareGroupStateSummary (87).
 //!
-//! Version 1 of WriteShareGroupState and ReadShareGroupStateSummary adds the count of records whose delivery is complete. Each partition
-//! is submitted separately to its coordinator. A request without a group, or with a topic without partitions, gets an empty response, as
-//! in Kafka.
+//! Version 1 of WriteShareGroupState and ReadShareGroupStateSummary adds the count of records whose
+//! delivery is complete. Each partition is submitted separately to its coordinator. A request
+//! without a group, or with a topic without partitions, gets an empty response, as in Kafka.
 
 use headwater_base::{AclOperation, ErrorCode, LeaderEpoch, Offset, Resource};
 use headwater_protocol::api::ApiKey;
@@ -12,32 +13,37 @@ use headwater_protocol::messages::{
     delete_share_group_state_response as delete,
     initialize_share_group_state_request::InitializeShareGroupStateRequest,
     initialize_share_group_state_response as initialize,
-    read_share_group_state_request::ReadShareGroupStateRequest, read_share_group_state_response as read,
+    read_share_group_state_request::ReadShareGroupStateRequest,
+    read_share_group_state_response as read,
     read_share_group_state_summary_request::ReadShareGroupStateSummaryRequest,
     read_share_group_state_summary_response as summary,
-    write_share_group_state_request::WriteShareGroupStateRequest, write_share_group_state_response as write,
+    write_share_group_state_request::WriteShareGroupStateRequest,
+    write_share_group_state_response as write,
 };
-use headwater_share::state::{DeleteState, InitializeState, ReadState, ReadStateSummary, WriteState};
+use headwater_share::state::{
+    DeleteState, InitializeState, ReadState, ReadStateSummary, WriteState,
+};
 use headwater_share::{ShareError, StateBatch, StateWrite};
 
 use super::group_state::key;
 use crate::api::{ApiHandler, Request, Row};
 use crate::share::StateOperation;
 
-/// Submits an operation to this broker's share coordinator. Fails with CLUSTER_AUTHORIZATION_FAILED unless `is_allowed` says that the
-/// sender is authorized as a broker.
+/// Submits an operation to this broker's share coordinator. Fails with CLUSTER_AUTHORIZATION_FAILED
+/// unless `is_allowed` says that the sender is authorized as a broker.
 fn queue<O: StateOperation>(
     request: &Request<'_>,
     is_allowed: bool,
     operation: O,
 ) -> impl Future<Output = Result<O::Output, ShareError>> + use<O> {
     let key = operation.share_partition().clone();
-    let queued = is_allowed.then(|| request.broker.shares.context.coordinators.submit(&key, operation));
+    let queued =
+        is_allowed.then(|| request.broker.shares.context.coordinators.submit(&key, operation));
     async move { queued.ok_or(ErrorCode::ClusterAuthorizationFailed)?.await }
 }
 
-/// Defines the handler of each share state API from two conversions: request partition to coordinator operation, and operation output
-/// to partition result.
+/// Defines the handler of each share state API from two conversions: request partition to
+/// coordinator operation, and operation output to partition result.
 macro_rules! state_apis {
     ($($row:ident: $api:ident, $request:ident, $module:ident::{$response:ident, $topic:ident},
         |$key:ident, $data:ident| $operation:expr, |$output:pat_param| {$($field:ident: $value:expr),*};)*) => {
@@ -80,16 +86,26 @@ macro_rules! state_apis {
 state_apis! {
     INITIALIZE: InitializeShareGroupState, InitializeShareGroupStateRequest,
         initialize::{InitializeShareGroupStateResponse, InitializeStateResult},
-        |key, data| InitializeState { key, state_epoch: data.state_epoch, start_offset: Offset(data.start_offset) },
+        |key, data| InitializeState {
+            key,
+            state_epoch: data.state_epoch,
+            start_offset: Offset(data.start_offset)
+        },
         |()| {};
-    READ: ReadShareGroupState, ReadShareGroupStateRequest, read::{ReadShareGroupStateResponse, ReadStateResult},
+    READ: ReadShareGroupState, ReadShareGroupStateRequest, read::{
+        ReadShareGroupStateResponse,
+        ReadStateResult
+    },
         |key, data| ReadState { key, leader_epoch: LeaderEpoch(data.leader_epoch) },
         |state| {
             state_epoch: state.state_epoch,
             start_offset: state.start_offset.0,
             state_batches: state.batches.iter().map(Into::into).collect()
         };
-    WRITE: WriteShareGroupState, WriteShareGroupStateRequest, write::{WriteShareGroupStateResponse, WriteStateResult},
+    WRITE: WriteShareGroupState, WriteShareGroupStateRequest, write::{
+        WriteShareGroupStateResponse,
+        WriteStateResult
+    },
         |key, data| WriteState {
             key,
             state_epoch: data.state_epoch,

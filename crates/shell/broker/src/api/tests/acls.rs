@@ -54,8 +54,9 @@ fn an_acl_applies_from_the_create_response_until_it_is_deleted() {
         assert_eq!(written(&bob).await, ErrorCode::TopicAuthorizationFailed);
         assert_eq!(written(&bob).await, ErrorCode::TopicAuthorizationFailed);
         let report = broker.authorizer.report();
-        let expected = "User:bob from 127.0.0.1 may not WRITE TOPIC orders: no ACL allows it\n  2 times, the last time 0 s ago\n  \
-                        To allow it: kafka-acls --add --allow-principal User:bob --operation Write --topic orders\n";
+        let expected = "User:bob from 127.0.0.1 may not WRITE TOPIC orders: no ACL allows it\n  2 \
+                        times, the last time 0 s ago\n  To allow it: kafka-acls --add \
+                        --allow-principal User:bob --operation Write --topic orders\n";
         assert!(report.contains(expected), "{report}");
         let everything = message!(DeleteAclsFilter {
             resource_type_filter: 1,

@@ -1,5 +1,5 @@
-//! The lifecycle of a delegation token, in virtual time. `conformance/scenarios/security` compares authorization and authentication
-//! with Kafka.
+//! The lifecycle of a delegation token, in virtual time. `conformance/scenarios/security` compares
+//! authorization and authentication with Kafka.
 
 use std::time::Duration;
 
@@ -29,7 +29,9 @@ fn a_token_is_renewed_up_to_its_lifetime_then_refused_and_then_removed() {
     with_node_of(config_with(CONFIG), |broker| async move {
         let (alice, pass) =
             (user(&broker, "alice"), |seconds| broker.runtime.sleep(Duration::from_secs(seconds)));
-        let token = alice.ask(1, &message!(CreateDelegationTokenRequest { max_lifetime_ms: i64::MAX })).await;
+        let token = alice
+            .ask(1, &message!(CreateDelegationTokenRequest { max_lifetime_ms: i64::MAX }))
+            .await;
         let ends = [token.expiry_timestamp_ms, token.max_timestamp_ms];
         assert_eq!(ends.map(|ms| ms - token.issue_timestamp_ms), [10_000, 15_000]);
         let logs_in = || {
@@ -49,9 +51,15 @@ fn a_token_is_renewed_up_to_its_lifetime_then_refused_and_then_removed() {
         assert_eq!(logs_in().as_deref(), Some("alice"));
         pass(3).await;
         assert_eq!(logs_in(), None);
-        assert_eq!(alice.ask(2, &renewal).await.error_code, ErrorCode::DelegationTokenExpired.code());
+        assert_eq!(
+            alice.ask(2, &renewal).await.error_code,
+            ErrorCode::DelegationTokenExpired.code()
+        );
         pass(15).await;
-        assert_eq!(alice.ask(2, &renewal).await.error_code, ErrorCode::DelegationTokenNotFound.code());
+        assert_eq!(
+            alice.ask(2, &renewal).await.error_code,
+            ErrorCode::DelegationTokenNotFound.code()
+        );
     });
 }
 
@@ -68,14 +76,20 @@ fn others_neither_see_nor_end_a_token_nor_make_one_for_its_owner() {
         let refused = bob.ask(3, &of_alice("User")).await;
         assert_eq!(refused.error_code, ErrorCode::DelegationTokenAuthorizationFailed.code());
         let admin = Client::called("admin", &broker, Scope::Broker, Authorizer::AllowAll);
-        assert_eq!(admin.ask(3, &of_alice("Group")).await.error_code, ErrorCode::InvalidPrincipalType.code());
+        assert_eq!(
+            admin.ask(3, &of_alice("Group")).await.error_code,
+            ErrorCode::InvalidPrincipalType.code()
+        );
         let all = DescribeDelegationTokenRequest { owners: None };
         for version in 1..=3 {
             assert_eq!(alice.ask(version, &all).await.tokens[0].hmac, hmac);
             assert_eq!(bob.ask(version, &all).await.tokens, []);
         }
         let end = ExpireDelegationTokenRequest { hmac, expiry_time_period_ms: -1 };
-        assert_eq!(bob.ask(2, &end).await.error_code, ErrorCode::DelegationTokenOwnerMismatch.code());
+        assert_eq!(
+            bob.ask(2, &end).await.error_code,
+            ErrorCode::DelegationTokenOwnerMismatch.code()
+        );
         assert_eq!(alice.ask(1, &end).await.error_code, 0);
         assert!(broker.image().tokens.is_empty());
     });
@@ -84,10 +98,23 @@ fn others_neither_see_nor_end_a_token_nor_make_one_for_its_owner() {
 #[test]
 fn without_a_key_there_are_no_tokens() {
     with_node(|broker| async move {
-        let (alice, disabled) = (user(&broker, "alice"), ErrorCode::DelegationTokenAuthDisabled.code());
-        assert_eq!(alice.ask(2, &CreateDelegationTokenRequest::default()).await.error_code, disabled);
-        assert_eq!(alice.ask(2, &RenewDelegationTokenRequest::default()).await.error_code, disabled);
-        assert_eq!(alice.ask(2, &ExpireDelegationTokenRequest::default()).await.error_code, disabled);
-        assert_eq!(alice.ask(2, &DescribeDelegationTokenRequest::default()).await.error_code, disabled);
+        let (alice, disabled) =
+            (user(&broker, "alice"), ErrorCode::DelegationTokenAuthDisabled.code());
+        assert_eq!(
+            alice.ask(2, &CreateDelegationTokenRequest::default()).await.error_code,
+            disabled
+        );
+        assert_eq!(
+            alice.ask(2, &RenewDelegationTokenRequest::default()).await.error_code,
+            disabled
+        );
+        assert_eq!(
+            alice.ask(2, &ExpireDelegationTokenRequest::default()).await.error_code,
+            disabled
+        );
+        assert_eq!(
+            alice.ask(2, &DescribeDelegationTokenRequest::default()).await.error_code,
+            disabled
+        );
     });
 }

@@ -1,5 +1,5 @@
-//! Tests of groups whose tombstones together exceed `max.message.bytes` of `__consumer_offsets`. They use very long group ids, because
-//! every record's key contains the id.
+//! Tests of groups whose tombstones together exceed `max.message.bytes` of `__consumer_offsets`.
+//! They use very long group ids, because every record's key contains the id.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,7 +20,8 @@ use super::{Scope, TOPIC, all_offsets, creation};
 use crate::authorizer::Authorizer;
 use crate::broker::Broker;
 
-/// The number of test groups. Their ids are so long that together they exceed the maximum size of one record batch.
+/// The number of test groups. Their ids are so long that together they exceed the maximum size of
+/// one record batch.
 const COUNT: i32 = 40;
 
 fn long_id(number: i32) -> String {
@@ -33,7 +34,10 @@ async fn client(broker: &Arc<Broker>) -> Client {
     topic.topics[0].num_partitions = COUNT;
     topic.timeout_ms = 30_000;
     assert_eq!(client.ask(7, &topic).await.topics[0].error_code, 0);
-    assert_eq!(client.ask(3, &message!(FindCoordinatorRequest { key: long_id(0) })).await.error_code, 0);
+    assert_eq!(
+        client.ask(3, &message!(FindCoordinatorRequest { key: long_id(0) })).await.error_code,
+        0
+    );
     client
 }
 
@@ -45,8 +49,9 @@ async fn commit(client: &Client, group_id: String, partition_index: i32) {
 }
 
 async fn delete_offsets(client: &Client, group_id: String) {
-    let partitions =
-        (0..COUNT).map(|partition_index| OffsetDeleteRequestPartition { partition_index }).collect();
+    let partitions = (0..COUNT)
+        .map(|partition_index| OffsetDeleteRequestPartition { partition_index })
+        .collect();
     let topics = vec![OffsetDeleteRequestTopic { name: TOPIC.to_owned(), partitions }];
     assert_eq!(client.ask(0, &OffsetDeleteRequest { group_id, topics }).await.error_code, 0);
 }
@@ -72,14 +77,17 @@ fn a_group_and_its_offsets_can_be_deleted_whatever_their_size() {
 
 #[test]
 fn empty_groups_expire_in_one_check_whatever_their_size() {
-    with_node_of(config_with(&[("offsets.retention.check.interval.ms", "30000")]), |broker| async move {
-        let client = client(&broker).await;
-        for number in 0..COUNT {
-            commit(&client, long_id(number), 0).await;
-            delete_offsets(&client, long_id(number)).await;
-        }
-        assert_eq!(group_count(&client).await, 40);
-        broker.runtime.sleep(Duration::from_secs(35)).await;
-        assert_eq!(group_count(&client).await, 0);
-    });
+    with_node_of(
+        config_with(&[("offsets.retention.check.interval.ms", "30000")]),
+        |broker| async move {
+            let client = client(&broker).await;
+            for number in 0..COUNT {
+                commit(&client, long_id(number), 0).await;
+                delete_offsets(&client, long_id(number)).await;
+            }
+            assert_eq!(group_count(&client).await, 40);
+            broker.runtime.sleep(Duration::from_secs(35)).await;
+            assert_eq!(group_count(&client).await, 0);
+        },
+    );
 }

@@ -1,7 +1,7 @@
 //! Tests how each API responds to unauthorized requests.
 //!
-//! The expected authorization checks are those of Kafka's `KafkaApis` and `ControllerApis`. [`requests`] has a sample request for each
-//! API.
+//! The expected authorization checks are those of Kafka's `KafkaApis` and `ControllerApis`.
+//! [`requests`] has a sample request for each API.
 
 // `message!` always adds `..Default::default()`, even if all fields are given.
 #![allow(clippy::needless_update)]
@@ -27,7 +27,9 @@ use headwater_protocol::messages::create_topics_request::{CreatableTopic, Create
 use headwater_protocol::messages::describe_topic_partitions_request::DescribeTopicPartitionsRequest;
 use headwater_protocol::messages::list_groups_request::ListGroupsRequest;
 use headwater_protocol::messages::metadata_request::MetadataRequest;
-use headwater_protocol::messages::offset_fetch_request::{OffsetFetchRequest, OffsetFetchRequestGroup};
+use headwater_protocol::messages::offset_fetch_request::{
+    OffsetFetchRequest, OffsetFetchRequestGroup,
+};
 
 use super::forwarding::throttle_time_at;
 use super::{ApiHandler, ROWS, ResponseEncoder, Row, Scope};
@@ -36,8 +38,8 @@ use crate::broker::Broker;
 use node::{Client, bytes, with_node};
 use requests::{TestResources, ask, message};
 
-/// The test topic. Its name, the group id and the record contain the word `secret`, which must not appear in a response to an
-/// unauthorized client.
+/// The test topic. Its name, the group id and the record contain the word `secret`, which must not
+/// appear in a response to an unauthorized client.
 const TOPIC: &str = "secret-topic";
 const GROUP: &str = "secret-group";
 const RECORD: &str = "secret-value";
@@ -49,7 +51,8 @@ fn none(_: &Principal, _: AclOperation, _: Resource<'_>) -> bool {
     false
 }
 
-/// The error expected for a client without permissions; `""` if the response has neither errors nor data.
+/// The error expected for a client without permissions; `""` if the response has neither errors nor
+/// data.
 fn refusal(key: ApiKey, scope: Scope, version: i16) -> &'static str {
     match key {
         // From version 4 only brokers send AddPartitionsToTxn, so it needs a cluster permission.
@@ -97,8 +100,8 @@ fn refusal(key: ApiKey, scope: Scope, version: i16) -> &'static str {
         | ApiKey::StreamsGroupDescribe
         | ApiKey::ConsumerGroupHeartbeat
         | ApiKey::ConsumerGroupDescribe => "GROUP_AUTHORIZATION_FAILED",
-        // Expect no authorization error from these APIs: the list APIs return empty lists instead, and any client of a broker may see the
-        // cluster's nodes.
+        // Expect no authorization error from these APIs: the list APIs return empty lists instead,
+        // and any client of a broker may see the cluster's nodes.
         ApiKey::ApiVersions | ApiKey::ListGroups | ApiKey::ListTransactions => "",
         ApiKey::DescribeCluster if scope == Scope::Broker => "",
         ApiKey::CreateDelegationToken
@@ -122,8 +125,11 @@ fn p9_s5_without_permissions_no_api_reveals_or_changes_anything() {
             for row in ROWS.iter().filter(|row| row.serves(scope)) {
                 let (min, max) = row.versions();
                 for version in min..=max {
-                    if let Err(why) = check_refusal(&client, (row.key, scope), version, topic_id).await {
-                        wrong.push(format!("{} v{version} on {scope:?}: {why}", row.key.row().name));
+                    if let Err(why) =
+                        check_refusal(&client, (row.key, scope), version, topic_id).await
+                    {
+                        wrong
+                            .push(format!("{} v{version} on {scope:?}: {why}", row.key.row().name));
                     }
                 }
             }
@@ -138,8 +144,9 @@ fn the_throttle_time_is_located_in_every_forwarded_response() {
     with_node(|broker| async move {
         let client = Client::new(&broker, Scope::Broker, Authorizer::Rules(none));
         let named = TestResources { topic: NO_TOPIC, topic_id: Uuid::ZERO, group: NO_GROUP };
-        let forwarded =
-            |row: &&Row| matches!(row.decides, ApiHandler::Controller(_)) && row.serves(Scope::Broker);
+        let forwarded = |row: &&Row| {
+            matches!(row.decides, ApiHandler::Controller(_)) && row.serves(Scope::Broker)
+        };
         for row in ROWS.iter().filter(forwarded) {
             let (min, max) = row.versions();
             for version in min..=max {
@@ -164,13 +171,15 @@ async fn check_refusal(
 ) -> Result<(), String> {
     let existing = TestResources { topic: TOPIC, topic_id, group: GROUP };
     let response =
-        ask(client, key, version, TestResources { topic: NO_TOPIC, group: NO_GROUP, topic_id }).await;
+        ask(client, key, version, TestResources { topic: NO_TOPIC, group: NO_GROUP, topic_id })
+            .await;
     let errors = response.errors.to_string();
     if errors.split(['*', ',']).next() != Some(refusal(key, scope, version)) {
         return Err(format!("answered with {errors:?}"));
     }
     let absent = String::from_utf8_lossy(&bytes(&response)).into_owned();
-    let existing = String::from_utf8_lossy(&bytes(&ask(client, key, version, existing).await)).into_owned();
+    let existing =
+        String::from_utf8_lossy(&bytes(&ask(client, key, version, existing).await)).into_owned();
     if absent.contains("secret") || existing.replace("secret", "absent") != absent {
         return Err(format!("tells what exists: {existing:?}, and of what does not: {absent:?}"));
     }
@@ -203,14 +212,17 @@ fn allow_and_note(_: &Principal, operation: AclOperation, resource: Resource<'_>
 /// The authorization checks that Kafka makes for a client with all permissions.
 fn expected_accesses(key: ApiKey) -> &'static [&'static str] {
     match key {
-        // ListTransactions makes no authorization check here, because the test has no transactions to list.
-        ApiKey::ApiVersions | ApiKey::ListTransactions | ApiKey::SaslHandshake | ApiKey::SaslAuthenticate => {
-            &[]
-        }
+        // ListTransactions makes no authorization check here, because the test has no transactions
+        // to list.
+        ApiKey::ApiVersions
+        | ApiKey::ListTransactions
+        | ApiKey::SaslHandshake
+        | ApiKey::SaslAuthenticate => &[],
         ApiKey::AddPartitionsToTxn => &["WRITE transactional id", "WRITE topic"],
         ApiKey::AddOffsetsToTxn => &["WRITE transactional id", "READ group"],
         ApiKey::TxnOffsetCommit => &["WRITE transactional id", "READ group", "READ topic"],
-        // Token requests from this anonymous client reach no ACL check; `delegation_tokens.rs` covers authenticated clients.
+        // Token requests from this anonymous client reach no ACL check; `delegation_tokens.rs`
+        // covers authenticated clients.
         ApiKey::CreateDelegationToken
         | ApiKey::RenewDelegationToken
         | ApiKey::ExpireDelegationToken
@@ -220,7 +232,8 @@ fn expected_accesses(key: ApiKey) -> &'static [&'static str] {
         ApiKey::ShareGroupHeartbeat => &["READ group", "DESCRIBE topic"],
         ApiKey::ShareGroupDescribe => &["DESCRIBE group"],
         ApiKey::ShareFetch | ApiKey::AlterShareGroupOffsets => &["READ group", "READ topic"],
-        // ShareAcknowledge checks no topic, because this client has no share session; `shares/` tests clients that have one.
+        // ShareAcknowledge checks no topic, because this client has no share session; `shares/`
+        // tests clients that have one.
         ApiKey::ShareAcknowledge => &["READ group"],
         ApiKey::DescribeShareGroupOffsets => &["DESCRIBE group", "DESCRIBE topic"],
         ApiKey::DeleteShareGroupOffsets => &["DELETE group", "READ topic"],
@@ -256,7 +269,8 @@ fn expected_accesses(key: ApiKey) -> &'static [&'static str] {
         ApiKey::DescribeConfigs => &["DESCRIBE_CONFIGS topic"],
         ApiKey::AlterConfigs | ApiKey::IncrementalAlterConfigs => &["ALTER_CONFIGS topic"],
         ApiKey::CreatePartitions => &["ALTER topic"],
-        // DescribeTopicPartitions checks every topic operation, because its response lists the authorized operations.
+        // DescribeTopicPartitions checks every topic operation, because its response lists the
+        // authorized operations.
         ApiKey::DescribeTopicPartitions => &[
             "DESCRIBE topic",
             "READ topic",
@@ -307,7 +321,8 @@ fn each_api_makes_the_same_authorization_checks_as_kafka() {
             .map(|scope| (scope, Client::new(&broker, scope, Authorizer::Rules(allow_and_note))));
         let mut wrong = Vec::new();
         for row in ROWS {
-            let (_, client) = clients.iter().find(|(scope, _)| row.serves(*scope)).expect("it is served");
+            let (_, client) =
+                clients.iter().find(|(scope, _)| row.serves(*scope)).expect("it is served");
             ASKED.take();
             let named = TestResources { topic: TOPIC, topic_id: Uuid::ZERO, group: GROUP };
             ask(client, row.key, row.versions().0, named).await;
@@ -338,17 +353,26 @@ fn lists_have_only_resources_that_the_client_may_describe() {
             include_cluster_authorized_operations: true,
         });
         let metadata = client.ask(8, &all).await;
-        let topics: Vec<_> =
-            metadata.topics.iter().map(|it| (it.name.as_deref(), it.topic_authorized_operations)).collect();
+        let topics: Vec<_> = metadata
+            .topics
+            .iter()
+            .map(|it| (it.name.as_deref(), it.topic_authorized_operations))
+            .collect();
         assert_eq!(topics, [(Some("open-topic"), 0b1101_1111_1000)]);
         assert_eq!(metadata.cluster_authorized_operations, 0);
         let pages = message!(DescribeTopicPartitionsRequest { response_partition_limit: 100 });
         let topics = client.ask(0, &pages).await.topics;
-        assert_eq!(topics.iter().map(|it| it.name.as_deref()).collect::<Vec<_>>(), [Some("open-topic")]);
+        assert_eq!(
+            topics.iter().map(|it| it.name.as_deref()).collect::<Vec<_>>(),
+            [Some("open-topic")]
+        );
         let groups = client.ask(3, &ListGroupsRequest::default()).await.groups;
         assert_eq!(groups.iter().map(|it| &*it.group_id).collect::<Vec<_>>(), ["open-group"]);
         let offsets = client.ask(8, &all_offsets("open-group")).await.groups;
-        assert_eq!(offsets[0].topics.iter().map(|it| &*it.name).collect::<Vec<_>>(), ["open-topic"]);
+        assert_eq!(
+            offsets[0].topics.iter().map(|it| &*it.name).collect::<Vec<_>>(),
+            ["open-topic"]
+        );
     });
 }
 
@@ -366,12 +390,16 @@ async fn prepare(broker: &Arc<Broker>, topic: &'static str, group: &'static str)
 }
 
 pub(crate) fn creation(name: &str) -> CreateTopicsRequest {
-    let topic = message!(CreatableTopic { name: name.to_owned(), num_partitions: 1, replication_factor: 1 });
+    let topic = message!(CreatableTopic {
+        name: name.to_owned(),
+        num_partitions: 1,
+        replication_factor: 1
+    });
     message!(CreateTopicsRequest { topics: vec![topic], timeout_ms: 1_000 })
 }
 
-/// Returns a text snapshot of everything that a request could change: the topic metadata, the logs' offsets and the test group's
-/// committed offsets.
+/// Returns a text snapshot of everything that a request could change: the topic metadata, the logs'
+/// offsets and the test group's committed offsets.
 async fn state(broker: &Arc<Broker>) -> String {
     let admin = Client::new(broker, Scope::Broker, Authorizer::AllowAll);
     let ends = broker.partitions.all().into_iter().map(|it| (it.name.to_string(), it.extent()));

@@ -1,5 +1,5 @@
-//! Tests authorization during topic creation, when the topic already exists in the controller and in storage, but not yet in the broker's
-//! metadata image.
+//! Tests authorization during topic creation, when the topic already exists in the controller and
+//! in storage, but not yet in the broker's metadata image.
 
 use std::sync::Arc;
 
@@ -21,7 +21,8 @@ fn entry(name: Option<&str>, topic_id: Uuid) -> DeleteTopicState {
     DeleteTopicState { name: name.map(str::to_owned), topic_id }
 }
 
-/// Creates the test topic and returns its id, but leaves the broker with a metadata image that does not include the topic yet.
+/// Creates the test topic and returns its id, but leaves the broker with a metadata image that does
+/// not include the topic yet.
 async fn create_unpublished(broker: &Arc<Broker>) -> Uuid {
     let before = broker.image();
     let admin = Client::new(broker, Scope::Broker, Authorizer::AllowAll);
@@ -36,10 +37,12 @@ fn describe_permission_does_not_delete_a_topic_that_is_being_created() {
         let topic_id = create_unpublished(&broker).await;
         let client = Client::new(&broker, Scope::Broker, Authorizer::Rules(describe_only));
         let topics = vec![entry(Some(TOPIC), Uuid::ZERO)];
-        let by_name = client.ask(6, &message!(DeleteTopicsRequest { topics, timeout_ms: 1_000 })).await;
+        let by_name =
+            client.ask(6, &message!(DeleteTopicsRequest { topics, timeout_ms: 1_000 })).await;
         assert_eq!(by_name.responses[0].error_code, ErrorCode::UnknownTopicOrPartition.code());
         let topics = vec![entry(None, topic_id)];
-        let by_id = client.ask(6, &message!(DeleteTopicsRequest { topics, timeout_ms: 1_000 })).await;
+        let by_id =
+            client.ask(6, &message!(DeleteTopicsRequest { topics, timeout_ms: 1_000 })).await;
         assert_eq!(by_id.responses[0].error_code, ErrorCode::UnknownTopicId.code());
         assert!(broker.partition(TOPIC, 0).is_ok());
     });
@@ -48,9 +51,15 @@ fn describe_permission_does_not_delete_a_topic_that_is_being_created() {
 #[test]
 fn describe_permission_does_not_read_or_write_a_topic_that_is_being_created() {
     with_node(|broker| async move {
-        let named = TestResources { topic: TOPIC, topic_id: create_unpublished(&broker).await, group: GROUP };
+        let named = TestResources {
+            topic: TOPIC,
+            topic_id: create_unpublished(&broker).await,
+            group: GROUP,
+        };
         let client = Client::new(&broker, Scope::Broker, Authorizer::Rules(describe_only));
-        for (key, version) in [(ApiKey::Produce, 13), (ApiKey::Fetch, 13), (ApiKey::OffsetCommit, 10)] {
+        for (key, version) in
+            [(ApiKey::Produce, 13), (ApiKey::Fetch, 13), (ApiKey::OffsetCommit, 10)]
+        {
             let errors = ask(&client, key, version, named).await.errors;
             assert!(errors.has(ErrorCode::UnknownTopicId), "{key:?}: {errors}");
         }

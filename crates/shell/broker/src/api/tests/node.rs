@@ -45,7 +45,8 @@ where
     with_node_and_files(config, &[], test);
 }
 
-/// Runs a test with the broker of a simulated node, like [`with_node_of`], after writing `files` to the directory [`STORES`].
+/// Runs a test with the broker of a simulated node, like [`with_node_of`], after writing `files` to
+/// the directory [`STORES`].
 pub(crate) fn with_node_and_files<F>(
     config: NodeConfig,
     files: &[(&str, &str)],
@@ -96,8 +97,11 @@ pub(crate) fn config_with(more: &[(&str, &str)]) -> NodeConfig {
         ("group.initial.rebalance.delay.ms", "0"),
         ("headwater.metrics.listener", "off"),
     ];
-    let texts: BTreeMap<_, _> =
-        texts.iter().chain(more).map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
+    let texts: BTreeMap<_, _> = texts
+        .iter()
+        .chain(more)
+        .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
+        .collect();
     NodeConfig::parse(&texts).expect("a node's configuration").0
 }
 
@@ -142,12 +146,18 @@ impl Client {
     }
 
     /// A client authenticated as the user `name`.
-    pub(super) fn called(name: &str, broker: &Arc<Broker>, scope: Scope, authorizer: Authorizer) -> Self {
+    pub(super) fn called(
+        name: &str,
+        broker: &Arc<Broker>,
+        scope: Scope,
+        authorizer: Authorizer,
+    ) -> Self {
         let (listener, server) = match scope {
             Scope::Broker => ("PLAINTEXT", Server::Broker(Arc::clone(broker))),
             Scope::Controller => ("CONTROLLER", Server::Controller(Arc::clone(&broker.shared))),
         };
-        let mut peer = Peer::accepted(([127, 0, 0, 1], 40_000).into(), listener.into(), scope, authorizer);
+        let mut peer =
+            Peer::accepted(([127, 0, 0, 1], 40_000).into(), listener.into(), scope, authorizer);
         peer.principal = Principal::user(name.to_owned());
         Self { server, peer: Rc::new(peer) }
     }

@@ -10,11 +10,12 @@ use headwater_protocol::messages::{
     alter_user_scram_credentials_request as alter_scram, assign_replicas_to_dirs_request as assign,
     broker_heartbeat_request as broker_heartbeat, broker_registration_request as registration,
     consumer_group_describe_request as consumer_describe,
-    consumer_group_heartbeat_request as consumer_heartbeat, controller_registration_request as controller,
-    create_acls_request as create_acls, create_partitions_request as create_partitions,
-    create_topics_request as create_topics, delete_acls_request as delete_acls,
-    delete_records_request as delete_records, delete_topics_request as delete_topics,
-    describe_acls_request as describe_acls, describe_client_quotas_request as describe_quotas,
+    consumer_group_heartbeat_request as consumer_heartbeat,
+    controller_registration_request as controller, create_acls_request as create_acls,
+    create_partitions_request as create_partitions, create_topics_request as create_topics,
+    delete_acls_request as delete_acls, delete_records_request as delete_records,
+    delete_topics_request as delete_topics, describe_acls_request as describe_acls,
+    describe_client_quotas_request as describe_quotas,
     describe_cluster_request as describe_cluster, describe_configs_request as describe_configs,
     describe_groups_request as describe_groups, describe_log_dirs_request as log_dirs,
     describe_producers_request as producers, describe_quorum_request as quorum,
@@ -33,8 +34,9 @@ use headwater_protocol::messages::{
     produce_request as produce, sasl_authenticate_request as sasl_authenticate,
     sasl_handshake_request as sasl_handshake,
     streams_group_topology_description_update_request as description, sync_group_request as sync,
-    unregister_broker_request as unregister, unregister_controller_request as unregister_controller,
-    update_features_request as features, write_txn_markers_request as markers,
+    unregister_broker_request as unregister,
+    unregister_controller_request as unregister_controller, update_features_request as features,
+    write_txn_markers_request as markers,
 };
 use headwater_protocol::messages_4_4::streams_group_describe_request::StreamsGroupDescribeRequest;
 use headwater_protocol::messages_4_4::streams_group_heartbeat_request::StreamsGroupHeartbeatRequest;
@@ -80,7 +82,12 @@ pub(crate) fn production(topic: &str, value: &str) -> produce::ProduceRequest {
 }
 
 /// Sends the sample request of an API and returns the response.
-pub(super) async fn ask(client: &Client, key: ApiKey, version: i16, named: TestResources) -> Response {
+pub(super) async fn ask(
+    client: &Client,
+    key: ApiKey,
+    version: i16,
+    named: TestResources,
+) -> Response {
     match key {
         ApiKey::JoinGroup
         | ApiKey::Heartbeat
@@ -131,14 +138,19 @@ async fn ask_group(client: &Client, key: ApiKey, version: i16, named: TestResour
     let groups = vec![group_id.clone()];
     match key {
         ApiKey::JoinGroup => {
-            let request = message!(join::JoinGroupRequest { group_id, protocol_type: "consumer".to_owned() });
+            let request =
+                message!(join::JoinGroupRequest { group_id, protocol_type: "consumer".to_owned() });
             client.answer(version, &request).await
         }
         ApiKey::Heartbeat => {
-            client.answer(version, &message!(heartbeat::HeartbeatRequest { group_id, member_id })).await
+            client
+                .answer(version, &message!(heartbeat::HeartbeatRequest { group_id, member_id }))
+                .await
         }
         ApiKey::LeaveGroup if version < 3 => {
-            client.answer(version, &message!(leave::LeaveGroupRequest { group_id, member_id })).await
+            client
+                .answer(version, &message!(leave::LeaveGroupRequest { group_id, member_id }))
+                .await
         }
         ApiKey::LeaveGroup => {
             let members = vec![message!(leave::MemberIdentity { member_id })];
@@ -148,29 +160,40 @@ async fn ask_group(client: &Client, key: ApiKey, version: i16, named: TestResour
             client.answer(version, &message!(sync::SyncGroupRequest { group_id, member_id })).await
         }
         ApiKey::DescribeGroups => {
-            client.answer(version, &message!(describe_groups::DescribeGroupsRequest { groups })).await
+            client
+                .answer(version, &message!(describe_groups::DescribeGroupsRequest { groups }))
+                .await
         }
-        ApiKey::ListGroups => client.answer(version, &list_groups::ListGroupsRequest::default()).await,
+        ApiKey::ListGroups => {
+            client.answer(version, &list_groups::ListGroupsRequest::default()).await
+        }
         ApiKey::DeleteGroups => {
             let request = message!(delete_groups::DeleteGroupsRequest { groups_names: groups });
             client.answer(version, &request).await
         }
         ApiKey::StreamsGroupHeartbeat => {
-            client.answer(version, &message!(StreamsGroupHeartbeatRequest { group_id, member_id })).await
+            client
+                .answer(version, &message!(StreamsGroupHeartbeatRequest { group_id, member_id }))
+                .await
         }
         ApiKey::StreamsGroupTopologyDescriptionUpdate => {
-            let request = message!(description::StreamsGroupTopologyDescriptionUpdateRequest { group_id });
+            let request =
+                message!(description::StreamsGroupTopologyDescriptionUpdateRequest { group_id });
             client.answer(version, &request).await
         }
         ApiKey::StreamsGroupDescribe => {
-            client.answer(version, &message!(StreamsGroupDescribeRequest { group_ids: groups })).await
+            client
+                .answer(version, &message!(StreamsGroupDescribeRequest { group_ids: groups }))
+                .await
         }
         ApiKey::ConsumerGroupHeartbeat => {
-            let request = message!(consumer_heartbeat::ConsumerGroupHeartbeatRequest { group_id, member_id });
+            let request =
+                message!(consumer_heartbeat::ConsumerGroupHeartbeatRequest { group_id, member_id });
             client.answer(version, &request).await
         }
         ApiKey::ConsumerGroupDescribe => {
-            let request = message!(consumer_describe::ConsumerGroupDescribeRequest { group_ids: groups });
+            let request =
+                message!(consumer_describe::ConsumerGroupDescribeRequest { group_ids: groups });
             client.answer(version, &request).await
         }
         _ if version < 4 => {
@@ -178,7 +201,8 @@ async fn ask_group(client: &Client, key: ApiKey, version: i16, named: TestResour
             client.answer(version, &request).await
         }
         _ => {
-            let request = message!(coordinator::FindCoordinatorRequest { coordinator_keys: groups });
+            let request =
+                message!(coordinator::FindCoordinatorRequest { coordinator_keys: groups });
             client.answer(version, &request).await
         }
     }
@@ -190,17 +214,24 @@ async fn ask_offsets(client: &Client, key: ApiKey, version: i16, named: TestReso
     let by_name = if version >= 10 { String::new() } else { name.clone() };
     match key {
         ApiKey::OffsetCommit => {
-            let partitions = vec![message!(commit::OffsetCommitRequestPartition { committed_offset: 7 })];
-            let topic = message!(commit::OffsetCommitRequestTopic { name: by_name, topic_id, partitions });
+            let partitions =
+                vec![message!(commit::OffsetCommitRequestPartition { committed_offset: 7 })];
+            let topic =
+                message!(commit::OffsetCommitRequestTopic { name: by_name, topic_id, partitions });
             client
-                .answer(version, &message!(commit::OffsetCommitRequest { group_id, topics: vec![topic] }))
+                .answer(
+                    version,
+                    &message!(commit::OffsetCommitRequest { group_id, topics: vec![topic] }),
+                )
                 .await
         }
         ApiKey::OffsetFetch if version < 8 => {
             let partition_indexes = vec![0];
             let topic = message!(offset_fetch::OffsetFetchRequestTopic { name, partition_indexes });
             let topics = Some(vec![topic]);
-            client.answer(version, &message!(offset_fetch::OffsetFetchRequest { group_id, topics })).await
+            client
+                .answer(version, &message!(offset_fetch::OffsetFetchRequest { group_id, topics }))
+                .await
         }
         ApiKey::OffsetFetch => {
             let partition_indexes = vec![0];
@@ -211,12 +242,20 @@ async fn ask_offsets(client: &Client, key: ApiKey, version: i16, named: TestReso
             });
             let topics = Some(vec![topic]);
             let group = message!(offset_fetch::OffsetFetchRequestGroup { group_id, topics });
-            client.answer(version, &message!(offset_fetch::OffsetFetchRequest { groups: vec![group] })).await
+            client
+                .answer(
+                    version,
+                    &message!(offset_fetch::OffsetFetchRequest { groups: vec![group] }),
+                )
+                .await
         }
         _ => {
             let partitions = vec![offset_delete::OffsetDeleteRequestPartition::default()];
-            let topics = vec![message!(offset_delete::OffsetDeleteRequestTopic { name, partitions })];
-            client.answer(version, &message!(offset_delete::OffsetDeleteRequest { group_id, topics })).await
+            let topics =
+                vec![message!(offset_delete::OffsetDeleteRequestTopic { name, partitions })];
+            client
+                .answer(version, &message!(offset_delete::OffsetDeleteRequest { group_id, topics }))
+                .await
         }
     }
 }
@@ -227,16 +266,23 @@ async fn ask_records(client: &Client, key: ApiKey, version: i16, named: TestReso
     let by_name = if version >= 13 { String::new() } else { name.clone() };
     match key {
         ApiKey::Produce => {
-            let partition_data = vec![message!(produce::PartitionProduceData { records: batch("new") })];
-            let topic = message!(produce::TopicProduceData { name: by_name, topic_id, partition_data });
+            let partition_data =
+                vec![message!(produce::PartitionProduceData { records: batch("new") })];
+            let topic =
+                message!(produce::TopicProduceData { name: by_name, topic_id, partition_data });
             client
-                .answer(version, &message!(produce::ProduceRequest { acks: -1, topic_data: vec![topic] }))
+                .answer(
+                    version,
+                    &message!(produce::ProduceRequest { acks: -1, topic_data: vec![topic] }),
+                )
                 .await
         }
         ApiKey::Fetch => {
             let partitions = vec![message!(fetch::FetchPartition { partition_max_bytes: 1_000 })];
             let topics = vec![message!(fetch::FetchTopic { topic: by_name, topic_id, partitions })];
-            client.answer(version, &message!(fetch::FetchRequest { max_bytes: 1_000, topics })).await
+            client
+                .answer(version, &message!(fetch::FetchRequest { max_bytes: 1_000, topics }))
+                .await
         }
         ApiKey::ListOffsets => {
             let partitions = vec![message!(list_offsets::ListOffsetsPartition { timestamp: -1 })];
@@ -254,7 +300,8 @@ async fn ask_records(client: &Client, key: ApiKey, version: i16, named: TestReso
             client.answer(version, &message!(delete_records::DeleteRecordsRequest { topics })).await
         }
         _ => {
-            let topics = vec![message!(producers::TopicRequest { name, partition_indexes: vec![0] })];
+            let topics =
+                vec![message!(producers::TopicRequest { name, partition_indexes: vec![0] })];
             client.answer(version, &message!(producers::DescribeProducersRequest { topics })).await
         }
     }
@@ -287,8 +334,11 @@ async fn ask_topic(client: &Client, key: ApiKey, version: i16, named: TestResour
             client.answer(version, &message!(delete_topics::DeleteTopicsRequest { topics })).await
         }
         ApiKey::CreatePartitions => {
-            let topics = vec![message!(create_partitions::CreatePartitionsTopic { name, count: 2 })];
-            client.answer(version, &message!(create_partitions::CreatePartitionsRequest { topics })).await
+            let topics =
+                vec![message!(create_partitions::CreatePartitionsTopic { name, count: 2 })];
+            client
+                .answer(version, &message!(create_partitions::CreatePartitionsRequest { topics }))
+                .await
         }
         ApiKey::DescribeTopicPartitions => {
             let topics = vec![topic_partitions::TopicRequest { name }];
@@ -296,32 +346,46 @@ async fn ask_topic(client: &Client, key: ApiKey, version: i16, named: TestResour
             client.answer(version, &request).await
         }
         ApiKey::DescribeConfigs => {
-            let resource =
-                message!(describe_configs::DescribeConfigsResource { resource_type, resource_name });
-            let request = message!(describe_configs::DescribeConfigsRequest { resources: vec![resource] });
+            let resource = message!(describe_configs::DescribeConfigsResource {
+                resource_type,
+                resource_name
+            });
+            let request =
+                message!(describe_configs::DescribeConfigsRequest { resources: vec![resource] });
             client.answer(version, &request).await
         }
         ApiKey::AlterConfigs => {
             let configs = vec![alter_configs::AlterableConfig { name: config, value }];
-            let resource = alter_configs::AlterConfigsResource { resource_type, resource_name, configs };
-            let request = message!(alter_configs::AlterConfigsRequest { resources: vec![resource] });
+            let resource =
+                alter_configs::AlterConfigsResource { resource_type, resource_name, configs };
+            let request =
+                message!(alter_configs::AlterConfigsRequest { resources: vec![resource] });
             client.answer(version, &request).await
         }
         _ => {
-            let configs = vec![incremental::AlterableConfig { name: config, config_operation: 0, value }];
-            let resource = incremental::AlterConfigsResource { resource_type, resource_name, configs };
-            let request = message!(incremental::IncrementalAlterConfigsRequest { resources: vec![resource] });
+            let configs =
+                vec![incremental::AlterableConfig { name: config, config_operation: 0, value }];
+            let resource =
+                incremental::AlterConfigsResource { resource_type, resource_name, configs };
+            let request =
+                message!(incremental::IncrementalAlterConfigsRequest { resources: vec![resource] });
             client.answer(version, &request).await
         }
     }
 }
 
-async fn ask_transaction(client: &Client, key: ApiKey, version: i16, named: TestResources) -> Response {
+async fn ask_transaction(
+    client: &Client,
+    key: ApiKey,
+    version: i16,
+    named: TestResources,
+) -> Response {
     let (name, group_id, transactional_id) =
         (named.topic.to_owned(), named.group.to_owned(), named.group.to_owned());
     match key {
         ApiKey::AddPartitionsToTxn => {
-            let topics = vec![add_partitions::AddPartitionsToTxnTopic { name, partitions: vec![0] }];
+            let topics =
+                vec![add_partitions::AddPartitionsToTxnTopic { name, partitions: vec![0] }];
             let transaction = message!(add_partitions::AddPartitionsToTxnTransaction {
                 transactional_id: transactional_id.clone(),
                 topics: topics.clone()
@@ -330,19 +394,28 @@ async fn ask_transaction(client: &Client, key: ApiKey, version: i16, named: Test
                 v3_and_below_transactional_id: transactional_id,
                 v3_and_below_topics: topics
             });
-            let new = message!(add_partitions::AddPartitionsToTxnRequest { transactions: vec![transaction] });
+            let new = message!(add_partitions::AddPartitionsToTxnRequest {
+                transactions: vec![transaction]
+            });
             client.answer(version, if version < 4 { &old } else { &new }).await
         }
         ApiKey::AddOffsetsToTxn => {
-            let request = message!(add_offsets::AddOffsetsToTxnRequest { transactional_id, group_id });
+            let request =
+                message!(add_offsets::AddOffsetsToTxnRequest { transactional_id, group_id });
             client.answer(version, &request).await
         }
-        ApiKey::EndTxn => client.answer(version, &message!(end::EndTxnRequest { transactional_id })).await,
+        ApiKey::EndTxn => {
+            client.answer(version, &message!(end::EndTxnRequest { transactional_id })).await
+        }
         ApiKey::TxnOffsetCommit => {
             let partitions = vec![txn_commit::TxnOffsetCommitRequestPartition::default()];
-            let topics =
-                vec![txn_commit::TxnOffsetCommitRequestTopic { name, topic_id: named.topic_id, partitions }];
-            let request = message!(txn_commit::TxnOffsetCommitRequest { transactional_id, group_id, topics });
+            let topics = vec![txn_commit::TxnOffsetCommitRequestTopic {
+                name,
+                topic_id: named.topic_id,
+                partitions,
+            }];
+            let request =
+                message!(txn_commit::TxnOffsetCommitRequest { transactional_id, group_id, topics });
             client.answer(version, &request).await
         }
         ApiKey::WriteTxnMarkers => {
@@ -368,11 +441,14 @@ async fn ask_cluster(client: &Client, key: ApiKey, version: i16, named: TestReso
                 client_software_name: name,
                 client_software_version: software_version
             });
-            let request = if version < 3 { api_versions::ApiVersionsRequest::default() } else { named };
+            let request =
+                if version < 3 { api_versions::ApiVersionsRequest::default() } else { named };
             client.answer(version, &request).await
         }
         ApiKey::InitProducerId => {
-            client.answer(version, &message!(init::InitProducerIdRequest { transactional_id: None })).await
+            client
+                .answer(version, &message!(init::InitProducerIdRequest { transactional_id: None }))
+                .await
         }
         ApiKey::AlterReplicaLogDirs => {
             let topics = vec![move_replicas::AlterReplicaLogDirTopic { name, partitions: vec![0] }];
@@ -388,23 +464,35 @@ async fn ask_cluster(client: &Client, key: ApiKey, version: i16, named: TestReso
             client.answer(version, &request).await
         }
         ApiKey::AlterPartitionReassignments => {
-            let partitions = vec![message!(reassign::ReassignablePartition { replicas: Some(vec![1]) })];
+            let partitions =
+                vec![message!(reassign::ReassignablePartition { replicas: Some(vec![1]) })];
             let topics = vec![reassign::ReassignableTopic { name, partitions }];
-            client.answer(version, &message!(reassign::AlterPartitionReassignmentsRequest { topics })).await
+            client
+                .answer(version, &message!(reassign::AlterPartitionReassignmentsRequest { topics }))
+                .await
         }
         ApiKey::ListPartitionReassignments => {
-            client.answer(version, &reassignments::ListPartitionReassignmentsRequest::default()).await
+            client
+                .answer(version, &reassignments::ListPartitionReassignmentsRequest::default())
+                .await
         }
-        ApiKey::DescribeQuorum => client.answer(version, &quorum::DescribeQuorumRequest::default()).await,
-        ApiKey::UpdateFeatures => client.answer(version, &features::UpdateFeaturesRequest::default()).await,
+        ApiKey::DescribeQuorum => {
+            client.answer(version, &quorum::DescribeQuorumRequest::default()).await
+        }
+        ApiKey::UpdateFeatures => {
+            client.answer(version, &features::UpdateFeaturesRequest::default()).await
+        }
         ApiKey::DescribeCluster => {
             let include_cluster_authorized_operations = true;
-            let request =
-                message!(describe_cluster::DescribeClusterRequest { include_cluster_authorized_operations });
+            let request = message!(describe_cluster::DescribeClusterRequest {
+                include_cluster_authorized_operations
+            });
             client.answer(version, &request).await
         }
         ApiKey::UnregisterController => {
-            client.answer(version, &unregister_controller::UnregisterControllerRequest::default()).await
+            client
+                .answer(version, &unregister_controller::UnregisterControllerRequest::default())
+                .await
         }
         ApiKey::UnregisterBroker => {
             client.answer(version, &unregister::UnregisterBrokerRequest { broker_id: 99 }).await
@@ -437,7 +525,9 @@ async fn ask_cluster(client: &Client, key: ApiKey, version: i16, named: TestReso
                 operation: 3,
                 permission_type: 3
             });
-            client.answer(version, &create_acls::CreateAclsRequest { creations: vec![creation] }).await
+            client
+                .answer(version, &create_acls::CreateAclsRequest { creations: vec![creation] })
+                .await
         }
         ApiKey::DeleteAcls => {
             let filter = message!(delete_acls::DeleteAclsFilter {
@@ -450,7 +540,9 @@ async fn ask_cluster(client: &Client, key: ApiKey, version: i16, named: TestReso
             client.answer(version, &delete_acls::DeleteAclsRequest { filters: vec![filter] }).await
         }
         ApiKey::DescribeUserScramCredentials => {
-            client.answer(version, &describe_scram::DescribeUserScramCredentialsRequest::default()).await
+            client
+                .answer(version, &describe_scram::DescribeUserScramCredentialsRequest::default())
+                .await
         }
         ApiKey::AlterUserScramCredentials => {
             let deletions = vec![alter_scram::ScramCredentialDeletion { name, mechanism: 1 }];
@@ -466,7 +558,9 @@ async fn ask_cluster(client: &Client, key: ApiKey, version: i16, named: TestReso
             let key = "producer_byte_rate".to_owned();
             let ops = vec![alter_quotas::OpData { key, value: 1.0, remove: false }];
             let entries = vec![alter_quotas::EntryData { entity, ops }];
-            client.answer(version, &message!(alter_quotas::AlterClientQuotasRequest { entries })).await
+            client
+                .answer(version, &message!(alter_quotas::AlterClientQuotasRequest { entries }))
+                .await
         }
         _ => ask_about_tokens(client, key, version).await,
     }
@@ -481,7 +575,9 @@ async fn ask_about_tokens(client: &Client, key: ApiKey, version: i16) -> Respons
         ApiKey::CreateDelegationToken => {
             client.answer(version, &CreateDelegationTokenRequest::default()).await
         }
-        ApiKey::RenewDelegationToken => client.answer(version, &RenewDelegationTokenRequest::default()).await,
+        ApiKey::RenewDelegationToken => {
+            client.answer(version, &RenewDelegationTokenRequest::default()).await
+        }
         ApiKey::ExpireDelegationToken => {
             client.answer(version, &ExpireDelegationTokenRequest::default()).await
         }

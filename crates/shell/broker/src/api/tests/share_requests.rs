@@ -3,7 +3,8 @@
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::{
     alter_share_group_offsets_request as alter, delete_share_group_offsets_request as delete,
-    delete_share_group_state_request as delete_state, describe_share_group_offsets_request as offsets,
+    delete_share_group_state_request as delete_state,
+    describe_share_group_offsets_request as offsets,
     initialize_share_group_state_request as initialize, read_share_group_state_request as read,
     read_share_group_state_summary_request as summary, share_acknowledge_request as acknowledge,
     share_fetch_request as fetch, share_group_describe_request as describe,
@@ -14,8 +15,14 @@ use super::node::Client;
 use super::requests::{TestResources, message};
 use crate::request::Response;
 
-pub(super) async fn ask(client: &Client, key: ApiKey, version: i16, named: TestResources) -> Response {
-    let (group_id, topic_name, topic_id) = (named.group.to_owned(), named.topic.to_owned(), named.topic_id);
+pub(super) async fn ask(
+    client: &Client,
+    key: ApiKey,
+    version: i16,
+    named: TestResources,
+) -> Response {
+    let (group_id, topic_name, topic_id) =
+        (named.group.to_owned(), named.topic.to_owned(), named.topic_id);
     let (group, member_id) = (Some(group_id.clone()), Some("member".to_owned()));
     macro_rules! state {
         ($module:ident::{$request:ident, $topic:ident}) => {{
@@ -35,13 +42,20 @@ pub(super) async fn ask(client: &Client, key: ApiKey, version: i16, named: TestR
         }
         ApiKey::ShareGroupDescribe => {
             client
-                .answer(version, &message!(describe::ShareGroupDescribeRequest { group_ids: vec![group_id] }))
+                .answer(
+                    version,
+                    &message!(describe::ShareGroupDescribeRequest { group_ids: vec![group_id] }),
+                )
                 .await
         }
         ApiKey::ShareFetch => {
             let topics = vec![fetch::FetchTopic { topic_id, partitions: vec![Default::default()] }];
-            let request =
-                message!(fetch::ShareFetchRequest { group_id: group, member_id, max_records: 1, topics });
+            let request = message!(fetch::ShareFetchRequest {
+                group_id: group,
+                member_id,
+                max_records: 1,
+                topics
+            });
             client.answer(version, &request).await
         }
         ApiKey::ShareAcknowledge => {
@@ -53,24 +67,31 @@ pub(super) async fn ask(client: &Client, key: ApiKey, version: i16, named: TestR
                 .await
         }
         ApiKey::DescribeShareGroupOffsets => {
-            let topics =
-                Some(vec![offsets::DescribeShareGroupOffsetsRequestTopic { topic_name, partitions: vec![] }]);
+            let topics = Some(vec![offsets::DescribeShareGroupOffsetsRequestTopic {
+                topic_name,
+                partitions: vec![],
+            }]);
             let groups = vec![offsets::DescribeShareGroupOffsetsRequestGroup { group_id, topics }];
             client.answer(version, &offsets::DescribeShareGroupOffsetsRequest { groups }).await
         }
         ApiKey::AlterShareGroupOffsets => {
-            let topics = vec![alter::AlterShareGroupOffsetsRequestTopic { topic_name, partitions: vec![] }];
+            let topics =
+                vec![alter::AlterShareGroupOffsetsRequestTopic { topic_name, partitions: vec![] }];
             client.answer(version, &alter::AlterShareGroupOffsetsRequest { group_id, topics }).await
         }
         ApiKey::DeleteShareGroupOffsets => {
             let topics = vec![delete::DeleteShareGroupOffsetsRequestTopic { topic_name }];
-            client.answer(version, &delete::DeleteShareGroupOffsetsRequest { group_id, topics }).await
+            client
+                .answer(version, &delete::DeleteShareGroupOffsetsRequest { group_id, topics })
+                .await
         }
         ApiKey::InitializeShareGroupState => {
             state!(initialize::{InitializeShareGroupStateRequest, InitializeStateData})
         }
         ApiKey::ReadShareGroupState => state!(read::{ReadShareGroupStateRequest, ReadStateData}),
-        ApiKey::WriteShareGroupState => state!(write::{WriteShareGroupStateRequest, WriteStateData}),
+        ApiKey::WriteShareGroupState => {
+            state!(write::{WriteShareGroupStateRequest, WriteStateData})
+        }
         ApiKey::DeleteShareGroupState => {
             state!(delete_state::{DeleteShareGroupStateRequest, DeleteStateData})
         }

@@ -1,4 +1,5 @@
-//! Tests that a group coordinator fences a static member only if it still leads the group's `__consumer_offsets` partition.
+//! Tests that a group coordinator fences a static member only if it still leads the group's
+//! `__consumer_offsets` partition.
 
 use std::time::Duration;
 
@@ -6,7 +7,9 @@ use headwater_base::{ErrorCode, NodeId};
 use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
 use headwater_protocol::messages::find_coordinator_request::FindCoordinatorRequest;
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
-use headwater_protocol::messages::join_group_request::{JoinGroupRequest, JoinGroupRequestProtocol};
+use headwater_protocol::messages::join_group_request::{
+    JoinGroupRequest, JoinGroupRequestProtocol,
+};
 use headwater_protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
@@ -33,8 +36,8 @@ fn join(member_id: &str) -> JoinGroupRequest {
     })
 }
 
-/// The error code from each group API for a static member whose member id this coordinator does not know, as if a newer coordinator had
-/// assigned it.
+/// The error code from each group API for a static member whose member id this coordinator does not
+/// know, as if a newer coordinator had assigned it.
 async fn errors(client: &Client) -> [ErrorCode; 4] {
     macro_rules! of_member {
         ($request:ident { $($field:ident),* }) => {{
@@ -48,7 +51,8 @@ async fn errors(client: &Client) -> [ErrorCode; 4] {
         client.ask(5, &join("newer")).await.error_code,
         client.ask(3, &of_member!(SyncGroupRequest {})).await.error_code,
         client.ask(3, &of_member!(HeartbeatRequest {})).await.error_code,
-        client.ask(8, &of_member!(OffsetCommitRequest { topics })).await.topics[0].partitions[0].error_code,
+        client.ask(8, &of_member!(OffsetCommitRequest { topics })).await.topics[0].partitions[0]
+            .error_code,
     ]
     .map(ErrorCode::from_code)
 }
@@ -59,7 +63,10 @@ fn only_a_coordinator_that_can_still_commit_fences_a_static_member() {
         let client = Client::new(&broker, Scope::Broker, Authorizer::AllowAll);
         assert_eq!(client.ask(7, &creation(TOPIC)).await.topics[0].error_code, 0);
         assert_eq!(
-            client.ask(3, &message!(FindCoordinatorRequest { key: GROUP.to_owned() })).await.error_code,
+            client
+                .ask(3, &message!(FindCoordinatorRequest { key: GROUP.to_owned() }))
+                .await
+                .error_code,
             0
         );
         assert_eq!(client.ask(5, &join("")).await.error_code, 0);
@@ -86,7 +93,8 @@ fn only_a_coordinator_that_can_still_commit_fences_a_static_member() {
         let following = broker.runtime.spawn_local("follower", async move {
             loop {
                 let partitions = vec![message!(FetchPartition { fetch_offset: log.extent().1.0 })];
-                let topics = vec![message!(FetchTopic { topic: OFFSETS_TOPIC.to_owned(), partitions })];
+                let topics =
+                    vec![message!(FetchTopic { topic: OFFSETS_TOPIC.to_owned(), partitions })];
                 follower.ask(12, &message!(FetchRequest { replica_id: FOLLOWER.0, topics })).await;
                 runtime.sleep(Duration::from_millis(100)).await;
             }

@@ -1,4 +1,5 @@
-//! Streams groups: internal topics are created with the caller's rights, and a topology's topics are authorized.
+//! Streams groups: internal topics are created with the caller's rights, and a topology's topics
+//! are authorized.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,7 +32,10 @@ fn joining(source: &str, replication_factor: i16) -> StreamsGroupHeartbeatReques
     let subtopology = message!(Subtopology {
         subtopology_id: "0".to_owned(),
         source_topics: vec![source.to_owned()],
-        state_changelog_topics: vec![message!(TopicInfo { name: CHANGELOG.to_owned(), replication_factor })],
+        state_changelog_topics: vec![message!(TopicInfo {
+            name: CHANGELOG.to_owned(),
+            replication_factor
+        })],
     });
     message!(StreamsGroupHeartbeatRequest {
         group_id: "app".to_owned(),
@@ -53,8 +57,11 @@ async fn send(
     let admin = Client::new(broker, Scope::Broker, Authorizer::AllowAll);
     admin.ask(7, &creation("in")).await;
     let client = Client::new(broker, Scope::Broker, authorizer);
-    let retriable =
-        [ErrorCode::CoordinatorNotAvailable, ErrorCode::NotCoordinator, ErrorCode::CoordinatorLoadInProgress];
+    let retriable = [
+        ErrorCode::CoordinatorNotAvailable,
+        ErrorCode::NotCoordinator,
+        ErrorCode::CoordinatorLoadInProgress,
+    ];
     for _ in 0..100 {
         admin.ask(3, &message!(FindCoordinatorRequest { key: "app".to_owned() })).await;
         let response = client.ask(0, request).await;
@@ -92,7 +99,8 @@ fn the_status_says_why_an_internal_topic_was_not_created() {
         let response = send(&broker, Authorizer::AllowAll, &joining("in", 3)).await;
         let status = last_status(&response);
         assert!(
-            status.contains("; Creation failed: app-changelog (Unable to replicate the partition 3"),
+            status
+                .contains("; Creation failed: app-changelog (Unable to replicate the partition 3"),
             "{status}"
         );
     });
@@ -108,8 +116,9 @@ fn a_client_must_be_allowed_to_describe_every_topic_of_the_topology() {
         );
         assert_eq!(send(&broker, Authorizer::AllowAll, &joining("in", 0)).await.error_code, 0);
         let client = Client::new(&broker, Scope::Broker, Authorizer::Rules(no_changelog));
-        let described =
-            client.ask(0, &message!(StreamsGroupDescribeRequest { group_ids: vec!["app".to_owned()] })).await;
+        let described = client
+            .ask(0, &message!(StreamsGroupDescribeRequest { group_ids: vec!["app".to_owned()] }))
+            .await;
         let group = &described.groups[0];
         assert_eq!(
             (group.error_code, group.topology.is_some(), group.members.len()),
@@ -131,8 +140,11 @@ fn a_topology_cannot_use_the_topics_of_coordinators_or_invalid_names() {
 
 #[test]
 fn the_rebalance_protocols_can_disable_streams_groups() {
-    with_node_of(config_with(&[("group.coordinator.rebalance.protocols", "classic")]), |broker| async move {
-        let response = send(&broker, Authorizer::AllowAll, &joining("in", 0)).await;
-        assert_eq!(response.error_code, ErrorCode::UnsupportedVersion.code());
-    });
+    with_node_of(
+        config_with(&[("group.coordinator.rebalance.protocols", "classic")]),
+        |broker| async move {
+            let response = send(&broker, Authorizer::AllowAll, &joining("in", 0)).await;
+            assert_eq!(response.error_code, ErrorCode::UnsupportedVersion.code());
+        },
+    );
 }

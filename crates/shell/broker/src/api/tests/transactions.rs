@@ -23,8 +23,10 @@ use crate::broker::Broker;
 use crate::coordinator::TRANSACTIONS_TOPIC;
 
 /// Runs a test on a node that has the topic and one transaction coordinator.
-fn with_coordinator<F>(settings: &[(&str, &str)], test: impl FnOnce(Arc<Broker>, Client) -> F + 'static)
-where
+fn with_coordinator<F>(
+    settings: &[(&str, &str)],
+    test: impl FnOnce(Arc<Broker>, Client) -> F + 'static,
+) where
     F: Future<Output = ()> + 'static,
 {
     let one = [
@@ -42,7 +44,10 @@ where
 }
 
 fn initialization(id: &str) -> InitProducerIdRequest {
-    message!(InitProducerIdRequest { transactional_id: Some(id.to_owned()), transaction_timeout_ms: 60_000 })
+    message!(InitProducerIdRequest {
+        transactional_id: Some(id.to_owned()),
+        transaction_timeout_ms: 60_000
+    })
 }
 
 /// Initializes a producer and returns the AddPartitionsToTxn entry for the test partition.
@@ -59,9 +64,12 @@ async fn producer(client: &Client, id: &str) -> AddPartitionsToTxnTransaction {
 }
 
 async fn add(client: &Client, transactions: Vec<AddPartitionsToTxnTransaction>) -> Vec<ErrorCode> {
-    let results =
-        client.ask(4, &message!(AddPartitionsToTxnRequest { transactions })).await.results_by_transaction;
-    let codes = results.iter().map(|it| it.topic_results[0].results_by_partition[0].partition_error_code);
+    let results = client
+        .ask(4, &message!(AddPartitionsToTxnRequest { transactions }))
+        .await
+        .results_by_transaction;
+    let codes =
+        results.iter().map(|it| it.topic_results[0].results_by_partition[0].partition_error_code);
     codes.map(ErrorCode::from_code).collect()
 }
 
@@ -76,7 +84,10 @@ fn the_transactions_of_one_request_share_their_commits() {
         let began = broker.runtime.now();
         assert_eq!(add(&client, transactions).await, [ErrorCode::None; 200]);
         let together = broker.runtime.now().since(began);
-        assert!(together * 5 < one_after_another, "{together:?}; 200 commits take {one_after_another:?}");
+        assert!(
+            together * 5 < one_after_another,
+            "{together:?}; 200 commits take {one_after_another:?}"
+        );
     });
 }
 
@@ -90,8 +101,9 @@ fn idle_ids_expire_even_if_their_names_exceed_one_batch() {
         for number in 0..40 {
             producer(&client, &format!("{number:030000}")).await;
         }
-        let listed =
-            async || client.ask(0, &ListTransactionsRequest::default()).await.transaction_states.len();
+        let listed = async || {
+            client.ask(0, &ListTransactionsRequest::default()).await.transaction_states.len()
+        };
         assert_eq!(listed().await, 40);
         broker.runtime.sleep(Duration::from_secs(35)).await;
         assert_eq!(listed().await, 0);
@@ -100,7 +112,8 @@ fn idle_ids_expire_even_if_their_names_exceed_one_batch() {
 
 const FOLLOWER: NodeId = NodeId(2);
 
-/// Sends a follower's Fetch at the log end offset, which tells the leader that the follower has replicated the whole log.
+/// Sends a follower's Fetch at the log end offset, which tells the leader that the follower has
+/// replicated the whole log.
 async fn fetch_as_follower(client: &Client, partition: &Partition) {
     let partitions = vec![message!(FetchPartition { fetch_offset: partition.extent().1.0 })];
     let topics = vec![message!(FetchTopic { topic: TRANSACTIONS_TOPIC.to_owned(), partitions })];
@@ -117,7 +130,12 @@ async fn errors(
     let AddPartitionsToTxnTransaction { transactional_id: id, producer_id, producer_epoch, .. } =
         producer.clone();
     before_each().await;
-    let end = EndTxnRequest { transactional_id: id.clone(), producer_id, producer_epoch, committed: true };
+    let end = EndTxnRequest {
+        transactional_id: id.clone(),
+        producer_id,
+        producer_epoch,
+        committed: true,
+    };
     let mut codes = vec![client.ask(5, &end).await.error_code];
     before_each().await;
     codes.push(
@@ -137,7 +155,8 @@ async fn errors(
     for verify_only in [false, true] {
         before_each().await;
         codes.push(
-            add(client, vec![AddPartitionsToTxnTransaction { verify_only, ..producer.clone() }]).await[0]
+            add(client, vec![AddPartitionsToTxnTransaction { verify_only, ..producer.clone() }])
+                .await[0]
                 .code(),
         );
     }
@@ -147,8 +166,10 @@ async fn errors(
 #[test]
 fn only_a_coordinator_that_can_still_commit_returns_a_fatal_error() {
     with_coordinator(&[], |broker, client| async move {
-        // Use a producer epoch higher than the coordinator's, as if a newer coordinator had bumped it.
-        let ahead = AddPartitionsToTxnTransaction { producer_epoch: 5, ..producer(&client, "id").await };
+        // Use a producer epoch higher than the coordinator's, as if a newer coordinator had bumped
+        // it.
+        let ahead =
+            AddPartitionsToTxnTransaction { producer_epoch: 5, ..producer(&client, "id").await };
         let partition = broker.partition(TRANSACTIONS_TOPIC, 0).expect("led");
         let end = partition.extent().1;
         assert_eq!(errors(&client, &ahead, async || {}).await, [ErrorCode::ProducerFenced; 5]);
@@ -159,8 +180,9 @@ fn only_a_coordinator_that_can_still_commit_returns_a_fatal_error() {
         registration.isr = [broker.node_id, FOLLOWER].into();
         registration.partition_epoch = 100;
         partition.follow_registration(broker.node_id, &registration).wake();
-        // Send a follower fetch just before each request. It does not prove that this broker is still the leader, because it could have
-        // waited in the socket while the process was paused, so expect NOT_COORDINATOR.
+        // Send a follower fetch just before each request. It does not prove that this broker is
+        // still the leader, because it could have waited in the socket while the process was
+        // paused, so expect NOT_COORDINATOR.
         let stale_fetch = async || fetch_as_follower(&client, &partition).await;
         assert_eq!(errors(&client, &ahead, stale_fetch).await, [ErrorCode::NotCoordinator; 5]);
 

@@ -1,5 +1,5 @@
-//! Tests of TLS connections, using a test client with the certificates in `testdata/tls`. Real Kafka clients are tested in
-//! `conformance/oracles/logins`.
+//! Tests of TLS connections, using a test client with the certificates in `testdata/tls`. Real
+//! Kafka clients are tested in `conformance/oracles/logins`.
 
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
@@ -40,7 +40,8 @@ struct Client {
     tls: ClientConnection,
 }
 
-/// Runs a test with a client that presents the certificate `shown`, on a listener with the given `ssl.client.auth`.
+/// Runs a test with a client that presents the certificate `shown`, on a listener with the given
+/// `ssl.client.auth`.
 fn with_client<F>(
     client_auth: &'static str,
     shown: Option<&'static str>,
@@ -82,11 +83,14 @@ fn with_client_by_rules<F>(
 #[expect(deprecated, reason = "the same as the node's")]
 fn tls(shown: Option<&str>) -> ClientConnection {
     let mut roots = RootCertStore::empty();
-    roots.add(CertificateDer::from_pem_slice(AUTHORITY.as_bytes()).expect("PEM")).expect("an authority");
-    let config = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
-        .with_safe_default_protocol_versions()
-        .expect("versions")
-        .with_root_certificates(roots);
+    roots
+        .add(CertificateDer::from_pem_slice(AUTHORITY.as_bytes()).expect("PEM"))
+        .expect("an authority");
+    let config =
+        ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
+            .with_safe_default_protocol_versions()
+            .expect("versions")
+            .with_root_certificates(roots);
     let config = match shown.map(str::as_bytes) {
         None => config.with_no_client_auth(),
         Some(pem) => {
@@ -182,9 +186,13 @@ async fn use_store(broker: &Arc<Broker>, path: &str) -> Option<String> {
 async fn set_location(broker: &Arc<Broker>, store: &str, path: &str) -> Option<String> {
     let name = format!("listener.name.tls.ssl.{store}.location");
     let config = AlterableConfig { name, config_operation: 0, value: Some(path.to_owned()) };
-    let resource =
-        AlterConfigsResource { resource_type: 4, resource_name: "1".to_owned(), configs: vec![config] };
-    let request = IncrementalAlterConfigsRequest { resources: vec![resource], ..Default::default() };
+    let resource = AlterConfigsResource {
+        resource_type: 4,
+        resource_name: "1".to_owned(),
+        configs: vec![config],
+    };
+    let request =
+        IncrementalAlterConfigsRequest { resources: vec![resource], ..Default::default() };
     let client = NodeClient::new(broker, Scope::Broker, broker.shared.authorizer.clone());
     client.ask(1, &request).await.responses.remove(0).error_message
 }
@@ -258,14 +266,20 @@ where
 #[test]
 fn a_store_that_would_cut_the_broker_off_from_its_peers_is_refused() {
     with_inter_broker_listener(NODE, |broker| async move {
-        let refused = set_location(&broker, "keystore", "/stores/other.pem").await.expect("refused");
-        assert!(refused.contains("nodes with the current stores could not connect to this one"), "{refused}");
-        let refused = set_location(&broker, "truststore", "/stores/other.pem").await.expect("refused");
+        let refused =
+            set_location(&broker, "keystore", "/stores/other.pem").await.expect("refused");
+        assert!(
+            refused.contains("nodes with the current stores could not connect to this one"),
+            "{refused}"
+        );
+        let refused =
+            set_location(&broker, "truststore", "/stores/other.pem").await.expect("refused");
         assert!(
             refused.contains("this node could not connect to nodes with the current stores"),
             "{refused}"
         );
-        // Rotate the CA in three steps: trust both CAs, replace the certificate, then trust only the new CA.
+        // Rotate the CA in three steps: trust both CAs, replace the certificate, then trust only
+        // the new CA.
         assert_eq!(set_location(&broker, "truststore", "/stores/both.pem").await, None);
         assert_eq!(set_location(&broker, "keystore", "/stores/other.pem").await, None);
         assert_eq!(set_location(&broker, "truststore", "/stores/other.pem").await, None);
@@ -286,13 +300,16 @@ fn a_changed_file_that_would_cut_the_broker_off_is_not_used_while_it_has_peers()
         for has_peers in [true, false] {
             let disk = runtime.disk(STORES.as_ref()).expect("a folder");
             replace_whole(&*disk, "now.pem", NODE.as_bytes()).expect("written");
-            let before = Arc::new(of_listener(runtime, &config, "TLS").expect("usable").expect("encrypted"));
+            let before =
+                Arc::new(of_listener(runtime, &config, "TLS").expect("usable").expect("encrypted"));
             let in_force = Arc::new(ArcSwap::new(Arc::clone(&before)));
             let links = Links::new(runtime, &config.links).expect("usable");
             replace_whole(&*disk, "now.pem", MALLORY.as_bytes()).expect("written");
             let listeners = vec![("TLS".into(), Arc::clone(&in_force))];
             let following =
-                follow(runtime.clone(), Arc::clone(&broker.config), listeners, links, move || has_peers);
+                follow(runtime.clone(), Arc::clone(&broker.config), listeners, links, move || {
+                    has_peers
+                });
             assert!(runtime.timeout(Duration::from_secs(1), following).await.is_err());
             assert_eq!(Arc::ptr_eq(&in_force.load_full(), &before), has_peers);
         }
@@ -303,13 +320,15 @@ fn a_changed_file_that_would_cut_the_broker_off_is_not_used_while_it_has_peers()
 fn a_new_certificate_name_is_rejected_unless_allowed() {
     with_client("none", None, |broker, _| async move {
         let config = broker.shared.config.current();
-        let before = of_listener(&broker.runtime, &config, "TLS").expect("usable").expect("encrypted");
+        let before =
+            of_listener(&broker.runtime, &config, "TLS").expect("usable").expect("encrypted");
         let alice = BTreeMap::from([
             ("listener.name.tls.ssl.keystore.certificate.chain".to_owned(), ALICE.to_owned()),
             ("listener.name.tls.ssl.keystore.key".to_owned(), ALICE.to_owned()),
         ]);
         let (config, _) = config.with_dynamic(&BTreeMap::new(), &alice);
-        let after = of_listener(&broker.runtime, &config, "TLS").expect("usable").expect("encrypted");
+        let after =
+            of_listener(&broker.runtime, &config, "TLS").expect("usable").expect("encrypted");
         let why = before.check_next(&after).expect_err("another name").to_string();
         assert!(why.contains("DistinguishedName does not match: existing=CN=localhost"), "{why}");
         before.check_next(&before).expect("the same certificate");
@@ -318,14 +337,25 @@ fn a_new_certificate_name_is_rejected_unless_allowed() {
 
 #[test]
 fn mapping_rules_turn_distinguished_names_into_principals() {
-    with_client_by_rules("RULE:^.*CN=(.*)$/$1/U", "required", Some(ALICE), |_, mut client| async move {
-        client.versions().await.expect("served");
-        assert_eq!(client.principal(), "User:ALICE");
-    });
-    with_client_by_rules("RULE:^CN=bob$/bob/", "required", Some(ALICE), |_, mut client| async move {
-        let why = r"no rule of ssl.principal.mapping.rules applies to O=Example\, Inc.,CN=alice";
-        assert_eq!(client.refused().await, why);
-    });
+    with_client_by_rules(
+        "RULE:^.*CN=(.*)$/$1/U",
+        "required",
+        Some(ALICE),
+        |_, mut client| async move {
+            client.versions().await.expect("served");
+            assert_eq!(client.principal(), "User:ALICE");
+        },
+    );
+    with_client_by_rules(
+        "RULE:^CN=bob$/bob/",
+        "required",
+        Some(ALICE),
+        |_, mut client| async move {
+            let why =
+                r"no rule of ssl.principal.mapping.rules applies to O=Example\, Inc.,CN=alice";
+            assert_eq!(client.refused().await, why);
+        },
+    );
 }
 
 #[test]
@@ -364,7 +394,10 @@ fn p1_plaintext_and_a_slow_handshake_close_a_tls_connection() {
         client.stream.write_all(&[22, 3, 1, 2, 0, 1]).await.expect("sent");
         let before = broker.runtime.now();
         let ended = client.connection.run().await;
-        assert!(matches!(&ended, Ended::Refused(why) if why == "no TLS handshake within 60 s"), "{ended:?}");
+        assert!(
+            matches!(&ended, Ended::Refused(why) if why == "no TLS handshake within 60 s"),
+            "{ended:?}"
+        );
         assert!(broker.runtime.now().since(before) <= LOGIN_TIME + Duration::from_millis(1));
     });
 }
@@ -375,20 +408,28 @@ fn large_responses_with_file_ranges_arrive_intact() {
         client.versions().await.expect("served");
         let runtime = &broker.runtime;
         let bytes = |salt: u32, len: u32| -> Vec<u8> {
-            (0..len).map(|at| (at.wrapping_mul(2_654_435_761).wrapping_add(salt) >> 13) as u8).collect()
+            (0..len)
+                .map(|at| (at.wrapping_mul(2_654_435_761).wrapping_add(salt) >> 13) as u8)
+                .collect()
         };
         let (head, records, tail) = (bytes(1, 300_000), bytes(2, 700_001), bytes(3, 10));
-        let file = runtime.disk(ROOT.as_ref()).and_then(|disk| disk.open("records", OpenMode::CreateNew));
+        let file =
+            runtime.disk(ROOT.as_ref()).and_then(|disk| disk.open("records", OpenMode::CreateNew));
         let file = file.expect("a file");
         file.write_at(&records, 0).expect("written");
         let sent = [&head[..], &records[5..], &tail].concat();
         let length = u32::try_from(sent.len()).expect("short").to_be_bytes().to_vec();
         let file = Piece::File { file, position: 5, len: records.len() as u64 - 5 };
-        let response =
-            Response::pieces(vec![Piece::Bytes(length), Piece::Bytes(head), file, Piece::Bytes(tail)]);
+        let response = Response::pieces(vec![
+            Piece::Bytes(length),
+            Piece::Bytes(head),
+            file,
+            Piece::Bytes(tail),
+        ]);
         let now = runtime.now();
         let request = ResponseEncoder { key: ApiKey::Fetch, version: 4, correlation_id: 8 };
-        let timings = RequestTimings { read: now, started: now, handled: now, ready: now, queued: now };
+        let timings =
+            RequestTimings { read: now, started: now, handled: now, ready: now, queued: now };
         client.connection.responses.push(Slot {
             request,
             timings,

@@ -13,8 +13,8 @@ use super::*;
 use crate::api::tests::node::{config_with, with_node_of};
 use crate::connection::authentication::LOGIN_TIME;
 
-const USERS: &str =
-    "org.apache.kafka.common.security.plain.PlainLoginModule required user_alice=secret user_bob=b;";
+const USERS: &str = "org.apache.kafka.common.security.plain.PlainLoginModule required \
+                     user_alice=secret user_bob=b;";
 
 const UNSECURED: &str = "org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler";
 
@@ -37,7 +37,10 @@ fn with_client_of<F: Future<Output = ()> + 'static>(
     let config = config_with(&[
         ("listener.name.login.oauthbearer.sasl.server.callback.handler.class", UNSECURED),
         ("listeners", "PLAINTEXT://node:9092,CONTROLLER://node:9093,LOGIN://node:9094"),
-        ("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,LOGIN:SASL_PLAINTEXT"),
+        (
+            "listener.security.protocol.map",
+            "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,LOGIN:SASL_PLAINTEXT",
+        ),
         ("listener.name.login.sasl.enabled.mechanisms", mechanism),
         ("listener.name.login.plain.sasl.jaas.config", USERS),
         ("connections.max.reauth.ms", "20000"),
@@ -71,8 +74,10 @@ impl Client {
     async fn show_token(&self, life_ms: i64) -> SaslAuthenticateResponse {
         self.choose(1, "OAUTHBEARER").await;
         let expires = (self.broker.runtime.wall_clock_ms() + life_ms) as f64 / 1_000.0;
-        let parts = [r#"{"alg":"none"}"#.to_owned(), format!(r#"{{"sub":"alice","exp":{expires}}}"#)];
-        let [header, claims] = parts.map(|part| headwater_security::base64::encode_url(part.as_bytes()));
+        let parts =
+            [r#"{"alg":"none"}"#.to_owned(), format!(r#"{{"sub":"alice","exp":{expires}}}"#)];
+        let [header, claims] =
+            parts.map(|part| headwater_security::base64::encode_url(part.as_bytes()));
         self.log_in(&format!("n,,\x01auth=Bearer {header}.{claims}.\x01\x01")).await
     }
 
@@ -173,18 +178,26 @@ fn p2_an_unauthenticated_client_has_a_deadline_and_a_size_limit() {
 fn p2_an_unauthenticated_client_has_one_request_in_flight() {
     let config = config_with(&[
         ("listeners", "PLAINTEXT://node:9092,CONTROLLER://node:9093,LOGIN://node:9094"),
-        ("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,LOGIN:SASL_PLAINTEXT"),
+        (
+            "listener.security.protocol.map",
+            "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,LOGIN:SASL_PLAINTEXT",
+        ),
         ("sasl.enabled.mechanisms", "SCRAM-SHA-256"),
     ]);
     with_node_of(config, |broker| async move {
         for (listener, under_way) in [("LOGIN", 1), ("PLAINTEXT", 4)] {
             let (mut connection, client) = connect(&broker, listener).await;
             let now = broker.runtime.now();
-            let request = ResponseEncoder { key: ApiKey::ApiVersions, version: 0, correlation_id: 6 };
-            let timings = RequestTimings { read: now, started: now, handled: now, ready: now, queued: now };
+            let request =
+                ResponseEncoder { key: ApiKey::ApiVersions, version: 0, correlation_id: 6 };
+            let timings =
+                RequestTimings { read: now, started: now, handled: now, ready: now, queued: now };
             let answer = Pending::Waiting(Box::pin(std::future::pending()));
             connection.responses.push(Slot { request, timings, metered: None, answer });
-            client.write_all(&frame(0, &ApiVersionsRequest::default()).repeat(3)).await.expect("sent");
+            client
+                .write_all(&frame(0, &ApiVersionsRequest::default()).repeat(3))
+                .await
+                .expect("sent");
             let ended = broker.runtime.timeout(Duration::from_secs(1), connection.run()).await;
             assert!(ended.is_err(), "{listener}: {ended:?}");
             assert_eq!(connection.responses.len(), under_way, "{listener}");
@@ -235,7 +248,10 @@ fn a_session_expires_with_its_token_and_can_be_renewed_at_once() {
 fn a_client_that_ignores_the_rejection_of_its_token_is_not_served() {
     with_client_of("OAUTHBEARER", |client| async move {
         let answer = client.show_token(-3_000).await;
-        assert_eq!((answer.error_code, &answer.auth_bytes[..]), (0, &br#"{"status":"invalid_token"}"#[..]));
+        assert_eq!(
+            (answer.error_code, &answer.auth_bytes[..]),
+            (0, &br#"{"status":"invalid_token"}"#[..])
+        );
         client.stream.write_all(&frame(1, &MetadataRequest::default())).await.expect("sent");
         assert_eq!(
             client.refused().await,

@@ -31,7 +31,8 @@ async fn create(broker: &Arc<Broker>, names: &[&str]) -> Admin {
     admin
 }
 
-/// Sets one client quota with AlterClientQuotas. A `name` of `None` selects the default entity of that type.
+/// Sets one client quota with AlterClientQuotas. A `name` of `None` selects the default entity of
+/// that type.
 async fn set(admin: &Admin, kind: &str, name: Option<&str>, key: &str, value: f64) {
     let part = EntityData { entity_type: kind.to_owned(), entity_name: name.map(str::to_owned) };
     let ops = vec![OpData { key: key.to_owned(), value, remove: false }];
@@ -77,11 +78,16 @@ impl Client {
 
     /// Fetches the first record of a topic. Returns the response size and the throttle time.
     async fn read(&self, topic: &str) -> (usize, i32) {
-        let partitions = vec![FetchPartition { partition_max_bytes: 1 << 20, ..FetchPartition::default() }];
+        let partitions =
+            vec![FetchPartition { partition_max_bytes: 1 << 20, ..FetchPartition::default() }];
         let topic = FetchTopic { topic: topic.to_owned(), partitions, ..FetchTopic::default() };
-        let request = FetchRequest { max_bytes: 1 << 20, topics: vec![topic], ..FetchRequest::default() };
+        let request =
+            FetchRequest { max_bytes: 1 << 20, topics: vec![topic], ..FetchRequest::default() };
         let (answer, bytes) = self.ask(12, &request).await;
-        assert!(bytes > RECORD_BYTES, "the answer has the records, although the client has to wait");
+        assert!(
+            bytes > RECORD_BYTES,
+            "the answer has the records, although the client has to wait"
+        );
         (bytes, answer.throttle_time_ms)
     }
 
@@ -138,7 +144,10 @@ fn e2_a_client_gets_its_quota_and_its_neighbour_notices_nothing() {
             assert!(got.longest_throttle_ms > 0, "the answers tell of it");
         }
         let longest = longest.await.expect("a result");
-        assert!(longest < Duration::from_millis(100), "a neighbour without a quota waited {longest:?}");
+        assert!(
+            longest < Duration::from_millis(100),
+            "a neighbour without a quota waited {longest:?}"
+        );
     });
 }
 

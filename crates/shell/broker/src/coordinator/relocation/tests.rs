@@ -1,5 +1,5 @@
-//! Tests moving coordinator records to the correct partitions of their internal topic, on a simulated node whose logs are written as
-//! earlier builds wrote them.
+//! Tests moving coordinator records to the correct partitions of their internal topic, on a
+//! simulated node whose logs are written as earlier builds wrote them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,7 +9,9 @@ use headwater_group::{GroupRecord, Shard};
 use headwater_protocol::group::offset_commit_key::OffsetCommitKey;
 use headwater_protocol::group::offset_commit_value::OffsetCommitValue;
 use headwater_protocol::transaction::transaction_log_key::TransactionLogKey;
-use headwater_protocol::transaction::transaction_log_value::{PartitionsSchema, TransactionLogValue};
+use headwater_protocol::transaction::transaction_log_value::{
+    PartitionsSchema, TransactionLogValue,
+};
 use headwater_protocol::transaction::{RecordKey, RecordValue};
 use headwater_records::{BatchBuilder, BatchOptions};
 use headwater_runtime::sim::{Node, Sim, SimConfig};
@@ -27,7 +29,8 @@ const PARTITIONS: i32 = 3;
 const GROUPS: [&str; 2] = ["orders", "orderq"];
 const PRODUCER: ProducerId = ProducerId(7);
 
-/// A simulated node on which acks=all does not wait for fsync, so that data is synced only when the code under test requests it.
+/// A simulated node on which acks=all does not wait for fsync, so that data is synced only when the
+/// code under test requests it.
 struct Fixture(Sim, Node);
 
 impl Fixture {
@@ -61,7 +64,8 @@ impl Fixture {
         self.0.run_until(outcome).expect("the node lives")
     }
 
-    /// Runs `main` on the node to simulate what an earlier Headwater version wrote, then kills the node.
+    /// Runs `main` on the node to simulate what an earlier Headwater version wrote, then kills the
+    /// node.
     fn earlier(&self, main: impl AsyncFnOnce(&Broker) + 'static) {
         self.life(async |broker| {
             broker.runtime.sleep(Duration::from_secs(5)).await;
@@ -72,7 +76,13 @@ impl Fixture {
 }
 
 /// Appends a record directly, bypassing the running coordinator.
-async fn write(broker: &Broker, topic: &str, index: i32, (key, value): Written, transactional: bool) {
+async fn write(
+    broker: &Broker,
+    topic: &str,
+    index: i32,
+    (key, value): Written,
+    transactional: bool,
+) {
     let name = TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) };
     let partition = broker.partitions.partition(&name).expect("it is there");
     let (mut options, mut verification) = (BatchOptions::default(), None);
@@ -83,12 +93,15 @@ async fn write(broker: &Broker, topic: &str, index: i32, (key, value): Written, 
             transactional,
             ..options
         };
-        verification = partition
-            .start_verification(TransactionalBatch::of_coordinator(PRODUCER, ProducerEpoch(0)), false);
+        verification = partition.start_verification(
+            TransactionalBatch::of_coordinator(PRODUCER, ProducerEpoch(0)),
+            false,
+        );
     }
     let mut builder = BatchBuilder::new(options);
     builder.append(broker.runtime.wall_clock_ms(), Some(&key), value.as_deref(), &[]);
-    let append = partition.append_as_coordinator(&broker.runtime, &mut builder.build(), -1, verification);
+    let append =
+        partition.append_as_coordinator(&broker.runtime, &mut builder.build(), -1, verification);
     assert!(append.made().await.is_ok());
     sync(&partition).await.expect("synced");
     broker.runtime.sleep(Duration::from_millis(2)).await;
@@ -96,7 +109,8 @@ async fn write(broker: &Broker, topic: &str, index: i32, (key, value): Written, 
 
 /// Encodes an offset commit record for `group`, on a topic that exists.
 fn commit(broker: &Broker, group: &str, partition: i32, offset: i64) -> Written {
-    let key = OffsetCommitKey { group: group.to_owned(), topic: OFFSETS_TOPIC.to_owned(), partition };
+    let key =
+        OffsetCommitKey { group: group.to_owned(), topic: OFFSETS_TOPIC.to_owned(), partition };
     let value = OffsetCommitValue {
         offset,
         commit_timestamp: broker.runtime.wall_clock_ms(),
@@ -108,7 +122,8 @@ fn commit(broker: &Broker, group: &str, partition: i32, offset: i64) -> Written 
 /// The groups and committed offsets of each partition, once all coordinators are loaded.
 async fn groups(broker: &Broker) -> Vec<String> {
     let look = |shard: &Shard| {
-        let offsets: Vec<i64> = shard.committed_offsets().iter().map(|(.., offset)| *offset).collect();
+        let offsets: Vec<i64> =
+            shard.committed_offsets().iter().map(|(.., offset)| *offset).collect();
         format!("{} {offsets:?}", Vec::from_iter(shard.group_ids()).join(","))
     };
     loop {
@@ -128,11 +143,13 @@ fn relocation_survives_a_kill_or_power_loss_at_any_point() {
             for (group, base) in GROUPS.into_iter().zip([10, 20]) {
                 for (partition, offset) in [(0, 0), (1, 1), (0, 2)] {
                     let record = commit(broker, group, partition, base + offset);
-                    write(broker, OFFSETS_TOPIC, former_place(group, PARTITIONS), record, false).await;
+                    write(broker, OFFSETS_TOPIC, former_place(group, PARTITIONS), record, false)
+                        .await;
                 }
             }
         });
-        // Choose by seed after which write to interrupt the relocation: the logs start with six records, and relocation adds ten.
+        // Choose by seed after which write to interrupt the relocation: the logs start with six
+        // records, and relocation adds ten.
         let reached = 7 + (seed / 2) as i64 % 10;
         interrupted += ground.life(async move |broker| {
             while broker.partitions.all().iter().map(|it| it.extent().1.0).sum::<i64>() < reached {
@@ -146,7 +163,11 @@ fn relocation_survives_a_kill_or_power_loss_at_any_point() {
             ground.0.kill(ground.1)
         }
         for _ in 0..2 {
-            assert_eq!(ground.life(groups), ["orders [12, 11]", " []", "orderq [22, 21]"], "seed {seed}");
+            assert_eq!(
+                ground.life(groups),
+                ["orders [12, 11]", " []", "orderq [22, 21]"],
+                "seed {seed}"
+            );
             ground.0.power_loss(ground.1);
         }
     }
@@ -159,7 +180,8 @@ fn the_newer_offset_wins_if_both_partitions_have_one() {
     ground.earlier(async |broker| {
         let (old, new) = (former_place("orders", PARTITIONS), place("orders", PARTITIONS));
         for (index, partition, offset) in [(new, 0, 9), (old, 0, 1), (old, 1, 9), (new, 1, 2)] {
-            write(broker, OFFSETS_TOPIC, index, commit(broker, "orders", partition, offset), false).await;
+            write(broker, OFFSETS_TOPIC, index, commit(broker, "orders", partition, offset), false)
+                .await;
         }
     });
     assert_eq!(ground.life(groups), ["orders [1, 2]", " []", " []"]);
@@ -192,8 +214,10 @@ fn a_transaction_moves_and_ends_before_its_offsets_move() {
         });
         ground.life(async move |broker| {
             assert_eq!(groups(broker).await, [expected, " []", " []"]);
-            let (_, ids) =
-                broker.transactions.look(|shard| shard.iter().next().map(|it| Arc::clone(&it.id))).await;
+            let (_, ids) = broker
+                .transactions
+                .look(|shard| shard.iter().next().map(|it| Arc::clone(&it.id)))
+                .await;
             assert_eq!(ids, [Some(Arc::from("orders")), None, None]);
         });
     }

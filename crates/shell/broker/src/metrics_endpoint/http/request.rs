@@ -30,9 +30,11 @@ impl Refusal {
     pub const TIMEOUT: Refusal = Refusal("408 Request Timeout", "no request came\n");
     const MALFORMED: Refusal = Refusal("400 Bad Request", "this is no HTTP request\n");
     const BODY: Refusal = Refusal("400 Bad Request", "a request has no body here\n");
-    const LARGE: Refusal = Refusal("431 Request Header Fields Too Large", "the head is too large\n");
+    const LARGE: Refusal =
+        Refusal("431 Request Header Fields Too Large", "the head is too large\n");
     const METHOD: Refusal = Refusal("405 Method Not Allowed", "only GET and HEAD\n");
-    const VERSION: Refusal = Refusal("505 HTTP Version Not Supported", "only HTTP/1.1 and HTTP/1.0\n");
+    const VERSION: Refusal =
+        Refusal("505 HTTP Version Not Supported", "only HTTP/1.1 and HTTP/1.0\n");
 }
 
 /// Reads the HTTP request line and headers.
@@ -52,7 +54,8 @@ pub async fn read(stream: &Transport) -> io::Result<Result<Head, Refusal>> {
         if bytes.len() > MAX_HEAD {
             return Ok(Err(Refusal::LARGE));
         }
-        // An HTTP method starts with an uppercase letter. Reject any other input immediately instead of after the timeout.
+        // An HTTP method starts with an uppercase letter. Reject any other input immediately
+        // instead of after the timeout.
         if !bytes[0].is_ascii_uppercase() {
             return Ok(Err(Refusal::MALFORMED));
         }
@@ -87,15 +90,19 @@ fn parse(head: &[u8]) -> Result<Head, Refusal> {
     for line in lines {
         let (name, value) = line.split_once(':').ok_or(Refusal::MALFORMED)?;
         let is_token = |c: u8| c.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&c);
-        if name.is_empty() || !name.bytes().all(is_token) || value.bytes().any(|c| c < 0x20 && c != b'\t') {
+        if name.is_empty()
+            || !name.bytes().all(is_token)
+            || value.bytes().any(|c| c < 0x20 && c != b'\t')
+        {
             return Err(Refusal::MALFORMED);
         }
         let value = value.trim();
         match name.to_ascii_lowercase().as_str() {
             "accept" => accept.push(value),
             "authorization" => {
-                let bearer =
-                    value.split_once(' ').filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"));
+                let bearer = value
+                    .split_once(' ')
+                    .filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"));
                 token = bearer.map_or("", |(_, token)| token.trim_start());
             }
             "host" => hosts += 1,
@@ -122,8 +129,8 @@ mod tests {
 
     #[test]
     fn heads_that_are_served() {
-        let head =
-            parse(b"GET /metrics?x=1 HTTP/1.1\r\nHost: a\r\nACCEPT: a/b\r\naccept: c/d\r\n").expect("valid");
+        let head = parse(b"GET /metrics?x=1 HTTP/1.1\r\nHost: a\r\nACCEPT: a/b\r\naccept: c/d\r\n")
+            .expect("valid");
         let expected = Head {
             path: "/metrics".to_owned(),
             accept: "a/b,c/d".to_owned(),

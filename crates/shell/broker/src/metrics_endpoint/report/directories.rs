@@ -18,7 +18,8 @@ pub(super) fn write(
     seen: &TopicSnapshots,
     windows: &mut ScrapeWindows<'_>,
 ) {
-    let directories: Vec<&LogDirectory> = observed.data.all().map(|directory| &**directory).collect();
+    let directories: Vec<&LogDirectory> =
+        observed.data.all().map(|directory| &**directory).collect();
     let offline = directories.iter().filter(|directory| directory.failure().is_some()).count();
     let name = "kafka_log_logmanager_offlinelogdirectorycount";
     text.single(name, Kind::Gauge, "Log directories that are offline.", offline);
@@ -40,18 +41,23 @@ pub(super) fn write(
         Some(directory.failure().is_some().into())
     });
     let name = "kafka_log_logmanager_logdirectorycordoned";
-    family(name, "logDirectory", "1 for a log directory that gets no new partition.", &|directory| {
-        Some(cordoned(directory).into())
-    });
+    family(
+        name,
+        "logDirectory",
+        "1 for a log directory that gets no new partition.",
+        &|directory| Some(cordoned(directory).into()),
+    );
     let partitions = || seen.topics.iter().flat_map(|topic| &topic.partitions);
     let bytes = |directory: &LogDirectory| {
-        let here = partitions().filter(|(partition, _)| std::ptr::eq(&*partition.directory(), directory));
+        let here =
+            partitions().filter(|(partition, _)| std::ptr::eq(&*partition.directory(), directory));
         Some(here.map(|(_, standing)| standing.size_bytes).sum())
     };
     let name = "headwater_log_directory_log_bytes";
     family(name, "directory", "Bytes of the segments in a log directory.", &bytes);
-    let space =
-        |directory: &LogDirectory| observed.broker.runtime.disk_space(Path::new(&directory.path)).ok();
+    let space = |directory: &LogDirectory| {
+        observed.broker.runtime.disk_space(Path::new(&directory.path)).ok()
+    };
     let name = "headwater_log_directory_total_bytes";
     family(name, "directory", "Size of the file system under a log directory.", &|directory| {
         space(directory).map(|space| space.total)
@@ -75,7 +81,8 @@ pub(super) fn write(
     syncs(text, &directories, windows);
 }
 
-/// Writes the flush latency histograms: one for the node, as in Kafka, and one for each log directory.
+/// Writes the flush latency histograms: one for the node, as in Kafka, and one for each log
+/// directory.
 fn syncs(text: &mut Text, directories: &[&LogDirectory], windows: &mut ScrapeWindows<'_>) {
     let all: Vec<Distribution> = directories
         .iter()
@@ -89,7 +96,11 @@ fn syncs(text: &mut Text, directories: &[&LogDirectory], windows: &mut ScrapeWin
     directories.iter().for_each(|directory| directory.committer.syncs.add_to(&mut together));
     let lately = windows.lately(("all syncs", 0), &together);
     let name = "kafka_log_logflushstats_logflushrateandtimems";
-    text.family(name, Kind::Summary, "Time of syncs of partitions, in milliseconds, over a recent window.");
+    text.family(
+        name,
+        Kind::Summary,
+        "Time of syncs of partitions, in milliseconds, over a recent window.",
+    );
     summary(text, name, &[], &lately, &together);
     let name = "headwater_log_directory_sync_milliseconds";
     text.family(name, Kind::Summary, "Sync time by log directory, in milliseconds.");

@@ -1,4 +1,5 @@
-//! Group coordinators: groups by protocol and state, offsets, rebalances, evictions, and how busy the shards are.
+//! Group coordinators: groups by protocol and state, offsets, rebalances, evictions, and how busy
+//! the shards are.
 
 use headwater_group::{EventKind, Limit};
 
@@ -19,7 +20,8 @@ const STREAMS_STATES: [(&str, &str); 6] = [
     ("Stable", "stable"),
     ("Dead", "dead"),
 ];
-const CLASSIC_STATES: [&str; 5] = ["PreparingRebalance", "CompletingRebalance", "Stable", "Empty", "Dead"];
+const CLASSIC_STATES: [&str; 5] =
+    ["PreparingRebalance", "CompletingRebalance", "Stable", "Empty", "Dead"];
 
 /// Writes the group coordinator metrics.
 pub(super) fn write(
@@ -38,8 +40,10 @@ pub(super) fn write(
 
 fn groups(text: &mut Text, counts: &GroupCounts) {
     let count = |protocol: &str, state: &str| {
-        let of =
-            counts.groups.iter().filter(|((p, s), _)| *p == protocol && (state.is_empty() || *s == state));
+        let of = counts
+            .groups
+            .iter()
+            .filter(|((p, s), _)| *p == protocol && (state.is_empty() || *s == state));
         of.map(|(_, count)| *count).sum::<usize>()
     };
     let name = format!("{METRICS}_group_count");
@@ -61,7 +65,12 @@ fn groups(text: &mut Text, counts: &GroupCounts) {
     let manager = "kafka_coordinator_group_groupmetadatamanager";
     let all: usize = counts.groups.values().sum();
     text.single(&format!("{manager}_numgroups"), Kind::Gauge, "Groups.", all);
-    text.single(&format!("{manager}_numoffsets"), Kind::Gauge, "Committed offsets.", counts.offsets);
+    text.single(
+        &format!("{manager}_numoffsets"),
+        Kind::Gauge,
+        "Committed offsets.",
+        counts.offsets,
+    );
     for state in CLASSIC_STATES {
         let name = format!("{manager}_numgroups{}", state.to_lowercase());
         text.single(&name, Kind::Gauge, "Classic groups in this state.", count("classic", state));
@@ -70,9 +79,17 @@ fn groups(text: &mut Text, counts: &GroupCounts) {
 
 fn counters(text: &mut Text, metrics: &GroupMetrics) {
     let rows: [(&str, &str, &Counter); _] = [
-        ("streams_group_rebalance_count", "Rebalances of streams groups.", &metrics.streams_rebalances),
+        (
+            "streams_group_rebalance_count",
+            "Rebalances of streams groups.",
+            &metrics.streams_rebalances,
+        ),
         ("offset_commit_count", "Offsets that were committed.", &metrics.offset_commits),
-        ("offset_deletion_count", "Offsets that were deleted by request.", &metrics.offset_deletions),
+        (
+            "offset_deletion_count",
+            "Offsets that were deleted by request.",
+            &metrics.offset_deletions,
+        ),
         ("offset_expiration_count", "Offsets that expired.", &metrics.offset_expirations),
         (
             "group_completed_rebalance_count",
@@ -115,7 +132,8 @@ fn events(text: &mut Text, metrics: &GroupMetrics) {
 fn partitions(text: &mut Text, counts: &CoordinatorCounts) {
     let name = format!("{METRICS}_num_partitions");
     text.family(&name, Kind::Gauge, "Partitions of __consumer_offsets on this node, by state.");
-    for (state, count) in [("active", counts.active), ("loading", counts.loading), ("failed", counts.failed)]
+    for (state, count) in
+        [("active", counts.active), ("loading", counts.loading), ("failed", counts.failed)]
     {
         text.sample(&name, &[("state", state)], count);
     }

@@ -1,4 +1,5 @@
-//! Log integrity metrics: damaged offset ranges, the background scrub, and committed records that a follower truncated.
+//! Log integrity metrics: damaged offset ranges, the background scrub, and committed records that a
+//! follower truncated.
 
 use headwater_runtime::metrics::Counter;
 use headwater_storage::log_directory::IntegrityCounters;
@@ -17,7 +18,9 @@ const COUNTERS: [Row; 6] = [
     ("scrub_passes", "Complete passes of the scrub.", |it| &it.scrub_passes),
     ("scrub_errors", "Segments that the scrub could not read.", |it| &it.scrub_errors),
     ("damaged_ranges", "Damaged ranges that were found.", |it| &it.damaged_ranges),
-    ("repaired_ranges", "Damaged ranges that were repaired from another replica.", |it| &it.repairs),
+    ("repaired_ranges", "Damaged ranges that were repaired from another replica.", |it| {
+        &it.repairs
+    }),
     ("committed_truncations", "Truncations below a follower's high watermark.", |it| {
         &it.committed_truncations
     }),
@@ -29,12 +32,18 @@ pub(super) fn write(text: &mut Text, observed: &Observed, seen: &TopicSnapshots)
         let name = format!("headwater_log_directory_{name}_total");
         text.family(&name, Kind::Counter, help);
         for directory in observed.data.all() {
-            text.sample(&name, &[("directory", &directory.path)], counter(&directory.counters).get());
+            text.sample(
+                &name,
+                &[("directory", &directory.path)],
+                counter(&directory.counters).get(),
+            );
         }
     }
     let partitions = seen.topics.iter().flat_map(|topic| &topic.partitions);
-    let affected: Vec<_> =
-        partitions.filter(|(_, stats)| stats.has_findings).map(|(partition, _)| partition).collect();
+    let affected: Vec<_> = partitions
+        .filter(|(_, stats)| stats.has_findings)
+        .map(|(partition, _)| partition)
+        .collect();
 
     let damaged = affected.iter().filter(|partition| !partition.damage().is_empty()).count();
     text.single(
@@ -46,11 +55,13 @@ pub(super) fn write(text: &mut Text, observed: &Observed, seen: &TopicSnapshots)
 
     let name = "headwater_partition_damaged_offsets";
     text.family(name, Kind::Gauge, "Offsets of a damaged range, which this replica cannot serve.");
-    let ranges =
-        affected.iter().flat_map(|it| it.damage().into_iter().map(|damage| (&it.name, damage.offsets)));
+    let ranges = affected
+        .iter()
+        .flat_map(|it| it.damage().into_iter().map(|damage| (&it.name, damage.offsets)));
     for (partition, offsets) in ranges.take(MAX_SAMPLES) {
         let (index, first) = (partition.partition.to_string(), offsets.start.to_string());
-        let labels = [("topic", partition.topic.as_str()), ("partition", &index), ("first_offset", &first)];
+        let labels =
+            [("topic", partition.topic.as_str()), ("partition", &index), ("first_offset", &first)];
         text.sample(name, &labels, offsets.end - offsets.start);
     }
 
@@ -62,7 +73,8 @@ pub(super) fn write(text: &mut Text, observed: &Observed, seen: &TopicSnapshots)
     );
     let files = affected.iter().map(|it| (&it.name, it.truncated_committed()));
     for (partition, files) in files.filter(|(_, files)| !files.is_empty()).take(MAX_SAMPLES) {
-        let labels = [("topic", partition.topic.as_str()), ("partition", &partition.partition.to_string())];
+        let labels =
+            [("topic", partition.topic.as_str()), ("partition", &partition.partition.to_string())];
         text.sample(name, &labels, files.iter().map(|file| file.bytes).sum::<u64>());
     }
 }

@@ -1,5 +1,5 @@
-//! Consumer group lag metrics, with the metric names of `kafka_exporter`: the number of records after a group's committed offset, and how
-//! long the first of them has waited.
+//! Consumer group lag metrics, with the metric names of `kafka_exporter`: the number of records
+//! after a group's committed offset, and how long the first of them has waited.
 
 use std::io;
 use std::sync::Arc;
@@ -30,22 +30,32 @@ struct Lag {
 type Family = (&'static str, &'static str, fn(&Lag) -> f64);
 
 /// Writes the consumer lag metrics.
-pub(super) async fn write<S: Sink>(out: &mut ReportWriter<'_, S>, broker: &Broker) -> io::Result<()> {
+pub(super) async fn write<S: Sink>(
+    out: &mut ReportWriter<'_, S>,
+    broker: &Broker,
+) -> io::Result<()> {
     let most = broker.config.current().metrics_partitions_max();
     let (_, committed) = broker.groups.look(headwater_group::Shard::committed_offsets).await;
     let mut committed: Vec<Committed> = committed.into_iter().flatten().take(most).collect();
     let mut lags = Vec::with_capacity(committed.len());
     while !committed.is_empty() {
         let rest = committed.split_off(committed.len().min(LOOK_AT_ONCE));
-        let (part, table) = (std::mem::replace(&mut committed, rest), Arc::clone(&broker.partitions));
+        let (part, table) =
+            (std::mem::replace(&mut committed, rest), Arc::clone(&broker.partitions));
         let now_ms = broker.runtime.wall_clock_ms();
-        let look = move || part.into_iter().filter_map(|of| lag(&table, of, now_ms)).collect::<Vec<_>>();
-        // Compute the lag on an I/O thread, because it reads the group's first unconsumed batch, which may not be in the page cache.
+        let look =
+            move || part.into_iter().filter_map(|of| lag(&table, of, now_ms)).collect::<Vec<_>>();
+        // Compute the lag on an I/O thread, because it reads the group's first unconsumed batch,
+        // which may not be in the page cache.
         lags.extend(broker.cold_reads.run(look).await);
     }
     let families: [Family; 3] = [
-        ("kafka_consumergroup_current_offset", "Offset that a group has committed.", |lag| lag.of.3 as f64),
-        ("kafka_consumergroup_lag", "Records after the committed offset.", |lag| lag.records as f64),
+        ("kafka_consumergroup_current_offset", "Offset that a group has committed.", |lag| {
+            lag.of.3 as f64
+        }),
+        ("kafka_consumergroup_lag", "Records after the committed offset.", |lag| {
+            lag.records as f64
+        }),
         (
             "kafka_consumergroup_lag_seconds",
             "Age of the record at the committed offset; 0 without one.",
@@ -57,8 +67,11 @@ pub(super) async fn write<S: Sink>(out: &mut ReportWriter<'_, S>, broker: &Broke
         for lag in &lags {
             let (group, topic, partition, _) = &lag.of;
             let partition = partition.to_string();
-            let labels =
-                [("consumergroup", &**group), ("topic", &**topic), ("partition", partition.as_str())];
+            let labels = [
+                ("consumergroup", &**group),
+                ("topic", &**topic),
+                ("partition", partition.as_str()),
+            ];
             out.text.sample(name, &labels, value(lag));
             out.flush().await?;
         }
@@ -72,13 +85,15 @@ fn lag(table: &PartitionTable, of: Committed, now_ms: i64) -> Option<Lag> {
     let name = TopicPartition { topic: topic.to_string(), partition: PartitionIndex(*index) };
     let partition = table.partition(&name)?;
     let offsets = partition.offsets(LeaderEpoch::NONE).ok()?;
-    // Measure lag from the log start offset if the committed offset is below it, so that records removed by retention do not count.
+    // Measure lag from the log start offset if the committed offset is below it, so that records
+    // removed by retention do not count.
     let next = Offset((*committed).max(offsets.log_start.0));
     let records = (offsets.high_watermark.0 - next.0).max(0);
     let waits_since = if records == 0 {
         None
     } else if next < offsets.local_start {
-        // To avoid a download, estimate the remote record's age from the first local record, or else from `local.retention.ms`.
+        // To avoid a download, estimate the remote record's age from the first local record, or
+        // else from `local.retention.ms`.
         let retention_ms = partition.settings().tier.local_retention.ms.max(0);
         timestamp_at(&partition, offsets.local_start).or(Some(now_ms.saturating_sub(retention_ms)))
     } else {
@@ -88,7 +103,8 @@ fn lag(table: &PartitionTable, of: Committed, now_ms: i64) -> Option<Lag> {
     Some(Lag { of, records, seconds })
 }
 
-/// Returns the maximum timestamp of the batch that contains `offset`, or of the next batch if none contains it.
+/// Returns the maximum timestamp of the batch that contains `offset`, or of the next batch if none
+/// contains it.
 fn timestamp_at(partition: &Partition, offset: Offset) -> Option<i64> {
     let Ok(Copied::Batches(bytes)) = partition.copy_from(offset, None, 1) else { return None };
     let batch = batches(&bytes).next()?.ok()?;

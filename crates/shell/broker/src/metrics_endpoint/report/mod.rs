@@ -1,5 +1,5 @@
-//! Streams the metrics text in chunks. With ten thousand partitions it is several megabytes, which should neither block other tasks nor
-//! be held in memory at once.
+//! Streams the metrics text in chunks. With ten thousand partitions it is several megabytes, which
+//! should neither block other tasks nor be held in memory at once.
 
 mod audit;
 mod directories;

@@ -37,7 +37,11 @@ fn identity(text: &mut Text, broker: &Broker) {
         _ => "controller",
     };
     let node = broker.node_id.to_string();
-    text.family("headwater_info", Kind::Gauge, "Always 1; the labels identify the node and its version.");
+    text.family(
+        "headwater_info",
+        Kind::Gauge,
+        "Always 1; the labels identify the node and its version.",
+    );
     let labels = [
         ("version", env!("CARGO_PKG_VERSION")),
         ("kafka_version", "4.4.0"),
@@ -50,7 +54,12 @@ fn identity(text: &mut Text, broker: &Broker) {
     let uptime = broker.runtime.now().since(since).as_secs_f64();
     text.single("headwater_uptime_seconds", Kind::Gauge, "Time since the start.", uptime);
     let started = started_ms as f64 / 1e3;
-    text.single("process_start_time_seconds", Kind::Gauge, "Time of the start, since 1970.", started);
+    text.single(
+        "process_start_time_seconds",
+        Kind::Gauge,
+        "Time of the start, since 1970.",
+        started,
+    );
     let state = "kafka_server_kafkaserver_brokerstate";
     text.single(state, Kind::Gauge, "3 while the broker serves.", RUNNING);
 }
@@ -64,7 +73,8 @@ fn replicas(text: &mut Text, broker: &Broker, image: &Image, seen: &TopicSnapsho
     let under_replicated = all_replica_counts().filter(|it| it.in_sync < it.replicas).count();
     let under_min = all_replica_counts().filter(|it| it.in_sync < it.needed).count();
     let at_min = all_replica_counts().filter(|it| it.in_sync == it.needed).count();
-    let led = image.topics.iter().flat_map(|topic| topic.partitions()).map(|(_, partition)| partition);
+    let led =
+        image.topics.iter().flat_map(|topic| topic.partitions()).map(|(_, partition)| partition);
     let reassigning = led.filter(|it| it.leader == broker.node_id && it.is_reassigning()).count();
     let counts = [
         ("partitioncount", "Replicas on this node.", partitions().count() + unopened),
@@ -120,7 +130,11 @@ fn controller(text: &mut Text, broker: &Broker, image: &Image) {
             "Partitions whose leader is not the preferred replica.",
             imbalanced as i64,
         ),
-        ("lastappliedrecordoffset", "Last offset of the metadata that this node has applied.", offset),
+        (
+            "lastappliedrecordoffset",
+            "Last offset of the metadata that this node has applied.",
+            offset,
+        ),
         ("lastcommittedrecordoffset", "Last offset of the metadata that is committed.", offset),
         (
             "lastappliedrecordtimestamp",
@@ -129,7 +143,8 @@ fn controller(text: &mut Text, broker: &Broker, image: &Image) {
         ),
         (
             "lastappliedrecordlagms",
-            "Age of the last applied metadata record while later ones wait to be applied, in milliseconds; else 0.",
+            "Age of the last applied metadata record while later ones wait to be applied, in \
+             milliseconds; else 0.",
             if is_behind {
                 (broker.runtime.wall_clock_ms() - provenance.last_timestamp_ms).max(0)
             } else {
@@ -164,18 +179,24 @@ fn connections(text: &mut Text, broker: &Broker) {
     let of = |number: usize| &metrics.listeners[number];
     let traffic = |number: usize| metrics.cores.iter().map(move |core| core.traffic(number));
     let prefix = "kafka_server_socket_server_metrics_";
-    family(&format!("{prefix}connection_count"), Kind::Gauge, "Connections that are open.", &|number| {
-        of(number).accepted.get().saturating_sub(of(number).closed.get())
-    });
+    family(
+        &format!("{prefix}connection_count"),
+        Kind::Gauge,
+        "Connections that are open.",
+        &|number| of(number).accepted.get().saturating_sub(of(number).closed.get()),
+    );
     family(
         &format!("{prefix}connection_creation_total"),
         Kind::Counter,
         "Accepted connections.",
         &|number| of(number).accepted.get(),
     );
-    family(&format!("{prefix}connection_close_total"), Kind::Counter, "Closed connections.", &|number| {
-        of(number).closed.get()
-    });
+    family(
+        &format!("{prefix}connection_close_total"),
+        Kind::Counter,
+        "Closed connections.",
+        &|number| of(number).closed.get(),
+    );
     family(&format!("{prefix}incoming_byte_total"), Kind::Counter, "Bytes received.", &|number| {
         traffic(number).map(|core| core.bytes_in.get()).sum()
     });
@@ -183,13 +204,19 @@ fn connections(text: &mut Text, broker: &Broker) {
         traffic(number).map(|core| core.bytes_out.get()).sum()
     });
     let refused = "headwater_connections_refused_total";
-    family(refused, Kind::Counter, "Connections that were refused because a limit was reached.", &|number| {
-        of(number).refused.get()
-    });
+    family(
+        refused,
+        Kind::Counter,
+        "Connections that were refused because a limit was reached.",
+        &|number| of(number).refused.get(),
+    );
     let broken = "headwater_connections_broken_total";
-    family(broken, Kind::Counter, "Connections that were closed for a malformed request.", &|number| {
-        of(number).broken.get()
-    });
+    family(
+        broken,
+        Kind::Counter,
+        "Connections that were closed for a malformed request.",
+        &|number| of(number).broken.get(),
+    );
     let moved = "headwater_connections_moved_total";
     family(moved, Kind::Counter, "Times that a connection moved to another core.", &|number| {
         of(number).moved.get()
@@ -199,7 +226,12 @@ fn connections(text: &mut Text, broker: &Broker) {
 fn memory(text: &mut Text, broker: &Broker) {
     let (all, free) = broker.memory_left();
     let prefix = "kafka_network_socketserver_memorypool";
-    text.single(&format!("{prefix}available"), Kind::Gauge, "Memory for large requests that is free.", free);
+    text.single(
+        &format!("{prefix}available"),
+        Kind::Gauge,
+        "Memory for large requests that is free.",
+        free,
+    );
     text.single(
         &format!("{prefix}used"),
         Kind::Gauge,

@@ -13,7 +13,11 @@ pub(super) fn write(text: &mut Text, broker: &Broker, windows: &mut ScrapeWindow
         ("resident_memory_bytes", "Memory in RAM.", usage.resident_bytes),
         ("virtual_memory_bytes", "Address space.", usage.virtual_bytes),
         ("open_fds", "Open file descriptors.", usage.open_files),
-        ("max_fds", "File descriptors that may be open.", usage.max_files.unwrap_or(i64::MAX as u64)),
+        (
+            "max_fds",
+            "File descriptors that may be open.",
+            usage.max_files.unwrap_or(i64::MAX as u64),
+        ),
         ("threads", "Threads.", usage.threads),
     ];
     for (name, help, value) in gauges {
@@ -30,7 +34,8 @@ pub(super) fn write(text: &mut Text, broker: &Broker, windows: &mut ScrapeWindow
     for (core, used) in usage.core_cpu.iter().enumerate() {
         text.sample(CORES, &[("core", &core.to_string())], used.as_secs_f64());
     }
-    // Both idle metrics have the same value, because one thread per core does the work of Kafka's network and request handler threads.
+    // Both idle metrics have the same value, because one thread per core does the work of Kafka's
+    // network and request handler threads.
     let busy: Duration = usage.core_cpu.iter().sum();
     let idle = windows.idle_share(busy, usage.core_cpu.len());
     for name in [

@@ -13,9 +13,11 @@ const FAMILIES: &[Family] = &[
     ("kafka_server_quota_byte_rate", "Bytes a second of clients with a quota.", |kind, it| {
         (kind != QuotaKind::Request).then_some(it.rate)
     }),
-    ("kafka_server_quota_request_time", "Percent of a thread that clients with a quota use.", |kind, it| {
-        (kind == QuotaKind::Request).then_some(it.rate)
-    }),
+    (
+        "kafka_server_quota_request_time",
+        "Percent of a thread that clients with a quota use.",
+        |kind, it| (kind == QuotaKind::Request).then_some(it.rate),
+    ),
     (
         "kafka_server_quota_throttle_time",
         "Milliseconds that such clients were told to wait, on average.",

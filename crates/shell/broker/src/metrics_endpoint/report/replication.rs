@@ -14,9 +14,21 @@ pub(super) fn write(text: &mut Text, broker: &Broker, seen: &TopicSnapshots) {
             "Bytes fetched from leaders.",
             &copies.received.bytes,
         ),
-        ("brokertopicmetrics_replicationbytesout_total", "Bytes sent to followers.", &copies.sent.bytes),
-        ("replicamanager_isrexpands_total", "Replicas that came back in sync.", &copies.isr_expands),
-        ("replicamanager_isrshrinks_total", "Times that replicas fell out of sync.", &copies.isr_shrinks),
+        (
+            "brokertopicmetrics_replicationbytesout_total",
+            "Bytes sent to followers.",
+            &copies.sent.bytes,
+        ),
+        (
+            "replicamanager_isrexpands_total",
+            "Replicas that came back in sync.",
+            &copies.isr_expands,
+        ),
+        (
+            "replicamanager_isrshrinks_total",
+            "Times that replicas fell out of sync.",
+            &copies.isr_shrinks,
+        ),
     ];
     for (name, help, count) in counts {
         text.single(&format!("kafka_server_{name}"), Kind::Counter, help, count.get());
@@ -30,7 +42,11 @@ fn lags(text: &mut Text, broker: &Broker, seen: &TopicSnapshots) {
     let following = partitions.filter_map(|(partition, standing)| Some((partition, standing.lag?)));
     let lags: Vec<_> = following.collect();
     const MAX_LAG: &str = "kafka_server_replicafetchermanager_maxlag";
-    text.family(MAX_LAG, Kind::Gauge, "The largest lag of a follower on this node, in committed records.");
+    text.family(
+        MAX_LAG,
+        Kind::Gauge,
+        "The largest lag of a follower on this node, in committed records.",
+    );
     let most = lags.iter().map(|(_, lag)| *lag).max().unwrap_or(0);
     text.sample(MAX_LAG, &[("clientId", "Replica")], most);
     let config = broker.config.current();
@@ -42,7 +58,8 @@ fn lags(text: &mut Text, broker: &Broker, seen: &TopicSnapshots) {
         let Some(leader) = registration.map(|it| it.leader) else { continue };
         let client = format!("ReplicaFetcherThread-{}-{leader}", spread(&partition.id, fetchers));
         let index = partition.name.partition.0.to_string();
-        let labels = [("clientId", &*client), ("topic", &partition.name.topic), ("partition", &index)];
+        let labels =
+            [("clientId", &*client), ("topic", &partition.name.topic), ("partition", &index)];
         text.sample(LAG, &labels, lag);
     }
 }

@@ -9,8 +9,14 @@ use crate::metrics::windows::ScrapeWindows;
 use crate::metrics::{Counter, Distribution, Metrics};
 
 /// The latency percentiles to report, the same as Kafka's.
-pub const QUANTILES: [(f64, &str); 6] =
-    [(0.5, "0.50"), (0.75, "0.75"), (0.95, "0.95"), (0.98, "0.98"), (0.99, "0.99"), (0.999, "0.999")];
+pub const QUANTILES: [(f64, &str); 6] = [
+    (0.5, "0.50"),
+    (0.75, "0.75"),
+    (0.95, "0.95"),
+    (0.98, "0.98"),
+    (0.99, "0.99"),
+    (0.999, "0.999"),
+];
 
 /// Upper bounds of the buckets that are shown, as powers of two in microseconds: 64 µs to 67 s.
 const SHOWN_BUCKETS: std::ops::RangeInclusive<u32> = 6..=26;
@@ -18,11 +24,13 @@ const SHOWN_BUCKETS: std::ops::RangeInclusive<u32> = 6..=26;
 const TIMES: &[(Phase, &str)] = &[
     (
         Phase::Total,
-        "Time from a complete request until its response is sent, in milliseconds, over a recent window.",
+        "Time from a complete request until its response is sent, in milliseconds, over a recent \
+         window.",
     ),
     (
         Phase::RequestQueue,
-        "Time that requests wait for earlier requests of the same read, in milliseconds, over a recent window.",
+        "Time that requests wait for earlier requests of the same read, in milliseconds, over a \
+         recent window.",
     ),
     (Phase::Local, "Time in the handler, in milliseconds, over a recent window."),
     (
@@ -33,7 +41,10 @@ const TIMES: &[(Phase, &str)] = &[
         Phase::ResponseQueue,
         "Time that responses wait for earlier responses, in milliseconds, over a recent window.",
     ),
-    (Phase::ResponseSend, "Time that responses wait for the socket, in milliseconds, over a recent window."),
+    (
+        Phase::ResponseSend,
+        "Time that responses wait for the socket, in milliseconds, over a recent window.",
+    ),
 ];
 
 /// A Kafka API that has received requests, with its metrics from each core that handled any.
@@ -53,7 +64,8 @@ impl UsedApi<'_> {
         all
     }
 
-    /// Kafka's `request` labels for this API. Kafka also splits fetches by sender; here all count as consumer fetches.
+    /// Kafka's `request` labels for this API. Kafka also splits fetches by sender; here all count
+    /// as consumer fetches.
     fn names(&self) -> &'static [&'static str] {
         match self.key {
             ApiKey::Fetch => &["Fetch", "FetchConsumer"],
@@ -80,7 +92,9 @@ pub fn write(text: &mut Text, metrics: &Metrics, windows: &mut ScrapeWindows<'_>
         for api in &used {
             let all = api.times(*phase);
             let lately = windows.lately((phase.metric(), i32::from(api.key.code())), &all);
-            api.names().iter().for_each(|name| summary(text, &family, &[("request", name)], &lately, &all));
+            api.names()
+                .iter()
+                .for_each(|name| summary(text, &family, &[("request", name)], &lately, &all));
         }
     }
     buckets(text, &used);
@@ -93,7 +107,11 @@ fn counts(text: &mut Text, used: &[UsedApi<'_>]) {
         for version in 0..MAX_VERSIONS {
             let count = api.sum(|core| &core.started[version]);
             for name in api.names().iter().filter(|_| count > 0) {
-                text.sample(REQUESTS, &[("request", name), ("version", &version.to_string())], count);
+                text.sample(
+                    REQUESTS,
+                    &[("request", name), ("version", &version.to_string())],
+                    count,
+                );
             }
         }
     }
@@ -111,7 +129,9 @@ fn counts(text: &mut Text, used: &[UsedApi<'_>]) {
     let mut family = |name: &str, kind, help, value: &dyn Fn(&UsedApi<'_>) -> u64| {
         text.family(name, kind, help);
         for api in used {
-            api.names().iter().for_each(|request| text.sample(name, &[("request", request)], value(api)));
+            api.names()
+                .iter()
+                .for_each(|request| text.sample(name, &[("request", request)], value(api)));
         }
     };
     family("headwater_request_bytes_total", Kind::Counter, "Bytes of requests by API.", &|api| {
@@ -121,7 +141,8 @@ fn counts(text: &mut Text, used: &[UsedApi<'_>]) {
         api.sum(|core| &core.response_bytes)
     });
     family("headwater_requests_in_flight", Kind::Gauge, "Requests in flight, by API.", &|api| {
-        let started: u64 = (0..MAX_VERSIONS).map(|version| api.sum(|core| &core.started[version])).sum();
+        let started: u64 =
+            (0..MAX_VERSIONS).map(|version| api.sum(|core| &core.started[version])).sum();
         started.saturating_sub(api.sum(|core| &core.finished))
     });
 }
@@ -146,7 +167,8 @@ pub fn summary(
     text.sample(&format!("{name}_sum"), labels, all.sum_seconds() * 1e3);
 }
 
-/// Writes the total request time as a histogram, which unlike the summary can be aggregated across nodes.
+/// Writes the total request time as a histogram, which unlike the summary can be aggregated across
+/// nodes.
 fn buckets(text: &mut Text, used: &[UsedApi<'_>]) {
     const NAME: &str = "headwater_request_duration_seconds";
     text.family(

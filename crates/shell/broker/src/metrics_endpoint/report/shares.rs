@@ -1,4 +1,5 @@
-//! Share group metrics: sessions, acknowledgements, dead letters, and each share partition's lag and window of in-flight records.
+//! Share group metrics: sessions, acknowledgements, dead letters, and each share partition's lag
+//! and window of in-flight records.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -20,7 +21,8 @@ struct Row {
     stats: Option<PartitionStats>,
 }
 
-/// A metric family: its name after `headwater_share_partition_`, type, help text and value function.
+/// A metric family: its name after `headwater_share_partition_`, type, help text and value
+/// function.
 type Family = (&'static str, Kind, &'static str, fn(&Row) -> Option<i64>);
 
 #[rustfmt::skip]
@@ -41,7 +43,10 @@ const FAMILIES: [Family; 8] = [
 ];
 
 /// Writes the share group metrics.
-pub(super) async fn write<S: Sink>(out: &mut ReportWriter<'_, S>, broker: &Broker) -> io::Result<()> {
+pub(super) async fn write<S: Sink>(
+    out: &mut ReportWriter<'_, S>,
+    broker: &Broker,
+) -> io::Result<()> {
     totals(&mut out.text, broker);
     let rows = rows(broker).await;
     for (name, kind, help, value) in FAMILIES {
@@ -49,7 +54,11 @@ pub(super) async fn write<S: Sink>(out: &mut ReportWriter<'_, S>, broker: &Broke
         out.text.family(&name, kind, help);
         for (row, value) in rows.iter().filter_map(|row| Some((row, value(row)?))) {
             let [group, topic, partition] = &row.labels;
-            out.text.sample(&name, &[("group", group), ("topic", topic), ("partition", partition)], value);
+            out.text.sample(
+                &name,
+                &[("group", group), ("topic", topic), ("partition", partition)],
+                value,
+            );
             out.flush().await?;
         }
     }
@@ -57,7 +66,8 @@ pub(super) async fn write<S: Sink>(out: &mut ReportWriter<'_, S>, broker: &Broke
 }
 
 fn totals(text: &mut Text, broker: &Broker) {
-    let (metrics, sessions) = (&broker.shares.context.metrics, broker.shares.sessions().session_count());
+    let (metrics, sessions) =
+        (&broker.shares.context.metrics, broker.shares.sessions().session_count());
     text.single(
         "kafka_server_sharesessioncache_sharesessionscount",
         Kind::Gauge,
@@ -72,9 +82,17 @@ fn totals(text: &mut Text, broker: &Broker) {
         text.sample(name, &[("ackType", kind)], counter.get());
     }
     let counters = [
-        ("deliveries", "Records that share consumers acquired, once per delivery.", &metrics.acquired),
+        (
+            "deliveries",
+            "Records that share consumers acquired, once per delivery.",
+            &metrics.acquired,
+        ),
         ("dead_letters", "Dead letters that were written.", &metrics.dead_letters),
-        ("dead_letter_failures", "Failed attempts to write dead letters.", &metrics.dead_letter_failures),
+        (
+            "dead_letter_failures",
+            "Failed attempts to write dead letters.",
+            &metrics.dead_letter_failures,
+        ),
         (
             "state_write_failures",
             "Writes to the share coordinator that failed.",
@@ -86,23 +104,31 @@ fn totals(text: &mut Text, broker: &Broker) {
     }
 }
 
-/// Collects the start offset, lag and statistics of share partitions for the metrics. A share partition that is not loaded is included
-/// only if this broker is both its partition leader and its share coordinator.
+/// Collects the start offset, lag and statistics of share partitions for the metrics. A share
+/// partition that is not loaded is included only if this broker is both its partition leader and
+/// its share coordinator.
 async fn rows(broker: &Broker) -> Vec<Row> {
     let (_, stored) = broker.shares.context.coordinators.look(Shard::summaries).await;
-    let stored = stored.into_iter().flatten().filter(|(_, summary)| summary.start_offset >= Offset::ZERO);
+    let stored =
+        stored.into_iter().flatten().filter(|(_, summary)| summary.start_offset >= Offset::ZERO);
     let mut all: BTreeMap<SharePartitionKey, _> = stored
-        .map(|(key, it)| (key, (it.start_offset, i64::from(it.delivery_complete_count.max(0)), None)))
+        .map(|(key, it)| {
+            (key, (it.start_offset, i64::from(it.delivery_complete_count.max(0)), None))
+        })
         .collect();
     for partition in broker.shares.all() {
         if let Some(stats) = partition.stats() {
-            all.insert(partition.key.clone(), (stats.start_offset, stats.finished_records, Some(stats)));
+            all.insert(
+                partition.key.clone(),
+                (stats.start_offset, stats.finished_records, Some(stats)),
+            );
         }
     }
     let rows = all.into_iter().filter_map(|(key, (start_offset, finished, stats))| {
         let log = broker.partition_by_id(key.topic_id, key.partition.0).ok()?;
         let offsets = log.offsets(LeaderEpoch::NONE).ok()?;
-        let lag = (offsets.high_watermark.0 - start_offset.max(offsets.log_start).0 - finished).max(0);
+        let lag =
+            (offsets.high_watermark.0 - start_offset.max(offsets.log_start).0 - finished).max(0);
         let labels = [key.group.to_string(), log.name.topic.clone(), key.partition.0.to_string()];
         Some(Row { labels, start_offset, lag, stats })
     });

@@ -1,4 +1,5 @@
-//! Tiered storage metrics. They have no samples on a broker that has neither an object store nor a tiered replica.
+//! Tiered storage metrics. They have no samples on a broker that has neither an object store nor a
+//! tiered replica.
 
 use std::io;
 
@@ -17,15 +18,19 @@ const COUNTERS: [Row; 8] = [
     ("copyrequests", "Attempts to copy a segment to remote storage.", |it| &it.copy_requests),
     ("copyerrors", "Failed attempts to copy a segment to remote storage.", |it| &it.copy_errors),
     ("copybytes", "Bytes of the segments that were copied to remote storage.", |it| &it.copy_bytes),
-    ("fetchrequests", "Downloads of indexes or records from remote storage.", |it| &it.fetch_requests),
+    ("fetchrequests", "Downloads of indexes or records from remote storage.", |it| {
+        &it.fetch_requests
+    }),
     ("fetcherrors", "Failed downloads from remote storage.", |it| &it.fetch_errors),
-    ("fetchbytes", "Bytes of records that were downloaded from remote storage.", |it| &it.fetch_bytes),
+    ("fetchbytes", "Bytes of records that were downloaded from remote storage.", |it| {
+        &it.fetch_bytes
+    }),
     ("deleterequests", "Attempts to delete a remote segment.", |it| &it.delete_requests),
     ("deleteerrors", "Failed attempts to delete a remote segment.", |it| &it.delete_errors),
 ];
 
-/// The names and help texts of the tiered storage gauges. Only leader replicas are counted, so that a sum over all brokers includes each
-/// partition once.
+/// The names and help texts of the tiered storage gauges. Only leader replicas are counted, so that
+/// a sum over all brokers includes each partition once.
 const GAUGES: [(&str, &str); 5] = [
     ("headwater_tiered_local_bytes", "Bytes on disk"),
     ("kafka_server_brokertopicmetrics_remotelogsizebytes", "Bytes in remote storage"),
@@ -34,7 +39,10 @@ const GAUGES: [(&str, &str); 5] = [
         "kafka_server_brokertopicmetrics_remotecopylagbytes",
         "Bytes of closed segments that are not copied yet",
     ),
-    ("kafka_server_brokertopicmetrics_remotecopylagsegments", "Closed segments that are not copied yet"),
+    (
+        "kafka_server_brokertopicmetrics_remotecopylagsegments",
+        "Closed segments that are not copied yet",
+    ),
 ];
 
 #[derive(Default)]
@@ -76,10 +84,18 @@ impl<'a> Summary<'a> {
         let name = "headwater_tiered_problems";
         text.family(name, Kind::Gauge, "Tiered replicas that have a problem, by its kind.");
         for kind in PROBLEM_KINDS.iter().filter(|_| !self.topics.is_empty()) {
-            text.sample(name, &[("kind", *kind)], self.problems.iter().filter(|it| *it == kind).count());
+            text.sample(
+                name,
+                &[("kind", *kind)],
+                self.problems.iter().filter(|it| *it == kind).count(),
+            );
         }
         let name = "headwater_tiered_unknown_replicas";
-        text.family(name, Kind::Gauge, "Tiered replicas whose remote log metadata has not been read.");
+        text.family(
+            name,
+            Kind::Gauge,
+            "Tiered replicas whose remote log metadata has not been read.",
+        );
         if !self.topics.is_empty() {
             text.sample(name, &[], self.unknown_replicas);
         }
@@ -108,7 +124,11 @@ pub(super) async fn write<S: Sink>(
             &format!("{help}, of the tiered partitions that this broker leads."),
         );
         if !summary.topics.is_empty() {
-            out.text.sample(name, &[], summary.topics.iter().map(|(_, sums)| sums[index]).sum::<u64>());
+            out.text.sample(
+                name,
+                &[],
+                summary.topics.iter().map(|(_, sums)| sums[index]).sum::<u64>(),
+            );
         }
         for (topic, sums) in summary.topics.iter().take(max_topics) {
             out.text.sample(name, &[("topic", *topic)], sums[index]);

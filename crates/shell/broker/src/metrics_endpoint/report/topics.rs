@@ -1,4 +1,5 @@
-//! Topic and partition metrics. They grow with the cluster, so their number is capped and they are sent in chunks.
+//! Topic and partition metrics. They grow with the cluster, so their number is capped and they are
+//! sent in chunks.
 
 use std::io;
 use std::sync::Arc;
@@ -33,7 +34,8 @@ pub struct TopicSnapshot {
     pub counts: Counts,
 }
 
-/// Collects the statistics of every partition on an I/O thread, because sizes may need file system calls.
+/// Collects the statistics of every partition on an I/O thread, because sizes may need file system
+/// calls.
 pub async fn look(broker: &Broker) -> TopicSnapshots {
     let (topics, gone) = broker.partitions.topics();
     let mut seen = TopicSnapshots { topics: Vec::with_capacity(topics.len()), all: gone };
@@ -52,8 +54,10 @@ pub async fn look(broker: &Broker) -> TopicSnapshots {
 }
 
 async fn look_at(broker: &Broker, topics: Vec<Arc<TopicPartitions>>, seen: &mut TopicSnapshots) {
-    let looked =
-        broker.cold_reads.run(move || topics.into_iter().map(TopicSnapshot::new).collect::<Vec<_>>()).await;
+    let looked = broker
+        .cold_reads
+        .run(move || topics.into_iter().map(TopicSnapshot::new).collect::<Vec<_>>())
+        .await;
     for topic in looked {
         seen.all += topic.counts;
         seen.topics.push(topic);
@@ -173,7 +177,11 @@ pub(super) async fn write<S: Sink>(
         out.text.family(family.name, Kind::Counter, family.help);
         out.text.sample(family.name, &[], (family.count)(&seen.all));
         for topic in seen.topics.iter().take(most) {
-            out.text.sample(family.name, &[("topic", &topic.of.name)], (family.count)(&topic.counts));
+            out.text.sample(
+                family.name,
+                &[("topic", &topic.of.name)],
+                (family.count)(&topic.counts),
+            );
             out.flush().await?;
         }
     }
@@ -188,7 +196,11 @@ pub(super) async fn write<S: Sink>(
         }
     }
     const OMITTED: &str = "headwater_metrics_omitted";
-    out.text.family(OMITTED, Kind::Gauge, "Topics and partitions beyond headwater.metrics.partitions.max.");
+    out.text.family(
+        OMITTED,
+        Kind::Gauge,
+        "Topics and partitions beyond headwater.metrics.partitions.max.",
+    );
     for (kind, count) in [("topics", seen.topics.len()), ("partitions", partitions().count())] {
         out.text.sample(OMITTED, &[("of", kind)], count.saturating_sub(most));
     }

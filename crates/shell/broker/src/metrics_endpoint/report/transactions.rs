@@ -1,4 +1,5 @@
-//! Metrics for open transactions, and for the partitions whose `read_committed` consumers they block.
+//! Metrics for open transactions, and for the partitions whose `read_committed` consumers they
+//! block.
 
 use std::collections::BTreeMap;
 
@@ -12,11 +13,13 @@ use crate::broker::Broker;
 
 /// The number of partitions inspected before yielding to other tasks.
 const LOOK_AT_ONCE: usize = 512;
-/// The age of an open transaction from which its partition is reported as blocking `read_committed` consumers. Shorter waits are normal.
+/// The age of an open transaction from which its partition is reported as blocking `read_committed`
+/// consumers. Shorter waits are normal.
 const HELD_BACK_MS: i64 = 10_000;
 /// The maximum number of partitions reported as blocked by an open transaction, longest wait first.
 const MAX_HELD_BACK: usize = 20;
-/// The grace period after the maximum transaction timeout before a transaction counts as late (`LATE_TRANSACTION_BUFFER_MS`).
+/// The grace period after the maximum transaction timeout before a transaction counts as late
+/// (`LATE_TRANSACTION_BUFFER_MS`).
 const LATE_AFTER_MS: i64 = 5 * 60_000;
 
 /// The oldest transaction of a partition.
@@ -47,7 +50,8 @@ pub(super) async fn look(broker: &Broker, seen: &TopicSnapshots) -> Open {
         let found = partition.with_producers(|producers| {
             let mut open = producers.open_transactions();
             let count = open.len();
-            let first = open.next().and_then(|(_, id)| Some((id, producers.get(id)?.last_timestamp)));
+            let first =
+                open.next().and_then(|(_, id)| Some((id, producers.get(id)?.last_timestamp)));
             (count, first)
         });
         // Skip an offline partition; other metrics report it.
@@ -69,8 +73,9 @@ pub(super) async fn look(broker: &Broker, seen: &TopicSnapshots) -> Open {
     Open { transactions, late_partitions, held_back: oldest }
 }
 
-/// Fills in the transactional id and age of each open transaction by querying this node's transaction coordinators. Entries for
-/// transactions that another node coordinates are left unchanged.
+/// Fills in the transactional id and age of each open transaction by querying this node's
+/// transaction coordinators. Entries for transactions that another node coordinates are left
+/// unchanged.
 async fn name(broker: &Broker, open: &mut [OldestTransaction], now_ms: i64) {
     if open.is_empty() {
         return;
@@ -108,7 +113,8 @@ pub(super) fn write(text: &mut Text, open: &Open) {
     let name = "headwater_partition_held_back_seconds";
     text.family(name, Kind::Gauge, "How long readers of committed records wait for a transaction.");
     for it in &open.held_back {
-        let (partition, producer) = (it.partition.partition.0.to_string(), it.producer_id.0.to_string());
+        let (partition, producer) =
+            (it.partition.partition.0.to_string(), it.producer_id.0.to_string());
         let labels = [
             ("topic", &*it.partition.topic),
             ("partition", &partition),

@@ -1,4 +1,5 @@
-//! Starts accepting connections: first on the controller listeners, then on the broker listeners once the broker is unfenced.
+//! Starts accepting connections: first on the controller listeners, then on the broker listeners
+//! once the broker is unfenced.
 
 use std::sync::Arc;
 
@@ -34,8 +35,9 @@ impl Acceptors {
                 listener::accept(server.clone(), listener, bound.name, bound.tls, quotas, balancer);
             runtime.spawn_local("accept", accepting)
         };
-        let sockets =
-            |(bound, sockets): (Bound, Vec<Listener>)| sockets.into_iter().map(move |it| (bound.clone(), it));
+        let sockets = |(bound, sockets): (Bound, Vec<Listener>)| {
+            sockets.into_iter().map(move |it| (bound.clone(), it))
+        };
         listeners.into_iter().flat_map(sockets).map(accept).collect()
     }
 }

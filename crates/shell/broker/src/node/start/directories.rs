@@ -10,13 +10,18 @@ use headwater_storage::data::{DataDirectories, DataError};
 const LOCK_WAIT: Duration = Duration::from_secs(3);
 const LOCK_RETRY: Duration = Duration::from_millis(10);
 
-/// Opens the log directories. If one is locked, it waits briefly, because a process that was just killed holds its lock until its last
-/// disk write has returned.
-pub(super) async fn open(runtime: &Runtime, config: &NodeConfig) -> Result<DataDirectories, DataError> {
+/// Opens the log directories. If one is locked, it waits briefly, because a process that was just
+/// killed holds its lock until its last disk write has returned.
+pub(super) async fn open(
+    runtime: &Runtime,
+    config: &NodeConfig,
+) -> Result<DataDirectories, DataError> {
     let deadline = runtime.now() + LOCK_WAIT;
     loop {
         match DataDirectories::open(runtime, config) {
-            Err(DataError::Locked(_)) if runtime.now() < deadline => runtime.sleep(LOCK_RETRY).await,
+            Err(DataError::Locked(_)) if runtime.now() < deadline => {
+                runtime.sleep(LOCK_RETRY).await
+            }
             outcome => return outcome,
         }
     }

@@ -17,7 +17,9 @@ pub(super) async fn limits(runtime: &Runtime, config: &NodeConfig) -> Result<Lim
         fetch_max_bytes: network.fetch_max_bytes as u64,
         fetch_sessions: network.max_incremental_fetch_session_cache_slots,
         auto_create_topics: config.auto_create_topics_enable(),
-        idle_ms: network.connections_max_idle_ms.map_or(-1, |ms| i64::try_from(ms).unwrap_or(i64::MAX)),
+        idle_ms: network
+            .connections_max_idle_ms
+            .map_or(-1, |ms| i64::try_from(ms).unwrap_or(i64::MAX)),
         faults: faults(config).map_err(NodeError::Faults)?,
         max_connections_overrides: ArcSwap::from_pointee(max_connections_overrides),
     })
@@ -26,7 +28,10 @@ pub(super) async fn limits(runtime: &Runtime, config: &NodeConfig) -> Result<Lim
 fn faults(config: &NodeConfig) -> Result<Faults, BadRule> {
     let rules = config.faults();
     if !rules.is_empty() {
-        tracing::warn!(faults = rules.join(","), "this node fails on purpose, for tests of its clients");
+        tracing::warn!(
+            faults = rules.join(","),
+            "this node fails on purpose, for tests of its clients"
+        );
     }
     Faults::parse(rules.iter().map(String::as_str))
 }

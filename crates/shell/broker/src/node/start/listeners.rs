@@ -1,8 +1,8 @@
-//! Binds the listener sockets. This happens before connections are accepted, because the quorum and the broker registration need the
-//! bound ports.
+//! Binds the listener sockets. This happens before connections are accepted, because the quorum and
+//! the broker registration need the bound ports.
 //!
-//! An empty host and `0.0.0.0` mean both address families, as in Java. IPv4 is bound first and has to succeed; IPv6 gets a second socket
-//! with the same port where the machine has it.
+//! An empty host and `0.0.0.0` mean both address families, as in Java. IPv4 is bound first and has
+//! to succeed; IPv6 gets a second socket with the same port where the machine has it.
 
 use std::io::ErrorKind;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -33,7 +33,10 @@ pub(super) async fn bind(
             failed(std::io::Error::new(std::io::ErrorKind::NotFound, "the name has no address"))
         })?;
         let options = ListenOptions {
-            send_buffer: config.network.socket_send_buffer_bytes.and_then(|bytes| u32::try_from(bytes).ok()),
+            send_buffer: config
+                .network
+                .socket_send_buffer_bytes
+                .and_then(|bytes| u32::try_from(bytes).ok()),
             receive_buffer: config
                 .network
                 .socket_receive_buffer_bytes
@@ -41,11 +44,21 @@ pub(super) async fn bind(
             backlog: u32::try_from(config.network.socket_listen_backlog_size).unwrap_or(50),
             only_ipv6: false,
         };
-        let scope =
-            if config.listeners.is_controller(&wanted.name) { Scope::Controller } else { Scope::Broker };
+        let scope = if config.listeners.is_controller(&wanted.name) {
+            Scope::Controller
+        } else {
+            Scope::Broker
+        };
         let listener = match (scope, address.port()) {
             (Scope::Controller, 0) => {
-                controller_port::listen(runtime, &*data.metadata.disk, &wanted.name, address, options).await
+                controller_port::listen(
+                    runtime,
+                    &*data.metadata.disk,
+                    &wanted.name,
+                    address,
+                    options,
+                )
+                .await
             }
             _ => runtime.listen(address, options).await,
         };
@@ -60,7 +73,8 @@ pub(super) async fn bind(
     Ok(listeners)
 }
 
-/// Binds an additional IPv6 socket for an IPv4 listener; `None` if the listener needs none or binding fails.
+/// Binds an additional IPv6 socket for an IPv4 listener; `None` if the listener needs none or
+/// binding fails.
 async fn bind_ipv6(
     runtime: &Runtime,
     bound: &Bound,
@@ -78,10 +92,17 @@ async fn bind_ipv6(
     let listener = runtime.listen(address, ListenOptions { only_ipv6: true, ..options }).await;
     match &listener {
         Ok(_) => {}
-        Err(error) if matches!(error.kind(), ErrorKind::AddrInUse | ErrorKind::PermissionDenied) => {
-            tracing::warn!(listener = %bound.name, %error, "listening on IPv4 only; clients that use IPv6 do not reach this node");
+        Err(error)
+            if matches!(error.kind(), ErrorKind::AddrInUse | ErrorKind::PermissionDenied) =>
+        {
+            tracing::warn!(
+                listener = %bound.name,
+                %error,
+                "listening on IPv4 only; clients that use IPv6 do not reach this node"
+            );
         }
-        // Log at debug level only: on a machine without IPv6, no client can connect over IPv6 anyway.
+        // Log at debug level only: on a machine without IPv6, no client can connect over IPv6
+        // anyway.
         Err(error) => tracing::debug!(listener = %bound.name, %error, "this machine has no IPv6"),
     }
     listener.ok()

@@ -43,7 +43,8 @@ const COLD_READ_QUEUE: usize = 4_096;
 /// Options that the embedding program sets, in addition to the node's configuration.
 #[derive(Clone, Debug, Default)]
 pub struct StartOptions {
-    /// A broker's listener on `127.0.0.1` also binds `::1`, so that `localhost` works whichever of the two a client picks.
+    /// A broker's listener on `127.0.0.1` also binds `::1`, so that `localhost` works whichever of
+    /// the two a client picks.
     pub ipv6_loopback: bool,
     /// Validates the records of topics with `headwater.schema.validation`.
     pub record_validator: Option<Arc<dyn RecordValidator>>,
@@ -51,7 +52,8 @@ pub struct StartOptions {
     pub object_store: Option<Arc<dyn ObjectStore>>,
 }
 
-/// Starts a node on formatted directories and returns once it serves. Must be called on the control core.
+/// Starts a node on formatted directories and returns once it serves. Must be called on the control
+/// core.
 ///
 /// # Errors
 /// See [`NodeError`].
@@ -74,12 +76,19 @@ pub async fn start_with(
     let bound: Vec<Bound> = listeners.iter().map(|(bound, _)| bound.clone()).collect();
     let live = LiveConfig::new(config.clone());
     let storage = Storage::new(runtime.clone(), live.shared(), Arc::clone(&data));
-    let groups = GroupCoordinators::new(runtime.clone(), Arc::clone(&live), Arc::clone(&storage.partitions));
+    let groups =
+        GroupCoordinators::new(runtime.clone(), Arc::clone(&live), Arc::clone(&storage.partitions));
     let links = Links::new(runtime, &config.links)?;
     let table = Arc::clone(&storage.partitions);
-    let transactions =
-        TransactionCoordinators::new(runtime.clone(), Arc::clone(&live), table, Arc::clone(&groups), &links);
-    let shares = ShareCoordinators::new(runtime.clone(), Arc::clone(&live), Arc::clone(&storage.partitions));
+    let transactions = TransactionCoordinators::new(
+        runtime.clone(),
+        Arc::clone(&live),
+        table,
+        Arc::clone(&groups),
+        &links,
+    );
+    let shares =
+        ShareCoordinators::new(runtime.clone(), Arc::clone(&live), Arc::clone(&storage.partitions));
     let limits = limits::limits(runtime, &config).await?;
     let client_quotas = ClientQuotas::new(runtime, &config);
     let subscribers: Vec<Box<dyn Subscriber>> = vec![
@@ -91,38 +100,47 @@ pub async fn start_with(
     ];
     let mut quorum = quorum::start(runtime, &config, &data, &bound, subscribers, &links);
     let (cluster_id, handle) = (data.cluster_id.clone(), quorum.handle.clone());
-    let shared = SharedServer::new(runtime.clone(), live, limits, cluster_id, handle, client_quotas, links);
+    let shared =
+        SharedServer::new(runtime.clone(), live, limits, cluster_id, handle, client_quotas, links);
     // Controller listeners accept before there is a leader, because the election needs them.
     let acceptors = Acceptors::new(runtime);
     let (of_controller, of_broker): (Vec<_>, Vec<_>) =
         listeners.into_iter().partition(|(bound, _)| bound.scope == Scope::Controller);
     let mut tasks = Tasks(shared.logins.start(runtime, &config, &shared.quorum).await?);
-    // Start certificate renewal before connecting to the quorum, because an expired certificate may prevent that connection.
+    // Start certificate renewal before connecting to the quorum, because an expired certificate may
+    // prevent that connection.
     tasks.0.extend(renew_certificates(&shared, &bound, &metrics.endpoint));
-    let mut of_controller = Tasks(acceptors.accept(&Server::Controller(Arc::clone(&shared)), of_controller));
+    let mut of_controller =
+        Tasks(acceptors.accept(&Server::Controller(Arc::clone(&shared)), of_controller));
     if config.roles.controller {
         tasks.0.push(runtime.spawn_local("dead brokers", dead_brokers::run(Arc::clone(&shared))));
-        tasks.0.push(runtime.spawn_local("silent brokers", silent_brokers::run(Arc::clone(&shared))));
+        tasks
+            .0
+            .push(runtime.spawn_local("silent brokers", silent_brokers::run(Arc::clone(&shared))));
     }
     registration::catch_up(runtime, &config, &mut quorum).await?;
     data.begin()?;
-    let cold_reads = runtime.io_pool("cold-read", COLD_READ_THREADS, COLD_READ_QUEUE).map_err(no_threads)?;
+    let cold_reads =
+        runtime.io_pool("cold-read", COLD_READ_THREADS, COLD_READ_QUEUE).map_err(no_threads)?;
     let remote = remote_log_manager(&shared, &storage, options.object_store)
         .map_err(|source| NodeError::Io("tiered storage".to_owned(), source))?;
-    let broker = Broker::new(shared, Arc::clone(&storage), groups, transactions, shares, cold_reads, remote);
+    let broker =
+        Broker::new(shared, Arc::clone(&storage), groups, transactions, shares, cold_reads, remote);
     broker.give_producer_ids_to_transactions();
     if config.roles.controller {
         registration::register_controller(&broker, &config, &bound).await?;
     }
-    // Register as a broker and prepare partitions only with the broker role. A controller-only node has no partitions, and must not touch
-    // directories left by a former broker role.
+    // Register as a broker and prepare partitions only with the broker role. A controller-only node
+    // has no partitions, and must not touch directories left by a former broker role.
     if config.roles.broker {
         tasks.0.push(registration::register_broker(&broker, &config, &bound).await?);
         tasks.0.extend(housekeeping::spawn_lazy_syncs(&storage));
         partitions::settle(&broker).await;
     }
     broker.take_operations();
-    tasks.0.extend(options.record_validator.map(|validator| schemas_follower::spawn(&broker, validator)));
+    tasks.0.extend(
+        options.record_validator.map(|validator| schemas_follower::spawn(&broker, validator)),
+    );
     tasks.0.extend(background::spawn(&broker, &config));
     tasks.0.extend(acceptors.accept(&Server::Broker(Arc::clone(&broker)), of_broker));
     let observed = Observed { broker: Arc::clone(&broker), data: Arc::clone(&data) };
@@ -142,7 +160,8 @@ fn remote_log_manager(
         return Ok(None);
     }
     let topic = Box::new(RemoteMetadataTopic::new(server, &storage.partitions));
-    let store = store.ok_or_else(|| std::io::Error::other("this program supplies no object store"))?;
+    let store =
+        store.ok_or_else(|| std::io::Error::other("this program supplies no object store"))?;
     RemoteLogManager::new(Arc::clone(storage), store, topic).map(Some)
 }
 
@@ -151,18 +170,26 @@ fn no_threads(source: std::io::Error) -> NodeError {
 }
 
 /// Starts the certificate renewal task, if TLS is used anywhere.
-fn renew_certificates(server: &SharedServer, bound: &[Bound], metrics: &Endpoint) -> Option<TaskHandle<()>> {
+fn renew_certificates(
+    server: &SharedServer,
+    bound: &[Bound],
+    metrics: &Endpoint,
+) -> Option<TaskHandle<()>> {
     let of_listeners = bound.iter().filter_map(|it| Some((Arc::clone(&it.name), it.tls.clone()?)));
     let of_metrics = metrics.tls.clone().map(|it| (METRICS_LISTENER.into(), it));
     let shown: ListenerCertificates = of_listeners.chain(of_metrics).collect();
     (!shown.is_empty() || server.links.are_encrypted()).then(|| {
-        let (runtime, live, links) = (&server.runtime, Arc::clone(&server.config), server.links.clone());
+        let (runtime, live, links) =
+            (&server.runtime, Arc::clone(&server.config), server.links.clone());
         let (quorum, node_id) = (server.quorum.clone(), server.node_id);
         let has_peers = move || {
             let image = quorum.image();
             image.cluster.brokers().any(|it| it.id != node_id)
                 || image.cluster.controllers().any(|it| it.id != node_id)
         };
-        runtime.spawn_local("certificates", renewal::follow(runtime.clone(), live, shown, links, has_peers))
+        runtime.spawn_local(
+            "certificates",
+            renewal::follow(runtime.clone(), live, shown, links, has_peers),
+        )
     })
 }

@@ -65,7 +65,11 @@ fn config(config: &NodeConfig, data: &DataDirectories, bound: &[Bound]) -> Quoru
     let local = voter(config.node_id, data.metadata.id, endpoints.collect());
     let static_voters = config.quorum.voters.iter().map(|(id, address)| {
         let name = config.listeners.controller_names.first().cloned().unwrap_or_default();
-        voter(*id, Uuid::ZERO, vec![Endpoint { name, host: address.host.clone(), port: address.port }])
+        voter(
+            *id,
+            Uuid::ZERO,
+            vec![Endpoint { name, host: address.host.clone(), port: address.port }],
+        )
     });
     let log = &config.metadata_log;
     QuorumConfig {
@@ -76,7 +80,9 @@ fn config(config: &NodeConfig, data: &DataDirectories, bound: &[Bound]) -> Quoru
         segment_bytes: u32::try_from(log.segment_bytes).unwrap_or(1 << 30),
         segment_ms: log.segment_ms,
         snapshot_bytes: u64::try_from(log.max_record_bytes_between_snapshots).unwrap_or(u64::MAX),
-        snapshot_interval: Duration::from_millis(u64::try_from(log.max_snapshot_interval_ms).unwrap_or(0)),
+        snapshot_interval: Duration::from_millis(
+            u64::try_from(log.max_snapshot_interval_ms).unwrap_or(0),
+        ),
         retention: retention::Limits { max_bytes: log.retention_bytes, max_ms: log.retention_ms },
         ..QuorumConfig::new(local, controller)
     }

@@ -1,4 +1,5 @@
-//! The controller and the broker of this node register with the active controller (KIP-919, KIP-631).
+//! The controller and the broker of this node register with the active controller (KIP-919,
+//! KIP-631).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,16 +27,18 @@ use crate::silent_brokers;
 
 /// Pause before the controller is asked again.
 const ASK_AGAIN: Duration = Duration::from_millis(50);
-/// The retry delay after a temporary rejection, such as while the previous process's session is still active.
+/// The retry delay after a temporary rejection, such as while the previous process's session is
+/// still active.
 const REGISTER_AGAIN: Duration = Duration::from_millis(500);
-/// The maximum number of lost replicas reported in one request. The controller writes a record for each.
+/// The maximum number of lost replicas reported in one request. The controller writes a record for
+/// each.
 const LOST_PER_REQUEST: usize = 2_000;
 /// How long a single node waits for its own metadata to show it as unfenced.
 const IMAGE_WAIT: Duration = Duration::from_secs(10);
 
-/// Waits until the node has the cluster's metadata. A broker-only node must find a controller within
-/// `initial.broker.registration.timeout.ms`, as in Kafka; catching up then has no time limit. A controller waits indefinitely, because
-/// the others may need its vote.
+/// Waits until the node has the cluster's metadata. A broker-only node must find a controller
+/// within `initial.broker.registration.timeout.ms`, as in Kafka; catching up then has no time
+/// limit. A controller waits indefinitely, because the others may need its vote.
 pub(super) async fn catch_up(
     runtime: &Runtime,
     config: &NodeConfig,
@@ -50,8 +53,8 @@ pub(super) async fn catch_up(
     quorum.activated().await.map_err(NodeError::Quorum)
 }
 
-/// Registers the broker with the controller and waits until it is unfenced, after which it leads its partitions in new leader epochs.
-/// Returns the task that keeps the broker registered.
+/// Registers the broker with the controller and waits until it is unfenced, after which it leads
+/// its partitions in new leader epochs. Returns the task that keeps the broker registered.
 pub(super) async fn register_broker(
     broker: &Arc<Broker>,
     config: &NodeConfig,
@@ -62,7 +65,8 @@ pub(super) async fn register_broker(
     let random = Uuid::from_random(broker.runtime.random_u64(), broker.runtime.random_u64());
     let evidence = broker.storage.prepare_registration(&broker.image(), random).await;
     // Retries use the same request: the controller may have applied one whose response was lost.
-    let request = request(broker, config, bound, evidence.incarnation, evidence.previous_broker_epoch);
+    let request =
+        request(broker, config, bound, evidence.incarnation, evidence.previous_broker_epoch);
     loop {
         broker.storage.registered(register(broker, &request, deadline).await?);
         let joining = async {
@@ -76,12 +80,19 @@ pub(super) async fn register_broker(
         }
     }
     broker.storage.losses_reported();
-    Ok(broker.runtime.spawn_local("registration", keep_registered(Arc::clone(broker), request, patience)))
+    Ok(broker
+        .runtime
+        .spawn_local("registration", keep_registered(Arc::clone(broker), request, patience)))
 }
 
-/// Re-registers this running broker if its registration is replaced by one that lists any of its log directories. This process holds the
-/// directory locks, so the other process must have exited. The next heartbeat unfences the broker.
-async fn keep_registered(broker: Arc<Broker>, mut request: BrokerRegistrationRequest, patience: Duration) {
+/// Re-registers this running broker if its registration is replaced by one that lists any of its
+/// log directories. This process holds the directory locks, so the other process must have exited.
+/// The next heartbeat unfences the broker.
+async fn keep_registered(
+    broker: Arc<Broker>,
+    mut request: BrokerRegistrationRequest,
+    patience: Duration,
+) {
     let is_own = |directory: &Uuid| broker.data.all().any(|own| own.id == *directory);
     loop {
         replaced(&broker, |other| other.directories.iter().any(is_own)).await;
@@ -96,17 +107,22 @@ async fn keep_registered(broker: Arc<Broker>, mut request: BrokerRegistrationReq
     }
 }
 
-/// Waits until the metadata has a newer registration of this broker for which `matches` is true. This can happen if a delayed
-/// registration from the previous process reaches the controller last; all requests would then get STALE_BROKER_EPOCH.
+/// Waits until the metadata has a newer registration of this broker for which `matches` is true.
+/// This can happen if a delayed registration from the previous process reaches the controller last;
+/// all requests would then get STALE_BROKER_EPOCH.
 async fn replaced(broker: &Broker, matches: impl Fn(&BrokerRegistration) -> bool) {
     let (id, epoch) = (broker.node_id, broker.broker_epoch());
     let mut images = broker.quorum.images();
-    let is_replaced =
-        |image: &Arc<Image>| image.cluster.broker(id).is_some_and(|it| it.epoch > epoch && matches(it));
+    let is_replaced = |image: &Arc<Image>| {
+        image.cluster.broker(id).is_some_and(|it| it.epoch > epoch && matches(it))
+    };
     if images.wait_for(is_replaced).await.is_err() {
         std::future::pending::<()>().await;
     }
-    tracing::warn!(epoch, "another incarnation has replaced the broker's registration; registering again");
+    tracing::warn!(
+        epoch,
+        "another incarnation has replaced the broker's registration; registering again"
+    );
 }
 
 fn online_directories(broker: &Broker) -> Vec<Uuid> {
@@ -130,8 +146,9 @@ async fn register(
             Ok(answer) => {
                 let code = ErrorCode::from_code(answer.error_code);
                 let why = format!("{}: {}", code.name(), code.message());
-                // Retry a duplicate registration until this broker's previous session expires. Retry other rejections only if the
-                // controller is on another node: an operator may fix the cause there, and Kafka's brokers retry too.
+                // Retry a duplicate registration until this broker's previous session expires.
+                // Retry other rejections only if the controller is on another node: an operator may
+                // fix the cause there, and Kafka's brokers retry too.
                 (is_remote || code == ErrorCode::DuplicateBrokerRegistration, why)
             }
             Err(error) => (is_remote || matches!(error, SubmitError::TimedOut), error.to_string()),
@@ -146,38 +163,53 @@ async fn register(
     }
 }
 
-/// Reports the replicas that have lost records. This must precede unfencing, or the broker could be elected their leader.
-async fn report_lost(broker: &Broker, lost: &[TopicIdPartition], deadline: Tick) -> Result<(), NodeError> {
+/// Reports the replicas that have lost records. This must precede unfencing, or the broker could be
+/// elected their leader.
+async fn report_lost(
+    broker: &Broker,
+    lost: &[TopicIdPartition],
+    deadline: Tick,
+) -> Result<(), NodeError> {
     for partitions in lost.chunks(LOST_PER_REQUEST) {
         let placed: Vec<DirectoryAssignment> = partitions
             .iter()
-            .map(|partition| DirectoryAssignment { partition: *partition, directory: directory::LOST })
+            .map(|partition| DirectoryAssignment {
+                partition: *partition,
+                directory: directory::LOST,
+            })
             .collect();
         while let Err(why) = assign_replicas_to_dirs(broker, &placed).await {
             if broker.runtime.now() >= deadline {
                 return Err(NodeError::Registration(format!("cannot report lost replicas: {why}")));
             }
-            tracing::info!(why = why.to_string(), "cannot report lost replicas to the controller; retrying");
+            tracing::info!(
+                why = why.to_string(),
+                "cannot report lost replicas to the controller; retrying"
+            );
             broker.runtime.sleep(REGISTER_AGAIN).await;
         }
     }
     Ok(())
 }
 
-/// Sends heartbeats until the broker is unfenced and its own metadata shows that. A local controller unfences it on the first
-/// heartbeat; a remote one waits until the broker has replayed its registration.
+/// Sends heartbeats until the broker is unfenced and its own metadata shows that. A local
+/// controller unfences it on the first heartbeat; a remote one waits until the broker has replayed
+/// its registration.
 async fn unfence(broker: &Broker) -> Result<(), NodeError> {
     let is_remote = !broker.quorum.is_only_voter();
     let (id, epoch) = (broker.node_id, broker.broker_epoch());
     let mut images = broker.quorum.images();
-    let registered = images.wait_for(|image| image.cluster.broker(id).is_some_and(|it| it.epoch == epoch));
-    // Wait briefly for the registration to appear in the local metadata. A timeout is harmless: each heartbeat reports the latest
-    // metadata offset.
+    let registered =
+        images.wait_for(|image| image.cluster.broker(id).is_some_and(|it| it.epoch == epoch));
+    // Wait briefly for the registration to appear in the local metadata. A timeout is harmless:
+    // each heartbeat reports the latest metadata offset.
     let _ = broker.runtime.timeout(ASK_AGAIN, registered).await;
     loop {
         match heartbeat(broker, false).await {
             Ok(answer) if !answer.is_fenced => {}
-            Ok(_) if !is_remote => return Err(NodeError::Registration("it stays fenced".to_owned())),
+            Ok(_) if !is_remote => {
+                return Err(NodeError::Registration("it stays fenced".to_owned()));
+            }
             Err(why) if !is_remote => return Err(NodeError::Registration(why.to_string())),
             // Retry the heartbeat after a pause, because the active controller may have changed.
             _ => {
@@ -185,33 +217,40 @@ async fn unfence(broker: &Broker) -> Result<(), NodeError> {
                 continue;
             }
         }
-        let unfenced = images.wait_for(|image| image.cluster.broker(id).is_some_and(|it| !it.fenced));
-        // Wait only briefly for the metadata to show this broker as unfenced, then send another heartbeat: fetching the metadata from a
-        // remote controller may take longer than the session timeout.
-        match broker.runtime.timeout(if is_remote { ASK_AGAIN } else { IMAGE_WAIT }, unfenced).await {
+        let unfenced =
+            images.wait_for(|image| image.cluster.broker(id).is_some_and(|it| !it.fenced));
+        // Wait only briefly for the metadata to show this broker as unfenced, then send another
+        // heartbeat: fetching the metadata from a remote controller may take longer than the
+        // session timeout.
+        match broker.runtime.timeout(if is_remote { ASK_AGAIN } else { IMAGE_WAIT }, unfenced).await
+        {
             Ok(Ok(_)) => return Ok(()),
             _ if !is_remote => return Ok(()),
             Ok(Err(_)) => {
-                return Err(NodeError::Registration("the metadata do not show that it may serve".to_owned()));
+                return Err(NodeError::Registration(
+                    "the metadata do not show that it may serve".to_owned(),
+                ));
             }
             Err(_) => {}
         }
     }
 }
 
-/// Registers the controller of this process (KIP-919): where it listens, and which feature levels it supports.
+/// Registers the controller of this process (KIP-919): where it listens, and which feature levels
+/// it supports.
 pub(super) async fn register_controller(
     broker: &Arc<Broker>,
     config: &NodeConfig,
     bound: &[Bound],
 ) -> Result<(), NodeError> {
     let runtime = &broker.runtime;
-    let listeners = config.listeners.advertised_controller.iter().map(|listener| controller::Listener {
-        name: listener.name.clone(),
-        host: host(runtime, &listener.address.host),
-        port: actual_port(bound, &listener.name, listener.address.port),
-        security_protocol: listener.protocol.id(),
-    });
+    let listeners =
+        config.listeners.advertised_controller.iter().map(|listener| controller::Listener {
+            name: listener.name.clone(),
+            host: host(runtime, &listener.address.host),
+            port: actual_port(bound, &listener.name, listener.address.port),
+            security_protocol: listener.protocol.id(),
+        });
     let features = features::stated().map(|(name, range)| controller::Feature {
         name: name.to_owned(),
         min_supported_version: range.min,
@@ -227,13 +266,15 @@ pub(super) async fn register_controller(
     let answer = loop {
         match broker.quorum.ask(request.clone()).await {
             Err(SubmitError::TimedOut) => {}
-            // If the active controller's disk is full, retry instead of failing the startup: this voter may be needed to elect another
-            // controller.
+            // If the active controller's disk is full, retry instead of failing the startup: this
+            // voter may be needed to elect another controller.
             Ok(answer)
                 if answer.error_code == ErrorCode::KafkaStorageError.code()
                     && !broker.quorum.is_only_voter() =>
             {
-                tracing::info!("the active controller cannot store this controller's registration; retrying");
+                tracing::info!(
+                    "the active controller cannot store this controller's registration; retrying"
+                );
                 runtime.sleep(REGISTER_AGAIN).await;
             }
             outcome => break outcome,
@@ -242,7 +283,9 @@ pub(super) async fn register_controller(
     let answer = answer.map_err(|error| NodeError::Registration(error.to_string()))?;
     match ErrorCode::from_code(answer.error_code) {
         ErrorCode::None => Ok(()),
-        code => Err(NodeError::Registration(format!("controller: {}: {}", code.name(), code.message()))),
+        code => {
+            Err(NodeError::Registration(format!("controller: {}: {}", code.name(), code.message())))
+        }
     }
 }
 

@@ -1,4 +1,5 @@
-//! Reads the latest metadata snapshot of a recovered quorum, with the credentials of a stopped node and without joining it.
+//! Reads the latest metadata snapshot of a recovered quorum, with the credentials of a stopped node
+//! and without joining it.
 
 use std::time::Duration;
 
@@ -42,8 +43,8 @@ fn rejection(code: ErrorCode) -> String {
     }
 }
 
-/// Downloads the latest metadata snapshot from the controller at `address`, which is the leader in `epoch`. Returns its end offset and
-/// metadata image.
+/// Downloads the latest metadata snapshot from the controller at `address`, which is the leader in
+/// `epoch`. Returns its end offset and metadata image.
 pub(crate) async fn latest_snapshot(
     runtime: &Runtime,
     config: &QuorumConfig,
@@ -57,7 +58,8 @@ pub(crate) async fn latest_snapshot(
         epoch,
     };
     let id = download.snapshot_id().await?;
-    let snapshot = storage::decode_snapshot(&download.bytes(&id).await?).map_err(DownloadError::Malformed)?;
+    let snapshot =
+        storage::decode_snapshot(&download.bytes(&id).await?).map_err(DownloadError::Malformed)?;
     let mut image = Image::default();
     let mut changes = Changes::default();
     for record in &snapshot.records {
@@ -74,8 +76,8 @@ struct Download<'a> {
 }
 
 impl Download<'_> {
-    /// Gets the id of the leader's snapshot by fetching from offset 0. A recovered metadata log starts after that offset, so the response
-    /// names a snapshot.
+    /// Gets the id of the leader's snapshot by fetching from offset 0. A recovered metadata log
+    /// starts after that offset, so the response names a snapshot.
     async fn snapshot_id(&self) -> Result<SnapshotId, DownloadError> {
         let partition = FetchPartition {
             current_leader_epoch: self.epoch.0,
@@ -100,7 +102,10 @@ impl Download<'_> {
             .and_then(|mut topic| topic.partitions.pop())
             .ok_or(DownloadError::EmptyResponse)?;
         check(partition.error_code)?;
-        Ok(SnapshotId { end_offset: partition.snapshot_id.end_offset, epoch: partition.snapshot_id.epoch })
+        Ok(SnapshotId {
+            end_offset: partition.snapshot_id.end_offset,
+            epoch: partition.snapshot_id.epoch,
+        })
     }
 
     async fn bytes(&self, id: &SnapshotId) -> Result<Vec<u8>, DownloadError> {
@@ -116,7 +121,10 @@ impl Download<'_> {
                 cluster_id: Some(self.cluster_id.to_owned()),
                 replica_id: NodeId::NONE.0,
                 max_bytes: CHUNK_BYTES,
-                topics: vec![TopicSnapshot { name: METADATA_TOPIC.to_owned(), partitions: vec![partition] }],
+                topics: vec![TopicSnapshot {
+                    name: METADATA_TOPIC.to_owned(),
+                    partitions: vec![partition],
+                }],
             };
             let mut response = self.send(&request).await?;
             check(response.error_code)?;

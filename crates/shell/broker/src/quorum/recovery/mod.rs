@@ -1,8 +1,10 @@
-//! Rebuilds a quorum from the metadata log of one stopped node. Blocking file I/O is acceptable here, because the node is not running.
+//! Rebuilds a quorum from the metadata log of one stopped node. Blocking file I/O is acceptable
+//! here, because the node is not running.
 //!
-//! A recovery takes effect atomically when its snapshot is renamed into place. That snapshot ends beyond the log end and lists this node
-//! as the only voter, so the next open of the log drops the old segments, as after a snapshot fetch. Before the rename, only a backup of
-//! the log has been written.
+//! A recovery takes effect atomically when its snapshot is renamed into place. That snapshot ends
+//! beyond the log end and lists this node as the only voter, so the next open of the log drops the
+//! old segments, as after a snapshot fetch. Before the rename, only a backup of the log has been
+//! written.
 
 mod download;
 mod probe;
@@ -24,14 +26,16 @@ use super::{replica, storage};
 pub(crate) use download::latest_snapshot;
 pub(crate) use probe::{Reply, probe};
 
-/// The state in a stopped node's metadata log, including records that were not known to be committed.
+/// The state in a stopped node's metadata log, including records that were not known to be
+/// committed.
 pub(crate) struct StoredReplica {
     pub image: Image,
     pub voters: VoterSet,
     pub end: LogEnd,
     /// The node's latest election epoch; its log may end in an earlier one.
     pub epoch: LeaderEpoch,
-    /// Whether a quorum recovery was performed on this node and the node has not been started since.
+    /// Whether a quorum recovery was performed on this node and the node has not been started
+    /// since.
     pub is_recovered: bool,
 }
 
@@ -42,7 +46,8 @@ impl StoredReplica {
         disk: &Arc<dyn Disk>,
         config: &QuorumConfig,
     ) -> Result<Self, QuorumError> {
-        let Machines { raft, mut loader, .. } = load::load(Arc::clone(disk), config, replica::now(runtime))?;
+        let Machines { raft, mut loader, .. } =
+            load::load(Arc::clone(disk), config, replica::now(runtime))?;
         let end = raft.log().end();
         loader.read(raft.log(), end.offset)?;
         drop(loader.take_images());
@@ -55,16 +60,17 @@ impl StoredReplica {
         })
     }
 
-    /// The directory name for the copy of the metadata log made during quorum recovery. It depends only on the epoch and end offset, so a
-    /// repeated recovery reuses it.
+    /// The directory name for the copy of the metadata log made during quorum recovery. It depends
+    /// only on the epoch and end offset, so a repeated recovery reuses it.
     pub(crate) fn copy_name(&self) -> String {
         stray_name(
-            u128::from(self.epoch.0.unsigned_abs()) << 64 | u128::from(self.end.offset.0.unsigned_abs()),
+            u128::from(self.epoch.0.unsigned_abs()) << 64
+                | u128::from(self.end.offset.0.unsigned_abs()),
         )
     }
 
-    /// Recovers the metadata quorum from this replica: backs up its metadata log, then writes a snapshot in which this node is the only
-    /// voter.
+    /// Recovers the metadata quorum from this replica: backs up its metadata log, then writes a
+    /// snapshot in which this node is the only voter.
     pub(crate) fn recover(
         &self,
         runtime: &Runtime,
@@ -72,21 +78,25 @@ impl StoredReplica {
         config: &QuorumConfig,
     ) -> Result<(), QuorumError> {
         let id = recovery::snapshot_id(self.end.offset, self.epoch);
-        let (id, mut image) = id
-            .zip(headwater_controller::recovery::advanced(&self.image))
-            .ok_or_else(|| QuorumError::Activation("the epochs cannot be raised any further".to_owned()))?;
-        copy_log(&**disk, &self.copy_name()).map_err(QuorumError::io("copying the metadata log"))?;
-        image.provenance = Provenance { offset: id.end_offset + -1, epoch: id.epoch, ..image.provenance };
+        let (id, mut image) =
+            id.zip(headwater_controller::recovery::advanced(&self.image)).ok_or_else(|| {
+                QuorumError::Activation("the epochs cannot be raised any further".to_owned())
+            })?;
+        copy_log(&**disk, &self.copy_name())
+            .map_err(QuorumError::io("copying the metadata log"))?;
+        image.provenance =
+            Provenance { offset: id.end_offset + -1, epoch: id.epoch, ..image.provenance };
         let voters = VoterSet::new([config.raft.local.clone()]);
         let membership = Membership { kraft_version: KRaftVersion::V1, voters };
         storage::write_snapshot(&**disk, id, &image, &membership, runtime.wall_clock_ms())?;
-        // Reopen the metadata log, which drops the old segments and verifies that the new snapshot loads.
+        // Reopen the metadata log, which drops the old segments and verifies that the new snapshot
+        // loads.
         Self::read(runtime, disk, config).map(drop)
     }
 }
 
-/// Reads the node's latest Raft epoch from its quorum state file and snapshot names, without opening the metadata log; `None` if the node
-/// has no such log.
+/// Reads the node's latest Raft epoch from its quorum state file and snapshot names, without
+/// opening the metadata log; `None` if the node has no such log.
 pub(crate) fn stored_epoch(disk: &dyn Disk) -> Result<Option<LeaderEpoch>, QuorumError> {
     if !disk.exists(METADATA_DIR).map_err(QuorumError::io(format!("reading {METADATA_DIR}")))? {
         return Ok(None);
@@ -97,14 +107,17 @@ pub(crate) fn stored_epoch(disk: &dyn Disk) -> Result<Option<LeaderEpoch>, Quoru
 
 /// Renames the log's directory, so that the node starts without one, and returns the new name.
 pub(crate) fn set_aside(runtime: &Runtime, disk: &dyn Disk) -> Result<String, QuorumError> {
-    let name = stray_name(u128::from(runtime.random_u64()) << 64 | u128::from(runtime.random_u64()));
+    let name =
+        stray_name(u128::from(runtime.random_u64()) << 64 | u128::from(runtime.random_u64()));
     dir::mark_deleted(disk, METADATA_DIR, &name)?;
     Ok(name)
 }
 
-/// A `-stray` directory name for a copy of the metadata log. Neither Headwater nor Apache Kafka opens or deletes such a directory.
+/// A `-stray` directory name for a copy of the metadata log. Neither Headwater nor Apache Kafka
+/// opens or deletes such a directory.
 fn stray_name(unique: u128) -> String {
-    let partition = TopicPartition { topic: METADATA_TOPIC.to_owned(), partition: PartitionIndex(0) };
+    let partition =
+        TopicPartition { topic: METADATA_TOPIC.to_owned(), partition: PartitionIndex(0) };
     names::stray_folder_name(&partition, unique)
 }
 

@@ -1,4 +1,5 @@
-//! Tests of the metadata quorum task on the simulated runtime: startup, crashes, full disks and snapshots.
+//! Tests of the metadata quorum task on the simulated runtime: startup, crashes, full disks and
+//! snapshots.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -14,7 +15,9 @@ use headwater_controller::{
 use headwater_log::disk::{Fault, FaultKind, MemDisk};
 use headwater_metadata::{ConfigResource, Image, Loaded, MetadataVersion};
 use headwater_protocol::messages::allocate_producer_ids_request::AllocateProducerIdsRequest;
-use headwater_protocol::messages::broker_registration_request::{BrokerRegistrationRequest, Feature};
+use headwater_protocol::messages::broker_registration_request::{
+    BrokerRegistrationRequest, Feature,
+};
 use headwater_raft::format::Format;
 use headwater_raft::snapshot::retention::Limits;
 use headwater_raft::{Endpoint, KRaftVersion, METADATA_DIR, ReplicaKey, VoterNode, VoterSet};
@@ -36,7 +39,11 @@ const DIRECTORY: Uuid = Uuid(0x0123_4567_89AB_4DEF_8123_4567_89AB_CDEF);
 fn local() -> VoterNode {
     VoterNode {
         key: ReplicaKey::new(NodeId(1), DIRECTORY),
-        endpoints: vec![Endpoint { name: "CONTROLLER".to_owned(), host: "localhost".to_owned(), port: 9093 }],
+        endpoints: vec![Endpoint {
+            name: "CONTROLLER".to_owned(),
+            host: "localhost".to_owned(),
+            port: 9093,
+        }],
         min_kraft_version: 0,
         max_kraft_version: 1,
     }
@@ -57,8 +64,12 @@ fn config() -> QuorumConfig {
 /// Formats the simulated disk as `storage format --standalone` does, and syncs it.
 fn format(disk: &dyn Disk) {
     let config = config();
-    let records: Vec<Vec<u8>> =
-        config.default_bootstrap.records().iter().map(|record| record.to_value().expect("encodes")).collect();
+    let records: Vec<Vec<u8>> = config
+        .default_bootstrap
+        .records()
+        .iter()
+        .map(|record| record.to_value().expect("encodes"))
+        .collect();
     let voters = VoterSet::new([local()]);
     let format = Format {
         cluster_id: CLUSTER,
@@ -153,7 +164,10 @@ fn registration(incarnation: u128) -> BrokerRegistrationRequest {
         broker_id: 1,
         cluster_id: CLUSTER.to_owned(),
         incarnation_id: Uuid(incarnation),
-        features: vec![feature(MetadataVersion::FEATURE, 22, 30), feature(KRaftVersion::FEATURE_NAME, 0, 1)],
+        features: vec![
+            feature(MetadataVersion::FEATURE, 22, 30),
+            feature(KRaftVersion::FEATURE_NAME, 0, 1),
+        ],
         rack: None,
         log_dirs: vec![DIRECTORY],
         ..BrokerRegistrationRequest::default()
@@ -276,7 +290,8 @@ fn responses_come_in_order_and_share_syncs() {
     });
 }
 
-/// Runs a node repeatedly with power losses in between. Returns a hash of the history and the number of responses.
+/// Runs a node repeatedly with power losses in between. Returns a hash of the history and the
+/// number of responses.
 fn lives(seed: u64) -> (u64, usize) {
     let (sim, node, _disk) = world(seed);
     let answered: Rc<RefCell<Vec<i64>>> = Rc::default();
@@ -286,14 +301,18 @@ fn lives(seed: u64) -> (u64, usize) {
         let (answered, epochs) = (answered.clone(), epochs.clone());
         sim.start(node, move |runtime| async move {
             let mut config = config();
-            // Use small snapshot and retention limits, so that crashes also interrupt the writing and deletion of snapshots.
+            // Use small snapshot and retention limits, so that crashes also interrupt the writing
+            // and deletion of snapshots.
             config.power_lost = power_lost;
             config.snapshot_bytes = 2_000;
             config.retention = Limits { max_bytes: 4_000, max_ms: -1 };
             let quorum = open(&runtime, config).await.expect("starts after any crash");
             let image = quorum.handle.image();
             if let Some(last) = answered.borrow().iter().max() {
-                assert!(image.next_producer_id >= Some(last + 1000), "an answered allocation is lost");
+                assert!(
+                    image.next_producer_id >= Some(last + 1000),
+                    "an answered allocation is lost"
+                );
             }
             let epoch = register(&quorum.handle, incarnation).await;
             if let Some((raft, broker)) = epochs.borrow().last() {
@@ -302,7 +321,8 @@ fn lives(seed: u64) -> (u64, usize) {
             epochs.borrow_mut().push((image.provenance.epoch.0, epoch));
             let quorum = Rc::new(quorum);
             for _ in 0..4 {
-                let (runtime, quorum, answered) = (runtime.clone(), quorum.clone(), answered.clone());
+                let (runtime, quorum, answered) =
+                    (runtime.clone(), quorum.clone(), answered.clone());
                 runtime.clone().spawn_detached("asks", async move {
                     while let Ok(first) = allocate(&quorum.handle, epoch).await {
                         assert!(!answered.borrow().contains(&first), "{first} is given twice");
@@ -334,10 +354,12 @@ fn one_seed_one_history() {
     assert_ne!(lives(7).0, lives(8).0);
 }
 
-/// Bootstrap records that need several batches are written in a metadata transaction, so none take effect if the node stops partway.
+/// Bootstrap records that need several batches are written in a metadata transaction, so none take
+/// effect if the node stops partway.
 #[test]
 fn a_large_bootstrap_is_all_or_nothing() {
-    // Fail the disk after each of the bootstrap's writes in turn: one control batch, then the three batches of the metadata transaction.
+    // Fail the disk after each of the bootstrap's writes in turn: one control batch, then the three
+    // batches of the metadata transaction.
     for (written, aborted) in [(1, false), (2, true), (3, true), (4, false)] {
         let sim = Sim::new(written);
         let node = sim.add_node("node", 1);
@@ -352,19 +374,24 @@ fn a_large_bootstrap_is_all_or_nothing() {
         let large = || {
             let configs = (0..25_000).map(|i| (format!("key-{i}"), "v".to_owned())).collect();
             let mut config = config();
-            config.static_voters =
-                VoterSet::new([VoterNode { key: ReplicaKey::new(NodeId(1), Uuid::ZERO), ..local() }]);
-            config.default_bootstrap = Bootstrap::new(MetadataVersion::DEFAULT, &BTreeMap::new(), &configs);
+            config.static_voters = VoterSet::new([VoterNode {
+                key: ReplicaKey::new(NodeId(1), Uuid::ZERO),
+                ..local()
+            }]);
+            config.default_bootstrap =
+                Bootstrap::new(MetadataVersion::DEFAULT, &BTreeMap::new(), &configs);
             config
         };
-        let first = life(&sim, node, move |runtime| async move { open(&runtime, large()).await.err() });
+        let first =
+            life(&sim, node, move |runtime| async move { open(&runtime, large()).await.err() });
         assert_eq!(matches!(first, Some(QuorumError::Activation(_))), written < 4, "{first:?}");
         let image = life(&sim, node, move |runtime| async move {
             open(&runtime, large()).await.expect("starts").handle.image()
         });
         let configs = image.configs.of(&ConfigResource::cluster()).expect("configs");
         assert_eq!(configs.len(), 25_000);
-        // The end offset shows whether a bootstrap transaction was aborted, because its records still occupy offsets.
+        // The end offset shows whether a bootstrap transaction was aborted, because its records
+        // still occupy offsets.
         assert_eq!(image.provenance.offset > Offset(30_000), aborted, "{:?}", image.provenance);
     }
 }
@@ -432,7 +459,11 @@ fn a_failed_quorum_state_write_is_fatal_but_a_failed_snapshot_is_not() {
         let mut config = config();
         config.snapshot_bytes = 1_000;
         let quorum = open(&runtime, config).await.expect("starts");
-        assert_eq!(quorum.handle.image().provenance.epoch, LeaderEpoch(1), "nothing was promised before");
+        assert_eq!(
+            quorum.handle.image().provenance.epoch,
+            LeaderEpoch(1),
+            "nothing was promised before"
+        );
         disk.inject(fault(".part", 0));
         for i in 0..40 {
             set_config(&quorum.handle, "log.retention.ms", &i.to_string()).await.expect("answered");
@@ -450,7 +481,10 @@ fn a_directory_without_voters_is_refused() {
     let node = sim.add_node("node", 1);
     drop(sim.disk(node, ROOT));
     let refused = life(&sim, node, |runtime| async move { open(&runtime, config()).await.err() });
-    assert!(matches!(refused, Some(QuorumError::Raft(headwater_raft::StartError::NoVoters))), "{refused:?}");
+    assert!(
+        matches!(refused, Some(QuorumError::Raft(headwater_raft::StartError::NoVoters))),
+        "{refused:?}"
+    );
     let image = life(&sim, node, |runtime| async move {
         let mut config = config();
         config.static_voters =
@@ -462,7 +496,8 @@ fn a_directory_without_voters_is_refused() {
 }
 
 fn levels_of_a_later_release() -> BTreeMap<String, i16> {
-    let levels = [("eligible.leader.replicas.version", 1), ("share.version", 3), ("streams.version", 2)];
+    let levels =
+        [("eligible.leader.replicas.version", 1), ("share.version", 3), ("streams.version", 2)];
     levels.map(|(name, level)| (name.to_owned(), level)).into()
 }
 
@@ -488,7 +523,11 @@ fn levels_that_are_not_implemented_are_all_named_and_nothing_is_written() {
     assert_eq!(names(&disk), before);
 
     // Once the log has feature levels, those in the bootstrap file are ignored.
-    life(&sim, node, |runtime| async move { open(&runtime, config()).await.map(drop).expect("starts") });
+    life(
+        &sim,
+        node,
+        |runtime| async move { open(&runtime, config()).await.map(drop).expect("starts") },
+    );
     let records: Vec<Vec<u8>> =
         Bootstrap::new(MetadataVersion::DEFAULT, &levels_of_a_later_release(), &BTreeMap::new())
             .records()
@@ -504,14 +543,27 @@ fn levels_that_are_not_implemented_are_all_named_and_nothing_is_written() {
         now_ms: 1_700_000_000_000,
     };
     let bootstrap = headwater_raft::snapshot::BOOTSTRAP_FILE_NAME;
-    let file = format.files(DIRECTORY, true).into_iter().find(|file| file.path == bootstrap).expect("file");
-    disk.open(bootstrap, OpenMode::Create).expect("file").write_at(&file.content, 0).expect("written");
-    life(&sim, node, |runtime| async move { open(&runtime, config()).await.map(drop).expect("starts") });
+    let file = format
+        .files(DIRECTORY, true)
+        .into_iter()
+        .find(|file| file.path == bootstrap)
+        .expect("file");
+    disk.open(bootstrap, OpenMode::Create)
+        .expect("file")
+        .write_at(&file.content, 0)
+        .expect("written");
+    life(
+        &sim,
+        node,
+        |runtime| async move { open(&runtime, config()).await.map(drop).expect("starts") },
+    );
 }
 
 #[test]
 fn the_bootstrap_records_of_kafka_4_4_are_read_from_the_first_snapshot() {
-    use headwater_raft::snapshot::{BOOTSTRAP_FILE_NAME, SnapshotId, SnapshotOptions, SnapshotWriter};
+    use headwater_raft::snapshot::{
+        BOOTSTRAP_FILE_NAME, SnapshotId, SnapshotOptions, SnapshotWriter,
+    };
     let (sim, node, disk) = world(9);
     disk.remove_file(BOOTSTRAP_FILE_NAME).expect("removed");
     let mut writer = SnapshotWriter::new(&SnapshotOptions {
@@ -521,25 +573,32 @@ fn the_bootstrap_records_of_kafka_4_4_are_read_from_the_first_snapshot() {
         voters: Some(&VoterSet::new([local()])),
         now_ms: 0,
     });
-    for record in Bootstrap::new(MetadataVersion::LATEST, &BTreeMap::new(), &BTreeMap::new()).records() {
+    for record in
+        Bootstrap::new(MetadataVersion::LATEST, &BTreeMap::new(), &BTreeMap::new()).records()
+    {
         writer.append(&record.to_value().expect("encodes"));
     }
     let path = format!("{METADATA_DIR}/{}", SnapshotId::BOOTSTRAP.file_name());
-    disk.open(&path, OpenMode::Existing).expect("file").write_at(&writer.finish(), 0).expect("written");
-    let image =
-        life(
-            &sim,
-            node,
-            |runtime| async move { open(&runtime, config()).await.expect("starts").handle.image() },
-        );
+    disk.open(&path, OpenMode::Existing)
+        .expect("file")
+        .write_at(&writer.finish(), 0)
+        .expect("written");
+    let image = life(&sim, node, |runtime| async move {
+        open(&runtime, config()).await.expect("starts").handle.image()
+    });
     assert_eq!(image.features.metadata_version(), Some(MetadataVersion::LATEST));
 }
 
 #[test]
 fn a_damaged_quorum_state_file_is_rejected() {
     let (sim, node, disk) = world(10);
-    life(&sim, node, |runtime| async move { drop(open(&runtime, config()).await.expect("starts")) });
-    let file = disk.open(&format!("{METADATA_DIR}/quorum-state"), OpenMode::Existing).expect("there");
+    life(
+        &sim,
+        node,
+        |runtime| async move { drop(open(&runtime, config()).await.expect("starts")) },
+    );
+    let file =
+        disk.open(&format!("{METADATA_DIR}/quorum-state"), OpenMode::Existing).expect("there");
     file.write_at(b"x", 0).expect("written");
     let refused = life(&sim, node, |runtime| async move { open(&runtime, config()).await.err() });
     assert!(matches!(refused, Some(QuorumError::QuorumState(_))), "{refused:?}");

@@ -28,10 +28,14 @@ fn an_interrupted_recovery_is_completed_exactly_once() {
             let shared: Arc<dyn Disk> = Arc::new(copy.clone());
             let after = StoredReplica::read(&runtime, &shared, &config()).expect("it loads");
             assert!(after.is_recovered, "point {point}");
-            assert_eq!((after.epoch.0, after.image.next_producer_id), (20_000_001, Some(1_000_000_000)));
+            assert_eq!(
+                (after.epoch.0, after.image.next_producer_id),
+                (20_000_001, Some(1_000_000_000))
+            );
             assert_eq!(configured(&after.image, "log.retention.ms").as_deref(), Some("77"));
             let copies = headwater_log::dir::scan(&copy).expect("listed").stray;
-            let segment = |name| copy.exists(&format!("{name}/00000000000000000000.log")).expect("a look");
+            let segment =
+                |name| copy.exists(&format!("{name}/00000000000000000000.log")).expect("a look");
             assert!(matches!(&copies[..], [name] if segment(name)), "point {point}: {copies:?}");
             if is_complete {
                 assert!(point > 10);

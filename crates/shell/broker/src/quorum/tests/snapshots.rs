@@ -24,17 +24,15 @@ fn snapshots_by_bytes_and_by_time() {
         runtime.sleep(Duration::from_secs(36_000)).await;
         assert_eq!(count(), by_bytes + 1, "nothing happened, nothing is written");
     });
-    // Check that the newest metadata snapshot is valid, and that a restarted node has the last configuration change.
+    // Check that the newest metadata snapshot is valid, and that a restarted node has the last
+    // configuration change.
     let newest = *storage::list_snapshots(&disk).expect("listed").last().expect("one");
     let loaded = storage::read_snapshot(&disk, newest).expect("valid");
     assert_eq!(loaded.header.kraft_version, Some(1));
     assert!(!loaded.records.is_empty());
-    let image =
-        life(
-            &sim,
-            node,
-            |runtime| async move { open(&runtime, config()).await.expect("starts").handle.image() },
-        );
+    let image = life(&sim, node, |runtime| async move {
+        open(&runtime, config()).await.expect("starts").handle.image()
+    });
     assert_eq!(configured(&image, "log.retention.ms").as_deref(), Some("77"));
 }
 
@@ -66,11 +64,13 @@ fn retention_moves_the_start_and_the_next_start_needs_the_snapshot() {
         open(&runtime, small()).await.expect("starts").handle.image()
     });
     assert!(after.same_content(&before));
-    // Corrupt all snapshots, and check that the node then refuses to start instead of starting with empty metadata.
+    // Corrupt all snapshots, and check that the node then refuses to start instead of starting with
+    // empty metadata.
     for id in storage::list_snapshots(&disk).expect("listed") {
         damage(&disk, &id.file_name());
     }
-    let refused = life(&sim, node, move |runtime| async move { open(&runtime, small()).await.err() });
+    let refused =
+        life(&sim, node, move |runtime| async move { open(&runtime, small()).await.err() });
     assert!(matches!(refused, Some(QuorumError::NoSnapshot { .. })), "{refused:?}");
 }
 
@@ -99,7 +99,8 @@ fn d17_a_damaged_snapshot_falls_back_to_an_older_one_and_the_log() {
     });
     let snapshots = storage::list_snapshots(&disk).expect("listed");
     assert!(snapshots.len() > 2, "{snapshots:?}");
-    // Damage the snapshots newest first, including the one with the initial voters, until only the log is left.
+    // Damage the snapshots newest first, including the one with the initial voters, until only the
+    // log is left.
     for id in snapshots.into_iter().rev() {
         damage(&disk, &id.file_name());
         let after = life(&sim, node, |runtime| async move {

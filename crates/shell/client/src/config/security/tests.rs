@@ -5,7 +5,8 @@ use crate::config::{ClientConfig, Role, properties};
 
 const AUTHORITY: &str = include_str!("../../../../broker/testdata/tls/authority.pem");
 const ALICE: &str = include_str!("../../../../broker/testdata/tls/alice.pem");
-const PLAIN: &str = "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"alice\" password=\"se,cret\";";
+const PLAIN: &str = "org.apache.kafka.common.security.plain.PlainLoginModule required \
+                     username=\"alice\" password=\"se,cret\";";
 
 fn read(pairs: &[(&str, &str)]) -> Result<Security> {
     let mut given = properties([("bootstrap.servers", "a:1")]);
@@ -41,7 +42,9 @@ fn the_security_protocol_selects_tls_and_sasl() {
         if has_login {
             let given = properties([("bootstrap.servers", "a:1")].into_iter().chain(given));
             let loaded = Loaded::parse(Role::Admin, &given).expect("usable");
-            let Ok(Login::Password(login)) = login(&loaded) else { panic!("{protocol}: no password") };
+            let Ok(Login::Password(login)) = login(&loaded) else {
+                panic!("{protocol}: no password")
+            };
             assert_eq!((login.user.as_str(), login.password.0.as_str()), ("alice", "se,cret"));
         }
         if let Some(terms) = read.encryption {
@@ -78,7 +81,10 @@ fn errors_name_missing_and_unsupported_settings() {
         (&[sasl, plain, ("sasl.jaas.config", &no_password)], "sasl.jaas.config has no password"),
         (&[ssl, ("ssl.truststore.location", "/x.jks")], "/x.jks: No such file"),
         (&[ssl, ("ssl.keystore.location", "/x.jks")], "key store password is not specified"),
-        (&[ssl, ("ssl.truststore.location", "/x"), ("ssl.truststore.type", "BCFKS")], "-srcstoretype BCFKS"),
+        (
+            &[ssl, ("ssl.truststore.location", "/x"), ("ssl.truststore.type", "BCFKS")],
+            "-srcstoretype BCFKS",
+        ),
         (&[ssl, pem, ("ssl.truststore.location", "/no/such.pem")], "/no/such.pem: No such file"),
         (
             &[ssl, pem, ("ssl.truststore.certificates", "x")],

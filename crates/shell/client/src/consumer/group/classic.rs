@@ -15,11 +15,12 @@ pub(super) async fn ask(core: Rc<Core>, number: u64, ask: Ask) {
     let Some(group) = &core.member else { return };
     let now = || core.cluster.now().as_millis();
     let random = core.cluster.runtime().random_u64();
-    let with = |take: &mut dyn FnMut(&mut ClassicMember) -> Option<crate::machine::member::Effect>| {
-        let mut member = group.borrow_mut();
-        let Member::Classic(it) = &mut *member else { return None };
-        take(it)
-    };
+    let with =
+        |take: &mut dyn FnMut(&mut ClassicMember) -> Option<crate::machine::member::Effect>| {
+            let mut member = group.borrow_mut();
+            let Member::Classic(it) = &mut *member else { return None };
+            take(it)
+        };
     let effect = match ask {
         Ask::Join(request) => {
             let mut answer = Some(core.cluster.join_group(&request, core.timeouts()).await);
@@ -57,7 +58,9 @@ impl Core {
         if !names.is_empty() {
             let deadline = self.cluster.after_ms(self.config.client.request_timeout_ms);
             let asked = Topics::Named(names.clone());
-            if let Err(error) = self.cluster.refresh(&asked, self.config.create_topics, deadline).await {
+            if let Err(error) =
+                self.cluster.refresh(&asked, self.config.create_topics, deadline).await
+            {
                 tracing::debug!(%error, "cannot look up the topics of the group");
                 return None;
             }

@@ -1,5 +1,5 @@
-//! A consumer's group membership: the state machine for the configured `group.protocol`, and the rebalance steps that run when the
-//! application polls.
+//! A consumer's group membership: the state machine for the configured `group.protocol`, and the
+//! rebalance steps that run when the application polls.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,7 +24,8 @@ use crate::machine::member::consumer::{self, ConsumerMember, Interest};
 pub(in super::super) struct Membership {
     pub(in super::super) subscription: Option<Subscription>,
     pub(in super::super) listener: Option<Box<dyn RebalanceListener>>,
-    /// A counter that is incremented on each subscribe call, so that lookup results for an earlier subscription can be discarded.
+    /// A counter that is incremented on each subscribe call, so that lookup results for an earlier
+    /// subscription can be discarded.
     pub(in super::super) subscribed: u64,
     pub(super) interrupted: Option<Interrupted>,
 }
@@ -164,13 +165,19 @@ impl Group {
     pub(super) fn want(&self, topics: Vec<String>, now: Tick) {
         match &mut *self.member.borrow_mut() {
             Member::Classic(it) => it.subscribe(topics, now.as_millis()),
-            Member::Consumer(it) => it.subscribe(Interest { topics, pattern: None }, now.as_millis()),
+            Member::Consumer(it) => {
+                it.subscribe(Interest { topics, pattern: None }, now.as_millis())
+            }
         }
     }
 }
 
 impl Core {
-    pub(in super::super) fn join_group(self: &Rc<Self>, group: &Group, subscription: &Subscription) {
+    pub(in super::super) fn join_group(
+        self: &Rc<Self>,
+        group: &Group,
+        subscription: &Subscription,
+    ) {
         let now = self.cluster.now();
         match subscription {
             Subscription::Names(topics) => group.want(topics.clone(), now),
@@ -180,19 +187,22 @@ impl Core {
                     it.subscribe(interest, now.as_millis());
                 }
             }
-            // For a client-side pattern, do nothing yet: the member joins once a metadata refresh has found the matching topics.
+            // For a client-side pattern, do nothing yet: the member joins once a metadata refresh
+            // has found the matching topics.
             Subscription::Matching(_) => {}
         }
         group.next_look.set(now);
         group.missed.set(0);
         if !group.beats.replace(true) {
-            self.cluster.runtime().spawn_detached("consumer-heartbeat", task::run_heartbeats(self.clone()));
+            self.cluster
+                .runtime()
+                .spawn_detached("consumer-heartbeat", task::run_heartbeats(self.clone()));
         }
         group.wake();
     }
 
-    /// Runs the rebalance steps of a poll: applies assignments, drops lost partitions and starts joins. With `reports_events` it
-    /// returns at the first event, and the next call resumes there.
+    /// Runs the rebalance steps of a poll: applies assignments, drops lost partitions and starts
+    /// joins. With `reports_events` it returns at the first event, and the next call resumes there.
     pub(in super::super) fn run_rebalance_steps(
         self: &Rc<Self>,
         reports_events: bool,
@@ -223,7 +233,9 @@ impl Core {
                     group.borrow_mut().released();
                     (!lost.is_empty()).then_some(ConsumerEvent::Lost(lost))
                 }
-                Todo::Revoke(number, target) => self.begin_revocation(group, number, target, reports_events),
+                Todo::Revoke(number, target) => {
+                    self.begin_revocation(group, number, target, reports_events)
+                }
                 Todo::Assign(target) => Some(self.adopt(group, target, reports_events)),
             };
             if reports_events && event.is_some() {
@@ -246,11 +258,17 @@ impl Core {
             self.revoke_except(group, number, &target);
             return None;
         }
-        self.membership.borrow_mut().interrupted = Some(Interrupted::BeforeRevocation(number, target));
+        self.membership.borrow_mut().interrupted =
+            Some(Interrupted::BeforeRevocation(number, target));
         Some(ConsumerEvent::Revoking(gone))
     }
 
-    fn adopt(&self, group: &Group, target: Vec<TopicPartition>, reports_events: bool) -> ConsumerEvent {
+    fn adopt(
+        &self,
+        group: &Group,
+        target: Vec<TopicPartition>,
+        reports_events: bool,
+    ) -> ConsumerEvent {
         let added: Vec<TopicPartition> = {
             let state = &mut *self.state.borrow_mut();
             let added: Vec<_> =
@@ -258,7 +276,10 @@ impl Core {
             state.assign(target);
             if reports_events {
                 for key in &added {
-                    state.partitions.entry(key.clone()).and_modify(|it| it.hold = DeferredWork::Everything);
+                    state
+                        .partitions
+                        .entry(key.clone())
+                        .and_modify(|it| it.hold = DeferredWork::Everything);
                 }
                 self.membership.borrow_mut().interrupted = Some(Interrupted::BeforeFetch);
             }
@@ -271,8 +292,12 @@ impl Core {
         ConsumerEvent::Assigned(added)
     }
 
-    /// Splits the current assignment into the partitions that are in `target` and those that are not.
-    fn split_assignment(&self, target: &[TopicPartition]) -> (Vec<TopicPartition>, Vec<TopicPartition>) {
+    /// Splits the current assignment into the partitions that are in `target` and those that are
+    /// not.
+    fn split_assignment(
+        &self,
+        target: &[TopicPartition],
+    ) -> (Vec<TopicPartition>, Vec<TopicPartition>) {
         let target: BTreeSet<&TopicPartition> = target.iter().collect();
         self.assignment().into_iter().partition(|key| target.contains(key))
     }

@@ -1,7 +1,8 @@
 //! Group membership code shared by both protocols.
 //!
-//! Callbacks and assignment changes happen only inside polls, so the assignment is stable while the application processes a batch.
-//! Heartbeats run in their own task. Dropping a poll does not stop the background tasks.
+//! Callbacks and assignment changes happen only inside polls, so the assignment is stable while the
+//! application processes a batch. Heartbeats run in their own task. Dropping a poll does not stop
+//! the background tasks.
 
 mod classic;
 mod membership;
@@ -37,13 +38,15 @@ pub trait RebalanceListener {
         let _ = partitions;
     }
 
-    /// Called before these partitions are revoked. The returned offsets are committed before the partitions are reassigned.
+    /// Called before these partitions are revoked. The returned offsets are committed before the
+    /// partitions are reassigned.
     fn revoked(&mut self, partitions: &[TopicPartition]) -> Offsets {
         let _ = partitions;
         Offsets::new()
     }
 
-    /// Called when these partitions were lost. They may have new owners already, so their offsets cannot be committed.
+    /// Called when these partitions were lost. They may have new owners already, so their offsets
+    /// cannot be committed.
     fn lost(&mut self, partitions: &[TopicPartition]) {
         let _ = partitions;
     }
@@ -63,8 +66,8 @@ impl Core {
         Ok(Target::Group(self.group()?.to_owned()))
     }
 
-    /// Returns the generation or member epoch, member id and `group.instance.id` to send in requests; `None` if the consumer is not a
-    /// group member.
+    /// Returns the generation or member epoch, member id and `group.instance.id` to send in
+    /// requests; `None` if the consumer is not a group member.
     pub(super) fn identity(&self) -> Option<(i32, String, Option<String>)> {
         self.membership.borrow().subscription.as_ref()?;
         let member = self.member.as_ref()?.borrow();
@@ -136,7 +139,9 @@ impl Core {
             return Offsets::new();
         }
         let mut offsets = self.automatic_offsets(partitions);
-        offsets.extend(self.with_listener(|listener| listener.revoked(partitions)).unwrap_or_default());
+        offsets.extend(
+            self.with_listener(|listener| listener.revoked(partitions)).unwrap_or_default(),
+        );
         self.state.borrow_mut().assign(kept);
         offsets
     }
@@ -150,8 +155,8 @@ impl Core {
         }
     }
 
-    /// Calls the rebalance listener, if there is one. The group state is not borrowed during the call, so the listener may call the
-    /// consumer.
+    /// Calls the rebalance listener, if there is one. The group state is not borrowed during the
+    /// call, so the listener may call the consumer.
     fn with_listener<T>(&self, call: impl FnOnce(&mut dyn RebalanceListener) -> T) -> Option<T> {
         let mut listener = self.membership.borrow_mut().listener.take()?;
         let result = call(&mut *listener);
@@ -163,7 +168,11 @@ impl Core {
     }
 
     /// Resolves the subscription to topic names on the client side.
-    async fn resolve_topics(&self, subscription: &Subscription, deadline: Tick) -> Result<Vec<String>> {
+    async fn resolve_topics(
+        &self,
+        subscription: &Subscription,
+        deadline: Tick,
+    ) -> Result<Vec<String>> {
         let asked = match subscription {
             Subscription::Names(names) => Topics::Named(names.clone()),
             Subscription::Matching(_) => Topics::All,
@@ -195,7 +204,9 @@ impl Core {
             let name = topic.name.as_deref().unwrap_or_default();
             let code = ErrorCode::from_code(topic.error_code);
             let message = match code {
-                ErrorCode::TopicAuthorizationFailed => format!("Not authorized to access topics: [{name}]"),
+                ErrorCode::TopicAuthorizationFailed => {
+                    format!("Not authorized to access topics: [{name}]")
+                }
                 ErrorCode::InvalidTopicException => format!("Invalid topics: [{name}]"),
                 _ => continue,
             };

@@ -17,9 +17,9 @@ use crate::net::cluster::Topics;
 
 /// The first ConsumerGroupHeartbeat version that supports regex subscriptions.
 const WITH_PATTERN: i16 = 1;
-const NO_PATTERNS: &str = "The cluster does not support regular expressions resolution on ConsumerGroupHeartbeat API \
-                           version 0. It must be upgraded to use ConsumerGroupHeartbeat API version >= 1 to allow to \
-                           subscribe to a SubscriptionPattern.";
+const NO_PATTERNS: &str = "The cluster does not support regular expressions resolution on \
+    ConsumerGroupHeartbeat API version 0. It must be upgraded to use ConsumerGroupHeartbeat API \
+    version >= 1 to allow to subscribe to a SubscriptionPattern.";
 
 impl Core {
     /// Sends one heartbeat and returns the response.
@@ -35,7 +35,8 @@ impl Core {
                 return Err(Error::new(ErrorKind::UnsupportedVersion, NO_PATTERNS)
                     .with_reason(ErrorReason::PatternUnsupported));
             }
-            let request = ConsumerGroupHeartbeatRequest { subscribed_topic_regex: None, ..request.clone() };
+            let request =
+                ConsumerGroupHeartbeatRequest { subscribed_topic_regex: None, ..request.clone() };
             return self.cluster.exchange(&link, version, &request, deadline).await;
         }
         self.cluster.exchange(&link, version, request, deadline).await
@@ -94,7 +95,8 @@ async fn learn_names(core: &Rc<Core>, group: &Group) {
             break;
         }
         failures += 1;
-        let wait = core.config.client.retry_backoff.after(failures, core.cluster.runtime().random_u64());
+        let wait =
+            core.config.client.retry_backoff.after(failures, core.cluster.runtime().random_u64());
         core.cluster.runtime().sleep(Duration::from_millis(wait)).await;
     }
     group.learning.set(false);

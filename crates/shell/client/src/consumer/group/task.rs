@@ -1,4 +1,5 @@
-//! The heartbeat task. It sends group requests when they are due and refreshes the subscribed topics' metadata.
+//! The heartbeat task. It sends group requests when they are due and refreshes the subscribed
+//! topics' metadata.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -71,7 +72,8 @@ fn next(core: &Rc<Core>, group: &Group, now_ms: u64) -> Next {
             ConsumerDue::Nothing => Next::WaitUntil(u64::MAX),
             ConsumerDue::At(at) => Next::WaitUntil(at),
             ConsumerDue::Send(number, request) => {
-                runtime.spawn_detached("consumer-beat", modern::beat(core.clone(), number, request));
+                runtime
+                    .spawn_detached("consumer-beat", modern::beat(core.clone(), number, request));
                 Next::Go
             }
             ConsumerDue::Leave(request) => Next::Leave(Some(LeaveRequest::Modern(request))),
@@ -85,8 +87,8 @@ async fn leave(core: Rc<Core>, leave_request: LeaveRequest) {
     }
 }
 
-/// Acts on a group coordinator's response by discarding the cached coordinator or queuing an error for the application, if required. Then
-/// wakes the heartbeat task and waiting polls.
+/// Acts on a group coordinator's response by discarding the cached coordinator or queuing an error
+/// for the application, if required. Then wakes the heartbeat task and waiting polls.
 pub(super) fn after(core: &Core, group: &Group, effect: Option<Effect>) {
     match effect {
         Some(Effect::FindCoordinator) => {
@@ -101,8 +103,9 @@ pub(super) fn after(core: &Core, group: &Group, effect: Option<Effect>) {
     core.arrived.notify_waiters();
 }
 
-/// Refreshes the subscription's metadata, because matching topics and partition counts may change. Topics subscribed by name are
-/// auto-created if allowed. A missing topic is looked up after each `retry.backoff.ms`, not only when the metadata expires.
+/// Refreshes the subscription's metadata, because matching topics and partition counts may change.
+/// Topics subscribed by name are auto-created if allowed. A missing topic is looked up after each
+/// `retry.backoff.ms`, not only when the metadata expires.
 fn refresh_subscribed_topics(core: &Rc<Core>, group: &Group) {
     if core.cluster.now() < group.next_look.get() {
         return;
@@ -153,18 +156,27 @@ fn refresh_subscribed_topics(core: &Rc<Core>, group: &Group) {
 }
 
 impl Core {
-    /// As group leader, fetches metadata for topics that only other members subscribe to. Returns whether all named topics exist. With
-    /// the consumer protocol the coordinator tracks this itself.
-    async fn learn_watched(&self, group: &Group, subscription: &Subscription, deadline: Tick) -> bool {
+    /// As group leader, fetches metadata for topics that only other members subscribe to. Returns
+    /// whether all named topics exist. With the consumer protocol the coordinator tracks this
+    /// itself.
+    async fn learn_watched(
+        &self,
+        group: &Group,
+        subscription: &Subscription,
+        deadline: Tick,
+    ) -> bool {
         let Subscription::Names(own) = subscription else { return true };
         let names = match &*group.borrow() {
             Member::Classic(it) => it.watched(),
             Member::Consumer(_) => return true,
         };
-        let others: Vec<String> = names.iter().filter(|name| !own.contains(name)).cloned().collect();
+        let others: Vec<String> =
+            names.iter().filter(|name| !own.contains(name)).cloned().collect();
         if !others.is_empty() {
             let asked = Topics::Named(others);
-            if let Err(error) = self.cluster.refresh(&asked, self.config.create_topics, deadline).await {
+            if let Err(error) =
+                self.cluster.refresh(&asked, self.config.create_topics, deadline).await
+            {
                 tracing::debug!(%error, "cannot look up the topics of the group");
                 return false;
             }

@@ -1,5 +1,6 @@
-//! A consumer in a group of the classic protocol (`ConsumerCoordinator`). `rebalance.rs` has JoinGroup, SyncGroup and
-//! Heartbeat; this adds subscriptions, assignors, and the revocation of partitions inside polls.
+//! A consumer in a group of the classic protocol (`ConsumerCoordinator`). `rebalance.rs` has
+//! JoinGroup, SyncGroup and Heartbeat; this adds subscriptions, assignors, and the revocation of
+//! partitions inside polls.
 //!
 //! | state | event | next |
 //! | --- | --- | --- |
@@ -21,10 +22,14 @@ use std::collections::BTreeMap;
 
 use headwater_base::{ErrorCode, TopicPartition};
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
-use headwater_protocol::messages::join_group_request::{JoinGroupRequest, JoinGroupRequestProtocol};
+use headwater_protocol::messages::join_group_request::{
+    JoinGroupRequest, JoinGroupRequestProtocol,
+};
 use headwater_protocol::messages::join_group_response::JoinGroupResponse;
 use headwater_protocol::messages::leave_group_request::LeaveGroupRequest;
-use headwater_protocol::messages::sync_group_request::{SyncGroupRequest, SyncGroupRequestAssignment};
+use headwater_protocol::messages::sync_group_request::{
+    SyncGroupRequest, SyncGroupRequestAssignment,
+};
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 
 use super::rebalance::{MemberSettings, Phase, Rebalancer, ResponseContext};
@@ -52,7 +57,8 @@ pub struct Settings {
     pub heartbeat_ms: u64,
     /// `max.poll.interval.ms`, which is also the rebalance timeout.
     pub max_poll_interval_ms: u64,
-    /// The back-off between retries of failed group requests, from `retry.backoff.ms` up to `retry.backoff.max.ms`.
+    /// The back-off between retries of failed group requests, from `retry.backoff.ms` up to
+    /// `retry.backoff.max.ms`.
     pub backoff: Backoff,
 }
 
@@ -73,13 +79,15 @@ pub enum State {
     Adopting,
     /// The member consumes its assigned partitions.
     Stable,
-    /// The member was removed by the coordinator, or left after `max.poll.interval.ms` without a poll.
+    /// The member was removed by the coordinator, or left after `max.poll.interval.ms` without a
+    /// poll.
     Lost,
     /// The member was stopped by a fatal error.
     Failed,
 }
 
-/// A request that the classic group member needs its caller to send: JoinGroup, SyncGroup, Heartbeat or a partition count lookup.
+/// A request that the classic group member needs its caller to send: JoinGroup, SyncGroup,
+/// Heartbeat or a partition count lookup.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Ask {
     /// Send JoinGroup, and pass the response to [`ClassicMember::joined`].
@@ -92,21 +100,24 @@ pub enum Ask {
     Heartbeat(HeartbeatRequest),
 }
 
-/// What the heartbeat task must do next for a classic group member: wait, send a request, or leave the group.
+/// What the heartbeat task must do next for a classic group member: wait, send a request, or leave
+/// the group.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Due {
     /// No request is due until the member's state changes.
     Nothing,
     /// No request is due before this time.
     At(u64),
-    /// Send this request, and pass its sequence number back with the response so that stale responses can be ignored.
+    /// Send this request, and pass its sequence number back with the response so that stale
+    /// responses can be ignored.
     Ask(u64, Ask),
-    /// `max.poll.interval.ms` has expired and the member has left. A static member sends no LeaveGroup request.
+    /// `max.poll.interval.ms` has expired and the member has left. A static member sends no
+    /// LeaveGroup request.
     Leave(Option<LeaveGroupRequest>),
 }
 
-/// A pending change of the member's partitions: either a new assignment that is being applied, or the revocation that precedes a
-/// JoinGroup.
+/// A pending change of the member's partitions: either a new assignment that is being applied, or
+/// the revocation that precedes a JoinGroup.
 #[derive(Debug, Default)]
 struct AssignmentChange {
     number: u64,
@@ -127,13 +138,13 @@ pub struct ClassicMember {
     /// The subscription in the last JoinGroup request.
     joined_with: Vec<String>,
     losing: bool,
-    /// The partitions that the member still owns while it rejoins the group. `remembered` is its previous assignment, for sticky
-    /// assignors.
+    /// The partitions that the member still owns while it rejoins the group. `remembered` is its
+    /// previous assignment, for sticky assignors.
     owned: Vec<TopicPartition>,
     remembered: Vec<TopicPartition>,
     remembered_generation: i32,
-    /// The partition count of each topic when this member computed the assignment as group leader. Topics that did not exist are only in
-    /// `led_names`.
+    /// The partition count of each topic when this member computed the assignment as group leader.
+    /// Topics that did not exist are only in `led_names`.
     led: Option<BTreeMap<String, i32>>,
     led_names: Vec<String>,
     work: Option<AssignmentChange>,
@@ -232,8 +243,8 @@ impl ClassicMember {
         self.last_poll_ms = self.last_poll_ms.max(now_ms);
     }
 
-    /// Records a poll by the application, and returns the rebalance work that it must do with its `owned` partitions, such as revoking or
-    /// assigning.
+    /// Records a poll by the application, and returns the rebalance work that it must do with its
+    /// `owned` partitions, such as revoking or assigning.
     pub fn polled(&mut self, now_ms: u64, owned: &[TopicPartition]) -> Todo {
         self.touched(now_ms);
         if self.losing {
@@ -247,7 +258,8 @@ impl ClassicMember {
                 return Todo::Nothing;
             }
             work.number = self.group.next_number();
-            // Remember whether the assignment revokes any partition: the member must then rejoin so that it can be reassigned.
+            // Remember whether the assignment revokes any partition: the member must then rejoin so
+            // that it can be reassigned.
             work.gives_up = owned.iter().any(|key| !work.target.contains(key));
             return Todo::Revoke(work.number, work.target.clone());
         }
@@ -290,7 +302,8 @@ impl ClassicMember {
         self.remembered_generation = self.identity().map_or(-1, |(generation, _)| generation);
     }
 
-    /// Tells the state machine that the consumer has dropped the partitions that it lost along with its group membership.
+    /// Tells the state machine that the consumer has dropped the partitions that it lost along with
+    /// its group membership.
     pub fn released(&mut self) {
         self.losing = false;
         self.owned.clear();
@@ -302,7 +315,8 @@ impl ClassicMember {
         self.led_names.clear();
     }
 
-    /// If the membership has ended, clears the generation and makes the next poll drop all partitions as lost.
+    /// If the membership has ended, clears the generation and makes the next poll drop all
+    /// partitions as lost.
     fn note_loss(&mut self) {
         if self.group.take_lost() {
             self.forget_generation();
@@ -374,7 +388,13 @@ impl ClassicMember {
     }
 
     /// Computes the assignment from the partition counts. `None` means that the lookup failed.
-    pub fn counted(&mut self, number: u64, now_ms: u64, random: u64, counts: Option<BTreeMap<String, i32>>) {
+    pub fn counted(
+        &mut self,
+        number: u64,
+        now_ms: u64,
+        random: u64,
+        counts: Option<BTreeMap<String, i32>>,
+    ) {
         if !self.group.end_request(number) {
             return;
         }
@@ -384,7 +404,8 @@ impl ClassicMember {
         };
         let answer = self.group.join_response().filter(|it| !it.skip_assignment);
         let assignor = answer.and_then(|it| Assignor::from_name(it.protocol_name.as_deref()?));
-        let shares = assignor.map(|assignor| assignor.assign(&self.members(), &counts)).unwrap_or_default();
+        let shares =
+            assignor.map(|assignor| assignor.assign(&self.members(), &counts)).unwrap_or_default();
         let one = |(member_id, share): (String, Vec<TopicPartition>)| SyncGroupRequestAssignment {
             member_id,
             assignment: write_assignment(&share),
@@ -409,7 +430,9 @@ impl ClassicMember {
                 self.work = Some(AssignmentChange { target, ..AssignmentChange::default() });
                 None
             }
-            Ok(None) => self.group.fail(Error::new(ErrorKind::Protocol, "an assignment that cannot be read")),
+            Ok(None) => self
+                .group
+                .fail(Error::new(ErrorKind::Protocol, "an assignment that cannot be read")),
             Err(effect) => effect,
         };
         self.note_loss();
@@ -417,15 +440,21 @@ impl ClassicMember {
     }
 
     /// Handles the result of a heartbeat: the response's error code, or a failure.
-    pub fn beaten(&mut self, number: u64, now_ms: u64, random: u64, answer: Result<i16>) -> Option<Effect> {
+    pub fn beaten(
+        &mut self,
+        number: u64,
+        now_ms: u64,
+        random: u64,
+        answer: Result<i16>,
+    ) -> Option<Effect> {
         self.group.end_request(number).then_some(())?;
         let effect = self.group.handle_heartbeat(ResponseContext { now_ms, random }, answer);
         self.note_loss();
         effect
     }
 
-    /// Updates the membership after the coordinator rejected an offset commit with `code`. Ignored unless `generation` is the current
-    /// one.
+    /// Updates the membership after the coordinator rejected an offset commit with `code`. Ignored
+    /// unless `generation` is the current one.
     pub fn commit_refused(&mut self, generation: i32, code: ErrorCode) {
         if self.identity().is_none_or(|(current, _)| current != generation) {
             return;

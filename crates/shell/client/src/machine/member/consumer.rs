@@ -1,5 +1,6 @@
-//! Membership with the consumer group protocol (KIP-848; `ConsumerMembershipManager`). The coordinator assigns. The member reports its
-//! subscription and owned partitions, and revokes partitions before it receives new ones.
+//! Membership with the consumer group protocol (KIP-848; `ConsumerMembershipManager`). The
+//! coordinator assigns. The member reports its subscription and owned partitions, and revokes
+//! partitions before it receives new ones.
 //!
 //! | state | event | next |
 //! | --- | --- | --- |
@@ -14,8 +15,8 @@
 //! | any of these | the coordinator has moved, is loading or is unreachable | the same; a full heartbeat after a back-off |
 //! | any | the member leaves | `Outside`; responses to earlier requests are ignored |
 //!
-//! A new subscription, such as a corrected pattern, makes a member in the `Failed` state rejoin the group. In the Java client that state
-//! is final.
+//! A new subscription, such as a corrected pattern, makes a member in the `Failed` state rejoin the
+//! group. In the Java client that state is final.
 
 use headwater_base::{ErrorCode, PartitionIndex, TopicPartition, Uuid};
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
@@ -26,12 +27,14 @@ use super::{Effect, Todo};
 use crate::error::{Error, ErrorKind, ErrorReason};
 use crate::machine::backoff::Backoff;
 
-const NO_PROTOCOL: &str = "The cluster does not support the new CONSUMER group protocol. Set group.protocol=classic on the \
-                           consumer configs to revert to the CLASSIC protocol until the cluster is upgraded.";
+const NO_PROTOCOL: &str = "The cluster does not support the new CONSUMER group protocol. Set \
+    group.protocol=classic on the consumer configs to revert to the CLASSIC protocol until the \
+    cluster is upgraded.";
 const BAD_PATTERN: &str = "Invalid RE2J SubscriptionPattern provided in the call to subscribe. ";
 /// The heartbeat interval until the first response sets one.
 const FIRST_INTERVAL_MS: u64 = 1_000;
-/// The member epochs that a heartbeat uses to leave the group: -1 normally, and -2 for a static member, which keeps its assignment.
+/// The member epochs that a heartbeat uses to leave the group: -1 normally, and -2 for a static
+/// member, which keeps its assignment.
 const LEAVE_EPOCH: i32 = -1;
 const LEAVE_STATIC_EPOCH: i32 = -2;
 
@@ -89,13 +92,15 @@ pub enum Due {
     Nothing,
     /// No heartbeat is due before this time.
     At(u64),
-    /// Send this heartbeat, and pass its sequence number back with the response so that stale responses can be ignored.
+    /// Send this heartbeat, and pass its sequence number back with the response so that stale
+    /// responses can be ignored.
     Send(u64, ConsumerGroupHeartbeatRequest),
     /// Send this leave heartbeat and ignore the response.
     Leave(ConsumerGroupHeartbeatRequest),
 }
 
-/// The progress of a group member's change from its current partitions to a newly received assignment.
+/// The progress of a group member's change from its current partitions to a newly received
+/// assignment.
 #[derive(Debug)]
 struct Reconciliation {
     number: u64,
@@ -119,7 +124,8 @@ pub struct ConsumerMember {
     current: LocalAssignment,
     sent: Sent,
     work: Option<Reconciliation>,
-    /// Incremented for each membership and reconciliation, so that results of earlier ones are ignored.
+    /// Incremented for each membership and reconciliation, so that results of earlier ones are
+    /// ignored.
     number: u64,
     asked: Option<u64>,
     interval_ms: u64,
@@ -168,7 +174,10 @@ impl ConsumerMember {
     }
 
     fn is_inside(&self) -> bool {
-        matches!(self.state, State::Joining | State::Reconciling | State::Acknowledging | State::Stable)
+        matches!(
+            self.state,
+            State::Joining | State::Reconciling | State::Acknowledging | State::Stable
+        )
     }
 
     /// Whether the partitions were lost and the next poll has to report that.
@@ -194,7 +203,8 @@ impl ConsumerMember {
         self.last_poll_ms = self.last_poll_ms.max(now_ms);
     }
 
-    /// Records that the application has polled, and returns the rebalance step that the poll must run next. `name` resolves a topic id.
+    /// Records that the application has polled, and returns the rebalance step that the poll must
+    /// run next. `name` resolves a topic id.
     pub fn polled(&mut self, now_ms: u64, name: impl Fn(Uuid) -> Option<String>) -> Todo {
         self.touched(now_ms);
         if self.losing {
@@ -226,14 +236,21 @@ impl ConsumerMember {
 
     fn reconcile(&mut self, name: impl Fn(Uuid) -> Option<String>) -> Todo {
         if let Some(work) = &self.work {
-            return if work.revoked { Todo::Assign(work.partitions.clone()) } else { Todo::Nothing };
+            return if work.revoked {
+                Todo::Assign(work.partitions.clone())
+            } else {
+                Todo::Nothing
+            };
         }
         let mut known = Partitions::new();
         let mut partitions = Vec::new();
         for (id, indexes) in &self.target.partitions {
             let Some(topic) = name(*id) else { continue };
             known.insert(*id, indexes.clone());
-            let at = |index: &i32| TopicPartition { topic: topic.clone(), partition: PartitionIndex(*index) };
+            let at = |index: &i32| TopicPartition {
+                topic: topic.clone(),
+                partition: PartitionIndex(*index),
+            };
             partitions.extend(indexes.iter().map(at));
         }
         let local = self.target.part(known);
@@ -243,7 +260,8 @@ impl ConsumerMember {
         partitions.sort();
         self.number += 1;
         let number = self.number;
-        self.work = Some(Reconciliation { number, local, partitions: partitions.clone(), revoked: false });
+        self.work =
+            Some(Reconciliation { number, local, partitions: partitions.clone(), revoked: false });
         Todo::Revoke(number, partitions)
     }
 
@@ -271,7 +289,8 @@ impl ConsumerMember {
         }
     }
 
-    /// Tells the state machine that the consumer has dropped the partitions that it lost along with its group membership.
+    /// Tells the state machine that the consumer has dropped the partitions that it lost along with
+    /// its group membership.
     pub fn released(&mut self) {
         if !std::mem::take(&mut self.losing) {
             return;
@@ -305,7 +324,8 @@ impl ConsumerMember {
         if now_ms < next {
             return Due::At(next.min(patience + 1));
         }
-        let who = Identity { settings: &self.settings, member_id: &self.member_id, epoch: self.epoch };
+        let who =
+            Identity { settings: &self.settings, member_id: &self.member_id, epoch: self.epoch };
         let request = self.sent.request(&who, joining, &self.interest, &self.current);
         if self.state == State::Acknowledging {
             self.settle();
@@ -347,7 +367,8 @@ impl ConsumerMember {
             return None;
         }
         self.epoch = response.member_epoch;
-        // Schedule the next heartbeat with the coordinator's new interval, measured from when the last heartbeat was sent.
+        // Schedule the next heartbeat with the coordinator's new interval, measured from when the
+        // last heartbeat was sent.
         let made_ms = self.next_ms.saturating_sub(self.interval_ms);
         self.interval_ms = u64::try_from(response.heartbeat_interval_ms).unwrap_or(0).max(1);
         self.next_ms = made_ms.saturating_add(self.interval_ms);
@@ -420,7 +441,13 @@ impl ConsumerMember {
     }
 
     /// Handles a heartbeat that got no response.
-    pub fn unanswered(&mut self, number: u64, now_ms: u64, random: u64, error: Error) -> Option<Effect> {
+    pub fn unanswered(
+        &mut self,
+        number: u64,
+        now_ms: u64,
+        random: u64,
+        error: Error,
+    ) -> Option<Effect> {
         self.asked.take_if(|asked| *asked == number)?;
         self.sent = Sent::default();
         if error.kind() == ErrorKind::UnsupportedVersion {

@@ -1,5 +1,6 @@
-//! A member of a classic group with a custom protocol type, such as Connect's `connect`. It reports the phases of a [`Rebalancer`] as
-//! events, and joins the group only after the application has handled the previous event.
+//! A member of a classic group with a custom protocol type, such as Connect's `connect`. It reports
+//! the phases of a [`Rebalancer`] as events, and joins the group only after the application has
+//! handled the previous event.
 //!
 //! | phase | the program asks for an event | gets |
 //! | --- | --- | --- |
@@ -9,17 +10,22 @@
 //! | `Stable`, a rejoin is needed | the first time / again: joins | `Rebalancing` / nothing yet |
 //! | any | after the membership has ended | `Lost` |
 //!
-//! Unlike a consumer, this member considers its membership lost after a whole session timeout without confirmation from the coordinator,
-//! so that a leader that is cut off by a network partition steps down by itself.
+//! Unlike a consumer, this member considers its membership lost after a whole session timeout
+//! without confirmation from the coordinator, so that a leader that is cut off by a network
+//! partition steps down by itself.
 
 use std::collections::BTreeMap;
 
 use headwater_base::ErrorCode;
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
-use headwater_protocol::messages::join_group_request::{JoinGroupRequest, JoinGroupRequestProtocol};
+use headwater_protocol::messages::join_group_request::{
+    JoinGroupRequest, JoinGroupRequestProtocol,
+};
 use headwater_protocol::messages::join_group_response::JoinGroupResponse;
 use headwater_protocol::messages::leave_group_request::LeaveGroupRequest;
-use headwater_protocol::messages::sync_group_request::{SyncGroupRequest, SyncGroupRequestAssignment};
+use headwater_protocol::messages::sync_group_request::{
+    SyncGroupRequest, SyncGroupRequestAssignment,
+};
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 
 use super::Effect;
@@ -43,11 +49,12 @@ pub enum GroupEvent {
         /// The leader's assignment for this member.
         assignment: Vec<u8>,
     },
-    /// A rebalance begins. The member joins it when the program asks for the next event, so the program can first stop work and
-    /// update its metadata. It has `rebalance.timeout.ms` for that.
+    /// A rebalance begins. The member joins it when the program asks for the next event, so the
+    /// program can first stop work and update its metadata. It has `rebalance.timeout.ms` for that.
     Rebalancing,
-    /// The member has been removed from the group, or could not reach the coordinator for `session.timeout.ms`. Its assignment
-    /// may belong to another member already. It joins again when the program asks for the next event.
+    /// The member has been removed from the group, or could not reach the coordinator for
+    /// `session.timeout.ms`. Its assignment may belong to another member already. It joins again
+    /// when the program asks for the next event.
     Lost,
 }
 
@@ -93,12 +100,15 @@ pub(crate) enum GroupResponse {
     Heartbeat(Result<i16>),
 }
 
-/// What the group member's background task must do next: wait, or send a request to the coordinator.
+/// What the group member's background task must do next: wait, or send a request to the
+/// coordinator.
 #[derive(Debug)]
 pub(crate) enum Action {
-    /// The group member has nothing to do until its state changes or the given time, if any, is reached.
+    /// The group member has nothing to do until its state changes or the given time, if any, is
+    /// reached.
     Wait(Option<u64>),
-    /// Send this request, and pass its sequence number back with the response so that stale responses can be ignored.
+    /// Send this request, and pass its sequence number back with the response so that stale
+    /// responses can be ignored.
     Send(u64, GroupRequest),
 }
 
@@ -106,10 +116,12 @@ pub(crate) enum Action {
 pub(crate) struct CustomMember {
     group: Rebalancer,
     protocols: Vec<JoinGroupRequestProtocol>,
-    /// The event for the current rebalance phase that has not been delivered to the application yet.
+    /// The event for the current rebalance phase that has not been delivered to the application
+    /// yet.
     event: Option<GroupEvent>,
     error: Option<Error>,
-    /// Whether the application has been told that it joined a generation. If so, it must also get an event when the membership ends.
+    /// Whether the application has been told that it joined a generation. If so, it must also get
+    /// an event when the membership ends.
     is_known_as_member: bool,
     is_loss_pending: bool,
     is_rebalance_announced: bool,
@@ -120,7 +132,10 @@ pub(crate) struct CustomMember {
 }
 
 impl CustomMember {
-    pub(crate) fn new(settings: MemberSettings, protocols: Vec<(String, Vec<u8>)>) -> Result<CustomMember> {
+    pub(crate) fn new(
+        settings: MemberSettings,
+        protocols: Vec<(String, Vec<u8>)>,
+    ) -> Result<CustomMember> {
         let mut member = CustomMember {
             group: Rebalancer::new(settings),
             protocols: Vec::new(),
@@ -137,14 +152,18 @@ impl CustomMember {
 
     pub(crate) fn set_protocols(&mut self, protocols: Vec<(String, Vec<u8>)>) -> Result<()> {
         if protocols.is_empty() {
-            return Err(Error::new(ErrorKind::Config, "a group member needs at least one protocol"));
+            return Err(Error::new(
+                ErrorKind::Config,
+                "a group member needs at least one protocol",
+            ));
         }
         let protocol = |(name, metadata)| JoinGroupRequestProtocol { name, metadata };
         self.protocols = protocols.into_iter().map(protocol).collect();
         Ok(())
     }
 
-    /// Returns the next membership event, if any. The call signals that the application has handled the previous event.
+    /// Returns the next membership event, if any. The call signals that the application has handled
+    /// the previous event.
     pub(crate) fn next_event(&mut self) -> Option<Result<GroupEvent>> {
         if std::mem::take(&mut self.is_loss_pending) {
             return Some(Ok(GroupEvent::Lost));
@@ -171,7 +190,8 @@ impl CustomMember {
         None
     }
 
-    /// Whether [`CustomMember::next_event`] has work to do: an event or error to return, or a group join to start.
+    /// Whether [`CustomMember::next_event`] has work to do: an event or error to return, or a group
+    /// join to start.
     pub(crate) fn has_news(&self) -> bool {
         let is_idle = match self.group.phase() {
             Phase::Stable => !self.group.needs_rejoin(),
@@ -181,11 +201,13 @@ impl CustomMember {
         !is_idle || self.is_loss_pending || self.error.is_some() || self.event.is_some()
     }
 
-    /// Submits the leader's assignments. They are ignored unless this member still leads the rebalance of `generation`.
+    /// Submits the leader's assignments. They are ignored unless this member still leads the
+    /// rebalance of `generation`.
     pub(crate) fn assign(&mut self, generation: i32, assignments: BTreeMap<String, Vec<u8>>) {
         let is_current = self.group.identity().is_some_and(|(current, _)| current == generation);
         if is_current && self.group.phase() == Phase::Leading {
-            let entry = |(member_id, assignment)| SyncGroupRequestAssignment { member_id, assignment };
+            let entry =
+                |(member_id, assignment)| SyncGroupRequestAssignment { member_id, assignment };
             self.group.assign(assignments.into_iter().map(entry).collect());
         }
     }
@@ -201,9 +223,10 @@ impl CustomMember {
     pub(crate) fn next_action(&mut self, now_ms: u64) -> Action {
         let phase = self.group.phase();
         let sends_heartbeats = matches!(phase, Phase::Leading | Phase::Stable);
-        // Do not expire the session while a JoinGroup or SyncGroup is pending, because the coordinator keeps the member during that time.
-        let can_expire =
-            self.group.identity().is_some() && (sends_heartbeats || !self.group.has_request_in_flight());
+        // Do not expire the session while a JoinGroup or SyncGroup is pending, because the
+        // coordinator keeps the member during that time.
+        let can_expire = self.group.identity().is_some()
+            && (sends_heartbeats || !self.group.has_request_in_flight());
         if can_expire && now_ms >= self.session_end_ms {
             self.group.lose(true);
             self.note_loss();
@@ -229,7 +252,12 @@ impl CustomMember {
     }
 
     /// Handles a response. Returns whether the coordinator has to be looked up again.
-    pub(crate) fn handle(&mut self, number: u64, at: ResponseContext, response: GroupResponse) -> bool {
+    pub(crate) fn handle(
+        &mut self,
+        number: u64,
+        at: ResponseContext,
+        response: GroupResponse,
+    ) -> bool {
         if !self.group.end_request(number) {
             return false;
         }
@@ -239,16 +267,16 @@ impl CustomMember {
             GroupResponse::Heartbeat(outcome) => {
                 let code = outcome.as_ref().map(|code| ErrorCode::from_code(*code));
                 if matches!(code, Ok(ErrorCode::None | ErrorCode::RebalanceInProgress)) {
-                    // Extend the session from the heartbeat's send time, the earliest time at which the coordinator can have restarted
-                    // its timer.
+                    // Extend the session from the heartbeat's send time, the earliest time at which
+                    // the coordinator can have restarted its timer.
                     self.extend_session(self.sent_ms);
                 }
                 self.group.handle_heartbeat(at, outcome)
             }
         };
         if self.group.phase() == Phase::Failed {
-            // Back off after a failure, because the next `next_event` call rejoins; a failed authentication would otherwise be retried in
-            // a busy loop.
+            // Back off after a failure, because the next `next_event` call rejoins; a failed
+            // authentication would otherwise be retried in a busy loop.
             self.group.back_off(at);
         }
         self.note_loss();
@@ -260,28 +288,41 @@ impl CustomMember {
         false
     }
 
-    fn handle_join(&mut self, at: ResponseContext, outcome: Result<JoinGroupResponse>) -> Option<Effect> {
+    fn handle_join(
+        &mut self,
+        at: ResponseContext,
+        outcome: Result<JoinGroupResponse>,
+    ) -> Option<Effect> {
         let effect = self.group.handle_join(at, outcome);
         if matches!(self.group.phase(), Phase::Leading | Phase::Syncing) {
             self.extend_session(at.now_ms);
             self.error = None;
         }
-        if let Some(response) = self.group.join_response().filter(|_| self.group.phase() == Phase::Leading) {
+        if let Some(response) =
+            self.group.join_response().filter(|_| self.group.phase() == Phase::Leading)
+        {
             let members = response.members.iter().map(|member| MemberMetadata {
                 member_id: member.member_id.clone(),
                 instance_id: member.group_instance_id.clone(),
                 metadata: member.metadata.clone(),
             });
-            self.event =
-                Some(GroupEvent::Elected { generation: generation(response), members: members.collect() });
+            self.event = Some(GroupEvent::Elected {
+                generation: generation(response),
+                members: members.collect(),
+            });
         }
         effect
     }
 
-    fn handle_sync(&mut self, at: ResponseContext, outcome: Result<SyncGroupResponse>) -> Option<Effect> {
+    fn handle_sync(
+        &mut self,
+        at: ResponseContext,
+        outcome: Result<SyncGroupResponse>,
+    ) -> Option<Effect> {
         let generation = self.group.join_response().map(generation)?;
-        let is_confirmed =
-            matches!(&outcome, Ok(response) if response.error_code == ErrorCode::RebalanceInProgress.code());
+        let is_confirmed = matches!(
+            &outcome, Ok(response) if response.error_code == ErrorCode::RebalanceInProgress.code()
+        );
         match self.group.handle_sync(at, outcome) {
             Ok(assignment) => {
                 self.extend_session(at.now_ms);

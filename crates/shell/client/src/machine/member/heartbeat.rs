@@ -1,5 +1,6 @@
-//! Builds ConsumerGroupHeartbeat requests (`ConsumerHeartbeatRequestManager.HeartbeatState`). A request has all fields on joining and
-//! after a failure, and otherwise only those that have changed.
+//! Builds ConsumerGroupHeartbeat requests (`ConsumerHeartbeatRequestManager.HeartbeatState`). A
+//! request has all fields on joining and after a failure, and otherwise only those that have
+//! changed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,8 +14,8 @@ use super::consumer::{Interest, Settings};
 /// Sets of partition indexes, keyed by topic id.
 pub type Partitions = BTreeMap<Uuid, BTreeSet<i32>>;
 
-/// An assignment with a local epoch. Each new assignment increments it, so that partitions which are assigned again are also
-/// acknowledged again.
+/// An assignment with a local epoch. Each new assignment increments it, so that partitions which
+/// are assigned again are also acknowledged again.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct LocalAssignment {
     number: i64,
@@ -23,7 +24,8 @@ pub(super) struct LocalAssignment {
 
 impl LocalAssignment {
     /// The initial value, before the member has received an assignment from the coordinator.
-    pub(super) const NONE: LocalAssignment = LocalAssignment { number: -1, partitions: Partitions::new() };
+    pub(super) const NONE: LocalAssignment =
+        LocalAssignment { number: -1, partitions: Partitions::new() };
 
     /// The new target assignment; `None` if it is unchanged.
     pub(super) fn next(&self, partitions: Partitions) -> Option<LocalAssignment> {
@@ -31,7 +33,8 @@ impl LocalAssignment {
         (!known).then(|| LocalAssignment { number: self.number + 1, partitions })
     }
 
-    /// Returns an assignment that has this one's sequence number but only the given subset of its partitions.
+    /// Returns an assignment that has this one's sequence number but only the given subset of its
+    /// partitions.
     pub(super) fn part(&self, partitions: Partitions) -> LocalAssignment {
         LocalAssignment { number: self.number, partitions }
     }
@@ -71,7 +74,8 @@ impl Identity<'_> {
 impl Sent {
     /// Whether the subscription still has to be sent.
     pub(super) fn lacks(&self, interest: &Interest) -> bool {
-        self.topics.as_ref() != Some(&interest.topics) || self.pattern.as_ref() != Some(&interest.pattern)
+        self.topics.as_ref() != Some(&interest.topics)
+            || self.pattern.as_ref() != Some(&interest.pattern)
     }
 
     /// Builds the next request. With `joining` it has all fields.

@@ -1,5 +1,5 @@
-//! Group membership state machines, one per protocol. Inputs are times in milliseconds and responses; outputs are requests and the
-//! steps that a poll must run.
+//! Group membership state machines, one per protocol. Inputs are times in milliseconds and
+//! responses; outputs are requests and the steps that a poll must run.
 
 pub mod classic;
 pub mod consumer;
@@ -16,11 +16,14 @@ use crate::error::Error;
 pub enum Todo {
     /// No step is due.
     Nothing,
-    /// The poll must drop all assigned partitions, which other members may already own, and then report that by calling `released`.
+    /// The poll must drop all assigned partitions, which other members may already own, and then
+    /// report that by calling `released`.
     Lose,
-    /// Revoke the partitions that are not in this list, commit their offsets, then call `revoked` with this variant's `u64`.
+    /// Revoke the partitions that are not in this list, commit their offsets, then call `revoked`
+    /// with this variant's `u64`.
     Revoke(u64, Vec<TopicPartition>),
-    /// The consumer must adopt these partitions as its assignment, then call `assigned` on the group member's state machine.
+    /// The consumer must adopt these partitions as its assignment, then call `assigned` on the
+    /// group member's state machine.
     Assign(Vec<TopicPartition>),
 }
 

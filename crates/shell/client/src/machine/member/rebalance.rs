@@ -1,5 +1,5 @@
-//! JoinGroup, SyncGroup and Heartbeat of the classic group protocol, for any protocol type (`AbstractCoordinator`). Member metadata and
-//! assignments are opaque bytes here.
+//! JoinGroup, SyncGroup and Heartbeat of the classic group protocol, for any protocol type
+//! (`AbstractCoordinator`). Member metadata and assignments are opaque bytes here.
 //!
 //! | phase | event | next |
 //! | --- | --- | --- |
@@ -13,14 +13,19 @@
 //! | any | FENCED_INSTANCE_ID, an error that cannot be retried | `Failed` |
 //! | any | the coordinator has moved, is loading or is unreachable | the same, after a back-off |
 //!
-//! One request is in flight at a time. Each has a sequence number, and a response with a different number is ignored as stale.
+//! One request is in flight at a time. Each has a sequence number, and a response with a different
+//! number is ignored as stale.
 
 use headwater_base::ErrorCode;
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
-use headwater_protocol::messages::join_group_request::{JoinGroupRequest, JoinGroupRequestProtocol};
+use headwater_protocol::messages::join_group_request::{
+    JoinGroupRequest, JoinGroupRequestProtocol,
+};
 use headwater_protocol::messages::join_group_response::JoinGroupResponse;
 use headwater_protocol::messages::leave_group_request::{LeaveGroupRequest, MemberIdentity};
-use headwater_protocol::messages::sync_group_request::{SyncGroupRequest, SyncGroupRequestAssignment};
+use headwater_protocol::messages::sync_group_request::{
+    SyncGroupRequest, SyncGroupRequestAssignment,
+};
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 
 use super::Effect;
@@ -51,14 +56,16 @@ pub(super) enum Phase {
     Failed,
 }
 
-/// The inputs for handling a coordinator response: the current time, and a random number for back-off jitter.
+/// The inputs for handling a coordinator response: the current time, and a random number for
+/// back-off jitter.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ResponseContext {
     pub(crate) now_ms: u64,
     pub(crate) random: u64,
 }
 
-/// The client-side state machine of one classic group member, which sequences its JoinGroup, SyncGroup and Heartbeat requests.
+/// The client-side state machine of one classic group member, which sequences its JoinGroup,
+/// SyncGroup and Heartbeat requests.
 #[derive(Debug)]
 pub(super) struct Rebalancer {
     settings: MemberSettings,
@@ -80,7 +87,8 @@ pub(super) struct Rebalancer {
     failures: u32,
 }
 
-/// Accessors, and the rebalance state transitions that the group member which owns this `Rebalancer` can trigger.
+/// Accessors, and the rebalance state transitions that the group member which owns this
+/// `Rebalancer` can trigger.
 impl Rebalancer {
     pub(super) fn new(settings: MemberSettings) -> Rebalancer {
         Rebalancer {
@@ -127,7 +135,8 @@ impl Rebalancer {
         self.needs_rejoin = needed;
     }
 
-    /// Returns whether this member has lost its group membership since the previous call, and clears the flag.
+    /// Returns whether this member has lost its group membership since the previous call, and
+    /// clears the flag.
     pub(super) fn take_lost(&mut self) -> bool {
         std::mem::take(&mut self.was_lost)
     }
@@ -142,18 +151,21 @@ impl Rebalancer {
         (self.phase, self.in_flight) = (Phase::Joining, None);
     }
 
-    /// Stores the assignments that this member computed as the group leader, and moves on to SyncGroup.
+    /// Stores the assignments that this member computed as the group leader, and moves on to
+    /// SyncGroup.
     pub(super) fn assign(&mut self, assignments: Vec<SyncGroupRequestAssignment>) {
         (self.phase, self.in_flight, self.assignments) = (Phase::Syncing, None, assignments);
     }
 
-    /// Enters `phase`, and discards the group generation, the JoinGroup response and the in-flight request.
+    /// Enters `phase`, and discards the group generation, the JoinGroup response and the in-flight
+    /// request.
     pub(super) fn reset(&mut self, phase: Phase) {
         (self.phase, self.generation, self.join_response, self.in_flight) = (phase, -1, None, None);
         self.last_number += 1;
     }
 
-    /// Marks the member as removed from the group, so that it rejoins. Clears the member id unless `keep_id` is set.
+    /// Marks the member as removed from the group, so that it rejoins. Clears the member id unless
+    /// `keep_id` is set.
     pub(super) fn lose(&mut self, keep_id: bool) {
         self.reset(Phase::Lost);
         if !keep_id {
@@ -201,8 +213,8 @@ impl Rebalancer {
         number
     }
 
-    /// Marks the in-flight request as complete if it has this `number`, and returns whether it did. Call it before handling a response,
-    /// to detect a stale one.
+    /// Marks the in-flight request as complete if it has this `number`, and returns whether it did.
+    /// Call it before handling a response, to detect a stale one.
     pub(super) fn end_request(&mut self, number: u64) -> bool {
         self.in_flight.take_if(|sent| *sent == number).is_some()
     }
@@ -211,7 +223,10 @@ impl Rebalancer {
         self.next_heartbeat_ms = now_ms.saturating_add(self.settings.heartbeat_ms.max(1));
     }
 
-    pub(super) fn join_request(&mut self, protocols: Vec<JoinGroupRequestProtocol>) -> JoinGroupRequest {
+    pub(super) fn join_request(
+        &mut self,
+        protocols: Vec<JoinGroupRequestProtocol>,
+    ) -> JoinGroupRequest {
         let milliseconds = |ms| i32::try_from(ms).unwrap_or(i32::MAX);
         self.offered = protocols.iter().map(|protocol| protocol.name.clone()).collect();
         self.needs_rejoin = false;
@@ -249,8 +264,8 @@ impl Rebalancer {
         }
     }
 
-    /// Builds the LeaveGroup request; `None` without a member id, and for a static member, which keeps its assignment if it returns
-    /// within the session timeout.
+    /// Builds the LeaveGroup request; `None` without a member id, and for a static member, which
+    /// keeps its assignment if it returns within the session timeout.
     pub(super) fn leave_request(&self, reason: &str) -> Option<LeaveGroupRequest> {
         let known = !self.member_id.is_empty() && self.settings.instance_id.is_none();
         known.then(|| LeaveGroupRequest {
@@ -291,19 +306,22 @@ impl Rebalancer {
         self.generation = response.generation_id;
         self.member_id.clone_from(&response.member_id);
         self.assignments.clear();
-        self.phase = if response.leader == response.member_id { Phase::Leading } else { Phase::Syncing };
+        self.phase =
+            if response.leader == response.member_id { Phase::Leading } else { Phase::Syncing };
         self.join_response = Some(response);
         None
     }
 
-    /// Handles a SyncGroup response. Returns the member's assignment, or on failure any action that the caller must take.
+    /// Handles a SyncGroup response. Returns the member's assignment, or on failure any action that
+    /// the caller must take.
     pub(super) fn handle_sync(
         &mut self,
         at: ResponseContext,
         outcome: Result<SyncGroupResponse>,
     ) -> std::result::Result<Vec<u8>, Option<Effect>> {
         self.assignments.clear();
-        // Go back to JoinGroup if SyncGroup fails, because the rebalance may have completed without this member.
+        // Go back to JoinGroup if SyncGroup fails, because the rebalance may have completed without
+        // this member.
         self.phase = Phase::Joining;
         let response = outcome.map_err(|error| self.handle_failure(at, error))?;
         let code = ErrorCode::from_code(response.error_code);
@@ -316,11 +334,15 @@ impl Rebalancer {
         Ok(response.assignment)
     }
 
-    pub(super) fn handle_heartbeat(&mut self, at: ResponseContext, outcome: Result<i16>) -> Option<Effect> {
+    pub(super) fn handle_heartbeat(
+        &mut self,
+        at: ResponseContext,
+        outcome: Result<i16>,
+    ) -> Option<Effect> {
         match outcome.map(ErrorCode::from_code) {
             Ok(ErrorCode::None) => self.reset_backoff(),
-            // Rejoin on REBALANCE_IN_PROGRESS, except while computing assignments as the leader: the error may then refer to the current
-            // rebalance, and SyncGroup reports a newer one.
+            // Rejoin on REBALANCE_IN_PROGRESS, except while computing assignments as the leader:
+            // the error may then refer to the current rebalance, and SyncGroup reports a newer one.
             Ok(ErrorCode::RebalanceInProgress) => self.needs_rejoin |= self.phase != Phase::Leading,
             Ok(code) => return self.handle_error_code(at, code),
             Err(error) => return self.handle_failure(at, error),
@@ -346,7 +368,8 @@ impl Rebalancer {
                 let message = format!("Not authorized to access group: {}", self.settings.group);
                 return Some(Effect::Tell(Error::api(code, Some(message))));
             }
-            // Report the error and retry, because other members may leave and the coordinator's limits may change.
+            // Report the error and retry, because other members may leave and the coordinator's
+            // limits may change.
             code => {
                 self.back_off(at);
                 return Some(Effect::Tell(Error::api(code, None)));

@@ -10,7 +10,8 @@ use crate::error::Error;
 /// The outcome of one attempt to send a batch.
 #[derive(Clone, Debug)]
 pub enum Outcome {
-    /// The batch was written. The offset is −1 if unknown; the time is −1 if the topic uses `CreateTime`.
+    /// The batch was written. The offset is −1 if unknown; the time is −1 if the topic uses
+    /// `CreateTime`.
     Written {
         /// Offset of the first record.
         base_offset: i64,
@@ -47,7 +48,8 @@ pub enum Verdict {
     },
 }
 
-/// A producer batch whose delivery has succeeded or finally failed, with the result to report for its records.
+/// A producer batch whose delivery has succeeded or finally failed, with the result to report for
+/// its records.
 #[derive(Debug)]
 pub struct Settled<T> {
     /// The batch's topic.
@@ -80,7 +82,8 @@ enum Decision {
 }
 
 impl Decision {
-    /// Turns a retry in a new producer epoch into a failure, because a transactional producer cannot bump its own epoch.
+    /// Turns a retry in a new producer epoch into a failure, because a transactional producer
+    /// cannot bump its own epoch.
     fn in_this_epoch(self) -> Decision {
         if let Decision::AgainInNewEpoch { .. } = self { Decision::Fail } else { self }
     }
@@ -90,8 +93,8 @@ impl Decision {
 const MAX_SPLIT: usize = 1 << 30;
 
 impl<T> ProducerMachine<T> {
-    /// Handles the outcome of sending a batch; `retry_at_ms` is the earliest time of a retry. An outcome for a completed batch is
-    /// ignored.
+    /// Handles the outcome of sending a batch; `retry_at_ms` is the earliest time of a retry. An
+    /// outcome for a completed batch is ignored.
     pub fn answered(
         &mut self,
         (topic, partition): (&str, i32),
@@ -99,7 +102,8 @@ impl<T> ProducerMachine<T> {
         outcome: Outcome,
         retry_at_ms: u64,
     ) -> Option<Settled<T>> {
-        let (retries, identity, transactional) = (self.limits.retries, self.identity, self.transactional);
+        let (retries, identity, transactional) =
+            (self.limits.retries, self.identity, self.transactional);
         let queue = self.queue(topic, partition)?;
         let at = queue.in_flight.iter().position(|batch| batch.id == id)?;
         let mut batch = queue.in_flight.remove(at);
@@ -108,20 +112,27 @@ impl<T> ProducerMachine<T> {
                 queue.acknowledge(&batch);
                 self.incomplete -= 1;
                 let verdict = Verdict::Written { base_offset, log_append_time };
-                return Some(Settled { topic: topic.to_owned(), partition, tickets: batch.tickets, verdict });
+                return Some(Settled {
+                    topic: topic.to_owned(),
+                    partition,
+                    tickets: batch.tickets,
+                    verdict,
+                });
             }
             Outcome::Lost(error) => {
                 batch.may_be_written = true;
                 let again = error.retriable() && batch.attempts <= retries;
                 (if again { Decision::Again } else { Decision::Fail }, error, Vec::new())
             }
-            Outcome::Refused { error, records } => (queue.judge(&batch, &error, retries), error, records),
+            Outcome::Refused { error, records } => {
+                (queue.judge(&batch, &error, retries), error, records)
+            }
         };
         let decision = if transactional { decision.in_this_epoch() } else { decision };
         batch.retry_at_ms = retry_at_ms;
         if error.is(ErrorCode::OutOfOrderSequenceNumber) {
-            // OUT_OF_ORDER_SEQUENCE_NUMBER proves that no earlier attempt wrote this batch, because the broker would recognize a
-            // duplicate of the producer's last five batches.
+            // OUT_OF_ORDER_SEQUENCE_NUMBER proves that no earlier attempt wrote this batch, because
+            // the broker would recognize a duplicate of the producer's last five batches.
             batch.may_be_written = false;
         }
         batch.may_be_written |= error.may_have_been_written();
@@ -129,8 +140,8 @@ impl<T> ProducerMachine<T> {
         match decision {
             Decision::Again => queue.put_back(batch),
             Decision::AgainInNewEpoch { new_id } => {
-                // Bump the producer epoch only for the first batch that is rejected in that epoch, not again for each batch that was in
-                // flight with it.
+                // Bump the producer epoch only for the first batch that is rejected in that epoch,
+                // not again for each batch that was in flight with it.
                 let first = !queue.restart && queue.identity == identity;
                 queue.restart = true;
                 queue.put_back(batch);
@@ -149,7 +160,12 @@ impl<T> ProducerMachine<T> {
                 queue.acknowledge(&batch);
                 self.incomplete -= 1;
                 let verdict = Verdict::Written { base_offset: -1, log_append_time: -1 };
-                return Some(Settled { topic: topic.to_owned(), partition, tickets: batch.tickets, verdict });
+                return Some(Settled {
+                    topic: topic.to_owned(),
+                    partition,
+                    tickets: batch.tickets,
+                    verdict,
+                });
             }
             Decision::Fail => {
                 queue.unresolved |= batch.stamp.is_some() && batch.may_be_written;
@@ -157,7 +173,12 @@ impl<T> ProducerMachine<T> {
                 self.incomplete -= 1;
                 let error = error.with_written(batch.may_be_written);
                 let verdict = Verdict::Failed { error, records };
-                return Some(Settled { topic: topic.to_owned(), partition, tickets: batch.tickets, verdict });
+                return Some(Settled {
+                    topic: topic.to_owned(),
+                    partition,
+                    tickets: batch.tickets,
+                    verdict,
+                });
             }
         }
         None
@@ -170,8 +191,13 @@ impl<T> ProducerMachine<T> {
         let (mut scratch, mut space) = (Scratch::new(), Vec::new());
         let view = BatchView::parse(bytes).expect("the bytes of a batch that was built here");
         let records = view.records(&mut scratch, &mut space, MAX_SPLIT).expect("compressed here");
-        let builder =
-            || BatchBuilder::new(BatchOptions { compression, transactional, ..BatchOptions::default() });
+        let builder = || {
+            BatchBuilder::new(BatchOptions {
+                compression,
+                transactional,
+                ..BatchOptions::default()
+            })
+        };
         let mut halves = [builder(), builder()];
         let half = batch.count / 2;
         for (index, record) in records.enumerate() {
@@ -214,8 +240,8 @@ impl<T> Queue<T> {
         {
             self.known = true;
             let next = increment_sequence(stamp.sequence, batch.count);
-            // Only move the acknowledged sequence number forward, allowing for wraparound, because an older batch can be acknowledged
-            // after a newer one.
+            // Only move the acknowledged sequence number forward, allowing for wraparound, because
+            // an older batch can be acknowledged after a newer one.
             if next.wrapping_sub(self.acked_next) & i32::MAX < 1 << 30 {
                 self.acked_next = next;
             }
@@ -226,13 +252,16 @@ impl<T> Queue<T> {
         let may_again = batch.attempts <= retries;
         match (error.code(), batch.stamp) {
             (Some(ErrorCode::MessageTooLarge), _) if batch.count > 1 => Decision::Split,
-            // Treat DUPLICATE_SEQUENCE_NUMBER as success, because an earlier attempt has written the batch.
+            // Treat DUPLICATE_SEQUENCE_NUMBER as success, because an earlier attempt has written
+            // the batch.
             (Some(ErrorCode::DuplicateSequenceNumber), Some(_)) => Decision::Done,
             (Some(ErrorCode::OutOfOrderSequenceNumber), Some(stamp)) if may_again => {
                 let own = self.identity == Some(stamp.identity);
-                // On OUT_OF_ORDER_SEQUENCE_NUMBER, retry if an earlier batch is not written yet. Otherwise bump the producer epoch: the
-                // broker has lost batches, or a batch with an unknown outcome was never written.
-                if !self.unresolved && (self.gap || self.restart || !own || stamp.sequence != self.acked_next)
+                // On OUT_OF_ORDER_SEQUENCE_NUMBER, retry if an earlier batch is not written yet.
+                // Otherwise bump the producer epoch: the broker has lost batches, or a batch with
+                // an unknown outcome was never written.
+                if !self.unresolved
+                    && (self.gap || self.restart || !own || stamp.sequence != self.acked_next)
                 {
                     Decision::Again
                 } else {

@@ -17,7 +17,8 @@ pub struct Ready {
     pub partition: i32,
 }
 
-/// An encoded record batch that is ready for a Produce request, with its partition and the id under which its outcome is reported.
+/// An encoded record batch that is ready for a Produce request, with its partition and the id under
+/// which its outcome is reported.
 #[derive(Clone, Debug)]
 pub struct Sent {
     /// The batch's topic.
@@ -30,12 +31,14 @@ pub struct Sent {
     pub bytes: Rc<Vec<u8>>,
 }
 
-/// The time, flush state, producer identity and limits that decide whether a partition's next batch is ready to send.
+/// The time, flush state, producer identity and limits that decide whether a partition's next batch
+/// is ready to send.
 #[derive(Clone, Copy)]
 struct ReadinessInputs {
     now_ms: u64,
     flush_before: u64,
-    /// Whether a send is blocked on `buffer.memory`. If so, batches are ready without waiting for `linger.ms`.
+    /// Whether a send is blocked on `buffer.memory`. If so, batches are ready without waiting for
+    /// `linger.ms`.
     hurry: bool,
     identity: Option<Identity>,
     limits: Limits,
@@ -44,10 +47,11 @@ struct ReadinessInputs {
 impl<T> Queue<T> {
     /// Whether a batch is ready to send. Call [`Queue::settle_numbers`] first.
     fn is_ready(&self, moment: &ReadinessInputs) -> bool {
-        let limit = if moment.limits.idempotent { moment.limits.max_in_flight.min(5) } else { usize::MAX };
+        let limit =
+            if moment.limits.idempotent { moment.limits.max_in_flight.min(5) } else { usize::MAX };
         let unknown = moment.limits.idempotent && !self.known;
-        // Send nothing else while a retry is in flight: a broker deduplicates only the last five batches, so five newer ones must not
-        // overtake it.
+        // Send nothing else while a retry is in flight: a broker deduplicates only the last five
+        // batches, so five newer ones must not overtake it.
         let again = self.in_flight.iter().any(|batch| batch.attempts > 1);
         let alone = unknown || again || moment.limits.max_in_flight == 1;
         if self.in_flight.len() >= limit || (alone && !self.in_flight.is_empty()) {
@@ -55,8 +59,10 @@ impl<T> Queue<T> {
         }
         let Some(first) = self.waiting.get(self.first()) else {
             return self.open.as_ref().is_some_and(|open| {
-                let lingered = moment.now_ms >= open.created_ms.saturating_add(moment.limits.linger_ms);
-                (lingered || moment.hurry || open.id < moment.flush_before) && self.may_number(moment)
+                let lingered =
+                    moment.now_ms >= open.created_ms.saturating_add(moment.limits.linger_ms);
+                (lingered || moment.hurry || open.id < moment.flush_before)
+                    && self.may_number(moment)
             });
         };
         let again = first.attempts > 0;
@@ -65,9 +71,10 @@ impl<T> Queue<T> {
             && (first.stamp.is_some() || self.may_number(moment))
     }
 
-    /// Returns the index of the first queued batch that the broker may already have written under its current sequence number. After a
-    /// sequence gap, it is retried before any batch gets a new sequence number, because a broker accepts any first sequence number from
-    /// an unknown producer.
+    /// Returns the index of the first queued batch that the broker may already have written under
+    /// its current sequence number. After a sequence gap, it is retried before any batch gets a new
+    /// sequence number, because a broker accepts any first sequence number from an unknown
+    /// producer.
     fn probe(&self) -> Option<usize> {
         self.waiting.iter().position(|batch| batch.stamp.is_some() && batch.may_be_written)
     }
@@ -86,8 +93,8 @@ impl<T> Queue<T> {
         settled && moment.identity.is_some() && self.identity == moment.identity
     }
 
-    /// Resolves a partition's sequence numbers after a failed batch, once no batch is in flight. Returns whether the producer epoch must
-    /// be bumped.
+    /// Resolves a partition's sequence numbers after a failed batch, once no batch is in flight.
+    /// Returns whether the producer epoch must be bumped.
     fn settle_numbers(&mut self, identity: Option<Identity>) -> bool {
         if !self.in_flight.is_empty() {
             return false;
@@ -95,8 +102,8 @@ impl<T> Queue<T> {
         let numbered = self.waiting.iter().any(|batch| batch.stamp.is_some());
         if self.unresolved && !self.restart && !numbered {
             self.unresolved = false;
-            // A batch's outcome is unknown. If the later batches were acknowledged, it must have been written. Otherwise restart the
-            // sequence numbers in a new producer epoch.
+            // A batch's outcome is unknown. If the later batches were acknowledged, it must have
+            // been written. Otherwise restart the sequence numbers in a new producer epoch.
             self.restart = self.acked_next != self.next_sequence;
             return self.restart;
         }
@@ -122,12 +129,13 @@ impl<T> Queue<T> {
         let mut batch = self.waiting.remove(self.first()).or_else(|| self.open.take())?;
         batch.seal();
         let Content::Sealed(bytes) = &mut batch.content else { return None };
-        if let (true, None, Some(identity)) = (moment.limits.idempotent, batch.stamp, self.identity) {
+        if let (true, None, Some(identity)) = (moment.limits.idempotent, batch.stamp, self.identity)
+        {
             let sequence = self.next_sequence;
             self.next_sequence = increment_sequence(sequence, batch.count);
             batch.stamp = Some(BatchSequence { identity, sequence });
-            // Write the producer id, epoch and sequence number into the batch. `make_mut` copies it if a connection still holds it with
-            // the previous sequence number.
+            // Write the producer id, epoch and sequence number into the batch. `make_mut` copies it
+            // if a connection still holds it with the previous sequence number.
             patch::set_producer(
                 Rc::make_mut(bytes).as_mut_slice(),
                 ProducerId(identity.id),
@@ -183,7 +191,8 @@ impl<T> ProducerMachine<T> {
         ready
     }
 
-    /// Takes one batch per partition, as many as fit into one request. The partitions must have the same leader.
+    /// Takes one batch per partition, as many as fit into one request. The partitions must have the
+    /// same leader.
     pub fn drain(&mut self, now_ms: u64, hurry: bool, partitions: &[Ready]) -> Vec<Sent> {
         let moment = self.moment(now_ms, hurry);
         let mut sent = Vec::new();
@@ -193,7 +202,9 @@ impl<T> ProducerMachine<T> {
             if !queue.is_ready(&moment) {
                 continue;
             }
-            let Some(next) = queue.waiting.get(queue.first()).or(queue.open.as_ref()) else { continue };
+            let Some(next) = queue.waiting.get(queue.first()).or(queue.open.as_ref()) else {
+                continue;
+            };
             let (before, packed) = (next.size(), matches!(next.content, Content::Sealed(_)));
             if bytes > 0 && bytes + before > moment.limits.max_request_size {
                 break;

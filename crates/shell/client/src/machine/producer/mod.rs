@@ -1,4 +1,5 @@
-//! The producer state machine: batching, readiness and response handling. A batch with a final result is called settled.
+//! The producer state machine: batching, readiness and response handling. A batch with a final
+//! result is called settled.
 //!
 //! | batch | event | next |
 //! | --- | --- | --- |
@@ -9,12 +10,13 @@
 //! | in flight | another error | settled; later batches get new sequence numbers once nothing is in flight |
 //! | any | `delivery.timeout.ms` over | settled; whether it was written may be unknown |
 //!
-//! Ordering: a partition's batches are sent in creation order. During a retry no other batch of the partition is in flight, so none
-//! overtakes it. Sequence numbers have no gaps. When that cannot be guaranteed (a batch with an unknown outcome, a broker that has lost
-//! the producer's state), the epoch is bumped and the partition restarts at sequence 0 (KIP-360).
+//! Ordering: a partition's batches are sent in creation order. During a retry no other batch of the
+//! partition is in flight, so none overtakes it. Sequence numbers have no gaps. When that cannot be
+//! guaranteed (a batch with an unknown outcome, a broker that has lost the producer's state), the
+//! epoch is bumped and the partition restarts at sequence 0 (KIP-360).
 //!
-//! A batch's bytes are immutable while a connection is sending them. If the batch needs a new sequence number meanwhile, it is copied
-//! first.
+//! A batch's bytes are immutable while a connection is sending them. If the batch needs a new
+//! sequence number meanwhile, it is copied first.
 
 mod answer;
 mod drain;
@@ -83,7 +85,8 @@ struct Batch<T> {
     attempts: u32,
     retry_at_ms: u64,
     stamp: Option<BatchSequence>,
-    /// Whether the broker may have written this batch, because a send attempt ended with an unknown outcome.
+    /// Whether the broker may have written this batch, because a send attempt ended with an unknown
+    /// outcome.
     may_be_written: bool,
     /// Why the last attempt failed.
     last_error: Option<Error>,
@@ -117,15 +120,18 @@ struct Queue<T> {
     next_sequence: i32,
     /// The sequence number after the last acknowledged one.
     acked_next: i32,
-    /// Whether the broker has acknowledged a batch with this id and epoch. Until then only one batch is in flight: a broker accepts any
-    /// first sequence number from an unknown producer, so the second batch could overtake the first.
+    /// Whether the broker has acknowledged a batch with this id and epoch. Until then only one
+    /// batch is in flight: a broker accepts any first sequence number from an unknown producer, so
+    /// the second batch could overtake the first.
     known: bool,
-    /// Whether a failed batch has left a gap in the partition's sequence numbers. Later batches are then renumbered once nothing is in
-    /// flight.
+    /// Whether a failed batch has left a gap in the partition's sequence numbers. Later batches are
+    /// then renumbered once nothing is in flight.
     gap: bool,
-    /// A batch's outcome is unknown. No sequence numbers are assigned until the responses for later batches resolve it.
+    /// A batch's outcome is unknown. No sequence numbers are assigned until the responses for later
+    /// batches resolve it.
     unresolved: bool,
-    /// Whether the partition's sequence numbers must restart at 0, with the current producer id and epoch, once no batch is in flight.
+    /// Whether the partition's sequence numbers must restart at 0, with the current producer id and
+    /// epoch, once no batch is in flight.
     restart: bool,
 }
 
@@ -147,20 +153,23 @@ impl<T> Default for Queue<T> {
 }
 
 impl<T> Queue<T> {
-    /// The batches that could be the partition's oldest: the first waiting batch, those in flight, and the open one. Later waiting
-    /// batches are newer and are skipped, because there may be thousands and the sender calls this on every iteration.
+    /// The batches that could be the partition's oldest: the first waiting batch, those in flight,
+    /// and the open one. Later waiting batches are newer and are skipped, because there may be
+    /// thousands and the sender calls this on every iteration.
     fn oldest(&self) -> impl Iterator<Item = &Batch<T>> {
         self.waiting.front().into_iter().chain(&self.in_flight).chain(&self.open)
     }
 
     /// Re-enqueues a batch at its position in creation order.
     fn put_back(&mut self, batch: Batch<T>) {
-        let at = self.waiting.iter().position(|other| other.id > batch.id).unwrap_or(self.waiting.len());
+        let at =
+            self.waiting.iter().position(|other| other.id > batch.id).unwrap_or(self.waiting.len());
         self.waiting.insert(at, batch);
     }
 }
 
-/// The increment between consecutive batch ids. The gap leaves enough unused ids to split a batch into single records.
+/// The increment between consecutive batch ids. The gap leaves enough unused ids to split a batch
+/// into single records.
 const ID_STEP: u64 = 1 << 31;
 
 /// The maximum size of an encoded record, excluding its key, value and headers.
@@ -177,13 +186,14 @@ pub fn size_of(key: Option<&[u8]>, value: Option<&[u8]>, headers: &[Header<'_>])
     BATCH_OVERHEAD + RECORD_OVERHEAD + with_length(key) + with_length(value) + headers
 }
 
-/// The encoded size of a record's key, value or header field, including its varint length prefix. Null takes one byte, for length −1.
+/// The encoded size of a record's key, value or header field, including its varint length prefix.
+/// Null takes one byte, for length −1.
 fn with_length(bytes: Option<&[u8]>) -> usize {
     bytes.map_or(1, |bytes| varint_size(bytes.len()) + bytes.len())
 }
 
-/// Returns the number of bytes in the zigzag varint encoding of `length`. The first byte holds 6 bits of the value, and each further byte
-/// holds 7.
+/// Returns the number of bytes in the zigzag varint encoding of `length`. The first byte holds 6
+/// bits of the value, and each further byte holds 7.
 fn varint_size(length: usize) -> usize {
     let bits = (usize::BITS - length.leading_zeros()) as usize + 1;
     bits.div_ceil(7)
@@ -237,7 +247,8 @@ impl<T> ProducerMachine<T> {
         }
     }
 
-    /// Creates the state machine for a transactional producer, which fails a batch rather than bump the producer epoch to retry it.
+    /// Creates the state machine for a transactional producer, which fails a batch rather than bump
+    /// the producer epoch to retry it.
     #[must_use]
     pub fn transactional(limits: Limits) -> ProducerMachine<T> {
         ProducerMachine { transactional: true, ..ProducerMachine::new(limits) }
@@ -339,10 +350,12 @@ impl<T> ProducerMachine<T> {
     /// The number of unsent batches in each partition of `topic` that this producer has used.
     pub fn waiting(&self, topic: &str) -> impl Iterator<Item = (i32, usize)> {
         let partitions = self.topics.get(topic).into_iter().flatten();
-        partitions.map(|(index, queue)| (*index, queue.waiting.len() + usize::from(queue.open.is_some())))
+        partitions
+            .map(|(index, queue)| (*index, queue.waiting.len() + usize::from(queue.open.is_some())))
     }
 
-    /// Makes all existing batches ready without lingering. Returns the argument for [`ProducerMachine::is_flushed`].
+    /// Makes all existing batches ready without lingering. Returns the argument for
+    /// [`ProducerMachine::is_flushed`].
     pub fn flush(&mut self) -> u64 {
         self.flush_before = self.next_id + ID_STEP;
         self.flush_before
@@ -372,7 +385,8 @@ impl<T> ProducerMachine<T> {
                 if !queue.oldest().any(old) {
                     continue;
                 }
-                let mut expired: Vec<Batch<T>> = queue.open.take_if(|batch| old(batch)).into_iter().collect();
+                let mut expired: Vec<Batch<T>> =
+                    queue.open.take_if(|batch| old(batch)).into_iter().collect();
                 let (late, kept): (VecDeque<_>, VecDeque<_>) =
                     std::mem::take(&mut queue.waiting).into_iter().partition(old);
                 queue.waiting = kept;
@@ -385,7 +399,8 @@ impl<T> ProducerMachine<T> {
                     queue.unresolved |= batch.stamp.is_some() && batch.may_be_written;
                     queue.gap |= batch.stamp.is_some() && !batch.may_be_written;
                     let message = format!(
-                        "Expiring {} record(s) for {topic}-{partition}:{} ms has passed since batch creation",
+                        "Expiring {} record(s) for {topic}-{partition}:{} ms has passed since \
+                         batch creation",
                         batch.count,
                         now_ms - batch.created_ms
                     );
@@ -420,26 +435,30 @@ impl<T> ProducerMachine<T> {
         settled
     }
 
-    /// The earliest time at which a linger, retry back-off or delivery timeout expires. It may be in the past if the batch is waiting
-    /// for something else.
+    /// The earliest time at which a linger, retry back-off or delivery timeout expires. It may be
+    /// in the past if the batch is waiting for something else.
     #[must_use]
     pub fn next_due_ms(&self) -> Option<u64> {
         self.due_ms().min()
     }
 
-    /// Returns the next time at which a batch is due, like [`ProducerMachine::next_due_ms`], but only times after `now_ms`, the time
-    /// passed to [`ProducerMachine::ready`]. An unsent batch that was already due needs no timer: it is waiting for a producer id, a
-    /// connection or a response.
+    /// Returns the next time at which a batch is due, like [`ProducerMachine::next_due_ms`], but
+    /// only times after `now_ms`, the time passed to [`ProducerMachine::ready`]. An unsent batch
+    /// that was already due needs no timer: it is waiting for a producer id, a connection or a
+    /// response.
     #[must_use]
     pub fn next_due_after_ms(&self, now_ms: u64) -> Option<u64> {
         self.due_ms().filter(|at| *at > now_ms).min()
     }
 
     fn due_ms(&self) -> impl Iterator<Item = u64> {
-        let over = |batch: &Batch<T>| batch.created_ms.saturating_add(self.limits.delivery_timeout_ms);
+        let over =
+            |batch: &Batch<T>| batch.created_ms.saturating_add(self.limits.delivery_timeout_ms);
         self.queues().flat_map(move |queue| {
-            let lingered =
-                queue.open.as_ref().map(|batch| batch.created_ms.saturating_add(self.limits.linger_ms));
+            let lingered = queue
+                .open
+                .as_ref()
+                .map(|batch| batch.created_ms.saturating_add(self.limits.linger_ms));
             let first = queue.waiting.get(queue.first());
             let retry = first.map(|batch| batch.retry_at_ms).filter(|at| *at > 0);
             [lingered, retry, queue.oldest().map(over).min()].into_iter().flatten()

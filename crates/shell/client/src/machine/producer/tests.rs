@@ -1,4 +1,5 @@
-//! Tests the producer state machine against a broker model that loses requests, responses and producer state, and rejects batches.
+//! Tests the producer state machine against a broker model that loses requests, responses and
+//! producer state, and rejects batches.
 
 use std::collections::BTreeMap;
 
@@ -27,16 +28,19 @@ struct Log {
     records: Vec<u64>,
     epoch: Option<i16>,
     next_sequence: i32,
-    /// The base sequence, record count and base offset of each recent batch, for duplicate detection.
+    /// The base sequence, record count and base offset of each recent batch, for duplicate
+    /// detection.
     recent: Vec<(i32, i32, i64)>,
 }
 
 impl Log {
-    /// Appends a batch to the model log, with Kafka's sequence check (`ProducerAppendInfo.checkSequence`) and duplicate detection.
+    /// Appends a batch to the model log, with Kafka's sequence check
+    /// (`ProducerAppendInfo.checkSequence`) and duplicate detection.
     fn append(&mut self, bytes: &[u8]) -> Result<i64, ErrorCode> {
         let batch = BatchView::parse(bytes).unwrap();
         batch.verify_crc().unwrap();
-        let (epoch, sequence, count) = (batch.producer_epoch.0, batch.base_sequence, batch.record_count);
+        let (epoch, sequence, count) =
+            (batch.producer_epoch.0, batch.base_sequence, batch.record_count);
         if self.epoch.is_some_and(|own| epoch < own) {
             return Err(ErrorCode::InvalidProducerEpoch);
         }
@@ -57,7 +61,8 @@ impl Log {
         let offset = self.records.len() as i64;
         let (mut scratch, mut space) = (Scratch::new(), Vec::new());
         for record in batch.records(&mut scratch, &mut space, 1 << 20).unwrap() {
-            self.records.push(u64::from_be_bytes(record.unwrap().value.unwrap()[..8].try_into().unwrap()));
+            self.records
+                .push(u64::from_be_bytes(record.unwrap().value.unwrap()[..8].try_into().unwrap()));
         }
         self.epoch = Some(epoch);
         self.next_sequence = increment(sequence, count);
@@ -112,7 +117,9 @@ impl World {
                 }
                 Verdict::Failed { error, .. } => {
                     let failed = self.failed.entry(it.partition).or_default();
-                    failed.extend(it.tickets.iter().map(|value| (*value, error.may_have_been_written())));
+                    failed.extend(
+                        it.tickets.iter().map(|value| (*value, error.may_have_been_written())),
+                    );
                 }
             }
         }
@@ -127,17 +134,23 @@ impl World {
         self.wire.extend(sent);
     }
 
-    /// If no batch is ready to send now, asserts that none becomes ready before the next deadline that the producer reports.
+    /// If no batch is ready to send now, asserts that none becomes ready before the next deadline
+    /// that the producer reports.
     fn rest(&mut self, now_ms: u64) {
         if self.machine.ready(now_ms, false).is_empty() {
             let due_ms = self.machine.next_due_after_ms(now_ms).unwrap_or(u64::MAX);
             assert!(due_ms > now_ms);
-            assert_eq!(self.machine.ready(due_ms - 1, false), [], "ready between {now_ms} and {due_ms}");
+            assert_eq!(
+                self.machine.ready(due_ms - 1, false),
+                [],
+                "ready between {now_ms} and {due_ms}"
+            );
         }
     }
 
     fn answer(&mut self, sent: &Sent, outcome: Outcome, retry_at_ms: u64) {
-        let settled = self.machine.answered((&sent.topic, sent.partition), sent.id, outcome, retry_at_ms);
+        let settled =
+            self.machine.answered((&sent.topic, sent.partition), sent.id, outcome, retry_at_ms);
         self.settle(settled);
     }
 
@@ -149,7 +162,8 @@ impl World {
     }
 }
 
-/// Creates a test producer whose first batch is already acknowledged, so that it may have several batches in flight.
+/// Creates a test producer whose first batch is already acknowledged, so that it may have several
+/// batches in flight.
 fn primed(limits: Limits) -> World {
     let mut world = World::new(limits);
     world.send(50, 0, 1_000);
@@ -231,7 +245,10 @@ fn a_lost_batch_is_repeated_before_what_follows_and_written_once() {
 fn a_batch_without_a_producer_id_is_due_when_it_expires() {
     let mut world = World::new(limits());
     world.send(100, 0, 1);
-    assert_eq!((world.machine.next_due_ms(), world.machine.next_due_after_ms(100)), (Some(105), Some(105)));
+    assert_eq!(
+        (world.machine.next_due_ms(), world.machine.next_due_after_ms(100)),
+        (Some(105), Some(105))
+    );
     // The batch is not ready although `linger.ms` has passed, because there is no producer id yet.
     assert_eq!(world.machine.ready(105, false), []);
     assert_eq!(
@@ -311,7 +328,8 @@ fn an_expired_batch_reports_whether_it_may_have_been_written() {
     let settled = world.machine.expire(1_200);
     world.settle(settled);
     assert_eq!(world.failed[&1], [(2, false)]);
-    // The request completes after the batch has expired. Its outcome was unknown, so the next batch uses a new epoch.
+    // The request completes after the batch has expired. Its outcome was unknown, so the next batch
+    // uses a new epoch.
     let sent = world.wire.remove(0);
     world.answer(&sent, lost(), 0);
     world.send(1_300, 0, 3);
@@ -321,11 +339,13 @@ fn an_expired_batch_reports_whether_it_may_have_been_written() {
     assert_eq!((next.producer_epoch.0, next.base_sequence), (1, 0));
 }
 
-/// Runs the producer through one seeded sequence of sends and connection failures, against a mock broker that never loses producer state.
-/// Checks that each acknowledged record is written once, in order, at its reported offset.
+/// Runs the producer through one seeded sequence of sends and connection failures, against a mock
+/// broker that never loses producer state. Checks that each acknowledged record is written once, in
+/// order, at its reported offset.
 fn round(seed: u64) {
     let mut random = Random::new(seed);
-    let rules = Limits { delivery_timeout_ms: if random.chance(2) { 400 } else { 1 << 40 }, ..limits() };
+    let rules =
+        Limits { delivery_timeout_ms: if random.chance(2) { 400 } else { 1 << 40 }, ..limits() };
     let bounded = rules.delivery_timeout_ms == 400;
     let mut world = World::new(rules);
     let (mut next, mut now_ms) = (0_u64, 1_000_u64);
@@ -345,13 +365,15 @@ fn round(seed: u64) {
         }
         world.drain(now_ms);
         world.rest(now_ms);
-        // Deliver in-flight requests in order, and randomly break the connection, which leaves all of them without a response.
+        // Deliver in-flight requests in order, and randomly break the connection, which leaves all
+        // of them without a response.
         while !world.wire.is_empty() && (calm || !random.chance(3)) {
             let sent = world.wire.remove(0);
             let retry_at = now_ms + random.below(20);
             if !calm && random.chance(12) {
                 let arrived = random.below(world.wire.len() as u64 + 2) as usize;
-                let all: Vec<Sent> = std::iter::once(sent).chain(std::mem::take(&mut world.wire)).collect();
+                let all: Vec<Sent> =
+                    std::iter::once(sent).chain(std::mem::take(&mut world.wire)).collect();
                 for (index, sent) in all.iter().enumerate() {
                     if index < arrived {
                         world.deliver(sent);
@@ -362,11 +384,14 @@ fn round(seed: u64) {
             }
             let refused = !calm && random.chance(10);
             let outcome = if refused {
-                let codes =
-                    [ErrorCode::NotEnoughReplicas, ErrorCode::NotLeaderOrFollower, ErrorCode::InvalidRecord];
+                let codes = [
+                    ErrorCode::NotEnoughReplicas,
+                    ErrorCode::NotLeaderOrFollower,
+                    ErrorCode::InvalidRecord,
+                ];
                 let code = codes[random.below(3) as usize];
-                // Sometimes append the batch despite NOT_LEADER_OR_FOLLOWER, which a resigning leader also returns for appended but
-                // uncommitted batches.
+                // Sometimes append the batch despite NOT_LEADER_OR_FOLLOWER, which a resigning
+                // leader also returns for appended but uncommitted batches.
                 if code == ErrorCode::NotLeaderOrFollower && random.chance(2) {
                     world.deliver(&sent);
                 }
@@ -394,13 +419,19 @@ fn check(seed: u64, world: &World, sent: u64, bounded: bool) {
         known += acked.len() + failed.len();
         for (value, offset) in &acked {
             let count = log.records.iter().filter(|it| *it == value).count();
-            assert!(count == 1 || (bounded && count > 1), "seed {seed}: {value} is there {count} times");
+            assert!(
+                count == 1 || (bounded && count > 1),
+                "seed {seed}: {value} is there {count} times"
+            );
             if *offset >= 0 && count == 1 {
                 assert_eq!(log.records[*offset as usize], *value, "seed {seed}");
             }
         }
         for (value, maybe) in &failed {
-            assert!(*maybe || !log.records.contains(value), "seed {seed}: {value} failed and is there");
+            assert!(
+                *maybe || !log.records.contains(value),
+                "seed {seed}: {value} failed and is there"
+            );
         }
         let once = |value: &u64| acked.iter().any(|it| it.0 == *value);
         let order: Vec<u64> = log.records.iter().copied().filter(once).collect();
@@ -421,7 +452,8 @@ fn nothing_is_lost_doubled_or_out_of_order() {
 fn a_transactional_batch_fails_instead_of_bumping_the_epoch() {
     let mut world = World::new(limits());
     world.machine = ProducerMachine::transactional(limits());
-    for (epoch, error) in [(3, ErrorCode::UnknownProducerId), (4, ErrorCode::InvalidProducerEpoch)] {
+    for (epoch, error) in [(3, ErrorCode::UnknownProducerId), (4, ErrorCode::InvalidProducerEpoch)]
+    {
         world.machine.set_identity(Identity { id: 7, epoch });
         world.send(100, 0, u64::from(epoch.unsigned_abs()));
         world.machine.flush();
@@ -430,7 +462,11 @@ fn a_transactional_batch_fails_instead_of_bumping_the_epoch() {
         let batch = BatchView::parse(&sent.bytes).unwrap();
         assert!(batch.header().is_transactional());
         assert_eq!((batch.producer_epoch.0, batch.base_sequence), (epoch, 0));
-        world.answer(&sent, Outcome::Refused { error: Error::api(error, None), records: Vec::new() }, 0);
+        world.answer(
+            &sent,
+            Outcome::Refused { error: Error::api(error, None), records: Vec::new() },
+            0,
+        );
         world.drain(200);
         assert!(world.wire.is_empty() && world.machine.incomplete() == 0);
     }

@@ -1,4 +1,5 @@
-//! Membership of a share group. Nothing is revoked: an assignment takes effect at once, and locks do not depend on it.
+//! Membership of a share group. Nothing is revoked: an assignment takes effect at once, and locks
+//! do not depend on it.
 
 use std::collections::BTreeSet;
 
@@ -9,11 +10,12 @@ use headwater_protocol::messages::share_group_heartbeat_response::ShareGroupHear
 const JOIN_EPOCH: i32 = 0;
 const LEAVE_EPOCH: i32 = -1;
 
-/// While a member has no partitions it sends heartbeats at least this often: the coordinator assigns a partition only after it has
-/// initialized its state, usually just after the join.
+/// While a member has no partitions it sends heartbeats at least this often: the coordinator
+/// assigns a partition only after it has initialized its state, usually just after the join.
 const UNASSIGNED_INTERVAL_MS: u64 = 100;
-/// How many heartbeats are sent at a shortened interval while the member has no assignment after a subscription change. The number is
-/// limited because a subscribed topic may not exist for a long time.
+/// How many heartbeats are sent at a shortened interval while the member has no assignment after a
+/// subscription change. The number is limited because a subscribed topic may not exist for a long
+/// time.
 const EARLY_HEARTBEATS: u32 = 6;
 
 #[derive(Debug)]
@@ -23,7 +25,8 @@ pub(crate) struct ShareMember {
     rack: Option<String>,
     epoch: i32,
     topics: Vec<String>,
-    /// The subscribed topics sent in the last heartbeat; `None` if that heartbeat failed or none was sent yet.
+    /// The subscribed topics sent in the last heartbeat; `None` if that heartbeat failed or none
+    /// was sent yet.
     sent_topics: Option<Vec<String>>,
     assignment: BTreeSet<TopicIdPartition>,
     next_heartbeat_ms: u64,
@@ -62,8 +65,9 @@ impl ShareMember {
         (self.next_heartbeat_ms, self.early_heartbeats) = (0, 0);
     }
 
-    /// Sets whether the application has stopped polling, and returns whether that is a change. Such a member leaves the group, so that
-    /// its partitions are reassigned, and rejoins at the next poll.
+    /// Sets whether the application has stopped polling, and returns whether that is a change. Such
+    /// a member leaves the group, so that its partitions are reassigned, and rejoins at the next
+    /// poll.
     pub(crate) fn set_stalled(&mut self, is_stalled: bool) -> bool {
         std::mem::replace(&mut self.is_stalled, is_stalled) != is_stalled
     }
@@ -80,7 +84,8 @@ impl ShareMember {
         }
     }
 
-    /// Builds the next heartbeat. A leave heartbeat is not retried, because the session timeout removes the member anyway.
+    /// Builds the next heartbeat. A leave heartbeat is not retried, because the session timeout
+    /// removes the member anyway.
     pub(crate) fn heartbeat(&mut self) -> ShareGroupHeartbeatRequest {
         let mut request = ShareGroupHeartbeatRequest {
             group_id: self.group.clone(),
@@ -108,10 +113,10 @@ impl ShareMember {
         if let Some(assignment) = &response.assignment {
             let partitions = assignment.topic_partitions.iter().flat_map(|topic| {
                 let topic_id = topic.topic_id;
-                topic
-                    .partitions
-                    .iter()
-                    .map(move |index| TopicIdPartition { topic_id, partition: PartitionIndex(*index) })
+                topic.partitions.iter().map(move |index| TopicIdPartition {
+                    topic_id,
+                    partition: PartitionIndex(*index),
+                })
             });
             self.assignment = partitions.collect();
         }
@@ -125,11 +130,12 @@ impl ShareMember {
         self.next_heartbeat_ms = now_ms + interval_ms;
     }
 
-    /// Handles a failed heartbeat; `code` is set if the coordinator responded. Returns whether the member was removed from the group and
-    /// must rejoin.
+    /// Handles a failed heartbeat; `code` is set if the coordinator responded. Returns whether the
+    /// member was removed from the group and must rejoin.
     pub(crate) fn failed(&mut self, retry_at_ms: u64, code: Option<ErrorCode>) -> bool {
-        let is_removed = matches!(code, Some(ErrorCode::FencedMemberEpoch | ErrorCode::UnknownMemberId))
-            || code == Some(ErrorCode::GroupIdNotFound) && self.epoch != JOIN_EPOCH;
+        let is_removed =
+            matches!(code, Some(ErrorCode::FencedMemberEpoch | ErrorCode::UnknownMemberId))
+                || code == Some(ErrorCode::GroupIdNotFound) && self.epoch != JOIN_EPOCH;
         if is_removed {
             self.reset();
         }
@@ -147,7 +153,9 @@ impl ShareMember {
 #[cfg(test)]
 mod tests {
     use headwater_base::Uuid;
-    use headwater_protocol::messages::share_group_heartbeat_response::{Assignment, TopicPartitions};
+    use headwater_protocol::messages::share_group_heartbeat_response::{
+        Assignment, TopicPartitions,
+    };
 
     use super::*;
 

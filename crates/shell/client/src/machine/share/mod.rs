@@ -1,4 +1,5 @@
-//! The rules of a share consumer (KIP-932): its membership, and its share session with each partition leader.
+//! The rules of a share consumer (KIP-932): its membership, and its share session with each
+//! partition leader.
 
 mod member;
 mod session;

@@ -1,5 +1,5 @@
-//! A share session with one broker. Only one request is in flight at a time, because ShareFetch and ShareAcknowledge both increment the
-//! same session epoch.
+//! A share session with one broker. Only one request is in flight at a time, because ShareFetch and
+//! ShareAcknowledge both increment the same session epoch.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::RangeInclusive;
@@ -26,7 +26,8 @@ pub(crate) struct Run {
     pub kind: i8,
 }
 
-/// Returns the offsets in the `acquired` range that have no record. `records` lists, in ascending order, the offsets that do have one.
+/// Returns the offsets in the `acquired` range that have no record. `records` lists, in ascending
+/// order, the offsets that do have one.
 pub(crate) fn gaps(
     acquired: RangeInclusive<i64>,
     records: impl IntoIterator<Item = i64>,
@@ -47,8 +48,8 @@ pub(crate) fn gaps(
 pub(crate) struct Acknowledgements<T> {
     pub partition: TopicIdPartition,
     pub runs: Vec<Run>,
-    /// The caller that waits for the result of these share acknowledgements. With `None`, they do not trigger a request, but are sent
-    /// with the next one.
+    /// The caller that waits for the result of these share acknowledgements. With `None`, they do
+    /// not trigger a request, but are sent with the next one.
     pub receiver: Option<T>,
 }
 
@@ -58,7 +59,8 @@ impl<T> Acknowledgements<T> {
     }
 }
 
-/// The share session fields of a ShareFetch or ShareAcknowledge request: the epoch, added and forgotten partitions, and acknowledgements.
+/// The share session fields of a ShareFetch or ShareAcknowledge request: the epoch, added and
+/// forgotten partitions, and acknowledgements.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct SessionRequest {
     pub is_fetch: bool,
@@ -105,26 +107,31 @@ impl<T> ShareSession<T> {
         self.waiting.iter().chain(self.in_flight.iter().flatten()).any(|it| it.receiver.is_some())
     }
 
-    /// Queues acknowledgements to be sent with a later request. They must be for records acquired in the current share session.
+    /// Queues acknowledgements to be sent with a later request. They must be for records acquired
+    /// in the current share session.
     pub(crate) fn acknowledge(&mut self, acknowledgements: Acknowledgements<T>) {
         self.waiting.push_back(acknowledgements);
     }
 
-    /// Builds the session's next request: a ShareFetch of the `wanted` partitions with the pending acknowledgements, or only the
-    /// acknowledgements if `wanted` is empty.
-    pub(crate) fn next_request(&mut self, wanted: &BTreeSet<TopicIdPartition>) -> Option<SessionRequest> {
+    /// Builds the session's next request: a ShareFetch of the `wanted` partitions with the pending
+    /// acknowledgements, or only the acknowledgements if `wanted` is empty.
+    pub(crate) fn next_request(
+        &mut self,
+        wanted: &BTreeSet<TopicIdPartition>,
+    ) -> Option<SessionRequest> {
         if self.in_flight.is_some() || wanted.is_empty() && !self.has_receivers() {
             return None;
         }
         let mut request = self.take_acknowledgements();
-        // Do not fetch while more acknowledgements are queued, because a long-polling ShareFetch would delay them.
+        // Do not fetch while more acknowledgements are queued, because a long-polling ShareFetch
+        // would delay them.
         request.is_fetch = !wanted.is_empty() && !request.is_renewal && self.waiting.is_empty();
         if request.is_fetch {
             for partition in wanted.difference(&self.partitions) {
                 request.partitions.entry(*partition).or_default();
             }
-            // The broker adds every partition in a ShareFetch to the session, so list those sent only for their acknowledgements as
-            // forgotten.
+            // The broker adds every partition in a ShareFetch to the session, so list those sent
+            // only for their acknowledgements as forgotten.
             self.partitions.extend(request.partitions.keys());
             request.forgotten = self.partitions.difference(wanted).copied().collect();
             self.partitions.clone_from(wanted);
@@ -132,8 +139,8 @@ impl<T> ShareSession<T> {
         Some(request)
     }
 
-    /// Builds the next request for closing the share session. The final request carries the last acknowledgements and releases all other
-    /// records.
+    /// Builds the next request for closing the share session. The final request carries the last
+    /// acknowledgements and releases all other records.
     pub(crate) fn closing_request(&mut self) -> Option<SessionRequest> {
         if self.in_flight.is_some() || self.epoch == INITIAL_EPOCH {
             return None;
@@ -145,21 +152,30 @@ impl<T> ShareSession<T> {
         Some(request)
     }
 
-    /// Takes the acknowledgements for the next request. A lock renewal is sent alone: later acknowledgements name the same offsets, and
-    /// a request must not name an offset twice.
+    /// Takes the acknowledgements for the next request. A lock renewal is sent alone: later
+    /// acknowledgements name the same offsets, and a request must not name an offset twice.
     fn take_acknowledgements(&mut self) -> SessionRequest {
         let is_renewal = self.waiting.front().is_some_and(Acknowledgements::is_renewal);
-        let count =
-            if is_renewal { 1 } else { self.waiting.iter().take_while(|it| !it.is_renewal()).count() };
+        let count = if is_renewal {
+            1
+        } else {
+            self.waiting.iter().take_while(|it| !it.is_renewal()).count()
+        };
         let taken: Vec<_> = self.waiting.drain(..count).collect();
-        let mut request = SessionRequest { is_renewal, epoch: self.epoch, ..SessionRequest::default() };
+        let mut request =
+            SessionRequest { is_renewal, epoch: self.epoch, ..SessionRequest::default() };
         for acknowledgements in &taken {
-            request.partitions.entry(acknowledgements.partition).or_default().extend(&acknowledgements.runs);
+            request
+                .partitions
+                .entry(acknowledgements.partition)
+                .or_default()
+                .extend(&acknowledgements.runs);
         }
         for runs in request.partitions.values_mut() {
             runs.sort_unstable();
             runs.dedup_by(|next, run| {
-                let continues = run.kind == next.kind && run.last.checked_add(1) == Some(next.first);
+                let continues =
+                    run.kind == next.kind && run.last.checked_add(1) == Some(next.first);
                 if continues {
                     run.last = next.last;
                 }
@@ -170,8 +186,8 @@ impl<T> ShareSession<T> {
         request
     }
 
-    /// Advances the share session after a response without a top-level error. Returns the acknowledgements that the response has results
-    /// for.
+    /// Advances the share session after a response without a top-level error. Returns the
+    /// acknowledgements that the response has results for.
     pub(crate) fn succeeded(&mut self) -> Vec<Acknowledgements<T>> {
         if self.epoch == FINAL_EPOCH {
             return self.lost();
@@ -180,10 +196,11 @@ impl<T> ShareSession<T> {
         self.in_flight.take().unwrap_or_default()
     }
 
-    /// Resets the share session after a request failed as a whole, so that the next one opens a new session. Returns all in-flight and
-    /// queued acknowledgements, which have failed too.
+    /// Resets the share session after a request failed as a whole, so that the next one opens a new
+    /// session. Returns all in-flight and queued acknowledgements, which have failed too.
     pub(crate) fn lost(&mut self) -> Vec<Acknowledgements<T>> {
-        let old = std::mem::replace(self, Self { generation: self.generation + 1, ..Self::default() });
+        let old =
+            std::mem::replace(self, Self { generation: self.generation + 1, ..Self::default() });
         old.in_flight.into_iter().flatten().chain(old.waiting).collect()
     }
 }
@@ -194,8 +211,10 @@ mod tests {
 
     use super::*;
 
-    const A: TopicIdPartition = TopicIdPartition { topic_id: Uuid(1), partition: PartitionIndex(0) };
-    const B: TopicIdPartition = TopicIdPartition { topic_id: Uuid(1), partition: PartitionIndex(1) };
+    const A: TopicIdPartition =
+        TopicIdPartition { topic_id: Uuid(1), partition: PartitionIndex(0) };
+    const B: TopicIdPartition =
+        TopicIdPartition { topic_id: Uuid(1), partition: PartitionIndex(1) };
 
     fn run(first: i64, last: i64, kind: i8) -> Run {
         Run { first, last, kind }
@@ -204,7 +223,10 @@ mod tests {
     fn opened() -> ShareSession<()> {
         let mut session = ShareSession::default();
         let request = session.next_request(&[A].into()).unwrap();
-        assert_eq!((request.epoch, request.is_fetch, request.partitions), (0, true, [(A, vec![])].into()));
+        assert_eq!(
+            (request.epoch, request.is_fetch, request.partitions),
+            (0, true, [(A, vec![])].into())
+        );
         assert_eq!(session.next_request(&[A].into()), None, "one request at a time");
         session.succeeded();
         session
@@ -247,7 +269,10 @@ mod tests {
         assert_eq!((request.epoch, request.is_renewal, request.is_fetch), (1, true, false));
         assert_eq!(session.succeeded().len(), 1);
         let request = session.closing_request().unwrap();
-        assert_eq!((request.epoch, request.partitions), (-1, [(A, vec![run(0, 5, kind::ACCEPT)])].into()));
+        assert_eq!(
+            (request.epoch, request.partitions),
+            (-1, [(A, vec![run(0, 5, kind::ACCEPT)])].into())
+        );
         assert_eq!(session.succeeded().len(), 1);
         assert!(session.is_closed());
     }

@@ -24,7 +24,13 @@ fn topic(leaders: &[Option<i32>]) -> Topic {
 }
 
 /// Chooses a partition and counts the append. `open` is whether the batch stays open.
-fn place(choice: &mut PartitionChooser, topic: &Topic, random: u64, bytes: usize, open: bool) -> i32 {
+fn place(
+    choice: &mut PartitionChooser,
+    topic: &Topic,
+    random: u64,
+    bytes: usize,
+    open: bool,
+) -> i32 {
     let chosen = choice.partition(topic, None, random, |_| open);
     assert!(chosen.sticky);
     if choice.placed(&topic.name, bytes, open) {
@@ -38,7 +44,8 @@ fn keys_go_where_the_reference_sends_them() {
     let topic = topic(&[Some(1); 100]);
     let mut choice = PartitionChooser::new(Partitioner::Default, false, 100);
     let chosen = choice.partition(&topic, Some(b"21"), 5, |_| false);
-    // Expect the partition that the Java client chooses: `Utils.toPositive(Utils.murmur2("21".getBytes())) % 100`.
+    // Expect the partition that the Java client chooses:
+    // `Utils.toPositive(Utils.murmur2("21".getBytes())) % 100`.
     assert_eq!(chosen, PartitionChoice { partition: (-973932308 & i32::MAX) % 100, sticky: false });
     let mut deaf = PartitionChooser::new(Partitioner::Default, true, 100);
     assert_eq!(
@@ -52,7 +59,8 @@ fn keyless_records_stick_for_a_batch_and_avoid_leaderless_partitions() {
     let topic = topic(&[Some(1), None, Some(1)]);
     let mut choice = PartitionChooser::new(Partitioner::Default, false, 100);
     // Three records fill the batch, and the fourth goes to another partition.
-    let chosen: Vec<i32> = [1, 1, 0, 0].map(|random| place(&mut choice, &topic, random, 40, false)).to_vec();
+    let chosen: Vec<i32> =
+        [1, 1, 0, 0].map(|random| place(&mut choice, &topic, random, 40, false)).to_vec();
     assert_eq!(chosen, [2, 2, 2, 0]);
     // With an open batch the partition stays the same, up to twice `batch.size`.
     let mut choice = PartitionChooser::new(Partitioner::Default, false, 100);
@@ -90,7 +98,8 @@ fn fewer_records_go_where_many_batches_wait() {
     assert_eq!(count(&mut choice), [40; 3]);
     choice.set_loads("t", Some(&[(0, 0), (1, 3), (2, 1)]), 3);
     assert_eq!(count(&mut choice), [120 * 4 / 8, 120 / 8, 120 * 3 / 8]);
-    // Omit partition 1 from the queue lengths, as if it were unreachable; it must then get no records.
+    // Omit partition 1 from the queue lengths, as if it were unreachable; it must then get no
+    // records.
     choice.set_loads("t", Some(&[(0, 2), (2, 2)]), 3);
     assert_eq!(count(&mut choice), [60, 0, 60]);
     choice.set_loads("t", Some(&[(0, 2), (1, 2), (2, 2)]), 3);
@@ -111,17 +120,25 @@ fn jars() -> Option<PathBuf> {
 /// Runs `conformance/clients/native/Choices.java` on the input lines; `None` without Kafka's jars.
 fn ask(questions: &str) -> Option<Vec<String>> {
     let Some(jars) = jars() else {
-        let required = std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
+        let required =
+            std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
         assert!(!required, "the reference's jars are required but absent");
         eprintln!("skipped: the reference's jars are absent");
         return None;
     };
-    let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/clients/native/Choices.java");
+    let program =
+        concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/clients/native/Choices.java");
     let folder = headwater_testkit::TempDir::new("choices");
-    // Compile `Choices.java` and load it together with Kafka's classes, so that it can override package-private methods.
+    // Compile `Choices.java` and load it together with Kafka's classes, so that it can override
+    // package-private methods.
     let classes = jars.join("*");
-    let compiled =
-        Command::new("javac").arg("-d").arg(&*folder).arg("-cp").arg(&classes).arg(program).output();
+    let compiled = Command::new("javac")
+        .arg("-d")
+        .arg(&*folder)
+        .arg("-cp")
+        .arg(&classes)
+        .arg(program)
+        .output();
     let compiled = compiled.expect("javac runs");
     assert!(compiled.status.success(), "{}", String::from_utf8_lossy(&compiled.stderr));
     let class_path = format!("{}:{}", folder.display(), classes.display());
@@ -158,14 +175,16 @@ fn reference_chooses_the_same_partitions() {
         let (topic, batch_size) = (topic(&leaders), 50 + random.below(300) as usize);
         let mut sticky = PartitionChooser::new(Partitioner::Default, false, batch_size);
         let mut turns = PartitionChooser::new(Partitioner::RoundRobin, false, batch_size);
-        let shown: String = leaders.iter().map(|leader| if leader.is_some() { '1' } else { '-' }).collect();
+        let shown: String =
+            leaders.iter().map(|leader| if leader.is_some() { '1' } else { '-' }).collect();
         questions += &format!("topic {batch_size} {shown}\n");
         for _ in 0..60 {
             let dice = random.below(1 << 31);
             match random.below(10) {
                 0 => {
-                    let waiting: Vec<(i32, usize)> =
-                        (0..leaders.len() as i32).map(|index| (index, random.below(4) as usize)).collect();
+                    let waiting: Vec<(i32, usize)> = (0..leaders.len() as i32)
+                        .map(|index| (index, random.below(4) as usize))
+                        .collect();
                     let waiting = &waiting[..random.between(1, leaders.len() as u64) as usize];
                     let known = sticky.topics().next().is_some();
                     let shown: Vec<String> = waiting.iter().map(|it| it.1.to_string()).collect();
@@ -175,7 +194,8 @@ fn reference_chooses_the_same_partitions() {
                     }
                 }
                 1 => {
-                    let key: Vec<u8> = (0..random.below(12)).map(|_| random.next_u64() as u8).collect();
+                    let key: Vec<u8> =
+                        (0..random.below(12)).map(|_| random.next_u64() as u8).collect();
                     let hex: String = key.iter().map(|byte| format!("{byte:02x}")).collect();
                     questions += &format!("key .{hex}\n");
                     expected.push(sticky.partition(&topic, Some(&key), dice, |_| true).partition);
@@ -197,8 +217,10 @@ fn reference_chooses_the_same_partitions() {
         }
     }
     let Some(found) = ask(&questions) else { return };
-    let asked: Vec<&str> =
-        questions.lines().filter(|line| !line.starts_with("topic") && !line.starts_with("loads")).collect();
+    let asked: Vec<&str> = questions
+        .lines()
+        .filter(|line| !line.starts_with("topic") && !line.starts_with("loads"))
+        .collect();
     assert_eq!(found.len(), expected.len());
     for (at, (found, expected)) in found.iter().zip(&expected).enumerate() {
         assert_eq!(*found, expected.to_string(), "answer {at}: {}", asked[at]);

@@ -68,11 +68,13 @@ impl LogEntry {
     }
 }
 
-/// A compacted topic that is read from its start and then followed. A callback applies each committed record to the program's
-/// state, in the order of its partition. Cheap to clone; reading stops when the last clone is dropped.
+/// A compacted topic that is read from its start and then followed. A callback applies each
+/// committed record to the program's state, in the order of its partition. Cheap to clone; reading
+/// stops when the last clone is dropped.
 ///
-/// The program's state should change only in the record callback. A write returns after the callback has applied it, so every instance of
-/// the program applies the same records, including its own, in the same order.
+/// The program's state should change only in the record callback. A write returns after the
+/// callback has applied it, so every instance of the program applies the same records, including
+/// its own, in the same order.
 ///
 /// ```no_run
 /// use std::collections::BTreeMap;
@@ -93,9 +95,10 @@ impl LogEntry {
 /// # Ok(()) }
 /// ```
 ///
-/// Each step of a `TopicLog` call waits at most `default.api.timeout.ms`, and a write at most `delivery.timeout.ms`. If the record
-/// callback panics or the topic is deleted and recreated, every later call returns [`crate::ErrorKind::IllegalState`]. The state built by
-/// the callback is then stale; open a new log with empty state.
+/// Each step of a `TopicLog` call waits at most `default.api.timeout.ms`, and a write at most
+/// `delivery.timeout.ms`. If the record callback panics or the topic is deleted and recreated,
+/// every later call returns [`crate::ErrorKind::IllegalState`]. The state built by the callback is
+/// then stale; open a new log with empty state.
 #[derive(Clone)]
 pub struct TopicLog {
     reader: Remote<Reader>,
@@ -111,7 +114,8 @@ impl fmt::Debug for TopicLog {
 }
 
 impl TopicLog {
-    /// A builder for a log in this topic, with these bootstrap servers (comma-separated `host:port`).
+    /// A builder for a log in this topic, with these bootstrap servers (comma-separated
+    /// `host:port`).
     pub fn builder(bootstrap_servers: &str, topic: &str) -> TopicLogBuilder {
         TopicLogBuilder::new(Options::new(bootstrap_servers), topic)
     }
@@ -122,26 +126,31 @@ impl TopicLog {
         &self.topic
     }
 
-    /// Waits until the callback has seen every write that was acknowledged before this call, by any producer. That includes
-    /// waiting for the end of open transactions. A topic that was never created counts as empty.
+    /// Waits until the callback has seen every write that was acknowledged before this call, by any
+    /// producer. That includes waiting for the end of open transactions. A topic that was never
+    /// created counts as empty.
     ///
     /// # Errors
     /// A timeout, a missing permission, or a topic that does not have the required settings.
     #[boxed(Send)]
     pub async fn read_to_end(&self) -> Result<()> {
-        self.reader.ask("read_to_end", async |reader: Rc<Reader>| reader.read_to_end().await).await?
+        self.reader
+            .ask("read_to_end", async |reader: Rc<Reader>| reader.read_to_end().await)
+            .await?
     }
 
-    /// Writes an entry, and waits until it has been read back and passed to the log's callback. Creates the topic if it does not exist.
+    /// Writes an entry, and waits until it has been read back and passed to the log's callback.
+    /// Creates the topic if it does not exist.
     ///
     /// # Errors
-    /// Writing or reading back fails. [`crate::Error::may_have_been_written`] reports whether the entry may be in the log.
+    /// Writing or reading back fails. [`crate::Error::may_have_been_written`] reports whether the
+    /// entry may be in the log.
     pub async fn write(&self, entry: LogEntry) -> Result<RecordMetadata> {
         Ok(self.write_all([entry]).await?.remove(0))
     }
 
-    /// As [`TopicLog::write`], for several entries in order. This is not atomic: after an error some may be in the log.
-    /// [`TopicLogWriter::write_all`] is atomic.
+    /// As [`TopicLog::write`], for several entries in order. This is not atomic: after an error
+    /// some may be in the log. [`TopicLogWriter::write_all`] is atomic.
     ///
     /// # Errors
     /// As [`TopicLog::write`].
@@ -149,14 +158,19 @@ impl TopicLog {
         &self,
         entries: impl IntoIterator<Item = LogEntry>,
     ) -> Result<Vec<RecordMetadata>> {
-        let records: Vec<Record> = entries.into_iter().map(|entry| entry.into_record(&self.topic)).collect();
-        self.reader.ask("write", async move |reader: Rc<Reader>| reader.write(records).await).await?
+        let records: Vec<Record> =
+            entries.into_iter().map(|entry| entry.into_record(&self.topic)).collect();
+        self.reader
+            .ask("write", async move |reader: Rc<Reader>| reader.write(records).await)
+            .await?
     }
 
-    /// Stops reading and closes the connections, for all clones. The callback is not called after this returns.
+    /// Stops reading and closes the connections, for all clones. The callback is not called after
+    /// this returns.
     #[boxed(Send)]
     pub async fn close(&self) {
-        // Ignore an error: it means that the client thread has ended, which has already stopped the reader.
+        // Ignore an error: it means that the client thread has ended, which has already stopped the
+        // reader.
         let _ = self.reader.ask("close", async |reader: Rc<Reader>| reader.close()).await;
     }
 }

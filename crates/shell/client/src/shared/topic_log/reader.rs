@@ -1,7 +1,8 @@
-//! The part of a `TopicLog` that runs on the client thread: one task consumes the topic, and API calls wait for its positions.
+//! The part of a `TopicLog` that runs on the client thread: one task consumes the topic, and API
+//! calls wait for its positions.
 //!
-//! Calls wait for the consumer's *position*, never for a record: the offsets before the end may be transaction markers, aborted
-//! records, or gaps that compaction has left.
+//! Calls wait for the consumer's *position*, never for a record: the offsets before the end may be
+//! transaction markers, aborted records, or gaps that compaction has left.
 
 use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
@@ -42,7 +43,8 @@ pub(super) struct Reader(Rc<Log>);
 
 pub(super) struct Log {
     spec: TopicSpec,
-    /// An admin client with its own connections, because a request on the consumer's would wait for the pending fetch.
+    /// An admin client with its own connections, because a request on the consumer's would wait for
+    /// the pending fetch.
     admin: Admin,
     consumer: Consumer,
     producer_config: ProducerConfig,
@@ -58,7 +60,8 @@ pub(super) struct Log {
 struct Progress {
     /// The topic that is read, once it is found and verified.
     topic: Option<TopicInfo>,
-    /// For each partition, the offset before which all records have been passed to the application's callback.
+    /// For each partition, the offset before which all records have been passed to the
+    /// application's callback.
     applied: Positions,
     /// The number of failed reads of the topic. `last_error` has the latest error.
     failures: u64,
@@ -68,7 +71,12 @@ struct Progress {
 }
 
 impl Reader {
-    pub(super) fn start(runtime: &Runtime, spec: TopicSpec, clients: Clients, apply: Apply) -> Reader {
+    pub(super) fn start(
+        runtime: &Runtime,
+        spec: TopicSpec,
+        clients: Clients,
+        apply: Apply,
+    ) -> Reader {
         let log = Rc::new(Log {
             spec,
             admin: Admin::new(runtime, clients.admin),
@@ -83,7 +91,8 @@ impl Reader {
         runtime.spawn_detached("topic-log", async move {
             select2(follower.stopped.notified(), follower.follow(apply)).await;
             follower.admin.close();
-            // Closing the consumer cannot fail, because it has no group and so no offsets to commit.
+            // Closing the consumer cannot fail, because it has no group and so no offsets to
+            // commit.
             let _ = follower.consumer.end().await;
             if let Some(producer) = follower.producer.get() {
                 producer.close().await;
@@ -112,11 +121,18 @@ impl Log {
     pub(super) async fn read_to_end(&self) -> Result<()> {
         let deadline = self.deadline();
         let Some(topic) = self.refresh_topic(false, deadline).await? else { return Ok(()) };
-        let latest = self.partitions(topic).into_iter().map(|key| (key, OffsetSpec::Latest)).collect();
-        // Read up to the high watermark. The last stable offset could exclude a transaction whose commit was already acknowledged,
-        // because its markers are written after the acknowledgement.
-        let ends = self.admin.cluster.list_offsets(latest, IsolationLevel::ReadUncommitted, deadline).await;
-        let ends = ends.into_iter().map(|(key, end)| Ok((key, end?.offset))).collect::<Result<_>>()?;
+        let latest =
+            self.partitions(topic).into_iter().map(|key| (key, OffsetSpec::Latest)).collect();
+        // Read up to the high watermark. The last stable offset could exclude a transaction whose
+        // commit was already acknowledged, because its markers are written after the
+        // acknowledgement.
+        let ends = self
+            .admin
+            .cluster
+            .list_offsets(latest, IsolationLevel::ReadUncommitted, deadline)
+            .await;
+        let ends =
+            ends.into_iter().map(|(key, end)| Ok((key, end?.offset))).collect::<Result<_>>()?;
         self.read_up_to(&ends).await
     }
 
@@ -130,10 +146,12 @@ impl Log {
 
     #[boxed]
     pub(super) async fn write(&self, records: Vec<Record>) -> Result<Vec<RecordMetadata>> {
-        // Ensure that the topic exists before every write. Otherwise the producer would auto-create a deleted topic without compaction.
+        // Ensure that the topic exists before every write. Otherwise the producer would auto-create
+        // a deleted topic without compaction.
         self.create_topic().await?;
-        let producer =
-            self.producer.get_or_init(|| Producer::new(self.runtime(), self.producer_config.clone()));
+        let producer = self
+            .producer
+            .get_or_init(|| Producer::new(self.runtime(), self.producer_config.clone()));
         let is_batch = records.len() > 1;
         let partial = |error: Error| if is_batch { error.with_written(true) } else { error };
         let mut deliveries = Vec::new();
@@ -147,16 +165,20 @@ impl Log {
         self.read_back(&written).await.map(|()| written)
     }
 
-    /// Waits until the records in `written` have been read back from the topic and passed to the reader's callback.
+    /// Waits until the records in `written` have been read back from the topic and passed to the
+    /// reader's callback.
     #[boxed]
     pub(super) async fn read_back(&self, written: &[RecordMetadata]) -> Result<()> {
-        // A retried batch that the broker deduplicated may have no offset in the response. Read to the log end in that case.
+        // A retried batch that the broker deduplicated may have no offset in the response. Read to
+        // the log end in that case.
         let outcome = if written.iter().any(|record| record.offset < 0) {
             self.read_to_end().await
         } else {
-            // Wait for the last written record of each partition. Offsets ascend, so collecting them into a map keeps the highest.
-            let end =
-                |record: &RecordMetadata| (partition(&record.topic, record.partition), record.offset + 1);
+            // Wait for the last written record of each partition. Offsets ascend, so collecting
+            // them into a map keeps the highest.
+            let end = |record: &RecordMetadata| {
+                (partition(&record.topic, record.partition), record.offset + 1)
+            };
             self.read_up_to(&written.iter().map(end).collect()).await
         };
         outcome.map_err(|error| error.with_written(true))
@@ -181,14 +203,16 @@ impl Log {
                 let Some((key, end)) = ends.iter().find(|(key, end)| position(key) < **end) else {
                     return Ok(());
                 };
-                let cause = progress.last_error.as_ref().filter(|_| progress.failures > earlier_failures);
+                let cause =
+                    progress.last_error.as_ref().filter(|_| progress.failures > earlier_failures);
                 if let Some(error) = cause.filter(|error| !error.retriable()) {
                     return Err(error.clone());
                 }
                 if self.runtime().now() >= deadline {
                     let (ms, reached) = (self.admin.cluster.config().api_timeout_ms, position(key));
                     let error = Error::timeout(format!(
-                        "Timeout of {ms}ms expired at offset {reached} of {key}, before offset {end} was reached."
+                        "Timeout of {ms}ms expired at offset {reached} of {key}, before offset \
+                         {end} was reached."
                     ));
                     return Err(cause.into_iter().fold(error, Error::caused_by));
                 }
@@ -205,7 +229,8 @@ impl Log {
     async fn refresh_topic(&self, must_exist: bool, deadline: Tick) -> Result<Option<TopicInfo>> {
         self.check_running()?;
         let is_known = self.progress.borrow().topic.is_some();
-        let Some(found) = self.spec.find(&self.admin, must_exist || is_known, deadline).await? else {
+        let Some(found) = self.spec.find(&self.admin, must_exist || is_known, deadline).await?
+        else {
             return Ok(None);
         };
         self.check_topic_id(found.id)?;
@@ -237,7 +262,8 @@ impl Log {
     }
 }
 
-/// The background task that continuously consumes the topic and passes each record to the application's callback.
+/// The background task that continuously consumes the topic and passes each record to the
+/// application's callback.
 impl Log {
     async fn follow(&self, mut apply: Apply) {
         self.wait_for_topic().await;
@@ -277,14 +303,19 @@ impl Log {
         select2(found_by_call, look_up).await;
     }
 
-    /// Waits for a consumer position to advance, applies the records before that position, and publishes the progress.
+    /// Waits for a consumer position to advance, applies the records before that position, and
+    /// publishes the progress.
     async fn apply_next(&self, deadline: Tick, apply: &mut Apply) -> Result<()> {
-        let positions = || self.consumer.positions().into_iter().map(|(key, next)| (key, next.offset));
-        let has_moved =
-            || positions().any(|(key, next)| self.progress.borrow().applied.get(&key) != Some(&next));
+        let positions =
+            || self.consumer.positions().into_iter().map(|(key, next)| (key, next.offset));
+        let has_moved = || {
+            positions().any(|(key, next)| self.progress.borrow().applied.get(&key) != Some(&next))
+        };
         let batch = self.consumer.poll_until(deadline, has_moved).await?;
         self.check_topic_id(self.consumer.topic_id(&self.spec.name))?;
-        if catch_unwind(AssertUnwindSafe(|| ConsumerRecord::copy_all(batch).for_each(apply))).is_err() {
+        if catch_unwind(AssertUnwindSafe(|| ConsumerRecord::copy_all(batch).for_each(apply)))
+            .is_err()
+        {
             let message = format!("the callback of the log in topic {} panicked", self.spec.name);
             self.stop(Error::new(ErrorKind::IllegalState, message));
             return Ok(());
@@ -297,7 +328,9 @@ impl Log {
     fn report(&self, error: Error) {
         let mut progress = self.progress.borrow_mut();
         if progress.last_error.as_ref() != Some(&error) {
-            tracing::warn!(topic = %self.spec.name, error = format!("{error:#}"), "cannot read the log");
+            tracing::warn!(
+                topic = %self.spec.name, error = format!("{error:#}"), "cannot read the log"
+            );
         }
         progress.failures += 1;
         progress.last_error = Some(error);

@@ -31,8 +31,8 @@ pub(super) struct TopicInfo {
 }
 
 impl TopicSpec {
-    /// Fetches the topic's id and partition count. With `must_exist`, UNKNOWN_TOPIC_OR_PARTITION is treated as stale broker metadata, and
-    /// the request is retried.
+    /// Fetches the topic's id and partition count. With `must_exist`, UNKNOWN_TOPIC_OR_PARTITION is
+    /// treated as stale broker metadata, and the request is retried.
     pub(super) async fn find(
         &self,
         admin: &Admin,
@@ -43,27 +43,39 @@ impl TopicSpec {
         let attempt = async || {
             let response = admin.cluster.refresh(&topics, false, deadline).await?;
             let topic = response.topics.first();
-            let topic =
-                topic.ok_or_else(|| Error::new(ErrorKind::Protocol, "the metadata lacks the topic"))?;
+            let topic = topic
+                .ok_or_else(|| Error::new(ErrorKind::Protocol, "the metadata lacks the topic"))?;
             match check(topic.error_code) {
-                Ok(()) => {
-                    Ok(Some(TopicInfo { id: topic.topic_id, partitions: topic.partitions.len() as i32 }))
+                Ok(()) => Ok(Some(TopicInfo {
+                    id: topic.topic_id,
+                    partitions: topic.partitions.len() as i32,
+                })),
+                Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) && !must_exist => {
+                    Ok(None)
                 }
-                Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) && !must_exist => Ok(None),
-                Err(error) => Err(Error::new(error.kind(), format!("topic {}: {error}", self.name))),
+                Err(error) => {
+                    Err(Error::new(error.kind(), format!("topic {}: {error}", self.name)))
+                }
             }
         };
         admin.cluster.attempts("metadata", deadline, attempt).await
     }
 
-    /// Creates the topic, and also succeeds if another client created it first. The cluster metadata must already be fetched, because the
-    /// default replication factor depends on the broker count.
+    /// Creates the topic, and also succeeds if another client created it first. The cluster
+    /// metadata must already be fetched, because the default replication factor depends on the
+    /// broker count.
     pub(super) async fn create(&self, admin: &Admin) -> Result<()> {
         let brokers = admin.cluster.inner.metadata.borrow().brokers().count();
         let topic = NewTopic {
             partitions: Some(self.partitions.unwrap_or(1)),
-            replication_factor: self.replication_factor.or(Some(brokers.clamp(1, DEFAULT_REPLICAS) as i16)),
-            configs: self.configs.iter().map(|(key, value)| (key.clone(), Some(value.clone()))).collect(),
+            replication_factor: self
+                .replication_factor
+                .or(Some(brokers.clamp(1, DEFAULT_REPLICAS) as i16)),
+            configs: self
+                .configs
+                .iter()
+                .map(|(key, value)| (key.clone(), Some(value.clone())))
+                .collect(),
             ..NewTopic::new(&self.name)
         };
         match only(admin.create_topics(vec![topic], false).await?) {
@@ -77,33 +89,40 @@ impl TopicSpec {
             return Ok(());
         }
         let message = format!(
-            "topic {} has {} partitions, but must have exactly one so that its records have one order",
+            "topic {} has {} partitions, but must have exactly one so that its records have one \
+             order",
             self.name, found.partitions
         );
         Err(Error::new(ErrorKind::Config, message))
     }
 
-    /// Fails if the topic's `cleanup.policy` differs from the required one, so that retention does not delete the stored entries. If the
-    /// client is not authorized to read the topic's settings, it only logs a warning, as Kafka Connect does.
+    /// Fails if the topic's `cleanup.policy` differs from the required one, so that retention does
+    /// not delete the stored entries. If the client is not authorized to read the topic's settings,
+    /// it only logs a warning, as Kafka Connect does.
     pub(super) async fn verify_cleanup_policy(&self, admin: &Admin, deadline: Tick) -> Result<()> {
         let resource = ConfigResource::new(ResourceType::Topic, &self.name);
         let wanted = vec![(resource, Some(vec![CLEANUP_POLICY.to_owned()]))];
         let attempt = async || only(admin.describe_configs(wanted.clone(), false, false).await);
         let entries = match admin.cluster.attempts("describeConfigs", deadline, attempt).await {
             Err(error) if error.is(ErrorCode::TopicAuthorizationFailed) => {
-                tracing::warn!(topic = %self.name, %error, "cannot verify the topic's cleanup.policy");
+                tracing::warn!(
+                    topic = %self.name, %error, "cannot verify the topic's cleanup.policy"
+                );
                 return Ok(());
             }
             outcome => outcome?,
         };
-        let actual =
-            entries.into_iter().find(|entry| entry.name == CLEANUP_POLICY).and_then(|entry| entry.value);
+        let actual = entries
+            .into_iter()
+            .find(|entry| entry.name == CLEANUP_POLICY)
+            .and_then(|entry| entry.value);
         let (actual, required) = (actual.unwrap_or_default(), &self.configs[CLEANUP_POLICY]);
         if policies(&actual) == policies(required) {
             return Ok(());
         }
         let message = format!(
-            "topic {} has {CLEANUP_POLICY}={actual}, but must have {CLEANUP_POLICY}={required} so that no state is lost",
+            "topic {} has {CLEANUP_POLICY}={actual}, but must have {CLEANUP_POLICY}={required} so \
+             that no state is lost",
             self.name
         );
         Err(Error::new(ErrorKind::Config, message))

@@ -1,5 +1,6 @@
-//! Reads at least once: records are worked on first and committed afterwards. After a crash the last ones come again, so the
-//! work must bear being done twice. `at_least_once TOPIC GROUP`, with the broker in `$BOOTSTRAP`.
+//! Reads at least once: records are worked on first and committed afterwards. After a crash the
+//! last ones come again, so the work must bear being done twice. `at_least_once TOPIC GROUP`, with
+//! the broker in `$BOOTSTRAP`.
 #![allow(clippy::print_stdout)]
 #![allow(deprecated)]
 
@@ -7,7 +8,12 @@ use std::time::Duration;
 
 use headwater_client::{Consumer, Error, Runtime, config::properties};
 
-async fn read(runtime: Runtime, bootstrap: String, topic: String, group: String) -> Result<(), Error> {
+async fn read(
+    runtime: Runtime,
+    bootstrap: String,
+    topic: String,
+    group: String,
+) -> Result<(), Error> {
     let consumer = Consumer::from_properties(
         &runtime,
         &properties([
@@ -26,7 +32,8 @@ async fn read(runtime: Runtime, bootstrap: String, topic: String, group: String)
         for record in batch.records() {
             println!("{}-{} {}", record.topic, record.partition, record.offset());
         }
-        // Only now: what was worked on will not come again. A rebalance in between gives it to somebody else again.
+        // Only now: what was worked on will not come again. A rebalance in between gives it to
+        // somebody else again.
         if let Err(error) = consumer.commit().await {
             println!("not committed, so these come again: {error}");
         }

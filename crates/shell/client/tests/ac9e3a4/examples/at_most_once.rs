@@ -1,5 +1,6 @@
-//! Reads at most once: records are committed first and worked on afterwards. After a crash what was under way is not read
-//! again: some work may never be done, none is done twice. `at_most_once TOPIC GROUP`, with the broker in `$BOOTSTRAP`.
+//! Reads at most once: records are committed first and worked on afterwards. After a crash what was
+//! under way is not read again: some work may never be done, none is done twice.
+//! `at_most_once TOPIC GROUP`, with the broker in `$BOOTSTRAP`.
 #![allow(clippy::print_stdout)]
 #![allow(deprecated)]
 
@@ -7,7 +8,12 @@ use std::time::Duration;
 
 use headwater_client::{Consumer, Error, Runtime, config::properties};
 
-async fn read(runtime: Runtime, bootstrap: String, topic: String, group: String) -> Result<(), Error> {
+async fn read(
+    runtime: Runtime,
+    bootstrap: String,
+    topic: String,
+    group: String,
+) -> Result<(), Error> {
     let consumer = Consumer::from_properties(
         &runtime,
         &properties([
@@ -23,7 +29,8 @@ async fn read(runtime: Runtime, bootstrap: String, topic: String, group: String)
         if batch.is_empty() {
             return consumer.close().await;
         }
-        // First: whatever happens now, these do not come again. Without the commit they are not worked on.
+        // First: whatever happens now, these do not come again. Without the commit they are not
+        // worked on.
         if let Err(error) = consumer.commit().await {
             println!("not committed, so not worked on: {error}");
             continue;

@@ -1,11 +1,13 @@
-//! Writes a few records, in the three ways there are. `first_producer TOPIC`, with the broker in `$BOOTSTRAP`.
+//! Writes a few records, in the three ways there are. `first_producer TOPIC`, with the broker in
+//! `$BOOTSTRAP`.
 #![allow(clippy::print_stdout)]
 #![allow(deprecated)]
 
 use headwater_client::{Error, Producer, Record, Runtime, config::properties};
 
 async fn write(runtime: Runtime, bootstrap: String, topic: String) -> Result<(), Error> {
-    // Kafka's keys. All replicas have to acknowledge and nothing is written twice, unless told otherwise.
+    // Kafka's keys. All replicas have to acknowledge and nothing is written twice, unless told
+    // otherwise.
     let producer = Producer::from_properties(
         &runtime,
         &properties([("bootstrap.servers", bootstrap.as_str()), ("compression.type", "lz4")]),

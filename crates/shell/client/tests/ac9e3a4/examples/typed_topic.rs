@@ -1,5 +1,6 @@
-//! A topic with text as keys and JSON as values: writes three orders and something that is none, reads the orders and says what it
-//! left out. `typed_topic TOPIC GROUP`, with the broker in `$BOOTSTRAP`.
+//! A topic with text as keys and JSON as values: writes three orders and something that is none,
+//! reads the orders and says what it left out. `typed_topic TOPIC GROUP`, with the broker in
+//! `$BOOTSTRAP`.
 #![allow(clippy::print_stdout)]
 #![allow(deprecated)]
 
@@ -17,11 +18,18 @@ struct Order {
     count: u32,
 }
 
-async fn run(runtime: Runtime, bootstrap: String, topic: String, group: String) -> Result<(), Error> {
+async fn run(
+    runtime: Runtime,
+    bootstrap: String,
+    topic: String,
+    group: String,
+) -> Result<(), Error> {
     let orders = TypedTopic::<String, Order>::new(&topic, Text, Json);
 
-    let producer =
-        Producer::from_properties(&runtime, &properties([("bootstrap.servers", bootstrap.as_str())]))?;
+    let producer = Producer::from_properties(
+        &runtime,
+        &properties([("bootstrap.servers", bootstrap.as_str())]),
+    )?;
     let writer = TypedProducer::new(&producer, orders.clone());
     for (customer, item, count) in [("ann", "tea", 2), ("bob", "rice", 1), ("ann", "milk", 3)] {
         writer.send(customer.to_owned(), Order { item: item.to_owned(), count }).await?;

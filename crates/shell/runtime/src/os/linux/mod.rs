@@ -24,7 +24,12 @@ impl Calls for Linux {
         page_cache::is_cached(file, offset, len)
     }
 
-    fn read_nowait(&self, file: FileRef<'_>, buffer: &mut [u8], offset: u64) -> io::Result<Option<usize>> {
+    fn read_nowait(
+        &self,
+        file: FileRef<'_>,
+        buffer: &mut [u8],
+        offset: u64,
+    ) -> io::Result<Option<usize>> {
         page_cache::read_nowait(file, buffer, offset)
     }
 
@@ -53,20 +58,26 @@ impl Calls for Linux {
     #[allow(unsafe_code)]
     fn use_batch_scheduling(&self) {
         let no_priority = libc::sched_param { sched_priority: 0 };
-        // SAFETY: the call reads one `sched_param`, which outlives it; 0 is the calling thread. A raw system call is used because
-        // musl's wrapper always fails.
+        // SAFETY: the call reads one `sched_param`, which outlives it; 0 is the calling thread. A
+        // raw system call is used because musl's wrapper always fails.
         unsafe {
-            libc::syscall(libc::SYS_sched_setscheduler, 0, libc::SCHED_BATCH, &raw const no_priority);
+            libc::syscall(
+                libc::SYS_sched_setscheduler,
+                0,
+                libc::SCHED_BATCH,
+                &raw const no_priority,
+            );
         }
     }
 
-    /// Returns a function that waits on a pidfd until the parent process exits. `PR_SET_PDEATHSIG` is unsuitable: it fires when the
-    /// parent *thread* exits, and test runners often spawn from short-lived threads.
+    /// Returns a function that waits on a pidfd until the parent process exits. `PR_SET_PDEATHSIG`
+    /// is unsuitable: it fires when the parent *thread* exits, and test runners often spawn from
+    /// short-lived threads.
     fn watch_parent(&self, parent: Pid) -> io::Result<WaitForExit> {
         let watched = pidfd_open(parent, PidfdFlags::empty())?;
-        Ok(Box::new(
-            move || while let Err(Errno::INTR) = poll(&mut [PollFd::new(&watched, PollFlags::IN)], None) {},
-        ))
+        Ok(Box::new(move || {
+            while let Err(Errno::INTR) = poll(&mut [PollFd::new(&watched, PollFlags::IN)], None) {}
+        }))
     }
 
     fn become_dependent_child(&self) -> io::Result<()> {
@@ -77,7 +88,10 @@ impl Calls for Linux {
     }
 
     fn set_send_timeout(&self, socket: BorrowedFd<'_>, timeout: Duration) -> io::Result<bool> {
-        sockopt::set_tcp_user_timeout(socket, u32::try_from(timeout.as_millis()).unwrap_or(u32::MAX))?;
+        sockopt::set_tcp_user_timeout(
+            socket,
+            u32::try_from(timeout.as_millis()).unwrap_or(u32::MAX),
+        )?;
         Ok(true)
     }
 

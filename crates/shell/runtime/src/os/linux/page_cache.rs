@@ -10,11 +10,13 @@ use rustix::io::{Errno, ReadWriteFlags, retry_on_intr};
 
 use crate::os::FileRef;
 
-/// The distance in bytes between the test reads that check whether a file range is in the page cache. An uncached gap between them causes
-/// only one short disk wait, because the kernel reads ahead at least 128 KiB.
+/// The distance in bytes between the test reads that check whether a file range is in the page
+/// cache. An uncached gap between them causes only one short disk wait, because the kernel reads
+/// ahead at least 128 KiB.
 const PROBE_STEP: u64 = 256 << 10;
 
-/// Alignment of memory, position and length for `O_DIRECT`: a multiple of the usual logical block sizes.
+/// Alignment of memory, position and length for `O_DIRECT`: a multiple of the usual logical block
+/// sizes.
 const DIRECT_ALIGNMENT: usize = 4096;
 
 /// Whether to use the `cachestat` system call. Cleared if the kernel lacks or forbids it.
@@ -35,22 +37,26 @@ pub(super) fn is_cached(file: FileRef<'_>, offset: u64, len: u64) -> bool {
             Err(error) if matches!(error.raw_os_error(), Some(libc::ENOSYS | libc::EPERM)) => {
                 CACHESTAT_WORKS.store(false, Ordering::Relaxed);
             }
-            // If the file system does not support `cachestat`, use only the non-blocking test reads below to check the page cache.
+            // If the file system does not support `cachestat`, use only the non-blocking test reads
+            // below to check the page cache.
             Err(_) => {}
         }
     }
-    // `cachestat` also counts pages that are still being read from disk, so probe sample positions too. If probing is unsupported, use
-    // the `cachestat` result alone.
-    all_pages != Some(false) && probes(offset, len).all(|at| probe(file, at).or(all_pages) == Some(true))
+    // `cachestat` also counts pages that are still being read from disk, so probe sample positions
+    // too. If probing is unsupported, use the `cachestat` result alone.
+    all_pages != Some(false)
+        && probes(offset, len).all(|at| probe(file, at).or(all_pages) == Some(true))
 }
 
-/// The positions at which a range is probed in the page cache: its first byte, its last, and some in between.
+/// The positions at which a range is probed in the page cache: its first byte, its last, and some
+/// in between.
 fn probes(offset: u64, len: u64) -> impl Iterator<Item = u64> {
     let last = offset + len - 1;
     (offset..last).step_by(PROBE_STEP as usize).chain([last])
 }
 
-/// Whether the byte at `position` is in the page cache, so that reading it would not block; `None` if the file system cannot tell.
+/// Whether the byte at `position` is in the page cache, so that reading it would not block; `None`
+/// if the file system cannot tell.
 fn probe(file: FileRef<'_>, position: u64) -> Option<bool> {
     match read_once(file, &mut [0], position) {
         // The end of the file counts as cached, because a read there does not block.
@@ -64,7 +70,8 @@ fn probe(file: FileRef<'_>, position: u64) -> Option<bool> {
 enum NowaitRead {
     Bytes(usize),
     End,
-    /// The data is not in the page cache, or the non-blocking read failed. A blocking read is needed.
+    /// The data is not in the page cache, or the non-blocking read failed. A blocking read is
+    /// needed.
     Cold,
     /// The kernel or the file system does not support non-blocking reads.
     Unknown,
@@ -76,12 +83,14 @@ fn read_once(file: FileRef<'_>, buffer: &mut [u8], position: u64) -> NowaitRead 
         rustix::io::preadv2(file.descriptor(), parts, position, ReadWriteFlags::NOWAIT)
     };
     match retry_on_intr(read) {
-        // Confirm the end of the file from its length, because Linux 5.9 and 5.10 also return 0 if the read would block.
+        // Confirm the end of the file from its length, because Linux 5.9 and 5.10 also return 0 if
+        // the read would block.
         Ok(0) if file.len().is_ok_and(|len| position >= len) => NowaitRead::End,
         Ok(0) => NowaitRead::Cold,
         Ok(count) => NowaitRead::Bytes(count),
         Err(Errno::OPNOTSUPP | Errno::NOSYS | Errno::INVAL) => NowaitRead::Unknown,
-        // Treat any other error as a page cache miss. If the fault is real, the subsequent blocking read reports it.
+        // Treat any other error as a page cache miss. If the fault is real, the subsequent blocking
+        // read reports it.
         Err(_) => NowaitRead::Cold,
     }
 }
@@ -89,27 +98,39 @@ fn read_once(file: FileRef<'_>, buffer: &mut [u8], position: u64) -> NowaitRead 
 /// How many pages of the range are in the page cache: `cachestat`, Linux 6.5.
 #[allow(unsafe_code)]
 fn cached_pages(file: BorrowedFd<'_>, offset: u64, len: u64) -> io::Result<u64> {
-    /// The Linux system call number of `cachestat`, which is the same on all architectures that use the common system call table.
+    /// The Linux system call number of `cachestat`, which is the same on all architectures that use
+    /// the common system call table.
     const SYS_CACHESTAT: libc::c_long = 451;
     let range = [offset, len];
     let mut statistics = [0_u64; 5];
-    // SAFETY: the call reads two u64 (`struct cachestat_range`) and writes five (`struct cachestat`), both of which
-    // live through it; the descriptor is open because `file` is borrowed.
+    // SAFETY: the call reads two u64 (`struct cachestat_range`) and writes five
+    // (`struct cachestat`), both of which live through it; the descriptor is open because `file` is
+    // borrowed.
     let result = unsafe {
-        libc::syscall(SYS_CACHESTAT, file.as_raw_fd(), range.as_ptr(), statistics.as_mut_ptr(), 0_u32)
+        libc::syscall(
+            SYS_CACHESTAT,
+            file.as_raw_fd(),
+            range.as_ptr(),
+            statistics.as_mut_ptr(),
+            0_u32,
+        )
     };
     if result == 0 { Ok(statistics[0]) } else { Err(io::Error::last_os_error()) }
 }
 
-pub(super) fn read_nowait(file: FileRef<'_>, buffer: &mut [u8], offset: u64) -> io::Result<Option<usize>> {
+pub(super) fn read_nowait(
+    file: FileRef<'_>,
+    buffer: &mut [u8],
+    offset: u64,
+) -> io::Result<Option<usize>> {
     let mut filled = 0;
     while filled < buffer.len() {
         match read_once(file, &mut buffer[filled..], offset + filled as u64) {
             NowaitRead::Bytes(count) => filled += count,
             NowaitRead::End => break,
             NowaitRead::Cold => return Ok(None),
-            // The file system lacks non-blocking reads: check the page cache with `cachestat`, and use an ordinary read if the range is
-            // cached.
+            // The file system lacks non-blocking reads: check the page cache with `cachestat`, and
+            // use an ordinary read if the range is cached.
             NowaitRead::Unknown => {
                 let is_cached = is_cached(file, offset, buffer.len() as u64);
                 return is_cached.then(|| file.read_blocking(buffer, offset)).transpose();
@@ -119,14 +140,21 @@ pub(super) fn read_nowait(file: FileRef<'_>, buffer: &mut [u8], offset: u64) -> 
     Ok(Some(filled))
 }
 
-/// Reads with `O_DIRECT`. Where the file system does not support that, the pages that the read loaded are dropped again.
-pub(crate) fn read_uncached(file: FileRef<'_>, buffer: &mut [u8], position: u64) -> io::Result<usize> {
+/// Reads with `O_DIRECT`. Where the file system does not support that, the pages that the read
+/// loaded are dropped again.
+pub(crate) fn read_uncached(
+    file: FileRef<'_>,
+    buffer: &mut [u8],
+    position: u64,
+) -> io::Result<usize> {
     match read_direct(file.descriptor(), buffer, position) {
         Err(Errno::INVAL | Errno::OPNOTSUPP) => {}
         outcome => return outcome.map_err(|error| file.failed("read")(error.into())),
     }
-    fcntl_setfl(file.descriptor(), OFlags::empty()).map_err(|error| file.failed("read")(error.into()))?;
-    // Both `fadvise` calls are hints, so a failure does not affect the read. The first disables read-ahead for this descriptor.
+    fcntl_setfl(file.descriptor(), OFlags::empty())
+        .map_err(|error| file.failed("read")(error.into()))?;
+    // Both `fadvise` calls are hints, so a failure does not affect the read. The first disables
+    // read-ahead for this descriptor.
     let _ = fadvise(file.descriptor(), 0, None, Advice::Random);
     let was_cached = is_cached(file, position, buffer.len() as u64);
     let read = file.read_blocking(buffer, position)?;

@@ -74,12 +74,14 @@ enum SegmentDamage {
     EndOffset { found: Offset, expected: Offset },
 }
 
-/// Waits until uploads to remote storage have caught up, and verifies each remote segment against the committed batches. Does nothing if
-/// the scenario has no object store.
+/// Waits until uploads to remote storage have caught up, and verifies each remote segment against
+/// the committed batches. Does nothing if the scenario has no object store.
 pub(in crate::cluster) async fn check(world: &mut World) -> Result<(), Abort> {
     let Some(store) = world.store.clone() else { return Ok(()) };
     world.until(|world| differences(&world.servers)).await?;
-    world.until_or("copying_catches_up", |world| caught_up(world).err().map(|it| it.to_string())).await?;
+    world
+        .until_or("copying_catches_up", |world| caught_up(world).err().map(|it| it.to_string()))
+        .await?;
     let catalog = replay(world).expect("the metadata topic was just read");
     for segment in catalog.partitions().flat_map(|(_, segments)| segments.finished()) {
         let ledger = world.replicas.ledger(segment.partition);
@@ -91,7 +93,8 @@ pub(in crate::cluster) async fn check(world: &mut World) -> Result<(), Abort> {
     Ok(())
 }
 
-/// Rebuilds the remote segment catalog by replaying the remote log metadata topic from its leaders' logs.
+/// Rebuilds the remote segment catalog by replaying the remote log metadata topic from its leaders'
+/// logs.
 fn replay(world: &World) -> Result<Catalog, NotCaughtUp> {
     let mut catalog = Catalog::default();
     for replicas in replicas(&world.servers).values() {
@@ -114,13 +117,15 @@ fn replay(world: &World) -> Result<Catalog, NotCaughtUp> {
 fn caught_up(world: &World) -> Result<(), NotCaughtUp> {
     let catalog = replay(world)?;
     let open = replicas(&world.servers);
-    open.values().flatten().filter(|(_, it)| it.settings().tier.is_enabled).try_for_each(|(node, replica)| {
-        check_replica(world, &catalog, *node, replica).map_err(|cause| NotCaughtUp::Replica {
-            partition: replica.name.clone(),
-            node: *node,
-            cause: Box::new(cause),
-        })
-    })
+    open.values().flatten().filter(|(_, it)| it.settings().tier.is_enabled).try_for_each(
+        |(node, replica)| {
+            check_replica(world, &catalog, *node, replica).map_err(|cause| NotCaughtUp::Replica {
+                partition: replica.name.clone(),
+                node: *node,
+                cause: Box::new(cause),
+            })
+        },
+    )
 }
 
 fn check_replica(
@@ -129,11 +134,13 @@ fn check_replica(
     node: NodeId,
     replica: &Partition,
 ) -> Result<(), ReplicaLag> {
-    let status = world.server(node).broker().and_then(|broker| broker.remote.as_ref()?.status(replica));
+    let status =
+        world.server(node).broker().and_then(|broker| broker.remote.as_ref()?.status(replica));
     let status = status.filter(|it| it.tiered_end.is_some()).ok_or(ReplicaLag::MetadataUnread)?;
-    let (segments, local) = (catalog.partition(replica.id), replica.view().ok_or(ReplicaLag::Offline)?);
-    let copied =
-        RemoteLog::new(&segments, &local.offsets, local.epochs.entries()).covered_end(local.offsets.start);
+    let (segments, local) =
+        (catalog.partition(replica.id), replica.view().ok_or(ReplicaLag::Offline)?);
+    let copied = RemoteLog::new(&segments, &local.offsets, local.epochs.entries())
+        .covered_end(local.offsets.start);
     if copied < local.local_start {
         return Err(ReplicaLag::Gap { offset: copied, local: Box::new(local) });
     }
@@ -161,8 +168,9 @@ fn verify(
     segment: &RemoteSegment,
     ledger: &mut CommittedBatches,
 ) -> Result<(), SegmentDamage> {
-    let object =
-        |kind| bucket.objects.get(&object_key(segment, kind)).ok_or(SegmentDamage::MissingObject(kind));
+    let object = |kind| {
+        bucket.objects.get(&object_key(segment, kind)).ok_or(SegmentDamage::MissingObject(kind))
+    };
     let manifest = Manifest::parse(object(ObjectKind::Manifest)?)?;
     let indexes = manifest.decode_indexes(object(ObjectKind::Indexes)?)?;
     parse_epochs(&indexes.leader_epochs).map_err(|_| SegmentDamage::LeaderEpochs)?;

@@ -42,7 +42,8 @@ pub(in crate::cluster) fn look(
         let Some(remote) = &broker.remote else { continue };
         let (process, bytes) = (Arc::downgrade(remote), remote.counters().fetch_bytes.get());
         let before = world.tiers.downloaded.insert(broker.node_id, (process.clone(), bytes));
-        let before = before.filter(|(known, _)| known.ptr_eq(&process)).map_or(0, |(_, bytes)| bytes);
+        let before =
+            before.filter(|(known, _)| known.ptr_eq(&process)).map_or(0, |(_, bytes)| bytes);
         world.count(|counts| counts.remote_read_bytes += bytes - before);
         world.tiers.now_ms = world.tiers.now_ms.max(broker.runtime.wall_clock_ms());
     }
@@ -67,12 +68,15 @@ fn look_at_replica(
     if std::mem::replace(highest, (start, end)).0 < start {
         check_retention(world, replica.id, start, end)?;
     }
-    let before = world.tiers.local_logs.insert((replica.id, node), (view.local_start, view.offsets.end));
+    let before =
+        world.tiers.local_logs.insert((replica.id, node), (view.local_start, view.offsets.end));
     let (local_start, log_end) = before.unwrap_or_default();
     if view.local_start > log_end.max(view.offsets.start) {
         world.count(|counts| counts.remote_restarts += 1);
     }
-    if view.local_start == local_start || world.damaged.get(&replica.id).is_some_and(|it| it.node == node) {
+    if view.local_start == local_start
+        || world.damaged.get(&replica.id).is_some_and(|it| it.node == node)
+    {
         return Ok(());
     }
     check_producers(replica, world.replicas.ledger(replica.id), start, view.local_start)
@@ -86,7 +90,8 @@ fn check_producers(
 ) -> Result<(), Violation> {
     let mut idempotent =
         ledger.since(start).take_while(|it| it.end <= end).filter(|it| it.last_sequence >= 0);
-    let unknown = replica.with_producers(|known| idempotent.find(|it| known.get(it.producer).is_none()));
+    let unknown =
+        replica.with_producers(|known| idempotent.find(|it| known.get(it.producer).is_none()));
     require("producers_outlive_local_log", !matches!(unknown, Ok(Some(_))), || {
         format!("the producer of {unknown:?} is unknown; the local log starts at {end}")
     })
@@ -100,7 +105,8 @@ fn check_retention(
 ) -> Result<(), Violation> {
     let (mut history, ledger) = (world.client.history.borrow_mut(), world.replicas.ledger(id));
     let place = PartitionId { topic: id.topic_id, partition: id.partition.0 };
-    let (retention, requested) = (history.retention(place), Offset(history.partition(place).deletions.asked));
+    let (retention, requested) =
+        (history.retention(place), Offset(history.partition(place).deletions.asked));
     let is_allowed = match retention {
         _ if start <= requested => true,
         Retention::All => false,
@@ -108,10 +114,12 @@ fn check_retention(
             .since(requested)
             .take_while(|it| it.end <= start)
             .all(|it| it.max_timestamp + ms <= world.tiers.now_ms),
-        // Check size retention loosely: uncommitted records also count, and the size of overlapping remote segments is an estimate.
+        // Check size retention loosely: uncommitted records also count, and the size of overlapping
+        // remote segments is an estimate.
         Retention::Bytes(bytes) => {
             let uncommitted = (end - ledger.last().map_or(start, |it| it.end)).max(0) as u64;
-            ledger.since(start).map(|it| it.bytes).sum::<u64>() + uncommitted * MAX_RECORD_BYTES >= bytes / 2
+            ledger.since(start).map(|it| it.bytes).sum::<u64>() + uncommitted * MAX_RECORD_BYTES
+                >= bytes / 2
         }
     };
     require("retention_covers_both_tiers", is_allowed, || {

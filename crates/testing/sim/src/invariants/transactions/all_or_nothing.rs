@@ -9,8 +9,9 @@ pub(crate) fn all_or_nothing(history: &History) -> Vec<String> {
     for last in &history.transactions.last {
         for (number, transaction) in &history.transactions.transactions {
             let wrong = wrong(transaction, last);
-            violations
-                .extend(wrong.map(|what| format!("transaction {number} of id {}: {what}", transaction.id)));
+            violations.extend(
+                wrong.map(|what| format!("transaction {number} of id {}: {what}", transaction.id)),
+            );
         }
     }
     violations.truncate(FEW);
@@ -22,12 +23,15 @@ fn wrong(transaction: &Transaction, last: &LastCommitted) -> Option<String> {
     if let Some(twice) = transaction.records.iter().find(|record| offsets(record) > 1) {
         return Some(format!("{twice:?} is duplicated at {:?}", last.records.get(twice)));
     }
-    let (there, all) =
-        (transaction.records.iter().filter(|it| offsets(it) > 0).count(), transaction.records.len());
+    let (there, all) = (
+        transaction.records.iter().filter(|it| offsets(it) > 0).count(),
+        transaction.records.len(),
+    );
     let holds = match transaction.outcome {
         Outcome::Committed => there == all,
         Outcome::Unknown => there == all || there == 0,
         Outcome::Open | Outcome::Aborted => there == 0,
     };
-    (!holds).then(|| format!("{:?}, and {there} of {all} records are committed", transaction.outcome))
+    (!holds)
+        .then(|| format!("{:?}, and {there} of {all} records are committed", transaction.outcome))
 }

@@ -1,4 +1,5 @@
-//! Checks the invariant that no request of a transactional producer is accepted after the producer has been fenced.
+//! Checks the invariant that no request of a transactional producer is accepted after the producer
+//! has been fenced.
 
 use super::FEW;
 use crate::history::History;

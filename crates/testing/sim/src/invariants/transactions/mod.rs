@@ -1,4 +1,5 @@
-//! The invariants of transactions. `tests/it/planted_transactions.rs` checks that they detect bugs planted in the product.
+//! The invariants of transactions. `tests/it/planted_transactions.rs` checks that they detect bugs
+//! planted in the product.
 
 pub(super) mod all_or_nothing;
 pub(super) mod fenced_producers;

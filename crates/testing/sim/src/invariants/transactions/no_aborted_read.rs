@@ -1,4 +1,5 @@
-//! Every `read_committed` fetch returns exactly the records in its range that are committed at the end of the run.
+//! Every `read_committed` fetch returns exactly the records in its range that are committed at the
+//! end of the run.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,5 @@
-//! Checks the invariant that every transaction is eventually committed or aborted, even if its producer abandons it.
+//! Checks the invariant that every transaction is eventually committed or aborted, even if its
+//! producer abandons it.
 
 use super::FEW;
 use crate::history::History;

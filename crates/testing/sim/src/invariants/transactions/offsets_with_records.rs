@@ -13,7 +13,8 @@ pub(crate) fn offsets_with_records(history: &History) -> Vec<String> {
             let newest = transactions.transactions.iter().rev().find(|(number, transaction)| {
                 transaction.id == *id && transaction.has_offsets && transactions.is_there(**number)
             });
-            let (newest, found) = (newest.map(|(number, _)| *number), last.offsets.get(id).copied());
+            let (newest, found) =
+                (newest.map(|(number, _)| *number), last.offsets.get(id).copied());
             if newest != found {
                 violations.push(format!(
                     "id {id}: the offsets are of {found:?}, and the last records of {newest:?}"
@@ -29,13 +30,15 @@ fn wrong(transactions: &TransactionHistory, fetched: &FetchedOffsets) -> Option<
     let FetchedOffsets { incarnation, id, floor, transaction } = *fetched;
     if transaction < floor {
         return Some(format!(
-            "id {id}: offsets of {transaction:?} in incarnation {incarnation}, and {floor:?} was committed before"
+            "id {id}: offsets of {transaction:?} in incarnation {incarnation}, and {floor:?} was \
+             committed before"
         ));
     }
     let number = transaction?;
     let Some(known) = transactions.transactions.get(&number).filter(|known| known.id == id) else {
         return Some(format!(
-            "id {id}: the offsets of incarnation {incarnation} are of {number}, which belongs to another transactional id"
+            "id {id}: the offsets of incarnation {incarnation} are of {number}, which belongs to \
+             another transactional id"
         ));
     };
     let is_committed = match known.outcome {
@@ -45,7 +48,8 @@ fn wrong(transactions: &TransactionHistory, fetched: &FetchedOffsets) -> Option<
     };
     (!is_committed).then(|| {
         format!(
-            "id {id}: the offsets of {number} were visible in incarnation {incarnation}, and it is {:?}",
+            "id {id}: the offsets of {number} were visible in incarnation {incarnation}, and it is \
+             {:?}",
             known.outcome
         )
     })

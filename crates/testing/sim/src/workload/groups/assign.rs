@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use headwater_protocol::data::consumer_protocol_assignment::{ConsumerProtocolAssignment, TopicPartition};
+use headwater_protocol::data::consumer_protocol_assignment::{
+    ConsumerProtocolAssignment, TopicPartition,
+};
 use headwater_protocol::data::consumer_protocol_subscription::ConsumerProtocolSubscription;
 use headwater_protocol::messages::sync_group_request::SyncGroupRequestAssignment;
 use headwater_protocol::{Message, Reader, Writer};
@@ -24,15 +26,17 @@ pub(super) fn subscription(topics: Vec<String>) -> Vec<u8> {
     encoded(&ConsumerProtocolSubscription { topics, ..ConsumerProtocolSubscription::default() })
 }
 
-/// Assigns partitions round-robin. With `twice`, a planted bug, the first partition also goes to the last member.
+/// Assigns partitions round-robin. With `twice`, a planted bug, the first partition also goes to
+/// the last member.
 pub(super) fn assign_round_robin(
     members: &[String],
     topics: &[Topic],
     twice: bool,
 ) -> Vec<SyncGroupRequestAssignment> {
     let mut given: Vec<BTreeMap<&str, Vec<i32>>> = vec![BTreeMap::new(); members.len()];
-    let places =
-        topics.iter().flat_map(|topic| (0..topic.partitions).map(move |index| (&*topic.name, index)));
+    let places = topics
+        .iter()
+        .flat_map(|topic| (0..topic.partitions).map(move |index| (&*topic.name, index)));
     for (turn, (topic, index)) in places.enumerate() {
         let member = turn % members.len();
         given[member].entry(topic).or_default().push(index);
@@ -72,7 +76,10 @@ pub(super) fn given(bytes: &[u8], topics: &[Topic]) -> Option<Vec<PartitionId>> 
         // Leave out assigned partitions whose topic has been deleted.
         let Some(topic) = topics.iter().find(|topic| topic.name == given.topic) else { continue };
         places.extend(
-            given.partitions.iter().map(|partition| PartitionId { topic: topic.id, partition: *partition }),
+            given
+                .partitions
+                .iter()
+                .map(|partition| PartitionId { topic: topic.id, partition: *partition }),
         );
     }
     places.sort_unstable();

@@ -7,7 +7,9 @@ use std::time::Duration;
 use headwater_base::ErrorCode;
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
 use headwater_protocol::messages::heartbeat_response::HeartbeatResponse;
-use headwater_protocol::messages::join_group_request::{JoinGroupRequest, JoinGroupRequestProtocol};
+use headwater_protocol::messages::join_group_request::{
+    JoinGroupRequest, JoinGroupRequestProtocol,
+};
 use headwater_protocol::messages::join_group_response::JoinGroupResponse;
 use headwater_protocol::messages::leave_group_request::{LeaveGroupRequest, MemberIdentity};
 use headwater_protocol::messages::leave_group_response::LeaveGroupResponse;
@@ -45,21 +47,28 @@ pub(super) struct Member {
     id: String,
     instance: Option<String>,
     generation: i32,
-    /// The value of `GroupHistory::count` when this member sent JoinGroup. If it has changed, the group's generation numbers may have
-    /// restarted.
+    /// The value of `GroupHistory::count` when this member sent JoinGroup. If it has changed, the
+    /// group's generation numbers may have restarted.
     count: Option<u64>,
     positions: BTreeMap<PartitionId, i64>,
     /// The size of the topics that this member assigned as leader, to detect added partitions.
     dealt: Option<usize>,
-    /// Whether the member has rejoined once more after the faults ended, so that all added partitions get assigned. Before KIP-814, a
-    /// restarted static leader does not know that it leads and misses added partitions. With KIP-814, it misses only those added while it
-    /// was down.
+    /// Whether the member has rejoined once more after the faults ended, so that all added
+    /// partitions get assigned. Before KIP-814, a restarted static leader does not know that it
+    /// leads and misses added partitions. With KIP-814, it misses only those added while it was
+    /// down.
     checked: bool,
     commits: u64,
 }
 
 impl Member {
-    pub(super) fn new(client: Client, plan: Plan, switch: Switch, group: Rc<Group>, number: u64) -> Self {
+    pub(super) fn new(
+        client: Client,
+        plan: Plan,
+        switch: Switch,
+        group: Rc<Group>,
+        number: u64,
+    ) -> Self {
         let mut random = Random::new(client.runtime.random_u64());
         let versions = Versions {
             join: random.between(5, 9) as i16,
@@ -89,7 +98,8 @@ impl Member {
         }
     }
 
-    /// Runs a simulated group member, reconnecting after failures, until the workload ends or the group's members are told to stop.
+    /// Runs a simulated group member, reconnecting after failures, until the workload ends or the
+    /// group's members are told to stop.
     pub(super) async fn run(mut self) {
         while self.switch.stage() != Stage::Over && !self.group.released.get() {
             let ended = self.session().await;
@@ -101,7 +111,8 @@ impl Member {
         }
     }
 
-    /// Runs the member for one connection. Continues the commit counter from `commits` and returns its new value.
+    /// Runs the member for one connection. Continues the commit counter from `commits` and returns
+    /// its new value.
     pub(super) async fn visit(mut self, commits: u64) -> u64 {
         self.commits = commits;
         let ended = self.session().await;
@@ -123,12 +134,14 @@ impl Member {
         self.client.history.borrow_mut().unexplained.push(what);
     }
 
-    /// The member's name in the assignment history. A static member uses its instance id, because its member id changes.
+    /// The member's name in the assignment history. A static member uses its instance id, because
+    /// its member id changes.
     fn who(&self) -> String {
         self.instance.clone().unwrap_or_else(|| self.id.clone())
     }
 
-    /// Runs the group member on one connection: sends JoinGroup and SyncGroup, then consumes its partitions.
+    /// Runs the group member on one connection: sends JoinGroup and SyncGroup, then consumes its
+    /// partitions.
     async fn session(&mut self) -> Result<(), Lost> {
         let mut connection = self.client.connect().await?;
         if !self.find(&mut connection).await? {
@@ -142,7 +155,10 @@ impl Member {
             if !self.begin(&mut connection, &places).await? {
                 continue;
             }
-            self.group.stands(self.number, Some(MemberAssignment { generation: self.generation, places }));
+            self.group.stands(
+                self.number,
+                Some(MemberAssignment { generation: self.generation, places }),
+            );
             if !self.plan.mixed && self.random.chance(3) && !self.positions.is_empty() {
                 // Simulate a delayed commit from the previous generation.
                 self.commit_in(&mut connection, self.generation - 1).await?;
@@ -167,10 +183,15 @@ impl Member {
         }
     }
 
-    async fn join(&mut self, connection: &mut Connection) -> Result<Option<JoinGroupResponse>, Lost> {
+    async fn join(
+        &mut self,
+        connection: &mut Connection,
+    ) -> Result<Option<JoinGroupResponse>, Lost> {
         let topics = self.group.topics.borrow().iter().map(|topic| topic.name.clone()).collect();
-        let protocol =
-            JoinGroupRequestProtocol { name: PROTOCOL.to_owned(), metadata: assign::subscription(topics) };
+        let protocol = JoinGroupRequestProtocol {
+            name: PROTOCOL.to_owned(),
+            metadata: assign::subscription(topics),
+        };
         let request = JoinGroupRequest {
             group_id: self.group.id.clone(),
             session_timeout_ms: self.plan.session_timeout_ms,
@@ -194,8 +215,8 @@ impl Member {
                 let group = history.group(&self.group.id);
                 let floor = match self.plan.mixed {
                     false => newest,
-                    // In a mixed-protocol group, members may be in different epochs, so compare the new generation only with this
-                    // member's previous one.
+                    // In a mixed-protocol group, members may be in different epochs, so compare the
+                    // new generation only with this member's previous one.
                     true if self.count.is_some() && self.count == group.count() => self.generation,
                     true => -1,
                 };
@@ -237,7 +258,8 @@ impl Member {
             members.sort_unstable();
             if !joined.skip_assignment {
                 self.dealt = Some(self.extent());
-                assignments = assign::assign_round_robin(&members, &topics, self.plan.assigns_twice);
+                assignments =
+                    assign::assign_round_robin(&members, &topics, self.plan.assigns_twice);
             }
         }
         let named = self.versions.sync >= 5;
@@ -262,7 +284,11 @@ impl Member {
                     let mut history = self.client.history.borrow_mut();
                     history.counts.assignments += 1;
                     if !self.plan.mixed {
-                        history.group(&self.group.id).assigned(self.generation, &self.who(), &places);
+                        history.group(&self.group.id).assigned(
+                            self.generation,
+                            &self.who(),
+                            &places,
+                        );
                     }
                 }
                 self.client.tell(format_args!(
@@ -281,16 +307,28 @@ impl Member {
         Ok(None)
     }
 
-    /// Combines the numbers of subscribed topics and partitions into one value, which is compared to detect metadata changes.
+    /// Combines the numbers of subscribed topics and partitions into one value, which is compared
+    /// to detect metadata changes.
     fn extent(&self) -> usize {
         self.group.topics.borrow().iter().map(|topic| 1_000 + topic.partitions as usize).sum()
     }
 
-    /// Fetches the group's committed offsets and makes them the member's positions. Returns false if OffsetFetch returns an error.
-    async fn begin(&mut self, connection: &mut Connection, places: &[PartitionId]) -> Result<bool, Lost> {
+    /// Fetches the group's committed offsets and makes them the member's positions. Returns false
+    /// if OffsetFetch returns an error.
+    async fn begin(
+        &mut self,
+        connection: &mut Connection,
+        places: &[PartitionId],
+    ) -> Result<bool, Lost> {
         let topics = self.group.topics.borrow().clone();
-        let fetched =
-            offsets::fetch(&self.client, connection, self.versions.fetch, &self.group.id, &topics, places);
+        let fetched = offsets::fetch(
+            &self.client,
+            connection,
+            self.versions.fetch,
+            &self.group.id,
+            &topics,
+            places,
+        );
         match fetched.await? {
             Ok(positions) => {
                 self.positions = positions;
@@ -314,7 +352,10 @@ impl Member {
             if self.switch.stage() == Stage::Running && self.misbehaves(connection).await? {
                 return Ok(());
             }
-            if self.random.chance(2) && !self.positions.is_empty() && !self.commit(connection).await? {
+            if self.random.chance(2)
+                && !self.positions.is_empty()
+                && !self.commit(connection).await?
+            {
                 return Ok(());
             }
             if !self.checked && self.switch.stage() != Stage::Running {
@@ -331,7 +372,8 @@ impl Member {
         Ok(())
     }
 
-    /// Randomly stalls, leaves the group or drops the member id. Returns true if the member must rejoin.
+    /// Randomly stalls, leaves the group or drops the member id. Returns true if the member must
+    /// rejoin.
     async fn misbehaves(&mut self, connection: &mut Connection) -> Result<bool, Lost> {
         if self.plan.pause_one_in > 0 && self.random.chance(self.plan.pause_one_in) {
             let longest = Duration::from_millis(2 * self.plan.session_timeout_ms as u64);
@@ -360,15 +402,26 @@ impl Member {
             group_instance_id: self.instance.clone(),
         };
         let asked = self.client.runtime.now();
-        let mut answer: HeartbeatResponse = connection.ask(self.versions.heartbeat, &request).await?;
+        let mut answer: HeartbeatResponse =
+            connection.ask(self.versions.heartbeat, &request).await?;
         let places: Vec<PartitionId> = self.positions.keys().copied().collect();
         if answer.error_code == 0
             && !self.group.given_away(self.number, asked, places.iter().copied()).is_empty()
         {
-            // Confirm with OffsetFetch that the coordinator has loaded, then repeat the heartbeat. As in Apache Kafka, a loading
-            // coordinator accepts every heartbeat, which does not confirm partition ownership.
+            // Confirm with OffsetFetch that the coordinator has loaded, then repeat the heartbeat.
+            // As in Apache Kafka, a loading coordinator accepts every heartbeat, which does not
+            // confirm partition ownership.
             let (topics, version) = (self.group.topics.borrow().clone(), self.versions.fetch);
-            match offsets::fetch(&self.client, connection, version, &self.group.id, &topics, &places).await? {
+            match offsets::fetch(
+                &self.client,
+                connection,
+                version,
+                &self.group.id,
+                &topics,
+                &places,
+            )
+            .await?
+            {
                 Ok(_) => answer = connection.ask(self.versions.heartbeat, &request).await?,
                 Err(code) => answer.error_code = code.code(),
             }
@@ -379,7 +432,8 @@ impl Member {
                 Ok(true)
             }
             ErrorCode::RebalanceInProgress => {
-                // Commit the consumed offsets before the partitions are revoked, if there is still time.
+                // Commit the consumed offsets before the partitions are revoked, if there is still
+                // time.
                 if self.random.chance(2) && !self.positions.is_empty() {
                     self.commit(connection).await?;
                 }
@@ -410,22 +464,28 @@ impl Member {
         }
     }
 
-    /// Advances the position in one assigned partition and commits it. Returns false if the member must rejoin.
+    /// Advances the position in one assigned partition and commits it. Returns false if the member
+    /// must rejoin.
     async fn commit(&mut self, connection: &mut Connection) -> Result<bool, Lost> {
         let code = self.commit_in(connection, self.generation).await?;
         Ok(self.answered("OffsetCommit", code).await)
     }
 
-    /// Advances the position of a randomly chosen assigned partition, and commits it with the given group generation. Returns the error
-    /// code.
-    async fn commit_in(&mut self, connection: &mut Connection, generation: i32) -> Result<ErrorCode, Lost> {
+    /// Advances the position of a randomly chosen assigned partition, and commits it with the given
+    /// group generation. Returns the error code.
+    async fn commit_in(
+        &mut self,
+        connection: &mut Connection,
+        generation: i32,
+    ) -> Result<ErrorCode, Lost> {
         let chosen = self.random.below(self.positions.len() as u64) as usize;
         let Some((place, position)) = self.positions.iter_mut().nth(chosen) else {
             return Ok(ErrorCode::None);
         };
         *position += self.random.below(5) as i64;
         let (place, position) = (*place, *position);
-        let topic = self.group.topics.borrow().iter().find(|topic| topic.id == place.topic).cloned();
+        let topic =
+            self.group.topics.borrow().iter().find(|topic| topic.id == place.topic).cloned();
         let Some(topic) = topic else { return Ok(ErrorCode::None) };
         self.commits += 1;
         let by = Committer {

@@ -1,7 +1,9 @@
-//! Consumer groups whose members join, commit, stall, crash and return, while topics gain partitions or are deleted.
+//! Consumer groups whose members join, commit, stall, crash and return, while topics gain
+//! partitions or are deleted.
 //!
-//! Each group has its own topics. Its members follow the protocol: they commit only after receiving an assignment, resume from the
-//! committed offset, and stop when they learn that they were removed.
+//! Each group has its own topics. Its members follow the protocol: they commit only after receiving
+//! an assignment, resume from the committed offset, and stop when they learn that they were
+//! removed.
 
 mod assign;
 mod classic;
@@ -27,7 +29,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// How long members keep working before the group is checked for stability.
 const WORK: Duration = Duration::from_millis(60);
 
-/// The parameters of a simulated consumer group: its size, timeouts and protocol, and how often its members stall or leave.
+/// The parameters of a simulated consumer group: its size, timeouts and protocol, and how often its
+/// members stall or leave.
 #[derive(Clone, Debug)]
 pub struct Plan {
     /// The group's number, from which its names are derived.
@@ -44,11 +47,13 @@ pub struct Plan {
     pub think: Duration,
     /// A member stalls, possibly past its session timeout, at one in this many steps; 0 for never.
     pub pause_one_in: u64,
-    /// In each step, a member leaves or crashes with a probability of 1 in this number; 0 means never.
+    /// In each step, a member leaves or crashes with a probability of 1 in this number; 0 means
+    /// never.
     pub leave_one_in: u64,
     /// Members use the consumer protocol (KIP-848), if the node supports it.
     pub modern: bool,
-    /// Members switch between the two protocols, so that the group is mixed and migrates in both directions.
+    /// Members switch between the two protocols, so that the group is mixed and migrates in both
+    /// directions.
     pub mixed: bool,
     /// Injects a bug: the group leader assigns the same partition to two members.
     pub assigns_twice: bool,
@@ -113,18 +118,25 @@ impl Group {
         self.standings.borrow_mut().insert(number, standing);
     }
 
-    /// Checks for double ownership after the coordinator accepted a heartbeat that a member sent at time `asked` while owning the
-    /// partitions `places`. Records a violation if one of them was already assigned to another member.
-    pub(crate) fn confirmed(&self, number: u64, asked: Tick, places: impl Iterator<Item = PartitionId>) {
+    /// Checks for double ownership after the coordinator accepted a heartbeat that a member sent at
+    /// time `asked` while owning the partitions `places`. Records a violation if one of them was
+    /// already assigned to another member.
+    pub(crate) fn confirmed(
+        &self,
+        number: u64,
+        asked: Tick,
+        places: impl Iterator<Item = PartitionId>,
+    ) {
         for (place, other) in self.given_away(number, asked, places) {
-            let what = format!("{place} is owned by member {number}, but was assigned to member {other}");
+            let what =
+                format!("{place} is owned by member {number}, but was assigned to member {other}");
             self.client.tell(format_args!("{}: {what}", self.id));
             self.client.history.borrow_mut().group(&self.id).doubled.push(what);
         }
     }
 
-    /// Finds the partitions in `places` that were assigned to another member after member `number` got them, and no later than the time
-    /// `asked`. Returns each with the other member's number.
+    /// Finds the partitions in `places` that were assigned to another member after member `number`
+    /// got them, and no later than the time `asked`. Returns each with the other member's number.
     pub(crate) fn given_away(
         &self,
         number: u64,
@@ -154,21 +166,26 @@ impl Group {
             })
             .collect();
         places.sort_unstable();
-        let mut given: Vec<PartitionId> =
-            standings.values().flatten().flat_map(|standing| standing.places.iter().copied()).collect();
+        let mut given: Vec<PartitionId> = standings
+            .values()
+            .flatten()
+            .flat_map(|standing| standing.places.iter().copied())
+            .collect();
         given.sort_unstable();
         let first = standings.values().flatten().next().map(|standing| standing.generation);
         let all_in = standings.values().flatten().count() as u64 == members;
-        let together = standings.values().flatten().all(|standing| Some(standing.generation) == first);
+        let together =
+            standings.values().flatten().all(|standing| Some(standing.generation) == first);
         let restless = !all_in || !together || given != places;
         restless.then(|| format!("{}: {standings:?} over {topics:?}", self.id))
     }
 }
 
-/// Runs a simulated consumer group until the workload is stopped and the group has stabilized. Its topics that still exist are added to
-/// `kept`.
+/// Runs a simulated consumer group until the workload is stopped and the group has stabilized. Its
+/// topics that still exist are added to `kept`.
 ///
-/// `offsets_topic` is set if `__consumer_offsets` is created explicitly instead of by the first FindCoordinator.
+/// `offsets_topic` is set if `__consumer_offsets` is created explicitly instead of by the first
+/// FindCoordinator.
 pub async fn group(
     client: Client,
     switch: Switch,
@@ -204,7 +221,8 @@ pub async fn group(
         }
         client.pause(POLL_INTERVAL).await;
     }
-    let modern = (plan.modern || plan.mixed) && !plan.assigns_twice && offers_modern(&client, &switch).await;
+    let modern =
+        (plan.modern || plan.mixed) && !plan.assigns_twice && offers_modern(&client, &switch).await;
     let plan = Plan { mixed: plan.mixed && modern, ..plan };
     let members = start_members(&client, &switch, &plan, &group, modern);
     if random.chance(2) {
@@ -259,15 +277,17 @@ fn start_members(
     (0..plan.members).map(start).collect()
 }
 
-/// Runs a group member that randomly picks the classic or the consumer protocol each time it rejoins after leaving, crashing or
-/// disconnecting.
+/// Runs a group member that randomly picks the classic or the consumer protocol each time it
+/// rejoins after leaving, crashing or disconnecting.
 async fn speaks_both(client: Client, plan: Plan, switch: Switch, group: Rc<Group>, number: u64) {
     let mut random = Random::new(client.runtime.random_u64());
     let mut commits = 0;
     while switch.stage() != Stage::Over && !group.released.get() {
-        let (client, plan, switch, group) = (client.clone(), plan.clone(), switch.clone(), group.clone());
+        let (client, plan, switch, group) =
+            (client.clone(), plan.clone(), switch.clone(), group.clone());
         if random.chance(2) {
-            commits = classic::Member::new(client, plan, switch, group, number).visit(commits).await;
+            commits =
+                classic::Member::new(client, plan, switch, group, number).visit(commits).await;
         } else {
             commits = modern::Member::new(client, plan, switch, group, number).visit(commits).await;
         }

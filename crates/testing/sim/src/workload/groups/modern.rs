@@ -1,4 +1,5 @@
-//! A member of a KIP-848 consumer group: the coordinator assigns, and the member reports its owned partitions in each heartbeat.
+//! A member of a KIP-848 consumer group: the coordinator assigns, and the member reports its owned
+//! partitions in each heartbeat.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -57,14 +58,20 @@ pub(super) struct Member {
     instance: Option<String>,
     epoch: i32,
     owned: BTreeMap<PartitionId, i64>,
-    /// The next heartbeat includes all fields, like the first one and each after an error. Only then does the coordinator resend an
-    /// assignment whose response was lost.
+    /// The next heartbeat includes all fields, like the first one and each after an error. Only
+    /// then does the coordinator resend an assignment whose response was lost.
     full: bool,
     commits: u64,
 }
 
 impl Member {
-    pub(super) fn new(client: Client, plan: Plan, switch: Switch, group: Rc<Group>, number: u64) -> Self {
+    pub(super) fn new(
+        client: Client,
+        plan: Plan,
+        switch: Switch,
+        group: Rc<Group>,
+        number: u64,
+    ) -> Self {
         let mut random = Random::new(client.runtime.random_u64());
         let commit_version = random.between(9, 10) as i16;
         let instance = (number < plan.statics).then(|| format!("static{number}"));
@@ -93,7 +100,8 @@ impl Member {
         self.epoch = JOINS;
     }
 
-    /// Runs the simulated group member, reconnecting after failures, until the simulation ends or tells the group's members to stop.
+    /// Runs the simulated group member, reconnecting after failures, until the simulation ends or
+    /// tells the group's members to stop.
     pub(super) async fn run(mut self) {
         while self.switch.stage() != Stage::Over && !self.group.released.get() {
             if let Err(lost) = self.session().await {
@@ -103,8 +111,8 @@ impl Member {
         }
     }
 
-    /// Runs a simulated group member until its connection ends. Takes the number of offset commits made so far, and returns the updated
-    /// number.
+    /// Runs a simulated group member until its connection ends. Takes the number of offset commits
+    /// made so far, and returns the updated number.
     pub(super) async fn visit(mut self, commits: u64) -> u64 {
         self.commits = commits;
         let ended = self.session().await;
@@ -162,9 +170,14 @@ impl Member {
             member_id: self.id.clone(),
             member_epoch: epoch,
             instance_id: self.instance.clone(),
-            rebalance_timeout_ms: if joins || self.full { self.plan.rebalance_timeout_ms } else { -1 },
+            rebalance_timeout_ms: if joins || self.full {
+                self.plan.rebalance_timeout_ms
+            } else {
+                -1
+            },
             subscribed_topic_names: (epoch >= JOINS).then(topics),
-            server_assignor: (joins && self.plan.number.is_multiple_of(2)).then(|| "range".to_owned()),
+            server_assignor: (joins && self.plan.number.is_multiple_of(2))
+                .then(|| "range".to_owned()),
             topic_partitions: (epoch >= JOINS).then(|| owned(&self.owned)),
             ..ConsumerGroupHeartbeatRequest::default()
         };
@@ -182,17 +195,23 @@ impl Member {
             }
             ErrorCode::None => {
                 let history = &self.client.history;
-                history.borrow_mut().group(&self.group.id).told(incarnation, epoch, answer.member_epoch);
+                history.borrow_mut().group(&self.group.id).told(
+                    incarnation,
+                    epoch,
+                    answer.member_epoch,
+                );
                 self.epoch = answer.member_epoch;
-                // Check for double ownership of all partitions in the heartbeat, including those that the response revokes, because the
-                // member owned them until now.
+                // Check for double ownership of all partitions in the heartbeat, including those
+                // that the response revokes, because the member owned them until now.
                 self.group.confirmed(self.number, asked, said.into_keys());
                 self.take(connection, answer.assignment).await?;
             }
             ErrorCode::UnknownMemberId | ErrorCode::FencedMemberEpoch => self.abandon(),
-            // Drop the membership: this member was removed, and the group then became a classic group.
+            // Drop the membership: this member was removed, and the group then became a classic
+            // group.
             ErrorCode::GroupIdNotFound if self.plan.mixed => self.abandon(),
-            // Wait and rejoin, because the instance id stays in use until the previous member's session expires.
+            // Wait and rejoin, because the instance id stays in use until the previous member's
+            // session expires.
             ErrorCode::UnreleasedInstanceId => {
                 self.abandon();
                 self.client.pause(RETRY_PAUSE).await;
@@ -210,22 +229,31 @@ impl Member {
         Ok(())
     }
 
-    /// Applies an assignment: releases revoked partitions, and resumes new ones from their committed offsets.
-    async fn take(&mut self, connection: &mut Connection, assigned: Option<Assignment>) -> Result<(), Lost> {
+    /// Applies an assignment: releases revoked partitions, and resumes new ones from their
+    /// committed offsets.
+    async fn take(
+        &mut self,
+        connection: &mut Connection,
+        assigned: Option<Assignment>,
+    ) -> Result<(), Lost> {
         if let Some(assigned) = assigned {
             let places: Vec<PartitionId> = assigned
                 .topic_partitions
                 .iter()
                 .flat_map(|given| {
                     let topic = given.topic_id;
-                    given.partitions.iter().map(move |partition| PartitionId { topic, partition: *partition })
+                    given
+                        .partitions
+                        .iter()
+                        .map(move |partition| PartitionId { topic, partition: *partition })
                 })
                 .collect();
             let revoked = self.owned.keys().any(|place| !places.contains(place));
             if revoked && self.random.chance(2) {
                 self.commit(connection).await?;
                 if self.epoch == JOINS {
-                    // Ignore the assignment, because the OffsetCommit response showed that the member was removed from the group.
+                    // Ignore the assignment, because the OffsetCommit response showed that the
+                    // member was removed from the group.
                     return Ok(());
                 }
             }
@@ -245,24 +273,36 @@ impl Member {
         }
         let topics = self.group.topics.borrow();
         // Omit partitions of deleted topics, which the coordinator may not have revoked yet.
-        let places =
-            self.owned.keys().copied().filter(|place| topics.iter().any(|topic| topic.id == place.topic));
+        let places = self
+            .owned
+            .keys()
+            .copied()
+            .filter(|place| topics.iter().any(|topic| topic.id == place.topic));
         let places = places.collect();
         drop(topics);
         self.group.stands(self.number, Some(MemberAssignment { generation: self.epoch, places }));
         Ok(())
     }
 
-    async fn begin(&mut self, connection: &mut Connection, new: &[PartitionId]) -> Result<bool, Lost> {
+    async fn begin(
+        &mut self,
+        connection: &mut Connection,
+        new: &[PartitionId],
+    ) -> Result<bool, Lost> {
         let topics = self.group.topics.borrow().clone();
-        // Start at offset 0, and fetch committed offsets only for known topics: a topic may be assigned before its creator has received
-        // the CreateTopics response.
+        // Start at offset 0, and fetch committed offsets only for known topics: a topic may be
+        // assigned before its creator has received the CreateTopics response.
         let positions: BTreeMap<PartitionId, i64> = new.iter().map(|place| (*place, 0)).collect();
-        let known: Vec<PartitionId> =
-            new.iter().copied().filter(|place| topics.iter().any(|topic| topic.id == place.topic)).collect();
+        let known: Vec<PartitionId> = new
+            .iter()
+            .copied()
+            .filter(|place| topics.iter().any(|topic| topic.id == place.topic))
+            .collect();
         self.owned.extend(positions);
         loop {
-            match offsets::fetch(&self.client, connection, 9, &self.group.id, &topics, &known).await? {
+            match offsets::fetch(&self.client, connection, 9, &self.group.id, &topics, &known)
+                .await?
+            {
                 Ok(positions) => {
                     self.owned.extend(positions);
                     return Ok(true);
@@ -282,7 +322,8 @@ impl Member {
         let Some((place, position)) = self.owned.iter_mut().nth(chosen) else { return Ok(()) };
         *position += self.random.below(5) as i64;
         let (place, position) = (*place, *position);
-        let topic = self.group.topics.borrow().iter().find(|topic| topic.id == place.topic).cloned();
+        let topic =
+            self.group.topics.borrow().iter().find(|topic| topic.id == place.topic).cloned();
         let Some(topic) = topic else { return Ok(()) };
         self.commits += 1;
         let by = Committer {
@@ -295,10 +336,14 @@ impl Member {
             name: self.number,
         };
         let to = (place.partition, position);
-        match offsets::commit(&self.client, connection, self.commit_version, &by, &topic, to).await? {
+        match offsets::commit(&self.client, connection, self.commit_version, &by, &topic, to)
+            .await?
+        {
             // Ignore STALE_MEMBER_EPOCH, because the next heartbeat updates the member epoch.
             ErrorCode::None | ErrorCode::StaleMemberEpoch => {}
-            ErrorCode::UnknownMemberId | ErrorCode::FencedMemberEpoch | ErrorCode::FencedInstanceId => {
+            ErrorCode::UnknownMemberId
+            | ErrorCode::FencedMemberEpoch
+            | ErrorCode::FencedInstanceId => {
                 self.abandon();
             }
             code if is_passing(code) => self.client.pause(RETRY_PAUSE).await,
@@ -313,9 +358,13 @@ impl Member {
             let longest = Duration::from_millis(2 * self.plan.session_timeout_ms as u64);
             self.client.pause(longest).await;
         }
-        if self.plan.leave_one_in > 0 && self.random.chance(self.plan.leave_one_in) && self.epoch != JOINS {
+        if self.plan.leave_one_in > 0
+            && self.random.chance(self.plan.leave_one_in)
+            && self.epoch != JOINS
+        {
             if self.random.chance(2) {
-                let way = if self.instance.is_some() && self.random.chance(2) { PAUSES } else { LEAVES };
+                let way =
+                    if self.instance.is_some() && self.random.chance(2) { PAUSES } else { LEAVES };
                 self.heartbeat(connection, way).await?;
                 let comes_back = Lost("the member rejoins with another protocol".to_owned());
                 return if self.plan.mixed { Err(comes_back) } else { Ok(()) };
@@ -333,7 +382,8 @@ fn owned(positions: &BTreeMap<PartitionId, i64>) -> Vec<TopicPartitions> {
     for place in positions.keys() {
         match topics.last_mut() {
             Some(last) if last.topic_id == place.topic => last.partitions.push(place.partition),
-            _ => topics.push(TopicPartitions { topic_id: place.topic, partitions: vec![place.partition] }),
+            _ => topics
+                .push(TopicPartitions { topic_id: place.topic, partitions: vec![place.partition] }),
         }
     }
     topics

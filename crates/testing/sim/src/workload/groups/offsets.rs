@@ -25,8 +25,9 @@ pub(super) enum Kind {
     Classic,
     /// A KIP-848 consumer group, whose members may legitimately be in different epochs.
     Modern,
-    /// A group that uses both the classic and the KIP-848 protocol. Member epochs may differ, and restart when the empty group changes
-    /// protocol. A partition's commits are still ordered: its owner sends none until all commits of previous owners have arrived.
+    /// A group that uses both the classic and the KIP-848 protocol. Member epochs may differ, and
+    /// restart when the empty group changes protocol. A partition's commits are still ordered: its
+    /// owner sends none until all commits of previous owners have arrived.
     Mixed,
 }
 
@@ -61,7 +62,8 @@ pub(super) async fn commit(
             Kind::Classic | Kind::Modern => (by.generation, by.number),
             Kind::Mixed => (0, group.sent.len() as u64),
         };
-        let sent = SentCommit { place, offset, order, incarnation, answered: false, refused: false };
+        let sent =
+            SentCommit { place, offset, order, incarnation, answered: false, refused: false };
         group.sent.insert(metadata.clone(), sent);
         (incarnation, group.newest(incarnation))
     };
@@ -86,7 +88,8 @@ pub(super) async fn commit(
     };
     let answer: OffsetCommitResponse = connection.ask(version, &request).await?;
     let found = answer.topics.first().and_then(|topic| topic.partitions.first());
-    let code = found.map_or(ErrorCode::UnknownServerError, |found| ErrorCode::from_code(found.error_code));
+    let code =
+        found.map_or(ErrorCode::UnknownServerError, |found| ErrorCode::from_code(found.error_code));
     let mut history = client.history.borrow_mut();
     let group = history.group(by.group);
     if matches!(
@@ -123,8 +126,13 @@ pub(super) async fn find(connection: &mut Connection, group: &str) -> Result<Err
         .map_or(ErrorCode::UnknownServerError, |found| ErrorCode::from_code(found.error_code)))
 }
 
-/// Commits once as a non-member, so that the group has an offset from the start and is never deleted.
-pub(super) async fn commit_initial_offset(client: &Client, group: &str, topic: &Topic) -> Result<bool, Lost> {
+/// Commits once as a non-member, so that the group has an offset from the start and is never
+/// deleted.
+pub(super) async fn commit_initial_offset(
+    client: &Client,
+    group: &str,
+    topic: &Topic,
+) -> Result<bool, Lost> {
     let mut connection = client.connect().await?;
     if find(&mut connection, group).await? != ErrorCode::None {
         return Ok(false);
@@ -141,7 +149,8 @@ pub(super) async fn commit_initial_offset(client: &Client, group: &str, topic: &
     Ok(commit(client, &mut connection, 8, &by, topic, (0, 0)).await? == ErrorCode::None)
 }
 
-/// Fetches the group's committed offset for each partition in `places` (0 if there is none), or returns the error code.
+/// Fetches the group's committed offset for each partition in `places` (0 if there is none), or
+/// returns the error code.
 pub(super) async fn fetch(
     client: &Client,
     connection: &mut Connection,
@@ -175,7 +184,8 @@ pub(super) async fn fetch(
     if group.error_code != 0 {
         return Ok(Err(ErrorCode::from_code(group.error_code)));
     }
-    let mut positions: BTreeMap<PartitionId, i64> = places.iter().map(|place| (*place, 0)).collect();
+    let mut positions: BTreeMap<PartitionId, i64> =
+        places.iter().map(|place| (*place, 0)).collect();
     for found in &group.topics {
         let Some(topic) = topics.iter().find(|topic| topic.name == found.name) else { continue };
         for part in &found.partitions {
@@ -185,7 +195,8 @@ pub(super) async fn fetch(
             let place = PartitionId { topic: topic.id, partition: part.partition_index };
             positions.insert(place, part.committed_offset.max(0));
             let mut history = client.history.borrow_mut();
-            // Do not check the offsets of a topic that may be deleted, because deleting it also deletes its committed offsets.
+            // Do not check the offsets of a topic that may be deleted, because deleting it also
+            // deletes its committed offsets.
             if history.topics.get(&topic.id).is_none_or(|topic| topic.deleting) {
                 continue;
             }

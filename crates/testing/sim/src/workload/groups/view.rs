@@ -1,4 +1,5 @@
-//! At the end of a simulation, lists all groups and fetches their committed offsets as an admin client would, for the invariant checks.
+//! At the end of a simulation, lists all groups and fetches their committed offsets as an admin
+//! client would, for the invariant checks.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -6,7 +7,9 @@ use std::time::Duration;
 use headwater_base::ErrorCode;
 use headwater_protocol::messages::list_groups_request::ListGroupsRequest;
 use headwater_protocol::messages::list_groups_response::ListGroupsResponse;
-use headwater_protocol::messages::offset_fetch_request::{OffsetFetchRequest, OffsetFetchRequestGroup};
+use headwater_protocol::messages::offset_fetch_request::{
+    OffsetFetchRequest, OffsetFetchRequestGroup,
+};
 use headwater_protocol::messages::offset_fetch_response::OffsetFetchResponse;
 
 use crate::client::{Client, Connection, Lost};
@@ -19,7 +22,8 @@ const MAX_TRIES: usize = 300;
 /// The state of a group whose members are all gone.
 const EMPTY: &str = "Empty";
 
-/// Lists all groups once they are empty, fetches all their offsets, and adds the results to the history.
+/// Lists all groups once they are empty, fetches all their offsets, and adds the results to the
+/// history.
 ///
 /// # Errors
 /// [`Lost`] if the node does not respond.
@@ -40,13 +44,20 @@ pub async fn view_all(client: &Client) -> Result<(), Lost> {
     Ok(())
 }
 
-async fn list(client: &Client, connection: &mut Connection) -> Result<BTreeMap<String, String>, Lost> {
+async fn list(
+    client: &Client,
+    connection: &mut Connection,
+) -> Result<BTreeMap<String, String>, Lost> {
     let mut states = Err(Lost("groups are not listed".to_owned()));
     for _ in 0..MAX_TRIES {
         let answer: ListGroupsResponse = connection.ask(5, &ListGroupsRequest::default()).await?;
         if answer.error_code == 0 {
             let empty = answer.groups.iter().all(|group| group.group_state == EMPTY);
-            states = Ok(answer.groups.into_iter().map(|group| (group.group_id, group.group_state)).collect());
+            states = Ok(answer
+                .groups
+                .into_iter()
+                .map(|group| (group.group_id, group.group_state))
+                .collect());
             if empty {
                 break;
             }
@@ -87,8 +98,8 @@ async fn offsets(
     Err(Lost(format!("offsets of {id}: {}", code.name())))
 }
 
-/// Adds the group offsets that an admin client fetched to the history, so that they are checked for lost commits like those that a member
-/// fetched.
+/// Adds the group offsets that an admin client fetched to the history, so that they are checked for
+/// lost commits like those that a member fetched.
 fn note_offsets(client: &Client, id: &str, offsets: &BTreeMap<(String, i32), (i64, String)>) {
     let mut history = client.history.borrow_mut();
     let incarnation = history.incarnation();

@@ -16,8 +16,8 @@ use crate::history::PartitionId;
 use crate::history::transactions::LastCommitted;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
-/// The maximum number of checks for an open transaction before it is considered hanging. Together the checks take longer than any
-/// transaction timeout.
+/// The maximum number of checks for an open transaction before it is considered hanging. Together
+/// the checks take longer than any transaction timeout.
 const MAX_TRIES: usize = 500;
 
 /// Waits until all transactions have ended, reads the committed data and adds it to the history.
@@ -72,8 +72,9 @@ pub async fn last_committed(client: &Client, topic: &Topic) -> Result<(), Lost> 
     Ok(())
 }
 
-/// Waits until a partition's last stable offset has reached its high watermark, and returns the last stable offset. If that takes too
-/// long, records a hanging transaction in the history and stops waiting.
+/// Waits until a partition's last stable offset has reached its high watermark, and returns the
+/// last stable offset. If that takes too long, records a hanging transaction in the history and
+/// stops waiting.
 async fn stable_end(
     client: &Client,
     connection: &mut Connection,
@@ -101,7 +102,11 @@ async fn latest(
     partition: i32,
     isolation_level: i8,
 ) -> Result<i64, Lost> {
-    let asked = ListOffsetsPartition { partition_index: partition, timestamp: LATEST, ..Default::default() };
+    let asked = ListOffsetsPartition {
+        partition_index: partition,
+        timestamp: LATEST,
+        ..Default::default()
+    };
     let request = ListOffsetsRequest {
         replica_id: -1,
         isolation_level,

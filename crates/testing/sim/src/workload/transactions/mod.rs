@@ -1,8 +1,9 @@
-//! The simulation's transactional workload. Producers of both transaction protocol versions commit, abort, stall for too long and return
-//! as zombies, and include a group's offsets in their transactions. Consumers read at both isolation levels.
+//! The simulation's transactional workload. Producers of both transaction protocol versions commit,
+//! abort, stall for too long and return as zombies, and include a group's offsets in their
+//! transactions. Consumers read at both isolation levels.
 //!
-//! Several producers share a transactional id and fence each other. A transaction writes to some partitions of one topic, and
-//! commits its own number as the offset of its id's group.
+//! Several producers share a transactional id and fence each other. A transaction writes to some
+//! partitions of one topic, and commits its own number as the offset of its id's group.
 
 mod last_committed;
 mod producer;
@@ -29,7 +30,8 @@ pub struct Plan {
     pub ids: u32,
     /// The number of producers per transactional id.
     pub producers: u32,
-    /// The finalized level of `transaction.version`; below 2, all clients use the protocol from before KIP-890.
+    /// The finalized level of `transaction.version`; below 2, all clients use the protocol from
+    /// before KIP-890.
     pub level: i16,
     /// Requests sent on an abandoned connection may arrive much later.
     pub late_requests: bool,
@@ -52,8 +54,11 @@ impl Plan {
         if random.chance(4) {
             set("segment.ms", 5 + random.below(100));
         }
-        let topic =
-            NewTopic { name: "transactional".to_owned(), partitions: 1 + random.below(3) as i32, configs };
+        let topic = NewTopic {
+            name: "transactional".to_owned(),
+            partitions: 1 + random.below(3) as i32,
+            configs,
+        };
         let states = random.chance(2).then(|| transaction_topic(random));
         Self {
             ids: 1 + random.below(4) as u32,
@@ -76,11 +81,21 @@ fn transaction_topic(random: &mut Random) -> NewTopic {
         ("file.delete.delay.ms", random.below(100).to_string()),
     ];
     let configs = configs.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
-    NewTopic { name: "__transaction_state".to_owned(), partitions: 1 + random.below(3) as i32, configs }
+    NewTopic {
+        name: "__transaction_state".to_owned(),
+        partitions: 1 + random.below(3) as i32,
+        configs,
+    }
 }
 
-/// Runs transactional producers and their readers until the workload is stopped. Sets `written` to the topic that they write to.
-pub async fn transactions(client: Client, switch: Switch, plan: Plan, written: Rc<RefCell<Option<Topic>>>) {
+/// Runs transactional producers and their readers until the workload is stopped. Sets `written` to
+/// the topic that they write to.
+pub async fn transactions(
+    client: Client,
+    switch: Switch,
+    plan: Plan,
+    written: Rc<RefCell<Option<Topic>>>,
+) {
     for topic in &plan.internal_topics {
         if create(&client, &switch, topic).await.is_none() {
             return;
@@ -93,19 +108,22 @@ pub async fn transactions(client: Client, switch: Switch, plan: Plan, written: R
     for id in 0..plan.ids {
         for _ in 0..plan.producers {
             let plan = producer::Plan::roll(&mut random, id, &plan);
-            let producer = producer::Producer::new(client.clone(), plan, switch.clone(), topic.clone());
+            let producer =
+                producer::Producer::new(client.clone(), plan, switch.clone(), topic.clone());
             tasks.push(client.runtime.spawn_local("transactional producer", producer.run()));
         }
     }
     for isolation_level in [0, 1, 1] {
-        let reading = reader::follow(client.clone(), switch.clone(), topic.clone(), isolation_level);
+        let reading =
+            reader::follow(client.clone(), switch.clone(), topic.clone(), isolation_level);
         tasks.push(client.runtime.spawn_local("transactional reader", reading));
     }
     let mut ids: Vec<u32> = (0..plan.ids).collect();
     while switch.stage() == Stage::Running {
         // Ignore a failed OffsetFetch; the next iteration retries it.
         let _ = requests::fetch_offsets(&client, &topic, &ids).await;
-        // Rotate the ids so that every coordinator is queried: in a cluster, OffsetFetch goes to the first group's coordinator.
+        // Rotate the ids so that every coordinator is queried: in a cluster, OffsetFetch goes to
+        // the first group's coordinator.
         ids.rotate_left(1);
         client.pause(Duration::from_millis(60)).await;
     }

@@ -1,4 +1,5 @@
-//! A transactional producer. It retries each request until it gets a response, and reinitializes when it loses its transaction.
+//! A transactional producer. It retries each request until it gets a response, and reinitializes
+//! when it loses its transaction.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -111,8 +112,8 @@ pub(super) struct Producer {
     identity: ProducerIdAndEpoch,
     /// The next sequence of each partition.
     sequences: Vec<i32>,
-    /// The number of InitProducerId requests for the transactional id when this producer initialized; `None` if another such request
-    /// overlapped its own.
+    /// The number of InitProducerId requests for the transactional id when this producer
+    /// initialized; `None` if another such request overlapped its own.
     initializations: Option<u64>,
     /// The start time of the producer's current transaction.
     began: Tick,
@@ -137,8 +138,8 @@ impl Producer {
         }
     }
 
-    /// Runs transactions until the workload is stopped or `MAX_TRANSACTIONS` is reached. The last transaction may stay open; no other
-    /// producer will end it.
+    /// Runs transactions until the workload is stopped or `MAX_TRANSACTIONS` is reached. The last
+    /// transaction may stay open; no other producer will end it.
     pub(super) async fn run(mut self) {
         let mut made = 0;
         while self.switch.stage() == Stage::Running && made < MAX_TRANSACTIONS {
@@ -151,7 +152,8 @@ impl Producer {
                     break;
                 }
             }
-            // Pause before reinitializing, so that another producer can take over the transactional id.
+            // Pause before reinitializing, so that another producer can take over the transactional
+            // id.
             self.client.pause(self.plan.rest).await;
         }
     }
@@ -175,9 +177,13 @@ impl Producer {
         match self.random.below(14) {
             0 => return Err(Ended::Gone),
             1 => {
-                // Stall until the coordinator aborts the transaction, then continue as if it were still open.
+                // Stall until the coordinator aborts the transaction, then continue as if it were
+                // still open.
                 let timeout = Duration::from_millis(self.plan.timeout_ms.unsigned_abs().into());
-                self.client.runtime.sleep(timeout + Duration::from_millis(self.random.below(60))).await;
+                self.client
+                    .runtime
+                    .sleep(timeout + Duration::from_millis(self.random.below(60)))
+                    .await;
                 self.write(number).await?;
             }
             2..4 => return self.end(number, false).await,
@@ -187,7 +193,11 @@ impl Producer {
     }
 
     /// Sends a request once. A failed connection is replaced at the next request.
-    async fn try_ask<Q: Message + 'static, A: Message>(&mut self, version: i16, request: &Q) -> Option<A> {
+    async fn try_ask<Q: Message + 'static, A: Message>(
+        &mut self,
+        version: i16,
+        request: &Q,
+    ) -> Option<A> {
         let connected = match self.connection.take() {
             Some(connection) => Ok(connection),
             None => self.client.connect().await,
@@ -203,7 +213,11 @@ impl Producer {
     }
 
     /// Retries a request until there is a response.
-    async fn ask<Q: Message + 'static, A: Message>(&mut self, version: i16, request: &Q) -> Result<A, Ended> {
+    async fn ask<Q: Message + 'static, A: Message>(
+        &mut self,
+        version: i16,
+        request: &Q,
+    ) -> Result<A, Ended> {
         while self.switch.stage() != Stage::Over {
             if let Some(answer) = self.try_ask(version, request).await {
                 return Ok(answer);
@@ -227,15 +241,16 @@ impl Producer {
                 self.client.pause(RETRY_PAUSE).await;
                 continue;
             }
-            // Record whether this is the only pending InitProducerId request for the transactional id, because the coordinator may handle
-            // concurrent ones in any order.
+            // Record whether this is the only pending InitProducerId request for the transactional
+            // id, because the coordinator may handle concurrent ones in any order.
             let (number, asks_alone) = {
                 let mut history = self.client.history.borrow_mut();
                 let counts = history.transactions.initializations.entry(id).or_default();
                 counts.0 += 1;
                 (counts.0, counts.0 == counts.1 + 1)
             };
-            let answer = self.try_ask::<_, InitProducerIdResponse>(self.plan.versions.initialize, &request);
+            let answer =
+                self.try_ask::<_, InitProducerIdResponse>(self.plan.versions.initialize, &request);
             let Some(answer) = answer.await else { continue };
             let (asked, answered) = {
                 let mut history = self.client.history.borrow_mut();
@@ -299,9 +314,14 @@ impl Producer {
         if code == ErrorCode::None {
             return Verdict::Done;
         }
-        self.client.tell(format_args!("{api} of {} {:?}: {}", self.plan.id, self.identity, code.name()));
-        // Retry transient errors, including CONCURRENT_TRANSACTIONS, which means that the previous transaction's markers are still being
-        // written.
+        self.client.tell(format_args!(
+            "{api} of {} {:?}: {}",
+            self.plan.id,
+            self.identity,
+            code.name()
+        ));
+        // Retry transient errors, including CONCURRENT_TRANSACTIONS, which means that the previous
+        // transaction's markers are still being written.
         if code == ErrorCode::ConcurrentTransactions || is_passing(code) {
             return Verdict::Again;
         }
@@ -324,7 +344,8 @@ impl Producer {
         let now = self.client.runtime.now();
         let timeout = Duration::from_millis(self.plan.timeout_ms.unsigned_abs().into());
         let history = self.client.history.borrow();
-        let asked = history.transactions.initializations.get(&self.plan.id).map(|(asked, _)| *asked);
+        let asked =
+            history.transactions.initializations.get(&self.plan.id).map(|(asked, _)| *asked);
         self.plan.clock_jumps
             || self.plan.late_requests
             || now.since(self.began) >= timeout
@@ -337,7 +358,8 @@ impl Producer {
         if committed {
             self.set_outcome(number, Outcome::Unknown);
         }
-        // `may_be_over` is set after a lost EndTxn response, because that request may have ended the transaction.
+        // `may_be_over` is set after a lost EndTxn response, because that request may have ended
+        // the transaction.
         let (mut may_be_over, mut changed) = (false, false);
         while self.switch.stage() != Stage::Over {
             let was_fenced = self.is_fenced();
@@ -347,12 +369,13 @@ impl Producer {
                 producer_epoch: self.identity.1,
                 committed,
             };
-            let Some(answer) = self.try_ask::<_, EndTxnResponse>(self.plan.versions.end, &request).await
+            let Some(answer) =
+                self.try_ask::<_, EndTxnResponse>(self.plan.versions.end, &request).await
             else {
                 may_be_over = true;
                 if self.plan.late_requests && !self.plan.second {
-                    // Reinitialize the producer instead of retrying: before KIP-890, the delayed EndTxn request could end the next
-                    // transaction.
+                    // Reinitialize the producer instead of retrying: before KIP-890, the delayed
+                    // EndTxn request could end the next transaction.
                     return Err(Ended::Gone);
                 }
                 if committed && self.random.chance(4) {
@@ -361,13 +384,17 @@ impl Producer {
                 continue;
             };
             if changed && answer.error_code == ErrorCode::InvalidTxnState.code() {
-                // The abort was rejected because the earlier commit, whose response was lost, had succeeded. Reinitialize the producer.
+                // The abort was rejected because the earlier commit, whose response was lost, had
+                // succeeded. Reinitialize the producer.
                 return Err(Ended::Gone);
             }
             match self.verdict("EndTxn", answer.error_code) {
                 Verdict::Done => {
                     self.note_taken("EndTxn", was_fenced);
-                    self.set_outcome(number, if committed { Outcome::Committed } else { Outcome::Aborted });
+                    self.set_outcome(
+                        number,
+                        if committed { Outcome::Committed } else { Outcome::Aborted },
+                    );
                     if self.plan.second {
                         self.becomes((answer.producer_id, answer.producer_epoch));
                     }

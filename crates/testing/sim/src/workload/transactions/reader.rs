@@ -1,5 +1,5 @@
-//! Consumers of transactional records. With `read_committed` they filter aborted records as Kafka's consumer does, using the response's
-//! list of aborted transactions and the markers.
+//! Consumers of transactional records. With `read_committed` they filter aborted records as Kafka's
+//! consumer does, using the response's list of aborted transactions and the markers.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -86,7 +86,11 @@ pub(super) async fn fetch(
         isolation_level: asked.isolation_level,
         session_id: 0,
         session_epoch: -1,
-        topics: vec![FetchTopic { topic_id: topic.id, partitions: vec![partition], ..FetchTopic::default() }],
+        topics: vec![FetchTopic {
+            topic_id: topic.id,
+            partitions: vec![partition],
+            ..FetchTopic::default()
+        }],
         ..FetchRequest::default()
     };
     let answer: FetchResponse = connection.ask(17, &request).await?;
@@ -105,7 +109,11 @@ pub(super) async fn fetch(
     match given(data, place, incarnation, from, asked.isolation_level == 1) {
         Ok(read) => Ok(Some(read)),
         Err(why) => {
-            client.history.borrow_mut().unexplained.push(format!("Fetch at {from} of {place}: {why}"));
+            client
+                .history
+                .borrow_mut()
+                .unexplained
+                .push(format!("Fetch at {from} of {place}: {why}"));
             Ok(None)
         }
     }
@@ -154,7 +162,10 @@ fn given(
     };
     let (seen, next) = decode_chosen(bytes, place, incarnation, choose)?;
     if let Some(beyond) = beyond {
-        return Err(InvalidResponse::Unstable { offset: beyond, last_stable: data.last_stable_offset });
+        return Err(InvalidResponse::Unstable {
+            offset: beyond,
+            last_stable: data.last_stable_offset,
+        });
     }
     let seen = seen.into_iter().filter(|seen| seen.offset >= from);
     let known = |seen: crate::history::ConsumedRecord| {

@@ -6,7 +6,9 @@ use headwater_protocol::messages::find_coordinator_response::FindCoordinatorResp
 use headwater_protocol::messages::offset_fetch_request::{
     OffsetFetchRequest, OffsetFetchRequestGroup, OffsetFetchRequestTopics,
 };
-use headwater_protocol::messages::offset_fetch_response::{OffsetFetchResponse, OffsetFetchResponseGroup};
+use headwater_protocol::messages::offset_fetch_response::{
+    OffsetFetchResponse, OffsetFetchResponseGroup,
+};
 
 use super::super::Topic;
 use crate::client::{Client, Connection, Lost};
@@ -28,16 +30,27 @@ pub(super) fn group(id: u32) -> String {
 }
 
 /// Sends FindCoordinator for `key`, and returns whether a coordinator was found.
-pub(super) async fn find(connection: &mut Connection, key_type: i8, key: String) -> Result<bool, Lost> {
-    let request =
-        FindCoordinatorRequest { coordinator_keys: vec![key], key_type, ..FindCoordinatorRequest::default() };
+pub(super) async fn find(
+    connection: &mut Connection,
+    key_type: i8,
+    key: String,
+) -> Result<bool, Lost> {
+    let request = FindCoordinatorRequest {
+        coordinator_keys: vec![key],
+        key_type,
+        ..FindCoordinatorRequest::default()
+    };
     let answer: FindCoordinatorResponse = connection.ask(6, &request).await?;
     Ok(answer.coordinators.first().is_some_and(|found| found.error_code == 0))
 }
 
-/// Fetches and records the stable offsets of these transactional ids' groups. Returns the ids whose offsets are unstable or
-/// unavailable.
-pub(super) async fn fetch_offsets(client: &Client, topic: &Topic, ids: &[u32]) -> Result<Vec<u32>, Lost> {
+/// Fetches and records the stable offsets of these transactional ids' groups. Returns the ids whose
+/// offsets are unstable or unavailable.
+pub(super) async fn fetch_offsets(
+    client: &Client,
+    topic: &Topic,
+    ids: &[u32],
+) -> Result<Vec<u32>, Lost> {
     let mut connection = client.connect().await?;
     let (incarnation, floors) = {
         let history = client.history.borrow();
@@ -45,8 +58,11 @@ pub(super) async fn fetch_offsets(client: &Client, topic: &Topic, ids: &[u32]) -
             ids.iter().map(|id| history.transactions.last_with_offsets(*id)).collect();
         (history.incarnation(), floors)
     };
-    let partitions =
-        OffsetFetchRequestTopics { name: topic.name.clone(), topic_id: topic.id, partition_indexes: vec![0] };
+    let partitions = OffsetFetchRequestTopics {
+        name: topic.name.clone(),
+        topic_id: topic.id,
+        partition_indexes: vec![0],
+    };
     let asked = |id: &u32| OffsetFetchRequestGroup {
         group_id: group(*id),
         topics: Some(vec![partitions.clone()]),

@@ -1,5 +1,5 @@
-//! Tests that retention, DeleteRecords and the other kinds of deletion remove exactly the remote storage objects that are no longer
-//! needed.
+//! Tests that retention, DeleteRecords and the other kinds of deletion remove exactly the remote
+//! storage objects that are no longer needed.
 
 use headwater_base::ErrorCode;
 use headwater_sim::store::StoreFault;

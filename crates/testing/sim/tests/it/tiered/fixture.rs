@@ -1,4 +1,5 @@
-//! Three nodes with one tiered partition. Each batch has one numbered record, and each segment ten batches.
+//! Three nodes with one tiered partition. Each batch has one numbered record, and each segment ten
+//! batches.
 
 use std::collections::BTreeMap;
 use std::ops::{Deref, Range};
@@ -6,7 +7,9 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use headwater_base::{ErrorCode, PartitionIndex, PlantedBug, TopicPartition};
-use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, NewTopic, ResourceType};
+use headwater_client::admin::{
+    AlterConfig, AlterOperation, ConfigResource, NewTopic, ResourceType,
+};
 use headwater_protocol::messages::{
     fetch_request as fetch, fetch_response::FetchResponse, list_offsets_request as list,
     list_offsets_response::ListOffsetsResponse, produce_request as produce,
@@ -22,7 +25,8 @@ use crate::lost_logs::Cluster;
 use crate::three::{TOPIC, ThreeNodes};
 
 pub const BATCH_BYTES: i64 = 170;
-/// The range of record numbers that the fixture produces to its topic: enough for five remote segments and one local one.
+/// The range of record numbers that the fixture produces to its topic: enough for five remote
+/// segments and one local one.
 pub const FILLED: Range<i64> = 0..55;
 pub const TASK_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -44,14 +48,20 @@ pub fn partition() -> TopicPartition {
     TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(0) }
 }
 
-/// Decodes fetched batches, and returns each record's offset with the serial number that the test stored in its value.
+/// Decodes fetched batches, and returns each record's offset with the serial number that the test
+/// stored in its value.
 pub fn numbers(records: &Records) -> Vec<(i64, i64)> {
     let Records::Bytes(bytes) = records else { return Vec::new() };
     let (mut found, mut scratch, mut space) = (Vec::new(), Scratch::new(), Vec::new());
     for batch in batches(bytes).map_while(Result::ok) {
         batch.verify_crc().unwrap();
-        for record in batch.records(&mut scratch, &mut space, usize::MAX).unwrap().map(Result::unwrap) {
-            found.push((record.offset.0, i64::from_be_bytes(*record.value.unwrap().first_chunk().unwrap())));
+        for record in
+            batch.records(&mut scratch, &mut space, usize::MAX).unwrap().map(Result::unwrap)
+        {
+            found.push((
+                record.offset.0,
+                i64::from_be_bytes(*record.value.unwrap().first_chunk().unwrap()),
+            ));
         }
     }
     found
@@ -61,7 +71,8 @@ impl Tiered {
     /// Starts the nodes and creates the empty topic. Node 1 is the only voter.
     pub fn new(replicas: &[i32], directories: usize) -> Self {
         let features = BTreeMap::from([("share.version".to_owned(), 1)]);
-        let roles = Roles { voters: vec![1], brokers: vec![1, 2, 3], static_voters: false, features };
+        let roles =
+            Roles { voters: vec![1], brokers: vec![1, 2, 3], static_voters: false, features };
         let interval = TASK_INTERVAL.as_millis().to_string();
         let settings = [
             ("remote.log.storage.system.enable", "true"),
@@ -78,8 +89,10 @@ impl Tiered {
         let overrides = settings.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
         let shape = Shape { cores: 1, directories, overrides, transaction_version: 0 };
         let three = ThreeNodes::with_roles(1, PlantedBug::Nothing, &roles, |_| shape.clone());
-        let tiered =
-            Self { first_ms: three.clients.wall_clock_ms() - 60_000_000, cluster: Cluster { three, roles } };
+        let tiered = Self {
+            first_ms: three.clients.wall_clock_ms() - 60_000_000,
+            cluster: Cluster { three, roles },
+        };
         tiered.create_tiered(TOPIC, replicas);
         tiered
     }
@@ -104,8 +117,10 @@ impl Tiered {
     pub fn create_topic(&self, name: &str, replicas: &[i32], configs: &[(&str, &str)]) {
         let mut topic = NewTopic::new(name);
         topic.assignments = vec![(0, replicas.to_vec())];
-        topic.configs =
-            configs.iter().map(|(name, value)| ((*name).to_owned(), Some((*value).to_owned()))).collect();
+        topic.configs = configs
+            .iter()
+            .map(|(name, value)| ((*name).to_owned(), Some((*value).to_owned())))
+            .collect();
         self.three.create(topic);
     }
 
@@ -136,7 +151,10 @@ impl Tiered {
 
     pub fn delete_records(&self, before: i64) {
         self.administer(async move |admin| {
-            assert_eq!(admin.delete_records(vec![(partition(), before)]).await.remove(0).1.unwrap(), before);
+            assert_eq!(
+                admin.delete_records(vec![(partition(), before)]).await.remove(0).1.unwrap(),
+                before
+            );
         });
     }
 
@@ -177,10 +195,14 @@ impl Tiered {
     }
 
     pub fn produce_sized(&self, topic: &str, number: i64, value_bytes: usize) {
-        assert_eq!(self.try_produce(topic, number, value_bytes, BatchOptions::default()).0, ErrorCode::None);
+        assert_eq!(
+            self.try_produce(topic, number, value_bytes, BatchOptions::default()).0,
+            ErrorCode::None
+        );
     }
 
-    /// Produces one record with acks=all, without retries, and returns the response's error code and base offset.
+    /// Produces one record with acks=all, without retries, and returns the response's error code
+    /// and base offset.
     pub fn try_produce(
         &self,
         topic: &str,
@@ -191,12 +213,21 @@ impl Tiered {
         let (mut batch, mut value) = (BatchBuilder::new(options), vec![0; value_bytes]);
         value[..8].copy_from_slice(&number.to_be_bytes());
         batch.append(self.timestamp(number), None, Some(&value), &[]);
-        let partition_data =
-            vec![produce::PartitionProduceData { index: 0, records: Records::Bytes(batch.build()) }];
-        let topic_data =
-            vec![produce::TopicProduceData { name: topic.to_owned(), partition_data, ..Default::default() }];
-        let request =
-            produce::ProduceRequest { transactional_id: None, acks: -1, timeout_ms: 1_900, topic_data };
+        let partition_data = vec![produce::PartitionProduceData {
+            index: 0,
+            records: Records::Bytes(batch.build()),
+        }];
+        let topic_data = vec![produce::TopicProduceData {
+            name: topic.to_owned(),
+            partition_data,
+            ..Default::default()
+        }];
+        let request = produce::ProduceRequest {
+            transactional_id: None,
+            acks: -1,
+            timeout_ms: 1_900,
+            topic_data,
+        };
         let response: ProduceResponse = self.send(topic, 12, request);
         let result = &response.responses[0].partition_responses[0];
         (ErrorCode::from_code(result.error_code), result.base_offset)
@@ -213,8 +244,13 @@ impl Tiered {
         wanted: &[(&str, i64)],
     ) -> Vec<(ErrorCode, Vec<(i64, i64)>)> {
         let topics = wanted.iter().map(|&(topic, fetch_offset)| {
-            let partition = fetch::FetchPartition { fetch_offset, partition_max_bytes, ..Default::default() };
-            fetch::FetchTopic { topic: topic.to_owned(), partitions: vec![partition], ..Default::default() }
+            let partition =
+                fetch::FetchPartition { fetch_offset, partition_max_bytes, ..Default::default() };
+            fetch::FetchTopic {
+                topic: topic.to_owned(),
+                partitions: vec![partition],
+                ..Default::default()
+            }
         });
         let request = fetch::FetchRequest {
             topics: topics.collect(),
@@ -240,23 +276,30 @@ impl Tiered {
         panic!("no result, and the error {:?}", attempt().0)
     }
 
-    /// Sends ListOffsets for `timestamp` to partition 0 of `topic`, with retries, and returns the offset.
+    /// Sends ListOffsets for `timestamp` to partition 0 of `topic`, with retries, and returns the
+    /// offset.
     pub fn offset(&self, topic: &str, timestamp: i64) -> i64 {
         self.retry(|| {
             let partitions = vec![list::ListOffsetsPartition { timestamp, ..Default::default() }];
             let topics = vec![list::ListOffsetsTopic { name: topic.to_owned(), partitions }];
-            let request =
-                list::ListOffsetsRequest { replica_id: -1, topics, timeout_ms: 1_000, ..Default::default() };
+            let request = list::ListOffsetsRequest {
+                replica_id: -1,
+                topics,
+                timeout_ms: 1_000,
+                ..Default::default()
+            };
             let response: ListOffsetsResponse = self.send(topic, 11, request);
             let found = &response.topics[0].partitions[0];
             (ErrorCode::from_code(found.error_code), Some(found.offset))
         })
     }
 
-    /// Asserts that a consumer reads exactly these records, at consecutive offsets from the log start offset on.
+    /// Asserts that a consumer reads exactly these records, at consecutive offsets from the log
+    /// start offset on.
     #[track_caller]
     pub fn assert_reads(&self, topic: &str, expected: impl IntoIterator<Item = i64>) {
-        let (mut read, mut position, end) = (Vec::new(), self.offset(topic, -2), self.offset(topic, -1));
+        let (mut read, mut position, end) =
+            (Vec::new(), self.offset(topic, -2), self.offset(topic, -1));
         while position < end {
             let fetched = self.retry(|| {
                 let (error, records) = self.fetch(&[(topic, position)]).remove(0);
@@ -279,7 +322,8 @@ impl Tiered {
         self.three.until(|_| nodes.iter().all(|id| local_start(id) == Some(offset)));
     }
 
-    /// Lists a topic's objects in the simulated remote store, and returns the segment start offset from each object's key.
+    /// Lists a topic's objects in the simulated remote store, and returns the segment start offset
+    /// from each object's key.
     pub fn objects(&self, topic: &str) -> Vec<i64> {
         self.three.store.with_bucket(|bucket| {
             let keys = bucket.objects.keys().filter(|key| key.starts_with(&format!("{topic}-")));
@@ -287,8 +331,9 @@ impl Tiered {
         })
     }
 
-    /// Waits until remote storage holds exactly the topic's segments with the start offsets `starts`, three objects for each. Then
-    /// asserts that they remain after further runs of the tiering task.
+    /// Waits until remote storage holds exactly the topic's segments with the start offsets
+    /// `starts`, three objects for each. Then asserts that they remain after further runs of the
+    /// tiering task.
     #[track_caller]
     pub fn await_segments(&self, topic: &str, starts: &[i64]) {
         let expected: Vec<i64> = starts.iter().flat_map(|start| [*start; 3]).collect();

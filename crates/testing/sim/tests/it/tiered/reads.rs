@@ -15,7 +15,8 @@ fn a_hanging_store_delays_neither_produce_nor_local_reads() {
     tiered.create_topic("local", &[2, 1], &[]);
     tiered.produce("local", [7]);
     store.inject(&[StoreFault::Hang], 1, "");
-    // Add node 1 as a replica. It waits for the hung object store, which must not stall its fetches of the topic `local`.
+    // Add node 1 as a replica. It waits for the hung object store, which must not stall its fetches
+    // of the topic `local`.
     tiered.reassign(&[2, 3, 1]);
     for number in 55..85 {
         sim.run_for(TASK_INTERVAL / 2);
@@ -24,9 +25,16 @@ fn a_hanging_store_delays_neither_produce_nor_local_reads() {
         tiered.produce("local", [number]);
         assert_eq!(tiered.fetch(&[(TOPIC, number)])[0].1, [(number, number)]);
         let both = tiered.fetch(&[(TOPIC, 0), ("local", 0)]);
-        assert!(matches!(both[0].0, ErrorCode::None | ErrorCode::KafkaStorageError) && both[0].1.is_empty());
+        assert!(
+            matches!(both[0].0, ErrorCode::None | ErrorCode::KafkaStorageError)
+                && both[0].1.is_empty()
+        );
         assert_eq!(both[1].1[0], (0, 7));
-        assert!(sim.elapsed() - began < Duration::from_millis(100), "{number}: {:?}", sim.elapsed() - began);
+        assert!(
+            sim.elapsed() - began < Duration::from_millis(100),
+            "{number}: {:?}",
+            sim.elapsed() - began
+        );
     }
     assert_eq!(tiered.offset(TOPIC, -4), 50);
     store.heal();
@@ -92,7 +100,8 @@ fn a_pausing_consumer_of_more_partitions_than_fit_the_cache_downloads_its_record
         tiered.three.sim.run_for(Duration::from_secs(1));
     }
     assert_eq!(positions, []);
-    let downloaded = tiered.node(2).broker().unwrap().remote.as_ref().unwrap().counters().fetch_bytes.get();
+    let downloaded =
+        tiered.node(2).broker().unwrap().remote.as_ref().unwrap().counters().fetch_bytes.get();
     let delivered = 40 * 10 * BATCH_BYTES as u64;
     assert!((delivered..delivered * 11 / 10).contains(&downloaded), "{downloaded} for {delivered}");
 }

@@ -31,7 +31,8 @@ fn a_new_replica_recognizes_resent_batches_that_are_only_in_remote_storage() {
     let tiered = Tiered::new(&[2], 1);
     let send = |base_sequence: i32| {
         let (producer_id, producer_epoch) = (ProducerId(7), ProducerEpoch(0));
-        let options = BatchOptions { producer_id, producer_epoch, base_sequence, ..BatchOptions::default() };
+        let options =
+            BatchOptions { producer_id, producer_epoch, base_sequence, ..BatchOptions::default() };
         tiered.try_produce(TOPIC, 9 * i64::from(base_sequence), 100, options)
     };
     tiered.produce(TOPIC, 0..9);

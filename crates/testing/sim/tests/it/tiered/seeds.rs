@@ -1,4 +1,5 @@
-//! Seeded simulations with tiered storage, and the bugs that they must detect. `./test --full tiered-clusters` runs many more.
+//! Seeded simulations with tiered storage, and the bugs that they must detect.
+//! `./test --full tiered-clusters` runs many more.
 
 use headwater_base::PlantedBug;
 use headwater_runtime::Random;
@@ -24,17 +25,24 @@ fn all_invariants_hold() {
     assert!(2 * sums.with_remote_reads > seeds && sums.counts.store_faults > seeds);
 }
 
-/// Asserts that `invariant` detects the injected `bug` in short simulation runs with one tiered partition, one kind of node fault and one
-/// kind of object store fault.
+/// Asserts that `invariant` detects the injected `bug` in short simulation runs with one tiered
+/// partition, one kind of node fault and one kind of object store fault.
 fn finds(invariant: &str, bug: PlantedBug, faults: (Fault, StoreFault), change: fn(&mut Plan)) {
     finds_with(&[invariant], bug, |seed, planted| {
         run_tiered(seed, |plan| {
             only(faults.0, plan);
-            (plan.count, plan.store_faults, plan.ground.planted) = (5, Some(vec![faults.1]), planted);
-            (plan.roles.voters, plan.roles.brokers, plan.topics[0].partitions) = (vec![1], vec![1, 2, 3], 1);
-            let configs =
-                [("remote.storage.enable", "true"), ("local.retention.bytes", "1"), ("segment.ms", "100")];
-            plan.topics[0].configs.extend(configs.map(|(name, value)| (name.to_owned(), value.to_owned())));
+            (plan.count, plan.store_faults, plan.ground.planted) =
+                (5, Some(vec![faults.1]), planted);
+            (plan.roles.voters, plan.roles.brokers, plan.topics[0].partitions) =
+                (vec![1], vec![1, 2, 3], 1);
+            let configs = [
+                ("remote.storage.enable", "true"),
+                ("local.retention.bytes", "1"),
+                ("segment.ms", "100"),
+            ];
+            plan.topics[0]
+                .configs
+                .extend(configs.map(|(name, value)| (name.to_owned(), value.to_owned())));
             change(plan);
         })
     });
@@ -42,7 +50,12 @@ fn finds(invariant: &str, bug: PlantedBug, faults: (Fault, StoreFault), change: 
 
 #[test]
 fn a_failed_upload_that_counts_as_a_copy_is_detected() {
-    finds("copying_catches_up", PlantedBug::StartedCopyCounts, (Fault::Resets, StoreFault::Error), |_| {});
+    finds(
+        "copying_catches_up",
+        PlantedBug::StartedCopyCounts,
+        (Fault::Resets, StoreFault::Error),
+        |_| {},
+    );
 }
 
 #[test]
@@ -67,17 +80,24 @@ fn a_follower_without_remote_producer_state_is_detected() {
 
 #[test]
 fn a_read_that_ignores_later_abort_markers_is_detected() {
-    finds("all_or_nothing", PlantedBug::LaterAbortsIgnored, (Fault::Resets, StoreFault::Error), |plan| {
-        let mut topic = plan.topics.remove(0);
-        topic.configs.insert("segment.ms".to_owned(), "20".to_owned());
-        let workload = transactions::Plan {
-            topic,
-            ids: 3,
-            late_requests: true,
-            ..transactions::Plan::roll(&mut Random::new(0))
-        };
-        plan.shape.overrides.insert("transaction.state.log.num.partitions".to_owned(), "1".to_owned());
-        plan.shape.transaction_version = workload.level;
-        (plan.count, plan.transactions) = (2, Some(workload));
-    });
+    finds(
+        "all_or_nothing",
+        PlantedBug::LaterAbortsIgnored,
+        (Fault::Resets, StoreFault::Error),
+        |plan| {
+            let mut topic = plan.topics.remove(0);
+            topic.configs.insert("segment.ms".to_owned(), "20".to_owned());
+            let workload = transactions::Plan {
+                topic,
+                ids: 3,
+                late_requests: true,
+                ..transactions::Plan::roll(&mut Random::new(0))
+            };
+            plan.shape
+                .overrides
+                .insert("transaction.state.log.num.partitions".to_owned(), "1".to_owned());
+            plan.shape.transaction_version = workload.level;
+            (plan.count, plan.transactions) = (2, Some(workload));
+        },
+    );
 }

@@ -22,7 +22,8 @@ const DEAD_LETTERS: &str = "dlq.t";
 const REJECTED: [i64; 3] = [3, 27, 52];
 
 fn join(tiered: &Tiered) {
-    let request = FindCoordinatorRequest { coordinator_keys: vec![GROUP.to_owned()], ..Default::default() };
+    let request =
+        FindCoordinatorRequest { coordinator_keys: vec![GROUP.to_owned()], ..Default::default() };
     let _: FindCoordinatorResponse = tiered.send(TOPIC, 4, request);
     let epoch = Cell::new(0);
     tiered.three.until(|three| {
@@ -41,14 +42,20 @@ fn join(tiered: &Tiered) {
 }
 
 fn acknowledge(&(offset, _): &(i64, i64)) -> AcknowledgementBatch {
-    let kind = if REJECTED.contains(&offset) { AcknowledgeType::Reject } else { AcknowledgeType::Accept };
-    AcknowledgementBatch { first_offset: offset, last_offset: offset, acknowledge_types: vec![kind as i8] }
+    let kind =
+        if REJECTED.contains(&offset) { AcknowledgeType::Reject } else { AcknowledgeType::Accept };
+    AcknowledgementBatch {
+        first_offset: offset,
+        last_offset: offset,
+        acknowledge_types: vec![kind as i8],
+    }
 }
 
 #[test]
 fn remote_records_are_delivered_and_copied_into_dead_letters() {
     let tiered = Tiered::new(&[2], 1);
-    // Produce more data than the remote read cache holds, so that dead-lettering must download the rejected records again.
+    // Produce more data than the remote read cache holds, so that dead-lettering must download the
+    // rejected records again.
     FILLED.for_each(|number| tiered.produce_sized(TOPIC, number, 750));
     tiered.await_local_start(&[2], 54);
     tiered.create_topic(DEAD_LETTERS, &[3], &[("errors.deadletterqueue.group.enable", "true")]);

@@ -21,9 +21,9 @@ fn an_interrupted_multipart_upload_is_repeated_and_leaves_no_parts() {
     tiered.three.until(|_| store.injected() > injected);
     store.heal();
     tiered.await_local_start(&[2], 6);
-    tiered
-        .three
-        .until(|_| store.with_bucket(|bucket| (bucket.started_uploads, bucket.uploads.len())) == (2, 0));
+    tiered.three.until(|_| {
+        store.with_bucket(|bucket| (bucket.started_uploads, bucket.uploads.len())) == (2, 0)
+    });
     tiered.await_segments(TOPIC, &[0]);
     tiered.assert_reads(TOPIC, 0..7);
 }
@@ -48,7 +48,8 @@ fn a_late_write_of_a_failed_attempt_does_not_damage_the_finished_copy() {
     store.inject(&[StoreFault::LateRequest], 1, ".indexes");
     tiered.produce(TOPIC, 55..65);
     tiered.three.until(|_| store.injected() >= 5);
-    // Advance the log start offset, so that the retried upload has a leader epoch index of a different size.
+    // Advance the log start offset, so that the retried upload has a leader epoch index of a
+    // different size.
     tiered.delete_records(15);
     store.heal();
     tiered.await_local_start(&[2], 60);

@@ -48,6 +48,8 @@ pub(super) fn read(
 
 fn principal(text: &str) -> Result<Principal, ConfigError> {
     Principal::parse(text).ok_or_else(|| {
-        ConfigError(format!("expected a string in format principalType:principalName but got {text}"))
+        ConfigError(format!(
+            "expected a string in format principalType:principalName but got {text}"
+        ))
     })
 }

@@ -1,9 +1,11 @@
-//! Dynamic broker configuration from the metadata log, which overrides the static one (`kafka.server.DynamicBrokerConfig`).
+//! Dynamic broker configuration from the metadata log, which overrides the static one
+//! (`kafka.server.DynamicBrokerConfig`).
 
 use std::collections::BTreeMap;
 
 use super::{
-    NodeConfig, definition, encryption, links, listener_limits, logins, network, rules, start, support,
+    NodeConfig, definition, encryption, links, listener_limits, logins, network, rules, start,
+    support,
 };
 use crate::config::definition::{Definition, Scope, Support};
 
@@ -23,8 +25,8 @@ const OF_MECHANISMS: &[&str] = &[
     "connections.max.reauth.ms",
 ];
 
-/// Returns the names that set the same value as `name` in different units, including `name` itself, smallest unit first. Empty if there
-/// are no such synonyms.
+/// Returns the names that set the same value as `name` in different units, including `name` itself,
+/// smallest unit first. Empty if there are no such synonyms.
 #[must_use]
 pub fn same_keys(name: &str) -> &'static [&'static str] {
     SAME.iter().find(|keys| keys.contains(&name)).copied().unwrap_or(&[])
@@ -42,10 +44,14 @@ pub fn base_name(name: &str) -> Option<&str> {
     )
 }
 
-/// Filters the dynamic configuration of the cluster-wide default or, if `of_one` is set, of one broker. Read-only settings and invalid
-/// values are dropped; unknown settings are kept but have no effect.
+/// Filters the dynamic configuration of the cluster-wide default or, if `of_one` is set, of one
+/// broker. Read-only settings and invalid values are dropped; unknown settings are kept but have no
+/// effect.
 #[must_use]
-pub fn dynamic_entries(entries: &BTreeMap<String, String>, of_one: bool) -> BTreeMap<String, String> {
+pub fn dynamic_entries(
+    entries: &BTreeMap<String, String>,
+    of_one: bool,
+) -> BTreeMap<String, String> {
     let counts = |name: &str, text: &str| match definition(name) {
         Some(row) => may_set(row, of_one) && row.parse(text).is_ok(),
         None => true,
@@ -55,9 +61,10 @@ pub fn dynamic_entries(entries: &BTreeMap<String, String>, of_one: bool) -> BTre
 }
 
 impl NodeConfig {
-    /// Applies dynamic configuration: `all` is the cluster default, and `own`, which takes precedence, is this broker's. Read-only
-    /// settings are unchanged, except the defaults that [`cluster_level_defaults`](super::cluster_level_defaults) writes. Also returns
-    /// a warning for each ignored entry; if the values conflict, all are ignored.
+    /// Applies dynamic configuration: `all` is the cluster default, and `own`, which takes
+    /// precedence, is this broker's. Read-only settings are unchanged, except the defaults that
+    /// [`cluster_level_defaults`](super::cluster_level_defaults) writes. Also returns a warning for
+    /// each ignored entry; if the values conflict, all are ignored.
     #[must_use]
     pub fn with_dynamic(
         &self,
@@ -74,11 +81,14 @@ impl NodeConfig {
                     ));
                     continue;
                 }
-                if support::prefixed_definition(name).is_some_and(|(_, support)| support == Support::Used) {
+                if support::prefixed_definition(name)
+                    .is_some_and(|(_, support)| support == Support::Used)
+                {
                     continue;
                 }
                 let Some(row) = definition(name) else {
-                    passed_over.push(format!("{name} is not a setting of Apache Kafka or Headwater"));
+                    passed_over
+                        .push(format!("{name} is not a setting of Apache Kafka or Headwater"));
                     continue;
                 };
                 match row.parse(text) {

@@ -1,4 +1,5 @@
-//! The errors of dynamic broker configuration changes, with Kafka's messages where Kafka has the rule.
+//! The errors of dynamic broker configuration changes, with Kafka's messages where Kafka has the
+//! rule.
 
 use crate::config::remote::TieredConfigError;
 use crate::config::value::ConfigError;
@@ -9,28 +10,37 @@ use crate::config::value::ConfigError;
 pub enum BrokerChangeError {
     #[error("Cannot update these configs dynamically: [{}]", .0.join(", "))]
     ReadOnly(Vec<String>),
-    #[error("These security configs can be dynamically updated only per-listener using the listener prefix: [{}]", .0.join(", "))]
+    #[error(
+        "These security configs can be dynamically updated only per-listener using the listener \
+         prefix: [{}]",
+        .0.join(", ")
+    )]
     NeedsListenerPrefix(Vec<String>),
-    #[error("Cannot update these configs at default cluster level, broker id must be specified: [{}]", .0.join(", "))]
+    #[error(
+        "Cannot update these configs at default cluster level, broker id must be specified: [{}]",
+        .0.join(", ")
+    )]
     NeedsBrokerId(Vec<String>),
     #[error(transparent)]
     Invalid(#[from] ConfigError),
     #[error(
-        "Invalid value org.apache.kafka.common.config.ConfigException: {0} for configuration Invalid dynamic \
-         configuration"
+        "Invalid value org.apache.kafka.common.config.ConfigException: {0} for configuration \
+         Invalid dynamic configuration"
     )]
     Reconfiguration(ReconfigurationError),
     #[error(
-        "listeners cannot change while the node runs in this build: set them in its file and restart \
-         it"
+        "listeners cannot change while the node runs in this build: set them in its file and \
+         restart it"
     )]
     ListenersChanged,
     #[error(
-        "{name} cannot change for all listeners while the node runs in this build: set it for one, as \
-         listener.name.NAME.{name}, or in the node's file"
+        "{name} cannot change for all listeners while the node runs in this build: set it for one, \
+         as listener.name.NAME.{name}, or in the node's file"
     )]
     TlsForAllListeners { name: String },
-    #[error("{name} cannot be set while the node runs: the OAUTHBEARER settings are read from its file")]
+    #[error(
+        "{name} cannot be set while the node runs: the OAUTHBEARER settings are read from its file"
+    )]
     OAuthBearerSetting { name: String },
 }
 

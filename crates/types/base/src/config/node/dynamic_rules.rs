@@ -1,12 +1,14 @@
-//! Validates dynamic broker configuration changes (`DynamicBrokerConfig.validate` and each reconfigurable component's rules). The
-//! broker that receives the request validates it; the controller does not repeat the checks.
+//! Validates dynamic broker configuration changes (`DynamicBrokerConfig.validate` and each
+//! reconfigurable component's rules). The broker that receives the request validates it; the
+//! controller does not repeat the checks.
 
 use std::collections::BTreeMap;
 
 use super::dynamic::{base_name, same_keys};
 use super::dynamic_error::{BrokerChangeError, ReconfigurationError};
 use super::{
-    NodeConfig, Values, definition, encryption, links, listeners, logins, network, remote, rules, support,
+    NodeConfig, Values, definition, encryption, links, listeners, logins, network, remote, rules,
+    support,
 };
 use crate::config::definition::{Definition, Scope, Support};
 use crate::config::java;
@@ -14,7 +16,8 @@ use crate::config::value::ConfigError;
 
 type Entries = BTreeMap<String, String>;
 
-/// TLS settings that can be updated only with a listener prefix (`SslConfigs.RECONFIGURABLE_CONFIGS`).
+/// TLS settings that can be updated only with a listener prefix
+/// (`SslConfigs.RECONFIGURABLE_CONFIGS`).
 const FOR_ONE_LISTENER: &[&str] = &[
     "ssl.key.password",
     "ssl.keystore.certificate.chain",
@@ -29,7 +32,8 @@ const FOR_ONE_LISTENER: &[&str] = &[
 ];
 
 /// Listener-prefixed settings that can be set cluster-wide.
-const FOR_ALL_BROKERS: &[&str] = &["max.connections", "max.connection.creation.rate", "num.network.threads"];
+const FOR_ALL_BROKERS: &[&str] =
+    &["max.connections", "max.connection.creation.rate", "num.network.threads"];
 
 /// The thread count settings. One dynamic update may at most double or halve each of them.
 const THREADS: &[&str] = &[
@@ -53,10 +57,11 @@ pub struct BrokerChange<'a> {
     pub current: &'a NodeConfig,
     /// All dynamic settings that the altered broker resource has after the change.
     pub entries: &'a Entries,
-    /// Whether the configuration change targets a single broker instead of the cluster-wide default.
+    /// Whether the configuration change targets a single broker instead of the cluster-wide
+    /// default.
     pub of_one: bool,
-    /// The valid dynamic settings at the level that is not being changed: the cluster-wide defaults for a per-broker change, or this
-    /// broker's settings for a cluster-wide change.
+    /// The valid dynamic settings at the level that is not being changed: the cluster-wide defaults
+    /// for a per-broker change, or this broker's settings for a cluster-wide change.
     pub other: &'a Entries,
 }
 
@@ -85,9 +90,13 @@ fn check_names(change: &BrokerChange<'_>) -> Result<(), BrokerChangeError> {
     };
     let of_scope = |name: &str, scope| definition(name).is_some_and(|row| row.scope == scope);
     refuse(BrokerChangeError::ReadOnly, named(&|name| of_scope(name, Scope::ReadOnly)))?;
-    refuse(BrokerChangeError::NeedsListenerPrefix, named(&|name| FOR_ONE_LISTENER.contains(&name)))?;
+    refuse(
+        BrokerChangeError::NeedsListenerPrefix,
+        named(&|name| FOR_ONE_LISTENER.contains(&name)),
+    )?;
     for (name, text) in change.entries {
-        // Only the listener prefix is stripped, so a setting with a mechanism prefix is not type-checked.
+        // Only the listener prefix is stripped, so a setting with a mechanism prefix is not
+        // type-checked.
         let key = match name.strip_prefix("listener.name.").and_then(|rest| rest.split_once('.')) {
             Some((_, rest)) => rest,
             None => name,
@@ -128,19 +137,23 @@ fn check_together(values: &Values, file: &NodeConfig) -> Result<(), ConfigError>
     network(values).map_err(requirement)?;
     for kind in ["consumer", "share", "streams"] {
         let key = |middle: &str| format!("group.{kind}.{middle}assignment.interval.ms");
-        let [now, least, most] = ["", "min.", "max."].map(|middle| (key(middle), values.long(&key(middle))));
+        let [now, least, most] =
+            ["", "min.", "max."].map(|middle| (key(middle), values.long(&key(middle))));
         if now.1 > most.1 {
             return Err(ConfigError(format!("{} must be less than or equal to {}", now.0, most.0)));
         }
         if now.1 < least.1 {
-            return Err(ConfigError(format!("{} must be greater than or equal to {}", now.0, least.0)));
+            return Err(ConfigError(format!(
+                "{} must be greater than or equal to {}",
+                now.0, least.0
+            )));
         }
     }
     rules::cordoned_log_dirs(values, &file.log_dirs).map_err(requirement)
 }
 
-/// Validates a dynamic broker configuration change against component-specific rules, such as that a thread count may at most double or
-/// halve.
+/// Validates a dynamic broker configuration change against component-specific rules, such as that a
+/// thread count may at most double or halve.
 fn reconfigurable(values: &Values, change: &BrokerChange<'_>) -> Result<(), ReconfigurationError> {
     let old = &change.current.values;
     let differs = |key: &str| values.value(key) != old.value(key);
@@ -166,13 +179,16 @@ fn reconfigurable(values: &Values, change: &BrokerChange<'_>) -> Result<(), Reco
         remote::check_local_retention(values)?;
     }
     let reporter = "org.apache.kafka.common.metrics.JmxReporter";
-    if differs("metric.reporters") && values.list("metric.reporters").iter().any(|class| class != reporter) {
+    if differs("metric.reporters")
+        && values.list("metric.reporters").iter().any(|class| class != reporter)
+    {
         return Err(ReconfigurationError::MetricReporters);
     }
     Ok(())
 }
 
-/// Collects the values of a numeric setting's per-listener overrides (`listener.name.NAME.SETTING`).
+/// Collects the values of a numeric setting's per-listener overrides
+/// (`listener.name.NAME.SETTING`).
 fn for_listeners(entries: &Entries, key: &str) -> Vec<i64> {
     let of_listeners = entries.iter().filter(|(name, _)| base_name(name) == Some(key));
     of_listeners.filter_map(|(_, text)| text.trim().parse().ok()).collect()
@@ -190,8 +206,8 @@ fn threads(name: &'static str, old: i64, new: i64) -> Result<(), Reconfiguration
     }
 }
 
-/// Rejects dynamic configuration changes that this release cannot apply, so that operators do not rely on a limit or protection that is
-/// not in effect.
+/// Rejects dynamic configuration changes that this release cannot apply, so that operators do not
+/// rely on a limit or protection that is not in effect.
 fn check_support(values: &Values, change: &BrokerChange<'_>) -> Result<(), BrokerChangeError> {
     let before = &change.current.values;
     if ["listeners", "listener.security.protocol.map"]
@@ -203,11 +219,13 @@ fn check_support(values: &Values, change: &BrokerChange<'_>) -> Result<(), Broke
             return Err(BrokerChangeError::ListenersChanged);
         }
     }
-    let restricts =
-        |row: &Definition, text: &str| row.support == Support::Restricts && !support::is_default(row, text);
+    let restricts = |row: &Definition, text: &str| {
+        row.support == Support::Restricts && !support::is_default(row, text)
+    };
     for (name, text) in change.entries {
         let found = definition(name).filter(|row| restricts(row, text)).is_some()
-            || support::prefixed_definition(name).is_some_and(|(_, support)| support == Support::Restricts);
+            || support::prefixed_definition(name)
+                .is_some_and(|(_, support)| support == Support::Restricts);
         if found {
             return Err(support::not_there(name).into());
         }

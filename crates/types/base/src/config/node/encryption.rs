@@ -24,7 +24,8 @@ pub struct ListenerEncryption {
     pub principal_rules: String,
     /// `ssl.allow.dn.changes`: whether a new certificate may have another name.
     pub may_change_name: bool,
-    /// `ssl.allow.san.changes`: whether a new certificate may lack alternative names of the old one.
+    /// `ssl.allow.san.changes`: whether a new certificate may lack alternative names of the old
+    /// one.
     pub may_change_alternative_names: bool,
 }
 
@@ -52,7 +53,8 @@ pub struct LinkEncryption {
     pub checks_names: bool,
 }
 
-/// The listener name of the metrics endpoint. Other listener names are upper case, so it cannot collide.
+/// The listener name of the metrics endpoint. Other listener names are upper case, so it cannot
+/// collide.
 pub const METRICS_LISTENER: &str = "metrics";
 
 /// TLS configurations by listener name.
@@ -95,13 +97,15 @@ pub(super) fn read(
 ) -> Result<Encryptions, ConfigError> {
     let encrypted = listeners.bound.iter().filter(|it| it.protocol.is_encrypted());
     let encrypted = encrypted.map(|it| (it.name.as_str(), it.protocol.has_logins()));
-    // Treat the metrics endpoint, which has token authentication, like a SASL listener: only a listener-prefixed `ssl.client.auth`
-    // enables client certificates.
-    let has_https = values.maybe_text("headwater.metrics.security.protocol").is_some_and(|it| it == "SSL");
+    // Treat the metrics endpoint, which has token authentication, like a SASL listener: only a
+    // listener-prefixed `ssl.client.auth` enables client certificates.
+    let has_https =
+        values.maybe_text("headwater.metrics.security.protocol").is_some_and(|it| it == "SSL");
     let read = |(name, has_logins): (&str, bool)| {
         let prefix = format!("listener.name.{}.", name.to_lowercase());
         let encryption = Keys { values, texts, prefix }.encryption(has_logins);
-        let encryption = encryption.map_err(|error| ConfigError(format!("listener {name}: {error}")))?;
+        let encryption =
+            encryption.map_err(|error| ConfigError(format!("listener {name}: {error}")))?;
         Ok((name.to_owned(), Arc::new(encryption)))
     };
     encrypted.chain(has_https.then_some((METRICS_LISTENER, true))).map(read).collect()
@@ -120,7 +124,8 @@ pub(super) fn of_link(
         Some(https) if https.eq_ignore_ascii_case("https") => true,
         Some(other) => {
             return Err(ConfigError(format!(
-                "{ENDPOINT_IDENTIFICATION} is {other}, which is not implemented in this build, only https"
+                "{ENDPOINT_IDENTIFICATION} is {other}, which is not implemented in this build, \
+                 only https"
             )));
         }
     };
@@ -133,8 +138,9 @@ pub(super) fn of_link(
     })
 }
 
-/// Returns a warning for each TLS setting that has no effect: any setting of an unencrypted listener, or the general `ssl.client.auth` on
-/// a SASL_SSL listener. `linked` names a TLS listener of other nodes that this node connects to, whose settings therefore do apply.
+/// Returns a warning for each TLS setting that has no effect: any setting of an unencrypted
+/// listener, or the general `ssl.client.auth` on a SASL_SSL listener. `linked` names a TLS listener
+/// of other nodes that this node connects to, whose settings therefore do apply.
 pub(super) fn without_effect(
     texts: &BTreeMap<String, String>,
     listeners: &Listeners,
@@ -148,19 +154,24 @@ pub(super) fn without_effect(
     let mut warnings = Vec::new();
     for (name, text) in texts {
         let of_listener = name.strip_prefix("listener.name.").and_then(|rest| rest.split_once('.'));
-        let (listener, key) = of_listener.map_or((None, name.as_str()), |(name, key)| (Some(name), key));
+        let (listener, key) =
+            of_listener.map_or((None, name.as_str()), |(name, key)| (Some(name), key));
         if !obeys(key) || definition(key).is_none_or(|row| support::is_default(row, text)) {
             continue;
         }
         if !is_encrypted(listener) {
             warnings.push(format!("{name} has no effect: no such listener uses SSL or SASL_SSL"));
         } else if name == CLIENT_AUTH {
-            let with_logins =
-                listeners.bound.iter().filter(|it| it.protocol.is_encrypted() && it.protocol.has_logins());
+            let with_logins = listeners
+                .bound
+                .iter()
+                .filter(|it| it.protocol.is_encrypted() && it.protocol.has_logins());
             warnings.extend(with_logins.filter_map(|it| {
                 let own = format!("listener.name.{}.{name}", it.name.to_lowercase());
-                let line =
-                    format!("{name} has no effect on listener {}, which uses SASL: set {own}", it.name);
+                let line = format!(
+                    "{name} has no effect on listener {}, which uses SASL: set {own}",
+                    it.name
+                );
                 (!texts.contains_key(&own)).then_some(line)
             }));
         }
@@ -213,8 +224,8 @@ impl Keys<'_> {
         let text = |key: &str| self.store_text(key);
         let Some(key_store) = key_store(&text)? else {
             return Err(ConfigError(
-                "there is no certificate: set ssl.keystore.location to a store with it and its key, and ssl.keystore.type to \
-                 PEM, PKCS12 or JKS"
+                "there is no certificate: set ssl.keystore.location to a store with it and its \
+                 key, and ssl.keystore.type to PEM, PKCS12 or JKS"
                     .to_owned(),
             ));
         };
@@ -228,8 +239,8 @@ impl Keys<'_> {
             other => {
                 let Some(trust_store) = trust_store(&text)? else {
                     return Err(ConfigError(format!(
-                        "{CLIENT_AUTH} is {other}, and nothing says who vouches for clients: set ssl.truststore.location to a \
-                         store with the certificates of authorities"
+                        "{CLIENT_AUTH} is {other}, and nothing says who vouches for clients: set \
+                         ssl.truststore.location to a store with the certificates of authorities"
                     )));
                 };
                 Some(ClientCertificates { trust_store, are_required: other == "required" })
@@ -242,7 +253,8 @@ impl Keys<'_> {
             clients,
             principal_rules: self.text("ssl.principal.mapping.rules")?.unwrap_or_default(),
             may_change_name: self.value("ssl.allow.dn.changes")? == Value::Boolean(true),
-            may_change_alternative_names: self.value("ssl.allow.san.changes")? == Value::Boolean(true),
+            may_change_alternative_names: self.value("ssl.allow.san.changes")?
+                == Value::Boolean(true),
         })
     }
 }

@@ -1,4 +1,5 @@
-//! Rules that span several group settings (`GroupCoordinatorConfig`'s and `ShareGroupConfig`'s constructors), in Kafka's order.
+//! Rules that span several group settings (`GroupCoordinatorConfig`'s and `ShareGroupConfig`'s
+//! constructors), in Kafka's order.
 
 use super::Values;
 use crate::config::value::ConfigError;
@@ -10,7 +11,9 @@ const ASSIGNORS: [(&str, &[&str]); 2] =
 /// Validates the group settings.
 pub(super) fn check(values: &Values) -> Result<(), ConfigError> {
     for (setting, built_in) in ASSIGNORS {
-        if let Some(other) = values.list(setting).iter().find(|name| !built_in.contains(&name.as_str())) {
+        if let Some(other) =
+            values.list(setting).iter().find(|name| !built_in.contains(&name.as_str()))
+        {
             return Err(ConfigError(format!(
                 "Invalid value {other} for configuration {setting}: Class cannot be found"
             )));
@@ -18,13 +21,18 @@ pub(super) fn check(values: &Values) -> Result<(), ConfigError> {
     }
     ["consumer", "share", "streams"].iter().try_for_each(|kind| bounds(values, kind))?;
     at_most(values, "group.streams.num.standby.replicas", "group.streams.max.standby.replicas")?;
-    at_least(values, "group.streams.task.offset.interval.ms", "group.streams.min.task.offset.interval.ms")?;
+    at_least(
+        values,
+        "group.streams.task.offset.interval.ms",
+        "group.streams.min.task.offset.interval.ms",
+    )?;
     at_most(values, "group.streams.num.warmup.replicas", "group.streams.max.warmup.replicas")
 }
 
 /// Checks one group protocol's intervals and timeouts against their bounds.
 fn bounds(values: &Values, kind: &str) -> Result<(), ConfigError> {
-    let keys = |what: &str| ["", "min.", "max."].map(|middle| format!("group.{kind}.{middle}{what}.ms"));
+    let keys =
+        |what: &str| ["", "min.", "max."].map(|middle| format!("group.{kind}.{middle}{what}.ms"));
     let [heartbeat, least_heartbeat, most_heartbeat] = keys("heartbeat.interval");
     let [session, least_session, most_session] = keys("session.timeout");
     let [assignment, least_assignment, most_assignment] = keys("assignment.interval");
@@ -56,7 +64,8 @@ fn at_most(values: &Values, key: &str, most: &str) -> Result<(), ConfigError> {
     Err(ConfigError(format!("{key} must be less than or equal to {most}")))
 }
 
-/// Checks that `group.coordinator.rebalance.protocols` includes `classic`, which cannot be disabled in Kafka either.
+/// Checks that `group.coordinator.rebalance.protocols` includes `classic`, which cannot be disabled
+/// in Kafka either.
 pub(super) fn check_protocols(values: &Values) -> Result<(), ConfigError> {
     if values
         .list("group.coordinator.rebalance.protocols")

@@ -96,7 +96,8 @@ impl NodeConfig {
             max_session_timeout_ms: values.int("group.max.session.timeout.ms"),
             initial_rebalance_delay_ms: values.int("group.initial.rebalance.delay.ms"),
             max_size: values.size("group.max.size"),
-            offset_metadata_max: usize::try_from(values.int("offset.metadata.max.bytes")).unwrap_or(0),
+            offset_metadata_max: usize::try_from(values.int("offset.metadata.max.bytes"))
+                .unwrap_or(0),
             offsets_retention_ms: i64::from(values.int("offsets.retention.minutes")) * 60_000,
             offsets_retention_check_interval_ms: u64::try_from(
                 values.long("offsets.retention.check.interval.ms"),
@@ -130,7 +131,10 @@ impl NodeConfig {
     /// Whether `group.coordinator.rebalance.protocols` names a protocol.
     #[must_use]
     pub fn serves_group_protocol(&self, name: &str) -> bool {
-        self.values.list("group.coordinator.rebalance.protocols").iter().any(|protocol| protocol == name)
+        self.values
+            .list("group.coordinator.rebalance.protocols")
+            .iter()
+            .any(|protocol| protocol == name)
     }
 
     /// The settings of streams groups.

@@ -1,5 +1,5 @@
-//! The security of connections to other nodes, which follows the protocol and settings of the target listener
-//! (`ChannelBuilders.clientChannelBuilder`, `JaasContext.loadServerContext`).
+//! The security of connections to other nodes, which follows the protocol and settings of the
+//! target listener (`ChannelBuilders.clientChannelBuilder`, `JaasContext.loadServerContext`).
 
 use std::collections::BTreeMap;
 
@@ -28,8 +28,8 @@ pub struct NodeLinks {
     pub controllers: NodeLink,
 }
 
-/// Reads the TLS and SASL settings for connections to other nodes. A controller with no other controller configured may be a single node,
-/// so it needs no credentials.
+/// Reads the TLS and SASL settings for connections to other nodes. A controller with no other
+/// controller configured may be a single node, so it needs no credentials.
 pub(super) fn read(
     values: &Values,
     texts: &BTreeMap<String, String>,
@@ -43,13 +43,15 @@ pub(super) fn read(
             protocol.map_or((false, false), |it| (it.is_encrypted(), it.has_logins()));
         let encryption = is_encrypted.then(|| encryption::of_link(values, texts, name)).transpose();
         let login = has_logins.then(|| login(values, texts, name, mechanism_key)).transpose();
-        let refused = |error: ConfigError| ConfigError(format!("listener {name} of other nodes: {error}"));
+        let refused =
+            |error: ConfigError| ConfigError(format!("listener {name} of other nodes: {error}"));
         Ok(NodeLink { encryption: encryption.map_err(refused)?, login: login.map_err(refused)? })
     };
     let brokers = of(&listeners.inter_broker, "sasl.mechanism.inter.broker.protocol");
     let controllers = listeners.controller_names.first().map(String::as_str).unwrap_or_default();
     let controllers = of(controllers, "sasl.mechanism.controller.protocol");
-    let may_be_alone = roles.controller && quorum.voters.len().max(quorum.bootstrap_servers.len()) <= 1;
+    let may_be_alone =
+        roles.controller && quorum.voters.len().max(quorum.bootstrap_servers.len()) <= 1;
     Ok(NodeLinks {
         controllers: if may_be_alone { controllers.unwrap_or_default() } else { controllers? },
         brokers: if may_be_alone || !roles.broker { brokers.unwrap_or_default() } else { brokers? },
@@ -65,7 +67,8 @@ fn login(
     let by = values.text(mechanism_key);
     let mechanism = SaslMechanism::of(&by).ok_or_else(|| {
         ConfigError(format!(
-            "{mechanism_key} is {by}, which this build does not support: set it to PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER"
+            "{mechanism_key} is {by}, which this build does not support: set it to PLAIN, \
+             SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER"
         ))
     })?;
     Login::read(mechanism, &logins::settings(values, texts, name, mechanism)?)
@@ -81,19 +84,22 @@ mod tests {
     /// A broker in a cluster that uses SASL_SSL between nodes.
     fn broker(more: &str) -> Result<(NodeConfig, Vec<String>), ConfigError> {
         let texts = properties::parse(&format!(
-            "process.roles=broker\nnode.id=5\ncontroller.quorum.voters=1@a:9093\ncontroller.listener.names=CONTROLLER\n\
+            "process.roles=broker\nnode.id=5\ncontroller.quorum.voters=1@a:9093\n\
+             controller.listener.names=CONTROLLER\n\
              listeners=INTERNAL://:9092\ninter.broker.listener.name=INTERNAL\n\
-             listener.security.protocol.map=INTERNAL:SASL_SSL,CONTROLLER:SASL_SSL\nsasl.enabled.mechanisms=SCRAM-SHA-512\n\
-             sasl.mechanism.inter.broker.protocol=SCRAM-SHA-512\nssl.keystore.type=PEM\nssl.keystore.location=/node.pem\n{more}"
+             listener.security.protocol.map=INTERNAL:SASL_SSL,CONTROLLER:SASL_SSL\n\
+             sasl.enabled.mechanisms=SCRAM-SHA-512\n\
+             sasl.mechanism.inter.broker.protocol=SCRAM-SHA-512\n\
+             ssl.keystore.type=PEM\nssl.keystore.location=/node.pem\n{more}"
         ));
         NodeConfig::parse(&texts.expect("well formed"))
     }
 
-    const OF_BROKERS: &str = "listener.name.internal.scram-sha-512.sasl.jaas.config=\
-        org.apache.kafka.common.security.scram.ScramLoginModule required username=\"broker\" password=\"broker-secret\";\n";
+    const OF_BROKERS: &str = "listener.name.internal.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule \
+        required username=\"broker\" password=\"broker-secret\";\n";
     const OF_CONTROLLERS: &str = "sasl.mechanism.controller.protocol=PLAIN\n\
-        listener.name.controller.plain.sasl.jaas.config=\
-        org.apache.kafka.common.security.plain.PlainLoginModule required username=\"node\" password=\"node-secret\";\n";
+        listener.name.controller.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule \
+        required username=\"node\" password=\"node-secret\";\n";
 
     #[test]
     fn a_broker_connects_with_the_target_listeners_settings() {
@@ -123,7 +129,10 @@ mod tests {
         let store = Store::Java { path, password: None, key_password: None };
         assert_eq!(encryption(controllers).trust_store, Some(store));
         let shown = format!("{node:?}");
-        assert!(!shown.contains("broker-secret") && !shown.contains("node-secret"), "secrets are not shown");
+        assert!(
+            !shown.contains("broker-secret") && !shown.contains("node-secret"),
+            "secrets are not shown"
+        );
     }
 
     #[test]
@@ -134,8 +143,14 @@ mod tests {
                 OF_BROKERS.to_owned(),
                 "CONTROLLER of other nodes: sasl.mechanism.controller.protocol is GSSAPI",
             ),
-            (format!("{OF_BROKERS}{OF_CONTROLLERS}").replace("username=\"node\"", ""), "has no username"),
-            (format!("{OF_BROKERS}{OF_CONTROLLERS}ssl.endpoint.identification.algorithm=x"), "only https"),
+            (
+                format!("{OF_BROKERS}{OF_CONTROLLERS}").replace("username=\"node\"", ""),
+                "has no username",
+            ),
+            (
+                format!("{OF_BROKERS}{OF_CONTROLLERS}ssl.endpoint.identification.algorithm=x"),
+                "only https",
+            ),
         ] {
             let error = broker(&more).expect_err(why);
             assert!(error.0.contains(why) && !error.0.contains("-secret"), "{error}");

@@ -1,4 +1,5 @@
-//! A node's listeners and advertised listeners (`AbstractKafkaConfig.listenerListToEndPoints`, `KafkaConfig.validateValues`).
+//! A node's listeners and advertised listeners (`AbstractKafkaConfig.listenerListToEndPoints`,
+//! `KafkaConfig.validateValues`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -29,7 +30,10 @@ impl SecurityProtocol {
     ];
 
     fn of(name: &str) -> Option<Self> {
-        Self::ALL.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, protocol)| *protocol)
+        Self::ALL
+            .iter()
+            .find(|(known, _)| known.eq_ignore_ascii_case(name))
+            .map(|(_, protocol)| *protocol)
     }
 
     /// Kafka's name for the security protocol.
@@ -120,44 +124,55 @@ pub(super) fn read(values: &Values, roles: Roles) -> Result<Listeners, ConfigErr
         true => bound.clone(),
         false => parse(&values.list("advertised.listeners"), &protocols, false)?,
     };
-    let advertised: Vec<Listener> = all_advertised.iter().filter(|it| !is_controller(it)).cloned().collect();
+    let advertised: Vec<Listener> =
+        all_advertised.iter().filter(|it| !is_controller(it)).cloned().collect();
     let mut advertised_controller = Vec::new();
     for name in &controller_names {
         let told = all_advertised.iter().find(|it| it.name == *name);
         let told = told.filter(|_| !values.is_null("advertised.listeners"));
         if let Some(listener) = told.or_else(|| bound.iter().find(|it| it.name == *name)) {
             let mut listener = listener.clone();
-            // A wildcard address cannot be advertised, so use `localhost` unless `0.0.0.0` was advertised explicitly.
-            if listener.address.host.is_empty() || told.is_none() && listener.address.host == "0.0.0.0" {
+            // A wildcard address cannot be advertised, so use `localhost` unless `0.0.0.0` was
+            // advertised explicitly.
+            if listener.address.host.is_empty()
+                || told.is_none() && listener.address.host == "0.0.0.0"
+            {
                 "localhost".clone_into(&mut listener.address.host);
             }
             advertised_controller.push(listener);
         }
     }
     let inter_broker = inter_broker(values, &protocols)?;
-    let listeners = Listeners { bound, advertised, advertised_controller, controller_names, inter_broker };
+    let listeners =
+        Listeners { bound, advertised, advertised_controller, controller_names, inter_broker };
     check_controller(&listeners, values, &protocols, roles)?;
     check_broker(&listeners, roles)?;
     Ok(listeners)
 }
 
-/// The security protocol of each listener name. Unmapped controller listeners default to PLAINTEXT unless SSL or SASL is in use.
+/// The security protocol of each listener name. Unmapped controller listeners default to PLAINTEXT
+/// unless SSL or SASL is in use.
 fn protocols(values: &Values, controller_names: &[String]) -> Result<Protocols, ConfigError> {
     const KEY: &str = "listener.security.protocol.map";
     let mut protocols = Protocols::new();
     for entry in values.text(KEY).split(',').map(str::trim).filter(|entry| !entry.is_empty()) {
-        let (name, protocol) = entry
-            .split_once(':')
-            .ok_or_else(|| ConfigError(format!("Error parsing configuration property '{KEY}': {entry}")))?;
+        let (name, protocol) = entry.split_once(':').ok_or_else(|| {
+            ConfigError(format!("Error parsing configuration property '{KEY}': {entry}"))
+        })?;
         protocols.insert(name.trim().to_uppercase(), protocol_of(protocol.trim(), KEY)?);
     }
     let is_protected = |name: &str| {
         SecurityProtocol::of(name).is_some_and(|protocol| protocol != SecurityProtocol::Plaintext)
     };
     let names = values.list("listeners");
-    let any_protected =
-        names.iter().filter_map(|listener| listener.split_once("://")).any(|(name, _)| is_protected(name));
-    if !values.is_set(KEY) && !any_protected && !controller_names.iter().any(|name| is_protected(name)) {
+    let any_protected = names
+        .iter()
+        .filter_map(|listener| listener.split_once("://"))
+        .any(|(name, _)| is_protected(name));
+    if !values.is_set(KEY)
+        && !any_protected
+        && !controller_names.iter().any(|name| is_protected(name))
+    {
         for name in controller_names {
             protocols.insert(name.clone(), SecurityProtocol::Plaintext);
         }
@@ -185,8 +200,9 @@ fn parse(
     distinct_ports: bool,
 ) -> Result<Vec<Listener>, ConfigError> {
     let all = texts.join(", ");
-    let broken =
-        |what: String| ConfigError(format!("Error creating broker listeners from '[{all}]': {what}"));
+    let broken = |what: String| {
+        ConfigError(format!("Error creating broker listeners from '[{all}]': {what}"))
+    };
     let mut listeners = Vec::new();
     for text in texts {
         let unparsable = || broken(format!("Unable to parse {text} to a broker endpoint"));
@@ -198,7 +214,8 @@ fn parse(
             .ok_or_else(|| broken(format!("No security protocol defined for listener {name}")))?;
         listeners.push(Listener { name, address, protocol });
     }
-    check_distinct(&listeners, &all, distinct_ports).map_err(|conflict| broken(conflict.to_string()))?;
+    check_distinct(&listeners, &all, distinct_ports)
+        .map_err(|conflict| broken(conflict.to_string()))?;
     Ok(listeners)
 }
 
@@ -210,8 +227,8 @@ enum Conflict<'a> {
     #[error("Each listener must have a different port, listeners: [{all}]")]
     Port { all: &'a str },
     #[error(
-        "Each listener must have a different port unless exactly one listener has an IPv4 address and the \
-         other IPv6 address, listeners: [{all}], port: {port}"
+        "Each listener must have a different port unless exactly one listener has an IPv4 address \
+         and the other IPv6 address, listeners: [{all}], port: {port}"
     )]
     MoreThanTwoOnPort { all: &'a str, port: u16 },
     #[error(
@@ -278,28 +295,29 @@ fn check_controller(
     roles: Roles,
 ) -> Result<(), ConfigError> {
     let error = |text: &str| Err(ConfigError(text.to_owned()));
-    let bound_controllers = listeners.bound.iter().filter(|it| listeners.is_controller(&it.name)).count();
+    let bound_controllers =
+        listeners.bound.iter().filter(|it| listeners.is_controller(&it.name)).count();
     if !roles.controller {
         if bound_controllers > 0 {
             return error(
-                "controller.listener.names must not contain a value appearing in the 'listeners' configuration when \
-                 running KRaft with just the broker role",
+                "controller.listener.names must not contain a value appearing in the 'listeners' \
+                 configuration when running KRaft with just the broker role",
             );
         }
         return match listeners.controller_names.iter().find(|name| !protocols.contains_key(*name)) {
             None => Ok(()),
             Some(name) => Err(ConfigError(format!(
-                "Controller listener with name {name} defined in controller.listener.names not found in \
-                 listener.security.protocol.map  (an explicit security mapping for each controller listener is \
-                 required if listener.security.protocol.map is non-empty, or if there are security protocols other \
-                 than PLAINTEXT in use)"
+                "Controller listener with name {name} defined in controller.listener.names not \
+                 found in listener.security.protocol.map  (an explicit security mapping for each \
+                 controller listener is required if listener.security.protocol.map is non-empty, \
+                 or if there are security protocols other than PLAINTEXT in use)"
             ))),
         };
     }
     if !roles.broker && listeners.advertised_controller.len() != listeners.bound.len() {
         return error(
-            "The listeners config must only contain KRaft controller listeners from controller.listener.names when \
-             process.roles=controller",
+            "The listeners config must only contain KRaft controller listeners from \
+             controller.listener.names when process.roles=controller",
         );
     }
     if !roles.broker
@@ -307,47 +325,54 @@ fn check_controller(
         && listeners.is_controller(&listeners.inter_broker)
     {
         return error(
-            "controller.listener.names must not contain an explicitly set inter.broker.listener.name configuration \
-             value when process.roles=controller'",
+            "controller.listener.names must not contain an explicitly set \
+             inter.broker.listener.name configuration value when process.roles=controller'",
         );
     }
     if listeners.advertised_controller.is_empty() {
         return error(
-            "controller.listener.names must contain at least one value appearing in the 'listeners' configuration \
-             when running the KRaft controller role",
+            "controller.listener.names must contain at least one value appearing in the \
+             'listeners' configuration when running the KRaft controller role",
         );
     }
     let is_bound = |name: &String| listeners.bound.iter().any(|it| it.name == *name);
     if !listeners.controller_names.iter().all(is_bound) {
         return error(
-            "controller.listener.names must only contain values appearing in the 'listeners' configuration when \
-             running the KRaft controller role",
+            "controller.listener.names must only contain values appearing in the 'listeners' \
+             configuration when running the KRaft controller role",
         );
     }
     Ok(())
 }
 
 fn check_broker(listeners: &Listeners, roles: Roles) -> Result<(), ConfigError> {
-    let names = |them: &[Listener]| them.iter().map(|it| it.name.as_str()).collect::<Vec<_>>().join(",");
+    let names =
+        |them: &[Listener]| them.iter().map(|it| it.name.as_str()).collect::<Vec<_>>().join(",");
     if roles.broker {
         if listeners.advertised.is_empty() {
             return Err(ConfigError(
-                "There must be at least one broker advertised listener. Perhaps all listeners appear in \
-                 controller.listener.names?"
+                "There must be at least one broker advertised listener. Perhaps all listeners \
+                 appear in controller.listener.names?"
                     .to_owned(),
             ));
         }
         if !listeners.advertised.iter().any(|it| it.name == listeners.inter_broker) {
             return Err(ConfigError(format!(
-                "inter.broker.listener.name must be a listener name defined in advertised.listeners. The valid \
-                 options based on currently configured listeners are {}",
+                "inter.broker.listener.name must be a listener name defined in \
+                 advertised.listeners. The valid options based on currently configured listeners \
+                 are {}",
                 names(&listeners.advertised)
             )));
         }
-        if !listeners.advertised.iter().all(|it| listeners.bound.iter().any(|bound| bound.name == it.name)) {
+        if !listeners
+            .advertised
+            .iter()
+            .all(|it| listeners.bound.iter().any(|bound| bound.name == it.name))
+        {
             return Err(ConfigError(format!(
-                "advertised.listeners listener names must be equal to or a subset of the ones defined in listeners. \
-                 Found {}. The valid options based on the current configuration are {}",
+                "advertised.listeners listener names must be equal to or a subset of the ones \
+                 defined in listeners. Found {}. The valid options based on the current \
+                 configuration are {}",
                 names(&listeners.advertised),
                 names(&listeners.bound)
             )));
@@ -356,7 +381,8 @@ fn check_broker(listeners: &Listeners, roles: Roles) -> Result<(), ConfigError> 
     let told = listeners.advertised.iter().chain(&listeners.advertised_controller);
     if told.into_iter().any(|it| it.address.host == "0.0.0.0") {
         return Err(ConfigError(
-            "advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a routable IP address."
+            "advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a routable \
+             IP address."
                 .to_owned(),
         ));
     }

@@ -1,5 +1,6 @@
-//! The server-side SASL settings, which apply to all listeners or, with the prefix `listener.name.NAME.`, to one
-//! (`AbstractConfig.valuesWithPrefixOverride`, `JaasContext.loadServerContext`).
+//! The server-side SASL settings, which apply to all listeners or, with the prefix
+//! `listener.name.NAME.`, to one (`AbstractConfig.valuesWithPrefixOverride`,
+//! `JaasContext.loadServerContext`).
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -65,7 +66,9 @@ impl SaslMechanism {
     pub fn login_module(self) -> &'static str {
         match self {
             Self::Plain => "org.apache.kafka.common.security.plain.PlainLoginModule",
-            Self::OAuthBearer => "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule",
+            Self::OAuthBearer => {
+                "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule"
+            }
             _ => "org.apache.kafka.common.security.scram.ScramLoginModule",
         }
     }
@@ -119,17 +122,24 @@ pub(super) fn obeys(key: &str) -> bool {
     OF_LISTENER.contains(&key) || OF_MECHANISM.iter().any(of_mechanism) || of_bearers
 }
 
-/// Whether `key` sets an OAUTHBEARER callback handler. Other mechanisms' handlers are not configurable.
+/// Whether `key` sets an OAUTHBEARER callback handler. Other mechanisms' handlers are not
+/// configurable.
 pub(super) fn names_handler(key: &str) -> bool {
     matches!(key.strip_prefix("oauthbearer."), Some(LOGIN_HANDLER | SERVER_HANDLER))
 }
 
-/// Whether a setting names Kafka's default callback handler for PLAIN or SCRAM, whose behavior is built in.
+/// Whether a setting names Kafka's default callback handler for PLAIN or SCRAM, whose behavior is
+/// built in.
 pub(super) fn is_built_in_handler(name: &str, class: &str) -> bool {
-    let key =
-        name.strip_prefix("listener.name.").and_then(|rest| rest.split_once('.')).map_or(name, |it| it.1);
+    let key = name
+        .strip_prefix("listener.name.")
+        .and_then(|rest| rest.split_once('.'))
+        .map_or(name, |it| it.1);
     matches!(
-        (key.strip_suffix(SERVER_HANDLER), class.trim().strip_prefix("org.apache.kafka.common.security.")),
+        (
+            key.strip_suffix(SERVER_HANDLER),
+            class.trim().strip_prefix("org.apache.kafka.common.security.")
+        ),
         (Some("" | "plain."), Some("plain.internals.PlainServerCallbackHandler"))
             | (
                 Some("" | "scram-sha-256." | "scram-sha-512."),
@@ -138,8 +148,8 @@ pub(super) fn is_built_in_handler(name: &str, class: &str) -> bool {
     )
 }
 
-/// Returns a listener's settings for a SASL mechanism. Each is looked up with the prefix `listener.name.LISTENER.MECHANISM.`, then with
-/// `listener.name.LISTENER.`, then without a prefix.
+/// Returns a listener's settings for a SASL mechanism. Each is looked up with the prefix
+/// `listener.name.LISTENER.MECHANISM.`, then with `listener.name.LISTENER.`, then without a prefix.
 pub(super) fn settings<'a>(
     values: &'a Values,
     texts: &'a BTreeMap<String, String>,
@@ -151,7 +161,8 @@ pub(super) fn settings<'a>(
     Settings::new(mechanism, of_mechanism.clone(), move |key| {
         let own = texts.get(&format!("{of_mechanism}{key}"));
         match (own.or_else(|| texts.get(&format!("{of_listener}{key}"))), definition(key)) {
-            // Ignore `sasl.jaas.config` unless it has both the listener prefix and the SASL mechanism prefix.
+            // Ignore `sasl.jaas.config` unless it has both the listener prefix and the SASL
+            // mechanism prefix.
             _ if key == "sasl.jaas.config" && own.is_none() => Ok(Value::Null),
             (Some(text), Some(row)) => row.parse(text),
             _ => Ok(values.value(key)),
@@ -187,7 +198,10 @@ fn of_listener(
     let mut names: Vec<&str> = names.iter().map(String::as_str).collect();
     java::hash_set_order(&mut names);
     if names.is_empty() {
-        return Err(ConfigError(format!("listener {}: No SASL mechanisms are enabled", listener.name)));
+        return Err(ConfigError(format!(
+            "listener {}: No SASL mechanisms are enabled",
+            listener.name
+        )));
     }
     let mut logins = ListenerLogins {
         mechanisms: Vec::new(),
@@ -202,8 +216,9 @@ fn of_listener(
     for name in names {
         let mechanism = SaslMechanism::of(name).ok_or_else(|| {
             ConfigError(format!(
-                "listener {} enables the mechanism {name}, which is not implemented in this build: set \
-                 {prefix}sasl.enabled.mechanisms to some of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER",
+                "listener {} enables the mechanism {name}, which is not implemented in this build: \
+                 set {prefix}sasl.enabled.mechanisms to some of PLAIN, SCRAM-SHA-256, \
+                 SCRAM-SHA-512 and OAUTHBEARER",
                 listener.name
             ))
         })?;
@@ -212,7 +227,8 @@ fn of_listener(
     Ok(logins)
 }
 
-/// Enables a SASL mechanism on a listener. PLAIN users come from the JAAS login module; SCRAM users are in the cluster metadata.
+/// Enables a SASL mechanism on a listener. PLAIN users come from the JAAS login module; SCRAM users
+/// are in the cluster metadata.
 fn enable(
     logins: &mut ListenerLogins,
     mechanism: SaslMechanism,
@@ -222,7 +238,8 @@ fn enable(
         SaslMechanism::Plain if settings.module.is_none() => {
             let (key, class) = (settings.name("sasl.jaas.config"), mechanism.login_module());
             return Err(ConfigError(format!(
-                "{key} is not set, so no client could authenticate with PLAIN: set it to {class} required user_NAME=\"PASSWORD\";"
+                "{key} is not set, so no client could authenticate with PLAIN: set it to {class} \
+                 required user_NAME=\"PASSWORD\";"
             )));
         }
         SaslMechanism::Plain => logins.passwords = settings.options("user_").collect(),
@@ -246,15 +263,18 @@ pub(super) fn check_nodes(
     let has_logins =
         |name: &str| listeners.bound.iter().any(|it| it.name == name && it.protocol.has_logins());
     if roles.broker && has_logins(&listeners.inter_broker) {
-        let own = format!("listener.name.{}.sasl.enabled.mechanisms", listeners.inter_broker.to_lowercase());
+        let own = format!(
+            "listener.name.{}.sasl.enabled.mechanisms",
+            listeners.inter_broker.to_lowercase()
+        );
         let enabled = match texts.get(&own) {
             Some(text) => text.split(',').map(|name| name.trim().to_owned()).collect(),
             None => values.list("sasl.enabled.mechanisms"),
         };
         if !enabled.contains(&values.text("sasl.mechanism.inter.broker.protocol")) {
             return Err(ConfigError(
-                "sasl.mechanism.inter.broker.protocol must be included in sasl.enabled.mechanisms when SASL is used for \
-                 inter-broker communication"
+                "sasl.mechanism.inter.broker.protocol must be included in sasl.enabled.mechanisms \
+                 when SASL is used for inter-broker communication"
                     .to_owned(),
             ));
         }

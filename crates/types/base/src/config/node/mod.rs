@@ -1,7 +1,9 @@
-//! Node configuration: the settings of brokers and controllers (`AbstractKafkaConfig`, `KafkaConfig`).
+//! Node configuration: the settings of brokers and controllers (`AbstractKafkaConfig`,
+//! `KafkaConfig`).
 //!
-//! [`NodeConfig::parse`] turns key and value texts into a checked [`NodeConfig`]. Values come from the file (or from
-//! `headwater start`), then from dynamic configuration in the metadata log ([`NodeConfig::with_dynamic`]).
+//! [`NodeConfig::parse`] turns key and value texts into a checked [`NodeConfig`]. Values come from
+//! the file (or from `headwater start`), then from dynamic configuration in the metadata log
+//! ([`NodeConfig::with_dynamic`]).
 
 mod authorizer;
 mod cleaner;
@@ -32,7 +34,9 @@ pub use dynamic::{base_name, dynamic_entries, same_keys};
 pub use dynamic_error::{BrokerChangeError, ReconfigurationError};
 pub use dynamic_rules::{BrokerChange, check_broker_change};
 pub use encryption::{ClientCertificates, LinkEncryption, ListenerEncryption, METRICS_LISTENER};
-pub use groups::{BoundedValue, ConsumerGroupValues, GroupValues, OffsetsTopic, StreamsGroupValues};
+pub use groups::{
+    BoundedValue, ConsumerGroupValues, GroupValues, OffsetsTopic, StreamsGroupValues,
+};
 pub use links::{NodeLink, NodeLinks};
 pub use listeners::{Listener, Listeners, SecurityProtocol};
 pub use logins::{ListenerLogins, SaslMechanism};
@@ -81,7 +85,8 @@ pub struct NetworkConfig {
     pub socket_receive_buffer_bytes: Option<usize>,
     /// Connections that may wait to be accepted.
     pub socket_listen_backlog_size: i32,
-    /// Memory for requests that await a response; always bounded, see [`DEFAULT_QUEUED_MAX_REQUEST_BYTES`].
+    /// Memory for requests that await a response; always bounded, see
+    /// [`DEFAULT_QUEUED_MAX_REQUEST_BYTES`].
     pub queued_max_request_bytes: usize,
     /// The maximum number of connections to the node.
     pub max_connections: usize,
@@ -99,8 +104,8 @@ pub struct NetworkConfig {
     pub max_incremental_fetch_session_cache_slots: usize,
 }
 
-/// The request memory limit for `queued.max.request.bytes=-1`, which is unlimited in Kafka. The effective limit is never below the
-/// maximum request size.
+/// The request memory limit for `queued.max.request.bytes=-1`, which is unlimited in Kafka. The
+/// effective limit is never below the maximum request size.
 pub const DEFAULT_QUEUED_MAX_REQUEST_BYTES: usize = 256 << 20;
 
 /// Segments, snapshots and retention of the metadata log.
@@ -112,8 +117,8 @@ pub struct MetadataLogConfig {
     pub segment_ms: i64,
     /// The size of new records that triggers a snapshot.
     pub max_record_bytes_between_snapshots: i64,
-    /// A snapshot is written once metadata changes have been without one for this long (`metadata.log.max.snapshot.interval.ms`); 0
-    /// disables this.
+    /// A snapshot is written once metadata changes have been without one for this long
+    /// (`metadata.log.max.snapshot.interval.ms`); 0 disables this.
     pub max_snapshot_interval_ms: i64,
     /// The size above which old segments and snapshots are deleted; negative keeps all.
     pub retention_bytes: i64,
@@ -177,15 +182,19 @@ pub struct ListenerLimits {
 }
 
 impl ListenerLimits {
-    const NONE: Self =
-        Self { max_connections: i32::MAX as usize, max_connection_creation_rate: i32::MAX as usize };
+    const NONE: Self = Self {
+        max_connections: i32::MAX as usize,
+        max_connection_creation_rate: i32::MAX as usize,
+    };
 }
 
 impl NodeConfig {
-    /// Parses and validates a configuration. Also returns a warning for each setting that has no effect.
+    /// Parses and validates a configuration. Also returns a warning for each setting that has no
+    /// effect.
     ///
     /// # Errors
-    /// Kafka's error message if Kafka would reject the configuration, or ours for a restriction that this build cannot enforce.
+    /// Kafka's error message if Kafka would reject the configuration, or ours for a restriction
+    /// that this build cannot enforce.
     pub fn parse(texts: &BTreeMap<String, String>) -> Result<(Self, Vec<String>), ConfigError> {
         let values = Values::parse(texts)?;
         group_rules::check(&values)?;
@@ -199,8 +208,8 @@ impl NodeConfig {
         rules::check_early_start(&values, &known)?;
         let network = network(&values)?;
         support::check_prefixes(texts, &listeners)?;
-        // Read the TLS settings before the generic check for unsupported settings, because the TLS errors explain how to fix settings
-        // meant for another key store type.
+        // Read the TLS settings before the generic check for unsupported settings, because the TLS
+        // errors explain how to fix settings meant for another key store type.
         let encryptions = encryption::read(&values, texts, &listeners)?;
         let authorizer = authorizer::read(&values, texts)?;
         let mut warnings = support::check(&values, texts)?;
@@ -217,7 +226,8 @@ impl NodeConfig {
         let logins = logins::read(&values, texts, &listeners)?;
         let log_dirs = rules::log_dirs(&values);
         rules::cordoned_log_dirs(&values, &log_dirs)?;
-        let metadata_log_dir = values.maybe_text("metadata.log.dir").unwrap_or_else(|| log_dirs[0].clone());
+        let metadata_log_dir =
+            values.maybe_text("metadata.log.dir").unwrap_or_else(|| log_dirs[0].clone());
         let rack = values.maybe_text("broker.rack");
         let metadata_log = metadata_log(&values);
         let config = Self {
@@ -254,7 +264,8 @@ impl NodeConfig {
         self.values.texts()
     }
 
-    /// All entries of the properties file, known or not, unparsed. If `node.id` or `broker.id` is set, both are present.
+    /// All entries of the properties file, known or not, unparsed. If `node.id` or `broker.id` is
+    /// set, both are present.
     #[must_use]
     pub fn file_texts(&self) -> &BTreeMap<String, String> {
         &self.texts.0
@@ -266,13 +277,15 @@ impl NodeConfig {
         self.values.is_set(name)
     }
 
-    /// The effective configuration of a topic with `overrides`. Values that are no longer valid are ignored.
+    /// The effective configuration of a topic with `overrides`. Values that are no longer valid are
+    /// ignored.
     #[must_use]
     pub fn topic_values(&self, overrides: &BTreeMap<String, String>) -> TopicConfigValues {
         TopicConfigValues::of(overrides, &|name| self.value(name))
     }
 
-    /// Returns the connection limits configured specifically for this listener, without the node-wide limits.
+    /// Returns the connection limits configured specifically for this listener, without the
+    /// node-wide limits.
     #[must_use]
     pub fn listener_limits(&self, listener: &str) -> ListenerLimits {
         self.listener_limits.get(&listener.to_lowercase()).copied().unwrap_or(ListenerLimits::NONE)
@@ -356,8 +369,8 @@ impl NodeConfig {
         self.values.list("headwater.lower.features")
     }
 
-    /// `headwater.not.enforced`: the restrictions in the cluster metadata that the operator allows this node to ignore, instead of
-    /// refusing to start.
+    /// `headwater.not.enforced`: the restrictions in the cluster metadata that the operator allows
+    /// this node to ignore, instead of refusing to start.
     #[must_use]
     pub fn not_enforced(&self) -> Vec<String> {
         self.values.list("headwater.not.enforced")
@@ -416,7 +429,8 @@ impl NodeConfig {
         self.values.list("cordoned.log.dirs").iter().any(|path| path == "*" || path == log_dir)
     }
 
-    /// The free space that appends must leave on each log directory's file system; `None` reserves a fraction of its size.
+    /// The free space that appends must leave on each log directory's file system; `None` reserves
+    /// a fraction of its size.
     #[must_use]
     pub fn log_dir_reserve_bytes(&self) -> Option<u64> {
         u64::try_from(self.values.long("headwater.log.dir.reserve.bytes")).ok()
@@ -425,7 +439,9 @@ impl NodeConfig {
     /// Bytes per second that the scrub reads from each log directory; `None` if the scrub is off.
     #[must_use]
     pub fn log_scrub_bytes_per_second(&self) -> Option<u64> {
-        u64::try_from(self.values.long("headwater.log.scrub.bytes.per.second")).ok().filter(|rate| *rate > 0)
+        u64::try_from(self.values.long("headwater.log.scrub.bytes.per.second"))
+            .ok()
+            .filter(|rate| *rate > 0)
     }
 
     /// Time between the starts of two scrubs of a log directory.
@@ -455,7 +471,8 @@ impl NodeConfig {
     /// Time between two checkpoints of high watermarks.
     #[must_use]
     pub fn replica_high_watermark_checkpoint_interval_ms(&self) -> u64 {
-        u64::try_from(self.values.long("replica.high.watermark.checkpoint.interval.ms")).unwrap_or(0)
+        u64::try_from(self.values.long("replica.high.watermark.checkpoint.interval.ms"))
+            .unwrap_or(0)
     }
 
     /// Time between two checkpoints of log start offsets.
@@ -488,8 +505,9 @@ impl NodeConfig {
         self.values.long("broker.heartbeat.interval.ms")
     }
 
-    /// The time without a heartbeat after which the controller should fence this broker. `None` if only Kafka's session timeout
-    /// applies, as when `broker.session.timeout.ms` or `broker.heartbeat.interval.ms` is configured.
+    /// The time without a heartbeat after which the controller should fence this broker. `None` if
+    /// only Kafka's session timeout applies, as when `broker.session.timeout.ms` or
+    /// `broker.heartbeat.interval.ms` is configured.
     #[must_use]
     pub fn failover_timeout_ms(&self) -> Option<i16> {
         if self.is_set("broker.session.timeout.ms") || self.is_set("broker.heartbeat.interval.ms") {
@@ -527,7 +545,8 @@ fn listener_limits(
     let mut found: BTreeMap<String, ListenerLimits> = BTreeMap::new();
     for (name, text) in texts {
         let Some((listener, key)) = support::of_listener(name) else { continue };
-        let Some(Value::Integer(most)) = definition(key).map(|row| row.parse(text)).transpose()? else {
+        let Some(Value::Integer(most)) = definition(key).map(|row| row.parse(text)).transpose()?
+        else {
             continue;
         };
         let limits = found.entry(listener.to_owned()).or_insert(ListenerLimits::NONE);
@@ -540,8 +559,8 @@ fn listener_limits(
     Ok(found)
 }
 
-/// Kafka's default socket buffer size. Here this value leaves the buffers to the kernel's auto-tuning, which saves a fifth of the CPU
-/// time for large requests and responses.
+/// Kafka's default socket buffer size. Here this value leaves the buffers to the kernel's
+/// auto-tuning, which saves a fifth of the CPU time for large requests and responses.
 const DEFAULT_SOCKET_BUFFER_BYTES: i32 = 102_400;
 
 fn socket_buffer(bytes: i32) -> Option<usize> {
@@ -552,7 +571,8 @@ fn network(values: &Values) -> Result<NetworkConfig, ConfigError> {
     let max_connections_per_ip_overrides = rules::connections(values)?;
     let largest_request = values.size("socket.request.max.bytes");
     let memory = usize::try_from(values.long("queued.max.request.bytes")).unwrap_or(0);
-    let memory = if memory == 0 { DEFAULT_QUEUED_MAX_REQUEST_BYTES.max(largest_request) } else { memory };
+    let memory =
+        if memory == 0 { DEFAULT_QUEUED_MAX_REQUEST_BYTES.max(largest_request) } else { memory };
     Ok(NetworkConfig {
         socket_request_max_bytes: largest_request,
         socket_send_buffer_bytes: socket_buffer(values.int("socket.send.buffer.bytes")),
@@ -565,7 +585,8 @@ fn network(values: &Values) -> Result<NetworkConfig, ConfigError> {
         max_connections_per_ip_overrides,
         connections_max_idle_ms: u64::try_from(values.long("connections.max.idle.ms")).ok(),
         fetch_max_bytes: values.size("fetch.max.bytes"),
-        max_incremental_fetch_session_cache_slots: values.size("max.incremental.fetch.session.cache.slots"),
+        max_incremental_fetch_session_cache_slots: values
+            .size("max.incremental.fetch.session.cache.slots"),
     })
 }
 
@@ -573,7 +594,8 @@ fn metadata_log(values: &Values) -> MetadataLogConfig {
     MetadataLogConfig {
         segment_bytes: values.int("metadata.log.segment.bytes"),
         segment_ms: values.long("metadata.log.segment.ms"),
-        max_record_bytes_between_snapshots: values.long("metadata.log.max.record.bytes.between.snapshots"),
+        max_record_bytes_between_snapshots: values
+            .long("metadata.log.max.record.bytes.between.snapshots"),
         max_snapshot_interval_ms: values.long("metadata.log.max.snapshot.interval.ms"),
         retention_bytes: values.long("metadata.max.retention.bytes"),
         retention_ms: values.long("metadata.max.retention.ms"),

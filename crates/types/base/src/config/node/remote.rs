@@ -1,4 +1,5 @@
-//! The node's prefixed tiered storage settings (`rsm.config.*`, `rlmm.config.*`), and their validation.
+//! The node's prefixed tiered storage settings (`rsm.config.*`, `rlmm.config.*`), and their
+//! validation.
 
 use std::collections::BTreeMap;
 
@@ -11,12 +12,14 @@ const STORE_PREFIX: &str = "remote.log.storage.manager.impl.prefix";
 const METADATA_PREFIX: &str = "remote.log.metadata.manager.impl.prefix";
 const METADATA_CLASS: &str = "remote.log.metadata.manager.class.name";
 
-/// Whether the setting `name` has the prefix of the remote storage manager's or the remote log metadata manager's settings.
+/// Whether the setting `name` has the prefix of the remote storage manager's or the remote log
+/// metadata manager's settings.
 pub(super) fn is_prefixed(values: &Values, name: &str) -> bool {
     [STORE_PREFIX, METADATA_PREFIX].iter().any(|prefix| name.starts_with(&values.text(prefix)))
 }
 
-/// Validates the settings if tiered storage is enabled. The object store's settings are validated when it is opened.
+/// Validates the settings if tiered storage is enabled. The object store's settings are validated
+/// when it is opened.
 pub(super) fn check(values: &Values, texts: &BTreeMap<String, String>) -> Result<(), ConfigError> {
     if !values.boolean(SYSTEM_ENABLE) {
         return Ok(());
@@ -24,7 +27,8 @@ pub(super) fn check(values: &Values, texts: &BTreeMap<String, String>) -> Result
     let class = values.value(METADATA_CLASS);
     if definition(METADATA_CLASS).is_some_and(|row| row.default_value() != class) {
         return Err(ConfigError(format!(
-            "{METADATA_CLASS}: the Java class {class} cannot be loaded. Only the default, TopicBasedRemoteLogMetadataManager, is built in"
+            "{METADATA_CLASS}: the Java class {class} cannot be loaded. Only the default, \
+             TopicBasedRemoteLogMetadataManager, is built in"
         )));
     }
     check_local_retention(values).map_err(|error| ConfigError(error.to_string()))?;
@@ -54,18 +58,27 @@ fn metadata_topic(
         let Some(text) = texts.get(&name).filter(|_| values.boolean(SYSTEM_ENABLE)) else {
             return Ok(default);
         };
-        text.trim().parse::<i64>().ok().filter(|value| (least..=most).contains(value)).ok_or_else(|| {
-            ConfigError(format!(
-                "Invalid value {text} for configuration {name}: Value must be a number from {least} to {most}"
-            ))
-        })
+        text.trim().parse::<i64>().ok().filter(|value| (least..=most).contains(value)).ok_or_else(
+            || {
+                ConfigError(format!(
+                    "Invalid value {text} for configuration {name}: Value must be a number from \
+                     {least} to {most}"
+                ))
+            },
+        )
     };
-    let replicas =
-        number("replication.factor", values.long("offsets.topic.replication.factor"), 1, i16::MAX.into())?;
+    let replicas = number(
+        "replication.factor",
+        values.long("offsets.topic.replication.factor"),
+        1,
+        i16::MAX.into(),
+    )?;
     Ok(MetadataTopicValues {
-        partitions: i32::try_from(number("num.partitions", 50, 1, i32::MAX.into())?).unwrap_or(i32::MAX),
+        partitions: i32::try_from(number("num.partitions", 50, 1, i32::MAX.into())?)
+            .unwrap_or(i32::MAX),
         replication_factor: i16::try_from(replicas).unwrap_or(i16::MAX),
-        min_isr: i32::try_from(number("min.isr", replicas.min(2), 1, i16::MAX.into())?).unwrap_or(i32::MAX),
+        min_isr: i32::try_from(number("min.isr", replicas.min(2), 1, i16::MAX.into())?)
+            .unwrap_or(i32::MAX),
         retention_ms: number("retention.ms", -1, -1, i64::MAX)?,
     })
 }
@@ -127,15 +140,16 @@ mod tests {
             (METADATA_CLASS, "com.example.Manager"),
         ] {
             assert!(parse(&[setting]).expect_err("invalid settings").0.contains(setting.0));
-            let (disabled, _) = parse(&[setting, (SYSTEM_ENABLE, "false")]).expect("valid settings");
+            let (disabled, _) =
+                parse(&[setting, (SYSTEM_ENABLE, "false")]).expect("valid settings");
             assert_eq!(disabled.remote_metadata_topic().partitions, 50);
         }
     }
 
     #[test]
     fn store_settings_cause_no_warning_and_are_not_printed() {
-        let (config, warnings) =
-            parse(&[(STORE_PREFIX, "store."), ("store.secret", "hunter2")]).expect("valid settings");
+        let (config, warnings) = parse(&[(STORE_PREFIX, "store."), ("store.secret", "hunter2")])
+            .expect("valid settings");
         assert!(warnings.is_empty(), "{warnings:?}");
         assert_eq!(
             config.remote_store_settings(),

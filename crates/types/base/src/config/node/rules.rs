@@ -16,7 +16,8 @@ pub struct Quorum {
     pub bootstrap_servers: Vec<HostPort>,
     /// `controller.quorum.auto.join.enable`: a controller asks by itself to become a voter.
     pub auto_join: bool,
-    /// `controller.quorum.fetch.timeout.ms`: time without a response from the leader before a voter starts an election.
+    /// `controller.quorum.fetch.timeout.ms`: time without a response from the leader before a voter
+    /// starts an election.
     pub fetch_timeout_ms: u64,
     /// `controller.quorum.election.timeout.ms`: how long an election may take.
     pub election_timeout_ms: u64,
@@ -41,14 +42,18 @@ pub(super) fn node_id(values: &Values) -> Result<NodeId, ConfigError> {
     let id = values.int("node.id");
     require(
         values.int("broker.id") == id,
-        "`node.id` and `broker.id` must be set to the same value. `broker.id` is deprecated, please use `node.id` instead.",
+        "`node.id` and `broker.id` must be set to the same value. `broker.id` is deprecated, \
+         please use `node.id` instead.",
     )?;
     Ok(NodeId(id))
 }
 
 /// Validates the node's time and size settings.
 pub(super) fn check_numbers(values: &Values) -> Result<(), ConfigError> {
-    require(values.topic_long("segment.ms") >= 1, "log.roll.ms must be greater than or equal to 1")?;
+    require(
+        values.topic_long("segment.ms") >= 1,
+        "log.roll.ms must be greater than or equal to 1",
+    )?;
     require(
         values.topic_long("segment.jitter.ms") >= 0,
         "log.roll.jitter.ms must be greater than or equal to 0",
@@ -68,18 +73,22 @@ pub(super) fn check_numbers(values: &Values) -> Result<(), ConfigError> {
     let fetch_wait = values.int("replica.fetch.wait.max.ms");
     require(
         fetch_wait <= values.int("replica.socket.timeout.ms"),
-        "replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent unnecessary socket \
-         timeouts",
+        "replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent \
+         unnecessary socket timeouts",
     )?;
     require(
         i64::from(fetch_wait) <= values.long("replica.lag.time.max.ms"),
-        "replica.fetch.wait.max.ms should always be less than or equal to replica.lag.time.max.ms to prevent frequent \
-         changes in ISR",
+        "replica.fetch.wait.max.ms should always be less than or equal to replica.lag.time.max.ms \
+         to prevent frequent changes in ISR",
     )
 }
 
 /// Reads and validates the controller quorum settings.
-pub(super) fn quorum(values: &Values, roles: Roles, node_id: NodeId) -> Result<Quorum, ConfigError> {
+pub(super) fn quorum(
+    values: &Values,
+    roles: Roles,
+    node_id: NodeId,
+) -> Result<Quorum, ConfigError> {
     let voters = values
         .list("controller.quorum.voters")
         .iter()
@@ -92,8 +101,9 @@ pub(super) fn quorum(values: &Values, roles: Roles, node_id: NodeId) -> Result<Q
         .collect::<Result<Vec<_>, _>>()?;
     require(
         !voters.is_empty() || !bootstrap_servers.is_empty(),
-        "If using process.roles, either controller.quorum.bootstrap.servers must contain the set of bootstrap \
-         controllers or controller.quorum.voters must contain a parseable set of controllers.",
+        "If using process.roles, either controller.quorum.bootstrap.servers must contain the set \
+         of bootstrap controllers or controller.quorum.voters must contain a parseable set of \
+         controllers.",
     )?;
     let ids: BTreeSet<NodeId> = voters.iter().map(|(id, _)| *id).collect();
     let set = ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
@@ -101,21 +111,22 @@ pub(super) fn quorum(values: &Values, roles: Roles, node_id: NodeId) -> Result<Q
         require(
             ids.is_empty() || ids.contains(&node_id),
             format!(
-                "If process.roles contains the 'controller' role, the node id {node_id} must be included in the set \
-                 of voters controller.quorum.voters=Set({set})"
+                "If process.roles contains the 'controller' role, the node id {node_id} must be \
+                 included in the set of voters controller.quorum.voters=Set({set})"
             ),
         )?;
     } else {
         require(
             !ids.contains(&node_id),
             format!(
-                "If process.roles contains just the 'broker' role, the node id {node_id} must not be included in the \
-                 set of voters controller.quorum.voters=Set({set})"
+                "If process.roles contains just the 'broker' role, the node id {node_id} must not \
+                 be included in the set of voters controller.quorum.voters=Set({set})"
             ),
         )?;
         require(
             !values.boolean("controller.quorum.auto.join.enable"),
-            "controller.quorum.auto.join.enable is only supported when process.roles contains the 'controller' role.",
+            "controller.quorum.auto.join.enable is only supported when process.roles contains the \
+             'controller' role.",
         )?;
     }
     let ms = |key: &str| u64::try_from(values.int(key)).unwrap_or(0);
@@ -156,34 +167,42 @@ pub(super) fn connections(values: &Values) -> Result<Vec<(String, u32)>, ConfigE
     let overrides = overrides(values)?;
     require(
         values.int("max.connections.per.ip") != 0 || !overrides.is_empty(),
-        "max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides property is set.",
+        "max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides \
+         property is set.",
     )?;
-    let (delay, idle) =
-        (values.int("connection.failed.authentication.delay.ms"), values.long("connections.max.idle.ms"));
+    let (delay, idle) = (
+        values.int("connection.failed.authentication.delay.ms"),
+        values.long("connections.max.idle.ms"),
+    );
     require(
         idle < 0 || i64::from(delay) < idle,
         format!(
             "connection.failed.authentication.delay.ms={delay} should always be less than \
-             connections.max.idle.ms={idle} to prevent failed authentication responses from timing out"
+             connections.max.idle.ms={idle} to prevent failed authentication responses from timing \
+             out"
         ),
     )?;
     Ok(overrides)
 }
 
-/// Parses `max.connections.per.ip.overrides`, a comma-separated list of `host:count` connection limits (Kafka's `Csv.parseCsvMap`).
+/// Parses `max.connections.per.ip.overrides`, a comma-separated list of `host:count` connection
+/// limits (Kafka's `Csv.parseCsvMap`).
 pub(super) fn overrides(values: &Values) -> Result<Vec<(String, u32)>, ConfigError> {
     const OVERRIDES: &str = "max.connections.per.ip.overrides";
     let text = values.text(OVERRIDES);
     let mut overrides = Vec::new();
     for entry in text.split(',').map(str::trim).filter(|entry| !entry.is_empty()) {
-        let Some((host, count)) = entry.rsplit_once(':').map(|(host, count)| (host.trim(), count.trim()))
+        let Some((host, count)) =
+            entry.rsplit_once(':').map(|(host, count)| (host.trim(), count.trim()))
         else {
             let length = entry.encode_utf16().count();
             return Err(ConfigError(format!(
-                "Error parsing configuration property '{OVERRIDES}': begin 0, end -1, length {length}"
+                "Error parsing configuration property '{OVERRIDES}': begin 0, end -1, length \
+                 {length}"
             )));
         };
-        let number: i32 = count.parse().map_err(|_| ConfigError(format!("For input string: \"{count}\"")))?;
+        let number: i32 =
+            count.parse().map_err(|_| ConfigError(format!("For input string: \"{count}\"")))?;
         let valid = host.chars().all(|c| c.is_ascii_alphanumeric() || "-%._:".contains(c));
         require(valid, format!("{OVERRIDES} contains invalid addresses : {host}"))?;
         // Treat a negative per-IP connection limit as 0, which allows no connections.
@@ -199,8 +218,8 @@ pub(super) fn check_early_start(values: &Values, known: &[&str]) -> Result<(), C
         require(
             known.contains(&name.as_str()),
             format!(
-                "early.start.listeners contains listener {name}, but this is not contained in listeners or \
-                 controller.listener.names"
+                "early.start.listeners contains listener {name}, but this is not contained in \
+                 listeners or controller.listener.names"
             ),
         )?;
     }
@@ -221,7 +240,8 @@ pub(super) fn cordoned_log_dirs(values: &Values, log_dirs: &[String]) -> Result<
     require(
         missing.is_empty(),
         format!(
-            "All entries in cordoned.log.dirs must be present in log.dirs or log.dir. Missing entries : {}",
+            "All entries in cordoned.log.dirs must be present in log.dirs or log.dir. Missing \
+             entries : {}",
             missing.join(", ")
         ),
     )

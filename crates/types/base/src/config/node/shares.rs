@@ -23,7 +23,8 @@ pub struct ShareGroupValues {
     pub max_sessions: usize,
     /// `group.share.initialize.retry.interval.ms`.
     pub initialize_retry_interval_ms: i32,
-    /// Whether share group state is persisted. False if `persister.class.name` disables the share coordinator, as in Kafka's own tests.
+    /// Whether share group state is persisted. False if `persister.class.name` disables the share
+    /// coordinator, as in Kafka's own tests.
     pub stores_state: bool,
     /// `errors.deadletterqueue.auto.create.topics.enable`.
     pub create_dead_letter_topics: bool,
@@ -78,7 +79,8 @@ impl NodeConfig {
             max_sessions: values.size("group.share.max.share.sessions"),
             initialize_retry_interval_ms: values.int("group.share.initialize.retry.interval.ms"),
             stores_state: !persister.is_empty() && !persister.ends_with(".NoOpStatePersister"),
-            create_dead_letter_topics: values.boolean("errors.deadletterqueue.auto.create.topics.enable"),
+            create_dead_letter_topics: values
+                .boolean("errors.deadletterqueue.auto.create.topics.enable"),
             dead_letter_topic_prefix: values.text("errors.deadletterqueue.topic.name.prefix"),
         }
     }
@@ -89,7 +91,8 @@ impl NodeConfig {
         let int = |name: &str| self.values.int(&format!("share.coordinator.{name}"));
         ShareCoordinatorValues {
             partitions: int("state.topic.num.partitions"),
-            replication_factor: i16::try_from(int("state.topic.replication.factor")).unwrap_or(i16::MAX),
+            replication_factor: i16::try_from(int("state.topic.replication.factor"))
+                .unwrap_or(i16::MAX),
             min_insync_replicas: int("state.topic.min.isr"),
             segment_bytes: int("state.topic.segment.bytes"),
             codec: u8::try_from(int("state.topic.compression.codec")).unwrap_or(0),

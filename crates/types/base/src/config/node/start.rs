@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-/// Settings that are read-only in Kafka, but that [`cluster_level_defaults`] writes anyway, so that cluster-wide defaults need not be
-/// repeated in every node's properties file.
+/// Settings that are read-only in Kafka, but that [`cluster_level_defaults`] writes anyway, so that
+/// cluster-wide defaults need not be repeated in every node's properties file.
 pub(super) const AT_BOOTSTRAP: &[&str] = &[
     "default.replication.factor",
     "group.initial.rebalance.delay.ms",
@@ -14,8 +14,9 @@ pub(super) const AT_BOOTSTRAP: &[&str] = &[
     "transaction.state.log.replication.factor",
 ];
 
-/// The initial cluster-wide configuration that `headwater start` writes for `nodes` brokers: replication factors of up to 3, a minimum
-/// ISR of up to 2, and no initial rebalance delay. Values equal to Kafka's defaults are omitted.
+/// The initial cluster-wide configuration that `headwater start` writes for `nodes` brokers:
+/// replication factors of up to 3, a minimum ISR of up to 2, and no initial rebalance delay. Values
+/// equal to Kafka's defaults are omitted.
 #[must_use]
 pub fn cluster_level_defaults(nodes: usize) -> BTreeMap<String, String> {
     let replicas = nodes.clamp(1, 3).to_string();
@@ -39,8 +40,8 @@ pub fn cluster_level_defaults(nodes: usize) -> BTreeMap<String, String> {
         .collect()
 }
 
-/// The configuration of a single node that is broker and controller, listening at `listen` (`host:port`) with its data
-/// in `directory`.
+/// The configuration of a single node that is broker and controller, listening at `listen`
+/// (`host:port`) with its data in `directory`.
 #[must_use]
 pub fn start_properties(listen: &str, directory: &str) -> BTreeMap<String, String> {
     let listeners = format!("PLAINTEXT://{listen},CONTROLLER://127.0.0.1:0");

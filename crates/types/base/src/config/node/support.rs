@@ -1,5 +1,5 @@
-//! Handles configured settings that have no effect: a warning, or an error if the setting is a restriction, so that operators do not
-//! rely on protection that is missing.
+//! Handles configured settings that have no effect: a warning, or an error if the setting is a
+//! restriction, so that operators do not rely on protection that is missing.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,10 @@ use crate::config::value::ConfigError;
 /// Checks whether the configured settings are implemented.
 ///
 /// Returns a warning for each setting that has no effect.
-pub(super) fn check(values: &Values, texts: &BTreeMap<String, String>) -> Result<Vec<String>, ConfigError> {
+pub(super) fn check(
+    values: &Values,
+    texts: &BTreeMap<String, String>,
+) -> Result<Vec<String>, ConfigError> {
     let mut warnings = Vec::new();
     for (name, text) in texts {
         let found = definition(name).map(|row| (row, row.support));
@@ -21,25 +24,32 @@ pub(super) fn check(values: &Values, texts: &BTreeMap<String, String>) -> Result
                 "{name} has no effect without the names of a listener and a mechanism: \
                  listener.name.NAME.MECHANISM.{name}"
             )),
-            Some(_) if name == "replica.selector.class" && !is_known_selector(text) => {
-                warnings.push(format!(
+            Some(_) if name == "replica.selector.class" && !is_known_selector(text) => warnings
+                .push(format!(
                     "{name} has no effect but with {}: consumers read from leaders",
                     replication::RACK_AWARE
-                ))
-            }
-            Some((row, _)) if row.name == "sasl.oauthbearer.allow.unverified.issuer" => warnings.push(format!(
-                "{name} has no effect: the issuer is verified only if sasl.oauthbearer.expected.issuer is set"
-            )),
+                )),
+            Some((row, _)) if row.name == "sasl.oauthbearer.allow.unverified.issuer" => warnings
+                .push(format!(
+                    "{name} has no effect: the issuer is verified only if \
+                     sasl.oauthbearer.expected.issuer is set"
+                )),
             Some((row, _)) if row.dynamic_only => {
-                warnings.push(format!("{name} has no effect in a file: it is set while the node runs"));
+                warnings
+                    .push(format!("{name} has no effect in a file: it is set while the node runs"));
             }
             Some(_) if logins::is_built_in_handler(name, text) => {}
             Some((row, Support::Restricts)) if !is_default(row, text) => {
-                return Err(if row.kind == Kind::Class { no_class(name, text) } else { not_there(name) });
+                return Err(if row.kind == Kind::Class {
+                    no_class(name, text)
+                } else {
+                    not_there(name)
+                });
             }
             Some((row, Support::Ignored)) if !is_default(row, text) => {
-                warnings
-                    .push(format!("{name} is a setting of Apache Kafka that has no effect in this build"));
+                warnings.push(format!(
+                    "{name} is a setting of Apache Kafka that has no effect in this build"
+                ));
             }
             Some(_) => {}
             None if authorizer::KEYS.contains(&name.as_str()) => {
@@ -52,7 +62,8 @@ pub(super) fn check(values: &Values, texts: &BTreeMap<String, String>) -> Result
                     warnings.push(format!("{name} has no effect without {SYSTEM_ENABLE}=true"));
                 }
             }
-            // Do not warn about `config.providers.*` settings, which were applied when the file was loaded.
+            // Do not warn about `config.providers.*` settings, which were applied when the file was
+            // loaded.
             None if name.starts_with("config.providers.") => {}
             None => warnings.push(format!("{name} is not a setting of Apache Kafka or Headwater")),
         }
@@ -60,7 +71,8 @@ pub(super) fn check(values: &Values, texts: &BTreeMap<String, String>) -> Result
     Ok(warnings)
 }
 
-/// Rejects TLS and SASL settings whose prefix has upper-case letters. Lookups use lower case, so the listener would run without them.
+/// Rejects TLS and SASL settings whose prefix has upper-case letters. Lookups use lower case, so
+/// the listener would run without them.
 pub(super) fn check_prefixes(
     texts: &BTreeMap<String, String>,
     listeners: &Listeners,
@@ -80,7 +92,8 @@ pub(super) fn check_prefixes(
         let protects = encryption::obeys(key) || logins::obeys(key) || logins::names_handler(key);
         if protects && can_be_protected(listener) {
             return Err(ConfigError(format!(
-                "{name} would have no effect, since listener and mechanism names in a setting are lower case: call it {right}"
+                "{name} would have no effect, since listener and mechanism names in a setting are \
+                 lower case: call it {right}"
             )));
         }
     }
@@ -93,13 +106,15 @@ fn is_known_selector(class: &str) -> bool {
 
 pub(super) fn not_there(key: &str) -> ConfigError {
     ConfigError(format!(
-        "{key} restricts access or use, which is not implemented in this build: remove the setting to run without it"
+        "{key} restricts access or use, which is not implemented in this build: remove the setting \
+         to run without it"
     ))
 }
 
 fn no_class(key: &str, class: &str) -> ConfigError {
     ConfigError(format!(
-        "{key} restricts access or use, which is not implemented in this build: the Java class {} cannot be loaded; remove the setting to run without it",
+        "{key} restricts access or use, which is not implemented in this build: the Java class {} \
+         cannot be loaded; remove the setting to run without it",
         class.trim()
     ))
 }
@@ -118,8 +133,9 @@ pub(super) fn of_listener(name: &str) -> Option<(&str, &str)> {
     matches!(key, "max.connections" | "max.connection.creation.rate").then_some((listener, key))
 }
 
-/// The definition and support level of a listener-prefixed setting such as `listener.name.internal.plain.sasl.jaas.config`. Only the
-/// settings of [`of_listener`], SASL and TLS take effect per listener.
+/// The definition and support level of a listener-prefixed setting such as
+/// `listener.name.internal.plain.sasl.jaas.config`. Only the settings of [`of_listener`], SASL and
+/// TLS take effect per listener.
 pub(super) fn prefixed_definition(name: &str) -> Option<(&'static Definition, Support)> {
     let rest = name.strip_prefix("listener.name.")?;
     let row = definitions().find(|row| {
@@ -129,7 +145,9 @@ pub(super) fn prefixed_definition(name: &str) -> Option<(&'static Definition, Su
         return Some((row, Support::Used));
     }
     let limits = row.support == Support::Restricts
-        || ["max.connection", "sasl.oauthbearer."].iter().any(|prefix| row.name.starts_with(prefix));
+        || ["max.connection", "sasl.oauthbearer."]
+            .iter()
+            .any(|prefix| row.name.starts_with(prefix));
     if of_listener(name).is_some()
         || rest.split_once('.').is_some_and(|(_, key)| logins::obeys(key) || encryption::obeys(key))
     {

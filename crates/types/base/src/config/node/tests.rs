@@ -7,8 +7,8 @@ use crate::properties;
 
 const CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/testdata/node_config.txt");
 
-/// Each test configuration must give the outcome that was recorded from Apache Kafka. The `config` module of `xtask` verifies the
-/// recordings.
+/// Each test configuration must give the outcome that was recorded from Apache Kafka. The `config`
+/// module of `xtask` verifies the recordings.
 #[test]
 fn cases_end_as_in_the_reference() {
     let file = std::fs::read_to_string(CASES).expect("the case file is there");
@@ -30,7 +30,15 @@ fn outcome(text: &str) -> String {
     let list = |them: &[Listener]| {
         let texts: Vec<String> = them
             .iter()
-            .map(|it| format!("{}://{}:{}/{}", it.name, it.address.host, it.address.port, it.protocol.name()))
+            .map(|it| {
+                format!(
+                    "{}://{}:{}/{}",
+                    it.name,
+                    it.address.host,
+                    it.address.port,
+                    it.protocol.name()
+                )
+            })
             .collect();
         texts.join(" ")
     };
@@ -87,7 +95,8 @@ fn an_unimplemented_restriction_is_an_error() {
         assert!(error.0.contains("restricts"), "{text}: {error}");
         assert!(error.0.starts_with(text.split('=').next().expect("a key")), "{error}");
     }
-    // Unimplemented security settings are accepted without a warning if they have their default values.
+    // Unimplemented security settings are accepted without a warning if they have their default
+    // values.
     for text in [
         "authorizer.class.name=",
         "sasl.enabled.mechanisms=GSSAPI",
@@ -108,13 +117,17 @@ fn only_the_standard_authorizer_is_accepted() {
     };
     let user = |name: &str| Principal::user(name.to_owned());
     assert_eq!(read(""), Ok(AuthorizerConfig::default()));
-    let full = read("super.users= User:admin;;User:CN=a:b,O=c ;\nallow.everyone.if.no.acl.found= TRUE");
+    let full =
+        read("super.users= User:admin;;User:CN=a:b,O=c ;\nallow.everyone.if.no.acl.found= TRUE");
     let super_users = [user("admin"), user("CN=a:b,O=c")].into();
     assert_eq!(full, Ok(AuthorizerConfig { super_users, allow_everyone_if_no_acl_found: true }));
     let error = read("super.users=admin").expect_err("no type");
     assert_eq!(error.0, "expected a string in format principalType:principalName but got admin");
     let other = combined("authorizer.class.name=org.example.Own").expect_err("another class");
-    assert!(other.0.starts_with("authorizer.class.name: org.example.Own cannot be loaded"), "{other}");
+    assert!(
+        other.0.starts_with("authorizer.class.name: org.example.Own cannot be loaded"),
+        "{other}"
+    );
     let (config, warnings) = combined("super.users=User:admin").expect("no authorizer");
     assert_eq!(
         (config.authorizer, warnings),
@@ -122,7 +135,8 @@ fn only_the_standard_authorizer_is_accepted() {
     );
 }
 
-/// Parses a test node configuration with an SSL listener, a SASL_SSL listener and the extra settings in `more`.
+/// Parses a test node configuration with an SSL listener, a SASL_SSL listener and the extra
+/// settings in `more`.
 fn with_tls(more: &str) -> Result<(NodeConfig, Vec<String>), ConfigError> {
     combined(&format!(
         "listeners=TLS://:9092,BOTH://:9094,CONTROLLER://:9093\ninter.broker.listener.name=TLS\n\
@@ -134,20 +148,27 @@ fn with_tls(more: &str) -> Result<(NodeConfig, Vec<String>), ConfigError> {
 #[test]
 fn encryption_is_read_for_each_listener() {
     let (node, warnings) = with_tls(
-        "ssl.keystore.type=PEM\nssl.keystore.location=/node.pem\nssl.enabled.protocols=TLSv1.3\n\
-         listener.name.both.ssl.enabled.protocols=TLSv1.2\nssl.client.auth=required\nssl.truststore.type=PEM\n\
+        "ssl.keystore.type=PEM\n\
+         ssl.keystore.location=/node.pem\nssl.enabled.protocols=TLSv1.3\n\
+         listener.name.both.ssl.enabled.protocols=TLSv1.2\nssl.client.auth=required\n\
+         ssl.truststore.type=PEM\n\
          ssl.truststore.certificates=authority\nlistener.name.controller.ssl.key.password=secret",
     )
     .expect("valid");
     assert_eq!(
         warnings,
         [
-            "listener.name.controller.ssl.key.password has no effect: no such listener uses SSL or SASL_SSL",
-            "ssl.client.auth has no effect on listener BOTH, which uses SASL: set listener.name.both.ssl.client.auth",
+            "listener.name.controller.ssl.key.password has no effect: no such listener uses SSL or \
+             SASL_SSL",
+            "ssl.client.auth has no effect on listener BOTH, which uses SASL: set \
+             listener.name.both.ssl.client.auth",
         ]
     );
-    let trust_store =
-        Store::PemTexts { certificates: "authority".to_owned(), key: String::new(), key_password: None };
+    let trust_store = Store::PemTexts {
+        certificates: "authority".to_owned(),
+        key: String::new(),
+        key_password: None,
+    };
     let tls = ListenerEncryption {
         key_store: Store::PemFile { path: "/node.pem".to_owned(), key_password: None },
         versions: vec!["TLSv1.3".to_owned()],
@@ -168,8 +189,14 @@ fn encryption_is_read_for_each_listener() {
 fn invalid_tls_settings_are_errors_that_name_the_cause() {
     const PEM: &str = "ssl.keystore.type=PEM\nssl.keystore.location=/x";
     for (more, why) in [
-        ("ssl.keystore.location=/x", "SSL key store is specified, but key store password is not specified"),
-        ("ssl.keystore.type=BCFKS\nssl.keystore.location=/x", "ssl.keystore.type is BCFKS, and only JKS"),
+        (
+            "ssl.keystore.location=/x",
+            "SSL key store is specified, but key store password is not specified",
+        ),
+        (
+            "ssl.keystore.type=BCFKS\nssl.keystore.location=/x",
+            "ssl.keystore.type is BCFKS, and only JKS",
+        ),
         ("ssl.keystore.type=PEM", "there is no certificate: set ssl.keystore.location"),
         (
             &format!("{PEM}\nssl.keystore.password=p"),
@@ -201,7 +228,8 @@ fn invalid_tls_settings_are_errors_that_name_the_cause() {
 fn controllers_connect_to_each_other_as_their_listener_asks() {
     let with = |protocol: &str| {
         combined(&format!(
-            "ssl.keystore.type=PEM\nssl.keystore.location=/node.pem\nlistener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:{protocol}\n\
+            "ssl.keystore.type=PEM\nssl.keystore.location=/node.pem\n\
+             listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:{protocol}\n\
              controller.quorum.voters=1@a:9093,2@b:9093"
         ))
     };
@@ -213,14 +241,17 @@ fn controllers_connect_to_each_other_as_their_listener_asks() {
 /// A node whose inter-broker listener uses SASL.
 fn with_logins(more: &str) -> Result<(NodeConfig, Vec<String>), ConfigError> {
     combined(&format!(
-        "listeners=SASL_PLAINTEXT://:9092,CONTROLLER://:9093\nsecurity.inter.broker.protocol=SASL_PLAINTEXT\n\
-         listener.security.protocol.map=SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT\n{more}"
+        "listeners=SASL_PLAINTEXT://:9092,CONTROLLER://:9093\n\
+         security.inter.broker.protocol=SASL_PLAINTEXT\n\
+         listener.security.protocol.map=SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT\n\
+         {more}"
     ))
 }
 
-const PLAIN: &str = "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512\nsasl.mechanism.inter.broker.protocol=PLAIN\n\
-                     listener.name.sasl_plaintext.plain.sasl.jaas.config=\
-                     org.apache.kafka.common.security.plain.PlainLoginModule required user_alice=\"alice-secret\";\n";
+const PLAIN: &str = "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512\n\
+                     sasl.mechanism.inter.broker.protocol=PLAIN\n\
+                     listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule \
+                     required user_alice=\"alice-secret\";\n";
 
 #[test]
 fn sasl_settings_are_read_for_each_listener() {
@@ -271,7 +302,8 @@ fn unusable_or_unsupported_sasl_settings_are_errors() {
 
 #[test]
 fn a_setting_without_effect_causes_a_warning() {
-    let (_, warnings) = combined("group.coordinator.threads=5\nnum.partitions=3\nmy.own=1").expect("valid");
+    let (_, warnings) =
+        combined("group.coordinator.threads=5\nnum.partitions=3\nmy.own=1").expect("valid");
     assert_eq!(warnings.len(), 2, "{warnings:?}");
     assert!(
         warnings[0].starts_with("group.coordinator.threads is a setting of Apache Kafka"),
@@ -286,16 +318,23 @@ fn ports_and_limits_of_connections_are_read() {
         let text = format!("listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://:9093");
         assert!(combined(&text).is_err_and(|error| error.0.contains("Unable to parse")), "{port}");
     }
-    let (config, _) = combined("max.connections.per.ip.overrides=localhost:5, ::1:7").expect("valid");
+    let (config, _) =
+        combined("max.connections.per.ip.overrides=localhost:5, ::1:7").expect("valid");
     let expected = vec![("localhost".to_owned(), 5), ("::1".to_owned(), 7)];
     assert_eq!(config.network.max_connections_per_ip_overrides, expected);
     for overrides in ["localhost", "localhost:x", "a b:1"] {
-        assert!(combined(&format!("max.connections.per.ip.overrides={overrides}")).is_err(), "{overrides}");
+        assert!(
+            combined(&format!("max.connections.per.ip.overrides={overrides}")).is_err(),
+            "{overrides}"
+        );
     }
     assert_eq!(config.network.queued_max_request_bytes, DEFAULT_QUEUED_MAX_REQUEST_BYTES);
     let (config, _) = combined("socket.request.max.bytes=1000000000").expect("valid");
     assert_eq!(config.network.queued_max_request_bytes, 1_000_000_000);
-    assert_eq!(config.network.socket_receive_buffer_bytes, None, "the default leaves it to the system");
+    assert_eq!(
+        config.network.socket_receive_buffer_bytes, None,
+        "the default leaves it to the system"
+    );
     let buffers = "socket.send.buffer.bytes=-1\nsocket.receive.buffer.bytes=65536";
     let (config, _) = combined(&format!("connections.max.idle.ms=-1\n{buffers}")).expect("valid");
     assert_eq!(config.network.connections_max_idle_ms, None);
@@ -305,14 +344,15 @@ fn ports_and_limits_of_connections_are_read() {
 
 #[test]
 fn a_topic_takes_what_it_does_not_set_from_the_node() {
-    let (node, _) =
-        combined("log.roll.hours=2\ncompression.type=zstd\nheadwater.acks.all=memory").expect("valid");
+    let (node, _) = combined("log.roll.hours=2\ncompression.type=zstd\nheadwater.acks.all=memory")
+        .expect("valid");
     let none = node.topic_values(&BTreeMap::new());
     assert_eq!(none.segment_ms, 7_200_000);
     assert_eq!(none.compression_type, CompressionType::Zstd(3));
     assert_eq!(none.headwater_acks_all, AcksAll::Memory);
     assert!(none.cleanup_delete && !none.cleanup_compact);
-    let overrides = [("segment.ms", "5"), ("headwater.acks.all", "disk"), ("compression.type", "nonsense")];
+    let overrides =
+        [("segment.ms", "5"), ("headwater.acks.all", "disk"), ("compression.type", "nonsense")];
     let overrides = overrides.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
     let some = node.topic_values(&overrides);
     assert_eq!(some.segment_ms, 5);
@@ -344,20 +384,32 @@ fn texts(entries: &[(&str, &str)]) -> BTreeMap<String, String> {
 fn per_broker_entries_override_cluster_defaults() {
     let (node, _) =
         combined("log.roll.ms=7200000\nmax.connections=7\nmessage.max.bytes=5000").expect("valid");
-    let all = texts(&[("message.max.bytes", "6000"), ("log.retention.ms", "1000"), ("max.connections", "8")]);
+    let all = texts(&[
+        ("message.max.bytes", "6000"),
+        ("log.retention.ms", "1000"),
+        ("max.connections", "8"),
+    ]);
     let own = texts(&[("message.max.bytes", "7000"), ("cordoned.log.dirs", "")]);
     let (over, passed_over) = node.with_dynamic(&all, &own);
     assert_eq!(passed_over, Vec::<String>::new());
     assert_eq!(over.value("message.max.bytes"), Value::Integer(7000));
     assert_eq!(over.network.max_connections, 8);
     let topic = over.topic_values(&BTreeMap::new());
-    assert_eq!((topic.max_message_bytes, topic.retention_ms, topic.segment_ms), (7000, 1000, 7_200_000));
+    assert_eq!(
+        (topic.max_message_bytes, topic.retention_ms, topic.segment_ms),
+        (7000, 1000, 7_200_000)
+    );
     assert_eq!(node.with_dynamic(&BTreeMap::new(), &BTreeMap::new()).0, node);
-    let (_, passed_over) = node.with_dynamic(&texts(&[("cordoned.log.dirs", "")]), &BTreeMap::new());
+    let (_, passed_over) =
+        node.with_dynamic(&texts(&[("cordoned.log.dirs", "")]), &BTreeMap::new());
     assert_eq!(passed_over.len(), 1, "only a broker can have it");
     let together = texts(&[("max.connections.per.ip", "0"), ("message.max.bytes", "1")]);
     let (over, passed_over) = node.with_dynamic(&together, &BTreeMap::new());
-    assert_eq!((over == node, passed_over.len()), (true, 1), "what does not hold together holds not at all");
+    assert_eq!(
+        (over == node, passed_over.len()),
+        (true, 1),
+        "what does not hold together holds not at all"
+    );
 }
 
 #[test]
@@ -371,17 +423,19 @@ fn one_node_needs_no_second_replica() {
 
 #[test]
 fn a_controller_may_bind_but_not_advertise_the_wildcard_address() {
-    let listeners =
-        "listeners=PLAINTEXT://0.0.0.0:1,CONTROLLER://0.0.0.0:2\nadvertised.listeners=PLAINTEXT://host:1";
+    let listeners = "listeners=PLAINTEXT://0.0.0.0:1,CONTROLLER://0.0.0.0:2\n\
+                     advertised.listeners=PLAINTEXT://host:1";
     let (config, _) = combined(listeners).expect("as Testcontainers has it");
     assert_eq!(config.listeners.advertised_controller[0].address.host, "localhost");
-    let refused = combined(&format!("{listeners},CONTROLLER://0.0.0.0:2")).expect_err("told to others");
+    let refused =
+        combined(&format!("{listeners},CONTROLLER://0.0.0.0:2")).expect_err("told to others");
     assert!(refused.0.contains("nonroutable"), "{}", refused.0);
 }
 
 #[test]
 fn key_stores_of_java_are_read_as_the_reference_has_them() {
-    let jks = "ssl.keystore.location=/node.jks\nssl.keystore.password=\nssl.key.password=key-secret";
+    let jks =
+        "ssl.keystore.location=/node.jks\nssl.keystore.password=\nssl.key.password=key-secret";
     let (node, _) = with_tls(jks).expect("an empty password is one");
     let store = &node.encryption("TLS").expect("TLS").key_store;
     let (password, key_password) = (Some(String::new()), Some("key-secret".to_owned()));
@@ -411,7 +465,8 @@ fn security_settings_with_an_upper_case_prefix_are_rejected_with_the_correct_nam
         assert!(error.starts_with(key) && error.ends_with(&key.to_lowercase()), "{error}");
     }
     // A PLAINTEXT listener ignores TLS settings, whatever the case of the prefix.
-    let (_, warnings) = combined("listener.name.PLAINTEXT.ssl.keystore.type=PEM").expect("it starts");
+    let (_, warnings) =
+        combined("listener.name.PLAINTEXT.ssl.keystore.type=PEM").expect("it starts");
     assert_eq!(warnings.len(), 1, "{warnings:?}");
 }
 

@@ -58,8 +58,10 @@ impl NodeConfig {
         let values = &self.values;
         TransactionTopic {
             partitions: values.int("transaction.state.log.num.partitions"),
-            replication_factor: i16::try_from(values.int("transaction.state.log.replication.factor"))
-                .unwrap_or(i16::MAX),
+            replication_factor: i16::try_from(
+                values.int("transaction.state.log.replication.factor"),
+            )
+            .unwrap_or(i16::MAX),
             min_insync_replicas: values.int("transaction.state.log.min.isr"),
             segment_bytes: values.int("transaction.state.log.segment.bytes"),
         }

@@ -93,7 +93,8 @@ impl Values {
         i32::try_from(self.long(name)).expect("the value of an int key was parsed as 32 bits")
     }
 
-    /// Returns the value of a count or size setting as `usize`. The setting's validator must reject negative values.
+    /// Returns the value of a count or size setting as `usize`. The setting's validator must reject
+    /// negative values.
     pub(super) fn size(&self, name: &str) -> usize {
         usize::try_from(self.long(name)).expect("the key's rule allows no negative value")
     }
@@ -124,7 +125,8 @@ impl Values {
     }
 }
 
-/// The name of the property that supplies setting `name`. It differs only for `node.id` and `broker.id`, which default to each other.
+/// The name of the property that supplies setting `name`. It differs only for `node.id` and
+/// `broker.id`, which default to each other.
 fn text_of<'a>(name: &'a str, texts: &BTreeMap<String, String>) -> &'a str {
     match name {
         "node.id" if !texts.contains_key(name) => "broker.id",

@@ -48,8 +48,13 @@ impl fmt::Display for Endpoint {
 }
 
 impl Endpoint {
-    /// Reads the endpoint whose URL is in the setting `key`. `retries` is the prefix of its retry settings.
-    pub(super) fn read(settings: &Settings<'_>, key: &str, retries: &str) -> Result<Self, ConfigError> {
+    /// Reads the endpoint whose URL is in the setting `key`. `retries` is the prefix of its retry
+    /// settings.
+    pub(super) fn read(
+        settings: &Settings<'_>,
+        key: &str,
+        retries: &str,
+    ) -> Result<Self, ConfigError> {
         let url = settings.required(key)?;
         let refused = |why: &str| Err(ConfigError(format!("{} {why}", settings.name(key))));
         let (scheme, rest) = url.split_once(':').unwrap_or_default();
@@ -66,7 +71,8 @@ impl Endpoint {
             ("http" | "https", Some(host)) if !host.is_empty() => {}
             _ => return refused("must begin with https://, http:// or file:///"),
         }
-        let timeout_ms = |key| settings.unsigned(key).map(|ms| if ms == 0 { TIMEOUT_MS } else { ms });
+        let timeout_ms =
+            |key| settings.unsigned(key).map(|ms| if ms == 0 { TIMEOUT_MS } else { ms });
         let of_module = |error: ConfigError| settings.wrong_module(&error.0);
         Ok(Self::Http(Box::new(HttpEndpoint {
             url: format!("{scheme}:{rest}"),

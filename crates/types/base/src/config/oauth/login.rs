@@ -1,4 +1,5 @@
-//! Where a client gets its tokens (`OAuthBearerLoginCallbackHandler`, `OAuthBearerUnsecuredLoginCallbackHandler`).
+//! Where a client gets its tokens (`OAuthBearerLoginCallbackHandler`,
+//! `OAuthBearerUnsecuredLoginCallbackHandler`).
 
 use std::collections::BTreeMap;
 
@@ -70,7 +71,8 @@ pub enum Grant {
         id: String,
         /// The OAuth client secret.
         secret: Secret,
-        /// Whether the client id and secret are URL-encoded in the `Authorization` header (`sasl.oauthbearer.header.urlencode`).
+        /// Whether the client id and secret are URL-encoded in the `Authorization` header
+        /// (`sasl.oauthbearer.header.urlencode`).
         is_url_encoded: bool,
     },
     /// `client_credentials` with an assertion (RFC 7523, section 2.2).
@@ -80,7 +82,8 @@ pub enum Grant {
         /// The file with the assertion.
         path: String,
     },
-    /// The `jwt-bearer` grant (RFC 7523, section 2.1). The value is the path of the file that contains the assertion.
+    /// The `jwt-bearer` grant (RFC 7523, section 2.1). The value is the path of the file that
+    /// contains the assertion.
     JwtBearer(String),
 }
 
@@ -106,10 +109,13 @@ impl BearerLogin {
             _ => (unsecured(settings)?, "unsecuredLoginExtension_"),
         };
         let extensions: BTreeMap<_, _> = settings.options(prefix).collect();
-        if let Some((name, _)) = extensions.iter().find(|(name, value)| !is_extension(name, value)) {
+        if let Some((name, _)) = extensions.iter().find(|(name, value)| !is_extension(name, value))
+        {
             return Err(settings.wrong_module(&format!("Extension {name} is invalid")));
         }
-        let part = |key| settings.value(key).map(|it| if let Value::Double(part) = it { part } else { 0.0 });
+        let part = |key| {
+            settings.value(key).map(|it| if let Value::Double(part) = it { part } else { 0.0 })
+        };
         let refresh = Refresh {
             window_factor: part("sasl.login.refresh.window.factor")?,
             window_jitter: part("sasl.login.refresh.window.jitter")?,
@@ -122,7 +128,9 @@ impl BearerLogin {
 
 fn is_extension(name: &str, value: &str) -> bool {
     let is_name = !matches!(name, "" | "auth") && name.bytes().all(|it| it.is_ascii_alphabetic());
-    is_name && !value.is_empty() && value.bytes().all(|it| it.is_ascii_graphic() || b" \t\r\n".contains(&it))
+    is_name
+        && !value.is_empty()
+        && value.bytes().all(|it| it.is_ascii_graphic() || b" \t\r\n".contains(&it))
 }
 
 fn retrieved(settings: &Settings<'_>) -> Result<TokenSource, ConfigError> {
@@ -133,8 +141,10 @@ fn retrieved(settings: &Settings<'_>) -> Result<TokenSource, ConfigError> {
         Endpoint::File(path) => return Ok(TokenSource::File(path)),
         endpoint @ Endpoint::Http(_) => endpoint,
     };
-    // Fall back to the JAAS options for the client id, secret and scope, which was the only way to set them before Kafka 4.1.
-    let either = |key, option| settings.text(key).map(|text| text.or_else(|| settings.option(option)));
+    // Fall back to the JAAS options for the client id, secret and scope, which was the only way to
+    // set them before Kafka 4.1.
+    let either =
+        |key, option| settings.text(key).map(|text| text.or_else(|| settings.option(option)));
     let required = |key, option| either(key, option)?.map_or_else(|| settings.required(key), Ok);
     let grant = match settings.text(ASSERTION)? {
         _ if retriever == Some(JWT_BEARER) => Grant::JwtBearer(settings.required(ASSERTION)?),
@@ -142,7 +152,8 @@ fn retrieved(settings: &Settings<'_>) -> Result<TokenSource, ConfigError> {
         None => Grant::ClientSecret {
             id: required(ID, "clientId")?,
             secret: Secret(required(SECRET, "clientSecret")?),
-            is_url_encoded: settings.value("sasl.oauthbearer.header.urlencode")? == Value::Boolean(true),
+            is_url_encoded: settings.value("sasl.oauthbearer.header.urlencode")?
+                == Value::Boolean(true),
         },
     };
     Ok(TokenSource::Provider { endpoint, grant, scope: either("sasl.oauthbearer.scope", "scope")? })
@@ -157,16 +168,19 @@ fn unsecured(settings: &Settings<'_>) -> Result<TokenSource, ConfigError> {
     }
     for (name, text) in settings.options("unsecuredLoginListClaim_") {
         // The first character of a list claim is its delimiter.
-        let items = text.chars().next().into_iter().flat_map(|mark| text.split_terminator(mark).skip(1));
+        let items =
+            text.chars().next().into_iter().flat_map(|mark| text.split_terminator(mark).skip(1));
         claims.insert(name, Claim::List(items.map(str::to_owned).collect()));
     }
     if let Some(name) = ["iat", "exp"].iter().find(|name| claims.contains_key(**name)) {
         return Err(settings.wrong_module(&format!("Cannot explicitly set the '{name}' claim")));
     }
-    let subject = settings.option("unsecuredLoginPrincipalClaimName").unwrap_or_else(|| "sub".to_owned());
+    let subject =
+        settings.option("unsecuredLoginPrincipalClaimName").unwrap_or_else(|| "sub".to_owned());
     if !matches!(claims.get(&subject), Some(Claim::Text(_))) {
         return Err(ConfigError(format!(
-            "nothing says where tokens of OAUTHBEARER come from: set {} to {PACKAGE}{HANDLER}, and {URL}",
+            "nothing says where tokens of OAUTHBEARER come from: set {} to {PACKAGE}{HANDLER}, and \
+             {URL}",
             settings.name(LOGIN_HANDLER)
         )));
     }

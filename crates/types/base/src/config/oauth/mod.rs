@@ -1,7 +1,9 @@
-//! The OAUTHBEARER settings (KIP-255, KIP-768): where a client gets its tokens, and which tokens a listener accepts.
+//! The OAUTHBEARER settings (KIP-255, KIP-768): where a client gets its tokens, and which tokens a
+//! listener accepts.
 //!
-//! Kafka's settings select OAUTHBEARER callback handlers and other implementations by Java class name. Kafka's built-in classes are
-//! recognized; any other class is rejected with an error that names it.
+//! Kafka's settings select OAUTHBEARER callback handlers and other implementations by Java class
+//! name. Kafka's built-in classes are recognized; any other class is rejected with an error that
+//! names it.
 
 mod endpoint;
 mod login;
@@ -26,7 +28,8 @@ const PACKAGE: &str = "org.apache.kafka.common.security.oauthbearer.";
 /// Whether a setting applies only to OAUTHBEARER.
 #[must_use]
 pub fn is_own_key(key: &str) -> bool {
-    let of_login =
-        |rest: &str| ["connect.", "read.", "refresh.", "retry."].iter().any(|it| rest.starts_with(it));
+    let of_login = |rest: &str| {
+        ["connect.", "read.", "refresh.", "retry."].iter().any(|it| rest.starts_with(it))
+    };
     key.starts_with("sasl.oauthbearer.") || key.strip_prefix("sasl.login.").is_some_and(of_login)
 }

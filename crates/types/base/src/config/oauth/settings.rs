@@ -1,4 +1,5 @@
-//! The settings and the JAAS login module of one SASL mechanism (`ConfigurationUtils`, `JaasOptionsUtils`).
+//! The settings and the JAAS login module of one SASL mechanism (`ConfigurationUtils`,
+//! `JaasOptionsUtils`).
 
 use std::str::FromStr;
 
@@ -32,7 +33,8 @@ impl<'a> Settings<'a> {
         let module = jaas::parse(&text).map_err(|error| settings.wrong_module(&error.0))?;
         let (class, by) = (mechanism.login_module(), mechanism.name());
         if module.class != class {
-            let why = format!("{} cannot be loaded in this build for {by}, only {class}", module.class);
+            let why =
+                format!("{} cannot be loaded in this build for {by}, only {class}", module.class);
             return Err(settings.wrong_module(&why));
         }
         settings.module = Some(module);
@@ -76,12 +78,17 @@ impl<'a> Settings<'a> {
         let Some(class) = self.text(key)? else { return Ok(None) };
         let found = known.iter().find(|it| class.strip_prefix(PACKAGE) == Some(it));
         found.copied().map(Some).ok_or_else(|| {
-            let instead = known.first().map(|it| format!("; {PACKAGE}{it} can")).unwrap_or_default();
-            ConfigError(format!("{}: {class} cannot be loaded in this build{instead}", self.name(key)))
+            let instead =
+                known.first().map(|it| format!("; {PACKAGE}{it} can")).unwrap_or_default();
+            ConfigError(format!(
+                "{}: {class} cannot be loaded in this build{instead}",
+                self.name(key)
+            ))
         })
     }
 
-    /// Returns an option of the JAAS login module, trimmed of whitespace; `None` if it is missing or empty.
+    /// Returns an option of the JAAS login module, trimmed of whitespace; `None` if it is missing
+    /// or empty.
     pub(super) fn option(&self, name: &str) -> Option<String> {
         let value = self.module.as_ref()?.options.get(name)?.trim();
         (!value.is_empty()).then(|| value.to_owned())
@@ -93,8 +100,13 @@ impl<'a> Settings<'a> {
     }
 
     /// The login module's options that start with `prefix`, with the prefix removed.
-    pub(in crate::config) fn options(&self, prefix: &str) -> impl Iterator<Item = (String, String)> {
+    pub(in crate::config) fn options(
+        &self,
+        prefix: &str,
+    ) -> impl Iterator<Item = (String, String)> {
         let all = self.module.iter().flat_map(|module| &module.options);
-        all.filter_map(move |(name, value)| Some((name.strip_prefix(prefix)?.to_owned(), value.clone())))
+        all.filter_map(move |(name, value)| {
+            Some((name.strip_prefix(prefix)?.to_owned(), value.clone()))
+        })
     }
 }

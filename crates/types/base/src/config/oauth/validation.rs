@@ -1,6 +1,8 @@
-//! Token validation settings (`OAuthBearerValidatorCallbackHandler`, `OAuthBearerUnsecuredValidatorCallbackHandler`).
+//! Token validation settings (`OAuthBearerValidatorCallbackHandler`,
+//! `OAuthBearerUnsecuredValidatorCallbackHandler`).
 //!
-//! Without a configured handler, Kafka accepts unsigned tokens, which let a client claim any identity. Here that is opt-in.
+//! Without a configured handler, Kafka accepts unsigned tokens, which let a client claim any
+//! identity. Here that is opt-in.
 
 use super::login::{HANDLERS, RETRIEVER, RETRIEVERS};
 use super::{Endpoint, LOGIN_HANDLER, PACKAGE, SERVER_HANDLER, Settings};
@@ -41,8 +43,9 @@ pub struct SignedClaims {
 }
 
 impl SignedClaims {
-    /// The sentinel in `audiences` that accepts any audience, if `sasl.oauthbearer.allow.unverified.audience` applies. It is a comma, so
-    /// no entry of a comma-separated list can equal it.
+    /// The sentinel in `audiences` that accepts any audience, if
+    /// `sasl.oauthbearer.allow.unverified.audience` applies. It is a comma, so no entry of a
+    /// comma-separated list can equal it.
     pub const ANY_AUDIENCE: &str = ",";
 }
 
@@ -53,7 +56,8 @@ pub struct UnsecuredClaims {
     pub subject_claim: String,
     /// The claim with the scope.
     pub scope_claim: String,
-    /// The clock skew allowed for an unsigned token's times (JAAS option `unsecuredValidatorAllowableClockSkewMs`).
+    /// The clock skew allowed for an unsigned token's times (JAAS option
+    /// `unsecuredValidatorAllowableClockSkewMs`).
     pub clock_skew_ms: i64,
     /// The scopes that an unsigned token must have (JAAS option `unsecuredValidatorRequiredScope`).
     pub required_scope: Vec<String>,
@@ -61,11 +65,14 @@ pub struct UnsecuredClaims {
 
 impl Validation {
     pub(in crate::config) fn read(settings: &Settings<'_>) -> Result<Self, ConfigError> {
-        // Validate the OAuth login handler and token retriever classes too, even if this node never authenticates to another node.
+        // Validate the OAuth login handler and token retriever classes too, even if this node never
+        // authenticates to another node.
         settings.class(LOGIN_HANDLER, HANDLERS)?;
         settings.class(RETRIEVER, RETRIEVERS)?;
-        settings
-            .class("sasl.oauthbearer.jwt.validator.class", &["DefaultJwtValidator", "BrokerJwtValidator"])?;
+        settings.class(
+            "sasl.oauthbearer.jwt.validator.class",
+            &["DefaultJwtValidator", "BrokerJwtValidator"],
+        )?;
         if settings.class(SERVER_HANDLER, &["OAuthBearerValidatorCallbackHandler", UNSECURED])?
             == Some(UNSECURED)
         {
@@ -73,15 +80,17 @@ impl Validation {
         }
         if settings.text(URL)?.is_none() {
             return Err(ConfigError(format!(
-                "{URL} is not set, so no token of OAUTHBEARER could be checked: set it to where the identity provider has its \
-                 keys. For tests, {}={PACKAGE}{UNSECURED} accepts any client under any name",
+                "{URL} is not set, so no token of OAUTHBEARER could be checked: set it to where \
+                 the identity provider has its keys. For tests, {}={PACKAGE}{UNSECURED} accepts \
+                 any client under any name",
                 settings.name(SERVER_HANDLER)
             )));
         }
         let claims = SignedClaims {
             subject_claim: settings.required("sasl.oauthbearer.sub.claim.name")?,
             scope_claim: settings.required("sasl.oauthbearer.scope.claim.name")?,
-            clock_skew_ms: settings.unsigned("sasl.oauthbearer.clock.skew.seconds")?.cast_signed() * 1_000,
+            clock_skew_ms: settings.unsigned("sasl.oauthbearer.clock.skew.seconds")?.cast_signed()
+                * 1_000,
             audiences: match settings.value("sasl.oauthbearer.expected.audience")? {
                 Value::List(audiences) if !audiences.is_empty() => audiences,
                 _ if settings.value("sasl.oauthbearer.allow.unverified.audience")?
@@ -103,7 +112,8 @@ impl Validation {
 
 fn unsecured(settings: &Settings<'_>) -> Result<UnsecuredClaims, ConfigError> {
     let option = |name, default: &str| settings.option(name).unwrap_or_else(|| default.to_owned());
-    let clock_skew_ms: Option<u32> = settings.number_option("unsecuredValidatorAllowableClockSkewMs")?;
+    let clock_skew_ms: Option<u32> =
+        settings.number_option("unsecuredValidatorAllowableClockSkewMs")?;
     Ok(UnsecuredClaims {
         subject_claim: option("unsecuredValidatorPrincipalClaimName", "sub"),
         scope_claim: option("unsecuredValidatorScopeClaimName", "scope"),

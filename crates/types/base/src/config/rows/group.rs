@@ -1,7 +1,9 @@
 //! Definitions of the broker settings for consumer groups and their committed offsets.
 
 use crate::config::definition::Check::OneOfAnyCase;
-use crate::config::definition::{Definition, NULL, boolean, class, int, is, list, long, short, text};
+use crate::config::definition::{
+    Definition, NULL, boolean, class, int, is, list, long, short, text,
+};
 
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[

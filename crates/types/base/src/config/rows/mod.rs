@@ -1,7 +1,7 @@
 //! The setting definitions: one file per area, one row per setting.
 //!
-//! Names, types, defaults, validators and scopes are those of Apache Kafka 4.4.0; a test compares each with Kafka's (`xtask`, module
-//! `config`). The descriptions are our own.
+//! Names, types, defaults, validators and scopes are those of Apache Kafka 4.4.0; a test compares
+//! each with Kafka's (`xtask`, module `config`). The descriptions are our own.
 
 mod cleaner;
 mod client_metrics;

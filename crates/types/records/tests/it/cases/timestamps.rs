@@ -1,4 +1,5 @@
-//! Batch validation test cases for record timestamps that are too early, too late, missing, or of the wrong timestamp type.
+//! Batch validation test cases for record timestamps that are too early, too late, missing, or of
+//! the wrong timestamp type.
 
 use headwater_records::{BatchOptions, Codec};
 
@@ -8,8 +9,8 @@ pub(super) fn r7() -> Vec<Case> {
     /// Go's zero time, in milliseconds since 1970.
     const YEAR_1: i64 = -62_135_596_800_000;
     const LATE: i64 = 253_402_300_799_000;
-    const EXPECT: &str =
-        "refused INVALID_TIMESTAMP: One or more records have been rejected due to invalid timestamp";
+    const EXPECT: &str = "refused INVALID_TIMESTAMP: One or more records have been rejected due to \
+                          invalid timestamp";
     let mut cases = Vec::new();
     for codec in Codec::ALL {
         let mut add = |name: &str, timestamps: &[i64], change: fn(&mut Case)| {

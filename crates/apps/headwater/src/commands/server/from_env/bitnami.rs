@@ -7,7 +7,8 @@ pub(super) const PREFIX: &str = "KAFKA_CFG_";
 pub(super) const MOUNTED: &str = "/bitnami/kafka/config/server.properties";
 const DATA: &str = "/bitnami/kafka/data";
 
-/// The name prefixes of unsupported environment variables from which Bitnami's image generates settings, each with what to use instead.
+/// The name prefixes of unsupported environment variables from which Bitnami's image generates
+/// settings, each with what to use instead.
 const UNSUPPORTED: &[(&str, &str)] = &[
     ("KAFKA_CLIENT_USER", JAAS),
     ("KAFKA_CLIENT_PASSWORD", JAAS),
@@ -20,24 +21,30 @@ const UNSUPPORTED: &[(&str, &str)] = &[
 const JAAS: &str = "KAFKA_CFG_LISTENER_NAME_<LISTENER>_PLAIN_SASL_JAAS_CONFIG";
 const STORES: &str = "KAFKA_CFG_SSL_KEYSTORE_LOCATION and the other KAFKA_CFG_SSL_ variables";
 
-/// Translates the environment variables of Bitnami's Kafka image to those of the `apache/kafka` image. If the other variables show that
-/// the configuration was written for a different image, Bitnami's variables are ignored, as that image would ignore them.
+/// Translates the environment variables of Bitnami's Kafka image to those of the `apache/kafka`
+/// image. If the other variables show that the configuration was written for a different image,
+/// Bitnami's variables are ignored, as that image would ignore them.
 pub(super) fn translate(variables: &mut Texts, file: &Texts) -> Result<(), Failure> {
     let is_other_image = match variables.contains_key("KAFKA_PROCESS_ROLES") {
         true => !variables.contains_key("KAFKA_CFG_PROCESS_ROLES"),
-        false => has_node_variable(variables, super::PREFIX) && !has_node_variable(variables, PREFIX),
+        false => {
+            has_node_variable(variables, super::PREFIX) && !has_node_variable(variables, PREFIX)
+        }
     };
     let own: Texts = variables.extract_if(.., |name, _| name.starts_with(PREFIX)).collect();
     if own.is_empty() || is_other_image {
         return own.keys().try_for_each(|name| ignore(name, variables));
     }
     for name in variables.keys() {
-        if let Some((_, replacement)) = UNSUPPORTED.iter().find(|(start, _)| name.starts_with(start)) {
+        if let Some((_, replacement)) =
+            UNSUPPORTED.iter().find(|(start, _)| name.starts_with(start))
+        {
             return Err(Failure(format!("{name} is not supported. Set {replacement} instead.")));
         }
     }
     for (name, value) in own {
-        // Double the underscore in `SASL_SSL` and `SASL_PLAINTEXT`, so that it does not become a dot in the setting name.
+        // Double the underscore in `SASL_SSL` and `SASL_PLAINTEXT`, so that it does not become a
+        // dot in the setting name.
         let name = name[PREFIX.len()..]
             .replace("SASL_SSL", "SASL__SSL")
             .replace("SASL_PLAINTEXT", "SASL__PLAINTEXT");
@@ -61,7 +68,8 @@ pub(super) fn translate(variables: &mut Texts, file: &Texts) -> Result<(), Failu
 fn ignore(name: &str, variables: &Texts) -> Result<(), Failure> {
     let effective = name.replacen(PREFIX, super::PREFIX, 1);
     let message = format!(
-        "{name} has no effect, because the node's other variables are not Bitnami's. Use {effective}."
+        "{name} has no effect, because the node's other variables are not Bitnami's. Use \
+         {effective}."
     );
     if ["AUTH", "ACL", "SASL", "SSL", "SECURITY"].iter().any(|word| name.contains(word))
         && !variables.contains_key(&effective)
@@ -77,15 +85,18 @@ mod tests {
     use super::*;
 
     fn translated(text: &str) -> Result<Texts, Failure> {
-        let mut variables = headwater_base::properties::parse(&text.replace(' ', "\n")).expect("variables");
+        let mut variables =
+            headwater_base::properties::parse(&text.replace(' ', "\n")).expect("variables");
         translate(&mut variables, &Texts::new()).map(|()| variables)
     }
 
     #[test]
     fn bitnamis_variables_apply_with_its_volume() {
-        let text = "KAFKA_CFG_NODE_ID=3 KAFKA_BROKER_ID=3 KAFKA_KRAFT_CLUSTER_ID=c KAFKA_CFG_LISTENER_NAME_SASL_SSL_X=y";
+        let text = "KAFKA_CFG_NODE_ID=3 KAFKA_BROKER_ID=3 KAFKA_KRAFT_CLUSTER_ID=c \
+                    KAFKA_CFG_LISTENER_NAME_SASL_SSL_X=y";
         let found = translated(text).expect("valid");
-        let names = ["KAFKA_NODE_ID", "CLUSTER_ID", "KAFKA_LISTENER_NAME_SASL__SSL_X", "KAFKA_LOG_DIRS"];
+        let names =
+            ["KAFKA_NODE_ID", "CLUSTER_ID", "KAFKA_LISTENER_NAME_SASL__SSL_X", "KAFKA_LOG_DIRS"];
         assert_eq!(names.map(|name| found[name].as_str()), ["3", "c", "y", DATA]);
         assert!(
             translated("KAFKA_CFG_NODE_ID=3 KAFKA_CLIENT_USERS=a")

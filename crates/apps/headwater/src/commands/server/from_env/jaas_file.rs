@@ -1,7 +1,8 @@
 //! The JAAS file that `KAFKA_OPTS` names with `-Djava.security.auth.login.config=FILE`.
 //!
-//! A listener uses the section `NAME.KafkaServer`, or else `KafkaServer`, for each mechanism that has no `sasl.jaas.config` of its own
-//! (`JaasContext.loadServerContext`). The file becomes those settings. Other sections, such as `KafkaClient`, are not for a node.
+//! A listener uses the section `NAME.KafkaServer`, or else `KafkaServer`, for each mechanism that
+//! has no `sasl.jaas.config` of its own (`JaasContext.loadServerContext`). The file becomes those
+//! settings. Other sections, such as `KafkaClient`, are not for a node.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -18,17 +19,24 @@ const SERVER: &str = "KafkaServer";
 /// The sections of a JAAS file by name, each with the text of its login module entries.
 type Sections = BTreeMap<String, Vec<String>>;
 
-/// Adds `sasl.jaas.config` for the listeners with SASL. Without such a listener the file is not read.
+/// Adds `sasl.jaas.config` for the listeners with SASL. Without such a listener the file is not
+/// read.
 pub(super) fn apply(texts: &mut Texts, java_options: &str) -> Result<(), Failure> {
     let listeners = sasl_listeners(texts);
-    let named =
-        java_options.split_whitespace().filter_map(|option| option.strip_prefix(PROPERTY)).next_back();
-    // Accept the form `java.security.auth.login.config==FILE`, with which Java ignores all other JAAS files.
-    let Some(path) = named.map(|path| path.trim_start_matches('=')).filter(|_| !listeners.is_empty()) else {
+    let named = java_options
+        .split_whitespace()
+        .filter_map(|option| option.strip_prefix(PROPERTY))
+        .next_back();
+    // Accept the form `java.security.auth.login.config==FILE`, with which Java ignores all other
+    // JAAS files.
+    let Some(path) =
+        named.map(|path| path.trim_start_matches('=')).filter(|_| !listeners.is_empty())
+    else {
         return Ok(());
     };
-    let failed =
-        |why: &dyn std::fmt::Display| Failure(format!("KAFKA_OPTS names the JAAS file {path}: {why}"));
+    let failed = |why: &dyn std::fmt::Display| {
+        Failure(format!("KAFKA_OPTS names the JAAS file {path}: {why}"))
+    };
     let mut missing = Vec::new();
     for listener in &listeners {
         let setting = |mechanism: SaslMechanism| {
@@ -46,7 +54,8 @@ pub(super) fn apply(texts: &mut Texts, java_options: &str) -> Result<(), Failure
     let text = headwater_base::text::decode(&bytes).map_err(|error| failed(&error))?;
     let sections = sections(&text).map_err(|why| failed(&why))?;
     for (listener, mechanism, setting) in missing {
-        let section = sections.get(&format!("{listener}.{SERVER}")).or_else(|| sections.get(SERVER));
+        let section =
+            sections.get(&format!("{listener}.{SERVER}")).or_else(|| sections.get(SERVER));
         let modules: Result<Vec<LoginModule>, _> =
             section.into_iter().flatten().map(|it| jaas::parse(it)).collect();
         let modules = modules.map_err(|error| failed(&error))?;
@@ -55,12 +64,14 @@ pub(super) fn apply(texts: &mut Texts, java_options: &str) -> Result<(), Failure
     Ok(())
 }
 
-/// The lower-case names of the SASL listeners, including controller listeners that the node connects to but does not bind.
+/// The lower-case names of the SASL listeners, including controller listeners that the node
+/// connects to but does not bind.
 fn sasl_listeners(texts: &Texts) -> Vec<String> {
     let list = |setting: &str| texts.get(setting).map_or("", String::as_str);
     let protocol_of = |name: &str| {
-        let mut entries =
-            list("listener.security.protocol.map").split(',').filter_map(|it| it.trim().split_once(':'));
+        let mut entries = list("listener.security.protocol.map")
+            .split(',')
+            .filter_map(|it| it.trim().split_once(':'));
         entries
             .find(|(listener, _)| listener.eq_ignore_ascii_case(name))
             .map_or(name, |(_, it)| it.trim())
@@ -70,7 +81,8 @@ fn sasl_listeners(texts: &Texts) -> Vec<String> {
     all.filter(|name| protocol_of(name).starts_with("sasl_")).map(str::to_lowercase).collect()
 }
 
-/// Lists the SASL mechanisms enabled on a listener. For a controller listener, also includes `sasl.mechanism.controller.protocol`.
+/// Lists the SASL mechanisms enabled on a listener. For a controller listener, also includes
+/// `sasl.mechanism.controller.protocol`.
 fn mechanisms(texts: &Texts, listener: &str) -> Vec<SaslMechanism> {
     let own = texts.get(&format!("listener.name.{listener}.sasl.enabled.mechanisms"));
     let enabled = own.or_else(|| texts.get("sasl.enabled.mechanisms"));
@@ -82,16 +94,19 @@ fn mechanisms(texts: &Texts, listener: &str) -> Vec<SaslMechanism> {
     all.filter_map(|name| SaslMechanism::of(name.trim())).collect()
 }
 
-/// Merges the login modules of one class, because `sasl.jaas.config` holds only one. The first value of a repeated option is used.
+/// Merges the login modules of one class, because `sasl.jaas.config` holds only one. The first
+/// value of a repeated option is used.
 fn merged(modules: &[LoginModule], class: &str) -> Option<String> {
     let mut of_class = modules.iter().rev().filter(|module| module.class == class).peekable();
     of_class.peek()?;
     let options: BTreeMap<&String, &String> = of_class.flat_map(|module| &module.options).collect();
-    let quoted =
-        |text: &str| text.replace('\\', r"\\").replace('"', "\\\"").replace('\n', r"\n").replace('\r', r"\r");
+    let quoted = |text: &str| {
+        text.replace('\\', r"\\").replace('"', "\\\"").replace('\n', r"\n").replace('\r', r"\r")
+    };
     let mut text = format!("{class} required");
     for (name, value) in options {
-        write!(text, " \"{}\"=\"{}\"", quoted(name), quoted(value)).expect("a string takes any text");
+        write!(text, " \"{}\"=\"{}\"", quoted(name), quoted(value))
+            .expect("a string takes any text");
     }
     Some(text + ";")
 }
@@ -124,12 +139,16 @@ fn sections(text: &str) -> Result<Sections, SyntaxError> {
             }
             ('/', _) => {
                 length = match rest.strip_prefix("/*") {
-                    Some(comment) => comment.find("*/").ok_or(SyntaxError::UnclosedComment)? + "/**/".len(),
+                    Some(comment) => {
+                        comment.find("*/").ok_or(SyntaxError::UnclosedComment)? + "/**/".len()
+                    }
                     None => rest.find(['\n', '\r']).unwrap_or(rest.len()),
                 };
                 piece.push(' ');
             }
-            ('{', None) => open = Some(std::mem::take(&mut piece).trim().trim_matches('"').to_owned()),
+            ('{', None) => {
+                open = Some(std::mem::take(&mut piece).trim().trim_matches('"').to_owned())
+            }
             (';', Some(name)) => {
                 sections.entry(name.clone()).or_default().push(std::mem::take(&mut piece) + ";")
             }
@@ -141,10 +160,15 @@ fn sections(text: &str) -> Result<Sections, SyntaxError> {
         }
         rest = &rest[length..];
     }
-    if open.is_some() || !piece.trim().is_empty() { Err(SyntaxError::UnclosedSection) } else { Ok(sections) }
+    if open.is_some() || !piece.trim().is_empty() {
+        Err(SyntaxError::UnclosedSection)
+    } else {
+        Ok(sections)
+    }
 }
 
-/// The length in bytes of the leading quoted string, including both quotes. It must end on the same line.
+/// The length in bytes of the leading quoted string, including both quotes. It must end on the same
+/// line.
 fn quoted_length(text: &str, quote: char) -> Option<usize> {
     let mut is_escaped = false;
     let (at, last) = text.char_indices().skip(1).find(|(_, letter)| {
@@ -169,8 +193,10 @@ mod tests {
             let mut random = Random::new(seed);
             let password: String =
                 (0..8).map(|_| letters[random.next_u64() as usize % letters.len()]).collect();
-            let module =
-                LoginModule { class: class.to_owned(), options: [("user_a".to_owned(), password)].into() };
+            let module = LoginModule {
+                class: class.to_owned(),
+                options: [("user_a".to_owned(), password)].into(),
+            };
             let written = merged(std::slice::from_ref(&module), class).expect("of that class");
             let file = format!("// }};\r\nKafkaServer /* {{ */ {{\n{written}\n}};\n");
             let read = jaas::parse(&sections(&file).expect("a file")[SERVER][0]).expect("a module");

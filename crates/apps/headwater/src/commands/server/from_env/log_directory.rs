@@ -1,5 +1,5 @@
-//! Chooses the default `log.dirs` in a container. Compose files written for Confluent's image mount its data volume without setting
-//! `log.dirs`, so that volume must be detected.
+//! Chooses the default `log.dirs` in a container. Compose files written for Confluent's image mount
+//! its data volume without setting `log.dirs`, so that volume must be detected.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
@@ -7,8 +7,8 @@ use std::path::Path;
 use super::Texts;
 
 const VOLUME: &str = "var/lib/kafka/data";
-/// The data directory of Bitnami's image. That image also accepts variables without `CFG_`, so its Compose files may be recognizable only
-/// by this volume.
+/// The data directory of Bitnami's image. That image also accepts variables without `CFG_`, so its
+/// Compose files may be recognizable only by this volume.
 const BITNAMI_DATA: &str = "bitnami/kafka/data";
 
 /// Sets `log.dirs` if the user has not. `root` is the root of the file system.
@@ -20,7 +20,8 @@ pub(super) fn choose(texts: &mut Texts, has_roles: bool, root: &Path) {
     let temporary = root.join(if has_roles { "tmp/kafka-logs" } else { "tmp/kraft-combined-logs" });
     let volume = root.join(VOLUME);
     let bitnami = root.join(BITNAMI_DATA);
-    let is_bitnami_mounted = bitnami.ancestors().take_while(|path| *path != root).any(is_mount_point);
+    let is_bitnami_mounted =
+        bitnami.ancestors().take_while(|path| *path != root).any(is_mount_point);
     let directory = match texts.get("log.dir") {
         _ if has_data(&temporary) => temporary.clone(),
         Some(named) => named.into(),
@@ -38,8 +39,8 @@ pub(super) fn choose(texts: &mut Texts, has_roles: bool, root: &Path) {
     texts.insert("log.dirs".to_owned(), directory.display().to_string());
 }
 
-/// Whether a directory is non-empty. An unreadable directory counts as non-empty, so that startup fails instead of creating an empty node
-/// elsewhere.
+/// Whether a directory is non-empty. An unreadable directory counts as non-empty, so that startup
+/// fails instead of creating an empty node elsewhere.
 fn has_data(directory: &Path) -> bool {
     directory.read_dir().map_or_else(|_| directory.exists(), |mut entries| entries.next().is_some())
 }
@@ -85,7 +86,8 @@ mod tests {
             root.join(&texts["log.dirs"])
         };
         std::fs::create_dir_all(root.join(VOLUME)).expect("created");
-        // Simulate a mounted volume with a symlink to `/dev`, which is a mount point. The test writes nothing there.
+        // Simulate a mounted volume with a symlink to `/dev`, which is a mount point. The test
+        // writes nothing there.
         std::os::unix::fs::symlink("/dev", root.join("bitnami")).expect("linked");
         assert_eq!(chosen(), root.join(BITNAMI_DATA));
         std::fs::remove_file(root.join("bitnami")).expect("removed");

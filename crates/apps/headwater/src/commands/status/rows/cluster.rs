@@ -1,4 +1,5 @@
-//! The `brokers` and `topics` lines of `headwater status`: cluster-wide counts of brokers, topics and partitions.
+//! The `brokers` and `topics` lines of `headwater status`: cluster-wide counts of brokers, topics
+//! and partitions.
 
 use super::{Row, line, things};
 use crate::commands::status::health::{Health, Severity};
@@ -41,7 +42,8 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
         0 => format!("0 {what}"),
         count => paint.text(Style::Bad, format!("{} {what}", number(count as f64))),
     };
-    let fenced = known.fenced.map_or_else(String::new, |fenced| format!("   {}", alarm(fenced, "fenced")));
+    let fenced =
+        known.fenced.map_or_else(String::new, |fenced| format!("   {}", alarm(fenced, "fenced")));
     let topics = format!(
         "{}   {} partitions   {}   {}",
         number(known.topics as f64),
@@ -49,7 +51,10 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
         alarm(known.offline, "offline"),
         alarm(known.under_replicated, "under-replicated"),
     );
-    vec![line(paint, "brokers", &format!("{} active{fenced}", known.brokers)), line(paint, "topics", &topics)]
+    vec![
+        line(paint, "brokers", &format!("{} active{fenced}", known.brokers)),
+        line(paint, "topics", &topics),
+    ]
 }
 
 fn fields(health: &Health, out: &mut Object) {
@@ -78,5 +83,7 @@ fn findings(health: &Health) -> Vec<(Severity, String)> {
         (offline_replicas, "replica", "of this node cannot be served"),
     ];
     let found = found.into_iter().filter(|(count, ..)| *count > 0);
-    found.map(|(count, thing, why)| (Severity::Problem, format!("{} {why}", things(count, thing)))).collect()
+    found
+        .map(|(count, thing, why)| (Severity::Problem, format!("{} {why}", things(count, thing))))
+        .collect()
 }

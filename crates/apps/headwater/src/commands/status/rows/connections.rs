@@ -19,7 +19,8 @@ pub struct Connections {
 
 fn read(health: &mut Health, metrics: &Metrics<'_>) {
     let known = metrics.second.of("kafka_server_socket_server_metrics_connection_count").iter();
-    let each = known.filter_map(|(labels, value)| Some((labels.get("listener")?.clone(), *value as u64)));
+    let each =
+        known.filter_map(|(labels, value)| Some((labels.get("listener")?.clone(), *value as u64)));
     health.connections = Connections {
         by_listener: each.collect(),
         refused: metrics.growth("headwater_connections_refused_total"),
@@ -32,7 +33,8 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
     if known.is_empty() {
         return Vec::new();
     }
-    let each: Vec<String> = known.iter().map(|(listener, count)| format!("{count} {listener}")).collect();
+    let each: Vec<String> =
+        known.iter().map(|(listener, count)| format!("{count} {listener}")).collect();
     vec![line(paint, "clients", &each.join("   "))]
 }
 
@@ -50,7 +52,9 @@ fn findings(health: &Health) -> Vec<(Severity, String)> {
         found.push(format!("{refused:.0} connections were refused just now: a limit is reached"));
     }
     if broken > 0.0 {
-        found.push(format!("{broken:.0} connections were closed just now for bytes that are no requests"));
+        found.push(format!(
+            "{broken:.0} connections were closed just now for bytes that are no requests"
+        ));
     }
     found.into_iter().map(|text| (Severity::Warning, text)).collect()
 }

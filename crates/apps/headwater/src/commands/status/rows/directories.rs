@@ -14,7 +14,8 @@ pub const ROW: Row = Row { read, lines, fields, findings };
 fn read(health: &mut Health, metrics: &Metrics<'_>) {
     let samples = metrics.second;
     let offline = samples.of("kafka_log_logmanager_logdirectoryoffline");
-    let paths = offline.iter().filter_map(|(labels, value)| Some((labels.get("logDirectory")?, *value)));
+    let paths =
+        offline.iter().filter_map(|(labels, value)| Some((labels.get("logDirectory")?, *value)));
     health.directories = paths
         .map(|(path, offline)| {
             let of = |name: &str| {
@@ -70,6 +71,7 @@ fn fields(health: &Health, out: &mut Object) {
 }
 
 fn findings(health: &Health) -> Vec<(Severity, String)> {
-    let of = |directory: &Directory| directory.finding(health.integrity.full.contains(&directory.path));
+    let of =
+        |directory: &Directory| directory.finding(health.integrity.full.contains(&directory.path));
     health.directories.iter().filter_map(of).collect()
 }

@@ -1,4 +1,5 @@
-//! The `groups` section of `headwater status`: counts, rebalances and the largest lag of the groups that this node coordinates.
+//! The `groups` section of `headwater status`: counts, rebalances and the largest lag of the groups
+//! that this node coordinates.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,8 +11,8 @@ use crate::commands::status::paint::Paint;
 use crate::commands::status::text::{duration, number};
 use headwater_health::Samples;
 
-/// The maximum number of characters of a group id that `headwater status` prints. Longer ids are truncated to fit on one line with the
-/// group's statistics.
+/// The maximum number of characters of a group id that `headwater status` prints. Longer ids are
+/// truncated to fit on one line with the group's statistics.
 const LONGEST_NAME: usize = 32;
 
 pub const ROW: Row = Row { read, lines, fields, findings };
@@ -62,7 +63,8 @@ fn groups(metrics: &Metrics<'_>) -> Option<Groups> {
     let samples = metrics.second;
     let of = |protocol| samples.get(&format!("{METRICS}_group_count"), &[("protocol", protocol)]);
     let in_state = |state| {
-        let count = |kind| samples.get(&format!("{METRICS}_{kind}_group_count"), &[("state", state)]);
+        let count =
+            |kind| samples.get(&format!("{METRICS}_{kind}_group_count"), &[("state", state)]);
         ["consumer", "streams"].into_iter().filter_map(count).sum::<f64>() as u64
     };
     let moving = ["preparingrebalance", "completingrebalance"];
@@ -73,7 +75,10 @@ fn groups(metrics: &Metrics<'_>) -> Option<Groups> {
         consumer: of("consumer")? as u64,
         share: of("share").map_or(0, |count| count as u64),
         streams: of("streams").map_or(0, |count| count as u64),
-        rebalancing: classic_moving + in_state("assigning") + in_state("reconciling") + in_state("not_ready"),
+        rebalancing: classic_moving
+            + in_state("assigning")
+            + in_state("reconciling")
+            + in_state("not_ready"),
         offsets: metrics.count(&format!("{MANAGER}_numoffsets")),
         evictions: samples.sum("headwater_group_evictions_total") as u64,
         lag: lag(samples),
@@ -82,7 +87,8 @@ fn groups(metrics: &Metrics<'_>) -> Option<Groups> {
     })
 }
 
-/// Sums a metric per group, and returns the group with the largest positive sum. `label` is the metric label that holds the group id.
+/// Sums a metric per group, and returns the group with the largest positive sum. `label` is the
+/// metric label that holds the group id.
 fn largest<'a>(samples: &'a Samples, metric: &str, label: &str) -> Option<(&'a str, f64)> {
     let mut groups: BTreeMap<&str, f64> = BTreeMap::new();
     for (labels, records) in samples.of(metric) {
@@ -110,8 +116,8 @@ fn with_failed_dead_letters(samples: &Samples) -> BTreeSet<String> {
         .collect()
 }
 
-/// Reports each share group that cannot write to its dead-letter topic. This is only a warning, because restarting the node would not
-/// help.
+/// Reports each share group that cannot write to its dead-letter topic. This is only a warning,
+/// because restarting the node would not help.
 fn findings(health: &Health) -> Vec<(Severity, String)> {
     let blocked = health.groups.iter().flat_map(|groups| &groups.blocked);
     let text = |group: &str| {
@@ -131,7 +137,8 @@ fn printable(group: &str) -> String {
 fn lag(samples: &Samples) -> Option<Lag> {
     let (group, records) = largest(samples, "kafka_consumergroup_lag", "consumergroup")?;
     let seconds = samples.of("kafka_consumergroup_lag_seconds").iter();
-    let seconds = seconds.filter(|(labels, _)| labels.get("consumergroup").is_some_and(|it| it == group));
+    let seconds =
+        seconds.filter(|(labels, _)| labels.get("consumergroup").is_some_and(|it| it == group));
     let seconds = seconds.map(|(_, seconds)| *seconds).fold(0.0, f64::max);
     Some(Lag { group: group.to_owned(), records, seconds })
 }
@@ -147,7 +154,8 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
     let (classic, consumer) = (shown(known.classic), shown(known.consumer));
     let (rebalancing, offsets) = (shown(known.rebalancing), shown(known.offsets));
     let text = format!(
-        "{classic} classic   {consumer} consumer   {rebalancing} rebalancing   {offsets} offsets{evicted}"
+        "{classic} classic   {consumer} consumer   {rebalancing} rebalancing   {offsets} \
+         offsets{evicted}"
     );
     let other_kinds = (known.share + known.streams > 0).then(|| {
         line(paint, "", &format!("{} share   {} streams", shown(known.share), shown(known.streams)))
@@ -172,7 +180,11 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
             &format!("{} records{due}, in {}", number(lag.records), printable(&lag.group)),
         )
     });
-    std::iter::once(line(paint, "groups", &text)).chain(other_kinds).chain(lag).chain(share_lag).collect()
+    std::iter::once(line(paint, "groups", &text))
+        .chain(other_kinds)
+        .chain(lag)
+        .chain(share_lag)
+        .collect()
 }
 
 fn fields(health: &Health, out: &mut Object) {

@@ -1,8 +1,9 @@
-//! The `headwater status` checks for corrupt log ranges, truncated committed records and full log directories. They have no status line
-//! of their own, and appear only as problems or warnings.
+//! The `headwater status` checks for corrupt log ranges, truncated committed records and full log
+//! directories. They have no status line of their own, and appear only as problems or warnings.
 //!
-//! Damage in the node's own metrics has the severity `Problem`. Damage that another replica reports is a warning, unless no in-sync
-//! replica has the records. With `--allow-damage`, all damage is a warning.
+//! Damage in the node's own metrics has the severity `Problem`. Damage that another replica reports
+//! is a warning, unless no in-sync replica has the records. With `--allow-damage`, all damage is a
+//! warning.
 
 use headwater_health::{IntegrityReport, PartitionRange};
 
@@ -51,16 +52,25 @@ struct Truncated {
 
 fn read(health: &mut Health, metrics: &Metrics<'_>) {
     let samples = metrics.second;
-    let damaged = samples.of("headwater_partition_damaged_offsets").iter().filter_map(|(labels, offsets)| {
-        let first_offset: i64 = labels.get("first_offset")?.parse().ok()?;
-        let (topic, partition) = (labels.get("topic")?.clone(), labels.get("partition")?.clone());
-        Some(Damaged { topic, partition, first_offset, last_offset: first_offset + *offsets as i64 - 1 })
-    });
-    let truncated =
-        samples.of("headwater_partition_truncated_committed_bytes").iter().filter_map(|(labels, bytes)| {
-            let (topic, partition) = (labels.get("topic")?.clone(), labels.get("partition")?.clone());
-            Some(Truncated { topic, partition, bytes: *bytes as u64 })
+    let damaged =
+        samples.of("headwater_partition_damaged_offsets").iter().filter_map(|(labels, offsets)| {
+            let first_offset: i64 = labels.get("first_offset")?.parse().ok()?;
+            let (topic, partition) =
+                (labels.get("topic")?.clone(), labels.get("partition")?.clone());
+            Some(Damaged {
+                topic,
+                partition,
+                first_offset,
+                last_offset: first_offset + *offsets as i64 - 1,
+            })
         });
+    let truncated = samples.of("headwater_partition_truncated_committed_bytes").iter().filter_map(
+        |(labels, bytes)| {
+            let (topic, partition) =
+                (labels.get("topic")?.clone(), labels.get("partition")?.clone());
+            Some(Truncated { topic, partition, bytes: *bytes as u64 })
+        },
+    );
     let full = samples.of("headwater_log_directory_full").iter().filter(|(_, full)| *full > 0.0);
     let full = full.filter_map(|(labels, _)| labels.get("directory").cloned());
     health.integrity = Integrity {
@@ -104,19 +114,20 @@ fn fields(health: &Health, out: &mut Object) {
 fn findings(health: &Health) -> Vec<(Severity, String)> {
     let Integrity { damaged, truncated, .. } = &health.integrity;
     let damaged = damaged.iter().map(|Damaged { topic, partition, first_offset, last_offset }| {
-        format!("{topic}-{partition}: offsets {first_offset} to {last_offset} are damaged and not yet repaired from another replica")
+        format!(
+            "{topic}-{partition}: offsets {first_offset} to {last_offset} are damaged and not yet \
+             repaired from another replica"
+        )
     });
     let truncated = truncated.iter().map(|Truncated { topic, partition, bytes }| {
         let bytes = size(*bytes as f64);
         format!(
-            "{topic}-{partition}: the leader lacked committed records; {bytes} are set aside in {topic}-{partition}/headwater-truncated-*"
+            "{topic}-{partition}: the leader lacked committed records; {bytes} are set aside in \
+             {topic}-{partition}/headwater-truncated-*"
         )
     });
-    let own = first_few(damaged, "damaged ranges", health.integrity.damage_severity()).chain(first_few(
-        truncated,
-        "truncated partitions",
-        Severity::Problem,
-    ));
+    let own = first_few(damaged, "damaged ranges", health.integrity.damage_severity())
+        .chain(first_few(truncated, "truncated partitions", Severity::Problem));
     own.chain(cluster_findings(health)).collect()
 }
 
@@ -143,7 +154,8 @@ fn cluster_findings(health: &Health) -> Vec<(Severity, String)> {
     }
     if warnings.len() > SHOWN {
         let rest = warnings.split_off(SHOWN).len();
-        warnings.push(format!("more damaged or truncated ranges: {rest}; see the status of each node"));
+        warnings
+            .push(format!("more damaged or truncated ranges: {rest}; see the status of each node"));
     }
     let problems = unreadable.iter().map(|range| {
         format!(
@@ -152,7 +164,9 @@ fn cluster_findings(health: &Health) -> Vec<(Severity, String)> {
         )
     });
     let warnings = warnings.into_iter().map(|text| (Severity::Warning, text));
-    first_few(problems, "unreadable ranges", health.integrity.damage_severity()).chain(warnings).collect()
+    first_few(problems, "unreadable ranges", health.integrity.damage_severity())
+        .chain(warnings)
+        .collect()
 }
 
 fn first_few(
@@ -160,7 +174,8 @@ fn first_few(
     what: &str,
     severity: Severity,
 ) -> impl Iterator<Item = (Severity, String)> {
-    let rest = (all.len() > SHOWN).then(|| format!("more {what}: {}; see --format json", all.len() - SHOWN));
+    let rest = (all.len() > SHOWN)
+        .then(|| format!("more {what}: {}; see --format json", all.len() - SHOWN));
     all.take(SHOWN).chain(rest).map(move |text| (severity, text))
 }
 
@@ -183,7 +198,8 @@ headwater_log_directory_full{directory="/data"} 1
         for expected in [
             "/data is full: records are refused until there is more free space",
             "t-2: offsets 30 to 32 are damaged and not yet repaired from another replica",
-            "u-0: the leader lacked committed records; 512 B are set aside in u-0/headwater-truncated-*",
+            "u-0: the leader lacked committed records; 512 B are set aside in \
+             u-0/headwater-truncated-*",
         ] {
             assert!(
                 health.findings.contains(&(Severity::Problem, expected.to_owned())),

@@ -1,4 +1,5 @@
-//! The `latency` row of `headwater status`: percentiles of client request times and disk sync times.
+//! The `latency` row of `headwater status`: percentiles of client request times and disk sync
+//! times.
 
 use super::{Row, line, no_findings};
 use crate::commands::status::health::Health;
@@ -47,7 +48,8 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
     if health.latencies.is_empty() {
         return Vec::new();
     }
-    let heading = format!("{:<10}{:>10}{:>10}{:>10}{:>12}", "", "p50 ms", "p99 ms", "p99.9 ms", "per second");
+    let heading =
+        format!("{:<10}{:>10}{:>10}{:>10}{:>12}", "", "p50 ms", "p99 ms", "p99.9 ms", "per second");
     let mut lines = vec![line(paint, "latency", &paint.text(Style::Faint, heading))];
     for (name, Latency { p50, p99, p999, per_second }) in &health.latencies {
         let cell = |value: &Option<f64>| value.map_or_else(|| "-".to_owned(), millis);

@@ -1,4 +1,5 @@
-//! The `no leader` section of `headwater status`: why partitions have no leader, and which brokers they are waiting for.
+//! The `no leader` section of `headwater status`: why partitions have no leader, and which brokers
+//! they are waiting for.
 
 use std::collections::BTreeMap;
 
@@ -72,7 +73,12 @@ mod tests {
 
     use super::*;
 
-    fn partition(isr: &[i32], eligible: &[i32], last_known: &[i32], offline: &[i32]) -> PartitionDescription {
+    fn partition(
+        isr: &[i32],
+        eligible: &[i32],
+        last_known: &[i32],
+        offline: &[i32],
+    ) -> PartitionDescription {
         PartitionDescription {
             replicas: vec![1, 2, 3],
             isr: isr.to_vec(),
@@ -87,10 +93,19 @@ mod tests {
     fn each_cause_names_its_brokers() {
         let cause = |nodes, partition| Cause::of(&partition, &View::sample(nodes, &[]));
         assert_eq!(cause("vvV", partition(&[3], &[], &[], &[3])), (Cause::BrokersDown, vec![3]));
-        assert_eq!(cause("vVV", partition(&[], &[3, 2], &[1], &[2, 3])), (Cause::BrokersDown, vec![2, 3]));
+        assert_eq!(
+            cause("vVV", partition(&[], &[3, 2], &[1], &[2, 3])),
+            (Cause::BrokersDown, vec![2, 3])
+        );
         assert_eq!(cause("vvV", partition(&[], &[], &[3], &[3])), (Cause::BrokersDown, vec![3]));
-        assert_eq!(cause("vvv", partition(&[], &[], &[3], &[3])), (Cause::DirectoryOffline, vec![3]));
-        assert_eq!(cause("vVv", partition(&[], &[], &[], &[2, 3])), (Cause::NoElectableReplica, vec![3]));
+        assert_eq!(
+            cause("vvv", partition(&[], &[], &[3], &[3])),
+            (Cause::DirectoryOffline, vec![3])
+        );
+        assert_eq!(
+            cause("vVv", partition(&[], &[], &[], &[2, 3])),
+            (Cause::NoElectableReplica, vec![3])
+        );
         let led = PartitionDescription { leader: Some(3), ..partition(&[1, 3], &[], &[], &[]) };
         assert_eq!(cause("vvV", led.clone()), (Cause::LeaderNotFenced, vec![3]));
         let without_controller = View { leader: None, ..View::sample("vVV", &[]) };

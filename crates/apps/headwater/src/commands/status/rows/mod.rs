@@ -1,5 +1,5 @@
-//! The sections of the `headwater status` output, one module each. [`ROWS`] sets their order on the screen, in the JSON object and in the
-//! findings.
+//! The sections of the `headwater status` output, one module each. [`ROWS`] sets their order on the
+//! screen, in the JSON object and in the findings.
 
 pub mod cluster;
 pub mod connections;
@@ -22,8 +22,8 @@ use super::metrics::Metrics;
 use super::paint::{Paint, Style};
 use headwater_health::words::things;
 
-/// One section of the `headwater status` output: the functions that read its metrics, render it as text and JSON, and report its
-/// problems.
+/// One section of the `headwater status` output: the functions that read its metrics, render it as
+/// text and JSON, and report its problems.
 pub struct Row {
     /// Reads the values for this row of `headwater status` from the node's metrics.
     pub read: fn(&mut Health, &Metrics<'_>),
@@ -31,7 +31,8 @@ pub struct Row {
     pub lines: fn(&Health, Paint) -> Vec<String>,
     /// Adds this section's fields to the JSON output of `headwater status`.
     pub fields: fn(&Health, &mut Object),
-    /// Returns the problems and warnings that this section of the `headwater status` output reports.
+    /// Returns the problems and warnings that this section of the `headwater status` output
+    /// reports.
     pub findings: fn(&Health) -> Vec<(Severity, String)>,
 }
 
@@ -53,12 +54,14 @@ pub const ROWS: &[Row] = &[
     services::ROW,
 ];
 
-/// Formats a status line as a heading followed by text. With an empty heading, the text is still indented to the same column.
+/// Formats a status line as a heading followed by text. With an empty heading, the text is still
+/// indented to the same column.
 fn line(paint: Paint, title: &str, text: &str) -> String {
     format!("  {} {text}", paint.text(Style::Title, format!("{title:<9}"))).trim_end().to_owned()
 }
 
-/// Reports no problems. Used as the `findings` callback of `headwater status` sections that have no health checks.
+/// Reports no problems. Used as the `findings` callback of `headwater status` sections that have no
+/// health checks.
 fn no_findings(_: &Health) -> Vec<(Severity, String)> {
     Vec::new()
 }

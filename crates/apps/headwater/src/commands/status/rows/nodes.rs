@@ -9,7 +9,8 @@ use crate::commands::status::json::{Object, list, object, optional, quoted};
 use crate::commands::status::paint::{Paint, Style};
 use headwater_health::words::{listed, things};
 
-/// The section of `headwater status` about the cluster's nodes. It reads no metrics, because one node's metrics do not cover the others.
+/// The section of `headwater status` about the cluster's nodes. It reads no metrics, because one
+/// node's metrics do not cover the others.
 pub const ROW: Row = Row { read: |_, _| {}, lines, fields, findings };
 
 #[derive(Debug, Default)]
@@ -17,7 +18,8 @@ pub struct Nodes {
     pub view: View,
     /// `min.insync.replicas` by topic.
     pub min_in_sync: BTreeMap<String, usize>,
-    /// The cluster-wide `min.insync.replicas`, if `headwater start` or `cluster grow` manages the replication defaults.
+    /// The cluster-wide `min.insync.replicas`, if `headwater start` or `cluster grow` manages the
+    /// replication defaults.
     pub default_min_in_sync: Option<usize>,
 }
 
@@ -29,7 +31,8 @@ struct NodeLoad {
     out_of_sync: u64,
     /// Partitions that would have no leader without this node.
     only_copies: u64,
-    /// The number of partitions that would stay online without this node, but have too few in-sync replicas for `acks=all`.
+    /// The number of partitions that would stay online without this node, but have too few in-sync
+    /// replicas for `acks=all`.
     needed_for_writes: u64,
     needed_for_quorum: bool,
 }
@@ -41,11 +44,14 @@ impl Nodes {
 
     fn share(&self, id: i32) -> NodeLoad {
         let voting = self.view.those(|it| it.is_voter && it.is_up);
-        let needed_for_quorum = voting.contains(&id) && voting.len() - 1 <= self.view.voters().len() / 2;
+        let needed_for_quorum =
+            voting.contains(&id) && voting.len() - 1 <= self.view.voters().len() / 2;
         let mut share = NodeLoad { needed_for_quorum, ..NodeLoad::default() };
         for partition in self.view.partitions.iter().filter(|it| it.replicas.contains(&id)) {
-            let needed =
-                self.min_in_sync.get(&partition.name.topic).map_or(1, |it| partition.replicas.len().min(*it));
+            let needed = self
+                .min_in_sync
+                .get(&partition.name.topic)
+                .map_or(1, |it| partition.replicas.len().min(*it));
             share.replicas += 1;
             share.leads += u64::from(partition.leader == id);
             match partition.isr.len() {
@@ -66,13 +72,16 @@ impl Nodes {
         }
     }
 
-    /// Whether `headwater cluster grow` seems unfinished: the cluster has three or more brokers but still has `min.insync.replicas=1`,
-    /// which that command raises as its last step.
+    /// Whether `headwater cluster grow` seems unfinished: the cluster has three or more brokers but
+    /// still has `min.insync.replicas=1`, which that command raises as its last step.
     fn is_growth_unfinished(&self) -> bool {
         let view = &self.view;
-        let can_grow = view.leader.is_some() && !view.has_static_voters() && view.brokers().len() >= VOTERS;
-        // Check the topics' effective `min.insync.replicas` too, because the nodes' own settings may have raised it.
-        let is_in_effect = self.min_in_sync.is_empty() || self.min_in_sync.values().any(|it| *it == 1);
+        let can_grow =
+            view.leader.is_some() && !view.has_static_voters() && view.brokers().len() >= VOTERS;
+        // Check the topics' effective `min.insync.replicas` too, because the nodes' own settings
+        // may have raised it.
+        let is_in_effect =
+            self.min_in_sync.is_empty() || self.min_in_sync.values().any(|it| *it == 1);
         can_grow && self.default_min_in_sync == Some(1) && is_in_effect
     }
 
@@ -80,18 +89,25 @@ impl Nodes {
     fn risks(&self) -> Vec<String> {
         let mut risks: BTreeMap<String, Vec<i32>> = BTreeMap::new();
         for (id, _, share) in self.each() {
-            let of =
-                |count, what| (count > 0).then(|| format!("{} would {what}", things(count, "partition")));
+            let of = |count, what| {
+                (count > 0).then(|| format!("{} would {what}", things(count, "partition")))
+            };
             let quorum = share.needed_for_quorum.then(|| "there would be no controller".to_owned());
-            for risk in
-                [quorum, of(share.only_copies, "be offline"), of(share.needed_for_writes, "refuse acks=all")]
-                    .into_iter()
-                    .flatten()
+            for risk in [
+                quorum,
+                of(share.only_copies, "be offline"),
+                of(share.needed_for_writes, "refuse acks=all"),
+            ]
+            .into_iter()
+            .flatten()
             {
                 risks.entry(risk).or_default().push(id);
             }
         }
-        risks.into_iter().map(|(risk, ids)| format!("without node {}, {risk}", listed(&ids, "or"))).collect()
+        risks
+            .into_iter()
+            .map(|(risk, ids)| format!("without node {}, {risk}", listed(&ids, "or")))
+            .collect()
     }
 }
 
@@ -114,9 +130,12 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
         } else {
             paint.text(Style::Bad, "DOWN")
         };
-        let (role, lag) = (nodes.role(id, member), member.lag.map_or("-".to_owned(), |lag| lag.to_string()));
-        let (in_sync, address) =
-            (format!("{} of {replicas}", replicas - out_of_sync), address(member).unwrap_or_default());
+        let (role, lag) =
+            (nodes.role(id, member), member.lag.map_or("-".to_owned(), |lag| lag.to_string()));
+        let (in_sync, address) = (
+            format!("{} of {replicas}", replicas - out_of_sync),
+            address(member).unwrap_or_default(),
+        );
         lines.push(line(
             paint,
             "",
@@ -128,8 +147,11 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
         lines.push(line(paint, "at risk", "nothing if one more node is lost"));
     }
     let titles = std::iter::once("at risk").chain(std::iter::repeat(""));
-    lines
-        .extend(titles.zip(risks).map(|(title, risk)| line(paint, title, &paint.text(Style::Warning, risk))));
+    lines.extend(
+        titles
+            .zip(risks)
+            .map(|(title, risk)| line(paint, title, &paint.text(Style::Warning, risk))),
+    );
     lines
 }
 
@@ -157,12 +179,14 @@ fn fields(health: &Health, out: &mut Object) {
 
 fn findings(health: &Health) -> Vec<(Severity, String)> {
     let view = &health.nodes.view;
-    // Report the nodes that are down. Omit brokers while the quorum has a leader, because they are then already reported as fenced.
+    // Report the nodes that are down. Omit brokers while the quorum has a leader, because they are
+    // then already reported as fenced.
     let down = view.those(|it| !it.is_up && (it.broker.is_none() || view.leader.is_none()));
-    let mut found: Vec<_> = down.iter().map(|id| (Severity::Problem, format!("node {id} is down"))).collect();
+    let mut found: Vec<_> =
+        down.iter().map(|id| (Severity::Problem, format!("node {id} is down"))).collect();
     if health.nodes.is_growth_unfinished() {
-        let text =
-            "growing is unfinished: min.insync.replicas is still 1; `headwater cluster grow` completes it";
+        let text = "growing is unfinished: min.insync.replicas is still 1; `headwater cluster \
+                    grow` completes it";
         found.push((Severity::Warning, text.to_owned()));
     }
     if view.voters().len() == VOTERS - 1 {
@@ -197,7 +221,9 @@ mod tests {
             without node 1 or 2, 2 partitions would refuse acks=all
             without node 1 or 2, there would be no controller";
         assert_eq!(shown("vvV", &[&[1, 2, 3], &[3, 2, 1], &[2]]), expected);
-        assert!(shown("vvv", &[&[1, 2, 3]]).ends_with("at risk   nothing if one more node is lost"));
+        assert!(
+            shown("vvv", &[&[1, 2, 3]]).ends_with("at risk   nothing if one more node is lost")
+        );
         assert_eq!(shown("v", &[&[1]]), "");
     }
 

@@ -23,7 +23,8 @@ pub struct Process {
 }
 
 fn read(health: &mut Health, metrics: &Metrics<'_>) {
-    let of_pool = |name: &str| metrics.count(&format!("kafka_network_socketserver_memorypool{name}"));
+    let of_pool =
+        |name: &str| metrics.count(&format!("kafka_network_socketserver_memorypool{name}"));
     let (used, free) = (of_pool("used"), of_pool("available"));
     let idle = "kafka_network_socketserver_networkprocessoravgidle_percent";
     health.process = Some(Process {
@@ -82,7 +83,10 @@ fn findings(health: &Health) -> Vec<(Severity, String)> {
         found.push("the memory for large requests is used up: producers wait for it".to_owned());
     }
     if process.idle < 0.1 {
-        found.push(format!("the threads for connections are {:.0} % busy", 100.0 * (1.0 - process.idle)));
+        found.push(format!(
+            "the threads for connections are {:.0} % busy",
+            100.0 * (1.0 - process.idle)
+        ));
     }
     found.into_iter().map(|text| (Severity::Warning, text)).collect()
 }

@@ -1,5 +1,5 @@
-//! The `services` section of `headwater status`: the child process that hosts the node's services, and the reports of the cluster's
-//! services.
+//! The `services` section of `headwater status`: the child process that hosts the node's services,
+//! and the reports of the cluster's services.
 
 use headwater_health::words::things;
 use headwater_platform::{Report, SubjectKind};
@@ -9,7 +9,8 @@ use crate::commands::status::health::{Health, Severity};
 use crate::commands::status::json::{Object, null, object, optional, quoted};
 use crate::commands::status::paint::Paint;
 
-/// The `services` section of the status output. Its data comes from the node's run file and the services' reports, not from metrics.
+/// The `services` section of the status output. Its data comes from the node's run file and the
+/// services' reports, not from metrics.
 pub const ROW: Row = Row { read: |_, _| {}, lines, fields, findings };
 
 #[derive(Debug)]
@@ -30,7 +31,8 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
         .collect()
 }
 
-/// A line with the numbers of service instances, connectors and queries; `None` if there is no connector or query.
+/// A line with the numbers of service instances, connectors and queries; `None` if there is no
+/// connector or query.
 fn summary(report: &Report) -> Option<String> {
     report.jobs().next()?;
     let instances = report.services.iter().map(|service| service.instances.len()).max()?;
@@ -53,8 +55,9 @@ fn findings(health: &Health) -> Vec<(Severity, String)> {
 }
 
 fn fields(health: &Health, out: &mut Object) {
-    let fields =
-        |services: &Services| object(&[("url", quoted(&services.url)), ("pid", optional(services.pid))]);
+    let fields = |services: &Services| {
+        object(&[("url", quoted(&services.url)), ("pid", optional(services.pid))])
+    };
     out.field("services", health.services.as_ref().map_or_else(null, fields));
     out.field("platform", serde_json::json!(health.platform.report.services).to_string());
 }

@@ -1,7 +1,8 @@
-//! The `tiered` line of `headwater status`: the sizes and problems of tiered partitions. If there are no such partitions, the line and
-//! its JSON field are omitted.
+//! The `tiered` line of `headwater status`: the sizes and problems of tiered partitions. If there
+//! are no such partitions, the line and its JSON field are omitted.
 //!
-//! With `--allow-damage` the problems are warnings, because restarting a node does not repair its object store.
+//! With `--allow-damage` the problems are warnings, because restarting a node does not repair its
+//! object store.
 
 use headwater_health::unknown::Unknown;
 use headwater_health::{TierProblem, TierSizes};
@@ -15,7 +16,8 @@ use crate::commands::status::text::size;
 
 pub const ROW: Row = Row { read, lines, fields, findings };
 
-/// Tiered storage sizes and problems: of the whole cluster if its brokers were queried, otherwise of one node.
+/// Tiered storage sizes and problems: of the whole cluster if its brokers were queried, otherwise
+/// of one node.
 #[derive(Debug, Default)]
 pub struct Tiers {
     pub sizes: Option<TierSizes>,
@@ -26,7 +28,8 @@ fn read(health: &mut Health, metrics: &Metrics<'_>) {
     let samples = metrics.second;
     let value = |name: &str| samples.plain(name).map(|value| value as u64);
     let Some(local_bytes) = value("headwater_tiered_local_bytes") else { return };
-    let unknown = Unknown::unread_remote_logs(value("headwater_tiered_unknown_replicas").unwrap_or(0));
+    let unknown =
+        Unknown::unread_remote_logs(value("headwater_tiered_unknown_replicas").unwrap_or(0));
     let remote = |name: &str| value(name).filter(|_| unknown.is_none());
     let sizes = TierSizes {
         local_bytes,

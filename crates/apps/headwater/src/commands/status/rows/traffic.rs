@@ -25,8 +25,9 @@ fn read(health: &mut Health, metrics: &Metrics<'_>) {
         metrics.rate(&name, |label| label("topic").is_none())
     };
     // Exclude `FetchConsumer` samples, because consumer fetches are also counted under `Fetch`.
-    let once =
-        |label: &dyn Fn(&str) -> Option<String>| label("request").is_none_or(|it| it != "FetchConsumer");
+    let once = |label: &dyn Fn(&str) -> Option<String>| {
+        label("request").is_none_or(|it| it != "FetchConsumer")
+    };
     let error = |label: &dyn Fn(&str) -> Option<String>| {
         once(label) && label("error").is_some_and(|error| error != "NONE")
     };
@@ -43,9 +44,14 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
     let Some(now) = &health.traffic else { return Vec::new() };
     let errors = format!("{} errors/s", rate(now.errors));
     let errors = if now.errors > 0.0 { paint.text(Style::Warning, errors) } else { errors };
-    let (records, bytes_in, bytes_out) = (rate(now.records_in), size(now.bytes_in), size(now.bytes_out));
+    let (records, bytes_in, bytes_out) =
+        (rate(now.records_in), size(now.bytes_in), size(now.bytes_out));
     vec![
-        line(paint, "traffic", &format!("in {records} records/s, {bytes_in}/s   out {bytes_out}/s")),
+        line(
+            paint,
+            "traffic",
+            &format!("in {records} records/s, {bytes_in}/s   out {bytes_out}/s"),
+        ),
         line(paint, "", &format!("{} requests/s   {errors}", rate(now.requests))),
     ]
 }

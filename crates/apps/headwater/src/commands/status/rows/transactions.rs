@@ -1,4 +1,5 @@
-//! The `open` row of `headwater status`: reports open transactions, and those that block `read_committed` consumers.
+//! The `open` row of `headwater status`: reports open transactions, and those that block
+//! `read_committed` consumers.
 
 use super::{Row, line, things};
 use crate::commands::status::health::{Health, Severity};
@@ -9,7 +10,8 @@ use crate::commands::status::text::duration;
 
 pub const ROW: Row = Row { read, lines, fields, findings };
 
-/// The maximum number of partitions blocked by open transactions that the text output lists. The JSON output lists all.
+/// The maximum number of partitions blocked by open transactions that the text output lists. The
+/// JSON output lists all.
 const SHOWN: usize = 3;
 
 #[derive(Debug)]
@@ -18,7 +20,8 @@ pub struct Transactions {
     pub open: u64,
     /// Partitions with a transaction that is older than the maximum transaction timeout.
     pub late: u64,
-    /// The partitions in which an open transaction blocks `read_committed` consumers, the longest-blocked first.
+    /// The partitions in which an open transaction blocks `read_committed` consumers, the
+    /// longest-blocked first.
     pub held_back: Vec<HeldBack>,
 }
 
@@ -35,16 +38,17 @@ pub struct HeldBack {
 
 fn read(health: &mut Health, metrics: &Metrics<'_>) {
     let samples = metrics.second;
-    let held_back = samples.of("headwater_partition_held_back_seconds").iter().map(|(labels, seconds)| {
-        let label = |name: &str| labels.get(name).cloned().unwrap_or_default();
-        HeldBack {
-            topic: label("topic"),
-            partition: label("partition"),
-            producer_id: label("producer_id"),
-            transactional_id: label("transactional_id"),
-            seconds: *seconds,
-        }
-    });
+    let held_back =
+        samples.of("headwater_partition_held_back_seconds").iter().map(|(labels, seconds)| {
+            let label = |name: &str| labels.get(name).cloned().unwrap_or_default();
+            HeldBack {
+                topic: label("topic"),
+                partition: label("partition"),
+                producer_id: label("producer_id"),
+                transactional_id: label("transactional_id"),
+                seconds: *seconds,
+            }
+        });
     health.transactions = samples.plain("headwater_open_transactions").map(|open| Transactions {
         open: open as u64,
         late: metrics.count("kafka_server_replicamanager_partitionswithlatetransactionscount"),
@@ -63,9 +67,12 @@ impl HeldBack {
 }
 
 fn lines(health: &Health, paint: Paint) -> Vec<String> {
-    let Some(known) = health.transactions.as_ref().filter(|known| known.open > 0) else { return Vec::new() };
+    let Some(known) = health.transactions.as_ref().filter(|known| known.open > 0) else {
+        return Vec::new();
+    };
     let how = if known.open > 1 { ", each counted once per partition" } else { "" };
-    let mut lines = vec![line(paint, "open", &format!("{}{how}", things(known.open, "transaction")))];
+    let mut lines =
+        vec![line(paint, "open", &format!("{}{how}", things(known.open, "transaction")))];
     lines.extend(known.held_back.iter().take(SHOWN).map(|it| line(paint, "", &it.text())));
     lines
 }
@@ -96,7 +103,9 @@ fn findings(health: &Health) -> Vec<(Severity, String)> {
     if late == 0 {
         return Vec::new();
     }
-    let text =
-        format!("hanging transactions hold back {}; see kafka-transactions", things(late, "partition"));
+    let text = format!(
+        "hanging transactions hold back {}; see kafka-transactions",
+        things(late, "partition")
+    );
     vec![(Severity::Warning, text)]
 }

@@ -7,7 +7,9 @@ pub struct Class(ClassUnicode);
 
 impl Class {
     pub fn of(ranges: impl IntoIterator<Item = (char, char)>) -> Self {
-        Self(ClassUnicode::new(ranges.into_iter().map(|(first, last)| ClassUnicodeRange::new(first, last))))
+        Self(ClassUnicode::new(
+            ranges.into_iter().map(|(first, last)| ClassUnicodeRange::new(first, last)),
+        ))
     }
 
     /// The character class of `.`: everything but line terminators.
@@ -21,8 +23,9 @@ impl Class {
             'd' => Self::of([('0', '9')]),
             'w' => Self::of([('0', '9'), ('A', 'Z'), ('_', '_'), ('a', 'z')]),
             's' => {
-                let single =
-                    " \u{a0}\u{1680}\u{2028}\u{2029}\u{202f}\u{205f}\u{3000}\u{feff}".chars().map(|c| (c, c));
+                let single = " \u{a0}\u{1680}\u{2028}\u{2029}\u{202f}\u{205f}\u{3000}\u{feff}"
+                    .chars()
+                    .map(|c| (c, c));
                 Self::of(single.chain([('\t', '\r'), ('\u{2000}', '\u{200a}')]))
             }
             _ => return None,
@@ -30,8 +33,8 @@ impl Class {
         Some(class.negated_if(letter.is_ascii_uppercase()))
     }
 
-    /// The character class of a `\p{…}` name: a Unicode general category, a script, or one of Java's POSIX classes whose name ECMA-262
-    /// does not use.
+    /// The character class of a `\p{…}` name: a Unicode general category, a script, or one of
+    /// Java's POSIX classes whose name ECMA-262 does not use.
     pub fn of_property(name: &str) -> Option<Self> {
         let pattern = match name {
             "Alnum" | "Blank" | "Graph" | "Print" | "Punct" | "XDigit" => {
@@ -58,8 +61,9 @@ impl Class {
     /// Adds the other case of each ASCII letter to the character class, as Java does for `(?i)`.
     pub fn with_both_cases(mut self) -> Self {
         let letters = ('a'..='z').flat_map(|c| [c, c.to_ascii_uppercase()]);
-        let added = letters
-            .filter(|c| self.contains(c.to_ascii_lowercase()) || self.contains(c.to_ascii_uppercase()));
+        let added = letters.filter(|c| {
+            self.contains(c.to_ascii_lowercase()) || self.contains(c.to_ascii_uppercase())
+        });
         let added = Self::of(added.map(|c| (c, c)));
         self.0.union(&added.0);
         self
@@ -71,6 +75,8 @@ impl Class {
 
     pub fn contains(&self, c: char) -> bool {
         let ranges = self.0.ranges();
-        ranges.get(ranges.partition_point(|range| range.end() < c)).is_some_and(|range| range.start() <= c)
+        ranges
+            .get(ranges.partition_point(|range| range.end() < c))
+            .is_some_and(|range| range.start() <= c)
     }
 }

@@ -1,6 +1,8 @@
-//! A linear-time regex matcher (NFA simulation): it follows all paths at once, so each instruction runs at most once per character.
+//! A linear-time regex matcher (NFA simulation): it follows all paths at once, so each instruction
+//! runs at most once per character.
 //!
-//! The linear-time matcher tracks no captures, so it cannot match backreferences. It delegates lookaround to the backtracking matcher.
+//! The linear-time matcher tracks no captures, so it cannot match backreferences. It delegates
+//! lookaround to the backtracking matcher.
 
 use std::collections::VecDeque;
 
@@ -12,7 +14,8 @@ impl Matcher<'_> {
     pub(super) fn search_linear(&mut self) -> Result<bool, Exhausted> {
         let program = &self.regex.program;
         self.budget.spend(program.len())?;
-        // For each `Run` instruction, the character indexes at which active match paths entered it, in ascending order.
+        // For each `Run` instruction, the character indexes at which active match paths entered it,
+        // in ascending order.
         let mut entries = vec![VecDeque::new(); program.len()];
         let mut visited_at = vec![usize::MAX; program.len()];
         let mut active_runs = Vec::new();
@@ -30,8 +33,9 @@ impl Matcher<'_> {
                     Instruction::Run { min, max, .. } => {
                         let is_first = entries[at].is_empty();
                         active_runs.extend(is_first.then_some(at));
-                        // Record the text position at which this repetition starts. If it has no maximum count, keep only the earliest
-                        // start, which can match everything that later starts can.
+                        // Record the text position at which this repetition starts. If it has no
+                        // maximum count, keep only the earliest start, which can match everything
+                        // that later starts can.
                         entries[at].extend((is_first || max != usize::MAX).then_some(index));
                         reached.extend((min == 0).then_some(at + 1));
                     }
@@ -49,7 +53,8 @@ impl Matcher<'_> {
             active_runs.retain(|at| {
                 let Instruction::Run { class, min, max } = program[*at] else { return false };
                 let entries = &mut entries[*at];
-                let longest = |entries: &VecDeque<usize>| entries.front().map(|entry| index + 1 - entry);
+                let longest =
+                    |entries: &VecDeque<usize>| entries.front().map(|entry| index + 1 - entry);
                 if !next.is_some_and(|c| self.regex.classes[class].contains(c)) {
                     entries.clear();
                 } else if longest(entries) > Some(max) {

@@ -1,8 +1,9 @@
-//! Matches ECMA-262 regular expressions within a work [`Budget`]. It uses backtracking, which is fastest for most patterns, and switches
-//! to a linear-time algorithm if that takes too long.
+//! Matches ECMA-262 regular expressions within a work [`Budget`]. It uses backtracking, which is
+//! fastest for most patterns, and switches to a linear-time algorithm if that takes too long.
 //!
-//! The `regex` crate is not used because it lacks lookaround, which real schemas need, and cannot interrupt a search, whose time is
-//! proportional to pattern size times text size, both user-supplied. This engine charges every step to a work budget.
+//! The `regex` crate is not used because it lacks lookaround, which real schemas need, and cannot
+//! interrupt a search, whose time is proportional to pattern size times text size, both
+//! user-supplied. This engine charges every step to a work budget.
 
 mod class;
 mod linear;
@@ -11,9 +12,11 @@ mod parse;
 use crate::limits::{Budget, Exhausted};
 use class::Class;
 
-/// The maximum size of the regex matcher's backtracking stack, which holds untried alternatives and saved positions.
+/// The maximum size of the regex matcher's backtracking stack, which holds untried alternatives and
+/// saved positions.
 const MAX_PENDING: usize = 1 << 20;
-/// The number of backtracking steps, per input byte and regex instruction, after which matching switches to the linear-time matcher.
+/// The number of backtracking steps, per input byte and regex instruction, after which matching
+/// switches to the linear-time matcher.
 const BACKTRACKING_STEPS: usize = 4;
 
 #[derive(Debug)]
@@ -39,7 +42,8 @@ enum Instruction {
     Jump(isize),
     /// Saves the current text position in a slot.
     Save(usize),
-    /// Fails if the text position still equals the one saved in this slot, which stops a repetition from looping on an empty match.
+    /// Fails if the text position still equals the one saved in this slot, which stops a repetition
+    /// from looping on an empty match.
     Progress(usize),
     /// Matches a captured group again: the text between the positions in this slot and the next.
     Backreference(usize),
@@ -59,7 +63,10 @@ enum Instruction {
 
 impl Regex {
     /// Compiles a pattern. The inner error describes a syntax error.
-    pub fn new(pattern: &str, budget: &mut Budget) -> Result<Result<Self, &'static str>, Exhausted> {
+    pub fn new(
+        pattern: &str,
+        budget: &mut Budget,
+    ) -> Result<Result<Self, &'static str>, Exhausted> {
         parse::parse(pattern, budget)
     }
 
@@ -73,7 +80,8 @@ impl Regex {
         if self.has_backreference {
             return self.matcher(text, budget).search();
         }
-        let steps = (BACKTRACKING_STEPS * (text.len() + self.program.len())).min(budget.remaining());
+        let steps =
+            (BACKTRACKING_STEPS * (text.len() + self.program.len())).min(budget.remaining());
         let mut attempt = Budget::new(steps);
         let outcome = self.matcher(text, &mut attempt).search();
         budget.spend(steps - attempt.remaining())?;
@@ -119,7 +127,8 @@ impl Matcher<'_> {
         Ok(false)
     }
 
-    /// Reads one character forward or backward from `position`, and returns it with the new position.
+    /// Reads one character forward or backward from `position`, and returns it with the new
+    /// position.
     fn step(&self, position: usize, is_backward: bool) -> Option<(char, usize)> {
         if is_backward {
             self.text[..position].chars().next_back().map(|c| (c, position - c.len_utf8()))
@@ -128,22 +137,30 @@ impl Matcher<'_> {
         }
     }
 
-    /// Executes the compiled regular expression from instruction `at`, and returns whether it matches at `position`. It recurses only for
-    /// lookaround, whose nesting the parser limits.
-    fn run(&mut self, mut at: usize, mut position: usize, is_backward: bool) -> Result<bool, Exhausted> {
+    /// Executes the compiled regular expression from instruction `at`, and returns whether it
+    /// matches at `position`. It recurses only for lookaround, whose nesting the parser limits.
+    fn run(
+        &mut self,
+        mut at: usize,
+        mut position: usize,
+        is_backward: bool,
+    ) -> Result<bool, Exhausted> {
         let floor = self.pending.len();
         while self.regex.program[at] != Instruction::Match {
             self.budget.spend(1)?;
             if self.pending.len() > MAX_PENDING {
                 return Err(Exhausted);
             }
-            match self.execute(at, position, is_backward)?.or_else(|| self.backtrack(floor, is_backward)) {
+            match self
+                .execute(at, position, is_backward)?
+                .or_else(|| self.backtrack(floor, is_backward))
+            {
                 Some(next) => (at, position) = next,
                 None => return Ok(false),
             }
         }
-        // A lookaround is atomic, so drop its backtracking points. Keep the entries that restore its captures in case the enclosing
-        // match fails.
+        // A lookaround is atomic, so drop its backtracking points. Keep the entries that restore
+        // its captures in case the enclosing match fails.
         self.budget.spend((self.pending.len() - floor) / 8)?;
         self.pending.extract_if(floor.., |it| matches!(it, Pending::Retry { .. })).for_each(drop);
         Ok(true)
@@ -162,15 +179,18 @@ impl Matcher<'_> {
         None
     }
 
-    /// Adds a backtracking point that retries a greedy repetition, which now ends at `position`, with one character fewer. Does nothing
-    /// if `position` equals `last`, the end of the shortest allowed match.
+    /// Adds a backtracking point that retries a greedy repetition, which now ends at `position`,
+    /// with one character fewer. Does nothing if `position` equals `last`, the end of the shortest
+    /// allowed match.
     fn retry_shorter(&mut self, at: usize, position: usize, last: usize, is_backward: bool) {
-        if let Some((_, position)) = self.step(position, !is_backward).filter(|_| position != last) {
+        if let Some((_, position)) = self.step(position, !is_backward).filter(|_| position != last)
+        {
             self.pending.push(Pending::Retry { at, position, last });
         }
     }
 
-    /// Executes one regex instruction. Returns the next instruction and text position, or `None` if it does not match.
+    /// Executes one regex instruction. Returns the next instruction and text position, or `None` if
+    /// it does not match.
     fn execute(
         &mut self,
         at: usize,
@@ -180,27 +200,33 @@ impl Matcher<'_> {
         let only_if = |holds: bool| holds.then_some((at + 1, position));
         let jump = |offset: isize| (at.wrapping_add_signed(offset), position);
         Ok(match self.regex.program[at] {
-            Instruction::Run { class, min, max } => {
-                self.characters(at + 1, position, (class, min, max), is_backward)?.map(|end| (at + 1, end))
-            }
+            Instruction::Run { class, min, max } => self
+                .characters(at + 1, position, (class, min, max), is_backward)?
+                .map(|end| (at + 1, end)),
             Instruction::Split(first, second) => {
                 self.pending.push(Pending::Retry { at: jump(second).0, position, last: position });
                 Some(jump(first))
             }
             Instruction::Jump(offset) => Some(jump(offset)),
             Instruction::Save(slot) => {
-                self.pending.push(Pending::Restore { slot, position: self.slots[slot].replace(position) });
+                self.pending
+                    .push(Pending::Restore { slot, position: self.slots[slot].replace(position) });
                 only_if(true)
             }
             Instruction::Progress(slot) => only_if(self.slots[slot] != Some(position)),
             Instruction::Backreference(slot) => {
                 let range = self.slots[slot].zip(self.slots[slot + 1]);
-                let captured = range.and_then(|(start, end)| self.text.get(start..end)).unwrap_or_default();
+                let captured =
+                    range.and_then(|(start, end)| self.text.get(start..end)).unwrap_or_default();
                 self.budget.spend(captured.len() / 32)?;
                 if is_backward {
-                    self.text[..position].ends_with(captured).then(|| (at + 1, position - captured.len()))
+                    self.text[..position]
+                        .ends_with(captured)
+                        .then(|| (at + 1, position - captured.len()))
                 } else {
-                    self.text[position..].starts_with(captured).then(|| (at + 1, position + captured.len()))
+                    self.text[position..]
+                        .starts_with(captured)
+                        .then(|| (at + 1, position + captured.len()))
                 }
             }
             Instruction::Start => only_if(position == 0),
@@ -233,7 +259,8 @@ impl Matcher<'_> {
         let class = &self.regex.classes[class];
         let (mut count, mut shortest) = (0, position);
         while count < max
-            && let Some((_, beyond)) = self.step(position, is_backward).filter(|(c, _)| class.contains(*c))
+            && let Some((_, beyond)) =
+                self.step(position, is_backward).filter(|(c, _)| class.contains(*c))
         {
             (count, position) = (count + 1, beyond);
             shortest = if count <= min { position } else { shortest };
@@ -295,10 +322,23 @@ mod tests {
         assert_eq!(is_match("(((ab){1000}){1000}){1000}", ""), Err(Exhausted));
         assert_eq!(is_match("(?:){999999999999}", ""), Err(Exhausted));
         assert_eq!(is_match("^.{1,65535}$", &"é".repeat(65535)), Ok(true));
-        for invalid in
-            ["(", ")", "[a", "a**", "a{2,1}", "[b-a]", r"\1", r"\p{Nope}", r"\Q", "(?>a)", &"(".repeat(9999)]
-        {
-            assert!(matches!(Regex::new(invalid, &mut Budget::new(1 << 20)), Ok(Err(_))), "{invalid}");
+        for invalid in [
+            "(",
+            ")",
+            "[a",
+            "a**",
+            "a{2,1}",
+            "[b-a]",
+            r"\1",
+            r"\p{Nope}",
+            r"\Q",
+            "(?>a)",
+            &"(".repeat(9999),
+        ] {
+            assert!(
+                matches!(Regex::new(invalid, &mut Budget::new(1 << 20)), Ok(Err(_))),
+                "{invalid}"
+            );
         }
     }
 
@@ -329,7 +369,8 @@ mod tests {
             0 => (*random.pick(&["^", "$", r"\b"])).to_owned(),
             choice => {
                 let atom = match choice {
-                    ..5 => (*random.pick(&["a", "b", "é", ".", "[^a]", r"[\d-]", r"\w", r"\S"])).to_owned(),
+                    ..5 => (*random.pick(&["a", "b", "é", ".", "[^a]", r"[\d-]", r"\w", r"\S"]))
+                        .to_owned(),
                     5 => format!("({})", random_pattern(random, depth - 1)),
                     _ => format!(
                         "(?:{}|{})",
@@ -337,8 +378,9 @@ mod tests {
                         random_pattern(random, depth - 1)
                     ),
                 };
-                atom + *random
-                    .pick(&["", "", "", "*", "+", "?", "*?", "+?", "{2}", "{1,2}", "{2,}", "{0,2}?"])
+                atom + *random.pick(&[
+                    "", "", "", "*", "+", "?", "*?", "+?", "{2}", "{1,2}", "{2,}", "{0,2}?",
+                ])
             }
         };
         (0..random.below(4)).map(|_| piece(random)).collect()
@@ -352,10 +394,14 @@ mod tests {
             let pattern = if random.one_in(2) { format!("^{pattern}$") } else { pattern };
             let reference = crate::json::pattern::compile(&pattern).expect("it has no lookaround");
             for _ in 0..20 {
-                let text: String =
-                    (0..random.below(6)).map(|_| *random.pick(&['a', 'b', 'é', '1', ' '])).collect();
+                let text: String = (0..random.below(6))
+                    .map(|_| *random.pick(&['a', 'b', 'é', '1', ' ']))
+                    .collect();
                 let found = is_match(&pattern, &text);
-                assert!(found == Ok(reference.is_match(&text)), "seed {seed}: {pattern} on {text:?}");
+                assert!(
+                    found == Ok(reference.is_match(&text)),
+                    "seed {seed}: {pattern} on {text:?}"
+                );
             }
         }
     }

@@ -1,5 +1,6 @@
-//! Compiles a regex pattern to matcher instructions. As in browsers, a `{` or `]` that starts no construct is a literal. Java's `(?i)` is
-//! accepted at the start, and its `\A`, `\z`, `\Z` and POSIX classes anywhere.
+//! Compiles a regex pattern to matcher instructions. As in browsers, a `{` or `]` that starts no
+//! construct is a literal. Java's `(?i)` is accepted at the start, and its `\A`, `\z`, `\Z` and
+//! POSIX classes anywhere.
 
 use std::collections::BTreeMap;
 
@@ -47,7 +48,9 @@ pub fn parse(pattern: &str, budget: &mut Budget) -> Result<Result<Regex, &'stati
             program.push(Instruction::Match);
             Ok(Ok(Regex {
                 pattern: pattern.to_owned(),
-                has_backreference: program.iter().any(|it| matches!(it, Instruction::Backreference(_))),
+                has_backreference: program
+                    .iter()
+                    .any(|it| matches!(it, Instruction::Backreference(_))),
                 program,
                 classes: parser.classes,
                 slots: parser.slots,
@@ -88,7 +91,8 @@ impl<'a> Parser<'a> {
 
     /// Parses a decimal number, saturating on overflow.
     fn number(&mut self) -> Option<usize> {
-        let (digits, rest) = self.rest.split_at(self.rest.bytes().take_while(u8::is_ascii_digit).count());
+        let (digits, rest) =
+            self.rest.split_at(self.rest.bytes().take_while(u8::is_ascii_digit).count());
         self.rest = rest;
         (!digits.is_empty()).then(|| digits.parse().unwrap_or(usize::MAX))
     }
@@ -98,7 +102,8 @@ impl<'a> Parser<'a> {
         self.slots - count
     }
 
-    /// Compiles alternatives separated by `|`. In a lookbehind, which is matched from right to left, each sequence is reversed.
+    /// Compiles alternatives separated by `|`. In a lookbehind, which is matched from right to
+    /// left, each sequence is reversed.
     fn alternatives(&mut self, depth: usize, is_backward: bool) -> Result<Program, Refusal> {
         let (mut program, mut jumps) = (Program::new(), Vec::new());
         loop {
@@ -191,7 +196,8 @@ impl<'a> Parser<'a> {
     fn quantified(&mut self, atom: Program) -> Result<Program, Refusal> {
         let before = self.rest;
         let symbols = [("*", (0, usize::MAX)), ("+", (1, usize::MAX)), ("?", (0, 1))];
-        let symbol = symbols.into_iter().find(|(symbol, _)| self.eat(symbol)).map(|(_, counts)| counts);
+        let symbol =
+            symbols.into_iter().find(|(symbol, _)| self.eat(symbol)).map(|(_, counts)| counts);
         let Some((min, max)) = symbol.or_else(|| self.counts()) else {
             self.rest = before;
             return Ok(atom);
@@ -206,7 +212,8 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Compiles a repetition: `min` copies of the repeated atom, followed by a loop or by the optional copies.
+    /// Compiles a repetition: `min` copies of the repeated atom, followed by a loop or by the
+    /// optional copies.
     fn repeat(
         &mut self,
         atom: &[Instruction],
@@ -259,7 +266,9 @@ impl<'a> Parser<'a> {
         } else {
             return Ok(None);
         };
-        Ok(Some(Instruction::Backreference(*slot.ok_or("a backreference names no group before it")?)))
+        Ok(Some(Instruction::Backreference(
+            *slot.ok_or("a backreference names no group before it")?,
+        )))
     }
 
     /// Parses an escaped character class or single character after its backslash.
@@ -268,7 +277,8 @@ impl<'a> Parser<'a> {
         let c = match letter {
             'p' | 'P' if self.eat("{") => {
                 self.budget.spend(STEPS_PER_PROPERTY)?;
-                let class = Class::of_property(self.until('}')?).ok_or("a Unicode property is unknown")?;
+                let class =
+                    Class::of_property(self.until('}')?).ok_or("a Unicode property is unknown")?;
                 return Ok(class.negated_if(letter == 'P'));
             }
             '0' => '\0',
@@ -310,11 +320,17 @@ impl<'a> Parser<'a> {
         let is_negated = self.eat("^");
         let mut ranges = Vec::new();
         let single = |class: &Class| {
-            class.ranges().next().filter(|(a, b)| a == b && class.ranges().len() == 1).map(|(c, _)| c)
+            class
+                .ranges()
+                .next()
+                .filter(|(a, b)| a == b && class.ranges().len() == 1)
+                .map(|(c, _)| c)
         };
         while !self.eat("]") {
             let member = self.member()?;
-            if let Some(first) = single(&member).filter(|_| !self.rest.starts_with("-]") && self.eat("-")) {
+            if let Some(first) =
+                single(&member).filter(|_| !self.rest.starts_with("-]") && self.eat("-"))
+            {
                 let end = self.member()?;
                 match single(&end) {
                     Some(last) if last < first => return Err("a range is out of order".into()),

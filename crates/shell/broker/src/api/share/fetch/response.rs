@@ -1,4 +1,5 @@
-//! Builds ShareFetch responses. Large ranges of record batches are sent directly from the segment files with `sendfile`.
+//! Builds ShareFetch responses. Large ranges of record batches are sent directly from the segment
+//! files with `sendfile`.
 
 use std::collections::BTreeMap;
 
@@ -33,8 +34,9 @@ impl ShareFetch {
         cold_reads.run(respond).await
     }
 
-    /// Decides for each partition whether its records are copied into the response or sent from the log file. With `cached`, returns
-    /// `None` if any are not in the page cache. Unreadable records stay acquired until their locks expire.
+    /// Decides for each partition whether its records are copied into the response or sent from the
+    /// log file. With `cached`, returns `None` if any are not in the page cache. Unreadable records
+    /// stay acquired until their locks expire.
     fn carry(&mut self, cached: Option<&Runtime>) -> Option<Vec<RecordPayload>> {
         let (mut all, mut left) = (Vec::with_capacity(self.sources.len()), COPY_ALL_BYTES);
         for Source { partition, outcome, .. } in &mut self.sources {
@@ -53,7 +55,11 @@ impl ShareFetch {
         Some(all)
     }
 
-    fn encode(mut self, carried: Vec<RecordPayload>, acknowledgements: Acknowledgements) -> Response {
+    fn encode(
+        mut self,
+        carried: Vec<RecordPayload>,
+        acknowledgements: Acknowledgements,
+    ) -> Response {
         let (mut partitions, mut slices) = (BTreeMap::new(), Vec::new());
         let sources = std::mem::take(&mut self.sources);
         {
@@ -77,11 +83,14 @@ impl ShareFetch {
             data.current_leader = LeaderIdAndEpoch { leader_id, leader_epoch };
             match responses.last_mut() {
                 Some(last) if last.topic_id == id.topic_id => last.partitions.push(data),
-                _ => responses
-                    .push(ShareFetchableTopicResponse { topic_id: id.topic_id, partitions: vec![data] }),
+                _ => responses.push(ShareFetchableTopicResponse {
+                    topic_id: id.topic_id,
+                    partitions: vec![data],
+                }),
             }
         }
-        let endpoint = |(node_id, Endpoint { host, port, rack })| NodeEndpoint { node_id, host, port, rack };
+        let endpoint =
+            |(node_id, Endpoint { host, port, rack })| NodeEndpoint { node_id, host, port, rack };
         let message = ShareFetchResponse {
             acquisition_lock_timeout_ms: lock_duration_ms(&self.broker, &self.session),
             responses,
@@ -101,7 +110,11 @@ fn empty(id: TopicIdPartition) -> PartitionData {
     }
 }
 
-fn partition_data(source: Source, carried: RecordPayload, slices: &mut Vec<LogSlice>) -> PartitionData {
+fn partition_data(
+    source: Source,
+    carried: RecordPayload,
+    slices: &mut Vec<LogSlice>,
+) -> PartitionData {
     let delivery = match source.outcome {
         Ok(Some(delivery)) => delivery,
         Ok(None) => return empty(source.id),

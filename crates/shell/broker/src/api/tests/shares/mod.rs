@@ -1,4 +1,5 @@
-//! Tests of share partitions on a complete node: fetch wake-ups, share sessions, connections, and Headwater's extensions.
+//! Tests of share partitions on a complete node: fetch wake-ups, share sessions, connections, and
+//! Headwater's extensions.
 
 mod positions;
 mod queue;
@@ -7,7 +8,9 @@ use headwater_base::{AclOperation, ErrorCode, Principal, Resource};
 use headwater_metadata::ResourceType;
 use headwater_protocol::Records;
 use headwater_protocol::messages::share_group_heartbeat_request::ShareGroupHeartbeatRequest;
-use headwater_protocol::messages::update_features_request::{FeatureUpdateKey, UpdateFeaturesRequest};
+use headwater_protocol::messages::update_features_request::{
+    FeatureUpdateKey, UpdateFeaturesRequest,
+};
 use headwater_protocol::messages_4_4::delete_groups_request::DeleteGroupsRequest;
 use headwater_records::{Header, Record};
 use headwater_share::AcknowledgeType::{Accept, Reject, Release};
@@ -21,13 +24,16 @@ use crate::request::Piece;
 use queue::{GROUP, Queue, TOPIC, records};
 
 const LETTERS: &str = "dlq.jobs";
-const DEAD_LETTERS: [(&str, &str); 2] =
-    [("errors.deadletterqueue.topic.name", LETTERS), ("errors.deadletterqueue.copy.record.enable", "true")];
+const DEAD_LETTERS: [(&str, &str); 2] = [
+    ("errors.deadletterqueue.topic.name", LETTERS),
+    ("errors.deadletterqueue.copy.record.enable", "true"),
+];
 const CONSENT: (&str, &str) = ("errors.deadletterqueue.group.enable", "true");
 
 #[test]
 fn read_committed_skips_aborted_records_but_not_their_marker() {
-    let one = [("transaction.state.log.replication.factor", "1"), ("transaction.state.log.min.isr", "1")];
+    let one =
+        [("transaction.state.log.replication.factor", "1"), ("transaction.state.log.min.isr", "1")];
     with_node_of(config_with(&one), |broker| async move {
         let queue = Queue::new(broker, &[("share.isolation.level", "read_committed")]).await;
         queue.transact("aborting", false).await;
@@ -45,8 +51,9 @@ fn a_release_and_a_closed_connection_wake_a_waiting_fetch() {
         assert_eq!(first.fetch(1_000).await, [(0, 1), (1, 1)]);
         let runtime = &queue.broker.runtime;
         let began = runtime.now();
-        let waiting = runtime
-            .spawn_local("second", async move { [second.fetch(20_000).await, second.fetch(20_000).await] });
+        let waiting = runtime.spawn_local("second", async move {
+            [second.fetch(20_000).await, second.fetch(20_000).await]
+        });
         queue.sleep(100).await;
         assert_eq!(first.acknowledge(0, 0, Release).await, ErrorCode::None);
         queue.sleep(100).await;
@@ -83,8 +90,12 @@ fn large_batches_leave_as_file_ranges_and_only_those_with_acquired_records() {
         let mut consumer = queue.consumer("first");
         let request = consumer.fetch_request(1_000);
         let response = consumer.client.answer(2, &request).await;
-        let ranges: Vec<u64> =
-            response.pieces.iter().filter(|it| matches!(it, Piece::File { .. })).map(Piece::len).collect();
+        let ranges: Vec<u64> = response
+            .pieces
+            .iter()
+            .filter(|it| matches!(it, Piece::File { .. }))
+            .map(Piece::len)
+            .collect();
         assert!(matches!(ranges[..], [50_000..60_000]), "{ranges:?}");
     });
 }
@@ -117,7 +128,8 @@ fn a_reset_and_a_deletion_reach_the_leader_and_the_share_coordinator() {
         queue.reset(2).await;
         assert_eq!(queue.consumer("second").fetch(1_000).await, [(2, 1)]);
         queue.sleep(500).await;
-        let deleted = queue.admin.ask(2, &DeleteGroupsRequest { groups_names: vec![GROUP.to_owned()] }).await;
+        let deleted =
+            queue.admin.ask(2, &DeleteGroupsRequest { groups_names: vec![GROUP.to_owned()] }).await;
         assert_eq!((deleted.results[0].error_code, queue.progress().await), (0, (-1, -1)));
     });
 }
@@ -159,7 +171,9 @@ fn with_order_by_key_a_response_has_only_the_acquired_records_of_a_batch() {
         let queue = Queue::new(broker, &[("headwater.share.ordering", "key")]).await;
         queue.produce(&["a", "a", "a", "a", "a", "a", "a", "b"], b"v", &[]).await;
         let mut consumer = queue.consumer("first");
-        let Records::Bytes(bytes) = consumer.fetch_data(1_000).await.records else { panic!("no records") };
+        let Records::Bytes(bytes) = consumer.fetch_data(1_000).await.records else {
+            panic!("no records")
+        };
         assert_eq!(records(&bytes, |record| record.offset.0), [0, 7]);
         assert_eq!(consumer.fetch(100).await, []);
         assert_eq!(consumer.acknowledge(0, 0, Accept).await, ErrorCode::None);
@@ -171,7 +185,8 @@ fn with_order_by_key_a_response_has_only_the_acquired_records_of_a_batch() {
 fn with_order_by_key_each_record_of_a_large_batch_is_delivered_unchanged() {
     with_node(|broker| async move {
         let queue = Queue::new(broker, &[("headwater.share.ordering", "key")]).await;
-        let headers = [Header { key: b"trace", value: Some(b"7") }, Header { key: b"null", value: None }];
+        let headers =
+            [Header { key: b"trace", value: Some(b"7") }, Header { key: b"null", value: None }];
         queue.produce(&["a"; 40], b"first", &headers).await;
         queue.produce(&["a"; 40], b"second", &[]).await;
         let shown = |record: Record<'_>| (record.offset.0, record.timestamp, letter(record));
@@ -181,7 +196,8 @@ fn with_order_by_key_each_record_of_a_large_batch_is_delivered_unchanged() {
             let Records::Bytes(bytes) = consumer.fetch_data(1_000).await.records else {
                 panic!("no records")
             };
-            // Accept one record or all 40, because a share fetch that misses the page cache sends the whole batch.
+            // Accept one record or all 40, because a share fetch that misses the page cache sends
+            // the whole batch.
             let sent = records(&bytes, shown);
             assert!(sent.contains(&written) && (sent.len() == 1 || sent.len() == 40), "{sent:?}");
             sent_alone += usize::from(sent.len() == 1);
@@ -194,14 +210,20 @@ fn with_order_by_key_each_record_of_a_large_batch_is_delivered_unchanged() {
 #[test]
 fn delayed_and_released_records_wake_a_fetch_at_their_time_and_do_not_stall_others() {
     with_node(|broker| async move {
-        let settings =
-            [("headwater.share.deliver.at.enable", "true"), ("headwater.share.retry.backoff.ms", "3000")];
+        let settings = [
+            ("headwater.share.deliver.at.enable", "true"),
+            ("headwater.share.retry.backoff.ms", "3000"),
+        ];
         let queue = Queue::new(broker, &settings).await;
         let runtime = queue.broker.runtime.clone();
         let (began_ms, mut consumer) = (runtime.wall_clock_ms(), queue.consumer("first"));
         let due = (began_ms + 10_000).to_string();
         queue
-            .produce(&["a"], b"v", &[Header { key: b"headwater.deliver-at", value: Some(due.as_bytes()) }])
+            .produce(
+                &["a"],
+                b"v",
+                &[Header { key: b"headwater.deliver-at", value: Some(due.as_bytes()) }],
+            )
             .await;
         queue.produce(&["b"], b"v", &[]).await;
         assert_eq!(consumer.fetch(20_000).await, [(1, 1)]);
@@ -242,20 +264,30 @@ fn the_error_explains_how_to_enable_share_groups() {
             upgrade_type: SAFE_DOWNGRADE,
             ..Default::default()
         };
-        let lowered =
-            admin.ask(2, &UpdateFeaturesRequest { feature_updates: vec![off], ..Default::default() }).await;
+        let lowered = admin
+            .ask(2, &UpdateFeaturesRequest { feature_updates: vec![off], ..Default::default() })
+            .await;
         assert_eq!(lowered.error_code, 0);
         let response = admin
-            .ask(1, &ShareGroupHeartbeatRequest { group_id: GROUP.to_owned(), ..Default::default() })
+            .ask(
+                1,
+                &ShareGroupHeartbeatRequest { group_id: GROUP.to_owned(), ..Default::default() },
+            )
             .await;
         assert_eq!(response.error_code, ErrorCode::UnsupportedVersion.code());
-        assert!(response.error_message.is_some_and(|it| it.contains("upgrade --feature share.version=1")));
+        assert!(
+            response
+                .error_message
+                .is_some_and(|it| it.contains("upgrade --feature share.version=1"))
+        );
     });
 }
 
 fn letter(record: Record<'_>) -> String {
-    let text = |bytes: Option<&[u8]>| String::from_utf8_lossy(bytes.unwrap_or(b"null")).into_owned();
-    // Show only the six dead letter headers of KIP-1191, not the topic id and leader epoch headers after them.
+    let text =
+        |bytes: Option<&[u8]>| String::from_utf8_lossy(bytes.unwrap_or(b"null")).into_owned();
+    // Show only the six dead letter headers of KIP-1191, not the topic id and leader epoch headers
+    // after them.
     let headers: Vec<String> = record.headers().take(6).map(|header| text(header.value)).collect();
     format!("{} {} {}", text(record.key), record.value.map_or(0, <[u8]>::len), headers.join("|"))
 }
@@ -273,7 +305,10 @@ fn a_rejected_record_waits_until_its_dead_letter_topic_allows_letters() {
         assert_eq!((queue.progress().await, queue.log(LETTERS, letter)), ((0, 1), vec![]));
         queue.configure(ResourceType::TOPIC, LETTERS, &[CONSENT]).await;
         queue.sleep(2_000).await;
-        assert_eq!(queue.log(LETTERS, letter), ["a 5 jobs|0|0|workers|1|Offset rejected by client."]);
+        assert_eq!(
+            queue.log(LETTERS, letter),
+            ["a 5 jobs|0|0|workers|1|Offset rejected by client."]
+        );
         assert_eq!(queue.progress().await.1, 0, "no lag");
     });
 }
@@ -289,7 +324,8 @@ fn a_group_cannot_be_given_an_existing_topic_that_does_not_allow_letters() {
         );
         queue.configure(ResourceType::TOPIC, LETTERS, &[CONSENT]).await;
         queue.configure(ResourceType::GROUP, GROUP, &DEAD_LETTERS).await;
-        // After the dead letter topic stops accepting dead letters, a group that already uses it can still change its other settings.
+        // After the dead letter topic stops accepting dead letters, a group that already uses it
+        // can still change its other settings.
         queue.configure(ResourceType::TOPIC, LETTERS, &[(CONSENT.0, "false")]).await;
         queue.configure(ResourceType::GROUP, GROUP, &[("share.delivery.count.limit", "3")]).await;
     });
@@ -297,16 +333,19 @@ fn a_group_cannot_be_given_an_existing_topic_that_does_not_allow_letters() {
 
 #[test]
 fn a_record_of_the_dead_letter_topic_itself_gets_no_letter() {
-    with_node_of(config_with(&[("errors.deadletterqueue.topic.name.prefix", TOPIC)]), |broker| async move {
-        let queue = Queue::new(broker, &[]).await;
-        queue.configure(ResourceType::TOPIC, TOPIC, &[CONSENT]).await;
-        queue.configure(ResourceType::GROUP, GROUP, &[(DEAD_LETTERS[0].0, TOPIC)]).await;
-        queue.produce(&["a"], b"v", &[]).await;
-        let mut consumer = queue.consumer("first");
-        assert_eq!(consumer.fetch(1_000).await, [(0, 1)]);
-        assert_eq!(consumer.acknowledge(0, 0, Reject).await, ErrorCode::None);
-        assert_eq!((consumer.fetch(1_000).await, queue.progress().await.1), (vec![], 0));
-    });
+    with_node_of(
+        config_with(&[("errors.deadletterqueue.topic.name.prefix", TOPIC)]),
+        |broker| async move {
+            let queue = Queue::new(broker, &[]).await;
+            queue.configure(ResourceType::TOPIC, TOPIC, &[CONSENT]).await;
+            queue.configure(ResourceType::GROUP, GROUP, &[(DEAD_LETTERS[0].0, TOPIC)]).await;
+            queue.produce(&["a"], b"v", &[]).await;
+            let mut consumer = queue.consumer("first");
+            assert_eq!(consumer.fetch(1_000).await, [(0, 1)]);
+            assert_eq!(consumer.acknowledge(0, 0, Reject).await, ErrorCode::None);
+            assert_eq!((consumer.fetch(1_000).await, queue.progress().await.1), (vec![], 0));
+        },
+    );
 }
 
 #[test]
@@ -314,7 +353,9 @@ fn a_record_that_is_too_large_for_the_dead_letter_topic_gets_a_letter_without_it
     with_node(|broker| async move {
         let queue = Queue::new(broker, &DEAD_LETTERS).await;
         queue.admin.ask(7, &creation(LETTERS)).await;
-        queue.configure(ResourceType::TOPIC, LETTERS, &[CONSENT, ("max.message.bytes", "1000")]).await;
+        queue
+            .configure(ResourceType::TOPIC, LETTERS, &[CONSENT, ("max.message.bytes", "1000")])
+            .await;
         queue.produce(&["small"], b"v", &[]).await;
         queue.produce(&["large"], &[0; 2_000], &[]).await;
         let mut consumer = queue.consumer("first");
@@ -329,14 +370,16 @@ fn the_delivery_limit_writes_to_a_dead_letter_topic_that_the_broker_creates() {
     with_node_of(
         config_with(&[("errors.deadletterqueue.auto.create.topics.enable", "true")]),
         |broker| async move {
-            let queue = Queue::new(broker, &[DEAD_LETTERS[0], ("share.delivery.count.limit", "2")]).await;
+            let queue =
+                Queue::new(broker, &[DEAD_LETTERS[0], ("share.delivery.count.limit", "2")]).await;
             queue.produce(&["a"], b"value", &[]).await;
             let mut consumer = queue.consumer("first");
             for delivery in 1..=2 {
                 assert_eq!(consumer.fetch(1_000).await, [(0, delivery)]);
                 assert_eq!(consumer.acknowledge(0, 0, Release).await, ErrorCode::None);
             }
-            let expected = "null 0 jobs|0|0|workers|2|Offset delivery count exceeded the threshold.";
+            let expected =
+                "null 0 jobs|0|0|workers|2|Offset delivery count exceeded the threshold.";
             assert_eq!(queue.log(LETTERS, letter), [expected]);
         },
     );
@@ -358,7 +401,8 @@ fn the_state_topic_is_pruned_up_to_the_last_snapshot() {
             assert_eq!(consumer.acknowledge(offset, offset, Accept).await, ErrorCode::None);
         }
         queue.sleep(2_000).await;
-        let (start, end) = queue.broker.partition(SHARE_STATE_TOPIC, 0).expect("it is led here").extent();
+        let (start, end) =
+            queue.broker.partition(SHARE_STATE_TOPIC, 0).expect("it is led here").extent();
         assert!(end.0 > 10 && end.0 - start.0 <= 3, "{start} to {end}");
     });
 }

@@ -28,16 +28,27 @@ async fn heartbeat(queue: &Queue, member_epoch: i32) {
 
 /// The start offset that the next leader would load.
 async fn stored_start(queue: &Queue, index: i32) -> Offset {
-    let key =
-        SharePartitionKey { group: GROUP.into(), topic_id: queue.topic_id, partition: PartitionIndex(index) };
-    queue.broker.shares.context.persist(ReadStateSummary { key }).await.expect("a summary").start_offset
+    let key = SharePartitionKey {
+        group: GROUP.into(),
+        topic_id: queue.topic_id,
+        partition: PartitionIndex(index),
+    };
+    queue
+        .broker
+        .shares
+        .context
+        .persist(ReadStateSummary { key })
+        .await
+        .expect("a summary")
+        .start_offset
 }
 
 #[test]
 fn an_added_partition_starts_at_its_first_record() {
     with_node(|broker| async move {
         let queue = Queue::new(broker, &[]).await;
-        let topics = vec![CreatePartitionsTopic { name: TOPIC.to_owned(), count: 2, assignments: None }];
+        let topics =
+            vec![CreatePartitionsTopic { name: TOPIC.to_owned(), count: 2, assignments: None }];
         queue
             .admin
             .ask(3, &CreatePartitionsRequest { topics, timeout_ms: 5_000, validate_only: false })
@@ -62,7 +73,8 @@ fn the_start_of_an_empty_partition_is_stored_while_its_consumer_polls() {
     });
 }
 
-/// Returns a test share consumer that has accepted offsets 0 and 1 and has left the group, but still has its share session.
+/// Returns a test share consumer that has accepted offsets 0 and 1 and has left the group, but
+/// still has its share session.
 async fn evicted_consumer(queue: &Queue) -> Consumer {
     heartbeat(queue, JOIN).await;
     queue.produce(&["a", "b"], b"v", &[]).await;
@@ -73,7 +85,8 @@ async fn evicted_consumer(queue: &Queue) -> Consumer {
     consumer
 }
 
-/// Fetches twice after an offset reset: the first fetch must fail with a retriable error, and the second loads the new share state.
+/// Fetches twice after an offset reset: the first fetch must fail with a retriable error, and the
+/// second loads the new share state.
 async fn fetch_after_reset(consumer: &mut Consumer) -> Vec<(i64, i16)> {
     assert_eq!(consumer.fetch_data(1_000).await.error_code, ErrorCode::NotLeaderOrFollower.code());
     consumer.fetch(1_000).await

@@ -1,4 +1,5 @@
-//! Test fixtures: a topic with a share group, and consumers that send share group requests directly.
+//! Test fixtures: a topic with a share group, and consumers that send share group requests
+//! directly.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -41,7 +42,10 @@ impl Queue {
     pub(super) async fn new(broker: Arc<Broker>, settings: &[(&str, &str)]) -> Self {
         let admin = Client::new(&broker, Scope::Broker, Authorizer::AllowAll);
         let topic_id = admin.ask(7, &creation(TOPIC)).await.topics[0].topic_id;
-        let find = FindCoordinatorRequest { coordinator_keys: vec![GROUP.to_owned()], ..Default::default() };
+        let find = FindCoordinatorRequest {
+            coordinator_keys: vec![GROUP.to_owned()],
+            ..Default::default()
+        };
         admin.ask(4, &find).await;
         let queue = Self { broker, admin, topic_id };
         queue.configure(ResourceType::GROUP, GROUP, settings).await;
@@ -49,7 +53,12 @@ impl Queue {
         queue
     }
 
-    pub(super) async fn configure(&self, kind: ResourceType, name: &str, settings: &[(&str, &str)]) {
+    pub(super) async fn configure(
+        &self,
+        kind: ResourceType,
+        name: &str,
+        settings: &[(&str, &str)],
+    ) {
         assert_eq!(self.try_configure(kind, name, settings).await, ErrorCode::None, "{settings:?}");
     }
 
@@ -60,7 +69,10 @@ impl Queue {
         settings: &[(&str, &str)],
     ) -> ErrorCode {
         let set = |(name, value): &(&str, &str)| {
-            message!(configs::AlterableConfig { name: (*name).to_owned(), value: Some((*value).to_owned()) })
+            message!(configs::AlterableConfig {
+                name: (*name).to_owned(),
+                value: Some((*value).to_owned())
+            })
         };
         let configs = settings.iter().map(set).collect();
         let resources = vec![configs::AlterConfigsResource {
@@ -68,16 +80,22 @@ impl Queue {
             resource_name: name.to_owned(),
             configs,
         }];
-        let response =
-            self.admin.ask(1, &message!(configs::IncrementalAlterConfigsRequest { resources })).await;
+        let response = self
+            .admin
+            .ask(1, &message!(configs::IncrementalAlterConfigsRequest { resources }))
+            .await;
         ErrorCode::from_code(response.responses[0].error_code)
     }
 
     pub(super) async fn reset(&self, start_offset: i64) {
-        let partitions =
-            vec![alter::AlterShareGroupOffsetsRequestPartition { partition_index: 0, start_offset }];
-        let topics =
-            vec![alter::AlterShareGroupOffsetsRequestTopic { topic_name: TOPIC.to_owned(), partitions }];
+        let partitions = vec![alter::AlterShareGroupOffsetsRequestPartition {
+            partition_index: 0,
+            start_offset,
+        }];
+        let topics = vec![alter::AlterShareGroupOffsetsRequestTopic {
+            topic_name: TOPIC.to_owned(),
+            partitions,
+        }];
         let request = alter::AlterShareGroupOffsetsRequest { group_id: GROUP.to_owned(), topics };
         let response = self.admin.ask(0, &request).await;
         assert_eq!((response.error_code, response.responses[0].partitions[0].error_code), (0, 0));
@@ -93,8 +111,10 @@ impl Queue {
             group_id: GROUP.to_owned(),
             topics: Some(vec![topic]),
         };
-        let response =
-            self.admin.ask(1, &offsets::DescribeShareGroupOffsetsRequest { groups: vec![group] }).await;
+        let response = self
+            .admin
+            .ask(1, &offsets::DescribeShareGroupOffsetsRequest { groups: vec![group] })
+            .await;
         let partition = &response.groups[0].topics[0].partitions[0];
         (partition.start_offset, partition.lag)
     }
@@ -103,19 +123,31 @@ impl Queue {
     pub(super) async fn produce(&self, keys: &[&str], value: &[u8], headers: &[Header<'_>]) {
         let mut builder = BatchBuilder::new(BatchOptions::default());
         keys.iter().for_each(|key| {
-            builder.append(self.broker.runtime.wall_clock_ms(), Some(key.as_bytes()), Some(value), headers)
+            builder.append(
+                self.broker.runtime.wall_clock_ms(),
+                Some(key.as_bytes()),
+                Some(value),
+                headers,
+            )
         });
         let mut request = production(TOPIC, "");
         request.topic_data[0].partition_data[0].records = Records::Bytes(builder.build());
-        assert_eq!(self.admin.ask(9, &request).await.responses[0].partition_responses[0].error_code, 0);
+        assert_eq!(
+            self.admin.ask(9, &request).await.responses[0].partition_responses[0].error_code,
+            0
+        );
     }
 
     /// Produces one record in a transaction, and then commits or aborts the transaction.
     pub(super) async fn transact(&self, id: &str, committed: bool) {
-        self.admin.ask(3, &message!(FindCoordinatorRequest { key: id.to_owned(), key_type: 1 })).await;
+        self.admin
+            .ask(3, &message!(FindCoordinatorRequest { key: id.to_owned(), key_type: 1 }))
+            .await;
         let transactional_id = Some(id.to_owned());
-        let init = message!(InitProducerIdRequest { transactional_id, transaction_timeout_ms: 60_000 });
-        let InitProducerIdResponse { producer_id, producer_epoch, .. } = self.admin.ask(4, &init).await;
+        let init =
+            message!(InitProducerIdRequest { transactional_id, transaction_timeout_ms: 60_000 });
+        let InitProducerIdResponse { producer_id, producer_epoch, .. } =
+            self.admin.ask(4, &init).await;
         let mut builder = BatchBuilder::new(BatchOptions {
             producer_id: ProducerId(producer_id),
             producer_epoch: ProducerEpoch(producer_epoch),
@@ -127,8 +159,16 @@ impl Queue {
         let mut request = production(TOPIC, "");
         request.transactional_id = Some(id.to_owned());
         request.topic_data[0].partition_data[0].records = Records::Bytes(builder.build());
-        assert_eq!(self.admin.ask(12, &request).await.responses[0].partition_responses[0].error_code, 0);
-        let end = EndTxnRequest { transactional_id: id.to_owned(), producer_id, producer_epoch, committed };
+        assert_eq!(
+            self.admin.ask(12, &request).await.responses[0].partition_responses[0].error_code,
+            0
+        );
+        let end = EndTxnRequest {
+            transactional_id: id.to_owned(),
+            producer_id,
+            producer_epoch,
+            committed,
+        };
         assert_eq!(self.admin.ask(5, &end).await.error_code, 0);
         self.sleep(1_000).await;
     }
@@ -149,7 +189,8 @@ impl Queue {
         self.broker.runtime.sleep(Duration::from_millis(ms)).await;
     }
 
-    /// Creates a share group member with its own connection, which closes when the member is dropped.
+    /// Creates a share group member with its own connection, which closes when the member is
+    /// dropped.
     pub(super) fn consumer(&self, member: &'static str) -> Consumer {
         let client = Client::new(&self.broker, Scope::Broker, Authorizer::AllowAll);
         Consumer { client, member, topic_id: self.topic_id, epoch: 0 }
@@ -160,7 +201,8 @@ pub(super) fn records<T>(bytes: &[u8], read: impl Fn(Record<'_>) -> T) -> Vec<T>
     let (mut all, mut space) = (Vec::new(), Vec::new());
     for batch in batches(bytes).map(|batch| batch.expect("a whole batch")) {
         batch.verify_crc().expect("a valid batch");
-        let records = batch.records(&mut Scratch::default(), &mut space, usize::MAX).expect("records");
+        let records =
+            batch.records(&mut Scratch::default(), &mut space, usize::MAX).expect("records");
         all.extend(records.map(|record| read(record.expect("a record"))));
     }
     all
@@ -188,7 +230,10 @@ impl Consumer {
             min_bytes: 1,
             max_records: 500,
             batch_size: 500,
-            topics: vec![FetchTopic { topic_id: self.topic_id, partitions: vec![Default::default()] }],
+            topics: vec![FetchTopic {
+                topic_id: self.topic_id,
+                partitions: vec![Default::default()]
+            }],
         })
     }
 
@@ -205,7 +250,9 @@ impl Consumer {
         assert_eq!(data.error_code, 0);
         let ranges = data.acquired_records.iter();
         ranges
-            .flat_map(|it| (it.first_offset..=it.last_offset).map(|offset| (offset, it.delivery_count)))
+            .flat_map(|it| {
+                (it.first_offset..=it.last_offset).map(|offset| (offset, it.delivery_count))
+            })
             .collect()
     }
 
@@ -230,6 +277,8 @@ impl Consumer {
             share_session_epoch: self.next_epoch(),
             topics: vec![acknowledge::AcknowledgeTopic { topic_id: self.topic_id, partitions }],
         });
-        ErrorCode::from_code(self.client.ask(2, &request).await.responses[0].partitions[0].error_code)
+        ErrorCode::from_code(
+            self.client.ask(2, &request).await.responses[0].partitions[0].error_code,
+        )
     }
 }

@@ -8,7 +8,8 @@ use super::{ClassicMember, State};
 use crate::machine::assignor::{Assignor, Member};
 
 impl ClassicMember {
-    /// The topics whose metadata this member tracks: its own and, as the group leader, those of all members.
+    /// The topics whose metadata this member tracks: its own and, as the group leader, those of all
+    /// members.
     #[must_use]
     pub fn watched(&self) -> Vec<String> {
         let own = self.topics.iter().flatten();
@@ -16,7 +17,8 @@ impl ClassicMember {
         names.into_iter().cloned().collect()
     }
 
-    /// Handles a metadata update. The group leader rejoins if partition counts have changed since it computed the assignment.
+    /// Handles a metadata update. The group leader rejoins if partition counts have changed since
+    /// it computed the assignment.
     pub fn looked(&mut self, counts: impl Fn(&[String]) -> BTreeMap<String, i32>) {
         if let Some(led) = self.led.as_ref().filter(|_| self.state() == State::Stable) {
             self.rejoin_if(counts(&self.watched()) != *led);
@@ -36,7 +38,8 @@ impl ClassicMember {
 
     /// The union of all members' subscriptions.
     pub(super) fn names(&self) -> Vec<String> {
-        let names: BTreeSet<String> = self.members().into_iter().flat_map(|member| member.topics).collect();
+        let names: BTreeSet<String> =
+            self.members().into_iter().flat_map(|member| member.topics).collect();
         names.into_iter().collect()
     }
 }

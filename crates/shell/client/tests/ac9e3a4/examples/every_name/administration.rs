@@ -1,11 +1,13 @@
-//! Administration. What a broker does not offer is an error; here only the calls and their types count.
+//! Administration. What a broker does not offer is an error; here only the calls and their types
+//! count.
 
 use std::fmt::Debug;
 
 use headwater_client::admin::{
-    AlterConfig, AlterOperation, CommittedOffset, ConfigEntries, ConfigResource, Each, ElectionType,
-    FeatureUpdate, GroupDescription, IsolationLevel, ListedOffset, MemberToRemove, NewPartitions, NewTopic,
-    OffsetSpec, PartitionDescription, ResourceType, TopicDescription, TopicListing,
+    AlterConfig, AlterOperation, CommittedOffset, ConfigEntries, ConfigResource, Each,
+    ElectionType, FeatureUpdate, GroupDescription, IsolationLevel, ListedOffset, MemberToRemove,
+    NewPartitions, NewTopic, OffsetSpec, PartitionDescription, ResourceType, TopicDescription,
+    TopicListing,
 };
 use headwater_client::config::{ClientConfig, properties};
 use headwater_client::messages::api_versions_response::ApiVersionsResponse;
@@ -20,7 +22,9 @@ use headwater_client::messages::list_partition_reassignments_response::OngoingPa
 use headwater_client::messages::metadata_request::MetadataRequest;
 use headwater_client::messages::metadata_response::MetadataResponse;
 use headwater_client::messages::{consumer_group_describe_response, describe_groups_response};
-use headwater_client::{Admin, Error, PartitionIndex, Result, Runtime, Target, TopicPartition, Uuid};
+use headwater_client::{
+    Admin, Error, PartitionIndex, Result, Runtime, Target, TopicPartition, Uuid,
+};
 
 fn at(index: i32) -> TopicPartition {
     TopicPartition { topic: "every-name".to_owned(), partition: PartitionIndex(index) }
@@ -75,7 +79,8 @@ async fn cluster(admin: &Admin) -> Result<()> {
         Admin::describe_log_dirs(admin, &[1], Some(&[at(0)])).await;
     let _: Each<(TopicPartition, i32), ()> =
         Admin::alter_replica_log_dirs(admin, vec![(at(0), 1, "/d".to_owned())]).await;
-    let _: Each<TopicPartition, Vec<ProducerState>> = Admin::describe_producers(admin, &[at(0)]).await;
+    let _: Each<TopicPartition, Vec<ProducerState>> =
+        Admin::describe_producers(admin, &[at(0)]).await;
     let targets = [
         Target::Any,
         Target::Controller,
@@ -89,7 +94,8 @@ async fn cluster(admin: &Admin) -> Result<()> {
             Target::Any | Target::Controller | Target::Node(_) | Target::Leader(_, _) => {}
             Target::Group(_) | Target::Transaction(_) => continue,
         }
-        let answer: MetadataResponse = Admin::call(admin, &target, &MetadataRequest::default()).await?;
+        let answer: MetadataResponse =
+            Admin::call(admin, &target, &MetadataRequest::default()).await?;
         assert_eq!(answer.brokers.len(), 1);
     }
     Ok(())
@@ -104,7 +110,8 @@ async fn topics(admin: &Admin) -> Result<()> {
         configs: vec![("retention.ms".to_owned(), None)],
     };
     let topics = vec![new, NewTopic::new("every-name-3")];
-    let _: Result<Each<String, CreatableTopicResult>> = Admin::create_topics(admin, topics, true).await;
+    let _: Result<Each<String, CreatableTopicResult>> =
+        Admin::create_topics(admin, topics, true).await;
     let names = ["every-name-2".to_owned()];
     let _: Result<Each<String, ()>> = Admin::delete_topics(admin, &names).await;
     let _: Result<Each<Uuid, ()>> = Admin::delete_topics_by_id(admin, &[Uuid(1)]).await;
@@ -116,8 +123,13 @@ async fn topics(admin: &Admin) -> Result<()> {
     let described: Each<String, TopicDescription> =
         Admin::describe_topics(admin, &["every-name".to_owned()]).await?;
     for (name, description) in described {
-        let TopicDescription { name: same, id: _, internal: _, partitions, authorized_operations: _ } =
-            description?;
+        let TopicDescription {
+            name: same,
+            id: _,
+            internal: _,
+            partitions,
+            authorized_operations: _,
+        } = description?;
         assert_eq!(name, same);
         for it in partitions {
             let PartitionDescription {
@@ -155,20 +167,32 @@ async fn configurations(admin: &Admin) {
     let resource = ConfigResource::new(ResourceType::Topic, "every-name");
     let same = ConfigResource { kind: ResourceType::Topic, name: "every-name".to_owned() };
     assert_eq!(resource, same);
-    let _: Each<ConfigResource, Vec<DescribeConfigsResourceResult>> =
-        Admin::describe_configs(admin, vec![(same, Some(vec!["retention.ms".to_owned()]))], true, false)
-            .await;
-    let operations =
-        [AlterOperation::Set, AlterOperation::Delete, AlterOperation::Append, AlterOperation::Subtract];
+    let _: Each<ConfigResource, Vec<DescribeConfigsResourceResult>> = Admin::describe_configs(
+        admin,
+        vec![(same, Some(vec!["retention.ms".to_owned()]))],
+        true,
+        false,
+    )
+    .await;
+    let operations = [
+        AlterOperation::Set,
+        AlterOperation::Delete,
+        AlterOperation::Append,
+        AlterOperation::Subtract,
+    ];
     let changes = operations.map(|operation| match operation {
-        AlterOperation::Set | AlterOperation::Delete | AlterOperation::Append | AlterOperation::Subtract => {
+        AlterOperation::Set
+        | AlterOperation::Delete
+        | AlterOperation::Append
+        | AlterOperation::Subtract => {
             AlterConfig { name: "retention.ms".to_owned(), operation, value: Some("1".to_owned()) }
         }
     });
     let changes = vec![(resource.clone(), changes.to_vec())];
     let _: Each<ConfigResource, ()> = Admin::incremental_alter_configs(admin, changes, true).await;
     let entries: ConfigEntries = vec![("retention.ms".to_owned(), None)];
-    let _: Each<ConfigResource, ()> = Admin::alter_configs(admin, vec![(resource, entries)], true).await;
+    let _: Each<ConfigResource, ()> =
+        Admin::alter_configs(admin, vec![(resource, entries)], true).await;
     let _: Result<Vec<(i8, String)>> = Admin::list_config_resources(admin, &kinds).await;
 }
 
@@ -177,7 +201,8 @@ async fn groups(admin: &Admin) {
     let _: Result<Vec<ListedGroup>> = Admin::list_groups(admin, &[], &[]).await;
     let _: Each<String, describe_groups_response::DescribedGroup> =
         Admin::describe_classic_groups(admin, &group).await;
-    let described: Each<String, GroupDescription> = Admin::describe_consumer_groups(admin, &group).await;
+    let described: Each<String, GroupDescription> =
+        Admin::describe_consumer_groups(admin, &group).await;
     for (_, it) in described {
         match it {
             Ok(GroupDescription::Classic(it)) => {
@@ -191,8 +216,11 @@ async fn groups(admin: &Admin) {
             }
         }
     }
-    let member =
-        MemberToRemove { member_id: "m".to_owned(), group_instance_id: None, reason: Some("r".to_owned()) };
+    let member = MemberToRemove {
+        member_id: "m".to_owned(),
+        group_instance_id: None,
+        reason: Some("r".to_owned()),
+    };
     let _: Result<Each<MemberToRemove, ()>> =
         Admin::remove_group_members(admin, "every-name", vec![member]).await;
     let committed = CommittedOffset { offset: 1, leader_epoch: -1, metadata: String::new() };
@@ -218,16 +246,22 @@ async fn partitions(admin: &Admin) {
     ];
     for spec in specs {
         let isolation = match spec {
-            OffsetSpec::Earliest | OffsetSpec::Latest | OffsetSpec::MaxTimestamp => IsolationLevel::default(),
+            OffsetSpec::Earliest | OffsetSpec::Latest | OffsetSpec::MaxTimestamp => {
+                IsolationLevel::default()
+            }
             OffsetSpec::EarliestLocal | OffsetSpec::LatestTiered => IsolationLevel::ReadUncommitted,
-            OffsetSpec::EarliestPendingUpload | OffsetSpec::Timestamp(_) => IsolationLevel::ReadCommitted,
+            OffsetSpec::EarliestPendingUpload | OffsetSpec::Timestamp(_) => {
+                IsolationLevel::ReadCommitted
+            }
         };
         match isolation {
             IsolationLevel::ReadUncommitted | IsolationLevel::ReadCommitted => {}
         }
         let found: Each<TopicPartition, ListedOffset> =
             Admin::list_offsets(admin, vec![(at(0), spec)], isolation).await;
-        for ListedOffset { offset, timestamp: _, leader_epoch: _ } in found.into_iter().flat_map(|it| it.1) {
+        for ListedOffset { offset, timestamp: _, leader_epoch: _ } in
+            found.into_iter().flat_map(|it| it.1)
+        {
             assert!(offset >= -1);
         }
     }
@@ -236,10 +270,12 @@ async fn partitions(admin: &Admin) {
         match election {
             ElectionType::Preferred | ElectionType::Unclean => {}
         }
-        let _: Result<Each<TopicPartition, ()>> = Admin::elect_leaders(admin, election, Some(&[at(0)])).await;
+        let _: Result<Each<TopicPartition, ()>> =
+            Admin::elect_leaders(admin, election, Some(&[at(0)])).await;
     }
     let moves = vec![(at(0), Some(vec![1])), (at(1), None)];
-    let _: Result<Each<TopicPartition, ()>> = Admin::alter_partition_reassignments(admin, moves, true).await;
+    let _: Result<Each<TopicPartition, ()>> =
+        Admin::alter_partition_reassignments(admin, moves, true).await;
     let _: Result<Vec<(TopicPartition, OngoingPartitionReassignment)>> =
         Admin::list_partition_reassignments(admin, None).await;
 }

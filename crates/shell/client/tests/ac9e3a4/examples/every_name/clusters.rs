@@ -52,7 +52,8 @@ fn metadata() {
         isr: vec![1],
         offline: Vec::new(),
     };
-    let topic = Topic { name: "t".to_owned(), id: Uuid(1), internal: false, partitions: vec![partition] };
+    let topic =
+        Topic { name: "t".to_owned(), id: Uuid(1), internal: false, partitions: vec![partition] };
     assert_eq!(topic.partition(0).and_then(|it| it.leader), Some(1));
 }
 

@@ -4,7 +4,9 @@ use std::fmt::Debug;
 
 use headwater_client::Error;
 use headwater_client::admin::IsolationLevel;
-use headwater_client::config::{ClientConfig, Loaded, Properties, RecoveryStrategy, Role, properties};
+use headwater_client::config::{
+    ClientConfig, Loaded, Properties, RecoveryStrategy, Role, properties,
+};
 use headwater_client::consumer::{ConsumerConfig, GroupProtocol, ResetPolicy};
 use headwater_client::machine::assignor::Assignor;
 use headwater_client::machine::backoff::Backoff;
@@ -81,7 +83,9 @@ fn client_config(read: ClientConfig) -> ClientConfig {
 
 fn consumer_config(client: ClientConfig, read: ConsumerConfig) -> ConsumerConfig {
     let reset = match read.reset {
-        ResetPolicy::Earliest | ResetPolicy::Latest | ResetPolicy::None => ResetPolicy::ByDuration(1),
+        ResetPolicy::Earliest | ResetPolicy::Latest | ResetPolicy::None => {
+            ResetPolicy::ByDuration(1)
+        }
         ResetPolicy::ByDuration(ms) => ResetPolicy::ByDuration(ms),
     };
     let protocol = match read.protocol {

@@ -3,7 +3,9 @@
 use std::fmt::Debug;
 
 use headwater_client::machine::backoff::Backoff;
-use headwater_client::machine::connection::{ConnectionMachine, Incoming, MAX_IN_FLIGHT, Outgoing, Versions};
+use headwater_client::machine::connection::{
+    ConnectionMachine, Incoming, MAX_IN_FLIGHT, Outgoing, Versions,
+};
 use headwater_client::machine::frames::Frames;
 use headwater_client::machine::session::{Asked, FetchSession, Key, Wanted};
 use headwater_client::messages::api_versions_response::ApiVersionsResponse;

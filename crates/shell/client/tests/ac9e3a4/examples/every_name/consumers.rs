@@ -103,7 +103,10 @@ async fn in_a_group(consumer: &Consumer) -> Result<()> {
     Consumer::set_listener(consumer, Listens);
     Consumer::subscribe_matching(consumer, |name: &str| name == "every-name")?;
     Consumer::subscribe_pattern(consumer, "every-name")?;
-    assert!(Consumer::subscribe_re2(consumer, "every-name").is_err(), "the classic protocol has none");
+    assert!(
+        Consumer::subscribe_re2(consumer, "every-name").is_err(),
+        "the classic protocol has none"
+    );
     Consumer::subscribe(consumer, &["every-name".to_owned()])?;
     Consumer::subscribe(consumer, &["every-name"])?;
     let mut stream: RecordStream<&Consumer> = Consumer::stream(consumer);

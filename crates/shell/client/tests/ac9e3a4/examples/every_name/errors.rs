@@ -37,7 +37,10 @@ pub fn check() {
     }
     let refused: Result<()> = Err(Error::new(ErrorKind::Config, "no"));
     let error = refused.expect_err("made so");
-    assert_eq!((name(error.kind()), error.to_string().as_str(), error.code()), ("config", "no", None));
+    assert_eq!(
+        (name(error.kind()), error.to_string().as_str(), error.code()),
+        ("config", "no", None)
+    );
     assert!(!error.retriable() && !error.may_have_been_written());
     let api = Error::api(ErrorCode::NotLeaderOrFollower, None);
     assert!(api.is(ErrorCode::NotLeaderOrFollower) && api.retriable() && name(api.kind()) == "api");

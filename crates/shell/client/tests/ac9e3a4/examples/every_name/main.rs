@@ -1,5 +1,6 @@
-//! Uses every public name of the crate: functions with their types, structs written out, enums matched without a rest, traits
-//! implemented. `every_name`, with the broker in `$BOOTSTRAP`. It ends with `every name works`.
+//! Uses every public name of the crate: functions with their types, structs written out, enums
+//! matched without a rest, traits implemented. `every_name`, with the broker in `$BOOTSTRAP`. It
+//! ends with `every name works`.
 #![allow(clippy::all, clippy::print_stdout, clippy::expect_used)]
 #![allow(deprecated)]
 

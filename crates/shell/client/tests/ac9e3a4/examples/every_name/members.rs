@@ -38,7 +38,9 @@ fn assignors() {
         fn(&[u8]) -> Option<Vec<TopicPartition>> = read_assignment;
     }
     let own = vec![TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) }];
-    for assignor in [Assignor::Range, Assignor::RoundRobin, Assignor::Sticky, Assignor::CooperativeSticky] {
+    for assignor in
+        [Assignor::Range, Assignor::RoundRobin, Assignor::Sticky, Assignor::CooperativeSticky]
+    {
         let named = match assignor {
             Assignor::Range => "range",
             Assignor::RoundRobin => "roundrobin",
@@ -79,10 +81,18 @@ fn classic() {
         fn(&mut ClassicMember, u64, &[TopicPartition]) -> Todo = ClassicMember::polled;
         fn(&mut ClassicMember) = ClassicMember::assigned, ClassicMember::released;
         fn(&mut ClassicMember, u64) -> classic::Due = ClassicMember::due;
-        fn(&mut ClassicMember, u64, u64, u64, Result<JoinGroupResponse, Error>) -> Option<Effect> = ClassicMember::joined;
-        fn(&mut ClassicMember, u64, u64, u64, Option<BTreeMap<String, i32>>) = ClassicMember::counted;
-        fn(&mut ClassicMember, u64, u64, u64, Result<SyncGroupResponse, Error>) -> Option<Effect> = ClassicMember::synced;
-        fn(&mut ClassicMember, u64, u64, u64, Result<i16, Error>) -> Option<Effect> = ClassicMember::beaten;
+        fn(
+            &mut ClassicMember, u64, u64, u64, Result<JoinGroupResponse, Error>
+        ) -> Option<Effect> = ClassicMember::joined;
+        fn(
+            &mut ClassicMember, u64, u64, u64, Option<BTreeMap<String, i32>>
+        ) = ClassicMember::counted;
+        fn(
+            &mut ClassicMember, u64, u64, u64, Result<SyncGroupResponse, Error>
+        ) -> Option<Effect> = ClassicMember::synced;
+        fn(
+            &mut ClassicMember, u64, u64, u64, Result<i16, Error>
+        ) -> Option<Effect> = ClassicMember::beaten;
         fn(&mut ClassicMember, i32, ErrorCode) = ClassicMember::commit_refused;
         fn(&mut ClassicMember) -> Option<LeaveGroupRequest> = ClassicMember::leave;
     }
@@ -137,7 +147,9 @@ fn consumer() {
         fn(&mut ConsumerMember, u64) = ConsumerMember::touched, ConsumerMember::revoked;
         fn(&mut ConsumerMember) = ConsumerMember::assigned, ConsumerMember::released;
         fn(&mut ConsumerMember, u64) -> consumer::Due = ConsumerMember::due;
-        fn(&mut ConsumerMember, u64, u64, u64, &ConsumerGroupHeartbeatResponse) -> Option<Effect> = ConsumerMember::answered;
+        fn(
+            &mut ConsumerMember, u64, u64, u64, &ConsumerGroupHeartbeatResponse
+        ) -> Option<Effect> = ConsumerMember::answered;
         fn(&mut ConsumerMember, u64, u64, u64, Error) -> Option<Effect> = ConsumerMember::unanswered;
         fn(&mut ConsumerMember) -> Option<ConsumerGroupHeartbeatRequest> = ConsumerMember::leave;
     }
@@ -158,7 +170,9 @@ fn consumer() {
     assert!(ConsumerMember::nameless(&member, |_: Uuid| None).is_empty());
     match member.due(0) {
         consumer::Due::Send(_, _) => {}
-        consumer::Due::Nothing | consumer::Due::At(_) | consumer::Due::Leave(_) => panic!("it joins"),
+        consumer::Due::Nothing | consumer::Due::At(_) | consumer::Due::Leave(_) => {
+            panic!("it joins")
+        }
     }
     match member.state() {
         consumer::State::Joining => {}

@@ -35,7 +35,8 @@ pub async fn write(runtime: &Runtime, bootstrap: &str) -> Result<()> {
         headers: vec![("h".to_owned(), None)],
         timestamp: Some(7),
     };
-    let RecordMetadata { topic, partition, offset, timestamp } = Producer::send(&producer, record).await?;
+    let RecordMetadata { topic, partition, offset, timestamp } =
+        Producer::send(&producer, record).await?;
     assert_eq!((topic.as_str(), partition, offset, timestamp), ("every-name", 0, 0, 7));
     let delivery: Delivery = Producer::enqueue(&producer, Record::new("every-name", "w")).await?;
     let told = |outcome: Result<RecordMetadata>| assert!(outcome.is_ok());
@@ -49,7 +50,8 @@ pub async fn write(runtime: &Runtime, bootstrap: &str) -> Result<()> {
     let thread = ClientThread::start("every-name").expect("a thread");
     assert_eq!(ClientThread::run(&thread, |_: Runtime| async { 5 }).await, Ok(5));
     let shared = SharedProducer::from_properties(&thread, &given)?;
-    let delivery: SharedDelivery = SharedProducer::enqueue(&shared, Record::new("every-name", "y")).await?;
+    let delivery: SharedDelivery =
+        SharedProducer::enqueue(&shared, Record::new("every-name", "y")).await?;
     SharedProducer::flush(&shared).await?;
     delivery.await?;
     SharedProducer::send(&shared, Record::new("every-name", "z")).await?;

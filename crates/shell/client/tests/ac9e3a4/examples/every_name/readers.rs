@@ -18,7 +18,9 @@ pub fn check() -> Result<(), Error> {
     are! {
         New = Fetched::new;
         fn(&Fetched) -> i64 = Fetched::end, Fetched::position;
-        fn(&mut Fetched, usize, &mut Scratch, &mut Vec<Located>) -> Result<(), Error> = Fetched::take;
+        fn(
+            &mut Fetched, usize, &mut Scratch, &mut Vec<Located>
+        ) -> Result<(), Error> = Fetched::take;
         fn(&mut Fetched, &mut Scratch) -> Result<Option<Located>, Error> = Fetched::take_one;
         fn(&Fetched) -> bool = Fetched::is_done;
     }
@@ -27,9 +29,20 @@ pub fn check() -> Result<(), Error> {
     let bytes = Rc::new(builder.build());
     let range = 0..bytes.len();
     let mut fetched = Fetched::new(bytes, range, 0, None, true);
-    let Located { offset, leader_epoch: _, timestamp, log_append_time, key, value, headers, source } =
-        fetched.take_one(&mut Scratch::new())?.expect("a record");
+    let Located {
+        offset,
+        leader_epoch: _,
+        timestamp,
+        log_append_time,
+        key,
+        value,
+        headers,
+        source,
+    } = fetched.take_one(&mut Scratch::new())?.expect("a record");
     assert_eq!((offset, timestamp, log_append_time, headers.len()), (0, 7, false, 0));
-    assert_eq!((&source[key.expect("a key")], &source[value.expect("a value")]), (&b"k"[..], &b"v"[..]));
+    assert_eq!(
+        (&source[key.expect("a key")], &source[value.expect("a value")]),
+        (&b"k"[..], &b"v"[..])
+    );
     Ok(())
 }

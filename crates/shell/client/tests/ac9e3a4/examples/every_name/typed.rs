@@ -7,12 +7,12 @@ use futures_core::Stream;
 use headwater_client::config::properties;
 use headwater_client::typed::format::{self, Bytes, Json, LossyText, Number, Text};
 use headwater_client::typed::{
-    Deserializer, Format, Part, ReadError, Serializer, TypedProducer, TypedRecord, TypedStream, TypedTopic,
-    Unfit, Unreadable,
+    Deserializer, Format, Part, ReadError, Serializer, TypedProducer, TypedRecord, TypedStream,
+    TypedTopic, Unfit, Unreadable,
 };
 use headwater_client::{
-    Batch, ConsumedRecord, Consumer, Delivery, Error, OwnedRecord, PartitionIndex, Producer, Record,
-    RecordMetadata, Result, Runtime, TopicPartition,
+    Batch, ConsumedRecord, Consumer, Delivery, Error, OwnedRecord, PartitionIndex, Producer,
+    Record, RecordMetadata, Result, Runtime, TopicPartition,
 };
 
 /// A format of one's own: one byte, of which some are refused.
@@ -79,7 +79,8 @@ pub async fn write_and_read(runtime: &Runtime, bootstrap: &str) -> Result<()> {
     let record: Result<Record> = TypedTopic::record(&digits, "k".to_owned(), 11);
     assert!(record.is_err());
     let given = properties([("bootstrap.servers", bootstrap), ("auto.offset.reset", "earliest")]);
-    let producer = Producer::from_properties(runtime, &properties([("bootstrap.servers", bootstrap)]))?;
+    let producer =
+        Producer::from_properties(runtime, &properties([("bootstrap.servers", bootstrap)]))?;
     let writer = TypedProducer::new(&producer, digits.clone());
     let _: RecordMetadata = TypedProducer::send(&writer, "k".to_owned(), 1).await?;
     let delivery: Delivery = TypedProducer::enqueue(&writer, "k".to_owned(), &2).await?;
@@ -111,7 +112,9 @@ pub async fn write_and_read(runtime: &Runtime, bootstrap: &str) -> Result<()> {
 fn look(record: std::result::Result<TypedRecord<String, u8>, ReadError>) -> Result<()> {
     match record {
         Ok(TypedRecord { key, value, partition: _, offset: _, timestamp: _, headers }) => {
-            assert!(key.as_deref() == Some("k") && value.is_none_or(|it| it < 3) && headers.is_empty());
+            assert!(
+                key.as_deref() == Some("k") && value.is_none_or(|it| it < 3) && headers.is_empty()
+            );
         }
         Err(ReadError::Unreadable(Unreadable { part, why: _, record })) => {
             let _: Box<OwnedRecord> = record;

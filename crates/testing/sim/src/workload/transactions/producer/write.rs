@@ -10,7 +10,9 @@ use headwater_protocol::messages::add_partitions_to_txn_request::{
     AddPartitionsToTxnRequest, AddPartitionsToTxnTopic,
 };
 use headwater_protocol::messages::add_partitions_to_txn_response::AddPartitionsToTxnResponse;
-use headwater_protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use headwater_protocol::messages::produce_request::{
+    PartitionProduceData, ProduceRequest, TopicProduceData,
+};
 use headwater_protocol::messages::produce_response::ProduceResponse;
 use headwater_protocol::messages::txn_offset_commit_request::{
     TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
@@ -67,8 +69,8 @@ impl Producer {
         Ok(())
     }
 
-    /// Aborts the transaction while records are still in flight. The next sequence numbers are then unknown, so the producer must
-    /// reinitialize.
+    /// Aborts the transaction while records are still in flight. The next sequence numbers are then
+    /// unknown, so the producer must reinitialize.
     async fn give_up(&mut self, number: u32) -> Result<(), Ended> {
         self.end(number, false).await?;
         Err(Ended::Gone)
@@ -102,8 +104,10 @@ impl Producer {
         let version = self.plan.versions.produce;
         let by_id = version >= TOPIC_IDS_FROM;
         for batch in batches {
-            let data =
-                PartitionProduceData { index: batch.partition, records: Records::Bytes(batch.bytes.clone()) };
+            let data = PartitionProduceData {
+                index: batch.partition,
+                records: Records::Bytes(batch.bytes.clone()),
+            };
             let topic = TopicProduceData {
                 name: if by_id { String::new() } else { self.topic.name.clone() },
                 topic_id: if by_id { self.topic.id } else { Uuid::ZERO },
@@ -125,7 +129,8 @@ impl Producer {
         Some(answers)
     }
 
-    /// Handles the Produce responses for a transaction's `batches`, and returns the batches that must be resent.
+    /// Handles the Produce responses for a transaction's `batches`, and returns the batches that
+    /// must be resent.
     fn settle(
         &mut self,
         batches: Vec<Batch>,
@@ -135,11 +140,14 @@ impl Producer {
         let (mut again, mut waits) = (Vec::new(), BTreeSet::new());
         for (batch, answer) in batches.into_iter().zip(answers) {
             let topic = answer.responses.first();
-            let code = topic.and_then(|topic| topic.partition_responses.first()).map(|part| part.error_code);
+            let code = topic
+                .and_then(|topic| topic.partition_responses.first())
+                .map(|part| part.error_code);
             let code = code.unwrap_or(ErrorCode::UnknownServerError.code());
-            // Resend a batch whose sequence number is out of order only because an earlier batch for the partition failed.
-            let is_behind =
-                code == ErrorCode::OutOfOrderSequenceNumber.code() && waits.contains(&batch.partition);
+            // Resend a batch whose sequence number is out of order only because an earlier batch
+            // for the partition failed.
+            let is_behind = code == ErrorCode::OutOfOrderSequenceNumber.code()
+                && waits.contains(&batch.partition);
             let verdict = if is_behind { Verdict::Again } else { self.verdict("Produce", code) };
             match verdict {
                 Verdict::Done => self.note_taken("Produce", was_fenced),
@@ -167,8 +175,10 @@ impl Producer {
         };
         loop {
             let was_fenced = self.is_fenced();
-            let answer: AddPartitionsToTxnResponse = self.ask(self.plan.versions.add, &request).await?;
-            let results = answer.results_by_topic_v3_and_below.iter().flat_map(|it| &it.results_by_partition);
+            let answer: AddPartitionsToTxnResponse =
+                self.ask(self.plan.versions.add, &request).await?;
+            let results =
+                answer.results_by_topic_v3_and_below.iter().flat_map(|it| &it.results_by_partition);
             let code = results.map(|result| result.partition_error_code).find(|code| *code != 0);
             match self.verdict("AddPartitionsToTxn", code.unwrap_or(0)) {
                 Verdict::Done => {
@@ -181,10 +191,12 @@ impl Producer {
         }
     }
 
-    /// Commits `number`, which identifies the transaction, as a transactional offset of the consumer group that belongs to this
-    /// transactional id.
+    /// Commits `number`, which identifies the transaction, as a transactional offset of the
+    /// consumer group that belongs to this transactional id.
     pub(super) async fn commit_offsets(&mut self, number: u32) -> Result<(), Ended> {
-        if let Some(it) = self.client.history.borrow_mut().transactions.transactions.get_mut(&number) {
+        if let Some(it) =
+            self.client.history.borrow_mut().transactions.transactions.get_mut(&number)
+        {
             it.has_offsets = true;
         }
         if !self.plan.second {
@@ -233,7 +245,8 @@ impl Producer {
             group_id: group(self.plan.id),
         };
         loop {
-            let answer: AddOffsetsToTxnResponse = self.ask(self.plan.versions.add, &request).await?;
+            let answer: AddOffsetsToTxnResponse =
+                self.ask(self.plan.versions.add, &request).await?;
             match self.verdict("AddOffsetsToTxn", answer.error_code) {
                 Verdict::Done => return Ok(()),
                 Verdict::Again => self.client.pause(RETRY_PAUSE).await,
